@@ -168,6 +168,7 @@ struct dmring_member {
 	u64 kept_bytes;			/* what they count for, */
 	u32 kept_ends;			/* and how many are the last of their calls */
 	u64 cursor;			/* index position below which it has read */
+	struct dmring_tally start;	/* of its first index position; invariant */
 	u64 own_head;
 	u64 own_tail;
 	u32 own_due;			/* own messages to be noted when they get their place */
@@ -424,6 +425,9 @@ u64 dmring_new_incarnation(void);
 
 /* Let members see which view it is. ring->lock held, or nobody else has the ring. */
 void dmring_ring_show_view(struct dmring_ring *ring);
+
+/* As in struct dmring_position. ring->lock held. */
+u32 dmring_ring_epoch(const struct dmring_ring *ring, u32 view);
 
 static inline bool dmring_ring_is_network(const struct dmring_ring *ring)
 {

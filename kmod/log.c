@@ -16,6 +16,7 @@
 #include <linux/mm.h>
 #include <linux/vmalloc.h>
 
+#include "core/view.h"
 #include "log.h"
 
 size_t dmring_log_bytes(u64 size)
@@ -45,6 +46,8 @@ int dmring_log_alloc(struct dmring_log *log, u64 size)
 	log->index = (void *)(log->data + size + PAGE_SIZE);
 	/* position 0 is never used: a page of zeros can not pass for a record */
 	log->tail = size;
+	log->next_tally.view = DMRING_VIEW_STATIC;
+	log->published_tally = log->next_tally;
 	return 0;
 }
 
@@ -81,12 +84,26 @@ const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at, boo
 	return rec_at(log, dmring_log_space(log, parcel), (u64)at * DMRING_ALIGN);
 }
 
+/* Out of line: a message shall not pay for this stack frame */
+static noinline void tally_event(struct dmring_log *log, const struct dmring_rec *rec)
+{
+	struct dmring_ev ev;
+
+	dmring_log_read(log, dmring_log_payload(rec), &ev, sizeof(ev));
+	if (ev.what == DMRING_EV_VIEW)
+		log->next_tally = (struct dmring_tally){ .view = ev.arg };
+}
+
 void dmring_log_enter(struct dmring_log *log, u32 at)
 {
-	u64 pos = dmring_log_at(log, at, false)->pos;
+	const struct dmring_rec *rec = dmring_log_at(log, at, false);
 
-	WRITE_ONCE(log->index[log->next & (log->entries - 1)], pos);
+	WRITE_ONCE(log->index[log->next & (log->entries - 1)], rec->pos);
 	log->next++;
+	if (rec->type == DMRING_REC_DATA)
+		log->next_tally.count++;
+	else
+		tally_event(log, rec);
 }
 
 void dmring_log_publish(struct dmring_log *log)
@@ -94,6 +111,7 @@ void dmring_log_publish(struct dmring_log *log)
 	if (log->published == log->next)
 		return;
 	log->published = log->next;
+	log->published_tally = log->next_tally;
 	/* pairs with the readers' load-acquire of index_tail */
 	smp_store_release(&log->group->index_tail, log->published);
 }

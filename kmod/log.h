@@ -8,6 +8,12 @@
 
 #include "slot.h"
 
+/* How far the index has come, as every host counts: see struct dmring_position */
+struct dmring_tally {
+	u32 view;
+	u64 count;
+};
+
 /* Positions are protected by the ring's lock, as is @parcels, set once; the rest is invariant. */
 struct dmring_log {
 	struct dmring_charge charge;
@@ -20,6 +26,8 @@ struct dmring_log {
 	u64 tail;		/* bytes ever appended, from @size */
 	u64 published;		/* index entries readers may see */
 	u64 next;		/* index entries written */
+	struct dmring_tally published_tally;
+	struct dmring_tally next_tally;
 };
 
 int dmring_log_alloc(struct dmring_log *log, u64 size);

@@ -361,6 +361,7 @@ static int member_join(struct dmring_ring *ring, struct dmring_member *m)
 	} while (!m->sender);
 	m->silent_since = m->candidate->since;
 	m->cursor = ring->log.published;
+	m->start = ring->log.published_tally;
 	m->slot.user->log_head = m->cursor;
 	m->slot.user->ballot = DMRING_WEIGHT_DEFAULT |
 			       (m->flags & DMRING_ATTACH_UNWILLING ? 0 : DMRING_BALLOT_WILLING);

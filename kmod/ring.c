@@ -5,6 +5,7 @@
  */
 #include <linux/ktime.h>
 #include <linux/random.h>
+#include <linux/siphash.h>
 #include <linux/slab.h>
 #include <linux/vmalloc.h>
 #include <linux/wait_bit.h>
@@ -58,6 +59,29 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 	WRITE_ONCE(group->view, v->number);
 	WRITE_ONCE(group->hosts, v->count);
 	WRITE_ONCE(group->flags, v->quorum ? 0 : DMRING_GROUP_NO_QUORUM);
+}
+
+/* Incarnations are for administrators alone: members get a digest */
+static u32 digest(const u64 *inc, u16 count)
+{
+	siphash_key_t key = {};
+	u16 i;
+
+	for (i = 0; i < count; i++) {
+		if (!inc[i])
+			return 0;
+		key.key[i % ARRAY_SIZE(key.key)] += inc[i];
+	}
+	return (u32)siphash_1u32(count, &key) ?: 1;
+}
+
+u32 dmring_ring_epoch(const struct dmring_ring *ring, u32 view)
+{
+	const struct dmring_view *v = &ring->core.view;
+
+	if (ring->cfg.order == DMRING_ORDER_FIFO)
+		return digest(&v->inc[v->self], 1);
+	return view == v->number ? digest(v->inc, v->count) : 0;
 }
 
 static bool has_places(const struct dmring_ring *ring)

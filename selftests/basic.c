@@ -10,6 +10,7 @@
  */
 #include <poll.h>
 #include <pthread.h>
+#include <sys/ioctl.h>
 
 #include "../ulib/include/dmring.h"
 #include "kself.h"
@@ -68,6 +69,35 @@ static ssize_t recv_wait(struct dmring *r, void *buf, size_t size)
 	rig_await(WAIT_MS, (len = dmring_recv(r, buf, size)) != -EAGAIN,
 		  dmring_wait(r, DMRING_WAIT_READ, 1, 100));
 	return len;
+}
+
+/* Events do not count: a member leaves between the messages */
+TEST_F(basic, position)
+{
+	struct dmring_position first, late;
+	struct dmring *c;
+	char buf[8];
+	int i;
+
+	for (i = 0; i < 3; i++) {
+		ASSERT_EQ(0, dmring_detach(attach(self->name, 0, 0)));
+		ASSERT_EQ(0, dmring_send(self->a, "x", 1));
+		ASSERT_EQ(1, recv_wait(self->b, buf, sizeof(buf)));
+	}
+	c = attach(self->name, 0, 0);
+	ASSERT_EQ(0, dmring_position_get(self->a, 0, &first));
+	ASSERT_EQ(0, dmring_position_get(c, 0, &late));
+	EXPECT_EQ(1, late.view);
+	EXPECT_EQ(0, first.count);
+	EXPECT_EQ(3, late.count);
+	EXPECT_NE(0, first.epoch);
+	EXPECT_EQ(first.epoch, late.epoch);
+	ASSERT_EQ(0, dmring_position_get(c, 2, &late));
+	EXPECT_EQ(0, late.count);
+	late.reserved[1] = 1;
+	EXPECT_EQ(EINVAL, ioctl(dmring_fd(c), DMRING_IOC_POSITION, &late) ? errno : 0);
+	EXPECT_EQ(EFAULT, ioctl(dmring_fd(c), DMRING_IOC_POSITION, NULL) ? errno : 0);
+	EXPECT_EQ(0, dmring_detach(c));
 }
 
 /* Sends a message of @len bytes and receives it at both ends */

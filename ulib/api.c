@@ -296,6 +296,18 @@ int dmring_resign(struct dmring *r)
 	return r->ops->resign ? r->ops->resign(r) : no_office();
 }
 
+int dmring_position_get(struct dmring *r, uint32_t view, struct dmring_position *p)
+{
+	int ret = dmring_usable(r);
+
+	if (ret)
+		return ret;
+	if (!r->ops->position)
+		return dmring_fail(-EOPNOTSUPP, "a ring of scope process has no views");
+	*p = (struct dmring_position){ .view = view };
+	return r->ops->position(r, p);
+}
+
 int dmring_in_office(struct dmring *r)
 {
 	return dmring_valid(r) || !r->ops->in_office ? 0 : r->ops->in_office(r);

@@ -152,6 +152,7 @@ struct dmring {
  * @answer: adds the next part of a reply, waits for it without end; what is held stays
  * @status: sets its own
  * @statuses: up to @room from *@next on, which it moves on; how many, fewer at the end alone
+ * @position: fills in the rest for p->view; NULL in a scope without views
  */
 struct dmring_ops {
 	int (*free)(struct dmring *r, bool forked);
@@ -193,6 +194,7 @@ struct dmring_ops {
 	int (*status)(struct dmring *r, __u32 state, __u32 progress, const char *text);
 	int (*statuses)(struct dmring *r, __u64 *next, struct dmring_member_status *s,
 			unsigned int room);
+	int (*position)(struct dmring *r, struct dmring_position *p);
 };
 
 /* why.c: returns err, so that "return dmring_fail(-EX, ...)" reads well */

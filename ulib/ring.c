@@ -528,6 +528,16 @@ static int ring_reason(struct dmring *r)
 	return load_relaxed(&dmring_member(r)->s.kernel->reason);
 }
 
+static int ring_position(struct dmring *r, struct dmring_position *p)
+{
+	if (!ioctl(r->fd, DMRING_IOC_POSITION, p))
+		return 0;
+	if (errno != ENOTTY)
+		return io_error(dmring_member(r));
+	return dmring_fail(-EOPNOTSUPP,
+			   "the module is older than the library: it knows no positions");
+}
+
 static const struct dmring_ops kernel_ops = {
 	.free = ring_free,
 	.reserve = ring_reserve,
@@ -562,6 +572,7 @@ static const struct dmring_ops kernel_ops = {
 	.answer = ring_answer,
 	.status = dmring_member_status,
 	.statuses = dmring_member_statuses,
+	.position = ring_position,
 };
 
 int dmring_kernel_attach(struct dmring **r, const char *name,

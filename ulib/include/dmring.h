@@ -394,6 +394,12 @@ uint32_t dmring_id(struct dmring *r);		/* number in the group */
 int dmring_state(struct dmring *r);		/* DMRING_STATE_* */
 int dmring_reason(struct dmring *r);		/* DMRING_REASON_* */
 
+/* Where this member's stream begins in @view, or with 0 in the view in which it attached: for names
+ * of messages that hold on other hosts too, see struct dmring_position. -ENOTCONN; -EOPNOTSUPP in
+ * process scope, or the module is older than this function.
+ */
+int dmring_position_get(struct dmring *r, uint32_t view, struct dmring_position *p);
+
 /* Texts: never NULL, not to be freed. @err may be negative or positive. */
 const char *dmring_reason_str(int reason);
 const char *dmring_event_str(int what);

@@ -725,6 +725,25 @@ struct dmring_ioc_statuses {
 	char why[DMRING_WHY_SIZE];
 };
 
+/**
+ * struct dmring_position - where a member's stream begins in a view
+ * @view: its number; 0 for the view in which the member attached, whose number comes back
+ * @epoch: out: the same for members that count the same sequence of messages, and most likely
+ *         another number otherwise, as after the ring was made anew. With order fifo each host has
+ *         its own. With total and safe it is 0 unless @view is installed and its hosts have met
+ * @count: out: messages (DMRING_REC_DATA) of @view that were delivered before the member attached
+ * @reserved: zero, or -EINVAL
+ *
+ * A member that counts on from here, and from 0 at each DMRING_EV_VIEW, gives each message the
+ * same name as all other members of that @epoch, on whichever host.
+ */
+struct dmring_position {
+	__u32 view;
+	__u32 epoch;
+	__u64 count;
+	__u64 reserved[2];
+};
+
 /*
  * DETACH leaves the ring; accepted messages are still delivered. SUBMIT is the doorbell: it has
  * marked input moved, and does not wait. All but ATTACH fail with -ENOTCONN without a membership.
@@ -743,5 +762,6 @@ struct dmring_ioc_statuses {
 #define DMRING_IOC_STATUS	_IOWR(DMRING_IOC_MAGIC, 9, struct dmring_ioc_status)
 #define DMRING_IOC_STATUSES	_IOWR(DMRING_IOC_MAGIC, 10, struct dmring_ioc_statuses)
 #define DMRING_IOC_REPLY	_IOW(DMRING_IOC_MAGIC, 11, struct dmring_ioc_reply)
+#define DMRING_IOC_POSITION	_IOWR(DMRING_IOC_MAGIC, 12, struct dmring_position)
 
 #endif /* _UAPI_LINUX_DMRING_H */
