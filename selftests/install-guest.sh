@@ -116,7 +116,7 @@ nothing_is_left() {
 # As install.rst says under "From the sources"
 clone() {
 	cd /root && git clone -q $media/dmring.git && cd dmring &&
-		apt-get -y install pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev
+		apt-get -y install pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev libsqlite3-dev
 }
 install() { make -j2 install && modprobe dmring; }
 uninstall() { systemctl stop dmring && rmmod dmring && make uninstall; }

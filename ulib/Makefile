@@ -19,12 +19,16 @@ COMMIT	:= $(shell sh ../tools/commit 2>/dev/null)
 
 SRCS	:= why.c mapping.c stream.c ballot.c request.c ring.c process.c \
 	   process-queue.c process-send.c process-recv.c process-call.c process-status.c api.c call.c \
-	   reply.c patient.c next.c dispatch.c attach.c
+	   reply.c patient.c next.c dispatch.c attach.c \
+	   table-tree.c table-netlink.c table-wire.c table-state.c table-link.c table-store.c \
+	   table-copy.c table-wait.c table-watch.c table-join.c table-audit.c table-replica.c \
+	   table-thread.c table-txn.c table.c
 OBJS	:= $(SRCS:.c=.o)
 PICS	:= $(SRCS:.c=.pic.o)
 
 URCU_CFLAGS := $(shell pkg-config --cflags liburcu-bp 2>/dev/null)
 URCU_LIBS   := $(shell pkg-config --libs liburcu-bp 2>/dev/null || echo -lurcu-bp)
+MNL_LIBS    := $(shell pkg-config --libs libmnl 2>/dev/null || echo -lmnl)
 
 override CFLAGS += -std=gnu11 -Wall -Wextra -pthread -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 \
 		   -Iinclude -I$(UAPI) $(URCU_CFLAGS)
@@ -37,7 +41,7 @@ all: libdmring.so libdmring.a dmring.pc
 libdmring.so.$(VERSION): $(PICS) libdmring.map
 	$(CC) $(CFLAGS) $(LDFLAGS) -shared -Wl,-soname,libdmring.so.$(MAJOR) \
 		-Wl,--version-script=libdmring.map -Wl,--no-undefined \
-		-o $@ $(PICS) $(URCU_LIBS)
+		-o $@ $(PICS) $(URCU_LIBS) $(MNL_LIBS)
 
 libdmring.so: libdmring.so.$(VERSION)
 	ln -sf $< libdmring.so.$(MAJOR)
@@ -72,7 +76,7 @@ install: libdmring.so libdmring.a
 	$(INSTALL) -m 644 libdmring.a $(DESTDIR)$(LIBDIR)
 	$(MAKE_PC) dmring.pc.in > $(DESTDIR)$(LIBDIR)/pkgconfig/dmring.pc
 	chmod 644 $(DESTDIR)$(LIBDIR)/pkgconfig/dmring.pc
-	$(INSTALL) -m 644 include/dmring.h include/dmring.hpp $(DESTDIR)$(INCLUDEDIR)
+	$(INSTALL) -m 644 include/dmring.h include/dmring.hpp include/dmring_table.h $(DESTDIR)$(INCLUDEDIR)
 	$(INSTALL) -m 644 $(UAPI)/linux/dmring*.h \
 		$(DESTDIR)$(INCLUDEDIR)/linux
 	$(INSTALL) -m 644 ../Documentation/man/*.3 $(DESTDIR)$(MANDIR)/man3
@@ -80,7 +84,8 @@ install: libdmring.so libdmring.a
 # also what earlier versions had; directories only if nobody else uses them
 uninstall:
 	$(RM) $(DESTDIR)$(LIBDIR)/libdmring.* $(DESTDIR)$(LIBDIR)/pkgconfig/dmring.pc
-	$(RM) $(addprefix $(DESTDIR)$(INCLUDEDIR)/,dmring.h dmring.hpp linux/dmring.h linux/dmring_netlink.h)
+	$(RM) $(addprefix $(DESTDIR)$(INCLUDEDIR)/,dmring.h dmring.hpp dmring_table.h \
+		linux/dmring.h linux/dmring_netlink.h)
 	$(RM) $(addprefix $(DESTDIR)$(MANDIR)/man3/,$(notdir $(wildcard ../Documentation/man/*.3)))
 	rmdir --ignore-fail-on-non-empty $(DESTDIR)$(LIBDIR)/pkgconfig \
 		$(DESTDIR)$(INCLUDEDIR)/linux $(DESTDIR)$(MANDIR)/man3 2>/dev/null || :

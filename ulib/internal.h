@@ -16,6 +16,7 @@
  *     patient   requests that wait for room
  *   6 next      the loop of a reader
  *     dispatch  a thread that reads (api stops it when it detaches, and offers when it attaches)
+ *   7 table*    replicated tables, see table.h
  *
  * struct dmring is the common head of both kinds of handle. Who writes what:
  * the sending side @open and what the ops keep for it, the receiving side

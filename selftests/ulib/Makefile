@@ -14,7 +14,7 @@ COMMON	:= -Wall -Wextra -pthread -I$(ULIB)/include -I../../include/uapi -DDMRING
 LIBS	:= -lurcu-bp
 HEADERS	:= ktap.h join.h $(ULIB)/include/dmring.h ../../include/uapi/linux/dmring.h \
 	   ../status.h ../kself.h
-SRCS	:= $(wildcard $(ULIB)/*.c)
+SRCS	:= $(filter-out $(ULIB)/table%,$(wildcard $(ULIB)/*.c))
 SANFLAGS := -std=gnu11 -D_GNU_SOURCE -O1 -g -pthread -I$(ULIB)/include \
 	    -I../../include/uapi -isystem $(KSELFTEST) -DDMRING_COMMIT='""'
 

@@ -1,0 +1,596 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Tables in process scope: all of the library's logic, without a kernel.
+ *
+ *   handle a --.
+ *   handle b --+-- ring "t" -- a plain member, which sends what no replica would
+ *   ...      --'
+ */
+#include <semaphore.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "table.h"
+#include "../ulib/ktap.h"
+
+#define S(text)		(text), strlen(text)
+#define LONG		60000	/* ms, for what has to happen */
+#define SHORT		50	/* for what must not */
+#define CREATE		DMRING_TABLE_CREATE
+#define NOWAIT		DMRING_TABLE_NOWAIT
+#define THREADS		8
+
+#define EVENTUALLY(cond) do {				\
+	__u64 end = dmt_deadline(LONG);			\
+							\
+	while (!(cond) && left_ms(end))			\
+		usleep(1000);				\
+	CHECK(cond);					\
+} while (0)
+
+static int try_open(struct dmring_table **t, __u32 flags, const struct dmring_table_kept *kept)
+{
+	struct dmring_table_opts o = {
+		.size = sizeof(o), .flags = flags, .scope = DMRING_PROCESS, .kept = kept,
+	};
+
+	return dmring_table_open(t, "t", &o, LONG);
+}
+
+static struct dmring_table *join(__u32 flags)
+{
+	struct dmring_table *t;
+
+	if (try_open(&t, flags, NULL)) {
+		printf("Bail out! %s\n", dmring_why());
+		exit(1);
+	}
+	return t;
+}
+
+static void leave(struct dmring_table *a, struct dmring_table *b)
+{
+	CHECK(!dmring_table_close(a));
+	CHECK(!b || !dmring_table_close(b));
+}
+
+static struct dmring_txn *begin(struct dmring_table *t)
+{
+	struct dmring_txn *txn;
+
+	CHECK(!dmring_table_begin(t, &txn));
+	return txn;
+}
+
+static int64_t put(struct dmring_table *t, const char *key, const char *value)
+{
+	int64_t version = dmring_table_put(t, S(key), S(value), LONG);
+
+	CHECK(version > 0);
+	return version;
+}
+
+static int64_t lock(struct dmring_table *t, const char *key)
+{
+	return dmring_table_put_if(t, S(key), S("l"), DMRING_TABLE_ABSENT, DMRING_TABLE_LEASE, LONG);
+}
+
+static struct dmring_table_info info(struct dmring_table *t)
+{
+	struct dmring_table_info i;
+
+	CHECK(!dmring_table_stat(t, &i, sizeof(i)));
+	return i;
+}
+
+static int print(const struct dmring_entry *e, void *text)
+{
+	sprintf(strchr(text, 0), "%s=%s ", e->key, e->value ?: "-");
+	return 0;
+}
+
+static bool holds(struct dmring_table *t, const char *wanted)
+{
+	char text[1000] = "";
+
+	return dmring_table_sync(t, LONG) > 0 && !dmring_table_each(t, NULL, 0, print, text) &&
+	       !strcmp(text, wanted);
+}
+
+static struct dmring *plain_member(void)
+{
+	struct dmring_opts o = {
+		.size = sizeof(o), .flags = DMRING_SEND_ONLY, .scope = DMRING_PROCESS,
+	};
+	struct dmring *r;
+
+	CHECK(!dmring_attach(&r, "t", &o));
+	return r;
+}
+
+/* Through the link of @t, to keep the total order */
+static void inject(struct dmring_table *t, struct dmt_buf *msg)
+{
+	CHECK(!dmt_link_send(&t->link, msg));
+	dmt_buf_free(msg);
+}
+
+static void make_stale(struct dmring_table *t)
+{
+	CHECK(!dmt_link_say(&t->link, DMT_GONE, 1, info(t).session, NULL));
+}
+
+static void in_threads(void *(*fn)(void *), void *arg, void **results)
+{
+	pthread_t threads[THREADS];
+
+	for (int i = 0; i < THREADS; i++)
+		CHECK(!pthread_create(&threads[i], NULL, fn, arg));
+	for (int i = 0; i < THREADS; i++)
+		pthread_join(threads[i], results ? &results[i] : NULL);
+}
+
+/* A callback that blocks stops its replica. */
+static sem_t paused, resume;
+
+static void stand_still(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
+{
+	if (ev->what != DMRING_TABLE_EV_PUT)
+		return;
+	sem_post(&paused);
+	sem_wait(&resume);
+}
+
+static void pause_replica(struct dmring_table *t)
+{
+	CHECK(dmring_table_watch(t, S("pause"), stand_still, NULL) > 0);
+	CHECK(dmring_table_put(t, S("pause"), S(""), 0) == -EINPROGRESS);
+	sem_wait(&paused);
+}
+
+static void versions(void)
+{
+	struct dmring_table *a = join(CREATE);
+	int64_t first = put(a, "k", "hello");
+	struct dmring_table *b = join(0);
+	char buf[4] = "";
+	uint64_t seen;
+
+	CHECK(dmring_table_get(b, S("k"), buf, 3, &seen) == 5 && !strcmp(buf, "hel"));
+	CHECK(seen == (uint64_t)first && seen < 1ULL << 53);
+	CHECK(dmring_table_wait(b, first, SHORT) == -ETIMEDOUT);
+	CHECK(dmring_table_put_if(b, S("k"), S("2"), first, 0, LONG) == first + 1);
+	CHECK(dmring_table_wait(a, first, LONG) == first + 1);
+	CHECK(dmring_table_put_if(a, S("k"), S("3"), first, 0, LONG) == -EAGAIN);
+	CHECK(dmring_table_del_if(a, S("k"), DMRING_TABLE_PRESENT, LONG) > 0);
+	CHECK(dmring_table_del_if(b, S("k"), DMRING_TABLE_PRESENT, LONG) == -EAGAIN);
+	CHECK(dmring_table_get(b, S("k"), NULL, 0, NULL) == -ENOENT);
+	leave(a, b);
+	CHECK(try_open(&a, 0, NULL) == -ESRCH && !a && strstr(dmring_why(), "nobody holds"));
+}
+
+static void limits(void)
+{
+	static char big[DMRING_TABLE_VALUE_MAX + 1] = "\0\xff", back[sizeof(big)];
+	struct dmring_table *a = join(CREATE), *b;
+	struct dmring_txn *txn = begin(a);
+
+	CHECK(!dmring_txn_put(txn, S("half"), S("x"), 0));
+	CHECK(dmring_txn_put(txn, S("k"), big, sizeof(big), 0) == -EMSGSIZE);
+	CHECK(dmring_table_commit(txn, LONG) == -EMSGSIZE);
+	txn = begin(a);
+	for (int i = 1; i < 10; i++)
+		CHECK(!dmring_txn_put(txn, big, i, big, DMRING_TABLE_VALUE_MAX, 0));
+	CHECK(dmring_table_commit(txn, LONG) == -EMSGSIZE && strstr(dmring_why(), "split"));
+	CHECK(dmring_table_put(a, S(""), S("x"), LONG) == -EINVAL);
+	CHECK(dmring_table_put(a, big, DMRING_TABLE_KEY_MAX + 1, S("x"), LONG) == -ENAMETOOLONG);
+	CHECK(holds(a, ""));
+	CHECK(dmring_table_put(a, big, DMRING_TABLE_KEY_MAX, big, sizeof(big) - 1, LONG) > 0);
+	b = join(0);
+	CHECK(dmring_table_get(b, big, DMRING_TABLE_KEY_MAX, back, sizeof(back), NULL) ==
+	      DMRING_TABLE_VALUE_MAX && !memcmp(big, back, sizeof(big)));
+	CHECK(dmring_table_get(b, big, 1, NULL, 0, NULL) == -ENOENT);
+	leave(a, b);
+}
+
+/* The model: keys "00" to "99", with a number or 0 for none */
+struct model {
+	int value[100];
+};
+
+static void write_at_random(struct dmring_txn *txn, struct model *m)
+{
+	static int count;
+	char key[12], value[12];
+
+	for (int n = rand() % 4; n; n--) {
+		int k = rand() % 100;
+
+		m->value[k] = rand() % 2 ? ++count : 0;
+		sprintf(key, "%02d", k);
+		sprintf(value, "%d", m->value[k]);
+		CHECK(!(m->value[k] ? dmring_txn_put(txn, S(key), S(value), 0) :
+				      dmring_txn_del(txn, S(key))));
+	}
+}
+
+static int apply(const struct dmring_entry *e, void *model)
+{
+	int *slot = &((struct model *)model)->value[atoi(e->key)], value = atoi(e->value ?: "0");
+
+	CHECK(*slot != value);
+	*slot = value;
+	return 0;
+}
+
+static void check_listing(struct dmring_txn *txn, const struct model *m, int tens)
+{
+	char prefix = '0' + tens, got[200] = "", wanted[200] = "";
+
+	for (int k = tens * 10; k < tens * 10 + 10; k++)
+		if (m->value[k])
+			sprintf(strchr(wanted, 0), "%02d=%d ", k, m->value[k]);
+	CHECK(!dmring_txn_each(txn, &prefix, 1, print, got) && !strcmp(got, wanted));
+}
+
+static void model_step(struct dmring_table *t, struct model *m)
+{
+	struct dmring_txn *reader = begin(t), *writer = begin(t);
+	int tens = rand() % 10, k = rand() % 100;
+	char key[12], value[12] = "";
+	struct model old = *m;
+	struct dmring_entry e;
+	bool conflict;
+
+	write_at_random(writer, m);
+	check_listing(writer, m, tens);
+	CHECK(dmring_table_commit(writer, LONG) > 0);
+	sprintf(key, "%02d", k);
+	dmring_table_get(t, S(key), value, sizeof(value), NULL);
+	CHECK(atoi(value) == m->value[k]);
+	CHECK((dmring_txn_get(reader, S(key), &e) ? 0 : atoi(e.value)) == old.value[k]);
+	check_listing(reader, &old, tens);
+	conflict = old.value[k] != m->value[k] ||
+		   memcmp(&old.value[tens * 10], &m->value[tens * 10], 10 * sizeof(int));
+	writer = begin(t);
+	CHECK(!dmring_txn_diff(reader, writer, apply, &old) && !memcmp(&old, m, sizeof(old)));
+	dmring_table_abort(writer);
+	CHECK((dmring_table_commit(reader, LONG) == -EAGAIN) == conflict);
+}
+
+static void against_model(void)
+{
+	struct dmring_table *t = join(CREATE);
+	struct model m = { 0 };
+
+	for (int i = 0; i < 3000 && !ktap_failed_here; i++)
+		model_step(t, &m);
+	leave(t, NULL);
+}
+
+/* Sets "a" and "z" to the next number */
+static int64_t count_up(struct dmring_table *t)
+{
+	struct dmring_txn *txn = begin(t);
+	struct dmring_entry e;
+	char value[12];
+
+	sprintf(value, "%d", dmring_txn_get(txn, S("a"), &e) ? 1 : atoi(e.value) + 1);
+	dmring_txn_put(txn, S("a"), S(value), 0);
+	dmring_txn_put(txn, S("z"), S(value), 0);
+	return dmring_table_commit(txn, LONG);
+}
+
+static void *open_and_count(void *unused)
+{
+	struct dmring_table *t = join(CREATE);
+
+	while (count_up(t) == -EAGAIN)
+		;
+	return t;
+}
+
+static void founders_race(void)
+{
+	void *tables[THREADS];
+
+	for (int round = 0; round < 10; round++) {
+		in_threads(open_and_count, NULL, tables);
+		for (int i = 0; i < THREADS; i++) {
+			CHECK(holds(tables[i], "a=8 z=8 ") && info(tables[i]).copies == 1);
+			leave(tables[i], NULL);
+		}
+	}
+}
+
+static void *count_often(void *t)
+{
+	for (int i = 0; i < 200; i++)
+		while (count_up(t) == -EAGAIN)
+			;
+	return NULL;
+}
+
+static void shared_handle(void)
+{
+	struct dmring_table *t = join(CREATE);
+
+	in_threads(count_often, t, NULL);
+	CHECK(holds(t, "a=1600 z=1600 "));
+	leave(t, NULL);
+}
+
+static bool stop;
+
+/* Keys are the numbers from 0 to @count - 1, between "\0" and "\xff" x 5 */
+static void write_many(struct dmring_table *t, int count)
+{
+	struct dmring_txn *txn = begin(t);
+
+	for (int i = 0; i < count; i++)
+		dmring_txn_put(txn, &i, sizeof(i), S("value"), 0);
+	dmring_txn_put(txn, "", 1, S(""), 0);
+	dmring_txn_put(txn, S("\xff\xff\xff\xff\xff"), S(""), 0);
+	CHECK(dmring_table_commit(txn, LONG) > 0);
+}
+
+static void *read_both_ends(void *t)
+{
+	uint64_t first, last;
+
+	while (!load_relaxed(&stop) && !load_relaxed(&ktap_failed_here)) {
+		CHECK(!dmring_table_get(t, "", 1, NULL, 0, &first));
+		CHECK(!dmring_table_get(t, S("\xff\xff\xff\xff\xff"), NULL, 0, &last));
+		CHECK(last >= first);
+		usleep(20);
+	}
+	return NULL;
+}
+
+static void never_half(void)
+{
+	struct dmring_table *t = join(CREATE);
+	pthread_t reader;
+
+	write_many(t, 15000);
+	stop = false;
+	CHECK(!pthread_create(&reader, NULL, read_both_ends, t));
+	for (int i = 0; i < 40; i++)
+		write_many(t, 5000);
+	store_relaxed(&stop, true);
+	pthread_join(reader, NULL);
+	leave(t, NULL);
+}
+
+static void *keep_counting(void *t)
+{
+	while (!load_relaxed(&stop))
+		CHECK(count_up(t) > 0);
+	return NULL;
+}
+
+static int also_in(const struct dmring_entry *e, void *t)
+{
+	uint64_t version;
+
+	return dmring_table_get(t, e->key, e->key_len, NULL, 0, &version) != (ssize_t)e->len ||
+	       version != e->version;
+}
+
+static void join_under_load(void)
+{
+	struct dmring_table *a = join(CREATE), *b;
+	pthread_t writer;
+
+	write_many(a, 50000);
+	stop = false;
+	CHECK(!pthread_create(&writer, NULL, keep_counting, a));
+	b = join(0);
+	store_relaxed(&stop, true);
+	pthread_join(writer, NULL);
+	CHECK(dmring_table_sync(b, LONG) > 0 && info(a).entries == info(b).entries);
+	CHECK(!dmring_table_each(a, NULL, 0, also_in, b));
+	leave(a, b);
+}
+
+static void leases(void)
+{
+	struct dmring_table *a = join(CREATE), *b;
+	int64_t token = lock(a, "one");
+
+	CHECK(token > 0 && lock(a, "two") > 0);
+	b = join(0);
+	CHECK(lock(b, "one") == -EAGAIN);
+	put(b, "two", "mine");
+	leave(a, NULL);
+	CHECK(holds(b, "two=mine ") && lock(b, "one") > token);
+	leave(b, NULL);
+}
+
+static void unreported_death(void)
+{
+	struct dmt_op op = { .code = DMT_OP_LEASE, .key = { S("dead") } };
+	struct dmring_table *t = join(CREATE);
+	struct dmt_buf msg = { 0 };
+	int64_t token = lock(t, "live");
+
+	CHECK(!dmt_link_say(&t->link, DMT_JOIN, 7, 7, &(struct dmt_join){ .member = 99 }));
+	dmt_write_head(&msg, DMT_TXN, 7, 1);
+	dmt_write_op(&msg, &op);
+	inject(t, &msg);
+	EVENTUALLY(holds(t, "live=l "));
+	CHECK(dmring_table_sync(t, LONG) == token + 2);
+	leave(t, NULL);
+}
+
+static void record(struct dmring_table *t, const struct dmring_table_event *ev, void *text)
+{
+	CHECK(dmring_table_sync(t, LONG) == -EDEADLK && dmring_table_close(t) == -EDEADLK);
+	CHECK(info(t).version == ev->version);
+	if (ev->what == DMRING_TABLE_EV_STALE)
+		CHECK(dmring_table_get(t, S("x"), NULL, 0, NULL) ==
+		      (t->flags & DMRING_TABLE_STALE_OK ? 1 : -ESTALE));
+	if (ev->what > DMRING_TABLE_EV_DEL)
+		strcat(text, ev->what == DMRING_TABLE_EV_LOADED ? "loaded " : "stale ");
+	else
+		print(&ev->entry, text);
+	strcat(text, ev->more ? "+ " : "");
+}
+
+static void watch_with(__u32 flags)
+{
+	struct dmring_table *a = join(CREATE), *b = join(flags);
+	struct dmring_txn *txn = begin(a), *old = begin(b);
+	char text[200] = "";
+	int watch = dmring_table_watch(b, S("w"), record, text);
+
+	dmring_txn_put(txn, S("w1"), S("1"), 0);
+	dmring_txn_put(txn, S("w2"), S("2"), 0);
+	dmring_txn_put(txn, S("x"), S("3"), 0);
+	CHECK(dmring_table_commit(txn, LONG) > 0 && dmring_table_del(a, S("w1"), LONG) > 0);
+	CHECK(lock(b, "lease") > 0);
+	make_stale(b);
+	CHECK(holds(b, "w2=2 x=3 ") && info(b).copies == 2);
+	CHECK(dmring_table_commit(old, LONG) == -EAGAIN);
+	CHECK(!dmring_table_unwatch(b, watch) && dmring_table_unwatch(b, watch) == -ENOENT);
+	put(b, "w3", "unseen");
+	CHECK(!strcmp(text, "loaded w1=1 + w2=2 w1=- stale loaded "));
+	leave(a, b);
+}
+
+static void watches(void)
+{
+	watch_with(0);
+	watch_with(DMRING_TABLE_STALE_OK);
+}
+
+static void last_replica_stale(void)
+{
+	struct dmring_table *t = join(CREATE);
+
+	put(t, "k", "v");
+	make_stale(t);
+	CHECK(holds(t, "k=v ") && info(t).copies == 2);
+	leave(t, NULL);
+}
+
+static void stopped_replica(void)
+{
+	struct dmring_table *a = join(CREATE), *b;
+
+	pause_replica(a);
+	b = join(CREATE | NOWAIT);
+	EVENTUALLY(dmring_table_wait(b, 0, SHORT) == -ETIMEDOUT && strstr(dmring_why(), "answered"));
+	sem_post(&resume);
+	CHECK(holds(b, "pause= "));
+	leave(a, b);
+}
+
+static void stopped_donor(void)
+{
+	struct dmring_table *a = join(CREATE), *b = join(0), *c;
+
+	pause_replica(a);
+	c = join(0);
+	CHECK(holds(c, "pause= "));
+	sem_post(&resume);
+	leave(a, b);
+	leave(c, NULL);
+}
+
+static void foreign_messages(void)
+{
+	struct dmt_op op = { .code = DMT_OP_PUT, .key = { S("k") }, .value = { S("v") } };
+	struct dmring_table *t = join(CREATE);
+	struct dmring *r = plain_member();
+	struct dmt_buf msg = { 0 };
+
+	CHECK(!dmring_send(r, S("a line of text that is long enough for a head")));
+	dmt_write_head(&msg, DMT_TXN, info(t).session, 1000);
+	dmt_write_op(&msg, &op);
+	for (size_t len = 0; len < msg.len; len++)
+		CHECK(len == DMT_HEAD_SIZE || !dmring_send(r, msg.data, len));
+	CHECK(holds(t, "") && info(t).skipped == msg.len);
+	msg.data[4] = DMT_FORMAT + 1;
+	inject(t, &msg);
+	CHECK(dmring_table_sync(t, LONG) == -EPROTONOSUPPORT && strstr(dmring_why(), "newer"));
+	CHECK(!dmring_detach(r));
+	leave(t, NULL);
+}
+
+static int stored_entry(struct dmring_entry *e, void *arg)
+{
+	const char **value = arg;
+
+	if (!*value)
+		return 0;
+	*e = (struct dmring_entry){ S("k"), S(*value), 1, 0 };
+	*value = NULL;
+	return 1;
+}
+
+/* With a state that the keeper on host @other has stored too; this one is host 0 */
+static struct dmring_table *keeper(const char *value, __u64 version, __u32 other, int wait_ms)
+{
+	struct dmring_table_kept kept = {
+		.origin = { .id = 1, .keepers = 1, .keeper = { other } }, .version = version,
+		.next = stored_entry, .arg = &value, .wait_ms = wait_ms,
+	};
+	struct dmring_table *t;
+
+	CHECK(!try_open(&t, CREATE | NOWAIT, &kept));
+	return t;
+}
+
+static void restore(void)
+{
+	struct dmring_table *early = join(CREATE), *a = keeper("new", 1ULL << 52, 2, -1), *b;
+
+	EVENTUALLY(dmring_table_wait(a, 0, SHORT) == -ETIMEDOUT && strstr(dmring_why(), "host 2"));
+	b = keeper("old", 10, 0, 0);
+	CHECK(holds(a, "k=new ") && holds(b, "k=new ") && holds(early, "k=new "));
+	CHECK(put(early, "k", "live") > 1LL << 52);
+	leave(a, b);
+	a = keeper("stored", 3ULL << 51, 0, -1);
+	CHECK(holds(a, "k=live ") && info(a).keepers == 1);
+	leave(a, early);
+}
+
+static void forked(void)
+{
+	struct dmring_table *t = join(CREATE);
+	int status;
+
+	CHECK(lock(t, "k") > 0);
+	if (!fork())
+		_exit(dmring_table_get(t, S("k"), NULL, 0, NULL) != -ENOTCONN ||
+		      dmring_table_close(t));
+	CHECK(wait(&status) > 0 && !status && holds(t, "k=l "));
+	leave(t, NULL);
+}
+
+int main(void)
+{
+	static const struct ktap_test tests[] = {
+		{ "versions and conditional writes", versions },
+		{ "sizes at and over the limits, binary keys", limits },
+		{ "reads, listings, conflicts and diffs agree with a model", against_model },
+		{ "eight that create at once get one table", founders_race },
+		{ "threads commit on one handle", shared_handle },
+		{ "a reader never sees half of a transaction", never_half },
+		{ "a copy made under load is exact", join_under_load },
+		{ "leases end with their handle", leases },
+		{ "and with a member whose departure is not reported", unreported_death },
+		{ "watches see changes, a stale replica and its new copy", watches },
+		{ "the last replica survives becoming stale", last_replica_stale },
+		{ "no empty table is founded beside a stopped replica", stopped_replica },
+		{ "a stopped donor is passed over", stopped_donor },
+		{ "foreign and truncated messages are counted and skipped", foreign_messages },
+		{ "the newest stored state is restored, never over a live table", restore },
+		{ "a child can only close its parent's handle", forked },
+	};
+
+	sem_init(&paused, 0, 0);
+	sem_init(&resume, 0, 0);
+	return ktap_run(tests, ARRAY_SIZE(tests));
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: departures that were not reported
+ *
+ * The kernel drops DMRING_EV_LEFT when many members leave while the ring is full or between two
+ * views, and their leases would stay for ever. A status always goes with its member, so replicas
+ * compare the two now and then. Statuses of other hosts may be late: a session is ended only if it
+ * is missing in two audits, between which a message has gone round the ring.
+ */
+#include "table.h"
+
+#define AUDIT_MS	1000
+#define SLOWEST		10	/* times as long */
+
+static void mark_present(const struct dmt_presence *p, void *state)
+{
+	struct dmt_member *m = dmt_state_member(state, p->session);
+
+	if (m)
+		m->present = true;
+}
+
+/* One auditor is enough, but the oldest members may be the dead ones. */
+static int period_ms(const struct dmt_replica *r)
+{
+	struct dmt_member *m;
+	int place = 1;
+
+	cds_list_for_each_entry(m, &r->state.members, list) {
+		if (m->session == r->session || place == SLOWEST)
+			break;
+		place += !m->suspected;
+	}
+	return place * AUDIT_MS;
+}
+
+static int judge(struct dmring_table *t)
+{
+	struct dmt_replica *r = &t->replica;
+	struct dmt_member *m;
+	bool suspects = false;
+	int ret = 0;
+
+	cds_list_for_each_entry(m, &r->state.members, list) {
+		if (!ret && m->suspected && !m->present)
+			ret = dmt_link_say(&t->link, DMT_GONE, r->session, m->session, NULL);
+		suspects |= !m->present;
+	}
+	if (!ret && suspects)
+		ret = dmt_link_say(&t->link, DMT_TXN, r->session, 0, NULL);
+	r->probing = !ret && suspects;
+	cds_list_for_each_entry(m, &r->state.members, list) {
+		m->suspected = r->probing && !m->present;
+		m->present = false;
+	}
+	return ret;
+}
+
+int dmt_audit(struct dmring_table *t)
+{
+	struct dmt_replica *r = &t->replica;
+	int ret = 0;
+
+	if (now_ns() < r->audit_at)
+		return 0;
+	if (r->audit_at && !r->probing)
+		ret = dmt_link_survey(&t->link, mark_present, &r->state) ?: judge(t);
+	r->audit_at = dmt_deadline(period_ms(r));
+	return ret;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: tables: state transfer. All of it belongs to the table's thread. */
+#ifndef DMRING_TABLE_COPY_H
+#define DMRING_TABLE_COPY_H
+
+#include "table-link.h"
+#include "table-state.h"
+
+/**
+ * struct dmt_donor - the copies that a replica is giving
+ * @copies: in the order of their next turns
+ * @in_flight: pieces that were sent and have not come back
+ */
+struct dmt_donor {
+	struct cds_list_head copies;
+	unsigned int in_flight;
+};
+
+/**
+ * struct dmt_intake - a copy that is being received; begins as zeros
+ * @rest: the beginning of a record
+ * @offset: bytes received
+ */
+struct dmt_intake {
+	struct dmt_buf rest;
+	__u64 offset;
+};
+
+/* Answer @join with @s as it is now. -ENOMEM */
+int dmt_donor_start(struct dmt_donor *d, const struct dmt_state *s, const struct dmt_msg *join);
+/* Give up the copy for @joiner; 0: all */
+void dmt_donor_cancel(struct dmt_donor *d, __u64 joiner);
+/* Send what may be sent now; errors of dmt_link_send() */
+int dmt_donor_send(struct dmt_donor *d, const struct dmt_state *s, struct dmt_link *l,
+		   __u64 session);
+
+/* Add the body of a COPY to @s. 1 complete, 0 not yet; -EBADMSG, -ENOMEM */
+int dmt_intake_add(struct dmt_intake *in, struct dmt_state *s, struct dmt_reader piece);
+
+#endif /* DMRING_TABLE_COPY_H */

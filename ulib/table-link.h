@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: tables: a replica's membership of its ring */
+#ifndef DMRING_TABLE_LINK_H
+#define DMRING_TABLE_LINK_H
+
+#include <pthread.h>
+
+#include "table-wire.h"
+
+/* What the kernel says about a ring */
+struct dmt_ring_info {
+	__u32 node;
+	__u8 scope;
+	__u8 order;
+};
+
+/**
+ * struct dmt_link - invariant after dmt_link_open(), but for @ring
+ * @lock: the sending side of @ring
+ * @ring: replaced by the table's thread under @lock; that thread is its receiving side
+ * @network: it has other hosts, or may have
+ * @tentative: what is delivered here may yet be lost with this host (order total)
+ */
+struct dmt_link {
+	pthread_mutex_t lock;
+	struct dmring *ring;
+	char *name;
+	char *device;
+	__u32 scope;
+	__u32 node;
+	bool network;
+	bool tentative;
+};
+
+/* A member of the ring that has the table open, by its status */
+struct dmt_presence {
+	__u64 session;
+	__u32 node;
+	__u32 member;
+	bool loaded;
+};
+
+/* table-netlink.c: 0, or -errno and a sentence */
+int dmt_ring_info(const char *name, struct dmt_ring_info *info);
+
+/* dmt_link_close() is due after a failure, too. */
+int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_table_opts *o);
+int dmt_link_close(struct dmt_link *l);
+
+/* Any thread. Results of dmring_send(), which never waits */
+int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg);
+/* A message that has only a head, and @join unless that is NULL */
+int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref,
+		 const struct dmt_join *join);
+/* @counter: dmring_sent or dmring_stable */
+__u64 dmt_link_count(struct dmt_link *l, uint64_t (*counter)(struct dmring *r));
+void dmt_link_wake(struct dmt_link *l);
+
+/* The table's thread. Attach, in place of a member that was evicted */
+int dmt_link_attach(struct dmt_link *l);
+int dmt_link_announce(struct dmt_link *l, __u64 session, bool loaded);
+/* Calls @fn for all that have announced themselves; 0 or -errno */
+int dmt_link_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *p, void *arg),
+		    void *arg);
+
+#endif /* DMRING_TABLE_LINK_H */

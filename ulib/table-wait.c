@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: threads that wait for the replica, and what its thread tells them
+ */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "table.h"
+
+#define NAP_MIN_NS	100000
+#define NAP_MAX_NS	20000000
+
+/**
+ * struct dmt_commit - on the stack of the thread that commits; protected by the table's lock
+ * @result: 0 until there is one
+ */
+struct dmt_commit {
+	struct cds_list_head list;
+	pthread_cond_t done;
+	__u64 number;
+	__s64 result;
+};
+
+/* False when the time is up */
+static bool sleep_locked(struct dmring_table *t, pthread_cond_t *cond, __u64 deadline)
+{
+	struct timespec at = { deadline / 1000000000, deadline % 1000000000 };
+
+	if (!deadline)
+		return !pthread_cond_wait(cond, &t->lock);
+	return !pthread_cond_clockwait(cond, &t->lock, CLOCK_MONOTONIC, &at);
+}
+
+/* Exponential backoff, for what no event announces. False when the time is up */
+static bool nap(long *ns, __u64 deadline)
+{
+	struct timespec time = { .tv_nsec = *ns };
+
+	if (!left_ms(deadline))
+		return false;
+	nanosleep(&time, NULL);
+	if (*ns * 2 < NAP_MAX_NS)
+		*ns *= 2;
+	return true;
+}
+
+int dmt_unreadable(struct dmring_table *t)
+{
+	int error = load_acquire(&t->error);
+
+	if (error)
+		return dmring_fail(error, "%s", t->why);
+	return dmring_fail(-ESTALE, "this replica is waiting for a copy of the table");
+}
+
+static bool has_news_locked(const struct dmring_table *t, __u64 version)
+{
+	return t->info.session && t->info.version != version;
+}
+
+int64_t dmt_wait_live(struct dmring_table *t, __u64 version, __u64 deadline, __u64 *session)
+{
+	__s64 ret = -ETIMEDOUT;
+
+	pthread_mutex_lock(&t->lock);
+	while (!t->error && !has_news_locked(t, version) && sleep_locked(t, &t->changed, deadline))
+		;
+	*session = t->info.session;
+	if (has_news_locked(t, version))
+		ret = t->info.version;
+	else if (!*session)
+		ret = dmring_fail(t->error ?: ret, "%s", t->why);
+	pthread_mutex_unlock(&t->lock);
+	return ret;
+}
+
+static bool in_session(struct dmring_table *t, __u64 session)
+{
+	bool same;
+
+	pthread_mutex_lock(&t->lock);
+	same = t->info.session == session;
+	pthread_mutex_unlock(&t->lock);
+	return same;
+}
+
+static bool enlist(struct dmring_table *t, struct dmt_commit *c, __u64 session)
+{
+	pthread_mutex_lock(&t->lock);
+	if (t->info.session == session) {
+		c->number = ++t->last_commit;
+		cds_list_add_tail(&c->list, &t->commits);
+	}
+	pthread_mutex_unlock(&t->lock);
+	return c->number;
+}
+
+/* Waiting for room inside the ring would hold its sending side, which the table's thread needs. */
+static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 session,
+		   __u64 deadline)
+{
+	long ns = NAP_MIN_NS;
+	int ret;
+
+	while ((ret = dmt_link_send(&t->link, msg)) == -EAGAIN) {
+		if (!nap(&ns, deadline))
+			return dmring_fail(-ETIMEDOUT, "not sent: the ring had no room in time");
+		if (!in_session(t, session))
+			return -ESTALE;
+	}
+	/* An eviction may have come after the message was taken; the end of the session tells. */
+	return ret == -ENOTCONN ? 0 : ret;
+}
+
+static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 session,
+			  __u64 deadline)
+{
+	struct dmt_commit c = { .done = PTHREAD_COND_INITIALIZER };
+	int ret;
+
+	if (!enlist(t, &c, session))
+		return -ESTALE;
+	dmt_write_head(msg, DMT_TXN, session, c.number);
+	ret = send_by(t, msg, session, deadline);
+	pthread_mutex_lock(&t->lock);
+	while (!ret && !c.result && sleep_locked(t, &c.done, deadline))
+		;
+	cds_list_del(&c.list);
+	pthread_mutex_unlock(&t->lock);
+	pthread_cond_destroy(&c.done);
+	return ret ?: c.result ?: -EINPROGRESS;
+}
+
+static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
+{
+	__u64 sent = dmt_link_count(&t->link, dmring_sent);
+	long ns = NAP_MIN_NS;
+
+	while (dmt_link_count(&t->link, dmring_stable) < sent) {
+		if (!in_session(t, session) || !nap(&ns, deadline))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * With order total the others may not know the order of what was delivered here. It leaves with
+ * the next message at the latest, so they do when the one after that is stable. But rejoining also
+ * counts all messages as stable: a last round trip shows that the session has lasted.
+ */
+static bool confirm(struct dmring_table *t, __u64 session, __u64 deadline)
+{
+	struct dmt_buf empty = { 0 };
+	bool certain = round_trip(t, &empty, session, deadline) > 0;
+	int i;
+
+	for (i = 0; i < 2 && certain; i++)
+		certain = wait_stable(t, session, deadline) &&
+			  round_trip(t, &empty, session, deadline) > 0;
+	dmt_buf_free(&empty);
+	return certain;
+}
+
+int64_t dmt_submit(struct dmring_table *t, struct dmt_buf *msg, __u64 session, __u64 deadline)
+{
+	__s64 ret = round_trip(t, msg, session, deadline);
+
+	if (t->link.tentative && (ret > 0 || ret == -EAGAIN) && !confirm(t, session, deadline))
+		ret = -EINPROGRESS;
+	if (ret == -EINPROGRESS)
+		dmring_fail(ret, "the outcome is unknown: %s", in_session(t, session) ?
+			    "the ring has not answered in time" :
+			    "this replica has lost its place in the ring");
+	return ret;
+}
+
+/* ---- the table's thread ---- */
+
+static void finish_locked(struct dmt_commit *c, int64_t result)
+{
+	c->result = result;
+	cds_list_del_init(&c->list);
+	pthread_cond_signal(&c->done);
+}
+
+void dmt_tell_outcome(struct dmring_table *t, __u64 number, int64_t result)
+{
+	struct dmt_commit *c;
+
+	pthread_mutex_lock(&t->lock);
+	cds_list_for_each_entry(c, &t->commits, list) {
+		if (c->number == number) {
+			finish_locked(c, result);
+			break;
+		}
+	}
+	pthread_mutex_unlock(&t->lock);
+}
+
+void dmt_tell_live(struct dmring_table *t)
+{
+	const struct dmt_state *s = &t->replica.state;
+	bool news;
+
+	pthread_mutex_lock(&t->lock);
+	news = !t->info.session || t->info.version != s->image.version;
+	t->info.copies += !t->info.session;
+	t->info.session = t->replica.session;
+	t->info.version = s->image.version;
+	t->info.entries = dmt_tree_count(s->image.root);
+	t->info.replicas = s->serving;
+	t->info.keepers = s->image.origin->is.keepers;
+	pthread_mutex_unlock(&t->lock);
+	if (news)
+		pthread_cond_broadcast(&t->changed);
+}
+
+void dmt_tell_stale(struct dmring_table *t, int error)
+{
+	struct dmt_commit *c, *next;
+
+	pthread_mutex_lock(&t->lock);
+	t->info.session = 0;
+	store_release(&t->error, error);
+	cds_list_for_each_entry_safe(c, next, &t->commits, list)
+		finish_locked(c, -EINPROGRESS);
+	pthread_mutex_unlock(&t->lock);
+	pthread_cond_broadcast(&t->changed);
+}
+
+void dmt_tell_skipped(struct dmring_table *t)
+{
+	pthread_mutex_lock(&t->lock);
+	t->info.skipped++;
+	pthread_mutex_unlock(&t->lock);
+}
+
+void dmt_tell_why(struct dmring_table *t, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	pthread_mutex_lock(&t->lock);
+	vsnprintf(t->why, sizeof(t->why), fmt, args);
+	pthread_mutex_unlock(&t->lock);
+	va_end(args);
+}
