@@ -62,22 +62,12 @@ static size_t put_table(const struct hosts *h, u8 *buf)
 	return HEAD + ENTRY * n;
 }
 
-void join_greet(struct led *l)
+void join_greet(struct led *l, const struct host *host)
 {
 	u8 buf[HEAD + ENTRY * DMRING_HOSTS_MAX];
-	size_t len = 0;
-	u16 i;
 
-	for (i = 0; i < l->hosts.count && l->open; i++) {
-		struct host *host = &l->hosts.of[i];
-
-		if (host->greeted == host->contact.session)
-			continue;
-		host->greeted = host->contact.session;
-		if (!len)
-			len = put_table(&l->hosts, buf);
-		talk_send(&l->talk, &host->contact, buf, len);
-	}
+	if (l->open)
+		talk_send(&l->talk, &host->contact, buf, put_table(&l->hosts, buf));
 }
 
 static void take_entry(struct led *l, const u8 *at)
@@ -97,6 +87,8 @@ static void take_entry(struct led *l, const u8 *at)
 	else
 		addr_set_v6(&host->contact.at, v6, 0);
 	addr_set_port(&host->contact.at, htons(dmring_get16(at + 4)));
+	coordinator_greet(l->c, node);
+	l->due = 0;
 }
 
 static void take_table(struct led *l, const u8 *buf, size_t len)
@@ -105,7 +97,6 @@ static void take_table(struct led *l, const u8 *buf, size_t len)
 
 	for (i = 0; i < n && HEAD + ENTRY * (i + 1U) <= len; i++)
 		take_entry(l, buf + HEAD + ENTRY * i);
-	coordinator_speak(l->c);
 }
 
 /*

@@ -13,8 +13,8 @@
 /* An id for a host that the file does not name: nobody has it, most likely. */
 u32 join_node(void);
 
-/* Tell those who have begun to be heard where the others are. */
-void join_greet(struct led *l);
+/* Tell a host that has begun to be heard where the others are. */
+void join_greet(struct led *l, const struct host *host);
 
 /* Tell a host that its node id is another one's. */
 void join_refuse(void *ring, const struct contact *c);

@@ -156,12 +156,13 @@ static int move(struct led *l, const struct addr *at, char *why)
 	char unheard[WHY_SIZE];
 	int err = talk_move(&l->talk, at, why);
 
-	if (!err)
+	if (!err) {
 		l->at = *at;
-	else if (talk_move(&l->talk, &l->at, unheard))
+		/* announcements go by the address, so they begin anew */
+		announce_stop(&l->announce);
+	} else if (talk_move(&l->talk, &l->at, unheard)) {
 		return err;
-	/* it goes by that address, and begins anew */
-	announce_stop(&l->announce);
+	}
 	return loop_watch(l->house->loop, l->talk.fd, &l->watch) ?: err;
 }
 
@@ -175,10 +176,11 @@ int led_change(struct led *l, const struct fleet_ring *said, char *why)
 	remove_hosts(l);
 	meet(l);
 	l->secure->stale = true;
-	for (i = 0; i < l->hosts.count; i++)
+	for (i = 0; i < l->hosts.count; i++) {
 		l->hosts.of[i].strange = false;
-	/* in another key, maybe: the tunnel goes by that */
-	coordinator_speak(l->c);
+		/* in another key, maybe: the tunnel goes by that */
+		coordinator_greet(l->c, l->hosts.of[i].contact.node);
+	}
 	l->c->cfg.parts = said->parts;
 	l->due = 0;
 	if (!addr_same(&l->at, &said->self.at))

@@ -137,11 +137,13 @@ const struct coordinator_ops led_ops = {
 
 static void hear(struct led *l, const struct message *m)
 {
+	u64 due = 0;
+
 	if (m->kind == MESSAGE_ASK)
 		coordinator_asked(l->c, m->from, &m->ask, loop_now());
-	else if (!coordinator_heard(l->c, &m->report, m->answer, loop_now()))
-		return;
-	l->due = 0;
+	else
+		due = coordinator_heard(l->c, &m->report, m->answer, loop_now());
+	l->due = min(l->due, due);
 }
 
 static struct contact *find(void *ring, __u32 node)
@@ -178,6 +180,21 @@ static struct contact *meet_host(void *ring, __u32 node)
 
 const struct talk_hosts led_others = { find, meet_host, join_refuse };
 
+/* Hosts that have begun to be heard could not take what they were told before. */
+static void greet(struct led *l)
+{
+	struct host *host;
+
+	for (host = l->hosts.of; host < l->hosts.of + l->hosts.count; host++) {
+		if (host->greeted == host->contact.session)
+			continue;
+		host->greeted = host->contact.session;
+		join_greet(l, host);
+		coordinator_greet(l->c, host->contact.node);
+	}
+	l->due = 0;
+}
+
 void led_read(void *ring)
 {
 	struct message m;
@@ -197,12 +214,8 @@ void led_read(void *ring)
 	}
 	if (l->talk.foreign != foreign)
 		see_stranger(l);
-	if (l->talk.met == met)
-		return;
-	join_greet(l);
-	/* once more, now that it is heard */
-	coordinator_speak(l->c);
-	l->due = 0;
+	if (l->talk.met != met)
+		greet(l);
 }
 
 /*
@@ -255,7 +268,7 @@ static void tell_hosts(struct led *l)
 
 bool led_has(const struct led *l, u32 node)
 {
-	return dmring_view_index(&l->c->votes.k.view, node) != DMRING_VIEW_NONE;
+	return votes_has(&l->c->votes, node);
 }
 
 static bool is_given_up(const struct coordinator *c, u32 node)
@@ -296,6 +309,12 @@ void led_drop_hosts(struct led *l)
 static bool is_blind(const struct led *l)
 {
 	return l->announce.mute && !l->hosts.count && !l->c->votes.m.birth;
+}
+
+void led_stir(struct led *l)
+{
+	coordinator_stir(l->c);
+	l->due = 0;
 }
 
 void led_run(struct led *l)

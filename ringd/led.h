@@ -77,6 +77,9 @@ extern const struct talk_hosts led_others;
 /* Datagrams have come; of a struct watch */
 void led_read(void *ring);
 
+/* The kernel has news of it */
+void led_stir(struct led *l);
+
 /* What is due */
 void led_run(struct led *l);
 

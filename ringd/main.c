@@ -63,7 +63,7 @@ static void take_event(const char *ring, void *arg)
 
 	for (e = d->file.first; e; e = e->next)
 		if (e->led && (!ring || !strcmp(e->name, ring)))
-			e->led->due = 0;
+			led_stir(e->led);
 }
 
 static void kernel_ready(void *arg)

@@ -16,7 +16,7 @@
 #define HEAD_LEAST	48	/* at least */
 #define ALL		0	/* instead of a node id */
 #define SEALED_MAX	(HEAD + TALK_MAX + KEY_SEAL_SIZE)
-#define ROOM		1048576	/* bytes in the socket: all hosts may speak at once */
+#define ROOM		4194304	/* bytes in the socket, each way */
 
 static __u64 random_number(void)
 {
@@ -36,15 +36,30 @@ int talk_open(struct talk *t, const struct addr *at, char *why)
 	return talk_move(t, at, why);
 }
 
+/*
+ * All hosts may speak at once. And a datagram to a dead host of the local network waits seconds for
+ * its hardware address, at the socket's expense: with the usual room none gets out to the living.
+ */
+static void make_room(int fd)
+{
+	int room = ROOM;
+
+	/* root of a user namespace gets no more than net.core.rmem_max and wmem_max */
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room)))
+		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room));
+	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &room, sizeof(room)))
+		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof(room));
+}
+
 int talk_move(struct talk *t, const struct addr *at, char *why)
 {
-	int room = ROOM, err = 0;
+	int err = 0;
 
 	talk_close(t);
 	t->fd = socket(at->any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (t->fd < 0)
 		return why_say(why, -errno, "cannot open a socket: %s", strerror(errno));
-	setsockopt(t->fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room));
+	make_room(t->fd);
 	if (bind(t->fd, &at->any, at->len)) {
 		err = why_say(why, -errno, "cannot use UDP port %u: %s%s", ntohs(addr_port(at)),
 			      strerror(errno),

@@ -2,11 +2,13 @@
 /* Time, messages, and the three steps to another view */
 #include "reach.h"
 #include "rules.h"
+#include "speak.h"
 #include "tell.h"
 
 #define MS		DMRING_NS_PER_MS
 #define STEP_TIME	(500 * MS)	/* for which a leader waits for an answer */
 #define ASK_AGAIN	(15 * MS)
+#define LOOK_AGAIN	(500 * MS)	/* at a kernel that has no news */
 #define TURN		(80 * MS)	/* after which the next in line may lead */
 #define SETTLE		(40 * MS)	/* who joins mostly does not come alone, */
 #define GUEST		(500 * MS)	/* and leaves it to those who are there */
@@ -43,9 +45,11 @@ int coordinator_meet(struct coordinator *c, u32 node)
 	memset(&c->known[i], 0, sizeof(*c->known));
 	c->known[i].node = node;
 	c->self += c->count && i <= c->self;
+	/* a change that is under way goes on without it */
+	memmove(&c->plan.part[i + 1], &c->plan.part[i], c->count - i);
+	c->plan.part[i] = PART_NONE;
+	c->plan.leads += c->count && i <= c->plan.leads;
 	c->count++;
-	/* places have changed: what was begun by place is begun anew */
-	c->step = ASK_NOTHING;
 	return i;
 }
 
@@ -67,9 +71,17 @@ int coordinator_init(struct coordinator *c, u16 most, const struct coordinator_c
 	return 0;
 }
 
-void coordinator_speak(struct coordinator *c)
+void coordinator_stir(struct coordinator *c)
 {
-	c->said = false;
+	c->look_at = 0;
+}
+
+void coordinator_greet(struct coordinator *c, u32 node)
+{
+	u16 i = coordinator_place(c, node);
+
+	if (i < c->count)
+		c->known[i].told = 0;
 }
 
 void coordinator_leave(struct coordinator *c, bool leaves)
@@ -92,11 +104,11 @@ int coordinator_remove(struct coordinator *c, u32 node)
  * Reports
  */
 
-/* What others are told at once when it changes */
+/* What is news to others when it changes */
 struct gist {
 	bool closed, leaves;
 	u8 phase;
-	u32 view, attempt, agreed, agreed_attempt;
+	u32 view, attempt, agreed, agreed_attempt, down[2];
 };
 
 static struct gist gist_of(const struct report *r)
@@ -112,6 +124,7 @@ static struct gist gist_of(const struct report *r)
 	g.attempt = r->attempt;
 	g.agreed = r->accepted.number;
 	g.agreed_attempt = r->accepted.attempt;
+	memcpy(g.down, r->down, sizeof(g.down));
 	return g;
 }
 
@@ -132,19 +145,33 @@ static void update(struct coordinator *c)
 	see_view(c, r);
 	votes_report(&c->votes, r);
 	r->leaves = c->leaves;
-	reach_look(c);
 	is = gist_of(r);
 	if (reach_misses(c, r) || memcmp(&was, &is, sizeof(is)))
-		c->said = false;
+		speak_news(c);
 }
 
-/* The same, after a look at the kernel; false if that cannot tell. */
+/* The kernel does not say when it has all that it is filled with. */
+static bool is_filling(const struct coordinator *c)
+{
+	return c->votes.k.phase == DMRING_PHASE_FILL && !c->votes.k.complete;
+}
+
+/* A step of this host; one that succeeds has looked at the kernel. */
+static void take_step(struct coordinator *c, u32 from, const struct ask *a)
+{
+	c->look_at = votes_ask(&c->votes, from, a) ? 0 : c->now + LOOK_AGAIN;
+}
+
+/* Update, after a look at the kernel if that may have changed; false if it cannot tell. */
 static bool look(struct coordinator *c)
 {
-	if (votes_look(&c->votes))
-		return false;
-	update(c);
-	return true;
+	if (c->now >= c->look_at || !c->sees || is_filling(c)) {
+		c->sees = !votes_look(&c->votes);
+		c->look_at = c->now + LOOK_AGAIN;
+	}
+	if (c->sees)
+		update(c);
+	return c->sees;
 }
 
 /* Is it less than the host has said before? Then its disk is an older one, as from a backup. */
@@ -177,70 +204,49 @@ static void see_past(struct coordinator *c, struct known *k)
 }
 
 /* Would this host do something else now than before it? */
-static bool is_news(const struct coordinator *c, const struct known *k, const struct report *r)
+static bool is_news(const struct coordinator *c, u16 i, const struct report *r)
 {
+	const struct known *k = &c->known[i];
 	struct gist was = gist_of(&k->r), is = gist_of(r);
 
-	return !k->heard || k->heard < c->uneasy || k->missed ||
-	       memcmp(&was, &is, sizeof(is)) || memcmp(k->r.down, r->down, sizeof(r->down)) ||
+	return reach_of(c, i) != REACH_HERE || memcmp(&was, &is, sizeof(is)) ||
 	       k->r.misses != r->misses || memcmp(k->r.miss, r->miss, r->misses * sizeof(*r->miss));
 }
 
-bool coordinator_heard(struct coordinator *c, const struct report *r, bool answer, u64 now)
+/* Nobody waits for a host that does not lead, so it can collect the news of many. */
+static u64 leisure(const struct coordinator *c)
+{
+	return c->step != ASK_NOTHING || c->plan.leads == c->self ? 0 : c->round / 4;
+}
+
+u64 coordinator_heard(struct coordinator *c, const struct report *r, bool answer, u64 now)
 {
 	int i = coordinator_meet(c, r->node);
-	bool news;
 
 	c->now = now;
 	if (i < 0 || i == c->self)
-		return false;
-	news = is_news(c, &c->known[i], r);
+		return c->due;
+	if (is_news(c, i, r))
+		c->due = min(c->due, now + leisure(c));
+	if (c->known[i].missed)
+		c->healed = now;
 	c->known[i].r = *r;
 	see_past(c, &c->known[i]);
 	c->known[i].heard = now;
 	c->known[i].missed = false;
 	c->known[i].gone = false;
-	if (answer && look(c))
-		c->ops->report(c->host, r->node, own(c), false);
-	return news;
+	if (answer)
+		speak_answer(c, r->node);
+	return c->due;
 }
 
 void coordinator_asked(struct coordinator *c, u32 from, const struct ask *a, u64 now)
 {
 	c->now = now;
 	c->asked_at = now;
-	votes_ask(&c->votes, from, a);
-	if (look(c))
-		c->ops->report(c->host, from, own(c), false);
-}
-
-/* On the way to another view it is the leader who has to know how far this host is. */
-static void speak_to_leader(struct coordinator *c)
-{
-	u32 leader = c->votes.leader;
-
-	if (leader != own(c)->node)
-		c->ops->report(c->host, leader, own(c), false);
-	c->said = true;
-}
-
-static void speak(struct coordinator *c)
-{
-	u64 beat = reach_beat(c);
-	u16 i;
-
-	if (c->said && c->now < c->beat_at)
-		return;
-	if (c->now < c->beat_at && own(c)->phase != DMRING_PHASE_RUN && c->votes.leader) {
-		speak_to_leader(c);
-		return;
-	}
-	for (i = 0; i < c->count; i++)
-		if (i != c->self)
-			c->ops->report(c->host, c->known[i].node, own(c),
-				       c->uneasy && c->known[i].heard + beat <= c->now);
-	c->said = true;
-	c->beat_at = c->now + beat;
+	take_step(c, from, a);
+	look(c);
+	speak_answer(c, from);
 }
 
 /*
@@ -277,26 +283,30 @@ static void ask_one(struct coordinator *c, u16 i)
 	c->ask.base = view_mark(c->plan.what == PLAN_FINISH ? &c->known[i].r.view : &c->plan.base);
 	c->ask.joins = c->plan.part[i] == PART_JOINS || !c->known[i].r.live;
 	if (i == c->self)
-		votes_ask(&c->votes, c->known[i].node, &c->ask);
+		take_step(c, c->known[i].node, &c->ask);
 	else
 		c->ops->ask(c->host, c->known[i].node, &c->ask);
 }
 
 static void ask_all(struct coordinator *c)
 {
-	u16 i;
+	u16 n, i;
 
-	for (i = 0; i < c->count; i++)
+	/* this host last: the others need not wait for its disk */
+	for (n = 1; n <= c->count; n++) {
+		i = (c->self + n) % c->count;
 		if (c->plan.part[i] && !is_done(c, i))
 			ask_one(c, i);
-	c->again = c->now + ASK_AGAIN;
+	}
+	/* hosts that are slow do not get faster by being asked */
+	c->again = c->now + max(ASK_AGAIN, c->round / 4) + (c->now - c->step_at) / 4;
 }
 
 static void begin_step(struct coordinator *c, u8 step)
 {
 	c->step = step;
 	c->ask.step = step;
-	c->until = c->now + max(STEP_TIME, 4 * c->cfg.dead);
+	c->step_at = c->now;
 	ask_all(c);
 }
 
@@ -338,20 +348,26 @@ static bool all_done(const struct coordinator *c)
 	return true;
 }
 
-/* Somebody has gone, or has promised more to another. */
+/* Has that host promised more to another leader, or been led to the view by one? */
+static bool is_taken(const struct coordinator *c, const struct report *r)
+{
+	if (r->birth == c->ask.birth && r->view.number >= c->ask.rec.number)
+		return true;
+	return r->number == c->ask.rec.number &&
+	       (r->attempt > c->attempt ||
+		(r->attempt == c->attempt && r->leader != c->known[c->self].node));
+}
+
+/* Somebody has gone, or is going to refuse. */
 static bool is_hopeless(const struct coordinator *c)
 {
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
-		const struct report *r = &c->known[i].r;
-
 		if (!c->plan.part[i] || is_done(c, i))
 			continue;
-		if (reach_of(c, i) == REACH_MISSING ||
-		    (c->step != ASK_INSTALL && r->number == c->ask.rec.number &&
-		     (r->attempt > c->attempt ||
-		      (r->attempt == c->attempt && r->leader != c->known[c->self].node))))
+		if (reach_of(c, i) == REACH_MISSING || is_taken(c, &c->known[i].r) ||
+		    (c->step == ASK_PREPARE && rules_misjudged(c, &c->plan, i)))
 			return true;
 	}
 	return false;
@@ -367,10 +383,15 @@ static void give_up(struct coordinator *c)
 	stop(c, c->step == ASK_INSTALL);
 }
 
+static bool is_overdue(const struct coordinator *c)
+{
+	return c->now - c->step_at > max(STEP_TIME, 4 * c->cfg.dead) + 2 * c->round;
+}
+
 static void drive(struct coordinator *c)
 {
 	if (!all_done(c)) {
-		if (c->now > c->until || is_hopeless(c))
+		if (is_overdue(c) || is_hopeless(c))
 			give_up(c);
 		else if (c->now >= c->again)
 			ask_all(c);
@@ -420,12 +441,13 @@ static bool is_early(const struct coordinator *c)
 
 static bool may_lead(const struct coordinator *c)
 {
-	u64 wait = turn(c) * max(max(TURN, c->cfg.dead / 2), 3 * reach_round(c));
+	u64 wait = turn(c) * (max(TURN, c->cfg.dead / 2) + 2 * c->round + 2 * c->lag);
 
 	if (c->plan.what < PLAN_CHANGE || !c->plan.part[c->self] || c->now < c->try_at)
 		return false;
+	/* a new host needs a round to meet all others */
 	if (is_patient(c))
-		wait += SETTLE;
+		wait += SETTLE + c->round;
 	if (is_early(c))
 		wait += c->cfg.form;
 	if (c->plan.part[c->plan.leads] == PART_STAYS && c->plan.part[c->self] != PART_STAYS)
@@ -471,39 +493,59 @@ static void see_time(struct coordinator *c, u64 now)
 	c->lag -= c->lag / 16;
 	if (c->due && now > c->due)
 		c->lag = max(c->lag, now - c->due);
-	if (is_well(c)) {
-		c->uneasy = 0;
-	} else if (!c->uneasy) {
-		c->uneasy = now;
-		c->said = false;
+}
+
+static void worry(struct coordinator *c)
+{
+	if (!c->uneasy && !is_well(c)) {
+		c->uneasy = c->now;
+		speak_news(c);
 	}
 }
 
-/* The kernel does not say when it has all that it is filled with. */
-static u64 due(const struct coordinator *c)
+/* By the new plan, and only when hosts that may want to join have had time to say so again */
+static void calm_down(struct coordinator *c)
 {
-	u64 at = c->beat_at;
+	u16 i;
 
-	if (c->votes.k.phase == DMRING_PHASE_FILL)
-		at = min(at, c->now + 5 * MS);
-	else if (c->uneasy)
-		at = min(at, c->now + reach_beat(c) / 2);
-	return c->step == ASK_NOTHING ? at : min(at, c->again);
+	if (!c->uneasy || !is_well(c))
+		return;
+	for (i = 0; i < c->count; i++)
+		if (reach_of(c, i) == REACH_UNSURE && !votes_has(&c->votes, c->known[i].node))
+			return;
+	c->uneasy = 0;
+}
+
+/* @at: when the next report is */
+static u64 due(struct coordinator *c, u64 at)
+{
+	if (is_filling(c))
+		at = min(at, c->now + max(5 * MS, c->round / 8));
+	if (c->uneasy && (c->need_at || reach_doubts(c)))
+		at = min(at, c->now + reach_beat(c, c->self) / 2);
+	if (!c->uneasy && !is_well(c))
+		return c->now;
+	if (c->step == ASK_NOTHING)
+		return at;
+	return all_done(c) ? c->now : min(at, c->again);
 }
 
 u64 coordinator_run(struct coordinator *c, u64 now)
 {
-	c->now = now;
-	if (!look(c))
-		return now + 100 * MS;
 	see_time(c, now);
+	if (!look(c)) {
+		c->due = now + 100 * MS;
+		return c->due;
+	}
+	worry(c);
+	reach_look(c);
 	lead(c);
+	calm_down(c);
 	/* who leads has asked its own kernel, too */
 	if (c->step != ASK_NOTHING)
 		look(c);
 	else
 		update(c);
-	speak(c);
-	c->due = due(c);
+	c->due = due(c, speak_run(c));
 	return c->due;
 }

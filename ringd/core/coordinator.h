@@ -9,6 +9,7 @@
  *
  *	coordinator	time, messages, the three steps
  *	rules		which view comes next, and what may not be forgotten of attempts before
+ *	speak		who gets this host's report, and when
  *	reach		who hears whom, and who comes and goes too often
  *	votes		what this host has promised
  *
@@ -55,6 +56,10 @@ struct coordinator_ops {
 /**
  * struct known - another host, or this one
  * @node: its id
+ * @met: since when it is known (ns)
+ * @told: when it was last sent this host's report, 0 for never
+ * @behind: that report has changed since
+ * @doubted: since when a neighbour's kernel has had no link to it, else 0
  * @heard: when its last report came (ns), 0 for never
  * @gone: it will not come back: it is not waited for
  * @missed: it has been silent for too long
@@ -66,6 +71,10 @@ struct coordinator_ops {
  */
 struct known {
 	u32 node;
+	u64 met;
+	u64 told;
+	bool behind;
+	u64 doubted;
 	u64 heard;
 	bool gone;
 	bool missed;
@@ -115,14 +124,16 @@ struct plan {
  * @due: when it is to run again
  * @lag: how much too late it has been lately (ns): others may be, too
  * @entered: when this host went over to its view
- * @beat_at: when all are to hear of this host again
+ * @healed: when a host that was missed was last heard again: more may be within reach now
+ * @look_at: until then the kernel is asked only if it has news
+ * @round: the time that all who are there are given to speak to all (ns)
  * @asked_at: when another one led last
- * @said: all have been sent this host's report as it is
+ * @sees: kernel and disk worked at the last look, so this host's report is true
  * @leaves: it is to leave
  * @need_at: since when the view is to be changed, 0 if it is not
  * @step: enum ask_step; what this host has asked for, while it leads
  * @ask: the same
- * @until: it gives up then
+ * @step_at: since when
  * @again: when it asks those who have not answered
  * @try_at: not before then
  * @tries: without success,
@@ -139,14 +150,16 @@ struct coordinator {
 	u64 due;
 	u64 lag;
 	u64 entered;
-	u64 beat_at;
+	u64 healed;
+	u64 look_at;
+	u64 round;
 	u64 asked_at;
-	bool said;
+	bool sees;
 	bool leaves;
 	u64 need_at;
 	u8 step;
 	struct ask ask;
-	u64 until;
+	u64 step_at;
 	u64 again;
 	u64 try_at;
 	u32 tries;
@@ -177,20 +190,20 @@ int coordinator_meet(struct coordinator *c, u32 node);
 /* The place of that host in the table, or @c->count */
 u16 coordinator_place(const struct coordinator *c, u32 node);
 
-/* Another host can hear us from now on: tell it how we are, soon. */
-void coordinator_speak(struct coordinator *c);
+/* The kernel has news of the ring; coordinator_run() is due at once. */
+void coordinator_stir(struct coordinator *c);
+
+/* That host may have lost all that it was told: the next run tells it again. */
+void coordinator_greet(struct coordinator *c, u32 node);
 
 /*
- * A report has come; @answer: the other one wants to hear of us. True if it is news: then
- * coordinator_run() is due at once, as it is after each request.
+ * A report has come; @answer: the other one wants to hear of us. Returns when coordinator_run() is
+ * due now (ns). After a request it is due at once.
  */
-bool coordinator_heard(struct coordinator *c, const struct report *r, bool answer, u64 now);
+u64 coordinator_heard(struct coordinator *c, const struct report *r, bool answer, u64 now);
 void coordinator_asked(struct coordinator *c, u32 from, const struct ask *a, u64 now);
 
-/*
- * See what is to be done; when it is due, when the kernel has news of the ring, and as said above.
- * Returns when to call again at the latest (ns).
- */
+/* See what is to be done. Returns when to call again at the latest (ns). */
 u64 coordinator_run(struct coordinator *c, u64 now);
 
 /* This host is to leave the ring, or not any more. */

@@ -10,24 +10,27 @@ struct walk {
 	bool bad;
 };
 
-static u64 number(struct walk *w, u64 value, u32 bytes)
+static inline u64 number(struct walk *w, u64 value, u32 bytes)
 {
-	u32 i;
+	u8 word[8] = { 0 };
 
 	if (w->bad || w->end - w->at < (ptrdiff_t)bytes) {
 		w->bad = true;
 		return 0;
 	}
-	for (i = 0; i < bytes && !w->reads; i++)
-		w->at[i] = value >> 8 * i;
-	for (i = 0, value = 0; i < bytes; i++)
-		value |= (u64)w->at[i] << 8 * i;
+	if (w->reads) {
+		memcpy(word, w->at, bytes);
+		value = dmring_get64(word);
+	} else {
+		dmring_put64(word, value);
+		memcpy(w->at, word, bytes);
+	}
 	w->at += bytes;
 	return value;
 }
 
 /* A member of any integer type, in so many bytes */
-static void member(struct walk *w, void *x, size_t size, u32 bytes)
+static inline void member(struct walk *w, void *x, size_t size, u32 bytes)
 {
 	u64 value = 0;
 

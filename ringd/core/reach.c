@@ -14,36 +14,35 @@
 #define LINK_TIME	(1200 * MS)
 #define LINK_LIMIT	(7000 * MS)	/* WireGuard tries again after 5 s */
 
-static bool is_any_missed(const struct coordinator *c)
+/* All speak to all, so each does it less often in a large ring. */
+static u64 beat_at_rest(const struct coordinator *c)
 {
-	u16 i;
-
-	for (i = 0; i < c->count; i++)
-		if (c->known[i].missed)
-			return true;
-	return false;
+	return max(1000 * MS, 100 * MS * c->count);
 }
 
-u64 reach_round(const struct coordinator *c)
+/*
+ * What has not become well for long will not in a moment, and haste only adds to the load of a
+ * machine that is late already. Nobody's messages wait for a host that is in no view.
+ */
+static u64 beat_in_need(const struct coordinator *c, u64 least)
 {
-	u64 n = 0;
-	u16 i;
-
-	for (i = 0; i < c->count; i++)
-		n += !c->known[i].missed;
-	return n * n * MS / 2;
+	least = max(least, votes_live(&c->votes) ? 20 * MS : 100 * MS);
+	return min(least + 2 * c->lag + (c->now - c->uneasy) / 16, beat_at_rest(c));
 }
 
-u64 reach_beat(const struct coordinator *c)
+/* The leader cannot go on before it knows what has become of this host. */
+static bool is_awaited(const struct coordinator *c, u16 i)
 {
-	u64 n = c->count, rest = max(1000 * MS, 50 * MS * n);	/* all speak to all */
+	return c->plan.leads == c->self && !c->known[i].missed &&
+	       (i == c->self || c->known[i].doubted || reach_of(c, i) == REACH_UNSURE);
+}
 
+u64 reach_beat(const struct coordinator *c, u16 i)
+{
+	if (c->uneasy)
+		return beat_in_need(c, is_awaited(c, i) ? 2 * MS * c->count : c->round);
 	/* who comes back is to be heard soon */
-	if (!c->uneasy)
-		return is_any_missed(c) ? rest / 2 : rest;
-	/* who leads has to know it first; what has not become well for long will not in a moment */
-	return min(max(20 * MS, c->plan.leads == c->self ? 2 * MS * n : reach_round(c)) +
-		   (c->now - c->uneasy) / 50, rest);
+	return beat_at_rest(c) / (votes_has(&c->votes, c->known[i].node) ? 1 : 2);
 }
 
 enum reach reach_of(const struct coordinator *c, u16 i)
@@ -54,15 +53,22 @@ enum reach reach_of(const struct coordinator *c, u16 i)
 		return REACH_HERE;
 	if (k->missed)
 		return REACH_MISSING;
+	/* most likely it has gone over to this view, too, and is about to say so */
+	if (k->heard < c->entered && k->r.view.number < c->votes.m.view.number)
+		return REACH_UNSURE;
 	return k->heard && k->heard >= c->uneasy ? REACH_HERE : REACH_UNSURE;
 }
 
-/* Its links are news: it is there, in the same view, and has not lost both of its neighbours. */
+/*
+ * Its links are news: it is there, in the same view, is not making new ones for a change, and has
+ * not lost both of its neighbours.
+ */
 static bool is_witness(const struct coordinator *c, u16 i)
 {
 	const struct report *r = &c->known[i].r;
 
 	return reach_of(c, i) == REACH_HERE && same_hosts(&r->view, &c->votes.m.view) &&
+	       r->phase != DMRING_PHASE_FILL &&
 	       (!r->down[0] || !r->down[1] || r->down[0] == r->down[1]);
 }
 
@@ -89,43 +95,76 @@ static bool is_in_ring(const struct coordinator *c, u32 node)
 {
 	const struct kernel_view *k = &c->votes.k;
 
-	return k->closed && k->phase == DMRING_PHASE_RUN &&
-	       dmring_view_index(&k->view, node) != DMRING_VIEW_NONE;
+	return k->closed && k->phase == DMRING_PHASE_RUN && votes_has(&c->votes, node);
 }
 
-/* How long a host may be silent */
-static u64 patience(const struct coordinator *c, u32 node, u64 beat)
+/* How long it has said nothing, although it had a reason to */
+static u64 silence(const struct coordinator *c, const struct known *k)
+{
+	return c->now - max(max(k->heard, k->met), c->uneasy);
+}
+
+/* How long a host may be silent of which nothing else is known */
+static u64 patience(const struct coordinator *c, u32 node)
 {
 	if (!c->uneasy || is_in_ring(c, node))
-		return 5000 * MS;
-	switch (links_lost(c, node)) {
-	case 2:
-		return max(2 * beat, c->cfg.dead / 10);
-	case 1:
-		return max(beat + beat / 2, c->cfg.dead / 4);
-	}
-	return max(max(300 * MS, 2 * c->cfg.dead), 3 * beat);
+		return 5 * beat_at_rest(c);
+	return max(max(300 * MS, 2 * c->cfg.dead), 3 * beat_in_need(c, c->round));
 }
 
-static bool is_silent(const struct coordinator *c, const struct known *k, u64 beat)
+/* The same for the host at place @i, to which @lost links are down */
+static u64 grace(const struct coordinator *c, u16 i, u32 lost)
 {
-	return c->now - max(k->heard, c->uneasy) > patience(c, k->node, beat) + 2 * c->lag;
+	u64 beat = reach_beat(c, i);
+
+	if (lost == 1)
+		return max(beat + beat / 2, c->cfg.dead / 4);
+	/* links also break at once, with a host that is well */
+	if (c->now - c->known[i].heard < c->cfg.dead)
+		return max(2 * beat, c->cfg.dead / 10);
+	return beat + beat / 4;
+}
+
+static void look_at(struct coordinator *c, u16 i)
+{
+	struct known *k = &c->known[i];
+	u32 lost = c->uneasy && !is_in_ring(c, k->node) ? links_lost(c, k->node) : 0;
+
+	k->met = k->met ?: c->now;
+	k->doubted = lost ? k->doubted ?: c->now : 0;
+	if (silence(c, k) > patience(c, k->node) + 2 * c->lag ||
+	    (lost && min(silence(c, k), c->now - k->doubted) > grace(c, i, lost)))
+		k->missed = true;
 }
 
 void reach_look(struct coordinator *c)
 {
-	u64 beat = reach_beat(c);
+	u64 n = 0;
 	u16 i;
 
 	for (i = 0; i < c->count; i++)
-		c->known[i].missed |= i != c->self && is_silent(c, &c->known[i], beat);
+		n += !c->known[i].missed;
+	c->round = n * n * MS;
+	for (i = 0; i < c->count; i++)
+		if (i != c->self)
+			look_at(c, i);
+}
+
+bool reach_doubts(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (c->known[i].doubted && !c->known[i].missed)
+			return true;
+	return false;
 }
 
 /* Others may hear it: they leave it out for this host's sake only if that lasts. */
 static bool is_cut_off(const struct coordinator *c, const struct known *k)
 {
-	return k->missed && c->uneasy && c->now - max(k->heard, c->uneasy) >
-	       max(600 * MS, 4 * c->cfg.dead) + 4 * c->lag;
+	return k->missed && c->uneasy &&
+	       silence(c, k) > max(600 * MS, 4 * c->cfg.dead) + 4 * c->lag;
 }
 
 /* It is heard, but the ring gets no link to it. */
@@ -136,7 +175,7 @@ static bool is_unlinked(const struct coordinator *c, u32 node)
 	/* since this view began: each new one makes its links anew */
 	return c->uneasy && k->phase == DMRING_PHASE_RUN &&
 	       c->now - max(c->uneasy, c->entered) >
-	       max(LINK_LIMIT, 2 * c->cfg.dead) + 4 * reach_round(c) + 4 * c->lag &&
+	       max(LINK_LIMIT, 2 * c->cfg.dead) + 4 * c->round + 4 * c->lag &&
 	       (k->down[0] == node || k->down[1] == node);
 }
 

@@ -5,14 +5,14 @@
 
 #include "coordinator.h"
 
-/* In which all who are there have spoken to all, when something is wrong (ns) */
-u64 reach_round(const struct coordinator *c);
-
-/* How often hosts tell each other of themselves (ns) */
-u64 reach_beat(const struct coordinator *c);
+/* How often the host at place @i is spoken to (ns); for this host, how often any can be */
+u64 reach_beat(const struct coordinator *c, u16 i);
 
 /* Who has been silent for too long is missed, until it is heard again. */
 void reach_look(struct coordinator *c);
+
+/* Is a host about to be missed? */
+bool reach_doubts(const struct coordinator *c);
 
 enum reach { REACH_HERE, REACH_UNSURE, REACH_MISSING };
 

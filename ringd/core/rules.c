@@ -174,6 +174,11 @@ static u8 part_in_next(const struct coordinator *c, const struct plan *p, u16 i)
 	return stays(p, r) ? PART_STAYS : PART_JOINS;
 }
 
+bool rules_misjudged(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	return p->part[i] == PART_JOINS && stays(p, report_of(c, i));
+}
+
 /* Can its kernel take its place in @rec? */
 static bool can_take(const struct report *r, const struct dmring_view_record *rec)
 {

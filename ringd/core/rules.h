@@ -18,6 +18,9 @@
 /* What is to be done now, from the reports of those who are there. */
 void rules_plan(const struct coordinator *c, struct plan *p);
 
+/* @p has the host at place @i join, by an old report: it has turned out to be in the last view. */
+bool rules_misjudged(const struct coordinator *c, const struct plan *p, u16 i);
+
 /*
  * All who take part in @p have promised @attempt: make the record. False if, by what they have said
  * since, something else has to be gone on with.

@@ -6,6 +6,7 @@ static int store(struct votes *v, const struct memory *m)
 {
 	int err = v->ops->store(v->host, m);
 
+	v->no_disk = err;
 	if (!err)
 		v->m = *m;
 	return err;
@@ -44,7 +45,8 @@ int votes_look(struct votes *v)
 	if (err)
 		return err;
 	enters = votes_live(v) && !same_hosts(&v->k.view, &v->m.view);
-	if (!enters && !is_news(v))
+	/* a host that can promise nothing falls silent, so that the others go on without it */
+	if (!enters && !is_news(v) && !v->no_disk)
 		return 0;
 	m = v->m;
 	if (enters)

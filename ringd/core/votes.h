@@ -49,6 +49,7 @@ struct votes {
 	struct kernel_view k;
 	u64 birth;		/* of the ring whose record was filled in last */
 	u32 leader;		/* whom the last promise was given to */
+	bool no_disk;		/* the last write has failed */
 };
 
 /* @m: as the disk has it, or as a new host begins. */
@@ -70,6 +71,12 @@ void votes_report(const struct votes *v, struct report *r);
 static inline bool votes_live(const struct votes *v)
 {
 	return !v->k.fresh;
+}
+
+/* Is that host in the view of this one's kernel? */
+static inline bool votes_has(const struct votes *v, u32 node)
+{
+	return dmring_view_index(&v->k.view, node) != DMRING_VIEW_NONE;
 }
 
 #endif /* RINGD_VOTES_H */

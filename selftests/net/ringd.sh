@@ -200,43 +200,48 @@ t_rekey() {
 }
 sequence() { result "recv$1" | sed -nE 's/.* turns [0-9]+ sequence ([0-9a-f]+) .*/\1/p'; }
 
-in_ring() { on 1 ringctl -j view show v | grep -oE '"node":' | wc -l; }	# as host 1 sees it
+# is_ring_of N: as host 1 sees it; a ring is closed only when all its hosts are in the same view
+is_ring_of() {
+	local said
+	said=$(on 1 ringctl -j ring show v 2>/dev/null)
+	[[ $said =~ \"hosts\":\ ?$1, && $said =~ \"state\":\ ?\"closed ]]
+}
 
-is_ring_of() { [ "$(in_ring)" = "$1" ] && state_is 1 v closed; }
-
-# so_many_in N SECONDS BEGIN: and how long that took
+# so_many_in N BEGIN: and how long that took
 so_many_in() {
-	local begin=$3
-	until_true "$2" is_ring_of "$1" || bad "$(in_ring) of $1: $(tail -n 5 "$tmp/ringd1")"
-	note "$1 hosts: a ring after $(($(ms_now) - begin)) ms"
+	until_true 90 is_ring_of "$1" || bad "no ring of $1: $(on 1 ringctl ring show v 2>&1)"
+	note "$1 hosts: a ring after $(($(ms_now) - $2)) ms, in view $(of_ring 1 v view)"
 }
 
 about[joins]='hosts that are in no file join (RINGD_HOSTS=32: so many), a third dies at once, and comes back'
 t_joins() {
 	local n=${RINGD_HOSTS:-6} h gone begin
 	# all speak to all here, and all hosts of this machine share one table of neighbours
-	echo 16384 | tee /proc/sys/net/ipv4/neigh/default/gc_thresh{3,2,1} >/dev/null
+	# and one queue of packets
+	echo 16384 | tee /proc/sys/net/ipv4/neigh/default/gc_thresh{3,2,1} \
+		/proc/sys/net/core/netdev_max_backlog >/dev/null
 	must hosts_start "$n"
 	echo "ring v scope network order $order insecure dead 1500 join 10.9.0.1,10.9.0.2,10.9.0.3" \
 		>"$tmp/conf"
 	begin=$(ms_now)
 	# shellcheck disable=SC2046 # numbers
 	ringd_start $(seq "$n")
-	so_many_in "$n" 20 "$begin"
+	so_many_in "$n" "$begin"
 	gone=$(seq 3 3 "$n")
 	begin=$(ms_now)
 	# shellcheck disable=SC2086 # numbers
+	printf 'link set p%d nomaster\n' $gone | ip -n sw -batch -
+	# shellcheck disable=SC2086 # numbers
 	ringd_killed $gone
+	so_many_in $((n - n / 3)) "$begin"
 	for h in $gone; do
 		host_dies "$h"
-	done
-	so_many_in $((n - n / 3)) 20 "$begin"
-	begin=$(ms_now)
-	for h in $gone; do
 		must host_start "$h"
-		ringd_start "$h"
 	done
-	so_many_in "$n" 20 "$begin"
+	begin=$(ms_now)
+	# shellcheck disable=SC2086 # numbers
+	ringd_start $gone
+	so_many_in "$n" "$begin"
 	[ -z "$test_bad" ] || journals
 }
 

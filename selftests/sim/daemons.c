@@ -235,6 +235,7 @@ void daemon_news(struct world *w, u16 no)
 {
 	struct daemon *d = &w->daemons->of[no];
 
+	coordinator_stir(d->c);
 	d->run_at = min(d->run_at, w->now + 1);
 }
 
@@ -274,6 +275,7 @@ static void deliver(struct world *w, struct mail *m)
 {
 	struct daemon *d = &w->daemons->of[m->to];
 	struct message *got = &w->daemons->got;
+	u64 due = w->now;
 
 	if (!runs(d))
 		return;
@@ -291,9 +293,9 @@ static void deliver(struct world *w, struct mail *m)
 		return;
 	if (got->kind == MESSAGE_ASK)
 		coordinator_asked(d->c, got->from, &got->ask, w->now);
-	else if (!coordinator_heard(d->c, &got->report, got->answer, w->now))
-		return;
-	d->run_at = min(d->run_at, w->now);
+	else
+		due = coordinator_heard(d->c, &got->report, got->answer, w->now);
+	d->run_at = min(d->run_at, due);
 }
 
 u64 daemons_due(const struct world *w)
