@@ -149,6 +149,7 @@ sim:
 	tools/setup build
 	$(MAKE) -s -C selftests/sim
 	selftests/sim/sim -n $(if $(SEEDS),$(SEEDS),1000000)
+	selftests/sim/sim -r -n $(if $(SEEDS),$(SEEDS),1000000)
 
 bench:
 	tools/setup bench
@@ -214,7 +215,7 @@ help:
 	@echo '  make soak         100,000 random kills over three hosts (KILLS=N, SEED=N); then scribblers, racers (MINUTES=N)'
 	@echo '  make soak-ringd   three guests with ringd, one of which dies and comes back, 20 times (RUNS=, SEED=)'
 	@echo '  make soak-safe    three hosts, one of which dies, order safe, 100 times (RUNS=)'
-	@echo '  make sim          the protocol in a simulator, 1,000,000 schedules (SEEDS=N)'
+	@echo '  make sim          the protocol in a simulator, then with ringd: 1,000,000 schedules each (SEEDS=N)'
 	@echo '  make bench        measurements beside Unix sockets'
 	@echo '  make vm           a shell in a guest with the module loaded'
 	@echo '  make install      PREFIX=$(PREFIX), DESTDIR=; uninstall takes it away, from all kernels'

@@ -132,6 +132,7 @@ static void see_view(struct coordinator *c, const struct report *r)
 {
 	if (r->node && r->view.number != c->votes.m.view.number) {
 		c->entered = c->now;
+		c->linked = false;
 		reach_left(c, &r->view, &c->votes.m.view);
 	}
 }
@@ -228,12 +229,14 @@ u64 coordinator_heard(struct coordinator *c, const struct report *r, bool answer
 		return c->due;
 	if (is_news(c, i, r))
 		c->due = min(c->due, now + leisure(c));
-	if (c->known[i].missed)
-		c->healed = now;
+	if (c->known[i].missed) {
+		reach_regained(c, &c->known[i]);
+		c->tries = 0;
+	}
 	c->known[i].r = *r;
 	see_past(c, &c->known[i]);
 	c->known[i].heard = now;
-	c->known[i].missed = false;
+	c->known[i].missed = 0;
 	c->known[i].gone = false;
 	if (answer)
 		speak_answer(c, r->node);
@@ -413,7 +416,7 @@ static u16 turn(const struct coordinator *c)
 	u16 i, n = 0;
 
 	for (i = c->plan.leads; i != c->self && n < c->count; i = (i + 1) % c->count)
-		n += c->plan.part[i] != PART_NONE;
+		n += rules_may_lead(c, &c->plan, i);
 	return n;
 }
 
@@ -443,7 +446,7 @@ static bool may_lead(const struct coordinator *c)
 {
 	u64 wait = turn(c) * (max(TURN, c->cfg.dead / 2) + 2 * c->round + 2 * c->lag);
 
-	if (c->plan.what < PLAN_CHANGE || !c->plan.part[c->self] || c->now < c->try_at)
+	if (!rules_may_lead(c, &c->plan, c->self) || c->now < c->try_at)
 		return false;
 	/* a new host needs a round to meet all others */
 	if (is_patient(c))
@@ -514,6 +517,7 @@ static void calm_down(struct coordinator *c)
 		if (reach_of(c, i) == REACH_UNSURE && !votes_has(&c->votes, c->known[i].node))
 			return;
 	c->uneasy = 0;
+	c->linked = true;
 }
 
 /* @at: when the next report is */

@@ -56,13 +56,13 @@ struct coordinator_ops {
 /**
  * struct known - another host, or this one
  * @node: its id
- * @met: since when it is known (ns)
+ * @met: since when it is known, or heard again after it was missed (ns)
  * @told: when it was last sent this host's report, 0 for never
  * @behind: that report has changed since
  * @doubted: since when a neighbour's kernel has had no link to it, else 0
  * @heard: when its last report came (ns), 0 for never
  * @gone: it will not come back: it is not waited for
- * @missed: it has been silent for too long
+ * @missed: since when it has been silent for too long, else 0
  * @left: how often it has left lately,
  * @left_at: and when it did last
  * @held: it is not taken in before
@@ -77,7 +77,7 @@ struct known {
 	u64 doubted;
 	u64 heard;
 	bool gone;
-	bool missed;
+	u64 missed;
 	u32 left;
 	u64 left_at;
 	u64 held;
@@ -124,7 +124,9 @@ struct plan {
  * @due: when it is to run again
  * @lag: how much too late it has been lately (ns): others may be, too
  * @entered: when this host went over to its view
+ * @linked: the ring has been well since, so a link that is down is not just new
  * @healed: when a host that was missed was last heard again: more may be within reach now
+ * @hurried: when that last made reports frequent again
  * @look_at: until then the kernel is asked only if it has news
  * @round: the time that all who are there are given to speak to all (ns)
  * @asked_at: when another one led last
@@ -150,7 +152,9 @@ struct coordinator {
 	u64 due;
 	u64 lag;
 	u64 entered;
+	bool linked;
 	u64 healed;
+	u64 hurried;
 	u64 look_at;
 	u64 round;
 	u64 asked_at;

@@ -26,8 +26,10 @@ static u64 beat_at_rest(const struct coordinator *c)
  */
 static u64 beat_in_need(const struct coordinator *c, u64 least)
 {
+	u64 age = c->now - max(c->uneasy, c->hurried);
+
 	least = max(least, votes_live(&c->votes) ? 20 * MS : 100 * MS);
-	return min(least + 2 * c->lag + (c->now - c->uneasy) / 16, beat_at_rest(c));
+	return min(least + 2 * c->lag + age / 16, beat_at_rest(c));
 }
 
 /* The leader cannot go on before it knows what has become of this host. */
@@ -78,7 +80,9 @@ static u32 links_lost(const struct coordinator *c, u32 node)
 	u32 lost[2] = { 0 };
 	u16 i;
 
-	for (i = 0; i < c->count && c->now - c->entered > max(LINK_TIME, c->cfg.dead); i++) {
+	if (!c->linked && c->now - c->entered <= max(LINK_TIME, c->cfg.dead))
+		return 0;
+	for (i = 0; i < c->count; i++) {
 		const struct report *r = &c->known[i].r;
 
 		if ((r->down[0] != node && r->down[1] != node) || r->node == node ||
@@ -117,6 +121,9 @@ static u64 grace(const struct coordinator *c, u16 i, u32 lost)
 {
 	u64 beat = reach_beat(c, i);
 
+	/* a change of view takes links down itself */
+	if (c->votes.k.phase != DMRING_PHASE_RUN)
+		return max(2 * beat, c->cfg.dead);
 	if (lost == 1)
 		return max(beat + beat / 2, c->cfg.dead / 4);
 	/* links also break at once, with a host that is well */
@@ -129,12 +136,15 @@ static void look_at(struct coordinator *c, u16 i)
 {
 	struct known *k = &c->known[i];
 	u32 lost = c->uneasy && !is_in_ring(c, k->node) ? links_lost(c, k->node) : 0;
+	u64 quiet;
 
 	k->met = k->met ?: c->now;
 	k->doubted = lost ? k->doubted ?: c->now : 0;
-	if (silence(c, k) > patience(c, k->node) + 2 * c->lag ||
-	    (lost && min(silence(c, k), c->now - k->doubted) > grace(c, i, lost)))
-		k->missed = true;
+	/* questions were rarer before that, so it must not count against the host */
+	quiet = min(silence(c, k), c->now - c->hurried);
+	if (quiet > patience(c, k->node) + 2 * c->lag ||
+	    (lost && min(quiet, c->now - k->doubted) > grace(c, i, lost)))
+		k->missed = k->missed ?: c->now;
 }
 
 void reach_look(struct coordinator *c)
@@ -150,6 +160,15 @@ void reach_look(struct coordinator *c)
 			look_at(c, i);
 }
 
+void reach_regained(struct coordinator *c, struct known *k)
+{
+	k->met = c->now;
+	c->healed = c->now;
+	/* not again and again, or nobody would be missed while one host flaps */
+	if (c->uneasy && c->now - max(c->uneasy, c->hurried) > 2 * patience(c, k->node))
+		c->hurried = c->now;
+}
+
 bool reach_doubts(const struct coordinator *c)
 {
 	u16 i;
@@ -160,23 +179,27 @@ bool reach_doubts(const struct coordinator *c)
 	return false;
 }
 
-/* Others may hear it: they leave it out for this host's sake only if that lasts. */
+/*
+ * Others may hear it: they leave it out for this host's sake only if that lasts. It stays so when
+ * the ring is well again, or they would take it in again and again.
+ */
 static bool is_cut_off(const struct coordinator *c, const struct known *k)
 {
-	return k->missed && c->uneasy &&
-	       silence(c, k) > max(600 * MS, 4 * c->cfg.dead) + 4 * c->lag;
+	return k->missed && (!votes_has(&c->votes, k->node) ||
+			     c->now - k->missed > max(300 * MS, 2 * c->cfg.dead));
 }
 
-/* It is heard, but the ring gets no link to it. */
-static bool is_unlinked(const struct coordinator *c, u32 node)
+/* It is heard, but the ring gets no link to it. There is none to a host of another view anyway. */
+static bool is_unlinked(const struct coordinator *c, const struct known *o)
 {
 	const struct kernel_view *k = &c->votes.k;
 
 	/* since this view began: each new one makes its links anew */
 	return c->uneasy && k->phase == DMRING_PHASE_RUN &&
-	       c->now - max(c->uneasy, c->entered) >
+	       c->now - max(max(c->uneasy, c->entered), o->met) >
 	       max(LINK_LIMIT, 2 * c->cfg.dead) + 4 * c->round + 4 * c->lag &&
-	       (k->down[0] == node || k->down[1] == node);
+	       (k->down[0] == o->node || k->down[1] == o->node) &&
+	       o->r.phase == DMRING_PHASE_RUN && same_hosts(&o->r.view, &k->view);
 }
 
 bool reach_misses(const struct coordinator *c, struct report *r)
@@ -185,12 +208,12 @@ bool reach_misses(const struct coordinator *c, struct report *r)
 	u16 i, n = 0;
 
 	for (i = 0; i < c->count; i++) {
-		u32 node = c->known[i].node;
+		const struct known *k = &c->known[i];
 
-		if (i == c->self || (!is_cut_off(c, &c->known[i]) && !is_unlinked(c, node)))
+		if (i == c->self || (!is_cut_off(c, k) && !is_unlinked(c, k)))
 			continue;
-		news |= n >= r->misses || r->miss[n] != node;
-		r->miss[n++] = node;
+		news |= n >= r->misses || r->miss[n] != k->node;
+		r->miss[n++] = k->node;
 	}
 	news |= n != r->misses;
 	r->misses = n;
@@ -217,6 +240,11 @@ static u16 strangers(const struct coordinator *c, const u8 *part, u16 i)
 		n += part[o - c->known] && o != k &&
 		     (misses(&k->r, o->node) || misses(&o->r, k->node));
 	return n;
+}
+
+bool reach_suits(const struct coordinator *c, const u8 *part, u16 i)
+{
+	return !strangers(c, part, i);
 }
 
 void reach_together(const struct coordinator *c, u8 *part)

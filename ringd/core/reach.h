@@ -11,6 +11,9 @@ u64 reach_beat(const struct coordinator *c, u16 i);
 /* Who has been silent for too long is missed, until it is heard again. */
 void reach_look(struct coordinator *c);
 
+/* A host that was missed is heard again. */
+void reach_regained(struct coordinator *c, struct known *k);
+
 /* Is a host about to be missed? */
 bool reach_doubts(const struct coordinator *c);
 
@@ -21,6 +24,9 @@ enum reach reach_of(const struct coordinator *c, u16 i);
 
 /* Put those who are missed into the report of this host; says whether they are others. */
 bool reach_misses(const struct coordinator *c, struct report *r);
+
+/* Do the host at place @i and all in @part hear each other? */
+bool reach_suits(const struct coordinator *c, const u8 *part, u16 i);
 
 /* Of those in @part, leave out the fewest so that all the others hear each other. */
 void reach_together(const struct coordinator *c, u8 *part);

@@ -174,6 +174,22 @@ static u8 part_in_next(const struct coordinator *c, const struct plan *p, u16 i)
 	return stays(p, r) ? PART_STAYS : PART_JOINS;
 }
 
+/* Hosts of the last view first: if newcomers could push them out, two would take turns for ever. */
+static void keep_together(const struct coordinator *c, struct plan *p)
+{
+	u8 voters[DMRING_HOSTS_MAX] = { PART_NONE };
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (p->part[i] && votes_for(p, report_of(c, i)))
+			voters[i] = p->part[i];
+	reach_together(c, voters);
+	for (i = 0; i < c->count; i++)
+		if (p->part[i] && !voters[i] && !reach_suits(c, voters, i))
+			p->part[i] = PART_NONE;
+	reach_together(c, p->part);
+}
+
 bool rules_misjudged(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	return p->part[i] == PART_JOINS && stays(p, report_of(c, i));
@@ -300,12 +316,17 @@ static bool is_unsure(const struct coordinator *c, const struct plan *p)
 	return false;
 }
 
+bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	return p->part[i] && (p->what != PLAN_CHANGE || votes_for(p, report_of(c, i)));
+}
+
 static u16 first_of(const struct coordinator *c, const struct plan *p, u8 part)
 {
 	u16 i;
 
 	for (i = 0; i < c->count; i++)
-		if (p->part[i] == part)
+		if (p->part[i] == part && rules_may_lead(c, p, i))
 			break;
 	return i;
 }
@@ -329,7 +350,7 @@ static void plan_change(const struct coordinator *c, struct plan *p)
 	p->number = p->base.number + 1;
 	for (i = 0; i < c->count; i++)
 		p->part[i] = part_in_next(c, p, i);
-	reach_together(c, p->part);
+	keep_together(c, p);
 	if (is_at_rest(c, p))
 		return;
 	p->what = PLAN_WAIT;
@@ -342,7 +363,7 @@ static void plan_change(const struct coordinator *c, struct plan *p)
 	if (open) {
 		p->rec = *open;
 		take_parts(c, p);
-		reach_together(c, p->part);
+		keep_together(c, p);
 	}
 	if (has_majority(c, p) && can_go_on(c, p))
 		p->what = PLAN_CHANGE;

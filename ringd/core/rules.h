@@ -18,6 +18,12 @@
 /* What is to be done now, from the reports of those who are there. */
 void rules_plan(const struct coordinator *c, struct plan *p);
 
+/*
+ * May the host at place @i lead to @p? Not from outside the last view: it would throw out whom it
+ * does not hear.
+ */
+bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i);
+
 /* @p has the host at place @i join, by an old report: it has turned out to be in the last view. */
 bool rules_misjudged(const struct coordinator *c, const struct plan *p, u16 i);
 

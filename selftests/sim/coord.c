@@ -13,7 +13,6 @@
 #include "report.h"
 #include "sim.h"
 
-#define BIT(i) (1U << (i))
 
 static u32 count(u32 set)
 {

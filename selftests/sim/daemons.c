@@ -255,6 +255,11 @@ void daemon_forget(struct world *w, u16 no, u16 voters)
 		m->view.node[i] = i + 1;
 }
 
+bool daemon_has_agreed(const struct world *w, u16 no)
+{
+	return w->daemons->of[no].disk.accepted.number;
+}
+
 static bool runs(const struct daemon *d)
 {
 	return d->up && d->w->host[d->no].up;

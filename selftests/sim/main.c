@@ -49,6 +49,7 @@ static struct sim_opts options(u64 seed, u16 hosts)
 		o.f.crashes *= 2;
 	}
 	o.f.wipes = next_random(&rnd) % 4 ? 0 : (o.hosts - 1) / 2;
+	o.lingers = shipped && !(next_random(&rnd) % 64);
 	return o;
 }
 
@@ -102,8 +103,8 @@ static bool try(struct world *w, struct sim_opts *o)
 	printf("# %s\n", wrong);
 	if (!o->trace && !quick) {
 		shrink(w, o);
-		printf("# again, with a trace: sim -t %llu; and it fails as well with this:\n",
-		       o->seed);
+		printf("# again, with a trace: sim %s-t %llu; and it fails as well with this:\n",
+		       shipped ? "-r " : "", o->seed);
 	}
 	describe(o);
 	return true;

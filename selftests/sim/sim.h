@@ -33,6 +33,7 @@
 #define SIM_PIPE	8192U		/* bytes of them */
 #define SIM_COORDS	2
 #define SIM_NEVER	(~0ULL)
+#define BIT(i) (1U << (i))
 #define SIM_MEMBERS	4		/* of a host, at a time */
 #define SIM_PERSONS	2048		/* members of a schedule, */
 #define SIM_CALLS	8192		/* and what they ask for */
@@ -387,6 +388,8 @@ bool coord_done(const struct world *w);
 
 struct daemons;
 void daemons_begin(struct world *w);
+/* To a next view: then it is bound to the hosts of that. */
+bool daemon_has_agreed(const struct world *w, u16 no);
 void daemons_free(struct world *w);
 u64 daemons_due(const struct world *w);
 void daemons_run(struct world *w);
@@ -427,6 +430,7 @@ struct sim_opts {
 	bool messages;		/* in the trace, too */
 	bool shipped;		/* coordinators: those of ringd, */
 	bool fresh;		/* and they form the ring, too */
+	bool lingers;		/* the last faults last for seconds */
 	bool parts;		/* with fifo: each part goes on when it falls apart */
 };
 

@@ -7,6 +7,7 @@
 
 #define STEPS_MAX 1000000	/* of a schedule; most have a thousand */
 #define SETTLE (60000 * MS)	/* after which all has to be well again */
+#define LINGER (12000 * MS)
 #define REST (2000 * MS)	/* after which there are no more changes of view */
 
 void sim_fail(struct world *w, const char *what, u32 node, const char *why)
@@ -412,6 +413,67 @@ static void step(struct world *w)
 	run_hosts(w);
 }
 
+/* @set: a bit for each host */
+static bool hear_each_other(const struct world *w, u32 set)
+{
+	u16 a, b;
+
+	for (a = 0; a < w->o.hosts; a++)
+		for (b = 0; b < w->o.hosts; b++)
+			if (a != b && set & BIT(a) && set & BIT(b) && w->blocked[a][b] > w->now)
+				return false;
+	return true;
+}
+
+/* Does @h stand still, although most hosts of its view are in that, and hear each other? */
+static bool could_go_on(const struct world *w, const struct host *h)
+{
+	u32 all = 0, set;
+	u16 i;
+
+	if (!h->up || h->core.view.count < 2 ||
+	    (h->core.closed && h->core.change.phase == DMRING_PHASE_RUN))
+		return false;
+	for (i = 0; i < w->o.hosts; i++)
+		if (w->host[i].up && same_hosts(&w->host[i].core.view, &h->core.view) &&
+		    !w->host[i].core.change.gave_up && !daemon_has_agreed(w, i))
+			all |= BIT(i);
+	for (set = all; set; set = (set - 1) & all)
+		if (2 * __builtin_popcount(set) > h->core.view.count && hear_each_other(w, set))
+			return true;
+	return false;
+}
+
+static void judge_lasting(struct world *w)
+{
+	u16 i;
+
+	if (w->moved + REST > w->now)
+		sim_fail(w, "views go on changing while the network does not", 0, "");
+	for (i = 0; i < w->o.hosts && !w->wiped && !w->o.parts; i++)
+		if (could_go_on(w, &w->host[i]))
+			sim_fail(w, "a majority that could go on does not", i + 1, "");
+}
+
+/* What is wrong now stays so for longer than any of the coordinator's time limits. */
+static void linger(struct world *w)
+{
+	u64 end = w->now + LINGER;
+	u16 a, b;
+
+	sim_trace(w, "what is wrong now lasts");
+	w->quiet = true;
+	w->fault_at = SIM_NEVER;
+	for (a = 0; a < w->o.hosts; a++)
+		for (b = 0; b < w->o.hosts; b++)
+			if (w->blocked[a][b] > w->now)
+				w->blocked[a][b] = end + 1;
+	while (!w->failed && next_time(w) < end)
+		step(w);
+	w->now = end;
+	judge_lasting(w);
+}
+
 /*
  * From the beginning to the end
  */
@@ -518,6 +580,8 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	end = w->now + o->length;
 	while (!w->failed && w->now < end)
 		step(w);
+	if (o->lingers)
+		linger(w);
 	if (!w->failed)
 		calm_down(w);
 	end = w->now + SETTLE;
