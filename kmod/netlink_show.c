@@ -566,6 +566,8 @@ static int put_event(struct sk_buff *skb, const struct dmring_ntf_info *info)
 	       (info->has_member &&
 		(nla_put_u32(skb, DMRING_A_EVENT_MEMBER, info->member) ||
 		 nla_put_u32(skb, DMRING_A_EVENT_PID, info->pid))) ||
+	       (info->what == DMRING_NTF_VIEW &&
+		put_ms(skb, DMRING_A_EVENT_DURATION_MS, info->duration, DMRING_A_EVENT_PAD)) ||
 	       (info->what == DMRING_NTF_MEMBER_LEAVE &&
 		(nla_put_u8(skb, DMRING_A_EVENT_REASON, info->reason) ||
 		 put_ms(skb, DMRING_A_EVENT_DURATION_MS, info->duration, DMRING_A_EVENT_PAD))) ||

@@ -27,7 +27,8 @@ static int prepare(struct dmring_neighbours *nb, const struct dmring_view_ask *a
 
 	/* a message that is being copied was accepted, and belongs to the view that ends */
 	dmring_pump_lock_whole(ring);
-	if (ring->core.change.phase == DMRING_PHASE_RUN)
+	/* a coordinated ring begins prepared */
+	if (ring->core.change.phase == DMRING_PHASE_RUN || !nb->stopped_at)
 		nb->stopped_at = ktime_get_ns();
 	err = dmring_core_prepare(&ring->core, ask->number, ask->attempt, ask->joins,
 				  dmring_new_incarnation(), why);
@@ -181,6 +182,22 @@ static int is_behind(const struct dmring_ring *ring, char *why)
 	return -EAGAIN;
 }
 
+/* For netlink listeners: who left and who came, as far as it fits, and how long the ring stood */
+static void notify(struct dmring_neighbours *nb, u32 number, u32 len)
+{
+	const struct dmring_ev_host *h = (void *)nb->event + sizeof(struct dmring_ev);
+	char why[DMRING_WHY_SIZE];
+	int n = 0;
+
+	for (; (const u8 *)h < nb->event + len; h++)
+		if (h->what != DMRING_HOST_STAYED)
+			n += scnprintf(why + n, sizeof(why) - n, "%shost %u %s", n ? ", " : "",
+				       h->node, h->what == DMRING_HOST_LEFT ? "left" : "joined");
+	dmring_notify(nb->ring->net, &(struct dmring_ntf_info){
+		.ring = nb->ring->cfg.name, .what = DMRING_NTF_VIEW, .view = number,
+		.duration = ktime_get_ns() - nb->stopped_at, .why = n ? why : NULL });
+}
+
 static int install(struct dmring_neighbours *nb, const struct dmring_view_ask *ask, char *why)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -202,8 +219,7 @@ static int install(struct dmring_neighbours *nb, const struct dmring_view_ask *a
 	if (err)
 		return err;
 	dmring_neighbours_tell_sizes(ring);
-	dmring_notify(ring->net, &(struct dmring_ntf_info){
-		.ring = ring->cfg.name, .what = DMRING_NTF_VIEW, .view = ask->number });
+	notify(nb, ask->number, len);
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
 	dmring_thread_kick(ring, DMRING_WORK_WAKE);
 	return 0;

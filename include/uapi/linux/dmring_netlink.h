@@ -418,7 +418,7 @@ enum dmring_ntf {
 	DMRING_NTF_HOST_REFUSED,	/* NODE, WHY */
 	DMRING_NTF_CLOSED,
 	DMRING_NTF_BROKEN,
-	DMRING_NTF_VIEW,		/* VIEW: it has been installed here */
+	DMRING_NTF_VIEW,		/* VIEW, DURATION_MS, WHY: installed here */
 	DMRING_NTF_PEER_SET,		/* NODE */
 };
 
