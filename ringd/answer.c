@@ -13,6 +13,7 @@
 #include "core/reach.h"
 
 #define NS_PER_S	1000000000LL
+#define DRAINS		"not all hosts hold the messages of this one yet"
 
 __printf(1, 2) static struct json_object *refuse(const char *fmt, ...)
 {
@@ -61,7 +62,7 @@ static const char *state_of(const struct led *l, u16 i)
 		return "out";
 	if (i != c->self && reach_of(c, i) == REACH_MISSING)
 		return k->r.leaves ? "out" : "away";
-	if (k->r.leaves)
+	if (k->r.leaves || (i == c->self && l->drain.since))
 		return in && !(i == c->self && led_is_out(l)) ? "leaves" : "out";
 	if (in)
 		return "in";
@@ -97,6 +98,8 @@ static struct json_object *show(struct led *l, u32 node)
 		json_object_array_add(hosts, host_of(l, i));
 	if (c->plan.why[0])
 		json_object_array_add(waits, json_object_new_string(c->plan.why));
+	if (drain_waits(&l->drain, c))
+		json_object_array_add(waits, json_object_new_string(DRAINS));
 	json_object_object_add(answer, "ring", json_object_new_string(l->name));
 	json_object_object_add(answer, "node", json_object_new_int64(c->known[c->self].node));
 	json_object_object_add(answer, "leader", json_object_new_int64(l->news.leader));

@@ -18,6 +18,7 @@ struct fleet_ring;
  * @named: the file has it
  * @session: which run of its ringd the tunnel goes by,
  * @key: and which of the ring's keys
+ * @reported: which run of its ringd has sent a report
  * @greeted: which run of its ringd has been told where the others are
  * @drained: it is to be told to leave the ring
  * @strange: it has been said that it cannot be understood
@@ -29,6 +30,7 @@ struct host {
 	bool named;
 	u64 session;
 	unsigned int key;
+	u64 reported;
 	u64 greeted;
 	bool drained;
 	bool strange;

@@ -109,6 +109,9 @@ static int start(struct led *l, const struct fleet_ring *said, const struct memo
 		err = announce_set(l, said, why);
 	if (!err)
 		err = begin_coordinator(l, said, m, why);
+	/* the others take it for rebooted, also if only its ring is new */
+	if (!err && !votes_live(&l->c->votes))
+		err = secure_forget_all(l->secure, why);
 	return err ?: loop_watch(l->house->loop, l->talk.fd, &l->watch);
 }
 
@@ -190,10 +193,8 @@ int led_change(struct led *l, const struct fleet_ring *said, char *why)
 
 bool led_leaves(struct led *l)
 {
-	if (!l->leave_at)
-		l->leave_at = loop_now();
-	coordinator_leave(l->c, true);
-	return led_is_out(l) || loop_now() > l->leave_at + LEAVE_TIME;
+	led_drain(l, 0);
+	return led_is_out(l) || loop_now() > l->drain.since + LEAVE_TIME;
 }
 
 void led_stop(struct led *l)

@@ -65,11 +65,27 @@ static int prepare(void *ring, u32 number, u32 attempt, bool joins)
 	return judge_kernel(l, FLAW_STEP, err);
 }
 
+/* A host that has just found the leader may not have spoken to this one yet. */
+static bool knows_all(struct led *l, const struct dmring_view_record *rec)
+{
+	const struct host *host;
+	u16 i;
+
+	for (i = 0; i < rec->count; i++) {
+		host = hosts_find(&l->hosts, rec->host[i].node);
+		if (rec->host[i].node != l->talk.node && (!host || !host->told.len))
+			return false;
+	}
+	return true;
+}
+
 static int fill(void *ring, const struct dmring_view_record *rec)
 {
 	struct led *l = ring;
 	int err = kernel_view_fill(&l->house->kernel, l->name, rec);
 
+	if (err && l->open && !knows_all(l, rec))
+		return -EAGAIN;
 	return judge_kernel(l, FLAW_STEP, err);
 }
 
@@ -135,14 +151,31 @@ const struct coordinator_ops led_ops = {
  * What others say
  */
 
+/*
+ * A ringd that starts without a view has no sessions in its tunnel, and its clock may have been set
+ * back. One that starts in a view has kept its sessions, and would go on using one that is dropped.
+ */
+static void see_start(struct led *l, const struct report *r)
+{
+	struct host *host = hosts_find(&l->hosts, r->node);
+
+	if (!host || host->reported == host->contact.session)
+		return;
+	host->reported = host->contact.session;
+	if (!r->live && votes_live(&l->c->votes))
+		secure_forget(l->secure, r->node);
+}
+
 static void hear(struct led *l, const struct message *m)
 {
 	u64 due = 0;
 
-	if (m->kind == MESSAGE_ASK)
+	if (m->kind == MESSAGE_ASK) {
 		coordinator_asked(l->c, m->from, &m->ask, loop_now());
-	else
+	} else {
+		see_start(l, &m->report);
 		due = coordinator_heard(l->c, &m->report, m->answer, loop_now());
+	}
 	l->due = min(l->due, due);
 }
 
@@ -317,16 +350,31 @@ void led_stir(struct led *l)
 	l->due = 0;
 }
 
+/* The kernel does not announce that members have sent more, so a host that drains asks it. */
+static u64 coordinate(struct led *l)
+{
+	u64 due;
+
+	if (!drain_waits(&l->drain, l->c))
+		return coordinator_run(l->c, loop_now());
+	coordinator_stir(l->c);
+	due = coordinator_run(l->c, loop_now());
+	if (!drain_is_done(&l->drain, l->c))
+		return min(due, loop_now() + AGAIN / 10);
+	coordinator_leave(l->c, true);
+	return 0;
+}
+
 void led_run(struct led *l)
 {
 	if (l->spare)
 		led_drop_hosts(l);
 
-	secure_see(l->secure, &l->hosts, &l->c->votes.k.view);
+	secure_see(l->secure, &l->hosts);
 	tell_hosts(l);
 	ask_to_leave(l);
 	announce_run(l);
-	l->due = is_blind(l) ? loop_now() + AGAIN : coordinator_run(l->c, loop_now());
+	l->due = is_blind(l) ? loop_now() + AGAIN : coordinate(l);
 	if (l->secure->settle_at)
 		l->due = min(l->due, l->secure->settle_at);
 	news_see(&l->news, l->c, l->name);
@@ -338,7 +386,7 @@ int led_drain(struct led *l, u32 node)
 
 	l->due = 0;
 	if (!node || node == l->c->known[l->c->self].node) {
-		coordinator_leave(l->c, true);
+		drain_begin(&l->drain, loop_now());
 		return 0;
 	}
 	if (!host || !is_heard(l, node))

@@ -7,6 +7,7 @@
 
 #include "announce.h"
 #include "core/coordinator.h"
+#include "drain.h"
 #include "hosts.h"
 #include "kernel.h"
 #include "loop.h"
@@ -43,7 +44,7 @@ enum flaw { FLAW_VIEW, FLAW_STEP, FLAW_DISK, FLAW_PEER, FLAW_TUNNEL, FLAWS };
  * @announce: see announce.h
  * @due: when its coordinator wants to run (ns)
  * @gone: the kernel does not have it any more
- * @leave_at: since when it wants to leave the ring (ns), 0 if it does not
+ * @drain: see drain.h
  * @flaws: what went wrong last, and has been said; by enum flaw
  * @news: what has become of it
  * @c: the coordinator
@@ -62,7 +63,7 @@ struct led {
 	struct announce announce;
 	u64 due;
 	bool gone;
-	u64 leave_at;
+	struct drain drain;
 	int flaws[FLAWS];
 	struct news news;
 	struct coordinator *c;

@@ -11,6 +11,14 @@ static bool has(const struct dmring_view *v, u32 node)
 	return dmring_view_index(v, node) != DMRING_VIEW_NONE;
 }
 
+/* Host @i of @to; one that was restarted in between is a new one. */
+static bool stays(const struct dmring_view *from, const struct dmring_view *to, u16 i)
+{
+	u16 was = dmring_view_index(from, to->node[i]);
+
+	return was != DMRING_VIEW_NONE && (!from->inc[was] || from->inc[was] == to->inc[i]);
+}
+
 static const char *cause(const struct coordinator *c, u32 node)
 {
 	u16 i = coordinator_place(c, node);
@@ -27,6 +35,7 @@ static const char *cause(const struct coordinator *c, u32 node)
 static void compare(char *text, const struct coordinator *c, const struct dmring_view *from)
 {
 	const struct dmring_view *to = &c->votes.k.view;
+	const char *with;
 	u16 i;
 
 	text[0] = '\0';
@@ -34,12 +43,13 @@ static void compare(char *text, const struct coordinator *c, const struct dmring
 		if (!has(to, from->node[i]))
 			tell_add(text, "%s host %u (%s)", text[0] ? "," : "without",
 				 from->node[i], cause(c, from->node[i]));
-	if (text[0])
-		tell_add(text, "; ");
-	for (i = 0; i < to->count; i++)
-		if (!has(from, to->node[i]))
-			tell_add(text, "%s host %u", strstr(text, "with ") ? "," : "with",
-				 to->node[i]);
+	with = text[0] ? "; with" : "with";
+	for (i = 0; i < to->count; i++) {
+		if (stays(from, to, i))
+			continue;
+		tell_add(text, "%s host %u", with, to->node[i]);
+		with = ",";
+	}
 }
 
 static void see_view(struct news *n, const struct coordinator *c, const char *ring)

@@ -148,7 +148,7 @@ int secure_tell(struct secure *s, const struct hosts *h, char *why)
 	return err;
 }
 
-void secure_see(struct secure *s, struct hosts *h, const struct dmring_view *view)
+void secure_see(struct secure *s, struct hosts *h)
 {
 	char why[WHY_SIZE];
 	u16 i;
@@ -167,12 +167,22 @@ void secure_see(struct secure *s, struct hosts *h, const struct dmring_view *vie
 		/* who is heard for the first time may use another key than was thought */
 		s->stale |= !was != !c->session || h->of[i].key != c->key;
 		h->of[i].key = c->key;
-		if (was == c->session)
-			continue;
 		h->of[i].session = c->session;
-		if (was && dmring_view_index(view, c->node) == DMRING_VIEW_NONE)
-			tunnel_renew_peer(&s->tunnel, c->node, why);
 	}
+}
+
+void secure_forget(struct secure *s, u32 node)
+{
+	char why[WHY_SIZE];
+
+	if (s->has_tunnel)
+		tunnel_renew_peer(&s->tunnel, node, why);
+}
+
+int secure_forget_all(struct secure *s, char *why)
+{
+	s->stale = true;
+	return s->has_tunnel ? tunnel_set_peers(&s->tunnel, NULL, 0, why) : 0;
 }
 
 void secure_close(struct secure *s)

@@ -55,11 +55,14 @@ struct addr secure_addr(const void *tunnel, u32 node);
  */
 int secure_tell(struct secure *s, const struct hosts *h, char *why);
 
-/*
- * Sees what is news to the tunnel. Hosts that begin to speak once more and are not in @view were
- * restarted: what the tunnel knew of them is void, and their clocks may be behind.
- */
-void secure_see(struct secure *s, struct hosts *h, const struct dmring_view *view);
+/* Sees what is news to the tunnel. */
+void secure_see(struct secure *s, struct hosts *h);
+
+/* Drops the session with that host, and the time of its last handshake. */
+void secure_forget(struct secure *s, u32 node);
+
+/* The same for all; secure_tell() is due then. 0, or a negative errno and a sentence in @why. */
+int secure_forget_all(struct secure *s, char *why);
 
 /* Leaves the tunnel as it is: the ring goes on in it. */
 void secure_close(struct secure *s);

@@ -82,17 +82,7 @@ dies_and_returns() {
 	together_are "$(seq -s' ' "$1")"
 }
 
-about[forms]='three hosts with nothing but the same file form a ring'
-t_forms() {
-	ringd_form 3
-	messages_start 3
-	fast
-	all_of 1 2 3
-	matches 'journal of host 1' 'ringd: v: view 2: hosts 1, 2, 3$' "$(cat "$tmp/ringd1")"
-	[ -z "$test_bad" ] || journals
-}
-
-about[dies]='a host dies under load, and the others go on by themselves; it comes back'
+about[dies]='hosts with the same file form a ring; one dies under load, the others go on; it comes back'
 t_dies() {
 	ringd_form 3 log 256K slow block dead 1500
 	messages_start 3
@@ -101,12 +91,14 @@ t_dies() {
 	fast
 	all_of 1 2
 	together "$(of_ring 1 v view)" 1 2
+	says 1 'ringd: v: view [0-9]+: hosts 1, 2, 3$' || bad 'the journal has no view'
+	heard 1 ' view duration_ms [0-9]+ .*host 3 left' || bad "monitor: $(cat "$tmp/monitor1")"
 	[ -z "$test_bad" ] || journals
 }
 
 about[secure]='hosts with a key (RINGD_HOSTS=8: so many): their links are encrypted; one dies and comes back'
 t_secure() {
-	local n=${RINGD_HOSTS:-3} secrecy="key $tmp/key" text='the treasure lies under the old oak'
+	local n=${RINGD_HOSTS:-3} secrecy="key $tmp/key" was new text='the treasure lies under the old oak'
 	(umask 077; "$net_root/ctl/ringctl" key >"$tmp/key" 2>/dev/null)
 	ringd_form "$n" dead 1500
 	member 1 capture1 "$net_dir/capture" eth0 "$text"
@@ -118,6 +110,33 @@ t_secure() {
 	until_true 20 grep -q udp "$tmp/capture1" || bad 'nothing has passed outside'
 	! grep -E 'tcp|clear' "$tmp/capture1" || bad 'seen outside'
 	dies_and_returns "$n"
+	# as for an upgrade of ringd, then of the module: its tunnel stays
+	was=$(of_ring 1 v view)
+	for new in ringd module; do
+		succeeds host_cmd 2 drain v timeout 30
+		ringd_killed 2
+		[ $new = ringd ] || succeeds on 2 ringctl ring del v
+		ringd_start 2
+		together_are "$(seq -s' ' "$n")"
+	done
+	equal 'views to leave and to come back' $((was + 4)) "$(of_ring 1 v view)"
+	[ -z "$test_bad" ] || journals
+}
+
+about[clock]='a host that the other one waits for is rebooted, with its clock set back'
+t_clock() {
+	local secrecy="key $tmp/key" was
+	(umask 077; ringctl key >"$tmp/key")
+	ringd_form 2 dead 1500
+	was=$(of_ring 2 v view)
+	ringd_killed 1
+	host_dies 1
+	date -s '1 hour ago' >/dev/null
+	must host_start 1
+	ringd_start 1
+	together_are '1 2'
+	date -s '1 hour' >/dev/null
+	equal 'view of host 2' $((was + 1)) "$(of_ring 2 v view)"
 	[ -z "$test_bad" ] || journals
 }
 
@@ -140,7 +159,7 @@ ms_for() {
 about[cost]='the same messages through a ring with a key and one without (RINGD_HOSTS=8: on so many hosts)'
 t_cost() {
 	local n=${RINGD_HOSTS:-3} secrecy="key $tmp/key" ms sealed count
-	count=$((n * 1250))
+	count=$((n * n * 625 / 4))
 	(umask 077; ringctl key >"$tmp/key" 2>/dev/null)
 	conf "$n"
 	sed 's/^\(ring\|peer\) v/\1 w/; s/:7700/:7800/; s/key [^ ]*/insecure/' "$tmp/conf" >"$tmp/more"
@@ -300,11 +319,9 @@ t_announce() {
 	[ -z "$test_bad" ] || journals
 }
 
-about[restarts]='a ringd is killed and started again: the ring does not notice'
-t_restarts() {
+# each_restarts: each ringd is killed and started again, and the ring does not notice
+each_restarts() {
 	local h was
-	ringd_form 3 log 256K slow block dead 1500
-	messages_start 3
 	was=$(of_ring 1 v view)
 	for h in 1 2 3 1 2 3; do
 		ringd_killed $h
@@ -315,10 +332,7 @@ t_restarts() {
 		nap 1
 	done
 	together_are '1 2 3'
-	fast
-	all_of 1 2 3
 	equal 'view of host 1' "$was" "$(of_ring 1 v view)"
-	[ -z "$test_bad" ] || journals
 }
 
 about[parts]='both parts of a ring go on if the file says so, and are one again when they meet'
@@ -461,7 +475,51 @@ t_drain() {
 	[ -z "$test_bad" ] || journals
 }
 
-about[disk]='a full disk: no promise is given, and the ring goes on when there is room again'
+about[stable]='a host that is drained stays until the others have its messages'
+t_stable() {
+	ringd_form 2 dead 60000
+	member 1 heard ringctl recv v count 1 timeout 60
+	until_true 20 members_are 1 v 1 || bad 'nobody listens'
+	on 1 nft 'table inet cut2 { chain in { type filter hook input priority 0; meta l4proto tcp drop; }; }'
+	member 2 last sh -c 'echo last words | ringctl send v'
+	until_true 20 has_sent 2 || bad "nothing is sent: $(on 2 ringctl -j view show v)"
+	refused 1 'timed out' host_cmd 2 drain v timeout 1
+	heal_link 2 1
+	together_are 1
+	until_true 20 grep -qx 'last words' "$tmp/heard" || bad 'its message is lost'
+	[ -z "$test_bad" ] || journals
+}
+has_sent() { on "$1" ringctl -j view show v | grep -qE '"(seq|have)": ?[1-9]'; }
+
+# ms_to_view: on host 1, from when the ring first broke to the next view
+ms_to_view() {
+	awk '/ broken/ && !at { at = $1 } / view / && at { printf "%d", ($1 - at) * 1000; exit }' \
+		"$tmp/monitor1"
+}
+
+is_in_or_held() { seen=$(states 1) && [[ $seen =~ 3:(in|held) ]]; }
+
+about[flaps]='a host that keeps leaving is held back, and ringctl says so'
+t_flaps() {
+	local round seen
+	ringd_form 3 dead 1000
+	watch 1 v
+	# from the third time on; a busy machine may be too slow to see the shorter holds
+	for round in 1 2 3 4 5 6; do
+		unplug 3
+		together_are '1 2'
+		plug 3
+		until_true 30 is_in_or_held || bad "states: $seen"
+		[[ $seen = *held ]] && break
+		together_are '1 2 3'
+	done
+	equal "states in round $round" '1:in 2:in 3:held' "$seen"
+	note "a view without it $(ms_to_view) ms after the ring broke"
+	together_are '1 2 3'
+	[ -z "$test_bad" ] || journals
+}
+
+about[disk]='a full disk: no promise is given, and the others go on without that host until it has room'
 t_disk() {
 	mkdir "$tmp/state1"
 	must mount -t tmpfs -o size=64k none "$tmp/state1"
@@ -473,8 +531,11 @@ t_disk() {
 	until_true 30 says 1 'v: no promise .*: cannot write v.state: No space left on device$' ||
 		bad 'it does not say so'
 	! state_is 2 v closed || bad 'host 2 goes on without a quorum'
+	must host_start 3
+	ringd_start 3
+	together_are '2 3'
 	rm "$tmp/state1/full"
-	together_are '1 2'
+	together_are '1 2 3'
 	[ -z "$test_bad" ] || journals
 	ringd_killed 1
 	umount "$tmp/state1"
@@ -537,7 +598,7 @@ t_moves() {
 }
 shown() { host_cmd "$1" show v | grep -q " $2 .*$3"; }
 
-about[adopts]='ringd takes over a ring that "ringctl up" has made'
+about[adopts]='ringd takes over a ring that "ringctl up" has made; it is killed and restarted under load'
 t_adopts() {
 	local h
 	must hosts_start 3
@@ -549,6 +610,7 @@ t_adopts() {
 	messages_start 3
 	ringd_start 1 2 3
 	until_true 30 states_are 1 '1:in 2:in 3:in' || bad "states: $(states 1)"
+	each_restarts
 	dies_and_returns 3
 	fast
 	all_of 1 2

@@ -7,7 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "../../ctl/fleet.h"
 #include "../../ringd/join.h"
+#include "../../ringd/led-start.h"
 #include "../../ringd/why.h"
 #include "../ulib/ktap.h"
 #include "idle.h"
@@ -170,12 +172,37 @@ static void repeated(void)
 	stop();
 }
 
+/* The file gives a host the address of another socket. */
+static void cannot_move(void)
+{
+	struct fleet_ring said = { .open = true, .announce = true, .self.at = tap_at };
+	struct house house = { .loop = loop_open() };
+	struct secure secure = { .stale = false };
+	struct led *l = &hosts[A];
+	char why[WHY_SIZE];
+
+	start(A, 1, 5);
+	l->house = &house;
+	l->secure = &secure;
+	CHECK(!announce_set(l, &said, why));
+	CHECK(led_change(l, &said, why) == -EADDRINUSE);
+	CHECK(l->announce.group.len);
+	start(FIRST, OLD, 0);
+	ask(FIRST, &l->at);
+	settle();
+	CHECK(knows(A, OLD, FIRST));
+	announce_stop(&l->announce);
+	close(house.loop);
+	stop();
+}
+
 int main(void)
 {
 	static const struct ktap_test tests[] = {
 		{ "of two hosts with one id, who is not on the ring draws another", same_id },
 		{ "also where they hear of each other by their announcements", announced },
 		{ "what was recorded changes nothing", repeated },
+		{ "a host that cannot move stays where it is, and announced", cannot_move },
 	};
 	char why[WHY_SIZE];
 

@@ -124,6 +124,7 @@ static void begin(void)
 	/* another view: one host has gone, another one is there */
 	view.view.number = 5;
 	view.view.node[1] = 3;
+	coordinator_stir(led.c);
 	coordinator_run(led.c, loop_now());
 	news_see(&led.news, led.c, led.name);
 }
@@ -154,9 +155,9 @@ static void t_refuse(void)
 
 static void t_drain(void)
 {
-	CHECK(!led.c->leaves);
+	CHECK(!drain_waits(&led.drain, led.c));
 	expect("{\"do\":\"drain\",\"ring\":\"v\"}\n", "{}");
-	CHECK(led.c->leaves);
+	CHECK(drain_waits(&led.drain, led.c));
 }
 
 static void t_reload(void)
