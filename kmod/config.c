@@ -35,7 +35,7 @@ static void ring_notify(struct dmring_ring *ring, u8 what)
 
 /*
  * What the links run over. A device that is not there yet is waited for, and looked at again then
- * (listen.c).
+ * (neighbours.c).
  */
 static int check_device(struct net *net, const struct dmring_ring_config *cfg,
 			struct netlink_ext_ack *extack)

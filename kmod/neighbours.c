@@ -20,6 +20,7 @@
 #include <linux/slab.h>
 #include <net/net_namespace.h>
 
+#include "core/text.h"
 #include "member.h"
 #include "neighbours.h"
 #include "pump.h"
@@ -30,6 +31,104 @@
 #define GUEST_BUF	(2 * DMRING_WIRE_HEAD_MAX)
 #define OUT_BUF		(2 * DMRING_WIRE_HEAD_MAX)
 #define CLOSING_NS	(200 * NSEC_PER_MSEC)	/* for a refusal to be read */
+
+/*
+ * Where other hosts reach this one: the listener, its address and its device. A ring may be there
+ * before both of them, and outlive them.
+ *
+ * Locking: the thread alone, but for what link.h and device.h say.
+ */
+
+#define LOOK_NS		NSEC_PER_SEC	/* between two looks at what is lacking */
+
+static void device_changed(struct dmring_device *device)
+{
+	struct dmring_neighbours *nb = container_of(device, struct dmring_neighbours, device);
+
+	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
+}
+
+static int try(struct dmring_neighbours *nb)
+{
+	return dmring_listen(&nb->listener, &nb->device, &nb->ring->cfg.listen, &nb->waker);
+}
+
+/* Before the thread runs */
+static int listen_begin(struct dmring_neighbours *nb)
+{
+	nb->device.net = nb->ring->net;
+	nb->device.changed = device_changed;
+	nb->device.any_kind = nb->ring->cfg.flags & DMRING_RING_INSECURE;
+	dmring_device_open(&nb->device);
+	dmring_device_use(&nb->device, nb->ring->cfg.dev);
+	return dmring_device_is_ready(&nb->device) ? try(nb) : 0;
+}
+
+/* After the thread has ended, when no link is open any more */
+static void listen_end(struct dmring_neighbours *nb)
+{
+	dmring_unlisten(&nb->listener);
+	dmring_device_close(&nb->device);
+}
+
+/* Does it listen? If its device was away and is back, it does now. */
+static bool keep_listening(struct dmring_neighbours *nb, u64 now)
+{
+	if (dmring_listens(&nb->listener))
+		return true;
+	/* its device has gone: the connections have ended with it */
+	if (nb->listener.sock)
+		nb->look_next = now;
+	dmring_unlisten(&nb->listener);
+	if (!dmring_device_is_ready(&nb->device) || now < nb->listen_next)
+		return false;
+	nb->listen_err = try(nb);
+	nb->listen_next = now + LOOK_NS;
+	nb->look_next = now;
+	return !nb->listen_err;
+}
+
+/* Listen there from now on; no link is open. 0, also if it is not there yet, or with a sentence */
+static int use_device(struct dmring_neighbours *nb, const char *name, u64 now, char *why)
+{
+	dmring_unlisten(&nb->listener);
+	dmring_device_use(&nb->device, name);
+	nb->listen_next = now;
+	if (keep_listening(nb, now) || !dmring_device_is_ready(&nb->device))
+		return 0;
+	return dmring_why(why, nb->listen_err, "cannot listen on device \"%s\" yet: %s", name,
+			  dmring_cause(nb->listen_err));
+}
+
+static void say_device(struct dmring_neighbours *nb)
+{
+	const struct dmring_device *d = &nb->device;
+
+	if (dmring_device_check(d->net, d->name, d->any_kind, nb->lacks) == -ENODEV)
+		snprintf(nb->lacks, sizeof(nb->lacks),
+			 "host %u does not have its device \"%s\" yet, and waits for it",
+			 nb->ring->cfg.node, d->name);
+}
+
+/* Find out what is lacking, from time to time. */
+static void find_lacks(struct dmring_neighbours *nb, u64 now)
+{
+	struct dmring_ring *ring = nb->ring;
+
+	if (now < nb->look_next)
+		return;
+	nb->look_next = now + LOOK_NS;
+	nb->lacks[0] = '\0';
+	if (!dmring_device_is_ready(&nb->device))
+		say_device(nb);
+	else if (!nb->listener.sock)
+		snprintf(nb->lacks, sizeof(nb->lacks), "host %u cannot listen on %pISpc: %s",
+			 ring->cfg.node, &ring->cfg.listen, dmring_cause(nb->listen_err));
+	else if (!dmring_is_here(ring->net, &ring->cfg.listen))
+		snprintf(nb->lacks, sizeof(nb->lacks),
+			 "host %u does not have its address %pISpc yet, and waits for it",
+			 ring->cfg.node, &ring->cfg.listen);
+}
 
 static void wake_thread(struct dmring_waker *waker)
 {
@@ -43,7 +142,7 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 	nb->ring = ring;
 	nb->waker.wake = wake_thread;
 	INIT_LIST_HEAD(&nb->guests);
-	return dmring_neighbours_open(nb);
+	return listen_begin(nb);
 }
 
 /* It is a guest no longer: the caller closes it, or it becomes the link */
@@ -77,7 +176,7 @@ static void close_links(struct dmring_neighbours *nb)
 void dmring_neighbours_exit(struct dmring_neighbours *nb)
 {
 	close_links(nb);
-	dmring_neighbours_shut(nb);
+	listen_end(nb);
 	kvfree(nb->body);
 }
 
@@ -222,7 +321,7 @@ void dmring_neighbours_keep_why(struct dmring_neighbours *nb, u64 now)
 	if (is_well(&ring->core) && !ring->why[0])
 		return;
 	if (!ring->core.closed)
-		dmring_neighbours_look(nb, now);
+		find_lacks(nb, now);
 	dmring_ring_lock(ring);
 	note_why_locked(nb);
 	dmring_ring_unlock(ring);
@@ -291,7 +390,7 @@ static void follow_device(struct dmring_neighbours *nb, char *why)
 	dmring_neighbours_down(nb, DMRING_IN, -ECONNABORTED);
 	close_links(nb);
 	/* a warning: it is tried again */
-	dmring_neighbours_use(nb, nb->ring->cfg.dev, ktime_get_ns(), why);
+	use_device(nb, nb->ring->cfg.dev, ktime_get_ns(), why);
 }
 
 int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
@@ -456,7 +555,7 @@ static bool accept_guests(struct dmring_neighbours *nb, u64 now)
 {
 	int i;
 
-	if (!dmring_neighbours_listen(nb, now))
+	if (!keep_listening(nb, now))
 		return false;
 	for (i = 0; i < 2 * GUESTS_MAX; i++) {
 		struct dmring_conn *conn = dmring_conn_accept(&nb->listener, &nb->device,

@@ -76,20 +76,6 @@ bool dmring_neighbours_greet(struct dmring_neighbours *nb, u64 now);
 void dmring_neighbours_keep_why(struct dmring_neighbours *nb, u64 now);
 
 /*
- * listen.c: where other hosts reach this one
- */
-
-/* Before the thread runs, and after it has ended, when no link is open any more */
-int dmring_neighbours_open(struct dmring_neighbours *nb);
-void dmring_neighbours_shut(struct dmring_neighbours *nb);
-/* Does it listen? If its device was away and is back, it does now. */
-bool dmring_neighbours_listen(struct dmring_neighbours *nb, u64 now);
-/* Listen there from now on; no link is open. 0, also if it is not there yet, or with a sentence */
-int dmring_neighbours_use(struct dmring_neighbours *nb, const char *name, u64 now, char *why);
-/* Find out what is lacking, from time to time. */
-void dmring_neighbours_look(struct dmring_neighbours *nb, u64 now);
-
-/*
  * neighbours_io.c: what the two links carry
  */
 

@@ -5,6 +5,9 @@
 
 #include "report.h"
 
+#define CREATE_TRACE_POINTS
+#include "trace.h"
+
 /*
  * The hook through which lower ranks tell whoever watches; netlink takes it. An rwsem, not RCU,
  * since it allocates and may sleep. Anybody may listen, and the filters of all listeners run in the

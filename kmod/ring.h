@@ -21,7 +21,7 @@ void dmring_rings_exit(void);
 size_t dmring_ring_bytes(const struct dmring_ring *ring);
 
 /*
- * netns.c: what belongs to a network namespace: its rings by name, and files that were opened there
+ * What belongs to a network namespace: its rings by name, and files that were opened there
  */
 
 extern struct mutex dmring_mutex;	/* lists of rings and of open files, of all namespaces */

@@ -49,7 +49,7 @@ bool dmring_room_poll(struct dmring_ring *ring, u64 now);
 #define DMRING_ROOM_POLL_NS	(10 * NSEC_PER_MSEC)
 
 /*
- * slow.c: who is in the way
+ * Slow readers: who is in the way
  */
 
 /*
