@@ -4,8 +4,8 @@
  *
  * The kernel drops DMRING_EV_LEFT when many members leave while the ring is full or between two
  * views, and their leases would stay for ever. A status always goes with its member, so replicas
- * compare the two now and then. Statuses of other hosts may be late: a session is ended only if it
- * is missing in two audits, between which a message has gone round the ring.
+ * compare the two now and then. Statuses of other hosts may be late, or over their quota: a session
+ * is ended only if it is missing in two audits, and has not answered a probe between them.
  */
 #include "table.h"
 
@@ -38,19 +38,15 @@ static int judge(struct dmring_table *t)
 {
 	struct dmt_replica *r = &t->replica;
 	struct dmt_member *m;
-	bool suspects = false;
 	int ret = 0;
 
 	cds_list_for_each_entry(m, &r->state.members, list) {
-		if (!ret && m->suspected && !m->present)
-			ret = dmt_link_say(&t->link, DMT_GONE, r->session, m->session, NULL);
-		suspects |= !m->present;
-	}
-	if (!ret && suspects)
-		ret = dmt_link_say(&t->link, DMT_TXN, r->session, 0, NULL);
-	r->probing = !ret && suspects;
-	cds_list_for_each_entry(m, &r->state.members, list) {
-		m->suspected = r->probing && !m->present;
+		if (!ret && !m->present) {
+			ret = dmt_link_say(&t->link, m->suspected ? DMT_GONE : DMT_PROBE,
+					   r->session, m->session, NULL);
+			r->probes += !ret && !m->suspected;
+		}
+		m->suspected = !ret && !m->present;
 		m->present = false;
 	}
 	return ret;
@@ -63,8 +59,18 @@ int dmt_audit(struct dmring_table *t)
 
 	if (now_ns() < r->audit_at)
 		return 0;
-	if (r->audit_at && !r->probing)
+	if (r->audit_at && !r->probes)
 		ret = dmt_link_survey(&t->link, mark_present, &r->state) ?: judge(t);
 	r->audit_at = dmt_deadline(period_ms(r));
 	return ret;
+}
+
+/* The time for an answer counts from the delivery. */
+void dmt_audit_probed(struct dmt_replica *r, const struct dmt_msg *probe)
+{
+	r->ready_due |= probe->ref == r->session;
+	if (probe->session == r->session && r->probes) {
+		r->probes--;
+		r->audit_at = 0;
+	}
 }

@@ -30,7 +30,7 @@ void dmt_replica_reset(struct dmring_table *t, int error, const char *why)
 	r->attempts = 0;
 	r->seeking_since = 0;
 	r->announced = false;
-	r->probing = false;
+	r->probes = 0;
 }
 
 static void out_of_memory(struct dmring_table *t)
@@ -75,14 +75,8 @@ static void apply_txn(struct dmring_table *t, const struct dmt_msg *m)
 	int ret = dmt_state_txn(&r->state, m);
 
 	conclude(t, ret);
-	if (m->session != r->session)
-		return;
-	if (m->ref) {
+	if (m->session == r->session)
 		dmt_tell_outcome(t, m->ref, ret ?: (int64_t)r->state.image.version);
-	} else {
-		r->probing = false;
-		r->audit_at = 0;
-	}
 }
 
 static void apply_join(struct dmring_table *t, const struct dmt_msg *m)
@@ -259,6 +253,8 @@ static void deliver_message(struct dmring_table *t, struct dmt_bytes bytes)
 		dmt_tell_skipped(t);
 	else if (m.type == DMT_COPY)
 		take_piece(t, &m);
+	else if (m.type == DMT_PROBE)
+		dmt_audit_probed(r, &m);
 	else if (m.type == DMT_BID || m.type == DMT_FOUND)
 		take_vote(t, &m);
 	else if (m.type == DMT_JOIN && take_join(r, &m))

@@ -326,10 +326,11 @@ void dmt_state_ready(struct dmt_state *s, __u64 session)
 {
 	struct dmt_member *m = dmt_state_member(s, session);
 
-	if (!m || m->flags & DMT_SERVES)
+	if (!m)
 		return;
+	s->serving += !(m->flags & DMT_SERVES);
 	m->flags |= DMT_SERVES;
-	s->serving++;
+	m->suspected = false;
 }
 
 /* The oldest is the likeliest to stay; if it does not answer, the others take turns. */

@@ -7,6 +7,8 @@
  * appears until it agrees with that; meanwhile readers search the tree. One that was in the index
  * already finds the old or the new entry, and both were current during its call. Nobody waits.
  *
+ * A new index is filled in slices: a thread that left the ring unread for long would be evicted.
+ *
  * liburcu's own hash table would bring a worker thread and atomic updates, which one writer does
  * not need.
  *
@@ -20,17 +22,23 @@
 #include "process.h"
 #include "table-store.h"
 
+#define FILL_SLICE	4096	/* entries */
 #define GARBAGE_REFS	1000
 #define GARBAGE_BYTES	0x100000
 
 /**
  * struct dmt_index - each slot holds a reference to its entry
- * @used: slots that are not NULL, at most half of all; the table's thread
+ * @used: slots that are not NULL, at most half of all; the table's thread, like the next three
+ * @count: of these, entries
+ * @filled: it has the keys up to this one, of @filled_len bytes
  */
 struct dmt_index {
-	struct dmt_ref ref;
-	size_t mask;
+	struct rcu_head rcu;
 	size_t used;
+	size_t count;
+	size_t filled_len;
+	char filled[DMRING_TABLE_KEY_MAX];
+	size_t mask;
 	struct dmt_entry *slot[];
 };
 
@@ -172,6 +180,10 @@ static void flush_garbage(struct dmt_store *s)
 /* Drop a reference to something that new readers cannot find, once the old ones are through */
 static void retire(struct dmt_store *s, struct dmt_ref *ref, size_t bytes)
 {
+	if (s->unread) {
+		dmt_ref_put(ref);
+		return;
+	}
 	if (!s->garbage)
 		s->garbage = calloc(1, sizeof(*s->garbage));
 	if (!s->garbage) {
@@ -204,47 +216,84 @@ void dmt_store_collect(struct dmt_store *s)
 
 /* ---- the index, while it is hidden ---- */
 
-static void drop_index(struct dmt_store *s)
+static void free_index(struct rcu_head *head)
 {
-	struct dmt_index *index = s->index;
+	struct dmt_index *index = container_of(head, struct dmt_index, rcu);
 	size_t i;
 
-	if (!index)
-		return;
+	take_over(&tombstone);
 	for (i = 0; i <= index->mask; i++)
 		if (index->slot[i] && index->slot[i] != &tombstone)
-			retire(s, &index->slot[i]->ref, index->slot[i]->len);
-	retire(s, &index->ref, index->mask * sizeof(index->slot[0]));
+			dmt_ref_put(&index->slot[i]->ref);
+	free(index);
+}
+
+static void drop_index(struct dmt_store *s)
+{
+	hand_over(&tombstone);
+	if (s->index)
+		urcu_bp_call_rcu(&s->index->rcu, free_index);
 	s->index = NULL;
 }
 
 /* Of a key that is absent. Tombstones are reused, or a busy lock would leave a trail of them. */
-static int add_to_index(struct dmt_entry *e, void *arg)
+static void add_to_index(struct dmt_index *index, struct dmt_entry *e)
 {
-	struct dmt_index *index = arg;
 	size_t at = e->hash & index->mask;
 
 	while (index->slot[at] && index->slot[at] != &tombstone)
 		at = (at + 1) & index->mask;
 	index->used += !index->slot[at];
+	index->count++;
 	dmt_ref_get(&e->ref);
 	store_release(&index->slot[at], e);
-	return 0;
 }
 
-static void build_index(struct dmt_store *s, const struct dmt_node *root)
+static void begin_index(struct dmt_store *s, __u64 entries)
 {
 	size_t slots = 64;
 
 	drop_index(s);
-	while (slots < dmt_tree_count(root) * 5ULL / 2)
+	while (slots < entries * 5 / 2)
 		slots *= 2;
 	s->index = calloc(1, sizeof(*s->index) + slots * sizeof(s->index->slot[0]));
-	if (!s->index)
-		return;
-	s->index->ref.count = 1;
-	s->index->mask = slots - 1;
-	dmt_tree_each(root, DMT_EMPTY, add_to_index, s->index);
+	if (s->index)
+		s->index->mask = slots - 1;
+}
+
+/* A change may have brought it in already. */
+static int fill_one(struct dmt_entry *e, void *arg)
+{
+	struct dmt_index *index = arg;
+	size_t at;
+
+	if (probe(index, dmt_key(e), e->hash, &at))
+		return 0;
+	add_to_index(index, e);
+	if (index->count % FILL_SLICE)
+		return 0;
+	memcpy(index->filled, e->data, e->key_len);
+	index->filled_len = e->key_len;
+	return 1;
+}
+
+static bool show_if_complete(struct dmt_store *s)
+{
+	if (s->index && s->index->count < dmt_tree_count(s->current->image.root))
+		return false;
+	store_release(&s->fast, s->index);
+	return true;
+}
+
+bool dmt_store_fill(struct dmt_store *s)
+{
+	struct dmt_index *index = s->index;
+
+	if (s->fast || !index)
+		return false;
+	dmt_tree_each_after(s->current->image.root, DMT_BYTES(index->filled, index->filled_len),
+			    fill_one, index);
+	return !show_if_complete(s);
 }
 
 static void change_index(struct dmt_store *s, const struct dmt_change *change)
@@ -253,11 +302,13 @@ static void change_index(struct dmt_store *s, const struct dmt_change *change)
 	size_t at;
 
 	old = probe(s->index, dmt_key(e), e->hash, &at);
-	if (!old) {
-		add_to_index(e, s->index);
+	if (!old && !change->deleted)
+		add_to_index(s->index, e);
+	if (!old)
 		return;
-	}
-	if (!change->deleted)
+	if (change->deleted)
+		s->index->count--;
+	else
 		dmt_ref_get(&e->ref);
 	store_release(&s->index->slot[at], change->deleted ? &tombstone : e);
 	retire(s, &old->ref, old->len);
@@ -265,11 +316,13 @@ static void change_index(struct dmt_store *s, const struct dmt_change *change)
 
 static void update_index(struct dmt_store *s, const struct dmt_state *state, bool anew)
 {
-	size_t i, count;
+	size_t i, count, entries = dmt_tree_count(state->image.root);
 	const struct dmt_change *changes = dmt_changes(state, &count);
+	const struct dmt_index *index = s->index;
 
-	if (anew || !s->index || s->index->used + count > s->index->mask / 2) {
-		build_index(s, state->image.root);
+	/* the tombstones so far, all entries, and a tombstone for each change at worst */
+	if (anew || !index || index->used - index->count + entries + count > index->mask / 2) {
+		begin_index(s, entries);
 		return;
 	}
 	for (i = 0; i < count; i++)
@@ -299,7 +352,7 @@ int dmt_store_publish(struct dmt_store *s, const struct dmt_state *state, __u64 
 	};
 	replace_snapshot(s, snap);
 	update_index(s, state, anew);
-	store_release(&s->fast, s->index);
+	show_if_complete(s);
 	retire_snapshots(s);
 	return 0;
 }
@@ -313,6 +366,10 @@ void dmt_store_withdraw(struct dmt_store *s)
 
 void dmt_store_destroy(struct dmt_store *s)
 {
+	s->unread = true;
+	replace_snapshot(s, NULL);
+	if (s->index)
+		free_index(&s->index->rcu);
 	retire_snapshots(s);
 	if (s->garbage)
 		free_garbage(&s->garbage->rcu);

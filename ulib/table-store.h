@@ -27,6 +27,7 @@ struct dmt_snapshot {
  * @unpinned: lock-free stack of snapshots that nobody reads any more
  * @index: hash table of the current entries; NULL if there was no memory for it
  * @garbage: references to be dropped after a grace period
+ * @unread: it is being destroyed, so nothing needs one
  */
 struct dmt_store {
 	struct dmt_index *fast;
@@ -34,6 +35,7 @@ struct dmt_store {
 	struct dmt_snapshot *unpinned;
 	struct dmt_index *index;
 	struct dmt_garbage *garbage;
+	bool unread;
 };
 
 /* Any thread. The current snapshot, or NULL */
@@ -47,11 +49,13 @@ ssize_t dmt_store_get(struct dmt_store *s, struct dmt_bytes key, void *buf, size
 void dmt_store_thread_init(void);
 /* Within a session, state->changes has to be all that differs from the last time. -ENOMEM */
 int dmt_store_publish(struct dmt_store *s, const struct dmt_state *state, __u64 session);
+/* Go on with an index that is incomplete; returns whether it still is. */
+bool dmt_store_fill(struct dmt_store *s);
 void dmt_store_withdraw(struct dmt_store *s);
 /* Free what is no longer read, without waiting for more of it */
 void dmt_store_collect(struct dmt_store *s);
 
-/* When it is withdrawn, and the thread and all readers have gone */
+/* When the thread and all readers have gone */
 void dmt_store_destroy(struct dmt_store *s);
 
 #endif /* DMRING_TABLE_STORE_H */

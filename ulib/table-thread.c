@@ -100,7 +100,7 @@ static int work(struct dmring_table *t)
 		dmt_replica_reset(t, ret, NULL);
 	else if (ret == -EMSGSIZE && phase != DMT_LIVE)
 		dmt_replica_reset(t, ret, "the ring's largest message is too small for a table");
-	if (phase == DMT_REPLAYING)
+	if (dmt_store_fill(&t->store) || phase == DMT_REPLAYING)
 		return 0;
 	if (ret == -EAGAIN)
 		return RETRY_MS;

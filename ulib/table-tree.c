@@ -304,6 +304,17 @@ int dmt_tree_each(const struct dmt_node *n, struct dmt_bytes prefix,
 	return ret;
 }
 
+int dmt_tree_each_after(const struct dmt_node *n, struct dmt_bytes key,
+			int (*fn)(struct dmt_entry *e, void *arg), void *arg)
+{
+	while (n && dmt_compare(dmt_key(n->entry), key) <= 0)
+		n = n->child[1];
+	if (!n)
+		return 0;
+	return dmt_tree_each_after(n->child[0], key, fn, arg) ?: fn(n->entry, arg) ?:
+	       dmt_tree_each(n->child[1], DMT_EMPTY, fn, arg);
+}
+
 /* The keys strictly between two entries of two trees; a NULL bound is open */
 struct diff {
 	const struct dmt_node *from, *to;

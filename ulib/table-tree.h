@@ -107,9 +107,11 @@ struct dmt_entry *dmt_tree_find(const struct dmt_node *n, struct dmt_bytes key);
 struct dmt_entry *dmt_tree_after(const struct dmt_node *n, struct dmt_bytes key);
 struct dmt_summary dmt_tree_summary(const struct dmt_node *n, struct dmt_bytes prefix);
 
-/* Both go in key order, until @fn returns anything but 0, and return that. */
+/* These go in key order, until @fn returns anything but 0, and return that. */
 int dmt_tree_each(const struct dmt_node *n, struct dmt_bytes prefix,
 		  int (*fn)(struct dmt_entry *e, void *arg), void *arg);
+int dmt_tree_each_after(const struct dmt_node *n, struct dmt_bytes key,
+			int (*fn)(struct dmt_entry *e, void *arg), void *arg);
 int dmt_tree_diff(const struct dmt_node *from, const struct dmt_node *to, dmring_entry_fn *fn,
 		  void *arg);
 

@@ -2,6 +2,7 @@
 /*
  * libdmring: tables: threads that wait for the replica, and what its thread tells them
  */
+#include <semaphore.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -12,23 +13,40 @@
 
 /**
  * struct dmt_commit - on the stack of the thread that commits; protected by the table's lock
+ * @done: posted once @result is set; if possible without the lock, which the woken would want
  * @result: 0 until there is one
  */
 struct dmt_commit {
 	struct cds_list_head list;
-	pthread_cond_t done;
+	sem_t done;
 	__u64 number;
 	__s64 result;
 };
 
-/* False when the time is up */
-static bool sleep_locked(struct dmring_table *t, pthread_cond_t *cond, __u64 deadline)
+static struct timespec to_timespec(__u64 deadline)
 {
-	struct timespec at = { deadline / 1000000000, deadline % 1000000000 };
-
 	if (!deadline)
-		return !pthread_cond_wait(cond, &t->lock);
-	return !pthread_cond_clockwait(cond, &t->lock, CLOCK_MONOTONIC, &at);
+		return (struct timespec){ .tv_sec = INT_MAX };
+	return (struct timespec){ deadline / 1000000000, deadline % 1000000000 };
+}
+
+/* False when the time is up, like the next */
+static bool sleep_locked(struct dmring_table *t, __u64 deadline)
+{
+	struct timespec at = to_timespec(deadline);
+
+	return !pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &at);
+}
+
+static bool await(struct dmt_commit *c, __u64 deadline)
+{
+	struct timespec at = to_timespec(deadline);
+
+	while (sem_clockwait(&c->done, CLOCK_MONOTONIC, &at)) {
+		if (errno != EINTR)
+			return false;
+	}
+	return true;
 }
 
 /* Exponential backoff, for what no event announces. False when the time is up */
@@ -63,7 +81,7 @@ int64_t dmt_wait_live(struct dmring_table *t, __u64 version, __u64 deadline, __u
 	__s64 ret = -ETIMEDOUT;
 
 	pthread_mutex_lock(&t->lock);
-	while (!t->error && !has_news_locked(t, version) && sleep_locked(t, &t->changed, deadline))
+	while (!t->error && !has_news_locked(t, version) && sleep_locked(t, deadline))
 		;
 	*session = t->info.session;
 	if (has_news_locked(t, version))
@@ -112,23 +130,32 @@ static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 sess
 	return ret == -ENOTCONN ? 0 : ret;
 }
 
+/* Returns its result, if it has one */
+static int64_t delist(struct dmring_table *t, struct dmt_commit *c, bool woken)
+{
+	pthread_mutex_lock(&t->lock);
+	cds_list_del(&c->list);
+	pthread_mutex_unlock(&t->lock);
+	/* the stack has to last until a post that is on its way */
+	if (c->result && !woken)
+		await(c, 0);
+	return c->result;
+}
+
 static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 session,
 			  __u64 deadline)
 {
-	struct dmt_commit c = { .done = PTHREAD_COND_INITIALIZER };
+	struct dmt_commit c = { 0 };
+	__s64 result;
 	int ret;
 
+	sem_init(&c.done, 0, 0);
 	if (!enlist(t, &c, session))
 		return -ESTALE;
 	dmt_write_head(msg, DMT_TXN, session, c.number);
 	ret = send_by(t, msg, session, deadline);
-	pthread_mutex_lock(&t->lock);
-	while (!ret && !c.result && sleep_locked(t, &c.done, deadline))
-		;
-	cds_list_del(&c.list);
-	pthread_mutex_unlock(&t->lock);
-	pthread_cond_destroy(&c.done);
-	return ret ?: c.result ?: -EINPROGRESS;
+	result = delist(t, &c, !ret && await(&c, deadline));
+	return ret ?: result ?: -EINPROGRESS;
 }
 
 static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
@@ -167,34 +194,39 @@ int64_t dmt_submit(struct dmring_table *t, struct dmt_buf *msg, __u64 session, _
 
 	if (t->link.tentative && (ret > 0 || ret == -EAGAIN) && !confirm(t, session, deadline))
 		ret = -EINPROGRESS;
-	if (ret == -EINPROGRESS)
-		dmring_fail(ret, "the outcome is unknown: %s", in_session(t, session) ?
-			    "the ring has not answered in time" :
-			    "this replica has lost its place in the ring");
+	if (ret != -EINPROGRESS)
+		return ret;
+	pthread_mutex_lock(&t->lock);
+	dmring_fail(ret, "the outcome is unknown: %s",
+		    t->info.session == session ? "the ring has not answered in time" : t->why);
+	pthread_mutex_unlock(&t->lock);
 	return ret;
 }
 
 /* ---- the table's thread ---- */
 
-static void finish_locked(struct dmt_commit *c, int64_t result)
+static sem_t *finish_locked(struct dmt_commit *c, int64_t result)
 {
 	c->result = result;
 	cds_list_del_init(&c->list);
-	pthread_cond_signal(&c->done);
+	return &c->done;
 }
 
 void dmt_tell_outcome(struct dmring_table *t, __u64 number, int64_t result)
 {
 	struct dmt_commit *c;
+	sem_t *done = NULL;
 
 	pthread_mutex_lock(&t->lock);
 	cds_list_for_each_entry(c, &t->commits, list) {
 		if (c->number == number) {
-			finish_locked(c, result);
+			done = finish_locked(c, result);
 			break;
 		}
 	}
 	pthread_mutex_unlock(&t->lock);
+	if (done)
+		sem_post(done);
 }
 
 void dmt_tell_live(struct dmring_table *t)
@@ -223,7 +255,7 @@ void dmt_tell_stale(struct dmring_table *t, int error)
 	t->info.session = 0;
 	store_release(&t->error, error);
 	cds_list_for_each_entry_safe(c, next, &t->commits, list)
-		finish_locked(c, -EINPROGRESS);
+		sem_post(finish_locked(c, -EINPROGRESS));
 	pthread_mutex_unlock(&t->lock);
 	pthread_cond_broadcast(&t->changed);
 }

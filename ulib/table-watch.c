@@ -103,7 +103,7 @@ void dmt_unpublish(struct dmring_table *t, int error)
 	bool news = error || t->info.session;
 
 	pthread_mutex_lock(&t->watch_lock);
-	if (error || !(t->flags & DMRING_TABLE_STALE_OK))
+	if (!(t->flags & DMRING_TABLE_STALE_OK))
 		dmt_store_withdraw(&t->store);
 	dmt_tell_stale(t, error);
 	if (news)

@@ -170,7 +170,7 @@ int dmt_parse(struct dmt_bytes bytes, struct dmt_msg *m)
 	if (m->type == DMT_JOIN || m->type == DMT_BID)
 		read_join(&r, &m->join);
 	m->body = r;
-	if (r.bad || !m->session || m->type < DMT_TXN || m->type > DMT_FOUND)
+	if (r.bad || !m->session || m->type < DMT_TXN || m->type > DMT_PROBE)
 		return -EBADMSG;
 	return m->type != DMT_TXN || ops_valid(r) ? 0 : -EBADMSG;
 }

@@ -16,6 +16,7 @@ enum dmt_type {
 	DMT_GONE,	/* ref: a session that has ended */
 	DMT_BID,	/* ref: a round; struct dmt_join */
 	DMT_FOUND,	/* ref: the round that the sender has won */
+	DMT_PROBE,	/* ref: a session that is to show by READY that it lives */
 };
 
 enum dmt_opcode {

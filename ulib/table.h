@@ -77,7 +77,7 @@ struct dmt_round {
  * @announced: the member's status shows @session, and whether it is live
  * @ready_due: READY is to be sent
  * @audit_at: time of the next audit
- * @probing: the audit's message is on its way
+ * @probes: of the audit that are on their way
  * @scratch: the message in hand
  */
 struct dmt_replica {
@@ -93,7 +93,7 @@ struct dmt_replica {
 	bool announced;
 	bool ready_due;
 	__u64 audit_at;
-	bool probing;
+	unsigned int probes;
 	struct dmt_buf scratch;
 };
 
@@ -202,6 +202,7 @@ int dmt_join_step(struct dmring_table *t);
 
 /* table-audit.c: while live, at least once a second; errors of the link */
 int dmt_audit(struct dmring_table *t);
+void dmt_audit_probed(struct dmt_replica *r, const struct dmt_msg *probe);
 
 /* table-replica.c: begin a new session; or, with an @error, none any more */
 void dmt_replica_reset(struct dmring_table *t, int error, const char *why);

@@ -414,6 +414,8 @@ static void unreported_death(void)
 	struct dmt_buf msg = { 0 };
 	int64_t token = lock(t, "live");
 
+	/* the live one has no status either, but answers */
+	CHECK(!dmring_status_set(t->link.ring, 0, 0, ""));
 	CHECK(!dmt_link_say(&t->link, DMT_JOIN, 7, 7, &(struct dmt_join){ .member = 99 }));
 	dmt_write_head(&msg, DMT_TXN, 7, 1);
 	dmt_write_op(&msg, &op);
