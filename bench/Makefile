@@ -17,7 +17,12 @@ override LDLIBS += $(shell $(PKG_CONFIG) --libs json-c libmnl liburcu-bp) -pthre
 OBJS := main.o measure.o run.o report.o dmring.o calls.o seqpacket.o idle.o memory.o departures.o flush.o \
 	hosts.o views.o coordinator.o
 
-all: dmring-bench
+TABLE_OBJS := table.o table-reads.o table-commits.o table-lock.o
+
+all: dmring-bench table-bench
+
+table-bench: $(TABLE_OBJS) $(ULIB)/libdmring.a
+	$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
 
 dmring-bench: $(OBJS) $(CTL)/nl.o $(CTL)/netlink.o $(ULIB)/libdmring.a
 	$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
@@ -30,8 +35,9 @@ $(CTL)/%.o:
 
 clean:
 	$(RM) dmring-bench $(OBJS) $(OBJS:.o=.d)
+	$(RM) table-bench $(TABLE_OBJS) $(TABLE_OBJS:.o=.d)
 	$(RM) -r out
 
--include $(OBJS:.o=.d)
+-include $(OBJS:.o=.d) $(TABLE_OBJS:.o=.d)
 
 .PHONY: all clean

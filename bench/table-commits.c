@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * table-bench: commits, and joining a large table
+ */
+#include <malloc.h>
+
+#include "table.h"
+
+#define WARM_UP_NS	2e9
+#define MEASURE_NS	10e9
+#define KEYS		1000
+#define FILL_BATCH	500
+
+static const char value[VALUE_LEN];
+static double begin;	/* of the measured time; invariant while writers run */
+
+void put_entry(struct dmring_table *t, unsigned int n)
+{
+	must(dmring_table_put(t, key_of(n).text, KEY_LEN, value, VALUE_LEN, PATIENCE_MS));
+}
+
+void fill(struct dmring_table *t, int entries)
+{
+	struct dmring_txn *txn;
+
+	while (entries) {
+		must(dmring_table_begin(t, &txn));
+		for (int i = 0; i < FILL_BATCH && entries; i++)
+			dmring_txn_put(txn, key_of(--entries).text, KEY_LEN, value, VALUE_LEN, 0);
+		must(dmring_table_commit(txn, PATIENCE_MS));
+	}
+}
+
+static void *write_on(void *t)
+{
+	for (double after, before = now(); before < begin + MEASURE_NS; before = after) {
+		put_entry(t, random() % KEYS);
+		after = now();
+		if (before >= begin && after < begin + MEASURE_NS)
+			printf("%ld\n", (long)(after - before) / 1000);
+	}
+	return NULL;
+}
+
+/* Prints the latency of each commit (us) */
+void bench_commits(const char *ring, int writers)
+{
+	pthread_t *threads = must_calloc(writers, sizeof(*threads));
+	struct dmring_table *t = open_table(ring);
+
+	begin = now() + WARM_UP_NS;
+	for (int i = 0; i < writers; i++)
+		must(-pthread_create(&threads[i], NULL, write_on, t));
+	for (int i = 0; i < writers; i++)
+		pthread_join(threads[i], NULL);
+	must(dmring_table_close(t));
+	free(threads);
+}
+
+void bench_fill(const char *ring, int entries)
+{
+	fill(open_table(ring), entries);
+}
+
+void bench_join(const char *ring, int entries)
+{
+	double before = now(), joined;
+	struct dmring_table *t = open_table(ring);
+	struct dmring_table_info info;
+	struct mallinfo2 heap;
+
+	joined = now();
+	heap = mallinfo2();
+	must(dmring_table_stat(t, &info, sizeof(info)));
+	if (info.entries != (__u64)entries)
+		errx(1, "the copy has %llu entries", (unsigned long long)info.entries);
+	printf("join: %d entries in %.2f s, %zu bytes of memory each\n", entries,
+	       (joined - before) / 1e9, (heap.uordblks + heap.hblkhd) / entries);
+}
