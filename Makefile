@@ -144,6 +144,24 @@ soak-safe:
 	selftests/vm/run --name soak-safe --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) \
 		--load kmod/dmring.ko -- selftests/net-views.sh safe $(foreach run,$(shell seq $(RUNS)),dies)
 
+# Six clients of a table on three hosts, with faults every second; ORDER=total for that order
+COMMITS ?= 100000
+
+soak-tables:
+	tools/setup check
+	$(MAKE) for-guests
+	$(MAKE) -C selftests/net flood
+	$(MAKE) -C selftests/table
+	selftests/vm/run --name soak-tables --timeout 21600 --cpus 1 --mem 2048 --load kmod/dmring.ko -- \
+		env COMMITS=$(COMMITS) SEED=$(SEED) ORDER=$(ORDER) selftests/table/run planted history
+
+bench-tables:
+	tools/setup bench-tables
+	$(MAKE) for-guests
+	bench/tables
+
+.PHONY: soak-tables bench-tables
+
 # SEEDS=N: schedules, 1,000,000 if not given; each from a seed of its own, from 1
 sim:
 	tools/setup build
@@ -202,7 +220,7 @@ clean:
 	if [ -f "$(KERNELDIR)/Makefile" ] && [ -f kmod/Kbuild ]; then \
 		$(MAKE) -C $(KERNELDIR) M=$(CURDIR) clean; fi
 	$(RM) -r build
-	for dir in ulib ctl ringd bench selftests selftests/unit selftests/sim selftests/ringd; do \
+	for dir in ulib ctl ringd bench selftests selftests/unit selftests/sim selftests/table selftests/ringd; do \
 		if [ -f $$dir/Makefile ]; then $(MAKE) -C $$dir clean || exit 1; fi; done
 
 help:
@@ -216,6 +234,8 @@ help:
 	@echo '  make soak-ringd   three guests with ringd, one of which dies and comes back, 20 times (RUNS=, SEED=)'
 	@echo '  make soak-safe    three hosts, one of which dies, order safe, 100 times (RUNS=)'
 	@echo '  make sim          the protocol in a simulator, then with ringd: 1,000,000 schedules each (SEEDS=N)'
+	@echo '  make soak-tables  100,000 transactions with kills, cuts and joins, checked (COMMITS=N, ORDER=, SEED=)'
+	@echo '  make bench-tables tables: reads, locks, and commits beside etcd'
 	@echo '  make bench        measurements beside Unix sockets'
 	@echo '  make vm           a shell in a guest with the module loaded'
 	@echo '  make install      PREFIX=$(PREFIX), DESTDIR=; uninstall takes it away, from all kernels'

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# ringctl. Needs libmnl, json-c, libsodium and, in ../ulib, libdmring.
+# ringctl. Needs libmnl, json-c, libsodium, SQLite, xxHash and, in ../ulib, libdmring.
 
 PREFIX ?= /usr/local
 BINDIR ?= $(PREFIX)/bin
 MANDIR ?= $(PREFIX)/share/man
 UNITDIR ?= $(PREFIX)/lib/systemd/system
+UNITS := dmring.service dmring-tables.service
 COMPLETIONS := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 PKG_CONFIG ?= pkg-config
 ULIB ?= ../ulib
@@ -14,14 +15,15 @@ UAPI := ../include/uapi
 CFLAGS ?= -O2 -g
 override CFLAGS += -Wall -Wextra
 override CPPFLAGS += -I$(UAPI) -I$(ULIB)/include -D_GNU_SOURCE -MMD -MP
-override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags libmnl json-c libsodium)
-override LDLIBS += $(shell $(PKG_CONFIG) --libs libmnl json-c libsodium liburcu-bp) -pthread
+override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags libmnl json-c libsodium sqlite3)
+override LDLIBS += $(shell $(PKG_CONFIG) --libs libmnl json-c libsodium sqlite3 liburcu-bp) -pthread
 
 OBJS := ctl.o flags.o objects.o words.o values.o names.o netlink.o nl.o json.o requests.o \
 	stop.o output.o netns.o options.o ring.o peer.o member.o proxy.o view.o service.o status.o \
 	monitor.o patience.o msg.o lines.o send.o recv.o call.o serve.o job.o \
 	text.o flaw.o sockaddr.o here.o resolve.o addr.o fleet.o conf.o self.o want.o rings.o plan.o \
-	up.o key.o ringd.o led.o host.o
+	up.o key.o ringd.o led.o host.o \
+	table-json.o table-file.o table-open.o table-read.o table-write.o table-keep.o table-up.o table.o
 # How a key looks is ringd's business.
 KEY := key-file.o why.o
 ALL := main.o $(KEY) $(OBJS)
@@ -52,15 +54,16 @@ install: ringctl
 	$(RM) $(DESTDIR)$(PREFIX)/sbin/ringctl
 	install -D -m 644 ringctl.bash $(COMPLETIONS)/ringctl
 	install -d $(DESTDIR)$(UNITDIR)
-	sed 's|@BINDIR@|$(BINDIR)|' dmring.service.in > $(DESTDIR)$(UNITDIR)/dmring.service
-	chmod 644 $(DESTDIR)$(UNITDIR)/dmring.service
+	for unit in $(UNITS); do \
+		sed 's|@BINDIR@|$(BINDIR)|' $$unit.in > $(DESTDIR)$(UNITDIR)/$$unit && \
+		chmod 644 $(DESTDIR)$(UNITDIR)/$$unit || exit; done
 	install -D -m 644 -t $(DESTDIR)$(MANDIR)/man5 ../Documentation/man/*.5
 	install -D -m 644 -t $(DESTDIR)$(MANDIR)/man7 ../Documentation/man/*.7
 	install -D -m 644 -t $(DESTDIR)$(MANDIR)/man8 ../Documentation/man/*.8
 
 uninstall:
 	$(RM) $(DESTDIR)$(BINDIR)/ringctl $(DESTDIR)$(PREFIX)/sbin/ringctl $(COMPLETIONS)/ringctl \
-		$(DESTDIR)$(UNITDIR)/dmring.service
+		$(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS))
 	$(RM) $(addprefix $(DESTDIR)$(MANDIR)/man5/,$(notdir $(wildcard ../Documentation/man/*.5)))
 	$(RM) $(addprefix $(DESTDIR)$(MANDIR)/man7/,$(notdir $(wildcard ../Documentation/man/*.7)))
 	$(RM) $(addprefix $(DESTDIR)$(MANDIR)/man8/,$(notdir $(wildcard ../Documentation/man/*.8)))

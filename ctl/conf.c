@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Files of "ring NAME ..." and "peer NAME ...": from lines to what they say
+ * Files of "ring NAME ...", "peer NAME ..." and "table NAME ...": from lines to what they say
  */
 #include <stdarg.h>
 #include <stdbool.h>
@@ -81,7 +81,7 @@ static int set_joins(struct words *w, const struct word *d, void *to)
 }
 
 /* A daemon is in no directory that anybody thinks of. */
-static int set_key(struct words *w, const struct word *d, void *to)
+static int set_path(struct words *w, const struct word *d, void *to)
 {
 	if (w->argc && *w->argv[0] != '/')
 		return words_usage(w,
@@ -119,7 +119,7 @@ static const struct word ring_words[] = {
 	WORD("node", words_set_u32, FIELD(self.node)),
 	WORD("listen", set_addr, FIELD(self.text)),
 	WORD("dev", words_set_text, FIELD(dev)),
-	WORD("key", set_key, FIELD(key)),
+	WORD("key", set_path, FIELD(key)),
 	WORD("join", set_joins, 0),
 	WORD("announce", set_announce, FIELD(announce)),
 	WORD("partition", set_partition, FIELD(parts)),
@@ -136,6 +136,12 @@ static const struct word peer_words[] = {
 static const struct word peer_names[] = {
 	WORD("node", words_set_u32, offsetof(struct fleet_host, node), .required = true),
 	WORD("addr", words_skip, 0),
+	{ }
+};
+
+static const struct word table_words[] = {
+	WORD("keep", set_path, offsetof(struct fleet_table, file), .required = true),
+	WORD("wait", words_set_seconds, offsetof(struct fleet_table, wait)),
 	{ }
 };
 
@@ -238,6 +244,21 @@ static int take_peer(const struct conf *c, struct words *w)
 	return CTL_OK;
 }
 
+static int take_table(const struct conf *c, struct words *w)
+{
+	struct fleet_table said = { .next = c->fleet->tables, .wait = -1, .line = c->line }, *other;
+
+	if (words_ring(w, &said.name) || words_take(w, table_words, &said))
+		return CTL_USAGE;
+	for (other = said.next; other && !c->names; other = other->next)
+		if (!strcmp(other->name, said.name) || !strcmp(other->file, said.file))
+			return conf_refuse(c->fleet->path, c->line,
+					   "line %u has the same table or file", other->line);
+	c->fleet->tables = must_alloc(sizeof(said));
+	*c->fleet->tables = said;
+	return CTL_OK;
+}
+
 /* What a line may begin with */
 static const struct kind {
 	const char *word;
@@ -245,6 +266,7 @@ static const struct kind {
 } kinds[] = {
 	{ "ring", take_ring },
 	{ "peer", take_peer },
+	{ "table", take_table },
 	{ }
 };
 
@@ -326,13 +348,24 @@ static int check_self(const struct fleet *f, const struct fleet_ring *ring)
 	return CTL_OK;
 }
 
+static int check_table(const struct fleet *f, const struct fleet_ring *ring)
+{
+	const struct fleet_table *table = ring->nest ? fleet_find_table(f, ring->name) : NULL;
+	const struct nlattr *order = table ? attr_find(ring->nest, DMRING_A_RING_ORDER) : NULL;
+
+	if (!table || (order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO))
+		return CTL_OK;
+	return conf_refuse(f->path, table->line, "a table's ring needs \"order safe\", in line %u",
+			   ring->line);
+}
+
 int fleet_read(const char *path, struct fleet *f)
 {
 	const struct fleet_ring *ring;
 	int status = read_file(path, f, false);
 
 	for (ring = f->first; ring && !status; ring = ring->next)
-		status = check_self(f, ring);
+		status = check_self(f, ring) ?: check_table(f, ring);
 	return status;
 }
 

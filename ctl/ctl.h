@@ -77,6 +77,7 @@ extern const struct verb serve_verbs[];
 extern const struct verb up_verbs[];
 extern const struct verb down_verbs[];
 extern const struct verb host_verbs[];
+extern const struct verb table_verbs[];
 extern const struct verb key_verbs[];
 
 /* Goes to the network namespace @name; returns an enum ctl_status. */

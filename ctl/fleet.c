@@ -78,10 +78,24 @@ void fleet_del_host(struct fleet_host **at)
 	free(host);
 }
 
+const struct fleet_table *fleet_find_table(const struct fleet *f, const char *name)
+{
+	const struct fleet_table *table = f->tables;
+
+	while (table && strcmp(table->name, name))
+		table = table->next;
+	return table;
+}
+
 void fleet_free(struct fleet *f)
 {
+	struct fleet_table *table;
 	struct fleet_ring *ring;
 
+	while ((table = f->tables)) {
+		f->tables = table->next;
+		free(table);
+	}
 	while ((ring = f->first)) {
 		f->first = ring->next;
 		tdelete(ring, &f->names, compare);

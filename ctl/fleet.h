@@ -84,10 +84,27 @@ struct fleet_ring {
 };
 
 /**
+ * struct fleet_table - a table that is kept on disk, by "ringctl table up"
+ * @next: the one before it in the file
+ * @name: of its ring
+ * @file: its whole path
+ * @wait: for the other keepers (ns), negative for ever
+ * @line: of the file
+ */
+struct fleet_table {
+	struct fleet_table *next;
+	const char *name;
+	const char *file;
+	__s64 wait;
+	unsigned int line;
+};
+
+/**
  * struct fleet - what a file says; begins as zeros
  * @first: its rings, in their order
  * @last: of them
  * @names: tree of them
+ * @tables: those that are kept
  * @path: the file
  * @text: what all names point into
  */
@@ -95,6 +112,7 @@ struct fleet {
 	struct fleet_ring *first;
 	struct fleet_ring *last;
 	void *names;
+	struct fleet_table *tables;
 	const char *path;
 	char *text;
 };
@@ -116,6 +134,9 @@ int fleet_read(const char *path, struct fleet *f);
  * waited for.
  */
 bool fleet_look_up(struct fleet *f);
+
+/* NULL if it is not kept */
+const struct fleet_table *fleet_find_table(const struct fleet *f, const char *name);
 
 void fleet_free(struct fleet *f);
 

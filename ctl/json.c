@@ -115,7 +115,20 @@ static size_t utf8_len(const __u8 *at, size_t left)
 	for (i = 1; i < len; i++)
 		if ((at[i] & 0xc0) != 0x80)
 			return 0;
+	/* overlong forms, surrogates, and what lies beyond Unicode */
+	if ((*at == 0xe0 && at[1] < 0xa0) || (*at == 0xf0 && at[1] < 0x90) ||
+	    (*at == 0xed && at[1] > 0x9f) || (*at == 0xf4 && at[1] > 0x8f))
+		return 0;
 	return len;
+}
+
+bool out_is_text(const char *bytes, size_t len)
+{
+	size_t n = 1;
+
+	for (; len && n; bytes += n, len -= n)
+		n = *bytes && strchr("\t\r\n", *bytes) ? 1 : utf8_len((const __u8 *)bytes, len);
+	return n;
 }
 
 struct json_object *out_string(const char *text, size_t len)
@@ -307,7 +320,7 @@ static void print_fields(const struct out_field *f, struct json_object *object, 
 	}
 }
 
-static void print_json(struct json_object *object)
+void out_json(struct json_object *object)
 {
 	int how = JSON_C_TO_STRING_NOSLASHESCAPE;
 
@@ -405,7 +418,7 @@ static void print_columns(const struct out *out)
 int out_print(const struct out *out)
 {
 	if (ctl.json)
-		print_json(out->list);
+		out_json(out->list);
 	else if (out->columns)
 		print_columns(out);
 	else
@@ -425,7 +438,7 @@ int out_end(struct out *out)
 int out_line(const struct out_field *fields, struct json_object *object)
 {
 	if (ctl.json) {
-		print_json(object);
+		out_json(object);
 	} else {
 		print_fields(fields, object, "");
 		putchar('\n');

@@ -76,6 +76,9 @@ struct json_object *out_str(const struct out_field *f, const struct nlattr *attr
 struct json_object *out_addr(const struct out_field *f, const struct nlattr *attr);
 struct json_object *out_nest(const struct out_field *f, const struct nlattr *attr);
 
+/* Is it UTF-8 with no control characters but tabs and line ends? */
+bool out_is_text(const char *bytes, size_t len);
+
 /* Text that may be printed: control characters and broken UTF-8 become '?' */
 struct json_object *out_string(const char *text, size_t len);
 
@@ -85,6 +88,9 @@ struct json_object *out_object(const struct out_field *fields, const struct nlat
 /* For nl_dump(): adds one, begins anew */
 void out_add(const struct nlattr *nest, void *out);
 void out_restart(void *out);
+
+/* Prints @object as the flags say, and a newline */
+void out_json(struct json_object *object);
 
 /* Prints the list; returns an enum ctl_status. */
 int out_print(const struct out *out);

@@ -26,6 +26,7 @@ static const struct object objects[] = {
 	OBJECT(recv, .keys = recv_words),
 	OBJECT(call, .keys = call_words),
 	OBJECT(serve, .keys = serve_words),
+	OBJECT(table),
 	OBJECT(up, .flags = up_flags),
 	OBJECT(down),
 	OBJECT(key),

@@ -23,6 +23,13 @@ _ringctl_keys()
 	"view prepare") echo number attempt join ;;
 	"view fill") echo number attempt prev hosts cut sequencer ordered base quorum ;;
 	"view install") echo number attempt ;;
+	"table get" | "table show" | "table hold") echo timeout ;;
+	"table put" | "table del") echo if timeout ;;
+	"table list" | "table edit") echo prefix timeout ;;
+	"table watch") echo prefix count ;;
+	"table export") echo prefix file timeout ;;
+	"table import") echo replace timeout ;;
+	"table keep") echo wait ;;
 	"status") echo watch ;;
 	"send") echo service each count size ;;
 	"recv") echo service count timeout raw ;;
@@ -35,6 +42,7 @@ _ringctl_values()
 {
 	case "$1" in
 	service) ringctl service show "${netns[@]}" 2>/dev/null | awk 'NR > 1 { print $2 }' | sort -u ;;
+	if) echo absent present ;;
 	scope) echo machine network ;;
 	order) echo fifo total safe ;;
 	slow) echo block evict drop ;;
@@ -65,7 +73,7 @@ _ringctl_next()
 
 	case "$at $object" in
 	"0 ") echo ring peer member proxy view host service status monitor send recv call serve \
-			up down key help
+			table up down key help
 		return ;;
 	"1 ring") echo add set del show wait help; return ;;
 	"1 peer") echo add set del show help; return ;;
@@ -73,10 +81,11 @@ _ringctl_next()
 	"1 proxy") echo show elect help; return ;;
 	"1 view") echo show prepare fill install help; return ;;
 	"1 service") echo show help; return ;;
+	"1 table") echo get put del list watch show edit export import hold keep up help; return ;;
 	"1 host") echo show remove drain help; return ;;
 	esac
 	case "$object" in
-	ring | peer | member | proxy | view | host | service)
+	ring | peer | member | proxy | view | host | service | table)
 		verb=" ${line[1]}"
 		((at--)) ;;
 	esac
@@ -99,7 +108,8 @@ _ringctl()
 		[[ ${line[0]} != up ]] || words+=" --dry-run"
 	elif [[ ${line[0]} == key ]]; then
 		words=""
-	elif [[ ${line[0]} == @(up|down) ]]; then
+	elif [[ ${line[0]} == @(up|down) ||
+		${line[*]} =~ ^table\ (up|(import|keep)\ [^\ ]+|export\ .+\ file)$ ]]; then
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
 		return
 	else

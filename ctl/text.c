@@ -71,7 +71,7 @@ static const struct encoding *find_encoding(const struct bytes *b)
 	return e;
 }
 
-static unsigned int line_of(const char *text, const char *at)
+unsigned int text_line(const char *text, const char *at)
 {
 	unsigned int line = 1;
 
@@ -98,7 +98,7 @@ static int decode(struct bytes *b, const char *path)
 {
 	const struct encoding *e = find_encoding(b);
 	struct bytes from = { b->at + e->mark, b->len - e->mark };
-	struct bytes to = { malloc(UTF8_GROWS * TEXT_MAX), UTF8_GROWS * TEXT_MAX };
+	struct bytes to = { malloc(UTF8_GROWS * b->len + 1), UTF8_GROWS * b->len };
 	struct bytes all = to;
 	int status = CTL_OK;
 
@@ -109,14 +109,31 @@ static int decode(struct bytes *b, const char *path)
 		to.at += from.len;
 	} else if (!convert(e->name, &from, &to)) {
 		status = ctl_refuse("%s:%u: no more %s, as which the file begins: save it as UTF-8",
-				    text_name(path), line_of(all.at, to.at), e->name);
+				    text_name(path), text_line(all.at, to.at), e->name);
 	}
 	free(b->at);
 	*b = (struct bytes){ all.at, to.at - all.at };
 	return status;
 }
 
-static int slurp(struct bytes *b, const char *path)
+/* To the end, or to somewhere beyond @max bytes; false without memory */
+static bool read_stream(struct bytes *b, FILE *file, size_t max)
+{
+	size_t size = 0;
+	char *more;
+
+	while (b->len == size && b->len <= max) {
+		size = 2 * size + BUFSIZ;
+		more = realloc(b->at, size);
+		if (!more)
+			return false;
+		b->at = more;
+		b->len += fread(b->at + b->len, 1, size - b->len, file);
+	}
+	return true;
+}
+
+static int slurp(struct bytes *b, const char *path, size_t max, const char *kind)
 {
 	bool standard = !strcmp(path, "-");
 	FILE *file = standard ? stdin : fopen(path, "re");
@@ -124,16 +141,13 @@ static int slurp(struct bytes *b, const char *path)
 
 	if (!file)
 		return ctl_refuse("cannot open %s: %s", path, strerror(errno));
-	b->at = malloc(TEXT_MAX + 1);
-	if (b->at)
-		b->len = fread(b->at, 1, TEXT_MAX + 1, file);
-	if (!b->at)
+	if (!read_stream(b, file, max))
 		status = ctl_refuse("out of memory");
 	else if (ferror(file))
 		status = ctl_refuse("cannot read %s: %s", text_name(path), strerror(errno));
-	else if (b->len > TEXT_MAX)
-		status = ctl_refuse("%s is larger than %u bytes: that is no file of rings",
-				    text_name(path), TEXT_MAX);
+	else if (b->len > max)
+		status = ctl_refuse("%s is larger than %zu bytes: that is no %s",
+				    text_name(path), max, kind);
 	if (!standard)
 		fclose(file);
 	return status;
@@ -171,7 +185,7 @@ static int unify_ends(char *text, const char *path)
 			*at = '\n';
 		else if (at[strspn(at, BLANKS)] && at[strspn(at, BLANKS)] != '\n')
 			return ctl_refuse("%s:%u: a lone carriage return, in a file with newlines",
-					  text_name(path), line_of(text, at));
+					  text_name(path), text_line(text, at));
 	}
 	return CTL_OK;
 }
@@ -185,16 +199,27 @@ static int clean(struct bytes *b, const char *path)
 	nul = memchr(b->at, '\0', b->len);
 	if (nul)
 		return ctl_refuse("%s:%u: a NUL byte: that is no text", text_name(path),
-				  line_of(b->at, nul));
+				  text_line(b->at, nul));
 	b->at[b->len] = '\0';
-	return unify_ends(b->at, path);
+	return CTL_OK;
 }
 
 char *text_read(const char *path)
 {
 	struct bytes b = { 0 };
 
-	if (!slurp(&b, path) && !clean(&b, path))
+	if (!slurp(&b, path, TEXT_MAX, "file of rings") && !clean(&b, path) &&
+	    !unify_ends(b.at, path))
+		return b.at;
+	free(b.at);
+	return NULL;
+}
+
+char *text_read_table(const char *path)
+{
+	struct bytes b = { 0 };
+
+	if (!slurp(&b, path, TEXT_TABLE_MAX, "table") && !clean(&b, path))
 		return b.at;
 	free(b.at);
 	return NULL;

@@ -6,6 +6,7 @@
 #define RINGCTL_TEXT_H
 
 #define TEXT_MAX	1048576	/* bytes of a file */
+#define TEXT_TABLE_MAX	1000000000
 #define TEXT_WORDS	64		/* of a line */
 
 /*
@@ -13,6 +14,12 @@
  * comments, which may be in anything. The caller frees it. NULL and a sentence if it cannot be.
  */
 char *text_read(const char *path);
+
+/* The same for the JSON of a table, which may be larger and keeps its line ends */
+char *text_read_table(const char *path);
+
+/* Number of the line of @text that @at is in */
+unsigned int text_line(const char *text, const char *at);
 
 /* What messages call it */
 const char *text_name(const char *path);

@@ -11,13 +11,13 @@ override CFLAGS += -std=gnu11 -Wall -Wextra
 CXXFLAGS ?= -O2 -g
 override CXXFLAGS += -std=c++17 -Wall -Wextra -pthread
 
-PROGS := hello bare echo workqueue cache board
+PROGS := hello bare echo workqueue cache board lock ratelimit
 CXXPROGS := chat
 
 ifneq ($(TREE),)
 LIB := $(TREE)/ulib/libdmring.a
 override CPPFLAGS += -I$(TREE)/ulib/include -I$(TREE)/include/uapi
-override LDLIBS += $(LIB) $(shell $(PKG_CONFIG) --libs liburcu-bp) -pthread
+override LDLIBS += $(LIB) $(shell $(PKG_CONFIG) --libs liburcu-bp libmnl) -pthread
 else
 override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags dmring)
 override LDLIBS += $(shell $(PKG_CONFIG) --libs dmring)

@@ -9,15 +9,19 @@ CFLAGS	?= -O2 -g
 override CFLAGS += -std=gnu11 -Wall -Wextra -Wno-unused-parameter -pthread -D_GNU_SOURCE \
 		   -I$(ULIB) -I$(ULIB)/include -I../../include/uapi -DDMRING_COMMIT='""'
 LIBS	:= -lurcu-bp -lmnl
-PROGS	:= process
+PROGS	:= process client
 
-all: $(PROGS)
+all: $(PROGS) client-planted
 
 $(ULIB)/libdmring.a: FORCE
 	$(MAKE) -C $(ULIB) libdmring.a
 
 $(PROGS): %: %.c $(ULIB)/libdmring.a
 	$(CC) $(CFLAGS) -o $@ $^ $(LIBS)
+
+client-planted: client.c planted.h $(ULIB)/libdmring.a
+	sed 's/!reads_hold(s, ops)/(& \&\& !overlooked(ops))/' $(ULIB)/table-state.c | \
+		$(CC) $(CFLAGS) -include planted.h -o $@ -x c - -x none $(filter-out %.h,$^) $(LIBS)
 
 process.asan: SANITIZE := -fsanitize=address,undefined -fno-sanitize=alignment -fno-sanitize-recover
 process.tsan: SANITIZE := -fsanitize=thread -Wno-tsan
@@ -26,12 +30,13 @@ process.asan process.tsan: process.c $(wildcard $(ULIB)/*.[ch])
 
 check: process
 	./process
+	./check-history --self-test
 
 sanitize: process.asan process.tsan
 	./process.asan
 	TSAN_OPTIONS=suppressions=../ulib/tsan.supp ./process.tsan
 
 clean:
-	$(RM) $(PROGS) *.asan *.tsan
+	$(RM) $(PROGS) client-planted *.asan *.tsan
 
 .PHONY: all check sanitize clean FORCE

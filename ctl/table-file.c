@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The file of a keeper
+ *
+ * SQLite makes each save atomic and durable, but does not notice changed bytes inside a row. So
+ * the file also has a checksum: a sum over the entries, which a save can update piecemeal.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <sqlite3.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "table-file.h"
+
+#define APPLICATION	"1684894818"	/* "dmtb" */
+#define FORMAT		"1"
+#define BUSY_MS		5000
+
+static const char schema[] =
+	"PRAGMA application_id = " APPLICATION "; PRAGMA user_version = " FORMAT ";"
+	"DROP TABLE IF EXISTS entry; DROP TABLE IF EXISTS state;"
+	"CREATE TABLE entry (key BLOB PRIMARY KEY, value BLOB, version INTEGER) WITHOUT ROWID;"
+	"CREATE TABLE state (name TEXT PRIMARY KEY, version INTEGER, id INTEGER, began INTEGER,\n"
+	" resumed INTEGER, keepers BLOB, checksum INTEGER)";
+
+static const char identify[] =
+	"SELECT NOT EXISTS (SELECT 1 FROM sqlite_schema), application_id = " APPLICATION ",\n"
+	" user_version = " FORMAT " FROM pragma_application_id, pragma_user_version";
+
+static int fail(struct table_file *f, int error, const char *why)
+{
+	snprintf(f->why, sizeof(f->why), "%s", why ?: strerror(-error));
+	return error;
+}
+
+/* From a result of SQLite: 1 a row, 0 success */
+static int check(struct table_file *f, int rc)
+{
+	if (rc == SQLITE_OK || rc == SQLITE_DONE || rc == SQLITE_ROW)
+		return rc == SQLITE_ROW;
+	if (rc == SQLITE_IOERR && sqlite3_system_errno(f->db))
+		return fail(f, -EIO, strerror(sqlite3_system_errno(f->db)));
+	return fail(f, rc == SQLITE_CORRUPT ? -EBADMSG : -EIO, sqlite3_errmsg(f->db));
+}
+
+static int execute(struct table_file *f, const char *sql)
+{
+	return check(f, sqlite3_exec(f->db, sql, NULL, NULL, NULL));
+}
+
+static int prepare(struct table_file *f, struct sqlite3_stmt **stmt, const char *sql)
+{
+	sqlite3_finalize(*stmt);
+	return check(f, sqlite3_prepare_v2(f->db, sql, -1, stmt, NULL));
+}
+
+static void finalize(struct table_file *f)
+{
+	sqlite3_finalize(f->rows);
+	sqlite3_finalize(f->put);
+	sqlite3_finalize(f->del);
+	f->rows = NULL;
+	f->put = NULL;
+	f->del = NULL;
+}
+
+static __u64 entry_sum(const struct dmring_entry *e)
+{
+	return XXH64(e->value, e->len, XXH64(e->key, e->key_len, e->version));
+}
+
+static __u64 state_sum(__u64 version, const struct dmring_table_origin *o, const void *keepers)
+{
+	return XXH64(keepers, o->keepers * sizeof(__u32), version + o->id + o->began + o->resumed);
+}
+
+static void read_entry(struct sqlite3_stmt *row, struct dmring_entry *e)
+{
+	e->key = sqlite3_column_blob(row, 0) ?: "";
+	e->key_len = sqlite3_column_bytes(row, 0);
+	e->value = sqlite3_column_blob(row, 1) ?: "";
+	e->len = sqlite3_column_bytes(row, 1);
+	e->version = sqlite3_column_int64(row, 2);
+	e->owner = 0;
+}
+
+/*
+ * Reading
+ */
+
+/* Leaves the first row in f->rows */
+static int query(struct table_file *f, const char *sql)
+{
+	int ret = prepare(f, &f->rows, sql) ?: check(f, sqlite3_step(f->rows));
+
+	return ret > 0 ? 0 : ret ?: fail(f, -EBADMSG, "a row is missing");
+}
+
+static int next_entry(struct dmring_entry *e, void *file)
+{
+	struct table_file *f = file;
+	int ret = f->rows ? check(f, sqlite3_step(f->rows)) : 0;
+
+	if (ret > 0)
+		read_entry(f->rows, e);
+	return ret;
+}
+
+static int read_state(struct table_file *f)
+{
+	struct dmring_table_origin *o = &f->stored.origin;
+	const void *keepers = sqlite3_column_blob(f->rows, 5) ?: "";
+	__u32 i;
+
+	f->stored.version = sqlite3_column_int64(f->rows, 1);
+	o->id = sqlite3_column_int64(f->rows, 2);
+	o->began = sqlite3_column_int64(f->rows, 3);
+	o->resumed = sqlite3_column_int64(f->rows, 4);
+	o->keepers = sqlite3_column_bytes(f->rows, 5) / sizeof(__u32);
+	if (o->keepers > DMRING_HOSTS_MAX)
+		return fail(f, -EBADMSG, "too many keepers");
+	memcpy(o->keeper, keepers, o->keepers * sizeof(__u32));
+	for (i = 0; i < o->keepers; i++)
+		o->keeper[i] = le32toh(o->keeper[i]);
+	f->sum = sqlite3_column_int64(f->rows, 6) - state_sum(f->stored.version, o, keepers);
+	return 0;
+}
+
+static const char *first_column(struct table_file *f)
+{
+	return (const char *)sqlite3_column_text(f->rows, 0) ?: "";
+}
+
+static int check_name(struct table_file *f)
+{
+	if (!strcmp(first_column(f), f->name))
+		return 0;
+	snprintf(f->why, sizeof(f->why), "it holds table %s, not %s", first_column(f), f->name);
+	return -EINVAL;
+}
+
+static int check_pages(struct table_file *f)
+{
+	int ret = query(f, "PRAGMA quick_check(1)");
+
+	return ret || !strcmp(first_column(f), "ok") ? ret : fail(f, -EBADMSG, "a page is broken");
+}
+
+/* Leaves f->rows before the first entry */
+static int check_entries(struct table_file *f)
+{
+	int ret = prepare(f, &f->rows, "SELECT key, value, version FROM entry ORDER BY key");
+	struct dmring_entry e;
+	__u64 sum = 0;
+
+	while (ret >= 0 && (ret = next_entry(&e, f)) > 0)
+		sum += entry_sum(&e);
+	sqlite3_reset(f->rows);
+	return ret || sum == f->sum ? ret : fail(f, -EBADMSG, "its checksum is wrong");
+}
+
+static int load(struct table_file *f)
+{
+	int ret = execute(f, "BEGIN") ?: query(f, identify);
+
+	if (ret || sqlite3_column_int(f->rows, 0)) {
+		finalize(f);
+		return ret;
+	}
+	if (!sqlite3_column_int(f->rows, 1))
+		return fail(f, -EINVAL, "it is the database of another program");
+	if (!sqlite3_column_int(f->rows, 2))
+		return fail(f, -EINVAL, "it has a newer format: update ringctl");
+	return check_pages(f) ?: query(f, "SELECT * FROM state") ?: check_name(f) ?:
+	       read_state(f) ?: check_entries(f);
+}
+
+static int lock_file(struct table_file *f)
+{
+	f->lock = open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (f->lock >= 0 && !flock(f->lock, LOCK_EX | LOCK_NB))
+		return 0;
+	return fail(f, -errno, errno == EWOULDBLOCK ? "another keeper uses it" : NULL);
+}
+
+/* By its whole path: to SQLite, names like ":memory:" are no files. */
+static int connect_db(struct table_file *f, int flags)
+{
+	char path[PATH_MAX];
+
+	if (!realpath(f->path, path))
+		return fail(f, -errno, NULL);
+	return check(f, sqlite3_open_v2(path, &f->db, flags, NULL)) ?:
+	       check(f, sqlite3_busy_timeout(f->db, BUSY_MS));
+}
+
+int table_file_open(struct table_file *f, bool write)
+{
+	const struct dmring_table_kept none = { .next = next_entry, .arg = f };
+	int ret;
+
+	f->lock = -1;
+	f->stored = none;
+	ret = (write ? lock_file(f) : 0) ?:
+	      connect_db(f, write ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY) ?: load(f);
+	if (ret)
+		f->stored = none;
+	return ret;
+}
+
+/* The lock goes last: closing any descriptor of the file would drop SQLite's own locks. */
+void table_file_close(struct table_file *f)
+{
+	finalize(f);
+	sqlite3_close(f->db);
+	f->db = NULL;
+	if (f->lock >= 0)
+		close(f->lock);
+	f->lock = -1;
+}
+
+/*
+ * Writing
+ */
+
+static int delete_entry(struct table_file *f, const struct dmring_entry *e)
+{
+	int ret = check(f, sqlite3_bind_blob(f->del, 1, e->key, e->key_len, SQLITE_STATIC) ?:
+			sqlite3_step(f->del));
+	struct dmring_entry old;
+
+	if (ret > 0) {
+		read_entry(f->del, &old);
+		f->sum -= entry_sum(&old);
+	}
+	return ret < 0 ? ret : check(f, sqlite3_reset(f->del));
+}
+
+static int save_entry(const struct dmring_entry *e, void *file)
+{
+	struct table_file *f = file;
+	int ret = f->del ? delete_entry(f, e) : 0;
+
+	if (ret || !e->value || e->owner)
+		return ret;
+	f->sum += entry_sum(e);
+	return check(f, sqlite3_reset(f->put) ?:
+		     sqlite3_bind_blob(f->put, 1, e->key, e->key_len, SQLITE_STATIC) ?:
+		     sqlite3_bind_blob(f->put, 2, e->value, e->len, SQLITE_STATIC) ?:
+		     sqlite3_bind_int64(f->put, 3, e->version) ?: sqlite3_step(f->put));
+}
+
+static int save_state(struct table_file *f, __u64 version, const struct dmring_table_origin *o)
+{
+	__u32 i, keepers[DMRING_HOSTS_MAX];
+
+	for (i = 0; i < o->keepers; i++)
+		keepers[i] = htole32(o->keeper[i]);
+	return prepare(f, &f->put, "REPLACE INTO state VALUES (?, ?, ?, ?, ?, ?, ?)") ?:
+	       check(f, sqlite3_bind_text(f->put, 1, f->name, -1, SQLITE_STATIC) ?:
+		     sqlite3_bind_int64(f->put, 2, version) ?:
+		     sqlite3_bind_int64(f->put, 3, o->id) ?:
+		     sqlite3_bind_int64(f->put, 4, o->began) ?:
+		     sqlite3_bind_int64(f->put, 5, o->resumed) ?:
+		     sqlite3_bind_blob(f->put, 6, keepers, i * sizeof(*keepers), SQLITE_STATIC) ?:
+		     sqlite3_bind_int64(f->put, 7, f->sum + state_sum(version, o, keepers)) ?:
+		     sqlite3_step(f->put));
+}
+
+/* Ends the reading, or a save that has failed */
+static int roll_back(struct table_file *f)
+{
+	finalize(f);
+	return sqlite3_get_autocommit(f->db) ? 0 : execute(f, "ROLLBACK");
+}
+
+static int begin_save(struct table_file *f, bool anew)
+{
+	if (!anew)
+		return execute(f, "BEGIN IMMEDIATE") ?:
+		       prepare(f, &f->del, "DELETE FROM entry WHERE key = ? RETURNING *");
+	f->sum = 0;
+	return execute(f, "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL") ?:
+	       execute(f, "PRAGMA journal_size_limit = 8388608; BEGIN IMMEDIATE") ?:
+	       execute(f, schema);
+}
+
+int table_file_save(struct table_file *f, const struct dmring_txn *from,
+		    const struct dmring_txn *to)
+{
+	__u64 sum = f->sum;
+	int ret = roll_back(f) ?: begin_save(f, !from) ?:
+		  prepare(f, &f->put, "INSERT INTO entry VALUES (?, ?, ?)") ?:
+		  dmring_txn_diff(from, to, save_entry, f) ?:
+		  save_state(f, dmring_txn_version(to), dmring_txn_origin(to)) ?:
+		  execute(f, "COMMIT");
+
+	if (ret) {
+		f->sum = sum;
+		return roll_back(f) ?: ret;
+	}
+	f->stored.version = dmring_txn_version(to);
+	f->stored.origin = *dmring_txn_origin(to);
+	return 0;
+}
+
+/* The write-ahead log is still there if closing could not fold it in. */
+int table_file_set_aside(struct table_file *f, const char *suffix, char aside[PATH_MAX])
+{
+	char log[PATH_MAX + 8], log_aside[PATH_MAX + 8];
+	unsigned int n = 0;
+
+	table_file_close(f);
+	do {
+		snprintf(aside, PATH_MAX, "%s.%s-%u", f->path, suffix, ++n);
+	} while (!access(aside, F_OK));
+	snprintf(log, sizeof(log), "%s-wal", f->path);
+	snprintf(log_aside, sizeof(log_aside), "%s-wal", aside);
+	if (rename(f->path, aside) || (rename(log, log_aside) && errno != ENOENT))
+		return fail(f, -errno, NULL);
+	return 0;
+}

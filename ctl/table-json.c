@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A table as a JSON document
+ *
+ * json-c gets one name or value at a time. Given the whole object it would drop duplicate keys,
+ * cut keys at a NUL and round large numbers, all without a word.
+ */
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include <json-c/json.h>
+#include <sodium/utils.h>
+
+#include "ctl.h"
+#include "json.h"
+#include "rings.h"
+#include "table-json.h"
+#include "text.h"
+
+#define BINARY		"base64"
+#define BINARY_KEY	BINARY ":"
+#define BASE64		1	/* libsodium's variant with '+', '/' and padding */
+#define BLANKS		" \t\r\n"
+
+/* A document being read; @key and @value are those of the member in hand */
+struct parser {
+	const char *path;
+	const char *text;
+	const char *at;
+	const char *end;
+	struct json_tokener *tokener;
+	char key[DMRING_TABLE_KEY_MAX];
+	char value[DMRING_TABLE_VALUE_MAX];
+};
+
+/*
+ * Lists
+ */
+
+static void *must(void *allocated)
+{
+	if (!allocated)
+		exit(ctl_refuse("out of memory"));
+	return allocated;
+}
+
+void entries_add(struct entries *list, const struct dmring_entry *e)
+{
+	char *bytes = must_alloc(e->key_len + e->len + 2);
+	struct dmring_entry copy = *e;
+
+	if (powerof2(list->count))
+		list->at = must(reallocarray(list->at, 2 * list->count + 1, sizeof(*e)));
+	copy.key = memcpy(bytes, e->key, e->key_len);
+	if (e->value)
+		copy.value = memcpy(bytes + e->key_len + 1, e->value, e->len);
+	list->at[list->count++] = copy;
+}
+
+static int compare(const void *left, const void *right)
+{
+	const struct dmring_entry *a = left, *b = right;
+
+	return memcmp(a->key, b->key, MIN(a->key_len, b->key_len)) ?:
+	       (int)a->key_len - (int)b->key_len;
+}
+
+const struct dmring_entry *entries_find(const struct entries *list, const struct dmring_entry *e)
+{
+	return list->count ? bsearch(e, list->at, list->count, sizeof(*e), compare) : NULL;
+}
+
+void entries_free(struct entries *list)
+{
+	while (list->count)
+		free((char *)list->at[--list->count].key);
+	free(list->at);
+}
+
+/*
+ * Writing
+ */
+
+static struct json_object *encode(const char *before, const void *bytes, size_t len)
+{
+	size_t size = sodium_base64_encoded_len(len, BASE64);
+	char *text = must_alloc(strlen(before) + size);
+	struct json_object *object;
+
+	sodium_bin2base64(stpcpy(text, before), size, bytes, len, BASE64);
+	object = must(json_object_new_string(text));
+	free(text);
+	return object;
+}
+
+static bool begins_with(const char *bytes, size_t len, const char *prefix)
+{
+	return len >= strlen(prefix) && !memcmp(bytes, prefix, strlen(prefix));
+}
+
+struct json_object *table_json_key(const struct dmring_entry *e)
+{
+	if (out_is_text(e->key, e->key_len) && !begins_with(e->key, e->key_len, BINARY_KEY))
+		return must(json_object_new_string_len(e->key, e->key_len));
+	return encode(BINARY_KEY, e->key, e->key_len);
+}
+
+struct json_object *table_json_value(const struct dmring_entry *e)
+{
+	struct json_object *object;
+
+	if (out_is_text(e->value, e->len))
+		return must(json_object_new_string_len(e->value, e->len));
+	object = must(json_object_new_object());
+	json_object_object_add(object, BINARY, encode("", e->value, e->len));
+	return object;
+}
+
+void table_json_print(FILE *to, struct json_object *object)
+{
+	const char *text = json_object_to_json_string_ext(object, JSON_C_TO_STRING_NOSLASHESCAPE);
+
+	fputs(must((char *)text), to);
+	json_object_put(object);
+}
+
+int table_json_write(const struct dmring_entry *e, void *writer)
+{
+	struct table_writer *w = writer;
+
+	if (e->owner || !begins_with(e->key, e->key_len, w->prefix))
+		return 0;
+	fputs(w->count++ ? ",\n  " : "{\n  ", w->to);
+	table_json_print(w->to, table_json_key(e));
+	fputs(": ", w->to);
+	table_json_print(w->to, table_json_value(e));
+	return 0;
+}
+
+void table_json_end(const struct table_writer *w)
+{
+	fputs(w->count ? "\n}\n" : "{\n}\n", w->to);
+}
+
+/*
+ * Reading
+ */
+
+static int complain(const struct parser *p, const char *what)
+{
+	return ctl_refuse("%s:%u: %s", text_name(p->path), text_line(p->text, p->at), what);
+}
+
+static char peek(struct parser *p)
+{
+	p->at += strspn(p->at, BLANKS);
+	return *p->at;
+}
+
+static bool accept_char(struct parser *p, char c)
+{
+	if (peek(p) != c)
+		return false;
+	p->at++;
+	return true;
+}
+
+/* Leaves p->at directly behind it */
+static int parse_token(struct parser *p, struct json_object **object)
+{
+	enum json_tokener_error error;
+
+	json_tokener_reset(p->tokener);
+	*object = json_tokener_parse_ex(p->tokener, p->at, MIN(p->end - p->at + 1, INT_MAX));
+	error = json_tokener_get_error(p->tokener);
+	if (error)
+		return complain(p, json_tokener_error_desc(error));
+	p->at += json_tokener_get_parse_end(p->tokener);
+	while (strchr(BLANKS, p->at[-1]))
+		p->at--;
+	return CTL_OK;
+}
+
+/* Into p->key or p->value */
+static int take_bytes(struct parser *p, char *to, size_t *len, const char *from, bool encoded)
+{
+	size_t size = to == p->key ? sizeof(p->key) : sizeof(p->value);
+	char limit[80];
+
+	if (encoded && !sodium_base642bin((void *)to, size, from, *len, BLANKS, len, NULL, BASE64))
+		return CTL_OK;
+	if (!encoded && *len <= size) {
+		memcpy(to, from, *len);
+		return CTL_OK;
+	}
+	snprintf(limit, sizeof(limit), "%sa %s of more than %zu bytes",
+		 encoded ? "bad base64, or " : "", to == p->key ? "key" : "value", size);
+	return complain(p, limit);
+}
+
+static int parse_key(struct parser *p, size_t *len)
+{
+	struct json_object *name;
+	const char *text;
+	size_t skip;
+	int status;
+
+	if (peek(p) != '"')
+		return complain(p, *p->at == '}' ? "no comma may follow the last entry" :
+				"expected a key in double quotes");
+	if (parse_token(p, &name))
+		return CTL_REFUSED;
+	text = json_object_get_string(name);
+	skip = begins_with(text, strlen(text), BINARY_KEY) ? strlen(BINARY_KEY) : 0;
+	*len = json_object_get_string_len(name) - skip;
+	status = take_bytes(p, p->key, len, text + skip, skip);
+	json_object_put(name);
+	return status || *len ? status : complain(p, "a key cannot be empty");
+}
+
+/* Numbers, true and false are stored as they are spelled. */
+static int take_value(struct parser *p, struct json_object *value, const char *begin, size_t *len)
+{
+	bool encoded = *begin == '{' && json_object_object_length(value) == 1;
+	struct json_object *text = encoded ? json_object_object_get(value, BINARY) : value;
+
+	if (json_object_is_type(text, json_type_string)) {
+		*len = json_object_get_string_len(text);
+		return take_bytes(p, p->value, len, json_object_get_string(text), encoded);
+	}
+	*len = p->at - begin;
+	if (value && *begin != '{' && *begin != '[')
+		return take_bytes(p, p->value, len, begin, false);
+	p->at = begin;
+	return complain(p, "a value cannot be null, an array or an object: write it as a string");
+}
+
+static int parse_member(struct parser *p, struct entries *list)
+{
+	struct dmring_entry e = { .key = p->key, .value = p->value, .version = DMRING_TABLE_ANY };
+	struct json_object *value = NULL;
+	const char *begin;
+	int status;
+
+	if (parse_key(p, &e.key_len))
+		return CTL_REFUSED;
+	if (!accept_char(p, ':') || !peek(p))
+		return complain(p, "expected a colon and a value");
+	begin = p->at;
+	status = parse_token(p, &value) ?: take_value(p, value, begin, &e.len);
+	json_object_put(value);
+	if (!status)
+		entries_add(list, &e);
+	return status;
+}
+
+static int parse_object(struct parser *p, struct entries *list)
+{
+	bool more;
+
+	if (!accept_char(p, '{'))
+		return complain(p, "expected a JSON object: { \"key\": \"value\", ... }");
+	for (more = peek(p) != '}'; more; more = accept_char(p, ','))
+		if (parse_member(p, list))
+			return CTL_REFUSED;
+	if (!accept_char(p, '}'))
+		return complain(p, "expected a comma or a closing brace");
+	peek(p);
+	return p->at == p->end ? CTL_OK : complain(p, "text after the end of the object");
+}
+
+static int sort(const char *path, struct entries *list)
+{
+	size_t i;
+
+	if (list->count)
+		qsort(list->at, list->count, sizeof(*list->at), compare);
+	for (i = 1; i < list->count; i++)
+		if (!compare(&list->at[i - 1], &list->at[i]))
+			return ctl_refuse("%s: key \"%s\" is given twice", text_name(path),
+					  list->at[i].key);
+	return CTL_OK;
+}
+
+int table_json_read(const char *path, struct entries *list)
+{
+	char *text = text_read_table(path);
+	struct parser p = { .path = path, .text = text, .at = text };
+	int status;
+
+	if (!text)
+		return CTL_REFUSED;
+	p.end = text + strlen(text);
+	p.tokener = must(json_tokener_new());
+	json_tokener_set_flags(p.tokener, JSON_TOKENER_STRICT | JSON_TOKENER_ALLOW_TRAILING_CHARS |
+			       JSON_TOKENER_VALIDATE_UTF8);
+	status = parse_object(&p, list) ?: sort(path, list);
+	json_tokener_free(p.tokener);
+	free(text);
+	return status;
+}

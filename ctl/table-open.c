@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * ringctl table: opening a table, and holding one
+ *
+ * A table ends with its last replica, and ringctl ends at once. So a command that writes to a
+ * table without a keeper first starts a holder, one for each host and user. A holder listens on an
+ * abstract socket, whose name goes with the process and belongs to the ring's network namespace.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "conf.h"
+#include "fleet.h"
+#include "stop.h"
+#include "table.h"
+
+#define DEFAULT_CONF	"/etc/dmring.conf"
+#define HOLDING		"holding"
+
+int table_timeout_ms(const struct table_cmd *c)
+{
+	return c->timeout < 0 ? -1 : stop_ms_left(stop_deadline(c->timeout));
+}
+
+int table_failed(const struct table_cmd *c, int ret)
+{
+	if (ret == -ESRCH)
+		return ctl_refuse("%s: nothing was written, or its keepers and replicas have ended",
+				  dmring_why());
+	return ctl_refuse("table %s: %s", c->name,
+			  *dmring_why() ? dmring_why() : dmring_strerror(ret));
+}
+
+static int try_open(struct table_cmd *c, __u32 flags)
+{
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = flags };
+
+	return dmring_table_open(&c->table, c->name, &opts, table_timeout_ms(c));
+}
+
+int table_open(struct table_cmd *c, __u32 flags)
+{
+	int ret = try_open(c, flags);
+
+	return ret ? table_failed(c, ret) : CTL_OK;
+}
+
+static bool should_be_kept(const char *name)
+{
+	struct fleet f = { 0 };
+	bool kept;
+
+	/* what can be read of a faulty file counts, too */
+	if (!access(DEFAULT_CONF, R_OK))
+		conf_read_names(DEFAULT_CONF, &f);
+	kept = fleet_find_table(&f, name);
+	fleet_free(&f);
+	return kept;
+}
+
+static int open_or_create(struct table_cmd *c)
+{
+	int ret = try_open(c, 0);
+
+	if (ret != -ESRCH)
+		return ret ? table_failed(c, ret) : CTL_OK;
+	if (should_be_kept(c->name))
+		return ctl_refuse("%s has table %s, but no keeper runs: %s", DEFAULT_CONF, c->name,
+				  "systemctl restart dmring-tables");
+	return table_open(c, DMRING_TABLE_CREATE);
+}
+
+static int holder_socket(const char *name, struct sockaddr_un *at)
+{
+	*at = (struct sockaddr_un){ .sun_family = AF_UNIX };
+	snprintf(at->sun_path + 1, sizeof(at->sun_path) - 1, "dmring/hold/%u/%s", geteuid(), name);
+	return socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+}
+
+/* Its process id, or -1. Anybody can take the name, so the owner counts. */
+static pid_t find_holder(const char *name)
+{
+	struct sockaddr_un at;
+	struct ucred peer;
+	socklen_t len = sizeof(peer);
+	int fd = holder_socket(name, &at);
+	bool found = !connect(fd, &at, sizeof(at)) &&
+		     !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) && peer.uid == geteuid();
+
+	close(fd);
+	return found ? peer.pid : -1;
+}
+
+static int listen_as_holder(const char *name)
+{
+	struct sockaddr_un at;
+	int fd = holder_socket(name, &at);
+
+	if (!bind(fd, &at, sizeof(at)) && !listen(fd, SOMAXCONN))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* At once, so that a new ring of the same name is not taken to have a holder */
+static void end_with_table(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
+{
+	(void)t;
+	(void)arg;
+	if (ev->what == DMRING_TABLE_EV_ENDED)
+		kill(getpid(), SIGTERM);
+}
+
+static int hold_until_stopped(struct table_cmd *c, int fd)
+{
+	int ret = dmring_table_watch(c->table, NULL, 0, end_with_table, NULL);
+	struct dmring_table_info info;
+
+	if (ret < 0)
+		return table_failed(c, ret);
+	while (!stop_poll(fd, POLLIN, INT_MAX))
+		close(accept(fd, NULL, NULL));
+	close(fd);
+	ret = dmring_table_stat(c->table, &info, sizeof(info));
+	return ret ? table_failed(c, ret) : CTL_OK;
+}
+
+int table_hold(struct table_cmd *c)
+{
+	pid_t other;
+	int fd;
+
+	if (open_or_create(c))
+		return CTL_REFUSED;
+	stop_catch();
+	fd = listen_as_holder(c->name);
+	other = fd < 0 ? find_holder(c->name) : -1;
+	printf(HOLDING " table %s in the memory of process %d\n", c->name,
+	       other < 0 ? getpid() : other);
+	return ctl_flush() ?: other < 0 ? hold_until_stopped(c, fd) : CTL_OK;
+}
+
+/* In a session of its own, with no file of this process but @out; returns an errno. */
+static int spawn_detached(char **argv, int out)
+{
+	posix_spawn_file_actions_t files;
+	posix_spawnattr_t attr;
+	int err;
+
+	posix_spawnattr_init(&attr);
+	posix_spawn_file_actions_init(&files);
+	err = posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID) ?:
+	      posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO) ?:
+	      posix_spawn_file_actions_adddup2(&files, out, STDERR_FILENO) ?:
+	      posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) ?:
+	      posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1) ?:
+	      posix_spawn_file_actions_addchdir_np(&files, "/") ?:
+	      posix_spawn(NULL, argv[0], &files, &attr, argv, environ);
+	posix_spawn_file_actions_destroy(&files);
+	posix_spawnattr_destroy(&attr);
+	return err;
+}
+
+/* Its first line says that it has a copy, or why not. */
+static int await_holder(FILE *from, const char *name)
+{
+	char line[512] = "it has died";
+
+	if (!fgets(line, sizeof(line), from) || strncmp(line, HOLDING, strlen(HOLDING)))
+		return ctl_refuse("nothing is written, for want of a holder: %s",
+				  strtok(line, "\n"));
+	fprintf(stderr, "ringctl: %s; \"ringctl table keep %s FILE\" would store it on disk\n",
+		strtok(line, "\n"), name);
+	return CTL_OK;
+}
+
+static int start_holder(const char *name)
+{
+	char self[PATH_MAX] = "", *argv[] = { self, "table", "hold", "--", (char *)name, NULL };
+	int fds[2], err, status;
+	FILE *from;
+
+	if (readlink("/proc/self/exe", self, sizeof(self) - 1) < 0 || pipe2(fds, O_CLOEXEC))
+		return ctl_refuse("cannot start a holder for table %s: %m", name);
+	err = spawn_detached(argv, fds[1]);
+	close(fds[1]);
+	from = err ? NULL : fdopen(fds[0], "r");
+	if (!from)
+		return ctl_refuse("cannot start %s: %s", self, strerror(err ?: errno));
+	status = await_holder(from, name);
+	fclose(from);
+	return status;
+}
+
+int table_open_to_write(struct table_cmd *c)
+{
+	struct dmring_table_info info;
+	int ret;
+
+	if (open_or_create(c))
+		return CTL_REFUSED;
+	ret = dmring_table_stat(c->table, &info, sizeof(info));
+	if (ret)
+		return table_failed(c, ret);
+	return info.keepers || find_holder(c->name) >= 0 ? CTL_OK : start_holder(c->name);
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A rate limit that any number of processes share, on any hosts: of the lines that they read, at
+ * most LIMIT in each window of SECONDS are passed on. Dropping a line costs no message.
+ *
+ *   ringctl ring add limits order safe
+ *   yes a | ratelimit limits 5 1 & yes b | ratelimit limits 5 1
+ */
+#include <err.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <dmring_table.h>
+
+/* Positive: granted; 0: over the limit. The entry is "END USED", of the current window. */
+static long long try_take(struct dmring_table *t, long limit, long seconds)
+{
+	long end = 0, used = 0, now = time(NULL);
+	struct dmring_txn *txn;
+	struct dmring_entry e;
+	char value[48];
+	int ret = dmring_table_begin(t, &txn);
+
+	if (ret)
+		return ret;
+	if (dmring_txn_get(txn, "rate", 4, &e) || sscanf(e.value, "%ld %ld", &end, &used) != 2 ||
+	    now >= end) {
+		end = now + seconds;
+		used = 0;
+	}
+	if (used >= limit) {
+		dmring_table_abort(txn);
+		return 0;
+	}
+	dmring_txn_put(txn, "rate", 4, value, sprintf(value, "%ld %ld", end, used + 1), 0);
+	return dmring_table_commit(txn, 30000);
+}
+
+static int take(struct dmring_table *t, long limit, long seconds)
+{
+	long long ret;
+
+	do {
+		ret = try_take(t, limit, seconds);
+	} while (ret == -EAGAIN || (ret == -ESTALE && dmring_table_sync(t, 30000) > 0));
+	if (ret < 0)
+		errx(1, "%s", dmring_why());
+	return ret > 0;
+}
+
+int main(int argc, char **argv)
+{
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_CREATE };
+	struct dmring_table *t;
+	char *line = NULL;
+	size_t size;
+
+	if (argc != 4 || atol(argv[2]) < 1 || atol(argv[3]) < 1)
+		errx(2, "usage: ratelimit RING LIMIT SECONDS");
+	if (dmring_table_open(&t, argv[1], &opts, 30000))
+		errx(1, "%s", dmring_why());
+	while (getline(&line, &size, stdin) > 0)
+		if (take(t, atol(argv[2]), atol(argv[3])) && dprintf(1, "%s", line) < 0)
+			err(1, "stdout");
+	free(line);
+	return dmring_table_close(t) ? 1 : 0;
+}

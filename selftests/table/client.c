@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * A client that runs random transactions, and writes what it sees for check-history.
+ *
+ *   client RING run ID PROGRESS   until it is killed; adds a byte to PROGRESS for each commit
+ *   client RING final             reads all lists
+ *   client RING lease KEY         takes a lock, and says when it has lost it
+ *
+ * A line is one write(), made before the commit, so a kill leaves an unknown outcome:
+ *
+ *   invoke NS OP...               OP is r:KEY:ELEMENT,... or a:KEY:ELEMENT
+ *   ok|fail|unknown NS
+ *   sum N                         of the bank's accounts in one snapshot
+ */
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <dmring_table.h>
+
+#include "clock.h"
+
+#define S(text)		(text), strlen(text)
+#define LISTS		16
+#define ACCOUNTS	16
+#define GENERATION_NS	400000000	/* then other lists are used, so that they stay short */
+#define TIMEOUT_MS	700		/* shorter than a cut */
+
+static struct dmring_table *table;
+static const char *id;
+
+static const char *get(struct dmring_txn *txn, const char *key)
+{
+	struct dmring_entry e;
+	int ret = dmring_txn_get(txn, S(key), &e);
+
+	if (ret && ret != -ENOENT)
+		errx(1, "get: %s", dmring_why());
+	return ret ? "" : e.value;
+}
+
+static void use_list(struct dmring_txn *txn, const char *key, bool append)
+{
+	static char longer[DMRING_TABLE_VALUE_MAX];
+	const char *list = get(txn, key);
+	static unsigned int count;
+
+	printf(" r:%s:%s", key, list);
+	if (!append)
+		return;
+	printf(" a:%s:%s.%x", key, id, ++count);
+	snprintf(longer, sizeof(longer), "%s%s.%x,", list, id, count);
+	dmring_txn_put(txn, S(key), S(longer), 0);
+}
+
+static int show_list(const struct dmring_entry *e, void *seen)
+{
+	((bool *)seen)[atoi(strrchr(e->key, '/') + 1)] = true;
+	printf(" r:%s:%s", e->key, e->value);
+	return 0;
+}
+
+/* What a listing leaves out was read as empty. */
+static void read_prefix(struct dmring_txn *txn, const char *prefix)
+{
+	bool seen[LISTS] = { 0 };
+
+	dmring_txn_each(txn, S(prefix), show_list, seen);
+	for (int i = 0; i < LISTS; i++)
+		if (!seen[i])
+			printf(" r:%s%d:", prefix, i);
+}
+
+static void use_lists(struct dmring_txn *txn, bool writes)
+{
+	char key[40];
+	int len = sprintf(key, "list/%llu/", now_ns() / GENERATION_NS), first = rand() % LISTS;
+
+	if (rand() % 16 == 0)
+		read_prefix(txn, key);
+	for (int n = rand() % 3; n >= 0; n--) {
+		sprintf(key + len, "%d", (first + n) % LISTS);
+		use_list(txn, key, writes && rand() % 3);
+	}
+}
+
+/* An account without money is deleted, so that keys come and go. */
+static void credit(struct dmring_txn *txn, const char *account, int amount)
+{
+	char balance[16];
+
+	sprintf(balance, "%d", atoi(get(txn, account)) + amount);
+	if (atoi(balance))
+		dmring_txn_put(txn, S(account), S(balance), 0);
+	else
+		dmring_txn_del(txn, S(account));
+}
+
+static void transfer(struct dmring_txn *txn)
+{
+	char from[16], to[16];
+	int amount;
+
+	sprintf(from, "bank/%d", rand() % ACCOUNTS);
+	sprintf(to, "bank/%d", rand() % ACCOUNTS);
+	amount = atoi(get(txn, from)) / (1 + rand() % 3);
+	credit(txn, from, -amount);
+	credit(txn, to, amount);
+}
+
+static int add_up(const struct dmring_entry *e, void *sum)
+{
+	*(int *)sum += atoi(e->value);
+	return 0;
+}
+
+static void end_line(void)
+{
+	if (puts("") < 0 || fflush(stdout))
+		err(1, "history");
+}
+
+static bool report(int64_t ret)
+{
+	int sum = 0;
+
+	if (ret < 0 && ret != -EAGAIN && ret != -EINPROGRESS && ret != -ETIMEDOUT)
+		errx(1, "commit: %s", dmring_why());
+	printf("%s %llu", ret > 0 ? "ok" : ret == -EINPROGRESS ? "unknown" : "fail", now_ns());
+	if (!dmring_table_each(table, S("bank/"), add_up, &sum))
+		printf("\nsum %d", sum);
+	end_line();
+	return ret > 0;
+}
+
+/* Some only read: locally, after a sync. Returns whether one was committed. */
+static bool transact(bool may_be_local)
+{
+	bool local = may_be_local && rand() % 8 == 0;
+	__u64 begin = now_ns();
+	struct dmring_txn *txn;
+
+	if ((local && dmring_table_sync(table, TIMEOUT_MS) < 0) || dmring_table_begin(table, &txn))
+		return false;
+	printf("invoke %llu", begin);
+	use_lists(txn, !local);
+	if (!local && rand() % 3 == 0)
+		transfer(txn);
+	end_line();
+	if (!local)
+		return report(dmring_table_commit(txn, TIMEOUT_MS));
+	dmring_table_abort(txn);
+	report(1);
+	return false;
+}
+
+/* With order total a local read may see changes that are lost with this host. */
+static void run(const char *progress)
+{
+	bool safe = strcmp(getenv("ORDER") ?: "safe", "total");
+	int fd = open(progress, O_WRONLY | O_APPEND);
+
+	srand(now_ns());
+	while (dmring_table_wait(table, 0, -1) > 0)
+		if (transact(safe) && write(fd, "", 1) != 1)
+			err(1, "%s", progress);
+	errx(1, "%s", dmring_why());
+}
+
+static void read_all(__u64 begin)
+{
+	bool seen[LISTS];
+
+	printf("invoke %llu", begin);
+	if (dmring_table_each(table, S("list/"), show_list, seen))
+		errx(1, "%s", dmring_why());
+	end_line();
+	report(1);
+}
+
+static void tell_loss(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
+{
+	if (ev->what == DMRING_TABLE_EV_STALE)
+		warnx("lost");
+}
+
+static void lease(const char *key)
+{
+	if (dmring_table_watch(table, S(key), tell_loss, NULL) < 0 ||
+	    dmring_table_put_if(table, S(key), S(""), 0, DMRING_TABLE_LEASE, -1) < 0)
+		errx(1, "no lease: %s", dmring_why());
+	warnx("held");
+	pause();
+}
+
+int main(int argc, char **argv)
+{
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT };
+	static char buffer[1 << 20];
+	__u64 begin = now_ns();
+
+	if (argc < 3)
+		errx(2, "usage: client RING run ID PROGRESS | final | lease KEY");
+	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
+	if (dmring_table_open(&table, argv[1], &opts, 0) || dmring_table_sync(table, 120000) < 0)
+		errx(1, "%s", dmring_why());
+	id = argv[3];
+	if (!strcmp(argv[2], "run"))
+		run(argv[4]);
+	else if (!strcmp(argv[2], "lease"))
+		lease(argv[3]);
+	else
+		read_all(begin);
+	return dmring_table_close(table) ? 1 : 0;
+}

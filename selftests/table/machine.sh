@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and common.sh
+#
+# Tests of ringctl table and the examples, on ring "v" of one machine
+
+table() { ringctl table "$1" v "${@:2}"; }
+imports() { table import "${@:2}" <<<"$1"; }
+new_ring() { must ringctl ring add v order safe "$@"; }
+end_ring() { succeeds ringctl ring del v; }
+
+start() {	# NAME COMMAND…
+	: >"$tmp/$1"
+	"${@:2}" >"$tmp/$1" 2>&1 &
+	pid[$1]=$!
+}
+
+keeper() {	# FILE PATTERN
+	start keeper ringctl table keep v "$1"
+	says keeper "$2"
+}
+
+stored() { [[ $(table export file "$1" 2>&1) = *"$2"* ]]; }	# FILE TEXT
+
+about[tool]='put, get, del, list and watch without any other replica; what is refused'
+t_tool() {
+	local version
+	must ringctl ring add v
+	refused 1 'order fifo.*"order safe"' table put k v
+	end_ring
+	new_ring
+	refused 1 'nobody holds' table get motd
+	start watch ringctl table watch v prefix m count 3
+	refused 0 'holding table v in the memory of process' table put other x
+	says watch loaded
+	version=$(table put motd hello -j)
+	ringctl send v <<<'not for a table'
+	refused 1 'exists' table put motd no if absent
+	equal 'a second holder' '' "$(table put motd - if "${version//[^0-9]/}" <<<two 2>&1)"
+	succeeds table del motd
+	ended watch
+	equal watch 'loaded,put "motd" "hello",put "motd" "two\n",del "motd"' \
+		"$(cut -d' ' -f2- "$tmp/watch" | paste -sd,)"
+	equal get x "$(table get other)"
+	refused 1 'no key "motd"' table get motd
+	refused 0 '^\[\{"version":[0-9]+,"key":"other","value":"x"\}\]$' table list -j
+	refused 0 'entries 1 replicas 1 keepers 0' table show
+	refused 2 '1 to 1024 bytes' table put '' x
+	refused 1 'at most 131072' table put k - </dev/zero
+	end_ring
+}
+
+about[json]='export, import and edit: any bytes, large files, mistakes, conflicts'
+t_json() {
+	local text='{
+  "base64:AP8=": {"base64":"7aCA"},
+  "a": "gr\"ün\n",
+  "base64:YmFzZTY0Og==": ""
+}'
+	new_ring log 64K
+	refused 0 'imported in [0-9]+$' imports "{$(printf '"key %d": "a value",' {1..2000}) \"a\": 1}"
+	refused 0 'entries 2001 ' table show
+	succeeds imports "$text" replace
+	refused 1 'stdin:2: no comma' imports $'{"b": "1",\n}'
+	refused 1 '"b" is given twice' imports '{"b": "1", "b": "2"}'
+	refused 1 'write it as a string' imports '{"b": [1]}'
+	equal export "$text" "$(table export)"
+	succeeds imports $'\xef\xbb\xbf{"n": 123456789012345678901234 ,\r\n"o": 1.10}' replace
+	EDITOR='ringctl table put v p 1; sed -i s/\"o/\"q/' succeeds table edit
+	TMPDIR=$tmp EDITOR='ringctl table put v p 2; sed -i s/1/9/' refused 1 'somebody else' table edit
+	succeeds grep -q 9.10 "$tmp"/ringctl-*.json
+	equal edited '{"n":"123456789012345678901234","p":"2","q":"1.10"}' "$(table export | tr -d ' \n')"
+	end_ring
+}
+
+# falls_behind WORDS…: of the ring
+falls_behind() {
+	new_ring log 64K "$@"
+	succeeds table put k old
+	start watch ringctl table watch v prefix k
+	says watch 'has "k" "old"'
+	kill_member STOP watch
+	for _ in 1 2 3 4; do
+		table put filler "$(printf '%20000s' '')"
+	done
+	succeeds table put k new
+	kill_member CONT watch
+	says watch stale
+	says watch 'has "k" "new"'
+	end_ring
+	says watch 'the ring was deleted'
+}
+
+about[behind]='a replica that is evicted, or skipped, says so and copies again'
+t_behind() {
+	falls_behind slow evict 200
+	falls_behind slow drop
+}
+
+about[kept]='the line in the configuration; a keeper that is killed; a full disk'
+t_kept() {
+	local file=$tmp/disk/db
+	mkdir "$tmp/disk" && must mount -t tmpfs -o size=512k none "$tmp/disk"
+	refused 1 'needs "order safe"' ringctl up - <<<$'ring v\ntable v keep /db'
+	printf 'ring v order safe\ntable v keep %s\n' "$file" >"$tmp/conf"
+	start up ringctl table up "$tmp/conf"
+	says up 'table v: '
+	succeeds ringctl up "$tmp/conf"
+	says up 'kept in'
+	refused 1 'another keeper' table keep "$file"
+	succeeds imports '{"k": "one", "gone": "soon"}'
+	stops up
+	keeper "$file" 'kept in'
+	equal restored one "$(table get k)"
+	cat /dev/zero >"$tmp/disk/filler" 2>/dev/null
+	succeeds imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" replace
+	says keeper 'keeps trying: .*full'
+	equal 'with a full disk' two "$(table get k)"
+	rm "$tmp/disk/filler"
+	until_true 60 stored "$file" two || bad 'the keeper does not catch up'
+	kill_member KILL keeper
+	keeper "$file" 'kept in'
+	equal 'after a kill' '{"k":"two","large":""}' "$(table export | tr -d ' \n')"
+	stops keeper
+	umount "$tmp/disk"
+	end_ring
+}
+
+about[torn]='a torn or changed file is never served, and no stored state is overwritten unseen'
+t_torn() {
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	succeeds table put k precious
+	stops keeper
+	head -c 6000 "$tmp/db" >"$tmp/torn"
+	sed s/precious/previous/ "$tmp/db" >"$tmp/changed"
+	refused 1 'checksum is wrong' table export file "$tmp/changed"
+	refused 1 'not a database' table keep "$tmp/keeper"
+	refused 1 'holds table v, not w' ringctl table keep w "$tmp/db"
+	keeper "$tmp/torn" 'is damaged'
+	refused 1 'nobody holds' table get k
+	succeeds table put k other
+	says keeper 'now .*torn.damaged-1'
+	stops keeper
+	succeeds stored "$tmp/torn" other
+	keeper "$tmp/db" 'now in .*db.superseded-1'
+	succeeds stored "$tmp/db.superseded-1" precious
+	end_ring
+}
+
+about[locks]='a lock passes on when its holder is killed; the examples'
+t_locks() {
+	local i
+	new_ring
+	succeeds "$net_root/bench/table-bench" lock v 10
+	equal lock 'has dies has dies has dies' "$("$net_root/examples/lock" v | cut -d' ' -f3 | paste -sd' ')"
+	succeeds table put held ''
+	for i in 1 2 3 4; do
+		seq 30 | "$net_root/examples/ratelimit" v 50 3600 >"$tmp/passed$i" &
+	done
+	wait
+	equal 'lines passed' 50 "$(cat "$tmp"/passed? | wc -l)"
+	end_ring
+}
+
+has_committed() { [ "$(stat -c %s "$2")" -ge "$1" ]; }	# COUNT FILE
+
+about[planted]='the checker finds a replica that skips one check'
+t_planted() {
+	local n out
+	new_ring
+	succeeds table put bank/0 1000
+	touch "$tmp/progress" "$tmp/progress4"
+	for n in 1 2 3; do
+		start history$n nice "$here/client" v run $n "$tmp/progress"
+	done
+	ARMED=$tmp/armed start history4 nice "$here/client-planted" v run 4 "$tmp/progress4"
+	: >"$tmp/armed"
+	until_true 120 [ ! -e "$tmp/armed" ] || bad 'no conflict'
+	: >"$tmp/progress4"
+	until_true 120 has_committed 20 "$tmp/progress4" || bad 'no commits after it'
+	kill_member KILL history{1..4}
+	"$here/client" v final >"$tmp/history0"
+	out=$("$here/check-history" 1000 "$tmp"/history*)
+	note "${out##*$'\n'}"
+	matches checker ': [1-9][0-9]* violations' "$out"
+	end_ring
+}
