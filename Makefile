@@ -47,7 +47,7 @@ check-kerneldir:
 		echo "or build what needs none, library and ringctl: make userspace" >&2; exit 1; }
 
 # What applications need; builds and installs without kernel headers
-userspace: ulib ctl ringd
+userspace: ulib ctl ringd ringapp
 
 ulib:
 	$(MAKE) -C ulib
@@ -55,8 +55,8 @@ ulib:
 ctl: ulib
 	$(MAKE) -C ctl
 
-ringd: ctl
-	$(MAKE) -C ringd
+ringd ringapp: ctl
+	$(MAKE) -C $@
 
 bench/dmring-bench: ulib
 	$(MAKE) -C bench
@@ -70,6 +70,21 @@ demo:
 	tools/setup demo
 	$(MAKE) for-guests
 	selftests/demo
+
+for-web:
+	tools/setup web
+	$(MAKE) for-guests
+	$(MAKE) -C selftests/web
+
+demo-web: for-web
+	$(MAKE) -C examples hello
+	selftests/web/run 3 demo build/demo-web
+
+soak-web: for-web
+	FULL=1 selftests/web/run 2 suite idle_pages large_bodies are_killed forced_reconnects
+
+bench-web: for-web
+	selftests/vm/run --name bench-web --timeout 1800 --load kmod/dmring.ko -- bench/web
 
 check:
 	tools/setup check
@@ -191,6 +206,7 @@ install-userspace: userspace
 	$(MAKE) -C ulib install
 	$(MAKE) -C ctl install
 	$(MAKE) -C ringd install
+	$(MAKE) -C ringapp install
 	$(if $(DESTDIR),,[ "$$(id -u)" != 0 ] || ldconfig)
 
 # From all kernels; what DKMS has installed is its own.
@@ -198,6 +214,7 @@ uninstall:
 	$(MAKE) -C ulib uninstall
 	$(MAKE) -C ctl uninstall
 	$(MAKE) -C ringd uninstall
+	$(MAKE) -C ringapp uninstall
 	for kernel in $(DESTDIR)/lib/modules/*; do \
 		found=$$(find $$kernel/updates $$kernel/extra -name 'dmring.ko*' ! -path '*/dkms/*' 2>/dev/null); \
 		[ -n "$$found" ] || continue; \
@@ -220,12 +237,13 @@ clean:
 	if [ -f "$(KERNELDIR)/Makefile" ] && [ -f kmod/Kbuild ]; then \
 		$(MAKE) -C $(KERNELDIR) M=$(CURDIR) clean; fi
 	$(RM) -r build
-	for dir in ulib ctl ringd bench selftests selftests/unit selftests/sim selftests/table selftests/ringd; do \
+	for dir in ulib ctl ringd ringapp bench selftests selftests/web selftests/unit selftests/sim selftests/table selftests/ringd; do \
 		if [ -f $$dir/Makefile ]; then $(MAKE) -C $$dir clean || exit 1; fi; done
 
 help:
 	@echo '  make              module, library, ringctl, benchmarks (KERNELDIR=DIR: for another kernel)'
 	@echo '  make demo         three guests, a file through the ring; one guest dies and comes back (INPUT=FILE)'
+	@echo '  make demo-web     three guests, nginx, applications and a browser; screenshots in build/demo-web'
 	@echo '  make check        all tests'
 	@echo '  make check-debug  the guests and their tests on a kernel that looks for trouble'
 	@echo '  make check-kernels  the module on 6.1, 6.12 and the newest kernel (KERNEL=: on one)'
@@ -233,10 +251,12 @@ help:
 	@echo '  make soak         100,000 random kills over three hosts (KILLS=N, SEED=N); then scribblers, racers (MINUTES=N)'
 	@echo '  make soak-ringd   three guests with ringd, one of which dies and comes back, 20 times (RUNS=, SEED=)'
 	@echo '  make soak-safe    three hosts, one of which dies, order safe, 100 times (RUNS=)'
+	@echo '  make soak-web     ringapp at full size: 100,000 requests and messages, 10,000 pages, 1 GiB'
 	@echo '  make sim          the protocol in a simulator, then with ringd: 1,000,000 schedules each (SEEDS=N)'
 	@echo '  make soak-tables  100,000 transactions with kills, cuts and joins, checked (COMMITS=N, ORDER=, SEED=)'
 	@echo '  make bench-tables tables: reads, locks, and commits beside etcd'
 	@echo '  make bench        measurements beside Unix sockets'
+	@echo '  make bench-web    ringapp beside nginx, with wrk'
 	@echo '  make vm           a shell in a guest with the module loaded'
 	@echo '  make install      PREFIX=$(PREFIX), DESTDIR=; uninstall takes it away, from all kernels'
 	@echo '  make userspace    library and ringctl alone, without kernel headers; install-userspace'
@@ -246,4 +266,4 @@ help:
 	@echo
 	@echo 'demo, check, check-debug, check-kernels, check-compat, check-install, soak, soak-ringd, soak-safe, sim, bench, vm and deb do their own set-up; that needs root once.'
 
-.PHONY: all for-guests kmod check-kerneldir userspace ulib ctl ringd bench/dmring-bench tests demo check check-kernels check-compat check-debug kmod-debug soak soak-ringd soak-safe sim bench vm install install-userspace uninstall deb check-install clean help
+.PHONY: all for-guests kmod check-kerneldir userspace ulib ctl ringd ringapp for-web demo-web soak-web bench-web bench/dmring-bench tests demo check check-kernels check-compat check-debug kmod-debug soak soak-ringd soak-safe sim bench vm install install-userspace uninstall deb check-install clean help

@@ -16,7 +16,7 @@
 
 #define MEMBER(name)	DMRING_A_MEMBER_##name
 
-static const struct out_field member_fields[] = {
+const struct out_field member_fields[] = {
 	OUT("ring", out_str, MEMBER(RING)),
 	OUT("id", out_uint, MEMBER(ID)),
 	OUT("pid", out_uint, MEMBER(PID)),

@@ -19,6 +19,7 @@
 #include "names.h"
 #include "nl.h"
 #include "output.h"
+#include "requests.h"
 #include "stop.h"
 #include "words.h"
 
@@ -42,7 +43,7 @@ static struct json_object *time_now(const struct out_field *f, const struct nlat
 	return json_object_new_double_s(ts.tv_sec + ts.tv_nsec / 1e9, text);
 }
 
-static const struct out_field event_fields[] = {
+const struct out_field event_fields[] = {
 	OUT("time", time_now, 0, .flags = OUT_BARE),
 	OUT("ring", out_str, EVENT(RING)),
 	OUT("event", out_enum, EVENT(WHAT), .flags = OUT_BARE, .names = ntf_names),

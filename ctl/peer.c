@@ -27,7 +27,7 @@ static const struct word del_words[] = {
 	{ }
 };
 
-static const struct out_field peer_fields[] = {
+const struct out_field peer_fields[] = {
 	OUT("ring", out_str, PEER(RING)),
 	OUT("node", out_uint, PEER(NODE)),
 	OUT("addr", out_addr, PEER(ADDR)),

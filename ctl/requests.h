@@ -45,4 +45,13 @@ void ring_get_request(const char *name, void *buf);
 /* Of DMRING_A_RING_PROXY */
 extern const struct out_field office_fields[];
 
+/* What "show" and "monitor" print; ringapp serves the same */
+extern const struct out_field ring_fields[];
+extern const struct out_field peer_fields[];
+extern const struct out_field member_fields[];
+extern const struct out_field view_fields[];
+extern const struct out_field service_fields[];
+extern const struct out_field status_fields[];
+extern const struct out_field event_fields[];
+
 #endif /* RINGCTL_REQUESTS_H */

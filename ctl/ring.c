@@ -63,7 +63,7 @@ static struct json_object *out_rotate(const struct out_field *f, const struct nl
 	return out_uint(f, never ? NULL : attr);
 }
 
-static const struct out_field ring_fields[] = {
+const struct out_field ring_fields[] = {
 	OUT("name", out_str, RING(NAME), .text = "ring"),
 	OUT("scope", out_enum, RING(SCOPE), .names = scope_names),
 	OUT("order", out_enum, RING(ORDER), .names = order_names),

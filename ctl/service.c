@@ -13,7 +13,7 @@
 
 #define SERVICE(name)	DMRING_A_SERVICE_##name
 
-static const struct out_field service_fields[] = {
+const struct out_field service_fields[] = {
 	OUT("ring", out_str, SERVICE(RING)),
 	OUT("service", out_str, SERVICE(NAME)),
 	OUT("node", out_uint, SERVICE(NODE)),

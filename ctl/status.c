@@ -24,7 +24,7 @@
 #define WATCH_MS	250
 #define TOP_AND_CLEAR	"\033[H\033[J"	/* of a terminal */
 
-static const struct out_field status_fields[] = {
+const struct out_field status_fields[] = {
 	OUT("ring", out_str, STATUS(RING)),
 	OUT("node", out_uint, STATUS(NODE)),
 	OUT("member", out_uint, STATUS(MEMBER)),

@@ -172,7 +172,7 @@ static struct json_object *record(const struct out_field *f, const struct nlattr
 	return attr ? out_object(f->sub, attr) : NULL;
 }
 
-static const struct out_field view_fields[] = {
+const struct out_field view_fields[] = {
 	OUT("ring", out_str, VIEW(RING)),
 	OUT("view", out_uint, VIEW(NUMBER)),
 	OUT("quorum", out_flag, VIEW(QUORUM)),

@@ -116,7 +116,8 @@ nothing_is_left() {
 # As install.rst says under "From the sources"
 clone() {
 	cd /root && git clone -q $media/dmring.git && cd dmring &&
-		apt-get -y install pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev libsqlite3-dev
+		apt-get -y install pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev libsqlite3-dev \
+			libmicrohttpd-dev libcurl4-openssl-dev libev-dev libglib2.0-dev zlib1g-dev
 }
 install() { make -j2 install && modprobe dmring; }
 uninstall() { systemctl stop dmring && rmmod dmring && make uninstall; }

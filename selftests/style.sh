@@ -30,11 +30,13 @@ report() {
 }
 
 # Trace headers are written in a form of their own, which checkpatch does not know;
-# version checks are what kmod/compat is for.
+# version checks are what kmod/compat is for; ringapp's libraries choose their own names.
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
 
-	git ls-files '*.c' '*.h' ':!selftests' ':!kmod/trace.h' ':!kmod/compat' | xargs "${c[@]}" -f
+	git ls-files '*.c' '*.h' ':!selftests' ':!kmod/trace.h' ':!kmod/compat' ':!ringapp' | xargs "${c[@]}" -f
+	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'CURL(?:M|U|SH|Msg|M?code)?' >"$work/types"
+	git ls-files 'ringapp/*.[ch]' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$work/types" -f
 	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/trace.h
 	git ls-files 'kmod/compat/*.[ch]' |
 		xargs "${c[@]}" --ignore LINUX_VERSION_CODE,CONSTANT_COMPARISON -f
@@ -43,8 +45,8 @@ run_checkpatch() {
 # A copy: somebody may be using what is built
 build_user() {
 	mkdir -p "$work/user"
-	git ls-files ulib ctl ringd bench include kmod/core | cpio -pdm --quiet "$work/user"
-	for d in ulib ctl ringd bench; do
+	git ls-files ulib ctl ringd ringapp bench include kmod/core | cpio -pdm --quiet "$work/user"
+	for d in ulib ctl ringd ringapp bench; do
 		[ -d "$work/user/$d" ] || continue
 		make -s -C "$work/user/$d" 2>&1
 	done
@@ -83,7 +85,15 @@ circles() {
 # The package is typed; tests and examples in Python are read by the linter alone.
 python() {
 	(cd python && mypy --strict --no-error-summary dmring build_lib.py)
-	git grep -lE '^#!/usr/bin/python3' | xargs flake8 --max-line-length 100 python/dmring
+	git grep -lE '^#!/usr/bin/python3' | xargs flake8 --max-line-length 100 python/dmring selftests/web
+}
+
+web() {
+	local bin=$cache/lint/node_modules/.bin
+	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" ringapp/web
+	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 ringapp/web/*.js
+	mypy --strict --no-error-summary --cache-dir python/.mypy_cache examples/web/shop.py
+	shellcheck selftests/web/run bench/web
 }
 
 pages() {
@@ -93,7 +103,7 @@ pages() {
 }
 
 echo "KTAP version 1"
-echo "1..8"
+echo "1..9"
 report "checkpatch --strict is silent" < <(run_checkpatch 2>&1)
 report "includes never go to a higher rank" < <(ranks)
 report "the core includes nothing that acts" < <(
@@ -109,7 +119,9 @@ report "no files call each other in a circle" < <(
 	rm -f "$work"/user/ulib/*.pic.o
 	circles "$work"/user/ulib/*.o
 	circles "$work"/user/ctl/*.o
+	circles "$work"/user/ringapp/*.o
 	circles "$work"/user/ringd/*.o)
 report "Python: types and style" < <(python 2>&1)
+report "JavaScript and the scripts of ringapp: types and style" < <(web 2>&1)
 report "each function of the library has a manual page" < <(pages)
 [ "$failed" -eq 0 ]

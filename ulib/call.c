@@ -95,6 +95,7 @@ int dmring_check_request(struct dmring *r, const char *service, size_t len, __u6
 		ret = check_service(service);
 	if (ret)
 		return ret;
+	flags &= ~DMRING_REQUEST_RETURN;
 	if (flags & ~DMRING_REQUEST_FLAGS)
 		return dmring_fail(-EINVAL, "unknown flags %#x", flags & ~DMRING_REQUEST_FLAGS);
 	if (flags & DMRING_REQUEST_EACH && !(flags & DMRING_REQUEST_ONE_WAY))

@@ -270,7 +270,7 @@ int dmring_tell(struct dmring *r);
 /* call.c: may it be sent at all? 0 or -errno and a sentence */
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
 			 unsigned int flags);
-/* Then it is sent; @flags: DMRING_REQUEST_RETURN, too */
+/* Then it is sent */
 int dmring_request(struct dmring *r, const char *service, const void *data, size_t len,
 		   __u64 cookie, unsigned int flags, int timeout_ms);
 

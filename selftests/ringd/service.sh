@@ -20,6 +20,8 @@ prepare() {
 	printf '[Unit]\nDefaultDependencies=no\n' >$units/test.target
 	install -D -t /usr/local/sbin ringd/ringd
 	sed 's|@SBINDIR@|/usr/local/sbin|' ringd/ringd.service.in >$units/ringd.service
+	install -D -t /usr/local/bin ringapp/ringapp
+	sed 's|@BINDIR@|/usr/local/bin|' ringapp/ringapp@.service.in >$units/ringapp@.service
 	printf 'ring fleet scope network insecure\npeer fleet node 1 addr 10.9.0.1:7700\n' >/etc/dmring.conf
 	ip link add test type dummy && ip addr add 10.9.0.1/24 dev test && ip link set test up
 }
@@ -47,6 +49,15 @@ starts() {
 	succeeds inside systemctl start ringd
 	succeeds ringctl ring wait fleet timeout 30
 	equal "the class of the ring's thread" FF "$(ps -o cls= -p "$(pgrep -x dmring/fleet)" | tr -d ' ')"
+}
+
+lends() {
+	echo 'OPTIONS="listen 127.0.0.1:7781"' >/etc/default/ringapp-my-web
+	succeeds ringctl ring add my-web group www-data mode 0660
+	succeeds inside systemctl start ringapp@my-web
+	succeeds curl -fsS -d hello http://127.0.0.1:7781/my-web
+	succeeds inside systemctl stop ringapp@my-web
+	succeeds ringctl ring del my-web
 }
 
 is_killed() {
@@ -93,11 +104,13 @@ rmdir_all() {
 	[ -z "$(find "$own" -mindepth 1 -type d)" ]
 }
 
-plan 4
+plan 5
 prepare
 must start_systemd
 starts
 verdict "it starts, and makes a ring whose thread is a real-time one"
+lends
+verdict "ringapp@ is ready when it has started, with the options of its file"
 is_killed
 verdict "killed, it is soon there again, and the ring does not notice"
 reloads

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Who may use the gateway. Any site can make a browser send requests to a loopback address, so
+ * listening there is no protection by itself.
+ */
+#include <sodium.h>
+
+#include "access.h"
+#include "options.h"
+
+#define BEARER		"Bearer "
+#define ALLOW_ORIGIN	"Access-Control-Allow-Origin"
+
+static bool same(const char *a, const char *b)
+{
+	return a && b && !g_ascii_strcasecmp(a, b);
+}
+
+static const char *authority_of(const char *origin)
+{
+	const char *mark = strstr(origin, "://");
+
+	return mark ? mark + strlen("://") : NULL;
+}
+
+/* @site: an origin, or what Host says */
+static bool is_listed(const char *site)
+{
+	char **origin;
+
+	for (origin = opt.origins; origin && *origin; origin++)
+		if (same(*origin, "*") || same(*origin, site) || same(authority_of(*origin), site))
+			return true;
+	return false;
+}
+
+/*
+ * A proxy may hide the name under which a page reaches us. But a page of another site can set
+ * none of these headers without a preflight, which it does not pass.
+ */
+static bool is_own_page(const struct request *req, const char *origin)
+{
+	return same(authority_of(origin), request_header(req, "Host")) ||
+	       same(authority_of(origin), request_header(req, "X-Forwarded-Host")) ||
+	       same(request_header(req, "Sec-Fetch-Site"), "same-origin") ||
+	       same(request_header(req, "X-Requested-With"), "dmring");
+}
+
+/*
+ * DNS rebinding: a site lets its own name lead to this machine. That takes a name of the public
+ * DNS, and a browser, whose pages cannot take Accept-Language away.
+ */
+static bool may_be_rebound(const struct request *req, const char *host)
+{
+	g_autofree char *name = NULL;
+
+	if (opt.token || opt.open || !opt.addr.len || !request_header(req, "Accept-Language"))
+		return false;
+	name = g_ascii_strdown(host, strcspn(host, ":"));
+	return strchr(name, '.') && !g_hostname_is_ip_address(name) &&
+	       !g_str_has_suffix(name, ".localhost") && !is_listed(host);
+}
+
+static bool answer_preflight(struct request *req)
+{
+	const char *method = request_header(req, "Access-Control-Request-Method");
+	const char *headers = request_header(req, "Access-Control-Request-Headers");
+
+	if (!method || !request_is(req, "OPTIONS"))
+		return false;
+	request_answer(req, MHD_HTTP_NO_CONTENT, NULL, "", 0);
+	request_add(req, "Access-Control-Allow-Methods", method);
+	if (headers)
+		request_add(req, "Access-Control-Allow-Headers", headers);
+	request_add(req, "Access-Control-Max-Age", "600");
+	return true;
+}
+
+bool access_check_site(struct request *req)
+{
+	const char *origin = request_header(req, "Origin"), *host = request_header(req, "Host");
+	const char *stranger = NULL;
+
+	if (origin && is_listed(origin)) {
+		req->origin = origin;
+		return !answer_preflight(req);
+	}
+	if (origin && !is_own_page(req, origin))
+		stranger = origin;
+	else if (host && may_be_rebound(req, host))
+		stranger = host;
+	if (stranger)
+		request_refuse(req, MHD_HTTP_FORBIDDEN,
+			       "pages of %s may use this gateway only if its \"origin\" names them",
+			       stranger);
+	return !stranger;
+}
+
+bool access_check_link(struct request *req)
+{
+	const char *site = request_header(req, "Sec-Fetch-Site");
+
+	if (opt.token || req->origin || !(same(site, "cross-site") || same(site, "same-site")))
+		return true;
+	request_refuse(req, MHD_HTTP_FORBIDDEN, "links on other sites lead to applications only");
+	return false;
+}
+
+void access_share(struct request *req)
+{
+	if (opt.origins)
+		request_add(req, "Vary", "Origin");
+	if (!req->origin || MHD_get_response_header(req->response, ALLOW_ORIGIN))
+		return;
+	request_add(req, ALLOW_ORIGIN, req->origin);
+	request_add(req, "Access-Control-Expose-Headers", "*");
+}
+
+static bool is_token(const char *text)
+{
+	size_t len = strlen(opt.token);
+
+	return text && strlen(text) == len && !sodium_memcmp(text, opt.token, len);
+}
+
+static bool is_token_param(const char *param, const char *end)
+{
+	g_autofree char *value = NULL;
+
+	if (g_str_has_prefix(param, "token="))
+		value = g_uri_unescape_segment(param + strlen("token="), end, NULL);
+	return is_token(value);
+}
+
+/* An EventSource can set no header. Applications, and their logs, are not to see the token. */
+static bool take_from_query(struct request *req)
+{
+	char *at, *end;
+
+	for (at = req->query; at && *at; at = end + !!*end) {
+		end = strchrnul(at, '&');
+		if (!is_token_param(at, end))
+			continue;
+		if (*end)
+			memmove(at, end + 1, strlen(end));
+		else if (at == req->query)
+			req->query = NULL;
+		else
+			at[-1] = '\0';
+		return true;
+	}
+	return false;
+}
+
+bool access_has_token(struct request *req)
+{
+	const char *auth;
+
+	if (!opt.token)
+		return true;
+	auth = request_header(req, "Authorization");
+	req->bearer = auth && !g_ascii_strncasecmp(auth, BEARER, strlen(BEARER)) &&
+		      is_token(auth + strlen(BEARER));
+	return take_from_query(req) || req->bearer || is_token(request_header(req, TOKEN_HEADER));
+}

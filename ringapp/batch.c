@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Messages of a page. A browser repeats a POST by itself when a connection breaks, and dmring.js
+ * does so too. So each sender numbers its messages, and the gateway remembers how far it has come.
+ */
+#include <stdio.h>
+
+#include "batch.h"
+#include "counters.h"
+
+#define REMEMBER_S	300	/* dmring.js gives up long before */
+#define SENDERS_MAX	100000
+#define NAME_MAX_LEN	64
+
+struct sender {
+	char name[NAME_MAX_LEN + 1];
+	__u64 next;		/* number of its first message that is not accepted */
+	struct ev_timer forget;
+};
+
+static GHashTable *senders;
+
+static void on_forget(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	g_hash_table_remove(senders, container_of(w, struct sender, forget)->name);
+}
+
+/* NULL: there are too many. */
+static struct sender *sender_of(const char *name)
+{
+	struct sender *s;
+
+	if (!senders)
+		senders = g_hash_table_new_full(g_str_hash, g_str_equal, NULL, g_free);
+	s = g_hash_table_lookup(senders, name);
+	if (!s && g_hash_table_size(senders) < SENDERS_MAX) {
+		s = g_new0(struct sender, 1);
+		g_strlcpy(s->name, name, sizeof(s->name));
+		ev_init(&s->forget, on_forget);
+		g_hash_table_insert(senders, s->name, s);
+	}
+	if (s)
+		timer_set(&s->forget, REMEMBER_S);
+	return s;
+}
+
+static __u64 length_at(struct json_object *lengths, size_t i)
+{
+	return json_object_get_uint64(json_object_array_get_idx(lengths, i));
+}
+
+static bool add_up(struct json_object *lengths, size_t len)
+{
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(lengths); i++) {
+		if (length_at(lengths, i) > len)
+			return false;
+		len -= length_at(lengths, i);
+	}
+	return !len;
+}
+
+static int commit(struct dmring *r, const char *data, size_t len)
+{
+	void *buf;
+	int err = dmring_reserve(r, len, &buf);
+
+	if (err)
+		return err;
+	memcpy(buf, data, len);
+	return dmring_commit(r, len);
+}
+
+static int send_new(struct dmring *r, struct sender *s, __u64 first, struct json_object *lengths,
+		    const char *data)
+{
+	size_t i;
+	int err;
+
+	for (i = 0; i < json_object_array_length(lengths); data += length_at(lengths, i++)) {
+		if (first + i < s->next)
+			continue;
+		err = commit(r, data, length_at(lengths, i));
+		if (err)
+			return err;
+		s->next = first + i + 1;
+		counters.posted++;
+	}
+	return 0;
+}
+
+/*
+ * The reply comes from the member that has sent them, and so only after they have their place in
+ * the order: the page's next messages may go through another host.
+ */
+void batch_send(struct member *m, __u64 cap, struct json_object *command, const char *data,
+		size_t len)
+{
+	struct json_object *lengths = field(command, "lengths", json_type_array);
+	const char *name = field_text(command, "sender");
+	struct sender *s;
+	char next[24];
+	int err;
+
+	if (!name[0] || strlen(name) > NAME_MAX_LEN || !lengths || !add_up(lengths, len)) {
+		member_refuse(m, cap, EINVAL, "\"send\" needs a sender, and lengths that add up");
+		return;
+	}
+	s = sender_of(name);
+	if (!s) {
+		member_refuse(m, cap, EUSERS, "too many pages send through this gateway");
+		return;
+	}
+	err = send_new(m->r, s, field_number(command, "first"), lengths, data);
+	if (err && err != -EAGAIN)
+		member_refuse(m, cap, err, member_why(err));
+	else
+		member_reply(m, cap, next, snprintf(next, sizeof(next), "%llu", s->next));
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The gateway's requests on the ring */
+#include "call.h"
+
+#define PAUSE_MIN_S	0.002
+#define PAUSE_MAX_S	0.1
+#define LATE_S		1	/* the ring ends a request in time, unless it stands still */
+
+static GHashTable *under_way;	/* by cookie */
+
+void call_stop(struct call *c)
+{
+	ev_timer_stop(EV_DEFAULT, &c->timer);
+	if (c->cookie)
+		g_hash_table_remove(under_way, &c->cookie);
+	c->cookie = 0;
+}
+
+static void deliver(struct call *c, const struct dmring_msg *msg)
+{
+	if (!(msg->flags & DMRING_REPLY_MORE))
+		call_stop(c);
+	if (msg->error == -EAGAIN && msg->flags == DMRING_REPLY_RING &&
+	    now() + 2 * PAUSE_MAX_S < c->deadline)
+		call_again(c);
+	else
+		c->reply(c, msg);
+}
+
+static void end(struct call *c, int err, unsigned int flags, const char *why)
+{
+	deliver(c, &(struct dmring_msg){
+		.error = err, .flags = DMRING_REPLY_RING | flags, .data = why, .len = strlen(why),
+	});
+}
+
+static int on_reply(struct member *m, const struct dmring_msg *msg)
+{
+	struct call *c;
+
+	if (msg->type != DMRING_REC_REPLY)
+		return 0;
+	c = g_hash_table_lookup(under_way, &msg->ref);
+	if (c)
+		deliver(c, msg);
+	return 0;
+}
+
+static void on_lost(struct member *m, const char *why)
+{
+	GList *calls = under_way ? g_hash_table_get_values(under_way) : NULL, *link;
+
+	for (link = calls; link; link = link->next)
+		end(link->data, -ENOTCONN, DMRING_REPLY_UNKNOWN, why);
+	g_list_free(calls);
+}
+
+static const struct member_ops caller_ops = {
+	.flags = MEMBER_CALLS, .space = 256 << 10, .message = on_reply, .lost = on_lost,
+};
+
+struct member caller = { .ops = &caller_ops };
+
+static int send_request(struct call *c)
+{
+	static __u64 cookies;
+	double left = MAX(c->deadline - now(), 0);
+	int err = member_attach(&caller);
+
+	if (!err)
+		err = dmring_call_start(caller.r, c->service, c->data->str, c->data->len, ++cookies,
+					DMRING_REQUEST_RETURN, left * 1000);
+	if (err)
+		return err;
+	c->cookie = cookies;
+	g_hash_table_insert(under_way, &c->cookie, c);
+	timer_set(&c->timer, left + LATE_S);
+	return 0;
+}
+
+static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct call *c = container_of(w, struct call, timer);
+	int err;
+
+	if (c->cookie) {
+		end(c, -ETIMEDOUT, DMRING_REPLY_UNKNOWN, "");
+		return;
+	}
+	err = send_request(c);
+	if (err)
+		end(c, err, 0, dmring_why());
+}
+
+void call_start(struct call *c)
+{
+	/* the second attempt reports the error */
+	if (send_request(c))
+		soon(&c->timer);
+}
+
+void call_again(struct call *c)
+{
+	c->pause = CLAMP(2 * c->pause, PAUSE_MIN_S, PAUSE_MAX_S);
+	timer_set(&c->timer, c->pause);
+}
+
+void call_notify(struct call *c)
+{
+	if (caller.r)
+		dmring_call_start(caller.r, c->service, c->data->str, c->data->len, 0,
+				  DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_RETURN, -1);
+}
+
+void call_init(struct call *c, void (*reply)(struct call *c, const struct dmring_msg *msg))
+{
+	if (!under_way)
+		under_way = g_hash_table_new(g_int64_hash, g_int64_equal);
+	*c = (struct call){ .reply = reply, .data = g_string_new(NULL) };
+	ev_init(&c->timer, on_timer);
+}
+
+void call_free(struct call *c)
+{
+	call_stop(c);
+	g_string_free(c->data, true);
+}

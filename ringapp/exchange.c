@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The server's side of HTTP over the ring. Each call gets one reply: see advance(). */
+#include "exchange.h"
+#include "health.h"
+#include "options.h"
+#include "part.h"
+#include "upstream.h"
+
+/*
+ * A head waits so long for its body: a response that goes in one part is cheaper, and can still be
+ * tried elsewhere if the application dies. The longer time is for one that is known to fit.
+ */
+#define LINGER_S	0.02
+#define LINGER_SMALL_S	0.5
+#define POLL_S		5	/* a call waits so long for data, then gets an empty reply */
+#define LATE_S		0.1	/* the ring itself ends a call at its deadline */
+
+struct exchange {
+	__u64 id;
+	struct member *member;
+	struct upstream up;
+	bool plain;		/* its client knows nothing of parts */
+	bool asked;		/* a call waits for its reply, */
+	__u64 cap;		/* 0 if it is one way */
+	bool head_sent;
+	double silent_since;	/* of the response, while calls wait for it; or 0 */
+	struct ev_idle progress;	/* never started: see soon() */
+	struct ev_timer due;	/* reply with what there is */
+	struct ev_timer expires;
+};
+
+static struct {
+	GHashTable *all;	/* by id */
+	GString *reply;
+	__u64 id;		/* of this process; 0 unless its name is offered */
+	struct ev_timer unused;	/* of that name */
+	__u64 answered;
+} server;
+
+static void release(void *arg)
+{
+	struct exchange *x = arg;
+
+	upstream_free(&x->up);
+	ev_idle_stop(EV_DEFAULT, &x->progress);
+	ev_timer_stop(EV_DEFAULT, &x->due);
+	ev_timer_stop(EV_DEFAULT, &x->expires);
+	g_free(x);
+}
+
+static void end(struct exchange *x)
+{
+	g_hash_table_remove(server.all, &x->id);
+}
+
+static void refuse(struct exchange *x, int error, const char *why)
+{
+	if (x->asked)
+		member_refuse(x->member, x->cap, error, why);
+	end(x);
+}
+
+static void withdraw_own_name(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct member *m = w->data;
+	char name[DMRING_NAME_SIZE];
+
+	service_of_process(name, server.id);
+	if (server.id && !dmring_withdraw(m->r, name))
+		server.id = 0;
+}
+
+/* Only for as long as a next call is expected: a host has few names to give. */
+static int offer_own_name(struct member *m)
+{
+	char name[DMRING_NAME_SIZE];
+	int err;
+
+	server.unused.data = m;
+	timer_set(&server.unused, opt.idle + POLL_S);
+	if (server.id)
+		return 0;
+	server.id = random_id();
+	service_of_process(name, server.id);
+	err = dmring_offer(m->r, name, NULL);
+	if (err)
+		server.id = 0;
+	return err;
+}
+
+static void reply(struct exchange *x, struct part *p)
+{
+	int err = p->flags & PART_MORE ? offer_own_name(x->member) : 0;
+
+	if (err) {
+		refuse(x, err, member_why(err));
+		return;
+	}
+	p->server = server.id;
+	p->exchange = x->id;
+	part_write(server.reply, p);
+	member_reply(x->member, x->cap, server.reply->str, server.reply->len);
+	if (!(p->flags & PART_MORE)) {
+		end(x);
+		return;
+	}
+	x->asked = false;
+	ev_timer_stop(EV_DEFAULT, &x->due);
+	timer_set(&x->expires, opt.idle + POLL_S);
+	upstream_took(&x->up, p->len);
+}
+
+static void reply_data(struct exchange *x)
+{
+	const struct upstream *u = &x->up;
+	struct part p = { .head = u->head->str, .head_len = x->head_sent ? 0 : u->head->len };
+	size_t room = member_call_max(x->member) - PART_HEADER;
+
+	if (p.head_len > room) {
+		refuse(x, EPROTO, "the application's headers do not fit a reply of this ring");
+		return;
+	}
+	p.data = u->out->str;
+	p.len = MIN(u->out->len, room - p.head_len);
+	p.flags = u->done && !u->error && p.len == u->out->len ? 0 : PART_MORE;
+	if (p.len || p.head_len)
+		x->silent_since = 0;
+	server.answered += !x->head_sent;
+	x->head_sent = true;
+	reply(x, &p);
+}
+
+static void reply_plain(struct exchange *x)
+{
+	g_autofree char *why = g_strconcat("the application answers ", x->up.head->str, NULL);
+	const struct upstream *u = &x->up;
+
+	server.answered++;
+	if (u->head->str[0] != '2') {
+		refuse(x, EREMOTEIO, why);
+	} else if (!u->done || u->out->len > member_call_max(x->member)) {
+		refuse(x, EMSGSIZE, "the response is larger than one reply: ask a gateway");
+	} else {
+		member_reply(x->member, x->cap, u->out->str, u->out->len);
+		end(x);
+	}
+}
+
+static void linger(struct exchange *x)
+{
+	bool small = x->up.length >= 0 && x->up.length < DMRING_DIRECT_MAX;
+
+	if (!ev_is_active(&x->due) && !ev_is_pending(&x->due))
+		timer_set(&x->due, small ? LINGER_SMALL_S : LINGER_S);
+}
+
+/* A gateway cannot respond before the upload is over, so a head waits for that if it can. */
+static void advance(struct exchange *x)
+{
+	const struct upstream *u = &x->up;
+	bool ripe = u->head && (u->done || upstream_is_full(u));
+
+	if (!x->asked)
+		return;
+	if (u->error == ECONNREFUSED)
+		health_failed(u->why);
+	if (u->error && !(x->head_sent && u->out->len))
+		refuse(x, u->error, u->why);
+	else if (ripe && !u->done && !u->in_ended && u->head->str[0] == '2')
+		refuse(x, EPROTO, "the application answers at length before it has read the body");
+	else if (ripe && x->plain)
+		reply_plain(x);
+	else if (ripe || (x->head_sent && u->out->len))
+		reply_data(x);
+	else if (!x->head_sent && !u->in_ended && !u->in->len)
+		reply(x, &(struct part){ .flags = PART_MORE });
+	else if (u->head && u->in_ended && !x->plain)
+		linger(x);
+}
+
+static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
+{
+	advance(container_of(w, struct exchange, progress));
+}
+
+static void on_due(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct exchange *x = container_of(w, struct exchange, due);
+
+	if (x->head_sent && !x->up.out->len && now() - x->silent_since >= opt.idle)
+		refuse(x, ETIMEDOUT, "the application has fallen silent in its response");
+	else
+		reply_data(x);
+}
+
+static void on_expires(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	refuse(container_of(w, struct exchange, expires), ETIMEDOUT, dmring_end_str(ETIMEDOUT));
+}
+
+static void take_call(struct exchange *x, const struct dmring_msg *msg, const struct part *p)
+{
+	double left = msg->left_ms < 0 ? opt.timeout : msg->left_ms / 1e3;
+
+	x->asked = true;
+	x->cap = msg->ref;
+	timer_set(&x->expires, left + LATE_S);
+	if (x->head_sent) {
+		x->silent_since = x->silent_since ?: now();
+		timer_set(&x->due, MIN(left / 2, MIN(POLL_S, opt.idle)));
+	} else if (!upstream_put(&x->up, p->data, p->len, p->flags & PART_MORE)) {
+		refuse(x, EINVAL, "the body is not as long as its head says");
+		return;
+	}
+	advance(x);
+}
+
+static void begin(struct member *m, const struct dmring_msg *msg, const struct head *h,
+		  const struct part *p)
+{
+	struct exchange *x;
+
+	if (exchange_busy() >= opt.connections) {
+		member_refuse(m, msg->ref, ECONNREFUSED, "its server has too much in hand");
+		return;
+	}
+	x = g_new(struct exchange, 1);
+	*x = (struct exchange){ .id = random_id(), .member = m, .plain = !p->head };
+	ev_init(&x->progress, on_progress);
+	ev_init(&x->due, on_due);
+	ev_init(&x->expires, on_expires);
+	g_hash_table_replace(server.all, &x->id, x);
+	upstream_start(&x->up, *h, &x->progress);
+	take_call(x, msg, p);
+}
+
+/* Any member may ask: what is no part is the body of "POST /". */
+static void take_first(struct member *m, const struct dmring_msg *msg)
+{
+	struct head h = { .verb = "POST", .target = "/", .length = msg->len };
+	struct part p = { .data = msg->data, .len = msg->len };
+	int err = part_read(&p, msg->data, msg->len);
+
+	if (!msg->left_ms)
+		member_refuse(m, msg->ref, ETIMEDOUT, dmring_end_str(ETIMEDOUT));
+	else if (err == -ENOMSG ||
+		 (!err && head_read(&h, p.head, p.head_len) && head_is_target(h.target)))
+		begin(m, msg, &h, &p);
+	else
+		member_refuse(m, msg->ref, EPROTO, "that is no request of this version of ringapp");
+}
+
+static void take_next(struct member *m, const struct dmring_msg *msg)
+{
+	struct exchange *x = NULL;
+	struct part p;
+
+	if (!part_read(&p, msg->data, msg->len))
+		x = g_hash_table_lookup(server.all, &p.exchange);
+	if (x && p.flags & PART_CANCEL && !msg->ref)
+		refuse(x, ECANCELED, "the client has gone");
+	else if (x && !x->asked)
+		take_call(x, msg, &p);
+	else
+		member_refuse(m, msg->ref, ESTALE, "its server no longer waits for the client");
+}
+
+void exchange_take(struct member *m, const struct dmring_msg *msg, bool own_name)
+{
+	if (!server.all) {
+		server.all = g_hash_table_new_full(g_int64_hash, g_int64_equal, NULL, release);
+		server.reply = g_string_new(NULL);
+		ev_init(&server.unused, withdraw_own_name);
+	}
+	if (own_name)
+		take_next(m, msg);
+	else
+		take_first(m, msg);
+}
+
+void exchange_drop_all(void)
+{
+	if (server.all)
+		g_hash_table_remove_all(server.all);
+	server.id = 0;
+}
+
+unsigned int exchange_busy(void)
+{
+	return server.all ? g_hash_table_size(server.all) : 0;
+}
+
+__u64 exchange_answered(void)
+{
+	return server.answered;
+}

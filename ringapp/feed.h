@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The one member that reads the ring's messages for all clients, into the backlog */
+#ifndef RINGAPP_FEED_H
+#define RINGAPP_FEED_H
+
+#include "backlog.h"
+#include "member.h"
+
+struct feed {
+	struct member member;
+	struct backlog backlog;
+	struct event_id at;		/* behind the last message */
+	struct ev_timer trim;
+	struct ev_idle changed;		/* never started: see soon() */
+	void (*on_change)(void);
+	void (*on_end)(const char *why);
+};
+
+extern struct feed feed;
+
+/* @on_change: the backlog has; @on_end: the ring is gone, or may no longer be read */
+void feed_init(void (*on_change)(void), void (*on_end)(const char *why));
+
+#endif /* RINGAPP_FEED_H */

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Members of JSON objects */
+#ifndef RINGAPP_FIELDS_H
+#define RINGAPP_FIELDS_H
+
+#include <json-c/json.h>
+
+#include "base.h"
+
+/* NULL unless it is there, and of this type */
+static inline struct json_object *field(struct json_object *o, const char *name,
+					enum json_type type)
+{
+	struct json_object *value = json_object_object_get(o, name);
+
+	return json_object_is_type(value, type) ? value : NULL;
+}
+
+/* "" if there is none */
+static inline const char *field_text(struct json_object *o, const char *name)
+{
+	return json_object_get_string(field(o, name, json_type_string)) ?: "";
+}
+
+/* 0 if there is none */
+static inline __u64 field_number(struct json_object *o, const char *name)
+{
+	return json_object_get_uint64(field(o, name, json_type_int));
+}
+
+static inline void field_set_text(struct json_object *o, const char *name, const char *text)
+{
+	json_object_object_add(o, name, json_object_new_string(text));
+}
+
+static inline void field_set_number(struct json_object *o, const char *name, __u64 n)
+{
+	json_object_object_add(o, name, json_object_new_uint64(n));
+}
+
+#endif /* RINGAPP_FIELDS_H */

@@ -1,0 +1,422 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * An HTTP request goes to one server of a service.
+ *
+ *   FIRST --nobody takes parts--> PLAIN --nobody, or its server died--> FIRST, after a pause
+ *     '--more to send or to fetch--> NEXT, until the response is whole
+ *
+ * The next part is asked for when the client has taken the one before, so each end holds about two.
+ */
+#include "access.h"
+#include "call.h"
+#include "counters.h"
+#include "forward-head.h"
+#include "forward.h"
+#include "head.h"
+#include "options.h"
+#include "outcome.h"
+#include "part.h"
+#include "survey.h"
+
+#define RUNS_MAX	4		/* or one request that kills servers would kill them all */
+#define PLAIN_MAX	(16 << 20)	/* unread bytes of a plain reply, which cannot be slowed */
+#define ANNOUNCED_S	2		/* for a server's own name to reach this host */
+#define FIELD_COST	64		/* what the library needs for a header beside its text */
+#define HEAD_SPARE	1024
+
+enum stage {
+	FIRST,
+	PLAIN,
+	NEXT,
+	OVER,
+};
+
+struct forward {
+	struct request *req;
+	struct call call;
+	char service[DMRING_NAME_SIZE];
+	enum stage stage;
+	GString *head;		/* of the request */
+	size_t carried;		/* bytes of req->body in the call under way */
+	struct part peer;	/* server and exchange, in NEXT */
+	double began;
+	double wait_until;	/* for a server; 0 until one was missed */
+	unsigned int deaths;
+	char *died;		/* the last one's sentence */
+
+	GString *out;		/* of the response's body; NULL unless it is streamed */
+	bool held;		/* the next part waits for room in it */
+	bool broken;
+	bool open_ended;	/* counted below */
+};
+
+/* Responses of unknown length: each may keep one of the ring's few calls for ever */
+static unsigned int open_ended;
+
+/*
+ * Calls
+ */
+
+static void write_part(struct forward *f, struct part p)
+{
+	const struct request *req = f->req;
+
+	if (!req->response) {
+		p.data = req->body->str;
+		p.len = MIN(req->body->len, req->room - PART_HEADER - p.head_len);
+		p.flags = p.len < req->body->len || !req->complete ? PART_MORE : 0;
+	}
+	f->carried = p.len;
+	part_write(f->call.data, &p);
+}
+
+static void prepare_plain(struct forward *f)
+{
+	f->stage = PLAIN;
+	g_strlcpy(f->call.service, f->service, sizeof(f->call.service));
+	g_string_truncate(f->call.data, 0);
+	g_string_append_len(f->call.data, f->req->body->str, f->req->body->len);
+}
+
+static void prepare_first(struct forward *f)
+{
+	if (!service_may_speak_http(f->service)) {
+		prepare_plain(f);
+		return;
+	}
+	f->stage = FIRST;
+	service_of_http(f->call.service, f->service);
+	write_part(f, (struct part){ .head = f->head->str, .head_len = f->head->len });
+}
+
+static void call_next(struct forward *f)
+{
+	write_part(f, f->peer);
+	f->call.deadline = now() + opt.timeout;
+	call_start(&f->call);
+}
+
+/* If the server does not hear of it, it gives up by itself a little later. */
+static void stop(struct forward *f)
+{
+	call_stop(&f->call);
+	if (f->stage == NEXT) {
+		f->peer.flags = PART_CANCEL;
+		part_write(f->call.data, &f->peer);
+		call_notify(&f->call);
+	}
+	f->stage = OVER;
+}
+
+/* Not what pages and dashboards ask of ringapp itself */
+static void count(const struct forward *f)
+{
+	if (service_is_plain(f->service))
+		count_wait(now() - f->began);
+}
+
+/*
+ * Failures
+ */
+
+static void fail(struct forward *f, enum outcome how, const char *why)
+{
+	stop(f);
+	if (!f->req->response) {
+		count(f);
+		outcome_answer(f->req, f->service, how, why);
+		return;
+	}
+	say("service \"%s\": a response is cut off: %s", f->service, why);
+	counters.broken++;
+	f->broken = true;
+	request_wake(f->req);
+}
+
+static bool may_wait(struct forward *f)
+{
+	if (!f->wait_until)
+		f->wait_until = MIN(now() + opt.wait, (now() + f->call.deadline) / 2);
+	return now() < f->wait_until && outcome_expects_server(f->service);
+}
+
+static bool may_repeat(struct forward *f, const char *why)
+{
+	if (!head_only_reads(f->req->method) && !request_header(f->req, "Idempotency-Key"))
+		return false;
+	g_free(f->died);
+	f->died = g_strdup(why);
+	f->wait_until = 0;
+	if (++f->deaths == RUNS_MAX)
+		return false;
+	counters.retries++;
+	return true;
+}
+
+/* Nobody takes parts, so the body has to fit one request. True: it does not, and is refused. */
+static bool is_too_large(struct forward *f)
+{
+	g_auto(GStrv) names = survey_services();
+
+	if (!g_strv_contains((const char *const *)names, f->service))
+		return false;
+	request_refuse(f->req, MHD_HTTP_CONTENT_TOO_LARGE,
+		       "service \"%s\" does not speak HTTP, and takes at most %zu bytes",
+		       f->service, f->req->room);
+	return true;
+}
+
+static void give_up(struct forward *f, enum outcome how, const char *why)
+{
+	if (f->died && (how == OUTCOME_ABSENT || how == OUTCOME_UNSENT))
+		fail(f, OUTCOME_DIED, f->died);
+	else
+		fail(f, how, why);
+}
+
+/* All of the request that has left is still here, so another server may get it. */
+static void first_failed(struct forward *f, const struct dmring_msg *msg, const char *why)
+{
+	enum outcome how = outcome_of(msg, f->stage == FIRST);
+	bool nobody = how == OUTCOME_ABSENT && msg->error == -ESRCH;
+
+	if (nobody && f->stage == FIRST && f->req->complete) {
+		prepare_plain(f);
+		if (access_check_link(f->req))
+			call_start(&f->call);
+		return;
+	}
+	if (!nobody)
+		outcome_note_server(f->service);
+	if (how == OUTCOME_ABSENT ? may_wait(f) : how == OUTCOME_DIED && may_repeat(f, why)) {
+		prepare_first(f);
+		call_again(&f->call);
+	} else if (!nobody || f->req->complete || !is_too_large(f)) {
+		give_up(f, how, why);
+	}
+}
+
+static void later_failed(struct forward *f, const struct dmring_msg *msg, const char *why)
+{
+	bool nobody = msg->error == -ESRCH && msg->flags & DMRING_REPLY_RING;
+
+	if (nobody && f->stage == NEXT && now() < f->wait_until)
+		call_again(&f->call);
+	else
+		fail(f, msg->error == -ETIMEDOUT ? OUTCOME_LATE : OUTCOME_DIED,
+		     nobody ? dmring_end_str(EOWNERDEAD) : why);
+}
+
+/*
+ * Responses
+ */
+
+/* With @length: that is how long the body would be, which HEAD and 304 say without sending it */
+static void respond(struct forward *f, unsigned int status, const char *type, __s64 length,
+		    const struct part *p)
+{
+	bool whole = !(p->flags & PART_MORE);
+
+	count(f);
+	outcome_note_server(f->service);
+	if (status == MHD_HTTP_NO_CONTENT)
+		length = 0;
+	if (whole && (length == (__s64)p->len || (length < 0 && p->len))) {
+		request_answer(f->req, status, type, p->data, p->len);
+		return;
+	}
+	f->out = g_string_new(NULL);
+	request_stream(f->req, status, type, length, whole ? 1 : DMRING_DIRECT_MAX);
+}
+
+/* The heads of request and response share the connection's memory, or it is closed in silence. */
+static bool head_fits(const struct forward *f, struct head h)
+{
+	int fields = MHD_get_connection_values(f->req->conn, MHD_HEADER_KIND | MHD_COOKIE_KIND |
+					       MHD_GET_ARGUMENT_KIND, NULL, NULL);
+	size_t need = f->head->len + strlen(request_header(f->req, "Cookie") ?: "");
+	const char *name, *value;
+
+	while (head_next(&h, &name, &value))
+		need += strlen(name) + strlen(value) + strlen(": \r\n");
+	return need + fields * FIELD_COST + HEAD_SPARE <= opt.headers;
+}
+
+/* NULL, or what is wrong with it */
+static const char *take_head(struct forward *f, const struct part *p)
+{
+	const char *name, *value;
+	guint64 status;
+	struct head h;
+
+	if (f->req->response || !head_read(&h, p->head, p->head_len) ||
+	    !g_ascii_string_to_unsigned(h.verb, 10, MHD_HTTP_OK, STATUS_END - 1, &status, NULL))
+		return "its response has a status that is none, or control characters in a header";
+	if (!head_fits(f, h))
+		return "the headers of request and response are more than \"headers\" allows";
+	f->open_ended = p->flags & PART_MORE && h.length < 0;
+	if (f->open_ended && ++open_ended > opt.streams)
+		return "more responses are being streamed than \"streams\" allows";
+	respond(f, status, NULL, h.length, p);
+	while (head_next(&h, &name, &value))
+		request_add(f->req, name, value);
+	return NULL;
+}
+
+static void take_data(struct forward *f, const struct part *p)
+{
+	if (!(p->flags & PART_MORE))
+		f->stage = OVER;
+	if (!f->out)
+		return;
+	g_string_append_len(f->out, p->data, p->len);
+	request_wake(f->req);
+}
+
+static void take_plain(struct forward *f, const struct dmring_msg *msg)
+{
+	bool more = msg->flags & DMRING_REPLY_MORE;
+	struct part p = { .flags = more ? PART_MORE : 0, .data = msg->data, .len = msg->len };
+
+	if (!f->req->response)
+		respond(f, MHD_HTTP_OK, TYPE_TEXT, more ? LENGTH_UNKNOWN : (__s64)p.len, &p);
+	take_data(f, &p);
+	if (more && f->out->len > PLAIN_MAX)
+		fail(f, OUTCOME_REFUSED, "the client reads too slowly for a plain reply");
+}
+
+static void go_on(struct forward *f, const struct part *p)
+{
+	struct request *req = f->req;
+
+	g_string_erase(req->body, 0, f->carried);
+	if (!req->response && !req->body->len && !req->complete)
+		request_more(req);
+	else if (f->out && f->out->len > DMRING_DIRECT_MAX)
+		f->held = true;
+	else if (f->out && !p->len && !p->head_len && request_is_abandoned(req))
+		fail(f, OUTCOME_REFUSED, "the client has gone");
+	else
+		call_next(f);
+}
+
+static void follow(struct forward *f, const struct part *p)
+{
+	f->wait_until = p->server != f->peer.server ? now() + ANNOUNCED_S : 0;
+	f->stage = NEXT;
+	f->peer = (struct part){ .server = p->server, .exchange = p->exchange };
+	service_of_process(f->call.service, p->server);
+}
+
+/* NULL, or what is wrong with it */
+static const char *take_part(struct forward *f, const struct dmring_msg *msg)
+{
+	const char *flaw = NULL;
+	struct part p;
+
+	if (msg->flags & DMRING_REPLY_MORE || part_read(&p, msg->data, msg->len))
+		return "its reply is not what this version of ringapp sends";
+	if (p.flags & PART_MORE)
+		follow(f, &p);
+	if (p.head_len)
+		flaw = take_head(f, &p);
+	else if (!f->req->response && !(p.flags & PART_MORE))
+		flaw = "its reply has no head";
+	if (flaw)
+		return flaw;
+	take_data(f, &p);
+	if (f->stage != OVER)
+		go_on(f, &p);
+	return NULL;
+}
+
+static void on_reply(struct call *c, const struct dmring_msg *msg)
+{
+	g_autofree char *why = msg->error ? outcome_why(msg) : NULL;
+	struct forward *f = container_of(c, struct forward, call);
+	const char *flaw = NULL;
+
+	if (why && (f->stage == NEXT || f->req->response))
+		later_failed(f, msg, why);
+	else if (why)
+		first_failed(f, msg, why);
+	else if (f->stage == PLAIN)
+		take_plain(f, msg);
+	else
+		flaw = take_part(f, msg);
+	if (flaw)
+		fail(f, OUTCOME_REFUSED, flaw);
+}
+
+/*
+ * The client's side
+ */
+
+static void on_body(struct request *req)
+{
+	struct forward *f = req->state;
+
+	if (f->stage == NEXT) {
+		call_next(f);
+		return;
+	}
+	f->began = now();
+	f->call.deadline = f->began + opt.timeout;
+	prepare_first(f);
+	if (f->stage == FIRST || access_check_link(req))
+		call_start(&f->call);
+}
+
+static ssize_t on_read(struct request *req, char *buf, size_t size)
+{
+	struct forward *f = req->state;
+	size_t n = MIN(size, f->out->len);
+
+	if (!n && f->stage == OVER)
+		return f->broken ? READ_BROKEN : READ_END;
+	memcpy(buf, f->out->str, n);
+	g_string_erase(f->out, 0, n);
+	if (f->held && f->out->len <= DMRING_DIRECT_MAX) {
+		f->held = false;
+		call_next(f);
+	}
+	return n;
+}
+
+static void on_end(struct request *req)
+{
+	struct forward *f = req->state;
+
+	stop(f);
+	open_ended -= f->open_ended;
+	call_free(&f->call);
+	g_string_free(f->head, true);
+	if (f->out)
+		g_string_free(f->out, true);
+	g_free(f->died);
+	g_free(f);
+}
+
+void forward_open(struct request *req, const char *service, const char *path)
+{
+	static const struct request_ops ops = { .body = on_body, .read = on_read, .end = on_end };
+	int err = member_attach(&caller);
+	struct forward *f;
+	size_t max;
+
+	if (err) {
+		request_fail(req, err, caller.why);
+		return;
+	}
+	max = member_call_max(&caller);
+	if (!request_take(req, &ops, service_may_speak_http(service) ? opt.body : max, max))
+		return;
+	f = g_new(struct forward, 1);
+	*f = (struct forward){ .req = req, .head = forward_head(req, path) };
+	g_strlcpy(f->service, service, sizeof(f->service));
+	call_init(&f->call, on_reply);
+	req->state = f;
+	if (PART_HEADER + f->head->len > max)
+		request_refuse(req, MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
+			       "the headers do not fit a request of this ring, %zu bytes", max);
+}

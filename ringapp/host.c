@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Each host elects its proxy alone and sees only its own links, so every ringapp tells of them. */
+#include <stdio.h>
+
+#include "host.h"
+#include "member.h"
+#include "part.h"
+#include "survey.h"
+
+static int on_request(struct member *m, const struct dmring_msg *msg)
+{
+	struct json_object *host;
+	const char *text;
+
+	if (msg->type != DMRING_REC_REQUEST)
+		return 0;
+	host = survey_host();
+	text = json_object_to_json_string_ext(host, JSON_C_TO_STRING_PLAIN);
+	member_reply(m, msg->ref, text, strlen(text));
+	json_object_put(host);
+	return 0;
+}
+
+static int on_attached(struct member *m)
+{
+	struct json_object *host = survey_host();
+	__u64 node = field_number(host, "node");
+	char name[DMRING_NAME_SIZE];
+
+	json_object_put(host);
+	snprintf(name, sizeof(name), SERVICE_OF_HOST "%llu", node);
+	return node ? dmring_offer(m->r, name, NULL) : 0;
+}
+
+void host_serve(void)
+{
+	static const struct member_ops ops = {
+		.flags = MEMBER_CALLS, .space = DMRING_SPACE_MIN,
+		.attached = on_attached, .message = on_request,
+	};
+	static struct member member = { .ops = &ops };
+
+	member_keep(&member);
+}

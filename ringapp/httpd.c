@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The HTTP server. libmicrohttpd calls on_request() for the head, for each piece of the body, and
+ * then until there is a response; a connection that has to wait in between is suspended.
+ */
+#include <math.h>
+
+#include "access.h"
+#include "counters.h"
+#include "head.h"
+#include "httpd.h"
+#include "listen.h"
+#include "options.h"
+
+/*
+ * The library cannot respond in the middle of a body, and a client that still sends may miss a
+ * response before a reset. So a body is read to its end, up to so much beyond its limit (bytes).
+ */
+#define DISCARD_MAX	(16 << 20)
+#define DISCARD_KNOWN	(64 << 10)	/* in all, if it is refused before it begins */
+
+#define UPLOAD_LOOK_S	1
+
+static struct {
+	struct MHD_Daemon *daemon;
+	void (*route)(struct request *req);
+	unsigned int busy;
+	bool draining;
+	struct ev_io io;
+	struct ev_timer timer;
+} httpd;
+
+/* The only place that sees the target before it is decoded */
+static void *on_target(void *arg, const char *target, struct MHD_Connection *conn)
+{
+	struct request *req = g_new0(struct request, 1);
+
+	req->conn = conn;
+	req->server = &httpd.io;
+	req->query = g_strdup(target ?: "");
+	req->path = strsep(&req->query, "?");
+	req->body = g_string_new(NULL);
+	req->limit = opt.body;
+	return req;
+}
+
+static void on_end(void *arg, struct MHD_Connection *conn, void **state,
+		   enum MHD_RequestTerminationCode how)
+{
+	struct request *req = g_steal_pointer(state);
+
+	if (!req)
+		return;
+	req->suspended = false;
+	ev_timer_stop(EV_DEFAULT, &req->upload);
+	if (req->ops && req->ops->end)
+		req->ops->end(req);
+	if (req->response)
+		MHD_destroy_response(req->response);
+	httpd.busy -= !!req->method;
+	g_string_free(req->body, true);
+	g_free(req->path);
+	g_free(req);
+}
+
+struct census {
+	bool bad;
+	int hosts;
+	int framings;
+};
+
+static enum MHD_Result count_field(void *arg, enum MHD_ValueKind kind, const char *name,
+				   const char *value)
+{
+	struct census *c = arg;
+
+	c->bad |= !head_is_token(name) || !head_is_value(value);
+	c->hosts += !g_ascii_strcasecmp(name, "Host");
+	c->framings += !g_ascii_strcasecmp(name, "Content-Length") ||
+		       !g_ascii_strcasecmp(name, "Transfer-Encoding");
+	return MHD_YES;
+}
+
+/* What the library lets through, and two servers might read differently. Sets req->length. */
+static const char *flaw_in(struct request *req, const char *version)
+{
+	const char *coding = request_header(req, "Transfer-Encoding");
+	const char *length = request_header(req, "Content-Length");
+	struct census c = {};
+
+	MHD_get_connection_values(req->conn, MHD_HEADER_KIND, count_field, &c);
+	req->length = coding ? LENGTH_UNKNOWN : length ? head_length(length) : LENGTH_NONE;
+	if (c.bad)
+		return "a header has a control character, or a name that is none";
+	if (c.hosts > 1 || (!c.hosts && strcmp(version, MHD_HTTP_VERSION_1_0)))
+		return "a request has exactly one Host";
+	if (c.framings > 1 || (coding && g_ascii_strcasecmp(coding, "chunked")) ||
+	    (length && req->length < 0))
+		return "a body has either one Content-Length or \"Transfer-Encoding: chunked\"";
+	if (!head_is_token(req->method) || !head_is_target(req->path) ||
+	    (req->query && (!head_is_value(req->query) || strpbrk(req->query, " \t"))))
+		return "the method is none, or the target is no path without blanks and controls";
+	return NULL;
+}
+
+static enum MHD_Result send_response(struct request *req)
+{
+	access_share(req);
+	if (httpd.draining)
+		request_add(req, "Connection", "close");
+	counters.responses[req->status]++;
+	return MHD_queue_response(req->conn, req->status, req->response);
+}
+
+/* The library misses the end of a connection that arrives together with data: this tells it. */
+static void on_upload(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct request *req = container_of(w, struct request, upload);
+
+	if (!req->suspended && request_is_abandoned(req))
+		shutdown(request_fd(req), SHUT_RD);
+}
+
+/* A response that is sent from here closes the connection. */
+static enum MHD_Result begin(struct request *req, const char *method, const char *version)
+{
+	const char *flaw;
+
+	req->method = method;
+	httpd.busy++;
+	flaw = flaw_in(req, version);
+	if (flaw) {
+		request_refuse(req, MHD_HTTP_BAD_REQUEST, "%s", flaw);
+		return send_response(req);
+	}
+	httpd.route(req);
+	if (req->response && (req->length > DISCARD_KNOWN || req->length == LENGTH_UNKNOWN ||
+			      request_header(req, "Expect")))
+		return send_response(req);
+	ev_timer_init(&req->upload, on_upload, UPLOAD_LOOK_S, UPLOAD_LOOK_S);
+	ev_timer_start(EV_DEFAULT, &req->upload);
+	return MHD_YES;
+}
+
+static void tell(struct request *req)
+{
+	if (req->told || req->response)
+		return;
+	req->told = true;
+	if (req->ops->body)
+		req->ops->body(req);
+}
+
+/* Leaves in *@len what it has not taken. */
+static enum MHD_Result take_body(struct request *req, const char *data, size_t *len)
+{
+	size_t n = req->told ? 0 : MIN(*len, req->room - req->body->len);
+
+	if (!req->response && request_fits(req, req->received + *len)) {
+		g_string_append_len(req->body, data, n);
+		if (n < *len)
+			tell(req);
+	}
+	if (req->response)
+		n = *len;
+	req->received += n;
+	*len -= n;
+	if (*len)
+		request_suspend(req);
+	return req->received - MIN(req->received, req->limit) > DISCARD_MAX ? MHD_NO : MHD_YES;
+}
+
+static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const char *url,
+				  const char *method, const char *version, const char *data,
+				  size_t *len, void **state)
+{
+	struct request *req = *state;
+
+	if (!req->method)
+		return begin(req, method, version);
+	if (*len)
+		return take_body(req, data, len);
+	ev_timer_stop(EV_DEFAULT, &req->upload);
+	req->complete = true;
+	tell(req);
+	if (req->response)
+		return send_response(req);
+	request_suspend(req);
+	return MHD_YES;
+}
+
+static void run(void)
+{
+	MHD_UNSIGNED_LONG_LONG ms;
+
+	MHD_run(httpd.daemon);
+	if (MHD_get_timeout(httpd.daemon, &ms))
+		timer_set(&httpd.timer, ms / 1e3);
+}
+
+static void on_io(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	run();
+}
+
+static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	run();
+}
+
+int httpd_start(int fd, void (*route)(struct request *req))
+{
+	httpd.route = route;
+	httpd.daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
+					on_request, NULL,
+					MHD_OPTION_LISTEN_SOCKET, fd,
+					MHD_OPTION_URI_LOG_CALLBACK, on_target, NULL,
+					MHD_OPTION_NOTIFY_COMPLETED, on_end, NULL,
+					MHD_OPTION_CONNECTION_LIMIT, opt.connections,
+					MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)opt.headers,
+					MHD_OPTION_CONNECTION_TIMEOUT, (unsigned int)ceil(opt.idle),
+					MHD_OPTION_END);
+	if (!httpd.daemon)
+		return say("cannot start the HTTP server: %m");
+	fd = MHD_get_daemon_info(httpd.daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
+	ev_io_init(&httpd.io, on_io, fd, EV_READ);
+	ev_init(&httpd.timer, on_timer);
+	ev_io_start(EV_DEFAULT, &httpd.io);
+	return CTL_OK;
+}
+
+void httpd_drain(void)
+{
+	if (!httpd.daemon)
+		return;
+	httpd.draining = true;
+	/* what waits in the socket's queue would be reset */
+	run();
+	listen_close(MHD_quiesce_daemon(httpd.daemon));
+	run();
+}
+
+unsigned int httpd_busy(void)
+{
+	return httpd.busy;
+}

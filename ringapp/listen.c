@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The gateway's socket */
+#include <netdb.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "listen.h"
+#include "options.h"
+
+#define TYPE	(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)
+
+/* Left by a gateway that was killed */
+static bool is_stale(const struct sockaddr_un *addr)
+{
+	struct stat st;
+	bool stale;
+	int fd;
+
+	if (lstat(addr->sun_path, &st) || !S_ISSOCK(st.st_mode))
+		return false;
+	fd = socket(AF_UNIX, TYPE, 0);
+	if (fd < 0)
+		return false;
+	stale = connect(fd, (const struct sockaddr *)addr, sizeof(*addr)) && errno == ECONNREFUSED;
+	close(fd);
+	return stale;
+}
+
+static int bind_path(int fd)
+{
+	struct sockaddr_un addr = { .sun_family = AF_UNIX };
+
+	if (g_strlcpy(addr.sun_path, opt.listen, sizeof(addr.sun_path)) >= sizeof(addr.sun_path)) {
+		errno = ENAMETOOLONG;
+		return -1;
+	}
+	if (is_stale(&addr) && unlink(addr.sun_path))
+		return -1;
+	return bind(fd, (struct sockaddr *)&addr, sizeof(addr));
+}
+
+/* A port that the kernel chooses is not shared: it might choose one that is in use. */
+static int bind_port(int fd)
+{
+	int shared = !opt.lent;
+
+	return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &shared, sizeof(shared)) ||
+	       setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &shared, sizeof(shared)) ||
+	       bind(fd, &opt.addr.any, opt.addr.len);
+}
+
+int listen_open(void)
+{
+	int fd = socket(opt.addr.len ? opt.addr.any.sa_family : AF_UNIX, TYPE, 0);
+
+	if (fd >= 0 && !(opt.addr.len ? bind_port(fd) : bind_path(fd)) && !listen(fd, SOMAXCONN))
+		return fd;
+	say("cannot listen on %s: %m", opt.listen);
+	if (fd >= 0)
+		close(fd);
+	return -1;
+}
+
+char *listen_url(int fd)
+{
+	g_autofree char *path = g_canonicalize_filename(opt.listen, NULL);
+	struct addr addr = opt.addr;
+	char host[NI_MAXHOST];
+	bool v6 = addr.any.sa_family == AF_INET6;
+
+	if (!addr.len)
+		return g_strconcat("unix:", path, NULL);
+	if (getsockname(fd, &addr.any, &addr.len) || addr_is_any(&addr) ||
+	    getnameinfo(&addr.any, addr.len, host, sizeof(host), NULL, 0, NI_NUMERICHOST))
+		g_strlcpy(host, v6 ? "::1" : "127.0.0.1", sizeof(host));
+	return g_strdup_printf(v6 ? "http://[%s]:%u" : "http://%s:%u", host,
+			       ntohs(addr_port(&addr)));
+}
+
+void listen_close(int fd)
+{
+	if (!opt.addr.len)
+		unlink(opt.listen);
+	close(fd);
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* ringapp: lends a ring to programs and browsers over HTTP. How it begins, and how it ends. */
+#include <signal.h>
+#include <stdio.h>
+
+#include "../ringd/notify.h"
+#include "exchange.h"
+#include "host.h"
+#include "httpd.h"
+#include "listen.h"
+#include "manager.h"
+#include "options.h"
+#include "program.h"
+#include "routes.h"
+#include "sse.h"
+#include "stream.h"
+#include "survey.h"
+#include "transfer.h"
+
+#define LOOK_S	0.02
+
+static const char usage[] =
+	"usage: ringapp [listen ADDR:PORT|PATH] RING [offer SERVICE at URL] [-- COMMAND...]\n"
+	"\n"
+	"  who may      token FILE | open, origin URL[,URL...], table RING[,RING...]\n"
+	"  sizes        body BYTES, headers BYTES, backlog BYTES\n"
+	"  numbers      connections N, members N, streams N\n"
+	"  times        timeout SEC, idle SEC, wait SEC, keep SEC, grace SEC\n"
+	"  application  health PATH, start SEC\n"
+	"\n"
+	"Alone it is a gateway on http://127.0.0.1:7780, with a dashboard. See ringapp(1).\n";
+
+static bool manages(void)
+{
+	return opt.service || opt.command;
+}
+
+static void withdraw(void)
+{
+	if (manages())
+		manager_withdraw();
+}
+
+static int end_signal;
+
+static void end_program(void)
+{
+	manager_signal(end_signal);
+}
+
+static void end_gateway(void)
+{
+	manager_signal(SIGKILL);
+	httpd_drain();
+}
+
+/* Each time: a connection that was kept may have opened another stream. */
+static unsigned int gateway_busy(void)
+{
+	sse_end_all("the gateway is ending");
+	return httpd_busy();
+}
+
+/* The gateway is last: the program may call others while it ends. */
+static const struct step {
+	void (*begin)(void);
+	unsigned int (*busy)(void);
+	const char *what;
+} steps[] = {
+	{ withdraw, exchange_busy, "requests to the application" },
+	{ end_program, manager_busy, "the program" },
+	{ end_gateway, gateway_busy, "requests of clients" },
+	{ }
+};
+
+static struct {
+	const struct step *step;	/* NULL while it runs */
+	double until;
+	int status;
+	struct ev_timer look;
+} ending;
+
+static void begin_step(const struct step *step)
+{
+	ending.step = step;
+	ending.until = now() + opt.grace;
+	if (step->begin)
+		step->begin();
+	else
+		ev_break(EV_DEFAULT, EVBREAK_ALL);
+}
+
+static void on_look(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	bool busy = ending.step->busy();
+
+	if (busy && now() < ending.until)
+		return;
+	if (busy)
+		ending.status = say("not waiting any longer for %s", ending.step->what);
+	begin_step(ending.step + 1);
+}
+
+/* Another such signal cuts the step short. */
+static void on_end_signal(struct ev_loop *loop, struct ev_signal *w, int events)
+{
+	ending.until = 0;
+	if (ending.step)
+		return;
+	end_signal = w->signum;
+	notify("STOPPING=1");
+	begin_step(steps);
+	ev_timer_init(&ending.look, on_look, LOOK_S, LOOK_S);
+	/* after requests that arrived before the withdrawal have been read */
+	ev_set_priority(&ending.look, EV_MINPRI);
+	ev_timer_start(loop, &ending.look);
+}
+
+static void on_other_signal(struct ev_loop *loop, struct ev_signal *w, int events)
+{
+	manager_signal(w->signum);
+}
+
+static void catch(int signo, void (*fn)(struct ev_loop *loop, struct ev_signal *w, int events))
+{
+	static struct ev_signal watchers[NSIG];
+
+	ev_signal_init(&watchers[signo], fn, signo);
+	ev_signal_start(EV_DEFAULT, &watchers[signo]);
+}
+
+static void catch_signals(void)
+{
+	signal(SIGPIPE, SIG_IGN);
+	catch(SIGTERM, on_end_signal);
+	catch(SIGINT, on_end_signal);
+	catch(SIGQUIT, on_end_signal);
+	if (!opt.command)
+		return;
+	catch(SIGHUP, on_other_signal);
+	catch(SIGUSR1, on_other_signal);
+	catch(SIGUSR2, on_other_signal);
+}
+
+static int start_gateway(char **url)
+{
+	int fd = survey_init() ? -1 : listen_open();
+
+	if (fd < 0 || httpd_start(fd, route))
+		return CTL_REFUSED;
+	*url = listen_url(fd);
+	stream_init();
+	say("ring %s is at %s", opt.ring, *url);
+	return CTL_OK;
+}
+
+static int run(void)
+{
+	g_autofree char *url = NULL;
+	int status = opt.at ? transfer_setup() : CTL_OK;
+
+	if (status)
+		return status;
+	program_raise_files();
+	if (!ev_default_loop(EVBACKEND_EPOLL | EVFLAG_NOENV))
+		return say("cannot make an event loop: %m");
+	catch_signals();
+	if (opt.listen && start_gateway(&url))
+		return CTL_REFUSED;
+	host_serve();
+	if (manages())
+		manager_start(url);
+	notify("READY=1");
+	ev_run(EV_DEFAULT, 0);
+	return ending.status;
+}
+
+static bool is_flag(const char *word, const char *letter, const char *name)
+{
+	return word && (!strcmp(word, letter) || !strcmp(word, name));
+}
+
+int main(int argc, char **argv)
+{
+	/* whole lines, between those of the program */
+	setvbuf(stderr, NULL, _IOLBF, 0);
+	if (is_flag(argv[1], "-h", "--help") || (argc == 2 && !strcmp(argv[1], "help")))
+		return fputs(usage, stdout) < 0 || fflush(stdout);
+	if (is_flag(argv[1], "-V", "--version"))
+		return printf("ringapp %s\n", dmring_version()) < 0 || fflush(stdout);
+	return options_read(argc - 1, argv + 1) ?: run();
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A member of the ring in the event loop */
+#include "member.h"
+#include "options.h"
+
+#define AT_ONCE		1024	/* messages, before others get their turn */
+#define AGAIN_S		0.25
+#define PARCEL_HEADER	64	/* what a call takes of max_msg between hosts (bytes) */
+
+const char *member_why(int err)
+{
+	return dmring_why()[0] ? dmring_why() : dmring_strerror(err);
+}
+
+void member_detach(struct member *m)
+{
+	if (!m->r)
+		return;
+	ev_io_stop(EV_DEFAULT, &m->readable);
+	ev_io_stop(EV_DEFAULT, &m->writable);
+	ev_prepare_stop(EV_DEFAULT, &m->submit);
+	dmring_detach(m->r);
+	m->r = NULL;
+}
+
+static void lose(struct member *m, int err)
+{
+	const char *why = err == -ENOTCONN ? dmring_reason_str(dmring_reason(m->r)) :
+					     dmring_strerror(err);
+
+	member_detach(m);
+	if (m->kept)
+		timer_set(&m->again, 0);
+	if (m->ops->lost)
+		m->ops->lost(m, why);
+}
+
+/* Clients were told that these were accepted, and have gone since. */
+static void say_losses(const struct dmring_ev *ev)
+{
+	if (ev->what == DMRING_EV_LOST)
+		say("this host was cut off: %llu messages may not have reached everybody",
+		    ev->arg2 - ev->arg + 1);
+	if (ev->what == DMRING_EV_REJECTED && ev->reason != ESTALE)
+		say("the ring has rejected %llu bytes: %s", ev->arg, dmring_strerror(ev->reason));
+}
+
+static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	struct member *m = container_of(w, struct member, readable);
+	struct dmring_msg msg;
+	int i, err = 0;
+
+	for (i = 0; !err && i < AT_ONCE; i++) {
+		err = dmring_peek(m->r, &msg);
+		if (!err && msg.type == DMRING_REC_EVENT)
+			say_losses(msg.data);
+		if (!err && m->ops->message)
+			err = m->ops->message(m, &msg);
+	}
+	if (!err || err == -EAGAIN)
+		err = dmring_release(m->r);
+	if (err)
+		lose(m, err);
+}
+
+static void on_writable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	struct member *m = container_of(w, struct member, writable);
+
+	ev_io_stop(loop, w);
+	m->ops->room(m);
+}
+
+/* One doorbell for all of a turn of the loop. It fails only for what on_readable() sees next. */
+static void on_submit(struct ev_loop *loop, struct ev_prepare *w, int events)
+{
+	dmring_submit(container_of(w, struct member, submit)->r);
+}
+
+static void watch(struct member *m)
+{
+	ev_io_init(&m->readable, on_readable, dmring_fd(m->r), EV_READ);
+	ev_io_init(&m->writable, on_writable, dmring_fd(m->r), EV_WRITE);
+	ev_prepare_init(&m->submit, on_submit);
+	ev_io_start(EV_DEFAULT, &m->readable);
+	ev_prepare_start(EV_DEFAULT, &m->submit);
+}
+
+int member_attach(struct member *m)
+{
+	const struct dmring_opts opts = {
+		.size = sizeof(opts), .flags = m->ops->flags | DMRING_EVENTS,
+		.in_size = m->ops->space, .out_size = m->ops->space,
+	};
+	int err;
+
+	if (m->r)
+		return 0;
+	err = dmring_attach(&m->r, opt.ring, &opts);
+	if (!err)
+		watch(m);
+	if (!err && m->ops->attached)
+		err = m->ops->attached(m);
+	if (err) {
+		g_strlcpy(m->why, member_why(err), sizeof(m->why));
+		member_detach(m);
+	}
+	return err;
+}
+
+static void on_again(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct member *m = container_of(w, struct member, again);
+	int err = member_attach(m);
+
+	if (err && err != m->said)
+		say("%s; waiting for that to change", m->why);
+	if (!err && m->said)
+		say("attached to ring %s", opt.ring);
+	m->said = err;
+	if (err)
+		timer_set(w, AGAIN_S);
+}
+
+void member_keep(struct member *m)
+{
+	m->kept = true;
+	ev_init(&m->again, on_again);
+	on_again(EV_DEFAULT, &m->again, 0);
+}
+
+void member_want_room(struct member *m)
+{
+	ev_io_start(EV_DEFAULT, &m->writable);
+}
+
+size_t member_call_max(const struct member *m)
+{
+	size_t max = MAX(dmring_max_msg(m->r), 2 * PARCEL_HEADER);
+
+	return MIN(max - PARCEL_HEADER, DMRING_DIRECT_MAX);
+}
+
+/* The client learns of it from the ring, at its deadline at the latest. */
+static void say_unsent(int err)
+{
+	if (err)
+		say("cannot reply: %s", member_why(err));
+}
+
+void member_reply(struct member *m, __u64 cap, const void *data, size_t len)
+{
+	if (cap)
+		say_unsent(dmring_reply(m->r, cap, data, len));
+}
+
+void member_refuse(struct member *m, __u64 cap, int error, const char *why)
+{
+	char cut[DMRING_WHY_SIZE];
+
+	g_strlcpy(cut, why, sizeof(cut));
+	if (cap)
+		say_unsent(dmring_refuse_why(m->r, cap, error, cut));
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* GET /metrics, in the text format of Prometheus */
+#include "counters.h"
+#include "feed.h"
+#include "metrics.h"
+#include "options.h"
+#include "survey.h"
+
+#define TYPE_METRICS	"text/plain; version=0.0.4; charset=utf-8"
+
+/* Of the ring, by JSON pointer. The kernel shows /stats to the ring's owner and root only. */
+static const struct {
+	const char *name;
+	const char *pointer;
+	const char *help;
+} of_ring[] = {
+	{ "dmring_members", "/members", "Members on this host" },
+	{ "dmring_hosts", "/hosts", "Hosts of the view" },
+	{ "dmring_view", "/view", "Number of the view" },
+	{ "dmring_elections_total", "/proxy/term", "Terms of this host's proxies" },
+	{ "dmring_messages_total", "/stats/messages", "Messages in this host's log" },
+	{ "dmring_bytes_total", "/stats/bytes", "Their payload" },
+	{ "dmring_log_used_bytes", "/stats/log_used", "Log that is not released" },
+	{ "dmring_waits_total", "/stats/full", "Times that a sender waited for room" },
+	{ "dmring_dropped_total", "/stats/dropped", "Records skipped for slow readers" },
+	{ "dmring_evicted_total", "/stats/evicted", "Members evicted" },
+	{ "dmring_link_sent_bytes_total", "/stats/sent_bytes", "To the next host" },
+	{ "dmring_link_received_bytes_total", "/stats/received_bytes", "From the host before" },
+	{ "dmring_link_ups_total", "/stats/link_ups", "Links that came up" },
+	{ "dmring_link_errors_total", "/stats/link_errors", "Links that failed" },
+	{ "dmring_calls_replied_total", "/stats/calls_replied", "Requests that got a reply" },
+	{ "dmring_calls_failed_total", "/stats/calls_failed", "Requests that the ring ended" },
+};
+
+static void describe(GString *to, const char *name, const char *help)
+{
+	const char *type = g_str_has_suffix(name, "_total") ? "counter" :
+			   g_str_has_suffix(name, "_seconds") ? "histogram" : "gauge";
+
+	g_string_append_printf(to, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+/* Names of rings and services have no control characters. */
+static void label(GString *to, const char *name, const char *value)
+{
+	g_string_append_printf(to, "%s=\"", name);
+	for (; *value; value++) {
+		if (*value == '"' || *value == '\\')
+			g_string_append_c(to, '\\');
+		g_string_append_c(to, *value);
+	}
+	g_string_append_c(to, '"');
+}
+
+/* Then names and values of labels, and NULL */
+static void sample(GString *to, const char *name, double value, ...)
+{
+	va_list labels;
+
+	g_string_append_printf(to, "%s{", name);
+	label(to, "ring", opt.ring);
+	va_start(labels, value);
+	while ((name = va_arg(labels, const char *))) {
+		g_string_append_c(to, ',');
+		label(to, name, va_arg(labels, const char *));
+	}
+	va_end(labels);
+	g_string_append_printf(to, "} %.16g\n", value);
+}
+
+static void single(GString *to, const char *name, double value, const char *help)
+{
+	describe(to, name, help);
+	sample(to, name, value, NULL);
+}
+
+static const char *node_of(struct json_object *o)
+{
+	return json_object_get_string(field(o, "node", json_type_int));
+}
+
+static void add_link(GString *to, struct json_object *host, const char *direction)
+{
+	const char *state = field_text(host, direction);
+
+	if (state[0] && strcmp(state, "none"))
+		sample(to, "dmring_link_up", !strcmp(state, "up"), "node", node_of(host),
+		       "direction", direction, NULL);
+}
+
+static void add_lists(GString *to, struct json_object *hosts, struct json_object *services)
+{
+	struct json_object *o;
+	size_t i;
+
+	describe(to, "dmring_link_up", "Links to and from the neighbours");
+	for (i = 0; (o = json_object_array_get_idx(hosts, i)); i++) {
+		add_link(to, o, "in");
+		add_link(to, o, "out");
+	}
+	describe(to, "dmring_servers", "Members that serve a name");
+	for (i = 0; (o = json_object_array_get_idx(services, i)); i++)
+		sample(to, "dmring_servers", field_number(o, "members"), "node", node_of(o),
+		       "service", field_text(o, "service"), NULL);
+}
+
+static void add_ring(GString *to, struct json_object *all)
+{
+	struct json_object *ring = NULL, *value;
+	const char *state;
+	size_t i;
+
+	if (all)
+		ring = json_object_array_get_idx(field(all, "rings", json_type_array), 0);
+	state = field_text(ring, "state");
+	single(to, "dmring_up", !strcmp(state, "up") || !strcmp(state, "closed"),
+	       "The ring exists, and all its links are up");
+	if (!ring)
+		return;
+	for (i = 0; i < G_N_ELEMENTS(of_ring); i++)
+		if (!json_pointer_get(ring, of_ring[i].pointer, &value) && value)
+			single(to, of_ring[i].name, json_object_get_double(value), of_ring[i].help);
+	add_lists(to, field(all, "hosts", json_type_array),
+		  field(all, "services", json_type_array));
+}
+
+static void add_requests(GString *to)
+{
+	char text[G_ASCII_DTOSTR_BUF_SIZE];
+	int i;
+
+	describe(to, "ringapp_requests_total", "HTTP requests by outcome");
+	for (i = 0; i < STATUS_END; i++) {
+		if (!counters.responses[i])
+			continue;
+		g_snprintf(text, sizeof(text), "%d", i);
+		sample(to, "ringapp_requests_total", counters.responses[i], "code", text, NULL);
+	}
+	describe(to, "ringapp_wait_seconds", "From a request to a service until its response");
+	for (i = 0; i < WAIT_BUCKETS; i++)
+		sample(to, "ringapp_wait_seconds_bucket", counters.waits[i], "le",
+		       g_ascii_formatd(text, sizeof(text), "%g", wait_bounds[i]), NULL);
+	sample(to, "ringapp_wait_seconds_bucket", counters.waits_count, "le", "+Inf", NULL);
+	sample(to, "ringapp_wait_seconds_sum", counters.waits_sum, NULL);
+	sample(to, "ringapp_wait_seconds_count", counters.waits_count, NULL);
+	single(to, "ringapp_retries_total", counters.retries, "Requests repeated after a death");
+	single(to, "ringapp_broken_total", counters.broken, "Responses that were cut off");
+}
+
+static void add_messages(GString *to)
+{
+	single(to, "ringapp_messages_total", counters.messages, "Messages read");
+	single(to, "ringapp_bytes_total", counters.bytes, "Their payload");
+	single(to, "ringapp_message_rate", count_rate(), "Messages read in the last second");
+	single(to, "ringapp_posted_total", counters.posted, "Messages sent for clients");
+	single(to, "ringapp_missed_total", counters.missed, "Gaps that clients were told of");
+	single(to, "ringapp_backlog_bytes", feed.backlog.bytes, "Kept for clients that come back");
+	single(to, "ringapp_streams", counters.streams, "Open event streams");
+	single(to, "ringapp_page_members", counters.page_members, "Pages with a slot");
+}
+
+void metrics_answer(struct request *req)
+{
+	struct json_object *all = survey_take();
+	GString *text = g_string_new(NULL);
+
+	add_ring(text, all);
+	add_requests(text);
+	add_messages(text);
+	request_answer(req, MHD_HTTP_OK, TYPE_METRICS, text->str, text->len);
+	g_string_free(text, true);
+	json_object_put(all);
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The program's member on the ring: its service and its status */
+#include "exchange.h"
+#include "offer.h"
+#include "options.h"
+#include "part.h"
+
+#define AGAIN_S	1
+
+static const char *const state_words[] = {
+	[OFFER_STARTING] = "starting",
+	[OFFER_SERVING] = "serving",
+	[OFFER_DOWN] = "down",
+	[OFFER_RESTARTING] = "restarting",
+	[OFFER_STOPPING] = "stopping",
+};
+
+/* One of the service's two names */
+struct name {
+	char text[DMRING_NAME_SIZE];
+	bool offered;
+	__u32 handle;
+};
+
+static struct {
+	struct member member;
+	struct name http;
+	struct name bare;
+	enum offer_state state;
+	unsigned int restarts;
+	char text[DMRING_STATUS_SIZE];
+	int said;
+	struct ev_timer again;
+} offer;
+
+static int set_name(struct name *n, bool wanted)
+{
+	int err;
+
+	if (n->offered == wanted)
+		return 0;
+	err = wanted ? dmring_offer(offer.member.r, n->text, &n->handle) :
+		       dmring_withdraw(offer.member.r, n->text);
+	if (!err)
+		n->offered = wanted;
+	return err;
+}
+
+static int show(struct member *m)
+{
+	bool wanted = opt.service && offer.state == OFFER_SERVING;
+
+	return set_name(&offer.http, wanted) ?: set_name(&offer.bare, wanted) ?:
+	       dmring_status_set(m->r, offer.state, offer.restarts, offer.text);
+}
+
+static void on_again(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	int err = offer.member.r ? show(&offer.member) : 0;
+
+	if (err && err != offer.said)
+		say("not shown on the ring yet: %s", member_why(err));
+	offer.said = err;
+	if (err)
+		timer_set(w, AGAIN_S);
+}
+
+static int on_attached(struct member *m)
+{
+	offer.http.offered = false;
+	offer.bare.offered = false;
+	return show(m);
+}
+
+/* The bare name is there to be seen. What a gateway sends to it has lost its method and path. */
+static int on_request(struct member *m, const struct dmring_msg *msg)
+{
+	if (msg->type != DMRING_REC_REQUEST)
+		return 0;
+	if (msg->service == offer.bare.handle)
+		member_refuse(m, msg->ref, EPROTOTYPE, SPEAKS_HTTP);
+	else
+		exchange_take(m, msg, msg->service != offer.http.handle);
+	return 0;
+}
+
+static void on_lost(struct member *m, const char *why)
+{
+	say("no longer on the ring: %s", why);
+	exchange_drop_all();
+}
+
+void offer_init(void)
+{
+	static const struct member_ops ops = {
+		.flags = MEMBER_CALLS, .space = 128 << 10,
+		.attached = on_attached, .message = on_request, .lost = on_lost,
+	};
+
+	if (opt.service) {
+		service_of_http(offer.http.text, opt.service);
+		g_strlcpy(offer.bare.text, opt.service, sizeof(offer.bare.text));
+	}
+	ev_init(&offer.again, on_again);
+	offer.state = OFFER_STARTING;
+	offer.member.ops = &ops;
+	member_keep(&offer.member);
+}
+
+void offer_set(enum offer_state state, unsigned int restarts, const char *detail)
+{
+	g_autofree char *text = g_strconcat(opt.service ?: basename(opt.command[0]), ": ",
+					    state_words[state], detail ? ": " : "", detail, NULL);
+
+	offer.state = state;
+	offer.restarts = restarts;
+	g_strlcpy(offer.text, printable(text), sizeof(offer.text));
+	on_again(EV_DEFAULT, &offer.again, 0);
+	say("%s", text);
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* How requests to services fail */
+#include "outcome.h"
+#include "part.h"
+#include "survey.h"
+
+#define RECENT_S	60
+
+/* By hash of the name. If two share a place, a 503 comes a little later. */
+static double served_until[1024];
+
+static double *place_of(const char *service)
+{
+	return &served_until[g_str_hash(service) % G_N_ELEMENTS(served_until)];
+}
+
+void outcome_note_server(const char *service)
+{
+	*place_of(service) = now() + RECENT_S;
+}
+
+bool outcome_expects_server(const char *service)
+{
+	return now() < *place_of(service);
+}
+
+static enum outcome of_ring(const struct dmring_msg *msg)
+{
+	if (msg->error == -ETIMEDOUT)
+		return OUTCOME_LATE;
+	if (msg->flags & DMRING_REPLY_UNKNOWN)
+		return OUTCOME_DIED;
+	return msg->error == -ESRCH ? OUTCOME_ABSENT : OUTCOME_UNSENT;
+}
+
+/* An application's ringapp has come between our look for one and our request to the bare name. */
+static bool speaks_http(const struct dmring_msg *msg)
+{
+	return msg->error == -EPROTOTYPE && msg->len == strlen(SPEAKS_HTTP) &&
+	       !memcmp(msg->data, SPEAKS_HTTP, msg->len);
+}
+
+enum outcome outcome_of(const struct dmring_msg *msg, bool http)
+{
+	if (msg->flags & DMRING_REPLY_RING)
+		return of_ring(msg);
+	if (http ? msg->error == -ECONNREFUSED : speaks_http(msg))
+		return OUTCOME_ABSENT;
+	if (http && msg->error == -ECONNRESET)
+		return OUTCOME_DIED;
+	return msg->error == -ETIMEDOUT ? OUTCOME_LATE : OUTCOME_REFUSED;
+}
+
+char *outcome_why(const struct dmring_msg *msg)
+{
+	if (msg->len)
+		return printable(g_utf8_make_valid(msg->data, MIN(msg->len, DMRING_WHY_SIZE)));
+	return g_strdup(msg->flags & DMRING_REPLY_RING ? dmring_end_str(msg->error) :
+							 dmring_strerror(msg->error));
+}
+
+void outcome_answer(struct request *req, const char *service, enum outcome how, const char *why)
+{
+	static const unsigned int status[] = {
+		[OUTCOME_ABSENT] = MHD_HTTP_SERVICE_UNAVAILABLE,
+		[OUTCOME_UNSENT] = MHD_HTTP_SERVICE_UNAVAILABLE,
+		[OUTCOME_DIED] = MHD_HTTP_BAD_GATEWAY,
+		[OUTCOME_LATE] = MHD_HTTP_GATEWAY_TIMEOUT,
+		[OUTCOME_REFUSED] = MHD_HTTP_BAD_GATEWAY,
+	};
+	g_autofree char *list = NULL;
+	char **names;
+
+	if (how != OUTCOME_ABSENT) {
+		request_refuse(req, status[how], "service \"%s\": %s", service, why);
+		return;
+	}
+	names = survey_services();
+	list = g_strjoinv(", ", names);
+	request_refuse(req, status[how], "service \"%s\": %s; services on the ring: %s", service,
+		       why, list[0] ? list : "none");
+	g_strfreev(names);
+}

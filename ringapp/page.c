@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Pages as members. A page's next HTTP request may reach any gateway, so its commands are requests
+ * of the ring to the process that has its stream: a line of JSON, then data. A page gets a slot of
+ * its own with its first service or status; one that only sends and listens needs none.
+ */
+#include <stdio.h>
+
+#include "batch.h"
+#include "counters.h"
+#include "options.h"
+#include "page.h"
+#include "part.h"
+
+#define UNREAD_MAX	(256 << 10)	/* of requests, for one page (bytes) */
+#define NUMBER_SIZE	24
+#define NAMES_MAX	(DMRING_OFFERS_MAX / 4)	/* for all pages: applications need some too */
+
+struct page {
+	__u64 id;		/* only the page knows it */
+	struct sse *sse;
+	struct member member;
+	GHashTable *services;	/* names by handle; NULL until it has a slot */
+	struct ev_timer silent;	/* from a request until its next command */
+};
+
+struct command {
+	struct json_object *words;
+	const char *data;
+	size_t len;
+	const char *why;	/* of a failure; NULL: the library has said it */
+};
+
+static GHashTable *pages;
+static GHashTable *names;	/* how many pages serve each */
+static char own_name[DMRING_NAME_SIZE];
+
+/* As text: JavaScript's numbers have 53 bits. */
+static void set_id(struct json_object *o, const char *name, __u64 id)
+{
+	char text[NUMBER_SIZE];
+
+	snprintf(text, sizeof(text), "%llx", id);
+	field_set_text(o, name, text);
+}
+
+static __u64 get_id(struct json_object *o, const char *name)
+{
+	return g_ascii_strtoull(field_text(o, name), NULL, 16);
+}
+
+static void count_name(const char *service, int more)
+{
+	int count = GPOINTER_TO_INT(g_hash_table_lookup(names, service)) + more;
+
+	if (count)
+		g_hash_table_insert(names, g_strdup(service), GINT_TO_POINTER(count));
+	else
+		g_hash_table_remove(names, service);
+}
+
+static void free_name(void *service)
+{
+	count_name(service, -1);
+	g_free(service);
+}
+
+static void take_slot_back(struct page *p)
+{
+	counters.page_members -= !!p->member.r;
+	member_detach(&p->member);
+}
+
+/* Or a page that is frozen would go on getting its share of the requests. */
+static void on_silent(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct page *p = container_of(w, struct page, silent);
+
+	take_slot_back(p);
+	sse_end(p->sse, "the page has not replied in time, and has missed requests");
+}
+
+static int on_request(struct member *m, const struct dmring_msg *msg)
+{
+	g_autofree char *coded = NULL;
+	struct page *p = container_of(m, struct page, member);
+	const char *service = g_hash_table_lookup(p->services, GUINT_TO_POINTER(msg->service));
+	struct sse *sse = p->sse;
+	struct json_object *event;
+
+	if (msg->type != DMRING_REC_REQUEST)
+		return 0;
+	if (sse->queued && sse->queued->len > UNREAD_MAX) {
+		sse_end(sse, "the page does not keep up with its requests, and has missed some");
+		return -ENOBUFS;
+	}
+	if (msg->ref && !ev_is_active(&p->silent))
+		timer_set(&p->silent, opt.timeout);
+	coded = g_base64_encode(msg->data, msg->len);
+	event = json_object_new_object();
+	set_id(event, "request", msg->ref);
+	field_set_text(event, "service", service ?: "");
+	field_set_text(event, "data", coded);
+	sse_send(sse, "request", NULL, event);
+	return 0;
+}
+
+static void on_page_lost(struct member *m, const char *why)
+{
+	counters.page_members--;
+	sse_end(container_of(m, struct page, member)->sse, why);
+}
+
+static const struct member_ops page_ops = {
+	.flags = MEMBER_CALLS | DMRING_UNWILLING, .space = 64 << 10,
+	.message = on_request, .lost = on_page_lost,
+};
+
+static int fail(struct command *c, int err, const char *why)
+{
+	c->why = why;
+	return err;
+}
+
+static int give_slot(struct page *p, struct command *c)
+{
+	int err;
+
+	if (p->member.r)
+		return 0;
+	if (counters.page_members >= opt.members)
+		return fail(c, -EUSERS, "as many pages as \"members\" allows have a slot here");
+	err = member_attach(&p->member);
+	if (err)
+		return fail(c, err, p->member.why);
+	p->services = g_hash_table_new_full(NULL, NULL, NULL, free_name);
+	counters.page_members++;
+	return 0;
+}
+
+static int do_offer(struct page *p, struct command *c)
+{
+	const char *service = field_text(c->words, "service");
+	__u32 handle;
+	int err;
+
+	/* or it could take other clients' HTTP requests, cookies and all */
+	if (!service_is_plain(service))
+		return fail(c, -EINVAL, "the name of a page's service has no \"/\" and no \"@\"");
+	if (g_hash_table_size(names) >= NAMES_MAX && !g_hash_table_contains(names, service))
+		return fail(c, -ENOSPC, "the pages of this gateway serve too many names");
+	err = dmring_offer(p->member.r, service, &handle);
+	if (err)
+		return err == -EEXIST ? 0 : err;
+	g_hash_table_insert(p->services, GUINT_TO_POINTER(handle), g_strdup(service));
+	count_name(service, 1);
+	return 0;
+}
+
+static gboolean has_name(void *handle, void *service, void *name)
+{
+	return !strcmp(service, name);
+}
+
+static int do_withdraw(struct page *p, struct command *c)
+{
+	const char *service = field_text(c->words, "service");
+
+	if (!g_hash_table_foreach_remove(p->services, has_name, (void *)service))
+		return 0;
+	return dmring_withdraw(p->member.r, service);
+}
+
+static int do_status(struct page *p, struct command *c)
+{
+	return dmring_status_set(p->member.r, field_number(c->words, "state"),
+				 field_number(c->words, "progress"), field_text(c->words, "text"));
+}
+
+static int do_reply(struct page *p, struct command *c)
+{
+	return dmring_reply(p->member.r, get_id(c->words, "request"), c->data, c->len);
+}
+
+static int do_refuse(struct page *p, struct command *c)
+{
+	g_autofree char *why = g_strndup(c->data, MIN(c->len, DMRING_WHY_SIZE - 1));
+
+	return dmring_refuse_why(p->member.r, get_id(c->words, "request"), EIO, why);
+}
+
+/* Each may come twice. */
+static const struct {
+	const char *name;
+	int (*run)(struct page *p, struct command *c);
+} verbs[] = {
+	{ "offer", do_offer },
+	{ "withdraw", do_withdraw },
+	{ "status", do_status },
+	{ "reply", do_reply },
+	{ "refuse", do_refuse },
+};
+
+static int run(struct command *c)
+{
+	__u64 id = get_id(c->words, "page");
+	struct page *p = g_hash_table_lookup(pages, &id);
+	size_t i;
+
+	if (!p || p->sse->ends)
+		return fail(c, -ESTALE, "this gateway has no such page");
+	ev_timer_stop(EV_DEFAULT, &p->silent);
+	for (i = 0; i < G_N_ELEMENTS(verbs); i++)
+		if (!strcmp(verbs[i].name, field_text(c->words, "op")))
+			return give_slot(p, c) ?: verbs[i].run(p, c);
+	return fail(c, -EINVAL, "there is no such command");
+}
+
+static void read_command(struct command *c, const char *data, size_t len)
+{
+	const char *end = memchr(data, '\n', len);
+	size_t line_len = end ? (size_t)(end + 1 - data) : len;
+	g_autofree char *line = g_strndup(data, line_len);
+
+	*c = (struct command){
+		.words = json_tokener_parse(line), .data = data + line_len, .len = len - line_len,
+	};
+}
+
+static void answer(struct member *m, __u64 cap, struct command *c)
+{
+	int err = run(c);
+
+	if (err)
+		member_refuse(m, cap, err, c->why ?: member_why(err));
+	else
+		member_reply(m, cap, NULL, 0);
+}
+
+static int on_command(struct member *m, const struct dmring_msg *msg)
+{
+	struct command c;
+
+	if (msg->type != DMRING_REC_REQUEST)
+		return 0;
+	read_command(&c, msg->data, msg->len);
+	if (!strcmp(field_text(c.words, "op"), "send"))
+		batch_send(m, msg->ref, c.words, c.data, c.len);
+	else
+		answer(m, msg->ref, &c);
+	json_object_put(c.words);
+	return 0;
+}
+
+static int on_attached(struct member *m)
+{
+	if (!pages) {
+		pages = g_hash_table_new(g_int64_hash, g_int64_equal);
+		names = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
+		service_of_process(own_name, random_id());
+	}
+	return dmring_offer(m->r, own_name, NULL);
+}
+
+static void end_page(void *id, void *page, void *why)
+{
+	sse_end(((struct page *)page)->sse, why);
+}
+
+static void on_lost(struct member *m, const char *why)
+{
+	g_hash_table_foreach(pages, end_page, (void *)why);
+}
+
+static const struct member_ops commands_ops = {
+	.flags = MEMBER_CALLS, .space = 128 << 10,
+	.attached = on_attached, .message = on_command, .lost = on_lost,
+};
+
+static struct member commands = { .ops = &commands_ops };
+
+struct page *page_open(struct sse *sse)
+{
+	struct json_object *event;
+	struct page *p;
+
+	if (member_attach(&commands)) {
+		sse_end(sse, commands.why);
+		return NULL;
+	}
+	p = g_new(struct page, 1);
+	*p = (struct page){ .id = random_id(), .sse = sse, .member.ops = &page_ops };
+	ev_init(&p->silent, on_silent);
+	g_hash_table_insert(pages, &p->id, p);
+	event = json_object_new_object();
+	set_id(event, "page", p->id);
+	field_set_text(event, "gateway", own_name);
+	field_set_number(event, "max", MIN(member_call_max(&commands), opt.body));
+	sse_send(sse, "page", NULL, event);
+	return p;
+}
+
+void page_close(struct page *p)
+{
+	ev_timer_stop(EV_DEFAULT, &p->silent);
+	take_slot_back(p);
+	if (p->services)
+		g_hash_table_destroy(p->services);
+	g_hash_table_remove(pages, &p->id);
+	g_free(p);
+}

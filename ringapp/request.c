@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* One HTTP request of a client, and its response */
+#include <json-c/json.h>
+
+#include "request.h"
+
+bool request_fits(struct request *req, __u64 bytes)
+{
+	if (bytes > req->limit)
+		request_refuse(req, MHD_HTTP_CONTENT_TOO_LARGE,
+			       "the body is too large: at most %llu bytes", req->limit);
+	return bytes <= req->limit;
+}
+
+bool request_take(struct request *req, const struct request_ops *ops, __u64 limit, size_t room)
+{
+	req->limit = MIN(req->limit, limit);
+	if (!request_fits(req, MAX(req->length, 0)))
+		return false;
+	req->ops = ops;
+	req->room = room;
+	return true;
+}
+
+void request_more(struct request *req)
+{
+	req->told = false;
+	request_wake(req);
+}
+
+void request_suspend(struct request *req)
+{
+	if (!req->suspended)
+		MHD_suspend_connection(req->conn);
+	req->suspended = true;
+}
+
+void request_wake(struct request *req)
+{
+	if (!req->suspended)
+		return;
+	req->suspended = false;
+	MHD_resume_connection(req->conn);
+	soon(req->server);
+}
+
+bool request_is(const struct request *req, const char *method)
+{
+	return !strcmp(req->method, method);
+}
+
+const char *request_header(const struct request *req, const char *name)
+{
+	return MHD_lookup_connection_value(req->conn, MHD_HEADER_KIND, name);
+}
+
+const char *request_param(const struct request *req, const char *name)
+{
+	const char *value;
+
+	if (!MHD_lookup_connection_value_n(req->conn, MHD_GET_ARGUMENT_KIND, name, strlen(name),
+					   &value, NULL))
+		return NULL;
+	return value ?: "";
+}
+
+struct joined {
+	const char *name;
+	char *values;
+};
+
+static enum MHD_Result join(void *arg, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+	struct joined *j = arg;
+	char *before = j->values;
+
+	if (g_ascii_strcasecmp(name, j->name))
+		return MHD_YES;
+	j->values = before ? g_strconcat(before, ", ", value, NULL) : g_strdup(value);
+	g_free(before);
+	return MHD_YES;
+}
+
+char *request_headers(const struct request *req, const char *name)
+{
+	struct joined j = { .name = name };
+
+	MHD_get_connection_values(req->conn, MHD_HEADER_KIND, join, &j);
+	return j.values;
+}
+
+bool request_wants_events(const struct request *req)
+{
+	return request_is(req, "GET") &&
+	       strcasestr(request_header(req, "Accept") ?: "", TYPE_EVENTS);
+}
+
+int request_fd(const struct request *req)
+{
+	return MHD_get_connection_info(req->conn, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+}
+
+bool request_is_abandoned(const struct request *req)
+{
+	char byte;
+	ssize_t n = recv(request_fd(req), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+
+	return !n || (n < 0 && errno != EAGAIN);
+}
+
+void request_add(struct request *req, const char *name, const char *value)
+{
+	/* the library takes no empty value, and the client strips the blank */
+	if (!MHD_add_response_header(req->response, name, value[0] ? value : " "))
+		say("a response goes without its header %s", name);
+}
+
+static void respond(struct request *req, unsigned int status, const char *type,
+		    struct MHD_Response *response)
+{
+	if (!response)
+		g_error("out of memory");
+	if (req->response)
+		MHD_destroy_response(req->response);
+	req->response = response;
+	req->status = status;
+	if (type) {
+		request_add(req, "Content-Type", type);
+		request_add(req, "X-Content-Type-Options", "nosniff");
+		request_add(req, "Cache-Control", "no-store");
+	}
+	request_wake(req);
+}
+
+void request_answer(struct request *req, unsigned int status, const char *type, const void *data,
+		    size_t len)
+{
+	respond(req, status, type,
+		MHD_create_response_from_buffer(len, (void *)data, MHD_RESPMEM_MUST_COPY));
+}
+
+static ssize_t read_body(void *arg, uint64_t pos, char *buf, size_t size)
+{
+	struct request *req = arg;
+	ssize_t n = req->ops->read(req, buf, size);
+
+	if (!n)
+		request_suspend(req);
+	return n;
+}
+
+void request_stream(struct request *req, unsigned int status, const char *type, __s64 length,
+		    size_t block)
+{
+	respond(req, status, type,
+		MHD_create_response_from_callback(length < 0 ? MHD_SIZE_UNKNOWN : (__u64)length,
+						  block, read_body, req, NULL));
+	if (length >= 0)
+		return;
+	/* or nginx holds back what trickles */
+	request_add(req, "X-Accel-Buffering", "no");
+	/* or libmicrohttpd 0.9.75 sends a last chunk where there must be no body */
+	if (request_is(req, "HEAD") || status == MHD_HTTP_NOT_MODIFIED)
+		MHD_set_response_options(req->response, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
+}
+
+static void answer_line(struct request *req, unsigned int status, const char *type,
+			const char *text)
+{
+	g_autofree char *line = g_strconcat(text, "\n", NULL);
+
+	request_answer(req, status, type, line, strlen(line));
+}
+
+void request_json(struct request *req, unsigned int status, struct json_object *object)
+{
+	answer_line(req, status, TYPE_JSON,
+		    json_object_to_json_string_ext(object, JSON_C_TO_STRING_NOSLASHESCAPE));
+	json_object_put(object);
+}
+
+void request_refuse(struct request *req, unsigned int status, const char *fmt, ...)
+{
+	g_autofree char *text = NULL;
+	va_list args;
+
+	va_start(args, fmt);
+	text = g_strdup_vprintf(fmt, args);
+	va_end(args);
+	answer_line(req, status, TYPE_TEXT, printable(text));
+}
+
+static unsigned int status_of(int err)
+{
+	switch (-err) {
+	case EACCES:
+	case EPERM:
+		return MHD_HTTP_FORBIDDEN;
+	case ENOENT:
+		return MHD_HTTP_NOT_FOUND;
+	case EINVAL:
+	case ENAMETOOLONG:
+	case E2BIG:
+	case EPROTOTYPE:
+		return MHD_HTTP_BAD_REQUEST;
+	case EMSGSIZE:
+		return MHD_HTTP_CONTENT_TOO_LARGE;
+	case EINPROGRESS:
+		return MHD_HTTP_GATEWAY_TIMEOUT;
+	default:
+		return MHD_HTTP_SERVICE_UNAVAILABLE;
+	}
+}
+
+void request_fail(struct request *req, int err, const char *why)
+{
+	request_refuse(req, status_of(err), "%s", why);
+}
+
+void request_allow(struct request *req, const char *methods)
+{
+	request_refuse(req, MHD_HTTP_METHOD_NOT_ALLOWED, "this path takes %s", methods);
+	request_add(req, "Allow", methods);
+}

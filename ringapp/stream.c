@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* GET /RING: each client has a cursor in the backlog, and reads at its own pace. */
+#include <json-c/json.h>
+
+#include "counters.h"
+#include "feed.h"
+#include "page.h"
+#include "stream.h"
+
+#define AHEAD_S	10	/* for this host to deliver what a client has seen on another one */
+
+struct stream {
+	struct sse sse;
+	GList link;
+	struct event_id at;	/* what the client has */
+	__u64 no;		/* the next entry of the backlog, unless @ahead is running */
+	struct ev_timer ahead;
+	struct page *page;	/* or NULL */
+	const char *ends;	/* why, when the client has read the rest; or NULL */
+};
+
+static GQueue streams;
+
+static void move_to(struct stream *s, __u64 no)
+{
+	s->no = no;
+	s->at = *backlog_before(&feed.backlog, no);
+}
+
+/*
+ * It goes on with the oldest that there is, if all of that is known to be new to the client;
+ * otherwise from now, as nothing may come twice.
+ */
+static void skip(struct stream *s, bool all_is_new)
+{
+	__s64 count = event_id_distance(&s->at, &feed.backlog.base);
+	struct json_object *data;
+	char id[ID_SIZE];
+
+	move_to(s, all_is_new || count >= 0 ? feed.backlog.first : feed.backlog.next);
+	if (!count)
+		return;
+	data = json_object_new_object();
+	json_object_object_add(data, "count", count < 0 ? NULL : json_object_new_int64(count));
+	event_id_write(id, &s->at);
+	sse_send(&s->sse, "missed", id, data);
+	counters.missed++;
+}
+
+static void on_too_far_ahead(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	skip(container_of(w, struct stream, ahead), false);
+}
+
+static void resume(struct stream *s)
+{
+	enum backlog_found found = backlog_find(&feed.backlog, &s->at, &s->no);
+
+	if (found == BACKLOG_AHEAD)
+		return;
+	ev_timer_stop(EV_DEFAULT, &s->ahead);
+	if (found == BACKLOG_GONE)
+		skip(s, s->at.view && s->at.view < feed.backlog.base.view);
+}
+
+static bool is_ahead(struct stream *s)
+{
+	return ev_is_active(&s->ahead) || ev_is_pending(&s->ahead);
+}
+
+static GBytes *next_event(struct sse *sse)
+{
+	struct stream *s = container_of(sse, struct stream, sse);
+
+	if (is_ahead(s))
+		resume(s);
+	if (is_ahead(s))
+		return NULL;
+	if (s->no < feed.backlog.first)
+		skip(s, true);
+	if (s->ends && s->no == feed.backlog.next)
+		sse_end(sse, s->ends);
+	if (sse->queued || s->no == feed.backlog.next)
+		return NULL;
+	move_to(s, s->no + 1);
+	return g_bytes_ref(backlog_at(&feed.backlog, s->no - 1)->text);
+}
+
+static void closed(struct sse *sse)
+{
+	struct stream *s = container_of(sse, struct stream, sse);
+
+	ev_timer_stop(EV_DEFAULT, &s->ahead);
+	g_queue_unlink(&streams, &s->link);
+	if (s->page)
+		page_close(s->page);
+	g_free(s);
+}
+
+/* The header is newer than the URL, which a browser keeps when it connects again. */
+static void begin(struct stream *s, const struct request *req)
+{
+	const char *last = request_header(req, "Last-Event-ID") ?: request_param(req, "after");
+	char id[ID_SIZE];
+
+	ev_init(&s->ahead, on_too_far_ahead);
+	if (last && last[0]) {
+		if (!event_id_read(&s->at, last))
+			s->at = (struct event_id){};
+		timer_set(&s->ahead, AHEAD_S);
+		return;
+	}
+	move_to(s, feed.backlog.next);
+	/* so that it has a place even if the connection breaks before the first message */
+	event_id_write(id, &s->at);
+	g_string_append_printf(sse_queue(&s->sse), "id: %s\n\n", id);
+}
+
+void stream_open(struct request *req)
+{
+	static const struct sse_ops ops = { .next = next_event, .closed = closed };
+	int err = member_attach(&feed.member);
+	struct stream *s;
+
+	if (err) {
+		request_fail(req, err, feed.member.why);
+		return;
+	}
+	s = g_new0(struct stream, 1);
+	if (!sse_open(&s->sse, req, &ops)) {
+		g_free(s);
+		return;
+	}
+	s->link.data = s;
+	g_queue_push_tail_link(&streams, &s->link);
+	begin(s, req);
+	if (request_param(req, "page"))
+		s->page = page_open(&s->sse);
+}
+
+static void wake_all(void)
+{
+	GList *link;
+
+	for (link = streams.head; link; link = link->next)
+		request_wake(((struct stream *)link->data)->sse.req);
+}
+
+static void end_all(const char *why)
+{
+	GList *link;
+
+	for (link = streams.head; link; link = link->next)
+		((struct stream *)link->data)->ends = why;
+	wake_all();
+}
+
+void stream_init(void)
+{
+	feed_init(wake_all, end_all);
+}

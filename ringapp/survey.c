@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What the kernel knows of the ring, over netlink */
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
+#include "../ctl/nl.h"
+#include "../ctl/requests.h"
+#include "counters.h"
+#include "options.h"
+#include "part.h"
+#include "survey.h"
+
+#define EVENTS_KEPT	100
+
+static struct nl *subscription;
+static struct json_object *recent;
+static struct ev_io readable;
+
+/* Members come and go too often to be news. */
+static void note_event(const struct nlattr *nest, void *arg)
+{
+	struct json_object *event = out_object(event_fields, nest);
+
+	if (!nest) {
+		field_set_text(event, "event", "events-lost");
+	} else if (strcmp(field_text(event, "ring"), opt.ring) ||
+		   g_str_has_prefix(field_text(event, "event"), "member-")) {
+		json_object_put(event);
+		return;
+	}
+	json_object_array_add(recent, event);
+	if (json_object_array_length(recent) > EVENTS_KEPT)
+		json_object_array_del_idx(recent, 0, 1);
+}
+
+static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	if (nl_events(subscription, note_event, NULL))
+		ev_io_stop(loop, w);
+}
+
+int survey_init(void)
+{
+	recent = json_object_new_array();
+	/* there may be hundreds of managers on a host, and each event would wake them all */
+	if (opt.lent)
+		return CTL_OK;
+	subscription = nl_open();
+	if (!subscription || nl_subscribe(subscription))
+		return CTL_REFUSED;
+	ev_io_init(&readable, on_readable, nl_fd(subscription), EV_READ);
+	ev_io_start(EV_DEFAULT, &readable);
+	return CTL_OK;
+}
+
+/* Of @ring, or with NULL of all. If the kernel refuses, that is said, and the list is empty. */
+static struct json_object *dump(__u8 cmd, __u16 object, const struct out_field *fields,
+				const char *ring)
+{
+	struct out out = { .fields = fields };
+	char buf[NL_REQUEST_SIZE];
+
+	request_get(buf, cmd, NLM_F_DUMP, object, ring);
+	if (nl_dump((void *)buf, out_add, out_restart, &out))
+		out_restart(&out);
+	return out.list;
+}
+
+#define DUMP(what, fields, ring)	dump(DMRING_CMD_##what##_GET, DMRING_A_##what, fields, ring)
+
+/* Other rings of this machine are not the clients' business. */
+static struct json_object *only_ours(struct json_object *list, const char *key)
+{
+	size_t i = json_object_array_length(list);
+
+	while (i--)
+		if (strcmp(field_text(json_object_array_get_idx(list, i), key), opt.ring))
+			json_object_array_del_idx(list, i, 1);
+	return list;
+}
+
+/* Without the names that ringapp makes for itself */
+static struct json_object *services(void)
+{
+	struct json_object *list = DUMP(SERVICE, service_fields, opt.ring);
+	size_t i = json_object_array_length(list);
+
+	while (i--)
+		if (!service_is_plain(field_text(json_object_array_get_idx(list, i), "service")))
+			json_object_array_del_idx(list, i, 1);
+	return list;
+}
+
+static bool is_in_view(struct json_object *view, __u64 node)
+{
+	struct json_object *in = field(view, "hosts", json_type_array);
+	size_t i;
+
+	for (i = 0; in && i < json_object_array_length(in); i++)
+		if (field_number(json_object_array_get_idx(in, i), "node") == node)
+			return true;
+	return !in;
+}
+
+/* Where a ringapp runs, "service" says whom to ask about that host. */
+static void name_host_services(struct json_object *hosts)
+{
+	struct json_object *list = DUMP(SERVICE, service_fields, opt.ring), *s, *host;
+	size_t i, j;
+
+	for (i = 0; (s = json_object_array_get_idx(list, i)); i++) {
+		if (!g_str_has_prefix(field_text(s, "service"), SERVICE_OF_HOST))
+			continue;
+		for (j = 0; (host = json_object_array_get_idx(hosts, j)); j++)
+			if (field_number(host, "node") == field_number(s, "node"))
+				field_set_text(host, "service", field_text(s, "service"));
+	}
+	json_object_put(list);
+}
+
+static struct json_object *own_host(struct json_object *ring)
+{
+	struct json_object *host = json_object_new_object();
+
+	field_set_text(host, "ring", opt.ring);
+	field_set_number(host, "node", field_number(ring, "node"));
+	field_set_text(host, "addr", field_text(ring, "listen"));
+	json_object_object_add(host, "self", json_object_new_boolean(true));
+	return host;
+}
+
+static struct json_object *hosts(struct json_object *ring)
+{
+	struct json_object *views = only_ours(DUMP(VIEW, view_fields, NULL), "ring");
+	struct json_object *list = DUMP(PEER, peer_fields, opt.ring), *host;
+	size_t i;
+	bool in;
+
+	json_object_array_add(list, own_host(ring));
+	for (i = 0; (host = json_object_array_get_idx(list, i)); i++) {
+		in = is_in_view(json_object_array_get_idx(views, 0), field_number(host, "node"));
+		json_object_object_add(host, "in_view", json_object_new_boolean(in));
+		json_object_object_del(host, "incarnation");
+	}
+	name_host_services(list);
+	json_object_put(views);
+	return list;
+}
+
+/* A gateway that runs as root is shown who sends how much; its clients are not. */
+static struct json_object *members(void)
+{
+	static const char *const secrets[] = { "sent", "carried", "carried_bytes" };
+	struct json_object *list = DUMP(MEMBER, member_fields, opt.ring), *member;
+	size_t i, j;
+
+	for (i = 0; (member = json_object_array_get_idx(list, i)); i++)
+		for (j = 0; j < G_N_ELEMENTS(secrets); j++)
+			json_object_object_del(member, secrets[j]);
+	return list;
+}
+
+static struct json_object *gateway(void)
+{
+	struct json_object *o = json_object_new_object();
+
+	field_set_number(o, "pid", getpid());
+	field_set_number(o, "messages", counters.messages);
+	field_set_number(o, "bytes", counters.bytes);
+	field_set_number(o, "requests", counters.waits_count);
+	field_set_number(o, "streams", counters.streams);
+	return o;
+}
+
+struct json_object *survey_take(void)
+{
+	struct json_object *rings = only_ours(DUMP(RING, ring_fields, NULL), "name");
+	struct json_object *ring = json_object_array_get_idx(rings, 0), *all;
+
+	if (!ring) {
+		json_object_put(rings);
+		return NULL;
+	}
+	json_object_object_del(ring, "incarnation");
+	all = json_object_new_object();
+	json_object_object_add(all, "rings", rings);
+	json_object_object_add(all, "hosts", hosts(ring));
+	json_object_object_add(all, "members", members());
+	json_object_object_add(all, "services", services());
+	json_object_object_add(all, "status", DUMP(STATUS, status_fields, opt.ring));
+	json_object_object_add(all, "events", json_object_get(recent));
+	json_object_object_add(all, "gateway", gateway());
+	return all;
+}
+
+static void copy_link(struct json_object *to, struct json_object *peer, const char *direction)
+{
+	if (strcmp(field_text(peer, direction), "none"))
+		field_set_text(to, direction, field_text(peer, direction));
+}
+
+struct json_object *survey_host(void)
+{
+	struct json_object *rings = only_ours(DUMP(RING, ring_fields, NULL), "name");
+	struct json_object *ring = json_object_array_get_idx(rings, 0), *peers, *peer, *host = NULL;
+	size_t i;
+
+	if (ring) {
+		host = json_object_new_object();
+		field_set_number(host, "node", field_number(ring, "node"));
+		field_set_number(host, "members", field_number(ring, "members"));
+		field_set_number(host, "proxy",
+				 field_number(field(ring, "proxy", json_type_object), "pid"));
+		peers = DUMP(PEER, peer_fields, opt.ring);
+		for (i = 0; (peer = json_object_array_get_idx(peers, i)); i++) {
+			copy_link(host, peer, "in");
+			copy_link(host, peer, "out");
+		}
+		json_object_put(peers);
+	}
+	json_object_put(rings);
+	return host;
+}
+
+static int by_service(const void *a, const void *b)
+{
+	return strcmp(field_text(*(struct json_object **)a, "service"),
+		      field_text(*(struct json_object **)b, "service"));
+}
+
+char **survey_services(void)
+{
+	struct json_object *list = services(), *service;
+	char **names = g_new0(char *, json_object_array_length(list) + 1);
+	size_t i, n = 0;
+
+	json_object_array_sort(list, by_service);
+	for (i = 0; (service = json_object_array_get_idx(list, i)); i++)
+		if (!n || strcmp(names[n - 1], field_text(service, "service")))
+			names[n++] = g_strdup(field_text(service, "service"));
+	json_object_put(list);
+	return names;
+}

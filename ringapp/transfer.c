@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The HTTP client: libcurl says which sockets and which time it waits for. */
+#include <sys/socket.h>
+
+#include "options.h"
+#include "transfer.h"
+
+#define UNIX		"unix:"
+#define IDLE_MAX	64	/* connections that are kept */
+
+/*
+ * A connection that is kept, in a cache of its own: libcurl 7.88 would use one in which a second
+ * answer to the last request lies, and hand that to the next client.
+ */
+struct kept {
+	CURLSH *cache;
+	CURL *easy;
+	curl_socket_t fd;
+};
+
+static struct {
+	CURLM *multi;
+	CURLU *url;
+	const char *socket;	/* NULL for TCP */
+	char *prefix;		/* without a slash at its end */
+	GQueue idle;		/* of struct kept, the warmest first */
+	struct ev_timer timer;
+} client;
+
+static void act(curl_socket_t fd, int what)
+{
+	struct transfer *t;
+	CURLMsg *msg;
+	char *state;
+	int n;
+
+	curl_multi_socket_action(client.multi, fd, what, &n);
+	while ((msg = curl_multi_info_read(client.multi, &n))) {
+		curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, &state);
+		t = (struct transfer *)state;
+		t->succeeded = msg->data.result == CURLE_OK;
+		t->done(t, msg->data.result);
+	}
+}
+
+static void on_io(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	act(w->fd, (events & EV_READ ? CURL_CSELECT_IN : 0) |
+		   (events & EV_WRITE ? CURL_CSELECT_OUT : 0));
+}
+
+static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	long ms;
+
+	act(CURL_SOCKET_TIMEOUT, 0);
+	/* too early by libcurl's clock? It does not ask for the same time twice. */
+	if (!ev_is_active(w) && !ev_is_pending(w) && !curl_multi_timeout(client.multi, &ms) &&
+	    ms >= 0)
+		timer_set(w, ms / 1e3);
+}
+
+static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *watcher)
+{
+	struct ev_io *w = watcher ?: g_new0(struct ev_io, 1);
+
+	ev_io_stop(EV_DEFAULT, w);
+	if (what == CURL_POLL_REMOVE) {
+		g_free(w);
+		return 0;
+	}
+	ev_io_init(w, on_io, fd,
+		   (what & CURL_POLL_IN ? EV_READ : 0) | (what & CURL_POLL_OUT ? EV_WRITE : 0));
+	ev_io_start(EV_DEFAULT, w);
+	return curl_multi_assign(client.multi, fd, w) ? -1 : 0;
+}
+
+static int watch_time(CURLM *multi, long ms, void *arg)
+{
+	if (ms < 0)
+		ev_timer_stop(EV_DEFAULT, &client.timer);
+	else
+		timer_set(&client.timer, ms / 1e3);
+	return 0;
+}
+
+static int read_url(void)
+{
+	const char *url = opt.at;
+
+	if (g_str_has_prefix(url, UNIX)) {
+		client.socket = url + strlen(UNIX);
+		url = "http://localhost";
+	}
+	client.url = curl_url();
+	if (!g_regex_match_simple("^https?://[^?#]+$", url, G_REGEX_CASELESS, 0) ||
+	    curl_url_set(client.url, CURLUPART_URL, url, 0) ||
+	    curl_url_get(client.url, CURLUPART_PATH, &client.prefix, 0)) {
+		say("\"at\": \"%s\" is neither http://HOST:PORT[/PATH] nor unix:PATH", opt.at);
+		return CTL_USAGE;
+	}
+	if (g_str_has_suffix(client.prefix, "/"))
+		client.prefix[strlen(client.prefix) - 1] = '\0';
+	return CTL_OK;
+}
+
+int transfer_setup(void)
+{
+	if (!curl_global_init(CURL_GLOBAL_DEFAULT))
+		client.multi = curl_multi_init();
+	if (!client.multi)
+		return say("cannot set up libcurl");
+	ev_init(&client.timer, on_timer);
+	curl_multi_setopt(client.multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+	curl_multi_setopt(client.multi, CURLMOPT_TIMERFUNCTION, watch_time);
+	return read_url();
+}
+
+static void *must(void *made)
+{
+	if (!made)
+		g_error("out of memory");
+	return made;
+}
+
+static void free_kept(struct kept *k)
+{
+	curl_easy_cleanup(k->easy);
+	curl_share_cleanup(k->cache);
+	g_free(k);
+}
+
+static bool is_clean(const struct kept *k)
+{
+	char byte;
+
+	return k->fd == CURL_SOCKET_BAD ||
+	       (recv(k->fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN);
+}
+
+static struct kept *take_kept(void)
+{
+	struct kept *k;
+
+	while ((k = g_queue_pop_head(&client.idle))) {
+		if (is_clean(k))
+			return k;
+		free_kept(k);
+	}
+	k = g_new(struct kept, 1);
+	*k = (struct kept){ .cache = must(curl_share_init()), .easy = must(curl_easy_init()) };
+	curl_share_setopt(k->cache, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
+	curl_easy_setopt(k->easy, CURLOPT_SHARE, k->cache);
+	return k;
+}
+
+static void put_kept(struct kept *k)
+{
+	curl_easy_reset(k->easy);
+	g_queue_push_head(&client.idle, k);
+	if (client.idle.length > IDLE_MAX)
+		free_kept(g_queue_pop_tail(&client.idle));
+}
+
+void transfer_init(struct transfer *t, const char *target, bool may_repeat,
+		   void (*done)(struct transfer *t, CURLcode result))
+{
+	g_autofree char *whole = g_strconcat(client.prefix, target, NULL);
+
+	t->kept = may_repeat ? take_kept() : NULL;
+	t->easy = t->kept ? t->kept->easy : must(curl_easy_init());
+	t->done = done;
+	t->succeeded = false;
+	t->error[0] = '\0';
+	curl_easy_setopt(t->easy, CURLOPT_FRESH_CONNECT, (long)!may_repeat);
+	curl_easy_setopt(t->easy, CURLOPT_FORBID_REUSE, (long)!may_repeat);
+	curl_easy_setopt(t->easy, CURLOPT_PRIVATE, t);
+	curl_easy_setopt(t->easy, CURLOPT_ERRORBUFFER, t->error);
+	curl_easy_setopt(t->easy, CURLOPT_CURLU, client.url);
+	curl_easy_setopt(t->easy, CURLOPT_UNIX_SOCKET_PATH, client.socket);
+	curl_easy_setopt(t->easy, CURLOPT_REQUEST_TARGET, whole);
+	curl_easy_setopt(t->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	curl_easy_setopt(t->easy, CURLOPT_NOSIGNAL, 1L);
+	/* whatever the environment says */
+	curl_easy_setopt(t->easy, CURLOPT_PROXY, "");
+	curl_easy_setopt(t->easy, CURLOPT_NOPROXY, "*");
+}
+
+void transfer_start(struct transfer *t)
+{
+	CURLMcode err = curl_multi_add_handle(client.multi, t->easy);
+
+	if (err)
+		g_error("libcurl: %s", curl_multi_strerror(err));
+	soon(&client.timer);
+}
+
+void transfer_free(struct transfer *t)
+{
+	CURL *easy = g_steal_pointer(&t->easy);
+
+	if (!easy)
+		return;
+	if (t->kept)
+		curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &t->kept->fd);
+	curl_multi_remove_handle(client.multi, easy);
+	if (!t->kept)
+		curl_easy_cleanup(easy);
+	else if (t->succeeded)
+		put_kept(t->kept);
+	else
+		free_kept(t->kept);
+}
+
+const char *transfer_why(const struct transfer *t, CURLcode result)
+{
+	return t->error[0] ? t->error : curl_easy_strerror(result);
+}

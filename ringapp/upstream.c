@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* One request to the application */
+#include <linux/dmring.h>
+
+#include "upstream.h"
+
+bool upstream_is_full(const struct upstream *u)
+{
+	return u->out->len >= DMRING_DIRECT_MAX;
+}
+
+static size_t on_read(char *buf, size_t one, size_t size, void *arg)
+{
+	struct upstream *u = arg;
+	size_t n = MIN(size, u->in->len);
+
+	if (!n && !u->in_ended) {
+		u->paused = true;
+		return CURL_READFUNC_PAUSE;
+	}
+	memcpy(buf, u->in->str, n);
+	g_string_erase(u->in, 0, n);
+	soon(u->progress);
+	return n;
+}
+
+static size_t on_write(char *data, size_t one, size_t len, void *arg)
+{
+	struct upstream *u = arg;
+
+	if (upstream_is_full(u)) {
+		u->paused = true;
+		return CURL_WRITEFUNC_PAUSE;
+	}
+	g_string_append_len(u->out, data, len);
+	soon(u->progress);
+	return len;
+}
+
+/* All fields of that name, joined by commas, to be freed; or NULL */
+static char *values_of(CURL *easy, const char *name)
+{
+	struct curl_header *h;
+	char *values = NULL, *before;
+	size_t i;
+
+	for (i = 0; !curl_easy_header(easy, name, i, CURLH_HEADER, -1, &h); i++) {
+		before = values;
+		values = before ? g_strconcat(before, ",", h->value, NULL) : g_strdup(h->value);
+		g_free(before);
+	}
+	return values;
+}
+
+/* False: nobody can tell where its body ends. */
+static bool read_length(struct upstream *u)
+{
+	g_autofree char *coding = values_of(u->transfer.easy, "Transfer-Encoding");
+	g_autofree char *length = values_of(u->transfer.easy, "Content-Length");
+
+	u->length = length ? head_length(length) : LENGTH_UNKNOWN;
+	if (coding)
+		return !length && !g_ascii_strcasecmp(coding, "chunked");
+	return !length || u->length >= 0;
+}
+
+static void read_head(struct upstream *u, long status)
+{
+	g_autofree char *connection = values_of(u->transfer.easy, "Connection");
+	struct curl_header *h = NULL;
+	char verb[24];
+
+	g_snprintf(verb, sizeof(verb), "%ld", status);
+	u->head = g_string_sized_new(511);
+	head_begin(u->head, verb, "", u->length);
+	/* libcurl 7.88 leaves the end of the line in a value that is empty */
+	while ((h = curl_easy_nextheader(u->transfer.easy, CURLH_HEADER, -1, h)))
+		if (!head_is_hop(h->name, connection))
+			head_add(u->head, h->name, h->value + strspn(h->value, "\r\n"));
+	soon(u->progress);
+}
+
+/* libcurl parses the head; this only waits for the empty line of the final one. */
+static size_t on_header(char *line, size_t one, size_t len, void *arg)
+{
+	struct upstream *u = arg;
+	long status = 0;
+
+	/* it would cut the value there */
+	if (len > 2 && memchr(line, '\r', len - 2))
+		return 0;
+	if (u->head || (line[0] != '\r' && line[0] != '\n'))
+		return len;
+	curl_easy_getinfo(u->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+	if (status / 100 == 1 && status != 101)
+		return len;
+	if (!read_length(u))
+		return 0;
+	read_head(u, status);
+	return len;
+}
+
+static void fail(struct upstream *u, int error, const char *what, const char *detail)
+{
+	u->error = error;
+	u->why = g_strdup_printf("the application %s: %s", what, detail);
+}
+
+/* A connection that is refused may be libcurl's second one, after it has sent the request. */
+static bool has_sent(CURL *easy)
+{
+	long size = 0;
+
+	curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &size);
+	return size;
+}
+
+static void on_done(struct transfer *t, CURLcode result)
+{
+	struct upstream *u = container_of(t, struct upstream, transfer);
+	const char *detail = transfer_why(t, result);
+
+	u->done = true;
+	soon(u->progress);
+	if (result == CURLE_OK && u->head)
+		return;
+	if (result == CURLE_WRITE_ERROR)
+		fail(u, EPROTO, "answered garbage", "a stray CR in its head, or no clear length");
+	else if (result == CURLE_WEIRD_SERVER_REPLY || result == CURLE_UNSUPPORTED_PROTOCOL ||
+		 result == CURLE_BAD_CONTENT_ENCODING || result == CURLE_OUT_OF_MEMORY)
+		fail(u, EPROTO, "answered garbage", detail);
+	else if (result == CURLE_COULDNT_CONNECT && !has_sent(t->easy))
+		fail(u, ECONNREFUSED, "does not answer", detail);
+	else
+		fail(u, ECONNRESET, "has gone with the request in hand",
+		     result ? detail : "half a head");
+}
+
+static void add_line(struct upstream *u, const char *name, const char *mark, const char *value)
+{
+	g_autofree char *line = g_strconcat(name, mark, value, NULL);
+
+	u->fields = curl_slist_append(u->fields, line);
+	if (!u->fields)
+		g_error("out of memory");
+}
+
+/* "Name;" sends an empty field; "Name:" keeps libcurl from adding its own. */
+static void set_fields(struct upstream *u, struct head *h)
+{
+	const char *name, *value;
+
+	while (head_next(h, &name, &value))
+		add_line(u, name, value[0] ? ": " : ";", value);
+	add_line(u, "Accept", ":", "");
+	add_line(u, "Expect", ":", "");
+	curl_easy_setopt(u->transfer.easy, CURLOPT_HTTPHEADER, u->fields);
+}
+
+static void set_method(CURL *easy, const struct head *h)
+{
+	curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, h->verb);
+	if (h->length != LENGTH_NONE) {
+		curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
+		curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)h->length);
+	}
+	if (!strcmp(h->verb, "HEAD"))
+		curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
+}
+
+void upstream_start(struct upstream *u, struct head h, void *progress)
+{
+	struct transfer *t = &u->transfer;
+
+	u->progress = progress;
+	u->in = g_string_new(NULL);
+	u->out = g_string_new(NULL);
+	u->in_left = h.length == LENGTH_NONE ? 0 : h.length;
+	transfer_init(t, h.target, head_only_reads(h.verb) && h.length == LENGTH_NONE, on_done);
+	set_method(t->easy, &h);
+	set_fields(u, &h);
+	curl_easy_setopt(t->easy, CURLOPT_READFUNCTION, on_read);
+	curl_easy_setopt(t->easy, CURLOPT_READDATA, u);
+	curl_easy_setopt(t->easy, CURLOPT_WRITEFUNCTION, on_write);
+	curl_easy_setopt(t->easy, CURLOPT_WRITEDATA, u);
+	curl_easy_setopt(t->easy, CURLOPT_HEADERFUNCTION, on_header);
+	curl_easy_setopt(t->easy, CURLOPT_HEADERDATA, u);
+	transfer_start(t);
+}
+
+void upstream_free(struct upstream *u)
+{
+	transfer_free(&u->transfer);
+	curl_slist_free_all(u->fields);
+	g_string_free(u->in, true);
+	g_string_free(u->out, true);
+	if (u->head)
+		g_string_free(u->head, true);
+	g_free(u->why);
+}
+
+/* Both directions: the one that still has to wait pauses again. */
+static void resume(struct upstream *u)
+{
+	CURLcode result;
+
+	if (!u->paused || u->done)
+		return;
+	u->paused = false;
+	result = curl_easy_pause(u->transfer.easy, CURLPAUSE_CONT);
+	if (result) {
+		on_done(&u->transfer, result);
+		transfer_free(&u->transfer);
+	}
+}
+
+bool upstream_put(struct upstream *u, const char *data, size_t len, bool more)
+{
+	if (u->in_left >= 0) {
+		if ((__s64)len > u->in_left || (!more && (__s64)len != u->in_left))
+			return false;
+		u->in_left -= len;
+	}
+	g_string_append_len(u->in, data, len);
+	u->in_ended = !more;
+	resume(u);
+	return true;
+}
+
+void upstream_took(struct upstream *u, size_t len)
+{
+	g_string_erase(u->out, 0, len);
+	if (!upstream_is_full(u))
+		resume(u);
+}

@@ -1,0 +1,507 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * A page as a member of a ring; ringapp(1) is the manual.
+ *
+ *   import { attach } from "/dmring.js";
+ *   const ring = await attach("fleet");
+ *   ring.on("message", text => console.log(text));
+ *   await ring.send("hello");
+ */
+
+/** @typedef {string | Uint8Array} Data - text if it is UTF-8, unless attached with `binary` */
+/** @typedef {(data: Data) => unknown} Server - its result, awaited, is the reply */
+/** @typedef {{url?: string | URL, token?: string, binary?: boolean}} Options */
+/** @typedef {{page: string, gateway: string, max: number}} Session */
+/** @typedef {{bytes: Uint8Array, resolve: () => void, reject: (e: unknown) => void}} Outgoing */
+/** @typedef {{type: string, id?: string, data: string[]}} StreamEvent */
+
+const SILENCE_MS = 40000;	// the gateway writes a comment every 15 s
+const PATIENCE_MS = 30000;	// for a command, with all its attempts
+const PAUSE_MIN_MS = 50;
+const PAUSE_MAX_MS = 5000;
+const COMMAND_BYTES = 128;	// of a command's words, without the lengths of its messages
+const LENGTH_BYTES = 6;
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+/** A gateway's refusal */
+export class RingError extends Error {
+	/**
+	 * @param {string} sentence
+	 * @param {number} status - of HTTP
+	 */
+	constructor(sentence, status) {
+		super(sentence);
+		this.name = "RingError";
+		this.status = status;
+	}
+}
+
+/** @param {unknown} data - text, bytes, or else anything that has a JSON form */
+function bytesOf(data) {
+	if (data instanceof ArrayBuffer)
+		return new Uint8Array(data.slice(0));
+	if (ArrayBuffer.isView(data))
+		return new Uint8Array(data.buffer, data.byteOffset, data.byteLength).slice();
+	return encoder.encode(typeof data === "string" ? data : JSON.stringify(data));
+}
+
+/** @param {string} text */
+function fromBase64(text) {
+	return Uint8Array.from(atob(text), c => c.charCodeAt(0));
+}
+
+/**
+ * Longer after each failure, and spread, so that not all pages come back at once
+ * @param {number} failures
+ */
+function pause(failures) {
+	const ms = Math.min(PAUSE_MIN_MS * 2 ** failures, PAUSE_MAX_MS);
+
+	return new Promise(resolve => setTimeout(resolve, ms * (0.5 + Math.random())));
+}
+
+/**
+ * In place of an EventSource, which can send no token in a header, does not say why it was
+ * refused, and does not notice a connection that has fallen silent.
+ * @param {ReadableStream<Uint8Array>} body
+ * @param {(event: StreamEvent) => void} take
+ * @param {() => void} alive
+ */
+async function readEvents(body, take, alive) {
+	const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+	/** @type {StreamEvent} */
+	let event = { type: "message", data: [] };
+	let rest = "";
+
+	for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+		const lines = (rest + chunk.value).split("\n");
+
+		alive();
+		rest = lines.pop() || "";
+		for (const line of lines) {
+			const value = line.slice(line.indexOf(": ") + 2);
+
+			if (line.startsWith("data: ")) {
+				event.data.push(value);
+			} else if (line.startsWith("id: ")) {
+				event.id = value;
+			} else if (line.startsWith("event: ")) {
+				event.type = value;
+			} else if (!line) {
+				take(event);
+				event = { type: "message", data: [] };
+			}
+		}
+	}
+}
+
+/** The HTTP requests of one member */
+class Gateway {
+	/**
+	 * @param {string} ring
+	 * @param {Options} options
+	 */
+	constructor(ring, { url, token }) {
+		const base = url ? new URL(url, location.href) : new URL(".", import.meta.url);
+
+		this.url = `${base.href.replace(/\/$/, "")}/${encodeURIComponent(ring)}/`;
+		this.headers = { "X-Requested-With": "dmring", ...token && { "X-Dmring-Token": token } };
+	}
+
+	/**
+	 * @param {string} path - behind the ring's
+	 * @param {RequestInit} [init]
+	 */
+	async ask(path, init = {}) {
+		const headers = { ...this.headers, ...init.headers };
+		const response = await fetch(this.url + path, { cache: "no-store", ...init, headers });
+
+		if (!response.ok)
+			throw new RingError((await response.text()).trim(), response.status);
+		return response;
+	}
+
+	/**
+	 * To the process that has the page's stream, through whichever gateway the request reaches.
+	 * Each command may be repeated, but only to that process.
+	 * @param {Session} session
+	 * @param {object} words
+	 * @param {Uint8Array[]} [data]
+	 */
+	async command(session, words, data = []) {
+		const body = new Blob([JSON.stringify({ page: session.page, ...words }), "\n", ...data]);
+		const signal = AbortSignal.timeout(PATIENCE_MS);
+
+		for (let failures = 0; ; failures++) {
+			try {
+				const response = await this.ask(session.gateway, { method: "POST", body, signal });
+
+				return await response.text();
+			} catch (error) {
+				if (signal.aborted || (error instanceof RingError && (error.status < 500 || failures)))
+					throw error;
+				await pause(failures);
+			}
+		}
+	}
+}
+
+/** Sends in order, as many at a time as have gathered */
+class Outbox {
+	/**
+	 * @param {Gateway} gateway
+	 * @param {() => Promise<Session>} session
+	 */
+	constructor(gateway, session) {
+		this.gateway = gateway;
+		this.session = session;
+		this.sender = crypto.getRandomValues(new Uint32Array(3)).join("-");
+		this.first = 0;	// number of queue[0]
+		/** @type {Outgoing[]} */
+		this.queue = [];
+		this.running = false;
+	}
+
+	/** @param {Outgoing} message */
+	add(message) {
+		this.queue.push(message);
+		if (!this.running)
+			this.run();
+	}
+
+	async run() {
+		this.running = true;
+		while (this.queue.length) {
+			let count = this.queue.length;
+
+			try {
+				const session = await this.session();
+				const batch = this.batch(session.max);
+
+				count = batch.length || 1;
+				await (batch.length ? this.sendBatch(session, batch) : this.sendLarge());
+			} catch (error) {
+				this.take(count).forEach(message => message.reject(error));
+			}
+		}
+		this.running = false;
+	}
+
+	/** @param {number} count */
+	take(count) {
+		this.first += count;
+		return this.queue.splice(0, count);
+	}
+
+	/** @param {number} max - bytes */
+	batch(max) {
+		let room = max - COMMAND_BYTES;
+		const end = this.queue.findIndex(({ bytes }) => (room -= bytes.length + LENGTH_BYTES) < 0);
+
+		return this.queue.slice(0, end < 0 ? undefined : end).map(({ bytes }) => bytes);
+	}
+
+	/**
+	 * The gateway takes what the ring has room for, and says where to go on.
+	 * @param {Session} session
+	 * @param {Uint8Array[]} batch
+	 */
+	async sendBatch(session, batch) {
+		const { sender, first } = this;
+		const words = { op: "send", sender, first, lengths: batch.map(bytes => bytes.length) };
+		const accepted = Number(await this.gateway.command(session, words, batch)) - first;
+
+		if (accepted > 0)
+			this.take(accepted).forEach(message => message.resolve());
+		else
+			await pause(0);
+	}
+
+	async sendLarge() {
+		await this.gateway.ask("", { method: "POST", body: this.queue[0].bytes });
+		this.take(1)[0].resolve();
+	}
+}
+
+class Ring {
+	/**
+	 * @param {string} name
+	 * @param {Options} options
+	 */
+	constructor(name, options) {
+		this._gateway = new Gateway(name, options);
+		this._outbox = new Outbox(this._gateway, () => this._connected());
+		this._binary = options.binary;
+		this._events = new EventTarget();
+		this._stream = new AbortController();
+		this._detached = false;
+		this._lastId = "";
+		/** @type {Session | null} */
+		this._session = null;
+		/** @type {Map<string, Server>} */
+		this._servers = new Map();
+		/** @type {object | null} */
+		this._status = null;
+		/** @type {Promise<unknown>} Changes of services and status, one after the other */
+		this._changes = Promise.resolve();
+	}
+
+	/**
+	 * "message" (Data), "missed" ({count}), "view" ({view, quorum}), "open", "error" (Error)
+	 * @param {string} type
+	 * @param {(what: any) => void} handler
+	 * @returns {() => void} takes the handler off
+	 */
+	on(type, handler) {
+		/** @param {Event} event */
+		const listener = event => handler(/** @type {CustomEvent} */ (event).detail);
+
+		this._events.addEventListener(type, listener);
+		return () => this._events.removeEventListener(type, listener);
+	}
+
+	/**
+	 * To all members. Resolves when the ring has accepted it; if it rejects, that may have happened.
+	 * @param {unknown} data
+	 * @returns {Promise<void>}
+	 */
+	send(data) {
+		return new Promise((resolve, reject) => {
+			this._outbox.add({ bytes: bytesOf(data), resolve, reject });
+		});
+	}
+
+	/**
+	 * Resolves with the reply of one server.
+	 * @param {string} service
+	 * @param {unknown} [data]
+	 * @param {RequestInit & {path?: string}} [init] - for an application, which gets "POST /"
+	 */
+	async call(service, data, { path = "/", ...init } = {}) {
+		const body = data === undefined ? null : bytesOf(data);
+		const url = encodeURIComponent(service) + path.replace(/^\/?/, "/");
+		const response = await this._gateway.ask(url, { method: "POST", body, ...init });
+
+		return this._data(new Uint8Array(await response.arrayBuffer()));
+	}
+
+	/**
+	 * Serves requests as long as the page is there. What `server` throws refuses the request.
+	 * @param {string} service
+	 * @param {Server} server
+	 */
+	offer(service, server) {
+		return this._change(async session => {
+			await this._gateway.command(session, { op: "offer", service });
+			this._servers.set(service, server);
+		});
+	}
+
+	/** @param {string} service */
+	withdraw(service) {
+		return this._change(async session => {
+			await this._gateway.command(session, { op: "withdraw", service });
+			this._servers.delete(service);
+		});
+	}
+
+	/**
+	 * Sets this member's status; without arguments, resolves with that of the ring ("?status").
+	 * @param {string} [text]
+	 * @param {{state?: number, progress?: number}} [numbers]
+	 */
+	async status(text, numbers) {
+		if (text === undefined)
+			return (await this._gateway.ask("?status")).json();
+		return this._change(async session => {
+			const words = { ...numbers, op: "status", text: String(text) };
+
+			await this._gateway.command(session, words);
+			this._status = words;
+		});
+	}
+
+	/** Leaves the ring. Messages that are not on their way yet are rejected. */
+	detach() {
+		this._detached = true;
+		this._stream.abort();
+		this._emit("detached");
+	}
+
+	/**
+	 * @param {string} type
+	 * @param {unknown} [detail]
+	 */
+	_emit(type, detail) {
+		this._events.dispatchEvent(new CustomEvent(type, { detail }));
+	}
+
+	/**
+	 * Resolves with what the first event of these types says.
+	 * @param {string[]} types
+	 */
+	_next(...types) {
+		return new Promise(resolve => {
+			/** @type {(() => void)[]} */
+			const offs = types.map(type => this.on(type, what => {
+				offs.forEach(off => off());
+				resolve(what);
+			}));
+		});
+	}
+
+	/** @param {Uint8Array} bytes */
+	_data(bytes) {
+		try {
+			return this._binary ? bytes : decoder.decode(bytes);
+		} catch {
+			return bytes;
+		}
+	}
+
+	async _connected() {
+		while (!this._detached) {
+			if (this._session)
+				return this._session;
+			await this._next("open", "detached");
+		}
+		throw new Error("the page has left the ring");
+	}
+
+	/**
+	 * One that fails because the stream has broken is made again for the next stream.
+	 * @param {(session: Session) => Promise<void>} change
+	 */
+	_change(change) {
+		const done = this._changes.then(async () => {
+			for (;;) {
+				const session = await this._connected();
+
+				try {
+					return await change(session);
+				} catch (error) {
+					if (session === this._session)
+						throw error;
+				}
+			}
+		});
+
+		this._changes = Promise.allSettled([done]);
+		return done;
+	}
+
+	/** @param {Session} session */
+	async _restore(session) {
+		for (const service of this._servers.keys())
+			await this._gateway.command(session, { op: "offer", service });
+		if (this._status)
+			await this._gateway.command(session, this._status);
+	}
+
+	/**
+	 * @param {Session} session
+	 * @param {{request: string, service: string, data: string}} event
+	 */
+	async _serve(session, { request, service, data }) {
+		let op = "reply", reply;
+
+		try {
+			// it may have overtaken the answer to its offer
+			await this._changes;
+			const server = this._servers.get(service);
+
+			if (!server)
+				throw new Error("the page has withdrawn this service");
+			reply = bytesOf(await server(this._data(fromBase64(data))));
+			if (reply.length > session.max - COMMAND_BYTES)
+				throw new Error(`the page's reply is too large: ${reply.length} bytes`);
+		} catch (error) {
+			op = "refuse";
+			reply = bytesOf(String(error).slice(0, COMMAND_BYTES));
+		}
+		if (request !== "0")
+			await this._gateway.command(session, { op, request }, [reply]);
+	}
+
+	/** @param {StreamEvent} event */
+	_take({ type, id, data }) {
+		const text = data.join("\n");
+		/** @param {unknown} error */
+		const report = error => this._emit("error", error);
+
+		this._lastId = id || this._lastId;
+		if (!data.length || this._detached)
+			return;
+		if (type === "message") {
+			this._emit(type, this._binary ? encoder.encode(text) : text);
+		} else if (type === "binary") {
+			this._emit("message", this._data(fromBase64(text)));
+		} else if (type === "page") {
+			this._session = JSON.parse(text);
+			this._change(session => this._restore(session)).catch(report);
+			this._emit("open");
+		} else if (type === "request" && this._session) {
+			this._serve(this._session, JSON.parse(text)).catch(report);
+		} else if (type === "end") {
+			throw new RingError(JSON.parse(text).why, 503);
+		} else {
+			this._emit(type, JSON.parse(text));
+		}
+	}
+
+	/** One connection; resolves with the error that has ended it */
+	async _listen() {
+		const stream = this._stream = new AbortController();
+		const headers = { "Accept": "text/event-stream", "Last-Event-ID": this._lastId };
+		let watchdog = 0;
+		const alive = () => {
+			clearTimeout(watchdog);
+			watchdog = setTimeout(() => stream.abort(new Error("the gateway is silent")), SILENCE_MS);
+		};
+
+		try {
+			alive();
+			const { body } = await this._gateway.ask("?page", { headers, signal: stream.signal });
+
+			if (body)
+				await readEvents(body, event => this._take(event), alive);
+			return new Error("the gateway has closed the stream");
+		} catch (error) {
+			return error;
+		} finally {
+			clearTimeout(watchdog);
+			stream.abort();
+		}
+	}
+
+	async _run() {
+		for (let failures = 0; !this._detached; await pause(failures)) {
+			const error = await this._listen();
+
+			failures = this._session ? 0 : failures + 1;
+			this._session = null;
+			if (!this._detached)
+				this._emit("error", error);
+		}
+	}
+}
+
+/**
+ * Joins a ring, or rejects with the reason. From then on it connects again by itself.
+ * @param {string} name
+ * @param {Options} [options] - `url`: of the gateway, if this module did not come from it
+ */
+export async function attach(name, options = {}) {
+	const ring = new Ring(name, options);
+	const first = ring._next("open", "error");
+
+	ring._run();
+	const error = await first;
+
+	if (!error)
+		return ring;
+	ring.detach();
+	throw error;
+}

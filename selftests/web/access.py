@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Who may, and requests and command lines that are refused"""
+
+import json
+import re
+import subprocess
+
+import rig
+from rig import equal
+
+
+def test_bad_framing(w):
+    for fields in (b"", b"Host: a\r\nHost: b\r\n", b"Host: a\r\nX: a\x01b\r\n",
+                   b"Host: a\r\nX Y: b\r\n", b"Host: a\r\nTransfer-Encoding: gzip\r\n",
+                   b"Host: a\r\nContent-Length: 1\r\nContent-Length: 2\r\n",
+                   b"Host: a\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n"):
+        sock = w.one.send(b"POST /fleet/shop/framing HTTP/1.1\r\n" + fields + b"\r\n")
+        equal((fields, sock.makefile("rb").read()[:12]), (fields, b"HTTP/1.1 400"))
+    equal(w.app.seen["/framing"], 0)
+    for path in ("/fleet/shop%2F", "/fleet//x", "/fleet/%0a", "/fleet/" + "x" * 32):
+        w.one.get(path, status=400, says="name of a service")
+    w.one.ask("DELETE", "/fleet", status=405)
+    w.one.get("/fleet", status=406, says="text/event-stream")
+
+
+def test_token_and_origins(w):
+    (rig.OUT / "token").write_text("# ours\r\n s3cret+/=\r\n", encoding="utf-16")
+    gateway = w.guests[0].gateway(f"fleet token {rig.OUT}/token origin https://friend.example/")
+    token = {"Authorization": "Bearer s3cret+/="}
+    for path in ("/", "/?status", "/metrics", "/fleet", "/fleet/shop/", "/fleet?token=s3cret+/x"):
+        gateway.get(path, status=401)
+    gateway.get("/dmring.js", says="export")
+    events = gateway.events("/fleet?token=s3cret%2B/=")
+    gateway.ask("POST", "/fleet", "no", status=401)
+    for origin in ("https://foe.example", "null", "http://friend.example"):
+        gateway.ask("POST", "/fleet", "no", {**token, "Origin": origin}, 403, origin)
+    friend = {"Origin": "https://friend.example"}
+    for method, more in (("OPTIONS", {"Access-Control-Request-Method": "POST"}), ("POST", token)):
+        response = gateway.ask(method, "/fleet", "friend", {**friend, **more}, 204)
+        equal(response.getheader("Access-Control-Allow-Origin"), friend["Origin"])
+    gateway.ask("POST", "/fleet", "own", {**token, "Origin": gateway.url}, 204)
+    events.gets("friend", "own")
+
+    seen = gateway.get("/fleet/shop/?a&token=s3cret+/=&b", headers=token, says="GET /?a&b ")
+    assert b"s3cret" not in seen
+    seen = gateway.get("/fleet/shop/", says="Basic theirs",
+                       headers={"X-Dmring-Token": "s3cret+/=", "Authorization": "Basic theirs"})
+    assert b"s3cret" not in seen
+    gateway.process.stop()
+
+
+def test_permission_on_the_ring(w):
+    w.guests[0].run("ringctl ring add drop mode 0602; cp $(type -p ringapp) /run")
+    gateway = w.guests[0].gateway(
+        "drop open", before="PATH=/run:/usr/bin setpriv --reuid 65534 --regid 65534 --clear-groups")
+    gateway.post("anybody may write", "drop")
+    gateway.get("/drop", headers={"Accept": "text/event-stream"}, status=403)
+    gateway.process.stop()
+
+
+def test_command_lines(w):
+    """These end before they need the module."""
+    for words, says in (("", "ring is missing"), ("fleet listen 10.77.0.1:80", '"token FILE"'),
+                        ("fleet offer a", "belong together"), ("fleet tokn x", '"tokn"'),
+                        ("fleet offer a at 127.0.0.1:80", "neither http"), ("fleet --", "command"),
+                        ("fleet offer a/b at http://x", "without"), ("fleet body much", "much"),
+                        ("fleet origin example.org", "SCHEME"),
+                        ("fleet token /dev/null", "0 words")):
+        done = subprocess.run(["ringapp", *words.split()], capture_output=True, text=True,
+                              timeout=rig.PATIENCE)
+        assert done.returncode == 2 and says in done.stderr, done
+
+
+def test_loopback_and_the_manuals_examples(w):
+    guest = w.guests[0]
+    gateways = [guest.start("ringapp fleet") for _ in range(2)]
+    for gateway in gateways:
+        gateway.says("is at http://127.0.0.1:7780")
+    page = (rig.ROOT / "Documentation/man/ringapp.1").read_text().replace("\\-", "-")
+    lines = re.findall(r"^curl(?!.*config).*7780.*", page.replace("\\(aq", "'"), re.M)
+    stream = guest.start(lines[0])
+    stream.says("id: ")
+    outputs = [guest.run(line + " -fsS") for line in lines[1:]]
+    stream.says("data: hello")
+    equal(json.loads(outputs[1])["line"], "PUT /cart/7?size=2 HTTP/1.1")
+    for output, text in zip(outputs[2:], ('"hosts"', "dmring_up", "<html"), strict=True):
+        assert text in output, output
+    assert "rebound.example" in guest.run(
+        "curl -s -H 'Host: rebound.example' -H 'Accept-Language: en' http://127.0.0.1:7780/metrics")
+    rig.together(rig.Process.stop, gateways)

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Headless Chromium"""
+
+import atexit
+import functools
+import os
+import shutil
+
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
+
+
+@functools.cache
+def driver():
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        del os.environ[name]
+    options = webdriver.ChromeOptions()
+    options.binary_location = shutil.which("chromium")
+    for flag in ("headless", "disable-gpu", "disable-quic", "no-first-run", "disable-sync",
+                 "disable-background-networking", "disable-component-update",
+                 "disable-dev-shm-usage", "disable-background-timer-throttling",
+                 *(["no-sandbox"] if os.geteuid() == 0 else [])):
+        options.add_argument("--" + flag)
+    chromium = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+    chromium.set_script_timeout(300)
+    atexit.register(chromium.quit)
+    return chromium
+
+
+class Page:
+    def __init__(self, url):
+        driver().switch_to.window(driver().window_handles[0])
+        driver().switch_to.new_window("window")
+        self.window = driver().current_window_handle
+        driver().get(url)
+
+    def front(self):
+        driver().switch_to.window(self.window)
+        return driver()
+
+    def run(self, script):
+        """The body of an async function"""
+        return self.front().execute_script(f"return (async () => {{ {script} }})()")
+
+    def text(self, selector="body"):
+        return self.run(f"return document.querySelector('{selector}').innerText")
+
+    def screenshot(self, path, width=1200, height=1000, scheme="light"):
+        chromium = self.front()
+        chromium.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {
+            "width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600})
+        chromium.execute_cdp_cmd("Emulation.setEmulatedMedia", {
+            "features": [{"name": "prefers-color-scheme", "value": scheme}]})
+        assert chromium.save_screenshot(str(path))
+
+    def close(self):
+        self.front().close()

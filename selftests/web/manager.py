@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""ringapp ... -- COMMAND"""
+
+import re
+
+import rig
+from rig import equal, until
+
+
+def shows(w, text):
+    return until(lambda: [s for s in w.one.status()["status"] if s["text"].startswith(text)], text)
+
+
+def is_gone(guest, pid):
+    until(lambda: not re.search(r"State:\s[^Z]", guest.run(f"cat /proc/{pid}/status; :")))
+
+
+def test_life_of_a_program(w):
+    (rig.OUT / "program").write_text("""
+        trap 'echo got HUP' HUP
+        trap 'echo got TERM; curl -sS $DMRING_URL/$DMRING_RING/shop/farewell; exit' TERM
+        sleep 9999 &
+        echo "program $$ worker $! socket ${NOTIFY_SOCKET:-none}"
+        while :; do wait; done""")
+    guest = w.guests[1]
+    w.app.healthy = False
+    manager = guest.start(f"NOTIFY_SOCKET=/none ringapp fleet offer kept at {w.app.url} "
+                          f"health /health grace 100 -- sh {rig.OUT}/program")
+    shows(w, "kept: starting")
+    until(lambda: w.app.seen["/health"] > 2)
+    w.one.get("/fleet/kept", status=503)
+    w.app.healthy = True
+    w.one.sees("kept")
+    manager.says("socket none")
+    manager.signal("HUP")
+    manager.says("got HUP")
+
+    program, worker = re.search(r"program (\d+) worker (\d+)", manager.output()).groups()
+    guest.run(f"kill -9 {program}")
+    manager.says("socket none", 2)
+    is_gone(guest, worker)
+    until(lambda: shows(w, "kept: serving")[0]["progress"] == 1)
+    for w.app.healthy in (False, True):
+        w.one.sees("kept", int(w.app.healthy))
+
+    script = w.app.script("in-hand")
+    in_hand = rig.later(w.one.ask, "POST", "/fleet/kept/script/in-hand")
+    until(lambda: w.app.seen["/script/in-hand"])
+    manager.signal("TERM")
+    w.one.sees("kept", 0)
+    guest.run("sleep 0.3")
+    assert "got TERM" not in manager.output()
+    script.put(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ndone")
+    equal(in_hand.result().body, b"done")
+    equal(manager.number("status"), 0)
+    manager.says("GET /farewell")
+
+
+def test_never_gives_up(w):
+    guest = w.guests[1]
+    manager = guest.start("ringapp fleet listen /run/lent.sock -- /run/later")
+    manager.says("next in 0.4 s")
+    equal(re.findall(r"no such command; next in (\S+)", manager.output())[:4],
+          ["0.05", "0.1", "0.2", "0.4"])
+    (rig.OUT / "later").write_text(
+        "#!/bin/sh\necho pid $$; curl -sS --unix-socket ${DMRING_URL#unix:} "
+        "http://localhost/fleet/shop/unix; exec sleep 9999\n")
+    guest.run(f"install {rig.OUT}/later /run/new; mv /run/new /run/later")
+    manager.says("GET /unix")
+    manager.signal("KILL")
+    is_gone(guest, re.search(r"pid (\d+)", manager.output())[1])
+
+    # on the socket that was left behind
+    manager = guest.start("ringapp fleet listen /run/lent.sock grace 0.2 -- "
+                          "sh -c 'trap \"\" TERM; echo deaf; exec sleep 9999'")
+    manager.says("deaf")
+    manager.signal("TERM")
+    equal(manager.number("status"), 1)
+    manager.says("not waiting any longer for the program")
+
+
+def test_program_that_never_answers(w):
+    manager = w.guests[1].start("ringapp fleet offer mute at unix:/run/none start 0.2 -- sleep 999")
+    manager.says("killed by signal 9", 2)
+    assert "serving" not in manager.output()
+    manager.stop()

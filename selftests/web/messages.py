@@ -1,0 +1,186 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""POST /RING, its event stream, status and metrics"""
+
+import base64
+import json
+import re
+import resource
+
+import rig
+from rig import equal, until
+
+
+def test_any_bytes(w):
+    events = w.two.events()
+    texts = ["hello", "", " two\n\nid: 1\n", "\ufeffgrüße \u2028", "x" * 100000]
+    for text in texts:
+        w.one.post(text.encode())
+    events.gets(*texts)
+    for data in (b"a\rb", b"\0", b"\xff\xfe"):
+        w.one.post(data)
+        equal(events.next(), ("binary", base64.b64encode(data).decode()))
+    w.one.post(iter([b"chun", b"ked"]))
+    events.gets("chunked")
+
+
+def test_resumes_on_any_gateway(w):
+    events = w.one.events()
+    w.guests[0].run("seq 5 | ringctl send fleet")
+    events.gets("1", "2")
+    w.two.events(last=events.id).gets("3", "4", "5")
+    w.one.events(f"/fleet?after={events.id}").gets("3")
+
+    young = w.guests[1].gateway()
+    behind = young.events(last=events.id)
+    equal(behind.json("missed"), {"count": 3})
+    events.gets("3", "4", "5")
+    exact = young.events(last=events.id)
+    w.one.post("6")
+    for stream in (events, behind, exact):
+        stream.gets("6")
+    equal(behind.id, events.id)
+    young.process.stop()
+
+
+def test_ids_that_are_not_here(w):
+    events = w.one.events()
+    w.one.post("a")
+    events.gets("a")
+    view, count, epoch, crc = events.id.split("-")
+    wrong = [w.one.events(last=last) for last in
+             ("rubbish", f"{view}-{count}-1-{crc}", f"{view}-{count}-{epoch}-1")]
+    for stream in wrong:
+        equal(stream.json("missed"), {"count": None})
+    ahead = w.one.events(last=f"{view}-{int(count) + 1}-{epoch}-0")
+    w.one.post("b")
+    w.one.post("c")
+    ahead.gets("c")
+    for stream in wrong:
+        stream.gets("b", "c")
+
+
+def test_resumes_across_a_view(w):
+    conf = rig.OUT / "led.conf"
+    conf.write_text("ring led scope network order total insecure dead 30000\n" +
+                    "".join(f"peer led node {g.node} addr {g.addr}:7700\n" for g in w.guests))
+    daemons = rig.together(lambda g: g.start(f"ringd -c {conf}"), w.guests)
+    old = w.guests[0].gateway("led open keep 3000")
+    until(lambda: old.metric("dmring_up") and old.metric("dmring_hosts") == 2)
+    events = old.events("/led")
+    old.post("before", "led")
+    until(lambda: events.next() == ("message", "before"))
+    last = events.id
+    w.guests[1].run("ringctl host drain led")
+    view = events.json("view")
+    old.post("after", "led")
+    events.gets("after")
+    again = old.events("/led", last)
+    equal(again.json("view"), view)
+    again.gets("after")
+    young = w.guests[0].gateway("led open")
+    moved = young.events("/led", events.id)
+    old.post("later", "led")
+    moved.gets("later")
+    assert view["view"] in [event.get("view") for event in old.status()["events"]]
+    rig.together(rig.Process.stop, daemons + [old.process, young.process])
+    rig.together(lambda g: g.run("ringctl ring del led"), w.guests)
+
+
+def test_slow_client_and_deleted_ring(w):
+    guest = w.guests[0]
+    add = "ringctl ring add brief slow block"
+    gateway = guest.gateway("brief open backlog 1M")
+    gateway.ask("POST", "/brief", "x", status=404, says="brief")
+    guest.run(add)
+    slow, got, missed = gateway.events("/brief"), 0, 0
+    guest.run("yes $(printf %020000d 0) | head -n 1000 | ringctl send brief")
+    while got + missed < 1000:
+        kind, data = slow.next()
+        got += kind == "message"
+        missed += json.loads(data)["count"] if kind == "missed" else 0
+    assert missed and got + missed == 1000, (got, missed)
+
+    guest.run("ringctl ring del brief")
+    assert "deleted" in slow.json("end")["why"]
+    equal(slow.next(), None)
+    gateway.get("/brief/?status", status=404)
+    guest.run(add)
+    again = gateway.events("/brief", slow.id)
+    equal(again.json("missed"), {"count": None})
+    gateway.post("anew", "brief")
+    again.gets("anew")
+    gateway.process.stop()
+
+
+def test_gateway_that_was_skipped(w):
+    w.guests[0].run("ringctl ring add hasty slow drop log 64K")
+    gateway = w.guests[0].gateway("hasty open")
+    events = gateway.events("/hasty")
+    gateway.post("first", "hasty")
+    events.gets("first")
+    gateway.process.signal("STOP")
+    w.guests[0].run("ringctl send hasty count 500 size 1000")
+    gateway.process.signal("CONT")
+    equal(events.json("missed"), {"count": 500})
+    gateway.post("next", "hasty")
+    events.gets("next")
+    gateway.process.stop()
+
+
+def test_full_ring(w):
+    w.guests[0].run("ringctl ring add tight slow block log 64K")
+    reader = w.guests[0].start("ringctl recv tight")
+    gateway = w.guests[0].gateway("tight open timeout 1")
+    until(lambda: gateway.post("-", "tight") or reader.output())
+    reader.signal("STOP")
+    accepted = []
+
+    def post():
+        text = f"{len(accepted):08000}"
+        response = gateway.ask("POST", "/tight", text, status=None)
+        if response.status == 204:
+            accepted.append(text)
+        return response
+
+    until(lambda: b"no room" in post().body)
+    woken = rig.later(reader.signal, "CONT")
+    until(lambda: post().status == 204)
+    woken.result()
+    reader.says(accepted[-1] + "\n")
+    equal(reader.output().replace("-", "").split(), accepted)
+    rig.together(rig.Process.stop, [reader, gateway.process])
+
+
+def test_status_and_metrics(w):
+    status = json.loads(w.one.get("/fleet/?status"))
+    equal([ring["name"] for ring in status["rings"]], ["fleet"])
+    equal(sorted((h["node"], h["in_view"]) for h in status["hosts"]), [(1, True), (2, True)])
+    assert w.one.process.pid in [member["pid"] for member in status["members"]]
+    assert "incarnation" not in json.dumps(status)
+    equal(json.loads(w.one.get("/fleet/@host-2"))["proxy"],
+          w.two.status()["rings"][0]["proxy"]["pid"])
+    before = w.one.metric("ringapp_posted_total")
+    w.one.post("counted")
+    equal(w.one.metric("ringapp_posted_total"), before + 1)
+    equal(w.one.metric("dmring_link_up"), 2)
+    for line in w.one.get("/metrics").decode().splitlines():
+        assert re.fullmatch(r'# (HELP|TYPE) \w+ .+|\w+\{(\w+="[^"]*",?)+\} [0-9.e+-]+', line), line
+
+
+def test_idle_pages(w):
+    count = 10000 if w.full else 300
+    resource.setrlimit(resource.RLIMIT_NOFILE, (count + 700, count + 700))
+    gateway = w.guests[0].gateway(before="prlimit --nofile=20000")
+    before = gateway.process.memory("RssAnon")
+    streams = [gateway.events("/fleet?page") for _ in range(count)]
+    gateway.post("to all")
+    for stream in streams:
+        stream.json("page")
+        stream.gets("to all")
+    each = (gateway.process.memory("RssAnon") - before) / count
+    print(f"# {count} idle pages: {each:.1f} KiB each, {gateway.process.memory() >> 10} MiB in all")
+    assert each < 22
+    for stream in streams:
+        stream.close()
+    until(lambda: gateway.metric("ringapp_streams") == 0)
+    gateway.process.stop()

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""An application that behaves, or misbehaves, as the path says: /VERB/ARGUMENT"""
+
+import collections
+import contextlib
+import hashlib
+import json
+import queue
+import random
+import threading
+import urllib.parse
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from rig import HERE, PATIENCE
+
+BLOCK = random.Random(1).randbytes(65521)
+
+
+def blocks(size):
+    """No two alike"""
+    for at in range(0, size, len(BLOCK)):
+        yield (at.to_bytes(8, "big") + BLOCK[8:])[:size - at]
+
+
+def digest(pieces):
+    total = hashlib.sha1()
+    for piece in pieces:
+        total.update(piece)
+    return total.hexdigest()
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def log_message(self, *args):
+        pass
+
+    def handle(self):
+        with contextlib.suppress(ConnectionError):
+            super().handle()
+
+    def __getattr__(self, name):
+        if name.startswith("do_"):
+            return self.dispatch
+        raise AttributeError(name)
+
+    def dispatch(self):
+        verb, _, self.argument = self.path[1:].partition("/")
+        self.server.seen[self.path] += 1
+        try:
+            getattr(self, f"on_{verb}", self.on_echo)()
+        except (ConnectionError, EOFError):
+            self.close_connection = True
+            self.server.broken.add(self.path)
+
+    def exactly(self, size):
+        while size:
+            piece = self.rfile.read(min(size, 65536))
+            if not piece:
+                raise EOFError
+            size -= len(piece)
+            yield piece
+
+    def body(self):
+        yield from self.exactly(int(self.headers.get("Content-Length", 0)))
+        size = "Transfer-Encoding" in self.headers
+        while size:
+            size = int(self.rfile.readline() or "1", 16)
+            yield from self.exactly(size)
+            self.rfile.readline()
+
+    def answer(self, pieces, length, status=200):
+        self.send_response(status)
+        self.send_header("Content-Length", length)
+        self.end_headers()
+        for piece in pieces if self.command != "HEAD" else []:
+            self.wfile.write(piece)
+
+    def on_echo(self):
+        text = json.dumps({"line": self.requestline, "headers": self.headers.items(),
+                           "sum": digest(self.body())}).encode()
+        self.answer([text], len(text))
+
+    def on_big(self):
+        self.answer(blocks(int(self.argument)), self.argument)
+
+    def on_health(self):
+        self.answer([], 0, 200 if self.server.healthy else 500)
+
+    def on_raw(self):
+        self.wfile.write(urllib.parse.unquote_to_bytes(self.argument))
+        self.close_connection = True
+
+    def on_dies(self):
+        """The first so many times"""
+        if self.server.seen[self.path] > int(self.argument.split("/")[0]):
+            return self.on_echo()
+        digest(self.body())
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-")
+        self.close_connection = True
+
+    def on_script(self):
+        """Writes what the test puts into the queue, until None"""
+        script = self.server.scripts[self.argument]
+        for piece in iter(lambda: script.get(timeout=10 * PATIENCE), None):
+            self.wfile.write(piece)
+            script.task_done()
+
+    def on_never(self):
+        self.wfile.write(urllib.parse.unquote_to_bytes(self.argument))
+        self.rfile.read()
+        raise EOFError
+
+    def on_meet(self):
+        self.server.barrier.wait(PATIENCE)
+        self.on_echo()
+
+
+class Application(ThreadingHTTPServer):
+    request_queue_size = 1024
+
+    def __init__(self):
+        super().__init__((HERE, 0), Handler)
+        self.url = f"http://{HERE}:{self.server_address[1]}"
+        self.seen = collections.Counter()
+        self.broken = set()
+        self.scripts = {}
+        self.healthy = True
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def server_bind(self):
+        """Without a look for this address's name"""
+        self.socket.bind(self.server_address)
+        self.server_address = self.socket.getsockname()
+
+    def script(self, name, *pieces):
+        self.scripts[name] = queue.Queue()
+        for piece in pieces:
+            self.scripts[name].put(piece)
+        return self.scripts[name]

@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""dmring.js and the dashboard, in Chromium"""
+
+import json
+
+import rig
+from balancer import Balancer
+from browser import Page
+from rig import equal, until
+
+
+def member(url):
+    page = Page(url + "/metrics")
+    page.run("""
+        window.attach = (await import("/dmring.js")).attach;
+        Object.assign(window, { ring: await attach("fleet"), got: [], reconnects: 0 });
+        ring.on("message", data => got.push(typeof data == "string" ? data : [...data]));
+        ring.on("missed", () => got.push("missed"));
+        ring.on("open", () => reconnects++);""")
+    return page
+
+
+def nginx(guest):
+    """With the example's lines"""
+    (rig.OUT / "nginx.conf").write_text(f"""
+        daemon off; user root; pid /run/nginx.pid; error_log stderr notice; events {{ }}
+        http {{ access_log off; include {rig.ROOT}/examples/web/nginx.conf; }}""")
+    process = guest.start(f"nginx -c {rig.OUT}/nginx.conf")
+    process.says("start worker process")
+    return rig.Client(guest.addr, 80, process)
+
+
+def test_a_page_is_a_member(w):
+    balancer = Balancer([w.one, w.two])
+    server, client = member(balancer.url), member(w.one.url)
+    server.run("""
+        await ring.offer("upper", async text => text.toUpperCase());
+        await ring.offer("moody", () => { throw new Error("not today"); });
+        await ring.status("<img src=x> reading", { state: 7, progress: 42 });
+        await Promise.all(["a\\r\\nb", "", { n: 1 }, new Uint8Array([255, 0]), "x".repeat(70000)]
+            .map(data => ring.send(data)));""")
+    until(lambda: client.run("return got.length >= 5"))
+    equal(client.run("return got"), ["a\r\nb", "", '{"n":1}', [255, 0], "x" * 70000])
+    equal(client.run("return ring.call('upper', 'grüß')"), "GRÜSS")
+    equal(w.guests[1].run("echo c | ringctl call fleet service upper timeout 100"), "C\n")
+    assert "GET /p " in client.run("return ring.call('shop', undefined, {method:'GET', path:'p'})")
+    for call, says in (("ring.call('moody')", "not today"), ("attach('none')", "serves: fleet"),
+                       ("ring.offer('shop/', () => 1)", "has no"),
+                       ("ring.send('x'.repeat(2e6))", "")):
+        assert says in client.run(f"return {call}.then(() => null, error => error.message)"), call
+
+    balancer.cut()
+    until(lambda: server.run("return reconnects"))
+    server.run("await ring.withdraw('moody')")
+    w.one.sees("moody", 0)
+    until(lambda: w.one.ask("POST", "/fleet/upper", "back", status=None).body == b"BACK")
+    dashboard = Page(w.one.url)
+    until(lambda: "7\t42\t<img src=x> reading" in dashboard.text("#status"))
+    until(lambda: dashboard.run("return circle.textContent").count("proxy") == 2)
+    dashboard.screenshot(rig.OUT / "phone.png", 360)
+    equal(dashboard.run("return document.documentElement.scrollWidth"), 360)
+    server.close()
+    until(lambda: "reading" not in dashboard.text("#status"))
+    w.one.sees("upper", 0)
+    dashboard.close()
+    client.close()
+
+
+def test_bad_commands(w):
+    events = w.one.events("/fleet?page")
+    page = events.json("page")
+    for command in ("", "[1]", {"op": "status", "page": "1"}, {"op": "what", "page": page["page"]},
+                    {"op": "send", "sender": "s", "lengths": [2, 2 ** 64 - 1]},
+                    {"op": "send", "sender": "s", "lengths": 1}):
+        w.one.ask("POST", "/fleet/" + page["gateway"], json.dumps(command) + "\nx", status=502)
+    w.one.post("nothing else")
+    events.gets("nothing else")
+
+
+def test_frozen_page_loses_its_turn(w):
+    gateway = w.guests[0].gateway("fleet open timeout 1")
+    events = gateway.events("/fleet?page")
+    page = events.json("page")
+    for n in range(17):
+        command = {"op": "offer", "page": page["page"], "service": f"frozen{n}"}
+        w.one.ask("POST", "/fleet/" + page["gateway"], json.dumps(command),
+                  status=200 if n < 16 else 502)
+    w.one.ask("POST", "/fleet/frozen0", status=502, says="server has gone")
+    equal(events.json("request")["service"], "frozen0")
+    assert "missed requests" in events.json("end")["why"]
+    gateway.process.stop()
+
+
+def test_behind_nginx(w):
+    gateway, front = w.guests[0].start("ringapp fleet"), nginx(w.guests[0])
+    gateway.says("is at")
+    page = member(front.url)
+    page.run("await ring.send('unbuffered')")
+    until(lambda: page.run("return got") == ["unbuffered"])
+    front.get("/fleet/shop/a/../b%2Fc", says="GET /a/../b%2Fc ")
+    front.get("/fleet/shop/", says=f"{rig.HERE}, 127.0.0.1")
+    page.close()
+    rig.together(rig.Process.stop, [gateway, front.process])
+
+
+def test_forced_reconnects(w):
+    """Each cut takes all connections, at the moment when a gateway confirms a page's messages."""
+    rounds, each = (50, 667) if w.full else (5, 200)
+    guest, balancer = w.guests[1], Balancer([w.one, w.two])
+    reader = guest.start(f"ringctl recv fleet count {3 * rounds * each}")
+    until(lambda: reader.pid in [m["pid"] for m in w.two.status()["members"]])
+    pages = {"a": member(balancer.url), "b": member(balancer.url)}
+    pages["a"].run("""
+        Object.assign(window, { source: new EventSource("/fleet"), native: [] });
+        source.onmessage = event => native.push(event.data);
+        await new Promise(resolve => source.onopen = resolve);
+        await ring.status();""")
+    for turn in range(rounds):
+        first = turn * each
+        sender = rig.later(guest.run,
+                           f"seq -f c%.0f {first} {first + each - 1} | ringctl send fleet")
+        balancer.loses_answer.set()
+        for name, page in pages.items():
+            page.run(f"window.sent = Promise.all(Array.from({{ length: {each} }},"
+                     f"(_, i) => ring.send('{name}' + ({first} + i))))")
+        for page in pages.values():
+            until(lambda: page.run("await sent; return reconnects") > turn)
+        sender.result()
+
+    equal(reader.number("status"), 0)
+    order = reader.output().split()
+    for name in "abc":
+        equal([m for m in order if m[0] == name], [f"{name}{i}" for i in range(rounds * each)])
+    w.one.post("end")
+    for page, messages in ((pages["a"], "got"), (pages["b"], "got"), (pages["a"], "native")):
+        until(lambda: page.run(f"return {messages}.includes('end')"))
+        equal(page.run(f"return {messages}"), order + ["end"])
+    print(f"# {len(order)} messages, {pages['b'].run('return reconnects')} reconnects of each "
+          "page: 0 lost, 0 doubled, one order")
+    for page in pages.values():
+        page.close()

@@ -1,0 +1,210 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""For the scripts that "run" starts: commands in guests, HTTP clients, KTAP."""
+
+import http.client
+import itertools
+import json
+import os
+import socket
+import subprocess
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+OUT = Path(os.environ["VM_OUT"])
+HERE = "10.77.0.254"
+PATIENCE = 120  # s; for what hangs, not for what is slow
+numbers = itertools.count(8100)
+
+
+def until(fact, what="", seconds=PATIENCE):
+    """Its first true result"""
+    end = time.monotonic() + seconds
+    while True:
+        late = time.monotonic() > end
+        result = fact()
+        if result:
+            return result
+        assert not late, f"waited in vain for {what or 'this'}"
+        time.sleep(0.05)
+
+
+def equal(got, wanted):
+    assert got == wanted, f"got {got!r:.400}, wanted {wanted!r:.400}"
+
+
+def together(function, things):
+    things = list(things)
+    with ThreadPoolExecutor(len(things)) as pool:
+        return list(pool.map(function, things))
+
+
+def later(function, *args, **kwargs):
+    """A future"""
+    return ThreadPoolExecutor(1).submit(function, *args, **kwargs)
+
+
+class Guest:
+    def __init__(self, node):
+        self.node = node
+        self.addr = f"10.77.0.{node}"
+
+    def run(self, script, status=0):
+        done = subprocess.run(
+            [ROOT / "selftests/vm/exec", f"{os.environ['VM_DIR']}/{self.node}", "900",
+             "eval", f"cd $VM_CWD; {script}"], stdout=subprocess.PIPE, errors="replace")
+        assert done.returncode == status, f"{script}: status {done.returncode}: {done.stdout}"
+        return done.stdout
+
+    def start(self, command):
+        return Process(self, command)
+
+    def gateway(self, words="fleet open", port=None, before=""):
+        port = port or next(numbers)
+        process = self.start(f"{before} ringapp listen {self.addr}:{port} {words}")
+        process.says("is at http")
+        return Client(self.addr, port, process)
+
+
+class Process:
+    def __init__(self, guest, command):
+        self.guest = guest
+        self.log = OUT / f"{next(numbers)}.log"
+        self.log.write_text("")
+        guest.run(f"({command} >>{self.log} 2>&1 & echo $! >{self.log}.pid; wait $!;"
+                  f"echo $? >{self.log}.status) >/dev/null 2>&1 &")
+        self.pid = self.number("pid")
+
+    def number(self, kind):
+        path = Path(f"{self.log}.{kind}")
+        return int(until(lambda: path.exists() and path.read_text(), path))
+
+    def output(self):
+        return self.log.read_text(errors="replace")
+
+    def says(self, text, times=1):
+        ended = Path(f"{self.log}.status").exists
+        until(lambda: ended() or self.output().count(text) >= times, f"'{text}' in {self.log}")
+        assert self.output().count(text) >= times, self.output()
+
+    def signal(self, name):
+        self.guest.run(f"kill -{name} {self.pid}")
+
+    def stop(self):
+        self.signal("TERM")
+        assert self.number("status") == 0, self.output()
+
+    def memory(self, kind="VmHWM"):
+        """KiB"""
+        return int(self.guest.run(f"grep {kind} /proc/{self.pid}/status").split()[1])
+
+
+def ring(name, guests, words="order total"):
+    """A static ring that bears with a machine that stands still"""
+    port = next(numbers)
+    conf = OUT / f"{name}.conf"
+    conf.write_text(f"ring {name} scope network insecure dead 30000 slow block {words}\n" +
+                    "".join(f"peer {name} node {g.node} addr {g.addr}:{port}\n" for g in guests))
+    together(lambda g: g.run(f"ringctl up {conf} && ringctl ring wait {name} timeout 600"), guests)
+
+
+class Client:
+    def __init__(self, addr, port, process=None):
+        self.addr, self.port, self.process = addr, port, process
+        self.url = f"http://{addr}:{port}"
+
+    def connect(self):
+        return http.client.HTTPConnection(self.addr, self.port, timeout=PATIENCE)
+
+    def open(self, method, path, body=None, headers=None):
+        connection = self.connect()
+        connection.request(method, path, body, {"Connection": "close", **(headers or {})})
+        return connection.getresponse()
+
+    def ask(self, method, path, body=None, headers=None, status=200, says=""):
+        with self.open(method, path, body, headers) as response:
+            response.body = response.read()
+        assert status in (None, response.status) and says.encode() in response.body, \
+            f"{method} {path:.80}: {response.status} {response.body[:400]}; wanted {status} {says}"
+        return response
+
+    def get(self, path, **more):
+        return self.ask("GET", path, **more).body
+
+    def post(self, message, name="fleet"):
+        self.ask("POST", f"/{name}", message, status=204)
+
+    def send(self, data):
+        sock = socket.create_connection((self.addr, self.port), PATIENCE)
+        sock.sendall(data)
+        return sock
+
+    def status(self):
+        return json.loads(self.get("/?status"))
+
+    def servers(self, service):
+        return sum(s["members"] for s in self.status()["services"] if s["service"] == service)
+
+    def sees(self, service, count=1):
+        until(lambda: self.servers(service) == count, f"{count} servers of {service}")
+
+    def metric(self, name):
+        lines = self.get("/metrics").decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith(name + "{"))
+
+    def events(self, path="/fleet", last=None):
+        headers = {"Accept": "text/event-stream", **({"Last-Event-ID": last} if last else {})}
+        return Events(self.open("GET", path, None, headers))
+
+
+class Events:
+    def __init__(self, response):
+        assert response.status == 200, response.read()
+        self.response = response
+        self.id = None
+        self.close = response.close
+
+    def next(self):
+        """Type and data; None at the end"""
+        kind, data, end = "message", [], time.monotonic() + PATIENCE
+        for line in self.response:
+            assert time.monotonic() < end, "nothing but comments"
+            name, _, value = line[:-1].decode().partition(": ")
+            if name == "data":
+                data.append(value)
+            elif name == "event":
+                kind = value
+            elif name == "id":
+                self.id = value
+            elif line == b"\n" and data:
+                return kind, "\n".join(data)
+        return None
+
+    def json(self, kind):
+        event = self.next()
+        equal(event[0], kind)
+        return json.loads(event[1])
+
+    def gets(self, *messages):
+        equal([self.next() for _ in messages], [("message", text) for text in messages])
+
+
+def run_tests(tests, *args):
+    """The exit status"""
+    failed = 0
+    print(f"KTAP version 1\n1..{len(tests)}")
+    for number, test in enumerate(tests, 1):
+        began, verdict = time.monotonic(), "ok"
+        try:
+            test(*args)
+        except Exception as error:
+            for frame in traceback.extract_tb(error.__traceback__):
+                if Path(frame.filename).stem == test.__module__:
+                    print(f"# {test.__module__}.py:{frame.lineno}: {frame.line}")
+            print(f"# {type(error).__name__}: {str(error)!r:.1500}")
+            failed, verdict = 1, "not ok"
+        print(f"{verdict} {number} {test.__module__}.{test.__name__[5:]}"
+              f" ({time.monotonic() - began:.1f} s)")
+    return failed

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""run 2 suite [WORD...]: the tests of ringapp whose names have one of the words. FULL=1: sizes
+that take minutes.
+
+    clients, Chromium --> gateway "one" (guest 1) == ring "fleet" == gateway "two" (guest 2)
+                                                                     ringapp "shop" --> mock.py
+"""
+
+import os
+import sys
+from types import SimpleNamespace
+
+import access
+import manager
+import messages
+import mock
+import pages
+import rig
+import services
+import storm
+
+
+def set_up():
+    world = SimpleNamespace(guests=[rig.Guest(1), rig.Guest(2)], app=mock.Application(),
+                            full=bool(os.environ.get("FULL")))
+    rig.ring("fleet", world.guests)
+    world.shop = world.guests[1].start(f"ringapp fleet offer shop at {world.app.url}")
+    world.one, world.two = rig.together(lambda g: g.gateway("fleet open timeout 100 keep 3000"),
+                                        world.guests)
+    world.one.sees("shop")
+    return world
+
+
+def test_all_end_in_order(w):
+    events = w.one.events()
+    for process in (w.shop, w.one.process, w.two.process):
+        process.stop()
+    rig.equal(events.json("end"), {"why": "the gateway is ending"})
+
+
+tests = [test for module in (messages, services, access, manager, storm, pages)
+         for name, test in vars(module).items() if name.startswith("test_") and
+         any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
+sys.exit(rig.run_tests(tests + [test_all_end_in_order], set_up()))

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: GPL-2.0-only
+// tools/setup puts this beside the packages that it imports.
+import js from "@eslint/js";
+import globals from "globals";
+
+export default [js.configs.recommended, { languageOptions: { globals: globals.browser } }];
