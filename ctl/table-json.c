@@ -19,8 +19,6 @@
 #include "table-json.h"
 #include "text.h"
 
-#define BINARY		"base64"
-#define BINARY_KEY	BINARY ":"
 #define BASE64		1	/* libsodium's variant with '+', '/' and padding */
 #define BLANKS		" \t\r\n"
 
@@ -102,9 +100,9 @@ static bool begins_with(const char *bytes, size_t len, const char *prefix)
 
 struct json_object *table_json_key(const struct dmring_entry *e)
 {
-	if (out_is_text(e->key, e->key_len) && !begins_with(e->key, e->key_len, BINARY_KEY))
+	if (out_is_text(e->key, e->key_len) && !begins_with(e->key, e->key_len, TABLE_BINARY_KEY))
 		return must(json_object_new_string_len(e->key, e->key_len));
-	return encode(BINARY_KEY, e->key, e->key_len);
+	return encode(TABLE_BINARY_KEY, e->key, e->key_len);
 }
 
 struct json_object *table_json_value(const struct dmring_entry *e)
@@ -114,7 +112,7 @@ struct json_object *table_json_value(const struct dmring_entry *e)
 	if (out_is_text(e->value, e->len))
 		return must(json_object_new_string_len(e->value, e->len));
 	object = must(json_object_new_object());
-	json_object_object_add(object, BINARY, encode("", e->value, e->len));
+	json_object_object_add(object, TABLE_BINARY, encode("", e->value, e->len));
 	return object;
 }
 
@@ -213,7 +211,7 @@ static int parse_key(struct parser *p, size_t *len)
 	if (parse_token(p, &name))
 		return CTL_REFUSED;
 	text = json_object_get_string(name);
-	skip = begins_with(text, strlen(text), BINARY_KEY) ? strlen(BINARY_KEY) : 0;
+	skip = begins_with(text, strlen(text), TABLE_BINARY_KEY) ? strlen(TABLE_BINARY_KEY) : 0;
 	*len = json_object_get_string_len(name) - skip;
 	status = take_bytes(p, p->key, len, text + skip, skip);
 	json_object_put(name);
@@ -224,7 +222,7 @@ static int parse_key(struct parser *p, size_t *len)
 static int take_value(struct parser *p, struct json_object *value, const char *begin, size_t *len)
 {
 	bool encoded = *begin == '{' && json_object_object_length(value) == 1;
-	struct json_object *text = encoded ? json_object_object_get(value, BINARY) : value;
+	struct json_object *text = encoded ? json_object_object_get(value, TABLE_BINARY) : value;
 
 	if (json_object_is_type(text, json_type_string)) {
 		*len = json_object_get_string_len(text);

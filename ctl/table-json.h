@@ -12,6 +12,9 @@
 
 #include <dmring_table.h>
 
+#define TABLE_BINARY		"base64"
+#define TABLE_BINARY_KEY	TABLE_BINARY ":"
+
 struct json_object;
 
 /* Entries that own their keys and values; begins as zeros */

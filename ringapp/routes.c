@@ -13,6 +13,7 @@
 #include "routes.h"
 #include "stream.h"
 #include "survey.h"
+#include "table.h"
 
 /* Takes "/NAME" off *@path; to be freed. NULL if it is badly encoded, or hides a slash. */
 static char *take_name(const char **path)
@@ -63,16 +64,31 @@ static void route_service(struct request *req, const char *path)
 			       DMRING_NAME_SIZE - 1);
 }
 
+static bool is_table(const char *ring)
+{
+	return ring && opt.tables && g_strv_contains((const char *const *)opt.tables, ring);
+}
+
+static void refuse_ring(struct request *req, const char *ring)
+{
+	g_autofree char *tables = opt.tables ? g_strjoinv(", ", opt.tables) : NULL;
+
+	request_refuse(req, MHD_HTTP_NOT_FOUND,
+		       "there is no ring \"%s\" here; this gateway serves: %s%s%s", ring, opt.ring,
+		       tables ? "; and with ?table: " : "", tables ?: "");
+}
+
 static void route_by_name(struct request *req)
 {
 	const char *path = req->path;
 	g_autofree char *ring = take_name(&path);
+	bool ours = !g_strcmp0(ring, opt.ring), itself = !path[0] || !path[1];
 
-	if (g_strcmp0(ring, opt.ring))
-		request_refuse(req, MHD_HTTP_NOT_FOUND,
-			       "there is no ring \"%.*s\" here; this gateway serves: %s",
-			       (int)(path - req->path - 1), req->path + 1, opt.ring);
-	else if (!path[0] || !path[1])
+	if (itself && table_is_asked(req) && (ours || is_table(ring)))
+		table_serve(req, ring);
+	else if (!ours)
+		refuse_ring(req, ring ?: req->path);
+	else if (itself)
 		route_ring(req);
 	else
 		route_service(req, path);

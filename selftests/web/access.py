@@ -73,17 +73,18 @@ def test_command_lines(w):
 
 def test_loopback_and_the_manuals_examples(w):
     guest = w.guests[0]
-    gateways = [guest.start("ringapp fleet") for _ in range(2)]
+    gateways = [guest.start("ringapp fleet table config") for _ in range(2)]
     for gateway in gateways:
         gateway.says("is at http://127.0.0.1:7780")
     page = (rig.ROOT / "Documentation/man/ringapp.1").read_text().replace("\\-", "-")
-    lines = re.findall(r"^curl(?!.*config).*7780.*", page.replace("\\(aq", "'"), re.M)
+    lines = re.findall(r"^curl.*7780.*", page.replace("\\(aq", "'"), re.M)
     stream = guest.start(lines[0])
     stream.says("id: ")
     outputs = [guest.run(line + " -fsS") for line in lines[1:]]
     stream.says("data: hello")
     equal(json.loads(outputs[1])["line"], "PUT /cart/7?size=2 HTTP/1.1")
-    for output, text in zip(outputs[2:], ('"hosts"', "dmring_up", "<html"), strict=True):
+    texts = ('"hosts"', "dmring_up", "<html", "", '"entries"', '"results"')
+    for output, text in zip(outputs[2:], texts, strict=True):
         assert text in output, output
     assert "rebound.example" in guest.run(
         "curl -s -H 'Host: rebound.example' -H 'Accept-Language: en' http://127.0.0.1:7780/metrics")

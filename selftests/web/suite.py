@@ -18,15 +18,17 @@ import pages
 import rig
 import services
 import storm
+import tables
 
 
 def set_up():
     world = SimpleNamespace(guests=[rig.Guest(1), rig.Guest(2)], app=mock.Application(),
                             full=bool(os.environ.get("FULL")))
     rig.ring("fleet", world.guests)
+    rig.ring("config", world.guests, "order safe")
     world.shop = world.guests[1].start(f"ringapp fleet offer shop at {world.app.url}")
-    world.one, world.two = rig.together(lambda g: g.gateway("fleet open timeout 100 keep 3000"),
-                                        world.guests)
+    world.one, world.two = rig.together(
+        lambda g: g.gateway("fleet open table config timeout 100 keep 3000"), world.guests)
     world.one.sees("shop")
     return world
 
@@ -38,7 +40,7 @@ def test_all_end_in_order(w):
     rig.equal(events.json("end"), {"why": "the gateway is ending"})
 
 
-tests = [test for module in (messages, services, access, manager, storm, pages)
+tests = [test for module in (messages, services, access, manager, storm, tables, pages)
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_all_end_in_order], set_up()))

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The gateway's replica of a table */
+#include <stdatomic.h>
+
+#include "fields.h"
+#include "options.h"
+#include "replica.h"
+
+#define ENTRY_COST	512	/* of json-c's objects (bytes), about */
+#define LISTINGS	4	/* of the largest size at a time */
+
+static GHashTable *replicas;	/* by name; holds a reference until the ring is deleted */
+
+static void free_change(void *arg)
+{
+	struct change *c = arg;
+
+	entries_free(&c->entries);
+	g_free(c);
+}
+
+/* In the table's thread */
+static void on_event(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
+{
+	struct replica *r = arg;
+
+	if (!r->gathered)
+		r->gathered = g_new0(struct change, 1);
+	r->gathered->what = ev->what;
+	r->gathered->version = ev->version;
+	if (ev->what == DMRING_TABLE_EV_PUT || ev->what == DMRING_TABLE_EV_DEL)
+		entries_add(&r->gathered->entries, &ev->entry);
+	if (ev->more)
+		return;
+	g_async_queue_push(r->changes, g_steal_pointer(&r->gathered));
+	ev_async_send(EV_DEFAULT, &r->changed);
+}
+
+static void tell_watchers(struct replica *r, const struct change *c)
+{
+	struct replica_watcher *w;
+	GList *link;
+
+	for (link = r->watchers.head; link; link = link->next) {
+		w = container_of(link, struct replica_watcher, link);
+		w->changed(w, c);
+	}
+}
+
+static void on_changed(struct ev_loop *loop, struct ev_async *w, int events)
+{
+	struct replica *r = container_of(w, struct replica, changed);
+	int left = g_async_queue_length(r->changes);
+	bool ended = false;
+	struct change *c;
+
+	while (left--) {
+		c = g_async_queue_pop(r->changes);
+		tell_watchers(r, c);
+		ended = c->what == DMRING_TABLE_EV_ENDED;
+		free_change(c);
+	}
+	if (ended) {
+		g_hash_table_remove(replicas, r->name);
+		replica_put(r);
+	}
+}
+
+static void release(void *arg)
+{
+	struct replica *r = arg;
+
+	dmring_table_close(r->table);
+	ev_async_stop(EV_DEFAULT, &r->changed);
+	g_async_queue_unref(r->changes);
+	g_free(r->name);
+}
+
+void replica_put(struct replica *r)
+{
+	g_rc_box_release_full(r, release);
+}
+
+static int add_replica(const char *name)
+{
+	const struct dmring_table_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT,
+	};
+	struct dmring_table *table;
+	struct replica *r;
+	int err = dmring_table_open(&table, name, &opts, 0);
+
+	if (err)
+		return err;
+	r = g_rc_box_new0(struct replica);
+	r->name = g_strdup(name);
+	r->table = table;
+	r->changes = g_async_queue_new_full(free_change);
+	ev_async_init(&r->changed, on_changed);
+	ev_async_start(EV_DEFAULT, &r->changed);
+	err = dmring_table_watch(table, "", 0, on_event, r);
+	if (err < 0)
+		replica_put(r);
+	else
+		g_hash_table_insert(replicas, r->name, r);
+	return MIN(err, 0);
+}
+
+int replica_get(struct replica **r, const char *name)
+{
+	int err;
+
+	if (!replicas)
+		replicas = g_hash_table_new(g_str_hash, g_str_equal);
+	err = g_hash_table_contains(replicas, name) ? 0 : add_replica(name);
+	if (!err)
+		*r = g_rc_box_acquire(g_hash_table_lookup(replicas, name));
+	return err;
+}
+
+struct json_object *entry_json(const struct dmring_entry *e)
+{
+	struct json_object *o = json_object_new_object();
+
+	json_object_object_add(o, "key", table_json_key(e));
+	json_object_object_add(o, "value", e->value ? table_json_value(e) : NULL);
+	field_set_number(o, "version", e->value ? e->version : 0);
+	return o;
+}
+
+struct listing {
+	struct json_object *list;
+	size_t *held;
+};
+
+static atomic_size_t all_held;
+
+static int list_entry(const struct dmring_entry *e, void *arg)
+{
+	size_t cost = e->key_len + e->len + ENTRY_COST;
+	struct listing *l = arg;
+
+	json_object_array_add(l->list, entry_json(e));
+	*l->held += cost;
+	all_held += cost;
+	if (*l->held > opt.backlog)
+		return -E2BIG;
+	return all_held > LISTINGS * opt.backlog ? -EBUSY : 0;
+}
+
+int listing_make(size_t *held, struct json_object *to, struct dmring_txn *txn,
+		 const GString *prefix)
+{
+	struct listing l = { .list = json_object_new_array(), .held = held };
+
+	field_set_number(to, "version", dmring_txn_version(txn));
+	json_object_object_add(to, "entries", l.list);
+	return dmring_txn_each(txn, prefix->str, prefix->len, list_entry, &l);
+}
+
+void listing_done(size_t *held)
+{
+	all_held -= *held;
+	*held = 0;
+}
+
+const char *listing_why(int err)
+{
+	if (err == -E2BIG)
+		return "these entries are more than \"backlog\" allows: ask for a longer prefix";
+	return err == -EBUSY ? "too many large listings are being read: try again" : NULL;
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A JSON list of operations as one transaction. Keys and values are spelled as in an export. */
+#include <sodium.h>
+
+#include "table-ops.h"
+
+#define BOM	"\xef\xbb\xbf"
+#define MARKS	8	/* brackets and commas of one operation, at most */
+
+struct op {
+	const char *verb;
+	GString *key;
+	GString *value;
+	struct json_object *version;
+};
+
+static GString *decode(const char *text, size_t len)
+{
+	GString *bytes = g_string_sized_new(len);
+
+	if (!sodium_base642bin((void *)bytes->str, len, text, len, NULL, &bytes->len, NULL,
+			       sodium_base64_VARIANT_ORIGINAL))
+		return bytes;
+	g_string_free(bytes, true);
+	return NULL;
+}
+
+/* NULL if there is no @string. With @coded it is base64 behind that prefix, if it has it. */
+static GString *bytes_of(struct json_object *string, const char *coded)
+{
+	const char *text = json_object_get_string(string);
+	size_t len = json_object_get_string_len(string);
+
+	if (text && coded && g_str_has_prefix(text, coded))
+		return decode(text + strlen(coded), len - strlen(coded));
+	return text ? g_string_new_len(text, len) : NULL;
+}
+
+static GString *value_of(struct json_object *o)
+{
+	return bytes_of(field(o, "value", json_type_string), NULL) ?:
+	       bytes_of(field(field(o, "value", json_type_object), TABLE_BINARY, json_type_string),
+			"");
+}
+
+/* A condition that is misspelled must not pass for none. */
+static const char *flaw_in(const struct op *op, struct json_object *o)
+{
+	bool puts = !strcmp(op->verb, "put");
+
+	if (!puts && strcmp(op->verb, "get") && strcmp(op->verb, "del"))
+		return "\"op\" is \"get\", \"put\" or \"del\"";
+	if (!op->key || puts != !!op->value)
+		return "it needs a \"key\", and \"put\" alone a \"value\": strings, or good base64";
+	if (json_object_object_length(o) != 2 + puts + !!op->version ||
+	    json_object_get_int64(op->version) < 0)
+		return "beside op, key and value it can only have \"version\", a whole number";
+	return NULL;
+}
+
+static int apply(const struct op *op, struct dmring_txn *txn, struct json_object *results)
+{
+	const struct dmring_entry absent = { .key = op->key->str, .key_len = op->key->len };
+	bool gets = !strcmp(op->verb, "get"), declines;
+	struct dmring_entry e = absent;
+	int err = gets || op->version ? dmring_txn_get(txn, e.key, e.key_len, &e) : 0;
+
+	if (err && err != -ENOENT)
+		return err;
+	if (err)
+		e = absent;
+	/* what this list has put has no version yet, and is not absent either */
+	declines = op->version && (json_object_get_uint64(op->version) != e.version ||
+				   (e.value && !e.version));
+	json_object_array_add(results, gets || declines ? entry_json(&e) : NULL);
+	if (gets || declines)
+		return declines ? TRANSACTION_DECLINED : 0;
+	if (!op->value)
+		return dmring_txn_del(txn, absent.key, absent.key_len);
+	return dmring_txn_put(txn, absent.key, absent.key_len, op->value->str, op->value->len, 0);
+}
+
+static int run_one(struct transaction *t, struct dmring_txn *txn, struct json_object *o,
+		   struct json_object *results)
+{
+	g_autoptr(GString) key = bytes_of(field(o, "key", json_type_string), TABLE_BINARY_KEY);
+	g_autoptr(GString) value = value_of(o);
+	struct op op = { field_text(o, "op"), key, value, field(o, "version", json_type_int) };
+	const char *flaw = flaw_in(&op, o);
+
+	if (!flaw)
+		return apply(&op, txn, results);
+	t->why = g_strdup_printf("operation %zu: %s", json_object_array_length(results), flaw);
+	return -EINVAL;
+}
+
+int table_ops_run(struct transaction *t, struct dmring_txn *txn, struct json_object *ops,
+		  struct json_object *to)
+{
+	struct json_object *results = json_object_new_array();
+	size_t i, count = json_object_array_length(ops);
+	int result = 0;
+
+	json_object_object_add(to, "results", results);
+	json_object_object_del(to, "failed");
+	for (i = 0; i < count && !result; i++)
+		result = run_one(t, txn, json_object_array_get_idx(ops, i), results);
+	if (result == TRANSACTION_DECLINED)
+		field_set_number(to, "failed", i - 1);
+	return result;
+}
+
+/* Before it is parsed: json-c takes hundreds of bytes for each "{}". */
+static bool has_few_values(const GString *text)
+{
+	size_t i, marks = 0;
+	bool quoted = false;
+
+	for (i = 0; i < text->len; i++) {
+		quoted ^= text->str[i] == '"';
+		if (!quoted && text->str[i] == '\'')
+			return false;
+		marks += !quoted && strchr("[{,", text->str[i]);
+		i += text->str[i] == '\\';
+	}
+	return marks <= MARKS * TABLE_OPS_MAX;
+}
+
+struct json_object *table_ops_parse(const GString *text)
+{
+	size_t skip = g_str_has_prefix(text->str, BOM) ? strlen(BOM) : 0;
+	struct json_tokener *tokener = json_tokener_new();
+	struct json_object *ops = NULL;
+
+	json_tokener_set_flags(tokener, JSON_TOKENER_STRICT | JSON_TOKENER_VALIDATE_UTF8);
+	if (has_few_values(text))
+		ops = json_tokener_parse_ex(tokener, text->str + skip, text->len - skip);
+	json_tokener_free(tokener);
+	if (json_object_is_type(ops, json_type_array) &&
+	    json_object_array_length(ops) <= TABLE_OPS_MAX)
+		return ops;
+	json_object_put(ops);
+	return NULL;
+}

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* /RING/?table and /RING/?table/KEY. An entry's ETag is its version. */
+#include <stdio.h>
+
+#include "access.h"
+#include "head.h"
+#include "member.h"
+#include "table-ops.h"
+#include "table-stream.h"
+#include "table.h"
+
+#define QUERY		"table"
+#define ETAG_SIZE	24
+
+/* Has copies of all that it needs of the request, for another thread reads them */
+struct job {
+	struct transaction t;
+	struct request *req;	/* the loop's; NULL when the client has gone */
+	bool running;		/* the loop's */
+	GString *key;		/* or prefix */
+	GString *value;		/* to be put, or as it was read */
+	bool puts;
+	char *match;
+	char *none_match;
+	struct json_object *ops;
+
+	unsigned int status;
+	__u64 etag;
+	struct json_object *json;	/* the response; NULL for a single entry */
+	size_t listed;
+};
+
+static void free_job(struct job *j)
+{
+	replica_put(j->t.replica);
+	listing_done(&j->listed);
+	g_free(j->t.why);
+	g_string_free(j->key, true);
+	g_string_free(j->value, true);
+	g_free(j->match);
+	g_free(j->none_match);
+	json_object_put(j->ops);
+	json_object_put(j->json);
+	g_free(j);
+}
+
+static const char *etag_of(char to[ETAG_SIZE], __u64 version)
+{
+	snprintf(to, ETAG_SIZE, "\"%llu\"", version);
+	return to;
+}
+
+/* Weak tags count too, as a proxy that compresses makes ours weak; so does a bare version. */
+static bool matches(const char *tags, __u64 version)
+{
+	char etag[ETAG_SIZE];
+
+	return version && (!strcmp(tags, "*") || strstr(tags, etag_of(etag, version)) ||
+			   head_length(tags) == (__s64)version);
+}
+
+static unsigned int status_for(const struct job *j, __u64 version)
+{
+	if (j->match && !matches(j->match, version))
+		return MHD_HTTP_PRECONDITION_FAILED;
+	if (j->none_match && matches(j->none_match, version))
+		return j->t.commits ? MHD_HTTP_PRECONDITION_FAILED : MHD_HTTP_NOT_MODIFIED;
+	if (!version && !j->puts)
+		return MHD_HTTP_NOT_FOUND;
+	return j->t.commits ? MHD_HTTP_NO_CONTENT : MHD_HTTP_OK;
+}
+
+/* A put without a condition reads nothing, and so has no conflicts. */
+static int run_entry(struct transaction *t, struct dmring_txn *txn)
+{
+	struct job *j = container_of(t, struct job, t);
+	bool reads = !j->puts || j->match || j->none_match;
+	struct dmring_entry e;
+	int err = reads ? dmring_txn_get(txn, j->key->str, j->key->len, &e) : -ENOENT;
+
+	if (err && err != -ENOENT)
+		return err;
+	j->etag = err ? 0 : e.version;
+	j->status = status_for(j, j->etag);
+	if (j->status >= MHD_HTTP_BAD_REQUEST)
+		return TRANSACTION_DECLINED;
+	if (j->puts)
+		return dmring_txn_put(txn, j->key->str, j->key->len, j->value->str, j->value->len, 0);
+	if (t->commits)
+		return dmring_txn_del(txn, j->key->str, j->key->len);
+	g_string_append_len(j->value, e.value, e.len);
+	return 0;
+}
+
+static int run_table(struct transaction *t, struct dmring_txn *txn)
+{
+	struct job *j = container_of(t, struct job, t);
+
+	if (j->ops)
+		return table_ops_run(t, txn, j->ops, j->json);
+	return listing_make(&j->listed, j->json, txn, j->key);
+}
+
+static void answer_entry(struct job *j)
+{
+	bool is_text = g_utf8_validate_len(j->value->str, j->value->len, NULL);
+	char etag[ETAG_SIZE];
+
+	if (j->t.result) {
+		request_refuse(j->req, j->status, j->etag ? "the entry has version %llu" :
+			       "there is no such entry", j->etag);
+	} else if (j->t.commits) {
+		request_answer(j->req, j->status, NULL, "", 0);
+		j->etag = j->puts ? j->t.version : 0;
+	} else {
+		request_answer(j->req, j->status, is_text ? TYPE_TEXT : "application/octet-stream",
+			       j->value->str, j->value->len);
+	}
+	if (j->etag)
+		request_add(j->req, "ETag", etag_of(etag, j->etag));
+}
+
+static void answer(struct job *j)
+{
+	int result = j->t.result;
+
+	if (!result && j->ops)
+		field_set_number(j->json, "version", j->t.version);
+	if (result < 0)
+		request_fail(j->req, result, listing_why(result) ?: j->t.why);
+	else if (j->json)
+		request_json(j->req, result ? MHD_HTTP_PRECONDITION_FAILED : MHD_HTTP_OK,
+			     g_steal_pointer(&j->json));
+	else
+		answer_entry(j);
+}
+
+static void on_done(struct transaction *t)
+{
+	struct job *j = container_of(t, struct job, t);
+
+	j->running = false;
+	if (j->req)
+		answer(j);
+	else
+		free_job(j);
+}
+
+static void on_body(struct request *req)
+{
+	struct job *j = req->state;
+
+	if (j->puts)
+		g_string_append_len(j->value, req->body->str, req->body->len);
+	if (request_is(req, "POST")) {
+		j->ops = table_ops_parse(req->body);
+		if (!j->ops) {
+			request_refuse(req, MHD_HTTP_BAD_REQUEST,
+				       "the body is no JSON list of up to %d operations, in UTF-8",
+				       TABLE_OPS_MAX);
+			return;
+		}
+	}
+	j->running = true;
+	transaction_start(&j->t);
+}
+
+static void on_end(struct request *req)
+{
+	struct job *j = req->state;
+
+	j->req = NULL;
+	if (!j->running)
+		free_job(j);
+}
+
+static void open_job(struct request *req, struct replica *r, GString *key, bool entry)
+{
+	static const struct request_ops ops = { .body = on_body, .end = on_end };
+	size_t max = entry ? DMRING_TABLE_VALUE_MAX : DMRING_MSG_MAX;
+	struct job *j = g_new(struct job, 1);
+
+	*j = (struct job){
+		.t.replica = r, .t.run = entry ? run_entry : run_table, .t.done = on_done,
+		.t.commits = !head_only_reads(req->method), .t.syncs = request_param(req, "sync"),
+		.req = req, .key = key, .value = g_string_new(NULL), .puts = request_is(req, "PUT"),
+		.match = request_headers(req, "If-Match"),
+		.none_match = request_headers(req, "If-None-Match"),
+		.json = entry ? NULL : json_object_new_object(),
+	};
+	if (request_take(req, &ops, max, max))
+		req->state = j;
+	else
+		free_job(j);
+}
+
+/* Behind "table/", or "prefix="; any bytes, and "+" is no blank. NULL if it is badly encoded. */
+static GString *key_of(const char *query)
+{
+	const char *at = query[0] == '/' ? query : strstr(query, "&prefix=");
+	g_autoptr(GBytes) bytes = NULL;
+
+	at = at ? strpbrk(at, "/=") + 1 : "";
+	bytes = g_uri_unescape_bytes(at, strcspn(at, "&"), NULL, NULL);
+	if (!bytes)
+		return NULL;
+	return g_string_new_len(g_bytes_get_data(bytes, NULL), g_bytes_get_size(bytes));
+}
+
+static bool allows(struct request *req, bool entry)
+{
+	if (entry ? request_wants_events(req) : !!request_header(req, "If-Match")) {
+		request_fail(req, -EINVAL, "events are for ?table&prefix=, If-Match for ?table/KEY");
+		return false;
+	}
+	if (head_only_reads(req->method) ||
+	    (entry ? request_is(req, "PUT") || request_is(req, "DELETE") : request_is(req, "POST")))
+		return true;
+	request_allow(req, entry ? "GET, HEAD, PUT, DELETE" : "GET, HEAD, POST");
+	return false;
+}
+
+bool table_is_asked(const struct request *req)
+{
+	return req->query && g_str_has_prefix(req->query, QUERY) &&
+	       strchr("/&=", req->query[strlen(QUERY)]);
+}
+
+void table_serve(struct request *req, const char *ring)
+{
+	const char *query = req->query + strlen(QUERY);
+	g_autoptr(GString) key = key_of(query);
+	struct replica *r;
+	int err;
+
+	if (!access_check_link(req) || !allows(req, query[0] == '/'))
+		return;
+	err = key ? replica_get(&r, ring) : -EINVAL;
+	if (err)
+		request_fail(req, err, key ? member_why(err) : "a \"%\" in a key is written %25");
+	else if (request_wants_events(req))
+		table_stream_open(req, r, g_steal_pointer(&key));
+	else
+		open_job(req, r, g_steal_pointer(&key), query[0] == '/');
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A transaction for a client: repeated after a conflict, until its deadline */
+#include "member.h"
+#include "options.h"
+#include "transaction.h"
+
+#define WORKERS	64	/* and so commits under way */
+
+static GThreadPool *pool;
+static GAsyncQueue *finished;
+static struct ev_async wake;
+
+static int left_ms(const struct transaction *t)
+{
+	return MAX(t->deadline - now(), 0) * 1000;
+}
+
+/* Before the library's next call forgets the sentence */
+static int noted(struct transaction *t, __s64 result)
+{
+	if (result < 0 && !t->why)
+		t->why = g_strdup(member_why(result));
+	return MIN(result, 0);
+}
+
+static int attempt(struct transaction *t)
+{
+	struct dmring_txn *txn;
+	int result;
+
+	g_clear_pointer(&t->why, g_free);
+	result = noted(t, dmring_table_begin(t->replica->table, &txn));
+	if (result)
+		return result;
+	result = t->run(t, txn);
+	noted(t, result);
+	if (result || !t->commits) {
+		dmring_table_abort(txn);
+		return result;
+	}
+	t->version = dmring_table_commit(txn, left_ms(t));
+	return noted(t, t->version);
+}
+
+/* The client may know a newer version from another gateway: only a synced replica can decline. */
+static int persist(struct transaction *t)
+{
+	bool synced = false;
+	int result = -ETIMEDOUT;
+
+	while (left_ms(t)) {
+		result = t->syncs ? noted(t, dmring_table_sync(t->replica->table, left_ms(t))) : 0;
+		if (result)
+			return result;
+		synced |= t->syncs;
+		result = attempt(t);
+		t->syncs = result == -ESTALE || (result == TRANSACTION_DECLINED && !synced);
+		if (!t->syncs && result != -EAGAIN)
+			return result;
+	}
+	t->why = t->why ?: g_strdup("not carried out: the time is over");
+	return -ETIMEDOUT;
+}
+
+static void work(void *arg, void *unused)
+{
+	struct transaction *t = arg;
+
+	t->result = persist(t);
+	g_async_queue_push(finished, t);
+	ev_async_send(EV_DEFAULT, &wake);
+}
+
+static void on_wake(struct ev_loop *loop, struct ev_async *w, int events)
+{
+	struct transaction *t;
+
+	while ((t = g_async_queue_try_pop(finished)))
+		t->done(t);
+}
+
+static void start_pool(void)
+{
+	finished = g_async_queue_new();
+	ev_async_init(&wake, on_wake);
+	ev_async_start(EV_DEFAULT, &wake);
+	pool = g_thread_pool_new(work, NULL, WORKERS, false, NULL);
+}
+
+void transaction_start(struct transaction *t)
+{
+	t->deadline = now() + opt.timeout;
+	t->result = t->commits || t->syncs ? -ESTALE : attempt(t);
+	if (t->result != -ESTALE) {
+		t->done(t);
+		return;
+	}
+	if (!pool)
+		start_pool();
+	if (!g_thread_pool_push(pool, t, NULL))
+		say("cannot start another thread: a transaction waits for one that exists");
+}
