@@ -12,6 +12,7 @@
 
 #define PAUSE_MIN_S	0.05
 #define PAUSE_MAX_S	30
+#define PAUSE_UP_S	1	/* at most, if it had come up: it is of use while it lasts */
 #define PROVEN_S	10	/* a run that has served so long was no failure */
 
 static struct {
@@ -71,6 +72,8 @@ static void restart_later(const char *why)
 	if (has_proven_itself())
 		manager.pause = 0;
 	manager.pause = CLAMP(2 * manager.pause, PAUSE_MIN_S, PAUSE_MAX_S);
+	if (opt.at && manager.serving_since)
+		manager.pause = MIN(manager.pause, PAUSE_UP_S);
 	manager.restarts++;
 	detail = g_strdup_printf("%s; next in %g s", why, manager.pause);
 	show(OFFER_RESTARTING, detail);

@@ -7,7 +7,7 @@ import time
 import rig
 from rig import equal
 
-CLIENTS = 8
+CLIENTS = 16
 KILLER = f"""bash -c '. {rig.ROOT}/selftests/nap.sh; trap "exit 0" TERM
     while :; do for port in 9001 9002; do
         nap 0.4; read -r pid </run/$port.pid && : >/run/$port.pid && kill -9 $pid
