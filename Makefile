@@ -81,7 +81,8 @@ demo-web: for-web
 	selftests/web/run 3 demo build/demo-web
 
 soak-web: for-web
-	FULL=1 selftests/web/run 2 suite idle_pages large_bodies are_killed forced_reconnects
+	selftests/vm/run --name soak-web --icount --timeout 3600 --load kmod/dmring.ko -- selftests/web/storm.sh 100000
+	FULL=1 selftests/web/run 2 suite idle_pages large_bodies forced_reconnects
 
 bench-web: for-web
 	selftests/vm/run --name bench-web --timeout 1800 --load kmod/dmring.ko -- bench/web

@@ -8,7 +8,7 @@
 #include "sse.h"
 #include "table-stream.h"
 
-#define UNREAD_MAX	(1 << 20)	/* of changes, for one client (bytes) */
+#define UNREAD_MAX	(1024 * 1024)	/* of changes, for one client (bytes) */
 
 struct table_stream {
 	struct sse sse;

@@ -85,7 +85,8 @@ static int run_entry(struct transaction *t, struct dmring_txn *txn)
 	if (j->status >= MHD_HTTP_BAD_REQUEST)
 		return TRANSACTION_DECLINED;
 	if (j->puts)
-		return dmring_txn_put(txn, j->key->str, j->key->len, j->value->str, j->value->len, 0);
+		return dmring_txn_put(txn, j->key->str, j->key->len, j->value->str,
+				      j->value->len, 0);
 	if (t->commits)
 		return dmring_txn_del(txn, j->key->str, j->key->len);
 	g_string_append_len(j->value, e.value, e.len);
@@ -197,8 +198,8 @@ static void open_job(struct request *req, struct replica *r, GString *key, bool 
 /* Behind "table/", or "prefix="; any bytes, and "+" is no blank. NULL if it is badly encoded. */
 static GString *key_of(const char *query)
 {
-	const char *at = query[0] == '/' ? query : strstr(query, "&prefix=");
 	g_autoptr(GBytes) bytes = NULL;
+	const char *at = query[0] == '/' ? query : strstr(query, "&prefix=");
 
 	at = at ? strpbrk(at, "/=") + 1 : "";
 	bytes = g_uri_unescape_bytes(at, strcspn(at, "&"), NULL, NULL);
@@ -210,7 +211,7 @@ static GString *key_of(const char *query)
 static bool allows(struct request *req, bool entry)
 {
 	if (entry ? request_wants_events(req) : !!request_header(req, "If-Match")) {
-		request_fail(req, -EINVAL, "events are for ?table&prefix=, If-Match for ?table/KEY");
+		request_fail(req, -EINVAL, "events are for ?table, If-Match is for ?table/KEY");
 		return false;
 	}
 	if (head_only_reads(req->method) ||
@@ -228,12 +229,12 @@ bool table_is_asked(const struct request *req)
 
 void table_serve(struct request *req, const char *ring)
 {
-	const char *query = req->query + strlen(QUERY);
-	g_autoptr(GString) key = key_of(query);
+	g_autoptr(GString) key = key_of(req->query + strlen(QUERY));
+	bool entry = req->query[strlen(QUERY)] == '/';
 	struct replica *r;
 	int err;
 
-	if (!access_check_link(req) || !allows(req, query[0] == '/'))
+	if (!access_check_link(req) || !allows(req, entry))
 		return;
 	err = key ? replica_get(&r, ring) : -EINVAL;
 	if (err)
@@ -241,5 +242,5 @@ void table_serve(struct request *req, const char *ring)
 	else if (request_wants_events(req))
 		table_stream_open(req, r, g_steal_pointer(&key));
 	else
-		open_job(req, r, g_steal_pointer(&key), query[0] == '/');
+		open_job(req, r, g_steal_pointer(&key), entry);
 }

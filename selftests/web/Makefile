@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-only
 
 CFLAGS ?= -O2 -g
+PROGS := tiny-app tiny-client
 
-# Static: it is started again and again
-tiny-app: tiny-app.c
+all: $(PROGS)
+
+# Static: they are started again and again
+$(PROGS): %: %.c
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -pthread $(CFLAGS) -static -o $@ $<
 
 clean:
-	$(RM) tiny-app
+	$(RM) $(PROGS)
 
-.PHONY: clean
+.PHONY: all clean

@@ -17,7 +17,6 @@ import mock
 import pages
 import rig
 import services
-import storm
 import tables
 
 
@@ -40,7 +39,7 @@ def test_all_end_in_order(w):
     rig.equal(events.json("end"), {"why": "the gateway is ending"})
 
 
-tests = [test for module in (messages, services, access, manager, storm, tables, pages)
+tests = [test for module in (messages, services, access, manager, tables, pages)
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_all_end_in_order], set_up()))
