@@ -211,6 +211,19 @@ static int elect(struct dmring_table *t)
 	return ret || c.silent.session || !stable ? ret : decide(t, c.best);
 }
 
+/* What an evicted member had sent may still be on its way, and must not commit after a sync. */
+static int end_old_session(struct dmring_table *t)
+{
+	struct dmt_replica *r = &t->replica;
+	int ret = 0;
+
+	if (r->abandoned)
+		ret = dmt_link_say(&t->link, DMT_GONE, r->session, r->abandoned, NULL);
+	if (!ret)
+		r->abandoned = 0;
+	return ret;
+}
+
 static int send_join(struct dmring_table *t)
 {
 	struct dmt_join join = dmt_introduce(t);
@@ -233,5 +246,5 @@ int dmt_join_step(struct dmring_table *t)
 		dmt_buf_free(&r->round.bids);
 		dmt_attempt_again(r);
 	}
-	return ret || r->attempt.round ? ret : send_join(t);
+	return ret || r->attempt.round ? ret : end_old_session(t) ?: send_join(t);
 }

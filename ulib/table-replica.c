@@ -16,8 +16,10 @@ void dmt_replica_reset(struct dmring_table *t, int error, const char *why)
 {
 	struct dmt_replica *r = &t->replica;
 
-	if (r->phase == DMT_LIVE)
+	if (r->phase == DMT_LIVE) {
 		r->fallback = dmt_image_get(&t->store.current->image);
+		r->abandoned = r->session;
+	}
 	if (why)
 		dmt_tell_why(t, "%s", why);
 	dmt_unpublish(t, error);

@@ -71,6 +71,7 @@ struct dmt_round {
 /**
  * struct dmt_replica - what belongs to the table's thread; times are in ns
  * @session: new each time the replica becomes stale
+ * @abandoned: the last live session, until GONE is sent for it
  * @fallback: the best state that it has while it is not live
  * @attempts: that have failed in this session
  * @seeking_since: when the first JOIN was delivered in this session and view, or 0
@@ -83,6 +84,7 @@ struct dmt_round {
 struct dmt_replica {
 	enum dmt_phase phase;
 	__u64 session;
+	__u64 abandoned;
 	struct dmt_state state;
 	struct dmt_image fallback;
 	struct dmt_attempt attempt;

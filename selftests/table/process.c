@@ -407,6 +407,11 @@ static void leases(void)
 	leave(b, NULL);
 }
 
+static int is_live(const struct dmring_member_status *s, void *arg)
+{
+	return s->state ? 0 : -EAGAIN;
+}
+
 static void unreported_death(void)
 {
 	struct dmt_op op = { .code = DMT_OP_LEASE, .key = { S("dead") } };
@@ -415,6 +420,7 @@ static void unreported_death(void)
 	int64_t token = lock(t, "live");
 
 	/* the live one has no status either, but answers */
+	EVENTUALLY(dmring_status_each(t->link.ring, is_live, NULL) == 1);
 	CHECK(!dmring_status_set(t->link.ring, 0, 0, ""));
 	CHECK(!dmt_link_say(&t->link, DMT_JOIN, 7, 7, &(struct dmt_join){ .member = 99 }));
 	dmt_write_head(&msg, DMT_TXN, 7, 1);
@@ -473,6 +479,15 @@ static void last_replica_stale(void)
 	put(t, "k", "v");
 	make_stale(t);
 	CHECK(holds(t, "k=v ") && info(t).copies == 2);
+	leave(t, NULL);
+}
+
+static void late_founder(void)
+{
+	struct dmring_table *t = join(CREATE);
+
+	CHECK(lock(t, "k") > 0 && !dmt_link_say(&t->link, DMT_FOUND, 7, 7, NULL));
+	CHECK(holds(t, "k=l ") && info(t).copies == 1);
 	leave(t, NULL);
 }
 
@@ -585,6 +600,7 @@ int main(void)
 		{ "and with a member whose departure is not reported", unreported_death },
 		{ "watches see changes, a stale replica and its new copy", watches },
 		{ "the last replica survives becoming stale", last_replica_stale },
+		{ "a founder of a closed round is ignored", late_founder },
 		{ "no empty table is founded beside a stopped replica", stopped_replica },
 		{ "a stopped donor is passed over", stopped_donor },
 		{ "foreign and truncated messages are counted and skipped", foreign_messages },
