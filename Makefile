@@ -160,16 +160,20 @@ soak-safe:
 	selftests/vm/run --name soak-safe --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) \
 		--load kmod/dmring.ko -- selftests/net-views.sh safe $(foreach run,$(shell seq $(RUNS)),dies)
 
-# Six clients of a table on three hosts, with faults every second; ORDER=total for that order
+# Six clients of a table on three hosts, with faults every second; ORDER=total for that order.
+# The guest counts instructions as time, so that a busy machine does not thin out the faults.
 COMMITS ?= 100000
+HISTORIES := $(CURDIR)/build/histories
 
 soak-tables:
 	tools/setup check
 	$(MAKE) for-guests
 	$(MAKE) -C selftests/net flood
 	$(MAKE) -C selftests/table
-	selftests/vm/run --name soak-tables --timeout 21600 --cpus 1 --mem 2048 --load kmod/dmring.ko -- \
-		env COMMITS=$(COMMITS) SEED=$(SEED) ORDER=$(ORDER) selftests/table/run planted history
+	$(RM) -r $(HISTORIES) && mkdir -p $(HISTORIES)
+	VM_OUT=$(HISTORIES) selftests/vm/run --name soak-tables --timeout 21600 --icount --load kmod/dmring.ko -- \
+		env COMMITS=$(COMMITS) SEED=$(SEED) ORDER=$(ORDER) HISTORIES=$(HISTORIES) selftests/table/run history
+	selftests/table/check-history 1000 $(HISTORIES)/history*
 
 bench-tables:
 	tools/setup bench-tables

@@ -27,7 +27,7 @@
 #define S(text)		(text), strlen(text)
 #define LISTS		16
 #define ACCOUNTS	16
-#define GENERATION_NS	400000000	/* then other lists are used, so that they stay short */
+#define GENERATION	150		/* transactions, about; then other lists are used */
 #define TIMEOUT_MS	700		/* shorter than a cut */
 
 static struct dmring_table *table;
@@ -78,7 +78,7 @@ static void read_prefix(struct dmring_txn *txn, const char *prefix)
 static void use_lists(struct dmring_txn *txn, bool writes)
 {
 	char key[40];
-	int len = sprintf(key, "list/%llu/", now_ns() / GENERATION_NS), first = rand() % LISTS;
+	int len = sprintf(key, "list/%d/", atoi(get(txn, "generation"))), first = rand() % LISTS;
 
 	if (rand() % 16 == 0)
 		read_prefix(txn, key);
@@ -158,6 +158,47 @@ static bool transact(bool may_be_local)
 	return false;
 }
 
+static int delete_list(const struct dmring_entry *e, void *txn)
+{
+	return dmring_txn_del(txn, e->key, e->key_len);
+}
+
+/*
+ * The table has to stay small, or joiners would spend their short lives copying. Nobody appends to
+ * the previous generation any more, so it is deleted once the history has a last read of it.
+ */
+static void next_generation(struct dmring_txn *reader, struct dmring_txn *writer)
+{
+	int generation = atoi(get(writer, "generation"));
+	char prefix[32], next[16];
+
+	sprintf(prefix, "list/%d/", generation - 1);
+	sprintf(next, "%d", generation + 1);
+	dmring_txn_each(writer, S(prefix), delete_list, writer);
+	dmring_txn_put(writer, S("generation"), S(next), 0);
+	if (atoi(get(reader, "generation")) != generation)
+		dmring_txn_expect(reader, S("generation"), DMRING_TABLE_ABSENT);
+	printf("invoke %llu", now_ns());
+	read_prefix(reader, prefix);
+	end_line();
+	if (!report(dmring_table_commit(reader, TIMEOUT_MS))) {
+		dmring_table_abort(writer);
+		return;
+	}
+	printf("invoke %llu\n", now_ns());
+	report(dmring_table_commit(writer, TIMEOUT_MS));
+}
+
+static void tidy_up(void)
+{
+	struct dmring_txn *writer, *reader;
+
+	if (dmring_table_begin(table, &writer) || dmring_table_begin(table, &reader))
+		dmring_table_abort(writer);
+	else
+		next_generation(reader, writer);
+}
+
 /* With order total a local read may see changes that are lost with this host. */
 static void run(const char *progress)
 {
@@ -165,9 +206,12 @@ static void run(const char *progress)
 	int fd = open(progress, O_WRONLY | O_APPEND);
 
 	srand(now_ns());
-	while (dmring_table_wait(table, 0, -1) > 0)
+	while (dmring_table_wait(table, 0, -1) > 0) {
 		if (transact(safe) && write(fd, "", 1) != 1)
 			err(1, "%s", progress);
+		if (rand() % GENERATION == 0)
+			tidy_up();
+	}
 	errx(1, "%s", dmring_why());
 }
 

@@ -34,13 +34,12 @@ isolate() { ip -n sw link set "p$1" nomaster; }
 reconnect() { ip -n sw link set "p$1" master br0; }
 
 client_starts() {	# NUMBER
+	local h=$(($1 % 3 + 1))
 	clients[$1]=history$((++started))
-	member $(($1 % 3 + 1)) "${clients[$1]}" "$here/client" v run "$started" "$tmp/progress"
+	member $h "${clients[$1]}" "$here/client" v run "$started" "$tmp/progress$h"
 }
 
-# Only while others have the table: what a keeper has not stored yet dies with the last replica.
 reboots() {	# HOST
-	[[ $(on "$1" ringctl table show v timeout 2 2>&1) = *'replicas '[789]* ]] || return 0
 	ip -n sw link del "p$1"
 	kill_member KILL "ringd$1" "keeper$1" "${clients[$1 - 1]}" "${clients[$1 + 2]}"
 	ip netns del "h$1"
@@ -51,51 +50,60 @@ reboots() {	# HOST
 	deaths=$((deaths + 1))
 }
 
-# Each second a client is killed and another one joins, and a host is cut off or comes back.
-faults() {
-	local n=$((RANDOM % 6)) end=$((${EPOCHREALTIME/./} + 1000000))
+# Each second a client is killed, another one joins, and something is cut. A whole host only while
+# all three commit: otherwise the ring would shrink to one, which has an easy job.
+faults() {	# ALL-COMMIT
+	local n=$((RANDOM % 6)) h=$((RANDOM % 3 + 1))
 	if [ -n "$isolated" ]; then
 		reconnect "$isolated"
 		isolated=
-	elif ((RANDOM % 8 == 0 && cuts > 2)); then
-		reboots $((RANDOM % 3 + 1))
+	elif (($1 && cuts > 2 && RANDOM % 8 == 0)); then
+		reboots $h
+	elif (($1)); then
+		isolated=$h cuts=$((cuts + 1))
+		isolate $h
 	else
-		isolated=$((RANDOM % 3 + 1)) cuts=$((cuts + 1))
-		isolate "$isolated"
+		resets=$((resets + 1))
+		reset_link $h $((h % 3 + 1))
 	fi
 	kill_member KILL "${clients[n]}"
 	client_starts $n
-	while ((${EPOCHREALTIME/./} < end)); do
-		nap 0.05
-	done
 }
 
-# until_committed COUNT: with faults; gives up after two minutes without a commit
+# until_committed COUNT: with faults, and until all hosts commit again after a cut
 until_committed() {
-	local now=0 before=0 idle=0
-	while ((now < $1 || cuts < 2)) || [ -n "$isolated" ]; do
-		faults
-		now=$(stat -c %s "$tmp/progress")
-		idle=$((now == before ? idle + 1 : 0)) before=$now
+	local now=(0 0 0) was all=0 idle=0 tick begin=$SECONDS
+	until ((all && cuts && now[0] + now[1] + now[2] >= $1)); do
+		tick=$((${EPOCHREALTIME/./} + 900000 * slower)) was=("${now[@]}")
+		faults $all
+		while ((${EPOCHREALTIME/./} < tick)); do
+			nap 0.05
+		done
+		mapfile -t now < <(stat -c %s "$tmp"/progress[123])
+		all=$((!all && now[0] > was[0] && now[1] > was[1] && now[2] > was[2]))
+		((started % 20)) || note "commits by host: ${now[*]}"
+		idle=$((all ? 0 : idle + 1))
 		((idle < 120)) || { bad "stuck: $(tail -n 4 "$tmp"/keeper? "$tmp"/ringd?)"; break; }
 	done
-	note "$now commits, $((started - 6)) kills and joins, $cuts cuts, $deaths host deaths, view $(of_ring 1 v view)"
+	note "commits by host: ${now[*]}; in $((SECONDS - begin)) s $((started - 6)) kills and joins, $cuts hosts" \
+		"cut off, $resets links reset, $deaths host deaths, $(of_ring 1 v view) views"
 }
 
 about[history]='six clients, with kills, cuts and joins: strictly serializable, and the bank keeps its sum'
 t_history() {
-	local n out clients=() started=0 cuts=0 deaths=0 isolated='' seed=${SEED:-$RANDOM}
+	local n out clients=() started=0 cuts=0 resets=0 deaths=0 isolated='' seed=${SEED:-$RANDOM}
 	note "seed $seed, order $order"
 	RANDOM=$seed
 	three_hosts 300
 	must on 1 ringctl table put v bank/0 1000
-	: >"$tmp/progress"
+	touch "$tmp"/progress{1..3}
 	for n in {0..5}; do
 		client_starts "$n"
 	done
 	until_committed "${COMMITS:-500}"
 	kill_member KILL "${clients[@]}"
 	on 1 "$here/client" v final >"$tmp/history0" || bad 'no final read'
+	[ -z "${HISTORIES:-}" ] || { succeeds cp "$tmp"/history* "$HISTORIES"; return; }
 	out=$("$here/check-history" 1000 "$tmp"/history* 2>&1) || bad "$(tail "$tmp"/keeper?)"
 	note "$out"
 }
