@@ -12,6 +12,7 @@
 #define RETRY_MAX_MS	1500
 
 static GQueue all;
+static struct ev_timer comment;	/* one for all: each wake has the library walk all that wait */
 
 bool sse_is_text(const char *data, size_t len)
 {
@@ -109,8 +110,9 @@ static void end(struct request *req)
 	struct sse *s = req->state;
 
 	ev_io_stop(EV_DEFAULT, &s->gone);
-	ev_timer_stop(EV_DEFAULT, &s->comment);
 	g_queue_unlink(&all, &s->link);
+	if (!all.length)
+		ev_timer_stop(EV_DEFAULT, &comment);
 	counters.streams--;
 	g_bytes_unref(s->text);
 	if (s->queued)
@@ -127,10 +129,11 @@ static void on_gone(struct ev_loop *loop, struct ev_io *w, int events)
 
 static void on_comment(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	struct sse *s = container_of(w, struct sse, comment);
+	GList *link;
 
-	if (s->req->suspended)
-		g_string_append(sse_queue(s), ":\n");
+	for (link = all.head; link; link = link->next)
+		if (((struct sse *)link->data)->req->suspended)
+			g_string_append(sse_queue(link->data), ":\n");
 }
 
 bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
@@ -146,9 +149,11 @@ bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
 	g_queue_push_tail_link(&all, &s->link);
 	counters.streams++;
 	ev_io_init(&s->gone, on_gone, request_fd(req), EV_READ);
-	ev_timer_init(&s->comment, on_comment, COMMENT_S, COMMENT_S);
 	ev_io_start(EV_DEFAULT, &s->gone);
-	ev_timer_start(EV_DEFAULT, &s->comment);
+	if (all.length == 1) {
+		ev_timer_init(&comment, on_comment, COMMENT_S, COMMENT_S);
+		ev_timer_start(EV_DEFAULT, &comment);
+	}
 	request_stream(req, MHD_HTTP_OK, TYPE_EVENTS, LENGTH_UNKNOWN, BLOCK);
 	request_add(req, "Connection", "close");
 	/* No blank line: some browsers would take it for an event that clears their last id. */

@@ -26,7 +26,6 @@ struct sse {
 	GString *queued;	/* goes before what @ops have; or NULL */
 	bool ends;		/* after that */
 	struct ev_io gone;
-	struct ev_timer comment;
 };
 
 /* @s begins as zeros. False: @req has been refused. */

@@ -172,7 +172,8 @@ def test_idle_pages(w):
     resource.setrlimit(resource.RLIMIT_NOFILE, (count + 700, count + 700))
     gateway = w.guests[0].gateway(before="prlimit --nofile=20000")
     before = gateway.process.memory("RssAnon")
-    streams = [gateway.events("/fleet?page") for _ in range(count)]
+    streams = sum(rig.together(
+        lambda _: [gateway.events("/fleet?page") for _ in range(count // 50)], range(50)), [])
     gateway.post("to all")
     for stream in streams:
         stream.json("page")
