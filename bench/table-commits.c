@@ -3,6 +3,7 @@
  * table-bench: commits, and joining a large table
  */
 #include <malloc.h>
+#include <math.h>
 
 #include "table.h"
 
@@ -12,7 +13,7 @@
 #define FILL_BATCH	500
 
 static const char value[VALUE_LEN];
-static double begin;	/* of the measured time; invariant while writers run */
+static double begin, end;	/* of the measured time; invariant while writers run */
 
 void put_entry(struct dmring_table *t, unsigned int n)
 {
@@ -33,28 +34,40 @@ void fill(struct dmring_table *t, int entries)
 
 static void *write_on(void *t)
 {
-	for (double after, before = now(); before < begin + MEASURE_NS; before = after) {
+	for (double after, before = now(); before < end; before = after) {
 		put_entry(t, random() % KEYS);
 		after = now();
-		if (before >= begin && after < begin + MEASURE_NS)
+		if (before >= begin && after < end)
 			printf("%ld\n", (long)(after - before) / 1000);
 	}
 	return NULL;
 }
 
 /* Prints the latency of each commit (us) */
-void bench_commits(const char *ring, int writers)
+static void write_for(const char *ring, int writers, double ns)
 {
 	pthread_t *threads = must_calloc(writers, sizeof(*threads));
 	struct dmring_table *t = open_table(ring);
 
 	begin = now() + WARM_UP_NS;
+	end = begin + ns;
 	for (int i = 0; i < writers; i++)
 		must(-pthread_create(&threads[i], NULL, write_on, t));
 	for (int i = 0; i < writers; i++)
 		pthread_join(threads[i], NULL);
 	must(dmring_table_close(t));
 	free(threads);
+}
+
+void bench_commits(const char *ring, int writers)
+{
+	write_for(ring, writers, MEASURE_NS);
+}
+
+void bench_load(const char *ring, int writers)
+{
+	setlinebuf(stdout);
+	write_for(ring, writers, INFINITY);
 }
 
 void bench_fill(const char *ring, int entries)

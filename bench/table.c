@@ -14,6 +14,7 @@ static const struct measurement {
 	{ "get", "ENTRIES", bench_get },
 	{ "readers", "THREADS", bench_readers },
 	{ "commits", "THREADS", bench_commits },
+	{ "load", "THREADS", bench_load },
 	{ "fill", "ENTRIES", bench_fill },
 	{ "join", "ENTRIES", bench_join },
 	{ "lock", "KILLS", bench_lock },

@@ -68,6 +68,7 @@ static inline struct dmring_table *open_table(const char *ring)
 void put_entry(struct dmring_table *t, unsigned int n);
 void fill(struct dmring_table *t, int entries);
 void bench_commits(const char *ring, int writers);
+void bench_load(const char *ring, int writers);
 void bench_fill(const char *ring, int entries);
 void bench_join(const char *ring, int entries);
 
