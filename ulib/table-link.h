@@ -15,14 +15,18 @@ struct dmt_ring_info {
 };
 
 /**
- * struct dmt_link - invariant after dmt_link_open(), but for @ring
- * @lock: the sending side of @ring
+ * struct dmt_link - invariant after dmt_link_open(), but for what @lock protects
+ * @lock: the sending side of @ring, and @unsubmitted
+ * @unsubmitted: messages for which a thread is ringing the doorbell; @ring stays meanwhile
+ * @submitted: signalled when there are none
  * @ring: replaced by the table's thread under @lock; that thread is its receiving side
  * @network: it has other hosts, or may have
  * @tentative: what is delivered here may yet be lost with this host (order total)
  */
 struct dmt_link {
 	pthread_mutex_t lock;
+	unsigned int unsubmitted;
+	pthread_cond_t submitted;
 	struct dmring *ring;
 	char *name;
 	char *device;
