@@ -230,6 +230,11 @@ static bool misses(const struct report *r, u32 node)
 	return false;
 }
 
+bool reach_is_deaf(const struct coordinator *c, u16 i)
+{
+	return misses(&c->known[i].r, c->known[c->self].node);
+}
+
 /* How many of @part one cannot be with */
 static u16 strangers(const struct coordinator *c, const u8 *part, u16 i)
 {

@@ -25,6 +25,9 @@ enum reach reach_of(const struct coordinator *c, u16 i);
 /* Put those who are missed into the report of this host; says whether they are others. */
 bool reach_misses(const struct coordinator *c, struct report *r);
 
+/* Does the host at place @i say that it does not hear this one? */
+bool reach_is_deaf(const struct coordinator *c, u16 i);
+
 /* Do the host at place @i and all in @part hear each other? */
 bool reach_suits(const struct coordinator *c, const u8 *part, u16 i);
 

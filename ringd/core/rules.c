@@ -267,7 +267,10 @@ static const struct dmring_view_record *find_open(const struct coordinator *c, c
 	return last;
 }
 
-/* Hosts that have agreed to the last view, and were not told that it stands */
+/*
+ * Hosts that have agreed to the last view, and were not told that it stands. One that does not hear
+ * this host may never learn it, and is not waited for.
+ */
 static bool find_laggards(const struct coordinator *c, struct plan *p)
 {
 	const struct report *r;
@@ -277,7 +280,7 @@ static bool find_laggards(const struct coordinator *c, struct plan *p)
 		r = report_of(c, i);
 		p->part[i] = PART_NONE;
 		if (!is_here(c, i) || same_hosts(&r->view, &p->base) ||
-		    !leads_to(&r->accepted, &p->base) ||
+		    !leads_to(&r->accepted, &p->base) || reach_is_deaf(c, i) ||
 		    (r->live && !can_take(r, &r->accepted)))
 			continue;
 		p->rec = r->accepted;

@@ -12,12 +12,15 @@ MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildca
 include ../core.mk
 
 SEEDS ?= 10000
+# A rare schedule: a host stops hearing between agreeing to a view and installing it.
+DEAF := 733578
 # Planted faults of the protocol core: one of so many; "make check EACH=1" tries all.
 EACH ?= 3
 
 check: all $(OUT)/scale-run
 	$(OUT)/sim -n $(SEEDS)
 	$(OUT)/sim -r -n $(SEEDS)
+	$(OUT)/sim -r -n 1 -s $(DEAF)
 	EACH=$(EACH) ../mutants.sh sim ./sim -n 3000 -q
 	VARIABLE=COORDINATOR ../mutants.sh sim ./sim -r -n 20000 -q
 	$(OUT)/scale-run -q
