@@ -25,8 +25,6 @@ int dmt_link_attach(struct dmt_link *l)
 	if (ret)
 		return ret;
 	pthread_mutex_lock(&l->lock);
-	while (l->unsubmitted)
-		pthread_cond_wait(&l->submitted, &l->lock);
 	l->ring = ring;
 	pthread_mutex_unlock(&l->lock);
 	return old ? dmring_detach(old) : 0;
@@ -54,7 +52,6 @@ int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_tabl
 	int ret;
 
 	pthread_mutex_init(&l->lock, NULL);
-	pthread_cond_init(&l->submitted, NULL);
 	l->scope = o->scope;
 	l->name = strdup(name ?: "");
 	l->device = o->device ? strdup(o->device) : NULL;
@@ -71,50 +68,6 @@ int dmt_link_close(struct dmt_link *l)
 	return l->ring ? dmring_detach(l->ring) : 0;
 }
 
-static int send_locked(struct dmt_link *l, const struct dmt_buf *msg)
-{
-	int ret = dmring_send(l->ring, msg->data, msg->len);
-
-	if (ret == -EMSGSIZE)
-		dmring_fail(ret,
-			    "the transaction takes %zu bytes, and a message of this ring has at most %u: split it, or give the ring a larger log",
-			    msg->len, dmring_max_msg(l->ring));
-	return ret;
-}
-
-/*
- * Group commit: one thread rings the doorbell, without the lock, for all that come meanwhile. That
- * fails only when the member is detached, which the table's thread finds out, too.
- */
-static void ring_doorbell_locked(struct dmt_link *l)
-{
-	unsigned int count;
-
-	if (l->unsubmitted++)
-		return;
-	while ((count = l->unsubmitted)) {
-		pthread_mutex_unlock(&l->lock);
-		dmring_submit(l->ring);
-		pthread_mutex_lock(&l->lock);
-		l->unsubmitted -= count;
-	}
-	pthread_cond_signal(&l->submitted);
-}
-
-static int send_in_place_locked(struct dmt_link *l, const struct dmt_buf *msg)
-{
-	void *to;
-	int ret = dmring_reserve(l->ring, msg->len, &to);
-
-	if (ret)
-		return ret == -EMSGSIZE ? send_locked(l, msg) : ret;
-	memcpy(to, msg->data, msg->len);
-	ret = dmring_commit(l->ring, msg->len);
-	if (!ret)
-		ring_doorbell_locked(l);
-	return ret;
-}
-
 int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
 {
 	pthread_mutex_t *lock = l->scope == DMRING_PROCESS ? &process_order : &l->lock;
@@ -123,9 +76,40 @@ int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
 	if (msg->failed)
 		return dmring_fail(-ENOMEM, "no memory");
 	pthread_mutex_lock(lock);
-	ret = l->scope == DMRING_PROCESS ? send_locked(l, msg) : send_in_place_locked(l, msg);
+	ret = dmring_send(l->ring, msg->data, msg->len);
+	if (ret == -EMSGSIZE)
+		dmring_fail(ret,
+			    "the transaction takes %zu bytes, and a message of this ring has at most %u: split it, or give the ring a larger log",
+			    msg->len, dmring_max_msg(l->ring));
 	pthread_mutex_unlock(lock);
 	return ret;
+}
+
+int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg)
+{
+	void *to;
+	int ret;
+
+	if (msg->failed || !l->network)
+		return dmt_link_send(l, msg);
+	pthread_mutex_lock(&l->lock);
+	ret = dmring_reserve(l->ring, msg->len, &to);
+	if (!ret) {
+		memcpy(to, msg->data, msg->len);
+		ret = dmring_commit(l->ring, msg->len);
+	}
+	pthread_mutex_unlock(&l->lock);
+	return ret == -EMSGSIZE ? dmt_link_send(l, msg) : ret;
+}
+
+/* It fails only when the member is detached, which the table's thread finds out by reading. */
+void dmt_link_flush(struct dmt_link *l)
+{
+	if (!l->network)
+		return;
+	pthread_mutex_lock(&l->lock);
+	dmring_submit(l->ring);
+	pthread_mutex_unlock(&l->lock);
 }
 
 int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref,

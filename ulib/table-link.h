@@ -15,18 +15,14 @@ struct dmt_ring_info {
 };
 
 /**
- * struct dmt_link - invariant after dmt_link_open(), but for what @lock protects
- * @lock: the sending side of @ring, and @unsubmitted
- * @unsubmitted: messages for which a thread is ringing the doorbell; @ring stays meanwhile
- * @submitted: signalled when there are none
+ * struct dmt_link - invariant after dmt_link_open(), but for @ring
+ * @lock: the sending side of @ring
  * @ring: replaced by the table's thread under @lock; that thread is its receiving side
  * @network: it has other hosts, or may have
  * @tentative: what is delivered here may yet be lost with this host (order total)
  */
 struct dmt_link {
 	pthread_mutex_t lock;
-	unsigned int unsubmitted;
-	pthread_cond_t submitted;
 	struct dmring *ring;
 	char *name;
 	char *device;
@@ -53,6 +49,9 @@ int dmt_link_close(struct dmt_link *l);
 
 /* Any thread. Results of dmring_send(), which never waits */
 int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg);
+/* The same, but between hosts the message may wait for dmt_link_flush() */
+int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg);
+void dmt_link_flush(struct dmt_link *l);
 /* A message that has only a head, and @join unless that is NULL */
 int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref,
 		 const struct dmt_join *join);

@@ -148,6 +148,7 @@ static void *run(void *table)
 		if (r->phase != DMT_ENDED && is_closing(t) && may_leave(t))
 			dmt_replica_reset(t, -ENOTCONN, "the table is closed");
 		receive(t, timeout_ms);
+		dmt_link_flush(&t->link);
 		dmt_replica_replay(t, 8 * BATCH);
 	}
 	resign(t);

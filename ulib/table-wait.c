@@ -14,12 +14,14 @@
 /**
  * struct dmt_commit - on the stack of the thread that commits; protected by the table's lock
  * @done: posted once @result is set; if possible without the lock, which the woken would want
+ * @queued: the ring has accepted its message
  * @result: 0 until there is one
  */
 struct dmt_commit {
 	struct cds_list_head list;
 	sem_t done;
 	__u64 number;
+	bool queued;
 	__s64 result;
 };
 
@@ -120,7 +122,7 @@ static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 sess
 	long ns = NAP_MIN_NS;
 	int ret;
 
-	while ((ret = dmt_link_send(&t->link, msg)) == -EAGAIN) {
+	while ((ret = dmt_link_queue(&t->link, msg)) == -EAGAIN) {
 		if (!nap(&ns, deadline))
 			return dmring_fail(-ETIMEDOUT, "not sent: the ring had no room in time");
 		if (!in_session(t, session))
@@ -128,6 +130,23 @@ static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 sess
 	}
 	/* An eviction may have come after the message was taken; the end of the session tells. */
 	return ret == -ENOTCONN ? 0 : ret;
+}
+
+/*
+ * Group commit. While an earlier commit is on its way, the table's thread is going to wake, and
+ * then flushes all that have gathered: one system call and one packet instead of many.
+ */
+static void flush_if_first(struct dmring_table *t, struct dmt_commit *c)
+{
+	bool follows;
+
+	pthread_mutex_lock(&t->lock);
+	follows = !cds_list_empty(&t->commits) &&
+		  cds_list_first_entry(&t->commits, struct dmt_commit, list)->queued;
+	c->queued = true;
+	pthread_mutex_unlock(&t->lock);
+	if (!follows)
+		dmt_link_flush(&t->link);
 }
 
 /* Returns its result, if it has one */
@@ -154,6 +173,8 @@ static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 ses
 		return -ESTALE;
 	dmt_write_head(msg, DMT_TXN, session, c.number);
 	ret = send_by(t, msg, session, deadline);
+	if (!ret)
+		flush_if_first(t, &c);
 	result = delist(t, &c, !ret && await(&c, deadline));
 	return ret ?: result ?: -EINPROGRESS;
 }
