@@ -129,7 +129,7 @@ def test_gateway_that_was_skipped(w):
 
 def test_full_ring(w):
     w.guests[0].run("ringctl ring add tight slow block log 64K")
-    reader = w.guests[0].start("ringctl recv tight")
+    reader = w.guests[0].reader("tight")
     gateway = w.guests[0].gateway("tight open timeout 1")
     until(lambda: gateway.post("-", "tight") or reader.output())
     reader.signal("STOP")

@@ -107,7 +107,7 @@ def test_forced_reconnects(w):
     """Each cut takes all connections, at the moment when a gateway confirms a page's messages."""
     rounds, each = (50, 667) if w.full else (5, 200)
     guest, balancer = w.guests[1], Balancer([w.one, w.two])
-    reader = guest.start(f"ringctl recv fleet count {3 * rounds * each}")
+    reader = guest.reader(f"fleet count {3 * rounds * each}")
     until(lambda: reader.pid in [m["pid"] for m in w.two.status()["members"]])
     pages = {"a": member(balancer.url), "b": member(balancer.url)}
     pages["a"].run("""

@@ -61,6 +61,10 @@ class Guest:
     def start(self, command):
         return Process(self, command)
 
+    def reader(self, words):
+        """Its output is messages alone, without what ringctl says of a ring that waits"""
+        return self.start(f"sh -c 'exec ringctl recv {words} 2>>{OUT}/readers.err'")
+
     def gateway(self, words="fleet open", port=None, before=""):
         port = port or next(numbers)
         process = self.start(f"{before} ringapp listen {self.addr}:{port} {words}")
