@@ -16,18 +16,18 @@ struct feed feed;
 static void trim(void)
 {
 	backlog_trim(&feed.backlog, now() - opt.keep, opt.backlog);
+	if (feed.backlog.bytes)
+		timer_set(&feed.trim, TRIM_S);
 }
 
 static void on_trim(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	trim();
-	if (feed.backlog.bytes)
-		timer_set(w, TRIM_S);
 }
 
 static void on_changed(struct ev_loop *loop, struct ev_idle *w, int events)
 {
-	on_trim(loop, &feed.trim, 0);
+	trim();
 	feed.on_change();
 }
 

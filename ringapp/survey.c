@@ -80,9 +80,8 @@ static struct json_object *only_ours(struct json_object *list, const char *key)
 }
 
 /* Without the names that ringapp makes for itself */
-static struct json_object *services(void)
+static struct json_object *only_plain(struct json_object *list)
 {
-	struct json_object *list = DUMP(SERVICE, service_fields, opt.ring);
 	size_t i = json_object_array_length(list);
 
 	while (i--)
@@ -103,19 +102,18 @@ static bool is_in_view(struct json_object *view, __u64 node)
 }
 
 /* Where a ringapp runs, "service" says whom to ask about that host. */
-static void name_host_services(struct json_object *hosts)
+static void name_host_services(struct json_object *hosts, struct json_object *services)
 {
-	struct json_object *list = DUMP(SERVICE, service_fields, opt.ring), *s, *host;
+	struct json_object *s, *host;
 	size_t i, j;
 
-	for (i = 0; (s = json_object_array_get_idx(list, i)); i++) {
+	for (i = 0; (s = json_object_array_get_idx(services, i)); i++) {
 		if (!g_str_has_prefix(field_text(s, "service"), SERVICE_OF_HOST))
 			continue;
 		for (j = 0; (host = json_object_array_get_idx(hosts, j)); j++)
 			if (field_number(host, "node") == field_number(s, "node"))
 				field_set_text(host, "service", field_text(s, "service"));
 	}
-	json_object_put(list);
 }
 
 static struct json_object *own_host(struct json_object *ring)
@@ -129,7 +127,7 @@ static struct json_object *own_host(struct json_object *ring)
 	return host;
 }
 
-static struct json_object *hosts(struct json_object *ring)
+static struct json_object *hosts(struct json_object *ring, struct json_object *services)
 {
 	struct json_object *views = only_ours(DUMP(VIEW, view_fields, NULL), "ring");
 	struct json_object *list = DUMP(PEER, peer_fields, opt.ring), *host;
@@ -142,7 +140,7 @@ static struct json_object *hosts(struct json_object *ring)
 		json_object_object_add(host, "in_view", json_object_new_boolean(in));
 		json_object_object_del(host, "incarnation");
 	}
-	name_host_services(list);
+	name_host_services(list, services);
 	json_object_put(views);
 	return list;
 }
@@ -175,18 +173,19 @@ static struct json_object *gateway(void)
 struct json_object *survey_take(void)
 {
 	struct json_object *rings = only_ours(DUMP(RING, ring_fields, NULL), "name");
-	struct json_object *ring = json_object_array_get_idx(rings, 0), *all;
+	struct json_object *ring = json_object_array_get_idx(rings, 0), *services, *all;
 
 	if (!ring) {
 		json_object_put(rings);
 		return NULL;
 	}
 	json_object_object_del(ring, "incarnation");
+	services = DUMP(SERVICE, service_fields, opt.ring);
 	all = json_object_new_object();
 	json_object_object_add(all, "rings", rings);
-	json_object_object_add(all, "hosts", hosts(ring));
+	json_object_object_add(all, "hosts", hosts(ring, services));
 	json_object_object_add(all, "members", members());
-	json_object_object_add(all, "services", services());
+	json_object_object_add(all, "services", only_plain(services));
 	json_object_object_add(all, "status", DUMP(STATUS, status_fields, opt.ring));
 	json_object_object_add(all, "events", json_object_get(recent));
 	json_object_object_add(all, "gateway", gateway());
@@ -230,7 +229,7 @@ static int by_service(const void *a, const void *b)
 
 char **survey_services(void)
 {
-	struct json_object *list = services(), *service;
+	struct json_object *list = only_plain(DUMP(SERVICE, service_fields, opt.ring)), *service;
 	char **names = g_new0(char *, json_object_array_length(list) + 1);
 	size_t i, n = 0;
 
