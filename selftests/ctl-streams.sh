@@ -25,7 +25,7 @@ leaves() {
 
 # childless PID: nor has it any that are dead and not reaped
 childless() {
-	[ -z "$(cat "/proc/$1/task/$1/children")" ]
+	[ "$(pgrep -c -P "$1")" = 0 ]
 }
 
 run 0 "(a ring for streams)" ringctl ring add s
@@ -146,14 +146,14 @@ unshare --pid --fork ringctl serve s service orphans \
 	sh -c 'read -r n; sleep 0.1 & (sleep 0.2 &); echo "left $n"; exit "$n"' 2> "$dir/recv.err" &
 parent=$!
 until_true offered s orphans 1
-server=$(<"/proc/$parent/task/$parent/children")
+server=$(pgrep -P $parent)
 answered 1 "serve: exit statuses stay whose they are; a newline is not doubled" '0\n1\n0\n7\n' \
 	'left 0\nleft 0\n' \
 	"ringctl: line 2: \"orphans\": the server has refused: the command ended with status 1
 ringctl: line 4: \"orphans\": the server has refused: the command ended with status 7\n" \
 	ringctl call s service orphans
-run 0 "serve: as process 1 it leaves no zombies" until_true childless "${server% }"
-kill -TERM "${server% }"
+run 0 "serve: as process 1 it leaves no zombies" until_true childless "$server"
+kill -TERM "$server"
 wait $parent
 ended $? 0 "serve: and ends on SIGTERM"
 
