@@ -18,6 +18,7 @@
 #include "conf.h"
 #include "fleet.h"
 #include "flaw.h"
+#include "functions.h"
 #include "nl.h"
 #include "requests.h"
 #include "rings.h"
@@ -123,6 +124,7 @@ static const struct word ring_words[] = {
 	WORD("join", set_joins, 0),
 	WORD("announce", set_announce, FIELD(announce)),
 	WORD("partition", set_partition, FIELD(parts)),
+	WORD("functions", words_set_true, FIELD(functions)),
 	{ }
 };
 
@@ -159,6 +161,8 @@ static int take_names(struct words *w, struct fleet_ring *ring)
 			ring->key = word;
 		if (!strcasecmp(word, "announce") || !strcasecmp(word, "join"))
 			ring->open = true;
+		if (!strcasecmp(word, "functions"))
+			ring->functions = true;
 		if (!strcasecmp(word, "partition") && w->argc)
 			ring->parts = !strcasecmp(w->argv[0], "continue");
 	}
@@ -177,7 +181,7 @@ static int check_led(const struct words *w, const struct fleet_ring *ring)
 	if (!fleet_is_network(ring))
 		return words_usage(w, "\"%s\" goes with scope network", ring->key ? "key" :
 				   ring->joins ? "join" : ring->announce ? "announce" :
-				   "partition");
+				   ring->parts ? "partition" : "functions");
 	if (ring->parts && order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO)
 		return words_usage(w,
 				   "\"partition continue\" goes with order fifo: parts have no common order");
@@ -359,13 +363,31 @@ static int check_table(const struct fleet *f, const struct fleet_ring *ring)
 			   ring->line);
 }
 
+static int check_control(const struct fleet *f, const struct fleet_ring *ring)
+{
+	const struct fleet_ring *other;
+	char name[DMRING_NAME_SIZE];
+
+	if (!ring->functions)
+		return CTL_OK;
+	if (snprintf(name, sizeof(name), "%s" CONTROL_SUFFIX, ring->name) >= DMRING_NAME_SIZE)
+		return conf_refuse(f->path, ring->line,
+				   "the name of a ring with functions has at most %zu bytes",
+				   DMRING_NAME_SIZE - sizeof(CONTROL_SUFFIX));
+	for (other = f->first; other; other = other->next)
+		if (!strcmp(other->name, name))
+			return conf_refuse(f->path, ring->line,
+					   "\"functions\" needs the name \"%s\" for itself", name);
+	return CTL_OK;
+}
+
 int fleet_read(const char *path, struct fleet *f)
 {
 	const struct fleet_ring *ring;
 	int status = read_file(path, f, false);
 
 	for (ring = f->first; ring && !status; ring = ring->next)
-		status = check_self(f, ring) ?: check_table(f, ring);
+		status = check_self(f, ring) ?: check_table(f, ring) ?: check_control(f, ring);
 	return status;
 }
 

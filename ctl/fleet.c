@@ -17,7 +17,7 @@
 
 bool fleet_is_led(const struct fleet_ring *ring)
 {
-	return ring->key || ring->open || ring->parts;
+	return ring->key || ring->open || ring->parts || ring->functions;
 }
 
 bool fleet_is_network(const struct fleet_ring *ring)

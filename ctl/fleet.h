@@ -60,6 +60,8 @@ struct fleet_host {
  * @announce: has "announce"
  * @open: has "announce" or "join": hosts that the file does not name may join
  * @parts: has "partition continue": each part of it goes on when it falls apart
+ * @functions: has "functions"
+ * @drawn: of a control ring: the id that this host has on the applications' ring, else 0
  * @joins: who may be asked to let this host in, without this host
  * @peers: the other hosts that the file names
  * @self: this host; unused with scope machine. While self.at.len is 0 the ring cannot be made, and
@@ -77,6 +79,8 @@ struct fleet_ring {
 	bool announce;
 	bool open;
 	bool parts;
+	bool functions;
+	__u32 drawn;
 	struct fleet_host *joins;
 	struct fleet_host *peers;
 	struct fleet_host self;

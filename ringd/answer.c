@@ -10,6 +10,7 @@
 
 #include "../ctl/ringd.h"
 #include "answer.h"
+#include "control.h"
 #include "core/reach.h"
 
 #define NS_PER_S	1000000000LL
@@ -145,6 +146,21 @@ static const struct deed {
 	{ }
 };
 
+/* A host that leaves a ring leaves its control ring too. */
+static struct json_object *act_on_both(const struct file *f, const struct deed *d, struct led *l,
+				       u32 node)
+{
+	struct json_object *answer = d->act(l, node);
+	char name[DMRING_NAME_SIZE];
+	const struct entry *control = file_find(f, control_name(l->name, name));
+
+	if (!d->changes || !control || !control->controls || !control->led ||
+	    json_object_object_get(answer, "error"))
+		return answer;
+	json_object_put(answer);
+	return d->act(control->led, node);
+}
+
 static struct json_object *act(struct file *f, struct json_object *question, bool trusted)
 {
 	const char *what = json_object_get_string(json_object_object_get(question, "do"));
@@ -166,7 +182,8 @@ static struct json_object *act(struct file *f, struct json_object *question, boo
 	e = file_find(f, ring);
 	if (!e || !e->led)
 		return refuse("ringd does not lead a ring \"%s\" here", ring);
-	return d->act(e->led, json_object_get_int64(json_object_object_get(question, "node")));
+	return act_on_both(f, d, e->led,
+			   json_object_get_int64(json_object_object_get(question, "node")));
 }
 
 struct json_object *answer_to(struct file *f, const char *text, bool trusted)

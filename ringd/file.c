@@ -5,6 +5,7 @@
 
 #include "../ctl/ctl.h"
 #include "../ctl/rings.h"
+#include "control.h"
 #include "file.h"
 #include "led-start.h"
 #include "say.h"
@@ -97,22 +98,66 @@ static void try(struct file *f, const struct fleet_ring *said)
 	e->again = now + e->pause;
 }
 
+static void start_again(struct file *f, struct entry *e)
+{
+	led_stop(e->led);
+	e->led = NULL;
+	e->made = false;
+	e->again = 0;
+	f->look_at = 0;
+}
+
+/* What it remembers belongs to its old number. */
+static void draw_again(struct file *f, struct entry *e)
+{
+	say(e->name, "another host has drawn the number %u, too: this one begins anew with another",
+	    e->led->talk.node);
+	if (!made_end(&f->made, e->name))
+		state_forget(f->house->dir, e->name);
+	start_again(f, e);
+}
+
+/* @news: addresses have changed */
+static void follow(struct file *f, const struct fleet_ring *said, bool news)
+{
+	struct entry *e = file_find(f, said->name);
+	char why[WHY_SIZE];
+
+	/* again, then, if it is wrong */
+	if (news && e && e->made && e->led && is_known(said) && led_change(e->led, said, why))
+		e->made = false;
+	try(f, said);
+}
+
+/* A host has the same id on both rings. */
+static void follow_control(struct file *f, const struct fleet_ring *said, bool news)
+{
+	struct entry *e = get(f, said->name), *c;
+	char name[DMRING_NAME_SIZE];
+	struct fleet_ring control;
+
+	if (!e->led)
+		return;
+	c = get(f, control_name(said->name, name));
+	c->controls = true;
+	if (c->led && c->led->talk.node != e->led->talk.node)
+		draw_again(f, c);
+	control_derive(&control, name, said, e->led->talk.node);
+	follow(f, &control, news);
+	control_free(&control);
+}
+
 static void look_up(struct file *f)
 {
 	bool news = fleet_look_up(&f->fleet);
 	const struct fleet_ring *said;
-	char why[WHY_SIZE];
-	struct entry *e;
 
 	for (said = f->fleet.first; said; said = said->next) {
-		e = file_find(f, said->name);
 		if (news && !is_known(said) && said->self.why)
 			say(said->name, "%s:%u: %s", f->path, said->self.line, said->self.why);
-		/* again, then, if it is wrong */
-		if (news && e && e->made && e->led && is_known(said) &&
-		    led_change(e->led, said, why))
-			e->made = false;
-		try(f, said);
+		follow(f, said, news);
+		if (said->functions)
+			follow_control(f, said, news);
 	}
 	f->look_at = loop_now() + SECOND;
 }
@@ -155,6 +200,15 @@ static void drop_others(struct file *f)
 	made_end_others(&f->made, is_kept, f);
 }
 
+static void want(struct file *f, const struct fleet_ring *said)
+{
+	char name[DMRING_NAME_SIZE];
+
+	get(f, said->name)->wanted = true;
+	if (said->functions)
+		get(f, control_name(said->name, name))->wanted = true;
+}
+
 int file_read(struct file *f)
 {
 	struct fleet fleet = { 0 };
@@ -174,7 +228,7 @@ int file_read(struct file *f)
 		e->pause = 0;
 	}
 	for (said = fleet.first; said; said = said->next)
-		get(f, said->name)->wanted = true;
+		want(f, said);
 	f->look_at = 0;
 	f->tidy = true;
 	return made_begin(&f->made, &f->house->kernel, &f->fleet);
@@ -184,29 +238,10 @@ int file_read(struct file *f)
  * Time
  */
 
-static void start_again(struct file *f, struct entry *e)
-{
-	led_stop(e->led);
-	e->led = NULL;
-	e->made = false;
-	e->again = 0;
-	f->look_at = 0;
-}
-
 /* Somebody has deleted the ring; as long as the file has it, it is made again. */
 static void forget(struct file *f, struct entry *e)
 {
 	say(e->name, "somebody has deleted it");
-	start_again(f, e);
-}
-
-/* What it remembers belongs to its old number. */
-static void draw_again(struct file *f, struct entry *e)
-{
-	say(e->name, "another host has drawn the number %u, too: this one begins anew with another",
-	    e->led->talk.node);
-	if (!made_end(&f->made, e->name))
-		state_forget(f->house->dir, e->name);
 	start_again(f, e);
 }
 

@@ -12,6 +12,7 @@
  * @name: its name
  * @made: the kernel has it, as the file wants it
  * @wanted: the file has it
+ * @controls: it is the control ring of another one
  * @led: its coordinator, if it has one
  * @again: when to try again (ns), if it could not be made,
  * @pause: and how long to wait after that
@@ -21,6 +22,7 @@ struct entry {
 	char name[DMRING_NAME_SIZE];
 	bool made;
 	bool wanted;
+	bool controls;
 	struct led *led;
 	u64 again;
 	u64 pause;

@@ -20,9 +20,9 @@
 
 /*
  * A host that was never on the ring: those of the file may form it, or, if that names none, any
- * host. @node is 0 if it is none of these.
+ * host. @node is 0 if it is none of these; then its id is @drawn, or a random one.
  */
-static void begin(struct memory *m, const struct hosts *hosts, u32 node)
+static void begin(struct memory *m, const struct hosts *hosts, u32 node, u32 drawn)
 {
 	bool own = !node && hosts->count;
 	u16 i;
@@ -30,7 +30,7 @@ static void begin(struct memory *m, const struct hosts *hosts, u32 node)
 	memset(m, 0, sizeof(*m));
 	while (!m->id)
 		randombytes_buf(&m->id, sizeof(m->id));
-	m->node = node ? node : join_node();
+	m->node = node ?: drawn ?: join_node();
 	m->view.number = DMRING_VIEW_STATIC;
 	m->view.quorum = true;
 	for (i = 0; i <= hosts->count; i++) {
@@ -57,7 +57,7 @@ int led_remember(const struct house *house, const struct fleet_ring *said, struc
 	if (err != -ENOENT)
 		return err;
 	hosts_read(&hosts, said);
-	begin(m, &hosts, node);
+	begin(m, &hosts, node, said->drawn);
 	return state_store(house->dir, said->name, m, why);
 }
 

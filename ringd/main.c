@@ -3,6 +3,7 @@
  * ringd: leads the rings of this host
  *
  *	main		signals, and what is due
+ *	agents		the processes that run functions
  *	file		which rings there are
  *	made		the kernel's rings, made as the file has them
  *	led		one ring: a coordinator (core/) with kernel, disk and network
@@ -26,6 +27,7 @@
 #include <sodium.h>
 
 #include "../ctl/ringd.h"
+#include "agents.h"
 #include "file.h"
 #include "notify.h"
 #include "operator.h"
@@ -42,6 +44,8 @@ struct ringd {
 	struct house house;
 	struct file file;
 	struct operator operator;
+	struct agents agents;
+	bool rings_only;
 	int signals;
 	bool ends;
 	bool reads;	/* the file, again: not before all that is ready has been seen to */
@@ -73,6 +77,11 @@ static void kernel_ready(void *arg)
 	kernel_events(&d->house.kernel, take_event, d);
 }
 
+static void want_agents(struct ringd *d)
+{
+	agents_want(&d->agents, d->rings_only || d->ends ? NULL : &d->file.fleet);
+}
+
 /*
  * The file, again. What is wrong with it is for who has asked, too.
  */
@@ -85,6 +94,7 @@ static void begin_reload(struct ringd *d)
 	say(NULL, "reads %s again", d->file.path);
 	say_listen();
 	d->failed = file_read(&d->file);
+	want_agents(d);
 	d->reload_by = loop_now() + LOOK_TIME;
 }
 
@@ -122,22 +132,30 @@ static void signal_ready(void *arg)
 
 	if (read(d->signals, &info, sizeof(info)) != sizeof(info))
 		return;
-	if (info.ssi_signo == SIGHUP)
+	if (info.ssi_signo == SIGHUP) {
 		d->reads = true;
-	else
+	} else if (info.ssi_signo != SIGCHLD) {
 		d->ends = true;
+		want_agents(d);
+	}
 }
 
-static int watch_signals(struct ringd *d, const struct watch *w)
+static const sigset_t *block_signals(void)
 {
-	sigset_t set;
+	static sigset_t set;
 
 	sigemptyset(&set);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGHUP);
+	sigaddset(&set, SIGCHLD);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	d->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	return &set;
+}
+
+static int watch_signals(struct ringd *d, const struct watch *w)
+{
+	d->signals = signalfd(-1, block_signals(), SFD_CLOEXEC | SFD_NONBLOCK);
 	return d->signals < 0 ? -errno : loop_watch(d->house.loop, d->signals, w);
 }
 
@@ -163,13 +181,18 @@ static void tell_status(struct ringd *d)
 
 static void run(struct ringd *d)
 {
+	u64 due;
+
 	d->ready_at = loop_now() + PATIENCE;
-	while (!d->ends) {
+	want_agents(d);
+	/* agents need their rings until they have ended */
+	while (!d->ends || d->agents.first) {
 		file_run(&d->file);
+		due = agents_run(&d->agents);
 		end_reload(d);
 		tell_ready(d);
 		tell_status(d);
-		loop_wait(d->house.loop, file_due(&d->file));
+		loop_wait(d->house.loop, min(due, file_due(&d->file)));
 		if (d->reads || d->operator.reloads)
 			begin_reload(d);
 	}
@@ -233,10 +256,12 @@ static int ask_to_reload(const char *dir)
 
 static void help(FILE *to)
 {
-	fputs("usage: ringd [-c FILE] [-d DIR]\n"
+	fputs("usage: ringd [-c FILE] [-d DIR] [-R | -F]\n"
 	      "       ringd -r [-d DIR]\n"
 	      "  -c FILE  the rings, the same on all hosts (" CONF ")\n"
 	      "  -d DIR   what outlives a reboot (" DIR ")\n"
+	      "  -R       only lead the rings\n"
+	      "  -F       only run the functions\n"
 	      "  -r       have the ringd that runs read its file again\n", to);
 }
 
@@ -244,24 +269,27 @@ int main(int argc, char **argv)
 {
 	const char *conf = CONF, *dir = DIR;
 	struct ringd d = { 0 };
-	bool reloads = false;
-	int c;
+	int c, mode = 0;
 
-	while ((c = getopt(argc, argv, "c:d:rh")) != -1) {
+	while ((c = getopt(argc, argv, "c:d:rRFh")) != -1) {
 		if (c == 'c') {
 			conf = optarg;
 		} else if (c == 'd') {
 			dir = optarg;
-		} else if (c == 'r') {
-			reloads = true;
+		} else if (strchr("rRF", c) && (!mode || mode == c)) {
+			mode = c;
 		} else {
 			help(c == 'h' ? stdout : stderr);
 			return c == 'h' ? 0 : 2;
 		}
 	}
-	if (reloads)
+	if (mode == 'r')
 		return ask_to_reload(dir);
 	hurry();
+	d.agents = (struct agents){ .conf = conf, .dir = dir };
+	d.rings_only = mode == 'R';
+	if (mode == 'F')
+		return agents_main(&d.agents, block_signals());
 	if (set_up(&d, conf, dir))
 		return 1;
 	run(&d);

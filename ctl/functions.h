@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Functions: the names that ringctl, ringd and functions/ share */
+#ifndef RINGCTL_FUNCTIONS_H
+#define RINGCTL_FUNCTIONS_H
+
+/*
+ * Whoever can write the table of functions can run commands as root. So it is not on the ring of
+ * the applications, but on a control ring that only root may attach to.
+ */
+#define CONTROL_SUFFIX		".run"
+#define CONTROL_PORT_STEP	1000	/* above the port of the applications' ring */
+
+/* Keys of the table, or their prefixes. Documentation/functions.rst describes the values. */
+#define KEY_FORMAT	"format"
+#define KEY_FUNCTION	"function/"	/* NAME */
+#define KEY_REVISION	"revision/"	/* NAME/HASH */
+#define KEY_INSTANCE	"instance/"	/* NAME/NUMBER */
+#define KEY_HOST	"host/"		/* NODE */
+#define KEY_STATE	"state/"	/* NODE/NAME/NUMBER */
+#define KEY_LOCK	"lock/"		/* NAME */
+#define KEY_ALERT	"alert/"	/* NAME */
+#define KEY_DRAIN	"drain/"	/* NODE */
+#define KEY_REBALANCE	"rebalance"
+
+#endif /* RINGCTL_FUNCTIONS_H */

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The control ring of a ring with functions */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
+#include "../ctl/functions.h"
+#include "../ctl/nl.h"
+#include "../ctl/requests.h"
+#include "../ctl/rings.h"
+#include "control.h"
+
+#define RING(name)	DMRING_A_RING_##name
+#define LOG_SIZE	(4 << 20)	/* with 128 hosts a message still has over 24 KiB */
+
+const char *control_name(const char *ring, char to[DMRING_NAME_SIZE])
+{
+	if (snprintf(to, DMRING_NAME_SIZE, "%s" CONTROL_SUFFIX, ring) >= DMRING_NAME_SIZE)
+		to[0] = '\0';
+	return to;
+}
+
+static void inherit(void *buf, const struct fleet_ring *said, __u16 type)
+{
+	const struct nlattr *attr = attr_find(said->nest, type);
+
+	if (attr)
+		mnl_attr_put(buf, type, mnl_attr_get_payload_len(attr), mnl_attr_get_payload(attr));
+}
+
+static struct nlattr *options(const char *name, const struct fleet_ring *said)
+{
+	char buf[NL_REQUEST_SIZE];
+	struct nlattr *nest = request_begin(buf, DMRING_CMD_RING_ADD, 0, DMRING_A_RING, name);
+
+	inherit(buf, said, RING(SCOPE));
+	inherit(buf, said, RING(FLAGS));
+	inherit(buf, said, RING(DEAD_MS));
+	mnl_attr_put_u8((void *)buf, RING(ORDER), DMRING_ORDER_SAFE);
+	mnl_attr_put_u32((void *)buf, RING(MODE), 0600);
+	mnl_attr_put_u64((void *)buf, RING(LOG_SIZE), LOG_SIZE);
+	mnl_attr_nest_end((void *)buf, nest);
+	return attr_copy(nest);
+}
+
+static struct addr shifted(struct addr at)
+{
+	unsigned int port = ntohs(addr_port(&at)) + CONTROL_PORT_STEP;
+
+	if (at.len)
+		addr_set_port(&at, htons(port > UINT16_MAX ? port - 2 * CONTROL_PORT_STEP : port));
+	return at;
+}
+
+static struct fleet_host *shifted_hosts(const struct fleet_host *h)
+{
+	struct fleet_host *first = NULL, **end = &first;
+
+	for (; h; h = h->next, end = &(*end)->next) {
+		fleet_add_host(end, h->node, h->text, h->line);
+		(*end)->at = shifted(h->at);
+	}
+	return first;
+}
+
+void control_derive(struct fleet_ring *control, const char *name, const struct fleet_ring *said,
+		    __u32 node)
+{
+	*control = *said;
+	control->name = name;
+	control->nest = options(name, said);
+	control->parts = false;
+	control->drawn = node;
+	control->self.at = shifted(said->self.at);
+	control->peers = shifted_hosts(said->peers);
+	control->joins = shifted_hosts(said->joins);
+}
+
+void control_free(struct fleet_ring *control)
+{
+	while (control->peers)
+		fleet_del_host(&control->peers);
+	while (control->joins)
+		fleet_del_host(&control->joins);
+	free(control->nest);
+}
