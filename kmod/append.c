@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Into the log, and from there into the index. A message is copied in several holds of the
- * lock if it is long (ring->fill, see pump.c); events and parcels go in one piece.
+ * Into the log, and from there into the index. A message is copied in several batches
+ * if it is long (ring->fill, see pump.c); events and unicasts go in one piece.
  *
  * Locking: ring->lock.
  */
@@ -40,14 +40,14 @@ static void place_own(struct dmring_ring *ring, u32 sender, u64 entry, bool due)
 
 	if (!m)
 		return;
-	/* after a million attaches another one's may bear its mark */
+	/* after a million attaches another one's may have the same tag */
 	if (m->own_due)
 		m->own_due -= due;
 	note_own(m, entry);
 	if (!m->own_waits)
 		return;
 	m->own_waits = false;
-	dmring_marks_set(&ring->marked, m->id);
+	dmring_idset_set(&ring->active, m->id);
 }
 
 /* Its message has its place: a request behind it may have waited for that */
@@ -56,42 +56,42 @@ static void let_go_on(struct dmring_ring *ring, u32 sender)
 	struct dmring_member *m = dmring_member_of(ring, sender);
 
 	if (m && !(list_empty(&m->wait_node) && list_empty(&m->reply_node)))
-		dmring_marks_set(&ring->marked, m->id);
+		dmring_idset_set(&ring->active, m->id);
 }
 
-/* A parcel has its place in the order: it is for this host, or not */
-static void open_parcel(struct dmring_ring *ring, u32 at)
+/* A unicast has its place in the order: it is for this host, or not */
+static void open_unicast(struct dmring_ring *ring, u32 at)
 {
 	const struct dmring_log *log = &ring->log;
 	const struct dmring_rec *rec = dmring_log_at(log, at, true);
-	struct dmring_source src = { log->parcels, rec->pos + sizeof(*rec), log->size - 1 };
+	struct dmring_source src = { log->unicasts, rec->pos + sizeof(*rec), log->size - 1 };
 	struct dmring_ident ident;
-	struct dmring_parcel p;
-	u8 head[DMRING_WIRE_PARCEL];
+	struct dmring_unicast p;
+	u8 head[DMRING_WIRE_UNICAST];
 
 	if (rec->flags & DMRING_REC_IDENT)
 		dmring_source_take(&src, &ident, sizeof(ident));
 	dmring_source_take(&src, head, sizeof(head));
 	/* checked when it came, or made here */
-	if (WARN_ON_ONCE(dmring_parcel_get_head(head, &p)))
+	if (WARN_ON_ONCE(dmring_unicast_get_head(head, &p)))
 		return;
-	p.len = rec->len - DMRING_WIRE_PARCEL;
-	dmring_parcels_arrived(ring, &p, rec->flags & DMRING_REC_IDENT ? &ident : NULL, &src,
-			       p.len);
+	p.len = rec->len - DMRING_WIRE_UNICAST;
+	dmring_unicasts_arrived(ring, &p, rec->flags & DMRING_REC_IDENT ? &ident : NULL, &src,
+				p.len);
 }
 
 /* It is its turn: @no, in the table as @e */
 static void deliver(struct dmring_ring *ring, u64 no, const struct dmring_entry *e)
 {
-	if (e->flags & DMRING_ENTRY_PARCEL) {
-		open_parcel(ring, e->at);
+	if (e->flags & DMRING_ENTRY_UNICAST) {
+		open_unicast(ring, e->at);
 		return;
 	}
 	dmring_log_enter(&ring->log, e->at);
 	if (no == ring->view_no) {
 		ring->view_end = dmring_core_index_pos(&ring->core) + 1;
 		if (ring->direct)
-			dmring_parcels_view(ring);
+			dmring_unicasts_view(ring);
 	}
 	if (ring->direct && e->sender)
 		let_go_on(ring, e->sender);
@@ -131,7 +131,7 @@ static void write_to(const struct dmring_log *log, u16 type, u64 pos, const void
 {
 	struct dmring_source src = { .base = from, .mask = U64_MAX };
 
-	dmring_space_copy(dmring_log_space(log, type == DMRING_REC_PARCEL), log->size, pos, &src,
+	dmring_space_copy(dmring_log_space(log, type == DMRING_REC_UNICAST), log->size, pos, &src,
 			  0, n);
 }
 
@@ -161,7 +161,7 @@ void dmring_append_brief(struct dmring_ring *ring, const u8 *head)
 {
 	struct dmring_fill *fill = &ring->fill;
 
-	write_to(&ring->log, fill->type, fill->pos + fill->head, head, DMRING_WIRE_PARCEL);
+	write_to(&ring->log, fill->type, fill->pos + fill->head, head, DMRING_WIRE_UNICAST);
 	/* the rest has its place, as everywhere, but nobody looks there */
 	fill->done = fill->len;
 }
@@ -183,29 +183,29 @@ void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *id
 	dmring_append_end(ring);
 }
 
-void dmring_append_parcel(struct dmring_ring *ring, const struct dmring_member *m,
-			  const struct dmring_outgoing *o)
+void dmring_append_unicast(struct dmring_ring *ring, const struct dmring_member *m,
+			   const struct dmring_outgoing *o)
 {
 	struct dmring_ident ident = { .node = ring->cfg.node };
 	struct dmring_log *log = &ring->log;
-	u8 head[DMRING_WIRE_PARCEL];
+	u8 head[DMRING_WIRE_UNICAST];
 	u64 pos;
 
 	if (m)
 		ident = dmring_member_ident(m);
-	dmring_parcel_put(head, &o->p);
-	dmring_append_begin(ring, dmring_ring_ident(ring, &ident), DMRING_REC_PARCEL,
+	dmring_unicast_put(head, &o->p);
+	dmring_append_begin(ring, dmring_ring_ident(ring, &ident), DMRING_REC_UNICAST,
 			    sizeof(head) + o->len);
 	pos = ring->fill.pos + ring->fill.head;
-	write_to(log, DMRING_REC_PARCEL, pos, head, sizeof(head));
-	dmring_space_copy(log->parcels, log->size, pos + sizeof(head), &o->body, 0, o->len);
+	write_to(log, DMRING_REC_UNICAST, pos, head, sizeof(head));
+	dmring_space_copy(log->unicasts, log->size, pos + sizeof(head), &o->body, 0, o->len);
 	dmring_append_end(ring);
-	dmring_core_add(&ring->core, 0, DMRING_ENTRY_PARCEL, sizeof(head) + o->len);
+	dmring_core_add(&ring->core, 0, DMRING_ENTRY_UNICAST, sizeof(head) + o->len);
 	dmring_append_deliver_at_once(ring);
 }
 
 /*
- * What the kernel itself has to say: events, for this host's members or for all, and the parcels
+ * What the kernel itself has to say: events, for this host's members or for all, and the unicasts
  * that are its own: ends of requests, announcements
  */
 
@@ -235,16 +235,16 @@ static bool goes_alone(const struct dmring_view *v)
  * An event for all, in the window like a message. It is for this host's members alone while it
  * goes alone, and waits in a new view until that is closed.
  */
-static bool put_news(struct dmring_ring *ring, struct dmring_one_hold *hold,
-		     const struct dmring_news *news)
+static bool put_departure(struct dmring_ring *ring, struct dmring_batch *batch,
+			  const struct dmring_departure *d)
 {
 	if (!ring->core.gate)
-		return goes_alone(&ring->core.view) && put_event(ring, &news->ev);
-	if (dmring_room_make(ring, sizeof(news->ev), hold))
+		return goes_alone(&ring->core.view) && put_event(ring, &d->ev);
+	if (dmring_room_make(ring, sizeof(d->ev), batch))
 		return false;
-	dmring_append_event(ring, dmring_ring_ident(ring, &news->ident), &news->ev,
-			    sizeof(news->ev));
-	dmring_core_add_news(&ring->core);
+	dmring_append_event(ring, dmring_ring_ident(ring, &d->ident), &d->ev,
+			    sizeof(d->ev));
+	dmring_core_add_departure(&ring->core);
 	dmring_append_deliver_at_once(ring);
 	return true;
 }
@@ -260,63 +260,67 @@ static bool is_too_much(const struct dmring_ring *ring, const struct dmring_ev *
 }
 
 /* The kernel's own: ends of requests, announcements. These can wait. */
-static void put_parcels(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static void put_unicasts(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	struct dmring_outgoing o = {};
 
-	while (hold->left && dmring_parcels_due(ring, &o)) {
-		if (dmring_room_make(ring, DMRING_WIRE_PARCEL + o.len, hold))
+	while (batch->left && dmring_unicasts_due(ring, &o)) {
+		if (dmring_room_make(ring, DMRING_WIRE_UNICAST + o.len, batch))
 			break;
-		if (dmring_parcels_go(ring, NULL, &o) != DMRING_TAKEN_OUT)
+		if (dmring_unicasts_go(ring, NULL, &o) != DMRING_TAKEN_OUT)
 			break;
-		dmring_append_parcel(ring, NULL, &o);
-		dmring_hold_spend(hold, DMRING_HOLD_MIN);
+		dmring_append_unicast(ring, NULL, &o);
+		dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	}
 }
 
-void dmring_news_put(struct dmring_ring *ring, struct dmring_one_hold *hold)
+void dmring_append_own(struct dmring_ring *ring, struct dmring_batch *batch)
 {
+	struct dmring_events *q = &ring->events;
+
 	/* between two views there is room for none, and none is to be lost for that */
 	if (ring->core.change.phase != DMRING_PHASE_RUN)
 		return;
-	while (ring->events_head != ring->events_tail) {
-		const struct dmring_ev *ev = &ring->events[ring->events_head % DMRING_EVENTS_MAX];
+	while (q->local_head != q->local_tail) {
+		const struct dmring_ev *ev = &q->local[q->local_head % DMRING_EVENTS_MAX];
 
 		if (is_too_much(ring, ev))
 			ring->stats.events_lost++;
 		else if (!put_event(ring, ev))
 			break;
-		ring->events_head++;
+		q->local_head++;
 	}
-	while (ring->news_head != ring->news_tail) {
-		const struct dmring_news *news = &ring->news[ring->news_head % DMRING_EVENTS_MAX];
+	while (q->left_head != q->left_tail) {
+		const struct dmring_departure *d = &q->left[q->left_head % DMRING_EVENTS_MAX];
 
-		if (!put_news(ring, hold, news))
+		if (!put_departure(ring, batch, d))
 			break;
-		__clear_bit(news->ev.arg, ring->untold);
-		ring->news_head++;
+		__clear_bit(d->ev.arg, q->untold);
+		q->left_head++;
 	}
 	if (ring->direct && dmring_ring_is_network(ring) && ring->core.gate)
-		put_parcels(ring, hold);
+		put_unicasts(ring, batch);
 }
 
-void dmring_news_left(struct dmring_ring *ring, struct dmring_one_hold *hold,
-		      const struct dmring_member *m)
+void dmring_append_departure(struct dmring_ring *ring, struct dmring_batch *batch,
+			     const struct dmring_member *m)
 {
+	struct dmring_events *q = &ring->events;
+
 	/* no record is under way here */
-	if (ring->news_tail - ring->news_head == DMRING_EVENTS_MAX)
-		dmring_news_put(ring, hold);
-	if (ring->news_tail - ring->news_head == DMRING_EVENTS_MAX) {
+	if (q->left_tail - q->left_head == DMRING_EVENTS_MAX)
+		dmring_append_own(ring, batch);
+	if (q->left_tail - q->left_head == DMRING_EVENTS_MAX) {
 		ring->stats.events_lost++;
-		__clear_bit(m->id, ring->untold);
+		__clear_bit(m->id, q->untold);
 		return;
 	}
-	ring->news[ring->news_tail % DMRING_EVENTS_MAX] = (struct dmring_news){
+	q->left[q->left_tail % DMRING_EVENTS_MAX] = (struct dmring_departure){
 		.ev = {
 			.what = DMRING_EV_LEFT, .reason = m->reason, .node = ring->cfg.node,
 			.arg = m->id, .arg2 = m->left_at - m->candidate->since,
 		},
 		.ident = dmring_member_ident(m),
 	};
-	ring->news_tail++;
+	q->left_tail++;
 }

@@ -20,35 +20,35 @@ void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *id
 /* It is complete, and takes its place in the log. */
 void dmring_append_end(struct dmring_ring *ring);
 
-/* It is a parcel's, of which no more than the header has come, at @head */
+/* It is a unicast's, of which no more than the header has come, at @head */
 void dmring_append_brief(struct dmring_ring *ring, const u8 *head);
 
 /* A whole event */
 void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *ident,
 			 const void *payload, u32 len);
 /*
- * A whole parcel, delivered too. @m: whose it is; NULL: the kernel's own. There is room, and
+ * A whole unicast, delivered too. @m: whose it is; NULL: the kernel's own. There is room, and
  * what is known of it is noted.
  */
-void dmring_append_parcel(struct dmring_ring *ring, const struct dmring_member *m,
-			  const struct dmring_outgoing *o);
+void dmring_append_unicast(struct dmring_ring *ring, const struct dmring_member *m,
+			   const struct dmring_outgoing *o);
 
 /*
- * News: events and parcels of the kernel's own. No record half copied.
+ * Events and unicasts of the kernel's own. No record half copied.
  */
 
 /* May the kernel itself have something to say? */
-static inline bool dmring_news_due(const struct dmring_ring *ring)
+static inline bool dmring_append_own_due(const struct dmring_ring *ring)
 {
-	return ring->events_head != ring->events_tail || ring->news_head != ring->news_tail ||
-	       dmring_ring_is_network(ring);
+	return ring->events.local_head != ring->events.local_tail ||
+	       ring->events.left_head != ring->events.left_tail || dmring_ring_is_network(ring);
 }
 
 /* Put what is due into the log, as far as there is room. */
-void dmring_news_put(struct dmring_ring *ring, struct dmring_one_hold *hold);
+void dmring_append_own(struct dmring_ring *ring, struct dmring_batch *batch);
 
 /* All that @m had accepted is in the log: now it can be told that it has left. */
-void dmring_news_left(struct dmring_ring *ring, struct dmring_one_hold *hold,
-		      const struct dmring_member *m);
+void dmring_append_departure(struct dmring_ring *ring, struct dmring_batch *batch,
+			     const struct dmring_member *m);
 
 #endif /* _DMRING_APPEND_H */

@@ -220,7 +220,7 @@ static int change_ring(struct dmring_ring *ring, const struct dmring_ring_config
 		return err;
 	dmring_ring_lock(ring);
 	dmring_options_change(&ring->cfg, cfg);
-	ring->full_since = 0;
+	ring->slow.since = 0;
 	dmring_ring_unlock(ring);
 	dmring_thread_kick(ring, DMRING_WORK_OFFICE);
 	/* the links move to the other device at once */

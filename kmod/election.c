@@ -321,7 +321,7 @@ static struct dmring_office office_of(struct dmring_ring *ring, u64 now)
 
 	see_motion(ring, now);
 	return (struct dmring_office){
-		.held = m,
+		.occupied = m,
 		.willing = m && is_willing(m),
 		.since = ring->office.rotate_from,
 		.stopped = ring->office.stopped,

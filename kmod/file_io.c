@@ -4,7 +4,7 @@
  * itself, so that a process that maps nothing is a member like any other.
  *
  * Payloads are copied from and to user memory without any ring lock: to the
- * user straight from the log, where the member's cursor holds the record, and
+ * user straight from the log, where the member's cursor pins the record, and
  * if a policy has skipped it meanwhile the copy is thrown away; from the user
  * into the member's own input space, or a buffer of its own when too long for it.
  *
@@ -23,7 +23,7 @@
 #include "thread.h"
 #include "wait.h"
 
-#define LOOK_AT_ONCE	256	/* records stepped over under one hold of the lock */
+#define LOOK_AT_ONCE	256	/* records stepped over without releasing the lock */
 
 static int lock_for(struct mutex *lock, bool nowait)
 {
@@ -44,7 +44,7 @@ static bool is_nowait(const struct kiocb *iocb)
 /* Look at one record: 0 it is for read(), -EAGAIN there is none, 1 look at the next */
 static int look_at(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 {
-	/* once detached its cursor holds nothing: what stands there may be anything */
+	/* once detached its cursor pins nothing: what stands there may be anything */
 	if (!m->attached)
 		return -ENOTCONN;
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
@@ -192,7 +192,7 @@ static struct dmring_big *big_alloc(u32 len)
 	return big;
 }
 
-/* Hand it over; it goes behind all that in_tail has marked */
+/* Hand it over; it goes behind all that in_tail covers */
 static int big_put(struct dmring_member *m, struct dmring_big *big)
 {
 	int err = 0;
@@ -217,7 +217,7 @@ static int big_put(struct dmring_member *m, struct dmring_big *big)
 	return 0;
 }
 
-/* Was what ends at @tail marked while it was a member? Then it is delivered. */
+/* Was what ends at @tail accepted while it was a member? Then it is delivered. */
 static bool in_time(struct dmring_member *m, u64 tail)
 {
 	bool ok;
@@ -248,7 +248,7 @@ int dmring_send_big(struct dmring_member *m, const void __user *data, u32 len)
 	return big_put(m, big);
 }
 
-/* Behind all that in_tail has marked, but past requests that wait there */
+/* Behind all that in_tail covers, but past requests that wait there */
 static int reply_put(struct dmring_member *m, struct dmring_big *reply)
 {
 	int err = 0;
@@ -312,7 +312,7 @@ static int in_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 		return -EFAULT;
 	memcpy(m->slot.in + (tail & (size - 1)), &rec, sizeof(rec));
 	tail += ALIGN(sizeof(rec) + len, DMRING_ALIGN);
-	/* the mark; pairs with dmring_member_in_tail() */
+	/* accepted; pairs with dmring_member_in_tail() */
 	smp_store_release(&m->slot.user->in_tail, tail);
 	return dmring_pump_submit(m) && !in_time(m, tail) ? -ENOTCONN : 0;
 }

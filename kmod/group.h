@@ -42,8 +42,8 @@
 #include "core/core.h"
 #include "core/election-rules.h"
 #include "core/exchange.h"
+#include "idset.h"
 #include "log.h"
-#include "marks.h"
 #include "slot.h"
 
 struct net;
@@ -115,6 +115,24 @@ struct dmring_candidate {
 	u64 served;			/* ns, in office before the present term */
 };
 
+/*
+ * The lists on which a member waits, all under ring->lock. Its input stays in its slot meanwhile.
+ *
+ * list			link		it waits for			who takes it off
+ * ring->stalled	stall_node	room in the log			the pump, oldest first
+ * direct->timed	wait_node	the same, with a deadline	the pump, or the thread
+ * direct->crowd	wait_node	an entry for its call		any retry, the first few
+ * service->waiting[]	wait_node	a server that has room		any retry, the first few
+ * direct->waiting	wait_node	anything else, for a request	any retry
+ * direct->replying	reply_node	room for its next reply		any retry
+ * ring->leaving	node		its turn, having left		the pump, once drained
+ * ring->lingering	node		any of the above, having left	whoever ends that wait
+ * events.come		come_node	netlink listeners to be told	the thread
+ * events.gone		gone_node	the same, and to be unmapped	the thread
+ *
+ * A retry is dmring_direct_retry(): a call has ended, a member has read, or a service has changed.
+ * The thread also gives waiting requests and replies a turn every LOOK_EVERY.
+ */
 struct dmring_member {
 	struct kref ref;
 	struct rcu_head rcu;
@@ -138,7 +156,7 @@ struct dmring_member {
 	struct dmring_slot slot;
 	const void *owner;		/* files_struct of who attached, as a name only */
 	u32 id;
-	u32 sender;			/* its mark in the core's table: id and a count above it */
+	u32 sender;			/* its tag in the core's table: id and a count above it */
 	u32 flags;
 	s64 clock_ahead;		/* ns; of its CLOCK_MONOTONIC: of its time namespace */
 	u32 uid;			/* of the process, in the first user namespace */
@@ -153,8 +171,8 @@ struct dmring_member {
 	struct list_head node;
 	struct list_head read_node;	/* ring->reading, if it does */
 	struct list_head poll_node;	/* ring->polling, likewise */
-	struct list_head come_node;	/* ring->come */
-	struct list_head gone_node;	/* ring->gone */
+	struct list_head come_node;	/* ring->events.come */
+	struct list_head gone_node;	/* ring->events.gone */
 	bool attached;			/* read without the lock by waiters */
 	u8 reason;
 	u64 left_at;			/* ns, when it began to leave */
@@ -279,10 +297,32 @@ enum dmring_work {
 
 #define DMRING_EVENTS_MAX	64
 
-/* An event for all hosts, and under "identify" whom it is about */
-struct dmring_news {
+/* DMRING_EV_LEFT, and under "identify" whom it is about */
+struct dmring_departure {
 	struct dmring_ev ev;
 	struct dmring_ident ident;
+};
+
+/* What members and netlink listeners have yet to be told; protected by ring->lock */
+struct dmring_events {
+	struct dmring_ev local[DMRING_EVENTS_MAX];	/* for this host's members */
+	u32 local_head;
+	u32 local_tail;
+	struct dmring_departure left[DMRING_EVENTS_MAX];	/* for all; may wait for a window */
+	u32 left_head;
+	u32 left_tail;
+	struct list_head come;		/* for listeners: members that have attached */
+	struct list_head gone;		/* and that have left */
+	unsigned long *untold;		/* ids whose departure is not in the log yet */
+	unsigned long *unnotified;	/* ids whose departure listeners have not heard of */
+};
+
+/* Readers that senders wait for, see room.c; protected by ring->lock */
+struct dmring_slow_state {
+	struct dmring_member *reader;	/* whose cursor is the smallest, if known */
+	bool watched;			/* the thread polls the cursors; read without the lock */
+	u64 since;			/* ns, when the limit of "slow evict" began to run, or 0 */
+	u64 target;			/* index position that readers must reach within it */
 };
 
 /* What the thread lets others know of a link; protected by ring->lock */
@@ -389,35 +429,22 @@ struct dmring_ring {
 	struct list_head stalled;	/* their next message found no room; the oldest first */
 	struct list_head leaving;	/* what they had accepted is to be moved */
 	struct list_head lingering;	/* likewise, but its next part waits for something */
-	struct list_head come;		/* whose coming those who watch have yet to hear of, */
-	struct list_head gone;		/* and whose departure */
 	unsigned long *used;		/* ids in use */
-	/* ids of members whose departure is still to be told, */
-	unsigned long *untold;		/* in the stream */
-	unsigned long *unnotified;	/* to those who watch by netlink */
-	struct dmring_member *slowest;	/* reader whose cursor is the smallest, if known */
 	bool full;			/* something waits for room; read without the lock */
-	bool watched;			/* the thread looks at it from time to time; likewise */
-	u64 full_since;			/* ns, when the limit of "slow evict" began to run, or 0 */
-	u64 full_target;		/* index position that readers must reach within it */
+	struct dmring_slow_state slow;
 	struct dmring_fill fill;
 	struct dmring_big *spent;	/* to be freed when the lock is let go */
 	struct dmring_log log;
 	struct dmring_core core;	/* but for what core.h says is the thread's */
-	struct dmring_ev events[DMRING_EVENTS_MAX];
-	u32 events_head;
-	u32 events_tail;
-	struct dmring_news news[DMRING_EVENTS_MAX];	/* these may have to wait for a window */
-	u32 news_head;
-	u32 news_tail;
+	struct dmring_events events;
 	struct dmring_office_state office;
 	struct dmring_stats stats;
 
 	u64 out_bytes;			/* ever put into output spaces, or looked for as long */
 	struct dmring_direct *direct;	/* requests, services: NULL until wanted, set once */
 
-	struct dmring_marks marked;	/* slots with input */
-	struct dmring_marks armed;	/* members that sleep or poll */
+	struct dmring_idset active;	/* slots with input */
+	struct dmring_idset armed;	/* members that sleep or poll */
 };
 
 /* Of a host in a view; never 0 */

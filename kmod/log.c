@@ -53,7 +53,7 @@ int dmring_log_alloc(struct dmring_log *log, u64 size)
 
 void dmring_log_free(struct dmring_log *log)
 {
-	vfree(log->parcels);
+	vfree(log->unicasts);
 	vfree(log->data);
 	log->data = NULL;
 	dmring_charge_put(&log->charge);
@@ -79,9 +79,9 @@ const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry)
 	return rec_at(log, log->data, log->index[entry & (log->entries - 1)]);
 }
 
-const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at, bool parcel)
+const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at, bool unicast)
 {
-	return rec_at(log, dmring_log_space(log, parcel), (u64)at * DMRING_ALIGN);
+	return rec_at(log, dmring_log_space(log, unicast), (u64)at * DMRING_ALIGN);
 }
 
 /* Out of line: a message shall not pay for this stack frame */

@@ -14,7 +14,7 @@ struct dmring_tally {
 	u64 count;
 };
 
-/* Positions are protected by the ring's lock, as is @parcels, set once; the rest is invariant. */
+/* Positions are protected by the ring's lock, as is @unicasts, set once; the rest is invariant. */
 struct dmring_log {
 	struct dmring_charge charge;
 	u8 *data;
@@ -22,7 +22,7 @@ struct dmring_log {
 	u64 *index;
 	u64 entries;
 	struct dmring_group_page *group;
-	u8 *parcels;		/* beside data: what no member reads; NULL until it is wanted */
+	u8 *unicasts;		/* beside data: what no member reads; NULL until it is wanted */
 	u64 tail;		/* bytes ever appended, from @size */
 	u64 published;		/* index entries readers may see */
 	u64 next;		/* index entries written */
@@ -35,16 +35,16 @@ void dmring_log_free(struct dmring_log *log);
 size_t dmring_log_bytes(u64 size);
 
 /* Where records lie: members read the one, and nobody the other. */
-static inline u8 *dmring_log_space(const struct dmring_log *log, bool parcel)
+static inline u8 *dmring_log_space(const struct dmring_log *log, bool unicast)
 {
-	return parcel ? log->parcels : log->data;
+	return unicast ? log->unicasts : log->data;
 }
 
-/* Not of a parcel */
+/* Not of a unicast */
 void dmring_log_read(const struct dmring_log *log, u64 pos, void *to, u32 n);
 /* The record that an index entry names; the one at a position, as the core's table has it. */
 const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry);
-const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at, bool parcel);
+const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at, bool unicast);
 /* Where the payload of a record begins */
 static inline u64 dmring_log_payload(const struct dmring_rec *rec)
 {

@@ -227,7 +227,7 @@ u64 dmring_member_cursor(struct dmring_member *m)
 		WRITE_ONCE(m->slot.kern->kick_at, U64_MAX);
 		/* it may no longer see that it was to ring; its input may have waited for it */
 		if (m->attached)
-			dmring_marks_set(&m->ring->marked, m->id);
+			dmring_idset_set(&m->ring->active, m->id);
 	}
 	return m->cursor;
 }
@@ -337,7 +337,7 @@ static u32 free_id(const struct dmring_ring *ring)
 
 	for (i = id; i < ring->cfg.slots;
 	     i = find_next_zero_bit(ring->used, ring->cfg.slots, i + 1))
-		if (!test_bit(i, ring->untold) && !test_bit(i, ring->unnotified))
+		if (!test_bit(i, ring->events.untold) && !test_bit(i, ring->events.unnotified))
 			return i;
 	return id;
 }
@@ -380,7 +380,7 @@ static int member_join(struct dmring_ring *ring, struct dmring_member *m)
 	if (m->flags & DMRING_ATTACH_POLL)
 		list_add_tail(&m->poll_node, &ring->polling);
 	kref_get(&m->ref);
-	list_add_tail(&m->come_node, &ring->come);
+	list_add_tail(&m->come_node, &ring->events.come);
 	ring->count++;
 	rcu_assign_pointer(ring->table[id], m);
 	/* last: who may wait is one whom wakers find; pairs with dmring_member_attached() */
@@ -512,17 +512,17 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 static void member_unlink(struct dmring_ring *ring, struct dmring_member *m)
 {
 	RCU_INIT_POINTER(ring->table[m->id], NULL);
-	dmring_marks_clear(&ring->marked, m->id);
-	dmring_marks_clear(&ring->armed, m->id);
+	dmring_idset_clear(&ring->active, m->id);
+	dmring_idset_clear(&ring->armed, m->id);
 	__clear_bit(m->id, ring->used);
-	__set_bit(m->id, ring->untold);
-	__set_bit(m->id, ring->unnotified);
+	__set_bit(m->id, ring->events.untold);
+	__set_bit(m->id, ring->events.unnotified);
 	list_del_init(&m->candidate->node);
 	list_del_init(&m->read_node);
 	list_del_init(&m->poll_node);
 	ring->count--;
-	if (ring->slowest == m)
-		ring->slowest = NULL;
+	if (ring->slow.reader == m)
+		ring->slow.reader = NULL;
 }
 
 static bool reason_is_eviction(u8 reason)
@@ -554,7 +554,7 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	kref_get(&m->ref);
 	list_move_tail(&m->node, &ring->leaving);
 	kref_get(&m->ref);
-	list_add_tail(&m->gone_node, &ring->gone);
+	list_add_tail(&m->gone_node, &ring->events.gone);
 
 	ring->stats.left++;
 	ring->stats.killed += reason == DMRING_REASON_KILLED;
@@ -602,7 +602,7 @@ static void tell_gone(struct dmring_ring *ring, struct dmring_member *m)
 		.member = m->id, .pid = m->pid, .reason = m->reason,
 		.duration = m->left_at - m->candidate->since });
 	dmring_ring_lock(ring);
-	__clear_bit(m->id, ring->unnotified);
+	__clear_bit(m->id, ring->events.unnotified);
 	dmring_ring_unlock(ring);
 	/* whoever is no member reads no more */
 	dmring_member_zap(m);
@@ -617,12 +617,13 @@ static bool tell_one(struct dmring_ring *ring)
 	struct dmring_member *come, *gone;
 
 	dmring_ring_lock(ring);
-	gone = list_first_entry_or_null(&ring->gone, struct dmring_member, gone_node);
+	gone = list_first_entry_or_null(&ring->events.gone, struct dmring_member, gone_node);
 	if (gone) {
 		list_del_init(&gone->gone_node);
 		come = list_empty(&gone->come_node) ? NULL : gone;
 	} else {
-		come = list_first_entry_or_null(&ring->come, struct dmring_member, come_node);
+		come = list_first_entry_or_null(&ring->events.come, struct dmring_member,
+						come_node);
 	}
 	if (come)
 		list_del_init(&come->come_node);

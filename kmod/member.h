@@ -42,7 +42,7 @@ u8 dmring_reason_of_exit(void);
 void dmring_member_zap(struct dmring_member *m);
 
 /*
- * Work off some of ring->gone and ring->come: tell, zap, drop; true if there may be more.
+ * Work off some of events.gone and events.come: tell, zap, drop; true if there may be more.
  * Called by the thread, and after it has ended.
  */
 bool dmring_members_tell(struct dmring_ring *ring);
@@ -67,7 +67,7 @@ u64 dmring_member_skip_own(const struct dmring_member *m, u64 head);
  * meanwhile. Called with ring->lock held.
  */
 bool dmring_member_ask(struct dmring_member *m, u64 target);
-/* End of the input the member has marked; U64_MAX if what it says can not be. */
+/* End of the input the member has accepted; U64_MAX if what it says can not be. */
 u64 dmring_member_in_tail(const struct dmring_member *m);
 
 /* Set or clear bits of the kernel page's marks. Any context. */

@@ -4,8 +4,8 @@
  * kmod/core; here bytes are moved, and what the core asks for is done.
  *
  * The successor's connection is opened by us and carries our data; the
- * predecessor's is accepted and carries ours in. An accepted connection is a
- * guest until its HELLO is taken: few are kept, each for a short time only, and
+ * predecessor's is accepted and carries ours in. An accepted connection is
+ * pending until its HELLO is taken: few are kept, each for a short time only, and
  * those from the predecessor's address go last when there are too many.
  *
  * Locking: the thread alone. What the core shares with the pump is called with
@@ -27,8 +27,8 @@
 #include "report.h"
 #include "thread.h"
 
-#define GUESTS_MAX	8
-#define GUEST_BUF	(2 * DMRING_WIRE_HEAD_MAX)
+#define PENDING_MAX	8
+#define PENDING_BUF	(2 * DMRING_WIRE_HEAD_MAX)
 #define OUT_BUF		(2 * DMRING_WIRE_HEAD_MAX)
 #define CLOSING_NS	(200 * NSEC_PER_MSEC)	/* for a refusal to be read */
 
@@ -141,20 +141,20 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 {
 	nb->ring = ring;
 	nb->waker.wake = wake_thread;
-	INIT_LIST_HEAD(&nb->guests);
+	INIT_LIST_HEAD(&nb->pending);
 	return listen_begin(nb);
 }
 
-/* It is a guest no longer: the caller closes it, or it becomes the link */
-static void take_guest(struct dmring_neighbours *nb, struct dmring_conn *conn)
+/* It is pending no longer: the caller closes it, or it becomes the link */
+static void take_pending(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
 	list_del(&conn->node);
-	nb->guest_count--;
+	nb->pending_count--;
 }
 
-static void drop_guest(struct dmring_neighbours *nb, struct dmring_conn *conn)
+static void drop_pending(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
-	take_guest(nb, conn);
+	take_pending(nb, conn);
 	dmring_conn_close(conn);
 }
 
@@ -169,8 +169,8 @@ static void close_links(struct dmring_neighbours *nb)
 	nb->in_known = false;
 	nb->out_known = false;
 	nb->in_body = false;
-	while (!list_empty(&nb->guests))
-		drop_guest(nb, list_first_entry(&nb->guests, struct dmring_conn, node));
+	while (!list_empty(&nb->pending))
+		drop_pending(nb, list_first_entry(&nb->pending, struct dmring_conn, node));
 }
 
 void dmring_neighbours_exit(struct dmring_neighbours *nb)
@@ -474,8 +474,8 @@ static void refuse(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 n
 	dmring_conn_add(conn, buf, dmring_core_put_refuse(&nb->act, buf));
 	conn->closing = true;
 	conn->deadline = now + CLOSING_NS;
-	list_add_tail(&conn->node, &nb->guests);
-	nb->guest_count++;
+	list_add_tail(&conn->node, &nb->pending);
+	nb->pending_count++;
 	dmring_conn_send(conn);
 }
 
@@ -532,7 +532,7 @@ void dmring_neighbours_down(struct dmring_neighbours *nb, enum dmring_dir dir, i
 }
 
 /*
- * Guests
+ * Pending connections
  */
 
 /* The oldest, those from the predecessor's address last */
@@ -541,38 +541,38 @@ static void make_place(struct dmring_neighbours *nb)
 	const struct dmring_peer *pred = peer_of(nb, dmring_core_pred(&nb->ring->core));
 	struct dmring_conn *conn;
 
-	list_for_each_entry(conn, &nb->guests, node) {
+	list_for_each_entry(conn, &nb->pending, node) {
 		if (!pred || !dmring_conn_from(conn, &pred->addr)) {
-			drop_guest(nb, conn);
+			drop_pending(nb, conn);
 			return;
 		}
 	}
-	drop_guest(nb, list_first_entry(&nb->guests, struct dmring_conn, node));
+	drop_pending(nb, list_first_entry(&nb->pending, struct dmring_conn, node));
 }
 
 /* True: there may be more */
-static bool accept_guests(struct dmring_neighbours *nb, u64 now)
+static bool accept_pending(struct dmring_neighbours *nb, u64 now)
 {
 	int i;
 
 	if (!keep_listening(nb, now))
 		return false;
-	for (i = 0; i < 2 * GUESTS_MAX; i++) {
+	for (i = 0; i < 2 * PENDING_MAX; i++) {
 		struct dmring_conn *conn = dmring_conn_accept(&nb->listener, &nb->device,
-							      GUEST_BUF, &nb->waker);
+							      PENDING_BUF, &nb->waker);
 
 		if (IS_ERR(conn))
 			return false;
-		while (nb->guest_count >= GUESTS_MAX)
+		while (nb->pending_count >= PENDING_MAX)
 			make_place(nb);
 		conn->deadline = now + dmring_core_greeting_time(&nb->ring->core);
-		list_add_tail(&conn->node, &nb->guests);
-		nb->guest_count++;
+		list_add_tail(&conn->node, &nb->pending);
+		nb->pending_count++;
 	}
 	return true;
 }
 
-/* A whole HELLO is there: the guest becomes the link, or is refused */
+/* A whole HELLO is there: the connection becomes the link, or is refused */
 static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 len, u64 now)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -585,9 +585,9 @@ static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 le
 	/* early in a change of views: it is asked again in each pass, until its time is over */
 	if (err == -EAGAIN)
 		return;
-	take_guest(nb, conn);
+	take_pending(nb, conn);
 	if (err) {
-		/* each is counted, also one whose cause is no news: that counts in act_ring() */
+		/* each is counted, also one whose cause is not new: that counts in act_ring() */
 		if (!(nb->act.what & DMRING_ACT_REFUSED))
 			ring->stats.refused++;
 		end_conn(nb, conn, now);
@@ -604,14 +604,14 @@ static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 le
 	dmring_neighbours_act(nb, DMRING_IN, now);
 }
 
-/* False when the guest is no longer one */
-static bool hear_guest(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
+/* False when it is pending no longer */
+static bool hear_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
 {
 	struct dmring_frame f;
 	int n = dmring_conn_fill(conn);
 
 	if (n < 0 && n != -EAGAIN && n != -ENOBUFS) {
-		drop_guest(nb, conn);
+		drop_pending(nb, conn);
 		return false;
 	}
 	if (dmring_conn_have(conn) < DMRING_WIRE_HDR)
@@ -622,7 +622,7 @@ static bool hear_guest(struct dmring_neighbours *nb, struct dmring_conn *conn, u
 			nb->ring->stats.link_errors++;
 		else
 			nb->ring->stats.refused++;
-		take_guest(nb, conn);
+		take_pending(nb, conn);
 		end_conn(nb, conn, now);
 		return false;
 	}
@@ -632,25 +632,25 @@ static bool hear_guest(struct dmring_neighbours *nb, struct dmring_conn *conn, u
 	return false;
 }
 
-static void serve_guests(struct dmring_neighbours *nb, u64 now)
+static void serve_pending(struct dmring_neighbours *nb, u64 now)
 {
 	struct dmring_conn *conn, *next;
 
-	list_for_each_entry_safe(conn, next, &nb->guests, node) {
+	list_for_each_entry_safe(conn, next, &nb->pending, node) {
 		if (now >= conn->deadline)
-			drop_guest(nb, conn);
+			drop_pending(nb, conn);
 		else if (!conn->closing)
-			hear_guest(nb, conn, now);
+			hear_pending(nb, conn, now);
 		else if (dmring_conn_send(conn) != -EAGAIN && dmring_conn_state(conn))
-			drop_guest(nb, conn);
+			drop_pending(nb, conn);
 	}
 }
 
 bool dmring_neighbours_greet(struct dmring_neighbours *nb, u64 now)
 {
-	bool more = accept_guests(nb, now);
+	bool more = accept_pending(nb, now);
 
-	serve_guests(nb, now);
+	serve_pending(nb, now);
 	return more;
 }
 
@@ -663,7 +663,7 @@ u64 dmring_neighbours_deadline(struct dmring_neighbours *nb)
 
 	if (nb->lacks[0] && !nb->ring->core.closed)
 		at = min(at, nb->look_next);
-	list_for_each_entry(conn, &nb->guests, node)
+	list_for_each_entry(conn, &nb->pending, node)
 		at = min(at, conn->deadline);
 	return at;
 }

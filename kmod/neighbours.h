@@ -24,8 +24,8 @@ struct dmring_neighbours {
 	u64 look_next;			/* ns; when to look again */
 	struct dmring_conn *out;
 	struct dmring_conn *in;
-	struct list_head guests;	/* accepted, HELLO not heard yet, or to be closed */
-	u32 guest_count;
+	struct list_head pending;	/* accepted, HELLO not heard yet, or to be closed */
+	u32 pending_count;
 	struct dmring_peer peers[DMRING_HOSTS_MAX - 1];
 	u32 peer_count;
 	u64 stopped_at;			/* ns, when the first step to the next view was made */

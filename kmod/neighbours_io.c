@@ -63,13 +63,13 @@ static int body_begin(struct dmring_neighbours *nb)
 }
 
 /* The payload is an event; -EPIPE when it breaks the protocol: the link is gone */
-static int read_news(struct dmring_neighbours *nb, const u8 *payload, struct dmring_ev *ev)
+static int read_departure(struct dmring_neighbours *nb, const u8 *payload, struct dmring_ev *ev)
 {
 	int err;
 
 	dmring_ring_lock(nb->ring);
-	err = dmring_core_news(&nb->ring->core, nb->now, nb->rnd, &nb->rx, payload, ev,
-			       &nb->act);
+	err = dmring_core_departure(&nb->ring->core, nb->now, nb->rnd, &nb->rx, payload, ev,
+				    &nb->act);
 	dmring_ring_unlock(nb->ring);
 	dmring_neighbours_act(nb, DMRING_IN, nb->now);
 	return err ? -EPIPE : 0;
@@ -81,19 +81,19 @@ static bool delivers_at_once(const struct dmring_ring *ring)
 	       ring->core.change.phase == DMRING_PHASE_RUN;
 }
 
-/* The payload is a parcel: likewise; or no memory for the first one */
-static int check_parcel(struct dmring_neighbours *nb, const u8 *payload)
+/* The payload is a unicast: likewise; or no memory for the first one */
+static int check_unicast(struct dmring_neighbours *nb, const u8 *payload)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	int err = dmring_direct_prepare(nb->ring);
 
 	if (err)
 		return err;
 	dmring_ring_lock(nb->ring);
-	err = dmring_core_parcel(&nb->ring->core, nb->now, nb->rnd, &nb->rx, payload, &p,
-				 &nb->act);
+	err = dmring_core_unicast(&nb->ring->core, nb->now, nb->rnd, &nb->rx, payload, &p,
+				  &nb->act);
 	/* where it is delivered as it comes; else what is withdrawn before it may still wait */
-	if (!err && p.kind == DMRING_PARCEL_OFFER && delivers_at_once(nb->ring) &&
+	if (!err && p.kind == DMRING_UNICAST_OFFER && delivers_at_once(nb->ring) &&
 	    !dmring_offers_may(&nb->ring->direct->exchange.offers, p.from, p.name))
 		err = dmring_core_flood(&nb->ring->core, nb->now, nb->rnd, &nb->rx, &nb->act);
 	dmring_ring_unlock(nb->ring);
@@ -106,7 +106,7 @@ static int deliver(struct dmring_neighbours *nb, const u8 *payload)
 {
 	struct dmring_ring *ring = nb->ring;
 	struct dmring_ev ev;
-	bool news = nb->rx.data.type == DMRING_REC_EVENT;
+	bool event = nb->rx.data.type == DMRING_REC_EVENT;
 	int err = 0;
 
 	if (nb->rx.data.type == DMRING_REC_DATA) {
@@ -115,14 +115,14 @@ static int deliver(struct dmring_neighbours *nb, const u8 *payload)
 	}
 	if (nb->rx.what != DMRING_RX_DELIVER)
 		return 1;
-	if (nb->rx.data.type == DMRING_REC_PARCEL)
-		err = check_parcel(nb, payload);
+	if (nb->rx.data.type == DMRING_REC_UNICAST)
+		err = check_unicast(nb, payload);
 	if (err)
 		return err;
-	if (news && read_news(nb, payload, &ev))
+	if (event && read_departure(nb, payload, &ev))
 		return -EPIPE;
-	dmring_pump_deliver(ring, &nb->rx, news ? (const u8 *)&ev : payload);
-	if (news || !READ_ONCE(ring->office.takeover_from))
+	dmring_pump_deliver(ring, &nb->rx, event ? (const u8 *)&ev : payload);
+	if (event || !READ_ONCE(ring->office.takeover_from))
 		return 1;
 	dmring_ring_lock(ring);
 	if (ring->office.takeover_from)
@@ -261,9 +261,9 @@ static void add_payload(struct dmring_ring *ring, struct dmring_conn *conn, cons
 static u32 add_record(struct dmring_ring *ring, struct dmring_conn *conn, u64 no)
 {
 	const struct dmring_entry *e = dmring_retain_entry(&ring->core.retain, no);
-	bool parcel = e->flags & DMRING_ENTRY_PARCEL;
-	const u8 *space = dmring_log_space(&ring->log, parcel);
-	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, parcel);
+	bool unicast = e->flags & DMRING_ENTRY_UNICAST;
+	const u8 *space = dmring_log_space(&ring->log, unicast);
+	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, unicast);
 	const struct dmring_ident *ident = NULL;
 	struct dmring_ident copy;
 	struct dmring_ev ev;
@@ -336,9 +336,9 @@ static void gather(struct dmring_neighbours *nb, enum dmring_dir dir, struct dmr
 	if (add_data(ring, conn) && ring->office.takeover_from)
 		dmring_election_carried(ring);
 	add_order(ring, conn);
-	if (dmring_core_marks_due(&ring->core)) {
+	if (dmring_core_acks_due(&ring->core)) {
 		buf = dmring_conn_ctl(conn);
-		dmring_conn_add(conn, buf, dmring_core_marks(&ring->core, buf));
+		dmring_conn_add(conn, buf, dmring_core_acks(&ring->core, buf));
 	}
 	dmring_ring_unlock(ring);
 }

@@ -3,21 +3,21 @@
  * The pump: one routine, run by whoever gets the ring's lock: the system call of a
  * sender, or of one who leaves, a waiter before it sleeps, the ring's thread.
  *
- * A sender sets its bit in ring->marked and tries the lock. If somebody else has
- * it, the sender goes: the holder looks at the marks again after unlocking. The thread
+ * A sender sets its bit in ring->active and tries the lock. If somebody else has
+ * it, the sender goes: the holder looks at the set again after unlocking. The thread
  * waits for it: what it was called for it has taken upon itself.
  *
  *	sender				holder
- *	set mark			unlock
- *	full barrier (marks_set)	full barrier
- *	trylock fails: go		any marks? again
+ *	set bit				unlock
+ *	full barrier (idset_set)	full barrier
+ *	trylock fails: go		any bits? again
  *
  * What finds no room on the ring waits, and with it what its sender sent after it: on
  * ring->stalled, in turn. The others go on with what needs no room: requests and
  * replies on this host.
  *
- * A hold copies at most DMRING_HOLD_BYTES; a longer message is copied in several
- * holds (ring->fill), whoever has the lock going on with it, and nothing else
+ * A batch copies at most DMRING_BATCH_BYTES; a longer message is copied in several
+ * batches (ring->fill), whoever has the lock going on with it, and nothing else
  * enters the log meanwhile. So a process that dies or is preempted leaves
  * nothing half-done behind.
  *
@@ -36,14 +36,14 @@
 #include "thread.h"
 #include "wait.h"
 
-#define INDEX_BUDGET	1024U		/* delivered in one hold, when many have got their order */
+#define INDEX_BUDGET	1024U		/* delivered in one batch, when many have got their order */
 #define SLOT_QUOTA	64		/* messages of one slot before the next one's turn */
-#define MEMBER_HOLDS	2		/* holds of a member's system call */
-#define THREAD_HOLDS	16
+#define MEMBER_BATCHES	2		/* batches of a member's system call */
+#define THREAD_BATCHES	16
 
 enum step {
 	STEP_IDLE,	/* nothing more to move */
-	STEP_MORE,	/* the hold is used up */
+	STEP_MORE,	/* the batch is used up */
 	STEP_FULL,	/* nothing more but what waits for room */
 	STEP_BUSY,	/* somebody else has the lock */
 };
@@ -82,7 +82,7 @@ static bool own_room(struct dmring_member *m)
 		return false;
 	if (dmring_slow_skip(m, end))
 		return has_place(m, &end);
-	/* if it has come there since, this marks it, and it has another turn */
+	/* if it has come there since, this sets its bit, and it has another turn */
 	dmring_member_ask(m, end);
 	return false;
 }
@@ -122,16 +122,16 @@ static void finish(struct dmring_ring *ring)
 }
 
 /* Go on with the record that is being copied */
-static void fill_some(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static void fill_some(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	struct dmring_fill *fill = &ring->fill;
-	u32 n = min(fill->len - fill->done, hold->left);
+	u32 n = min(fill->len - fill->done, batch->left);
 
-	dmring_space_copy(dmring_log_space(&ring->log, fill->type == DMRING_REC_PARCEL),
+	dmring_space_copy(dmring_log_space(&ring->log, fill->type == DMRING_REC_UNICAST),
 			  ring->log.size,
 			  fill->pos + fill->head + fill->done, &fill->src, fill->done, n);
 	fill->done += n;
-	dmring_hold_spend(hold, n);
+	dmring_batch_spend(batch, n);
 	/* the link's records are finished by the link, which has its own books */
 	if (fill->done == fill->len && fill->m)
 		finish(ring);
@@ -163,37 +163,37 @@ static void start(struct dmring_ring *ring, struct dmring_member *m,
 
 /* What is to go round the ring: DMRING_TAKEN if it has gone or ended, _LATER; or -errno */
 static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dmring_outgoing *o,
-		    struct dmring_one_hold *hold)
+		    struct dmring_batch *batch)
 {
-	int ret = dmring_room_make(ring, DMRING_WIRE_PARCEL + o->len, hold);
+	int ret = dmring_room_make(ring, DMRING_WIRE_UNICAST + o->len, batch);
 
-	if (ret == -EMSGSIZE && o->p.kind == DMRING_PARCEL_REQUEST)
+	if (ret == -EMSGSIZE && o->p.kind == DMRING_UNICAST_REQUEST)
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
-	if (ret == -EAGAIN && o->p.kind == DMRING_PARCEL_REQUEST)
+	if (ret == -EAGAIN && o->p.kind == DMRING_UNICAST_REQUEST)
 		/* its deadline may pass meanwhile */
 		dmring_direct_wait_until(m, o->req.deadline ?: U64_MAX);
 	if (!ret)
-		ret = dmring_parcels_go(ring, m, o);
+		ret = dmring_unicasts_go(ring, m, o);
 	if (ret != DMRING_TAKEN_OUT)
 		return ret;
-	dmring_append_parcel(ring, m, o);
+	dmring_append_unicast(ring, m, o);
 	return DMRING_TAKEN;
 }
 
 /* A request or a reply: 1 done with, -EAGAIN no room on the ring, -EBUSY it waits otherwise */
 static int take_direct(struct dmring_ring *ring, struct dmring_member *m,
-		       const struct dmring_input *in, struct dmring_one_hold *hold)
+		       const struct dmring_input *in, struct dmring_batch *batch)
 {
 	struct dmring_outgoing *o = &ring->direct->out;
 	int ret = dmring_requests_take(ring, m, in->type, &in->src, in->len, o);
 
 	if (ret == DMRING_TAKEN_OUT)
-		ret = send_out(ring, m, o, hold);
+		ret = send_out(ring, m, o, batch);
 	if (ret == -EAGAIN)
 		return ret;
 	if (ret == DMRING_TAKEN_LATER)
 		return -EBUSY;
-	dmring_hold_spend(hold, o->len);
+	dmring_batch_spend(batch, o->len);
 	if (ret < 0)
 		reject(m, in, ret);
 	else
@@ -206,7 +206,7 @@ static int take_direct(struct dmring_ring *ring, struct dmring_member *m,
  * it has another turn when that has a purpose
  */
 static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		    struct dmring_one_hold *hold)
+		    struct dmring_batch *batch)
 {
 	struct dmring_input *in = &ring->fill.in;
 	int ret = dmring_input_next(m, tail, in);
@@ -218,34 +218,34 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		return 1;
 	}
 	if (!in->err && in->type != DMRING_REC_DATA)
-		return take_direct(ring, m, in, hold);
+		return take_direct(ring, m, in, batch);
 	if (dmring_member_notes(m) && !own_room(m))
 		return 0;
-	ret = in->err ?: dmring_room_make(ring, in->len, hold);
+	ret = in->err ?: dmring_room_make(ring, in->len, batch);
 	if (ret == -EAGAIN)
 		return ret;
 	if (ret) {
 		reject(m, in, ret);
-		dmring_hold_spend(hold, DMRING_HOLD_MIN);
+		dmring_batch_spend(batch, DMRING_BATCH_MIN);
 		return 1;
 	}
 	start(ring, m, in);
-	fill_some(ring, hold);
+	fill_some(ring, batch);
 	return 1;
 }
 
 /* One step on the way of replies past a request that waits, likewise */
 static int take_ahead(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		      struct dmring_one_hold *hold)
+		      struct dmring_batch *batch)
 {
 	struct dmring_input *in = &ring->fill.in;
 
 	if (!dmring_input_ahead(m, tail, in))
 		return 0;
 	if (in->type == DMRING_REC_REPLY && !in->err)
-		return take_direct(ring, m, in, hold);
+		return take_direct(ring, m, in, batch);
 	m->reply_at = in->next;
-	dmring_hold_spend(hold, DMRING_HOLD_MIN);
+	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	return 1;
 }
 
@@ -258,29 +258,29 @@ static bool request_waits(struct dmring_ring *ring, struct dmring_member *m, u64
 
 /* What @m has accepted, up to its quota: 1 there may be more, else as take_one() */
 static int take_some(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		     struct dmring_one_hold *hold)
+		     struct dmring_batch *batch)
 {
 	int quota = SLOT_QUOTA, ret = 1, ahead = 1;
 
-	while (ret > 0 && quota-- && hold->left && !ring->fill.active)
-		ret = take_one(ring, m, tail, hold);
+	while (ret > 0 && quota-- && batch->left && !ring->fill.active)
+		ret = take_one(ring, m, tail, batch);
 	if ((ret != -EAGAIN && ret != -EBUSY) || !request_waits(ring, m, tail))
 		return ret;
-	while (ahead > 0 && quota-- > 0 && hold->left)
-		ahead = take_ahead(ring, m, tail, hold);
+	while (ahead > 0 && quota-- > 0 && batch->left)
+		ahead = take_ahead(ring, m, tail, batch);
 	return ahead > 0 || ahead == -EAGAIN ? ahead : ret;
 }
 
-/* It may have rung because it has read what it was asked to: what it held is free */
+/* It may have rung because it has read what it was asked to: what it pinned is free */
 static void read_enough(struct dmring_ring *ring, struct dmring_member *m,
-			struct dmring_one_hold *hold)
+			struct dmring_batch *batch)
 {
 	u64 kick_at = m->slot.kern->kick_at;
 
 	if (kick_at == U64_MAX || dmring_member_cursor(m) < kick_at)
 		return;
 	dmring_room_free(ring);
-	hold->kick |= dmring_ring_is_network(ring);
+	batch->kick |= dmring_ring_is_network(ring);
 }
 
 /* Keep the mark that says whether the input space may be written */
@@ -299,18 +299,18 @@ static int stall(struct dmring_ring *ring, struct dmring_member *m)
 	return -EAGAIN;
 }
 
-/* One turn of a slot: -EAGAIN it waits for room; else the mark is set again if more is there */
+/* One turn of a slot: -EAGAIN it waits for room; else its bit is set again if more is there */
 static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
-		     struct dmring_one_hold *hold)
+		     struct dmring_batch *batch)
 {
 	u64 tail = dmring_member_in_tail(m);
 	int ret = -EPROTO;
 
-	read_enough(ring, m, hold);
+	read_enough(ring, m, batch);
 	if (ring->direct)
 		dmring_replies_turn(ring, m);
 	if (tail != U64_MAX)
-		ret = take_some(ring, m, tail, hold);
+		ret = take_some(ring, m, tail, batch);
 	mark_room(m, tail);
 	if (ret == -EAGAIN)
 		return stall(ring, m);
@@ -318,17 +318,17 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 	if (ret == -EPROTO)
 		dmring_member_leave_locked(m, DMRING_REASON_BADINPUT);
 	else if (ret > 0)
-		dmring_marks_set(&ring->marked, m->id);
+		dmring_idset_set(&ring->active, m->id);
 	return 0;
 }
 
 /* What one that left had accepted: -EAGAIN it waits for room, 0 done, or as far as it goes now */
-static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_one_hold *hold)
+static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_batch *batch)
 {
-	int ret = take_some(ring, m, m->in_end, hold);
+	int ret = take_some(ring, m, m->in_end, batch);
 
 	if (ret > 0) {
-		/* the next one's turn; no mark says that here is more */
+		/* the next one's turn; no bit says that here is more */
 		list_del_init(&m->stall_node);
 		list_move_tail(&m->node, &ring->leaving);
 		dmring_thread_kick(ring, DMRING_WORK_PUMP);
@@ -343,78 +343,78 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 		return 0;
 	/* nothing more, or nothing that makes sense */
 	if (ring->direct)
-		dmring_parcels_drained(ring, m);
-	dmring_news_left(ring, hold, m);
-	list_move(&m->node, &hold->done);
+		dmring_unicasts_drained(ring, m);
+	dmring_append_departure(ring, batch, m);
+	list_move(&m->node, &batch->done);
 	return 0;
 }
 
 /* -EAGAIN it waits for room */
 static int take_from(struct dmring_ring *ring, struct dmring_member *m,
-		     struct dmring_one_hold *hold)
+		     struct dmring_batch *batch)
 {
 	int ret;
 
 	/* a turn costs, whatever comes of it: who only rings does not keep us here */
-	dmring_hold_spend(hold, DMRING_HOLD_MIN);
-	ret = m->attached ? take_turn(ring, m, hold) : drain(ring, m, hold);
+	dmring_batch_spend(batch, DMRING_BATCH_MIN);
+	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
 	if (ring->direct)
 		dmring_direct_turn_over(m);
 	return ret;
 }
 
 /* The one that has waited longest for room; false: there is none, or still no room for it */
-static bool take_stalled(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static bool take_stalled(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	struct dmring_member *m = list_first_entry_or_null(&ring->stalled, struct dmring_member,
 							   stall_node);
 
-	return m && !hold->full && !take_from(ring, m, hold);
+	return m && !batch->full && !take_from(ring, m, batch);
 }
 
-static bool take_leaving(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static bool take_leaving(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	struct dmring_member *m = list_first_entry_or_null(&ring->leaving, struct dmring_member,
 							   node);
 
 	if (m)
-		take_from(ring, m, hold);
+		take_from(ring, m, batch);
 	return m;
 }
 
-static bool take_marked(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static bool take_active(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	struct dmring_member *m;
-	int id = dmring_marks_next(&ring->marked, ring->robin);
+	int id = dmring_idset_next(&ring->active, ring->robin);
 
 	if (id < 0)
 		return false;
-	/* before in_tail is read: a later mark sets it again */
-	dmring_marks_clear(&ring->marked, id);
+	/* before in_tail is read: a later doorbell sets it again */
+	dmring_idset_clear(&ring->active, id);
 	m = dmring_member_at(ring, id);
 	if (m)
-		take_from(ring, m, hold);
+		take_from(ring, m, batch);
 	ring->robin = id + 1;
 	return true;
 }
 
 /* Whoever leaves goes first, but not twice: those who are members have turns as often. */
-static bool take_turns(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static bool take_turns(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	bool first = !ring->leaver_was;
 
 	ring->leaver_was = false;
-	if (!first && take_marked(ring, hold))
+	if (!first && take_active(ring, batch))
 		return true;
-	ring->leaver_was = take_leaving(ring, hold);
-	return ring->leaver_was || (first && take_marked(ring, hold));
+	ring->leaver_was = take_leaving(ring, batch);
+	return ring->leaver_was || (first && take_active(ring, batch));
 }
 
 /*
- * Deliver what an order or a mark has set free; true if there may be more. That may have been
+ * Deliver what an order or an ack has set free; true if there may be more. That may have been
  * all that its room was waiting for, and then the next hosts wait to hear of it.
  */
-static bool index_backlog(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static bool index_backlog(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	u64 before = ring->log.next, first = dmring_core_first(&ring->core);
 	bool more = dmring_append_deliver(ring, INDEX_BUDGET);
@@ -422,72 +422,72 @@ static bool index_backlog(struct dmring_ring *ring, struct dmring_one_hold *hold
 	if (ring->log.next == before)
 		return more;
 	dmring_room_free(ring);
-	hold->kick |= dmring_core_first(&ring->core) != first;
+	batch->kick |= dmring_core_first(&ring->core) != first;
 	return more;
 }
 
 /* Go on with what is half copied, or with whose turn it is; false: there is nothing to do */
-static bool take_next(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static bool take_next(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	if (ring->fill.active) {
-		fill_some(ring, hold);
+		fill_some(ring, batch);
 		/* complete, but the link's: the thread finishes it */
 		return !ring->fill.active || ring->fill.done < ring->fill.len;
 	}
-	if (dmring_news_due(ring))
-		dmring_news_put(ring, hold);
-	/* parcels may have used it up */
-	if (hold->left <= DMRING_HOLD_MIN)
+	if (dmring_append_own_due(ring))
+		dmring_append_own(ring, batch);
+	/* unicasts may have used it up */
+	if (batch->left <= DMRING_BATCH_MIN)
 		return true;
-	if (take_stalled(ring, hold))
+	if (take_stalled(ring, batch))
 		return true;
-	return list_empty(&ring->leaving) ? take_marked(ring, hold) : take_turns(ring, hold);
+	return list_empty(&ring->leaving) ? take_active(ring, batch) : take_turns(ring, batch);
 }
 
 /* What goes into output spaces is copied, too, wherever that happens */
-static bool take_and_pay(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static bool take_and_pay(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	u64 before = ring->out_bytes;
-	bool next = take_next(ring, hold);
+	bool next = take_next(ring, batch);
 
 	if (ring->out_bytes != before)
-		dmring_hold_spend(hold, ring->out_bytes - before);
+		dmring_batch_spend(batch, ring->out_bytes - before);
 	return next;
 }
 
-static enum step run_hold(struct dmring_ring *ring, struct dmring_one_hold *hold)
+static enum step run_batch(struct dmring_ring *ring, struct dmring_batch *batch)
 {
-	bool more = index_backlog(ring, hold);
+	bool more = index_backlog(ring, batch);
 	bool next = true;
 
 	dmring_direct_recall(ring);
 	/* with less left a turn would be over before it has begun */
-	while (next && hold->left > DMRING_HOLD_MIN)
-		next = take_and_pay(ring, hold);
-	WRITE_ONCE(ring->full, hold->full || !list_empty(&ring->stalled));
-	ring->stats.full += hold->full;
+	while (next && batch->left > DMRING_BATCH_MIN)
+		next = take_and_pay(ring, batch);
+	WRITE_ONCE(ring->full, batch->full || !list_empty(&ring->stalled));
+	ring->stats.full += batch->full;
 	dmring_log_publish(&ring->log);
 	dmring_room_tell_stable(ring);
 	if (more || next)
 		return STEP_MORE;
-	return hold->full ? STEP_FULL : STEP_IDLE;
+	return batch->full ? STEP_FULL : STEP_IDLE;
 }
 
-static void put_done(struct dmring_one_hold *hold)
+static void put_done(struct dmring_batch *batch)
 {
 	struct dmring_member *m, *next;
 
-	list_for_each_entry_safe(m, next, &hold->done, node) {
+	list_for_each_entry_safe(m, next, &batch->done, node) {
 		list_del_init(&m->node);
 		dmring_member_put(m);
 	}
 }
 
-/* One hold of the lock, and what is to be done after it */
+/* One batch, and what is to be done after it */
 static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 {
-	struct dmring_one_hold hold = {
-		.left = DMRING_HOLD_BYTES, .done = LIST_HEAD_INIT(hold.done),
+	struct dmring_batch batch = {
+		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
 	};
 	enum step step;
 	bool linked;
@@ -499,38 +499,38 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	else if (!spin_trylock(&ring->lock))
 		return STEP_BUSY;
 	before = dmring_core_next_no(&ring->core);
-	step = run_hold(ring, &hold);
+	step = run_batch(ring, &batch);
 	spent = take_spent(ring);
 	linked = dmring_core_next_no(&ring->core) != before && dmring_ring_is_network(ring);
 	spin_unlock(&ring->lock);
 
-	/* tail stored before sleepers are looked at; pairs with dmring_marks_set() in wait.c */
+	/* tail stored before sleepers are looked at; pairs with dmring_idset_set() in wait.c */
 	smp_mb();
 	dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
-	put_done(&hold);
+	put_done(&batch);
 	dmring_ring_free_spent(spent);
-	if (linked || hold.kick)
+	if (linked || batch.kick)
 		dmring_thread_kick(ring, DMRING_WORK_LINK);
 	return step;
 }
 
 void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
 {
-	int holds = who == DMRING_BY_MEMBER ? MEMBER_HOLDS : THREAD_HOLDS;
+	int batches = who == DMRING_BY_MEMBER ? MEMBER_BATCHES : THREAD_BATCHES;
 	enum step step = STEP_IDLE;
 
-	for (; holds; holds--) {
+	for (; batches; batches--) {
 		enum step before = step;
 
 		step = pump_once(ring, who);
-		/* of what there was more of no mark may say so */
+		/* of what there was more of no bit may say so */
 		if (step == STEP_BUSY && before == STEP_MORE)
 			break;
 		if (step == STEP_BUSY)
 			return;
 		if (step == STEP_FULL)
 			dmring_room_watch(ring, who);
-		if (step != STEP_MORE && !dmring_marks_any(&ring->marked))
+		if (step != STEP_MORE && !dmring_idset_any(&ring->active))
 			return;
 	}
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
@@ -549,8 +549,8 @@ int dmring_pump_submit(struct dmring_member *m)
 {
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
-	/* full barrier: mark before trylock, see the top of this file */
-	dmring_marks_set(&m->ring->marked, m->id);
+	/* full barrier: bit before trylock, see the top of this file */
+	dmring_idset_set(&m->ring->active, m->id);
 	dmring_pump(m->ring, DMRING_BY_MEMBER);
 	/* in polling mode the doorbell means: watch me again */
 	if (m->flags & DMRING_ATTACH_POLL)
@@ -562,11 +562,11 @@ int dmring_pump_submit(struct dmring_member *m)
 static bool deliver_some(struct dmring_ring *ring, const struct dmring_rx *rx,
 			 const u8 *payload, bool *begun)
 {
-	struct dmring_one_hold hold = { .left = DMRING_HOLD_BYTES };
+	struct dmring_batch batch = { .left = DMRING_BATCH_BYTES };
 
 	if (!*begun) {
-		while (ring->fill.active && hold.left)
-			fill_some(ring, &hold);
+		while (ring->fill.active && batch.left)
+			fill_some(ring, &batch);
 		if (ring->fill.active)
 			return false;
 		dmring_append_begin(ring,
@@ -578,8 +578,8 @@ static bool deliver_some(struct dmring_ring *ring, const struct dmring_rx *rx,
 			dmring_append_brief(ring, payload);
 		*begun = true;
 	}
-	if (hold.left)
-		fill_some(ring, &hold);
+	if (batch.left)
+		fill_some(ring, &batch);
 	if (ring->fill.done < ring->fill.len)
 		return false;
 	dmring_core_deliver(&ring->core, rx);
@@ -609,10 +609,10 @@ void dmring_pump_lock_whole(struct dmring_ring *ring) __acquires(&ring->lock)
 {
 	dmring_ring_lock(ring);
 	while (ring->fill.active) {
-		struct dmring_one_hold hold = { .left = DMRING_HOLD_BYTES };
+		struct dmring_batch batch = { .left = DMRING_BATCH_BYTES };
 		struct dmring_big *spent;
 
-		fill_some(ring, &hold);
+		fill_some(ring, &batch);
 		if (!ring->fill.active) {
 			dmring_log_publish(&ring->log);
 			break;

@@ -36,8 +36,8 @@ static void ring_init(struct dmring_ring *ring, struct net *net,
 	INIT_LIST_HEAD(&ring->stalled);
 	INIT_LIST_HEAD(&ring->leaving);
 	INIT_LIST_HEAD(&ring->lingering);
-	INIT_LIST_HEAD(&ring->come);
-	INIT_LIST_HEAD(&ring->gone);
+	INIT_LIST_HEAD(&ring->events.come);
+	INIT_LIST_HEAD(&ring->events.gone);
 	ring->net = net;
 	ring->cfg = *cfg;
 	ring->office.since = ktime_get_ns();
@@ -141,13 +141,13 @@ static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, 
 				  GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
 	ring->table = kvcalloc(ring->cfg.slots, sizeof(*ring->table), GFP_KERNEL_ACCOUNT);
 	ring->used = bitmap_zalloc(ring->cfg.slots, GFP_KERNEL_ACCOUNT);
-	ring->untold = bitmap_zalloc(ring->cfg.slots, GFP_KERNEL_ACCOUNT);
-	ring->unnotified = bitmap_zalloc(ring->cfg.slots, GFP_KERNEL_ACCOUNT);
+	ring->events.untold = bitmap_zalloc(ring->cfg.slots, GFP_KERNEL_ACCOUNT);
+	ring->events.unnotified = bitmap_zalloc(ring->cfg.slots, GFP_KERNEL_ACCOUNT);
 	if (dmring_ring_is_network(ring))
 		ring->peers = kvcalloc(DMRING_HOSTS_MAX - 1, sizeof(*ring->peers),
 				       GFP_KERNEL_ACCOUNT);
-	if (!ring->entries || !ring->table || !ring->used || !ring->untold ||
-	    !ring->unnotified || (dmring_ring_is_network(ring) && !ring->peers)) {
+	if (!ring->entries || !ring->table || !ring->used || !ring->events.untold ||
+	    !ring->events.unnotified || (dmring_ring_is_network(ring) && !ring->peers)) {
 		dmring_extack(extack, "no memory for the ring's tables");
 		return -ENOMEM;
 	}
@@ -193,8 +193,8 @@ static void ring_free_work(struct work_struct *work)
 	vfree(ring->entries);
 	kvfree(ring->table);
 	bitmap_free(ring->used);
-	bitmap_free(ring->untold);
-	bitmap_free(ring->unnotified);
+	bitmap_free(ring->events.untold);
+	bitmap_free(ring->events.unnotified);
 	kvfree(ring->peers);
 	kvfree(ring);
 	if (atomic_dec_and_test(&rings))
@@ -238,11 +238,11 @@ void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 	u32 most = ev->what == DMRING_EV_PROXY ? DMRING_EVENTS_MAX / 2 : DMRING_EVENTS_MAX;
 
 	/* terms leave places to what happens to hosts and links */
-	if (ring->events_tail - ring->events_head >= most) {
+	if (ring->events.local_tail - ring->events.local_head >= most) {
 		ring->stats.events_lost++;
 		return;
 	}
-	ring->events[ring->events_tail++ % DMRING_EVENTS_MAX] = *ev;
+	ring->events.local[ring->events.local_tail++ % DMRING_EVENTS_MAX] = *ev;
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
 }
 

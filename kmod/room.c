@@ -4,7 +4,7 @@
  * record fits.
  *
  * Every member's cursor is read from its memory; the smallest is searched again
- * only when its holder has moved. Before anything is freed, senders are told how
+ * only when that reader has moved. Before anything is freed, senders are told how
  * far their messages are stable: what is not stable is still in the table.
  *
  * Evicting: when the ring is found full, a target is set, the middle of what the
@@ -31,14 +31,14 @@ static void find_slowest(struct dmring_ring *ring)
 	u64 least = U64_MAX;
 	struct dmring_member *m;
 
-	ring->slowest = NULL;
+	ring->slow.reader = NULL;
 	list_for_each_entry(m, &ring->reading, read_node) {
 		u64 cursor = dmring_member_cursor(m);
 
 		ring->out_bytes += READER_COST;
 
-		if (!ring->slowest || cursor < least) {
-			ring->slowest = m;
+		if (!ring->slow.reader || cursor < least) {
+			ring->slow.reader = m;
 			least = cursor;
 		}
 	}
@@ -87,7 +87,7 @@ bool dmring_room_tell_stable(struct dmring_ring *ring)
 void dmring_room_free(struct dmring_ring *ring)
 {
 	/* all are searched again only when the slowest one has moved */
-	if (!ring->slowest || dmring_member_cursor(ring->slowest) != ring->core.retain.read)
+	if (!ring->slow.reader || dmring_member_cursor(ring->slow.reader) != ring->core.retain.read)
 		find_slowest(ring);
 	if (dmring_room_tell_stable(ring))
 		dmring_core_advance(&ring->core, FREE_BUDGET);
@@ -96,20 +96,20 @@ void dmring_room_free(struct dmring_ring *ring)
 }
 
 /* 0, -EMSGSIZE or -EAGAIN */
-static int ask_room(struct dmring_ring *ring, u32 len, struct dmring_one_hold *hold)
+static int ask_room(struct dmring_ring *ring, u32 len, struct dmring_batch *batch)
 {
 	bool raised = false;
 	int err = dmring_core_room(&ring->core, len, &raised);
 
-	hold->kick |= raised;
+	batch->kick |= raised;
 	return err;
 }
 
 /*
- * The hold pays at once for what was found: many messages may need a search each. Who has searched
- * in vain is the last one in this hold, and then it is still the turn of those who need no room.
+ * The batch pays at once for what was found: many messages may need a search each. Who has searched
+ * in vain is the last one in this batch, and then it is still the turn of those who need no room.
  */
-static int search_room(struct dmring_ring *ring, u32 len, struct dmring_one_hold *hold)
+static int search_room(struct dmring_ring *ring, u32 len, struct dmring_batch *batch)
 {
 	int err = -EAGAIN;
 	u64 before = ring->out_bytes;
@@ -119,31 +119,31 @@ static int search_room(struct dmring_ring *ring, u32 len, struct dmring_one_hold
 	while (err == -EAGAIN) {
 		u64 first = dmring_core_first(&ring->core);
 
-		if (!turns-- || ring->out_bytes - before > DMRING_HOLD_BYTES) {
-			/* the rest is for the next hold, whoever has it */
+		if (!turns-- || ring->out_bytes - before > DMRING_BATCH_BYTES) {
+			/* the rest is for the next batch, whoever has it */
 			dmring_thread_kick(ring, DMRING_WORK_PUMP);
 			break;
 		}
 		dmring_room_free(ring);
-		err = ask_room(ring, len, hold);
+		err = ask_room(ring, len, batch);
 		if (err == -EAGAIN && first == dmring_core_first(&ring->core) &&
 		    !dmring_slow_full(ring))
 			break;
 	}
 	if (!err) {
-		dmring_hold_spend(hold, ring->out_bytes - before);
+		dmring_batch_spend(batch, ring->out_bytes - before);
 		ring->out_bytes = before;
 	}
 	return err;
 }
 
-int dmring_room_make(struct dmring_ring *ring, u32 len, struct dmring_one_hold *hold)
+int dmring_room_make(struct dmring_ring *ring, u32 len, struct dmring_batch *batch)
 {
-	int err = hold->full ? -EAGAIN : ask_room(ring, len, hold);
+	int err = batch->full ? -EAGAIN : ask_room(ring, len, batch);
 
-	if (err == -EAGAIN && !hold->full)
-		err = search_room(ring, len, hold);
-	hold->full = err == -EAGAIN;
+	if (err == -EAGAIN && !batch->full)
+		err = search_room(ring, len, batch);
+	batch->full = err == -EAGAIN;
 	return err;
 }
 
@@ -153,27 +153,35 @@ int dmring_room_make(struct dmring_ring *ring, u32 len, struct dmring_one_hold *
 
 void dmring_room_watch(struct dmring_ring *ring, enum dmring_runner who)
 {
-	if (who == DMRING_BY_MEMBER && !READ_ONCE(ring->watched))
+	if (who == DMRING_BY_MEMBER && !READ_ONCE(ring->slow.watched))
 		dmring_thread_kick(ring, DMRING_WORK_PUMP);
 }
 
-static void policy(struct dmring_ring *ring, u64 now)
+static void evict_when_due(struct dmring_ring *ring, u64 now)
 {
 	u64 limit = dmring_slow_ns(ring);
 	u64 read;
 
-	if (ring->cfg.slow != DMRING_SLOW_EVICT) {
-		dmring_slow_full(ring);
-		return;
-	}
-	read = ring->slowest ? ring->slowest->cursor : ring->log.published;
-	if (!ring->full_since) {
-		ring->full_since = now;
-		ring->full_target = read + max((ring->log.published - read) / 2, 1ULL);
-	} else if (now - ring->full_since >= limit) {
-		if (dmring_slow_evict_below(ring, ring->full_target))
-			ring->full_since = 0;
+	read = ring->slow.reader ? ring->slow.reader->cursor : ring->log.published;
+	if (!ring->slow.since) {
+		ring->slow.since = now;
+		ring->slow.target = read + max((ring->log.published - read) / 2, 1ULL);
+	} else if (now - ring->slow.since >= limit) {
+		if (dmring_slow_evict_below(ring, ring->slow.target))
+			ring->slow.since = 0;
 		dmring_room_free(ring);
+	}
+}
+
+static void policy(struct dmring_ring *ring, u64 now)
+{
+	switch ((enum dmring_slow)ring->cfg.slow) {
+	case DMRING_SLOW_EVICT:
+		evict_when_due(ring, now);
+		break;
+	case DMRING_SLOW_BLOCK:
+	case DMRING_SLOW_DROP:
+		break;
 	}
 	dmring_slow_full(ring);
 }
@@ -188,11 +196,11 @@ bool dmring_room_poll(struct dmring_ring *ring, u64 now)
 		policy(ring, now);
 	watch = ring->full || dmring_core_slow(&ring->core);
 	/* a limit that has begun runs on through moments in which there is room */
-	if (!watch && ring->full_since &&
-	    now - ring->full_since >= dmring_slow_ns(ring))
-		ring->full_since = 0;
-	watch |= !!ring->full_since;
-	WRITE_ONCE(ring->watched, watch);
+	if (!watch && ring->slow.since &&
+	    now - ring->slow.since >= dmring_slow_ns(ring))
+		ring->slow.since = 0;
+	watch |= !!ring->slow.since;
+	WRITE_ONCE(ring->slow.watched, watch);
 	dmring_ring_unlock(ring);
 	return watch;
 }
@@ -200,9 +208,9 @@ bool dmring_room_poll(struct dmring_ring *ring, u64 now)
 /*
  * Slow readers: finding who is to blame, and the ring's policy.
  *
- * Only a reader whose cursor is the last hold of the oldest record is blamed,
+ * Only a reader whose cursor alone pins the oldest record is blamed,
  * never for a link or for stability: dmring_core_slow() says so. It is asked to
- * ring the doorbell when it has read a part of what it holds (kick_at), so
+ * ring the doorbell when it has read a part of what it pins (kick_at), so
  * that readers who make no system calls free senders at once; the thread's
  * poll is the net for readers who do not follow the protocol.
  *
@@ -252,14 +260,21 @@ static bool is_busy(struct dmring_member *m)
 /* Does it miss what there is no room for, rather than that senders wait for it? */
 static bool is_skipped(const struct dmring_ring *ring, struct dmring_member *m)
 {
-	if (ring->cfg.slow == DMRING_SLOW_DROP || only_sends(ring, m))
+	switch ((enum dmring_slow)ring->cfg.slow) {
+	case DMRING_SLOW_EVICT:
+		return only_sends(ring, m) || (m->spared && is_busy(m));
+	case DMRING_SLOW_BLOCK:
+		return only_sends(ring, m);
+	case DMRING_SLOW_DROP:
 		return true;
-	return ring->cfg.slow == DMRING_SLOW_EVICT && m->spared && is_busy(m);
+	}
+	WARN_ON_ONCE(1);
+	return false;
 }
 
 bool dmring_slow_ask(struct dmring_ring *ring)
 {
-	struct dmring_member *m = ring->slowest;
+	struct dmring_member *m = ring->slow.reader;
 	u64 left = m ? ring->log.published - m->cursor : 0;
 
 	return left && dmring_member_ask(m, m->cursor + max(left / 4, 1ULL));
@@ -295,7 +310,7 @@ bool dmring_slow_skip(struct dmring_member *m, u64 target)
  */
 static void drop(struct dmring_ring *ring)
 {
-	u64 from = ring->slowest->cursor;
+	u64 from = ring->slow.reader->cursor;
 	u64 target = from + max((ring->log.published - from) / 4, 1ULL);
 	struct dmring_member *m;
 
@@ -308,14 +323,14 @@ static void drop(struct dmring_ring *ring)
 
 bool dmring_slow_full(struct dmring_ring *ring)
 {
-	struct dmring_member *m = ring->slowest;
+	struct dmring_member *m = ring->slow.reader;
 
 	if (!dmring_core_slow(&ring->core) || !m || m->cursor >= ring->log.published)
 		return false;
 	if (!is_skipped(ring, m))
 		return dmring_slow_ask(ring);
 	drop(ring);
-	ring->slowest = NULL;
+	ring->slow.reader = NULL;
 	return true;
 }
 
@@ -341,7 +356,7 @@ bool dmring_slow_evict_below(struct dmring_ring *ring, u64 target)
 
 void dmring_slow_why(struct dmring_ring *ring, char *why)
 {
-	struct dmring_member *m = ring->slowest;
+	struct dmring_member *m = ring->slow.reader;
 
 	if (!ring->full || !dmring_core_slow(&ring->core) || !m ||
 	    dmring_member_cursor(m) >= ring->log.published || is_skipped(ring, m))
@@ -364,7 +379,7 @@ void dmring_slow_forgive(struct dmring_ring *ring, u64 ns)
 
 	dmring_ring_lock(ring);
 	now = ktime_get_ns();
-	put_off(&ring->full_since, ns, now);
+	put_off(&ring->slow.since, ns, now);
 	if (ring->office.stopped != DMRING_NEVER)
 		put_off(&ring->office.stopped, ns, now);
 	list_for_each_entry(m, &ring->members, node) {

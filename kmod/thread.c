@@ -76,7 +76,7 @@ struct dmring_thread {
  * Polling mode
  */
 
-/* Mark the slots of members in polling mode that have new input; true if there were any */
+/* Activate the slots of members in polling mode that have new input; true if there were any */
 static bool poll_slots(struct dmring_ring *ring)
 {
 	struct dmring_member *m;
@@ -90,7 +90,7 @@ static bool poll_slots(struct dmring_ring *ring)
 		if (tail == m->poll_seen)
 			continue;
 		m->poll_seen = tail;
-		dmring_marks_set(&ring->marked, m->id);
+		dmring_idset_set(&ring->active, m->id);
 		found = true;
 	}
 	dmring_ring_unlock(ring);
@@ -313,7 +313,7 @@ static bool thread_pass(struct dmring_thread *t)
 		dmring_ring_unlock(ring);
 	}
 	if (work & BIT(DMRING_WORK_CALLS) || ktime_get_ns() >= t->calls_next) {
-		t->calls_next = dmring_parcels_look(ring);
+		t->calls_next = dmring_unicasts_look(ring);
 		work |= BIT(DMRING_WORK_PUMP);
 	}
 	if (work & BIT(DMRING_WORK_PUMP))
@@ -483,12 +483,12 @@ int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_ask 
 static void member_left(struct dmring_ring *ring, struct dmring_member *m)
 {
 	if (ring->direct)
-		dmring_parcels_left(ring, m);
+		dmring_unicasts_left(ring, m);
 	dmring_election_left(ring, m);
 }
 
 const struct dmring_group_ops dmring_thread_ops = {
 	.joined = dmring_election_joined,
 	.left = member_left,
-	.exchange = &dmring_parcels_ops,
+	.exchange = &dmring_unicasts_ops,
 };

@@ -25,14 +25,14 @@ static inline void dmring_ring_lock(struct dmring_ring *ring) __acquires(&ring->
 
 /*
  * Every holder of ring->lock but the pump itself lets go of it with this: a
- * sender that meanwhile found the lock taken left its mark and went.
+ * sender that meanwhile found the lock taken left its bit and went.
  */
 static inline void dmring_ring_unlock(struct dmring_ring *ring) __releases(&ring->lock)
 {
 	spin_unlock(&ring->lock);
-	/* lock released before the marks are read; pairs with dmring_marks_set() */
+	/* lock released before ring->active is read; pairs with dmring_idset_set() */
 	smp_mb();
-	if (dmring_marks_any(&ring->marked))
+	if (dmring_idset_any(&ring->active))
 		dmring_thread_kick(ring, DMRING_WORK_PUMP);
 }
 

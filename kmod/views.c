@@ -113,7 +113,7 @@ static void tell_lost(struct dmring_member *m)
 	/* what had no place in the order yet gets none, or without being counted (append.c) */
 	m->own_due = 0;
 	if (m->own_waits)
-		dmring_marks_set(&m->ring->marked, m->id);
+		dmring_idset_set(&m->ring->active, m->id);
 	m->own_waits = false;
 	m->doubt = 0;
 	if (ev.arg <= ev.arg2 && !dmring_out_event(m, &ev))

@@ -6,12 +6,12 @@
  *
  *	sleeper				pump
  *	set its bit in armed		store tail, out_tail, in_head
- *	full barrier (marks_set)	full barrier
+ *	full barrier (idset_set)	full barrier
  *	look for data			look at armed
  *	none: sleep			wake those for whom there is something
  *
  * One of them sees the other. What is armed is armed by kind (member->armed:
- * something to read, room to write) and told once, so that news of one kind do
+ * something to read, room to write) and told once, so that events of one kind do
  * not use up the wish for the other. A poll arms too, and every harvest of an
  * event by epoll polls again; a send that found no room arms as well. So level- and
  * edge-triggered users need nothing more. A member whose threshold (wake_at)
@@ -42,7 +42,7 @@ static bool can_read(const struct dmring_member *m)
 	}
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
 		head = dmring_member_skip_own(m, head);
-	/* a threshold is void when somebody waits for the room this reader holds */
+	/* a threshold is void when somebody waits for the room this reader pins */
 	return head < tail && (tail >= at || READ_ONCE(m->slot.kern->kick_at) != U64_MAX);
 }
 
@@ -73,13 +73,13 @@ __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 
 void dmring_arm(struct dmring_member *m, __poll_t events)
 {
-	/* full barrier (marks_set); pairs with the pump's before dmring_wake() */
+	/* full barrier (idset_set); pairs with the pump's before dmring_wake() */
 	atomic_or((__force int)(events & KINDS), &m->armed);
-	dmring_marks_set(&m->ring->armed, m->id);
+	dmring_idset_set(&m->ring->armed, m->id);
 }
 
 /* What there is for an armed member that it has not been told yet */
-static __poll_t news_for(struct dmring_member *m)
+static __poll_t ready_for(struct dmring_member *m)
 {
 	__poll_t armed = (__force __poll_t)atomic_read(&m->armed);
 	__poll_t mask = dmring_ready(m, armed);
@@ -90,10 +90,10 @@ static __poll_t news_for(struct dmring_member *m)
 	       (armed & EPOLLOUT ? mask & (EPOLLOUT | EPOLLWRNORM) : 0);
 }
 
-static void tell(struct dmring_member *m, __poll_t news)
+static void tell(struct dmring_member *m, __poll_t mask)
 {
-	atomic_andnot((__force int)(news & KINDS), &m->armed);
-	if (news & EPOLLIN)
+	atomic_andnot((__force int)(mask & KINDS), &m->armed);
+	if (mask & EPOLLIN)
 		dmring_member_mark(m, DMRING_MARK_LOG, 0);
 	if (!wq_has_sleeper(&m->wq))
 		return;
@@ -124,11 +124,11 @@ static bool disarm(struct dmring_ring *ring, u32 id)
 
 	if (is_armed(ring, id))
 		return false;
-	again = dmring_marks_clear(&ring->armed, id);
+	again = dmring_idset_clear(&ring->armed, id);
 	/* cleared (full barrier) before armed is read; pairs with dmring_arm() */
 	if (!is_armed(ring, id))
 		return again;
-	dmring_marks_set(&ring->armed, id);
+	dmring_idset_set(&ring->armed, id);
 	return true;
 }
 
@@ -140,16 +140,16 @@ static bool wake_word(struct dmring_ring *ring, u32 w, u32 *max)
 	while (bits) {
 		u32 id = w * BITS_PER_LONG + __ffs(bits);
 		struct dmring_member *m = rcu_dereference(ring->table[id]);
-		__poll_t news = m ? news_for(m) : 0;
+		__poll_t mask = m ? ready_for(m) : 0;
 
-		if (news) {
+		if (mask) {
 			if (!*max)
 				return false;
 			--*max;
-			tell(m, news);
+			tell(m, mask);
 		}
 		bits &= bits - 1;
-		if ((news || !m) && disarm(ring, id))
+		if ((mask || !m) && disarm(ring, id))
 			bits = READ_ONCE(ring->armed.word[w]);
 	}
 	return true;
@@ -160,7 +160,7 @@ void dmring_wake(struct dmring_ring *ring, u32 max)
 	u32 w;
 
 	rcu_read_lock();
-	for_each_set_bit(w, ring->armed.sum, DMRING_MARK_WORDS) {
+	for_each_set_bit(w, ring->armed.sum, DMRING_IDSET_WORDS) {
 		if (w * BITS_PER_LONG >= ring->cfg.slots)
 			break;
 		if (!wake_word(ring, w, &max)) {

@@ -237,7 +237,7 @@ bool links_pull(struct links *l, struct end *e)
  * Out
  */
 
-/* The next frame for this link; 0 for none. Marks and orders now and then before data. */
+/* The next frame for this link; 0 for none. Acks and orders now and then before data. */
 static u32 next_frame(struct links *l, struct end *e)
 {
 	enum dmring_dir dir = dir_of(l, e);
@@ -253,7 +253,7 @@ static u32 next_frame(struct links *l, struct end *e)
 	if (dir == DMRING_IN)
 		return 0;
 	if (one_in(l, 3))
-		len = dmring_core_marks(c, e->tx);
+		len = dmring_core_acks(c, e->tx);
 	if (!len && one_in(l, 3))
 		len = dmring_core_put_order(c, e->tx);
 	if (!len && dmring_core_next(c, &e->tx_no)) {
@@ -262,8 +262,8 @@ static u32 next_frame(struct links *l, struct end *e)
 	}
 	if (!len)
 		len = dmring_core_put_order(c, e->tx);
-	if (!len && dmring_core_marks_due(c))
-		len = dmring_core_marks(c, e->tx);
+	if (!len && dmring_core_acks_due(c))
+		len = dmring_core_acks(c, e->tx);
 	return len;
 }
 

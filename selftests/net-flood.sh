@@ -162,7 +162,7 @@ if [ "$order" != fifo ]; then
 fi
 
 ups=$(($(sum_of link_ups) - ups))
-equal 'breaches of the protocol' "$errors" "$(sum_of link_errors)"
+equal 'protocol errors' "$errors" "$(sum_of link_errors)"
 for h in 1 2 3; do
 	grep host- "$tmp/monitor$h" | cut -d' ' -f4- | sort | uniq -c | sed "s/^/# host $h:/"
 	note "host $h: $(on $h ringctl -s ring show flood | tail -n 1)"

@@ -74,7 +74,7 @@ proxies=$(sed -nE 's/.* proxies ([0-9]+) .*/\1/p' <<<"$(result storm)")
 verdict "$kills kills: 0 lost, 0 doubled, 0 reordered, 0 damaged, 0 terms with two proxies"
 for h in 1 2 3; do
 	note "host $h: $(on $h ringctl -s ring show storm | tail -n 1)"
-	equal "breaches of the protocol on host $h" 0 "$(of_ring $h storm link_errors)"
+	equal "protocol errors on host $h" 0 "$(of_ring $h storm link_errors)"
 	equal "evicted on host $h" 0 "$(of_ring $h storm evicted)"
 done
 verdict "no link broke the protocol, nobody was evicted"

@@ -2,13 +2,13 @@
 #include "ack.h"
 
 /*
- * To the origin itself the mark is the acknowledgment: we hold all up to
+ * To the origin itself the ack says that we hold all up to
  * here, and so does every host between. To all others the origin's own
  * knowledge is passed on. What is released is the least of all on the way.
  */
-void dmring_ack_out(const struct dmring_ack *a, const struct dmring_view *v,
+void dmring_ack_out(const struct dmring_ack_state *a, const struct dmring_view *v,
 		    const struct dmring_retain *r, const struct dmring_window *w,
-		    u16 o, struct dmring_mark *m)
+		    u16 o, struct dmring_ack *m)
 {
 	const struct dmring_origin *here = &r->origin[o];
 
@@ -30,16 +30,16 @@ static u64 ordered_out(const struct dmring_view *v, const struct dmring_retain *
 	return v->succ == r->order.sequencer ? r->order.have : r->order.stable;
 }
 
-static bool grew(const struct dmring_mark *m, const struct dmring_mark *last)
+static bool grew(const struct dmring_ack *m, const struct dmring_ack *last)
 {
 	return m->stable > last->stable || m->released > last->released ||
 	       m->want > last->want;
 }
 
-bool dmring_ack_pending(const struct dmring_ack *a, const struct dmring_view *v,
+bool dmring_ack_pending(const struct dmring_ack_state *a, const struct dmring_view *v,
 			const struct dmring_retain *r, const struct dmring_window *w)
 {
-	struct dmring_mark m;
+	struct dmring_ack m;
 	u16 o;
 
 	if (ordered_out(v, r) > a->down_ordered)
@@ -52,11 +52,11 @@ bool dmring_ack_pending(const struct dmring_ack *a, const struct dmring_view *v,
 	return false;
 }
 
-u32 dmring_ack_encode(struct dmring_ack *a, const struct dmring_view *v,
+u32 dmring_ack_encode(struct dmring_ack_state *a, const struct dmring_view *v,
 		      const struct dmring_retain *r, const struct dmring_window *w, u8 *buf)
 {
 	u64 ordered = ordered_out(v, r);
-	struct dmring_mark m;
+	struct dmring_ack m;
 	u16 o, n = 0;
 
 	for (o = 0; o < v->count; o++) {
@@ -64,16 +64,16 @@ u32 dmring_ack_encode(struct dmring_ack *a, const struct dmring_view *v,
 		if (!grew(&m, &a->down[o]))
 			continue;
 		a->down[o] = m;
-		dmring_wire_put_mark(buf, n++, &m);
+		dmring_wire_put_ack(buf, n++, &m);
 	}
 	if (!n && ordered <= a->down_ordered)
 		return 0;
 	a->down_ordered = ordered;
-	dmring_wire_put_marks(buf, ordered, n);
-	return DMRING_WIRE_MARKS + n * DMRING_WIRE_MARK;
+	dmring_wire_put_acks(buf, ordered, n);
+	return DMRING_WIRE_ACKS + n * DMRING_WIRE_ACK;
 }
 
-void dmring_ack_restart(struct dmring_ack *a)
+void dmring_ack_restart(struct dmring_ack_state *a)
 {
 	memset(a->down, 0, sizeof(a->down));
 	a->down_ordered = 0;
@@ -81,10 +81,10 @@ void dmring_ack_restart(struct dmring_ack *a)
 
 /*
  * What a correct predecessor cannot say: an origin calls stable only what every host has received,
- * by the same links and before the mark; and it frees only what is stable.
+ * by the same links and before the ack; and it frees only what is stable.
  */
 static bool beyond(const struct dmring_view *v, const struct dmring_retain *r,
-		   const struct dmring_mark *m, u16 o, u32 window)
+		   const struct dmring_ack *m, u16 o, u32 window)
 {
 	const struct dmring_origin *here = &r->origin[o];
 
@@ -100,27 +100,27 @@ int dmring_ack_check_ordered(const struct dmring_retain *r, u64 ordered, char *w
 
 	/* what all know the next host has from us, unless it is the sequencer */
 	if (ordered > (r->succ == o->sequencer ? o->have : o->link))
-		return dmring_why(why, -EPROTO, "a mark is ahead of the order");
+		return dmring_why(why, -EPROTO, "an ack is ahead of the order");
 	return 0;
 }
 
 int dmring_ack_check(const struct dmring_view *v, const struct dmring_retain *r,
-		     const struct dmring_mark *m, u32 window, char *why)
+		     const struct dmring_ack *m, u32 window, char *why)
 {
 	u16 o = dmring_view_index(v, m->node);
 
 	if (o == DMRING_VIEW_NONE)
-		return dmring_why(why, -EPROTO, "a mark for host %u, which is not on the ring",
+		return dmring_why(why, -EPROTO, "an ack for host %u, which is not on the ring",
 				  m->node);
 	if (beyond(v, r, m, o, window))
-		return dmring_why(why, -EPROTO, "a mark for host %u is ahead of its messages",
+		return dmring_why(why, -EPROTO, "an ack for host %u is ahead of its messages",
 				  m->node);
 	return 0;
 }
 
-void dmring_ack_apply(struct dmring_ack *a, const struct dmring_view *v,
+void dmring_ack_apply(struct dmring_ack_state *a, const struct dmring_view *v,
 		      struct dmring_retain *r, struct dmring_window *w,
-		      const struct dmring_mark *m)
+		      const struct dmring_ack *m)
 {
 	u16 o = dmring_view_index(v, m->node);
 

@@ -265,7 +265,7 @@ static bool is_strange(struct dmring_core *c, u64 now, const struct dmring_act *
 /* A connection nobody owns is turned away; it changes no link that stands. */
 static int turn_away(struct dmring_core *c, u64 now, struct dmring_act *act)
 {
-	/* it is early, and may wait as long as any other guest */
+	/* it is early, and may wait as long as any pending connection */
 	if (act->err == -EAGAIN)
 		return act->err;
 	act->what = DMRING_ACT_REFUSE | DMRING_ACT_CLOSE;

@@ -74,8 +74,8 @@ bool dmring_core_is_cautious(const struct dmring_core *c, const struct dmring_vi
 void dmring_core_see_links(struct dmring_core *c, struct dmring_act *act);
 
 /* The other end broke the protocol; act->err and act->why are set. */
-int dmring_core_breach(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
-		       struct dmring_act *act);
+int dmring_core_proto_error(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
+			    struct dmring_act *act);
 
 /* Note a refusal, whoever made it; only a new cause is an event. */
 void dmring_core_note_refusal(struct dmring_session *s, struct dmring_act *act);

@@ -135,8 +135,8 @@ void dmring_core_note_refusal(struct dmring_session *s, struct dmring_act *act)
 }
 
 /* The other end broke the protocol; act->err and act->why are set. */
-int dmring_core_breach(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
-		       struct dmring_act *act)
+int dmring_core_proto_error(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
+			    struct dmring_act *act)
 {
 	struct dmring_session *s = dmring_link(c, dir);
 

@@ -26,7 +26,7 @@ int dmring_core_frame(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 r
 {
 	dmring_act_clear(act, dmring_neighbour(c, dir));
 	act->err = check_frame(c, dmring_link(c, dir), buf, f, act->why);
-	return act->err ? dmring_core_breach(c, dir, now, rnd, act) : 0;
+	return act->err ? dmring_core_proto_error(c, dir, now, rnd, act) : 0;
 }
 
 static int check_beat(const struct dmring_core *c, const struct dmring_beat *b, char *why)
@@ -75,27 +75,27 @@ static int beat_out(const struct dmring_beat *b, char *why)
 	return 0;
 }
 
-static int marks_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_act *act)
+static int acks_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_act *act)
 {
-	struct dmring_mark m;
+	struct dmring_ack m;
 	u64 ordered;
 	u16 i, count;
-	int err = dmring_wire_get_marks(buf, len, &ordered, &count, act->why);
+	int err = dmring_wire_get_acks(buf, len, &ordered, &count, act->why);
 
 	if (!err && c->change.phase == DMRING_PHASE_FILL)
-		err = dmring_why(act->why, -EPROTO, "marks between two views");
+		err = dmring_why(act->why, -EPROTO, "acks between two views");
 	if (err || c->change.phase != DMRING_PHASE_RUN)
 		return err;
 	err = dmring_ack_check_ordered(&c->retain, ordered, act->why);
 
 	for (i = 0; i < count && !err; i++) {
-		dmring_wire_get_mark(buf, i, &m);
+		dmring_wire_get_ack(buf, i, &m);
 		err = dmring_ack_check(&c->view, &c->retain, &m, c->sizes.window, act->why);
 	}
 	if (err)
 		return err;
 	for (i = 0; i < count; i++) {
-		dmring_wire_get_mark(buf, i, &m);
+		dmring_wire_get_ack(buf, i, &m);
 		dmring_ack_apply(&c->ack, &c->view, &c->retain, &c->window, &m);
 	}
 	dmring_order_set_stable(&c->retain, ordered);
@@ -241,7 +241,8 @@ int dmring_core_head(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rn
 	dmring_act_clear(act, dmring_neighbour(c, dir));
 	rx->what = DMRING_RX_NONE;
 	rx->arrives = false;
-	switch (f->type) {
+	/* dmring_wire_frame() refuses unknown types; no default, so that a new one needs a case */
+	switch ((enum dmring_frame_type)f->type) {
 	case DMRING_FRAME_HELLO:
 		return dmring_core_hello_out(c, now, rnd, buf, f->head, act);
 	case DMRING_FRAME_REFUSE:
@@ -249,21 +250,23 @@ int dmring_core_head(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rn
 	case DMRING_FRAME_DATA:
 		act->err = data_in(c, buf, f->head, rx, act);
 		break;
-	case DMRING_FRAME_MARKS:
-		act->err = marks_in(c, buf, f->head, act);
+	case DMRING_FRAME_ACK:
+		act->err = acks_in(c, buf, f->head, act);
 		break;
 	case DMRING_FRAME_ORDER:
 		act->err = order_in(c, buf, f->head, act);
 		break;
-	default:
+	case DMRING_FRAME_BEAT:
 		act->err = beat_any(c, dir, now, buf, f->head, act);
 		break;
+	case DMRING_FRAME_TYPES:
+		break;
 	}
-	return act->err ? dmring_core_breach(c, dir, now, rnd, act) : 0;
+	return act->err ? dmring_core_proto_error(c, dir, now, rnd, act) : 0;
 }
 
 /* What a host may tell all others: that a member of its own has left. */
-static int check_news(const struct dmring_rx *rx, const struct dmring_ev *ev, char *why)
+static int check_departure(const struct dmring_rx *rx, const struct dmring_ev *ev, char *why)
 {
 	if (ev->what != DMRING_EV_LEFT || ev->node != rx->data.node)
 		return dmring_why(why, -EPROTO, "host %u tells of event %u at host %u",
@@ -275,13 +278,13 @@ static int check_news(const struct dmring_rx *rx, const struct dmring_ev *ev, ch
 	return 0;
 }
 
-int dmring_core_news(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
-		     const u8 *buf, struct dmring_ev *ev, struct dmring_act *act)
+int dmring_core_departure(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
+			  const u8 *buf, struct dmring_ev *ev, struct dmring_act *act)
 {
 	dmring_act_clear(act, dmring_neighbour(c, DMRING_IN));
 	dmring_wire_get_ev(buf, ev);
-	act->err = check_news(rx, ev, act->why);
-	return act->err ? dmring_core_breach(c, DMRING_IN, now, rnd, act) : 0;
+	act->err = check_departure(rx, ev, act->why);
+	return act->err ? dmring_core_proto_error(c, DMRING_IN, now, rnd, act) : 0;
 }
 
 bool dmring_core_may_be_brief(const struct dmring_core *c, u16 origin, u32 dest)
@@ -295,23 +298,23 @@ bool dmring_core_may_be_brief(const struct dmring_core *c, u16 origin, u32 dest)
 	return (at + v->count - origin) % v->count < (v->self + v->count - origin) % v->count;
 }
 
-int dmring_core_parcel(struct dmring_core *c, u64 now, u32 rnd, struct dmring_rx *rx,
-		       const u8 *buf, struct dmring_parcel *p, struct dmring_act *act)
+int dmring_core_unicast(struct dmring_core *c, u64 now, u32 rnd, struct dmring_rx *rx,
+			const u8 *buf, struct dmring_unicast *p, struct dmring_act *act)
 {
 	dmring_act_clear(act, dmring_neighbour(c, DMRING_IN));
 	/* first: of one that is brief nothing behind its header is there to be looked at */
-	if (rx->data.brief && !dmring_core_may_be_brief(c, rx->origin, dmring_parcel_dest(buf)))
+	if (rx->data.brief && !dmring_core_may_be_brief(c, rx->origin, dmring_unicast_dest(buf)))
 		act->err = dmring_why(act->why, -EPROTO,
-				      "a parcel of host %u comes without what is in it",
+				      "a unicast of host %u comes without what is in it",
 				      rx->data.node);
 	else
-		act->err = dmring_parcel_get(buf, rx->data.len, p, act->why);
+		act->err = dmring_unicast_get(buf, rx->data.len, p, act->why);
 	if (!act->err && (p->from != rx->data.node || p->dest == p->from))
 		act->err = dmring_why(act->why, -EPROTO,
-				      "host %u sends a parcel from host %u to host %u",
+				      "host %u sends a unicast from host %u to host %u",
 				      rx->data.node, p->from, p->dest);
 	rx->arrives = !act->err && p->dest == c->cfg.node;
-	return act->err ? dmring_core_breach(c, DMRING_IN, now, rnd, act) : 0;
+	return act->err ? dmring_core_proto_error(c, DMRING_IN, now, rnd, act) : 0;
 }
 
 int dmring_core_flood(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
@@ -320,13 +323,13 @@ int dmring_core_flood(struct dmring_core *c, u64 now, u32 rnd, const struct dmri
 	dmring_act_clear(act, dmring_neighbour(c, DMRING_IN));
 	act->err = dmring_why(act->why, -EPROTO, "host %u announces more than %u services",
 			      rx->data.node, DMRING_OFFERS_MAX);
-	return dmring_core_breach(c, DMRING_IN, now, rnd, act);
+	return dmring_core_proto_error(c, DMRING_IN, now, rnd, act);
 }
 
 static u16 entry_kind(const struct dmring_rx *rx)
 {
-	if (rx->data.type == DMRING_REC_PARCEL)
-		return DMRING_ENTRY_PARCEL | (rx->data.brief ? DMRING_ENTRY_BRIEF : 0) |
+	if (rx->data.type == DMRING_REC_UNICAST)
+		return DMRING_ENTRY_UNICAST | (rx->data.brief ? DMRING_ENTRY_BRIEF : 0) |
 		       (rx->arrives ? DMRING_ENTRY_ARRIVED : 0);
 	return rx->data.type == DMRING_REC_EVENT ? DMRING_ENTRY_EVENT : 0;
 }

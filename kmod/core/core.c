@@ -209,7 +209,7 @@ u64 dmring_core_add(struct dmring_core *c, u32 sender, u16 flags, u32 len)
 				 dmring_cost(len, flags));
 }
 
-u64 dmring_core_add_news(struct dmring_core *c)
+u64 dmring_core_add_departure(struct dmring_core *c)
 {
 	return dmring_core_add(c, 0, DMRING_ENTRY_EVENT, sizeof(struct dmring_ev));
 }
@@ -280,7 +280,7 @@ bool dmring_core_slow(const struct dmring_core *c)
 	u16 o;
 
 	if (c->change.phase != DMRING_PHASE_RUN ||
-	    dmring_retain_hold(&c->retain) != DMRING_HOLD_READER)
+	    dmring_retain_pin(&c->retain) != DMRING_PIN_READER)
 		return false;
 	for (o = 0; o < c->view.count; o++)
 		if (starved(c, o))
@@ -306,8 +306,8 @@ bool dmring_core_next(struct dmring_core *c, u64 *no)
 
 static u16 rec_type(const struct dmring_entry *e)
 {
-	if (e->flags & DMRING_ENTRY_PARCEL)
-		return DMRING_REC_PARCEL;
+	if (e->flags & DMRING_ENTRY_UNICAST)
+		return DMRING_REC_UNICAST;
 	return e->flags & DMRING_ENTRY_EVENT ? DMRING_REC_EVENT : DMRING_REC_DATA;
 }
 
@@ -322,12 +322,12 @@ static bool is_brief(const struct dmring_core *c, const struct dmring_entry *e, 
 
 	if (c->change.phase == DMRING_PHASE_RUN)
 		brief |= DMRING_ENTRY_ARRIVED;
-	return e->flags & brief && len > DMRING_WIRE_PARCEL;
+	return e->flags & brief && len > DMRING_WIRE_UNICAST;
 }
 
 u32 dmring_core_body(struct dmring_core *c, u64 no, u32 len)
 {
-	return is_brief(c, dmring_retain_entry(&c->retain, no), len) ? DMRING_WIRE_PARCEL : len;
+	return is_brief(c, dmring_retain_entry(&c->retain, no), len) ? DMRING_WIRE_UNICAST : len;
 }
 
 u32 dmring_core_data(struct dmring_core *c, u64 no, u32 len,
@@ -373,13 +373,13 @@ static bool acknowledges(const struct dmring_core *c)
 	return c->out.state == DMRING_SESSION_STREAM && c->change.phase == DMRING_PHASE_RUN;
 }
 
-bool dmring_core_marks_due(const struct dmring_core *c)
+bool dmring_core_acks_due(const struct dmring_core *c)
 {
 	return acknowledges(c) &&
 	       dmring_ack_pending(&c->ack, &c->view, &c->retain, &c->window);
 }
 
-u32 dmring_core_marks(struct dmring_core *c, u8 *buf)
+u32 dmring_core_acks(struct dmring_core *c, u8 *buf)
 {
 	if (!acknowledges(c))
 		return 0;

@@ -27,7 +27,7 @@
  *      takes longer than dmring_core_greeting_time().
  *   2. Frames: gather DMRING_WIRE_HDR bytes, dmring_core_frame(); gather
  *      frame.head bytes (these included), dmring_core_head(). When that says
- *      DMRING_RX_DELIVER, read frame.body bytes of payload, then under one hold of the
+ *      DMRING_RX_DELIVER, read frame.body bytes of payload, then without releasing the
  *      lock copy them to the log and call dmring_core_deliver(). On
  *      DMRING_RX_DISCARD read frame.body bytes and forget them.
  *   3. It tells dmring_core_heard() after each read that gave bytes,
@@ -38,14 +38,14 @@
  *   5. When OUT is in STREAM: first BEAT frames that are due
  *      (dmring_core_beat_due), then dmring_core_next()/_data()/_sent() for as
  *      much as the socket takes, then dmring_core_put_order(), then
- *      dmring_core_marks() when dmring_core_marks_due(). Frames never interleave.
+ *      dmring_core_acks() when dmring_core_acks_due(). Frames never interleave.
  * After each call that fills a struct dmring_act the thread does what it says,
  * in the order of the bits.
  *
  * A view change: dmring_core_prepare(), _fill(), and once dmring_core_complete() says so on
  * every host, dmring_core_install(). After each of them the thread closes the connection of
  * a session that is in IDLE or WAIT. A record that was being read when a view was
- * prepared is to be discarded (dmring_rx.what). A guest whose HELLO is
+ * prepared is to be discarded (dmring_rx.what). A connection whose HELLO is
  * answered with -EAGAIN is early: ask again after the next change.
  */
 #ifndef _DMRING_CORE_CORE_H
@@ -54,7 +54,7 @@
 #include "types.h"
 #include "ack.h"
 #include "order.h"
-#include "parcel.h"
+#include "unicast.h"
 #include "retain.h"
 #include "session.h"
 #include "view.h"
@@ -133,7 +133,7 @@ enum dmring_rx_what {
  * @what: enum dmring_rx_what
  * @origin: index of the origin in the view
  * @cost: of the record
- * @arrives: it is a parcel for this host alone
+ * @arrives: it is a unicast for this host alone
  * @data: its header, checked
  */
 struct dmring_rx {
@@ -215,7 +215,7 @@ struct dmring_core {
 	bool gate;
 	struct dmring_retain retain;
 	struct dmring_window window;
-	struct dmring_ack ack;
+	struct dmring_ack_state ack;
 	struct dmring_session in;
 	struct dmring_session out;
 	u16 next_newest;
@@ -335,13 +335,13 @@ u32 dmring_core_max_msg(const struct dmring_core *c);
 /*
  * [L] May a message of @len bytes be sequenced now? 0, -EMSGSIZE, or -EAGAIN
  * (gate not open, or window full: then our want goes round, and if it was
- * raised *@kick says that the thread has marks to send).
+ * raised *@kick says that the thread has acks to send).
  */
 int dmring_core_room(struct dmring_core *c, u32 len, bool *kick);
 
 /*
  * [L] It is in the log; returns its record number. Only after room() said 0. @flags:
- * DMRING_ENTRY_NOTED or 0; of a parcel, whose header @len includes, DMRING_ENTRY_PARCEL.
+ * DMRING_ENTRY_NOTED or 0; of a unicast, whose header @len includes, DMRING_ENTRY_UNICAST.
  */
 u64 dmring_core_add(struct dmring_core *c, u32 sender, u16 flags, u32 len);
 
@@ -372,7 +372,7 @@ u64 dmring_core_add_event(struct dmring_core *c, u32 len);
  * [L] An event of this host for the whole ring (struct dmring_ev) is in the log, with
  * room asked for by dmring_core_room(); returns its number.
  */
-u64 dmring_core_add_news(struct dmring_core *c);
+u64 dmring_core_add_departure(struct dmring_core *c);
 
 /* [L] Between two views: the same, of views that ended before, which has been agreed on. */
 bool dmring_core_index_past(struct dmring_core *c, u64 *no);
@@ -415,7 +415,7 @@ static inline u64 dmring_core_next_no(const struct dmring_core *c)
 }
 
 /*
- * [L] Some origin cannot go on, and a local reader is the only hold of our
+ * [L] Some origin cannot go on, and a local reader alone pins our
  * oldest record: the slow-reader policy is to run against the readers with the
  * smallest cursor.
  */
@@ -443,9 +443,9 @@ void dmring_core_sent(struct dmring_core *c, u64 no);
 /* [LT] OUT: the order of what has been sent; @buf of DMRING_WIRE_ORDER_MAX; 0 for none. */
 u32 dmring_core_put_order(struct dmring_core *c, u8 *buf);
 
-/* [LT] OUT: marks; @buf of DMRING_WIRE_MARKS_MAX; returns length, 0 for none. */
-bool dmring_core_marks_due(const struct dmring_core *c);
-u32 dmring_core_marks(struct dmring_core *c, u8 *buf);
+/* [LT] OUT: acks; @buf of DMRING_WIRE_ACKS_MAX; returns length, 0 for none. */
+bool dmring_core_acks_due(const struct dmring_core *c);
+u32 dmring_core_acks(struct dmring_core *c, u8 *buf);
 
 /* [T] A BEAT is to be sent on this link before anything else; encode it. */
 bool dmring_core_beat_due(const struct dmring_core *c, enum dmring_dir dir, u64 now);
@@ -481,26 +481,26 @@ int dmring_core_head(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rn
 
 /*
  * [LT] The record that comes in is an event, and @buf its payload: read it into @ev.
- * An event that its origin may not send is a breach; then -EPROTO, and act is filled.
+ * An event that its origin may not send is a protocol error; then -EPROTO, and act is filled.
  */
-int dmring_core_news(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
-		     const u8 *buf, struct dmring_ev *ev, struct dmring_act *act);
+int dmring_core_departure(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
+			  const u8 *buf, struct dmring_ev *ev, struct dmring_act *act);
 
 /*
- * [LT] The record that comes in is a parcel, and @buf its payload: may its origin send it?
+ * [LT] The record that comes in is a unicast, and @buf its payload: may its origin send it?
  * Read it into @p, and note in @rx whether it goes on from here as a whole; or it is a
- * breach: -EPROTO, and act is filled.
+ * protocol error: -EPROTO, and act is filled.
  */
-int dmring_core_parcel(struct dmring_core *c, u64 now, u32 rnd, struct dmring_rx *rx,
-		       const u8 *buf, struct dmring_parcel *p, struct dmring_act *act);
+int dmring_core_unicast(struct dmring_core *c, u64 now, u32 rnd, struct dmring_rx *rx,
+			const u8 *buf, struct dmring_unicast *p, struct dmring_act *act);
 
 /*
- * [L] May a parcel of @origin (index) for host @dest come here without what is in it? Only where
+ * [L] May a unicast of @origin (index) for host @dest come here without what is in it? Only where
  * the way from its origin has led through that host.
  */
 bool dmring_core_may_be_brief(const struct dmring_core *c, u16 origin, u32 dest);
 
-/* [LT] It announces more services than a host may: a breach; -EPROTO, and act is filled. */
+/* [LT] It announces more services than a host may: a protocol error; -EPROTO, and act is filled. */
 int dmring_core_flood(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
 		      struct dmring_act *act);
 

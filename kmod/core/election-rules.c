@@ -41,7 +41,7 @@ u8 dmring_office_judge(const struct dmring_office *o, u64 now, u64 *next)
 	u64 stop = o->stopped == DMRING_NEVER ? DMRING_NEVER : later(o->stopped, o->timeout);
 
 	*next = now + LOOK;
-	if (!o->held)
+	if (!o->occupied)
 		return DMRING_TERM_VACANT;
 	if (!o->willing)
 		return DMRING_TERM_UNWILLING;

@@ -128,7 +128,7 @@ bool dmring_office_goes(u8 why, const struct dmring_count *c);
 
 /**
  * struct dmring_office - the office as it stands
- * @held: somebody is in it
+ * @occupied: somebody is in it
  * @willing: who holds it is still willing
  * @since: when this term began
  * @stopped: since when the holder has been seen stopped, DMRING_NEVER if it runs
@@ -136,7 +136,7 @@ bool dmring_office_goes(u8 why, const struct dmring_count *c);
  * @rotate: how long a term lasts, DMRING_NEVER for ever
  */
 struct dmring_office {
-	bool held;
+	bool occupied;
 	bool willing;
 	u64 since;
 	u64 stopped;

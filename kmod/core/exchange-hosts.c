@@ -6,11 +6,11 @@
  * To other hosts
  */
 
-void dmring_exchange_reply_parcel(const struct dmring_exchange *x, const struct dmring_call *c,
-				  u32 error, u32 flags, struct dmring_parcel *p)
+void dmring_exchange_reply_unicast(const struct dmring_exchange *x, const struct dmring_call *c,
+				   u32 error, u32 flags, struct dmring_unicast *p)
 {
-	*p = (struct dmring_parcel){
-		.kind = DMRING_PARCEL_REPLY, .flags = flags, .error = error,
+	*p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_REPLY, .flags = flags, .error = error,
 		.dest = c->node, .from = x->node,
 	};
 	if (c->flags & DMRING_REQUEST_EACH) {
@@ -22,18 +22,18 @@ void dmring_exchange_reply_parcel(const struct dmring_exchange *x, const struct 
 	}
 }
 
-struct dmring_call *dmring_exchange_due(const struct dmring_exchange *x, struct dmring_parcel *p)
+struct dmring_call *dmring_exchange_due(const struct dmring_exchange *x, struct dmring_unicast *p)
 {
 	struct dmring_call *c = dmring_calls_first(&x->calls, &x->calls.tell);
 
 	if (c) {
-		dmring_exchange_reply_parcel(x, c, c->error, c->end, p);
+		dmring_exchange_reply_unicast(x, c, c->error, c->end, p);
 		return c;
 	}
 	c = dmring_calls_first(&x->calls, &x->calls.owed);
 	if (c)
-		*p = (struct dmring_parcel){
-			.kind = DMRING_PARCEL_REPLY, .flags = DMRING_REPLY_MORE,
+		*p = (struct dmring_unicast){
+			.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE,
 			.dest = c->node, .from = x->node, .no = c->far_no, .arg = c->ahead,
 		};
 	return c;
@@ -81,7 +81,7 @@ void dmring_exchange_part_goes(struct dmring_call *c, u32 len)
 }
 
 /* Numbers are larger. */
-static bool says_taken(const struct dmring_parcel *p)
+static bool says_taken(const struct dmring_unicast *p)
 {
 	return p->flags & DMRING_REPLY_MORE && p->arg && p->arg <= DMRING_EXCHANGE_AT_WILL;
 }
@@ -95,7 +95,7 @@ static void parts_taken(struct dmring_exchange *x, struct dmring_call *c, u64 by
 
 /* One has come, and been taken, or @kept */
 static void part_came(struct dmring_exchange *x, struct dmring_call *c,
-		      const struct dmring_parcel *p, bool kept)
+		      const struct dmring_unicast *p, bool kept)
 {
 	if (!p->arg || c->ahead == DMRING_EXCHANGE_AT_WILL)
 		return;
@@ -174,7 +174,7 @@ static struct dmring_call *far_entry(struct dmring_exchange *x, u32 node, bool *
 }
 
 /* A request that is here, of another host: that is to be told how it ended */
-static struct dmring_call *far_call(struct dmring_exchange *x, const struct dmring_parcel *p,
+static struct dmring_call *far_call(struct dmring_exchange *x, const struct dmring_unicast *p,
 				    u64 rnd)
 {
 	/* of one to each its host keeps nothing, so it knows no limit */
@@ -199,7 +199,7 @@ static u64 deadline_of(u64 left, u64 now)
 	return left && left <= ~0ULL - now ? now + left : 0;
 }
 
-static void request_arrived(struct dmring_exchange *x, const struct dmring_parcel *p,
+static void request_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
 			    const void *load, u64 now, u64 rnd)
 {
 	u64 deadline = p->dest ? deadline_of(p->arg, now) : 0;
@@ -226,7 +226,7 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_parce
 
 /* It had ended here before: now it has there, too, if that was the last of it. */
 static void too_late(struct dmring_exchange *x, struct dmring_call *c,
-		     const struct dmring_parcel *p)
+		     const struct dmring_unicast *p)
 {
 	x->stale += !(p->flags & DMRING_REPLY_RING);
 	if (c->node) {
@@ -239,7 +239,7 @@ static void too_late(struct dmring_exchange *x, struct dmring_call *c,
 		x->ops->retry(x->ring);
 }
 
-static void reply_arrived(struct dmring_exchange *x, const struct dmring_parcel *p,
+static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
 			  const void *load)
 {
 	struct dmring_call *c = dmring_calls_find(&x->calls, p->no);
@@ -278,18 +278,18 @@ static void reply_arrived(struct dmring_exchange *x, const struct dmring_parcel 
 		part_came(x, c, p, err > 0);
 }
 
-void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_parcel *p,
+void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
 			     const void *load, u64 now, u64 rnd)
 {
 	if (!dmring_exchange_concerns(x, p))
 		return;
-	if (p->kind == DMRING_PARCEL_REQUEST) {
+	if (p->kind == DMRING_UNICAST_REQUEST) {
 		request_arrived(x, p, load, now, rnd);
-	} else if (p->kind == DMRING_PARCEL_REPLY && p->no) {
+	} else if (p->kind == DMRING_UNICAST_REPLY && p->no) {
 		reply_arrived(x, p, load);
-	} else if (p->kind == DMRING_PARCEL_REPLY) {
+	} else if (p->kind == DMRING_UNICAST_REPLY) {
 		x->ops->missed(x->ring, p);
-	} else if (p->kind == DMRING_PARCEL_OFFER) {
+	} else if (p->kind == DMRING_UNICAST_OFFER) {
 		dmring_offers_set(&x->offers, p->from, p->name, p->member, p->arg);
 		/* somebody may wait for such a one; or for one that is no more */
 		x->ops->retry(x->ring);

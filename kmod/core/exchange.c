@@ -268,7 +268,7 @@ u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name, bool *se
 }
 
 void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
-			  struct dmring_parcel *p, u64 now)
+			  struct dmring_unicast *p, u64 now)
 {
 	c->node = p->dest;
 	dmring_exchange_use(x, c->node)->sent++;

@@ -5,12 +5,12 @@
  *
  *	client's host			server's host
  *	begin, send	-- REQUEST -->	arrived: serve it, or refuse it
- *	arrived		<-- REPLY --	reply_parcel, or what is due; told
+ *	arrived		<-- REPLY --	reply_unicast, or what is due; told
  *
  * A call ends with its reply, or without one: its server has left and nobody takes its place
  * (EOWNERDEAD), its host is lost with a view (EHOSTDOWN), its time is over (ETIMEDOUT), or there
  * nobody could have it. Who is here is told at once, or in its next turn when it has room; another
- * host with a parcel, when that has room. What has ended is forgotten, but what another host has
+ * host with a unicast, when that has room. What has ended is forgotten, but what another host has
  * only when that has said so: each of its entries for calls of this host is counted here, so
  * there is always one for what may be sent to it. What comes later is counted as stale.
  *
@@ -26,7 +26,7 @@
 
 #include "calls.h"
 #include "offers.h"
-#include "parcel.h"
+#include "unicast.h"
 #include "view.h"
 
 /*
@@ -78,7 +78,7 @@ struct dmring_exchange_ops {
 	 * came (dmring_exchange_hand()) if there is a @c; or before each, if it is for each. 0, or
 	 * why it cannot be done (errno).
 	 */
-	int (*serve)(void *ring, const struct dmring_parcel *p, u64 deadline, const void *load,
+	int (*serve)(void *ring, const struct dmring_unicast *p, u64 deadline, const void *load,
 		     struct dmring_call *c);
 	/* Bring what its server, who has left, had not read to another; false: that cannot be */
 	bool (*move_on)(void *ring, struct dmring_call *c);
@@ -93,7 +93,7 @@ struct dmring_exchange_ops {
 	/* It had none: it is to have a turn when it has. */
 	void (*wants_room)(void *ring, struct dmring_party *client);
 	/* Of a request to each nothing is kept: another host could not deliver it to all. */
-	void (*missed)(void *ring, const struct dmring_parcel *p);
+	void (*missed)(void *ring, const struct dmring_unicast *p);
 	/* There may be room for what waits: in a server's hands, in the table, at another host */
 	void (*retry)(void *ring);
 	/* Call dmring_exchange_expire() then. */
@@ -181,9 +181,9 @@ bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node);
  * 0, and in *@served whether any serves it.
  */
 u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name, bool *served);
-/* It goes to the host @p->dest, and may; what the parcel is to say of it. */
+/* It goes to the host @p->dest, and may; what the unicast is to say of it. */
 void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
-			  struct dmring_parcel *p, u64 now);
+			  struct dmring_unicast *p, u64 now);
 /* It lies in the output space of @m, at @out_at: in its hands now. */
 void dmring_exchange_hand(struct dmring_exchange *x, struct dmring_call *c,
 			  struct dmring_party *m, u64 out_at);
@@ -221,28 +221,28 @@ void dmring_exchange_dropped(struct dmring_exchange *x, struct dmring_party *m);
  */
 
 /* A reply to a call of another host, or its end */
-void dmring_exchange_reply_parcel(const struct dmring_exchange *x, const struct dmring_call *c,
-				  u32 error, u32 flags, struct dmring_parcel *p);
+void dmring_exchange_reply_unicast(const struct dmring_exchange *x, const struct dmring_call *c,
+				   u32 error, u32 flags, struct dmring_unicast *p);
 /* May a part of @len bytes go there now? Then it has. */
 bool dmring_exchange_may_part(const struct dmring_call *c, u32 len);
 void dmring_exchange_part_goes(struct dmring_call *c, u32 len);
 /*
- * The next call of whose end, or of whose parts, a host is to be told, and the parcel that does;
+ * The next call of whose end, or of whose parts, a host is to be told, and the unicast that does;
  * NULL: there is none.
  */
-struct dmring_call *dmring_exchange_due(const struct dmring_exchange *x, struct dmring_parcel *p);
-/* Such a parcel has gone, with @flags. */
+struct dmring_call *dmring_exchange_due(const struct dmring_exchange *x, struct dmring_unicast *p);
+/* Such a unicast has gone, with @flags. */
 void dmring_exchange_told(struct dmring_exchange *x, struct dmring_call *c, u32 flags);
 
-/* A parcel has its place in the order: is it of another host, and for this one? */
+/* A unicast has its place in the order: is it of another host, and for this one? */
 static inline bool dmring_exchange_concerns(const struct dmring_exchange *x,
-					    const struct dmring_parcel *p)
+					    const struct dmring_unicast *p)
 {
 	return p->from != x->node && (!p->dest || p->dest == x->node);
 }
 
 /* It is a request, a reply or an offer; one that does not concern this host is left alone. */
-void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_parcel *p,
+void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
 			     const void *load, u64 now, u64 rnd);
 
 /*

@@ -112,18 +112,18 @@ void dmring_order_drop(struct dmring_retain *r, u64 end, u64 base)
 	r->dropped = r->next;
 }
 
-static bool is_parcel(const struct dmring_retain *r, u64 no)
+static bool is_unicast(const struct dmring_retain *r, u64 no)
 {
-	return r->table[no & r->mask].flags & DMRING_ENTRY_PARCEL;
+	return r->table[no & r->mask].flags & DMRING_ENTRY_UNICAST;
 }
 
-/* Of a record that is delivered: where it is in the index, or of a parcel, in the order */
+/* Of a record that is delivered: where it is in the index, or of a unicast, in the order */
 static void give(struct dmring_retain *r, u64 no)
 {
 	struct dmring_ordering *o = &r->order;
 
 	dmring_retain_entry(r, no)->flags |= DMRING_ENTRY_PLACED;
-	place(r, no)->at = (u32)(is_parcel(r, no) ? o->given - 1 : o->index++);
+	place(r, no)->at = (u32)(is_unicast(r, no) ? o->given - 1 : o->index++);
 }
 
 u64 dmring_order_index(const struct dmring_retain *r, u64 no)
@@ -136,7 +136,7 @@ bool dmring_order_is_held(const struct dmring_retain *r, u64 no)
 	const struct dmring_ordering *o = &r->order;
 
 	/* of a view that has ended nobody asks; positions may have gone back with it */
-	if (is_parcel(r, no))
+	if (is_unicast(r, no))
 		return no < r->base || dmring_widen(o->given, place(r, no)->at) < o->stable;
 	return dmring_order_index(r, no) < o->held;
 }
@@ -147,11 +147,11 @@ static void move_held(struct dmring_retain *r, u64 end)
 	struct dmring_ordering *o = &r->order;
 	u64 pos = end;
 
-	/* back over parcels, which have no place in the index */
+	/* back over unicasts, which have no place in the index */
 	while (pos > o->held_to) {
 		u64 no = record_at(r, --pos);
 
-		if (!is_parcel(r, no)) {
+		if (!is_unicast(r, no)) {
 			o->held = dmring_order_index(r, no) + 1;
 			break;
 		}
@@ -239,7 +239,7 @@ void dmring_order_sent(struct dmring_retain *r, const struct dmring_order_frame 
 		r->order.link += f->run[i].count;
 }
 
-/* How many of a run that begins at @pos are news to who knows up to @have */
+/* How many of a run that begins at @pos are new to who knows up to @have */
 static u32 fresh(u64 have, const struct dmring_order_run *run, u64 pos)
 {
 	u64 end = pos + run->count;

@@ -33,7 +33,7 @@ struct dmring_view;
 /* As many as records, and only where the order is not "fifo"; low halves of numbers */
 struct dmring_place {
 	u32 at;		/* by record: next one of its queue, then its index position, */
-			/* or of a parcel, which has none, its order position */
+			/* or of a unicast, which has none, its order position */
 	u32 no;		/* by order position: the record */
 };
 

@@ -127,7 +127,7 @@ enum dmring_accept dmring_retain_accept(struct dmring_retain *r, u16 origin, u64
 
 	if (origin == r->self) {
 		dmring_why(why, -EPROTO, "our own message came back to us");
-		return DMRING_ACCEPT_BREACH;
+		return DMRING_ACCEPT_INVALID;
 	}
 	if (seq <= o->have_seq) {
 		r->duplicates++;
@@ -136,11 +136,11 @@ enum dmring_accept dmring_retain_accept(struct dmring_retain *r, u16 origin, u64
 	if (seq != o->have_seq + 1) {
 		dmring_why(why, -EPROTO, "message %llu came where %llu was due",
 			   seq, o->have_seq + 1);
-		return DMRING_ACCEPT_BREACH;
+		return DMRING_ACCEPT_INVALID;
 	}
 	if (o->have_cost + cost - o->freed_cost > window || r->next - r->first > r->mask) {
 		dmring_why(why, -EPROTO, "message %llu exceeds its origin's window", seq);
-		return DMRING_ACCEPT_BREACH;
+		return DMRING_ACCEPT_INVALID;
 	}
 	return DMRING_ACCEPT_NEW;
 }
@@ -161,10 +161,10 @@ static bool is_ordered(const struct dmring_retain *r, const struct dmring_entry 
 	return !needs_stable(r, e) || dmring_order_is_held(r, no);
 }
 
-/* Has it been read by all? Nobody reads a parcel. */
+/* Has it been read by all? Nobody reads a unicast. */
 static bool is_read(const struct dmring_retain *r, const struct dmring_entry *e, u64 no)
 {
-	if (e->flags & DMRING_ENTRY_PARCEL)
+	if (e->flags & DMRING_ENTRY_UNICAST)
 		return true;
 	return (dmring_retain_is_fifo(r) ? r->first_index : dmring_order_index(r, no)) < r->read;
 }
@@ -181,21 +181,21 @@ static bool is_dropped(const struct dmring_retain *r, const struct dmring_entry 
 	       r->order.given >= r->order.dropped;
 }
 
-enum dmring_hold dmring_retain_hold(const struct dmring_retain *r)
+enum dmring_pin dmring_retain_pin(const struct dmring_retain *r)
 {
 	const struct dmring_entry *e = entry(r, r->first);
 
 	if (r->first == r->next || is_dropped(r, e, r->first))
-		return DMRING_HOLD_NOTHING;
+		return DMRING_PIN_NOTHING;
 	if (r->first >= r->sent && needs_link(r, e))
-		return DMRING_HOLD_LINK;
+		return DMRING_PIN_LINK;
 	if (!is_stable(r, e, r->first))
-		return DMRING_HOLD_STABLE;
+		return DMRING_PIN_STABLE;
 	if (!is_ordered(r, e, r->first))
-		return DMRING_HOLD_ORDER;
+		return DMRING_PIN_ORDER;
 	if (!is_read(r, e, r->first))
-		return DMRING_HOLD_READER;
-	return DMRING_HOLD_NOTHING;
+		return DMRING_PIN_READER;
+	return DMRING_PIN_NOTHING;
 }
 
 static u32 free_first(struct dmring_retain *r)
@@ -214,7 +214,7 @@ static u32 free_first(struct dmring_retain *r)
 		r->origin[e->origin].freed_cost += cost;
 	}
 	r->used -= cost;
-	r->first_index += !(e->flags & DMRING_ENTRY_PARCEL);
+	r->first_index += !(e->flags & DMRING_ENTRY_UNICAST);
 	r->first++;
 	r->sent = max(r->sent, r->first);
 	return cost;
@@ -224,7 +224,7 @@ u64 dmring_retain_advance(struct dmring_retain *r, u32 budget)
 {
 	u64 freed = 0;
 
-	while (budget-- && r->first != r->next && dmring_retain_hold(r) == DMRING_HOLD_NOTHING)
+	while (budget-- && r->first != r->next && dmring_retain_pin(r) == DMRING_PIN_NOTHING)
 		freed += free_first(r);
 	return freed;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * retain: the private table beside the log. It says which record of which
- * origin lies where in log order, what holds it, and from where the link goes
+ * origin lies where in log order, what pins it, and from where the link goes
  * on. Records are numbered from 0 in log order; which index position each has
- * is order's to say (with "order fifo" it is the same order). Parcels have none.
+ * is order's to say (with "order fifo" it is the same order). Unicasts have none.
  *
  *	 first           sent                next
- *	   |  held         |  to be sent       |
+ *	   |  pinned       |  to be sent       |
  *	---+---------------+-------------------+---> record numbers
  *	      ^ base: what lies before is of views that have ended, and waits for readers alone
  *
@@ -36,7 +36,7 @@
 #define DMRING_ENTRY_NOTED	0x4000	/* the caller's: its sender wants to know its place */
 #define DMRING_ENTRY_PLACED	0x2000	/* order's: it has a place in the index */
 #define DMRING_ENTRY_VIEW	0x1000	/* a view begins with it */
-#define DMRING_ENTRY_PARCEL	0x0800	/* it takes no position of the index */
+#define DMRING_ENTRY_UNICAST	0x0800	/* it takes no position of the index */
 #define DMRING_ENTRY_BRIEF	0x0400	/* of such a one: only its header is here */
 #define DMRING_ENTRY_ARRIVED	0x0200	/* of such a one: it is for this host */
 
@@ -113,18 +113,18 @@ struct dmring_retain {
 	struct dmring_origin origin[DMRING_HOSTS_MAX];
 };
 
-enum dmring_hold {
-	DMRING_HOLD_NOTHING,	/* empty, or the first record can be freed */
-	DMRING_HOLD_LINK,	/* the OUT link has not carried it */
-	DMRING_HOLD_STABLE,	/* not known to be held everywhere */
-	DMRING_HOLD_ORDER,	/* not delivered, or its order is not known everywhere */
-	DMRING_HOLD_READER,	/* a local reader, and nothing else */
+enum dmring_pin {
+	DMRING_PIN_NOTHING,	/* empty, or the first record can be freed */
+	DMRING_PIN_LINK,	/* the OUT link has not carried it */
+	DMRING_PIN_STABLE,	/* not known to be held everywhere */
+	DMRING_PIN_ORDER,	/* not delivered, or its order is not known everywhere */
+	DMRING_PIN_READER,	/* a local reader, and nothing else */
 };
 
 enum dmring_accept {
 	DMRING_ACCEPT_NEW,
 	DMRING_ACCEPT_DUPLICATE,	/* discard it */
-	DMRING_ACCEPT_BREACH,
+	DMRING_ACCEPT_INVALID,
 };
 
 /*
@@ -179,7 +179,7 @@ static inline bool dmring_retain_deliver(struct dmring_retain *r, u64 *no)
 	if (r->order.given == r->next)
 		return false;
 	r->order.given++;
-	r->order.index += !(r->table[*no & r->mask].flags & DMRING_ENTRY_PARCEL);
+	r->order.index += !(r->table[*no & r->mask].flags & DMRING_ENTRY_UNICAST);
 	return true;
 }
 
@@ -203,7 +203,7 @@ enum dmring_accept dmring_retain_accept(struct dmring_retain *r, u16 origin, u64
 /* Free what can be, at most @budget records; returns the cost freed. */
 u64 dmring_retain_advance(struct dmring_retain *r, u32 budget);
 
-enum dmring_hold dmring_retain_hold(const struct dmring_retain *r);
+enum dmring_pin dmring_retain_pin(const struct dmring_retain *r);
 
 /*
  * The next record the link has to carry, or false. Skips what needs no link.

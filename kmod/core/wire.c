@@ -21,9 +21,9 @@ static const struct {
 		.most = DMRING_WIRE_DATA_MAX + DMRING_MSG_MAX,
 		.flags = DMRING_FRAME_IDENT | DMRING_FRAME_BRIEF,
 	},
-	[DMRING_FRAME_MARKS] = {
-		.least = DMRING_WIRE_MARKS,
-		.most = DMRING_WIRE_MARKS_MAX,
+	[DMRING_FRAME_ACK] = {
+		.least = DMRING_WIRE_ACKS,
+		.most = DMRING_WIRE_ACKS_MAX,
 	},
 	[DMRING_FRAME_BEAT] = {
 		.least = DMRING_WIRE_BEAT,
@@ -294,12 +294,12 @@ static void get_data_words(const u8 *buf, struct dmring_data *d)
 	d->flags = dmring_get16(buf + 38);
 }
 
-/* Is there as much behind it as it says? And if less: is that a parcel, and less indeed? */
+/* Is there as much behind it as it says? And if less: is that a unicast, and less indeed? */
 static bool body_fits(const struct dmring_data *d, u32 body)
 {
 	if (body != dmring_data_body(d))
 		return false;
-	return !d->brief || (d->type == DMRING_REC_PARCEL && d->len > body);
+	return !d->brief || (d->type == DMRING_REC_UNICAST && d->len > body);
 }
 
 int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *why)
@@ -317,7 +317,7 @@ int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *wh
 	d->brief = f.flags & DMRING_FRAME_BRIEF;
 	if (!body_fits(d, f.body) || d->flags != flags ||
 	    (d->type != DMRING_REC_DATA && d->type != DMRING_REC_EVENT &&
-	     d->type != DMRING_REC_PARCEL))
+	     d->type != DMRING_REC_UNICAST))
 		return dmring_why(why, -EPROTO, "a data header contradicts itself");
 	if (d->type == DMRING_REC_EVENT && d->len != DMRING_WIRE_EV)
 		return dmring_why(why, -EPROTO, "an event of %u bytes", d->len);
@@ -349,19 +349,19 @@ void dmring_wire_get_ev(const u8 *buf, struct dmring_ev *ev)
 	ev->arg2 = dmring_get64(buf + 16);
 }
 
-/* MARKS */
+/* ACK */
 
-void dmring_wire_put_marks(u8 *buf, u64 ordered, u16 count)
+void dmring_wire_put_acks(u8 *buf, u64 ordered, u16 count)
 {
-	put_hdr(buf, DMRING_WIRE_MARKS + count * DMRING_WIRE_MARK, DMRING_FRAME_MARKS, 0);
+	put_hdr(buf, DMRING_WIRE_ACKS + count * DMRING_WIRE_ACK, DMRING_FRAME_ACK, 0);
 	dmring_put16(buf + 8, count);
 	memset(buf + 10, 0, 6);
 	dmring_put64(buf + 16, ordered);
 }
 
-void dmring_wire_put_mark(u8 *buf, u16 i, const struct dmring_mark *m)
+void dmring_wire_put_ack(u8 *buf, u16 i, const struct dmring_ack *m)
 {
-	u8 *p = buf + DMRING_WIRE_MARKS + i * DMRING_WIRE_MARK;
+	u8 *p = buf + DMRING_WIRE_ACKS + i * DMRING_WIRE_ACK;
 
 	dmring_put32(p, m->node);
 	dmring_put32(p + 4, 0);
@@ -370,30 +370,30 @@ void dmring_wire_put_mark(u8 *buf, u16 i, const struct dmring_mark *m)
 	dmring_put64(p + 24, m->want);
 }
 
-int dmring_wire_get_marks(const u8 *buf, u32 len, u64 *ordered, u16 *count, char *why)
+int dmring_wire_get_acks(const u8 *buf, u32 len, u64 *ordered, u16 *count, char *why)
 {
-	const u8 *p = buf + DMRING_WIRE_MARKS;
+	const u8 *p = buf + DMRING_WIRE_ACKS;
 	u16 i;
 
-	*count = len < DMRING_WIRE_MARKS ? 0 : dmring_get16(buf + 8);
-	if (len < DMRING_WIRE_MARKS || *count > DMRING_HOSTS_MAX ||
-	    len != DMRING_WIRE_MARKS + *count * DMRING_WIRE_MARK)
-		return dmring_why(why, -EPROTO, "%u marks in %u bytes", *count, len);
+	*count = len < DMRING_WIRE_ACKS ? 0 : dmring_get16(buf + 8);
+	if (len < DMRING_WIRE_ACKS || *count > DMRING_HOSTS_MAX ||
+	    len != DMRING_WIRE_ACKS + *count * DMRING_WIRE_ACK)
+		return dmring_why(why, -EPROTO, "%u acks in %u bytes", *count, len);
 	*ordered = dmring_get64(buf + 16);
 	if (!*count && !*ordered)
-		return dmring_why(why, -EPROTO, "marks of nothing");
+		return dmring_why(why, -EPROTO, "acks of nothing");
 	if (dmring_get16(buf + 10) || dmring_get32(buf + 12))
-		return dmring_why(why, -EPROTO, "marks have unknown flags");
-	for (i = 0; i < *count; i++, p += DMRING_WIRE_MARK)
+		return dmring_why(why, -EPROTO, "acks have unknown flags");
+	for (i = 0; i < *count; i++, p += DMRING_WIRE_ACK)
 		if (!dmring_get32(p) || dmring_get32(p + 4) ||
-		    (i && dmring_get32(p) <= dmring_get32(p - DMRING_WIRE_MARK)))
-			return dmring_why(why, -EPROTO, "mark %u is wrong", i);
+		    (i && dmring_get32(p) <= dmring_get32(p - DMRING_WIRE_ACK)))
+			return dmring_why(why, -EPROTO, "ack %u is wrong", i);
 	return 0;
 }
 
-void dmring_wire_get_mark(const u8 *buf, u16 i, struct dmring_mark *m)
+void dmring_wire_get_ack(const u8 *buf, u16 i, struct dmring_ack *m)
 {
-	const u8 *p = buf + DMRING_WIRE_MARKS + i * DMRING_WIRE_MARK;
+	const u8 *p = buf + DMRING_WIRE_ACKS + i * DMRING_WIRE_ACK;
 
 	m->node = dmring_get32(p);
 	m->stable = dmring_get64(p + 8);

@@ -22,21 +22,22 @@
 #define DMRING_WIRE_NEWEST	5
 #endif
 
-/* Frame types */
-#define DMRING_FRAME_HELLO	1
-#define DMRING_FRAME_REFUSE	2
-#define DMRING_FRAME_DATA	3
-#define DMRING_FRAME_MARKS	4
-#define DMRING_FRAME_BEAT	5
-#define DMRING_FRAME_ORDER	6
-#define DMRING_FRAME_TYPES	7
+enum dmring_frame_type {
+	DMRING_FRAME_HELLO	= 1,
+	DMRING_FRAME_REFUSE	= 2,
+	DMRING_FRAME_DATA	= 3,
+	DMRING_FRAME_ACK	= 4,
+	DMRING_FRAME_BEAT	= 5,
+	DMRING_FRAME_ORDER	= 6,
+	DMRING_FRAME_TYPES
+};
 
-/* Record type in a DATA frame, and beside the log: what no member reads; see parcel.h */
-#define DMRING_REC_PARCEL	0x40
+/* Record type in a DATA frame, and beside the log: what no member reads; see unicast.h */
+#define DMRING_REC_UNICAST	0x40
 
 /* Frame flags */
 #define DMRING_FRAME_IDENT	0x01	/* DATA only: identity follows the header */
-#define DMRING_FRAME_BRIEF	0x02	/* a parcel's header only: it has been where it is to go */
+#define DMRING_FRAME_BRIEF	0x02	/* a unicast's header only: it has been where it is to go */
 
 /* Sizes (bytes, common header included) */
 #define DMRING_WIRE_HDR		8U
@@ -47,27 +48,27 @@
 #define DMRING_WIRE_IDENT	16U	/* when DMRING_FRAME_IDENT is set */
 #define DMRING_WIRE_DATA_MAX	(DMRING_WIRE_DATA + DMRING_WIRE_IDENT)
 #define DMRING_WIRE_EV		24U	/* payload of a DATA frame that is an event */
-#define DMRING_WIRE_PARCEL	64U	/* of one that is a parcel, and what it carries */
-#define DMRING_WIRE_MARKS	24U	/* and DMRING_WIRE_MARK an entry */
-#define DMRING_WIRE_MARK	32U
+#define DMRING_WIRE_UNICAST	64U	/* of one that is a unicast, and what it carries */
+#define DMRING_WIRE_ACKS	24U	/* and DMRING_WIRE_ACK an entry */
+#define DMRING_WIRE_ACK		32U
 #define DMRING_WIRE_BEAT	24U
 #define DMRING_WIRE_ORDER	32U	/* and DMRING_WIRE_RUN a run */
 #define DMRING_WIRE_RUN		8U
 #define DMRING_ORDER_RUNS	64	/* most of them in a frame, */
-#define DMRING_ORDER_MESSAGES	4096	/* of so many messages: what one hold of the lock bears */
+#define DMRING_ORDER_MESSAGES	4096	/* of so many messages: what one batch bears */
 
 #define DMRING_WIRE_HELLO_MAX	(DMRING_WIRE_HELLO + DMRING_HOSTS_MAX * DMRING_WIRE_HELLO_HOST)
 #define DMRING_WIRE_REFUSE_MAX	(DMRING_WIRE_REFUSE + DMRING_WHY_SIZE - 1)
-#define DMRING_WIRE_MARKS_MAX	(DMRING_WIRE_MARKS + DMRING_HOSTS_MAX * DMRING_WIRE_MARK)
+#define DMRING_WIRE_ACKS_MAX	(DMRING_WIRE_ACKS + DMRING_HOSTS_MAX * DMRING_WIRE_ACK)
 #define DMRING_WIRE_ORDER_MAX	(DMRING_WIRE_ORDER + DMRING_ORDER_RUNS * DMRING_WIRE_RUN)
 
 /* No frame has more to be gathered before it can be looked at */
-#define DMRING_WIRE_HEAD_MAX	DMRING_WIRE_MARKS_MAX
+#define DMRING_WIRE_HEAD_MAX	DMRING_WIRE_ACKS_MAX
 
 /**
  * struct dmring_frame - what the common header says
  * @type: DMRING_FRAME_*
- * @flags: DMRING_FRAME_IDENT, of a parcel DMRING_FRAME_BRIEF
+ * @flags: DMRING_FRAME_IDENT, of a unicast DMRING_FRAME_BRIEF
  * @len: whole frame (bytes)
  * @head: how much of it is to be gathered before it is handled (bytes); at
  *        most DMRING_WIRE_HEAD_MAX
@@ -131,9 +132,9 @@ struct dmring_hello {
  * @seq: number in the origin's stream, from 1
  * @len: payload (bytes)
  * @type: DMRING_REC_DATA; DMRING_REC_EVENT with DMRING_WIRE_EV bytes of payload; or
- *        DMRING_REC_PARCEL
+ *        DMRING_REC_UNICAST
  * @flags: DMRING_REC_IDENT or 0
- * @brief: of a parcel: only DMRING_WIRE_PARCEL bytes of the payload go with it
+ * @brief: of a unicast: only DMRING_WIRE_UNICAST bytes of the payload go with it
  * @ident: set under DMRING_REC_IDENT
  */
 struct dmring_data {
@@ -151,19 +152,19 @@ struct dmring_data {
 /* Payload that is in its frame (bytes) */
 static inline u32 dmring_data_body(const struct dmring_data *d)
 {
-	return d->brief ? DMRING_WIRE_PARCEL : d->len;
+	return d->brief ? DMRING_WIRE_UNICAST : d->len;
 }
 
 /**
- * struct dmring_mark - what is known of one origin's stream; all only grow
+ * struct dmring_ack - what is known of one origin's stream; all only grow
  * @node: origin
- * @stable: every host holds it up to this sequence; in an acknowledgment:
+ * @stable: every host holds it up to this sequence; sent to the origin:
  *          the sender holds it
  * @released: cumulative cost released by the origin and all hosts up to the
- *            sender of this mark
+ *            sender of this ack
  * @want: the origin cannot go on until this much is released everywhere
  */
-struct dmring_mark {
+struct dmring_ack {
 	u32 node;
 	u64 stable;
 	u64 released;
@@ -227,11 +228,11 @@ int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *wh
 u32 dmring_wire_put_ev(u8 *buf, const struct dmring_ev *ev);
 void dmring_wire_get_ev(const u8 *buf, struct dmring_ev *ev);
 
-/* @ordered: every host knows the order up to there; in an acknowledgment: the sender does */
-void dmring_wire_put_marks(u8 *buf, u64 ordered, u16 count);
-void dmring_wire_put_mark(u8 *buf, u16 i, const struct dmring_mark *m);
-int dmring_wire_get_marks(const u8 *buf, u32 len, u64 *ordered, u16 *count, char *why);
-void dmring_wire_get_mark(const u8 *buf, u16 i, struct dmring_mark *m);
+/* @ordered: every host knows the order up to there; sent to the sequencer: the sender does */
+void dmring_wire_put_acks(u8 *buf, u64 ordered, u16 count);
+void dmring_wire_put_ack(u8 *buf, u16 i, const struct dmring_ack *m);
+int dmring_wire_get_acks(const u8 *buf, u32 len, u64 *ordered, u16 *count, char *why);
+void dmring_wire_get_ack(const u8 *buf, u16 i, struct dmring_ack *m);
 
 u32 dmring_wire_put_order(u8 *buf, const struct dmring_order_frame *f);
 int dmring_wire_get_order(const u8 *buf, u32 len, struct dmring_order_frame *f, char *why);

@@ -35,7 +35,7 @@ static void init(struct dmring_ring *ring, struct dmring_direct *d)
 
 int dmring_direct_fits(struct dmring_ring *ring, char *why)
 {
-	u32 least = DMRING_WIRE_PARCEL + DMRING_STATUS_SIZE;
+	u32 least = DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE;
 
 	if (!dmring_ring_is_network(ring) || dmring_core_max_msg(&ring->core) >= least)
 		return 0;
@@ -48,30 +48,31 @@ int dmring_direct_prepare(struct dmring_ring *ring)
 {
 	bool network = dmring_ring_is_network(ring);
 	struct dmring_direct *d;
-	u8 *parcels = NULL;
+	u8 *unicasts = NULL;
 
 	/* pairs with the store-release below */
 	if (smp_load_acquire(&ring->direct))
 		return 0;
 	d = kvzalloc(sizeof(*d), GFP_KERNEL_ACCOUNT);
 	if (d && network)
-		parcels = __vmalloc(ring->log.size, GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-	if (!d || (network && !parcels)) {
+		unicasts = __vmalloc(ring->log.size,
+				     GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
+	if (!d || (network && !unicasts)) {
 		kvfree(d);
 		return -ENOMEM;
 	}
 	init(ring, d);
 	dmring_ring_lock(ring);
 	if (!ring->direct) {
-		ring->log.parcels = parcels;
+		ring->log.unicasts = unicasts;
 		/* all of it before the pointer; pairs with the load-acquire above */
 		smp_store_release(&ring->direct, d);
-		parcels = NULL;
+		unicasts = NULL;
 		d = NULL;
 	}
 	dmring_ring_unlock(ring);
 	kvfree(d);
-	vfree(parcels);
+	vfree(unicasts);
 	return 0;
 }
 
@@ -97,7 +98,7 @@ size_t dmring_direct_bytes(const struct dmring_ring *ring)
 
 	if (!d)
 		return 0;
-	return sizeof(*d) + (ring->log.parcels ? ring->log.size : 0) +
+	return sizeof(*d) + (ring->log.unicasts ? ring->log.size : 0) +
 	       READ_ONCE(d->service_count) * sizeof(struct dmring_service) +
 	       READ_ONCE(d->status_count) * sizeof(struct dmring_status);
 }
@@ -207,7 +208,7 @@ static void give_turn(struct dmring_member *m)
 
 	m->waits_turn = false;
 	if (m->attached) {
-		dmring_marks_set(&ring->marked, m->id);
+		dmring_idset_set(&ring->active, m->id);
 	} else {
 		list_move_tail(&m->node, &ring->leaving);
 		dmring_thread_kick(ring, DMRING_WORK_PUMP);
@@ -316,7 +317,7 @@ static void look_now(struct dmring_member *m, u64 now)
 		return;
 	}
 	m->wait_until = next_look(now);
-	dmring_marks_set(&m->ring->marked, m->id);
+	dmring_idset_set(&m->ring->active, m->id);
 }
 
 /* Of @list; until when the others may wait */

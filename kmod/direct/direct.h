@@ -2,20 +2,9 @@
 /*
  * What a ring needs for requests, services and status beside its log. It is made when
  * the first member attaches with DMRING_ATTACH_CALLS or sets a status, or the first
- * parcel comes in, and lives as long as the ring.
+ * unicast comes in, and lives as long as the ring.
  *
- * What a member has accepted and cannot send yet stays with it, and the member is on a list:
- *
- *	list			it waits for				who takes it off
- *	ring->stalled		room in the log				the pump, the oldest first
- *	direct->timed		that too, until a deadline		the pump, or the thread
- *	direct->crowd		an entry for its call, here or there	when one ends, the first few
- *	service->waiting[]	a server that has room			when one has, the first few
- *	direct->waiting		anything else				whatever changes
- *	direct->replying	room for its next reply			whatever changes
- *	ring->lingering		any of these, and it has left		likewise
- *
- * And all of them look themselves now and then (LOOK_EVERY).
+ * The lists on which members wait are explained at struct dmring_member.
  */
 #ifndef _DMRING_DIRECT_H
 #define _DMRING_DIRECT_H
@@ -41,7 +30,7 @@ struct dmring_service {
 	struct list_head waiting[DMRING_WAIT_KINDS];
 	char name[DMRING_NAME_SIZE];
 	u32 members;
-	u32 held;			/* members that have left, and are not through */
+	u32 leaving;			/* members that have left, and are not through */
 	u32 busy_told;			/* requests in hand, as the other hosts know it */
 	bool dirty;			/* the other hosts do not know of it as it is */
 };
@@ -66,9 +55,9 @@ struct dmring_status {
 	char text[DMRING_STATUS_SIZE];
 };
 
-/* A parcel that is to go round the ring, and what it is about */
+/* A unicast that is to go round the ring, and what it is about */
 struct dmring_outgoing {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	struct dmring_source body;
 	u32 len;			/* of the body */
 	struct dmring_in_request req;	/* of a request */

@@ -48,7 +48,7 @@ bool dmring_replies_tell(struct dmring_member *m, const struct dmring_call *c, u
 void dmring_replies_want_room(struct dmring_ring *ring, struct dmring_member *m)
 {
 	if (dmring_out_ask(m))
-		dmring_marks_set(&ring->marked, m->id);
+		dmring_idset_set(&ring->active, m->id);
 }
 
 /* What was kept for it, as far as there is room now */
@@ -270,7 +270,7 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 	if (reply.flags & DMRING_REPLY_MORE && is_ahead(ring, m, c, o->len, &until))
 		return reply_later(m, until);
 	o->call = c;
-	dmring_exchange_reply_parcel(&ring->direct->exchange, c, reply.error, reply.flags, &o->p);
+	dmring_exchange_reply_unicast(&ring->direct->exchange, c, reply.error, reply.flags, &o->p);
 	return DMRING_TAKEN_OUT;
 }
 

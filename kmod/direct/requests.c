@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Requests: from the input space of who asks straight to the output space of who serves, on this
- * machine; or as parcels to another host.
+ * machine; or as unicasts to another host.
  *
  * What cannot be delivered now stays at the head of its sender's input space, and what it sent
  * afterwards stays with it, except replies, which go past requests. A request that has been
@@ -226,8 +226,8 @@ static int check_request(const struct dmring_in_request *req, u32 len)
 
 static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 {
-	o->p = (struct dmring_parcel){
-		.kind = DMRING_PARCEL_REQUEST, .flags = o->req.flags, .from = ring->cfg.node,
+	o->p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_REQUEST, .flags = o->req.flags, .from = ring->cfg.node,
 	};
 	memcpy(o->p.name, o->req.service, sizeof(o->p.name));
 }
@@ -302,7 +302,7 @@ static bool each_has_room(struct dmring_service *service, const struct dmring_me
 	return true;
 }
 
-/* Copied under one hold of the lock: not more than that */
+/* Copied without releasing the lock: not more than that */
 static bool each_is_too_much(const struct dmring_service *service, u32 need)
 {
 	return service && (u64)need * service->members > EACH_BYTES;

@@ -51,7 +51,7 @@ static void service_changed(struct dmring_ring *ring, struct dmring_service *ser
 /* One that nobody serves stays until the other hosts know, and until none of it is held */
 static void put_service(struct dmring_ring *ring, struct dmring_service *service)
 {
-	if (service->members || service->held || service->dirty)
+	if (service->members || service->leaving || service->dirty)
 		return;
 	list_del(&service->node);
 	ring->direct->service_count--;
@@ -332,7 +332,7 @@ void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m)
 	/* what is in its hands may go to others who serve the same */
 	list_for_each_entry_safe(offer, next, &m->offers, member_node) {
 		list_del_init(&offer->node);
-		offer->service->held++;
+		offer->service->leaving++;
 		one_less(ring, offer->service);
 	}
 }
@@ -353,7 +353,7 @@ void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
 
 	list_for_each_entry_safe(offer, next, &m->offers, member_node) {
 		list_del(&offer->member_node);
-		offer->service->held--;
+		offer->service->leaving--;
 		put_service(ring, offer->service);
 		kfree(offer);
 	}
@@ -379,7 +379,7 @@ static struct dmring_status *new_status(struct dmring_direct *d, u32 node, u32 m
 	return s;
 }
 
-void dmring_services_heard_status(struct dmring_ring *ring, const struct dmring_parcel *p,
+void dmring_services_heard_status(struct dmring_ring *ring, const struct dmring_unicast *p,
 				  const char *text)
 {
 	struct dmring_direct *d = ring->direct;
@@ -434,7 +434,7 @@ void dmring_services_busy(struct dmring_ring *ring)
 }
 
 /* Others need not know each change; but whether there is nothing to do, and about how much */
-static bool is_news(u32 busy, u32 told)
+static bool is_worth_telling(u32 busy, u32 told)
 {
 	u32 more = busy > told ? busy - told : told - busy;
 
@@ -453,7 +453,7 @@ u64 dmring_services_look(struct dmring_ring *ring, u64 now)
 		u32 n = dmring_direct_busy(service);
 
 		busy |= n;
-		if (is_news(n, service->busy_told))
+		if (is_worth_telling(n, service->busy_told))
 			service_changed(ring, service);
 	}
 	d->busy_at = busy ? now + BUSY_APART_NS : U64_MAX;

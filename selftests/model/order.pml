@@ -14,7 +14,7 @@
  *  - what is delivered at a position is the same on all hosts, and each origin's
  *    messages stay in their sequence;
  *  - with SAFE, what any host delivers every host holds, with its place in the order;
- *  - with SAFE, for marks matter there: what is called stable every host holds;
+ *  - with SAFE, for acks matter there: what is called stable every host holds;
  *  - it never ends before everybody has delivered everything.
  *
  * FAULT plants one: 1 an order goes ahead of its message, 2 a new connection does not
@@ -42,7 +42,7 @@
 #define ORIGIN(m)		((m) / SENDS)
 #define NUMBER(m)		((m) % SENDS)
 
-mtype = { data, order, marks };
+mtype = { data, order, acks };
 
 typedef host {
 	byte log[ALL];		/* messages, in order of arrival */
@@ -57,11 +57,11 @@ typedef host {
 	byte given;		/* delivered, of the line */
 	byte stable[HOSTS];	/* every host holds so many */
 	byte ordered;		/* every host knows so many */
-	byte marked;		/* last marks sent: a sum, to send changes only */
+	byte acked;		/* last acks sent: a sum, to send changes only */
 };
 
 host h[HOSTS];
-/* data: message; order: position, origin; marks: ordered, stable of each */
+/* data: message; order: position, origin; acks: ordered, stable of each */
 chan link[HOSTS] = [DEPTH] of { mtype, byte, byte, byte, byte };
 byte cuts = CUTS;
 byte i;				/* scratch */
@@ -117,22 +117,22 @@ inline tell(me)
 #else
 #define STABLE_2(me)	0
 #endif
-#define MARKS(me)	(ORDERED(me) + STABLE(me, 0) + STABLE(me, 1) + STABLE_2(me))
+#define ACKS(me)	(ORDERED(me) + STABLE(me, 0) + STABLE(me, 1) + STABLE_2(me))
 
-inline mark(me)
+inline ack(me)
 {
-	h[me].marked = MARKS(me);
-	link[me]!marks, ORDERED(me), STABLE(me, 0), STABLE(me, 1), STABLE_2(me)
+	h[me].acked = ACKS(me);
+	link[me]!acks, ORDERED(me), STABLE(me, 0), STABLE(me, 1), STABLE_2(me)
 }
 
 #ifdef SAFE
-#define HAS_MARKS(me)	(MARKS(me) > h[me].marked)
+#define HAS_ACKS(me)	(ACKS(me) > h[me].acked)
 #else
-#define HAS_MARKS(me)	false		/* nothing depends on them */
+#define HAS_ACKS(me)	false		/* nothing depends on them */
 #endif
-#define HAS_NEWS(me)	(h[me].sent < h[me].logged || MAY_TELL(me) || HAS_MARKS(me))
+#define HAS_NEWS(me)	(h[me].sent < h[me].logged || MAY_TELL(me) || HAS_ACKS(me))
 
-/* What the thread sends in one go: records, then their order, then marks */
+/* What the thread sends in one go: records, then their order, then acks */
 inline pass(me)
 {
 	do
@@ -148,7 +148,7 @@ inline pass(me)
 	:: else -> break
 	od;
 	if
-	:: len(link[me]) < DEPTH && HAS_MARKS(me) -> mark(me)
+	:: len(link[me]) < DEPTH && HAS_ACKS(me) -> ack(me)
 	:: else
 	fi
 }
@@ -176,7 +176,7 @@ inline hear(me, from)
 		assert(a == h[me].known);
 		assert(h[me].placed[b] < h[me].have[b]);
 		place(me, b)
-	:: link[from]?marks(a, b, c, d) ->
+	:: link[from]?acks(a, b, c, d) ->
 		assert(a <= h[me].known);
 		if
 		:: a > h[me].ordered -> h[me].ordered = a
@@ -232,7 +232,7 @@ inline cut(me)
 	:: len(link[me]) > 0 -> link[me]?_, _, _, _, _
 	:: else -> break
 	od;
-	h[me].marked = 0;
+	h[me].acked = 0;
 	if
 	:: FAULT != 2 && NEXT(me) != 0 -> h[me].told = h[NEXT(me)].known
 	:: else

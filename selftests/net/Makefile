@@ -22,7 +22,7 @@ flood: flood.c check.c $(HEADERS) $(ULIB)/libdmring.a
 	$(CC) $(COMMON) $(CFLAGS) -o $@ flood.c check.c $(LIBS)
 
 hostile: hostile.c hostile-cases.c hostile-fuzz.c hostile-member.c fake.c $(CORE)/wire.c \
-	 $(CORE)/parcel.c $(CORE)/text.c $(HEADERS) \
+	 $(CORE)/unicast.c $(CORE)/text.c $(HEADERS) \
 	 $(wildcard $(CORE)/*.h) $(ULIB)/libdmring.a
 	$(CC) $(COMMON) $(CFLAGS) -o $@ $(filter %.c,$^) $(LIBS)
 

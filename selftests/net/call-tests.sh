@@ -215,7 +215,7 @@ stormy() {
 	known r storm ''
 	for h in 1 2 3; do
 		note "host $h: $(on $h ringctl -s ring show r | tail -n 1 | grep -o 'calls .*')"
-		equal "breaches of the protocol on host $h" 0 "$(of_ring $h r link_errors)"
+		equal "protocol errors on host $h" 0 "$(of_ring $h r link_errors)"
 	done
 }
 
@@ -398,7 +398,7 @@ t_large() {
 	equal 'and after that' $most "$(asks $most | on 2 ringctl call r service same timeout 20 | tr -d '\n' | wc -c)"
 	nothing_open r 1 2 3
 	for h in 1 2 3; do
-		equal "breaches of the protocol on host $h" 0 "$(of_ring $h r link_errors)"
+		equal "protocol errors on host $h" 0 "$(of_ring $h r link_errors)"
 	done
 	equal 'failed on host 1' 1 "$(of_ring 1 r calls_failed)"
 	kill_member TERM serve
@@ -499,7 +499,7 @@ t_quits() {
 	done
 	nothing_open r 1 2 3
 	for h in 1 2 3; do
-		equal "breaches of the protocol on host $h" 0 "$(of_ring $h r link_errors)"
+		equal "protocol errors on host $h" 0 "$(of_ring $h r link_errors)"
 	done
 	end_of serve
 }

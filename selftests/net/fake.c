@@ -196,15 +196,15 @@ u32 fake_data(const struct fake *f, u8 *buf, u32 node, u64 seq, const void *data
 	return head + len;
 }
 
-u32 fake_marks(u8 *buf, u32 node, u64 stable, u64 released, u64 want)
+u32 fake_acks(u8 *buf, u32 node, u64 stable, u64 released, u64 want)
 {
-	const struct dmring_mark m = {
+	const struct dmring_ack m = {
 		.node = node, .stable = stable, .released = released, .want = want,
 	};
 
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
-	return DMRING_WIRE_MARKS + DMRING_WIRE_MARK;
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
+	return DMRING_WIRE_ACKS + DMRING_WIRE_ACK;
 }
 
 /*

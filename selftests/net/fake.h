@@ -13,7 +13,7 @@
 #ifndef FAKE_H
 #define FAKE_H
 
-#include "../../kmod/core/parcel.h"
+#include "../../kmod/core/unicast.h"
 #include "../../kmod/core/wire.h"
 
 #define FAKE_RING	"victim"
@@ -56,8 +56,8 @@ u32 fake_hello(const struct fake *f, u8 *buf);
 u32 fake_beat(const struct fake *f, u8 *buf);
 /* A message of @len bytes with this number; @node: whose */
 u32 fake_data(const struct fake *f, u8 *buf, u32 node, u64 seq, const void *data, u32 len);
-/* One mark */
-u32 fake_marks(u8 *buf, u32 node, u64 stable, u64 released, u64 want);
+/* One ack */
+u32 fake_acks(u8 *buf, u32 node, u64 stable, u64 released, u64 want);
 
 /* Those links that are not open, as it ought to be; the ring is closed then */
 int fake_open(struct fake *f);

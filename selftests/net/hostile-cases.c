@@ -23,9 +23,9 @@ static u32 good_data(const struct fake *f, u8 *buf)
 	return fake_data(f, buf, FAKE_NODE, f->seq + 1, "smuggled", 8);
 }
 
-static u32 good_marks(const struct fake *f, u8 *buf)
+static u32 good_acks(const struct fake *f, u8 *buf)
 {
-	return fake_marks(buf, FAKE_NODE, f->seq, 0, 0);
+	return fake_acks(buf, FAKE_NODE, f->seq, 0, 0);
 }
 
 /* Right on a ring of another order */
@@ -72,15 +72,15 @@ SPOILED(data_inc_zero, good_data, dmring_put64(buf + 16, 0))
 SPOILED(data_view, good_data, dmring_put32(buf + 12, 2))
 SPOILED(data_stranger, good_data, dmring_put32(buf + 8, 9))
 SPOILED(data_node_zero, good_data, dmring_put32(buf + 8, 0))
-SPOILED(marks_stable, good_marks, dmring_put64(buf + 32, f->seq + 1))
-SPOILED(marks_released, good_marks, dmring_put64(buf + 40, 1ULL << 60))
-SPOILED(marks_want, good_marks, dmring_put64(buf + 48, 1ULL << 60))
-SPOILED(marks_stranger, good_marks, dmring_put32(buf + 24, 9))
-SPOILED(marks_count, good_marks, dmring_put16(buf + 8, 2))
-SPOILED(marks_none, good_marks, dmring_put16(buf + 8, 0))
-SPOILED(marks_many, good_marks, dmring_put16(buf + 8, 0xffff))
-SPOILED(marks_reserved, good_marks, buf[28] = 1)
-SPOILED(marks_ordered, good_marks, dmring_put64(buf + 16, 1))
+SPOILED(acks_stable, good_acks, dmring_put64(buf + 32, f->seq + 1))
+SPOILED(acks_released, good_acks, dmring_put64(buf + 40, 1ULL << 60))
+SPOILED(acks_want, good_acks, dmring_put64(buf + 48, 1ULL << 60))
+SPOILED(acks_stranger, good_acks, dmring_put32(buf + 24, 9))
+SPOILED(acks_count, good_acks, dmring_put16(buf + 8, 2))
+SPOILED(acks_none, good_acks, dmring_put16(buf + 8, 0))
+SPOILED(acks_many, good_acks, dmring_put16(buf + 8, 0xffff))
+SPOILED(acks_reserved, good_acks, buf[28] = 1)
+SPOILED(acks_ordered, good_acks, dmring_put64(buf + 16, 1))
 SPOILED(beat_chain, fake_beat, dmring_put16(buf + 8, 3))
 SPOILED(beat_chain_most, fake_beat, dmring_put16(buf + 8, 0xffff))
 SPOILED(beat_log, fake_beat, dmring_put32(buf + 12, 4097))
@@ -92,76 +92,76 @@ SPOILED(order_runs, an_order, dmring_put16(buf + 8, 65))
 SPOILED(order_empty, an_order, dmring_put32(buf + 36, 0))
 SPOILED(hello_again, fake_hello, (void)0)
 
-static u32 a_parcel(const struct fake *f, u8 *buf, const struct dmring_parcel *p, u32 len)
+static u32 a_unicast(const struct fake *f, u8 *buf, const struct dmring_unicast *p, u32 len)
 {
-	u8 payload[DMRING_WIRE_PARCEL + DMRING_STATUS_SIZE] = {};
+	u8 payload[DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE] = {};
 
-	dmring_parcel_put(payload, p);
-	len = fake_data(f, buf, FAKE_NODE, f->seq + 1, payload, DMRING_WIRE_PARCEL + len);
-	dmring_put16(buf + 36, DMRING_REC_PARCEL);
+	dmring_unicast_put(payload, p);
+	len = fake_data(f, buf, FAKE_NODE, f->seq + 1, payload, DMRING_WIRE_UNICAST + len);
+	dmring_put16(buf + 36, DMRING_REC_UNICAST);
 	return len;
 }
 
 static u32 an_offer(const struct fake *f, u8 *buf)
 {
-	return a_parcel(f, buf, &(struct dmring_parcel){
-		.kind = DMRING_PARCEL_OFFER, .from = FAKE_NODE, .member = 1, .name = "svc" }, 0);
+	return a_unicast(f, buf, &(struct dmring_unicast){
+		.kind = DMRING_UNICAST_OFFER, .from = FAKE_NODE, .member = 1, .name = "svc" }, 0);
 }
 
 static u32 a_reply(const struct fake *f, u8 *buf)
 {
-	return a_parcel(f, buf, &(struct dmring_parcel){
-		.kind = DMRING_PARCEL_REPLY, .dest = FAKE_HOST, .from = FAKE_NODE, .no = 4711 }, 0);
+	return a_unicast(f, buf, &(struct dmring_unicast){
+		.kind = DMRING_UNICAST_REPLY, .dest = FAKE_HOST, .from = FAKE_NODE, .no = 4711 }, 0);
 }
 
 static u32 a_status(const struct fake *f, u8 *buf)
 {
-	return a_parcel(f, buf, &(struct dmring_parcel){
-		.kind = DMRING_PARCEL_STATUS, .from = FAKE_NODE, .member = 1 },
+	return a_unicast(f, buf, &(struct dmring_unicast){
+		.kind = DMRING_UNICAST_STATUS, .from = FAKE_NODE, .member = 1 },
 		DMRING_STATUS_SIZE);
 }
 
-#define PARCEL(field)	(buf + DMRING_WIRE_DATA + (field))
+#define UNICAST(field)	(buf + DMRING_WIRE_DATA + (field))
 
-SPOILED(parcel_kind, an_offer, *PARCEL(0) = 0)
-SPOILED(parcel_kind_most, an_offer, *PARCEL(0) = 0xff)
-SPOILED(parcel_dest, a_reply, dmring_put32(PARCEL(4), FAKE_NODE))
-SPOILED(parcel_from, a_reply, dmring_put32(PARCEL(8), FAKE_HOST))
-SPOILED(parcel_error, a_reply, dmring_put16(PARCEL(2), 5000))
-SPOILED(parcel_flags, a_reply, *PARCEL(1) = 0x80)
-SPOILED(parcel_name, an_offer, *PARCEL(32) = '\n')
-SPOILED(parcel_no_name, an_offer, memset(PARCEL(32), 0, DMRING_NAME_SIZE))
-SPOILED(parcel_members, an_offer, dmring_put32(PARCEL(12), ~0U))
-SPOILED(parcel_text, a_status, *PARCEL(70) = 7)
-SPOILED(parcel_gone, a_status, *PARCEL(1) = DMRING_STATUS_GONE)
-SPOILED(parcel_id, a_status, dmring_put32(PARCEL(12), DMRING_SLOTS_MAX))
+SPOILED(unicast_kind, an_offer, *UNICAST(0) = 0)
+SPOILED(unicast_kind_most, an_offer, *UNICAST(0) = 0xff)
+SPOILED(unicast_dest, a_reply, dmring_put32(UNICAST(4), FAKE_NODE))
+SPOILED(unicast_from, a_reply, dmring_put32(UNICAST(8), FAKE_HOST))
+SPOILED(unicast_error, a_reply, dmring_put16(UNICAST(2), 5000))
+SPOILED(unicast_flags, a_reply, *UNICAST(1) = 0x80)
+SPOILED(unicast_name, an_offer, *UNICAST(32) = '\n')
+SPOILED(unicast_no_name, an_offer, memset(UNICAST(32), 0, DMRING_NAME_SIZE))
+SPOILED(unicast_members, an_offer, dmring_put32(UNICAST(12), ~0U))
+SPOILED(unicast_text, a_status, *UNICAST(70) = 7)
+SPOILED(unicast_gone, a_status, *UNICAST(1) = DMRING_STATUS_GONE)
+SPOILED(unicast_id, a_status, dmring_put32(UNICAST(12), DMRING_SLOTS_MAX))
 
 /* Whole, but as if it were the header only; the header only, of one that is for the module */
-SPOILED(parcel_brief, a_status, buf[5] = DMRING_FRAME_BRIEF)
+SPOILED(unicast_brief, a_status, buf[5] = DMRING_FRAME_BRIEF)
 
-static void parcel_cut(struct fake *f)
+static void unicast_cut(struct fake *f)
 {
-	const struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REQUEST, .dest = FAKE_HOST, .from = FAKE_NODE, .no = 1,
+	const struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REQUEST, .dest = FAKE_HOST, .from = FAKE_NODE, .no = 1,
 		.name = "work",
 	};
 	const struct dmring_data d = {
 		.node = FAKE_NODE, .view = 1, .inc = FAKE_INC, .seq = f->seq + 1, .len = 4000,
-		.type = DMRING_REC_PARCEL, .brief = true,
+		.type = DMRING_REC_UNICAST, .brief = true,
 	};
-	u8 buf[DMRING_WIRE_DATA + DMRING_WIRE_PARCEL];
+	u8 buf[DMRING_WIRE_DATA + DMRING_WIRE_UNICAST];
 
 	dmring_wire_put_data(buf, &d);
-	dmring_parcel_put(buf + DMRING_WIRE_DATA, &p);
+	dmring_unicast_put(buf + DMRING_WIRE_DATA, &p);
 	say(&f->to, buf, sizeof(buf));
 }
 
-static void parcel_short(struct fake *f)
+static void unicast_short(struct fake *f)
 {
 	u8 buf[FAKE_FRAME];
 	u32 len = good_data(f, buf);
 
-	dmring_put16(buf + 36, DMRING_REC_PARCEL);
+	dmring_put16(buf + 36, DMRING_REC_UNICAST);
 	say(&f->to, buf, len);
 }
 
@@ -174,7 +174,7 @@ static void come_back(struct fake *f)
 	if (fake_greet(f))
 		hostile_failed("no answer to a greeting");
 	fake_send(f->to, buf, fake_beat(f, buf));
-	fake_send(f->to, buf, fake_marks(buf, FAKE_NODE, f->seq, 0, 0));
+	fake_send(f->to, buf, fake_acks(buf, FAKE_NODE, f->seq, 0, 0));
 }
 
 /* Names without end: the link is closed at the one too many, and the table keeps its size */
@@ -186,8 +186,8 @@ static void offers_flood(struct fake *f)
 	for (i = 0; i < 10 * DMRING_OFFERS_MAX; i++) {
 		u32 len = an_offer(f, buf);
 
-		dmring_put16(PARCEL(32), 0x6161 + i % 20 + 256 * (i / 20 % 20));
-		*PARCEL(35) = 'a' + i / 400;
+		dmring_put16(UNICAST(32), 0x6161 + i % 20 + 256 * (i / 20 % 20));
+		*UNICAST(35) = 'a' + i / 400;
 		if (fake_send(f->to, buf, len))
 			break;
 		f->seq++;
@@ -221,8 +221,8 @@ static void missed_beyond(struct fake *f)
 	u32 id;
 
 	for (id = FAKE_SLOTS; id < DMRING_SLOTS_MAX; id++) {
-		u32 len = a_parcel(f, buf, &(struct dmring_parcel){
-			.kind = DMRING_PARCEL_REPLY, .flags = DMRING_REPLY_RING, .error = EAGAIN,
+		u32 len = a_unicast(f, buf, &(struct dmring_unicast){
+			.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_RING, .error = EAGAIN,
 			.dest = FAKE_HOST, .from = FAKE_NODE, .member = id }, 0);
 
 		if (fake_send(f->to, buf, len)) {
@@ -234,7 +234,7 @@ static void missed_beyond(struct fake *f)
 			continue;
 		/* they are stable, so there is room for more; the module is to take them in before that */
 		usleep(20000);
-		fake_send(f->to, buf, fake_marks(buf, FAKE_NODE, f->seq, 0, 0));
+		fake_send(f->to, buf, fake_acks(buf, FAKE_NODE, f->seq, 0, 0));
 	}
 }
 
@@ -249,26 +249,26 @@ static void ack_unsent(struct fake *f)
 {
 	u8 buf[FAKE_FRAME];
 
-	say(&f->to, buf, fake_marks(buf, FAKE_HOST, f->have + 1, 0, 0));
+	say(&f->to, buf, fake_acks(buf, FAKE_HOST, f->have + 1, 0, 0));
 }
 
 static void release_unsent(struct fake *f)
 {
 	u8 buf[FAKE_FRAME];
 
-	say(&f->to, buf, fake_marks(buf, FAKE_HOST, 0, 1ULL << 40, 0));
+	say(&f->to, buf, fake_acks(buf, FAKE_HOST, 0, 1ULL << 40, 0));
 }
 
-static void marks_unsorted(struct fake *f)
+static void acks_unsorted(struct fake *f)
 {
-	const struct dmring_mark m[2] = { { .node = FAKE_HOST }, { .node = FAKE_NODE } };
+	const struct dmring_ack m[2] = { { .node = FAKE_HOST }, { .node = FAKE_NODE } };
 	u8 buf[FAKE_FRAME];
 
 	(void)f;
-	dmring_wire_put_marks(buf, 0, 2);
-	dmring_wire_put_mark(buf, 0, &m[0]);
-	dmring_wire_put_mark(buf, 1, &m[1]);
-	say(&f->to, buf, DMRING_WIRE_MARKS + 2 * DMRING_WIRE_MARK);
+	dmring_wire_put_acks(buf, 0, 2);
+	dmring_wire_put_ack(buf, 0, &m[0]);
+	dmring_wire_put_ack(buf, 1, &m[1]);
+	say(&f->to, buf, DMRING_WIRE_ACKS + 2 * DMRING_WIRE_ACK);
 }
 
 static void refuse_late(struct fake *f)
@@ -370,7 +370,7 @@ static u32 garbage(const struct fake *f, u8 *buf)
 }
 
 BACKWARD(backward_data, good_data)
-BACKWARD(backward_marks, good_marks)
+BACKWARD(backward_acks, good_acks)
 BACKWARD(backward_beat, fake_beat)
 BACKWARD(backward_hello, fake_hello)
 BACKWARD(backward_garbage, garbage)
@@ -477,7 +477,7 @@ static void knock(struct fake *f, const u8 *buf, u32 len)
 
 KNOCK(knock_garbage, garbage, (void)0)
 KNOCK(knock_data, good_data, (void)0)
-KNOCK(knock_marks, good_marks, (void)0)
+KNOCK(knock_acks, good_acks, (void)0)
 KNOCK(knock_beat, fake_beat, (void)0)
 KNOCK(knock_magic, fake_hello, buf[8] = 0)
 KNOCK(knock_version, fake_hello, dmring_put16(buf + 12, 7))
@@ -519,7 +519,7 @@ const struct hostile_case hostile_cases[] = {
 	CASE(data_type, ERROR, "an event as if it were a message"),
 	CASE(data_flags, ERROR, "a message with unknown record flags"),
 	CASE(data_ident, ERROR, "a message with an identity nobody asked for"),
-	CASE(data_brief, ERROR, "a message that is said to be a parcel's header only"),
+	CASE(data_brief, ERROR, "a message that is said to be a unicast's header only"),
 	CASE(data_gap, ERROR, "a message left out"),
 	CASE(data_far, ERROR, "a message with the last of all numbers"),
 	CASE(data_zero, ERROR, "a message with number 0"),
@@ -528,35 +528,35 @@ const struct hostile_case hostile_cases[] = {
 	CASE(data_view, ERROR, "a message of a view to come"),
 	CASE(data_stranger, ERROR, "a message of a host that is not on the ring"),
 	CASE(data_node_zero, ERROR, "a message of host 0"),
-	CASE(parcel_short, ERROR, "a parcel shorter than its header"),
-	CASE(parcel_brief, ERROR, "a parcel that is whole, and said to be the header only"),
-	CASE(parcel_cut, ERROR, "a parcel for the module without what is in it"),
-	CASE(parcel_kind, ERROR, "a parcel of no kind"),
-	CASE(parcel_kind_most, ERROR, "a parcel of unknown kind"),
-	CASE(parcel_dest, ERROR, "a parcel to its own host"),
-	CASE(parcel_from, ERROR, "a parcel as if it were the module's own"),
-	CASE(parcel_error, ERROR, "a reply with an error that is none"),
-	CASE(parcel_flags, ERROR, "a reply with unknown flags"),
-	CASE(parcel_name, ERROR, "a service with a control character"),
-	CASE(parcel_no_name, ERROR, "a service without a name"),
-	CASE(parcel_members, ERROR, "a service of four thousand million members"),
-	CASE(parcel_text, ERROR, "a status with a control character"),
-	CASE(parcel_gone, ERROR, "a status that is gone, and there"),
-	CASE(parcel_id, ERROR, "a status of a member that cannot be"),
+	CASE(unicast_short, ERROR, "a unicast shorter than its header"),
+	CASE(unicast_brief, ERROR, "a unicast that is whole, and said to be the header only"),
+	CASE(unicast_cut, ERROR, "a unicast for the module without what is in it"),
+	CASE(unicast_kind, ERROR, "a unicast of no kind"),
+	CASE(unicast_kind_most, ERROR, "a unicast of unknown kind"),
+	CASE(unicast_dest, ERROR, "a unicast to its own host"),
+	CASE(unicast_from, ERROR, "a unicast as if it were the module's own"),
+	CASE(unicast_error, ERROR, "a reply with an error that is none"),
+	CASE(unicast_flags, ERROR, "a reply with unknown flags"),
+	CASE(unicast_name, ERROR, "a service with a control character"),
+	CASE(unicast_no_name, ERROR, "a service without a name"),
+	CASE(unicast_members, ERROR, "a service of four thousand million members"),
+	CASE(unicast_text, ERROR, "a status with a control character"),
+	CASE(unicast_gone, ERROR, "a status that is gone, and there"),
+	CASE(unicast_id, ERROR, "a status of a member that cannot be"),
 	CASE(offers_flood, ERROR, "a flood of services"),
 	CASE(missed_beyond, NOTHING, "word that members which there are not missed a request"),
 	CASE(replies_unasked, NOTHING, "replies that nobody asked for are dropped"),
 	CASE(data_own, ERROR, "a message as if it were the module's own"),
-	CASE(marks_stable, ERROR, "marks: stable what was never sent"),
-	CASE(marks_released, ERROR, "marks: released what was never sent"),
-	CASE(marks_want, ERROR, "marks: wanted beyond all windows"),
-	CASE(marks_stranger, ERROR, "marks of a host that is not on the ring"),
-	CASE(marks_count, ERROR, "marks: fewer than said"),
-	CASE(marks_none, ERROR, "marks: none"),
-	CASE(marks_many, ERROR, "marks: 65,535 of them"),
-	CASE(marks_reserved, ERROR, "marks with a reserved field set"),
-	CASE(marks_unsorted, ERROR, "marks out of order"),
-	CASE(marks_ordered, ERROR, "marks ahead of an order that there is not"),
+	CASE(acks_stable, ERROR, "acks: stable what was never sent"),
+	CASE(acks_released, ERROR, "acks: released what was never sent"),
+	CASE(acks_want, ERROR, "acks: wanted beyond all windows"),
+	CASE(acks_stranger, ERROR, "acks of a host that is not on the ring"),
+	CASE(acks_count, ERROR, "acks: fewer than said"),
+	CASE(acks_none, ERROR, "acks: none"),
+	CASE(acks_many, ERROR, "acks: 65,535 of them"),
+	CASE(acks_reserved, ERROR, "acks with a reserved field set"),
+	CASE(acks_unsorted, ERROR, "acks out of order"),
+	CASE(acks_ordered, ERROR, "acks ahead of an order that there is not"),
 	CASE(order_fifo, ERROR, "an order on a ring of order fifo"),
 	CASE(order_runs, ERROR, "an order of more runs than there are"),
 	CASE(order_empty, ERROR, "an order of no messages"),
@@ -575,7 +575,7 @@ const struct hostile_case hostile_cases[] = {
 	CASE(half_frames, ANY, "half frames, then a new connection"),
 	CASE(single_bytes, NOTHING, "a message in single bytes arrives"),
 	CASE(backward_data, ERROR, "messages against the ring"),
-	CASE(backward_marks, ERROR, "marks against the ring"),
+	CASE(backward_acks, ERROR, "acks against the ring"),
 	CASE(backward_beat, ERROR, "a heartbeat against the ring that carries a chain"),
 	CASE(backward_hello, ERROR, "a second greeting against the ring"),
 	CASE(backward_garbage, ERROR, "garbage against the ring"),
@@ -592,7 +592,7 @@ const struct hostile_case hostile_cases[] = {
 	CASE(answer_nothing, ANY, "no answer, three times"),
 	CASE(knock_garbage, ERROR, "a stranger's garbage"),
 	CASE(knock_data, ERROR, "a message before the greeting"),
-	CASE(knock_marks, ERROR, "marks before the greeting"),
+	CASE(knock_acks, ERROR, "acks before the greeting"),
 	CASE(knock_beat, ERROR, "a heartbeat before the greeting"),
 	CASE(knock_magic, ANY, "a greeting of something else"),
 	CASE(knock_version, ANY, "a greeting of another version"),

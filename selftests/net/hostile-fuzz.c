@@ -22,9 +22,9 @@ static u32 make(const struct fake *f, u8 *buf, u32 *random)
 	case 1:
 		return dmring_wire_put_refuse(buf, -EPERM, "fuzz");
 	case 2:
-		return fake_marks(buf, FAKE_NODE, f->seq, 0, 0);
+		return fake_acks(buf, FAKE_NODE, f->seq, 0, 0);
 	case 3:
-		return fake_marks(buf, FAKE_HOST, f->have, 0, 0);
+		return fake_acks(buf, FAKE_HOST, f->have, 0, 0);
 	case 4:
 		return fake_beat(f, buf);
 	case 5:

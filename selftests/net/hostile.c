@@ -105,7 +105,7 @@ static bool to_member(void)
 	if (fake_send(fake.to, buf, len))
 		return false;
 	/* it is held everywhere: it can be freed */
-	len = fake_marks(buf, FAKE_NODE, fake.seq, 0, 0);
+	len = fake_acks(buf, FAKE_NODE, fake.seq, 0, 0);
 	return !fake_send(fake.to, buf, len) && member_hears(text);
 }
 
@@ -122,7 +122,7 @@ static bool from_member(void)
 	if (len != (int)strlen(text) || memcmp(got, text, len))
 		return false;
 	/* taken */
-	len = fake_marks(buf, FAKE_HOST, fake.have, 0, 0);
+	len = fake_acks(buf, FAKE_HOST, fake.have, 0, 0);
 	return !fake_send(fake.to, buf, len) && member_hears(text);
 }
 

@@ -7,7 +7,7 @@
 
 enum hostile_counts {
 	COUNT_ANY,
-	COUNT_NOTHING,		/* no breach: the link goes on */
+	COUNT_NOTHING,		/* no protocol error: the link goes on */
 	COUNT_ERROR,		/* "link_errors" rises */
 	COUNT_REFUSED,		/* "refused" rises */
 };

@@ -59,7 +59,7 @@ t_directions() {
 	[ "$(of_ring 1 cuts link_ups)" -ge $((before + 6)) ] ||
 		bad "links of host 1 came up $(($(of_ring 1 cuts link_ups) - before)) times only"
 	for a in 1 2 3; do
-		equal "breaches on host $a" 0 "$(of_ring $a cuts link_errors)"
+		equal "protocol errors on host $a" 0 "$(of_ring $a cuts link_errors)"
 	done
 }
 

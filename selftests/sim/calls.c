@@ -5,7 +5,7 @@
  */
 #include "sim.h"
 
-#define PARCEL_LEN (sizeof(struct tag) + DMRING_WIRE_PARCEL + sizeof(struct load))
+#define UNICAST_LEN (sizeof(struct tag) + DMRING_WIRE_UNICAST + sizeof(struct load))
 #define PATIENCE (20 * MS)	/* of a reply with a client that is full */
 
 static void look_at(struct host *h, u64 at)
@@ -20,11 +20,11 @@ static void name_of(u32 service, char *name)
 	name[0] = 'a' + service;
 }
 
-static struct member *member_of(struct host *h, u32 mark)
+static struct member *member_of(struct host *h, u32 tag)
 {
-	struct member *m = &h->calls.member[mark % SIM_MEMBERS];
+	struct member *m = &h->calls.member[tag % SIM_MEMBERS];
 
-	return m->attached && m->mark == mark ? m : NULL;
+	return m->attached && m->tag == tag ? m : NULL;
 }
 
 static struct member *of_party(struct dmring_party *p)
@@ -64,7 +64,7 @@ static struct member *choose(struct host *h, u32 service, u32 not, u32 units, u3
 	for (i = 0; i < SIM_MEMBERS; i++) {
 		struct member *m = &k->member[(k->turn + i) % SIM_MEMBERS];
 
-		if (!m->attached || !(m->serves & 1U << service) || m->mark == not)
+		if (!m->attached || !(m->serves & 1U << service) || m->tag == not)
 			continue;
 		if (units > m->space) {
 			*err = *err == ESRCH ? EMSGSIZE : *err;
@@ -103,7 +103,7 @@ static bool put_to_each(struct host *h, const struct load *load, u32 flags, u32 
 	for (i = 0; i < SIM_MEMBERS; i++) {
 		struct member *m = &h->calls.member[i];
 
-		if (!m->attached || !(m->serves & 1U << load->service) || m->mark == not)
+		if (!m->attached || !(m->serves & 1U << load->service) || m->tag == not)
 			continue;
 		if (has_room(m, load->units))
 			put_request(h, m, load, flags, 0, NULL, false);
@@ -118,7 +118,7 @@ static bool put_to_each(struct host *h, const struct load *load, u32 flags, u32 
  * What the rules ask for
  */
 
-static int serve(void *host, const struct dmring_parcel *p, u64 deadline, const void *with,
+static int serve(void *host, const struct dmring_unicast *p, u64 deadline, const void *with,
 		 struct dmring_call *c)
 {
 	const struct load *load = with;
@@ -151,7 +151,7 @@ static bool move_on(void *host, struct dmring_call *c)
 		return false;
 	if (l->cap != c->no)
 		sim_fail(h->w, "not where it was put", h->no + 1, "");
-	m = choose(h, l->load.service, client ? client->mark : 0, l->load.units, &err);
+	m = choose(h, l->load.service, client ? client->tag : 0, l->load.units, &err);
 	if (m)
 		put_request(h, m, &l->load, l->flags, l->deadline, c, true);
 	return m;
@@ -208,7 +208,7 @@ static void wants_room(void *host, struct dmring_party *client)
 	of_party(client)->asked = true;
 }
 
-static void missed(void *host, const struct dmring_parcel *p)
+static void missed(void *host, const struct dmring_unicast *p)
 {
 	struct member *m = member_of(host, p->member);
 
@@ -254,7 +254,7 @@ const struct dmring_exchange_ops calls_ops = {
  * The ring
  */
 
-/* Is there room for a parcel? Else somebody looks again. */
+/* Is there room for a unicast? Else somebody looks again. */
 static bool ring_takes(struct host *h, u32 len)
 {
 	bool kick;
@@ -266,20 +266,20 @@ static bool ring_takes(struct host *h, u32 len)
 	return false;
 }
 
-static void put_parcel(struct host *h, const struct dmring_parcel *p, const struct load *load)
+static void put_unicast(struct host *h, const struct dmring_unicast *p, const struct load *load)
 {
-	struct tag tag = { .parcel = PARCEL_CALLS };
-	u8 data[PARCEL_LEN];
+	struct tag tag = { .unicast = UNICAST_CALLS };
+	u8 data[UNICAST_LEN];
 
-	dmring_parcel_put(data + sizeof(tag), p);
-	memset(data + sizeof(tag) + DMRING_WIRE_PARCEL, 0, sizeof(*load));
+	dmring_unicast_put(data + sizeof(tag), p);
+	memset(data + sizeof(tag) + DMRING_WIRE_UNICAST, 0, sizeof(*load));
 	if (load)
-		memcpy(data + sizeof(tag) + DMRING_WIRE_PARCEL, load, sizeof(*load));
+		memcpy(data + sizeof(tag) + DMRING_WIRE_UNICAST, load, sizeof(*load));
 	host_put(h, &tag, data, sizeof(data));
 }
 
 /* Does somebody here wait for this reply? Of one who has left the book does not know. */
-static bool is_waited_for(struct host *h, const struct dmring_parcel *p, bool *alone)
+static bool is_waited_for(struct host *h, const struct dmring_unicast *p, bool *alone)
 {
 	u64 call = h->calls.call_of[p->no % DMRING_CALLS_TABLE];
 	const struct entry *e = call ? book_entry(h->w, call) : NULL;
@@ -290,22 +290,22 @@ static bool is_waited_for(struct host *h, const struct dmring_parcel *p, bool *a
 	return e->dest == p->from && !e->ended && !e->known;
 }
 
-void calls_parcel(struct host *h, const u8 *data, u32 len)
+void calls_unicast(struct host *h, const u8 *data, u32 len)
 {
 	struct calls *k = &h->calls;
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	struct load load;
 	u64 stale = k->x.stale;
 	bool late, alone = false;
 
 	/* its payload is the simulator's own, and of one size */
-	if (dmring_parcel_get_head(data, &p) ||
-	    dmring_parcel_get(data, p.kind == DMRING_PARCEL_OFFER ? DMRING_WIRE_PARCEL : len, &p,
-			      NULL))
-		sim_fail(h->w, "a parcel that makes no sense", h->no + 1, "");
-	memcpy(&load, data + DMRING_WIRE_PARCEL, sizeof(load));
+	if (dmring_unicast_get_head(data, &p) ||
+	    dmring_unicast_get(data, p.kind == DMRING_UNICAST_OFFER ? DMRING_WIRE_UNICAST : len, &p,
+			       NULL))
+		sim_fail(h->w, "a unicast that makes no sense", h->no + 1, "");
+	memcpy(&load, data + DMRING_WIRE_UNICAST, sizeof(load));
 	/* word that it is over is no reply, and its host has kept the entry for it */
-	late = p.kind == DMRING_PARCEL_REPLY && p.no && p.dest == h->no + 1U &&
+	late = p.kind == DMRING_UNICAST_REPLY && p.no && p.dest == h->no + 1U &&
 	       !is_waited_for(h, &p, &alone) && !(p.flags & DMRING_REPLY_RING);
 	dmring_exchange_arrived(&k->x, &p, &load, h->w->now, any_number(h->w));
 	if (!alone && k->x.stale - stale != late)
@@ -331,31 +331,31 @@ void calls_message(struct host *h, const struct tag *tag)
 static void announce(struct host *h)
 {
 	struct calls *k = &h->calls;
-	struct dmring_parcel p = { .kind = DMRING_PARCEL_OFFER, .from = h->no + 1 };
+	struct dmring_unicast p = { .kind = DMRING_UNICAST_OFFER, .from = h->no + 1 };
 	u32 service = __builtin_ctz(k->dirty), i;
 
 	name_of(service, p.name);
 	for (i = 0; i < SIM_MEMBERS; i++)
 		p.member += k->member[i].attached && k->member[i].serves & 1U << service;
 	k->dirty &= k->dirty - 1;
-	put_parcel(h, &p, NULL);
+	put_unicast(h, &p, NULL);
 }
 
 /* The host's own: ends, and what is served here */
 void calls_tell(struct host *h)
 {
 	struct dmring_exchange *x = &h->calls.x;
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	struct dmring_call *c;
 
-	while (x->calls.tell.count && ring_takes(h, PARCEL_LEN)) {
+	while (x->calls.tell.count && ring_takes(h, UNICAST_LEN)) {
 		c = dmring_exchange_due(x, &p);
 		if (!c)
 			break;
 		dmring_exchange_told(x, c, p.flags);
-		put_parcel(h, &p, NULL);
+		put_unicast(h, &p, NULL);
 	}
-	while (h->calls.dirty && ring_takes(h, PARCEL_LEN))
+	while (h->calls.dirty && ring_takes(h, UNICAST_LEN))
 		announce(h);
 }
 
@@ -414,8 +414,8 @@ static struct dmring_call *begin(struct host *h, struct member *m, const struct 
 static bool send_request(struct host *h, struct member *m, const struct letter *l, u32 dest)
 {
 	struct entry *e = book_entry(h->w, l->load.call);
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REQUEST, .flags = l->flags, .dest = dest,
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REQUEST, .flags = l->flags, .dest = dest,
 		.from = h->no + 1,
 	};
 	struct dmring_call *c;
@@ -423,7 +423,7 @@ static bool send_request(struct host *h, struct member *m, const struct letter *
 	name_of(l->load.service, p.name);
 	if (!dest) {
 		p.arg = l->load.call;
-		p.member = m->mark;
+		p.member = m->tag;
 	} else {
 		c = begin(h, m, l);
 		if (!c)
@@ -435,15 +435,15 @@ static bool send_request(struct host *h, struct member *m, const struct letter *
 		e->dest = dest;
 		h->calls.call_of[c->no % DMRING_CALLS_TABLE] = l->load.call;
 	}
-	put_parcel(h, &p, &l->load);
+	put_unicast(h, &p, &l->load);
 	return true;
 }
 
 static bool take_each(struct host *h, struct member *m, const struct letter *l, bool elsewhere)
 {
-	if (elsewhere && !ring_takes(h, PARCEL_LEN))
+	if (elsewhere && !ring_takes(h, UNICAST_LEN))
 		return false;
-	put_to_each(h, &l->load, l->flags, m->mark);
+	put_to_each(h, &l->load, l->flags, m->tag);
 	if (m->attached)
 		book_entry(h->w, l->load.call)->ended = true;
 	return elsewhere ? send_request(h, m, l, 0) : true;
@@ -482,11 +482,11 @@ static bool take_request(struct host *h, struct member *m, const struct letter *
 	if (l->flags & DMRING_REQUEST_EACH)
 		return take_each(h, m, l, far);
 	/* the module takes one here if it can; here both ways are to be tried */
-	server = far && below(h->w, 2) ? NULL : choose(h, l->load.service, m->mark, l->load.units,
+	server = far && below(h->w, 2) ? NULL : choose(h, l->load.service, m->tag, l->load.units,
 						       &err);
 	if (server)
 		return deliver_here(h, m, l, server);
-	if (far && !ring_takes(h, PARCEL_LEN))
+	if (far && !ring_takes(h, UNICAST_LEN))
 		return false;
 	node = dmring_exchange_choose(x, name, &far);
 	if (node)
@@ -529,7 +529,7 @@ static bool take_reply(struct host *h, struct member *m, const struct letter *l)
 {
 	struct dmring_exchange *x = &h->calls.x;
 	struct dmring_call *c;
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	u64 stale = x->stale;
 
 	c = dmring_exchange_held(x, l->cap, &m->party);
@@ -545,11 +545,11 @@ static bool take_reply(struct host *h, struct member *m, const struct letter *l)
 		return waits(h, m, 0);
 	if (dmring_call_is_ours(c))
 		return reply_here(h, m, l, c);
-	if (!ring_takes(h, PARCEL_LEN))
+	if (!ring_takes(h, UNICAST_LEN))
 		return false;
-	dmring_exchange_reply_parcel(x, c, l->error, l->flags, &p);
+	dmring_exchange_reply_unicast(x, c, l->error, l->flags, &p);
 	dmring_exchange_told(x, c, l->flags);
-	put_parcel(h, &p, &l->load);
+	put_unicast(h, &p, &l->load);
 	return true;
 }
 

@@ -41,13 +41,13 @@ static void view_begins(struct host *h, const struct dmring_view_record *rec)
 	people_view(h);
 }
 
-/* Of a parcel of requests, behind the simulator's tag: which host it is for; 0: for all */
-static u32 parcel_dest(const u8 *data)
+/* Of a unicast of requests, behind the simulator's tag: which host it is for; 0: for all */
+static u32 unicast_dest(const u8 *data)
 {
 	return dmring_get32(data + sizeof(struct tag) + 4);
 }
 
-/* A message or a parcel: members are told */
+/* A message or a unicast: members are told */
 static void hear(struct host *h, u64 no, const struct tag *tag)
 {
 	const struct rec *rec = &h->rec[no & (SIM_SLOTS - 1)];
@@ -56,13 +56,13 @@ static void hear(struct host *h, u64 no, const struct tag *tag)
 	history_message(&h->w->history, h->life, tag);
 	if (tag->person)
 		calls_message(h, tag);
-	if (tag->parcel != PARCEL_CALLS)
+	if (tag->unicast != UNICAST_CALLS)
 		return;
 	log_read(h, rec->pos + 16, data, rec->len);
 	/* behind the host it is for there is no more of it than its header */
 	if (dmring_retain_entry(&h->core.retain, no)->flags & DMRING_ENTRY_BRIEF)
 		return;
-	calls_parcel(h, data + sizeof(*tag), rec->len - sizeof(*tag));
+	calls_unicast(h, data + sizeof(*tag), rec->len - sizeof(*tag));
 }
 
 /* What is delivered is written down: members read it in this order. */
@@ -78,10 +78,10 @@ static void log_index(struct host *h)
 		if (h->read_at == SIM_NEVER)
 			h->read_at = h->w->now + below(h->w, 4 * MS);
 		log_read(h, h->rec[no & (SIM_SLOTS - 1)].pos + 16, (u8 *)&tag, sizeof(tag));
-		if (!tag.parcel == !!(e->flags & DMRING_ENTRY_PARCEL))
-			sim_fail(h->w, "a parcel is one no longer", h->no + 1, "");
+		if (!tag.unicast == !!(e->flags & DMRING_ENTRY_UNICAST))
+			sim_fail(h->w, "a unicast is one no longer", h->no + 1, "");
 		/* nobody reads those, but they are delivered in their turn */
-		if (!tag.parcel)
+		if (!tag.unicast)
 			h->index[dmring_core_index_pos(&h->core) & (SIM_SLOTS - 1)] = no;
 		if (e->origin != DMRING_ORIGIN_EVENT && h->w->o.messages)
 			sim_trace(h->w, "host %u: delivers message %llu of host %u, view %u",
@@ -209,7 +209,7 @@ static void see_act(struct links *l, const struct dmring_act *act)
 
 	if (act->err == -EPROTO || (act->what & DMRING_ACT_DOWN &&
 				    act->reason == DMRING_AWAY_PROTOCOL))
-		sim_fail(h->w, "breach", h->no + 1, act->why);
+		sim_fail(h->w, "protocol error", h->no + 1, act->why);
 	if (act->why[0] && act->err != -EAGAIN)
 		sim_trace(h->w, "host %u: %s", h->no + 1, act->why);
 	if (act->what & DMRING_ACT_CLOSED)
@@ -221,14 +221,14 @@ static void acted(struct links *l)
 	log_index(host_of(l));
 }
 
-/* What dmring_core_parcel() does where there is nothing else in a parcel */
-static void parcel_came(struct host *h, struct dmring_rx *rx, const u8 *data)
+/* What dmring_core_unicast() does where there is nothing else in a unicast */
+static void unicast_came(struct host *h, struct dmring_rx *rx, const u8 *data)
 {
-	u32 dest = parcel_dest(data);
+	u32 dest = unicast_dest(data);
 
 	rx->arrives = dest == h->no + 1U;
 	if (rx->data.brief && !dmring_core_may_be_brief(&h->core, rx->origin, dest))
-		sim_fail(h->w, "who a parcel is for gets its header only", h->no + 1, "");
+		sim_fail(h->w, "who a unicast is for gets its header only", h->no + 1, "");
 }
 
 static void record_came(struct links *l, struct end *e)
@@ -244,8 +244,8 @@ static void record_came(struct links *l, struct end *e)
 	memset(data, 0xdb, sizeof(data));
 	memcpy(data, e->body, dmring_data_body(&rx->data));
 	memcpy(&tag, data, sizeof(tag));
-	if (tag.parcel == PARCEL_CALLS)
-		parcel_came(h, rx, data);
+	if (tag.unicast == UNICAST_CALLS)
+		unicast_came(h, rx, data);
 	log_put(h, dmring_core_deliver(&h->core, rx), data, rx->data.len);
 }
 
@@ -337,11 +337,11 @@ u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len)
 	tag->seq = dmring_core_own_seq(&h->core) + 1;
 	tag->id = ++w->next_id;
 	memcpy(data, tag, sizeof(*tag));
-	for (i = sizeof(*tag); i < len && tag->parcel != PARCEL_CALLS; i++)
+	for (i = sizeof(*tag); i < len && tag->unicast != UNICAST_CALLS; i++)
 		data[i] = pattern(tag->id, i);
 	w->history.life[h->life].sent++;
 	w->messages++;
-	no = dmring_core_add(&h->core, 0, tag->parcel ? DMRING_ENTRY_PARCEL : 0, len);
+	no = dmring_core_add(&h->core, 0, tag->unicast ? DMRING_ENTRY_UNICAST : 0, len);
 	log_put(h, no, data, len);
 	host_wake(h, w->now);
 	return no;
@@ -358,7 +358,7 @@ void host_send(struct host *h)
 	if (w->now < h->frozen)
 		return;
 	while (n--) {
-		struct tag tag = { .parcel = below(w, 3) ? PARCEL_NONE : PARCEL_NOTHING };
+		struct tag tag = { .unicast = below(w, 3) ? UNICAST_NONE : UNICAST_NOTHING };
 		u32 len;
 
 		if (!h->next_len)

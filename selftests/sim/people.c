@@ -14,7 +14,7 @@ static void join(struct host *h, struct member *m)
 		return;
 	*m = (struct member){
 		.there = true, .attached = true, .person = person,
-		.mark = ++h->calls.next_mark * SIM_MEMBERS + (m - h->calls.member),
+		.tag = ++h->calls.next_tag * SIM_MEMBERS + (m - h->calls.member),
 		.serves = below(w, 1U << SIM_SERVICES),
 		.space = w->o.f.lazy ? 2 + below(w, SIM_SPACE - 1) : SIM_SPACE,
 	};
@@ -275,7 +275,7 @@ void people_boot(struct host *h)
 	memset(k->lost, 0, sizeof(k->lost));
 	k->lossy = false;
 	k->views = 0;
-	k->next_mark = 0;
+	k->next_tag = 0;
 	k->turn = 0;
 	k->dirty = 0;
 	k->look_at = SIM_NEVER;

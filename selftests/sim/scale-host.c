@@ -298,8 +298,8 @@ static void gather(struct host *h, struct end *e, struct batch *b)
 		return;
 	add_records(h, b);
 	add_frame(b, dmring_core_put_order(c, b->buf + b->len), &t->orders);
-	if (dmring_core_marks_due(c))
-		add_frame(b, dmring_core_marks(c, b->buf + b->len), &t->marks);
+	if (dmring_core_acks_due(c))
+		add_frame(b, dmring_core_acks(c, b->buf + b->len), &t->acks);
 }
 
 /* True if there may be more */

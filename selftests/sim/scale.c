@@ -38,7 +38,7 @@ static void latencies(struct ring *r, u64 *ns)
 	r->latency.count = 0;
 }
 
-/* One message at a time, of any host, when the one before is everywhere and the marks, too */
+/* One message at a time, of any host, when the one before is everywhere and the acks, too */
 static const char *light_load(struct ring *r, u32 n, u64 *ns)
 {
 	while (n-- && !r->failed) {
@@ -144,7 +144,7 @@ static double percent(const struct row *row, u64 bytes)
 static double link_use(const struct row *row)
 {
 	const struct traffic *t = &row->t;
-	u64 bytes = t->payload + t->headers + t->marks + t->orders + t->beats;
+	u64 bytes = t->payload + t->headers + t->acks + t->orders + t->beats;
 	double carried = row->rate * row->o.size * (row->o.hosts - 1) / row->o.hosts;
 
 	return percent(row, bytes) * carried * 8 / 1e9 / LINK_BITS;
@@ -166,7 +166,7 @@ static void tell_head(const struct ring_opts *o)
 	printf("\n%u bytes, logs of %u KiB\n\n", o->size, o->log >> 10);
 	tell_rule(columns);
 	printf("order hosts each      each    all       all     link  ");
-	printf("light  light  full    full    head  marks\n");
+	printf("light  light  full    full    head  acks\n");
 	printf("            msg/s     MB/s    msg/s     MB/s    %%     ");
 	printf("p50    p99    p50     p99     %%     %%\n");
 	tell_rule(columns);
@@ -182,7 +182,7 @@ static void put_row(FILE *to, const char *const forms[2], const struct row *row)
 		row->rate * mb, link_use(row));
 	fprintf(to, forms[1], per_hop(row, row->light[0]), per_hop(row, row->light[1]),
 		per_hop(row, row->full[0]), per_hop(row, row->full[1]),
-		percent(row, t->headers), percent(row, t->marks + t->orders + t->beats));
+		percent(row, t->headers), percent(row, t->acks + t->orders + t->beats));
 }
 
 static void tell_row(const struct row *row)
@@ -228,7 +228,7 @@ static void tables(u64 seed, u16 most)
 
 	if (csv) {
 		fprintf(csv, "bytes,log,order,hosts,each_msgs,each_mb,all_msgs,all_mb,link,");
-		fprintf(csv, "light50,light99,full50,full99,head,marks\n");
+		fprintf(csv, "light50,light99,full50,full99,head,acks\n");
 	}
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]) && !wrong; i++) {
 		struct ring_opts o = {

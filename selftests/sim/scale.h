@@ -105,7 +105,7 @@ struct ring_opts {
 
 /* What goes over all links (bytes) */
 struct traffic {
-	u64 payload, headers, marks, orders, beats;
+	u64 payload, headers, acks, orders, beats;
 };
 
 struct sample {

@@ -96,12 +96,12 @@ struct tag {
 	u64 inc;
 	u64 seq;
 	u64 id;
-	u32 parcel;		/* it takes no position of the index: enum parcel_kind */
+	u32 unicast;		/* it takes no position of the index: enum unicast_kind */
 	u32 person;		/* who sent it; 0: the host. And as which of all it has sent */
 	u64 number;
 };
 
-enum parcel_kind { PARCEL_NONE, PARCEL_NOTHING, PARCEL_CALLS };
+enum unicast_kind { UNICAST_NONE, UNICAST_NOTHING, UNICAST_CALLS };
 
 struct item {
 	bool view;		/* else a message */
@@ -234,7 +234,7 @@ struct held {
 struct member {
 	bool there;		/* and if not attached, has something left to be moved */
 	bool attached;
-	u32 mark;
+	u32 tag;
 	u32 person;
 	struct dmring_party party;
 	u32 serves;		/* bit by bit; what it did, when it has left */
@@ -258,7 +258,7 @@ struct calls {
 	struct dmring_call table[DMRING_CALLS_TABLE];
 	struct dmring_host_offer offers[DMRING_OFFERS_TABLE];
 	struct member member[SIM_MEMBERS];
-	u32 next_mark;
+	u32 next_tag;
 	u32 turn;
 	u32 dirty;		/* services to be announced */
 	u64 run_at;		/* when something is to be done, */
@@ -277,9 +277,9 @@ void calls_retry(struct host *h);
 /* What a member has in its input space; what the host has to say itself */
 void calls_turn(struct host *h, struct member *m);
 void calls_tell(struct host *h);
-/* A record has its place in the order: of a member; a parcel of calls, what is behind its tag */
+/* A record has its place in the order: of a member; a unicast of calls, what is behind its tag */
 void calls_message(struct host *h, const struct tag *tag);
-void calls_parcel(struct host *h, const u8 *data, u32 len);
+void calls_unicast(struct host *h, const u8 *data, u32 len);
 
 /*
  * people: what members do

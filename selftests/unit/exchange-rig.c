@@ -14,7 +14,7 @@ struct dmring_view view;
 
 struct exchange_ring ring;
 
-static int serve(void *of, const struct dmring_parcel *p, u64 deadline, const void *load,
+static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const void *load,
 		 struct dmring_call *c)
 {
 	ring.served++;
@@ -52,7 +52,7 @@ static void wants_room(void *of, struct dmring_party *client)
 	ring.wants += client == CLIENT;
 }
 
-static void missed(void *of, const struct dmring_parcel *p)
+static void missed(void *of, const struct dmring_unicast *p)
 {
 	ring.missed += p->member == NAME && p->arg == 5;
 }
@@ -93,7 +93,7 @@ struct dmring_call *begin(u32 flags, u64 deadline)
 
 struct dmring_call *gone_far(u32 flags, u64 deadline)
 {
-	struct dmring_parcel p = { .dest = FAR };
+	struct dmring_unicast p = { .dest = FAR };
 	struct dmring_call *c = begin(flags, deadline);
 
 	dmring_exchange_send(&x, c, &p, 100);
@@ -111,7 +111,7 @@ struct dmring_call *held(u32 flags)
 
 void arrives(u8 kind, u32 from, u64 no, u8 flags, u16 error, u64 arg)
 {
-	struct dmring_parcel p = {
+	struct dmring_unicast p = {
 		.kind = kind, .flags = flags, .error = error, .from = from, .dest = HERE,
 		.no = no, .arg = arg, .name = "x",
 	};
@@ -122,12 +122,12 @@ void arrives(u8 kind, u32 from, u64 no, u8 flags, u16 error, u64 arg)
 
 void request_of(u32 from, u64 no)
 {
-	arrives(DMRING_PARCEL_REQUEST, from, no, 0, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, from, no, 0, 0, 0);
 }
 
 void replies(u32 from, u64 no, u8 flags, u16 error)
 {
-	arrives(DMRING_PARCEL_REPLY, from, no, flags, error, 0);
+	arrives(DMRING_UNICAST_REPLY, from, no, flags, error, 0);
 }
 
 void check_empty(void)

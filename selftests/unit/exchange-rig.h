@@ -38,7 +38,7 @@ struct dmring_call *begin(u32 flags, u64 deadline);
 struct dmring_call *gone_far(u32 flags, u64 deadline);
 struct dmring_call *held(u32 flags);
 
-/* Parcels from @from */
+/* Unicasts from @from */
 void arrives(u8 kind, u32 from, u64 no, u8 flags, u16 error, u64 arg);
 void request_of(u32 from, u64 no);
 void replies(u32 from, u64 no, u8 flags, u16 error);

@@ -253,7 +253,7 @@ static void see_act(struct links *l, const struct dmring_act *act)
 
 	if (act->err == -EPROTO || (act->what & DMRING_ACT_DOWN &&
 				    act->reason == DMRING_AWAY_PROTOCOL))
-		fail(h->ring, "breach", h->core.cfg.node, act->why);
+		fail(h->ring, "protocol error", h->core.cfg.node, act->why);
 }
 
 static void acted(struct links *l)

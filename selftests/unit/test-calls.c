@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Requests under way, who serves what elsewhere, and the parcels that carry both. */
+/* Requests under way, who serves what elsewhere, and the unicasts that carry both. */
 #include "test.h"
 #include "calls.h"
 #include "offers.h"
-#include "parcel.h"
+#include "unicast.h"
 #include "../random.h"
 
 static struct dmring_call table[DMRING_CALLS_TABLE];
@@ -236,39 +236,39 @@ static void too_many_offers(void)
 	CHECK(o.fresh == DMRING_OFFERS_TABLE && o.lost == DMRING_OFFERS_MAX);
 }
 
-static u8 wire[DMRING_WIRE_PARCEL + DMRING_STATUS_SIZE];
+static u8 wire[DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE];
 
-static struct dmring_parcel a_request(void)
+static struct dmring_unicast a_request(void)
 {
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REQUEST, .dest = 2, .from = 1, .no = 77, .arg = 5,
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REQUEST, .dest = 2, .from = 1, .no = 77, .arg = 5,
 	};
 
 	named(p.name, "work");
 	return p;
 }
 
-static bool takes(const struct dmring_parcel *p, u32 len)
+static bool takes(const struct dmring_unicast *p, u32 len)
 {
-	struct dmring_parcel q;
+	struct dmring_unicast q;
 	char why[DMRING_WHY_SIZE];
 
-	dmring_parcel_put(wire, p);
-	if (dmring_parcel_get(wire, DMRING_WIRE_PARCEL + len, &q, why))
+	dmring_unicast_put(wire, p);
+	if (dmring_unicast_get(wire, DMRING_WIRE_UNICAST + len, &q, why))
 		return false;
 	CHECK(!memcmp(p, &q, sizeof(q)));
 	return true;
 }
 
 #define REFUSED(change, len) do {					\
-	struct dmring_parcel p = a_request();				\
+	struct dmring_unicast p = a_request();				\
 	change;								\
 	CHECK(!takes(&p, len));						\
 } while (0)
 
 static void requests(void)
 {
-	struct dmring_parcel p = a_request();
+	struct dmring_unicast p = a_request();
 
 	CHECK(takes(&p, 0) && takes(&p, DMRING_DIRECT_MAX));
 	p.flags = DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_EACH;
@@ -277,7 +277,7 @@ static void requests(void)
 	p.member = 4097;
 	CHECK(takes(&p, 10));
 	REFUSED(p.kind = 0, 0);
-	REFUSED(p.kind = DMRING_PARCEL_KINDS, 0);
+	REFUSED(p.kind = DMRING_UNICAST_KINDS, 0);
 	REFUSED(p.flags = 8, 0);
 	REFUSED(p.flags = DMRING_REQUEST_EACH, 0);
 	REFUSED(p.dest = 0, 0);
@@ -293,15 +293,15 @@ static void requests(void)
 
 #undef REFUSED
 #define REFUSED(make, change, len) do {					\
-	struct dmring_parcel p = make;					\
+	struct dmring_unicast p = make;					\
 	change;								\
 	CHECK(!takes(&p, len));						\
 } while (0)
 
 static void replies(void)
 {
-	const struct dmring_parcel good = {
-		.kind = DMRING_PARCEL_REPLY, .dest = 1, .from = 2, .no = 77, .error = 4095,
+	const struct dmring_unicast good = {
+		.kind = DMRING_UNICAST_REPLY, .dest = 1, .from = 2, .no = 77, .error = 4095,
 	};
 
 	CHECK(takes(&good, 0) && takes(&good, 100));
@@ -316,12 +316,12 @@ static void replies(void)
 
 static void announcements(void)
 {
-	struct dmring_parcel offer = { .kind = DMRING_PARCEL_OFFER, .from = 1, .member = 3 };
-	const struct dmring_parcel status = {
-		.kind = DMRING_PARCEL_STATUS, .from = 1, .member = 3, .arg = ~0ULL,
+	struct dmring_unicast offer = { .kind = DMRING_UNICAST_OFFER, .from = 1, .member = 3 };
+	const struct dmring_unicast status = {
+		.kind = DMRING_UNICAST_STATUS, .from = 1, .member = 3, .arg = ~0ULL,
 	};
-	const struct dmring_parcel gone = {
-		.kind = DMRING_PARCEL_STATUS, .flags = DMRING_STATUS_GONE, .from = 1, .member = 3,
+	const struct dmring_unicast gone = {
+		.kind = DMRING_UNICAST_STATUS, .flags = DMRING_STATUS_GONE, .from = 1, .member = 3,
 	};
 
 	named(offer.name, "work");
@@ -331,14 +331,14 @@ static void announcements(void)
 	REFUSED(offer, p.dest = 1, 0);
 	REFUSED(offer, p.arg = 1ULL << 32, 0);
 	REFUSED(offer, p.name[0] = 0, 0);
-	memset(wire + DMRING_WIRE_PARCEL, 0, DMRING_STATUS_SIZE);
+	memset(wire + DMRING_WIRE_UNICAST, 0, DMRING_STATUS_SIZE);
 	CHECK(takes(&status, DMRING_STATUS_SIZE));
 	REFUSED(status, (void)p, DMRING_STATUS_SIZE - 1);
 	REFUSED(status, p.member = DMRING_SLOTS_MAX, DMRING_STATUS_SIZE);
 	REFUSED(status, p.name[0] = 'x', DMRING_STATUS_SIZE);
-	wire[DMRING_WIRE_PARCEL] = 7;
+	wire[DMRING_WIRE_UNICAST] = 7;
 	REFUSED(status, (void)p, DMRING_STATUS_SIZE);
-	memset(wire + DMRING_WIRE_PARCEL, 'x', DMRING_STATUS_SIZE);
+	memset(wire + DMRING_WIRE_UNICAST, 'x', DMRING_STATUS_SIZE);
 	REFUSED(status, (void)p, DMRING_STATUS_SIZE);
 	CHECK(takes(&gone, 0));
 	REFUSED(gone, (void)p, DMRING_STATUS_SIZE);
@@ -351,7 +351,7 @@ static void announcements(void)
 /* Any bytes, of any length: taken whole or refused in words */
 static void any_bytes(void)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	u64 seed = 9;
 	int round, i;
 
@@ -365,7 +365,7 @@ static void any_bytes(void)
 			buf[i] = next_random(&seed) % 3 ? 0 : next_random(&seed);
 		if (len)
 			buf[0] = next_random(&seed) % 6;
-		err = dmring_parcel_get(buf, len, &p, why);
+		err = dmring_unicast_get(buf, len, &p, why);
 		CHECK(!err == !why[0]);
 		free(buf);
 	}
@@ -379,9 +379,9 @@ const struct test call_tests[] = {
 	{ "calls: deadlines", deadlines },
 	{ "offers: in turn", in_turn },
 	{ "offers: too many", too_many_offers },
-	{ "parcels: requests", requests },
-	{ "parcels: replies", replies },
-	{ "parcels: announcements", announcements },
-	{ "parcels: any bytes", any_bytes, .slow = true },
+	{ "unicasts: requests", requests },
+	{ "unicasts: replies", replies },
+	{ "unicasts: announcements", announcements },
+	{ "unicasts: any bytes", any_bytes, .slow = true },
 	{ NULL, NULL },
 };

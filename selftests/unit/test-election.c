@@ -172,7 +172,7 @@ static void reproaches(void)
 static struct dmring_office in_office(void)
 {
 	return (struct dmring_office){
-		.held = true, .willing = true, .since = 1000 * MS,
+		.occupied = true, .willing = true, .since = 1000 * MS,
 		.stopped = DMRING_NEVER, .timeout = 400 * MS, .rotate = DMRING_NEVER,
 	};
 }
@@ -185,7 +185,7 @@ static void verdicts(void)
 	CHECK(!dmring_office_judge(&o, 5000 * MS, &next) && next == 5100 * MS);
 	o.willing = false;
 	CHECK(dmring_office_judge(&o, 5000 * MS, &next) == DMRING_TERM_UNWILLING);
-	o.held = false;
+	o.occupied = false;
 	CHECK(dmring_office_judge(&o, 5000 * MS, &next) == DMRING_TERM_VACANT);
 	CHECK(next == (5000 + DMRING_BALLOT_LOOK_MS) * MS);
 	o = in_office();

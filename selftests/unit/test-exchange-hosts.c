@@ -23,16 +23,16 @@ static void installs(u32 a, bool stays_a, u32 b, bool stays_b, bool lossy)
 /* What comes from others is told: that it was delivered, or why not */
 static void refused(void)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	struct dmring_call *c;
 
 	fresh();
-	arrives(DMRING_PARCEL_REQUEST, FAR, 77, DMRING_REQUEST_ONE_WAY, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, FAR, 77, DMRING_REQUEST_ONE_WAY, 0, 0);
 	c = dmring_exchange_due(&x, &p);
 	CHECK(c && p.no == 77 && !p.error && !p.flags && p.dest == FAR && p.from == HERE);
 	dmring_exchange_told(&x, c, p.flags);
 	ring.serve = ESRCH;
-	arrives(DMRING_PARCEL_REQUEST, FAR, 78, 0, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, FAR, 78, 0, 0, 0);
 	c = dmring_exchange_due(&x, &p);
 	CHECK(c && p.no == 78 && p.error == ESRCH && p.flags == DMRING_REPLY_RING);
 	dmring_exchange_told(&x, c, p.flags);
@@ -41,8 +41,8 @@ static void refused(void)
 
 static void to_each(void)
 {
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REQUEST, .from = FAR, .member = NAME, .arg = 5,
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REQUEST, .from = FAR, .member = NAME, .arg = 5,
 		.flags = DMRING_REQUEST_EACH | DMRING_REQUEST_ONE_WAY, .name = "x",
 	};
 
@@ -59,7 +59,7 @@ static void to_each(void)
 	dmring_exchange_arrived(&x, &p, NULL, 1000, 1);
 	CHECK(ring.missed == 1 && !x.stale);
 	/* nothing of its own, and nothing that is for others */
-	p.kind = DMRING_PARCEL_REQUEST;
+	p.kind = DMRING_UNICAST_REQUEST;
 	p.dest = FAR;
 	dmring_exchange_arrived(&x, &p, NULL, 1000, 1);
 	p.from = HERE;
@@ -120,7 +120,7 @@ static void over_before_it_arrives(void)
 static void parts_to_a_host(void)
 {
 	const u64 older = 1ULL << 63 | 5, paced = 5;
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	struct dmring_call *c;
 	u32 i;
 
@@ -135,7 +135,7 @@ static void parts_to_a_host(void)
 	dmring_exchange_told(&x, c, 0);
 	request_of(FAR, paced);
 	c = dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]);
-	dmring_exchange_reply_parcel(&x, c, 0, DMRING_REPLY_MORE, &p);
+	dmring_exchange_reply_unicast(&x, c, 0, DMRING_REPLY_MORE, &p);
 	CHECK(p.no == paced && p.arg == c->no);
 	for (i = 0; i < 2; i++) {
 		CHECK(dmring_exchange_may_part(c, PART));
@@ -143,32 +143,32 @@ static void parts_to_a_host(void)
 	}
 	CHECK(!dmring_exchange_may_part(c, PART) && dmring_exchange_may_part(c, 100));
 	/* another host knows nothing of it; this one has taken one, then all, whatever it says */
-	arrives(DMRING_PARCEL_REPLY, FAR + 1, c->no, DMRING_REPLY_MORE, 0, PART);
+	arrives(DMRING_UNICAST_REPLY, FAR + 1, c->no, DMRING_REPLY_MORE, 0, PART);
 	CHECK(!dmring_exchange_may_part(c, PART));
-	arrives(DMRING_PARCEL_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, PART + DMRING_EXCHANGE_PART);
+	arrives(DMRING_UNICAST_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, PART + DMRING_EXCHANGE_PART);
 	CHECK(dmring_exchange_may_part(c, PART) && c->ahead == PART + DMRING_EXCHANGE_PART);
-	arrives(DMRING_PARCEL_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, 3 * PART);
+	arrives(DMRING_UNICAST_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, 3 * PART);
 	CHECK(!c->ahead);
 	/* one that is larger than all that may be ahead goes alone */
 	CHECK(dmring_exchange_may_part(c, 2 * DMRING_EXCHANGE_AHEAD));
 	dmring_exchange_part_goes(c, 2 * DMRING_EXCHANGE_AHEAD);
 	CHECK(!dmring_exchange_may_part(c, 0));
 	/* nobody waits for it */
-	arrives(DMRING_PARCEL_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, DMRING_EXCHANGE_AT_WILL);
+	arrives(DMRING_UNICAST_REPLY, FAR, c->no, DMRING_REPLY_MORE, 0, DMRING_EXCHANGE_AT_WILL);
 	for (i = 0; i < 10; i++) {
 		CHECK(dmring_exchange_may_part(c, PART));
 		dmring_exchange_part_goes(c, PART);
 	}
 	dmring_exchange_told(&x, c, 0);
-	arrives(DMRING_PARCEL_REPLY, FAR, paced, DMRING_REPLY_MORE, 0, PART);
+	arrives(DMRING_UNICAST_REPLY, FAR, paced, DMRING_REPLY_MORE, 0, PART);
 	CHECK(!x.stale);
 	check_empty();
 }
 
 static void part(u64 no, u64 far_no)
 {
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REPLY, .flags = DMRING_REPLY_MORE, .from = FAR, .dest = HERE,
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE, .from = FAR, .dest = HERE,
 		.no = no, .arg = far_no, .len = PART,
 	};
 
@@ -178,12 +178,12 @@ static void part(u64 no, u64 far_no)
 /* What the host FAR is told next of its call FAR_NO; 0: nothing */
 static u64 taken(void)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	struct dmring_call *c = dmring_exchange_due(&x, &p);
 
 	if (!c)
 		return 0;
-	CHECK(p.kind == DMRING_PARCEL_REPLY && p.flags == DMRING_REPLY_MORE && p.no == FAR_NO &&
+	CHECK(p.kind == DMRING_UNICAST_REPLY && p.flags == DMRING_REPLY_MORE && p.no == FAR_NO &&
 	      p.dest == FAR && p.from == HERE && !p.error && !p.member);
 	dmring_exchange_told(&x, c, p.flags);
 	return p.arg;
@@ -257,8 +257,8 @@ static void no_room_for_a_part(void)
 /* What its host keeps nothing of takes no place of what it waits for */
 static void misses(void)
 {
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REQUEST, .from = FAR, .member = 5, .name = "x",
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REQUEST, .from = FAR, .member = 5, .name = "x",
 		.flags = DMRING_REQUEST_EACH | DMRING_REQUEST_ONE_WAY,
 	};
 	struct dmring_host_use *use;
@@ -277,7 +277,7 @@ static void misses(void)
 	CHECK(!x.calls.used && !use->extra);
 	ring.serve = 0;
 	/* one way: its end is its arrival */
-	arrives(DMRING_PARCEL_REQUEST, FAR, 7, DMRING_REQUEST_ONE_WAY, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, FAR, 7, DMRING_REQUEST_ONE_WAY, 0, 0);
 	CHECK(ring.served == 4 && x.calls.used == 1 && use->open == 1);
 	dmring_exchange_told(&x, dmring_exchange_due(&x, &p), 0);
 	CHECK(!x.calls.used && !use->open);
@@ -286,7 +286,7 @@ static void misses(void)
 /* One host asks for more than its share, and that is not the other's loss */
 static void a_flood(void)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	struct dmring_call *c;
 	u64 i;
 
@@ -314,7 +314,7 @@ static void a_flood(void)
 	CHECK(!dmring_exchange_due(&x, &p));
 	/* what has ended makes room */
 	c = dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]);
-	dmring_exchange_reply_parcel(&x, c, 0, 0, &p);
+	dmring_exchange_reply_unicast(&x, c, 0, 0, &p);
 	CHECK(p.dest == FAR && p.no == 1);
 	dmring_exchange_told(&x, c, 0);
 	request_of(FAR, 9999);
@@ -347,7 +347,7 @@ static void next_view(u16 count, bool first_stays)
 /* Hosts join one after the other, and fill their shares, which are smaller each time: all fit. */
 static void shares_of_joiners(void)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	u32 i, n = 0;
 
 	fresh();
@@ -386,7 +386,7 @@ static void shares_of_joiners(void)
 static void refused_of_all(void)
 {
 	/* to each: its host knows no limit */
-	struct dmring_parcel p = { .kind = DMRING_PARCEL_REQUEST, .name = "x" };
+	struct dmring_unicast p = { .kind = DMRING_UNICAST_REQUEST, .name = "x" };
 	u32 i;
 
 	fresh();
@@ -470,8 +470,8 @@ static void many_hosts(void)
 
 static void offer(u32 from)
 {
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_OFFER, .from = from, .member = 1, .name = "x",
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_OFFER, .from = from, .member = 1, .name = "x",
 	};
 
 	dmring_exchange_arrived(&x, &p, NULL, 0, 0);
@@ -513,15 +513,15 @@ static void which_host(void)
 /* To and from one that stays, and one that does not: what ends when the view is delivered */
 static void views(void)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 	u64 no;
 
 	fresh();
 	no = gone_far(0, 0)->no;
-	arrives(DMRING_PARCEL_REQUEST, FAR, 77, 0, 0, 0);
-	arrives(DMRING_PARCEL_REQUEST, FAR + 1, 78, 0, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, FAR, 77, 0, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, FAR + 1, 78, 0, 0, 0);
 	ring.serve = ESRCH;
-	arrives(DMRING_PARCEL_REQUEST, FAR + 1, 79, 0, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, FAR + 1, 79, 0, 0, 0);
 	offer(FAR);
 	offer(FAR + 1);
 	installs(FAR, true, FAR + 1, false, false);

@@ -20,7 +20,7 @@ static void who_replies(void)
 	replies(FAR, no, 0, 0);
 	CHECK(x.stale == 3 && ring.replies == 1 && x.replied == 1);
 	/* what it has asked for is not its to answer */
-	arrives(DMRING_PARCEL_REQUEST, FAR, 77, 0, 0, 0);
+	arrives(DMRING_UNICAST_REQUEST, FAR, 77, 0, 0, 0);
 	c = dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]);
 	CHECK(c && c->peer_no == 77 && c->node == FAR);
 	replies(FAR, c->no, 0, 0);
@@ -136,7 +136,7 @@ static void server_is_dropped(void)
 static void server_has_replied(void)
 {
 	struct dmring_call *a, *b;
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 
 	fresh();
 	a = held(0);
@@ -242,12 +242,12 @@ static void no_room_for_the_end(void)
 
 static void times(void)
 {
-	struct dmring_parcel p;
+	struct dmring_unicast p;
 
 	fresh();
-	arrives(DMRING_PARCEL_REQUEST, FAR, 77, 0, 0, 500);
+	arrives(DMRING_UNICAST_REQUEST, FAR, 77, 0, 0, 500);
 	CHECK(ring.deadline == 1500 && ring.looks == 1);
-	arrives(DMRING_PARCEL_REQUEST, FAR, 78, 0, 0, ~0ULL - 500);
+	arrives(DMRING_UNICAST_REQUEST, FAR, 78, 0, 0, ~0ULL - 500);
 	CHECK(!ring.deadline && ring.looks == 1);
 	/* it has ended at its own host, which waits for word of that */
 	dmring_exchange_expire(&x, 1500, 9);

@@ -54,7 +54,7 @@ static struct dmring_data a_message(void)
 				     .type = DMRING_REC_DATA };
 }
 
-static void message_breach(struct dmring_data d, const char *text)
+static void message_error(struct dmring_data d, const char *text)
 {
 	join();
 	dmring_wire_put_data(buf, &d);
@@ -66,23 +66,23 @@ static void bad_messages(void)
 	struct dmring_data d;
 
 	d = a_message(); d.node = 9;
-	message_breach(d, "host 9, which is not on the ring");
+	message_error(d, "host 9, which is not on the ring");
 	d = a_message(); d.node = 2; d.inc = 102;
-	message_breach(d, "our own message");
+	message_error(d, "our own message");
 	d = a_message(); d.seq = 2;
-	message_breach(d, "message 2 came where 1 was due");
+	message_error(d, "message 2 came where 1 was due");
 	d = a_message(); d.view = 2;
-	message_breach(d, "view 2 in view 1");
+	message_error(d, "view 2 in view 1");
 	d = a_message(); d.inc = 5;
-	message_breach(d, "host 1 was restarted");
+	message_error(d, "host 1 was restarted");
 	d = a_message(); d.flags = DMRING_REC_IDENT; d.ident.node = 1;
-	message_breach(d, "says who sent it");
+	message_error(d, "says who sent it");
 	d = a_message(); d.len = dmring_core_max_msg(&c) + 1;
-	message_breach(d, "a message of");
+	message_error(d, "a message of");
 	d = a_message(); d.type = DMRING_REC_EVENT;
-	message_breach(d, "an event of 10 bytes");
+	message_error(d, "an event of 10 bytes");
 	d = a_message(); d.type = DMRING_REC_EVENT + 1;
-	message_breach(d, "contradicts itself");
+	message_error(d, "contradicts itself");
 	join();
 	c.sizes.final = false;
 	d = a_message();
@@ -93,8 +93,8 @@ static void bad_messages(void)
 	frame_in(DMRING_OUT, "out of place");
 }
 
-/* An event comes in; @text: why it is a breach, NULL if it is none */
-static void news_in(struct dmring_ev ev, const char *text)
+/* An event comes in; @text: why it is a protocol error, NULL if it is none */
+static void departure_in(struct dmring_ev ev, const char *text)
 {
 	struct dmring_data d = a_message();
 	struct dmring_ev got = {};
@@ -106,7 +106,7 @@ static void news_in(struct dmring_ev ev, const char *text)
 	d.len = dmring_wire_put_ev(body, &ev);
 	dmring_wire_put_data(buf, &d);
 	CHECK(!frame_in(DMRING_IN, NULL) && rx.what == DMRING_RX_DELIVER);
-	err = dmring_core_news(&c, 7 * MS, 0, &rx, body, &got, &act);
+	err = dmring_core_departure(&c, 7 * MS, 0, &rx, body, &got, &act);
 	CHECK(err == (text ? -EPROTO : 0));
 	if (text) {
 		CHECK(strstr(act.why, text) && act.reason == DMRING_AWAY_PROTOCOL);
@@ -121,7 +121,7 @@ static void news_in(struct dmring_ev ev, const char *text)
 	CHECK(d.type == DMRING_REC_EVENT && d.node == 1 && d.seq == 1);
 }
 
-static void news(void)
+static void departures(void)
 {
 	const struct dmring_ev left = {
 		.what = DMRING_EV_LEFT, .reason = DMRING_REASON_KILLED, .node = 1,
@@ -129,54 +129,54 @@ static void news(void)
 	};
 	struct dmring_ev ev = left;
 
-	news_in(left, NULL);
+	departure_in(left, NULL);
 	ev.node = 2;
-	news_in(ev, "host 1 tells of event 1 at host 2");
+	departure_in(ev, "host 1 tells of event 1 at host 2");
 	ev = left; ev.what = DMRING_EV_GAP;
-	news_in(ev, "tells of event 64");
+	departure_in(ev, "tells of event 64");
 	ev = left; ev.reason = DMRING_REASON_NETNS + 1;
-	news_in(ev, "impossible departure");
+	departure_in(ev, "impossible departure");
 	ev = left; ev.reason = DMRING_REASON_NONE;
-	news_in(ev, "impossible departure");
+	departure_in(ev, "impossible departure");
 	ev = left; ev.arg = DMRING_SLOTS_MAX;
-	news_in(ev, "impossible departure");
+	departure_in(ev, "impossible departure");
 }
 
-/* A parcel for host @dest comes in, whole or without what is in it, and goes on as @on (bytes) */
-static void parcel_in(u32 dest, bool brief, u32 len, u32 on)
+/* A unicast for host @dest comes in, whole or without what is in it, and goes on as @on (bytes) */
+static void unicast_in(u32 dest, bool brief, u32 len, u32 on)
 {
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REQUEST, .dest = dest, .from = 1, .no = 7, .name = "work",
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REQUEST, .dest = dest, .from = 1, .no = 7, .name = "work",
 	};
 	struct dmring_data d = a_message();
-	u8 body[DMRING_WIRE_PARCEL];
+	u8 body[DMRING_WIRE_UNICAST];
 
 	join();
-	dmring_parcel_put(body, &p);
-	d.type = DMRING_REC_PARCEL;
+	dmring_unicast_put(body, &p);
+	d.type = DMRING_REC_UNICAST;
 	d.len = len;
 	d.brief = brief;
 	dmring_wire_put_data(buf, &d);
-	CHECK(dmring_get32(buf) == DMRING_WIRE_DATA + (brief ? DMRING_WIRE_PARCEL : len));
+	CHECK(dmring_get32(buf) == DMRING_WIRE_DATA + (brief ? DMRING_WIRE_UNICAST : len));
 	CHECK(!frame_in(DMRING_IN, NULL) && rx.what == DMRING_RX_DELIVER);
 	/* it counts with all its bytes, wherever it is */
 	CHECK(rx.cost == dmring_cost(len, 0) && !rx.arrives);
 	if (!on) {
-		CHECK(dmring_core_parcel(&c, 7 * MS, 0, &rx, body, &p, &act) == -EPROTO);
+		CHECK(dmring_core_unicast(&c, 7 * MS, 0, &rx, body, &p, &act) == -EPROTO);
 		CHECK(strstr(act.why, "without what is in it"));
 		CHECK(act.what == (DMRING_ACT_CLOSE | DMRING_ACT_DOWN | DMRING_ACT_BROKEN));
 		return;
 	}
-	CHECK(!dmring_core_parcel(&c, 7 * MS, 0, &rx, body, &p, &act) && !act.what);
+	CHECK(!dmring_core_unicast(&c, 7 * MS, 0, &rx, body, &p, &act) && !act.what);
 	CHECK(rx.arrives == (dest == 2));
 	CHECK(dmring_core_deliver(&c, &rx) == 0 && dmring_core_body(&c, 0, len) == on);
 	CHECK(dmring_core_data(&c, 0, len, NULL, buf) == DMRING_WIRE_DATA);
 	CHECK(dmring_get32(buf) == DMRING_WIRE_DATA + on);
 	CHECK(!dmring_wire_get_data(buf, DMRING_WIRE_DATA, &d, why));
-	CHECK(d.type == DMRING_REC_PARCEL && d.len == len && d.brief == (on != len));
+	CHECK(d.type == DMRING_REC_UNICAST && d.len == len && d.brief == (on != len));
 	/* hosts that were missing when others filled each other may have come before that one */
 	c.change.phase = DMRING_PHASE_FILL;
-	CHECK(dmring_core_body(&c, 0, len) == (brief ? DMRING_WIRE_PARCEL : len));
+	CHECK(dmring_core_body(&c, 0, len) == (brief ? DMRING_WIRE_UNICAST : len));
 	c.change.phase = DMRING_PHASE_RUN;
 }
 
@@ -208,50 +208,50 @@ static void ways(void)
 /* What is not there is not looked at: the bytes end with the header */
 static void brief_status(void)
 {
-	const struct dmring_parcel p = { .kind = DMRING_PARCEL_STATUS, .from = 1 };
+	const struct dmring_unicast p = { .kind = DMRING_UNICAST_STATUS, .from = 1 };
 	struct dmring_data d = a_message();
-	u8 *body = malloc(DMRING_WIRE_PARCEL);
-	struct dmring_parcel q;
+	u8 *body = malloc(DMRING_WIRE_UNICAST);
+	struct dmring_unicast q;
 
 	join();
-	dmring_parcel_put(body, &p);
-	d.type = DMRING_REC_PARCEL;
-	d.len = DMRING_WIRE_PARCEL + DMRING_STATUS_SIZE;
+	dmring_unicast_put(body, &p);
+	d.type = DMRING_REC_UNICAST;
+	d.len = DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE;
 	d.brief = true;
 	dmring_wire_put_data(buf, &d);
 	CHECK(!frame_in(DMRING_IN, NULL));
-	CHECK(dmring_core_parcel(&c, 7 * MS, 0, &rx, body, &q, &act) == -EPROTO);
+	CHECK(dmring_core_unicast(&c, 7 * MS, 0, &rx, body, &q, &act) == -EPROTO);
 	CHECK(strstr(act.why, "without what is in it"));
 	free(body);
 }
 
-static void brief_parcels(void)
+static void brief_unicasts(void)
 {
-	struct dmring_parcel p = {
-		.kind = DMRING_PARCEL_REQUEST, .from = 1, .member = 5, .name = "work",
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REQUEST, .from = 1, .member = 5, .name = "work",
 		.flags = DMRING_REQUEST_EACH | DMRING_REQUEST_ONE_WAY,
 	};
 	struct dmring_data d = a_message();
-	u8 body[DMRING_WIRE_PARCEL];
+	u8 body[DMRING_WIRE_UNICAST];
 
 	/* before its host, there, and behind */
-	parcel_in(3, false, 1000, 1000);
-	parcel_in(2, false, 1000, DMRING_WIRE_PARCEL);
-	parcel_in(2, true, 1000, 0);
+	unicast_in(3, false, 1000, 1000);
+	unicast_in(2, false, 1000, DMRING_WIRE_UNICAST);
+	unicast_in(2, true, 1000, 0);
 	/* nor has it been with one that is not on the ring */
-	parcel_in(3, true, 1000, 0);
+	unicast_in(3, true, 1000, 0);
 	/* there is nothing to be left out */
-	parcel_in(2, false, DMRING_WIRE_PARCEL, DMRING_WIRE_PARCEL);
+	unicast_in(2, false, DMRING_WIRE_UNICAST, DMRING_WIRE_UNICAST);
 
 	/* for all hosts */
 	join();
-	d.type = DMRING_REC_PARCEL;
+	d.type = DMRING_REC_UNICAST;
 	d.len = 1000;
 	d.brief = true;
 	dmring_wire_put_data(buf, &d);
 	CHECK(!frame_in(DMRING_IN, NULL));
-	dmring_parcel_put(body, &p);
-	CHECK(dmring_core_parcel(&c, 7 * MS, 0, &rx, body, &p, &act) == -EPROTO);
+	dmring_unicast_put(body, &p);
+	CHECK(dmring_core_unicast(&c, 7 * MS, 0, &rx, body, &p, &act) == -EPROTO);
 	CHECK(strstr(act.why, "without what is in it"));
 
 	/* one that has come so is sent on so */
@@ -259,19 +259,19 @@ static void brief_parcels(void)
 	dmring_wire_put_data(buf, &d);
 	CHECK(!frame_in(DMRING_IN, NULL) && rx.data.brief && !rx.arrives);
 	CHECK(dmring_core_deliver(&c, &rx) == 0);
-	CHECK(dmring_core_body(&c, 0, 1000) == DMRING_WIRE_PARCEL);
+	CHECK(dmring_core_body(&c, 0, 1000) == DMRING_WIRE_UNICAST);
 
 	/* frames that make no sense */
-	d.len = DMRING_WIRE_PARCEL;
-	message_breach(d, "contradicts itself");
+	d.len = DMRING_WIRE_UNICAST;
+	message_error(d, "contradicts itself");
 	d.len = 1000;
 	d.type = DMRING_REC_DATA;
-	message_breach(d, "contradicts itself");
-	d.type = DMRING_REC_PARCEL;
+	message_error(d, "contradicts itself");
+	d.type = DMRING_REC_UNICAST;
 	d.len = dmring_core_max_msg(&c) + 1;
-	message_breach(d, "a message of");
+	message_error(d, "a message of");
 	d.len = ~0U - 8;
-	message_breach(d, "a message of");
+	message_error(d, "a message of");
 	d.len = 1000;
 	join();
 	dmring_wire_put_data(buf, &d);
@@ -279,14 +279,14 @@ static void brief_parcels(void)
 	frame_in(DMRING_IN, "contradicts itself");
 }
 
-/* Own news are a record like a message: sequenced, and in the window */
-static void own_news(void)
+/* An own departure is a record like a message: sequenced, and in the window */
+static void own_departure(void)
 {
 	struct dmring_data d;
 	u64 no;
 
 	join();
-	CHECK(dmring_core_add_news(&c) == 0 && c.retain.origin[c.view.self].have_seq == 1);
+	CHECK(dmring_core_add_departure(&c) == 0 && c.retain.origin[c.view.self].have_seq == 1);
 	CHECK(c.retain.origin[c.view.self].have_cost == 64);
 	CHECK(dmring_core_next(&c, &no) && no == 0);
 	dmring_core_data(&c, no, DMRING_WIRE_EV, NULL, buf);
@@ -316,51 +316,51 @@ static void good_messages(void)
 	CHECK(c.retain.origin[0].have_seq == 1 && c.retain.origin[2].have_seq == 1);
 }
 
-static void beat_breach(enum dmring_dir dir, struct dmring_beat b, const char *text)
+static void beat_error(enum dmring_dir dir, struct dmring_beat b, const char *text)
 {
 	join();
 	dmring_wire_put_beat(buf, &b);
 	frame_in(dir, text);
 }
 
-static void bad_beats_and_marks(void)
+static void bad_beats_and_acks(void)
 {
-	struct dmring_mark m = { .node = 1, .stable = 1 };
+	struct dmring_ack m = { .node = 1, .stable = 1 };
 	u32 rec;
 
 	join();
 	rec = c.rec;
-	beat_breach(DMRING_IN, (struct dmring_beat){ 4, 0, 65536, rec, 0 }, "makes no sense");
-	beat_breach(DMRING_IN, (struct dmring_beat){ 1, 0, 65535, rec, 0 }, "makes no sense");
-	beat_breach(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 65, 0 }, "makes no sense");
-	beat_breach(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 32768, 0 }, "leaves less than");
-	beat_breach(DMRING_IN, (struct dmring_beat){ 1, 1, 65536, 64, 0 }, "contradicts the sizes");
-	beat_breach(DMRING_IN, (struct dmring_beat){ 1, 1, 131072, rec, 0 }, "contradicts the sizes");
-	beat_breach(DMRING_OUT, (struct dmring_beat){ 1, 0, 0, 0, 0 }, "against the ring");
-	beat_breach(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 6 }, "speaks version 6");
-	beat_breach(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 4 }, "speaks version 4");
-	beat_breach(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "against the ring");
+	beat_error(DMRING_IN, (struct dmring_beat){ 4, 0, 65536, rec, 0 }, "makes no sense");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65535, rec, 0 }, "makes no sense");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 65, 0 }, "makes no sense");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, 32768, 0 }, "leaves less than");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 65536, 64, 0 }, "contradicts the sizes");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 131072, rec, 0 }, "contradicts the sizes");
+	beat_error(DMRING_OUT, (struct dmring_beat){ 1, 0, 0, 0, 0 }, "against the ring");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 6 }, "speaks version 6");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 4 }, "speaks version 4");
+	beat_error(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "against the ring");
 	join();
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	frame_in(DMRING_IN, "ahead of its messages");
 	join();
-	m = (struct dmring_mark){ .node = 9 };
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	m = (struct dmring_ack){ .node = 9 };
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	frame_in(DMRING_IN, "host 9, which is not on the ring");
 }
 
-/* A bad mark behind a good one: nothing of the frame is taken over. */
-static void marks_whole(void)
+/* A bad ack behind a good one: nothing of the frame is taken over. */
+static void acks_whole(void)
 {
-	struct dmring_mark m = { .node = 1, .want = 5 };
+	struct dmring_ack m = { .node = 1, .want = 5 };
 
 	join();
-	dmring_wire_put_marks(buf, 0, 2);
-	dmring_wire_put_mark(buf, 0, &m);
-	m = (struct dmring_mark){ .node = 3, .stable = 5 };
-	dmring_wire_put_mark(buf, 1, &m);
+	dmring_wire_put_acks(buf, 0, 2);
+	dmring_wire_put_ack(buf, 0, &m);
+	m = (struct dmring_ack){ .node = 3, .stable = 5 };
+	dmring_wire_put_ack(buf, 1, &m);
 	frame_in(DMRING_IN, "ahead");
 	CHECK(!c.ack.up[0].want);
 }
@@ -368,7 +368,7 @@ static void marks_whole(void)
 /* The window closes on us, and what we want goes round. */
 static void own_window(void)
 {
-	struct dmring_mark m = { .node = 2 };
+	struct dmring_ack m = { .node = 2 };
 	bool kick;
 	u64 no;
 	u32 n = 0;
@@ -381,17 +381,17 @@ static void own_window(void)
 	CHECK(dmring_core_room(&c, 1000, &kick) == -EAGAIN && !kick);
 	while (dmring_core_next(&c, &no))
 		dmring_core_sent(&c, no);
-	CHECK(dmring_core_marks_due(&c) && dmring_core_marks(&c, buf));
+	CHECK(dmring_core_acks_due(&c) && dmring_core_acks(&c, buf));
 	m.stable = n;
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	CHECK(!frame_in(DMRING_IN, NULL) && act.what == DMRING_ACT_PUMP);
 	CHECK(dmring_core_own_stable(&c) == n && dmring_core_slow(&c));
 	dmring_core_read(&c, 2);
 	CHECK(dmring_core_advance(&c, 99) == 2048 && !dmring_core_slow(&c));
 	m.released = 2048;
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	CHECK(!frame_in(DMRING_IN, NULL) && !dmring_core_room(&c, 1000, &kick));
 }
 
@@ -403,7 +403,7 @@ static void garbage(void)
 
 	for (i = 0; i < 100000; i++) {
 		struct dmring_data d = a_message();
-		struct dmring_mark m = { .node = 1 + i % 3 };
+		struct dmring_ack m = { .node = 1 + i % 3 };
 		enum dmring_dir dir = rnd_below(&seed, 2);
 
 		if (i % 16 == 0 || c.in.state != DMRING_SESSION_STREAM ||
@@ -411,9 +411,9 @@ static void garbage(void)
 			join();
 		len = dmring_wire_put_data(buf, &d);
 		if (i % 3 == 1) {
-			dmring_wire_put_marks(buf, 0, 1);
-			dmring_wire_put_mark(buf, 0, &m);
-			len = DMRING_WIRE_MARKS + DMRING_WIRE_MARK;
+			dmring_wire_put_acks(buf, 0, 1);
+			dmring_wire_put_ack(buf, 0, &m);
+			len = DMRING_WIRE_ACKS + DMRING_WIRE_ACK;
 		}
 		if (i % 3 == 2)
 			len = dmring_wire_put_beat(buf, &c.heard);
@@ -434,14 +434,14 @@ static void garbage(void)
 const struct test frame_tests[] = {
 	{ "core: frames out of place", out_of_place },
 	{ "core: bad messages", bad_messages },
-	{ "core: events of other hosts", news },
-	{ "core: parcels behind the host they are for", brief_parcels },
+	{ "core: events of other hosts", departures },
+	{ "core: unicasts behind the host they are for", brief_unicasts },
 	{ "core: which host is on whose way", ways },
 	{ "core: a status without its text", brief_status },
-	{ "core: own events for all hosts", own_news },
+	{ "core: own events for all hosts", own_departure },
 	{ "core: good messages", good_messages },
-	{ "core: bad heartbeats and marks", bad_beats_and_marks },
-	{ "core: marks are taken whole", marks_whole },
+	{ "core: bad heartbeats and acks", bad_beats_and_acks },
+	{ "core: acks are taken whole", acks_whole },
 	{ "core: own window", own_window },
 	{ "core: 100000 damaged frames", garbage, .slow = true },
 	{ NULL, NULL },

@@ -75,10 +75,10 @@ static int order_in(struct dmring_order_frame runs, const char *text)
 
 static int ordered_in(u64 ordered, const char *text)
 {
-	struct dmring_mark m = { .node = 1 };
+	struct dmring_ack m = { .node = 1 };
 
-	dmring_wire_put_marks(buf, ordered, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, ordered, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	return frame_in(text);
 }
 
@@ -182,12 +182,12 @@ static void bad_orders(void)
 	join();
 	order_in(order_of(0, 1, 1), "an order on a ring of order fifo");
 	join_ordered(DMRING_ORDER_TOTAL);
-	ordered_in(1, "a mark is ahead of the order");
+	ordered_in(1, "an ack is ahead of the order");
 	/* known here, but the next host was not told: how could it know? */
 	join_ordered(DMRING_ORDER_TOTAL);
 	message_in(1, 1);
 	CHECK(!order_in(order_of(0, 1, 1), NULL));
-	ordered_in(1, "a mark is ahead of the order");
+	ordered_in(1, "an ack is ahead of the order");
 	join_ordered(DMRING_ORDER_TOTAL);
 	order_in(order_of(0, 1, DMRING_ORDER_MESSAGES + 1), "an order of 4097 messages at once");
 }
@@ -208,7 +208,7 @@ static void sequencer(void)
 	CHECK(!dmring_wire_get_order(buf, DMRING_WIRE_ORDER + 2 * DMRING_WIRE_RUN, &runs, why));
 	CHECK(!runs.from && runs.inc == 102 && runs.run[0].node == 2 && runs.run[1].node == 1);
 	CHECK(!dmring_core_put_order(&c, buf));
-	ordered_in(3, "a mark is ahead of the order");
+	ordered_in(3, "an ack is ahead of the order");
 	join_ordered(DMRING_ORDER_TOTAL);
 	c.retain.order.sequencer = c.view.self;
 	message_in(1, 1);
@@ -283,14 +283,14 @@ static void told_twice(void)
 /* Under "safe" a message waits until all know its order, and so hold it. */
 static void safe(void)
 {
-	struct dmring_mark m = { .node = 1, .stable = 2 };
+	struct dmring_ack m = { .node = 1, .stable = 2 };
 
 	join_ordered(DMRING_ORDER_SAFE);
 	message_in(1, 1);
 	message_in(1, 2);
 	CHECK(!order_in(order_of(0, 1, 2), NULL) && !next_given());
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	CHECK(!frame_in(NULL) && !next_given());
 	tell_all();
 	ordered_in(1, NULL);
@@ -302,60 +302,60 @@ static void safe(void)
 /* Kept until every host knows its order; until then no reader is to blame. */
 static void kept(void)
 {
-	struct dmring_mark m = { .node = 1, .stable = 2 };
+	struct dmring_ack m = { .node = 1, .stable = 2 };
 
 	join_ordered(DMRING_ORDER_TOTAL);
 	message_in(1, 1);
 	message_in(1, 2);
 	send_all();
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	CHECK(!frame_in(NULL));
 	dmring_core_read(&c, ~0ULL);
-	CHECK(dmring_retain_hold(&c.retain) == DMRING_HOLD_ORDER && !dmring_core_advance(&c, 9));
+	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER && !dmring_core_advance(&c, 9));
 	CHECK(!order_in(order_of(0, 1, 2), NULL) && index_all() == 2);
-	CHECK(dmring_retain_hold(&c.retain) == DMRING_HOLD_ORDER && !dmring_core_advance(&c, 9));
+	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER && !dmring_core_advance(&c, 9));
 	tell_all();
 	ordered_in(1, NULL);
 	CHECK(dmring_core_advance(&c, 9) == 64);
 	dmring_core_read(&c, 1);
 	ordered_in(2, NULL);
-	CHECK(dmring_retain_hold(&c.retain) == DMRING_HOLD_READER && !dmring_core_advance(&c, 9));
+	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_READER && !dmring_core_advance(&c, 9));
 	dmring_core_read(&c, 2);
 	CHECK(dmring_core_advance(&c, 9) == 64);
 }
 
-static void parcel_in(u32 node, u64 seq)
+static void unicast_in(u32 node, u64 seq)
 {
-	record_in(node, seq, DMRING_REC_PARCEL, DMRING_WIRE_PARCEL);
+	record_in(node, seq, DMRING_REC_UNICAST, DMRING_WIRE_UNICAST);
 }
 
-/* A parcel has a place in the order and none in the index: no reader, but all hosts. */
-static void parcels(void)
+/* A unicast has a place in the order and none in the index: no reader, but all hosts. */
+static void unicasts(void)
 {
-	struct dmring_mark m = { .node = 1, .stable = 3 };
+	struct dmring_ack m = { .node = 1, .stable = 3 };
 
 	join_ordered(DMRING_ORDER_TOTAL);
-	parcel_in(1, 1);
+	unicast_in(1, 1);
 	message_in(1, 2);
-	parcel_in(1, 3);
+	unicast_in(1, 3);
 	CHECK(!order_in(order_of(0, 1, 3), NULL));
 	CHECK(next_given() == 101 && c.retain.order.index == 0);
 	CHECK(next_given() == 102 && c.retain.order.index == 1);
 	CHECK(next_given() == 103 && c.retain.order.index == 1 && !next_given());
 	tell_all();
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	CHECK(!frame_in(NULL));
 	dmring_core_read(&c, 0);
-	CHECK(dmring_retain_hold(&c.retain) == DMRING_HOLD_ORDER && !dmring_core_advance(&c, 9));
+	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER && !dmring_core_advance(&c, 9));
 	ordered_in(1, NULL);
 	CHECK(dmring_core_advance(&c, 9) == 80);
 	ordered_in(2, NULL);
-	CHECK(dmring_retain_hold(&c.retain) == DMRING_HOLD_READER);
+	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_READER);
 	dmring_core_read(&c, 1);
 	CHECK(dmring_core_advance(&c, 9) == 64);
-	CHECK(dmring_retain_hold(&c.retain) == DMRING_HOLD_ORDER);
+	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER);
 	ordered_in(3, NULL);
 	CHECK(dmring_core_advance(&c, 9) == 80);
 }
@@ -406,7 +406,7 @@ static void resumed(void)
 }
 
 /* The acknowledgment to the sequencer, and what it says passed on to all others */
-static void marks(void)
+static void acks(void)
 {
 	u64 ordered;
 	u16 count;
@@ -417,20 +417,20 @@ static void marks(void)
 	message_in(1, 2);
 	send_all();
 	CHECK(!order_in(order_of(0, 1, 2), NULL) && dmring_core_put_order(&c, buf));
-	len = dmring_core_marks(&c, buf);
-	CHECK(!len && !dmring_core_marks_due(&c));
+	len = dmring_core_acks(&c, buf);
+	CHECK(!len && !dmring_core_acks_due(&c));
 	ordered_in(1, NULL);
-	CHECK(dmring_core_marks_due(&c));
-	len = dmring_core_marks(&c, buf);
-	CHECK(!dmring_wire_get_marks(buf, len, &ordered, &count, why) && ordered == 1 && !count);
-	CHECK(!dmring_core_marks_due(&c) && !dmring_core_marks(&c, buf));
-	CHECK(!resume(2) && dmring_core_marks_due(&c));
+	CHECK(dmring_core_acks_due(&c));
+	len = dmring_core_acks(&c, buf);
+	CHECK(!dmring_wire_get_acks(buf, len, &ordered, &count, why) && ordered == 1 && !count);
+	CHECK(!dmring_core_acks_due(&c) && !dmring_core_acks(&c, buf));
+	CHECK(!resume(2) && dmring_core_acks_due(&c));
 	join_ordered(DMRING_ORDER_TOTAL);
 	message_in(1, 1);
 	CHECK(!order_in(order_of(0, 1, 1), NULL));
 	c.retain.order.sequencer = c.view.succ;		/* as if the next host were it */
-	len = dmring_core_marks(&c, buf);
-	CHECK(!dmring_wire_get_marks(buf, len, &ordered, &count, why) && ordered == 1);
+	len = dmring_core_acks(&c, buf);
+	CHECK(!dmring_wire_get_acks(buf, len, &ordered, &count, why) && ordered == 1);
 	send_all();
 	CHECK(!dmring_core_put_order(&c, buf));
 }
@@ -486,7 +486,7 @@ static void garbage(void)
 /* One step of a link on which anything comes: sound, damaged, late, never said */
 static void any_frame(u64 *seed, u64 *seq)
 {
-	struct dmring_mark m = { .node = 1 + rnd_below(seed, 3) };
+	struct dmring_ack m = { .node = 1 + rnd_below(seed, 3) };
 	u32 k, len, node = 1 + 2 * rnd_below(seed, 2);
 	struct dmring_order_frame runs;
 	struct dmring_data d = {
@@ -505,14 +505,14 @@ static void any_frame(u64 *seed, u64 *seq)
 		break;
 	case 2:
 		m.stable = c.retain.origin[m.node - 1].have_seq - rnd_below(seed, 2);
-		dmring_wire_put_marks(buf, c.retain.order.link, 1);
-		dmring_wire_put_mark(buf, 0, &m);
-		len = DMRING_WIRE_MARKS + DMRING_WIRE_MARK;
+		dmring_wire_put_acks(buf, c.retain.order.link, 1);
+		dmring_wire_put_ack(buf, 0, &m);
+		len = DMRING_WIRE_ACKS + DMRING_WIRE_ACK;
 		break;
 	default:
-		dmring_wire_put_marks(buf, rnd_below(seed, 99), 1);
-		dmring_wire_put_mark(buf, 0, &m);
-		len = DMRING_WIRE_MARKS + DMRING_WIRE_MARK;
+		dmring_wire_put_acks(buf, rnd_below(seed, 99), 1);
+		dmring_wire_put_ack(buf, 0, &m);
+		len = DMRING_WIRE_ACKS + DMRING_WIRE_ACK;
 		break;
 	}
 	for (k = rnd_below(seed, 20) ? 0 : 2; k; k--)
@@ -552,7 +552,7 @@ static void any_local(u64 *seed)
 		dmring_core_advance(&c, 99);
 		break;
 	default:
-		dmring_core_marks(&c, buf);
+		dmring_core_acks(&c, buf);
 	}
 	index_all();
 }
@@ -602,9 +602,9 @@ const struct test order_tests[] = {
 	{ "order: told twice", told_twice },
 	{ "order: safe", safe },
 	{ "order: kept until all know it", kept },
-	{ "order: parcels", parcels },
+	{ "order: unicasts", unicasts },
 	{ "order: resumed", resumed },
-	{ "order: marks", marks },
+	{ "order: acks", acks },
 	{ "order: none", no_order },
 	{ "order: 100000 damaged frames", garbage, .slow = true },
 	{ "order: total, and a hostile host before us", hostile_total, .slow = true },

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The retain table and the marks, one host at a time. */
+/* The retain table and the acks, one host at a time. */
 #include "test.h"
 
 #define SLOTS 1024
@@ -10,7 +10,7 @@ static struct dmring_entry table[SLOTS];
 static struct dmring_retain r;
 static struct dmring_view v;
 static struct dmring_window w;
-static struct dmring_ack a;
+static struct dmring_ack_state a;
 
 /* Host 2 of 1, 2, ... @hosts: index 1, after it index 2 (or 0). */
 static void start(u16 hosts)
@@ -48,15 +48,15 @@ static void holds(void)
 {
 	start(3);
 	r.read = 0;
-	CHECK(dmring_retain_hold(&r) == DMRING_HOLD_NOTHING);
+	CHECK(dmring_retain_pin(&r) == DMRING_PIN_NOTHING);
 	CHECK(add(&r, 1, 0, 0, 64) == 0);
-	CHECK(dmring_retain_hold(&r) == DMRING_HOLD_LINK);
+	CHECK(dmring_retain_pin(&r) == DMRING_PIN_LINK);
 	send_all();
-	CHECK(dmring_retain_hold(&r) == DMRING_HOLD_STABLE);
+	CHECK(dmring_retain_pin(&r) == DMRING_PIN_STABLE);
 	r.origin[1].stable_seq = 1;
-	CHECK(dmring_retain_hold(&r) == DMRING_HOLD_READER && !dmring_retain_advance(&r, 9));
+	CHECK(dmring_retain_pin(&r) == DMRING_PIN_READER && !dmring_retain_advance(&r, 9));
 	r.read = 1;
-	CHECK(dmring_retain_hold(&r) == DMRING_HOLD_NOTHING);
+	CHECK(dmring_retain_pin(&r) == DMRING_PIN_NOTHING);
 	CHECK(dmring_retain_advance(&r, 9) == 64 && r.first == 1 && !r.used);
 	CHECK(r.origin[1].freed_seq == 1 && r.origin[1].freed_cost == 64);
 }
@@ -70,7 +70,7 @@ static void exceptions(void)
 	add(&r, 2, 0, 0, 64);
 	add(&r, DMRING_ORIGIN_EVENT, 0, 0, 80);
 	CHECK(!dmring_retain_next(&r, &no) && r.event_used == 80);
-	CHECK(dmring_retain_hold(&r) == DMRING_HOLD_STABLE);
+	CHECK(dmring_retain_pin(&r) == DMRING_PIN_STABLE);
 	r.origin[2].stable_seq = 1;
 	CHECK(dmring_retain_advance(&r, 9) == 144 && !r.event_used && r.sent == 2);
 	add(&r, DMRING_ORIGIN_EVENT, 0, 0, 80);
@@ -98,7 +98,7 @@ static void machine_scope(void)
 	r.read = 0;
 	add(&r, 0, 7, 0, 64);
 	CHECK(dmring_retain_entry(&r, 0)->sender == 7);
-	CHECK(dmring_retain_hold(&r) == DMRING_HOLD_READER);
+	CHECK(dmring_retain_pin(&r) == DMRING_PIN_READER);
 	r.read = 1;
 	CHECK(dmring_retain_advance(&r, 9) == 64);
 }
@@ -108,24 +108,24 @@ static void accepting(void)
 	u64 seq;
 
 	start(3);
-	CHECK(dmring_retain_accept(&r, 1, 1, 64, WINDOW, why) == DMRING_ACCEPT_BREACH);
+	CHECK(dmring_retain_accept(&r, 1, 1, 64, WINDOW, why) == DMRING_ACCEPT_INVALID);
 	CHECK(strstr(why, "our own message"));
-	CHECK(dmring_retain_accept(&r, 0, 2, 64, WINDOW, why) == DMRING_ACCEPT_BREACH);
+	CHECK(dmring_retain_accept(&r, 0, 2, 64, WINDOW, why) == DMRING_ACCEPT_INVALID);
 	CHECK(strstr(why, "message 2 came where 1 was due"));
-	CHECK(dmring_retain_accept(&r, 0, 1, WINDOW + 16, WINDOW, why) == DMRING_ACCEPT_BREACH);
+	CHECK(dmring_retain_accept(&r, 0, 1, WINDOW + 16, WINDOW, why) == DMRING_ACCEPT_INVALID);
 	CHECK(strstr(why, "exceeds its origin's window"));
 	for (seq = 1; seq <= WINDOW / 64; seq++) {
 		CHECK(dmring_retain_accept(&r, 0, seq, 64, WINDOW, why) == DMRING_ACCEPT_NEW);
 		add(&r, 0, 0, 0, 64);
 	}
-	CHECK(dmring_retain_accept(&r, 0, seq, 64, WINDOW, why) == DMRING_ACCEPT_BREACH);
+	CHECK(dmring_retain_accept(&r, 0, seq, 64, WINDOW, why) == DMRING_ACCEPT_INVALID);
 	CHECK(dmring_retain_accept(&r, 0, 1, 64, WINDOW, why) == DMRING_ACCEPT_DUPLICATE);
 	CHECK(r.duplicates == 1);
 	send_all();
 	r.origin[0].stable_seq = 1;
 	dmring_retain_advance(&r, 9);
 	CHECK(dmring_retain_accept(&r, 0, seq, 64, WINDOW, why) == DMRING_ACCEPT_NEW);
-	CHECK(dmring_retain_accept(&r, 0, seq, 80, WINDOW, why) == DMRING_ACCEPT_BREACH);
+	CHECK(dmring_retain_accept(&r, 0, seq, 80, WINDOW, why) == DMRING_ACCEPT_INVALID);
 	CHECK(dmring_retain_accept(&r, 0, 1, 64, WINDOW, why) == DMRING_ACCEPT_DUPLICATE);
 }
 
@@ -183,23 +183,23 @@ static void resuming(void)
 	CHECK(!dmring_retain_resume(&r, &v, (u64[]) { 0, 1, 9 }, why) && r.sent == 1);
 }
 
-static struct dmring_mark out(u16 o)
+static struct dmring_ack out(u16 o)
 {
-	struct dmring_mark m;
+	struct dmring_ack m;
 
 	dmring_ack_out(&a, &v, &r, &w, o, &m);
 	return m;
 }
 
 /* What goes to the next host: own, passed on, acknowledged */
-static void marks_out(void)
+static void acks_out(void)
 {
 	fill();
 	w.want = 5;
 	r.origin[1].stable_seq = 1;
 	r.origin[1].freed_cost = 64;
-	a.up[0] = (struct dmring_mark){ .stable = 1, .released = 200, .want = 300 };
-	a.up[2] = (struct dmring_mark){ .stable = 0, .released = 10, .want = 0 };
+	a.up[0] = (struct dmring_ack){ .stable = 1, .released = 200, .want = 300 };
+	a.up[2] = (struct dmring_ack){ .stable = 0, .released = 10, .want = 0 };
 	r.origin[0].freed_cost = 100;
 	r.origin[2].freed_cost = 64;
 	CHECK(out(1).stable == 1 && out(1).released == 64 && out(1).want == 5);
@@ -210,34 +210,34 @@ static void marks_out(void)
 	CHECK(out(0).stable == 1 && !out(0).released);
 }
 
-static void marks_only_changes(void)
+static void acks_only_changes(void)
 {
-	u8 buf[DMRING_WIRE_MARKS_MAX];
+	u8 buf[DMRING_WIRE_ACKS_MAX];
 	u64 ordered;
 	u16 count;
 
 	fill();
 	CHECK(dmring_ack_pending(&a, &v, &r, &w));
-	CHECK(dmring_ack_encode(&a, &v, &r, &w, buf) == DMRING_WIRE_MARKS + DMRING_WIRE_MARK);
+	CHECK(dmring_ack_encode(&a, &v, &r, &w, buf) == DMRING_WIRE_ACKS + DMRING_WIRE_ACK);
 	CHECK(!dmring_ack_pending(&a, &v, &r, &w) && !dmring_ack_encode(&a, &v, &r, &w, buf));
 	w.want = 1;
 	CHECK(dmring_ack_pending(&a, &v, &r, &w) && dmring_ack_encode(&a, &v, &r, &w, buf));
 	dmring_ack_restart(&a);
-	CHECK(dmring_ack_encode(&a, &v, &r, &w, buf) == DMRING_WIRE_MARKS + 2 * DMRING_WIRE_MARK);
-	CHECK(!dmring_wire_get_marks(buf, DMRING_WIRE_MARKS + 2 * DMRING_WIRE_MARK, &ordered,
-				     &count, why));
+	CHECK(dmring_ack_encode(&a, &v, &r, &w, buf) == DMRING_WIRE_ACKS + 2 * DMRING_WIRE_ACK);
+	CHECK(!dmring_wire_get_acks(buf, DMRING_WIRE_ACKS + 2 * DMRING_WIRE_ACK, &ordered,
+				    &count, why));
 }
 
 static int judge(u32 node, u64 stable, u64 released, u64 want)
 {
-	struct dmring_mark m = {
+	struct dmring_ack m = {
 		.node = node, .stable = stable, .released = released, .want = want,
 	};
 
 	return dmring_ack_check(&v, &r, &m, WINDOW, why);
 }
 
-static void marks_checked(void)
+static void acks_checked(void)
 {
 	fill();
 	CHECK(!judge(1, 2, 128, 128 + WINDOW) && judge(1, 3, 0, 0) && judge(1, 0, 129, 0));
@@ -250,17 +250,17 @@ static void marks_checked(void)
 	CHECK(!judge(2, 1, 64, 0));
 }
 
-static void marks_taken(void)
+static void acks_taken(void)
 {
-	struct dmring_mark m = { .node = 1, .stable = 2, .released = 128, .want = 200 };
+	struct dmring_ack m = { .node = 1, .stable = 2, .released = 128, .want = 200 };
 
 	fill();
 	dmring_ack_apply(&a, &v, &r, &w, &m);
 	CHECK(r.origin[0].stable_seq == 2 && a.up[0].stable == 2 && a.up[0].released == 128);
-	m = (struct dmring_mark){ .node = 1, .stable = 1, .released = 64, .want = 100 };
+	m = (struct dmring_ack){ .node = 1, .stable = 1, .released = 64, .want = 100 };
 	dmring_ack_apply(&a, &v, &r, &w, &m);
 	CHECK(r.origin[0].stable_seq == 2 && a.up[0].released == 128 && a.up[0].want == 200);
-	m = (struct dmring_mark){ .node = 2, .stable = 2, .released = 64, .want = 9 };
+	m = (struct dmring_ack){ .node = 2, .stable = 2, .released = 64, .want = 9 };
 	dmring_ack_apply(&a, &v, &r, &w, &m);
 	CHECK(r.origin[1].stable_seq == 2 && w.released == 64 && !w.want);
 	m.stable = 1;
@@ -277,9 +277,9 @@ const struct test retain_tests[] = {
 	{ "retain: received records", accepting },
 	{ "retain: sequences beyond 32 bits", long_streams },
 	{ "retain: resume", resuming },
-	{ "ack: what is told", marks_out },
-	{ "ack: only changes, and all after a restart", marks_only_changes },
-	{ "ack: what is refused", marks_checked },
-	{ "ack: what is taken over", marks_taken },
+	{ "ack: what is told", acks_out },
+	{ "ack: only changes, and all after a restart", acks_only_changes },
+	{ "ack: what is refused", acks_checked },
+	{ "ack: what is taken over", acks_taken },
 	{ NULL, NULL },
 };

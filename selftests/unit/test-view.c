@@ -70,7 +70,7 @@ static void prepare(void)
 	CHECK(dmring_core_room(&c, 10, &kick) == -EAGAIN);
 	CHECK(dmring_core_event_room(&c, 24) == -ENOSPC);
 	CHECK(!dmring_core_index(&c, &no) && !dmring_core_next(&c, &no));
-	CHECK(!dmring_core_marks_due(&c) && !dmring_core_put_order(&c, buf));
+	CHECK(!dmring_core_acks_due(&c) && !dmring_core_put_order(&c, buf));
 	/* an older coordinator, the same one twice, a newer one */
 	says(dmring_core_prepare(&c, 2, 4, false, INC, why), -ESTALE, "comes after attempt 5");
 	says(dmring_core_prepare(&c, 2, 5, false, INC, why), -ESTALE, "comes after attempt 5");
@@ -270,13 +270,13 @@ static int data_in(u64 seq)
 	return err ?: dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act);
 }
 
-static int marks_in(u64 stable)
+static int acks_in(u64 stable)
 {
-	struct dmring_mark m = { .node = 1, .stable = stable };
+	struct dmring_ack m = { .node = 1, .stable = stable };
 	int err;
 
-	dmring_wire_put_marks(buf, 0, 1);
-	dmring_wire_put_mark(buf, 0, &m);
+	dmring_wire_put_acks(buf, 0, 1);
+	dmring_wire_put_ack(buf, 0, &m);
 	err = dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act);
 	return err ?: dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act);
 }
@@ -337,7 +337,7 @@ static void newest_version(void)
 	CHECK(!dmring_wire_get_hello(buf, len, &h, why) && !h.newest && h.hosts[1].have == 1);
 }
 
-/* Beyond the cut, or marks: the other end is at fault */
+/* Beyond the cut, or acks: the other end is at fault */
 static void bad_fill(void)
 {
 	struct dmring_view_record rec = record();
@@ -347,8 +347,8 @@ static void bad_fill(void)
 	CHECK(!dmring_core_fill(&c, &rec, 0, why) && !greet_fill(1, 5));
 	CHECK(fill_in(3) == -EPROTO && strstr(act.why, "beyond the cut"));
 	CHECK(!greet_fill(1, 5) && fill_in(2) == 0 && rx.what == DMRING_RX_DISCARD);
-	CHECK(marks_in(1) == -EPROTO);
-	CHECK(strstr(act.why, "marks between two views"));
+	CHECK(acks_in(1) == -EPROTO);
+	CHECK(strstr(act.why, "acks between two views"));
 }
 
 /* What a host was complete for it still knows when it is prepared anew, until it gets another */
@@ -460,7 +460,7 @@ static void hears_nothing(void)
 	dmring_core_deliver(&c, &rx);
 	CHECK(!dmring_core_prepare(&c, 2, 1, false, INC, why));
 	CHECK(!data_in(2) && rx.what == DMRING_RX_DISCARD && c.retain.origin[0].have_seq == 1);
-	CHECK(!marks_in(1) && !c.retain.origin[0].stable_seq);
+	CHECK(!acks_in(1) && !c.retain.origin[0].stable_seq);
 	/* its neighbours live, or do not */
 	CHECK(c.in.state == DMRING_SESSION_STREAM && c.out.state == DMRING_SESSION_STREAM);
 	dmring_core_down(&c, DMRING_IN, 0, 0, -ECONNRESET, &act);

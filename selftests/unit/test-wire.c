@@ -42,8 +42,8 @@ static int take(const u8 *buf, u32 len)
 		return dmring_wire_get_refuse(buf, f.head, &err, why, why);
 	case DMRING_FRAME_DATA:
 		return dmring_wire_get_data(buf, f.head, &d, why);
-	case DMRING_FRAME_MARKS:
-		return dmring_wire_get_marks(buf, f.head, &ordered, &count, why);
+	case DMRING_FRAME_ACK:
+		return dmring_wire_get_acks(buf, f.head, &ordered, &count, why);
 	case DMRING_FRAME_ORDER:
 		return dmring_wire_get_order(buf, f.head, &runs, why);
 	}
@@ -59,7 +59,7 @@ static u32 sample(u32 kind, u8 *buf)
 		.flags = kind == 3 ? DMRING_REC_IDENT : 0,
 		.ident = { .pid = 1, .uid = 2, .gid = 3, .node = 3 },
 	};
-	struct dmring_mark m = { .node = 4, .stable = 5, .released = 640, .want = 7 };
+	struct dmring_ack m = { .node = 4, .stable = 5, .released = 640, .want = 7 };
 	struct dmring_beat b = { .chain = 3, .final = true, .log = 65536, .rec = 4096 };
 	struct dmring_order_frame runs = {
 		.view = 1, .inc = 9, .from = 70, .count = 2, .run = { { 3, 7 }, { 4, 1 } },
@@ -74,11 +74,11 @@ static u32 sample(u32 kind, u8 *buf)
 	case 3:
 		return dmring_wire_put_data(buf, &d);
 	case 4:
-		dmring_wire_put_marks(buf, 12, 2);
-		dmring_wire_put_mark(buf, 0, &m);
+		dmring_wire_put_acks(buf, 12, 2);
+		dmring_wire_put_ack(buf, 0, &m);
 		m.node++;
-		dmring_wire_put_mark(buf, 1, &m);
-		return DMRING_WIRE_MARKS + 2 * DMRING_WIRE_MARK;
+		dmring_wire_put_ack(buf, 1, &m);
+		return DMRING_WIRE_ACKS + 2 * DMRING_WIRE_ACK;
 	case 6:
 		return dmring_wire_put_order(buf, &runs);
 	}
@@ -156,20 +156,20 @@ static void data_round_trip(void)
 	CHECK(!out.len && !out.flags && !out.ident.pid);
 }
 
-static void marks_and_beats_round_trip(void)
+static void acks_and_beats_round_trip(void)
 {
-	u8 buf[DMRING_WIRE_MARKS_MAX];
-	struct dmring_mark m, in = { .node = 9, .stable = 1ULL << 50, .released = 2, .want = 3 };
+	u8 buf[DMRING_WIRE_ACKS_MAX];
+	struct dmring_ack m, in = { .node = 9, .stable = 1ULL << 50, .released = 2, .want = 3 };
 	struct dmring_beat b, beat = { .chain = 128, .final = true, .log = 1 << 30, .rec = 64 };
 	u64 ordered;
 	u16 i, count;
 
-	dmring_wire_put_marks(buf, 1ULL << 40, DMRING_HOSTS_MAX);
+	dmring_wire_put_acks(buf, 1ULL << 40, DMRING_HOSTS_MAX);
 	for (i = 0; i < DMRING_HOSTS_MAX; i++, in.node++)
-		dmring_wire_put_mark(buf, i, &in);
-	CHECK(!dmring_wire_get_marks(buf, sizeof(buf), &ordered, &count, why));
+		dmring_wire_put_ack(buf, i, &in);
+	CHECK(!dmring_wire_get_acks(buf, sizeof(buf), &ordered, &count, why));
 	CHECK(count == 128 && ordered == 1ULL << 40);
-	dmring_wire_get_mark(buf, 127, &m);
+	dmring_wire_get_ack(buf, 127, &m);
 	CHECK(m.node == 136 && m.stable == in.stable && m.released == 2 && m.want == 3);
 	CHECK(dmring_wire_put_beat(buf, &beat) == 24);
 	CHECK(!dmring_wire_get_beat(buf, 24, &b, why));
@@ -260,9 +260,9 @@ static const struct patch patches[] = {
 	{ 2, 32, 101, "contradicts itself" }, { 2, 36, 2, "an event of 100 bytes" }, { 2, 36, 3, "contradicts itself" },
 	{ 2, 38, 1, "contradicts itself" }, { 3, 38, 0, "contradicts itself" },
 	{ 2, 39, 1, "contradicts itself" }, { 3, 52, 4, "two origins" },
-	{ 4, 8, 0, "0 marks" }, { 4, 8, 1, "1 marks" }, { 4, 8, 129, "129 marks" },
+	{ 4, 8, 0, "0 acks" }, { 4, 8, 1, "1 acks" }, { 4, 8, 129, "129 acks" },
 	{ 4, 10, 1, "unknown flags" }, { 4, 15, 1, "unknown flags" },
-	{ 4, 24, 0, "mark 0" }, { 4, 28, 1, "mark 0" }, { 4, 56, 4, "mark 1" },
+	{ 4, 24, 0, "ack 0" }, { 4, 28, 1, "ack 0" }, { 4, 56, 4, "ack 1" },
 	{ 5, 8, 129, "unknown flags" }, { 5, 10, 2, "unknown flags" }, { 5, 22, 1, "unknown flags" },
 	{ 6, 8, 0, "0 runs" }, { 6, 8, 1, "1 runs" }, { 6, 9, 1, "258 runs" },
 	{ 6, 10, 1, "unknown flags" }, { 6, 16, 0, "no incarnation" },
@@ -336,7 +336,7 @@ const struct test wire_tests[] = {
 	{ "wire: HELLO goes round", hello_round_trip },
 	{ "wire: versions in a greeting", versions_round_trip },
 	{ "wire: DATA goes round", data_round_trip },
-	{ "wire: MARKS and BEAT go round", marks_and_beats_round_trip },
+	{ "wire: ACK and BEAT go round", acks_and_beats_round_trip },
 	{ "wire: REFUSE goes round", refusals_round_trip },
 	{ "wire: cut short at every byte", truncation },
 	{ "wire: wrong lengths", wrong_length },

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The set of marked slots, kmod/marks.c: members mark their slots, and whoever holds the
- * ring's lock takes the marks. One word of two slots, and its bit in the summary. SETTERS
- * members mark one of the slots SETS times each, and after each look after the ring, unless
+ * The set of active slots, kmod/idset.c: members set their bits, and whoever holds the
+ * ring's lock takes the bits. One word of two slots, and its bit in the summary. SETTERS
+ * members set one of the bits SETS times each, and after each look after the ring, unless
  * somebody does so already. Every step on a word is one of its own; memory is in order, as
  * the barriers see to it. Checked for every interleaving:
  *
- *  - in the end no mark is left: nobody has gone away from one that nobody else takes;
- *  - a search that begins when nobody is about to mark, and finds nothing, leaves no summary
- *    over an empty word: dmring_marks_any() would keep the ring's thread awake for ever.
+ *  - in the end no bit is left: nobody has gone away from one that nobody else takes;
+ *  - a search that begins when nobody is about to set one, and finds nothing, leaves no summary
+ *    over an empty word: dmring_idset_any() would keep the ring's thread awake for ever.
  *
  * FAULT plants one: 1 the summary before the word, 2 a word is not looked at again when its
  * summary is cleared, 3 who searches leaves a summary over an empty word.
@@ -24,11 +24,11 @@
 #endif
 
 bool word[2], sum, lock;
-byte marking = SETTERS, ended;
+byte setting = SETTERS, ended;
 
 #define EMPTY	(!word[0] && !word[1])
 
-/* dmring_marks_set() */
+/* dmring_idset_set() */
 inline set(slot)
 {
 	if
@@ -52,13 +52,13 @@ inline clear_sum()
 	fi
 }
 
-/* dmring_marks_next() and _clear(), until there is nothing */
+/* dmring_idset_next() and _clear(), until there is nothing */
 inline take_all()
 {
 	do
 	:: !sum -> break
 	:: else ->
-		quiet = marking == 0;
+		quiet = setting == 0;
 		if
 		:: word[0] -> word[0] = false; taken = true
 		:: !word[0] && word[1] -> word[1] = false; taken = true
@@ -108,7 +108,7 @@ active [SETTERS] proctype setter()
 		fi;
 		sets++;
 		if
-		:: sets == SETS -> marking--
+		:: sets == SETS -> setting--
 		:: else -> skip
 		fi;
 		pump()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-#include "parcel.h"
+#include "unicast.h"
 
 static bool is_text(const char *text, u32 size)
 {
@@ -26,7 +26,7 @@ bool dmring_service_name_ok(const char *name)
 	return name[0] && is_text(name, DMRING_NAME_SIZE);
 }
 
-u32 dmring_parcel_put(u8 *buf, const struct dmring_parcel *p)
+u32 dmring_unicast_put(u8 *buf, const struct dmring_unicast *p)
 {
 	buf[0] = p->kind;
 	buf[1] = p->flags;
@@ -37,10 +37,10 @@ u32 dmring_parcel_put(u8 *buf, const struct dmring_parcel *p)
 	dmring_put64(buf + 16, p->no);
 	dmring_put64(buf + 24, p->arg);
 	memcpy(buf + 32, p->name, DMRING_NAME_SIZE);
-	return DMRING_WIRE_PARCEL;
+	return DMRING_WIRE_UNICAST;
 }
 
-static void get_words(const u8 *buf, struct dmring_parcel *p)
+static void get_words(const u8 *buf, struct dmring_unicast *p)
 {
 	p->kind = buf[0];
 	p->flags = buf[1];
@@ -54,7 +54,7 @@ static void get_words(const u8 *buf, struct dmring_parcel *p)
 	p->len = 0;
 }
 
-static bool request_ok(const struct dmring_parcel *p, u32 len)
+static bool request_ok(const struct dmring_unicast *p, u32 len)
 {
 	bool each = p->flags & DMRING_REQUEST_EACH;
 
@@ -63,7 +63,7 @@ static bool request_ok(const struct dmring_parcel *p, u32 len)
 	       len <= DMRING_DIRECT_MAX;
 }
 
-static bool reply_ok(const struct dmring_parcel *p, u32 len)
+static bool reply_ok(const struct dmring_unicast *p, u32 len)
 {
 	/* a part is the server's, and no end */
 	if (p->flags & DMRING_REPLY_MORE &&
@@ -74,13 +74,13 @@ static bool reply_ok(const struct dmring_parcel *p, u32 len)
 	       !(p->flags & ~(DMRING_REPLY_MORE | DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN));
 }
 
-static bool offer_ok(const struct dmring_parcel *p, u32 len)
+static bool offer_ok(const struct dmring_unicast *p, u32 len)
 {
 	return dmring_service_name_ok(p->name) && !p->flags && !p->error && !p->dest &&
 	       !p->no && p->arg <= ~0U && p->member <= DMRING_SLOTS_MAX && !len;
 }
 
-static bool status_ok(const struct dmring_parcel *p, const u8 *text, u32 len)
+static bool status_ok(const struct dmring_unicast *p, const u8 *text, u32 len)
 {
 	if (p->name[0] || p->error || p->dest || p->no || p->member >= DMRING_SLOTS_MAX)
 		return false;
@@ -89,29 +89,29 @@ static bool status_ok(const struct dmring_parcel *p, const u8 *text, u32 len)
 	return len == DMRING_STATUS_SIZE && dmring_status_text_ok((const char *)text);
 }
 
-int dmring_parcel_get_head(const u8 *buf, struct dmring_parcel *p)
+int dmring_unicast_get_head(const u8 *buf, struct dmring_unicast *p)
 {
 	get_words(buf, p);
-	return p->kind && p->kind < DMRING_PARCEL_KINDS ? 0 : -EPROTO;
+	return p->kind && p->kind < DMRING_UNICAST_KINDS ? 0 : -EPROTO;
 }
 
-int dmring_parcel_get(const u8 *buf, u32 len, struct dmring_parcel *p, char *why)
+int dmring_unicast_get(const u8 *buf, u32 len, struct dmring_unicast *p, char *why)
 {
 	bool ok = false;
 
-	if (len < DMRING_WIRE_PARCEL)
-		return dmring_why(why, -EPROTO, "a parcel of %u bytes", len);
+	if (len < DMRING_WIRE_UNICAST)
+		return dmring_why(why, -EPROTO, "a unicast of %u bytes", len);
 	get_words(buf, p);
-	len -= DMRING_WIRE_PARCEL;
-	if (p->kind == DMRING_PARCEL_REQUEST)
+	len -= DMRING_WIRE_UNICAST;
+	if (p->kind == DMRING_UNICAST_REQUEST)
 		ok = request_ok(p, len);
-	else if (p->kind == DMRING_PARCEL_REPLY)
+	else if (p->kind == DMRING_UNICAST_REPLY)
 		ok = reply_ok(p, len);
-	else if (p->kind == DMRING_PARCEL_OFFER)
+	else if (p->kind == DMRING_UNICAST_OFFER)
 		ok = offer_ok(p, len);
-	else if (p->kind == DMRING_PARCEL_STATUS)
-		ok = status_ok(p, buf + DMRING_WIRE_PARCEL, len);
+	else if (p->kind == DMRING_UNICAST_STATUS)
+		ok = status_ok(p, buf + DMRING_WIRE_UNICAST, len);
 	if (!ok)
-		return dmring_why(why, -EPROTO, "a parcel of kind %u makes no sense", p->kind);
+		return dmring_why(why, -EPROTO, "a unicast of kind %u makes no sense", p->kind);
 	return 0;
 }

@@ -1,35 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * parcel: what hosts send each other in their streams that is not for every member
+ * unicast: what hosts send each other in their streams that is not for every member
  * to read: requests, replies, and what they announce of services and status. A
- * parcel is a record like any other (sequence, window, order, stability, cut of a view), only
+ * unicast is a record like any other (sequence, window, order, stability, cut of a view), only
  * that its bytes lie beside the log, where no member can read them, and that it takes no
  * position of the index: readers would be woken for what they may not see.
  *
- * A parcel for one host goes on from there without what is behind its header: all hosts count
+ * A unicast for one host goes on from there without what is behind its header: all hosts count
  * it, but none needs the rest. Whoever may have to send it to the host it is for stands
  * between that and its origin, and has all of it.
  *
  * All functions are pure. Byte tables are in Documentation/protocol.rst.
  */
-#ifndef _DMRING_CORE_PARCEL_H
-#define _DMRING_CORE_PARCEL_H
+#ifndef _DMRING_CORE_UNICAST_H
+#define _DMRING_CORE_UNICAST_H
 
 #include "wire.h"
 
-enum dmring_parcel_kind {
-	DMRING_PARCEL_REQUEST = 1,
-	DMRING_PARCEL_REPLY,
-	DMRING_PARCEL_OFFER,
-	DMRING_PARCEL_STATUS,
-	DMRING_PARCEL_KINDS
+enum dmring_unicast_kind {
+	DMRING_UNICAST_REQUEST = 1,
+	DMRING_UNICAST_REPLY,
+	DMRING_UNICAST_OFFER,
+	DMRING_UNICAST_STATUS,
+	DMRING_UNICAST_KINDS
 };
 
 #define DMRING_STATUS_GONE	1	/* the member has left */
 
 /**
- * struct dmring_parcel - its header
- * @kind: enum dmring_parcel_kind
+ * struct dmring_unicast - its header
+ * @kind: enum dmring_unicast_kind
  * @flags: DMRING_REQUEST_* of a request, DMRING_REPLY_* of a reply; of a status, and then without
  *         one, DMRING_STATUS_GONE; else 0
  * @error: of a reply: errno or 0
@@ -46,7 +46,7 @@ enum dmring_parcel_kind {
  * @name: of a request or an offer: the service; else all NUL
  * @len: bytes behind it, as its reader knows; not in the header, 0 when that has been read
  */
-struct dmring_parcel {
+struct dmring_unicast {
 	u8 kind;
 	u8 flags;
 	u16 error;
@@ -59,23 +59,23 @@ struct dmring_parcel {
 	u64 len;
 };
 
-/* @buf of DMRING_WIRE_PARCEL, which is what is returned */
-u32 dmring_parcel_put(u8 *buf, const struct dmring_parcel *p);
+/* @buf of DMRING_WIRE_UNICAST, which is what is returned */
+u32 dmring_unicast_put(u8 *buf, const struct dmring_unicast *p);
 /* @len: of the record's payload, header included; 0 or -EPROTO */
-int dmring_parcel_get(const u8 *buf, u32 len, struct dmring_parcel *p, char *why);
+int dmring_unicast_get(const u8 *buf, u32 len, struct dmring_unicast *p, char *why);
 
 /* Which host it is for, 0 for all; of its header, unchecked */
-static inline u32 dmring_parcel_dest(const u8 *buf)
+static inline u32 dmring_unicast_dest(const u8 *buf)
 {
 	return dmring_get32(buf + 4);
 }
 
 /* The same of what was checked before */
-int dmring_parcel_get_head(const u8 *buf, struct dmring_parcel *p);
+int dmring_unicast_get_head(const u8 *buf, struct dmring_unicast *p);
 
 /* A service's name: DMRING_NAME_SIZE bytes, likewise, and not empty */
 bool dmring_service_name_ok(const char *name);
 /* A status's text: DMRING_STATUS_SIZE bytes, printable, filled up with NUL */
 bool dmring_status_text_ok(const char *text);
 
-#endif /* _DMRING_CORE_PARCEL_H */
+#endif /* _DMRING_CORE_UNICAST_H */

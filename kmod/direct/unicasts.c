@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Parcels: requests, replies and announcements on their way between hosts. What they mean, and
+ * Unicasts: requests, replies and announcements on their way between hosts. What they mean, and
  * all that ends a call without a reply, is in core/exchange.h; here is what the rules need of
  * the ring: its members, services, output spaces and clock.
  *
- * A parcel is sent like a message, in its sender's place, so the stream keeps it in order
+ * A unicast is sent like a message, in its sender's place, so the stream keeps it in order
  * behind what its sender had sent before, resends it and drops what comes twice. A reply that the
  * kernel makes itself waits as an entry (DMRING_CALL_TELL) for room in the window.
  *
@@ -17,7 +17,7 @@
 #include "spaces.h"
 #include "thread.h"
 
-#define LOOK_BUDGET	512			/* calls ended under one hold of the lock */
+#define LOOK_BUDGET	512			/* calls ended without releasing the lock */
 #define MOVE_LOOKS	65536			/* at full members, for one that left */
 #define LOOK_APART_NS	NSEC_PER_MSEC
 
@@ -49,18 +49,18 @@ static int request_goes(struct dmring_ring *ring, struct dmring_member *m,
 	return DMRING_TAKEN_OUT;
 }
 
-int dmring_parcels_go(struct dmring_ring *ring, struct dmring_member *m,
-		      struct dmring_outgoing *o)
+int dmring_unicasts_go(struct dmring_ring *ring, struct dmring_member *m,
+		       struct dmring_outgoing *o)
 {
 	switch (o->p.kind) {
-	case DMRING_PARCEL_REQUEST:
+	case DMRING_UNICAST_REQUEST:
 		return request_goes(ring, m, o);
-	case DMRING_PARCEL_REPLY:
+	case DMRING_UNICAST_REPLY:
 		if (o->p.flags & DMRING_REPLY_MORE && !dmring_call_is_ours(o->call))
 			dmring_exchange_part_goes(o->call, o->len);
 		dmring_exchange_told(&ring->direct->exchange, o->call, o->p.flags);
 		break;
-	case DMRING_PARCEL_OFFER:
+	case DMRING_UNICAST_OFFER:
 		dmring_services_announced(ring, o->service, o->p.arg);
 		break;
 	default:
@@ -76,8 +76,8 @@ static void offer_due(struct dmring_ring *ring, struct dmring_outgoing *o,
 		      struct dmring_service *service)
 {
 	o->service = service;
-	o->p = (struct dmring_parcel){
-		.kind = DMRING_PARCEL_OFFER, .from = ring->cfg.node, .member = service->members,
+	o->p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_OFFER, .from = ring->cfg.node, .member = service->members,
 		.arg = dmring_direct_busy(service),
 	};
 	memcpy(o->p.name, service->name, sizeof(o->p.name));
@@ -86,8 +86,8 @@ static void offer_due(struct dmring_ring *ring, struct dmring_outgoing *o,
 static void gone_due(struct dmring_ring *ring, struct dmring_outgoing *o, u32 member)
 {
 	o->status = NULL;
-	o->p = (struct dmring_parcel){
-		.kind = DMRING_PARCEL_STATUS, .flags = DMRING_STATUS_GONE, .from = ring->cfg.node,
+	o->p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_STATUS, .flags = DMRING_STATUS_GONE, .from = ring->cfg.node,
 		.member = member,
 	};
 }
@@ -96,15 +96,15 @@ static void status_due(struct dmring_ring *ring, struct dmring_outgoing *o,
 		       struct dmring_status *s)
 {
 	o->status = s;
-	o->p = (struct dmring_parcel){
-		.kind = DMRING_PARCEL_STATUS, .from = ring->cfg.node, .member = s->member,
+	o->p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_STATUS, .from = ring->cfg.node, .member = s->member,
 		.arg = s->state | (u64)s->progress << 32,
 	};
 	o->body = (struct dmring_source){ .base = (const u8 *)s->text, .mask = U64_MAX };
 	o->len = sizeof(s->text);
 }
 
-bool dmring_parcels_due(struct dmring_ring *ring, struct dmring_outgoing *o)
+bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
 {
 	struct dmring_service *service;
 	struct dmring_status *status;
@@ -134,7 +134,7 @@ bool dmring_parcels_due(struct dmring_ring *ring, struct dmring_outgoing *o)
  * What the rules ask for
  */
 
-static int serve(void *ring, const struct dmring_parcel *p, u64 deadline, const void *load,
+static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const void *load,
 		 struct dmring_call *c)
 {
 	struct dmring_service *service = dmring_services_find(ring, p->name);
@@ -204,7 +204,7 @@ static void wants_room(void *ring, struct dmring_party *client)
 	dmring_replies_want_room(ring, container_of(client, struct dmring_member, party));
 }
 
-static void missed(void *of, const struct dmring_parcel *p)
+static void missed(void *of, const struct dmring_unicast *p)
 {
 	struct dmring_ring *ring = of;
 	struct dmring_member *m = dmring_member_of(ring, p->member);
@@ -231,7 +231,7 @@ static void due(void *ring)
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
 }
 
-const struct dmring_exchange_ops dmring_parcels_ops = {
+const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.serve = serve,
 	.move_on = move_on,
 	.reply = reply,
@@ -247,7 +247,7 @@ const struct dmring_exchange_ops dmring_parcels_ops = {
  * What happens
  */
 
-static void status_arrived(struct dmring_ring *ring, const struct dmring_parcel *p,
+static void status_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
 			   struct dmring_carried *load)
 {
 	char text[DMRING_STATUS_SIZE] = "";
@@ -257,9 +257,9 @@ static void status_arrived(struct dmring_ring *ring, const struct dmring_parcel 
 	dmring_services_heard_status(ring, p, text);
 }
 
-void dmring_parcels_arrived(struct dmring_ring *ring, const struct dmring_parcel *p,
-			    const struct dmring_ident *ident,
-			    const struct dmring_source *body, u32 len)
+void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
+			     const struct dmring_ident *ident,
+			     const struct dmring_source *body, u32 len)
 {
 	struct dmring_carried load = { .ident = ident, .body = *body, .len = len };
 	struct dmring_exchange *x = &ring->direct->exchange;
@@ -267,13 +267,13 @@ void dmring_parcels_arrived(struct dmring_ring *ring, const struct dmring_parcel
 	/* most go by, on a ring of many hosts: no clock and no chance for these */
 	if (!dmring_exchange_concerns(x, p))
 		return;
-	if (p->kind == DMRING_PARCEL_STATUS)
+	if (p->kind == DMRING_UNICAST_STATUS)
 		status_arrived(ring, p, &load);
 	else
 		dmring_exchange_arrived(x, p, &load, ktime_get_ns(), dmring_call_chance());
 }
 
-void dmring_parcels_left(struct dmring_ring *ring, struct dmring_member *m)
+void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 {
 	bool held = m->party.calls[DMRING_CALL_SERVER].count;
 
@@ -286,7 +286,7 @@ void dmring_parcels_left(struct dmring_ring *ring, struct dmring_member *m)
 		dmring_exchange_unanswered(&ring->direct->exchange, &m->party);
 }
 
-void dmring_parcels_drained(struct dmring_ring *ring, struct dmring_member *m)
+void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
 	ring->direct->looks = 0;
 	dmring_exchange_drained(&ring->direct->exchange, &m->party);
@@ -294,13 +294,13 @@ void dmring_parcels_drained(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_direct_forget(m);
 }
 
-void dmring_parcels_view(struct dmring_ring *ring)
+void dmring_unicasts_view(struct dmring_ring *ring)
 {
 	dmring_services_view(ring);
 	dmring_exchange_view(&ring->direct->exchange);
 }
 
-u64 dmring_parcels_look(struct dmring_ring *ring)
+u64 dmring_unicasts_look(struct dmring_ring *ring)
 {
 	struct dmring_direct *d;
 	struct dmring_calls *t;
