@@ -175,7 +175,6 @@ int dmring_ring_add(struct net *net, const struct dmring_ring_config *given,
 	ring = dmring_ring_new(net, &cfg, extack);
 	if (IS_ERR(ring))
 		return PTR_ERR(ring);
-	ring->ops = &dmring_thread_ops;
 	err = ring_start(net, ring, extack);
 	if (!err)
 		ring_notify(ring, DMRING_NTF_RING_ADD);

@@ -270,18 +270,6 @@ struct dmring_view_ask {
 	const struct dmring_view_record *rec;	/* FILL */
 };
 
-/*
- * Upward calls from the group, under ring->lock; given by the thread's rank. There is one set of
- * them: called by name, members, elections and requests would need each other in a circle.
- */
-struct dmring_group_ops {
-	/* see to it that the right one is in office */
-	void (*joined)(struct dmring_ring *ring, struct dmring_member *m);
-	void (*left)(struct dmring_ring *ring, struct dmring_member *m);
-	/* what the rules of requests ask for */
-	const struct dmring_exchange_ops *exchange;
-};
-
 /* ring->work: what the ring's thread shall look at */
 enum dmring_work {
 	DMRING_WORK_PUMP,		/* leftovers */
@@ -387,7 +375,6 @@ struct dmring_ring {
 
 	/* invariant */
 	struct net *net;		/* valid while the ring is not dead */
-	const struct dmring_group_ops *ops;
 	struct dmring_member __rcu **table;	/* by id; written under lock */
 	struct dmring_thread *thread;	/* its own, see thread.c */
 

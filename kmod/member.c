@@ -26,7 +26,8 @@
 #include <linux/user_namespace.h>
 #include <linux/nsproxy.h>
 
-#include "direct/direct.h"
+#include "direct/requests.h"
+#include "election.h"
 #include "member.h"
 #include "report.h"
 #include "ring.h"
@@ -175,18 +176,6 @@ u8 dmring_reason_of_exit(void)
 	return DMRING_REASON_CLOSED;
 }
 
-void dmring_member_mark(struct dmring_member *m, u32 set, u32 clear)
-{
-	/* kernel-written, so its type is ours to choose; wakers set marks without the lock */
-	atomic_t *marks = (atomic_t *)&m->slot.kern->marks;
-	u32 now = atomic_read(marks);
-
-	if (clear & now)
-		atomic_andnot(clear, marks);
-	if (set & ~now)
-		atomic_or(set, marks);
-}
-
 u64 dmring_member_skip_own(const struct dmring_member *m, u64 head)
 {
 	const struct dmring_kernel_page *kern = m->slot.kern;
@@ -297,17 +286,6 @@ s64 dmring_clock_ahead(void)
 	return timespec64_to_ns(&ahead);
 }
 
-u64 dmring_deadline_by(u64 deadline, s64 ahead)
-{
-	u64 by = abs(ahead);
-
-	if (!deadline || !ahead)
-		return deadline;
-	if (ahead < 0)
-		return deadline > by ? deadline - by : 1;
-	return deadline < U64_MAX - by ? deadline + by : U64_MAX;
-}
-
 /* What @m is, before anybody can find it */
 static void member_init(struct dmring_member *m, const struct dmring_ioc_attach *args)
 {
@@ -385,7 +363,7 @@ static int member_join(struct dmring_ring *ring, struct dmring_member *m)
 	rcu_assign_pointer(ring->table[id], m);
 	/* last: who may wait is one whom wakers find; pairs with dmring_member_attached() */
 	smp_store_release(&m->attached, true);
-	ring->ops->joined(ring, m);
+	dmring_election_joined(ring, m);
 	return 0;
 }
 
@@ -421,7 +399,7 @@ static int prepare_calls(struct dmring_ring *ring, struct dmring_ioc_attach *arg
 
 	if (err)
 		return err;
-	err = dmring_direct_prepare(ring);
+	err = dmring_direct_prepare(ring, &dmring_unicasts_ops);
 	if (err)
 		strscpy(args->why, "no memory for the ring's requests", sizeof(args->why));
 	return err;
@@ -562,7 +540,9 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	/* it wakes while we count; nobody else may ever pump what @m had accepted */
 	dmring_thread_kick(ring, DMRING_WORK_MEMBERS);
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
-	ring->ops->left(ring, m);
+	if (ring->direct)
+		dmring_unicasts_left(ring, m);
+	dmring_election_left(ring, m);
 	trace_dmring_member_leave(ring->cfg.name, m->id, m->pid, reason,
 				  m->left_at - m->candidate->since);
 	return true;

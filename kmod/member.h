@@ -71,7 +71,17 @@ bool dmring_member_ask(struct dmring_member *m, u64 target);
 u64 dmring_member_in_tail(const struct dmring_member *m);
 
 /* Set or clear bits of the kernel page's marks. Any context. */
-void dmring_member_mark(struct dmring_member *m, u32 set, u32 clear);
+static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clear)
+{
+	/* kernel-written, so its type is ours to choose; wakers set marks without the lock */
+	atomic_t *marks = (atomic_t *)&m->slot.kern->marks;
+	u32 now = atomic_read(marks);
+
+	if (clear & now)
+		atomic_andnot(clear, marks);
+	if (set & ~now)
+		atomic_or(set, marks);
+}
 
 /* Is it a member now? Then its ring and slot may be used. */
 static inline bool dmring_member_attached(const struct dmring_member *m)
@@ -130,7 +140,17 @@ static inline void dmring_member_asks(struct dmring_member *m)
  * by the host's.
  */
 s64 dmring_clock_ahead(void);
+
 /* @deadline (ns, 0 for none) by a clock that is ahead by so much; one that has passed stays one */
-u64 dmring_deadline_by(u64 deadline, s64 ahead);
+static inline u64 dmring_deadline_by(u64 deadline, s64 ahead)
+{
+	u64 by = abs(ahead);
+
+	if (!deadline || !ahead)
+		return deadline;
+	if (ahead < 0)
+		return deadline > by ? deadline - by : 1;
+	return deadline < U64_MAX - by ? deadline + by : U64_MAX;
+}
 
 #endif /* _DMRING_MEMBER_H */

@@ -14,7 +14,7 @@
 #include <linux/mm.h>
 #include <linux/random.h>
 
-#include "direct/direct.h"
+#include "direct/requests.h"
 #include "election.h"
 #include "neighbours.h"
 #include "pump.h"
@@ -85,7 +85,7 @@ static bool delivers_at_once(const struct dmring_ring *ring)
 static int check_unicast(struct dmring_neighbours *nb, const u8 *payload)
 {
 	struct dmring_unicast p;
-	int err = dmring_direct_prepare(nb->ring);
+	int err = dmring_direct_prepare(nb->ring, &dmring_unicasts_ops);
 
 	if (err)
 		return err;

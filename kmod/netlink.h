@@ -10,7 +10,6 @@
 #include <linux/uidgid.h>
 #include <net/genetlink.h>
 
-struct dmring_ntf_info;
 struct dmring_ring;
 struct dmring_ring_config;
 
@@ -43,7 +42,7 @@ int dmring_read_config(struct sk_buff *skb, struct genl_info *info,
 		       struct dmring_ring_config *cfg);
 
 /*
- * netlink_show.c: what is said of rings, peers, members and events, one message each
+ * netlink_show.c: what is said of rings, peers and members, one message each
  */
 
 /**
@@ -89,8 +88,6 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring);
 /* All from number *@next on; -EMSGSIZE: go on at *@next. Number: node id, member id. */
 int dmring_show_peers(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
-
-int dmring_show_event(const struct dmring_show *s, const struct dmring_ntf_info *info);
 
 /*
  * netlink_direct.c: the same of services and status

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Answers and events of the netlink family. What is shown is copied under the
+ * Answers of the netlink family. What is shown is copied under the
  * locks that protect it (the *_now structures) and put into the message after.
  */
 #include <linux/in.h>
@@ -553,37 +553,4 @@ int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u
 	}
 	kfree(now);
 	return err;
-}
-
-/*
- * Events
- */
-
-static int put_event(struct sk_buff *skb, const struct dmring_ntf_info *info)
-{
-	return nla_put_string(skb, DMRING_A_EVENT_RING, info->ring) ||
-	       nla_put_u8(skb, DMRING_A_EVENT_WHAT, info->what) ||
-	       (info->has_member &&
-		(nla_put_u32(skb, DMRING_A_EVENT_MEMBER, info->member) ||
-		 nla_put_u32(skb, DMRING_A_EVENT_PID, info->pid))) ||
-	       (info->what == DMRING_NTF_VIEW &&
-		put_ms(skb, DMRING_A_EVENT_DURATION_MS, info->duration, DMRING_A_EVENT_PAD)) ||
-	       (info->what == DMRING_NTF_MEMBER_LEAVE &&
-		(nla_put_u8(skb, DMRING_A_EVENT_REASON, info->reason) ||
-		 put_ms(skb, DMRING_A_EVENT_DURATION_MS, info->duration, DMRING_A_EVENT_PAD))) ||
-	       (info->what == DMRING_NTF_PROXY &&
-		(nla_put_u8(skb, DMRING_A_EVENT_TERM_REASON, info->reason) ||
-		 nla_put_u64_64bit(skb, DMRING_A_EVENT_TERM, info->term, DMRING_A_EVENT_PAD) ||
-		 put_ms(skb, DMRING_A_EVENT_DURATION_MS, info->duration, DMRING_A_EVENT_PAD))) ||
-	       (info->node && nla_put_u32(skb, DMRING_A_EVENT_NODE, info->node)) ||
-	       (info->view && nla_put_u32(skb, DMRING_A_EVENT_VIEW, info->view)) ||
-	       (info->why && info->why[0] && nla_put_string(skb, DMRING_A_EVENT_WHY, info->why));
-}
-
-int dmring_show_event(const struct dmring_show *s, const struct dmring_ntf_info *info)
-{
-	struct dmring_show_nest m;
-	int err = dmring_show_begin(s, DMRING_CMD_EVENT_NTF, DMRING_A_EVENT, &m);
-
-	return err ? err : dmring_show_end(s, &m, put_event(s->skb, info));
 }

@@ -2,33 +2,77 @@
 #include <linux/container_of.h>
 #include <linux/kernel.h>
 #include <linux/rwsem.h>
+#include <net/genetlink.h>
 
+#include <linux/dmring_netlink.h>
 #include "report.h"
 
 #define CREATE_TRACE_POINTS
 #include "trace.h"
 
 /*
- * The hook through which lower ranks tell whoever watches; netlink takes it. An rwsem, not RCU,
- * since it allocates and may sleep. Anybody may listen, and the filters of all listeners run in the
- * context of the caller. So no other lock may be held, and members that come or go leave it to the
- * ring's thread.
+ * Rings outlive the netlink family when the module is unloaded. An rwsem, not RCU, since sending
+ * allocates and may sleep. Anybody may listen, and the filters of all listeners run in the context
+ * of the caller. So no other lock may be held, and members that come or go leave it to the ring's
+ * thread.
  */
 static DECLARE_RWSEM(notify_sem);
-static dmring_notify_t notify_fn;	/* protected by notify_sem */
+static const struct genl_family *notify_family;	/* protected by notify_sem */
 
-void dmring_notify_set(dmring_notify_t fn)
+void dmring_notify_set(const struct genl_family *family)
 {
 	down_write(&notify_sem);
-	notify_fn = fn;
+	notify_family = family;
 	up_write(&notify_sem);
+}
+
+static int put_duration(struct sk_buff *skb, const struct dmring_ntf_info *info)
+{
+	return nla_put_u64_64bit(skb, DMRING_A_EVENT_DURATION_MS,
+				 div_u64(info->duration, NSEC_PER_MSEC), DMRING_A_EVENT_PAD);
+}
+
+static int put_event(struct sk_buff *skb, const struct dmring_ntf_info *info)
+{
+	return nla_put_string(skb, DMRING_A_EVENT_RING, info->ring) ||
+	       nla_put_u8(skb, DMRING_A_EVENT_WHAT, info->what) ||
+	       (info->has_member &&
+		(nla_put_u32(skb, DMRING_A_EVENT_MEMBER, info->member) ||
+		 nla_put_u32(skb, DMRING_A_EVENT_PID, info->pid))) ||
+	       (info->what == DMRING_NTF_VIEW && put_duration(skb, info)) ||
+	       (info->what == DMRING_NTF_MEMBER_LEAVE &&
+		(nla_put_u8(skb, DMRING_A_EVENT_REASON, info->reason) ||
+		 put_duration(skb, info))) ||
+	       (info->what == DMRING_NTF_PROXY &&
+		(nla_put_u8(skb, DMRING_A_EVENT_TERM_REASON, info->reason) ||
+		 nla_put_u64_64bit(skb, DMRING_A_EVENT_TERM, info->term, DMRING_A_EVENT_PAD) ||
+		 put_duration(skb, info))) ||
+	       (info->node && nla_put_u32(skb, DMRING_A_EVENT_NODE, info->node)) ||
+	       (info->view && nla_put_u32(skb, DMRING_A_EVENT_VIEW, info->view)) ||
+	       (info->why && info->why[0] && nla_put_string(skb, DMRING_A_EVENT_WHY, info->why));
+}
+
+static void send_event(struct net *net, const struct dmring_ntf_info *info)
+{
+	struct sk_buff *skb = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
+	void *head = skb ? genlmsg_put(skb, 0, 0, notify_family, 0, DMRING_CMD_EVENT_NTF) : NULL;
+	struct nlattr *nest = head ? nla_nest_start(skb, DMRING_A_EVENT) : NULL;
+
+	if (!nest || put_event(skb, info)) {
+		nlmsg_free(skb);
+		genl_set_err(notify_family, net, 0, 0, -ENOBUFS);
+		return;
+	}
+	nla_nest_end(skb, nest);
+	genlmsg_end(skb, head);
+	genlmsg_multicast_netns(notify_family, net, skb, 0, 0, GFP_KERNEL);
 }
 
 void dmring_notify(struct net *net, const struct dmring_ntf_info *info)
 {
 	down_read(&notify_sem);
-	if (notify_fn)
-		notify_fn(net, info);
+	if (notify_family && genl_has_listeners(notify_family, net, 0))
+		send_event(net, info);
 	up_read(&notify_sem);
 }
 

@@ -9,6 +9,7 @@
 
 #include <linux/dmring.h>
 
+struct genl_family;
 struct net;
 
 /**
@@ -53,10 +54,9 @@ struct dmring_ntf_info {
 	const char *why;
 };
 
-typedef void (*dmring_notify_t)(struct net *net, const struct dmring_ntf_info *info);
-
-/* Takes the hook, or gives it back with NULL; returns when no call runs in the old one. */
-void dmring_notify_set(dmring_notify_t fn);
+/* Events go to the listeners of @family. With NULL to nobody: none is under way on return. */
+void dmring_notify_set(const struct genl_family *family);
+/* May sleep; no lock held. */
 void dmring_notify(struct net *net, const struct dmring_ntf_info *info);
 
 #endif /* _DMRING_REPORT_H */

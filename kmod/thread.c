@@ -479,16 +479,3 @@ int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_ask 
 		dmring_extack(extack, "%s", t->config_why);
 	return t->config_err;
 }
-
-static void member_left(struct dmring_ring *ring, struct dmring_member *m)
-{
-	if (ring->direct)
-		dmring_unicasts_left(ring, m);
-	dmring_election_left(ring, m);
-}
-
-const struct dmring_group_ops dmring_thread_ops = {
-	.joined = dmring_election_joined,
-	.left = member_left,
-	.exchange = &dmring_unicasts_ops,
-};

@@ -40,8 +40,6 @@ static inline void dmring_ring_unlock(struct dmring_ring *ring) __releases(&ring
  * thread.c: for who makes and changes rings
  */
 
-extern const struct dmring_group_ops dmring_thread_ops;
-
 /* Not under any lock, once each; with a sentence in @extack. Process context. */
 int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack);
 void dmring_thread_stop(struct dmring_ring *ring);

@@ -16,10 +16,8 @@
 /* And all look now and then, whatever they were told, or were not; at one time (ns: each 134 ms) */
 #define LOOK_EVERY	BIT_ULL(27)
 
-static void init(struct dmring_ring *ring, struct dmring_direct *d)
+static void init(struct dmring_direct *d)
 {
-	dmring_exchange_init(&d->exchange, ring->ops->exchange, ring, ring->cfg.node,
-			     &ring->core.view, d->table, d->host_offers);
 	INIT_LIST_HEAD(&d->services);
 	INIT_LIST_HEAD(&d->waiting);
 	INIT_LIST_HEAD(&d->crowd);
@@ -44,7 +42,7 @@ int dmring_direct_fits(struct dmring_ring *ring, char *why)
 			  least);
 }
 
-int dmring_direct_prepare(struct dmring_ring *ring)
+int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
 	bool network = dmring_ring_is_network(ring);
 	struct dmring_direct *d;
@@ -61,7 +59,9 @@ int dmring_direct_prepare(struct dmring_ring *ring)
 		kvfree(d);
 		return -ENOMEM;
 	}
-	init(ring, d);
+	init(d);
+	dmring_exchange_init(&d->exchange, ops, ring, ring->cfg.node, &ring->core.view, d->table,
+			     d->host_offers);
 	dmring_ring_lock(ring);
 	if (!ring->direct) {
 		ring->log.unicasts = unicasts;

@@ -97,7 +97,7 @@ struct dmring_direct {
  * hosts fits the ring: 0, or -EMSGSIZE with a sentence in @why.
  */
 int dmring_direct_fits(struct dmring_ring *ring, char *why);
-int dmring_direct_prepare(struct dmring_ring *ring);
+int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
 void dmring_direct_free(struct dmring_ring *ring);
 /* What it takes now (bytes) */
 size_t dmring_direct_bytes(const struct dmring_ring *ring);

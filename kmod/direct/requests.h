@@ -18,8 +18,8 @@
 
 /* From ioctls: 0 or -errno with a sentence, as the uAPI says. May sleep. */
 int dmring_services_offer(struct dmring_member *m, struct dmring_ioc_offer *args);
-int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args,
-			   char *why);
+/* @args have been checked; 0, -ENOMEM or -ENOTCONN. May sleep. */
+int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args);
 
 /*
  * A copy of the status that comes next, by host and member, and where to go on in *@next, which
@@ -196,7 +196,7 @@ bool dmring_replies_answered(struct dmring_ring *ring, const struct dmring_membe
  * unicasts.c: what goes round the ring of all these, and what the rules of calls are told of
  */
 
-/* What the rules ask for: for the group's ops */
+/* What the rules ask for: for dmring_direct_prepare() */
 extern const struct dmring_exchange_ops dmring_unicasts_ops;
 
 /*

@@ -268,32 +268,12 @@ static void status_gone(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
 }
 
-static int check_status(const struct dmring_ioc_status *args, char *why)
-{
-	if (args->reserved)
-		return dmring_why(why, -EINVAL, "reserved fields that are not zero");
-	if (strnlen(args->text, DMRING_STATUS_SIZE) == DMRING_STATUS_SIZE)
-		return dmring_why(why, -ENAMETOOLONG, "the text of a status has at most %d bytes",
-				  DMRING_STATUS_SIZE - 1);
-	if (!dmring_status_text_ok(args->text))
-		return dmring_why(why, -EINVAL,
-				  "the text of a status has no control characters, and is filled up with zeros");
-	return 0;
-}
-
-int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args,
-			   char *why)
+int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args)
 {
 	struct dmring_ring *ring = m->ring;
 	struct dmring_status *new;
-	int err = check_status(args, why);
+	int err = 0;
 
-	if (!err)
-		err = dmring_direct_fits(ring, why);
-	if (!err)
-		err = dmring_direct_prepare(ring);
-	if (err)
-		return err;
 	new = kzalloc(sizeof(*new), GFP_KERNEL_ACCOUNT);
 	if (!new)
 		return -ENOMEM;
