@@ -99,6 +99,7 @@ vm_cleanup() {
 	done
 	vm_net_stop
 	[ -n "$vm_dir" ] || return 0
+	rm -f "$vm_dir"/{.,*/share}/tools.tar
 	if [ -n "$vm_failed" ] || [ -n "${VM_KEEP:-}" ]; then
 		vm_say "console, dmesg and output are in $vm_dir"
 	else
@@ -180,6 +181,24 @@ vm_make_initramfs() {
 	return 0	# without a cached one it takes longer, no more
 }
 
+# Over 9p each open and each symbolic link on the way is a round trip to QEMU, cached or not: that is
+# most of the time that a program takes to start. So guests unpack what scripts start all the time,
+# with its libraries, into the upper layer of their root.
+vm_pack_tools() {
+	local file files=()
+	[ ! -f "$vm_dir/tools.tar" ] || return 0
+	for file in /usr/bin/{awk,bash,cat,cut,env,grep,head,ip,kmod,nsenter,rm,sed,sh,sleep,tail,timeout,tr,wc} \
+		/usr/bin/busybox; do
+		[ ! -e "$file" ] || files+=("$file")
+	done
+	mapfile -t -O ${#files[@]} files < <(ldd "${files[@]}" "$vm_lib/../../ctl/ringctl" 2>/dev/null |
+		sed -nE 's,^\s(.* )?(/usr)?(/lib[^ ]*) .*,/usr\3,p' | sort -u)
+	for file in "${files[@]}" $(realpath -qe "${files[@]}") /bin /sbin /lib /lib64 /etc/ld.so.cache \
+		/usr/lib/locale/C.utf8/{*,*/*}; do
+		[ ! -L "$file" ] && [ ! -f "$file" ] || echo "${file#/}"
+	done | sort -u | tar -cf "$vm_dir/tools.tar" -C / -T -
+}
+
 # /dev/kvm may exist and still hang or abort: believe it after a guest has come
 # up and gone, once per boot of this machine.
 vm_find_accel() {
@@ -253,7 +272,7 @@ vm_find_tsc() {
 vm_prepare() {
 	vm_init && vm_find_kernel || return
 	command -v qemu-system-x86_64 >/dev/null || { vm_say "no qemu-system-x86_64; run, as root: tools/setup vm"; return 1; }
-	vm_make_initramfs && vm_find_accel && vm_find_tsc
+	vm_make_initramfs && vm_pack_tools && vm_find_accel && vm_find_tsc
 }
 
 # vm_boot ID COMMAND ARGS…: one guest in the background
@@ -264,6 +283,7 @@ vm_boot() {
 	dir=$vm_dir/$id
 	rm -rf "$dir"
 	mkdir -p "$dir/share/exec" || return $VM_E_SETUP
+	ln "$vm_dir/tools.tar" "$dir/share/" || return $VM_E_SETUP
 	unset "vm_result[$id]" "vm_up[$id]"
 
 	printf '%s\n' "$vm_lib/guest-init" >"$dir/share/init"
