@@ -67,9 +67,11 @@ static void finalize(struct table_file *f)
 	sqlite3_finalize(f->rows);
 	sqlite3_finalize(f->put);
 	sqlite3_finalize(f->del);
+	sqlite3_finalize(f->state);
 	f->rows = NULL;
 	f->put = NULL;
 	f->del = NULL;
+	f->state = NULL;
 }
 
 static __u64 entry_sum(const struct dmring_entry *e)
@@ -231,26 +233,34 @@ void table_file_close(struct table_file *f)
  * Writing
  */
 
+static bool is_stored(const struct dmring_entry *e)
+{
+	return e->value && !e->owner;
+}
+
+/* The old entries are still in memory, and cheaper to get from there than from SQLite. */
+static int discount_entry(const struct dmring_entry *e, void *file)
+{
+	struct table_file *f = file;
+
+	if (is_stored(e))
+		f->sum -= entry_sum(e);
+	return 0;
+}
+
 static int delete_entry(struct table_file *f, const struct dmring_entry *e)
 {
-	int ret = check(f, sqlite3_bind_blob(f->del, 1, e->key, e->key_len, SQLITE_STATIC) ?:
-			sqlite3_step(f->del));
-	struct dmring_entry old;
-
-	if (ret > 0) {
-		read_entry(f->del, &old);
-		f->sum -= entry_sum(&old);
-	}
-	return ret < 0 ? ret : check(f, sqlite3_reset(f->del));
+	return check(f, sqlite3_reset(f->del) ?:
+		     sqlite3_bind_blob(f->del, 1, e->key, e->key_len, SQLITE_STATIC) ?:
+		     sqlite3_step(f->del));
 }
 
 static int save_entry(const struct dmring_entry *e, void *file)
 {
 	struct table_file *f = file;
-	int ret = f->del ? delete_entry(f, e) : 0;
 
-	if (ret || !e->value || e->owner)
-		return ret;
+	if (!is_stored(e))
+		return delete_entry(f, e);
 	f->sum += entry_sum(e);
 	return check(f, sqlite3_reset(f->put) ?:
 		     sqlite3_bind_blob(f->put, 1, e->key, e->key_len, SQLITE_STATIC) ?:
@@ -264,15 +274,15 @@ static int save_state(struct table_file *f, __u64 version, const struct dmring_t
 
 	for (i = 0; i < o->keepers; i++)
 		keepers[i] = htole32(o->keeper[i]);
-	return prepare(f, &f->put, "REPLACE INTO state VALUES (?, ?, ?, ?, ?, ?, ?)") ?:
-	       check(f, sqlite3_bind_text(f->put, 1, f->name, -1, SQLITE_STATIC) ?:
-		     sqlite3_bind_int64(f->put, 2, version) ?:
-		     sqlite3_bind_int64(f->put, 3, o->id) ?:
-		     sqlite3_bind_int64(f->put, 4, o->began) ?:
-		     sqlite3_bind_int64(f->put, 5, o->resumed) ?:
-		     sqlite3_bind_blob(f->put, 6, keepers, i * sizeof(*keepers), SQLITE_STATIC) ?:
-		     sqlite3_bind_int64(f->put, 7, f->sum + state_sum(version, o, keepers)) ?:
-		     sqlite3_step(f->put));
+	return check(f, sqlite3_reset(f->state) ?:
+		     sqlite3_bind_text(f->state, 1, f->name, -1, SQLITE_STATIC) ?:
+		     sqlite3_bind_int64(f->state, 2, version) ?:
+		     sqlite3_bind_int64(f->state, 3, o->id) ?:
+		     sqlite3_bind_int64(f->state, 4, o->began) ?:
+		     sqlite3_bind_int64(f->state, 5, o->resumed) ?:
+		     sqlite3_bind_blob(f->state, 6, keepers, i * sizeof(*keepers), SQLITE_STATIC) ?:
+		     sqlite3_bind_int64(f->state, 7, f->sum + state_sum(version, o, keepers)) ?:
+		     sqlite3_step(f->state));
 }
 
 /* Ends the reading, or a save that has failed */
@@ -282,23 +292,36 @@ static int roll_back(struct table_file *f)
 	return sqlite3_get_autocommit(f->db) ? 0 : execute(f, "ROLLBACK");
 }
 
-static int begin_save(struct table_file *f, bool anew)
+static int begin_anew(struct table_file *f)
 {
-	if (!anew)
-		return execute(f, "BEGIN IMMEDIATE") ?:
-		       prepare(f, &f->del, "DELETE FROM entry WHERE key = ? RETURNING *");
 	f->sum = 0;
-	return execute(f, "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL") ?:
+	return roll_back(f) ?:
+	       execute(f, "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL") ?:
 	       execute(f, "PRAGMA journal_size_limit = 8388608; BEGIN IMMEDIATE") ?:
 	       execute(f, schema);
+}
+
+static int begin_update(struct table_file *f, const struct dmring_txn *from,
+			const struct dmring_txn *to)
+{
+	return execute(f, "BEGIN IMMEDIATE") ?: dmring_txn_diff(to, from, discount_entry, f);
+}
+
+/* They last until a save fails. */
+static int prepare_writes(struct table_file *f)
+{
+	if (f->state)
+		return 0;
+	return prepare(f, &f->put, "REPLACE INTO entry VALUES (?, ?, ?)") ?:
+	       prepare(f, &f->del, "DELETE FROM entry WHERE key = ?") ?:
+	       prepare(f, &f->state, "REPLACE INTO state VALUES (?, ?, ?, ?, ?, ?, ?)");
 }
 
 int table_file_save(struct table_file *f, const struct dmring_txn *from,
 		    const struct dmring_txn *to)
 {
 	__u64 sum = f->sum;
-	int ret = roll_back(f) ?: begin_save(f, !from) ?:
-		  prepare(f, &f->put, "INSERT INTO entry VALUES (?, ?, ?)") ?:
+	int ret = (from ? begin_update(f, from, to) : begin_anew(f)) ?: prepare_writes(f) ?:
 		  dmring_txn_diff(from, to, save_entry, f) ?:
 		  save_state(f, dmring_txn_version(to), dmring_txn_origin(to)) ?:
 		  execute(f, "COMMIT");

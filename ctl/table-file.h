@@ -17,7 +17,7 @@
  * @name: of the table
  * @stored: what the file holds; right after opening, its next() reads the entries
  * @lock: descriptor by which a writer excludes others, or -1
- * @rows: the entries being read, like @put and @del while saving
+ * @rows: the entries being read, like @put, @del and @state while saving
  * @sum: of the checksums of all stored entries
  */
 struct table_file {
@@ -26,7 +26,7 @@ struct table_file {
 	struct dmring_table_kept stored;
 	int lock;
 	struct sqlite3 *db;
-	struct sqlite3_stmt *rows, *put, *del;
+	struct sqlite3_stmt *rows, *put, *del, *state;
 	__u64 sum;
 	char why[256];
 };
