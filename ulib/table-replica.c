@@ -33,6 +33,7 @@ void dmt_replica_reset(struct dmring_table *t, int error, const char *why)
 	r->seeking_since = 0;
 	r->announced = false;
 	r->probes = 0;
+	r->unheeded = 0;
 }
 
 static void out_of_memory(struct dmring_table *t)
@@ -71,14 +72,25 @@ static void conclude(struct dmring_table *t, int ret)
 	dmt_state_settle(&r->state);
 }
 
-static void apply_txn(struct dmring_table *t, const struct dmt_msg *m)
+void dmt_replica_flush(struct dmring_table *t)
+{
+	if (t->replica.batch.open)
+		conclude(t, 0);
+}
+
+static void apply_live_txn(struct dmring_table *t, const struct dmt_msg *m)
 {
 	struct dmt_replica *r = &t->replica;
+	bool watched = dmt_batch_open(t), own = m->session == r->session;
 	int ret = dmt_state_txn(&r->state, m);
 
-	conclude(t, ret);
-	if (m->session == r->session)
-		dmt_tell_outcome(t, m->ref, ret ?: (int64_t)r->state.image.version);
+	if (own)
+		r->batch.outcome[r->batch.count++] = (struct dmt_outcome){
+			.number = m->ref, .result = ret ?: (__s64)r->state.image.version,
+		};
+	r->unheeded = watched || own ? 0 : r->unheeded + 1;
+	if (watched || ret == -ENOMEM)
+		conclude(t, ret);
 }
 
 static void apply_join(struct dmring_table *t, const struct dmt_msg *m)
@@ -103,7 +115,7 @@ static void apply_message(struct dmring_table *t, const struct dmt_msg *m)
 	struct dmt_state *s = &t->replica.state;
 
 	if (m->type == DMT_TXN) {
-		apply_txn(t, m);
+		conclude(t, dmt_state_txn(s, m));
 	} else if (m->type == DMT_JOIN) {
 		apply_join(t, m);
 	} else if (m->type == DMT_GONE) {
@@ -243,26 +255,26 @@ static bool take_join(struct dmt_replica *r, const struct dmt_msg *m)
 	return true;
 }
 
-static void deliver_message(struct dmring_table *t, struct dmt_bytes bytes)
+/* @m, @ret: what dmt_parse() has made of @bytes */
+static void deliver_message(struct dmring_table *t, struct dmt_bytes bytes,
+			    const struct dmt_msg *m, int ret)
 {
 	struct dmt_replica *r = &t->replica;
-	struct dmt_msg m;
-	int ret = dmt_parse(bytes, &m);
 
-	if (ret == -EPROTONOSUPPORT && dmt_state_member(&r->state, m.session))
+	if (ret == -EPROTONOSUPPORT && dmt_state_member(&r->state, m->session))
 		dmt_replica_reset(t, ret, "the table uses a newer format: update libdmring");
 	else if (ret)
 		dmt_tell_skipped(t);
-	else if (m.type == DMT_COPY)
-		take_piece(t, &m);
-	else if (m.type == DMT_PROBE)
-		dmt_audit_probed(r, &m);
-	else if (m.type == DMT_BID || m.type == DMT_FOUND)
-		take_vote(t, &m);
-	else if (m.type == DMT_JOIN && take_join(r, &m))
+	else if (m->type == DMT_COPY)
+		take_piece(t, m);
+	else if (m->type == DMT_PROBE)
+		dmt_audit_probed(r, m);
+	else if (m->type == DMT_BID || m->type == DMT_FOUND)
+		take_vote(t, m);
+	else if (m->type == DMT_JOIN && take_join(r, m))
 		return;
 	else if (r->phase == DMT_LIVE)
-		apply_message(t, &m);
+		apply_message(t, m);
 	else
 		postpone(t, DMRING_REC_DATA, bytes);
 }
@@ -303,8 +315,20 @@ static void deliver_event(struct dmring_table *t, struct dmt_bytes bytes)
 
 void dmt_replica_deliver(struct dmring_table *t, unsigned int type, struct dmt_bytes bytes)
 {
+	struct dmt_replica *r = &t->replica;
+	struct dmt_msg m;
+	int ret = type == DMRING_REC_DATA ? dmt_parse(bytes, &m) : -EBADMSG;
+
+	if (!ret && m.type == DMT_TXN && r->phase == DMT_LIVE) {
+		apply_live_txn(t, &m);
+		return;
+	}
+	dmt_replica_flush(t);
+	r->unheeded = 0;
+	if (r->phase == DMT_ENDED)
+		return;
 	if (type == DMRING_REC_DATA)
-		deliver_message(t, bytes);
+		deliver_message(t, bytes, &m, ret);
 	else if (type == DMRING_REC_EVENT && bytes.len >= sizeof(struct dmring_ev))
 		deliver_event(t, bytes);
 }

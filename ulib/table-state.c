@@ -105,15 +105,26 @@ static int note_change(struct dmt_state *s, struct dmt_entry *e, bool deleted)
 	return 0;
 }
 
+static int begin_lease(struct dmt_state *s, struct dmt_entry *e)
+{
+	struct dmt_member *owner;
+
+	if (!e->owner)
+		return 0;
+	owner = dmt_state_member(s, e->owner);
+	return owner ? dmt_tree_insert(&owner->leases, e) : -EBADMSG;
+}
+
+static int end_lease(struct dmt_state *s, const struct dmt_entry *e)
+{
+	if (!e || !e->owner)
+		return 0;
+	return dmt_tree_remove(&dmt_state_member(s, e->owner)->leases, dmt_key(e));
+}
+
 int dmt_state_load_entry(struct dmt_state *s, struct dmt_entry *e)
 {
-	struct dmt_member *owner = e->owner ? dmt_state_member(s, e->owner) : NULL;
-
-	if (e->owner && !owner)
-		return -EBADMSG;
-	if (owner && dmt_tree_insert(&owner->leases, e))
-		return -ENOMEM;
-	return dmt_tree_insert(&s->image.root, e);
+	return begin_lease(s, e) ?: dmt_tree_insert(&s->image.root, e);
 }
 
 static int delete_entry(struct dmt_entry *e, void *state)
@@ -125,19 +136,22 @@ static int delete_entry(struct dmt_entry *e, void *state)
 
 static int write_entry(struct dmt_state *s, const struct dmt_op *op, __u64 session)
 {
-	struct dmt_entry *e = dmt_tree_find(s->image.root, op->key);
+	struct dmt_entry *e, *old = NULL;
 	int ret;
 
-	if (e && e->owner && dmt_tree_remove(&dmt_state_member(s, e->owner)->leases, op->key))
-		return -ENOMEM;
-	if (op->code == DMT_OP_DEL)
-		return e ? delete_entry(e, s) : 0;
+	if (op->code == DMT_OP_DEL) {
+		e = dmt_tree_find(s->image.root, op->key);
+		return e ? end_lease(s, e) ?: delete_entry(e, s) : 0;
+	}
 	e = dmt_entry_new(op->key, op->value, s->image.version + 1,
 			  op->code == DMT_OP_LEASE ? session : 0);
 	if (!e)
 		return -ENOMEM;
-	ret = dmt_state_load_entry(s, e) ?: note_change(s, e, false);
+	ret = dmt_tree_replace(&s->image.root, e, &old) ?: end_lease(s, old) ?:
+	      begin_lease(s, e) ?: note_change(s, e, false);
 	dmt_ref_put(&e->ref);
+	if (old)
+		dmt_ref_put(&old->ref);
 	return ret;
 }
 
@@ -182,6 +196,7 @@ static int set_identity(struct dmt_state *s, __u64 id)
 int dmt_state_txn(struct dmt_state *s, const struct dmt_msg *m)
 {
 	struct dmt_reader ops = m->body;
+	size_t before = s->changes.len;
 	struct dmt_op op;
 
 	if (!dmt_state_member(s, m->session) || !reads_hold(s, ops))
@@ -190,7 +205,7 @@ int dmt_state_txn(struct dmt_state *s, const struct dmt_msg *m)
 		if (op.code >= DMT_OP_PUT && write_entry(s, &op, m->session))
 			return -ENOMEM;
 	}
-	if (!s->changes.len)
+	if (s->changes.len == before)
 		return 0;
 	s->image.version++;
 	return s->image.origin->is.id ? 0 : set_identity(s, m->session);

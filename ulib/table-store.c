@@ -5,7 +5,7 @@
  * The truth is the current snapshot, which one store replaces. A hash index with linear probing
  * makes single reads cheap. It is changed in place, so it is hidden from before the new snapshot
  * appears until it agrees with that; meanwhile readers search the tree. One that was in the index
- * already finds the old or the new entry, and both were current during its call. Nobody waits.
+ * already finds the old or a newer entry, and each was current during its call. Nobody waits.
  *
  * A new index is filled in slices: a thread that left the ring unread for long would be evicted.
  *
@@ -322,7 +322,7 @@ static void update_index(struct dmt_store *s, const struct dmt_state *state, boo
 
 	/* the tombstones so far, all entries, and a tombstone for each change at worst */
 	if (anew || !index || index->used - index->count + entries + count > index->mask / 2) {
-		begin_index(s, entries);
+		begin_index(s, entries + count);
 		return;
 	}
 	for (i = 0; i < count; i++)

@@ -10,11 +10,13 @@
 
 #include "table.h"
 
-#define BATCH		64	/* messages between two looks at what is due */
 #define RETRY_MS	10
 #define POLL_MS		50	/* no event tells that a status has changed */
 #define IDLE_MS		1000
 #define LINGER_MS	5000	/* at close, for copies under way */
+#define DOZE_AFTER	32	/* transactions in a row */
+#define DOZE_MS		50
+#define RECORD_COST	64	/* in the log, beside the message (bytes), about */
 
 static bool is_closing(struct dmring_table *t)
 {
@@ -56,18 +58,41 @@ static int receive_one(struct dmring_table *t, int timeout_ms)
 	return ret == -EOVERFLOW ? 0 : ret;
 }
 
-static void receive(struct dmring_table *t, int timeout_ms)
+/* Returns whether it has read all that there is */
+static bool receive(struct dmring_table *t, int timeout_ms)
 {
 	int i, ret = 0;
 
-	for (i = 0; i < BATCH && !ret && t->replica.phase != DMT_ENDED; i++)
+	for (i = 0; i < DMT_BATCH && !ret && t->replica.phase != DMT_ENDED; i++)
 		ret = receive_one(t, i ? 0 : timeout_ms);
+	dmt_replica_flush(t);
+	if (t->replica.phase == DMT_ENDED)
+		return false;
 	if (ret == -ENOTCONN)
 		reattach(t);
 	else if (ret && ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR)
 		dmt_replica_reset(t, ret, dmring_strerror(ret));
 	else if (i == 1)
 		dmt_store_collect(&t->store);
+	return ret == -ETIMEDOUT;
+}
+
+/*
+ * A keeper stores in batches, so waking it for each transaction only takes time from the writers.
+ * It lets a quarter of a window gather at most; the ring also wakes it when room is wanted.
+ */
+static void doze(struct dmring_table *t)
+{
+	struct dmt_replica *r = &t->replica;
+	struct dmring *ring = t->link.ring;
+
+	if (!t->keeps || r->unheeded < DOZE_AFTER || !cds_list_empty(&r->donor.copies))
+		return;
+	/* Whatever ends the wait, the loop finds out. */
+	dmring_wait(ring, DMRING_WAIT_READ,
+		    dmring_max_msg(ring) / 4 / (r->scratch.len + RECORD_COST), DOZE_MS);
+	if (dmring_wait(ring, DMRING_WAIT_READ, 1, 0))
+		r->unheeded = 0;
 }
 
 static int serve(struct dmring_table *t)
@@ -147,9 +172,10 @@ static void *run(void *table)
 
 		if (r->phase != DMT_ENDED && is_closing(t) && may_leave(t))
 			dmt_replica_reset(t, -ENOTCONN, "the table is closed");
-		receive(t, timeout_ms);
+		if (receive(t, timeout_ms) && timeout_ms == IDLE_MS)
+			doze(t);
 		dmt_link_flush(&t->link);
-		dmt_replica_replay(t, 8 * BATCH);
+		dmt_replica_replay(t, 8 * DMT_BATCH);
 	}
 	resign(t);
 	return NULL;

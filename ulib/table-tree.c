@@ -6,6 +6,7 @@
  * pointer, and holds on to one old table at most, however long it lives. Priorities are a hash
  * with a random seed, so the depth, and with it the recursion here, is logarithmic for any keys.
  */
+#include <endian.h>
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -79,12 +80,27 @@ struct dmring_entry dmt_entry_show(const struct dmt_entry *e, bool deleted)
 	};
 }
 
-int dmt_compare(struct dmt_bytes a, struct dmt_bytes b)
+static __u64 word_at(const __u8 *bytes)
 {
-	size_t len = a.len < b.len ? a.len : b.len;
-	int order = len ? memcmp(a.data, b.data, len) : 0;
+	__u64 word;
 
-	return order ?: (a.len > b.len) - (a.len < b.len);
+	memcpy(&word, bytes, sizeof(word));
+	return be64toh(word);
+}
+
+/* Keys are short, and compared at each level of a tree: calling memcmp() would be most of it. */
+inline int dmt_compare(struct dmt_bytes a, struct dmt_bytes b)
+{
+	size_t at, len = a.len < b.len ? a.len : b.len;
+	const __u8 *x = a.data, *y = b.data;
+
+	for (at = 0; at + sizeof(__u64) <= len; at += sizeof(__u64))
+		if (word_at(x + at) != word_at(y + at))
+			return word_at(x + at) > word_at(y + at) ? 1 : -1;
+	for (; at < len; at++)
+		if (x[at] != y[at])
+			return x[at] - y[at];
+	return (a.len > b.len) - (a.len < b.len);
 }
 
 /* Is @e before, among or after the keys that begin with @prefix? */
@@ -125,7 +141,7 @@ static void add(struct dmt_summary *s, __u64 newest, __u32 count)
 		s->newest = newest;
 }
 
-static void recount(struct dmt_node *n)
+static inline void recount(struct dmt_node *n)
 {
 	struct dmt_summary s = { n->entry->version, 1 };
 	int i;
@@ -169,7 +185,7 @@ static void rotate(struct dmt_node **at, bool side)
 	*at = child;
 }
 
-int dmt_tree_insert(struct dmt_node **root, struct dmt_entry *e)
+int dmt_tree_replace(struct dmt_node **root, struct dmt_entry *e, struct dmt_entry **old)
 {
 	struct dmt_node leaf = { .entry = e, .newest = e->version, .count = 1 }, *n;
 	int order;
@@ -182,15 +198,25 @@ int dmt_tree_insert(struct dmt_node **root, struct dmt_entry *e)
 	order = dmt_compare(dmt_key(e), dmt_key(n->entry));
 	if (!order) {
 		dmt_ref_get(&e->ref);
-		dmt_ref_put(&n->entry->ref);
+		*old = n->entry;
 		n->entry = e;
-	} else if (dmt_tree_insert(&n->child[order > 0], e)) {
+	} else if (dmt_tree_replace(&n->child[order > 0], e, old)) {
 		return -ENOMEM;
 	} else if (n->child[order > 0]->entry->hash > n->entry->hash) {
 		rotate(root, order > 0);
 	}
 	recount(*root);
 	return 0;
+}
+
+int dmt_tree_insert(struct dmt_node **root, struct dmt_entry *e)
+{
+	struct dmt_entry *old = NULL;
+	int ret = dmt_tree_replace(root, e, &old);
+
+	if (old)
+		dmt_ref_put(&old->ref);
+	return ret;
 }
 
 /* Rotate a private node down until one child can take its place */

@@ -100,6 +100,8 @@ void dmt_tree_put(struct dmt_node *n);
 
 /* The tree takes a reference of its own. After -ENOMEM it is good for dmt_tree_put() only. */
 int dmt_tree_insert(struct dmt_node **root, struct dmt_entry *e);
+/* Likewise; an entry that had this key goes to *@old, with its reference */
+int dmt_tree_replace(struct dmt_node **root, struct dmt_entry *e, struct dmt_entry **old);
 int dmt_tree_remove(struct dmt_node **root, struct dmt_bytes key);
 
 struct dmt_entry *dmt_tree_find(const struct dmt_node *n, struct dmt_bytes key);

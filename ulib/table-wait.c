@@ -149,14 +149,14 @@ static void flush_if_first(struct dmring_table *t, struct dmt_commit *c)
 		dmt_link_flush(&t->link);
 }
 
-/* Returns its result, if it has one */
-static int64_t delist(struct dmring_table *t, struct dmt_commit *c, bool woken)
+/* It was not woken. Returns its result, if it has one by now */
+static int64_t delist(struct dmring_table *t, struct dmt_commit *c)
 {
 	pthread_mutex_lock(&t->lock);
 	cds_list_del(&c->list);
 	pthread_mutex_unlock(&t->lock);
 	/* the stack has to last until a post that is on its way */
-	if (c->result && !woken)
+	if (c->result)
 		await(c, 0);
 	return c->result;
 }
@@ -175,7 +175,7 @@ static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 ses
 	ret = send_by(t, msg, session, deadline);
 	if (!ret)
 		flush_if_first(t, &c);
-	result = delist(t, &c, !ret && await(&c, deadline));
+	result = !ret && await(&c, deadline) ? c.result : delist(t, &c);
 	return ret ?: result ?: -EINPROGRESS;
 }
 
@@ -233,21 +233,33 @@ static sem_t *finish_locked(struct dmt_commit *c, int64_t result)
 	return &c->done;
 }
 
-void dmt_tell_outcome(struct dmring_table *t, __u64 number, int64_t result)
+/* NULL if its thread has given up */
+static struct dmt_commit *find_locked(struct dmring_table *t, __u64 number)
 {
 	struct dmt_commit *c;
-	sem_t *done = NULL;
+
+	cds_list_for_each_entry(c, &t->commits, list) {
+		if (c->number == number)
+			return c;
+	}
+	return NULL;
+}
+
+void dmt_tell_outcomes(struct dmring_table *t, const struct dmt_batch *batch)
+{
+	unsigned int i, count = 0;
+	sem_t *done[DMT_BATCH];
 
 	pthread_mutex_lock(&t->lock);
-	cds_list_for_each_entry(c, &t->commits, list) {
-		if (c->number == number) {
-			done = finish_locked(c, result);
-			break;
-		}
+	for (i = 0; i < batch->count; i++) {
+		struct dmt_commit *c = find_locked(t, batch->outcome[i].number);
+
+		if (c)
+			done[count++] = finish_locked(c, batch->outcome[i].result);
 	}
 	pthread_mutex_unlock(&t->lock);
-	if (done)
-		sem_post(done);
+	for (i = 0; i < count; i++)
+		sem_post(done[i]);
 }
 
 void dmt_tell_live(struct dmring_table *t)

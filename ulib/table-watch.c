@@ -3,6 +3,8 @@
  * libdmring: tables: publishing, and the callbacks that follow it
  *
  * Both happen under watch_lock, so a new watch begins between two transactions and misses none.
+ * Without watches, transactions that arrive together share a snapshot: after each snapshot the
+ * tree's paths have to be copied again, which costs more than all else in a transaction.
  */
 #include <stdlib.h>
 
@@ -81,20 +83,40 @@ static void report_to_all(struct dmring_table *t,
 		report(t, w);
 }
 
+bool dmt_batch_open(struct dmring_table *t)
+{
+	if (!t->replica.batch.open)
+		pthread_mutex_lock(&t->watch_lock);
+	t->replica.batch.open = true;
+	return !cds_list_empty(&t->watches);
+}
+
+/* Committers learn only of what they can read. */
+static void close_batch(struct dmring_table *t, bool published)
+{
+	struct dmt_batch *batch = &t->replica.batch;
+
+	pthread_mutex_unlock(&t->watch_lock);
+	if (published && batch->count)
+		dmt_tell_outcomes(t, batch);
+	batch->open = false;
+	batch->count = 0;
+}
+
 int dmt_publish(struct dmring_table *t)
 {
 	const struct dmt_replica *r = &t->replica;
 	bool loaded = !t->info.session;
 	int ret = 0;
 
-	pthread_mutex_lock(&t->watch_lock);
+	dmt_batch_open(t);
 	if (loaded || t->info.version != r->state.image.version)
 		ret = dmt_store_publish(&t->store, &r->state, r->session);
 	if (!ret) {
 		dmt_tell_live(t);
 		report_to_all(t, loaded ? report_state : report_changes);
 	}
-	pthread_mutex_unlock(&t->watch_lock);
+	close_batch(t, !ret);
 	return ret;
 }
 
@@ -102,13 +124,13 @@ void dmt_unpublish(struct dmring_table *t, int error)
 {
 	bool news = error || t->info.session;
 
-	pthread_mutex_lock(&t->watch_lock);
+	dmt_batch_open(t);
 	if (!(t->flags & DMRING_TABLE_STALE_OK))
 		dmt_store_withdraw(&t->store);
 	dmt_tell_stale(t, error);
 	if (news)
 		report_to_all(t, report_state);
-	pthread_mutex_unlock(&t->watch_lock);
+	close_batch(t, false);
 }
 
 static int add_watch(struct dmring_table *t, struct watch *w)

@@ -23,7 +23,8 @@ static void grow(struct dmt_buf *b, size_t need)
 	b->size = size;
 }
 
-void dmt_buf_add(struct dmt_buf *b, const void *data, size_t len)
+/* Inline, like those for numbers: with a constant width they become single loads and stores. */
+inline void dmt_buf_add(struct dmt_buf *b, const void *data, size_t len)
 {
 	if (b->size - b->len < len)
 		grow(b, b->len + len);
@@ -46,13 +47,13 @@ void dmt_buf_free(struct dmt_buf *b)
 	*b = (struct dmt_buf){ 0 };
 }
 
-void dmt_write(struct dmt_buf *b, __u64 n, size_t width)
+inline void dmt_write(struct dmt_buf *b, __u64 n, size_t width)
 {
 	n = htole64(n);
 	dmt_buf_add(b, &n, width);
 }
 
-void dmt_write_bytes(struct dmt_buf *b, struct dmt_bytes bytes, size_t width)
+inline void dmt_write_bytes(struct dmt_buf *b, struct dmt_bytes bytes, size_t width)
 {
 	dmt_write(b, bytes.len, width);
 	dmt_buf_add(b, bytes.data, bytes.len);
@@ -68,16 +69,17 @@ static struct dmt_bytes take(struct dmt_reader *r, size_t len)
 	return DMT_BYTES(r->at - len, len);
 }
 
-__u64 dmt_read(struct dmt_reader *r, size_t width)
+inline __u64 dmt_read(struct dmt_reader *r, size_t width)
 {
 	struct dmt_bytes bytes = take(r, width);
 	__u64 n = 0;
 
-	memcpy(&n, bytes.data, bytes.len);
+	if (!r->bad)
+		memcpy(&n, bytes.data, width);
 	return le64toh(n);
 }
 
-struct dmt_bytes dmt_read_bytes(struct dmt_reader *r, size_t width)
+inline struct dmt_bytes dmt_read_bytes(struct dmt_reader *r, size_t width)
 {
 	return take(r, dmt_read(r, width));
 }

@@ -27,6 +27,7 @@
 #include "table-store.h"
 
 #define DMT_WHY_SIZE	256
+#define DMT_BATCH	64	/* messages between two looks at what is due */
 
 enum dmt_phase {
 	DMT_SEEKING,	/* has no copy, and none has begun to arrive */
@@ -68,6 +69,22 @@ struct dmt_round {
 	bool claimed;
 };
 
+struct dmt_outcome {
+	__u64 number;
+	__s64 result;
+};
+
+/**
+ * struct dmt_batch - transactions that were delivered together, and are published together
+ * @open: there are some; the table's thread then holds watch_lock
+ * @count: of @outcome, which are those of this handle's commits
+ */
+struct dmt_batch {
+	bool open;
+	unsigned int count;
+	struct dmt_outcome outcome[DMT_BATCH];
+};
+
 /**
  * struct dmt_replica - what belongs to the table's thread; times are in ns
  * @session: new each time the replica becomes stale
@@ -79,6 +96,7 @@ struct dmt_round {
  * @ready_due: READY is to be sent
  * @audit_at: time of the next audit
  * @probes: of the audit that are on their way
+ * @unheeded: transactions in a row that no watch or commit of this handle has waited for
  * @scratch: the message in hand
  */
 struct dmt_replica {
@@ -96,6 +114,8 @@ struct dmt_replica {
 	bool ready_due;
 	__u64 audit_at;
 	unsigned int probes;
+	struct dmt_batch batch;
+	unsigned int unheeded;
 	struct dmt_buf scratch;
 };
 
@@ -175,8 +195,8 @@ int dmt_unreadable(struct dmring_table *t);
 int64_t dmt_wait_live(struct dmring_table *t, __u64 version, __u64 deadline, __u64 *session);
 /* Send the transaction @msg and wait for its outcome; -ESTALE @session was over before that */
 int64_t dmt_submit(struct dmring_table *t, struct dmt_buf *msg, __u64 session, __u64 deadline);
-/* For the table's thread: pass on the outcome of a commit, the replica's state, and a reason */
-void dmt_tell_outcome(struct dmring_table *t, __u64 number, int64_t result);
+/* For the table's thread: pass on the outcomes of commits, the replica's state, and a reason */
+void dmt_tell_outcomes(struct dmring_table *t, const struct dmt_batch *batch);
 void dmt_tell_live(struct dmring_table *t);
 void dmt_tell_stale(struct dmring_table *t, int error);
 void dmt_tell_skipped(struct dmring_table *t);
@@ -185,7 +205,9 @@ void dmt_tell_why(struct dmring_table *t, const char *fmt, ...)
 
 /* table-watch.c: dmt_usable(), and not in a callback */
 int dmt_may_wait(const struct dmring_table *t);
-/* Show the replica's state to readers, waiters and watches. -ENOMEM */
+/* Before a transaction is applied. Returns whether there are watches, which need each by itself */
+bool dmt_batch_open(struct dmring_table *t);
+/* Show the replica's state to readers, waiters and watches, which ends a batch. -ENOMEM */
 int dmt_publish(struct dmring_table *t);
 /* Likewise that it is stale, or with an @error that it has ended */
 void dmt_unpublish(struct dmring_table *t, int error);
@@ -208,8 +230,9 @@ void dmt_audit_probed(struct dmt_replica *r, const struct dmt_msg *probe);
 
 /* table-replica.c: begin a new session; or, with an @error, none any more */
 void dmt_replica_reset(struct dmring_table *t, int error, const char *why);
-/* @type: DMRING_REC_* */
+/* @type: DMRING_REC_*. dmt_replica_flush() is due after DMT_BATCH of them, and before all else. */
 void dmt_replica_deliver(struct dmring_table *t, unsigned int type, struct dmt_bytes bytes);
+void dmt_replica_flush(struct dmring_table *t);
 /* Apply up to @count records of the backlog */
 void dmt_replica_replay(struct dmring_table *t, unsigned int count);
 
