@@ -66,6 +66,7 @@ static bool receive(struct dmring_table *t, int timeout_ms)
 	for (i = 0; i < DMT_BATCH && !ret && t->replica.phase != DMT_ENDED; i++)
 		ret = receive_one(t, i ? 0 : timeout_ms);
 	dmt_replica_flush(t);
+	dmt_flush_commits(t);
 	if (t->replica.phase == DMT_ENDED)
 		return false;
 	if (ret == -ENOTCONN)
@@ -174,7 +175,6 @@ static void *run(void *table)
 			dmt_replica_reset(t, -ENOTCONN, "the table is closed");
 		if (receive(t, timeout_ms) && timeout_ms == IDLE_MS)
 			doze(t);
-		dmt_link_flush(&t->link);
 		dmt_replica_replay(t, 8 * DMT_BATCH);
 	}
 	resign(t);

@@ -1,25 +1,33 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * libdmring: tables: threads that wait for the replica, and what its thread tells them
+ *
+ * Committers sleep on bits of the handle's futex words, by their numbers, so that one system call
+ * wakes up to 32. Woken one by one, each would take the CPU from the table's thread in turn.
+ *
+ * Memory ordering: the table's thread stores the result, then changes the word, both with release;
+ * await() loads the word, then the result, both with acquire.
  */
-#include <semaphore.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/futex.h>
+#include <linux/time_types.h>
 
 #include "table.h"
 
 #define NAP_MIN_NS	100000
 #define NAP_MAX_NS	20000000
+#define BELL_BITS	32
 
 /**
  * struct dmt_commit - on the stack of the thread that commits; protected by the table's lock
- * @done: posted once @result is set; if possible without the lock, which the woken would want
  * @queued: the ring has accepted its message
- * @result: 0 until there is one
+ * @result: 0 until there is one; then its thread may go on without the lock
  */
 struct dmt_commit {
 	struct cds_list_head list;
-	sem_t done;
 	__u64 number;
 	bool queued;
 	__s64 result;
@@ -32,6 +40,16 @@ static struct timespec to_timespec(__u64 deadline)
 	return (struct timespec){ deadline / 1000000000, deadline % 1000000000 };
 }
 
+static unsigned int bell_of(const struct dmt_commit *c)
+{
+	return c->number / BELL_BITS % DMT_BELLS;
+}
+
+static __u32 bit_of(const struct dmt_commit *c)
+{
+	return 1U << c->number % BELL_BITS;
+}
+
 /* False when the time is up, like the next */
 static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 {
@@ -40,12 +58,15 @@ static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 	return !pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &at);
 }
 
-static bool await(struct dmt_commit *c, __u64 deadline)
+static bool await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
 {
-	struct timespec at = to_timespec(deadline);
+	struct timespec end = to_timespec(deadline);
+	struct __kernel_old_timespec at = { end.tv_sec, end.tv_nsec };
+	__u32 *bell = &t->bell[bell_of(c)], seen;
 
-	while (sem_clockwait(&c->done, CLOCK_MONOTONIC, &at)) {
-		if (errno != EINTR)
+	for (seen = load_acquire(bell); !load_acquire(&c->result); seen = load_acquire(bell)) {
+		if (syscall(SYS_futex, bell, FUTEX_WAIT_BITSET_PRIVATE, seen, deadline ? &at : NULL,
+			    NULL, bit_of(c)) && errno != EINTR && errno != EAGAIN)
 			return false;
 	}
 	return true;
@@ -134,15 +155,16 @@ static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 sess
 
 /*
  * Group commit. While an earlier commit is on its way, the table's thread is going to wake, and
- * then flushes all that have gathered: one system call and one packet instead of many.
+ * then flushes all that have gathered: one system call and one packet instead of many. Likewise
+ * while it hands out outcomes, which is when most commits begin.
  */
 static void flush_if_first(struct dmring_table *t, struct dmt_commit *c)
 {
 	bool follows;
 
 	pthread_mutex_lock(&t->lock);
-	follows = !cds_list_empty(&t->commits) &&
-		  cds_list_first_entry(&t->commits, struct dmt_commit, list)->queued;
+	follows = t->flush_due || (!cds_list_empty(&t->commits) &&
+		  cds_list_first_entry(&t->commits, struct dmt_commit, list)->queued);
 	c->queued = true;
 	pthread_mutex_unlock(&t->lock);
 	if (!follows)
@@ -155,9 +177,6 @@ static int64_t delist(struct dmring_table *t, struct dmt_commit *c)
 	pthread_mutex_lock(&t->lock);
 	cds_list_del(&c->list);
 	pthread_mutex_unlock(&t->lock);
-	/* the stack has to last until a post that is on its way */
-	if (c->result)
-		await(c, 0);
 	return c->result;
 }
 
@@ -168,14 +187,13 @@ static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 ses
 	__s64 result;
 	int ret;
 
-	sem_init(&c.done, 0, 0);
 	if (!enlist(t, &c, session))
 		return -ESTALE;
 	dmt_write_head(msg, DMT_TXN, session, c.number);
 	ret = send_by(t, msg, session, deadline);
 	if (!ret)
 		flush_if_first(t, &c);
-	result = !ret && await(&c, deadline) ? c.result : delist(t, &c);
+	result = !ret && await(t, &c, deadline) ? c.result : delist(t, &c);
 	return ret ?: result ?: -EINPROGRESS;
 }
 
@@ -226,11 +244,25 @@ int64_t dmt_submit(struct dmring_table *t, struct dmt_buf *msg, __u64 session, _
 
 /* ---- the table's thread ---- */
 
-static sem_t *finish_locked(struct dmt_commit *c, int64_t result)
+/* @c may be gone as soon as it has its result. */
+static void finish_locked(struct dmt_commit *c, int64_t result, __u32 due[DMT_BELLS])
 {
-	c->result = result;
+	due[bell_of(c)] |= bit_of(c);
 	cds_list_del_init(&c->list);
-	return &c->done;
+	store_release(&c->result, result);
+}
+
+/* Without the lock, which the woken would want for their next commits */
+static void ring_bells(struct dmring_table *t, const __u32 due[DMT_BELLS])
+{
+	__u32 *bell;
+
+	for (bell = t->bell; bell < t->bell + DMT_BELLS; bell++, due++) {
+		if (!*due)
+			continue;
+		store_release(bell, *bell + 1);
+		syscall(SYS_futex, bell, FUTEX_WAKE_BITSET_PRIVATE, INT_MAX, NULL, NULL, *due);
+	}
 }
 
 /* NULL if its thread has given up */
@@ -247,19 +279,27 @@ static struct dmt_commit *find_locked(struct dmring_table *t, __u64 number)
 
 void dmt_tell_outcomes(struct dmring_table *t, const struct dmt_batch *batch)
 {
-	unsigned int i, count = 0;
-	sem_t *done[DMT_BATCH];
+	__u32 due[DMT_BELLS] = { 0 };
+	unsigned int i;
 
 	pthread_mutex_lock(&t->lock);
+	t->flush_due = true;
 	for (i = 0; i < batch->count; i++) {
 		struct dmt_commit *c = find_locked(t, batch->outcome[i].number);
 
 		if (c)
-			done[count++] = finish_locked(c, batch->outcome[i].result);
+			finish_locked(c, batch->outcome[i].result, due);
 	}
 	pthread_mutex_unlock(&t->lock);
-	for (i = 0; i < count; i++)
-		sem_post(done[i]);
+	ring_bells(t, due);
+}
+
+void dmt_flush_commits(struct dmring_table *t)
+{
+	pthread_mutex_lock(&t->lock);
+	t->flush_due = false;
+	pthread_mutex_unlock(&t->lock);
+	dmt_link_flush(&t->link);
 }
 
 void dmt_tell_live(struct dmring_table *t)
@@ -282,14 +322,16 @@ void dmt_tell_live(struct dmring_table *t)
 
 void dmt_tell_stale(struct dmring_table *t, int error)
 {
+	__u32 due[DMT_BELLS] = { 0 };
 	struct dmt_commit *c, *next;
 
 	pthread_mutex_lock(&t->lock);
 	t->info.session = 0;
 	store_release(&t->error, error);
 	cds_list_for_each_entry_safe(c, next, &t->commits, list)
-		sem_post(finish_locked(c, -EINPROGRESS));
+		finish_locked(c, -EINPROGRESS, due);
 	pthread_mutex_unlock(&t->lock);
+	ring_bells(t, due);
 	pthread_cond_broadcast(&t->changed);
 }
 

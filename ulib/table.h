@@ -27,6 +27,7 @@
 #include "table-store.h"
 
 #define DMT_WHY_SIZE	256
+#define DMT_BELLS	32	/* of more than 1,024 waiting commits, some wake in vain */
 #define DMT_BATCH	64	/* messages between two looks at what is due */
 
 enum dmt_phase {
@@ -125,11 +126,13 @@ struct dmt_replica {
  * @flags: DMRING_TABLE_*
  * @keeps: it was opened with a struct dmring_table_kept, whose wait_ms is @patience_ms
  * @close_by: when the thread has to end (ns), 0 while the handle is open; atomic
+ * @bell: futex words on which commits wait; atomic, and written by the table's thread alone
  * @lock: protects all down to @why
  * @changed: broadcast when @info or @error changes
  * @info: as dmring_table_stat() shows it
  * @commits: struct dmt_commit that wait for their outcome
  * @last_commit: number of the latest
+ * @flush_due: the table's thread will call dmt_flush_commits() before it sleeps
  * @error: why the replica has ended, or 0; also read without the lock, with acquire
  * @why: it is not live; invariant once @error is set
  * @watch_lock: protects @watches and @last_watch, and is held while anything is published
@@ -142,6 +145,7 @@ struct dmring_table {
 	int patience_ms;
 	pthread_t thread;
 	__u64 close_by;
+	__u32 bell[DMT_BELLS];
 	struct dmt_link link;
 
 	pthread_mutex_t lock;
@@ -149,6 +153,7 @@ struct dmring_table {
 	struct dmring_table_info info;
 	struct cds_list_head commits;
 	__u64 last_commit;
+	bool flush_due;
 	int error;
 	char why[DMT_WHY_SIZE];
 
@@ -195,7 +200,9 @@ int dmt_unreadable(struct dmring_table *t);
 int64_t dmt_wait_live(struct dmring_table *t, __u64 version, __u64 deadline, __u64 *session);
 /* Send the transaction @msg and wait for its outcome; -ESTALE @session was over before that */
 int64_t dmt_submit(struct dmring_table *t, struct dmt_buf *msg, __u64 session, __u64 deadline);
-/* For the table's thread: pass on the outcomes of commits, the replica's state, and a reason */
+/* For the table's thread: send the commits that have gathered */
+void dmt_flush_commits(struct dmring_table *t);
+/* And pass on the outcomes of commits, the replica's state, and a reason */
 void dmt_tell_outcomes(struct dmring_table *t, const struct dmt_batch *batch);
 void dmt_tell_live(struct dmring_table *t);
 void dmt_tell_stale(struct dmring_table *t, int error);

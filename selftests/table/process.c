@@ -515,6 +515,78 @@ static void stopped_donor(void)
 	leave(c, NULL);
 }
 
+/* Sent, without waiting for the outcome */
+static void post(struct dmring_table *t, const char *key, const char *value, __u64 version)
+{
+	CHECK(dmring_table_put_if(t, S(key), S(value), version, 0, 0) == -EINPROGRESS);
+}
+
+static void *contend(void *t)
+{
+	return (void *)(long)(lock(t, "lock") > 0);
+}
+
+static void *contend_in_threads(void *t)
+{
+	void *won[THREADS];
+	long winners = 0;
+
+	in_threads(contend, t, won);
+	for (int i = 0; i < THREADS; i++)
+		winners += (long)won[i];
+	CHECK(winners == 1);
+	return NULL;
+}
+
+static __u64 commits_begun(struct dmring_table *t)
+{
+	__u64 count;
+
+	pthread_mutex_lock(&t->lock);
+	count = t->last_commit;
+	pthread_mutex_unlock(&t->lock);
+	return count;
+}
+
+/* The lock holds the replica back without a watch, which would prevent batches. */
+static void batches(void)
+{
+	struct dmring_table *t = join(CREATE);
+	int64_t first = put(t, "k", "0");
+	pthread_t contenders;
+	uint64_t version;
+
+	pthread_mutex_lock(&t->watch_lock);
+	for (int i = 0; i < DMT_BATCH; i++) {
+		CHECK(dmring_table_del(t, S("k"), 0) == -EINPROGRESS);
+		CHECK(dmring_table_del(t, S("absent"), 0) == -EINPROGRESS);
+		post(t, "k", "won", DMRING_TABLE_ABSENT);
+		post(t, "k", "lost", DMRING_TABLE_ABSENT);
+	}
+	CHECK(!pthread_create(&contenders, NULL, contend_in_threads, t));
+	EVENTUALLY(commits_begun(t) == 1 + 4 * DMT_BATCH + THREADS);
+	pthread_mutex_unlock(&t->watch_lock);
+	pthread_join(contenders, NULL);
+	CHECK(dmring_table_get(t, S("k"), NULL, 0, &version) == 3);
+	CHECK(version == (uint64_t)first + 2 * DMT_BATCH && holds(t, "k=won lock=l "));
+	leave(t, NULL);
+}
+
+static void key_order(void)
+{
+	unsigned char a[20], b[20];
+
+	for (size_t at = 0; at < sizeof(a); at++) {
+		memset(a, 0xff, sizeof(a));
+		memset(b, 0, sizeof(b));
+		memset(b, 0xff, at + 1);
+		a[at] = 0x7f;
+		CHECK(dmt_compare(DMT_BYTES(a, sizeof(a)), DMT_BYTES(b, sizeof(b))) < 0);
+		CHECK(dmt_compare(DMT_BYTES(a, sizeof(a)), DMT_BYTES(b, at)) > 0);
+		CHECK(!dmt_compare(DMT_BYTES(a, at), DMT_BYTES(b, at)));
+	}
+}
+
 static void foreign_messages(void)
 {
 	struct dmt_op op = { .code = DMT_OP_PUT, .key = { S("k") }, .value = { S("v") } };
@@ -573,6 +645,19 @@ static void restore(void)
 	leave(a, early);
 }
 
+static void busy_keeper(void)
+{
+	struct dmring_table *a = keeper("old", 10, 0, 0), *b = join(0);
+
+	for (int i = 0; i < 1000; i++)
+		put(b, "k", "new");
+	EVENTUALLY(info(a).version == info(b).version);
+	leave(b, NULL);
+	b = join(0);
+	CHECK(holds(b, "k=new "));
+	leave(a, b);
+}
+
 static void forked(void)
 {
 	struct dmring_table *t = join(CREATE);
@@ -603,8 +688,11 @@ int main(void)
 		{ "a founder of a closed round is ignored", late_founder },
 		{ "no empty table is founded beside a stopped replica", stopped_replica },
 		{ "a stopped donor is passed over", stopped_donor },
+		{ "transactions that arrive together have their own outcomes and versions", batches },
+		{ "keys are ordered as unsigned bytes", key_order },
 		{ "foreign and truncated messages are counted and skipped", foreign_messages },
 		{ "the newest stored state is restored, never over a live table", restore },
+		{ "a keeper that lets transactions gather gets the last one", busy_keeper },
 		{ "a child can only close its parent's handle", forked },
 	};
 
