@@ -204,6 +204,36 @@ static int connect_db(struct table_file *f, int flags)
 	       check(f, sqlite3_busy_timeout(f->db, BUSY_MS));
 }
 
+static void disconnect_db(struct table_file *f)
+{
+	finalize(f);
+	sqlite3_close(f->db);
+	f->db = NULL;
+}
+
+/*
+ * Even to read, SQLite needs room for an index of its log, unless it has the file to itself. One
+ * full disk must not stop a restore, which waits for every keeper.
+ */
+static int load_exclusively(struct table_file *f)
+{
+	disconnect_db(f);
+	return connect_db(f, SQLITE_OPEN_READWRITE) ?:
+	       execute(f, "PRAGMA locking_mode = EXCLUSIVE") ?: load(f);
+}
+
+static int share_again(struct table_file *f)
+{
+	int ret;
+
+	if (!f->exclusive)
+		return 0;
+	disconnect_db(f);
+	ret = connect_db(f, SQLITE_OPEN_READWRITE);
+	f->exclusive = ret;
+	return ret;
+}
+
 int table_file_open(struct table_file *f, bool write)
 {
 	const struct dmring_table_kept none = { .next = next_entry, .arg = f };
@@ -213,6 +243,9 @@ int table_file_open(struct table_file *f, bool write)
 	f->stored = none;
 	ret = (write ? lock_file(f) : 0) ?:
 	      connect_db(f, write ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY) ?: load(f);
+	f->exclusive = write && f->db && ret == -EIO;
+	if (f->exclusive)
+		ret = load_exclusively(f);
 	if (ret)
 		f->stored = none;
 	return ret;
@@ -221,9 +254,7 @@ int table_file_open(struct table_file *f, bool write)
 /* The lock goes last: closing any descriptor of the file would drop SQLite's own locks. */
 void table_file_close(struct table_file *f)
 {
-	finalize(f);
-	sqlite3_close(f->db);
-	f->db = NULL;
+	disconnect_db(f);
 	if (f->lock >= 0)
 		close(f->lock);
 	f->lock = -1;
@@ -289,13 +320,13 @@ static int save_state(struct table_file *f, __u64 version, const struct dmring_t
 static int roll_back(struct table_file *f)
 {
 	finalize(f);
-	return sqlite3_get_autocommit(f->db) ? 0 : execute(f, "ROLLBACK");
+	return !f->db || sqlite3_get_autocommit(f->db) ? 0 : execute(f, "ROLLBACK");
 }
 
 static int begin_anew(struct table_file *f)
 {
 	f->sum = 0;
-	return roll_back(f) ?:
+	return roll_back(f) ?: share_again(f) ?:
 	       execute(f, "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL") ?:
 	       execute(f, "PRAGMA journal_size_limit = 8388608; BEGIN IMMEDIATE") ?:
 	       execute(f, schema);

@@ -18,6 +18,7 @@
  * @stored: what the file holds; right after opening, its next() reads the entries
  * @lock: descriptor by which a writer excludes others, or -1
  * @rows: the entries being read, like @put, @del and @state while saving
+ * @exclusive: nobody else can read it until the first save
  * @sum: of the checksums of all stored entries
  */
 struct table_file {
@@ -27,6 +28,7 @@ struct table_file {
 	int lock;
 	struct sqlite3 *db;
 	struct sqlite3_stmt *rows, *put, *del, *state;
+	bool exclusive;
 	__u64 sum;
 	char why[256];
 };
