@@ -21,6 +21,7 @@
 #define PAUSE_MAX_MS	250
 #define PAUSE_FACTOR	9	/* times the processor time of the last: a tenth of a CPU */
 #define RETRY_MS	1000	/* after one that has failed */
+#define RESTORE_TRACE	0x20000000	/* half the versions that a restore skips */
 #define LAST_SYNC_MS	2000
 #define QUIET_WAITS	4	/* of MSG_SLICE_MS, before it says what it waits for */
 
@@ -52,13 +53,17 @@ static void tell(struct keeper *k, const char *what, const char *detail)
 	memcpy(k->said, news, sizeof(news));
 }
 
-/* Does the file have changes that the live table has never had? */
+/*
+ * May the file have changes that the live table has never had? The origin tells of the last restore
+ * only. A large step in the versions is the trace of an earlier one, which may have left them out.
+ */
 static bool is_superseded(const struct dmring_table_kept *stored,
 			  const struct dmring_table_origin *live)
 {
 	if (!stored->origin.id || stored->origin.began == live->began)
 		return false;
-	return stored->origin.id != live->id || stored->version > live->resumed;
+	return stored->origin.id != live->id || stored->version > live->resumed ||
+	       live->resumed - stored->version >= RESTORE_TRACE;
 }
 
 static int start_new_file(struct keeper *k)
