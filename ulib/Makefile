@@ -22,7 +22,7 @@ SRCS	:= why.c mapping.c stream.c ballot.c request.c ring.c process.c \
 	   reply.c patient.c next.c dispatch.c attach.c \
 	   table-tree.c table-netlink.c table-wire.c table-state.c table-link.c table-store.c \
 	   table-copy.c table-wait.c table-watch.c table-join.c table-audit.c table-replica.c \
-	   table-thread.c table-txn.c table.c
+	   table-conf.c table-thread.c table-txn.c table.c
 OBJS	:= $(SRCS:.c=.o)
 PICS	:= $(SRCS:.c=.pic.o)
 

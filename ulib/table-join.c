@@ -42,7 +42,7 @@ struct dmt_join dmt_introduce(const struct dmring_table *t)
 		.member = dmring_id(t->link.ring), .attempt = r->attempts,
 	};
 
-	if (t->flags & DMRING_TABLE_CREATE || t->info.copies)
+	if ((t->flags & DMRING_TABLE_CREATE || t->info.copies) && !t->link.awaits_keeper)
 		join.flags |= DMT_CREATES;
 	if (t->keeps)
 		join.flags |= DMT_KEEPS | (has_sought(r, t->patience_ms) ? DMT_IMPATIENT : 0);
@@ -148,16 +148,25 @@ static bool waits_for_keeper(struct dmring_table *t)
 	return false;
 }
 
+static int no_founder(struct dmring_table *t)
+{
+	if (t->link.awaits_keeper) {
+		dmt_tell_why(t, "waiting for the keeper that %s names: %s", DMT_CONF,
+			     "see \"systemctl status dmring-tables\"");
+		return 0;
+	}
+	dmt_tell_why(t, "nobody holds table \"%s\"", t->link.name);
+	return t->flags & DMRING_TABLE_NOWAIT ? 0 : -ESRCH;
+}
+
 /* All have bid */
 static int decide(struct dmring_table *t, const struct dmt_msg *best)
 {
 	struct dmt_replica *r = &t->replica;
 	int ret;
 
-	if (!best) {
-		dmt_tell_why(t, "nobody holds table \"%s\"", t->link.name);
-		return t->flags & DMRING_TABLE_NOWAIT ? 0 : -ESRCH;
-	}
+	if (!best)
+		return no_founder(t);
 	if (best->session != r->session) {
 		dmt_tell_why(t, "host %u restores the table once all its keepers are back",
 			     best->join.node);

@@ -58,7 +58,10 @@ int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_tabl
 	if (!l->name || (o->device && !l->device))
 		return dmring_fail(-ENOMEM, "no memory");
 	ret = dmt_link_attach(l);
-	return ret || l->scope == DMRING_PROCESS ? ret : check_ring(l);
+	if (ret || l->scope == DMRING_PROCESS)
+		return ret;
+	l->awaits_keeper = o->flags & DMRING_TABLE_CREATE && !o->kept && dmt_conf_keeps(l->name);
+	return check_ring(l);
 }
 
 int dmt_link_close(struct dmt_link *l)

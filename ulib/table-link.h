@@ -7,6 +7,8 @@
 
 #include "table-wire.h"
 
+#define DMT_CONF	"/etc/dmring.conf"
+
 /* What the kernel says about a ring */
 struct dmt_ring_info {
 	__u32 node;
@@ -20,6 +22,7 @@ struct dmt_ring_info {
  * @ring: replaced by the table's thread under @lock; that thread is its receiving side
  * @network: it has other hosts, or may have
  * @tentative: what is delivered here may yet be lost with this host (order total)
+ * @awaits_keeper: it was to create the table, but leaves that to the keeper in DMT_CONF
  */
 struct dmt_link {
 	pthread_mutex_t lock;
@@ -30,6 +33,7 @@ struct dmt_link {
 	__u32 node;
 	bool network;
 	bool tentative;
+	bool awaits_keeper;
 };
 
 /* A member of the ring that has the table open, by its status */
@@ -39,6 +43,9 @@ struct dmt_presence {
 	__u32 member;
 	bool loaded;
 };
+
+/* table-conf.c: false also if the file cannot be read */
+bool dmt_conf_keeps(const char *name);
 
 /* table-netlink.c: 0, or -errno and a sentence */
 int dmt_ring_info(const char *name, struct dmt_ring_info *info);

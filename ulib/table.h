@@ -5,7 +5,7 @@
  * Ranks, calls go down only; names that these files share begin with dmt_:
  *
  *   0 tree      entries and persistent trees       netlink  a ring's order and node id
- *   1 wire      the format of messages
+ *   1 wire      the format of messages             conf     the tables that have keepers
  *   2 state     the replicated state machine       link     the membership of the ring
  *   3 store     what readers see                   copy     state transfer
  *   4 wait      threads that wait for the replica

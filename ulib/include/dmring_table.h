@@ -89,6 +89,7 @@ typedef int dmring_entry_fn(const struct dmring_entry *e, void *arg);
 /* Join the table on ring @name, and wait up to @timeout_ms for a copy. *@t is the caller's until
  * dmring_table_close(), NULL on failure. @opts may be NULL. -ESRCH nobody holds the table;
  * -EPROTOTYPE the ring has order fifo; -ETIMEDOUT; the errors of dmring_attach().
+ * With DMRING_TABLE_CREATE it waits for the keeper of a table that /etc/dmring.conf names.
  */
 int dmring_table_open(struct dmring_table **t, const char *name,
 		      const struct dmring_table_opts *opts, int timeout_ms) DMRING_MUST_CHECK;
