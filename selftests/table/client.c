@@ -5,6 +5,7 @@
  *   client RING run ID PROGRESS   until it is killed; adds a byte to PROGRESS for each commit
  *   client RING final             reads all lists
  *   client RING lease KEY         takes a lock, and says when it has lost it
+ *   client RING create            says what a table that it may create waits for, then its size
  *
  * A line is one write(), made before the commit, so a kill leaves an unknown outcome:
  *
@@ -241,6 +242,23 @@ static void lease(const char *key)
 	pause();
 }
 
+static int create(const char *ring)
+{
+	struct dmring_table_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT,
+	};
+	struct dmring_table_info info;
+
+	if (dmring_table_open(&table, ring, &opts, 0))
+		errx(1, "%s", dmring_why());
+	while (dmring_table_wait(table, 0, 100) == -ETIMEDOUT)
+		warnx("%s", dmring_why());
+	if (dmring_table_stat(table, &info, sizeof(info)))
+		errx(1, "%s", dmring_why());
+	warnx("entries %llu", info.entries);
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
 	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT };
@@ -248,7 +266,9 @@ int main(int argc, char **argv)
 	__u64 begin = now_ns();
 
 	if (argc < 3)
-		errx(2, "usage: client RING run ID PROGRESS | final | lease KEY");
+		errx(2, "usage: client RING run ID PROGRESS | final | lease KEY | create");
+	if (!strcmp(argv[2], "create"))
+		return create(argv[1]);
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
 	if (dmring_table_open(&table, argv[1], &opts, 0) || dmring_table_sync(table, 120000) < 0)
 		errx(1, "%s", dmring_why());

@@ -125,6 +125,36 @@ t_kept() {
 	end_ring
 }
 
+# configured TEXT COMMAND…: it alone sees TEXT, with escapes, as /etc/dmring.conf
+configured() {
+	# shellcheck disable=SC2016 # for the inner shell
+	exec unshare -m sh -c 'mount -t tmpfs none /etc && printf "$0" >/etc/dmring.conf && exec "$@"' "$@"
+}
+
+about[boot]='a program that starts first waits for the keeper, which restores even from a full disk'
+t_boot() {
+	local file=$tmp/full/db
+	mkdir "$tmp/full" && must mount -t tmpfs -o size=256k none "$tmp/full"
+	new_ring
+	start early configured '# table v keep /db\n\ntable vv keep /db\n' "$here/client" v create
+	says early 'entries 0'
+	ended early
+	keeper "$file" 'kept in'
+	succeeds table put k old
+	stops keeper
+	cat /dev/zero >"$tmp/full/filler" 2>/dev/null
+	start early configured 'ring v order safe\r\n Table\tv keep /db' "$here/client" v create
+	says early 'waiting for the keeper'
+	keeper "$file" 'keeps trying'
+	says early 'entries 1'
+	succeeds table put k new
+	rm "$tmp/full/filler"
+	until_true 60 stored "$file" new || bad "the keeper does not catch up: $(<"$tmp/keeper")"
+	stops keeper
+	umount "$tmp/full"
+	end_ring
+}
+
 about[torn]='a torn or changed file is never served, and no stored state is overwritten unseen'
 t_torn() {
 	new_ring
@@ -144,6 +174,26 @@ t_torn() {
 	succeeds stored "$tmp/torn" other
 	keeper "$tmp/db" 'now in .*db.superseded-1'
 	succeeds stored "$tmp/db.superseded-1" precious
+	end_ring
+}
+
+about[missed]='a file that was left out of a restore is set aside, also after a second one'
+t_missed() {
+	new_ring
+	start other ringctl table keep v "$tmp/newer"
+	keeper "$tmp/older" 'kept in'
+	says other 'kept in'
+	succeeds table put k old
+	stops keeper
+	succeeds table put k precious
+	stops other
+	keeper "$tmp/older" 'kept in'
+	stops keeper
+	keeper "$tmp/older" 'kept in'
+	start other ringctl table keep v "$tmp/newer"
+	says other 'newer.superseded-1'
+	succeeds stored "$tmp/newer.superseded-1" precious
+	stops keeper other
 	end_ring
 }
 
