@@ -64,7 +64,7 @@ static const char *state_of(const struct led *l, u16 i)
 	if (i != c->self && reach_of(c, i) == REACH_MISSING)
 		return k->r.leaves ? "out" : "away";
 	if (k->r.leaves || (i == c->self && l->drain.since))
-		return in && !(i == c->self && led_is_out(l)) ? "leaves" : "out";
+		return in && !(i == c->self ? led_is_out(l) : led_is_over(l)) ? "leaves" : "out";
 	if (in)
 		return "in";
 	if (k->held > c->now)

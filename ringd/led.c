@@ -264,7 +264,9 @@ static bool is_heard(const struct led *l, u32 node)
 
 static bool leaves(const struct led *l, u32 node)
 {
-	return l->c->known[coordinator_place(l->c, node)].r.leaves;
+	u16 i = coordinator_place(l->c, node);
+
+	return i < l->c->count && l->c->known[i].r.leaves;
 }
 
 /* Again and again, until they say that they do */
@@ -361,7 +363,7 @@ static u64 coordinate(struct led *l)
 	due = coordinator_run(l->c, loop_now());
 	if (!drain_is_done(&l->drain, l->c))
 		return min(due, loop_now() + AGAIN / 10);
-	coordinator_leave(l->c, true);
+	coordinator_leave(l->c);
 	return 0;
 }
 
@@ -395,6 +397,17 @@ int led_drain(struct led *l, u32 node)
 	return 0;
 }
 
+bool led_is_over(const struct led *l)
+{
+	const struct dmring_view *last = &l->c->plan.base;
+	u16 i;
+
+	for (i = 0; i < last->count; i++)
+		if (!leaves(l, last->node[i]))
+			return false;
+	return last->count;
+}
+
 bool led_is_out(const struct led *l)
 {
 	const struct coordinator *c = l->c;
@@ -405,7 +418,7 @@ bool led_is_out(const struct led *l)
 		if (k->heard && k->r.view.number > c->votes.k.view.number &&
 		    dmring_view_index(&k->r.view, self) == DMRING_VIEW_NONE)
 			return true;
-	return c->votes.k.view.count == 1;
+	return c->votes.k.view.count == 1 || led_is_over(l);
 }
 
 const struct addr *led_addr(const struct led *l, u32 node)

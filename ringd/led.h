@@ -93,7 +93,10 @@ int led_drain(struct led *l, u32 node);
 /* Is it in the present view? */
 bool led_has(const struct led *l, u32 node);
 
-/* Is there a later view without this host? Its kernel is not told of that. */
+/* Do all hosts of the last view leave? Then no view comes that would say so. */
+bool led_is_over(const struct led *l);
+
+/* The same, or is there a later view without this host? Its kernel is not told of that. */
 bool led_is_out(const struct led *l);
 
 /* Forgets the hosts that the file does not have any more, but for those that are on the ring. */

@@ -53,6 +53,42 @@ int coordinator_meet(struct coordinator *c, u32 node)
 	return i;
 }
 
+/* Who counts for a quorum has to be known, or it could be neither waited for nor given up. */
+static void meet_voters(struct coordinator *c, const struct dmring_view *view,
+			const struct dmring_view_record *next)
+{
+	u16 i;
+
+	for (i = 0; i < view->count; i++)
+		coordinator_meet(c, view->node[i]);
+	for (i = 0; next->number && i < next->count; i++)
+		coordinator_meet(c, next->host[i].node);
+}
+
+static bool is_voter(u32 node, const struct dmring_view *view,
+		     const struct dmring_view_record *next)
+{
+	return dmring_view_index(view, node) != DMRING_VIEW_NONE ||
+	       (next->number && dmring_view_next_host(next, node));
+}
+
+bool coordinator_needs(const struct coordinator *c, u16 i)
+{
+	const struct known *k = &c->known[i];
+
+	return !k->missed || c->plan.part[i] || is_voter(k->node, &c->plan.base, &c->plan.rec) ||
+	       is_voter(k->node, &c->votes.m.view, &c->votes.m.accepted);
+}
+
+void coordinator_forget(struct coordinator *c, u16 i)
+{
+	c->count--;
+	memmove(&c->known[i], &c->known[i + 1], (c->count - i) * sizeof(*c->known));
+	memmove(&c->plan.part[i], &c->plan.part[i + 1], c->count - i);
+	c->self -= i < c->self;
+	c->plan.leads -= i < c->plan.leads;
+}
+
 int coordinator_init(struct coordinator *c, u16 most, const struct coordinator_cfg *cfg,
 		     const struct coordinator_ops *ops, void *host, const struct memory *m, u64 now)
 {
@@ -68,6 +104,7 @@ int coordinator_init(struct coordinator *c, u16 most, const struct coordinator_c
 	if (err)
 		return err;
 	c->self = coordinator_meet(c, m->node);
+	meet_voters(c, &c->votes.m.view, &c->votes.m.accepted);
 	return 0;
 }
 
@@ -84,9 +121,9 @@ void coordinator_greet(struct coordinator *c, u32 node)
 		c->known[i].told = 0;
 }
 
-void coordinator_leave(struct coordinator *c, bool leaves)
+void coordinator_leave(struct coordinator *c)
 {
-	c->leaves = leaves;
+	c->leaves = true;
 }
 
 int coordinator_remove(struct coordinator *c, u32 node)
@@ -95,9 +132,10 @@ int coordinator_remove(struct coordinator *c, u32 node)
 
 	if (i == c->count)
 		return -ENOENT;
-	/* until it is heard again: it may have gone just now */
+	if (reach_of(c, i) != REACH_MISSING)
+		return -EBUSY;
 	c->known[i].gone = true;
-	return reach_of(c, i) == REACH_MISSING ? 0 : -EBUSY;
+	return 0;
 }
 
 /*
@@ -466,6 +504,8 @@ static void lead(struct coordinator *c)
 		return;
 	}
 	rules_plan(c, &c->plan);
+	if (c->plan.what == PLAN_WAIT)
+		meet_voters(c, &c->plan.base, &c->plan.rec);
 	if (c->plan.what < PLAN_CHANGE)
 		c->need_at = 0;
 	else if (!c->need_at)

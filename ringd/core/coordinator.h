@@ -194,6 +194,12 @@ int coordinator_meet(struct coordinator *c, u32 node);
 /* The place of that host in the table, or @c->count */
 u16 coordinator_place(const struct coordinator *c, u32 node);
 
+/* Is the host at place @i there, or does it count for a quorum? */
+bool coordinator_needs(const struct coordinator *c, u16 i);
+
+/* Makes room: the host at place @i, which is not needed, is a new one if it comes back. */
+void coordinator_forget(struct coordinator *c, u16 i);
+
 /* The kernel has news of the ring; coordinator_run() is due at once. */
 void coordinator_stir(struct coordinator *c);
 
@@ -210,12 +216,12 @@ void coordinator_asked(struct coordinator *c, u32 from, const struct ask *a, u64
 /* See what is to be done. Returns when to call again at the latest (ns). */
 u64 coordinator_run(struct coordinator *c, u64 now);
 
-/* This host is to leave the ring, or not any more. */
-void coordinator_leave(struct coordinator *c, bool leaves);
+/* This host is to leave the ring. */
+void coordinator_leave(struct coordinator *c);
 
 /*
- * The administrator says that a host is gone for good: there can be a quorum without it then. Only
- * for one that is not there: -EBUSY; -ENOENT for one that nobody knows.
+ * The administrator says that a host is gone for good: there can be a quorum without it then, until
+ * it is heard again. -EBUSY: it is not missed; -ENOENT: nobody knows it.
  */
 int coordinator_remove(struct coordinator *c, u32 node);
 

@@ -252,6 +252,17 @@ static const struct dmring_view_record *find_last(const struct coordinator *c, c
 	return best;
 }
 
+/* All of its hosts are struck out, as the last one of a ring that the others have left. */
+static bool is_orphan(const struct coordinator *c, const struct dmring_view_record *rec)
+{
+	struct tally t = { .here = 0 };
+	u16 i;
+
+	for (i = 0; i < rec->count; i++)
+		tally_host(c, &t, rec->host[i].node, false);
+	return !t.all;
+}
+
 /*
  * The same, if somebody may have installed it. Only those who take part can show that nobody has:
  * others may agree to it yet.
@@ -264,7 +275,7 @@ static const struct dmring_view_record *find_open(const struct coordinator *c, c
 	for (i = 0; i < c->count && last && last->attempt & 1; i++)
 		if (p->part[i] && disproves(report_of(c, i), last))
 			return NULL;
-	return last;
+	return last && !is_orphan(c, last) ? last : NULL;
 }
 
 /*
@@ -345,6 +356,17 @@ static void find_leader(const struct coordinator *c, struct plan *p)
 		p->leads = first_of(c, p, order[i]);
 }
 
+/* There is no view without hosts: when all leave, the last one stands. */
+static bool is_deserted(const struct coordinator *c, const struct plan *p)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (p->part[i] == PART_STAYS || p->part[i] == PART_JOINS)
+			return false;
+	return !p->rec.number;
+}
+
 static void plan_change(const struct coordinator *c, struct plan *p)
 {
 	const struct dmring_view_record *open;
@@ -368,10 +390,12 @@ static void plan_change(const struct coordinator *c, struct plan *p)
 		take_parts(c, p);
 		keep_together(c, p);
 	}
-	if (has_majority(c, p) && can_go_on(c, p))
-		p->what = PLAN_CHANGE;
-	else
+	if (!has_majority(c, p) || !can_go_on(c, p))
 		say_missing(c, p);
+	else if (is_deserted(c, p))
+		tell_add(p->why, "no host would be left: view %u stays the last", p->base.number);
+	else
+		p->what = PLAN_CHANGE;
 }
 
 void rules_plan(const struct coordinator *c, struct plan *p)
@@ -413,6 +437,13 @@ static void add_host(const struct report *r, u8 part, struct dmring_view_record 
 		rec->sequencer = r->node;
 }
 
+static bool is_drained(const struct coordinator *c, u32 node)
+{
+	u16 i = coordinator_place(c, node);
+
+	return i < c->count && report_of(c, i)->leaves;
+}
+
 /* What those who stay hold of the view that ends */
 static void add_cuts(const struct coordinator *c, const struct plan *p,
 		     struct dmring_view_record *rec)
@@ -432,7 +463,8 @@ static void add_cuts(const struct coordinator *c, const struct plan *p,
 			rec->cut[o].seq = max(rec->cut[o].seq, r->have[o]);
 	}
 	for (o = 0; o < rec->cuts; o++)
-		if (!dmring_view_next_host(rec, rec->cut[o].node))
+		if (!dmring_view_next_host(rec, rec->cut[o].node) &&
+		    !is_drained(c, rec->cut[o].node))
 			rec->cut[o].reason = DMRING_AWAY_SILENT;
 }
 
