@@ -3,6 +3,7 @@
  * ringctl key
  */
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <sodium.h>
@@ -14,6 +15,15 @@
 static const char where[] =
 	"ringctl: write it into /etc/dmring.key on each host (owner root, mode 0600)\n";
 
+/* The shell makes the file by its umask, and ringd refuses one that is open to everybody. */
+static void hide_output(void)
+{
+	struct stat st;
+
+	if (!fstat(STDOUT_FILENO, &st) && S_ISREG(st.st_mode) && st.st_mode & 0007)
+		fchmod(STDOUT_FILENO, st.st_mode & 0700);
+}
+
 static int make_key(struct words *w)
 {
 	char text[KEY_TEXT_SIZE];
@@ -23,6 +33,7 @@ static int make_key(struct words *w)
 		return CTL_USAGE;
 	if (sodium_init() < 0)
 		return ctl_refuse("this machine has no random numbers");
+	hide_output();
 	key_make(text);
 	puts(text);
 	sodium_memzero(text, sizeof(text));

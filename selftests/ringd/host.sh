@@ -88,6 +88,11 @@ key=$(ringctl key 2>&1)
 matches "a key alone, where nobody sees it" '^[A-Za-z0-9+/]{43}=$' "$key"
 [ "$key" != "$(ringctl key)" ] || bad "the same key twice"
 matches "on a terminal" '/etc/dmring.key on each host' "$(script -qc 'ringctl key' /dev/null)"
+(umask 022; ringctl key >"$dir/key")
+equal "mode of a new file" 600 "$(stat -c %a "$dir/key")"
+chmod 640 "$dir/key"
+ringctl key >>"$dir/key"
+equal "mode that the operator chose" 640 "$(stat -c %a "$dir/key")"
 verdict "key"
 
 finish
