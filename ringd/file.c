@@ -73,13 +73,24 @@ static bool lead(struct file *f, struct entry *e, const struct fleet_ring *said,
 	return e->led;
 }
 
+/* Before anything is changed. A ring that has just been deleted is about to begin anew. */
+static bool can_lead(struct file *f, const struct entry *e, const struct fleet_ring *said,
+		     char *why)
+{
+	struct kernel_ring has;
+
+	if (kernel_ring_get(&f->house->kernel, said->name, &has))
+		return !e->led;
+	return !secure_check(&has, said, why);
+}
+
 static bool make(struct file *f, struct entry *e, const struct fleet_ring *said)
 {
 	char why[WHY_SIZE] = "";
 
 	if (!fleet_is_network(said))
 		return !made_ring(&f->made, said);
-	if (lead(f, e, said, why))
+	if (can_lead(f, e, said, why) && lead(f, e, said, why))
 		return true;
 	if (why[0])
 		say(said->name, "%s", why);

@@ -68,8 +68,11 @@ static int tell(const struct hosts *h, struct host *host, struct kernel *k, cons
 {
 	const struct contact *c = &host->contact;
 	struct addr at = h->inside ? h->inside(h->tunnel, c->node) : c->at;
-	int err = kernel_peer_do(k, DMRING_CMD_PEER_ADD, ring, c->node, &at);
+	int err;
 
+	/* each host listens at its own port, in a tunnel too */
+	addr_set_port(&at, addr_port(&c->at));
+	err = kernel_peer_do(k, DMRING_CMD_PEER_ADD, ring, c->node, &at);
 	if (err == -EEXIST)
 		err = kernel_peer_do(k, DMRING_CMD_PEER_SET, ring, c->node, &at);
 	if (!err)

@@ -7,6 +7,12 @@
 #define RING(name)	DMRING_A_RING_##name
 #define PEER(name)	DMRING_A_PEER_##name
 
+static void take_addr(struct addr *to, const struct nlattr *attr)
+{
+	to->len = min_t(u16, mnl_attr_get_payload_len(attr), sizeof(to->v6));
+	memcpy(&to->any, mnl_attr_get_payload(attr), to->len);
+}
+
 static int ring_cb(const struct nlmsghdr *nlh, void *data)
 {
 	const struct nlattr *tb[RING(MAX) + 1] = { 0 }, *nest, *attr;
@@ -16,13 +22,17 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 		mnl_attr_for_each_nested(attr, nest)
 			if (mnl_attr_get_type(attr) <= RING(MAX))
 				tb[mnl_attr_get_type(attr)] = attr;
-	r->scope = tb[RING(SCOPE)] ? mnl_attr_get_u8(tb[RING(SCOPE)]) : 0;
 	r->order = tb[RING(ORDER)] ? mnl_attr_get_u8(tb[RING(ORDER)]) : 0;
 	r->state = tb[RING(STATE)] ? mnl_attr_get_u8(tb[RING(STATE)]) : 0;
 	r->flags = tb[RING(FLAGS)] ? mnl_attr_get_u32(tb[RING(FLAGS)]) : 0;
 	r->node = tb[RING(NODE)] ? mnl_attr_get_u32(tb[RING(NODE)]) : 0;
 	r->dead_ms = tb[RING(DEAD_MS)] ? mnl_attr_get_u32(tb[RING(DEAD_MS)]) : 0;
 	r->view = tb[RING(VIEW)] ? mnl_attr_get_u32(tb[RING(VIEW)]) : 0;
+	r->at = (struct addr){ .len = 0 };
+	if (tb[RING(LISTEN)])
+		take_addr(&r->at, tb[RING(LISTEN)]);
+	snprintf(r->dev, sizeof(r->dev), "%s",
+		 tb[RING(DEV)] ? mnl_attr_get_str(tb[RING(DEV)]) : "");
 	return MNL_CB_OK;
 }
 
@@ -49,12 +59,6 @@ struct peers {
 	void (*fn)(const struct kernel_peer *peer, void *arg);
 	void *arg;
 };
-
-static void take_addr(struct addr *to, const struct nlattr *attr)
-{
-	to->len = min_t(u16, mnl_attr_get_payload_len(attr), sizeof(to->v6));
-	memcpy(&to->any, mnl_attr_get_payload(attr), to->len);
-}
 
 static int peer_cb(const struct nlmsghdr *nlh, void *data)
 {

@@ -7,6 +7,8 @@
 #ifndef RINGD_KERNEL_H
 #define RINGD_KERNEL_H
 
+#include <net/if.h>
+
 #include "core/report.h"
 #include "../ctl/addr.h"
 #include "../ctl/netlink.h"
@@ -27,22 +29,24 @@ struct kernel {
 
 /**
  * struct kernel_ring - a ring as it was made
- * @scope: enum dmring_scope
  * @order: enum dmring_order
  * @state: enum dmring_ring_state
  * @flags: DMRING_RING_*
  * @node: id of this host
  * @dead_ms: silence that counts as death
  * @view: number of the view it is in
+ * @at: where it listens
+ * @dev: the device that it is bound to, or ""
  */
 struct kernel_ring {
-	u8 scope;
 	u8 order;
 	u8 state;
 	u32 flags;
 	u32 node;
 	u32 dead_ms;
 	u32 view;
+	struct addr at;
+	char dev[IFNAMSIZ];
 };
 
 /**

@@ -12,6 +12,7 @@
 #include "../ctl/want.h"
 #include "made.h"
 #include "say.h"
+#include "tunnel.h"
 
 #define RING(name)	DMRING_A_RING_##name
 
@@ -147,6 +148,20 @@ int made_end(struct made *m, const char *ring)
 	return kernel_ask(m->kernel, buf, nest, NULL, NULL);
 }
 
+/* Its device goes with it, unless that is the operator's: it has a port, and the keys. */
+static void end_for_good(struct made *m, const struct ring *ring)
+{
+	const struct nlattr *dev = attr_find(ring->nest, RING(DEV));
+	char why[WHY_SIZE];
+
+	if (made_end(m, ring->name))
+		return;
+	if (dev && tunnel_is_of(ring->name, mnl_attr_get_str(dev)) &&
+	    tunnel_remove_of(ring->name, why))
+		say(ring->name, "%s", why);
+	say(ring->name, "ended: %s does not have it any more", m->fleet->path);
+}
+
 void made_end_others(struct made *m, bool (*keep)(void *arg, const char *ring), void *arg)
 {
 	const struct ring *ring;
@@ -156,7 +171,7 @@ void made_end_others(struct made *m, bool (*keep)(void *arg, const char *ring), 
 	netlink_ask(&m->kernel->ask, netlink_begin(buf, m->kernel->family.id, DMRING_CMD_RING_GET,
 						   NLM_F_DUMP), ring_cb, &have);
 	for (ring = have.first; ring; ring = ring->next)
-		if (is_from(m, ring) && !keep(arg, ring->name) && !made_end(m, ring->name))
-			say(ring->name, "ended: %s does not have it any more", m->fleet->path);
+		if (is_from(m, ring) && !keep(arg, ring->name))
+			end_for_good(m, ring);
 	rings_free(&have);
 }

@@ -13,13 +13,42 @@
 
 #define SETTLE_TIME	(100 * DMRING_NS_PER_MS)	/* for a handshake */
 
-/* Has it a key, and neither a tunnel of the operator's nor leave to go without one? */
-static bool needs_tunnel(const struct fleet_ring *said)
+static bool is_insecure(const struct fleet_ring *said)
 {
 	const struct nlattr *flags = attr_find(said->nest, DMRING_A_RING_FLAGS);
 
-	return said->key && !said->dev &&
-	       !(flags && mnl_attr_get_u32(flags) & DMRING_RING_INSECURE);
+	return flags && mnl_attr_get_u32(flags) & DMRING_RING_INSECURE;
+}
+
+/* Has it a key, and neither a tunnel of the operator's nor leave to go without one? */
+static bool needs_tunnel(const struct fleet_ring *said)
+{
+	return said->key && !said->dev && !is_insecure(said);
+}
+
+static const char *what_is_fixed(const struct kernel_ring *has, const struct fleet_ring *said)
+{
+	const struct addr *at = &said->self.at;
+
+	if (needs_tunnel(said) != tunnel_is_of(said->name, has->dev) ||
+	    is_insecure(said) != !!(has->flags & DMRING_RING_INSECURE))
+		return "it cannot go to another tunnel";
+	if (addr_port(at) != addr_port(&has->at))
+		return "its port cannot change while it runs";
+	if (needs_tunnel(said) || addr_is_any(at) || addr_is_any(&has->at))
+		return NULL;
+	return addr_same(at, &has->at) ? NULL : "its address cannot change while it runs";
+}
+
+int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, char *why)
+{
+	const char *fixed = what_is_fixed(has, said);
+
+	if (!fixed)
+		return 0;
+	return why_say(why, -EBUSY,
+		       "%s: \"ringctl ring del %s\" ends it, and then ringd makes it anew",
+		       fixed, said->name);
 }
 
 struct addr secure_addr(const void *tunnel, u32 node)
@@ -80,17 +109,9 @@ static const char *change_of(const struct keyring *was, const struct keyring *is
 
 int secure_read(struct secure *s, const struct fleet_ring *said, char *why)
 {
-	const char *fixed = s->has_tunnel != needs_tunnel(said) ? "it cannot go to another tunnel" :
-			    s->has_tunnel && s->port != addr_port(&said->self.at) ?
-			    "its port cannot change while it runs" : NULL;
 	struct keyring was = s->keys;
-	int err;
+	int err = keyring_read(&s->keys, said->name, said->key, why);
 
-	if (fixed)
-		return why_say(why, -EBUSY,
-			       "%s: \"ringctl ring del %s\" ends it, and then ringd makes it anew",
-			       fixed, said->name);
-	err = keyring_read(&s->keys, said->name, said->key, why);
 	if (err == 1) {
 		say(said->name, "%s", change_of(&was, &s->keys));
 		tunnel_close(&s->tunnel);

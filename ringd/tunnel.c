@@ -106,6 +106,14 @@ static void name_device(char name[IFNAMSIZ], const char *ring)
 		 hash[2] & 15);
 }
 
+bool tunnel_is_of(const char *ring, const char *dev)
+{
+	char name[IFNAMSIZ];
+
+	name_device(name, ring);
+	return !strcmp(name, dev);
+}
+
 /* One step on a connection of its own. A negative errno, 0, or 1: there is more to do. */
 typedef int (*step_fn)(struct tunnel *t, struct wg *w, void *arg);
 
@@ -483,4 +491,13 @@ int tunnel_remove(struct tunnel *t, char *why)
 		return why_say(why, error, "cannot take the device %s away: %s", t->name,
 			       strerror(-error));
 	return 0;
+}
+
+int tunnel_remove_of(const char *ring, char *why)
+{
+	struct tunnel t = { .count = 0 };
+
+	name_device(t.name, ring);
+	t.index = if_nametoindex(t.name);
+	return t.index ? tunnel_remove(&t, why) : 0;
 }

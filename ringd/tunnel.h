@@ -68,6 +68,9 @@ struct tunnel {
 /* The port of UDP that goes with a host's TCP port, both in network byte order */
 in_port_t tunnel_port(in_port_t port);
 
+/* Is @dev the name of the device that is made for this ring? */
+bool tunnel_is_of(const char *ring, const char *dev);
+
 /*
  * All of these return 0, or a negative errno and a sentence in @why (WHY_SIZE bytes).
  */
@@ -112,5 +115,8 @@ void tunnel_close(struct tunnel *t);
 
 /* Takes it away, then closes. */
 int tunnel_remove(struct tunnel *t, char *why);
+
+/* The same for one that is not open */
+int tunnel_remove_of(const char *ring, char *why);
 
 #endif /* RINGD_TUNNEL_H */
