@@ -48,7 +48,7 @@ int led_remember(const struct house *house, const struct fleet_ring *said, struc
 {
 	struct hosts hosts = { .count = 0 };
 	u32 node = said->self.node;
-	int err = state_load(house->dir, said->name, m, why);
+	int err = state_load(house->dir, said->name, m, NULL, why);
 
 	if (!err && node && m->node != node)
 		return why_say(why, -EINVAL,
@@ -58,7 +58,7 @@ int led_remember(const struct house *house, const struct fleet_ring *said, struc
 		return err;
 	hosts_read(&hosts, said);
 	begin(m, &hosts, node, said->drawn);
-	return state_store(house->dir, said->name, m, why);
+	return state_store(house->dir, said->name, m, NULL, why);
 }
 
 static void meet(struct led *l)
@@ -93,11 +93,22 @@ static int begin_coordinator(struct led *l, const struct fleet_ring *said, const
 	return 0;
 }
 
+/* After a power failure none of the hosts that the file names may be there to ask. */
+static void recall_hosts(struct led *l)
+{
+	char unheard[WHY_SIZE];
+	struct memory m;
+
+	state_load(l->house->dir, l->name, &m, &l->hosts, unheard);
+}
+
 static int start(struct led *l, const struct fleet_ring *said, const struct memory *m, char *why)
 {
 	int err;
 
 	l->open = said->open;
+	if (l->open)
+		recall_hosts(l);
 	hosts_read(&l->hosts, said);
 	l->at = said->self.at;
 	l->talk = (struct talk){

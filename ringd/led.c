@@ -101,7 +101,7 @@ static int store(void *ring, const struct memory *m)
 {
 	struct led *l = ring;
 	char why[WHY_SIZE] = "";
-	int err = state_store(l->house->dir, l->name, m, why);
+	int err = state_store(l->house->dir, l->name, m, l->open ? &l->hosts : NULL, why);
 
 	return judge(l, FLAW_DISK, err, why);
 }

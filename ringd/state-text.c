@@ -5,12 +5,14 @@
  * More numbers, and lines with other words, may come in later versions, and are passed over here.
  */
 #include <errno.h>
+#include <netdb.h>
 #include <stdlib.h>
 
 #include "state-text.h"
 #include "why.h"
 
-#define NUMBERS	8	/* most in a line */
+#define NUMBERS		8	/* most in a line */
+#define ADDR_SIZE	64	/* of IPv6, with the name of a device */
 
 /*
  * Writing
@@ -47,9 +49,19 @@ static void put_record(char **at, const struct dmring_view_record *rec, u64 birt
 		put(at, "cut %u %llu %u\n", rec->cut[i].node, rec->cut[i].seq, rec->cut[i].reason);
 }
 
-size_t state_text_put(char *text, const struct memory *m)
+static void put_contact(char **at, const struct contact *c)
+{
+	char host[ADDR_SIZE];
+
+	if (c->at.len &&
+	    !getnameinfo(&c->at.any, c->at.len, host, sizeof(host), NULL, 0, NI_NUMERICHOST))
+		put(at, "at %u %s %u\n", c->node, host, ntohs(addr_port(&c->at)));
+}
+
+size_t state_text_put(char *text, const struct memory *m, const struct hosts *h)
 {
 	char *at = text;
+	u16 i;
 
 	put(&at, "id 0x%016llx\n", m->id);
 	put(&at, "node %u\n", m->node);
@@ -58,6 +70,8 @@ size_t state_text_put(char *text, const struct memory *m)
 	put(&at, "promised %u\n", m->promised);
 	if (m->accepted.number)
 		put_record(&at, &m->accepted, m->next_birth);
+	for (i = 0; h && i < h->count; i++)
+		put_contact(&at, &h->of[i].contact);
 	return at - text;
 }
 
@@ -185,6 +199,25 @@ static bool take_line(struct memory *m, char *text)
 	return l->take(m, n);
 }
 
+/* An address is only a hint: one that is of no use any more, as its device is gone, is left out. */
+static void take_contact(struct hosts *h, u32 self, const char *line)
+{
+	const struct addrinfo numeric = { .ai_flags = AI_NUMERICHOST };
+	struct addrinfo *found;
+	char text[ADDR_SIZE];
+	struct host *host;
+	u32 node;
+	u16 port;
+
+	if (sscanf(line, "at %u %63s %hu", &node, text, &port) != 3 || !node || node == self ||
+	    getaddrinfo(text, NULL, &numeric, &found))
+		return;
+	host = hosts_get(h, node);
+	if (host && addr_take(&host->contact.at, found->ai_addr))
+		addr_set_port(&host->contact.at, htons(port));
+	freeaddrinfo(found);
+}
+
 static bool is_whole(struct memory *m)
 {
 	if (!m->id || !m->node || !m->view.number)
@@ -193,13 +226,16 @@ static bool is_whole(struct memory *m)
 	return !m->accepted.number || !dmring_view_check_record(&m->accepted, NULL);
 }
 
-int state_text_get(char *text, struct memory *m)
+int state_text_get(char *text, struct memory *m, struct hosts *h)
 {
 	char *line;
 
 	memset(m, 0, sizeof(*m));
-	while ((line = strsep(&text, "\n")))
+	while ((line = strsep(&text, "\n"))) {
+		if (h)
+			take_contact(h, m->node, line);
 		if (*line && !take_line(m, line))
 			return -EINVAL;
+	}
 	return is_whole(m) ? 0 : -EINVAL;
 }

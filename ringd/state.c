@@ -95,7 +95,7 @@ static ssize_t slurp(int dir, const char *file, char *text, size_t size, char *w
 	return len;
 }
 
-int state_load(int dir, const char *ring, struct memory *m, char *why)
+int state_load(int dir, const char *ring, struct memory *m, struct hosts *h, char *why)
 {
 	char text[HEAD_MAX + STATE_TEXT_MAX], file[NAME_SIZE], *body;
 	ssize_t len;
@@ -106,7 +106,7 @@ int state_load(int dir, const char *ring, struct memory *m, char *why)
 	if (len < 0)
 		return len;
 	err = check(text, ring, file, &body, why);
-	if (!err && state_text_get(body, m))
+	if (!err && state_text_get(body, m, h))
 		err = why_say(why, -EINVAL, "%s contradicts itself: " REMEDY, file);
 	return err;
 }
@@ -141,11 +141,12 @@ static int write_aside(int dir, const char *file, const char *text, size_t len)
 	return err;
 }
 
-int state_store(int dir, const char *ring, const struct memory *m, char *why)
+int state_store(int dir, const char *ring, const struct memory *m, const struct hosts *h,
+		char *why)
 {
 	char text[HEAD_MAX + STATE_TEXT_MAX], body[STATE_TEXT_MAX], hash[2 * SUM + 1];
 	char file[NAME_SIZE], aside[NAME_SIZE];
-	size_t len = state_text_put(body, m);
+	size_t len = state_text_put(body, m, h);
 	int err;
 
 	snprintf(file, sizeof(file), "%s.state", ring);

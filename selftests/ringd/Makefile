@@ -26,7 +26,8 @@ fleet: fleet.c $(FLEET) $(wildcard $(CTL)/*.h) ../ulib/ktap.h $(CTL)/libringctl.
 
 # Records of views are checked by what comes from the archive
 state: override CFLAGS += -I../../kmod/core
-state: state.c $(addprefix $(RINGD)/,state.c state-text.c why.c) $(RINGD)/libringd.a $(HEADERS)
+state: state.c $(addprefix $(RINGD)/,state.c state-text.c why.c) $(RINGD)/libringd.a \
+	$(CTL)/libringctl.a $(HEADERS)
 	$(CC) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBS)
 
 # What is asked about comes from the archive

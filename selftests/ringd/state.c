@@ -13,6 +13,7 @@
 
 #include <sodium.h>
 
+#include "../../ringd/hosts.h"
 #include "../../ringd/state.h"
 #include "../../ringd/why.h"
 #include "../ulib/ktap.h"
@@ -54,7 +55,7 @@ static bool is_refused(const char *says)
 	struct memory m;
 
 	why[0] = '\0';
-	if (state_load(at, "fleet", &m, why) && strstr(why, says) && strstr(why, "fleet.state"))
+	if (state_load(at, "fleet", &m, NULL, why) && strstr(why, says) && strstr(why, "fleet.state"))
 		return true;
 	printf("# \"%s\" expected, got: %s\n", says, why);
 	return false;
@@ -64,8 +65,9 @@ static void comes_back(void)
 {
 	struct memory m = memory(3), again;
 
-	CHECK(state_load(at, "fleet", &again, why) == -ENOENT);
-	CHECK(!state_store(at, "fleet", &m, why) && !state_load(at, "fleet", &again, why));
+	CHECK(state_load(at, "fleet", &again, NULL, why) == -ENOENT);
+	CHECK(!state_store(at, "fleet", &m, NULL, why));
+	CHECK(!state_load(at, "fleet", &again, NULL, why));
 	CHECK(again.id == 7 && again.promised == 3 && again.view.inc[2] == 33);
 	CHECK(again.view.self == 1);
 }
@@ -88,7 +90,7 @@ static void torn(void)
 	}
 	put("fleet.state", text, len);
 	put("other.state", text, len);
-	CHECK(state_load(at, "other", &(struct memory){ 0 }, why) == -EINVAL);
+	CHECK(state_load(at, "other", &(struct memory){ 0 }, NULL, why) == -EINVAL);
 	CHECK(strstr(why, "other.state is of another ring, \"fleet\""));
 	text[strlen("dmring-state ")] = '2';
 	put("fleet.state", text, len);
@@ -101,18 +103,37 @@ static void full_disk(void)
 	struct rlimit few = { .rlim_cur = 10, .rlim_max = RLIM_INFINITY }, all = few;
 	struct memory m = memory(3), again;
 
-	CHECK(!state_store(at, "fleet", &m, why));
+	CHECK(!state_store(at, "fleet", &m, NULL, why));
 	m.promised = 4;
 	signal(SIGXFSZ, SIG_IGN);
 	setrlimit(RLIMIT_FSIZE, &few);
-	CHECK(state_store(at, "fleet", &m, why) == -EFBIG);
+	CHECK(state_store(at, "fleet", &m, NULL, why) == -EFBIG);
 	all.rlim_cur = RLIM_INFINITY;
 	setrlimit(RLIMIT_FSIZE, &all);
 	CHECK(strstr(why, "cannot write fleet.state: "));
-	CHECK(!state_load(at, "fleet", &again, why) && again.promised == 3);
+	CHECK(!state_load(at, "fleet", &again, NULL, why) && again.promised == 3);
 	CHECK(faccessat(at, "fleet.new", F_OK, 0));
-	CHECK(!state_store(at, "fleet", &m, why) && !state_load(at, "fleet", &again, why));
+	CHECK(!state_store(at, "fleet", &m, NULL, why));
+	CHECK(!state_load(at, "fleet", &again, NULL, why));
 	CHECK(again.promised == 4);
+}
+
+static void addresses(void)
+{
+	static struct hosts hosts, again;
+	struct memory m = memory(3);
+	int i;
+
+	addr_set_v4(&hosts_get(&hosts, 1)->contact.at, (struct in_addr){ htonl(INADDR_LOOPBACK) });
+	addr_set_v6(&hosts_get(&hosts, 3)->contact.at, in6addr_loopback, 0);
+	hosts_get(&hosts, 4);
+	for (i = 0; i < 2; i++)
+		addr_set_port(&hosts.of[i].contact.at, htons(7700 + i));
+	CHECK(!state_store(at, "fleet", &m, &hosts, why));
+	CHECK(!state_load(at, "fleet", &m, NULL, why));
+	CHECK(!state_load(at, "fleet", &m, &again, why) && again.count == 2);
+	for (i = 0; i < 2; i++)
+		CHECK(addr_same(&again.of[i].contact.at, &hosts.of[i].contact.at));
 }
 
 static void one_ringd(void)
@@ -124,6 +145,7 @@ static const struct ktap_test tests[] = {
 	{ "what is stored comes back", comes_back },
 	{ "what is damaged, cut off, or of another ring is refused", torn },
 	{ "a full disk leaves what was there", full_disk },
+	{ "where the other hosts are is kept, too", addresses },
 	{ "a directory is one ringd's", one_ringd },
 };
 
