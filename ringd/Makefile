@@ -21,7 +21,7 @@ override LDLIBS += $(shell $(PKG_CONFIG) --libs libsodium libmnl json-c liburcu-
 OBJS := why.o key-file.o key.o keyring.o link.o wireguard.o tunnel.o say.o loop.o talk.o \
 	hosts.o secure.o join.o announce.o state-text.o state.o kernel.o kernel-ring.o \
 	kernel-view.o control.o agents.o \
-	drain.o led.o news.o led-start.o made.o file.o notify.o answer.o operator.o \
+	drain.o unnamed.o led.o news.o led-start.o made.o file.o notify.o answer.o operator.o \
 	$(patsubst %.c,%.o,$(wildcard core/*.c)) view.o
 
 all: ringd libringd.a

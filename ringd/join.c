@@ -28,11 +28,19 @@ u32 join_node(void)
 
 struct host *join_meet(struct led *l, u32 node)
 {
-	struct host *host = l->open && node ? hosts_get(&l->hosts, node) : NULL;
+	u16 count = l->c->count;
 
-	if (host && coordinator_meet(l->c, node) < 0)
+	if (!l->open || !node)
 		return NULL;
-	return host;
+	if (coordinator_meet(l->c, node) >= 0) {
+		l->full &= l->c->count == count;
+		return hosts_get(&l->hosts, node);
+	}
+	if (!l->full)
+		say(l->name, "host %u cannot join: the ring has %u hosts, and no room for more",
+		    node, count);
+	l->full = true;
+	return NULL;
 }
 
 static void put_entry(u8 *at, const struct contact *c)
@@ -49,12 +57,13 @@ static void put_entry(u8 *at, const struct contact *c)
 		memcpy(at + 8, &c->at.v6.sin6_addr, sizeof(c->at.v6.sin6_addr));
 }
 
+/* No hearsay, or hosts would keep telling each other of one that is gone. */
 static size_t put_table(const struct hosts *h, u8 *buf)
 {
 	u16 i, n = 0;
 
 	for (i = 0; i < h->count; i++)
-		if (h->of[i].contact.at.len)
+		if (h->of[i].contact.session)
 			put_entry(buf + HEAD + ENTRY * n++, &h->of[i].contact);
 	buf[0] = MESSAGE_VERSION;
 	buf[1] = MESSAGE_HOSTS;

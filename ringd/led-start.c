@@ -150,18 +150,16 @@ struct led *led_start(struct house *house, const struct fleet_ring *said, const 
 	return NULL;
 }
 
-/* Gives up the hosts that the file does not have any more. */
-static void remove_hosts(struct led *l)
+static void say_unnamed(const struct led *l)
 {
 	u16 i;
 
 	for (i = 0; i < l->hosts.count && !l->open; i++) {
 		u32 node = l->hosts.of[i].contact.node;
 
-		if (!l->hosts.of[i].named && coordinator_remove(l->c, node) && led_has(l, node))
-			say(l->name, "host %u is on the ring, but not in the file any more", node);
+		if (!l->hosts.of[i].named && led_has(l, node))
+			say(l->name, "host %u is not in the file any more: it is to leave", node);
 	}
-	led_drop_hosts(l);
 }
 
 /* The others learn it from what it says next. */
@@ -187,7 +185,7 @@ int led_change(struct led *l, const struct fleet_ring *said, char *why)
 
 	l->open = said->open;
 	hosts_read(&l->hosts, said);
-	remove_hosts(l);
+	say_unnamed(l);
 	meet(l);
 	l->secure->stale = true;
 	for (i = 0; i < l->hosts.count; i++) {

@@ -8,11 +8,11 @@
 #include <sodium.h>
 
 #include "core/message.h"
-#include "core/reach.h"
 #include "join.h"
 #include "led.h"
 #include "say.h"
 #include "state.h"
+#include "unnamed.h"
 
 #define AGAIN	(1000 * DMRING_NS_PER_MS)
 
@@ -306,40 +306,6 @@ bool led_has(const struct led *l, u32 node)
 	return votes_has(&l->c->votes, node);
 }
 
-static bool is_given_up(const struct coordinator *c, u32 node)
-{
-	u16 i = coordinator_place(c, node);
-
-	return i == c->count || (c->known[i].gone && reach_of(c, i) == REACH_MISSING);
-}
-
-/* The kernel keeps those of its view. */
-static bool can_drop(struct led *l, u32 node)
-{
-	return (!led_has(l, node) || is_given_up(l->c, node)) &&
-	       kernel_peer_do(&l->house->kernel, DMRING_CMD_PEER_DEL, l->name, node,
-			      NULL) != -EBUSY;
-}
-
-void led_drop_hosts(struct led *l)
-{
-	u16 i = l->hosts.count;
-
-	l->spare = false;
-	while (i-- && !l->open) {
-		u32 node = l->hosts.of[i].contact.node;
-
-		if (l->hosts.of[i].named)
-			continue;
-		if (can_drop(l, node)) {
-			hosts_drop(&l->hosts, node);
-			l->secure->stale = true;
-		} else {
-			l->spare = true;
-		}
-	}
-}
-
 /* Without a network it cannot know whether there is a ring already. */
 static bool is_blind(const struct led *l)
 {
@@ -369,9 +335,7 @@ static u64 coordinate(struct led *l)
 
 void led_run(struct led *l)
 {
-	if (l->spare)
-		led_drop_hosts(l);
-
+	unnamed_run(l);
 	secure_see(l->secure, &l->hosts);
 	tell_hosts(l);
 	ask_to_leave(l);

@@ -39,7 +39,7 @@ enum flaw { FLAW_VIEW, FLAW_STEP, FLAW_DISK, FLAW_PEER, FLAW_TUNNEL, FLAWS };
  * @hosts: these
  * @secure: its keys, and its tunnel
  * @open: hosts that the file does not name may join
- * @spare: it has hosts that the file does not have any more
+ * @full: it has been said that there is no room for one more
  * @taken: another host has this one's node id: it needs a new one
  * @announce: see announce.h
  * @due: when its coordinator wants to run (ns)
@@ -58,7 +58,7 @@ struct led {
 	struct hosts hosts;
 	struct secure *secure;
 	bool open;
-	bool spare;
+	bool full;
 	bool taken;
 	struct announce announce;
 	u64 due;
@@ -98,9 +98,6 @@ bool led_is_over(const struct led *l);
 
 /* The same, or is there a later view without this host? Its kernel is not told of that. */
 bool led_is_out(const struct led *l);
-
-/* Forgets the hosts that the file does not have any more, but for those that are on the ring. */
-void led_drop_hosts(struct led *l);
 
 /* Where a host is, this one too; addr.len is 0 if that is not known. */
 const struct addr *led_addr(const struct led *l, u32 node);

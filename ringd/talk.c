@@ -27,12 +27,17 @@ static __u64 random_number(void)
 	return n;
 }
 
+void talk_forget(struct talk *t)
+{
+	t->nonce = random_number();
+	t->twin = (struct contact){ .node = t->node, .nonce = t->nonce };
+}
+
 int talk_open(struct talk *t, const struct addr *at, char *why)
 {
 	t->fd = -1;
 	t->session = random_number();
-	t->nonce = random_number();
-	t->twin = (struct contact){ .node = t->node, .nonce = t->nonce };
+	talk_forget(t);
 	return talk_move(t, at, why);
 }
 
@@ -210,7 +215,7 @@ static bool is_taken(struct talk *t, struct contact *c, const struct head *h, bo
 	return true;
 }
 
-/* Hosts that were met stay known while others may come: what let them in does so once. */
+/* The nonce changes when a host that was met is forgotten: what let it in does so once. */
 static struct contact *meet(struct talk *t, const struct head *h, const struct addr *from)
 {
 	const struct contact there = { .node = h->from, .nonce = t->nonce };

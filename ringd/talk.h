@@ -90,6 +90,9 @@ void talk_close(struct talk *t);
 /* This host has another address: the same as above, in the same session */
 int talk_move(struct talk *t, const struct addr *at, char *why);
 
+/* A host has been forgotten: what it once said must not let it in again. */
+void talk_forget(struct talk *t);
+
 /* It may get lost, as any datagram. */
 void talk_send(struct talk *t, const struct contact *to, const void *data, size_t len);
 

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* unnamed: how hosts that the file does not name are let go */
+#ifndef RINGD_UNNAMED_H
+#define RINGD_UNNAMED_H
+
+#include "led.h"
+
+/*
+ * Unless the ring is open, they are drained if they are there, and given up if not. Those that have
+ * been away for long are forgotten, and sooner if there is no room for a newcomer.
+ */
+void unnamed_run(struct led *l);
+
+#endif /* RINGD_UNNAMED_H */
