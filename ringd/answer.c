@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* What the operator's tools are answered */
 #include <errno.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -12,6 +11,7 @@
 #include "answer.h"
 #include "control.h"
 #include "core/reach.h"
+#include "say.h"
 
 #define NS_PER_S	1000000000LL
 #define DRAINS		"not all hosts hold the messages of this one yet"
@@ -43,13 +43,9 @@ static struct json_object *time_of(u64 at)
 
 static struct json_object *addr_of(const struct addr *at)
 {
-	char host[NI_MAXHOST], port[NI_MAXSERV], text[NI_MAXHOST + NI_MAXSERV];
+	char text[SAY_ADDR];
 
-	if (!at->len || getnameinfo(&at->any, at->len, host, sizeof(host), port, sizeof(port),
-				    NI_NUMERICHOST | NI_NUMERICSERV))
-		return json_object_new_string("");
-	snprintf(text, sizeof(text), strchr(host, ':') ? "[%s]:%s" : "%s:%s", host, port);
-	return json_object_new_string(text);
+	return json_object_new_string(say_addr(at, text));
 }
 
 static const char *state_of(const struct led *l, u16 i)

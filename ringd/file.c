@@ -13,6 +13,7 @@
 
 #define SECOND	(1000 * DMRING_NS_PER_MS)
 #define PATIENT	(60 * SECOND)
+#define NAMES	(2 * SECOND)	/* for name servers to answer */
 
 struct entry *file_find(const struct file *f, const char *name)
 {
@@ -158,6 +159,20 @@ static void follow_control(struct file *f, const struct fleet_ring *said, bool n
 	control_free(&control);
 }
 
+/* Once for each reading of the file */
+static void say_unresolved(struct file *f)
+{
+	const struct fleet_ring *said;
+	const struct fleet_host *h;
+
+	for (said = f->fleet.first; said; said = said->next)
+		for (h = said->peers ?: said->joins; h; h = h->next)
+			if (!h->at.len && is_known(said))
+				say(said->name, "%s:%u: \"%s\" does not resolve yet: keeps asking",
+				    f->path, h->line, h->text);
+	f->names_at = 0;
+}
+
 static void look_up(struct file *f)
 {
 	bool news = fleet_look_up(&f->fleet);
@@ -170,6 +185,8 @@ static void look_up(struct file *f)
 		if (said->functions)
 			follow_control(f, said, news);
 	}
+	if (f->names_at && loop_now() >= f->names_at)
+		say_unresolved(f);
 	f->look_at = loop_now() + SECOND;
 }
 
@@ -241,6 +258,7 @@ int file_read(struct file *f)
 	for (said = fleet.first; said; said = said->next)
 		want(f, said);
 	f->look_at = 0;
+	f->names_at = loop_now() + NAMES;
 	f->tidy = true;
 	return made_begin(&f->made, &f->house->kernel, &f->fleet);
 }

@@ -36,6 +36,7 @@ struct entry {
  * @made: see made.h
  * @first: its rings
  * @look_at: when to look again for what was not there (ns)
+ * @names_at: when to say which names do not resolve (ns), 0 if that has been done
  * @tidy: it may have lost rings
  */
 struct file {
@@ -45,6 +46,7 @@ struct file {
 	struct made made;
 	struct entry *first;
 	u64 look_at;
+	u64 names_at;
 	bool tidy;
 };
 

@@ -35,6 +35,16 @@ struct host *hosts_get(struct hosts *h, u32 node)
 	return host;
 }
 
+struct host *hosts_at(struct hosts *h, const struct addr *at)
+{
+	u16 i;
+
+	for (i = 0; i < h->count; i++)
+		if (addr_same(&h->of[i].contact.at, at))
+			return &h->of[i];
+	return NULL;
+}
+
 void hosts_drop(struct hosts *h, u32 node)
 {
 	struct host *host = hosts_find(h, node);

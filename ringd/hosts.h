@@ -57,6 +57,9 @@ struct host *hosts_find(struct hosts *h, u32 node);
 /* The same, or a new one; NULL: there are too many. Pointers to others are void then. */
 struct host *hosts_get(struct hosts *h, u32 node);
 
+/* The one with this address, or NULL */
+struct host *hosts_at(struct hosts *h, const struct addr *at);
+
 void hosts_drop(struct hosts *h, u32 node);
 
 /*

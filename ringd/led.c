@@ -14,7 +14,9 @@
 #include "state.h"
 #include "unnamed.h"
 
-#define AGAIN	(1000 * DMRING_NS_PER_MS)
+#define AGAIN		(1000 * DMRING_NS_PER_MS)
+#define QUIET		(60000 * DMRING_NS_PER_MS)
+#define OTHER_KEY	"uses a key that this host does not know: they need the same file"
 
 static const u8 leave[] = { MESSAGE_VERSION, MESSAGE_LEAVE };
 
@@ -187,21 +189,37 @@ static struct contact *find(void *ring, __u32 node)
 	return host ? &host->contact : NULL;
 }
 
+/* What others can cause at will must not fill the journal. */
+static bool may_complain(u64 *not_before)
+{
+	if (loop_now() < *not_before)
+		return false;
+	*not_before = loop_now() + QUIET;
+	return true;
+}
+
 /* Somebody has spoken, and was not understood. If it is a host, that is said once. */
 static void see_stranger(struct led *l)
 {
-	struct host *host;
-	u16 i;
+	struct host *host = hosts_at(&l->hosts, &l->talk.stranger);
+	char at[SAY_ADDR];
 
-	for (i = 0; i < l->hosts.count; i++) {
-		host = &l->hosts.of[i];
-		if (host->strange || !addr_same(&host->contact.at, &l->talk.stranger))
-			continue;
-		say(l->name,
-		    "host %u uses a key that this host does not know: they need the same file",
-		    host->contact.node);
+	if (host && !host->strange) {
+		say(l->name, "host %u " OTHER_KEY, host->contact.node);
 		host->strange = true;
+	} else if (!host && l->open && may_complain(&l->stranger_again)) {
+		say(l->name, "a machine at %s " OTHER_KEY, say_addr(&l->talk.stranger, at));
 	}
+}
+
+static void see_double(struct led *l)
+{
+	char at[SAY_ADDR];
+
+	if (may_complain(&l->double_again))
+		say(l->name, "two machines are host %u, one of them at %s: each needs its own node",
+		    l->talk.doubled, say_addr(&l->talk.double_at, at));
+	l->talk.doubled = 0;
 }
 
 static struct contact *meet_host(void *ring, __u32 node)
@@ -247,6 +265,8 @@ void led_read(void *ring)
 	}
 	if (l->talk.foreign != foreign)
 		see_stranger(l);
+	if (l->talk.doubled)
+		see_double(l);
 	if (l->talk.met != met)
 		greet(l);
 }

@@ -46,6 +46,8 @@ enum flaw { FLAW_VIEW, FLAW_STEP, FLAW_DISK, FLAW_PEER, FLAW_TUNNEL, FLAWS };
  * @gone: the kernel does not have it any more
  * @drain: see drain.h
  * @flaws: what went wrong last, and has been said; by enum flaw
+ * @stranger_again: when a machine with another key may be named again (ns),
+ * @double_again: and one with the id of another
  * @news: what has become of it
  * @c: the coordinator
  */
@@ -65,6 +67,8 @@ struct led {
 	bool gone;
 	struct drain drain;
 	int flaws[FLAWS];
+	u64 stranger_again;
+	u64 double_again;
 	struct news news;
 	struct coordinator *c;
 };

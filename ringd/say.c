@@ -1,11 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The journal */
 #include <ctype.h>
+#include <netdb.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "say.h"
+
+const char *say_addr(const struct addr *at, char text[SAY_ADDR])
+{
+	char host[SAY_ADDR - sizeof("[]:65535")];
+
+	text[0] = '\0';
+	if (at->len && !getnameinfo(&at->any, at->len, host, sizeof(host), NULL, 0, NI_NUMERICHOST))
+		snprintf(text, SAY_ADDR, at->any.sa_family == AF_INET ? "%s:%u" : "[%s]:%u", host,
+			 ntohs(addr_port(at)));
+	return text;
+}
 
 void say(const char *ring, const char *fmt, ...)
 {

@@ -3,7 +3,13 @@
 #ifndef RINGD_SAY_H
 #define RINGD_SAY_H
 
+#include "../ctl/sockaddr.h"
 #include "why.h"
+
+#define SAY_ADDR	80
+
+/* As the file would have it, "" for none; returns @text. */
+const char *say_addr(const struct addr *at, char text[SAY_ADDR]);
 
 /* @ring: its name, or NULL for what is of none */
 __printf(2, 3) void say(const char *ring, const char *fmt, ...);

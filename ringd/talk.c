@@ -182,6 +182,21 @@ static void refuse(const struct talk *t, const struct head *h, const struct addr
 	t->hosts->clash(t->arg, &there);
 }
 
+static void see_double(struct talk *t, const struct head *h, const struct addr *from)
+{
+	t->doubled = h->from;
+	t->double_at = *from;
+}
+
+/* A ringd that has ended answers no challenge: if one comes back, two of them take turns. */
+static void see_session(struct talk *t, struct contact *c, const struct head *h,
+			const struct addr *from)
+{
+	if (h->session == c->before)
+		see_double(t, h, from);
+	c->before = c->session;
+}
+
 /* Is it new, and from the host that it names? */
 static bool is_taken(struct talk *t, struct contact *c, const struct head *h, bool empty,
 		     const struct addr *from)
@@ -194,10 +209,10 @@ static bool is_taken(struct talk *t, struct contact *c, const struct head *h, bo
 		challenge(t, c, h, from);
 		return false;
 	}
-	if (!begins && h->count <= c->count) {
-		t->stale++;
+	if (!begins && h->count <= c->count)
 		return false;
-	}
+	if (begins)
+		see_session(t, c, h, from);
 	c->session = h->session;
 	c->count = h->count;
 	c->echo = h->nonce;
@@ -231,12 +246,9 @@ static struct contact *meet(struct talk *t, const struct head *h, const struct a
 	return c;
 }
 
-static bool is_from_other(struct talk *t, const struct head *h, __u32 to)
+static bool is_from_other(const struct talk *t, const struct head *h, __u32 to)
 {
-	if (h->to == to && h->session != t->session)
-		return true;
-	t->stale++;
-	return false;
+	return h->to == to && h->session != t->session;
 }
 
 /* The length of the message that is left in @buf, or 0 */
@@ -253,6 +265,8 @@ static size_t take(struct talk *t, u8 *buf, ssize_t len, const struct addr *from
 		t->stranger = *from;
 		return 0;
 	}
+	if (h.from == t->node && !h.id && h.session != t->session)
+		see_double(t, &h, from);
 	if (!is_from_other(t, &h, t->node))
 		return 0;
 	c = h.from == t->node ? &t->twin : t->hosts->find(t->arg, h.from);

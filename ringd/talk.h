@@ -21,6 +21,7 @@
  * @at: where it is; at.len is 0 while that is not known. Follows what it sends
  * @session: which run of its ringd is heard,
  * @count: and the last datagram of that
+ * @before: the run that was heard before
  * @nonce: what it has to know to begin another,
  * @echo: and what it wants to hear from this host
  * @id: of its disk, if it has drawn its node id by itself; else 0
@@ -31,6 +32,7 @@ struct contact {
 	struct addr at;
 	__u64 session;
 	__u64 count;
+	__u64 before;
 	__u64 nonce;
 	__u64 echo;
 	__u64 id;
@@ -64,7 +66,8 @@ struct talk_hosts {
  * @met: how often a host began to be heard: what it was told before is lost
  * @foreign: datagrams that were not sealed with a key of the ring,
  * @stranger: and where the last one came from
- * @stale: datagrams that came twice, late, or for another host
+ * @doubled: a node id that two machines have by their files, or 0; for the reader to clear,
+ * @double_at: and where one of them is
  */
 struct talk {
 	const struct keyring *keys;
@@ -80,7 +83,8 @@ struct talk {
 	unsigned long met;
 	unsigned long foreign;
 	struct addr stranger;
-	unsigned long stale;
+	__u32 doubled;
+	struct addr double_at;
 };
 
 /* 0, or a negative errno and a sentence in @why. */
