@@ -13,7 +13,7 @@ conf() {	# N WORDS…
 	{
 		echo "ring v scope network ${secrecy:-insecure} order $order $*"
 		for ((h = 1; h <= n; h++)); do
-			echo "peer v node $h addr 10.9.0.$h:7700"
+			echo "peer v node $h addr 10.9.0.$h:$((7700 + h * ${port_step:-0}))"
 		done
 	} >"$tmp/conf"
 }
@@ -123,9 +123,9 @@ t_secure() {
 	[ -z "$test_bad" ] || journals
 }
 
-about[clock]='a host that the other one waits for is rebooted, with its clock set back'
+about[clock]='a host that the other one waits for is rebooted, with its clock set back; their ports differ'
 t_clock() {
-	local secrecy="key $tmp/key" was
+	local secrecy="key $tmp/key" port_step=1 was
 	(umask 077; ringctl key >"$tmp/key")
 	ringd_form 2 dead 1500
 	was=$(of_ring 2 v view)
@@ -232,6 +232,19 @@ so_many_in() {
 	note "$1 hosts: a ring after $(($(ms_now) - $2)) ms, in view $(of_ring 1 v view)"
 }
 
+# Hosts 4 to 6 are the majority, all lose their rings, and those of the list stay away.
+unlisted_return() {
+	local h
+	succeeds host_cmd 3 drain v timeout 30
+	so_many_in 5 "$(ms_now)"
+	ringd_killed 1 2 3 4 5 6
+	for h in 1 2 3 4 5 6; do
+		succeeds on $h ringctl ring del v
+	done
+	ringd_start 4 5 6
+	have_met 4 5 6
+}
+
 about[joins]='hosts that are in no file join (RINGD_HOSTS=32: so many), a third dies at once, and comes back'
 t_joins() {
 	local n=${RINGD_HOSTS:-6} h gone begin
@@ -261,6 +274,7 @@ t_joins() {
 	# shellcheck disable=SC2086 # numbers
 	ringd_start $gone
 	so_many_in "$n" "$begin"
+	[ "$n" != 6 ] || unlisted_return
 	[ -z "$test_bad" ] || journals
 }
 
@@ -392,6 +406,8 @@ reload() {	# HOST…
 
 has_no_ring() { ! on "$1" ringctl ring show "$2" >"$tmp/out" 2>&1; }	# HOST RING
 
+has_tunnel() { ip -n "h$1" link show dmr-v >/dev/null 2>&1; }	# HOST
+
 says() { grep -qE -- "$2" "$tmp/ringd$1"; }	# HOST PATTERN
 
 about[file]='the file changes: hosts come and go, options, rings that it has no more'
@@ -414,6 +430,10 @@ t_file() {
 	reload 1
 	until_true 10 says 1 'cannot change log 1048576 → 2097152' || bad "$(cat "$tmp/ringd1")"
 	equal 'state of host 1' closed "$(of_ring 1 v state)"
+	ip -n h1 addr add 10.9.0.11/24 dev eth0
+	sed -i 's/10.9.0.1:/10.9.0.11:/' "$tmp/conf"
+	refused 1 'its address cannot change' on 1 "$net_root/ringd/ringd" -r -d "$tmp/state1"
+	shown 1 1 10.9.0.1:7700 || bad "$(host_cmd 1 show v)"
 	# a file that is wrong changes nothing
 	echo 'ring m order' >"$tmp/bad"
 	cp "$tmp/conf" "$tmp/good"
@@ -427,6 +447,17 @@ t_file() {
 	refused 1 'there is no ring' on 1 ringctl ring show m
 	succeeds on 1 ringctl ring show other
 	together_are '2 3'
+	# all that are left at once
+	host_cmd 2 drain v timeout 30 >"$tmp/drained" 2>&1 &
+	succeeds host_cmd 3 drain v timeout 30
+	wait $! || bad "$(cat "$tmp/drained")"
+	# nor does a new ringd take a ring into a tunnel
+	ringctl key >"$tmp/key"
+	sed "s|insecure|key $tmp/key|" "$tmp/good" >"$tmp/conf"
+	ringd_killed 2
+	ringd_start 2
+	until_true 30 says 2 'cannot go to another tunnel' || bad "$(cat "$tmp/ringd2")"
+	! has_tunnel 2 || bad 'host 2 has made a tunnel'
 	[ -z "$test_bad" ] || journals
 }
 
@@ -472,6 +503,8 @@ t_drain() {
 	until_true 10 states_are 2 '1:away 2:in 3:away' || bad "states: $(states 2)"
 	succeeds host_cmd 2 remove v node 1
 	together_are 2
+	succeeds host_cmd 2 drain v timeout 30
+	in_view 2 2 || bad "the last host: $(on 2 ringctl view show v)"
 	[ -z "$test_bad" ] || journals
 }
 
@@ -573,7 +606,7 @@ t_memory() {
 	[ -z "$test_bad" ] || journals
 }
 
-about[moves]='a host gets another address, by the file: its ring stays'
+about[moves]='a host gets another address, by the file: its ring stays; then it is taken out'
 t_moves() {
 	local secrecy="key $tmp/key" was h
 	(umask 077; ringctl key >"$tmp/key")
@@ -594,6 +627,15 @@ t_moves() {
 	ip -n h1 link del dmr-v
 	until_true 10 says 1 'somebody has taken its device dmr-v away: makes it anew' || bad 'it does not say so'
 	together_are '1 2 3'
+	sed -i 's/node 3 .*/node 4 addr nowhere.invalid:7700/' "$tmp/conf"
+	reload 1 2
+	together_are '1 2'
+	until_true 30 says 1 'conf:4: "nowhere.invalid:7700" does not resolve' || bad 'no word of the name'
+	ringd_killed 3
+	echo 'ring other' >"$tmp/conf"
+	ringd_start 3
+	until_true 30 says 3 'v: ended' || bad 'host 3 keeps the ring'
+	! has_tunnel 3 || bad 'host 3 keeps the tunnel'
 	[ -z "$test_bad" ] || journals
 }
 shown() { host_cmd "$1" show v | grep -q " $2 .*$3"; }

@@ -10,7 +10,7 @@ override CFLAGS += -Wall -Wextra -D_GNU_SOURCE -I../../include/uapi
 LIBS	:= $(shell $(PKG_CONFIG) --libs libmnl libsodium)
 HEADERS	:= $(wildcard $(RINGD)/*.h) ../random.h ../ulib/ktap.h idle.h
 
-PROGS	:= key state fleet operator join tunnel
+PROGS	:= key state fleet operator join quorum tunnel
 
 # What reads the file of rings; the rest of ringctl comes from its archive
 FLEET	:= $(addprefix $(CTL)/,fleet.c self.c conf.c addr.c sockaddr.c here.c text.c words.c)
@@ -32,13 +32,17 @@ state: state.c $(addprefix $(RINGD)/,state.c state-text.c why.c) $(RINGD)/librin
 
 # What is asked about comes from the archive
 ASKED	:= $(addprefix $(RINGD)/,operator.c answer.c news.c)
-operator join: override CFLAGS += -I../../kmod/core
+operator join quorum: override CFLAGS += -I../../kmod/core
 operator: operator.c $(ASKED) $(RINGD)/libringd.a $(CTL)/libringctl.a $(HEADERS)
 	$(CC) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBS) $(shell $(PKG_CONFIG) --libs json-c)
 
-MET	:= $(addprefix $(RINGD)/,talk.c join.c hosts.c)
+MET	:= $(addprefix $(RINGD)/,talk.c join.c hosts.c unnamed.c)
+join: override CFLAGS += -Wl,--wrap=kernel_peer_do
 join: join.c $(MET) $(RINGD)/libringd.a $(CTL)/libringctl.a $(HEADERS)
 	$(CC) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBS) $(shell $(PKG_CONFIG) --libs json-c)
+
+quorum: quorum.c $(RINGD)/libringd.a $(HEADERS)
+	$(CC) $(CFLAGS) -o $@ $(filter %.c %.a,$^)
 
 # In a guest: without sanitizers, which take long there
 tunnel: override CFLAGS := $(filter-out -fsanitize% -fno-sanitize%,$(CFLAGS))
@@ -54,12 +58,13 @@ $(CTL)/libringctl.a: FORCE
 $(CTL)/ringctl: FORCE
 	$(MAKE) -C $(CTL) ringctl
 
-check: key state fleet operator join $(CTL)/ringctl
+check: key state fleet operator join quorum $(CTL)/ringctl
 	./key
 	./state
 	./fleet
 	./operator
 	./join
+	./quorum
 	./host.sh
 
 clean:

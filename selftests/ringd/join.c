@@ -10,7 +10,8 @@
 #include "../../ctl/fleet.h"
 #include "../../ringd/join.h"
 #include "../../ringd/led-start.h"
-#include "../../ringd/why.h"
+#include "../../ringd/say.h"
+#include "../../ringd/unnamed.h"
 #include "../ulib/ktap.h"
 #include "idle.h"
 
@@ -196,6 +197,97 @@ static void cannot_move(void)
 	stop();
 }
 
+/* Since say_listen() */
+static bool said_once(const char *part)
+{
+	char *heard = say_heard(), *at = heard ? strstr(heard, part) : NULL;
+	bool once = at && !strstr(at + 1, part);
+
+	free(heard);
+	return once;
+}
+
+static void same_node(void)
+{
+	int i;
+
+	start(A, 1, 5);
+	for (i = FIRST; i <= SECOND; i++) {
+		start(i, 2, 0);
+		hosts[i].talk.id = 0;
+	}
+	say_listen();
+	for (i = 0; i < 12; i++) {
+		ask(FIRST + i / 2 % 2, &hosts[A].at);
+		settle();
+		/* so far it may have been started again elsewhere */
+		CHECK(i > 3 || !hosts[A].double_again);
+	}
+	CHECK(said_once("two machines are host 2, one of them at 127.0.0.1:"));
+	say_listen();
+	ask(FIRST, &hosts[SECOND].at);
+	settle();
+	CHECK(said_once("two machines are host 2"));
+	stop();
+}
+
+static void other_key(void)
+{
+	struct keyring other = { .own = 0 };
+	char why[WHY_SIZE];
+	int i;
+
+	CHECK(keyring_read(&other, "w", NULL, why) >= 0);
+	start(A, 1, 5);
+	start(FIRST, OLD, 0);
+	hosts[FIRST].talk.keys = &other;
+	say_listen();
+	for (i = 0; i < 2; i++) {
+		ask(FIRST, &hosts[A].at);
+		settle();
+	}
+	CHECK(said_once("uses a key that this host does not know"));
+	stop();
+}
+
+int __wrap_kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node,
+			  const struct addr *at)
+{
+	CHECK(k && cmd == DMRING_CMD_PEER_DEL && ring && node > 2 && !at);
+	return 0;
+}
+
+static void full(void)
+{
+	struct secure secure = { .stale = false };
+	struct house house = { .dir = -1 };
+	struct led *l = &hosts[A];
+	u32 i;
+
+	start(A, 1, 5);
+	l->house = &house;
+	l->secure = &secure;
+	for (i = 2; i <= DMRING_HOSTS_MAX; i++)
+		join_meet(l, i)->named = i == 2;
+	start(FIRST, OLD, 0);
+	say_listen();
+	ask(FIRST, &l->at);
+	settle();
+	CHECK(!join_meet(l, OLD) && said_once("host 2000 cannot join"));
+	for (i = 1; i < DMRING_HOSTS_MAX; i++)
+		l->c->known[i].missed = l->c->now;
+	unnamed_run(l);
+	CHECK(l->c->count == DMRING_HOSTS_MAX - 1);
+	for (i = 0; i < 2; i++) {
+		ask(FIRST, &l->at);
+		settle();
+	}
+	l->c->now += 600000 * DMRING_NS_PER_MS;
+	unnamed_run(l);
+	CHECK(l->c->count == 3 && l->hosts.count == 2 && knows(A, OLD, FIRST));
+	stop();
+}
+
 int main(void)
 {
 	static const struct ktap_test tests[] = {
@@ -203,6 +295,9 @@ int main(void)
 		{ "also where they hear of each other by their announcements", announced },
 		{ "what was recorded changes nothing", repeated },
 		{ "a host that cannot move stays where it is, and announced", cannot_move },
+		{ "two machines with one node in their files are named", same_node },
+		{ "so is one that wants to join with another key", other_key },
+		{ "a full ring says so, and forgets hosts that are away", full },
 	};
 	char why[WHY_SIZE];
 
