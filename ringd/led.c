@@ -361,6 +361,7 @@ void led_run(struct led *l)
 	ask_to_leave(l);
 	announce_run(l);
 	l->due = is_blind(l) ? loop_now() + AGAIN : coordinate(l);
+	secure_urge(l->secure, &l->c->votes.k, l->c->now - l->c->entered);
 	if (l->secure->settle_at)
 		l->due = min(l->due, l->secure->settle_at);
 	news_see(&l->news, l->c, l->name);

@@ -12,6 +12,7 @@
 #include "why.h"
 
 #define SETTLE_TIME	(100 * DMRING_NS_PER_MS)	/* for a handshake */
+#define URGE_TIME	(500 * DMRING_NS_PER_MS)	/* for both hosts to have begun one */
 
 static bool is_insecure(const struct fleet_ring *said)
 {
@@ -190,6 +191,17 @@ void secure_see(struct secure *s, struct hosts *h)
 		h->of[i].key = c->key;
 		h->of[i].session = c->session;
 	}
+}
+
+void secure_urge(struct secure *s, const struct kernel_view *k, u64 age)
+{
+	const struct dmring_view *v = &k->view;
+
+	if (!s->has_tunnel || k->fresh || k->closed || v->count != 2 || v->self ||
+	    age < URGE_TIME || s->urged == v->number)
+		return;
+	s->urged = v->number;
+	tunnel_urge(&s->tunnel, v->node[1]);
 }
 
 void secure_forget(struct secure *s, u32 node)

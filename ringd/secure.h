@@ -21,6 +21,7 @@ struct fleet_ring;
  * @port: where the ring listens inside of it, in network byte order
  * @stale: the tunnel does not have the hosts and keys as they are
  * @settle_at: when to see whether it works with keys that have changed (ns), 0 if none has
+ * @urged: number of the last view for which secure_urge() has acted
  */
 struct secure {
 	struct keyring keys;
@@ -29,6 +30,7 @@ struct secure {
 	in_port_t port;
 	bool stale;
 	u64 settle_at;
+	u32 urged;
 };
 
 /*
@@ -63,6 +65,12 @@ int secure_tell(struct secure *s, const struct hosts *h, char *why);
 
 /* Sees what is news to the tunnel. */
 void secure_see(struct secure *s, struct hosts *h);
+
+/*
+ * In a ring of two each host connects to the other at the same moment, so their first handshakes
+ * may cross, and again every 5 s. The lower one breaks the tie. @age: of the view (ns).
+ */
+void secure_urge(struct secure *s, const struct kernel_view *k, u64 age);
 
 /* Drops the session with that host, and the time of its last handshake. */
 void secure_forget(struct secure *s, u32 node);

@@ -466,6 +466,32 @@ int tunnel_settle(struct tunnel *t, char *why)
 	return error ? refused(t, error, why) : 0;
 }
 
+static int urge(struct tunnel *t, struct wg *w, void *arg)
+{
+	struct comparison c = { .t = t, .w = w };
+	const struct tunnel_host *h = arg;
+	struct wg_device d;
+	struct wg_peer p;
+	int error = wg_read(w, &d, note_peer, &c);
+
+	if (error || h->has.met)
+		return error;
+	p = peer_of(t, h);
+	p.greets = true;
+	wg_put_removal(w, p.public);
+	wg_put_peer(w, &p);
+	return wg_change(w, NULL);
+}
+
+void tunnel_urge(struct tunnel *t, __u32 node)
+{
+	size_t i;
+
+	for (i = 0; i < t->count; i++)
+		if (t->hosts[i].node == node && used_key(t, &t->hosts[i]) == t->hosts[i].key)
+			run(t, urge, &t->hosts[i]);
+}
+
 bool tunnel_is_there(const struct tunnel *t)
 {
 	return if_nametoindex(t->name) == t->index;

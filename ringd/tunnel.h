@@ -104,6 +104,9 @@ int tunnel_renew_peer(struct tunnel *t, __u32 node, char *why);
  */
 int tunnel_settle(struct tunnel *t, char *why);
 
+/* Begins anew with a host with which no handshake has come to anything yet, if that can be done. */
+void tunnel_urge(struct tunnel *t, __u32 node);
+
 /* Is its device there? */
 bool tunnel_is_there(const struct tunnel *t);
 
