@@ -78,6 +78,7 @@ const char *const ntf_names[] = {
 	[DMRING_NTF_BROKEN] = "broken",
 	[DMRING_NTF_VIEW] = "view",
 	[DMRING_NTF_PEER_SET] = "peer-set",
+	[DMRING_NTF_ALERT] = "alert",
 	NULL
 };
 

@@ -79,6 +79,7 @@ const struct ring_option ring_options[] = {
 	{ WORD("identify", words_bit, 0, .bit = DMRING_RING_IDENTIFY), NULL, 0, 0, 0 },
 	{ WORD("insecure", words_bit, 0, .bit = DMRING_RING_INSECURE), NULL, 0, 0, 0 },
 	{ WORD("coordinated", words_bit, 0, .bit = DMRING_RING_COORDINATED), NULL, 0, 0, 0 },
+	{ WORD("resvport", words_bit, 0, .bit = DMRING_RING_RESVPORT), NULL, 0, 0, 0 },
 	{ WORD("slow", put_slow, RING(SLOW), .names = slow_names), out_enum, SET,
 	  1, DMRING_SLOW_EVICT },
 	{ WORD("slow evict", NULL, RING(SLOW_MS)), out_uint, SET, 4, 1000 },

@@ -90,6 +90,7 @@ const struct out_field ring_fields[] = {
 	OUT("identify", out_bit, RING(FLAGS), .bit = DMRING_RING_IDENTIFY),
 	OUT("insecure", out_bit, RING(FLAGS), .bit = DMRING_RING_INSECURE),
 	OUT("coordinated", out_bit, RING(FLAGS), .bit = DMRING_RING_COORDINATED),
+	OUT("resvport", out_bit, RING(FLAGS), .bit = DMRING_RING_RESVPORT),
 	OUT("mem_ring", out_uint, RING(MEM_RING), .flags = OUT_LINE),
 	OUT("mem_member", out_uint, RING(MEM_MEMBER)),
 	OUT("stats", out_nest, RING(STATS), .flags = OUT_LINE | OUT_STATS, .sub = stat_fields),
@@ -243,7 +244,7 @@ const struct verb ring_verbs[] = {
 	  "      [listen ADDR:PORT] [dev NAME] [log BYTES] [slots N] [slow block | slow evict MS | slow drop]\n"
 	  "      [owner UID] [group GID] [mode OCTAL] [max BYTES] [dead MS]\n"
 	  "      [rotate SECONDS|never] [proxy-timeout MS] [identify] [insecure]\n"
-	  "      [coordinated]",
+	  "      [coordinated] [resvport]",
 	  ring_add },
 	{ "set", "NAME [slow block | slow evict MS | slow drop] [owner UID] [group GID]\n"
 	  "      [mode OCTAL] [rotate SECONDS|never] [proxy-timeout MS] [dev NAME]", ring_set },

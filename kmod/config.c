@@ -83,9 +83,9 @@ static int check_no_office(const struct dmring_ring_config *cfg, struct netlink_
 static int check_machine(const struct dmring_ring_config *cfg, struct netlink_ext_ack *extack)
 {
 	if (GIVEN(cfg, NODE) || GIVEN(cfg, LISTEN) || GIVEN(cfg, DEAD_MS) ||
-	    cfg->flags & (DMRING_RING_INSECURE | DMRING_RING_COORDINATED)) {
+	    cfg->flags & (DMRING_RING_INSECURE | DMRING_RING_COORDINATED | DMRING_RING_RESVPORT)) {
 		dmring_extack(extack,
-			      "\"node\", \"listen\", \"dead\", \"insecure\", \"coordinated\" go with scope network");
+			      "\"node\", \"listen\", \"dead\", \"resvport\", \"insecure\", \"coordinated\" go with scope network");
 		return -EINVAL;
 	}
 	return check_no_office(cfg, extack);

@@ -73,11 +73,13 @@ bool dmring_is_here(struct net *net, const struct sockaddr_storage *addr);
 
 /* Begin to connect; see dmring_conn_state(). @buf_size: input buffer (bytes). */
 struct dmring_conn *dmring_conn_open(struct dmring_device *device,
-				     const struct sockaddr_storage *addr,
+				     const struct sockaddr_storage *addr, bool resvport,
 				     u32 buf_size, struct dmring_waker *waker);
 /* The next connection waiting at @l; ERR_PTR(-EAGAIN) if there is none. */
 struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_device *device,
 				       u32 buf_size, struct dmring_waker *waker);
+/* Does it come from a port that only root can bind, as with @resvport above? */
+bool dmring_conn_is_reserved(struct dmring_conn *conn);
 /* Abort: nothing lingers, so that a namespace can go at once. */
 void dmring_conn_close(struct dmring_conn *conn);
 

@@ -239,7 +239,8 @@ static void open_link(struct dmring_neighbours *nb)
 
 	if (WARN_ON_ONCE(!peer || nb->out))
 		return;
-	nb->out = dmring_conn_open(&nb->device, &peer->addr, OUT_BUF, &nb->waker);
+	nb->out = dmring_conn_open(&nb->device, &peer->addr,
+				   nb->ring->cfg.flags & DMRING_RING_RESVPORT, OUT_BUF, &nb->waker);
 	nb->out_known = false;
 	if (IS_ERR(nb->out)) {
 		int err = PTR_ERR(nb->out);
@@ -563,6 +564,10 @@ static bool accept_pending(struct dmring_neighbours *nb, u64 now)
 
 		if (IS_ERR(conn))
 			return false;
+		if (nb->ring->cfg.flags & DMRING_RING_RESVPORT && !dmring_conn_is_reserved(conn)) {
+			dmring_conn_close(conn);
+			continue;
+		}
 		while (nb->pending_count >= PENDING_MAX)
 			make_place(nb);
 		conn->deadline = now + dmring_core_greeting_time(&nb->ring->core);

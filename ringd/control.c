@@ -32,12 +32,14 @@ static void inherit(void *buf, const struct fleet_ring *said, __u16 type)
 
 static struct nlattr *options(const char *name, const struct fleet_ring *said)
 {
+	const struct nlattr *flags = attr_find(said->nest, RING(FLAGS));
 	char buf[NL_REQUEST_SIZE];
 	struct nlattr *nest = request_begin(buf, DMRING_CMD_RING_ADD, 0, DMRING_A_RING, name);
 
 	inherit(buf, said, RING(SCOPE));
-	inherit(buf, said, RING(FLAGS));
 	inherit(buf, said, RING(DEAD_MS));
+	mnl_attr_put_u32((void *)buf, RING(FLAGS),
+			 DMRING_RING_RESVPORT | (flags ? mnl_attr_get_u32(flags) : 0));
 	mnl_attr_put_u8((void *)buf, RING(ORDER), DMRING_ORDER_SAFE);
 	mnl_attr_put_u32((void *)buf, RING(MODE), 0600);
 	mnl_attr_put_u64((void *)buf, RING(LOG_SIZE), LOG_SIZE);

@@ -57,6 +57,9 @@ definitions:
         doc: |
           Scope network only. Views alone say which hosts are on the ring. Until one is installed
           nothing is accepted, sent or delivered; peers are addresses.
+      -
+        name: resvport
+        doc: Scope network only. Links are made from, and accepted only from, ports below 1024.
   -
     type: enum
     name: link-state
@@ -116,6 +119,7 @@ definitions:
         name: view
         doc: A view was installed here.
       - peer-set
+      - alert
   -
     type: enum
     name: view-phase
@@ -994,6 +998,14 @@ operations:
       do:
         request:
           attributes: [ peer ]
+    -
+      name: alert
+      doc: Publish the sentence in why as an event of this host.
+      attribute-set: dmring
+      flags: [ admin-perm ]
+      do:
+        request:
+          attributes: [ event ]
 
 mcast-groups:
   list:

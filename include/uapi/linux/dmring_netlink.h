@@ -34,7 +34,9 @@
  *   VIEW_FILL   DMRING_A_VIEW { RING, NUMBER, ATTEMPT, PREV, SEQUENCER, QUORUM, ORDERED, BASE,
  *               HOST { NODE, INCARNATION, STAYS }, CUT { NODE, SEQ, REASON } }
  *   VIEW_INSTALL DMRING_A_VIEW { RING, NUMBER, ATTEMPT }
- *   EVENT_NTF   multicast to the group "events": DMRING_A_EVENT. Anybody may listen: an event
+ *   ALERT       DMRING_A_EVENT { RING, WHY }: publishes a sentence of less than DMRING_WHY_SIZE
+ *               bytes as an event of this host; -EINVAL if it is missing or longer
+ *   EVENT_NTF   multicast to the group "events": DMRING_A_EVENT. Anybody may listen: the kernel
  *               says nothing that a read does not show. Listeners that lose one get ENOBUFS.
  *               There is none for a ring that ends with its network namespace
  *
@@ -110,6 +112,7 @@ enum dmring_cmd {
 	DMRING_CMD_SERVICE_GET,
 	DMRING_CMD_STATUS_GET,
 	DMRING_CMD_PEER_SET,
+	DMRING_CMD_ALERT,
 
 	__DMRING_CMD_MAX
 };
@@ -164,6 +167,7 @@ enum dmring_ring_state {
 #define DMRING_RING_IDENTIFY	(1U << 0)
 #define DMRING_RING_INSECURE	(1U << 1)
 #define DMRING_RING_COORDINATED	(1U << 2)	/* network only: views alone say who is on it */
+#define DMRING_RING_RESVPORT	(1U << 3)	/* network only: links come from ports below 1024 */
 
 enum dmring_attr_ring {
 	DMRING_A_RING_UNSPEC,
@@ -420,6 +424,7 @@ enum dmring_ntf {
 	DMRING_NTF_BROKEN,
 	DMRING_NTF_VIEW,		/* VIEW, DURATION_MS, WHY: installed here */
 	DMRING_NTF_PEER_SET,		/* NODE */
+	DMRING_NTF_ALERT,		/* WHY: from DMRING_CMD_ALERT */
 };
 
 enum dmring_attr_event {
