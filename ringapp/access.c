@@ -7,6 +7,7 @@
 
 #include "access.h"
 #include "options.h"
+#include "peer.h"
 
 #define BEARER		"Bearer "
 #define ALLOW_ORIGIN	"Access-Control-Allow-Origin"
@@ -161,5 +162,7 @@ bool access_has_token(struct request *req)
 	auth = request_header(req, "Authorization");
 	req->bearer = auth && !g_ascii_strncasecmp(auth, BEARER, strlen(BEARER)) &&
 		      is_token(auth + strlen(BEARER));
-	return take_from_query(req) || req->bearer || is_token(request_header(req, TOKEN_HEADER));
+	return take_from_query(req) || req->bearer ||
+	       is_token(request_header(req, TOKEN_HEADER)) ||
+	       (!opt.token_file && peer_is_own_user(request_fd(req)));
 }

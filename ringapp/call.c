@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway's requests on the ring */
 #include "call.h"
+#include "options.h"
 
 #define PAUSE_MIN_S	0.002
 #define PAUSE_MAX_S	0.1
@@ -65,7 +66,7 @@ static int send_request(struct call *c)
 {
 	static __u64 cookies;
 	double left = MAX(c->deadline - now(), 0);
-	int err = member_attach(&caller);
+	int err = member_attach(&caller, opt.ring);
 
 	if (!err)
 		err = dmring_call_start(caller.r, c->service, c->data->str, c->data->len, ++cookies,

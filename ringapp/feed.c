@@ -114,7 +114,7 @@ static int on_attached(struct member *m)
 
 static void on_lost(struct member *m, const char *why)
 {
-	if (member_attach(m))
+	if (member_attach(m, opt.ring))
 		feed.on_end(why);
 	else
 		say("the gateway may have missed messages, and tells its clients: %s", why);
@@ -133,5 +133,5 @@ void feed_init(void (*on_change)(void), void (*on_end)(const char *why))
 	ev_init(&feed.changed, on_changed);
 	/* The past is kept for clients of other gateways, too; a managed program has only this. */
 	if (!opt.lent)
-		member_keep(&feed.member);
+		member_keep(&feed.member, opt.ring);
 }

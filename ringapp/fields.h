@@ -28,6 +28,24 @@ static inline __u64 field_number(struct json_object *o, const char *name)
 	return json_object_get_uint64(field(o, name, json_type_int));
 }
 
+static inline bool field_flag(struct json_object *o, const char *name)
+{
+	return json_object_get_boolean(field(o, name, json_type_boolean));
+}
+
+/* Of an array; NULL behind its end, or if there is none */
+static inline struct json_object *field_item(struct json_object *o, const char *name, size_t i)
+{
+	struct json_object *array = field(o, name, json_type_array);
+
+	return array ? json_object_array_get_idx(array, i) : NULL;
+}
+
+static inline void field_set_flag(struct json_object *o, const char *name, bool flag)
+{
+	json_object_object_add(o, name, json_object_new_boolean(flag));
+}
+
 static inline void field_set_text(struct json_object *o, const char *name, const char *text)
 {
 	json_object_object_add(o, name, json_object_new_string(text));

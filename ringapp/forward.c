@@ -400,7 +400,7 @@ static void on_end(struct request *req)
 void forward_open(struct request *req, const char *service, const char *path)
 {
 	static const struct request_ops ops = { .body = on_body, .read = on_read, .end = on_end };
-	int err = member_attach(&caller);
+	int err = member_attach(&caller, opt.ring);
 	struct forward *f;
 	size_t max;
 

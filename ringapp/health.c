@@ -37,7 +37,8 @@ static void answered(void)
 	health.failures = 0;
 	health.told = false;
 	timer_set(&health.timer, PERIOD_S);
-	if (!health.up)
+	/* ringd wants to see a probe pass before it trusts a new revision */
+	if (!health.up || (opt.supervised && opt.health))
 		health.changed(NULL);
 	health.up = true;
 }

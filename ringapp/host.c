@@ -4,6 +4,7 @@
 
 #include "host.h"
 #include "member.h"
+#include "options.h"
 #include "part.h"
 #include "survey.h"
 
@@ -40,5 +41,5 @@ void host_serve(void)
 	};
 	static struct member member = { .ops = &ops };
 
-	member_keep(&member);
+	member_keep(&member, opt.ring);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Keeps the program running, and its service offered while it answers */
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 
 #include "exchange.h"
@@ -53,10 +54,12 @@ static void on_health(const char *why)
 		show(OFFER_SERVING, NULL);
 		return;
 	}
-	if (opt.command)
+	if (opt.command && !opt.supervised)
 		timer_set(&manager.hung, opt.start);
 	if (manager.serving_since || !opt.command)
 		show(OFFER_DOWN, why);
+	else if (opt.supervised)
+		offer_report("starting", why);
 }
 
 static bool has_proven_itself(void)
@@ -69,6 +72,10 @@ static void restart_later(const char *why)
 {
 	g_autofree char *detail = NULL;
 
+	if (opt.supervised) {
+		offer_report("failed", why);
+		exit(CTL_REFUSED);
+	}
 	if (has_proven_itself())
 		manager.pause = 0;
 	manager.pause = CLAMP(2 * manager.pause, PAUSE_MIN_S, PAUSE_MAX_S);

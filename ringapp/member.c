@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A member of the ring in the event loop */
 #include "member.h"
-#include "options.h"
 
 #define AT_ONCE		1024	/* messages, before others get their turn */
 #define AGAIN_S		0.25
@@ -87,7 +86,7 @@ static void watch(struct member *m)
 	ev_prepare_start(EV_DEFAULT, &m->submit);
 }
 
-int member_attach(struct member *m)
+int member_attach(struct member *m, const char *ring)
 {
 	const struct dmring_opts opts = {
 		.size = sizeof(opts), .flags = m->ops->flags | DMRING_EVENTS,
@@ -97,7 +96,7 @@ int member_attach(struct member *m)
 
 	if (m->r)
 		return 0;
-	err = dmring_attach(&m->r, opt.ring, &opts);
+	err = dmring_attach(&m->r, ring, &opts);
 	if (!err)
 		watch(m);
 	if (!err && m->ops->attached)
@@ -112,20 +111,20 @@ int member_attach(struct member *m)
 static void on_again(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct member *m = container_of(w, struct member, again);
-	int err = member_attach(m);
+	int err = member_attach(m, m->kept);
 
 	if (err && err != m->said)
 		say("%s; waiting for that to change", m->why);
 	if (!err && m->said)
-		say("attached to ring %s", opt.ring);
+		say("attached to ring %s", m->kept);
 	m->said = err;
 	if (err)
 		timer_set(w, AGAIN_S);
 }
 
-void member_keep(struct member *m)
+void member_keep(struct member *m, const char *ring)
 {
-	m->kept = true;
+	m->kept = ring;
 	ev_init(&m->again, on_again);
 	on_again(EV_DEFAULT, &m->again, 0);
 }

@@ -34,7 +34,7 @@ struct member {
 	const struct member_ops *ops;
 	struct dmring *r;		/* NULL while it is not attached */
 	char why[2 * DMRING_WHY_SIZE];	/* of the last attempt that failed */
-	bool kept;
+	const char *kept;		/* the ring of member_keep(), or NULL */
 	int said;			/* the error that the user has been told of */
 	struct ev_io readable;
 	struct ev_io writable;
@@ -43,10 +43,10 @@ struct member {
 };
 
 /* Unless it is attached: 0, or -errno and a sentence in m->why */
-int member_attach(struct member *m);
+int member_attach(struct member *m, const char *ring);
 
-/* From now on it is attached whenever it can be. */
-void member_keep(struct member *m);
+/* From now on it is attached whenever it can be. @ring has to stay. */
+void member_keep(struct member *m, const char *ring);
 
 /* Without a call of ops->lost */
 void member_detach(struct member *m);

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The program's member on the ring: its service and its status */
+#include <stdio.h>
+
 #include "exchange.h"
 #include "offer.h"
 #include "options.h"
 #include "part.h"
+#include "report.h"
 
 #define AGAIN_S	1
 
@@ -29,6 +32,7 @@ static struct {
 	enum offer_state state;
 	unsigned int restarts;
 	char text[DMRING_STATUS_SIZE];
+	char detail[REPORT_SIZE];
 	int said;
 	struct ev_timer again;
 } offer;
@@ -54,10 +58,26 @@ static int show(struct member *m)
 	       dmring_status_set(m->r, offer.state, offer.restarts, offer.text);
 }
 
+void offer_report(const char *state, const char *detail)
+{
+	if (opt.supervised && dprintf(REPORT_FD, "%s: %s", state, detail) < 0)
+		say("cannot report to ringd: %m");
+}
+
+/* A service that is not offered serves nobody. @obstacle: why it is not on the ring, or NULL */
+static void report(const char *obstacle)
+{
+	if (obstacle && opt.service && offer.state == OFFER_SERVING)
+		offer_report(state_words[OFFER_DOWN], obstacle);
+	else
+		offer_report(state_words[offer.state], offer.detail);
+}
+
 static void on_again(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	int err = offer.member.r ? show(&offer.member) : 0;
 
+	report(!offer.member.r ? offer.member.why : err ? member_why(err) : NULL);
 	if (err && err != offer.said)
 		say("not shown on the ring yet: %s", member_why(err));
 	offer.said = err;
@@ -69,7 +89,8 @@ static int on_attached(struct member *m)
 {
 	offer.http.offered = false;
 	offer.bare.offered = false;
-	return show(m);
+	timer_set(&offer.again, 0);
+	return 0;
 }
 
 /* The bare name is there to be seen. What a gateway sends to it has lost its method and path. */
@@ -87,6 +108,7 @@ static int on_request(struct member *m, const struct dmring_msg *msg)
 static void on_lost(struct member *m, const char *why)
 {
 	say("no longer on the ring: %s", why);
+	report(why);
 	exchange_drop_all();
 }
 
@@ -104,7 +126,7 @@ void offer_init(void)
 	ev_init(&offer.again, on_again);
 	offer.state = OFFER_STARTING;
 	offer.member.ops = &ops;
-	member_keep(&offer.member);
+	member_keep(&offer.member, opt.ring);
 }
 
 void offer_set(enum offer_state state, unsigned int restarts, const char *detail)
@@ -112,8 +134,13 @@ void offer_set(enum offer_state state, unsigned int restarts, const char *detail
 	g_autofree char *text = g_strconcat(opt.service ?: basename(opt.command[0]), ": ",
 					    state_words[state], detail ? ": " : "", detail, NULL);
 
+	if (state == OFFER_SERVING && offer.state == OFFER_SERVING) {
+		offer_report("healthy", "");
+		return;
+	}
 	offer.state = state;
 	offer.restarts = restarts;
+	g_strlcpy(offer.detail, detail ?: "", sizeof(offer.detail));
 	g_strlcpy(offer.text, printable(text), sizeof(offer.text));
 	on_again(EV_DEFAULT, &offer.again, 0);
 	say("%s", text);

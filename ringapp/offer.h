@@ -19,4 +19,7 @@ void offer_init(void);
 /* Shows it, and says it. The service is offered in OFFER_SERVING alone. @detail may be NULL. */
 void offer_set(enum offer_state state, unsigned int restarts, const char *detail);
 
+/* To ringd, if this is supervised; offer_set() does it too. */
+void offer_report(const char *state, const char *detail);
+
 #endif /* RINGAPP_OFFER_H */

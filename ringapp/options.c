@@ -80,6 +80,7 @@ static const struct word keys[] = {
 	OPTION("start", take_seconds, start),
 	OPTION("idle", take_seconds, idle),
 	OPTION("grace", take_seconds, grace),
+	OPTION("supervised", words_set_true, supervised),
 	OPTION("--", take_command, command),
 	{ }
 };
@@ -215,5 +216,8 @@ int options_read(int argc, char **argv)
 		return words_bad(&w, opt.ring, "no ring can have the name \"%s\"", opt.ring);
 	if (check_limits(&w) || check_offer(&w) || check_origins(&w) || check_listen(&w))
 		return CTL_USAGE;
+	/* nobody has chosen to open the ring to all users of this host */
+	if (opt.supervised && !opt.token_file)
+		opt.token = g_strdup_printf("%016llx%016llx", random_id(), random_id());
 	return opt.token_file ? read_token(&w) : CTL_OK;
 }

@@ -15,7 +15,7 @@ struct options {
 	bool lent;		/* the gateway is there for @command alone */
 	bool open;
 	const char *token_file;
-	char *token;
+	char *token;		/* without @token_file a random one, for other users */
 	char **origins;
 	char **tables;
 	__u64 body;
@@ -33,6 +33,7 @@ struct options {
 	const char *health;
 	char **command;
 	double start;
+	bool supervised;	/* by ringd, see report.h */
 
 	double idle;
 	double grace;

@@ -130,7 +130,7 @@ static int give_slot(struct page *p, struct command *c)
 		return 0;
 	if (counters.page_members >= opt.members)
 		return fail(c, -EUSERS, "as many pages as \"members\" allows have a slot here");
-	err = member_attach(&p->member);
+	err = member_attach(&p->member, opt.ring);
 	if (err)
 		return fail(c, err, p->member.why);
 	p->services = g_hash_table_new_full(NULL, NULL, NULL, free_name);
@@ -284,7 +284,7 @@ struct page *page_open(struct sse *sse)
 	struct json_object *event;
 	struct page *p;
 
-	if (member_attach(&commands)) {
+	if (member_attach(&commands, opt.ring)) {
 		sse_end(sse, commands.why);
 		return NULL;
 	}

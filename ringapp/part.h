@@ -17,6 +17,7 @@
 
 #define SERVICE_HTTP_MAX	(DMRING_NAME_SIZE - 2)
 #define SERVICE_OF_HOST		"@host-"	/* and its node id */
+#define SERVICE_OF_FUNCTIONS	"@functions"	/* ringd's, for the dashboard */
 
 /* With this sentence an application's ringapp refuses requests to the service's bare name. */
 #define SPEAKS_HTTP	"this service speaks HTTP: put \"/\" behind its name, or ask a gateway"

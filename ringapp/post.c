@@ -27,7 +27,7 @@ static void stop_waiting(struct request *req)
 /* False: there is no room now. */
 static bool try_send(struct member *m, struct request *req)
 {
-	int err = member_attach(m);
+	int err = member_attach(m, opt.ring);
 
 	if (err) {
 		request_fail(req, err, m->why);
@@ -90,7 +90,7 @@ static void on_body(struct request *req)
 void post_open(struct request *req)
 {
 	static const struct request_ops ops = { .body = on_body, .end = stop_waiting };
-	int err = member_attach(&sender);
+	int err = member_attach(&sender, opt.ring);
 
 	if (err)
 		request_fail(req, err, sender.why);

@@ -27,7 +27,7 @@ static char *take_name(const char **path)
 /* Anybody on this machine can ask the kernel; clients get what a member may know. */
 static void answer_status(struct request *req)
 {
-	int err = member_attach(&caller);
+	int err = member_attach(&caller, opt.ring);
 	struct json_object *all = err == -EACCES ? NULL : survey_take();
 
 	if (all)

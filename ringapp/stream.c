@@ -4,6 +4,7 @@
 
 #include "counters.h"
 #include "feed.h"
+#include "options.h"
 #include "page.h"
 #include "stream.h"
 
@@ -119,7 +120,7 @@ static void begin(struct stream *s, const struct request *req)
 void stream_open(struct request *req)
 {
 	static const struct sse_ops ops = { .next = next_event, .closed = closed };
-	int err = member_attach(&feed.member);
+	int err = member_attach(&feed.member, opt.ring);
 	struct stream *s;
 
 	if (err) {

@@ -53,6 +53,29 @@ int survey_init(void)
 	return CTL_OK;
 }
 
+/* A gateway that runs as root is shown who sends how much; its clients are not. */
+static void hide_secrets(struct json_object *o)
+{
+	static const char *const secrets[] = {
+		"incarnation", "sent", "rejected", "carried", "carried_bytes", "have", "stable",
+		"calls", "held",
+	};
+	size_t i;
+
+	for (i = 0; o && i < G_N_ELEMENTS(secrets); i++)
+		json_object_object_del(o, secrets[i]);
+}
+
+static void add_public(const struct nlattr *nest, void *arg)
+{
+	struct out *out = arg;
+	struct json_object *o = out_object(out->fields, nest);
+
+	hide_secrets(o);
+	hide_secrets(field(o, "proxy", json_type_object));
+	json_object_array_add(out->list, o);
+}
+
 /* Of @ring, or with NULL of all. If the kernel refuses, that is said, and the list is empty. */
 static struct json_object *dump(__u8 cmd, __u16 object, const struct out_field *fields,
 				const char *ring)
@@ -61,7 +84,7 @@ static struct json_object *dump(__u8 cmd, __u16 object, const struct out_field *
 	char buf[NL_REQUEST_SIZE];
 
 	request_get(buf, cmd, NLM_F_DUMP, object, ring);
-	if (nl_dump((void *)buf, out_add, out_restart, &out))
+	if (nl_dump((void *)buf, add_public, out_restart, &out))
 		out_restart(&out);
 	return out.list;
 }
@@ -138,24 +161,21 @@ static struct json_object *hosts(struct json_object *ring, struct json_object *s
 	for (i = 0; (host = json_object_array_get_idx(list, i)); i++) {
 		in = is_in_view(json_object_array_get_idx(views, 0), field_number(host, "node"));
 		json_object_object_add(host, "in_view", json_object_new_boolean(in));
-		json_object_object_del(host, "incarnation");
 	}
 	name_host_services(list, services);
 	json_object_put(views);
 	return list;
 }
 
-/* A gateway that runs as root is shown who sends how much; its clients are not. */
-static struct json_object *members(void)
+/* Where ringd runs functions, "functions" says whom to ask about them. */
+static void name_functions_service(struct json_object *all, struct json_object *services)
 {
-	static const char *const secrets[] = { "sent", "carried", "carried_bytes" };
-	struct json_object *list = DUMP(MEMBER, member_fields, opt.ring), *member;
-	size_t i, j;
+	struct json_object *s;
+	size_t i;
 
-	for (i = 0; (member = json_object_array_get_idx(list, i)); i++)
-		for (j = 0; j < G_N_ELEMENTS(secrets); j++)
-			json_object_object_del(member, secrets[j]);
-	return list;
+	for (i = 0; (s = json_object_array_get_idx(services, i)); i++)
+		if (!strcmp(field_text(s, "service"), SERVICE_OF_FUNCTIONS))
+			field_set_text(all, "functions", SERVICE_OF_FUNCTIONS);
 }
 
 static struct json_object *gateway(void)
@@ -179,12 +199,12 @@ struct json_object *survey_take(void)
 		json_object_put(rings);
 		return NULL;
 	}
-	json_object_object_del(ring, "incarnation");
 	services = DUMP(SERVICE, service_fields, opt.ring);
 	all = json_object_new_object();
 	json_object_object_add(all, "rings", rings);
 	json_object_object_add(all, "hosts", hosts(ring, services));
-	json_object_object_add(all, "members", members());
+	json_object_object_add(all, "members", DUMP(MEMBER, member_fields, opt.ring));
+	name_functions_service(all, services);
 	json_object_object_add(all, "services", only_plain(services));
 	json_object_object_add(all, "status", DUMP(STATUS, status_fields, opt.ring));
 	json_object_object_add(all, "events", json_object_get(recent));

@@ -44,16 +44,18 @@ const svg = maker("http://www.w3.org/2000/svg");
 /**
  * @param {string} id
  * @param {Row[]} rows - their keys are the headings
+ * @param {number} [omitted] - further rows that are not known here
  */
-function showTable(id, rows) {
+function showTable(id, rows, omitted = 0) {
+	const more = Math.max(rows.length - ROWS_MAX, 0) + omitted;
 	const names = Object.keys(rows[0] || {});
 	/** @type {(tag: string, cells: unknown[]) => Element} */
 	const line = (tag, cells) => html("tr", {}, ...cells.map(c => html(tag, {}, String(c ?? "–"))));
 	const table = html("table", { id }, line("th", rows.length ? names : ["none"]),
 		...rows.slice(0, ROWS_MAX).map(row => line("td", Object.values(row))));
 
-	if (rows.length > ROWS_MAX)
-		table.append(line("th", [`and ${rows.length - ROWS_MAX} more`]));
+	if (more)
+		table.append(line("th", [`and ${more} more`]));
 	// or a selection would not last a second
 	if (!table.isEqualNode(byId(id)))
 		byId(id).replaceWith(table);
@@ -225,6 +227,26 @@ async function askHosts({ rings: [ring], hosts }) {
 	}
 }
 
+/** @param {{supervisor: number, omitted: number, alerts: Row[], instances: Row[]}} answer */
+function showFunctions({ supervisor, omitted, alerts, instances }) {
+	byId("supervisor").textContent = supervisor ? `supervised by host ${supervisor}` : "no supervisor";
+	byId("alerts").replaceChildren(...alerts.map(alert =>
+		html("p", { class: "bad" }, `${alert.function}: ${alert.text}`)));
+	showTable("instances", instances.map(i => ({
+		function: i.function, instance: i.instance, host: i.host, state: i.state,
+		since: i.since && new Date(i.since * 1000).toLocaleString("sv"),
+		restarts: i.restarts, detail: i.detail,
+	})), omitted);
+}
+
+/** @param {Row} all */
+async function askFunctions({ rings: [ring], functions }) {
+	if (functions)
+		await get(`./${encodeURIComponent(ring.name)}/${functions}`).then(showFunctions,
+			error => { byId("supervisor").textContent = `not up to date: ${error.message}`; });
+	byId("functions").hidden = !functions;
+}
+
 /** @type {Promise<void> | null} */
 let asking = null;
 
@@ -233,7 +255,7 @@ async function refresh() {
 		const all = await get("./?status");
 
 		show(all);
-		asking = asking || askHosts(all).then(() => { asking = null; });
+		asking = asking || askFunctions(all).then(() => askHosts(all)).then(() => { asking = null; });
 	} catch (error) {
 		showTrouble(`No news from the gateway: ${/** @type {Error} */ (error).message}`);
 		byId("main").className = "stale";
