@@ -47,7 +47,7 @@ check-kerneldir:
 		echo "or build what needs none, library and ringctl: make userspace" >&2; exit 1; }
 
 # What applications need; builds and installs without kernel headers
-userspace: ulib ctl ringd ringapp
+userspace: ulib ctl ringd ringapp functions
 
 ulib:
 	$(MAKE) -C ulib
@@ -55,7 +55,7 @@ ulib:
 ctl: ulib
 	$(MAKE) -C ctl
 
-ringd ringapp: ctl
+ringd ringapp functions: ctl
 	$(MAKE) -C $@
 
 bench/dmring-bench: ulib
@@ -83,6 +83,12 @@ demo-web: for-web
 soak-web: for-web
 	selftests/vm/run --name soak-web --icount --timeout 3600 --load kmod/dmring.ko -- selftests/web/storm.sh 100000
 	FULL=1 selftests/web/run 2 suite idle_pages large_bodies forced_reconnects
+
+soak-functions: for-web
+	$(MAKE) -C selftests/functions
+	selftests/web/run 3 ../functions/soak $(RUNS) build/soak-functions
+	selftests/vm/run --name scale --icount --mem 8192 --timeout 7200 --load kmod/dmring.ko -- \
+		selftests/functions/run scale
 
 bench-web: for-web
 	selftests/vm/run --name bench-web --timeout 1800 --load kmod/dmring.ko -- bench/web
@@ -212,6 +218,7 @@ install-userspace: userspace
 	$(MAKE) -C ctl install
 	$(MAKE) -C ringd install
 	$(MAKE) -C ringapp install
+	$(MAKE) -C functions install
 	$(if $(DESTDIR),,[ "$$(id -u)" != 0 ] || ldconfig)
 
 # From all kernels; what DKMS has installed is its own.
@@ -220,6 +227,7 @@ uninstall:
 	$(MAKE) -C ctl uninstall
 	$(MAKE) -C ringd uninstall
 	$(MAKE) -C ringapp uninstall
+	$(MAKE) -C functions uninstall
 	for kernel in $(DESTDIR)/lib/modules/*; do \
 		found=$$(find $$kernel/updates $$kernel/extra -name 'dmring.ko*' ! -path '*/dkms/*' 2>/dev/null); \
 		[ -n "$$found" ] || continue; \
@@ -242,7 +250,7 @@ clean:
 	if [ -f "$(KERNELDIR)/Makefile" ] && [ -f kmod/Kbuild ]; then \
 		$(MAKE) -C $(KERNELDIR) M=$(CURDIR) clean; fi
 	$(RM) -r build
-	for dir in ulib ctl ringd ringapp bench selftests selftests/web selftests/unit selftests/sim selftests/table selftests/ringd; do \
+	for dir in ulib ctl ringd ringapp functions bench selftests selftests/functions selftests/web selftests/unit selftests/sim selftests/table selftests/ringd; do \
 		if [ -f $$dir/Makefile ]; then $(MAKE) -C $$dir clean || exit 1; fi; done
 
 help:
@@ -257,6 +265,7 @@ help:
 	@echo '  make soak-ringd   three guests with ringd, one of which dies and comes back, 20 times (RUNS=, SEED=)'
 	@echo '  make soak-safe    three hosts, one of which dies, order safe, 100 times (RUNS=)'
 	@echo '  make soak-web     ringapp at full size: 100,000 requests and messages, 10,000 pages, 1 GiB'
+	@echo '  make soak-functions  functions while guests die, 20 times (RUNS=); then 1,000 instances on 32 hosts'
 	@echo '  make sim          the protocol in a simulator, then with ringd: 1,000,000 schedules each (SEEDS=N)'
 	@echo '  make soak-tables  100,000 transactions with kills, cuts and joins, checked (COMMITS=N, ORDER=, SEED=)'
 	@echo '  make bench-tables tables: reads, locks, and commits beside etcd'
@@ -271,4 +280,4 @@ help:
 	@echo
 	@echo 'demo, check, check-debug, check-kernels, check-compat, check-install, soak, soak-ringd, soak-safe, sim, bench, vm and deb do their own set-up; that needs root once.'
 
-.PHONY: all for-guests kmod check-kerneldir userspace ulib ctl ringd ringapp for-web demo-web soak-web bench-web bench/dmring-bench tests demo check check-kernels check-compat check-debug kmod-debug soak soak-ringd soak-safe sim bench vm install install-userspace uninstall deb check-install clean help
+.PHONY: all for-guests kmod check-kerneldir userspace ulib ctl ringd ringapp functions for-web demo-web soak-web soak-functions bench-web bench/dmring-bench tests demo check check-kernels check-compat check-debug kmod-debug soak soak-ringd soak-safe sim bench vm install install-userspace uninstall deb check-install clean help

@@ -22,7 +22,7 @@ OBJS := ctl.o flags.o objects.o words.o values.o names.o netlink.o nl.o json.o r
 	stop.o output.o netns.o options.o ring.o peer.o member.o proxy.o view.o service.o status.o \
 	monitor.o patience.o msg.o lines.o send.o recv.o call.o serve.o job.o \
 	text.o flaw.o sockaddr.o here.o resolve.o addr.o fleet.o conf.o self.o want.o rings.o plan.o \
-	up.o key.o ringd.o led.o host.o sibling.o \
+	up.o key.o ringd.o led.o host.o sibling.o run.o evacuate.o \
 	table-json.o table-file.o table-open.o table-read.o table-write.o table-keep.o table-up.o table.o
 # How a key looks is ringd's business.
 KEY := key-file.o why.o

@@ -54,12 +54,14 @@ struct verb {
  * @verbs: ends with a NULL @run
  * @keys: what follows the name, where values are anybody's text and may look like flags
  * @flags: of its own, which are left to it as words; NULL at the end
+ * @command: "--" is left to it too: a command follows
  */
 struct object {
 	const char *name;
 	const struct verb *verbs;
 	const struct word *keys;
 	const char *const *flags;
+	bool command;
 };
 
 extern const struct verb ring_verbs[];
@@ -78,6 +80,8 @@ extern const struct verb up_verbs[];
 extern const struct verb down_verbs[];
 extern const struct verb host_verbs[];
 extern const struct verb table_verbs[];
+extern const struct verb run_verbs[];
+extern const struct verb logs_verbs[];
 extern const struct verb key_verbs[];
 
 /* Goes to the network namespace @name; returns an enum ctl_status. */

@@ -162,6 +162,8 @@ int flags_take(struct words *w)
 	while (!status && (word = words_next(&in))) {
 		if (!l.plain && !strcmp(word, "--")) {
 			l.plain = INT_MAX;
+			if (l.object && l.object->command && !l.skip)
+				w->argv[w->argc++] = (char *)word;
 		} else if (!take(&l, &in, word, &status)) {
 			pass(&l, word);
 			w->argv[w->argc++] = (char *)word;

@@ -3,6 +3,8 @@
 #ifndef RINGCTL_FUNCTIONS_H
 #define RINGCTL_FUNCTIONS_H
 
+#include <linux/types.h>
+
 /*
  * Whoever can write the table of functions can run commands as root. So it is not on the ring of
  * the applications, but on a control ring that only root may attach to.
@@ -21,5 +23,11 @@
 #define KEY_ALERT	"alert/"	/* NAME */
 #define KEY_DRAIN	"drain/"	/* NODE */
 #define KEY_REBALANCE	"rebalance"
+
+/*
+ * Has the instances of host @node moved, and waits for that until @deadline (stop_deadline()). None
+ * is placed there while this process lives. Returns an enum ctl_status.
+ */
+int functions_evacuate(const char *control, __u32 node, __s64 deadline);
 
 #endif /* RINGCTL_FUNCTIONS_H */

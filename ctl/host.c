@@ -3,12 +3,15 @@
  * ringctl host: what ringd knows of the hosts of a ring, and does with them
  */
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <json-c/json.h>
+#include <linux/dmring.h>
 
 #include "ctl.h"
+#include "functions.h"
 #include "json.h"
 #include "led.h"
 #include "ringd.h"
@@ -106,9 +109,9 @@ static void say_waits(struct json_object *answer)
 }
 
 /* Looks again and again until the ring goes on without the host; after a while it says why not. */
-static int wait_out(const char *ring, struct host *host)
+static int wait_out(const char *ring, struct host *host, __s64 deadline)
 {
-	__s64 deadline = stop_deadline(host->timeout), patience = stop_deadline(PATIENCE_NS);
+	__s64 patience = stop_deadline(PATIENCE_NS);
 	struct json_object *answer;
 	char *why;
 	bool in;
@@ -135,9 +138,29 @@ static int wait_out(const char *ring, struct host *host)
 	}
 }
 
+/* Also finds out its id. If ringd cannot be asked at all, the next question says so. */
+static bool is_on(const char *ring, struct host *host)
+{
+	struct json_object *answer;
+	char *why;
+	bool in;
+
+	if (ringd_ask("show", ring, 0, &answer, &why)) {
+		free(why);
+		return false;
+	}
+	host->node = host->node ?: json_object_get_int64(json_object_object_get(answer, "node"));
+	in = is_in(answer, host->node);
+	json_object_put(answer);
+	return in;
+}
+
 static int host_drain(struct words *w)
 {
 	struct host host = { .timeout = -1 };
+	char control[2 * DMRING_NAME_SIZE];
+	__s64 deadline;
+	bool functions;
 	struct json_object *answer;
 	const char *ring;
 	char *why;
@@ -145,10 +168,16 @@ static int host_drain(struct words *w)
 	if (words_ring(w, &ring) || words_take(w, drain_words, &host))
 		return CTL_USAGE;
 	stop_catch();
+	deadline = stop_deadline(host.timeout);
+	snprintf(control, sizeof(control), "%s" CONTROL_SUFFIX, ring);
+	functions = is_on(control, &host);
+	if (functions && functions_evacuate(control, host.node, deadline))
+		return CTL_REFUSED;
 	if (ringd_ask("drain", ring, host.node, &answer, &why))
 		return refuse(why);
 	json_object_put(answer);
-	return wait_out(ring, &host);
+	return wait_out(ring, &host, deadline) ?:
+	       functions ? wait_out(control, &host, deadline) : CTL_OK;
 }
 
 const struct verb host_verbs[] = {

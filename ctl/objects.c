@@ -27,6 +27,8 @@ static const struct object objects[] = {
 	OBJECT(call, .keys = call_words),
 	OBJECT(serve, .keys = serve_words),
 	OBJECT(table),
+	OBJECT(run, .command = true),
+	OBJECT(logs),
 	OBJECT(up, .flags = up_flags),
 	OBJECT(down),
 	OBJECT(key),

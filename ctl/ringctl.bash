@@ -12,7 +12,7 @@ _ringctl_keys()
 {
 	case "$1" in
 	"ring add") echo scope order node listen dev log slots slow owner group mode max dead \
-			rotate proxy-timeout identify insecure coordinated ;;
+			rotate proxy-timeout identify insecure coordinated resvport ;;
 	"ring set") echo slow owner group mode rotate proxy-timeout dev ;;
 	"ring wait") echo timeout ;;
 	"peer add" | "peer set") echo node addr ;;
@@ -30,6 +30,9 @@ _ringctl_keys()
 	"table export") echo prefix file timeout ;;
 	"table import") echo replace timeout ;;
 	"table keep") echo wait ;;
+	"run") echo show hosts wait stop restart del rebalance count at health user dir env version \
+			alert memory cpu tasks files start steady grace ;;
+	"logs") echo lines follow ;;
 	"status") echo watch ;;
 	"send") echo service each count size ;;
 	"recv") echo service count timeout raw ;;
@@ -73,7 +76,7 @@ _ringctl_next()
 
 	case "$at $object" in
 	"0 ") echo ring peer member proxy view host service status monitor send recv call serve \
-			table up down key help
+			table run logs up down key help
 		return ;;
 	"1 ring") echo add set del show wait help; return ;;
 	"1 peer") echo add set del show help; return ;;

@@ -18,7 +18,7 @@ char *sibling_find(char *name, char path[PATH_MAX])
 		return name;
 	prefix = dirname(dirname(self));
 	/* in a place like /tmp anybody could have put one there */
-	if (stat(prefix, &st) || st.st_mode & S_IWOTH)
+	if (stat(prefix, &st) || st.st_mode & 0002)
 		return name;
 	for (dir = dirs; *dir; dir++) {
 		snprintf(path, PATH_MAX, "%s/%s/%s", prefix, *dir, name);

@@ -234,7 +234,7 @@ static const char *const blanks[] = {
 static const char *const mark[] = { "\ufeff", NULL };
 
 /* Files that were put together have a mark where the second one begins. */
-static void unify_blanks(char *line)
+void text_unify_blanks(char *line)
 {
 	size_t len = starts_with(line, mark);
 
@@ -252,7 +252,7 @@ int text_words(char **text, char **argv)
 
 	if (!line || (!*text && !*line))
 		return -1;
-	unify_blanks(line);
+	text_unify_blanks(line);
 	for (word = strtok_r(line, BLANKS, &save); word && *word != '#' && argc <= TEXT_WORDS;
 	     word = strtok_r(NULL, BLANKS, &save))
 		argv[argc++] = word;

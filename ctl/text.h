@@ -24,6 +24,9 @@ unsigned int text_line(const char *text, const char *at);
 /* What messages call it */
 const char *text_name(const char *path);
 
+/* Replaces the other blanks of Unicode with spaces. */
+void text_unify_blanks(char *line);
+
 /*
  * Takes the next line off @text and puts its words, without its comment, into @argv, which has
  * room for TEXT_WORDS + 1. Returns how many, or -1 behind the last line.

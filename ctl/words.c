@@ -118,7 +118,7 @@ static int take_from(struct words *w, const struct word *table, __u64 *seen, con
 	for (d = table; d && d->name; d++, bit <<= 1) {
 		if (strcasecmp(d->name, name))
 			continue;
-		if (*seen & bit)
+		if (*seen & bit && !d->repeats)
 			return words_usage(w, "\"%s\" is given twice", d->name);
 		*seen |= bit;
 		return d->take(w, d, to);

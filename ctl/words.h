@@ -46,6 +46,7 @@ struct words {
  * @bit: for words_bit()
  * @required: a usage error when it is missing
  * @rest: what follows the value is somebody else's command line
+ * @repeats: it may be given more than once
  */
 struct word {
 	const char *name;
@@ -55,6 +56,7 @@ struct word {
 	__u32 bit;
 	bool required;
 	bool rest;
+	bool repeats;
 };
 
 #define WORD(word, how, where, ...) \

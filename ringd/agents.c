@@ -57,7 +57,7 @@ void agents_want(struct agents *all, const struct fleet *f)
 }
 
 /* It inherits the blocked signals, so none is lost before it has handlers. */
-static void start(const struct agents *all, struct agent *a)
+static void spawn(const struct agents *all, struct agent *a)
 {
 	char path[PATH_MAX], *program = sibling_find("ringd-agent", path);
 	pid_t parent = getpid(), pid = fork();
@@ -82,7 +82,7 @@ static void tend(const struct agents *all, struct agent *a)
 		say(a->ring, "the agent was killed by signal %d, and its instances with it",
 		    WTERMSIG(status));
 	if (!a->pid && a->wanted && loop_now() >= a->start_at)
-		start(all, a);
+		spawn(all, a);
 }
 
 __u64 agents_run(struct agents *all)

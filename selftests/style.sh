@@ -34,9 +34,11 @@ report() {
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
 
-	git ls-files '*.c' '*.h' ':!selftests' ':!kmod/trace.h' ':!kmod/compat' ':!ringapp' | xargs "${c[@]}" -f
+	git ls-files '*.c' '*.h' ':!selftests' ':!kmod/trace.h' ':!kmod/compat' ':!ringapp' ':!functions' |
+		xargs "${c[@]}" -f
 	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'CURL(?:M|U|SH|Msg|M?code)?' >"$work/types"
-	git ls-files 'ringapp/*.[ch]' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$work/types" -f
+	git ls-files 'ringapp/*.[ch]' 'functions/*.[ch]' |
+		xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$work/types" -f
 	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/trace.h
 	git ls-files 'kmod/compat/*.[ch]' |
 		xargs "${c[@]}" --ignore LINUX_VERSION_CODE,CONSTANT_COMPARISON -f
@@ -45,8 +47,8 @@ run_checkpatch() {
 # A copy: somebody may be using what is built
 build_user() {
 	mkdir -p "$work/user"
-	git ls-files ulib ctl ringd ringapp bench include kmod/core | cpio -pdm --quiet "$work/user"
-	for d in ulib ctl ringd ringapp bench; do
+	git ls-files ulib ctl ringd ringapp functions bench include kmod/core | cpio -pdm --quiet "$work/user"
+	for d in ulib ctl ringd ringapp functions bench; do
 		[ -d "$work/user/$d" ] || continue
 		make -s -C "$work/user/$d" 2>&1
 	done
@@ -85,7 +87,7 @@ circles() {
 # The package is typed; tests and examples in Python are read by the linter alone.
 python() {
 	(cd python && mypy --strict --no-error-summary dmring build_lib.py)
-	git grep -lE '^#!/usr/bin/python3' | xargs flake8 --max-line-length 100 python/dmring selftests/web
+	git grep -lE '^#!/usr/bin/python3' | xargs flake8 --max-line-length 100 python/dmring selftests/{web,functions}
 }
 
 web() {
@@ -93,7 +95,7 @@ web() {
 	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" ringapp/web
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 ringapp/web/*.js
 	mypy --strict --no-error-summary --cache-dir python/.mypy_cache examples/web/shop.py
-	shellcheck selftests/web/run selftests/web/storm.sh bench/web
+	shellcheck selftests/web/run selftests/web/storm.sh bench/web selftests/functions/{run,preload}
 }
 
 pages() {
@@ -120,6 +122,7 @@ report "no files call each other in a circle" < <(
 	circles "$work"/user/ulib/*.o
 	circles "$work"/user/ctl/*.o
 	circles "$work"/user/ringapp/*.o
+	circles "$work"/user/functions/*.o
 	circles "$work"/user/ringd/*.o)
 report "Python: types and style" < <(python 2>&1)
 report "JavaScript and the scripts of ringapp: types and style" < <(web 2>&1)

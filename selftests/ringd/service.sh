@@ -18,11 +18,12 @@ export PATH=$PWD/ctl:$PATH
 prepare() {
 	mkdir -p $units
 	printf '[Unit]\nDefaultDependencies=no\n' >$units/test.target
-	install -D -t /usr/local/sbin ringd/ringd
+	install -D -t /usr/local/sbin ringd/ringd functions/ring{d-agent,d-guard,ctl-run}
+	sed 's|@SBINDIR@|/usr/local/sbin|' functions/ringd-functions.service.in >$units/ringd-functions.service
 	sed 's|@SBINDIR@|/usr/local/sbin|' ringd/ringd.service.in >$units/ringd.service
-	install -D -t /usr/local/bin ringapp/ringapp
+	install -D -t /usr/local/bin ringapp/ringapp ctl/ringctl
 	sed 's|@BINDIR@|/usr/local/bin|' ringapp/ringapp@.service.in >$units/ringapp@.service
-	printf 'ring fleet scope network insecure\npeer fleet node 1 addr 10.9.0.1:7700\n' >/etc/dmring.conf
+	printf 'ring fleet scope network insecure functions\npeer fleet node 1 addr 10.9.0.1:7700\n' >/etc/dmring.conf
 	ip link add test type dummy && ip addr add 10.9.0.1/24 dev test && ip link set test up
 }
 
@@ -60,19 +61,35 @@ lends() {
 	succeeds ringctl ring del my-web
 }
 
+instances() { pgrep -fx "sleep $1"; }
+two_run() { [ "$(instances "$1" | wc -l)" = 2 ]; }
+
+runs() {
+	mkdir -p /etc/dmring/functions.d
+	echo 'run fleet a count 2 memory 64M -- sleep 7001' >/etc/dmring/functions.d/a.conf
+	succeeds inside systemctl start ringd-functions
+	until_true 120 two_run 7001 || bad "$(ringctl run fleet show 2>&1)"
+	running=$(instances 7001)
+	matches "its control group" '/ringd-functions.service/fleet-1-a' "$(<"/proc/${running##*$'\n'}/cgroup")"
+}
+
 is_killed() {
 	local view pid
 	view=$(of_ring view) pid=$(of_unit MainPID)
 	succeeds inside systemctl kill -s KILL ringd
 	until_true 30 was_restarted "$pid" || bad "it is $(of_unit ActiveState)"
 	equal "the view" "$view" "$(of_ring view)"
+	equal "the instances" "$running" "$(instances 7001)"
 }
 
 reloads() {
 	echo 'ring local' >>/etc/dmring.conf
+	echo 'run fleet a count 2 steady 0.1 -- sleep 7002' >/etc/dmring/functions.d/a.conf
 	succeeds inside systemctl reload ringd
 	succeeds ringctl ring show local
-	until_true 10 status_is 'fleet: 1 host, led by 1' || bad "its status is $(of_unit StatusText)"
+	until_true 120 two_run 7002 || bad "$(ringctl run fleet show 2>&1)"
+	until_true 10 status_is 'fleet.run: 1 host, led by 1; fleet: 1 host, led by 1' ||
+		bad "its status is $(of_unit StatusText)"
 	cp /etc/dmring.conf /run/good.conf
 	echo 'nonsense' >>/etc/dmring.conf
 	refused 1 'ringd.service failed' inside systemctl reload ringd
@@ -83,7 +100,8 @@ reloads() {
 status_is() { [ "$(of_unit StatusText)" = "$1" ]; }
 
 stops() {
-	succeeds inside systemctl stop ringd
+	succeeds inside systemctl stop ringd ringd-functions
+	equal "instances that are left" "" "$(instances 7002)"
 	succeeds ringctl ring wait fleet timeout 30
 	echo 'nonsense' >>/etc/dmring.conf
 	refused 1 'ringd.service failed' inside systemctl start ringd
@@ -94,7 +112,7 @@ tidy() {
 	kill -KILL "$outside"
 	wait "$outside" 2>/dev/null
 	until_true 30 rmdir_all
-	rm -rf $units /run/systemd/private /etc/dmring.conf
+	rm -rf $units /run/systemd/private /etc/dmring.conf /etc/dmring /var/lib/dmring
 }
 # what it has made below the control group of this test
 rmdir_all() {
@@ -104,13 +122,15 @@ rmdir_all() {
 	[ -z "$(find "$own" -mindepth 1 -type d)" ]
 }
 
-plan 5
+plan 6
 prepare
 must start_systemd
 starts
 verdict "it starts, and makes a ring whose thread is a real-time one"
 lends
 verdict "ringapp@ is ready when it has started, with the options of its file"
+runs
+verdict "ringd-functions runs what its files say, with limits in its own control group"
 is_killed
 verdict "killed, it is soon there again, and the ring does not notice"
 reloads

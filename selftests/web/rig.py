@@ -46,6 +46,12 @@ def later(function, *args, **kwargs):
     return ThreadPoolExecutor(1).submit(function, *args, **kwargs)
 
 
+def order(command):
+    """Of the shell that owns the guests: boot N, power_off N, vm_cut A B, vm_heal A B"""
+    Path(os.environ["VM_DIR"], "orders").write_text(command + "\n")
+    equal(Path(os.environ["VM_DIR"], "results").read_text(), "0\n")
+
+
 class Guest:
     def __init__(self, node):
         self.node = node
@@ -201,14 +207,15 @@ def run_tests(tests, *args):
     print(f"KTAP version 1\n1..{len(tests)}")
     for number, test in enumerate(tests, 1):
         began, verdict = time.monotonic(), "ok"
+        module = Path(test.__code__.co_filename).stem
         try:
             test(*args)
         except Exception as error:
             for frame in traceback.extract_tb(error.__traceback__):
-                if Path(frame.filename).stem == test.__module__:
-                    print(f"# {test.__module__}.py:{frame.lineno}: {frame.line}")
+                if frame.filename == test.__code__.co_filename:
+                    print(f"# {module}.py:{frame.lineno}: {frame.line}")
             print(f"# {type(error).__name__}: {str(error)!r:.1500}")
             failed, verdict = 1, "not ok"
-        print(f"{verdict} {number} {test.__module__}.{test.__name__[5:]}"
+        print(f"{verdict} {number} {module}.{test.__name__[5:]}"
               f" ({time.monotonic() - began:.1f} s)")
     return failed

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What all parts of ringd-agent share */
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
+#include "../ctl/nl.h"
+#include "../ctl/requests.h"
+#include "agent.h"
+
+struct agent agent;
+
+void agent_wake(void)
+{
+	ev_async_send(EV_DEFAULT, &agent.wake);
+}
+
+double boottime(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_BOOTTIME, &t);
+	return t.tv_sec + t.tv_nsec / 1e9;
+}
+
+static struct json_object *ask(__u8 cmd, __u16 object, const struct out_field *fields)
+{
+	struct out out = { .fields = fields, .list = json_object_new_array() };
+	struct json_object *answer = NULL;
+	char buf[NL_REQUEST_SIZE];
+
+	request_get(buf, cmd, 0, object, agent.control);
+	if (!nl_do((void *)buf, out_add, &out))
+		answer = json_object_get(json_object_array_get_idx(out.list, 0));
+	json_object_put(out.list);
+	return answer;
+}
+
+struct json_object *agent_control_ring(void)
+{
+	return ask(DMRING_CMD_RING_GET, DMRING_A_RING, ring_fields);
+}
+
+bool agent_view(__u32 nodes[DMRING_HOSTS_MAX + 1])
+{
+	struct json_object *view = ask(DMRING_CMD_VIEW_GET, DMRING_A_VIEW, view_fields), *host;
+	size_t i;
+
+	for (i = 0; (host = field_item(view, "hosts", i)); i++)
+		nodes[i] = field_number(host, "node");
+	nodes[i] = 0;
+	json_object_put(view);
+	return i;
+}

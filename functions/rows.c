@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What people are shown of the functions */
+#include <stdio.h>
+
+#include "rows.h"
+
+static struct json_object *add_row(struct json_object *rows, const char *function)
+{
+	struct json_object *row = json_object_new_object();
+
+	field_set_text(row, "function", function);
+	json_object_array_add(rows, row);
+	return row;
+}
+
+static void copy_state(struct json_object *row, struct json_object *state)
+{
+	static const char *const names[] = { "state", "since", "restarts", "revision", "detail" };
+	struct json_object *value;
+	size_t i;
+
+	for (i = 0; i < G_N_ELEMENTS(names); i++)
+		if (json_object_object_get_ex(state, names[i], &value))
+			json_object_object_add(row, names[i], json_object_get(value));
+}
+
+static void add_instance(struct json_object *rows, const struct layout *l,
+			 const struct instance *in)
+{
+	struct json_object *row = add_row(rows, in->function->name);
+
+	field_set_number(row, "instance", in->number);
+	field_set_text(row, "state", "pending");
+	if (!in->host) {
+		field_set_text(row, "detail", in->was_placed ? "its host has no agent" :
+			       layout_why_homeless(l, in) ?: "it is being placed");
+		return;
+	}
+	field_set_number(row, "host", in->host->node);
+	copy_state(row, model_value(l->model, KEY_STATE "%u/%s/%u", in->host->node,
+				    in->function->name, in->number));
+}
+
+/* A process that is not wanted there any more, and has not ended yet */
+static void add_if_leftover(struct json_object *rows, const struct layout *l,
+			    const struct entry *state, const char *only)
+{
+	char name[DMRING_NAME_SIZE];
+	unsigned int node, number;
+	struct json_object *row;
+	const struct function *f;
+	const struct host *h;
+
+	if (sscanf(state->key, KEY_STATE "%u/%31[^/]/%u", &node, name, &number) != 3)
+		return;
+	f = layout_find(l, name);
+	h = f && number - 1 < f->count ? f->instances[number - 1].host : NULL;
+	if ((h && h->node == node) || (only && strcmp(only, name)))
+		return;
+	row = add_row(rows, name);
+	field_set_number(row, "instance", number);
+	field_set_number(row, "host", node);
+	copy_state(row, state->value);
+	field_set_text(row, "state", "stopping");
+}
+
+struct json_object *rows_of_instances(const struct layout *l, const char *only)
+{
+	struct json_object *rows = json_object_new_array();
+	const struct entry *e = NULL;
+	const struct function *f;
+	unsigned int i;
+
+	for (f = l->functions; f->name; f++) {
+		if (only && strcmp(only, f->name))
+			continue;
+		if (!f->count)
+			field_set_text(add_row(rows, f->name), "state", "stopped");
+		for (i = 0; i < f->count; i++)
+			add_instance(rows, l, &f->instances[i]);
+	}
+	while ((e = model_next(l->model, KEY_STATE, e)))
+		add_if_leftover(rows, l, e, only);
+	return rows;
+}
+
+struct json_object *rows_of_alerts(const struct model *m, const char *only)
+{
+	struct json_object *rows = json_object_new_array();
+	const struct entry *e = NULL;
+	const char *name;
+
+	while ((e = model_next(m, KEY_ALERT, e))) {
+		name = e->key + strlen(KEY_ALERT);
+		if (!only || !strcmp(only, name))
+			field_set_text(add_row(rows, name), "text", field_text(e->value, "text"));
+	}
+	return rows;
+}
+
+struct json_object *rows_of_hosts(const struct layout *l)
+{
+	struct json_object *rows = json_object_new_array(), *row;
+	const struct host *h;
+
+	for (h = l->hosts; h < l->hosts + l->host_count; h++) {
+		row = json_object_new_object();
+		field_set_number(row, "host", h->node);
+		field_set_text(row, "name", field_text(h->value, "name"));
+		field_set_text(row, "role", h == l->hosts ? "supervisor" : "agent");
+		field_set_number(row, "instances", h->load);
+		field_set_number(row, "fence_ms", field_number(h->value, "fence"));
+		json_object_array_add(rows, row);
+	}
+	return rows;
+}

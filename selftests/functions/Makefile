@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: GPL-2.0-only
+
+TOP := ../..
+PACKAGES := glib-2.0 json-c libmnl liburcu-bp
+CFLAGS ?= -O2 -g
+override CFLAGS += -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -pthread
+
+all: logic worker
+
+logic: logic.c $(TOP)/functions/libfunctions.a $(TOP)/ctl/libringctl.a $(TOP)/ulib/libdmring.a
+	$(CC) $(CFLAGS) -I$(TOP)/functions -I$(TOP)/ulib/include -I$(TOP)/include/uapi -o $@ $^ \
+		$(shell pkg-config --cflags --libs $(PACKAGES)) -lm
+
+worker: worker.c
+	$(CC) $(CFLAGS) -static -o $@ $<
+
+clean:
+	$(RM) logic worker
+
+.PHONY: all clean

@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Hosts with ringd and functions, as network namespaces of one guest"""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+from rig import ROOT
+
+TMP = Path("/run/functions")
+PROGRAMS = ("ctl/ringctl ringd/ringd ringapp/ringapp functions/ringd-agent functions/ringd-guard "
+            "functions/ringctl-run selftests/functions/worker")
+WORKER = f"-- worker {TMP}"
+
+
+def until(fact, what, seconds=180):
+    end = time.monotonic() + seconds
+    while not (result := fact()):
+        assert time.monotonic() < end, f"waited in vain for {what}"
+        time.sleep(0.4)
+    return result
+
+
+def sh(script, status=0):
+    done = subprocess.run(script, shell=True, capture_output=True, text=True)
+    assert status in (None, done.returncode), f"{script}: {done.returncode}: {done.stderr}"
+    return done.stderr if status else done.stdout
+
+
+def pids(pattern):
+    return [int(pid) for pid in sh(f"exec pgrep {pattern}", None).split()]
+
+
+class Host:
+    def __init__(self, node, conf):
+        self.node, self.dir = node, TMP / f"h{node}"
+        self.files = self.dir / "dmring/functions.d"
+        self.files.mkdir(parents=True)
+        (self.dir / "bin").mkdir()
+        (self.dir / "conf").write_text(conf)
+        sh(f"""ip netns add h{node}
+            ip link add p{node} up master br0 type veth peer name eth0 netns h{node}
+            printf 'link set lo up\naddr add 10.9.0.{node}/24 dev eth0\nlink set eth0 up\n' |
+            ip -n h{node} -batch -""")
+
+    def start(self, command, name):
+        with open(self.dir / name, "a") as log:
+            return subprocess.Popen(
+                f"PATH={self.dir}/bin:$PATH exec nsenter --net=/run/netns/h{self.node} {command}",
+                shell=True, stdout=log, stderr=log)
+
+    def boot(self):
+        """Each has another CLOCK_BOOTTIME, days apart."""
+        self.plug("up")
+        self.ringd = self.start(f"unshare --time --boottime {self.node * 100000} "
+                                f"ringd -c {self.dir}/conf -d {self.dir}/state", "journal")
+
+    def plug(self, state):
+        sh(f"ip link set p{self.node} {state}")
+
+    def agent(self):
+        return until(lambda: pids(f"-P {self.ringd.pid}"), "an agent")[0]
+
+    def die(self):
+        self.plug("down")
+        agent = self.agent()
+        self.ringd.send_signal(signal.SIGSTOP)
+        os.kill(agent, signal.SIGKILL)
+        self.ringd.kill()
+        self.ringd.wait()
+        self.ctl("ring del fleet")
+        self.ctl("ring del fleet.run")
+
+    def ctl(self, words, status=0):
+        return sh(f"DMRING_RUN_DIR={self.dir}/state exec ringctl -n h{self.node} {words}", status)
+
+    def run(self, words, status=0):
+        return self.ctl(f"run fleet {words}", status)
+
+    def wait(self, function="", status=0):
+        return self.run(f"wait {function} timeout 600", status)
+
+    def show(self, function=""):
+        return json.loads(self.run(f"-j show {function}"))
+
+    def placement(self):
+        return {(row["function"], row.get("instance")): row.get("host") for row in self.show()}
+
+    def sees(self, count):
+        until(lambda: len(json.loads(self.run("-j hosts", None) or "[]")) == count,
+              f"{count} agents", 600)
+
+    def says(self, text, name="journal"):
+        until(lambda: text in (self.dir / name).read_text(), f"'{text}' in {name} {self.node}")
+
+
+def install():
+    """Into memory, libraries too: the guest's root is slow, and takes time that is not ours."""
+    (TMP / "bin").mkdir(parents=True)
+    for program in PROGRAMS.split():
+        shutil.copy(ROOT / program, TMP / "bin")
+    os.environ["PATH"] = f"{TMP}/bin:/usr/sbin:/usr/bin"
+    sh(f"{ROOT}/selftests/functions/preload {TMP}/bin/ringapp")
+
+
+def form(count, words):
+    install()
+    sh(f"""umask 077; ringctl key >{TMP}/key
+        ip link add br0 up type bridge; ip addr add 10.9.0.254/24 dev br0
+        sysctl net.core.netdev_max_backlog=100000 net.ipv4.neigh.default.gc_thresh3=8192""")
+    nodes = range(1, count + 1)
+    conf = f"ring fleet scope network functions group www-data mode 0660 {words}\n" + \
+        "".join(f"peer fleet node {node} addr 10.9.0.{node}:7700\n" for node in nodes)
+    hosts = [Host(node, conf) for node in nodes]
+    for host in hosts:
+        host.boot()
+    return hosts
+
+
+def shut_down(hosts):
+    for host in hosts:
+        host.ringd.terminate()
+    assert [host.ringd.wait(300) for host in hosts] == [0] * len(hosts)
+    assert not pids("'^(ringd|worker)'")
+    sh("ip -all netns del")

@@ -1,0 +1,189 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Functions on three hosts, as an operator uses them. logic.c has what needs no processes."""
+
+import json
+import os
+import re
+import signal
+import sys
+
+import fleet
+import rig
+import worklog
+from fleet import TMP, WORKER, pids, sh, until
+from load import Load
+from rig import equal
+
+QUICK = "steady 0.2 grace 0.3"
+SHOP = "shop count 3 steady 0.5 at http://127.0.0.1:8000 health /up env PORT=8000"
+hosts = one, two, three = fleet.form(3, f"key {TMP}/key dead 1500")
+
+
+def has(text, *parts):
+    assert all(part in text for part in parts), f"{parts} not in {text}"
+
+
+def remove(*functions):
+    for function in functions:
+        one.run(f"del {function}")
+    one.wait()
+
+
+def test_forms_and_refuses():
+    one.sees(3)
+    has(one.run("stop nobody", 1), 'no function "nobody"')
+    has(one.run("shop count 2", 2), "-- COMMAND")
+    has(one.ctl("run other show", 1), 'the word "functions"')
+    has(sh("nsenter --net=/run/netns/h1 -S 33 -G 33 ringctl run fleet x -- id", 1), "only root")
+
+
+def test_control_links_are_for_root():
+    """A silent connection is waited for on the applications' ring, and reset on this one."""
+    for ring, status in (("fleet", 142), ("fleet.run", 1)):
+        address, port = json.loads(two.ctl(f"-j ring show {ring}"))[0]["listen"][1:].split("]:")
+        sh(f"nsenter --net=/run/netns/h1 bash -c 'read -t 3 </dev/tcp/{address}/{port}'", status)
+
+
+def test_rolling_change_under_load():
+    gateway = one.start("ringapp listen 10.9.0.1:7780 fleet open", "gateway")
+    two.run(f"{SHOP} env ANSWER=old {WORKER}")
+    one.wait()
+    equal(sorted(one.placement().values()), [1, 2, 3])
+    one.says("is at", "gateway")
+    client = rig.Client("10.9.0.1", 7780)
+    load = Load(client, [("GET", "/fleet/shop/"), ("POST", "/fleet/shop/")], 0.03)
+    until(lambda: load.results, "an answer")
+    two.run(f"{SHOP} env ANSWER=new {WORKER}")
+    one.wait()
+    equal([line.what for line in worklog.read(TMP / "shop.log")][3:], ["end", "start"] * 3)
+    two.run(f"{SHOP} start 1 -- sleep 1000")
+    has(one.wait("shop", 1), "change taken back: instance 1", "has not served for 1 s")
+    until(lambda: len(worklog.starts(TMP / "shop.log")) == 7, "the old revision")
+    equal(set(load.stop()), {(200, "old"), (200, "new")})
+    shown = json.loads(client.get("/fleet/" + client.status()["functions"]))
+    equal((shown["supervisor"], len(shown["instances"]), len(shown["alerts"])), (1, 3, 1))
+    assert "ANSWER" not in str(shown)
+    gateway.terminate()
+    remove("shop")
+
+
+def test_environment_limits_and_logs():
+    one.run(f"""talk count 2 hosts 2,3 user www-data dir /tmp env 'A=x y' env B=2 files 77 {QUICK} \
+        memory 64M cpu 90 tasks 50 -- sh -c 'cd /sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)
+        echo $(id -un) $OLDPWD $A $B $(ulimit -n) $(nice) $(cat memory.max cpu.max pids.max) $1
+        printf "\\033[2J\\377 $DMRING_NODE\\n" >&2; exec sleep 1000' sh -j""")
+    follower = three.start("ringctl logs fleet talk follow", "follower")
+    for node in (2, 3):
+        three.says(f"@{node} ?[2J\ufffd {node}\n", "follower")
+    follower.terminate()
+    line = "www-data /tmp x y 2 77 0 67108864 90000 100000 50 -j"
+    has(one.ctl("logs fleet talk"), f"talk.1@2 {line}\n", f"talk.2@3 {line}\n")
+    equal((three.dir / "follower").read_text().count(line), 2)
+    two.says(f"fleet/talk.1: {line}")
+    url = re.search(r"talk.1: ringapp: .* at (\S+)", (two.dir / "journal").read_text())[1]
+    ask = f"busybox wget -Y off -qO- {url}/?status"
+    has(sh(f"nsenter --net=/run/netns/h2 -S 33 {ask}"), '"functions"')
+    has(sh(f"nsenter --net=/run/netns/h2 -S 65534 {ask}", 1), "401")
+    remove("talk")
+    equal(sh("find /sys/fs/cgroup -name 'fleet-*'"), "")
+
+
+def test_what_stays_broken_is_raised():
+    monitor = three.start("ringctl monitor fleet", "monitor")
+    (TMP / "alert").write_text(f'#!/bin/sh\necho "$@" >>{one.dir}/alerts\n')
+    (TMP / "alert").chmod(0o755)
+    (one.dir / "alerts").touch()
+    (one.dir / "bin/rare").symlink_to("/bin/sleep")
+    one.run(f"rare count 2 hosts 1,2 alert {TMP}/alert {QUICK} -- rare 1000")
+    one.run("stranger count 2 user no-such-user -- true")
+    sentence = "instance 2 on host 2: no such command"
+    one.says(f"fleet rare raised {sentence}", "alerts")
+    two.says(f"alert: rare: {sentence}")
+    two.says("no such command; next start in 0.4 s")
+    has(one.wait("stranger", 1), "no such user: no-such-user")
+    (two.dir / "bin/rare").symlink_to("/bin/sleep")
+    one.run("restart rare")
+    one.wait("rare")
+    three.says("alert why rare: cleared", "monitor")
+    one.says("fleet rare cleared", "alerts")
+    equal((one.dir / "alerts").read_text().count("raised"), 1)
+    monitor.terminate()
+    remove("rare", "stranger")
+
+
+def test_nothing_outlives_its_manager():
+    one.run("daemon -- setsid -f sleep 7001")
+    has(one.wait("daemon", 1), "exit status 0")
+    one.run("del daemon")
+    one.run(f"deaf {QUICK} -- sh -c 'trap \"\" TERM; setsid -f sleep 7002; exec sleep 7003'")
+    for victim in ("ringapp", "ringd-guard"):
+        old, = until(lambda: pids("-fx 'sleep 7002'"), "a daemon")
+        os.kill(pids(f"-of '^[^ ]*/{victim} .*7003'")[0], signal.SIGKILL)
+        until(lambda: set(pids("-fx 'sleep 7002'")) - {old}, "a restart")
+        assert not os.path.exists(f"/proc/{old}")
+    one.run("stop deaf")
+    one.wait()
+    equal(pids("-fx 'sleep 700.'"), [])
+    equal(one.show(), [{"function": "deaf", "state": "stopped"}])
+    remove("deaf")
+
+
+def test_at_most_one_in_a_partition():
+    """The supervisor's host is cut off, and everything there but the worker is stopped."""
+    log = TMP / "single.log"
+    one.run(f"single {QUICK} {WORKER}")
+    one.wait()
+    equal(worklog.starts(log)[-1].node, 1)
+    agent = one.agent()
+    for pid in [agent] + pids("'ringd-guard|ringapp'"):
+        os.kill(pid, signal.SIGSTOP)
+    one.plug("down")
+    until(lambda: worklog.starts(log)[-1].node == 2, "a successor")
+    two.wait()
+    equal(len(pids("-x worker")), 1)
+    os.kill(agent, signal.SIGCONT)
+    one.plug("up")
+    one.sees(3)
+    one.wait()
+    equal(one.placement(), {("single", 1): 2})
+    worklog.never_twice(log)
+    remove("single")
+
+
+def test_files_drain_and_power_cut():
+    for host in hosts:
+        (host.files / "a.conf").write_text(f"run fleet kept count 3 {QUICK} {WORKER}\n")
+        host.ringd.send_signal(signal.SIGHUP)
+    until(one.show, "the files")
+    one.run(f"typed count 2 hosts 1 {QUICK} {WORKER}")
+    one.wait()
+    has(one.run("del kept", 1), "functions.d")
+    one.ctl("host drain fleet node 3")
+    equal([line.node for line in worklog.read(TMP / "kept.log") if line.what == "end"], [3])
+    one.sees(2)
+    one.wait()
+    before = one.placement()
+    kept = f"table export fleet.run prefix instance/ file {one.dir}/state/fleet.run.db"
+    until(lambda: one.ctl(kept) == one.ctl(kept.split(" file")[0]), "the keeper")
+    for host in hosts:
+        host.plug("down")
+    for host in hosts:
+        host.die()
+    until(lambda: not pids("-x worker"), "instances to die with their agents")
+    for host in reversed(hosts):
+        host.boot()
+    one.sees(3)
+    one.wait()
+    equal(one.placement(), before)
+
+
+def test_all_end_in_order():
+    fleet.shut_down(hosts)
+
+
+first, *tests, last = [test for name, test in globals().items() if name.startswith("test_")]
+tests = [test for test in tests if any(word in test.__name__ for word in sys.argv[1:] or [""])]
+status = rig.run_tests([first, *tests, last])
+if status:
+    print(sh(f"tail -n 70 {TMP}/h*/journal | sed 's/^/# /'"))
+sys.exit(status)
