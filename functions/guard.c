@@ -68,7 +68,7 @@ static void set_limits(const char *files, const char *cgroup)
 	limit.rlim_cur = *files ? strtoul(files, NULL, 10) : FILES_DEFAULT;
 	if (*files)
 		limit.rlim_max = limit.rlim_cur;
-	if (setrlimit(RLIMIT_NOFILE, &limit) || setpriority(PRIO_PROCESS, 0, 0))
+	if (setrlimit(RLIMIT_NOFILE, &limit))
 		fail("cannot set its limits: %m");
 }
 

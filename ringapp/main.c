@@ -2,6 +2,7 @@
 /* ringapp: lends a ring to programs and browsers over HTTP. How it begins, and how it ends. */
 #include <signal.h>
 #include <stdio.h>
+#include <sys/resource.h>
 
 #include "../ringd/notify.h"
 #include "exchange.h"
@@ -168,6 +169,9 @@ static int run(void)
 	if (opt.listen && start_gateway(&url))
 		return CTL_REFUSED;
 	host_serve();
+	/* it has started at ringd's priority, because a failover meets hosts that are busy */
+	if (opt.supervised && getpriority(PRIO_PROCESS, 0) < 0 && setpriority(PRIO_PROCESS, 0, 0))
+		return say("cannot lower its priority: %m");
 	if (manages())
 		manager_start(url);
 	notify("READY=1");
