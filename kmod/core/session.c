@@ -83,7 +83,7 @@ void dmring_session_down(struct dmring_session *s, u64 now, u32 rnd, int err)
 #define BIT_OF(type)	(1U << DMRING_FRAME_##type)
 
 /* What each end may hear, by direction and state */
-static const u8 legal[2][DMRING_SESSION_STREAM + 1] = {
+static const u32 legal[2][DMRING_SESSION_STREAM + 1] = {
 	[DMRING_OUT] = {
 		[DMRING_SESSION_GREETING] = BIT_OF(HELLO) | BIT_OF(REFUSE),
 		[DMRING_SESSION_STREAM] = BIT_OF(BEAT),

@@ -6,6 +6,8 @@
  * that its bytes lie beside the log, where no member can read them, and that it takes no
  * position of the index: readers would be woken for what they may not see.
  *
+ * Announcements, and requests to each server, share the format and have destination 0: all hosts.
+ *
  * A unicast for one host goes on from there without what is behind its header: all hosts count
  * it, but none needs the rest. Whoever may have to send it to the host it is for stands
  * between that and its origin, and has all of it.
