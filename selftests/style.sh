@@ -50,7 +50,7 @@ build_user() {
 	git ls-files ulib ctl ringd ringapp functions bench include kmod/core | cpio -pdm --quiet "$work/user"
 	for d in ulib ctl ringd ringapp functions bench; do
 		[ -d "$work/user/$d" ] || continue
-		make -s -C "$work/user/$d" 2>&1
+		CFLAGS=-O2 make -s -C "$work/user/$d" 2>&1
 	done
 }
 

@@ -106,7 +106,7 @@ jobs_stop() {
 	pid=()
 }
 
-unused() { [ "$(cat /sys/module/dmring/refcnt)" = 0 ]; }
+unused() { [ "$(</sys/module/dmring/refcnt)" = 0 ]; }
 
 # everything_gone: of a test; nothing of it holds the module any more
 everything_gone() {
@@ -207,7 +207,7 @@ of_peer() {
 members_are() { [ "$(of_ring "$1" "$2" members)" = "$3" ]; }
 
 # peer_says HOST RING NODE PATTERN: in its "why"
-peer_says() { of_peer "$1" "$2" "$3" why | grep -qE -- "$4"; }
+peer_says() { of_peer "$1" "$2" "$3" why | has_line "$4"; }
 
 # link_is HOST RING NODE STATE: of the link from HOST to NODE. One that is refused tries again and
 # again, and is not "refused" while it does.
@@ -289,7 +289,7 @@ watch() {
 }
 
 # heard HOST PATTERN: has the monitor said so?
-heard() { grep -qE -- "$2" "$tmp/monitor$1"; }
+heard() { has_line "$2" <"$tmp/monitor$1"; }
 
 # --- cuts; each can be undone ---
 

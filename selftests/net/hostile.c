@@ -57,7 +57,7 @@ u64 hostile_stat(const char *name)
 {
 	char line[4096], key[64];
 	unsigned long long value = 0;
-	FILE *in = popen("ringctl -j -p -s ring show " FAKE_RING, "r");
+	FILE *in = popen("exec ringctl -j -p -s ring show " FAKE_RING, "r");
 
 	snprintf(key, sizeof(key), "\"%s\":", name);
 	while (in && fgets(line, sizeof(line), in)) {
@@ -159,8 +159,8 @@ static void attack(const struct hostile_case *c)
 {
 	u64 errors, refused;
 
-	errors = hostile_stat("link_errors");
-	refused = hostile_stat("refused");
+	errors = c->counts == COUNT_REFUSED ? 0 : hostile_stat("link_errors");
+	refused = c->counts == COUNT_REFUSED ? hostile_stat("refused") : 0;
 	c->run(&fake);
 	if (c->counts == COUNT_ERROR && hostile_stat("link_errors") <= errors)
 		hostile_failed("link_errors stays at %llu", errors);

@@ -139,7 +139,13 @@ t_block() {
 		is_closed $h block
 	done
 	kill_member CONT recv2 recv2b
-	ended send1 send3 recv1 recv2 recv2b recv3
+	ended send1 send3
+	# they would wait for the rest of the hasty one's messages
+	for h in 1 2 3; do
+		until_true 60 messages_at $h block $((2000 + accepted))
+	done
+	kill_member TERM recv1 recv2 recv2b recv3 2>/dev/null
+	ended recv1 recv2 recv2b recv3
 	for h in recv1 recv2 recv2b recv3; do
 		# what the hasty one was told is accepted comes too, though it has left
 		matches $h "received $((2000 + accepted)) lost 0 doubled 0 reordered 0 damaged 0 foreign 0 dropped 0 .* next 1000,1000,$accepted\$" "$(result $h)"

@@ -54,9 +54,19 @@ equal() {
 	[ "$2" = "$3" ] || bad "$1: expected '$2', got '$3'"
 }
 
+# has_line PATTERN: grep -qE for a short standard input, without the start of a program
+has_line() {
+	local line lines
+	mapfile -t lines
+	for line in "${lines[@]}"; do
+		[[ ! $line =~ $1 ]] || return 0
+	done
+	return 1
+}
+
 # matches WHAT PATTERN TEXT: an extended regular expression
 matches() {
-	grep -qE -- "$2" <<<"$3" || bad "$1: expected /$2/, got '$3'"
+	has_line "$2" <<<"$3" || bad "$1: expected /$2/, got '$3'"
 }
 
 # succeeds COMMAND…: quiet, unless it fails
