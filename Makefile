@@ -131,7 +131,7 @@ check-debug:
 	KERNEL=debug selftests/run-all
 
 # The long storm; what it was is repeated with the seed that it prints. Then those who write and map
-# whatever they may, for MINUTES each.
+# whatever they may, for MINUTES each, and at full size the suites that "check" runs short.
 KILLS ?= 100000
 SEED ?=
 MINUTES ?= 5
@@ -147,6 +147,11 @@ soak:
 		--load kmod/dmring.ko -- env DMRING_SCRIBBLE_MS=$$(($(MINUTES) * 60000)) selftests/scribble
 	selftests/vm/run --name soak-racers --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) \
 		--load kmod/dmring.ko -- env DMRING_RACE_MS=$$(($(MINUTES) * 60000)) selftests/racers
+	for suite in crash-points net-flood.sh net-hostile.sh; do \
+		selftests/vm/run --name soak-full --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) \
+			--load kmod/dmring.ko -- selftests/$$suite || exit; done
+	selftests/vm/run --name soak-load --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) -- selftests/module-load.sh
+	$(MAKE) -C selftests/unit check ROUNDS=100
 
 # Three guests with ringd, one of which is killed and booted again, RUNS times
 RUNS ?= 20

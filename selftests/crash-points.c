@@ -20,7 +20,7 @@
  * instruction, and the result of DMRING_IOC_SEND.
  *
  * DMRING_CRASH_CALL=NAME	this one alone
- * DMRING_CRASH_STEP=N		every Nth point; and all system calls
+ * DMRING_CRASH_STEP=N		every Nth point; and all system calls and stores of in_tail
  * DMRING_CRASH_RACES=N		kills from another CPU, for each system call
  * DMRING_CRASH_WHOLE=1		single steps from the beginning of the call each time
  */
@@ -475,6 +475,12 @@ static void check_ring(struct __test_metadata *_metadata, struct crash *c)
 	EXPECT_EQ(0, rig_ring_stat(c->name, DMRING_A_STAT_EVENTS_LOST));
 }
 
+/* The ends of the call, its system calls, and either side of the store that accepts a message */
+static bool is_decisive(const struct step_trace *t, uint32_t k)
+{
+	return !k || k == t->count || t->at[k].syscall || t->at[k - 1].word != t->at[k + 1].word;
+}
+
 /* The number of points that were left out, or -errno */
 static int kill_each(struct crash *c)
 {
@@ -484,7 +490,7 @@ static int kill_each(struct crash *c)
 	uint32_t k;
 
 	for (k = 0; !err && k <= t->count && c->violations < ENOUGH; k++) {
-		if (k % every && k < t->count && !t->at[k].syscall)
+		if (k % every && !is_decisive(t, k))
 			left_out++;
 		else
 			err = kill_at(c, k);

@@ -14,7 +14,7 @@
 #   net-flood.sh [MESSAGES [CUTS [SEED [ORDER]]]]
 #
 # Each message has 1 to 4096 random bytes, its sender's number, its own, its
-# length and a sum; every receiver checks all of them as they come. Before that
+# length and a sum; every receiver checks all of them as they come. Before that, with fifo,
 # the checker is shown one planted fault of each kind. With ORDER total or safe all
 # receivers have to get all messages in one and the same sequence, and the senders to
 # be told which of these are their own.
@@ -26,7 +26,7 @@ messages=${1:-60000} cuts=${2:-6} seed=${3:-$RANDOM} order=${4:-fifo}
 patience=${FLOOD_PATIENCE:-60}	# seconds without a message that a receiver bears
 each=$((messages / 4))
 receivers="1a 1b 2c 2d 3e 3f"	# host and name
-plan $([ "$order" = fifo ] && echo 7 || echo 8)
+plan $([ "$order" = fifo ] && echo 7 || echo 4)
 
 # flood_start SECONDS COUNT [KIND]: six receivers, four senders, the third with a planted fault
 flood_start() {
@@ -124,10 +124,13 @@ for h in 1 2 3; do
 	watch $h flood
 done
 
-planted lost 799 'lost 1 doubled 0 reordered 0 damaged 0'
-planted double 801 'lost 0 doubled 1 reordered 0 damaged 0'
-planted reorder 800 'lost 0 doubled 0 reordered 1 damaged 0'
-planted damage 800 'lost 1 doubled 0 reordered 0 damaged 1'
+# the checker is the same for every order
+if [ "$order" = fifo ]; then
+	planted lost 799 'lost 1 doubled 0 reordered 0 damaged 0'
+	planted double 801 'lost 0 doubled 1 reordered 0 damaged 0'
+	planted reorder 800 'lost 0 doubled 0 reordered 1 damaged 0'
+	planted damage 800 'lost 1 doubled 0 reordered 0 damaged 1'
+fi
 
 start=$(ms_now) ups=$(sum_of link_ups) errors=$(sum_of link_errors) base=$(of_ring 1 flood messages)
 parts=$((cuts + 1)) flood_start "$patience" $each

@@ -12,7 +12,7 @@
 #     ^  killed at random and started again, one in     |
 #     '--three of them the proxy of its host------------'
 #
-#   net-storm.sh [KILLS [SEED]]     DMRING_KILLS=N for another number than 1,500
+#   net-storm.sh [KILLS [SEED]]     DMRING_KILLS=N for another number than 600
 #
 # See net/storm.c. Before that the checker is shown one planted fault of each kind.
 # The ring has "slow block": no reader is ever thrown out, so that each has to see
@@ -24,7 +24,7 @@ here=$(dirname "$(readlink -f "$0")")
 # shellcheck source=memory.sh
 . "$here/memory.sh"
 storm=$net_dir/storm
-kills=${1:-${DMRING_KILLS:-1500}}
+kills=${1:-${DMRING_KILLS:-600}}
 seed=${2:-${DMRING_SEED:-$RANDOM$RANDOM}}
 plan 12
 
