@@ -139,6 +139,7 @@ void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *id
 			 u32 len)
 {
 	struct dmring_log *log = &ring->log;
+	u8 *space = dmring_log_space(log, type == DMRING_REC_UNICAST);
 	struct dmring_rec rec = {
 		.pos = log->tail,
 		.len = len,
@@ -146,7 +147,9 @@ void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *id
 		.flags = ident ? DMRING_REC_IDENT : 0,
 	};
 
-	write_to(log, type, log->tail, &rec, sizeof(rec));
+	/* records are aligned, so a header never wraps */
+	BUILD_BUG_ON(sizeof(rec) != DMRING_ALIGN);
+	*(struct dmring_rec *)(space + (log->tail & (log->size - 1))) = rec;
 	if (ident)
 		write_to(log, type, log->tail + sizeof(rec), ident, sizeof(*ident));
 	ring->fill.pos = log->tail;
