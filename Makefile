@@ -147,8 +147,8 @@ soak:
 		--load kmod/dmring.ko -- env DMRING_SCRIBBLE_MS=$$(($(MINUTES) * 60000)) selftests/scribble
 	selftests/vm/run --name soak-racers --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) \
 		--load kmod/dmring.ko -- env DMRING_RACE_MS=$$(($(MINUTES) * 60000)) selftests/racers
-	for suite in crash-points net-flood.sh net-hostile.sh; do \
-		selftests/vm/run --name soak-full --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) \
+	for suite in crash-points net-flood.sh net-hostile.sh net-many.sh; do \
+		selftests/vm/run --name soak-full --mem 2048 --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) \
 			--load kmod/dmring.ko -- selftests/$$suite || exit; done
 	selftests/vm/run --name soak-load --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL)) -- selftests/module-load.sh
 	$(MAKE) -C selftests/unit check ROUNDS=100
