@@ -21,11 +21,11 @@ messages_start() {
 	local n=$1 h
 	rm -f "$tmp/v.go"
 	for ((h = 1; h <= n; h++)); do
-		receiver $h "recv$h" -e -v -p -s "$n" -c "$each" -t 300 v
+		receiver $h "recv$h" -e -v -p -s "$n" -c "$each" -t $((300 * slower)) v
 		watch $h v
 	done
 	for ((h = 1; h <= n; h++)); do
-		sender $h "send$h" -s $((h - 1)) -c "$each" -l 1000 -t 300 -u $quick -g "$tmp/v" v
+		sender $h "send$h" -s $((h - 1)) -c "$each" -l 1000 -t $((300 * slower)) -u $quick -g "$tmp/v" v
 	done
 	until_true 60 carried 1 $((each * n / 40)) || bad 'the messages do not flow'
 }

@@ -46,10 +46,15 @@ of_ring() { ringctl -j ring show fleet | grep -oE "\"$1\": ?[^,}]*" | sed 's/.*:
 # was_restarted PID: that one is gone, and another one says that it is ready
 was_restarted() { [ "$(of_unit MainPID)" != "$1" ] && [ "$(of_unit ActiveState)" = active ]; }
 
+# The thread is an ordinary one when it has had its share of the CPU, until it is woken again.
+is_realtime() {
+	ringctl send fleet count 1 size 10 >/dev/null && [[ $(ps -o cls= -p "$(pgrep -x dmring/fleet)") = *FF ]]
+}
+
 starts() {
 	succeeds inside systemctl start ringd
 	succeeds ringctl ring wait fleet timeout 30
-	equal "the class of the ring's thread" FF "$(ps -o cls= -p "$(pgrep -x dmring/fleet)" | tr -d ' ')"
+	until_true 60 is_realtime || bad "the ring's thread does not become a real-time one"
 }
 
 lends() {
