@@ -61,13 +61,15 @@ verdict "host remove"
 
 on='{"node":1,"hosts":[{"node":1,"state":"leaves"},{"node":2,"state":"in"}],"waits":["host 2 does not answer"]}'
 off='{"node":1,"hosts":[{"node":1,"state":"out"},{"node":2,"state":"in"}]}'
-mock_start drain '{}' show "$on" show "$on" show "$off"
+no_functions='{"error":"ringd does not lead a ring fleet.run here"}'
+mock_start drain '{}' show "$no_functions" show "$on" show "$on" show "$off"
 succeeds ringctl host drain fleet
-equal "asked" '{"do":"drain","ring":"fleet"}
+equal "asked" '{"do":"show","ring":"fleet.run"}
+{"do":"drain","ring":"fleet"}
 {"do":"show","ring":"fleet"}
 {"do":"show","ring":"fleet"}
 {"do":"show","ring":"fleet"}' "$(asked)"
-mock_start drain '{}' show "$on"
+mock_start drain '{}' show "$no_functions" show "$on"
 equal "who waits is told for what" "ringctl: host 2 does not answer
 ringctl: timed out: host 1 leaves ring \"fleet\" as soon as it can" \
 	"$(ringctl host drain fleet node 1 timeout 2.1 2>&1)"
