@@ -647,8 +647,10 @@ static void restore(void)
 
 static void busy_keeper(void)
 {
-	struct dmring_table *a = keeper("old", 10, 0, 0), *b = join(0);
+	struct dmring_table *a = keeper("old", 10, 0, 0), *b;
 
+	CHECK(dmring_table_wait(a, 0, LONG) > 0);
+	b = join(0);
 	for (int i = 0; i < 1000; i++)
 		put(b, "k", "new");
 	EVENTUALLY(info(a).version == info(b).version);
