@@ -156,7 +156,8 @@ def test_status_and_metrics(w):
     equal([ring["name"] for ring in status["rings"]], ["fleet"])
     equal(sorted((h["node"], h["in_view"]) for h in status["hosts"]), [(1, True), (2, True)])
     assert w.one.process.pid in [member["pid"] for member in status["members"]]
-    equal(re.findall(r'"(incarnation|have|stable|carried\w*|sent)":', json.dumps(
+    assert "incarnation" not in json.dumps(status)
+    equal(re.findall(r'"(have|stable|carried\w*|sent)":', json.dumps(
         [{**status["rings"][0], "stats": None}, status["hosts"], status["members"]])), [])
     equal(json.loads(w.one.get("/fleet/@host-2"))["proxy"],
           w.two.status()["rings"][0]["proxy"]["pid"])
