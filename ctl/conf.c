@@ -172,9 +172,8 @@ static int take_names(struct words *w, struct fleet_ring *ring)
 /* What the kernel will not see, or cannot know */
 static int check_led(const struct words *w, const struct fleet_ring *ring)
 {
-	const struct nlattr *flags = attr_find(ring->nest, DMRING_A_RING_FLAGS);
 	const struct nlattr *order = attr_find(ring->nest, DMRING_A_RING_ORDER);
-	bool insecure = flags && mnl_attr_get_u32(flags) & DMRING_RING_INSECURE;
+	bool insecure = attr_ring_flags(ring->nest) & DMRING_RING_INSECURE;
 
 	if (!fleet_is_led(ring))
 		return CTL_OK;
@@ -370,7 +369,7 @@ static int check_control(const struct fleet *f, const struct fleet_ring *ring)
 
 	if (!ring->functions)
 		return CTL_OK;
-	if (snprintf(name, sizeof(name), "%s" CONTROL_SUFFIX, ring->name) >= DMRING_NAME_SIZE)
+	if (!*control_name(ring->name, name))
 		return conf_refuse(f->path, ring->line,
 				   "the name of a ring with functions has at most %zu bytes",
 				   DMRING_NAME_SIZE - sizeof(CONTROL_SUFFIX));

@@ -3,7 +3,8 @@
 #ifndef RINGCTL_FUNCTIONS_H
 #define RINGCTL_FUNCTIONS_H
 
-#include <linux/types.h>
+#include <stdio.h>
+#include <linux/dmring.h>
 
 /*
  * Whoever can write the table of functions can run commands as root. So it is not on the ring of
@@ -11,6 +12,14 @@
  */
 #define CONTROL_SUFFIX		".run"
 #define CONTROL_PORT_STEP	1000	/* above the port of the applications' ring */
+
+/* Returns @to, which is "" if @ring is too long a name to have a control ring. */
+static inline const char *control_name(const char *ring, char to[DMRING_NAME_SIZE])
+{
+	if (snprintf(to, DMRING_NAME_SIZE, "%s" CONTROL_SUFFIX, ring) >= DMRING_NAME_SIZE)
+		to[0] = '\0';
+	return to;
+}
 
 /* Keys of the table, or their prefixes. Documentation/functions.rst describes the values. */
 #define KEY_FORMAT	"format"

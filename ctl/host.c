@@ -3,12 +3,10 @@
  * ringctl host: what ringd knows of the hosts of a ring, and does with them
  */
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <json-c/json.h>
-#include <linux/dmring.h>
 
 #include "ctl.h"
 #include "functions.h"
@@ -158,7 +156,7 @@ static bool is_on(const char *ring, struct host *host)
 static int host_drain(struct words *w)
 {
 	struct host host = { .timeout = -1 };
-	char control[2 * DMRING_NAME_SIZE];
+	char control[DMRING_NAME_SIZE];
 	__s64 deadline;
 	bool functions;
 	struct json_object *answer;
@@ -169,8 +167,7 @@ static int host_drain(struct words *w)
 		return CTL_USAGE;
 	stop_catch();
 	deadline = stop_deadline(host.timeout);
-	snprintf(control, sizeof(control), "%s" CONTROL_SUFFIX, ring);
-	functions = is_on(control, &host);
+	functions = is_on(control_name(ring, control), &host);
 	if (functions && functions_evacuate(control, host.node, deadline))
 		return CTL_REFUSED;
 	if (ringd_ask("drain", ring, host.node, &answer, &why))

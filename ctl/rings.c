@@ -39,6 +39,13 @@ const struct nlattr *attr_find(const struct nlattr *nest, __u16 type)
 	return NULL;
 }
 
+__u32 attr_ring_flags(const struct nlattr *nest)
+{
+	const struct nlattr *flags = attr_find(nest, DMRING_A_RING_FLAGS);
+
+	return flags ? mnl_attr_get_u32(flags) : 0;
+}
+
 struct nlattr *attr_copy(const struct nlattr *attr)
 {
 	/* who goes over a nest looks as far as its last attribute is padded */

@@ -77,6 +77,9 @@ int rings_read(struct rings *r);
 /* The attribute of a nest, or NULL, also if there is no nest */
 const struct nlattr *attr_find(const struct nlattr *nest, __u16 type);
 
+/* DMRING_RING_* of a DMRING_A_RING, 0 if it has none */
+__u32 attr_ring_flags(const struct nlattr *nest);
+
 struct nlattr *attr_copy(const struct nlattr *attr);
 
 /* One that has an address */

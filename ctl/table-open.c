@@ -11,7 +11,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -20,6 +19,7 @@
 
 #include "conf.h"
 #include "fleet.h"
+#include "sibling.h"
 #include "stop.h"
 #include "table.h"
 
@@ -149,27 +149,6 @@ int table_hold(struct table_cmd *c)
 	return ctl_flush() ?: other < 0 ? hold_until_stopped(c, fd) : CTL_OK;
 }
 
-/* In a session of its own, with no file of this process but @out; returns an errno. */
-static int spawn_detached(char **argv, int out)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	int err;
-
-	posix_spawnattr_init(&attr);
-	posix_spawn_file_actions_init(&files);
-	err = posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID) ?:
-	      posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO) ?:
-	      posix_spawn_file_actions_adddup2(&files, out, STDERR_FILENO) ?:
-	      posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) ?:
-	      posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1) ?:
-	      posix_spawn_file_actions_addchdir_np(&files, "/") ?:
-	      posix_spawn(NULL, argv[0], &files, &attr, argv, environ);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
-	return err;
-}
-
 /* Its first line says that it has a copy, or why not. */
 static int await_holder(FILE *from, const char *name)
 {
@@ -191,7 +170,7 @@ static int start_holder(const char *name)
 
 	if (readlink("/proc/self/exe", self, sizeof(self) - 1) < 0 || pipe2(fds, O_CLOEXEC))
 		return ctl_refuse("cannot start a holder for table %s: %m", name);
-	err = spawn_detached(argv, fds[1]);
+	err = sibling_spawn(NULL, argv, environ, fds[1], -1);
 	close(fds[1]);
 	from = err ? NULL : fdopen(fds[0], "r");
 	if (!from)

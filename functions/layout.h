@@ -89,6 +89,11 @@ __u32 supervisor_of(const struct model *m);
 /* Which one has failed last, where and why; to be freed */
 char *instance_failure(const struct instance *in);
 
+static inline bool function_is_on_trial(const struct function *f)
+{
+	return strcmp(f->target, field_text(f->value, "stable"));
+}
+
 static inline bool instance_runs(const struct instance *in)
 {
 	return !strcmp(field_text(in->state, "state"), "running");

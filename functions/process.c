@@ -2,11 +2,11 @@
 /* The processes of one start of an instance */
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../ctl/sibling.h"
 #include "agent.h"
 #include "cgroup.h"
 #include "logbook.h"
@@ -126,22 +126,9 @@ static int spawn(struct process *p, int output, int reports)
 {
 	g_auto(GStrv) argv = command_argv(&p->launch);
 	g_auto(GStrv) env = command_env(&p->launch);
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	int err;
 
-	posix_spawnattr_init(&attr);
-	posix_spawn_file_actions_init(&files);
-	err = posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID) ?:
-	      posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) ?:
-	      posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO) ?:
-	      posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO) ?:
-	      posix_spawn_file_actions_adddup2(&files, reports, REPORT_FD) ?:
-	      posix_spawn_file_actions_addclosefrom_np(&files, REPORT_FD + 1) ?:
-	      posix_spawnp(&p->pid, argv[0], &files, &attr, argv, env);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
-	return err;
+	G_STATIC_ASSERT(REPORT_FD == SIBLING_FD);
+	return sibling_spawn(&p->pid, argv, env, output, reports);
 }
 
 static int spawn_with_reports(struct process *p, int output, double deadline)

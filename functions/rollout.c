@@ -11,14 +11,9 @@ static void amend(const struct function *f, struct batch *b, const char *name, c
 	batch_swap(b, value, KEY_FUNCTION "%s", f->name);
 }
 
-static bool is_on_trial(const struct function *f)
-{
-	return strcmp(f->target, field_text(f->value, "stable"));
-}
-
 static bool can_go_back(const struct function *f)
 {
-	return is_on_trial(f) && *field_text(f->value, "stable");
+	return function_is_on_trial(f) && *field_text(f->value, "stable");
 }
 
 /* The target becomes the stable revision again, so the same steps take the change back. */
@@ -47,7 +42,8 @@ static void promote_if_proven(const struct function *f, struct batch *b)
 		placed += !!in->host;
 		proven += instance_is_steady(in) && !instance_is_outdated(in);
 	}
-	if (proven && is_on_trial(f) && (proven == placed || !*field_text(f->value, "stable")))
+	if (proven && function_is_on_trial(f) &&
+	    (proven == placed || !*field_text(f->value, "stable")))
 		amend(f, b, "stable", f->target);
 }
 
@@ -100,7 +96,7 @@ static struct instance *next_to_replace(const struct layout *l, const struct fun
 			next = next && instance_runs(in) ? next : in;
 		else if (instance_is_steady(in))
 			works = true;
-		else if (instance_is_broken(in) && !is_on_trial(f))
+		else if (instance_is_broken(in) && !function_is_on_trial(f))
 			breaks = true;
 		else if (in->host)
 			return NULL;

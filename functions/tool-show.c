@@ -97,8 +97,7 @@ static int judge_function(const struct layout *l, const struct function *f)
 			return say("%s: instance %u: %s", f->name, in->number,
 				   layout_why_homeless(l, in));
 		if (!instance_is_steady(in) || instance_is_outdated(in) ||
-		    !layout_fits(l, in, in->host) ||
-		    strcmp(f->target, field_text(f->value, "stable")))
+		    !layout_fits(l, in, in->host) || function_is_on_trial(f))
 			status = NOT_YET;
 	}
 	return status;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Commits in a thread */
+#include "../ringapp/member.h"
 #include "agent.h"
 #include "writer.h"
 
@@ -15,8 +16,7 @@ static void commit(void *txn, void *arg)
 	if (ret > 0) {
 		w->confirmed = sent;
 	} else if (ret != -EAGAIN && ret != -EINPROGRESS) {
-		journal("cannot write the table: %s",
-			*dmring_why() ? dmring_why() : dmring_strerror(ret));
+		journal("cannot write the table: %s", member_why(ret));
 		g_usleep(RETRY_US);
 	}
 	g_atomic_int_set(&w->busy, false);

@@ -146,7 +146,7 @@ static struct json_object *own_host(struct json_object *ring)
 	field_set_text(host, "ring", opt.ring);
 	field_set_number(host, "node", field_number(ring, "node"));
 	field_set_text(host, "addr", field_text(ring, "listen"));
-	json_object_object_add(host, "self", json_object_new_boolean(true));
+	field_set_flag(host, "self", true);
 	return host;
 }
 
@@ -160,7 +160,7 @@ static struct json_object *hosts(struct json_object *ring, struct json_object *s
 	json_object_array_add(list, own_host(ring));
 	for (i = 0; (host = json_object_array_get_idx(list, i)); i++) {
 		in = is_in_view(json_object_array_get_idx(views, 0), field_number(host, "node"));
-		json_object_object_add(host, "in_view", json_object_new_boolean(in));
+		field_set_flag(host, "in_view", in);
 	}
 	name_host_services(list, services);
 	json_object_put(views);

@@ -7,9 +7,9 @@
 
 #include <json-c/json.h>
 
+#include "../ctl/functions.h"
 #include "../ctl/ringd.h"
 #include "answer.h"
-#include "control.h"
 #include "core/reach.h"
 #include "say.h"
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The control ring of a ring with functions */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include <libmnl/libmnl.h>
@@ -15,13 +14,6 @@
 #define RING(name)	DMRING_A_RING_##name
 #define LOG_SIZE	(4 << 20)	/* with 128 hosts a message still has over 24 KiB */
 
-const char *control_name(const char *ring, char to[DMRING_NAME_SIZE])
-{
-	if (snprintf(to, DMRING_NAME_SIZE, "%s" CONTROL_SUFFIX, ring) >= DMRING_NAME_SIZE)
-		to[0] = '\0';
-	return to;
-}
-
 static void inherit(void *buf, const struct fleet_ring *said, __u16 type)
 {
 	const struct nlattr *attr = attr_find(said->nest, type);
@@ -32,14 +24,13 @@ static void inherit(void *buf, const struct fleet_ring *said, __u16 type)
 
 static struct nlattr *options(const char *name, const struct fleet_ring *said)
 {
-	const struct nlattr *flags = attr_find(said->nest, RING(FLAGS));
 	char buf[NL_REQUEST_SIZE];
 	struct nlattr *nest = request_begin(buf, DMRING_CMD_RING_ADD, 0, DMRING_A_RING, name);
 
 	inherit(buf, said, RING(SCOPE));
 	inherit(buf, said, RING(DEAD_MS));
 	mnl_attr_put_u32((void *)buf, RING(FLAGS),
-			 DMRING_RING_RESVPORT | (flags ? mnl_attr_get_u32(flags) : 0));
+			 DMRING_RING_RESVPORT | attr_ring_flags(said->nest));
 	mnl_attr_put_u8((void *)buf, RING(ORDER), DMRING_ORDER_SAFE);
 	mnl_attr_put_u32((void *)buf, RING(MODE), 0600);
 	mnl_attr_put_u64((void *)buf, RING(LOG_SIZE), LOG_SIZE);

@@ -3,12 +3,7 @@
 #ifndef RINGD_CONTROL_H
 #define RINGD_CONTROL_H
 
-#include <linux/dmring.h>
-
 #include "../ctl/fleet.h"
-
-/* Returns @to, which is "" if @ring is too long a name to have one. */
-const char *control_name(const char *ring, char to[DMRING_NAME_SIZE]);
 
 /*
  * Sets @control to what the file would say of it, with the addresses that are known by now. It

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "../ctl/ctl.h"
+#include "../ctl/functions.h"
 #include "../ctl/rings.h"
 #include "control.h"
 #include "file.h"

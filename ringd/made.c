@@ -47,13 +47,6 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 	return MNL_CB_OK;
 }
 
-static __u32 flags_of(const struct ring *ring)
-{
-	const struct nlattr *flags = ring ? attr_find(ring->nest, RING(FLAGS)) : NULL;
-
-	return flags ? mnl_attr_get_u32(flags) : 0;
-}
-
 /*
  * What is wanted
  */
@@ -86,8 +79,8 @@ static void want(const struct made *m, const struct fleet_ring *said, const stru
 	to->first->led = false;
 	/* one that somebody else has made is taken as it is */
 	if (fleet_is_network(said))
-		set_flags(to->first, flags_of(to->first) |
-			  (have ? flags_of(have) & DMRING_RING_COORDINATED :
+		set_flags(to->first, attr_ring_flags(to->first->nest) |
+			  (have ? attr_ring_flags(have->nest) & DMRING_RING_COORDINATED :
 			   DMRING_RING_COORDINATED));
 }
 

@@ -16,9 +16,7 @@
 
 static bool is_insecure(const struct fleet_ring *said)
 {
-	const struct nlattr *flags = attr_find(said->nest, DMRING_A_RING_FLAGS);
-
-	return flags && mnl_attr_get_u32(flags) & DMRING_RING_INSECURE;
+	return attr_ring_flags(said->nest) & DMRING_RING_INSECURE;
 }
 
 /* Has it a key, and neither a tunnel of the operator's nor leave to go without one? */
