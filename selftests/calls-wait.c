@@ -561,9 +561,12 @@ static int go_ahead(void *arg)
 
 TEST_F(waiting, in_another_time_namespace)
 {
-	pid_t pid = rig_child(go_ahead, (void *)self->name);
 	char buf[1];
+	pid_t pid;
 
+	if (access("/proc/self/ns/time", F_OK))
+		SKIP(return, "this kernel has no time namespaces");
+	pid = rig_child(go_ahead, (void *)self->name);
 	EXPECT_EQ(0, serve_one(self->s));
 	EXPECT_EQ(0, dmring_call(self->c, "far", "", 0, buf, 0, WAIT_MS)) TH_LOG("%s", dmring_why());
 	EXPECT_EQ(0, rig_wait(pid));
