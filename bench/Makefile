@@ -15,7 +15,7 @@ override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags json-c libmnl)
 override LDLIBS += $(shell $(PKG_CONFIG) --libs json-c libmnl liburcu-bp) -pthread
 
 OBJS := main.o measure.o run.o report.o dmring.o calls.o seqpacket.o idle.o memory.o departures.o flush.o \
-	hosts.o views.o coordinator.o
+	hosts.o views.o coordinator.o common.o ends.o
 
 TABLE_OBJS := table.o table-reads.o table-commits.o table-lock.o
 

@@ -42,7 +42,9 @@ struct bench_transport;
  * struct bench_case - one thing to be measured
  * @t: on what
  * @shape: what
+ * @senders: how many; each sends to all receivers
  * @receivers: how many
+ * @hosts: they are spread over three hosts, see ends.h
  * @size: of a message (bytes)
  * @batch: messages between two flushes, or requests under way
  * @count: messages that are timed
@@ -51,7 +53,9 @@ struct bench_transport;
 struct bench_case {
 	const struct bench_transport *t;
 	enum bench_shape shape;
+	int senders;
 	int receivers;
+	bool hosts;
 	size_t size;
 	unsigned int batch;
 	__u64 count;
@@ -62,12 +66,16 @@ struct bench_case {
  * struct bench_end - one process's end of a transport
  * @c: the case
  * @who: BENCH_SENDER or the receiver's number
+ * @nr: its number among all ends: the receivers, then the senders
+ * @run: for names that must not meet what an earlier run has left
  * @shared: what the transport's prepare() made, for all processes
  * @priv: the transport's own
  */
 struct bench_end {
 	const struct bench_case *c;
 	int who;
+	int nr;
+	unsigned int run;
 	void *shared;
 	void *priv;
 };
@@ -75,14 +83,24 @@ struct bench_end {
 /* Called with each message received; the data is good until it returns. */
 typedef int (*bench_sink)(void *arg, const void *data, size_t len);
 
+enum bench_trait {
+	BENCH_NETWORK = 1,	/* reaches other hosts */
+	BENCH_HELPERS = 2,	/* threads of a library or a server need a CPU too */
+	BENCH_ONE_SENDER = 4,
+	BENCH_CROWDS = 8,	/* may have more than BENCH_RECEIVERS_MAX receivers */
+	BENCH_BUFFERS = 16,	/* sends when its buffer is full: only the last batch is flushed */
+};
+
 /**
  * struct bench_transport - a peer of the measurement
  * @name: as given with -t
  * @shapes: bits (1 << BENCH_...) of what it can do
+ * @traits: of enum bench_trait
  * @most: largest message, 0 for any (bytes)
  * @prepare: before the processes are made; may be NULL
  * @cleanup: after they have ended; may be NULL
  * @open: in each process; all are open before the first message
+ * @connect: in each process of dmring-compare, when all are open; may be NULL
  * @close: in each process
  * @send: one message; waits for room. In a stream the receivers need not see
  *        it before @flush; in a round trip and after requests @recv follows
@@ -95,17 +113,19 @@ typedef int (*bench_sink)(void *arg, const void *data, size_t len);
 struct bench_transport {
 	const char *name;
 	unsigned int shapes;
+	unsigned int traits;
 	size_t most;
 	int (*prepare)(const struct bench_case *c, void **shared);
 	void (*cleanup)(const struct bench_case *c, void *shared);
 	int (*open)(struct bench_end *e);
+	int (*connect)(struct bench_end *e);
 	void (*close)(struct bench_end *e);
 	int (*send)(struct bench_end *e, const void *data, size_t len);
 	int (*flush)(struct bench_end *e);
 	int (*recv)(struct bench_end *e, __u64 max, bench_sink sink, void *arg);
 };
 
-/* The peers; to add one, add it here and to bench_transports in main.c */
+/* Those of "measure", listed in main.c; peers/ has those that only dmring-compare knows */
 extern const struct bench_transport bench_dmring;
 extern const struct bench_transport bench_dmring_send;
 extern const struct bench_transport bench_dmring_poll;
@@ -167,6 +187,12 @@ int bench_views(void);
 
 /* "a,b,c" to pointers to its parts, which it is cut into; how many, or negative */
 int bench_list(char *list, char **part, int most);
+
+/* 1 to 1,000,000; 0 or -errno */
+int bench_number(const char *text, unsigned int *to);
+
+/* @status, or 1 if what was printed has not arrived */
+int bench_finish(int status);
 
 /* Go to a network namespace of "ip netns"; 0 or -errno */
 int bench_enter(const char *netns);

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <errno.h>
-#include <fcntl.h>
 #include <getopt.h>
-#include <sched.h>
-#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -44,43 +40,6 @@ static const struct command {
 	{ "views", bench_views },
 };
 
-int bench_fail(int err, const char *format, ...)
-{
-	va_list args;
-
-	fputs("dmring-bench: ", stderr);
-	va_start(args, format);
-	vfprintf(stderr, format, args);
-	va_end(args);
-	fprintf(stderr, "%s%s\n", err ? ": " : "", err ? strerror(err) : "");
-	return err ? -err : -EPROTO;
-}
-
-int bench_list(char *list, char **part, int most)
-{
-	int n = 0;
-
-	for (list = strtok(list, ","); list; list = strtok(NULL, ",")) {
-		if (n == most)
-			return bench_fail(0, "a list of more than %d names", most);
-		part[n++] = list;
-	}
-	return n;
-}
-
-int bench_enter(const char *netns)
-{
-	char path[128];
-	int fd, err;
-
-	snprintf(path, sizeof(path), "/run/netns/%s", netns);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	err = fd < 0 || setns(fd, CLONE_NEWNET) ? errno : 0;
-	if (fd >= 0)
-		close(fd);
-	return err ? bench_fail(err, "%s", path) : 0;
-}
-
 static void help(FILE *to)
 {
 	const struct bench_transport *const *t;
@@ -117,19 +76,6 @@ static void help(FILE *to)
 	      "  -w SEC    idle: how long to watch (default 5)\n", to);
 }
 
-static int number(const char *text, unsigned int *to)
-{
-	char *end;
-	unsigned long n;
-
-	errno = 0;
-	n = strtoul(text, &end, 10);
-	if (errno || end == text || *end || !n || n > 1000000)
-		return bench_fail(EINVAL, "'%s'", text);
-	*to = n;
-	return 0;
-}
-
 static int shape(const char *text)
 {
 	if (!strcmp(text, "roundtrip"))
@@ -159,19 +105,19 @@ static int option(int c)
 		bench_opts.transports = optarg;
 		return 0;
 	case 's':
-		return number(optarg, &bench_opts.size);
+		return bench_number(optarg, &bench_opts.size);
 	case 'c':
-		return number(optarg, &bench_opts.receivers);
+		return bench_number(optarg, &bench_opts.receivers);
 	case 'k':
 		return shape(optarg);
 	case 'n':
-		return number(optarg, &bench_opts.repeat);
+		return bench_number(optarg, &bench_opts.repeat);
 	case 'x':
-		return number(optarg, &bench_opts.scale);
+		return bench_number(optarg, &bench_opts.scale);
 	case 'm':
-		return number(optarg, &bench_opts.members);
+		return bench_number(optarg, &bench_opts.members);
 	case 'e':
-		return number(optarg, &bench_opts.departures);
+		return bench_number(optarg, &bench_opts.departures);
 	case 'b':
 		bench_opts.busy = true;
 		return 0;
@@ -185,20 +131,9 @@ static int option(int c)
 		bench_opts.bridge = optarg;
 		return 0;
 	case 'w':
-		return number(optarg, &bench_opts.seconds);
+		return bench_number(optarg, &bench_opts.seconds);
 	}
 	return -EINVAL;
-}
-
-/* What was printed must have arrived. */
-static int finish(int status)
-{
-	int err = fflush(stdout) || ferror(stdout) ? errno : 0;
-
-	if (!err)
-		return status;
-	bench_fail(err, "cannot write the output");
-	return 1;
 }
 
 int main(int argc, char **argv)
@@ -209,7 +144,7 @@ int main(int argc, char **argv)
 	while ((c = getopt(argc, argv, "r:io:t:s:k:c:n:x:m:e:bfw:H:S:h")) != -1) {
 		if (c == 'h') {
 			help(stdout);
-			return finish(0);
+			return bench_finish(0);
 		}
 		if (option(c)) {
 			help(stderr);
@@ -218,7 +153,7 @@ int main(int argc, char **argv)
 	}
 	for (i = 0; i < ARRAY_SIZE(commands) && optind == argc - 1; i++)
 		if (!strcmp(argv[optind], commands[i].name))
-			return finish(commands[i].run());
+			return bench_finish(commands[i].run());
 	help(stderr);
 	return 2;
 }

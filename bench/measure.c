@@ -99,7 +99,8 @@ static int each_transport(enum bench_shape shape, int n, size_t size)
 
 	for (t = bench_transports; *t; t++) {
 		struct bench_case c = {
-			.t = *t, .shape = shape, .receivers = n, .size = size, .batch = BATCH,
+			.t = *t, .shape = shape, .senders = 1, .receivers = n, .size = size,
+			.batch = BATCH,
 		};
 
 		if (!wanted(*t, shape, size) || n_results == RESULTS_MAX)

@@ -197,11 +197,21 @@ static int by_size(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-__u64 bench_percentile(struct bench_samples *s, unsigned int p)
+void bench_sort(struct bench_samples *s)
 {
 	qsort(s->ns, s->n, sizeof(*s->ns), by_size);
+}
+
+__u64 bench_permille(const struct bench_samples *s, unsigned int p)
+{
 	/* nearest rank: of 50, the p99 is the largest */
-	return s->n ? s->ns[(s->n * p + 99) / 100 - 1] : 0;
+	return s->n ? s->ns[((__u64)s->n * p + 999) / 1000 - 1] : 0;
+}
+
+__u64 bench_percentile(struct bench_samples *s, unsigned int p)
+{
+	bench_sort(s);
+	return bench_permille(s, 10 * p);
 }
 
 struct json_object *bench_samples_json(struct bench_samples *s)

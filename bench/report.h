@@ -47,6 +47,10 @@ struct bench_samples {
 /* The smallest that @p per cent do not exceed (ns); sorts them. 0 if there are none. */
 __u64 bench_percentile(struct bench_samples *s, unsigned int p);
 
+/* The same in two steps, and finer */
+void bench_sort(struct bench_samples *s);
+__u64 bench_permille(const struct bench_samples *s, unsigned int p);
+
 struct json_object;
 /* Name, origin and percentiles; the caller's */
 struct json_object *bench_samples_json(struct bench_samples *s);

@@ -8,18 +8,12 @@
  */
 #include <errno.h>
 #include <pthread.h>
-#include <sched.h>
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "bench.h"
+#include "ends.h"
 
 #define TOO_LONG	600	/* seconds; then something hangs */
 
@@ -40,14 +34,6 @@ struct expect {
 	__u64 next;
 	bool echo;
 };
-
-__u64 bench_now(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec * 1000000000ULL + ts.tv_nsec;
-}
 
 static void stamp(__u8 *data, size_t len, __u64 no)
 {
@@ -197,107 +183,22 @@ static int receiver(struct run *r, struct bench_end *e)
 	return err;
 }
 
-/* With one receiver each has its CPU; more are the scheduler's to place */
-static void pin(const struct bench_end *e)
+static int child(struct bench_end *e, void *arg)
 {
-	int cpu = e->who == BENCH_SENDER ? 0 : 1;
-	cpu_set_t set;
-
-	if (e->c->receivers > 1 || sysconf(_SC_NPROCESSORS_ONLN) < 2)
-		return;
-	CPU_ZERO(&set);
-	CPU_SET(cpu, &set);
-	sched_setaffinity(0, sizeof(set), &set);
-}
-
-static void child(struct run *r, const struct bench_case *c, void *shared, int who)
-{
-	struct bench_end e = { .c = c, .who = who, .shared = shared };
+	const struct bench_case *c = e->c;
+	struct run *r = arg;
 	int err;
 
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	alarm(TOO_LONG);
-	pin(&e);
-	err = c->t->open(&e);
+	err = c->t->open(e);
 	if (err)
-		_exit(1);
-	err = who == BENCH_SENDER ? sender(r, &e) : receiver(r, &e);
+		return err;
+	err = e->who == BENCH_SENDER ? sender(r, e) : receiver(r, e);
 	/* nobody goes while others may still need it */
 	if (!err)
 		pthread_barrier_wait(&r->barrier);
-	c->t->close(&e);
-	_exit(err ? 1 : 0);
-}
-
-static void kill_all(const pid_t *pid, int n)
-{
-	int i;
-
-	for (i = 0; i < n; i++)
-		if (pid[i] > 0)
-			kill(pid[i], SIGKILL);
-}
-
-static int wait_all(pid_t *pid, int n)
-{
-	int left = n, status, err = 0, i;
-	pid_t who;
-
-	while (left) {
-		who = wait(&status);
-		if (who < 0)
-			return -errno;
-		for (i = 0; i < n; i++)
-			if (pid[i] == who)
-				break;
-		if (i == n)
-			continue;
-		pid[i] = 0;
-		left--;
-		if (!status || err)
-			continue;
-		err = -EPROTO;
-		if (WIFSIGNALED(status))
-			bench_fail(0, "a process died of signal %d", WTERMSIG(status));
-		kill_all(pid, n);
-	}
+	c->t->close(e);
 	return err;
-}
-
-static struct run *make_run(const struct bench_case *c)
-{
-	pthread_barrierattr_t attr;
-	struct run *r = mmap(NULL, sizeof(*r), PROT_READ | PROT_WRITE,
-			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-
-	if (r == MAP_FAILED)
-		return NULL;
-	pthread_barrierattr_init(&attr);
-	pthread_barrierattr_setpshared(&attr, PTHREAD_PROCESS_SHARED);
-	pthread_barrier_init(&r->barrier, &attr, c->receivers + 1);
-	pthread_barrierattr_destroy(&attr);
-	return r;
-}
-
-/* The receivers first, so that they wait for the sender and not the other way */
-static int run_processes(struct run *r, const struct bench_case *c, void *shared)
-{
-	pid_t pid[BENCH_RECEIVERS_MAX + 1];
-	int n = c->receivers + 1, i, err;
-
-	fflush(NULL);
-	for (i = 0; i < n; i++) {
-		pid[i] = fork();
-		if (!pid[i])
-			child(r, c, shared, i == c->receivers ? BENCH_SENDER : i);
-		if (pid[i] > 0)
-			continue;
-		err = bench_fail(errno, "fork");
-		kill_all(pid, i);
-		wait_all(pid, i);
-		return err;
-	}
-	return wait_all(pid, n);
 }
 
 static __u64 last_end(const struct run *r, const struct bench_case *c)
@@ -315,22 +216,15 @@ static __u64 last_end(const struct run *r, const struct bench_case *c)
 
 int bench_run(const struct bench_case *c, double *per_msg)
 {
-	struct run *r = make_run(c);
-	void *shared = NULL;
-	int err = 0;
+	struct run *r = bench_share(sizeof(*r));
+	int err;
 
 	if (!r)
-		return bench_fail(ENOMEM, "shared memory");
-	if (c->t->prepare)
-		err = c->t->prepare(c, &shared);
-	if (!err) {
-		err = run_processes(r, c, shared);
-		if (c->t->cleanup)
-			c->t->cleanup(c, shared);
-	}
+		return -ENOMEM;
+	bench_barrier_init(&r->barrier, c);
+	err = bench_processes(c, child, r);
 	if (!err)
 		*per_msg = (double)(last_end(r, c) - r->start) / c->count;
-	/* not destroyed: that would wait for processes that were killed in it */
 	munmap(r, sizeof(*r));
 	return err;
 }

@@ -202,6 +202,7 @@ static int queue_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg
 const struct bench_transport bench_seqpacket_mmsg = {
 	.name = "seqpacket-mmsg",
 	.shapes = 1U << BENCH_STREAM,
+	.most = BENCH_SIZE_MAX,
 	.prepare = pairs_prepare,
 	.cleanup = pairs_cleanup,
 	.open = queue_open,

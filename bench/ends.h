@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The processes of a run, and where they are. With hosts, as bench/guest sets them up:
+ *
+ *	host 1          host 2          host 3
+ *	sender 0        sender 1        sender 2
+ *	receiver 2      receiver 1      receiver 0
+ *
+ * So 1:2 is a broadcast to the other hosts, and 2:1 comes from the other hosts.
+ */
+#ifndef BENCH_ENDS_H
+#define BENCH_ENDS_H
+
+#include <pthread.h>
+
+#include "bench.h"
+
+#define BENCH_ENDS_MAX	4096
+#define BENCH_HOSTS	3
+#define BENCH_NETNS	"bench-%d"
+#define BENCH_ADDRESS	"10.9.1.%d"
+
+static inline int bench_ends(const struct bench_case *c)
+{
+	return c->receivers + c->senders;
+}
+
+static inline int bench_host(const struct bench_case *c, int nr)
+{
+	if (nr < c->receivers)
+		return BENCH_HOSTS - nr % BENCH_HOSTS;
+	return 1 + (nr - c->receivers) % BENCH_HOSTS;
+}
+
+/* All that the process of an end does; 0 or -errno */
+typedef int (*bench_role)(struct bench_end *e, void *arg);
+
+/* A process for each end, until all have ended or one has failed; 0 or -errno */
+int bench_processes(const struct bench_case *c, bench_role role, void *arg);
+
+/* Zeroed memory that they share, until munmap(); or NULL, and a sentence */
+void *bench_share(size_t size);
+
+/* For all ends. Never destroyed: that would wait for processes that were killed in it. */
+void bench_barrier_init(pthread_barrier_t *barrier, const struct bench_case *c);
+
+#endif /* BENCH_ENDS_H */
