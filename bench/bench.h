@@ -89,6 +89,7 @@ enum bench_trait {
 	BENCH_ONE_SENDER = 4,
 	BENCH_CROWDS = 8,	/* may have more than BENCH_RECEIVERS_MAX receivers */
 	BENCH_BUFFERS = 16,	/* sends when its buffer is full: only the last batch is flushed */
+	BENCH_DESTRUCTORS = 32,	/* takes leave of its server in exit(), which is slow */
 };
 
 /**
@@ -99,7 +100,7 @@ enum bench_trait {
  * @most: largest message, 0 for any (bytes)
  * @prepare: before the processes are made; may be NULL
  * @cleanup: after they have ended; may be NULL
- * @open: in each process; all are open before the first message
+ * @open: in each process; all are open before the first message. May be NULL in peers/
  * @connect: in each process of dmring-compare, when all are open; may be NULL
  * @close: in each process
  * @send: one message; waits for room. In a stream the receivers need not see

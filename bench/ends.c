@@ -86,11 +86,22 @@ static int wait_all(pid_t *pid, int n)
 		if (!status || err)
 			continue;
 		err = -EPROTO;
-		if (WIFSIGNALED(status))
+		if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
+			bench_fail(0, "a process hangs");
+		else if (WIFSIGNALED(status))
 			bench_fail(0, "a process died of signal %d", WTERMSIG(status));
 		kill_all(pid, n);
 	}
 	return err;
+}
+
+static void child(struct bench_end *e, bench_role role, void *arg)
+{
+	int status = place(e) || role(e, arg);
+
+	if (e->c->t->traits & BENCH_DESTRUCTORS)
+		exit(status);
+	_exit(status);
 }
 
 /* The receivers first, so that they wait for the sender and not the other way */
@@ -103,9 +114,8 @@ static int fork_all(struct bench_end *e, bench_role role, void *arg)
 	for (e->nr = 0; e->nr < bench_ends(e->c); e->nr++) {
 		e->who = e->nr < e->c->receivers ? e->nr : BENCH_SENDER;
 		pid[e->nr] = fork();
-		/* not _exit(): a library may take leave of its server in a destructor */
 		if (!pid[e->nr])
-			exit(place(e) || role(e, arg));
+			child(e, role, arg);
 		if (pid[e->nr] > 0)
 			continue;
 		err = bench_fail(errno, "fork");

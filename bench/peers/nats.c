@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Core NATS. The library's flusher makes the batches of a stream, and a round trip goes
+ * past it. A subscription has no limits, beyond which it would drop.
+ */
+#include <limits.h>
+#include <stdio.h>
+
+#include <nats/nats.h>
+
+#include "peer.h"
+
+#define BUFFER_BYTES	(256 << 10)
+
+static natsConnection *connection;
+static natsSubscription *sub;
+
+static int result(natsStatus status, const char *what)
+{
+	return status ? bench_fail(0, "NATS: %s: %s", what, natsStatus_GetText(status)) : 0;
+}
+
+static natsStatus dial(const struct bench_case *c)
+{
+	natsOptions *opts = NULL;
+	natsStatus status;
+	char url[64];
+
+	snprintf(url, sizeof(url), "nats://%s:4222", peer_broker(c));
+	status = natsOptions_Create(&opts) ?:
+		 natsOptions_SetURL(opts, url) ?:
+		 natsOptions_SetAllowReconnect(opts, false) ?:
+		 natsOptions_SetIOBufSize(opts, BUFFER_BYTES) ?:
+		 natsOptions_SetSendAsap(opts, c->shape == BENCH_ROUNDTRIP) ?:
+		 natsConnection_Connect(&connection, opts);
+	natsOptions_Destroy(opts);
+	return status;
+}
+
+static int client_open(struct bench_end *e)
+{
+	int err = result(dial(e->c), "connect");
+
+	if (err || !peer_receives(e))
+		return err;
+	return result(natsConnection_SubscribeSync(&sub, connection, peer_topic_in(e)) ?:
+		      natsSubscription_SetPendingLimits(sub, -1, -1) ?:
+		      natsConnection_Flush(connection), "subscribe");
+}
+
+static void client_close(struct bench_end *e)
+{
+	natsSubscription_Destroy(sub);
+	natsConnection_Destroy(connection);
+}
+
+static int client_send(struct bench_end *e, const void *data, size_t len)
+{
+	return result(natsConnection_Publish(connection, peer_topic_out(e), data, len), "publish");
+}
+
+static int client_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+{
+	natsMsg *msg;
+	int err = result(natsSubscription_NextMsg(&msg, sub, INT_MAX), "receive");
+
+	if (err)
+		return err;
+	err = sink(arg, natsMsg_GetData(msg), natsMsg_GetDataLength(msg));
+	natsMsg_Destroy(msg);
+	return err;
+}
+
+const struct bench_transport bench_nats = {
+	.name = "nats",
+	.shapes = PEER_SHAPES,
+	.traits = BENCH_NETWORK | BENCH_HELPERS,
+	.open = client_open,
+	.close = client_close,
+	.send = client_send,
+	.recv = client_recv,
+};

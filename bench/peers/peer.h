@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * What dmring is compared with: a file each, named here, in compare-main.c and in
+ * comparison/cases.py. servers.sh starts what they need.
+ * A process has one end, so its state is static.
+ */
+#ifndef BENCH_PEER_H
+#define BENCH_PEER_H
+
+#include <linux/const.h>
+
+#include "../ends.h"
+
+#define PEER_SHAPES	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_STREAM))
+#define PEER_DIR	"/run/bench"
+#define PEER_PORT	7300	/* of end 0 */
+
+extern const struct bench_transport bench_corosync;
+extern const struct bench_transport bench_iceoryx;
+extern const struct bench_transport bench_iceoryx_spin;
+extern const struct bench_transport bench_mq;
+extern const struct bench_transport bench_nats;
+extern const struct bench_transport bench_nng;
+extern const struct bench_transport bench_redis;
+extern const struct bench_transport bench_tcp_relay;
+extern const struct bench_transport bench_tipc;
+extern const struct bench_transport bench_zeromq_ipc;
+extern const struct bench_transport bench_zeromq_tcp;
+
+static inline bool peer_sends(const struct bench_end *e)
+{
+	return e->who == BENCH_SENDER || e->c->shape == BENCH_ROUNDTRIP;
+}
+
+static inline bool peer_receives(const struct bench_end *e)
+{
+	return e->who != BENCH_SENDER || e->c->shape == BENCH_ROUNDTRIP;
+}
+
+/* How many ends are on the other side, and the number of the @i-th */
+static inline int peer_others(const struct bench_end *e)
+{
+	return e->who == BENCH_SENDER ? e->c->receivers : e->c->senders;
+}
+
+static inline int peer_other(const struct bench_end *e, int i)
+{
+	return e->who == BENCH_SENDER ? i : e->c->receivers + i;
+}
+
+/* Topics are one letter, since brokers carry them with every message. */
+static inline const char *peer_topic_out(const struct bench_end *e)
+{
+	return e->who == BENCH_SENDER ? "s" : "r";
+}
+
+static inline const char *peer_topic_in(const struct bench_end *e)
+{
+	return e->who == BENCH_SENDER ? "r" : "s";
+}
+
+/* Messages that a queue is to hold, @most at most */
+int peer_depth(const struct bench_case *c, int most);
+
+/* Of end @nr, until the next call: its IPv4 address; "tcp://…" or "ipc://…" */
+const char *peer_address(const struct bench_case *c, int nr);
+const char *peer_url(const struct bench_case *c, int nr, bool tcp);
+
+/* Brokers are on the host of the first sender. */
+static inline const char *peer_broker(const struct bench_case *c)
+{
+	return peer_address(c, c->receivers);
+}
+
+#endif /* BENCH_PEER_H */

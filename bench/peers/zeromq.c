@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * ZeroMQ, publish and subscribe. XPUB is PUB that can wait at the high-water mark instead of
+ * dropping, and that tells when the subscribers are there. Its I/O thread makes the batches.
+ */
+#include <errno.h>
+
+#include <zmq.h>
+
+#include "peer.h"
+
+#define HWM_MAX	10000
+
+static void *context, *pub, *sub;
+static zmq_msg_t msg;
+
+static int fail(const char *what)
+{
+	return bench_fail(0, "ZeroMQ: %s: %s", what, zmq_strerror(errno));
+}
+
+static int set(void *socket, int option, int value)
+{
+	return zmq_setsockopt(socket, option, &value, sizeof(value));
+}
+
+static const char *url(const struct bench_end *e, int nr)
+{
+	return peer_url(e->c, nr, e->c->t == &bench_zeromq_tcp);
+}
+
+static int zeromq_open(struct bench_end *e)
+{
+	context = zmq_ctx_new();
+	if (!context || zmq_ctx_set(context, ZMQ_BLOCKY, 0) || zmq_msg_init(&msg))
+		return fail("context");
+	if (!peer_sends(e))
+		return 0;
+	pub = zmq_socket(context, ZMQ_XPUB);
+	if (!pub || set(pub, ZMQ_XPUB_NODROP, 1) || set(pub, ZMQ_XPUB_VERBOSE, 1) ||
+	    set(pub, ZMQ_SNDHWM, peer_depth(e->c, HWM_MAX)) || zmq_bind(pub, url(e, e->nr)))
+		return fail("publisher");
+	return 0;
+}
+
+static int subscribe(struct bench_end *e)
+{
+	int i;
+
+	sub = zmq_socket(context, ZMQ_SUB);
+	if (!sub || set(sub, ZMQ_RCVHWM, peer_depth(e->c, HWM_MAX)) ||
+	    zmq_setsockopt(sub, ZMQ_SUBSCRIBE, "", 0))
+		return fail("subscriber");
+	for (i = 0; i < peer_others(e); i++)
+		if (zmq_connect(sub, url(e, peer_other(e, i))))
+			return fail("connect");
+	return 0;
+}
+
+static int zeromq_connect(struct bench_end *e)
+{
+	int i, err = peer_receives(e) ? subscribe(e) : 0;
+
+	for (i = 0; !err && pub && i < peer_others(e); i++)
+		if (zmq_msg_recv(&msg, pub, 0) < 0)
+			err = fail("subscription");
+	return err;
+}
+
+static void zeromq_close(struct bench_end *e)
+{
+	zmq_msg_close(&msg);
+	if (pub)
+		zmq_close(pub);
+	if (sub)
+		zmq_close(sub);
+	zmq_ctx_term(context);
+}
+
+static int zeromq_send(struct bench_end *e, const void *data, size_t len)
+{
+	return zmq_send(pub, data, len, 0) < 0 ? fail("send") : 0;
+}
+
+static int zeromq_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+{
+	int len = zmq_msg_recv(&msg, sub, 0);
+
+	return len < 0 ? fail("receive") : sink(arg, zmq_msg_data(&msg), len);
+}
+
+const struct bench_transport bench_zeromq_ipc = {
+	.name = "zeromq-ipc",
+	.shapes = PEER_SHAPES,
+	.traits = BENCH_HELPERS,
+	.open = zeromq_open,
+	.connect = zeromq_connect,
+	.close = zeromq_close,
+	.send = zeromq_send,
+	.recv = zeromq_recv,
+};
+
+const struct bench_transport bench_zeromq_tcp = {
+	.name = "zeromq-tcp",
+	.shapes = PEER_SHAPES,
+	.traits = BENCH_NETWORK | BENCH_HELPERS,
+	.open = zeromq_open,
+	.connect = zeromq_connect,
+	.close = zeromq_close,
+	.send = zeromq_send,
+	.recv = zeromq_recv,
+};

@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A run that is sized by time, for transports whose speeds differ a thousandfold. The same
+ * processes do longer and longer rounds, which warm up and find the number of messages; the
+ * last round counts. A round ends when all has arrived, so deep buffers hide nothing.
+ *
+ * A message is a pattern, with its tag (sender and number) at the beginning of every 4 KiB and
+ * at its end. Its second word is the time of sending, or 0. run.c counts instructions, and so
+ * does without all that.
+ *
+ * Locking: two barriers a round. Between rounds only the first sender writes to struct run.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "ends.h"
+#include "timed.h"
+
+#define TOO_LONG	60	/* seconds that a round may be late; then something hangs */
+#define GROWTH		8	/* from one round to the next, at most */
+#define COUNT_MIN	6	/* of the round that counts */
+#define STREAM_COUNT_MIN 256
+#define STREAM_BYTES_MIN (2 << 20)
+#define WORD		sizeof(__u64)
+#define TAG_EVERY	4096
+#define SENDER_SHIFT	56
+/* To compare all bytes of all messages would take longer than some transports do. */
+#define WHOLE_EVERY	64
+
+struct run {
+	pthread_barrier_t barrier;
+	__u64 wanted_ns;
+	__u64 count;			/* of each sender in this round; 0: the run is over */
+	bool full_length;		/* this round is meant to count */
+	__s64 busy_before;
+	struct bench_timing timing;
+	unsigned int delays;		/* atomic */
+	__u64 delay[BENCH_DELAYS_MAX];
+	__u64 begin[BENCH_ENDS_MAX];	/* each by its end */
+	__u64 end[BENCH_ENDS_MAX];
+};
+
+/* What one process knows */
+struct party {
+	struct run *r;
+	struct bench_end *e;
+	size_t size;
+	bool echoes;
+	__u8 *data;			/* to send, or to compare with */
+	__u64 tag;			/* of the next message that it sends */
+	__u64 due[BENCH_SENDERS_MAX];	/* tags */
+	__u64 missing;			/* messages that it waits for */
+};
+
+static __u64 word_at(const __u8 *at)
+{
+	__u64 word;
+
+	memcpy(&word, at, WORD);
+	return word;
+}
+
+static void stamp(struct party *p, __u64 tag, __u64 time)
+{
+	size_t at, last = p->size - WORD;
+
+	for (at = 0; at + WORD <= last; at += TAG_EVERY)
+		memcpy(p->data + at, &tag, WORD);
+	memcpy(p->data + WORD, &time, WORD);
+	memcpy(p->data + last, &tag, WORD);
+}
+
+static bool intact(struct party *p, const __u8 *data, __u64 tag)
+{
+	size_t at, last = p->size - WORD;
+
+	if (tag % WHOLE_EVERY == 0) {
+		stamp(p, tag, word_at(data + WORD));
+		return !memcmp(data, p->data, p->size);
+	}
+	for (at = TAG_EVERY; at + WORD <= last; at += TAG_EVERY)
+		if (word_at(data + at) != tag)
+			return false;
+	return word_at(data + last) == tag;
+}
+
+static int check(struct party *p, const __u8 *data, size_t len)
+{
+	__u64 tag, sender;
+
+	if (len != p->size)
+		return bench_fail(EBADMSG, "a message has %zu bytes", len);
+	tag = word_at(data);
+	sender = tag >> SENDER_SHIFT;
+	if (!p->missing-- || sender >= BENCH_SENDERS_MAX || tag != p->due[sender]++)
+		return bench_fail(EBADMSG, "message %#llx was not due", tag);
+	return intact(p, data, tag) ? 0 : bench_fail(EBADMSG, "message %#llx is damaged", tag);
+}
+
+static void note_delay(struct run *r, __u64 sent)
+{
+	unsigned int i = __atomic_fetch_add(&r->delays, 1, __ATOMIC_RELAXED);
+
+	if (i < BENCH_DELAYS_MAX)
+		r->delay[i] = bench_now() - sent;
+}
+
+static int sink(void *arg, const void *data, size_t len)
+{
+	struct party *p = arg;
+	int err = check(p, data, len);
+
+	if (err)
+		return err;
+	if (p->echoes)
+		return p->e->c->t->send(p->e, data, len);
+	if (word_at(data + WORD))
+		note_delay(p->r, word_at(data + WORD));
+	return 0;
+}
+
+static int flush(struct bench_end *e)
+{
+	return e->c->t->flush ? e->c->t->flush(e) : 0;
+}
+
+static int receive(struct party *p, __u64 count)
+{
+	int err = 0;
+
+	p->missing = count;
+	while (!err && p->missing)
+		err = p->e->c->t->recv(p->e, p->missing, sink, p);
+	return err || !p->echoes ? err : flush(p->e);
+}
+
+static int send_all(struct party *p, __u64 count)
+{
+	const struct bench_case *c = p->e->c;
+	/* odd, so that every place in a batch has its turn */
+	__u64 stride = (count * c->senders * c->receivers / BENCH_DELAYS_MAX + 1) | 1;
+	__u64 batch = c->t->traits & BENCH_BUFFERS ? count : c->batch;
+	__u64 i, timed = stride, flushed = 0;
+	int err = 0;
+
+	for (i = 1; !err && i <= count; i++) {
+		stamp(p, p->tag++, i == timed ? bench_now() : 0);
+		if (i == timed)
+			timed += stride;
+		err = c->t->send(p->e, p->data, p->size);
+		if (c->shape == BENCH_ROUNDTRIP) {
+			err = err ?: receive(p, 1);
+		} else if (i == flushed + batch || i == count) {
+			err = err ?: flush(p->e);
+			flushed = i;
+		}
+	}
+	return err;
+}
+
+/* From the idle time, which the kernel measures; the other times it only samples. */
+static int read_busy(__s64 *ns)
+{
+	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
+	FILE *f = fopen("/proc/uptime", "r");
+	double idle = 0;
+	int n;
+
+	if (!f)
+		return bench_fail(errno, "/proc/uptime");
+	n = fscanf(f, "%*f %lf", &idle);
+	*ns = cpus * bench_now() - idle * 1e9;
+	fclose(f);
+	return n == 1 ? 0 : bench_fail(EPROTO, "/proc/uptime");
+}
+
+static __u64 duration(const struct run *r, const struct bench_case *c)
+{
+	__u64 begin = ~0ULL, end = 0;
+	int i;
+
+	for (i = c->receivers; i < bench_ends(c); i++)
+		begin = MIN(begin, r->begin[i]);
+	for (i = 0; i < bench_ends(c); i++)
+		end = MAX(end, r->end[i]);
+	return end - begin;
+}
+
+/* With fewer, one stall of the machine would pass for the speed of a stream. */
+static __u64 least_count(const struct bench_case *c)
+{
+	__u64 stream = MIN(STREAM_COUNT_MIN, STREAM_BYTES_MIN / c->size) / c->senders;
+
+	return c->shape == BENCH_STREAM ? MAX(stream, COUNT_MIN) : COUNT_MIN;
+}
+
+static void plan_next(struct run *r, const struct bench_case *c)
+{
+	double factor = (double)r->wanted_ns / r->timing.ns;
+	__u64 least = least_count(c);
+
+	if (r->full_length && factor < 1.5) {
+		r->count = 0;
+		return;
+	}
+	r->delays = 0;
+	/* the first message pays for connections and page faults, and tells nothing */
+	if (r->count == 1) {
+		r->count = least / 2;
+		return;
+	}
+	r->full_length = factor <= GROWTH;
+	/* the last warm-up is to be only just long enough for an estimate */
+	if (!r->full_length)
+		factor = MIN(GROWTH, 1.5 * factor / GROWTH);
+	r->count = MAX(r->count * factor, least);
+}
+
+static int end_round(struct run *r, const struct bench_case *c)
+{
+	__s64 busy = 0;
+	int err = read_busy(&busy);
+
+	r->timing.messages = r->count * c->senders;
+	r->timing.ns = duration(r, c);
+	r->timing.cpu_ns = MAX(busy - r->busy_before, 0);
+	r->busy_before = busy;
+	plan_next(r, c);
+	return err;
+}
+
+static int do_round(struct party *p)
+{
+	const struct bench_case *c = p->e->c;
+	struct run *r = p->r;
+	int err, nr = p->e->nr;
+
+	alarm(TOO_LONG + r->wanted_ns / 1e9);
+	r->begin[nr] = bench_now();
+	err = nr < c->receivers ? receive(p, r->count * c->senders) : send_all(p, r->count);
+	r->end[nr] = bench_now();
+	if (err)
+		return err;
+	pthread_barrier_wait(&r->barrier);
+	return nr == c->receivers ? end_round(r, c) : 0;
+}
+
+static int do_rounds(struct party *p)
+{
+	const struct bench_transport *t = p->e->c->t;
+	int err = t->open ? t->open(p->e) : 0;
+
+	if (!err && t->connect) {
+		pthread_barrier_wait(&p->r->barrier);
+		err = t->connect(p->e);
+	}
+	while (!err) {
+		pthread_barrier_wait(&p->r->barrier);
+		if (!p->r->count) {
+			t->close(p->e);
+			break;
+		}
+		err = do_round(p);
+	}
+	return err;
+}
+
+static int take_part(struct bench_end *e, void *arg)
+{
+	const struct bench_case *c = e->c;
+	struct party p = { .r = arg, .e = e, .size = c->size, .data = malloc(c->size) };
+	__u64 i;
+	int err;
+
+	if (!p.data)
+		return bench_fail(ENOMEM, "message");
+	for (i = 0; i < c->size; i++)
+		p.data[i] = i ^ i >> 8;
+	for (i = 0; i < BENCH_SENDERS_MAX; i++)
+		p.due[i] = i << SENDER_SHIFT;
+	if (e->who == BENCH_SENDER)
+		p.tag = p.due[e->nr - c->receivers];
+	else
+		p.echoes = c->shape == BENCH_ROUNDTRIP;
+	alarm(TOO_LONG);
+	err = do_rounds(&p);
+	free(p.data);
+	return err;
+}
+
+int bench_timed(const struct bench_case *c, __u64 ns, struct bench_timing *timing,
+		struct bench_samples *delays)
+{
+	struct run *r = bench_share(sizeof(*r));
+	unsigned int i;
+	int err;
+
+	if (!r)
+		return -ENOMEM;
+	bench_barrier_init(&r->barrier, c);
+	r->wanted_ns = ns;
+	r->count = 1;
+	err = bench_processes(c, take_part, r);
+	*timing = r->timing;
+	for (i = 0; i < MIN(r->delays, BENCH_DELAYS_MAX); i++)
+		delays->ns[delays->n++] = r->delay[i];
+	munmap(r, sizeof(*r));
+	return err;
+}
