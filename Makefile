@@ -203,6 +203,7 @@ sim:
 bench:
 	tools/setup bench
 	$(MAKE) for-guests
+	bench/compare headline matrix scale
 	bench/run
 
 vm:
@@ -274,7 +275,7 @@ help:
 	@echo '  make sim          the protocol in a simulator, then with ringd: 1,000,000 schedules each (SEEDS=N)'
 	@echo '  make soak-tables  100,000 transactions with kills, cuts and joins, checked (COMMITS=N, ORDER=, SEED=)'
 	@echo '  make bench-tables tables: reads, locks, and commits beside etcd'
-	@echo '  make bench        measurements beside Unix sockets'
+	@echo '  make bench        measurements beside sockets, ZeroMQ, iceoryx, Redis and others'
 	@echo '  make bench-web    ringapp beside nginx, with wrk'
 	@echo '  make vm           a shell in a guest with the module loaded'
 	@echo '  make install      PREFIX=$(PREFIX), DESTDIR=; uninstall takes it away, from all kernels'

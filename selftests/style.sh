@@ -30,14 +30,16 @@ report() {
 }
 
 # Trace headers are written in a form of their own, which checkpatch does not know;
-# version checks are what kmod/compat is for; ringapp's libraries choose their own names.
+# version checks are what kmod/compat is for; the libraries of ringapp and of the benchmarks' peers
+# choose their own names.
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
 
-	git ls-files '*.c' '*.h' ':!selftests' ':!kmod/trace.h' ':!kmod/compat' ':!ringapp' ':!functions' |
+	git ls-files '*.c' '*.h' ':!selftests' ':!kmod/trace.h' ':!kmod/compat' ':!ringapp' ':!functions' ':!bench/peers' |
 		xargs "${c[@]}" -f
-	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'CURL(?:M|U|SH|Msg|M?code)?' >"$work/types"
-	git ls-files 'ringapp/*.[ch]' 'functions/*.[ch]' |
+	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'CURL(?:M|U|SH|Msg|M?code)?' \
+		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$work/types"
+	git ls-files 'ringapp/*.[ch]' 'functions/*.[ch]' 'bench/peers/*.[ch]' |
 		xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$work/types" -f
 	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/trace.h
 	git ls-files 'kmod/compat/*.[ch]' |
@@ -87,7 +89,8 @@ circles() {
 # The package is typed; tests and examples in Python are read by the linter alone.
 python() {
 	(cd python && mypy --strict --no-error-summary dmring build_lib.py)
-	git grep -lE '^#!/usr/bin/python3' | xargs flake8 --max-line-length 100 python/dmring selftests/{web,functions}
+	mypy --strict --no-error-summary --cache-dir python/.mypy_cache bench/compare bench/comparison
+	git grep -lE '^#!/usr/bin/python3' | xargs flake8 --max-line-length 100 bench/comparison python/dmring selftests/{web,functions}
 }
 
 web() {
