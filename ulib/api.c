@@ -12,7 +12,7 @@
 #include "clock.h"
 #include "internal.h"
 
-int dmring_valid(struct dmring *r)
+inline int dmring_valid(struct dmring *r)
 {
 	if (!r)
 		return dmring_fail(-EINVAL, "no handle");
@@ -22,13 +22,13 @@ int dmring_valid(struct dmring *r)
 	return 0;
 }
 
-int dmring_usable(struct dmring *r)
+inline int dmring_usable(struct dmring *r)
 {
 	dmring_why_clear();
 	return dmring_valid(r);
 }
 
-int dmring_may_receive(struct dmring *r)
+inline int dmring_may_receive(struct dmring *r)
 {
 	int ret = dmring_usable(r);
 

@@ -200,7 +200,7 @@ struct dmring_ops {
 
 /* why.c: returns err, so that "return dmring_fail(-EX, ...)" reads well */
 int dmring_fail(int err, const char *fmt, ...)
-	__attribute((format(printf, 2, 3)));
+	__attribute((cold, format(printf, 2, 3)));
 /*
  * Does this thread have one? At an offset that is known when the library is loaded: every call that
  * may fail begins with dmring_why_clear().
@@ -232,7 +232,12 @@ int dmring_slot_open(struct dmring_slot *s, const char *name,
 		     const struct dmring_opts *o);
 void dmring_slot_close(struct dmring_slot *s, bool forked);
 __u64 dmring_fork_generation(void);
-bool dmring_forked(__u64 generation);
+extern __u64 *dmring_fork_page __attribute((visibility("hidden")));
+
+static inline bool dmring_forked(__u64 generation)
+{
+	return load_relaxed(dmring_fork_page) != generation;
+}
 
 /* ring.c, process.c: make a handle; *r set on success */
 int dmring_kernel_attach(struct dmring **r, const char *name,

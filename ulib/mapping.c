@@ -29,7 +29,7 @@ static_assert(sizeof(off_t) == 8, "mmap() takes offsets of 64 bits");
  * forked; a handle remembers the number it was made under. Costs one load a
  * call, where getpid() costs a syscall.
  */
-static __u64 *fork_page;
+__u64 *dmring_fork_page;
 static __u64 last_generation;
 static pthread_mutex_t fork_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -54,19 +54,14 @@ __u64 dmring_fork_generation(void)
 	__u64 generation = 0;
 
 	pthread_mutex_lock(&fork_lock);
-	if (!fork_page)
-		fork_page = fork_page_map();
-	if (fork_page && !load_relaxed(fork_page))
-		store_relaxed(fork_page, ++last_generation);
-	if (fork_page)
-		generation = load_relaxed(fork_page);
+	if (!dmring_fork_page)
+		dmring_fork_page = fork_page_map();
+	if (dmring_fork_page && !load_relaxed(dmring_fork_page))
+		store_relaxed(dmring_fork_page, ++last_generation);
+	if (dmring_fork_page)
+		generation = load_relaxed(dmring_fork_page);
 	pthread_mutex_unlock(&fork_lock);
 	return generation;
-}
-
-bool dmring_forked(__u64 generation)
-{
-	return load_relaxed(fork_page) != generation;
 }
 
 static int open_device(struct dmring_slot *s, const char *device)

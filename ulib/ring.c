@@ -70,7 +70,7 @@ static void *in_at(struct dmring_member *k)
 }
 
 /* Mark the record at in_tail, whose payload is written */
-static void mark(struct dmring_member *k, __u16 type, size_t len)
+static inline void mark(struct dmring_member *k, __u16 type, size_t len)
 {
 	struct dmring_in_rec *rec = in_at(k);
 
@@ -151,11 +151,18 @@ static int ready(struct dmring_member *k, unsigned int what, size_t n)
 	return what & DMRING_WAIT_WRITE && (!has_quorum(k) || has_room(k, room_wanted(k, n)));
 }
 
+/* Does the ring's thread poll? If not there is no CPU to spare, or nothing is going on. */
+static bool is_polled(const struct dmring_member *k)
+{
+	return k->r.flags & DMRING_POLL &&
+	       !(load_relaxed(&k->s.kernel->marks) & DMRING_MARK_WAKEUP);
+}
+
 static int spin(struct dmring_member *k, unsigned int what, size_t n)
 {
 	int i, ret = 0;
 
-	for (i = 0; !ret && i < POLL_SPINS; i++) {
+	for (i = 0; !ret && i < POLL_SPINS && is_polled(k); i++) {
 		caa_cpu_relax();
 		ret = ready(k, what, n);
 	}
@@ -226,7 +233,7 @@ static int enter(struct dmring_member *k, unsigned int what, __u64 need, int tim
  * Full. The kernel moves what is marked and, if that does not help, remembers that
  * room is wanted: so that EPOLLOUT comes, edge-triggered too.
  */
-static int ask_room(struct dmring_member *k, __u64 need)
+static __attribute((cold)) int ask_room(struct dmring_member *k, __u64 need)
 {
 	int ret;
 
@@ -256,7 +263,7 @@ static int ring_send_big(struct dmring *r, const void *data, size_t len)
 }
 
 /* A place for a record of @len bytes, @most being what is allowed */
-static int get_room(struct dmring_member *k, size_t len, size_t most, void **buf)
+static inline int get_room(struct dmring_member *k, size_t len, size_t most, void **buf)
 {
 	int ret = 0;
 
@@ -286,7 +293,7 @@ static int ring_reserve(struct dmring *r, size_t len, void **buf)
 static int put(struct dmring_member *k, __u16 type, const void *head, size_t head_len,
 	       const void *data, size_t len)
 {
-	void *buf;
+	void *buf = NULL;
 	int ret;
 
 	ret = get_room(k, head_len + len, head_len + DMRING_DIRECT_MAX, &buf);
@@ -356,7 +363,7 @@ static int ring_wait(struct dmring *r, unsigned int what, size_t n,
 	if (what & DMRING_WAIT_READ)
 		dmring_does(k, DMRING_DOES_READ);
 	ret = ready(k, what, n);
-	if (!ret && k->r.flags & DMRING_POLL && k->smp && timeout_ms)
+	if (!ret && timeout_ms)
 		ret = spin(k, what, n);
 	if (!ret)
 		return sleep_in_kernel(k, what, n, timeout_ms);
@@ -425,17 +432,11 @@ static int look_long(struct dmring_member *k, struct dmring_answer *a)
 {
 	int i, ret = dmring_member_look(k, a);
 
-	if (ret != -EAGAIN || !(k->r.flags & DMRING_POLL) || !k->smp)
-		return ret;
-	ret = ring_submit(&k->r);
-	for (i = 0; !ret && i < POLL_SPINS; i++) {
+	for (i = 0; ret == -EAGAIN && i < POLL_SPINS && is_polled(k); i++) {
 		caa_cpu_relax();
 		ret = dmring_member_look(k, a);
-		if (ret != -EAGAIN)
-			return ret;
-		ret = 0;
 	}
-	return ret ? ret : -EAGAIN;
+	return ret;
 }
 
 /* Both sides are the caller's, and wait until it ends */
@@ -591,7 +592,6 @@ int dmring_kernel_attach(struct dmring **r, const char *name,
 		return ret;
 	}
 	k->edge = -1;
-	k->smp = sysconf(_SC_NPROCESSORS_ONLN) > 1;
 	k->r.ops = &kernel_ops;
 	k->r.fd = k->s.fd;
 	k->r.flags = o->flags;

@@ -111,7 +111,7 @@ static int broken(struct dmring_member *k)
 			   (unsigned long long)k->cur.log);
 }
 
-static void header(const void *at, struct dmring_rec *rec)
+static inline void header(const void *at, struct dmring_rec *rec)
 {
 	const struct dmring_rec *from = at;
 
@@ -130,8 +130,8 @@ static __u64 record_size(const struct dmring_rec *rec)
 	       n + sizeof(struct dmring_ident) : n;
 }
 
-static void describe(const __u8 *at, const struct dmring_rec *rec,
-		     __u64 pos, struct dmring_msg *m)
+static inline void describe(const __u8 *at, const struct dmring_rec *rec,
+			    __u64 pos, struct dmring_msg *m)
 {
 	memset(m, 0, sizeof(*m));
 	at += sizeof(*rec);
@@ -294,21 +294,28 @@ static bool at_own(struct dmring_member *k)
 	return k->cur.log >= k->own.first;
 }
 
+/* The record at index position @at, its header in @rec; NULL if that makes no sense */
+static inline const __u8 *log_record(const struct dmring_member *k, __u64 at,
+				     struct dmring_rec *rec)
+{
+	__u64 entry = load_relaxed(&k->s.index[at & (k->s.a.index_size - 1)]);
+	const __u8 *from = k->s.log + (entry & (k->s.a.log_size - DMRING_ALIGN));
+
+	header(from, rec);
+	return rec->pos == entry && record_size(rec) <= k->s.a.log_size ? from : NULL;
+}
+
 /* The record at the cursor of the index, which is before the tail */
 static int look_log(struct dmring_member *k, struct dmring_record *found)
 {
-	__u64 at = k->cur.log, entry, base;
+	__u64 at = k->cur.log, base;
 	struct dmring_rec rec;
-	const __u8 *from;
-	int ret;
+	const __u8 *from = log_record(k, at, &rec);
+	int ret = look_base(k, at, &base);
 
-	entry = load_relaxed(&k->s.index[at & (k->s.a.index_size - 1)]);
-	from = k->s.log + (entry & (k->s.a.log_size - DMRING_ALIGN));
-	header(from, &rec);
-	ret = look_base(k, at, &base);
 	if (ret == -EOVERFLOW)
 		return skip_gap(k, base);
-	if (ret || rec.pos != entry || record_size(&rec) > k->s.a.log_size)
+	if (ret || !from)
 		return broken(k);
 	describe(from, &rec, at, &found->m);
 	found->m.own = k->r.flags & DMRING_OWN && at_own(k);
@@ -357,12 +364,12 @@ static void pass(struct dmring_member *k, const struct dmring_record *found)
 	k->cur = found->after;
 }
 
-static void hold(struct dmring_member *k, const struct dmring_record *found)
+/* @pos: its index position, NONE if it is in the output space */
+static inline void hold(struct dmring_member *k, __u64 pos)
 {
 	k->r.held++;
-	k->last = NONE;
-	if (found->in_log) {
-		k->last = found->m.pos;
+	k->last = pos;
+	if (pos != NONE) {
 		if (k->first != NONE)
 			return;
 		k->first = k->last;
@@ -467,10 +474,10 @@ static int walk(struct dmring_member *k, struct dmring_record *found,
 	return ret;
 }
 
-int dmring_stream_next(struct dmring *r, struct dmring_msg *m,
-		       enum dmring_want want)
+/* Out of line: the usual case shall not pay for this stack frame */
+static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmring_msg *m,
+					    enum dmring_want want)
 {
-	struct dmring_member *k = dmring_member(r);
 	struct dmring_record found;
 	int ret = walk(k, &found, want);
 
@@ -480,9 +487,34 @@ int dmring_stream_next(struct dmring *r, struct dmring_msg *m,
 		return ret;
 	if (!ret) {
 		pass(k, &found);
-		hold(k, &found);
+		hold(k, found.in_log ? found.m.pos : NONE);
 	}
 	*m = found.m;
+	return 0;
+}
+
+/* Is the next record known to be in the log, and to be another member's if that matters? */
+static bool log_is_next(const struct dmring_member *k)
+{
+	if (k->cur.log >= k->tail || k->cur.out != k->out_tail || k->gap)
+		return false;
+	return !(k->r.flags & (DMRING_NO_ECHO | DMRING_OWN)) ||
+	       (k->own.count && k->cur.log < k->own.first);
+}
+
+int dmring_stream_next(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
+{
+	struct dmring_member *k = dmring_member(r);
+	__u64 at = k->cur.log, base;
+	struct dmring_rec rec;
+	const __u8 *from = log_is_next(k) ? log_record(k, at, &rec) : NULL;
+
+	if (!from || rec.type != DMRING_REC_DATA || look_base(k, at, &base))
+		return next_any(k, m, want);
+	describe(from, &rec, at, m);
+	k->prev = k->cur;
+	k->cur.log = at + 1;
+	hold(k, at);
 	return 0;
 }
 

@@ -32,7 +32,6 @@ struct dmring_record {
  * @submitted: in_tail at the last doorbell; both sides, relaxed: a stale value
  *             costs one doorbell too many
  * @ballot_known: the kernel has taken a ballot; any thread, relaxed
- * @smp: more than one CPU, so that spinning makes sense; invariant
  *
  * Sending side:
  * @in_tail: end of what was accepted
@@ -70,7 +69,6 @@ struct dmring_member {
 	struct dmring_slot s;
 	__u64 submitted;
 	bool ballot_known;
-	bool smp;
 
 	alignas(SIDE) __u64 in_tail;
 	__u64 in_head;

@@ -91,14 +91,11 @@ void dmring_slot_close(struct dmring_slot *s, bool forked)
 	munmap(index_area, 2 * INDEX_SIZE * 8);
 }
 
+__u64 *dmring_fork_page = &(__u64){ 1 };
+
 __u64 dmring_fork_generation(void)
 {
-	return 1;
-}
-
-bool dmring_forked(__u64 generation)
-{
-	return generation != 1;
+	return *dmring_fork_page;
 }
 
 /* ---- the pump ---- */
