@@ -10,7 +10,7 @@
 #include "room.h"
 #include "thread.h"
 
-#define AT_ONCE		4U	/* records delivered when one comes */
+#define AT_ONCE		3U	/* records delivered beyond as many as have come */
 #define OUT_BYTES	256U	/* copied into output spaces, count as a record */
 
 /*
@@ -60,7 +60,7 @@ static void let_go_on(struct dmring_ring *ring, u32 sender)
 }
 
 /* A unicast has its place in the order: it is for this host, or not */
-static void open_unicast(struct dmring_ring *ring, u32 at)
+static noinline void open_unicast(struct dmring_ring *ring, u32 at)
 {
 	const struct dmring_log *log = &ring->log;
 	const struct dmring_rec *rec = dmring_log_at(log, at, true);
@@ -114,13 +114,29 @@ bool dmring_append_deliver(struct dmring_ring *ring, u32 budget)
 	return true;
 }
 
-void dmring_append_deliver_at_once(struct dmring_ring *ring)
+static void deliver_new(struct dmring_ring *ring, u32 count)
 {
 	u64 before = ring->out_bytes;
 
 	/* those it was cut short for are nobody else's business */
-	if (dmring_append_deliver(ring, AT_ONCE) && ring->out_bytes != before)
+	if (dmring_append_deliver(ring, count + AT_ONCE) && ring->out_bytes != before)
 		dmring_thread_kick(ring, DMRING_WORK_PUMP);
+}
+
+void dmring_append_deliver_at_once(struct dmring_ring *ring)
+{
+	deliver_new(ring, 1);
+}
+
+void dmring_append_deliver_burst(struct dmring_ring *ring, const struct dmring_member *m)
+{
+	/* deliver() has more to do for a sender who is to know the places, or may wait for them */
+	bool plain = !m || !(dmring_member_notes(m) || m->flags & DMRING_ATTACH_CALLS);
+
+	if (plain && dmring_core_index_burst(&ring->core, ring->burst.count))
+		dmring_log_enter_burst(&ring->log, &ring->burst);
+	else
+		deliver_new(ring, ring->burst.count);
 }
 
 /*
@@ -135,10 +151,10 @@ static void write_to(const struct dmring_log *log, u16 type, u64 pos, const void
 			  0, n);
 }
 
-void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *ident, u16 type,
-			 u32 len)
+/* Header and identity, at the tail; returns their bytes */
+static __always_inline u32 put_head(const struct dmring_log *log, const struct dmring_ident *ident,
+				    u16 type, u32 len)
 {
-	struct dmring_log *log = &ring->log;
 	u8 *space = dmring_log_space(log, type == DMRING_REC_UNICAST);
 	struct dmring_rec rec = {
 		.pos = log->tail,
@@ -152,8 +168,31 @@ void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *id
 	*(struct dmring_rec *)(space + (log->tail & (log->size - 1))) = rec;
 	if (ident)
 		write_to(log, type, log->tail + sizeof(rec), ident, sizeof(*ident));
-	ring->fill.pos = log->tail;
-	ring->fill.head = sizeof(rec) + (ident ? sizeof(*ident) : 0);
+	return sizeof(rec) + (ident ? sizeof(*ident) : 0);
+}
+
+void dmring_append_burst(struct dmring_ring *ring, const struct dmring_ident *ident,
+			 const struct dmring_source *src)
+{
+	const struct dmring_burst *b = &ring->burst;
+	struct dmring_log *log = &ring->log;
+	u32 i;
+
+	for (i = 0; i < b->count; i++) {
+		u32 len = b->msg[i].len, head = put_head(log, ident, DMRING_REC_DATA, len);
+
+		dmring_space_copy(log->data, log->size, log->tail + head, src, b->msg[i].at, len);
+		log->tail += b->msg[i].cost;
+	}
+	ring->stats.messages += b->count;
+	ring->stats.bytes += b->bytes;
+}
+
+void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *ident, u16 type,
+			 u32 len)
+{
+	ring->fill.pos = ring->log.tail;
+	ring->fill.head = put_head(&ring->log, ident, type, len);
 	ring->fill.len = len;
 	ring->fill.type = type;
 	ring->fill.done = 0;

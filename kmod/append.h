@@ -13,6 +13,12 @@
 bool dmring_append_deliver(struct dmring_ring *ring, u32 budget);
 /* A few, now that one more has come; the pump goes on. */
 void dmring_append_deliver_at_once(struct dmring_ring *ring);
+/* Likewise, now that ring->burst has come: from @m, or from the link (NULL). */
+void dmring_append_deliver_burst(struct dmring_ring *ring, const struct dmring_member *m);
+
+/* The messages of ring->burst, from @src. No record half copied. */
+void dmring_append_burst(struct dmring_ring *ring, const struct dmring_ident *ident,
+			 const struct dmring_source *src);
 
 /* A record begins: its header and identity are in place, its payload is to follow (ring->fill). */
 void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *ident, u16 type,

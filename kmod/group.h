@@ -197,6 +197,8 @@ struct dmring_member {
 	u64 dropped;
 	u64 rejected;
 	u64 last_no;			/* record of its last message; 0 before the first */
+	u64 read_seen;			/* log_head + out_head at its last turn, */
+	u64 sent_then;			/* and @sent when that last changed */
 	u32 next_offer;			/* number of the next service it offers */
 	struct list_head offers;
 	struct list_head wait_node;	/* in a list of direct, or in service->waiting */
@@ -225,6 +227,9 @@ struct dmring_member {
 	struct dmring_big *big;		/* read without the lock by waiters */
 	u32 room_wanted;		/* bytes of input space wanted, 0: a quarter; any context */
 	atomic_t armed;			/* what is waited for: EPOLLIN, EPOLLOUT */
+	u32 woken_at;			/* ns, low half, or 0; a hint, without lock */
+	bool waits_long;		/* the last time; likewise */
+	bool streamed;			/* since it last waited; likewise */
 	bool woken;			/* a wait for reading is to end; xchg */
 	bool asked;			/* for messages, by read() or poll(); any context */
 	/* ns, since when it may have; 0: it can not before it has room. Written under ring->lock */
@@ -313,6 +318,14 @@ struct dmring_slow_state {
 	u64 target;			/* index position that readers must reach within it */
 };
 
+/* When to spin, poll and wake, see wait.c and thread.c. No lock: all but @rest are hints. */
+struct dmring_pace {
+	u32 wake_ns;			/* how long a wake takes */
+	u64 poll_from;			/* jiffies; polling is paused until then */
+	atomic_t rest;			/* while the thread rests 1 + batches left to it, else 0 */
+	bool streamed;			/* somebody has, since the thread last slept */
+};
+
 /* What the thread lets others know of a link; protected by ring->lock */
 struct dmring_link_show {
 	u8 state;			/* enum dmring_session_state */
@@ -390,6 +403,7 @@ struct dmring_ring {
 	u32 peer_count;			/* protected by conf */
 
 	size_t thread_bytes;		/* memory of the thread's buffers, for show */
+	struct dmring_pace pace;
 	wait_queue_head_t thread_wq;
 	unsigned long work;		/* bits of enum dmring_work, atomic */
 
@@ -420,6 +434,7 @@ struct dmring_ring {
 	bool full;			/* something waits for room; read without the lock */
 	struct dmring_slow_state slow;
 	struct dmring_fill fill;
+	struct dmring_burst burst;	/* scratch */
 	struct dmring_big *spent;	/* to be freed when the lock is let go */
 	struct dmring_log log;
 	struct dmring_core core;	/* but for what core.h says is the thread's */

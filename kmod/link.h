@@ -16,11 +16,10 @@
 
 struct net;
 
-/* Records gathered for one call of the socket; each takes a header and two pieces of log */
-#define DMRING_CONN_BATCH	32
-/* A header; an event's payload is in it, for it is not sent from the log */
-#define DMRING_CONN_HEAD	(DMRING_WIRE_DATA_MAX + DMRING_WIRE_EV)
-#define DMRING_CONN_VECS	(3 + 3 * DMRING_CONN_BATCH)
+/* Of either buffer of a connection that carries no records: room for control frames (bytes) */
+#define DMRING_CONN_SMALL	DMRING_WIRE_HEAD_MAX
+/* Pieces gathered for one call of the socket */
+#define DMRING_CONN_VECS	128
 
 /*
  * Who is called when a socket has something to say: from softirq, so it may only
@@ -45,15 +44,13 @@ struct dmring_conn {
 	u32 start;
 	u32 end;
 
-	/* output: what iter has left; refers to the rest */
-	struct msghdr msg;
+	/* output: the pieces have so many bytes, of which some are sent */
 	struct kvec vec[DMRING_CONN_VECS];
 	u32 vecs;
 	u32 bytes;
-	u32 heads_used;
-	u8 heads[DMRING_CONN_BATCH * DMRING_CONN_HEAD];
-	u8 ctl[2 * DMRING_WIRE_HEAD_MAX + DMRING_WIRE_ORDER_MAX];
-	u32 ctl_used;
+	u32 sent;
+	u32 out_used;
+	u8 out[];			/* headers, control frames and short payloads */
 };
 
 /* What listens; belongs to one thread. All zeros while it does not */
@@ -71,13 +68,13 @@ void dmring_unlisten(struct dmring_listener *l);
 /* Is @addr one of this machine's, or any? A listener may wait for its address. May sleep. */
 bool dmring_is_here(struct net *net, const struct sockaddr_storage *addr);
 
-/* Begin to connect; see dmring_conn_state(). @buf_size: input buffer (bytes). */
+/* Begin to connect; see dmring_conn_state(). @out_size: output buffer (bytes). */
 struct dmring_conn *dmring_conn_open(struct dmring_device *device,
 				     const struct sockaddr_storage *addr, bool resvport,
-				     u32 buf_size, struct dmring_waker *waker);
+				     u32 out_size, struct dmring_waker *waker);
 /* The next connection waiting at @l; ERR_PTR(-EAGAIN) if there is none. */
 struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_device *device,
-				       u32 buf_size, struct dmring_waker *waker);
+				       struct dmring_waker *waker);
 /* Does it come from a port that only root can bind, as with @resvport above? */
 bool dmring_conn_is_reserved(struct dmring_conn *conn);
 /* Abort: nothing lingers, so that a namespace can go at once. */
@@ -87,12 +84,10 @@ void dmring_conn_close(struct dmring_conn *conn);
 int dmring_conn_state(const struct dmring_conn *conn);
 
 /*
- * Fill the input buffer: bytes read, -EAGAIN none there, -ENOBUFS buffer full, -ECONNRESET the
- * other end closed, or another error.
+ * Read until @want bytes are unconsumed, in one piece; the buffer grows for that. Bytes read,
+ * -EAGAIN none there, -ENOBUFS it has as many, -ECONNRESET the other end closed, or another error.
  */
-int dmring_conn_fill(struct dmring_conn *conn);
-/* Read straight to @to, past the buffer; as above. */
-int dmring_conn_read(struct dmring_conn *conn, u8 *to, u32 len);
+int dmring_conn_fill(struct dmring_conn *conn, u32 want);
 
 static inline u32 dmring_conn_have(const struct dmring_conn *conn)
 {
@@ -113,23 +108,35 @@ static inline void dmring_conn_consume(struct dmring_conn *conn, u32 n)
 	conn->end = 0;
 }
 
-/*
- * Gathering output, when the last has gone: room for a control frame or a
- * header is handed out by dmring_conn_ctl() and dmring_conn_head(), and added by
- * dmring_conn_add().
- */
+/* Gather output anew. The caller keeps within the output buffer and DMRING_CONN_VECS. */
 void dmring_conn_begin(struct dmring_conn *conn);
-static inline u8 *dmring_conn_ctl(struct dmring_conn *conn)
+
+/* Add bytes that stay where they are until they have gone. */
+static inline void dmring_conn_add(struct dmring_conn *conn, const void *data, u32 len)
 {
-	return conn->ctl + conn->ctl_used;
+	struct kvec *vec = conn->vec + conn->vecs;
+
+	if (conn->vecs && vec[-1].iov_base + vec[-1].iov_len == data)
+		vec[-1].iov_len += len;
+	else if (len && !WARN_ON_ONCE(conn->vecs == DMRING_CONN_VECS))
+		conn->vec[conn->vecs++] = (struct kvec){ (void *)data, len };
+	else
+		return;
+	conn->bytes += len;
 }
 
-static inline u8 *dmring_conn_head(struct dmring_conn *conn)
+/* Where to write what dmring_conn_put() then adds */
+static inline u8 *dmring_conn_tail(struct dmring_conn *conn)
 {
-	return conn->heads + conn->heads_used * DMRING_CONN_HEAD;
+	return conn->out + conn->out_used;
 }
 
-void dmring_conn_add(struct dmring_conn *conn, const void *data, u32 len);
+static inline void dmring_conn_put(struct dmring_conn *conn, u32 len)
+{
+	dmring_conn_add(conn, dmring_conn_tail(conn), len);
+	conn->out_used += len;
+}
+
 /* Start sending what was gathered, or go on with it: 0 all gone, -EAGAIN, error. */
 int dmring_conn_send(struct dmring_conn *conn);
 static inline bool dmring_conn_sending(const struct dmring_conn *conn)

@@ -59,7 +59,7 @@ void dmring_log_free(struct dmring_log *log)
 	dmring_charge_put(&log->charge);
 }
 
-void dmring_log_read(const struct dmring_log *log, u64 pos, void *to, u32 n)
+static void read_log(const struct dmring_log *log, u64 pos, void *to, u32 n)
 {
 	u64 at = pos & (log->size - 1);
 	u32 first = min_t(u64, n, log->size - at);
@@ -68,42 +68,31 @@ void dmring_log_read(const struct dmring_log *log, u64 pos, void *to, u32 n)
 	memcpy(to + first, log->data, n - first);
 }
 
-/* Headers never wrap: both size and positions are multiples of DMRING_ALIGN. */
-static const struct dmring_rec *rec_at(const struct dmring_log *log, const u8 *space, u64 pos)
-{
-	return (void *)(space + (pos & (log->size - 1)));
-}
-
 const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry)
 {
-	return rec_at(log, log->data, log->index[entry & (log->entries - 1)]);
+	return dmring_log_at(log, log->index[entry & (log->entries - 1)] / DMRING_ALIGN, false);
 }
 
-const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at, bool unicast)
-{
-	return rec_at(log, dmring_log_space(log, unicast), (u64)at * DMRING_ALIGN);
-}
-
-/* Out of line: a message shall not pay for this stack frame */
-static noinline void tally_event(struct dmring_log *log, const struct dmring_rec *rec)
+void dmring_log_tally_event(struct dmring_log *log, const struct dmring_rec *rec)
 {
 	struct dmring_ev ev;
 
-	dmring_log_read(log, dmring_log_payload(rec), &ev, sizeof(ev));
+	read_log(log, dmring_log_payload(rec), &ev, sizeof(ev));
 	if (ev.what == DMRING_EV_VIEW)
 		log->next_tally = (struct dmring_tally){ .view = ev.arg };
 }
 
-void dmring_log_enter(struct dmring_log *log, u32 at)
+void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b)
 {
-	const struct dmring_rec *rec = dmring_log_at(log, at, false);
+	u64 pos = log->tail - b->cost, next = log->next, mask = log->entries - 1;
+	u32 i;
 
-	WRITE_ONCE(log->index[log->next & (log->entries - 1)], rec->pos);
-	log->next++;
-	if (rec->type == DMRING_REC_DATA)
-		log->next_tally.count++;
-	else
-		tally_event(log, rec);
+	for (i = 0; i < b->count; i++) {
+		WRITE_ONCE(log->index[next++ & mask], pos);
+		pos += b->msg[i].cost;
+	}
+	log->next = next;
+	log->next_tally.count += b->count;
 }
 
 void dmring_log_publish(struct dmring_log *log)

@@ -6,6 +6,7 @@
 #ifndef _DMRING_LOG_H
 #define _DMRING_LOG_H
 
+#include "core/burst.h"
 #include "slot.h"
 
 /* How far the index has come, as every host counts: see struct dmring_position */
@@ -40,11 +41,16 @@ static inline u8 *dmring_log_space(const struct dmring_log *log, bool unicast)
 	return unicast ? log->unicasts : log->data;
 }
 
-/* Not of a unicast */
-void dmring_log_read(const struct dmring_log *log, u64 pos, void *to, u32 n);
-/* The record that an index entry names; the one at a position, as the core's table has it. */
+/* The record that an index entry names */
 const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry);
-const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at, bool unicast);
+
+/* The one at a position as the core's table has it. Records are aligned: no header wraps. */
+static inline const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at,
+						     bool unicast)
+{
+	return (void *)(dmring_log_space(log, unicast) + ((at * DMRING_ALIGN) & (log->size - 1)));
+}
+
 /* Where the payload of a record begins */
 static inline u64 dmring_log_payload(const struct dmring_rec *rec)
 {
@@ -52,8 +58,23 @@ static inline u64 dmring_log_payload(const struct dmring_rec *rec)
 	       (rec->flags & DMRING_REC_IDENT ? sizeof(struct dmring_ident) : 0);
 }
 
+void dmring_log_tally_event(struct dmring_log *log, const struct dmring_rec *rec);
+
 /* The next index entry names this record; readers see it after dmring_log_publish(). */
-void dmring_log_enter(struct dmring_log *log, u32 at);
+static inline void dmring_log_enter(struct dmring_log *log, u32 at)
+{
+	const struct dmring_rec *rec = dmring_log_at(log, at, false);
+
+	WRITE_ONCE(log->index[log->next & (log->entries - 1)], rec->pos);
+	log->next++;
+	if (rec->type == DMRING_REC_DATA)
+		log->next_tally.count++;
+	else
+		dmring_log_tally_event(log, rec);
+}
+
+/* Likewise the messages of @b, which are the last records of the log */
+void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b);
 void dmring_log_publish(struct dmring_log *log);
 
 #endif /* _DMRING_LOG_H */

@@ -28,8 +28,6 @@
 #include "thread.h"
 
 #define PENDING_MAX	8
-#define PENDING_BUF	(2 * DMRING_WIRE_HEAD_MAX)
-#define OUT_BUF		(2 * DMRING_WIRE_HEAD_MAX)
 #define CLOSING_NS	(200 * NSEC_PER_MSEC)	/* for a refusal to be read */
 
 /*
@@ -177,7 +175,6 @@ void dmring_neighbours_exit(struct dmring_neighbours *nb)
 {
 	close_links(nb);
 	listen_end(nb);
-	kvfree(nb->body);
 }
 
 static const struct dmring_peer *peer_of(const struct dmring_neighbours *nb, u32 node)
@@ -240,7 +237,8 @@ static void open_link(struct dmring_neighbours *nb)
 	if (WARN_ON_ONCE(!peer || nb->out))
 		return;
 	nb->out = dmring_conn_open(&nb->device, &peer->addr,
-				   nb->ring->cfg.flags & DMRING_RING_RESVPORT, OUT_BUF, &nb->waker);
+				   nb->ring->cfg.flags & DMRING_RING_RESVPORT, DMRING_SEND_BUF,
+				   &nb->waker);
 	nb->out_known = false;
 	if (IS_ERR(nb->out)) {
 		int err = PTR_ERR(nb->out);
@@ -471,8 +469,8 @@ static void refuse(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 n
 		return;
 	}
 	dmring_conn_begin(conn);
-	buf = dmring_conn_ctl(conn);
-	dmring_conn_add(conn, buf, dmring_core_put_refuse(&nb->act, buf));
+	buf = dmring_conn_tail(conn);
+	dmring_conn_put(conn, dmring_core_put_refuse(&nb->act, buf));
 	conn->closing = true;
 	conn->deadline = now + CLOSING_NS;
 	list_add_tail(&conn->node, &nb->pending);
@@ -494,9 +492,9 @@ static void say_hello(struct dmring_neighbours *nb, struct dmring_conn *conn)
 	u8 *buf;
 
 	dmring_conn_begin(conn);
-	buf = dmring_conn_ctl(conn);
+	buf = dmring_conn_tail(conn);
 	dmring_ring_lock(nb->ring);
-	dmring_conn_add(conn, buf, dmring_core_put_hello(&nb->ring->core, buf));
+	dmring_conn_put(conn, dmring_core_put_hello(&nb->ring->core, buf));
 	dmring_ring_unlock(nb->ring);
 }
 
@@ -560,7 +558,7 @@ static bool accept_pending(struct dmring_neighbours *nb, u64 now)
 		return false;
 	for (i = 0; i < 2 * PENDING_MAX; i++) {
 		struct dmring_conn *conn = dmring_conn_accept(&nb->listener, &nb->device,
-							      PENDING_BUF, &nb->waker);
+							      &nb->waker);
 
 		if (IS_ERR(conn))
 			return false;
@@ -613,7 +611,7 @@ static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 le
 static bool hear_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
 {
 	struct dmring_frame f;
-	int n = dmring_conn_fill(conn);
+	int n = dmring_conn_fill(conn, DMRING_CONN_SMALL);
 
 	if (n < 0 && n != -EAGAIN && n != -ENOBUFS) {
 		drop_pending(nb, conn);

@@ -9,6 +9,9 @@
 #include "group.h"
 #include "link.h"
 
+/* Output buffer of the link to the successor (bytes) */
+#define DMRING_SEND_BUF	(60U << 10)
+
 struct dmring_neighbours {
 	struct dmring_ring *ring;	/* invariant */
 	struct dmring_waker waker;	/* invariant */
@@ -29,11 +32,8 @@ struct dmring_neighbours {
 	struct dmring_peer peers[DMRING_HOSTS_MAX - 1];
 	u32 peer_count;
 	u64 stopped_at;			/* ns, when the first step to the next view was made */
-	struct dmring_rx rx;		/* record that is coming in, if body_left */
-	u32 body_have;
-	u32 taken;			/* bytes read in this pass */
-	u8 *body;			/* room for the largest payload so far */
-	u32 body_size;
+	struct dmring_rx rx;		/* record that is coming in, if in_body */
+	u32 buffers;			/* bytes, as counted in ring->thread_bytes */
 	bool in_body;
 	struct dmring_act act;		/* scratch */
 	u8 event[DMRING_VIEW_EV_MAX] __aligned(8);	/* likewise */

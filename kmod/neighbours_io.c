@@ -2,9 +2,8 @@
 /*
  * Frames in and out of the two links.
  *
- * Input is read in large pieces; a record that is whole in the buffer goes to
- * the log from there, a longer one is gathered in nb->body. Output is
- * gathered in batches, payloads straight from the log. A record counts as sent
+ * Input is read in large pieces, and a record goes to the log when it is whole in the buffer.
+ * Output is gathered in batches, long payloads straight from the log. A record counts as sent
  * once it is gathered: it can be freed only when it is stable, and that needs the
  * successor to have all of it.
  *
@@ -21,12 +20,14 @@
 #include "thread.h"
 
 /*
- * Bytes taken in before the other side's turn. They go out as a burst, for which the next host has
- * to wait: more would slow down a ring of many hosts, less costs more calls of the socket.
+ * Bytes taken in before the other side's turn. They go out together, and the next host has
+ * to wait for that: more would slow down a ring of many hosts, less costs more socket calls.
  */
-#define RECEIVE_PASS	(32U << 10)
-#define SEND_BYTES	(64U << 10)	/* payload gathered for one call of the socket */
-#define SEND_PASS	8		/* such calls */
+#define RECEIVE_PASS	(160U << 10)	/* the buffer, a power of two, has room to finish a body */
+#define SEND_BYTES	(128U << 10)	/* gathered for one call of the socket */
+#define SEND_PASS	4		/* such calls */
+#define SEND_ORDERS	8		/* ORDER frames in one; so many runs, so many records */
+#define COPY_BREAK	512		/* bytes; a copy of so many is cheaper than another piece */
 
 static struct dmring_conn *conn_of(struct dmring_neighbours *nb, enum dmring_dir dir)
 {
@@ -42,25 +43,6 @@ static bool not_yet(const struct dmring_neighbours *nb, enum dmring_dir dir)
 /*
  * Receiving
  */
-
-static int body_begin(struct dmring_neighbours *nb)
-{
-	u32 len = dmring_data_body(&nb->rx.data);
-
-	if (len > nb->body_size) {
-		kvfree(nb->body);
-		nb->ring->thread_bytes -= nb->body_size;
-		nb->body_size = 0;
-		nb->body = kvmalloc(len, GFP_KERNEL_ACCOUNT);
-		if (!nb->body)
-			return -ENOMEM;
-		nb->body_size = len;
-		nb->ring->thread_bytes += len;
-	}
-	nb->in_body = true;
-	nb->body_have = 0;
-	return 0;
-}
 
 /* The payload is an event; -EPIPE when it breaks the protocol: the link is gone */
 static int read_departure(struct dmring_neighbours *nb, const u8 *payload, struct dmring_ev *ev)
@@ -131,27 +113,27 @@ static int deliver(struct dmring_neighbours *nb, const u8 *payload)
 	return 1;
 }
 
-/* 1 the body is complete, 0 more is needed, or an error */
-static int body_more(struct dmring_neighbours *nb, struct dmring_conn *conn)
+/* 1 the body was complete, 0 more is needed, or an error */
+static int take_body(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
 	u32 len = dmring_data_body(&nb->rx.data);
-	u32 n = min(dmring_conn_have(conn), len - nb->body_have);
+	int ret;
 
-	memcpy(nb->body + nb->body_have, dmring_conn_peek(conn), n);
-	dmring_conn_consume(conn, n);
-	nb->body_have += n;
-	if (nb->body_have < len) {
-		int ret = dmring_conn_read(conn, nb->body + nb->body_have, len - nb->body_have);
-
-		if (ret < 0)
-			return ret;
-		nb->body_have += ret;
-		nb->taken += ret;
-	}
-	if (nb->body_have < len)
+	nb->in_body = dmring_conn_have(conn) < len;
+	if (nb->in_body)
 		return 0;
-	nb->in_body = false;
-	return deliver(nb, nb->body);
+	ret = deliver(nb, dmring_conn_peek(conn));
+	if (ret < 0)
+		return ret;
+	dmring_conn_consume(conn, len);
+	while (dmring_conn_have(conn) > DMRING_WIRE_DATA_MAX) {
+		len = dmring_pump_deliver_burst(nb->ring, &nb->rx, dmring_conn_peek(conn),
+						dmring_conn_have(conn));
+		if (!len)
+			break;
+		dmring_conn_consume(conn, len);
+	}
+	return 1;
 }
 
 /* The whole head of a frame is in the buffer: 1 go on, or an error; act is done */
@@ -171,14 +153,7 @@ static int take_head(struct dmring_neighbours *nb, enum dmring_dir dir, struct d
 	dmring_neighbours_act(nb, dir, nb->now);
 	if (err || conn_of(nb, dir) != conn)
 		return -EPIPE;
-	if (rx->what == DMRING_RX_NONE)
-		return 1;
-	if (dmring_conn_have(conn) < f->body)
-		return body_begin(nb) ?: 1;
-	err = deliver(nb, dmring_conn_peek(conn));
-	if (err > 0)
-		dmring_conn_consume(conn, f->body);
-	return err;
+	return rx->what == DMRING_RX_NONE ? 1 : take_body(nb, conn);
 }
 
 /* One step: 1 something was done, 0 bytes are missing, -EPIPE the link is gone, or an error */
@@ -190,7 +165,7 @@ static int receive_step(struct dmring_neighbours *nb, enum dmring_dir dir,
 	int err;
 
 	if (dir == DMRING_IN && nb->in_body)
-		return body_more(nb, conn);
+		return take_body(nb, conn);
 	if (!*known) {
 		if (dmring_conn_have(conn) < DMRING_WIRE_HDR)
 			return 0;
@@ -209,19 +184,28 @@ static int receive_step(struct dmring_neighbours *nb, enum dmring_dir dir,
 	return take_head(nb, dir, conn, f);
 }
 
+/* How much to have in the buffer. Nothing behind a body, or that would have to be moved. */
+static u32 wanted(const struct dmring_neighbours *nb, enum dmring_dir dir)
+{
+	if (dir == DMRING_OUT)
+		return DMRING_CONN_SMALL;
+	return nb->in_body ? dmring_data_body(&nb->rx.data) : RECEIVE_PASS;
+}
+
 static bool receive(struct dmring_neighbours *nb, enum dmring_dir dir)
 {
-	nb->taken = 0;
-	while (nb->taken < RECEIVE_PASS) {
+	u32 taken = 0;
+
+	while (taken < RECEIVE_PASS) {
 		struct dmring_conn *conn = conn_of(nb, dir);
 		int n, ret;
 
 		if (!conn || not_yet(nb, dir))
 			return false;
-		n = dmring_conn_fill(conn);
-		nb->now = ktime_get_ns();
+		n = dmring_conn_fill(conn, wanted(nb, dir));
 		if (n > 0) {
-			nb->taken += n;
+			nb->now = ktime_get_ns();
+			taken += n;
 			dmring_core_heard(&nb->ring->core, dir, nb->now);
 		}
 		do {
@@ -229,11 +213,11 @@ static bool receive(struct dmring_neighbours *nb, enum dmring_dir dir)
 		} while (ret > 0);
 		if (ret == -EPIPE)
 			return true;
-		if (ret < 0 && ret != -EAGAIN) {
+		if (ret < 0) {
 			dmring_neighbours_down(nb, dir, ret);
 			return true;
 		}
-		if (n == -EAGAIN || n == 0)
+		if (n == -EAGAIN)
 			return false;
 		if (n < 0 && n != -ENOBUFS) {
 			dmring_neighbours_down(nb, dir, n);
@@ -247,99 +231,104 @@ static bool receive(struct dmring_neighbours *nb, enum dmring_dir dir)
  * Sending
  */
 
-/* Payload of a record, straight from the log: at most two pieces */
-static void add_payload(struct dmring_ring *ring, struct dmring_conn *conn, const u8 *space,
-			u64 pos, u32 len)
+/* Payload of a record: at most two pieces */
+static void add_payload(struct dmring_conn *conn, struct dmring_source *src, u32 len)
 {
-	u64 at = pos & (ring->log.size - 1);
-	u32 n = min_t(u64, len, ring->log.size - at);
+	u64 at = src->off & src->mask;
+	u32 n = min_t(u64, len, src->mask + 1 - at);
 
-	dmring_conn_add(conn, space + at, n);
-	dmring_conn_add(conn, space, len - n);
+	if (len <= COPY_BREAK) {
+		dmring_source_take(src, dmring_conn_tail(conn), len);
+		dmring_conn_put(conn, len);
+		return;
+	}
+	dmring_conn_add(conn, src->base + at, n);
+	dmring_conn_add(conn, src->base, len - n);
 }
 
-static u32 add_record(struct dmring_ring *ring, struct dmring_conn *conn, u64 no)
+/* Numbers have a byte order, so it is not sent as it lies in the log. */
+static void add_event(struct dmring_conn *conn, struct dmring_source *src)
+{
+	struct dmring_ev ev;
+
+	dmring_source_take(src, &ev, sizeof(ev));
+	dmring_conn_put(conn, dmring_wire_put_ev(dmring_conn_tail(conn), &ev));
+}
+
+static void add_record(struct dmring_ring *ring, struct dmring_conn *conn, u64 no)
 {
 	const struct dmring_entry *e = dmring_retain_entry(&ring->core.retain, no);
-	bool unicast = e->flags & DMRING_ENTRY_UNICAST;
-	const u8 *space = dmring_log_space(&ring->log, unicast);
+	bool unicast = e->flags & DMRING_ENTRY_UNICAST, named = e->flags & DMRING_REC_IDENT;
 	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, unicast);
-	const struct dmring_ident *ident = NULL;
-	struct dmring_ident copy;
-	struct dmring_ev ev;
-	u32 head;
-	u64 pos = rec->pos + sizeof(*rec);
-	u8 *buf = dmring_conn_head(conn);
+	struct dmring_source src = {
+		dmring_log_space(&ring->log, unicast), rec->pos + sizeof(*rec), ring->log.size - 1
+	};
+	struct dmring_ident ident;
 
-	if (rec->flags & DMRING_REC_IDENT) {
-		struct dmring_source src = { space, pos, ring->log.size - 1 };
-
-		dmring_source_take(&src, &copy, sizeof(copy));
-		ident = &copy;
-		pos = src.off;
-	}
-	head = dmring_core_data(&ring->core, no, rec->len, ident, buf);
+	if (named)
+		dmring_source_take(&src, &ident, sizeof(ident));
+	dmring_conn_put(conn, dmring_core_data(&ring->core, no, rec->len, named ? &ident : NULL,
+					       dmring_conn_tail(conn)));
 	if (rec->type == DMRING_REC_EVENT) {
-		/* numbers have a byte order, so it is not sent as it lies there */
-		dmring_log_read(&ring->log, pos, &ev, sizeof(ev));
-		head += dmring_wire_put_ev(buf + head, &ev);
+		add_event(conn, &src);
+		return;
 	}
-	dmring_conn_add(conn, buf, head);
-	if (rec->type != DMRING_REC_EVENT)
-		add_payload(ring, conn, space, pos, dmring_core_body(&ring->core, no, rec->len));
-	if (rec->type != DMRING_REC_DATA)
-		return 0;
+	add_payload(conn, &src, unicast ? dmring_core_body(&ring->core, no, rec->len) : rec->len);
+	if (unicast)
+		return;
 	ring->stats.sent++;
 	ring->stats.sent_bytes += rec->len;
-	return rec->len;
+}
+
+/* For a record of three pieces, and the control frames behind it */
+static bool has_room(const struct dmring_conn *conn)
+{
+	u32 need = DMRING_WIRE_DATA_MAX + COPY_BREAK + SEND_ORDERS * DMRING_WIRE_ORDER_MAX +
+		   DMRING_WIRE_ACKS_MAX;
+
+	return conn->bytes < SEND_BYTES && conn->out_used + need <= DMRING_SEND_BUF &&
+	       conn->vecs + 4 <= DMRING_CONN_VECS;
 }
 
 /* True if there was a message */
 static bool add_data(struct dmring_ring *ring, struct dmring_conn *conn)
 {
-	u64 before = ring->stats.sent;
-	u32 bytes = 0;
-	u64 no;
-	int i;
+	u64 no, before = ring->stats.sent;
+	int left = SEND_ORDERS * DMRING_ORDER_RUNS;
 
-	for (i = 0; i < DMRING_CONN_BATCH && bytes < SEND_BYTES; i++) {
-		if (!dmring_core_next(&ring->core, &no))
-			break;
-		bytes += add_record(ring, conn, no);
+	while (left-- && has_room(conn) && dmring_core_next(&ring->core, &no)) {
+		add_record(ring, conn, no);
 		dmring_core_sent(&ring->core, no);
 	}
 	return ring->stats.sent != before;
 }
 
-static void add_order(struct dmring_ring *ring, struct dmring_conn *conn)
+static void add_order(struct dmring_core *core, struct dmring_conn *conn)
 {
-	u8 *buf = dmring_conn_ctl(conn);
-	u32 len = dmring_core_put_order(&ring->core, buf);
+	u32 i, len = 1;
 
-	if (len)
-		dmring_conn_add(conn, buf, len);
+	for (i = 0; len && i < SEND_ORDERS; i++) {
+		len = dmring_core_put_order(core, dmring_conn_tail(conn));
+		dmring_conn_put(conn, len);
+	}
 }
 
 static void gather(struct dmring_neighbours *nb, enum dmring_dir dir, struct dmring_conn *conn)
 {
 	struct dmring_ring *ring = nb->ring;
-	u8 *buf;
+	struct dmring_core *core = &ring->core;
 
-	dmring_conn_begin(conn);
-	if (dmring_core_beat_due(&ring->core, dir, nb->now)) {
-		buf = dmring_conn_ctl(conn);
-		dmring_conn_add(conn, buf, dmring_core_put_beat(&ring->core, dir, buf));
-	}
+	if (dmring_core_beat_due(core, dir, nb->now))
+		dmring_conn_put(conn, dmring_core_put_beat(core, dir, dmring_conn_tail(conn)));
 	if (dir == DMRING_IN || ring->core.out.state != DMRING_SESSION_STREAM)
 		return;
 	dmring_ring_lock(ring);
 	if (add_data(ring, conn) && ring->office.takeover_from)
 		dmring_election_carried(ring);
-	add_order(ring, conn);
-	if (dmring_core_acks_due(&ring->core)) {
-		buf = dmring_conn_ctl(conn);
-		dmring_conn_add(conn, buf, dmring_core_acks(&ring->core, buf));
-	}
+	if (dmring_retain_has_order(&core->retain))
+		add_order(core, conn);
+	if (dmring_core_acks_due(core))
+		dmring_conn_put(conn, dmring_core_acks(core, dmring_conn_tail(conn)));
 	dmring_ring_unlock(ring);
 }
 
@@ -398,6 +387,16 @@ static void check_connecting(struct dmring_neighbours *nb)
 	dmring_neighbours_act(nb, DMRING_OUT, nb->now);
 }
 
+/* As when both links are up, so that the figure does not swing with them */
+static void count_buffers(struct dmring_neighbours *nb)
+{
+	u32 bytes = max_t(u32, nb->in ? nb->in->size : 0, roundup_pow_of_two(RECEIVE_PASS)) +
+		    DMRING_SEND_BUF;
+
+	nb->ring->thread_bytes += (size_t)bytes - nb->buffers;
+	nb->buffers = bytes;
+}
+
 bool dmring_neighbours_hear(struct dmring_neighbours *nb)
 {
 	bool more;
@@ -410,6 +409,7 @@ bool dmring_neighbours_hear(struct dmring_neighbours *nb)
 	more |= receive(nb, DMRING_OUT);
 	tick(nb, DMRING_IN);
 	tick(nb, DMRING_OUT);
+	count_buffers(nb);
 	dmring_neighbours_keep_why(nb, nb->now);
 	return more;
 }

@@ -38,6 +38,7 @@
 
 #define INDEX_BUDGET	1024U		/* delivered in one batch, when many have got their order */
 #define SLOT_QUOTA	64		/* messages of one slot before the next one's turn */
+#define STREAM_MIN	16		/* messages that make a stream */
 #define MEMBER_BATCHES	2		/* batches of a member's system call */
 #define THREAD_BATCHES	16
 
@@ -51,6 +52,12 @@ enum step {
 /*
  * Out of a slot
  */
+
+/* How many more own messages can be noted, should each be a run of its own */
+static int own_places(const struct dmring_member *m)
+{
+	return DMRING_OWN_RUNS - (int)(m->own_tail - m->own_head + m->own_due);
+}
 
 /* Is there a place to note one more? Forgets runs that it has read; where the oldest left ends */
 static bool has_place(struct dmring_member *m, u64 *end_of_first)
@@ -67,7 +74,7 @@ static bool has_place(struct dmring_member *m, u64 *end_of_first)
 			break;
 	}
 	*end_of_first = end;
-	return m->own_tail - m->own_head + m->own_due < DMRING_OWN_RUNS;
+	return own_places(m) > 0;
 }
 
 /* If there is none, the member rings when it has read the oldest run; or it never reads. */
@@ -95,23 +102,33 @@ static struct dmring_big *take_spent(struct dmring_ring *ring)
 	return spent;
 }
 
+static u16 entry_flags(const struct dmring_member *m)
+{
+	return dmring_member_notes(m) ? DMRING_ENTRY_NOTED : 0;
+}
+
+/* The last @count records of the log are messages of @m, made of @in */
+static void count_sent(struct dmring_member *m, const struct dmring_input *in, u32 count)
+{
+	if (dmring_member_notes(m))
+		m->own_due += count;
+	m->last_no = dmring_core_next_no(&m->ring->core);
+	m->sent += count;
+	WRITE_ONCE(m->slot.kern->sent, m->sent);
+	/* on one machine, what is in the log is held everywhere */
+	if (!dmring_ring_is_network(m->ring))
+		WRITE_ONCE(m->slot.kern->stable, m->sent);
+	dmring_input_done(m, in);
+}
+
 static void finish(struct dmring_ring *ring)
 {
 	struct dmring_fill *fill = &ring->fill;
 	struct dmring_member *m = fill->m;
 
 	if (m) {
-		bool noted = dmring_member_notes(m);
-
-		m->own_due += noted;
-		m->last_no = dmring_core_add(&ring->core, m->sender,
-					     noted ? DMRING_ENTRY_NOTED : 0, fill->len) + 1;
-		m->sent++;
-		WRITE_ONCE(m->slot.kern->sent, m->sent);
-		/* on one machine, what is in the log is held everywhere */
-		if (ring->cfg.scope == DMRING_SCOPE_MACHINE)
-			WRITE_ONCE(m->slot.kern->stable, m->sent);
-		dmring_input_done(m, &fill->in);
+		dmring_core_add(&ring->core, m->sender, entry_flags(m), fill->len);
+		count_sent(m, &fill->in, 1);
 	}
 	if (fill->type == DMRING_REC_DATA) {
 		ring->stats.messages++;
@@ -187,6 +204,7 @@ static int take_direct(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_outgoing *o = &ring->direct->out;
 	int ret = dmring_requests_take(ring, m, in->type, &in->src, in->len, o);
 
+	batch->urgent = true;
 	if (ret == DMRING_TAKEN_OUT)
 		ret = send_out(ring, m, o, batch);
 	if (ret == -EAGAIN)
@@ -234,6 +252,31 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 	return 1;
 }
 
+/* The messages that follow one, at most @quota and as far as there is room; how many */
+static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
+			       int quota, struct dmring_batch *batch)
+{
+	struct dmring_ident ident = dmring_member_ident(m);
+	struct dmring_burst *b = &ring->burst;
+	struct dmring_input all;
+
+	if (dmring_member_notes(m))
+		quota = min(quota, own_places(m));
+	if (quota <= 0 || batch->full || ring->fill.active)
+		return 0;
+	dmring_burst_init(b, quota, batch->left);
+	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
+	dmring_input_burst(m, tail, b, &all);
+	if (!b->count)
+		return 0;
+	dmring_append_burst(ring, dmring_ring_ident(ring, &ident), &all.src);
+	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m), b);
+	count_sent(m, &all, b->count);
+	dmring_batch_spend(batch, b->cost);
+	dmring_append_deliver_burst(ring, m);
+	return b->count;
+}
+
 /* One step on the way of replies past a request that waits, likewise */
 static int take_ahead(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		      struct dmring_batch *batch)
@@ -262,8 +305,11 @@ static int take_some(struct dmring_ring *ring, struct dmring_member *m, u64 tail
 {
 	int quota = SLOT_QUOTA, ret = 1, ahead = 1;
 
-	while (ret > 0 && quota-- && batch->left && !ring->fill.active)
+	while (ret > 0 && quota-- && batch->left && !ring->fill.active) {
 		ret = take_one(ring, m, tail, batch);
+		if (ret > 0 && m->in_head != tail && ring->fill.in.type == DMRING_REC_DATA)
+			quota -= take_burst(ring, m, tail, quota, batch);
+	}
 	if ((ret != -EAGAIN && ret != -EBUSY) || !request_waits(ring, m, tail))
 		return ret;
 	while (ahead > 0 && quota-- > 0 && batch->left)
@@ -349,15 +395,33 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	return 0;
 }
 
+/* Does it send message after message, and read nothing? Then it is not waiting for an answer. */
+static bool streams(struct dmring_member *m, u64 sent_before)
+{
+	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m);
+
+	if (read != m->read_seen)
+		m->sent_then = sent_before;
+	m->read_seen = read;
+	return m->attached && m->sent != sent_before && m->sent - m->sent_then >= STREAM_MIN;
+}
+
 /* -EAGAIN it waits for room */
 static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_batch *batch)
 {
+	u64 sent = m->sent;
 	int ret;
 
 	/* a turn costs, whatever comes of it: who only rings does not keep us here */
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
+	if (streams(m, sent)) {
+		WRITE_ONCE(m->streamed, true);
+		batch->streamed = true;
+	} else if (m->sent != sent || !batch->streamed) {
+		batch->urgent = true;
+	}
 	if (ring->direct)
 		dmring_direct_turn_over(m);
 	return ret;
@@ -483,6 +547,18 @@ static void put_done(struct dmring_batch *batch)
 	}
 }
 
+/* True: the thread rests, and will wake readers and send afterwards; see thread.c. */
+static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_batch *batch)
+{
+	if (!batch->streamed)
+		return false;
+	if (!READ_ONCE(ring->pace.streamed))
+		WRITE_ONCE(ring->pace.streamed, true);
+	/* full barrier if it succeeds; pairs with rest_end() */
+	return !batch->urgent && !batch->full && !batch->kick &&
+	       atomic_inc_not_zero(&ring->pace.rest);
+}
+
 /* One batch, and what is to be done after it */
 static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 {
@@ -506,11 +582,13 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 
 	/* tail stored before sleepers are looked at; pairs with dmring_idset_set() in wait.c */
 	smp_mb();
-	dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
+	if (!leave_to_thread(ring, &batch)) {
+		dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
+		if (linked || batch.kick)
+			dmring_thread_kick(ring, DMRING_WORK_LINK);
+	}
 	put_done(&batch);
 	dmring_ring_free_spent(spent);
-	if (linked || batch.kick)
-		dmring_thread_kick(ring, DMRING_WORK_LINK);
 	return step;
 }
 
@@ -553,7 +631,7 @@ int dmring_pump_submit(struct dmring_member *m)
 	dmring_idset_set(&m->ring->active, m->id);
 	dmring_pump(m->ring, DMRING_BY_MEMBER);
 	/* in polling mode the doorbell means: watch me again */
-	if (m->flags & DMRING_ATTACH_POLL)
+	if (m->flags & DMRING_ATTACH_POLL && !dmring_poll_is_paused(m->ring))
 		dmring_thread_kick(m->ring, DMRING_WORK_POLL);
 	return dmring_member_attached(m) ? 0 : -ENOTCONN;
 }
@@ -603,6 +681,26 @@ void dmring_pump_deliver(struct dmring_ring *ring, const struct dmring_rx *rx,
 		dmring_ring_unlock(ring);
 		dmring_ring_free_spent(spent);
 	} while (!done);
+}
+
+u32 dmring_pump_deliver_burst(struct dmring_ring *ring, struct dmring_rx *rx, const u8 *buf,
+			      u32 len)
+{
+	struct dmring_source src = { .base = buf, .mask = U64_MAX };
+	struct dmring_burst *b = &ring->burst;
+
+	dmring_ring_lock(ring);
+	dmring_burst_init(b, DMRING_BURST_MAX, DMRING_BATCH_BYTES);
+	len = ring->fill.active ? 0 : dmring_core_deliver_burst(&ring->core, rx, buf, len, b);
+	if (len) {
+		dmring_append_burst(ring, dmring_ring_ident(ring, &rx->data.ident), &src);
+		ring->stats.received += b->count;
+		ring->stats.received_bytes += b->bytes;
+		dmring_append_deliver_burst(ring, NULL);
+		dmring_log_publish(&ring->log);
+	}
+	dmring_ring_unlock(ring);
+	return len;
 }
 
 void dmring_pump_lock_whole(struct dmring_ring *ring) __acquires(&ring->lock)

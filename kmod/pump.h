@@ -39,6 +39,10 @@ int dmring_pump_submit(struct dmring_member *m);
 void dmring_pump_deliver(struct dmring_ring *ring, const struct dmring_rx *rx,
 			 const u8 *payload);
 
+/* Likewise a burst from the @len bytes that follow it at @buf; returns the bytes taken. */
+u32 dmring_pump_deliver_burst(struct dmring_ring *ring, struct dmring_rx *rx, const u8 *buf,
+			      u32 len);
+
 /*
  * Take ring->lock when no message is half copied, by copying what is left of one. Thread only.
  */

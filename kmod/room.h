@@ -14,6 +14,8 @@
 struct dmring_batch {
 	u32 left;		/* bytes it may still copy */
 	bool kick;		/* the link has acks to send */
+	bool streamed;		/* somebody who streams has had a turn, */
+	bool urgent;		/* and somebody else */
 	bool full;		/* a message found no room: no other one is to have what there is */
 	struct list_head done;	/* members that left and have nothing more to say */
 };

@@ -52,8 +52,34 @@ struct dmring_source {
 	u64 mask;
 };
 
+/* As memcpy(), which for a short message takes longer to start than to copy. */
+static __always_inline void dmring_copy(u8 *to, const u8 *from, size_t n)
+{
+	size_t at;
+
+	if (__builtin_constant_p(n) || n < 16 || n > 128) {
+		memcpy(to, from, n);
+		return;
+	}
+	for (at = 0; at < n - 16; at += 16)
+		memcpy(to + at, from + at, 16);
+	memcpy(to + n - 16, from + n - 16, 16);
+}
+
+void dmring_space_copy_split(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done,
+			     u32 n);
+
 /* Copy @n bytes from @src, @done bytes in, to @pos of a space of @size bytes (a power of two). */
-void dmring_space_copy(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done, u32 n);
+static __always_inline void dmring_space_copy(u8 *to, u64 size, u64 pos,
+					      const struct dmring_source *src, u32 done, u32 n)
+{
+	u64 to_at = pos & (size - 1), from_at = (src->off + done) & src->mask;
+
+	if (likely(n && n <= size - to_at && n - 1 <= src->mask - from_at))
+		dmring_copy(to + to_at, src->base + from_at, n);
+	else
+		dmring_space_copy_split(to, size, pos, src, done, n);
+}
 
 /* Read the next @n bytes of @src to @to, and pass them: a header, once, before it is checked. */
 static __always_inline void dmring_source_take(struct dmring_source *src, void *to, u32 n)
@@ -61,9 +87,9 @@ static __always_inline void dmring_source_take(struct dmring_source *src, void *
 	u64 at = src->off & src->mask;
 
 	if (src->mask - at >= n)
-		memcpy(to, src->base + at, n);
+		dmring_copy(to, src->base + at, n);
 	else
-		dmring_space_copy(to, BIT_ULL(32), 0, src, 0, n);
+		dmring_space_copy_split(to, BIT_ULL(32), 0, src, 0, n);
 	/* what was read is what is checked */
 	barrier();
 	src->off += n;

@@ -26,7 +26,8 @@ static int from_big(struct dmring_big *big, u16 type, struct dmring_input *in)
 }
 
 /* The one at @at, before @tail */
-static int from_space(struct dmring_member *m, u64 at, u64 tail, struct dmring_input *in)
+static __always_inline int from_space(struct dmring_member *m, u64 at, u64 tail,
+				      struct dmring_input *in)
 {
 	u64 mask = m->slot.in_size - 1;
 	/* positions are multiples of its size: it never wraps. Each word of it is read once. */
@@ -62,6 +63,24 @@ int dmring_input_next(struct dmring_member *m, u64 tail, struct dmring_input *in
 	if ((s64)(tail - m->in_head) <= 0)
 		return 0;
 	return from_space(m, m->in_head, tail, in);
+}
+
+void dmring_input_burst(struct dmring_member *m, u64 tail, struct dmring_burst *b,
+			struct dmring_input *all)
+{
+	struct dmring_input in;
+	u64 at = m->in_head;
+
+	/* these have their places among the others */
+	if (m->big || m->replies)
+		return;
+	while ((s64)(tail - at) > 0 && from_space(m, at, tail, &in) > 0 && !in.err &&
+	       in.type == DMRING_REC_DATA && dmring_burst_add(b, in.src.off - m->in_head, in.len))
+		at = in.next;
+	*all = (struct dmring_input){
+		.src = { m->slot.in, m->in_head, m->slot.in_size - 1 },
+		.at = m->in_head, .next = at,
+	};
 }
 
 int dmring_input_ahead(struct dmring_member *m, u64 tail, struct dmring_input *in)

@@ -18,6 +18,9 @@
 
 /* @tail: end of the accepted ones. 1 there is one, 0 none, -EPROTO nonsense */
 int dmring_input_next(struct dmring_member *m, u64 tail, struct dmring_input *in);
+/* Add the next messages to @b. If there are any, @all stands for them as one input. */
+void dmring_input_burst(struct dmring_member *m, u64 tail, struct dmring_burst *b,
+			struct dmring_input *all);
 /*
  * Past a request that waits: the next reply, or what stands before it and is to be passed.
  * Likewise, but 0 for nonsense, too.

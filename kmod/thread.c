@@ -10,6 +10,7 @@
  * nothing has come for POLL_IDLE_NS it sets their wake-up-wanted mark, looks once
  * more, and sleeps. A thread that does not sleep is outside of everybody's limits: on a ring
  * whose maker may have no real-time threads there is no polling mode, and the mark stays.
+ * Polling needs a CPU that nobody else wants. Without one the thread pauses it, and senders ring.
  *
  *	sender				thread
  *	store in_tail			set DMRING_MARK_WAKEUP
@@ -28,6 +29,7 @@
 #include <linux/sched.h>
 #include <linux/sched/isolation.h>
 #include <linux/sched/mm.h>
+#include <linux/sched/stat.h>
 #include <linux/sched/task.h>
 #include <linux/slab.h>
 #include <linux/topology.h>
@@ -45,6 +47,7 @@
 #include "wait.h"
 
 #define POLL_IDLE_NS	NSEC_PER_MSEC
+#define POLL_PAUSE_MAX	(HZ / 8)
 #define STOOD_NS	(50 * NSEC_PER_MSEC)	/* who comes so late was not let */
 #define NICE_WORST	5	/* a proxy of a worse one does not make the ring slower than this */
 
@@ -52,14 +55,24 @@
 #define AHEAD_SHARE	2
 #define AHEAD_MAX	((s64)5 * NSEC_PER_MSEC)
 
+/* A rest takes so many times as long as the work before it, up to a limit */
+#define REST_FACTOR	8
+#define REST_MAX_NS	(2 * NSEC_PER_MSEC)
+#define REST_SKIPS_MAX	255U
+
 /* The thread's own; but for config, which is handed over with a completion */
 struct dmring_thread {
 	struct dmring_ring *ring;
 	struct task_struct *task;
 	u64 poll_until;			/* ns; in polling mode: sleep then, if nothing comes */
+	unsigned long poll_pause;	/* jiffies; how long polling was paused last */
 	u64 slow_next;			/* ns; next look at slow readers, 0 for none */
 	u64 office_next;		/* ns; next look at the office, DMRING_NEVER for none */
 	u64 calls_next;			/* ns; next look at requests, DMRING_NEVER for none */
+	u64 busy_from;			/* ns; when it last woke or polled */
+	u64 rest_until;			/* ns; DMRING_NEVER unless it rests */
+	u32 rest_backoff;		/* rests left out after the last one that was in vain, */
+	u32 rest_skips;			/* and how many of these are still to come */
 	bool may_go_ahead;		/* invariant: who made it may have real-time threads */
 	bool ahead;			/* runs ahead of all ordinary threads */
 	s64 ahead_left;			/* ns; the account that is paid from */
@@ -109,37 +122,62 @@ static void poll_marks(struct dmring_ring *ring, u32 set, u32 clear)
 	smp_mb();
 }
 
+/* Twice as long as last time, unless that was long ago */
+static void poll_pause(struct dmring_thread *t)
+{
+	u64 now = get_jiffies_64();
+
+	if (now - t->ring->pace.poll_from > t->poll_pause)
+		t->poll_pause = 0;
+	t->poll_pause = clamp_t(unsigned long, 2 * t->poll_pause, 1, POLL_PAUSE_MAX);
+	WRITE_ONCE(t->ring->pace.poll_from, now + t->poll_pause);
+}
+
+static bool may_poll(struct dmring_thread *t)
+{
+	if (list_empty(&t->ring->polling) || dmring_poll_is_paused(t->ring))
+		return false;
+	if (t->may_go_ahead && num_online_cpus() > 1) {
+		if (single_task_running())
+			return true;
+		/* as an ordinary thread it wakes on an idle CPU, if there is one */
+		t->ahead_left = min(t->ahead_left, 0LL);
+	}
+	poll_pause(t);
+	return false;
+}
+
+/* Senders are to ring again; true if one has just not. */
+static bool poll_end(struct dmring_thread *t)
+{
+	t->poll_until = 0;
+	poll_marks(t->ring, DMRING_MARK_WAKEUP, 0);
+	if (!poll_slots(t->ring))
+		return false;
+	dmring_pump(t->ring, DMRING_BY_THREAD);
+	return true;
+}
+
 /* One turn of the polling mode; true: do not sleep */
 static bool poll_turn(struct dmring_thread *t, bool asked)
 {
-	struct dmring_ring *ring = t->ring;
+	bool found;
 	u64 now;
 
+	if (!asked && !t->poll_until)
+		return false;
+	if (!may_poll(t))
+		return t->poll_until && poll_end(t);
+	if (asked)
+		poll_marks(t->ring, 0, DMRING_MARK_WAKEUP);
 	now = ktime_get_ns();
-	if (list_empty(&ring->polling) || num_online_cpus() == 1 || !t->may_go_ahead) {
-		/* end it, or never begin, as if nothing had come */
-		t->poll_until = min(t->poll_until, now);
-		asked = false;
-	}
-	if (asked) {
-		poll_marks(ring, 0, DMRING_MARK_WAKEUP);
+	t->busy_from = now;
+	found = poll_slots(t->ring);
+	if (found || asked)
 		t->poll_until = now + POLL_IDLE_NS;
-	}
-	if (!t->poll_until)
-		return false;
-	if (poll_slots(ring)) {
-		t->poll_until = now + POLL_IDLE_NS;
-		dmring_pump(ring, DMRING_BY_THREAD);
-		return true;
-	}
-	if (now < t->poll_until)
-		return true;
-	t->poll_until = 0;
-	poll_marks(ring, DMRING_MARK_WAKEUP, 0);
-	if (!poll_slots(ring))
-		return false;
-	dmring_pump(ring, DMRING_BY_THREAD);
-	return true;
+	if (found)
+		dmring_pump(t->ring, DMRING_BY_THREAD);
+	return now < t->poll_until || poll_end(t);
 }
 
 /*
@@ -282,6 +320,41 @@ static void stay_behind(struct dmring_thread *t)
 }
 
 /*
+ * Resting, as a network card moderates its interrupts. A pass costs nearly the same for one message
+ * as for a thousand. So for a moment after one, members who stream wake neither readers nor the
+ * thread. Others do, as do a full log, input on a link, and a sender who goes on to wait.
+ */
+
+static void rest_begin(struct dmring_thread *t, u64 now)
+{
+	if (!READ_ONCE(t->ring->pace.streamed))
+		return;
+	WRITE_ONCE(t->ring->pace.streamed, false);
+	if (t->rest_skips) {
+		t->rest_skips--;
+		return;
+	}
+	t->rest_until = now + min_t(u64, REST_FACTOR * (now - t->busy_from), REST_MAX_NS);
+	atomic_set(&t->ring->pace.rest, 1);
+}
+
+/* A pass follows. A whole rest that brought no two batches together has only cost time. */
+static void rest_end(struct dmring_thread *t, u64 now)
+{
+	/* full barrier; pairs with leave_to_thread() */
+	int batches = atomic_xchg(&t->ring->pace.rest, 0) - 1;
+
+	if (batches > 1) {
+		t->rest_backoff = 0;
+	} else if (now >= t->rest_until) {
+		t->rest_skips = t->rest_backoff;
+		t->rest_backoff = min(2 * t->rest_backoff + 1, REST_SKIPS_MAX);
+	}
+	t->rest_until = DMRING_NEVER;
+	t->busy_from = now;
+}
+
+/*
  * The loop
  */
 
@@ -346,6 +419,7 @@ static u64 thread_sleep(struct dmring_thread *t)
 	if (t->slow_next)
 		at = min(at, t->slow_next);
 	at = min3(at, t->office_next, t->calls_next);
+	at = min(at, t->rest_until);
 	expires = at > KTIME_MAX ? KTIME_MAX : at;
 	prepare_to_wait(&ring->thread_wq, &wait, TASK_IDLE | TASK_FREEZABLE);
 	if (!READ_ONCE(ring->work) && !kthread_should_stop()) {
@@ -389,13 +463,18 @@ static int thread_main(void *arg)
 		more = thread_pass(t);
 		reckon_ahead(t, false);
 		stay_behind(t);
-		/* also when it was woken before it slept */
-		cond_resched();
+		/* also when it was woken before it slept; but polling ends first, in one pass */
+		if (!t->poll_until || single_task_running())
+			cond_resched();
 		if (more)
 			continue;
 		go_ahead(t);
+		if (READ_ONCE(t->ring->work))
+			continue;
+		rest_begin(t, t->ahead_at);
 		due = thread_sleep(t);
 		reckon_ahead(t, true);
+		rest_end(t, t->ahead_at);
 	}
 	set_active_memcg(NULL);
 	return 0;
@@ -435,6 +514,7 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	t->ring = ring;
 	t->office_next = DMRING_NEVER;
 	t->calls_next = DMRING_NEVER;
+	t->rest_until = DMRING_NEVER;
 	t->may_go_ahead = capable(CAP_SYS_NICE);
 	t->memcg = get_mem_cgroup_from_mm(current->mm);
 	init_completion(&t->config_done);

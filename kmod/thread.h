@@ -18,6 +18,11 @@ static inline void dmring_thread_kick(struct dmring_ring *ring, enum dmring_work
 		wake_up(&ring->thread_wq);
 }
 
+static inline bool dmring_poll_is_paused(const struct dmring_ring *ring)
+{
+	return time_before64(get_jiffies_64(), READ_ONCE(ring->pace.poll_from));
+}
+
 static inline void dmring_ring_lock(struct dmring_ring *ring) __acquires(&ring->lock)
 {
 	spin_lock(&ring->lock);

@@ -97,6 +97,8 @@ static void tell(struct dmring_member *m, __poll_t mask)
 		dmring_member_mark(m, DMRING_MARK_LOG, 0);
 	if (!wq_has_sleeper(&m->wq))
 		return;
+	if (num_online_cpus() > 1)
+		WRITE_ONCE(m->woken_at, ktime_get_ns());
 	/*
 	 * Without a mask: who is told one looks no further, as io_uring's multishot poll does. It
 	 * would report what has been read since, and not be armed for what comes next.

@@ -16,7 +16,7 @@ LIBS := $(ULIB)/libdmring.a -lmnl -lurcu-bp
 
 HOST_PROGS := traffic-self calls-process status-process
 PROGS := basic calls calls-full calls-wait circle counters crash-points departures ends file life many office office-library
-PROGS += office-process racers refuse refuse-mmap refuse-netlink refuse-user scribble slow status use-module wait
+PROGS += office-process racers refuse refuse-mmap refuse-netlink refuse-user scribble slow status streams use-module wait
 COMMON := rig-netlink.o rig-member.o traffic.o
 
 all: $(HOST_PROGS) $(PROGS)

@@ -251,14 +251,14 @@ static bool is_behind(const struct dmring_core *c)
 /* Who is no neighbour is told of once, and at most one such host a second */
 static bool is_strange(struct dmring_core *c, u64 now, const struct dmring_act *act)
 {
-	bool again = c->stranger.node == act->node && c->stranger.err == act->err;
+	bool again = c->refused.node == act->node && c->refused.err == act->err;
 
 	if (!act->node || act->node == c->cfg.node || act->err == -EPROTO ||
-	    now < c->stranger.at + (again ? STRANGER_AGAIN : STRANGER_NEXT))
+	    now < c->refused.at + (again ? STRANGER_AGAIN : STRANGER_NEXT))
 		return false;
-	c->stranger.node = act->node;
-	c->stranger.err = act->err;
-	c->stranger.at = now;
+	c->refused.node = act->node;
+	c->refused.err = act->err;
+	c->refused.at = now;
 	return true;
 }
 

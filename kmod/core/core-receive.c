@@ -339,3 +339,16 @@ u64 dmring_core_deliver(struct dmring_core *c, const struct dmring_rx *rx)
 	return dmring_retain_add(&c->retain, rx->origin, 0,
 				 rx->data.flags | entry_kind(rx), rx->cost);
 }
+
+u32 dmring_core_deliver_burst(struct dmring_core *c, struct dmring_rx *rx, const u8 *buf, u32 len,
+			      struct dmring_burst *b)
+{
+	if (rx->what != DMRING_RX_DELIVER || rx->data.type != DMRING_REC_DATA ||
+	    c->change.phase != DMRING_PHASE_RUN)
+		return 0;
+	dmring_core_limit_burst(c, rx->origin, b);
+	len = dmring_wire_get_burst(buf, len, &rx->data, b);
+	dmring_retain_add_burst(&c->retain, rx->origin, 0, 0, b);
+	rx->data.seq += b->count;
+	return len;
+}

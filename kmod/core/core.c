@@ -209,6 +209,20 @@ u64 dmring_core_add(struct dmring_core *c, u32 sender, u16 flags, u32 len)
 				 dmring_cost(len, flags));
 }
 
+void dmring_core_limit_burst(const struct dmring_core *c, u16 origin, struct dmring_burst *b)
+{
+	const struct dmring_retain *r = &c->retain;
+	const struct dmring_origin *o = &r->origin[origin];
+	u64 end = o->freed_cost + c->sizes.window;
+
+	if (origin == c->view.self)
+		end = c->gate ? c->window.released + c->window.limit : 0;
+	b->flags = dmring_rec_flags(c);
+	b->max_len = dmring_core_max_msg(c);
+	b->max_cost = end > o->have_cost ? min_t(u64, b->max_cost, end - o->have_cost) : 0;
+	b->max_count = min_t(u64, b->max_count, r->first + r->mask + 1 - r->next);
+}
+
 u64 dmring_core_add_departure(struct dmring_core *c)
 {
 	return dmring_core_add(c, 0, DMRING_ENTRY_EVENT, sizeof(struct dmring_ev));
@@ -293,7 +307,7 @@ bool dmring_core_slow(const struct dmring_core *c)
  */
 
 /* May messages and their order go out now? */
-static bool streams(const struct dmring_core *c)
+static bool may_carry(const struct dmring_core *c)
 {
 	return c->out.state == DMRING_SESSION_STREAM &&
 	       c->change.phase != DMRING_PHASE_PREPARED;
@@ -301,7 +315,7 @@ static bool streams(const struct dmring_core *c)
 
 bool dmring_core_next(struct dmring_core *c, u64 *no)
 {
-	return streams(c) && dmring_retain_next(&c->retain, no);
+	return may_carry(c) && dmring_retain_next(&c->retain, no);
 }
 
 static u16 rec_type(const struct dmring_entry *e)
@@ -350,16 +364,11 @@ u32 dmring_core_data(struct dmring_core *c, u64 no, u32 len,
 	return dmring_wire_put_data(buf, &d);
 }
 
-void dmring_core_sent(struct dmring_core *c, u64 no)
-{
-	dmring_retain_sent(&c->retain, no);
-}
-
 u32 dmring_core_put_order(struct dmring_core *c, u8 *buf)
 {
 	struct dmring_order_frame f;
 
-	if (!streams(c) || !dmring_order_tell(&c->retain, &c->view, &f))
+	if (!may_carry(c) || !dmring_order_tell(&c->retain, &c->view, &f))
 		return 0;
 	f.view = c->view.number;
 	f.inc = c->view.inc[c->retain.order.sequencer];

@@ -201,7 +201,7 @@ struct dmring_change {
  * @chain: what we tell the successor (thread)
  * @heard: what the predecessor told us last (thread)
  * @closed: chain is long enough and OUT is up (thread)
- * @stranger: who was last turned away without being a neighbour, and when (thread)
+ * @refused: who was last turned away without being a neighbour, and when (thread)
  * @beat_now: what we tell has changed: do not wait for the next beat (thread)
  * @hello: scratch for HELLO frames (thread)
  * @spare: scratch for a new view (set-up)
@@ -226,7 +226,7 @@ struct dmring_core {
 		u32 node;
 		int err;
 		u64 at;
-	} stranger;
+	} refused;
 	bool beat_now;
 	struct dmring_hello hello;
 	struct dmring_view spare;
@@ -345,6 +345,16 @@ int dmring_core_room(struct dmring_core *c, u32 len, bool *kick);
  */
 u64 dmring_core_add(struct dmring_core *c, u32 sender, u16 flags, u32 len);
 
+/* [L] Narrow the limits of an empty burst to what @origin (index) may send now. */
+void dmring_core_limit_burst(const struct dmring_core *c, u16 origin, struct dmring_burst *b);
+
+/* [L] As dmring_core_add(), for a burst within these limits. */
+static inline void dmring_core_add_burst(struct dmring_core *c, u32 sender, u16 flags,
+					 const struct dmring_burst *b)
+{
+	dmring_retain_add_burst(&c->retain, c->view.self, sender, flags, b);
+}
+
 /* [L] Number in this host's stream of the last own record. */
 static inline u64 dmring_core_own_seq(const struct dmring_core *c)
 {
@@ -383,6 +393,18 @@ static inline bool dmring_core_index(struct dmring_core *c, u64 *no)
 	if (c->change.phase != DMRING_PHASE_RUN)
 		return dmring_core_index_past(c, no);
 	return dmring_retain_deliver(&c->retain, no);
+}
+
+/* [L] The last @count records are a burst: true if they hereby take the next positions. */
+static inline bool dmring_core_index_burst(struct dmring_core *c, u32 count)
+{
+	struct dmring_retain *r = &c->retain;
+
+	if (!dmring_retain_is_fifo(r) || r->order.given + count != r->next)
+		return false;
+	r->order.given += count;
+	r->order.index += count;
+	return true;
 }
 
 /* [L] Has record @no, which is or was in the table, been delivered? */
@@ -438,7 +460,10 @@ u32 dmring_core_data(struct dmring_core *c, u64 no, u32 len,
 u32 dmring_core_body(struct dmring_core *c, u64 no, u32 len);
 
 /* [LT] The last byte of record @no has gone to the socket. */
-void dmring_core_sent(struct dmring_core *c, u64 no);
+static inline void dmring_core_sent(struct dmring_core *c, u64 no)
+{
+	dmring_retain_sent(&c->retain, no);
+}
 
 /* [LT] OUT: the order of what has been sent; @buf of DMRING_WIRE_ORDER_MAX; 0 for none. */
 u32 dmring_core_put_order(struct dmring_core *c, u8 *buf);
@@ -506,6 +531,14 @@ int dmring_core_flood(struct dmring_core *c, u64 now, u32 rnd, const struct dmri
 
 /* [LT] The record is in the log; returns its number. */
 u64 dmring_core_deliver(struct dmring_core *c, const struct dmring_rx *rx);
+
+/*
+ * [LT] @rx has just been delivered, and @buf holds what followed it on the link. Take a burst from
+ * there into the empty @b, which is to be in the log before the lock is released. Returns the bytes
+ * taken; @rx becomes the last message.
+ */
+u32 dmring_core_deliver_burst(struct dmring_core *c, struct dmring_rx *rx, const u8 *buf, u32 len,
+			      struct dmring_burst *b);
 
 /*
  * The link thread: connections and time

@@ -43,26 +43,20 @@ static const struct dmring_entry *entry(const struct dmring_retain *r, u64 no)
 	return &r->table[no & r->mask];
 }
 
-/* The low half is enough: a log never holds 2^32 records of one origin. */
 static u64 full_seq(const struct dmring_retain *r, const struct dmring_entry *e)
 {
 	return dmring_widen(r->origin[e->origin].have_seq, e->seq);
 }
 
-u64 dmring_retain_seq(const struct dmring_retain *r, u64 no)
+/* Of @count records from @no on, which lie one behind the other */
+static u32 cost_of(const struct dmring_retain *r, u64 no, u32 count)
 {
-	return full_seq(r, entry(r, no));
-}
-
-/* Records lie one behind the other. */
-static u32 cost_of(const struct dmring_retain *r, u64 no)
-{
-	u32 end = no + 1 == r->next ? r->tail : entry(r, no + 1)->at;
+	u32 end = no + count == r->next ? r->tail : entry(r, no + count)->at;
 
 	return (end - entry(r, no)->at) * DMRING_ALIGN;
 }
 
-static bool needs_link(const struct dmring_retain *r, const struct dmring_entry *e)
+static inline bool needs_link(const struct dmring_retain *r, const struct dmring_entry *e)
 {
 	if (r->succ == DMRING_VIEW_NONE || e->origin == DMRING_ORIGIN_EVENT)
 		return false;
@@ -93,23 +87,50 @@ static struct dmring_entry *append(struct dmring_retain *r, u16 origin, u32 send
 	return e;
 }
 
+/* The stream of @origin has @count more records, of @cost in all; returns its last sequence. */
+static u64 extend(struct dmring_retain *r, u16 origin, u32 count, u32 cost)
+{
+	struct dmring_origin *o = &r->origin[origin];
+
+	o->have_seq += count;
+	o->have_cost += cost;
+	/* nobody else has to hold it */
+	if (r->order.alone)
+		o->stable_seq = o->have_seq;
+	return o->have_seq;
+}
+
 u64 dmring_retain_add(struct dmring_retain *r, u16 origin, u32 sender, u16 flags, u32 cost)
 {
 	struct dmring_entry *e = append(r, origin, sender, flags, cost);
 
-	if (origin != DMRING_ORIGIN_EVENT) {
-		struct dmring_origin *o = &r->origin[origin];
-
-		o->have_seq++;
-		o->have_cost += cost;
-		e->seq = (u32)o->have_seq;
-		/* nobody else has to hold it */
-		if (r->order.alone)
-			o->stable_seq = o->have_seq;
-	}
+	if (origin != DMRING_ORIGIN_EVENT)
+		e->seq = (u32)extend(r, origin, 1, cost);
 	if (!dmring_retain_is_fifo(r))
 		dmring_order_add(r, r->next);
 	return r->next++;
+}
+
+void dmring_retain_add_burst(struct dmring_retain *r, u16 origin, u32 sender, u16 flags,
+			     const struct dmring_burst *b)
+{
+	struct dmring_entry e = {
+		.seq = (u32)r->origin[origin].have_seq, .sender = sender, .origin = origin,
+		.flags = flags | b->flags, .at = r->tail,
+	};
+	u32 i;
+
+	for (i = 0; i < b->count; i++) {
+		e.seq++;
+		*dmring_retain_entry(r, r->next + i) = e;
+		e.at += b->msg[i].cost / DMRING_ALIGN;
+	}
+	for (i = 0; !dmring_retain_is_fifo(r) && i < b->count; i++)
+		dmring_order_add(r, r->next + i);
+	extend(r, origin, b->count, b->cost);
+	r->tail = e.at;
+	r->used += b->cost;
+	r->next += b->count;
 }
 
 u64 dmring_retain_close(struct dmring_retain *r, u32 cost)
@@ -166,7 +187,8 @@ static bool is_read(const struct dmring_retain *r, const struct dmring_entry *e,
 {
 	if (e->flags & DMRING_ENTRY_UNICAST)
 		return true;
-	return (dmring_retain_is_fifo(r) ? r->first_index : dmring_order_index(r, no)) < r->read;
+	return (dmring_retain_is_fifo(r) ? r->first_index + (no - r->first) :
+					   dmring_order_index(r, no)) < r->read;
 }
 
 /* The record of a view has a position like any message; other local events wait apart. */
@@ -181,27 +203,62 @@ static bool is_dropped(const struct dmring_retain *r, const struct dmring_entry 
 	       r->order.given >= r->order.dropped;
 }
 
-enum dmring_pin dmring_retain_pin(const struct dmring_retain *r)
+/* Of the first record, or of a later one if no unicast lies before it */
+static enum dmring_pin pin(const struct dmring_retain *r, u64 no)
 {
-	const struct dmring_entry *e = entry(r, r->first);
+	const struct dmring_entry *e = entry(r, no);
 
-	if (r->first == r->next || is_dropped(r, e, r->first))
+	if (no == r->next || is_dropped(r, e, no))
 		return DMRING_PIN_NOTHING;
-	if (r->first >= r->sent && needs_link(r, e))
+	if (no >= r->sent && needs_link(r, e))
 		return DMRING_PIN_LINK;
-	if (!is_stable(r, e, r->first))
+	if (!is_stable(r, e, no))
 		return DMRING_PIN_STABLE;
-	if (!is_ordered(r, e, r->first))
+	if (!is_ordered(r, e, no))
 		return DMRING_PIN_ORDER;
-	if (!is_read(r, e, r->first))
+	if (!is_read(r, e, no))
 		return DMRING_PIN_READER;
 	return DMRING_PIN_NOTHING;
 }
 
-static u32 free_first(struct dmring_retain *r)
+enum dmring_pin dmring_retain_pin(const struct dmring_retain *r)
+{
+	return pin(r, r->first);
+}
+
+/* Are the records from @no to before @end of the same origin and kind as the first one? */
+static bool are_alike(const struct dmring_retain *r, u64 no, u64 end)
+{
+	const struct dmring_entry *first = entry(r, r->first);
+
+	for (; no < end; no++)
+		if (entry(r, no)->origin != first->origin || entry(r, no)->flags != first->flags)
+			return false;
+	return true;
+}
+
+/*
+ * The first record can be freed: how many with it, up to @most? Within a view an origin's messages
+ * are sent, acknowledged, ordered and read in sequence, so the last one speaks for all.
+ */
+static u32 count_free(const struct dmring_retain *r, u32 most)
+{
+	u64 first = r->first;
+	u32 n = 1;
+
+	if (first < r->base || entry(r, first)->flags & DMRING_ENTRY_UNICAST)
+		return 1;
+	most = min_t(u64, most, r->next - first);
+	while (2 * n <= most && are_alike(r, first + n, first + 2 * n) &&
+	       pin(r, first + 2 * n - 1) == DMRING_PIN_NOTHING)
+		n *= 2;
+	return n;
+}
+
+static u32 free_first(struct dmring_retain *r, u32 count)
 {
 	const struct dmring_entry *e = entry(r, r->first);
-	u32 cost = cost_of(r, r->first);
+	u32 cost = cost_of(r, r->first, count);
 
 	if (e->origin == DMRING_ORIGIN_EVENT) {
 		r->event_used -= cost;
@@ -210,12 +267,12 @@ static u32 free_first(struct dmring_retain *r)
 		if (!r->past)
 			release_past(r);
 	} else {
-		r->origin[e->origin].freed_seq++;
+		r->origin[e->origin].freed_seq += count;
 		r->origin[e->origin].freed_cost += cost;
 	}
 	r->used -= cost;
-	r->first_index += !(e->flags & DMRING_ENTRY_UNICAST);
-	r->first++;
+	r->first_index += e->flags & DMRING_ENTRY_UNICAST ? 0 : count;
+	r->first += count;
 	r->sent = max(r->sent, r->first);
 	return cost;
 }
@@ -224,8 +281,12 @@ u64 dmring_retain_advance(struct dmring_retain *r, u32 budget)
 {
 	u64 freed = 0;
 
-	while (budget-- && r->first != r->next && dmring_retain_pin(r) == DMRING_PIN_NOTHING)
-		freed += free_first(r);
+	while (budget && r->first != r->next && dmring_retain_pin(r) == DMRING_PIN_NOTHING) {
+		u32 count = count_free(r, budget);
+
+		freed += free_first(r, count);
+		budget -= count;
+	}
 	return freed;
 }
 
@@ -237,12 +298,6 @@ bool dmring_retain_next(struct dmring_retain *r, u64 *no)
 		r->sent++;
 	*no = r->sent;
 	return r->sent != r->next;
-}
-
-void dmring_retain_sent(struct dmring_retain *r, u64 no)
-{
-	r->origin[entry(r, no)->origin].link_seq = dmring_retain_seq(r, no);
-	r->sent = no + 1;
 }
 
 /* The oldest record of this view that is kept */

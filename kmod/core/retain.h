@@ -156,8 +156,13 @@ static inline struct dmring_entry *dmring_retain_entry(struct dmring_retain *r, 
 	return &r->table[no & r->mask];
 }
 
-/* Full sequence of a kept record. */
-u64 dmring_retain_seq(const struct dmring_retain *r, u64 no);
+/* Full sequence of a kept record. A log never holds 2^32 records of one origin. */
+static inline u64 dmring_retain_seq(const struct dmring_retain *r, u64 no)
+{
+	const struct dmring_entry *e = &r->table[no & r->mask];
+
+	return dmring_widen(r->origin[e->origin].have_seq, e->seq);
+}
 
 static inline bool dmring_retain_is_fifo(const struct dmring_retain *r)
 {
@@ -195,6 +200,8 @@ static inline bool dmring_retain_delivered(const struct dmring_retain *r, u64 no
 
 /* Append the next record of @origin (or an event); returns its number. */
 u64 dmring_retain_add(struct dmring_retain *r, u16 origin, u32 sender, u16 flags, u32 cost);
+void dmring_retain_add_burst(struct dmring_retain *r, u16 origin, u32 sender, u16 flags,
+			     const struct dmring_burst *b);
 
 /* Judge a received record; changes nothing but the count of duplicates. */
 enum dmring_accept dmring_retain_accept(struct dmring_retain *r, u16 origin, u64 seq,
@@ -210,7 +217,12 @@ enum dmring_pin dmring_retain_pin(const struct dmring_retain *r);
  * dmring_retain_sent() says that its last byte has gone to the socket.
  */
 bool dmring_retain_next(struct dmring_retain *r, u64 *no);
-void dmring_retain_sent(struct dmring_retain *r, u64 no);
+
+static inline void dmring_retain_sent(struct dmring_retain *r, u64 no)
+{
+	r->origin[dmring_retain_entry(r, no)->origin].link_seq = dmring_retain_seq(r, no);
+	r->sent = no + 1;
+}
 
 /*
  * A new connection to the next host, which holds @have[] (by index): set the

@@ -330,6 +330,37 @@ int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *wh
 	return 0;
 }
 
+/* Two DATA headers of @head bytes: equal in all but lengths and sequence? */
+static bool same_stream(const u8 *a, const u8 *b, u32 head)
+{
+	if (dmring_get32(a + 4) != dmring_get32(b + 4) ||
+	    dmring_get64(a + 8) != dmring_get64(b + 8) ||
+	    dmring_get64(a + 16) != dmring_get64(b + 16) ||
+	    dmring_get32(a + 36) != dmring_get32(b + 36))
+		return false;
+	return head == DMRING_WIRE_DATA ||
+	       !memcmp(a + DMRING_WIRE_DATA, b + DMRING_WIRE_DATA, DMRING_WIRE_IDENT);
+}
+
+/* Header prediction, as in TCP */
+u32 dmring_wire_get_burst(const u8 *buf, u32 len, const struct dmring_data *last,
+			  struct dmring_burst *b)
+{
+	u8 model[DMRING_WIRE_DATA_MAX];
+	u32 head = dmring_wire_put_data(model, last), at = 0;
+	u64 seq = last->seq;
+
+	while (len - at >= head && same_stream(buf + at, model, head)) {
+		u32 body = dmring_get32(buf + at + 32);
+
+		if (body > len - at - head || dmring_get32(buf + at) != head + body ||
+		    dmring_get64(buf + at + 24) != ++seq || !dmring_burst_add(b, at + head, body))
+			break;
+		at += head + body;
+	}
+	return at;
+}
+
 u32 dmring_wire_put_ev(u8 *buf, const struct dmring_ev *ev)
 {
 	dmring_put16(buf, ev->what);

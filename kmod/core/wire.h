@@ -9,6 +9,7 @@
 #ifndef _DMRING_CORE_WIRE_H
 #define _DMRING_CORE_WIRE_H
 
+#include "burst.h"
 #include "types.h"
 
 #define DMRING_WIRE_MAGIC	0x676e7264U	/* "drng" */
@@ -223,6 +224,12 @@ int dmring_wire_get_refuse(const u8 *buf, u32 len, int *err, char *text, char *w
 
 u32 dmring_wire_put_data(u8 *buf, const struct dmring_data *d);
 int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *why);
+/*
+ * Add to @b the whole frames at @buf whose headers are that of the message @last but for length
+ * and the next sequence; returns their bytes.
+ */
+u32 dmring_wire_get_burst(const u8 *buf, u32 len, const struct dmring_data *last,
+			  struct dmring_burst *b);
 
 /* The payload of an event, DMRING_WIRE_EV bytes; what it says is not checked here. */
 u32 dmring_wire_put_ev(u8 *buf, const struct dmring_ev *ev);

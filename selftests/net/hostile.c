@@ -212,7 +212,6 @@ int main(int argc, char **argv)
 	}
 	fuzz(seconds, seed);
 	bad += report(i + 1, "mutated frames in either role");
-	/* a body of the largest size may stay allocated */
 	if (hostile_stat("mem_ring") > mem + 8192)
 		hostile_failed("the ring grew to %llu bytes", hostile_stat("mem_ring"));
 	member_leave();

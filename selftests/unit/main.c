@@ -23,6 +23,7 @@ void test_fail(const char *file, int line, const char *what)
 static const struct test *const suites[] = {
 	wire_tests, rule_tests, call_tests, exchange_tests, exchange_host_tests, retain_tests,
 	core_tests, why_tests, view_tests, election_tests, far_tests, ring_tests, frame_tests,
+	burst_tests,
 	order_tests,
 };
 

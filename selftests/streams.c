@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Many messages at once: the pump takes them in bursts, and leaves wakes to the ring's thread while
+ * that rests. Readers must see no difference.
+ */
+#include <sys/mman.h>
+
+#include "kself.h"
+#include "rig.h"
+
+#define LOG	(256U << 10)
+#define READERS	6
+#define ROUNDS	40
+#define STREAM	60	/* messages of a round; all rounds together fit the log */
+#define LEN_MAX	200
+
+FIXTURE(streams) {
+	const char *name;
+	struct rig_member s;
+};
+
+FIXTURE_SETUP(streams)
+{
+	const struct rig_conf conf = { .log = LOG, .slow = DMRING_SLOW_BLOCK, .max_msg = 240 };
+
+	self->name = rig_name("streams");
+	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	ASSERT_EQ(0, rig_join(&self->s, self->name, DMRING_ATTACH_SEND_ONLY));
+}
+
+FIXTURE_TEARDOWN(streams)
+{
+	rig_leave(&self->s);
+	EXPECT_EQ(0, rig_ring_del(self->name));
+}
+
+/* Round input space and log, with a record that is refused at another place each time */
+TEST_F(streams, every_length_and_a_bad_record)
+{
+	static const struct dmring_in_rec bad[] = {
+		{ .len = 8, .type = DMRING_REC_DATA, .flags = 1 },
+		{ .len = 8, .type = DMRING_REC_EVENT },
+		{ .len = 241, .type = DMRING_REC_DATA },
+	};
+	char out[2 * LEN_MAX], in[2 * LEN_MAX];
+	struct rig_member r = {};
+	int round, len;
+
+	for (len = 0; len < 2 * LEN_MAX; len++)
+		out[len] = 7 * len + 1;
+	ASSERT_EQ(0, rig_join(&r, self->name, 0));
+	for (round = 0; round < ROUNDS; round++) {
+		const struct dmring_in_rec *rec = &bad[round % ARRAY_SIZE(bad)];
+
+		for (len = 0; len < LEN_MAX; len++) {
+			if (len == 5 * round)
+				ASSERT_EQ(0, rig_put_rec(&self->s, rec, out, rec->len));
+			ASSERT_EQ(0, rig_put(&self->s, out + round, len));
+		}
+		ASSERT_EQ(0, rig_submit(&self->s));
+		for (len = 0; len < LEN_MAX; len++) {
+			ASSERT_EQ(len, rig_get_wait(&r, in, sizeof(in), RIG_WAIT_MS));
+			ASSERT_EQ(0, memcmp(in, out + round, len));
+		}
+	}
+	EXPECT_EQ(ROUNDS, self->s.kern->rejected);
+	EXPECT_EQ(ROUNDS * LEN_MAX, self->s.kern->sent);
+	rig_leave(&r);
+}
+
+/* Shared: readers that have attached, and messages that they have read */
+static int *steps;
+
+/* Sleeps without a limit, which would hide a lost wake */
+static int reader(void *name)
+{
+	struct rig_member r = {};
+	int i, got;
+
+	if (rig_join(&r, name, 0))
+		return 1;
+	for (i = 0; i <= ROUNDS * STREAM; i++) {
+		__atomic_add_fetch(steps, 1, __ATOMIC_SEQ_CST);
+		while (rig_get(&r, &got, sizeof(got)) != sizeof(got))
+			if (rig_enter(&r, DMRING_ENTER_READ, 0, -1))
+				return 2;
+		if (got != i)
+			return 3;
+	}
+	return 0;
+}
+
+static bool all_have(int count)
+{
+	return __atomic_load_n(steps, __ATOMIC_SEQ_CST) == READERS * (1 + count);
+}
+
+TEST_F(streams, the_last_message_wakes_all)
+{
+	pid_t pid[READERS];
+	int i;
+
+	steps = mmap(NULL, sizeof(*steps), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+		     -1, 0);
+	ASSERT_NE(MAP_FAILED, steps);
+	for (i = 0; i < READERS; i++)
+		pid[i] = rig_child(reader, (void *)self->name);
+	for (i = 0; i <= ROUNDS * STREAM; i++) {
+		ASSERT_TRUE(i % STREAM || rig_within(RIG_WAIT_MS, all_have(i)));
+		ASSERT_EQ(0, rig_send(&self->s, &i, sizeof(i)));
+	}
+	for (i = 0; i < READERS; i++)
+		EXPECT_EQ(0, rig_wait(pid[i]));
+}
+
+TEST_HARNESS_MAIN
