@@ -306,7 +306,8 @@ bool dmring_slow_skip(struct dmring_member *m, u64 target)
 
 /*
  * Skip a quarter of what the slowest have not read, for all that may be skipped and stand at the
- * last record. With less the policy would run again for each message.
+ * last record. With less the policy would run again for each message. Members that never read
+ * are taken along from further ahead, or it would run for each of them.
  */
 static void drop(struct dmring_ring *ring)
 {
@@ -315,8 +316,10 @@ static void drop(struct dmring_ring *ring)
 	struct dmring_member *m;
 
 	list_for_each_entry(m, &ring->reading, read_node) {
+		u64 cursor = dmring_member_cursor(m);
+
 		ring->out_bytes += LOOK_COST;
-		if (dmring_member_cursor(m) == from && is_skipped(ring, m))
+		if (cursor == from ? is_skipped(ring, m) : cursor < target && only_sends(ring, m))
 			skip_to(ring, m, target);
 	}
 }
