@@ -98,7 +98,7 @@ web() {
 	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" ringapp/web
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 ringapp/web/*.js
 	mypy --strict --no-error-summary --cache-dir python/.mypy_cache examples/web/shop.py
-	shellcheck selftests/web/run selftests/web/storm.sh bench/web selftests/functions/{run,preload}
+	shellcheck selftests/web/run selftests/web/storm.sh bench/{web,profile} selftests/functions/{run,preload}
 }
 
 pages() {
