@@ -338,7 +338,10 @@ static void rest_begin(struct dmring_thread *t, u64 now)
 	atomic_set(&t->ring->pace.rest, 1);
 }
 
-/* A pass follows. A whole rest that brought no two batches together has only cost time. */
+/*
+ * A pass follows. A whole rest that held up a single batch was in vain, unless the sender may just
+ * have lacked a CPU.
+ */
 static void rest_end(struct dmring_thread *t, u64 now)
 {
 	/* full barrier; pairs with leave_to_thread() */
@@ -346,12 +349,13 @@ static void rest_end(struct dmring_thread *t, u64 now)
 
 	if (batches > 1) {
 		t->rest_backoff = 0;
-	} else if (now >= t->rest_until) {
+	} else if (batches == 1 && now >= t->rest_until && single_task_running()) {
 		t->rest_skips = t->rest_backoff;
 		t->rest_backoff = min(2 * t->rest_backoff + 1, REST_SKIPS_MAX);
 	}
 	t->rest_until = DMRING_NEVER;
-	t->busy_from = now;
+	/* its own wake is part of the work */
+	t->busy_from = now - READ_ONCE(t->ring->pace.wake_ns);
 }
 
 /*
