@@ -568,16 +568,19 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	enum step step;
 	bool linked;
 	struct dmring_big *spent;
-	u64 before;
+	u64 before, first;
 
 	if (who == DMRING_BY_THREAD)
 		dmring_ring_lock(ring);
 	else if (!spin_trylock(&ring->lock))
 		return STEP_BUSY;
 	before = dmring_core_next_no(&ring->core);
+	first = dmring_core_first(&ring->core);
 	step = run_batch(ring, &batch);
 	spent = take_spent(ring);
-	linked = dmring_core_next_no(&ring->core) != before && dmring_ring_is_network(ring);
+	/* the link tells of what was freed, too */
+	linked = dmring_ring_is_network(ring) && (dmring_core_next_no(&ring->core) != before ||
+						  dmring_core_first(&ring->core) != first);
 	spin_unlock(&ring->lock);
 
 	/* tail stored before sleepers are looked at; pairs with dmring_idset_set() in wait.c */

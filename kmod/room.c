@@ -189,11 +189,16 @@ static void policy(struct dmring_ring *ring, u64 now)
 bool dmring_room_poll(struct dmring_ring *ring, u64 now)
 {
 	bool watch;
+	u64 first;
 
 	dmring_ring_lock(ring);
+	first = dmring_core_first(&ring->core);
 	dmring_room_free(ring);
 	if (dmring_core_slow(&ring->core))
 		policy(ring, now);
+	/* an origin waits to hear of it, and this pass has sent its acks already */
+	if (dmring_ring_is_network(ring) && first != dmring_core_first(&ring->core))
+		dmring_thread_kick(ring, DMRING_WORK_LINK);
 	watch = ring->full || dmring_core_slow(&ring->core);
 	/* a limit that has begun runs on through moments in which there is room */
 	if (!watch && ring->slow.since &&
@@ -278,6 +283,18 @@ bool dmring_slow_ask(struct dmring_ring *ring)
 	u64 left = m ? ring->log.published - m->cursor : 0;
 
 	return left && dmring_member_ask(m, m->cursor + max(left / 4, 1ULL));
+}
+
+void dmring_room_release(struct dmring_ring *ring)
+{
+	struct dmring_member *m;
+
+	dmring_ring_lock(ring);
+	dmring_room_free(ring);
+	m = ring->slow.reader;
+	if (m && dmring_core_slow(&ring->core) && !is_skipped(ring, m) && dmring_slow_ask(ring))
+		dmring_thread_kick(ring, DMRING_WORK_LINK);
+	dmring_ring_unlock(ring);
 }
 
 static void skip_to(struct dmring_ring *ring, struct dmring_member *m, u64 target)

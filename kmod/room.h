@@ -27,6 +27,8 @@ static inline void dmring_batch_spend(struct dmring_batch *batch, u64 bytes)
 
 /* Read the cursors that matter and free what they allow. */
 void dmring_room_free(struct dmring_ring *ring);
+/* The same before the thread sends acks; a reader that an origin waits for is to ring. No lock. */
+void dmring_room_release(struct dmring_ring *ring);
 
 /*
  * Room for a message of @len bytes, made by freeing or by the policy for slow readers:

@@ -385,9 +385,7 @@ static bool thread_pass(struct dmring_thread *t)
 		more = dmring_neighbours_hear(&t->nb);
 		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->work))
 			work |= BIT(DMRING_WORK_PUMP);
-		dmring_ring_lock(ring);
-		dmring_room_free(ring);
-		dmring_ring_unlock(ring);
+		dmring_room_release(ring);
 	}
 	if (work & BIT(DMRING_WORK_CALLS) || ktime_get_ns() >= t->calls_next) {
 		t->calls_next = dmring_unicasts_look(ring);
