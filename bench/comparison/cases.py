@@ -42,7 +42,7 @@ ALONE = "1:1/64"
 CROWDS = (4, 16, 64, 256, 1024, 4096)
 SEND_ONLY = {2: ALONE} | {n: f"{ALONE}/send-only/{n - 2}" for n in CROWDS}
 IDLE = {2: ALONE} | {n: f"{ALONE}/idle/{n - 2}" for n in CROWDS}
-READERS = {n: f"1:{n - 1}/64" for n in (2, *CROWDS)}
+READERS = {n: f"1:{n - 1}/64" for n in (2, *CROWDS[:-1])}    # more take too long to start
 SENDERS = {n: f"{n}:1/64" for n in range(1, 9)}
 IDLE_COST_MAX = 0.03
 

@@ -86,7 +86,7 @@ def members(icount: Results) -> str:
     send_only, idle = icount.curve(cases.SEND_ONLY), icount.curve(cases.IDLE)
     alone = icount[cases.ALONE]["dmring"].time
     rows = [[f"{n:,}", *(f"{(c[n] / alone - 1) * 100:+.1f} %" for c in (send_only, idle)),
-             figure(readers[n]), figure(readers[n] / (n - 1))] for n in readers]
+             *(figure(readers[n] / by) if n in readers else "" for by in (1, n - 1))] for n in idle]
     free = [verdict(max(c.values()) / alone - 1 < cases.IDLE_COST_MAX) for c in (send_only, idle)]
     return (table(["members", "send-only", "idle", "reading", "a reader"], rows) +
             f"\nWanted: under {cases.IDLE_COST_MAX * 100:.0f} % for send-only members ({free[0]}) "
