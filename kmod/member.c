@@ -236,8 +236,7 @@ bool dmring_member_ask(struct dmring_member *m, u64 target)
 	struct dmring_kernel_page *kern = m->slot.kern;
 
 	/* nearer, if it was asked for another reason */
-	target = min(target, kern->kick_at);
-	WRITE_ONCE(kern->kick_at, target);
+	WRITE_ONCE(kern->kick_at, min(target, kern->kick_at));
 	/* kick_at stored before its cursor is read; pairs with the reader's full barrier */
 	smp_mb();
 	return dmring_member_cursor(m) >= target || kern->kick_at == U64_MAX;

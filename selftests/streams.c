@@ -68,6 +68,34 @@ TEST_F(streams, every_length_and_a_bad_record)
 	rig_leave(&r);
 }
 
+/* The sender's messages count as read once they are its next, but its log_head stays before them. */
+TEST_F(streams, a_reader_that_pauses_before_its_own_lets_the_thread_sleep)
+{
+	static const char data[LEN_MAX];
+	struct rig_member r = {};
+	uint64_t begin, looks;
+	char in[LEN_MAX];
+	unsigned int i;
+
+	ASSERT_EQ(0, rig_join(&r, self->name, DMRING_ATTACH_NO_ECHO));
+	ASSERT_EQ(0, rig_send(&self->s, data, LEN_MAX));
+	for (i = 0; i < LOG / LEN_MAX / 2; i++)
+		ASSERT_TRUE(rig_within(RIG_WAIT_MS, !rig_send(&r, data, LEN_MAX)));
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, r.kern->sent == i));
+	ASSERT_LT(0, rig_fill(self->name, rig_send(&self->s, data, LEN_MAX)));
+	ASSERT_EQ(LEN_MAX, rig_get(&r, in, sizeof(in)));
+	ASSERT_LT(0, rig_fill(self->name, rig_send(&self->s, data, LEN_MAX)));
+	ASSERT_LT(r.log_head, r.kern->kick_at);
+
+	begin = rig_ms();
+	looks = rig_ring_stat(self->name, DMRING_A_STAT_FULL);
+	rig_sleep(500);
+	looks = rig_ring_stat(self->name, DMRING_A_STAT_FULL) - looks;
+	/* it looks every 10 ms */
+	EXPECT_GT((rig_ms() - begin) / 2, looks);
+	rig_leave(&r);
+}
+
 /* Shared: readers that have attached, and messages that they have read */
 static int *steps;
 
