@@ -65,7 +65,7 @@ static bool parse_bystanders(struct bench_cell *cell, const char **at)
 	else if (!skip(at, "/idle/"))
 		return true;
 	cell->bystanders = number(at, BENCH_ENDS_MAX);
-	return cell->bystanders && !cell->c.hosts;
+	return cell->bystanders;
 }
 
 int bench_cell_parse(struct bench_cell *cell, const char *name)
@@ -103,7 +103,7 @@ static int attach_bystander(struct dmring **r, __u32 flags)
 static int run_among_bystanders(struct bench_cell *cell, __u64 ns)
 {
 	static struct dmring *member[BENCH_ENDS_MAX];
-	int n, err = 0;
+	int n, err = cell->c.hosts && cell->bystanders ? bench_enter_host(BENCH_HOSTS) : 0;
 
 	for (n = 0; !err && n < cell->bystanders; n++)
 		err = attach_bystander(&member[n], cell->bystander_flags);

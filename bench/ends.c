@@ -45,17 +45,22 @@ static void pin(const struct bench_end *e)
 	sched_setaffinity(0, sizeof(set), &set);
 }
 
-static int place(const struct bench_end *e)
+int bench_enter_host(int host)
 {
 	char netns[32];
 
+	snprintf(netns, sizeof(netns), BENCH_NETNS, host);
+	return bench_enter(netns);
+}
+
+static int place(const struct bench_end *e)
+{
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	if (!e->c->hosts) {
 		pin(e);
 		return 0;
 	}
-	snprintf(netns, sizeof(netns), BENCH_NETNS, bench_host(e->c, e->nr));
-	return bench_enter(netns);
+	return bench_enter_host(bench_host(e->c, e->nr));
 }
 
 static void kill_all(const pid_t *pid, int n)

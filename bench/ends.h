@@ -32,6 +32,9 @@ static inline int bench_host(const struct bench_case *c, int nr)
 	return 1 + (nr - c->receivers) % BENCH_HOSTS;
 }
 
+/* This process goes to that host, from 1; 0 or -errno */
+int bench_enter_host(int host);
+
 /* All that the process of an end does; 0 or -errno */
 typedef int (*bench_role)(struct bench_end *e, void *arg);
 

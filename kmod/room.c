@@ -183,7 +183,8 @@ static void policy(struct dmring_ring *ring, u64 now)
 	case DMRING_SLOW_DROP:
 		break;
 	}
-	dmring_slow_full(ring);
+	if (dmring_slow_full(ring))
+		dmring_room_free(ring);
 }
 
 bool dmring_room_poll(struct dmring_ring *ring, u64 now)
@@ -292,7 +293,9 @@ void dmring_room_release(struct dmring_ring *ring)
 	dmring_ring_lock(ring);
 	dmring_room_free(ring);
 	m = ring->slow.reader;
-	if (m && dmring_core_slow(&ring->core) && !is_skipped(ring, m) && dmring_slow_ask(ring))
+	/* one that does read is not skipped before the thread's next look at slow readers */
+	if (m && dmring_core_slow(&ring->core) && (only_sends(ring, m) || !is_skipped(ring, m)) &&
+	    dmring_slow_full(ring))
 		dmring_thread_kick(ring, DMRING_WORK_LINK);
 	dmring_ring_unlock(ring);
 }

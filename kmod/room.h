@@ -27,7 +27,10 @@ static inline void dmring_batch_spend(struct dmring_batch *batch, u64 bytes)
 
 /* Read the cursors that matter and free what they allow. */
 void dmring_room_free(struct dmring_ring *ring);
-/* The same before the thread sends acks; a reader that an origin waits for is to ring. No lock. */
+/*
+ * The same before the thread sends acks. A reader that an origin waits for is to ring, or is
+ * skipped if it never reads. No lock.
+ */
 void dmring_room_release(struct dmring_ring *ring);
 
 /*
