@@ -66,35 +66,38 @@ static void hear(struct host *h, u64 no, const struct tag *tag)
 }
 
 /* What is delivered is written down: members read it in this order. */
+static void delivered(struct host *h, u64 no, u64 pos)
+{
+	const struct dmring_entry *e = dmring_retain_entry(&h->core.retain, no);
+	struct tag tag;
+
+	if (h->read_at == SIM_NEVER)
+		h->read_at = h->w->now + below(h->w, 4 * MS);
+	log_read(h, h->rec[no & (SIM_SLOTS - 1)].pos + 16, (u8 *)&tag, sizeof(tag));
+	if (!tag.unicast == !!(e->flags & DMRING_ENTRY_UNICAST))
+		sim_fail(h->w, "a unicast is one no longer", h->no + 1, "");
+	/* nobody reads those, but they are delivered in their turn */
+	if (!tag.unicast)
+		h->index[pos & (SIM_SLOTS - 1)] = no;
+	if (e->origin != DMRING_ORIGIN_EVENT && h->w->o.messages)
+		sim_trace(h->w, "host %u: delivers message %llu of host %u, view %u",
+			  h->no + 1, tag.seq, tag.node, tag.view);
+	if (e->origin != DMRING_ORIGIN_EVENT)
+		hear(h, no, &tag);
+	else if (tag.id)	/* of a new view: which, in the history */
+		view_begins(h, &h->w->history.record[tag.id - 1]);
+}
+
 static void log_index(struct host *h)
 {
-	struct dmring_retain *r = &h->core.retain;
 	u64 no;
 
-	while (dmring_core_index(&h->core, &no)) {
-		const struct dmring_entry *e = dmring_retain_entry(r, no);
-		struct tag tag;
-
-		if (h->read_at == SIM_NEVER)
-			h->read_at = h->w->now + below(h->w, 4 * MS);
-		log_read(h, h->rec[no & (SIM_SLOTS - 1)].pos + 16, (u8 *)&tag, sizeof(tag));
-		if (!tag.unicast == !!(e->flags & DMRING_ENTRY_UNICAST))
-			sim_fail(h->w, "a unicast is one no longer", h->no + 1, "");
-		/* nobody reads those, but they are delivered in their turn */
-		if (!tag.unicast)
-			h->index[dmring_core_index_pos(&h->core) & (SIM_SLOTS - 1)] = no;
-		if (e->origin != DMRING_ORIGIN_EVENT && h->w->o.messages)
-			sim_trace(h->w, "host %u: delivers message %llu of host %u, view %u",
-				  h->no + 1, tag.seq, tag.node, tag.view);
-		if (e->origin != DMRING_ORIGIN_EVENT)
-			hear(h, no, &tag);
-		else if (tag.id)	/* of a new view: which, in the history */
-			view_begins(h, &h->w->history.record[tag.id - 1]);
-	}
+	while (dmring_core_index(&h->core, &no))
+		delivered(h, no, dmring_core_index_pos(&h->core));
 }
 
 /* A record has been numbered: its bytes take their place */
-static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
+static void log_store(struct host *h, u64 no, const u8 *data, u32 len)
 {
 	log_write(h, h->tail + 16, data, len);
 	h->rec[no & (SIM_SLOTS - 1)] = (struct rec){ .pos = h->tail, .len = len };
@@ -102,7 +105,33 @@ static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
 	no = dmring_core_first(&h->core);
 	if (h->tail - h->rec[no & (SIM_SLOTS - 1)].pos > SIM_LOG)
 		sim_fail(h->w, "the log overflows", h->no + 1, "");
+}
+
+static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
+{
+	log_store(h, no, data, len);
 	log_index(h);
+}
+
+/* The last records are those of @b, whose payloads lie in @buf */
+static void log_put_burst(struct host *h, const struct dmring_burst *b, const u8 *buf)
+{
+	u64 no = dmring_core_next_no(&h->core) - b->count;
+	u64 pos = dmring_core_index_pos(&h->core) + 1;
+	u32 i;
+
+	for (i = 0; i < b->count; i++)
+		log_store(h, no + i, buf + b->msg[i].at, b->msg[i].len);
+	if (dmring_core_index_burst(&h->core, b->count))
+		for (i = 0; i < b->count; i++)
+			delivered(h, no + i, pos + i);
+	log_index(h);
+}
+
+/* As the module does; in the other schedules all messages take the way of single ones. */
+static bool has_bursts(const struct world *w)
+{
+	return w->o.seed & 2 && !w->o.shipped;
 }
 
 /*
@@ -231,6 +260,20 @@ static void unicast_came(struct host *h, struct dmring_rx *rx, const u8 *data)
 		sim_fail(h->w, "who a unicast is for gets its header only", h->no + 1, "");
 }
 
+static void take_burst(struct host *h, struct end *e)
+{
+	struct dmring_burst b;
+	u8 taken[SIM_PIPE];
+	const u8 *buf;
+	u32 len = net_peek(h->w, e, &buf);
+
+	dmring_burst_init(&b, DMRING_BURST_MAX, SIM_PIPE);
+	len = dmring_core_deliver_burst(&h->core, &e->rx, buf, len, &b);
+	log_put_burst(h, &b, buf);
+	while (len)
+		len -= net_read(h->w, e, taken, len);
+}
+
 static void record_came(struct links *l, struct end *e)
 {
 	struct host *h = host_of(l);
@@ -247,6 +290,8 @@ static void record_came(struct links *l, struct end *e)
 	if (tag.unicast == UNICAST_CALLS)
 		unicast_came(h, rx, data);
 	log_put(h, dmring_core_deliver(&h->core, rx), data, rx->data.len);
+	if (has_bursts(h->w))
+		take_burst(h, e);
 }
 
 static u32 put_record(struct links *l, u64 no, u8 *buf)
@@ -323,10 +368,10 @@ void host_run(struct host *h)
  * The pump
  */
 
-u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len)
+/* Fills @data for the message with the sequence @seq */
+static void compose(struct host *h, struct tag *tag, u64 seq, u8 *data, u32 len)
 {
 	struct world *w = h->w;
-	u64 no;
 	u32 i;
 
 	if (!h->core.view.quorum)
@@ -334,17 +379,42 @@ u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len)
 	tag->node = h->no + 1;
 	tag->inc = h->core.cfg.inc;
 	tag->view = h->core.view.number;
-	tag->seq = dmring_core_own_seq(&h->core) + 1;
+	tag->seq = seq;
 	tag->id = ++w->next_id;
 	memcpy(data, tag, sizeof(*tag));
 	for (i = sizeof(*tag); i < len && tag->unicast != UNICAST_CALLS; i++)
 		data[i] = pattern(tag->id, i);
 	w->history.life[h->life].sent++;
 	w->messages++;
+}
+
+u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len)
+{
+	u64 no;
+
+	compose(h, tag, dmring_core_own_seq(&h->core) + 1, data, len);
 	no = dmring_core_add(&h->core, 0, tag->unicast ? DMRING_ENTRY_UNICAST : 0, len);
 	log_put(h, no, data, len);
-	host_wake(h, w->now);
+	host_wake(h, h->w->now);
 	return no;
+}
+
+/* Behind a single message, as far as there is room */
+static void send_burst(struct host *h)
+{
+	struct dmring_burst b;
+	u8 data[SIM_PIPE];
+
+	dmring_burst_init(&b, 1 + below(h->w, 8), sizeof(data));
+	dmring_core_limit_burst(&h->core, h->core.view.self, &b);
+	while (dmring_burst_add(&b, b.bytes, sizeof(struct tag) + below(h->w, h->w->large))) {
+		struct tag tag = { .unicast = UNICAST_NONE };
+
+		compose(h, &tag, dmring_core_own_seq(&h->core) + b.count,
+			data + b.msg[b.count - 1].at, b.msg[b.count - 1].len);
+	}
+	dmring_core_add_burst(&h->core, 0, 0, &b);
+	log_put_burst(h, &b, data);
 }
 
 void host_send(struct host *h)
@@ -370,6 +440,8 @@ void host_send(struct host *h)
 		}
 		host_put(h, &tag, data, len);
 		h->next_len = 0;
+		if (!n && !tag.unicast && has_bursts(w))
+			send_burst(h);
 	}
 	host_wake(h, w->now);
 }

@@ -91,6 +91,19 @@ int net_read(struct world *w, struct end *e, u8 *buf, u32 len)
 	return n;
 }
 
+u32 net_peek(const struct world *w, const struct end *e, const u8 **buf)
+{
+	const struct pipe *p = &e->conn->pipe[!e->side];
+	u32 i, len = 0;
+
+	*buf = p->buf;
+	if (net_arrives(w, e) > w->now)
+		return 0;
+	for (i = 0; i < p->segs && p->seg[i].at <= w->now; i++)
+		len += p->seg[i].len;
+	return len;
+}
+
 void net_cut(struct world *w, struct conn *c)
 {
 	u32 i, k;

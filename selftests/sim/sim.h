@@ -79,6 +79,8 @@ void net_close(struct world *w, struct end *e);
 /* Bytes written or read; 0 for none now, -1 where the connection is gone. */
 int net_write(struct world *w, struct end *e, const u8 *buf, u32 len);
 int net_read(struct world *w, struct end *e, u8 *buf, u32 len);
+/* What has arrived and is not yet read, in place: how many bytes */
+u32 net_peek(const struct world *w, const struct end *e, const u8 **buf);
 /* It breaks, at any byte; what was under way before that arrives. */
 void net_cut(struct world *w, struct conn *c);
 /* When the next bytes for this side are there; SIM_NEVER */
