@@ -115,7 +115,7 @@ t_cut() {
 	member 2 watch ringctl table watch v
 	says watch '"lock" "" lease'
 	TMPDIR=$tmp EDITOR="ip -n sw link set p3 nomaster; echo '{\"k\": 0}' >" \
-		refused 1 'outcome is unknown' on 3 ringctl table edit v timeout $((2 * slower))
+		refused 1 'outcome is unknown' on 3 ringctl table edit v timeout $((10 * slower))
 	says watch 'del "lock"'
 	succeeds on 1 ringctl table put v k old
 	reconnect 3

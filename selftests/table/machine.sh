@@ -168,6 +168,8 @@ t_torn() {
 	refused 1 'holds table v, not w' ringctl table keep w "$tmp/db"
 	keeper "$tmp/torn" 'is damaged'
 	refused 1 'nobody holds' table get k
+	start holder ringctl table hold v
+	says holder holding
 	succeeds table put k other
 	says keeper 'now .*torn.damaged-1'
 	stops keeper

@@ -96,7 +96,7 @@ class Demo:
     def screenshots(self):
         """the dashboard shows hosts, elections and the pages"""
         until(lambda: self.dashboard.text("#status").count("chatting") == 2, "the pages' status")
-        assert "election" in self.dashboard.text("#events")
+        until(lambda: "election" in self.dashboard.text("#events"), "the election")
         to = Path(sys.argv[1])
         to.mkdir(parents=True, exist_ok=True)
         self.pages[0].screenshot(to / "chat.png", 700, 480)

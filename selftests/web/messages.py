@@ -89,7 +89,7 @@ def test_resumes_across_a_view(w):
 def test_slow_client_and_deleted_ring(w):
     guest = w.guests[0]
     add = "ringctl ring add brief slow block"
-    gateway = guest.gateway("brief open backlog 1M")
+    gateway = guest.gateway("brief open backlog 1M idle 3000")
     gateway.ask("POST", "/brief", "x", status=404, says="brief")
     guest.run(add)
     slow, got, missed = gateway.events("/brief"), 0, 0

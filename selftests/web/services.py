@@ -169,8 +169,9 @@ def test_client_goes_away(w):
 
 def test_limits_of_time_and_size(w):
     server = w.guests[1].start(f"ringapp fleet offer brisk at {w.app.url}/never idle 1")
-    gateway = w.guests[0].gateway("fleet open timeout 1 idle 2 body 100K streams 0")
-    silent = gateway.send(b"GET /fle")
+    gateway, curt = rig.together(w.guests[0].gateway, (
+        "fleet open timeout 1 body 100K streams 0", "fleet open idle 2"))
+    silent = curt.send(b"GET /fle")
     until(lambda: gateway.get("/fleet/shop/never", status=504, says="no reply in time") and
           w.app.seen["/never"])
     until(lambda: "/never" in w.app.broken)
@@ -181,7 +182,7 @@ def test_limits_of_time_and_size(w):
     for path in ("/fleet", "/fleet/shop"):
         gateway.ask("POST", path, None, {"Content-Length": 102401}, 413, "102400 bytes")
     gateway.ask("POST", "/fleet", blocks(200000), status=413)
-    rig.together(rig.Process.stop, [server, gateway.process])
+    rig.together(rig.Process.stop, [server, gateway.process, curt.process])
 
 
 def test_plain_servers(w):
