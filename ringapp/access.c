@@ -77,24 +77,34 @@ static bool answer_preflight(struct request *req)
 	return true;
 }
 
+void access_note_site(struct request *req)
+{
+	const char *origin = request_header(req, "Origin");
+
+	if (origin && is_listed(origin))
+		req->origin = origin;
+}
+
+static bool refuse_site(struct request *req, const char *site, const char *hint)
+{
+	request_refuse(req, MHD_HTTP_FORBIDDEN,
+		       "pages of %s may use this gateway only if its \"origin\" names them%s", site,
+		       hint);
+	return false;
+}
+
 bool access_check_site(struct request *req)
 {
 	const char *origin = request_header(req, "Origin"), *host = request_header(req, "Host");
-	const char *stranger = NULL;
 
-	if (origin && is_listed(origin)) {
-		req->origin = origin;
+	if (req->origin)
 		return !answer_preflight(req);
-	}
 	if (origin && !is_own_page(req, origin))
-		stranger = origin;
-	else if (host && may_be_rebound(req, host))
-		stranger = host;
-	if (stranger)
-		request_refuse(req, MHD_HTTP_FORBIDDEN,
-			       "pages of %s may use this gateway only if its \"origin\" names them",
-			       stranger);
-	return !stranger;
+		return refuse_site(req, origin,
+				   ", or if they are its own and the proxy sends X-Forwarded-Host");
+	if (host && may_be_rebound(req, host))
+		return refuse_site(req, host, "");
+	return true;
 }
 
 bool access_check_link(struct request *req)

@@ -7,6 +7,9 @@
 
 #define TOKEN_HEADER	"X-Dmring-Token"
 
+/* Sets req->origin; before all others. */
+void access_note_site(struct request *req);
+
 /* False: it has been answered, as a preflight or because another site's page has sent it. */
 bool access_check_site(struct request *req);
 

@@ -108,7 +108,8 @@ void route(struct request *req)
 	bool reads = head_only_reads(req->method) && !request_wants_events(req);
 	bool root = reads && !strcmp(req->path, "/");
 
-	if (!access_check_site(req) || (reads && !root && assets_answer(req, MHD_HTTP_OK)))
+	access_note_site(req);
+	if ((reads && !root && assets_answer(req, MHD_HTTP_OK)) || !access_check_site(req))
 		return;
 	if (!access_has_token(req))
 		refuse_stranger(req, root && !request_param(req, "status"));

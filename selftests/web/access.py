@@ -35,6 +35,8 @@ def test_token_and_origins(w):
     for origin in ("https://foe.example", "null", "http://friend.example"):
         gateway.ask("POST", "/fleet", "no", {**token, "Origin": origin}, 403, origin)
     friend = {"Origin": "https://friend.example"}
+    response = gateway.ask("GET", "/dmring.js", None, friend)
+    equal(response.getheader("Access-Control-Allow-Origin"), friend["Origin"])
     for method, more in (("OPTIONS", {"Access-Control-Request-Method": "POST"}), ("POST", token)):
         response = gateway.ask(method, "/fleet", "friend", {**friend, **more}, 204)
         equal(response.getheader("Access-Control-Allow-Origin"), friend["Origin"])
@@ -47,6 +49,14 @@ def test_token_and_origins(w):
                        headers={"X-Dmring-Token": "s3cret+/=", "Authorization": "Basic theirs"})
     assert b"s3cret" not in seen
     gateway.process.stop()
+
+
+def test_proxy_that_replaces_host(w):
+    page = {"Origin": "http://shop.example"}
+    response = w.one.ask("GET", "/dmring.js", None, page, says="export")
+    equal(response.getheader("Access-Control-Allow-Origin"), None)
+    w.one.ask("POST", "/fleet/shop/", "x", page, 403, "X-Forwarded-Host")
+    w.one.ask("POST", "/fleet/shop/", "x", {**page, "X-Forwarded-Host": "shop.example"})
 
 
 def test_permission_on_the_ring(w):
