@@ -8,7 +8,7 @@
 #include "page.h"
 #include "stream.h"
 
-#define AHEAD_S	10	/* for this host to deliver what a client has seen on another one */
+#define AHEAD_S	10	/* for this host to come to the view that a client has seen elsewhere */
 
 struct stream {
 	struct sse sse;
@@ -48,9 +48,21 @@ static void skip(struct stream *s, bool all_is_new)
 	counters.missed++;
 }
 
+/* This host counts the same messages, so it will come to the client's place, or to a new view. */
+static bool will_catch_up(const struct stream *s)
+{
+	return !s->ends && s->at.epoch && s->at.epoch == feed.at.epoch &&
+	       s->at.view == feed.at.view;
+}
+
 static void on_too_far_ahead(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	skip(container_of(w, struct stream, ahead), false);
+	struct stream *s = container_of(w, struct stream, ahead);
+
+	if (will_catch_up(s))
+		timer_set(w, AHEAD_S);
+	else
+		skip(s, false);
 }
 
 static void resume(struct stream *s)

@@ -52,6 +52,9 @@ def test_ids_that_are_not_here(w):
     for stream in wrong:
         equal(stream.json("missed"), {"count": None})
     ahead = w.one.events(last=f"{view}-{int(count) + 1}-{epoch}-0")
+    # when the gateway gives up on a view that never comes, it still waits for the message
+    wrong.append(w.one.events(last=f"{int(view) + 1}-0-{epoch}-0"))
+    equal(wrong[-1].json("missed"), {"count": None})
     w.one.post("b")
     w.one.post("c")
     ahead.gets("c")
