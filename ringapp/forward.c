@@ -23,6 +23,7 @@
 #define ANNOUNCED_S	2		/* for a server's own name to reach this host */
 #define FIELD_COST	64		/* what the library needs for a header beside its text */
 #define HEAD_SPARE	1024
+#define RESPONSE_SHARE	8		/* a request leaves 1/8 of "headers" to the response */
 
 enum stage {
 	FIRST,
@@ -230,16 +231,23 @@ static void respond(struct forward *f, unsigned int status, const char *type, __
 }
 
 /* The heads of request and response share the connection's memory, or it is closed in silence. */
-static bool head_fits(const struct forward *f, struct head h)
+static size_t request_cost(const struct forward *f)
 {
 	int fields = MHD_get_connection_values(f->req->conn, MHD_HEADER_KIND | MHD_COOKIE_KIND |
 					       MHD_GET_ARGUMENT_KIND, NULL, NULL);
-	size_t need = f->head->len + strlen(request_header(f->req, "Cookie") ?: "");
+	size_t cookies = strlen(request_header(f->req, "Cookie") ?: "");	/* are copied */
+
+	return f->head->len + cookies + fields * FIELD_COST + HEAD_SPARE;
+}
+
+static bool head_fits(const struct forward *f, struct head h)
+{
+	size_t need = request_cost(f);
 	const char *name, *value;
 
 	while (head_next(&h, &name, &value))
 		need += strlen(name) + strlen(value) + strlen(": \r\n");
-	return need + fields * FIELD_COST + HEAD_SPARE <= opt.headers;
+	return need <= opt.headers;
 }
 
 /* NULL, or what is wrong with it */
@@ -419,4 +427,7 @@ void forward_open(struct request *req, const char *service, const char *path)
 	if (PART_HEADER + f->head->len > max)
 		request_refuse(req, MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
 			       "the headers do not fit a request of this ring, %zu bytes", max);
+	else if (request_cost(f) + opt.headers / RESPONSE_SHARE > opt.headers)
+		request_refuse(req, MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
+			       "headers and cookies leave a response too little of \"headers\"");
 }

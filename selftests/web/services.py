@@ -135,6 +135,16 @@ def test_garbage(w):
     assert short.status == 502 or is_cut_off(short)
 
 
+def test_large_cookies(w):
+    """What has run gets its response."""
+    for size, status in ((5000, 200), (6000, 200), (6500, 431), (7000, 431), (7500, 431)):
+        name = f"cookies{size}"
+        w.app.script(name, OK + b"Connection: close\r\nContent-Length: 0\r\nX: " +
+                     b"x" * 1900 + b"\r\n\r\n", None)
+        w.one.ask("POST", f"/fleet/shop/script/{name}", None, {"Cookie": "c=" + "x" * size}, status)
+        equal(w.app.seen[f"/script/{name}"], status == 200)
+
+
 def test_answers_twice(w):
     """The second answer lies in the connection when the next request is to use it."""
     server = w.guests[1].start(f"ringapp fleet offer twice at {w.app.url}")
