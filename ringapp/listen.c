@@ -5,6 +5,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "claim.h"
 #include "listen.h"
 #include "options.h"
 
@@ -50,13 +51,30 @@ static int bind_port(int fd)
 	       bind(fd, &opt.addr.any, opt.addr.len);
 }
 
+static int claim_port(int fd)
+{
+	g_autofree char *url = listen_url(fd);
+
+	return opt.addr.len && !opt.lent ? claim_take(url) : CTL_OK;
+}
+
+/* Returns an enum ctl_status. No client is let in before the port is known to be this ring's. */
+static int take_address(int fd)
+{
+	if (fd < 0 || (opt.addr.len ? bind_port(fd) : bind_path(fd)))
+		return say("cannot listen on %s: %m", opt.listen);
+	if (claim_port(fd))
+		return CTL_REFUSED;
+	return listen(fd, SOMAXCONN) ? say("cannot listen on %s: %m", opt.listen) : CTL_OK;
+}
+
 int listen_open(void)
 {
 	int fd = socket(opt.addr.len ? opt.addr.any.sa_family : AF_UNIX, TYPE, 0);
 
-	if (fd >= 0 && !(opt.addr.len ? bind_port(fd) : bind_path(fd)) && !listen(fd, SOMAXCONN))
+	if (!take_address(fd))
 		return fd;
-	say("cannot listen on %s: %m", opt.listen);
+	claim_drop();
 	if (fd >= 0)
 		close(fd);
 	return -1;
@@ -83,4 +101,5 @@ void listen_close(int fd)
 	if (!opt.addr.len)
 		unlink(opt.listen);
 	close(fd);
+	claim_drop();
 }

@@ -86,6 +86,7 @@ def test_loopback_and_the_manuals_examples(w):
     gateways = [guest.start("ringapp fleet table config") for _ in range(2)]
     for gateway in gateways:
         gateway.says("is at http://127.0.0.1:7780")
+    assert "gateway of ring fleet" in guest.run("timeout 100 ringapp config 2>&1", 1)
     page = (rig.ROOT / "Documentation/man/ringapp.1").read_text().replace("\\-", "-")
     lines = re.findall(r"^curl.*7780.*", page.replace("\\(aq", "'"), re.M)
     stream = guest.start(lines[0])

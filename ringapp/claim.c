@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The kernel lets all gateways of one user share a port, whatever their rings. So each names its
+ * ring in an abstract socket, which like the port belongs to the network namespace and ends with
+ * the process:
+ *
+ *   dmring/port/HASH OF THE URL/RANDOM/RING
+ */
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "claim.h"
+#include "options.h"
+#include "part.h"
+
+static struct ev_io claim = { .fd = -1 };
+
+static int new_socket(void)
+{
+	return socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+}
+
+/* Returns its length. */
+static socklen_t set_name(struct sockaddr_un *at, const char *name)
+{
+	*at = (struct sockaddr_un){ .sun_family = AF_UNIX };
+	g_strlcpy(at->sun_path + 1, name, sizeof(at->sun_path) - 1);
+	return offsetof(struct sockaddr_un, sun_path) + 1 + strlen(at->sun_path + 1);
+}
+
+/* Anybody can take such a name, so the owner counts. */
+static bool is_of_this_user(const char *name)
+{
+	struct sockaddr_un at;
+	struct ucred peer;
+	socklen_t len = set_name(&at, name), size = sizeof(peer);
+	int fd = new_socket();
+	bool ours = !connect(fd, (struct sockaddr *)&at, len) &&
+		    !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) && peer.uid == geteuid();
+
+	close(fd);
+	return ours;
+}
+
+/* To be freed; NULL if there is none, or no /proc */
+static char *other_ring(const char *prefix)
+{
+	g_autofree char *sockets = NULL;
+	char *rest, *name, *ring;
+
+	if (!g_file_get_contents("/proc/net/unix", &sockets, NULL, NULL))
+		return NULL;
+	for (rest = sockets; rest;) {
+		name = strstr(strsep(&rest, "\n"), prefix);
+		ring = name ? strrchr(name, '/') + 1 : NULL;
+		if (ring && strcmp(ring, opt.ring) && is_of_this_user(name))
+			return g_strdup(ring);
+	}
+	return NULL;
+}
+
+/* Out of descriptors it leaves visitors in the queue, which is long, rather than spin. */
+static void on_visit(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	int fd = accept4(w->fd, NULL, NULL, SOCK_CLOEXEC);
+
+	if (fd >= 0)
+		close(fd);
+	else if (errno != EAGAIN)
+		ev_io_stop(loop, w);
+}
+
+static bool announce(const char *prefix)
+{
+	g_autofree char *name = g_strdup_printf("%s%016llx/%s", prefix, random_id(), opt.ring);
+	struct sockaddr_un at;
+	socklen_t len = set_name(&at, name);
+
+	ev_io_init(&claim, on_visit, new_socket(), EV_READ);
+	if (bind(claim.fd, (struct sockaddr *)&at, len) || listen(claim.fd, SOMAXCONN))
+		return false;
+	ev_io_start(EV_DEFAULT, &claim);
+	return true;
+}
+
+/* Its own name comes first: of two that start together, at least one sees the other. */
+int claim_take(const char *url)
+{
+	g_autofree char *hash = g_compute_checksum_for_string(G_CHECKSUM_SHA256, url, -1);
+	g_autofree char *prefix = g_strdup_printf("dmring/port/%.16s/", hash);
+	g_autofree char *other = NULL;
+
+	if (!announce(prefix))
+		return say("cannot claim %s for ring %s: %m", opt.listen, opt.ring);
+	other = other_ring(prefix);
+	if (other)
+		return say("%s belongs to a gateway of ring %s: say \"listen\" with another port",
+			   opt.listen, other);
+	return CTL_OK;
+}
+
+void claim_drop(void)
+{
+	if (claim.fd < 0)
+		return;
+	ev_io_stop(EV_DEFAULT, &claim);
+	close(claim.fd);
+	claim.fd = -1;
+}
