@@ -24,6 +24,9 @@
 #define FIELD_COST	64		/* what the library needs for a header beside its text */
 #define HEAD_SPARE	1024
 #define RESPONSE_SHARE	8		/* a request leaves 1/8 of "headers" to the response */
+#define STREAMS_MAX	200		/* by default */
+#define HOST_CALLS	558		/* a host's calls at another, times the other hosts */
+#define VIEW_AGE_S	1
 
 enum stage {
 	FIRST,
@@ -250,6 +253,21 @@ static bool head_fits(const struct forward *f, struct head h)
 	return need <= opt.headers;
 }
 
+/* All of them may come from one host; by default its other services keep half of the calls. */
+static unsigned int streams_max(void)
+{
+	static unsigned int hosts;
+	static double asked;
+
+	if (opt.streams != STREAMS_BY_VIEW)
+		return opt.streams;
+	if (!hosts || now() > asked + VIEW_AGE_S) {
+		hosts = survey_host_count();
+		asked = now();
+	}
+	return hosts > 1 ? MIN(STREAMS_MAX, HOST_CALLS / (hosts - 1) / 2) : STREAMS_MAX;
+}
+
 /* NULL, or what is wrong with it */
 static const char *take_head(struct forward *f, const struct part *p)
 {
@@ -263,7 +281,7 @@ static const char *take_head(struct forward *f, const struct part *p)
 	if (!head_fits(f, h))
 		return "the headers of request and response are more than \"headers\" allows";
 	f->open_ended = p->flags & PART_MORE && h.length < 0;
-	if (f->open_ended && ++open_ended > opt.streams)
+	if (f->open_ended && ++open_ended > streams_max())
 		return "more responses are being streamed than \"streams\" allows";
 	respond(f, status, NULL, h.length, p);
 	while (head_next(&h, &name, &value))

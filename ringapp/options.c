@@ -15,7 +15,7 @@
 
 struct options opt = {
 	.body = 1 << 30, .headers = 16 << 10, .backlog = 64 << 20,
-	.connections = 16384, .members = 256, .streams = 200,
+	.connections = 16384, .members = 256, .streams = STREAMS_BY_VIEW,
 	.timeout = 30, .wait = 3, .keep = 60, .start = 120, .idle = 60, .grace = 30,
 };
 

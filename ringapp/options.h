@@ -6,6 +6,8 @@
 #include "../ctl/sockaddr.h"
 #include "base.h"
 
+#define STREAMS_BY_VIEW	G_MAXUINT32
+
 /* Invariant after options_read(). Sizes are bytes; a text that was not given is NULL. */
 struct options {
 	const char *ring;

@@ -17,4 +17,7 @@ struct json_object *survey_host(void);
 /* The names of the services that a client can ask for, sorted; for g_strfreev() */
 char **survey_services(void);
 
+/* Of the present view; 0 if there is no such ring */
+unsigned int survey_host_count(void);
+
 #endif /* RINGAPP_SURVEY_H */

@@ -195,6 +195,20 @@ def test_limits_of_time_and_size(w):
     rig.together(rig.Process.stop, [server, gateway.process, curt.process])
 
 
+def test_streams_leave_room_on_a_large_ring(w):
+    """With 71 hosts, of which only this one is there, a host may have 7 calls at another."""
+    guest, conf = w.guests[0], rig.OUT / "wide.conf"
+    conf.write_text("ring wide scope network insecure node 1\n" + "".join(
+        f"peer wide node {n} addr 127.0.0.1:{7000 + n}\n" for n in range(1, 72)))
+    guest.run(f"ringctl up {conf}")
+    gateway = guest.gateway(f"wide open timeout 100 offer shop at {w.app.url}")
+    gateway.sees("shop")
+    path = "/wide/shop/never/" + urllib.parse.quote(CHUNKED)
+    streams = [gateway.open("GET", path) for _ in range(4)]
+    equal([stream.status for stream in streams], [200, 200, 200, 502])
+    guest.run(f"kill -9 {gateway.process.pid}; ringctl ring del wide")
+
+
 def test_plain_servers(w):
     server = w.guests[1].start("ringctl serve fleet service sh sh")
     w.one.sees("sh")
