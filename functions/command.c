@@ -63,6 +63,7 @@ char **command_argv(const struct launch *l)
 	add_option(to, l, "offer", *at ? l->function : "");
 	add_option(to, l, "at", at);
 	add_option(to, l, "health", field_text(l->revision, "health"));
+	add_option(to, l, "table", field_text(l->revision, "table"));
 	add(to, "grace");
 	add(to, "%g", field_number(l->revision, "grace") / 1e3);
 	add(to, "supervised");

@@ -107,6 +107,7 @@ static const struct word keys[] = {
 	WORD("alert", take_path, OF_FUNCTION),
 	WORD("at", take_text, OF_REVISION),
 	WORD("health", take_path, OF_REVISION),
+	WORD("table", take_text, OF_REVISION),
 	WORD("user", take_text, OF_REVISION),
 	WORD("dir", take_path, OF_REVISION),
 	WORD("version", take_text, OF_REVISION),

@@ -68,8 +68,10 @@ def test_rolling_change_under_load():
 
 
 def test_environment_limits_and_logs():
+    two.ctl("ring add notes order safe mode 0666")
     one.run(f"""talk count 2 hosts 2,3 user www-data dir /tmp env 'A=x y' env B=2 files 77 {QUICK} \
-        memory 64M cpu 90 tasks 50 -- sh -c 'cd /sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)
+        table notes memory 64M cpu 90 tasks 50 \
+        -- sh -c 'cd /sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)
         echo $(id -un) $OLDPWD $A $B $(ulimit -n) $(nice) $(cat memory.max cpu.max pids.max) $1
         printf "\\033[2J\\377 $DMRING_NODE\\n" >&2; exec sleep 1000' sh -j""")
     follower = three.start("ringctl logs fleet talk follow", "follower")
@@ -84,7 +86,10 @@ def test_environment_limits_and_logs():
     ask = f"busybox wget -Y off -qO- {url}/?status"
     has(sh(f"nsenter --net=/run/netns/h2 -S 33 {ask}"), '"functions"')
     has(sh(f"nsenter --net=/run/netns/h2 -S 65534 {ask}", 1), "401")
+    notes = f"nsenter --net=/run/netns/h2 -S 33 busybox wget -Y off -qO- {url}/notes/?table"
+    until(lambda: '"entries"' in sh(notes, None), "the table")
     remove("talk")
+    two.ctl("ring del notes")
     equal(sh("find /sys/fs/cgroup -name 'fleet-*'"), "")
 
 
