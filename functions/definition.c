@@ -227,7 +227,9 @@ void definition_store(const struct definition *d, struct batch *b)
 	else
 		batch_put(b, json_object_get(d->revision), KEY_REVISION "%s/%s", d->name,
 			  field_text(function, "revision"));
-	inherit(function, old, "stable");
+	/* a failure must not bring back what the operator has stopped */
+	if (!field_flag(old, "stopped"))
+		inherit(function, old, "stable");
 	inherit(function, old, "file");
 	batch_swap(b, function, KEY_FUNCTION "%s", d->name);
 }

@@ -283,6 +283,24 @@ static void rolling_change(void)
 	same(load(1), 4);
 }
 
+static void stopped_stays_stopped(void)
+{
+	struct json_object *function;
+
+	fleet(1);
+	define("a -- x");
+	settle();
+	function = json_copy(model_value(&m, KEY_FUNCTION "a"));
+	field_set_flag(function, "stopped", true);
+	put(KEY_FUNCTION "a", json_text(function));
+	json_object_put(function);
+	settle();
+	define("a version 1 -- y");
+	settle();
+	g_assert_cmpstr(alert("a"), ==, "instance 1 on host 1: bad");
+	same(entries(KEY_REVISION, 0), 1);
+}
+
 static void no_room_for_the_change(void)
 {
 	fleet(3);
@@ -433,6 +451,7 @@ int main(int argc, char **argv)
 	g_test_add_func("/too-few-hosts", too_few_hosts);
 	g_test_add_func("/agent-restarts", agent_restarts);
 	g_test_add_func("/rolling-change", rolling_change);
+	g_test_add_func("/stopped-stays-stopped", stopped_stays_stopped);
 	g_test_add_func("/no-room-for-the-change", no_room_for_the_change);
 	g_test_add_func("/moves-to-a-bad-host-end", moves_to_a_bad_host_end);
 	g_test_add_func("/host-dies-during-a-change", host_dies_during_a_change);
