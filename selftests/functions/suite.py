@@ -106,6 +106,8 @@ def test_what_stays_broken_is_raised():
     two.says(f"alert: rare: {sentence}")
     two.says("no such command; next start in 0.4 s")
     has(one.wait("stranger", 1), "no such user: no-such-user")
+    until(lambda: one.show("rare")[0]["state"] == "running", "the instance that works")
+    has(one.ctl("host drain fleet timeout 600", 1), "cannot move instance rare/1", sentence)
     (two.dir / "bin/rare").symlink_to("/bin/sleep")
     one.run("restart rare")
     one.wait("rare")
