@@ -23,6 +23,7 @@
 #define APPLICATION	"1684894818"	/* "dmtb" */
 #define FORMAT		"1"
 #define BUSY_MS		5000
+#define HEADER_SIZE	100		/* of an SQLite database (bytes) */
 
 static const char schema[] =
 	"PRAGMA application_id = " APPLICATION "; PRAGMA user_version = " FORMAT ";"
@@ -41,6 +42,16 @@ static int fail(struct table_file *f, int error, const char *why)
 	return error;
 }
 
+/* A torn first sector, unlike some other program's file. Only a writer has a descriptor for it. */
+static bool has_blank_header(const struct table_file *f)
+{
+	static const char zeros[HEADER_SIZE];
+	char header[HEADER_SIZE];
+
+	return pread(f->lock, header, HEADER_SIZE, 0) == HEADER_SIZE &&
+	       !memcmp(header, zeros, HEADER_SIZE);
+}
+
 /* From a result of SQLite: 1 a row, 0 success */
 static int check(struct table_file *f, int rc)
 {
@@ -48,6 +59,8 @@ static int check(struct table_file *f, int rc)
 		return rc == SQLITE_ROW;
 	if (rc == SQLITE_IOERR && sqlite3_system_errno(f->db))
 		return fail(f, -EIO, strerror(sqlite3_system_errno(f->db)));
+	if (rc == SQLITE_NOTADB && has_blank_header(f))
+		return fail(f, -EBADMSG, "it begins with zeros");
 	return fail(f, rc == SQLITE_CORRUPT ? -EBADMSG : -EIO, sqlite3_errmsg(f->db));
 }
 

@@ -174,6 +174,10 @@ t_torn() {
 	says keeper 'now .*torn.damaged-1'
 	stops keeper
 	succeeds stored "$tmp/torn" other
+	{ head -c 512 /dev/zero; tail -c +513 "$tmp/db"; } >"$tmp/zeroed"
+	keeper "$tmp/zeroed" 'kept in'
+	says keeper 'now .*zeroed.damaged-1'
+	stops keeper
 	keeper "$tmp/db" 'now in .*db.superseded-1'
 	succeeds stored "$tmp/db.superseded-1" precious
 	end_ring
