@@ -30,7 +30,7 @@ static struct {
 static void act(curl_socket_t fd, int what)
 {
 	struct transfer *t;
-	CURLMsg *msg;
+	struct CURLMsg *msg;
 	char *state;
 	int n;
 
