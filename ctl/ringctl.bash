@@ -31,7 +31,7 @@ _ringctl_keys()
 	"table import") echo replace timeout ;;
 	"table keep") echo wait ;;
 	"run") echo show hosts wait stop restart del rebalance count at health user dir env version \
-			alert memory cpu tasks files start steady grace ;;
+			table alert memory cpu tasks files start steady grace ;;
 	"logs") echo lines follow ;;
 	"status") echo watch ;;
 	"send") echo service each count size ;;

@@ -33,7 +33,7 @@ static int logs(struct words *w)
 }
 
 const struct verb run_verbs[] = {
-	{ NULL, "NAME FUNCTION [count N] [hosts LIST] [at URL [health PATH]]\n"
+	{ NULL, "NAME FUNCTION [count N] [hosts LIST] [at URL [health PATH]] [table RINGS]\n"
 	  "      [user USER] [dir PATH] [env NAME=VALUE]... [version TEXT] [alert PATH]\n"
 	  "      [memory BYTES] [cpu PERCENT] [tasks N] [files N]\n"
 	  "      [start SEC] [steady SEC] [grace SEC] -- COMMAND...", run },
