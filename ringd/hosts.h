@@ -22,6 +22,7 @@ struct fleet_ring;
  * @greeted: which run of its ringd has been told where the others are
  * @drained: it is to be told to leave the ring
  * @strange: it has been said that it cannot be understood
+ * @differs: its ring has other terms than this one, see struct report
  */
 struct host {
 	struct contact contact;
@@ -34,6 +35,7 @@ struct host {
 	u64 greeted;
 	bool drained;
 	bool strange;
+	bool differs;
 };
 
 /**

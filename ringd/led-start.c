@@ -80,6 +80,7 @@ static int begin_coordinator(struct led *l, const struct fleet_ring *said, const
 		return why_say(why, err, "%s", l->house->kernel.ask.why);
 	cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
 	cfg.fifo = r.order == DMRING_ORDER_FIFO;
+	cfg.terms = (r.order + 1) | (r.flags & DMRING_RING_IDENTIFY ? TERMS_IDENTIFY : 0);
 	cfg.parts = said->parts;
 	cfg.finds = l->announce.group.len;
 

@@ -168,10 +168,32 @@ static void see_start(struct led *l, const struct report *r)
 		secure_forget(l->secure, r->node);
 }
 
+/*
+ * No view can have two hosts whose kernels refuse each other. So they do not listen to each other,
+ * as if they were cut off, and those go on that are a quorum.
+ */
+static bool is_at_odds(struct led *l, const struct message *m)
+{
+	struct host *host = hosts_find(&l->hosts, m->from);
+	u8 other;
+
+	if (!host || m->kind != MESSAGE_REPORT)
+		return host && host->differs;
+	other = m->report.terms ? m->report.terms ^ l->c->cfg.terms : 0;
+	if (other && !host->differs)
+		say(l->name,
+		    "host %u and this host differ in \"%s\", and cannot be on one ring: correct the file where it is wrong, reload, and \"ringctl ring del %s\" there",
+		    m->from, other & TERMS_ORDER ? "order" : "identify", l->name);
+	host->differs = other;
+	return other;
+}
+
 static void hear(struct led *l, const struct message *m)
 {
 	u64 due = 0;
 
+	if (is_at_odds(l, m))
+		return;
 	if (m->kind == MESSAGE_ASK) {
 		coordinator_asked(l->c, m->from, &m->ask, loop_now());
 	} else {

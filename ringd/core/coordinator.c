@@ -184,6 +184,7 @@ static void update(struct coordinator *c)
 	see_view(c, r);
 	votes_report(&c->votes, r);
 	r->leaves = c->leaves;
+	r->terms = c->cfg.terms;
 	is = gist_of(r);
 	if (reach_misses(c, r) || memcmp(&was, &is, sizeof(is)))
 		speak_news(c);

@@ -32,6 +32,7 @@
  * @hold_most: up to this
  * @fifo: the ring has no common order
  * @parts: and each part of it goes on when it falls apart; they meet again as one
+ * @terms: see struct report
  */
 struct coordinator_cfg {
 	u64 dead;
@@ -41,6 +42,7 @@ struct coordinator_cfg {
 	bool finds;
 	bool fifo;
 	bool parts;
+	u8 terms;
 };
 
 struct coordinator_ops {

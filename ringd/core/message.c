@@ -142,6 +142,11 @@ static void report(struct walk *w, struct report *r)
 	hosts(w, &r->misses);
 	for (i = 0; i < r->misses; i++)
 		NUMBER(w, r->miss[i], 4);
+	/* the first reports ended here */
+	if (w->reads && w->at == w->end)
+		r->terms = 0;
+	else
+		NUMBER(w, r->terms, 1);
 }
 
 static void ask(struct walk *w, struct ask *a)

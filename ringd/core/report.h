@@ -56,6 +56,7 @@ struct kernel_view {
  * @promised: highest attempt at the view after @view, by its disk
  * @accepted: the record of a next view that it has said it is complete for; number 0 for none
  * @misses: hosts that it does not hear, so many
+ * @terms: options of its ring that have to be the same on all hosts; 0 if it does not say
  */
 struct report {
 	u32 node;
@@ -79,7 +80,11 @@ struct report {
 	u32 down[2];
 	u16 misses;
 	u32 miss[DMRING_HOSTS_MAX];
+	u8 terms;
 };
+
+#define TERMS_ORDER	0x0f	/* enum dmring_order, plus 1 */
+#define TERMS_IDENTIFY	0x10
 
 enum ask_step { ASK_NOTHING, ASK_PREPARE, ASK_FILL, ASK_INSTALL };
 

@@ -658,3 +658,18 @@ t_adopts() {
 	all_of 1 2
 	[ -z "$test_bad" ] || journals
 }
+
+about[differs]='a host with another order is named and stays out, and the others go on'
+t_differs() {
+	local other=fifo
+	[ "$order" != fifo ] || other=total
+	must hosts_start 3
+	conf 3 dead 1500
+	sed "s/order $order/order $other/" "$tmp/conf" >"$tmp/conf3"
+	file=$tmp/conf3 ringd_start 3
+	ringd_start 1 2
+	until_true 30 says 1 'host 3 and this host differ in "order"' || bad 'host 1 does not say so'
+	until_true 30 says 3 'host . and this host differ in "order"' || bad 'host 3 does not say so'
+	together_are '1 2'
+	[ -z "$test_bad" ] || journals
+}
