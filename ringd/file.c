@@ -47,6 +47,17 @@ static bool is_known(const struct fleet_ring *said)
 	return said->nest && (!fleet_is_network(said) || said->self.at.len);
 }
 
+/* Before anything is changed. A ring that has just been deleted is about to begin anew. */
+static bool can_lead(struct file *f, const struct entry *e, const struct fleet_ring *said, u32 node,
+		     char *why)
+{
+	struct kernel_ring has;
+
+	if (kernel_ring_get(&f->house->kernel, said->name, &has))
+		return !e->led;
+	return !secure_check(&has, said, node, why);
+}
+
 /* The kernel's part of it first, in its tunnel if it has one */
 static bool lead(struct file *f, struct entry *e, const struct fleet_ring *said, char *why)
 {
@@ -54,7 +65,7 @@ static bool lead(struct file *f, struct entry *e, const struct fleet_ring *said,
 	struct fleet_ring own = *said;
 	struct memory m;
 
-	if (led_remember(f->house, said, &m, why))
+	if (led_remember(f->house, said, &m, why) || !can_lead(f, e, said, m.node, why))
 		return false;
 	own.self.node = m.node;
 	if (secure && secure_read(secure, said, why))
@@ -75,24 +86,13 @@ static bool lead(struct file *f, struct entry *e, const struct fleet_ring *said,
 	return e->led;
 }
 
-/* Before anything is changed. A ring that has just been deleted is about to begin anew. */
-static bool can_lead(struct file *f, const struct entry *e, const struct fleet_ring *said,
-		     char *why)
-{
-	struct kernel_ring has;
-
-	if (kernel_ring_get(&f->house->kernel, said->name, &has))
-		return !e->led;
-	return !secure_check(&has, said, why);
-}
-
 static bool make(struct file *f, struct entry *e, const struct fleet_ring *said)
 {
 	char why[WHY_SIZE] = "";
 
 	if (!fleet_is_network(said))
 		return !made_ring(&f->made, said);
-	if (can_lead(f, e, said, why) && lead(f, e, said, why))
+	if (lead(f, e, said, why))
 		return true;
 	if (why[0])
 		say(said->name, "%s", why);

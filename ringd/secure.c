@@ -13,6 +13,7 @@
 
 #define SETTLE_TIME	(100 * DMRING_NS_PER_MS)	/* for a handshake */
 #define URGE_TIME	(500 * DMRING_NS_PER_MS)	/* for both hosts to have begun one */
+#define REMEDY		"\"ringctl ring del %s\" ends it, and then ringd makes it anew"
 
 static bool is_insecure(const struct fleet_ring *said)
 {
@@ -39,15 +40,17 @@ static const char *what_is_fixed(const struct kernel_ring *has, const struct fle
 	return addr_same(at, &has->at) ? NULL : "its address cannot change while it runs";
 }
 
-int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, char *why)
+int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, u32 node, char *why)
 {
 	const char *fixed = what_is_fixed(has, said);
 
-	if (!fixed)
-		return 0;
-	return why_say(why, -EBUSY,
-		       "%s: \"ringctl ring del %s\" ends it, and then ringd makes it anew",
-		       fixed, said->name);
+	if (fixed)
+		return why_say(why, -EBUSY, "%s: " REMEDY, fixed, said->name);
+	if (has->node != node)
+		return why_say(why, -EBUSY,
+			       "it runs as host %u, and cannot become host %u while it does: " REMEDY,
+			       has->node, node, said->name);
+	return 0;
 }
 
 struct addr secure_addr(const void *tunnel, u32 node)

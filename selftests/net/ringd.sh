@@ -673,3 +673,18 @@ t_differs() {
 	together_are '1 2'
 	[ -z "$test_bad" ] || journals
 }
+
+about[renumbered]='a ring that runs under another number is not led until it is deleted'
+t_renumbered() {
+	ringd_form 1
+	ringd_killed 1
+	rm "$tmp/state1/v.state"
+	sed -i 's/node 1 /node 5 /' "$tmp/conf"
+	ringd_start 1
+	until_true 30 says 1 'it runs as host 1, and cannot become host 5 ' || bad 'it does not say so'
+	refused 1 'does not lead' host_cmd 1 show v
+	succeeds on 1 ringctl ring del v
+	reload 1
+	until_true 30 in_view 1 5 || bad "$(on 1 ringctl view show v 2>&1)"
+	[ -z "$test_bad" ] || journals
+}
