@@ -68,6 +68,7 @@ struct fleet_host {
  *        self.why says why. Where only the port is known, the address is 0.0.0.0 or [::]. self.node
  *        is 0 if the ring is open and the file does not name this host.
  * @found: its address comes from a peer of the file
+ * @placed: its id is only its place among @joins: one that it has had before counts more
  */
 struct fleet_ring {
 	struct fleet_ring *next;
@@ -85,6 +86,7 @@ struct fleet_ring {
 	struct fleet_host *peers;
 	struct fleet_host self;
 	bool found;
+	bool placed;
 };
 
 /**

@@ -261,8 +261,10 @@ static void look_joins(struct look *l, struct fleet_ring *ring)
 		}
 		if (!self->len)
 			*self = (*at)->at;
-		if (!ring->peers && !ring->self.node)
+		if (!ring->peers && !ring->self.node) {
 			ring->self.node = (*at)->node;
+			ring->placed = true;
+		}
 		fleet_del_host(at);
 	}
 	if (!self->len && l->is_new)

@@ -48,14 +48,18 @@ static bool is_known(const struct fleet_ring *said)
 }
 
 /* Before anything is changed. A ring that has just been deleted is about to begin anew. */
-static bool can_lead(struct file *f, const struct entry *e, const struct fleet_ring *said, u32 node,
-		     char *why)
+static bool can_lead(struct file *f, const struct entry *e, struct fleet_ring *own, char *why)
 {
 	struct kernel_ring has;
 
-	if (kernel_ring_get(&f->house->kernel, said->name, &has))
+	if (kernel_ring_get(&f->house->kernel, own->name, &has))
 		return !e->led;
-	return !secure_check(&has, said, node, why);
+	if (secure_check(&has, own, why))
+		return false;
+	/* a host that enters or leaves the list after "join" goes on listening where it does */
+	if (own->open && !own->self.text)
+		own->self.at = has.at;
+	return true;
 }
 
 /* The kernel's part of it first, in its tunnel if it has one */
@@ -65,9 +69,11 @@ static bool lead(struct file *f, struct entry *e, const struct fleet_ring *said,
 	struct fleet_ring own = *said;
 	struct memory m;
 
-	if (led_remember(f->house, said, &m, why) || !can_lead(f, e, said, m.node, why))
+	if (led_remember(f->house, said, &m, why))
 		return false;
 	own.self.node = m.node;
+	if (!can_lead(f, e, &own, why))
+		return false;
 	if (secure && secure_read(secure, said, why))
 		return false;
 	if (!secure)

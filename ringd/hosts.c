@@ -53,24 +53,63 @@ void hosts_drop(struct hosts *h, u32 node)
 		memmove(host, host + 1, (&h->of[--h->count] - host) * sizeof(*host));
 }
 
-void hosts_read(struct hosts *h, const struct fleet_ring *said)
+/* Is a host elsewhere in the list after "join" than its id says? Then places tell nothing. */
+static bool is_shifted(struct hosts *h, const struct fleet_ring *said, u32 self)
 {
-	const struct fleet_host *peer;
-	struct host *host;
+	const struct fleet_host *entry;
+	const struct host *host;
+
+	if (said->peers)
+		return false;
+	for (entry = said->joins; entry; entry = entry->next) {
+		host = entry->at.len ? hosts_at(h, &entry->at) : NULL;
+		if (entry->node == self || (host && host->contact.node != entry->node))
+			return true;
+	}
+	return said->placed && said->self.node != self;
+}
+
+static void take_named(struct hosts *h, const struct fleet_host *entry, bool placed)
+{
+	struct host *host = hosts_get(h, entry->node);
+
+	if (!host)
+		return;
+	host->named = true;
+	host->placed = placed;
+	if (!entry->at.len || addr_same(&entry->at, &host->said))
+		return;
+	host->said = entry->at;
+	host->contact.at = entry->at;
+}
+
+/* An address that nobody is known at is asked under its place, if that is free. */
+static void take_shifted(struct hosts *h, const struct fleet_host *entry, u32 self)
+{
+	struct host *host = hosts_at(h, &entry->at);
+
+	if (host) {
+		host->named = true;
+		return;
+	}
+	host = hosts_find(h, entry->node);
+	if (entry->node != self && (!host || !host->contact.at.len))
+		take_named(h, entry, true);
+}
+
+void hosts_read(struct hosts *h, const struct fleet_ring *said, u32 self)
+{
+	bool shifted = is_shifted(h, said, self);
+	const struct fleet_host *entry;
 	u16 i;
 
 	for (i = 0; i < h->count; i++)
 		h->of[i].named = false;
-	for (peer = said->peers ? said->peers : said->joins; peer; peer = peer->next) {
-		host = hosts_get(h, peer->node);
-		if (!host)
-			return;
-		host->named = true;
-		if (!peer->at.len || addr_same(&peer->at, &host->said))
-			continue;
-		host->said = peer->at;
-		host->contact.at = peer->at;
-	}
+	for (entry = said->peers ? said->peers : said->joins; entry; entry = entry->next)
+		if (!shifted)
+			take_named(h, entry, !said->peers);
+		else if (entry->at.len)
+			take_shifted(h, entry, self);
 	h->again = 0;
 }
 

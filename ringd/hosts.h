@@ -16,6 +16,7 @@ struct fleet_ring;
  * @said: the address that the file has for it, if that is known
  * @told: the address that the kernel has
  * @named: the file has it
+ * @placed: @said is from the list after "join", and may be another host's
  * @session: which run of its ringd the tunnel goes by,
  * @key: and which of the ring's keys
  * @reported: which run of its ringd has sent a report
@@ -29,6 +30,7 @@ struct host {
 	struct addr said;
 	struct addr told;
 	bool named;
+	bool placed;
 	u64 session;
 	unsigned int key;
 	u64 reported;
@@ -66,9 +68,9 @@ void hosts_drop(struct hosts *h, u32 node);
 
 /*
  * Takes over what the file says. An address that it has changed counts more than the one from which
- * a host speaks.
+ * a host speaks, unless hosts have changed their places after "join". @self: this host's id.
  */
-void hosts_read(struct hosts *h, const struct fleet_ring *said);
+void hosts_read(struct hosts *h, const struct fleet_ring *said, u32 self);
 
 /* Has a host another address than the kernel was told? */
 bool hosts_have_moved(const struct hosts *h);

@@ -79,6 +79,17 @@ void join_greet(struct led *l, const struct host *host)
 		talk_send(&l->talk, &host->contact, buf, put_table(&l->hosts, buf));
 }
 
+/* All that speaks for its address is a place in the list, where another host has answered. */
+static bool is_misplaced(const struct hosts *h, const struct host *host)
+{
+	const struct host *o;
+
+	for (o = h->of; o < h->of + h->count && host->placed && !host->contact.session; o++)
+		if (o->contact.session && addr_same(&o->contact.at, &host->contact.at))
+			return true;
+	return false;
+}
+
 static void take_entry(struct led *l, const u8 *at)
 {
 	u32 node = dmring_get32(at);
@@ -87,7 +98,7 @@ static void take_entry(struct led *l, const u8 *at)
 	struct in_addr v4;
 
 	/* who has spoken itself knows better where it is */
-	if (!host || host->contact.at.len)
+	if (!host || (host->contact.at.len && !is_misplaced(&l->hosts, host)))
 		return;
 	memcpy(&v4, at + 8, sizeof(v4));
 	memcpy(&v6, at + 8, sizeof(v6));

@@ -50,13 +50,18 @@ int led_remember(const struct house *house, const struct fleet_ring *said, struc
 	u32 node = said->self.node;
 	int err = state_load(house->dir, said->name, m, NULL, why);
 
-	if (!err && node && m->node != node)
+	if (!err && node && !said->placed && m->node != node)
 		return why_say(why, -EINVAL,
 			       "%s.state is of host %u, the file says that this is %u: if so, remove it",
 			       said->name, m->node, node);
 	if (err != -ENOENT)
 		return err;
-	hosts_read(&hosts, said);
+	hosts_read(&hosts, said, node);
+	/* a control ring takes the id of the other one; its place is then some other host's */
+	if (said->placed && said->drawn && said->drawn != node) {
+		hosts_get(&hosts, node);
+		node = 0;
+	}
 	begin(m, &hosts, node, said->drawn);
 	return state_store(house->dir, said->name, m, NULL, why);
 }
@@ -110,7 +115,7 @@ static int start(struct led *l, const struct fleet_ring *said, const struct memo
 	l->open = said->open;
 	if (l->open)
 		recall_hosts(l);
-	hosts_read(&l->hosts, said);
+	hosts_read(&l->hosts, said, m->node);
 	l->at = said->self.at;
 	l->talk = (struct talk){
 		.keys = &l->secure->keys, .node = m->node, .id = said->self.node ? 0 : m->id,
@@ -185,7 +190,7 @@ int led_change(struct led *l, const struct fleet_ring *said, char *why)
 	u16 i;
 
 	l->open = said->open;
-	hosts_read(&l->hosts, said);
+	hosts_read(&l->hosts, said, l->talk.node);
 	say_unnamed(l);
 	meet(l);
 	l->secure->stale = true;

@@ -40,16 +40,16 @@ static const char *what_is_fixed(const struct kernel_ring *has, const struct fle
 	return addr_same(at, &has->at) ? NULL : "its address cannot change while it runs";
 }
 
-int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, u32 node, char *why)
+int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, char *why)
 {
 	const char *fixed = what_is_fixed(has, said);
 
 	if (fixed)
 		return why_say(why, -EBUSY, "%s: " REMEDY, fixed, said->name);
-	if (has->node != node)
+	if (has->node != said->self.node)
 		return why_say(why, -EBUSY,
 			       "it runs as host %u, and cannot become host %u while it does: " REMEDY,
-			       has->node, node, said->name);
+			       has->node, said->self.node, said->name);
 	return 0;
 }
 

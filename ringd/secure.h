@@ -34,10 +34,10 @@ struct secure {
 };
 
 /*
- * Is the kernel's ring that of host @node, and where @said has it? If not, the other hosts must not
- * be sent there: -EBUSY, and a sentence in @why.
+ * Is the kernel's ring that of the host in @said, and at its address? If not, the other hosts must
+ * not be sent there: -EBUSY, and a sentence in @why.
  */
-int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, u32 node, char *why);
+int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, char *why);
 
 /*
  * Reads the keys of a ring in which this host's id is known, and makes the tunnel, if there is to

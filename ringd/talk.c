@@ -251,6 +251,20 @@ static bool is_from_other(const struct talk *t, const struct head *h, __u32 to)
 	return h->to == to && h->session != t->session;
 }
 
+/* To a host that has spoken, but not to this one; @c: what is known of it, or NULL */
+static void introduce(struct talk *t, const struct contact *c, const struct head *h,
+		      const struct addr *from)
+{
+	struct contact there = { .nonce = t->nonce };
+
+	if (c && c->session == h->session)
+		return;
+	if (c && c->nonce)
+		there = *c;
+	there.node = h->from;
+	challenge(t, &there, h, from);
+}
+
 /* The length of the message that is left in @buf, or 0 */
 static size_t take(struct talk *t, u8 *buf, ssize_t len, const struct addr *from)
 {
@@ -267,6 +281,9 @@ static size_t take(struct talk *t, u8 *buf, ssize_t len, const struct addr *from
 	}
 	if (h.from == t->node && !h.id && h.session != t->session)
 		see_double(t, &h, from);
+	/* it goes by a list in which this host has another place than its id */
+	if (h.to != t->node && h.from != t->node)
+		introduce(t, t->hosts->find(t->arg, h.from), &h, from);
 	if (!is_from_other(t, &h, t->node))
 		return 0;
 	c = h.from == t->node ? &t->twin : t->hosts->find(t->arg, h.from);
@@ -314,7 +331,6 @@ int talk_get(struct talk *t, void *data)
 /* Whoever recorded an announcement can repeat it: it changes nothing here. */
 int talk_answer(struct talk *t, int fd)
 {
-	struct contact there = { .nonce = t->nonce };
 	const struct contact *c;
 	u8 buf[SEALED_MAX];
 	struct addr from;
@@ -327,13 +343,9 @@ int talk_answer(struct talk *t, int fd)
 	if (len <= 0 || !get_head(buf, len, &h) || !is_from_other(t, &h, ALL))
 		return 0;
 	c = t->hosts->find(t->arg, h.from);
-	if (is_clash(t, c, &h)) {
+	if (is_clash(t, c, &h))
 		refuse(t, &h, &from);
-	} else if (!c || c->session != h.session) {
-		if (c && c->nonce)
-			there = *c;
-		there.node = h.from;
-		challenge(t, &there, &h, &from);
-	}
+	else
+		introduce(t, c, &h, &from);
 	return 0;
 }

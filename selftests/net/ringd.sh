@@ -688,3 +688,21 @@ t_renumbered() {
 	until_true 30 in_view 1 5 || bad "$(on 1 ringctl view show v 2>&1)"
 	[ -z "$test_bad" ] || journals
 }
+
+about[relisted]='hosts keep their numbers when the list after "join" changes, and a new one gets in by it'
+t_relisted() {
+	local h
+	must hosts_start 3
+	conf 0 dead 1500 join 10.9.0.1,10.9.0.2
+	ringd_start 1 2
+	together_are '1 2'
+	conf 0 dead 1500 join 10.9.0.2
+	for h in 1 2; do
+		succeeds on $h "$net_root/ringd/ringd" -r -d "$tmp/state$h"
+	done
+	ringd_killed 2
+	ringd_start 2 3
+	have_met 1 2 3
+	equal 'numbers' '1 2' "$(numbers 1 2)"
+	[ -z "$test_bad" ] || journals
+}

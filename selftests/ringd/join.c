@@ -288,6 +288,32 @@ static void full(void)
 	stop();
 }
 
+/* Host 3, when "join a,b,c" has become "join b,c,d" */
+static void relisted(void)
+{
+	struct fleet_host d = { .node = 3 }, b = { .node = 1, .next = &d };
+	struct fleet_ring said = { .joins = &b, .self.node = 2, .placed = true };
+	struct hosts *h = &hosts[A].hosts;
+
+	start(A, 3, 5);
+	start(FIRST, 1, 5);
+	start(SECOND, 2, 5);
+	hosts_get(h, 1)->contact.at = hosts[FIRST].at;
+	hosts_get(h, 2)->contact.at = hosts[SECOND].at;
+	b.at = hosts[SECOND].at;
+	d.at = tap_at;
+	hosts_read(h, &said, 3);
+	CHECK(h->count == 2 && knows(A, 1, FIRST) && knows(A, 2, SECOND));
+	CHECK(!hosts_find(h, 1)->named && hosts_find(h, 2)->named);
+	/* where all have kept their places, the file moves a host */
+	said.self.node = 3;
+	d.node = 2;
+	b.at = hosts[FIRST].at;
+	hosts_read(h, &said, 3);
+	CHECK(knows(A, 1, FIRST) && addr_same(&hosts_find(h, 2)->contact.at, &tap_at));
+	stop();
+}
+
 int main(void)
 {
 	static const struct ktap_test tests[] = {
@@ -298,6 +324,7 @@ int main(void)
 		{ "two machines with one node in their files are named", same_node },
 		{ "so is one that wants to join with another key", other_key },
 		{ "a full ring says so, and forgets hosts that are away", full },
+		{ "places in a list that has changed move no host", relisted },
 	};
 	char why[WHY_SIZE];
 
