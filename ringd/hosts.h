@@ -23,7 +23,8 @@ struct fleet_ring;
  * @greeted: which run of its ringd has been told where the others are
  * @drained: it is to be told to leave the ring
  * @strange: it has been said that it cannot be understood
- * @differs: its ring has other terms than this one, see struct report
+ * @differs: its ring has other terms than this one, see struct report,
+ * @formed: and has had a view
  */
 struct host {
 	struct contact contact;
@@ -38,6 +39,7 @@ struct host {
 	bool drained;
 	bool strange;
 	bool differs;
+	bool formed;
 };
 
 /**

@@ -185,6 +185,7 @@ static bool is_at_odds(struct led *l, const struct message *m)
 		    "host %u and this host differ in \"%s\", and cannot be on one ring: correct the file where it is wrong, reload, and \"ringctl ring del %s\" there",
 		    m->from, other & TERMS_ORDER ? "order" : "identify", l->name);
 	host->differs = other;
+	host->formed = m->report.birth;
 	return other;
 }
 
@@ -246,8 +247,12 @@ static void see_double(struct led *l)
 
 static struct contact *meet_host(void *ring, __u32 node)
 {
-	struct host *host = join_meet(ring, node);
+	struct led *l = ring;
+	struct host *host = join_meet(l, node);
 
+	if (!l->open && may_complain(&l->unnamed_again))
+		say(l->name, "host %u speaks, but is not in the file: it needs its line, and a reload",
+		    node);
 	return host ? &host->contact : NULL;
 }
 
@@ -354,6 +359,19 @@ static bool is_blind(const struct led *l)
 	return l->announce.mute && !l->hosts.count && !l->c->votes.m.birth;
 }
 
+/* A ringd that does not know this host answers when it is challenged, but sends no report. */
+static void see_aloof(struct led *l)
+{
+	const struct host *host;
+	struct known *k;
+
+	for (k = l->c->known; k < l->c->known + l->c->count && !l->c->votes.m.birth; k++) {
+		host = hosts_find(&l->hosts, k->node);
+		k->aloof = host && host->named && host->contact.session &&
+			   (host->differs ? host->formed : !host->reported);
+	}
+}
+
 void led_stir(struct led *l)
 {
 	coordinator_stir(l->c);
@@ -382,6 +400,7 @@ void led_run(struct led *l)
 	tell_hosts(l);
 	ask_to_leave(l);
 	announce_run(l);
+	see_aloof(l);
 	l->due = is_blind(l) ? loop_now() + AGAIN : coordinate(l);
 	secure_urge(l->secure, &l->c->votes.k, l->c->now - l->c->entered);
 	if (l->secure->settle_at)

@@ -47,7 +47,8 @@ enum flaw { FLAW_VIEW, FLAW_STEP, FLAW_DISK, FLAW_PEER, FLAW_TUNNEL, FLAWS };
  * @drain: see drain.h
  * @flaws: what went wrong last, and has been said; by enum flaw
  * @stranger_again: when a machine with another key may be named again (ns),
- * @double_again: and one with the id of another
+ * @double_again: one with the id of another,
+ * @unnamed_again: and one that the file does not have
  * @news: what has become of it
  * @c: the coordinator
  */
@@ -69,6 +70,7 @@ struct led {
 	int flaws[FLAWS];
 	u64 stranger_again;
 	u64 double_again;
+	u64 unnamed_again;
 	struct news news;
 	struct coordinator *c;
 };

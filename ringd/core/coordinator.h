@@ -64,6 +64,7 @@ struct coordinator_ops {
  * @doubted: since when a neighbour's kernel has had no link to it, else 0
  * @heard: when its last report came (ns), 0 for never
  * @gone: it will not come back: it is not waited for
+ * @aloof: it runs, but takes no part: it may have a ring that does not know this host
  * @missed: since when it has been silent for too long, else 0
  * @left: how often it has left lately,
  * @left_at: and when it did last
@@ -79,6 +80,7 @@ struct known {
 	u64 doubted;
 	u64 heard;
 	bool gone;
+	bool aloof;
 	u64 missed;
 	u32 left;
 	u64 left_at;

@@ -398,6 +398,22 @@ static void plan_change(const struct coordinator *c, struct plan *p)
 		p->what = PLAN_CHANGE;
 }
 
+/* Hosts that are added to a ring may outnumber it: they must not begin another one beside it. */
+static bool awaits_ring(const struct coordinator *c, struct plan *p)
+{
+	const struct known *k;
+
+	for (k = c->known; k < c->known + c->count && !p->birth && !votes_live(&c->votes); k++) {
+		if (!k->aloof || k->gone)
+			continue;
+		snprintf(p->why, sizeof(p->why),
+			 "waits for host %u, which runs and may have the ring already: give it the same file, and reload it",
+			 k->node);
+		return true;
+	}
+	return false;
+}
+
 void rules_plan(const struct coordinator *c, struct plan *p)
 {
 	const struct dmring_view *last;
@@ -419,6 +435,8 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 	} else {
 		plan_change(c, p);
 	}
+	if (p->what != PLAN_FINISH && awaits_ring(c, p))
+		p->what = PLAN_WAIT;
 	find_leader(c, p);
 }
 

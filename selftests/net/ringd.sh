@@ -706,3 +706,18 @@ t_relisted() {
 	equal 'numbers' '1 2' "$(numbers 1 2)"
 	[ -z "$test_bad" ] || journals
 }
+
+about[grows]='a new host waits for one that has the ring and has not read the new file yet'
+t_grows() {
+	must hosts_start 2
+	conf 1 dead 1500
+	ringd_start 1
+	together_are 1
+	conf 2 dead 1500
+	ringd_start 2
+	until_true 30 says 1 'host 2 speaks, but is not in the file' || bad 'host 1 does not say so'
+	until_true 30 says 2 'waits for host 1, which runs' || bad 'host 2 does not wait'
+	reload 1
+	together_are '1 2'
+	[ -z "$test_bad" ] || journals
+}

@@ -94,12 +94,31 @@ static void drained(void)
 	CHECK(plan() == PLAN_WAIT && strstr(c->plan.why, "no host would be left"));
 }
 
+static void aloof(void)
+{
+	const struct memory m = {
+		.id = 7, .node = 2,
+		.view = { .number = 1, .count = 3, .self = 1, .node = { 1, 2, 3 } },
+	};
+	const struct report r = { .node = 3, .view = m.view };
+
+	start(&m, true);
+	seconds_pass();
+	coordinator_heard(c, &r, false, c->now);
+	coordinator_run(c, c->now);
+	CHECK(plan() == PLAN_CHANGE);
+	c->known[0].aloof = true;
+	CHECK(plan() == PLAN_WAIT && strstr(c->plan.why, "waits for host 1, which runs"));
+	CHECK(!coordinator_remove(c, 1) && plan() == PLAN_CHANGE);
+}
+
 int main(void)
 {
 	static const struct ktap_test tests[] = {
 		{ "a voter can be removed when it is missed; to try before does nothing", refused },
 		{ "also the one for which all others had left", last_is_lost },
 		{ "who is drained is not silent; when all are, no view is tried", drained },
+		{ "no first view beside a host that may have a ring, unless it is removed", aloof },
 	};
 	int status;
 
