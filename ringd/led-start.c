@@ -108,6 +108,11 @@ static void recall_hosts(struct led *l)
 	state_load(l->house->dir, l->name, &m, &l->hosts, unheard);
 }
 
+static void take_device(struct led *l, const struct fleet_ring *said)
+{
+	snprintf(l->talk.dev, sizeof(l->talk.dev), "%s", said->dev ?: "");
+}
+
 static int start(struct led *l, const struct fleet_ring *said, const struct memory *m, char *why)
 {
 	int err;
@@ -121,6 +126,7 @@ static int start(struct led *l, const struct fleet_ring *said, const struct memo
 		.keys = &l->secure->keys, .node = m->node, .id = said->self.node ? 0 : m->id,
 		.hosts = &led_others, .arg = l, .fd = -1,
 	};
+	take_device(l, said);
 	err = talk_open(&l->talk, &l->at, why);
 	if (!err)
 		err = announce_set(l, said, why);
@@ -201,6 +207,7 @@ int led_change(struct led *l, const struct fleet_ring *said, char *why)
 	}
 	l->c->cfg.parts = said->parts;
 	l->due = 0;
+	take_device(l, said);
 	if (!addr_same(&l->at, &said->self.at))
 		err = move(l, &said->self.at, why);
 	return err ?: announce_set(l, said, why);

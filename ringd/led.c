@@ -35,6 +35,7 @@ static int judge(struct led *l, enum flaw what, int err, const char *why)
 		[FLAW_DISK] = "no promise can be given to other hosts",
 		[FLAW_PEER] = "the kernel does not take the address of a host",
 		[FLAW_TUNNEL] = "the tunnel does not take the hosts",
+		[FLAW_TALK] = "it cannot speak to other hosts",
 	};
 
 	if (err == -EAGAIN || err == -ESTALE)
@@ -348,6 +349,18 @@ static void tell_hosts(struct led *l)
 	l->hosts.again = err ? loop_now() + AGAIN : 0;
 }
 
+/* A socket stays with the device that it was bound to, also when that is gone. */
+static void follow_device(struct led *l)
+{
+	char why[WHY_SIZE] = "";
+	int err;
+
+	if (!talk_is_astray(&l->talk))
+		return;
+	err = talk_move(&l->talk, &l->at, why);
+	judge(l, FLAW_TALK, err ?: loop_watch(l->house->loop, l->talk.fd, &l->watch), why);
+}
+
 bool led_has(const struct led *l, u32 node)
 {
 	return votes_has(&l->c->votes, node);
@@ -395,6 +408,7 @@ static u64 coordinate(struct led *l)
 
 void led_run(struct led *l)
 {
+	follow_device(l);
 	unnamed_run(l);
 	secure_see(l->secure, &l->hosts);
 	tell_hosts(l);

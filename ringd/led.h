@@ -27,7 +27,7 @@ struct house {
 	int loop;
 };
 
-enum flaw { FLAW_VIEW, FLAW_STEP, FLAW_DISK, FLAW_PEER, FLAW_TUNNEL, FLAWS };
+enum flaw { FLAW_VIEW, FLAW_STEP, FLAW_DISK, FLAW_PEER, FLAW_TUNNEL, FLAW_TALK, FLAWS };
 
 /**
  * struct led - a ring

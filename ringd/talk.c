@@ -56,21 +56,43 @@ static void make_room(int fd)
 		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof(room));
 }
 
+/* Without a key it is the device alone that keeps others out. */
+static int bind_device(struct talk *t, char *why)
+{
+	unsigned int index;
+
+	if (!t->dev[0])
+		return 0;
+	index = if_nametoindex(t->dev);
+	if (!index || setsockopt(t->fd, SOL_SOCKET, SO_BINDTODEVICE, t->dev, strlen(t->dev)))
+		return why_say(why, -errno, "cannot use the device %s: %s", t->dev,
+			       strerror(errno));
+	t->bound = index;
+	return 0;
+}
+
+bool talk_is_astray(const struct talk *t)
+{
+	return t->fd < 0 || t->bound != (t->dev[0] ? if_nametoindex(t->dev) : 0);
+}
+
 int talk_move(struct talk *t, const struct addr *at, char *why)
 {
-	int err = 0;
+	int err;
 
 	talk_close(t);
+	t->bound = 0;
 	t->fd = socket(at->any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (t->fd < 0)
 		return why_say(why, -errno, "cannot open a socket: %s", strerror(errno));
 	make_room(t->fd);
-	if (bind(t->fd, &at->any, at->len)) {
+	err = bind_device(t, why);
+	if (!err && bind(t->fd, &at->any, at->len))
 		err = why_say(why, -errno, "cannot use UDP port %u: %s%s", ntohs(addr_port(at)),
 			      strerror(errno),
 			      errno == EADDRINUSE ? "; is there another ringd?" : "");
+	if (err)
 		talk_close(t);
-	}
 	return err;
 }
 

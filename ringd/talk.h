@@ -9,6 +9,8 @@
 #ifndef RINGD_TALK_H
 #define RINGD_TALK_H
 
+#include <net/if.h>
+
 #include "../ctl/sockaddr.h"
 #include "keyring.h"
 
@@ -58,7 +60,9 @@ struct talk_hosts {
  * @id: as in struct contact
  * @hosts: see above,
  * @arg: and what they are called with
+ * @dev: the only device that it speaks and listens on, or ""
  * @fd: the socket, -1 if there is none
+ * @bound: index of the device that it is bound to, or 0
  * @session: random, of this run
  * @nonce: what hosts have to know that are not known yet
  * @twin: another host that has drawn the id of this one
@@ -75,7 +79,9 @@ struct talk {
 	__u64 id;
 	const struct talk_hosts *hosts;
 	void *arg;
+	char dev[IFNAMSIZ];
 	int fd;
+	unsigned int bound;
 	__u64 session;
 	__u64 nonce;
 	struct contact twin;
@@ -93,6 +99,9 @@ void talk_close(struct talk *t);
 
 /* This host has another address: the same as above, in the same session */
 int talk_move(struct talk *t, const struct addr *at, char *why);
+
+/* Is its device another one by now, as after it was made anew? Then talk_move() is due. */
+bool talk_is_astray(const struct talk *t);
 
 /* A host has been forgotten: what it once said must not let it in again. */
 void talk_forget(struct talk *t);

@@ -721,3 +721,16 @@ t_grows() {
 	together_are '1 2'
 	[ -z "$test_bad" ] || journals
 }
+
+is_bound() { on "$1" ss -uln | has_line "10.9.0.$1%$2:7700"; }	# HOST DEVICE
+
+about[device]='with "dev" ringd listens on that device alone, also when it has been made anew'
+t_device() {
+	ringd_form 2 dead 1500 dev eth0
+	is_bound 2 eth0 || bad "$(on 2 ss -uln)"
+	ip -n sw link del p2
+	host_wire 2 | ip -n sw -batch -
+	host_address 2
+	until_true 30 is_bound 2 eth0 || bad "$(on 2 ss -uln)"
+	[ -z "$test_bad" ] || journals
+}
