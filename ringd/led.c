@@ -252,7 +252,8 @@ static struct contact *meet_host(void *ring, __u32 node)
 	struct host *host = join_meet(l, node);
 
 	if (!l->open && may_complain(&l->unnamed_again))
-		say(l->name, "host %u speaks, but is not in the file: it needs its line, and a reload",
+		say(l->name,
+		    "host %u speaks, but is not in the file: it needs its line, and a reload",
 		    node);
 	return host ? &host->contact : NULL;
 }

@@ -48,8 +48,8 @@ int secure_check(const struct kernel_ring *has, const struct fleet_ring *said, c
 		return why_say(why, -EBUSY, "%s: " REMEDY, fixed, said->name);
 	if (has->node != said->self.node)
 		return why_say(why, -EBUSY,
-			       "it runs as host %u, and cannot become host %u while it does: " REMEDY,
-			       has->node, said->self.node, said->name);
+			       "it runs as host %u, and cannot become host %u while it does: "
+			       REMEDY, has->node, said->self.node, said->name);
 	return 0;
 }
 
