@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -217,6 +218,9 @@ static int take_hello(struct fake *f, int fd)
 	char why[DMRING_WHY_SIZE];
 	int ret = fake_frame(fd, buf, sizeof(buf));
 
+	if (ret == DMRING_FRAME_REFUSE)
+		printf("# refused: %.*s\n", (int)(dmring_get32(buf) - DMRING_WIRE_REFUSE),
+		       buf + DMRING_WIRE_REFUSE);
 	if (ret != DMRING_FRAME_HELLO)
 		return ret < 0 ? ret : -ECONNREFUSED;
 	ret = dmring_wire_get_hello(buf, dmring_get32(buf), &f->host, why);

@@ -230,11 +230,9 @@ static void missed_beyond(struct fake *f)
 			return;
 		}
 		f->seq++;
-		if (id % 64)
-			continue;
-		/* they are stable, so there is room for more; the module is to take them in before that */
-		usleep(20000);
-		fake_send(f->to, buf, fake_acks(buf, FAKE_NODE, f->seq, 0, 0));
+		/* the fake knows no window: it waits until a message behind them has arrived */
+		if (id % 256 == 0 && !hostile_works())
+			return;
 	}
 }
 

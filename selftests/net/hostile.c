@@ -126,8 +126,7 @@ static bool from_member(void)
 	return !fake_send(fake.to, buf, len) && member_hears(text);
 }
 
-/* Links that went are made again; a message in each direction */
-static bool works(void)
+bool hostile_works(void)
 {
 	int err = fake_open(&fake);
 
@@ -159,6 +158,9 @@ static void attack(const struct hostile_case *c)
 {
 	u64 errors, refused;
 
+	/* one failure is not to fail all that follow */
+	if (fake.to < 0)
+		hostile_works();
 	errors = c->counts == COUNT_REFUSED ? 0 : hostile_stat("link_errors");
 	refused = c->counts == COUNT_REFUSED ? hostile_stat("refused") : 0;
 	c->run(&fake);
@@ -168,7 +170,7 @@ static void attack(const struct hostile_case *c)
 		hostile_failed("refused stays at %llu", refused);
 	if (c->counts == COUNT_NOTHING && hostile_stat("link_errors") != errors)
 		hostile_failed("link_errors rises from %llu", errors);
-	works();
+	hostile_works();
 }
 
 static void fuzz(unsigned int seconds, u32 seed)
@@ -178,8 +180,8 @@ static void fuzz(unsigned int seconds, u32 seed)
 	printf("# mutated frames: seed %u, %u s\n", seed, seconds);
 	while (!failed && now_ms() < start + seconds * 1000ULL)
 		if (hostile_fuzz(&fake, seed + rounds++) || rounds % 16 == 0)
-			works();
-	works();
+			hostile_works();
+	hostile_works();
 	printf("# %llu rounds, the last with seed %llu\n", rounds, seed + rounds - 1);
 }
 
@@ -204,7 +206,7 @@ int main(int argc, char **argv)
 		printf("Bail out! no ring\n");
 		return EXIT_FAILURE;
 	}
-	works();
+	hostile_works();
 	mem = hostile_stat("mem_ring");
 	for (i = 0; i < hostile_count; i++) {
 		attack(&hostile_cases[i]);

@@ -35,4 +35,7 @@ bool hostile_fuzz(struct fake *f, u32 seed);
 void hostile_failed(const char *fmt, ...);
 u64 hostile_stat(const char *name);
 
+/* Links that went are made again; a message in each direction. False: the test has failed. */
+bool hostile_works(void);
+
 #endif /* HOSTILE_H */
