@@ -516,6 +516,15 @@ static void kill_everywhere(struct __test_metadata *_metadata, struct crash *c)
 	EXPECT_EQ(0, c->violations);
 }
 
+/*
+ * Where a step takes milliseconds, the ring's thread sees the new log_head before the child looks
+ * whether to ring, and takes the request back.
+ */
+static bool can_be_stepped(const struct crash_scene *s)
+{
+	return !s->awaited || rig_knob("DMRING_SLOWER", 1) == 1;
+}
+
 static void scene_test(struct __test_metadata *_metadata, struct crash *c, const char *name)
 {
 	struct rig_conf conf = { .slots = 2, .slow = DMRING_SLOW_BLOCK };
@@ -525,6 +534,8 @@ static void scene_test(struct __test_metadata *_metadata, struct crash *c, const
 		SKIP(return, "only %s", only);
 	c->scene = crash_scene_named(name);
 	ASSERT_NE(NULL, c->scene);
+	if (!can_be_stepped(c->scene))
+		SKIP(return, "single steps take too long on this kernel");
 	conf.log = log_size(c->scene);
 	ASSERT_EQ(0, rig_ring_add(c->name, &conf));
 	ASSERT_EQ(0, rig_join(&c->w, c->name, 0));
@@ -568,10 +579,10 @@ CRASH_TEST(detach)
 
 TEST_F(crash, all_calls)
 {
-	unsigned int nr = 0;
+	unsigned int i, nr = 0;
 
-	while (crash_scene(nr))
-		nr++;
+	for (i = 0; crash_scene(i); i++)
+		nr += can_be_stepped(crash_scene(i));
 	if (getenv("DMRING_CRASH_CALL"))
 		nr = 1;
 	printf("# in all: %u calls, %u kill points, %u more in system calls, %u violations\n",
