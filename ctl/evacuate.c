@@ -17,7 +17,6 @@
 
 #define ANSWER_MS	30000
 #define PATIENCE_NS	2000000000LL
-#define BROKEN_FAILURES	3	/* as in functions/layout.h */
 #define KEY_SIZE	96
 
 /**

@@ -33,6 +33,8 @@ static inline const char *control_name(const char *ring, char to[DMRING_NAME_SIZ
 #define KEY_DRAIN	"drain/"	/* NODE */
 #define KEY_REBALANCE	"rebalance"
 
+#define BROKEN_FAILURES	3	/* in a row, by an instance's state */
+
 /*
  * Has the instances of host @node moved, and waits for that until @deadline (stop_deadline()). None
  * is placed there while this process lives. Returns an enum ctl_status.

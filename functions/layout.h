@@ -5,8 +5,6 @@
 
 #include "definition.h"
 
-#define BROKEN_FAILURES	3	/* in a row */
-
 /**
  * struct host - one that has an agent, or is about to
  * @value: its entry; NULL while its agent is awaited
