@@ -186,6 +186,7 @@ struct dmring_member {
 	u64 kept_bytes;			/* what they count for, */
 	u32 kept_ends;			/* and how many are the last of their calls */
 	u64 cursor;			/* index position below which it has read */
+	u64 floor;			/* never above @cursor; 0 unless it was skipped as idle */
 	struct dmring_tally start;	/* of its first index position; invariant */
 	u64 own_head;
 	u64 own_tail;
@@ -425,7 +426,7 @@ struct dmring_ring {
 	struct workqueue_struct *zap_wq;	/* invariant */
 	struct list_head members;
 	struct list_head candidates;
-	struct list_head reading;	/* members that are not send-only */
+	struct list_head reading;	/* members that are not send-only, by rising floor */
 	struct list_head polling;	/* members in polling mode; is it empty? without the lock */
 	struct list_head stalled;	/* their next message found no room; the oldest first */
 	struct list_head leaving;	/* what they had accepted is to be moved */

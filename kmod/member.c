@@ -353,7 +353,7 @@ static int member_join(struct dmring_ring *ring, struct dmring_member *m)
 	list_add_tail(&m->node, &ring->members);
 	list_add_tail(&m->candidate->node, &ring->candidates);
 	if (dmring_member_reads(m))
-		list_add_tail(&m->read_node, &ring->reading);
+		list_add(&m->read_node, &ring->reading);
 	if (m->flags & DMRING_ATTACH_POLL)
 		list_add_tail(&m->poll_node, &ring->polling);
 	kref_get(&m->ref);

@@ -4,7 +4,8 @@
  * record fits.
  *
  * Every member's cursor is read from its memory; the smallest is searched again
- * only when that reader has moved. Before anything is freed, senders are told how
+ * only when that reader has moved. Members that never read are at the end of the list, behind
+ * a floor at which a search can stop. Before anything is freed, senders are told how
  * far their messages are stable: what is not stable is still in the table.
  *
  * Evicting: when the ring is found full, a target is set, the middle of what the
@@ -33,11 +34,13 @@ static void find_slowest(struct dmring_ring *ring)
 
 	ring->slow.reader = NULL;
 	list_for_each_entry(m, &ring->reading, read_node) {
-		u64 cursor = dmring_member_cursor(m);
+		u64 cursor;
 
+		if (m->floor >= least)
+			break;
+		cursor = dmring_member_cursor(m);
 		ring->out_bytes += READER_COST;
-
-		if (!ring->slow.reader || cursor < least) {
+		if (cursor < least) {
 			ring->slow.reader = m;
 			least = cursor;
 		}
@@ -238,13 +241,14 @@ static bool has_asked(const struct dmring_member *m)
  * It had time to begin to read, and has not. Under "slow block" a member that has not sent
  * anything either is waited for: it may still be starting.
  */
-static bool only_sends(const struct dmring_ring *ring, const struct dmring_member *m)
+static inline bool only_sends(const struct dmring_ring *ring, const struct dmring_member *m,
+			      u64 now)
 {
 	u64 since = READ_ONCE(m->silent_since);
 
 	if (has_asked(m) || (ring->cfg.slow == DMRING_SLOW_BLOCK && !m->in_head && !m->sent))
 		return false;
-	return !since || ktime_get_ns() - since >= dmring_slow_ns(ring);
+	return !since || now - since >= dmring_slow_ns(ring);
 }
 
 /* Is the record that it holds a request? One that wants no reply is not among its calls. */
@@ -268,9 +272,9 @@ static bool is_skipped(const struct dmring_ring *ring, struct dmring_member *m)
 {
 	switch ((enum dmring_slow)ring->cfg.slow) {
 	case DMRING_SLOW_EVICT:
-		return only_sends(ring, m) || (m->spared && is_busy(m));
+		return only_sends(ring, m, ktime_get_ns()) || (m->spared && is_busy(m));
 	case DMRING_SLOW_BLOCK:
-		return only_sends(ring, m);
+		return only_sends(ring, m, ktime_get_ns());
 	case DMRING_SLOW_DROP:
 		return true;
 	}
@@ -294,8 +298,8 @@ void dmring_room_release(struct dmring_ring *ring)
 	dmring_room_free(ring);
 	m = ring->slow.reader;
 	/* one that does read is not skipped before the thread's next look at slow readers */
-	if (m && dmring_core_slow(&ring->core) && (only_sends(ring, m) || !is_skipped(ring, m)) &&
-	    dmring_slow_full(ring))
+	if (m && dmring_core_slow(&ring->core) &&
+	    (only_sends(ring, m, ktime_get_ns()) || !is_skipped(ring, m)) && dmring_slow_full(ring))
 		dmring_thread_kick(ring, DMRING_WORK_LINK);
 	dmring_ring_unlock(ring);
 }
@@ -315,31 +319,45 @@ static void skip_to(struct dmring_ring *ring, struct dmring_member *m, u64 targe
 
 bool dmring_slow_skip(struct dmring_member *m, u64 target)
 {
-	if (!only_sends(m->ring, m))
+	if (!only_sends(m->ring, m, ktime_get_ns()))
 		return false;
 	skip_to(m->ring, m, max(target, m->cursor));
 	return true;
 }
 
 #define EVICT_AT_ONCE	(DMRING_EVENTS_MAX / 2)
-#define LOOK_COST	16		/* bytes; as long as a look at a reader takes */
+#define IDLE_STRIDE	16	/* records that idle members are skipped, for each member there is */
+
+/* It has read nothing, so only its own messages can have moved its cursor. */
+static void skip_idle(struct dmring_ring *ring, struct dmring_member *m, u64 floor)
+{
+	m->floor = floor;
+	if ((m->flags & DMRING_ATTACH_NO_ECHO ? dmring_member_cursor(m) : m->cursor) < floor)
+		skip_to(ring, m, floor);
+}
 
 /*
  * Skip a quarter of what the slowest have not read, for all that may be skipped and stand at the
  * last record. With less the policy would run again for each message. Members that never read
- * are taken along from further ahead, or it would run for each of them.
+ * are all taken along, or it would run for each of them; and the further the more there are, so
+ * that this walk costs next to nothing for each record.
  */
 static void drop(struct dmring_ring *ring)
 {
-	u64 from = ring->slow.reader->cursor;
-	u64 target = from + max((ring->log.published - from) / 4, 1ULL);
-	struct dmring_member *m;
+	u64 from = ring->slow.reader->cursor, left = ring->log.published - from;
+	u64 target = from + max(left / 4, 1ULL), now = ktime_get_ns();
+	u64 floor = max(target, from + min(left, (u64)IDLE_STRIDE * ring->count));
+	struct dmring_member *m, *next;
 
-	list_for_each_entry(m, &ring->reading, read_node) {
-		u64 cursor = dmring_member_cursor(m);
-
-		ring->out_bytes += LOOK_COST;
-		if (cursor == from ? is_skipped(ring, m) : cursor < target && only_sends(ring, m))
+	list_for_each_entry_safe(m, next, &ring->reading, read_node) {
+		ring->out_bytes += READER_COST;
+		if (only_sends(ring, m, now)) {
+			skip_idle(ring, m, floor);
+			continue;
+		}
+		m->floor = 0;
+		list_move(&m->read_node, &ring->reading);
+		if (dmring_member_cursor(m) == from && is_skipped(ring, m))
 			skip_to(ring, m, target);
 	}
 }

@@ -481,6 +481,42 @@ static int send_next(struct dmring *s, char *buf, uint64_t *sent)
 	return err;
 }
 
+/* Those that were skipped as idle are looked at less, until one reads: it is waited for then. */
+TEST(one_of_many_idle_begins_to_read)
+{
+	const struct rig_conf conf = { .log = LOG, .slow = DMRING_SLOW_BLOCK };
+	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
+	const char *name = rig_name("idle");
+	struct dmring *idle[32], *late, *s;
+	uint64_t i, n, got = 0, missed;
+	char buf[LEN] = "";
+
+	ASSERT_EQ(0, rig_ring_add(name, &conf));
+	ASSERT_EQ(0, dmring_attach(&s, name, &opts));
+	for (i = 0; i < ARRAY_SIZE(idle); i++) {
+		ASSERT_EQ(0, dmring_attach(&idle[i], name, NULL));
+		ASSERT_EQ(0, dmring_send(idle[i], buf, LEN));
+	}
+	for (n = i; n < 1000; n++)
+		ASSERT_EQ(0, dmring_send_wait(s, buf, LEN, RIG_WAIT_MS));
+	ASSERT_TRUE(rig_await(RIG_WAIT_MS, rig_ring_stat(name, DMRING_A_STAT_MESSAGES) == n,
+			      usleep(1000)));
+	late = idle[ARRAY_SIZE(idle) / 2];
+	ASSERT_EQ(-EOVERFLOW, dmring_recv(late, buf, LEN));
+	missed = dmring_dropped(late);
+	while (n < 2000 && !dmring_send_wait(s, buf, LEN, 300))
+		n++;
+	ASSERT_GT(2000, n);
+	for (; missed + got < n && !dmring_wait(late, DMRING_WAIT_READ, 1, RIG_WAIT_MS); got++)
+		ASSERT_EQ((int)LEN, dmring_recv(late, buf, LEN));
+	EXPECT_EQ(n, missed + got);
+	EXPECT_EQ(missed, dmring_dropped(late));
+	for (i = 0; i < ARRAY_SIZE(idle); i++)
+		EXPECT_EQ(0, dmring_detach(idle[i]));
+	EXPECT_EQ(0, dmring_detach(s));
+	EXPECT_EQ(0, rig_ring_del(name));
+}
+
 /* A full input space says so, by errno, mark and poll, and takes no half message */
 TEST(full_space)
 {
