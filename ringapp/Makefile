@@ -10,13 +10,13 @@ PKG_CONFIG ?= pkg-config
 CTL := ../ctl
 ULIB ?= ../ulib
 LIBDMRING ?= $(ULIB)/libdmring.a
-PACKAGES := libmicrohttpd libcurl glib-2.0 zlib json-c libmnl libsodium liburcu-bp
+PACKAGES := libmicrohttpd glib-2.0 zlib json-c libmnl libsodium liburcu-bp
 
 # The libraries say which parameters a callback has; libev's macros cast between watchers.
 CFLAGS ?= -O2 -g
 override CFLAGS += -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing
 override CPPFLAGS += -I../include/uapi -I$(ULIB)/include -D_GNU_SOURCE -MMD -MP
-override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags $(PACKAGES))
+override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags $(PACKAGES) libcurl)
 override LDLIBS += $(shell $(PKG_CONFIG) --libs $(PACKAGES)) -lev -lm -pthread
 
 OBJS := $(patsubst %.c,%.o,$(wildcard *.c)) notify.o

@@ -64,10 +64,10 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 	struct transfer *t = &health.probe;
 
 	transfer_init(t, opt.health ?: "/", false, on_done);
-	curl_easy_setopt(t->easy, CURLOPT_CONNECT_ONLY, (long)!opt.health);
-	curl_easy_setopt(t->easy, CURLOPT_FAILONERROR, 1L);
-	curl_easy_setopt(t->easy, CURLOPT_TIMEOUT, ANSWER_S);
-	curl_easy_setopt(t->easy, CURLOPT_WRITEFUNCTION, discard);
+	curl(easy_setopt)(t->easy, CURLOPT_CONNECT_ONLY, (long)!opt.health);
+	curl(easy_setopt)(t->easy, CURLOPT_FAILONERROR, 1L);
+	curl(easy_setopt)(t->easy, CURLOPT_TIMEOUT, ANSWER_S);
+	curl(easy_setopt)(t->easy, CURLOPT_WRITEFUNCTION, discard);
 	transfer_start(t);
 }
 

@@ -158,7 +158,7 @@ static int start_gateway(char **url)
 static int run(void)
 {
 	g_autofree char *url = NULL;
-	int status = opt.at ? transfer_setup() : CTL_OK;
+	int status = opt.at && !opt.supervised ? transfer_setup() : CTL_OK;
 
 	if (status)
 		return status;
@@ -174,6 +174,10 @@ static int run(void)
 		return say("cannot lower its priority: %m");
 	if (manages())
 		manager_start(url);
+	/* while the program starts: a failover is not to wait for libcurl */
+	status = opt.at && opt.supervised ? transfer_setup() : CTL_OK;
+	if (status)
+		return status;
 	notify("READY=1");
 	ev_run(EV_DEFAULT, 0);
 	return ending.status;

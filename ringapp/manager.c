@@ -130,7 +130,7 @@ void manager_start(const char *url)
 	ev_init(&manager.hung, on_hung);
 	offer_init();
 	if (opt.command)
-		timer_set(&manager.restart, 0);
+		on_restart(EV_DEFAULT, &manager.restart, 0);
 	else
 		health_start(on_health);
 }

@@ -34,9 +34,9 @@ static void act(curl_socket_t fd, int what)
 	char *state;
 	int n;
 
-	curl_multi_socket_action(client.multi, fd, what, &n);
-	while ((msg = curl_multi_info_read(client.multi, &n))) {
-		curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, &state);
+	curl(multi_socket_action)(client.multi, fd, what, &n);
+	while ((msg = curl(multi_info_read)(client.multi, &n))) {
+		curl(easy_getinfo)(msg->easy_handle, CURLINFO_PRIVATE, &state);
 		t = (struct transfer *)state;
 		t->succeeded = msg->data.result == CURLE_OK;
 		t->done(t, msg->data.result);
@@ -55,7 +55,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 
 	act(CURL_SOCKET_TIMEOUT, 0);
 	/* too early by libcurl's clock? It does not ask for the same time twice. */
-	if (!ev_is_active(w) && !ev_is_pending(w) && !curl_multi_timeout(client.multi, &ms) &&
+	if (!ev_is_active(w) && !ev_is_pending(w) && !curl(multi_timeout)(client.multi, &ms) &&
 	    ms >= 0)
 		timer_set(w, ms / 1e3);
 }
@@ -72,7 +72,7 @@ static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void 
 	ev_io_init(w, on_io, fd,
 		   (what & CURL_POLL_IN ? EV_READ : 0) | (what & CURL_POLL_OUT ? EV_WRITE : 0));
 	ev_io_start(EV_DEFAULT, w);
-	return curl_multi_assign(client.multi, fd, w) ? -1 : 0;
+	return curl(multi_assign)(client.multi, fd, w) ? -1 : 0;
 }
 
 static int watch_time(CURLM *multi, long ms, void *arg)
@@ -92,28 +92,16 @@ static int read_url(void)
 		client.socket = url + strlen(UNIX);
 		url = "http://localhost";
 	}
-	client.url = curl_url();
+	client.url = curl(url)();
 	if (!g_regex_match_simple("^https?://[^?#]+$", url, G_REGEX_CASELESS, 0) ||
-	    curl_url_set(client.url, CURLUPART_URL, url, 0) ||
-	    curl_url_get(client.url, CURLUPART_PATH, &client.prefix, 0)) {
+	    curl(url_set)(client.url, CURLUPART_URL, url, 0) ||
+	    curl(url_get)(client.url, CURLUPART_PATH, &client.prefix, 0)) {
 		say("\"at\": \"%s\" is neither http://HOST:PORT[/PATH] nor unix:PATH", opt.at);
 		return CTL_USAGE;
 	}
 	if (g_str_has_suffix(client.prefix, "/"))
 		client.prefix[strlen(client.prefix) - 1] = '\0';
 	return CTL_OK;
-}
-
-int transfer_setup(void)
-{
-	if (!curl_global_init(CURL_GLOBAL_DEFAULT))
-		client.multi = curl_multi_init();
-	if (!client.multi)
-		return say("cannot set up libcurl");
-	ev_init(&client.timer, on_timer);
-	curl_multi_setopt(client.multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
-	curl_multi_setopt(client.multi, CURLMOPT_TIMERFUNCTION, watch_time);
-	return read_url();
 }
 
 static void *must(void *made)
@@ -123,10 +111,21 @@ static void *must(void *made)
 	return made;
 }
 
+int transfer_setup(void)
+{
+	if (libcurl_load())
+		return CTL_REFUSED;
+	client.multi = must(curl(multi_init)());
+	ev_init(&client.timer, on_timer);
+	curl(multi_setopt)(client.multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+	curl(multi_setopt)(client.multi, CURLMOPT_TIMERFUNCTION, watch_time);
+	return read_url();
+}
+
 static void free_kept(struct kept *k)
 {
-	curl_easy_cleanup(k->easy);
-	curl_share_cleanup(k->cache);
+	curl(easy_cleanup)(k->easy);
+	curl(share_cleanup)(k->cache);
 	g_free(k);
 }
 
@@ -148,15 +147,15 @@ static struct kept *take_kept(void)
 		free_kept(k);
 	}
 	k = g_new(struct kept, 1);
-	*k = (struct kept){ .cache = must(curl_share_init()), .easy = must(curl_easy_init()) };
-	curl_share_setopt(k->cache, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
-	curl_easy_setopt(k->easy, CURLOPT_SHARE, k->cache);
+	*k = (struct kept){ .cache = must(curl(share_init)()), .easy = must(curl(easy_init)()) };
+	curl(share_setopt)(k->cache, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
+	curl(easy_setopt)(k->easy, CURLOPT_SHARE, k->cache);
 	return k;
 }
 
 static void put_kept(struct kept *k)
 {
-	curl_easy_reset(k->easy);
+	curl(easy_reset)(k->easy);
 	g_queue_push_head(&client.idle, k);
 	if (client.idle.length > IDLE_MAX)
 		free_kept(g_queue_pop_tail(&client.idle));
@@ -168,30 +167,30 @@ void transfer_init(struct transfer *t, const char *target, bool may_repeat,
 	g_autofree char *whole = g_strconcat(client.prefix, target, NULL);
 
 	t->kept = may_repeat ? take_kept() : NULL;
-	t->easy = t->kept ? t->kept->easy : must(curl_easy_init());
+	t->easy = t->kept ? t->kept->easy : must(curl(easy_init)());
 	t->done = done;
 	t->succeeded = false;
 	t->error[0] = '\0';
-	curl_easy_setopt(t->easy, CURLOPT_FRESH_CONNECT, (long)!may_repeat);
-	curl_easy_setopt(t->easy, CURLOPT_FORBID_REUSE, (long)!may_repeat);
-	curl_easy_setopt(t->easy, CURLOPT_PRIVATE, t);
-	curl_easy_setopt(t->easy, CURLOPT_ERRORBUFFER, t->error);
-	curl_easy_setopt(t->easy, CURLOPT_CURLU, client.url);
-	curl_easy_setopt(t->easy, CURLOPT_UNIX_SOCKET_PATH, client.socket);
-	curl_easy_setopt(t->easy, CURLOPT_REQUEST_TARGET, whole);
-	curl_easy_setopt(t->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-	curl_easy_setopt(t->easy, CURLOPT_NOSIGNAL, 1L);
+	curl(easy_setopt)(t->easy, CURLOPT_FRESH_CONNECT, (long)!may_repeat);
+	curl(easy_setopt)(t->easy, CURLOPT_FORBID_REUSE, (long)!may_repeat);
+	curl(easy_setopt)(t->easy, CURLOPT_PRIVATE, t);
+	curl(easy_setopt)(t->easy, CURLOPT_ERRORBUFFER, t->error);
+	curl(easy_setopt)(t->easy, CURLOPT_CURLU, client.url);
+	curl(easy_setopt)(t->easy, CURLOPT_UNIX_SOCKET_PATH, client.socket);
+	curl(easy_setopt)(t->easy, CURLOPT_REQUEST_TARGET, whole);
+	curl(easy_setopt)(t->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	curl(easy_setopt)(t->easy, CURLOPT_NOSIGNAL, 1L);
 	/* whatever the environment says */
-	curl_easy_setopt(t->easy, CURLOPT_PROXY, "");
-	curl_easy_setopt(t->easy, CURLOPT_NOPROXY, "*");
+	curl(easy_setopt)(t->easy, CURLOPT_PROXY, "");
+	curl(easy_setopt)(t->easy, CURLOPT_NOPROXY, "*");
 }
 
 void transfer_start(struct transfer *t)
 {
-	CURLMcode err = curl_multi_add_handle(client.multi, t->easy);
+	CURLMcode err = curl(multi_add_handle)(client.multi, t->easy);
 
 	if (err)
-		g_error("libcurl: %s", curl_multi_strerror(err));
+		g_error("libcurl: %s", curl(multi_strerror)(err));
 	soon(&client.timer);
 }
 
@@ -202,10 +201,10 @@ void transfer_free(struct transfer *t)
 	if (!easy)
 		return;
 	if (t->kept)
-		curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &t->kept->fd);
-	curl_multi_remove_handle(client.multi, easy);
+		curl(easy_getinfo)(easy, CURLINFO_ACTIVESOCKET, &t->kept->fd);
+	curl(multi_remove_handle)(client.multi, easy);
 	if (!t->kept)
-		curl_easy_cleanup(easy);
+		curl(easy_cleanup)(easy);
 	else if (t->succeeded)
 		put_kept(t->kept);
 	else
@@ -214,5 +213,5 @@ void transfer_free(struct transfer *t)
 
 const char *transfer_why(const struct transfer *t, CURLcode result)
 {
-	return t->error[0] ? t->error : curl_easy_strerror(result);
+	return t->error[0] ? t->error : curl(easy_strerror)(result);
 }

@@ -3,9 +3,8 @@
 #ifndef RINGAPP_TRANSFER_H
 #define RINGAPP_TRANSFER_H
 
-#include <curl/curl.h>
-
 #include "base.h"
+#include "libcurl.h"
 
 /**
  * struct transfer - one request
@@ -23,7 +22,7 @@ struct transfer {
 	char error[CURL_ERROR_SIZE];
 };
 
-/* Reads opt.at; returns an enum ctl_status. */
+/* Loads libcurl and reads opt.at; returns an enum ctl_status. */
 int transfer_setup(void);
 
 /*

@@ -44,7 +44,7 @@ static char *values_of(CURL *easy, const char *name)
 	char *values = NULL, *before;
 	size_t i;
 
-	for (i = 0; !curl_easy_header(easy, name, i, CURLH_HEADER, -1, &h); i++) {
+	for (i = 0; !curl(easy_header)(easy, name, i, CURLH_HEADER, -1, &h); i++) {
 		before = values;
 		values = before ? g_strconcat(before, ",", h->value, NULL) : g_strdup(h->value);
 		g_free(before);
@@ -74,7 +74,7 @@ static void read_head(struct upstream *u, long status)
 	u->head = g_string_sized_new(511);
 	head_begin(u->head, verb, "", u->length);
 	/* libcurl 7.88 leaves the end of the line in a value that is empty */
-	while ((h = curl_easy_nextheader(u->transfer.easy, CURLH_HEADER, -1, h)))
+	while ((h = curl(easy_nextheader)(u->transfer.easy, CURLH_HEADER, -1, h)))
 		if (!head_is_hop(h->name, connection))
 			head_add(u->head, h->name, h->value + strspn(h->value, "\r\n"));
 	soon(u->progress);
@@ -91,7 +91,7 @@ static size_t on_header(char *line, size_t one, size_t len, void *arg)
 		return 0;
 	if (u->head || (line[0] != '\r' && line[0] != '\n'))
 		return len;
-	curl_easy_getinfo(u->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
+	curl(easy_getinfo)(u->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
 	if (status / 100 == 1 && status != 101)
 		return len;
 	if (!read_length(u))
@@ -111,7 +111,7 @@ static bool has_sent(CURL *easy)
 {
 	long size = 0;
 
-	curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &size);
+	curl(easy_getinfo)(easy, CURLINFO_REQUEST_SIZE, &size);
 	return size;
 }
 
@@ -140,7 +140,7 @@ static void add_line(struct upstream *u, const char *name, const char *mark, con
 {
 	g_autofree char *line = g_strconcat(name, mark, value, NULL);
 
-	u->fields = curl_slist_append(u->fields, line);
+	u->fields = curl(slist_append)(u->fields, line);
 	if (!u->fields)
 		g_error("out of memory");
 }
@@ -154,18 +154,18 @@ static void set_fields(struct upstream *u, struct head *h)
 		add_line(u, name, value[0] ? ": " : ";", value);
 	add_line(u, "Accept", ":", "");
 	add_line(u, "Expect", ":", "");
-	curl_easy_setopt(u->transfer.easy, CURLOPT_HTTPHEADER, u->fields);
+	curl(easy_setopt)(u->transfer.easy, CURLOPT_HTTPHEADER, u->fields);
 }
 
 static void set_method(CURL *easy, const struct head *h)
 {
-	curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, h->verb);
+	curl(easy_setopt)(easy, CURLOPT_CUSTOMREQUEST, h->verb);
 	if (h->length != LENGTH_NONE) {
-		curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
-		curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)h->length);
+		curl(easy_setopt)(easy, CURLOPT_UPLOAD, 1L);
+		curl(easy_setopt)(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)h->length);
 	}
 	if (!strcmp(h->verb, "HEAD"))
-		curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
+		curl(easy_setopt)(easy, CURLOPT_NOBODY, 1L);
 }
 
 void upstream_start(struct upstream *u, struct head h, void *progress)
@@ -179,19 +179,19 @@ void upstream_start(struct upstream *u, struct head h, void *progress)
 	transfer_init(t, h.target, head_only_reads(h.verb) && h.length == LENGTH_NONE, on_done);
 	set_method(t->easy, &h);
 	set_fields(u, &h);
-	curl_easy_setopt(t->easy, CURLOPT_READFUNCTION, on_read);
-	curl_easy_setopt(t->easy, CURLOPT_READDATA, u);
-	curl_easy_setopt(t->easy, CURLOPT_WRITEFUNCTION, on_write);
-	curl_easy_setopt(t->easy, CURLOPT_WRITEDATA, u);
-	curl_easy_setopt(t->easy, CURLOPT_HEADERFUNCTION, on_header);
-	curl_easy_setopt(t->easy, CURLOPT_HEADERDATA, u);
+	curl(easy_setopt)(t->easy, CURLOPT_READFUNCTION, on_read);
+	curl(easy_setopt)(t->easy, CURLOPT_READDATA, u);
+	curl(easy_setopt)(t->easy, CURLOPT_WRITEFUNCTION, on_write);
+	curl(easy_setopt)(t->easy, CURLOPT_WRITEDATA, u);
+	curl(easy_setopt)(t->easy, CURLOPT_HEADERFUNCTION, on_header);
+	curl(easy_setopt)(t->easy, CURLOPT_HEADERDATA, u);
 	transfer_start(t);
 }
 
 void upstream_free(struct upstream *u)
 {
 	transfer_free(&u->transfer);
-	curl_slist_free_all(u->fields);
+	curl(slist_free_all)(u->fields);
 	g_string_free(u->in, true);
 	g_string_free(u->out, true);
 	if (u->head)
@@ -207,7 +207,7 @@ static void resume(struct upstream *u)
 	if (!u->paused || u->done)
 		return;
 	u->paused = false;
-	result = curl_easy_pause(u->transfer.easy, CURLPAUSE_CONT);
+	result = curl(easy_pause)(u->transfer.easy, CURLPAUSE_CONT);
 	if (result) {
 		on_done(&u->transfer, result);
 		transfer_free(&u->transfer);

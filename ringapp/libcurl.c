@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* libcurl, loaded when it is needed */
+#include <dlfcn.h>
+
+#include "base.h"
+#include "libcurl.h"
+
+#define SONAME		"libcurl.so.4"
+#define NEWEST_USED	"curl_easy_header"	/* of all functions, the last that it has got */
+
+static void *library;
+
+void *libcurl_function(const char *name)
+{
+	void *function = dlsym(library, name);
+
+	if (!function)
+		g_error("%s", dlerror());
+	return function;
+}
+
+int libcurl_load(void)
+{
+	library = dlopen(SONAME, RTLD_LAZY);
+	if (!library || !dlsym(library, NEWEST_USED))
+		return say("\"at\" needs libcurl 7.83 or later: %s", dlerror());
+	return curl(global_init)(CURL_GLOBAL_DEFAULT) ? say("cannot set up libcurl") : CTL_OK;
+}
