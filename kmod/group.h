@@ -282,6 +282,7 @@ enum dmring_work {
 	DMRING_WORK_WAKE,		/* members to wake */
 	DMRING_WORK_MEMBERS,		/* members that came: tell; that left: tell, zap, free */
 	DMRING_WORK_LINK,		/* a socket has something to say */
+	DMRING_WORK_SEND,		/* there is something for the next host */
 	DMRING_WORK_CONFIG,		/* peers changed, or a step towards a view */
 	DMRING_WORK_POLL,		/* a member in polling mode came */
 	DMRING_WORK_STATE,		/* office or ring state changed: tell */
@@ -421,6 +422,7 @@ struct dmring_ring {
 	u64 view_no;			/* record that told members of the view, */
 	u64 view_end;			/* and the index position behind it; 0 in the first view */
 	u64 lost_no;			/* the last one by which messages were lost */
+	u64 gathered;			/* log.tail when the thread last looked for what to send */
 	u32 robin;			/* where the pump looks first */
 	bool leaver_was;		/* the last turn was one's that leaves */
 	struct workqueue_struct *zap_wq;	/* invariant */

@@ -35,6 +35,7 @@ struct dmring_neighbours {
 	struct dmring_rx rx;		/* record that is coming in, if in_body */
 	u32 buffers;			/* bytes, as counted in ring->thread_bytes */
 	bool in_body;
+	bool acks_only;			/* nothing else has come in this pass */
 	struct dmring_act act;		/* scratch */
 	u8 event[DMRING_VIEW_EV_MAX] __aligned(8);	/* likewise */
 	struct dmring_frame frame;	/* being gathered, once head_known */
@@ -82,6 +83,8 @@ void dmring_neighbours_keep_why(struct dmring_neighbours *nb, u64 now);
 /* Accept, receive, tick; then, when the pump has run, send. True: there is more to do at once. */
 bool dmring_neighbours_hear(struct dmring_neighbours *nb);
 bool dmring_neighbours_say(struct dmring_neighbours *nb);
+/* Between the two: would it hold up nothing but this host's own stream not to send now? */
+bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
 
 /*
  * views.c: from one view to the next

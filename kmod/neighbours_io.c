@@ -145,6 +145,7 @@ static int take_head(struct dmring_neighbours *nb, enum dmring_dir dir, struct d
 	struct dmring_rx none, *rx = dir == DMRING_IN ? &nb->rx : &none;
 	int err;
 
+	nb->acks_only &= f->type == DMRING_FRAME_ACK;
 	dmring_ring_lock(ring);
 	err = dmring_core_head(&ring->core, dir, nb->now, nb->rnd, f, dmring_conn_peek(conn),
 			       rx, &nb->act);
@@ -325,6 +326,7 @@ static void gather(struct dmring_neighbours *nb, enum dmring_dir dir, struct dmr
 	dmring_ring_lock(ring);
 	if (add_data(ring, conn) && ring->office.takeover_from)
 		dmring_election_carried(ring);
+	ring->gathered = ring->log.tail;
 	if (dmring_retain_has_order(&core->retain))
 		add_order(core, conn);
 	if (dmring_core_acks_due(core))
@@ -403,6 +405,7 @@ bool dmring_neighbours_hear(struct dmring_neighbours *nb)
 
 	nb->now = ktime_get_ns();
 	nb->rnd = get_random_u32();
+	nb->acks_only = !nb->in_body;
 	more = dmring_neighbours_greet(nb, nb->now);
 	check_connecting(nb);
 	more |= receive(nb, DMRING_IN);
@@ -414,11 +417,26 @@ bool dmring_neighbours_hear(struct dmring_neighbours *nb)
 	return more;
 }
 
+bool dmring_neighbours_can_wait(struct dmring_neighbours *nb)
+{
+	struct dmring_ring *ring = nb->ring;
+	bool can;
+
+	if (!nb->acks_only || !nb->out || dmring_conn_sending(nb->out) ||
+	    nb->now >= dmring_neighbours_deadline(nb))
+		return false;
+	dmring_ring_lock(ring);
+	can = ring->core.closed && !dmring_core_owes_acks(&ring->core);
+	dmring_ring_unlock(ring);
+	return can;
+}
+
 bool dmring_neighbours_say(struct dmring_neighbours *nb)
 {
 	bool more;
 
-	/* the pump has run */
+	/* the pump has run, and need not call for another pass; pairs with dmring_thread_kick() */
+	test_and_clear_bit(DMRING_WORK_SEND, &nb->ring->work);
 	nb->now = ktime_get_ns();
 	more = send(nb, DMRING_OUT);
 	return send(nb, DMRING_IN) || more;

@@ -581,6 +581,8 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	/* the link tells of what was freed, too */
 	linked = dmring_ring_is_network(ring) && (dmring_core_next_no(&ring->core) != before ||
 						  dmring_core_first(&ring->core) != first);
+	/* one half of the window travels while the other is filled */
+	batch.kick |= linked && ring->log.tail - ring->gathered >= ring->core.sizes.window / 2;
 	spin_unlock(&ring->lock);
 
 	/* tail stored before sleepers are looked at; pairs with dmring_idset_set() in wait.c */
@@ -588,7 +590,7 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	if (!leave_to_thread(ring, &batch)) {
 		dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
 		if (linked || batch.kick)
-			dmring_thread_kick(ring, DMRING_WORK_LINK);
+			dmring_thread_kick(ring, DMRING_WORK_SEND);
 	}
 	put_done(&batch);
 	dmring_ring_free_spent(spent);

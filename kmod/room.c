@@ -202,7 +202,7 @@ bool dmring_room_poll(struct dmring_ring *ring, u64 now)
 		policy(ring, now);
 	/* an origin waits to hear of it, and this pass has sent its acks already */
 	if (dmring_ring_is_network(ring) && first != dmring_core_first(&ring->core))
-		dmring_thread_kick(ring, DMRING_WORK_LINK);
+		dmring_thread_kick(ring, DMRING_WORK_SEND);
 	watch = ring->full || dmring_core_slow(&ring->core);
 	/* a limit that has begun runs on through moments in which there is room */
 	if (!watch && ring->slow.since &&

@@ -322,12 +322,14 @@ static void stay_behind(struct dmring_thread *t)
 /*
  * Resting, as a network card moderates its interrupts. A pass costs nearly the same for one message
  * as for a thousand. So for a moment after one, members who stream wake neither readers nor the
- * thread. Others do, as do a full log, input on a link, and a sender who goes on to wait.
+ * thread. Others do, as do a full log, half a window, input on a link, and a sender who goes on to
+ * wait. Acks of the stream itself are taken, and the rest goes on: if each were answered with what
+ * has come since, small sends would keep each other small.
  */
 
 static void rest_begin(struct dmring_thread *t, u64 now)
 {
-	if (!READ_ONCE(t->ring->pace.streamed))
+	if (t->rest_until != DMRING_NEVER || !READ_ONCE(t->ring->pace.streamed))
 		return;
 	WRITE_ONCE(t->ring->pace.streamed, false);
 	if (t->rest_skips) {
@@ -338,15 +340,24 @@ static void rest_begin(struct dmring_thread *t, u64 now)
 	atomic_set(&t->ring->pace.rest, 1);
 }
 
+static bool rest_goes_on(struct dmring_thread *t, unsigned long work)
+{
+	return t->rest_until != DMRING_NEVER && work == BIT(DMRING_WORK_LINK) &&
+	       t->nb.now < t->rest_until && dmring_neighbours_can_wait(&t->nb);
+}
+
 /*
- * A pass follows. A whole rest that held up a single batch was in vain, unless the sender may just
- * have lacked a CPU.
+ * Wakes and sends follow. A whole rest that held up a single batch was in vain, unless the sender
+ * may just have lacked a CPU.
  */
 static void rest_end(struct dmring_thread *t, u64 now)
 {
-	/* full barrier; pairs with leave_to_thread() */
-	int batches = atomic_xchg(&t->ring->pace.rest, 0) - 1;
+	int batches;
 
+	if (t->rest_until == DMRING_NEVER)
+		return;
+	/* full barrier; pairs with leave_to_thread() */
+	batches = atomic_xchg(&t->ring->pace.rest, 0) - 1;
 	if (batches > 1) {
 		t->rest_backoff = 0;
 	} else if (batches == 1 && now >= t->rest_until && single_task_running()) {
@@ -354,8 +365,6 @@ static void rest_end(struct dmring_thread *t, u64 now)
 		t->rest_backoff = min(2 * t->rest_backoff + 1, REST_SKIPS_MAX);
 	}
 	t->rest_until = DMRING_NEVER;
-	/* its own wake is part of the work */
-	t->busy_from = now - READ_ONCE(t->ring->pace.wake_ns);
 }
 
 /*
@@ -377,23 +386,26 @@ static bool thread_pass(struct dmring_thread *t)
 	struct dmring_ring *ring = t->ring;
 	/* full barrier; pairs with dmring_thread_kick() */
 	unsigned long work = xchg(&ring->work, 0);
-	bool more = false;
+	bool more = false, rests = false;
 
 	if (work & BIT(DMRING_WORK_CONFIG))
 		do_config(t);
 	if (dmring_ring_is_network(ring)) {
 		more = dmring_neighbours_hear(&t->nb);
+		rests = !more && rest_goes_on(t, work);
 		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->work))
 			work |= BIT(DMRING_WORK_PUMP);
 		dmring_room_release(ring);
 	}
+	if (!rests)
+		rest_end(t, t->ahead_at);
 	if (work & BIT(DMRING_WORK_CALLS) || ktime_get_ns() >= t->calls_next) {
 		t->calls_next = dmring_unicasts_look(ring);
 		work |= BIT(DMRING_WORK_PUMP);
 	}
 	if (work & BIT(DMRING_WORK_PUMP))
 		dmring_pump(ring, DMRING_BY_THREAD);
-	if (dmring_ring_is_network(ring))
+	if (dmring_ring_is_network(ring) && !rests)
 		more |= dmring_neighbours_say(&t->nb);
 	/* after the pump or a delivery has published, before sleepers are looked at */
 	smp_mb();
@@ -476,7 +488,8 @@ static int thread_main(void *arg)
 		rest_begin(t, t->ahead_at);
 		due = thread_sleep(t);
 		reckon_ahead(t, true);
-		rest_end(t, t->ahead_at);
+		/* its own wake is part of the work */
+		t->busy_from = t->ahead_at - READ_ONCE(t->ring->pace.wake_ns);
 	}
 	set_active_memcg(NULL);
 	return 0;

@@ -36,8 +36,8 @@ static bool grew(const struct dmring_ack *m, const struct dmring_ack *last)
 	       m->want > last->want;
 }
 
-bool dmring_ack_pending(const struct dmring_ack_state *a, const struct dmring_view *v,
-			const struct dmring_retain *r, const struct dmring_window *w)
+bool dmring_ack_owed(const struct dmring_ack_state *a, const struct dmring_view *v,
+		     const struct dmring_retain *r, const struct dmring_window *w)
 {
 	struct dmring_ack m;
 	u16 o;
@@ -45,11 +45,22 @@ bool dmring_ack_pending(const struct dmring_ack_state *a, const struct dmring_vi
 	if (ordered_out(v, r) > a->down_ordered)
 		return true;
 	for (o = 0; o < v->count; o++) {
+		if (o == v->self)
+			continue;
 		dmring_ack_out(a, v, r, w, o, &m);
 		if (grew(&m, &a->down[o]))
 			return true;
 	}
 	return false;
+}
+
+bool dmring_ack_pending(const struct dmring_ack_state *a, const struct dmring_view *v,
+			const struct dmring_retain *r, const struct dmring_window *w)
+{
+	struct dmring_ack m;
+
+	dmring_ack_out(a, v, r, w, v->self, &m);
+	return grew(&m, &a->down[v->self]) || dmring_ack_owed(a, v, r, w);
 }
 
 u32 dmring_ack_encode(struct dmring_ack_state *a, const struct dmring_view *v,

@@ -29,6 +29,10 @@ void dmring_ack_out(const struct dmring_ack_state *a, const struct dmring_view *
 		    const struct dmring_retain *r, const struct dmring_window *w,
 		    u16 o, struct dmring_ack *m);
 
+/* Is there anything to send about the order, or the streams of other hosts? */
+bool dmring_ack_owed(const struct dmring_ack_state *a, const struct dmring_view *v,
+		     const struct dmring_retain *r, const struct dmring_window *w);
+
 /* Is there anything to send? Encode all changes; 0 when there is none. */
 bool dmring_ack_pending(const struct dmring_ack_state *a, const struct dmring_view *v,
 			const struct dmring_retain *r, const struct dmring_window *w);

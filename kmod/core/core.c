@@ -388,6 +388,11 @@ bool dmring_core_acks_due(const struct dmring_core *c)
 	       dmring_ack_pending(&c->ack, &c->view, &c->retain, &c->window);
 }
 
+bool dmring_core_owes_acks(const struct dmring_core *c)
+{
+	return acknowledges(c) && dmring_ack_owed(&c->ack, &c->view, &c->retain, &c->window);
+}
+
 u32 dmring_core_acks(struct dmring_core *c, u8 *buf)
 {
 	if (!acknowledges(c))

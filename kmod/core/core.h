@@ -471,6 +471,8 @@ u32 dmring_core_put_order(struct dmring_core *c, u8 *buf);
 /* [LT] OUT: acks; @buf of DMRING_WIRE_ACKS_MAX; returns length, 0 for none. */
 bool dmring_core_acks_due(const struct dmring_core *c);
 u32 dmring_core_acks(struct dmring_core *c, u8 *buf);
+/* [LT] Are any due that are not about this host's own stream? */
+bool dmring_core_owes_acks(const struct dmring_core *c);
 
 /* [T] A BEAT is to be sent on this link before anything else; encode it. */
 bool dmring_core_beat_due(const struct dmring_core *c, enum dmring_dir dir, u64 now);

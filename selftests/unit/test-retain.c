@@ -217,10 +217,11 @@ static void acks_only_changes(void)
 	u16 count;
 
 	fill();
-	CHECK(dmring_ack_pending(&a, &v, &r, &w));
+	CHECK(dmring_ack_pending(&a, &v, &r, &w) && dmring_ack_owed(&a, &v, &r, &w));
 	CHECK(dmring_ack_encode(&a, &v, &r, &w, buf) == DMRING_WIRE_ACKS + DMRING_WIRE_ACK);
 	CHECK(!dmring_ack_pending(&a, &v, &r, &w) && !dmring_ack_encode(&a, &v, &r, &w, buf));
 	w.want = 1;
+	CHECK(!dmring_ack_owed(&a, &v, &r, &w));
 	CHECK(dmring_ack_pending(&a, &v, &r, &w) && dmring_ack_encode(&a, &v, &r, &w, buf));
 	dmring_ack_restart(&a);
 	CHECK(dmring_ack_encode(&a, &v, &r, &w, buf) == DMRING_WIRE_ACKS + 2 * DMRING_WIRE_ACK);
