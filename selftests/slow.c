@@ -493,10 +493,10 @@ TEST(one_of_many_idle_begins_to_read)
 
 	ASSERT_EQ(0, rig_ring_add(name, &conf));
 	ASSERT_EQ(0, dmring_attach(&s, name, &opts));
-	for (i = 0; i < ARRAY_SIZE(idle); i++) {
+	for (i = 0; i < ARRAY_SIZE(idle); i++)
 		ASSERT_EQ(0, dmring_attach(&idle[i], name, NULL));
+	for (i = 0; i < ARRAY_SIZE(idle); i++)
 		ASSERT_EQ(0, dmring_send(idle[i], buf, LEN));
-	}
 	for (n = i; n < 1000; n++)
 		ASSERT_EQ(0, dmring_send_wait(s, buf, LEN, RIG_WAIT_MS));
 	ASSERT_TRUE(rig_await(RIG_WAIT_MS, rig_ring_stat(name, DMRING_A_STAT_MESSAGES) == n,
