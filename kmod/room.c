@@ -326,7 +326,7 @@ bool dmring_slow_skip(struct dmring_member *m, u64 target)
 }
 
 #define EVICT_AT_ONCE	(DMRING_EVENTS_MAX / 2)
-#define IDLE_STRIDE	16	/* records that idle members are skipped, for each member there is */
+#define CROWD		512U	/* among so many members the idle are skipped to the end of the log */
 
 /* It has read nothing, so only its own messages can have moved its cursor. */
 static void skip_idle(struct dmring_ring *ring, struct dmring_member *m, u64 floor)
@@ -346,7 +346,7 @@ static void drop(struct dmring_ring *ring)
 {
 	u64 from = ring->slow.reader->cursor, left = ring->log.published - from;
 	u64 target = from + max(left / 4, 1ULL), now = ktime_get_ns();
-	u64 floor = max(target, from + min(left, (u64)IDLE_STRIDE * ring->count));
+	u64 floor = max(target, from + left * min(ring->count, CROWD) / CROWD);
 	struct dmring_member *m, *next;
 
 	list_for_each_entry_safe(m, next, &ring->reading, read_node) {
