@@ -422,7 +422,7 @@ struct dmring_ring {
 	u64 view_no;			/* record that told members of the view, */
 	u64 view_end;			/* and the index position behind it; 0 in the first view */
 	u64 lost_no;			/* the last one by which messages were lost */
-	u64 gathered;			/* log.tail when the thread last looked for what to send */
+	u64 gathered;			/* log.tail when the thread last sent, or was told to */
 	u32 robin;			/* where the pump looks first */
 	bool leaver_was;		/* the last turn was one's that leaves */
 	struct workqueue_struct *zap_wq;	/* invariant */

@@ -559,6 +559,15 @@ static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_batch 
 	       atomic_inc_not_zero(&ring->pace.rest);
 }
 
+/* One half is to travel while the other is filled. True once: the link may be down, or full. */
+static bool half_window_waits(struct dmring_ring *ring)
+{
+	if (ring->log.tail - ring->gathered < ring->core.sizes.window / 2)
+		return false;
+	ring->gathered = ring->log.tail;
+	return true;
+}
+
 /* One batch, and what is to be done after it */
 static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 {
@@ -581,8 +590,7 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	/* the link tells of what was freed, too */
 	linked = dmring_ring_is_network(ring) && (dmring_core_next_no(&ring->core) != before ||
 						  dmring_core_first(&ring->core) != first);
-	/* one half of the window travels while the other is filled */
-	batch.kick |= linked && ring->log.tail - ring->gathered >= ring->core.sizes.window / 2;
+	batch.kick |= linked && half_window_waits(ring);
 	spin_unlock(&ring->lock);
 
 	/* tail stored before sleepers are looked at; pairs with dmring_idset_set() in wait.c */

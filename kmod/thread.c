@@ -392,10 +392,10 @@ static bool thread_pass(struct dmring_thread *t)
 		do_config(t);
 	if (dmring_ring_is_network(ring)) {
 		more = dmring_neighbours_hear(&t->nb);
+		dmring_room_release(ring);
 		rests = !more && rest_goes_on(t, work);
 		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->work))
 			work |= BIT(DMRING_WORK_PUMP);
-		dmring_room_release(ring);
 	}
 	if (!rests)
 		rest_end(t, t->ahead_at);
