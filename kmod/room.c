@@ -326,7 +326,7 @@ bool dmring_slow_skip(struct dmring_member *m, u64 target)
 }
 
 #define EVICT_AT_ONCE	(DMRING_EVENTS_MAX / 2)
-#define CROWD		512U	/* among so many members the idle are skipped to the end of the log */
+#define CROWD		512U	/* members; among so many the idle are skipped to the end */
 
 /* It has read nothing, so only its own messages can have moved its cursor. */
 static void skip_idle(struct dmring_ring *ring, struct dmring_member *m, u64 floor)
