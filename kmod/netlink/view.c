@@ -47,7 +47,7 @@ const struct nla_policy dmring_view_policy[VIEW(MAX) + 1] = {
 	[VIEW(BASE)] = { .type = NLA_U64 },
 	[VIEW(HOST)] = NLA_POLICY_NESTED(host_policy),
 	[VIEW(CUT)] = NLA_POLICY_NESTED(cut_policy),
-	[VIEW(PHASE) ... VIEW(PAD)] = DMRING_POLICY_READ_ONLY,
+	[VIEW(PHASE) ... VIEW(MAX)] = DMRING_POLICY_READ_ONLY,
 };
 
 /*
@@ -265,6 +265,17 @@ static int put_change(const struct dmring_show *s, const struct dmring_core *c)
 	return rec && s->admin ? put_record(skb, rec) : 0;
 }
 
+/* The counters of the view omit messages that are still in input spaces. */
+static int put_backlog(const struct dmring_show *s, const struct dmring_ring *ring)
+{
+	bool departed = !list_empty(&ring->leaving) || !list_empty(&ring->lingering);
+
+	if (s->admin && ((!list_empty(&ring->stalled) && nla_put_flag(s->skb, VIEW(BLOCKED))) ||
+			 (departed && nla_put_flag(s->skb, VIEW(DEPARTED)))))
+		return -EMSGSIZE;
+	return 0;
+}
+
 int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 {
 	struct dmring_show_nest m;
@@ -275,7 +286,8 @@ int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring)
 	err = nla_put_string(s->skb, VIEW(RING), ring->cfg.name);
 	if (!err) {
 		dmring_ring_lock(ring);
-		err = put_view(s, &ring->core) ?: put_change(s, &ring->core);
+		err = put_view(s, &ring->core) ?: put_change(s, &ring->core) ?:
+		      put_backlog(s, ring);
 		dmring_ring_unlock(ring);
 	}
 	return dmring_show_end(s, &m, err);

@@ -530,6 +530,23 @@ ms_to_view() {
 		"$tmp/monitor1"
 }
 
+about[backlog]='a drained host stays until the messages of a sender that has exited are delivered'
+t_backlog() {
+	local accepted
+	ringd_form 2 log 64K slow block
+	receiver 1 recv1 -p -s 1 -c 100000 -t 300 v
+	kill_member STOP recv1
+	sender 2 send2 -s 0 -c 100000 -m 100 -l 100 -t 1 v
+	wait "${pid[send2]}"
+	accepted=$(accepted send2 | sed -E 's/.*accepted ([0-9]+).*/\1/')
+	refused 1 'timed out' host_cmd 2 drain v timeout 1
+	kill_member CONT recv1
+	expect_ring 1
+	receiver_ends 1
+	matches 'received messages' " received $accepted " "$(result recv1)"
+	[ -z "$test_bad" ] || journals
+}
+
 is_in_or_held() { seen=$(states 1) && [[ $seen =~ 3:(in|held) ]]; }
 
 about[flaps]='a flapping host is damped, and ringctl shows it as held'

@@ -44,7 +44,7 @@ start_members() {	# NUMBER
 departures() { grep -c "^event left node $VM_ID " "$VM_OUT/recv.$number"; }
 has_departed() { [ "$(departures)" -gt "$1" ]; }
 
-# A drain waits only for messages in the log. The sender's departure follows its last message there.
+# The released ringd drains only messages in the log. The sender's departure follows its last one.
 stop_sender() {
 	local before
 	before=$(departures)

@@ -911,6 +911,14 @@ attribute-sets:
         name: gave-up
         type: flag
         doc: The host was filled to join another view and cannot stay in its current one.
+      -
+        name: blocked
+        type: flag
+        doc: Accepted input of a member waits for space in the log. For administrators only.
+      -
+        name: departed
+        type: flag
+        doc: Accepted input of a departed member is not in the log yet. For administrators only.
   -
     name: view-host
     name-prefix: dmring-a-view-host-

@@ -491,6 +491,8 @@ enum dmring_attr_view {
 	DMRING_A_VIEW_RECORD,		/* nested, dmring_attr_view, as given to VIEW_FILL */
 	DMRING_A_VIEW_PAD,
 	DMRING_A_VIEW_GAVE_UP,		/* flag: filled to join, so it cannot stay in its view */
+	DMRING_A_VIEW_BLOCKED,		/* flag: accepted input waits for space in the log */
+	DMRING_A_VIEW_DEPARTED,		/* flag: a departed member's input is not in the log yet */
 
 	__DMRING_A_VIEW_MAX
 };

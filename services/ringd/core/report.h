@@ -17,6 +17,8 @@
  * @closed: all links are up
  * @inc: this host's incarnation
  * @have: messages received from each host of @view
+ * @blocked: accepted messages wait for space in the log, so @have does not count them
+ * @departed: @have does not count all messages of a departed member yet
  * @ordered: position up to which the total order is known, 0 without total order
  * @phase: enum dmring_phase; the fields up to @record apply outside DMRING_PHASE_RUN
  * @gave_up: this host has given up its place in @view
@@ -33,6 +35,8 @@ struct kernel_view {
 	bool closed;
 	u64 inc;
 	u64 have[DMRING_HOSTS_MAX];
+	bool blocked;
+	bool departed;
 	u64 ordered;
 	u8 phase;
 	bool gave_up;

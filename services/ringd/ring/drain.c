@@ -27,16 +27,30 @@ static u64 stable(const struct coordinator *c)
 	return c->known[i].r.have[v->self];
 }
 
+/* Time in which the log stands still does not use up the grace period. */
+static void count_sending(struct drain *d, const struct coordinator *c)
+{
+	const struct kernel_view *k = &c->votes.k;
+
+	if (d->polled_at && (!k->blocked || k->have[k->view.self] != d->sent))
+		d->sending += c->now - d->polled_at;
+	d->polled_at = c->now;
+}
+
 bool drain_is_done(struct drain *d, const struct coordinator *c)
 {
 	const struct kernel_view *k = &c->votes.k;
+	bool in_grace = d->sending < SEND_GRACE, more;
 
 	/* The host is already out of the ring. */
 	if (!votes_live(&c->votes) || c->plan.base.number > k->view.number)
 		return true;
-	if (d->view != k->view.number || c->now < d->since + SEND_GRACE) {
+	count_sending(d, c);
+	more = k->departed || (in_grace && k->blocked);
+	if (more || d->more || in_grace || d->view != k->view.number) {
 		d->view = k->view.number;
 		d->sent = k->have[k->view.self];
 	}
-	return stable(c) >= d->sent;
+	d->more = more;
+	return !more && stable(c) >= d->sent;
 }

@@ -8,13 +8,19 @@
 /**
  * struct drain - progress of a drain; initially all zeros
  * @since: when the host was asked to leave (ns), else 0
+ * @polled_at: when drain_is_done() was last called (ns)
+ * @sending: for how long members have been able to send during the drain (ns)
  * @view: number of the view that @sent refers to
  * @sent: how many of this host's messages the other hosts must have
+ * @more: at the last call, further messages had to enter the log
  */
 struct drain {
 	u64 since;
+	u64 polled_at;
+	u64 sending;
 	u32 view;
 	u64 sent;
+	bool more;
 };
 
 /* Starts the drain. Further calls have no effect. */
