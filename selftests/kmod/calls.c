@@ -486,7 +486,7 @@ TEST_F(calls, a_client_that_does_not_read)
 	struct dmring *lazy;
 	char text[1500] = "";
 	struct dmring_msg m;
-	uint64_t i, n = 8, begin;
+	uint64_t i, n = 8, caps[8], begin;
 	int failed = 0;
 
 	set_up_anew(_metadata, self, slow_ms);
@@ -494,11 +494,13 @@ TEST_F(calls, a_client_that_does_not_read)
 	ASSERT_NE(NULL, lazy);
 	for (i = 0; i < n; i++)
 		ASSERT_EQ(0, ask(lazy, "q", i, 0, -1));
+	/* requests of different clients have no order */
+	for (i = 0; i < n; i++)
+		caps[i] = request(_metadata, self->s, "q");
 	ASSERT_EQ(0, ask(self->d, "q", 99, 0, -1));
 	begin = rig_ms();
 	for (i = 0; i < n; i++)
-		ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "q"), text,
-					  sizeof(text)));
+		ASSERT_EQ(0, dmring_reply(self->s, caps[i], text, sizeof(text)));
 	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "q"), "", 0));
 	ends(_metadata, self->d, 99, 0, "");
 	EXPECT_GE(rig_ms() - begin, slow_ms);
