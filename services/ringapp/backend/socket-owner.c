@@ -1,34 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Identification of the local user that an outgoing connection has reached; see sock_diag(7) */
-#include <linux/inet_diag.h>
+/* Identification of the local user that an outgoing connection has reached */
 #include <linux/rtnetlink.h>
-#include <linux/sock_diag.h>
 
 #include "common/ev/base.h"
 #include "common/netlink/socket.h"
-#include "common/util/sockaddr.h"
+#include "base/sock-diag.h"
 #include "socket-owner.h"
 
 #define REQUEST_SIZE	256
-#define LOOPBACK_INDEX	1
-
-static int query(struct netlink *link, int bus, struct nlmsghdr *nlh, mnl_cb_t cb, void *data)
-{
-	int err = link->sock ? 0 : netlink_open(link, bus);
-
-	nlh->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
-	return err ?: netlink_call(link, nlh, cb, data);
-}
-
-/* Copies the IP address to @to, and returns its length. */
-static size_t copy_ip(__be32 to[4], const struct addr *a)
-{
-	bool v4 = a->any.sa_family == AF_INET;
-	size_t len = v4 ? sizeof(a->v4.sin_addr) : sizeof(a->v6.sin6_addr);
-
-	memcpy(to, v4 ? (const void *)&a->v4.sin_addr : &a->v6.sin6_addr, len);
-	return len;
-}
 
 static int on_route(const struct nlmsghdr *nlh, void *data)
 {
@@ -36,9 +15,9 @@ static int on_route(const struct nlmsghdr *nlh, void *data)
 	const struct nlattr *attr;
 	int *index = data;
 
-	if (route->rtm_type != RTN_LOCAL)
+	if (mnl_nlmsg_get_payload_len(nlh) < sizeof(*route) || route->rtm_type != RTN_LOCAL)
 		return MNL_CB_OK;
-	*index = LOOPBACK_INDEX;
+	*index = LOOPBACK_IFINDEX;
 	mnl_attr_for_each(attr, nlh, sizeof(*route))
 		if (mnl_attr_get_type(attr) == RTA_OIF)
 			*index = mnl_attr_get_u32(attr);
@@ -52,45 +31,20 @@ static int find_device(const struct addr *a)
 	__u32 buf[REQUEST_SIZE / sizeof(__u32)] = { };
 	struct nlmsghdr *nlh = mnl_nlmsg_put_header(buf);
 	struct rtmsg *route = mnl_nlmsg_put_extra_header(nlh, sizeof(*route));
-	int index = -EREMOTE;
+	int err, index = -EREMOTE;
 	__be32 ip[4];
 
 	if (addr_is_loopback(a))
-		return LOOPBACK_INDEX;
+		return LOOPBACK_IFINDEX;
 	nlh->nlmsg_type = RTM_GETROUTE;
+	nlh->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
 	route->rtm_family = a->any.sa_family;
 	route->rtm_flags = RTM_F_FIB_MATCH;
-	mnl_attr_put(nlh, RTA_DST, copy_ip(ip, a), ip);
+	mnl_attr_put(nlh, RTA_DST, sock_diag_copy_ip(ip, a), ip);
 	if (a->any.sa_family == AF_INET6 && a->v6.sin6_scope_id)
 		mnl_attr_put_u32(nlh, RTA_OIF, a->v6.sin6_scope_id);
-	return query(&link, NETLINK_ROUTE, nlh, on_route, &index) ?: index;
-}
-
-static int on_socket(const struct nlmsghdr *nlh, void *found)
-{
-	memcpy(found, mnl_nlmsg_get_payload(nlh), sizeof(struct inet_diag_msg));
-	return MNL_CB_OK;
-}
-
-/* Finds the socket that would receive a segment: a connection, or else a listener. */
-static int find_socket(const struct addr *server, const struct addr *client, int device,
-		       struct inet_diag_msg *found)
-{
-	static struct netlink link;
-	__u32 buf[REQUEST_SIZE / sizeof(__u32)] = { };
-	struct nlmsghdr *nlh = mnl_nlmsg_put_header(buf);
-	struct inet_diag_req_v2 *req = mnl_nlmsg_put_extra_header(nlh, sizeof(*req));
-
-	nlh->nlmsg_type = SOCK_DIAG_BY_FAMILY;
-	req->sdiag_family = server->any.sa_family;
-	req->sdiag_protocol = IPPROTO_TCP;
-	req->id = (struct inet_diag_sockid){
-		.idiag_sport = addr_port(server), .idiag_dport = addr_port(client),
-		.idiag_if = device, .idiag_cookie = { INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE },
-	};
-	copy_ip(req->id.idiag_src, server);
-	copy_ip(req->id.idiag_dst, client);
-	return query(&link, NETLINK_SOCK_DIAG, nlh, on_socket, found);
+	err = link.sock ? 0 : netlink_open(&link, NETLINK_ROUTE);
+	return err ?: netlink_call(&link, nlh, on_route, &index) ?: index;
 }
 
 /* Returns the time since which @listener is known to exist. A cookie is never reused. */
@@ -122,25 +76,15 @@ static int find_owner(const struct addr *server, const struct addr *client, doub
 	if (device < 0)
 		return device;
 	addr_set_port(&no_port, 0);
-	listener_err = find_socket(server, &no_port, device, &listener);
+	listener_err = sock_diag_find(server, &no_port, device, &listener);
 	*uid = listener.idiag_uid;
 	if (!listener_err && known_since(&listener) < opened)
 		return 0;
-	err = find_socket(server, client, device, &connection);
+	err = sock_diag_find(server, client, device, &connection);
 	if (err || !connection.idiag_inode)
 		return err ?: listener_err;
 	*uid = connection.idiag_uid;
 	return 0;
-}
-
-static void unmap_v4(struct addr *a)
-{
-	in_port_t port = addr_port(a);
-
-	if (a->any.sa_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&a->v6.sin6_addr))
-		return;
-	addr_set_v4(a, (struct in_addr){ a->v6.sin6_addr.s6_addr32[3] });
-	addr_set_port(a, port);
 }
 
 static int owner_of_unix_peer(int fd, uid_t *uid)
@@ -156,15 +100,12 @@ static int owner_of_unix_peer(int fd, uid_t *uid)
 
 int socket_owner_of_peer(int fd, double opened, uid_t *uid)
 {
-	struct addr client = { .len = sizeof(client.v6) }, server = client;
+	struct addr client, server;
+	int err = sock_diag_local_addr(fd, &client);
 
-	if (getsockname(fd, &client.any, &client.len))
-		return -errno;
+	if (err)
+		return err;
 	if (client.any.sa_family == AF_UNIX)
 		return owner_of_unix_peer(fd, uid);
-	if (getpeername(fd, &server.any, &server.len))
-		return -errno;
-	unmap_v4(&client);
-	unmap_v4(&server);
-	return find_owner(&server, &client, opened, uid);
+	return sock_diag_peer_addr(fd, &server) ?: find_owner(&server, &client, opened, uid);
 }
