@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The control socket: one request line and one response line per connection */
 #include <errno.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -14,35 +12,17 @@
 
 #include "common/proto/ringd-client.h"
 #include "common/util/errmsg.h"
+#include "common/util/linger.h"
 #include "ctl-commands.h"
 #include "ctl-socket.h"
 
 #define ACCEPT_TIME	DMRING_NS_PER_MS	/* then other events are served */
-#define LINGER_MAX_US	1000
-
-/*
- * A client can attach a TCP socket with SO_LINGER to its request. The kernel closes that socket in
- * this process's recv() or close(), and sleeps as long as the client likes. A signal ends that.
- */
-static void interrupt_sleeps(bool on)
-{
-	const struct timeval interval = { .tv_usec = on ? LINGER_MAX_US : 0 };
-
-	setitimer(ITIMER_REAL, &(struct itimerval){ interval, interval }, NULL);
-}
-
-static void on_alarm(int signo)
-{
-	(void)signo;
-}
 
 static void close_socket(int *fd)
 {
 	if (*fd < 0)
 		return;
-	interrupt_sleeps(true);
-	close(*fd);
-	interrupt_sleeps(false);
+	linger_close(*fd);
 	*fd = -1;
 }
 
@@ -101,10 +81,10 @@ static bool receive(struct client *c)
 	ssize_t len;
 	bool open;
 
-	interrupt_sleeps(true);
+	linger_limit(true);
 	len = recv(c->fd, c->text + c->len, sizeof(c->text) - c->len, MSG_DONTWAIT);
 	open = len > 0 || (len < 0 && errno == EAGAIN);
-	interrupt_sleeps(false);
+	linger_limit(false);
 	c->len += len > 0 ? len : 0;
 	return open;
 }
@@ -299,7 +279,7 @@ int ctl_socket_open(struct ctl_socket *s, struct registry *registry, const char 
 	*s = (struct ctl_socket){ .registry = registry, .for_all = closed, .for_root = closed };
 	init_clients(s, s->admins);
 	init_clients(s, s->others);
-	signal(SIGALRM, on_alarm);
+	linger_init();
 	dir = other && *other ? other : dir;
 	if (mkdir(dir, 0755) && errno != EEXIST)
 		return errmsg_set(errbuf, -errno, "cannot create directory %s: %s", dir,
