@@ -44,6 +44,7 @@
 #include "http/httpd.h"
 #include "services/ringapp/routes.h"
 #include "fuzz.h"
+#include "mock-alarm.h"
 
 #define TOKEN		0x1	/* the gateway has the token "secret" */
 #define CONFINED	0x2	/* "at" has a path */

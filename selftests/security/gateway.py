@@ -268,6 +268,40 @@ def test_closed_client_is_denied():
     equal(next_event(stream), ("message", "open"))
 
 
+def survives_a_lingering_socket(gateway, address):
+    """A client passes the last reference to a TCP socket whose close() sleeps for an hour."""
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.socket(socket.AF_UNIX) as client:
+        tcp = socket.create_connection(server.getsockname())
+        tcp.setblocking(False)
+        with contextlib.suppress(BlockingIOError):
+            for _ in range(10000):
+                tcp.send(bytes(65536))
+        tcp.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 3600))
+        gateway.process.send_signal(signal.SIGSTOP)
+        os.waitpid(gateway.process.pid, os.WUNTRACED)
+        with acting_as(STRANGER):
+            client.connect(address)
+        socket.send_fds(client, [b"GET / HTTP/1.0\r\n\r\n"], [tcp.fileno()])
+        tcp.close()
+        gateway.process.send_signal(signal.SIGCONT)
+        client.settimeout(TIMEOUT)
+        with contextlib.suppress(ConnectionResetError):
+            client.recv(1)
+        equal(gateway.code("POST", "/RING", "m"), 204)
+
+
+def test_lingering_socket_in_a_request():
+    gateway = Gateway(new_ring(), "check-clients", f"{TMP}/")
+    survives_a_lingering_socket(gateway, gateway.address)
+
+
+def test_lingering_socket_at_the_claim_of_a_port():
+    gateway = Gateway(new_ring(), "check-clients")
+    sockets = Path("/proc/net/unix").read_text()
+    claim = re.search(f"@(dmring/port/.*/{gateway.ring})$", sockets, re.M)
+    survives_a_lingering_socket(gateway, "\0" + claim[1])
+
+
 def test_program_gateway_is_private():
     token = TMP / "program-token"
     gateway = Gateway(new_ring("0600", "order safe"), "", None, (

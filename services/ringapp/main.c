@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "common/util/linger.h"
 #include "common/util/sd-notify.h"
 #include "common/util/spawn.h"
 #include "backend/exchange.h"
@@ -128,6 +129,7 @@ static void catch(int signo, void (*fn)(struct ev_loop *loop, struct ev_signal *
 static void catch_signals(void)
 {
 	signal(SIGPIPE, SIG_IGN);
+	linger_init();
 	catch(SIGTERM, on_stop_signal);
 	catch(SIGINT, on_stop_signal);
 	catch(SIGQUIT, on_stop_signal);

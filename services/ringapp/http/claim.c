@@ -11,6 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/util/linger.h"
 #include "base/options.h"
 #include "base/random.h"
 #include "claim.h"
@@ -40,7 +41,7 @@ static bool is_of_this_user(const char *name)
 	bool ours = !connect(fd, (struct sockaddr *)&at, len) &&
 		    !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) && peer.uid == geteuid();
 
-	close(fd);
+	linger_close(fd);
 	return ours;
 }
 
@@ -67,7 +68,7 @@ static void on_connection(struct ev_loop *loop, struct ev_io *w, int events)
 	int fd = accept4(w->fd, NULL, NULL, SOCK_CLOEXEC);
 
 	if (fd >= 0)
-		close(fd);
+		linger_close(fd);
 	else if (errno != EAGAIN)
 		ev_io_stop(loop, w);
 }
@@ -108,6 +109,6 @@ void claim_drop(void)
 	if (claim.fd < 0)
 		return;
 	ev_io_stop(EV_DEFAULT, &claim);
-	close(claim.fd);
+	linger_close(claim.fd);
 	claim.fd = -1;
 }

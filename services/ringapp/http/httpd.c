@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "common/util/linger.h"
 #include "base/counters.h"
 #include "base/options.h"
 #include "access.h"
@@ -30,6 +31,16 @@ static struct {
 	struct ev_io io;
 	struct ev_timer timer;
 } httpd;
+
+/*
+ * libmicrohttpd reads and closes the connections, so the limit is on while it runs. The limit is
+ * off in the handlers of requests, because a signal would make their waits for a ring fail.
+ */
+static void limit_linger(bool on)
+{
+	if (!ringapp_opts.addr.len)
+		linger_limit(on);
+}
 
 static void on_connection(void *arg, struct MHD_Connection *conn, void **user,
 			  enum MHD_ConnectionNotificationCode what)
@@ -67,8 +78,11 @@ static void on_end(void *arg, struct MHD_Connection *conn, void **state,
 		return;
 	req->suspended = false;
 	ev_timer_stop(EV_DEFAULT, &req->upload);
-	if (req->ops && req->ops->end)
+	if (req->ops && req->ops->end) {
+		limit_linger(false);
 		req->ops->end(req);
+		limit_linger(true);
+	}
 	if (req->response)
 		MHD_destroy_response(req->response);
 	httpd.busy -= !!req->method;
@@ -187,12 +201,9 @@ static enum MHD_Result take_body(struct request *req, const char *data, size_t *
 	return req->received - MIN(req->received, req->limit) > DISCARD_MAX ? MHD_NO : MHD_YES;
 }
 
-static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const char *url,
-				  const char *method, const char *version, const char *data,
-				  size_t *len, void **state)
+static enum MHD_Result advance(struct request *req, const char *method, const char *version,
+			       const char *data, size_t *len)
 {
-	struct request *req = *state;
-
 	if (!req->method)
 		return begin(req, method, version);
 	if (*len)
@@ -206,11 +217,25 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
 	return MHD_YES;
 }
 
+static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const char *url,
+				  const char *method, const char *version, const char *data,
+				  size_t *len, void **state)
+{
+	enum MHD_Result result;
+
+	limit_linger(false);
+	result = advance(*state, method, version, data, len);
+	limit_linger(true);
+	return result;
+}
+
 static void run(void)
 {
 	MHD_UNSIGNED_LONG_LONG ms;
 
+	limit_linger(true);
 	MHD_run(httpd.daemon);
+	limit_linger(false);
 	if (MHD_get_timeout(httpd.daemon, &ms))
 		timer_set(&httpd.timer, ms / 1e3);
 }

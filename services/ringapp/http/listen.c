@@ -5,6 +5,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/util/linger.h"
 #include "base/monitor.h"
 #include "base/options.h"
 #include "claim.h"
@@ -104,6 +105,6 @@ void listen_close(int fd)
 {
 	if (!ringapp_opts.addr.len)
 		monitor_unlink();
-	close(fd);
+	linger_close(fd);
 	claim_drop();
 }
