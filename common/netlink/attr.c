@@ -20,6 +20,15 @@ const struct nlattr *attr_find(const struct nlattr *nest, __u16 type)
 	return NULL;
 }
 
+const char *attr_find_str(const struct nlattr *nest, __u16 type)
+{
+	const struct nlattr *attr = attr_find(nest, type);
+
+	if (!attr || mnl_attr_validate(attr, MNL_TYPE_NUL_STRING))
+		return NULL;
+	return mnl_attr_get_str(attr);
+}
+
 __u32 attr_ring_flags(const struct nlattr *nest)
 {
 	const struct nlattr *flags = attr_find(nest, DMRING_A_RING_FLAGS);

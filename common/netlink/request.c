@@ -66,9 +66,9 @@ void request_get(void *buf, __u8 cmd, __u16 flags, __u16 object, const char *rin
 
 static void report_hidden(const struct nlattr *ring, void *only)
 {
-	const char *name = mnl_attr_get_str(attr_find(ring, DMRING_A_RING_NAME));
+	const char *name = attr_find_str(ring, DMRING_A_RING_NAME);
 
-	if (attr_find(ring, DMRING_A_RING_HIDDEN) && (!only || !strcmp(only, name)))
+	if (name && attr_find(ring, DMRING_A_RING_HIDDEN) && (!only || !strcmp(only, name)))
 		log_info("you may not see the details of control ring \"%s\"; they are omitted",
 			 name);
 }

@@ -74,16 +74,24 @@ struct peer *rings_find_peer(const struct ring *ring, __u32 node)
 	return peer;
 }
 
+/* The ring that the attribute @type of @nest names, or NULL */
+static struct ring *find_ring_of(const struct rings *r, const struct nlattr *nest, __u16 type)
+{
+	const char *name = attr_find_str(nest, type);
+
+	return name ? rings_find(r, name) : NULL;
+}
+
 void rings_add_reservation(const struct nlattr *nest, void *r)
 {
-	const char *name = mnl_attr_get_str(attr_find(nest, DMRING_A_RESERVATION_RING));
-	__u8 source = mnl_attr_get_u8(attr_find(nest, DMRING_A_RESERVATION_SOURCE));
-	struct ring *ring = rings_find(r, name);
+	const struct nlattr *source = attr_find(nest, DMRING_A_RESERVATION_SOURCE);
+	const struct nlattr *uid = attr_find(nest, DMRING_A_RESERVATION_UID);
+	const char *service = attr_find_str(nest, DMRING_A_RESERVATION_NAME);
+	struct ring *ring = find_ring_of(r, nest, DMRING_A_RESERVATION_RING);
 
-	if (ring && source < __DMRING_RESERVED_BY_MAX)
-		reservations_add(&ring->reserved[source],
-				 mnl_attr_get_str(attr_find(nest, DMRING_A_RESERVATION_NAME)),
-				 mnl_attr_get_u32(attr_find(nest, DMRING_A_RESERVATION_UID)));
+	if (ring && service && uid && source && mnl_attr_get_u8(source) < __DMRING_RESERVED_BY_MAX)
+		reservations_add(&ring->reserved[mnl_attr_get_u8(source)], service,
+				 mnl_attr_get_u32(uid));
 }
 
 static void free_peers(struct ring *ring)
@@ -127,9 +135,10 @@ static void restart_rings(void *rings)
 
 static void add_ring(const struct nlattr *nest, void *rings)
 {
-	const char *name = mnl_attr_get_str(attr_find(nest, DMRING_A_RING_NAME));
+	const char *name = attr_find_str(nest, DMRING_A_RING_NAME);
 
-	rings_get(rings, name)->nest = attr_copy(nest);
+	if (name && !rings_find(rings, name))
+		rings_get(rings, name)->nest = attr_copy(nest);
 }
 
 static void restart_peers(void *rings)
@@ -143,10 +152,9 @@ static void restart_peers(void *rings)
 /* Ignores the peers of rings that were created after the dump of the rings. */
 static void add_peer(const struct nlattr *nest, void *rings)
 {
-	struct ring *ring;
+	struct ring *ring = find_ring_of(rings, nest, DMRING_A_PEER_RING);
 
-	ring = rings_find(rings, mnl_attr_get_str(attr_find(nest, DMRING_A_PEER_RING)));
-	if (ring)
+	if (ring && attr_find(nest, DMRING_A_PEER_NODE))
 		rings_add_peer(ring, nest, 0);
 }
 
