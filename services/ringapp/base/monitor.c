@@ -101,7 +101,8 @@ static int read_dump(int fd, nl_fn fn, void *arg)
 	close(fd);
 	if (!file)
 		return log_err("cannot read the ring's status: %s", error->message);
-	data = g_mapped_file_get_contents(file);
+	/* an empty file has no mapping */
+	data = g_mapped_file_get_contents(file) ?: "";
 	mnl_attr_for_each_payload(data, g_mapped_file_get_length(file))
 		fn(attr, arg);
 	return STATUS_OK;

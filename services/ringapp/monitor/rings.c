@@ -10,6 +10,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
+#include "common/netlink/attr.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/request.h"
 #include "base/options.h"
@@ -78,12 +79,10 @@ static void restart_dump(void *objects)
 
 static void add_if_served(const struct nlattr *nest, void *objects)
 {
-	const struct nlattr *attr;
+	const char *ring = attr_find_str(nest, REQUEST_ATTR_RING);
 
-	mnl_attr_for_each_nested(attr, nest)
-		if (mnl_attr_get_type(attr) == REQUEST_ATTR_RING &&
-		    is_served(mnl_attr_get_str(attr)))
-			g_string_append_len(objects, (const char *)nest, MNL_ALIGN(nest->nla_len));
+	if (ring && is_served(ring))
+		g_string_append_len(objects, (const char *)nest, MNL_ALIGN(nest->nla_len));
 }
 
 static int to_file(const GString *data)
