@@ -9,10 +9,7 @@
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/[a-z]*.c
  */
 #include <arpa/inet.h>
-#include <grp.h>
 #include <ifaddrs.h>
-#include <netdb.h>
-#include <pwd.h>
 
 #include <linux/dmring_netlink.h>
 
@@ -22,6 +19,7 @@
 #include "common/proto/reserved-file.h"
 #include "ulib/table/membership.h"
 #include "fuzz.h"
+#include "mock-names.h"
 
 const struct dmring_delegate *dmring_delegation;
 static char *content;
@@ -29,10 +27,12 @@ static size_t content_len;
 
 FILE *__real_fopen(const char *path, const char *mode);
 
-/* The fuzzer itself opens files, too. */
+/* The fuzzer itself opens files, too. It writes a finding while @content is set. */
 FILE *__wrap_fopen(const char *path, const char *mode)
 {
-	return content ? fmemopen(content, content_len, "r") : __real_fopen(path, mode);
+	if (!content || mode[0] != 'r')
+		return __real_fopen(path, mode);
+	return fmemopen(content, content_len, "r");
 }
 
 static struct addr parse_addr(const char *text)
@@ -70,10 +70,6 @@ int __wrap_getaddrinfo(const char *name, const char *service, const struct addri
 	return __wrap_resolve_host(NULL, name, to) ? EAI_NONAME : 0;
 }
 
-void __wrap_freeaddrinfo(struct addrinfo *info)
-{
-}
-
 /* This host is 192.0.2.1. */
 int __wrap_getifaddrs(struct ifaddrs **to)
 {
@@ -88,25 +84,6 @@ int __wrap_getifaddrs(struct ifaddrs **to)
 
 void __wrap_freeifaddrs(struct ifaddrs *list)
 {
-}
-
-unsigned int __wrap_if_nametoindex(const char *name)
-{
-	return !strcmp(name, "lo");
-}
-
-struct passwd *__wrap_getpwnam(const char *name)
-{
-	static struct passwd root;
-
-	return strcmp(name, "root") ? NULL : &root;
-}
-
-struct group *__wrap_getgrnam(const char *name)
-{
-	static struct group root;
-
-	return strcmp(name, "root") ? NULL : &root;
 }
 
 /* Each host has an address, or a reason why not. */
