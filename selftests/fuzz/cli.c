@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fuzz target: command lines, option values, addresses, and the kernel's netlink replies
+ * Fuzz target: command lines, option values, addresses, paths, stdin and netlink replies
  *
  * The input is a letter that selects the parser, a line of words, and the replies of a mock kernel.
  *
  * Covers: common/cli/[a-z]*.c common/util/invalid-char.c ctl/flags.c ctl/view.c
  * Covers: common/netlink/format.c common/netlink/genl.c common/netlink/socket.c
+ * Covers: common/netlink/ring-list.c common/util/trusted-path.c ctl/msg/lines.c
  * Covers: ulib/table/netlink.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c ulib/error.c
@@ -13,28 +14,34 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
-#include <grp.h>
-#include <netdb.h>
-#include <pwd.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
-#include <libmnl/libmnl.h>
-#include <linux/genetlink.h>
+#include <linux/dmring_netlink.h>
 
 #include "common/cli/addr-parse.h"
 #include "common/cli/args.h"
 #include "common/cli/complete.h"
 #include "common/cli/dispatch.h"
 #include "common/netlink/format.h"
-#include "common/netlink/genl.h"
+#include "common/netlink/ring-list.h"
+#include "common/util/errmsg.h"
 #include "common/util/ifaddr.h"
+#include "common/util/signals.h"
+#include "common/util/trusted-path.h"
 #include "common/util/utf8.h"
 #include "ctl/flags.h"
+#include "ctl/msg/lines.h"
 #include "ctl/objects.h"
 #include "ulib/table/membership.h"
 #include "fuzz.h"
+#include "mock-names.h"
+#include "mock-netlink.h"
 
 #define WORDS		32
-#define REPLY_MAX	8192
 #define OBJECT(word)	{ .name = #word, .verbs = word##_verbs }
 
 /* The objects of ringctl that only talk to the kernel */
@@ -45,114 +52,14 @@ const struct object objects_all[] = {
 
 const struct out_field ringd_status_fields[] = { OUT("leader", NULL, 0), { } };
 
-static struct fuzz_input replies;
-static struct fuzz_input family;	/* the replies to the look-up of the family */
-static struct fuzz_input *source;	/* one of the two */
-
 /*
- * The kernel
- */
-
-/* Attributes up to ")": a type, and "(" for a nest, "s" and a word, "b" and a block, or a number */
-static void put_attributes(struct nlmsghdr *nlh, int depth)
-{
-	uint8_t type, kind;
-
-	while (source->size && (type = fuzz_byte(source)) != ')' && nlh->nlmsg_len < 4096) {
-		kind = fuzz_byte(source);
-		if (kind == '(' && depth < 4) {
-			struct nlattr *nest = mnl_attr_nest_start(nlh, type % 64);
-
-			put_attributes(nlh, depth + 1);
-			mnl_attr_nest_end(nlh, nest);
-		} else if (kind == 's') {
-			char *text = fuzz_text(source, ' ', NULL);
-
-			nl_put_name(nlh, type % 64, text);
-			free(text);
-		} else if (kind == 'b') {
-			struct fuzz_input block = fuzz_block(source);
-
-			mnl_attr_put(nlh, type % 64, block.size, block.data);
-		} else {
-			uint64_t number = fuzz_byte(source);
-
-			mnl_attr_put(nlh, type % 64, 1 << kind % 4, &number);
-		}
-	}
-}
-
-/* "m" a message, "i" an interrupted dump, "e" an error, "d" the end of a dump; otherwise success */
-static void put_reply(struct nlmsghdr *nlh, uint8_t kind)
-{
-	int *error;
-
-	nlh->nlmsg_type = NLMSG_MIN_TYPE;
-	nlh->nlmsg_flags = kind == 'i' ? NLM_F_DUMP_INTR : 0;
-	if (kind == 'm' || kind == 'i') {
-		mnl_nlmsg_put_extra_header(nlh, GENL_HDRLEN);
-		put_attributes(nlh, 0);
-		return;
-	}
-	nlh->nlmsg_type = kind == 'd' ? NLMSG_DONE : NLMSG_ERROR;
-	nlh->nlmsg_flags = NLM_F_ACK_TLVS | NLM_F_CAPPED;
-	error = mnl_nlmsg_put_extra_header(nlh, sizeof(int) + (kind == 'd' ? 0 : NLMSG_HDRLEN));
-	if (kind == 'e' || kind == 'd') {
-		*error = -fuzz_byte(source);
-		put_attributes(nlh, 0);
-	}
-}
-
-ssize_t __wrap_mnl_socket_recvfrom(const struct mnl_socket *nl, void *buf, size_t size)
-{
-	struct nlmsghdr *nlh = mnl_nlmsg_put_header(memset(buf, 0, REPLY_MAX));
-
-	put_reply(nlh, fuzz_byte(source));
-	return nlh->nlmsg_len;
-}
-
-/* A request consists of whole attributes. The input answers a look-up only after an "F". */
-ssize_t __wrap_mnl_socket_sendto(const struct mnl_socket *nl, const void *request, size_t len)
-{
-	static const uint8_t found[] = "mA1\x20G(A(Asevents B2\x05)))";
-	const struct nlmsghdr *nlh = request;
-	size_t sum = MNL_NLMSG_HDRLEN + GENL_HDRLEN;
-	const struct nlattr *attr;
-
-	mnl_attr_for_each(attr, nlh, GENL_HDRLEN)
-		sum += MNL_ALIGN(attr->nla_len);
-	FUZZ_ASSERT(sum == len);
-	family = (struct fuzz_input){ found, sizeof(found) };
-	source = nlh->nlmsg_type == GENL_ID_CTRL ? &family : &replies;
-	if (source == &family && replies.size && replies.data[0] == 'F' && fuzz_byte(&replies))
-		source = &replies;
-	return len;
-}
-
-/* Events */
-ssize_t __wrap_recv(int fd, void *buf, size_t size, int flags)
-{
-	source = &replies;
-	errno = EAGAIN;
-	return replies.size ? __wrap_mnl_socket_recvfrom(NULL, buf, size) : -1;
-}
-
-struct mnl_socket *__wrap_mnl_socket_open2(int bus, int flags) { return (void *)&replies; }
-int __wrap_mnl_socket_bind(struct mnl_socket *nl, unsigned int groups, pid_t pid) { return 0; }
-int __wrap_mnl_socket_setsockopt(struct mnl_socket *nl, int opt, void *v, socklen_t n) { return 0; }
-unsigned int __wrap_mnl_socket_get_portid(const struct mnl_socket *nl) { return 0; }
-int __wrap_mnl_socket_get_fd(const struct mnl_socket *nl) { return -1; }
-int __wrap_mnl_socket_close(struct mnl_socket *nl) { return 0; }
-
-/*
- * The rest of the system. A command that waits gets a signal when the replies are used up.
+ * The system. A command that waits gets a signal when the replies are used up.
  */
 
 int __wrap_stop_poll(int fd, short events, int ms) { return replies.size ? 0 : -EINTR; }
 void __wrap_stop_catch(void) { }
 void __wrap_stop_with_reader(void) { }
 int __wrap_isatty(int fd) { return 0; }
-char *__wrap_if_indextoname(unsigned int index, char *name) { return strcpy(name, "lo"); }
 void stall_notice_begin(const char *ring) { }
 void stall_notice_check(bool progress) { }
 int stall_notice_ms(int ms) { return ms; }
@@ -181,31 +88,8 @@ int __wrap_getaddrinfo(const char *name, const char *service, const struct addri
 	return *to ? 0 : name[0] == 'h' ? EAI_AGAIN : EAI_NONAME;
 }
 
-void __wrap_freeaddrinfo(struct addrinfo *info)
-{
-}
-
-unsigned int __wrap_if_nametoindex(const char *name)
-{
-	return !strcmp(name, "lo");
-}
-
-struct passwd *__wrap_getpwnam(const char *name)
-{
-	static struct passwd root;
-
-	return strcmp(name, "root") ? NULL : &root;
-}
-
-struct group *__wrap_getgrnam(const char *name)
-{
-	static struct group root;
-
-	return strcmp(name, "root") ? NULL : &root;
-}
-
 /*
- * The parsers
+ * Command lines and their values
  */
 
 /* Other users choose some of the text in replies, which a terminal must not interpret. */
@@ -314,6 +198,198 @@ static int values(struct args *w)
 	return STATUS_OK;
 }
 
+/*
+ * The list of rings
+ */
+
+static bool is_named(const struct nlattr *nest, __u16 type, const char *name)
+{
+	const struct nlattr *attr = attr_find(nest, type);
+
+	return attr && !strncmp(mnl_attr_get_str(attr), name, mnl_attr_get_payload_len(attr));
+}
+
+static void check_ring(const struct rings *all, const struct ring *ring)
+{
+	FUZZ_ASSERT(rings_find(all, ring->name) == ring);
+	FUZZ_ASSERT(is_named(ring->nest, DMRING_A_RING_NAME, ring->name));
+	for (const struct peer *peer = ring->peers; peer; peer = peer->next) {
+		FUZZ_ASSERT(is_named(peer->nest, DMRING_A_PEER_RING, ring->name));
+		FUZZ_ASSERT(rings_find_peer(ring, peer->node));
+		FUZZ_ASSERT(peer->next || ring->last == &peer->next);
+	}
+	for (const struct reservations *r = ring->reserved;
+	     r < ring->reserved + __DMRING_RESERVED_BY_MAX; r++)
+		for (unsigned int i = 0; i < r->count; i++)
+			FUZZ_ASSERT(reservations_contain(r, &r->entry[i]));
+}
+
+/* The replies are three dumps: rings, peers and reservations. */
+static int ring_list(void)
+{
+	struct rings all = { 0 };
+	int status = rings_read(&all);
+
+	for (const struct ring *ring = all.first; ring; ring = ring->next)
+		check_ring(&all, ring);
+	rings_free(&all);
+	FUZZ_ASSERT(!all.first && !all.names);
+	return status;
+}
+
+/*
+ * Lines on stdin. Each word is what one read() can get, with "|" for a line feed and "~" for NUL.
+ * An empty word is EAGAIN, "!" is an I/O error, and "^" is a signal.
+ */
+
+static struct {
+	struct args *words;
+	FILE *sent;		/* writes to @bytes and @size */
+	char *bytes;
+	size_t size;
+	size_t taken;		/* by the lines so far */
+	__u64 lines;
+	bool polled;		/* the previous poll reported the other descriptor */
+	bool fails;		/* the reader has a reason to fail */
+} in;
+
+ssize_t __real_read(int fd, void *buf, size_t size);
+
+ssize_t __wrap_read(int fd, char *buf, size_t size)
+{
+	char **word;
+	size_t len;
+
+	if (!in.words || fd != STDIN_FILENO)
+		return __real_read(fd, buf, size);
+	FUZZ_ASSERT(size);
+	if (!in.words->argc)
+		return 0;
+	word = in.words->argv;
+	len = strcmp(*word, "!") ? strnlen(*word, size) : 0;
+	for (size_t i = 0; i < len; i++)
+		buf[i] = (*word)[i] == '|' ? '\n' : (*word)[i] == '~' ? '\0' : (*word)[i];
+	FUZZ_ASSERT(fwrite(buf, 1, len, in.sent) == len && !fflush(in.sent));
+	in.fails |= !len && **word;
+	errno = in.fails ? EIO : EAGAIN;
+	*word += len;
+	if (!len || !**word)
+		args_next(in.words);
+	return len ? (ssize_t)len : -1;
+}
+
+int __wrap_stop_poll_all(struct pollfd *at, unsigned int n, int ms)
+{
+	in.polled = !in.polled;
+	at[STOP_FDS].revents = in.polled ? 0 : POLLIN;
+	at[STOP_FDS + 1].revents = in.polled ? POLLIN : 0;
+	in.fails |= in.words->argc && !strcmp(in.words->argv[0], "^");
+	return in.fails ? -EINTR : 0;
+}
+
+/* Each line is the next part of the input. Only one that is too long may end early. */
+static int check_line(void *arg, const char *line, size_t len, __u64 number)
+{
+	FUZZ_ASSERT(!in.fails && number == ++in.lines && !memchr(line, '\n', len));
+	FUZZ_ASSERT(in.taken + len <= in.size && !memcmp(line, in.bytes + in.taken, len));
+	in.taken += len;
+	in.fails = len > DMRING_MSG_MAX;
+	if (in.taken < in.size)
+		FUZZ_ASSERT(in.bytes[in.taken++] == '\n');
+	else
+		FUZZ_ASSERT(in.fails || (len && !in.words->argc));
+	return in.fails ? STATUS_FAILED : STATUS_OK;
+}
+
+/* No complete line waits for more input. */
+static int check_idle(void *arg)
+{
+	FUZZ_ASSERT(!memchr(in.bytes + in.taken, '\n', in.size - in.taken));
+	return STATUS_OK;
+}
+
+static int stdin_lines(struct args *w)
+{
+	const struct lines consumer = { "reading", check_line, check_idle, -1 };
+	int status;
+
+	in = (typeof(in)){ .words = w };
+	in.sent = open_memstream(&in.bytes, &in.size);
+	FUZZ_ASSERT(in.sent && !fflush(in.sent));
+	status = lines_read(&consumer, NULL);
+	FUZZ_ASSERT(status ? in.fails : !in.fails && !w->argc && in.taken == in.size);
+	fclose(in.sent);
+	free(in.bytes);
+	in.words = NULL;
+	return status;
+}
+
+/*
+ * Paths. The first word is the path, and the others are the targets of its links; the last repeats.
+ * The first letter of a name is its kind: "l" a link, "u" another user's, "w" writable by all,
+ * "g" by its group, "t" sticky, "v" a read-only volume, and "n" missing.
+ */
+
+static struct {
+	struct args *targets;
+	bool unsafe;		/* the walk has met a name that another user controls */
+	unsigned int links;
+} walk;
+
+int __wrap_statx(int dir, const char *path, int flags, unsigned int mask, struct statx *st)
+{
+	char kind = *basename(path);
+
+	FUZZ_ASSERT(path[0] == '/' && flags & AT_SYMLINK_NOFOLLOW && !walk.unsafe);
+	*st = (struct statx){
+		.stx_mode = kind == 'l' ? S_IFLNK | 0777 : S_IFDIR | 0755,
+		.stx_uid = kind == 'u' ? (uid_t)-2 : 0,
+		.stx_attributes = kind == 'v' ? STATX_ATTR_MOUNT_ROOT : 0,
+	};
+	st->stx_mode |= kind == 'g' ? 0020 : kind == 't' ? S_ISVTX | 0022 : 0;
+	st->stx_mode |= kind == 'w' || kind == 'v' ? 0022 : 0;
+	walk.unsafe = kind == 'u' || kind == 'w';
+	errno = ENOENT;
+	return kind == 'n' ? -1 : 0;
+}
+
+ssize_t __wrap_readlink(const char *path, char *buf, size_t size)
+{
+	const char *target = walk.targets->argc ? walk.targets->argv[0] : "";
+	size_t len = strnlen(target, size);
+
+	FUZZ_ASSERT(++walk.links < 100);
+	if (walk.targets->argc > 1)
+		args_next(walk.targets);
+	memcpy(buf, target, len);
+	errno = EINVAL;
+	return len ? (ssize_t)len : -1;
+}
+
+int __wrap_statvfs(const char *path, struct statvfs *fs)
+{
+	fs->f_flag = ST_RDONLY;
+	return 0;
+}
+
+ssize_t __wrap_getxattr(const char *path, const char *name, void *value, size_t size) { return 0; }
+char *__wrap_getcwd(char *buf, size_t size) { return strcpy(buf, "/cwd"); }
+
+static int trusted_path(struct args *w)
+{
+	char why[ERRMSG_SIZE] = "";
+	int err;
+
+	walk = (typeof(walk)){ .targets = w };
+	err = trusted_path_check("file", args_next(w) ?: "", why);
+	FUZZ_ASSERT(err ? err < 0 && *why : !walk.unsafe);
+	return err ? STATUS_FAILED : STATUS_OK;
+}
+
+/*
+ * The input
+ */
+
 static int parse(uint8_t selector, struct args *w)
 {
 	struct dmt_ring_info info;
@@ -324,6 +400,12 @@ static int parse(uint8_t selector, struct args *w)
 	case 'a':
 	case 'l':
 		return address(w, selector == 'l');
+	case 'k':
+		return ring_list();
+	case 'n':
+		return stdin_lines(w);
+	case 'p':
+		return trusted_path(w);
 	case 'v':
 		return values(w);
 	}

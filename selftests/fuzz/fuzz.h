@@ -9,7 +9,8 @@
  *   "Links: FILE..."    other sources that it needs
  *
  * A function named __wrap_F replaces F in all other files; __real_F is the original. A target must
- * replace each function through which its input could reach a socket, a resolver or a path.
+ * replace each function through which its input could reach a socket, a resolver or a path,
+ * or start a process. The headers mock-*.h have the replacements that several targets share.
  */
 #ifndef SELFTESTS_FUZZ_H
 #define SELFTESTS_FUZZ_H
