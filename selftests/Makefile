@@ -157,6 +157,7 @@ sim:
 	$(MAKE) -s -C sim
 	sim/sim -n $(SEEDS)
 	sim/sim -r -n $(SEEDS)
+	sim/sim -r -m -n $(SEEDS)
 
 bench:
 	$(call prepare,bench)

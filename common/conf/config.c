@@ -17,7 +17,7 @@
 
 bool conf_is_managed(const struct conf_ring *ring)
 {
-	return ring->key || ring->open || ring->continues || ring->functions;
+	return ring->key || ring->open || ring->continues || ring->majority || ring->functions;
 }
 
 bool conf_is_network(const struct conf_ring *ring)

@@ -37,6 +37,7 @@ struct resolve;
  * @line: of the file, to be shown with @why
  * @lookup: the lookup in flight, or NULL
  * @pending: no name server has answered yet
+ * @stale: set by the user of this structure: conf_resolve() looks the name up again
  */
 struct conf_host {
 	struct conf_host *next;
@@ -47,6 +48,7 @@ struct conf_host {
 	unsigned int line;
 	struct resolve *lookup;
 	bool pending;
+	bool stale;
 };
 
 /* The option "auth" */
@@ -65,6 +67,7 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @announce: has "announce"
  * @open: has "announce" or "join": unlisted hosts may join
  * @continues: has "partition continue": each partition keeps running
+ * @majority: has "quorum majority"
  * @functions: has "functions"
  * @auth: when links must be authenticated
  * @app_node: for a control ring, this host's node ID on the applications' ring; else 0
@@ -88,6 +91,7 @@ struct conf_ring {
 	bool announce;
 	bool open;
 	bool continues;
+	bool majority;
 	bool functions;
 	enum conf_auth auth;
 	__u32 app_node;
@@ -147,7 +151,7 @@ int conf_read(const char *path, struct conf *f);
 
 /*
  * Resolves the unresolved addresses and identifies this host, without waiting for name servers.
- * Returns whether anything has changed. To resolve an address again, set its at.len to 0.
+ * Returns whether anything has changed.
  */
 bool conf_resolve(struct conf *f);
 

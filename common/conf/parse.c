@@ -112,6 +112,20 @@ static int set_partition(struct args *w, const struct arg_spec *d, void *to)
 	return STATUS_OK;
 }
 
+static int set_quorum(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct conf_ring *ring = to;
+	const char *word;
+
+	if (args_require(w, &word, "\"%s\" needs a value: majority or dynamic", d->name))
+		return STATUS_USAGE;
+	ring->majority = !strcasecmp(word, "majority");
+	if (!ring->majority && strcasecmp(word, "dynamic"))
+		return args_invalid(w, word, "\"%s\": \"%s\" is neither majority nor dynamic",
+				    d->name, word);
+	return STATUS_OK;
+}
+
 static int set_auth(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct conf_ring *ring = to;
@@ -137,6 +151,7 @@ static const struct arg_spec ring_words[] = {
 	ARG("join", set_joins, 0),
 	ARG("announce", set_announce, FIELD(announce)),
 	ARG("partition", set_partition, FIELD(continues)),
+	ARG("quorum", set_quorum, FIELD(majority)),
 	ARG("functions", args_set_true, FIELD(functions)),
 	{ }
 };
@@ -178,6 +193,8 @@ static int parse_names(struct args *w, struct conf_ring *ring)
 			ring->functions = true;
 		if (!strcasecmp(word, "partition") && w->argc)
 			ring->continues = !strcasecmp(w->argv[0], "continue");
+		if (!strcasecmp(word, "quorum") && w->argc)
+			ring->majority = !strcasecmp(w->argv[0], "majority");
 	}
 	return STATUS_OK;
 }
@@ -195,7 +212,11 @@ static int check_managed(const struct args *w, const struct conf_ring *ring)
 	if (!conf_is_network(ring))
 		return args_error(w, "\"%s\" requires \"scope network\"", ring->key ? "key" :
 				  ring->joins ? "join" : ring->announce ? "announce" :
-				  ring->continues ? "partition" : "functions");
+				  ring->continues ? "partition" :
+				  ring->majority ? "quorum" : "functions");
+	if (ring->continues && ring->majority)
+		return args_error(w,
+				  "\"partition continue\" contradicts \"quorum majority\"; remove one of them");
 	if (ring->continues && order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO)
 		return args_error(w,
 				  "\"partition continue\" requires \"order fifo\": partitions have no common order");
@@ -393,6 +414,15 @@ static int check_self(const struct conf *f, const struct conf_ring *ring)
 	return STATUS_OK;
 }
 
+/* Hosts that join or announce themselves are not known in advance, so they have no vote. */
+static int check_voters(const struct conf *f, const struct conf_ring *ring)
+{
+	if (!ring->majority || !ring->open || ring->peers)
+		return STATUS_OK;
+	return conf_reject(f->path, ring->line,
+			   "\"quorum majority\" needs a \"peer\" line for each host that votes");
+}
+
 /* A misspelled ring would leave the name unprotected. */
 static int check_reserved(const struct conf *f, const struct conf_ring *ring)
 {
@@ -440,7 +470,7 @@ int conf_read(const char *path, struct conf *f)
 
 	for (ring = f->first; ring && !status; ring = ring->next)
 		status = check_self(f, ring) ?: check_reserved(f, ring) ?: check_table(f, ring) ?:
-			 check_control(f, ring);
+			 check_control(f, ring) ?: check_voters(f, ring);
 	return status;
 }
 

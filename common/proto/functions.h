@@ -11,7 +11,6 @@
  * the application ring, but on a control ring that only root may attach to.
  */
 #define CONTROL_SUFFIX		DMRING_CONTROL_SUFFIX
-#define CONTROL_PORT_STEP	1000	/* added to the port of the application ring */
 
 /* Writes the control ring's name to @to, or "" if that name would be too long. Returns @to. */
 static inline const char *control_name(const char *ring, char to[DMRING_NAME_SIZE])

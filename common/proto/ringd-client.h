@@ -19,6 +19,11 @@
  *		"why"		reason for the last view change, or ""
  *		"waits"		list of messages about what the next view change waits for
  *		"auth"		why unauthenticated links are accepted, or ""
+ *		"quorum"	"majority" or "dynamic": the rule that is in force
+ *		"problems"	a list; see "ringctl health":
+ *			"node"	the host that it is about, or 0
+ *			"unavailable"	the ring cannot deliver this host's messages
+ *			"cause", "hint"	what is wrong, and the next step
  *		"hosts"		all known hosts, sorted by node ID:
  *			"node"	node ID
  *			"addr"	address, as text
@@ -26,6 +31,7 @@
  *				"joins": will be in the next view. "held": flap-damped.
  *				"away": unreachable from all hosts. "out": drained or removed.
  *			"until"	for "held": when the host may rejoin
+ *			"name"	host name in the configuration file, if it has one
  *	{"do":"drain","ring":NAME,"node":ID}
  *		Starts a view change that excludes the host until its ringd restarts. The default
  *		for "node" is this host. The response, {}, does not wait for the view change.

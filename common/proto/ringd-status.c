@@ -97,6 +97,7 @@ static const struct converter host_converters[] = {
 	{ "addr", get_text },
 	{ "state", get_text },
 	{ "until", get_time },
+	{ "name", get_text },
 	{ }
 };
 
@@ -131,6 +132,7 @@ static const struct out_field held_fields[] = {
 const struct out_field ringd_status_fields[] = {
 	{ .name = "leader", .text = "by" },
 	{ .name = "since" },
+	{ .name = "quorum" },
 	{ .name = "auth", .text = "not authenticated:", .flags = OUT_LINE },
 	{ .name = "why", .text = "last change:", .flags = OUT_LINE },
 	{ .name = "waits", .text = "waits:", .flags = OUT_LINE },
@@ -141,6 +143,7 @@ const struct out_field ringd_status_fields[] = {
 static const struct converter ring_converters[] = {
 	{ "leader", get_leader },
 	{ "since", get_time },
+	{ "quorum", get_text },
 	{ "auth", get_text },
 	{ "why", get_text },
 	{ "waits", get_texts },

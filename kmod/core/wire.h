@@ -35,6 +35,9 @@ enum dmring_frame_type {
 	DMRING_FRAME_TYPES
 };
 
+/* Sent instead of a first frame, to test a path. Padding follows, and the acceptor just closes. */
+#define DMRING_WIRE_PROBE	"drngPROB"
+
 /* Type of a record that is stored outside the log, hidden from members; see unicast.h */
 #define DMRING_REC_UNICAST	0x40
 

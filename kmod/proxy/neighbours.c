@@ -583,6 +583,10 @@ static bool step_pending(struct dmring_neighbours *nb, struct dmring_conn *conn,
 
 	if (dmring_conn_have(conn) < DMRING_WIRE_HDR)
 		return false;
+	if (!memcmp(dmring_conn_peek(conn), DMRING_WIRE_PROBE, DMRING_WIRE_HDR)) {
+		drop_pending(nb, conn);
+		return false;
+	}
 	if (dmring_core_hello_hdr(&nb->ring->core, dmring_conn_peek(conn), &f, &nb->act)) {
 		/* an early host is not a protocol error: we may have no peers yet */
 		if (nb->act.err == -EPROTO)

@@ -6,6 +6,7 @@
  * (2 bytes) and its content. It gets a valid header unless it has the flag RAW.
  *
  * Covers: services/ringd/core/[a-z]*.c services/ringd/ring/join.c
+ * Covers: services/ringd/ring/diagnose.c
  * Covers: services/ringd/net/transport.c services/ringd/net/roaming.c services/ringd/net/segment.c
  * Links: services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c services/ringd/kernel/[a-z]*.c
  * Links: services/ringd/state/[a-z]*.c services/ringd/util/loop.c kmod/core/view.c
@@ -15,11 +16,16 @@
 
 #include "core/roster.h"
 #include "net/segment.h"
+#include "ring/diagnose.h"
 #include "ring/ring.h"
 #include "state/state-text.h"
 #include "fuzz.h"
 
-enum { RING_OPEN = 1, RING_LIVE = 2, RING_CONTINUES = 4, RING_RANDOM_ID = 8, RING_KEY = 16 };
+enum {
+	RING_OPEN = 1, RING_LIVE = 2, RING_CONTINUES = 4, RING_RANDOM_ID = 8, RING_KEY = 16,
+	RING_MAJORITY = 32, RING_FIREWALL = 64, RING_CLOSED = 128,
+};
+
 /* The two low bits select the sender. */
 enum { RAW = 4, ANNOUNCED = 8, ELSEWHERE = 16, OLD = 32, SAME_COUNT = 64, RESTARTED = 128 };
 
@@ -118,6 +124,27 @@ int __wrap_state_store(const struct state_dir *dir, const char *name,
 }
 
 /*
+ * Probes, which end before the next run
+ */
+
+static u32 probed[ROSTER];
+static u16 probes;
+static bool firewall;
+
+int __wrap_prober_start(struct prober *p, u32 node, const struct probe_path *path, u64 deadline)
+{
+	FUZZ_ASSERT(probes < ROSTER && deadline > now);
+	probed[probes++] = node;
+	return 0;
+}
+
+void __wrap_prober_run(struct prober *p, void (*done)(void *, u32, enum probe_result), void *arg)
+{
+	for (; probes; probes--)
+		done(arg, probed[probes - 1], firewall ? PROBE_TIMEOUT + count % 5 : PROBE_OK);
+}
+
+/*
  * The kernel
  */
 
@@ -196,17 +223,20 @@ static void start_coordinator(u8 flags)
 		.damp_max = 1000 * DMRING_NS_PER_MS, .options = 1,
 		.auth = flags & RING_KEY ? AUTH_AUTOMATIC : AUTH_UNABLE,
 		.fifo = flags & RING_CONTINUES, .partition_continue = flags & RING_CONTINUES,
+		.voters = { flags & RING_MAJORITY ? 3 : 0, { 1, 2, 3 } },
 	};
 	struct persistent_state ps = { .id = 71, .node = 1 };
 
 	view = (struct kernel_view){
 		.view = { .number = 1, .quorum = true, .count = 3, .node = { 1, 2, 3 } },
 		.fresh = !(flags & RING_LIVE), .inc = 11, .next_inc = 21,
+		.closed = flags & RING_CLOSED,
 	};
 	if (flags & RING_LIVE) {
 		view.view.number = 4;
 		memcpy(view.view.inc, (u64[]){ 11, 12, 13 }, 3 * sizeof(u64));
 		ps.cluster_id = 11;
+		ps.voters = cfg.voters;
 	}
 	ps.view = view.view;
 	ring.c = malloc(coordinator_size(ROSTER));
@@ -223,6 +253,8 @@ static void start(u8 flags)
 	now = 1000 * DMRING_NS_PER_MS;
 	random_state = 0;
 	count = 0;
+	probes = 0;
+	firewall = flags & RING_FIREWALL;
 	reassembly.next = 0;
 	for (int i = 0; i < DMRING_HOSTS_MAX; i++)
 		reassembly.of[i].session = 0;
@@ -293,6 +325,11 @@ static void check_tables(void)
 		FUZZ_ASSERT(h->contact.node > (h > ring.hosts.of ? h[-1].contact.node : 1));
 }
 
+static void check_problem(const struct problem *p, void *arg)
+{
+	FUZZ_ASSERT(p->cause[0] && p->hint[0] && !p->node == p->unavailable);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct fuzz_input in = { data, size };
@@ -302,6 +339,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		deliver(&in);
 		ring_run(&ring);
 		check_tables();
+		diagnose_ring(&ring, check_problem, NULL);
 	}
 	free(ring.c);
 	return 0;

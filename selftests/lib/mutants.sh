@@ -6,17 +6,16 @@
 #   mutants.sh DIR COMMAND…
 #
 # DIR/Makefile builds into OUT, where COMMAND runs. Each line of DIR/mutants.list has a file of
-# the protocol core, a sed expression and a description. VARIABLE=COORDINATOR selects
-# DIR/coordinator.list and services/ringd/core. EACH=N tries every Nth fault, a different subset
+# the protocol core, a sed expression and a description. LIST=NAME selects
+# DIR/NAME.list and services/ringd/core. EACH=N tries every Nth fault, a different subset
 # for each commit. An expression that changes nothing fails, which keeps the list current.
 # A run that reaches 90 s of CPU time counts as a detected fault.
 
 dir=$1
 shift
 cd "$(dirname "$0")/.." || exit 1
-variable=${VARIABLE:-CORE}
-core=../kmod/core list=$dir/mutants.list
-[ "$variable" = CORE ] || core=../services/ringd/core list=$dir/coordinator.list
+variable=CORE core=../kmod/core list=$dir/${LIST:-mutants}.list
+[ -z "$LIST" ] || variable=COORDINATOR core=../services/ringd/core
 tmp=$(mktemp -d) || exit 1
 trap 'rm -rf "$tmp"' EXIT
 failed=0

@@ -10,6 +10,8 @@ here=$(dirname "$(readlink -f "$0")")
 . "$here/../lib/netns.sh"
 # shellcheck source=../net/views.sh
 . "$here/../net/views.sh"
+# shellcheck source=cluster-rig.sh
+. "$here/cluster-rig.sh"
 # shellcheck source=cluster-cases.sh
 . "$here/cluster-cases.sh"
 

@@ -60,7 +60,8 @@ static u32 random_u32(void *host)
 
 static const struct coordinator_ops ops = {
 	.votes = { .get_view = get_view, .prepare = prepare, .store = idle_store },
-	.report = idle_report, .request = ignore_request, .random = random_u32, .log = line,
+	.report = idle_report, .request = ignore_request, .probe = idle_probe, .random = random_u32,
+	.log = line,
 };
 
 static struct daemon shared;

@@ -20,4 +20,11 @@ static void idle_report(void *host, u32 node, const struct report *r, bool want_
 	(void)want_reply;
 }
 
+static inline void idle_probe(void *host, u32 node, u64 timeout)
+{
+	(void)host;
+	(void)node;
+	(void)timeout;
+}
+
 #endif /* SELFTESTS_RINGD_IDLE_H */

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The plans of host 2's coordinator when hosts are drained or removed. The kernel, the clock and
- * host 1 are mocked.
+ * The plans of host 2's coordinator in cases that the simulator lacks or rarely reaches. The
+ * kernel, the clock and the other hosts are mocked.
  */
 #include <stdlib.h>
 
 #include "../lib/ktap.h"
 #include "idle.h"
+#include "services/ringd/core/message.h"
+#include "services/ringd/core/record.h"
 #include "services/ringd/core/roster.h"
 #include "services/ringd/core/rules.h"
 
@@ -18,16 +20,44 @@ static const struct persistent_state of_two = {
 
 static struct coordinator *c;
 static bool rebooted;
+static bool closed;
+static u32 requested;	/* a bit for each node ID that was sent a request */
 
 static int get_view(void *host, struct kernel_view *k)
 {
 	(void)host;
-	*k = (struct kernel_view){ .view = of_two.view, .inc = 12, .fresh = rebooted };
+	*k = (struct kernel_view){
+		.view = of_two.view, .inc = 12, .fresh = rebooted, .closed = closed,
+	};
 	return 0;
 }
 
+static int prepare(void *host, u32 number, u32 attempt, bool joins)
+{
+	(void)host;
+	(void)number;
+	(void)attempt;
+	(void)joins;
+	requested |= 1 << 2;
+	return 0;
+}
+
+static void request(void *host, u32 node, const struct step_request *req)
+{
+	(void)host;
+	(void)req;
+	requested |= 1 << node;
+}
+
+static void log_line(void *host, const char *line)
+{
+	(void)host;
+	printf("# %s\n", line);
+}
+
 static const struct coordinator_ops ops = {
-	.votes = { .get_view = get_view, .store = idle_store }, .report = idle_report,
+	.votes = { .get_view = get_view, .prepare = prepare, .store = idle_store },
+	.report = idle_report, .request = request, .probe = idle_probe, .log = log_line,
 };
 
 /* Host 1 is not configured; it is known only from the state file. */
@@ -36,6 +66,8 @@ static void start(const struct persistent_state *m, bool boots)
 	const struct coordinator_cfg cfg = { .dead = 150 * DMRING_NS_PER_MS };
 
 	rebooted = boots;
+	closed = false;
+	requested = 0;
 	CHECK(!coordinator_init(c, DMRING_HOSTS_MAX, &cfg, &ops, NULL, m, 1));
 	coordinator_run(c, 1);
 }
@@ -76,7 +108,7 @@ static void last_is_lost(void)
 	seconds_pass();
 	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "waiting for host 1"));
 	CHECK(!coordinator_remove(c, 1) && plan() == PLAN_CHANGE);
-	CHECK(rules_record(c, &c->plan, 3, &rec) && rec.count == 1 && rec.host[0].node == 2);
+	CHECK(record_build(c, &c->plan, 3, &rec) && rec.count == 1 && rec.host[0].node == 2);
 }
 
 static void drained(void)
@@ -88,7 +120,7 @@ static void drained(void)
 
 	start(&of_two, false);
 	coordinator_on_report(c, &r, false, c->now);
-	CHECK(plan() == PLAN_CHANGE && rules_record(c, &c->plan, 1, &rec));
+	CHECK(plan() == PLAN_CHANGE && record_build(c, &c->plan, 1, &rec));
 	CHECK(rec.count == 1 && rec.cut[0].node == 1 && !rec.cut[0].reason);
 	coordinator_leave(c);
 	coordinator_run(c, c->now);
@@ -107,10 +139,120 @@ static void non_reporting(void)
 	seconds_pass();
 	coordinator_on_report(c, &r, false, c->now);
 	coordinator_run(c, c->now);
+	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "testing the links"));
+	coordinator_on_probe(c, 3, PROBE_OK, c->now);
+	coordinator_run(c, c->now);
 	CHECK(plan() == PLAN_CHANGE);
 	c->known[0].non_reporting = true;
 	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "host 1, which is running"));
 	CHECK(!coordinator_remove(c, 1) && plan() == PLAN_CHANGE);
+}
+
+/* Host 1 has accepted view 4, and has missed its install step. */
+static void deaf_laggard(void)
+{
+	struct report r = {
+		.node = 1, .cluster_id = 5, .live = true, .inc = 11, .view = of_two.view,
+		.accepted = { .number = 4, .attempt = 1, .prev = 3, .count = 2,
+			      .host = { { 1, true, 11 }, { 2, true, 12 } } },
+	};
+
+	r.view.number = 3;
+	start(&of_two, false);
+	coordinator_on_report(c, &r, false, c->now);
+	CHECK(plan() == PLAN_FINISH);
+	r.miss[r.misses++] = 2;
+	coordinator_on_report(c, &r, false, c->now);
+	CHECK(plan() != PLAN_FINISH);
+}
+
+/* The record of view 7 has replaced whatever this host had accepted for view 5. */
+static void lost_vote(void)
+{
+	struct persistent_state m = of_two;
+
+	m.accepted = (struct dmring_view_record){ .number = 7, .attempt = 1, .prev = 6 };
+	m.next_cluster_id = m.cluster_id;
+	start(&m, true);
+	CHECK(c->known[c->self].r.gave_up);
+	m.accepted.number = 5;
+	start(&m, true);
+	CHECK(!c->known[c->self].r.gave_up);
+}
+
+/* Version 1.1 reports no configured voters. */
+static void old_version(void)
+{
+	struct report r = { .node = 1, .cluster_id = 5, .live = true, .view = of_two.view };
+	const struct step_request req = { .step = REQ_PREPARE, .cluster_id = 5,
+					  .rec = { .number = 5, .attempt = 1 } };
+	struct persistent_state m = of_two;
+
+	start(&m, false);
+	c->cfg.voters = (struct voters){ 2, { 1, 2 } };
+	coordinator_on_report(c, &r, false, c->now);
+	CHECK(plan() == PLAN_NONE);
+	r.wants = voters_hash(&c->cfg.voters);
+	coordinator_on_report(c, &r, false, c->now);
+	coordinator_run(c, c->now);
+	CHECK(plan() == PLAN_CHANGE && c->plan.next_voters.count == 2);
+
+	m.voters = c->cfg.voters;
+	start(&m, false);
+	r.wants = 0;
+	coordinator_on_report(c, &r, false, c->now);
+	coordinator_on_request(c, 1, &req, c->now);
+	CHECK(!c->known[0].heard_at && !requested);
+}
+
+/* Host 3 has passed all probes. Its ringd then answers no request. */
+static void frozen_joiner(void)
+{
+	struct report member = { .node = 1, .cluster_id = 5, .live = true, .closed = true,
+				 .inc = 11, .view = of_two.view };
+	struct report joiner = { .node = 3, .view = { .number = 1 } };
+	int runs;
+
+	start(&of_two, false);
+	closed = true;
+	for (runs = 0; runs < 1000 && !requested; runs++) {
+		coordinator_on_report(c, &member, false, c->due);
+		coordinator_on_report(c, &joiner, false, c->now);
+		coordinator_on_probe(c, 3, PROBE_OK, c->now);
+		coordinator_kernel_changed(c);
+		coordinator_run(c, c->now);
+	}
+	coordinator_run(c, c->resend_at);
+	CHECK(c->step == REQ_PREPARE && requested == 1 << 3);
+	joiner.phase = DMRING_PHASE_PREPARED;
+	joiner.number = 5;
+	joiner.attempt = c->attempt;
+	joiner.leader = 2;
+	coordinator_on_report(c, &joiner, false, c->now);
+	coordinator_run(c, c->resend_at);
+	CHECK(requested == (1 << 1 | 1 << 2 | 1 << 3));
+}
+
+static void largest_report(void)
+{
+	static struct report r = { .node = 1, .live = true, .wants = 7,
+				   .accepted = { .number = 5, .attempt = 1, .prev = 4,
+						 .sequencer = 1 } };
+	static struct message m;
+	u8 buf[MESSAGE_MAX];
+	u32 node;
+
+	for (node = 1; node <= DMRING_HOSTS_MAX; node++) {
+		r.view.node[r.view.count++] = node;
+		r.accepted.host[r.accepted.count++] = (struct dmring_next_host){ node, true, node };
+		r.accepted.cut[r.accepted.cuts++].node = node;
+		r.voters.node[r.voters.count++] = node;
+		r.next_voters.node[r.next_voters.count++] = node;
+		r.probe[r.probes++] = (struct probe_report){ node, PROBE_MTU, true };
+	}
+	CHECK(!message_get(buf, message_put_report(buf, &r, false), &m));
+	CHECK(m.report.probes == DMRING_HOSTS_MAX && m.report.probe[DMRING_HOSTS_MAX - 1].lasting);
+	CHECK(voters_same(&m.report.next_voters, &r.next_voters));
 }
 
 int main(void)
@@ -120,6 +262,11 @@ int main(void)
 		{ "the last remaining host of a view can be removed", last_is_lost },
 		{ "a drained host is not silent; no view is tried if all are drained", drained },
 		{ "a running host that sends no report blocks the first view", non_reporting },
+		{ "a host that cannot hear the leader is not waited for", deaf_laggard },
+		{ "a host that has accepted a later view has no vote after a reboot", lost_vote },
+		{ "version 1.1 delays quorum majority, and is ignored afterwards", old_version },
+		{ "a joining host is prepared before the running hosts", frozen_joiner },
+		{ "a report of 128 hosts fits into a message", largest_report },
 	};
 	int status;
 

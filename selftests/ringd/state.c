@@ -71,7 +71,14 @@ static void round_trip(void)
 	CHECK(!state_store(&state, "fleet", &m, NULL, errbuf));
 	CHECK(!state_load(&state, "fleet", &again, NULL, errbuf));
 	CHECK(again.id == 7 && again.promised == 3 && again.view.inc[2] == 33);
-	CHECK(again.view.self == 1);
+	CHECK(again.view.self == 1 && !again.voters.count && !again.obsolete);
+	m.voters = (struct voters){ 3, { 1, 2, 7 } };
+	m.fill_voters = (struct voters){ 1, { 9 } };
+	m.obsolete = 1ULL << 63;
+	CHECK(!state_store(&state, "fleet", &m, NULL, errbuf));
+	CHECK(!state_load(&state, "fleet", &again, NULL, errbuf) && again.obsolete == m.obsolete);
+	CHECK(voters_same(&again.voters, &m.voters));
+	CHECK(voters_same(&again.fill_voters, &m.fill_voters));
 }
 
 static void damaged(void)

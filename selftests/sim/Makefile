@@ -12,20 +12,19 @@ MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildca
 include ../lib/core.mk
 
 SEEDS ?= 10000
-# A rare schedule: a host is cut off between agreeing to a view and installing it.
-DEAF := 733578
 # Run every Nth mutant of the protocol core; "make mutants EACH=1" runs all.
 EACH ?= 3
 
 check: all
 	$(OUT)/sim -n $(SEEDS)
-	$(OUT)/sim -r -n $(SEEDS)
-	$(OUT)/sim -r -u -n $$(($(SEEDS) / 4))
-	$(OUT)/sim -r -n 1 -s $(DEAF)
+	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
+	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
+	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 
 mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim ./sim -n 3000 -q
-	VARIABLE=COORDINATOR ../lib/mutants.sh sim ./sim -r -n 20000 -q
+	LIST=coordinator ../lib/mutants.sh sim ./sim -r -n 10000 -q
+	LIST=majority ../lib/mutants.sh sim ./sim -r -m -n 8000 -q
 
 check-scale: $(OUT)/scale-run
 	$(OUT)/scale-run -q

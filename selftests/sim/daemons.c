@@ -12,6 +12,9 @@ struct datagram {
 	u64 at;
 	u64 no;
 	u16 to;
+	u16 probed;	/* not a datagram, but the end of a probe of this node ID */
+	u8 result;	/* enum probe_result */
+	u32 life;	/* of the daemon that has started the probe */
 	u32 len;
 	u8 data[];
 };
@@ -21,9 +24,12 @@ struct daemon {
 	u16 no;
 	bool up;
 	bool upgraded;	/* the host has protocol version 6 */
+	u32 life;	/* counts its starts */
+	u32 configured;	/* the voters in its file, see struct world */
 	u64 run_at;
 	struct persistent_state disk;
 	struct coordinator *c;
+	char wait_reason[COORDINATOR_TEXT_SIZE];	/* the last one in the trace */
 	u64 last[SIM_HOSTS + 1];	/* number of the last datagram from each node ID */
 };
 
@@ -85,12 +91,13 @@ static void send(struct daemon *from, u32 node, const u8 *data, u32 len)
 	bool late = !w->quiet && below(w, 100) < w->o.f.late;
 	struct datagram *m;
 
-	if (blocked(w, from->no, node - 1) || (!w->quiet && !below(w, 50)))
+	if (muted(w, from->no, node - 1) || (!w->quiet && !below(w, 50)))
 		return;
 	m = malloc(sizeof(*m) + len);
 	m->at = w->now + 1 + below(w, late ? 300 * MS : 2 * MS);
 	m->no = ++w->daemons->sent;
 	m->to = node - 1;
+	m->probed = 0;
 	m->len = len;
 	memcpy(m->data, data, len);
 	push(w->daemons, m);
@@ -109,6 +116,26 @@ static void send_request(void *host, u32 node, const struct step_request *a)
 	u8 buf[MESSAGE_MAX];
 
 	send(d, node, buf, message_put_request(buf, d->no + 1, a));
+}
+
+static void probe(void *host, u32 node, u64 timeout)
+{
+	struct daemon *d = host;
+	struct world *w = d->w;
+	struct datagram *m = malloc(sizeof(*m));
+	u16 to = node - 1;
+	bool passes = w->host[to].up && w->now >= w->host[to].frozen &&
+		      !blocked(w, d->no, to) && !blocked(w, to, d->no);
+
+	*m = (struct datagram){
+		.at = w->now + (passes ? 1 + below(w, 4 * w->delay) : timeout),
+		.to = d->no, .probed = node, .life = d->life,
+		.result = passes ? PROBE_OK : PROBE_TIMEOUT,
+	};
+	if (w->o.messages)
+		sim_trace(w, "host %u: probe of host %u %s", d->no + 1, node,
+			  passes ? "passes" : "fails");
+	push(w->daemons, m);
 }
 
 /*
@@ -198,7 +225,8 @@ static void log_line(void *host, const char *line)
 
 static const struct coordinator_ops ops = {
 	.votes = { get_view, prepare, fill, install, store },
-	.report = send_report, .request = send_request, .random = random_u32, .log = log_line,
+	.report = send_report, .request = send_request, .probe = probe, .random = random_u32,
+	.log = log_line,
 };
 
 /*
@@ -226,6 +254,28 @@ static void sync_auth(struct daemon *d)
 	host_wake(h, d->w->now + 1);
 }
 
+static struct voters voters_of(u32 set)
+{
+	struct voters v = { .count = 0 };
+	u16 i;
+
+	for (i = 0; i < SIM_HOSTS; i++)
+		if (set & BIT(i))
+			v.node[v.count++] = i + 1;
+	return v;
+}
+
+u32 daemon_voters(const struct world *w, u16 no)
+{
+	const struct voters *v = &w->daemons->of[no].disk.voters;
+	u32 set = 0;
+	u16 i;
+
+	for (i = 0; i < v->count; i++)
+		set |= BIT(v->node[i] - 1);
+	return set;
+}
+
 void daemon_start(struct world *w, u16 no)
 {
 	static const struct coordinator_cfg cfg = {
@@ -239,6 +289,8 @@ void daemon_start(struct world *w, u16 no)
 	own.partition_continue = w->o.parts;
 	d->upgraded |= w->o.upgrade && below(w, 4);
 	own.auth = d->upgraded ? AUTH_AUTOMATIC : AUTH_UNABLE;
+	own.voters = voters_of(d->configured);
+	d->life++;
 	if (!d->c)
 		d->c = malloc(coordinator_size(SIM_HOSTS));
 	if (coordinator_init(d->c, SIM_HOSTS, &own, &ops, d, &d->disk, w->now))
@@ -253,6 +305,34 @@ void daemon_start(struct world *w, u16 no)
 void daemon_stop(struct world *w, u16 no)
 {
 	w->daemons->of[no].up = false;
+}
+
+void daemon_reload(struct world *w, u16 no)
+{
+	struct daemon *d = &w->daemons->of[no];
+
+	if (d->configured != w->configured)
+		sim_trace(w, "host %u: configured voters %x", no + 1, w->configured);
+	d->configured = w->configured;
+	if (!d->up)
+		return;
+	d->c->cfg.voters = voters_of(d->configured);
+	d->run_at = w->now;
+}
+
+void daemon_drain(struct world *w, u16 no)
+{
+	sim_trace(w, "host %u: is drained", no + 1);
+	coordinator_leave(w->daemons->of[no].c);
+	w->daemons->of[no].run_at = w->now;
+}
+
+void daemon_resume(struct world *w, u16 no)
+{
+	if (!w->daemons->of[no].c->leaves)
+		return;
+	sim_trace(w, "host %u: resumes", no + 1);
+	daemon_start(w, no);
 }
 
 void daemon_news(struct world *w, u16 no)
@@ -314,6 +394,12 @@ static void deliver(struct world *w, struct datagram *m)
 		push(w->daemons, m);
 		return;
 	}
+	if (m->probed) {
+		if (m->life == d->life)
+			coordinator_on_probe(d->c, m->probed, m->result, w->now);
+		d->run_at = w->now;
+		return;
+	}
 	if (message_get(m->data, m->len, got)) {
 		sim_fail(w, "cannot decode a coordinator message", m->to + 1, "");
 		return;
@@ -339,6 +425,16 @@ u64 daemons_due(const struct world *w)
 	return at;
 }
 
+static void trace_wait(struct daemon *d)
+{
+	const char *reason = d->c->plan.wait_reason;
+
+	if (!d->w->o.trace || !strcmp(d->wait_reason, reason))
+		return;
+	strcpy(d->wait_reason, reason);
+	log_line(d, *reason ? reason : "not waiting");
+}
+
 void daemons_run(struct world *w)
 {
 	struct daemons *d = w->daemons;
@@ -355,6 +451,7 @@ void daemons_run(struct world *w)
 			continue;
 		d->of[i].run_at = max(coordinator_run(d->of[i].c, w->now), w->now + 1);
 		sync_auth(&d->of[i]);
+		trace_wait(&d->of[i]);
 	}
 }
 

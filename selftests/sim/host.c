@@ -523,8 +523,10 @@ int host_install(struct host *h, u32 number, u32 attempt)
 	for (i = 0; i < y->records; i++)
 		if (!history_differ(&y->record[i], rec))
 			break;
-	if (i == y->records)
+	if (i == y->records) {
+		progress_check_view(h->w, rec);
 		history_record(y, rec);
+	}
 	tag.id = i + 1;
 	members_install(h, rec);
 	log_put(h, dmring_core_install(&h->core, sizeof(tag), h->w->now), (const u8 *)&tag,
@@ -589,6 +591,8 @@ void host_crash(struct world *w, u16 no, bool silent)
 	for (i = 0; i < w->o.hosts && silent; i++) {
 		w->blocked[no][i] = w->now + 300 * MS;
 		w->blocked[i][no] = w->now + 300 * MS;
+		w->muted[no][i] = w->now + 300 * MS;
+		w->muted[i][no] = w->now + 300 * MS;
 	}
 	links_close_all(&h->links);
 }

@@ -11,6 +11,7 @@
 static bool quick;	/* stop at the first failure, without shrinking */
 static bool shipped;	/* use ringd's coordinators */
 static bool upgrade;	/* see struct sim_opts */
+static bool majority;	/* the same */
 
 /*
  * Mostly few hosts, where faults coincide sooner. Some faults need the majority of a larger ring.
@@ -54,6 +55,13 @@ static struct sim_opts options(u64 seed, u16 hosts)
 	}
 	o.f.wipes = next_random(&rnd) % 4 ? 0 : (o.hosts - 1) / 2;
 	o.lingers = shipped && !(next_random(&rnd) % 64);
+	o.majority = majority;
+	if (majority) {
+		o.parts = false;
+		o.length *= 1 + next_random(&rnd) % 3;
+		o.f.drains = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 6;
+		o.f.edits = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 8;
+	}
 	return o;
 }
 
@@ -61,20 +69,21 @@ static void describe(const struct sim_opts *o)
 {
 	static const char *const orders[] = { "fifo", "total", "safe" };
 
-	printf("# seed %llu: %u hosts, order %s, %llu ms; %s cuts %u blocks %u splits %u crashes %u freezes %u readers %u deaths %u late %u departs %u lazy %u wipes %u\n",
+	printf("# seed %llu: %u hosts, order %s, %llu ms; %s cuts %u blocks %u splits %u crashes %u freezes %u readers %u deaths %u late %u departs %u lazy %u drains %u edits %u wipes %u\n",
 	       o->seed, o->hosts, orders[o->order], o->length / MS,
 	       !o->shipped ? "" : o->parts ? "partition continue;" :
 	       o->fresh ? "not yet formed;" : "formed;",
 	       o->f.cuts, o->f.blocks,
 	       o->f.splits, o->f.crashes, o->f.freezes, o->f.readers, o->f.deaths, o->f.late,
-	       o->f.departs, o->f.lazy, o->f.wipes);
+	       o->f.departs, o->f.lazy, o->f.drains, o->f.edits, o->f.wipes);
 }
 
 /* Remove kinds of faults and shorten the schedule while it still fails. */
 static void shrink(struct world *w, struct sim_opts *o)
 {
 	u32 *kinds[] = { &o->f.cuts, &o->f.blocks, &o->f.splits, &o->f.crashes, &o->f.freezes,
-			 &o->f.readers, &o->f.deaths, &o->f.late, &o->f.departs, &o->f.lazy };
+			 &o->f.readers, &o->f.deaths, &o->f.late, &o->f.departs, &o->f.lazy,
+			 &o->f.drains, &o->f.edits };
 	struct sim_opts best = *o;
 	u32 i;
 
@@ -108,8 +117,8 @@ static bool try(struct world *w, struct sim_opts *o)
 	printf("# %s\n", error);
 	if (!o->trace && !quick) {
 		shrink(w, o);
-		printf("# replay with a trace: sim %s-t %llu; this smaller schedule also fails:\n",
-		       upgrade ? "-r -u " : shipped ? "-r " : "", o->seed);
+		printf("# replay with a trace: sim %s%s%s-t %llu; this smaller schedule also fails:\n",
+		       shipped ? "-r " : "", upgrade ? "-u " : "", majority ? "-m " : "", o->seed);
 	}
 	describe(o);
 	return true;
@@ -125,11 +134,12 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqru]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmu]\n%s",
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
 	       "  -r  use ringd's coordinators\n"
+	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
 	       "  -u  with -r: hosts may be upgraded to authenticated links whenever they start\n");
 	return 2;
 }
@@ -143,7 +153,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:vqru")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmu")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -156,6 +166,8 @@ int main(int argc, char **argv)
 			quick = true;
 		else if (opt == 'r')
 			shipped = true;
+		else if (opt == 'm')
+			majority = true;
 		else if (opt == 'u')
 			upgrade = true;
 		else if (opt == 'h')
@@ -181,6 +193,9 @@ int main(int argc, char **argv)
 	       w->messages, w->views, w->steps, (i - first) / (seconds() - begin));
 	if (shipped)
 		printf("# views settled at most %.0f ms after the last fault\n", w->slowest / 1e6);
+	if (majority)
+		printf("# a connected majority had a running view after at most %.0f ms\n",
+		       w->longest_stall / 1e6);
 	printf("# requests: %llu ended with a reply, %llu without\n", w->replies, w->ends);
 	printf("%sok 1 %llu schedules, %llu violations\n", failed ? "not " : "", i - first, failed);
 	printf("# Totals: pass:%d fail:%d xfail:0 xpass:0 skip:0 error:0\n", !failed, !!failed);

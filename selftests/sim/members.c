@@ -225,6 +225,15 @@ static void run_timers(struct host *h)
 	calls_retry(h);
 }
 
+/*
+ * In the module, a reply overtakes a request that waits. Here it does not, so two servers that call
+ * each other for long enough fill up and block.
+ */
+static bool is_busy(const struct world *w)
+{
+	return !w->quiet && w->now < SIM_START + 400 * MS;
+}
+
 void members_run(struct host *h)
 {
 	struct calls *k = &h->calls;
@@ -237,7 +246,7 @@ void members_run(struct host *h)
 		return;
 	}
 	run_timers(h);
-	if (!w->quiet && w->now >= k->act_at) {
+	if (is_busy(w) && w->now >= k->act_at) {
 		act(h);
 		k->act_at = w->now + 1 + below(w, 6 * MS);
 	}
@@ -254,7 +263,7 @@ void members_run(struct host *h)
 	if (h->core.change.phase == DMRING_PHASE_RUN)
 		calls_flush(h);
 	calls_soon(h, k->timer_at);
-	if (!w->quiet)
+	if (is_busy(w))
 		calls_soon(h, k->act_at);
 }
 

@@ -5,7 +5,9 @@
  * everything. Deliveries are recorded and verified by checkers that do not know the core.
  *
  *	main	seeds, replay with a trace, shrinking
- *	world	one schedule: fault injection and the clock
+ *	world	one schedule: the clock and the end conditions
+ *	faults	fault injection
+ *	progress	the checker for quorums and their progress
  *	coord	adversarial view coordinators, which the kernel must withstand
  *	daemons	ringd's view coordinators
  *	host	one host: log, reader, link thread
@@ -43,6 +45,7 @@
 #define SIM_HELD	64		/* the same, including those that have ended */
 
 #define MS		DMRING_NS_PER_MS
+#define SIM_START	(1000 * MS)	/* the clock at the start of a schedule */
 
 struct world;
 struct host;
@@ -401,6 +404,40 @@ void daemon_stop(struct world *w, u16 no);
 /* The host's kernel has an event for its daemon. */
 void daemon_news(struct world *w, u16 no);
 void daemon_forget(struct world *w, u16 no, u16 voters);
+/* The daemon reads w->configured, as after a reload. */
+void daemon_reload(struct world *w, u16 no);
+void daemon_drain(struct world *w, u16 no);
+/* Restart the daemon if its host is drained. */
+void daemon_resume(struct world *w, u16 no);
+/* The voters of the host's last view, as a bitmap of hosts; 0 for dynamic quorum */
+u32 daemon_voters(const struct world *w, u16 no);
+
+/*
+ * faults
+ */
+
+void faults_inject(struct world *w);
+/* Keep the current network faults until @end. */
+void faults_persist(struct world *w, u64 end);
+/* Repair all faults, and start all hosts. */
+void faults_stop(struct world *w);
+/* Start a host, and its daemon. */
+void faults_boot(struct world *w, u16 no);
+/* Start the daemon, with a coordinated ring that has no view yet. */
+void faults_enlist(struct world *w, u16 no);
+
+/*
+ * progress
+ */
+
+/* Check a view that a host is about to install. */
+void progress_check_view(struct world *w, const struct dmring_view_record *rec);
+/* With quorum majority: is a majority connected, and no view running? */
+bool progress_is_due(const struct world *w);
+/* Check the state after faults have persisted. */
+void progress_check_lasting(struct world *w);
+/* Do the voters differ from the configuration? */
+bool progress_voters_differ(const struct world *w);
 
 /*
  * world
@@ -418,6 +455,8 @@ struct faults {
 	u32 late;		/* delayed coordinator requests, in per cent */
 	u32 departs;		/* member exits per thousand member actions */
 	u32 lazy;		/* how slowly members read; also shrinks their spaces */
+	u32 drains;		/* hosts that are drained, or resume */
+	u32 edits;		/* changes and reloads of the list of hosts and the quorum rule */
 	u32 wipes;		/* maximum number of crashes that also lose the disk */
 };
 
@@ -433,10 +472,12 @@ struct sim_opts {
 	bool fresh;		/* they also form the ring */
 	bool lingers;		/* the last faults persist for seconds */
 	bool upgrade;		/* a host of version 5 may be upgraded whenever it starts */
+	bool majority;		/* quorum majority, at least until the first edit */
 	bool parts;		/* fifo only: every partition continues */
 };
 
 #define SIM_REQUESTS 64
+#define VIEW_SETTLE	(2000 * MS)	/* time until views must stop changing */
 
 struct world {
 	struct sim_opts o;
@@ -448,7 +489,8 @@ struct world {
 	u64 next_id;
 	u64 delay;		/* maximum delay of a segment (ns) */
 	u32 large;		/* maximum message size (bytes) */
-	u64 blocked[SIM_HOSTS][SIM_HOSTS];	/* [from][to]: blocked until then */
+	u64 blocked[SIM_HOSTS][SIM_HOSTS];	/* [from][to]: links are blocked until then */
+	u64 muted[SIM_HOSTS][SIM_HOSTS];	/* the same for the daemons' datagrams */
 	u64 fault_at;
 	u64 steps, steps_end, views, messages;
 	struct history history;
@@ -457,10 +499,12 @@ struct world {
 	struct host *host;
 	struct daemons *daemons;
 	u16 voters;		/* hosts that may form the ring */
+	u32 configured;		/* the newest list of voters, as a bitmap; 0 for dynamic quorum */
 	u32 wiped;
 	u64 calm;		/* when the faults stopped */
 	u64 moved;		/* when the last view was installed */
 	u64 slowest;		/* longest time from @calm to @moved */
+	u64 longest_stall;	/* of a connected majority, from the last fault */
 	struct coord coord[SIM_COORDS];
 	struct request request[SIM_REQUESTS];
 	u32 requests;
@@ -484,6 +528,11 @@ void sim_trace(const struct world *w, const char *fmt, ...);
 static inline bool blocked(const struct world *w, u16 from, u16 to)
 {
 	return w->blocked[from][to] > w->now;
+}
+
+static inline bool muted(const struct world *w, u16 from, u16 to)
+{
+	return w->muted[from][to] > w->now;
 }
 
 struct world *world_new(void);

@@ -13,10 +13,13 @@
 #include "common/util/log.h"
 #include "core/failure-detector.h"
 #include "ctl-commands.h"
+#include "ring/diagnose.h"
 #include "ring/link-auth.h"
 
 #define NS_PER_S		1000000000LL
 #define DRAIN_WAIT_REASON	"waiting for the other hosts to receive this host's messages"
+#define NEEDED \
+	"host %u cannot leave: the other hosts that are in the ring are no majority"
 #define NOT_RESPONDING \
 	"cannot drain host %u: it is not responding; if it is lost, use \"ringctl host remove\""
 #define STILL_RUNNING \
@@ -89,20 +92,67 @@ static struct json_object *host_of(const struct managed_ring *mr, u16 i)
 	struct json_object *host = json_object_new_object();
 	const struct known_host *k = &mr->c->known[i];
 	const struct addr *at = ring_host_addr(mr, k->node);
-	const char *state = state_of(mr, i);
+	const char *state = state_of(mr, i), *name = diagnose_host_name(mr, k->node);
 
 	json_object_object_add(host, "node", json_object_new_int64(k->node));
 	json_object_object_add(host, "addr", addr_of(at));
 	json_object_object_add(host, "state", json_object_new_string(state));
 	if (!strcmp(state, "held"))
 		json_object_object_add(host, "until", time_of(k->damped_until));
+	if (*name)
+		json_object_object_add(host, "name", json_object_new_string(name));
 	return host;
+}
+
+static void add_problem(const struct problem *p, void *list)
+{
+	struct json_object *problem = json_object_new_object();
+
+	json_object_object_add(problem, "node", json_object_new_int64(p->node));
+	json_object_object_add(problem, "unavailable", json_object_new_boolean(p->unavailable));
+	json_object_object_add(problem, "cause", json_object_new_string(p->cause));
+	json_object_object_add(problem, "hint", json_object_new_string(p->hint));
+	json_object_array_add(list, problem);
+}
+
+static void add_diagnosis(struct json_object *response, const struct managed_ring *mr)
+{
+	const char *quorum = mr->c->votes.disk.voters.count ? "majority" : "dynamic";
+	struct json_object *problems = json_object_new_array();
+
+	diagnose_ring(mr, add_problem, problems);
+	json_object_object_add(response, "quorum", json_object_new_string(quorum));
+	json_object_object_add(response, "problems", problems);
+}
+
+/* With quorum majority, a host stays for as long as the other hosts are no majority. */
+static bool is_needed(const struct coordinator *c, u16 i)
+{
+	return c->plan.voters.count && c->known[i].r.leaves && c->plan.role[i] == ROLE_STAYS;
+}
+
+static struct json_object *waits_of(const struct managed_ring *mr)
+{
+	struct json_object *waits = json_object_new_array();
+	const struct coordinator *c = mr->c;
+	char text[COORDINATOR_TEXT_SIZE];
+	u16 i;
+
+	if (c->plan.wait_reason[0])
+		json_object_array_add(waits, json_object_new_string(c->plan.wait_reason));
+	if (drain_waits(&mr->drain, c))
+		json_object_array_add(waits, json_object_new_string(DRAIN_WAIT_REASON));
+	for (i = 0; i < c->count; i++) {
+		snprintf(text, sizeof(text), NEEDED, c->known[i].node);
+		if (is_needed(c, i))
+			json_object_array_add(waits, json_object_new_string(text));
+	}
+	return waits;
 }
 
 static struct json_object *show(struct managed_ring *mr, u32 node)
 {
 	struct json_object *response = json_object_new_object(), *hosts = json_object_new_array();
-	struct json_object *waits = json_object_new_array();
 	const struct coordinator *c = mr->c;
 	char auth[COORDINATOR_TEXT_SIZE];
 	u16 i;
@@ -111,18 +161,15 @@ static struct json_object *show(struct managed_ring *mr, u32 node)
 	link_auth_describe(mr, auth);
 	for (i = 0; i < c->count; i++)
 		json_object_array_add(hosts, host_of(mr, i));
-	if (c->plan.wait_reason[0])
-		json_object_array_add(waits, json_object_new_string(c->plan.wait_reason));
-	if (drain_waits(&mr->drain, c))
-		json_object_array_add(waits, json_object_new_string(DRAIN_WAIT_REASON));
 	json_object_object_add(response, "ring", json_object_new_string(mr->name));
 	json_object_object_add(response, "node", json_object_new_int64(c->known[c->self].node));
 	json_object_object_add(response, "leader", json_object_new_int64(mr->status.leader));
 	json_object_object_add(response, "since", time_of(mr->status.leader_at));
 	json_object_object_add(response, "why", json_object_new_string(mr->status.change));
-	json_object_object_add(response, "waits", waits);
+	json_object_object_add(response, "waits", waits_of(mr));
 	json_object_object_add(response, "auth", json_object_new_string(auth));
 	json_object_object_add(response, "hosts", hosts);
+	add_diagnosis(response, mr);
 	return response;
 }
 

@@ -9,6 +9,7 @@
 #include "common/netlink/request.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/functions.h"
+#include "common/proto/ringd-ports.h"
 #include "functions-ring.h"
 
 #define RING(name)	DMRING_A_RING_##name
@@ -40,10 +41,8 @@ static struct nlattr *options(const char *name, const struct conf_ring *conf)
 
 static struct addr shifted(struct addr at)
 {
-	unsigned int port = ntohs(addr_port(&at)) + CONTROL_PORT_STEP;
-
 	if (at.len)
-		addr_set_port(&at, htons(port > UINT16_MAX ? port - 2 * CONTROL_PORT_STEP : port));
+		addr_set_port(&at, ringd_control_port(addr_port(&at)));
 	return at;
 }
 

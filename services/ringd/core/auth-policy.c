@@ -11,13 +11,21 @@ enum auth_policy auth_policy_get(const struct coordinator *c)
 	return decided ? AUTH_REQUIRED : c->cfg.auth;
 }
 
+/* With quorum majority, an absent host that still has version 5 could not join anyway. */
+static bool is_awaited(const struct coordinator *c, const struct known_host *k)
+{
+	if (votes_by_majority(&c->votes) && !k->r.node)
+		return dmring_view_index(&c->votes.disk.view, k->node) != DMRING_VIEW_NONE;
+	return !k->removed && k->r.auth < AUTH_AUTOMATIC;
+}
+
 u32 auth_policy_waits_for(const struct coordinator *c)
 {
 	const struct dmring_view *last = &c->plan.base;
 	u16 i;
 
 	for (i = 0; i < c->count; i++)
-		if (i != c->self && !c->known[i].removed && c->known[i].r.auth < AUTH_AUTOMATIC)
+		if (i != c->self && is_awaited(c, &c->known[i]))
 			return c->known[i].node;
 	/* A new host may not know all hosts yet. */
 	for (i = 0; i < last->count; i++)

@@ -7,8 +7,13 @@
  * of them requests the kernel's three steps from all of them (protocol.rst). Every request can be
  * repeated. A leader can stop at any moment; the next host in line then starts over.
  *
- *	coordinator		timers, incoming messages, the three steps
- *	rules			choice of the next view, given the earlier attempts
+ *	coordinator		timers and incoming messages
+ *	leader			the three steps
+ *	rules			choice of the next view
+ *	record			the view record, given the earlier attempts
+ *	quorum			who votes, and whether the votes are enough
+ *	mesh			which hosts can share a view
+ *	probe			when to test the links to another host
  *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
  *	describe		log messages
@@ -25,6 +30,7 @@
 #include "votes.h"
 
 #define COORDINATOR_TEXT_SIZE	256
+#define NEVER			(~0ULL)	/* as a time */
 
 /**
  * struct coordinator_cfg - settings of one ring
@@ -37,6 +43,7 @@
  * @partition_continue: every partition continues on its own, and they merge later
  * @options: see struct report
  * @auth: enum auth_policy, as configured
+ * @voters: the configured hosts with quorum majority, else none
  */
 struct coordinator_cfg {
 	u64 dead;
@@ -48,6 +55,7 @@ struct coordinator_cfg {
 	bool partition_continue;
 	u8 options;
 	u8 auth;
+	struct voters voters;
 };
 
 struct coordinator_ops {
@@ -55,9 +63,31 @@ struct coordinator_ops {
 	/* Send to another host's coordinator, unreliably. @want_reply: ask for its report */
 	void (*report)(void *host, u32 node, const struct report *r, bool want_reply);
 	void (*request)(void *host, u32 node, const struct step_request *req);
+	/* Test the link to a host. Call coordinator_on_probe() later, within @timeout (ns). */
+	void (*probe)(void *host, u32 node, u64 timeout);
 	u32 (*random)(void *host);
 	/* Write one line to the log */
 	void (*log)(void *host, const char *line);
+};
+
+/**
+ * struct probe - the tests of the link from this host to another. Times are in ns.
+ * @needed_at: since when the link has needed testing, else 0
+ * @began_at: when the last test began
+ * @next_at: no test begins before this time
+ * @failing_since: when the first of the consecutive failed tests began
+ * @failures: number of those tests
+ * @running: a test is in flight
+ * @result: enum probe_result of the last test
+ */
+struct probe {
+	u64 needed_at;
+	u64 began_at;
+	u64 next_at;
+	u64 failing_since;
+	u32 failures;
+	bool running;
+	u8 result;
 };
 
 /**
@@ -71,10 +101,12 @@ struct coordinator_ops {
  * @removed: it was removed permanently, and quorums do not count it
  * @non_reporting: it runs but does not take part, so it may have a ring without this host
  * @rejected: it cannot authenticate its links, so its messages are ignored
+ * @too_old: its ringd does not know quorum majority
  * @missing_since: when it was declared missing, else 0
  * @departures: number of its recent departures
  * @departed_at: time of its last departure
  * @damped_until: flap damping: it is not admitted before this time
+ * @probe: see struct probe
  * @r: its last report
  * @last: its highest reported view and promise; .rolled_back is set while @r is below them
  */
@@ -88,10 +120,12 @@ struct known_host {
 	bool removed;
 	bool non_reporting;
 	bool rejected;
+	bool too_old;
 	u64 missing_since;
 	u32 departures;
 	u64 departed_at;
 	u64 damped_until;
+	struct probe probe;
 	struct report r;
 	struct {
 		u64 id, cluster_id;
@@ -109,7 +143,9 @@ enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
  * @action: enum plan_action
  * @cluster_id: see struct report
  * @base: the last view that was installed
+ * @voters: those of @base
  * @number: number of the view to install
+ * @next_voters: those of that view
  * @rec: the record to finish or to propose again; number 0 for none
  * @role: enum role of each host, by roster index
  * @leader: roster index of the host that should lead
@@ -119,7 +155,9 @@ struct plan {
 	u8 action;
 	u64 cluster_id;
 	struct dmring_view base;
+	struct voters voters;
 	u32 number;
+	struct voters next_voters;
 	struct dmring_view_record rec;
 	u8 role[DMRING_HOSTS_MAX];
 	u16 leader;
@@ -129,6 +167,7 @@ struct plan {
 /**
  * struct coordinator - the state of one host for one ring. Times are in ns.
  * @degraded_at: since when the ring has needed attention, 0 while it is healthy
+ * @run_at: when coordinator_run() was last called
  * @due: when coordinator_run() is next due
  * @lag: recent scheduling delay of this process; other hosts may be as late
  * @entered_at: when this host entered its view
@@ -138,6 +177,7 @@ struct plan {
  * @poll_at: until then the kernel is polled only after an event
  * @round: time allowed for an all-to-all exchange of reports
  * @request_at: when the last request from another leader arrived
+ * @disk_test_at: the disk is not tested again before this time
  * @poll_ok: the last poll of kernel and disk succeeded, so this host's report is accurate
  * @leaves: this host is leaving the ring
  * @needed_at: since when a view change has been needed, else 0
@@ -161,6 +201,7 @@ struct coordinator {
 	struct votes votes;
 	u64 now;
 	u64 degraded_at;
+	u64 run_at;
 	u64 due;
 	u64 lag;
 	u64 entered_at;
@@ -170,6 +211,7 @@ struct coordinator {
 	u64 poll_at;
 	u64 round;
 	u64 request_at;
+	u64 disk_test_at;
 	bool poll_ok;
 	bool leaves;
 	u64 needed_at;
@@ -186,6 +228,25 @@ struct coordinator {
 	u16 self;
 	struct known_host known[];
 };
+
+/* The host is in the next view. */
+static inline bool role_is_member(u8 role)
+{
+	return role == ROLE_STAYS || role == ROLE_JOINS;
+}
+
+/* The reporting host has the last view, and is listed in it. It may have restarted since. */
+static inline bool plan_has_host(const struct plan *p, const struct report *r)
+{
+	return !r->gave_up && report_same_view(&r->view, &p->base) &&
+	       dmring_view_index(&p->base, r->node) != DMRING_VIEW_NONE;
+}
+
+/* The reporting host's kernel is in the last view. */
+static inline bool plan_may_stay(const struct plan *p, const struct report *r)
+{
+	return r->live && plan_has_host(p, r);
+}
 
 static inline size_t coordinator_size(u16 capacity)
 {
@@ -213,6 +274,9 @@ void coordinator_resend(struct coordinator *c, u32 node);
 u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool want_reply, u64 now);
 void coordinator_on_request(struct coordinator *c, u32 from, const struct step_request *req,
 			    u64 now);
+
+/* Handle the end of a test of the link to host @node. coordinator_run() is then due at once. */
+void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result result, u64 now);
 
 /* Does the work that is due. Returns the latest time for the next call (ns). */
 u64 coordinator_run(struct coordinator *c, u64 now);

@@ -21,7 +21,7 @@ static void add_excluded(const struct coordinator *c, char *text)
 
 	for (i = 0; i < c->count; i++) {
 		if (dmring_view_index(&c->plan.base, c->known[i].node) == DMRING_VIEW_NONE ||
-		    c->plan.role[i] == ROLE_STAYS || c->plan.role[i] == ROLE_JOINS)
+		    role_is_member(c->plan.role[i]))
 			continue;
 		describe_append(text, "%s %u (%s)", prefix, c->known[i].node,
 				c->known[i].r.leaves ? "drained" :
@@ -56,6 +56,8 @@ void describe_attempt(const struct coordinator *c)
 	else
 		add_excluded(c, text);
 	add_admitted(c, text);
+	if (!voters_same(&c->plan.voters, &c->plan.next_voters))
+		describe_append(text, "; changing the voters");
 	c->ops->log(c->host, text);
 }
 

@@ -63,6 +63,11 @@ enum reachability detector_state(const struct coordinator *c, u16 i)
 	return k->heard_at && k->heard_at >= c->degraded_at ? HOST_REACHABLE : HOST_UNCERTAIN;
 }
 
+bool detector_is_reachable(const struct coordinator *c, u16 i)
+{
+	return c->known[i].r.node && detector_state(c, i) == HOST_REACHABLE;
+}
+
 /*
  * The link states of host @i are evidence if it is reachable, is in the same view, is not replacing
  * its links for a view change, and has not lost both of its neighbours.
@@ -101,7 +106,8 @@ static bool is_in_ring(const struct coordinator *c, u32 node)
 {
 	const struct kernel_view *k = &c->votes.k;
 
-	return k->closed && k->phase == DMRING_PHASE_RUN && votes_has(&c->votes, node);
+	return votes_live(&c->votes) && k->closed && k->phase == DMRING_PHASE_RUN &&
+	       votes_has(&c->votes, node);
 }
 
 /* How long the host has been silent while reports were expected */
@@ -192,13 +198,13 @@ static bool is_cut_off(const struct coordinator *c, const struct known_host *k)
 				    c->now - k->missing_since > max(300 * MS, 2 * c->cfg.dead));
 }
 
-/* Reports from @o arrive, but the kernel gets no link to it. Only hosts of one view have links. */
+/* Reports from @o arrive, but the kernel gets no link to it, for a reason that no probe shows. */
 static bool is_unlinked(const struct coordinator *c, const struct known_host *o)
 {
 	const struct kernel_view *k = &c->votes.k;
 
 	/* Count from the start of this view: each view sets up new links. */
-	return c->degraded_at && k->phase == DMRING_PHASE_RUN &&
+	return c->degraded_at && votes_live(&c->votes) && k->phase == DMRING_PHASE_RUN &&
 	       c->now - max(max(c->degraded_at, c->entered_at), o->known_since) >
 	       max(LINK_LIMIT, 2 * c->cfg.dead) + 4 * c->round + 4 * c->lag &&
 	       (k->down[0] == o->node || k->down[1] == o->node) &&
@@ -221,57 +227,6 @@ bool detector_list_missing(const struct coordinator *c, struct report *r)
 	changed |= n != r->misses;
 	r->misses = n;
 	return changed;
-}
-
-static bool misses(const struct report *r, u32 node)
-{
-	u16 i;
-
-	for (i = 0; i < r->misses; i++)
-		if (r->miss[i] == node)
-			return true;
-	return false;
-}
-
-bool detector_misses_self(const struct coordinator *c, u16 i)
-{
-	return misses(&c->known[i].r, c->known[c->self].node);
-}
-
-/* The number of hosts in @role that host @i cannot reach, or that cannot reach it */
-static u16 count_unreachable(const struct coordinator *c, const u8 *role, u16 i)
-{
-	const struct known_host *k = &c->known[i], *o;
-	u16 n = 0;
-
-	for (o = c->known; o < c->known + c->count; o++)
-		n += role[o - c->known] && o != k &&
-		     (misses(&k->r, o->node) || misses(&o->r, k->node));
-	return n;
-}
-
-bool detector_reaches_all(const struct coordinator *c, const u8 *role, u16 i)
-{
-	return !count_unreachable(c, role, i);
-}
-
-void detector_keep_connected(const struct coordinator *c, u8 *role)
-{
-	u16 i, n, most, worst = 0;
-
-	do {
-		most = 0;
-		for (i = 0; i < c->count; i++) {
-			n = role[i] ? count_unreachable(c, role, i) : 0;
-			/* On a tie prefer to drop a joining host, then the highest node ID. */
-			if (n && (n > most || (n == most && role[i] >= role[worst]))) {
-				most = n;
-				worst = i;
-			}
-		}
-		if (most)
-			role[worst] = ROLE_NONE;
-	} while (most);
 }
 
 static void count_departure(struct coordinator *c, struct known_host *k)

@@ -22,17 +22,11 @@ enum reachability { HOST_REACHABLE, HOST_UNCERTAIN, HOST_MISSING };
 /* The reachability of host @i */
 enum reachability detector_state(const struct coordinator *c, u16 i);
 
+/* Host @i is reachable, and has reported. */
+bool detector_is_reachable(const struct coordinator *c, u16 i);
+
 /* Lists the missing hosts in this host's report @r. Returns true if the list changed. */
 bool detector_list_missing(const struct coordinator *c, struct report *r);
-
-/* Does host @i report this host as missing? */
-bool detector_misses_self(const struct coordinator *c, u16 i);
-
-/* Can host @i and all hosts in @role reach each other? */
-bool detector_reaches_all(const struct coordinator *c, const u8 *role, u16 i);
-
-/* Drops the worst-connected hosts from @role until the rest can all reach each other. */
-void detector_keep_connected(const struct coordinator *c, u8 *role);
 
 /* Counts a departure for each host of @old that is not in @view. */
 void detector_count_departures(struct coordinator *c, const struct dmring_view *old,

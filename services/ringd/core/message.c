@@ -55,10 +55,15 @@ static void flag(struct codec *w, bool *x)
 	*x = number(w, !w->decoding && *x, 1);
 }
 
-/* A byte that the messages of older versions end without */
+/* A message of an older version ends here. */
+static bool has_ended(const struct codec *w)
+{
+	return w->decoding && w->at == w->end;
+}
+
 static void optional(struct codec *w, u8 *x)
 {
-	if (w->decoding && w->at == w->end)
+	if (has_ended(w))
 		*x = 0;
 	else
 		NUMBER(w, *x, 1);
@@ -124,6 +129,39 @@ static void record(struct codec *w, struct dmring_view_record *rec, bool whole)
 	w->bad |= w->decoding && dmring_view_check_record(rec, NULL);
 }
 
+static void voters(struct codec *w, struct voters *v)
+{
+	u16 i;
+
+	hosts(w, &v->count);
+	for (i = 0; i < v->count; i++) {
+		NUMBER(w, v->node[i], 4);
+		w->bad |= v->node[i] <= (i ? v->node[i - 1] : 0);
+	}
+}
+
+static void quorum_and_probes(struct codec *w, struct report *r)
+{
+	u16 i;
+
+	if (has_ended(w)) {
+		r->wants = 0;
+		r->voters.count = 0;
+		r->next_voters.count = 0;
+		r->probes = 0;
+		return;
+	}
+	NUMBER(w, r->wants, 8);
+	voters(w, &r->voters);
+	voters(w, &r->next_voters);
+	hosts(w, &r->probes);
+	for (i = 0; i < r->probes; i++) {
+		NUMBER(w, r->probe[i].node, 4);
+		NUMBER(w, r->probe[i].result, 1);
+		flag(w, &r->probe[i].lasting);
+	}
+}
+
 static void report(struct codec *w, struct report *r)
 {
 	u16 i;
@@ -153,6 +191,7 @@ static void report(struct codec *w, struct report *r)
 		NUMBER(w, r->miss[i], 4);
 	optional(w, &r->options);
 	optional(w, &r->auth);
+	quorum_and_probes(w, r);
 }
 
 static void step_request(struct codec *w, struct step_request *req)
@@ -165,6 +204,13 @@ static void step_request(struct codec *w, struct step_request *req)
 	w->bad |= req->step < REQ_PREPARE || req->step > REQ_INSTALL;
 	/* The number 0 would match the record that a host has not accepted. */
 	w->bad |= !req->rec.number;
+	if (has_ended(w)) {
+		req->voters.count = 0;
+		req->abstains = false;
+		return;
+	}
+	voters(w, &req->voters);
+	flag(w, &req->abstains);
 }
 
 static void header(struct codec *w, u8 kind, u32 from, bool want_reply)

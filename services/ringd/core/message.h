@@ -20,6 +20,7 @@ enum message_kind {
 	MESSAGE_HOSTS = 3,	/* addresses of the other hosts, see ring/join.c */
 	MESSAGE_ID_CONFLICT = 4,	/* the receiver's node ID is in use, see ring/join.c */
 	MESSAGE_SEGMENT = 5,	/* a part of a long message, see net/segment.c */
+	MESSAGE_FAULT = 6,	/* why the sender cannot take part, see ring/diagnose.c */
 	MESSAGE_LEAVE = 200,	/* no payload: the receiver must leave the ring */
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Comparison of views and view records */
+/* Comparison of views, view records and voters */
 #include "report.h"
 
 bool report_same_view(const struct dmring_view *a, const struct dmring_view *b)
@@ -41,4 +41,49 @@ u64 report_view_hash(const struct dmring_view *v)
 	for (i = 0; i < v->count; i++)
 		mark = 31 * mark + v->node[i] + (v->number == DMRING_VIEW_STATIC ? 0 : v->inc[i]);
 	return mark;
+}
+
+bool report_can_take(const struct report *r, const struct dmring_view_record *rec)
+{
+	const struct dmring_next_host *h = dmring_view_next_host(rec, r->node);
+
+	if (!h || (h->stays && (!r->live || r->gave_up || r->view.number != rec->prev)))
+		return false;
+	return h->inc == (h->stays ? r->inc : r->next_inc);
+}
+
+static bool contains(const u32 *nodes, u16 count, u32 node)
+{
+	u16 i;
+
+	for (i = 0; i < count; i++)
+		if (nodes[i] == node)
+			return true;
+	return false;
+}
+
+bool report_misses(const struct report *r, u32 node)
+{
+	return contains(r->miss, r->misses, node);
+}
+
+bool voters_has(const struct voters *v, u32 node)
+{
+	return contains(v->node, v->count, node);
+}
+
+bool voters_same(const struct voters *a, const struct voters *b)
+{
+	return a->count == b->count && !memcmp(a->node, b->node, a->count * sizeof(*a->node));
+}
+
+/* FNV-1a, with a node ID as the unit */
+u64 voters_hash(const struct voters *v)
+{
+	u64 hash = 0xcbf29ce484222325ULL;
+	u16 i;
+
+	for (i = 0; i < v->count; i++)
+		hash = (hash ^ v->node[i]) * 0x100000001b3ULL;
+	return hash ?: 1;
 }

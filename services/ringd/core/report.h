@@ -57,6 +57,39 @@ enum auth_policy {
 };
 
 /**
+ * struct voters - the hosts that decide on the successor of a view
+ * @count: entries in @node; 0 for dynamic quorum, where the hosts of the view decide
+ * @node: node IDs, ascending
+ */
+struct voters {
+	u16 count;
+	u32 node[DMRING_HOSTS_MAX];
+};
+
+/* The outcome of a test connection to another host's kernel. The values are sent in reports. */
+enum probe_result {
+	PROBE_NONE,		/* not tested, or inconclusive */
+	PROBE_OK,		/* a full-size packet has arrived */
+	PROBE_TIMEOUT,		/* the connection request got no answer */
+	PROBE_REFUSED,		/* the connection was rejected or reset */
+	PROBE_MTU,		/* only small packets arrive */
+	PROBE_TUNNEL,		/* the WireGuard handshake got no answer */
+	PROBE_LOCAL,		/* the testing host could not open a socket */
+};
+
+/**
+ * struct probe_report - the state of the links from the reporting host to another host
+ * @node: that host
+ * @result: enum probe_result
+ * @lasting: the failure has lasted long enough to act on it
+ */
+struct probe_report {
+	u32 node;
+	u8 result;
+	bool lasting;
+};
+
+/**
  * struct report - a host's state, as sent to the other hosts
  * @node: node ID
  * @id: ID of the state file; the same @node with another @id is a different host
@@ -71,6 +104,11 @@ enum auth_policy {
  * @miss: node IDs of the hosts that it cannot reach
  * @options: ring options that must be equal on all hosts; 0 if not reported
  * @auth: enum auth_policy
+ * @wants: voters_hash() of the configured voters; 0 from version 1.1, which omits all that follows
+ * @voters: those of @view
+ * @next_voters: those of @accepted
+ * @probes: entries in @probe
+ * @probe: sorted by node ID
  */
 struct report {
 	u32 node;
@@ -96,6 +134,11 @@ struct report {
 	u32 miss[DMRING_HOSTS_MAX];
 	u8 options;
 	u8 auth;
+	u64 wants;
+	struct voters voters;
+	struct voters next_voters;
+	u16 probes;
+	struct probe_report probe[DMRING_HOSTS_MAX];
 };
 
 #define OPTIONS_ORDER	0x0f	/* enum dmring_order, plus 1 */
@@ -110,6 +153,8 @@ enum change_step { REQ_NONE, REQ_PREPARE, REQ_FILL, REQ_INSTALL };
  * @cluster_id: see struct report
  * @base: report_view_hash() of the view that ends
  * @rec: the record for REQ_FILL; other steps use only its number and attempt
+ * @voters: for REQ_FILL: those of @rec
+ * @abstains: for REQ_FILL: the receiver votes for @rec, and gives up its place in it
  */
 struct step_request {
 	u8 step;
@@ -117,6 +162,8 @@ struct step_request {
 	u64 cluster_id;
 	u64 base;
 	struct dmring_view_record rec;
+	struct voters voters;
+	bool abstains;
 };
 
 /* Are these the same view? An unknown incarnation matches any incarnation. */
@@ -130,5 +177,22 @@ bool report_record_yields(const struct dmring_view_record *rec, const struct dmr
 
 /* Are the records equal, ignoring the attempt? */
 bool report_same_record(const struct dmring_view_record *a, const struct dmring_view_record *b);
+
+/* Can the kernel of the reporting host take its place in @rec? */
+bool report_can_take(const struct report *r, const struct dmring_view_record *rec);
+
+/* Does @r list host @node as unreachable? */
+bool report_misses(const struct report *r, u32 node);
+
+bool voters_has(const struct voters *v, u32 node);
+bool voters_same(const struct voters *a, const struct voters *b);
+
+/* Never 0 */
+u64 voters_hash(const struct voters *v);
+
+static inline bool probe_failed(u8 result)
+{
+	return result > PROBE_OK;
+}
 
 #endif /* RINGD_CORE_REPORT_H */

@@ -2,21 +2,32 @@
 /* The roster: the hosts that a coordinator knows */
 #include "roster.h"
 
+/* The index of the first host whose node ID is at least @node */
+static u16 lower_bound(const struct coordinator *c, u32 node)
+{
+	u16 low = 0, high = c->count, mid;
+
+	while (low < high) {
+		mid = (low + high) / 2;
+		if (c->known[mid].node < node)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
 u16 roster_index(const struct coordinator *c, u32 node)
 {
-	u16 i;
+	u16 i = lower_bound(c, node);
 
-	for (i = 0; i < c->count && c->known[i].node != node; i++)
-		;
-	return i;
+	return i < c->count && c->known[i].node == node ? i : c->count;
 }
 
 int roster_add(struct coordinator *c, u32 node)
 {
-	u16 i;
+	u16 i = lower_bound(c, node);
 
-	for (i = 0; i < c->count && c->known[i].node < node; i++)
-		;
 	if (i < c->count && c->known[i].node == node)
 		return i;
 	if (c->count == c->capacity)
@@ -34,10 +45,12 @@ int roster_add(struct coordinator *c, u32 node)
 }
 
 void roster_add_voters(struct coordinator *c, const struct dmring_view *view,
-		       const struct dmring_view_record *next)
+		       const struct voters *voters, const struct dmring_view_record *next)
 {
 	u16 i;
 
+	for (i = 0; i < voters->count; i++)
+		roster_add(c, voters->node[i]);
 	for (i = 0; i < view->count; i++)
 		roster_add(c, view->node[i]);
 	for (i = 0; next->number && i < next->count; i++)
@@ -55,7 +68,7 @@ bool roster_needs(const struct coordinator *c, u16 i)
 {
 	const struct known_host *k = &c->known[i];
 
-	return !k->missing_since || c->plan.role[i] ||
+	return !k->missing_since || c->plan.role[i] || voters_has(&c->plan.voters, k->node) ||
 	       is_voter(k->node, &c->plan.base, &c->plan.rec) ||
 	       is_voter(k->node, &c->votes.disk.view, &c->votes.disk.accepted);
 }

@@ -11,9 +11,9 @@ u16 roster_index(const struct coordinator *c, u32 node);
 /* Adds a host if it is new; it then gets reports. Returns its index, or -EUSERS if full. */
 int roster_add(struct coordinator *c, u32 node);
 
-/* Adds the hosts of @view and @next. An unknown voter could not be waited for, or removed. */
+/* Adds the hosts of all three lists. An unknown voter could not be waited for, or removed. */
 void roster_add_voters(struct coordinator *c, const struct dmring_view *view,
-		       const struct dmring_view_record *next);
+		       const struct voters *voters, const struct dmring_view_record *next);
 
 /* True unless the host at index @i is missing and counts for no quorum */
 bool roster_needs(const struct coordinator *c, u16 i);

@@ -2,20 +2,14 @@
 /* Rules for choosing the next view */
 #include "describe.h"
 #include "failure-detector.h"
-#include "roster.h"
+#include "mesh.h"
+#include "quorum.h"
+#include "record.h"
 #include "rules.h"
-
-/* Positions to skip when no host knows how many were used */
-#define LOST_SPAN	0x10000000000ULL
 
 static const struct report *report_of(const struct coordinator *c, u16 i)
 {
 	return &c->known[i].r;
-}
-
-static bool is_reachable(const struct coordinator *c, u16 i)
-{
-	return report_of(c, i)->node && detector_state(c, i) == HOST_REACHABLE;
 }
 
 /*
@@ -29,7 +23,7 @@ static u32 weight(const struct coordinator *c, u64 cluster_id)
 	u16 i;
 
 	for (i = 0; i < c->count && cluster_id; i++)
-		if (is_reachable(c, i) && report_of(c, i)->cluster_id == cluster_id)
+		if (detector_is_reachable(c, i) && report_of(c, i)->cluster_id == cluster_id)
 			n += report_of(c, i)->live ? DMRING_HOSTS_MAX : 1;
 	return n;
 }
@@ -42,7 +36,7 @@ static u64 choose_ring(const struct coordinator *c)
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
-		cluster_id = is_reachable(c, i) ? report_of(c, i)->cluster_id : 0;
+		cluster_id = detector_is_reachable(c, i) ? report_of(c, i)->cluster_id : 0;
 		n = cluster_id == best ? 0 : weight(c, cluster_id);
 		if (n > capacity || (n && n == capacity && cluster_id < best)) {
 			capacity = n;
@@ -62,239 +56,215 @@ static bool is_later(const struct dmring_view *a, const struct dmring_view *b)
 	return report_view_hash(a) > report_view_hash(b);
 }
 
-static const struct dmring_view *last_view(const struct coordinator *c, u64 cluster_id)
+/* The report with the latest view, or NULL */
+static const struct report *find_latest(const struct coordinator *c, u64 cluster_id)
 {
-	const struct dmring_view *best = NULL, *v;
+	const struct report *best = NULL, *r;
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
-		v = &report_of(c, i)->view;
-		if (is_reachable(c, i) && report_of(c, i)->cluster_id == cluster_id && v->count &&
-		    (!best || is_later(v, best)))
-			best = v;
+		r = report_of(c, i);
+		if (detector_is_reachable(c, i) && r->cluster_id == cluster_id && r->view.count &&
+		    (!best || is_later(&r->view, &best->view)))
+			best = r;
 	}
 	return best;
 }
 
-/*
- * Votes
- */
-
-static bool votes_for(const struct plan *p, const struct report *r)
-{
-	return !r->gave_up && report_same_view(&r->view, &p->base) &&
-	       dmring_view_index(&p->base, r->node) != DMRING_VIEW_NONE;
-}
-
-/* A vote count over the hosts of a view. Hosts that the administrator removed do not count. */
-struct tally {
-	u16 present, all;
-	bool lowest;
-};
-
-static void tally_host(const struct coordinator *c, struct tally *t, u32 node, bool present)
-{
-	u16 i = roster_index(c, node);
-
-	if (i < c->count && c->known[i].removed)
-		return;
-	t->lowest |= present && !t->all;
-	t->present += present;
-	t->all++;
-}
-
-/* In an even split, the half with the lowest node ID wins. */
-static bool is_majority(const struct tally *t)
-{
-	return 2 * t->present > t->all || (t->lowest && 2 * t->present == t->all);
-}
-
-static bool has_vote(const struct coordinator *c, const struct plan *p, u32 node)
-{
-	u16 i = roster_index(c, node);
-
-	return i < c->count && p->role[i] && votes_for(p, report_of(c, i));
-}
-
-static bool has_majority(const struct coordinator *c, const struct plan *p)
-{
-	struct tally t = { .present = 0 };
-	u16 i;
-
-	for (i = 0; i < p->base.count; i++)
-		tally_host(c, &t, p->base.node[i], has_vote(c, p, p->base.node[i]));
-	/* The first view needs a strict majority. */
-	t.lowest &= p->base.number != DMRING_VIEW_STATIC;
-	return is_majority(&t) ||
-	       (c->cfg.partition_continue && t.present && p->base.number != DMRING_VIEW_STATIC);
-}
-
-/* Will the view of @p->rec have a quorum once all participants have accepted it? */
-static bool record_has_quorum(const struct coordinator *c, const struct plan *p)
-{
-	struct tally t = { .present = 0 };
-	u16 i, k;
-
-	for (i = 0; p->rec.number && i < p->rec.count; i++) {
-		k = roster_index(c, p->rec.host[i].node);
-		tally_host(c, &t, p->rec.host[i].node, k < c->count && p->role[k]);
-	}
-	return !p->rec.number || is_majority(&t) || (c->cfg.partition_continue && t.present);
-}
-
-static void describe_missing_voters(const struct coordinator *c, struct plan *p)
+static bool is_any_uncertain(const struct coordinator *c, const struct dmring_view *among)
 {
 	u16 i;
 
-	describe_append(p->wait_reason, "no quorum for view %u: waiting for host", p->base.number);
-	for (i = 0; i < p->base.count; i++)
-		if (!has_vote(c, p, p->base.node[i]))
-			describe_append(p->wait_reason, " %u", p->base.node[i]);
+	for (i = 0; i < c->count; i++)
+		if (detector_state(c, i) == HOST_UNCERTAIN &&
+		    dmring_view_index(among, c->known[i].node) != DMRING_VIEW_NONE)
+			return true;
+	return false;
+}
+
+/* The host has accepted the last view, and needs only the install step. */
+static bool can_install(const struct plan *p, const struct report *r)
+{
+	return report_record_yields(&r->accepted, &p->base) && report_can_take(r, &r->accepted);
+}
+
+bool rules_must_learn(const struct coordinator *c, const struct plan *p)
+{
+	const struct report *r = report_of(c, c->self);
+
+	if (!p->voters.count || report_same_view(&r->view, &p->base) || can_install(p, r))
+		return false;
+	/* A host leaves its own ring only when it knows how much of that ring is left. */
+	return !r->cluster_id || r->cluster_id == p->cluster_id || !is_any_uncertain(c, &r->view);
 }
 
 /*
- * Participants
+ * Participants of a new view
  */
 
-static bool stays(const struct plan *p, const struct report *r)
-{
-	return r->live && votes_for(p, r);
-}
+/* Hosts that are kept out of the view, in the order in which they are used to reach a majority */
+enum reserve { RESERVE_NONE, RESERVE_LEAVING, RESERVE_DAMPED, RESERVE_DRAINED, RESERVE_END };
 
-static u8 role_in_next_view(const struct coordinator *c, const struct plan *p, u16 i)
+static enum reserve reserve_of(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	const struct report *r = report_of(c, i);
 
-	if (!is_reachable(c, i))
-		return ROLE_NONE;
-	if (r->leaves || (c->known[i].damped_until > c->now && !stays(p, r)))
-		return votes_for(p, r) ? ROLE_VOTES : ROLE_NONE;
-	return stays(p, r) ? ROLE_STAYS : ROLE_JOINS;
+	if (plan_may_stay(p, r))
+		return r->leaves ? RESERVE_LEAVING : RESERVE_NONE;
+	if (r->leaves)
+		return RESERVE_DRAINED;
+	return c->known[i].damped_until > c->now ? RESERVE_DAMPED : RESERVE_NONE;
 }
 
-/* Hosts of the last view come first. If newcomers could displace them, two would alternate. */
-static void drop_unreachable(const struct coordinator *c, struct plan *p)
+static u8 member_role(const struct coordinator *c, const struct plan *p, u16 i)
 {
-	u8 voters[DMRING_HOSTS_MAX] = { ROLE_NONE };
+	const struct report *r = report_of(c, i);
+
+	/* A host that joined before it has learned the last view would lose its vote. */
+	if (!detector_is_reachable(c, i) ||
+	    (p->voters.count && !report_same_view(&r->view, &p->base)))
+		return ROLE_NONE;
+	return plan_may_stay(p, r) ? ROLE_STAYS : ROLE_JOINS;
+}
+
+static u8 wanted_role(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	u8 role = member_role(c, p, i);
+
+	if (!role || reserve_of(c, p, i) == RESERVE_NONE)
+		return role;
+	return plan_has_host(p, report_of(c, i)) ? ROLE_VOTES : ROLE_NONE;
+}
+
+/* Hosts of the last view come first, unless only another choice of hosts has a quorum. */
+static void drop_unreachable(const struct coordinator *c, struct plan *p, const struct mesh *m)
+{
+	bool first[DMRING_HOSTS_MAX], votes[DMRING_HOSTS_MAX];
+	int spare = quorum_spare_votes(c, p);
+	u8 all[DMRING_HOSTS_MAX];
 	u16 i;
 
+	memcpy(all, p->role, c->count);
 	for (i = 0; i < c->count; i++)
-		if (p->role[i] && votes_for(p, report_of(c, i)))
-			voters[i] = p->role[i];
-	detector_keep_connected(c, voters);
+		first[i] = plan_has_host(p, report_of(c, i));
+	mesh_drop_unreachable(m, p->role, first);
+	if (spare < 0 || quorum_spare_votes(c, p) >= 0)
+		return;
 	for (i = 0; i < c->count; i++)
-		if (p->role[i] && !voters[i] && !detector_reaches_all(c, voters, i))
-			p->role[i] = ROLE_NONE;
-	detector_keep_connected(c, p->role);
+		votes[i] = quorum_has_vote(p, report_of(c, i));
+	if (mesh_search(m, all, votes, spare))
+		memcpy(p->role, all, c->count);
+}
+
+/* Gives the hosts the @wanted roles, as far as possible. Returns true if probes are outstanding. */
+static bool assign_roles(const struct coordinator *c, struct plan *p, const struct mesh *m,
+			 const u8 *wanted)
+{
+	bool unproven;
+
+	memcpy(p->role, wanted, c->count);
+	drop_unreachable(c, p, m);
+	unproven = mesh_drop_unproven(m, p->role);
+	quorum_choose_voters(c, p);
+	return unproven;
+}
+
+/* With quorum majority, availability comes before draining and flap damping. */
+static void call_up_reserve(const struct coordinator *c, struct plan *p, const struct mesh *m,
+			    u8 *wanted)
+{
+	enum reserve kind;
+	u16 i;
+
+	for (kind = RESERVE_LEAVING; kind < RESERVE_END; kind++) {
+		for (i = 0; i < c->count; i++) {
+			if (reserve_of(c, p, i) != kind || !member_role(c, p, i) ||
+			    !quorum_has_vote(p, report_of(c, i)))
+				continue;
+			if (quorum_is_reached(c, p))
+				return;
+			wanted[i] = member_role(c, p, i);
+			assign_roles(c, p, m, wanted);
+		}
+	}
 }
 
 bool rules_role_outdated(const struct coordinator *c, const struct plan *p, u16 i)
 {
-	return p->role[i] == ROLE_JOINS && stays(p, report_of(c, i));
+	return p->role[i] == ROLE_JOINS && plan_may_stay(p, report_of(c, i));
 }
 
-/* Can the host's kernel take its place in @rec? */
-static bool can_take(const struct report *r, const struct dmring_view_record *rec)
-{
-	const struct dmring_next_host *h = dmring_view_next_host(rec, r->node);
+/*
+ * Participants of an earlier record
+ */
 
-	if (!h || (h->stays && (!r->live || r->gave_up || r->view.number != rec->prev)))
-		return false;
-	return h->inc == (h->stays ? r->inc : r->next_inc);
+/* A staying host that has not accepted the record may need messages from a host that is gone. */
+bool rules_abstains(const struct plan *p, const struct report *r)
+{
+	return p->action == PLAN_CHANGE && p->rec.number && p->next_voters.count && r->live &&
+	       dmring_view_next_host(&p->rec, r->node) &&
+	       !(report_same_record(&r->accepted, &p->rec) && report_can_take(r, &p->rec));
 }
 
-static u8 role_in_record(const struct report *r, const struct dmring_view_record *rec)
+static u8 role_in_record(const struct plan *p, const struct report *r)
 {
-	if (!can_take(r, rec))
+	if (!report_can_take(r, &p->rec) || rules_abstains(p, r))
 		return ROLE_VOTES;
-	return dmring_view_next_host(rec, r->node)->stays ? ROLE_STAYS : ROLE_JOINS;
+	return dmring_view_next_host(&p->rec, r->node)->stays ? ROLE_STAYS : ROLE_JOINS;
 }
 
-/* Roles for proposing @p->rec again: hosts take their place if they can, or else only vote. */
-static void assign_record_roles(const struct coordinator *c, struct plan *p)
+static bool takes_part_again(const struct plan *p, const struct report *r)
+{
+	if (p->voters.count && !report_same_view(&r->view, &p->base))
+		return false;
+	return quorum_has_vote(p, r) ||
+	       (report_can_take(r, &p->rec) && !rules_abstains(p, r)) ||
+	       (!r->live && report_same_record(&r->accepted, &p->rec));
+}
+
+/* Proposes the record that @last has accepted. Hosts take their place in it, or only vote. */
+static void propose_again(const struct coordinator *c, struct plan *p, struct mesh *m,
+			  const struct report *last)
 {
 	const struct report *r;
 	u16 i;
 
+	p->rec = last->accepted;
+	p->next_voters = last->next_voters;
 	for (i = 0; i < c->count; i++) {
 		r = report_of(c, i);
 		p->role[i] = ROLE_NONE;
-		if (is_reachable(c, i) && (can_take(r, &p->rec) || votes_for(p, r) ||
-					   (!r->live && report_same_record(&r->accepted, &p->rec))))
-			p->role[i] = role_in_record(r, &p->rec);
+		if (detector_is_reachable(c, i) && takes_part_again(p, r))
+			p->role[i] = role_in_record(p, r);
 	}
+	mesh_ignore_links(m);
+	drop_unreachable(c, p, m);
 }
 
-/*
- * Records of earlier attempts
- */
-
-/* @rec lists this host, which has not accepted it. So @rec was not installed. */
-static bool disproves(const struct report *r, const struct dmring_view_record *rec)
+static bool is_laggard(const struct coordinator *c, const struct plan *p, u16 i)
 {
-	return dmring_view_next_host(rec, r->node) && !report_same_record(&r->accepted, rec);
+	const struct report *r = report_of(c, i);
+
+	/* A host that cannot hear this one may never get the step, and is not waited for. */
+	if (!detector_is_reachable(c, i) || report_same_view(&r->view, &p->base) ||
+	    report_misses(r, c->known[c->self].node))
+		return false;
+	/* With quorum majority, a restarted host learns the view by itself. */
+	return can_install(p, r) ||
+	       (!r->live && !p->voters.count && report_record_yields(&r->accepted, &p->base));
 }
 
-/* The accepted record with the highest attempt among the participants, or NULL */
-static const struct dmring_view_record *find_last(const struct coordinator *c, const struct plan *p)
-{
-	const struct dmring_view_record *best = NULL, *rec;
-	u16 i;
-
-	for (i = 0; i < c->count; i++) {
-		rec = &report_of(c, i)->accepted;
-		if (p->role[i] && votes_for(p, report_of(c, i)) &&
-		    rec->number == p->base.number + 1 && (!best || rec->attempt > best->attempt))
-			best = rec;
-	}
-	return best;
-}
-
-/* All hosts of @rec were removed, such as the last host of a ring that the other hosts left. */
-static bool is_orphan(const struct coordinator *c, const struct dmring_view_record *rec)
-{
-	struct tally t = { .present = 0 };
-	u16 i;
-
-	for (i = 0; i < rec->count; i++)
-		tally_host(c, &t, rec->host[i].node, false);
-	return !t.all;
-}
-
-/*
- * The result of find_last(), if a host may have installed it. Only participants can disprove that:
- * other hosts may still accept the record.
- */
-static const struct dmring_view_record *find_undecided(const struct coordinator *c,
-						       const struct plan *p)
-{
-	const struct dmring_view_record *last = find_last(c, p);
-	u16 i;
-
-	for (i = 0; i < c->count && last && last->attempt & 1; i++)
-		if (p->role[i] && disproves(report_of(c, i), last))
-			return NULL;
-	return last && !is_orphan(c, last) ? last : NULL;
-}
-
-/*
- * Finds hosts that accepted the last view but missed its install step. A host that cannot hear this
- * one may never get that step, and is not waited for.
- */
+/* Finds hosts that accepted the last view but missed its install step. */
 static bool find_laggards(const struct coordinator *c, struct plan *p)
 {
-	const struct report *r;
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
-		r = report_of(c, i);
 		p->role[i] = ROLE_NONE;
-		if (!is_reachable(c, i) || report_same_view(&r->view, &p->base) ||
-		    !report_record_yields(&r->accepted, &p->base) || detector_misses_self(c, i) ||
-		    (r->live && !can_take(r, &r->accepted)))
+		if (!is_laggard(c, p, i))
 			continue;
-		p->rec = r->accepted;
-		p->role[i] = role_in_record(r, &p->rec);
+		p->rec = report_of(c, i)->accepted;
+		p->role[i] = role_in_record(p, report_of(c, i));
 	}
 	return p->rec.number;
 }
@@ -303,35 +273,61 @@ static bool find_laggards(const struct coordinator *c, struct plan *p)
  * The plan
  */
 
-static bool is_unchanged(const struct coordinator *c, const struct plan *p)
+static u16 count_role(const struct coordinator *c, const struct plan *p, u8 role)
 {
 	u16 i, n = 0;
 
-	for (i = 0; i < c->count; i++) {
-		if (p->role[i] == ROLE_JOINS || p->role[i] == ROLE_VOTES)
-			return false;
-		if (p->role[i] == ROLE_STAYS && report_of(c, i)->phase != DMRING_PHASE_RUN)
-			return false;
-		n += p->role[i] == ROLE_STAYS;
-	}
-	return n == p->base.count;
+	for (i = 0; i < c->count; i++)
+		n += p->role[i] == role;
+	return n;
 }
 
-/* A host of the last view has not reported yet, and is not missing yet. */
-static bool is_unsure(const struct coordinator *c, const struct plan *p)
+/*
+ * While all links are up, a silent ringd harms nobody. Its host keeps its place until a view change
+ * is needed for another reason.
+ */
+static bool runs_without_absent(const struct coordinator *c, const struct plan *p)
+{
+	const struct known_host *k;
+
+	for (k = c->known; k < c->known + c->count; k++) {
+		if (dmring_view_index(&p->base, k->node) == DMRING_VIEW_NONE)
+			continue;
+		if (p->role[k - c->known] ? !k->r.closed : k->removed || k->r.leaves)
+			return false;
+	}
+	return count_role(c, p, ROLE_STAYS) && !is_any_uncertain(c, &p->base);
+}
+
+static bool is_unchanged(const struct coordinator *c, const struct plan *p)
 {
 	u16 i;
 
 	for (i = 0; i < c->count; i++)
-		if (detector_state(c, i) == HOST_UNCERTAIN &&
-		    dmring_view_index(&p->base, c->known[i].node) != DMRING_VIEW_NONE)
+		if (p->role[i] &&
+		    (p->role[i] != ROLE_STAYS || report_of(c, i)->phase != DMRING_PHASE_RUN))
+			return false;
+	if (count_role(c, p, ROLE_STAYS) == p->base.count)
+		return voters_same(&p->voters, &p->next_voters);
+	return runs_without_absent(c, p);
+}
+
+/* A host outside the last view leads only if none of that view's hosts is left. */
+static bool is_outsider(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	u16 o;
+
+	if (plan_has_host(p, report_of(c, i)))
+		return false;
+	for (o = 0; o < c->count; o++)
+		if (p->role[o] && plan_has_host(p, report_of(c, o)))
 			return true;
-	return false;
+	return !quorum_has_vote(p, report_of(c, i));
 }
 
 bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i)
 {
-	return p->role[i] && (p->action != PLAN_CHANGE || votes_for(p, report_of(c, i)));
+	return p->role[i] && (p->action != PLAN_CHANGE || !is_outsider(c, p, i));
 }
 
 static u16 first_of(const struct coordinator *c, const struct plan *p, u8 role)
@@ -355,47 +351,59 @@ static void find_leader(const struct coordinator *c, struct plan *p)
 		p->leader = first_of(c, p, order[i]);
 }
 
-/* A view cannot be empty. When all hosts leave, the last view remains. */
-static bool would_be_empty(const struct coordinator *c, const struct plan *p)
+/* Returns false if the last view needs no change. *@unproven: see assign_roles() */
+static bool choose_hosts(const struct coordinator *c, struct plan *p, const struct mesh *m,
+			 bool *unproven)
 {
+	u8 wanted[DMRING_HOSTS_MAX];
 	u16 i;
 
 	for (i = 0; i < c->count; i++)
-		if (p->role[i] == ROLE_STAYS || p->role[i] == ROLE_JOINS)
-			return false;
-	return !p->rec.number;
+		wanted[i] = wanted_role(c, p, i);
+	*unproven = assign_roles(c, p, m, wanted);
+	if ((p->voters.count || p->next_voters.count) && !is_unchanged(c, p))
+		call_up_reserve(c, p, m, wanted);
+	return !is_unchanged(c, p);
+}
+
+/* Returns true if the change must wait, with the reason in @p. */
+static bool must_wait(const struct coordinator *c, struct plan *p, bool unproven)
+{
+	bool is_new = !p->rec.number, stays = count_role(c, p, ROLE_STAYS);
+
+	/* If no host is running, a short wait avoids a second view change. */
+	if (is_new && unproven && !stays)
+		describe_append(p->wait_reason, "testing the links between the hosts");
+	else if (!quorum_is_reached(c, p))
+		quorum_describe_missing(c, p);
+	else if (is_new && !stays && !count_role(c, p, ROLE_JOINS))
+		describe_append(p->wait_reason, "all hosts are leaving; view %u remains the last",
+				p->base.number);
+	return p->wait_reason[0];
 }
 
 static void plan_change(const struct coordinator *c, struct plan *p)
 {
-	const struct dmring_view_record *open;
-	u16 i;
+	const struct report *undecided;
+	bool unproven;
+	struct mesh m;
 
 	p->number = p->base.number + 1;
-	for (i = 0; i < c->count; i++)
-		p->role[i] = role_in_next_view(c, p, i);
-	drop_unreachable(c, p);
-	if (is_unchanged(c, p))
+	mesh_build(&m, c, p);
+	if (!choose_hosts(c, p, &m, &unproven))
 		return;
 	p->action = PLAN_WAIT;
-	if (is_unsure(c, p)) {
+	if (is_any_uncertain(c, &p->base)) {
 		describe_append(p->wait_reason, "waiting for reports from all hosts of view %u",
 				p->base.number);
 		return;
 	}
-	open = find_undecided(c, p);
-	if (open) {
-		p->rec = *open;
-		assign_record_roles(c, p);
-		drop_unreachable(c, p);
-	}
-	if (!has_majority(c, p) || !record_has_quorum(c, p))
-		describe_missing_voters(c, p);
-	else if (would_be_empty(c, p))
-		describe_append(p->wait_reason, "all hosts are leaving; view %u remains the last",
-				p->base.number);
-	else
-		p->action = PLAN_CHANGE;
+	p->action = PLAN_CHANGE;
+	undecided = record_find_undecided(c, p);
+	if (undecided)
+		propose_again(c, p, &m, undecided);
+	if (must_wait(c, p, unproven))
+		p->action = PLAN_WAIT;
 }
 
 /* Added hosts may outnumber an existing ring. They must not form a second ring beside it. */
@@ -418,19 +426,21 @@ static bool awaits_ring(const struct coordinator *c, struct plan *p)
 
 void rules_plan(const struct coordinator *c, struct plan *p)
 {
-	const struct dmring_view *last;
+	const struct report *last;
 
 	p->action = PLAN_NONE;
 	p->rec.number = 0;
 	p->wait_reason[0] = '\0';
 	p->cluster_id = choose_ring(c);
-	last = last_view(c, p->cluster_id);
+	last = find_latest(c, p->cluster_id);
 	if (!last) {
 		p->action = PLAN_WAIT;
 		describe_append(p->wait_reason, "waiting for a report from any host of the ring");
 		return;
 	}
-	p->base = *last;
+	p->base = last->view;
+	p->voters = last->voters;
+	p->next_voters = last->voters;
 	if (find_laggards(c, p)) {
 		p->action = PLAN_FINISH;
 		p->number = p->rec.number;
@@ -440,93 +450,4 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 	if (p->action != PLAN_FINISH && awaits_ring(c, p))
 		p->action = PLAN_WAIT;
 	find_leader(c, p);
-}
-
-/*
- * The record
- */
-
-static void add_host(const struct report *r, u8 role, struct dmring_view_record *rec)
-{
-	struct dmring_next_host *h = &rec->host[rec->count++];
-
-	h->node = r->node;
-	h->stays = role == ROLE_STAYS;
-	h->inc = h->stays ? r->inc : r->next_inc;
-	if (h->stays && !rec->sequencer)
-		rec->sequencer = r->node;
-}
-
-static bool is_drained(const struct coordinator *c, u32 node)
-{
-	u16 i = roster_index(c, node);
-
-	return i < c->count && report_of(c, i)->leaves;
-}
-
-/* The cuts: how many messages of the ending view the staying hosts have from each host */
-static void add_cuts(const struct coordinator *c, const struct plan *p,
-		     struct dmring_view_record *rec)
-{
-	u16 i, o;
-
-	rec->cuts = p->base.count;
-	for (o = 0; o < rec->cuts; o++)
-		rec->cut[o] = (struct dmring_cut){ .node = p->base.node[o] };
-	for (i = 0; i < c->count; i++) {
-		const struct report *r = report_of(c, i);
-
-		if (p->role[i] != ROLE_STAYS)
-			continue;
-		rec->ordered = max(rec->ordered, r->ordered);
-		for (o = 0; o < rec->cuts; o++)
-			rec->cut[o].seq = max(rec->cut[o].seq, r->have[o]);
-	}
-	for (o = 0; o < rec->cuts; o++)
-		if (!dmring_view_next_host(rec, rec->cut[o].node) &&
-		    !is_drained(c, rec->cut[o].node))
-			rec->cut[o].reason = DMRING_AWAY_SILENT;
-}
-
-static void build_record(const struct coordinator *c, const struct plan *p,
-			 struct dmring_view_record *rec)
-{
-	u16 i;
-
-	rec->number = p->number;
-	rec->prev = p->number - 1;
-	rec->quorum = true;
-	for (i = 0; i < c->count; i++)
-		if (p->role[i] == ROLE_STAYS || p->role[i] == ROLE_JOINS)
-			add_host(report_of(c, i), p->role[i], rec);
-	if (!c->cfg.fifo)
-		rec->base = p->base.base + 1;
-	if (rec->sequencer) {
-		add_cuts(c, p, rec);
-		for (i = 0; i < rec->cuts && !c->cfg.fifo; i++)
-			rec->base += rec->cut[i].seq;
-		return;
-	}
-	rec->sequencer = rec->host[0].node;
-	rec->base += c->cfg.fifo ? 0 : LOST_SPAN;
-}
-
-bool rules_record(const struct coordinator *c, const struct plan *p, u32 attempt,
-		  struct dmring_view_record *rec)
-{
-	const struct dmring_view_record *last = find_last(c, p);
-
-	memset(rec, 0, sizeof(*rec));
-	if (p->rec.number) {
-		/* Proposing the last accepted record again is always safe. */
-		if (p->action == PLAN_CHANGE && (!last || !report_same_record(last, &p->rec)))
-			return false;
-		*rec = p->rec;
-	} else {
-		if (find_undecided(c, p))
-			return false;
-		build_record(c, p, rec);
-	}
-	rec->attempt = attempt;
-	return rec->count;
 }

@@ -2,6 +2,12 @@
 /* This host's promises and accepted records */
 #include "votes.h"
 
+static void update_live(struct votes *v)
+{
+	v->live = !v->k.fresh &&
+		  (!v->disk.obsolete || v->disk.obsolete != report_view_hash(&v->k.view));
+}
+
 static int store(struct votes *v, const struct persistent_state *ps)
 {
 	int err = v->ops->store(v->host, ps);
@@ -9,30 +15,47 @@ static int store(struct votes *v, const struct persistent_state *ps)
 	v->store_failed = err;
 	if (!err)
 		v->disk = *ps;
+	update_live(v);
 	return err;
 }
 
 /* Record a new view. The promises applied to the previous view. */
-static void enter(struct persistent_state *ps, const struct dmring_view *view, u64 cluster_id)
+static void enter(struct persistent_state *ps, const struct dmring_view *view, u64 cluster_id,
+		  const struct voters *voters)
 {
 	ps->view = *view;
 	ps->cluster_id = cluster_id;
+	ps->voters = *voters;
+	ps->fill_voters = *voters;
 	ps->promised = 0;
 	if (ps->accepted.number <= view->number)
 		ps->accepted.number = 0;
 }
 
-/* If the accepted record produced the kernel's view, that record's cluster ID applies. */
-static u64 current_cluster_id(const struct votes *v)
+/* The kernel's view comes from the accepted record, unless it was installed by hand. */
+static void enter_kernel_view(const struct votes *v, struct persistent_state *ps)
 {
-	return v->disk.accepted.number == v->k.view.number ? v->disk.next_cluster_id :
-							     v->disk.cluster_id;
+	const struct persistent_state *was = &v->disk;
+
+	if (was->accepted.number == v->k.view.number)
+		enter(ps, &v->k.view, was->next_cluster_id, &was->next_voters);
+	else
+		enter(ps, &v->k.view, was->cluster_id, &was->voters);
+	ps->obsolete = 0;
+}
+
+static void leave_kernel_view(const struct votes *v, struct persistent_state *ps)
+{
+	ps->obsolete = v->k.fresh ? 0 : report_view_hash(&v->k.view);
 }
 
 static bool is_newly_accepted(const struct votes *v)
 {
 	const struct dmring_view_record *rec = &v->k.record;
 
+	/* The kernel can still be filling a record from before the view that this host learned. */
+	if (!v->live && v->disk.voters.count && !v->leader)
+		return false;
 	return v->k.phase == DMRING_PHASE_FILL && v->k.complete &&
 	       (v->disk.accepted.number != rec->number || v->disk.accepted.attempt != rec->attempt);
 }
@@ -45,16 +68,18 @@ int votes_refresh(struct votes *v)
 
 	if (err)
 		return err;
+	update_live(v);
 	enters = votes_live(v) && !report_same_view(&v->k.view, &v->disk.view);
 	/* After a failed write, retry. Until it works this host is silent, and gets excluded. */
 	if (!enters && !is_newly_accepted(v) && !v->store_failed)
 		return 0;
 	ps = v->disk;
 	if (enters)
-		enter(&ps, &v->k.view, current_cluster_id(v));
+		enter_kernel_view(v, &ps);
 	if (is_newly_accepted(v)) {
 		ps.accepted = v->k.record;
 		ps.next_cluster_id = v->cluster_id;
+		ps.next_voters = ps.fill_voters;
 	}
 	return store(v, &ps);
 }
@@ -130,7 +155,24 @@ static int accept_without_fill(struct votes *v, const struct step_request *req)
 		return -ESTALE;
 	ps.accepted = req->rec;
 	ps.next_cluster_id = v->cluster_id;
+	ps.next_voters = req->voters;
+	if (req->abstains)
+		leave_kernel_view(v, &ps);
 	return store(v, &ps);
+}
+
+/* The kernel's record has no voters, and the kernel may complete it after ringd has restarted. */
+static int fill_kernel(struct votes *v, const struct step_request *req)
+{
+	struct persistent_state ps = v->disk;
+	int err = 0;
+
+	if (req->rec.number != v->k.number || req->rec.attempt != v->k.attempt)
+		return -ESTALE;
+	ps.fill_voters = req->voters;
+	if (!voters_same(&ps.fill_voters, &v->disk.fill_voters))
+		err = store(v, &ps);
+	return err ?: v->ops->fill(v->host, &req->rec);
 }
 
 static int fill(struct votes *v, const struct step_request *req)
@@ -139,8 +181,10 @@ static int fill(struct votes *v, const struct step_request *req)
 
 	/* The cluster ID is the incarnation of the first host of the first view. */
 	v->cluster_id = req->cluster_id ?: req->rec.host[0].inc;
+	if (req->abstains)
+		return accept_without_fill(v, req);
 	if (h && matches_kernel(v, h))
-		return v->ops->fill(v->host, &req->rec);
+		return fill_kernel(v, req);
 	return h && votes_live(v) ? -ESTALE : accept_without_fill(v, req);
 }
 
@@ -151,11 +195,13 @@ static int install(struct votes *v, const struct step_request *req)
 
 	if (v->k.phase == DMRING_PHASE_FILL)
 		return v->ops->install(v->host, req->rec.number, req->rec.attempt);
-	if (votes_live(v) || ps.accepted.number != req->rec.number ||
+	/* With quorum majority, hosts that only vote may be the only ones to know the view. */
+	if ((votes_live(v) && !ps.next_voters.count) || ps.accepted.number != req->rec.number ||
 	    ps.accepted.attempt != req->rec.attempt)
 		return -ESTALE;
+	leave_kernel_view(v, &ps);
 	dmring_view_from_record(&view, ps.node, &ps.accepted);
-	enter(&ps, &view, ps.next_cluster_id);
+	enter(&ps, &view, ps.next_cluster_id, &v->disk.next_voters);
 	return store(v, &ps);
 }
 
@@ -175,12 +221,42 @@ int votes_handle_request(struct votes *v, u32 from, const struct step_request *r
 	return err ?: votes_refresh(v);
 }
 
+int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
+		const struct voters *voters)
+{
+	struct persistent_state ps = v->disk;
+
+	if (ps.next_cluster_id != cluster_id)
+		ps.accepted.number = 0;
+	enter(&ps, view, cluster_id, voters);
+	ps.view.self = dmring_view_index(view, ps.node);
+	if (ps.accepted.number == view->number + 1)
+		ps.promised = ps.accepted.attempt;
+	leave_kernel_view(v, &ps);
+	/* A late step of an earlier view change must not take the host back. */
+	v->leader = 0;
+	return store(v, &ps);
+}
+
+int votes_test_disk(struct votes *v)
+{
+	struct persistent_state ps = v->disk;
+
+	return store(v, &ps);
+}
+
 int votes_store_auth(struct votes *v, bool required)
 {
 	struct persistent_state ps = v->disk;
 
 	ps.auth_required = required;
 	return store(v, &ps);
+}
+
+/* A joining host's record for a later view has replaced its vote on the next view. */
+static bool has_lost_vote(const struct persistent_state *ps)
+{
+	return ps->accepted.number > ps->view.number + 1 && ps->next_cluster_id == ps->cluster_id;
 }
 
 void votes_report(const struct votes *v, struct report *r)
@@ -191,8 +267,8 @@ void votes_report(const struct votes *v, struct report *r)
 	r->id = v->disk.id;
 	r->cluster_id = v->disk.cluster_id;
 	r->live = votes_live(v);
-	r->closed = k->closed;
-	r->gave_up = k->gave_up && votes_live(v);
+	r->closed = k->closed && !v->disk.obsolete;
+	r->gave_up = (k->gave_up && votes_live(v)) || has_lost_vote(&v->disk);
 	r->phase = k->phase;
 	r->number = k->number;
 	r->attempt = k->attempt;
@@ -203,8 +279,12 @@ void votes_report(const struct votes *v, struct report *r)
 	r->ordered = k->ordered;
 	r->view = v->disk.view;
 	memcpy(r->have, k->have, k->view.count * sizeof(*k->have));
+	r->voters = v->disk.voters;
 	r->accepted.number = 0;
-	if (v->disk.accepted.number)
+	r->next_voters.count = 0;
+	if (v->disk.accepted.number) {
 		r->accepted = v->disk.accepted;
+		r->next_voters = v->disk.next_voters;
+	}
 	memcpy(r->down, k->down, sizeof(r->down));
 }

@@ -5,6 +5,9 @@
  * A vote is written to disk before other hosts learn of it, so it survives a reboot. A rebooted
  * host still votes for the view that it was in. It has lost its messages, so it can only enter the
  * next view as a new host.
+ *
+ * With quorum majority, hosts outside the view vote too. Such a host first *learns* the last view:
+ * it stores the view that another host reports, and then acts like a rebooted host of that view.
  */
 #ifndef RINGD_CORE_VOTES_H
 #define RINGD_CORE_VOTES_H
@@ -22,6 +25,10 @@
  * @accepted: the record that this host accepted last; number 0 for none
  * @next_cluster_id: cluster ID of @accepted
  * @auth_required: this host rejects unauthenticated links; see auth-policy.h
+ * @voters: those of @view
+ * @next_voters: those of @accepted
+ * @fill_voters: those of the record that the kernel is filling
+ * @obsolete: report_view_hash() of a view that the kernel is in, but that this host has left; or 0
  */
 struct persistent_state {
 	u64 id;
@@ -32,6 +39,10 @@ struct persistent_state {
 	struct dmring_view_record accepted;
 	u64 next_cluster_id;
 	bool auth_required;
+	struct voters voters;
+	struct voters next_voters;
+	struct voters fill_voters;
+	u64 obsolete;
 };
 
 /* Access to the kernel and the disk. Each function returns 0 or a negative errno. */
@@ -53,6 +64,7 @@ struct votes {
 	u64 cluster_id;		/* cluster ID of the last record that was filled */
 	u32 leader;		/* node ID of the host that got the last promise */
 	bool store_failed;	/* the last write failed */
+	bool live;		/* see votes_live() */
 };
 
 /* @ps: the content of the state file, or the initial state of a new host */
@@ -68,16 +80,29 @@ int votes_refresh(struct votes *v);
 /* Runs the step that host @from requests. A rejection is no fault; the next report shows why. */
 int votes_handle_request(struct votes *v, u32 from, const struct step_request *req);
 
+/* Stores a view that another host has reported. Returns 0, or the error of the disk. */
+int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
+		const struct voters *voters);
+
+/* Writes the state file again. Returns 0, or the error of the disk. */
+int votes_test_disk(struct votes *v);
+
 /* Stores persistent_state.auth_required. Returns 0, or the error of the disk. */
 int votes_store_auth(struct votes *v, bool required);
 
 /* Fills in the part of @r that comes from the kernel and the state file. */
 void votes_report(const struct votes *v, struct report *r);
 
-/* The kernel is in a view, and has that view's messages. */
+/* The kernel is in this host's last view, and has that view's messages. */
 static inline bool votes_live(const struct votes *v)
 {
-	return !v->k.fresh;
+	return v->live;
+}
+
+/* A majority of the configured hosts decides, or may decide after the accepted record. */
+static inline bool votes_by_majority(const struct votes *v)
+{
+	return v->disk.voters.count || (v->disk.accepted.number && v->disk.next_voters.count);
 }
 
 /* Is host @node in the kernel's view? */

@@ -16,6 +16,7 @@
 #include <arpa/inet.h>
 
 #include "common/conf/config.h"
+#include "common/proto/ringd-ports.h"
 #include "common/util/errmsg.h"
 #include "common/util/log.h"
 #include "core/report.h"
@@ -24,7 +25,6 @@
 
 #define GROUP_V4	"239.255.77.70"
 #define GROUP_V6	"ff15::d377:7070"
-#define PORT		61770
 
 #define SEARCH_INTERVAL	(1000 * DMRING_NS_PER_MS)
 #define IDLE_INTERVAL	(30000 * DMRING_NS_PER_MS)
@@ -40,7 +40,7 @@ static void set_group(struct addr *group, sa_family_t family)
 		addr_set_v4(group, v4);
 	else
 		addr_set_v6(group, v6, 0);
-	addr_set_port(group, htons(PORT));
+	addr_set_port(group, htons(RINGD_ANNOUNCE_PORT));
 }
 
 static void receive(void *arg)
@@ -69,7 +69,7 @@ static int start(struct discovery *d, const struct conf_ring *conf, int loop, ch
 	setsockopt(d->fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (bind(d->fd, &d->group.any, d->group.len))
 		return errmsg_set(errbuf, -errno, "cannot bind UDP port %u for \"announce\": %s",
-				  PORT, strerror(errno));
+				  RINGD_ANNOUNCE_PORT, strerror(errno));
 	return loop_watch(loop, d->fd, &d->watch);
 }
 

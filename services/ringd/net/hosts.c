@@ -69,6 +69,18 @@ static bool is_shifted(struct hosts *h, const struct conf_ring *conf, u32 self)
 	return conf->positional && conf->self.node != self;
 }
 
+void hosts_copy_name(char name[HOST_NAME_SIZE], const char *text)
+{
+	int len = text && *text != '[' ? strcspn(text, ":") : 0;
+
+	/* An IPv6 address without a port has no brackets. */
+	if (len && strchr(text, ':') != strrchr(text, ':'))
+		len = 0;
+	if (len && (int)strspn(text, "0123456789.") == len)
+		len = 0;
+	snprintf(name, HOST_NAME_SIZE, "%.*s", len, text ?: "");
+}
+
 static void apply_listed(struct hosts *h, const struct conf_host *entry, bool positional)
 {
 	struct host *host = hosts_get(h, entry->node);
@@ -77,6 +89,7 @@ static void apply_listed(struct hosts *h, const struct conf_host *entry, bool po
 		return;
 	host->listed = true;
 	host->positional = positional;
+	hosts_copy_name(host->name, entry->text);
 	if (!entry->at.len || addr_same(&entry->at, &host->configured))
 		return;
 	host->configured = entry->at;
@@ -113,15 +126,23 @@ void hosts_apply_config(struct hosts *h, const struct conf_ring *conf, u32 self)
 	h->retry_at = 0;
 }
 
+struct addr hosts_link_addr(const struct hosts *h, const struct host *host)
+{
+	const struct contact *c = &host->contact;
+	struct addr at = h->inside ? h->inside(h->tunnel, c->node) : c->at;
+
+	/* Each host listens on its own port, also inside a tunnel. */
+	addr_set_port(&at, addr_port(&c->at));
+	return at;
+}
+
 static int set_peer_addr(const struct hosts *h, struct host *host, struct kernel *k,
 			 const char *ring)
 {
 	const struct contact *c = &host->contact;
-	struct addr at = h->inside ? h->inside(h->tunnel, c->node) : c->at;
+	struct addr at = hosts_link_addr(h, host);
 	int err;
 
-	/* Each host listens on its own port, also inside a tunnel. */
-	addr_set_port(&at, addr_port(&c->at));
 	err = kernel_peer_do(k, DMRING_CMD_PEER_ADD, ring, c->node, &at);
 	if (err == -EEXIST)
 		err = kernel_peer_do(k, DMRING_CMD_PEER_SET, ring, c->node, &at);

@@ -8,8 +8,12 @@
 
 struct conf_ring;
 
+#define HOST_NAME_SIZE	64
+#define HOST_FAULT_SIZE	160
+
 /**
  * struct host - another host
+ * @name: its name in the configuration file, or ""
  * @contact: its transport state
  * @configured: its address in the configuration file, if resolved
  * @in_kernel: the address that was last given to the kernel
@@ -21,10 +25,15 @@ struct conf_ring;
  * @table_sent: @contact.restarts when it was last sent the table of hosts
  * @must_leave: it must be asked to leave the ring
  * @key_logged: its unknown key has been logged
+ * @probe_logged: the enum probe_result that was last logged for it
+ * @bad_key_at: when its last datagram with an unknown key arrived (ns), else 0
+ * @fault: why it cannot take part, in its own words
+ * @fault_at: when it last said so (ns), else 0
  * @differs: its ring options differ from this host's, see struct report
  * @formed: its ring has had a view
  */
 struct host {
+	char name[HOST_NAME_SIZE];
 	struct contact contact;
 	struct addr configured;
 	struct addr in_kernel;
@@ -36,6 +45,10 @@ struct host {
 	unsigned long table_sent;
 	bool must_leave;
 	bool key_logged;
+	u8 probe_logged;
+	u64 bad_key_at;
+	char fault[HOST_FAULT_SIZE];
+	u64 fault_at;
 	bool differs;
 	bool formed;
 };
@@ -71,6 +84,12 @@ void hosts_drop(struct hosts *h, u32 node);
  * hosts have changed positions in the "join" list. @self: this host's node ID.
  */
 void hosts_apply_config(struct hosts *h, const struct conf_ring *conf, u32 self);
+
+/* Copies the host name of the configured address @text to @name; "" for an IP address or NULL. */
+void hosts_copy_name(char name[HOST_NAME_SIZE], const char *text);
+
+/* The address at which the host's kernel accepts links */
+struct addr hosts_link_addr(const struct hosts *h, const struct host *host);
 
 /* Does any host have an address that the kernel does not know yet? */
 bool hosts_have_moved(const struct hosts *h);

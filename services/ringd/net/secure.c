@@ -6,13 +6,14 @@
 
 #include "common/conf/config.h"
 #include "common/netlink/ring-list.h"
+#include "common/proto/ringd-ports.h"
 #include "common/util/errmsg.h"
 #include "common/util/log.h"
 #include "secure.h"
 #include "util/loop.h"
 
 #define SETTLE_TIME	(100 * DMRING_NS_PER_MS)	/* to complete a handshake */
-#define TIE_BREAK_TIME	(500 * DMRING_NS_PER_MS)	/* for both hosts to start a handshake */
+#define REKEY_TIME	(7000 * DMRING_NS_PER_MS)	/* WireGuard retries after 5 s */
 #define REMEDY		"run \"ringctl ring del %s\", and ringd recreates the ring"
 
 static bool is_insecure(const struct conf_ring *conf)
@@ -69,7 +70,7 @@ struct addr secure_addr(const void *tunnel, u32 node)
 static int open_tunnel(struct secure *s, u32 node, char *errbuf)
 {
 	struct tunnel_conf conf = {
-		.keys = &s->keys, .node = node, .port = tunnel_port(s->port),
+		.keys = &s->keys, .node = node, .port = ringd_tunnel_port(s->port),
 	};
 
 	s->stale = true;
@@ -158,7 +159,7 @@ static int set_peers(struct secure *s, const struct hosts *h, char *errbuf)
 			.node = c->node, .endpoint = c->at,
 			.key = c->session ? (int)c->key : TUNNEL_ANY_KEY,
 		};
-		addr_set_port(&peers[n++].endpoint, tunnel_port(addr_port(&c->at)));
+		addr_set_port(&peers[n++].endpoint, ringd_tunnel_port(addr_port(&c->at)));
 	}
 	return tunnel_set_peers(&s->tunnel, peers, n, errbuf);
 }
@@ -177,8 +178,10 @@ int secure_sync_tunnel(struct secure *s, const struct hosts *h, char *errbuf)
 		err = err ?: set_peers(s, h, errbuf);
 	}
 	s->stale = err;
-	if (s->tunnel.changed && !s->settle_at)
-		s->settle_at = loop_now() + SETTLE_TIME;
+	if (s->tunnel.changed && !s->settle_at) {
+		s->rekeyed_at = loop_now();
+		s->settle_at = s->rekeyed_at + SETTLE_TIME;
+	}
 	return err;
 }
 
@@ -205,15 +208,17 @@ void secure_poll(struct secure *s, struct hosts *h)
 	}
 }
 
-void secure_break_tie(struct secure *s, const struct kernel_view *k, u64 age)
+enum probe_result secure_explain_probe(struct secure *s, u32 node, enum probe_result result)
 {
-	const struct dmring_view *v = &k->view;
-
-	if (!s->has_tunnel || k->fresh || k->closed || v->count != 2 || v->self ||
-	    age < TIE_BREAK_TIME || s->tie_view == v->number)
-		return;
-	s->tie_view = v->number;
-	tunnel_force_handshake(&s->tunnel, v->node[1]);
+	if (!s->has_tunnel || !probe_failed(result))
+		return result;
+	if (s->rekeyed_at && loop_now() < s->rekeyed_at + REKEY_TIME)
+		return PROBE_NONE;
+	if (result != PROBE_TIMEOUT || tunnel_has_session(&s->tunnel, node))
+		return result;
+	if (s->tunnel.conf.node < node)
+		tunnel_force_handshake(&s->tunnel, node);
+	return PROBE_TUNNEL;
 }
 
 void secure_drop_session(struct secure *s, u32 node)

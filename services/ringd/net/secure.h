@@ -21,7 +21,7 @@ struct conf_ring;
  * @port: the ring's port inside the tunnel, in network byte order
  * @stale: the tunnel's peers or keys are out of date
  * @settle_at: when to check the handshakes after a key change (ns), else 0
- * @tie_view: number of the last view for which secure_break_tie() has acted
+ * @rekeyed_at: time of the last key change (ns), else 0
  */
 struct secure {
 	struct keyring keys;
@@ -30,7 +30,7 @@ struct secure {
 	in_port_t port;
 	bool stale;
 	u64 settle_at;
-	u32 tie_view;
+	u64 rekeyed_at;
 };
 
 /*
@@ -67,10 +67,11 @@ int secure_sync_tunnel(struct secure *s, const struct hosts *h, char *errbuf);
 void secure_poll(struct secure *s, struct hosts *h);
 
 /*
- * In a ring of two, both hosts connect at the same moment, so their handshakes can cross, and cross
- * again every 5 s. The host with the lower node ID breaks the tie. @age: age of the view (ns).
+ * Refines the result of a probe with the state of the tunnel. A failure just after a key change is
+ * inconclusive. Handshakes can cross, and cross again every 5 s, so the host with the lower node ID
+ * restarts one that has not completed.
  */
-void secure_break_tie(struct secure *s, const struct kernel_view *k, u64 age);
+enum probe_result secure_explain_probe(struct secure *s, u32 node, enum probe_result result);
 
 /* Drops the WireGuard session with a host, and the time of its last handshake. */
 void secure_drop_session(struct secure *s, u32 node);

@@ -11,18 +11,19 @@
 
 #include <sodium.h>
 
+#include "common/proto/ringd-ports.h"
 #include "common/util/errmsg.h"
 #include "rtnl.h"
 #include "tunnel.h"
 #include "wireguard.h"
 
 #define KIND		"wireguard"
-#define PREFIX		"dmr-"
+#define PREFIX		RINGD_TUNNEL_PREFIX
 #define NAME_MAX_LEN	(IFNAMSIZ - sizeof(PREFIX))	/* characters left for the ring name */
 #define NAME_PLAIN	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define NAME_KEEP	6	/* characters kept of a name that does not fit; a hash follows */
 #define ADDR_BITS	96	/* prefix length of the ring's addresses */
-#define PORT_STEP	10000
+#define SESSION_NS	180000000000ULL	/* WireGuard rejects older keys */
 #define TRIES		20	/* concurrent changes can interrupt a step */
 
 /**
@@ -46,13 +47,6 @@ struct tunnel_host {
 	struct addr endpoint;
 	__u8 public[KEY_SIZE];
 };
-
-in_port_t tunnel_port(in_port_t port)
-{
-	__u16 tcp = ntohs(port);
-
-	return htons(tcp > UINT16_MAX - PORT_STEP ? tcp - PORT_STEP : tcp + PORT_STEP);
-}
 
 /* Explanations for errors whose strerror() text is not enough */
 static const struct hint {
@@ -470,17 +464,37 @@ int tunnel_settle(struct tunnel *t, char *errbuf)
 	return error ? setup_error(t, error, errbuf) : 0;
 }
 
-static int force_handshake(struct tunnel *t, struct wg *w, void *arg)
+/* The peer that carries the host's traffic, or NULL */
+static struct tunnel_host *find_used(struct tunnel *t, __u32 node)
+{
+	size_t i;
+
+	for (i = 0; i < t->count; i++)
+		if (t->hosts[i].node == node && used_key(t, &t->hosts[i]) == t->hosts[i].key)
+			return &t->hosts[i];
+	return NULL;
+}
+
+static int read_peers(struct tunnel *t, struct wg *w, void *arg)
 {
 	struct comparison c = { .t = t, .w = w };
-	const struct tunnel_host *h = arg;
 	struct wg_device d;
-	struct wg_peer p;
-	int error = wg_read(w, &d, note_peer, &c);
 
-	if (error || h->has.handshake_at)
-		return error;
-	p = peer_of(t, h);
+	(void)arg;
+	return wg_read(w, &d, note_peer, &c);
+}
+
+bool tunnel_has_session(struct tunnel *t, __u32 node)
+{
+	const struct tunnel_host *h = find_used(t, node);
+
+	return h && !run(t, read_peers, NULL) && h->has.handshake_at + SESSION_NS > now();
+}
+
+static int force_handshake(struct tunnel *t, struct wg *w, void *arg)
+{
+	struct wg_peer p = peer_of(t, arg);
+
 	p.initiate = true;
 	wg_put_removal(w, p.public);
 	wg_put_peer(w, &p);
@@ -489,11 +503,10 @@ static int force_handshake(struct tunnel *t, struct wg *w, void *arg)
 
 void tunnel_force_handshake(struct tunnel *t, __u32 node)
 {
-	size_t i;
+	struct tunnel_host *h = find_used(t, node);
 
-	for (i = 0; i < t->count; i++)
-		if (t->hosts[i].node == node && used_key(t, &t->hosts[i]) == t->hosts[i].key)
-			run(t, force_handshake, &t->hosts[i]);
+	if (h)
+		run(t, force_handshake, h);
 }
 
 bool tunnel_exists(const struct tunnel *t)

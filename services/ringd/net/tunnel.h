@@ -65,9 +65,6 @@ struct tunnel {
 	__u64 changed;
 };
 
-/* The tunnel's UDP port for a host's TCP port, both in network byte order */
-in_port_t tunnel_port(in_port_t port);
-
 /* Is @dev the name of the tunnel device of @ring? */
 bool tunnel_is_of(const char *ring, const char *dev);
 
@@ -100,7 +97,10 @@ int tunnel_renew_peer(struct tunnel *t, __u32 node, char *errbuf);
  */
 int tunnel_settle(struct tunnel *t, char *errbuf);
 
-/* Restarts the handshake with a host if none has completed yet. Best effort. */
+/* Has a handshake with the host completed, recently enough for its keys to be valid? */
+bool tunnel_has_session(struct tunnel *t, __u32 node);
+
+/* Drops the session with a host, and starts a handshake. Best effort. */
 void tunnel_force_handshake(struct tunnel *t, __u32 node);
 
 /* Does the device still exist? */

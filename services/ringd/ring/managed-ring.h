@@ -8,6 +8,7 @@
 #include "kernel/kernel.h"
 #include "net/discovery.h"
 #include "net/hosts.h"
+#include "net/prober.h"
 #include "net/secure.h"
 #include "net/transport.h"
 #include "state/state.h"
@@ -34,6 +35,7 @@ enum error_kind {
 	ERROR_TUNNEL,
 	ERROR_TRANSPORT,
 	ERROR_AUTH,
+	ERROR_PROBE,
 	ERROR_KINDS
 };
 
@@ -44,8 +46,12 @@ enum error_kind {
  * @transport: UDP socket to the other hosts
  * @watch: watch on that socket
  * @at: this host's address
+ * @host_name: this host's name in the configuration file, or ""
  * @hosts: the other hosts
  * @secure: keys and tunnel
+ * @prober: see prober.h
+ * @probe_watch: watch on @prober
+ * @resvport: links come from ports below 1024
  * @can_authenticate: the module has protocol version 6
  * @auth_stale: the kernel may not have the current link keys
  * @auth_required: the kernel was told to reject unauthenticated links
@@ -57,6 +63,8 @@ enum error_kind {
  * @deleted: the kernel no longer has the ring
  * @drain: see drain.h
  * @last_error: the last result of each enum error_kind, so that an error is logged once
+ * @fault: the last error that kept this host from voting
+ * @fault_sent_at: when the other hosts were last told about it
  * @log_key_at: rate limit: no host with an unknown key is logged before this time
  * @log_duplicate_at: the same for a duplicate node ID
  * @log_unlisted_at: the same for an unlisted host
@@ -69,8 +77,12 @@ struct managed_ring {
 	struct transport transport;
 	struct watch watch;
 	struct addr at;
+	char host_name[HOST_NAME_SIZE];
 	struct hosts hosts;
 	struct secure *secure;
+	struct prober prober;
+	struct watch probe_watch;
+	bool resvport;
 	bool can_authenticate;
 	bool auth_stale;
 	bool auth_required;
@@ -82,6 +94,8 @@ struct managed_ring {
 	bool deleted;
 	struct drain drain;
 	int last_error[ERROR_KINDS];
+	char fault[HOST_FAULT_SIZE];
+	u64 fault_sent_at;
 	u64 log_key_at;
 	u64 log_duplicate_at;
 	u64 log_unlisted_at;

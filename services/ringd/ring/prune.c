@@ -28,8 +28,11 @@ static void remove_unlisted(struct managed_ring *mr, struct host *host)
 	u32 node = host->contact.node;
 	u16 i = roster_index(mr->c, node);
 
-	if (coordinator_remove(mr->c, node) != -EBUSY ||
-	    (mr->c->known[i].r.leaves && !votes_has(&mr->c->votes, node)))
+	/* With quorum majority, only a view change takes a vote away, never one host's file. */
+	if (voters_has(&mr->c->votes.disk.voters, node))
+		host->must_leave = true;
+	else if (coordinator_remove(mr->c, node) != -EBUSY ||
+		 (mr->c->known[i].r.leaves && !votes_has(&mr->c->votes, node)))
 		drop(mr, node);
 	else
 		host->must_leave = true;

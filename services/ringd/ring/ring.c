@@ -10,6 +10,7 @@
 #include "common/util/log.h"
 #include "core/message.h"
 #include "core/roster.h"
+#include "diagnose.h"
 #include "join.h"
 #include "link-auth.h"
 #include "prune.h"
@@ -39,6 +40,7 @@ static int report_error_once(struct managed_ring *mr, enum error_kind kind, int 
 		[ERROR_PEER] = { "cannot set the address of a host in the kernel: ", "" },
 		[ERROR_TUNNEL] = { "", "; retrying" },
 		[ERROR_AUTH] = { "cannot set the link keys in the kernel: ", "; retrying" },
+		[ERROR_PROBE] = { "cannot test the link to another host: ", "; retrying" },
 		[ERROR_TRANSPORT] = { "cannot reach the other hosts: ", "" },
 	};
 
@@ -47,6 +49,9 @@ static int report_error_once(struct managed_ring *mr, enum error_kind kind, int 
 	if (err && err != mr->last_error[kind])
 		log_ring(mr->name, "%s%s%s", texts[kind].before, *detail ? detail : strerror(-err),
 			 texts[kind].after);
+	if (err && (kind == ERROR_VIEW || kind == ERROR_STATE_FILE))
+		snprintf(mr->fault, sizeof(mr->fault), "%s%s", texts[kind].before,
+			 *detail ? detail : strerror(-err));
 	mr->last_error[kind] = err;
 	return err;
 }
@@ -137,6 +142,30 @@ static void send_request(void *arg, u32 node, const struct step_request *req)
 	send_to(mr, node, buf, message_put_request(buf, mr->c->votes.disk.node, req));
 }
 
+static void start_probe(void *arg, u32 node, u64 timeout)
+{
+	struct managed_ring *mr = arg;
+	const struct host *host = hosts_find(&mr->hosts, node);
+	struct probe_path path = {
+		.dev = mr->secure->has_tunnel ? mr->secure->tunnel.name : mr->transport.dev,
+		.resvport = mr->resvport,
+	};
+
+	if (!host)
+		return coordinator_on_probe(mr->c, node, PROBE_NONE, mr->c->now);
+	path.to = hosts_link_addr(&mr->hosts, host);
+	report_error_once(mr, ERROR_PROBE,
+			  prober_start(&mr->prober, node, &path, loop_now() + timeout), "");
+}
+
+static void end_probe(void *arg, u32 node, enum probe_result result)
+{
+	struct managed_ring *mr = arg;
+
+	coordinator_on_probe(mr->c, node, secure_explain_probe(mr->secure, node, result),
+			     loop_now());
+}
+
 static u32 random_u32(void *arg)
 {
 	(void)arg;
@@ -152,7 +181,8 @@ static void log_line(void *arg, const char *line)
 
 const struct coordinator_ops ring_coordinator_ops = {
 	.votes = { get_view, prepare, fill, install, store },
-	.report = send_report, .request = send_request, .random = random_u32, .log = log_line,
+	.report = send_report, .request = send_request, .probe = start_probe, .random = random_u32,
+	.log = log_line,
 };
 
 /*
@@ -233,6 +263,8 @@ static void log_unknown_key(struct managed_ring *mr)
 	struct host *host = hosts_at(&mr->hosts, &mr->transport.undecryptable_from);
 	char at[ADDR_TEXT_SIZE];
 
+	if (host)
+		host->bad_key_at = loop_now();
 	if (host && !host->key_logged) {
 		log_ring(mr->name, "host %u " UNKNOWN_KEY, host->contact.node);
 		host->key_logged = true;
@@ -295,6 +327,8 @@ void ring_receive(void *arg)
 		len = transport_receive(&mr->transport, buf);
 		if (len >= (int)sizeof(leave) && !memcmp(buf, leave, sizeof(leave)))
 			ring_drain(mr, 0);
+		else if (len > 1 && buf[1] == MESSAGE_FAULT)
+			diagnose_receive_fault(mr, buf, len);
 		else if (len > 0 && !message_get(buf, len, &m))
 			handle_message(mr, &m);
 		else if (len > 0 && mr->open)
@@ -312,7 +346,7 @@ void ring_receive(void *arg)
  * Leaving
  */
 
-static bool is_heard(const struct managed_ring *mr, u32 node)
+bool ring_hears(const struct managed_ring *mr, u32 node)
 {
 	u16 i = roster_index(mr->c, node);
 
@@ -336,7 +370,7 @@ static void send_leave_requests(struct managed_ring *mr)
 		host = &mr->hosts.of[i];
 		if (!host->must_leave)
 			continue;
-		host->must_leave = is_heard(mr, host->contact.node) &&
+		host->must_leave = ring_hears(mr, host->contact.node) &&
 				!is_leaving(mr, host->contact.node);
 		if (host->must_leave)
 			transport_send(&mr->transport, &host->contact, leave, sizeof(leave));
@@ -436,9 +470,12 @@ void ring_run(struct managed_ring *mr)
 	send_leave_requests(mr);
 	discovery_run(&mr->discovery, mr->name, is_searching(mr));
 	mark_non_reporting(mr);
+	prober_run(&mr->prober, end_probe, mr);
 	mr->due = cannot_discover(mr) ? loop_now() + RETRY_INTERVAL : coordinate(mr);
 	report_kernel_error(mr, ERROR_AUTH, link_auth_sync(mr));
-	secure_break_tie(mr->secure, &mr->c->votes.k, mr->c->now - mr->c->entered_at);
+	diagnose_send_fault(mr);
+	diagnose_log_links(mr);
+	mr->due = min(mr->due, prober_due(&mr->prober));
 	if (mr->secure->settle_at)
 		mr->due = min(mr->due, mr->secure->settle_at);
 	status_update(&mr->status, mr->c, mr->name);
@@ -453,7 +490,7 @@ int ring_drain(struct managed_ring *mr, u32 node)
 		drain_begin(&mr->drain, loop_now());
 		return 0;
 	}
-	if (!host || !is_heard(mr, node))
+	if (!host || !ring_hears(mr, node))
 		return -EHOSTDOWN;
 	host->must_leave = true;
 	return 0;

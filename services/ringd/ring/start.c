@@ -77,6 +77,44 @@ static void add_hosts_to_roster(struct managed_ring *mr)
 		roster_add(mr->c, mr->hosts.of[i].contact.node);
 }
 
+/* The hosts that the file lists. An open ring also has unlisted hosts, possibly this one. */
+static void list_voters(const struct managed_ring *mr, const struct conf_ring *conf,
+			struct voters *v)
+{
+	u32 self = conf->self.node ? mr->transport.node : 0;
+	const struct host *host;
+
+	v->count = 0;
+	if (!conf->majority)
+		return;
+	for (host = mr->hosts.of; host < mr->hosts.of + mr->hosts.count; host++) {
+		if (self && self < host->contact.node) {
+			v->node[v->count++] = self;
+			self = 0;
+		}
+		if (host->listed && v->count + !!self < DMRING_HOSTS_MAX)
+			v->node[v->count++] = host->contact.node;
+	}
+	if (self)
+		v->node[v->count++] = self;
+}
+
+static void wake_up(void *arg)
+{
+	struct managed_ring *mr = arg;
+
+	mr->due = 0;
+}
+
+static int start_prober(struct managed_ring *mr, char *errbuf)
+{
+	int err = prober_open(&mr->prober);
+
+	mr->probe_watch = (struct watch){ .ready = wake_up, .arg = mr };
+	err = err ?: loop_watch(mr->daemon->loop, mr->prober.fd, &mr->probe_watch);
+	return err ? errmsg_set(errbuf, err, "cannot watch probes: %s", strerror(-err)) : 0;
+}
+
 static int start_coordinator(struct managed_ring *mr, const struct conf_ring *conf,
 			     const struct persistent_state *ps, char *errbuf)
 {
@@ -90,6 +128,8 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 		return errmsg_set(errbuf, err, "cannot read the ring from the kernel: %s",
 				  kernel_error(&mr->daemon->kernel, err));
 	mr->can_authenticate = r.can_authenticate;
+	mr->resvport = r.flags & DMRING_RING_RESVPORT;
+	list_voters(mr, conf, &cfg.voters);
 	cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
 	cfg.fifo = r.order == DMRING_ORDER_FIFO;
 	cfg.options = (r.order + 1) | (r.flags & DMRING_RING_IDENTIFY ? OPTIONS_IDENTIFY : 0);
@@ -145,6 +185,7 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 		load_addresses(mr);
 	hosts_apply_config(&mr->hosts, conf, ps->node);
 	mr->at = conf->self.at;
+	hosts_copy_name(mr->host_name, conf->self.text);
 	mr->transport = (struct transport){
 		.keys = &mr->secure->keys, .node = ps->node, .id = conf->self.node ? 0 : ps->id,
 		.hosts = &ring_transport_ops, .arg = mr, .fd = -1,
@@ -153,6 +194,8 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 	err = transport_open(&mr->transport, &mr->at, errbuf);
 	if (!err)
 		err = discovery_set(&mr->discovery, conf, &mr->transport, mr->daemon->loop, errbuf);
+	if (!err)
+		err = start_prober(mr, errbuf);
 	if (!err)
 		err = start_coordinator(mr, conf, ps, errbuf);
 	if (!err)
@@ -175,6 +218,7 @@ struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *c
 		return NULL;
 	}
 	mr->secure = secure;
+	mr->prober.fd = -1;
 	if (secure->has_tunnel) {
 		mr->hosts.inside = secure_addr;
 		mr->hosts.tunnel = secure;
@@ -227,6 +271,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 		return err;
 	mr->open = conf->open;
 	hosts_apply_config(&mr->hosts, conf, mr->transport.node);
+	hosts_copy_name(mr->host_name, conf->self.text);
 	log_unlisted(mr);
 	add_hosts_to_roster(mr);
 	mr->secure->stale = true;
@@ -236,6 +281,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 		coordinator_resend(mr->c, mr->hosts.of[i].contact.node);
 	}
 	mr->c->cfg.partition_continue = conf->continues;
+	list_voters(mr, conf, &mr->c->cfg.voters);
 	mr->due = 0;
 	set_device(mr, conf);
 	if (!addr_same(&mr->at, &conf->self.at))
@@ -252,6 +298,7 @@ bool ring_leave(struct managed_ring *mr)
 void ring_stop(struct managed_ring *mr)
 {
 	discovery_stop(&mr->discovery);
+	prober_close(&mr->prober);
 	transport_close(&mr->transport);
 	secure_close(mr->secure);
 	free(mr->c);

@@ -49,6 +49,14 @@ static void put_record(char **at, const struct dmring_view_record *rec, u64 clus
 		put(at, "cut %u %llu %u\n", rec->cut[i].node, rec->cut[i].seq, rec->cut[i].reason);
 }
 
+static void put_voters(char **at, const char *keyword, const struct voters *v)
+{
+	u16 i;
+
+	for (i = 0; i < v->count; i++)
+		put(at, "%s %u\n", keyword, v->node[i]);
+}
+
 static void put_contact(char **at, const struct contact *c)
 {
 	char host[ADDR_SIZE];
@@ -70,8 +78,14 @@ size_t state_text_put(char *text, const struct persistent_state *ps, const struc
 	put(&at, "promised %u\n", ps->promised);
 	if (ps->auth_required)
 		put(&at, "auth 1\n");
-	if (ps->accepted.number)
+	if (ps->obsolete)
+		put(&at, "obsolete 0x%016llx\n", ps->obsolete);
+	put_voters(&at, "voter", &ps->voters);
+	put_voters(&at, "fill-voter", &ps->fill_voters);
+	if (ps->accepted.number) {
 		put_record(&at, &ps->accepted, ps->next_cluster_id);
+		put_voters(&at, "next-voter", &ps->next_voters);
+	}
 	for (i = 0; h && i < h->count; i++)
 		put_contact(&at, &h->of[i].contact);
 	return at - text;
@@ -166,6 +180,35 @@ static bool parse_cut(struct persistent_state *ps, const u64 *n)
 	return true;
 }
 
+static bool parse_obsolete(struct persistent_state *ps, const u64 *n)
+{
+	ps->obsolete = n[0];
+	return true;
+}
+
+static bool add_voter(struct voters *v, u32 node)
+{
+	if (v->count == DMRING_HOSTS_MAX || node <= (v->count ? v->node[v->count - 1] : 0))
+		return false;
+	v->node[v->count++] = node;
+	return true;
+}
+
+static bool parse_voter(struct persistent_state *ps, const u64 *n)
+{
+	return add_voter(&ps->voters, n[0]);
+}
+
+static bool parse_fill_voter(struct persistent_state *ps, const u64 *n)
+{
+	return add_voter(&ps->fill_voters, n[0]);
+}
+
+static bool parse_next_voter(struct persistent_state *ps, const u64 *n)
+{
+	return add_voter(&ps->next_voters, n[0]);
+}
+
 static const struct line {
 	const char *keyword;
 	int numbers;
@@ -181,6 +224,10 @@ static const struct line {
 	{ "next", 8, parse_next },
 	{ "next-host", 3, parse_next_host },
 	{ "cut", 3, parse_cut },
+	{ "obsolete", 1, parse_obsolete },
+	{ "voter", 1, parse_voter },
+	{ "fill-voter", 1, parse_fill_voter },
+	{ "next-voter", 1, parse_next_voter },
 	{ }
 };
 

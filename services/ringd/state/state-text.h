@@ -6,7 +6,7 @@
 #include "core/votes.h"
 #include "net/hosts.h"
 
-#define STATE_TEXT_MAX	32768	/* bytes; enough for 128 hosts */
+#define STATE_TEXT_MAX	49152	/* bytes; enough for 128 hosts */
 
 /* Writes @ps, and @h unless NULL, into @text of STATE_TEXT_MAX bytes; returns the length. */
 size_t state_text_put(char *text, const struct persistent_state *ps, const struct hosts *h);

@@ -1,0 +1,220 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# One faulty host harms no other host, and with "quorum majority" any majority makes progress.
+#
+#   h1 (10.9.0.1) ---+--- h2 (10.9.0.2)       each host runs ringd, with the ring "v"
+#                    +--- h3 (10.9.0.3)
+#
+#   faults.sh [TEST…]     runs all tests, or the named ones (without their "t_")
+#
+#   FAULT_SECONDS         how long each fault of a joining host lasts after it is diagnosed (0)
+
+here=$(dirname "$(readlink -f "$0")")
+# shellcheck source=../lib/netns.sh
+. "$here/../lib/netns.sh"
+# shellcheck source=../net/views.sh
+. "$here/../net/views.sh"
+# shellcheck source=cluster-rig.sh
+. "$here/cluster-rig.sh"
+
+order=total
+ringd=$net_root/services/ringd/ringd
+
+new_key() { (umask 077; ringctl key >"$1" 2>/dev/null); }
+
+reload() {	# HOST…
+	local h
+	for h; do
+		succeeds on "$h" "$ringd" -r -d "$tmp/state$h"
+	done
+}
+
+# expect_log HOST PATTERN
+expect_log() {
+	until_true 60 has_logged "$1" "$2" || bad "host $1 does not log '$2': $(tail -n 3 "$tmp/ringd$1")"
+}
+
+# drop_input HOST MATCH: a firewall rule; "heal_link 0 HOST" deletes it
+drop_input() {
+	succeeds on "$1" nft "table inet cut0 { chain in { type filter hook input priority 0; $2 drop; }; }"
+}
+
+# The lines of the state file that do not change unless a view change begins
+votes_of() { grep -E '^(view|promised) ' "$tmp/state$1/v.state"; }
+
+# is_harmless PATTERN: host 3 starts, hosts 1 and 2 name the cause, and nothing else happens to them
+is_harmless() {
+	local h
+	[ -n "${pid[ringd3]:-}" ] || ringd_start 3
+	for h in 1 2; do
+		[ -z "$1" ] || expect_log $h "$1"
+	done
+	nap "${FAULT_SECONDS:-0}"
+	for h in 1 2; do
+		equal "votes of host $h" "$votes" "$(votes_of $h)"
+		in_view $h '1 2' || bad "host $h: $(on $h ringctl view show v)"
+		equal "events on host $h" '' "$(cat "$tmp/monitor$h")"
+	done
+}
+
+stop_third() {
+	ringd_kill 3
+	unset 'pid[ringd3]'
+	succeeds on 3 ringctl ring del v
+}
+
+about[joiner]='a joining host with a firewall, a small MTU, a full disk, a wrong key or a frozen ringd changes nothing'
+t_joiner() {
+	local secrecy="key $tmp/key" votes
+	new_key "$tmp/key"
+	must hosts_start 3
+	conf 3 dead 1500 quorum majority
+	ringd_start 1 2
+	expect_log 1 'rejecting unauthenticated links'
+	expect_log 2 'rejecting unauthenticated links'
+	expect_ring '1 2'
+	watch 1 v
+	watch 2 v
+	votes=$(votes_of 1)
+
+	new_key "$tmp/key3"
+	sed "s|$tmp/key|&3|" "$tmp/conf" >"$tmp/conf3"
+	file=$tmp/conf3 ringd_start 3
+	is_harmless 'host 3 uses an unknown key'
+	stop_third
+
+	drop_input 3 'udp dport 17700'
+	is_harmless 'host 3 answers on UDP 7700, but not on UDP 17700 \(WireGuard\)'
+	drop_input 3 'meta l4proto tcp'
+	succeeds on 3 nft delete rule inet cut0 in handle 2
+	is_harmless 'host 3 answers on UDP 7700, but not on TCP 7700 in dmr-v, from this host; check its firewall'
+
+	succeeds ip -n sw link set p3 mtu 1280
+	heal_link 0 3
+	is_harmless 'small packets from this host reach host 3, but full-size packets do not'
+
+	kill_member STOP ringd3
+	succeeds ip -n sw link set p3 mtu 1500
+	until_true 30 states_are 1 '1:in 2:in 3:away' || bad "states: $(states 1)"
+	is_harmless ''
+	stop_third
+
+	cp "$tmp/state3/v.state" "$tmp/v.state"
+	must mount -t tmpfs -o size=64k,mode=700 none "$tmp/state3"
+	cp "$tmp/v.state" "$tmp/state3"
+	head -c 1M /dev/zero >"$tmp/state3/full" 2>/dev/null
+	is_harmless 'host 3 cannot vote: cannot write .*v.state: No space left on device'
+
+	rm "$tmp/state3/full"
+	expect_ring '1 2 3'
+	equal 'errors of links' 0 "$(on 3 ringctl -s ring show v | sed -nE 's/.*link_errors ([0-9]+).*/\1/p')"
+	[ -z "$test_bad" ] || journals
+	ringd_kill 3
+	umount "$tmp/state3"
+}
+
+about[member]='a host of the ring whose links are filtered is the one that is excluded; a stopped ringd is not'
+t_member() {
+	local votes
+	ringd_form 3 dead 1000
+	votes=$(votes_of 2)
+	kill_member STOP ringd1
+	until_true 30 states_are 2 '1:away 2:in 3:in' || bad "states: $(states 2)"
+	until_true 30 states_are 3 '1:away 2:in 3:in' || bad "states: $(states 3)"
+	kill_member CONT ringd1
+	until_true 30 states_are 2 '1:in 2:in 3:in' || bad "states: $(states 2)"
+	equal 'votes after a silent ringd' "$votes" "$(votes_of 2)"
+
+	# Host 1 would win every tie.
+	drop_input 1 'tcp dport 7700'
+	expect_ring '2 3'
+	equal 'view' 3 "$(of_ring 2 v view)"
+	expect_log 2 'host 1 answers on UDP 7700, but not on TCP 7700'
+	[ -z "$test_bad" ] || journals
+}
+
+power_off() {	# HOST
+	ringd_kill "$1"
+	host_dies "$1"
+}
+
+power_on() {	# HOST
+	must host_start "$1"
+	ringd_start "$1"
+}
+
+about[majority]='host 3 reboots while host 1 dies for good: hosts 2 and 3 continue, and host 2 alone does not'
+t_majority() {
+	ringd_form 3 dead 1000 quorum majority
+	power_off 3
+	expect_ring '1 2'
+	refused 1 'host 2 cannot leave: the other hosts that are in the ring are no majority' \
+		host_cmd 2 drain v timeout 3
+	ringd_kill 2
+	ringd_start 2
+	power_off 1
+	expect_log 2 'no quorum for view 3: waiting for host 1 3$'
+	power_on 3
+	expect_ring '2 3'
+	member 3 heard ringctl recv v count 1 timeout 60
+	until_true 20 members_are 3 v 1 || bad 'the receiver is not attached'
+	on 2 ringctl send v <<<'two of three' || bad 'cannot send'
+	ended heard
+	equal 'the message' 'two of three' "$(cat "$tmp/heard")"
+
+	# One host's file takes no vote away, but the operator can.
+	power_off 3
+	sed -i '/node [13] /d' "$tmp/conf"
+	reload 2
+	expect_log 2 'no quorum for view 4: waiting for host 1 3$'
+	succeeds host_cmd 2 remove v node 1
+	succeeds host_cmd 2 remove v node 3
+	expect_ring 2
+	equal 'voters' 2 "$(voters_of 2)"
+	[ -z "$test_bad" ] || journals
+}
+
+voters_of() { sed -n 's/^voter //p' "$tmp/state$1/v.state" | paste -sd' '; }
+voters_are() { [ "$(voters_of "$1")" = "$2" ]; }
+
+expect_voters() {	# "VOTERS" HOST…
+	local h
+	for h in "${@:2}"; do
+		until_true 30 voters_are "$h" "$1" || bad "voters of host $h: $(voters_of "$h"), not $1"
+	done
+}
+
+about[switch]='a ring under load changes to quorum majority, gains and loses a voter, and changes back'
+t_switch() {
+	must hosts_start 3
+	conf 2 log 256K slow block dead 1500
+	ringd_start 1 2
+	expect_ring '1 2'
+	messages_start 2
+	conf 2 log 256K slow block dead 1500 quorum majority
+	reload 1
+	equal 'voters while host 2 has the old file' '' "$(voters_of 1)"
+	reload 2
+	expect_voters '1 2' 1 2
+	conf 3 log 256K slow block dead 1500 quorum majority
+	reload 1 2
+	ringd_start 3
+	expect_ring '1 2 3'
+	expect_voters '1 2 3' 1 2 3
+	matches 'ring show' ' quorum majority' "$(DMRING_RUN_DIR=$tmp/state3 on 3 ringctl ring show v)"
+	conf 2 log 256K slow block dead 1500 quorum majority
+	reload 1 2
+	expect_ring '1 2'
+	expect_voters '1 2' 1 2
+	conf 2 log 256K slow block dead 1500
+	reload 1 2
+	expect_voters '' 1 2
+	fast
+	all_of 1 2
+	[ -z "$test_bad" ] || journals
+}
+
+# shellcheck disable=SC2046 # names of tests
+[ $# != 0 ] || set -- $(tests_in "$0")
+run_tests '' "$@"

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The checker for quorums. It knows the network and the kernels, but not the daemons' rules.
+ *
+ *  - No two installed views have the same number, unless an administrator or a lost disk caused it.
+ *  - With quorum majority, each view has a majority of the configured hosts.
+ *  - A connected majority gets a running view.
+ */
+#include "report.h"
+#include "sim.h"
+
+static u32 count(u32 set)
+{
+	return __builtin_popcount(set);
+}
+
+/* The configuration has always been quorum majority of the same hosts. */
+static bool has_fixed_voters(const struct world *w)
+{
+	return w->o.majority && !w->o.f.edits;
+}
+
+void progress_check_view(struct world *w, const struct dmring_view_record *rec)
+{
+	const struct history *y = &w->history;
+	u32 members = 0, i;
+
+	if (!w->o.shipped)
+		return;
+	for (i = 0; i < y->records && !y->decree; i++)
+		if (y->record[i].number == rec->number && history_differ(&y->record[i], rec))
+			sim_fail(w, "two quorums have installed different views", 0, "");
+	for (i = 0; i < rec->count; i++)
+		members |= BIT(rec->host[i].node - 1);
+	if (has_fixed_voters(w) && 2 * count(members & w->configured) <= count(w->configured))
+		sim_fail(w, "a minority has installed a view", 0, "");
+}
+
+/* @set: a bit for each host */
+static bool are_connected(const struct world *w, u32 set)
+{
+	u16 a, b;
+
+	for (a = 0; a < w->o.hosts; a++)
+		for (b = 0; b < w->o.hosts; b++)
+			if (a != b && set & BIT(a) && set & BIT(b) &&
+			    (blocked(w, a, b) || muted(w, a, b)))
+				return false;
+	return true;
+}
+
+/* Are more than half of @of hosts connected, and all of them in @among? */
+static bool has_connected_majority(const struct world *w, u32 among, u32 of)
+{
+	u32 set;
+
+	for (set = among; set; set = (set - 1) & among)
+		if (2 * count(set) > of && are_connected(w, set))
+			return true;
+	return false;
+}
+
+static bool is_closed(const struct host *h)
+{
+	return h->up && h->core.change.phase == DMRING_PHASE_RUN &&
+	       (h->core.closed || h->core.view.count == 1);
+}
+
+/* All hosts of the view are in it, and its links are up and will stay up. */
+static bool is_running(const struct world *w, const struct dmring_view *v)
+{
+	u16 i, no, next;
+
+	for (i = 0; i < v->count; i++) {
+		no = v->node[i] - 1;
+		next = v->node[(i + 1) % v->count] - 1;
+		if (!is_closed(&w->host[no]) || !report_same_view(&w->host[no].core.view, v) ||
+		    (no != next && (blocked(w, no, next) || blocked(w, next, no))))
+			return false;
+	}
+	return true;
+}
+
+bool progress_is_due(const struct world *w)
+{
+	u32 up = 0;
+	u16 i;
+
+	for (i = 0; i < w->o.hosts; i++) {
+		if (is_closed(&w->host[i]) && is_running(w, &w->host[i].core.view))
+			return false;
+		up |= w->host[i].up << i;
+	}
+	return has_fixed_voters(w) &&
+	       has_connected_majority(w, up & w->configured, count(w->configured));
+}
+
+/* Dynamic quorum: is @h stalled although a majority of its view is up and connected? */
+static bool could_continue(const struct world *w, const struct host *h)
+{
+	u32 all = 0;
+	u16 i;
+
+	if (!h->up || h->core.view.count < 2 || is_closed(h))
+		return false;
+	for (i = 0; i < w->o.hosts; i++)
+		if (w->host[i].up && report_same_view(&w->host[i].core.view, &h->core.view) &&
+		    !w->host[i].core.change.gave_up && !daemon_has_agreed(w, i))
+			all |= BIT(i);
+	return has_connected_majority(w, all, h->core.view.count);
+}
+
+void progress_check_lasting(struct world *w)
+{
+	u16 i;
+
+	if (w->moved + VIEW_SETTLE > w->now)
+		sim_fail(w, "views keep changing on a stable network", 0, "");
+	if (progress_is_due(w))
+		sim_fail(w, "a connected majority has no running view", 0, "");
+	for (i = 0; i < w->o.hosts && !w->wiped && !w->o.parts && !w->o.majority; i++)
+		if (could_continue(w, &w->host[i]))
+			sim_fail(w, "a connected majority makes no progress", i + 1, "");
+}
+
+bool progress_voters_differ(const struct world *w)
+{
+	u16 i;
+
+	for (i = 0; i < w->o.hosts && w->o.shipped; i++)
+		if (daemon_voters(w, i) != w->configured)
+			return true;
+	return false;
+}

@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Leading a view change through its three steps */
+#include "describe.h"
+#include "failure-detector.h"
+#include "leader.h"
+#include "record.h"
+#include "roster.h"
+#include "rules.h"
+
+#define MS		DMRING_NS_PER_MS
+#define STEP_TIMEOUT	(500 * MS)	/* minimum time that a leader waits for a step */
+#define RESEND_INTERVAL	(15 * MS)
+#define TURN		(80 * MS)	/* after this, the next host in line may lead */
+#define JOIN_DELAY	(40 * MS)	/* batches hosts that join at about the same time */
+#define JOINER_DELAY	(500 * MS)	/* a joining host lets the view's hosts lead first */
+
+static void end_attempt(struct coordinator *c, bool done)
+{
+	c->step = REQ_NONE;
+	c->tries = done ? 0 : c->tries + 1;
+	if (!done)
+		c->retry_at = c->now + (c->ops->random(c->host) % 16 + 1) * MS *
+			    (1 << min(c->tries, 5U));
+}
+
+/* Has the host at index @i completed the requested step? */
+static bool is_done(const struct coordinator *c, u16 i)
+{
+	const struct report *r = &c->known[i].r;
+	const struct dmring_view_record *rec = &c->request.rec;
+
+	if (c->step == REQ_PREPARE)
+		return r->number == rec->number && r->attempt == rec->attempt &&
+		       r->phase == DMRING_PHASE_PREPARED && r->leader == c->known[c->self].node;
+	if (c->step == REQ_FILL)
+		return r->accepted.number == rec->number && r->accepted.attempt == rec->attempt;
+	/* With dynamic quorum, a host that only votes stays in its kernel's view. */
+	return report_record_yields(rec, &r->view) ||
+	       (c->plan.role[i] == ROLE_VOTES && r->live && !c->plan.next_voters.count);
+}
+
+static void request_step(struct coordinator *c, u16 i)
+{
+	/* A host that missed the last install starts from the view that it reports. */
+	c->request.base = report_view_hash(c->plan.action == PLAN_FINISH ? &c->known[i].r.view :
+					   &c->plan.base);
+	c->request.joins = c->plan.role[i] == ROLE_JOINS || !c->known[i].r.live;
+	c->request.abstains = c->plan.role[i] == ROLE_VOTES &&
+			      rules_abstains(&c->plan, &c->known[i].r);
+	if (i != c->self) {
+		c->ops->request(c->host, c->known[i].node, &c->request);
+		return;
+	}
+	votes_handle_request(&c->votes, c->known[i].node, &c->request);
+	c->poll_at = 0;
+}
+
+/* The number of hosts that stay in the view, and have not stopped it for a view change */
+static u16 count_running(const struct coordinator *c)
+{
+	u16 i, n = 0;
+
+	for (i = 0; i < c->count; i++)
+		n += c->plan.role[i] == ROLE_STAYS && c->known[i].r.phase == DMRING_PHASE_RUN;
+	return n;
+}
+
+/* A running ring is not stopped until the joining hosts have shown that they respond. */
+static bool awaits_joiners(const struct coordinator *c)
+{
+	u16 i;
+
+	if (c->step != REQ_PREPARE || count_running(c) != c->plan.base.count)
+		return false;
+	for (i = 0; i < c->count; i++)
+		if (c->plan.role[i] == ROLE_JOINS && !is_done(c, i))
+			return true;
+	return false;
+}
+
+static void request_step_from_all(struct coordinator *c)
+{
+	bool only_joiners = awaits_joiners(c);
+	u16 n, i;
+
+	/* This host comes last, so that the other hosts do not wait for its disk. */
+	for (n = 1; n <= c->count; n++) {
+		i = (c->self + n) % c->count;
+		if (c->plan.role[i] && !is_done(c, i) &&
+		    (!only_joiners || c->plan.role[i] == ROLE_JOINS))
+			request_step(c, i);
+	}
+	/* Back off: repeating a request does not speed up a slow host. */
+	c->resend_at = c->now + max(RESEND_INTERVAL, c->round / 4) + (c->now - c->step_at) / 4;
+}
+
+static void begin_step(struct coordinator *c, u8 step)
+{
+	c->step = step;
+	c->request.step = step;
+	c->step_at = c->now;
+	request_step_from_all(c);
+}
+
+/* Odd for a new record, even for proposing an earlier record again */
+static u32 next_attempt(const struct coordinator *c)
+{
+	u32 last = c->request.rec.number == c->plan.number ? c->attempt : 0;
+	u16 i;
+
+	for (i = 0; i < c->count; i++) {
+		const struct report *r = &c->known[i].r;
+
+		if (r->number == c->plan.number)
+			last = max(last, r->attempt);
+		if (r->view.number + 1 == c->plan.number)
+			last = max(last, r->promised);
+	}
+	last++;
+	return last % 2 == !c->plan.rec.number ? last : last + 1;
+}
+
+static void begin_attempt(struct coordinator *c)
+{
+	describe_attempt(c);
+	c->attempt = next_attempt(c);
+	c->request.cluster_id = c->plan.cluster_id;
+	c->request.voters = c->plan.next_voters;
+	c->request.rec.number = c->plan.number;
+	c->request.rec.attempt = c->attempt;
+	begin_step(c, REQ_PREPARE);
+}
+
+static bool all_done(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (c->plan.role[i] && !is_done(c, i))
+			return false;
+	return true;
+}
+
+/* Has another leader obtained a higher promise from this host, or installed the view on it? */
+static bool is_preempted(const struct coordinator *c, const struct report *r)
+{
+	if (r->cluster_id == c->request.cluster_id && r->view.number >= c->request.rec.number)
+		return true;
+	return r->number == c->request.rec.number &&
+	       (r->attempt > c->attempt ||
+		(r->attempt == c->attempt && r->leader != c->known[c->self].node));
+}
+
+/* A participant is missing, or will reject the step. */
+static bool cannot_succeed(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++) {
+		if (!c->plan.role[i] || is_done(c, i))
+			continue;
+		if (detector_state(c, i) == HOST_MISSING || is_preempted(c, &c->known[i].r) ||
+		    (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i)))
+			return true;
+	}
+	return false;
+}
+
+static void abort_attempt(struct coordinator *c)
+{
+	bool joiner = awaits_joiners(c);
+	u16 i = 0;
+
+	while (!c->plan.role[i] || is_done(c, i) || (joiner && c->plan.role[i] != ROLE_JOINS))
+		i++;
+	describe_failure(c, i);
+	end_attempt(c, c->step == REQ_INSTALL);
+}
+
+static bool is_overdue(const struct coordinator *c)
+{
+	return c->now - c->step_at > max(STEP_TIMEOUT, 4 * c->cfg.dead) + 2 * c->round;
+}
+
+static void advance_attempt(struct coordinator *c)
+{
+	if (!all_done(c)) {
+		if (is_overdue(c) || cannot_succeed(c))
+			abort_attempt(c);
+		else if (c->now >= c->resend_at)
+			request_step_from_all(c);
+		return;
+	}
+	if (c->step == REQ_INSTALL)
+		end_attempt(c, true);
+	else if (c->step == REQ_FILL)
+		begin_step(c, REQ_INSTALL);
+	else if (record_build(c, &c->plan, c->attempt, &c->request.rec))
+		begin_step(c, REQ_FILL);
+	else
+		end_attempt(c, false);
+}
+
+/* The number of hosts that may lead before this one */
+static u16 leader_rank(const struct coordinator *c)
+{
+	u16 i, n = 0;
+
+	for (i = c->plan.leader; i != c->self && n < c->count; i = (i + 1) % c->count)
+		n += rules_may_lead(c, &c->plan, i);
+	return n;
+}
+
+/* No running host of the current view is blocked until the next view. */
+static bool blocks_no_host(const struct coordinator *c)
+{
+	u16 n = count_running(c);
+
+	return !n || n == c->plan.base.count;
+}
+
+/* The first view is being formed, and more hosts may still appear. */
+static bool is_forming(const struct coordinator *c)
+{
+	u16 i, n = 0;
+
+	for (i = 0; i < c->count; i++)
+		n += c->plan.role[i] && c->known[i].r.view.number == DMRING_VIEW_STATIC &&
+		     dmring_view_index(&c->plan.base, c->known[i].node) != DMRING_VIEW_NONE;
+	return c->plan.base.number == DMRING_VIEW_STATIC &&
+	       (c->cfg.discovery || n < c->plan.base.count);
+}
+
+/* When it is this host's turn to lead the planned change */
+static u64 turn_at(const struct coordinator *c)
+{
+	u64 wait = leader_rank(c) * (max(TURN, c->cfg.dead / 2) + 2 * c->round + 2 * c->lag);
+
+	if (!c->needed_at || !rules_may_lead(c, &c->plan, c->self))
+		return NEVER;
+	/* A new host needs one round to contact all other hosts. */
+	if (blocks_no_host(c))
+		wait += JOIN_DELAY + c->round;
+	/* The other hosts do not notice a leader that awaits the joining hosts. */
+	if (count_running(c) == c->plan.base.count)
+		wait += leader_rank(c) * JOINER_DELAY / 2;
+	if (is_forming(c))
+		wait += c->cfg.form_wait;
+	if (c->plan.role[c->plan.leader] == ROLE_STAYS && c->plan.role[c->self] != ROLE_STAYS)
+		wait += JOINER_DELAY;
+	return max(max(c->needed_at, c->request_at ? c->request_at + TURN : 0) + wait, c->retry_at);
+}
+
+bool leader_run(struct coordinator *c)
+{
+	struct plan *p = &c->plan;
+
+	if (c->step != REQ_NONE) {
+		advance_attempt(c);
+		return c->step != REQ_NONE;
+	}
+	rules_plan(c, p);
+	if (rules_must_learn(c, p)) {
+		votes_learn(&c->votes, p->cluster_id, &p->base, &p->voters);
+		return false;
+	}
+	if (p->action == PLAN_WAIT)
+		roster_add_voters(c, &p->base, &p->voters, &p->rec);
+	if (p->action < PLAN_CHANGE)
+		c->needed_at = 0;
+	else if (!c->needed_at)
+		c->needed_at = c->now;
+	if (c->now >= turn_at(c))
+		begin_attempt(c);
+	return true;
+}
+
+u64 leader_due(const struct coordinator *c)
+{
+	if (c->step == REQ_NONE)
+		return turn_at(c);
+	return all_done(c) ? c->now : c->resend_at;
+}

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Scheduling of link tests */
+#include "failure-detector.h"
+#include "probe.h"
+#include "roster.h"
+
+#define MS		DMRING_NS_PER_MS
+#define TIMEOUT_MIN	(250 * MS)	/* doubles with each failure */
+#define PATIENCE_MIN	(1000 * MS)
+#define PATIENCE_MAX	(7000 * MS)
+#define DISK_INTERVAL	(10000 * MS)
+#define SETTLE		(200 * MS)	/* a view change takes links down for a moment */
+#define STAGGER		(100 * MS)
+
+/* How long probes must fail before a host is excluded for it */
+static u64 patience(const struct coordinator *c)
+{
+	return min(max(PATIENCE_MIN, 2 * c->cfg.dead), PATIENCE_MAX);
+}
+
+static u64 lasting_at(const struct coordinator *c, const struct probe *p)
+{
+	return p->failures < 2 ? NEVER : p->failing_since + patience(c) + 2 * c->lag;
+}
+
+static bool stays(const struct coordinator *c, u16 i)
+{
+	return i < c->count && plan_may_stay(&c->plan, &c->known[i].r);
+}
+
+/* Marks both ends of each failing link in the view. All hosts test them, to find the faulty end. */
+static void find_suspects(const struct coordinator *c, bool *suspect)
+{
+	const struct report *r;
+	u16 i, n, to;
+
+	for (i = 0; i < c->count; i++) {
+		r = &c->known[i].r;
+		for (n = 0; n < r->probes && !c->known[i].missing_since; n++) {
+			to = roster_index(c, r->probe[n].node);
+			if (!probe_failed(r->probe[n].result) || !stays(c, i) || !stays(c, to))
+				continue;
+			suspect[i] = true;
+			suspect[to] = true;
+		}
+	}
+}
+
+static bool is_down(const struct coordinator *c, u32 node)
+{
+	return c->votes.k.down[0] == node || c->votes.k.down[1] == node;
+}
+
+/* The last view lists the host's running kernel, even if the host has not installed it yet. */
+static bool is_listed(const struct coordinator *c, u16 i)
+{
+	const struct dmring_view *base = &c->plan.base;
+	const struct report *r = &c->known[i].r;
+	u16 at = dmring_view_index(base, r->node);
+
+	return at != DMRING_VIEW_NONE && (base->inc[at] == r->inc || stays(c, i));
+}
+
+static bool has_probed_self(const struct coordinator *c, const struct report *r)
+{
+	u16 n;
+
+	for (n = 0; n < r->probes; n++)
+		if (r->probe[n].node == c->known[c->self].node)
+			return true;
+	return false;
+}
+
+/* The time of the first probe. @joins: one of the two hosts is outside the view. */
+static u64 first_at(const struct coordinator *c, u16 i, bool joins, bool suspect)
+{
+	const struct known_host *k = &c->known[i];
+	u64 at = k->probe.needed_at;
+
+	if (!joins && !suspect)
+		at += SETTLE + 2 * c->round;
+	/* WireGuard handshakes that cross both fail, so the lower node ID goes first. */
+	if (joins && i < c->self && k->r.wants && !has_probed_self(c, &k->r))
+		at += STAGGER;
+	return at;
+}
+
+static void begin(struct coordinator *c, struct known_host *k)
+{
+	struct probe *p = &k->probe;
+	u64 timeout = min(TIMEOUT_MIN << min(p->failures, 5U), patience(c));
+
+	p->running = true;
+	p->began_at = c->now;
+	p->next_at = c->now + timeout;
+	c->ops->probe(c->host, k->node, timeout);
+}
+
+/* A joining host that cannot store its votes would stall the view change. */
+static bool disk_works(struct coordinator *c)
+{
+	if (is_listed(c, c->self) || c->now < c->disk_test_at)
+		return true;
+	if (votes_test_disk(&c->votes))
+		return false;
+	c->disk_test_at = c->now + DISK_INTERVAL;
+	return true;
+}
+
+static u64 run_host(struct coordinator *c, u16 i, bool suspect)
+{
+	struct known_host *k = &c->known[i];
+	struct probe *p = &k->probe;
+	bool joins = !is_listed(c, i) || !is_listed(c, c->self);
+	u64 at;
+
+	if (k->missing_since || !k->r.node ||
+	    (stays(c, i) && stays(c, c->self) && !suspect && !is_down(c, k->node))) {
+		*p = (struct probe){ .running = p->running, .began_at = p->began_at };
+		return NEVER;
+	}
+	p->needed_at = p->needed_at ?: c->now;
+	at = max(first_at(c, i, joins, suspect), p->next_at);
+	if (p->running || !detector_is_reachable(c, i))
+		return NEVER;
+	if (at > c->now)
+		return at;
+	if (!c->votes.store_failed && disk_works(c))
+		begin(c, k);
+	return NEVER;
+}
+
+u64 probe_run(struct coordinator *c)
+{
+	bool suspect[DMRING_HOSTS_MAX] = { false };
+	u64 next = NEVER, lasts;
+	u16 i;
+
+	find_suspects(c, suspect);
+	for (i = 0; i < c->count; i++) {
+		if (i == c->self)
+			continue;
+		next = min(next, run_host(c, i, suspect[i] || suspect[c->self]));
+		lasts = lasting_at(c, &c->known[i].probe);
+		if (lasts > c->now)
+			next = min(next, lasts);
+	}
+	return next;
+}
+
+void probe_done(struct coordinator *c, u16 i, enum probe_result result)
+{
+	struct probe *p = &c->known[i].probe;
+
+	p->running = false;
+	/* The result may describe the host before it restarted. */
+	if (!p->needed_at || p->began_at < p->needed_at || result == PROBE_NONE)
+		return;
+	p->result = result;
+	if (!p->failures)
+		p->failing_since = p->began_at;
+	p->failures = probe_failed(result) ? p->failures + 1 : 0;
+	/* A success must be recent when a view change relies on it. */
+	if (!p->failures)
+		p->next_at = c->now + max(TIMEOUT_MIN, 2 * detector_interval(c, i));
+}
+
+static bool is_same(const struct probe_report *a, const struct probe_report *b)
+{
+	return a->node == b->node && a->result == b->result && a->lasting == b->lasting;
+}
+
+bool probe_list(const struct coordinator *c, struct report *r)
+{
+	const struct known_host *k;
+	bool changed = false;
+	u16 n = 0;
+
+	for (k = c->known; k < c->known + c->count; k++) {
+		struct probe_report is = {
+			k->node, k->probe.result, c->now >= lasting_at(c, &k->probe)
+		};
+
+		/* Each host is in one list at most, which bounds the size of a report. */
+		if (is.result == PROBE_NONE || report_misses(r, k->node))
+			continue;
+		changed |= n >= r->probes || !is_same(&r->probe[n], &is);
+		r->probe[n++] = is;
+	}
+	changed |= n != r->probes;
+	r->probes = n;
+	return changed;
+}
+
+bool probe_same(const struct report *a, const struct report *b)
+{
+	u16 n;
+
+	for (n = 0; n < a->probes && n < b->probes; n++)
+		if (!is_same(&a->probe[n], &b->probe[n]))
+			return false;
+	return a->probes == b->probes;
+}

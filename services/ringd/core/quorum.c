@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Who votes on the next view, and whether the votes are enough */
+#include "describe.h"
+#include "quorum.h"
+#include "roster.h"
+
+/* A count over a list of hosts. Hosts that the administrator removed do not count. */
+struct tally {
+	u16 present, all;
+	bool lowest;
+};
+
+static bool is_removed(const struct coordinator *c, u32 node)
+{
+	u16 i = roster_index(c, node);
+
+	return i < c->count && c->known[i].removed;
+}
+
+static void tally_host(const struct coordinator *c, struct tally *t, u32 node, bool present)
+{
+	if (is_removed(c, node))
+		return;
+	t->lowest |= present && !t->all;
+	t->present += present;
+	t->all++;
+}
+
+/* With @t->lowest, half of the hosts are enough. */
+static int spare(const struct tally *t)
+{
+	return t->present - (t->lowest ? (t->all + 1) / 2 : t->all / 2 + 1);
+}
+
+static u8 role_of(const struct coordinator *c, const struct plan *p, u32 node)
+{
+	u16 i = roster_index(c, node);
+
+	return i < c->count ? p->role[i] : ROLE_NONE;
+}
+
+bool quorum_has_vote(const struct plan *p, const struct report *r)
+{
+	if (!p->voters.count)
+		return plan_has_host(p, r);
+	return !r->gave_up && report_same_view(&r->view, &p->base) &&
+	       voters_has(&p->voters, r->node);
+}
+
+static bool takes_part(const struct coordinator *c, const struct plan *p, u32 node)
+{
+	return role_of(c, p, node) && quorum_has_vote(p, &c->known[roster_index(c, node)].r);
+}
+
+/* Sets *@nodes to the voters, and returns their number. */
+static u16 list_voters(const struct plan *p, const u32 **nodes)
+{
+	*nodes = p->voters.count ? p->voters.node : p->base.node;
+	return p->voters.count ?: p->base.count;
+}
+
+/* The first view and quorum majority need more than half of the voters. */
+static bool is_dynamic(const struct plan *p)
+{
+	return !p->voters.count && p->base.number != DMRING_VIEW_STATIC;
+}
+
+int quorum_spare_votes(const struct coordinator *c, const struct plan *p)
+{
+	struct tally t = { .present = 0 };
+	const u32 *nodes;
+	u16 i, count = list_voters(p, &nodes);
+
+	for (i = 0; i < count; i++)
+		tally_host(c, &t, nodes[i], takes_part(c, p, nodes[i]));
+	t.lowest &= is_dynamic(p);
+	return c->cfg.partition_continue && is_dynamic(p) ? t.present - 1 : spare(&t);
+}
+
+/* Two views that each contain a majority cannot both be running. */
+static bool holds_majority(const struct coordinator *c, const struct plan *p,
+			   const struct voters *v)
+{
+	u16 i, members = 0;
+
+	for (i = 0; i < v->count; i++)
+		members += role_is_member(role_of(c, p, v->node[i]));
+	return !v->count || 2 * members > v->count;
+}
+
+/* With dynamic quorum: will the view of @p->rec have a quorum once the participants accept it? */
+static bool record_has_quorum(const struct coordinator *c, const struct plan *p)
+{
+	struct tally t = { .present = 0 };
+	u16 i;
+
+	for (i = 0; i < p->rec.count; i++)
+		tally_host(c, &t, p->rec.host[i].node, role_of(c, p, p->rec.host[i].node));
+	return spare(&t) >= 0 || (c->cfg.partition_continue && t.present);
+}
+
+bool quorum_is_reached(const struct coordinator *c, const struct plan *p)
+{
+	if (quorum_spare_votes(c, p) < 0)
+		return false;
+	if (!p->rec.number)
+		return holds_majority(c, p, &p->next_voters);
+	return p->next_voters.count || record_has_quorum(c, p);
+}
+
+bool quorum_is_orphan(const struct coordinator *c, const struct dmring_view_record *rec)
+{
+	u16 i;
+
+	for (i = 0; i < rec->count; i++)
+		if (!is_removed(c, rec->host[i].node))
+			return false;
+	return true;
+}
+
+/* A host has a say if it votes now, or under this host's configuration. */
+static bool has_say(const struct coordinator *c, const struct plan *p, const struct report *r)
+{
+	/* A host that is being removed keeps its old file. */
+	if (r->leaves && !c->leaves)
+		return false;
+	return !p->voters.count || !c->cfg.voters.count || voters_has(&p->voters, r->node) ||
+	       voters_has(&c->cfg.voters, r->node);
+}
+
+u32 quorum_find_dissent(const struct coordinator *c, const struct plan *p)
+{
+	u64 wants = voters_hash(&c->cfg.voters);
+	const struct report *r;
+	u16 i;
+
+	for (i = 0; i < c->count; i++) {
+		r = &c->known[i].r;
+		if (!role_is_member(p->role[i]) || r->wants == wants)
+			continue;
+		/* Version 1.1 must not be in a view with voters, even if it is leaving. */
+		if (r->wants ? has_say(c, p, r) : c->cfg.voters.count)
+			return r->node;
+	}
+	return 0;
+}
+
+/* A running ring keeps its rule until it can meet the new one. A new ring waits. */
+static bool is_agreed(const struct coordinator *c, const struct plan *p)
+{
+	return !quorum_find_dissent(c, p) &&
+	       (p->base.number == DMRING_VIEW_STATIC || holds_majority(c, p, &c->cfg.voters));
+}
+
+void quorum_choose_voters(const struct coordinator *c, struct plan *p)
+{
+	struct voters *next = &p->next_voters;
+	u16 i;
+
+	if (is_agreed(c, p)) {
+		*next = c->cfg.voters;
+		return;
+	}
+	next->count = 0;
+	for (i = 0; i < p->voters.count; i++)
+		if (!is_removed(c, p->voters.node[i]))
+			next->node[next->count++] = p->voters.node[i];
+}
+
+void quorum_describe_missing(const struct coordinator *c, struct plan *p)
+{
+	const u32 *nodes;
+	u16 i, count = list_voters(p, &nodes);
+
+	describe_append(p->wait_reason, "no quorum for view %u: waiting for host", p->base.number);
+	for (i = 0; i < count; i++)
+		if (!takes_part(c, p, nodes[i]))
+			describe_append(p->wait_reason, " %u", nodes[i]);
+}

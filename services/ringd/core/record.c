@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The view record */
+#include "quorum.h"
+#include "record.h"
+#include "roster.h"
+
+/* Positions to skip when no host knows how many were used */
+#define LOST_SPAN	0x10000000000ULL
+
+static const struct report *report_of(const struct coordinator *c, u16 i)
+{
+	return &c->known[i].r;
+}
+
+/*
+ * Records of earlier attempts
+ */
+
+/* @rec lists this host, which has not accepted it. So @rec was not installed. */
+static bool disproves(const struct report *r, const struct dmring_view_record *rec)
+{
+	return dmring_view_next_host(rec, r->node) && !report_same_record(&r->accepted, rec);
+}
+
+/* The voting participant that has accepted the record with the highest attempt, or NULL */
+static const struct report *find_last(const struct coordinator *c, const struct plan *p)
+{
+	const struct report *best = NULL, *r;
+	u16 i;
+
+	for (i = 0; i < c->count; i++) {
+		r = report_of(c, i);
+		if (p->role[i] && quorum_has_vote(p, r) &&
+		    r->accepted.number == p->base.number + 1 &&
+		    (!best || r->accepted.attempt > best->accepted.attempt))
+			best = r;
+	}
+	return best;
+}
+
+/* Only participants can disprove the record: other hosts may still accept it. */
+const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p)
+{
+	const struct report *last = find_last(c, p);
+	u16 i;
+
+	for (i = 0; i < c->count && last && last->accepted.attempt & 1; i++)
+		if (p->role[i] && disproves(report_of(c, i), &last->accepted))
+			return NULL;
+	return last && !quorum_is_orphan(c, &last->accepted) ? last : NULL;
+}
+
+/*
+ * A new record
+ */
+
+static void add_host(const struct report *r, u8 role, struct dmring_view_record *rec)
+{
+	struct dmring_next_host *h = &rec->host[rec->count++];
+
+	h->node = r->node;
+	h->stays = role == ROLE_STAYS;
+	h->inc = h->stays ? r->inc : r->next_inc;
+	if (h->stays && !rec->sequencer)
+		rec->sequencer = r->node;
+}
+
+static bool is_drained(const struct coordinator *c, u32 node)
+{
+	u16 i = roster_index(c, node);
+
+	return i < c->count && report_of(c, i)->leaves;
+}
+
+/* The cuts: how many messages of the ending view the staying hosts have from each host */
+static void add_cuts(const struct coordinator *c, const struct plan *p,
+		     struct dmring_view_record *rec)
+{
+	u16 i, o;
+
+	rec->cuts = p->base.count;
+	for (o = 0; o < rec->cuts; o++)
+		rec->cut[o] = (struct dmring_cut){ .node = p->base.node[o] };
+	for (i = 0; i < c->count; i++) {
+		const struct report *r = report_of(c, i);
+
+		if (p->role[i] != ROLE_STAYS)
+			continue;
+		rec->ordered = max(rec->ordered, r->ordered);
+		for (o = 0; o < rec->cuts; o++)
+			rec->cut[o].seq = max(rec->cut[o].seq, r->have[o]);
+	}
+	for (o = 0; o < rec->cuts; o++)
+		if (!dmring_view_next_host(rec, rec->cut[o].node) &&
+		    !is_drained(c, rec->cut[o].node))
+			rec->cut[o].reason = DMRING_AWAY_SILENT;
+}
+
+static void build_new(const struct coordinator *c, const struct plan *p,
+		      struct dmring_view_record *rec)
+{
+	u16 i;
+
+	rec->number = p->number;
+	rec->prev = p->number - 1;
+	rec->quorum = true;
+	for (i = 0; i < c->count; i++)
+		if (role_is_member(p->role[i]))
+			add_host(report_of(c, i), p->role[i], rec);
+	if (!c->cfg.fifo)
+		rec->base = p->base.base + 1;
+	if (rec->sequencer) {
+		add_cuts(c, p, rec);
+		for (i = 0; i < rec->cuts && !c->cfg.fifo; i++)
+			rec->base += rec->cut[i].seq;
+		return;
+	}
+	rec->sequencer = rec->host[0].node;
+	rec->base += c->cfg.fifo ? 0 : LOST_SPAN;
+}
+
+static bool is_last(const struct coordinator *c, const struct plan *p)
+{
+	const struct report *last = find_last(c, p);
+
+	return last && report_same_record(&last->accepted, &p->rec) &&
+	       voters_same(&last->next_voters, &p->next_voters);
+}
+
+bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt,
+		  struct dmring_view_record *rec)
+{
+	memset(rec, 0, sizeof(*rec));
+	if (p->rec.number) {
+		/* Proposing the last accepted record again is always safe. */
+		if (p->action == PLAN_CHANGE && !is_last(c, p))
+			return false;
+		*rec = p->rec;
+	} else {
+		if (record_find_undecided(c, p))
+			return false;
+		build_new(c, p, rec);
+	}
+	rec->attempt = attempt;
+	return rec->count;
+}

@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* What is wrong with a ring and its hosts, and what to do about it */
+#include "common/proto/ringd-ports.h"
+#include "common/util/log.h"
+#include "core/message.h"
+#include "core/roster.h"
+#include "diagnose.h"
+
+#define SECOND		(1000 * DMRING_NS_PER_MS)
+#define SIGN_LIFETIME	(35 * SECOND)	/* a host of a large ring may send only every 30 s */
+#define FAULT_HEADER	6	/* MESSAGE_FAULT: version (1), kind (1), node ID (4), text */
+#define LABEL_SIZE	HOST_NAME_SIZE
+#define CANNOT_VOTE	"%s cannot vote: %s"
+#define SEE_PORTS	"; \"ringctl ports\" lists what must be open"
+
+#define CAUSE(p, ...)	snprintf((p)->cause, sizeof((p)->cause), __VA_ARGS__)
+#define HINT(p, ...)	snprintf((p)->hint, sizeof((p)->hint), __VA_ARGS__)
+
+/* The host that is being examined. @host is NULL for this host, and if its address is unknown. */
+struct subject {
+	const struct managed_ring *mr;
+	const struct coordinator *c;
+	const struct known_host *k;
+	const struct host *host;
+	char label[LABEL_SIZE];
+};
+
+static const struct host *find_host(const struct managed_ring *mr, u32 node)
+{
+	return hosts_find((struct hosts *)&mr->hosts, node);
+}
+
+const char *diagnose_host_name(const struct managed_ring *mr, u32 node)
+{
+	const struct host *host = find_host(mr, node);
+
+	return node == mr->transport.node ? mr->host_name : host ? host->name : "";
+}
+
+static const struct addr *addr_of(const struct managed_ring *mr, u32 node)
+{
+	const struct host *host = find_host(mr, node);
+
+	return host ? &host->contact.at : &mr->at;
+}
+
+/* "host-c", or "host 3" */
+static const char *label(char text[LABEL_SIZE], const struct managed_ring *mr, u32 node)
+{
+	const char *name = diagnose_host_name(mr, node);
+
+	if (*name)
+		snprintf(text, LABEL_SIZE, "%s", name);
+	else
+		snprintf(text, LABEL_SIZE, "host %u", node);
+	return text;
+}
+
+/*
+ * Faults that a host reports about itself
+ */
+
+static bool has_fault(const struct managed_ring *mr)
+{
+	return mr->fault[0] && (!mr->c->poll_ok || mr->c->votes.store_failed);
+}
+
+void diagnose_send_fault(struct managed_ring *mr)
+{
+	u8 buf[FAULT_HEADER + HOST_FAULT_SIZE] = { MESSAGE_VERSION, MESSAGE_FAULT };
+	size_t len = strlen(mr->fault);
+	u16 i;
+
+	if (!has_fault(mr) || loop_now() < mr->fault_sent_at + SECOND)
+		return;
+	mr->fault_sent_at = loop_now();
+	dmring_put32(buf + 2, mr->transport.node);
+	memcpy(buf + FAULT_HEADER, mr->fault, len);
+	for (i = 0; i < mr->hosts.count; i++)
+		transport_send(&mr->transport, &mr->hosts.of[i].contact, buf, FAULT_HEADER + len);
+}
+
+void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len)
+{
+	char name[LABEL_SIZE];
+	struct host *host;
+
+	if (len <= FAULT_HEADER)
+		return;
+	host = hosts_find(&mr->hosts, dmring_get32(buf + 2));
+	if (!host)
+		return;
+	snprintf(host->fault, sizeof(host->fault), "%.*s", (int)(len - FAULT_HEADER),
+		 buf + FAULT_HEADER);
+	if (!host->fault_at || loop_now() > host->fault_at + SIGN_LIFETIME)
+		log_ring(mr->name, CANNOT_VOTE, label(name, mr, host->contact.node), host->fault);
+	host->fault_at = loop_now();
+}
+
+/*
+ * Hosts. Each check returns true if it has described a problem.
+ */
+
+static bool is_self(const struct subject *h)
+{
+	return h->k == &h->c->known[h->c->self];
+}
+
+/* The sign is newer than the host's last report, and the host still repeats it. */
+static bool is_current(const struct subject *h, u64 at)
+{
+	return at > h->k->heard_at && loop_now() < at + SIGN_LIFETIME;
+}
+
+static bool check_fault(const struct subject *h, struct problem *p)
+{
+	if (is_self(h) ? !has_fault(h->mr) : !h->host || !is_current(h, h->host->fault_at))
+		return false;
+	CAUSE(p, CANNOT_VOTE, h->label, h->host ? h->host->fault : h->mr->fault);
+	HINT(p, "correct that; the host then joins by itself");
+	return true;
+}
+
+static bool check_key(const struct subject *h, struct problem *p)
+{
+	if (!h->host || !is_current(h, h->host->bad_key_at))
+		return false;
+	CAUSE(p, "%s uses a different key", h->label);
+	HINT(p, "install the same key file on all hosts, and run \"systemctl reload ringd\"");
+	return true;
+}
+
+static bool check_compatible(const struct subject *h, struct problem *p)
+{
+	if (h->host && h->host->differs) {
+		CAUSE(p, "%s has a different \"order\" or \"identify\" setting", h->label);
+		HINT(p, "correct its file, reload, and run \"ringctl ring del %s\" there",
+		     h->mr->name);
+	} else if (h->k->rejected) {
+		CAUSE(p, "%s cannot authenticate its links", h->label);
+		HINT(p, "upgrade its ringd and module, or see \"auth\" in dmring.conf(5)");
+	} else if (h->k->too_old && (h->c->cfg.voters.count || votes_by_majority(&h->c->votes))) {
+		CAUSE(p, "the ringd of %s does not support \"quorum majority\"", h->label);
+		HINT(p, "upgrade it");
+	}
+	return p->cause[0];
+}
+
+static bool check_drained(const struct subject *h, struct problem *p)
+{
+	if (!h->k->r.leaves)
+		return false;
+	if (h->c->plan.voters.count && role_is_member(h->c->plan.role[h->k - h->c->known])) {
+		CAUSE(p, "%s is being drained, but the majority needs it", h->label);
+		HINT(p, "bring another host back first");
+		return true;
+	}
+	CAUSE(p, "%s is drained", h->label);
+	HINT(p, "to let it join again, run \"systemctl restart ringd\" there");
+	return true;
+}
+
+static bool check_silent(const struct subject *h, struct problem *p)
+{
+	const struct votes *v = &h->c->votes;
+	char at[ADDR_TEXT_SIZE];
+
+	if (is_self(h) || (h->k->heard_at && !h->k->missing_since))
+		return false;
+	if (!h->host || !h->host->contact.at.len) {
+		CAUSE(p, "the address of %s is unknown", h->label);
+		HINT(p, "check that dmring.conf has its \"peer\" line, and that the name resolves");
+		return true;
+	}
+	CAUSE(p, "the ringd of %s does not answer on UDP %s", h->label,
+	      addr_text(&h->host->contact.at, at));
+	if (votes_live(v) && v->k.closed && votes_has(v, h->k->node))
+		HINT(p, "check its ringd and its firewall; the next view change would exclude it");
+	else
+		HINT(p, "check that the host is up, that its ringd runs, and its firewall");
+	return true;
+}
+
+static bool check_deaf(const struct subject *h, struct problem *p)
+{
+	if (is_self(h) || !report_misses(&h->k->r, h->mr->transport.node))
+		return false;
+	CAUSE(p, "%s is heard, but does not hear this host", h->label);
+	HINT(p, "check that its firewall passes UDP %u" SEE_PORTS,
+	     ntohs(addr_port(addr_of(h->mr, h->k->node))));
+	return true;
+}
+
+/* The lasting failure of the probes from @from to @to, or PROBE_NONE */
+static enum probe_result failure(const struct known_host *from, u32 to)
+{
+	u16 n;
+
+	for (n = 0; n < from->r.probes && !from->missing_since; n++)
+		if (from->r.probe[n].node == to && from->r.probe[n].lasting)
+			return from->r.probe[n].result;
+	return PROBE_NONE;
+}
+
+/* The number of hosts whose probes to @k fail, plus those that @k fails to probe */
+static u16 count_failures(const struct coordinator *c, const struct known_host *k)
+{
+	const struct known_host *o;
+	u16 n = 0;
+
+	for (o = c->known; o < c->known + c->count; o++)
+		n += !!failure(o, k->node) + !!failure(k, o->node);
+	return n;
+}
+
+static void describe_link(const struct subject *h, struct problem *p, enum probe_result result,
+			  const char *from)
+{
+	const struct managed_ring *mr = h->mr;
+	in_port_t port = addr_port(addr_of(mr, h->k->node));
+	const char *dev = mr->secure->has_tunnel ? mr->secure->tunnel.name : mr->transport.dev;
+
+	if (result == PROBE_MTU) {
+		CAUSE(p, "small packets from %s reach %s, but full-size packets do not", from,
+		      h->label);
+		HINT(p, "check the MTU of the path, and that ICMP is not filtered");
+		return;
+	}
+	if (result == PROBE_TUNNEL)
+		CAUSE(p, "%s answers on UDP %u, but not on UDP %u (WireGuard), from %s", h->label,
+		      ntohs(port), ntohs(ringd_tunnel_port(port)), from);
+	else
+		CAUSE(p, "%s answers on UDP %u, but %s TCP %u%s%s, from %s", h->label, ntohs(port),
+		      result == PROBE_REFUSED ? "rejects" : "not on", ntohs(port),
+		      *dev ? " in " : "", dev, from);
+	HINT(p, "check its firewall" SEE_PORTS);
+}
+
+static void describe_outgoing(const struct subject *h, struct problem *p, enum probe_result result,
+			      const char *to)
+{
+	if (result == PROBE_MTU) {
+		CAUSE(p, "small packets from %s reach %s, but full-size packets do not", h->label,
+		      to);
+		HINT(p, "check the MTU of the path, and that ICMP is not filtered");
+		return;
+	}
+	CAUSE(p, "%s cannot connect to %s", h->label, to);
+	HINT(p, result == PROBE_LOCAL ? "see the journal of its ringd" :
+					"check its firewall for outgoing connections" SEE_PORTS);
+}
+
+/* A broken path is blamed on the end that has more failures, or else on the receiver. */
+static bool check_links(const struct subject *h, struct problem *p)
+{
+	u16 own = count_failures(h->c, h->k);
+	const struct known_host *o, *end = h->c->known + h->c->count;
+	char other[LABEL_SIZE];
+	enum probe_result result;
+
+	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
+		result = failure(o, h->k->node);
+		if (result && result != PROBE_LOCAL && own >= count_failures(h->c, o))
+			describe_link(h, p, result, label(other, h->mr, o->node));
+	}
+	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
+		result = failure(h->k, o->node);
+		if (result && (result == PROBE_LOCAL || own > count_failures(h->c, o)))
+			describe_outgoing(h, p, result, label(other, h->mr, o->node));
+	}
+	return p->cause[0];
+}
+
+void diagnose_log_links(struct managed_ring *mr)
+{
+	const struct coordinator *c = mr->c;
+	struct subject h = { .mr = mr, .c = c };
+	struct host *host;
+	struct problem p;
+	u8 result;
+
+	for (h.k = c->known; h.k < c->known + c->count; h.k++) {
+		host = hosts_find(&mr->hosts, h.k->node);
+		result = failure(&c->known[c->self], h.k->node);
+		if (!host || result == host->probe_logged)
+			continue;
+		host->probe_logged = result;
+		if (!result || result == PROBE_LOCAL)
+			continue;
+		label(h.label, mr, h.k->node);
+		describe_link(&h, &p, result, "this host");
+		log_ring(mr->name, "%s; %s", p.cause, p.hint);
+	}
+}
+
+static bool check_outside(const struct subject *h, struct problem *p)
+{
+	const struct coordinator *c = h->c;
+
+	if (!votes_live(&c->votes) || !c->votes.k.closed || votes_has(&c->votes, h->k->node))
+		return false;
+	if (h->k->damped_until > c->now) {
+		CAUSE(p, "%s keeps failing, and is held back for %llu more seconds", h->label,
+		      (h->k->damped_until - c->now) / SECOND + 1);
+		HINT(p, "check its network and its load");
+		return true;
+	}
+	CAUSE(p, "%s is not in the ring yet", h->label);
+	HINT(p, "if this lasts, run \"ringctl health\" there");
+	return true;
+}
+
+static bool check_voters(const struct subject *h, struct problem *p)
+{
+	if (!h->k->r.wants || h->k->r.wants == voters_hash(&h->c->cfg.voters))
+		return false;
+	CAUSE(p, "%s has other \"peer\" lines or another \"quorum\" than this host", h->label);
+	HINT(p, "install the same dmring.conf on all hosts, and run \"systemctl reload ringd\"");
+	return true;
+}
+
+static bool examine_host(const struct managed_ring *mr, const struct known_host *k,
+			 struct problem *p)
+{
+	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
+		check_fault, check_key, check_compatible, check_drained, check_silent, check_deaf,
+		check_links, check_outside, check_voters,
+	};
+	struct subject h = { .mr = mr, .c = mr->c, .k = k, .host = find_host(mr, k->node) };
+	size_t i;
+
+	*p = (struct problem){ .node = k->node };
+	label(h.label, mr, k->node);
+	for (i = 0; i < ARRAY_SIZE(checks); i++)
+		if (checks[i](&h, p))
+			return true;
+	return false;
+}
+
+/* A host that was never configured, or is no longer, may be gone for good. */
+static bool is_expected(const struct managed_ring *mr, u16 i)
+{
+	const struct host *host = find_host(mr, mr->c->known[i].node);
+
+	return (host && host->listed) || (!mr->c->known[i].removed && roster_needs(mr->c, i));
+}
+
+/*
+ * The ring
+ */
+
+static bool examine_ring(const struct managed_ring *mr, struct problem *p)
+{
+	const struct coordinator *c = mr->c;
+	const struct kernel_view *k = &c->votes.k;
+	bool outside = !votes_live(&c->votes) || c->plan.base.number > k->view.number;
+
+	*p = (struct problem){ .unavailable = true };
+	if (!outside && k->closed && k->phase == DMRING_PHASE_RUN)
+		return false;
+	CAUSE(p, "%s", c->plan.wait_reason[0] ? c->plan.wait_reason :
+		       outside ? "this host is not in the ring" : "a link is down");
+	if (c->plan.action == PLAN_WAIT)
+		HINT(p, "start the missing hosts; for a lost one, see \"ringctl host remove\"");
+	else
+		HINT(p, "correct the problems of the hosts; if there are none, check again");
+	return true;
+}
+
+void diagnose_ring(const struct managed_ring *mr, void (*fn)(const struct problem *p, void *arg),
+		   void *arg)
+{
+	struct problem p;
+	u16 i;
+
+	if (examine_ring(mr, &p))
+		fn(&p, arg);
+	for (i = 0; i < mr->c->count; i++)
+		if (is_expected(mr, i) && examine_host(mr, &mr->c->known[i], &p))
+			fn(&p, arg);
+}
