@@ -55,6 +55,24 @@ static void clear_error(struct conf_host *h)
 	h->why = NULL;
 }
 
+/* The old address stays unless the name has a new one. */
+static void refresh_one(struct resolver *l, struct conf_host *h, const struct addr_spec *ask,
+			bool must_be_local)
+{
+	struct addr at = { .len = 0 };
+	char *why = NULL;
+	struct args w = { .where = "", .why = &why };
+	int status = addr_find(&w, ask, &at);
+
+	free(why);
+	h->stale = !status && !at.len;
+	if (status || !at.len || addr_same(&at, &h->at) ||
+	    (must_be_local && !addr_is_any(&at) && !ifaddr_has(&l->local, &at)))
+		return;
+	h->at = at;
+	l->changed = true;
+}
+
 /* @local: the local addresses if @h may be this host, else NULL */
 static void resolve_one(struct resolver *l, struct conf_host *h, const char *key, in_port_t port,
 			const struct ifaddr_list *local)
@@ -66,6 +84,8 @@ static void resolve_one(struct resolver *l, struct conf_host *h, const char *key
 				      .later = l->wait ? NULL : &h->lookup };
 	int status;
 
+	if (h->at.len && h->stale)
+		refresh_one(l, h, &ask, false);
 	if (h->at.len || !h->text)
 		return;
 	snprintf(where, sizeof(where), "%s:%u: ", text_name(l->conf->path), h->line);
@@ -211,6 +231,17 @@ static void widen(struct conf_ring *ring)
  * Rings
  */
 
+/* A host that listens on all addresses needs no new one. */
+static void refresh_self(struct resolver *l, struct conf_host *self)
+{
+	const struct addr_spec ask = {
+		.key = "listen", .text = self->text, .local = &l->local, .later = &self->lookup,
+	};
+
+	if (self->stale && self->text && self->at.len && !is_local(l, self))
+		refresh_one(l, self, &ask, true);
+}
+
 static void resolve_peers(struct resolver *l, struct conf_ring *ring)
 {
 	struct conf_host *self = &ring->self, *h;
@@ -218,7 +249,10 @@ static void resolve_peers(struct resolver *l, struct conf_ring *ring)
 
 	l->may_come = false;
 	l->is_new = false;
-	resolve_one(l, self, "listen", 0, NULL);
+	if (self->at.len)
+		refresh_self(l, self);
+	else
+		resolve_one(l, self, "listen", 0, NULL);
 	for (h = ring->peers; h; h = h->next)
 		resolve_one(l, h, "addr", 0, known || (self->node && self->node != h->node) ? NULL :
 			    &l->local);

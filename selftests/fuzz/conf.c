@@ -140,6 +140,11 @@ static void check_valid(struct conf *f, const struct conf *names, bool wait)
 		if (!conf_is_managed(ring))
 			conf_resolve_wait(f, ring, 0);
 	conf_resolve(f);
+	for (ring = f->first; ring; ring = ring->next) {
+		ring->self.stale = true;
+		if (ring->peers)
+			ring->peers->stale = true;
+	}
 	conf_resolve(f);
 	for (ring = f->first; ring; ring = ring->next)
 		check_ring(ring);

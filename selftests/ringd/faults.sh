@@ -215,6 +215,33 @@ t_switch() {
 	[ -z "$test_bad" ] || journals
 }
 
+name_hosts() {	# NETWORK
+	printf '%s\n' '127.0.0.1 localhost' "$1.1 host-a" "$1.2 host-b" >/etc/hosts
+}
+
+about[names]='all hosts get new addresses, and find each other by name without a reload'
+t_names() {
+	local h
+	new_key "$tmp/key"
+	cp /etc/hosts "$tmp/hosts"
+	name_hosts 10.9.0
+	printf '%s\n' "ring v scope network key $tmp/key dead 1000" 'peer v node 1 addr host-a:7700' \
+		'peer v node 2 addr host-b:7700' >"$tmp/conf"
+	must hosts_start 2
+	ringd_start 1 2
+	expect_ring '1 2'
+	for h in 1 2; do
+		printf '%s\n' "addr del 10.9.0.$h/24 dev eth0" "addr add 10.8.0.$h/24 dev eth0" | ip -n h$h -batch -
+	done
+	until_true 30 states_are 2 '1:away 2:in' || bad "states: $(states 2)"
+	name_hosts 10.8.0
+	until_true 60 states_are 2 '1:in 2:in' || bad "states: $(states 2)"
+	expect_ring '1 2'
+	matches 'addresses' '10.8.0.1:7700' "$(host_cmd 2 show v)"
+	cp "$tmp/hosts" /etc/hosts
+	[ -z "$test_bad" ] || journals
+}
+
 # shellcheck disable=SC2046 # names of tests
 [ $# != 0 ] || set -- $(tests_in "$0")
 run_tests '' "$@"

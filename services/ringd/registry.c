@@ -15,6 +15,7 @@
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)
 #define BACKOFF_MAX	(60 * SECOND)
+#define REFRESH_INTERVAL	(5 * SECOND)	/* for the names of unreachable hosts */
 #define RESOLVE_GRACE	(2 * SECOND)	/* time for name servers to reply */
 
 struct registry_entry *registry_find(const struct registry *reg, const char *name)
@@ -145,9 +146,10 @@ static void reconcile(struct registry *reg, const struct conf_ring *conf, bool m
 	struct registry_entry *e = registry_find(reg, conf->name);
 	char errbuf[ERRMSG_SIZE];
 
-	/* On failure, mark the ring for a retry. */
+	/* A failure, and a new address of this host, need all the steps of a reload. */
 	if (moved && e && e->created && e->managed && is_resolved(conf) &&
-	    ring_reconfigure(e->managed, conf, errbuf))
+	    (!addr_same(&conf->self.at, &e->managed->at) ||
+	     ring_reconfigure(e->managed, conf, errbuf)))
 		e->created = false;
 	try_create(reg, conf);
 }
@@ -184,11 +186,30 @@ static void log_unresolved(struct registry *reg)
 	reg->names_at = 0;
 }
 
+/* A host that does not answer may have a new address, and so may this one. */
+static void mark_stale_names(struct registry *reg)
+{
+	const struct registry_entry *e;
+	struct conf_ring *conf;
+	struct conf_host *h;
+
+	for (conf = reg->file.first; conf; conf = conf->next) {
+		e = registry_find(reg, conf->name);
+		conf->self.stale = true;
+		for (h = conf->peers ?: conf->joins; h && e && e->managed; h = h->next)
+			h->stale = !ring_hears(e->managed, h->node);
+	}
+	reg->refresh_at = loop_now() + REFRESH_INTERVAL;
+}
+
 static void reconcile_all(struct registry *reg)
 {
-	bool moved = conf_resolve(&reg->file);
 	const struct conf_ring *conf;
+	bool moved;
 
+	if (loop_now() >= reg->refresh_at)
+		mark_stale_names(reg);
+	moved = conf_resolve(&reg->file);
 	for (conf = reg->file.first; conf; conf = conf->next) {
 		if (moved && !is_resolved(conf) && conf->self.why)
 			log_ring(conf->name, "%s:%u: %s", reg->path, conf->self.line,

@@ -37,6 +37,7 @@ struct registry_entry {
  * @first: list of rings
  * @reconcile_at: when to resolve names and retry failed rings (ns)
  * @names_at: when to log unresolved names (ns), 0 once that is done
+ * @refresh_at: when to resolve the names of unreachable hosts again (ns)
  * @needs_prune: rings may have been removed from the configuration
  */
 struct registry {
@@ -47,6 +48,7 @@ struct registry {
 	struct registry_entry *first;
 	u64 reconcile_at;
 	u64 names_at;
+	u64 refresh_at;
 	bool needs_prune;
 };
 
