@@ -2,6 +2,7 @@
 /*
  * ringctl ring: creating, changing, deleting and showing rings, and waiting for them
  */
+#include <errno.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -12,6 +13,7 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
+#include "common/cli/retry.h"
 #include "common/cli/verb.h"
 #include "common/client/stall-notice.h"
 #include "common/netlink/enum-names.h"
@@ -20,10 +22,15 @@
 #include "common/netlink/request.h"
 #include "common/netlink/ring-list.h"
 #include "common/netlink/ring-options.h"
+#include "common/netlink/socket.h"
 #include "common/proto/ringd-status.h"
 #include "common/util/signals.h"
 
 #define REREAD_MS	1000	/* polling interval, in case an event is lost */
+#define STATUS_DELETED	-1	/* in addition to enum exit_status */
+#define NO_MODULE	"the dmring module is not loaded; run \"modprobe dmring\""
+#define NO_RING \
+	"the ring does not exist in this network namespace; check its name, and whether ringd runs"
 #define EXPOSED \
 	"a process without the key can pose as a host; see \"auth\" in dmring.conf(5)"
 
@@ -83,6 +90,7 @@ static int ring_show(struct args *w)
 struct wait {
 	const char *name;
 	__s64 timeout;	/* ns, negative for no limit */
+	__s64 deadline;
 };
 
 static const struct arg_spec wait_options[] = {
@@ -106,44 +114,95 @@ static int wait_event(struct nl *events, __s64 deadline)
 	return nl_events(events, ignore_event, NULL);
 }
 
+/* Says what is missing, or returns NULL. The next query reports any other error. */
+static const char *find_missing(const char *name)
+{
+	struct netlink_family family = { 0 };
+	const char *missing = NO_MODULE;
+	struct netlink link = { 0 };
+	char buf[NL_REQUEST_SIZE];
+	int err;
+
+	err = netlink_open(&link, NETLINK_GENERIC) ?:
+	      netlink_find_family(&link, DMRING_GENL_NAME, NULL, &family);
+	if (!err) {
+		missing = NO_RING;
+		request_get(buf, DMRING_CMD_RING_GET, 0, DMRING_A_RING, name);
+		((struct nlmsghdr *)buf)->nlmsg_type = family.id;
+		err = netlink_call(&link, (void *)buf, NULL, NULL);
+	}
+	netlink_close(&link);
+	return err == -ENOENT ? missing : NULL;
+}
+
+/* Without a timeout, a missing ring is an error: a misspelt name would wait for ever. */
+static const char *find_awaited(const struct wait *wait)
+{
+	return wait->timeout < 0 ? NULL : find_missing(wait->name);
+}
+
+static int wait_created(const struct wait *wait)
+{
+	struct retry retry = retry_until(wait->deadline);
+	const char *missing;
+
+	while ((missing = find_awaited(wait)))
+		if (!retry_pause(&retry, missing))
+			return log_err("%s waiting for ring \"%s\": %s",
+				       stop_requested() ? "interrupted while" : "timed out",
+				       wait->name, missing);
+	return STATUS_OK;
+}
+
 static int wait_closed(const struct wait *wait, struct nl *events, struct nl *nl)
 {
-	__s64 deadline = stop_deadline(wait->timeout);
 	struct ring_health now;
 
 	stall_notice_begin(wait->name);
-	for (;;) {
+	do {
 		if (rings_get_state(nl, wait->name, &now))
 			return STATUS_FAILED;
 		if (now.state == DMRING_RING_UP || now.state == DMRING_RING_CLOSED)
 			return STATUS_OK;
-		if (!stop_ms_left(deadline))
+		if (!stop_ms_left(wait->deadline))
 			return log_err("timed out waiting for ring \"%s\", which is %s%s%s",
 				       wait->name, names_state[now.state],
 				       now.why[0] ? ": " : "", now.why);
 		stall_notice_check(false);
-		if (wait_event(events, deadline))
+		if (wait_event(events, wait->deadline))
 			return STATUS_FAILED;
-	}
+	} while (!find_awaited(wait));
+	return STATUS_DELETED;
 }
 
 /* Subscribes to events before the first query, so that no change is missed. */
+static int watch_ring(const struct wait *wait)
+{
+	struct nl *events = nl_open(), *nl = NULL;
+	int status = STATUS_FAILED;
+
+	if (events && !nl_subscribe(events))
+		nl = nl_open();
+	if (nl)
+		status = wait_closed(wait, events, nl);
+	nl_close(nl);
+	nl_close(events);
+	return status;
+}
+
+/* ringd recreates a deleted ring, so the wait starts again. */
 static int ring_wait(struct args *w)
 {
 	struct wait wait = { .timeout = -1 };
-	struct nl *events, *nl = NULL;
-	int status = STATUS_FAILED;
+	int status;
 
 	if (args_ring(w, &wait.name) || args_parse(w, wait_options, &wait))
 		return STATUS_USAGE;
 	stop_catch();
-	events = nl_open();
-	if (events && !nl_subscribe(events))
-		nl = nl_open();
-	if (nl)
-		status = wait_closed(&wait, events, nl);
-	nl_close(nl);
-	nl_close(events);
+	wait.deadline = stop_deadline(wait.timeout);
+	do {
+		status = wait_created(&wait) ?: watch_ring(&wait);
+	} while (status == STATUS_DELETED);
 	return status;
 }
 

@@ -10,6 +10,7 @@
 #include <dmring.h>
 #include <json-c/json.h>
 
+#include "common/cli/retry.h"
 #include "common/netlink/format.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"
@@ -18,7 +19,7 @@
 
 #define OUT_SIZE	(256U << 10)	/* output space: holds several maximum-size requests */
 
-int client_attach(struct dmring **r, const char *name, __u32 flags)
+int client_attach_until(struct dmring **r, const char *name, __u32 flags, __s64 deadline)
 {
 	const struct dmring_opts opts = {
 		.size = sizeof(opts),
@@ -26,8 +27,12 @@ int client_attach(struct dmring **r, const char *name, __u32 flags)
 		.in_size = flags & DMRING_SEND_ONLY ? CLIENT_IN_SIZE : 0,
 		.out_size = flags & DMRING_CALLS ? OUT_SIZE : 0,
 	};
-	int ret = dmring_attach(r, name, &opts);
+	struct retry retry = retry_until(deadline);
+	int ret;
 
+	do {
+		ret = dmring_attach(r, name, &opts);
+	} while (client_ring_is_missing(ret) && retry_pause(&retry, dmring_why()));
 	stall_notice_begin(name);
 	return ret ? client_rejected("attaching to the ring", ret) : STATUS_OK;
 }

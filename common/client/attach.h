@@ -5,6 +5,8 @@
 #ifndef COMMON_CLIENT_ATTACH_H
 #define COMMON_CLIENT_ATTACH_H
 
+#include <errno.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <linux/types.h>
 
@@ -13,11 +15,23 @@ struct dmring;
 #define CLIENT_IN_SIZE	(64U << 10)	/* a sender's input space; holds the largest reply */
 #define CLIENT_SLICE_MS	250	/* longest wait in the kernel between checks for signals */
 
+/* Whether an error of dmring_attach() means that the ring or the module is not there */
+static inline bool client_ring_is_missing(int err)
+{
+	return err == -ENOENT || err == -ENXIO;
+}
+
 /*
  * Attaches to the ring @name. Senders, callers and servers pass DMRING_SEND_ONLY to get no
- * broadcasts; events, requests and replies still arrive. Returns an enum exit_status.
+ * broadcasts; events, requests and replies still arrive. Waits for a missing ring until @deadline,
+ * unless that is negative. Returns an enum exit_status.
  */
-int client_attach(struct dmring **r, const char *name, __u32 flags);
+int client_attach_until(struct dmring **r, const char *name, __u32 flags, __s64 deadline);
+
+static inline int client_attach(struct dmring **r, const char *name, __u32 flags)
+{
+	return client_attach_until(r, name, flags, -1);
+}
 
 /* Logs that @what failed with @ret. Returns STATUS_FAILED, or STATUS_OK for a closed stdout. */
 int client_failed(struct dmring *r, const char *what, int ret);

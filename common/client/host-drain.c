@@ -2,9 +2,11 @@
 /* "ringctl host drain": orderly removal of a host from a ring, through ringd */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <json-c/json.h>
 
+#include "common/cli/retry.h"
 #include "common/proto/functions.h"
 #include "common/proto/ringd-client.h"
 #include "common/proto/ringd-status.h"
@@ -20,13 +22,35 @@ const struct arg_spec host_drain_options[] = {
 	{ }
 };
 
+/*
+ * Like ringd_request(), but until the deadline. Each attempt is short, so that a signal ends the
+ * wait. A restart of ringd cancels a drain, so only the first request waits for ringd to start.
+ */
+static int ask(struct host_drain *d, const char *command, const char *ring, __u32 node,
+	       struct json_object **response, char **error)
+{
+	struct retry retry = retry_until(d->deadline);
+	int ms, err;
+
+	for (;;) {
+		ms = retry_exchange_ms(d->deadline, RINGD_TIMEOUT_MS);
+		err = ringd_request_within(command, ring, node, MIN(ms, RINGD_TIMEOUT_MS), response,
+					   error);
+		d->found_ringd |= !ringd_is_missing(err);
+		if ((err != -ETIMEDOUT && d->found_ringd) || !retry_pause(&retry, *error))
+			return err;
+		free(*error);
+	}
+}
+
 /* Returns ringd's response, or NULL after logging the error. */
-static struct json_object *request(const char *command, const char *ring, __u32 node)
+static struct json_object *request(struct host_drain *d, const char *command, const char *ring,
+				   __u32 node)
 {
 	struct json_object *response;
 	char *error;
 
-	if (!ringd_request(command, ring, node, &response, &error))
+	if (!ask(d, command, ring, node, &response, &error))
 		return response;
 	log_err("%s", error);
 	free(error);
@@ -74,7 +98,7 @@ static int wait_until_left(const char *ring, struct host_drain *d)
 	struct json_object *response;
 	bool in_view;
 
-	while ((response = request("show", ring, 0))) {
+	while ((response = request(d, "show", ring, 0))) {
 		in_view = is_in_view(response, d);
 		if (in_view && notice && !stop_ms_left(notice)) {
 			log_delay_reasons(response);
@@ -91,20 +115,21 @@ static int wait_until_left(const char *ring, struct host_drain *d)
 	return STATUS_FAILED;
 }
 
-/* An error usually means that no control ring exists. The next request reports any other. */
-static bool runs_functions(const char *control, struct host_drain *d)
+/* Sets *@member. ringd rejects the request for a ring that it does not manage, or hides. */
+static int check_member(const char *ring, struct host_drain *d, bool *member)
 {
 	struct json_object *response;
-	bool in_view;
 	char *error;
+	int err = ask(d, "show", ring, 0, &response, &error);
 
-	if (ringd_request("show", control, 0, &response, &error)) {
-		free(error);
-		return false;
+	*member = !err && is_in_view(response, d);
+	if (!err) {
+		json_object_put(response);
+		return STATUS_OK;
 	}
-	in_view = is_in_view(response, d);
-	json_object_put(response);
-	return in_view;
+	err = err == -EINVAL || err == -EACCES ? STATUS_OK : log_err("%s", error);
+	free(error);
+	return err;
 }
 
 int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain *d))
@@ -118,10 +143,10 @@ int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain
 		return STATUS_USAGE;
 	stop_catch();
 	d.deadline = stop_deadline(d.timeout);
-	functions = runs_functions(control_name(d.ring, control), &d);
-	if (functions && move_instances(&d))
+	if (check_member(control_name(d.ring, control), &d, &functions) ||
+	    (functions && move_instances(&d)))
 		return STATUS_FAILED;
-	response = request("drain", d.ring, d.node);
+	response = request(&d, "drain", d.ring, d.node);
 	if (!response)
 		return STATUS_FAILED;
 	json_object_put(response);

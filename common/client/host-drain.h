@@ -12,6 +12,7 @@
  * @node: node ID of the host; 0 for this host, until ringd has reported its ID
  * @timeout: in nanoseconds; negative for none
  * @deadline: stop_deadline() of @timeout
+ * @found_ringd: a request has reached ringd
  */
 struct host_drain {
 	struct args args;
@@ -19,6 +20,7 @@ struct host_drain {
 	__u32 node;
 	__s64 timeout;
 	__s64 deadline;
+	bool found_ringd;
 };
 
 extern const struct arg_spec host_drain_options[];

@@ -20,7 +20,6 @@
 #include "ringd-client.h"
 
 #define RESPONSE_MAX	262144	/* bytes */
-#define TIMEOUT_S	5	/* timeout in seconds */
 #define TRIES		100	/* while ringd closes the connection without a response */
 #define RETRY_US	10000
 
@@ -55,7 +54,7 @@ static int connect_either(int fd, struct sockaddr_un *at, char **why)
 		return fail(why, -ENAMETOOLONG, "DMRING_RUN_DIR is too long for a socket path");
 	if (!connect(fd, (void *)at, sizeof(*at)))
 		return 0;
-	if (errno == ENOENT || errno == ECONNREFUSED)
+	if (ringd_is_missing(-errno))
 		return fail(why, -errno, "ringd is not running on this host (%s); run \"%s\"",
 			    at->sun_path, "systemctl start ringd");
 	return fail(why, -errno, "cannot connect to ringd at %s: %s", at->sun_path,
@@ -77,9 +76,9 @@ static int check_server(int fd, const char *path, char **why)
 }
 
 /* Returns the connected socket or a negative errno. */
-static int connect_socket(char **why)
+static int connect_socket(int ms, char **why)
 {
-	const struct timeval timeout = { .tv_sec = TIMEOUT_S };
+	const struct timeval timeout = { .tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000 };
 	int error, fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	struct sockaddr_un at;
 
@@ -178,15 +177,15 @@ static int check_response(struct json_object *response, char **why)
 }
 
 /* Each request can be repeated safely. */
-int ringd_request(const char *what, const char *ring, __u32 node, struct json_object **response,
-		  char **why)
+int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
+			 struct json_object **response, char **why)
 {
 	int fd, error, tries = 0;
 
 	do {
 		if (tries)
 			usleep(RETRY_US);
-		fd = connect_socket(why);
+		fd = connect_socket(ms, why);
 		if (fd < 0)
 			return fd;
 		error = transact(fd, what, ring, node, response);
@@ -195,4 +194,10 @@ int ringd_request(const char *what, const char *ring, __u32 node, struct json_ob
 	if (error)
 		return fail(why, error, "no valid response from ringd: %s", strerror(-error));
 	return check_response(*response, why);
+}
+
+int ringd_request(const char *what, const char *ring, __u32 node, struct json_object **response,
+		  char **why)
+{
+	return ringd_request_within(what, ring, node, RINGD_TIMEOUT_MS, response, why);
 }

@@ -44,6 +44,8 @@
 #ifndef COMMON_PROTO_RINGD_CLIENT_H
 #define COMMON_PROTO_RINGD_CLIENT_H
 
+#include <errno.h>
+#include <stdbool.h>
 #include <linux/types.h>
 
 struct json_object;
@@ -51,6 +53,7 @@ struct json_object;
 #define RINGD_RUN_DIR		"/run/dmring"
 #define RINGD_SOCKET		"ringd.sock"
 #define RINGD_ROOT_SOCKET	"root.sock"
+#define RINGD_TIMEOUT_MS	5000
 
 /* The inode number of this process's network namespace */
 __u64 ringd_netns(void);
@@ -62,5 +65,15 @@ __u64 ringd_netns(void);
  */
 int ringd_request(const char *what, const char *ring, __u32 node, struct json_object **response,
 		  char **why);
+
+/* The same, with @ms instead of RINGD_TIMEOUT_MS for the response */
+int ringd_request_within(const char *what, const char *ring, __u32 node, int ms,
+			 struct json_object **response, char **why);
+
+/* Whether an error of ringd_request() means that no ringd is running */
+static inline bool ringd_is_missing(int error)
+{
+	return error == -ENOENT || error == -ECONNREFUSED;
+}
 
 #endif /* COMMON_PROTO_RINGD_CLIENT_H */

@@ -204,14 +204,14 @@ static int call_idle(void *arg)
 	return ret == -EAGAIN ? STATUS_OK : call_failed(c, ret);
 }
 
-static int call_ring(struct caller *c, const char *name)
+static int call_ring(struct caller *c, const char *name, __s64 attach_by)
 {
 	struct lines l = { .what = "calling", .line = call_line, .idle = call_idle };
 	int status;
 
 	stop_catch();
 	stop_with_reader();
-	if (client_attach(&c->r, name, DMRING_SEND_ONLY | DMRING_CALLS))
+	if (client_attach_until(&c->r, name, DMRING_SEND_ONLY | DMRING_CALLS, attach_by))
 		return STATUS_FAILED;
 	l.fd = dmring_fd(c->r);
 	status = lines_read(&l, c);
@@ -229,12 +229,16 @@ static const struct arg_spec call_options[] = {
 
 static int call_run(struct args *w)
 {
-	struct caller c = { .timeout = TIMEOUT_NS };
+	struct caller c = { .timeout = -1 };
 	const char *name;
+	__s64 attach_by;
 
 	if (args_ring(w, &name) || args_parse(w, call_options, &c))
 		return STATUS_USAGE;
-	return call_ring(&c, name);
+	attach_by = stop_deadline(c.timeout);
+	if (c.timeout < 0)
+		c.timeout = TIMEOUT_NS;
+	return call_ring(&c, name, attach_by);
 }
 
 const struct verb call_verbs[] = {

@@ -64,12 +64,16 @@ static int print_message(struct receiver *rc)
 }
 
 /* The reply is empty. It only reports whether the request was printed. */
-static int reply(struct dmring *r, __u64 cap, int error)
+static int reply(const struct receiver *rc, __u64 cap, int error)
 {
+	__s64 deadline = stop_deadline(rc->timeout);
+	struct dmring *r = rc->r;
 	int ret, err = 0;
 
 	do {
 		ret = error ? dmring_refuse(r, cap, error) : dmring_reply(r, cap, NULL, 0);
+		if (ret == -EAGAIN && !stop_ms_left(deadline))
+			return -ETIMEDOUT;
 		if (ret == -EAGAIN)
 			err = client_wait_space(r, sizeof(struct dmring_in_reply));
 	} while (ret == -EAGAIN && !err);
@@ -84,7 +88,7 @@ static int print_request(struct receiver *rc)
 	if (!ret && m.type == DMRING_REC_REQUEST) {
 		print(rc, m.data, m.len);
 		if (m.ref)
-			ret = reply(rc->r, m.ref, output_flush());
+			ret = reply(rc, m.ref, output_flush());
 	}
 	dmring_release(rc->r);	/* also releases skipped events */
 	return ret;
@@ -100,10 +104,10 @@ static int print_pending(struct receiver *rc)
 	return ret == -EAGAIN ? 0 : ret;
 }
 
-static int receive(struct receiver *rc)
+/* @deadline: for the first message */
+static int receive(struct receiver *rc, __s64 deadline)
 {
 	__u64 before = rc->count;
-	__s64 deadline = stop_deadline(rc->timeout);
 	int ret = 0;
 
 	while (!ret && !is_done(rc)) {
@@ -142,12 +146,14 @@ static __u32 attach_flags(const struct receiver *rc)
 
 static int recv_ring(struct receiver *rc, const char *name)
 {
+	__s64 deadline = stop_deadline(rc->timeout);
 	int ret, status;
 
-	if (client_attach(&rc->r, name, attach_flags(rc)))
+	if (client_attach_until(&rc->r, name, attach_flags(rc), deadline))
 		return STATUS_FAILED;
 	ret = rc->service ? dmring_offer(rc->r, rc->service, NULL) : 0;
-	status = ret ? client_rejected("offering the service", ret) : recv_status(rc, receive(rc));
+	status = ret ? client_rejected("offering the service", ret) :
+		       recv_status(rc, receive(rc, deadline));
 	dmring_detach(rc->r);
 	return status;
 }

@@ -18,6 +18,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/cli/retry.h"
+#include "common/client/attach.h"
 #include "common/conf/config.h"
 #include "common/conf/parse.h"
 #include "common/util/signals.h"
@@ -41,16 +43,24 @@ int table_failed(const struct table_cmd *c, int ret)
 		       *dmring_why() ? dmring_why() : dmring_strerror(ret));
 }
 
-static int try_open(struct table_cmd *c, __u32 flags)
+/* @needs_replica: the command cannot create the table */
+static int try_open(struct table_cmd *c, __u32 flags, bool needs_replica)
 {
 	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = flags };
+	__s64 deadline = stop_deadline(c->timeout);
+	struct retry retry = retry_until(c->patient ? deadline : -1);
+	int ret;
 
-	return dmring_table_open(&c->table, c->name, &opts, table_timeout_ms(c));
+	do {
+		ret = dmring_table_open(&c->table, c->name, &opts, stop_ms_left(deadline));
+	} while ((client_ring_is_missing(ret) || (ret == -ESRCH && needs_replica)) &&
+		 retry_pause(&retry, dmring_why()));
+	return ret;
 }
 
 int table_open(struct table_cmd *c, __u32 flags)
 {
-	int ret = try_open(c, flags);
+	int ret = try_open(c, flags, true);
 
 	return ret ? table_failed(c, ret) : STATUS_OK;
 }
@@ -70,14 +80,16 @@ static bool should_be_kept(const char *name)
 
 static int open_or_create(struct table_cmd *c)
 {
-	int ret = try_open(c, 0);
+	int ret = try_open(c, 0, false);
 
-	if (ret != -ESRCH)
-		return ret ? table_failed(c, ret) : STATUS_OK;
-	if (should_be_kept(c->name))
+	if (ret == -ESRCH && !should_be_kept(c->name))
+		return table_open(c, DMRING_TABLE_CREATE);
+	if (ret == -ESRCH && c->patient)
+		ret = try_open(c, 0, true);
+	if (ret == -ESRCH)
 		return log_err("table %s is configured in %s, but no keeper is running; run \"%s\"",
 			       c->name, CONF_DEFAULT, "systemctl restart dmring-tables");
-	return table_open(c, DMRING_TABLE_CREATE);
+	return ret ? table_failed(c, ret) : STATUS_OK;
 }
 
 static int holder_socket(const char *name, struct sockaddr_un *at)
@@ -163,13 +175,16 @@ static int await_holder(FILE *from, const char *name)
 	return STATUS_OK;
 }
 
-static int start_holder(const char *name)
+static int start_holder(const char *name, __s64 timeout)
 {
-	char self[PATH_MAX] = "", *argv[] = { self, "table", "hold", "--", (char *)name, NULL };
+	char self[PATH_MAX] = "", seconds[32], *argv[] = {
+		self, "table", "hold", "--", (char *)name, "timeout", seconds, NULL
+	};
 	struct spawn_opts opts = { .argv = argv, .new_session = true, .dir = "/" };
 	int fds[2], err, status;
 	FILE *from;
 
+	snprintf(seconds, sizeof(seconds), "%.3f", timeout / 1e9);
 	if (readlink("/proc/self/exe", self, sizeof(self) - 1) < 0 || pipe2(fds, O_CLOEXEC))
 		return log_err("cannot start a background replica of table %s: %m", name);
 	opts.output_fd = fds[1];
@@ -193,5 +208,7 @@ int table_open_to_write(struct table_cmd *c)
 	ret = dmring_table_stat(c->table, &info, sizeof(info));
 	if (ret)
 		return table_failed(c, ret);
-	return info.keepers || find_holder(c->name) >= 0 ? STATUS_OK : start_holder(c->name);
+	if (info.keepers || find_holder(c->name) >= 0)
+		return STATUS_OK;
+	return start_holder(c->name, c->timeout);
 }

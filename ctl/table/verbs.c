@@ -22,8 +22,16 @@ static int set_condition(struct args *w, const struct arg_spec *d, void *to)
 	return args_skip(w, d, to);
 }
 
+static int set_timeout(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct table_cmd *c = to;
+
+	c->patient = true;
+	return args_set_seconds(w, d, to);
+}
+
 #define AT(member)	offsetof(struct table_cmd, member)
-#define TIMEOUT		ARG("timeout", args_set_seconds, AT(timeout))
+#define TIMEOUT		ARG("timeout", set_timeout, AT(timeout), .value = "SEC")
 #define PREFIX		ARG("prefix", args_set_text, AT(prefix))
 #define IF(syntax)	ARG("if", set_condition, AT(version), .value = syntax)
 

@@ -17,6 +17,7 @@
  * @file: argument of import, export and keep
  * @prefix: selects keys; "" for all
  * @timeout: per wait, in ns. For "keep": the wait for other keepers, negative for no limit.
+ * @patient: the command has the option "timeout", so it waits for a missing ring or table
  * @version: condition of a write
  * @count: number of changes to watch, 0 for no limit
  * @replace: option of import
@@ -29,6 +30,7 @@ struct table_cmd {
 	const char *file;
 	const char *prefix;
 	__s64 timeout;
+	bool patient;
 	__u64 version;
 	__u64 count;
 	bool replace;

@@ -95,18 +95,30 @@ static int wait_until_empty(struct model *m, __u32 node, __s64 deadline)
 		       p.blocked ? "; repair or stop the failing functions first" : "");
 }
 
-int drain_instances(struct session *s, __u32 node, __s64 deadline)
+/* Signals are blocked, so a long wait is divided. */
+static int open_table(struct session *s)
+{
+	int err;
+
+	do {
+		err = dmring_table_open(&s->model.table, s->control, NULL,
+					MIN(session_timeout_ms(s), SESSION_TIMEOUT_MS));
+	} while (err == -ETIMEDOUT && s->deadline >= 0 && stop_ms_left(s->deadline) &&
+		 !stop_requested());
+	return err ?: model_update(&s->model);
+}
+
+int drain_instances(struct session *s, __u32 node)
 {
 	g_autofree char *key = g_strdup_printf(KEY_DRAIN "%u", node);
 	struct model *m = &s->model;
-	__s64 ret = dmring_table_open(&m->table, s->control, NULL, SESSION_TIMEOUT_MS) ?:
-		    model_update(m);
+	__s64 ret = open_table(s);
 
 	/* No agent is running, or none has created the table yet. */
 	if (ret == -ESRCH || ret == -ENOENT || (!ret && !model_entry(m, KEY_FORMAT)))
 		return STATUS_OK;
 	if (!ret)
 		ret = dmring_table_put_if(m->table, key, strlen(key), "{}", 2, DMRING_TABLE_ANY,
-					  DMRING_TABLE_LEASE, SESSION_TIMEOUT_MS);
-	return ret < 0 ? table_error(node, ret) : wait_until_empty(m, node, deadline);
+					  DMRING_TABLE_LEASE, session_timeout_ms(s));
+	return ret < 0 ? table_error(node, ret) : wait_until_empty(m, node, s->deadline);
 }

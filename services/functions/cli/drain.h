@@ -7,10 +7,10 @@
 #include "session.h"
 
 /*
- * Marks host @node as draining, and waits until it has no instances or @deadline (from
- * stop_deadline()) passes. The mark is a lease: no instance is placed there until session_close().
+ * Marks host @node as draining, and waits until it has no instances or s->deadline passes.
+ * The mark is a lease: no instance is placed there until session_close().
  */
-int drain_instances(struct session *s, __u32 node, __s64 deadline);
+int drain_instances(struct session *s, __u32 node);
 
 /* Whether the instance of the KEY_STATE entry @e cannot be moved until an operator acts */
 bool drain_is_blocked(const struct layout *l, const struct entry *e);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Access to the table of functions for one ringctl-run command */
+#include "common/cli/retry.h"
+#include "common/client/attach.h"
 #include "common/ev/member.h"
 #include "common/proto/functions.h"
 #include "common/util/signals.h"
@@ -9,7 +11,14 @@
 
 void session_init(struct session *s, const char *ring)
 {
-	*s = (struct session){ .ring = ring, .control = g_strconcat(ring, CONTROL_SUFFIX, NULL) };
+	*s = (struct session){
+		.ring = ring, .control = g_strconcat(ring, CONTROL_SUFFIX, NULL), .deadline = -1,
+	};
+}
+
+int session_timeout_ms(const struct session *s)
+{
+	return retry_exchange_ms(s->deadline, SESSION_TIMEOUT_MS);
 }
 
 int session_error(const struct session *s, int err)
@@ -32,7 +41,7 @@ int session_error(const struct session *s, int err)
 /* Only an agent creates the table; see may_bootstrap(). */
 static int wait_for_table(struct session *s)
 {
-	__s64 deadline = stop_deadline(SESSION_TIMEOUT_MS * 1000000LL), version = 0;
+	__s64 deadline = stop_deadline(session_timeout_ms(s) * 1000000LL), version = 0;
 
 	do {
 		version = dmring_table_wait(s->model.table, version, stop_ms_left(deadline));
@@ -49,10 +58,33 @@ static int check_function(const struct session *s)
 	return STATUS_OK;
 }
 
-int session_open(struct session *s)
+static int open_table(struct session *s)
 {
 	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT };
-	int err = dmring_table_open(&s->model.table, s->control, &opts, 0) ?: wait_for_table(s);
+	struct retry retry = retry_until(s->deadline);
+	int err;
+
+	do {
+		err = dmring_table_open(&s->model.table, s->control, &opts, 0);
+	} while (client_ring_is_missing(err) && retry_pause(&retry, dmring_why()));
+	return err;
+}
+
+/* The supervisor applies functions.d only when the agents of all hosts have started. */
+static int wait_for_function(struct session *s)
+{
+	struct retry retry = retry_until(s->deadline);
+	int err = 0;
+
+	while (s->function && !model_function(&s->model, s->function) &&
+	       (!err || err == -ESTALE) && retry_pause(&retry, "the function is not defined"))
+		err = model_update(&s->model);
+	return err;
+}
+
+int session_open(struct session *s)
+{
+	int err = open_table(s) ?: wait_for_table(s) ?: wait_for_function(s);
 
 	if (err)
 		return session_error(s, err);
@@ -78,7 +110,7 @@ int session_commit(struct session *s, int (*write)(struct session *s, struct bat
 			dmring_table_abort(b.txn);
 			return STATUS_FAILED;
 		}
-		ret = dmring_table_commit(b.txn, SESSION_TIMEOUT_MS);
+		ret = dmring_table_commit(b.txn, session_timeout_ms(s));
 	}
 	return ret < 0 ? session_error(s, ret) : STATUS_OK;
 }

@@ -11,16 +11,25 @@
 
 #define SESSION_TIMEOUT_MS	30000
 
-/* @function: the function that the command applies to, or NULL for all */
+/**
+ * struct session - the table and the arguments of one command
+ * @function: the function that the command applies to, or NULL for all
+ * @deadline: of the option "timeout". If it is negative, each wait for the table is limited to
+ *            SESSION_TIMEOUT_MS, and a missing ring or function is an error.
+ */
 struct session {
 	const char *ring;
 	const char *control;
 	const char *function;
+	__s64 deadline;
 	struct model model;
 };
 
 /* Sets the names. Does not open the table. */
 void session_init(struct session *s, const char *ring);
+
+/* The timeout for one wait for the table */
+int session_timeout_ms(const struct session *s);
 
 /* Opens the table and reads the model. Fails if s->function is set and does not exist. */
 int session_open(struct session *s);

@@ -78,8 +78,10 @@ static int run_wait(struct args *w)
 	/* Each option takes one value, so an odd argument is the function name. */
 	if (w->argc % 2)
 		session.function = args_next(w);
-	return args_parse(w, wait_options, &timeout) ?: session_open(&session) ?:
-	       wait_until_steady(&session, stop_deadline(timeout));
+	if (args_parse(w, wait_options, &timeout))
+		return STATUS_USAGE;
+	session.deadline = stop_deadline(timeout);
+	return session_open(&session) ?: wait_until_steady(&session);
 }
 
 static int write_stop(struct session *s, struct batch *b, void *arg)
@@ -151,7 +153,8 @@ static int run_logs(struct args *w)
 static int move_instances(const struct host_drain *d)
 {
 	session_init(&session, d->ring);
-	return drain_instances(&session, d->node, d->deadline);
+	session.deadline = d->deadline;
+	return drain_instances(&session, d->node);
 }
 
 /* The whole drain runs in this process, so the host stays marked until it has left the ring. */

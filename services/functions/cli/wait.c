@@ -56,18 +56,18 @@ static int check_all(const struct session *s)
 	return status;
 }
 
-int wait_until_steady(struct session *s, __s64 deadline)
+int wait_until_steady(struct session *s)
 {
 	int status;
 	__s64 ret;
 
 	while ((status = check_all(s)) == STATUS_PENDING) {
-		if (!stop_ms_left(deadline))
+		if (!stop_ms_left(s->deadline))
 			return log_err("%s; see \"ringctl run %s show\"",
 				       "timed out waiting for the instances", s->ring);
 		g_usleep(POLL_US);
 		ret = dmring_table_wait(s->model.table, dmring_txn_version(s->model.snapshot),
-					stop_ms_left(deadline));
+					stop_ms_left(s->deadline));
 		if (ret > 0)
 			ret = model_update(&s->model);
 		if (ret && ret != -ETIMEDOUT && ret != -ESTALE)

@@ -5,7 +5,7 @@
 
 #include "session.h"
 
-/* Needs an open session. @deadline comes from stop_deadline(). */
-int wait_until_steady(struct session *s, __s64 deadline);
+/* Needs an open session. Fails at s->deadline. */
+int wait_until_steady(struct session *s);
 
 #endif /* FUNCTIONS_CLI_WAIT_H */
