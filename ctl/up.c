@@ -8,7 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include <json-c/json.h>
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
@@ -20,11 +22,13 @@
 #include "common/conf/plan.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
+#include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
 #include "common/util/textfile.h"
 
 #define BOOT_WAIT_NS	30000000000LL	/* for names, addresses and interfaces to appear */
+#define RINGD_ENABLED	"/etc/systemd/system/multi-user.target.wants/ringd.service"
 
 /* Arguments and state of one run */
 struct job {
@@ -145,6 +149,38 @@ static int execute(struct job *j, int (*act)(const struct job *j, struct nl *nl)
 	return status ? status : print_plan(j);
 }
 
+/* Any response shows that ringd is running, and so does a ringd that is slow to respond. */
+static const char *why_skipped(const char *ring)
+{
+	struct json_object *response;
+	char *error;
+	int err = ringd_request("show", ring, 0, &response, &error);
+
+	if (err)
+		free(error);
+	else
+		json_object_put(response);
+	if (!ringd_is_missing(err))
+		return "it belongs to ringd";
+	if (!access(RINGD_ENABLED, F_OK))
+		return "it needs ringd, which is not running; see \"systemctl status ringd\"";
+	return "it needs ringd; run \"systemctl enable --now ringd\"";
+}
+
+static void log_skipped(const struct job *j)
+{
+	const struct ring *ring;
+	const char *why = NULL;
+
+	for (ring = j->file.first; ring; ring = ring->next) {
+		if (!ring->managed)
+			continue;
+		why = why ?: why_skipped(ring->name);
+		log_info("%s:%u: ring \"%s\" is skipped: %s", text_name(j->path), ring->line,
+			 ring->name, why);
+	}
+}
+
 /* Rings that ringd created stay with ringd, even if the file no longer needs ringd for them. */
 static void skip_managed(struct job *j)
 {
@@ -203,8 +239,10 @@ static int apply(struct args *w)
 		j.deadline = stop_deadline(BOOT_WAIT_NS);
 	if (!status)
 		status = desired_read(j.path, j.from, j.deadline, &j.file);
-	if (!status)
+	if (!status) {
+		log_skipped(&j);
 		status = read_kernel(&j);
+	}
 	if (!status)
 		status = plan_up(&j.plan, &j.file, &j.kernel, j.from, j.path);
 	if (!status)

@@ -166,7 +166,6 @@ static int add_all(struct conf *f, const char *from, __s64 retry_until, struct r
 			return status;
 		desired_add_ring(ring, from, r);
 	}
-	log_skipped(f, "is skipped: it needs ringd; run \"systemctl enable --now ringd\"");
 	return STATUS_OK;
 }
 

@@ -4,14 +4,17 @@
  *
  * Each keeper is a separate process, so that a failure affects only one table. A keeper that exits
  * is restarted with back-off, because its ring may not exist yet or may have been re-created.
+ * SIGHUP reads the file again. Keepers whose line has not changed keep running.
  */
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/conf/config.h"
-#include "common/netlink/ring-list.h"
+#include "common/util/alloc.h"
+#include "common/util/sd-notify.h"
 #include "common/util/signals.h"
 #include "common/util/spawn.h"
 #include "verbs.h"
@@ -20,9 +23,17 @@
 #define BACKOFF_MIN_S	0.25
 #define BACKOFF_MAX_S	8
 
+/* @table is NULL once the keeper has been told to stop. */
 struct keeper {
-	const struct conf_table *table;	/* NULL ends an array */
+	struct keeper *next;
+	const struct conf_table *table;
 	struct spawn_child child;
+};
+
+/* One keeper for each table of @conf */
+struct keepers {
+	struct conf conf;
+	struct keeper *first;
 };
 
 static int run_keeper(const struct conf_table *table)
@@ -50,51 +61,105 @@ static void restart_if_due(struct keeper *k)
 	spawn_child_started(&k->child, pid);
 }
 
-static int supervise(struct keeper *keepers)
+/* The line of @f that equals @old, or NULL */
+static const struct conf_table *find_unchanged(const struct conf *f, const struct conf_table *old)
+{
+	const struct conf_table *new = conf_find_table(f, old->name);
+
+	return new && !strcmp(new->file, old->file) && new->wait == old->wait ? new : NULL;
+}
+
+/* Waits for the stopped keepers, because their successors may need the same files. */
+static int remove_stopped(struct keeper **at)
 {
 	int status = STATUS_OK, result;
 	struct keeper *k;
 
-	stop_catch();
-	do {
-		for (k = keepers; k->table; k++)
-			restart_if_due(k);
-	} while (!stop_poll(-1, 0, POLL_MS));
-	for (k = keepers; k->table; k++)
-		if (k->child.pid)
-			kill(k->child.pid, SIGTERM);
-	while (wait(&result) > 0)
-		if (result)
+	while ((k = *at)) {
+		if (k->table) {
+			at = &k->next;
+			continue;
+		}
+		if (k->child.pid && (waitpid(k->child.pid, &result, 0) < 0 || result))
 			status = STATUS_FAILED;
+		*at = k->next;
+		free(k);
+	}
 	return status;
 }
 
-static int keep_all(const struct conf *f)
+static void add_if_missing(struct keeper **at, const struct conf_table *table)
+{
+	while (*at && (*at)->table != table)
+		at = &(*at)->next;
+	if (*at)
+		return;
+	*at = must_alloc(sizeof(**at));
+	(*at)->table = table;
+	(*at)->child.backoff = (struct backoff){ .min = BACKOFF_MIN_S, .max = BACKOFF_MAX_S };
+}
+
+/* Takes ownership of @f. Fails if a keeper that had to stop has failed; it has logged why. */
+static int apply(struct keepers *all, const struct conf *f)
 {
 	const struct conf_table *table;
-	struct keeper *keepers;
-	int status, count = 0;
+	struct keeper *k;
+	int status;
 
+	for (k = all->first; k; k = k->next) {
+		k->table = find_unchanged(f, k->table);
+		if (!k->table && k->child.pid)
+			kill(k->child.pid, SIGTERM);
+	}
+	status = remove_stopped(&all->first);
 	for (table = f->tables; table; table = table->next)
-		count++;
-	keepers = must_alloc((count + 1) * sizeof(*keepers));
-	for (table = f->tables; table; table = table->next)
-		keepers[--count] = (struct keeper){
-			.table = table,
-			.child.backoff = { .min = BACKOFF_MIN_S, .max = BACKOFF_MAX_S },
-		};
-	status = supervise(keepers);
-	free(keepers);
+		add_if_missing(&all->first, table);
+	conf_free(&all->conf);
+	all->conf = *f;
 	return status;
 }
 
-int table_up(const char *path)
+static int load(struct keepers *all, const char *path)
 {
 	struct conf f = { 0 };
 	int status = conf_read(path, &f);
 
-	if (!status && f.tables)
-		status = keep_all(&f);
-	conf_free(&f);
+	if (status)
+		conf_free(&f);
+	else
+		apply(all, &f);
 	return status;
+}
+
+/* stdin cannot be read again. */
+static void supervise(struct keepers *all, const char *path, const sigset_t *hangup)
+{
+	struct keeper *k;
+
+	do {
+		if (sigtimedwait(hangup, NULL, &(struct timespec){ 0 }) > 0 && strcmp(path, "-") &&
+		    load(all, path))
+			log_info("cannot reload %s; keeping the current keepers", path);
+		for (k = all->first; k; k = k->next)
+			restart_if_due(k);
+	} while (all->first && !stop_poll(-1, 0, POLL_MS));
+}
+
+int table_up(const char *path)
+{
+	struct keepers all = { 0 };
+	sigset_t hangup;
+	int status;
+
+	sigemptyset(&hangup);
+	sigaddset(&hangup, SIGHUP);
+	sigprocmask(SIG_BLOCK, &hangup, NULL);
+	status = load(&all, path);
+	if (status)
+		return status;
+	stop_catch();
+	/* systemd sends no SIGHUP before this. */
+	sd_notify_send("READY=1");
+	supervise(&all, path, &hangup);
+	return apply(&all, &(struct conf){ 0 });
 }

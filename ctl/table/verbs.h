@@ -62,7 +62,7 @@ int table_edit(struct table_cmd *c);
 /* persist.c */
 int table_keep(struct table_cmd *c);
 
-/* up.c: runs the keepers of the configuration file @path until a signal arrives. */
+/* up.c: runs the keepers of the file @path until it is stopped or none is left. */
 int table_up(const char *path);
 
 #endif /* CTL_TABLE_VERBS_H */

@@ -6,7 +6,8 @@
 #
 #   unshare: processes, mounts, control groups
 #     systemd ---- test.target
-#        '-------- ringd.service ---- ring "fleet" of this host
+#        |-------- ringd.service ---- ring "fleet" of this host
+#        '-------- ringd-functions, dmring, dmring-tables, ringapp@
 
 set -u
 cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
@@ -15,15 +16,21 @@ cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
 units=/run/systemd/system log=/run/service-test
 export PATH=$PWD/ctl:$PATH
 
+fleet='ring fleet scope network insecure functions
+peer fleet node 1 addr 10.9.0.1:7700'
+
+# As after "make install": no unit is enabled.
 prepare() {
+	local unit
 	mkdir -p $units
 	printf '[Unit]\nDefaultDependencies=no\n' >$units/test.target
+	ln -s /dev/null $units/network-online.target
 	install -D -t /usr/local/sbin services/ringd/ringd services/functions/ring{d-agent,d-guard,ctl-run}
-	sed 's|@SBINDIR@|/usr/local/sbin|' services/functions/ringd-functions.service.in >$units/ringd-functions.service
-	sed 's|@SBINDIR@|/usr/local/sbin|' services/ringd/ringd.service.in >$units/ringd.service
 	install -D -t /usr/local/bin services/ringapp/ringapp ctl/ringctl
-	sed 's|@BINDIR@|/usr/local/bin|' services/ringapp/ringapp@.service.in >$units/ringapp@.service
-	printf 'ring fleet scope network insecure functions\npeer fleet node 1 addr 10.9.0.1:7700\n' >/etc/dmring.conf
+	for unit in ctl/*.service.in services/*/*.service.in; do
+		sed 's|@BINDIR@|/usr/local/bin|; s|@SBINDIR@|/usr/local/sbin|' "$unit" >"$units/$(basename "$unit" .in)"
+	done
+	cp debian/dmring.conf /etc/
 	# a minimal system has no procps
 	rm -f /bin/kill
 	ip link add test type dummy && ip addr add 10.9.0.1/24 dev test && ip link set test up
@@ -53,8 +60,13 @@ is_realtime() {
 	ringctl send fleet count 1 size 10 >/dev/null && [[ $(ps -o cls= -p "$(pgrep -x dmring/fleet)") = *FF ]]
 }
 
+# The package starts ringd-functions while the file has only comments.
 starts() {
-	succeeds inside systemctl start ringd
+	succeeds inside systemctl start ringd-functions
+	echo "$fleet" >/etc/dmring.conf
+	mkdir -p /etc/dmring/functions.d
+	echo 'run fleet a count 2 memory 64M -- sleep 7001' >/etc/dmring/functions.d/a.conf
+	succeeds inside systemctl enable --now ringd
 	succeeds ringctl ring wait fleet timeout 30
 	until_true 60 is_realtime || bad "the ring's thread does not get real-time priority"
 }
@@ -72,9 +84,6 @@ instances() { pgrep -fx "sleep $1"; }
 two_run() { [ "$(instances "$1" | wc -l)" = 2 ]; }
 
 runs() {
-	mkdir -p /etc/dmring/functions.d
-	echo 'run fleet a count 2 memory 64M -- sleep 7001' >/etc/dmring/functions.d/a.conf
-	succeeds inside systemctl start ringd-functions
 	until_true 120 two_run 7001 || bad "$(ringctl run fleet show 2>&1)"
 	running=$(instances 7001)
 	equal "the stop timeout, which a long grace must not reach" infinity \
@@ -108,20 +117,76 @@ reloads() {
 }
 status_is() { [ "$(of_unit StatusText)" = "$1" ]; }
 
+# keeper TABLE: the process that has the table's file open
+keeper() {
+	local process
+	for process in $(pgrep -f 'ringctl table up'); do
+		[[ $(readlink "/proc/$process"/fd/*) != *"/$1.db"* ]] || echo "$process"
+	done
+}
+has_keeper() { [ -n "$(keeper "$1")" ]; }
+has_no_keeper() { ! has_keeper "$1"; }
+
+# configure TABLE…: in UTF-16 and with no-break spaces, which every reader of the file must accept
+configure() {
+	local table
+	{
+		echo "$fleet"
+		for table; do
+			printf 'ring %s order safe\ntable\302\240%s keep /var/lib/dmring/%s.db\n' "$table"{,,}
+		done
+	} | iconv -f UTF-8 -t UTF-16 >/etc/dmring.conf
+}
+
+# applies TABLE VERB UNIT: the command starts the table's keeper
+applies() {
+	succeeds inside systemctl "${@:2}"
+	until_true 30 has_keeper "$1" || bad "no keeper of $1 after systemctl ${*:2}"
+}
+
+keeps() {
+	local first
+	configure t1
+	applies t1 reload ringd
+	first=$(keeper t1)
+	configure t1 t2
+	applies t2 restart ringd
+	configure t1 t3
+	applies t3 start dmring
+	until_true 30 has_no_keeper t2 || bad 'the keeper of a removed line runs'
+	configure t1 t4
+	applies t4 reload dmring
+	equal 'the keeper of an unchanged line' "$first" "$(keeper t1)"
+	matches 'with ringd' '"fleet" is skipped: it belongs to ringd$' "$(ringctl up -n /etc/dmring.conf 2>&1)"
+	echo "$fleet" >/etc/dmring.conf
+}
+
 stops() {
 	succeeds inside systemctl stop ringd ringd-functions
 	equal "remaining instances" "" "$(instances 7002)"
 	succeeds ringctl ring wait fleet timeout 30
+	matches 'without ringd' 'not running; see "systemctl status ringd"$' "$(ringctl up -n /etc/dmring.conf 2>&1)"
 	echo 'invalid' >>/etc/dmring.conf
 	refused 1 'ringd.service failed' inside systemctl start ringd
 	equal "state with an invalid configuration" failed "$(of_unit ActiveState)"
+}
+
+# ringd has failed, as it does without the module. The package's hook runs when the headers arrive.
+recovers() {
+	echo "$fleet" >/etc/dmring.conf
+	succeeds inside systemctl stop ringd-functions
+	mkdir -p "/lib/modules/$(uname -r)/build/include"
+	install /bin/true /usr/sbin/dkms
+	succeeds inside sh "$PWD/debian/build-for-kernel" "$(uname -r)"
+	until_true 120 two_run 7002 || bad "ringd is $(of_unit ActiveState): $(ringctl run fleet show 2>&1)"
 }
 
 clean_up() {
 	kill -KILL "$outside"
 	wait "$outside" 2>/dev/null
 	until_true 30 rmdir_all
-	rm -rf $units /run/systemd/private /etc/dmring.conf /etc/dmring /var/lib/dmring
+	rm -rf $units /run/systemd/private /etc/dmring.conf /etc/dmring /var/lib/dmring \
+		/etc/systemd/system/multi-user.target.wants/ringd.service
 }
 # Removes the control groups that systemd created below this test's group
 rmdir_all() {
@@ -131,7 +196,7 @@ rmdir_all() {
 	[ -z "$(find "$own" -mindepth 1 -type d)" ]
 }
 
-plan 6
+plan 8
 prepare
 must start_systemd
 starts
@@ -139,13 +204,17 @@ verdict "ringd starts, and creates a ring with a real-time thread"
 serves_http
 verdict "ringapp@ uses its options file, and is ready once started"
 runs
-verdict "ringd-functions runs the configured functions, with limits, in its own control group"
+verdict "ringd-functions follows the start of ringd, and runs functions in its own control group"
 is_killed
 verdict "a killed ringd is restarted without a view change"
 reloads
 verdict "a reload returns when it is applied, and fails on an invalid configuration"
+keeps
+verdict "the keepers follow each start, restart and reload of ringd and dmring"
 stops
 verdict "rings survive a stop; an invalid configuration fails the unit"
+recovers
+verdict "ringd and its functions start when the module arrives last"
 [ "$test_failed" = 0 ] || sed 's/^/# /' $log
 clean_up
 finish

@@ -11,6 +11,7 @@
 
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
+#include "common/util/sd-notify.h"
 #include "common/util/spawn.h"
 #include "agents.h"
 #include "config-file.h"
@@ -134,6 +135,8 @@ int agents_main(struct agents *all, const sigset_t *signals)
 	mkdir(all->dir, 0700);
 	if (read_conf(all))
 		return 1;
+	/* systemd sends no SIGHUP before this. */
+	sd_notify_send("READY=1");
 	while (signo != SIGTERM && signo != SIGINT) {
 		signo = await_signal(signals, agents_run(all));
 		if (signo == SIGHUP && read_conf(all))
