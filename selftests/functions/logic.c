@@ -7,6 +7,7 @@
 #include "cli/verbs.h"
 #include "format.h"
 #include "mock.h"
+#include "relocate.h"
 
 #define load(node)	count_entries(KEY_INSTANCE, node)
 
@@ -19,13 +20,6 @@ static unsigned int count_entries(const char *prefix, __u32 node)
 	while ((e = model_next(&mock.model, prefix, e)))
 		n += !node || e->placement.node == node;
 	return n;
-}
-
-static const char *alert_text(const char *name)
-{
-	const struct entry *e = model_entry(&mock.model, KEY_ALERT "%s", name);
-
-	return e ? e->alert.text : "";
 }
 
 /* Each host's load is within 10 % of the mean, or within @slack instances if that is more. */
@@ -90,7 +84,7 @@ static void too_few_hosts(void)
 	assert_equal(count_entries(KEY_ALERT, 0), 0);
 	mock.time += GRACE_PERIOD_S;
 	mock_settle();
-	assert_contains(alert_text("a"), "no host available for 3 of 5");
+	assert_contains(mock_alert("a"), "no host available for 3 of 5");
 	mock_put(KEY_FUNCTION "a", NULL);
 	mock_settle();
 	assert_equal(load(0), 8);
@@ -132,7 +126,7 @@ static void rolling_update(void)
 	assert_equal(count_entries(KEY_REVISION, 0), 1);
 	mock_define("a count 4 version 3 -- y");
 	assert_replaces_singly(3 + 3);
-	assert_contains(alert_text("a"), "update rolled back: instance 3 on host 3: bad");
+	assert_contains(mock_alert("a"), "update rolled back: instance 3 on host 3: bad");
 	mock_define("a count 4 -- y");
 	assert_replaces_singly(0);
 	assert_equal(count_entries(KEY_ALERT, 0), 0);
@@ -156,7 +150,7 @@ static void stopped_stays_stopped(void)
 	mock_settle();
 	mock_define("a version 1 -- y");
 	mock_settle();
-	g_assert_cmpstr(alert_text("a"), ==, "instance 1 on host 1: bad");
+	g_assert_cmpstr(mock_alert("a"), ==, "instance 1 on host 1: bad");
 	assert_equal(count_entries(KEY_REVISION, 0), 1);
 }
 
@@ -169,7 +163,7 @@ static void update_without_free_address(void)
 	mock_define("a count 3 at http://localhost:2 -- x");
 	assert_equal(mock_settle(), 0);
 	assert_equal(load(0), 6);
-	assert_contains(alert_text("a"), "update rolled back: the \"at\" address is in use");
+	assert_contains(mock_alert("a"), "update rolled back: the \"at\" address is in use");
 }
 
 static void moves_to_bad_host_stop(void)
@@ -181,7 +175,8 @@ static void moves_to_bad_host_stop(void)
 	assert_equal(mock_settle(), 1);
 	mock_define("a count 6 version 3 -- x");
 	mock_put(KEY_REBALANCE, "{}");
-	assert_equal(mock_settle(), 0);
+	assert_equal(mock_settle(), 1);
+	assert_equal(load(3), 0);
 	g_assert_null(model_entry(&mock.model, KEY_REBALANCE));
 }
 
@@ -199,6 +194,17 @@ static void host_dies_during_update(void)
 	assert_equal(mock_settle(), 1);
 }
 
+/* Makes the requested revision the stable one, without a step of the supervisor. */
+static void prove(const char *name)
+{
+	struct batch *b = mock_begin();
+	struct function_spec spec = *model_function(&mock.model, name);
+
+	spec.stable = spec.revision;
+	batch_swap_function(b, name, &spec);
+	mock_commit(b);
+}
+
 /* The drain must report an instance as blocked exactly if the supervisor will not move it. */
 static void assert_drain(const char *definition, bool blocked)
 {
@@ -206,8 +212,10 @@ static void assert_drain(const char *definition, bool blocked)
 
 	mock_reset(3);
 	mock_define("%s", definition);
-	mock_settle();
+	mock_supervise();
+	mock_report();
 	mock_put(KEY_DRAIN "1", "{}");
+	prove("a");
 	l = layout_new(&mock.model, NULL);
 	assert_equal(drain_is_blocked(l, model_entry(&mock.model, KEY_STATE "1/a/1")), blocked);
 	layout_free(l);
@@ -217,7 +225,8 @@ static void assert_drain(const char *definition, bool blocked)
 
 static void drain_agrees_with_supervisor(void)
 {
-	assert_drain("a count 2 version 2 -- x", true);
+	assert_drain("a count 2 hosts 1,2 version 2 -- x", true);
+	assert_drain("a count 2 version 2 -- x", false);
 	assert_drain("a count 3 version 2 -- x", false);
 	assert_drain("a count 2 version 1 -- x", false);
 	assert_drain("a count 2 -- x", false);
@@ -306,7 +315,7 @@ static void files_must_match(void)
 	mock_settle();
 	mock.time += GRACE_PERIOD_S;
 	mock_settle();
-	assert_contains(alert_text(ALERT_CONF_DIR), "hosts 1 and 2 have different files");
+	assert_contains(mock_alert(ALERT_CONF_DIR), "hosts 1 and 2 have different files");
 	assert_equal(load(0), 0);
 	mock_set_host(2, true);
 	mock_settle();
@@ -355,5 +364,6 @@ int main(int argc, char **argv)
 	g_test_add_func("/files-must-match", files_must_match);
 	g_test_add_func("/verbs-are-reserved", verbs_are_reserved);
 	format_add_tests();
+	relocate_add_tests();
 	return g_test_run() || remove(mock.dir);
 }

@@ -101,6 +101,13 @@ const char *mock_write_file(const char *name, const char *text)
 	return mock.conf.error;
 }
 
+const char *mock_alert(const char *name)
+{
+	const struct entry *e = model_entry(&mock.model, KEY_ALERT "%s", name);
+
+	return e ? e->alert.text : "";
+}
+
 unsigned int mock_supervise(void)
 {
 	int steps_left = 500;
@@ -130,13 +137,26 @@ static void report_instance(const struct instance *in, struct batch *b)
 		  in->function->name, in->number);
 }
 
+static void delete_if_moved(const struct entry *state, struct batch *b)
+{
+	char *id;
+	__u32 node = strtoul(state->key + strlen(KEY_STATE), &id, 10);
+	const struct entry *e = model_entry(b->model, KEY_INSTANCE "%s", id + 1);
+
+	if (!e || e->placement.node != node)
+		batch_put(b, NULL, "%s", state->key);
+}
+
 static bool report_one_batch(void)
 {
 	struct batch *b = mock_begin();
 	struct layout *l = layout_new(&mock.model, NULL);
 	const struct instance *in;
+	const struct entry *e = NULL;
 	const struct function *f;
 
+	while ((e = model_next(&mock.model, KEY_STATE, e)))
+		delete_if_moved(e, b);
 	for (f = l->functions; f->name; f++)
 		for (in = f->instances; in < f->instances + f->count; in++)
 			if (in->host && !in->status)

@@ -49,10 +49,16 @@ __printf(1, 2) void mock_define(const char *fmt, ...);
 /* Writes a file of functions.d, or removes it if @text is NULL. Returns the parser's error. */
 const char *mock_write_file(const char *name, const char *text);
 
+/* The text of the alert @name, or "" */
+const char *mock_alert(const char *name);
+
 /* Runs the supervisor until it is idle. Returns how many instances it has moved or replaced. */
 unsigned int mock_supervise(void);
 
-/* Reports new instances as steady, but "version N" fails on host N. False if none is new. */
+/*
+ * Reports new instances as steady, but "version N" fails on host N. Deletes the reports of moved
+ * instances. Returns whether anything has changed.
+ */
 bool mock_report(void);
 
 /* Alternates mock_supervise() and mock_report() until nothing changes. Returns the total moves. */

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import signal
+import socket
 import sys
 from pathlib import Path
 
@@ -148,21 +149,38 @@ def test_lasting_failure_raises_alert():
     (one.dir / "bin/rare").symlink_to("/bin/sleep")
     one.run(f"rare count 2 hosts 1,2 alert {TMP}/alert {QUICK} -- rare 1000")
     one.run("stranger count 2 user no-such-user -- true")
-    message = "instance 2 on host 2: no such command"
-    one.wait_for_log(f"fleet rare raised {message}", "alerts")
-    two.wait_for_log(f"alert: rare: {message}")
+    message = f"on host 2 ({socket.gethostname()}): no such command"
+    one.wait_for_log(f"fleet rare raised instance 2 {message}; it was moved", "alerts")
+    two.wait_for_log(f"alert: rare: instance 2 {message}")
     two.wait_for_log("no such command; restarting in 0.4 s")
+    one.wait("rare")
+    equal([row["host"] for row in one.show("rare")], [1, 1])
+    equal((one.dir / "alerts").read_text().count("raised"), 1)
     has(one.wait("stranger", 1), "no such user: no-such-user")
-    until(lambda: one.show("rare")[0]["state"] == "running", "the instance that works")
-    has(one.ctl("host drain fleet timeout 600", 1), "cannot move instance rare/1", message)
+    has(one.ctl("host drain fleet timeout 600", 1), "cannot move instance rare/2", message)
     (two.dir / "bin/rare").symlink_to("/bin/sleep")
     one.run("restart rare")
     one.wait("rare")
     three.wait_for_log("alert why rare: cleared", "monitor")
     one.wait_for_log("fleet rare cleared", "alerts")
-    equal((one.dir / "alerts").read_text().count("raised"), 1)
     monitor.terminate()
     remove("rare", "stranger")
+
+
+def test_failing_singleton_moves():
+    """The program disappears from its host only."""
+    log = TMP / "job.log"
+    for host in hosts:
+        (host.dir / "bin/job").symlink_to(TMP / "bin/worker")
+    one.run(f"job {QUICK} -- job {TMP}")
+    one.wait()
+    (one.dir / "bin/job").unlink()
+    os.kill(pids("-x job")[0], signal.SIGKILL)
+    until(lambda: worklog.starts(log)[-1].node == 2, "a successor")
+    one.wait()
+    three.wait_for_log(f"alert: job: instance 1 on host 1 ({socket.gethostname()}): no such")
+    worklog.check_at_most_one(log)
+    remove("job")
 
 
 def test_children_inherit_no_preference():

@@ -4,6 +4,7 @@
 
 #include "common/ev/member.h"
 #include "common/util/signals.h"
+#include "scheduler/relocate.h"
 #include "drain.h"
 
 #define NOTICE_DELAY_NS	2000000000LL	/* then the remaining instances are listed, once */
@@ -14,13 +15,13 @@ struct progress {
 	unsigned int blocked;
 };
 
-/* An instance whose host has no agent is about to be placed again, and may then work. */
-static bool has_orphans(const struct function *f)
+/* An instance that gets another host may then work. That includes one whose host has no agent. */
+static bool has_imminent_move(const struct layout *l, const struct function *f)
 {
 	const struct instance *in;
 
 	for (in = f->instances; in < f->instances + f->count; in++)
-		if (in->was_placed && !in->host)
+		if ((in->was_placed && !in->host) || relocate_is_imminent(l, in))
 			return true;
 	return false;
 }
@@ -33,8 +34,8 @@ bool drain_is_blocked(const struct layout *l, const struct entry *e)
 	unsigned int index = strtoul(suffix, NULL, 10) - 1;
 	const struct instance *in = f && index < f->count ? &f->instances[index] : NULL;
 
-	return in && in->status == &e->status && instance_is_running(in) && !has_orphans(f) &&
-	       layout_replace_gate(l, f) == REPLACE_BLOCKED;
+	return in && in->status == &e->status && instance_is_running(in) &&
+	       layout_replace_gate(l, f) == REPLACE_BLOCKED && !has_imminent_move(l, f);
 }
 
 /* A blocked instance is reported only once its function has an alert, which names the cause. */

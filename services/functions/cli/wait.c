@@ -3,15 +3,28 @@
 #include "common/util/signals.h"
 #include "model/alerts.h"
 #include "model/rows.h"
+#include "scheduler/relocate.h"
 #include "wait.h"
 
 #define STATUS_PENDING	-1	/* in addition to enum exit_status */
 #define POLL_US		50000
 
+/* A broken instance that is about to move may still become steady. */
+static char *find_failure(const struct layout *l, const struct function *f)
+{
+	char *text = alerts_check_update(f);
+	unsigned int i;
+
+	for (i = 0; i < f->count && !text; i++)
+		if (!relocate_is_imminent(l, &f->instances[i]))
+			text = alerts_check_instance(&f->instances[i]);
+	return text;
+}
+
 /* An alert alone is not an error here: it may predate the update that is being waited for. */
 static int check_function(const struct layout *l, const struct function *f)
 {
-	g_autofree char *failure = alerts_check_function(f);
+	g_autofree char *failure = find_failure(l, f);
 	const struct instance *in;
 	int status = STATUS_OK;
 

@@ -46,16 +46,39 @@ char *alerts_check_conf_dir(const struct layout *l)
 	return find_conf_error(l) ?: find_conf_mismatch(l);
 }
 
-char *alerts_check_function(const struct function *f)
+char *alerts_check_update(const struct function *f)
 {
-	const struct instance *in;
+	if (!f->count || !*f->spec->halted)
+		return NULL;
+	return g_strconcat("update rolled back: ", f->spec->halted, NULL);
+}
 
-	if (f->count && *f->spec->halted)
-		return g_strconcat("update rolled back: ", f->spec->halted, NULL);
-	for (in = f->instances; in < f->instances + f->count; in++)
-		if (instance_is_broken(in) && !instance_is_outdated(in))
-			return layout_describe_failure(in);
-	return NULL;
+char *alerts_check_instance(const struct instance *in)
+{
+	if (!instance_is_broken(in) || instance_is_outdated(in))
+		return NULL;
+	return layout_describe_failure(in);
+}
+
+static char *find_broken(const struct function *f)
+{
+	char *text = NULL;
+	unsigned int i;
+
+	for (i = 0; i < f->count && !text; i++)
+		text = alerts_check_instance(&f->instances[i]);
+	return text;
+}
+
+/* The function works again, but the move must not hide the fault of the host. */
+static char *find_moved(const struct layout *l, const struct function *f)
+{
+	char *text = NULL;
+	unsigned int i;
+
+	for (i = 0; i < f->count && !text; i++)
+		text = layout_describe_move(l, &f->instances[i]);
+	return text;
 }
 
 static char *find_unplaced(const struct function *f)
@@ -104,8 +127,8 @@ void alerts_update(struct alerts *a, const struct layout *l, struct batch *b, do
 	set_alert(b, ALERT_CONF_DIR,
 		  find_conf_error(l) ?: debounce(&p, ALERT_CONF_DIR, find_conf_mismatch(l)));
 	for (f = l->functions; f->name; f++)
-		set_alert(b, f->name,
-			  alerts_check_function(f) ?: debounce(&p, f->name, find_unplaced(f)));
+		set_alert(b, f->name, alerts_check_update(f) ?: find_broken(f) ?:
+			  debounce(&p, f->name, find_unplaced(f)) ?: find_moved(l, f));
 	while ((e = model_next(l->model, KEY_ALERT, e))) {
 		name = e->key + strlen(KEY_ALERT);
 		if (strcmp(name, ALERT_CONF_DIR) && !layout_find(l, name))

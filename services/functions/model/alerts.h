@@ -17,8 +17,9 @@ struct alerts {
 /* Why functions.d cannot be applied, or NULL if all hosts agree. The caller frees the message. */
 char *alerts_check_conf_dir(const struct layout *l);
 
-/* Describes a rollback or a broken instance, or returns NULL. The caller frees the message. */
-char *alerts_check_function(const struct function *f);
+/* These describe a rollback and a broken instance, or return NULL. The caller frees the message. */
+char *alerts_check_update(const struct function *f);
+char *alerts_check_instance(const struct instance *in);
 
 /* Raises and clears alerts. */
 void alerts_update(struct alerts *a, const struct layout *l, struct batch *b, double time);

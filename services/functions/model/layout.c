@@ -136,6 +136,8 @@ static void read_instance(struct layout *l, struct function *f, unsigned int num
 	status = model_status(l->model, key.node, f->name, number);
 	if (in->host && status && !strcmp(status->revision, in->revision))
 		in->status = status;
+	if (key.node)
+		in->history = history_read(&e->placement);
 }
 
 static void read_function(struct layout *l, struct function *f, const struct entry *e)
@@ -191,8 +193,30 @@ struct function *layout_find(const struct layout *l, const char *name)
 	return bsearch(name, l->functions, l->function_count, sizeof(*l->functions), by_name);
 }
 
+/* @info is NULL if the host has no agent. */
+static char *describe(const struct instance *in, __u32 node, const struct host_info *info,
+		      const char *cause)
+{
+	if (!info || !*info->name)
+		return g_strdup_printf("instance %u on host %u: %s", in->number, node, cause);
+	return g_strdup_printf("instance %u on host %u (%s): %s", in->number, node, info->name,
+			       cause);
+}
+
 char *layout_describe_failure(const struct instance *in)
 {
-	return g_strdup_printf("instance %u on host %u: %s", in->number, in->host->node,
-			       in->status->failure);
+	return describe(in, in->host->node, in->host->info, in->status->failure);
+}
+
+char *layout_describe_move(const struct layout *l, const struct instance *in)
+{
+	g_autofree char *failure = NULL;
+	const struct history *h = &in->history;
+	const struct entry *host;
+
+	if (!h->last || !*h->cause)
+		return NULL;
+	host = model_entry(l->model, KEY_HOST "%u", h->last);
+	failure = describe(in, h->last, host ? &host->host : NULL, h->cause);
+	return g_strconcat(failure, "; it was moved to another host", NULL);
 }

@@ -3,6 +3,7 @@
 #ifndef FUNCTIONS_MODEL_LAYOUT_H
 #define FUNCTIONS_MODEL_LAYOUT_H
 
+#include "history.h"
 #include "model.h"
 
 #define BROKEN_FAILURES	3	/* consecutive failures after which an instance counts as broken */
@@ -28,6 +29,7 @@ struct host {
  * @revision: hash of its revision
  * @was_placed: the table assigns it a host, which may have left
  * @status: the report of @host for this revision, or NULL
+ * @history: the hosts on which this revision kept failing
  */
 struct instance {
 	struct function *function;
@@ -36,6 +38,7 @@ struct instance {
 	const char *revision;
 	bool was_placed;
 	const struct instance_status *status;
+	struct history history;
 };
 
 /**
@@ -94,10 +97,18 @@ const char *layout_unplaceable_reason(const struct layout *l, const struct insta
 /* A message with the instance, its host and its last failure. The caller frees it. */
 char *layout_describe_failure(const struct instance *in);
 
+/* The same for the host that the instance was last moved away from; NULL if there is none */
+char *layout_describe_move(const struct layout *l, const struct instance *in);
+
 /* Whether the target revision has not become the stable revision yet */
 static inline bool function_is_unproven(const struct function *f)
 {
 	return strcmp(f->target, f->spec->stable);
+}
+
+static inline bool function_can_roll_back(const struct function *f)
+{
+	return function_is_unproven(f) && *f->spec->stable;
 }
 
 static inline bool instance_is_running(const struct instance *in)

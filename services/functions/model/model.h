@@ -34,6 +34,7 @@ struct entry {
 		struct instance_status status;
 		struct lock_info lock;
 		struct alert alert;
+		struct rebalance rebalance;
 	};
 };
 

@@ -49,6 +49,8 @@ const struct record_field schema_format[] = {
 const struct record_field schema_placement[] = {
 	RECORD_FIELD(placement, node),
 	RECORD_FIELD(placement, revision, .always = true),
+	RECORD_FIELD(placement, failed),
+	RECORD_FIELD(placement, failure),
 	{ }
 };
 
@@ -85,6 +87,11 @@ const struct record_field schema_alert[] = {
 	{ }
 };
 
+const struct record_field schema_rebalance[] = {
+	RECORD_FIELD(rebalance, started),
+	{ }
+};
+
 const struct record_field *schema_of_key(const char *key)
 {
 	static const struct {
@@ -99,6 +106,7 @@ const struct record_field *schema_of_key(const char *key)
 		{ KEY_STATE, schema_status },
 		{ KEY_LOCK, schema_lock },
 		{ KEY_ALERT, schema_alert },
+		{ KEY_REBALANCE, schema_rebalance },
 	};
 	size_t i;
 

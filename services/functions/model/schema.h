@@ -23,7 +23,7 @@
 #define KEY_LOCK	"lock/"		/* NAME			struct lock_info */
 #define KEY_ALERT	"alert/"	/* NAME			struct alert */
 #define KEY_DRAIN	"drain/"	/* NODE			empty object */
-#define KEY_REBALANCE	"rebalance"	/*			empty object */
+#define KEY_REBALANCE	"rebalance"	/*			struct rebalance */
 
 #define COUNT_MAX		10000		/* instances of one function */
 #define REVISION_MAX		8192		/* bytes of JSON */
@@ -89,11 +89,17 @@ struct revision {
 	__u64 generation;
 };
 
-/* The host and the revision that the supervisor has assigned to an instance */
+/**
+ * struct placement - the host and the revision that the supervisor has assigned to an instance
+ * @failed: array of the node IDs on which this revision kept failing, oldest first; see history.h
+ * @failure: cause of the last failure on the last of them
+ */
 struct placement {
 	struct json_object *json;
 	__u64 node;
 	const char *revision;
+	struct json_object *failed;
+	const char *failure;
 };
 
 /**
@@ -144,8 +150,15 @@ struct alert {
 	const char *command;
 };
 
+/* @started: the supervisor has cleared the instances' lists of failed hosts */
+struct rebalance {
+	struct json_object *json;
+	bool started;
+};
+
 extern const struct record_field schema_format[], schema_function[], schema_revision[],
-	schema_placement[], schema_host[], schema_status[], schema_lock[], schema_alert[];
+	schema_placement[], schema_host[], schema_status[], schema_lock[], schema_alert[],
+	schema_rebalance[];
 
 /* The descriptors for the value of @key, or NULL if it has no known fields */
 const struct record_field *schema_of_key(const char *key);

@@ -11,20 +11,31 @@ static bool is_better(const struct layout *l, const struct function *f, const st
 	return on_a == on_b ? a->load + ignored < b->load : on_a < on_b;
 }
 
-static struct host *best_host(struct layout *l, const struct instance *in)
+/* Hosts on which the instance has not failed come first, then the one that it left longest ago. */
+static bool is_preferred(const struct layout *l, const struct instance *in, const struct host *a,
+			 const struct host *b)
 {
-	struct host *h, *best = NULL;
+	unsigned int rank_a = history_rank(&in->history, a->node);
+	unsigned int rank_b = history_rank(&in->history, b->node);
+
+	return rank_a == rank_b ? is_better(l, in->function, a, b, 0) : rank_a < rank_b;
+}
+
+struct host *place_find_host(const struct layout *l, const struct instance *in,
+			     const bool *excluded)
+{
+	const struct host *h, *best = NULL;
 
 	for (h = l->hosts; h < l->hosts + l->host_count; h++)
-		if (h->info && (!best || is_better(l, in->function, h, best, 0)) &&
-		    layout_fits(l, in, h))
+		if (h->info && !(excluded && excluded[h - l->hosts]) &&
+		    (!best || is_preferred(l, in, h, best)) && layout_fits(l, in, h))
 			best = h;
-	return best;
+	return (struct host *)best;
 }
 
 void place_instance(struct layout *l, struct instance *in)
 {
-	layout_move(l, in, best_host(l, in));
+	layout_move(l, in, place_find_host(l, in, NULL));
 }
 
 static bool all_steady(const struct function *f)
@@ -45,12 +56,12 @@ static struct instance *worst_placed(struct layout *l, struct function *f)
 
 	for (in = f->instances; in < f->instances + f->count; in++) {
 		/* More instances might move to a host on which the function cannot run. */
-		if (instance_is_broken(in))
+		if (instance_is_broken(in) || in->history.last)
 			return NULL;
 		if (in->host && (!worst || is_better(l, f, worst->host, in->host, 0)))
 			worst = in;
 	}
-	to = worst ? best_host(l, worst) : NULL;
+	to = worst ? place_find_host(l, worst, NULL) : NULL;
 	return to && is_better(l, f, to, worst->host, 1) ? worst : NULL;
 }
 

@@ -5,6 +5,10 @@
 
 #include "model/layout.h"
 
+/* The best host for the instance, or NULL. @excluded is NULL, or indexed like layout.hosts. */
+struct host *place_find_host(const struct layout *l, const struct instance *in,
+			     const bool *excluded);
+
 /* Assigns the best eligible host, if any, to the instance. */
 void place_instance(struct layout *l, struct instance *in);
 

@@ -3,11 +3,6 @@
 #include "place.h"
 #include "rollout.h"
 
-static bool can_roll_back(const struct function *f)
-{
-	return function_is_unproven(f) && *f->spec->stable;
-}
-
 /* The stable revision becomes the target again, so the normal steps perform the rollback. */
 static void roll_back(const struct function *f, struct batch *b, const char *reason)
 {
@@ -22,7 +17,7 @@ static bool roll_back_if_failed(const struct function *f, struct batch *b)
 	g_autofree char *reason = NULL;
 	const struct instance *in;
 
-	if (!can_roll_back(f))
+	if (!function_can_roll_back(f))
 		return false;
 	for (in = f->instances; in < f->instances + f->count && !reason; in++)
 		if (!instance_is_outdated(in) && instance_has_failed(in))
@@ -54,6 +49,8 @@ static void replace(struct layout *l, struct instance *in)
 	struct host *old_host = in->host;
 
 	layout_move(l, in, NULL);
+	if (instance_is_outdated(in))
+		in->history = (struct history){ };
 	in->revision = in->function->target;
 	if (layout_fits(l, in, old_host))
 		layout_move(l, in, old_host);
@@ -67,10 +64,11 @@ static void replace_or_roll_back(struct layout *l, struct instance *in, struct b
 	const struct instance old = *in;
 
 	replace(l, in);
-	if (in->host || !instance_is_outdated(&old) || !can_roll_back(in->function))
+	if (in->host || !instance_is_outdated(&old) || !function_can_roll_back(in->function))
 		return;
 	roll_back(in->function, b, layout_unplaceable_reason(l, in) ?: "no host has an agent");
 	in->revision = old.revision;
+	in->history = old.history;
 	layout_move(l, in, old.host);
 }
 

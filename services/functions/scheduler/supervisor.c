@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "place.h"
+#include "relocate.h"
 #include "rollout.h"
 #include "supervisor.h"
 
@@ -41,17 +42,20 @@ static void place_pending(struct layout *l, struct function *f, bool all_agents)
 			place_instance(l, in);
 }
 
-static void write_placement(const struct instance *in, struct batch *b)
+/* @always: the instance's history may have changed without a move */
+static void write_placement(const struct instance *in, struct batch *b, bool always)
 {
 	struct placement placement = { .revision = in->revision };
 	struct json_object *value = NULL;
 
 	/* layout_move() clears the status, so this instance has not moved. */
-	if (in->status)
+	if (in->status && !always)
 		return;
 	if (in->host) {
 		placement.node = in->host->node;
+		history_write(&in->history, &placement);
 		value = record_encode(schema_placement, &placement);
+		json_object_put(placement.failed);
 	}
 	batch_put(b, value, KEY_INSTANCE "%s/%u", in->function->name, in->number);
 }
@@ -87,23 +91,48 @@ static void prune(const struct layout *l, struct batch *b, const char *prefix,
 	}
 }
 
+/*
+ * "rebalance" says that the hosts are repaired. The lists are cleared only once for each command.
+ * Otherwise an instance would return to a host that is still faulty until the rebalancing ends.
+ */
+static void forget_failed_hosts(struct function *f)
+{
+	unsigned int i;
+
+	for (i = 0; i < f->count; i++)
+		f->instances[i].history = (struct history){ };
+}
+
+/* Follows the placements, so that a full batch does not record progress without them. */
+static void write_rebalance(const struct entry *e, struct batch *b, bool balanced)
+{
+	struct rebalance rebalance = e->rebalance;
+
+	rebalance.started = true;
+	batch_swap(b, balanced ? NULL : record_encode(schema_rebalance, &rebalance), KEY_REBALANCE);
+}
+
 /* @all_agents: no agent is awaited */
 static void schedule(struct layout *l, struct batch *b, bool all_agents)
 {
+	const struct entry *rebalance = model_entry(l->model, KEY_REBALANCE);
+	bool forget = rebalance && !rebalance->rebalance.started, balanced;
 	struct function *f;
 	unsigned int i;
-	bool balanced;
 
 	for (f = l->functions; f->name; f++) {
+		if (forget)
+			forget_failed_hosts(f);
 		place_pending(l, f, all_agents);
 		rollout_step(l, f, b);
+		relocate_step(l, f);
 	}
-	balanced = all_agents && model_entry(l->model, KEY_REBALANCE) && !place_rebalance(l);
+	balanced = all_agents && rebalance && !place_rebalance(l);
 	for (f = l->functions; f->name; f++)
 		for (i = 0; i < f->count; i++)
-			write_placement(&f->instances[i], b);
-	if (balanced)
-		batch_put(b, NULL, KEY_REBALANCE);
+			write_placement(&f->instances[i], b, forget);
+	if (rebalance)
+		write_rebalance(rebalance, b, balanced);
 	prune(l, b, KEY_INSTANCE, has_instance);
 	prune(l, b, KEY_REVISION, uses_revision);
 }
