@@ -27,6 +27,7 @@ const struct object objects_all[] = {
 	OBJECT(logs, .external = true),
 	OBJECT(up, .flags = up_flags),
 	{ .name = "down", .verbs = up_down_verbs },
+	OBJECT(shutdown),
 	OBJECT(key),
 	{ }
 };

@@ -25,6 +25,7 @@ extern const struct verb host_verbs[];
 extern const struct verb table_verbs[];
 extern const struct verb run_verbs[];
 extern const struct verb logs_verbs[];
+extern const struct verb shutdown_verbs[];
 extern const struct verb key_verbs[];
 
 /* Ends with a NULL name */

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <json-c/json.h>
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
@@ -149,18 +148,9 @@ static int execute(struct job *j, int (*act)(const struct job *j, struct nl *nl)
 	return status ? status : print_plan(j);
 }
 
-/* Any response shows that ringd is running, and so does a ringd that is slow to respond. */
-static const char *why_skipped(const char *ring)
+static const char *why_skipped(void)
 {
-	struct json_object *response;
-	char *error;
-	int err = ringd_request("show", ring, 0, &response, &error);
-
-	if (err)
-		free(error);
-	else
-		json_object_put(response);
-	if (!ringd_is_missing(err))
+	if (ringd_is_running())
 		return "it belongs to ringd";
 	if (!access(RINGD_ENABLED, F_OK))
 		return "it needs ringd, which is not running; see \"systemctl status ringd\"";
@@ -175,7 +165,7 @@ static void log_skipped(const struct job *j)
 	for (ring = j->file.first; ring; ring = ring->next) {
 		if (!ring->managed)
 			continue;
-		why = why ?: why_skipped(ring->name);
+		why = why ?: why_skipped();
 		log_info("%s:%u: ring \"%s\" is skipped: %s", text_name(j->path), ring->line,
 			 ring->name, why);
 	}

@@ -57,23 +57,28 @@ static struct json_object *request(struct host_drain *d, const char *command, co
 	return NULL;
 }
 
+unsigned int host_drain_count_in_view(struct json_object *response, __u32 node)
+{
+	struct json_object *hosts = ringd_status_hosts(response), *host;
+	unsigned int count = 0;
+	const char *state;
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(hosts); i++) {
+		host = json_object_array_get_idx(hosts, i);
+		state = json_object_get_string(json_object_object_get(host, "state")) ?: "";
+		if (!node || json_object_get_int64(json_object_object_get(host, "node")) == node)
+			count += !strcmp(state, "in") || !strcmp(state, "leaves");
+	}
+	json_object_put(hosts);
+	return count;
+}
+
 /* Whether a "show" response has the host in its view. Sets d->node if it is still 0. */
 static bool is_in_view(struct json_object *response, struct host_drain *d)
 {
-	struct json_object *hosts = ringd_status_hosts(response), *host, *state;
-	bool in_view = false;
-	size_t i;
-
 	d->node = d->node ?: json_object_get_int64(json_object_object_get(response, "node"));
-	for (i = 0; i < json_object_array_length(hosts); i++) {
-		host = json_object_array_get_idx(hosts, i);
-		state = json_object_object_get(host, "state");
-		if (state && json_object_get_int64(json_object_object_get(host, "node")) == d->node)
-			in_view = !strcmp(json_object_get_string(state), "in") ||
-				  !strcmp(json_object_get_string(state), "leaves");
-	}
-	json_object_put(hosts);
-	return in_view;
+	return d->node && host_drain_count_in_view(response, d->node);
 }
 
 static void log_delay_reasons(struct json_object *response)
@@ -132,11 +137,20 @@ static int check_member(const char *ring, struct host_drain *d, bool *member)
 	return err;
 }
 
+int host_drain_leave(struct host_drain *d)
+{
+	struct json_object *response = request(d, "drain", d->ring, d->node);
+
+	if (!response)
+		return STATUS_FAILED;
+	json_object_put(response);
+	return wait_until_left(d->ring, d);
+}
+
 int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain *d))
 {
 	struct host_drain d = { .args = *w, .timeout = -1 };
 	char control[DMRING_NAME_SIZE];
-	struct json_object *response;
 	bool functions;
 
 	if (args_ring(w, &d.ring) || args_parse(w, host_drain_options, &d))
@@ -146,9 +160,5 @@ int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain
 	if (check_member(control_name(d.ring, control), &d, &functions) ||
 	    (functions && move_instances(&d)))
 		return STATUS_FAILED;
-	response = request(&d, "drain", d.ring, d.node);
-	if (!response)
-		return STATUS_FAILED;
-	json_object_put(response);
-	return wait_until_left(d.ring, &d) ?: functions ? wait_until_left(control, &d) : STATUS_OK;
+	return host_drain_leave(&d) ?: functions ? wait_until_left(control, &d) : STATUS_OK;
 }

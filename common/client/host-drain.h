@@ -5,6 +5,8 @@
 
 #include "common/cli/args.h"
 
+struct json_object;
+
 /**
  * struct host_drain - one drain command
  * @args: its unparsed arguments, "NAME [OPTIONS]"
@@ -31,5 +33,11 @@ extern const struct arg_spec host_drain_options[];
  * enum exit_status.
  */
 int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain *d));
+
+/* Only the last step: asks ringd for the drain, and waits until the host has left d->ring. */
+int host_drain_leave(struct host_drain *d);
+
+/* Counts the hosts in the view of ringd's response to "show": only @node, or all if it is 0. */
+unsigned int host_drain_count_in_view(struct json_object *response, __u32 node);
 
 #endif /* COMMON_CLIENT_HOST_DRAIN_H */

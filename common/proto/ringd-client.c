@@ -201,3 +201,15 @@ int ringd_request(const char *what, const char *ring, __u32 node, struct json_ob
 {
 	return ringd_request_within(what, ring, node, RINGD_TIMEOUT_MS, response, why);
 }
+
+bool ringd_is_running(void)
+{
+	char *why;
+	int fd = connect_socket(RINGD_TIMEOUT_MS, &why);
+
+	if (fd < 0)
+		free(why);
+	else
+		close(fd);
+	return !ringd_is_missing(fd);
+}

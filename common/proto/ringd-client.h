@@ -76,4 +76,7 @@ static inline bool ringd_is_missing(int error)
 	return error == -ENOENT || error == -ECONNREFUSED;
 }
 
+/* Whether ringd's socket accepts connections. A ringd that is slow to respond counts as running. */
+bool ringd_is_running(void);
+
 #endif /* COMMON_PROTO_RINGD_CLIENT_H */

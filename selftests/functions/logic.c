@@ -233,6 +233,19 @@ static void drain_agrees_with_supervisor(void)
 	assert_drain("a -- x", false);
 }
 
+static void shutdown_of_most_hosts_moves_nothing(void)
+{
+	mock_reset(1);
+	g_assert_true(drain_is_futile(&mock.model, 1, 1));
+	mock_reset(2);
+	g_assert_false(drain_is_futile(&mock.model, 1, 2));
+	mock_reset(5);
+	mock_put(KEY_DRAIN "2", "{}");
+	g_assert_false(drain_is_futile(&mock.model, 1, 5));
+	mock_set_host(3, false);
+	g_assert_true(drain_is_futile(&mock.model, 1, 5));
+}
+
 static void superseded_supervisor(void)
 {
 	struct batch late;
@@ -358,6 +371,7 @@ int main(int argc, char **argv)
 	g_test_add_func("/moves-to-bad-host-stop", moves_to_bad_host_stop);
 	g_test_add_func("/host-dies-during-update", host_dies_during_update);
 	g_test_add_func("/drain-agrees-with-supervisor", drain_agrees_with_supervisor);
+	g_test_add_func("/shutdown-of-most-hosts", shutdown_of_most_hosts_moves_nothing);
 	g_test_add_func("/superseded-supervisor", superseded_supervisor);
 	g_test_add_func("/fence", fence);
 	g_test_add_func("/invalid-files", invalid_files);

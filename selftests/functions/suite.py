@@ -276,6 +276,34 @@ def test_at_most_one_in_a_partition():
     remove("single")
 
 
+def test_shutdown_of_all_hosts_keeps_the_voters():
+    """The steps of the units, without stopping the daemons. service.sh has a single shutdown."""
+    def views():
+        return [ring["view"] for ring in json.loads(one.ctl("-j ring show"))]
+
+    before = views()
+    has(one.ctl("shutdown rings", 1), "no shutdown was announced")
+    announcers = [host.start(f"env DMRING_RUN_DIR={host.dir}/state ringctl shutdown announce",
+                             "announcer") for host in hosts]
+    until(lambda: all(host.ctl("service show fleet").count("ringd.shutdown") == 3
+                      for host in hosts), "the announcements")
+    for host in hosts:
+        has(host.ctl("shutdown rings 2>&1"), "is shutting down too")
+    equal(views(), before)
+    for announcer in announcers:
+        announcer.terminate()
+        equal(announcer.wait(), 0)
+
+
+def test_shutdown_has_a_time_limit():
+    one.run("slow hosts 3 steady 0.2 grace 600 -- sh -c 'trap \"\" TERM; exec sleep 7006'")
+    one.wait()
+    has(three.ctl("shutdown functions timeout 2", 1), "slow/1", "could not move 1 instances")
+    one.run("del slow")
+    os.kill(pids("-fx 'sleep 7006'")[0], signal.SIGKILL)
+    one.wait()
+
+
 def test_files_drain_and_power_failure():
     for host in hosts:
         (host.files / "a.conf").write_text(f"run fleet kept count 3 {QUICK} {WORKER}\n")

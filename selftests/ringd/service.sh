@@ -7,7 +7,8 @@
 #   unshare: processes, mounts, control groups
 #     systemd ---- test.target
 #        |-------- ringd.service ---- ring "fleet" of this host
-#        '-------- ringd-functions, dmring, dmring-tables, ringapp@
+#        '-------- ringd-functions, ringd-shutdown, dmring, dmring-tables, ringapp@
+#   ns h2: ringd without systemd, the second host of "fleet" in the last test
 
 set -u
 cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
@@ -24,6 +25,8 @@ prepare() {
 	local unit
 	mkdir -p $units
 	printf '[Unit]\nDefaultDependencies=no\n' >$units/test.target
+	# A shutdown that stops all services, but not systemd itself
+	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >$units/off.target
 	ln -s /dev/null $units/network-online.target
 	install -D -t /usr/local/sbin services/ringd/ringd services/functions/ring{d-agent,d-guard,ctl-run}
 	install -D -t /usr/local/bin services/ringapp/ringapp ctl/ringctl
@@ -33,7 +36,9 @@ prepare() {
 	cp debian/dmring.conf /etc/
 	# a minimal system has no procps
 	rm -f /bin/kill
-	ip link add test type dummy && ip addr add 10.9.0.1/24 dev test && ip link set test up
+	ip netns add h2 && ip link add test up type veth peer name eth0 netns h2 &&
+		ip addr add 10.9.0.1/24 dev test &&
+		ip -n h2 -batch - <<<$'addr add 10.9.0.2/24 dev eth0\nlink set eth0 up\nlink set lo up'
 }
 
 start_systemd() {
@@ -181,11 +186,55 @@ recovers() {
 	until_true 120 two_run 7002 || bad "ringd is $(of_unit ActiveState): $(ringctl run fleet show 2>&1)"
 }
 
+on_two() { DMRING_RUN_DIR=/run/h2/state ringctl -n h2 "$@"; }
+has_two_agents() { [[ $(on_two -j run fleet hosts 2>&1) = *'},{'* ]]; }
+
+# "dead" is so long that only a drain can take host 1 out of the ring.
+add_second_host() {
+	succeeds inside systemctl stop ringd ringd-functions
+	ringctl ring del fleet && ringctl ring del fleet.run && rm -r /etc/dmring /var/lib/dmring || return
+	printf '%s\npeer fleet node 2 addr 10.9.0.2:7700\n' "${fleet/insecure/insecure dead 30000}" >/etc/dmring.conf
+	install -D -m 644 /etc/dmring.conf /run/h2/conf
+	nsenter --net=/run/netns/h2 /usr/local/sbin/ringd -c /run/h2/conf -d /run/h2/state >>$log 2>&1 &
+	second=$!
+	succeeds inside systemctl start ringd
+	until_true 120 has_two_agents
+}
+
+hosts_of_job() { on_two -j run fleet show job | grep -o '"host":[0-9]*' | cut -d: -f2 | paste -sd' '; }
+
+shuts_down() {
+	local view
+	must add_second_host
+	succeeds on_two run fleet job count 2 steady 0.1 -- sleep 7003
+	succeeds on_two run fleet wait timeout 120
+	view=$(of_ring view)
+	succeeds inside systemctl restart ringd
+	equal 'after a restart of ringd' "$view, 1 2" "$(of_ring view), $(hosts_of_job)"
+	ringctl -n h2 table watch fleet.run >/run/h2/changes &
+	until_true 60 grep -q loaded /run/h2/changes || bad 'the table is not watched'
+	succeeds inside systemctl start off.target
+	kill $!
+	equal 'the order of events' 'put "instance/job/1",del "host/1"' \
+		"$(grep -oE 'put "instance/job/1"|del "host/1"' /run/h2/changes | uniq | paste -sd,)"
+	matches 'the ring' '"node":1,[^}]*"state":"out"' "$(on_two -j host show fleet)"
+	matches 'the control ring' '"node":1,[^}]*"state":"out"' "$(on_two -j host show fleet.run)"
+	ringctl ring del fleet && ringctl ring del fleet.run
+	succeeds inside systemctl start ringd
+	until_true 120 has_two_agents || bad 'host 1 does not return'
+	succeeds on_two run fleet job count 3 steady 0.1 -- sleep 7003
+	succeeds on_two run fleet wait timeout 120
+	equal 'after the reboot' '2 2 1' "$(hosts_of_job)"
+	kill "$second"
+	wait "$second"
+}
+
 clean_up() {
 	kill -KILL "$outside"
 	wait "$outside" 2>/dev/null
 	until_true 30 rmdir_all
-	rm -rf $units /run/systemd/private /etc/dmring.conf /etc/dmring /var/lib/dmring \
+	ip netns del h2
+	rm -rf /run/h2 $units /run/systemd/private /etc/dmring.conf /etc/dmring /var/lib/dmring \
 		/etc/systemd/system/multi-user.target.wants/ringd.service
 }
 # Removes the control groups that systemd created below this test's group
@@ -196,7 +245,7 @@ rmdir_all() {
 	[ -z "$(find "$own" -mindepth 1 -type d)" ]
 }
 
-plan 8
+plan 9
 prepare
 must start_systemd
 starts
@@ -215,6 +264,8 @@ stops
 verdict "rings survive a stop; an invalid configuration fails the unit"
 recovers
 verdict "ringd and its functions start when the module arrives last"
+shuts_down
+verdict "a shutdown moves the instances and leaves the rings; a restart of ringd does not"
 [ "$test_failed" = 0 ] || sed 's/^/# /' $log
 clean_up
 finish

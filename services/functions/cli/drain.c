@@ -10,6 +10,9 @@
 #define NOTICE_DELAY_NS	2000000000LL	/* then the remaining instances are listed, once */
 #define POLL_MS		250
 
+/* Which of the remaining instances are logged */
+enum report { REPORT_NONE, REPORT_BLOCKED, REPORT_ALL };
+
 struct progress {
 	unsigned int remaining;
 	unsigned int blocked;
@@ -39,7 +42,7 @@ bool drain_is_blocked(const struct layout *l, const struct entry *e)
 }
 
 /* A blocked instance is reported only once its function has an alert, which names the cause. */
-static void check_instance(const struct layout *l, const struct entry *e, bool verbose,
+static void check_instance(const struct layout *l, const struct entry *e, enum report what,
 			   struct progress *p)
 {
 	const char *id = strchr(e->key + strlen(KEY_STATE), '/') + 1;
@@ -47,17 +50,17 @@ static void check_instance(const struct layout *l, const struct entry *e, bool v
 						id);
 	bool blocked = alert && drain_is_blocked(l, e);
 
-	if (blocked)
+	if (blocked && what != REPORT_NONE)
 		log_err("cannot move instance %s: all instances on other hosts keep failing: %s",
 			id, alert->alert.text);
-	else if (verbose)
+	else if (what == REPORT_ALL)
 		log_info("waiting for instance %s (%s) to move%s%s", id, e->status.state,
 			 alert ? "; alert: " : "", alert ? alert->alert.text : "");
 	p->remaining++;
 	p->blocked += blocked;
 }
 
-static struct progress check_host(const struct model *m, __u32 node, bool verbose)
+static struct progress check_host(const struct model *m, __u32 node, enum report what)
 {
 	g_autofree char *prefix = g_strdup_printf(KEY_STATE "%u/", node);
 	struct layout *l = layout_new(m, NULL);
@@ -65,7 +68,7 @@ static struct progress check_host(const struct model *m, __u32 node, bool verbos
 	struct progress p = { };
 
 	while ((e = model_next(m, prefix, e)))
-		check_instance(l, e, verbose, &p);
+		check_instance(l, e, what, &p);
 	layout_free(l);
 	return p;
 }
@@ -88,7 +91,7 @@ static int wait_until_empty(struct model *m, __u32 node, __s64 deadline)
 		err = model_update(m);
 		if (err)
 			return table_error(node, err);
-		p = check_host(m, node, verbose);
+		p = check_host(m, node, verbose ? REPORT_ALL : REPORT_BLOCKED);
 		if (!p.remaining)
 			return STATUS_OK;
 	} while (!p.blocked && stop_ms_left(deadline) && !stop_poll(-1, 0, POLL_MS));
@@ -96,7 +99,10 @@ static int wait_until_empty(struct model *m, __u32 node, __s64 deadline)
 		       p.blocked ? "; repair or stop the failing functions first" : "");
 }
 
-/* Signals are blocked, so a long wait is divided. */
+/*
+ * Returns -ESRCH if no agent is running, or none has created the table yet. Signals are blocked,
+ * so a long wait is divided.
+ */
 static int open_table(struct session *s)
 {
 	int err;
@@ -106,20 +112,90 @@ static int open_table(struct session *s)
 					MIN(session_timeout_ms(s), SESSION_TIMEOUT_MS));
 	} while (err == -ETIMEDOUT && s->deadline >= 0 && stop_ms_left(s->deadline) &&
 		 !stop_requested());
-	return err ?: model_update(&s->model);
+	err = err ?: model_update(&s->model);
+	return err == -ENOENT || (!err && !model_entry(&s->model, KEY_FORMAT)) ? -ESRCH : err;
+}
+
+static int mark_draining(struct session *s, __u32 node)
+{
+	g_autofree char *key = g_strdup_printf(KEY_DRAIN "%u", node);
+	__s64 ret = dmring_table_put_if(s->model.table, key, strlen(key), "{}", 2, DMRING_TABLE_ANY,
+					DMRING_TABLE_LEASE, session_timeout_ms(s));
+
+	return ret < 0 ? ret : 0;
 }
 
 int drain_instances(struct session *s, __u32 node)
 {
-	g_autofree char *key = g_strdup_printf(KEY_DRAIN "%u", node);
-	struct model *m = &s->model;
-	__s64 ret = open_table(s);
+	int err = open_table(s);
 
-	/* No agent is running, or none has created the table yet. */
-	if (ret == -ESRCH || ret == -ENOENT || (!ret && !model_entry(m, KEY_FORMAT)))
+	if (err == -ESRCH)
 		return STATUS_OK;
-	if (!ret)
-		ret = dmring_table_put_if(m->table, key, strlen(key), "{}", 2, DMRING_TABLE_ANY,
-					  DMRING_TABLE_LEASE, session_timeout_ms(s));
-	return ret < 0 ? table_error(node, ret) : wait_until_empty(m, node, s->deadline);
+	err = err ?: mark_draining(s, node);
+	return err ? table_error(node, err) : wait_until_empty(&s->model, node, s->deadline);
+}
+
+static unsigned int count_agents(const struct model *m)
+{
+	const struct entry *e = NULL;
+	unsigned int count = 0;
+
+	while ((e = model_next(m, KEY_HOST, e)))
+		count++;
+	return count;
+}
+
+bool drain_is_futile(const struct model *m, __u32 node, unsigned int agents)
+{
+	const struct entry *e = NULL;
+	unsigned int staying = 0;
+
+	while ((e = model_next(m, KEY_HOST, e)))
+		staying += model_host_node(e) != node &&
+			   !model_entry(m, KEY_DRAIN "%u", model_host_node(e));
+	return !staying || 2 * staying < agents;
+}
+
+static bool gives_up(const struct session *s, __u32 node, unsigned int agents)
+{
+	if (!drain_is_futile(&s->model, node, agents))
+		return false;
+	log_ring(s->ring, "not moving the instances: most hosts are down or shutting down");
+	return true;
+}
+
+int drain_begin_shutdown(struct session *s, __u32 node, unsigned int *agents)
+{
+	int err = open_table(s);
+
+	*agents = 0;
+	if (err == -ESRCH || (!err && gives_up(s, node, count_agents(&s->model))))
+		return STATUS_OK;
+	err = err ?: mark_draining(s, node);
+	if (err)
+		return table_error(node, err);
+	*agents = count_agents(&s->model);
+	return STATUS_OK;
+}
+
+/* Nobody can repair a blocked function now, so the wait covers only the other instances. */
+int drain_finish_shutdown(struct session *s, __u32 node, unsigned int agents)
+{
+	struct progress p;
+	int err;
+
+	do {
+		err = model_update(&s->model);
+		if (err)
+			return table_error(node, err);
+		if (gives_up(s, node, agents))
+			return STATUS_OK;
+		p = check_host(&s->model, node, REPORT_NONE);
+	} while (p.remaining > p.blocked && stop_ms_left(s->deadline) &&
+		 !stop_poll(-1, 0, POLL_MS));
+	if (!p.remaining)
+		return STATUS_OK;
+	check_host(&s->model, node, REPORT_ALL);
+	return log_ring(s->ring, "could not move %u instances in time; they stop with this host",
+			p.remaining);
 }

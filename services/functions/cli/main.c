@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Entry point of ringctl-run, which implements "ringctl run", "ringctl logs" and, on a ring with
- * functions, "ringctl host drain". It is a separate program so that ringctl does not need GLib.
+ * Entry point of ringctl-run, which implements "ringctl run", "ringctl logs",
+ * "ringctl shutdown functions" and, on a ring with functions, "ringctl host drain". It is a
+ * separate program so that ringctl does not need GLib.
  *
  * ringctl executes it as "ringctl-run FLAGS OBJECT ARGUMENTS", where FLAGS is "-", "-j" or "-jp".
  */

@@ -6,13 +6,17 @@
  */
 #include "common/cli/dispatch.h"
 #include "common/client/host-drain.h"
+#include "common/client/shutdown.h"
 #include "common/util/signals.h"
 #include "model/definition.h"
 #include "drain.h"
 #include "logs.h"
 #include "show.h"
+#include "shutdown.h"
 #include "verbs.h"
 #include "wait.h"
+
+#define SHUTDOWN_TIMEOUT_NS	60000000000LL
 
 static struct session session;
 
@@ -163,6 +167,16 @@ static int run_host_drain(struct args *w)
 	return host_drain_run(w, move_instances);
 }
 
+static int run_shutdown(struct args *w)
+{
+	__s64 timeout = SHUTDOWN_TIMEOUT_NS;
+
+	if (args_parse(w, shutdown_options, &timeout))
+		return STATUS_USAGE;
+	stop_catch();
+	return shutdown_move_instances(stop_deadline(timeout));
+}
+
 const struct verb verbs_run[] = {
 	VERB("show", "[FUNCTION]", run_show),
 	VERB("hosts", "", run_hosts),
@@ -185,10 +199,16 @@ static const struct verb verbs_host[] = {
 	{ }
 };
 
+static const struct verb verbs_shutdown[] = {
+	VERB("functions", "", run_shutdown, .options = shutdown_options),
+	{ }
+};
+
 static const struct object objects[] = {
 	{ .name = "run", .verbs = verbs_run, .before_verb = "NAME", .delegated = true },
 	{ .name = "logs", .verbs = verbs_logs, .delegated = true },
 	{ .name = "host", .verbs = verbs_host },
+	{ .name = "shutdown", .verbs = verbs_shutdown },
 	{ }
 };
 
