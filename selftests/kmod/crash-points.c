@@ -38,7 +38,6 @@
 #define FILL_ALL	5U		/* this many fit log and witness's input space */
 #define WAIT_MS		20000		/* timeout for what should be immediate */
 #define RACE_US		40		/* first race delay, then 4, 9, … times as long */
-#define RECORDINGS	3
 #define TRIES		20		/* attempts to reach one point */
 #define TELL		5U		/* violations printed per call */
 #define ENOUGH		15U		/* violations after which a call is abandoned */
@@ -496,23 +495,8 @@ static int kill_each(struct crash *c)
 			err = kill_at(c, k);
 	}
 	if (err)
-		printf("# %s: instruction %u: %s\n", c->scene->name, k - 1, strerror(-err));
+		violation(c, "instruction %u: %s", k - 1, strerror(-err));
 	return err ? err : left_out;
-}
-
-/* A recording can catch a race with the ring's thread that no later child runs into. */
-static int record_and_kill(struct crash *c)
-{
-	int tries, ret = -EAGAIN;
-
-	for (tries = 0; ret == -EAGAIN && tries < RECORDINGS; tries++) {
-		c->points = 0;
-		c->inside = 0;
-		ret = record(c) ?: kill_each(c);
-	}
-	if (ret < 0)
-		violation(c, "cannot reach every kill point: %s", strerror(-ret));
-	return ret;
 }
 
 static void kill_everywhere(struct __test_metadata *_metadata, struct crash *c)
@@ -520,10 +504,12 @@ static void kill_everywhere(struct __test_metadata *_metadata, struct crash *c)
 	uint64_t begin = rig_ms();
 	int err, left_out;
 
-	/* this run leaves the process's heap as later runs find it */
+	/* twice: the first run leaves this process's heap as later runs find it */
 	err = record(c);
+	if (!err)
+		err = record(c);
 	ASSERT_EQ(0, err) TH_LOG("recording: %s", strerror(-err));
-	left_out = record_and_kill(c);
+	left_out = kill_each(c);
 	report(c, left_out, rig_ms() - begin);
 	EXPECT_EQ(c->step.trace->count + 1, c->points + left_out);
 	EXPECT_EQ(0, c->violations);

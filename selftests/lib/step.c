@@ -34,6 +34,7 @@
 #define TRAP_MASK	0xffUL
 #define TRAP_PC_AFTER	1	/* the child stops this many bytes after the start of a trap */
 #define TRAP_PC_SKIP	0	/* and continues this many bytes after that */
+#define REPEATS_IN_PLACE 1	/* each round of a string instruction is a step */
 #define SYSCALL_INSN	0x050fUL
 #define SYSCALL_MASK	0xffffUL
 #define LOAD		"mov (%rdi), %rax"
@@ -48,6 +49,7 @@
 #define TRAP_MASK	0xffffffffUL
 #define TRAP_PC_AFTER	0
 #define TRAP_PC_SKIP	4
+#define REPEATS_IN_PLACE 0
 #define SYSCALL_INSN	0xd4000001UL
 #define SYSCALL_MASK	0xffffffffUL
 #define LOAD		"ldr x0, [x0]"
@@ -251,6 +253,18 @@ static int record_at(struct step *s, struct step_at *at, const void *word)
 	return word ? load(s, word, &at->word) : 0;
 }
 
+/* Executes the instruction at @pc. On arm64, a step can stop before it has executed anything. */
+static int step_from(struct step *s, uint64_t pc, bool *sleeps)
+{
+	struct user_regs_struct regs;
+	int err = resume(s, PTRACE_SINGLESTEP, sleeps);
+
+	if (err || REPEATS_IN_PLACE)
+		return err;
+	err = regs_get(s->pid, &regs);
+	return err || regs.REG_PC != pc ? err : resume(s, PTRACE_SINGLESTEP, sleeps);
+}
+
 int step_record(struct step *s, const void *word)
 {
 	struct step_trace *t = s->trace;
@@ -267,7 +281,7 @@ int step_record(struct step *s, const void *word)
 			return err;
 		if (t->count == STEP_MAX)
 			return -E2BIG;
-		err = resume(s, PTRACE_SINGLESTEP, &at->sleeps);
+		err = step_from(s, at->pc, &at->sleeps);
 		if (err)
 			return err;
 	}
@@ -324,7 +338,7 @@ int step_go(struct step *s, uint32_t k)
 	if (i)
 		err = run_to(s, at[i].pc, at[i].times);
 	for (; !err && i < k; i++) {
-		err = resume(s, PTRACE_SINGLESTEP, NULL);
+		err = step_from(s, at[i].pc, NULL);
 		if (!err)
 			err = regs_get(s->pid, &regs);
 		if (!err && regs.REG_PC != at[i + 1].pc)
