@@ -5,6 +5,8 @@
 #include "objects.h"
 
 static const char *const up_flags[] = { "-n", "--dry-run", "--configured", NULL };
+static const char *const health_flags[] = { "--metrics", NULL };
+static const char *const ports_flags[] = { "--nft", NULL };
 
 #define OBJECT(word, ...) { .name = #word, .verbs = word##_verbs, __VA_ARGS__ }
 
@@ -15,6 +17,8 @@ const struct object objects_all[] = {
 	OBJECT(proxy),
 	OBJECT(view),
 	OBJECT(host),
+	OBJECT(health, .flags = health_flags),
+	OBJECT(ports, .flags = ports_flags),
 	OBJECT(service),
 	OBJECT(status),
 	OBJECT(monitor),

@@ -22,6 +22,8 @@ extern const struct verb serve_verbs[];
 extern const struct verb up_verbs[];
 extern const struct verb up_down_verbs[];
 extern const struct verb host_verbs[];
+extern const struct verb health_verbs[];
+extern const struct verb ports_verbs[];
 extern const struct verb table_verbs[];
 extern const struct verb run_verbs[];
 extern const struct verb logs_verbs[];

@@ -27,6 +27,11 @@ bool conf_is_network(const struct conf_ring *ring)
 	return scope && mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK;
 }
 
+bool conf_has_tunnel(const struct conf_ring *ring)
+{
+	return ring->key && !ring->dev && !(attr_ring_flags(ring->nest) & DMRING_RING_INSECURE);
+}
+
 /*
  * Lists
  */

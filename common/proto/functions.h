@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The name and port of the control ring that holds a ring's table of functions */
+/* The name of the control ring that holds a ring's table of functions */
 #ifndef COMMON_PROTO_FUNCTIONS_H
 #define COMMON_PROTO_FUNCTIONS_H
 

@@ -25,6 +25,11 @@ def has(text, *parts):
     assert all(part in text for part in parts), f"{parts} not in {text}"
 
 
+def problems(host):
+    """The causes in "ringctl health", by subject"""
+    return {p["name"]: p["cause"] for p in json.loads(host.ctl("-j health", None))["problems"]}
+
+
 def remove(*functions):
     for function in functions:
         one.run(f"del {function}")
@@ -34,6 +39,7 @@ def remove(*functions):
 def test_start_and_usage_errors():
     one.wait_for_agents(3)
     equal(one.run("-j"), one.run("-j show"))
+    has(one.ctl("health"), "HEALTHY: 2 rings, 0 problems", "0 functions: 0 of 0 instances")
     has(one.run("stop nobody", 1), 'no function "nobody"')
     has(one.run("shop count 2", 2), "-- COMMAND")
     has(one.ctl("run other show", 1), 'functions are not enabled for ring "other"')
@@ -157,6 +163,9 @@ def test_lasting_failure_raises_alert():
     equal([row["host"] for row in one.show("rare")], [1, 1])
     equal((one.dir / "alerts").read_text().count("raised"), 1)
     has(one.wait("stranger", 1), "no such user: no-such-user")
+    until(lambda: "no-such-user" in problems(two).get("stranger", ""), "the alert in health")
+    has(problems(two)["stranger"], 'function "stranger" has 0 of 2 instances running: instance')
+    has(problems(two)["rare"], "has 2 of 2 instances running", message)
     has(one.ctl("host drain fleet timeout 600", 1), "cannot move instance rare/2", message)
     (two.dir / "bin/rare").symlink_to("/bin/sleep")
     one.run("restart rare")

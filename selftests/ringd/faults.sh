@@ -19,6 +19,7 @@ here=$(dirname "$(readlink -f "$0")")
 . "$here/cluster-rig.sh"
 
 order=total
+report=
 ringd=$net_root/services/ringd/ringd
 
 new_key() { (umask 077; ringctl key >"$1" 2>/dev/null); }
@@ -43,12 +44,23 @@ drop_input() {
 # The lines of the state file that do not change unless a view change begins
 votes_of() { grep -E '^(view|promised) ' "$tmp/state$1/v.state"; }
 
+health() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl health "${@:2}"; }
+
+# health_is HOST STATUS PATTERN: sets $report
+health_is() {
+	report=$(health "$1" 2>&1)
+	[ $? = "$2" ] && has_line "$3" <<<"$report"
+}
+
+expect_health() { until_true 60 health_is "$@" || bad "health of host $1, without '$3': $report"; }
+
 # is_harmless PATTERN: host 3 starts, hosts 1 and 2 name the cause, and nothing else happens to them
 is_harmless() {
 	local h
 	[ -n "${pid[ringd3]:-}" ] || ringd_start 3
 	for h in 1 2; do
-		[ -z "$1" ] || expect_log $h "$1"
+		expect_health $h 1 "^degraded: v: $1"
+		matches "problems on host $h" '^DEGRADED: 1 ring, 1 problem$' "$report"
 	done
 	nap "${FAULT_SECONDS:-0}"
 	for h in 1 2; do
@@ -81,23 +93,22 @@ t_joiner() {
 	new_key "$tmp/key3"
 	sed "s|$tmp/key|&3|" "$tmp/conf" >"$tmp/conf3"
 	file=$tmp/conf3 ringd_start 3
-	is_harmless 'host 3 uses an unknown key'
+	is_harmless 'host 3 uses a different key'
 	stop_third
 
 	drop_input 3 'udp dport 17700'
 	is_harmless 'host 3 answers on UDP 7700, but not on UDP 17700 \(WireGuard\)'
 	drop_input 3 'meta l4proto tcp'
 	succeeds on 3 nft delete rule inet cut0 in handle 2
-	is_harmless 'host 3 answers on UDP 7700, but not on TCP 7700 in dmr-v, from this host; check its firewall'
+	is_harmless 'host 3 answers on UDP 7700, but not on TCP 7700 in dmr-v, from host 1$'
 
 	succeeds ip -n sw link set p3 mtu 1280
 	heal_link 0 3
-	is_harmless 'small packets from this host reach host 3, but full-size packets do not'
+	is_harmless 'small packets from host 1 reach host 3, but full-size packets do not'
 
 	kill_member STOP ringd3
 	succeeds ip -n sw link set p3 mtu 1500
-	until_true 30 states_are 1 '1:in 2:in 3:away' || bad "states: $(states 1)"
-	is_harmless ''
+	is_harmless 'the ringd of host 3 does not answer on UDP 10.9.0.3:7700'
 	stop_third
 
 	cp "$tmp/state3/v.state" "$tmp/v.state"
@@ -105,9 +116,19 @@ t_joiner() {
 	cp "$tmp/v.state" "$tmp/state3"
 	head -c 1M /dev/zero >"$tmp/state3/full" 2>/dev/null
 	is_harmless 'host 3 cannot vote: cannot write .*v.state: No space left on device'
+	expect_health 3 2 '^degraded: v: host 3 cannot vote: '
+	matches 'JSON' '"problems":\[\{"health":"degraded","ring":"v","kind":"host","name":"host 3","cause":' \
+		"$(health 1 -j)"
+	equal 'metrics' 'dmring_health 1
+dmring_ring_health{ring="v"} 1
+dmring_host_in_view{ring="v",node="1",host="host 1"} 1
+dmring_host_in_view{ring="v",node="2",host="host 2"} 1
+dmring_host_in_view{ring="v",node="3",host="host 3"} 0
+dmring_problem{ring="v",kind="host",name="host 3"} 1' "$(health 1 --metrics | grep -v '^#')"
 
 	rm "$tmp/state3/full"
 	expect_ring '1 2 3'
+	expect_health 1 0 '^  3 of 3 hosts: host 1, host 2, host 3$'
 	equal 'errors of links' 0 "$(on 3 ringctl -s ring show v | sed -nE 's/.*link_errors ([0-9]+).*/\1/p')"
 	[ -z "$test_bad" ] || journals
 	ringd_kill 3
@@ -130,7 +151,8 @@ t_member() {
 	drop_input 1 'tcp dport 7700'
 	expect_ring '2 3'
 	equal 'view' 3 "$(of_ring 2 v view)"
-	expect_log 2 'host 1 answers on UDP 7700, but not on TCP 7700'
+	expect_log 2 'host 1 answers on UDP 7700, but not on TCP 7700, from this host; check its firewall'
+	expect_health 1 2 '^degraded: v: host 1 answers on UDP 7700, but not on TCP 7700, from host 2$'
 	[ -z "$test_bad" ] || journals
 }
 
@@ -215,6 +237,41 @@ t_switch() {
 	[ -z "$test_bad" ] || journals
 }
 
+about[ports]='rings with functions form behind a default-drop firewall made from "ringctl ports"'
+t_ports() {
+	local secrecy="key $tmp/key" h
+	new_key "$tmp/key"
+	must hosts_start 2
+	conf 2 dead 1500 quorum majority functions
+	ringctl ports --nft "$tmp/conf" >"$tmp/rules" || bad 'no rules'
+	for h in 1 2; do
+		succeeds on $h nft "table inet filter { chain input { type filter hook input priority 0; policy drop
+			ct state established accept
+			include \"$tmp/rules\"
+		}; }"
+		member $h ringd$h "$ringd" -R -c "$tmp/conf" -d "$tmp/state$h"
+	done
+	expect_ring '1 2'
+	until_true 30 state_is 1 v.run closed || bad "control ring: $(on 1 ringctl ring show v.run)"
+	[ -z "$test_bad" ] || journals
+}
+
+about[outdated]='health names a missing ring, a stopped ringd, and a ringd whose file was replaced'
+t_outdated() {
+	must hosts_start 1
+	conf 1
+	cp "$ringd" "$tmp/ringd"
+	member 1 ringd1 "$tmp/ringd" -c "$tmp/conf" -d "$tmp/state1"
+	expect_health 1 0 '^HEALTHY: 1 ring, 0 problems$'
+	report=$(health 1 other)
+	equal 'status for a missing ring' 2 $?
+	matches 'a missing ring' '^unavailable: other: ring "other" does not exist$' "$report"
+	rm "$tmp/ringd"
+	expect_health 1 1 "^degraded: process ${pid[ringd1]} runs an outdated ringd$"
+	ringd_kill 1
+	expect_health 1 1 '^degraded: v: this host cannot take part in a view change: ringd is not running'
+}
+
 name_hosts() {	# NETWORK
 	printf '%s\n' '127.0.0.1 localhost' "$1.1 host-a" "$1.2 host-b" >/etc/hosts
 }
@@ -238,6 +295,7 @@ t_names() {
 	until_true 60 states_are 2 '1:in 2:in' || bad "states: $(states 2)"
 	expect_ring '1 2'
 	matches 'addresses' '10.8.0.1:7700' "$(host_cmd 2 show v)"
+	expect_health 2 0 '^  2 of 2 hosts: host-a, host-b$'
 	cp "$tmp/hosts" /etc/hosts
 	[ -z "$test_bad" ] || journals
 }

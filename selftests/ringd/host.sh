@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# ringctl host and ringctl key, against a mock of ringd. Needs no module.
+# ringctl host, key and ports, against a mock of ringd. Needs no module.
 
 set -u
 cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
@@ -35,7 +35,7 @@ mock_stop() {
 # requests: what the mock received, without the network namespace, which must be the current one
 requests() { sed "s/\"netns\":$(stat -L -c %i /proc/self/ns/net),\?//; s/,}/}/" "$dir/requests"; }
 
-plan 5
+plan 6
 
 hosts='{"ring":"fleet","node":1,"leader":1,"since":1700000000,"why":"host 2 is silent","waits":[],"hosts":[
 {"node":1,"addr":"host-a:7700","state":"in"},{"node":2,"addr":"10.0.0.2:7700","state":"held","until":1700000100},
@@ -96,5 +96,29 @@ chmod 640 "$dir/key"
 ringctl key >>"$dir/key"
 equal "mode that the operator chose" 640 "$(stat -c %a "$dir/key")"
 verdict "key"
+
+ports() { printf '%s\n' "${@:2}" | ringctl ports ${1:+"$1"} -; }
+equal "a ring with functions" "\
+ring       protocol  port   interface  purpose
+fleet      udp       7700   -          membership
+fleet      udp       17700  -          tunnel
+fleet      tcp       7700   dmr-*      links
+fleet.run  udp       8700   -          membership
+fleet.run  udp       18700  -          tunnel
+fleet.run  tcp       8700   dmr-*      links" "$(ports '' 'ring fleet scope network key /k functions' 'ring local' \
+	'peer fleet node 1 addr no-such-name:7700' 'peer fleet node 2 addr [2001:db8::2]:7700')"
+equal "other kinds of rings" 'udp dport 7700 accept comment "dmring membership"
+tcp dport 7700 accept comment "dmring links"
+udp dport 61770 accept comment "dmring discovery"
+iifname "wg0" udp dport 9 accept comment "dmring membership"
+iifname "wg0" tcp dport 9 accept comment "dmring links"
+udp dport 60000 accept comment "dmring membership"
+udp dport 50000 accept comment "dmring tunnel"
+iifname "dmr-*" tcp dport 60000 accept comment "dmring links"' "$(
+	ports --nft 'ring a scope network insecure announce' 'ring b scope network dev wg0 listen [::]:9 join a' \
+	'ring c scope network key /k join a:60000' | grep -v '^#')"
+refused 1 'nftables cannot express' ports --nft 'ring b scope network dev a\b node 1 listen [::]:9'
+refused 2 'unknown keyword' ports '' 'rung a'
+verdict "ports"
 
 finish

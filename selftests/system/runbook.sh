@@ -92,7 +92,7 @@ keyed_ring_of() {
 
 # static_ring_of N: a ring without ringd
 static_ring_of() {
-	hosts_start "$1" && conf "$1" &&
+	hosts_start "$1" && conf "$1" && sed -i 's/ quorum majority//' /etc/dmring.conf &&
 		all_run "$1" ringctl up /etc/dmring.conf
 }
 
@@ -101,6 +101,9 @@ wait_for_view() { until_true 60 has_hosts "$@"; }
 has_hosts() {
 	[ "$(on "$1" ringctl -j view show fleet | grep -oE '"node": ?[0-9]+' | grep -oE '[0-9]+' | paste -sd,)" = "$2" ]
 }
+
+# until_logged HOST PATTERN: waits for a line in the journal of HOST's ringd
+until_logged() { until_true 60 grep -q "$2" "$tmp/run$1/journal"; }
 
 # host_new HOST: starts another host and adds it to the configuration file
 host_new() {

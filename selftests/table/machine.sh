@@ -137,6 +137,27 @@ configured() {
 	exec unshare -m sh -c 'mount -t tmpfs none /etc && printf "$0" >/etc/dmring.conf && exec "$@"' "$@"
 }
 
+about[health]='health reports a configured table without a replica, and one without its keeper'
+t_health() {
+	local text="ring v order safe\ntable v keep $tmp/db\n" report
+	new_ring
+	report=$(configured "$text" ringctl health v)
+	equal 'status without a replica' 2 $?
+	matches 'no replica' '^unavailable: v: table "v" is not loaded: it has no replica$' "$report"
+	keeper "$tmp/db" 'kept in'
+	start holder ringctl table hold v
+	until_true 30 has_replicas 2 || bad "two replicas: $(ringctl health v)"
+	report=$(configured "$text" ringctl health v) || bad "with a keeper: $report"
+	stops keeper
+	report=$(configured "$text" ringctl health v)
+	equal 'status without the keeper' 1 $?
+	matches 'no keeper' "^degraded: v: no keeper stores table \"v\" in $tmp/db\$" "$report"
+	stops holder
+	end_ring
+}
+
+has_replicas() { ringctl health v | has_line "^  table: $1 replicas\$"; }
+
 about[boot]='a program that starts first waits for the keeper, which restores even from a full disk'
 t_boot() {
 	local file=$tmp/full/db

@@ -8,8 +8,7 @@
 #include <linux/dmring_netlink.h>
 
 #include "membership.h"
-
-#define STATUS_PREFIX	"table session "
+#include "status-text.h"
 
 /* Process scope keeps each sender's order only; one sender at a time makes that a total order. */
 static pthread_mutex_t process_order = PTHREAD_MUTEX_INITIALIZER;
@@ -151,7 +150,7 @@ int dmt_link_announce(struct dmt_link *l, __u64 session, bool loaded)
 {
 	char text[DMRING_STATUS_SIZE];
 
-	snprintf(text, sizeof(text), STATUS_PREFIX "%016llx", (unsigned long long)session);
+	snprintf(text, sizeof(text), DMT_STATUS_SESSION "%016llx", (unsigned long long)session);
 	return dmring_status_set(l->ring, loaded, 0, text);
 }
 
@@ -165,9 +164,9 @@ static int survey_one(const struct dmring_member_status *s, void *arg)
 	struct dmt_presence p = { .node = s->node, .member = s->member, .loaded = s->state };
 	const struct survey *survey = arg;
 
-	if (strncmp(s->text, STATUS_PREFIX, strlen(STATUS_PREFIX)))
+	if (strncmp(s->text, DMT_STATUS_SESSION, strlen(DMT_STATUS_SESSION)))
 		return 0;
-	p.session = strtoull(s->text + strlen(STATUS_PREFIX), NULL, 16);
+	p.session = strtoull(s->text + strlen(DMT_STATUS_SESSION), NULL, 16);
 	survey->fn(&p, survey->arg);
 	return 0;
 }

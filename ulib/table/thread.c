@@ -8,6 +8,7 @@
 #include <poll.h>
 #include <signal.h>
 
+#include "status-text.h"
 #include "table.h"
 
 #define RETRY_MS	10
@@ -156,7 +157,7 @@ static void resign(struct dmring_table *t)
 	int ret = 0;
 
 	while (!is_closing(t) && (!ret || ret == -ETIMEDOUT)) {
-		told = told || !(dmring_status_set(t->link.ring, 0, 0, "table failed") ?:
+		told = told || !(dmring_status_set(t->link.ring, 0, 0, DMT_STATUS_FAILED) ?:
 				 dmt_link_say(&t->link, DMT_GONE, session, session, NULL));
 		ret = dmring_next(t->link.ring, &m, IDLE_MS);
 	}

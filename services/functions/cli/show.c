@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Output of "ringctl run RING show" and "hosts" */
+/* Output of "ringctl run RING show" and "hosts", and the facts for "ringctl health" */
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
+#include "common/util/stdout.h"
 #include "model/rows.h"
 #include "show.h"
 
@@ -65,4 +66,18 @@ int show_hosts(const struct session *s)
 	out.list = rows_of_hosts(l);
 	layout_free(l);
 	return out_end(&out);
+}
+
+int show_health(const struct session *s)
+{
+	struct json_object *all = json_object_new_object();
+	struct layout *l = layout_new(&s->model, NULL);
+
+	json_object_object_add(all, "agents", rows_of_hosts(l));
+	json_object_object_add(all, "functions", rows_of_functions(l));
+	json_object_object_add(all, "alerts", rows_of_alerts(&s->model, NULL));
+	out_json(all);
+	json_object_put(all);
+	layout_free(l);
+	return output_commit();
 }

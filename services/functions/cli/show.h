@@ -9,4 +9,7 @@
 int show_instances(const struct session *s);
 int show_hosts(const struct session *s);
 
+/* One JSON object with the lists "agents", "functions" and "alerts" */
+int show_health(const struct session *s);
+
 #endif /* FUNCTIONS_CLI_SHOW_H */

@@ -17,6 +17,7 @@
 #include "wait.h"
 
 #define SHUTDOWN_TIMEOUT_NS	60000000000LL
+#define HEALTH_TIMEOUT_NS	5000000000LL	/* monitoring plugins usually get 10 s */
 
 static struct session session;
 
@@ -177,6 +178,14 @@ static int run_shutdown(struct args *w)
 	return shutdown_move_instances(stop_deadline(timeout));
 }
 
+static int run_health(struct args *w)
+{
+	if (parse_ring(w) || args_end(w))
+		return STATUS_USAGE;
+	session.deadline = stop_deadline(HEALTH_TIMEOUT_NS);
+	return session_open(&session) ?: show_health(&session);
+}
+
 const struct verb verbs_run[] = {
 	VERB("show", "[FUNCTION]", run_show),
 	VERB("hosts", "", run_hosts),
@@ -204,11 +213,17 @@ static const struct verb verbs_shutdown[] = {
 	{ }
 };
 
+static const struct verb verbs_health[] = {
+	VERB(NULL, "NAME", run_health),
+	{ }
+};
+
 static const struct object objects[] = {
 	{ .name = "run", .verbs = verbs_run, .before_verb = "NAME", .delegated = true },
 	{ .name = "logs", .verbs = verbs_logs, .delegated = true },
 	{ .name = "host", .verbs = verbs_host },
 	{ .name = "shutdown", .verbs = verbs_shutdown },
+	{ .name = "health", .verbs = verbs_health },
 	{ }
 };
 

@@ -90,6 +90,22 @@ struct json_object *rows_of_instances(const struct layout *l, const char *only)
 	return rows;
 }
 
+struct json_object *rows_of_functions(const struct layout *l)
+{
+	struct json_object *rows = json_object_new_array(), *row;
+	const struct function *f;
+	unsigned int i, running;
+
+	for (f = l->functions; f->name; f++) {
+		for (i = 0, running = 0; i < f->count; i++)
+			running += instance_is_running(&f->instances[i]);
+		row = add_row(rows, f->name);
+		field_set_number(row, "count", f->count);
+		field_set_number(row, "running", running);
+	}
+	return rows;
+}
+
 struct json_object *rows_of_alerts(const struct model *m, const char *only)
 {
 	struct json_object *rows = json_object_new_array();

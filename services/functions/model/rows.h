@@ -10,4 +10,7 @@ struct json_object *rows_of_instances(const struct layout *l, const char *only);
 struct json_object *rows_of_alerts(const struct model *m, const char *only);
 struct json_object *rows_of_hosts(const struct layout *l);
 
+/* "function", "count" and "running" of each function */
+struct json_object *rows_of_functions(const struct layout *l);
+
 #endif /* FUNCTIONS_MODEL_ROWS_H */

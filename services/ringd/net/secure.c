@@ -21,22 +21,16 @@ static bool is_insecure(const struct conf_ring *conf)
 	return attr_ring_flags(conf->nest) & DMRING_RING_INSECURE;
 }
 
-/* The ring has a key, and neither "dev" nor "insecure". */
-static bool needs_tunnel(const struct conf_ring *conf)
-{
-	return conf->key && !conf->dev && !is_insecure(conf);
-}
-
 static const char *immutable_change(const struct kernel_ring *has, const struct conf_ring *conf)
 {
 	const struct addr *at = &conf->self.at;
 
-	if (needs_tunnel(conf) != tunnel_is_of(conf->name, has->dev) ||
+	if (conf_has_tunnel(conf) != tunnel_is_of(conf->name, has->dev) ||
 	    is_insecure(conf) != !!(has->flags & DMRING_RING_INSECURE))
 		return "tunnel";
 	if (addr_port(at) != addr_port(&has->at))
 		return "port";
-	if (needs_tunnel(conf) || addr_is_any(at) || addr_is_any(&has->at))
+	if (conf_has_tunnel(conf) || addr_is_any(at) || addr_is_any(&has->at))
 		return NULL;
 	return addr_same(at, &has->at) ? NULL : "address";
 }
@@ -95,7 +89,7 @@ struct secure *secure_open(const struct conf_ring *conf, char *errbuf)
 		return NULL;
 	}
 	warn_if_keyless(conf);
-	s->has_tunnel = needs_tunnel(conf);
+	s->has_tunnel = conf_has_tunnel(conf);
 	s->port = addr_port(&conf->self.at);
 	err = keyring_read(&s->keys, conf->name, conf->key, errbuf);
 	if (err >= 0 && s->has_tunnel)

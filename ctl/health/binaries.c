@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* "ringctl health": programs and a module that an upgrade has replaced, but that still run */
+#include <dirent.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "capture.h"
+#include "checks.h"
+
+#define DELETED		" (deleted)"	/* see proc(5) */
+#define FUNCTIONS_UNIT	"ringd-functions.service"
+#define LINE_SIZE	512
+
+/* The first line of @path that starts with @prefix, without that prefix and the newline */
+static bool read_line(const char *path, const char *prefix, char to[LINE_SIZE])
+{
+	FILE *file = fopen(path, "re");
+	size_t len = strlen(prefix);
+	bool found = false;
+
+	while (file && !found && fgets(to, LINE_SIZE, file))
+		found = !strncmp(to, prefix, len);
+	if (file)
+		fclose(file);
+	if (found)
+		memmove(to, to + len, strlen(to + len) + 1);
+	to[found ? strcspn(to, "\n") : 0] = '\0';
+	return found;
+}
+
+/* The program of process @pid if it is one of ours and its file was replaced, else NULL */
+static const char *outdated_program(const char *pid)
+{
+	static const char *const programs[] = {
+		"ringd", "ringd-agent", "ringd-guard", "ringapp", "ringctl", NULL
+	};
+	char path[PATH_MAX], exe[PATH_MAX] = "", *name;
+	const char *const *p;
+
+	snprintf(path, sizeof(path), "/proc/%s/exe", pid);
+	name = readlink(path, exe, sizeof(exe) - 1) > 0 ? strrchr(exe, '/') : NULL;
+	for (p = programs; name && *p; p++)
+		if (!strncmp(name + 1, *p, strlen(*p)) && !strcmp(name + 1 + strlen(*p), DELETED))
+			return *p;
+	return NULL;
+}
+
+/* The system service of process @pid, or NULL. The result points into @line. */
+static const char *find_unit(const char *pid, char line[LINE_SIZE])
+{
+	char path[PATH_MAX], *end;
+
+	snprintf(path, sizeof(path), "/proc/%s/cgroup", pid);
+	end = read_line(path, "0::/system.slice", line) ? strstr(line, ".service") : NULL;
+	if (!end)
+		return NULL;
+	end[strlen(".service")] = '\0';
+	return strrchr(line, '/') ? strrchr(line, '/') + 1 : NULL;
+}
+
+static bool is_reported(struct json_object *report, const char *name)
+{
+	struct json_object *p;
+
+	report_for_each(p, report, "problems")
+		if (!strcmp(field_text(p, "kind"), "program") &&
+		    !strcmp(field_text(p, "name"), name))
+			break;
+	return p;
+}
+
+static void check_process(struct json_object *report, const char *pid)
+{
+	const char *program = outdated_program(pid), *unit;
+	char line[LINE_SIZE], hint[2 * LINE_SIZE] = "restart it";
+	struct subject s = { .kind = "program" };
+
+	if (!program)
+		return;
+	unit = find_unit(pid, line);
+	s.name = unit ?: pid;
+	if (unit && !strcmp(unit, FUNCTIONS_UNIT))
+		strcpy(hint, "drain this host, then run \"systemctl restart ringd-functions ringd\"");
+	else if (unit)
+		snprintf(hint, sizeof(hint), "run \"systemctl restart %s\"", unit);
+	if (!is_reported(report, s.name))
+		report_problem(report, &s, DEGRADED, hint, "%s%s runs an outdated %s",
+			       unit ? "" : "process ", s.name, program);
+}
+
+/* modinfo fails if the module was loaded from a build tree. There is nothing to compare then. */
+static void check_module(struct json_object *report)
+{
+	const struct subject s = { .kind = "module", .name = "dmring" };
+	char *argv[] = { "/sbin/modinfo", "-F", "srcversion", "dmring", NULL }, *installed;
+	char loaded[LINE_SIZE];
+	bool ok;
+
+	if (!read_line("/sys/module/dmring/srcversion", "", loaded))
+		return;
+	installed = capture_output(argv, &ok);
+	if (ok && strcmp(installed, loaded))
+		report_problem(report, &s, DEGRADED, "drain this host, and reboot it",
+			       "the loaded module differs from the installed one");
+	free(installed);
+}
+
+void check_binaries(struct json_object *report)
+{
+	DIR *proc = opendir("/proc");
+	const struct dirent *entry;
+
+	while (proc && (entry = readdir(proc)))
+		if (atoi(entry->d_name) > 0)
+			check_process(report, entry->d_name);
+	if (proc)
+		closedir(proc);
+	if (!proc || geteuid())
+		report_unchecked(report, "programs of other users");
+	check_module(report);
+}

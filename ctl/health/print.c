@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The output formats of "ringctl health", other than JSON */
+#include <stdarg.h>
+
+#include "names.h"
+#include "print.h"
+
+#define HOSTS_LISTED	8	/* a larger ring lists only the hosts that are not "in" */
+
+static size_t length(struct json_object *o, const char *list)
+{
+	struct json_object *array = field(o, list, json_type_array);
+
+	return array ? json_object_array_length(array) : 0;
+}
+
+static const char *plural(__u64 n)
+{
+	return n == 1 ? "" : "s";
+}
+
+static bool is_in(struct json_object *host)
+{
+	return !strcmp(field_text(host, "state"), "in");
+}
+
+/*
+ * Text
+ */
+
+static void print_hosts(struct json_object *ring)
+{
+	char name[NAME_OF_HOST_SIZE];
+	struct json_object *host;
+	const char *comma = ":";
+	size_t in = 0;
+
+	report_for_each(host, ring, "hosts")
+		in += is_in(host);
+	printf("  %zu of %zu hosts", in, length(ring, "hosts"));
+	report_for_each(host, ring, "hosts") {
+		if (is_in(host) && length(ring, "hosts") > HOSTS_LISTED)
+			continue;
+		printf("%s %s", comma, name_of_host(ring, field_number(host, "node"), name));
+		if (!is_in(host))
+			printf(" (%s)", field_text(host, "state"));
+		comma = ",";
+	}
+	putchar('\n');
+}
+
+static void print_functions(struct json_object *ring)
+{
+	size_t count = length(ring, "functions");
+	__u64 running = 0, wanted = 0;
+	struct json_object *f;
+
+	report_for_each(f, ring, "functions") {
+		running += field_number(f, "running");
+		wanted += field_number(f, "count");
+	}
+	printf("  %zu function%s: %llu of %llu instances running\n", count, plural(count), running,
+	       wanted);
+}
+
+static void print_ring(struct json_object *ring)
+{
+	__u64 members = field_number(ring, "members"), replicas = field_number(ring, "replicas");
+
+	printf("ring %s: %s", field_text(ring, "name"), field_text(ring, "health"));
+	if (*field_text(ring, "state"))
+		printf(", %llu local member%s", members, plural(members));
+	if (*field_text(ring, "quorum"))
+		printf(", view %llu, quorum %s", field_number(ring, "view"),
+		       field_text(ring, "quorum"));
+	putchar('\n');
+	if (length(ring, "hosts"))
+		print_hosts(ring);
+	if (field(ring, "replicas", json_type_int))
+		printf("  table: %llu replica%s\n", replicas, plural(replicas));
+	if (field(ring, "functions", json_type_array))
+		print_functions(ring);
+}
+
+static void print_problem(struct json_object *p)
+{
+	const char *ring = field_text(p, "ring");
+
+	printf("%s: %s%s%s\n    %s\n", field_text(p, "health"), ring, *ring ? ": " : "",
+	       field_text(p, "cause"), field_text(p, "hint"));
+}
+
+void print_text(struct json_object *report)
+{
+	static const char *const summaries[] = { "HEALTHY", "DEGRADED", "UNAVAILABLE" };
+	size_t rings = length(report, "rings"), problems = length(report, "problems");
+	struct json_object *item;
+
+	printf("%s: %zu ring%s, %zu problem%s\n", summaries[report_health(report)], rings,
+	       plural(rings), problems, plural(problems));
+	report_for_each(item, report, "rings")
+		print_ring(item);
+	report_for_each(item, report, "problems")
+		print_problem(item);
+	report_for_each(item, report, "unchecked")
+		printf("not checked, needs root: %s\n", json_object_get_string(item));
+}
+
+/*
+ * Metrics. Each gets a ring, and prints its samples for it.
+ */
+
+/* The variable arguments are pairs of label name and value, followed by NULL. */
+static void sample(const char *metric, __u64 value, ...)
+{
+	const char *name, *text, *before = "{";
+	va_list labels;
+
+	fputs(metric, stdout);
+	va_start(labels, value);
+	for (; (name = va_arg(labels, const char *)); before = ",") {
+		printf("%s%s=\"", before, name);
+		for (text = va_arg(labels, const char *); *text; text++)
+			printf(strchr("\"\\", *text) ? "\\%c" : "%c", *text);
+		putchar('"');
+	}
+	va_end(labels);
+	printf("%s %llu\n", *before == ',' ? "}" : "", value);
+}
+
+static void describe(const char *metric, const char *help)
+{
+	printf("# HELP %s %s\n# TYPE %s gauge\n", metric, help, metric);
+}
+
+static void sample_health(const char *metric, struct json_object *ring, const char *name)
+{
+	sample(metric, report_health(ring), "ring", name, NULL);
+}
+
+static void sample_hosts(const char *metric, struct json_object *ring, const char *name)
+{
+	char host_name[NAME_OF_HOST_SIZE];
+	struct json_object *host;
+
+	report_for_each(host, ring, "hosts")
+		sample(metric, is_in(host), "ring", name, "node",
+		       json_object_get_string(field(host, "node", json_type_int)), "host",
+		       name_of_host(ring, field_number(host, "node"), host_name), NULL);
+}
+
+static void sample_replicas(const char *metric, struct json_object *ring, const char *name)
+{
+	if (field(ring, "replicas", json_type_int))
+		sample(metric, field_number(ring, "replicas"), "ring", name, NULL);
+}
+
+static void sample_functions(const char *metric, struct json_object *ring, const char *name)
+{
+	const char *member = strstr(metric, "running") ? "running" : "count";
+	struct json_object *f;
+
+	report_for_each(f, ring, "functions")
+		sample(metric, field_number(f, member), "ring", name, "function",
+		       field_text(f, "function"), NULL);
+}
+
+static const struct metric {
+	const char *name;
+	const char *help;
+	void (*print)(const char *metric, struct json_object *ring, const char *name);
+} metrics[] = {
+	{ "dmring_ring_health", "0 healthy, 1 degraded, 2 unavailable", sample_health },
+	{ "dmring_host_in_view", "1 if the host is in the ring", sample_hosts },
+	{ "dmring_table_replicas", "Replicas that have the table", sample_replicas },
+	{ "dmring_function_instances", "Instances that should run", sample_functions },
+	{ "dmring_function_instances_running", "Instances that run", sample_functions },
+	{ }
+};
+
+/* A subject can have several problems, but only one sample: that of its first worst problem. */
+static bool is_worst(struct json_object *report, struct json_object *p)
+{
+	struct json_object *o, *worst = NULL;
+
+	report_for_each(o, report, "problems")
+		if (!strcmp(field_text(o, "ring"), field_text(p, "ring")) &&
+		    !strcmp(field_text(o, "kind"), field_text(p, "kind")) &&
+		    !strcmp(field_text(o, "name"), field_text(p, "name")) &&
+		    (!worst || report_health(o) > report_health(worst)))
+			worst = o;
+	return worst == p;
+}
+
+void print_metrics(struct json_object *report)
+{
+	const struct metric *m;
+	struct json_object *o;
+
+	describe("dmring_health", "0 healthy, 1 degraded, 2 unavailable");
+	sample("dmring_health", report_health(report), NULL);
+	for (m = metrics; m->name; m++) {
+		describe(m->name, m->help);
+		report_for_each(o, report, "rings")
+			m->print(m->name, o, field_text(o, "name"));
+	}
+	describe("dmring_problem", "1 degraded, 2 unavailable; ringctl health has the cause");
+	report_for_each(o, report, "problems")
+		if (is_worst(report, o))
+			sample("dmring_problem", report_health(o), "ring", field_text(o, "ring"),
+			       "kind", field_text(o, "kind"), "name", field_text(o, "name"), NULL);
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The result of "ringctl health" */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/netlink/format.h"
+#include "report.h"
+
+static const char *const health_names[] = { "healthy", "degraded", "unavailable" };
+
+static void add_list(struct json_object *o, const char *name)
+{
+	json_object_object_add(o, name, json_object_new_array());
+}
+
+static struct json_object *append(struct json_object *o, const char *list)
+{
+	struct json_object *item = json_object_new_object();
+
+	json_object_array_add(field(o, list, json_type_array), item);
+	return item;
+}
+
+void report_set_text(struct json_object *o, const char *name, const char *text)
+{
+	json_object_object_add(o, name, out_string(text, strlen(text)));
+}
+
+enum health report_health(struct json_object *o)
+{
+	enum health health = UNAVAILABLE;
+
+	while (health && strcmp(field_text(o, "health"), health_names[health]))
+		health--;
+	return health;
+}
+
+static void lower(struct json_object *o, enum health health)
+{
+	if (o && health >= report_health(o))
+		field_set_text(o, "health", health_names[health]);
+}
+
+struct json_object *report_new(void)
+{
+	struct json_object *report = json_object_new_object();
+
+	lower(report, HEALTHY);
+	add_list(report, "rings");
+	add_list(report, "problems");
+	add_list(report, "unchecked");
+	return report;
+}
+
+struct json_object *report_find_ring(struct json_object *report, const char *name)
+{
+	struct json_object *ring;
+
+	report_for_each(ring, report, "rings")
+		if (!strcmp(field_text(ring, "name"), name))
+			break;
+	return ring;
+}
+
+struct json_object *report_add_ring(struct json_object *report, const char *name)
+{
+	struct json_object *ring = append(report, "rings");
+
+	report_set_text(ring, "name", name);
+	lower(ring, HEALTHY);
+	return ring;
+}
+
+void report_problem(struct json_object *report, const struct subject *s, enum health health,
+		    const char *hint, const char *cause, ...)
+{
+	struct json_object *problem = append(report, "problems");
+	char text[1024];
+	va_list args;
+
+	va_start(args, cause);
+	vsnprintf(text, sizeof(text), cause, args);
+	va_end(args);
+	lower(problem, health);
+	lower(s->ring, health);
+	lower(report, health);
+	field_set_text(problem, "ring", field_text(s->ring, "name"));
+	field_set_text(problem, "kind", s->kind);
+	report_set_text(problem, "name", s->name);
+	report_set_text(problem, "cause", text);
+	report_set_text(problem, "hint", hint);
+}
+
+void report_unchecked(struct json_object *report, const char *what)
+{
+	struct json_object *list = field(report, "unchecked", json_type_array), *item;
+
+	report_for_each(item, report, "unchecked")
+		if (!strcmp(json_object_get_string(item), what))
+			return;
+	json_object_array_add(list, json_object_new_string(what));
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* "ringctl health": rings, hosts and links */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/conf/config.h"
+#include "common/netlink/enum-names.h"
+#include "common/netlink/genl.h"
+#include "common/netlink/request.h"
+#include "common/proto/functions.h"
+#include "common/proto/ringd-client.h"
+#include "common/proto/ringd-status.h"
+#include "checks.h"
+#include "names.h"
+
+#define SEE_RINGD	"see \"systemctl status ringd\" and \"journalctl -u ringd\""
+
+static bool is_selected(const char *name, const char *only)
+{
+	char control[DMRING_NAME_SIZE];
+
+	return !only || !strcmp(name, only) || !strcmp(name, control_name(only, control));
+}
+
+static bool has_state(struct json_object *ring, enum dmring_ring_state state)
+{
+	return !strcmp(field_text(ring, "state"), names_state[state]);
+}
+
+/* A host's problem usually affects its control ring too. It is listed once. */
+static bool is_known(struct json_object *report, const struct subject *s)
+{
+	char control[DMRING_NAME_SIZE];
+	struct json_object *p;
+
+	report_for_each(p, report, "problems")
+		if (!strcmp(control_name(field_text(p, "ring"), control),
+			    field_text(s->ring, "name")) &&
+		    !strcmp(field_text(p, "kind"), s->kind) &&
+		    !strcmp(field_text(p, "name"), s->name))
+			return true;
+	return false;
+}
+
+static void add_ringd_problem(struct json_object *report, struct json_object *ring,
+			      struct json_object *p)
+{
+	struct subject s = { ring, "ring", field_text(ring, "name") };
+	char name[NAME_OF_HOST_SIZE];
+
+	if (field_number(p, "node"))
+		s = (struct subject){ ring, "host", name_of_host(ring, field_number(p, "node"), name) };
+	if (!is_known(report, &s))
+		report_problem(report, &s, field_flag(p, "unavailable") ? UNAVAILABLE : DEGRADED,
+			       field_text(p, "hint"), "%s", field_text(p, "cause"));
+}
+
+static void add_from_ringd(struct json_object *report, struct json_object *ring,
+			   struct json_object *status)
+{
+	struct json_object *item;
+
+	json_object_object_add(ring, "hosts", ringd_status_hosts(status));
+	report_for_each(item, ring, "hosts")
+		json_object_object_del(item, "ring");
+	report_set_text(ring, "quorum", field_text(status, "quorum"));
+	report_for_each(item, status, "problems")
+		add_ringd_problem(report, ring, item);
+}
+
+/* ringd also adopts rings that "ringctl up" has created, which are not marked as coordinated. */
+static void ask_ringd(struct json_object *report, const struct subject *s, bool needs_ringd)
+{
+	struct json_object *status;
+	char *why;
+	int err = ringd_request("show", s->name, 0, &status, &why);
+
+	if (!err) {
+		add_from_ringd(report, s->ring, status);
+		json_object_put(status);
+		return;
+	}
+	if (err == -EACCES)
+		report_unchecked(report, "control rings");
+	else if (needs_ringd)
+		report_problem(report, s, DEGRADED, SEE_RINGD,
+			       "this host cannot take part in a view change: %s", why);
+	free(why);
+}
+
+/* @shown: the kernel's state of the ring, as in "ringctl -j ring show" */
+static void check_ring(struct json_object *report, struct json_object *shown)
+{
+	const char *name = field_text(shown, "name"), *why = field_text(shown, "why");
+	struct subject s = { report_add_ring(report, name), "ring", name };
+	bool is_up = has_state(shown, DMRING_RING_UP) || has_state(shown, DMRING_RING_CLOSED);
+
+	field_set_text(s.ring, "state", field_text(shown, "state"));
+	field_set_number(s.ring, "members", field_number(shown, "members"));
+	field_set_number(s.ring, "view", field_number(shown, "view"));
+	if (!has_state(shown, DMRING_RING_UP))
+		ask_ringd(report, &s, field_flag(shown, "coordinated"));
+	if (!is_up && report_health(s.ring) != UNAVAILABLE)
+		report_problem(report, &s, UNAVAILABLE, "check that host, and the path to it",
+			       "the ring is %s%s%s", field_text(shown, "state"), *why ? ": " : "",
+			       why);
+	else if (is_up && *why && report_health(s.ring) != UNAVAILABLE)
+		report_problem(report, &s, DEGRADED, "see \"ringctl member show\"", "%s", why);
+}
+
+static void check_exists(struct json_object *report, const char *name, const char *hint)
+{
+	struct subject s = { .kind = "ring", .name = name };
+
+	if (report_find_ring(report, name))
+		return;
+	s.ring = report_add_ring(report, name);
+	report_problem(report, &s, UNAVAILABLE, hint, "ring \"%s\" does not exist", name);
+}
+
+static void check_configured(struct json_object *report, const struct conf_ring *ring)
+{
+	char control[DMRING_NAME_SIZE];
+
+	check_exists(report, ring->name, conf_is_network(ring) ? SEE_RINGD :
+		     "run \"systemctl reload-or-restart dmring\", or reload ringd");
+	if (ring->functions)
+		check_exists(report, control_name(ring->name, control), SEE_RINGD);
+}
+
+/* Control rings come last, so that their problems can be compared with those of their rings. */
+static void check_all(struct json_object *report, struct json_object *list, const char *only)
+{
+	struct json_object *shown;
+	const char *name;
+	size_t i;
+	int pass;
+
+	for (pass = 0; pass < 2; pass++) {
+		for (i = 0; (shown = json_object_array_get_idx(list, i)); i++) {
+			name = field_text(shown, "name");
+			if (name_is_control(name) == pass && is_selected(name, only))
+				check_ring(report, shown);
+		}
+	}
+}
+
+void check_rings(struct json_object *report, const struct conf *conf, const char *only)
+{
+	const struct subject module = { .kind = "module", .name = "dmring" };
+	struct out out = { .fields = fields_ring };
+	const struct conf_ring *ring;
+	char buf[NL_REQUEST_SIZE];
+
+	request_get(buf, DMRING_CMD_RING_GET, 0, DMRING_A_RING, NULL);
+	if (nl_dump((void *)buf, out_add, out_restart, &out))
+		report_problem(report, &module, UNAVAILABLE, "run \"modprobe dmring\"",
+			       "cannot read the rings from the kernel");
+	else
+		check_all(report, out.list, only);
+	json_object_put(out.list);
+	for (ring = conf->first; ring; ring = ring->next)
+		if (ring->nest && is_selected(ring->name, only))
+			check_configured(report, ring);
+	if (only)
+		check_exists(report, only, "\"ringctl ring show\" lists the rings");
+}
