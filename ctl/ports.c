@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl ports: what the firewall of each host must pass, according to a configuration file */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "common/cli/addr-parse.h"
 #include "common/cli/args.h"
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
@@ -66,13 +66,9 @@ static void add_port(struct json_object *rows, const struct conf_ring *ring, in_
 		add_ring(rows, ring, control_name(ring->name, control), ringd_control_port(port));
 }
 
-/* The parser has checked the syntax. An entry of "join" may lack the port. */
 static in_port_t port_of(const char *text)
 {
-	const char *colon = strrchr(text, ':');
-	bool has_port = colon && (*text == '[' ? colon[-1] == ']' : colon == strchr(text, ':'));
-
-	return htons(has_port ? atoi(colon + 1) : CONF_DEFAULT_PORT);
+	return addr_split(text, htons(CONF_DEFAULT_PORT), NULL, 0);
 }
 
 /* The result is the same on all hosts, so that the rules can be made before a host exists. */
@@ -102,7 +98,8 @@ static int print_nft(struct json_object *rows)
 		if (strpbrk(field_text(row, "interface"), "\"\\"))
 			return log_err("nftables cannot express the device name %s",
 				       field_text(row, "interface"));
-	puts("# Include this file in the input chain of an inet table, after \"ct state established accept\".");
+	puts("# Include this file in the input chain of an inet table. The chain must also accept");
+	puts("# \"ct state established,related\", IPv6 neighbour discovery, and IGMP or MLD.");
 	for (i = 0; (row = json_object_array_get_idx(rows, i)); i++) {
 		interface = field_text(row, "interface");
 		if (*interface)

@@ -5,9 +5,10 @@
  *	announce  |------------------------------------------------------------|
  *	          functions |-------|  agents and keepers stop  rings |------|  ringd stops
  *
- * A host that leaves a ring no longer votes. If all hosts left, the ring could restart only with
- * the last one. So a host leaves only if no other host has announced a shutdown. The announcement
- * is a service, which all hosts see and which disappears with its process.
+ * With dynamic quorum, a host that leaves a ring no longer votes. If all hosts left, the ring could
+ * restart only with the last one. With quorum majority, most of them could not leave. So a host
+ * leaves only if no other host has announced a shutdown. The announcement is a service, which all
+ * hosts see and which disappears with its process.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +28,6 @@
 #include "objects.h"
 #include "run.h"
 
-#define SERVICE		"ringd.shutdown"
 #define POLL_MS		250
 #define LISTEN_NS	5000000000LL	/* hosts that are shut down together do not start at once */
 #define TIMEOUT_NS	20000000000LL	/* default of "rings" */
@@ -52,7 +52,7 @@ static int announce_on(const char *name)
 
 	if (client_attach(&r, name, DMRING_SEND_ONLY | DMRING_CALLS))
 		return STATUS_FAILED;
-	ret = dmring_offer(r, SERVICE, NULL);
+	ret = dmring_offer(r, DMRING_SERVICE_SHUTDOWN, NULL);
 	return ret ? client_rejected("announcing the shutdown", ret) : STATUS_OK;
 }
 
@@ -84,7 +84,7 @@ static void note_service(const struct nlattr *nest, void *arg)
 	const struct nlattr *node = attr_find(nest, DMRING_A_SERVICE_NODE);
 	struct announcements *a = arg;
 
-	if (!name || !node || strcmp(mnl_attr_get_str(name), SERVICE))
+	if (!name || !node || strcmp(mnl_attr_get_str(name), DMRING_SERVICE_SHUTDOWN))
 		return;
 	if (mnl_attr_get_u32(node) == a->ring->node)
 		a->own = true;

@@ -340,6 +340,20 @@ int addr_check(const struct args *w, const struct addr_spec *ask)
 	return read_all(&r, &to);
 }
 
+in_port_t addr_split(const char *text, in_port_t port, char *host, size_t size)
+{
+	char *why = NULL;
+	const struct args w = { .where = "", .why = &why };
+	struct parser r = { .w = &w, .ask = &(struct addr_spec){ .key = "" }, .text = text };
+
+	if (split(&r, &port))
+		port = 0;
+	free(why);
+	if (size)
+		snprintf(host, size, "%.*s", port ? (int)size - 1 : 0, r.host);
+	return port;
+}
+
 /* Tests whether the address is local by binding to it with an ephemeral port. */
 static bool is_missing(const struct addr *addr)
 {

@@ -42,6 +42,12 @@ int addr_find(const struct args *w, const struct addr_spec *ask, struct addr *to
 int addr_check(const struct args *w, const struct addr_spec *ask);
 
 /*
+ * Returns the port of @text, or the default @port; 0 if @text is invalid. Copies the part before
+ * the port, without brackets, to @host of @size bytes, which may be 0. Resolves and logs nothing.
+ */
+in_port_t addr_split(const char *text, in_port_t port, char *host, size_t size);
+
+/*
  * Returns false if the deadline in @w has passed. Otherwise pauses before a retry and returns true.
  * Logs @what and @why once, using *@logged.
  */

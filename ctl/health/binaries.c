@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "capture.h"
@@ -39,8 +40,12 @@ static const char *outdated_program(const char *pid)
 	};
 	char path[PATH_MAX], exe[PATH_MAX] = "", *name;
 	const char *const *p;
+	struct stat file;
 
 	snprintf(path, sizeof(path), "/proc/%s/exe", pid);
+	/* Any user can give a program one of these names, and delete it. */
+	if (stat(path, &file) || (file.st_uid && file.st_uid != geteuid()))
+		return NULL;
 	name = readlink(path, exe, sizeof(exe) - 1) > 0 ? strrchr(exe, '/') : NULL;
 	for (p = programs; name && *p; p++)
 		if (!strncmp(name + 1, *p, strlen(*p)) && !strcmp(name + 1 + strlen(*p), DELETED))

@@ -6,11 +6,11 @@
 #include <unistd.h>
 
 #include "common/cli/args.h"
+#include "common/cli/verb.h"
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
 #include "common/util/stdout.h"
 #include "checks.h"
-#include "objects.h"
 #include "print.h"
 
 static char last_error[1024];

@@ -36,7 +36,7 @@ enum health report_health(struct json_object *o)
 	return health;
 }
 
-static void lower(struct json_object *o, enum health health)
+void report_lower(struct json_object *o, enum health health)
 {
 	if (o && health >= report_health(o))
 		field_set_text(o, "health", health_names[health]);
@@ -46,7 +46,7 @@ struct json_object *report_new(void)
 {
 	struct json_object *report = json_object_new_object();
 
-	lower(report, HEALTHY);
+	report_lower(report, HEALTHY);
 	add_list(report, "rings");
 	add_list(report, "problems");
 	add_list(report, "unchecked");
@@ -68,7 +68,7 @@ struct json_object *report_add_ring(struct json_object *report, const char *name
 	struct json_object *ring = append(report, "rings");
 
 	report_set_text(ring, "name", name);
-	lower(ring, HEALTHY);
+	report_lower(ring, HEALTHY);
 	return ring;
 }
 
@@ -82,9 +82,9 @@ void report_problem(struct json_object *report, const struct subject *s, enum he
 	va_start(args, cause);
 	vsnprintf(text, sizeof(text), cause, args);
 	va_end(args);
-	lower(problem, health);
-	lower(s->ring, health);
-	lower(report, health);
+	report_lower(problem, health);
+	report_lower(s->ring, health);
+	report_lower(report, health);
 	field_set_text(problem, "ring", field_text(s->ring, "name"));
 	field_set_text(problem, "kind", s->kind);
 	report_set_text(problem, "name", s->name);

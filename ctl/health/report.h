@@ -36,6 +36,9 @@ struct json_object *report_add_ring(struct json_object *report, const char *name
 __printf(5, 6) void report_problem(struct json_object *report, const struct subject *s,
 				   enum health health, const char *hint, const char *cause, ...);
 
+/* Lowers the health of a ring, which may be NULL, to @health. */
+void report_lower(struct json_object *o, enum health health);
+
 /* Notes that @what could not be checked without root. */
 void report_unchecked(struct json_object *report, const char *what);
 

@@ -45,14 +45,19 @@ static bool is_known(struct json_object *report, const struct subject *s)
 static void add_ringd_problem(struct json_object *report, struct json_object *ring,
 			      struct json_object *p)
 {
+	enum health health = field_flag(p, "unavailable") ? UNAVAILABLE : DEGRADED;
 	struct subject s = { ring, "ring", field_text(ring, "name") };
 	char name[NAME_OF_HOST_SIZE];
 
-	if (field_number(p, "node"))
-		s = (struct subject){ ring, "host", name_of_host(ring, field_number(p, "node"), name) };
-	if (!is_known(report, &s))
-		report_problem(report, &s, field_flag(p, "unavailable") ? UNAVAILABLE : DEGRADED,
-			       field_text(p, "hint"), "%s", field_text(p, "cause"));
+	if (field_number(p, "node")) {
+		s.kind = "host";
+		s.name = name_of_host(ring, field_number(p, "node"), name);
+	}
+	if (is_known(report, &s))
+		report_lower(ring, health);
+	else
+		report_problem(report, &s, health, field_text(p, "hint"), "%s",
+			       field_text(p, "cause"));
 }
 
 static void add_from_ringd(struct json_object *report, struct json_object *ring,

@@ -8,7 +8,7 @@
 #include "common/conf/config.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/request.h"
-#include "ulib/table/status-text.h"
+#include "common/text/table-status.h"
 #include "checks.h"
 #include "names.h"
 

@@ -141,6 +141,8 @@ static const char *find_obstacle(const struct dmring_member *m,
 		return "the name is reserved for another user";
 	if (!strcmp(name, DMRING_SERVICE_FUNCTIONS) && !m->admin)
 		return "the name is reserved for ringd-agent";
+	if (!strcmp(name, DMRING_SERVICE_SHUTDOWN) && !m->admin)
+		return "the name is reserved for administrators";
 	if (is_host_name(name) && !names_this_host(m->ring, name))
 		return "the name is reserved for another host";
 	if (is_taken(m, service))

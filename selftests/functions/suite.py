@@ -294,7 +294,7 @@ def test_shutdown_of_all_hosts_keeps_the_voters():
     has(one.ctl("shutdown rings", 1), "no shutdown was announced")
     announcers = [host.start(f"env DMRING_RUN_DIR={host.dir}/state ringctl shutdown announce",
                              "announcer") for host in hosts]
-    until(lambda: all(host.ctl("service show fleet").count("ringd.shutdown") == 3
+    until(lambda: all(host.ctl("service show fleet").count("@shutdown") == 3
                       for host in hosts), "the announcements")
     for host in hosts:
         has(host.ctl("shutdown rings 2>&1"), "is shutting down too")

@@ -145,6 +145,7 @@ static int address(struct args *w, bool local)
 		return STATUS_USAGE;
 	FUZZ_ASSERT(addr.len && addr_port(&addr));
 	FUZZ_ASSERT(!addr_check(w, &spec));
+	FUZZ_ASSERT(addr_split(spec.text, spec.port, text, sizeof(text)) == addr_port(&addr));
 	if (addr.any.sa_family == AF_INET || !addr.v6.sin6_scope_id) {
 		FUZZ_ASSERT(!addr_read(w, spec.key, addr_text(&addr, text), &again));
 		FUZZ_ASSERT(addr_same(&addr, &again));

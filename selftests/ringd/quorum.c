@@ -21,6 +21,7 @@ static const struct persistent_state of_two = {
 static struct coordinator *c;
 static bool rebooted;
 static bool closed;
+static u64 probe_timeout;	/* of the last probe */
 static u32 requested;	/* a bit for each node ID that was sent a request */
 
 static int get_view(void *host, struct kernel_view *k)
@@ -49,6 +50,12 @@ static void request(void *host, u32 node, const struct step_request *req)
 	requested |= 1 << node;
 }
 
+static void probe(void *host, u32 node, u64 timeout)
+{
+	idle_probe(host, node, timeout);
+	probe_timeout = timeout;
+}
+
 static void log_line(void *host, const char *line)
 {
 	(void)host;
@@ -57,7 +64,7 @@ static void log_line(void *host, const char *line)
 
 static const struct coordinator_ops ops = {
 	.votes = { .get_view = get_view, .prepare = prepare, .store = idle_store },
-	.report = idle_report, .request = request, .probe = idle_probe, .log = log_line,
+	.report = idle_report, .request = request, .probe = probe, .log = log_line,
 };
 
 /* Host 1 is not configured; it is known only from the state file. */
@@ -180,7 +187,7 @@ static void lost_vote(void)
 	CHECK(!c->known[c->self].r.gave_up);
 }
 
-/* Version 1.1 reports no configured voters. */
+/* Protocol version 5 reports no configured voters. */
 static void old_version(void)
 {
 	struct report r = { .node = 1, .cluster_id = 5, .live = true, .view = of_two.view };
@@ -233,6 +240,69 @@ static void frozen_joiner(void)
 	CHECK(requested == (1 << 1 | 1 << 2 | 1 << 3));
 }
 
+/* Host 1 is silent. The other hosts count it, so its removal must not outlast the outage. */
+static void remove_voter(void)
+{
+	struct persistent_state m = of_two;
+
+	m.voters = (struct voters){ 3, { 1, 2, 3 } };
+	start(&m, false);
+	seconds_pass();
+	CHECK(!coordinator_remove(c, 3) && plan() == PLAN_WAIT && c->known[2].removed);
+	closed = true;
+	coordinator_kernel_changed(c);
+	coordinator_run(c, c->now);
+	coordinator_run(c, c->now);
+	CHECK(!c->known[2].removed && coordinator_remove(c, 3) == -EPERM);
+}
+
+/* Host 1 is the only voter, and is drained. */
+static void no_say(void)
+{
+	struct report r = { .node = 1, .cluster_id = 5, .live = true, .leaves = true, .inc = 11,
+			    .view = of_two.view, .voters = { 1, { 1 } } };
+	struct persistent_state m = of_two;
+	int no_peers;
+
+	m.voters = r.voters;
+	r.wants = voters_hash(&r.voters);
+	for (no_peers = 0; no_peers < 2; no_peers++) {
+		start(&m, false);
+		c->cfg.no_peers = no_peers;
+		coordinator_on_report(c, &r, false, c->now);
+		coordinator_run(c, c->now);
+		CHECK(plan() == PLAN_NONE && c->plan.role[0] == ROLE_STAYS);
+	}
+	CHECK(c->known[c->self].r.wants == WANTS_ANY);
+}
+
+/* Answers the next probe of host 3 as a path would on which it takes 600 ms. */
+static void answer_slowly(void)
+{
+	const struct report joiner = { .node = 3, .view = { .number = 1 } };
+	const u64 slow = 600 * DMRING_NS_PER_MS;
+	int runs;
+
+	for (runs = 0, probe_timeout = 0; runs < 1000 && !probe_timeout; runs++) {
+		coordinator_on_report(c, &joiner, false, max(c->due, c->now));
+		coordinator_run(c, c->now);
+	}
+	coordinator_on_probe(c, 3, probe_timeout < slow ? PROBE_TIMEOUT : PROBE_OK,
+			     c->now + min(probe_timeout, slow));
+}
+
+static void slow_path(void)
+{
+	int n;
+
+	start(&of_two, false);
+	answer_slowly();
+	for (n = 0; n < 5; n++) {
+		answer_slowly();
+		CHECK(c->known[2].probe.result == PROBE_OK);
+	}
+}
+
 static void largest_report(void)
 {
 	static struct report r = { .node = 1, .live = true, .wants = 7,
@@ -264,8 +334,11 @@ int main(void)
 		{ "a running host that sends no report blocks the first view", non_reporting },
 		{ "a host that cannot hear the leader is not waited for", deaf_laggard },
 		{ "a host that has accepted a later view has no vote after a reboot", lost_vote },
-		{ "version 1.1 delays quorum majority, and is ignored afterwards", old_version },
+		{ "version 5 delays quorum majority, and is ignored afterwards", old_version },
 		{ "a joining host is prepared before the running hosts", frozen_joiner },
+		{ "a voter is removed only while the ring lacks a quorum", remove_voter },
+		{ "a host without a vote does not change the rule for drained voters", no_say },
+		{ "probes keep passing on a slow path", slow_path },
 		{ "a report of 128 hosts fits into a message", largest_report },
 	};
 	int status;

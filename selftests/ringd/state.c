@@ -66,17 +66,20 @@ static bool is_rejected(const char *expected)
 static void round_trip(void)
 {
 	struct persistent_state m = sample_state(3), again;
+	char text[64];
 
 	CHECK(state_load(&state, "fleet", &again, NULL, errbuf) == -ENOENT);
 	CHECK(!state_store(&state, "fleet", &m, NULL, errbuf));
 	CHECK(!state_load(&state, "fleet", &again, NULL, errbuf));
 	CHECK(again.id == 7 && again.promised == 3 && again.view.inc[2] == 33);
+	CHECK(get("fleet.state", text, sizeof(text)) && !memcmp(text, "dmring-state 1 ", 15));
 	CHECK(again.view.self == 1 && !again.voters.count && !again.obsolete);
 	m.voters = (struct voters){ 3, { 1, 2, 7 } };
 	m.fill_voters = (struct voters){ 1, { 9 } };
 	m.obsolete = 1ULL << 63;
 	CHECK(!state_store(&state, "fleet", &m, NULL, errbuf));
 	CHECK(!state_load(&state, "fleet", &again, NULL, errbuf) && again.obsolete == m.obsolete);
+	CHECK(get("fleet.state", text, sizeof(text)) && !memcmp(text, "dmring-state 2 ", 15));
 	CHECK(voters_same(&again.voters, &m.voters));
 	CHECK(voters_same(&again.fill_voters, &m.fill_voters));
 }
@@ -103,9 +106,9 @@ static void damaged(void)
 	put("other.state", text, len);
 	CHECK(state_load(&state, "other", &other, NULL, errbuf) == -EINVAL);
 	CHECK(strstr(errbuf, "other.state belongs to another ring, \"fleet\""));
-	text[strlen("dmring-state ")] = '2';
+	text[strlen("dmring-state ")] = '3';
 	put("fleet.state", text, len);
-	CHECK(is_rejected("has format version 2, but this ringd supports up to 1"));
+	CHECK(is_rejected("has format version 3, but this ringd supports up to 2"));
 }
 
 /* A file size limit of a few bytes simulates a full disk. */

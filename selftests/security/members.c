@@ -251,6 +251,7 @@ TEST(names_of_ringapp_are_protected)
 	bob = member(BOB, "r");
 	root = member(ROOT, "r");
 	denied(dmring_offer(alice, "@functions", NULL), "reserved for ringd-agent");
+	denied(dmring_offer(alice, "@shutdown", NULL), "reserved for administrators");
 	denied(dmring_offer(alice, "@host-2", NULL), "reserved for another host");
 	denied(dmring_offer(alice, "@host-01", NULL), "reserved for another host");
 	EXPECT_EQ(0, dmring_offer(alice, "@host-1", NULL));

@@ -24,6 +24,8 @@
 	"cannot drain host %u: it is not responding; if it is lost, use \"ringctl host remove\""
 #define STILL_RUNNING \
 	"cannot remove host %u: it is still running; use \"ringctl host drain\""
+#define HAS_QUORUM \
+	"cannot remove host %u: the ring has a quorum; delete its \"peer\" line, and reload"
 #define CONTROL_HIDDEN	"permission denied: only root may see the hosts of control ring \"%s\""
 #define OTHER_NETNS \
 	"ringd runs in a different network namespace; set DMRING_RUN_DIR to select another ringd"
@@ -191,6 +193,8 @@ static struct json_object *remove_host(struct managed_ring *mr, u32 node)
 	mr->due = 0;
 	if (err == -ENOENT)
 		return error_response("ring \"%s\" has no host %u", mr->name, node);
+	if (err == -EPERM)
+		return error_response(HAS_QUORUM, node);
 	if (err)
 		return error_response(STILL_RUNNING, node);
 	return json_object_new_object();

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <linux/dmring_netlink.h>
 
+#include "../../common/text/table-status.h"
 #include "membership.h"
-#include "status-text.h"
 
 /* Process scope keeps each sender's order only; one sender at a time makes that a total order. */
 static pthread_mutex_t process_order = PTHREAD_MUTEX_INITIALIZER;

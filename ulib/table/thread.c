@@ -8,7 +8,7 @@
 #include <poll.h>
 #include <signal.h>
 
-#include "status-text.h"
+#include "../../common/text/table-status.h"
 #include "table.h"
 
 #define RETRY_MS	10

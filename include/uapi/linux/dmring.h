@@ -670,15 +670,17 @@ struct dmring_ioc_resign {
 };
 
 /*
- * Names of ringapp and ringd-agent, which the kernel protects on every ring:
+ * Names of ringapp and ringd, which the kernel protects on every ring:
  *
  *   "@host-" and a node ID  only on that host, and by one user at a time. A member with
  *                           CAP_NET_ADMIN evicts the members of another user
  *   "@" and 16 hex digits   by one user at a time, and not while another host offers it
  *   "@functions"            only with CAP_NET_ADMIN
+ *   "@shutdown"             the same
  */
 #define DMRING_SERVICE_HOST		"@host-"
 #define DMRING_SERVICE_FUNCTIONS	"@functions"
+#define DMRING_SERVICE_SHUTDOWN		"@shutdown"
 
 /* dmring_ioc_offer.flags */
 #define DMRING_OFFER_END	(1U << 0)	/* stop serving the name */

@@ -6,6 +6,7 @@
 #include "gossip.h"
 #include "leader.h"
 #include "probe.h"
+#include "quorum.h"
 #include "roster.h"
 
 #define MS		DMRING_NS_PER_MS
@@ -15,6 +16,14 @@
 static struct report *own_report(struct coordinator *c)
 {
 	return &c->known[c->self].r;
+}
+
+/* This host is in a view whose links are all up. */
+static bool is_running(struct coordinator *c)
+{
+	const struct report *r = own_report(c);
+
+	return r->live && r->closed && r->phase == DMRING_PHASE_RUN;
 }
 
 int coordinator_init(struct coordinator *c, u16 capacity, const struct coordinator_cfg *cfg,
@@ -63,6 +72,8 @@ int coordinator_remove(struct coordinator *c, u32 node)
 		return -ENOENT;
 	if (detector_state(c, i) != HOST_MISSING)
 		return -EBUSY;
+	if (voters_has(&c->votes.disk.voters, node) && is_running(c))
+		return -EPERM;
 	c->known[i].removed = true;
 	return 0;
 }
@@ -98,11 +109,22 @@ static struct digest digest_of(const struct report *r)
 	return g;
 }
 
+/* The other hosts count every voter of a view, so this one must too. */
+static void restore_voters(struct coordinator *c)
+{
+	struct known_host *k;
+
+	for (k = c->known; k < c->known + c->count; k++)
+		if (k->removed && voters_has(&c->votes.disk.voters, k->node))
+			k->removed = false;
+}
+
 static void note_view_change(struct coordinator *c, const struct report *r)
 {
 	if (r->node && r->view.number != c->votes.disk.view.number) {
 		c->entered_at = c->now;
 		c->linked = false;
+		restore_voters(c);
 		detector_count_departures(c, &r->view, &c->votes.disk.view);
 	}
 }
@@ -119,7 +141,7 @@ static void update_report(struct coordinator *c)
 	r->leaves = c->leaves;
 	r->options = c->cfg.options;
 	r->auth = auth_policy_get(c);
-	r->wants = voters_hash(&c->cfg.voters);
+	r->wants = quorum_wanted(c);
 	is = digest_of(r);
 	changed = detector_list_missing(c, r);
 	changed |= probe_list(c, r);
@@ -191,7 +213,7 @@ static u64 batch_delay(const struct coordinator *c)
 	return c->step != REQ_NONE || c->plan.leader == c->self ? 0 : c->round / 4;
 }
 
-/* Version 1.1 would lead by the dynamic rule, and drop the voters from the next view. */
+/* Protocol version 5 would lead by the dynamic rule, and drop the voters from the next view. */
 static bool is_too_old(const struct coordinator *c, const struct known_host *k)
 {
 	return k->too_old && votes_by_majority(&c->votes);
@@ -254,10 +276,7 @@ void coordinator_on_probe(struct coordinator *c, u32 node, enum probe_result res
 /* All links are up, and any pending join or departure is led by another host. */
 static bool is_healthy(struct coordinator *c)
 {
-	const struct report *r = own_report(c);
-
-	return r->live && r->closed && r->phase == DMRING_PHASE_RUN &&
-	       (c->plan.action == PLAN_NONE || c->plan.leader != c->self);
+	return is_running(c) && (c->plan.action == PLAN_NONE || c->plan.leader != c->self);
 }
 
 static void update_clock(struct coordinator *c, u64 now)
@@ -297,6 +316,7 @@ static void check_recovered(struct coordinator *c)
 			return;
 	c->degraded_at = 0;
 	c->linked = true;
+	restore_voters(c);
 }
 
 /* The time of the next run. @at: when the next report is due */

@@ -44,6 +44,7 @@
  * @options: see struct report
  * @auth: enum auth_policy, as configured
  * @voters: the configured hosts with quorum majority, else none
+ * @no_peers: the configuration has "join" or "announce" instead of a list of hosts
  */
 struct coordinator_cfg {
 	u64 dead;
@@ -56,6 +57,7 @@ struct coordinator_cfg {
 	u8 options;
 	u8 auth;
 	struct voters voters;
+	bool no_peers;
 };
 
 struct coordinator_ops {
@@ -63,7 +65,7 @@ struct coordinator_ops {
 	/* Send to another host's coordinator, unreliably. @want_reply: ask for its report */
 	void (*report)(void *host, u32 node, const struct report *r, bool want_reply);
 	void (*request)(void *host, u32 node, const struct step_request *req);
-	/* Test the link to a host. Call coordinator_on_probe() later, within @timeout (ns). */
+	/* Test the link to a host. coordinator_on_probe() follows. @timeout: to connect (ns) */
 	void (*probe)(void *host, u32 node, u64 timeout);
 	u32 (*random)(void *host);
 	/* Write one line to the log */
@@ -74,6 +76,7 @@ struct coordinator_ops {
  * struct probe - the tests of the link from this host to another. Times are in ns.
  * @needed_at: since when the link has needed testing, else 0
  * @began_at: when the last test began
+ * @duration: of the last test that passed
  * @next_at: no test begins before this time
  * @failing_since: when the first of the consecutive failed tests began
  * @failures: number of those tests
@@ -83,6 +86,7 @@ struct coordinator_ops {
 struct probe {
 	u64 needed_at;
 	u64 began_at;
+	u64 duration;
 	u64 next_at;
 	u64 failing_since;
 	u32 failures;
@@ -285,8 +289,10 @@ u64 coordinator_run(struct coordinator *c, u64 now);
 void coordinator_leave(struct coordinator *c);
 
 /*
- * Declares a host permanently lost. Quorums do not count it until it is heard again.
- * Returns 0, -EBUSY if the host is not missing, or -ENOENT if it is unknown.
+ * Declares a host permanently lost. Quorums do not count it until it is heard again. With quorum
+ * majority, this applies to the next view change, and only if that lacks a quorum otherwise.
+ * Returns 0, -EBUSY if the host is not missing, -ENOENT if it is unknown, or -EPERM if it is a
+ * voter of a running ring with quorum majority.
  */
 int coordinator_remove(struct coordinator *c, u32 node);
 

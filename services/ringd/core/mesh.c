@@ -29,7 +29,7 @@ static void add_report(struct mesh *m, const struct coordinator *c, u16 from)
 	const struct report *r = &c->known[from].r;
 	u16 n, to;
 
-	/* Version 1.1 does not probe. */
+	/* Protocol version 5 has no probes. */
 	memset(m->path[from], r->wants ? 0 : MESH_PROVEN, m->count);
 	for (n = 0; n < r->misses; n++) {
 		to = roster_index(c, r->miss[n]);
@@ -41,6 +41,17 @@ static void add_report(struct mesh *m, const struct coordinator *c, u16 from)
 		if (to < m->count)
 			add_probe(m, from, to, &r->probe[n]);
 	}
+}
+
+/* One failure can be a lost packet. It counts only if both ends have further ones. */
+static void trust_failures(struct mesh *m)
+{
+	u16 a, b;
+
+	for (a = 0; a < m->count; a++)
+		for (b = 0; b < m->count; b++)
+			if (m->path[a][b] & MESH_FAILED && m->failures[a] > 1 && m->failures[b] > 1)
+				m->path[a][b] |= MESH_BROKEN;
 }
 
 static bool is_broken_in_view(const struct mesh *m, const struct coordinator *c,
@@ -65,12 +76,17 @@ void mesh_build(struct mesh *m, const struct coordinator *c, const struct plan *
 	for (i = 0; i < c->count; i++)
 		add_report(m, c, i);
 	/* Other links were tested later. Waiting for each verdict would stall the ring again. */
-	m->link_faults = is_broken_in_view(m, c, p) ? MESH_FAILED : MESH_BROKEN;
+	if (is_broken_in_view(m, c, p))
+		trust_failures(m);
 }
 
 void mesh_ignore_links(struct mesh *m)
 {
-	m->link_faults = 0;
+	u16 a, b;
+
+	for (a = 0; a < m->count; a++)
+		for (b = 0; b < m->count; b++)
+			m->path[a][b] &= ~MESH_BROKEN;
 }
 
 static bool need_links(const u8 *role, u16 a, u16 b)
@@ -82,7 +98,7 @@ static bool is_cut(const struct mesh *m, const u8 *role, u16 a, u16 b)
 {
 	u8 flags = m->path[a][b] | m->path[b][a];
 
-	return flags & MESH_SILENT || (flags & m->link_faults && need_links(role, a, b));
+	return flags & MESH_SILENT || (flags & MESH_BROKEN && need_links(role, a, b));
 }
 
 /* Only the joining host is held responsible. */

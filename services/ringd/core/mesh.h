@@ -11,13 +11,11 @@
 /**
  * struct mesh - the connectivity that the hosts have reported
  * @count: number of hosts
- * @link_faults: the MESH_* flags that keep two hosts from being members of one view
  * @path: MESH_* flags of the direction from the first host to the second
  * @failures: for each host, the number of failing probes from it or to it
  */
 struct mesh {
 	u16 count;
-	u8 link_faults;
 	u8 path[DMRING_HOSTS_MAX][DMRING_HOSTS_MAX];
 	u16 failures[DMRING_HOSTS_MAX];
 };

@@ -90,7 +90,7 @@ static void view(struct codec *w, struct dmring_view *v)
 	for (i = 0; i < v->count; i++) {
 		NUMBER(w, v->node[i], 4);
 		NUMBER(w, v->inc[i], 8);
-		w->bad |= i && v->node[i] <= v->node[i - 1];
+		w->bad |= v->node[i] <= (i ? v->node[i - 1] : 0);
 	}
 }
 

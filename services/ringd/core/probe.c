@@ -5,7 +5,7 @@
 #include "roster.h"
 
 #define MS		DMRING_NS_PER_MS
-#define TIMEOUT_MIN	(250 * MS)	/* doubles with each failure */
+#define TIMEOUT_MIN	(250 * MS)
 #define PATIENCE_MIN	(1000 * MS)
 #define PATIENCE_MAX	(7000 * MS)
 #define DISK_INTERVAL	(10000 * MS)
@@ -85,10 +85,18 @@ static u64 first_at(const struct coordinator *c, u16 i, bool joins, bool suspect
 	return at;
 }
 
+/* The first probe is short, to find faults early. The second one must suit a slow path. */
+static u64 timeout_of(const struct coordinator *c, const struct probe *p)
+{
+	u64 least = p->failures ? patience(c) - (p->failures == 1) * TIMEOUT_MIN : TIMEOUT_MIN;
+
+	return max(least, min(2 * p->duration, PATIENCE_MAX));
+}
+
 static void begin(struct coordinator *c, struct known_host *k)
 {
 	struct probe *p = &k->probe;
-	u64 timeout = min(TIMEOUT_MIN << min(p->failures, 5U), patience(c));
+	u64 timeout = timeout_of(c, p);
 
 	p->running = true;
 	p->began_at = c->now;
@@ -116,7 +124,9 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 
 	if (k->missing_since || !k->r.node ||
 	    (stays(c, i) && stays(c, c->self) && !suspect && !is_down(c, k->node))) {
-		*p = (struct probe){ .running = p->running, .began_at = p->began_at };
+		*p = (struct probe){
+			.running = p->running, .began_at = p->began_at, .duration = p->duration,
+		};
 		return NEVER;
 	}
 	p->needed_at = p->needed_at ?: c->now;
@@ -160,9 +170,11 @@ void probe_done(struct coordinator *c, u16 i, enum probe_result result)
 	if (!p->failures)
 		p->failing_since = p->began_at;
 	p->failures = probe_failed(result) ? p->failures + 1 : 0;
+	if (p->failures)
+		return;
+	p->duration = c->now - p->began_at;
 	/* A success must be recent when a view change relies on it. */
-	if (!p->failures)
-		p->next_at = c->now + max(TIMEOUT_MIN, 2 * detector_interval(c, i));
+	p->next_at = c->now + max(TIMEOUT_MIN, 2 * detector_interval(c, i));
 }
 
 static bool is_same(const struct probe_report *a, const struct probe_report *b)

@@ -118,37 +118,37 @@ bool quorum_is_orphan(const struct coordinator *c, const struct dmring_view_reco
 	return true;
 }
 
-/* A host has a say if it votes now, or under this host's configuration. */
+u64 quorum_wanted(const struct coordinator *c)
+{
+	if (c->cfg.no_peers && !voters_has(&c->votes.disk.voters, c->votes.disk.node))
+		return WANTS_ANY;
+	return voters_hash(&c->cfg.voters);
+}
+
+/* Must the reporting host have the same configuration as this one before the voters change? */
 static bool has_say(const struct coordinator *c, const struct plan *p, const struct report *r)
 {
+	bool is_listed = !c->cfg.voters.count || voters_has(&c->cfg.voters, r->node);
+
+	/* Version 5 must not be in a view with voters. */
+	if (!r->wants)
+		return c->cfg.voters.count;
 	/* A host that is being removed keeps its old file. */
-	if (r->leaves && !c->leaves)
+	if (r->wants == WANTS_ANY || (r->leaves && !c->leaves && !is_listed))
 		return false;
-	return !p->voters.count || !c->cfg.voters.count || voters_has(&p->voters, r->node) ||
-	       voters_has(&c->cfg.voters, r->node);
+	return is_listed || !p->voters.count || voters_has(&p->voters, r->node);
 }
 
-u32 quorum_find_dissent(const struct coordinator *c, const struct plan *p)
-{
-	u64 wants = voters_hash(&c->cfg.voters);
-	const struct report *r;
-	u16 i;
-
-	for (i = 0; i < c->count; i++) {
-		r = &c->known[i].r;
-		if (!role_is_member(p->role[i]) || r->wants == wants)
-			continue;
-		/* Version 1.1 must not be in a view with voters, even if it is leaving. */
-		if (r->wants ? has_say(c, p, r) : c->cfg.voters.count)
-			return r->node;
-	}
-	return 0;
-}
-
-/* A running ring keeps its rule until it can meet the new one. A new ring waits. */
 static bool is_agreed(const struct coordinator *c, const struct plan *p)
 {
-	return !quorum_find_dissent(c, p) &&
+	u64 wants = quorum_wanted(c);
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (p->role[i] && c->known[i].r.wants != wants && has_say(c, p, &c->known[i].r))
+			return false;
+	/* A running ring keeps its rule until it can meet the new one. A new ring waits. */
+	return wants != WANTS_ANY &&
 	       (p->base.number == DMRING_VIEW_STATIC || holds_majority(c, p, &c->cfg.voters));
 }
 

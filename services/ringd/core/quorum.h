@@ -30,8 +30,8 @@ bool quorum_is_reached(const struct coordinator *c, const struct plan *p);
 /* The administrator has removed all hosts of @rec. */
 bool quorum_is_orphan(const struct coordinator *c, const struct dmring_view_record *rec);
 
-/* A running host whose configured voters differ from this host's, or 0 */
-u32 quorum_find_dissent(const struct coordinator *c, const struct plan *p);
+/* The value of report.wants for this host */
+u64 quorum_wanted(const struct coordinator *c);
 
 /* Names the missing voters in @p->wait_reason. */
 void quorum_describe_missing(const struct coordinator *c, struct plan *p);

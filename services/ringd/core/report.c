@@ -85,5 +85,5 @@ u64 voters_hash(const struct voters *v)
 
 	for (i = 0; i < v->count; i++)
 		hash = (hash ^ v->node[i]) * 0x100000001b3ULL;
-	return hash ?: 1;
+	return hash | 2;
 }

@@ -104,7 +104,7 @@ struct probe_report {
  * @miss: node IDs of the hosts that it cannot reach
  * @options: ring options that must be equal on all hosts; 0 if not reported
  * @auth: enum auth_policy
- * @wants: voters_hash() of the configured voters; 0 from version 1.1, which omits all that follows
+ * @wants: voters_hash() of the configured voters, or WANTS_ANY; 0 from protocol version 5
  * @voters: those of @view
  * @next_voters: those of @accepted
  * @probes: entries in @probe
@@ -140,6 +140,8 @@ struct report {
 	u16 probes;
 	struct probe_report probe[DMRING_HOSTS_MAX];
 };
+
+#define WANTS_ANY	1	/* the host leaves the choice of voters to the others */
 
 #define OPTIONS_ORDER	0x0f	/* enum dmring_order, plus 1 */
 #define OPTIONS_IDENTIFY	0x10
@@ -187,7 +189,7 @@ bool report_misses(const struct report *r, u32 node);
 bool voters_has(const struct voters *v, u32 node);
 bool voters_same(const struct voters *a, const struct voters *b);
 
-/* Never 0 */
+/* Never 0 or WANTS_ANY */
 u64 voters_hash(const struct voters *v);
 
 static inline bool probe_failed(u8 result)

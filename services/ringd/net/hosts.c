@@ -71,14 +71,9 @@ static bool is_shifted(struct hosts *h, const struct conf_ring *conf, u32 self)
 
 void hosts_copy_name(char name[HOST_NAME_SIZE], const char *text)
 {
-	int len = text && *text != '[' ? strcspn(text, ":") : 0;
-
-	/* An IPv6 address without a port has no brackets. */
-	if (len && strchr(text, ':') != strrchr(text, ':'))
-		len = 0;
-	if (len && (int)strspn(text, "0123456789.") == len)
-		len = 0;
-	snprintf(name, HOST_NAME_SIZE, "%.*s", len, text ?: "");
+	addr_split(text ?: "", htons(CONF_DEFAULT_PORT), name, HOST_NAME_SIZE);
+	if (strchr(name, ':') || !name[strspn(name, "0123456789.")])
+		name[0] = '\0';
 }
 
 static void apply_listed(struct hosts *h, const struct conf_host *entry, bool positional)

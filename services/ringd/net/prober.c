@@ -11,6 +11,7 @@
 #include "prober.h"
 #include "util/loop.h"
 
+#define LATE		(100 * DMRING_NS_PER_MS)
 #define RESERVED_PORTS	256	/* the range that the kernel's links use, just below 1024 */
 
 int prober_open(struct prober *p)
@@ -93,7 +94,9 @@ int prober_start(struct prober *p, u32 node, const struct probe_path *path, u64 
 		s = &p->of[p->count++];
 	else
 		return -EUSERS;
-	*s = (struct probe_socket){ .node = node, .result = PROBE_TIMEOUT, .deadline = deadline };
+	*s = (struct probe_socket){
+		.node = node, .result = PROBE_TIMEOUT, .began_at = loop_now(), .deadline = deadline,
+	};
 	err = open_socket(s, path);
 	if (!err && connect(s->fd, &path->to.any, path->to.len) && errno != EINPROGRESS) {
 		end(s, PROBE_REFUSED);
@@ -110,10 +113,13 @@ static void send_segment(const struct prober *p, struct probe_socket *s)
 {
 	static u8 segment[UINT16_MAX];
 	socklen_t len = sizeof(int);
+	u64 now = loop_now();
 	int mss;
 
 	memcpy(segment, DMRING_WIRE_PROBE, DMRING_WIRE_HDR);
 	s->result = PROBE_MTU;
+	/* The segment needs another round trip. */
+	s->deadline = max(s->deadline, now + 2 * (now - s->began_at));
 	if (getsockopt(s->fd, IPPROTO_TCP, TCP_MAXSEG, &mss, &len) ||
 	    watch(p, s, EPOLL_CTL_MOD, EPOLLIN))
 		end(s, PROBE_LOCAL);
@@ -144,6 +150,14 @@ static void handle_event(struct prober *p, const struct epoll_event *event)
 		end(s, is_acknowledged(s) ? PROBE_OK : PROBE_REFUSED);
 }
 
+/* If this process woke up late, the whole machine may have stalled, and its packets with it. */
+static enum probe_result final_result(const struct probe_socket *s, u64 now)
+{
+	if (is_acknowledged(s))
+		return PROBE_OK;
+	return s->fd >= 0 && now > s->deadline + LATE ? PROBE_NONE : s->result;
+}
+
 void prober_run(struct prober *p, void (*done)(void *arg, u32 node, enum probe_result result),
 		void *arg)
 {
@@ -159,7 +173,7 @@ void prober_run(struct prober *p, void (*done)(void *arg, u32 node, enum probe_r
 		if (s.deadline > now)
 			continue;
 		p->of[i] = p->of[--p->count];
-		end(&s, is_acknowledged(&s) ? PROBE_OK : s.result);
+		end(&s, final_result(&s, now));
 		done(arg, s.node, s.result);
 	}
 }

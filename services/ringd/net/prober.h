@@ -28,12 +28,14 @@ struct probe_path {
  * @node: node ID of the other host
  * @fd: the connection, or -1 once it has ended
  * @result: enum probe_result that applies if nothing else happens
+ * @began_at: ns
  * @deadline: ns
  */
 struct probe_socket {
 	u32 node;
 	int fd;
 	u8 result;
+	u64 began_at;
 	u64 deadline;
 };
 
@@ -54,8 +56,8 @@ int prober_open(struct prober *p);
 void prober_close(struct prober *p);
 
 /*
- * Starts a probe, which replaces an earlier one of @node. prober_run() reports its result by
- * @deadline (ns), also after an error. Returns 0, or the negative errno of a local failure.
+ * Starts a probe, which replaces an earlier one of @node. It must connect by @deadline (ns).
+ * prober_run() reports a result in any case. Returns 0, or the negative errno of a local failure.
  */
 int prober_start(struct prober *p, u32 node, const struct probe_path *path, u64 deadline);
 

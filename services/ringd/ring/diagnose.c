@@ -312,7 +312,9 @@ static bool check_outside(const struct subject *h, struct problem *p)
 
 static bool check_voters(const struct subject *h, struct problem *p)
 {
-	if (!h->k->r.wants || h->k->r.wants == voters_hash(&h->c->cfg.voters))
+	u64 own = h->c->known[h->c->self].r.wants;
+
+	if (own <= WANTS_ANY || h->k->r.wants <= WANTS_ANY || h->k->r.wants == own)
 		return false;
 	CAUSE(p, "%s has other \"peer\" lines or another \"quorum\" than this host", h->label);
 	HINT(p, "install the same dmring.conf on all hosts, and run \"systemctl reload ringd\"");
@@ -349,6 +351,16 @@ static bool is_expected(const struct managed_ring *mr, u16 i)
  * The ring
  */
 
+static bool is_any_silent(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (c->known[i].missing_since && roster_needs(c, i))
+			return true;
+	return false;
+}
+
 static bool examine_ring(const struct managed_ring *mr, struct problem *p)
 {
 	const struct coordinator *c = mr->c;
@@ -360,7 +372,7 @@ static bool examine_ring(const struct managed_ring *mr, struct problem *p)
 		return false;
 	CAUSE(p, "%s", c->plan.wait_reason[0] ? c->plan.wait_reason :
 		       outside ? "this host is not in the ring" : "a link is down");
-	if (c->plan.action == PLAN_WAIT)
+	if (c->plan.action == PLAN_WAIT && is_any_silent(c))
 		HINT(p, "start the missing hosts; for a lost one, see \"ringctl host remove\"");
 	else
 		HINT(p, "correct the problems of the hosts; if there are none, check again");

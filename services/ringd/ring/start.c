@@ -79,11 +79,13 @@ static void add_hosts_to_roster(struct managed_ring *mr)
 
 /* The hosts that the file lists. An open ring also has unlisted hosts, possibly this one. */
 static void list_voters(const struct managed_ring *mr, const struct conf_ring *conf,
-			struct voters *v)
+			struct coordinator_cfg *cfg)
 {
+	struct voters *v = &cfg->voters;
 	u32 self = conf->self.node ? mr->transport.node : 0;
 	const struct host *host;
 
+	cfg->no_peers = conf->open && !conf->peers && !conf->majority;
 	v->count = 0;
 	if (!conf->majority)
 		return;
@@ -129,7 +131,7 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 				  kernel_error(&mr->daemon->kernel, err));
 	mr->can_authenticate = r.can_authenticate;
 	mr->resvport = r.flags & DMRING_RING_RESVPORT;
-	list_voters(mr, conf, &cfg.voters);
+	list_voters(mr, conf, &cfg);
 	cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
 	cfg.fifo = r.order == DMRING_ORDER_FIFO;
 	cfg.options = (r.order + 1) | (r.flags & DMRING_RING_IDENTIFY ? OPTIONS_IDENTIFY : 0);
@@ -281,7 +283,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 		coordinator_resend(mr->c, mr->hosts.of[i].contact.node);
 	}
 	mr->c->cfg.partition_continue = conf->continues;
-	list_voters(mr, conf, &mr->c->cfg.voters);
+	list_voters(mr, conf, &mr->c->cfg);
 	mr->due = 0;
 	set_device(mr, conf);
 	if (!addr_same(&mr->at, &conf->self.at))

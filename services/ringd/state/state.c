@@ -19,7 +19,7 @@
 #include "state-text.h"
 #include "state.h"
 
-#define VERSION		1
+#define VERSION		2
 #define FORMAT		"dmring-state %u %s %zu %s\n"
 #define SUM		16	/* bytes of BLAKE2b */
 #define HEAD_MAX	160
@@ -145,6 +145,13 @@ static int write_synced(int dir, const char *file, const char *text, size_t len)
 	return err;
 }
 
+/* A ringd that does not know voters must not start with them: it would form a second quorum. */
+static unsigned int version_of(const struct persistent_state *ps)
+{
+	return ps->voters.count || ps->fill_voters.count ||
+	       (ps->accepted.number && ps->next_voters.count) ? 2 : 1;
+}
+
 int state_store(const struct state_dir *dir, const char *ring, const struct persistent_state *ps,
 		const struct hosts *h, char *errbuf)
 {
@@ -156,7 +163,7 @@ int state_store(const struct state_dir *dir, const char *ring, const struct pers
 	snprintf(file, sizeof(file), "%s.state", ring);
 	snprintf(temp, sizeof(temp), "%s.new", ring);
 	sum(hash, body, len);
-	len = snprintf(text, sizeof(text), FORMAT "%s", VERSION, ring, len, hash, body);
+	len = snprintf(text, sizeof(text), FORMAT "%s", version_of(ps), ring, len, hash, body);
 	err = write_synced(dir->fd, temp, text, len);
 	if (!err && (renameat(dir->fd, temp, dir->fd, file) || fsync(dir->fd)))
 		err = -errno;
