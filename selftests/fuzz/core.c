@@ -619,11 +619,15 @@ static void op_cut(struct host *h, struct fuzz_input *in)
 {
 	struct end *e = &h->links.out;
 	struct dmring_act act;
+	int err;
 
 	if (!e->conn)
 		return;
 	e->conn->pipe[0].tail = e->conn->pipe[0].head;
-	dmring_core_down(&h->core, DMRING_OUT, ring.now, 0, -(int)fuzz_byte(in) ?: -EIO, &act);
+	err = -(int)fuzz_byte(in) ?: -EIO;
+	/* ICMP can make a socket fail with EPROTO, which the checks take for a false neighbour. */
+	ring.honest &= err != -EPROTO;
+	dmring_core_down(&h->core, DMRING_OUT, ring.now, 0, err, &act);
 	links_act(&h->links, e, &act);
 	links_close(&h->links, e);
 }
