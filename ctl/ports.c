@@ -48,11 +48,12 @@ static void add_rule(struct json_object *rows, const char *ring, struct rule r)
 static void add_ring(struct json_object *rows, const struct conf_ring *ring, const char *name,
 		     in_port_t port)
 {
+	in_port_t tunnel_port = ringd_tunnel_port(port);
 	bool tunnel = conf_has_tunnel(ring);
 
 	add_rule(rows, name, (struct rule){ "udp", port, ring->dev, "membership" });
 	if (tunnel)
-		add_rule(rows, name, (struct rule){ "udp", ringd_tunnel_port(port), NULL, "tunnel" });
+		add_rule(rows, name, (struct rule){ "udp", tunnel_port, NULL, "tunnel" });
 	add_rule(rows, name, (struct rule){
 		"tcp", port, tunnel ? RINGD_TUNNEL_PREFIX "*" : ring->dev, "links" });
 }
@@ -135,10 +136,10 @@ static int ports(struct args *w)
 	while ((word = args_next(w))) {
 		if (!strcmp(word, "--nft"))
 			nft = true;
-		else if (path || (word[0] == '-' && word[1]))
-			return args_error(w, "unexpected argument \"%s\"", word);
-		else
+		else if (!path && (word[0] != '-' || !word[1]))
 			path = word;
+		else
+			return args_error(w, "unexpected argument \"%s\"", word);
 	}
 	return print_ports(path ?: CONF_DEFAULT, nft);
 }

@@ -13,6 +13,8 @@
 
 #define DELETED		" (deleted)"	/* see proc(5) */
 #define FUNCTIONS_UNIT	"ringd-functions.service"
+#define RESTART_FUNCTIONS "drain this host, then run \"systemctl restart ringd-functions ringd\""
+#define MODINFO		"/sbin/modinfo"	/* not in an ordinary user's PATH */
 #define LINE_SIZE	512
 
 /* The first line of @path that starts with @prefix, without that prefix and the newline */
@@ -88,7 +90,7 @@ static void check_process(struct json_object *report, const char *pid)
 	unit = find_unit(pid, line);
 	s.name = unit ?: pid;
 	if (unit && !strcmp(unit, FUNCTIONS_UNIT))
-		strcpy(hint, "drain this host, then run \"systemctl restart ringd-functions ringd\"");
+		strcpy(hint, RESTART_FUNCTIONS);
 	else if (unit)
 		snprintf(hint, sizeof(hint), "run \"systemctl restart %s\"", unit);
 	if (!is_reported(report, s.name))
@@ -100,13 +102,12 @@ static void check_process(struct json_object *report, const char *pid)
 static void check_module(struct json_object *report)
 {
 	const struct subject s = { .kind = "module", .name = "dmring" };
-	char *argv[] = { "/sbin/modinfo", "-F", "srcversion", "dmring", NULL }, *installed;
-	char loaded[LINE_SIZE];
+	char loaded[LINE_SIZE], *installed;
 	bool ok;
 
 	if (!read_line("/sys/module/dmring/srcversion", "", loaded))
 		return;
-	installed = capture_output(argv, &ok);
+	installed = capture_output((char *[]){ MODINFO, "-F", "srcversion", "dmring", NULL }, &ok);
 	if (ok && strcmp(installed, loaded))
 		report_problem(report, &s, DEGRADED, "drain this host, and reboot it",
 			       "the loaded module differs from the installed one");

@@ -82,12 +82,12 @@ static void check_ring(struct json_object *report, struct json_object *ring,
 		       struct json_object *control)
 {
 	char path[PATH_MAX], *name = (char *)field_text(ring, "name"), *text;
-	char *argv[] = { spawn_find_program("ringctl-run", path), "-j", "health", name, NULL };
+	char *program = spawn_find_program("ringctl-run", path);
 	const struct subject s = { ring, "agent", "" };
 	struct json_object *status;
 	bool ok;
 
-	text = capture_output(argv, &ok);
+	text = capture_output((char *[]){ program, "-j", "health", name, NULL }, &ok);
 	status = ok ? json_parse(text, strlen(text), JSON_ALLOW_BYTES, NULL) : NULL;
 	if (status) {
 		check_agents(report, ring, control, status);

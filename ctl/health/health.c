@@ -64,10 +64,10 @@ static int health(struct args *w)
 	while ((word = args_next(w))) {
 		if (!strcmp(word, "--metrics"))
 			metrics = true;
-		else if (only || *word == '-')
-			return args_error(w, "unexpected argument \"%s\"", word);
-		else
+		else if (!only && *word != '-')
 			only = word;
+		else
+			return args_error(w, "unexpected argument \"%s\"", word);
 	}
 	report = examine(only);
 	if (metrics)

@@ -72,7 +72,7 @@ struct json_object *report_add_ring(struct json_object *report, const char *name
 	return ring;
 }
 
-void report_problem(struct json_object *report, const struct subject *s, enum health health,
+void report_problem(struct json_object *report, const struct subject *s, enum health level,
 		    const char *hint, const char *cause, ...)
 {
 	struct json_object *problem = append(report, "problems");
@@ -82,9 +82,9 @@ void report_problem(struct json_object *report, const struct subject *s, enum he
 	va_start(args, cause);
 	vsnprintf(text, sizeof(text), cause, args);
 	va_end(args);
-	report_lower(problem, health);
-	report_lower(s->ring, health);
-	report_lower(report, health);
+	report_lower(problem, level);
+	report_lower(s->ring, level);
+	report_lower(report, level);
 	field_set_text(problem, "ring", field_text(s->ring, "name"));
 	field_set_text(problem, "kind", s->kind);
 	report_set_text(problem, "name", s->name);

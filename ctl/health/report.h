@@ -34,7 +34,7 @@ struct json_object *report_add_ring(struct json_object *report, const char *name
 
 /* Adds a problem, and lowers the health of its ring and of the report. @cause is a format. */
 __printf(5, 6) void report_problem(struct json_object *report, const struct subject *s,
-				   enum health health, const char *hint, const char *cause, ...);
+				   enum health level, const char *hint, const char *cause, ...);
 
 /* Lowers the health of a ring, which may be NULL, to @health. */
 void report_lower(struct json_object *o, enum health health);
