@@ -12,7 +12,7 @@ MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildca
 include ../lib/core.mk
 
 SEEDS ?= 10000
-# Run every Nth mutant of the protocol core; "make mutants EACH=1" runs all.
+# Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 
 check: all
@@ -23,8 +23,8 @@ check: all
 
 mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim ./sim -n 3000 -q
-	LIST=coordinator ../lib/mutants.sh sim ./sim -r -n 10000 -q
-	LIST=majority ../lib/mutants.sh sim ./sim -r -m -n 8000 -q
+	EACH=$(EACH) LIST=coordinator ../lib/mutants.sh sim ./sim -r -n 10000 -q
+	EACH=$(EACH) LIST=majority ../lib/mutants.sh sim ./sim -r -m -n 8000 -q
 
 check-scale: $(OUT)/scale-run
 	$(OUT)/scale-run -q

@@ -132,6 +132,7 @@ static void probe(void *host, u32 node, u64 timeout)
 		.to = d->no, .probed = node, .life = d->life,
 		.result = passes ? PROBE_OK : PROBE_TIMEOUT,
 	};
+	w->probed[d->no][to] |= passes;
 	if (w->o.messages)
 		sim_trace(w, "host %u: probe of host %u %s", d->no + 1, node,
 			  passes ? "passes" : "fails");

@@ -4,6 +4,7 @@
  *
  *  - No two installed views have the same number, unless an administrator or a lost disk caused it.
  *  - With quorum majority, each view has a majority of the configured hosts.
+ *  - No host joins unless its links to all hosts of the view have been tested.
  *  - A connected majority gets a running view.
  */
 #include "report.h"
@@ -20,6 +21,17 @@ static bool has_fixed_voters(const struct world *w)
 	return w->o.majority && !w->o.f.edits;
 }
 
+static void check_probed(struct world *w, const struct dmring_view_record *rec)
+{
+	const struct dmring_next_host *a, *b, *end = rec->host + rec->count;
+
+	for (a = rec->host; a < end; a++)
+		for (b = rec->host; b < end; b++)
+			if (a != b && (!a->stays || !b->stays) &&
+			    !w->probed[a->node - 1][b->node - 1])
+				sim_fail(w, "a view has an untested link", a->node, "");
+}
+
 void progress_check_view(struct world *w, const struct dmring_view_record *rec)
 {
 	const struct history *y = &w->history;
@@ -27,6 +39,7 @@ void progress_check_view(struct world *w, const struct dmring_view_record *rec)
 
 	if (!w->o.shipped)
 		return;
+	check_probed(w, rec);
 	for (i = 0; i < y->records && !y->decree; i++)
 		if (y->record[i].number == rec->number && history_differ(&y->record[i], rec))
 			sim_fail(w, "two quorums have installed different views", 0, "");

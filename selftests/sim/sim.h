@@ -491,6 +491,7 @@ struct world {
 	u32 large;		/* maximum message size (bytes) */
 	u64 blocked[SIM_HOSTS][SIM_HOSTS];	/* [from][to]: links are blocked until then */
 	u64 muted[SIM_HOSTS][SIM_HOSTS];	/* the same for the daemons' datagrams */
+	bool probed[SIM_HOSTS][SIM_HOSTS];	/* [from][to]: a probe has passed */
 	u64 fault_at;
 	u64 steps, steps_end, views, messages;
 	struct history history;

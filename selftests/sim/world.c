@@ -329,6 +329,7 @@ static void reset(struct world *w, const struct sim_opts *o)
 	w->fault_at = w->now + below(w, o->length / 4);
 	memset(w->blocked, 0, sizeof(w->blocked));
 	memset(w->muted, 0, sizeof(w->muted));
+	memset(w->probed, 0, sizeof(w->probed));
 	history_clear(&w->history);
 	ledger_clear(w->ledger);
 	daemons_begin(w);
