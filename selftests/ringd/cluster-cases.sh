@@ -328,15 +328,6 @@ t_power() {
 	[ -z "$test_bad" ] || journals
 }
 
-reload() {	# HOST…
-	local h
-	for h; do
-		kill -HUP "${pid[ringd$h]}"
-	done
-}
-
-has_no_ring() { ! on "$1" ringctl ring show "$2" >"$tmp/out" 2>&1; }	# HOST RING
-
 has_tunnel() { ip -n "h$1" link show dmr-v >/dev/null 2>&1; }	# HOST
 
 about[file]='reloads that add and remove hosts, change options and remove rings'

@@ -74,6 +74,15 @@ journals() {
 
 has_logged() { grep -qE -- "$2" "$tmp/ringd$1"; }	# HOST PATTERN
 
+reload() {	# HOST…
+	local h
+	for h; do
+		kill -HUP "${pid[ringd$h]}"
+	done
+}
+
+has_no_ring() { ! on "$1" ringctl ring show "$2" >"$tmp/out" 2>&1; }	# HOST RING
+
 # host_cmd HOST ARGS…: runs "ringctl host" against the ringd of HOST
 host_cmd() {
 	local host=$1

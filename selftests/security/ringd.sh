@@ -10,8 +10,8 @@
 here=$(dirname "$(readlink -f "$0")")
 # shellcheck source=../lib/netns.sh
 . "$here/../lib/netns.sh"
-# shellcheck source=../ringd/cluster-cases.sh
-. "$here/../ringd/cluster-cases.sh"
+# shellcheck source=../ringd/cluster-rig.sh
+. "$here/../ringd/cluster-rig.sh"
 
 order=fifo
 ringd=$net_root/services/ringd/ringd
