@@ -115,6 +115,10 @@ static void record_hosts(struct codec *w, struct dmring_view_record *rec)
 /* @whole: include more than the view number and the attempt */
 static void record(struct codec *w, struct dmring_view_record *rec, bool whole)
 {
+	if (w->decoding) {
+		rec->count = 0;
+		rec->cuts = 0;
+	}
 	NUMBER(w, rec->number, 4);
 	NUMBER(w, rec->attempt, 4);
 	if (!rec->number || !whole)

@@ -30,7 +30,7 @@ static const struct report *find_last(const struct coordinator *c, const struct 
 
 	for (i = 0; i < c->count; i++) {
 		r = report_of(c, i);
-		if (p->role[i] && quorum_has_vote(p, r) &&
+		if (p->role[i] && quorum_has_vote(p, r) && r->accepted.number &&
 		    r->accepted.number == p->base.number + 1 &&
 		    (!best || r->accepted.attempt > best->accepted.attempt))
 			best = r;
