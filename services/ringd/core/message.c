@@ -84,6 +84,7 @@ static void view(struct codec *w, struct dmring_view *v)
 	u16 i;
 
 	NUMBER(w, v->number, 4);
+	w->bad |= !v->number;
 	flag(w, &v->quorum);
 	NUMBER(w, v->base, 8);
 	hosts(w, &v->count);
