@@ -76,7 +76,7 @@ static const struct ring_option options[] = {
 	{ OPTION(FLAGS, flags, "flags", 0) },
 	/* replies show the size that the hosts agreed on, which may be smaller */
 	{ OPTION(MAX_MSG, max_msg, "max", CUSTOM), RANGE(1, DMRING_MSG_MAX, " bytes") },
-	{ OPTION(DEAD_MS, dead_ms, "dead", NETWORK), .def = DMRING_DEFAULT_DEAD_MS,
+	{ OPTION(DEAD_MS, dead_ms, "dead", SET | NETWORK), .def = DMRING_DEFAULT_DEAD_MS,
 	  RANGE(30, DMRING_DEAD_MAX, " ms") },
 	{ OPTION(SLOW, slow, "slow", SET), .def = DMRING_DEFAULT_SLOW,
 	  .policy = NLA_POLICY_MAX(NLA_U8, DMRING_SLOW_DROP) },

@@ -101,8 +101,8 @@ const struct ring_option ring_options[] = {
 	  out_enum, OPTION_SET, DEFAULT(__u8, SLOW), PUBLIC(LIMITS, "slow", out_enum) },
 	{ ARG("slow evict", NULL, RING(SLOW_MS)), out_uint, OPTION_SET,
 	  DEFAULT(__u32, SLOW_MS), PUBLIC(LIMITS, "slow_ms", out_uint) },
-	{ ARG("dead", args_put_u32, RING(DEAD_MS), .value = "MS"), out_uint, OPTION_KEEP,
-	  PUBLIC(LIMITS, "dead_ms", out_uint) },
+	{ ARG("dead", args_put_u32, RING(DEAD_MS), .value = "MS"), out_uint,
+	  OPTION_SET | OPTION_KEEP, PUBLIC(LIMITS, "dead_ms", out_uint) },
 	/* Owner and group default to the caller's; see ring_options_defaults(). */
 	{ ARG("owner", args_put_user, RING(UID)), out_uint, OPTION_SET,
 	  PUBLIC(ACCESS, "owner", out_uint) },

@@ -240,6 +240,18 @@ u32 dmring_core_set_auth(struct dmring_core *c, const struct dmring_auth_cfg *au
 	       must_reconnect(&c->in, auth->required, keeps_keys) << DMRING_IN;
 }
 
+/* Neighbours take their heartbeat interval from the handshake, so a shorter timeout needs one. */
+bool dmring_core_set_dead(struct dmring_core *c, u32 ms, bool adaptive)
+{
+	bool shorter = ms < c->cfg.dead_ms;
+
+	c->cfg.dead_ms = ms;
+	c->cfg.adaptive_dead = adaptive;
+	dmring_session_set_dead(&c->in, ms, adaptive);
+	dmring_session_set_dead(&c->out, ms, adaptive);
+	return shorter;
+}
+
 static void link_timeout(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
 			 struct dmring_act *act)
 {

@@ -185,7 +185,8 @@ struct dmring_change {
 
 /**
  * struct dmring_core - one host of one ring
- * @cfg: (invariant after dmring_core_init(), except @inc, which changes with each join)
+ * @cfg: (invariant after dmring_core_init(), except @inc, which changes with each join, and the
+ *       dead timeout, which dmring_core_set_dead() changes)
  * @rec: maximum record size from this host's own configuration (cost)
  * @view: the hosts (ring lock to write)
  * @change: view change in progress (ring lock to write)
@@ -270,6 +271,12 @@ int dmring_core_set_hosts(struct dmring_core *c, const u32 *nodes, u16 count, u6
  * caller closes those with dmring_core_down(), and closes all pending connections.
  */
 u32 dmring_core_set_auth(struct dmring_core *c, const struct dmring_auth_cfg *auth);
+
+/*
+ * [LT] Change the dead timeout to @ms, which must satisfy dmring_dead_ok(). Returns true if the
+ * caller must close both links with dmring_core_down(), and all pending connections.
+ */
+bool dmring_core_set_dead(struct dmring_core *c, u32 ms, bool adaptive);
 
 /*
  * Views

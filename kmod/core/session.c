@@ -4,12 +4,17 @@
 
 #define HANDSHAKE_MIN	(1000 * DMRING_NS_PER_MS)
 
+void dmring_session_set_dead(struct dmring_session *s, u32 dead_ms, bool adaptive)
+{
+	s->adaptive = adaptive;
+	s->dead = dead_ms * DMRING_NS_PER_MS;
+}
+
 void dmring_session_init(struct dmring_session *s, enum dmring_dir dir, u32 dead_ms, bool adaptive)
 {
 	memset(s, 0, sizeof(*s));
 	s->dir = dir;
-	s->adaptive = adaptive;
-	s->dead = dead_ms * DMRING_NS_PER_MS;
+	dmring_session_set_dead(s, dead_ms, adaptive);
 	s->backoff = DMRING_BACKOFF_MIN;
 	dmring_session_set_beat(s, dead_ms, dead_ms);
 }

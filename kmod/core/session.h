@@ -85,6 +85,7 @@ struct dmring_session {
 };
 
 void dmring_session_init(struct dmring_session *s, enum dmring_dir dir, u32 dead_ms, bool adaptive);
+void dmring_session_set_dead(struct dmring_session *s, u32 dead_ms, bool adaptive);
 void dmring_session_enter(struct dmring_session *s, enum dmring_session_state state, u64 now);
 
 /*

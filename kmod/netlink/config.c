@@ -216,8 +216,10 @@ static int change_ring(struct dmring_ring *ring, const struct dmring_ring_config
 	ring->slow.since = 0;
 	dmring_ring_unlock(ring);
 	dmring_thread_kick(ring, DMRING_WORK_ELECTION);
-	/* the links move to the other device at once */
-	return GIVEN(cfg, DEV) ? dmring_thread_config(ring, NULL, extack) : 0;
+	/* the links follow at once */
+	if (GIVEN(cfg, DEV) || GIVEN(cfg, DEAD_MS))
+		return dmring_thread_config(ring, NULL, extack);
+	return 0;
 }
 
 int dmring_ring_set(struct net *net, const struct dmring_ring_config *cfg,

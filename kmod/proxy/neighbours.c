@@ -287,12 +287,17 @@ static void follow_move(struct dmring_neighbours *nb)
 		dmring_neighbours_down(nb, DMRING_OUT, -ECONNABORTED);
 }
 
-/* Abort all connections on the old device. Their data is retransmitted on the new one. */
-static void follow_device(struct dmring_neighbours *nb, char *why)
+/* Data in flight is retransmitted on the next connections. */
+static void abort_links(struct dmring_neighbours *nb)
 {
 	dmring_neighbours_down(nb, DMRING_OUT, -ECONNABORTED);
 	dmring_neighbours_down(nb, DMRING_IN, -ECONNABORTED);
 	close_links(nb);
+}
+
+static void follow_device(struct dmring_neighbours *nb, char *why)
+{
+	abort_links(nb);
 	/* a failure is only a warning, because it is retried */
 	dmring_listener_move(nb, nb->ring->cfg.dev, ktime_get_ns(), why);
 }
@@ -311,6 +316,21 @@ static void follow_keys(struct dmring_neighbours *nb, const struct dmring_auth_c
 	close_pending(nb);
 }
 
+static void follow_dead(struct dmring_neighbours *nb)
+{
+	const struct dmring_ring_config *cfg = &nb->ring->cfg;
+	/* A rollback to the default also restores the adaptive timeout. */
+	bool adaptive = !dmring_given(cfg, DMRING_A_RING_DEAD_MS) &&
+			cfg->dead_ms == DMRING_DEFAULT_DEAD_MS;
+	bool reconnect;
+
+	dmring_ring_lock(nb->ring);
+	reconnect = dmring_core_set_dead(&nb->ring->core, cfg->dead_ms, adaptive);
+	dmring_ring_unlock(nb->ring);
+	if (reconnect)
+		abort_links(nb);
+}
+
 int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -322,6 +342,8 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 		follow_keys(nb, ring->new_auth);
 	if (strcmp(nb->device.name, ring->cfg.dev))
 		follow_device(nb, why);
+	if (ring->core.cfg.dead_ms != ring->cfg.dead_ms)
+		follow_dead(nb);
 	if (are_known(nb)) {
 		follow_move(nb);
 		return 0;

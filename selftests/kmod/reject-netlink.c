@@ -264,7 +264,7 @@ TEST_F(netlink, ring_that_exists)
 }
 
 #define FIXED(option)	"cannot change \"" option "\" of an existing ring: " \
-			"only slow, rotate, proxy-timeout, owner, group, mode, dev can be set"
+			"only dead, slow, rotate, proxy-timeout, owner, group, mode, dev can be set"
 
 static const struct nl_case ring_set[] = {
 	{ "scope", -EOPNOTSUPP, FIXED("scope"), { U8(R(SCOPE), 0) } },
@@ -274,7 +274,8 @@ static const struct nl_case ring_set[] = {
 	{ "slots", -EOPNOTSUPP, FIXED("slots"), { U32(R(SLOTS), 1) } },
 	{ "flags", -EOPNOTSUPP, FIXED("flags"), { U32(R(FLAGS), 1) } },
 	{ "max", -EOPNOTSUPP, FIXED("max"), { U32(R(MAX_MSG), 1) } },
-	{ "dead", -EOPNOTSUPP, FIXED("dead"), { U32(R(DEAD_MS), 150) } },
+	{ "dead", -EINVAL, "requires scope network", { U32(R(DEAD_MS), 150) } },
+	{ "dead 29", -ERANGE, "\"dead\"", { U32(R(DEAD_MS), 29) } },
 	{ "listen", -EOPNOTSUPP, FIXED("listen"), { ADDR(R(LISTEN), good) } },
 	{ "mode 1000", -ERANGE, "\"mode\"", { U32(R(MODE), 01000) } },
 	{ "slow drop 5", -EINVAL, "requires \"slow evict\"", { U8(R(SLOW), 2), U32(R(SLOW_MS), 5) } },

@@ -402,6 +402,18 @@ void links_follow(struct links *l)
 			got_hello(l, &l->pend[i]);
 }
 
+void links_set_dead(struct links *l, u32 ms)
+{
+	u32 i;
+
+	if (!dmring_core_set_dead(l->core, ms, false))
+		return;
+	lost(l, &l->out);
+	lost(l, &l->in);
+	for (i = 0; i < LINKS_PENDING; i++)
+		links_close(l, &l->pend[i]);
+}
+
 void links_set_auth(struct links *l, const struct dmring_auth_cfg *auth)
 {
 	u32 i, stale = dmring_core_set_auth(l->core, auth);

@@ -77,6 +77,9 @@ void links_connected(struct links *l, u64 now);
 /* Replace the keys, and close the connections that no longer qualify. */
 void links_set_auth(struct links *l, const struct dmring_auth_cfg *auth);
 
+/* Changes the dead timeout, and reconnects if the core asks for it. */
+void links_set_dead(struct links *l, u32 ms);
+
 /* A keyed hash for dmring_auth_cfg.mac. Every input bit matters, but it is not cryptographic. */
 void links_mac(u8 *out, const u8 *key, const u8 *data, u32 len);
 

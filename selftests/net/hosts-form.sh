@@ -317,7 +317,7 @@ t_set() {
 	equal owner '7 8 0660' "$(of_ring 1 set owner) $(of_ring 1 set group) $(of_ring 1 set mode)"
 	succeeds on 1 ringctl ring set set slow evict 250
 	equal 'eviction timeout' 250 "$(of_ring 1 set slow_ms)"
-	refused 1 'cannot change "log" of an existing ring: only slow, rotate, proxy-timeout, owner, group, mode' \
+	refused 1 'cannot change "log" of an existing ring: only dead, slow, rotate, proxy-timeout, owner, group, mode' \
 		on 1 ringctl ring set set log 2M
 	equal log 1048576 "$(of_ring 1 set log)"
 	until_true 20 heard 1 'ring-set' || bad 'no event for the change'

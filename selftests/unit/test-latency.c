@@ -250,6 +250,35 @@ static void far_cut(void)
 	}
 }
 
+static void set_dead(u32 ms)
+{
+	links_set_dead(&net.links[0], ms);
+	links_set_dead(&net.links[1], ms);
+}
+
+/* A longer timeout applies to the open links. A shorter one reconnects them once. */
+static void dead_changes(void)
+{
+	begin(1, true);
+	until_closed(1000);
+	set_dead(3000);
+	net.pause_from = net.now;
+	net.pause_to = net.now + 2500 * MS;
+	pass_ms(5000);
+	CHECK(is_closed() && !net.downs);
+
+	set_dead(30);
+	pass_ms(1000);
+	net.downs = 0;
+	pass_ms(5000);
+	CHECK(is_closed() && !net.downs);
+	net.cut_from = net.now;
+	net.cut_to = ~0ULL;
+	pass_ms(35);
+	CHECK(!c.closed && !other.closed && strstr(net.why, "for 30 ms"));
+	end();
+}
+
 /* Low latency: a permanent outage is detected within the minimum timeout. */
 static void near_failure(void)
 {
@@ -294,6 +323,7 @@ const struct test latency_tests[] = {
 	{ "latency: distant hosts form a stable ring", far_closes, .slow = true },
 	{ "latency: the ring recovers soon after an outage", far_cut, .slow = true },
 	{ "latency: a nearby dead host is detected in time", near_failure, .slow = true },
+	{ "latency: the timeout of a running ring changes", dead_changes, .slow = true },
 	{ "latency: the timeout adapts to pauses", near_pauses, .slow = true },
 	{ NULL, NULL },
 };

@@ -962,7 +962,7 @@ operations:
           attributes: [ ring ]
     -
       name: ring-set
-      doc: Change slow, slow-ms, uid, gid, mode, rotate, proxy-timeout, conf or dev of a ring.
+      doc: Change slow, slow-ms, uid, gid, mode, dead-ms, rotate, proxy-timeout, conf or dev of a ring.
       attribute-set: dmring
       flags: [ admin-perm ]
       do:

@@ -20,7 +20,8 @@
  *   RING_ADD    DMRING_A_RING { NAME, SCOPE, ORDER, NODE, LISTEN, LOG_SIZE, SLOTS, SLOW, SLOW_MS,
  *               UID, GID, MODE, FLAGS, MAX_MSG, DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV }
  *   RING_SET    for an existing ring: DMRING_A_RING { NAME, SLOW, SLOW_MS, UID, GID, MODE,
- *               ROTATE, PROXY_TIMEOUT, CONF, DEV }. With DEV, all links reconnect on that device
+ *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV }. With another DEV or a lower DEAD_MS,
+ *               all links reconnect
  *   RING_DEL    DMRING_A_RING { NAME }
  *   RING_GET    DMRING_A_RING { NAME } or a dump; returns DMRING_A_RING { all of the above,
  *               STATE, MEMBERS, HOSTS, VIEW, INCARNATION, MEM_RING, MEM_MEMBER, WHY, AUTH,
