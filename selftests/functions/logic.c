@@ -274,8 +274,8 @@ static bool acquires(const struct lock_holder *h, double time)
 /* The old holder's lease applies, even if its clock is 10 % slow and the new one's is 10 % fast. */
 static void fence(void)
 {
-	struct lock_holder old = { .node = 1, .lease = 100 };
-	struct lock_holder new = { .node = 2, .lease = 2, .session = 7 };
+	struct lock_holder old = { .node = 1, .lease = 100, .wanted = 100 };
+	struct lock_holder new = { .node = 2, .lease = 2, .wanted = 2, .session = 7 };
 
 	mock_reset(2);
 	old.session = model_entry(&mock.model, KEY_HOST "1")->owner;
@@ -290,6 +290,44 @@ static void fence(void)
 	g_assert_false(acquires(&new, 1000 + old.lease / 0.9 * 1.1));
 	g_assert_true(acquires(&new, 1000 + lock_fence_time(old.lease)));
 	assert_equal(lock_token(&old, &mock.model, "a"), 0);
+}
+
+static bool always(const char *function)
+{
+	return true;
+}
+
+/* One pass of an agent that wants the lease @wanted. Returns the lease in the lock (s). */
+static __u64 lease_after_pass(struct lock_holder *h, double wanted, double time)
+{
+	struct batch *b = mock_begin();
+
+	lock_update_lease(h, &mock.model, wanted, time);
+	lock_maintain(h, b, time, always);
+	mock_commit(b);
+	return model_entry(&mock.model, KEY_LOCK "a")->lock.lease / 1000;
+}
+
+/* Other hosts fence by the lease in the lock, so the holder must never rely on a longer one. */
+static void lease_changes(void)
+{
+	struct lock_holder h = { .node = 1, .lease = 5, .wanted = 5 };
+	__u64 token;
+
+	mock_reset(2);
+	h.session = model_entry(&mock.model, KEY_HOST "1")->owner;
+	g_assert_true(acquires(&h, 100));
+	token = lock_token(&h, &mock.model, "a");
+	assert_equal(lease_after_pass(&h, 20, 101), 20);
+	assert_equal((int)h.lease, 5);
+	assert_equal(lease_after_pass(&h, 20, 102), 20);
+	assert_equal((int)h.lease, 20);
+
+	assert_equal(lease_after_pass(&h, 3, 200), 20);
+	assert_equal((int)h.lease, 3);
+	assert_equal(lease_after_pass(&h, 3, 219), 20);
+	assert_equal(lease_after_pass(&h, 3, 221), 3);
+	assert_equal(lock_token(&h, &mock.model, "a"), token);
 }
 
 static void invalid_files(void)
@@ -374,6 +412,7 @@ int main(int argc, char **argv)
 	g_test_add_func("/shutdown-of-most-hosts", shutdown_of_most_hosts_moves_nothing);
 	g_test_add_func("/superseded-supervisor", superseded_supervisor);
 	g_test_add_func("/fence", fence);
+	g_test_add_func("/lease-changes", lease_changes);
 	g_test_add_func("/invalid-files", invalid_files);
 	g_test_add_func("/files-must-match", files_must_match);
 	g_test_add_func("/verbs-are-reserved", verbs_are_reserved);

@@ -285,6 +285,29 @@ def test_at_most_one_in_a_partition():
     remove("single")
 
 
+def test_reload_changes_dead():
+    """Both rings and the leases follow. No view changes, and the singleton keeps running."""
+    def rings(host, field):
+        return [ring[field] for ring in json.loads(host.ctl("-j ring show"))]
+
+    def leases():
+        return re.findall(r'"lease": ?(\d+)', one.ctl("table get fleet.run lock/kept"))
+
+    one.run(f"kept {QUICK} {WORKER}")
+    one.wait()
+    views = rings(one, "view")
+    for old, new in (1500, 2500), (2500, 1500):
+        for host in hosts:
+            conf = host.dir / "conf"
+            conf.write_text(conf.read_text().replace(f"dead {old}", f"dead {new}"))
+            equal(host.start(f"ringd -r -d {host.dir}/state", "journal").wait(), 0)
+            equal(rings(host, "dead_ms"), [new, new])
+        until(lambda lease=2000 + 2 * new: leases() == [str(lease)], "the new lease")
+    equal(rings(one, "view"), views)
+    equal(len(worklog.starts(TMP / "kept.log")), 1)
+    remove("kept")
+
+
 def test_shutdown_of_all_hosts_keeps_the_voters():
     """The steps of the units, without stopping the daemons. service.sh has a single shutdown."""
     def views():

@@ -43,7 +43,7 @@ transport: transport.c $(TRANSPORT_SRCS) $(RINGD)/libringd.a $(COMMON)/libdmcomm
 	$(CC) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBS)
 
 JOIN_SRCS	:= $(addprefix $(RINGD)/,net/transport.c net/hosts.c ring/join.c ring/prune.c)
-join: override CFLAGS += -Wl,--wrap=kernel_peer_do
+join: override CFLAGS += -Wl,--wrap=kernel_peer_do,--wrap=kernel_ring_get
 join: join.c $(JOIN_SRCS) $(RINGD)/libringd.a $(COMMON)/libdmcommon.a $(HEADERS)
 	$(CC) $(CFLAGS) -o $@ $(filter %.c %.a,$^) $(LIBS) $(shell $(PKG_CONFIG) --libs json-c)
 

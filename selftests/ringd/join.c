@@ -175,6 +175,14 @@ static void replayed(void)
 	stop();
 }
 
+int __wrap_kernel_ring_get(struct kernel *k, const char *ring, struct kernel_ring *r)
+{
+	(void)k;
+	(void)ring;
+	*r = (struct kernel_ring){ .dead_ms = 2500 };
+	return 0;
+}
+
 /* The configuration gives a host an address that another socket uses. */
 static void cannot_move(void)
 {
@@ -191,7 +199,7 @@ static void cannot_move(void)
 	CHECK(!discovery_set(&mr->discovery, &conf, &mr->transport, daemon.loop, errbuf));
 	conf.self.at = tap_at;
 	CHECK(ring_reconfigure(mr, &conf, errbuf) == -EADDRINUSE);
-	CHECK(mr->discovery.group.len);
+	CHECK(mr->discovery.group.len && mr->c->cfg.dead == 2500 * DMRING_NS_PER_MS);
 	start(FIRST, OLD, 0);
 	send_to_first(FIRST, &mr->at);
 	settle();

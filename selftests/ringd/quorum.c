@@ -305,7 +305,7 @@ static void slow_path(void)
 
 static void largest_report(void)
 {
-	static struct report r = { .node = 1, .live = true, .wants = 7,
+	static struct report r = { .node = 1, .live = true, .wants = 7, .view.number = 4,
 				   .accepted = { .number = 5, .attempt = 1, .prev = 4,
 						 .sequencer = 1 } };
 	static struct message m;

@@ -144,12 +144,34 @@ static int apply(struct provision *p, const struct step *s, const char *ring)
 	return err;
 }
 
+/* A module of an earlier release cannot change all options. Its ring remains usable. */
+static bool is_fixed_option(const struct step *s, int err)
+{
+	const struct genlmsghdr *genl = mnl_nlmsg_get_payload(s->act);
+
+	return err == -EOPNOTSUPP && genl->cmd == DMRING_CMD_RING_SET;
+}
+
+static int apply_plan(struct provision *p, const struct plan *plan, const char *ring)
+{
+	const struct step *s;
+	int err;
+
+	for (s = plan->first; s; s = s->next) {
+		err = apply(p, s, ring);
+		if (err && !is_fixed_option(s, err))
+			return err;
+		if (err)
+			p->rejected = true;
+	}
+	return 0;
+}
+
 int provision_ring(struct provision *p, const struct conf_ring *conf)
 {
 	struct rings wanted = { 0 }, have = { 0 };
 	char buf[KERNEL_REQUEST_SIZE];
 	struct plan plan = { 0 };
-	const struct step *s;
 	struct nlattr *nest;
 	int err;
 
@@ -162,8 +184,7 @@ int provision_ring(struct provision *p, const struct conf_ring *conf)
 	if (plan_up(&plan, &wanted, &have, p->from, p->file->path))
 		p->rejected = true;
 	else
-		for (s = plan.first, err = 0; s && !err; s = s->next)
-			err = apply(p, s, conf->name);
+		err = apply_plan(p, &plan, conf->name);
 	plan_free(&plan);
 	rings_free(&wanted);
 	rings_free(&have);

@@ -11,7 +11,7 @@
  */
 unsigned int instances_reconcile(struct batch *b, bool stop_all);
 
-/* Callback for lock_release_unneeded() */
+/* Callback for lock_maintain() */
 bool instances_need_lock(const char *function);
 
 #endif /* FUNCTIONS_AGENT_INSTANCES_H */

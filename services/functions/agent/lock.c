@@ -4,11 +4,27 @@
 
 #include "lock.h"
 
+static __u64 token_of(const struct entry *e)
+{
+	return e->lock.token ?: e->version;
+}
+
+static void write_lock(const struct lock_holder *h, struct batch *b, const char *function,
+		       __u64 token)
+{
+	const struct lock_info lock = {
+		.node = h->node, .session = h->session, .lease = ceil(h->wanted * 1000),
+		.token = token,
+	};
+
+	batch_swap(b, record_encode(schema_lock, &lock), KEY_LOCK "%s", function);
+}
+
 __u64 lock_token(const struct lock_holder *h, const struct model *m, const char *function)
 {
 	const struct entry *e = model_entry(m, KEY_LOCK "%s", function);
 
-	return e && h->session && e->lock.session == h->session ? e->version : 0;
+	return e && h->session && e->lock.session == h->session ? token_of(e) : 0;
 }
 
 /* Instances that started while the count was higher run without a lock. */
@@ -29,20 +45,38 @@ static bool runs_anywhere(const struct model *m, const char *function)
 
 void lock_acquire(const struct lock_holder *h, struct batch *b, const char *function, double time)
 {
-	const struct lock_info lock = {
-		.node = h->node, .session = h->session, .lease = ceil(h->lease * 1000),
-	};
-
 	/* A new session waits first: a table restored from disk may lack a lock that is in use. */
 	if (!h->session || time < h->since + lock_fence_time(h->lease))
 		return;
 	if (model_entry(b->model, KEY_LOCK "%s", function) || runs_anywhere(b->model, function))
 		return;
-	batch_swap(b, record_encode(schema_lock, &lock), KEY_LOCK "%s", function);
+	write_lock(h, b, function, 0);
 }
 
-unsigned int lock_release_unneeded(const struct lock_holder *h, struct batch *b,
-				   bool (*needed)(const char *function))
+void lock_update_lease(struct lock_holder *h, const struct model *m, double wanted, double time)
+{
+	const struct entry *e = NULL;
+
+	if (wanted != h->wanted)
+		h->wanted_since = time;
+	h->wanted = wanted;
+	h->lease = wanted;
+	while ((e = model_next(m, KEY_LOCK, e)))
+		if (e->lock.session == h->session)
+			h->lease = MIN(h->lease, e->lock.lease / 1e3);
+}
+
+/* A lock's lease may shrink only when all deadlines that were derived from it have passed. */
+static bool must_change_lease(const struct lock_holder *h, const struct entry *e, double time)
+{
+	__u64 wanted = ceil(h->wanted * 1000);
+
+	return wanted > e->lock.lease ||
+	       (wanted < e->lock.lease && time > h->wanted_since + e->lock.lease / 1e3);
+}
+
+unsigned int lock_maintain(const struct lock_holder *h, struct batch *b, double time,
+			   bool (*needed)(const char *function))
 {
 	const struct entry *e = NULL;
 	unsigned int count = 0;
@@ -53,6 +87,8 @@ unsigned int lock_release_unneeded(const struct lock_holder *h, struct batch *b,
 		count++;
 		if (!needed(e->key + strlen(KEY_LOCK)))
 			batch_swap(b, NULL, "%s", e->key);
+		else if (must_change_lease(h, e, time))
+			write_lock(h, b, e->key + strlen(KEY_LOCK), token_of(e));
 	}
 	return count;
 }

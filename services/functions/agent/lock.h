@@ -16,7 +16,9 @@
 
 /**
  * struct lock_holder - this agent as a holder of locks
- * @lease: see lock_lease()
+ * @lease: the lease that applies now; never longer than the one in any of its locks
+ * @wanted: lock_lease() of the ring's current dead timeout
+ * @wanted_since: when @wanted last changed
  * @session: its table session; 0 while the table lacks this host's entry
  * @since: when @session last changed
  * @confirmed: when the agent sent the last transaction that has committed
@@ -24,6 +26,8 @@
 struct lock_holder {
 	__u32 node;
 	double lease;
+	double wanted;
+	double wanted_since;
 	__u64 session;
 	double since;
 	double confirmed;
@@ -47,9 +51,15 @@ __u64 lock_token(const struct lock_holder *h, const struct model *m, const char 
 /* Acquires the lock if it is free. */
 void lock_acquire(const struct lock_holder *h, struct batch *b, const char *function, double time);
 
-/* Releases each lock of @h that is not @needed. Returns how many locks @h held before. */
-unsigned int lock_release_unneeded(const struct lock_holder *h, struct batch *b,
-				   bool (*needed)(const char *function));
+/* Sets @h->lease to @wanted, as far as the locks of @h in @m allow. Call it before each pass. */
+void lock_update_lease(struct lock_holder *h, const struct model *m, double wanted, double time);
+
+/*
+ * Releases each lock of @h that is not @needed, and writes the wanted lease into the others.
+ * Returns how many locks @h held before.
+ */
+unsigned int lock_maintain(const struct lock_holder *h, struct batch *b, double time,
+			   bool (*needed)(const char *function));
 
 /*
  * Records when each lock lost its holder. If @b is not NULL, deletes the locks whose fence time is

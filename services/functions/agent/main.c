@@ -160,7 +160,8 @@ static int read_ring_settings(void)
 	struct json_object *ring = agent_control_ring();
 
 	agent_ctx.holder.node = field_number(ring, "node");
-	agent_ctx.holder.lease = lock_lease(field_number(ring, "dead_ms") / 1e3);
+	lock_update_lease(&agent_ctx.holder, &agent_ctx.model,
+			  lock_lease(field_number(ring, "dead_ms") / 1e3), agent_boottime());
 	json_object_put(ring);
 	if (!agent_ctx.holder.node)
 		return log_ring(agent_ctx.ring,

@@ -59,6 +59,26 @@ static void renew_leases(const struct dmring_table_info *info)
 	holder->confirmed = host_writer.confirmed;
 }
 
+/*
+ * A reload can change the ring's dead timeout. It is read only while no commit is in flight,
+ * because that commit may write the previous lease into a lock.
+ */
+static void follow_dead_timeout(void)
+{
+	double wanted = agent_ctx.holder.wanted, time = agent_boottime();
+	static double read_at;
+
+	if (time > read_at + TICK_S) {
+		struct json_object *ring = agent_control_ring();
+
+		if (ring)
+			wanted = lock_lease(field_number(ring, "dead_ms") / 1e3);
+		json_object_put(ring);
+		read_at = time;
+	}
+	lock_update_lease(&agent_ctx.holder, &agent_ctx.model, wanted, time);
+}
+
 static bool begin_host_batch(struct batch *b)
 {
 	struct dmring_table_info info;
@@ -73,6 +93,7 @@ static bool begin_host_batch(struct batch *b)
 		return false;
 	}
 	renew_leases(&info);
+	follow_dead_timeout();
 	return true;
 }
 
@@ -89,7 +110,7 @@ static void reconcile_host(const struct conf_dir *conf, bool stop_all,
 	}
 	register_host(&b, conf);
 	result->instances = instances_reconcile(&b, stop_all);
-	holds_locks = lock_release_unneeded(&agent_ctx.holder, &b, instances_need_lock);
+	holds_locks = lock_maintain(&agent_ctx.holder, &b, agent_boottime(), instances_need_lock);
 	result->synced = !holds_locks && !b.bytes;
 	renewal = holds_locks ? agent_ctx.holder.confirmed + RENEW_S : INFINITY;
 	if (renewal > agent_boottime())

@@ -78,6 +78,7 @@ const struct record_field schema_lock[] = {
 	RECORD_FIELD(lock_info, node),
 	RECORD_FIELD(lock_info, session),
 	RECORD_FIELD(lock_info, lease),
+	RECORD_FIELD(lock_info, token),
 	{ }
 };
 

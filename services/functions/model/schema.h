@@ -135,12 +135,16 @@ struct instance_status {
 	const char *failure;
 };
 
-/* The holder of a singleton's lock, and the length of its lease */
+/*
+ * The holder of a singleton's lock, and the length of its lease
+ * @token: the version of the entry when it was created; 0 if it has not changed since
+ */
 struct lock_info {
 	struct json_object *json;
 	__u64 node;
 	__u64 session;
 	__u64 lease;
+	__u64 token;
 };
 
 /* @command: the alert hook, copied here because the alert may outlive its function */

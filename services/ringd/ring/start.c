@@ -117,6 +117,16 @@ static int start_prober(struct managed_ring *mr, char *errbuf)
 	return err ? errmsg_set(errbuf, err, "cannot watch probes: %s", strerror(-err)) : 0;
 }
 
+static int read_ring(struct managed_ring *mr, struct kernel_ring *r, char *errbuf)
+{
+	int err = kernel_ring_get(&mr->daemon->kernel, mr->name, r);
+
+	if (!err)
+		return 0;
+	return errmsg_set(errbuf, err, "cannot read the ring from the kernel: %s",
+			  kernel_error(&mr->daemon->kernel, err));
+}
+
 static int start_coordinator(struct managed_ring *mr, const struct conf_ring *conf,
 			     const struct persistent_state *ps, char *errbuf)
 {
@@ -124,11 +134,10 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 		.form_wait = FORM_WAIT, .damp_min = DAMP_MIN, .damp_max = DAMP_MAX,
 	};
 	struct kernel_ring r;
-	int err = kernel_ring_get(&mr->daemon->kernel, mr->name, &r);
+	int err = read_ring(mr, &r, errbuf);
 
 	if (err)
-		return errmsg_set(errbuf, err, "cannot read the ring from the kernel: %s",
-				  kernel_error(&mr->daemon->kernel, err));
+		return err;
 	mr->can_authenticate = r.can_authenticate;
 	mr->resvport = r.flags & DMRING_RING_RESVPORT;
 	list_voters(mr, conf, &cfg);
@@ -266,11 +275,13 @@ static int move(struct managed_ring *mr, const struct addr *at, char *errbuf)
 
 int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf)
 {
-	int err = link_auth_configure(mr, conf, errbuf);
+	struct kernel_ring r;
+	int err = read_ring(mr, &r, errbuf) ?: link_auth_configure(mr, conf, errbuf);
 	u16 i;
 
 	if (err)
 		return err;
+	mr->c->cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
 	mr->open = conf->open;
 	hosts_apply_config(&mr->hosts, conf, mr->transport.node);
 	hosts_copy_name(mr->host_name, conf->self.text);
