@@ -83,15 +83,15 @@ int args_ring(struct args *w, const char **to)
 
 int args_new_ring(struct args *w, const char **to)
 {
-	const char *at;
+	const char *at, *invalid;
 
 	if (args_ring(w, to))
 		return STATUS_USAGE;
 	/* The kernel checks ASCII characters only: it must accept the names of existing rings. */
-	for (at = *to; *at; at++)
-		if (*at & 0x80 && invalid_char_find(*to))
-			return args_error(w, "\"%s\" has %s", *to, invalid_char_find(*to));
-	return STATUS_OK;
+	for (at = *to; *at && !(*at & 0x80); at++)
+		;
+	invalid = *at ? invalid_char_find(*to) : NULL;
+	return invalid ? args_error(w, "\"%s\" has %s", *to, invalid) : STATUS_OK;
 }
 
 int args_end(struct args *w)
