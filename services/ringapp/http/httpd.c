@@ -33,6 +33,31 @@ static struct {
 } httpd;
 
 /*
+ * A connection. libmicrohttpd does not call on_end() for a request that it rejects before the first
+ * on_request(). So the connection owns @request, which lives until the next one at most.
+ */
+struct client {
+	struct peer_user user;
+	struct request *request;
+};
+
+static void free_request(struct client *client)
+{
+	struct request *req = g_steal_pointer(&client->request);
+
+	if (!req)
+		return;
+	g_string_free(req->body, true);
+	g_free(req->path);
+	g_free(req);
+}
+
+static struct client *client_of(struct MHD_Connection *conn)
+{
+	return MHD_get_connection_info(conn, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+/*
  * libmicrohttpd reads and closes the connections, so the limit is on while it runs. The limit is
  * off in the handlers of requests, because a signal would make their waits for a ring fail.
  */
@@ -42,25 +67,30 @@ static void limit_linger(bool on)
 		linger_limit(on);
 }
 
-static void on_connection(void *arg, struct MHD_Connection *conn, void **user,
+static void on_connection(void *arg, struct MHD_Connection *conn, void **context,
 			  enum MHD_ConnectionNotificationCode what)
 {
+	struct client *client = *context;
+
 	if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-		*user = g_new0(struct peer_user, 1);
+		*context = g_new0(struct client, 1);
 		return;
 	}
-	peer_forget(*user);
-	g_clear_pointer(user, g_free);
+	free_request(client);
+	peer_forget(&client->user);
+	g_clear_pointer(context, g_free);
 }
 
 /* The only callback that sees the request target before it is decoded */
 static void *on_target(void *arg, const char *target, struct MHD_Connection *conn)
 {
 	struct request *req = g_new0(struct request, 1);
+	struct client *client = client_of(conn);
 
+	free_request(client);
+	client->request = req;
 	req->conn = conn;
-	req->user = MHD_get_connection_info(conn,
-					    MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+	req->user = &client->user;
 	req->server = &httpd.io;
 	req->query = g_strdup(target ?: "");
 	req->path = strsep(&req->query, "?");
@@ -86,9 +116,7 @@ static void on_end(void *arg, struct MHD_Connection *conn, void **state,
 	if (req->response)
 		MHD_destroy_response(req->response);
 	httpd.busy -= !!req->method;
-	g_string_free(req->body, true);
-	g_free(req->path);
-	g_free(req);
+	free_request(client_of(conn));
 }
 
 struct header_counts {
