@@ -325,3 +325,22 @@ t_set() {
 	is_closed 1 set
 	one_each 2 set
 }
+
+has_link_ups() { [ "$(of_ring "$1" dead link_ups)" = "$2" ]; }	# HOST COUNT
+
+about[dead]='a longer dead timeout keeps the links, and a shorter one reconnects them'
+t_dead() {
+	local ups
+	must hosts_start 2
+	succeeds ring_up dead 2 dead 10000
+	is_closed 1 dead
+	ups=$(of_ring 1 dead link_ups)
+	succeeds on 1 ringctl ring set dead dead 20000
+	is_closed 1 dead
+	equal 'after raising' "20000 $ups" "$(of_ring 1 dead dead_ms) $(of_ring 1 dead link_ups)"
+	succeeds on 1 ringctl ring set dead dead 9000
+	until_true 30 has_link_ups 1 $((ups + 2)) || bad "link_ups: $(of_ring 1 dead link_ups)"
+	is_closed 1 dead
+	is_closed 2 dead
+	one_each 2 dead
+}
