@@ -98,32 +98,33 @@ static int set_announce(struct args *w, const struct arg_spec *d, void *to)
 	return args_set_true(w, d, to);
 }
 
+/* Takes the word @a or @b. Sets *@to if it is @chosen, which is one of the two. */
+static int set_choice(struct args *w, const struct arg_spec *d, const char *a, const char *b,
+		      const char *chosen, bool *to)
+{
+	const char *word;
+
+	if (args_require(w, &word, "\"%s\" needs a value: %s or %s", d->name, a, b))
+		return STATUS_USAGE;
+	*to = !strcasecmp(word, chosen);
+	if (strcasecmp(word, a) && strcasecmp(word, b))
+		return args_invalid(w, word, "\"%s\": \"%s\" is neither %s nor %s", d->name, word,
+				    a, b);
+	return STATUS_OK;
+}
+
 static int set_partition(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct conf_ring *ring = to;
-	const char *word;
 
-	if (args_require(w, &word, "\"%s\" needs a value: stop or continue", d->name))
-		return STATUS_USAGE;
-	ring->continues = !strcasecmp(word, "continue");
-	if (!ring->continues && strcasecmp(word, "stop"))
-		return args_invalid(w, word, "\"%s\": \"%s\" is neither stop nor continue", d->name,
-				    word);
-	return STATUS_OK;
+	return set_choice(w, d, "stop", "continue", "continue", &ring->continues);
 }
 
 static int set_quorum(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct conf_ring *ring = to;
-	const char *word;
 
-	if (args_require(w, &word, "\"%s\" needs a value: majority or dynamic", d->name))
-		return STATUS_USAGE;
-	ring->majority = !strcasecmp(word, "majority");
-	if (!ring->majority && strcasecmp(word, "dynamic"))
-		return args_invalid(w, word, "\"%s\": \"%s\" is neither majority nor dynamic",
-				    d->name, word);
-	return STATUS_OK;
+	return set_choice(w, d, "majority", "dynamic", "majority", &ring->majority);
 }
 
 static int set_auth(struct args *w, const struct arg_spec *d, void *to)
