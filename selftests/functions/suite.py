@@ -31,9 +31,12 @@ def problems(host):
 
 
 def remove(*functions):
+    """Also deletes the workers' logs, which a later function of the same name would continue."""
     for function in functions:
         one.run(f"del {function}")
     one.wait()
+    for function in functions:
+        (TMP / f"{function}.log").unlink(missing_ok=True)
 
 
 def test_start_and_usage_errors():
@@ -291,9 +294,9 @@ def test_reload_changes_dead():
         return [ring[field] for ring in json.loads(host.ctl("-j ring show"))]
 
     def leases():
-        return re.findall(r'"lease": ?(\d+)', one.ctl("table get fleet.run lock/kept"))
+        return re.findall(r'"lease": ?(\d+)', one.ctl("table get fleet.run lock/leased"))
 
-    one.run(f"kept {QUICK} {WORKER}")
+    one.run(f"leased {QUICK} {WORKER}")
     one.wait()
     views = rings(one, "view")
     for old, new in (1500, 2500), (2500, 1500):
@@ -304,8 +307,8 @@ def test_reload_changes_dead():
             equal(rings(host, "dead_ms"), [new, new])
         until(lambda lease=2000 + 2 * new: leases() == [str(lease)], "the new lease")
     equal(rings(one, "view"), views)
-    equal(len(worklog.starts(TMP / "kept.log")), 1)
-    remove("kept")
+    equal(len(worklog.starts(TMP / "leased.log")), 1)
+    remove("leased")
 
 
 def test_shutdown_of_all_hosts_keeps_the_voters():
