@@ -163,6 +163,7 @@ struct dmring_member {
 	u32 sender;			/* tag in the core's table: ID plus a generation */
 	u32 flags;
 	s64 clock_ahead;		/* ns; CLOCK_MONOTONIC offset of its time namespace */
+	s64 boottime_offset;		/* ns; the same for CLOCK_BOOTTIME */
 	u32 uid;			/* in the initial user namespace */
 	u32 gid;
 	kuid_t fsuid;			/* for reservations */
@@ -183,6 +184,7 @@ struct dmring_member {
 	struct list_head departed_node;	/* ring->events.departed */
 	bool attached;			/* read without the lock by waiters */
 	u8 reason;
+	u32 quorum_changes;		/* how many of ring->quorum_changes it was notified of */
 	u64 left_at;			/* ns, when it began to leave */
 	u64 in_head;
 	u64 poll_seen;			/* polling mode: in_tail at the last poll */
@@ -435,6 +437,7 @@ struct dmring_ring {
 	struct dmring_link_show show_in;
 	struct dmring_link_show show_out;
 	char why[DMRING_RING_WHY];	/* why it is not closed or is stalled; set by the thread */
+	u32 quorum_changes;		/* the thread's published copy of core.lease.changes */
 	u32 count;			/* members attached */
 	u32 next_sender;
 	u64 stable_next;		/* first record not yet checked for stability */
@@ -480,6 +483,8 @@ u64 dmring_new_incarnation(void);
 
 /* Publish the view in the group page. ring->lock held, or the ring is not shared yet. */
 void dmring_ring_show_view(struct dmring_ring *ring);
+/* Publish the quorum lease in the group page. The ring's thread. */
+void dmring_ring_show_lease(struct dmring_ring *ring);
 
 /* As in struct dmring_position. ring->lock held. */
 u32 dmring_ring_epoch(const struct dmring_ring *ring, u32 view);

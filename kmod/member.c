@@ -65,6 +65,14 @@ static DEFINE_IDA(map_ids);
 #define MAP_ID_SHIFT	(DMRING_MAP_SHIFT + 3 - PAGE_SHIFT)
 #define MAP_ID_MAX	((1U << 28) - 1)
 
+static s64 boottime_offset(void)
+{
+	struct timespec64 offset = {};
+
+	timens_add_boottime(&offset);
+	return timespec64_to_ns(&offset);
+}
+
 /* Make the calling process the member's process. @m is not attached yet. */
 static void set_process(struct dmring_member *m)
 {
@@ -73,6 +81,7 @@ static void set_process(struct dmring_member *m)
 	m->pid = task_tgid_nr(current);
 	m->owner = current->files;
 	m->clock_ahead = dmring_clock_ahead();
+	m->boottime_offset = boottime_offset();
 	get_task_comm(m->comm, current->group_leader);
 }
 
@@ -377,6 +386,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 		m->sender = ++ring->next_sender * DMRING_SLOTS_MAX + id;
 	} while (!m->sender);
 	m->may_read_since = m->candidate->since;
+	m->quorum_changes = ring->quorum_changes;
 	m->cursor = ring->log.published;
 	m->start = ring->log.published_tally;
 	m->slot.user->log_head = m->cursor;
@@ -385,6 +395,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	kern->kick_at = U64_MAX;
 	kern->out_kick = U64_MAX;
 	kern->max_msg = dmring_core_max_msg(&ring->core);
+	kern->boottime_offset = m->boottime_offset;
 	kern->state = DMRING_STATE_ATTACHED;
 	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP;
 	/* lookups in the table need m->ring; pairs with dmring_member_attached() */

@@ -70,6 +70,19 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 	WRITE_ONCE(group->flags, v->quorum ? 0 : DMRING_GROUP_NO_QUORUM);
 }
 
+void dmring_ring_show_lease(struct dmring_ring *ring)
+{
+	struct dmring_group_page *group = ring->log.group;
+	u32 lease_ms = DMRING_LEASE_MS(ring->core.cfg.dead_ms);
+
+	/* a store would take the cache line from every sender */
+	if (group->confirmed == ring->core.lease.confirmed && group->lease_ms == lease_ms)
+		return;
+	WRITE_ONCE(group->lease_ms, lease_ms);
+	/* after the generation and members' states; pairs with dmring_member_quorum() in ulib */
+	smp_store_release(&group->confirmed, ring->core.lease.confirmed);
+}
+
 /* Only administrators may see incarnations, so members get a digest. */
 static u32 digest(const u64 *inc, u16 count)
 {

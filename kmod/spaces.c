@@ -185,7 +185,8 @@ static u64 put_bytes(struct dmring_member *m, u64 at, const void *from, u32 n)
 static __always_inline u64 put_head(struct dmring_member *m, const struct dmring_out *out)
 {
 	struct dmring_rec rec = {
-		.pos = m->ring->log.next, .len = out->head_len + out->len, .type = out->type,
+		.pos = out->urgent ? 0 : m->ring->log.next,
+		.len = out->head_len + out->len, .type = out->type,
 		.flags = out->ident ? DMRING_REC_IDENT : 0,
 	};
 	u64 at = m->out_tail;
@@ -217,10 +218,10 @@ u64 dmring_out_put(struct dmring_member *m, const struct dmring_out *out)
 	return start;
 }
 
-bool dmring_out_event(struct dmring_member *m, const struct dmring_ev *ev)
+static bool put_event(struct dmring_member *m, const struct dmring_ev *ev, bool urgent)
 {
 	struct dmring_out out = {
-		.type = DMRING_REC_EVENT, .head = ev, .head_len = sizeof(*ev),
+		.type = DMRING_REC_EVENT, .urgent = urgent, .head = ev, .head_len = sizeof(*ev),
 	};
 
 	if (!m->attached || !dmring_out_has_space(m, dmring_out_need(&out)))
@@ -228,6 +229,16 @@ bool dmring_out_event(struct dmring_member *m, const struct dmring_ev *ev)
 	dmring_out_put(m, &out);
 	dmring_member_mark(m, DMRING_MARK_EVENT, 0);
 	return true;
+}
+
+bool dmring_out_event(struct dmring_member *m, const struct dmring_ev *ev)
+{
+	return put_event(m, ev, false);
+}
+
+bool dmring_out_urgent_event(struct dmring_member *m, const struct dmring_ev *ev)
+{
+	return put_event(m, ev, true);
 }
 
 bool dmring_out_request_kick(struct dmring_member *m)

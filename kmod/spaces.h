@@ -48,6 +48,7 @@ bool dmring_input_queue_reply(struct dmring_member *m, struct dmring_big *reply)
 /* A record: header, identity if @ident, @head, then @len bytes of @body */
 struct dmring_out {
 	u16 type;
+	bool urgent;		/* it does not wait for the messages before it */
 	const struct dmring_ident *ident;
 	const void *head;
 	u32 head_len;
@@ -85,6 +86,8 @@ void dmring_out_drop(struct dmring_member *m);
 
 /* Write a private event. Returns false if the space is full or @m has left. */
 bool dmring_out_event(struct dmring_member *m, const struct dmring_ev *ev);
+/* The same for an event that overtakes the unread messages of the log */
+bool dmring_out_urgent_event(struct dmring_member *m, const struct dmring_ev *ev);
 
 /* The member's read position; the last valid one if it reports an invalid one. */
 u64 dmring_out_head(struct dmring_member *m);

@@ -308,6 +308,22 @@ int dmring_position_get(struct dmring *r, uint32_t view, struct dmring_position 
 	return r->ops->position(r, p);
 }
 
+int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
+{
+	struct dmring_quorum found = { 0 };
+	int ret = dmring_api_enter(r);
+
+	if (!ret && r->ops->quorum) {
+		ret = r->ops->quorum(r, &found);
+	} else if (!ret) {
+		found.confirmed_ns = boottime_ns();
+		found.lease_ms = DMRING_LEASE_MS(0);
+	}
+	if (q)
+		*q = found;
+	return ret;
+}
+
 int dmring_in_office(struct dmring *r)
 {
 	return dmring_check_handle(r) || !r->ops->in_office ? 0 : r->ops->in_office(r);

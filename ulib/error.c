@@ -75,6 +75,8 @@ static const char *const events[] = {
 	[DMRING_EV_REJECTED] = "rejected",
 	[DMRING_EV_LOST] = "lost",
 	[DMRING_EV_UNDELIVERED] = "undelivered",
+	[DMRING_EV_NO_QUORUM] = "no quorum",
+	[DMRING_EV_QUORUM] = "quorum",
 	[DMRING_EV_GAP] = "gap",
 };
 

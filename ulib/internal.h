@@ -8,6 +8,7 @@
  *   1 mapping     a slot of /dev/dmring: open, attach, map, unmap
  *   2 stream      receiving from a kernel ring: log, index, output space
  *     ballot      proxy election
+ *     quorum      the quorum lease
  *     request     services, status and replies on a kernel ring
  *   3 ring        struct dmring_ops for kernel rings
  *     process/    struct dmring_ops for in-process rings
@@ -156,6 +157,7 @@ struct dmring {
  * @statuses: read up to @max statuses from cursor *@next, and advance it. Returns the count, which
  *            is less than @max only at the end
  * @position: fill in the position for p->view; NULL if the scope has no views
+ * @quorum: fill in the zeroed @q, as dmring_quorum_get(); NULL if the scope has no other hosts
  */
 struct dmring_ops {
 	int (*free)(struct dmring *r, bool forked);
@@ -198,6 +200,7 @@ struct dmring_ops {
 	int (*statuses)(struct dmring *r, __u64 *next, struct dmring_member_status *s,
 			unsigned int max);
 	int (*position)(struct dmring *r, struct dmring_position *p);
+	int (*quorum)(struct dmring *r, struct dmring_quorum *q);
 };
 
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
@@ -258,6 +261,9 @@ int dmring_member_ballot(struct dmring *r, bool willing, unsigned int weight);
 void dmring_member_update_weight(struct dmring *r);
 int dmring_member_resign(struct dmring *r);
 int dmring_member_in_office(struct dmring *r);
+
+/* quorum.c */
+int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q);
 
 /* request.c */
 int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *handle);

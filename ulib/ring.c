@@ -577,6 +577,7 @@ static const struct dmring_ops kernel_ops = {
 	.status = dmring_member_status,
 	.statuses = dmring_member_statuses,
 	.position = ring_position,
+	.quorum = dmring_member_quorum,
 };
 
 int dmring_kernel_attach(struct dmring **r, const char *name,

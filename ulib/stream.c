@@ -187,7 +187,8 @@ int dmring_stream_out(struct dmring_member *k, __u64 at, struct dmring_record *f
 	size = align(record_size(&rec));
 	if (size > k->out_tail - at)
 		return invalid_record(k);
-	describe(from, &rec, rec.pos, &found->m);
+	/* An urgent event has no position of its own. */
+	describe(from, &rec, rec.pos ?: k->cur.log, &found->m);
 	if (!describe_call(&found->m))
 		return invalid_record(k);
 	if (check_base(k, NONE, &base))

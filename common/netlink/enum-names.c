@@ -86,6 +86,8 @@ const char *const names_ntf[] = {
 	[DMRING_NTF_VIEW] = "view",
 	[DMRING_NTF_PEER_SET] = "peer-set",
 	[DMRING_NTF_ALERT] = "alert",
+	[DMRING_NTF_NO_QUORUM] = "no-quorum",
+	[DMRING_NTF_QUORUM] = "quorum",
 	NULL
 };
 

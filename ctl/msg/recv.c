@@ -19,6 +19,7 @@
 
 /**
  * struct receiver - options and state of "recv"
+ * @ring: name of the ring
  * @r: ring handle
  * @buf: buffer for one message
  * @service: service to offer, NULL to receive broadcasts
@@ -28,6 +29,7 @@
  * @count: messages printed so far
  */
 struct receiver {
+	const char *ring;
 	struct dmring *r;
 	char *buf;
 	const char *service;
@@ -50,6 +52,12 @@ static void print(struct receiver *rc, const void *data, size_t len)
 	rc->count++;
 }
 
+static void report_gap(const struct receiver *rc)
+{
+	log_err("messages were dropped because this receiver is too slow (%llu in total)",
+		(__u64)dmring_dropped(rc->r));
+}
+
 /* Copies the message: in the log, it could be overwritten while it is being printed. */
 static int print_message(struct receiver *rc)
 {
@@ -58,8 +66,7 @@ static int print_message(struct receiver *rc)
 	if (len >= 0)
 		print(rc, rc->buf, len);
 	else if (len == -EOVERFLOW)
-		log_err("messages were dropped because this receiver is too slow (%llu in total)",
-			(__u64)dmring_dropped(rc->r));
+		report_gap(rc);
 	return len < 0 && len != -EOVERFLOW ? (int)len : 0;
 }
 
@@ -94,6 +101,20 @@ static int print_request(struct receiver *rc)
 	return ret;
 }
 
+/* Silence would otherwise look like an idle ring. */
+static void report_events(const struct receiver *rc)
+{
+	struct dmring_ev ev;
+
+	while (!dmring_event(rc->r, &ev)) {
+		if (ev.what == DMRING_EV_GAP)
+			report_gap(rc);
+		if (ev.what == DMRING_EV_NO_QUORUM)
+			log_info("ring \"%s\" has no quorum on this host; see \"ringctl health\"",
+				 rc->ring);
+	}
+}
+
 /* Prints everything that is pending. Returns 0 or a negative errno. */
 static int print_pending(struct receiver *rc)
 {
@@ -112,6 +133,7 @@ static int receive(struct receiver *rc, __s64 deadline)
 
 	while (!ret && !is_done(rc)) {
 		ret = print_pending(rc);
+		report_events(rc);
 		if (output_flush() || is_done(rc))
 			break;
 		if (rc->count > before)
@@ -144,12 +166,12 @@ static __u32 attach_flags(const struct receiver *rc)
 	return rc->service ? DMRING_SEND_ONLY | DMRING_CALLS : 0;
 }
 
-static int recv_ring(struct receiver *rc, const char *name)
+static int recv_ring(struct receiver *rc)
 {
 	__s64 deadline = stop_deadline(rc->timeout);
 	int ret, status;
 
-	if (client_attach_until(&rc->r, name, attach_flags(rc), deadline))
+	if (client_attach_until(&rc->r, rc->ring, attach_flags(rc), deadline))
 		return STATUS_FAILED;
 	ret = rc->service ? dmring_offer(rc->r, rc->service, NULL) : 0;
 	status = ret ? client_rejected("offering the service", ret) :
@@ -169,17 +191,16 @@ static const struct arg_spec recv_options[] = {
 static int recv_run(struct args *w)
 {
 	struct receiver rc = { .limit = UINT64_MAX, .timeout = -1 };
-	const char *name;
 	int status;
 
-	if (args_ring(w, &name) || args_parse(w, recv_options, &rc))
+	if (args_ring(w, &rc.ring) || args_parse(w, recv_options, &rc))
 		return STATUS_USAGE;
 	rc.buf = malloc(DMRING_MSG_MAX);
 	if (!rc.buf)
 		return log_err("cannot allocate the receive buffer: out of memory");
 	stop_catch();
 	stop_with_reader();
-	status = recv_ring(&rc, name);
+	status = recv_ring(&rc);
 	free(rc.buf);
 	return status;
 }

@@ -78,6 +78,15 @@ bool dmring_core_safe_only(const struct dmring_core *c, const struct dmring_view
 /* Update the chain, the sizes and the ring state after a link has changed. */
 void dmring_core_update_links(struct dmring_core *c, struct dmring_act *act);
 
+/* Handle the lap in a heartbeat from the successor. Returns 0 or -EPROTO. */
+int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why);
+
+/* Is a new lap waiting to be sent to the predecessor? */
+static inline bool dmring_core_lap_due(const struct dmring_core *c)
+{
+	return c->lease.lap != c->lease.sent && dmring_session_beats(&c->in);
+}
+
 /* Take the link down after a protocol error. The caller has set act->err and act->why. */
 int dmring_core_proto_error(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
 			    struct dmring_act *act);

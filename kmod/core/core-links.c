@@ -292,6 +292,8 @@ u64 dmring_core_deadline_full(const struct dmring_core *c, bool out_full, bool i
 {
 	if (c->beat_now && !out_full && c->out.state == DMRING_SESSION_STREAM)
 		return 0;
+	if (!in_full && dmring_core_lap_due(c))
+		return 0;
 	return min(dmring_session_deadline(&c->in, in_full),
 		   dmring_session_deadline(&c->out, out_full));
 }

@@ -33,7 +33,7 @@ int dmring_core_frame(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 r
 
 static int check_beat(const struct dmring_core *c, const struct dmring_beat *b, char *why)
 {
-	if (b->chain > c->view.count || !dmring_rec_ok(b->rec) ||
+	if (b->chain > c->view.count || b->lap || !dmring_rec_ok(b->rec) ||
 	    !dmring_pow2_between(b->log, DMRING_LOG_MIN, DMRING_LOG_MAX))
 		return dmring_why(why, -EPROTO,
 				  "protocol error: heartbeat has an invalid chain or invalid sizes");
@@ -73,12 +73,12 @@ static int beat_in(struct dmring_core *c, u64 now, struct dmring_beat *b, struct
 	return 0;
 }
 
-static int beat_out(const struct dmring_beat *b, char *why)
+static int beat_out(struct dmring_core *c, const struct dmring_beat *b, char *why)
 {
 	if (b->chain || b->final || b->log || b->rec || b->version)
 		return dmring_why(why, -EPROTO,
 				  "protocol error: heartbeat from the successor is not empty");
-	return 0;
+	return dmring_core_lap_heard(c, b->lap, why);
 }
 
 static int acks_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_act *act)
@@ -246,7 +246,7 @@ static int beat_any(struct dmring_core *c, enum dmring_dir dir, u64 now, const u
 
 	if (err)
 		return err;
-	return dir == DMRING_IN ? beat_in(c, now, &b, act) : beat_out(&b, act->why);
+	return dir == DMRING_IN ? beat_in(c, now, &b, act) : beat_out(c, &b, act->why);
 }
 
 int dmring_core_head(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,

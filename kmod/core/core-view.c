@@ -333,6 +333,8 @@ u64 dmring_core_install(struct dmring_core *c, u32 len, u64 now)
 
 	if (c->change.joins)
 		c->cfg.inc = c->change.next_inc;
+	if (c->change.joins || !rec->quorum)
+		c->lease.confirmed = DMRING_CONFIRMED_NEVER;
 	if (c->change.joins && !dmring_retain_is_fifo(&c->retain))
 		dmring_order_drop(&c->retain, delivery_limit(&c->retain, rec->base), rec->base);
 	else if (dmring_core_safe_only(c, rec))

@@ -88,6 +88,9 @@ void dmring_core_restart_sessions(struct dmring_core *c, u64 at)
 	c->chain.version = c->sizes.version;
 	c->closed = false;
 	c->beat_now = false;
+	c->lease.lap = 0;
+	c->lease.heard = 0;
+	c->lease.sent = 0;
 }
 
 void dmring_core_enter_view(struct dmring_core *c, const struct dmring_sizes *sizes,
@@ -132,6 +135,8 @@ static void start_without_view(struct dmring_core *c)
 	c->change.joins = true;
 	c->change.gave_up = true;
 	c->change.next_inc = c->cfg.inc;
+	c->lease.confirmed = DMRING_CONFIRMED_NEVER;
+	c->lease.changes = 1;
 }
 
 int dmring_core_init(struct dmring_core *c, const struct dmring_core_cfg *cfg,
@@ -145,6 +150,7 @@ int dmring_core_init(struct dmring_core *c, const struct dmring_core_cfg *cfg,
 	memset(c, 0, sizeof(*c));
 	c->cfg = *cfg;
 	c->cfg.newest = cfg->newest ?: DMRING_WIRE_NEWEST;
+	c->lease.confirmed = DMRING_CONFIRMED_ALWAYS;
 	dmring_retain_init(&c->retain, table, slots, cfg->log);
 	dmring_order_init(&c->retain.order,
 			  dmring_core_wants_places(cfg->network, cfg->order) ? cfg->order :
@@ -405,7 +411,7 @@ u32 dmring_core_acks(struct dmring_core *c, u8 *buf)
 bool dmring_core_beat_due(const struct dmring_core *c, enum dmring_dir dir, u64 now)
 {
 	if (dir == DMRING_IN)
-		return dmring_session_beat_due(&c->in, now);
+		return dmring_core_lap_due(c) || dmring_session_beat_due(&c->in, now);
 	if (c->beat_now && c->out.state == DMRING_SESSION_STREAM)
 		return true;
 	return dmring_session_beat_due(&c->out, now);
@@ -413,11 +419,12 @@ bool dmring_core_beat_due(const struct dmring_core *c, enum dmring_dir dir, u64 
 
 u32 dmring_core_put_beat(struct dmring_core *c, enum dmring_dir dir, u8 *buf)
 {
-	static const struct dmring_beat quiet;
 	struct dmring_beat b = c->chain;
 
-	if (dir == DMRING_IN)
-		return dmring_wire_put_beat(buf, &quiet);
+	if (dir == DMRING_IN) {
+		c->lease.sent = c->lease.lap;
+		return dmring_wire_put_beat(buf, &(struct dmring_beat){ .lap = c->lease.lap });
+	}
 	c->beat_now = false;
 	/* All hosts support a final version. Before that, send none that the successor lacks. */
 	if (!b.final)

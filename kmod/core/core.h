@@ -32,7 +32,7 @@
  *      dmring_core_tx_done() after each complete frame written. Call dmring_core_down() when a
  *      connection fails or cannot be opened.
  *   4. Timers. Read all pending input, then call dmring_core_tick() for each link. Repeat no later
- *      than dmring_core_deadline().
+ *      than dmring_core_deadline(). Then call dmring_core_lease_tick().
  *   5. Output, while OUT is in STREAM. Send a BEAT if dmring_core_beat_due(). Then use
  *      dmring_core_next()/_data()/_sent() while the socket accepts data. Then send
  *      dmring_core_put_order(), and dmring_core_acks() if dmring_core_acks_due(). Frames never
@@ -51,6 +51,7 @@
 #include "types.h"
 #include "ack.h"
 #include "auth.h"
+#include "lease.h"
 #include "order.h"
 #include "retain.h"
 #include "rpc/unicast.h"
@@ -203,6 +204,7 @@ struct dmring_change {
  * @chain: heartbeat content for the successor (thread)
  * @pred_beat: latest heartbeat from the predecessor (thread)
  * @closed: all links are up: the chain is complete and OUT is up (thread)
+ * @lease: (thread)
  * @refused: the last reported rejection of a non-neighbour, and its time (thread)
  * @beat_now: @chain has changed, so send a heartbeat at once (thread)
  * @hello: scratch for HELLO frames (thread)
@@ -226,6 +228,7 @@ struct dmring_core {
 	struct dmring_beat chain;
 	struct dmring_beat pred_beat;
 	bool closed;
+	struct dmring_lease lease;
 	struct {
 		u32 node;
 		int err;
@@ -586,6 +589,12 @@ static inline void dmring_core_tx_done(struct dmring_core *c, enum dmring_dir di
 /* [LT] Run the timers of one link. */
 void dmring_core_tick(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
 		      struct dmring_act *act);
+
+/*
+ * [T] Renew or end the quorum lease. Also call this after each step of a view change, before the
+ * coordinator learns the result. Returns when the next call is due, by the clock of @now; ~0 never.
+ */
+u64 dmring_core_lease_tick(struct dmring_core *c, u64 now);
 
 /*
  * [LT] Describe why the ring is not closed or is stalled, in @why (DMRING_RING_WHY bytes). The

@@ -549,7 +549,7 @@ u32 dmring_wire_put_beat(u8 *buf, const struct dmring_beat *b)
 	dmring_put32(buf + 12, b->log);
 	dmring_put32(buf + 16, b->rec);
 	dmring_put16(buf + 20, b->version);
-	dmring_put16(buf + 22, 0);
+	dmring_put16(buf + 22, b->lap);
 	return DMRING_WIRE_BEAT;
 }
 
@@ -564,7 +564,8 @@ int dmring_wire_get_beat(const u8 *buf, u32 len, struct dmring_beat *b, char *wh
 	b->log = dmring_get32(buf + 12);
 	b->rec = dmring_get32(buf + 16);
 	b->version = dmring_get16(buf + 20);
-	if (b->chain > DMRING_HOSTS_MAX || dmring_get16(buf + 10) > 1 || dmring_get16(buf + 22))
+	b->lap = dmring_get16(buf + 22);
+	if (b->chain > DMRING_HOSTS_MAX || dmring_get16(buf + 10) > 1)
 		return dmring_why(why, -EPROTO,
 				  "protocol error: heartbeat has unknown flags or an invalid chain");
 	return 0;

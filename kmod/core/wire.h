@@ -200,12 +200,13 @@ struct dmring_order_frame {
 };
 
 /**
- * struct dmring_beat - heartbeat; all zero from acceptor to connector
+ * struct dmring_beat - heartbeat; from acceptor to connector, all but @lap is zero
  * @chain: number of consecutive links before the sender that are known to be up
  * @final: @log and @rec apply to the whole ring and will not change again
  * @log: smallest log among the hosts of that chain (bytes)
  * @rec: smallest maximum record size among them (cost)
  * @version: newest version that all of them support; 0 means DMRING_WIRE_VERSION
+ * @lap: see lease.h; zero from connector to acceptor
  */
 struct dmring_beat {
 	u16 chain;
@@ -213,6 +214,7 @@ struct dmring_beat {
 	u32 log;
 	u32 rec;
 	u16 version;
+	u16 lap;
 };
 
 /**

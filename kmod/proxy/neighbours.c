@@ -669,6 +669,7 @@ u64 dmring_neighbours_deadline(struct dmring_neighbours *nb)
 	u64 at = dmring_core_deadline_full(&nb->ring->core, out_full, in_full);
 	struct dmring_conn *conn;
 
+	at = min(at, nb->quorum_due);
 	if (nb->unreachable[0] && !nb->ring->core.closed)
 		at = min(at, nb->check_next);
 	list_for_each_entry(conn, &nb->pending, node)

@@ -32,6 +32,8 @@ struct dmring_neighbours {
 	struct dmring_peer peers[DMRING_HOSTS_MAX - 1];
 	u32 peer_count;
 	u64 stopped_at;			/* ns, start of the current view change */
+	u64 quorum_due;			/* ns; when dmring_quorum_update() is next due */
+	u64 quorum_retry;		/* ns; when to notify members again, or 0 */
 	struct dmring_rx rx;		/* record being received, if in_body */
 	u32 buffers;			/* bytes, as counted in ring->thread_bytes */
 	bool in_body;
@@ -99,6 +101,13 @@ bool dmring_neighbours_receive(struct dmring_neighbours *nb);
 bool dmring_neighbours_send(struct dmring_neighbours *nb);
 /* Between the two: would deferring the send delay only this host's own stream? */
 bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
+
+/*
+ * quorum.c: the quorum lease
+ */
+
+/* Call after receiving, and after each change of the ring. @now: CLOCK_MONOTONIC (ns) */
+void dmring_quorum_update(struct dmring_neighbours *nb, u64 now);
 
 /*
  * views.c: view changes

@@ -416,6 +416,7 @@ bool dmring_neighbours_receive(struct dmring_neighbours *nb)
 	more |= receive(nb, DMRING_OUT);
 	tick(nb, DMRING_IN);
 	tick(nb, DMRING_OUT);
+	dmring_quorum_update(nb, nb->now);
 	count_buffers(nb);
 	dmring_neighbours_update_why(nb, nb->now);
 	return more;

@@ -404,6 +404,8 @@ static void do_config(struct dmring_thread *t)
 		t->config_err = dmring_views_step(&t->nb, t->config_view, t->config_why);
 	else
 		t->config_err = dmring_neighbours_config(&t->nb, t->config_why);
+	if (dmring_ring_is_network(t->ring))
+		dmring_quorum_update(&t->nb, ktime_get_ns());
 	complete(&t->config_done);
 }
 
@@ -567,6 +569,8 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	ring->thread = t;
 	ring->thread_bytes = sizeof(*t);
 	dmring_ring_show_view(ring);
+	dmring_ring_show_lease(ring);
+	ring->quorum_changes = ring->core.lease.changes;
 	if (dmring_ring_is_network(ring))
 		err = open_listener(t, extack);
 	if (!err) {

@@ -159,6 +159,9 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 	struct dmring_ring *ring = nb->ring;
 	bool lost = dmring_core_is_lossy(&ring->core);
 
+	/* before the event: a member that has read it must find the new generation */
+	if (ring->core.change.joins)
+		WRITE_ONCE(ring->log.group->generation, ring->log.group->generation + 1);
 	if (ring->direct)
 		dmring_exchange_new_view(&ring->direct->exchange, &ring->core.change.record,
 					 lost);

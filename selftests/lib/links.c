@@ -387,12 +387,14 @@ void links_tick(struct links *l)
 			links_close(l, &l->pend[i]);
 	tick(l, DMRING_IN, &l->in);
 	tick(l, DMRING_OUT, &l->out);
+	l->lease_due = dmring_core_lease_tick(l->core, *l->now);
 }
 
 void links_follow(struct links *l)
 {
 	u32 i;
 
+	l->lease_due = dmring_core_lease_tick(l->core, *l->now);
 	if (l->core->in.state == DMRING_SESSION_IDLE)
 		links_close(l, &l->in);
 	if (l->core->out.state == DMRING_SESSION_IDLE || l->core->out.state == DMRING_SESSION_WAIT)

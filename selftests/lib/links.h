@@ -63,6 +63,7 @@ struct links {
 	void *host;		/* the owner */
 	struct dmring_core *core;
 	const u64 *now;
+	u64 lease_due;		/* when links_tick() is due for the lease */
 	u64 *rnd;
 	struct end in, out, pend[LINKS_PENDING];
 };

@@ -318,6 +318,7 @@ static u64 next_run(const struct host *h)
 	u64 at = dmring_core_deadline_full(&h->core, out_full, in_full);
 	u32 i;
 
+	at = min(at, l->lease_due);
 	at = min(at, net_arrives(h->w, &l->in));
 	at = min(at, net_arrives(h->w, &l->out));
 	for (i = 0; i < LINKS_PENDING; i++) {
@@ -534,6 +535,7 @@ int host_install(struct host *h, u32 number, u32 attempt)
 	h->w->views++;
 	h->w->moved = h->w->now;
 	follow(h);
+	lease_note_install(h, h->core.change.joins);
 	return 0;
 }
 
@@ -567,6 +569,7 @@ void host_boot(struct world *w, u16 no)
 	h->read_at = w->now;
 	h->frozen = 0;
 	h->reader_frozen = 0;
+	h->superseded_at = SIM_NEVER;
 	h->next_len = 0;
 	memset(h->table, 0, sizeof(h->table));
 	members_boot(h);

@@ -8,6 +8,7 @@
  *	world	one schedule: the clock and the end conditions
  *	faults	fault injection
  *	progress	the checker for quorums and their progress
+ *	lease	the checker for quorum leases
  *	coord	adversarial view coordinators, which the kernel must withstand
  *	daemons	ringd's view coordinators
  *	host	one host: log, reader, link thread
@@ -323,6 +324,7 @@ struct host {
 	u64 send_at, read_at;
 	u64 frozen;		/* the host is paused until then */
 	u64 reader_frozen;	/* the reader is paused until then */
+	u64 superseded_at;	/* when any host first installed a later view */
 	u32 next_len;
 	struct links links;
 	struct calls calls;
@@ -440,6 +442,15 @@ void progress_check_lasting(struct world *w);
 bool progress_voters_differ(const struct world *w);
 
 /*
+ * lease
+ */
+
+/* The host has just installed its view. */
+void lease_note_install(struct host *h, bool joined);
+void lease_check(const struct host *h);
+bool lease_all_held(const struct world *w);
+
+/*
  * world
  */
 
@@ -502,6 +513,7 @@ struct world {
 	u16 voters;		/* hosts that may form the ring */
 	u32 configured;		/* the newest list of voters, as a bitmap; 0 for dynamic quorum */
 	u32 wiped;
+	u32 newest_view;	/* the highest number of an installed view with quorum */
 	u64 calm;		/* when the faults stopped */
 	u64 moved;		/* when the last view was installed */
 	u64 slowest;		/* longest time from @calm to @moved */

@@ -97,7 +97,7 @@ static bool answered(const struct world *w)
 static bool is_settled(const struct world *w)
 {
 	return coord_done(w) && delivered(w) && answered(w) && !daemons_are_exposed(w) &&
-	       !progress_voters_differ(w);
+	       !progress_voters_differ(w) && lease_all_held(w);
 }
 
 /* Lost disks held the votes needed for quorum. Only an administrator can recover from that. */
@@ -112,6 +112,8 @@ static const char *unsettled(const struct world *w)
 		return "authentication";
 	if (coord_done(w) && progress_voters_differ(w))
 		return "voters";
+	if (coord_done(w) && !lease_all_held(w))
+		return "leases";
 	return !coord_done(w) ? "views" : delivered(w) ? "calls" : "messages";
 }
 
@@ -177,6 +179,7 @@ static void run_hosts(struct world *w)
 			notify_daemon(w, h);
 			observe(w, h);
 		}
+		lease_check(h);
 	}
 }
 
@@ -334,6 +337,7 @@ static void reset(struct world *w, const struct sim_opts *o)
 	ledger_clear(w->ledger);
 	daemons_begin(w);
 	w->wiped = 0;
+	w->newest_view = DMRING_VIEW_STATIC;
 	w->history.decree = o->parts;
 	w->moved = 0;
 	for (i = 0; i < SIM_COORDS; i++)

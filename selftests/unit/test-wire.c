@@ -269,7 +269,6 @@ static const struct patch patches[] = {
 	{ 4, 24, 0, "entry 0 of ACK" }, { 4, 28, 1, "entry 0 of ACK" },
 	{ 4, 56, 4, "entry 1 of ACK" },
 	{ 5, 8, 129, "unknown flags" }, { 5, 10, 2, "unknown flags" },
-	{ 5, 22, 1, "unknown flags" },
 	{ 6, 8, 0, "0 runs" }, { 6, 8, 1, "1 runs" }, { 6, 9, 1, "258 runs" },
 	{ 6, 10, 1, "unknown flags" }, { 6, 16, 0, "no incarnation" },
 	{ 6, 32, 0, "run 0" }, { 6, 36, 0, "run 0" }, { 6, 44, 0, "run 1" },

@@ -278,7 +278,8 @@ ssize_t dmring_recv(struct dmring *r, void *buf, size_t size);
 
 /* [recv] Copy the next event to @ev. Without DMRING_EVENTS, dmring_peek() and dmring_recv() skip
  * events and queue the last 32 for this function. Events are ordered with messages: an event is
- * not returned until all earlier messages have been read. -EAGAIN: no event; -ENOTCONN.
+ * not returned until all earlier messages have been read, except for the two quorum events.
+ * -EAGAIN: no event; -ENOTCONN.
  */
 int dmring_event(struct dmring *r, struct dmring_ev *ev);
 
@@ -480,6 +481,31 @@ int dmring_reason(struct dmring *r);		/* DMRING_REASON_* */
  * dmring_position. -ENOTCONN; -EOPNOTSUPP: process scope, or the kernel module is too old.
  */
 int dmring_position_get(struct dmring *r, uint32_t view, struct dmring_position *p);
+
+/**
+ * struct dmring_quorum - this host's quorum lease
+ * @confirmed_ns: no other host had excluded this one at this time, by CLOCK_BOOTTIME; 0 if there is
+ *                no such time
+ * @lease_ms: the host has a quorum until this long after @confirmed_ns
+ * @generation: changes whenever the host joins the ring, and so has lost all that it held
+ * @reserved: zero
+ */
+struct dmring_quorum {
+	__s64 confirmed_ns;
+	__u32 lease_ms;
+	__u32 generation;
+	__u64 reserved[2];
+};
+
+/* Return 0 if this host has a quorum, and fill in @q unless it is NULL. Makes no system call. The
+ * quorum ends at most one lease after any host has installed a view without this host.
+ * DMRING_EV_NO_QUORUM and DMRING_EV_QUORUM report each change.
+ *
+ * -ENOLINK     no quorum
+ * -EOPNOTSUPP  unknown: the kernel module of this or another host is too old
+ * -ENOTCONN    detached
+ */
+int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
 
 /* These return static strings, never NULL. @err may have either sign. */
 const char *dmring_reason_str(int reason);

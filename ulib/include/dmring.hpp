@@ -80,6 +80,16 @@ public:
 	dmring *get() const { return r_.get(); }
 	int fd() const { return dmring_fd(get()); }
 
+	/* Returns false if the other hosts may have continued without this one */
+	[[nodiscard]] bool has_quorum() const
+	{
+		int ret = dmring_quorum_get(get(), nullptr);
+
+		if (ret != -ENOLINK)
+			check(ret);
+		return !ret;
+	}
+
 	/* Waits for buffer space; throws after @timeout */
 	void send(std::string_view data, milliseconds timeout = for_ever)
 	{

@@ -241,6 +241,8 @@ int dmring_table_unwatch(struct dmring_table *t, int watch);
  * @skipped: number of messages on the ring that were not table messages
  * @replicas: number of handles that hold the table, on all hosts
  * @keepers: number of hosts that persist the table
+ * @confirmed_ns: no other replica had seen @session end at this time, by CLOCK_BOOTTIME; 0 if there
+ *                is no such time. It advances with the quorum lease, see dmring_quorum_get()
  */
 struct dmring_table_info {
 	__u64 version;
@@ -250,6 +252,7 @@ struct dmring_table_info {
 	__u64 skipped;
 	__u32 replicas;
 	__u32 keepers;
+	__s64 confirmed_ns;
 };
 
 /* @size: sizeof(*info) */

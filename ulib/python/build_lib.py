@@ -49,6 +49,8 @@ struct dmring_ev {
 struct dmring;
 int dmring_attach(struct dmring **r, const char *name, const struct dmring_opts *opts);
 int dmring_detach(struct dmring *r);
+struct dmring_quorum;
+int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q);
 int dmring_fd(struct dmring *r);
 const char *dmring_why(void);
 const char *dmring_event_str(int what);

@@ -237,8 +237,10 @@ static int send_join(struct dmring_table *t)
 {
 	struct dmt_join join = dmt_introduce(t);
 	__u64 round = dmt_random();
-	int ret = dmt_link_say(&t->link, DMT_JOIN, t->replica.session, round, &join);
+	int ret;
 
+	dmt_tell_joining(t);
+	ret = dmt_link_say(&t->link, DMT_JOIN, t->replica.session, round, &join);
 	if (!ret)
 		t->replica.attempt.round = round;
 	return ret;

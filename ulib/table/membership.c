@@ -138,6 +138,17 @@ __u64 dmt_link_count(struct dmt_link *l, uint64_t (*counter)(struct dmring *r))
 	return count;
 }
 
+struct dmring_quorum dmt_link_quorum(struct dmt_link *l)
+{
+	struct dmring_quorum quorum;
+
+	pthread_mutex_lock(&l->lock);
+	dmring_quorum_get(l->ring, &quorum);
+	pthread_mutex_unlock(&l->lock);
+	dmring_why_clear();
+	return quorum;
+}
+
 /* If this fails, the thread still looks up within a second. */
 void dmt_link_wake(struct dmt_link *l)
 {

@@ -64,6 +64,8 @@ int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 re
 		 const struct dmt_join *join);
 /* @counter: dmring_sent or dmring_stable */
 __u64 dmt_link_count(struct dmt_link *l, uint64_t (*counter)(struct dmring *r));
+/* As dmring_quorum_get(), whose errors show in the result */
+struct dmring_quorum dmt_link_quorum(struct dmt_link *l);
 void dmt_link_wake(struct dmt_link *l);
 
 /* The table's thread. Attach, in place of a member that was evicted */

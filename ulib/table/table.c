@@ -188,13 +188,20 @@ int64_t dmring_table_wait(struct dmring_table *t, uint64_t version, int timeout_
 
 int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, size_t size)
 {
+	struct dmring_table_info found;
+	struct dmring_quorum quorum;
 	int ret = dmt_usable(t);
 
 	if (ret)
 		return ret;
-	memset(info, 0, size);
+	/* The session is read second, so it had not ended at the confirmed time. */
+	quorum = dmt_link_quorum(&t->link);
 	pthread_mutex_lock(&t->lock);
-	memcpy(info, &t->info, MIN(size, sizeof(*info)));
+	found = t->info;
+	if (found.session && t->ring_generation == quorum.generation)
+		found.confirmed_ns = quorum.confirmed_ns;
 	pthread_mutex_unlock(&t->lock);
+	memset(info, 0, size);
+	memcpy(info, &found, MIN(size, sizeof(found)));
 	return load_acquire(&t->error) ? dmt_unreadable(t) : 0;
 }

@@ -130,6 +130,7 @@ struct dmt_replica {
  * @lock: protects all down to @why
  * @changed: broadcast when @info or @error changes
  * @info: as dmring_table_stat() shows it
+ * @ring_generation: of the ring, when the session's JOIN was sent
  * @commits: struct dmt_commit that wait for their outcome
  * @last_commit: number of the latest
  * @flush_due: the table's thread will call dmt_flush_commits() before it sleeps
@@ -151,6 +152,7 @@ struct dmring_table {
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
 	struct dmring_table_info info;
+	__u32 ring_generation;
 	struct cds_list_head commits;
 	__u64 last_commit;
 	bool flush_due;
@@ -207,6 +209,7 @@ void dmt_flush_commits(struct dmring_table *t);
 void dmt_tell_outcomes(struct dmring_table *t, const struct dmt_batch *batch);
 void dmt_tell_live(struct dmring_table *t);
 void dmt_tell_stale(struct dmring_table *t, int error);
+void dmt_tell_joining(struct dmring_table *t);
 void dmt_tell_skipped(struct dmring_table *t);
 void dmt_tell_why(struct dmring_table *t, const char *fmt, ...)
 	__attribute((format(printf, 2, 3)));

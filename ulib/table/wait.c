@@ -336,6 +336,15 @@ void dmt_tell_stale(struct dmring_table *t, int error)
 	pthread_cond_broadcast(&t->changed);
 }
 
+void dmt_tell_joining(struct dmring_table *t)
+{
+	__u32 generation = dmt_link_quorum(&t->link).generation;
+
+	pthread_mutex_lock(&t->lock);
+	t->ring_generation = generation;
+	pthread_mutex_unlock(&t->lock);
+}
+
 void dmt_tell_skipped(struct dmring_table *t)
 {
 	pthread_mutex_lock(&t->lock);

@@ -138,6 +138,10 @@ definitions:
         doc: A view was installed here.
       - peer-set
       - alert
+      -
+        name: no-quorum
+        doc: This host's quorum lease has ended.
+      - quorum
   -
     type: enum
     name: view-phase

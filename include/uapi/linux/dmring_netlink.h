@@ -535,6 +535,8 @@ enum dmring_ntf {
 	DMRING_NTF_VIEW,		/* VIEW, DURATION_MS, WHY: installed here */
 	DMRING_NTF_PEER_SET,		/* NODE */
 	DMRING_NTF_ALERT,		/* WHY: from DMRING_CMD_ALERT */
+	DMRING_NTF_NO_QUORUM,		/* this host's quorum lease has ended */
+	DMRING_NTF_QUORUM,		/* it has a lease again */
 };
 
 enum dmring_attr_event {

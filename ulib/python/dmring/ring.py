@@ -100,6 +100,11 @@ class Member:
         check(lib.dmring_offer(self._r, service.encode(), number))
         return int(number[0])
 
+    def has_quorum(self) -> bool:
+        """Return False if the other hosts may have continued without this one"""
+        result = lib.dmring_quorum_get(self._r, ffi.NULL)
+        return result != -errno.ENOLINK and not check(result)
+
     def fileno(self) -> int:
         """Return the file descriptor, for select() or poll()"""
         return check(lib.dmring_fd(self._r))

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Renewal and expiry of the quorum lease; lease.h has the rules. */
+#include "core-internal.h"
+
+static u16 next_lap(u16 lap)
+{
+	return (u16)(lap + 1) ?: 1;
+}
+
+static bool may_renew(const struct dmring_core *c)
+{
+	return c->change.phase == DMRING_PHASE_RUN && c->view.quorum;
+}
+
+static bool lacks_laps(const struct dmring_core *c)
+{
+	return c->sizes.final && c->sizes.version < DMRING_LAP_VERSION;
+}
+
+int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why)
+{
+	if (lap && (lacks_laps(c) || c->cfg.newest < DMRING_LAP_VERSION))
+		return dmring_why(why, -EPROTO, "protocol error: heartbeat has an unexpected lap");
+	c->lease.heard = lap;
+	return 0;
+}
+
+/* When the first host starts the next lap. The other hosts need two laps for a new lease. */
+static u64 next_start(const struct dmring_core *c)
+{
+	const struct dmring_lease *l = &c->lease;
+
+	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
+	    lacks_laps(c) || l->heard != l->lap)
+		return ~0ULL;
+	return l->lap < 2 ? 0 : l->lap_at + DMRING_LAP_INTERVAL;
+}
+
+static void lead_laps(struct dmring_core *c, u64 now)
+{
+	struct dmring_lease *l = &c->lease;
+
+	if (l->lap && l->heard == l->lap)
+		l->confirmed = l->lap_at;
+	if (now < next_start(c))
+		return;
+	l->lap = next_lap(l->lap);
+	l->lap_at = now;
+}
+
+/* Laps are not consecutive if a host of a static ring was given new peers. */
+static void follow_laps(struct dmring_lease *l, u64 now)
+{
+	if (!l->heard || l->heard == l->lap)
+		return;
+	if (l->lap && l->heard == next_lap(l->lap))
+		l->confirmed = l->lap_at;
+	l->lap = l->heard;
+	l->lap_at = now;
+}
+
+static void renew(struct dmring_core *c, u64 now)
+{
+	if (c->view.count == 1)
+		c->lease.confirmed = DMRING_CONFIRMED_ALWAYS;
+	else if (lacks_laps(c))
+		c->lease.confirmed = DMRING_CONFIRMED_UNKNOWN;
+	else if (!c->view.self)
+		lead_laps(c, now);
+	else
+		follow_laps(&c->lease, now);
+}
+
+static u64 expiry(const struct dmring_core *c)
+{
+	u64 confirmed = c->lease.confirmed;
+
+	if (confirmed == DMRING_CONFIRMED_NEVER)
+		return 0;
+	if (confirmed == DMRING_CONFIRMED_ALWAYS || confirmed == DMRING_CONFIRMED_UNKNOWN)
+		return ~0ULL;
+	return confirmed + DMRING_LEASE_MS(c->cfg.dead_ms) * DMRING_NS_PER_MS;
+}
+
+static void count_change(struct dmring_core *c, u64 now)
+{
+	c->lease.changes += dmring_quorum_is_lost(c->lease.changes) != (now >= expiry(c));
+}
+
+u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
+{
+	/* The host was alone until now. */
+	if (c->lease.confirmed == DMRING_CONFIRMED_ALWAYS)
+		c->lease.confirmed = now;
+	/* Members may have seen the lease expire, even if it is renewed at once. */
+	count_change(c, now);
+	if (may_renew(c))
+		renew(c, now);
+	count_change(c, now);
+	return min(next_start(c), dmring_quorum_is_lost(c->lease.changes) ? ~0ULL : expiry(c));
+}
