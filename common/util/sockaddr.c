@@ -33,6 +33,11 @@ bool addr_from_sockaddr(struct addr *to, const struct sockaddr *from)
 	return true;
 }
 
+const void *addr_bytes(const struct addr *a)
+{
+	return a->any.sa_family == AF_INET ? (const void *)&a->v4.sin_addr : &a->v6.sin6_addr;
+}
+
 in_port_t addr_port(const struct addr *a)
 {
 	return a->any.sa_family == AF_INET ? a->v4.sin_port : a->v6.sin6_port;

@@ -25,6 +25,9 @@ void addr_set_v6(struct addr *to, struct in6_addr v6, unsigned int scope);
 /* The same from a struct sockaddr. Returns false for other address families. */
 bool addr_from_sockaddr(struct addr *to, const struct sockaddr *from);
 
+/* The 4 or 16 bytes of the address */
+const void *addr_bytes(const struct addr *a);
+
 /* In network byte order, like all ports here */
 in_port_t addr_port(const struct addr *a);
 void addr_set_port(struct addr *a, in_port_t port);

@@ -6,7 +6,7 @@
  * and its attributes. The length 0 ends a reply.
  *
  * Covers: services/ringd/state/state.c services/ringd/state/state-text.c common/util/key-file.c
- * Covers: services/ringd/kernel/[a-z]*.c services/ringd/net/wireguard.c services/ringd/net/rtnl.c
+ * Covers: services/ringd/kernel/[a-z]*.c services/ringd/net/wireguard.c common/netlink/rtnl.c
  * Links: common/cli/[a-z]*.c
  * Links: services/ringd/net/hosts.c kmod/core/view.c common/netlink/socket.c common/util/[a-z]*.c
  */
@@ -21,7 +21,7 @@
 #include <sodium.h>
 
 #include "common/util/errmsg.h"
-#include "net/rtnl.h"
+#include "common/netlink/rtnl.h"
 #include "net/wireguard.h"
 #include "state/state-text.h"
 #include "state/state.h"

@@ -11,9 +11,9 @@
 
 #include <sodium.h>
 
+#include "common/netlink/rtnl.h"
 #include "common/proto/ringd-ports.h"
 #include "common/util/errmsg.h"
-#include "rtnl.h"
 #include "tunnel.h"
 #include "wireguard.h"
 

@@ -3,12 +3,13 @@
  * Network devices of this network namespace, through rtnetlink. Each function takes a NETLINK_ROUTE
  * socket, and returns 0 or a negative errno.
  */
-#ifndef RINGD_NET_RTNL_H
-#define RINGD_NET_RTNL_H
+#ifndef COMMON_NETLINK_RTNL_H
+#define COMMON_NETLINK_RTNL_H
 
 #include <netinet/in.h>
 #include <linux/types.h>
 
+struct addr;
 struct netlink;
 
 /**
@@ -38,4 +39,7 @@ int rtnl_up(struct netlink *n, __u32 index, __u32 mtu);
 int rtnl_add_addr(struct netlink *n, const char *name, __u32 index, const struct in6_addr *addr,
 		  __u8 bits);
 
-#endif /* RINGD_NET_RTNL_H */
+/* Likewise adds a single IPv4 or IPv6 address, which the kernel never prefers as a source. */
+int rtnl_add_passive_addr(struct netlink *n, const char *name, __u32 index, const struct addr *a);
+
+#endif /* COMMON_NETLINK_RTNL_H */

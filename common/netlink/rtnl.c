@@ -14,8 +14,9 @@
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
 
-#include "common/netlink/socket.h"
+#include "common/util/sockaddr.h"
 #include "rtnl.h"
+#include "socket.h"
 
 #define REQUEST_SIZE	512
 
@@ -115,26 +116,49 @@ static int enable_ipv6(const char *name)
 }
 
 /* The address is unique. Skipping duplicate address detection makes it usable at once. */
-static int put_addr(struct netlink *n, __u32 index, const struct in6_addr *addr, __u8 bits)
+static struct nlmsghdr *begin_addr(void *buf, struct ifaddrmsg head, const void *addr)
 {
-	struct ifaddrmsg head = {
-		.ifa_family = AF_INET6, .ifa_prefixlen = bits, .ifa_flags = IFA_F_NODAD,
-		.ifa_index = index,
-	};
-	char buf[REQUEST_SIZE];
-	struct nlmsghdr *nlh = begin(buf, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &head,
-				     sizeof(head));
+	struct nlmsghdr *nlh;
 
-	mnl_attr_put(nlh, IFA_LOCAL, sizeof(*addr), addr);
-	return netlink_call(n, nlh, NULL, NULL);
+	head.ifa_flags = IFA_F_NODAD;
+	nlh = begin(buf, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE, &head, sizeof(head));
+	mnl_attr_put(nlh, IFA_LOCAL, head.ifa_family == AF_INET ? sizeof(struct in_addr) :
+		     sizeof(struct in6_addr), addr);
+	return nlh;
+}
+
+static int send_addr(struct netlink *n, const char *name, struct nlmsghdr *nlh)
+{
+	int error = netlink_call(n, nlh, NULL, NULL);
+
+	if (error == -EACCES && !enable_ipv6(name))
+		error = netlink_call(n, nlh, NULL, NULL);
+	return error;
 }
 
 int rtnl_add_addr(struct netlink *n, const char *name, __u32 index, const struct in6_addr *addr,
 		  __u8 bits)
 {
-	int error = put_addr(n, index, addr, bits);
+	const struct ifaddrmsg head = {
+		.ifa_family = AF_INET6, .ifa_prefixlen = bits, .ifa_index = index,
+	};
+	char buf[REQUEST_SIZE];
 
-	if (error == -EACCES && !enable_ipv6(name))
-		error = put_addr(n, index, addr, bits);
-	return error;
+	return send_addr(n, name, begin_addr(buf, head, addr));
+}
+
+/* Source address selection skips link scope in IPv4, and avoids deprecated addresses in IPv6. */
+int rtnl_add_passive_addr(struct netlink *n, const char *name, __u32 index, const struct addr *a)
+{
+	const struct ifa_cacheinfo deprecated = { .ifa_valid = UINT32_MAX };
+	const struct ifaddrmsg head = {
+		.ifa_family = a->any.sa_family, .ifa_index = index, .ifa_scope = RT_SCOPE_LINK,
+		.ifa_prefixlen = a->any.sa_family == AF_INET ? 32 : 128,
+	};
+	char buf[REQUEST_SIZE];
+	struct nlmsghdr *nlh = begin_addr(buf, head, addr_bytes(a));
+
+	if (a->any.sa_family == AF_INET6)
+		mnl_attr_put(nlh, IFA_CACHEINFO, sizeof(deprecated), &deprecated);
+	return send_addr(n, name, nlh);
 }
