@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "log.h"
 #include "ifaddr.h"
@@ -25,13 +26,19 @@ void ifaddr_read(struct ifaddr_list *h)
 		h->list = NULL;
 }
 
+bool ifaddr_get(const struct ifaddrs *i, struct addr *to)
+{
+	return i->ifa_addr && addr_from_sockaddr(to, i->ifa_addr) &&
+	       strncmp(i->ifa_name, IFADDR_FLOATING_DEVICE, strlen(IFADDR_FLOATING_DEVICE));
+}
+
 bool ifaddr_has(const struct ifaddr_list *h, const struct addr *addr)
 {
 	const struct ifaddrs *i = h->list;
 	struct addr a;
 
 	for (; i; i = i->ifa_next)
-		if (i->ifa_addr && addr_from_sockaddr(&a, i->ifa_addr) && addr_same_host(&a, addr))
+		if (ifaddr_get(i, &a) && addr_same_host(&a, addr))
 			return true;
 	return false;
 }
@@ -54,7 +61,7 @@ char *ifaddr_text(const struct ifaddr_list *h)
 	struct addr a;
 
 	for (i = h->list; i; i = i->ifa_next) {
-		if (!i->ifa_addr || !addr_from_sockaddr(&a, i->ifa_addr) || addr_is_loopback(&a))
+		if (!ifaddr_get(i, &a) || addr_is_loopback(&a))
 			continue;
 		if (!getnameinfo(&a.any, a.len, host, sizeof(host), NULL, 0, NI_NUMERICHOST))
 			text = append(text, host);

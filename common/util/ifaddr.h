@@ -7,6 +7,9 @@
 
 #include <stdbool.h>
 
+/* The names of the devices that have the floating addresses of functions start with this. */
+#define IFADDR_FLOATING_DEVICE	"dmip"
+
 struct addr;
 struct ifaddrs;
 
@@ -18,6 +21,9 @@ struct ifaddr_list {
 /* Replaces @h with the current addresses. The list is empty if there is no memory. */
 void ifaddr_read(struct ifaddr_list *h);
 void ifaddr_free(struct ifaddr_list *h);
+
+/* Reads the IP address of @i. Returns false for a floating one: it does not identify this host. */
+bool ifaddr_get(const struct ifaddrs *i, struct addr *to);
 
 /* Is @addr local? The port is ignored. */
 bool ifaddr_has(const struct ifaddr_list *h, const struct addr *addr);

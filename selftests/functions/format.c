@@ -109,7 +109,7 @@ static void other_entries(void)
 {
 	const struct host_info host = { .name = "h", .files = "a", .fence = 9, .files_error = "e" };
 	const struct lock_info lock = { .node = 1, .session = 7, .lease = 2300 };
-	const struct table_format format = { .version = SCHEMA_FORMAT };
+	const struct table_format format = { .version = FORMAT_BASE };
 	const struct alert alert = { .text = "t" };
 
 	assert_encoding(schema_host, &host,

@@ -14,6 +14,7 @@
  *
  * Covers: services/functions/model/[a-z]*.c services/functions/agent/command.c
  * Covers: services/functions/agent/logbuf.c services/functions/agent/process.c
+ * Covers: services/functions/address/prefix.c
  * Links: services/functions/scheduler/[a-z]*.c common/ev/json-util.c common/proto/json-parse.c
  * Links: common/proto/entries.c common/cli/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c
  */

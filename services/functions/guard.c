@@ -2,13 +2,15 @@
 /*
  * ringd-guard: the sandbox that kills an instance when its agent dies or its deadline passes
  *
- *	agent -- guard -+- init			\ a PID namespace
+ *	agent -- guard -+- holder		has the floating address, if there is one
+ *			+- init			\ a PID namespace
  *			'- manager -- program	/
  *
- * The kernel kills the guard when the agent dies or the timer expires. It kills init when the guard
- * dies, and the whole namespace when init dies. No user-space code runs for these steps, so they
- * work even if the processes are stopped, swapped out or blocked. init cannot own the timer,
- * because it ignores a SIGKILL from itself.
+ * The kernel kills the guard when the agent dies or the timer expires. It kills init and the holder
+ * when the guard dies, and the whole namespace when init dies. No user-space code runs for these
+ * steps, so they work even if the processes are stopped, swapped out or blocked. init cannot own
+ * the timer, because it ignores a SIGKILL from itself. Neither init nor the guard can hold the
+ * address: deleting a device may block, which would delay the death of the program.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,6 +22,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -28,11 +31,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/util/log.h"
+#include "common/util/errmsg.h"
 #include "common/util/spawn.h"
+#include "address/holder.h"
 #include "guard.h"
 
 #define NS_PER_S	1000000000
+/* The agent keeps the first cause, so this one shows only if the holder could not report. */
+#define HOLDER_DIED	"the process that holds the address (ringd-address) was killed"
 
 __printf(1, 2) static _Noreturn void fail(const char *fmt, ...)
 {
@@ -153,6 +159,28 @@ static void start_init(bool fenced)
 }
 
 /*
+ * The holder of the floating address
+ */
+
+/* SIGTERM stays blocked, so the address remains while the program shuts down. */
+static _Noreturn void run_holder(const char *address, pid_t guard, int ready)
+{
+	struct holder holder = { };
+	char why[ERRMSG_SIZE];
+
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != guard)
+		_exit(1);
+	prctl(PR_SET_NAME, "ringd-address");
+	set_realtime();
+	if (holder_start(&holder, address, why))
+		fail("cannot add address %s: %s", address, why);
+	if (write(ready, "", 1) != 1)
+		_exit(1);
+	holder_run(&holder, why);
+	fail("lost address %s: %s", address, why);
+}
+
+/*
  * The guard
  */
 
@@ -170,6 +198,28 @@ static bool read_deadline(timer_t timer)
 	return ns;
 }
 
+/* Returns when the address exists. Loading the tun module may take longer than a lease. */
+static pid_t start_holder(const char *address, timer_t timer)
+{
+	struct pollfd fds[] = { { REPORT_FD, POLLIN, 0 }, { -1, POLLIN, 0 } };
+	pid_t guard = getpid(), pid;
+	int ready[2];
+	char byte;
+
+	pid = pipe2(ready, O_CLOEXEC) ? -1 : fork();
+	if (!pid)
+		run_holder(address, guard, ready[1]);
+	if (pid < 0 || close(ready[1]))
+		fail("cannot start the process that holds address %s: %m", address);
+	fds[1].fd = ready[0];
+	while (!fds[1].revents)
+		if (poll(fds, 2, -1) > 0 && fds[0].revents)
+			read_deadline(timer);
+	if (read(ready[0], &byte, 1) != 1)
+		fail(HOLDER_DIED);
+	return pid;
+}
+
 static int catch_signals(void)
 {
 	sigset_t set;
@@ -185,14 +235,16 @@ static int catch_signals(void)
 	return fd;
 }
 
-/* Returns the manager's exit status, or 128 plus the signal that killed it. */
-static int supervise(pid_t manager, int signals, timer_t timer)
+/* Returns the manager's exit status, or 128 plus the signal that killed it. @holder may be 0. */
+static int supervise(pid_t manager, pid_t holder, int signals, timer_t timer)
 {
 	struct pollfd fds[] = { { REPORT_FD, POLLIN, 0 }, { signals, POLLIN, 0 } };
 	struct signalfd_siginfo info;
 	int status = 0;
 
 	while (!waitpid(manager, &status, WNOHANG)) {
+		if (holder && waitpid(holder, NULL, WNOHANG))
+			fail(HOLDER_DIED);
 		if (poll(fds, 2, -1) > 0 && fds[0].revents)
 			read_deadline(timer);
 		if (read(signals, &info, sizeof(info)) > 0 && info.ssi_signo == SIGTERM)
@@ -201,12 +253,22 @@ static int supervise(pid_t manager, int signals, timer_t timer)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+/* Returns the value of GUARD_ADDRESS, or NULL. */
+static const char *shift_address(int *argc, char ***argv)
+{
+	if (*argc < 2 || strncmp((*argv)[1], GUARD_ADDRESS, strlen(GUARD_ADDRESS)))
+		return NULL;
+	--*argc;
+	return *++*argv + strlen(GUARD_ADDRESS);
+}
+
 int main(int argc, char **argv)
 {
 	struct sigevent expiry = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL };
+	const char *address = shift_address(&argc, &argv);
 	int signals = catch_signals();
+	pid_t manager, holder;
 	timer_t timer;
-	pid_t manager;
 	bool fenced;
 
 	if (argc <= GUARD_COMMAND) {
@@ -218,11 +280,12 @@ int main(int argc, char **argv)
 	fenced = read_deadline(timer);
 	if (fenced)
 		set_realtime();
+	holder = address ? start_holder(address, timer) : 0;
 	start_init(fenced);
 	manager = fork();
 	if (!manager)
 		exec_manager(argv);
 	if (manager < 0)
 		fail("cannot start the manager process: %m");
-	return supervise(manager, signals, timer);
+	return supervise(manager, holder, signals, timer);
 }

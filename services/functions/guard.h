@@ -2,7 +2,7 @@
 /*
  * The interface between the agent and a guard:
  *
- *	ringd-guard USER DIR FILES CGROUP COMMAND...
+ *	ringd-guard [--address=IP/BITS] USER DIR FILES CGROUP COMMAND...
  *
  * An empty argument selects the default. COMMAND receives the environment variables that start
  * with GUARD_ENV, without that prefix. The prefix keeps them from affecting the guard, which runs
@@ -18,8 +18,9 @@
 #include "common/proto/sidecar-report.h"
 
 #define GUARD_ENV	"+"
+#define GUARD_ADDRESS	"--address="
 
-/* Indexes into argv */
+/* Indexes into argv, not counting the option */
 enum { GUARD_USER = 1, GUARD_DIR, GUARD_FILES, GUARD_CGROUP, GUARD_COMMAND };
 
 #endif /* FUNCTIONS_GUARD_H */

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* State and helpers shared by all parts of ringd-agent */
+#include <arpa/inet.h>
+#include <ifaddrs.h>
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/fields.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/request.h"
+#include "common/util/ifaddr.h"
 #include "agent.h"
+
+#define ADDRESSES_MAX	32	/* limits the size of this host's table entry */
 
 struct agent agent_ctx;
 
@@ -21,6 +26,30 @@ double agent_boottime(void)
 
 	clock_gettime(CLOCK_BOOTTIME, &t);
 	return t.tv_sec + t.tv_nsec / 1e9;
+}
+
+static bool could_float(const struct addr *a)
+{
+	return !addr_is_loopback(a) &&
+	       (a->any.sa_family == AF_INET || !IN6_IS_ADDR_LINKLOCAL(&a->v6.sin6_addr));
+}
+
+void agent_read_addresses(void)
+{
+	struct json_object *list = json_object_new_array();
+	struct ifaddr_list local = { };
+	char text[INET6_ADDRSTRLEN];
+	const struct ifaddrs *i;
+	struct addr a;
+
+	ifaddr_read(&local);
+	for (i = local.list; i && json_object_array_length(list) < ADDRESSES_MAX; i = i->ifa_next)
+		if (ifaddr_get(i, &a) && could_float(&a) &&
+		    inet_ntop(a.any.sa_family, addr_bytes(&a), text, sizeof(text)))
+			json_object_array_add(list, json_object_new_string(text));
+	ifaddr_free(&local);
+	json_object_put(agent_ctx.addresses);
+	agent_ctx.addresses = list;
 }
 
 static struct json_object *query_kernel(__u8 cmd, __u16 object, const struct out_field *fields)

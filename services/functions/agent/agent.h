@@ -10,12 +10,14 @@
  * @ring: name of the application ring
  * @control: name of its control ring
  * @dir: ringd's state directory
+ * @addresses: for host_info.addresses
  * @wake: makes the main loop run reconcile_once()
  */
 struct agent {
 	const char *ring;
 	const char *control;
 	const char *dir;
+	struct json_object *addresses;
 	struct model model;
 	struct lock_holder holder;
 	struct ev_async wake;
@@ -28,6 +30,9 @@ void agent_wake(void);
 
 /* Seconds of CLOCK_BOOTTIME, which keeps running while the host is suspended */
 double agent_boottime(void);
+
+/* Sets agent_ctx.addresses. This may block while another process configures network devices. */
+void agent_read_addresses(void);
 
 /* The control ring as in "ringctl -j ring show", or NULL. The caller puts the reference. */
 struct json_object *agent_control_ring(void);

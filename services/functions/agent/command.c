@@ -38,6 +38,8 @@ static void add_guard(GPtrArray *to, const struct launch *l)
 	char path[PATH_MAX];
 
 	add(to, "%s", spawn_find_program("ringd-guard", path));
+	if (*l->revision.address)
+		add(to, GUARD_ADDRESS "%s", l->revision.address);
 	add(to, "%s", l->revision.user);
 	add(to, "%s", l->revision.dir);
 	/* A precision of 0 prints the value 0 as "", which selects the default. */
@@ -76,6 +78,7 @@ char **command_argv(const struct launch *l)
 char **command_env(const struct launch *l)
 {
 	GPtrArray *to = g_ptr_array_new();
+	char ip[PREFIX_TEXT_SIZE];
 
 	add(to, GUARD_ENV "PATH=%s", getenv("PATH") ?: PATH_DEFAULT);
 	add(to, GUARD_ENV "LANG=%s", getenv("LANG") ?: "C.UTF-8");
@@ -84,6 +87,8 @@ char **command_env(const struct launch *l)
 	add(to, GUARD_ENV "DMRING_NODE=%u", agent_ctx.holder.node);
 	if (l->token)
 		add(to, GUARD_ENV "DMRING_FENCE=%llu", l->token);
+	if (*revision_ip(&l->revision, ip))
+		add(to, GUARD_ENV "DMRING_ADDRESS=%s", ip);
 	if (l->port)
 		add(to, GUARD_ENV "PORT=%u", l->port);
 	return finish(to, l->revision.env, GUARD_ENV, l->port);

@@ -8,7 +8,8 @@
 /**
  * struct launch - parameters of one start of an instance
  * @revision: holds a reference to its JSON object
- * @token: the fencing token of its lock; 0 if it needs no lock
+ * @token: the fencing token of its function's lock; 0 if it does not need that lock
+ * @address_token: the same for the lock of its floating address
  * @port: the value of PORT_PLACEHOLDER; 0 if "at" does not contain it
  * @cgroup: path of its control group, or NULL
  */
@@ -17,6 +18,7 @@ struct launch {
 	unsigned int number;
 	struct revision revision;
 	__u64 token;
+	__u64 address_token;
 	unsigned int port;
 	char *cgroup;
 };

@@ -174,9 +174,8 @@ void instance_wait(struct local_instance *in, const char *reason)
 		set_state(in, INSTANCE_WAITING, reason, 0);
 }
 
-void instance_start(struct local_instance *in, __u64 token, double deadline)
+void instance_start(struct local_instance *in, double deadline)
 {
-	in->process.launch.token = token;
 	if (process_start(&in->process, deadline))
 		set_state(in, INSTANCE_STARTING, "", revision_of(in)->start / 1e3);
 	else

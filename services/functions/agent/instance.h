@@ -59,8 +59,8 @@ void instance_free(void *instance);
 void instance_set_revision(struct local_instance *in, const struct revision *revision);
 /* @reason continues the word "waiting". */
 void instance_wait(struct local_instance *in, const char *reason);
-/* @token and @deadline are 0 unless the instance is a singleton. */
-void instance_start(struct local_instance *in, __u64 token, double deadline);
+/* @deadline is 0 unless the instance runs under a lock. */
+void instance_start(struct local_instance *in, double deadline);
 
 /* Stops the process gracefully, and kills it after a timeout. */
 void instance_stop(struct local_instance *in);

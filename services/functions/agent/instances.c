@@ -2,6 +2,7 @@
 /* Reconciliation of this host's instances with the table */
 #include <stdlib.h>
 
+#include "model/addresses.h"
 #include "agent.h"
 #include "instance.h"
 #include "instances.h"
@@ -65,23 +66,30 @@ static double lease_end(void)
 	return agent_ctx.holder.confirmed + agent_ctx.holder.lease;
 }
 
+static bool has_lost(const char *lock, __u64 token)
+{
+	return token && token != lock_token(&agent_ctx.holder, &agent_ctx.model, lock);
+}
+
+/* A higher count frees a singleton from its function's lock, but not from that of its address. */
 static void update_deadline(struct local_instance *in)
 {
-	struct process *p = &in->process;
+	struct launch *l = &in->process.launch;
+	char ip[PREFIX_TEXT_SIZE];
 
-	if (p->launch.token != lock_token(&agent_ctx.holder, &agent_ctx.model, in->function)) {
-		process_kill(p, PROCESS_FENCED);
-	} else if (count_of(in->function) > 1) {
-		process_set_deadline(p, 0);
-		p->launch.token = 0;
-	} else {
-		process_set_deadline(p, lease_end());
+	if (has_lost(in->function, l->token) ||
+	    has_lost(revision_ip(&l->revision, ip), l->address_token)) {
+		process_kill(&in->process, PROCESS_FENCED);
+		return;
 	}
+	if (count_of(in->function) > 1)
+		l->token = 0;
+	process_set_deadline(&in->process, l->token || l->address_token ? lease_end() : 0);
 }
 
 static void reconcile_started(struct local_instance *in)
 {
-	if (in->process.launch.token)
+	if (in->process.launch.token || in->process.launch.address_token)
 		update_deadline(in);
 	if (strcmp(in->hash, in->assigned) ||
 	    (count_of(in->function) == 1 && !in->process.launch.token))
@@ -89,31 +97,61 @@ static void reconcile_started(struct local_instance *in)
 }
 
 /* The new manager would mistake the program that still listens there for its own. */
-static bool is_address_in_use(const struct local_instance *in)
+static bool is_endpoint_in_use(const struct local_instance *in)
 {
-	const char *address = revision_address(&in->process.launch.revision);
+	const char *endpoint = revision_endpoint(&in->process.launch.revision);
 	const struct local_instance *other = NULL;
 
-	while (address && (other = next_instance(other)))
+	while (endpoint && (other = next_instance(other)))
 		if (other->process.pid &&
-		    !g_strcmp0(address, revision_address(&other->process.launch.revision)))
+		    !g_strcmp0(endpoint, revision_endpoint(&other->process.launch.revision)))
 			return true;
 	return false;
 }
 
-/* Starts only with a batch: without one, a commit in flight may be releasing the lock. */
-static void start_singleton(struct local_instance *in, struct batch *b)
+/* The lock of an address belongs to the agent, so it does not keep two local instances apart. */
+static bool is_address_in_use(const struct local_instance *in)
 {
-	__u64 token = lock_token(&agent_ctx.holder, &agent_ctx.model, in->function);
+	const struct revision *r = &in->process.launch.revision;
+	const struct local_instance *other = NULL;
 
-	if (b && token && lease_end() - agent_boottime() > agent_ctx.holder.lease / 2) {
+	while ((other = next_instance(other)))
+		if (other->process.pid && addresses_conflict(r, &other->process.launch.revision))
+			return true;
+	return false;
+}
+
+/*
+ * Returns the token of @lock if an instance may start under it, else 0. That needs a batch: without
+ * one, a commit in flight may be releasing the lock.
+ */
+static __u64 take_lock(const char *lock, struct batch *b)
+{
+	if (!b)
+		return 0;
+	lock_acquire(&agent_ctx.holder, b, lock, agent_boottime());
+	if (lease_end() - agent_boottime() <= agent_ctx.holder.lease / 2)
+		return 0;
+	return lock_token(&agent_ctx.holder, &agent_ctx.model, lock);
+}
+
+/* An address has its own lock, because it may pass from one function to another. */
+static void start_with_locks(struct local_instance *in, struct batch *b)
+{
+	bool singleton = count_of(in->function) == 1;
+	struct launch *l = &in->process.launch;
+	char ip[PREFIX_TEXT_SIZE];
+
+	l->token = singleton ? take_lock(in->function, b) : 0;
+	l->address_token = *revision_ip(&l->revision, ip) ? take_lock(ip, b) : 0;
+	if (singleton && !l->token) {
+		instance_wait(in, "for the lock that ensures that no other instance runs");
+	} else if (*ip && (!l->address_token || is_address_in_use(in))) {
+		instance_wait(in, "for another instance to release the floating address");
+	} else {
 		starts_left--;
-		instance_start(in, token, lease_end());
-		return;
+		instance_start(in, singleton || *ip ? lease_end() : 0);
 	}
-	instance_wait(in, "for the lock that ensures that no other instance runs");
-	if (b)
-		lock_acquire(&agent_ctx.holder, b, in->function, agent_boottime());
 }
 
 static void reconcile_idle(struct local_instance *in, struct batch *b)
@@ -123,16 +161,12 @@ static void reconcile_idle(struct local_instance *in, struct batch *b)
 							 in->assigned));
 	if (in->state != INSTANCE_WAITING)
 		return;
-	if (!starts_left) {
+	if (!starts_left)
 		agent_wake();
-	} else if (is_address_in_use(in)) {
+	else if (is_endpoint_in_use(in))
 		instance_wait(in, "for another instance to release the \"at\" address");
-	} else if (count_of(in->function) == 1) {
-		start_singleton(in, b);
-	} else {
-		starts_left--;
-		instance_start(in, 0, 0);
-	}
+	else
+		start_with_locks(in, b);
 }
 
 static void publish_status(struct batch *b)
@@ -170,9 +204,22 @@ unsigned int instances_reconcile(struct batch *b, bool stop_all)
 	return g_tree_nnodes(instances);
 }
 
-bool instances_need_lock(const char *function)
+static bool needs_address(const char *address)
 {
-	const struct local_instance *in = find_instance(function, 1);
+	const struct local_instance *in = NULL;
+	char ip[PREFIX_TEXT_SIZE];
 
-	return in && (in->process.pid ? in->process.launch.token : count_of(function) == 1);
+	while ((in = next_instance(in)))
+		if (!strcmp(revision_ip(&in->process.launch.revision, ip), address))
+			return true;
+	return false;
+}
+
+bool instances_need_lock(const char *name)
+{
+	const struct local_instance *in = find_instance(name, 1);
+
+	if (!in)
+		return needs_address(name);
+	return in->process.pid ? in->process.launch.token : count_of(name) == 1;
 }

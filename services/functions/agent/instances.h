@@ -12,6 +12,6 @@
 unsigned int instances_reconcile(struct batch *b, bool stop_all);
 
 /* Callback for lock_maintain() */
-bool instances_need_lock(const char *function);
+bool instances_need_lock(const char *name);
 
 #endif /* FUNCTIONS_AGENT_INSTANCES_H */

@@ -31,8 +31,9 @@ static struct ev_timer timer;
 static timer_t watchdog;
 static int stopping;	/* atomic */
 
-static void read_conf_dir(void)
+static void reload(void)
 {
+	agent_read_addresses();
 	conf_dir_read(&conf, conf_path, agent_ctx.ring);
 	if (conf.error)
 		log_ring(agent_ctx.ring, "%s: %s: %s", conf_path, conf.location, conf.error);
@@ -69,7 +70,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 static void on_signal(struct ev_loop *loop, struct ev_signal *w, int events)
 {
 	if (w->signum == SIGHUP)
-		read_conf_dir();
+		reload();
 	else
 		g_atomic_int_set(&stopping, true);
 	agent_wake();
@@ -188,7 +189,7 @@ int main(int argc, char **argv)
 		return STATUS_FAILED;
 	catch_signal(SIGTERM);
 	catch_signal(SIGINT);
-	read_conf_dir();
+	reload();
 	keeper_start(agent_ctx.dir);
 	serve_start();
 	ev_run(EV_DEFAULT, 0);

@@ -79,7 +79,7 @@ static void find_cause(struct process *p, int status)
 		g_strlcat(p->cause, " (out of memory)", sizeof(p->cause));
 }
 
-/* The namespace's init is in the guard's process group, and is the last process to exit. */
+/* The guard's process group contains the holder of the address, and init, which exits last. */
 static void on_poll(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct process *p = container_of(w, struct process, poll);

@@ -32,17 +32,14 @@ static bool may_bootstrap(const struct dmring_table_info *info)
 
 static void register_host(struct batch *b, const struct conf_dir *conf)
 {
-	g_autofree char *error = NULL;
-	const struct table_format format = { .version = SCHEMA_FORMAT };
+	g_autofree char *error = conf_dir_check(conf, b->model);
 	struct host_info host = {
-		.name = g_get_host_name(), .files = conf->digest,
+		.name = g_get_host_name(), .files = conf->digest, .files_error = error,
+		.format = FORMAT_NEWEST, .addresses = agent_ctx.addresses,
 		.fence = round(1000 * lock_fence_time(agent_ctx.holder.lease)),
 	};
 
-	if (conf->error)
-		error = g_strconcat(conf->location, " has an error; see that host's journal", NULL);
-	host.files_error = error;
-	batch_swap(b, record_encode(schema_format, &format), KEY_FORMAT);
+	batch_update_format(b);
 	batch_lease(b, record_encode(schema_host, &host), KEY_HOST "%u", agent_ctx.holder.node);
 }
 

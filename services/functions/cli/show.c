@@ -8,9 +8,13 @@
 
 #define COLUMN(word)	{ .name = (word) }
 
-static const struct out_field instance_columns[] = {
-	COLUMN("function"), COLUMN("instance"), COLUMN("host"), COLUMN("state"), COLUMN("since"),
-	COLUMN("restarts"), COLUMN("revision"), COLUMN("detail"), { }
+#define INSTANCE_COLUMNS \
+	COLUMN("function"), COLUMN("instance"), COLUMN("host"), COLUMN("state"), COLUMN("since"), \
+	COLUMN("restarts"), COLUMN("revision")
+
+static const struct out_field instance_columns[] = { INSTANCE_COLUMNS, COLUMN("detail"), { } };
+static const struct out_field instance_address_columns[] = {
+	INSTANCE_COLUMNS, COLUMN("address"), COLUMN("detail"), { }
 };
 
 static const struct out_field host_columns[] = {
@@ -33,6 +37,17 @@ static void format_times(struct json_object *rows)
 	}
 }
 
+static bool any_address(struct json_object *rows)
+{
+	struct json_object *row;
+	size_t i;
+
+	for (i = 0; (row = json_object_array_get_idx(rows, i)); i++)
+		if (*field_text(row, "address"))
+			return true;
+	return false;
+}
+
 static void log_alerts(const struct session *s)
 {
 	struct json_object *rows = rows_of_alerts(&s->model, s->function), *row;
@@ -51,6 +66,8 @@ int show_instances(const struct session *s)
 
 	out.list = rows_of_instances(l, s->function);
 	layout_free(l);
+	if (any_address(out.list))
+		out.fields = instance_address_columns;
 	if (!cli_flags.json)
 		format_times(out.list);
 	status = out_end(&out);

@@ -8,7 +8,7 @@
 #include "common/client/host-drain.h"
 #include "common/client/shutdown.h"
 #include "common/util/signals.h"
-#include "model/definition.h"
+#include "model/addresses.h"
 #include "drain.h"
 #include "logs.h"
 #include "show.h"
@@ -44,7 +44,15 @@ static int run_show(struct args *w)
 
 static int write_definition(struct session *s, struct batch *b, void *definition)
 {
-	definition_store(definition, b);
+	const struct definition *d = definition;
+	g_autofree char *error = addresses_check(b->model, d, NULL);
+
+	if (error)
+		return log_err("%s", error);
+	/* A concurrent definition may name the same address. */
+	if (*d->revision.address)
+		batch_depend(b, KEY_FUNCTION);
+	definition_store(d, b);
 	return STATUS_OK;
 }
 

@@ -91,3 +91,30 @@ void batch_swap_function(struct batch *b, const char *name, const struct functio
 {
 	batch_swap(b, record_encode(schema_function, spec), KEY_FUNCTION "%s", name);
 }
+
+static void write_format(struct batch *b, __u64 version)
+{
+	const struct table_format format = { .version = version };
+
+	batch_swap(b, record_encode(schema_format, &format), KEY_FORMAT);
+}
+
+/* The dependencies here and below make one of two concurrent calls fail. */
+void batch_require_format(struct batch *b, __u64 version)
+{
+	batch_depend(b, KEY_FORMAT);
+	write_format(b, version);
+}
+
+void batch_update_format(struct batch *b)
+{
+	const struct entry *old = model_entry(b->model, KEY_FORMAT), *e = NULL;
+	__u64 version = FORMAT_BASE;
+
+	while ((e = model_next(b->model, KEY_REVISION, e)))
+		if (*e->revision.address)
+			version = FORMAT_ADDRESSES;
+	if (old && old->format.version > version)
+		batch_depend(b, KEY_REVISION);
+	write_format(b, version);
+}

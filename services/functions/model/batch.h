@@ -38,4 +38,10 @@ __printf(3, 4) void batch_swap(struct batch *b, struct json_object *value, const
 /* batch_swap() for the entry of the function @name */
 void batch_swap_function(struct batch *b, const char *name, const struct function_spec *spec);
 
+/* Sets the table's format to @version, which the following writes need. */
+void batch_require_format(struct batch *b, __u64 version);
+
+/* Sets the table's format to the lowest version that its contents allow. */
+void batch_update_format(struct batch *b);
+
 #endif /* FUNCTIONS_MODEL_BATCH_H */

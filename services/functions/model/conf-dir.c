@@ -7,6 +7,7 @@
 #include "common/util/invalid-char.h"
 #include "common/util/textfile.h"
 #include "common/util/trusted-path.h"
+#include "addresses.h"
 #include "conf-dir.h"
 
 struct reader {
@@ -15,12 +16,29 @@ struct reader {
 	GHashTable *locations;	/* file and line of each definition, by function name */
 };
 
+static const char *find_address_user(const struct conf_dir *conf, const struct definition *d)
+{
+	GTreeNode *node = *d->revision.address ? g_tree_node_first(conf->definitions) : NULL;
+	const struct definition *other;
+
+	for (; node; node = g_tree_node_next(node)) {
+		other = g_tree_node_value(node);
+		if (addresses_conflict(&d->revision, &other->revision))
+			return other->name;
+	}
+	return NULL;
+}
+
 static void add_definition(struct reader *r, struct definition *d)
 {
 	struct conf_dir *conf = r->conf;
 	const struct definition *other = g_tree_lookup(conf->definitions, d->name);
+	const char *rival = other ? NULL : find_address_user(conf, d);
 	char hash[JSON_HASH_SIZE];
 
+	if (rival)
+		conf->error = g_strdup_printf("function \"%s\" in %s has the same address", rival,
+					      (char *)g_hash_table_lookup(r->locations, rival));
 	d->function.file = json_hash(d->function.json, hash);
 	record_refresh(schema_function, &d->function);
 	if (!other) {
@@ -168,14 +186,32 @@ void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring)
 }
 
 /* A change made with ringctl stays in effect until the function's line changes. */
-static int store_if_changed(void *name, void *value, void *arg)
+static bool has_changed(const struct definition *d, const struct model *m)
 {
-	const struct definition *d = value;
-	struct batch *b = arg;
-	const struct function_spec *stored = model_function(b->model, d->name);
+	const struct function_spec *stored = model_function(m, d->name);
 
-	if (!stored || strcmp(stored->file, d->function.file))
-		definition_store(d, b);
+	return !stored || strcmp(stored->file, d->function.file);
+}
+
+char *conf_dir_check(const struct conf_dir *conf, const struct model *m)
+{
+	GTreeNode *node = g_tree_node_first(conf->definitions);
+	char *error = NULL;
+
+	if (conf->error)
+		return g_strconcat(conf->location, " has an error; see that host's journal", NULL);
+	for (; node && !error; node = g_tree_node_next(node))
+		if (has_changed(g_tree_node_value(node), m))
+			error = addresses_check(m, g_tree_node_value(node), conf->definitions);
+	return error;
+}
+
+static int store_if_changed(void *name, void *definition, void *arg)
+{
+	struct batch *b = arg;
+
+	if (has_changed(definition, b->model))
+		definition_store(definition, b);
 	return 0;
 }
 

@@ -25,4 +25,7 @@ void conf_dir_read(struct conf_dir *conf, const char *dir, const char *ring);
 /* Writes the definitions that have changed since they were last applied. */
 void conf_dir_apply(const struct conf_dir *conf, struct batch *b);
 
+/* Why the definitions cannot be applied to @m, for other hosts to show; or NULL. Free it. */
+char *conf_dir_check(const struct conf_dir *conf, const struct model *m);
+
 #endif /* FUNCTIONS_MODEL_CONF_DIR_H */

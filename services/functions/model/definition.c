@@ -73,6 +73,19 @@ static int parse_seconds(struct args *w, const struct arg_spec *opt, void *to)
 	return set_number(w, opt, to, ns / 1000000);
 }
 
+static int parse_address(struct args *w, const struct arg_spec *opt, void *to)
+{
+	const char *text = args_next(w) ?: "", *invalid;
+	struct definition *d = to;
+
+	invalid = prefix_parse(&d->address, text);
+	if (invalid)
+		return args_invalid(w, text, "invalid address \"%s\": %s; %s", text, invalid,
+				    "use a free address of the hosts' subnet, as in 192.0.2.9/24");
+	d->revision.address = d->address.text;
+	return STATUS_OK;
+}
+
 static int append(struct args *w, const struct arg_spec *opt, void *to, const char *text)
 {
 	if (!g_utf8_validate(text, -1, NULL))
@@ -109,6 +122,7 @@ static const struct arg_spec parsers[] = {
 	[SYNTAX_NUMBER] = { .take = parse_number },
 	[SYNTAX_BYTES] = { .take = parse_bytes },
 	[SYNTAX_SECONDS] = { .take = parse_seconds },
+	[SYNTAX_ADDRESS] = { .take = parse_address },
 	[SYNTAX_ENV] = { .take = parse_env, .repeats = true },
 	[SYNTAX_COMMAND] = { .take = parse_command, .name = "--", .rest = true },
 };
@@ -175,6 +189,8 @@ static int validate(const struct args *w, const struct definition *d)
 				  d->name);
 	if (d->function.count > COUNT_MAX)
 		return args_error(w, "\"count\" must be at most %d", COUNT_MAX);
+	if (*r->address && d->function.count != 1)
+		return args_error(w, "\"address\" requires \"count 1\": only one host can have it");
 	if (*r->at && !g_regex_match_simple("^(https?://|unix:).", r->at, G_REGEX_CASELESS, 0))
 		return args_error(w, "\"at\" needs a URL, such as http://127.0.0.1:8000");
 	if (*r->health && !*r->at)
@@ -242,19 +258,29 @@ static bool equal_but_for_generation(const struct revision *stored, const struct
 	return equal;
 }
 
+/* A rollback must neither revive a stopped revision, nor give one address to several instances. */
+static bool may_roll_back(const struct definition *d, const struct function_spec *old,
+			  const struct model *m)
+{
+	const struct revision *stable = model_revision(m, d->name, old->stable);
+
+	return !old->stopped && (d->function.count == 1 || !stable || !*stable->address);
+}
+
 void definition_store(const struct definition *d, struct batch *b)
 {
 	const struct function_spec *old = model_function(b->model, d->name);
 	struct function_spec spec = d->function;
 
+	if (*d->revision.address)
+		batch_require_format(b, FORMAT_ADDRESSES);
 	if (old && equal_but_for_generation(model_revision(b->model, d->name, old->revision),
 					    &d->revision))
 		spec.revision = old->revision;
 	else
 		batch_put(b, json_object_get(d->revision.json), KEY_REVISION "%s/%s", d->name,
 			  spec.revision);
-	/* A rollback must not revive a revision that the operator has stopped. */
-	if (old && !old->stopped)
+	if (old && may_roll_back(d, old, b->model))
 		spec.stable = old->stable;
 	if (old && !*spec.file)
 		spec.file = old->file;

@@ -6,11 +6,15 @@
 #include "common/cli/args.h"
 #include "batch.h"
 
-/* A parsed definition. It owns @name and the JSON objects of both records. */
+/*
+ * A parsed definition. It owns @name and the JSON objects of both records.
+ * @address: @revision.address, parsed
+ */
 struct definition {
 	char *name;
 	struct function_spec function;
 	struct revision revision;
+	struct prefix address;
 };
 
 /* The options of a definition for help and completion, built from the field descriptors */

@@ -12,7 +12,7 @@ static void add_host(struct layout *l, __u32 node, const struct host_info *info)
 		return;
 	l->hosts[l->host_count++] = (struct host){
 		.node = node, .info = info, .draining = model_entry(l->model, KEY_DRAIN "%u", node),
-		.addresses = g_hash_table_new(g_str_hash, g_str_equal),
+		.endpoints = g_hash_table_new(g_str_hash, g_str_equal),
 	};
 }
 
@@ -48,15 +48,15 @@ static bool host_matches(const struct host *h, char **patterns)
 	return false;
 }
 
-static const char *address_of(const struct layout *l, const struct instance *in)
+static const char *endpoint_of(const struct layout *l, const struct instance *in)
 {
-	return revision_address(model_revision(l->model, in->function->name, in->revision));
+	return revision_endpoint(model_revision(l->model, in->function->name, in->revision));
 }
 
 bool layout_fits(const struct layout *l, const struct instance *in, const struct host *h)
 {
-	const char *address = g_hash_table_size(h->addresses) ? address_of(l, in) : NULL;
-	const struct instance *owner = address ? g_hash_table_lookup(h->addresses, address) : NULL;
+	const char *endpoint = g_hash_table_size(h->endpoints) ? endpoint_of(l, in) : NULL;
+	const void *owner = endpoint ? g_hash_table_lookup(h->endpoints, endpoint) : NULL;
 
 	return in->function->allowed[h - l->hosts] && (!owner || owner == in);
 }
@@ -107,18 +107,18 @@ static void add_load(struct layout *l, const struct instance *in, int n)
 
 void layout_move(struct layout *l, struct instance *in, struct host *to)
 {
-	const char *address = address_of(l, in);
+	const char *endpoint = endpoint_of(l, in);
 
 	if (in->host)
 		add_load(l, in, -1);
-	if (in->host && address && g_hash_table_lookup(in->host->addresses, address) == in)
-		g_hash_table_remove(in->host->addresses, address);
+	if (in->host && endpoint && g_hash_table_lookup(in->host->endpoints, endpoint) == in)
+		g_hash_table_remove(in->host->endpoints, endpoint);
 	in->host = to;
 	in->status = NULL;
 	if (to)
 		add_load(l, in, 1);
-	if (to && address && !g_hash_table_contains(to->addresses, address))
-		g_hash_table_insert(to->addresses, (char *)address, in);
+	if (to && endpoint && !g_hash_table_contains(to->endpoints, endpoint))
+		g_hash_table_insert(to->endpoints, (char *)endpoint, in);
 }
 
 static void read_instance(struct layout *l, struct function *f, unsigned int number)
@@ -178,7 +178,7 @@ void layout_free(struct layout *l)
 	while (l->function_count--)
 		g_free(l->functions[l->function_count].instances);
 	while (l->host_count--)
-		g_hash_table_unref(l->hosts[l->host_count].addresses);
+		g_hash_table_unref(l->hosts[l->host_count].endpoints);
 	g_free(l->functions);
 	g_free(l);
 }

@@ -12,14 +12,14 @@
  * struct host - a host that has an agent, or whose agent is awaited
  * @info: NULL while the agent is awaited
  * @load: number of instances on the host
- * @addresses: maps each revision_address() in use to its instance
+ * @endpoints: maps each revision_endpoint() in use to its instance
  */
 struct host {
 	__u32 node;
 	const struct host_info *info;
 	bool draining;
 	unsigned int load;
-	GHashTable *addresses;
+	GHashTable *endpoints;
 };
 
 /**

@@ -83,7 +83,7 @@ bool model_check_format(const struct model *m)
 {
 	const struct entry *e = model_entry(m, KEY_FORMAT);
 
-	if (!e || e->format.version <= SCHEMA_FORMAT)
+	if (!e || e->format.version <= FORMAT_NEWEST)
 		return true;
 	log_err("the functions' state has unsupported format %llu; upgrade dmring on this host",
 		e->format.version);

@@ -19,6 +19,7 @@ enum record_syntax {
 	SYNTAX_NUMBER,
 	SYNTAX_BYTES,
 	SYNTAX_SECONDS,		/* stored as milliseconds */
+	SYNTAX_ADDRESS,		/* IP/BITS, stored in canonical notation */
 	SYNTAX_ENV,		/* NAME=VALUE, repeatable */
 	SYNTAX_COMMAND,		/* all arguments after "--" */
 };

@@ -35,10 +35,13 @@ static const char *pending_reason(const struct layout *l, const struct instance 
 static void add_instance(struct json_object *rows, const struct layout *l,
 			 const struct instance *in)
 {
+	const struct revision *r = model_revision(l->model, in->function->name, in->revision);
 	struct json_object *row = add_row(rows, in->function->name);
 
 	field_set_number(row, "instance", in->number);
 	field_set_text(row, "state", "pending");
+	if (r && *r->address)
+		field_set_text(row, "address", r->address);
 	if (!in->host) {
 		field_set_text(row, "detail", pending_reason(l, in));
 		return;

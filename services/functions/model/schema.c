@@ -23,6 +23,7 @@ const struct record_field schema_function[] = {
 
 const struct record_field schema_revision[] = {
 	RECORD_FIELD(revision, command, OPTION(COMMAND, "")),
+	RECORD_FIELD(revision, address, OPTION(ADDRESS, "IP/BITS")),
 	RECORD_FIELD(revision, at, OPTION(TEXT, "URL")),
 	RECORD_FIELD(revision, health, OPTION(PATH, "PATH")),
 	RECORD_FIELD(revision, table, OPTION(TEXT, "RINGS")),
@@ -59,6 +60,8 @@ const struct record_field schema_host[] = {
 	RECORD_FIELD(host_info, files),
 	RECORD_FIELD(host_info, fence),
 	RECORD_FIELD(host_info, files_error),
+	RECORD_FIELD(host_info, format),
+	RECORD_FIELD(host_info, addresses),
 	{ }
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keys and values of the functions' table, format 1
+ * Keys and values of the functions' table
  *
  * Each value is a record (see record.h). To add a field, add a member here and a descriptor in
  * schema.c. Durations are in milliseconds.
@@ -8,9 +8,14 @@
 #ifndef FUNCTIONS_MODEL_SCHEMA_H
 #define FUNCTIONS_MODEL_SCHEMA_H
 
+#include "address/prefix.h"
 #include "record.h"
 
-#define SCHEMA_FORMAT	1
+/* Versions of the table's format. The table has the lowest one that its contents allow. */
+#define FORMAT_BASE		1
+#define FORMAT_ADDRESSES	2	/* a revision has an address; older agents ignore it */
+#define FORMAT_NEWEST		FORMAT_ADDRESSES
+
 #define KEY_SIZE	96
 
 /* Keys, or key prefixes with the rest of the key and the type of the value */
@@ -20,7 +25,7 @@
 #define KEY_INSTANCE	"instance/"	/* NAME/NUMBER		struct placement */
 #define KEY_HOST	"host/"		/* NODE			struct host_info */
 #define KEY_STATE	"state/"	/* NODE/NAME/NUMBER	struct instance_status */
-#define KEY_LOCK	"lock/"		/* NAME			struct lock_info */
+#define KEY_LOCK	"lock/"		/* NAME or IP		struct lock_info */
 #define KEY_ALERT	"alert/"	/* NAME			struct alert */
 #define KEY_DRAIN	"drain/"	/* NODE			empty object */
 #define KEY_REBALANCE	"rebalance"	/*			struct rebalance */
@@ -66,12 +71,14 @@ struct function_spec {
 /**
  * struct revision - the settings that an instance starts with; see ringctl-run(8)
  * @command: array of strings
+ * @address: the floating address, as prefix.text
  * @env: array of "NAME=VALUE"
  * @generation: set by "restart" to change the hash
  */
 struct revision {
 	struct json_object *json;
 	struct json_object *command;
+	const char *address;
 	const char *at;
 	const char *health;
 	const char *table;
@@ -106,7 +113,9 @@ struct placement {
  * struct host_info - an agent's description of its host
  * @files: hash of the definitions in functions.d
  * @fence: the fence time
- * @files_error: location of an error in functions.d, or ""
+ * @files_error: why functions.d cannot be applied, or ""
+ * @format: the newest format that the agent supports; 0 stands for FORMAT_BASE
+ * @addresses: array of the host's own IP addresses, as prefix.host
  */
 struct host_info {
 	struct json_object *json;
@@ -114,6 +123,8 @@ struct host_info {
 	const char *files;
 	__u64 fence;
 	const char *files_error;
+	__u64 format;
+	struct json_object *addresses;
 };
 
 /**
@@ -136,7 +147,7 @@ struct instance_status {
 };
 
 /*
- * The holder of a singleton's lock, and the length of its lease
+ * The holder of the lock of a singleton or a floating address, and the length of its lease
  * @token: the version of the entry when it was created; 0 if it has not changed since
  */
 struct lock_info {
@@ -180,9 +191,16 @@ static inline const char *function_target(const struct function_spec *spec)
 }
 
 /* The program's URL if its port is fixed, so that it fits only once on a host; otherwise NULL */
-static inline const char *revision_address(const struct revision *r)
+static inline const char *revision_endpoint(const struct revision *r)
 {
 	return r && *r->at && !strstr(r->at, PORT_PLACEHOLDER) ? r->at : NULL;
+}
+
+/* Copies the floating address without its prefix length, or "". Returns @to. */
+static inline const char *revision_ip(const struct revision *r, char to[PREFIX_TEXT_SIZE])
+{
+	g_strlcpy(to, r->address, MIN(strcspn(r->address, "/") + 1, PREFIX_TEXT_SIZE));
+	return to;
 }
 
 #endif /* FUNCTIONS_MODEL_SCHEMA_H */
