@@ -4,10 +4,10 @@
  *
  * Sans-IO. Times are seconds of CLOCK_BOOTTIME.
  *
- * A singleton runs only under its function's lock. It may run for one lease from the moment at
- * which its agent *sent* a transaction that later committed. The session was alive at that commit,
- * so another host can see the session end only after that moment. That host then waits for the
- * fence time, which exceeds the lease even if the two clocks run at different speeds.
+ * A singleton runs only under its function's lock, and only while the host has a quorum: for one
+ * lease from the last confirmed time (dmring_table_info.confirmed_ns). Another host can see the
+ * agent's session end only after that time. That host then waits for the fence time, which exceeds
+ * the lease even if the two clocks run at different speeds.
  */
 #ifndef FUNCTIONS_AGENT_LOCK_H
 #define FUNCTIONS_AGENT_LOCK_H
@@ -21,7 +21,7 @@
  * @wanted_since: when @wanted last changed
  * @session: its table session; 0 while the table lacks this host's entry
  * @since: when @session last changed
- * @confirmed: when the agent sent the last transaction that has committed
+ * @confirmed: no other host had seen @session end at this time
  */
 struct lock_holder {
 	__u32 node;
@@ -33,16 +33,15 @@ struct lock_holder {
 	double confirmed;
 };
 
-/* A lease must outlast the ring's stall after another host dies. @dead: the ring's dead timeout */
+/* @dead: the ring's dead timeout */
 static inline double lock_lease(double dead)
 {
-	return 2 + 2 * dead;
+	return DMRING_LEASE_MS(1e3 * dead) / 1e3;
 }
 
-/* Allows for one clock 10 % slow and one 10 % fast (the range of adjtimex(2)), and for the kill. */
 static inline double lock_fence_time(double lease)
 {
-	return 1.25 * lease + 0.5;
+	return DMRING_FENCE_MS(1e3 * lease) / 1e3;
 }
 
 /* The fencing token if @h holds the lock of @function; otherwise 0 */

@@ -13,8 +13,11 @@
 #define TICK_S		1
 #define RENEW_S		0.25
 
-/* Separate, so that a conflict in a supervisor's transaction cannot delay a lease renewal */
+/* Separate, so that a conflict in a supervisor's transaction cannot delay this host's */
 static struct writer host_writer, supervisor_writer;
+/* False while a host has protocol version 5. Empty commits then confirm the session instead. */
+static bool has_quorum_lease;
+static bool holds_locks;
 
 /*
  * The first write makes a new table authoritative. So it waits for the keepers of all hosts: one
@@ -43,8 +46,7 @@ static void register_host(struct batch *b, const struct conf_dir *conf)
 	batch_lease(b, record_encode(schema_host, &host), KEY_HOST "%u", agent_ctx.holder.node);
 }
 
-/* The model is newer than the last commit. If it shows our session, that commit renews leases. */
-static void renew_leases(const struct dmring_table_info *info)
+static void update_session(const struct dmring_table_info *info)
 {
 	struct lock_holder *holder = &agent_ctx.holder;
 	const struct entry *host = model_entry(&agent_ctx.model, KEY_HOST "%u", holder->node);
@@ -53,7 +55,22 @@ static void renew_leases(const struct dmring_table_info *info)
 	if (session != holder->session)
 		holder->since = agent_boottime();
 	holder->session = session;
-	holder->confirmed = host_writer.confirmed;
+	/* The model is newer than the last commit, so the session was alive at that commit. */
+	if (!has_quorum_lease)
+		holder->confirmed = MAX(holder->confirmed, host_writer.confirmed);
+}
+
+/* Independent of commits, which a full ring can delay. */
+static void renew_leases(void)
+{
+	struct lock_holder *holder = &agent_ctx.holder;
+	struct dmring_table_info info;
+
+	if (dmring_table_stat(agent_ctx.model.table, &info, sizeof(info)))
+		return;
+	has_quorum_lease = info.confirmed_ns;
+	if (info.session == holder->session)
+		holder->confirmed = MAX(holder->confirmed, info.confirmed_ns / 1e9);
 }
 
 /*
@@ -89,7 +106,7 @@ static bool begin_host_batch(struct batch *b)
 		dmring_table_abort(b->txn);
 		return false;
 	}
-	renew_leases(&info);
+	update_session(&info);
 	follow_dead_timeout();
 	return true;
 }
@@ -97,10 +114,9 @@ static bool begin_host_batch(struct batch *b)
 static void reconcile_host(const struct conf_dir *conf, bool stop_all,
 			   struct reconcile_result *result)
 {
-	bool holds_locks;
 	struct batch b;
-	double renewal;
 
+	renew_leases();
 	if (!begin_host_batch(&b)) {
 		result->instances = instances_reconcile(NULL, stop_all);
 		return;
@@ -109,10 +125,8 @@ static void reconcile_host(const struct conf_dir *conf, bool stop_all,
 	result->instances = instances_reconcile(&b, stop_all);
 	holds_locks = lock_maintain(&agent_ctx.holder, &b, agent_boottime(), instances_need_lock);
 	result->synced = !holds_locks && !b.bytes;
-	renewal = holds_locks ? agent_ctx.holder.confirmed + RENEW_S : INFINITY;
-	if (renewal > agent_boottime())
-		result->due = MIN(result->due, renewal);
-	writer_submit(&host_writer, &b, renewal <= agent_boottime());
+	writer_submit(&host_writer, &b, holds_locks && !has_quorum_lease &&
+		      agent_ctx.holder.confirmed + RENEW_S <= agent_boottime());
 }
 
 static bool is_supervisor(void)
@@ -154,5 +168,7 @@ struct reconcile_result reconcile_once(const struct conf_dir *conf, bool stop_al
 	if (supervising)
 		supervise(&supervisor, conf);
 	reconcile_host(conf, stop_all, &result);
+	if (holds_locks)
+		result.due = fmin(result.due, agent_boottime() + RENEW_S);
 	return result;
 }
