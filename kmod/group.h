@@ -40,7 +40,7 @@
 #include <linux/dmring_netlink.h>
 #include "access/permission.h"
 #include "core/core.h"
-#include "core/election-rules.h"
+#include "core/election/rules.h"
 #include "core/rpc/exchange.h"
 #include "idset.h"
 #include "msg/log.h"

@@ -54,7 +54,7 @@
 #include "lease.h"
 #include "order.h"
 #include "retain.h"
-#include "rpc/unicast.h"
+#include "unicast.h"
 #include "session.h"
 #include "view.h"
 #include "window.h"

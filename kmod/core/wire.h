@@ -38,7 +38,7 @@ enum dmring_frame_type {
 /* Sent instead of a first frame, to test a path. Padding follows, and the acceptor just closes. */
 #define DMRING_WIRE_PROBE	"drngPROB"
 
-/* Type of a record that is stored outside the log, hidden from members; see rpc/unicast.h */
+/* Type of a record that is stored outside the log, hidden from members; see unicast.h */
 #define DMRING_REC_UNICAST	0x40
 
 /* Frame flags */

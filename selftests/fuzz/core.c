@@ -9,7 +9,7 @@
  * host, and the operation's arguments. A false neighbour can break the ring's guarantees, so the
  * checks are those that each host must keep alone. The module's memory safety relies on them.
  *
- * Covers: kmod/core/[!e]*.c
+ * Covers: kmod/core/[a-z]*.c
  * Links: selftests/lib/links.c
  */
 #include "../lib/links.h"

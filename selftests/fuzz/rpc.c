@@ -7,7 +7,7 @@
  * The input is a list of operations: a letter of ops[] and its arguments. The members follow the
  * rules of exchange.h. The other hosts send anything that the decoder accepts.
  *
- * Covers: kmod/core/rpc/[a-z]*.c
+ * Covers: kmod/core/rpc/[a-z]*.c kmod/core/unicast.c
  */
 #include "../lib/random.h"
 #include "fuzz.h"

@@ -10,6 +10,7 @@ ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP 
 
 CORE_OBJS := $(patsubst $(CORE)/%.c,$(OUT)/core-%.o,$(sort $(wildcard $(CORE)/*.c)))
 CORE_OBJS += $(patsubst $(CORE)/rpc/%.c,$(OUT)/rpc-%.o,$(sort $(wildcard $(CORE)/rpc/*.c)))
+CORE_OBJS += $(OUT)/election-rules.o
 SRCS ?= $(sort $(wildcard *.c))
 OBJS := $(patsubst %.c,$(OUT)/%.o,$(SRCS)) $(OUT)/links.o
 
@@ -22,6 +23,9 @@ $(OUT)/core-%.o: $(CORE)/%.c
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
 $(OUT)/rpc-%.o: $(CORE)/rpc/%.c
+	$(CC) $(ALL_CFLAGS) -c -o $@ $<
+
+$(OUT)/election-%.o: $(CORE)/election/%.c
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
 $(OUT)/coordinator-%.o: $(COORDINATOR)/%.c

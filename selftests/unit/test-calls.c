@@ -3,7 +3,7 @@
 #include "test.h"
 #include "rpc/calls.h"
 #include "rpc/offers.h"
-#include "rpc/unicast.h"
+#include "unicast.h"
 #include "../lib/random.h"
 
 static struct dmring_call table[DMRING_CALLS_TABLE];

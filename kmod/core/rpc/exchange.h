@@ -29,7 +29,7 @@
 
 #include "calls.h"
 #include "offers.h"
-#include "unicast.h"
+#include "../unicast.h"
 #include "../view.h"
 
 /*

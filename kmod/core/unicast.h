@@ -16,7 +16,7 @@
 #ifndef DMRING_CORE_UNICAST_H
 #define DMRING_CORE_UNICAST_H
 
-#include "../wire.h"
+#include "wire.h"
 
 enum dmring_unicast_kind {
 	DMRING_UNICAST_REQUEST = 1,

@@ -17,7 +17,7 @@
 #ifndef _DMRING_CORE_ELECTION_RULES_H
 #define _DMRING_CORE_ELECTION_RULES_H
 
-#include "types.h"
+#include "../types.h"
 
 /* State of a member's process */
 enum dmring_run_state {
