@@ -1,6 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Renewal and expiry of the quorum lease; lease.h has the rules. */
+/*
+ * The quorum lease: how a host knows that the other hosts have not excluded it
+ *
+ * A lap number travels round the ring in the heartbeats from acceptor to connector, where no data
+ * delays it. The first host of the view starts the next lap when the last one has returned. Every
+ * other host passes on the number that it hears. A host that has prepared a view does neither.
+ *
+ * When the next lap reaches a host, all hosts have therefore been running in this view at some time
+ * after it passed on the last one. Every later view needs the promise of one of them. So that time
+ * is *confirmed*: no host had installed a later view by then. Delays and pauses cannot falsify this.
+ *
+ * The host has a quorum until one lease after that time. Times are nanoseconds of a clock that
+ * keeps running during a suspend.
+ */
 #include "core-internal.h"
+
+#define LAP_VERSION	6	/* the first protocol version with laps */
+/* Constant, because the hosts may have different leases */
+#define LAP_INTERVAL	(125 * DMRING_NS_PER_MS)
 
 static u16 next_lap(u16 lap)
 {
@@ -14,12 +31,12 @@ static bool may_renew(const struct dmring_core *c)
 
 static bool lacks_laps(const struct dmring_core *c)
 {
-	return c->sizes.final && c->sizes.version < DMRING_LAP_VERSION;
+	return c->sizes.final && c->sizes.version < LAP_VERSION;
 }
 
 int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why)
 {
-	if (lap && (lacks_laps(c) || c->cfg.newest < DMRING_LAP_VERSION))
+	if (lap && (lacks_laps(c) || c->cfg.newest < LAP_VERSION))
 		return dmring_why(why, -EPROTO, "protocol error: heartbeat has an unexpected lap");
 	c->lease.heard = lap;
 	return 0;
@@ -33,7 +50,7 @@ static u64 next_start(const struct dmring_core *c)
 	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
 	    lacks_laps(c) || l->heard != l->lap)
 		return ~0ULL;
-	return l->lap < 2 ? 0 : l->lap_at + DMRING_LAP_INTERVAL;
+	return l->lap < 2 ? 0 : l->lap_at + LAP_INTERVAL;
 }
 
 static void lead_laps(struct dmring_core *c, u64 now)

@@ -51,10 +51,9 @@
 #include "types.h"
 #include "ack.h"
 #include "auth.h"
-#include "lease.h"
 #include "order.h"
-#include "retain.h"
 #include "unicast.h"
+#include "retain.h"
 #include "session.h"
 #include "view.h"
 #include "window.h"
@@ -183,6 +182,29 @@ struct dmring_change {
 	bool held;
 	struct dmring_view_record record;
 };
+
+/**
+ * struct dmring_lease - the quorum lease of one host; see core-lease.c
+ * @confirmed: a time, or DMRING_CONFIRMED_*
+ * @changes: how often the quorum was lost or regained; odd while there is none
+ * @lap: the lap that this host passes on; 0 before the first lap of a view
+ * @lap_at: when this host took over @lap
+ * @heard: the last lap from the successor
+ * @sent: the last lap that was sent to the predecessor
+ */
+struct dmring_lease {
+	u64 confirmed;
+	u32 changes;
+	u16 lap;
+	u64 lap_at;
+	u16 heard;
+	u16 sent;
+};
+
+static inline bool dmring_quorum_is_lost(u32 changes)
+{
+	return changes & 1;
+}
 
 /**
  * struct dmring_core - one host of one ring

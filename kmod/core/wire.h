@@ -206,7 +206,7 @@ struct dmring_order_frame {
  * @log: smallest log among the hosts of that chain (bytes)
  * @rec: smallest maximum record size among them (cost)
  * @version: newest version that all of them support; 0 means DMRING_WIRE_VERSION
- * @lap: see lease.h; zero from connector to acceptor
+ * @lap: see core-lease.c; zero from connector to acceptor
  */
 struct dmring_beat {
 	u16 chain;
