@@ -155,14 +155,24 @@ static void sample_replicas(const char *metric, struct json_object *ring, const 
 		sample(metric, field_number(ring, "replicas"), "ring", name, NULL);
 }
 
-static void sample_functions(const char *metric, struct json_object *ring, const char *name)
+static void sample_functions(const char *metric, struct json_object *ring, const char *name,
+			     const char *member)
 {
-	const char *member = strstr(metric, "running") ? "running" : "count";
 	struct json_object *f;
 
 	report_for_each(f, ring, "functions")
 		sample(metric, field_number(f, member), "ring", name, "function",
 		       field_text(f, "function"), NULL);
+}
+
+static void sample_wanted(const char *metric, struct json_object *ring, const char *name)
+{
+	sample_functions(metric, ring, name, "count");
+}
+
+static void sample_running(const char *metric, struct json_object *ring, const char *name)
+{
+	sample_functions(metric, ring, name, "running");
 }
 
 static const struct metric {
@@ -173,8 +183,8 @@ static const struct metric {
 	{ "dmring_ring_health", "0 healthy, 1 degraded, 2 unavailable", sample_health },
 	{ "dmring_host_in_view", "1 if the host is in the ring", sample_hosts },
 	{ "dmring_table_replicas", "Replicas that have the table", sample_replicas },
-	{ "dmring_function_instances", "Instances that should run", sample_functions },
-	{ "dmring_function_instances_running", "Instances that run", sample_functions },
+	{ "dmring_function_instances", "Instances that should run", sample_wanted },
+	{ "dmring_function_instances_running", "Instances that run", sample_running },
 	{ }
 };
 
