@@ -9,7 +9,7 @@
  *   mmap_lock		of the task that faults or unmaps
  *   member->map_lock	fault against zap
  *   ring->lock		spinlock: members, log, retention, pump
- * report.c, device.c and access/account.c have their own locks and document how they nest.
+ * report.c, device.c, proxy/share.c and access/account.c document how their own locks nest.
  *
  * No user address is accessed under a lock that ranks below member->lock. Nothing sleeps under
  * ring->lock, and no task holds two ring locks. Wake-ups, netlink messages, zaps and a member's
@@ -75,6 +75,8 @@ struct dmring_ring_config {
 	kgid_t gid;
 	struct sockaddr_storage listen;
 	char dev[IFNAMSIZ];	/* "" for none */
+	char like[DMRING_NAME_SIZE];	/* the base ring; "" for none */
+	char like_dev[IFNAMSIZ];	/* "" for @dev */
 	char conf_path[DMRING_CONF_SIZE];
 	u64 given;		/* bit per DMRING_A_RING_* that was given */
 };
@@ -88,6 +90,7 @@ static inline bool dmring_given(const struct dmring_ring_config *cfg, unsigned i
 struct dmring_peer {
 	u32 node;
 	bool from_conf;		/* listed in the ring's configuration file */
+	bool shared;		/* @addr is the listener of its base ring */
 	struct sockaddr_storage addr;
 };
 

@@ -90,6 +90,10 @@ static const struct ring_option options[] = {
 	{ OPTION(GID, gid, "group", SET | CUSTOM), .policy.type = NLA_U32 },
 	{ OPTION(MODE, mode, "mode", SET | OCTAL), .def = DMRING_DEFAULT_MODE, RANGE(0, 0777, "") },
 	{ OPTION(DEV, dev, "dev", SET | NETWORK | CUSTOM), .policy.type = NLA_NUL_STRING },
+	{ OPTION(LIKE, like, "like", SET | NETWORK | CUSTOM | UNLISTED),
+	  .policy.type = NLA_NUL_STRING },
+	{ OPTION(LIKE_DEV, like_dev, "like-dev", SET | NETWORK | CUSTOM | UNLISTED),
+	  .policy.type = NLA_NUL_STRING },
 	{ OPTION(CONF, conf_path, "file", SET | CUSTOM | UNLISTED), .policy.type = NLA_NUL_STRING },
 	{ }
 };
@@ -104,6 +108,7 @@ static const struct ring_flag {
 	{ DMRING_RING_INSECURE, "insecure", NETWORK },
 	{ DMRING_RING_COORDINATED, "coordinated", NETWORK },
 	{ DMRING_RING_RESVPORT, "resvport", NETWORK },
+	{ DMRING_RING_NO_LISTENER, "no-listener", NETWORK },
 	{ }
 };
 

@@ -25,10 +25,11 @@ size_t dmring_ring_bytes(const struct dmring_ring *ring);
 
 extern struct mutex dmring_mutex;	/* lists of rings and of open files, of all namespaces */
 
-/* Protected by dmring_mutex */
 struct dmring_net {
-	struct list_head rings;
-	struct list_head files;
+	struct list_head rings;		/* protected by dmring_mutex */
+	struct list_head files;		/* protected by dmring_mutex */
+	struct mutex share_lock;	/* see proxy/share.c */
+	struct list_head shares;	/* rings that have a base ring; protected by share_lock */
 };
 
 extern unsigned int dmring_net_id;

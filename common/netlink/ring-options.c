@@ -58,7 +58,7 @@ static struct json_object *format_flags(const struct out_field *f, const struct 
 	return json_object_new_string(text[0] ? text + 1 : "none");
 }
 
-static struct json_object *format_dev(const struct out_field *f, const struct nlattr *attr)
+static struct json_object *format_name(const struct out_field *f, const struct nlattr *attr)
 {
 	return out_str(f, attr && *mnl_attr_get_str(attr) ? attr : NULL);
 }
@@ -115,14 +115,18 @@ const struct ring_option ring_options[] = {
 	{ ARG("proxy-timeout", args_put_u32, RING(PROXY_TIMEOUT), .value = "MS"), out_uint,
 	  OPTION_SET, DEFAULT(__u32, PROXY_TIMEOUT_MS),
 	  PUBLIC(LIMITS, "proxy_timeout_ms", out_uint) },
-	{ ARG("dev", args_put_text, RING(DEV), .value = "DEVICE"), format_dev, OPTION_SET,
+	{ ARG("dev", args_put_text, RING(DEV), .value = "DEVICE"), format_name, OPTION_SET,
 	  EMPTY_STRING, PUBLIC(NETWORK, "dev", out_str) },
+	{ ARG("like", NULL, RING(LIKE)), format_name, OPTION_SET, EMPTY_STRING,
+	  PUBLIC(NETWORK, "like", format_name) },
+	{ ARG("like-dev", NULL, RING(LIKE_DEV)), format_name, OPTION_SET, EMPTY_STRING },
 	{ ARG("file", NULL, RING(CONF)), out_str, OPTION_SET, EMPTY_STRING },
 	{ ARG("flags", NULL, RING(FLAGS)), format_flags, .size = sizeof(__u32) },
 	FLAG(identify, DMRING_RING_IDENTIFY),
 	FLAG(insecure, DMRING_RING_INSECURE),
 	FLAG(coordinated, DMRING_RING_COORDINATED),
 	FLAG(resvport, DMRING_RING_RESVPORT),
+	{ .word = ARG("no-listener", NULL, RING(FLAGS), .bit = DMRING_RING_NO_LISTENER) },
 	{ }
 };
 

@@ -38,6 +38,9 @@ enum dmring_frame_type {
 /* Sent instead of a first frame, to test a path. Padding follows, and the acceptor just closes. */
 #define DMRING_WIRE_PROBE	"drngPROB"
 
+/* Starts a shared link. The ring's name follows, padded with NUL, and then the first frame. */
+#define DMRING_WIRE_SHARED	"drngRING"
+
 /* Type of a record that is stored outside the log, hidden from members; see unicast.h */
 #define DMRING_REC_UNICAST	0x40
 

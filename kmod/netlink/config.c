@@ -68,6 +68,10 @@ static int check_network(struct net *net, const struct dmring_ring_config *cfg,
 			      "a ring of scope network needs \"listen\": this host's address and port");
 		return -EINVAL;
 	}
+	if (cfg->flags & DMRING_RING_NO_LISTENER && !cfg->like[0]) {
+		dmring_extack(extack, "a ring without a listener needs \"like\": its base ring");
+		return -EINVAL;
+	}
 	return check_device(net, cfg, extack);
 }
 
@@ -217,7 +221,7 @@ static int change_ring(struct dmring_ring *ring, const struct dmring_ring_config
 	dmring_ring_unlock(ring);
 	dmring_thread_kick(ring, DMRING_WORK_ELECTION);
 	/* the links follow at once */
-	if (GIVEN(cfg, DEV) || GIVEN(cfg, DEAD_MS))
+	if (GIVEN(cfg, DEV) || GIVEN(cfg, LIKE) || GIVEN(cfg, LIKE_DEV) || GIVEN(cfg, DEAD_MS))
 		return dmring_thread_config(ring, NULL, extack);
 	return 0;
 }
@@ -435,7 +439,7 @@ static int peer_replace(struct dmring_ring *ring, const struct dmring_peer *peer
 		return err;
 	was = *at;
 	*at = *peer;
-	if (same_addr(&was.addr, &peer->addr))
+	if (same_addr(&was.addr, &peer->addr) && was.shared == peer->shared)
 		return 0;
 	err = dmring_thread_config(ring, NULL, extack);
 	if (err)
@@ -529,6 +533,8 @@ static int __net_init netns_init(struct net *net)
 
 	INIT_LIST_HEAD(&dn->rings);
 	INIT_LIST_HEAD(&dn->files);
+	mutex_init(&dn->share_lock);
+	INIT_LIST_HEAD(&dn->shares);
 	return 0;
 }
 

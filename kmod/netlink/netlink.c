@@ -58,6 +58,7 @@ static const struct nla_policy peer_policy[] = {
 						sizeof(struct sockaddr_in6)),
 	[DMRING_A_PEER_OUT ... DMRING_A_PEER_PAD] = DMRING_POLICY_READ_ONLY,
 	[DMRING_A_PEER_CONF] = { .type = NLA_FLAG },
+	[DMRING_A_PEER_SHARED] = { .type = NLA_FLAG },
 };
 
 static const struct nla_policy alert_policy[] = {
@@ -158,6 +159,7 @@ static int read_peer(struct nlattr **tb, struct dmring_peer *peer, struct netlin
 
 	peer->node = nla_get_u32(tb[ATTR_ID]);
 	peer->from_conf = nla_get_flag(tb[DMRING_A_PEER_CONF]);
+	peer->shared = nla_get_flag(tb[DMRING_A_PEER_SHARED]);
 	if (!tb[DMRING_A_PEER_ADDR]) {
 		dmring_extack(extack, "the address of the peer is missing");
 		return -EINVAL;

@@ -109,11 +109,20 @@ static int read_conf_path(const struct nlattr *attr, struct dmring_ring_config *
 	return -ENAMETOOLONG;
 }
 
-static int read_dev(const struct nlattr *attr, struct dmring_ring_config *cfg,
-		    struct netlink_ext_ack *extack)
+static int read_like(const struct nlattr *attr, struct dmring_ring_config *cfg,
+		     struct netlink_ext_ack *extack)
 {
-	if (nla_strscpy(cfg->dev, attr, sizeof(cfg->dev)) >= 0 &&
-	    (!cfg->dev[0] || dev_valid_name(cfg->dev)))
+	const char *name = nla_data(attr);
+	int err = name[0] ? dmring_read_name(attr, &name, extack) : 0;
+
+	if (!err)
+		strscpy(cfg->like, name, sizeof(cfg->like));
+	return err;
+}
+
+static int read_dev(const struct nlattr *attr, char to[IFNAMSIZ], struct netlink_ext_ack *extack)
+{
+	if (nla_strscpy(to, attr, IFNAMSIZ) >= 0 && (!to[0] || dev_valid_name(to)))
 		return 0;
 	NL_SET_BAD_ATTR(extack, attr);
 	dmring_extack(extack,
@@ -157,7 +166,11 @@ int dmring_read_config(struct sk_buff *skb, struct genl_info *info,
 	if (!err && tb[DMRING_A_RING_CONF])
 		err = read_conf_path(tb[DMRING_A_RING_CONF], cfg, info->extack);
 	if (!err && tb[DMRING_A_RING_DEV])
-		err = read_dev(tb[DMRING_A_RING_DEV], cfg, info->extack);
+		err = read_dev(tb[DMRING_A_RING_DEV], cfg->dev, info->extack);
+	if (!err && tb[DMRING_A_RING_LIKE])
+		err = read_like(tb[DMRING_A_RING_LIKE], cfg, info->extack);
+	if (!err && tb[DMRING_A_RING_LIKE_DEV])
+		err = read_dev(tb[DMRING_A_RING_LIKE_DEV], cfg->like_dev, info->extack);
 	if (!err)
 		err = read_owner(skb, tb, cfg, info->extack);
 	if (err)

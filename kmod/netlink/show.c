@@ -270,6 +270,9 @@ static int put_network(const struct dmring_show *s, const struct ring_snapshot *
 	return put_addr(s->skb, DMRING_A_RING_LISTEN, &snap->cfg.listen) ||
 	       nla_put_u8(s->skb, DMRING_A_RING_AUTH, snap->auth) ||
 	       (snap->cfg.dev[0] && nla_put_string(s->skb, DMRING_A_RING_DEV, snap->cfg.dev)) ||
+	       nla_put_string(s->skb, DMRING_A_RING_LIKE, snap->cfg.like) ||
+	       (snap->cfg.like_dev[0] &&
+		nla_put_string(s->skb, DMRING_A_RING_LIKE_DEV, snap->cfg.like_dev)) ||
 	       (s->admin && nla_put_u64_64bit(s->skb, DMRING_A_RING_INCARNATION, snap->incarnation,
 					      DMRING_A_RING_PAD));
 }
@@ -409,6 +412,7 @@ static int put_peer(const struct dmring_show *s, const struct dmring_ring *ring,
 		 nla_put_u64_64bit(skb, DMRING_A_PEER_STABLE, snap->stable,
 				   DMRING_A_PEER_PAD))) ||
 	       (snap->peer.from_conf && nla_put_flag(skb, DMRING_A_PEER_CONF)) ||
+	       (snap->peer.shared && nla_put_flag(skb, DMRING_A_PEER_SHARED)) ||
 	       (snap->why[0] && nla_put_string(skb, DMRING_A_PEER_WHY, snap->why));
 }
 

@@ -25,7 +25,7 @@
 #include "link.h"
 
 #define RESERVED_PORTS	256
-#define SOCK_BACKLOG	16
+#define SOCK_BACKLOG	128	/* all rings that share a listener can connect at once */
 
 static void call_waker(struct sock *sk)
 {
@@ -293,6 +293,24 @@ struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_
 	hook(conn->sock, waker);
 	kernel_getpeername(conn->sock, (struct sockaddr *)&conn->peer);
 	return conn;
+}
+
+int dmring_conn_move(struct dmring_conn *conn, struct dmring_device *device,
+		     struct dmring_waker *waker)
+{
+	struct sock *sk = conn->sock->sk;
+	bool arrived;
+
+	dmring_device_leave(&conn->binding);
+	mutex_lock(&device->lock);
+	arrived = dmring_device_is_ready(device) && dmring_device_has(device, sk);
+	if (arrived)
+		dmring_device_adopt(device, &conn->binding, sk);
+	mutex_unlock(&device->lock);
+	if (!arrived)
+		return -ENODEV;
+	hook(conn->sock, waker);
+	return 0;
 }
 
 /* An IPv6 listener shows an IPv4 address in mapped form, so both ends use that form. */

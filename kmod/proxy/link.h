@@ -36,6 +36,8 @@ struct dmring_conn {
 	struct sockaddr_storage peer;
 	u64 deadline;			/* ns; for the owner's use */
 	bool closing;			/* for the owner's use: close once the output is sent */
+	bool needs_name;		/* for the owner's use: a shared link, not yet named */
+	bool handed_over;		/* for the owner's use: it came from the base ring */
 	struct dmring_auth auth;	/* for the owner's use */
 
 	/* input: bytes start..end of buf are not consumed */
@@ -78,6 +80,12 @@ struct dmring_conn *dmring_conn_open(struct dmring_device *device,
 /* The next connection waiting at @l; ERR_PTR(-EAGAIN) if there is none. */
 struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_device *device,
 				       struct dmring_waker *waker);
+/*
+ * Tie an accepted connection to another owner's @device and @waker. Returns 0, or -ENODEV if it did
+ * not arrive on that device; it must then be closed.
+ */
+int dmring_conn_move(struct dmring_conn *conn, struct dmring_device *device,
+		     struct dmring_waker *waker);
 /*
  * Fill @seed for an established connection. @accepted: it came from a listener. Returns 0, or
  * -ENOTCONN if the connection has ended.

@@ -18,6 +18,16 @@ static void device_changed(struct dmring_device *device)
 	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
 }
 
+static bool is_wanted(const struct dmring_neighbours *nb)
+{
+	return !(nb->ring->cfg.flags & DMRING_RING_NO_LISTENER);
+}
+
+static bool can_listen(const struct dmring_neighbours *nb)
+{
+	return is_wanted(nb) && dmring_device_is_ready(&nb->device);
+}
+
 static int try_listen(struct dmring_neighbours *nb)
 {
 	return dmring_listen(&nb->listener, &nb->device, &nb->ring->cfg.listen, &nb->waker);
@@ -30,7 +40,7 @@ int dmring_listener_begin(struct dmring_neighbours *nb)
 	nb->device.any_kind = nb->ring->cfg.flags & DMRING_RING_INSECURE;
 	dmring_device_open(&nb->device);
 	dmring_device_use(&nb->device, nb->ring->cfg.dev);
-	return dmring_device_is_ready(&nb->device) ? try_listen(nb) : 0;
+	return can_listen(nb) ? try_listen(nb) : 0;
 }
 
 void dmring_listener_end(struct dmring_neighbours *nb)
@@ -47,7 +57,7 @@ bool dmring_listener_keep(struct dmring_neighbours *nb, u64 now)
 	if (nb->listener.sock)
 		nb->check_next = now;
 	dmring_unlisten(&nb->listener);
-	if (!dmring_device_is_ready(&nb->device) || now < nb->listen_next)
+	if (!can_listen(nb) || now < nb->listen_next)
 		return false;
 	nb->listen_err = try_listen(nb);
 	nb->listen_next = now + CHECK_NS;
@@ -60,7 +70,7 @@ int dmring_listener_move(struct dmring_neighbours *nb, const char *name, u64 now
 	dmring_unlisten(&nb->listener);
 	dmring_device_use(&nb->device, name);
 	nb->listen_next = now;
-	if (dmring_listener_keep(nb, now) || !dmring_device_is_ready(&nb->device))
+	if (dmring_listener_keep(nb, now) || !can_listen(nb))
 		return 0;
 	return dmring_why(why, nb->listen_err, "cannot listen on device \"%s\": %s; retrying", name,
 			  dmring_net_error(nb->listen_err));
@@ -86,7 +96,7 @@ void dmring_listener_check(struct dmring_neighbours *nb, u64 now)
 	nb->unreachable[0] = '\0';
 	if (!dmring_device_is_ready(&nb->device))
 		describe_device(nb);
-	else if (!nb->listener.sock)
+	else if (!nb->listener.sock && is_wanted(nb))
 		snprintf(nb->unreachable, sizeof(nb->unreachable),
 			 "host %u cannot listen on %pISpc: %s", ring->cfg.node, &ring->cfg.listen,
 			 dmring_net_error(nb->listen_err));

@@ -24,7 +24,7 @@
 #include "report.h"
 #include "thread.h"
 
-#define PENDING_MAX	8
+#define PENDING_MAX	8	/* for each ring that uses the listener */
 #define CLOSING_NS	(200 * NSEC_PER_MSEC)	/* time for the peer to read a rejection */
 
 static void wake_thread(struct dmring_waker *waker)
@@ -39,6 +39,7 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 	nb->ring = ring;
 	nb->waker.wake = wake_thread;
 	INIT_LIST_HEAD(&nb->pending);
+	dmring_share_begin(nb);
 	return dmring_listener_begin(nb);
 }
 
@@ -79,6 +80,7 @@ void dmring_neighbours_exit(struct dmring_neighbours *nb)
 {
 	close_links(nb);
 	dmring_listener_end(nb);
+	dmring_share_end(nb);
 	memzero_explicit(nb->ring->core.auth.key, sizeof(nb->ring->core.auth.key));
 }
 
@@ -141,7 +143,7 @@ static void open_link(struct dmring_neighbours *nb)
 
 	if (WARN_ON_ONCE(!peer || nb->out))
 		return;
-	nb->out = dmring_conn_open(&nb->device, &peer->addr,
+	nb->out = dmring_conn_open(peer->shared ? &nb->share.device : &nb->device, &peer->addr,
 				   nb->ring->cfg.flags & DMRING_RING_RESVPORT, DMRING_SEND_BUF,
 				   &nb->waker);
 	nb->out_known = false;
@@ -150,7 +152,9 @@ static void open_link(struct dmring_neighbours *nb)
 
 		nb->out = NULL;
 		dmring_neighbours_down(nb, DMRING_OUT, err);
+		return;
 	}
+	nb->out->needs_name = peer->shared;
 }
 
 static void act_state(struct dmring_neighbours *nb, bool closed)
@@ -277,13 +281,14 @@ static void follow_move(struct dmring_neighbours *nb)
 {
 	u32 next = dmring_core_succ(&nb->ring->core);
 	const struct dmring_peer *peer = peer_of(nb, next);
-	struct sockaddr_storage was = { };
+	struct dmring_peer was = { };
 
 	if (peer)
-		was = peer->addr;
+		was = *peer;
 	take_peers(nb);
 	peer = peer_of(nb, next);
-	if (peer && memcmp(&was, &peer->addr, sizeof(was)))
+	if (peer &&
+	    (memcmp(&was.addr, &peer->addr, sizeof(was.addr)) || was.shared != peer->shared))
 		dmring_neighbours_down(nb, DMRING_OUT, -ECONNABORTED);
 }
 
@@ -342,6 +347,10 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 		follow_keys(nb, ring->new_auth);
 	if (strcmp(nb->device.name, ring->cfg.dev))
 		follow_device(nb, why);
+	if (dmring_share_is_stale(nb)) {
+		abort_links(nb);
+		dmring_share_follow(nb);
+	}
 	if (ring->core.cfg.dead_ms != ring->cfg.dead_ms)
 		follow_dead(nb);
 	if (are_known(nb)) {
@@ -436,12 +445,24 @@ static void put_auth(struct dmring_conn *conn, const struct dmring_auth *auth)
 	dmring_conn_put(conn, sizeof(auth->frame));
 }
 
+static void put_name(struct dmring_conn *conn, const char *name)
+{
+	u8 *buf = dmring_conn_tail(conn);
+
+	memcpy(buf, DMRING_WIRE_SHARED, DMRING_WIRE_HDR);
+	strscpy_pad(buf + DMRING_WIRE_HDR, name, DMRING_NAME_SIZE);
+	dmring_conn_put(conn, DMRING_WIRE_HDR + DMRING_NAME_SIZE);
+	conn->needs_name = false;
+}
+
 /* Queue the AUTH frame, the HELLO, or both, on a link. */
 static void put_handshake(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 what)
 {
 	struct dmring_core *core = &nb->ring->core;
 
 	dmring_conn_begin(conn);
+	if (conn->needs_name)
+		put_name(conn, nb->ring->cfg.name);
 	if (what & DMRING_ACT_AUTH)
 		put_auth(conn, &core->out_auth);
 	if (!(what & DMRING_ACT_HELLO))
@@ -514,11 +535,22 @@ static void add_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, 
 		dmring_conn_close(conn);
 		return;
 	}
-	while (nb->pending_count >= PENDING_MAX)
+	while (nb->pending_count >= PENDING_MAX * (1 + dmring_share_count(nb)))
 		evict_pending(nb);
 	conn->deadline = now + dmring_core_hello_timeout(&nb->ring->core);
 	list_add_tail(&conn->node, &nb->pending);
 	nb->pending_count++;
+}
+
+/* The next connection from the base ring or from the listener, or NULL */
+static struct dmring_conn *next_conn(struct dmring_neighbours *nb, u64 now)
+{
+	struct dmring_conn *conn = dmring_share_take(nb);
+
+	if (conn || !dmring_listener_keep(nb, now))
+		return conn;
+	conn = dmring_conn_accept(&nb->listener, &nb->device, &nb->waker);
+	return IS_ERR(conn) ? NULL : conn;
 }
 
 /* Returns true if there may be more. Each connection is read before later ones can evict it. */
@@ -526,13 +558,10 @@ static bool accept_pending(struct dmring_neighbours *nb, u64 now)
 {
 	int i;
 
-	if (!dmring_listener_keep(nb, now))
-		return false;
 	for (i = 0; i < PENDING_MAX / 2; i++) {
-		struct dmring_conn *conn = dmring_conn_accept(&nb->listener, &nb->device,
-							      &nb->waker);
+		struct dmring_conn *conn = next_conn(nb, now);
 
-		if (IS_ERR(conn))
+		if (!conn)
 			return false;
 		add_pending(nb, conn, now);
 	}
@@ -598,6 +627,26 @@ static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 le
 	dmring_neighbours_act(nb, DMRING_IN, now);
 }
 
+/* Only a connection's first bytes can name a ring, so no proof carries over to another ring. */
+static bool names_ring(const struct dmring_conn *conn)
+{
+	return !conn->auth.step && !conn->handed_over &&
+	       !memcmp(dmring_conn_peek(conn), DMRING_WIRE_SHARED, DMRING_WIRE_HDR);
+}
+
+static void hand_over(struct dmring_neighbours *nb, struct dmring_conn *conn)
+{
+	char name[DMRING_NAME_SIZE];
+
+	if (dmring_conn_have(conn) < DMRING_WIRE_HDR + sizeof(name))
+		return;
+	memcpy(name, dmring_conn_peek(conn) + DMRING_WIRE_HDR, sizeof(name));
+	dmring_conn_consume(conn, DMRING_WIRE_HDR + sizeof(name));
+	take_pending(nb, conn);
+	if (!dmring_share_give(nb, conn, name))
+		dmring_conn_close(conn);
+}
+
 /* Handle the next frame, if it is complete. Returns true if another may follow. */
 static bool step_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
 {
@@ -607,6 +656,10 @@ static bool step_pending(struct dmring_neighbours *nb, struct dmring_conn *conn,
 		return false;
 	if (!memcmp(dmring_conn_peek(conn), DMRING_WIRE_PROBE, DMRING_WIRE_HDR)) {
 		drop_pending(nb, conn);
+		return false;
+	}
+	if (names_ring(conn)) {
+		hand_over(nb, conn);
 		return false;
 	}
 	if (dmring_core_hello_hdr(&nb->ring->core, dmring_conn_peek(conn), &f, &nb->act)) {

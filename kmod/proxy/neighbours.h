@@ -12,14 +12,33 @@
 /* Output buffer of the link to the successor (bytes) */
 #define DMRING_SEND_BUF	(60U << 10)
 
+/**
+ * struct dmring_share - a ring's use of another ring's listener; see share.c
+ * @node: in dmring_net.shares while the ring has a base
+ * @base: name of the base ring, or ""
+ * @device: the device that shared links are bound to, if any
+ * @queue: connections that the base ring has handed over
+ * @queued: their number
+ *
+ * Protected by dmring_net.share_lock. Only the ring's thread changes @base and @device.
+ */
+struct dmring_share {
+	struct list_head node;
+	char base[DMRING_NAME_SIZE];
+	struct dmring_device device;
+	struct list_head queue;
+	u32 queued;
+};
+
 struct dmring_neighbours {
 	struct dmring_ring *ring;	/* invariant */
 	struct dmring_waker waker;	/* invariant */
+	struct dmring_share share;
 
 	/* private to the thread */
 	u64 now;			/* ns, last clock reading in this pass */
 	u32 rnd;			/* a random number for this pass */
-	struct dmring_device device;	/* the device that all sockets are bound to, if any */
+	struct dmring_device device;	/* the device of the listener and its links, if any */
 	struct dmring_listener listener;
 	int listen_err;			/* why listening failed */
 	u64 listen_next;		/* ns; when to retry listening */
@@ -91,6 +110,27 @@ bool dmring_listener_keep(struct dmring_neighbours *nb, u64 now);
 int dmring_listener_move(struct dmring_neighbours *nb, const char *name, u64 now, char *why);
 /* Periodically update nb->unreachable. */
 void dmring_listener_check(struct dmring_neighbours *nb, u64 now);
+
+/*
+ * share.c: links through the listener of another ring
+ */
+
+/* Before the thread runs; and after it has ended, when no link is open any more */
+void dmring_share_begin(struct dmring_neighbours *nb);
+void dmring_share_end(struct dmring_neighbours *nb);
+/* Does the configuration have another base ring, or another device for shared links? */
+bool dmring_share_is_stale(const struct dmring_neighbours *nb);
+/* Apply that configuration; no link is open. */
+void dmring_share_follow(struct dmring_neighbours *nb);
+/*
+ * Hand @conn over to the ring @name, which has DMRING_NAME_SIZE bytes and may lack a NUL. Returns
+ * false if no ring takes it; the caller must then close it.
+ */
+bool dmring_share_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name);
+/* The next connection that was handed over, or NULL */
+struct dmring_conn *dmring_share_take(struct dmring_neighbours *nb);
+/* The number of rings that have this one as their base */
+u32 dmring_share_count(struct dmring_neighbours *base);
 
 /*
  * neighbours_io.c: receiving and sending on the two links

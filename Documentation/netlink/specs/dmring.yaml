@@ -73,6 +73,9 @@ definitions:
       -
         name: resvport
         doc: Scope network only. Links connect from, and are accepted only from, ports below 1024.
+      -
+        name: no-listener
+        doc: Scope network only; needs like. The ring opens no listener; listen is its base ring's.
   -
     type: enum
     name: link-state
@@ -370,6 +373,20 @@ attribute-sets:
           Replies only. The ring is a control ring, and the requester has neither read permission
           on it nor CAP_NET_ADMIN. The attributes why, proxy and stats are absent. Other reads fail
           with EACCES if they name the ring, and omit it otherwise.
+      -
+        name: like
+        type: string
+        doc: >-
+          Name of the base ring, whose listener also accepts the links of this ring; empty for none.
+          The base ring need not exist. Network only, and then present in every reply.
+        checks:
+          max-len: 31
+      -
+        name: like-dev
+        type: string
+        doc: Network device that shared links are bound to; empty for that of dev. Network only.
+        checks:
+          max-len: 15
   -
     name: proxy
     name-prefix: dmring-a-proxy-
@@ -582,6 +599,10 @@ attribute-sets:
         name: conf
         type: flag
         doc: The peer comes from the ring's configuration file; also in peer-add and peer-set.
+      -
+        name: shared
+        type: flag
+        doc: The address is the listener of the peer's base ring; also in peer-add and peer-set.
   -
     name: member
     name-prefix: dmring-a-member-
@@ -966,7 +987,9 @@ operations:
           attributes: [ ring ]
     -
       name: ring-set
-      doc: Change slow, slow-ms, uid, gid, mode, dead-ms, rotate, proxy-timeout, conf or dev of a ring.
+      doc: >-
+        Change slow, slow-ms, uid, gid, mode, dead-ms, rotate, proxy-timeout, conf, dev, like or
+        like-dev of a ring.
       attribute-set: dmring
       flags: [ admin-perm ]
       do:

@@ -18,17 +18,18 @@
  * parameters allow, and with -EPERM if they allow none; see dmring(7).
  *
  *   RING_ADD    DMRING_A_RING { NAME, SCOPE, ORDER, NODE, LISTEN, LOG_SIZE, SLOTS, SLOW, SLOW_MS,
- *               UID, GID, MODE, FLAGS, MAX_MSG, DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV }
+ *               UID, GID, MODE, FLAGS, MAX_MSG, DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE,
+ *               LIKE_DEV }
  *   RING_SET    for an existing ring: DMRING_A_RING { NAME, SLOW, SLOW_MS, UID, GID, MODE,
- *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV }. With another DEV or a lower DEAD_MS,
- *               all links reconnect
+ *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV }. With another of the
+ *               last three, or a lower DEAD_MS, all links reconnect
  *   RING_DEL    DMRING_A_RING { NAME }
  *   RING_GET    DMRING_A_RING { NAME } or a dump; returns DMRING_A_RING { all of the above,
  *               STATE, MEMBERS, HOSTS, VIEW, INCARNATION, MEM_RING, MEM_MEMBER, WHY, AUTH,
  *               DMRING_A_RING_PROXY { PROXY_* }, DMRING_A_RING_STATS { STAT_* } }
- *   PEER_ADD    DMRING_A_PEER { RING, NODE, ADDR, CONF }. Once the ring has carried a message or
- *               a view was prepared, only a view can change the hosts. The command then only
- *               stores the address, with a warning in the extended ack
+ *   PEER_ADD    DMRING_A_PEER { RING, NODE, ADDR, CONF, SHARED }. Once the ring has carried a
+ *               message or a view was prepared, only a view can change the hosts. The command then
+ *               only stores the address, with a warning in the extended ack
  *   PEER_SET    the same for an existing peer; the link reconnects to the new address at once
  *   PEER_DEL    DMRING_A_PEER { RING, NODE }
  *   PEER_GET    dump, DMRING_A_PEER { RING } optional; returns DMRING_A_PEER
@@ -78,7 +79,8 @@
  *               with neither DMRING_RING_INSECURE nor a DEV of kind "wireguard". -EEXIST the name
  *               is taken. -EMSGSIZE the log is too small for MAX_MSG. -ENAMETOOLONG CONF. -ENOBUFS
  *               the log exceeds the locked-memory limit. -ENOMEM. Errors of bind(2) and listen(2),
- *               such as -EADDRINUSE. The ring waits for an address or DEV that does not exist yet
+ *               such as -EADDRINUSE. -EINVAL DMRING_RING_NO_LISTENER without LIKE. The ring waits
+ *               for an address, a DEV or a base ring that does not exist yet
  *   RING_SET    -EOPNOTSUPP an attribute that only RING_ADD takes; others as for RING_ADD
  *   PEER_ADD, PEER_SET, PEER_DEL -EINVAL NODE or ADDR missing, this host's own NODE, or a
  *               wildcard address. -EOPNOTSUPP scope machine. -EEXIST the peer exists. -ENOENT no
@@ -216,6 +218,7 @@ enum dmring_auth_mode {
 #define DMRING_RING_INSECURE	(1U << 1)
 #define DMRING_RING_COORDINATED	(1U << 2)	/* network only: views define the hosts */
 #define DMRING_RING_RESVPORT	(1U << 3)	/* network only: links use ports below 1024 */
+#define DMRING_RING_NO_LISTENER	(1U << 4)	/* network only: LISTEN is the base ring's */
 
 /* Defaults of the ring options that RING_ADD omits */
 #define DMRING_DEFAULT_SCOPE		DMRING_SCOPE_MACHINE
@@ -268,6 +271,9 @@ enum dmring_attr_ring {
 	DMRING_A_RING_DEV,		/* string, device that links are bound to; "" for none */
 	DMRING_A_RING_AUTH,		/* replies only; u8, dmring_auth_mode; network only */
 	DMRING_A_RING_HIDDEN,		/* replies only; flag: the requester may not see details */
+	/* string, the base ring, whose listener also accepts this ring's links; "" for none */
+	DMRING_A_RING_LIKE,
+	DMRING_A_RING_LIKE_DEV,		/* string, device of shared links; "" for DEV */
 
 	__DMRING_A_RING_MAX
 };
@@ -353,6 +359,7 @@ enum dmring_attr_peer {
 	DMRING_A_PEER_WHY,		/* string, why the last connection failed */
 	DMRING_A_PEER_PAD,
 	DMRING_A_PEER_CONF,		/* flag, also in PEER_ADD, _SET: from the ring's CONF */
+	DMRING_A_PEER_SHARED,		/* flag, also in PEER_ADD, _SET: ADDR is its base ring's */
 
 	__DMRING_A_PEER_MAX
 };
