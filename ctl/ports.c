@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl ports: what the firewall of each host must pass, according to a configuration file */
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/cli/addr-parse.h"
 #include "common/cli/args.h"
@@ -9,6 +12,7 @@
 #include "common/netlink/format.h"
 #include "common/proto/functions.h"
 #include "common/proto/json-field.h"
+#include "common/proto/ringd-client.h"
 #include "common/proto/ringd-ports.h"
 #include "common/util/stdout.h"
 #include "objects.h"
@@ -58,12 +62,36 @@ static void add_ring(struct json_object *rows, const struct conf_ring *ring, con
 		"tcp", port, tunnel ? RINGD_TUNNEL_PREFIX "*" : ring->dev, "links" });
 }
 
-static void add_port(struct json_object *rows, const struct conf_ring *ring, in_port_t port)
+/*
+ * The control ring uses its own ports only with hosts of protocol version 5. Only a running ringd
+ * knows the hosts' versions. Without it, a ring that has run before may have old hosts.
+ */
+static bool needs_control_ports(const struct conf_ring *ring)
+{
+	const char *dir = getenv("DMRING_RUN_DIR") ?: RINGD_STATE_DIR;
+	struct json_object *response;
+	char *why, state[PATH_MAX];
+	bool shares;
+
+	if (!ring->functions)
+		return false;
+	if (ringd_request("show", ring->name, 0, &response, &why)) {
+		free(why);
+		snprintf(state, sizeof(state), "%s/%s" CONTROL_SUFFIX ".state", dir, ring->name);
+		return !ring->majority && !access(state, F_OK);
+	}
+	shares = field_flag(response, "shares");
+	json_object_put(response);
+	return !shares;
+}
+
+static void add_port(struct json_object *rows, const struct conf_ring *ring, in_port_t port,
+		     bool with_control)
 {
 	char control[DMRING_NAME_SIZE];
 
 	add_ring(rows, ring, ring->name, port);
-	if (ring->functions)
+	if (with_control)
 		add_ring(rows, ring, control_name(ring->name, control), ringd_control_port(port));
 }
 
@@ -76,13 +104,14 @@ static in_port_t port_of(const char *text)
 static void add_ports(struct json_object *rows, const struct conf_ring *ring)
 {
 	const struct conf_host *h = ring->peers ?: ring->joins;
+	bool with_control = needs_control_ports(ring);
 
 	if (ring->self.text)
-		add_port(rows, ring, port_of(ring->self.text));
+		add_port(rows, ring, port_of(ring->self.text), with_control);
 	else if (!h)
-		add_port(rows, ring, htons(CONF_DEFAULT_PORT));
+		add_port(rows, ring, htons(CONF_DEFAULT_PORT), with_control);
 	for (; h && !ring->self.text; h = h->next)
-		add_port(rows, ring, port_of(h->text));
+		add_port(rows, ring, port_of(h->text), with_control);
 	if (ring->announce)
 		add_rule(rows, ring->name, (struct rule){
 			"udp", htons(RINGD_ANNOUNCE_PORT), ring->dev, "discovery" });
@@ -119,7 +148,7 @@ static int print_ports(const char *path, bool nft)
 	int status = conf_read(path, &conf);
 
 	for (ring = conf.first; ring && !status; ring = ring->next)
-		if (conf_is_network(ring))
+		if (conf_has_ports(ring))
 			add_ports(out.list, ring);
 	if (!status)
 		status = nft ? print_nft(out.list) : out_print(&out);

@@ -8,6 +8,7 @@
 
 #include "common/cli/retry.h"
 #include "common/proto/functions.h"
+#include "common/proto/json-field.h"
 #include "common/proto/ringd-client.h"
 #include "common/proto/ringd-status.h"
 #include "common/util/signals.h"
@@ -139,12 +140,14 @@ static int check_member(const char *ring, struct host_drain *d, bool *member)
 
 int host_drain_leave(struct host_drain *d)
 {
-	struct json_object *response = request(d, "drain", d->ring, d->node);
+	struct json_object *response = request(d, "drain", d->ring, d->node), *like;
+	int status = response ? wait_until_left(d->ring, d) : STATUS_FAILED;
+	size_t i;
 
-	if (!response)
-		return STATUS_FAILED;
+	for (i = 0; !status && (like = field_item(response, "likes", i)); i++)
+		status = wait_until_left(json_object_get_string(like) ?: "", d);
 	json_object_put(response);
-	return wait_until_left(d->ring, d);
+	return status;
 }
 
 int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain *d))

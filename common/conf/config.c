@@ -17,7 +17,8 @@
 
 bool conf_is_managed(const struct conf_ring *ring)
 {
-	return ring->key || ring->open || ring->continues || ring->majority || ring->functions;
+	return ring->key || ring->open || ring->continues || ring->majority || ring->functions ||
+	       ring->like;
 }
 
 bool conf_is_network(const struct conf_ring *ring)
@@ -27,9 +28,15 @@ bool conf_is_network(const struct conf_ring *ring)
 	return scope && mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK;
 }
 
+bool conf_has_ports(const struct conf_ring *ring)
+{
+	return conf_is_network(ring) && !(attr_ring_flags(ring->nest) & DMRING_RING_NO_LISTENER);
+}
+
 bool conf_has_tunnel(const struct conf_ring *ring)
 {
-	return ring->key && !ring->dev && !(attr_ring_flags(ring->nest) & DMRING_RING_INSECURE);
+	return conf_has_ports(ring) && ring->key && !ring->dev &&
+	       !(attr_ring_flags(ring->nest) & DMRING_RING_INSECURE);
 }
 
 /*
@@ -39,6 +46,14 @@ bool conf_has_tunnel(const struct conf_ring *ring)
 static int compare(const void *a, const void *b)
 {
 	return strcmp(((const struct conf_ring *)a)->name, ((const struct conf_ring *)b)->name);
+}
+
+const struct conf_ring *conf_find_ring(const struct conf *f, const char *name)
+{
+	const struct conf_ring key = { .name = name };
+	struct conf_ring **at = tfind(&key, &f->names, compare);
+
+	return at ? *at : NULL;
 }
 
 struct conf_ring *conf_get_ring(struct conf *f, const char *name)

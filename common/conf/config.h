@@ -62,6 +62,9 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @nest: DMRING_A_RING for DMRING_CMD_RING_ADD, without the attributes that depend on the host and
  *        the tunnel: _NODE, _LISTEN, _DEV. NULL if the file has only peers of a ring that was
  *        created by hand, which is for "ringctl up".
+ * @like: name of the base ring, or NULL. The file then gives no hosts; see like.h.
+ * @base: that ring
+ * @like_dev: set by ringd: the tunnel device of the base ring, if this ring has another
  * @key: path of the key file, or NULL
  * @dev: the administrator's own tunnel device, or NULL
  * @announce: has "announce"
@@ -70,7 +73,7 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @majority: has "quorum majority"
  * @functions: has "functions"
  * @auth: when links must be authenticated
- * @app_node: for a control ring, this host's node ID on the applications' ring; else 0
+ * @base_node: set by ringd: this host's node ID on the base ring, or 0
  * @joins: the hosts to ask for admission, without this host
  * @peers: the other listed hosts
  * @reserved: the service names of its "reserve" lines
@@ -86,6 +89,9 @@ struct conf_ring {
 	const char *name;
 	unsigned int line;
 	struct nlattr *nest;
+	const char *like;
+	const struct conf_ring *base;
+	const char *like_dev;
 	const char *key;
 	const char *dev;
 	bool announce;
@@ -94,7 +100,7 @@ struct conf_ring {
 	bool majority;
 	bool functions;
 	enum conf_auth auth;
-	__u32 app_node;
+	__u32 base_node;
 	struct conf_host *joins;
 	struct conf_host *peers;
 	struct reservations reserved;
@@ -143,6 +149,9 @@ bool conf_is_managed(const struct conf_ring *ring);
 
 bool conf_is_network(const struct conf_ring *ring);
 
+/* Is it a network ring that does not only use the ports of its base ring? */
+bool conf_has_ports(const struct conf_ring *ring);
+
 /* Does ringd create a WireGuard device for the ring? */
 bool conf_has_tunnel(const struct conf_ring *ring);
 
@@ -158,7 +167,8 @@ int conf_read(const char *path, struct conf *f);
  */
 bool conf_resolve(struct conf *f);
 
-/* Returns NULL if the file has no such table. */
+/* Return NULL if the file has no such ring or table. */
+const struct conf_ring *conf_find_ring(const struct conf *f, const char *name);
 const struct conf_table *conf_find_table(const struct conf *f, const char *name);
 
 void conf_free(struct conf *f);

@@ -82,6 +82,10 @@ static void put_ring(const struct conf_ring *conf, const char *from, struct ring
 		put_addr(buf, RING(LISTEN), &conf->self.at);
 		if (conf->dev)
 			mnl_attr_put_strz((void *)buf, RING(DEV), conf->dev);
+		if (conf->like)
+			mnl_attr_put_strz((void *)buf, RING(LIKE), conf->like);
+		if (conf->like_dev)
+			mnl_attr_put_strz((void *)buf, RING(LIKE_DEV), conf->like_dev);
 		mnl_attr_put_strz((void *)buf, RING(CONF), from);
 	}
 	mnl_attr_nest_end((void *)buf, nest);

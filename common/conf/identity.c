@@ -316,7 +316,7 @@ bool conf_resolve(struct conf *f)
 
 	ifaddr_read(&l.local);
 	for (ring = f->first; ring; ring = ring->next) {
-		if (!conf_is_network(ring))
+		if (!conf_has_ports(ring))
 			continue;
 		resolve_peers(&l, ring);
 		resolve_joins(&l, ring);

@@ -17,6 +17,7 @@
 #include "common/cli/addr-parse.h"
 #include "parse.h"
 #include "config.h"
+#include "like.h"
 #include "common/util/invalid-char.h"
 #include "common/proto/functions.h"
 #include "common/netlink/genl.h"
@@ -144,6 +145,7 @@ static int set_auth(struct args *w, const struct arg_spec *d, void *to)
 #define FIELD(member)	offsetof(struct conf_ring, member)
 
 static const struct arg_spec ring_words[] = {
+	ARG("like", args_set_text, FIELD(like)),
 	ARG("node", args_set_u32, FIELD(self.node)),
 	ARG("listen", set_addr, FIELD(self.text)),
 	ARG("dev", args_set_text, FIELD(dev)),
@@ -188,6 +190,8 @@ static int parse_names(struct args *w, struct conf_ring *ring)
 	while ((word = args_next(w))) {
 		if (!strcasecmp(word, "key"))
 			ring->key = word;
+		if (!strcasecmp(word, "like") && w->argc)
+			ring->like = w->argv[0];
 		if (!strcasecmp(word, "announce") || !strcasecmp(word, "join"))
 			ring->open = true;
 		if (!strcasecmp(word, "functions"))
@@ -200,10 +204,47 @@ static int parse_names(struct args *w, struct conf_ring *ring)
 	return STATUS_OK;
 }
 
+static int check_partition(const struct args *w, const struct conf_ring *ring)
+{
+	const struct nlattr *order = attr_find(ring->nest, DMRING_A_RING_ORDER);
+
+	if (ring->continues && ring->majority)
+		return args_error(w,
+				  "\"partition continue\" contradicts \"quorum majority\"; remove one of them");
+	if (ring->continues && order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO)
+		return args_error(w,
+				  "\"partition continue\" requires \"order fifo\": partitions have no common order");
+	return STATUS_OK;
+}
+
+/* The first option of the line that only a base ring can have, or NULL */
+static const char *find_base_option(const struct args *w, const struct conf_ring *ring)
+{
+	const struct arg_spec *d;
+
+	for (d = ring_words; d->name; d++)
+		if (w->seen_more >> (d - ring_words) & 1 && d->at != FIELD(like) &&
+		    d->at != FIELD(continues))
+			return d->name;
+	return attr_ring_flags(ring->nest) & DMRING_RING_INSECURE ? "insecure" : NULL;
+}
+
+static int check_like(const struct args *w, const struct conf_ring *ring)
+{
+	const char *option = find_base_option(w, ring);
+
+	if (option)
+		return args_error(w,
+				  "a ring with \"like\" cannot have its own \"%s\"; remove it, or move it to the line of ring \"%s\"",
+				  option, ring->like);
+	if (attr_find(ring->nest, DMRING_A_RING_SCOPE) && !conf_is_network(ring))
+		return args_error(w, "\"like\" contradicts \"scope machine\"; remove one of them");
+	return check_partition(w, ring);
+}
+
 /* Validates the options of ringd, which the kernel does not see. */
 static int check_managed(const struct args *w, const struct conf_ring *ring)
 {
-	const struct nlattr *order = attr_find(ring->nest, DMRING_A_RING_ORDER);
 	bool insecure = attr_ring_flags(ring->nest) & DMRING_RING_INSECURE;
 
 	if (ring->auth == CONF_AUTH_REQUIRED && !ring->key)
@@ -215,12 +256,8 @@ static int check_managed(const struct args *w, const struct conf_ring *ring)
 				  ring->joins ? "join" : ring->announce ? "announce" :
 				  ring->continues ? "partition" :
 				  ring->majority ? "quorum" : "functions");
-	if (ring->continues && ring->majority)
-		return args_error(w,
-				  "\"partition continue\" contradicts \"quorum majority\"; remove one of them");
-	if (ring->continues && order && mnl_attr_get_u8(order) != DMRING_ORDER_FIFO)
-		return args_error(w,
-				  "\"partition continue\" requires \"order fifo\": partitions have no common order");
+	if (check_partition(w, ring))
+		return STATUS_USAGE;
 	if (!ring->key && !ring->dev && !insecure)
 		return args_error(w,
 				  "the ring is not encrypted; add \"key FILE\", or \"insecure\" to accept that");
@@ -254,7 +291,7 @@ static int parse_ring(const struct parser *c, struct args *w)
 		return STATUS_USAGE;
 	ring->nest = attr_copy(mnl_nlmsg_get_payload_offset((void *)buf,
 							    sizeof(struct genlmsghdr)));
-	return check_managed(w, ring);
+	return ring->like ? check_like(w, ring) : check_managed(w, ring);
 }
 
 static int check_other(const struct parser *c, const struct conf_host *parsed,
@@ -447,7 +484,6 @@ static int check_table(const struct conf *f, const struct conf_ring *ring)
 
 static int check_control(const struct conf *f, const struct conf_ring *ring)
 {
-	const struct conf_ring *other;
 	char name[DMRING_NAME_SIZE];
 
 	if (!ring->functions)
@@ -456,22 +492,21 @@ static int check_control(const struct conf *f, const struct conf_ring *ring)
 		return conf_reject(f->path, ring->line,
 				   "ring name \"%s\" is too long for \"functions\" (at most %zu bytes)",
 				   ring->name, DMRING_NAME_SIZE - sizeof(CONTROL_SUFFIX));
-	for (other = f->first; other; other = other->next)
-		if (!strcmp(other->name, name))
-			return conf_reject(f->path, ring->line,
-					   "ring name \"%s\" is reserved for the control ring of \"functions\"",
-					   name);
+	if (conf_find_ring(f, name))
+		return conf_reject(f->path, ring->line,
+				   "ring name \"%s\" is reserved for the control ring of \"functions\"",
+				   name);
 	return STATUS_OK;
 }
 
 int conf_read(const char *path, struct conf *f)
 {
-	const struct conf_ring *ring;
 	int status = read_file(path, f, false);
+	struct conf_ring *ring;
 
 	for (ring = f->first; ring && !status; ring = ring->next)
 		status = check_self(f, ring) ?: check_reserved(f, ring) ?: check_table(f, ring) ?:
-			 check_control(f, ring) ?: check_voters(f, ring);
+			 check_control(f, ring) ?: check_voters(f, ring) ?: conf_like_link(f, ring);
 	return status;
 }
 

@@ -20,6 +20,7 @@
  *		"waits"		list of messages about what the next view change waits for
  *		"auth"		why unauthenticated links are accepted, or ""
  *		"quorum"	"majority" or "dynamic": the rule that is in force
+ *		"shares"	no host needs ports of its own for the control ring
  *		"problems"	a list; see "ringctl health":
  *			"node"	the host that it is about, or 0
  *			"unavailable"	the ring cannot deliver this host's messages
@@ -37,6 +38,8 @@
  *		for "node" is this host. The response, {}, does not wait for the view change.
  *	{"do":"remove","ring":NAME,"node":ID}
  *		Permanently removes a host that is away, so that no quorum counts it. Response: {}.
+ *		"drain" and "remove" also apply to the control ring and to the rings that are like
+ *		this one. The response has the names of the latter in the list "likes", if any.
  *	{"do":"reload","ring":""}
  *		Reloads the configuration file. The response, {}, follows the reload. If the reload
  *		had errors, "error" has the text that was logged.
@@ -51,6 +54,7 @@
 struct json_object;
 
 #define RINGD_RUN_DIR		"/run/dmring"
+#define RINGD_STATE_DIR		"/var/lib/dmring"
 #define RINGD_SOCKET		"ringd.sock"
 #define RINGD_ROOT_SOCKET	"root.sock"
 #define RINGD_TIMEOUT_MS	5000

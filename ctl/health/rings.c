@@ -27,15 +27,21 @@ static bool has_state(struct json_object *ring, enum dmring_ring_state state)
 	return !strcmp(field_text(ring, "state"), names_state[state]);
 }
 
-/* A host's problem usually affects its control ring too. It is listed once. */
-static bool is_known(struct json_object *report, const struct subject *s)
+static bool is_base_of(const char *base, struct json_object *ring)
 {
 	char control[DMRING_NAME_SIZE];
+
+	return !strcmp(control_name(base, control), field_text(ring, "name")) ||
+	       (*base && !strcmp(base, field_text(ring, "like")));
+}
+
+/* A host's problem usually affects the rings that follow its ring, too. It is listed once. */
+static bool is_known(struct json_object *report, const struct subject *s)
+{
 	struct json_object *p;
 
 	report_for_each(p, report, "problems")
-		if (!strcmp(control_name(field_text(p, "ring"), control),
-			    field_text(s->ring, "name")) &&
+		if (is_base_of(field_text(p, "ring"), s->ring) &&
 		    !strcmp(field_text(p, "kind"), s->kind) &&
 		    !strcmp(field_text(p, "name"), s->name))
 			return true;
@@ -101,6 +107,8 @@ static void check_ring(struct json_object *report, struct json_object *shown)
 	bool is_up = has_state(shown, DMRING_RING_UP) || has_state(shown, DMRING_RING_CLOSED);
 
 	field_set_text(s.ring, "state", field_text(shown, "state"));
+	if (*field_text(shown, "like"))
+		field_set_text(s.ring, "like", field_text(shown, "like"));
 	field_set_number(s.ring, "members", field_number(shown, "members"));
 	field_set_number(s.ring, "view", field_number(shown, "view"));
 	if (!has_state(shown, DMRING_RING_UP))
@@ -133,7 +141,7 @@ static void check_configured(struct json_object *report, const struct conf_ring 
 		check_exists(report, control_name(ring->name, control), SEE_RINGD);
 }
 
-/* Control rings come last, so that their problems can be compared with those of their rings. */
+/* Base rings come first, so that the problems of the other rings can be compared with theirs. */
 static void check_all(struct json_object *report, struct json_object *list, const char *only)
 {
 	struct json_object *shown;
@@ -144,7 +152,8 @@ static void check_all(struct json_object *report, struct json_object *list, cons
 	for (pass = 0; pass < 2; pass++) {
 		for (i = 0; (shown = json_object_array_get_idx(list, i)); i++) {
 			name = field_text(shown, "name");
-			if (name_is_control(name) == pass && is_selected(name, only))
+			if ((name_is_control(name) || *field_text(shown, "like")) == pass &&
+			    is_selected(name, only))
 				check_ring(report, shown);
 		}
 	}

@@ -110,6 +110,11 @@ static void check_ring(const struct conf_ring *ring)
 		FUZZ_ASSERT(!conf_is_managed(ring));
 		return;
 	}
+	if (ring->like) {
+		FUZZ_ASSERT(conf_has_ports(ring->base) && !conf_has_ports(ring) && !ring->peers);
+		FUZZ_ASSERT(!ring->key && !ring->functions);
+		return;
+	}
 	FUZZ_ASSERT(ring->self.at.len || ring->self.why);
 	check_hosts(ring->peers);
 	check_hosts(ring->joins);

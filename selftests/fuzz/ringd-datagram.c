@@ -197,7 +197,7 @@ int __wrap_kernel_auth_set(struct kernel *k, const char *name, const u8 *keys, u
 }
 
 int __wrap_kernel_peer_do(struct kernel *k, u8 cmd, const char *name, u32 node,
-			  const struct addr *at)
+			  const struct addr *at, bool shared)
 {
 	return 0;
 }

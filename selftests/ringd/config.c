@@ -14,8 +14,12 @@
 
 #include <arpa/inet.h>
 
+#include <libmnl/libmnl.h>
+
 #include "common/util/log.h"
 #include "common/conf/config.h"
+#include "common/conf/like.h"
+#include "common/netlink/attr.h"
 #include "common/util/resolve.h"
 #include "common/util/textfile.h"
 #include "../lib/ktap.h"
@@ -343,6 +347,35 @@ static void options(void)
 	conf_free(&f);
 }
 
+static __u32 option(const struct conf_ring *ring, __u16 type)
+{
+	const struct nlattr *attr = attr_find(ring->nest, type);
+
+	return attr ? mnl_attr_get_u32(attr) : 0;
+}
+
+static void inheritance(void)
+{
+	struct conf f = { 0 };
+	struct conf_ring all;
+
+	machine("10.0.0.1", "");
+	save("ring c like r\nring d scope network dead 900 identify like r\n"
+	     "ring r scope network key /k dead 500 mode 0666 resvport quorum majority functions\n"
+	     "peer r node 1 addr 10.0.0.1:7700\npeer r node 2 addr 10.0.0.2:7700\n");
+	CHECK(!conf_read(path, &f) && conf_resolve(&f));
+	all = conf_like_expand(f.first);
+	CHECK(conf_is_managed(f.first) && conf_is_network(&all));
+	CHECK(!conf_has_ports(&all) && !conf_has_tunnel(&all) && !all.functions);
+	CHECK(!strcmp(all.key, "/k") && all.majority && all.auth == CONF_AUTH_REQUIRED);
+	CHECK(all.self.node == 1 && all.peers->node == 2);
+	CHECK(option(&all, DMRING_A_RING_DEAD_MS) == 500 && !option(&all, DMRING_A_RING_MODE));
+	CHECK(option(f.first->next, DMRING_A_RING_DEAD_MS) == 900);
+	CHECK(attr_ring_flags(f.first->next->nest) ==
+	      (DMRING_RING_IDENTIFY | DMRING_RING_RESVPORT | DMRING_RING_NO_LISTENER));
+	conf_free(&f);
+}
+
 /* Captures stderr while an invalid file is parsed. */
 static void read_file(const char *lines, char *said, size_t size)
 {
@@ -382,6 +415,25 @@ static void rejected(void)
 		  ":1: the ring is not encrypted; add \"key FILE\", or \"insecure\"" },
 		{ "ring r scope network dev wg0 functions",
 		  ":1: \"functions\" without a key lets every local user and every peer of wg0" },
+		{ "ring c like", ":1: \"like\" needs a value" },
+		{ "ring c like r", ":1: \"like\": ring \"r\" is not in the file; correct the" },
+		{ "ring c like r\npeer r node 1 addr a:1", ":1: \"like\": ring \"r\" is not in" },
+		{ "ring c like c", ":1: ring \"c\" cannot be like itself" },
+		{ "ring r\nring c like r", ":2: \"like\": ring \"r\" has no hosts; add" },
+		{ RING "\nring c like r\nring d like c",
+		  ":3: \"like\": ring \"c\" is itself like \"r\" (line 2)" },
+		{ RING "\nring c like r\npeer c node 1 addr a:1",
+		  ":3: ring \"c\" takes its hosts from \"r\" (line 2); remove its" },
+		{ "ring c like r key /k", ":1: a ring with \"like\" cannot have its own \"key\"" },
+		{ "ring c quorum dynamic like r", "cannot have its own \"quorum\"" },
+		{ "ring c like r functions", "move it to the line of ring \"r\"" },
+		{ "ring c like r join a", "cannot have its own \"join\"" },
+		{ "ring c like r insecure", "cannot have its own \"insecure\"" },
+		{ "ring c like r scope machine", ":1: \"like\" contradicts \"scope machine\"" },
+		{ RING "quorum majority\nring c like r partition continue",
+		  ":2: \"partition continue\" contradicts \"quorum majority\" of ring \"r\"" },
+		{ RING "order safe\nring c like r\ntable c keep /c",
+		  ":3: table \"c\" needs an ordered ring" },
 		{ RING "join", ":1: \"join\" needs a value" },
 		{ RING "join a,", ":1: \"join\" needs a value" },
 		{ RING "join a,,b", ":1: \"join\": \"\" has no address before the port" },
@@ -465,6 +517,7 @@ int main(void)
 		{ "late names and addresses are picked up", later },
 		{ "hosts that join", joining },
 		{ "the options of ringd are parsed", options },
+		{ "a ring inherits from the ring that it is like", inheritance },
 		{ "invalid lines are rejected", rejected },
 		{ "invalid text hides no table line", invalid_text },
 		{ "random bytes are decoded safely", random_text },

@@ -98,15 +98,29 @@ equal "mode that the operator chose" 640 "$(stat -c %a "$dir/key")"
 verdict "key"
 
 ports() { printf '%s\n' "${@:2}" | ringctl ports ${1:+"$1"} -; }
-equal "a ring with functions" "\
+fleet=('ring fleet scope network key /k functions' 'ring local' 'ring config like fleet'
+	'peer fleet node 1 addr no-such-name:7700' 'peer fleet node 2 addr [2001:db8::2]:7700')
+shared="\
+ring   protocol  port   interface  purpose
+fleet  udp       7700   -          membership
+fleet  udp       17700  -          tunnel
+fleet  tcp       7700   dmr-*      links"
+own="\
 ring       protocol  port   interface  purpose
 fleet      udp       7700   -          membership
 fleet      udp       17700  -          tunnel
 fleet      tcp       7700   dmr-*      links
 fleet.run  udp       8700   -          membership
 fleet.run  udp       18700  -          tunnel
-fleet.run  tcp       8700   dmr-*      links" "$(ports '' 'ring fleet scope network key /k functions' 'ring local' \
-	'peer fleet node 1 addr no-such-name:7700' 'peer fleet node 2 addr [2001:db8::2]:7700')"
+fleet.run  tcp       8700   dmr-*      links"
+equal "a new cluster" "$shared" "$(ports '' "${fleet[@]}")"
+: >"$dir/fleet.run.state"
+equal "an existing cluster, without ringd" "$own" "$(ports '' "${fleet[@]}")"
+mock_start show '{"shares":true}' show '{"shares":false}' show '{}'
+equal "all hosts are new" "$shared" "$(ports '' "${fleet[@]}")"
+equal "a host is old" "$own" "$(ports '' "${fleet[@]}")"
+equal "this ringd is old" "$own" "$(ports '' "${fleet[@]}")"
+mock_stop
 equal "other kinds of rings" 'udp dport 7700 accept comment "dmring membership"
 tcp dport 7700 accept comment "dmring links"
 udp dport 61770 accept comment "dmring discovery"

@@ -263,9 +263,9 @@ static void other_key(void)
 }
 
 int __wrap_kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node,
-			  const struct addr *at)
+			  const struct addr *at, bool shared)
 {
-	CHECK(k && cmd == DMRING_CMD_PEER_DEL && ring && node > 2 && !at);
+	CHECK(k && cmd == DMRING_CMD_PEER_DEL && ring && node > 2 && !at && !shared);
 	return 0;
 }
 

@@ -307,6 +307,25 @@ static void long_to_old_host(void)
 	CHECK(d.len == d.data[1] * 4 + 7000 && !memcmp(d.data + d.data[1] * 4, message, 7000));
 }
 
+static void longest_report(void)
+{
+	static struct report r = {
+		.live = true, .misses = DMRING_HOSTS_MAX, .probes = DMRING_HOSTS_MAX,
+		.view = { .number = 1, .count = DMRING_HOSTS_MAX },
+		.accepted = { .number = 2, .count = DMRING_HOSTS_MAX, .cuts = DMRING_HOSTS_MAX },
+		.voters.count = DMRING_HOSTS_MAX, .next_voters.count = DMRING_HOSTS_MAX,
+	};
+	u32 i, len;
+
+	for (i = 0; i < DMRING_HOSTS_MAX; i++) {
+		r.view.node[i] = i + 1;
+		r.voters.node[i] = i + 1;
+		r.next_voters.node[i] = i + 1;
+	}
+	len = message_put_report(received, &r, false);
+	CHECK(len > 8192 && len + SHARE_HEADER <= TRANSPORT_MAX);
+}
+
 static const struct ktap_test tests[] = {
 	{ "datagrams that are sent on from another address do not move a host", copied },
 	{ "a host that moves is followed at once, and a replay does not move it back", moves },
@@ -319,6 +338,7 @@ static const struct ktap_test tests[] = {
 	{ "127 hosts send segments at the same time", interleaved },
 	{ "a session starts with small packets", first_message_is_long },
 	{ "a host of the previous version gets no segments", long_to_old_host },
+	{ "the longest report fits into a message of the base ring", longest_report },
 };
 
 int main(void)

@@ -122,7 +122,7 @@ control_socket() {
 	local out
 	local -x DMRING_RUN_DIR=$tmp/state1
 	matches 'an ordinary ring' '^v +1 +10.9.0.1:7700' "$(on 1 "${nobody[@]}" ringctl host show v)"
-	matches 'root' '^v.run +1 +10.9.0.1:8700' "$(on 1 ringctl host show v.run)"
+	matches 'root' '^v.run +1 +10.9.0.1:7700' "$(on 1 ringctl host show v.run)"
 	refused 1 'permission denied' on 1 "${nobody[@]}" ringctl host show v.run
 	refused 1 '"drain" requires root' on 1 "${nobody[@]}" ringctl host drain v
 	refused 1 '"remove" requires root' on 1 "${nobody[@]}" ringctl host remove v node 2

@@ -6,7 +6,7 @@
 # Runs outside the guests: rolling-upgrade.sh RELEASED-TREE, with that tree's module built
 #
 #        guest 1            guest 2            guest 3         each sends and receives
-#        node 1 ----------> node 2 ----------> node 3 --.      ring "guests", with a key
+#        node 1 ----------> node 2 ----------> node 3 --.      ring "guests", with a key and a singleton
 #          '--------------------------------------------'
 #
 # Each start of a guest's members has a number, which identifies their sender and output files.
@@ -22,12 +22,16 @@ count=1000000		# messages per sender; never reached
 # In a guest
 #
 
+# With functions, only root may be able to change the file.
+install_conf() { install -m 644 "$VM_OUT/dmring.conf" /run/dmring.conf; }
+
 start_ringd() {	# released|current
 	local program=$root/services/ringd/ringd
 	[ "$1" = current ] || program=$old/ringd/ringd
-	"$program" -c "$VM_OUT/dmring.conf" -d "$DMRING_RUN_DIR/state" 2>>"$VM_OUT/ringd.$VM_ID" &
+	install_conf || return
+	"$program" -c /run/dmring.conf -d "$DMRING_RUN_DIR/state" 2>>"$VM_OUT/ringd.$VM_ID" &
 	daemon=$!
-	until_true 120 ringctl ring show guests >/dev/null 2>&1
+	until_true 120 ringctl ring show guests.run >/dev/null 2>&1
 }
 
 stop_ringd() { kill -TERM "$daemon" && wait "$daemon"; }
@@ -54,16 +58,24 @@ stop_sender() {
 # Its result is checked at the end.
 stop_receiver() { kill -TERM "$receiver" && { wait "$receiver" || :; }; }
 
+delete_rings() { ringctl ring del guests && ringctl ring del guests.run; }
+
 # The steps of the manual, with a new module in place of a reboot
 replace_module() {	# released|current
 	local module=$current_module
 	[ "$1" = current ] || module=$old/kmod/dmring.ko
-	ringctl ring del guests && until_true 60 rmmod dmring && insmod "$module"
+	delete_rings && until_true 60 rmmod dmring && insmod "$module"
 }
 
 leave() { stop_sender && ringctl host drain guests timeout 120 && stop_receiver && stop_ringd; }
 
-reload() { "$root/services/ringd/ringd" -r -d "$DMRING_RUN_DIR/state"; }
+# Also aborts the control ring's links, which must then reconnect through the other ports.
+block_control_ports() {
+	nft 'table inet old { chain in { type filter hook input priority 0; th dport { 8700, 18700 } drop; }; }' &&
+		ss -K -t state established '( sport < :1024 )'
+}
+
+reload() { install_conf && "$root/services/ringd/ringd" -r -d "$DMRING_RUN_DIR/state"; }
 
 # Runs the commands that "in_guest" writes, in one shell
 guest() {
@@ -111,7 +123,7 @@ in_guest() {	# GUEST COMMAND…
 configure() {	# OPTIONS…
 	local i
 	{
-		echo "ring guests scope network order total key /run/key slow block dead 6000 log 256K $*"
+		echo "ring guests scope network order total key /run/key slow block dead 6000 log 256K functions $*"
 		for i in 1 2 3; do
 			echo "peer guests node $i addr 10.77.0.$i:7700"
 		done
@@ -133,10 +145,30 @@ expect_shown() {	# PATTERN GUEST…
 progress() { grep -c '^so far' "$VM_OUT/recv.${number[$1]}"; }	# GUEST
 has_advanced() { [ "$(progress "$1")" -ge $(($2 + 3)) ]; }
 
-# All three guests are in the ring, and messages flow.
+expect_functions() {
+	local i
+	for i in 1 2 3; do
+		in_guest $i ringctl ring wait guests.run timeout 120
+		until_true 120 has_all_control_hosts $i || bad "guest $i: $(<"$VM_OUT/output$i")"
+	done
+	in_guest 1 ringctl run guests wait timeout 240
+}
+
+has_all_control_hosts() {	# GUEST
+	in_guest "$1" ringctl ring show guests.run
+	has_line 'state closed .* hosts 3 ' < <(paste -sd' ' "$VM_OUT/output$1")
+}
+
+expect_control_ports() {	# GUEST PORTS
+	in_guest "$1" ringctl ports /run/dmring.conf
+	equal "ports of guest $1" "$2" "$(awk '$1 == "guests.run" { print $3 }' "$VM_OUT/output$1" | paste -sd' ')"
+}
+
+# All three guests are in the rings, messages flow, and the singleton runs.
 expect_traffic() {
 	local i
 	expect_shown 'state closed .* hosts 3 ' 1 2 3
+	expect_functions
 	for i in 1 2 3; do
 		until_true 120 has_advanced $i "$(progress $i)" || bad "guest $i receives nothing"
 	done
@@ -187,7 +219,7 @@ nothing_is_lost() {
 	note "$((all / 2)) messages from $starts senders"
 }
 
-plan 6
+plan 7
 must [ -x "$flood" -a -e "$VM_LOAD" -a -x "$old/ringd/ringd" ]
 must vm_net_start 3
 (umask 077; ringctl key >"$VM_OUT/key")
@@ -202,10 +234,15 @@ expect_shown 'state closed .* hosts 3 ' 1 2 3
 for i in 1 2 3; do
 	start_load $i
 done
+in_guest 1 ringctl ring wait guests.run timeout 120
+until_true 120 has_all_control_hosts 1 || bad "$(<"$VM_OUT/output1")"
+in_guest 1 ringctl run guests job -- sleep 9999
 expect_traffic
+expect_control_ports 1 '8700 18700 8700'
 
 replace 1 current
 expect_shown 'auth optional .*exposed: .*waiting for host 2' 1
+expect_control_ports 1 '8700 18700 8700'
 take_out 2 released
 bring_back 2 current
 expect_shown 'exposed: .*the loaded module is too old' 2
@@ -218,6 +255,18 @@ bring_back 3 current
 expect_shown 'auth required' 1 2 3
 expect_traffic
 verdict 'the ring is authenticated once its last host is upgraded'
+
+for i in 1 2 3; do
+	expect_control_ports $i ''
+	in_guest $i block_control_ports
+done
+expect_traffic
+in_guest 2 ringctl run guests restart job
+expect_functions
+for i in 1 2 3; do
+	in_guest $i nft delete table inet old
+done
+verdict 'the control ring then needs no ports of its own'
 
 take_out 3 released
 expect_shown 'state closed .* hosts 2 ' 1 2
@@ -250,7 +299,7 @@ verdict 'no message is lost'
 
 for i in 1 2 3; do
 	in_guest $i stop_ringd
-	in_guest $i ringctl ring del guests
+	in_guest $i delete_rings
 	tell_guest $i end
 	vm_wait $i || bad "guest $i exits with $?: $(tail -n 5 "$(vm_output $i)")"
 done

@@ -7,7 +7,6 @@
 
 #include <json-c/json.h>
 
-#include "common/proto/functions.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
@@ -15,6 +14,7 @@
 #include "ctl-commands.h"
 #include "ring/diagnose.h"
 #include "ring/link-auth.h"
+#include "ring/share.h"
 
 #define NS_PER_S		1000000000LL
 #define DRAIN_WAIT_REASON	"waiting for the other hosts to receive this host's messages"
@@ -172,6 +172,8 @@ static struct json_object *show(struct managed_ring *mr, u32 node)
 	json_object_object_add(response, "auth", json_object_new_string(auth));
 	json_object_object_add(response, "hosts", hosts);
 	add_diagnosis(response, mr);
+	json_object_object_add(response, "shares",
+			       json_object_new_boolean(share_is_universal(mr->base ?: mr)));
 	return response;
 }
 
@@ -212,19 +214,44 @@ static const struct command {
 	{ }
 };
 
-/* A host that leaves a ring leaves its control ring too. */
-static struct json_object *run_on_both_rings(const struct registry *reg, const struct command *cmd,
-					     struct managed_ring *mr, u32 node)
+static bool has_failed(struct json_object *response)
+{
+	return json_object_object_get(response, "error");
+}
+
+/* A ring that rejects the command does not need it: it lacks the host, or does not wait for it. */
+static void run_on_like(const struct command *cmd, struct managed_ring *mr, u32 node,
+			struct json_object *response)
+{
+	struct json_object *own = cmd->run(mr, node);
+
+	if (!json_object_object_get(response, "likes"))
+		json_object_object_add(response, "likes", json_object_new_array());
+	if (!has_failed(own))
+		json_object_array_add(json_object_object_get(response, "likes"),
+				      json_object_new_string(mr->name));
+	json_object_put(own);
+}
+
+/* A host that leaves a ring leaves its followers too. */
+static struct json_object *run_with_followers(const struct command *cmd, struct managed_ring *mr,
+					      u32 node)
 {
 	struct json_object *response = cmd->run(mr, node);
-	char name[DMRING_NAME_SIZE];
-	const struct registry_entry *control = registry_find(reg, control_name(mr->name, name));
+	struct managed_ring *f;
 
-	if (!cmd->changes || !control || !control->is_control || !control->managed ||
-	    json_object_object_get(response, "error"))
+	if (!cmd->changes || has_failed(response))
 		return response;
-	json_object_put(response);
-	return cmd->run(control->managed, node);
+	for (f = mr->followers; f; f = f->next_follower) {
+		if (f->is_like)
+			continue;
+		json_object_put(response);
+		response = cmd->run(f, node);
+	}
+	for (f = mr->followers; f; f = f->next_follower)
+		if (f->is_like)
+			run_on_like(cmd, f, node, response);
+	return response;
 }
 
 static struct json_object *run(struct registry *reg, struct json_object *request, bool trusted)
@@ -253,7 +280,7 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 		return error_response("ring \"%s\" is not managed by ringd on this host", ring);
 	if (e->is_control && !trusted)
 		return denied(error_response(CONTROL_HIDDEN, ring));
-	return run_on_both_rings(reg, cmd, e->managed, node);
+	return run_with_followers(cmd, e->managed, node);
 }
 
 struct json_object *ctl_commands_run(struct registry *reg, const char *text, bool trusted)

@@ -58,14 +58,14 @@ static struct conf_host *shifted_hosts(const struct conf_host *h)
 }
 
 void functions_ring_derive(struct conf_ring *control, const char *name,
-			   const struct conf_ring *conf, __u32 node)
+			   const struct conf_ring *conf)
 {
 	*control = *conf;
 	control->name = name;
 	control->nest = options(name, conf);
 	control->continues = false;
 	control->reserved = (struct reservations){ 0 };
-	control->app_node = node;
+	control->like = conf->name;
 	control->self.at = shifted(conf->self.at);
 	control->peers = shifted_hosts(conf->peers);
 	control->joins = shifted_hosts(conf->joins);

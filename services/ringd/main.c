@@ -41,7 +41,7 @@
 #include "state/state.h"
 #include "util/log-capture.h"
 
-#define DIR	"/var/lib/dmring"
+#define DIR	RINGD_STATE_DIR
 #define RUN_DIR	"/run/dmring"
 #define RELOAD_TIMEOUT	(3000 * DMRING_NS_PER_MS)	/* for resolving names in a reload */
 #define READY_TIMEOUT	(30000 * DMRING_NS_PER_MS)	/* then READY=1 is sent anyway */

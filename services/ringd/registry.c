@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The registry of configured rings: creation, reconfiguration, retries and removal */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/conf/like.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/functions.h"
 #include "common/util/errmsg.h"
@@ -49,6 +51,14 @@ static bool is_resolved(const struct conf_ring *conf)
 	return conf->nest && (!conf_is_network(conf) || conf->self.at.len);
 }
 
+/* The running base ring of @conf, or NULL */
+static struct managed_ring *base_of(const struct registry *reg, const struct conf_ring *conf)
+{
+	const struct registry_entry *e = conf->like ? registry_find(reg, conf->like) : NULL;
+
+	return e ? e->managed : NULL;
+}
+
 /* Check before changing anything. A managed ring that was just deleted is about to be restarted. */
 static bool can_manage(struct registry *reg, const struct registry_entry *e, struct conf_ring *own,
 		       char *errbuf)
@@ -65,6 +75,51 @@ static bool can_manage(struct registry *reg, const struct registry_entry *e, str
 	return true;
 }
 
+/* Let the kernel's ring use the listener and the device of @base. */
+static int place_on_base(const struct managed_ring *base, struct conf_ring *own, char *errbuf)
+{
+	if (conf_has_ports(own)) {
+		own->like = base->transport.shares ? base->name : NULL;
+		own->like_dev = own->like && base->secure->has_tunnel ? base->secure->tunnel.name :
+									 NULL;
+		return 0;
+	}
+	if (!base->transport.shares)
+		return errmsg_set(errbuf, -EOPNOTSUPP,
+				  "the loaded module does not support \"like\"; load the current module, or reboot");
+	own->found = true;
+	secure_place(base->secure, own);
+	return 0;
+}
+
+/* The state file belongs to the old node ID, so it is deleted. */
+static void forget_id(struct registry *reg, const char *name)
+{
+	int err = provision_delete(&reg->provision, name);
+
+	if (!err || err == -ENOENT)
+		state_forget(&reg->daemon->dir, name);
+}
+
+/* Complete @own with this host's node ID, which is the same on a follower and on its base. */
+static bool prepare(struct registry *reg, struct registry_entry *e, struct conf_ring *own,
+		    struct persistent_state *ps, char *errbuf)
+{
+	const struct managed_ring *base = base_of(reg, own);
+
+	if (ring_load_state(reg->daemon, own, ps, errbuf))
+		return false;
+	own->self.node = ps->node;
+	if ((base && place_on_base(base, own, errbuf)) || !can_manage(reg, e, own, errbuf))
+		return false;
+	if (!base || ps->node == base->transport.node)
+		return true;
+	log_ring(e->name, "this host has a new node ID on ring \"%s\"; restarting with that ID",
+		 base->name);
+	forget_id(reg, e->name);
+	return false;
+}
+
 /* Create the tunnel and the kernel's ring, then start or reconfigure its coordinator. */
 static bool manage(struct registry *reg, struct registry_entry *e, const struct conf_ring *conf,
 		   char *errbuf)
@@ -73,10 +128,7 @@ static bool manage(struct registry *reg, struct registry_entry *e, const struct 
 	struct conf_ring own = *conf;
 	struct persistent_state ps;
 
-	if (ring_load_state(reg->daemon, conf, &ps, errbuf))
-		return false;
-	own.self.node = ps.node;
-	if (!can_manage(reg, e, &own, errbuf))
+	if (!prepare(reg, e, &own, &ps, errbuf))
 		return false;
 	if (secure && secure_reload(secure, conf, errbuf))
 		return false;
@@ -92,7 +144,7 @@ static bool manage(struct registry *reg, struct registry_entry *e, const struct 
 	}
 	if (e->managed)
 		return !ring_reconfigure(e->managed, conf, errbuf);
-	e->managed = ring_start(reg->daemon, conf, &ps, secure, errbuf);
+	e->managed = ring_start(reg->daemon, conf, &ps, secure, base_of(reg, conf), errbuf);
 	return e->managed;
 }
 
@@ -109,6 +161,15 @@ static bool create(struct registry *reg, struct registry_entry *e, const struct 
 	return false;
 }
 
+/* Followers copy the hosts of their base, which may have failed to change at first. */
+static void update_followers(struct registry *reg, const struct managed_ring *base)
+{
+	const struct managed_ring *f;
+
+	for (f = base->followers; f; f = f->next_follower)
+		registry_find(reg, f->name)->created = false;
+}
+
 static void try_create(struct registry *reg, const struct conf_ring *conf)
 {
 	struct registry_entry *e = get(reg, conf->name);
@@ -119,10 +180,15 @@ static void try_create(struct registry *reg, const struct conf_ring *conf)
 	e->created = create(reg, e, conf);
 	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);
 	e->retry_at = now + e->backoff;
+	if (e->created && e->managed)
+		update_followers(reg, e->managed);
 }
 
+/* The followers of the ring start again after it. */
 static void restart(struct registry *reg, struct registry_entry *e)
 {
+	while (e->managed->followers)
+		restart(reg, registry_find(reg, e->managed->followers->name));
 	ring_stop(e->managed);
 	e->managed = NULL;
 	e->created = false;
@@ -130,13 +196,11 @@ static void restart(struct registry *reg, struct registry_entry *e)
 	reg->reconcile_at = 0;
 }
 
-/* The state file belongs to the old node ID, so it is deleted. */
 static void restart_with_new_id(struct registry *reg, struct registry_entry *e)
 {
 	log_ring(e->name, "random node ID %u is in use by another host; restarting with a new ID",
 		 e->managed->transport.node);
-	if (!provision_delete(&reg->provision, e->name))
-		state_forget(&reg->daemon->dir, e->name);
+	forget_id(reg, e->name);
 	restart(reg, e);
 }
 
@@ -154,21 +218,31 @@ static void reconcile(struct registry *reg, const struct conf_ring *conf, bool m
 	try_create(reg, conf);
 }
 
-/* A host has the same node ID on both rings. */
+static void reconcile_follower(struct registry *reg, struct conf_ring *conf, bool moved)
+{
+	const struct managed_ring *base = base_of(reg, conf);
+
+	if (!base)
+		return;
+	conf->base_node = base->transport.node;
+	reconcile(reg, conf, moved);
+}
+
+static void reconcile_like(struct registry *reg, const struct conf_ring *conf, bool moved)
+{
+	struct conf_ring all = conf_like_expand(conf);
+
+	reconcile_follower(reg, &all, moved);
+}
+
 static void reconcile_control(struct registry *reg, const struct conf_ring *conf, bool moved)
 {
-	struct registry_entry *e = get(reg, conf->name), *c;
 	char name[DMRING_NAME_SIZE];
 	struct conf_ring control;
 
-	if (!e->managed)
-		return;
-	c = get(reg, control_name(conf->name, name));
-	c->is_control = true;
-	if (c->managed && c->managed->transport.node != e->managed->transport.node)
-		restart_with_new_id(reg, c);
-	functions_ring_derive(&control, name, conf, e->managed->transport.node);
-	reconcile(reg, &control, moved);
+	get(reg, control_name(conf->name, name))->is_control = true;
+	functions_ring_derive(&control, name, conf);
+	reconcile_follower(reg, &control, moved);
 	functions_ring_free(&control);
 }
 
@@ -214,10 +288,14 @@ static void reconcile_all(struct registry *reg)
 		if (moved && !is_resolved(conf) && conf->self.why)
 			log_ring(conf->name, "%s:%u: %s", reg->path, conf->self.line,
 				 conf->self.why);
-		reconcile(reg, conf, moved);
+		if (!conf->like)
+			reconcile(reg, conf, moved);
 		if (conf->functions)
 			reconcile_control(reg, conf, moved);
 	}
+	for (conf = reg->file.first; conf; conf = conf->next)
+		if (conf->like)
+			reconcile_like(reg, conf, moved);
 	if (reg->names_at && loop_now() >= reg->names_at)
 		log_unresolved(reg);
 	reg->reconcile_at = loop_now() + SECOND;
@@ -227,19 +305,30 @@ static void reconcile_all(struct registry *reg)
  * Loading
  */
 
-static void free_entry(struct registry_entry **at)
+static void free_entry(struct registry *reg, struct registry_entry **at)
 {
 	struct registry_entry *e = *at;
 
-	*at = e->next;
 	if (e->managed)
-		ring_stop(e->managed);
+		restart(reg, e);
+	*at = e->next;
 	free(e);
 }
 
 static bool is_kept(void *arg, const char *ring)
 {
 	return registry_find(arg, ring);
+}
+
+/* Followers need their base until they have left, too. */
+static bool has_left(struct managed_ring *mr)
+{
+	bool left = ring_leave(mr);
+	struct managed_ring *f;
+
+	for (f = mr->followers; f; f = f->next_follower)
+		left &= ring_leave(f);
+	return left;
 }
 
 /* Delete unconfigured rings, as soon as the other hosts continue without this one. */
@@ -251,11 +340,11 @@ static void remove_unconfigured(struct registry *reg)
 	while ((e = *at)) {
 		if (e->wanted) {
 			at = &e->next;
-		} else if (e->managed && !ring_leave(e->managed)) {
+		} else if (e->managed && !has_left(e->managed)) {
 			reg->needs_prune = true;
 			at = &e->next;
 		} else {
-			free_entry(at);
+			free_entry(reg, at);
 		}
 	}
 	provision_delete_others(&reg->provision, is_kept, reg);
@@ -375,6 +464,6 @@ void registry_format_status(const struct registry *reg, char *line)
 void registry_close(struct registry *reg)
 {
 	while (reg->first)
-		free_entry(&reg->first);
+		free_entry(reg, &reg->first);
 	conf_free(&reg->file);
 }

@@ -11,7 +11,8 @@
 #include "report.h"
 
 #define MESSAGE_VERSION	1
-#define MESSAGE_MAX	8192	/* bytes; enough for 128 hosts */
+#define MESSAGE_MAX	9216	/* bytes; enough for 128 hosts, also in a MESSAGE_SHARED */
+#define SHARE_HEADER	(6 + DMRING_NAME_SIZE)	/* bytes that a MESSAGE_SHARED adds */
 
 enum message_kind {
 	MESSAGE_REPORT = 1,
@@ -21,6 +22,7 @@ enum message_kind {
 	MESSAGE_ID_CONFLICT = 4,	/* the receiver's node ID is in use, see ring/join.c */
 	MESSAGE_SEGMENT = 5,	/* a part of a long message, see net/segment.c */
 	MESSAGE_FAULT = 6,	/* why the sender cannot take part, see ring/diagnose.c */
+	MESSAGE_SHARED = 7,	/* a message of another ring, see ring/share.c */
 	MESSAGE_LEAVE = 200,	/* no payload: the receiver must leave the ring */
 };
 

@@ -37,7 +37,9 @@ struct kernel {
  * @view: number of the current view
  * @at: listening address
  * @dev: the device that the ring is bound to, or ""
+ * @like: its base ring, or ""
  * @can_authenticate: the module has protocol version 6
+ * @can_share: the module lets rings share a listener
  */
 struct kernel_ring {
 	u8 order;
@@ -48,7 +50,9 @@ struct kernel_ring {
 	u32 view;
 	struct addr at;
 	char dev[IFNAMSIZ];
+	char like[DMRING_NAME_SIZE];
 	bool can_authenticate;
+	bool can_share;
 };
 
 /**
@@ -94,8 +98,9 @@ int kernel_ring_get(struct kernel *k, const char *ring, struct kernel_ring *r);
 int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned int count,
 		    bool required);
 
-/* @cmd: DMRING_CMD_PEER_ADD, _SET or _DEL. @at: NULL for _DEL */
-int kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node, const struct addr *at);
+/* @cmd: DMRING_CMD_PEER_ADD, _SET or _DEL. @at: NULL for _DEL. @shared: it is the base ring's */
+int kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node, const struct addr *at,
+		   bool shared);
 
 int kernel_peers(struct kernel *k, const char *ring,
 		 void (*fn)(const struct kernel_peer *peer, void *arg), void *arg);

@@ -13,6 +13,14 @@ static void parse_addr(struct addr *to, const struct nlattr *attr)
 	memcpy(&to->any, mnl_attr_get_payload(attr), to->len);
 }
 
+static void parse_name(char *to, size_t size, const struct nlattr *attr)
+{
+	memset(to, 0, size);
+	if (attr)
+		memcpy(to, mnl_attr_get_payload(attr),
+		       min_t(size_t, mnl_attr_get_payload_len(attr), size - 1));
+}
+
 static int ring_cb(const struct nlmsghdr *nlh, void *data)
 {
 	const struct nlattr *tb[RING(MAX) + 1] = { 0 }, *nest, *attr;
@@ -29,13 +37,12 @@ static int ring_cb(const struct nlmsghdr *nlh, void *data)
 	r->dead_ms = tb[RING(DEAD_MS)] ? mnl_attr_get_u32(tb[RING(DEAD_MS)]) : 0;
 	r->view = tb[RING(VIEW)] ? mnl_attr_get_u32(tb[RING(VIEW)]) : 0;
 	r->can_authenticate = tb[RING(AUTH)];
+	r->can_share = tb[RING(LIKE)];
 	r->at = (struct addr){ .len = 0 };
 	if (tb[RING(LISTEN)])
 		parse_addr(&r->at, tb[RING(LISTEN)]);
-	memset(r->dev, 0, sizeof(r->dev));
-	if (tb[RING(DEV)])
-		memcpy(r->dev, mnl_attr_get_payload(tb[RING(DEV)]),
-		       min_t(u16, mnl_attr_get_payload_len(tb[RING(DEV)]), sizeof(r->dev) - 1));
+	parse_name(r->dev, sizeof(r->dev), tb[RING(DEV)]);
+	parse_name(r->like, sizeof(r->like), tb[RING(LIKE)]);
 	return MNL_CB_OK;
 }
 
@@ -63,7 +70,8 @@ int kernel_auth_set(struct kernel *k, const char *ring, const u8 *keys, unsigned
 	return err;
 }
 
-int kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node, const struct addr *at)
+int kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node, const struct addr *at,
+		   bool shared)
 {
 	char buf[KERNEL_REQUEST_SIZE];
 	struct nlattr *nest = kernel_begin(k, buf, cmd, DMRING_A_PEER, ring);
@@ -71,6 +79,8 @@ int kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node, const s
 	mnl_attr_put_u32((void *)buf, PEER(NODE), node);
 	if (at)
 		mnl_attr_put((void *)buf, PEER(ADDR), at->len, &at->any);
+	if (shared)
+		mnl_attr_put((void *)buf, PEER(SHARED), 0, "");
 	return kernel_request(k, buf, nest, NULL, NULL);
 }
 

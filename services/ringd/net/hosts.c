@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "common/conf/config.h"
+#include "common/proto/ringd-ports.h"
 #include "hosts.h"
 
 /* The index of the first host whose node ID is at least @node */
@@ -82,6 +83,9 @@ static void apply_listed(struct hosts *h, const struct conf_host *entry, bool po
 
 	if (!host)
 		return;
+	if (host->retired)
+		host->in_kernel.len = 0;
+	host->retired = false;
 	host->listed = true;
 	host->positional = positional;
 	hosts_copy_name(host->name, entry->text);
@@ -121,13 +125,50 @@ void hosts_apply_config(struct hosts *h, const struct conf_ring *conf, u32 self)
 	h->retry_at = 0;
 }
 
+void hosts_apply_base(struct hosts *h)
+{
+	const struct host *from;
+	struct host *host;
+
+	for (host = h->of; host < h->of + h->count; host++)
+		host->listed = false;
+	for (from = h->base->of; from < h->base->of + h->base->count; from++) {
+		host = from->listed ? hosts_get(h, from->contact.node) : NULL;
+		if (!host)
+			continue;
+		host->listed = true;
+		strcpy(host->name, from->name);
+	}
+	h->retry_at = 0;
+}
+
+void hosts_set_path(struct host *host, enum host_path path, const struct host *on_base)
+{
+	struct addr *own = &host->contact.at;
+
+	host->path = path;
+	host->base_at = on_base->in_kernel;
+	host->base_restarts = on_base->contact.restarts;
+	/* Only control rings have both paths. The base ring may have found the host first. */
+	if (path == PATH_OWN && !own->len && host->base_at.len) {
+		*own = host->base_at;
+		addr_set_port(own, ringd_control_port(addr_port(own)));
+	}
+}
+
+const struct addr *hosts_addr(const struct host *host)
+{
+	return host->path == PATH_OWN ? &host->contact.at : &host->base_at;
+}
+
 struct addr hosts_link_addr(const struct hosts *h, const struct host *host)
 {
-	const struct contact *c = &host->contact;
-	struct addr at = h->inside ? h->inside(h->tunnel, c->node) : c->at;
+	const struct hosts *via = host->path == PATH_OWN ? h : h->base;
+	const struct addr *outer = hosts_addr(host);
+	struct addr at = via->inside ? via->inside(via->tunnel, host->contact.node) : *outer;
 
 	/* Each host listens on its own port, also inside a tunnel. */
-	addr_set_port(&at, addr_port(&c->at));
+	addr_set_port(&at, addr_port(outer));
 	return at;
 }
 
@@ -136,19 +177,24 @@ static int set_peer_addr(const struct hosts *h, struct host *host, struct kernel
 {
 	const struct contact *c = &host->contact;
 	struct addr at = hosts_link_addr(h, host);
+	bool shared = host->path == PATH_SHARED;
 	int err;
 
-	err = kernel_peer_do(k, DMRING_CMD_PEER_ADD, ring, c->node, &at);
+	err = kernel_peer_do(k, DMRING_CMD_PEER_ADD, ring, c->node, &at, shared);
 	if (err == -EEXIST)
-		err = kernel_peer_do(k, DMRING_CMD_PEER_SET, ring, c->node, &at);
+		err = kernel_peer_do(k, DMRING_CMD_PEER_SET, ring, c->node, &at, shared);
 	if (!err)
-		host->in_kernel = c->at;
+		host->in_kernel = *hosts_addr(host);
 	return err;
 }
 
+/* While the path is unknown, the kernel keeps the one that an earlier ringd has chosen. */
 static bool has_moved(const struct host *host)
 {
-	return host->contact.at.len && !addr_same(&host->contact.at, &host->in_kernel);
+	const struct addr *at = hosts_addr(host);
+
+	return host->path != PATH_UNKNOWN && !host->retired && at->len &&
+	       !addr_same(at, &host->in_kernel);
 }
 
 bool hosts_have_moved(const struct hosts *h)

@@ -11,13 +11,20 @@ struct conf_ring;
 #define HOST_NAME_SIZE	64
 #define HOST_FAULT_SIZE	160
 
+/* The ports at which a host is reached: the ring's own, or those of its base ring */
+enum host_path { PATH_OWN, PATH_SHARED, PATH_UNKNOWN };
+
 /**
  * struct host - another host
  * @name: its name in the configuration file, or ""
  * @contact: its transport state
  * @configured: its address in the configuration file, if resolved
  * @in_kernel: the address that was last given to the kernel
+ * @path: see enum host_path
+ * @base_at: its address on the base ring
+ * @base_restarts: @contact.restarts on the base ring
  * @listed: the configuration file lists it
+ * @retired: it was removed from this ring, and only the ring's followers still use it
  * @positional: @configured comes from a position in the "join" list, and may belong to another host
  * @session: the session of its ringd that the tunnel was configured for
  * @key: the key that the tunnel was configured for
@@ -37,7 +44,11 @@ struct host {
 	struct contact contact;
 	struct addr configured;
 	struct addr in_kernel;
+	enum host_path path;
+	struct addr base_at;
+	unsigned long base_restarts;
 	bool listed;
+	bool retired;
 	bool positional;
 	u64 session;
 	unsigned int key;
@@ -59,6 +70,7 @@ struct host {
  * @of: the hosts, sorted by node ID
  * @inside: returns a host's address inside the tunnel; NULL without a tunnel
  * @tunnel: argument for @inside
+ * @base: the hosts of the base ring, or NULL
  * @retry_at: when to retry an update that the kernel rejected (ns)
  */
 struct hosts {
@@ -66,6 +78,7 @@ struct hosts {
 	struct host of[DMRING_HOSTS_MAX];
 	struct addr (*inside)(const void *tunnel, u32 node);
 	const void *tunnel;
+	const struct hosts *base;
 	u64 retry_at;
 };
 
@@ -85,8 +98,17 @@ void hosts_drop(struct hosts *h, u32 node);
  */
 void hosts_apply_config(struct hosts *h, const struct conf_ring *conf, u32 self);
 
+/* Instead of hosts_apply_config(): lists the hosts that the base ring lists. */
+void hosts_apply_base(struct hosts *h);
+
 /* Copies the host name of the configured address @text to @name; "" for an IP address or NULL. */
 void hosts_copy_name(char name[HOST_NAME_SIZE], const char *text);
+
+/* @on_base: the same host on the base ring */
+void hosts_set_path(struct host *host, enum host_path path, const struct host *on_base);
+
+/* The address to which the host's datagrams are sent */
+const struct addr *hosts_addr(const struct host *host);
 
 /* The address at which the host's kernel accepts links */
 struct addr hosts_link_addr(const struct hosts *h, const struct host *host);

@@ -25,6 +25,9 @@ static const char *immutable_change(const struct kernel_ring *has, const struct 
 {
 	const struct addr *at = &conf->self.at;
 
+	if (conf_has_ports(conf) == !!(has->flags & DMRING_RING_NO_LISTENER) ||
+	    (!conf_has_ports(conf) && strcmp(conf->like, has->like)))
+		return "option \"like\"";
 	if (conf_has_tunnel(conf) != tunnel_is_of(conf->name, has->dev) ||
 	    is_insecure(conf) != !!(has->flags & DMRING_RING_INSECURE))
 		return "tunnel";
@@ -74,7 +77,7 @@ static int open_tunnel(struct secure *s, u32 node, char *errbuf)
 /* A tunnel device keeps only the outside network away. The datagrams' key is then public. */
 static void warn_if_keyless(const struct conf_ring *conf)
 {
-	if (!conf->key && !is_insecure(conf))
+	if (!conf->key && !is_insecure(conf) && conf_has_ports(conf))
 		log_ring(conf->name,
 			 "warning: the ring has no key, so every local user and every peer of its device can pose as a host; add \"key FILE\" on all hosts");
 }

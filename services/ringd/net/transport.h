@@ -16,7 +16,7 @@
 #include "roaming.h"
 
 #define TRANSPORT_BATCH	256	/* datagrams to read before other events are served */
-#define TRANSPORT_MAX	8192	/* maximum message size in bytes */
+#define TRANSPORT_MAX	9216	/* maximum message size in bytes */
 
 /**
  * struct contact - transport state for another host; all but @node and @at start as zero
@@ -31,6 +31,7 @@
  * @id: ID of its state file if its node ID is random, else 0
  * @key: index of the key that it sends with, once it has been heard
  * @reassembles: its ringd understands segments, see segment.h
+ * @shares: it lets other rings use the ports of this one, see ring/share.h
  * @restarts: counts its new sessions and addresses; messages that were sent before each are lost
  */
 struct contact {
@@ -45,6 +46,7 @@ struct contact {
 	__u64 id;
 	unsigned int key;
 	bool reassembles;
+	bool shares;
 	unsigned long restarts;
 };
 
@@ -65,6 +67,7 @@ struct transport_ops {
  * @keys: the ring's keys
  * @node: this host's node ID
  * @id: as in struct contact
+ * @shares: as in struct contact
  * @hosts: callbacks
  * @arg: argument for the callbacks
  * @dev: the only device to send and receive on, or ""
@@ -86,6 +89,7 @@ struct transport {
 	const struct keyring *keys;
 	__u32 node;
 	__u64 id;
+	bool shares;
 	const struct transport_ops *hosts;
 	void *arg;
 	char dev[IFNAMSIZ];

@@ -24,6 +24,7 @@
 #define NAME_KEEP	6	/* characters kept of a name that does not fit; a hash follows */
 #define ADDR_BITS	96	/* prefix length of the ring's addresses */
 #define SESSION_NS	180000000000ULL	/* WireGuard rejects older keys */
+#define FORCE_NS	200000000ULL	/* between forced handshakes; rings can share a tunnel */
 #define TRIES		20	/* concurrent changes can interrupt a step */
 
 /**
@@ -35,6 +36,7 @@
  * @in_kernel: the kernel has this peer
  * @has: the kernel's state of this peer
  * @endpoint: the desired endpoint
+ * @forced_at: when a handshake was last forced (ns since 1970)
  * @public: public key
  */
 struct tunnel_host {
@@ -45,6 +47,7 @@ struct tunnel_host {
 	bool in_kernel;
 	struct wg_peer has;
 	struct addr endpoint;
+	__u64 forced_at;
 	__u8 public[KEY_SIZE];
 };
 
@@ -505,8 +508,10 @@ void tunnel_force_handshake(struct tunnel *t, __u32 node)
 {
 	struct tunnel_host *h = find_used(t, node);
 
-	if (h)
-		run(t, force_handshake, h);
+	if (!h || now() - h->forced_at < FORCE_NS)
+		return;
+	h->forced_at = now();
+	run(t, force_handshake, h);
 }
 
 bool tunnel_exists(const struct tunnel *t)

@@ -5,6 +5,7 @@
 #include "core/message.h"
 #include "core/roster.h"
 #include "diagnose.h"
+#include "share.h"
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)
 #define SIGN_LIFETIME	(35 * SECOND)	/* a host of a large ring may send only every 30 s */
@@ -41,7 +42,7 @@ static const struct addr *addr_of(const struct managed_ring *mr, u32 node)
 {
 	const struct host *host = find_host(mr, node);
 
-	return host ? &host->contact.at : &mr->at;
+	return host ? hosts_addr(host) : &mr->at;
 }
 
 /* "host-c", or "host 3" */
@@ -77,7 +78,7 @@ void diagnose_send_fault(struct managed_ring *mr)
 	dmring_put32(buf + 2, mr->transport.node);
 	memcpy(buf + FAULT_HEADER, mr->fault, len);
 	for (i = 0; i < mr->hosts.count; i++)
-		transport_send(&mr->transport, &mr->hosts.of[i].contact, buf, FAULT_HEADER + len);
+		share_send(mr, &mr->hosts.of[i], buf, FAULT_HEADER + len);
 }
 
 void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len)
@@ -123,7 +124,9 @@ static bool check_fault(const struct subject *h, struct problem *p)
 
 static bool check_key(const struct subject *h, struct problem *p)
 {
-	if (!h->host || !is_current(h, h->host->bad_key_at))
+	const struct host *via = find_host(share_carrier(h->mr, h->host), h->k->node);
+
+	if (!via || !is_current(h, via->bad_key_at))
 		return false;
 	CAUSE(p, "%s uses a different key", h->label);
 	HINT(p, "install the same key file on all hosts, and run \"systemctl reload ringd\"");
@@ -160,6 +163,22 @@ static bool check_drained(const struct subject *h, struct problem *p)
 	return true;
 }
 
+static bool check_follower(const struct subject *h, struct problem *p)
+{
+	const struct managed_ring *base = h->mr->base;
+	const struct host *via = h->host && base ? find_host(base, h->k->node) : NULL;
+
+	if (!via || h->host->path != PATH_SHARED || ring_hears(h->mr, h->k->node) ||
+	    !ring_hears(base, h->k->node))
+		return false;
+	CAUSE(p, "%s runs ring \"%s\", but not ring \"%s\"", h->label, base->name, h->mr->name);
+	if (via->contact.shares)
+		HINT(p, "install the same dmring.conf there, and run \"systemctl reload ringd\"");
+	else
+		HINT(p, "upgrade its ringd and module, which do not support \"like\"");
+	return true;
+}
+
 static bool check_silent(const struct subject *h, struct problem *p)
 {
 	const struct votes *v = &h->c->votes;
@@ -167,13 +186,13 @@ static bool check_silent(const struct subject *h, struct problem *p)
 
 	if (is_self(h) || (h->k->heard_at && !h->k->missing_since))
 		return false;
-	if (!h->host || !h->host->contact.at.len) {
+	if (!h->host || !hosts_addr(h->host)->len) {
 		CAUSE(p, "the address of %s is unknown", h->label);
 		HINT(p, "check that dmring.conf has its \"peer\" line, and that the name resolves");
 		return true;
 	}
 	CAUSE(p, "the ringd of %s does not answer on UDP %s", h->label,
-	      addr_text(&h->host->contact.at, at));
+	      addr_text(hosts_addr(h->host), at));
 	if (votes_live(v) && v->k.closed && votes_has(v, h->k->node))
 		HINT(p, "check its ringd and its firewall; the next view change would exclude it");
 	else
@@ -214,11 +233,11 @@ static u16 count_failures(const struct coordinator *c, const struct known_host *
 }
 
 static void describe_link(const struct subject *h, struct problem *p, enum probe_result result,
-			  const char *from)
+			  u32 sender, const char *from)
 {
-	const struct managed_ring *mr = h->mr;
-	in_port_t port = addr_port(addr_of(mr, h->k->node));
-	const char *dev = mr->secure->has_tunnel ? mr->secure->tunnel.name : mr->transport.dev;
+	const struct host *other = h->host ?: find_host(h->mr, sender);
+	in_port_t port = addr_port(addr_of(share_carrier(h->mr, other), h->k->node));
+	const char *dev = share_link_dev(h->mr, other);
 
 	if (result == PROBE_MTU) {
 		CAUSE(p, "small packets from %s reach %s, but full-size packets do not", from,
@@ -261,7 +280,7 @@ static bool check_links(const struct subject *h, struct problem *p)
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
 		result = failure(o, h->k->node);
 		if (result && result != PROBE_LOCAL && own >= count_failures(h->c, o))
-			describe_link(h, p, result, label(other, h->mr, o->node));
+			describe_link(h, p, result, o->node, label(other, h->mr, o->node));
 	}
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
 		result = failure(h->k, o->node);
@@ -288,7 +307,8 @@ void diagnose_log_links(struct managed_ring *mr)
 		if (!result || result == PROBE_LOCAL)
 			continue;
 		label(h.label, mr, h.k->node);
-		describe_link(&h, &p, result, "this host");
+		h.host = host;
+		describe_link(&h, &p, result, mr->transport.node, "this host");
 		log_ring(mr->name, "%s; %s", p.cause, p.hint);
 	}
 }
@@ -325,8 +345,8 @@ static bool examine_host(const struct managed_ring *mr, const struct known_host 
 			 struct problem *p)
 {
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
-		check_fault, check_key, check_compatible, check_drained, check_silent, check_deaf,
-		check_links, check_outside, check_voters,
+		check_fault, check_key, check_compatible, check_drained, check_follower,
+		check_silent, check_deaf, check_links, check_outside, check_voters,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .k = k, .host = find_host(mr, k->node) };
 	size_t i;

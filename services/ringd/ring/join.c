@@ -76,7 +76,7 @@ void join_send_hosts(struct managed_ring *mr, const struct host *host)
 {
 	u8 buf[HEADER_SIZE + ENTRY_SIZE * DMRING_HOSTS_MAX];
 
-	if (mr->open)
+	if (mr->open && host->path == PATH_OWN)
 		transport_send(&mr->transport, &host->contact, buf, put_table(&mr->hosts, buf));
 }
 

@@ -4,6 +4,7 @@
 #define RINGD_RING_MANAGED_RING_H
 
 #include "core/coordinator.h"
+#include "core/roster.h"
 #include "drain.h"
 #include "kernel/kernel.h"
 #include "net/discovery.h"
@@ -43,7 +44,11 @@ enum error_kind {
  * struct managed_ring - a managed ring. Times are in ns.
  * @name: ring name
  * @daemon: the shared resources
- * @transport: UDP socket to the other hosts
+ * @base: the ring whose hosts and ports it uses, or NULL; see share.h
+ * @followers: list of the rings that have this one as their base
+ * @next_follower: next in the list of @base
+ * @is_like: it has "like", and so no ports of its own
+ * @transport: UDP socket to the other hosts; closed with @is_like
  * @watch: watch on that socket
  * @at: this host's address
  * @host_name: this host's name in the configuration file, or ""
@@ -74,6 +79,10 @@ enum error_kind {
 struct managed_ring {
 	char name[DMRING_NAME_SIZE];
 	struct daemon *daemon;
+	struct managed_ring *base;
+	struct managed_ring *followers;
+	struct managed_ring *next_follower;
+	bool is_like;
 	struct transport transport;
 	struct watch watch;
 	struct addr at;
@@ -102,5 +111,13 @@ struct managed_ring {
 	struct ring_status status;
 	struct coordinator *c;
 };
+
+/* Do reports from host @node arrive? */
+static inline bool ring_hears(const struct managed_ring *mr, u32 node)
+{
+	u16 i = roster_index(mr->c, node);
+
+	return i < mr->c->count && mr->c->known[i].heard_at && !mr->c->known[i].missing_since;
+}
 
 #endif /* RINGD_RING_MANAGED_RING_H */

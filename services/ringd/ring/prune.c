@@ -4,18 +4,30 @@
 
 #include "core/roster.h"
 #include "prune.h"
+#include "share.h"
 
 /* Longer than the maximum flap damping, because a forgotten host loses its damping state */
 #define FORGET_AFTER	(600000 * DMRING_NS_PER_MS)
 
-/* Returns false if the kernel still needs the host for its view. */
+/*
+ * Returns false if the ring must keep the host. A follower may need longer to remove it, and uses
+ * this ring's datagrams and tunnel for that. In an open ring, a retired host could not return.
+ */
 static bool drop(struct managed_ring *mr, u32 node)
 {
-	if (!hosts_find(&mr->hosts, node))
+	struct host *host = hosts_find(&mr->hosts, node);
+	bool needed = share_needs_host(mr, node);
+
+	if (!host)
 		return true;
-	if (kernel_peer_do(&mr->daemon->kernel, DMRING_CMD_PEER_DEL, mr->name, node,
-			   NULL) == -EBUSY)
+	if (needed && mr->open)
 		return false;
+	if (!host->retired && kernel_peer_do(&mr->daemon->kernel, DMRING_CMD_PEER_DEL, mr->name,
+					     node, NULL, false) == -EBUSY)
+		return false;
+	host->retired = needed;
+	if (needed)
+		return true;
 	hosts_drop(&mr->hosts, node);
 	transport_renew_nonce(&mr->transport);
 	mr->secure->stale = true;
@@ -54,8 +66,10 @@ void prune_hosts(struct managed_ring *mr)
 {
 	u16 i;
 
-	for (i = mr->hosts.count; i-- && !mr->open;)
-		if (!mr->hosts.of[i].listed)
+	for (i = mr->hosts.count; i--;)
+		if (mr->hosts.of[i].retired)
+			drop(mr, mr->hosts.of[i].contact.node);
+		else if (!mr->hosts.of[i].listed && !mr->open)
 			remove_unlisted(mr, &mr->hosts.of[i]);
 	for (i = mr->c->count; i--;)
 		if (can_forget(mr, i) && drop(mr, mr->c->known[i].node))

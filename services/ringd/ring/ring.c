@@ -15,6 +15,7 @@
 #include "link-auth.h"
 #include "prune.h"
 #include "ring.h"
+#include "share.h"
 #include "state/state.h"
 
 #define RETRY_INTERVAL	(1000 * DMRING_NS_PER_MS)
@@ -124,7 +125,7 @@ static void send_to(struct managed_ring *mr, u32 node, const u8 *buf, u32 len)
 	const struct host *host = hosts_find(&mr->hosts, node);
 
 	if (host)
-		transport_send(&mr->transport, &host->contact, buf, len);
+		share_send(mr, host, buf, len);
 }
 
 static void send_report(void *arg, u32 node, const struct report *r, bool want_reply)
@@ -146,12 +147,9 @@ static void start_probe(void *arg, u32 node, u64 timeout)
 {
 	struct managed_ring *mr = arg;
 	const struct host *host = hosts_find(&mr->hosts, node);
-	struct probe_path path = {
-		.dev = mr->secure->has_tunnel ? mr->secure->tunnel.name : mr->transport.dev,
-		.resvport = mr->resvport,
-	};
+	struct probe_path path = { .dev = share_link_dev(mr, host), .resvport = mr->resvport };
 
-	if (!host)
+	if (!host || host->path == PATH_UNKNOWN)
 		return coordinator_on_probe(mr->c, node, PROBE_NONE, mr->c->now);
 	path.to = hosts_link_addr(&mr->hosts, host);
 	report_error_once(mr, ERROR_PROBE,
@@ -161,9 +159,9 @@ static void start_probe(void *arg, u32 node, u64 timeout)
 static void end_probe(void *arg, u32 node, enum probe_result result)
 {
 	struct managed_ring *mr = arg;
+	struct secure *secure = share_carrier(mr, hosts_find(&mr->hosts, node))->secure;
 
-	coordinator_on_probe(mr->c, node, secure_explain_probe(mr->secure, node, result),
-			     loop_now());
+	coordinator_on_probe(mr->c, node, secure_explain_probe(secure, node, result), loop_now());
 }
 
 static u32 random_u32(void *arg)
@@ -227,9 +225,10 @@ static bool options_differ(struct managed_ring *mr, const struct message *m)
 
 static void handle_message(struct managed_ring *mr, const struct message *m)
 {
+	const struct host *host = hosts_find(&mr->hosts, m->from);
 	u64 due = 0;
 
-	if (options_differ(mr, m))
+	if ((host && host->retired) || options_differ(mr, m))
 		return;
 	if (m->kind == MESSAGE_REQUEST) {
 		coordinator_on_request(mr->c, m->from, &m->request, loop_now());
@@ -314,10 +313,23 @@ static void resend_to_restarted(struct managed_ring *mr)
 	mr->due = 0;
 }
 
-void ring_receive(void *arg)
+static void dispatch(struct managed_ring *mr, const u8 *buf, size_t len)
 {
 	struct message m;
-	struct managed_ring *mr = arg;
+
+	if (len >= sizeof(leave) && !memcmp(buf, leave, sizeof(leave)))
+		ring_drain(mr, 0);
+	else if (len > 1 && buf[1] == MESSAGE_FAULT)
+		diagnose_receive_fault(mr, buf, len);
+	else if (!message_get(buf, len, &m))
+		handle_message(mr, &m);
+	else if (mr->open)
+		join_handle_message(mr, buf, len);
+}
+
+void ring_receive(void *arg)
+{
+	struct managed_ring *mr = arg, *follower;
 	unsigned long undecryptable = mr->transport.undecryptable;
 	unsigned long restarts = mr->transport.restarts;
 	u8 buf[TRANSPORT_MAX];
@@ -325,14 +337,13 @@ void ring_receive(void *arg)
 
 	for (n = 0; n < TRANSPORT_BATCH && len >= 0; n++) {
 		len = transport_receive(&mr->transport, buf);
-		if (len >= (int)sizeof(leave) && !memcmp(buf, leave, sizeof(leave)))
-			ring_drain(mr, 0);
-		else if (len > 1 && buf[1] == MESSAGE_FAULT)
-			diagnose_receive_fault(mr, buf, len);
-		else if (len > 0 && !message_get(buf, len, &m))
-			handle_message(mr, &m);
-		else if (len > 0 && mr->open)
-			join_handle_message(mr, buf, len);
+		if (len <= 0)
+			continue;
+		follower = share_find_receiver(mr, buf, len);
+		if (follower)
+			dispatch(follower, buf + SHARE_HEADER, len - SHARE_HEADER);
+		else
+			dispatch(mr, buf, len);
 	}
 	if (mr->transport.undecryptable != undecryptable)
 		log_unknown_key(mr);
@@ -345,13 +356,6 @@ void ring_receive(void *arg)
 /*
  * Leaving
  */
-
-bool ring_hears(const struct managed_ring *mr, u32 node)
-{
-	u16 i = roster_index(mr->c, node);
-
-	return i < mr->c->count && mr->c->known[i].heard_at && !mr->c->known[i].missing_since;
-}
 
 static bool is_leaving(const struct managed_ring *mr, u32 node)
 {
@@ -373,7 +377,7 @@ static void send_leave_requests(struct managed_ring *mr)
 		host->must_leave = ring_hears(mr, host->contact.node) &&
 				!is_leaving(mr, host->contact.node);
 		if (host->must_leave)
-			transport_send(&mr->transport, &host->contact, leave, sizeof(leave));
+			share_send(mr, host, leave, sizeof(leave));
 	}
 }
 
@@ -400,7 +404,7 @@ static void follow_device(struct managed_ring *mr)
 	char errbuf[ERRMSG_SIZE] = "";
 	int err;
 
-	if (!transport_needs_rebind(&mr->transport))
+	if (mr->is_like || !transport_needs_rebind(&mr->transport))
 		return;
 	err = transport_rebind(&mr->transport, &mr->at, errbuf);
 	if (!err)
@@ -416,10 +420,24 @@ bool ring_has_host(const struct managed_ring *mr, u32 node)
 /* Without a network, a new host cannot discover whether the ring already exists. */
 static bool cannot_discover(const struct managed_ring *mr)
 {
-	return mr->discovery.no_device && !mr->hosts.count && !mr->c->votes.disk.cluster_id;
+	return (mr->base ?: mr)->discovery.no_device && !mr->hosts.count &&
+	       !mr->c->votes.disk.cluster_id;
 }
 
-/* A ringd that does not list this host answers challenges, but sends no report. */
+/*
+ * A ringd that does not list this host answers challenges, but sends no report. A host that reports
+ * on the base ring lists this host, and so has no follower if it sends no report for that.
+ */
+static bool is_non_reporting(struct managed_ring *mr, const struct host *host)
+{
+	const struct host *via = host->path == PATH_OWN ? host :
+				 hosts_find(&mr->base->hosts, host->contact.node);
+
+	if (host->differs)
+		return host->formed;
+	return via && via->contact.session && !via->reported && !via->differs;
+}
+
 static void mark_non_reporting(struct managed_ring *mr)
 {
 	const struct host *host;
@@ -429,8 +447,7 @@ static void mark_non_reporting(struct managed_ring *mr)
 		return;
 	for (k = mr->c->known; k < mr->c->known + mr->c->count; k++) {
 		host = hosts_find(&mr->hosts, k->node);
-		k->non_reporting = host && host->listed && host->contact.session &&
-			   (host->differs ? host->formed : !host->reported);
+		k->non_reporting = host && host->listed && is_non_reporting(mr, host);
 	}
 }
 
@@ -463,7 +480,10 @@ static bool is_searching(const struct managed_ring *mr)
 
 void ring_run(struct managed_ring *mr)
 {
+	struct managed_ring *follower;
+
 	follow_device(mr);
+	share_follow(mr);
 	prune_hosts(mr);
 	secure_poll(mr->secure, &mr->hosts);
 	sync_addresses(mr);
@@ -479,6 +499,8 @@ void ring_run(struct managed_ring *mr)
 	if (mr->secure->settle_at)
 		mr->due = min(mr->due, mr->secure->settle_at);
 	status_update(&mr->status, mr->c, mr->name);
+	for (follower = mr->followers; follower; follower = follower->next_follower)
+		share_follow(follower);
 }
 
 int ring_drain(struct managed_ring *mr, u32 node)
@@ -526,6 +548,6 @@ const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node)
 	const struct host *host = hosts_find((struct hosts *)&mr->hosts, node);
 
 	if (node == mr->c->known[mr->c->self].node)
-		return &mr->at;
-	return host ? &host->contact.at : &none;
+		return &share_carrier(mr, NULL)->at;
+	return host ? hosts_addr(host) : &none;
 }

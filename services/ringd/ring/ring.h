@@ -29,9 +29,6 @@ int ring_drain(struct managed_ring *mr, u32 node);
 /* Is host @node in the current view? */
 bool ring_has_host(const struct managed_ring *mr, u32 node);
 
-/* Do reports from host @node arrive? */
-bool ring_hears(const struct managed_ring *mr, u32 node);
-
 /* Are all hosts of the last view leaving? Then no further view is installed. */
 bool ring_all_leaving(const struct managed_ring *mr);
 

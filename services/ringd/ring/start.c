@@ -12,6 +12,7 @@
 #include "core/roster.h"
 #include "join.h"
 #include "link-auth.h"
+#include "share.h"
 #include "start.h"
 #include "state/state.h"
 
@@ -60,13 +61,23 @@ int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 	if (err != -ENOENT)
 		return err;
 	hosts_apply_config(&hosts, conf, node);
-	/* A control ring uses the main ring's node ID. Its list position is then another host's. */
-	if (conf->positional && conf->app_node && conf->app_node != node) {
+	/* A follower uses the base ring's node ID. Its list position is then another host's. */
+	if (conf->positional && conf->base_node && conf->base_node != node) {
 		hosts_get(&hosts, node);
 		node = 0;
 	}
-	init_state(ps, &hosts, node, conf->app_node);
+	init_state(ps, &hosts, node, conf->base_node);
 	return state_store(&daemon->dir, conf->name, ps, NULL, errbuf);
+}
+
+static void apply_hosts(struct managed_ring *mr, const struct conf_ring *conf)
+{
+	mr->open = conf->open;
+	hosts_copy_name(mr->host_name, conf->self.text);
+	if (mr->is_like)
+		hosts_apply_base(&mr->hosts);
+	else
+		hosts_apply_config(&mr->hosts, conf, mr->transport.node);
 }
 
 static void add_hosts_to_roster(struct managed_ring *mr)
@@ -74,7 +85,9 @@ static void add_hosts_to_roster(struct managed_ring *mr)
 	u16 i;
 
 	for (i = 0; i < mr->hosts.count; i++)
-		roster_add(mr->c, mr->hosts.of[i].contact.node);
+		if (!mr->hosts.of[i].retired)
+			roster_add(mr->c, mr->hosts.of[i].contact.node);
+	share_follow(mr);
 }
 
 /* The hosts that the file lists. An open ring also has unlisted hosts, possibly this one. */
@@ -139,13 +152,14 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 	if (err)
 		return err;
 	mr->can_authenticate = r.can_authenticate;
+	mr->transport.shares = r.can_share;
 	mr->resvport = r.flags & DMRING_RING_RESVPORT;
 	list_voters(mr, conf, &cfg);
 	cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
 	cfg.fifo = r.order == DMRING_ORDER_FIFO;
 	cfg.options = (r.order + 1) | (r.flags & DMRING_RING_IDENTIFY ? OPTIONS_IDENTIFY : 0);
 	cfg.partition_continue = conf->continues;
-	cfg.discovery = mr->discovery.group.len;
+	cfg.discovery = (mr->base ?: mr)->discovery.group.len;
 
 	mr->c = malloc(coordinator_size(DMRING_HOSTS_MAX));
 	if (!mr->c)
@@ -186,25 +200,31 @@ static int start_auth(struct managed_ring *mr, const struct conf_ring *conf, cha
 			  kernel_error(&mr->daemon->kernel, err));
 }
 
+static int open_ports(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf)
+{
+	if (mr->is_like)
+		return 0;
+	return transport_open(&mr->transport, &mr->at, errbuf) ?:
+	       discovery_set(&mr->discovery, conf, &mr->transport, mr->daemon->loop, errbuf) ?:
+	       loop_watch(mr->daemon->loop, mr->transport.fd, &mr->watch);
+}
+
 static int start(struct managed_ring *mr, const struct conf_ring *conf,
 		 const struct persistent_state *ps, char *errbuf)
 {
 	int err;
 
-	mr->open = conf->open;
-	if (mr->open)
-		load_addresses(mr);
-	hosts_apply_config(&mr->hosts, conf, ps->node);
+	mr->is_like = !conf_has_ports(conf);
 	mr->at = conf->self.at;
-	hosts_copy_name(mr->host_name, conf->self.text);
 	mr->transport = (struct transport){
 		.keys = &mr->secure->keys, .node = ps->node, .id = conf->self.node ? 0 : ps->id,
 		.hosts = &ring_transport_ops, .arg = mr, .fd = -1,
 	};
 	set_device(mr, conf);
-	err = transport_open(&mr->transport, &mr->at, errbuf);
-	if (!err)
-		err = discovery_set(&mr->discovery, conf, &mr->transport, mr->daemon->loop, errbuf);
+	if (conf->open)
+		load_addresses(mr);
+	apply_hosts(mr, conf);
+	err = open_ports(mr, conf, errbuf);
 	if (!err)
 		err = start_prober(mr, errbuf);
 	if (!err)
@@ -214,12 +234,12 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 	/* Other hosts treat this host as rebooted, even if only its ring is new. */
 	if (!err && !votes_live(&mr->c->votes))
 		err = secure_drop_sessions(mr->secure, errbuf);
-	return err ?: loop_watch(mr->daemon->loop, mr->transport.fd, &mr->watch);
+	return err;
 }
 
 struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *conf,
 				const struct persistent_state *ps, struct secure *secure,
-				char *errbuf)
+				struct managed_ring *base, char *errbuf)
 {
 	struct managed_ring *mr = calloc(1, sizeof(*mr));
 
@@ -234,6 +254,8 @@ struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *c
 		mr->hosts.inside = secure_addr;
 		mr->hosts.tunnel = secure;
 	}
+	if (base)
+		share_attach(mr, base);
 	mr->daemon = daemon;
 	mr->watch = (struct watch){ .ready = ring_receive, .arg = mr };
 	snprintf(mr->name, sizeof(mr->name), "%s", conf->name);
@@ -282,9 +304,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 	if (err)
 		return err;
 	mr->c->cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
-	mr->open = conf->open;
-	hosts_apply_config(&mr->hosts, conf, mr->transport.node);
-	hosts_copy_name(mr->host_name, conf->self.text);
+	apply_hosts(mr, conf);
 	log_unlisted(mr);
 	add_hosts_to_roster(mr);
 	mr->secure->stale = true;
@@ -297,7 +317,9 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 	list_voters(mr, conf, &mr->c->cfg);
 	mr->due = 0;
 	set_device(mr, conf);
-	if (!addr_same(&mr->at, &conf->self.at))
+	if (mr->is_like)
+		mr->at = conf->self.at;
+	else if (!addr_same(&mr->at, &conf->self.at))
 		err = move(mr, &conf->self.at, errbuf);
 	return err ?: discovery_set(&mr->discovery, conf, &mr->transport, mr->daemon->loop, errbuf);
 }
@@ -310,6 +332,7 @@ bool ring_leave(struct managed_ring *mr)
 
 void ring_stop(struct managed_ring *mr)
 {
+	share_detach(mr);
 	discovery_stop(&mr->discovery);
 	prober_close(&mr->prober);
 	transport_close(&mr->transport);

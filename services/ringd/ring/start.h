@@ -17,11 +17,11 @@ int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 
 /*
  * Starts managing a ring that exists in the kernel. Takes ownership of @secure, also on failure.
- * Returns NULL with a message in @errbuf on failure.
+ * @base: see share.h, or NULL. Returns NULL with a message in @errbuf on failure.
  */
 struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *conf,
 				const struct persistent_state *ps, struct secure *secure,
-				char *errbuf);
+				struct managed_ring *base, char *errbuf);
 
 /*
  * Applies a changed configuration, or newly resolved addresses. Returns 0, or a negative errno with
@@ -32,7 +32,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 /* Drains this host. Call it repeatedly until it returns true: the host has left, or timed out. */
 bool ring_leave(struct managed_ring *mr);
 
-/* Stops managing the ring. The kernel's ring remains, and other hosts are not notified. */
+/* Stops managing a ring without followers. The kernel's ring remains; no host is notified. */
 void ring_stop(struct managed_ring *mr);
 
 #endif /* RINGD_RING_START_H */

@@ -1,0 +1,187 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# Rings with "like", and the control ring, behind firewalls that were made for the ring "v" alone
+#
+#   h1 (10.9.0.1) ---+--- h2 (10.9.0.2)       each host runs ringd, and drops by default
+#                    +--- h3 (10.9.0.3)
+#
+#   like.sh [TEST…]     runs all tests, or the named ones (without their "t_")
+
+here=$(dirname "$(readlink -f "$0")")
+# shellcheck source=../lib/netns.sh
+. "$here/../lib/netns.sh"
+# shellcheck source=cluster-rig.sh
+. "$here/cluster-rig.sh"
+
+order=fifo
+report=
+
+ctl() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl "${@:2}"; }	# HOST ARGS…
+
+# Each host has a file of its own, which starts as a copy of $tmp/conf.
+start_behind_firewalls() {	# N
+	local h
+	must hosts_start "$1"
+	ringctl ports --nft "$tmp/conf" >"$tmp/rules"
+	for ((h = 1; h <= $1; h++)); do
+		must on $h nft -f - <<-EOT
+			table inet filter { chain input {
+				type filter hook input priority 0; policy drop;
+				ct state established,related accept
+				include "$tmp/rules"
+			}; }
+		EOT
+		cp "$tmp/conf" "$tmp/conf$h"
+		file=$tmp/conf$h ringd_start $h
+	done
+}
+
+edit() {	# SED-SCRIPT HOST…: and reloads
+	local h
+	for h in "${@:2}"; do
+		sed -i "$1" "$tmp/conf$h"
+		succeeds on "$h" "$net_root/services/ringd/ringd" -r -d "$tmp/state$h"
+	done
+}
+
+shows() { on "$1" ringctl ring show "$2" 2>&1 | paste -sd' ' | has_line "$3"; }	# HOST RING PATTERN
+
+expect_shown() {	# RING PATTERN HOST…
+	local h
+	for h in "${@:3}"; do
+		until_true 60 shows "$h" "$1" "$2" || bad "host $h: no /$2/ in $(on "$h" ringctl ring show "$1" 2>&1)"
+	done
+}
+
+expect_closed() { expect_shown "$1" "state closed .* hosts $(($# - 1)) " "${@:2}"; }	# RING HOST…
+
+health_has() { report=$(ctl "$1" health 2>&1); has_line "$2" <<<"$report"; }
+expect_health() { until_true 60 health_has "$@" || bad "health of host $1, without '$2': $report"; }
+
+expect_delivery() {	# RING FROM TO
+	receiver "$3" recv -s 1 -c 50 -t 60 "$1"
+	sender "$2" send -s 0 -c 50 -l 3000 "$1"
+	ended send recv
+}
+
+votes_of() { grep -E '^(view|promised) ' "$tmp/state$1/$2.state"; }	# HOST RING
+
+set_keys() {	# KEY…
+	(umask 077; printf '%s\n' "$@" >"$tmp/key")
+	edit '' 1 2 3
+}
+
+about[line]='one line adds a ring, host by host, and "functions" needs no port either'
+t_line() {
+	local secrecy="key $tmp/key" votes old new
+	old=$(ringctl key) new=$(ringctl key)
+	(umask 077; echo "$old" >"$tmp/key")
+	conf 3 dead 2000 quorum majority
+	start_behind_firewalls 3
+	expect_closed v 1 2 3
+	votes=$(votes_of 3 v)
+
+	edit '1i ring c like v order safe' 1
+	expect_health 1 '^degraded: c: host 2 runs ring "v", but not ring "c"'
+	expect_health 2 '^HEALTHY'
+	edit '2i ring c like v order safe' 2
+	expect_closed c 1 2
+	edit '3i ring c like v order safe' 3
+	expect_closed c 1 2 3
+	expect_shown c 'order safe .* dev dmr-v like v .*auth required' 3
+	expect_delivery c 1 3
+
+	edit 's/quorum majority/& functions/' 1 2 3
+	expect_closed v.run 1 2 3
+	equal 'ports' "$(<"$tmp/rules")" "$(ctl 1 ports --nft "$tmp/conf1")"
+	equal 'votes of the base ring' "$votes" "$(votes_of 3 v)"
+
+	# The last step makes the links reconnect.
+	set_keys "$old" "$new"
+	set_keys "$new" "$old"
+	set_keys "$new"
+	expect_closed c 1 2 3
+	expect_delivery c 3 2
+
+	succeeds ctl 3 host drain v timeout 60
+	matches 'after the drain' '^c +3 .* out' "$(ctl 3 host show c)"
+	expect_closed c 1 2
+	expect_health 1 '^degraded: v: host 3 is drained'
+	equal 'problems of host 3' 1 "$(grep -c '^degraded: .*host 3' <<<"$report")"
+	[ -z "$test_bad" ] || journals
+}
+
+has_quorum() { ctl "$1" -j health "$2" | has_line "\"quorum\":\"$3\""; }
+has_peers() { [ "$(on "$1" wg show dmr-v peers | wc -l)" = "$2" ]; }
+
+about[changes]='the ring follows the hosts, options and deletion of its base'
+t_changes() {
+	local secrecy="key $tmp/key"
+	(umask 077; ringctl key >"$tmp/key")
+	conf 3 dead 2000
+	echo 'ring c like v order total' >>"$tmp/conf"
+	start_behind_firewalls 3
+	expect_closed c 1 2 3
+
+	edit '/node 3/d' 1 2
+	expect_closed c 1 2
+	until_true 60 has_peers 1 1 || bad "the tunnel keeps host 3: $(on 1 wg show dmr-v)"
+	ringd_kill 3
+	file=$tmp/conf3 ringd_start 3
+	edit '2i peer v node 3 addr 10.9.0.3:7700' 1 2
+	expect_closed c 1 2 3
+
+	edit 's/dead 2000/dead 2500 quorum majority/' 1 2 3
+	expect_shown c 'dead_ms 2500' 1
+	until_true 60 has_quorum 1 c majority || bad "$(ctl 1 health c)"
+
+	succeeds on 2 ringctl ring del v
+	expect_closed v 1 2 3
+	on 2 ss -K -t state established >/dev/null
+	expect_closed c 1 2 3
+	expect_delivery c 2 1
+
+	edit '/like/d' 3
+	until_true 60 has_no_ring 3 c || bad 'host 3 keeps the ring'
+	expect_closed c 1 2
+	expect_closed v 1 2 3
+	edit d 1
+	until_true 60 has_no_ring 1 v || bad 'host 1 keeps the base ring'
+	until_true 60 has_no_ring 1 c || bad 'host 1 keeps the ring'
+	[ -z "$test_bad" ] || journals
+}
+
+# name_ring PORT RING: on host 1, starts a shared link and sends an invalid frame
+name_ring() {
+	{ printf 'drngRING%s' "$2"; head -c $((40 - ${#2})) /dev/zero; } >"$tmp/start"
+	# shellcheck disable=SC2016 # for the inner shell
+	on 1 bash -c 'exec 3<>"/dev/tcp/127.0.0.1/$0" && cat "$1" >&3 && cat <&3' "$1" "$tmp/start" >/dev/null 2>&1
+}
+
+about[open]='many rings follow an insecure ring with discovery; only its listener leads to them'
+t_open() {
+	local r
+	echo 'ring v scope network insecure announce dead 2000' >"$tmp/conf"
+	start_behind_firewalls 2
+	expect_closed v 1 2
+	edit "1i $(printf 'ring c%s like v\\n' {1..12})" 1
+	edit "1a $(printf 'ring c%s like v\\n' {12..1})" 2
+	for r in c{1..12}; do
+		expect_closed "$r" 1 2
+	done
+	expect_delivery c7 1 2
+
+	succeeds on 1 nft add rule inet filter input iifname lo accept
+	succeeds on 1 ringctl ring add other scope network insecure node 1 listen 0.0.0.0:7000
+	name_ring 7000 c1
+	name_ring 7700 other
+	name_ring 7700 c2
+	equal 'invalid frames of c1, other and c2' '0 0 1' \
+		"$(for r in c1 other c2; do of_ring 1 $r link_errors; done | paste -sd' ')"
+	[ -z "$test_bad" ] || journals
+}
+
+# shellcheck disable=SC2046 # names of tests
+[ $# != 0 ] || set -- $(tests_in "$0")
+run_tests '' "$@"

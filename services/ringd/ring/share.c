@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Rings that use the hosts and ports of a base ring */
+#include <string.h>
+
+#include "core/message.h"
+#include "join.h"
+#include "share.h"
+
+/*
+ * MESSAGE_SHARED: version (1), kind (1), node ID of the sender (4), the follower's name padded with
+ * NUL (32), and the follower's message.
+ */
+#define NODE_AT		2
+#define NAME_AT		6
+
+void share_attach(struct managed_ring *mr, struct managed_ring *base)
+{
+	mr->base = base;
+	mr->hosts.base = &base->hosts;
+	mr->next_follower = base->followers;
+	base->followers = mr;
+}
+
+void share_detach(struct managed_ring *mr)
+{
+	struct managed_ring **at;
+
+	if (!mr->base)
+		return;
+	for (at = &mr->base->followers; *at != mr; at = &(*at)->next_follower)
+		;
+	*at = mr->next_follower;
+}
+
+/*
+ * Hosts
+ */
+
+/* Hosts that have joined an open base ring. A silent one is not added, so that it is forgotten. */
+static void add_hosts(struct managed_ring *mr)
+{
+	const struct hosts *base = &mr->base->hosts;
+	const struct host *from;
+
+	for (from = base->of; from < base->of + base->count; from++)
+		if (ring_hears(mr->base, from->contact.node))
+			join_add_host(mr, from->contact.node);
+}
+
+/* Nothing is sent on a guess: a message on one path could overtake a later one on the other. */
+static enum host_path choose_path(const struct managed_ring *mr, const struct host *host,
+				  const struct host *from)
+{
+	if (mr->is_like)
+		return PATH_SHARED;
+	if (!mr->base->transport.shares)
+		return PATH_OWN;
+	if (from->contact.session)
+		return from->contact.shares ? PATH_SHARED : PATH_OWN;
+	return host->contact.session && !host->contact.shares ? PATH_OWN : PATH_UNKNOWN;
+}
+
+/* The address comes from the base ring's kernel, so its tunnel is ready for it. */
+static void follow_host(struct managed_ring *mr, struct host *host)
+{
+	static const struct host unknown;
+	const struct host *from = hosts_find(&mr->base->hosts, host->contact.node) ?: &unknown;
+	enum host_path path = choose_path(mr, host, from);
+
+	if (path == host->path && host->base_restarts == from->contact.restarts &&
+	    !memcmp(&host->base_at, &from->in_kernel, sizeof(host->base_at)))
+		return;
+	hosts_set_path(host, path, from);
+	coordinator_resend(mr->c, host->contact.node);
+	mr->due = 0;
+}
+
+void share_follow(struct managed_ring *mr)
+{
+	u16 i;
+
+	if (!mr->base)
+		return;
+	if (mr->open)
+		add_hosts(mr);
+	for (i = 0; i < mr->hosts.count; i++)
+		follow_host(mr, &mr->hosts.of[i]);
+	if (mr->base->drain.since && !mr->drain.since) {
+		drain_begin(&mr->drain, loop_now());
+		mr->due = 0;
+	}
+}
+
+const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host)
+{
+	if (!mr->base || !mr->base->transport.shares || (host && host->path == PATH_OWN))
+		return mr;
+	return mr->base;
+}
+
+const char *share_link_dev(const struct managed_ring *mr, const struct host *host)
+{
+	mr = share_carrier(mr, host);
+	return mr->secure->has_tunnel ? mr->secure->tunnel.name : mr->transport.dev;
+}
+
+bool share_needs_host(const struct managed_ring *base, u32 node)
+{
+	struct managed_ring *f;
+
+	for (f = base->followers; f; f = f->next_follower)
+		if (hosts_find(&f->hosts, node))
+			return true;
+	return false;
+}
+
+bool share_is_universal(const struct managed_ring *base)
+{
+	bool admits_old = !base->auth_required && !base->c->cfg.voters.count;
+	const struct host *host;
+
+	for (host = base->hosts.of; host < base->hosts.of + base->hosts.count; host++)
+		if (host->contact.session ? !host->contact.shares : host->listed && admits_old)
+			return false;
+	return base->transport.shares;
+}
+
+/*
+ * Messages
+ */
+
+static void send_shared(struct managed_ring *mr, u32 node, const u8 *message, size_t len)
+{
+	const struct host *to = hosts_find(&mr->base->hosts, node);
+	u8 buf[TRANSPORT_MAX];
+
+	if (!to || !to->contact.shares || len > sizeof(buf) - SHARE_HEADER)
+		return;
+	buf[0] = MESSAGE_VERSION;
+	buf[1] = MESSAGE_SHARED;
+	dmring_put32(buf + NODE_AT, mr->transport.node);
+	memcpy(buf + NAME_AT, mr->name, DMRING_NAME_SIZE);
+	memcpy(buf + SHARE_HEADER, message, len);
+	transport_send(&mr->base->transport, &to->contact, buf, SHARE_HEADER + len);
+}
+
+void share_send(struct managed_ring *mr, const struct host *host, const u8 *buf, size_t len)
+{
+	if (host->path == PATH_SHARED)
+		send_shared(mr, host->contact.node, buf, len);
+	else if (host->path == PATH_OWN && !host->retired)
+		transport_send(&mr->transport, &host->contact, buf, len);
+}
+
+/* An unknown name is normal: the hosts get a new line of the configuration one after another. */
+struct managed_ring *share_find_receiver(struct managed_ring *base, const u8 *buf, size_t len)
+{
+	struct managed_ring *f;
+	u32 node;
+
+	if (len <= SHARE_HEADER || buf[1] != MESSAGE_SHARED)
+		return NULL;
+	node = dmring_get32(buf + NODE_AT);
+	for (f = base->followers; f; f = f->next_follower)
+		if (!memcmp(buf + NAME_AT, f->name, DMRING_NAME_SIZE))
+			return hosts_find(&f->hosts, node) ? f : NULL;
+	return NULL;
+}
