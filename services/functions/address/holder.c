@@ -2,7 +2,6 @@
 /* Adding, announcing and monitoring a floating address */
 #include <errno.h>
 #include <poll.h>
-#include <stdint.h>
 #include <string.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -80,7 +79,7 @@ static int check(struct holder *h, char *why)
 }
 
 /* A failed announcement is repeated. For example, IPv6 has no source address during DAD. */
-static void announce(struct holder *h)
+static void send_announcement(struct holder *h)
 {
 	if (!h->announcements || h->outage)
 		return;
@@ -105,11 +104,11 @@ int holder_run(struct holder *h, char *why)
 {
 	const struct itimerspec period = { { CHECK_S, 0 }, { CHECK_S, 0 } };
 	int err = 0, timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-	uint64_t ticks;
+	__u64 ticks;
 
 	if (timer < 0 || timerfd_settime(timer, 0, &period, NULL))
 		return errmsg_set(why, -errno, "cannot create a timer: %m");
-	announce(h);
+	send_announcement(h);
 	while (!err) {
 		struct pollfd fds[] = { { h->neighbour.fd, POLLIN, 0 }, { timer, POLLIN, 0 } };
 
@@ -119,7 +118,7 @@ int holder_run(struct holder *h, char *why)
 			continue;
 		err = check(h, why);
 		if (!err)
-			announce(h);
+			send_announcement(h);
 	}
 	return err;
 }

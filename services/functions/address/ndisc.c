@@ -76,13 +76,16 @@ static bool asks_for_us(const struct neighbour *n, const struct nd_neighbor_soli
 /* A solicitation without a source is another host's duplicate address detection. */
 static int ndisc_answer(const struct neighbour *n)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	union {
+		struct cmsghdr aligned;
+		char bytes[CMSG_SPACE(sizeof(int))];
+	} control;
 	struct nd_neighbor_solicit ns;
 	struct sockaddr_in6 from;
 	struct iovec data = { &ns, sizeof(ns) };
 	struct msghdr msg = {
 		.msg_name = &from, .msg_namelen = sizeof(from), .msg_iov = &data, .msg_iovlen = 1,
-		.msg_control = control, .msg_controllen = sizeof(control),
+		.msg_control = &control, .msg_controllen = sizeof(control),
 	};
 	ssize_t len = recvmsg(n->fd, &msg, 0);
 

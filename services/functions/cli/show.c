@@ -8,13 +8,15 @@
 
 #define COLUMN(word)	{ .name = (word) }
 
-#define INSTANCE_COLUMNS \
-	COLUMN("function"), COLUMN("instance"), COLUMN("host"), COLUMN("state"), COLUMN("since"), \
-	COLUMN("restarts"), COLUMN("revision")
+static const struct out_field instance_columns[] = {
+	COLUMN("function"), COLUMN("instance"), COLUMN("host"), COLUMN("state"), COLUMN("since"),
+	COLUMN("restarts"), COLUMN("revision"), COLUMN("detail"), { }
+};
 
-static const struct out_field instance_columns[] = { INSTANCE_COLUMNS, COLUMN("detail"), { } };
+/* Only if a function has an address, because scripts may count the columns */
 static const struct out_field instance_address_columns[] = {
-	INSTANCE_COLUMNS, COLUMN("address"), COLUMN("detail"), { }
+	COLUMN("function"), COLUMN("instance"), COLUMN("host"), COLUMN("state"), COLUMN("since"),
+	COLUMN("restarts"), COLUMN("revision"), COLUMN("address"), COLUMN("detail"), { }
 };
 
 static const struct out_field host_columns[] = {

@@ -28,7 +28,7 @@ static char *check_functions(const struct model *m, const struct definition *d, 
 			continue;
 		if (addresses_conflict(&d->revision, model_revision(m, name, e->function.stable)) ||
 		    addresses_conflict(&d->revision, model_revision(m, name, e->function.revision)))
-			return g_strdup_printf("function \"%s\" has it; delete or change that first",
+			return g_strdup_printf("function \"%s\" has it; change or delete that one",
 					       name);
 	}
 	return NULL;
