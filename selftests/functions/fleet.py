@@ -9,6 +9,7 @@ import subprocess
 import time
 from pathlib import Path
 
+import rig
 from rig import ROOT
 
 TMP = Path("/run/functions")
@@ -30,6 +31,10 @@ def sh(script, status=0):
     done = subprocess.run(script, shell=True, capture_output=True, text=True)
     assert status in (None, done.returncode), f"{script}: {done.returncode}: {done.stderr}"
     return done.stderr if status else done.stdout
+
+
+def has(text, *parts):
+    assert all(part in text for part in parts), f"{parts} not in {text}"
 
 
 def pids(pattern):
@@ -111,7 +116,7 @@ def install():
 
 def create(count, options):
     install()
-    sh(f"""umask 077; ringctl key >{TMP}/key
+    sh(f"""umask 077; ringctl key >{TMP}/key; modprobe tun
         ip link add br0 up type bridge; ip addr add 10.9.0.254/24 dev br0
         sysctl net.core.netdev_max_backlog=100000 net.ipv4.neigh.default.gc_thresh3=8192""")
     nodes = range(1, count + 1)
@@ -129,3 +134,13 @@ def shut_down(hosts):
     assert [host.ringd.wait(300) for host in hosts] == [0] * len(hosts)
     assert not pids("'^(ringd|worker)'")
     sh("ip -all netns del")
+
+
+def run_tests(names, filters):
+    """Runs the first and the last test in `names`, and the others that match a filter."""
+    first, *tests, last = [test for name, test in names.items() if name.startswith("test_")]
+    tests = [test for test in tests if any(part in test.__name__ for part in filters or [""])]
+    status = rig.run_tests([first, *tests, last])
+    if status:
+        print(sh(f"tail -n 70 {TMP}/h*/journal | sed 's/^/# /'"))
+    return status

@@ -5,6 +5,7 @@
 #include "agent/lock.h"
 #include "cli/drain.h"
 #include "cli/verbs.h"
+#include "addresses.h"
 #include "format.h"
 #include "mock.h"
 #include "relocate.h"
@@ -416,6 +417,7 @@ int main(int argc, char **argv)
 	g_test_add_func("/invalid-files", invalid_files);
 	g_test_add_func("/files-must-match", files_must_match);
 	g_test_add_func("/verbs-are-reserved", verbs_are_reserved);
+	addresses_add_tests();
 	format_add_tests();
 	relocate_add_tests();
 	return g_test_run() || remove(mock.dir);

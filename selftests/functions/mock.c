@@ -93,8 +93,10 @@ const char *mock_write_file(const char *name, const char *text)
 {
 	g_autofree char *path = g_build_filename(mock.dir, name, NULL);
 
+	/* Without the flag, some versions of GLib do not truncate the file. */
 	if (text)
-		g_assert_true(g_file_set_contents_full(path, text, -1, 0, 0600, NULL));
+		g_assert_true(g_file_set_contents_full(path, text, -1,
+						       G_FILE_SET_CONTENTS_CONSISTENT, 0600, NULL));
 	else
 		assert_equal(remove(path), 0);
 	conf_dir_read(&mock.conf, mock.dir, "r");

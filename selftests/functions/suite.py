@@ -12,17 +12,13 @@ from pathlib import Path
 import fleet
 import rig
 import worklog
-from fleet import TMP, WORKER, pids, sh, until
+from fleet import TMP, WORKER, has, pids, sh, until
 from load import Load
 from rig import equal
 
 QUICK = "steady 0.2 grace 0.3"
 SHOP = "shop count 3 steady 0.5 at http://127.0.0.1:8000 health /up env PORT=8000"
 hosts = one, two, three = fleet.create(3, f"key {TMP}/key dead 1500")
-
-
-def has(text, *parts):
-    assert all(part in text for part in parts), f"{parts} not in {text}"
 
 
 def problems(host):
@@ -268,19 +264,23 @@ def test_nothing_outlives_its_manager():
 
 def test_at_most_one_in_a_partition():
     """The supervisor's host is partitioned, and all its processes but the worker are frozen."""
+    def owners():
+        return [host.node for host in hosts if "10.9.0.9/" in sh(f"ip -n h{host.node} address")]
+
     log = TMP / "single.log"
-    one.run(f"single {QUICK} {WORKER}")
+    one.run(f"single address 10.9.0.9/24 {QUICK} {WORKER}")
     one.wait()
+    equal(owners(), [1])
     equal(worklog.starts(log)[-1].node, 1)
     agent = one.agent()
-    for pid in [agent] + pids("'ringd-guard|ringapp'"):
+    for pid in [agent] + pids("'ringd-guard|ringd-address|ringapp'"):
         os.kill(pid, signal.SIGSTOP)
-    one.set_link("down")
+    one.set_link("nomaster")
     until(lambda: worklog.starts(log)[-1].node == 2, "a successor")
     two.wait()
-    equal(len(pids("-x worker")), 1)
+    equal((len(pids("-x worker")), owners()), (1, [2]))
     os.kill(agent, signal.SIGCONT)
-    one.set_link("up")
+    one.set_link("master br0")
     one.wait_for_agents(3)
     one.wait()
     equal(one.placement(), {("single", 1): 2})
@@ -370,9 +370,4 @@ def test_clean_shutdown():
     fleet.shut_down(hosts)
 
 
-first, *tests, last = [test for name, test in globals().items() if name.startswith("test_")]
-tests = [test for test in tests if any(part in test.__name__ for part in sys.argv[1:] or [""])]
-status = rig.run_tests([first, *tests, last])
-if status:
-    print(sh(f"tail -n 70 {TMP}/h*/journal | sed 's/^/# /'"))
-sys.exit(status)
+sys.exit(fleet.run_tests(globals(), sys.argv[1:]))

@@ -195,6 +195,7 @@ static void supervise(struct model *m, const struct conf_dir *conf)
 
 	for (int step = 0; step < STEPS; step++) {
 		FUZZ_ASSERT(!batch_begin(&b, m));
+		g_free(conf_dir_check(conf, m));
 		if (!step && !conf->error)
 			conf_dir_apply(conf, &b);
 		else
