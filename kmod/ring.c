@@ -73,14 +73,14 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 void dmring_ring_show_lease(struct dmring_ring *ring)
 {
 	struct dmring_group_page *group = ring->log.group;
-	u32 lease_ms = DMRING_LEASE_MS(ring->core.cfg.dead_ms);
+	const struct dmring_lease *lease = &ring->core.lease;
 
 	/* a store would take the cache line from every sender */
-	if (group->confirmed == ring->core.lease.confirmed && group->lease_ms == lease_ms)
+	if (group->confirmed == lease->confirmed && group->lease_ms == lease->ms)
 		return;
-	WRITE_ONCE(group->lease_ms, lease_ms);
+	WRITE_ONCE(group->lease_ms, lease->ms);
 	/* after the generation and members' states; pairs with dmring_member_quorum() in ulib */
-	smp_store_release(&group->confirmed, ring->core.lease.confirmed);
+	smp_store_release(&group->confirmed, lease->confirmed);
 }
 
 /* Only administrators may see incarnations, so members get a digest. */

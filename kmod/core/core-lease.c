@@ -96,7 +96,7 @@ static u64 expiry(const struct dmring_core *c)
 		return 0;
 	if (confirmed == DMRING_CONFIRMED_ALWAYS || confirmed == DMRING_CONFIRMED_UNKNOWN)
 		return ~0ULL;
-	return confirmed + DMRING_LEASE_MS(c->cfg.dead_ms) * DMRING_NS_PER_MS;
+	return confirmed + c->lease.ms * DMRING_NS_PER_MS;
 }
 
 static void count_change(struct dmring_core *c, u64 now)
@@ -106,13 +106,20 @@ static void count_change(struct dmring_core *c, u64 now)
 
 u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
 {
+	u32 ms = DMRING_LEASE_MS(c->cfg.dead_ms);
+	struct dmring_lease *l = &c->lease;
+	u64 confirmed;
+
 	/* The host was alone until now. */
-	if (c->lease.confirmed == DMRING_CONFIRMED_ALWAYS)
-		c->lease.confirmed = now;
+	if (l->confirmed == DMRING_CONFIRMED_ALWAYS)
+		l->confirmed = now;
+	confirmed = l->confirmed;
 	/* Members may have seen the lease expire, even if it is renewed at once. */
 	count_change(c, now);
 	if (may_renew(c))
 		renew(c, now);
+	/* A longer dead timeout must not extend a lease that the other hosts are waiting out. */
+	l->ms = l->confirmed != confirmed ? ms : min(l->ms, ms);
 	count_change(c, now);
-	return min(next_start(c), dmring_quorum_is_lost(c->lease.changes) ? ~0ULL : expiry(c));
+	return min(next_start(c), dmring_quorum_is_lost(l->changes) ? ~0ULL : expiry(c));
 }

@@ -151,6 +151,7 @@ int dmring_core_init(struct dmring_core *c, const struct dmring_core_cfg *cfg,
 	c->cfg = *cfg;
 	c->cfg.newest = cfg->newest ?: DMRING_WIRE_NEWEST;
 	c->lease.confirmed = DMRING_CONFIRMED_ALWAYS;
+	c->lease.ms = DMRING_LEASE_MS(cfg->dead_ms);
 	dmring_retain_init(&c->retain, table, slots, cfg->log);
 	dmring_order_init(&c->retain.order,
 			  dmring_core_wants_places(cfg->network, cfg->order) ? cfg->order :

@@ -186,6 +186,7 @@ struct dmring_change {
 /**
  * struct dmring_lease - the quorum lease of one host; see core-lease.c
  * @confirmed: a time, or DMRING_CONFIRMED_*
+ * @ms: how long the lease lasts from @confirmed
  * @changes: how often the quorum was lost or regained; odd while there is none
  * @lap: the lap that this host passes on; 0 before the first lap of a view
  * @lap_at: when this host took over @lap
@@ -194,6 +195,7 @@ struct dmring_change {
  */
 struct dmring_lease {
 	u64 confirmed;
+	u32 ms;
 	u32 changes;
 	u16 lap;
 	u64 lap_at;

@@ -67,6 +67,18 @@ static void prepared(void)
 	CHECK(!pass_lap(2, 30 * MS) && c.lease.confirmed == 10 * MS);
 }
 
+static void longer_timeout(void)
+{
+	close_ring(6);
+	CHECK(pass_lap(1, 20 * MS) == 1 && pass_lap(2, 30 * MS) == 2);
+	dmring_core_set_dead(&c, 60000, false);
+	CHECK(dmring_core_lease_tick(&c, 40 * MS) == 20 * MS + LEASE);
+	CHECK(dmring_core_lease_tick(&c, 9000 * MS) == ~0ULL && c.lease.changes == 1);
+	CHECK(pass_lap(3, 9100 * MS) == 3 && c.lease.ms == 122000);
+	dmring_core_set_dead(&c, 150, false);
+	CHECK(dmring_core_lease_tick(&c, 9200 * MS) == ~0ULL && c.lease.ms == 2300);
+}
+
 static void version_5(void)
 {
 	close_ring(0);
@@ -79,6 +91,7 @@ const struct test lease_tests[] = {
 	{ "lease: counts from the start of a lap, so a late lap does not renew it", late_lap },
 	{ "lease: only consecutive laps from the successor count", lap_numbers },
 	{ "lease: a prepared host passes no lap on", prepared },
+	{ "lease: a longer dead timeout applies only after a renewal", longer_timeout },
 	{ "lease: unknown while a host has version 5", version_5 },
 	{ NULL, NULL },
 };
