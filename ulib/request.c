@@ -110,8 +110,12 @@ static bool is_empty(const struct dmring_member *k)
 static int skip_and_find(struct dmring_member *k, struct dmring_response *a,
 			 struct dmring_record *found)
 {
-	int ret = dmring_stream_ready(k, 0);
+	int ret;
 
+	/* A client that reads no events must not run out of space behind a quorum event. */
+	if (k->r.flags & DMRING_EVENTS && a->at - k->cur.out > k->s.a.out_size / 32)
+		dmring_stream_defer_urgent(k);
+	ret = dmring_stream_ready(k, 0);
 	if (ret < 0)
 		return ret;
 	dmring_stream_consume(&k->r);

@@ -142,7 +142,8 @@ static int ready(struct dmring_member *k, unsigned int what, size_t n)
 	int ret;
 
 	if (what & DMRING_WAIT_READ) {
-		ret = dmring_stream_ready(k, what & DMRING_WAIT_WRITE ? 1 : n);
+		ret = dmring_stream_has_deferred(k) ? 1 :
+		      dmring_stream_ready(k, what & DMRING_WAIT_WRITE ? 1 : n);
 		if (ret)
 			return ret;
 	}
@@ -542,6 +543,11 @@ static int ring_position(struct dmring *r, struct dmring_position *p)
 			   "the kernel module is too old for dmring_position_get(); update it");
 }
 
+static int ring_until(struct dmring *r)
+{
+	return dmring_stream_has_deferred(dmring_member(r)) ? 0 : -1;
+}
+
 static const struct dmring_ops kernel_ops = {
 	.free = ring_free,
 	.reserve = ring_reserve,
@@ -577,6 +583,7 @@ static const struct dmring_ops kernel_ops = {
 	.status = dmring_member_status,
 	.statuses = dmring_member_statuses,
 	.position = ring_position,
+	.until = ring_until,
 	.quorum = dmring_member_quorum,
 };
 

@@ -74,6 +74,14 @@ static __u64 align(__u64 n)
 }
 
 /* A page that the kernel has unmapped reads as zero. Such a tail is behind the cursor: ignore it */
+static void refresh_out(struct dmring_member *k)
+{
+	__u64 tail = load_acquire(&k->s.kernel->out_tail);
+
+	if (tail - k->cur.out <= k->s.a.out_size)
+		k->out_tail = tail;
+}
+
 void dmring_stream_refresh(struct dmring_member *k)
 {
 	__u64 tail;
@@ -84,9 +92,7 @@ void dmring_stream_refresh(struct dmring_member *k)
 			k->tail = tail;
 		k->own.count = 0;
 	}
-	tail = load_acquire(&k->s.kernel->out_tail);
-	if (tail - k->cur.out <= k->s.a.out_size)
-		k->out_tail = tail;
+	refresh_out(k);
 }
 
 /* Call after reading the record at index position @pos (NONE: the output space), to check that it
@@ -458,6 +464,34 @@ static bool wanted(struct dmring_member *k, const struct dmring_record *found,
 	return false;
 }
 
+static bool is_urgent(const struct dmring_msg *m)
+{
+	const struct dmring_ev *ev = m->data;
+
+	return m->type == DMRING_REC_EVENT &&
+	       (ev->what == DMRING_EV_NO_QUORUM || ev->what == DMRING_EV_QUORUM);
+}
+
+void dmring_stream_defer_urgent(struct dmring_member *k)
+{
+	struct dmring_record found;
+
+	while (!peek_out(k, &found) && is_urgent(&found.m)) {
+		wanted(k, &found, WANT_DATA);
+		k->deferred = true;
+	}
+}
+
+static void next_deferred(struct dmring_member *k, struct dmring_msg *m)
+{
+	*m = (struct dmring_msg){
+		.data = &k->ev[k->ev_head++ % EVENT_QUEUE], .len = sizeof(*k->ev),
+		.type = DMRING_REC_EVENT, .pos = k->cur.log,
+	};
+	k->prev = k->cur;
+	hold(k, NONE);
+}
+
 static int walk(struct dmring_member *k, struct dmring_record *found,
 		enum dmring_want want)
 {
@@ -479,8 +513,14 @@ static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmri
 					    enum dmring_want want)
 {
 	struct dmring_record found;
-	int ret = walk(k, &found, want);
+	int ret;
 
+	if (dmring_stream_has_deferred(k) && want == WANT_ALL) {
+		next_deferred(k, m);
+		return 0;
+	}
+	k->deferred = false;	/* any other read leaves events in the queue */
+	ret = walk(k, &found, want);
 	if (ret)
 		dmring_set_activity(k, DMRING_DOES_READ);
 	if (ret < 0)
@@ -568,6 +608,9 @@ int dmring_stream_release(struct dmring *r)
 	if (ret == -EOVERFLOW)
 		ret = rewind_lost(k);
 	dmring_stream_consume(r);
+	/* An urgent event must not wait for the backlog. */
+	if (k->cur.log < k->tail)
+		refresh_out(k);
 	return ret;
 }
 

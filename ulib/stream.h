@@ -56,6 +56,7 @@ struct dmring_record {
  * @ev_head: read position in @ev
  * @ev_tail: write position in @ev
  * @ev_mark: @ev_tail at the last release
+ * @deferred: dmring_call() has moved events to @ev that the next read must still return
  * @doing: cached copy of the user page's activity, DMRING_DOES_*
  * @awaited: cookie of the request that dmring_call() waits for, 0 for none
  * @edge: epoll descriptor for edge-triggered waits, -1 until first needed
@@ -90,6 +91,7 @@ struct dmring_member {
 	__u64 ev_head;
 	__u64 ev_tail;
 	__u64 ev_mark;
+	bool deferred;
 	__u32 doing;
 	__u64 awaited;
 	int edge;
@@ -133,6 +135,15 @@ int dmring_stream_ready(struct dmring_member *k, size_t n);
 void dmring_stream_refresh(struct dmring_member *k);
 /* Read the output space record at @at, which is before out_tail, even if it is not due yet */
 int dmring_stream_out(struct dmring_member *k, __u64 at, struct dmring_record *found);
+
+/* Move the quorum events at the output space cursor to the event queue, to free their space */
+void dmring_stream_defer_urgent(struct dmring_member *k);
+
+/* Whether such an event is still unread. The descriptor does not show that. */
+static inline bool dmring_stream_has_deferred(const struct dmring_member *k)
+{
+	return k->deferred && k->ev_head != k->ev_tail;
+}
 
 /* request.c: append the next part of the reply; -EAGAIN if it has not arrived */
 int dmring_member_poll_reply(struct dmring_member *k, struct dmring_response *a);

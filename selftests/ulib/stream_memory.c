@@ -16,7 +16,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "ulib/internal.h"
+#include "ulib/stream.h"
 #include "../lib/ktap.h"
 
 #define LOG_SIZE	65536U
@@ -344,6 +344,50 @@ static void test_events_in_order(void)
 	dmring_detach(r);
 }
 
+static int next_event(struct dmring *r)
+{
+	const struct dmring_msg *m;
+	int ret = dmring_next(r, &m, 0);
+
+	return ret ?: m->type == DMRING_REC_EVENT ? ((const struct dmring_ev *)m->data)->what : 0;
+}
+
+static void test_urgent_event_overtakes(void)
+{
+	const struct dmring_ev ev = { .what = DMRING_EV_NO_QUORUM };
+	struct dmring *r = join(DMRING_EVENTS);
+	int i;
+
+	for (i = 0; i < 10; i++)
+		put_number(i);
+	CHECK(next_event(r) == 0);
+	put_out(DMRING_REC_EVENT, &ev, sizeof(ev), 0);
+	CHECK(next_event(r) == DMRING_EV_NO_QUORUM);
+	CHECK(next_event(r) == 0);
+	dmring_detach(r);
+}
+
+/* The member wants events, but makes only blocking calls for a long time. */
+static void test_urgent_event_frees_replies(void)
+{
+	const struct dmring_ev ev = { .what = DMRING_EV_NO_QUORUM };
+	struct dmring *r = join(DMRING_EVENTS | DMRING_CALLS);
+	__u64 i;
+
+	put_out(DMRING_REC_EVENT, &ev, sizeof(ev), 0);
+	for (i = 1; i < SPACE / 16; i++) {
+		struct dmring_reply reply = { .cookie = SYNC_COOKIE | i };
+		struct dmring_response a = { .cookie = reply.cookie };
+
+		put_out(DMRING_REC_REPLY, &reply, sizeof(reply), 0);
+		dmring_member(r)->awaited = a.cookie;
+		CHECK(dmring_member_poll_reply(dmring_member(r), &a) == 0);
+	}
+	CHECK(slot->user->out_head == kp->out_tail && dmring_until(r) == 0);
+	CHECK(next_event(r) == DMRING_EV_NO_QUORUM && dmring_until(r) < 0);
+	dmring_detach(r);
+}
+
 static void test_gap(void)
 {
 	struct dmring *r = join(0), *e;
@@ -583,6 +627,8 @@ static const struct ktap_test tests[] = {
 	{ "own messages are marked", test_own_marked },
 	{ "skipped events are queued", test_events },
 	{ "events and private records keep their order", test_events_in_order },
+	{ "a quorum event overtakes a backlog", test_urgent_event_overtakes },
+	{ "an unread quorum event blocks no replies", test_urgent_event_frees_replies },
 	{ "gap", test_gap },
 	{ "overwritten while held", test_overwritten_while_held },
 	{ "detached and unmapped", test_detached },

@@ -232,8 +232,8 @@ int dmring_send_wait(struct dmring *r, const void *data, size_t len,
 int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms) DMRING_MUST_CHECK;
 
 /* [recv] Return the timeout for poll() or epoll_wait(), in ms; negative means none. Call
- * dmring_next() when it expires. This drives the retries of dmring_call_queue(), and deadlines in
- * process scope.
+ * dmring_next() when it expires. This drives the retries of dmring_call_queue(), deadlines in
+ * process scope, and quorum events that arrived during dmring_call().
  */
 int dmring_until(struct dmring *r);
 
