@@ -12,6 +12,8 @@ MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildca
 include ../lib/core.mk
 
 SEEDS ?= 10000
+# Rare schedules: a host that receives no datagrams, and a broken link between new neighbours
+RARE := 41893 105272 12215 29318
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 
@@ -19,6 +21,7 @@ check: all
 	$(OUT)/sim -n $(SEEDS)
 	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
+	for seed in $(RARE); do $(OUT)/sim -r -m -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 
 mutants:

@@ -235,6 +235,8 @@ u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool wa
 		detector_recovered(c, &c->known[i]);
 		c->tries = 0;
 	}
+	if (r->number != c->known[i].r.number || r->attempt != c->known[i].r.attempt)
+		detector_answered(&c->known[i]);
 	c->known[i].r = *r;
 	check_rollback(c, &c->known[i]);
 	c->known[i].heard_at = now;

@@ -107,6 +107,8 @@ struct probe {
  * @rejected: it cannot authenticate its links, so its messages are ignored
  * @too_old: its ringd does not know quorum majority
  * @missing_since: when it was declared missing, else 0
+ * @asked_at: when this host began to send it prepare requests that it has not followed, else 0
+ * @deaf_until: it sends reports but ignores requests, and counts as unreachable until this time
  * @departures: number of its recent departures
  * @departed_at: time of its last departure
  * @damped_until: flap damping: it is not admitted before this time
@@ -126,6 +128,8 @@ struct known_host {
 	bool rejected;
 	bool too_old;
 	u64 missing_since;
+	u64 asked_at;
+	u64 deaf_until;
 	u32 departures;
 	u64 departed_at;
 	u64 damped_until;

@@ -11,6 +11,7 @@
 
 #define MS		DMRING_NS_PER_MS
 #define DAMP_RESET	8		/* departures expire after this many damping delays */
+#define DEAF_TIMEOUTS	3		/* long enough for other leaders to reach the same verdict */
 /* The kernel connects once a second. Time for a new view's links, and until a link is given up: */
 #define LINK_TIME	(1200 * MS)
 #define LINK_LIMIT	(7000 * MS)	/* WireGuard retries after 5 s */
@@ -116,12 +117,17 @@ static u64 silence(const struct coordinator *c, const struct known_host *k)
 	return c->now - max(max(k->heard_at, k->known_since), c->degraded_at);
 }
 
+static u64 reply_timeout(const struct coordinator *c)
+{
+	return max(300 * MS, 2 * c->cfg.dead);
+}
+
 /* The silence timeout for a host about which there is no other evidence */
 static u64 silence_timeout(const struct coordinator *c, u32 node)
 {
 	if (!c->degraded_at || is_in_ring(c, node))
 		return 5 * idle_interval(c);
-	return max(max(300 * MS, 2 * c->cfg.dead), 3 * degraded_interval(c, c->round));
+	return max(reply_timeout(c), 3 * degraded_interval(c, c->round));
 }
 
 /* The silence timeout for host @i, to which @lost links are down */
@@ -147,6 +153,8 @@ static void check_host(struct coordinator *c, u16 i)
 	u64 quiet;
 
 	k->known_since = k->known_since ?: c->now;
+	if (c->votes.k.phase == DMRING_PHASE_RUN)
+		detector_answered(k);
 	k->suspect_since = lost ? k->suspect_since ?: c->now : 0;
 	/* Probes were less frequent before the last speed-up, so earlier silence does not count. */
 	quiet = min(silence(c, k), c->now - c->sped_up_at);
@@ -178,6 +186,32 @@ void detector_recovered(struct coordinator *c, struct known_host *k)
 		c->sped_up_at = c->now;
 }
 
+/*
+ * A host that receives no datagrams, but whose links are up, sees no fault and so reports none.
+ * The verdict expires, because only another request can show that the host has recovered.
+ */
+void detector_asked(struct coordinator *c, struct known_host *k)
+{
+	u64 timeout = reply_timeout(c) + 2 * c->round + 2 * c->lag;
+
+	k->asked_at = k->asked_at ?: c->now;
+	if (c->now - k->asked_at <= timeout)
+		return;
+	k->asked_at = 0;
+	k->deaf_until = c->now + DEAF_TIMEOUTS * timeout;
+}
+
+void detector_answered(struct known_host *k)
+{
+	k->asked_at = 0;
+	k->deaf_until = 0;
+}
+
+bool detector_is_deaf(const struct coordinator *c, const struct known_host *k)
+{
+	return c->now < k->deaf_until;
+}
+
 bool detector_has_suspects(const struct coordinator *c)
 {
 	u16 i;
@@ -195,7 +229,7 @@ bool detector_has_suspects(const struct coordinator *c)
 static bool is_cut_off(const struct coordinator *c, const struct known_host *k)
 {
 	return k->missing_since && (!votes_has(&c->votes, k->node) ||
-				    c->now - k->missing_since > max(300 * MS, 2 * c->cfg.dead));
+				    c->now - k->missing_since > reply_timeout(c));
 }
 
 /* Reports from @o arrive, but the kernel gets no link to it, for a reason that no probe shows. */
@@ -219,7 +253,8 @@ bool detector_list_missing(const struct coordinator *c, struct report *r)
 	for (i = 0; i < c->count; i++) {
 		const struct known_host *k = &c->known[i];
 
-		if (i == c->self || (!is_cut_off(c, k) && !is_unlinked(c, k)))
+		if (i == c->self ||
+		    (!is_cut_off(c, k) && !is_unlinked(c, k) && !detector_is_deaf(c, k)))
 			continue;
 		changed |= n >= r->misses || r->miss[n] != k->node;
 		r->miss[n++] = k->node;

@@ -32,4 +32,11 @@ bool detector_list_missing(const struct coordinator *c, struct report *r);
 void detector_count_departures(struct coordinator *c, const struct dmring_view *old,
 			       const struct dmring_view *view);
 
+/* This host sends @k a prepare request; or @k has followed the request of any leader. */
+void detector_asked(struct coordinator *c, struct known_host *k);
+void detector_answered(struct known_host *k);
+
+/* Has @k ignored these requests for so long that it counts as unreachable? */
+bool detector_is_deaf(const struct coordinator *c, const struct known_host *k);
+
 #endif /* RINGD_CORE_FAILURE_DETECTOR_H */

@@ -48,6 +48,8 @@ static void request_step(struct coordinator *c, u16 i)
 	c->request.abstains = c->plan.role[i] == ROLE_VOTES &&
 			      rules_abstains(&c->plan, &c->known[i].r);
 	if (i != c->self) {
+		if (c->step == REQ_PREPARE)
+			detector_asked(c, &c->known[i]);
 		c->ops->request(c->host, c->known[i].node, &c->request);
 		return;
 	}
@@ -151,7 +153,23 @@ static bool is_preempted(const struct coordinator *c, const struct report *r)
 		(r->attempt == c->attempt && r->leader != c->known[c->self].node));
 }
 
-/* A participant is missing, or will reject the step. */
+/* A new record's fill needs links between its hosts, and one to host @i has failed. */
+static bool lacks_link(const struct coordinator *c, u16 i)
+{
+	const struct report *r = &c->known[i].r;
+	u16 n, to;
+
+	if (c->step != REQ_FILL || c->plan.rec.number || !role_is_member(c->plan.role[i]))
+		return false;
+	for (n = 0; n < r->probes; n++) {
+		to = roster_index(c, r->probe[n].node);
+		if (r->probe[n].lasting && to < c->count && role_is_member(c->plan.role[to]))
+			return true;
+	}
+	return false;
+}
+
+/* A participant is missing, or will not complete the step. */
 static bool cannot_succeed(const struct coordinator *c)
 {
 	u16 i;
@@ -160,6 +178,7 @@ static bool cannot_succeed(const struct coordinator *c)
 		if (!c->plan.role[i] || is_done(c, i))
 			continue;
 		if (detector_state(c, i) == HOST_MISSING || is_preempted(c, &c->known[i].r) ||
+		    detector_is_deaf(c, &c->known[i]) || lacks_link(c, i) ||
 		    (c->step == REQ_PREPARE && rules_role_outdated(c, &c->plan, i)))
 			return true;
 	}

@@ -46,11 +46,6 @@ static void find_suspects(const struct coordinator *c, bool *suspect)
 	}
 }
 
-static bool is_down(const struct coordinator *c, u32 node)
-{
-	return c->votes.k.down[0] == node || c->votes.k.down[1] == node;
-}
-
 /* The last view lists the host's running kernel, even if the host has not installed it yet. */
 static bool is_listed(const struct coordinator *c, u16 i)
 {
@@ -122,8 +117,9 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 	bool joins = !is_listed(c, i) || !is_listed(c, c->self);
 	u64 at;
 
+	/* A stalled ring tests all its links, because the next view may have other neighbours. */
 	if (k->missing_since || !k->r.node ||
-	    (stays(c, i) && stays(c, c->self) && !suspect && !is_down(c, k->node))) {
+	    (stays(c, i) && stays(c, c->self) && !suspect && c->votes.k.closed)) {
 		*p = (struct probe){
 			.running = p->running, .began_at = p->began_at, .duration = p->duration,
 		};

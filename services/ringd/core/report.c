@@ -24,12 +24,23 @@ bool report_record_yields(const struct dmring_view_record *rec, const struct dmr
 	return report_same_view(&to, v);
 }
 
+/* Two attempts with the same hosts differ if a fill between them has spread more messages. */
+static bool same_cut(const struct dmring_view_record *a, const struct dmring_view_record *b)
+{
+	u16 i;
+
+	for (i = 0; i < a->cuts && i < b->cuts; i++)
+		if (a->cut[i].seq != b->cut[i].seq)
+			return false;
+	return a->cuts == b->cuts && a->ordered == b->ordered;
+}
+
 bool report_same_record(const struct dmring_view_record *a, const struct dmring_view_record *b)
 {
 	struct dmring_view to;
 
 	dmring_view_from_record(&to, 0, b);
-	return report_record_yields(a, &to) && a->base == b->base;
+	return report_record_yields(a, &to) && a->base == b->base && same_cut(a, b);
 }
 
 u64 report_view_hash(const struct dmring_view *v)

@@ -136,9 +136,10 @@ static int prepare(struct votes *v, u32 from, const struct step_request *req)
 	return err;
 }
 
+/* A host that has given up its place keeps its kernel's incarnation, but cannot stay. */
 static bool matches_kernel(const struct votes *v, const struct dmring_next_host *h)
 {
-	return h->inc == (h->stays ? v->k.inc : v->k.next_inc);
+	return h->stays ? h->inc == v->k.inc && votes_live(v) : h->inc == v->k.next_inc;
 }
 
 /*
