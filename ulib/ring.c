@@ -59,7 +59,7 @@ static bool has_space(struct dmring_member *k, __u64 need)
 	return free_space(k) >= need;
 }
 
-static bool has_quorum(const struct dmring_member *k)
+static bool accepts_messages(const struct dmring_member *k)
 {
 	return !(load_relaxed(&k->s.group->flags) & DMRING_GROUP_NO_QUORUM);
 }
@@ -149,7 +149,7 @@ static int ready(struct dmring_member *k, unsigned int what, size_t n)
 	}
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
-	return what & DMRING_WAIT_WRITE && (!has_quorum(k) || has_space(k, space_wanted(k, n)));
+	return what & DMRING_WAIT_WRITE && (!accepts_messages(k) || has_space(k, space_wanted(k, n)));
 }
 
 /* Whether the ring's kernel thread is polling. It stops when idle or when no CPU is free. */
@@ -270,7 +270,7 @@ static inline int reserve_space(struct dmring_member *k, size_t len, size_t limi
 
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
-	if (!has_quorum(k))
+	if (!accepts_messages(k))
 		return dmring_fail(-ENOLINK, "cannot send: " NO_QUORUM_TEXT);
 	if (len > limit || in_cost(len) > k->s.a.in_size)
 		return dmring_fail(-EMSGSIZE,

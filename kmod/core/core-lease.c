@@ -48,7 +48,7 @@ static u64 next_start(const struct dmring_core *c)
 	const struct dmring_lease *l = &c->lease;
 
 	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
-	    lacks_laps(c) || l->heard != l->lap)
+	    lacks_laps(c) || (l->lap && l->heard != l->lap))
 		return ~0ULL;
 	return l->lap < 2 ? 0 : l->lap_at + LAP_INTERVAL;
 }

@@ -168,8 +168,8 @@ int dmring_detach(struct dmring *r);
 const char *dmring_why(void);
 
 /* [any] Return the descriptor for poll and epoll. EPOLLIN: readable; read until -EAGAIN. EPOLLOUT:
- * space to send. EPOLLPRI: a proxy role event. EPOLLHUP: detached. Process scope supports only
- * EPOLLIN.
+ * space to send. EPOLLPRI: a request, reply or private event. EPOLLHUP: detached. Process scope
+ * supports only EPOLLIN.
  */
 int dmring_fd(struct dmring *r);
 
