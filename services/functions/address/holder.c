@@ -11,7 +11,7 @@
 
 #define CHECK_S		1
 #define ANNOUNCEMENTS	5	/* one after each check */
-#define OUTAGE_CHECKS	5	/* a shorter outage of the uplink does not stop the program */
+#define OUTAGE_CHECKS	5	/* a shorter outage does not stop the program */
 #define BURST_PACKETS	64
 #define BURST_PAUSE_US	2000
 
@@ -63,16 +63,15 @@ int holder_start(struct holder *h, const char *text, char *why)
 	       device_create(&h->prefix, why);
 }
 
+/* One bad survey proves nothing: it can be incomplete while other devices come and go. */
 static int check(struct holder *h, char *why)
 {
 	struct device_survey s;
 	int err = device_survey(&s, &h->prefix, why);
 
-	if (err)
-		return err;
-	if (!*s.owner)
-		return errmsg_set(why, -EADDRNOTAVAIL, "another program has removed it");
-	err = check_uplink(&s.uplink, why);
+	if (!err && !*s.owner)
+		err = errmsg_set(why, -EADDRNOTAVAIL, "another program has removed it");
+	err = err ?: check_uplink(&s.uplink, why);
 	if (err)
 		return ++h->outage < OUTAGE_CHECKS ? 0 : err;
 	return follow_uplink(h, &s.uplink, why);

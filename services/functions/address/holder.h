@@ -13,7 +13,7 @@
 /**
  * struct holder - initialize with zeros
  * @announcements: how many are still to be sent
- * @outage: for how many consecutive checks the uplink has been unusable
+ * @outage: for how many consecutive checks the address or its uplink has been unusable
  */
 struct holder {
 	struct prefix prefix;
