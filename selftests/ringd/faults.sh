@@ -42,7 +42,7 @@ drop_input() {
 }
 
 # The lines of the state file that do not change unless a view change begins
-votes_of() { grep -E '^(view|promised) ' "$tmp/state$1/v.state"; }
+votes_of() { grep -E '^(view|promised) ' "$tmp/state$1"/v{,.run}.state -h; }
 
 health() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl health "${@:2}"; }
 
@@ -60,34 +60,49 @@ is_harmless() {
 	[ -n "${pid[ringd3]:-}" ] || ringd_start 3
 	for h in 1 2; do
 		expect_health $h 1 "^degraded: v: $1"
-		matches "problems on host $h" '^DEGRADED: 1 ring, 1 problem$' "$report"
+		matches "problems on host $h" '^DEGRADED: 2 rings, 1 problem$' "$report"
 	done
 	nap "${FAULT_SECONDS:-0}"
 	for h in 1 2; do
 		equal "votes of host $h" "$votes" "$(votes_of $h)"
 		in_view $h '1 2' || bad "host $h: $(on $h ringctl view show v)"
-		equal "events on host $h" '' "$(cat "$tmp/monitor$h")"
+		equal "events on host $h" '' "$(grep -Ev ' (member-|peer-add|proxy)' "$tmp/monitor$h")"
 	done
+	equal 'starts of the singleton' "$singleton" "$(cat "$tmp/starts")"
+	kill -0 "$singleton" || bad 'the singleton has ended'
 }
 
 stop_third() {
 	ringd_kill 3
 	unset 'pid[ringd3]'
 	succeeds on 3 ringctl ring del v
+	succeeds on 3 ringctl ring del v.run
+}
+
+start_singleton() {
+	succeeds on 1 ringctl run v job -- sh -c "echo \$\$ >>$tmp/starts; exec sleep 100000"
+	succeeds on 1 ringctl run v wait timeout 120
+	singleton=$(cat "$tmp/starts")
+}
+
+watch_rings() {	# HOST
+	member "$1" "monitor$1" ringctl monitor
+	until_true 30 subscribed "${pid[monitor$1]}" || bad "no monitor on host $1"
 }
 
 about[joiner]='a joining host with a firewall, a small MTU, a full disk, a wrong key or a frozen ringd changes nothing'
 t_joiner() {
-	local secrecy="key $tmp/key" votes
+	local secrecy="key $tmp/key" votes singleton
 	new_key "$tmp/key"
 	must hosts_start 3
-	conf 3 dead 1500 quorum majority
+	conf 3 dead 1500 quorum majority functions
 	ringd_start 1 2
 	expect_log 1 'rejecting unauthenticated links'
 	expect_log 2 'rejecting unauthenticated links'
 	expect_ring '1 2'
-	watch 1 v
-	watch 2 v
+	start_singleton
+	watch_rings 1
+	watch_rings 2
 	votes=$(votes_of 1)
 
 	new_key "$tmp/key3"
@@ -124,12 +139,15 @@ dmring_ring_health{ring="v"} 1
 dmring_host_in_view{ring="v",node="1",host="host 1"} 1
 dmring_host_in_view{ring="v",node="2",host="host 2"} 1
 dmring_host_in_view{ring="v",node="3",host="host 3"} 0
-dmring_problem{ring="v",kind="host",name="host 3"} 1' "$(health 1 --metrics | grep -v '^#')"
+dmring_function_instances{ring="v",function="job"} 1
+dmring_function_instances_running{ring="v",function="job"} 1
+dmring_problem{ring="v",kind="host",name="host 3"} 1' "$(health 1 --metrics | grep -Ev '^#|v.run')"
 
 	rm "$tmp/state3/full"
 	expect_ring '1 2 3'
 	expect_health 1 0 '^  3 of 3 hosts: host 1, host 2, host 3$'
 	equal 'errors of links' 0 "$(on 3 ringctl -s ring show v | sed -nE 's/.*link_errors ([0-9]+).*/\1/p')"
+	equal 'starts of the singleton in the end' "$singleton" "$(cat "$tmp/starts")"
 	[ -z "$test_bad" ] || journals
 	ringd_kill 3
 	umount "$tmp/state3"

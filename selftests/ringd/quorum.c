@@ -325,6 +325,21 @@ static void largest_report(void)
 	CHECK(voters_same(&m.report.next_voters, &r.next_voters));
 }
 
+/* With order fifo, the base is always 0. */
+static void different_cuts(void)
+{
+	static struct dmring_view_record a = {
+		.number = 5, .count = 1, .host = { { .node = 2, .inc = 12, .stays = true } },
+		.cuts = 2, .cut = { { .node = 1, .seq = 7 }, { .node = 2 } },
+	}, b;
+
+	b = a;
+	b.attempt = 3;
+	CHECK(report_same_record(&a, &b));
+	b.cut[0].seq++;
+	CHECK(!report_same_record(&a, &b));
+}
+
 int main(void)
 {
 	static const struct ktap_test tests[] = {
@@ -339,6 +354,7 @@ int main(void)
 		{ "a voter is removed only while the ring lacks a quorum", remove_voter },
 		{ "a host without a vote does not change the rule for drained voters", no_say },
 		{ "probes keep passing on a slow path", slow_path },
+		{ "records with the same hosts and different cuts differ", different_cuts },
 		{ "a report of 128 hosts fits into a message", largest_report },
 	};
 	int status;
