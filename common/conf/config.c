@@ -3,6 +3,8 @@
  * Lists of the rings, hosts and tables of a parsed dmring.conf
  */
 #include <search.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +15,7 @@
 #include "common/util/log.h"
 #include "config.h"
 #include "common/util/resolve.h"
+#include "common/util/textfile.h"
 #include "common/netlink/ring-list.h"
 
 bool conf_is_managed(const struct conf_ring *ring)
@@ -37,6 +40,17 @@ bool conf_has_tunnel(const struct conf_ring *ring)
 {
 	return conf_has_ports(ring) && ring->key && !ring->dev &&
 	       !(attr_ring_flags(ring->nest) & DMRING_RING_INSECURE);
+}
+
+int conf_reject(const char *path, unsigned int line, const char *fmt, ...)
+{
+	char text[512];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	return log_err("%s:%u: %s; the configuration was not applied", text_name(path), line, text);
 }
 
 /*

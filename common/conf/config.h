@@ -18,6 +18,7 @@
 #include <linux/types.h>
 
 #include "common/netlink/reservations.h"
+#include "common/util/log.h"
 #include "common/util/sockaddr.h"
 
 #define CONF_DEFAULT	"/etc/dmring.conf"
@@ -178,6 +179,9 @@ void conf_free(struct conf *f);
  * passed. For "ringctl up". Logs errors and returns an enum exit_status.
  */
 int conf_resolve_wait(const struct conf *f, struct conf_ring *ring, __s64 retry_until);
+
+/* Logs that the configuration was not applied because of this line. Returns STATUS_FAILED. */
+__printf(3, 4) int conf_reject(const char *path, unsigned int line, const char *fmt, ...);
 
 /*
  * For the parser

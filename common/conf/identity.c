@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "common/cli/addr-parse.h"
-#include "parse.h"
 #include "config.h"
 #include "common/util/ifaddr.h"
 #include "common/util/textfile.h"

@@ -10,7 +10,6 @@
 #include "common/netlink/ring-list.h"
 #include "config.h"
 #include "like.h"
-#include "parse.h"
 
 #define RING(name)	DMRING_A_RING_##name
 #define INHERITED_FLAGS	(DMRING_RING_INSECURE | DMRING_RING_RESVPORT)

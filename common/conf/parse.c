@@ -2,7 +2,6 @@
 /*
  * Parser of the "ring", "peer", "reserve" and "table" lines of dmring.conf
  */
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -32,17 +31,6 @@ struct parser {
 	unsigned int line;
 	bool names;	/* collect only names, and continue after errors */
 };
-
-int conf_reject(const char *path, unsigned int line, const char *fmt, ...)
-{
-	char text[512];
-	va_list args;
-
-	va_start(args, fmt);
-	vsnprintf(text, sizeof(text), fmt, args);
-	va_end(args);
-	return log_err("%s:%u: %s; the configuration was not applied", text_name(path), line, text);
-}
 
 /*
  * Options that differ from those of "ring add" and "peer add": addresses are resolved later, and

@@ -3,9 +3,7 @@
 #ifndef COMMON_CONF_PARSE_H
 #define COMMON_CONF_PARSE_H
 
-#include <linux/types.h>
-
-#include "common/util/log.h"
+#include <stdbool.h>
 
 struct conf;
 
@@ -17,8 +15,5 @@ int conf_read_names(const char *path, struct conf *f);
 
 /* Does the file have nothing but comments? False, with a message, if it cannot be read. */
 bool conf_is_empty(const char *path);
-
-/* Logs that the configuration was not applied because of this line. Returns STATUS_FAILED. */
-__printf(3, 4) int conf_reject(const char *path, unsigned int line, const char *fmt, ...);
 
 #endif /* COMMON_CONF_PARSE_H */

@@ -17,7 +17,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "parse.h"
+#include "config.h"
 #include "common/util/log.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"

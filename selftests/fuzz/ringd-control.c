@@ -15,6 +15,7 @@
  * Links: services/ringd/kernel/[a-z]*.c services/ringd/state/[a-z]*.c services/ringd/util/loop.c
  * Links: kmod/core/view.c common/proto/json-parse.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c
+ * Links: common/text/[a-z]*.c
  */
 #include <ctype.h>
 #include <errno.h>
