@@ -78,6 +78,7 @@ int __wrap_getifaddrs(struct ifaddrs **to)
 
 	at = parse_addr("192.0.2.1");
 	own.ifa_addr = &at.any;
+	own.ifa_name = "eth0";
 	*to = &own;
 	return 0;
 }

@@ -62,7 +62,9 @@ int getifaddrs(struct ifaddrs **to)
 		if (!here[i][0])
 			continue;
 		set_addr(&addrs[i], here[i]);
-		list[i] = (struct ifaddrs){ .ifa_next = *to, .ifa_addr = &addrs[i].any };
+		list[i] = (struct ifaddrs){
+			.ifa_next = *to, .ifa_name = "eth0", .ifa_addr = &addrs[i].any,
+		};
 		*to = &list[i];
 	}
 	return 0;
