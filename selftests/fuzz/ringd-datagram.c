@@ -6,11 +6,12 @@
  * (2 bytes) and its content. It gets a valid header unless it has the flag RAW.
  *
  * Covers: services/ringd/core/[a-z]*.c services/ringd/ring/join.c
- * Covers: services/ringd/ring/diagnose.c
+ * Covers: services/ringd/ring/diagnose.c services/ringd/ring/share.c
  * Covers: services/ringd/net/transport.c services/ringd/net/roaming.c services/ringd/net/segment.c
  * Links: services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c services/ringd/kernel/[a-z]*.c
  * Links: services/ringd/state/[a-z]*.c services/ringd/util/loop.c kmod/core/view.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c
+ * Links: common/text/[a-z]*.c
  */
 #include <errno.h>
 
@@ -18,6 +19,7 @@
 #include "net/segment.h"
 #include "ring/diagnose.h"
 #include "ring/ring.h"
+#include "ring/share.h"
 #include "state/state-text.h"
 #include "fuzz.h"
 
@@ -33,7 +35,7 @@ enum { RAW = 4, ANNOUNCED = 8, ELSEWHERE = 16, OLD = 32, SAME_COUNT = 64, RESTAR
 #define HEADER		76
 #define OLD_HEADER	56
 
-static struct managed_ring ring;
+static struct managed_ring ring, follower;
 static struct kernel_view view;
 static u64 now, random_state, count;
 
@@ -216,7 +218,7 @@ static struct addr address(u32 host)
 }
 
 /* This is host 1 of hosts 1 to 3. */
-static void start_coordinator(u8 flags)
+static void start_coordinator(struct managed_ring *mr, u8 flags)
 {
 	const struct coordinator_cfg cfg = {
 		.dead = 150 * DMRING_NS_PER_MS, .damp_min = DMRING_NS_PER_MS,
@@ -239,9 +241,21 @@ static void start_coordinator(u8 flags)
 		ps.voters = cfg.voters;
 	}
 	ps.view = view.view;
-	ring.c = malloc(coordinator_size(ROSTER));
-	FUZZ_ASSERT(!coordinator_init(ring.c, ROSTER, &cfg, &ring_coordinator_ops, &ring, &ps,
-				      now));
+	mr->c = malloc(coordinator_size(ROSTER));
+	FUZZ_ASSERT(!coordinator_init(mr->c, ROSTER, &cfg, &ring_coordinator_ops, mr, &ps, now));
+}
+
+/* The ring "c" is like "v". It only receives, because the mock kernel has one view. */
+static void start_follower(u8 flags)
+{
+	follower = (struct managed_ring){
+		.name = "c", .daemon = ring.daemon, .secure = ring.secure, .open = ring.open,
+		.is_like = true, .transport.node = 1,
+	};
+	share_attach(&follower, &ring);
+	hosts_apply_base(&follower.hosts);
+	start_coordinator(&follower, flags);
+	share_follow(&follower);
 }
 
 static void start(u8 flags)
@@ -264,7 +278,7 @@ static void start(u8 flags)
 		.transport = {
 			.keys = &secure.keys, .node = 1, .id = flags & RING_RANDOM_ID ? 71 : 0,
 			.hosts = &ring_transport_ops, .arg = &ring, .session = 1,
-			.local = address(1), .reassembly = &reassembly,
+			.shares = true, .local = address(1), .reassembly = &reassembly,
 		},
 	};
 	transport_renew_nonce(&ring.transport);
@@ -273,7 +287,8 @@ static void start(u8 flags)
 			.contact = { .node = node, .at = address(node), .nonce = 5 },
 			.listed = true,
 		};
-	start_coordinator(flags);
+	start_coordinator(&ring, flags);
+	start_follower(flags);
 }
 
 /* Returns the header's length. */
@@ -285,6 +300,7 @@ static size_t put_header(u8 *buf, u8 flags, u32 node)
 	memset(buf, 0, HEADER);
 	buf[0] = 1;
 	buf[1] = (flags & OLD ? OLD_HEADER : HEADER) / 4;
+	buf[2] = !(flags & OLD);
 	dmring_put32(buf + 8, node);
 	dmring_put32(buf + 12, flags & ANNOUNCED ? 0 : 1);
 	dmring_put64(buf + 16, 100 * node + !!(flags & RESTARTED));
@@ -340,7 +356,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		ring_run(&ring);
 		check_tables();
 		diagnose_ring(&ring, check_problem, NULL);
+		diagnose_ring(&follower, check_problem, NULL);
 	}
+	free(follower.c);
 	free(ring.c);
 	return 0;
 }

@@ -72,6 +72,12 @@ set_keys() {	# KEY…
 	edit '' 1 2 3
 }
 
+# Each ring notices by itself that the host is missing.
+removes() {	# NODE
+	ctl 1 host show c | has_line "^c +$1 .* (away|out)" &&
+		ctl 1 host remove v node "$1" >"$tmp/out" 2>&1
+}
+
 about[line]='one line adds a ring, host by host, and "functions" needs no port either'
 t_line() {
 	local secrecy="key $tmp/key" votes old new
@@ -109,6 +115,12 @@ t_line() {
 	expect_closed c 1 2
 	expect_health 1 '^degraded: v: host 3 is drained'
 	equal 'problems of host 3' 1 "$(grep -c '^degraded: .*host 3' <<<"$report")"
+
+	unplug 2
+	unplug 3
+	until_true 60 removes 2 || bad "$(<"$tmp/out")"
+	until_true 60 removes 3 || bad "$(<"$tmp/out")"
+	expect_closed c 1
 	[ -z "$test_bad" ] || journals
 }
 

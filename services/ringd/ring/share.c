@@ -120,7 +120,7 @@ bool share_is_universal(const struct managed_ring *base)
 	const struct host *host;
 
 	for (host = base->hosts.of; host < base->hosts.of + base->hosts.count; host++)
-		if (host->contact.session ? !host->contact.shares : host->listed && admits_old)
+		if (host->contact.session ? !host->contact.shares : admits_old)
 			return false;
 	return base->transport.shares;
 }
