@@ -58,7 +58,7 @@ check-compat:
 
 check-install:
 	cd $(TOP); tools/setup install
-	selftests/system/install
+	selftests/install/run
 
 check-debug:
 	$(call prepare,debug)
@@ -190,7 +190,7 @@ help:
 	  make check-arm64     a cross build, and short tests in arm64 guests
 	  make check-kernels   the module on Linux 6.1, 6.12 and the newest kernel (KERNEL=: on one)
 	  make check-compat    released programs, files and hosts with today's code, at full size
-	  make check-install   install the packages in a guest, update its kernel, remove them
+	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
 	  make sim             the protocol and ringd in the simulator: 1,000,000 schedules each (SEEDS=)
