@@ -20,6 +20,7 @@ report=
 ctl() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl "${@:2}"; }	# HOST ARGS…
 
 # Each host has a file of its own, which starts as a copy of $tmp/conf.
+# The rules track no connections: two hosts that send to each other would open a UDP port.
 start_behind_firewalls() {	# N
 	local h
 	must hosts_start "$1"
@@ -28,7 +29,7 @@ start_behind_firewalls() {	# N
 		must on $h nft -f - <<-EOT
 			table inet filter { chain input {
 				type filter hook input priority 0; policy drop;
-				ct state established,related accept
+				tcp flags & (syn | ack) != syn accept
 				include "$tmp/rules"
 			}; }
 		EOT
