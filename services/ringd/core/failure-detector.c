@@ -11,6 +11,7 @@
 
 #define MS		DMRING_NS_PER_MS
 #define DAMP_RESET	8		/* departures expire after this many damping delays */
+#define FAST_PROBE	(250 * MS)	/* the fixed timeouts allow for such a path */
 #define DEAF_TIMEOUTS	3		/* long enough for other leaders to reach the same verdict */
 /* The kernel connects once a second. Time for a new view's links, and until a link is given up: */
 #define LINK_TIME	(1200 * MS)
@@ -165,12 +166,17 @@ static void check_host(struct coordinator *c, u16 i)
 
 void detector_run(struct coordinator *c)
 {
-	u64 n = 0;
+	u64 n = 0, slowest = FAST_PROBE;
 	u16 i;
 
-	for (i = 0; i < c->count; i++)
-		n += !c->known[i].missing_since;
-	c->round = n * n * MS;
+	for (i = 0; i < c->count; i++) {
+		if (c->known[i].missing_since)
+			continue;
+		n++;
+		slowest = max(slowest, c->known[i].probe.duration);
+	}
+	/* A probe takes two round trips. On a slow path, leaders would preempt each other. */
+	c->round = n * n * MS + (slowest - FAST_PROBE) / 2;
 	for (i = 0; i < c->count; i++)
 		if (i != c->self)
 			check_host(c, i);
@@ -180,6 +186,7 @@ void detector_recovered(struct coordinator *c, struct known_host *k)
 {
 	k->known_since = c->now;
 	c->healed_at = c->now;
+	detector_answered(k);
 	/* Rate-limited: otherwise one flapping host would prevent all failure detection. */
 	if (c->degraded_at &&
 	    c->now - max(c->degraded_at, c->sped_up_at) > 2 * silence_timeout(c, k->node))
