@@ -73,11 +73,7 @@ set_keys() {	# KEY…
 	edit '' 1 2 3
 }
 
-# Each ring notices by itself that the host is missing.
-removes() {	# NODE
-	ctl 1 host show c | has_line "^c +$1 .* (away|out)" &&
-		ctl 1 host remove v node "$1" >"$tmp/out" 2>&1
-}
+removes() { ctl 1 host remove v node "$1" >"$tmp/out" 2>&1; }	# NODE
 
 about[line]='one line adds a ring, host by host, and "functions" needs no port either'
 t_line() {
@@ -192,6 +188,23 @@ t_open() {
 	name_ring 7700 c2
 	equal 'invalid frames of c1, other and c2' '0 0 1' \
 		"$(for r in c1 other c2; do of_ring 1 $r link_errors; done | paste -sd' ')"
+	[ -z "$test_bad" ] || journals
+}
+
+about[partition]='a new ring on a base with discovery forms only on a majority of that base'
+t_partition() {
+	echo 'ring v scope network insecure announce dead 1000' >"$tmp/conf"
+	start_behind_firewalls 3
+	expect_closed v 1 2 3
+	edit '1a ring c like v order safe' 3
+	until_true 60 has_logged 3 'c: no quorum for view 1' || bad 'host 3 does not wait'
+	unplug 3
+	expect_closed v 1 2
+	edit '1a ring c like v order safe' 1 2
+	expect_closed c 1 2
+	matches 'the cluster ID on host 3' '^birth 0x0+$' "$(grep ^birth "$tmp/state3/c.state")"
+	plug 3
+	expect_closed c 1 2 3
 	[ -z "$test_bad" ] || journals
 }
 

@@ -11,6 +11,7 @@
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
 #include "core/failure-detector.h"
+#include "core/roster.h"
 #include "ctl-commands.h"
 #include "ring/diagnose.h"
 #include "ring/link-auth.h"
@@ -22,6 +23,7 @@
 	"host %u cannot leave: the other hosts that are in the ring are no majority"
 #define NOT_RESPONDING \
 	"cannot drain host %u: it is not responding; if it is lost, use \"ringctl host remove\""
+#define NOT_YET_MISSING	"ring \"%s\" has not declared host %u missing yet; try again in a moment"
 #define STILL_RUNNING \
 	"cannot remove host %u: it is still running; use \"ringctl host drain\""
 #define HAS_QUORUM \
@@ -188,11 +190,29 @@ static struct json_object *drain(struct managed_ring *mr, u32 node)
 	return json_object_new_object();
 }
 
+/* Each ring notices by itself that a host is missing, and its dead timeout may be longer. */
+static const struct managed_ring *find_follower_with(const struct managed_ring *base, u32 node)
+{
+	const struct managed_ring *f;
+	u16 i;
+
+	for (f = base->followers; f; f = f->next_follower) {
+		i = roster_index(f->c, node);
+		if (ring_has_host(f, node) && f->c->votes.disk.cluster_id && i < f->c->count &&
+		    detector_state(f->c, i) != HOST_MISSING)
+			return f;
+	}
+	return NULL;
+}
+
 static struct json_object *remove_host(struct managed_ring *mr, u32 node)
 {
-	int err = coordinator_remove(mr->c, node);
+	const struct managed_ring *slower = find_follower_with(mr, node);
+	int err = slower ? -EBUSY : coordinator_remove(mr->c, node);
 
 	mr->due = 0;
+	if (slower && !ring_hears(mr, node))
+		return error_response(NOT_YET_MISSING, slower->name, node);
 	if (err == -ENOENT)
 		return error_response("ring \"%s\" has no host %u", mr->name, node);
 	if (err == -EPERM)

@@ -239,6 +239,16 @@ int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
 	return store(v, &ps);
 }
 
+int votes_set_founders(struct votes *v, const struct dmring_view *view)
+{
+	struct persistent_state ps = v->disk;
+
+	if (ps.cluster_id || ps.accepted.number)
+		return 0;
+	dmring_view_set(&ps.view, ps.node, 0, view->node, view->count, NULL);
+	return report_same_view(&ps.view, &v->disk.view) ? 0 : store(v, &ps);
+}
+
 int votes_test_disk(struct votes *v)
 {
 	struct persistent_state ps = v->disk;

@@ -84,6 +84,12 @@ int votes_handle_request(struct votes *v, u32 from, const struct step_request *r
 int votes_learn(struct votes *v, u64 cluster_id, const struct dmring_view *view,
 		const struct voters *voters);
 
+/*
+ * Lets the hosts of @view decide on the first view, unless this host has already accepted one.
+ * Returns 0, or the error of the disk.
+ */
+int votes_set_founders(struct votes *v, const struct dmring_view *view);
+
 /* Writes the state file again. Returns 0, or the error of the disk. */
 int votes_test_disk(struct votes *v);
 

@@ -491,7 +491,8 @@ void ring_run(struct managed_ring *mr)
 	discovery_run(&mr->discovery, mr->name, is_searching(mr));
 	mark_non_reporting(mr);
 	prober_run(&mr->prober, end_probe, mr);
-	mr->due = cannot_discover(mr) ? loop_now() + RETRY_INTERVAL : coordinate(mr);
+	mr->due = cannot_discover(mr) || !share_may_form(mr) ? loop_now() + RETRY_INTERVAL :
+							       coordinate(mr);
 	report_kernel_error(mr, ERROR_AUTH, link_auth_sync(mr));
 	diagnose_send_fault(mr);
 	diagnose_log_links(mr);

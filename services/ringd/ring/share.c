@@ -36,7 +36,7 @@ void share_detach(struct managed_ring *mr)
  * Hosts
  */
 
-/* Hosts that have joined an open base ring. A silent one is not added, so that it is forgotten. */
+/* Hosts that have joined an open base ring. Adding a silent one would undo its removal. */
 static void add_hosts(struct managed_ring *mr)
 {
 	const struct hosts *base = &mr->base->hosts;
@@ -89,6 +89,18 @@ void share_follow(struct managed_ring *mr)
 		drain_begin(&mr->drain, loop_now());
 		mr->due = 0;
 	}
+}
+
+bool share_may_form(struct managed_ring *mr)
+{
+	const struct votes *base = mr->base ? &mr->base->c->votes : NULL;
+
+	if (!base || !mr->c->cfg.no_peers || mr->c->votes.disk.cluster_id)
+		return true;
+	if (!votes_live(base) || base->k.phase != DMRING_PHASE_RUN ||
+	    (!base->k.closed && base->k.view.count > 1))
+		return false;
+	return !mr->is_like || !votes_set_founders(&mr->c->votes, &base->k.view);
 }
 
 const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host)

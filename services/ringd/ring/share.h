@@ -18,6 +18,12 @@ void share_detach(struct managed_ring *mr);
 /* Takes over the hosts, the addresses and the drain of the base ring, if there is one. */
 void share_follow(struct managed_ring *mr);
 
+/*
+ * May this host take part in forming the ring? A follower that lists no hosts would otherwise form
+ * in every partition. It waits for its base, and a ring with "like" for a majority of that.
+ */
+bool share_may_form(struct managed_ring *mr);
+
 /* The ring whose ports lead to @host: @mr or its base. NULL stands for this host. */
 const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host);
 
