@@ -3,8 +3,8 @@
 # shellcheck disable=SC2034,SC2154 # variables shared with the other files of "run"
 #
 # A rolling reboot and a poweroff of the cluster that examples.sh has set up, while a client sends
-# HTTP requests to the floating address. Each time, the host that has the address goes down, unless
-# it has had its turn.
+# HTTP requests to the floating address. The host that has the address goes down next, unless it has
+# had its turn.
 
 reboot_tests=5
 client=selftests/install/client
