@@ -195,17 +195,18 @@ void detector_recovered(struct coordinator *c, struct known_host *k)
 
 /*
  * A host that receives no datagrams, but whose links are up, sees no fault and so reports none.
- * The verdict expires, because only another request can show that the host has recovered.
+ * Unlike a host that is only late, it keeps sending reports. The verdict expires soon, because only
+ * another request can show that the host has recovered.
  */
 void detector_asked(struct coordinator *c, struct known_host *k)
 {
 	u64 timeout = reply_timeout(c) + 2 * c->round + 2 * c->lag;
 
 	k->asked_at = k->asked_at ?: c->now;
-	if (c->now - k->asked_at <= timeout)
+	if (k->heard_at <= k->asked_at + timeout)
 		return;
 	k->asked_at = 0;
-	k->deaf_until = c->now + DEAF_TIMEOUTS * timeout;
+	k->deaf_until = c->now + DEAF_TIMEOUTS * reply_timeout(c);
 }
 
 void detector_answered(struct known_host *k)
