@@ -325,6 +325,20 @@ static void largest_report(void)
 	CHECK(voters_same(&m.report.next_voters, &r.next_voters));
 }
 
+/* ringd was stopped for an hour while a probe was in flight. */
+static void stopped_during_probe(void)
+{
+	struct report joiner = { .node = 3, .view = { .number = 1 } };
+
+	start(&of_two, false);
+	coordinator_on_report(c, &joiner, false, c->now);
+	coordinator_run(c, c->now);
+	CHECK(c->known[2].probe.running);
+	coordinator_on_probe(c, 3, PROBE_OK, 3600000 * DMRING_NS_PER_MS);
+	coordinator_run(c, c->now);
+	CHECK(c->known[2].probe.result == PROBE_OK && c->round < 10 * DMRING_NS_PER_MS);
+}
+
 /* With order fifo, the base is always 0. */
 static void different_cuts(void)
 {
@@ -354,6 +368,7 @@ int main(void)
 		{ "a voter is removed only while the ring lacks a quorum", remove_voter },
 		{ "a host without a vote does not change the rule for drained voters", no_say },
 		{ "probes keep passing on a slow path", slow_path },
+		{ "a stopped ringd does not take a path for slow", stopped_during_probe },
 		{ "records with the same hosts and different cuts differ", different_cuts },
 		{ "a report of 128 hosts fits into a message", largest_report },
 	};

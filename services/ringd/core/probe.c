@@ -157,6 +157,8 @@ u64 probe_run(struct coordinator *c)
 void probe_done(struct coordinator *c, u16 i, enum probe_result result)
 {
 	struct probe *p = &c->known[i].probe;
+	/* Each of the two round trips has the timeout. Beyond that, this process was stopped. */
+	bool is_timed = p->running && c->now - p->began_at <= 2 * (p->next_at - p->began_at);
 
 	p->running = false;
 	/* The result may describe the host before it restarted. */
@@ -168,7 +170,8 @@ void probe_done(struct coordinator *c, u16 i, enum probe_result result)
 	p->failures = probe_failed(result) ? p->failures + 1 : 0;
 	if (p->failures)
 		return;
-	p->duration = c->now - p->began_at;
+	if (is_timed)
+		p->duration = c->now - p->began_at;
 	/* A success must be recent when a view change relies on it. */
 	p->next_at = c->now + max(TIMEOUT_MIN, 2 * detector_interval(c, i));
 }
