@@ -8,7 +8,7 @@
  *
  * When the next lap reaches a host, all hosts have therefore been running in this view at some time
  * after it passed on the last one. Every later view needs the promise of one of them. So that time
- * is *confirmed*: no host had installed a later view by then. Delays and pauses cannot falsify this.
+ * is *confirmed*: no host had installed a later view by then, however long the lap was delayed.
  *
  * The host has a quorum until one lease after that time. Times are nanoseconds of a clock that
  * keeps running during a suspend.

@@ -420,6 +420,13 @@ uint32_t dmring_max_msg(struct dmring *r) { return MESSAGE_MAX; }
 uint32_t dmring_id(struct dmring *r) { return 1; }
 uint64_t dmring_sent(struct dmring *r) { return 0; }
 uint64_t dmring_stable(struct dmring *r) { return 0; }
+
+int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
+{
+	*q = (struct dmring_quorum){ 0 };
+	return -EOPNOTSUPP;
+}
+
 int dmring_intact(struct dmring *r) { return 0; }
 int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms) { return 0; }
 int dmring_wake(struct dmring *r) { return 0; }

@@ -25,7 +25,7 @@ static int check_uplink(const struct uplink *u, char *why)
 	return 0;
 }
 
-/* A bond may change its MAC address, and "ifup" may create a device anew. */
+/* A bond may change its MAC address, and "ifup" may re-create a device. */
 static int follow_uplink(struct holder *h, const struct uplink *u, char *why)
 {
 	struct neighbour *n = &h->neighbour;

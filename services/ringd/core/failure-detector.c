@@ -12,7 +12,7 @@
 #define MS		DMRING_NS_PER_MS
 #define DAMP_RESET	8		/* departures expire after this many damping delays */
 #define FAST_PROBE	(250 * MS)	/* the fixed timeouts allow for such a path */
-#define DEAF_TIMEOUTS	3		/* long enough for other leaders to reach the same verdict */
+#define DEAF_TIMEOUTS	3		/* time for other leaders to reach the same verdict */
 /* The kernel connects once a second. Time for a new view's links, and until a link is given up: */
 #define LINK_TIME	(1200 * MS)
 #define LINK_LIMIT	(7000 * MS)	/* WireGuard retries after 5 s */
