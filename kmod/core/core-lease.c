@@ -16,8 +16,6 @@
 #include "core-internal.h"
 
 #define LAP_VERSION	6	/* the first protocol version with laps */
-/* Constant, because the hosts may have different leases */
-#define LAP_INTERVAL	(125 * DMRING_NS_PER_MS)
 
 static u16 next_lap(u16 lap)
 {
@@ -42,6 +40,12 @@ int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why)
 	return 0;
 }
 
+/* Far shorter than the lease, because other hosts may still have a shorter dead timeout */
+static u64 lap_interval(const struct dmring_core *c)
+{
+	return max(125U, c->cfg.dead_ms / 16) * DMRING_NS_PER_MS;
+}
+
 /* When the first host starts the next lap. The other hosts need two laps for a new lease. */
 static u64 next_start(const struct dmring_core *c)
 {
@@ -50,7 +54,7 @@ static u64 next_start(const struct dmring_core *c)
 	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
 	    lacks_laps(c) || (l->lap && l->heard != l->lap))
 		return ~0ULL;
-	return l->lap < 2 ? 0 : l->lap_at + LAP_INTERVAL;
+	return l->lap < 2 ? 0 : l->lap_at + lap_interval(c);
 }
 
 static void lead_laps(struct dmring_core *c, u64 now)

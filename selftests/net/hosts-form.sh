@@ -295,7 +295,7 @@ t_idle() {
 	read -r all after < <(host_sent 2)
 	took=$(($(ms_now) - took))
 	packets=$(((after - before) * beat / took)) bytes=$(((all - bytes) * beat / took))
-	# Expect one heartbeat on each of the two links, and a TCP ACK for each one received.
+	# Expect one heartbeat on each of the two links, five laps of the lease, and their TCP ACKs.
 	note "host 2 sent $packets packets and $bytes bytes per heartbeat interval, over $took ms"
 	[ $packets -le 20 ] || bad "$((after - before)) packets in $took ms"
 	[ $packets -ge 2 ] || bad "only $((after - before)) packets in $took ms"
