@@ -9,7 +9,7 @@
 # the protocol core, a sed expression and a description. LIST=NAME selects
 # DIR/NAME.list and services/ringd/core. EACH=N tries every Nth fault, a different subset
 # for each commit. An expression that changes nothing fails, which keeps the list current.
-# A run that reaches 90 s of CPU time counts as a detected fault.
+# A run that reaches 90 s of CPU time or 4 GB of memory counts as a detected fault.
 
 dir=$1
 shift
@@ -23,7 +23,7 @@ n=0
 last=
 
 # Builds with one file mutated and runs the command, which must fail.
-# shellcheck disable=SC3045 # dash and bash support ulimit -t
+# shellcheck disable=SC3045 # dash and bash support ulimit -t and -v
 try() {
 	file=$1 expr=$2 what=$3
 	shift 3
@@ -36,7 +36,7 @@ try() {
 		echo "# the expression no longer changes $file: $expr"
 	elif ! build; then
 		echo "# does not build: $expr"
-	elif ! (cd "$tmp" && ulimit -t 90 && exec "$@") >"$tmp/out" 2>&1; then
+	elif ! (cd "$tmp" && ulimit -t 90 && ulimit -v 4000000 && exec "$@") >"$tmp/out" 2>&1; then
 		echo "ok $n found: $what"
 		return
 	fi

@@ -20,6 +20,9 @@ dead=${DEAD_MS:-1000}
 lease=$((2000 + 2 * dead))
 fence=$((lease * 5 / 4 + 500))
 offset=1000000	# of a time namespace (ms)
+shift_clock=(unshare --time --boottime $((offset / 1000)) --fork --kill-child)
+# The debug kernel has no time namespaces.
+[ -e /proc/self/ns/time ] || offset=0 shift_clock=()
 
 printed() { grep -q "^$2" "$tmp/$1"; }	# MEMBER PATTERN
 expect_line() { until_true 60 printed "$@" || bad "$1 does not print '$2': $(cat "$tmp/$1")"; }
@@ -32,7 +35,7 @@ events() { sed -E '/^view/d; s/: (at|query) .*//' "$tmp/$1" | paste -sd,; }
 
 at_most() { [ "$2" -le "$3" ] || bad "$1: $2 is above $3"; }	# WHAT VALUE LIMIT
 
-has_quorum() { on "$1" timeout 1 "$watcher" v late | has_line '^attached: query 0$'; }
+has_quorum() { on "$1" "$watcher" v query | has_line '^attached: query 0$'; }
 
 start_watchers() {
 	local h name
@@ -40,7 +43,7 @@ start_watchers() {
 		until_true 30 has_quorum $h || bad "host $h has no quorum"
 		member $h read$h "$watcher" v read
 	done
-	member 3 shifted unshare --time --boottime $((offset / 1000)) --fork --kill-child "$watcher" v read
+	member 3 shifted "${shift_clock[@]}" "$watcher" v read
 	member 3 late "$watcher" v late
 	member 3 full "$watcher" v full
 	for name in read1 read2 read3 shifted late full; do

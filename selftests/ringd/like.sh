@@ -170,16 +170,16 @@ name_ring() {
 
 about[open]='many rings follow an insecure ring with discovery; only its listener leads to them'
 t_open() {
-	local r
+	local r rings=${LIKE_RINGS:-12}
 	echo 'ring v scope network insecure announce dead 2000' >"$tmp/conf"
 	start_behind_firewalls 2
 	expect_closed v 1 2
-	edit "1i $(printf 'ring c%s like v\\n' {1..12})" 1
-	edit "1a $(printf 'ring c%s like v\\n' {12..1})" 2
-	for r in c{1..12}; do
+	edit "1i $(seq -f 'ring c%g like v\n' -s '' "$rings")" 1
+	edit "1a $(seq -f 'ring c%g like v\n' -s '' "$rings" -1 1)" 2
+	for r in $(seq -f c%g "$rings"); do
 		expect_closed "$r" 1 2
 	done
-	expect_delivery c7 1 2
+	expect_delivery c2 1 2
 
 	succeeds on 1 nft add rule inet filter input iifname lo accept
 	succeeds on 1 ringctl ring add other scope network insecure node 1 listen 0.0.0.0:7000
