@@ -8,6 +8,7 @@
 #include "../lib/ktap.h"
 #include "idle.h"
 #include "services/ringd/core/message.h"
+#include "services/ringd/core/quorum.h"
 #include "services/ringd/core/record.h"
 #include "services/ringd/core/roster.h"
 #include "services/ringd/core/rules.h"
@@ -339,6 +340,23 @@ static void stopped_during_probe(void)
 	CHECK(c->known[2].probe.result == PROBE_OK && c->round < 10 * DMRING_NS_PER_MS);
 }
 
+/* Host 1 would win this tie with dynamic quorum. */
+static void half_of_the_voters(void)
+{
+	struct report other = { .node = 1, .cluster_id = 5, .wants = 7, .view = of_two.view };
+	static struct plan p = {
+		.voters = { .count = 4, .node = { 1, 2, 3, 4 } },
+		.role = { ROLE_VOTES, ROLE_VOTES },
+	};
+
+	start(&of_two, false);
+	coordinator_on_report(c, &other, false, c->now);
+	p.base = of_two.view;
+	CHECK(quorum_spare_votes(c, &p) == -1);
+	p.voters.count = 3;
+	CHECK(quorum_spare_votes(c, &p) == 0);
+}
+
 /* With order fifo, the base is always 0. */
 static void different_cuts(void)
 {
@@ -369,6 +387,7 @@ int main(void)
 		{ "a host without a vote does not change the rule for drained voters", no_say },
 		{ "probes keep passing on a slow path", slow_path },
 		{ "a stopped ringd does not take a path for slow", stopped_during_probe },
+		{ "half of the voters are no majority", half_of_the_voters },
 		{ "records with the same hosts and different cuts differ", different_cuts },
 		{ "a report of 128 hosts fits into a message", largest_report },
 	};
