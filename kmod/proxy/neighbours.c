@@ -3,9 +3,7 @@
  * Management of a host's two links. kmod/core makes the decisions; this file performs its actions.
  *
  * This host connects to its successor and sends data there. It accepts the connection of its
- * predecessor and receives data there. An accepted connection is pending until its HELLO is
- * accepted. Pending connections are few and time out quickly. When there are too many, those that
- * have shown the key or come from the predecessor's address are dropped last.
+ * predecessor and receives data there.
  *
  * Locking: the thread only. What the core shares with the pump is called with
  * ring->lock held, as core.h documents for each function.
@@ -24,9 +22,6 @@
 #include "report.h"
 #include "thread.h"
 
-#define PENDING_MAX	8	/* for each ring that uses the listener */
-#define CLOSING_NS	(200 * NSEC_PER_MSEC)	/* time for the peer to read a rejection */
-
 static void wake_thread(struct dmring_waker *waker)
 {
 	struct dmring_neighbours *nb = container_of(waker, struct dmring_neighbours, waker);
@@ -43,25 +38,6 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 	return dmring_listener_begin(nb);
 }
 
-/* Remove @conn from the pending list. The caller closes it or makes it the link. */
-static void take_pending(struct dmring_neighbours *nb, struct dmring_conn *conn)
-{
-	list_del(&conn->node);
-	nb->pending_count--;
-}
-
-static void drop_pending(struct dmring_neighbours *nb, struct dmring_conn *conn)
-{
-	take_pending(nb, conn);
-	dmring_conn_close(conn);
-}
-
-static void close_pending(struct dmring_neighbours *nb)
-{
-	while (!list_empty(&nb->pending))
-		drop_pending(nb, list_first_entry(&nb->pending, struct dmring_conn, node));
-}
-
 static void close_links(struct dmring_neighbours *nb)
 {
 	if (nb->out)
@@ -73,7 +49,7 @@ static void close_links(struct dmring_neighbours *nb)
 	nb->in_known = false;
 	nb->out_known = false;
 	nb->in_body = false;
-	close_pending(nb);
+	dmring_pending_drop_all(nb);
 }
 
 void dmring_neighbours_exit(struct dmring_neighbours *nb)
@@ -82,16 +58,6 @@ void dmring_neighbours_exit(struct dmring_neighbours *nb)
 	dmring_listener_end(nb);
 	dmring_share_end(nb);
 	memzero_explicit(nb->ring->core.auth.key, sizeof(nb->ring->core.auth.key));
-}
-
-static const struct dmring_peer *peer_of(const struct dmring_neighbours *nb, u32 node)
-{
-	u32 i;
-
-	for (i = 0; i < nb->peer_count; i++)
-		if (nb->peers[i].node == node)
-			return &nb->peers[i];
-	return NULL;
 }
 
 /*
@@ -139,7 +105,7 @@ void dmring_neighbours_publish_sizes(struct dmring_ring *ring)
 
 static void open_link(struct dmring_neighbours *nb)
 {
-	const struct dmring_peer *peer = peer_of(nb, dmring_core_succ(&nb->ring->core));
+	const struct dmring_peer *peer = dmring_peer_of(nb, dmring_core_succ(&nb->ring->core));
 
 	if (WARN_ON_ONCE(!peer || nb->out))
 		return;
@@ -219,6 +185,12 @@ static void show_links(struct dmring_neighbours *nb)
 	dmring_ring_unlock(ring);
 }
 
+void dmring_neighbours_report(struct dmring_neighbours *nb)
+{
+	act_ring(nb, nb->act.what);
+	show_links(nb);
+}
+
 /* The cause may be elsewhere on the ring, so the message can change while our links do not. */
 void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now)
 {
@@ -271,7 +243,7 @@ static bool are_known(const struct dmring_neighbours *nb)
 	u32 i;
 
 	for (i = 0; i < nb->ring->peer_count; i++)
-		if (!peer_of(nb, nb->ring->peers[i].node))
+		if (!dmring_peer_of(nb, nb->ring->peers[i].node))
 			return false;
 	return nb->ring->peer_count == nb->peer_count;
 }
@@ -280,13 +252,13 @@ static bool are_known(const struct dmring_neighbours *nb)
 static void follow_move(struct dmring_neighbours *nb)
 {
 	u32 next = dmring_core_succ(&nb->ring->core);
-	const struct dmring_peer *peer = peer_of(nb, next);
+	const struct dmring_peer *peer = dmring_peer_of(nb, next);
 	struct dmring_peer was = { };
 
 	if (peer)
 		was = *peer;
 	take_peers(nb);
-	peer = peer_of(nb, next);
+	peer = dmring_peer_of(nb, next);
 	if (peer &&
 	    (memcmp(&was.addr, &peer->addr, sizeof(was.addr)) || was.shared != peer->shared))
 		dmring_neighbours_down(nb, DMRING_OUT, -ECONNABORTED);
@@ -318,7 +290,7 @@ static void follow_keys(struct dmring_neighbours *nb, const struct dmring_auth_c
 		dmring_neighbours_down(nb, DMRING_OUT, -EKEYEXPIRED);
 	if (stale & BIT(DMRING_IN))
 		dmring_neighbours_down(nb, DMRING_IN, -EKEYEXPIRED);
-	close_pending(nb);
+	dmring_pending_drop_all(nb);
 }
 
 static void follow_dead(struct dmring_neighbours *nb)
@@ -410,41 +382,6 @@ void dmring_neighbours_follow(struct dmring_neighbours *nb)
 	show_links(nb);
 }
 
-/* Send the reason, and give the peer a moment to read it. */
-static void reject_conn(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
-{
-	u8 *buf;
-
-	/* the peer could not parse a rejection in the middle of a frame */
-	if (dmring_conn_sending(conn)) {
-		dmring_conn_close(conn);
-		return;
-	}
-	dmring_conn_begin(conn);
-	buf = dmring_conn_tail(conn);
-	dmring_conn_put(conn, dmring_core_put_refuse(&nb->act, buf));
-	conn->closing = true;
-	conn->deadline = now + CLOSING_NS;
-	list_add_tail(&conn->node, &nb->pending);
-	nb->pending_count++;
-	dmring_conn_send(conn);
-}
-
-/* Close the connection, with a rejection if nb->act asks for one. */
-static void end_conn(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
-{
-	if (nb->act.what & DMRING_ACT_REFUSE)
-		reject_conn(nb, conn, now);
-	else
-		dmring_conn_close(conn);
-}
-
-static void put_auth(struct dmring_conn *conn, const struct dmring_auth *auth)
-{
-	memcpy(dmring_conn_tail(conn), auth->frame, sizeof(auth->frame));
-	dmring_conn_put(conn, sizeof(auth->frame));
-}
-
 static void put_name(struct dmring_conn *conn, const char *name)
 {
 	u8 *buf = dmring_conn_tail(conn);
@@ -464,7 +401,7 @@ static void put_handshake(struct dmring_neighbours *nb, struct dmring_conn *conn
 	if (conn->needs_name)
 		put_name(conn, nb->ring->cfg.name);
 	if (what & DMRING_ACT_AUTH)
-		put_auth(conn, &core->out_auth);
+		dmring_put_auth(conn, &core->out_auth);
 	if (!(what & DMRING_ACT_HELLO))
 		return;
 	dmring_ring_lock(nb->ring);
@@ -483,12 +420,19 @@ void dmring_neighbours_act(struct dmring_neighbours *nb, enum dmring_dir dir, u6
 		put_handshake(nb, conn, what);
 	if (what & (DMRING_ACT_REFUSE | DMRING_ACT_CLOSE) && conn) {
 		take_conn(nb, dir);
-		end_conn(nb, conn, now);
+		dmring_pending_end(nb, conn, now);
 	}
-	act_ring(nb, what);
-	show_links(nb);
+	dmring_neighbours_report(nb);
 	if (what & DMRING_ACT_CONNECT)
 		open_link(nb);
+}
+
+void dmring_neighbours_set_in(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
+{
+	if (nb->in)
+		dmring_conn_close(take_conn(nb, DMRING_IN));
+	nb->in = conn;
+	dmring_neighbours_act(nb, DMRING_IN, now);
 }
 
 void dmring_neighbours_down(struct dmring_neighbours *nb, enum dmring_dir dir, int err)
@@ -502,217 +446,6 @@ void dmring_neighbours_down(struct dmring_neighbours *nb, enum dmring_dir dir, i
 	dmring_core_down(&nb->ring->core, dir, now, get_random_u32(), err, &nb->act);
 	dmring_ring_unlock(nb->ring);
 	dmring_neighbours_act(nb, dir, now);
-}
-
-/*
- * Pending connections
- */
-
-/* How likely it is that @conn comes from the predecessor */
-static int credibility(const struct dmring_neighbours *nb, const struct dmring_conn *conn)
-{
-	const struct dmring_peer *pred = peer_of(nb, dmring_core_pred(&nb->ring->core));
-
-	return 2 * (conn->auth.step && !conn->closing) +
-	       (pred && dmring_conn_from(conn, &pred->addr));
-}
-
-/* Drop the oldest of the least credible connections. */
-static void evict_pending(struct dmring_neighbours *nb)
-{
-	struct dmring_conn *conn, *worst = list_first_entry(&nb->pending, struct dmring_conn, node);
-
-	list_for_each_entry(conn, &nb->pending, node)
-		if (credibility(nb, conn) < credibility(nb, worst))
-			worst = conn;
-	drop_pending(nb, worst);
-}
-
-static void add_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
-{
-	if ((nb->ring->cfg.flags & DMRING_RING_RESVPORT && !dmring_conn_is_reserved(conn)) ||
-	    dmring_conn_seed(conn, true, &conn->auth.seed)) {
-		dmring_conn_close(conn);
-		return;
-	}
-	while (nb->pending_count >= PENDING_MAX * (1 + dmring_share_count(nb)))
-		evict_pending(nb);
-	conn->deadline = now + dmring_core_hello_timeout(&nb->ring->core);
-	list_add_tail(&conn->node, &nb->pending);
-	nb->pending_count++;
-}
-
-/* The next connection from the base ring or from the listener, or NULL */
-static struct dmring_conn *next_conn(struct dmring_neighbours *nb, u64 now)
-{
-	struct dmring_conn *conn = dmring_share_take(nb);
-
-	if (conn || !dmring_listener_keep(nb, now))
-		return conn;
-	conn = dmring_conn_accept(&nb->listener, &nb->device, &nb->waker);
-	return IS_ERR(conn) ? NULL : conn;
-}
-
-/* Returns true if there may be more. Each connection is read before later ones can evict it. */
-static bool accept_pending(struct dmring_neighbours *nb, u64 now)
-{
-	int i;
-
-	for (i = 0; i < PENDING_MAX / 2; i++) {
-		struct dmring_conn *conn = next_conn(nb, now);
-
-		if (!conn)
-			return false;
-		add_pending(nb, conn, now);
-	}
-	return true;
-}
-
-static void reject_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
-{
-	take_pending(nb, conn);
-	/* act_ring() counts only rejections with a new cause */
-	if (!(nb->act.what & DMRING_ACT_REFUSED))
-		dmring_stat_add(&nb->ring->stats.refused, 1);
-	end_conn(nb, conn, now);
-	act_ring(nb, nb->act.what);
-	show_links(nb);
-}
-
-/* A whole AUTH frame has arrived. Returns true if the connection may send its next frame. */
-static bool authenticate(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 len, u64 now)
-{
-	int err;
-
-	dmring_ring_lock(nb->ring);
-	err = dmring_core_auth(&nb->ring->core, now, &conn->auth, dmring_conn_peek(conn), len,
-			       &nb->act);
-	dmring_ring_unlock(nb->ring);
-	if (err) {
-		reject_pending(nb, conn, now);
-		return false;
-	}
-	dmring_conn_consume(conn, len);
-	if (nb->act.what & DMRING_ACT_AUTH)
-		put_auth(conn, &conn->auth);
-	/* the socket's buffer is empty, so this need not be retried */
-	err = dmring_conn_send(conn);
-	if (err)
-		drop_pending(nb, conn);
-	return !err;
-}
-
-/* A whole HELLO has arrived: the connection becomes the link or is rejected. */
-static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 len, u64 now)
-{
-	struct dmring_ring *ring = nb->ring;
-	int err;
-
-	dmring_ring_lock(ring);
-	err = dmring_core_hello(&ring->core, now, &conn->auth, dmring_conn_peek(conn), len,
-				&nb->act);
-	dmring_ring_unlock(ring);
-	/* the peer is early in a view change: retry in each pass until the deadline */
-	if (err == -EAGAIN)
-		return;
-	if (err) {
-		reject_pending(nb, conn, now);
-		return;
-	}
-	take_pending(nb, conn);
-	if (nb->in)
-		dmring_conn_close(take_conn(nb, DMRING_IN));
-	dmring_conn_consume(conn, len);
-	nb->in = conn;
-	dmring_neighbours_act(nb, DMRING_IN, now);
-}
-
-/* Only a connection's first bytes can name a ring, so no proof carries over to another ring. */
-static bool names_ring(const struct dmring_conn *conn)
-{
-	return !conn->auth.step && !conn->handed_over &&
-	       !memcmp(dmring_conn_peek(conn), DMRING_WIRE_SHARED, DMRING_WIRE_HDR);
-}
-
-static void hand_over(struct dmring_neighbours *nb, struct dmring_conn *conn)
-{
-	char name[DMRING_NAME_SIZE];
-
-	if (dmring_conn_have(conn) < DMRING_WIRE_HDR + sizeof(name))
-		return;
-	memcpy(name, dmring_conn_peek(conn) + DMRING_WIRE_HDR, sizeof(name));
-	dmring_conn_consume(conn, DMRING_WIRE_HDR + sizeof(name));
-	take_pending(nb, conn);
-	if (!dmring_share_give(nb, conn, name))
-		dmring_conn_close(conn);
-}
-
-/* Handle the next frame, if it is complete. Returns true if another may follow. */
-static bool step_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
-{
-	struct dmring_frame f;
-
-	if (dmring_conn_have(conn) < DMRING_WIRE_HDR)
-		return false;
-	if (!memcmp(dmring_conn_peek(conn), DMRING_WIRE_PROBE, DMRING_WIRE_HDR)) {
-		drop_pending(nb, conn);
-		return false;
-	}
-	if (names_ring(conn)) {
-		hand_over(nb, conn);
-		return false;
-	}
-	if (dmring_core_hello_hdr(&nb->ring->core, dmring_conn_peek(conn), &f, &nb->act)) {
-		/* an early host is not a protocol error: we may have no peers yet */
-		if (nb->act.err == -EPROTO)
-			dmring_stat_add(&nb->ring->stats.link_errors, 1);
-		else
-			dmring_stat_add(&nb->ring->stats.refused, 1);
-		take_pending(nb, conn);
-		end_conn(nb, conn, now);
-		return false;
-	}
-	if (dmring_conn_have(conn) < f.head)
-		return false;
-	if (f.type == DMRING_FRAME_AUTH)
-		return authenticate(nb, conn, f.head, now);
-	admit(nb, conn, f.head, now);
-	return false;
-}
-
-static void receive_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
-{
-	int n = dmring_conn_fill(conn, DMRING_CONN_SMALL);
-
-	if (n < 0 && n != -EAGAIN && n != -ENOBUFS) {
-		drop_pending(nb, conn);
-		return;
-	}
-	/* bounded: at most two AUTH frames precede HELLO */
-	while (step_pending(nb, conn, now))
-		;
-}
-
-static void serve_pending(struct dmring_neighbours *nb, u64 now)
-{
-	struct dmring_conn *conn, *next;
-
-	list_for_each_entry_safe(conn, next, &nb->pending, node) {
-		if (now >= conn->deadline)
-			drop_pending(nb, conn);
-		else if (!conn->closing)
-			receive_pending(nb, conn, now);
-		else if (dmring_conn_send(conn) != -EAGAIN && dmring_conn_state(conn))
-			drop_pending(nb, conn);
-	}
-}
-
-bool dmring_neighbours_accept(struct dmring_neighbours *nb, u64 now)
-{
-	bool more = accept_pending(nb, now);
-
-	serve_pending(nb, now);
-	return more;
 }
 
 u64 dmring_neighbours_deadline(struct dmring_neighbours *nb)

@@ -65,6 +65,23 @@ struct dmring_neighbours {
 	struct dmring_frame out_frame;
 };
 
+static inline const struct dmring_peer *
+dmring_peer_of(const struct dmring_neighbours *nb, u32 node)
+{
+	u32 i;
+
+	for (i = 0; i < nb->peer_count; i++)
+		if (nb->peers[i].node == node)
+			return &nb->peers[i];
+	return NULL;
+}
+
+static inline void dmring_put_auth(struct dmring_conn *conn, const struct dmring_auth *auth)
+{
+	memcpy(dmring_conn_tail(conn), auth->frame, sizeof(auth->frame));
+	dmring_conn_put(conn, sizeof(auth->frame));
+}
+
 /*
  * Called by the ring's creator, before the thread runs. Opens the listener, unless its device does
  * not exist yet.
@@ -90,12 +107,37 @@ void dmring_neighbours_publish_sizes(struct dmring_ring *ring);
 
 /* Perform the actions in nb->act. */
 void dmring_neighbours_act(struct dmring_neighbours *nb, enum dmring_dir dir, u64 now);
+/* Perform only those that concern the whole ring, and publish the link states. */
+void dmring_neighbours_report(struct dmring_neighbours *nb);
+/* Make @conn, whose HELLO the core has accepted, the link from the predecessor. */
+void dmring_neighbours_set_in(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
 /* The connection failed: close it, inform the core and perform its actions. */
 void dmring_neighbours_down(struct dmring_neighbours *nb, enum dmring_dir dir, int err);
-/* Accept connections and process their HELLOs. Returns true if there may be more. */
-bool dmring_neighbours_accept(struct dmring_neighbours *nb, u64 now);
 /* Update the message that explains why the ring is not healthy. */
 void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now);
+
+/*
+ * pending.c: connections that are not a link
+ */
+
+#define DMRING_PENDING_MAX	8	/* for each ring that uses the listener */
+
+/* Add an accepted connection, or close it. This may drop another one. */
+void dmring_pending_add(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
+/* Remove @conn from the list. The caller closes it or makes it the link. */
+void dmring_pending_take(struct dmring_neighbours *nb, struct dmring_conn *conn);
+/* Remove and close */
+void dmring_pending_drop(struct dmring_neighbours *nb, struct dmring_conn *conn);
+void dmring_pending_drop_all(struct dmring_neighbours *nb);
+/* Close @conn, which is not in the list, with a rejection if nb->act asks for one. */
+void dmring_pending_end(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
+
+/*
+ * accept.c: the handshake of accepted connections
+ */
+
+/* Accept connections and process their HELLOs. Returns true if there may be more. */
+bool dmring_neighbours_accept(struct dmring_neighbours *nb, u64 now);
 
 /*
  * listener.c: the listener and its device
