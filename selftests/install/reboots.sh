@@ -9,6 +9,7 @@
 reboot_tests=5
 client=selftests/install/client
 complaints='^(dmring|ring)[^ ]*: (Failed with result|.* timed out\. )|ordering cycle|it needs ringd|could not move'
+complaints+='|answers on UDP .*, but not on TCP'
 
 # Prints the number of the host that served the latest request.
 server() { tac "$vm_dir/results" | sed -n '/ served /{ s/.*host-//p; q }'; }

@@ -290,6 +290,12 @@ static bool check_links(const struct subject *h, struct problem *p)
 	return p->cause[0];
 }
 
+/* Probes also fail while a host shuts down, and until it is found to be missing. */
+static bool is_still_up(const struct known_host *k)
+{
+	return !k->r.leaves && k->heard_at > k->probe.failing_since + SECOND;
+}
+
 void diagnose_log_links(struct managed_ring *mr)
 {
 	const struct coordinator *c = mr->c;
@@ -301,7 +307,7 @@ void diagnose_log_links(struct managed_ring *mr)
 	for (h.k = c->known; h.k < c->known + c->count; h.k++) {
 		host = hosts_find(&mr->hosts, h.k->node);
 		result = failure(&c->known[c->self], h.k->node);
-		if (!host || result == host->probe_logged)
+		if (!host || result == host->probe_logged || (result && !is_still_up(h.k)))
 			continue;
 		host->probe_logged = result;
 		if (!result || result == PROBE_LOCAL)
