@@ -13,7 +13,7 @@ include ../lib/core.mk
 
 SEEDS ?= 10000
 # Rare schedules: a host that receives no datagrams, and a broken link between new neighbours
-RARE := 41893 105272 12215 29318
+RARE := 41893 105272 12215 29318 35848 191315
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 

@@ -12,6 +12,7 @@
 #define MS		DMRING_NS_PER_MS
 #define DAMP_RESET	8		/* departures expire after this many damping delays */
 #define FAST_PROBE	(250 * MS)	/* the fixed timeouts allow for such a path */
+#define RESTART_TIME	(1000 * MS)	/* of a daemon */
 #define DEAF_TIMEOUTS	3		/* time for other leaders to reach the same verdict */
 /* The kernel connects once a second. Time for a new view's links, and until a link is given up: */
 #define LINK_TIME	(1200 * MS)
@@ -123,12 +124,32 @@ static u64 reply_timeout(const struct coordinator *c)
 	return max(300 * MS, 2 * c->cfg.dead);
 }
 
+/* Has any host that is heard agreed to a change of this host's view? */
+static bool is_change_begun(const struct coordinator *c)
+{
+	const struct report *r;
+	u16 i;
+
+	for (i = 0; i < c->count; i++) {
+		r = &c->known[i].r;
+		if (detector_is_reachable(c, i) && r->phase != DMRING_PHASE_RUN && r->leader &&
+		    r->number > c->votes.disk.view.number)
+			return true;
+	}
+	return false;
+}
+
 /* The silence timeout for a host about which there is no other evidence */
 static u64 silence_timeout(const struct coordinator *c, u32 node)
 {
-	if (!c->degraded_at || is_in_ring(c, node))
-		return 5 * idle_interval(c);
-	return max(reply_timeout(c), 3 * degraded_interval(c, c->round));
+	u64 timeout = max(reply_timeout(c), 3 * degraded_interval(c, c->round));
+
+	if (c->degraded_at && !is_in_ring(c, node))
+		return timeout;
+	/* The links do not show that the host has stopped the ring for a view change. */
+	if (c->degraded_at && is_change_begun(c))
+		return max(timeout, RESTART_TIME);
+	return 5 * idle_interval(c);
 }
 
 /* The silence timeout for host @i, to which @lost links are down */
