@@ -17,7 +17,7 @@ VERSION	:= $(shell sed -n 's/^.define DMRING_VERSION.*"\(.*\)"/\1/p' $(UAPI)/lin
 MAJOR	:= $(firstword $(subst ., ,$(VERSION)))
 COMMIT	:= $(shell sh ../tools/commit 2>/dev/null)
 
-SRCS	:= $(sort $(wildcard *.c process/*.c table/*.c))
+SRCS	:= $(sort $(wildcard *.c process/*.c table/*.c table/*/*.c))
 # The reader of dmring.conf, which the programs share. Its objects are position-independent.
 TEXT	:= $(patsubst %.c,%.o,$(wildcard ../common/text/*.c))
 OBJS	:= $(SRCS:.c=.o)
@@ -96,7 +96,7 @@ uninstall:
 		$(DESTDIR)$(INCLUDEDIR)/linux $(DESTDIR)$(MANDIR)/man3 2>/dev/null || :
 
 clean:
-	rm -f $(OBJS) $(PICS) *.d */*.d libdmring.so* libdmring.a dmring.pc commit.stamp
+	rm -f $(OBJS) $(PICS) *.d */*.d */*/*.d libdmring.so* libdmring.a dmring.pc commit.stamp
 
 -include $(OBJS:.o=.d) $(PICS:.o=.d)
 

@@ -117,6 +117,7 @@ struct conf_ring {
  * @name: of its ring
  * @file: absolute path of its database
  * @wait: timeout for the other keepers (ns); negative for none
+ * @nosync: commits do not wait for the disks
  * @line: of the file
  */
 struct conf_table {
@@ -124,6 +125,7 @@ struct conf_table {
 	const char *name;
 	const char *file;
 	__s64 wait;
+	bool nosync;
 	unsigned int line;
 };
 

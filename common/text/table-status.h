@@ -5,6 +5,12 @@
 
 /* The session follows. The state is 1 once the replica has the table. */
 #define DMT_STATUS_SESSION	"table session "
+/* One of these follows the session. A client reads the replica of its host's keeper. */
+#define DMT_STATUS_CLIENT	" client"
+#define DMT_STATUS_REPLICA	" replica"
+#define DMT_STATUS_KEEPER	" keeper"	/* and the name of its socket */
+#define DMT_STATUS_LEASES	" leases"	/* at the end, once the session has taken one */
+
 #define DMT_STATUS_FAILED	"table failed"
 
 #endif /* COMMON_TEXT_TABLE_STATUS_H */

@@ -27,7 +27,8 @@ static void count_replica(const struct nlattr *nest, void *arg)
 	const char *text = field_text(status, "text");
 	struct replicas *r = arg;
 
-	if (!strncmp(text, DMT_STATUS_SESSION, strlen(DMT_STATUS_SESSION)))
+	if (!strncmp(text, DMT_STATUS_SESSION, strlen(DMT_STATUS_SESSION)) &&
+	    !strstr(text, DMT_STATUS_CLIENT))
 		++*(field_number(status, "state") ? &r->loaded : &r->waiting);
 	r->failed += !strcmp(text, DMT_STATUS_FAILED);
 	json_object_put(status);

@@ -2,9 +2,10 @@
 /*
  * ringctl table get, list, watch, show and export
  *
- * A new replica is copied after this process has joined, so it includes all earlier commits.
+ * Opening the table is a barrier, so these commands see all earlier commits.
  */
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
@@ -128,7 +129,7 @@ int table_list(struct table_cmd *c)
 	return status ?: output_commit();
 }
 
-static int export_file(const struct table_cmd *c, struct table_writer *w)
+static int export_sqlite(const struct table_cmd *c, struct table_writer *w)
 {
 	struct table_file f = { .path = c->file, .name = c->name };
 	int ret = table_file_open(&f, false);
@@ -138,6 +139,22 @@ static int export_file(const struct table_cmd *c, struct table_writer *w)
 		table_json_write(&e, w);
 	table_file_close(&f);
 	return ret ? log_err("cannot read %s: %s", c->file, f.why) : STATUS_OK;
+}
+
+static int export_entry(const struct dmring_entry *e, uint64_t ttl_ms, void *writer)
+{
+	(void)ttl_ms;
+	table_json_write(e, writer);
+	return 0;
+}
+
+static int export_file(const struct table_cmd *c, struct table_writer *w)
+{
+	if (table_file_is_sqlite(c->file))
+		return export_sqlite(c, w);
+	if (dmring_table_read_file(c->file, c->name, export_entry, w) < 0)
+		return log_err("%s", dmring_why());
+	return STATUS_OK;
 }
 
 int table_export(struct table_cmd *c)

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The SQLite database of a keeper
+ * Reading a keeper's file of format 1, an SQLite database
  *
- * SQLite makes each save atomic and durable, but does not detect corruption inside a row. The file
- * therefore has a checksum: a sum over the entries, which a save can update incrementally.
+ * SQLite does not detect corruption inside a row, so the file has a checksum over all entries.
  */
 #include <endian.h>
 #include <errno.h>
@@ -23,14 +22,6 @@
 #define APPLICATION	"1684894818"	/* "dmtb" */
 #define FORMAT		"1"
 #define BUSY_MS		5000
-#define HEADER_SIZE	100		/* of an SQLite database (bytes) */
-
-static const char schema[] =
-	"PRAGMA application_id = " APPLICATION "; PRAGMA user_version = " FORMAT ";"
-	"DROP TABLE IF EXISTS entry; DROP TABLE IF EXISTS state;"
-	"CREATE TABLE entry (key BLOB PRIMARY KEY, value BLOB, version INTEGER) WITHOUT ROWID;"
-	"CREATE TABLE state (name TEXT PRIMARY KEY, version INTEGER, id INTEGER, began INTEGER,\n"
-	" resumed INTEGER, keepers BLOB, checksum INTEGER)";
 
 static const char identify[] =
 	"SELECT NOT EXISTS (SELECT 1 FROM sqlite_schema), application_id = " APPLICATION ",\n"
@@ -42,16 +33,6 @@ static int fail(struct table_file *f, int error, const char *why)
 	return error;
 }
 
-/* Distinguishes a torn first sector from a foreign file. Only a writer has the descriptor. */
-static bool has_zeroed_header(const struct table_file *f)
-{
-	static const char zeros[HEADER_SIZE];
-	char header[HEADER_SIZE];
-
-	return pread(f->lock, header, HEADER_SIZE, 0) == HEADER_SIZE &&
-	       !memcmp(header, zeros, HEADER_SIZE);
-}
-
 /* Converts an SQLite result: 1 for a row, 0 for success, or a negative errno. */
 static int check(struct table_file *f, int rc)
 {
@@ -59,9 +40,8 @@ static int check(struct table_file *f, int rc)
 		return rc == SQLITE_ROW;
 	if (rc == SQLITE_IOERR && sqlite3_system_errno(f->db))
 		return fail(f, -EIO, strerror(sqlite3_system_errno(f->db)));
-	if (rc == SQLITE_NOTADB && has_zeroed_header(f))
-		return fail(f, -EBADMSG, "it begins with zeros");
-	return fail(f, rc == SQLITE_CORRUPT ? -EBADMSG : -EIO, sqlite3_errmsg(f->db));
+	return fail(f, rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB ? -EBADMSG : -EIO,
+		    sqlite3_errmsg(f->db));
 }
 
 static int execute(struct table_file *f, const char *sql)
@@ -73,18 +53,6 @@ static int prepare(struct table_file *f, struct sqlite3_stmt **stmt, const char 
 {
 	sqlite3_finalize(*stmt);
 	return check(f, sqlite3_prepare_v2(f->db, sql, -1, stmt, NULL));
-}
-
-static void finalize(struct table_file *f)
-{
-	sqlite3_finalize(f->rows);
-	sqlite3_finalize(f->put);
-	sqlite3_finalize(f->del);
-	sqlite3_finalize(f->state);
-	f->rows = NULL;
-	f->put = NULL;
-	f->del = NULL;
-	f->state = NULL;
 }
 
 static __u64 entry_sum(const struct dmring_entry *e)
@@ -106,10 +74,6 @@ static void read_entry(struct sqlite3_stmt *row, struct dmring_entry *e)
 	e->version = sqlite3_column_int64(row, 2);
 	e->owner = 0;
 }
-
-/*
- * Reading
- */
 
 /* Leaves the first row in f->rows */
 static int query(struct table_file *f, const char *sql)
@@ -186,10 +150,11 @@ static int load(struct table_file *f)
 {
 	int ret = execute(f, "BEGIN") ?: query(f, identify);
 
-	if (ret || sqlite3_column_int(f->rows, 0)) {
-		finalize(f);
+	if (ret)
 		return ret;
-	}
+	/* A copy of a running keeper's file without its -wal file looks like this. */
+	if (sqlite3_column_int(f->rows, 0))
+		return fail(f, -EBADMSG, "it is incomplete; its data was in the -wal file beside it");
 	if (!sqlite3_column_int(f->rows, 1))
 		return fail(f, -EINVAL, "it is the database of another program");
 	if (!sqlite3_column_int(f->rows, 2))
@@ -200,7 +165,7 @@ static int load(struct table_file *f)
 
 static int lock_file(struct table_file *f)
 {
-	f->lock = open(f->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	f->lock = open(f->path, O_RDWR | O_CLOEXEC);
 	if (f->lock >= 0 && !flock(f->lock, LOCK_EX | LOCK_NB))
 		return 0;
 	return fail(f, -errno, errno == EWOULDBLOCK ? "another keeper uses it" : NULL);
@@ -219,7 +184,8 @@ static int connect_db(struct table_file *f, int flags)
 
 static void disconnect_db(struct table_file *f)
 {
-	finalize(f);
+	sqlite3_finalize(f->rows);
+	f->rows = NULL;
 	sqlite3_close(f->db);
 	f->db = NULL;
 }
@@ -235,16 +201,17 @@ static int load_exclusively(struct table_file *f)
 	       execute(f, "PRAGMA locking_mode = EXCLUSIVE") ?: load(f);
 }
 
-static int share_again(struct table_file *f)
+bool table_file_is_sqlite(const char *path)
 {
-	int ret;
+	static const char magic[] = "SQLite format 3";
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char start[sizeof(magic)];
+	bool found = fd >= 0 && read(fd, start, sizeof(start)) == sizeof(start) &&
+		     !memcmp(start, magic, sizeof(magic));
 
-	if (!f->exclusive)
-		return 0;
-	disconnect_db(f);
-	ret = connect_db(f, SQLITE_OPEN_READWRITE);
-	f->exclusive = ret;
-	return ret;
+	if (fd >= 0)
+		close(fd);
+	return found;
 }
 
 int table_file_open(struct table_file *f, bool write)
@@ -256,8 +223,7 @@ int table_file_open(struct table_file *f, bool write)
 	f->stored = none;
 	ret = (write ? lock_file(f) : 0) ?:
 	      connect_db(f, write ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY) ?: load(f);
-	f->exclusive = write && f->db && ret == -EIO;
-	if (f->exclusive)
+	if (write && f->db && ret == -EIO)
 		ret = load_exclusively(f);
 	if (ret)
 		f->stored = none;
@@ -271,127 +237,4 @@ void table_file_close(struct table_file *f)
 	if (f->lock >= 0)
 		close(f->lock);
 	f->lock = -1;
-}
-
-/*
- * Writing
- */
-
-static bool is_stored(const struct dmring_entry *e)
-{
-	return e->value && !e->owner;
-}
-
-/* The old entries are still in memory, where reading them is cheaper than from SQLite. */
-static int discount_entry(const struct dmring_entry *e, void *file)
-{
-	struct table_file *f = file;
-
-	if (is_stored(e))
-		f->sum -= entry_sum(e);
-	return 0;
-}
-
-static int delete_entry(struct table_file *f, const struct dmring_entry *e)
-{
-	return check(f, sqlite3_reset(f->del) ?:
-		     sqlite3_bind_blob(f->del, 1, e->key, e->key_len, SQLITE_STATIC) ?:
-		     sqlite3_step(f->del));
-}
-
-static int save_entry(const struct dmring_entry *e, void *file)
-{
-	struct table_file *f = file;
-
-	if (!is_stored(e))
-		return delete_entry(f, e);
-	f->sum += entry_sum(e);
-	return check(f, sqlite3_reset(f->put) ?:
-		     sqlite3_bind_blob(f->put, 1, e->key, e->key_len, SQLITE_STATIC) ?:
-		     sqlite3_bind_blob(f->put, 2, e->value, e->len, SQLITE_STATIC) ?:
-		     sqlite3_bind_int64(f->put, 3, e->version) ?: sqlite3_step(f->put));
-}
-
-static int save_state(struct table_file *f, __u64 version, const struct dmring_table_origin *o)
-{
-	__u32 i, keepers[DMRING_HOSTS_MAX];
-
-	for (i = 0; i < o->keepers; i++)
-		keepers[i] = htole32(o->keeper[i]);
-	return check(f, sqlite3_reset(f->state) ?:
-		     sqlite3_bind_text(f->state, 1, f->name, -1, SQLITE_STATIC) ?:
-		     sqlite3_bind_int64(f->state, 2, version) ?:
-		     sqlite3_bind_int64(f->state, 3, o->id) ?:
-		     sqlite3_bind_int64(f->state, 4, o->began) ?:
-		     sqlite3_bind_int64(f->state, 5, o->resumed) ?:
-		     sqlite3_bind_blob(f->state, 6, keepers, i * sizeof(*keepers), SQLITE_STATIC) ?:
-		     sqlite3_bind_int64(f->state, 7, f->sum + state_sum(version, o, keepers)) ?:
-		     sqlite3_step(f->state));
-}
-
-/* Ends the read transaction, or a failed save. */
-static int roll_back(struct table_file *f)
-{
-	finalize(f);
-	return !f->db || sqlite3_get_autocommit(f->db) ? 0 : execute(f, "ROLLBACK");
-}
-
-static int begin_rewrite(struct table_file *f)
-{
-	f->sum = 0;
-	return roll_back(f) ?: share_again(f) ?:
-	       execute(f, "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL") ?:
-	       execute(f, "PRAGMA journal_size_limit = 8388608; BEGIN IMMEDIATE") ?:
-	       execute(f, schema);
-}
-
-static int begin_update(struct table_file *f, const struct dmring_txn *from,
-			const struct dmring_txn *to)
-{
-	return execute(f, "BEGIN IMMEDIATE") ?: dmring_txn_diff(to, from, discount_entry, f);
-}
-
-/* The statements stay prepared until a save fails. */
-static int prepare_writes(struct table_file *f)
-{
-	if (f->state)
-		return 0;
-	return prepare(f, &f->put, "REPLACE INTO entry VALUES (?, ?, ?)") ?:
-	       prepare(f, &f->del, "DELETE FROM entry WHERE key = ?") ?:
-	       prepare(f, &f->state, "REPLACE INTO state VALUES (?, ?, ?, ?, ?, ?, ?)");
-}
-
-int table_file_save(struct table_file *f, const struct dmring_txn *from,
-		    const struct dmring_txn *to)
-{
-	__u64 sum = f->sum;
-	int ret = (from ? begin_update(f, from, to) : begin_rewrite(f)) ?: prepare_writes(f) ?:
-		  dmring_txn_diff(from, to, save_entry, f) ?:
-		  save_state(f, dmring_txn_version(to), dmring_txn_origin(to)) ?:
-		  execute(f, "COMMIT");
-
-	if (ret) {
-		f->sum = sum;
-		return roll_back(f) ?: ret;
-	}
-	f->stored.version = dmring_txn_version(to);
-	f->stored.origin = *dmring_txn_origin(to);
-	return 0;
-}
-
-/* The write-ahead log still exists if closing could not checkpoint it. */
-int table_file_set_aside(struct table_file *f, const char *suffix, char aside[PATH_MAX])
-{
-	char log[PATH_MAX + 8], log_aside[PATH_MAX + 8];
-	unsigned int n = 0;
-
-	table_file_close(f);
-	do {
-		snprintf(aside, PATH_MAX, "%s.%s-%u", f->path, suffix, ++n);
-	} while (!access(aside, F_OK));
-	snprintf(log, sizeof(log), "%s-wal", f->path);
-	snprintf(log_aside, sizeof(log_aside), "%s-wal", aside);
-	if (rename(f->path, aside) || (rename(log, log_aside) && errno != ENOENT))
-		return fail(f, -errno, NULL);
-	return 0;
 }

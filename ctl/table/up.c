@@ -38,12 +38,12 @@ struct keepers {
 
 static int run_keeper(const struct conf_table *table)
 {
-	struct table_cmd c = { .name = table->name, .file = table->file, .timeout = table->wait };
-	int status = table_keep(&c);
+	struct table_cmd c = {
+		.name = table->name, .file = table->file, .timeout = table->wait,
+		.nosync = table->nosync,
+	};
 
-	if (c.table)
-		dmring_table_close(c.table);
-	return status;
+	return table_keep(&c);
 }
 
 static void restart_if_due(struct keeper *k)
@@ -66,7 +66,8 @@ static const struct conf_table *find_unchanged(const struct conf *f, const struc
 {
 	const struct conf_table *new = conf_find_table(f, old->name);
 
-	return new && !strcmp(new->file, old->file) && new->wait == old->wait ? new : NULL;
+	return new && !strcmp(new->file, old->file) && new->wait == old->wait &&
+	       new->nosync == old->nosync ? new : NULL;
 }
 
 /* Waits for the stopped keepers, because their successors may need the same files. */

@@ -45,7 +45,9 @@ static const struct arg_spec watch_options[] = {
 	{ }
 };
 
-static const struct arg_spec keep_options[] = { ARG("wait", args_set_seconds, AT(timeout)), { } };
+static const struct arg_spec keep_options[] = {
+	ARG("wait", args_set_seconds, AT(timeout)), ARG("nosync", args_set_true, AT(nosync)), { }
+};
 
 static const struct arg_spec export_options[] = {
 	PREFIX, ARG("file", args_set_text, AT(file), .value = "FILE"), TIMEOUT, { }

@@ -21,6 +21,7 @@
  * @version: condition of a write
  * @count: number of changes to watch, 0 for no limit
  * @replace: option of import
+ * @nosync: option of keep
  * @table: set once the table is open; closed when the command ends
  */
 struct table_cmd {
@@ -34,6 +35,7 @@ struct table_cmd {
 	__u64 version;
 	__u64 count;
 	bool replace;
+	bool nosync;
 	struct dmring_table *table;
 };
 

@@ -20,12 +20,13 @@ $(PROGS): %: %.c $(ULIB)/libdmring.a
 	$(CC) $(CFLAGS) -o $@ $^ $(LIBS)
 
 client-faulty: client.c fault.h $(ULIB)/libdmring.a
-	sed 's/!reads_hold(s, ops)/(& \&\& !skip_conflict(ops))/' $(ULIB)/table/state.c | \
-		$(CC) $(CFLAGS) -include fault.h -o $@ -x c - -x none $(filter-out %.h,$^) $(LIBS)
+	sed 's/!key_holds(s, \&op)/(& \&\& !skip_conflict(all))/; s/^\tint count;$$/& const struct dmt_reader all __attribute((unused)) = ops;/' $(ULIB)/table/replica/apply.c | \
+		$(CC) $(CFLAGS) -I$(ULIB)/table/replica -include fault.h -o $@ -x c - -x none $(filter-out %.h,$^) $(LIBS)
 
 process.asan: SANITIZE := -fsanitize=address,undefined -fno-sanitize=alignment -fno-sanitize-recover
 process.tsan: SANITIZE := -fsanitize=thread -Wno-tsan
 process.asan process.tsan: process.c $(wildcard $(ULIB)/*.[ch] $(ULIB)/process/*.[ch] $(ULIB)/table/*.[ch] \
+	$(ULIB)/table/*/*.[ch] \
 	../../common/text/*.[ch])
 	$(CC) $(CFLAGS) -O1 $(SANITIZE) -o $@ $(filter %.c,$^) $(LIBS)
 

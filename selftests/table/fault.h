@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "wire.h"
+#include "ring/wire.h"
 
 static inline bool skip_conflict(struct dmt_reader ops)
 {

@@ -118,7 +118,7 @@ static void inject(struct dmring_table *t, struct dmt_buf *msg)
 
 static void make_stale(struct dmring_table *t)
 {
-	CHECK(!dmt_link_say(&t->link, DMT_GONE, 1, info(t).session, NULL));
+	CHECK(!dmt_link_say(&t->link, DMT_GONE, 1, info(t).session));
 }
 
 static void in_threads(void *(*fn)(void *), void *arg, void **results)
@@ -423,7 +423,9 @@ static void unreported_death(void)
 	/* The live replica has no status either, but it answers the probe. */
 	EVENTUALLY(dmring_status_each(t->link.ring, is_live, NULL) == 1);
 	CHECK(!dmring_status_set(t->link.ring, 0, 0, ""));
-	CHECK(!dmt_link_say(&t->link, DMT_JOIN, 7, 7, &(struct dmt_join){ .member = 99 }));
+	dmt_write_head(&msg, DMT_JOIN, 7, 7);
+	dmt_write_join(&msg, &(struct dmt_join){ .member = 99 });
+	inject(t, &msg);
 	dmt_write_head(&msg, DMT_TXN, 7, 1);
 	dmt_write_op(&msg, &op);
 	inject(t, &msg);
@@ -438,7 +440,7 @@ static void record(struct dmring_table *t, const struct dmring_table_event *ev, 
 	CHECK(info(t).version == ev->version);
 	if (ev->what == DMRING_TABLE_EV_STALE)
 		CHECK(dmring_table_get(t, S("x"), NULL, 0, NULL) ==
-		      (t->flags & DMRING_TABLE_STALE_OK ? 1 : -ESTALE));
+		      (t->opts.flags & DMRING_TABLE_STALE_OK ? 1 : -ESTALE));
 	if (ev->what > DMRING_TABLE_EV_DEL)
 		strcat(text, ev->what == DMRING_TABLE_EV_LOADED ? "loaded " : "stale ");
 	else
@@ -487,7 +489,7 @@ static void late_bootstrap(void)
 {
 	struct dmring_table *t = join(CREATE);
 
-	CHECK(lock(t, "k") > 0 && !dmt_link_say(&t->link, DMT_FOUND, 7, 7, NULL));
+	CHECK(lock(t, "k") > 0 && !dmt_link_say(&t->link, DMT_FOUND, 7, 7));
 	CHECK(holds(t, "k=l ") && info(t).copies == 1);
 	leave(t, NULL);
 }
@@ -587,16 +589,17 @@ static __u64 inverse(__u64 odd)
 static void hash_flood(void)
 {
 	const __u64 prime1 = 0x9e3779b185ebca87, step = inverse(0xc2b2ae3d27d4eb4f);
+	struct dmt_header header;
 	__u64 key[8] = {};
 	int same = 0;
 	__u32 first;
 
-	dmt_hash_init();
-	first = dmt_hash(DMT_BYTES(key, sizeof(key)));
+	arc4random_buf(header.secret, sizeof(header.secret));
+	first = dmt_hash(&header, DMT_BYTES(key, sizeof(key)));
 	for (__u64 i = 1; i < 1000; i++) {
 		key[0] = htole64(i * step);
 		key[4] = htole64(-(i << 31) * prime1 * step);
-		same += dmt_hash(DMT_BYTES(key, sizeof(key))) == first;
+		same += dmt_hash(&header, DMT_BYTES(key, sizeof(key))) == first;
 	}
 	CHECK(same < 2);
 }

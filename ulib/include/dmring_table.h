@@ -2,9 +2,10 @@
 /*
  * libdmring: tables, a replicated key-value store with transactions
  *
- * A table uses a dedicated ring of order safe or total. Each handle is a member of that ring and
- * holds a full replica, which a library thread keeps up to date. The table exists as long as any
- * handle is open, or a keeper ("ringctl table keep", a persistent replica) has it in a file.
+ * A table uses a dedicated ring of order safe or total. A keeper ("ringctl table keep") is a replica
+ * that stores the table in a file. A handle maps the memory of its host's keeper. Without one, a
+ * library thread keeps a private replica. The table exists as long as any handle is open, or a
+ * keeper has it in a file. With keepers, a commit returns when most of them have it on disk.
  *
  * Return values, sizes and timeouts are as in dmring.h; dmring_why() returns the error message.
  * Keys and values are arbitrary bytes and are copied. Keys sort as by memcmp(), shorter ones first.
@@ -21,8 +22,8 @@
  * -ENAMETOOLONG  the key is too long
  * -ENOMEM        out of memory
  * -ENOTCONN      the ring was deleted, or the handle belongs to the parent process
- * -ESTALE        reads only: the replica has missed changes and is fetching a new copy;
- *                dmring_table_sync() waits for the copy
+ * -ESTALE        reads only: the host has no quorum, or the handle has missed changes;
+ *                dmring_table_sync() waits until it has the table again
  * -EDEADLK       blocking functions only: called from a watch callback
  */
 #ifndef DMRING_TABLE_H
@@ -36,11 +37,15 @@ extern "C" {
 
 #define DMRING_TABLE_KEY_MAX	1024
 #define DMRING_TABLE_VALUE_MAX	131072
+#define DMRING_TABLE_TTL_MAX	315576000000ULL	/* ms; ten years */
 
 /* dmring_table_opts.flags */
 #define DMRING_TABLE_CREATE	0x1U	/* create an empty table if no replica exists */
 #define DMRING_TABLE_NOWAIT	0x2U	/* do not wait; the replica is stale until it has a copy */
 #define DMRING_TABLE_STALE_OK	0x4U	/* a stale replica serves its old contents, if any */
+#define DMRING_TABLE_UNFENCED	0x8U	/* the program itself waits for cut-off lock holders */
+#define DMRING_TABLE_NOSYNC	0x10U	/* keeper: commits need not wait for the disks */
+#define DMRING_TABLE_DAMAGED	0x20U	/* keeper: do not read the file, and set it aside */
 
 /* Flag of a put: delete the entry when this handle is closed, dies or becomes stale */
 #define DMRING_TABLE_LEASE	0x1U
@@ -60,7 +65,13 @@ struct dmring_txn;
  * @flags: DMRING_TABLE_CREATE and the other flags above
  * @scope: DMRING_KERNEL or DMRING_PROCESS
  * @device: path of the device; NULL selects /dev/dmring
- * @kept: the stored state of a program that persists the table; otherwise NULL
+ * @kept: the stored state of a program that persists the table; otherwise NULL. With @file, it
+ *        is loaded in place of that file, which the keeper then overwrites
+ * @file: makes the handle a keeper, which stores the table at this path; otherwise NULL
+ * @log: receives a keeper's messages, from any thread; may be NULL
+ * @log_arg: passed to @log
+ * @wait_ms: after this time, a keeper that waits for other keepers accepts the loss of their
+ *           commits. Set it to -1 to wait forever
  */
 struct dmring_table_opts {
 	size_t size;
@@ -68,6 +79,10 @@ struct dmring_table_opts {
 	__u32 scope;
 	const char *device;
 	const struct dmring_table_kept *kept;
+	const char *file;
+	void (*log)(const char *text, void *arg);
+	void *log_arg;
+	long wait_ms;
 };
 
 /**
@@ -103,7 +118,8 @@ int dmring_table_open(struct dmring_table **t, const char *name,
 		      const struct dmring_table_opts *opts, int timeout_ms) DMRING_MUST_CHECK;
 
 /* Release the handle's leases and free it. All its transactions must have ended, and no other
- * thread may be using it. Takes up to 5 s if another member is copying from this replica.
+ * thread may be using it. Takes up to 5 s if another member is copying from this replica. A
+ * keeper returns the error of its last write, if its file lacks changes.
  */
 int dmring_table_close(struct dmring_table *t);
 
@@ -148,6 +164,11 @@ int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t key_len,
 int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_len,
 		    dmring_entry_fn *fn, void *arg);
 
+/* Return the time until the entry expires (ms, up to a second too long), or 0 if it does not expire.
+ * It counts as a read, with the errors of dmring_txn_get().
+ */
+int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len);
+
 /* Add a commit condition: the key has @version, or is DMRING_TABLE_ABSENT or _PRESENT */
 int dmring_txn_expect(struct dmring_txn *txn, const void *key, size_t key_len, uint64_t version);
 
@@ -159,16 +180,25 @@ int dmring_txn_put(struct dmring_txn *txn, const void *key, size_t key_len, cons
 		   size_t len, unsigned int flags);
 int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t key_len);
 
+/* Write an entry that is deleted after @ttl_ms, unless it is written again before. -EINVAL: @ttl_ms
+ * is not from 1 to DMRING_TABLE_TTL_MAX.
+ */
+int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
+		       size_t len, uint64_t ttl_ms);
+
 /* Commit @txn, and free it even on failure. Returns the table's version after the transaction.
  * Local reads see that version when the call returns.
  *
- * -EINPROGRESS  the outcome is unknown: the transaction was sent, but the call timed out or the
- *               replica became stale. It may have taken effect, may do so later, or never
+ * -EINPROGRESS  the outcome is unknown: the transaction was sent, but the call timed out, the
+ *               handle became stale or the keepers failed. It may have taken effect, may do so
+ *               later, or never
  *
  * After any other error, the transaction has no effect:
  *
  * -EAGAIN       conflict; retry with a new transaction
- * -ETIMEDOUT    it could not be sent in time
+ * -ETIMEDOUT    it could not be sent in time, as while most keepers are not running
+ * -EROFS        most keepers cannot write to their disks
+ * -EOPNOTSUPP   it has a time to live, but a process with an older library has the table open
  * -ENOLINK      this host has no quorum
  * -EMSGSIZE     it exceeds the ring's largest message
  */
@@ -192,13 +222,43 @@ int64_t dmring_table_del(struct dmring_table *t, const void *key, size_t key_len
 			 int timeout_ms) DMRING_MUST_CHECK;
 int64_t dmring_table_del_if(struct dmring_table *t, const void *key,
 			    size_t key_len, uint64_t version, int timeout_ms) DMRING_MUST_CHECK;
+int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key_len,
+			     const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
+			     int timeout_ms) DMRING_MUST_CHECK;
+
+/* Atomically delete all keys that start with @prefix, leases too. -EOPNOTSUPP as for a time to live. */
+int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size_t prefix_len,
+				int timeout_ms) DMRING_MUST_CHECK;
+
+/* ---- locks ---- */
+
+/* Wait up to @timeout_ms for the key to be absent, and create it as a lease. Returns the fencing
+ * token. To unlock, pass that to dmring_table_del_if(), or close the handle. If the last holder was
+ * cut off, the call returns only when that holder has had time to stop.
+ *
+ * -EAGAIN       somebody else still holds the lock
+ * -EINPROGRESS  the handle may hold the lock; close it
+ * Other errors are those of dmring_table_commit().
+ */
+int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_len,
+			  const void *value, size_t len, int timeout_ms) DMRING_MUST_CHECK;
+
+/* Return the time until which no other handle gets the lock, unless somebody deletes its key: by
+ * CLOCK_BOOTTIME (ns), or INT64_MAX on one host. The time advances while the host has a quorum, so
+ * ask again before it. Makes no system call.
+ *
+ * -ENOLCK      the lock is lost; stop working at once
+ * -EOPNOTSUPP  as in dmring_quorum_get()
+ */
+int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
+				uint64_t token);
 
 /* ---- watching ---- */
 
 /* dmring_table_event.what */
 #define DMRING_TABLE_EV_PUT	1
 #define DMRING_TABLE_EV_DEL	2	/* deleted, or the lease ended */
-#define DMRING_TABLE_EV_LOADED	3	/* a new copy was loaded; any key may have changed */
+#define DMRING_TABLE_EV_LOADED	3	/* any key may have changed; read them again */
 #define DMRING_TABLE_EV_STALE	4	/* the replica is stale, and the handle lost its leases */
 #define DMRING_TABLE_EV_ENDED	5	/* the ring was deleted; this is the last event */
 
@@ -223,11 +283,21 @@ typedef void dmring_watch_fn(struct dmring_table *t, const struct dmring_table_e
  * ID. The first event is LOADED or STALE and is delivered from within this call. The table's thread
  * delivers all later events.
  *
- * The replica stays at ev->version while @fn runs. @fn may read the table, but must return quickly
- * and must not wait for a thread that commits. @ev is valid until @fn returns.
+ * @fn may read the table, and sees it at ev->version. It must return quickly, and must not wait for
+ * a thread that commits. @ev is valid until @fn returns.
  */
 int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t prefix_len,
 		       dmring_watch_fn *fn, void *arg);
+
+/* Resume a watch: there is no first event, and the changes after @version are delivered from within
+ * this call. A version of 0 starts a new watch. If the version was seen through another handle, call
+ * dmring_table_sync() first.
+ *
+ * -ERANGE  those changes are no longer known, or the table has not reached @version
+ * -ESTALE  the handle is stale
+ */
+int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t prefix_len,
+			    uint64_t version, dmring_watch_fn *fn, void *arg);
 
 /* Remove a watch. On return, the callback has finished and is not called again. -ENOENT. */
 int dmring_table_unwatch(struct dmring_table *t, int watch);
@@ -236,7 +306,7 @@ int dmring_table_unwatch(struct dmring_table *t, int watch);
  * struct dmring_table_info - the state of a replica
  * @version: the table's version
  * @entries: number of entries
- * @session: owner ID of this handle's leases; changes with each copy, and is 0 while stale
+ * @session: owner ID of this handle's leases; 0 while it is stale, and then a new one
  * @copies: number of times that this handle has loaded the table
  * @skipped: number of messages on the ring that were not table messages
  * @replicas: number of handles that hold the table, on all hosts
@@ -258,7 +328,66 @@ struct dmring_table_info {
 /* @size: sizeof(*info) */
 int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, size_t size);
 
-/* ---- persisting a table, as "ringctl table keep" does ---- */
+/* ---- keepers ---- */
+
+/* dmring_table_keeper.flags */
+#define DMRING_KEEPER_RUNNING	0x1U
+#define DMRING_KEEPER_COUNTS	0x2U	/* commits wait for a majority of these */
+#define DMRING_KEEPER_STORED	0x4U	/* it has stored the table since the last restore */
+#define DMRING_KEEPER_NOSYNC	0x8U	/* commits do not wait for any keeper */
+#define DMRING_KEEPER_LEGACY	0x10U	/* it does not report what it has stored */
+
+/**
+ * struct dmring_table_keeper - the keeper of one host
+ * @node: the host's node ID
+ * @flags: DMRING_KEEPER_*
+ * @error: why it cannot write to its disk, as -errno; otherwise 0
+ * @reserved: zero
+ * @lag: with DMRING_KEEPER_STORED, the versions that its disk lacks. A view change counts as 2^20
+ */
+struct dmring_table_keeper {
+	__u32 node;
+	__u32 flags;
+	int error;
+	__u32 reserved;
+	__u64 lag;
+};
+
+/* Fill in up to @max keepers, and return how many there are: at most DMRING_HOSTS_MAX */
+int dmring_table_keepers(struct dmring_table *t, struct dmring_table_keeper *keepers, size_t max);
+
+/* Return 0 if commits can become durable. -EROFS: disks fail; -EHOSTDOWN: keepers are missing. */
+int dmring_table_writable(struct dmring_table *t);
+
+/* Stop counting the keeper of host @node, whose file must never be used again. -ENOENT: it does not
+ * count; -EBUSY: it is running, or the last one; -EAGAIN: another change is under way.
+ */
+int dmring_table_forget(struct dmring_table *t, uint32_t node, int timeout_ms);
+
+/* ---- backups ---- */
+
+/* Atomically replace @path with the transaction's snapshot, without its leases. The result is a
+ * keeper's file. -EBUSY: a keeper uses @path; errors of the file system.
+ */
+int dmring_txn_backup(const struct dmring_txn *txn, const char *path);
+
+/* As dmring_entry_fn, but a non-zero result must be negative. @ttl_ms: time left; 0 for no limit */
+typedef int dmring_stored_fn(const struct dmring_entry *e, uint64_t ttl_ms, void *arg);
+
+/* Check a keeper's file or a backup of table @name, then call @fn for each entry that has not
+ * expired, in key order. Returns the file's version, or the first non-zero result of @fn.
+ *
+ * -EBADMSG  the file is damaged, incomplete or empty
+ * -EINVAL   it is of another table, or no table's file
+ */
+int64_t dmring_table_read_file(const char *path, const char *name, dmring_stored_fn *fn, void *arg);
+
+/* Raise the table's version to at least @version, so that later versions exceed those of a backup.
+ * The results are those of dmring_table_del_prefix().
+ */
+int64_t dmring_table_advance(struct dmring_table *t, uint64_t version, int timeout_ms);
+
+/* ---- persisting a table in a format of one's own; commits do not wait for such a program ---- */
 
 /**
  * struct dmring_table_origin - the lineage of a table's contents; store it with them

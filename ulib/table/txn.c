@@ -5,30 +5,23 @@
  * Reads come from a snapshot and are noted as conditions; writes are collected. Both go out as one
  * message, and take effect at its place in the ring's order if the conditions hold there.
  */
+#include <search.h>
 #include <stdlib.h>
 
 #include "table.h"
 
-/**
- * struct dmring_txn - belongs to the thread that uses it
- * @snap: what it reads; NULL in a transaction of one write
- * @msg: a head, and the conditions so far
- * @writes: by key; any owner marks a lease
- * @error: of the first write or condition that has failed
- */
-struct dmring_txn {
-	struct dmring_table *table;
-	struct dmt_snapshot *snap;
-	struct dmt_buf msg;
-	struct dmt_node *writes;
-	int error;
+/* @op points into @entry. */
+struct dmt_write {
+	struct dmt_op op;
+	struct dmt_write *next;
+	struct dmt_entry entry;
 };
 
-/* A walk over the snapshot with @writes laid over it; @next is the first of these not yet shown */
+/* A walk over the snapshot with an array of writes laid over it; @next is not shown yet. */
 struct merge {
-	struct dmt_node *writes;
-	const struct dmt_entry *next;
 	struct dmt_bytes prefix;
+	struct dmt_buf writes;
+	size_t next;
 	dmring_entry_fn *fn;
 	void *arg;
 };
@@ -38,38 +31,48 @@ static int usable(const struct dmring_txn *txn)
 	return dmt_usable(txn ? txn->table : NULL);
 }
 
-static void init(struct dmring_txn *txn, struct dmring_table *t, struct dmt_snapshot *snap)
+static void init(struct dmring_txn *txn, struct dmring_table *t)
 {
-	*txn = (struct dmring_txn){ .table = t, .snap = snap };
+	*txn = (struct dmring_txn){ .table = t };
 	dmt_write_head(&txn->msg, DMT_TXN, 0, 0);
+}
+
+static void leave_alone(void *write)
+{
+	(void)write;
 }
 
 static void release(struct dmring_txn *txn)
 {
-	if (txn->snap)
-		dmt_store_unpin(&txn->table->store, txn->snap);
-	dmt_tree_put(txn->writes);
+	struct dmt_write *write;
+
+	tdestroy(txn->writes, leave_alone);
+	while ((write = txn->all_writes)) {
+		txn->all_writes = write->next;
+		free(write);
+	}
+	/* A child does not have the mapping, and may have another one in its place. */
+	if (txn->snap.arena && !dmring_forked(txn->table->generation))
+		dmt_arena_put(txn->snap.arena);
 	dmt_buf_free(&txn->msg);
 }
 
 int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn)
 {
-	struct dmt_snapshot *snap;
 	int ret = dmt_usable(t);
 
-	*txn = NULL;
-	if (ret)
-		return ret;
-	snap = dmt_store_pin(&t->store);
-	if (!snap)
-		return dmt_unreadable(t);
-	*txn = malloc(sizeof(**txn));
-	if (!*txn) {
-		dmt_store_unpin(&t->store, snap);
-		return dmring_fail(-ENOMEM, "cannot begin a transaction: out of memory");
+	*txn = ret ? NULL : malloc(sizeof(**txn));
+	if (!*txn)
+		return ret ?: dmring_fail(-ENOMEM, "cannot begin a transaction: out of memory");
+	init(*txn, t);
+	/* before the snapshot, which is then of this session or of a later one */
+	(*txn)->session = load_acquire(&t->live) ?: DMT_NO_SESSION;
+	ret = dmt_snapshot_take(t, &(*txn)->snap);
+	if (ret) {
+		dmring_table_abort(*txn);
+		*txn = NULL;
 	}
-	init(*txn, t, snap);
-	return 0;
+	return ret;
 }
 
 void dmring_table_abort(struct dmring_txn *txn)
@@ -83,72 +86,115 @@ void dmring_table_abort(struct dmring_txn *txn)
 
 uint64_t dmring_txn_version(const struct dmring_txn *txn)
 {
-	return txn->snap->image.version;
+	return txn->snap.step->version;
 }
 
 const struct dmring_table_origin *dmring_txn_origin(const struct dmring_txn *txn)
 {
-	return &txn->snap->image.origin->is;
+	return dmt_origin(txn->snap.step);
 }
 
 int dmring_txn_diff(const struct dmring_txn *from, const struct dmring_txn *to,
 		    dmring_entry_fn *fn, void *arg)
 {
-	return usable(to) ?:
-	       dmt_tree_diff(from ? from->snap->image.root : NULL, to->snap->image.root, fn, arg);
+	return usable(to) ?: dmt_tree_diff(from ? dmt_root(from->snap.step) : NULL,
+					   dmt_root(to->snap.step), fn, arg);
+}
+
+static int compare_writes(const void *a, const void *b)
+{
+	return dmt_compare(((const struct dmt_op *)a)->key, ((const struct dmt_op *)b)->key);
+}
+
+static int find(struct dmring_txn *txn, struct dmt_bytes key, const struct dmt_entry **e)
+{
+	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = key };
+	int ret = usable(txn) ?: dmt_check_key(key.len);
+	struct dmt_write **write;
+
+	if (ret)
+		return ret;
+	write = tfind(&op, &txn->writes, compare_writes);
+	if (write) {
+		*e = &(*write)->entry;
+		return (*write)->op.code == DMT_OP_DEL ? -ENOENT : 0;
+	}
+	*e = dmt_tree_find(dmt_root(txn->snap.step), key);
+	op.number = *e ? (*e)->version : DMRING_TABLE_ABSENT;
+	dmt_write_op(&txn->msg, &op);
+	return *e ? 0 : -ENOENT;
 }
 
 int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t key_len,
 		   struct dmring_entry *e)
 {
-	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = { key, key_len } };
-	int ret = usable(txn) ?: dmt_check_key(key_len);
 	const struct dmt_entry *found;
+	int ret = find(txn, DMT_BYTES(key, key_len), &found);
 
-	if (ret)
+	if (!ret)
+		*e = dmt_entry_show(found, false);
+	return ret;
+}
+
+/* The writer may be in another time namespace, so its heartbeat serves as the clock. */
+int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len)
+{
+	const struct dmt_entry *e;
+	int ret = find(txn, DMT_BYTES(key, key_len), &e);
+	__u64 now;
+
+	if (ret || !e->expires)
 		return ret;
-	found = dmt_tree_find(txn->writes, op.key);
-	if (!found) {
-		found = dmt_tree_find(txn->snap->image.root, op.key);
-		op.version = found ? found->version : DMRING_TABLE_ABSENT;
-		dmt_write_op(&txn->msg, &op);
-	}
-	if (!found || found->deleted)
-		return -ENOENT;
-	*e = dmt_entry_show(found, false);
-	return 0;
+	now = e->version ? load_relaxed(&txn->snap.arena->header->status.heartbeat) : 0;
+	return e->expires > now ? e->expires - now : 1;
 }
 
 static int show(const struct merge *m, const struct dmt_entry *e)
 {
 	struct dmring_entry shown = dmt_entry_show(e, false);
 
-	return e->deleted ? 0 : m->fn(&shown, m->arg);
+	return m->fn(&shown, m->arg);
 }
 
 /* Show the writes up to @e, and @e unless one of them replaces it; with NULL all that are left */
-static int merge_up_to(struct dmt_entry *e, void *merge)
+static int merge_up_to(const struct dmt_entry *e, void *merge)
 {
 	struct merge *m = merge;
+	const struct dmt_write **writes = (void *)m->writes.data;
 
-	while (m->next && dmt_has_prefix(m->next, m->prefix)) {
-		int ret, order = e ? dmt_compare(dmt_key(m->next), dmt_key(e)) : -1;
+	while (m->next < m->writes.len / sizeof(*writes)) {
+		const struct dmt_write *write = writes[m->next];
+		int ret, order = e ? dmt_compare(write->op.key, dmt_key(e)) : -1;
 
 		if (order > 0)
 			break;
-		ret = show(m, m->next);
-		m->next = dmt_tree_after(m->writes, dmt_key(m->next));
+		m->next++;
+		ret = write->op.code == DMT_OP_DEL ? 0 : show(m, &write->entry);
 		if (ret || !order)
 			return ret;
 	}
 	return e ? show(m, e) : 0;
 }
 
+static bool is_in_order(VISIT visit)
+{
+	return visit == postorder || visit == leaf;
+}
+
+static void select_write(const void *node, VISIT visit, void *merge)
+{
+	const struct dmt_write *write = *(void *const *)node;
+	struct merge *m = merge;
+
+	if (is_in_order(visit) && dmt_has_prefix(&write->entry, m->prefix))
+		dmt_buf_add(&m->writes, &write, sizeof(write));
+}
+
 static void expect_range(struct dmring_txn *txn, struct dmt_bytes prefix)
 {
-	struct dmt_summary seen = dmt_tree_summary(txn->snap->image.root, prefix);
+	struct dmt_summary seen = dmt_tree_summary(dmt_root(txn->snap.step), prefix);
 	struct dmt_op op = {
-		.code = DMT_OP_RANGE, .key = prefix, .version = seen.newest, .count = seen.count,
+		.code = DMT_OP_RANGE, .key = prefix, .number = seen.newest, .count = seen.count,
 	};
 
 	dmt_write_op(&txn->msg, &op);
@@ -163,11 +209,11 @@ int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_le
 	if (ret)
 		return ret;
 	expect_range(txn, m.prefix);
-	m.writes = dmt_tree_get(txn->writes);
-	m.next = dmt_tree_find(m.writes, m.prefix) ?: dmt_tree_after(m.writes, m.prefix);
-	ret = dmt_tree_each(txn->snap->image.root, m.prefix, merge_up_to, &m) ?:
+	twalk_r(txn->writes, select_write, &m);
+	ret = m.writes.failed ? dmring_fail(-ENOMEM, "cannot list the keys: out of memory") :
+	      dmt_tree_each(dmt_root(txn->snap.step), m.prefix, merge_up_to, &m) ?:
 	      merge_up_to(NULL, &m);
-	dmt_tree_put(m.writes);
+	dmt_buf_free(&m.writes);
 	return ret;
 }
 
@@ -183,7 +229,7 @@ static int remember(struct dmring_txn *txn, int ret)
 
 int dmring_txn_expect(struct dmring_txn *txn, const void *key, size_t key_len, uint64_t version)
 {
-	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = { key, key_len }, .version = version };
+	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = { key, key_len }, .number = version };
 	int ret = usable(txn) ?: dmt_check_key(key_len);
 
 	if (!ret && version != DMRING_TABLE_ANY)
@@ -191,65 +237,101 @@ int dmring_txn_expect(struct dmring_txn *txn, const void *key, size_t key_len, u
 	return remember(txn, ret);
 }
 
-static int check_put(size_t len, unsigned int flags)
+static int check_write(const struct dmt_op *op)
 {
-	if (flags & ~DMRING_TABLE_LEASE)
-		return dmring_fail(-EINVAL, "unknown flags %#x", flags & ~DMRING_TABLE_LEASE);
-	if (len > DMRING_TABLE_VALUE_MAX)
+	if (op->value.len > DMRING_TABLE_VALUE_MAX)
 		return dmring_fail(-EMSGSIZE, "the value is too large (at most %d bytes, not %zu)",
-				   DMRING_TABLE_VALUE_MAX, len);
+				   DMRING_TABLE_VALUE_MAX, op->value.len);
+	if (op->code == DMT_OP_EXPIRING && (!op->number || op->number > DMRING_TABLE_TTL_MAX))
+		return dmring_fail(-EINVAL, "the time to live must be from 1 ms to 10 years");
 	return 0;
 }
 
-static int add_write(struct dmring_txn *txn, enum dmt_opcode code, struct dmt_bytes key,
-		     struct dmt_bytes value)
+static int store_write(struct dmring_txn *txn, const struct dmt_op *op)
 {
-	__u64 self = txn->snap ? txn->snap->session : 1;
-	struct dmt_entry *e = dmt_entry_new(key, value, 0, code == DMT_OP_LEASE ? self : 0);
-	int ret = -ENOMEM;
+	struct dmt_write **at, *write = calloc(1, offsetof(struct dmt_write, entry) +
+					       dmt_entry_size(op->key.len, op->value.len));
 
-	if (e) {
-		e->deleted = code == DMT_OP_DEL;
-		ret = dmt_tree_insert(&txn->writes, e);
-		dmt_ref_put(&e->ref);
-	}
-	return ret ? dmring_fail(ret, "cannot add to the transaction: out of memory") : 0;
+	if (!write)
+		return -ENOMEM;
+	dmt_entry_fill(&write->entry, op->key, op->value);
+	write->entry.owner = op->code == DMT_OP_LEASE ? txn->session : 0;
+	write->entry.expires = op->number;
+	write->op = (struct dmt_op){
+		op->code, dmt_key(&write->entry), dmt_value(&write->entry), op->number, 0,
+	};
+	write->next = txn->all_writes;
+	txn->all_writes = write;
+	at = tsearch(write, &txn->writes, compare_writes);
+	if (at)
+		*at = write;
+	return at ? 0 : -ENOMEM;
+}
+
+static int add_write(struct dmring_txn *txn, struct dmt_op op)
+{
+	int ret = usable(txn) ?: dmt_check_key(op.key.len) ?: check_write(&op);
+
+	if (!ret && store_write(txn, &op))
+		ret = dmring_fail(-ENOMEM, "cannot add to the transaction: out of memory");
+	return remember(txn, ret);
 }
 
 int dmring_txn_put(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
 		   size_t len, unsigned int flags)
 {
-	int ret = usable(txn) ?: dmt_check_key(key_len) ?: check_put(len, flags);
+	if (flags & ~DMRING_TABLE_LEASE)
+		return remember(txn, dmring_fail(-EINVAL, "unknown flags %#x",
+						 flags & ~DMRING_TABLE_LEASE));
+	return add_write(txn, (struct dmt_op){
+		.code = flags ? DMT_OP_LEASE : DMT_OP_PUT, .key = { key, key_len },
+		.value = { value, len } });
+}
 
-	if (!ret)
-		ret = add_write(txn, flags ? DMT_OP_LEASE : DMT_OP_PUT, DMT_BYTES(key, key_len),
-				DMT_BYTES(value, len));
-	return remember(txn, ret);
+int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
+		       size_t len, uint64_t ttl_ms)
+{
+	return add_write(txn, (struct dmt_op){
+		.code = DMT_OP_EXPIRING, .key = { key, key_len }, .value = { value, len },
+		.number = ttl_ms });
 }
 
 int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t key_len)
 {
-	int ret = usable(txn) ?: dmt_check_key(key_len);
-
-	return remember(txn, ret ?: add_write(txn, DMT_OP_DEL, DMT_BYTES(key, key_len), DMT_EMPTY));
+	return add_write(txn, (struct dmt_op){ .code = DMT_OP_DEL, .key = { key, key_len } });
 }
 
 /* ---- committing ---- */
 
-static int encode_write(struct dmt_entry *e, void *msg)
-{
-	struct dmt_op op = { .code = DMT_OP_DEL, .key = dmt_key(e), .value = dmt_value(e) };
+/* @fenced: its leases are locks */
+struct encoding {
+	struct dmt_request request;
+	bool fenced;
+};
 
-	if (!e->deleted)
-		op.code = e->owner ? DMT_OP_LEASE : DMT_OP_PUT;
-	dmt_write_op(msg, &op);
-	return 0;
+static void encode_write(const void *node, VISIT visit, void *encoding)
+{
+	const struct dmt_op *op = *(void *const *)node;
+	struct encoding *enc = encoding;
+	unsigned int bit;
+
+	if (!is_in_order(visit))
+		return;
+	dmt_write_op(enc->request.msg, op);
+	enc->request.leases |= op->code == DMT_OP_LEASE;
+	if (op->code != DMT_OP_LEASE || !enc->fenced)
+		return;
+	bit = dmt_fence_bit(op->key);
+	dmt_buf_add(&enc->request.locks, &bit, sizeof(bit));
 }
 
+/* A lease that is taken under a condition counts as a lock. */
 static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 {
+	struct encoding enc = {
+		.request = { .msg = &txn->msg, .session = txn->session, .writes = txn->writes },
+	};
 	__s64 ret = dmt_may_wait(txn->table);
-	__u64 session;
 
 	if (ret)
 		return ret;
@@ -257,16 +339,12 @@ static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 		return dmring_fail(txn->error,
 				   "an earlier operation of the transaction failed: %s",
 				   dmring_strerror(txn->error));
-	dmt_tree_each(txn->writes, DMT_EMPTY, encode_write, &txn->msg);
-	do {
-		ret = dmt_wait_live(txn->table, 0, deadline, &session);
-		if (ret < 0)
-			return ret;
-		/* What an earlier session has read may not be part of this table's history. */
-		if (txn->snap && txn->snap->session != session)
-			return -EAGAIN;
-		ret = dmt_submit(txn->table, &txn->msg, session, deadline);
-	} while (ret == -ESTALE);
+	enc.fenced = txn->msg.len > DMT_HEAD_SIZE &&
+		     !(txn->table->opts.flags & DMRING_TABLE_UNFENCED);
+	twalk_r(txn->writes, encode_write, &enc);
+	txn->msg.failed |= enc.request.locks.failed;
+	ret = dmt_submit(txn->table, &enc.request, deadline);
+	dmt_buf_free(&enc.request.locks);
 	return ret;
 }
 
@@ -278,32 +356,45 @@ int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms)
 	return ret;
 }
 
+static int64_t commit_and_release(struct dmring_txn *txn, int ret, int timeout_ms)
+{
+	__s64 result = ret ?: commit(txn, dmt_deadline(timeout_ms));
+
+	release(txn);
+	return result;
+}
+
 int64_t dmring_table_put_if(struct dmring_table *t, const void *key, size_t key_len,
 			    const void *value, size_t len, uint64_t version, unsigned int flags,
 			    int timeout_ms)
 {
 	struct dmring_txn txn;
-	__s64 ret;
 
-	init(&txn, t, NULL);
-	ret = dmring_txn_expect(&txn, key, key_len, version) ?:
-	      dmring_txn_put(&txn, key, key_len, value, len, flags) ?:
-	      commit(&txn, dmt_deadline(timeout_ms));
-	release(&txn);
-	return ret;
+	init(&txn, t);
+	return commit_and_release(&txn, dmring_txn_expect(&txn, key, key_len, version) ?:
+				  dmring_txn_put(&txn, key, key_len, value, len, flags), timeout_ms);
+}
+
+int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key_len,
+			     const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
+			     int timeout_ms)
+{
+	struct dmring_txn txn;
+
+	init(&txn, t);
+	return commit_and_release(&txn, dmring_txn_expect(&txn, key, key_len, version) ?:
+				  dmring_txn_put_ttl(&txn, key, key_len, value, len, ttl_ms),
+				  timeout_ms);
 }
 
 int64_t dmring_table_del_if(struct dmring_table *t, const void *key,
 			    size_t key_len, uint64_t version, int timeout_ms)
 {
 	struct dmring_txn txn;
-	__s64 ret;
 
-	init(&txn, t, NULL);
-	ret = dmring_txn_expect(&txn, key, key_len, version) ?:
-	      dmring_txn_del(&txn, key, key_len) ?: commit(&txn, dmt_deadline(timeout_ms));
-	release(&txn);
-	return ret;
+	init(&txn, t);
+	return commit_and_release(&txn, dmring_txn_expect(&txn, key, key_len, version) ?:
+				  dmring_txn_del(&txn, key, key_len), timeout_ms);
 }
 
 int64_t dmring_table_put(struct dmring_table *t, const void *key, size_t key_len,
@@ -317,19 +408,41 @@ int64_t dmring_table_del(struct dmring_table *t, const void *key, size_t key_len
 	return dmring_table_del_if(t, key, key_len, DMRING_TABLE_ANY, timeout_ms);
 }
 
+int64_t dmt_commit_op(struct dmring_table *t, const struct dmt_op *op, int timeout_ms)
+{
+	struct dmt_buf msg = { 0 };
+	struct dmt_request request = { .msg = &msg, .writes = op->code != DMT_OP_FORGET };
+	__s64 ret;
+
+	dmt_write_head(&msg, DMT_TXN, 0, 0);
+	dmt_write_op(&msg, op);
+	ret = dmt_may_wait(t) ?: dmt_submit(t, &request, dmt_deadline(timeout_ms));
+	dmt_buf_free(&msg);
+	return ret;
+}
+
+int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size_t prefix_len,
+				int timeout_ms)
+{
+	struct dmt_op op = { .code = DMT_OP_DEL_PREFIX, .key = { prefix, prefix_len } };
+
+	return dmt_check_prefix(prefix_len) ?: dmt_commit_op(t, &op, timeout_ms);
+}
+
 /* An empty transaction, which may be repeated whatever became of it */
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms)
 {
 	__u64 deadline = dmt_deadline(timeout_ms);
 	struct dmring_txn txn;
+	long ns = 0;
 	__s64 ret;
 
-	init(&txn, t, NULL);
+	init(&txn, t);
 	do {
 		ret = commit(&txn, deadline);
-	} while (ret == -EINPROGRESS && left_ms(deadline));
+	} while (ret == -EINPROGRESS && dmt_nap(&ns, deadline));
 	release(&txn);
 	if (ret == -EINPROGRESS)
-		return dmring_fail(-ETIMEDOUT, "timed out waiting for the ring");
+		return dmring_fail(-ETIMEDOUT, "timed out waiting for the ring or the keepers");
 	return ret;
 }

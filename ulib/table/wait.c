@@ -1,364 +1,134 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: blocking calls and their wake-ups
- *
- * Committers sleep on bits of the handle's futex words, by their numbers, so that one system call
- * wakes up to 32. Woken one by one, each would take the CPU from the table's thread in turn.
- *
- * Memory ordering: the table's thread stores the result, then changes the word, both with release;
- * await() loads the word, then the result, both with acquire.
+ * libdmring: tables: waiting for the handle's state, and waking its thread
  */
-#include <stdarg.h>
 #include <stdio.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-#include <linux/futex.h>
-#include <linux/time_types.h>
 
 #include "table.h"
 
 #define NAP_MIN_NS	100000
 #define NAP_MAX_NS	20000000
-#define BELL_BITS	32
 
-/**
- * struct dmt_commit - on the stack of the thread that commits; protected by the table's lock
- * @queued: the ring has accepted its message
- * @result: 0 until there is one; then its thread may go on without the lock
- */
-struct dmt_commit {
-	struct cds_list_head list;
-	__u64 number;
-	bool queued;
-	__s64 result;
-};
-
-static struct timespec to_timespec(__u64 deadline)
+bool dmt_nap(long *ns, __u64 deadline)
 {
-	if (!deadline)
-		return (struct timespec){ .tv_sec = INT_MAX };
-	return (struct timespec){ deadline / 1000000000, deadline % 1000000000 };
-}
-
-static unsigned int bell_of(const struct dmt_commit *c)
-{
-	return c->number / BELL_BITS % DMT_BELLS;
-}
-
-static __u32 bit_of(const struct dmt_commit *c)
-{
-	return 1U << c->number % BELL_BITS;
-}
-
-/* False when the time is up, like the next */
-static bool sleep_locked(struct dmring_table *t, __u64 deadline)
-{
-	struct timespec at = to_timespec(deadline);
-
-	return !pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &at);
-}
-
-static bool await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
-{
-	struct timespec end = to_timespec(deadline);
-	struct __kernel_old_timespec at = { end.tv_sec, end.tv_nsec };
-	__u32 *bell = &t->bell[bell_of(c)], seen;
-
-	for (seen = load_acquire(bell); !load_acquire(&c->result); seen = load_acquire(bell)) {
-		if (syscall(SYS_futex, bell, FUTEX_WAIT_BITSET_PRIVATE, seen, deadline ? &at : NULL,
-			    NULL, bit_of(c)) && errno != EINTR && errno != EAGAIN)
-			return false;
-	}
-	return true;
-}
-
-/* Exponential backoff, for what no event announces. False when the time is up */
-static bool nap(long *ns, __u64 deadline)
-{
-	struct timespec time = { .tv_nsec = *ns };
+	struct timespec time = { .tv_nsec = *ns ?: NAP_MIN_NS };
 
 	if (!left_ms(deadline))
 		return false;
 	nanosleep(&time, NULL);
-	if (*ns * 2 < NAP_MAX_NS)
-		*ns *= 2;
+	*ns = time.tv_nsec * 2 < NAP_MAX_NS ? time.tv_nsec * 2 : time.tv_nsec;
 	return true;
 }
 
-int dmt_unreadable(struct dmring_table *t)
+/*
+ * The keeper's bells are read-only here, so a wake-up just before the thread sleeps is lost. It is
+ * therefore repeated until the thread has noticed. The fences pair with that in sleep_on_bell().
+ */
+void dmt_kick(struct dmring_table *t)
 {
-	int error = load_acquire(&t->error);
+	__u64 deadline = dmt_deadline(1000);
+	struct dmt_snapshot snap;
+	unsigned int bell;
+	long ns = 0;
 
-	if (error)
-		return dmring_fail(error, "%s", t->why);
-	return dmring_fail(-ESTALE, "this replica is waiting for a copy of the table");
+	store_relaxed(&t->kicked, true);
+	full_fence();
+	while ((bell = load_relaxed(&t->sleeping)) && load_relaxed(&t->kicked)) {
+		dmt_snapshot_last(t, &snap);
+		dmt_arena_wake(snap.arena, bell - 1);
+		dmt_arena_put(snap.arena);
+		if (!dmt_nap(&ns, deadline))
+			break;
+	}
 }
 
-static bool has_news_locked(const struct dmring_table *t, __u64 version)
+/* False when the time is up */
+static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 {
-	return t->info.session && t->info.version != version;
+	struct timespec at = { deadline ? (time_t)(deadline / 1000000000) : INT_MAX, deadline % 1000000000 };
+
+	return !pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &at);
 }
 
-int64_t dmt_wait_live(struct dmring_table *t, __u64 version, __u64 deadline, __u64 *session)
+int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session)
 {
-	__s64 ret = -ETIMEDOUT;
+	int ret = 0;
 
 	pthread_mutex_lock(&t->lock);
-	while (!t->error && !has_news_locked(t, version) && sleep_locked(t, deadline))
+	while (!t->error && !t->connected && sleep_locked(t, deadline))
 		;
-	*session = t->info.session;
-	if (has_news_locked(t, version))
-		ret = t->info.version;
-	else if (!*session)
-		ret = dmring_fail(t->error ?: ret, "%s", t->why);
+	*session = t->live;
+	if (!t->connected)
+		ret = dmring_fail(t->error ?: -ETIMEDOUT, "%s", t->why);
 	pthread_mutex_unlock(&t->lock);
 	return ret;
 }
 
-static bool in_session(struct dmring_table *t, __u64 session)
+/* The table's version if the handle is live and that is not @version; otherwise 0 */
+static __u64 news_locked(const struct dmring_table *t, __u64 version)
 {
-	bool same;
+	__u64 now = t->live ? dmt_published(t->arena)->version : version;
 
-	pthread_mutex_lock(&t->lock);
-	same = t->info.session == session;
+	return now == version ? 0 : now;
+}
+
+/* A thread that sleeps on its session's bell would not notice the change. */
+static void begin_waiting_locked(struct dmring_table *t)
+{
+	t->waiters++;
 	pthread_mutex_unlock(&t->lock);
-	return same;
-}
-
-static bool enlist(struct dmring_table *t, struct dmt_commit *c, __u64 session)
-{
+	if (load_relaxed(&t->sleeping) != 1)
+		dmt_kick(t);
 	pthread_mutex_lock(&t->lock);
-	if (t->info.session == session) {
-		c->number = ++t->last_commit;
-		cds_list_add_tail(&c->list, &t->commits);
-	}
-	pthread_mutex_unlock(&t->lock);
-	return c->number;
 }
 
-/* Waiting for room inside the ring would hold its sending side, which the table's thread needs. */
-static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 session,
-		   __u64 deadline)
+int64_t dmt_wait_version(struct dmring_table *t, __u64 version, __u64 deadline)
 {
-	long ns = NAP_MIN_NS;
-	int ret;
-
-	while ((ret = dmt_link_queue(&t->link, msg)) == -EAGAIN) {
-		if (!nap(&ns, deadline))
-			return dmring_fail(-ETIMEDOUT,
-					   "the transaction was not sent: timed out while the ring was full");
-		if (!in_session(t, session))
-			return -ESTALE;
-	}
-	/* An eviction may have come after the message was taken; the end of the session tells. */
-	return ret == -ENOTCONN ? 0 : ret;
-}
-
-/*
- * Group commit. While an earlier commit is on its way, the table's thread is going to wake, and
- * then flushes all that have gathered: one system call and one packet instead of many. Likewise
- * while it hands out outcomes, which is when most commits begin.
- */
-static void flush_if_first(struct dmring_table *t, struct dmt_commit *c)
-{
-	bool follows;
+	bool listens;
+	__s64 ret;
 
 	pthread_mutex_lock(&t->lock);
-	follows = t->flush_due || (!cds_list_empty(&t->commits) &&
-		  cds_list_first_entry(&t->commits, struct dmt_commit, list)->queued);
-	c->queued = true;
-	pthread_mutex_unlock(&t->lock);
-	if (!follows)
-		dmt_link_flush(&t->link);
-}
-
-/* It was not woken. Returns its result, if it has one by now */
-static int64_t delist(struct dmring_table *t, struct dmt_commit *c)
-{
-	pthread_mutex_lock(&t->lock);
-	cds_list_del(&c->list);
-	pthread_mutex_unlock(&t->lock);
-	return c->result;
-}
-
-static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 session,
-			  __u64 deadline)
-{
-	struct dmt_commit c = { 0 };
-	__s64 result;
-	int ret;
-
-	if (!enlist(t, &c, session))
-		return -ESTALE;
-	dmt_write_head(msg, DMT_TXN, session, c.number);
-	ret = send_by(t, msg, session, deadline);
-	if (!ret)
-		flush_if_first(t, &c);
-	result = !ret && await(t, &c, deadline) ? c.result : delist(t, &c);
-	return ret ?: result ?: -EINPROGRESS;
-}
-
-static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
-{
-	__u64 sent = dmt_link_count(&t->link, dmring_sent);
-	long ns = NAP_MIN_NS;
-
-	while (dmt_link_count(&t->link, dmring_stable) < sent) {
-		if (!in_session(t, session) || !nap(&ns, deadline))
-			return false;
-	}
-	return true;
-}
-
-/*
- * With order total the others may not know the order of what was delivered here. It leaves with
- * the next message at the latest, so they do when the one after that is stable. But rejoining also
- * counts all messages as stable: a last round trip shows that the session has lasted.
- */
-static bool confirm(struct dmring_table *t, __u64 session, __u64 deadline)
-{
-	struct dmt_buf empty = { 0 };
-	bool certain = round_trip(t, &empty, session, deadline) > 0;
-	int i;
-
-	for (i = 0; i < 2 && certain; i++)
-		certain = wait_stable(t, session, deadline) &&
-			  round_trip(t, &empty, session, deadline) > 0;
-	dmt_buf_free(&empty);
-	return certain;
-}
-
-int64_t dmt_submit(struct dmring_table *t, struct dmt_buf *msg, __u64 session, __u64 deadline)
-{
-	__s64 ret = round_trip(t, msg, session, deadline);
-
-	if (t->link.tentative && (ret > 0 || ret == -EAGAIN) && !confirm(t, session, deadline))
-		ret = -EINPROGRESS;
-	if (ret != -EINPROGRESS)
-		return ret;
-	pthread_mutex_lock(&t->lock);
-	dmring_fail(ret, "the outcome is unknown: %s",
-		    t->info.session == session ? "timed out waiting for the ring" : t->why);
+	listens = version && !news_locked(t, version) && left_ms(deadline);
+	if (listens)
+		begin_waiting_locked(t);
+	while (!t->error && !news_locked(t, version) && sleep_locked(t, deadline))
+		;
+	t->waiters -= listens;
+	ret = news_locked(t, version) ?: (__u64)-ETIMEDOUT;
+	if (!t->live)
+		ret = dmring_fail(t->error ?: -ETIMEDOUT, "%s", t->why);
 	pthread_mutex_unlock(&t->lock);
 	return ret;
 }
 
-/* ---- the table's thread ---- */
-
-/* @c may be gone as soon as it has its result. */
-static void finish_locked(struct dmt_commit *c, int64_t result, __u32 due[DMT_BELLS])
+static void describe_voters(const struct dmt_voters *v, int stall, char why[DMT_WHY_SIZE])
 {
-	due[bell_of(c)] |= bit_of(c);
-	cds_list_del_init(&c->list);
-	store_release(&c->result, result);
-}
+	const struct dmt_voter *k;
 
-/* Without the lock, which the woken would want for their next commits */
-static void ring_bells(struct dmring_table *t, const __u32 due[DMT_BELLS])
-{
-	__u32 *bell;
-
-	for (bell = t->bell; bell < t->bell + DMT_BELLS; bell++, due++) {
-		if (!*due)
+	dmt_for_each_voter(k, v) {
+		if (!(k->flags & (DMT_VOTES | DMT_VOTED)))
 			continue;
-		store_release(bell, *bell + 1);
-		syscall(SYS_futex, bell, FUTEX_WAKE_BITSET_PRIVATE, INT_MAX, NULL, NULL, *due);
+		if (stall == -EROFS && k->error && k->flags & DMT_PRESENT)
+			snprintf(why, DMT_WHY_SIZE,
+				 "too few keepers can write to their disks; on host %u: %s", k->node,
+				 dmring_strerror(k->error));
+		else if (stall == -EHOSTDOWN && !(k->flags & DMT_PRESENT))
+			snprintf(why, DMT_WHY_SIZE,
+				 "too few keepers are running; start that of host %u, or see \"ringctl table forget\"",
+				 k->node);
 	}
 }
 
-/* NULL if its thread has given up */
-static struct dmt_commit *find_locked(struct dmring_table *t, __u64 number)
+int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE])
 {
-	struct dmt_commit *c;
+	int stall = load_relaxed(&arena->header->status.stall);
+	struct dmt_voters voters;
 
-	cds_list_for_each_entry(c, &t->commits, list) {
-		if (c->number == number)
-			return c;
-	}
-	return NULL;
-}
-
-void dmt_tell_outcomes(struct dmring_table *t, const struct dmt_batch *batch)
-{
-	__u32 due[DMT_BELLS] = { 0 };
-	unsigned int i;
-
-	pthread_mutex_lock(&t->lock);
-	t->flush_due = true;
-	for (i = 0; i < batch->count; i++) {
-		struct dmt_commit *c = find_locked(t, batch->outcome[i].number);
-
-		if (c)
-			finish_locked(c, batch->outcome[i].result, due);
-	}
-	pthread_mutex_unlock(&t->lock);
-	ring_bells(t, due);
-}
-
-void dmt_flush_commits(struct dmring_table *t)
-{
-	pthread_mutex_lock(&t->lock);
-	t->flush_due = false;
-	pthread_mutex_unlock(&t->lock);
-	dmt_link_flush(&t->link);
-}
-
-void dmt_tell_live(struct dmring_table *t)
-{
-	const struct dmt_state *s = &t->replica.state;
-	bool news;
-
-	pthread_mutex_lock(&t->lock);
-	news = !t->info.session || t->info.version != s->image.version;
-	t->info.copies += !t->info.session;
-	t->info.session = t->replica.session;
-	t->info.version = s->image.version;
-	t->info.entries = dmt_tree_count(s->image.root);
-	t->info.replicas = s->serving;
-	t->info.keepers = s->image.origin->is.keepers;
-	pthread_mutex_unlock(&t->lock);
-	if (news)
-		pthread_cond_broadcast(&t->changed);
-}
-
-void dmt_tell_stale(struct dmring_table *t, int error)
-{
-	__u32 due[DMT_BELLS] = { 0 };
-	struct dmt_commit *c, *next;
-
-	pthread_mutex_lock(&t->lock);
-	t->info.session = 0;
-	store_release(&t->error, error);
-	cds_list_for_each_entry_safe(c, next, &t->commits, list)
-		finish_locked(c, -EINPROGRESS, due);
-	pthread_mutex_unlock(&t->lock);
-	ring_bells(t, due);
-	pthread_cond_broadcast(&t->changed);
-}
-
-void dmt_tell_joining(struct dmring_table *t)
-{
-	__u32 generation = dmt_link_quorum(&t->link).generation;
-
-	pthread_mutex_lock(&t->lock);
-	t->ring_generation = generation;
-	pthread_mutex_unlock(&t->lock);
-}
-
-void dmt_tell_skipped(struct dmring_table *t)
-{
-	pthread_mutex_lock(&t->lock);
-	t->info.skipped++;
-	pthread_mutex_unlock(&t->lock);
-}
-
-void dmt_tell_why(struct dmring_table *t, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	pthread_mutex_lock(&t->lock);
-	vsnprintf(t->why, sizeof(t->why), fmt, args);
-	pthread_mutex_unlock(&t->lock);
-	va_end(args);
+	if (!stall)
+		return 0;
+	snprintf(why, DMT_WHY_SIZE, stall == -ESHUTDOWN ? "the keeper of this host is stopping" :
+		 "the keepers have fallen behind; check their disks");
+	dmt_arena_voters(arena, &voters);
+	describe_voters(&voters, stall, why);
+	return stall;
 }

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: publishing of snapshots, and watch callbacks
+ * libdmring: tables: watch callbacks
  *
- * Both happen under watch_lock, so a new watch begins between two transactions and misses none.
- * Without watches, transactions that arrive together share a snapshot: after each snapshot the
- * tree's paths have to be copied again, which costs more than all else in a transaction.
+ * A watch follows the published steps of the arena. It remembers its place as a version, so it can
+ * go on in any arena whose steps reach back that far.
  */
 #include <stdlib.h>
 
 #include "table.h"
 
-/* Invariant, but for @list, which watch_lock protects */
+/* watch_lock protects @list and @version, up to which it has had all changes. */
 struct watch {
 	struct cds_list_head list;
+	__u64 version;
 	int number;
 	dmring_watch_fn *fn;
 	void *arg;
@@ -20,135 +20,125 @@ struct watch {
 	char prefix[];
 };
 
-/* The table whose callback this thread is in */
-static __thread const struct dmring_table *calling;
-
-int dmt_may_wait(const struct dmring_table *t)
-{
-	int ret = dmt_usable(t);
-
-	if (!ret && calling == t)
-		ret = dmring_fail(-EDEADLK, "this call is not allowed in a watch callback");
-	return ret;
-}
-
-static void call(struct dmring_table *t, const struct watch *w,
+static void call(struct dmring_table *t, const struct watch *w, const struct dmt_step *step,
 		 const struct dmring_table_event *ev)
 {
-	const struct dmring_table *outer = calling;
+	const struct dmring_table *outer = dmt_in_callback;
 
-	calling = t;
+	dmt_in_callback = t;
+	store_relaxed(&t->calling, step);
 	w->fn(t, ev, w->arg);
-	calling = outer;
+	store_relaxed(&t->calling, NULL);
+	dmt_in_callback = outer;
 }
 
-/* Session, version and error change under both locks, so watch_lock is enough to read them. */
-static void report_state(struct dmring_table *t, const struct watch *w)
+static void report_state(struct dmring_table *t, struct watch *w)
 {
-	struct dmring_table_event ev = { .version = t->info.version };
+	const struct dmt_step *step = t->arena ? dmt_published(t->arena) : NULL;
+	struct dmring_table_event ev = { .version = step ? step->version : 0 };
 
 	if (t->error)
 		ev.what = DMRING_TABLE_EV_ENDED;
 	else
-		ev.what = t->info.session ? DMRING_TABLE_EV_LOADED : DMRING_TABLE_EV_STALE;
-	call(t, w, &ev);
+		ev.what = t->live ? DMRING_TABLE_EV_LOADED : DMRING_TABLE_EV_STALE;
+	w->version = ev.version;
+	call(t, w, step, &ev);
 }
 
 /* Each event is held back until it is known whether another one follows. */
-static void report_changes(struct dmring_table *t, const struct watch *w)
+static void report_changes(struct dmring_table *t, struct watch *w, const struct dmt_step *step)
 {
-	struct dmring_table_event ev = { .version = t->info.version, .more = 1 };
-	size_t i, count;
-	const struct dmt_change *changes = dmt_changes(&t->replica.state, &count);
+	struct dmring_table_event ev = { .version = step->version, .more = 1 };
+	const struct dmt_change *change;
 
-	for (i = 0; i < count; i++) {
-		if (!dmt_has_prefix(changes[i].entry, DMT_BYTES(w->prefix, w->prefix_len)))
+	if (step->version <= w->version)
+		return;
+	w->version = step->version;
+	for (change = step->change; change < step->change + step->count; change++) {
+		if (!dmt_has_prefix(dmt_get(&change->entry), DMT_BYTES(w->prefix, w->prefix_len)))
 			continue;
 		if (ev.what)
-			call(t, w, &ev);
-		ev.what = changes[i].deleted ? DMRING_TABLE_EV_DEL : DMRING_TABLE_EV_PUT;
-		ev.entry = dmt_entry_show(changes[i].entry, changes[i].deleted);
+			call(t, w, step, &ev);
+		ev.what = change->deleted ? DMRING_TABLE_EV_DEL : DMRING_TABLE_EV_PUT;
+		ev.entry = dmt_entry_show(dmt_get(&change->entry), change->deleted);
 	}
 	ev.more = 0;
 	if (ev.what)
-		call(t, w, &ev);
+		call(t, w, step, &ev);
 }
 
-static void report_to_all(struct dmring_table *t,
-			  void (*report)(struct dmring_table *t, const struct watch *w))
+void dmt_watches_report(struct dmring_table *t)
 {
 	struct watch *w;
 
 	cds_list_for_each_entry(w, &t->watches, list)
-		report(t, w);
+		report_state(t, w);
 }
 
-bool dmt_batch_open(struct dmring_table *t)
+void dmt_watches_follow(struct dmring_table *t)
 {
-	if (!t->replica.batch.open)
-		pthread_mutex_lock(&t->watch_lock);
-	t->replica.batch.open = true;
-	return !cds_list_empty(&t->watches);
+	const struct dmt_step *published = dmt_published(t->arena), **step = &t->session.shown;
+	struct watch *w;
+
+	cds_list_for_each_entry(w, &t->watches, list) {
+		if (w->version < (*step)->version)
+			report_state(t, w);
+	}
+	while (*step != published && !cds_list_empty(&t->watches)) {
+		*step = dmt_load(&(*step)->next);
+		cds_list_for_each_entry(w, &t->watches, list)
+			report_changes(t, w, *step);
+	}
+	*step = published;
 }
 
-/* Committers learn only of what they can read. */
-static void close_batch(struct dmring_table *t, bool published)
+/* A restore drops the leases without a trace, so the history begins with the epoch at the earliest. */
+static int replay(struct dmring_table *t, struct watch *w)
 {
-	struct dmt_batch *batch = &t->replica.batch;
+	const struct dmt_step *step, *last;
 
-	pthread_mutex_unlock(&t->watch_lock);
-	if (published && batch->count)
-		dmt_tell_outcomes(t, batch);
-	batch->open = false;
-	batch->count = 0;
+	if (!t->live)
+		return dmring_fail(t->error ?: -ESTALE, "cannot resume the watch: this handle is stale");
+	step = dmt_load(&t->arena->header->first);
+	last = dmt_published(t->arena);
+	if (w->version > last->version)
+		return dmring_fail(-ERANGE, "cannot resume the watch: the table has not reached version %llu",
+				   (unsigned long long)w->version);
+	if (w->version < step->version || w->version < dmt_origin(last)->began)
+		return dmring_fail(-ERANGE, "cannot resume the watch: the changes after version %llu are no longer known",
+				   (unsigned long long)w->version);
+	while (step != last) {
+		step = dmt_load(&step->next);
+		report_changes(t, w, step);
+	}
+	return 0;
 }
 
-int dmt_publish(struct dmring_table *t)
+/* Takes ownership of @w */
+static int add_watch(struct dmring_table *t, struct watch *w)
 {
-	const struct dmt_replica *r = &t->replica;
-	bool loaded = !t->info.session;
 	int ret = 0;
 
-	dmt_batch_open(t);
-	if (loaded || t->info.version != r->state.image.version)
-		ret = dmt_store_publish(&t->store, &r->state, r->session);
-	if (!ret) {
-		dmt_tell_live(t);
-		report_to_all(t, loaded ? report_state : report_changes);
+	pthread_mutex_lock(&t->watch_lock);
+	if (w->version)
+		ret = replay(t, w);
+	else
+		report_state(t, w);
+	if (ret) {
+		free(w);
+	} else {
+		t->last_watch = t->last_watch % INT_MAX + 1;
+		ret = t->last_watch;
+		w->number = ret;
+		cds_list_add_tail(&w->list, &t->watches);
 	}
-	close_batch(t, !ret);
+	pthread_mutex_unlock(&t->watch_lock);
+	dmt_kick(t);
 	return ret;
 }
 
-void dmt_unpublish(struct dmring_table *t, int error)
-{
-	bool news = error || t->info.session;
-
-	dmt_batch_open(t);
-	if (!(t->flags & DMRING_TABLE_STALE_OK))
-		dmt_store_withdraw(&t->store);
-	dmt_tell_stale(t, error);
-	if (news)
-		report_to_all(t, report_state);
-	close_batch(t, false);
-}
-
-static int add_watch(struct dmring_table *t, struct watch *w)
-{
-	int number;
-
-	pthread_mutex_lock(&t->watch_lock);
-	number = t->last_watch % INT_MAX + 1;
-	t->last_watch = number;
-	w->number = number;
-	cds_list_add_tail(&w->list, &t->watches);
-	report_state(t, w);
-	pthread_mutex_unlock(&t->watch_lock);
-	return number;
-}
-
-int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t prefix_len,
-		       dmring_watch_fn *fn, void *arg)
+int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t prefix_len,
+			    uint64_t version, dmring_watch_fn *fn, void *arg)
 {
 	int ret = dmt_may_wait(t) ?: dmt_check_prefix(prefix_len);
 	struct watch *w;
@@ -160,10 +150,16 @@ int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t prefix
 	w = malloc(sizeof(*w) + prefix_len);
 	if (!w)
 		return dmring_fail(-ENOMEM, "cannot watch the table: out of memory");
-	*w = (struct watch){ .fn = fn, .arg = arg, .prefix_len = prefix_len };
+	*w = (struct watch){ .version = version, .fn = fn, .arg = arg, .prefix_len = prefix_len };
 	if (prefix_len)
 		memcpy(w->prefix, prefix, prefix_len);
 	return add_watch(t, w);
+}
+
+int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t prefix_len,
+		       dmring_watch_fn *fn, void *arg)
+{
+	return dmring_table_watch_from(t, prefix, prefix_len, 0, fn, arg);
 }
 
 /* Returns whether there was any */

@@ -137,7 +137,9 @@ static int lock_out_other_agents(const char *dir)
 /* Retries, because ringd creates the control ring only when it knows this host's address. */
 static int open_table(void)
 {
-	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT };
+	struct dmring_table_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_TABLE_NOWAIT | DMRING_TABLE_UNFENCED,
+	};
 	int ret, logged = 0;
 
 	while ((ret = dmring_table_open(&agent_ctx.model.table, agent_ctx.control, &opts, 0))) {

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: backups, which have the format of a keeper's file
+ */
+#include <unistd.h>
+
+#include "table.h"
+
+static int write_snapshot(struct dmt_file *f, const struct dmt_step *step)
+{
+	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(step) };
+	struct dmt_voters nobody = { .began = dmt_origin(step)->began, .flags = DMT_CONFIRMED };
+
+	return dmt_file_begin(f, true) ?: dmt_file_add(f, &all) ?:
+	       dmt_file_end(f, step, &nobody, NULL);
+}
+
+int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
+{
+	int ret = dmt_usable(txn ? txn->table : NULL);
+	struct dmt_file f;
+	bool is_new;
+
+	if (ret)
+		return ret;
+	is_new = access(path, F_OK);
+	ret = dmt_file_open(&f, path, txn->table->link.name, true) ?:
+	      write_snapshot(&f, txn->snap.step);
+	if (ret && is_new && *f.path)
+		unlink(f.path);
+	dmt_file_close(&f);
+	return ret ? dmring_fail(ret, "cannot write %s: %s", path, f.why) : 0;
+}
+
+struct walk {
+	dmring_stored_fn *fn;
+	void *arg;
+	__u64 now;
+};
+
+static int show(const struct dmt_entry *e, void *arg)
+{
+	struct dmring_entry shown = dmt_entry_show(e, false);
+	const struct walk *walk = arg;
+
+	if (e->expires && e->expires <= walk->now)
+		return 0;
+	return walk->fn(&shown, e->expires ? e->expires - walk->now : 0, walk->arg);
+}
+
+int64_t dmring_table_read_file(const char *path, const char *name, dmring_stored_fn *fn, void *arg)
+{
+	struct walk walk = { fn, arg, boottime_ns() / 1000000 };
+	struct dmt_state s;
+	struct dmt_file f;
+	__s64 ret;
+
+	dmring_why_clear();
+	dmt_state_init(&s);
+	ret = dmt_file_open(&f, path, name, false) ?: dmt_file_load(&f, &s);
+	if (!ret && !dmt_state_arena(&s))
+		ret = dmt_file_fail(&f, -EBADMSG, "it is empty");
+	if (ret)
+		dmring_fail(ret, "cannot read %s: %s", path, f.why);
+	else
+		ret = dmt_tree_each(dmt_state_root(&s), DMT_EMPTY, show, &walk) ?: (__s64)s.version;
+	dmt_file_close(&f);
+	dmt_state_clear(&s);
+	return ret;
+}
+
+int64_t dmring_table_advance(struct dmring_table *t, uint64_t version, int timeout_ms)
+{
+	struct dmt_op op = { .code = DMT_OP_ADVANCE, .key = DMT_EMPTY, .number = version };
+	__s64 now = dmring_table_wait(t, 0, timeout_ms);
+
+	if (version >= 1ULL << 53)
+		return dmring_fail(-EINVAL, "version %llu is too large", (unsigned long long)version);
+	return now < 0 || (__u64)now >= version ? now : dmt_commit_op(t, &op, timeout_ms);
+}

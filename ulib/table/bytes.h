@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: tables: byte strings, and buffers for encoding and decoding */
+#ifndef LIBDMRING_TABLE_BYTES_H
+#define LIBDMRING_TABLE_BYTES_H
+
+#include <errno.h>
+#include <pthread.h>
+
+#include <dmring_table.h>
+
+#include "../internal.h"
+
+struct dmt_bytes {
+	const void *data;
+	size_t len;
+};
+
+#define DMT_BYTES(at, n)	((struct dmt_bytes){ (at), (n) })
+#define DMT_EMPTY		DMT_BYTES("", 0)
+
+/* A growing buffer, initially zeros. If memory runs out, it sets @failed and takes no more. */
+struct dmt_buf {
+	__u8 *data;
+	size_t len;
+	size_t size;
+	bool failed;
+};
+
+/* Bytes being parsed. Past their end it sets @bad and yields zeros. */
+struct dmt_reader {
+	const __u8 *at;
+	size_t left;
+	bool bad;
+};
+
+/* Never 0 */
+__u64 dmt_random(void);
+
+/* Starts a thread with all signals blocked. 0, or -errno and a message */
+int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);
+
+void dmt_buf_add(struct dmt_buf *b, const void *data, size_t len);
+/* Remove the first @len bytes */
+void dmt_buf_consume(struct dmt_buf *b, size_t len);
+void dmt_buf_free(struct dmt_buf *b);
+
+/* Little-endian numbers of @width bytes, and strings after a length of @width bytes */
+void dmt_write(struct dmt_buf *b, __u64 n, size_t width);
+void dmt_write_bytes(struct dmt_buf *b, struct dmt_bytes bytes, size_t width);
+__u64 dmt_read(struct dmt_reader *r, size_t width);
+struct dmt_bytes dmt_read_bytes(struct dmt_reader *r, size_t width);
+
+static inline bool dmt_sizes_valid(size_t key_len, size_t len)
+{
+	return key_len && key_len <= DMRING_TABLE_KEY_MAX && len <= DMRING_TABLE_VALUE_MAX;
+}
+
+#endif /* LIBDMRING_TABLE_BYTES_H */

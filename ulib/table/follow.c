@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: passing on what the arena shows to readers, watches, waiters and commits
+ *
+ * Used only by the table's thread. Watches come first, so a commit returns after its own events.
+ */
+#include <stdio.h>
+
+#include "table.h"
+
+void dmt_tell_why(struct dmring_table *t, const char *why)
+{
+	if (!strcmp(t->why, why))
+		return;
+	pthread_mutex_lock(&t->lock);
+	snprintf(t->why, sizeof(t->why), "%s", why);
+	pthread_mutex_unlock(&t->lock);
+}
+
+/* Taking the lock makes sure that a waiter is either asleep or sees the new version. */
+static void wake_waiters(struct dmring_table *t)
+{
+	bool any;
+
+	pthread_mutex_lock(&t->lock);
+	any = t->waiters;
+	pthread_mutex_unlock(&t->lock);
+	if (any)
+		pthread_cond_broadcast(&t->changed);
+}
+
+void dmt_follow(struct dmring_table *t)
+{
+	const struct dmt_step *before = t->session.shown;
+
+	dmt_collect_outcomes(t);
+	if (before != dmt_published(t->arena)) {
+		pthread_mutex_lock(&t->watch_lock);
+		dmt_watches_follow(t);
+		pthread_mutex_unlock(&t->watch_lock);
+		wake_waiters(t);
+	}
+	dmt_finish_commits(t);
+}
+
+static void replace_arena(struct dmring_table *t, struct dmt_arena *arena, bool loaded)
+{
+	struct dmt_arena *old = t->arena;
+
+	dmt_set_readable(t, dmt_arena_get(arena));
+	pthread_mutex_lock(&t->lock);
+	t->arena = arena;
+	/* after the arena; pairs with dmring_table_begin() */
+	store_release(&t->live, t->session.id);
+	t->ring_generation = t->session.generation;
+	t->connected = true;
+	t->copies += loaded;
+	pthread_mutex_unlock(&t->lock);
+	dmt_arena_put(old);
+}
+
+void dmt_follow_into(struct dmring_table *t, struct dmt_arena *arena, __u64 seq, bool continues)
+{
+	struct dmt_session *s = &t->session;
+
+	if (arena->header->complete_from > seq) {
+		dmt_tell_why(t, "this process has fallen behind the table");
+		dmt_abandon_commits(t);
+	}
+	pthread_mutex_lock(&t->watch_lock);
+	replace_arena(t, arena, !continues);
+	s->seen = dmt_load(&arena->header->first);
+	s->shown = s->seen;
+	if (!continues)
+		dmt_watches_report(t);
+	dmt_watches_follow(t);
+	pthread_mutex_unlock(&t->watch_lock);
+	pthread_cond_broadcast(&t->changed);
+	dmt_follow(t);
+}
+
+void dmt_disconnect(struct dmring_table *t)
+{
+	pthread_mutex_lock(&t->lock);
+	t->connected = false;
+	pthread_mutex_unlock(&t->lock);
+	dmt_abandon_commits(t);
+}
+
+void dmt_turn_stale(struct dmring_table *t, int error)
+{
+	bool news = error || t->live;
+
+	pthread_mutex_lock(&t->watch_lock);
+	pthread_mutex_lock(&t->lock);
+	t->connected = false;
+	store_relaxed(&t->live, 0);
+	t->error = error;
+	pthread_mutex_unlock(&t->lock);
+	if (!(t->opts.flags & DMRING_TABLE_STALE_OK))
+		dmt_set_readable(t, NULL);
+	dmt_abandon_commits(t);
+	pthread_cond_broadcast(&t->changed);
+	if (news)
+		dmt_watches_report(t);
+	pthread_mutex_unlock(&t->watch_lock);
+}

@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: a keeper's disk thread
+ */
+#include <stdlib.h>
+
+#include "disk.h"
+
+#define SETTLE_MS	1000	/* also between attempts after an error */
+#define RESEND_MS	10
+#define NOSYNC_MS	50	/* between two writes that nobody waits for */
+
+static int read_kept(struct dmt_loader *l, const struct dmring_table_kept *kept)
+{
+	struct dmring_entry e = { 0 };
+	int ret = 0;
+
+	if (kept->version > DMT_VERSION_MAX || kept->origin.keepers > DMRING_HOSTS_MAX)
+		return -EBADMSG;
+	l->state->version = kept->version;
+	l->state->origin = kept->origin;
+	while (!ret && (ret = kept->next(&e, kept->arg)) > 0)
+		ret = e.owner ? 0 : dmt_load_entry(l, &e);
+	return ret ?: dmt_load_end(l);
+}
+
+int dmt_load_kept(struct dmt_state *s, const struct dmring_table_kept *kept)
+{
+	struct dmt_loader loader = { .state = s, .dialect = DMT_FOR_FILE, .has_origin = true };
+	int ret = kept->origin.id ? read_kept(&loader, kept) : 0;
+
+	if (ret)
+		return dmring_fail(ret, "cannot load the stored table: %s", dmring_strerror(ret));
+	s->voters.flags |= DMT_CONFIRMED;
+	return 0;
+}
+
+/* ---- the thread ---- */
+
+static bool holds_taken(const struct dmt_disk *d)
+{
+	return d->stored.store == d->taken.store &&
+	       d->stored.voters.began == d->taken.voters.began;
+}
+
+/* Sent under the lock, so that nothing is reported after dmt_disk_withdraw(). */
+static int report_locked(struct dmt_disk *d)
+{
+	struct dmt_buf msg = { 0 };
+	int ret;
+
+	if (!d->session || d->offer.store != d->taken.store)
+		return 0;
+	dmt_write_head(&msg, DMT_STORED, d->session,
+		       holds_taken(d) ? d->stored.snapshot.step->mark : 0);
+	dmt_write(&msg, d->taken.voters.began, 8);
+	dmt_write(&msg, -d->error, 2);
+	ret = dmt_link_send(d->link, &msg);
+	dmt_buf_free(&msg);
+	return ret;
+}
+
+static void log_result(struct dmt_disk *d, bool changed)
+{
+	const struct dmt_voter *self = dmt_voters_find(&d->taken.voters, d->link->node);
+
+	if (d->error)
+		dmt_disk_log(d, "cannot write %s: %s; retrying", d->file.path, d->file.why);
+	else if (holds_taken(d) && self && self->flags & DMT_VOTES && !d->taken.voters.joint_at &&
+		 (changed || strncmp(d->logged, "kept", 4)))
+		dmt_disk_log(d, "kept in %s", d->file.path);
+}
+
+/* Returns whether a report is due although none was asked for */
+static bool work(struct dmt_disk *d, bool settle)
+{
+	int before = d->error;
+
+	d->error = dmt_disk_save(d, settle);
+	log_result(d, d->error != before);
+	return d->error != before;
+}
+
+static void sleep_locked(struct dmt_disk *d, __u64 deadline)
+{
+	struct timespec at = { deadline / 1000000000, deadline % 1000000000 };
+
+	pthread_cond_clockwait(&d->changed, &d->lock, CLOCK_MONOTONIC, &at);
+}
+
+static void pause_locked(struct dmt_disk *d, __u64 deadline)
+{
+	while (!d->stop && left_ms(deadline))
+		sleep_locked(d, deadline);
+}
+
+static void take_turn_locked(struct dmt_disk *d)
+{
+	bool report = d->due, settle = d->stop || !left_ms(d->settle_at);
+
+	d->due = false;
+	if (settle)
+		d->settle_at = dmt_deadline(SETTLE_MS);
+	if (!d->offer.store)
+		return;
+	dmt_offer_copy(&d->taken, &d->offer);
+	d->busy = true;
+	pthread_mutex_unlock(&d->lock);
+	report |= work(d, settle);
+	pthread_mutex_lock(&d->lock);
+	d->busy = false;
+	if (report && report_locked(d)) {
+		d->due = true;
+		pause_locked(d, dmt_deadline(RESEND_MS));
+	}
+}
+
+static void *run(void *disk)
+{
+	struct dmt_disk *d = disk;
+
+	pthread_mutex_lock(&d->lock);
+	while (!d->stop) {
+		take_turn_locked(d);
+		if (d->error || (d->taken.voters.flags & DMT_NOSYNC && holds_taken(d)))
+			pause_locked(d, dmt_deadline(NOSYNC_MS));
+		while (!d->due && !d->stop && left_ms(d->settle_at))
+			sleep_locked(d, d->settle_at);
+	}
+	take_turn_locked(d);
+	pthread_mutex_unlock(&d->lock);
+	return NULL;
+}
+
+/* ---- opening and closing ---- */
+
+static bool is_outdated(const struct dmt_disk *d)
+{
+	const struct dmt_floor *floor = &d->floor;
+
+	if (floor->began != d->stored.voters.began)
+		return floor->began > d->stored.voters.began || !floor->version;
+	return floor->mark > d->stored.snapshot.step->mark;
+}
+
+static void take_loaded(struct dmt_disk *d, const struct dmt_state *s)
+{
+	struct dmt_arena *arena = dmt_state_arena(s);
+
+	if (!arena)
+		return;
+	dmt_snapshot_set(&d->stored.snapshot, arena, dmt_published(arena));
+	d->stored.voters = s->voters;
+	d->flags = is_outdated(d) ? DMT_OUTDATED : 0;
+}
+
+static int load_file(struct dmt_disk *d, struct dmt_state *s, const char *path)
+{
+	int ret = dmt_file_load(&d->file, s);
+
+	if (ret != -EBADMSG)
+		return ret ? dmring_fail(ret, "cannot open %s: %s", path, d->file.why) : 0;
+	dmt_state_clear(s);
+	d->flags = DMT_DAMAGED;
+	dmt_disk_log(d, "%s is damaged (%s); waiting for a copy from another replica; %s", path,
+		     d->file.why, "move the file away to start empty");
+	return 0;
+}
+
+static int load(struct dmt_disk *d, const struct dmring_table_opts *o)
+{
+	int ret = dmt_file_open(&d->file, o->file, d->link->name, true) ?:
+		  dmt_floor_read(&d->file, &d->floor);
+	struct dmt_state s;
+
+	if (ret)
+		return dmring_fail(ret, "cannot open %s: %s", o->file, d->file.why);
+	dmt_state_init(&s);
+	if (o->flags & DMRING_TABLE_DAMAGED)
+		d->flags = DMT_DAMAGED;
+	else
+		ret = o->kept ? dmt_load_kept(&s, o->kept) : load_file(d, &s, o->file);
+	if (!ret)
+		take_loaded(d, &s);
+	dmt_state_clear(&s);
+	return ret;
+}
+
+static void destroy(struct dmt_disk *d)
+{
+	dmt_arena_put(d->offer.snapshot.arena);
+	dmt_arena_put(d->taken.snapshot.arena);
+	dmt_arena_put(d->stored.snapshot.arena);
+	dmt_file_close(&d->file);
+	free(d);
+}
+
+int dmt_disk_open(struct dmt_disk **disk, struct dmt_link *link, const struct dmring_table_opts *o)
+{
+	struct dmt_disk *d = calloc(1, sizeof(*d));
+	int ret;
+
+	if (!d)
+		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
+	d->link = link;
+	d->log = o->log;
+	d->log_arg = o->log_arg;
+	d->settle_at = dmt_deadline(0);
+	pthread_mutex_init(&d->lock, NULL);
+	pthread_cond_init(&d->changed, NULL);
+	ret = load(d, o) ?: dmt_start_thread(&d->thread, run, d);
+	if (ret)
+		destroy(d);
+	else
+		*disk = d;
+	return ret;
+}
+
+int dmt_disk_close(struct dmt_disk *d)
+{
+	int ret;
+
+	pthread_mutex_lock(&d->lock);
+	d->stop = true;
+	pthread_cond_signal(&d->changed);
+	pthread_mutex_unlock(&d->lock);
+	pthread_join(d->thread, NULL);
+	ret = d->error;
+	if (ret)
+		dmring_fail(ret, "%s lacks the latest changes: %s", d->file.path, d->file.why);
+	destroy(d);
+	return ret;
+}
+
+/* ---- the replica's thread ---- */
+
+void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session)
+{
+	const struct dmt_step *head = dmt_journal_head(&s->store.journal);
+	struct dmt_offer *offer = &d->offer;
+	bool due;
+
+	pthread_mutex_lock(&d->lock);
+	due = offer->store != s->store.id || offer->snapshot.step->mark != head->mark ||
+	      offer->voters.flags != s->voters.flags || d->session != session ||
+	      offer->snapshot.arena != dmt_state_arena(s);
+	dmt_snapshot_set(&offer->snapshot, dmt_state_arena(s), head);
+	offer->store = s->store.id;
+	memcpy(&offer->voters, &s->voters, dmt_voters_size(&s->voters));
+	d->session = session;
+	due = due && !d->due;
+	d->due |= due;
+	pthread_mutex_unlock(&d->lock);
+	if (due)
+		pthread_cond_signal(&d->changed);
+}
+
+void dmt_disk_withdraw(struct dmt_disk *d)
+{
+	pthread_mutex_lock(&d->lock);
+	d->session = 0;
+	pthread_mutex_unlock(&d->lock);
+}
+
+void dmt_disk_bid(struct dmt_disk *d, struct dmt_bid *bid, struct dmt_snapshot *snapshot)
+{
+	pthread_mutex_lock(&d->lock);
+	dmt_disk_describe_locked(d, bid);
+	dmt_snapshot_set(snapshot, d->stored.snapshot.arena, d->stored.snapshot.step);
+	pthread_mutex_unlock(&d->lock);
+}
+
+void dmt_disk_resume(struct dmt_disk *d, struct dmt_snapshot snapshot, const struct dmt_state *s)
+{
+	struct dmt_arena *arena = dmt_state_arena(s);
+	const struct dmt_step *first = dmt_get(&arena->header->first);
+
+	pthread_mutex_lock(&d->lock);
+	if (!d->busy && snapshot.step && d->stored.snapshot.step == snapshot.step &&
+	    first->seq == snapshot.step->seq && d->file.synced.length) {
+		dmt_snapshot_set(&d->stored.snapshot, arena, first);
+		d->stored.store = s->store.id;
+		d->offer.store = 0;
+	}
+	pthread_mutex_unlock(&d->lock);
+}

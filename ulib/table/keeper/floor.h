@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * libdmring: tables: the floor, a small file beside a keeper's file
+ *
+ * It stays when the other file is deleted or put back from a backup. The keeper then knows that it
+ * has lost data, and which versions were used. It is overwritten in place, so it works on a full disk.
+ */
+#ifndef LIBDMRING_TABLE_KEEPER_FLOOR_H
+#define LIBDMRING_TABLE_KEEPER_FLOOR_H
+
+#include "file.h"
+
+#define DMT_FLOOR_SUFFIX	".floor"
+
+/**
+ * struct dmt_floor - all zero if the file is missing or damaged
+ * @version: the highest version that was stored, or the latest epoch that was promised
+ * @began: the other file has had at least this epoch...
+ * @mark: ...and this mark
+ */
+struct dmt_floor {
+	__u64 version;
+	__u64 began;
+	__u64 mark;
+};
+
+/* Both return 0, or -errno with a message in f->why. */
+int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor);
+int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor);
+
+#endif /* LIBDMRING_TABLE_KEEPER_FLOOR_H */

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: reading a keeper's file
+ *
+ * A power failure can tear the last commit, which was never reported. So a first pass finds the
+ * last complete one, and a second pass loads up to there.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "file.h"
+
+#define BLOCK_MAX	(DMT_BLOCK_SIZE + DMT_RECORD_MAX)
+#define BUFFER_SIZE	(4 * BLOCK_MAX)
+#define HEADER_USED	(sizeof(DMT_FILE_MAGIC) + DMRING_NAME_SIZE + 16)
+
+/* @data holds @len bytes of the file from offset @from on. @at is after the last block. */
+struct scan {
+	struct dmt_extent at;
+	__u8 *data;
+	__u64 from;
+	size_t len;
+	int error;
+};
+
+/* The next @len bytes, or NULL */
+static const __u8 *peek(struct scan *s, size_t len)
+{
+	ssize_t n;
+
+	if (s->at.length < s->from || s->at.length + len > s->from + s->len) {
+		n = pread(s->at.fd, s->data, BUFFER_SIZE, s->at.length);
+		s->error = n < 0 ? -errno : 0;
+		s->from = s->at.length;
+		s->len = n < 0 ? 0 : n;
+	}
+	return s->at.length + len <= s->from + s->len ? s->data + (s->at.length - s->from) : NULL;
+}
+
+/* Returns the block's flags, or -1 if there is no valid one */
+static int next_block(struct scan *s, struct dmt_reader *records)
+{
+	struct dmt_reader head = { .at = peek(s, DMT_BLOCK_HEAD) };
+	const __u8 *block;
+	__u64 sum, len, flags;
+
+	head.left = head.at ? DMT_BLOCK_HEAD : 0;
+	sum = dmt_read(&head, 8);
+	len = dmt_read(&head, 4) + DMT_BLOCK_HEAD;
+	flags = dmt_read(&head, 4);
+	block = head.bad || len > BLOCK_MAX ? NULL : peek(s, len);
+	if (!block || sum != dmt_block_sum(block, len, s->at.sum))
+		return -1;
+	*records = (struct dmt_reader){ .at = block + DMT_BLOCK_HEAD, .left = len - DMT_BLOCK_HEAD };
+	s->at.length += len;
+	s->at.sum = sum;
+	return flags & DMT_BLOCK_COMMITS;
+}
+
+static int check_magic(struct dmt_file *f, const __u8 *header, size_t len)
+{
+	static const __u8 zeros[HEADER_USED];
+	const size_t family = sizeof(DMT_FILE_MAGIC) - 3;
+
+	if (!memcmp(header, zeros, len))
+		return dmt_file_fail(f, -EBADMSG, "it begins with zeros");
+	if (memcmp(header, DMT_FILE_MAGIC, len < family ? len : family))
+		return dmt_file_fail(f, -EINVAL, "it is not a table's file");
+	if (len < HEADER_USED)
+		return dmt_file_fail(f, -EBADMSG, "it is incomplete");
+	if (memcmp(header, DMT_FILE_MAGIC, sizeof(DMT_FILE_MAGIC)))
+		return dmt_file_fail(f, -EINVAL, "it has a newer format; update libdmring");
+	return 0;
+}
+
+static int read_header(struct dmt_file *f, const __u8 *header, size_t len)
+{
+	struct dmt_reader numbers = { .at = header + HEADER_USED - 16, .left = 16 };
+	const char *name = (const char *)header + sizeof(DMT_FILE_MAGIC);
+	char shown[DMRING_NAME_SIZE];
+	int ret = check_magic(f, header, len);
+
+	if (ret)
+		return ret;
+	f->in_header = dmt_read(&numbers, 8);
+	if (dmt_read(&numbers, 8) != XXH3_64bits(header, HEADER_USED - 8))
+		return dmt_file_fail(f, -EBADMSG, "its checksum is wrong");
+	if (!strncmp(name, f->name, sizeof(f->name)))
+		return 0;
+	dmring_copy_text(shown, sizeof(shown), name, strnlen(name, sizeof(shown)));
+	snprintf(f->why, sizeof(f->why), "it holds table %s, not %s", shown, f->name);
+	return -EINVAL;
+}
+
+static int find_end(struct dmt_file *f, struct scan *s)
+{
+	struct dmt_reader records;
+	int flags;
+
+	while ((flags = next_block(s, &records)) >= 0) {
+		if (flags)
+			f->synced = s->at;
+	}
+	if (s->error)
+		return dmt_file_fail(f, s->error == -EIO ? -EBADMSG : s->error, strerror(-s->error));
+	if (f->synced.length && f->synced.length >= f->in_header)
+		return 0;
+	return dmt_file_fail(f, -EBADMSG, (__u64)lseek(s->at.fd, 0, SEEK_END) < f->in_header ?
+			     "it is incomplete" : "its checksum is wrong");
+}
+
+static int load_blocks(struct dmt_file *f, struct scan *s, struct dmt_state *state)
+{
+	struct dmt_loader loader = { .state = state, .dialect = DMT_FOR_FILE };
+	struct dmt_reader records = { 0 };
+	int ret = 0;
+
+	s->at.length = DMT_FILE_HEADER;
+	s->at.sum = 0;
+	while (!ret && (records.left || s->at.length < f->synced.length))
+		ret = records.left ? dmt_load_record(&loader, &records) :
+		      next_block(s, &records) < 0;
+	ret = ret ?: dmt_load_end(&loader);
+	if (ret == -ENOMEM)
+		return dmt_file_fail(f, ret, NULL);
+	return ret ? dmt_file_fail(f, -EBADMSG, "it has an invalid record") : 0;
+}
+
+int dmt_file_load(struct dmt_file *f, struct dmt_state *state)
+{
+	struct scan s = { .at = { f->synced.fd, DMT_FILE_HEADER, 0 } };
+	__u8 header[HEADER_USED];
+	ssize_t len = pread(f->synced.fd, header, sizeof(header), 0);
+	int ret;
+
+	f->tail = true;
+	if (len <= 0)
+		return len ? dmt_file_fail(f, -errno, NULL) : 0;
+	s.data = malloc(BUFFER_SIZE);
+	if (!s.data)
+		return dmt_file_fail(f, -ENOMEM, NULL);
+	ret = read_header(f, header, len) ?: find_end(f, &s) ?: load_blocks(f, &s, state);
+	free(s.data);
+	return ret;
+}

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: what a keeper writes, and in which order
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "disk.h"
+
+#define LOG_MIN	(4 << 20)	/* bytes */
+
+void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...)
+{
+	char text[sizeof(d->logged)];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	if (d->log && strcmp(text, d->logged))
+		d->log(text, d->log_arg);
+	strcpy(d->logged, text);
+}
+
+void dmt_offer_copy(struct dmt_offer *to, const struct dmt_offer *from)
+{
+	dmt_snapshot_set(&to->snapshot, from->snapshot.arena, from->snapshot.step);
+	to->store = from->store;
+	memcpy(&to->voters, &from->voters, dmt_voters_size(&from->voters));
+}
+
+void dmt_disk_describe_locked(const struct dmt_disk *d, struct dmt_bid *bid)
+{
+	const struct dmt_step *step = d->stored.snapshot.step;
+
+	bid->flags = DMT_KEEPS | DMT_DISK | d->flags;
+	bid->id = step ? dmt_origin(step)->id : 0;
+	bid->version = step ? step->version : 0;
+	bid->floor = d->floor.version;
+	bid->voters = d->stored.voters;
+}
+
+static int set_floor(struct dmt_disk *d, struct dmt_floor floor)
+{
+	int ret = dmt_floor_write(&d->file, &floor);
+
+	pthread_mutex_lock(&d->lock);
+	d->floor = ret ? d->floor : floor;
+	pthread_mutex_unlock(&d->lock);
+	return ret;
+}
+
+/* No later restore that hears of this disk can then begin at or below this epoch. */
+static int promise(struct dmt_disk *d)
+{
+	struct dmt_floor floor = d->floor;
+
+	if (floor.version >= d->taken.voters.began)
+		return 0;
+	/* A floor that is new knows nothing about the file, which so remains outdated. */
+	if (!floor.version)
+		floor.began = d->taken.voters.began;
+	floor.version = d->taken.voters.began;
+	return set_floor(d, floor);
+}
+
+static int raise_floor(struct dmt_disk *d)
+{
+	const struct dmt_step *step = d->stored.snapshot.step;
+	struct dmt_floor floor = {
+		MAX(d->floor.version, step->version), d->stored.voters.began, step->mark,
+	};
+
+	return memcmp(&floor, &d->floor, sizeof(floor)) ? set_floor(d, floor) : 0;
+}
+
+/* The last step in @arena up to @seq, or NULL if its steps begin later */
+static const struct dmt_step *seek(const struct dmt_arena *arena, __u64 seq)
+{
+	const struct dmt_step *next, *step = dmt_load(&arena->header->first);
+
+	if (step->seq > seq)
+		return NULL;
+	while ((next = dmt_load(&step->next)) && next->seq <= seq)
+		step = next;
+	return step;
+}
+
+/* The steps from the file's to the offered one, in up to two arenas. False if some are missing. */
+static bool find_steps(const struct dmt_disk *d, struct dmt_encoder part[2])
+{
+	const struct dmt_snapshot *from = &d->stored.snapshot, *to = &d->taken.snapshot;
+
+	if (d->stored.store != d->taken.store)
+		return false;
+	part[0] = (struct dmt_encoder){ .dialect = DMT_FOR_FILE, .step = from->step };
+	part[0].last = from->arena == to->arena ? from->step : dmt_load(&from->arena->header->head);
+	part[1] = (struct dmt_encoder){ .dialect = DMT_FOR_FILE, .last = to->step };
+	part[1].step = from->arena == to->arena ? from->step : seek(to->arena, part[0].last->seq);
+	return part[1].step;
+}
+
+static int append(struct dmt_disk *d, struct dmt_encoder part[2])
+{
+	struct dmt_file *f = &d->file;
+
+	return dmt_file_begin(f, false) ?: dmt_file_add(f, &part[0]) ?: dmt_file_add(f, &part[1]) ?:
+	       dmt_file_end(f, d->taken.snapshot.step, &d->taken.voters, NULL);
+}
+
+/* Why the old file must be preserved, or NULL */
+static const char *find_suffix(const struct dmt_disk *d)
+{
+	const struct dmt_step *step = d->taken.snapshot.step;
+	struct dmt_bid stored;
+
+	if (d->flags & DMT_DAMAGED)
+		return "damaged";
+	dmt_disk_describe_locked(d, &stored);
+	if (d->stored.store != d->taken.store &&
+	    dmt_is_superseded(&stored, dmt_origin(step)->id, step->version, &d->taken.voters))
+		return "superseded";
+	return NULL;
+}
+
+static int rewrite(struct dmt_disk *d)
+{
+	const struct dmt_step *step = d->taken.snapshot.step;
+	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(step) };
+	const char *suffix = find_suffix(d);
+	struct dmt_file *f = &d->file;
+	char aside[PATH_MAX + 32];
+	unsigned int n = 0;
+	int ret;
+
+	do {
+		snprintf(aside, sizeof(aside), "%s.%s-%u", f->path, suffix ?: "", ++n);
+	} while (suffix && !access(aside, F_OK));
+	ret = dmt_file_begin(f, true) ?: dmt_file_add(f, &all) ?:
+	      dmt_file_end(f, step, &d->taken.voters, suffix ? aside : NULL);
+	if (!ret && d->flags & DMT_DAMAGED)
+		dmt_disk_log(d, "the damaged file is now %s", aside);
+	else if (!ret && suffix)
+		dmt_disk_log(d, "the table started without this host's data, which is now in %s",
+			     aside);
+	return ret;
+}
+
+/* Commits wait if a majority rewrites at once, so each keeper picks another length. */
+static void plan_rewrite(struct dmt_disk *d)
+{
+	__u64 log = MAX(d->file.synced.length, LOG_MIN);
+
+	d->rewrite_at = d->file.synced.length + log + dmt_random() % log;
+}
+
+/* A file that is only too long can wait for its rewrite, if the disk has no room for two. */
+static int write_taken(struct dmt_disk *d)
+{
+	struct dmt_file *f = &d->file;
+	struct dmt_encoder part[2];
+	bool continues = find_steps(d, part), is_long = d->rewrite_at < f->synced.length;
+	__u64 length = f->synced.length;
+	int ret = -EAGAIN;
+
+	if (!continues || (is_long && d->rewrite_at))
+		ret = rewrite(d);
+	if (ret && f->synced.length != length)
+		d->rewrite_at = 1;
+	else if (!continues || is_long)
+		plan_rewrite(d);
+	return ret && continues && f->synced.length == length ? append(d, part) : ret;
+}
+
+static void set_stored(struct dmt_disk *d, const struct dmt_offer *offer)
+{
+	pthread_mutex_lock(&d->lock);
+	if (offer) {
+		dmt_offer_copy(&d->stored, offer);
+		d->flags = 0;
+	} else {
+		d->stored.store = 0;
+	}
+	pthread_mutex_unlock(&d->lock);
+}
+
+/* The report must not count a file that somebody has deleted. */
+static int store(struct dmt_disk *d)
+{
+	int ret = write_taken(d);
+
+	if (!ret && dmt_file_is_lost(&d->file)) {
+		dmt_disk_log(d, "%s was deleted or replaced; writing it again", d->file.path);
+		set_stored(d, NULL);
+		ret = write_taken(d);
+	}
+	if (!ret)
+		set_stored(d, &d->taken);
+	return ret;
+}
+
+/* What the other keepers have reported is stored too: it reveals a disk that comes back old. */
+static bool needs_writing(const struct dmt_disk *d, bool settle)
+{
+	const struct dmt_offer *from = &d->stored, *to = &d->taken;
+
+	if (from->store != to->store || from->snapshot.step->mark != to->snapshot.step->mark ||
+	    from->snapshot.arena != to->snapshot.arena || d->error)
+		return true;
+	return settle && (memcmp(&from->voters, &to->voters, dmt_voters_size(&to->voters)) ||
+			  dmt_file_is_lost(&d->file));
+}
+
+int dmt_disk_save(struct dmt_disk *d, bool settle)
+{
+	int ret = promise(d);
+
+	if (ret || !(d->taken.voters.flags & DMT_ESTABLISHED))
+		return ret;
+	if (needs_writing(d, settle))
+		ret = store(d);
+	if (!ret && (settle || d->floor.began != d->stored.voters.began))
+		ret = dmt_file_settle(&d->file) ?: raise_floor(d);
+	return ret;
+}

@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: which keepers count, and what a majority of them has on disk
+ *
+ * The voters change by joint consensus, as in Raft: until a change is durable, everything needs a
+ * majority of the previous set and one of the new set.
+ */
+#include "voters.h"
+
+#define COUNTS		(DMT_VOTES | DMT_VOTED)
+#define NUMBER_MAX	(1ULL << 62)
+
+const struct dmt_voter *dmt_voters_find(const struct dmt_voters *v, __u32 node)
+{
+	const struct dmt_voter *k;
+
+	dmt_for_each_voter(k, v) {
+		if (k->node == node)
+			return k;
+	}
+	return NULL;
+}
+
+unsigned int dmt_voters_count(const struct dmt_voters *v, unsigned int flags)
+{
+	const struct dmt_voter *k;
+	unsigned int n = 0;
+
+	dmt_for_each_voter(k, v)
+		n += (k->flags & flags) == flags;
+	return n;
+}
+
+/* Does a majority of @set pass the test? @healthy: it must have no error. */
+static bool set_agrees(const struct dmt_voters *v, unsigned int set, unsigned int flags,
+		       __u64 mark, bool healthy)
+{
+	unsigned int all = 0, good = 0;
+	const struct dmt_voter *k;
+
+	dmt_for_each_voter(k, v) {
+		if (!(k->flags & set))
+			continue;
+		all++;
+		good += (k->flags & flags) == flags && k->stored >= mark && !(healthy && k->error);
+	}
+	return !all || good >= dmt_majority(all);
+}
+
+static bool quorum_agrees(const struct dmt_voters *v, unsigned int flags, __u64 mark, bool healthy)
+{
+	return set_agrees(v, DMT_VOTES, flags, mark, healthy) &&
+	       set_agrees(v, DMT_VOTED, flags, mark, healthy);
+}
+
+static bool waits_for_disks(const struct dmt_voters *v)
+{
+	return !(v->flags & DMT_ESTABLISHED) ||
+	       (!(v->flags & DMT_NOSYNC) && dmt_voters_count(v, DMT_VOTES));
+}
+
+__u64 dmt_voters_visible(const struct dmt_voters *v)
+{
+	return waits_for_disks(v) ? v->durable : ~0ULL;
+}
+
+int dmt_voters_stall(const struct dmt_voters *v)
+{
+	if (!waits_for_disks(v) || quorum_agrees(v, DMT_PRESENT, 0, true))
+		return 0;
+	return quorum_agrees(v, DMT_PRESENT, 0, false) ? -EROFS : -EHOSTDOWN;
+}
+
+void dmt_voters_from_origin(struct dmt_voters *v, const struct dmring_table_origin *origin)
+{
+	__u32 i;
+
+	*v = (struct dmt_voters){
+		.began = origin->began, .salvaged = origin->began,
+		.flags = DMT_ESTABLISHED | DMT_READABLE,
+		.gap[0] = { origin->resumed, origin->began },
+	};
+	for (i = 0; i < origin->keepers; i++)
+		dmt_voters_add(v, origin->keeper[i], DMT_PRESENT | DMT_SILENT);
+}
+
+void dmt_voters_add(struct dmt_voters *v, __u32 node, unsigned int flags)
+{
+	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, node);
+
+	if (k)
+		k->flags |= flags;
+	else if (v->count < DMRING_HOSTS_MAX)
+		v->voter[v->count++] = (struct dmt_voter){ .node = node, .flags = flags };
+}
+
+/* A keeper that does not count is only listed while it is present. */
+static void clear_flags(struct dmt_voters *v, unsigned int flags)
+{
+	struct dmt_voter *k, *to = v->voter;
+
+	dmt_for_each_voter(k, v) {
+		bool listed = k->flags & (COUNTS | DMT_PRESENT);
+
+		k->flags &= ~flags;
+		if (listed)
+			*to++ = *k;
+	}
+	v->count = to - v->voter;
+}
+
+void dmt_voters_clear_presence(struct dmt_voters *v)
+{
+	clear_flags(v, DMT_PRESENT | DMT_SILENT);
+}
+
+static void confirm_if_complete(struct dmt_voters *v)
+{
+	if (dmt_voters_count(v, DMT_VOTES) >= v->hosts)
+		v->flags |= DMT_CONFIRMED;
+}
+
+/* The table has no voters. Either it never had any, or only older libraries held it for a while. */
+static void take_first_voters(struct dmt_voters *v, __u32 node, const struct dmt_voters *stored)
+{
+	const struct dmt_voter *k;
+
+	v->born = v->began;
+	if (stored) {
+		dmt_for_each_voter(k, stored) {
+			if (k->flags & DMT_VOTES)
+				dmt_voters_add(v, k->node, DMT_VOTES);
+		}
+		v->changes += stored->changes;
+		v->flags |= stored->flags & DMT_CONFIRMED;
+	}
+	dmt_voters_add(v, node, DMT_VOTES);
+	v->changes++;
+	confirm_if_complete(v);
+}
+
+void dmt_voters_join(struct dmt_voters *v, __u32 node, const struct dmt_voters *stored,
+		     unsigned int hosts)
+{
+	v->hosts = hosts ?: 1;
+	if (!dmt_voters_count(v, DMT_VOTES))
+		take_first_voters(v, node, stored);
+}
+
+void dmt_voters_set_nosync(struct dmt_voters *v, bool nosync)
+{
+	if (nosync == !!(v->flags & DMT_NOSYNC))
+		return;
+	v->flags ^= DMT_NOSYNC;
+	v->changes++;
+}
+
+static void begin_change(struct dmt_voters *v, __u64 version, struct dmt_voter *changed)
+{
+	struct dmt_voter *k;
+
+	dmt_for_each_voter(k, v)
+		k->flags |= k->flags & DMT_VOTES ? DMT_VOTED : 0;
+	changed->flags ^= DMT_VOTES;
+	v->changes++;
+	v->joint_at = dmt_mark(v, version);
+}
+
+static void end_change(struct dmt_voters *v)
+{
+	clear_flags(v, DMT_VOTED);
+	v->changes++;
+	v->joint_at = 0;
+	confirm_if_complete(v);
+}
+
+static void advance(struct dmt_voters *v)
+{
+	const struct dmt_voter *k;
+
+	if (quorum_agrees(v, DMT_PROMISED, 0, false))
+		v->flags |= DMT_ESTABLISHED | (v->flags & DMT_NOSYNC ? DMT_READABLE : 0);
+	dmt_for_each_voter(k, v) {
+		if (k->stored > v->durable && quorum_agrees(v, 0, k->stored, false))
+			v->durable = k->stored;
+	}
+	if (v->durable)
+		v->flags |= DMT_READABLE;
+	if (v->joint_at && v->durable >= v->joint_at)
+		end_change(v);
+}
+
+/* A keeper counts once it has stored the table, so that commits do not wait for its copy. */
+static void promote(struct dmt_voters *v, __u64 version)
+{
+	struct dmt_voter *k;
+
+	dmt_for_each_voter(k, v) {
+		if (v->durable && !v->joint_at && k->stored && !k->error &&
+		    (k->flags & (DMT_PRESENT | DMT_VOTES)) == DMT_PRESENT)
+			begin_change(v, version, k);
+	}
+}
+
+void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
+		       const struct dmt_voter *report)
+{
+	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, report->node);
+
+	if (!k || began != v->began || report->stored > dmt_mark(v, version))
+		return;
+	k->error = report->error;
+	if (!k->error)
+		k->flags |= DMT_PROMISED;
+	if (report->stored > k->stored)
+		k->stored = report->stored;
+	advance(v);
+	promote(v, version);
+}
+
+int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node)
+{
+	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, node);
+	bool stalled = !quorum_agrees(v, DMT_PRESENT, 0, false);
+
+	if (!k || !(k->flags & COUNTS))
+		return -ENOENT;
+	if (k->flags & DMT_PRESENT || (k->flags & DMT_VOTES && dmt_voters_count(v, DMT_VOTES) == 1))
+		return -EBUSY;
+	if (stalled) {
+		/* No majority can agree. The operator vouches that this disk does not return. */
+		k->flags &= ~COUNTS;
+		end_change(v);
+		advance(v);
+	} else if (v->joint_at) {
+		return -EAGAIN;
+	} else {
+		begin_change(v, version, k);
+	}
+	return 0;
+}
+
+void dmt_voters_write(struct dmt_buf *b, const struct dmt_voters *v)
+{
+	const __u64 numbers[] = {
+		v->born, v->began, v->salvaged, v->changes, v->joint_at, v->durable,
+	};
+	const struct dmt_voter *k;
+	size_t i, gaps = 0;
+
+	for (i = 0; i < ARRAY_SIZE(numbers); i++)
+		dmt_write(b, numbers[i], 8);
+	while (gaps < DMT_GAPS && v->gap[gaps].began)
+		gaps++;
+	dmt_write(b, v->flags, 4);
+	dmt_write(b, v->hosts, 2);
+	dmt_write(b, v->count, 2);
+	dmt_write(b, gaps, 1);
+	for (i = 0; i < gaps; i++) {
+		dmt_write(b, v->gap[i].resumed, 8);
+		dmt_write(b, v->gap[i].began, 8);
+	}
+	dmt_for_each_voter(k, v) {
+		dmt_write(b, k->node, 4);
+		dmt_write(b, k->flags, 2);
+		dmt_write(b, k->error, 2);
+		dmt_write(b, k->stored, 8);
+	}
+}
+
+static bool read_voter(struct dmt_reader *r, struct dmt_voters *v)
+{
+	struct dmt_voter k = { .node = dmt_read(r, 4) };
+
+	k.flags = dmt_read(r, 2);
+	k.error = dmt_read(r, 2);
+	k.stored = dmt_read(r, 8);
+	if (r->bad || v->count == DMRING_HOSTS_MAX || dmt_voters_find(v, k.node))
+		return false;
+	v->voter[v->count++] = k;
+	return true;
+}
+
+bool dmt_voters_read(struct dmt_reader *r, struct dmt_voters *v)
+{
+	__u64 *numbers[] = {
+		&v->born, &v->began, &v->salvaged, &v->changes, &v->joint_at, &v->durable,
+	};
+	size_t i, count, gaps;
+
+	memset(v, 0, offsetof(struct dmt_voters, voter));
+	for (i = 0; i < ARRAY_SIZE(numbers); i++)
+		*numbers[i] = dmt_read(r, 8);
+	v->flags = dmt_read(r, 4);
+	v->hosts = dmt_read(r, 2);
+	count = dmt_read(r, 2);
+	gaps = dmt_read(r, 1);
+	if (gaps > DMT_GAPS || v->began > NUMBER_MAX || v->changes > UINT32_MAX)
+		return false;
+	for (i = 0; i < gaps; i++) {
+		v->gap[i].resumed = dmt_read(r, 8);
+		v->gap[i].began = dmt_read(r, 8);
+	}
+	while (v->count < count && read_voter(r, v))
+		;
+	return !r->bad && v->count == count;
+}

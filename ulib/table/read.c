@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: reads outside of transactions, and snapshots
+ *
+ * A reader loads the handle's arena under RCU, so a get takes no lock and no reference.
+ */
+#define _LGPL_SOURCE
+#include <sys/param.h>
+
+#include "../process/process.h"
+#include "table.h"
+
+__thread const struct dmring_table *dmt_in_callback;
+
+int dmt_may_wait(const struct dmring_table *t)
+{
+	int ret = dmt_usable(t);
+
+	if (!ret && dmt_in_callback == t)
+		ret = dmring_fail(-EDEADLK, "this call is not allowed in a watch callback");
+	return ret;
+}
+
+static inline void read_unlock(struct dmring_table *t)
+{
+	tsan_release(t);
+	urcu_bp_read_unlock();
+}
+
+void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena)
+{
+	struct dmt_arena *old = t->readable;
+
+	store_release(&t->readable, arena);
+	if (old && old != arena)
+		urcu_bp_synchronize_rcu();
+	tsan_acquire(t);
+}
+
+static inline const struct dmt_step *callback_step(const struct dmring_table *t)
+{
+	const struct dmt_step *step = load_relaxed(&t->calling);
+
+	return step && dmt_in_callback == t ? step : NULL;
+}
+
+static int unreadable(struct dmring_table *t)
+{
+	int ret;
+
+	pthread_mutex_lock(&t->lock);
+	ret = t->error ? dmring_fail(t->error, "%s", t->why) :
+			 dmring_fail(-ESTALE, "this handle is stale: %s", t->why);
+	pthread_mutex_unlock(&t->lock);
+	return ret;
+}
+
+static void take(const struct dmring_table *t, struct dmt_arena *arena, struct dmt_snapshot *snap)
+{
+	snap->arena = dmt_arena_get(arena);
+	snap->step = arena ? callback_step(t) ?: dmt_published(arena) : NULL;
+}
+
+int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap)
+{
+	urcu_bp_read_lock();
+	take(t, load_acquire(&t->readable), snap);
+	read_unlock(t);
+	return snap->arena ? 0 : unreadable(t);
+}
+
+void dmt_snapshot_last(struct dmring_table *t, struct dmt_snapshot *snap)
+{
+	pthread_mutex_lock(&t->lock);
+	take(t, t->arena, snap);
+	pthread_mutex_unlock(&t->lock);
+}
+
+static inline ssize_t copy_out(const struct dmt_entry *e, void *buf, size_t size, uint64_t *version)
+{
+	if (version)
+		*version = e ? e->version : DMRING_TABLE_ABSENT;
+	if (!e)
+		return -ENOENT;
+	if (size)
+		memcpy(buf, dmt_value(e).data, MIN(e->len, size));
+	return e->len;
+}
+
+ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+			 size_t size, uint64_t *version)
+{
+	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key_len);
+	struct dmt_bytes wanted = { key, key_len };
+	const struct dmt_arena *arena;
+	const struct dmt_step *step;
+
+	if (ret)
+		return ret;
+	urcu_bp_read_lock();
+	arena = load_acquire(&t->readable);
+	step = callback_step(t);
+	if (arena)
+		ret = copy_out(step ? dmt_tree_find(dmt_root(step), wanted) :
+				      dmt_index_find(arena->header, wanted), buf, size, version);
+	read_unlock(t);
+	return arena ? ret : unreadable(t);
+}
+
+struct walk {
+	dmring_entry_fn *fn;
+	void *arg;
+};
+
+static int show(const struct dmt_entry *e, void *arg)
+{
+	struct dmring_entry shown = dmt_entry_show(e, false);
+	const struct walk *walk = arg;
+
+	return walk->fn(&shown, walk->arg);
+}
+
+int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_len,
+		      dmring_entry_fn *fn, void *arg)
+{
+	struct walk walk = { fn, arg };
+	struct dmt_snapshot snap;
+	int ret = dmt_usable(t) ?: dmt_check_prefix(prefix_len) ?: dmt_snapshot_take(t, &snap);
+
+	if (ret)
+		return ret;
+	ret = dmt_tree_each(dmt_root(snap.step), DMT_BYTES(prefix, prefix_len), show, &walk);
+	dmt_arena_put(snap.arena);
+	return ret;
+}
+
+static void describe_table(struct dmt_snapshot snap, struct dmring_table_info *info)
+{
+	const struct dmt_status *status = &snap.arena->header->status;
+
+	info->version = snap.step->version;
+	info->entries = dmt_tree_count(dmt_root(snap.step));
+	info->keepers = dmt_origin(snap.step)->keepers;
+	info->skipped = load_relaxed(&status->skipped);
+	info->replicas = load_relaxed(&status->replicas);
+}
+
+int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, size_t size)
+{
+	struct dmring_table_info found = { 0 };
+	struct dmring_quorum quorum = { 0 };
+	struct dmt_snapshot snap;
+	int ret = dmt_usable(t);
+
+	if (ret)
+		return ret;
+	/* The session is read second, so it had not ended at the confirmed time. */
+	dmring_quorum_get(t->link.ring, &quorum);
+	dmring_why_clear();
+	pthread_mutex_lock(&t->lock);
+	take(t, t->arena, &snap);
+	found.session = t->live;
+	found.copies = t->copies;
+	if (found.session && t->ring_generation == quorum.generation)
+		found.confirmed_ns = quorum.confirmed_ns;
+	ret = t->error;
+	pthread_mutex_unlock(&t->lock);
+	if (snap.arena)
+		describe_table(snap, &found);
+	dmt_arena_put(snap.arena);
+	memset(info, 0, size);
+	memcpy(info, &found, MIN(size, sizeof(found)));
+	return ret ? unreadable(t) : 0;
+}

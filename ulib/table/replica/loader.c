@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: building a state from a stream of records, which is not trusted
+ */
+#include "stream.h"
+
+static int begin_store(struct dmt_loader *l)
+{
+	struct dmt_store *store = &l->state->store;
+
+	return store->journal.arena ? 0 :
+	       dmt_store_create(store, (struct dmt_snapshot){ 0 }, l->shared);
+}
+
+static int close_step(struct dmt_loader *l)
+{
+	struct dmt_state *s = l->state;
+
+	if (begin_store(l))
+		return -ENOMEM;
+	if (s->origin_changed || !s->store.journal.origin)
+		dmt_journal_set_origin(&s->store.journal, &s->origin);
+	s->origin_changed = false;
+	if (dmt_store_append(&s->store, l->version, l->mark, NULL))
+		return -ENOMEM;
+	dmt_store_publish(&s->store, l->published);
+	return dmt_store_reserve(&s->store, 0, 0);
+}
+
+/* The table's size is unknown, so a step may have to go on in a larger arena. */
+static int make_room(struct dmt_loader *l, size_t bytes)
+{
+	struct dmt_store *store = &l->state->store;
+
+	if (begin_store(l))
+		return -ENOMEM;
+	if (dmt_store_has_room(store, 1, bytes))
+		return 0;
+	return close_step(l) ?: dmt_store_reserve(store, 1, bytes);
+}
+
+int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
+{
+	struct dmt_entry like = { .version = e->version, .owner = e->owner, .expires = l->expires };
+
+	if (!dmt_sizes_valid(e->key_len, e->len) || !e->version)
+		return -EBADMSG;
+	if (make_room(l, e->key_len + e->len))
+		return -ENOMEM;
+	dmt_journal_put(&l->state->store.journal, DMT_BYTES(e->key, e->key_len),
+			DMT_BYTES(e->value, e->len), &like);
+	l->expires = 0;
+	return 0;
+}
+
+static int read_entry(struct dmt_loader *l, struct dmt_reader *r)
+{
+	__u64 version = dmt_read(r, 8);
+	__u64 owner = dmt_read(r, 8);
+	struct dmt_bytes key = dmt_read_bytes(r, 2);
+	struct dmt_bytes value = dmt_read_bytes(r, 4);
+	struct dmring_entry e = { key.data, key.len, value.data, value.len, version, owner };
+
+	return r->bad ? -EAGAIN : dmt_load_entry(l, &e);
+}
+
+static int read_expiry(struct dmt_loader *l, struct dmt_reader *r)
+{
+	__s64 expires = dmt_read(r, 8) - dmt_clock_shift(l->dialect);
+
+	if (r->bad)
+		return -EAGAIN;
+	l->expires = expires < 1 ? 1 : (__u64)expires < DMT_NEVER ? expires : 1;
+	return 0;
+}
+
+static int read_delete(struct dmt_loader *l, struct dmt_reader *r)
+{
+	struct dmt_bytes key = dmt_read_bytes(r, 2);
+
+	if (r->bad)
+		return -EAGAIN;
+	if (make_room(l, 0))
+		return -ENOMEM;
+	dmt_journal_del(&l->state->store.journal, key);
+	return 0;
+}
+
+/* A file has one with each commit. */
+static int read_origin(struct dmt_loader *l, struct dmt_reader *r)
+{
+	struct dmring_table_origin origin = { 0 };
+	__u64 version = dmt_read(r, 8);
+	__u32 i;
+
+	origin.id = dmt_read(r, 8);
+	origin.began = dmt_read(r, 8);
+	origin.resumed = dmt_read(r, 8);
+	origin.keepers = dmt_read(r, 4);
+	if ((l->has_origin && l->dialect != DMT_FOR_FILE) || version > DMT_VERSION_MAX ||
+	    origin.began > DMT_VERSION_MAX || origin.keepers > DMRING_HOSTS_MAX)
+		return -EBADMSG;
+	for (i = 0; i < origin.keepers; i++)
+		origin.keeper[i] = dmt_read(r, 4);
+	if (r->bad)
+		return -EAGAIN;
+	l->state->version = version;
+	l->state->origin = origin;
+	l->state->origin_changed = true;
+	l->has_origin = true;
+	return 0;
+}
+
+static int read_member(struct dmt_loader *l, struct dmt_reader *r)
+{
+	__u64 session = dmt_read(r, 8);
+	struct dmt_join join = { 0 };
+
+	join.node = dmt_read(r, 4);
+	join.member = dmt_read(r, 4);
+	join.flags = dmt_read(r, 4);
+	if (r->bad)
+		return -EAGAIN;
+	if (!session || l->dialect == DMT_FOR_FILE || dmt_state_member(l->state, session))
+		return -EBADMSG;
+	return dmt_state_add_member(l->state, session, &join);
+}
+
+static int read_step(struct dmt_loader *l, struct dmt_reader *r)
+{
+	bool first = !l->state->store.journal.arena;
+	__u64 version = dmt_read(r, 8);
+	__u64 mark = dmt_read(r, 8);
+
+	if (r->bad)
+		return -EAGAIN;
+	if (l->dialect != DMT_FOR_REPLICA || version < l->version || version > l->state->version)
+		return -EBADMSG;
+	if (first ? begin_store(l) : close_step(l))
+		return -ENOMEM;
+	l->version = version;
+	l->mark = mark;
+	l->published = first ? mark : l->published;
+	return 0;
+}
+
+static int read_voters(struct dmt_loader *l, struct dmt_reader *r)
+{
+	l->has_voters = dmt_voters_read(r, &l->state->voters);
+	return l->has_voters ? 0 : r->bad ? -EAGAIN : -EBADMSG;
+}
+
+static int read_fence_word(struct dmt_loader *l, struct dmt_reader *r)
+{
+	unsigned int word = dmt_read(r, 1) % DMT_FENCE_WORDS;
+
+	l->state->fence[word] |= dmt_read(r, 8);
+	l->state->fence_raised = true;
+	return r->bad ? -EAGAIN : 0;
+}
+
+static int find_owner(const struct dmt_entry *e, void *state)
+{
+	struct dmt_member *owner = dmt_state_member(state, e->owner);
+
+	if (!owner)
+		return -EBADMSG;
+	owner->leases = true;
+	return 0;
+}
+
+/* A stream without steps is one step. */
+int dmt_load_end(struct dmt_loader *l)
+{
+	struct dmt_state *s = l->state;
+	const struct dmt_node *root;
+
+	if (!l->has_voters)
+		dmt_voters_from_origin(&s->voters, &s->origin);
+	if (!l->has_voters && l->dialect != DMT_FOR_FILE)
+		dmt_state_find_keepers(s);
+	l->version = s->version;
+	l->mark = dmt_mark(&s->voters, s->version);
+	if (l->dialect != DMT_FOR_REPLICA)
+		l->published = l->mark;
+	if (close_step(l))
+		return -ENOMEM;
+	root = dmt_state_root(s);
+	if (!l->has_origin || (root && root->newest > s->version))
+		return -EBADMSG;
+	return dmt_tree_each_lease(root, find_owner, s);
+}
+
+static int read_end(struct dmt_loader *l, struct dmt_reader *r)
+{
+	(void)r;
+	return l->dialect == DMT_FOR_FILE ? -EBADMSG : dmt_load_end(l) ?: 1;
+}
+
+int dmt_load_record(struct dmt_loader *l, struct dmt_reader *r)
+{
+	static int (*const readers[])(struct dmt_loader *l, struct dmt_reader *r) = {
+		[DMT_REC_ORIGIN] = read_origin,
+		[DMT_REC_MEMBER] = read_member,
+		[DMT_REC_ENTRY] = read_entry,
+		[DMT_REC_END] = read_end,
+		[DMT_REC_EXPIRY] = read_expiry,
+		[DMT_REC_DELETE] = read_delete,
+		[DMT_REC_STEP] = read_step,
+		[DMT_REC_VOTERS] = read_voters,
+		[DMT_REC_FENCE] = read_fence_word,
+	};
+	unsigned int kind = dmt_read(r, 1);
+
+	if (r->bad)
+		return -EAGAIN;
+	return kind && kind < ARRAY_SIZE(readers) ? readers[kind](l, r) : -EBADMSG;
+}

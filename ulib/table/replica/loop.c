@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: one turn of a replica: sending, reading the ring, and publishing
+ *
+ * It never waits for room to send, because the room may depend on its own reading: what cannot be
+ * sent stays due, and is tried again.
+ */
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "replica.h"
+
+#define RETRY_MS	10
+#define POLL_MS		50	/* no event tells that a status has changed */
+#define PENDING_MAX	65536	/* steps that wait for the disks */
+
+static int load_kept(struct dmt_replica *r, const struct dmring_table_kept *kept)
+{
+	int ret = dmt_load_kept(&r->state, kept);
+	struct dmt_arena *arena = dmt_state_arena(&r->state);
+
+	if (!ret && arena) {
+		dmt_snapshot_set(&r->fallback, arena, dmt_published(arena));
+		r->bid = (struct dmt_bid){
+			.id = kept->origin.id, .version = kept->version, .voters = r->state.voters,
+		};
+	}
+	dmt_state_clear(&r->state);
+	return ret;
+}
+
+static void configure(struct dmt_replica *r, const struct dmring_table_opts *o)
+{
+	r->flags = (o->flags & DMRING_TABLE_CREATE ? DMT_CREATES : 0) |
+		   (o->file || o->kept ? DMT_KEEPS : 0) |
+		   (o->flags & DMRING_TABLE_NOSYNC ? DMT_UNSYNCED : 0);
+	r->waits = o->flags & DMRING_TABLE_NOWAIT;
+	r->patience_ms = o->file ? o->wait_ms : o->kept ? o->kept->wait_ms : -1;
+	dmt_replica_explain(r, "the ring is not delivering messages; see \"ringctl ring show\"");
+}
+
+int dmt_replica_create(struct dmt_replica **replica, struct dmt_link *link,
+		       const struct dmring_table_opts *o)
+{
+	struct dmt_replica *r = calloc(1, sizeof(*r));
+	int ret;
+
+	if (!r)
+		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
+	r->link = link;
+	configure(r, o);
+	dmt_state_init(&r->state);
+	CDS_INIT_LIST_HEAD(&r->donor.copies);
+	dmt_share_open(&r->share, o->file);
+	ret = o->file ? dmt_disk_open(&r->disk, link, o) : o->kept ? load_kept(r, o->kept) : 0;
+	*replica = r;
+	return ret ?: dmt_link_attach_reader(link);
+}
+
+int dmt_replica_destroy(struct dmt_replica *r)
+{
+	struct dmt_disk *disk = r->disk;
+
+	dmt_share_close(&r->share);
+	dmt_link_detach_reader(r->link);
+	dmt_attempt_again(r);
+	dmt_round_open(&r->round, 0);
+	dmt_arena_put(r->fallback.arena);
+	dmt_buf_free(&r->scratch);
+	free(r);
+	return disk ? dmt_disk_close(disk) : 0;
+}
+
+void dmt_replica_set_session(struct dmt_replica *r, __u64 session)
+{
+	r->session = session;
+	r->listed = 0;
+	r->probes = 0;
+	r->expiring = false;
+	r->donor.in_flight = 0;
+	dmt_donor_cancel(&r->donor, 0);
+	if (r->phase != DMT_LIVE)
+		dmt_attempt_again(r);
+	dmt_attempt_clear(&r->attempt);
+	dmt_round_open(&r->round, 0);
+	r->attempts = 0;
+}
+
+/* ---- receiving ---- */
+
+static void reattach(struct dmt_replica *r)
+{
+	int reason = dmring_reason(r->link->reader), ret;
+	bool final = reason == DMRING_REASON_RINGDEL || reason == DMRING_REASON_NETNS;
+
+	dmt_replica_reset(r, DMT_GAP, final ? -ENOTCONN : 0, dmring_reason_str(reason));
+	if (final)
+		return;
+	ret = dmt_link_attach_reader(r->link);
+	if (ret == -ENOENT) {
+		dmt_replica_reset(r, DMT_LOST, -ENOTCONN, dmring_why());
+	} else if (ret) {
+		dmt_replica_explain(r, "this replica was evicted and cannot rejoin: %s", dmring_why());
+		r->join_at = dmt_deadline(2 * POLL_MS);
+		poll(NULL, 0, POLL_MS);
+	}
+}
+
+/* The log may be overwritten under a slow reader, so only a copy that proved whole is used. */
+static int receive_one(struct dmt_replica *r, int timeout_ms)
+{
+	struct dmt_buf *copy = &r->scratch;
+	const struct dmring_msg *m;
+	int ret = dmring_next(r->link->reader, &m, timeout_ms);
+
+	if (ret)
+		return ret;
+	copy->len = 0;
+	dmt_buf_add(copy, m->data, m->len);
+	ret = copy->failed ? -ENOMEM : dmring_intact(r->link->reader);
+	if (timeout_ms)
+		r->state.now = boottime_ns() / 1000000;
+	if (!ret)
+		dmt_replica_deliver(r, m->type, DMT_BYTES(copy->data, copy->len));
+	/* DMRING_EV_GAP comes next */
+	return ret == -EOVERFLOW ? 0 : ret;
+}
+
+/* The handle deals with a break before the replica goes on. */
+static void receive(struct dmt_replica *r, int timeout_ms)
+{
+	int i, ret = 0;
+
+	for (i = 0; i < DMT_BATCH && !ret && !r->broken; i++)
+		ret = receive_one(r, i ? 0 : timeout_ms);
+	if (ret == -ENOTCONN)
+		reattach(r);
+	else if (ret && ret != -ETIMEDOUT && ret != -ECANCELED && ret != -EINTR)
+		dmt_replica_reset(r, DMT_LOST, ret, dmring_strerror(ret));
+}
+
+/* ---- publishing ---- */
+
+static int find_stall(const struct dmt_replica *r)
+{
+	const struct dmt_state *s = &r->state;
+	__u64 pending = dmt_journal_head(&s->store.journal)->seq - dmt_published(dmt_state_arena(s))->seq;
+
+	return dmt_voters_stall(&s->voters) ?: r->leaving ? -ESHUTDOWN :
+	       pending > PENDING_MAX ? -ENOBUFS : 0;
+}
+
+/* Outcomes that wait for the disks are also of interest during a stall; see dmt_finish_commits(). */
+static void show_status(struct dmt_replica *r)
+{
+	struct dmt_state *s = &r->state;
+	struct dmt_status *status = &dmt_state_arena(s)->header->status;
+	int stall = find_stall(r);
+
+	if (stall != status->stall || (stall && s->stepped) || s->voters.flags != status->voters.flags)
+		s->store.bells = ~0ULL;
+	s->stepped = false;
+	dmt_copy_words(&status->voters, &s->voters, dmt_voters_size(&s->voters));
+	store_relaxed(&status->heartbeat, s->now);
+	store_relaxed(&status->skipped, r->skipped);
+	store_relaxed(&status->replicas, s->replicas);
+	store_relaxed(&status->legacy, s->legacy);
+	store_relaxed(&status->stall, stall);
+}
+
+/* The fence comes first: a reader that sees a lock released must also see that. */
+static void publish(struct dmt_replica *r)
+{
+	struct dmt_state *s = &r->state;
+
+	if (r->disk)
+		dmt_disk_offer(r->disk, s, r->listed ? r->session : 0);
+	dmt_fence_update(r);
+	dmt_store_publish(&s->store, dmt_voters_visible(&s->voters));
+	show_status(r);
+	if (r->share.count)
+		dmt_arena_ring(dmt_state_arena(s), s->store.bells);
+	s->store.bells = 0;
+	dmt_share_update(&r->share, s);
+}
+
+/* ---- sending ---- */
+
+/* Returns how long it may sleep (ms), or an error */
+static int serve(struct dmt_replica *r)
+{
+	int ret = r->ready_due ? dmt_link_say(r->link, DMT_READY, r->session, 0) : 0;
+	__u64 now = r->state.now * 1000000;
+
+	r->ready_due = ret;
+	ret = ret ?: dmt_donor_send(&r->donor, &r->state, r->link, r->session) ?: dmt_audit(r) ?:
+	      dmt_expire(r);
+	if (ret >= 0 && r->fence_until)
+		ret = MIN((__u64)ret, (MAX(r->fence_until, now) - now) / 1000000 + 1);
+	return r->share.due ? MIN(ret, POLL_MS) : ret;
+}
+
+static int send_due(struct dmt_replica *r)
+{
+	struct dmt_presence self = {
+		.session = r->session, .socket = r->share.id, .loaded = r->phase == DMT_LIVE,
+		.role = r->disk ? DMT_ROLE_KEEPER : DMT_ROLE_REPLICA,
+	};
+	int ret = dmt_status_announce(r->link, self);
+
+	if (ret || r->phase == DMT_REPLAYING)
+		return ret;
+	return r->listed ? serve(r) : dmt_join_step(r) ?: POLL_MS;
+}
+
+/* Returns how long it may sleep (ms) */
+static int work(struct dmt_replica *r)
+{
+	int ret = send_due(r), busy = 0;
+
+	if (ret == -ESRCH)
+		dmt_replica_reset(r, DMT_LOST, ret, NULL);
+	else if (ret == -EMSGSIZE && r->phase != DMT_LIVE)
+		dmt_replica_reset(r, DMT_LOST, ret,
+				  "the ring's largest message is too small for a table");
+	if (r->phase == DMT_LIVE) {
+		const struct dmt_arena *arena = dmt_state_arena(&r->state);
+
+		busy = dmt_store_work(&r->state.store);
+		busy = busy ?: arena != dmt_state_arena(&r->state);
+	}
+	if (busy < 0)
+		dmt_replica_reset(r, DMT_LOST, busy, "out of memory for the replica");
+	return busy ? 0 : ret == -EAGAIN ? RETRY_MS : ret < 0 ? POLL_MS : ret;
+}
+
+void dmt_replica_run(struct dmt_replica *r, int timeout_ms)
+{
+	int sleep_ms;
+
+	r->state.now = boottime_ns() / 1000000;
+	sleep_ms = work(r);
+	receive(r, MIN(timeout_ms, sleep_ms));
+	dmt_replica_replay(r, 8 * DMT_BATCH);
+	if (r->phase == DMT_LIVE)
+		publish(r);
+}
+
+/* A joiner that has asked this replica may have no other source. Clients await their outcomes. */
+bool dmt_replica_may_leave(const struct dmt_replica *r)
+{
+	const struct dmt_arena *arena = dmt_state_arena(&r->state);
+
+	if (r->phase != DMT_LIVE)
+		return true;
+	return r->donor.copies.next == &r->donor.copies &&
+	       (!r->share.count || dmt_voters_stall(&r->state.voters) ||
+		dmt_published(arena) == dmt_journal_head(&r->state.store.journal));
+}

@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: a replica's handling of messages and events
+ */
+#include "replica.h"
+
+/* A joiner gives up when its backlog exceeds this and four times what it has copied (bytes). */
+#define BACKLOG_MAX	0x4000000
+#define KEEPER_FIRST_MS	200	/* for the statuses to show that the keeper is getting the table */
+
+static void out_of_memory(struct dmt_replica *r)
+{
+	dmt_replica_reset(r, DMT_LOST, -ENOMEM, "out of memory for the replica");
+}
+
+static void go_live(struct dmt_replica *r)
+{
+	/* ahead of any commit if there is room, so that the committer is counted as a replica */
+	r->ready_due = dmt_link_say(r->link, DMT_READY, r->session, 0);
+	dmt_attempt_clear(&r->attempt);
+	dmt_snapshot_set(&r->fallback, NULL, NULL);
+	r->bid = (struct dmt_bid){ 0 };
+	r->phase = DMT_LIVE;
+	r->listed = r->state.version;
+}
+
+/* ---- the state machine's input, at once or from the backlog ---- */
+
+/* @ret: what the state machine has said */
+static void conclude(struct dmt_replica *r, int ret)
+{
+	const char *why = "the other replicas declared this handle dead";
+
+	if (ret) {
+		out_of_memory(r);
+	} else if (dmt_state_member(&r->state, r->session)) {
+		return;
+	} else if (r->phase != DMT_LIVE) {
+		dmt_replica_reset(r, DMT_LOST, 0, why);
+	} else if (r->listed) {
+		dmt_replica_explain(r, "%s", why);
+		r->broken = DMT_LOST;
+		r->listed = 0;
+	}
+}
+
+static void apply_txn(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	const struct dmt_member *sender = r->share.id ? dmt_state_member(&r->state, m->session) : NULL;
+	bool own = m->session == r->session;
+
+	r->expiring &= !own || m->ref;
+	if (dmt_state_txn(&r->state, m, m->ref && (own || (sender && sender->node == r->link->node))))
+		out_of_memory(r);
+}
+
+/* A program was quicker to start than the keepers, and has created the table anew. */
+static bool must_give_way(const struct dmt_state *s, const struct dmt_bid *bid, __u64 rank)
+{
+	if (!rank || !s->origin.id)
+		return rank;
+	return bid->flags & DMT_DISK && bid->voters.flags & DMT_CONFIRMED &&
+	       bid->id != s->origin.id && !(s->voters.flags & DMT_CONFIRMED) && !s->legacy;
+}
+
+static void welcome(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	if (m->session == r->session && r->phase == DMT_LIVE && m->ref == r->attempt.round) {
+		r->listed = r->state.version;
+		r->attempt.round = 0;
+	}
+	if (r->share.id && m->join.flags & DMT_CLIENT && m->join.node == r->link->node)
+		dmt_share_admit(&r->share, &r->state, m);
+}
+
+static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	struct dmt_bid bid;
+	int ret;
+
+	dmt_read_bid(m, &bid);
+	if (must_give_way(&r->state, &bid, m->join.rank)) {
+		dmt_replica_reset(r, DMT_LOST, 0, "restoring the table from a keeper's file");
+		return;
+	}
+	dmt_donor_cancel(&r->donor, m->session);
+	ret = dmt_state_join(&r->state, m->session, &m->join, &bid);
+	if (!ret)
+		welcome(r, m);
+	if (!ret && dmt_state_donor(&r->state, &m->join) == r->session)
+		ret = dmt_donor_start(&r->donor, &r->state, m);
+	conclude(r, ret);
+}
+
+static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	struct dmt_state *s = &r->state;
+
+	if (m->type == DMT_TXN)
+		apply_txn(r, m);
+	else if (m->type == DMT_JOIN)
+		apply_join(r, m);
+	else if (m->type == DMT_GONE)
+		conclude(r, dmt_state_gone(s, m));
+	else if (m->type == DMT_READY)
+		dmt_state_ready(s, m);
+	else if (dmt_state_stored(s, m))
+		out_of_memory(r);
+}
+
+static void apply_event(struct dmt_replica *r, struct dmt_bytes bytes)
+{
+	struct dmring_ev ev;
+
+	memcpy(&ev, bytes.data, sizeof(ev));
+	bytes = DMT_BYTES(bytes.data + sizeof(ev), bytes.len - sizeof(ev));
+	if (ev.what == DMRING_EV_LEFT)
+		conclude(r, dmt_state_left(&r->state, ev.node, ev.arg));
+	else
+		conclude(r, dmt_state_view(&r->state, bytes));
+}
+
+static void postpone(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes)
+{
+	struct dmt_attempt *a = &r->attempt;
+
+	if (!a->placed)
+		return;
+	dmt_write(&a->backlog, type, 1);
+	dmt_write_bytes(&a->backlog, bytes, 4);
+	if (a->backlog.failed) {
+		out_of_memory(r);
+	} else if (a->backlog.len > BACKLOG_MAX + 4 * a->intake.offset) {
+		dmt_replica_explain(r, "the table changes faster than it can be copied");
+		dmt_attempt_again(r);
+	}
+}
+
+static void replay_one(struct dmt_replica *r)
+{
+	struct dmt_attempt *a = &r->attempt;
+	struct dmt_reader rest = {
+		.at = a->backlog.data + a->replayed, .left = a->backlog.len - a->replayed,
+	};
+	unsigned int type = dmt_read(&rest, 1);
+	struct dmt_bytes bytes = dmt_read_bytes(&rest, 4);
+	struct dmt_msg m;
+
+	a->replayed = a->backlog.len - rest.left;
+	if (type == DMRING_REC_EVENT)
+		apply_event(r, bytes);
+	else if (!dmt_parse(bytes, &m))
+		apply_message(r, &m);
+}
+
+void dmt_replica_replay(struct dmt_replica *r, unsigned int count)
+{
+	while (r->phase == DMT_REPLAYING && count--) {
+		if (r->attempt.replayed < r->attempt.backlog.len)
+			replay_one(r);
+		else
+			go_live(r);
+	}
+}
+
+/* ---- what is never postponed ---- */
+
+/* An older library may answer too, but its copy lacks the voters and the times to live. */
+static bool is_awaited(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	struct dmt_attempt *a = &r->attempt;
+
+	if (r->phase > DMT_LOADING || !a->placed || m->ref != a->round)
+		return false;
+	if (!a->intake.donor && (m->type == DMT_STREAM || a->takes_legacy)) {
+		a->intake.donor = m->session;
+		a->intake.loader = (struct dmt_loader){
+			.state = &r->state, .shared = r->share.id,
+			.dialect = m->type == DMT_STREAM ? DMT_FOR_REPLICA : DMT_FOR_LEGACY,
+		};
+	}
+	return a->intake.donor == m->session;
+}
+
+static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	int ret;
+
+	dmt_round_open(&r->round, 0);
+	if (m->session == r->session && r->donor.in_flight)
+		r->donor.in_flight--;
+	if (!is_awaited(r, m))
+		return;
+	ret = dmt_intake_add(&r->attempt.intake, m->body);
+	r->phase = ret > 0 ? DMT_REPLAYING : DMT_LOADING;
+	dmt_attempt_extend(r);
+	dmt_replica_explain(r, "the table is still being copied");
+	if (ret == -ENOMEM)
+		out_of_memory(r);
+	else if (ret < 0)
+		dmt_attempt_again(r);
+}
+
+static void found(struct dmt_replica *r)
+{
+	struct dmt_snapshot old = r->round.restores ? r->fallback : (struct dmt_snapshot){ 0 };
+	struct dmt_join self = {
+		.node = r->link->node, .member = dmring_id(r->link->ring),
+		.flags = r->flags | r->bid.flags | DMT_MODERN | DMT_SERVES,
+	};
+
+	if (dmt_state_found(&r->state, old, &r->round.voters, r->share.id) ||
+	    dmt_state_join(&r->state, r->session, &self, &r->bid)) {
+		out_of_memory(r);
+		return;
+	}
+	if (r->disk)
+		dmt_disk_resume(r->disk, old, &r->state);
+	dmt_fence_all(r);
+	go_live(r);
+}
+
+static void take_found(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	bool own = m->session == r->session && r->round.claimed;
+
+	if (!own && !(r->flags & DMT_KEEPS) && dmt_round_has_local_keeper(r))
+		r->join_at = dmt_deadline(KEEPER_FIRST_MS);
+	dmt_round_open(&r->round, 0);
+	if (r->phase != DMT_SEEKING)
+		dmt_replica_reset(r, DMT_LOST, 0, "another member has recreated the table");
+	else if (r->attempt.placed && own)
+		found(r);
+	else if (r->attempt.placed)
+		dmt_attempt_again(r);
+}
+
+static void take_vote(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	if (!m->ref || m->ref != r->round.id)
+		return;
+	if (m->type == DMT_BID)
+		dmt_round_add_bid(r, m);
+	else
+		take_found(r, m);
+}
+
+/* Returns whether it is the one after which this member's copy begins */
+static bool take_join(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	dmt_round_open(&r->round, m->ref);
+	if (r->phase != DMT_LIVE)
+		r->seeking_since = r->seeking_since ?: now_ns();
+	if (m->session == r->session)
+		r->own_round = m->ref;
+	if (m->session != r->session || m->ref != r->attempt.round || r->phase == DMT_LIVE)
+		return false;
+	r->attempt.placed = true;
+	dmt_attempt_extend(r);
+	return true;
+}
+
+static void deliver_message(struct dmt_replica *r, struct dmt_bytes bytes)
+{
+	struct dmt_msg m;
+	int ret = dmt_parse(bytes, &m);
+
+	if (ret == -EPROTONOSUPPORT && dmt_state_member(&r->state, m.session))
+		dmt_replica_reset(r, DMT_LOST, ret, "the table uses a newer format; update libdmring");
+	else if (ret)
+		r->skipped++;
+	else if (m.type == DMT_COPY || m.type == DMT_STREAM)
+		take_piece(r, &m);
+	else if (m.type == DMT_PROBE)
+		dmt_audit_probed(r, &m);
+	else if (m.type == DMT_BID || m.type == DMT_FOUND)
+		take_vote(r, &m);
+	else if (m.type == DMT_JOIN && take_join(r, &m))
+		return;
+	else if (r->phase == DMT_LIVE)
+		apply_message(r, &m);
+	else
+		postpone(r, DMRING_REC_DATA, bytes);
+}
+
+static void deliver_change(struct dmt_replica *r, struct dmt_bytes bytes)
+{
+	const struct dmring_ev *ev = bytes.data;
+
+	if (ev->what == DMRING_EV_VIEW) {
+		dmt_round_open(&r->round, 0);
+		r->seeking_since = 0;
+	}
+	if (r->phase == DMT_LIVE)
+		apply_event(r, bytes);
+	else
+		postpone(r, DMRING_REC_EVENT, bytes);
+}
+
+static void deliver_event(struct dmt_replica *r, struct dmt_bytes bytes)
+{
+	const struct dmring_ev *ev = bytes.data;
+	bool is_view = ev->what == DMRING_EV_VIEW;
+
+	if (ev->what == DMRING_EV_GAP)
+		dmt_replica_reset(r, DMT_GAP, 0, "this replica has missed messages");
+	else if (is_view && !(ev->arg2 & DMRING_VIEW_QUORUM))
+		dmt_replica_reset(r, DMT_LOST, 0, NO_QUORUM_TEXT);
+	else if (is_view && ev->arg2 & DMRING_VIEW_JOINED)
+		dmt_replica_reset(r, DMT_LOST, 0, "this host has only just joined the ring");
+	else if (is_view || ev->what == DMRING_EV_LEFT)
+		deliver_change(r, bytes);
+}
+
+void dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes)
+{
+	if (type == DMRING_REC_DATA)
+		deliver_message(r, bytes);
+	else if (type == DMRING_REC_EVENT && bytes.len >= sizeof(struct dmring_ev))
+		deliver_event(r, bytes);
+}

@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: the sessions in the state, their leases, and the keepers among them
+ */
+#include <stdlib.h>
+
+#include "state.h"
+
+/* Versions that are left out, because a host that the view drops may have seen other contents */
+#define VIEW_GAP	0x100000ULL
+#define HOLDS		(DMT_SERVES | DMT_CLIENT)
+
+struct dmt_member *dmt_state_member(const struct dmt_state *s, __u64 session)
+{
+	struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->session == session)
+			return m;
+	}
+	return NULL;
+}
+
+static void set_flags(struct dmt_state *s, struct dmt_member *m, __u32 flags)
+{
+	s->replicas += !!(flags & HOLDS) - !!(m->flags & HOLDS);
+	m->flags = flags;
+}
+
+int dmt_state_add_member(struct dmt_state *s, __u64 session, const struct dmt_join *join)
+{
+	struct dmt_member *m = malloc(sizeof(*m));
+
+	if (!m)
+		return -ENOMEM;
+	*m = (struct dmt_member){ .session = session, .node = join->node, .id = join->member };
+	set_flags(s, m, join->flags);
+	s->legacy += !(m->flags & DMT_MODERN);
+	cds_list_add_tail(&m->list, &s->members);
+	return 0;
+}
+
+/* ---- keepers ---- */
+
+void dmt_state_find_keepers(struct dmt_state *s)
+{
+	unsigned int disks = 0, unsynced = 0;
+	struct dmt_member *m;
+
+	dmt_voters_clear_presence(&s->voters);
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (!(m->flags & DMT_KEEPS))
+			continue;
+		dmt_voters_add(&s->voters, m->node,
+			       DMT_PRESENT | (m->flags & DMT_DISK ? 0 : DMT_SILENT));
+		disks += !!(m->flags & DMT_DISK);
+		unsynced += !!(m->flags & DMT_UNSYNCED);
+	}
+	if (disks)
+		dmt_voters_set_nosync(&s->voters, unsynced == disks);
+}
+
+static void add_to_origin(struct dmring_table_origin *origin, __u32 node)
+{
+	__u32 i;
+
+	for (i = 0; i < origin->keepers; i++)
+		if (origin->keeper[i] == node)
+			return;
+	if (i < DMRING_HOSTS_MAX)
+		origin->keeper[origin->keepers++] = node;
+}
+
+/* A new version, so that the keeper that stayed longest has the newest file */
+static void list_keepers(struct dmt_state *s)
+{
+	struct dmt_member *m;
+
+	s->origin.keepers = 0;
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->flags & DMT_KEEPS)
+			add_to_origin(&s->origin, m->node);
+	}
+	s->origin_changed = true;
+	s->version++;
+	dmt_state_find_keepers(s);
+}
+
+/* A host has one vote. A second keeper on it only has a spare copy. */
+static bool is_first_keeper(const struct dmt_state *s, const struct dmt_member *keeper)
+{
+	struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->flags & DMT_DISK && m->node == keeper->node)
+			return m == keeper;
+	}
+	return false;
+}
+
+int dmt_state_stored(struct dmt_state *s, const struct dmt_msg *m)
+{
+	const struct dmt_member *keeper = dmt_state_member(s, m->session);
+	struct dmt_reader body = m->body;
+	__u64 began = dmt_read(&body, 8);
+	struct dmt_voter report = { .error = dmt_read(&body, 2), .stored = m->ref };
+
+	if (body.bad || !keeper || !is_first_keeper(s, keeper))
+		return 0;
+	report.node = keeper->node;
+	dmt_voters_stored(&s->voters, s->version, began, &report);
+	return dmt_state_seal(s, NULL);
+}
+
+/* ---- leaving ---- */
+
+/* @fenced: the session's process may still be running, and may not know */
+struct ending {
+	struct dmt_state *state;
+	__u64 session;
+	bool fenced;
+};
+
+static int end_lease(const struct dmt_entry *e, void *arg)
+{
+	const struct ending *end = arg;
+	struct dmt_state *s = end->state;
+
+	if (e->owner != end->session)
+		return 0;
+	dmt_journal_del(&s->store.journal, dmt_key(e));
+	if (end->fenced) {
+		unsigned int bit = dmt_fence_bit(dmt_key(e));
+
+		s->fence[bit / 64] |= 1ULL << bit % 64;
+		s->fence_raised = true;
+	}
+	return 0;
+}
+
+/* The tree is frozen when the walk begins, so the deletions do not disturb it. */
+static int end_leases(struct dmt_state *s, const struct dmt_member *m, bool fenced)
+{
+	struct ending end = { s, m->session, fenced };
+
+	if (!m->leases)
+		return 0;
+	if (dmt_store_reserve(&s->store, 0, 0))
+		return -ENOMEM;
+	dmt_tree_each_lease(dmt_state_root(s), end_lease, &end);
+	s->version += !!s->store.journal.changes.len;
+	return s->store.journal.changes.failed ? -ENOMEM : 0;
+}
+
+static int remove_member(struct dmt_state *s, struct dmt_member *m, bool fenced)
+{
+	int ret = end_leases(s, m, fenced);
+	bool kept = m->flags & DMT_KEEPS;
+
+	s->legacy -= !(m->flags & DMT_MODERN);
+	s->departures++;
+	set_flags(s, m, 0);
+	cds_list_del(&m->list);
+	free(m);
+	if (kept)
+		list_keepers(s);
+	return ret ?: dmt_state_seal(s, NULL);
+}
+
+int dmt_state_gone(struct dmt_state *s, const struct dmt_msg *m)
+{
+	struct dmt_member *gone = dmt_state_member(s, m->ref);
+
+	return gone ? remove_member(s, gone, m->session != m->ref) : 0;
+}
+
+int dmt_state_left(struct dmt_state *s, __u32 node, __u32 id)
+{
+	struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->node == node && m->id == id)
+			return remove_member(s, m, false);
+	}
+	return 0;
+}
+
+static bool stays(struct dmt_bytes hosts, __u32 node)
+{
+	struct dmring_ev_host host;
+	size_t at;
+
+	for (at = 0; at + sizeof(host) <= hosts.len; at += sizeof(host)) {
+		memcpy(&host, hosts.data + at, sizeof(host));
+		if (host.node == node && host.what == DMRING_HOST_STAYED)
+			return true;
+	}
+	return false;
+}
+
+int dmt_state_view(struct dmt_state *s, struct dmt_bytes hosts)
+{
+	struct dmt_member *m, *next;
+
+	s->version += VIEW_GAP;
+	cds_list_for_each_entry_safe(m, next, &s->members, list) {
+		m->suspected = false;
+		if (!stays(hosts, m->node) && remove_member(s, m, true))
+			return -ENOMEM;
+	}
+	return dmt_state_seal(s, NULL);
+}
+
+/* ---- joining ---- */
+
+static void add_keeper(struct dmt_state *s, const struct dmt_join *join, const struct dmt_bid *bid)
+{
+	if (join->flags & DMT_DISK)
+		dmt_voters_join(&s->voters, join->node,
+				bid->id && bid->id == s->origin.id ? &bid->voters : NULL,
+				bid->voters.hosts);
+	list_keepers(s);
+}
+
+/* A session joins again, and keeps its leases, when it changes where it reads the table. */
+int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *join,
+		   const struct dmt_bid *bid)
+{
+	const __u32 changing = DMT_CLIENT | DMT_COPYING;
+	struct dmt_member *m = dmt_state_member(s, session);
+
+	if (m) {
+		set_flags(s, m, (m->flags & ~changing) | (join->flags & changing));
+		return 0;
+	}
+	/* A member has one session: this also ends that of a handle which has become stale. */
+	if (dmt_state_left(s, join->node, join->member) || dmt_state_add_member(s, session, join))
+		return -ENOMEM;
+	if (join->flags & DMT_KEEPS)
+		add_keeper(s, join, bid);
+	return dmt_state_seal(s, NULL);
+}
+
+void dmt_state_ready(struct dmt_state *s, const struct dmt_msg *m)
+{
+	struct dmt_member *ready = dmt_state_member(s, m->session);
+
+	if (!ready)
+		return;
+	set_flags(s, ready, (ready->flags & ~(m->ref ? 0 : DMT_CLIENT | DMT_COPYING)) | DMT_SERVES);
+	ready->suspected = false;
+}
+
+/* ---- donors. The oldest is the likeliest to stay; if it does not answer, the others take turns. */
+
+static bool serves(const struct dmt_member *m)
+{
+	return m->flags & DMT_SERVES;
+}
+
+bool dmt_member_is_donor(const struct dmt_member *m)
+{
+	return (m->flags & (HOLDS | DMT_MODERN | DMT_COPYING)) == (DMT_SERVES | DMT_MODERN);
+}
+
+static const struct dmt_member *take_turn(const struct dmt_state *s, __u32 attempt,
+					  bool (*may)(const struct dmt_member *m))
+{
+	unsigned int count = 0;
+	struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list)
+		count += may(m);
+	attempt = count ? attempt % count : 0;
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (may(m) && !attempt--)
+			return m;
+	}
+	return NULL;
+}
+
+/* An older library answers whenever it is its turn among all that serve. */
+__u64 dmt_state_donor(const struct dmt_state *s, const struct dmt_join *join)
+{
+	const struct dmt_member *m = take_turn(s, join->attempt, serves);
+
+	if (join->flags & DMT_NO_COPY)
+		return 0;
+	if (join->flags & DMT_MODERN || !m || m->flags & DMT_MODERN)
+		m = take_turn(s, join->attempt, dmt_member_is_donor);
+	return m ? m->session : 0;
+}

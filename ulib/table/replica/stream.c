@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: encoding a table as a stream of records
+ */
+#include "../../clock.h"
+#include "stream.h"
+
+/* A copy carries the time that is left, plus a bias that keeps it positive. */
+__u64 dmt_clock_shift(enum dmt_dialect dialect)
+{
+	__u64 zero = dialect == DMT_FOR_FILE ? clock_ns(CLOCK_REALTIME) / 1000000 : DMRING_TABLE_TTL_MAX;
+
+	return zero - boottime_ns() / 1000000;
+}
+
+static void encode_delete(struct dmt_buf *b, const struct dmt_entry *e)
+{
+	dmt_write(b, DMT_REC_DELETE, 1);
+	dmt_write_bytes(b, dmt_key(e), 2);
+}
+
+static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e, enum dmt_dialect dialect)
+{
+	if (e->expires && dialect != DMT_FOR_LEGACY) {
+		dmt_write(b, DMT_REC_EXPIRY, 1);
+		dmt_write(b, e->expires + dmt_clock_shift(dialect), 8);
+	}
+	dmt_write(b, DMT_REC_ENTRY, 1);
+	dmt_write(b, e->version, 8);
+	dmt_write(b, e->owner, 8);
+	dmt_write_bytes(b, dmt_key(e), 2);
+	dmt_write_bytes(b, dmt_value(e), 4);
+}
+
+static void encode_step(struct dmt_buf *b, const struct dmt_step *step)
+{
+	dmt_write(b, DMT_REC_STEP, 1);
+	dmt_write(b, step->version, 8);
+	dmt_write(b, step->mark, 8);
+}
+
+static bool is_left_out(const struct dmt_encoder *enc, const struct dmt_entry *e)
+{
+	return e->owner && enc->dialect == DMT_FOR_FILE;
+}
+
+struct piece {
+	struct dmt_encoder *enc;
+	struct dmt_buf *buf;
+	size_t len;
+};
+
+static int encode_until_full(const struct dmt_entry *e, void *arg)
+{
+	const struct piece *p = arg;
+
+	if (!is_left_out(p->enc, e))
+		encode_entry(p->buf, e, p->enc->dialect);
+	p->enc->entry = e;
+	return p->buf->len >= p->len || p->buf->failed;
+}
+
+static void encode_change(struct dmt_encoder *enc, struct dmt_buf *b)
+{
+	const struct dmt_change *change = &enc->step->change[enc->step->count - enc->left--];
+	const struct dmt_entry *e = dmt_get(&change->entry);
+
+	if (change->deleted || is_left_out(enc, e))
+		encode_delete(b, e);
+	else
+		encode_entry(b, e, enc->dialect);
+}
+
+static void begin_step(struct dmt_encoder *enc, struct dmt_buf *b)
+{
+	__u64 mark = enc->step->mark;
+
+	enc->step = dmt_load(&enc->step->next);
+	enc->left = enc->step->count;
+	if (enc->dialect == DMT_FOR_REPLICA && enc->step->mark != mark)
+		encode_step(b, enc->step);
+}
+
+bool dmt_encode(struct dmt_encoder *enc, struct dmt_buf *b, size_t len)
+{
+	struct piece piece = { enc, b, len };
+
+	if (b->len >= len ||
+	    dmt_tree_each_after(enc->root, enc->entry ? dmt_key(enc->entry) : DMT_EMPTY,
+				encode_until_full, &piece))
+		return false;
+	enc->root = NULL;
+	while (enc->left || enc->step != enc->last) {
+		if (b->len >= len)
+			return false;
+		if (enc->left)
+			encode_change(enc, b);
+		else
+			begin_step(enc, b);
+	}
+	return true;
+}
+
+void dmt_encode_origin(struct dmt_buf *b, const struct dmt_step *step)
+{
+	const struct dmring_table_origin *origin = dmt_origin(step);
+	__u32 i;
+
+	dmt_write(b, DMT_REC_ORIGIN, 1);
+	dmt_write(b, step->version, 8);
+	dmt_write(b, origin->id, 8);
+	dmt_write(b, origin->began, 8);
+	dmt_write(b, origin->resumed, 8);
+	dmt_write(b, origin->keepers, 4);
+	for (i = 0; i < origin->keepers; i++)
+		dmt_write(b, origin->keeper[i], 4);
+}
+
+void dmt_encode_voters(struct dmt_buf *b, const struct dmt_voters *voters)
+{
+	dmt_write(b, DMT_REC_VOTERS, 1);
+	dmt_voters_write(b, voters);
+}
+
+static void encode_members(struct dmt_buf *b, const struct dmt_state *s)
+{
+	const struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		dmt_write(b, DMT_REC_MEMBER, 1);
+		dmt_write(b, m->session, 8);
+		dmt_write(b, m->node, 4);
+		dmt_write(b, m->id, 4);
+		dmt_write(b, m->flags, 4);
+	}
+}
+
+static void encode_fence(struct dmt_buf *b, const struct dmt_state *s)
+{
+	int i;
+
+	for (i = 0; i < DMT_FENCE_WORDS; i++) {
+		if (!s->fence[i])
+			continue;
+		dmt_write(b, DMT_REC_FENCE, 1);
+		dmt_write(b, i, 1);
+		dmt_write(b, s->fence[i], 8);
+	}
+}
+
+/* The joiner gets the durable table and the later steps apart, to show only the former. */
+void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_encoder *enc)
+{
+	enc->last = dmt_journal_head(&s->store.journal);
+	enc->step = enc->dialect == DMT_FOR_LEGACY ? enc->last : dmt_published(dmt_state_arena(s));
+	enc->root = dmt_root(enc->step);
+	dmt_encode_origin(b, enc->last);
+	encode_members(b, s);
+	if (enc->dialect == DMT_FOR_LEGACY)
+		return;
+	dmt_encode_voters(b, &s->voters);
+	encode_fence(b, s);
+	encode_step(b, enc->step);
+}

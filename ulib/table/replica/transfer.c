@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: state transfer
+ *
+ * A copy is a stream of records, cut into pieces anywhere, so that an entry need not fit a message:
+ * those get smaller as a ring gains hosts. The donor encodes it piece by piece from a snapshot.
+ */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "transfer.h"
+
+#define PIECE_SIZE	16000U		/* two fit the input space */
+#define PIECE_HEAD	(DMT_HEAD_SIZE + 8)
+#define WINDOW		8		/* pieces; commits wait behind no more than these */
+
+/**
+ * struct copy - one that is being given
+ * @arena: which @encoder reads; a reference
+ * @encoded: and not sent yet
+ * @offset: bytes sent
+ * @complete: DMT_REC_END is encoded
+ */
+struct copy {
+	struct cds_list_head list;
+	__u64 joiner;
+	__u64 round;
+	struct dmt_arena *arena;
+	struct dmt_encoder encoder;
+	struct dmt_buf encoded;
+	__u64 offset;
+	bool complete;
+};
+
+int dmt_donor_start(struct dmt_donor *d, const struct dmt_state *s, const struct dmt_msg *join)
+{
+	struct copy *c = calloc(1, sizeof(*c));
+
+	if (!c)
+		return -ENOMEM;
+	c->joiner = join->session;
+	c->round = join->ref;
+	c->arena = dmt_arena_get(dmt_state_arena(s));
+	c->encoder.dialect = join->join.flags & DMT_MODERN ? DMT_FOR_REPLICA : DMT_FOR_LEGACY;
+	dmt_encode_state(&c->encoded, s, &c->encoder);
+	cds_list_add(&c->list, &d->copies);
+	return 0;
+}
+
+static void free_copy(struct copy *c)
+{
+	cds_list_del(&c->list);
+	dmt_arena_put(c->arena);
+	dmt_buf_free(&c->encoded);
+	free(c);
+}
+
+void dmt_donor_cancel(struct dmt_donor *d, __u64 joiner)
+{
+	struct copy *c, *next;
+
+	cds_list_for_each_entry_safe(c, next, &d->copies, list) {
+		if (!joiner || c->joiner == joiner)
+			free_copy(c);
+	}
+}
+
+static int send_piece(struct copy *c, struct dmt_link *l, __u64 session)
+{
+	size_t len = MIN(PIECE_SIZE, dmring_max_msg(l->ring) - PIECE_HEAD);
+	struct dmt_buf msg = { 0 };
+	int ret;
+
+	if (!c->complete && dmt_encode(&c->encoder, &c->encoded, len)) {
+		dmt_write(&c->encoded, DMT_REC_END, 1);
+		c->complete = true;
+	}
+	len = MIN(len, c->encoded.len);
+	dmt_write_head(&msg, c->encoder.dialect == DMT_FOR_LEGACY ? DMT_COPY : DMT_STREAM, session,
+		       c->round);
+	dmt_write(&msg, c->offset, 8);
+	dmt_buf_add(&msg, c->encoded.data, len);
+	ret = c->encoded.failed ? -ENOMEM : dmt_link_send(l, &msg);
+	dmt_buf_free(&msg);
+	if (ret)
+		return ret;
+	dmt_buf_consume(&c->encoded, len);
+	c->offset += len;
+	return 0;
+}
+
+int dmt_donor_send(struct dmt_donor *d, const struct dmt_state *s, struct dmt_link *l,
+		   __u64 session)
+{
+	while (!cds_list_empty(&d->copies) && d->in_flight < WINDOW) {
+		struct copy *c = cds_list_first_entry(&d->copies, struct copy, list);
+		int ret;
+
+		/* A joiner whose copy fails here asks the next donor. */
+		if (c->encoded.failed || !dmt_state_member(s, c->joiner)) {
+			free_copy(c);
+			continue;
+		}
+		ret = send_piece(c, l, session);
+		if (ret)
+			return ret;
+		d->in_flight++;
+		cds_list_del(&c->list);
+		cds_list_add_tail(&c->list, &d->copies);
+		if (c->complete && !c->encoded.len)
+			free_copy(c);
+	}
+	return 0;
+}
+
+int dmt_intake_add(struct dmt_intake *in, struct dmt_reader piece)
+{
+	struct dmt_reader r;
+	size_t left;
+	int ret;
+
+	if (dmt_read(&piece, 8) != in->offset || piece.bad || in->rest.len > DMT_RECORD_MAX)
+		return -EBADMSG;
+	in->offset += piece.left;
+	dmt_buf_add(&in->rest, piece.at, piece.left);
+	if (in->rest.failed)
+		return -ENOMEM;
+	r = (struct dmt_reader){ .at = in->rest.data, .left = in->rest.len };
+	do {
+		left = r.left;
+		ret = dmt_load_record(&in->loader, &r);
+	} while (!ret);
+	dmt_buf_consume(&in->rest, in->rest.len - left);
+	return ret == -EAGAIN ? 0 : ret;
+}

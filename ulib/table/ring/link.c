@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: a handle's membership of its ring
+ */
+#include <stdlib.h>
+#include <linux/dmring_netlink.h>
+
+#include "link.h"
+
+/* Process scope keeps each sender's order only; one sender at a time makes that a total order. */
+static pthread_mutex_t process_order = PTHREAD_MUTEX_INITIALIZER;
+
+static int attach(const struct dmt_link *l, struct dmring **ring, __u32 flags)
+{
+	struct dmring_opts o = {
+		.size = sizeof(o), .flags = flags, .scope = l->scope, .device = l->device,
+	};
+
+	return dmring_attach(ring, l->name, &o);
+}
+
+static void replace_reader(struct dmt_link *l, struct dmring *reader)
+{
+	struct dmring *old = l->reader;
+
+	pthread_mutex_lock(&l->lock);
+	l->reader = reader;
+	pthread_mutex_unlock(&l->lock);
+	if (old)
+		dmring_detach(old);
+}
+
+int dmt_link_attach_reader(struct dmt_link *l)
+{
+	struct dmring *reader;
+	int ret = attach(l, &reader, DMRING_EVENTS | DMRING_UNWILLING);
+
+	if (!ret)
+		replace_reader(l, reader);
+	return ret;
+}
+
+void dmt_link_detach_reader(struct dmt_link *l)
+{
+	replace_reader(l, NULL);
+}
+
+static int check_ring(struct dmt_link *l)
+{
+	struct dmt_ring_info info = { 0 };
+	int ret = dmt_ring_info(l->name, &info);
+
+	if (ret)
+		return ret;
+	if (info.order == DMRING_ORDER_FIFO)
+		return dmring_fail(-EPROTOTYPE,
+				   "ring \"%s\" has order fifo, but a table needs total order; create a separate ring with \"order safe\"",
+				   l->name);
+	l->node = info.node;
+	l->network = info.scope == DMRING_SCOPE_NETWORK;
+	l->tentative = l->network && info.order != DMRING_ORDER_SAFE;
+	return 0;
+}
+
+int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_table_opts *o)
+{
+	int ret;
+
+	pthread_mutex_init(&l->lock, NULL);
+	l->scope = o->scope;
+	l->name = strdup(name ?: "");
+	l->device = o->device ? strdup(o->device) : NULL;
+	if (!l->name || (o->device && !l->device))
+		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
+	ret = attach(l, &l->ring, DMRING_SEND_ONLY);
+	if (ret || l->scope == DMRING_PROCESS)
+		return ret;
+	l->awaits_keeper = o->flags & DMRING_TABLE_CREATE && !o->kept && !o->file &&
+			   dmt_conf_keeps(l->name);
+	return check_ring(l);
+}
+
+int dmt_link_close(struct dmt_link *l)
+{
+	free(l->name);
+	free(l->device);
+	if (l->reader)
+		dmring_detach(l->reader);
+	return l->ring ? dmring_detach(l->ring) : 0;
+}
+
+int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
+{
+	pthread_mutex_t *lock = l->scope == DMRING_PROCESS ? &process_order : &l->lock;
+	int ret;
+
+	if (msg->failed)
+		return dmring_fail(-ENOMEM, "cannot send to the table's ring: out of memory");
+	pthread_mutex_lock(lock);
+	ret = dmring_send(l->ring, msg->data, msg->len);
+	if (ret == -EMSGSIZE)
+		dmring_fail(ret,
+			    "the transaction (%zu bytes) exceeds the ring's largest message (%u bytes); split it, or give the ring a larger log",
+			    msg->len, dmring_max_msg(l->ring));
+	pthread_mutex_unlock(lock);
+	return ret;
+}
+
+int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg)
+{
+	void *to;
+	int ret;
+
+	if (msg->failed || !l->network)
+		return dmt_link_send(l, msg);
+	pthread_mutex_lock(&l->lock);
+	ret = dmring_reserve(l->ring, msg->len, &to);
+	if (!ret) {
+		memcpy(to, msg->data, msg->len);
+		ret = dmring_commit(l->ring, msg->len);
+	}
+	pthread_mutex_unlock(&l->lock);
+	return ret == -EMSGSIZE ? dmt_link_send(l, msg) : ret;
+}
+
+/* It fails only when the member is detached, which the table's thread finds out by reading. */
+void dmt_link_flush(struct dmt_link *l)
+{
+	if (!l->network)
+		return;
+	pthread_mutex_lock(&l->lock);
+	dmring_submit(l->ring);
+	pthread_mutex_unlock(&l->lock);
+}
+
+static int send_and_free(struct dmt_link *l, struct dmt_buf *msg)
+{
+	int ret = dmt_link_send(l, msg);
+
+	dmt_buf_free(msg);
+	return ret;
+}
+
+int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref)
+{
+	struct dmt_buf msg = { 0 };
+
+	dmt_write_head(&msg, type, session, ref);
+	return send_and_free(l, &msg);
+}
+
+int dmt_link_introduce(struct dmt_link *l, const struct dmt_msg *m, const struct dmt_bid *bid)
+{
+	struct dmt_join join = m->join;
+	struct dmt_buf msg = { 0 };
+
+	join.node = l->node;
+	join.member = dmring_id(l->ring);
+	join.flags |= DMT_MODERN;
+	dmt_write_head(&msg, m->type, m->session, m->ref);
+	dmt_write_join(&msg, &join);
+	if (bid)
+		dmt_write_bid(&msg, bid);
+	return send_and_free(l, &msg);
+}
+
+bool dmt_link_is_stable(struct dmt_link *l)
+{
+	return !l->network || dmring_stable(l->ring) == dmring_sent(l->ring);
+}
+
+/* If this fails, the thread still looks up within a second. */
+void dmt_link_wake(struct dmt_link *l)
+{
+	pthread_mutex_lock(&l->lock);
+	if (l->reader)
+		dmring_wake(l->reader);
+	pthread_mutex_unlock(&l->lock);
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: netlink queries about a ring
+ */
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+#include <linux/genetlink.h>
+
+#include "link.h"
+
+union packet {
+	struct nlmsghdr head;
+	char bytes[8192];
+};
+
+static void begin(union packet *p, __u16 family, __u8 command)
+{
+	struct genlmsghdr *genl;
+
+	memset(p, 0, sizeof(*p));
+	mnl_nlmsg_put_header(p);
+	p->head.nlmsg_type = family;
+	p->head.nlmsg_flags = NLM_F_REQUEST;
+	genl = mnl_nlmsg_put_extra_header(&p->head, sizeof(*genl));
+	genl->cmd = command;
+	genl->version = DMRING_GENL_VERSION;
+}
+
+/* Send @p, and call @fn for the attributes of the answer */
+static int ask(struct mnl_socket *nl, union packet *p, mnl_attr_cb_t fn, void *arg)
+{
+	ssize_t len = mnl_socket_sendto(nl, p, p->head.nlmsg_len);
+
+	if (len >= 0)
+		len = mnl_socket_recvfrom(nl, p, sizeof(*p));
+	if (len < 0 || mnl_cb_run(p, len, 0, 0, NULL, NULL) < 0)
+		return -errno;
+	return mnl_attr_parse(&p->head, GENL_HDRLEN, fn, arg) < 0 ? -EPROTO : 0;
+}
+
+static int take_family(const struct nlattr *attr, void *family)
+{
+	if (mnl_attr_get_type(attr) == CTRL_ATTR_FAMILY_ID)
+		*(__u16 *)family = mnl_attr_get_u16(attr);
+	return MNL_CB_OK;
+}
+
+static int take_field(const struct nlattr *attr, void *arg)
+{
+	struct dmt_ring_info *info = arg;
+
+	if (mnl_attr_get_type(attr) == DMRING_A_RING_NODE)
+		info->node = mnl_attr_get_u32(attr);
+	else if (mnl_attr_get_type(attr) == DMRING_A_RING_HOSTS)
+		info->hosts = mnl_attr_get_u32(attr);
+	else if (mnl_attr_get_type(attr) == DMRING_A_RING_SCOPE)
+		info->scope = mnl_attr_get_u8(attr);
+	else if (mnl_attr_get_type(attr) == DMRING_A_RING_ORDER)
+		info->order = mnl_attr_get_u8(attr);
+	return MNL_CB_OK;
+}
+
+static int take_ring(const struct nlattr *attr, void *info)
+{
+	if (mnl_attr_get_type(attr) != DMRING_A_RING)
+		return MNL_CB_OK;
+	return mnl_attr_parse_nested(attr, take_field, info);
+}
+
+/* Begins @p as @command, with the ring's name in the attribute @name_attr of a @nest */
+static int begin_for_ring(struct mnl_socket *nl, union packet *p, __u8 command, __u16 nest,
+			  __u16 name_attr, const char *name)
+{
+	struct nlattr *attr;
+	__u16 family = 0;
+	int ret;
+
+	begin(p, GENL_ID_CTRL, CTRL_CMD_GETFAMILY);
+	mnl_attr_put_strz(&p->head, CTRL_ATTR_FAMILY_NAME, DMRING_GENL_NAME);
+	ret = ask(nl, p, take_family, &family);
+	begin(p, family, command);
+	attr = mnl_attr_nest_start(&p->head, nest);
+	mnl_attr_put_strz(&p->head, name_attr, name);
+	mnl_attr_nest_end(&p->head, attr);
+	return ret;
+}
+
+static int get_ring(struct mnl_socket *nl, const char *name, void *info)
+{
+	union packet p;
+
+	return begin_for_ring(nl, &p, DMRING_CMD_RING_GET, DMRING_A_RING, DMRING_A_RING_NAME,
+			      name) ?: ask(nl, &p, take_ring, info);
+}
+
+static int count_message(const struct nlmsghdr *head, void *count)
+{
+	(void)head;
+	++*(int *)count;
+	return MNL_CB_OK;
+}
+
+static int count_peers(struct mnl_socket *nl, const char *name, void *count)
+{
+	union packet p;
+	int ret = begin_for_ring(nl, &p, DMRING_CMD_PEER_GET, DMRING_A_PEER, DMRING_A_PEER_RING,
+				 name);
+
+	if (ret)
+		return ret;
+	p.head.nlmsg_flags |= NLM_F_DUMP;
+	ret = mnl_socket_sendto(nl, &p, p.head.nlmsg_len);
+	while (ret > 0 && (ret = mnl_socket_recvfrom(nl, &p, sizeof(p))) > 0)
+		ret = mnl_cb_run(&p, ret, 0, 0, count_message, count);
+	return ret < 0 ? -errno : 0;
+}
+
+static int query(int (*fn)(struct mnl_socket *nl, const char *name, void *arg), const char *name,
+		 void *arg)
+{
+	struct mnl_socket *nl = mnl_socket_open2(NETLINK_GENERIC, SOCK_CLOEXEC);
+	int ret = nl ? fn(nl, name, arg) : -errno;
+
+	if (nl)
+		mnl_socket_close(nl);
+	if (ret)
+		dmring_fail(ret, "cannot query ring \"%s\" over AF_NETLINK: %s", name,
+			    dmring_strerror(ret));
+	return ret;
+}
+
+int dmt_ring_info(const char *name, struct dmt_ring_info *info)
+{
+	return query(get_ring, name, info);
+}
+
+int dmt_ring_peers(const char *name)
+{
+	int count = 0;
+
+	return query(count_peers, name, &count) ?: count;
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: the statuses by which handles know of each other
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "../../../common/text/table-status.h"
+#include "link.h"
+
+static const char *const role_words[] = {
+	[DMT_ROLE_LEGACY] = "",
+	[DMT_ROLE_CLIENT] = DMT_STATUS_CLIENT,
+	[DMT_ROLE_REPLICA] = DMT_STATUS_REPLICA,
+	[DMT_ROLE_KEEPER] = DMT_STATUS_KEEPER,
+};
+
+static int publish_locked(struct dmt_link *l, struct dmt_presence p)
+{
+	char text[DMRING_STATUS_SIZE], socket[18] = "";
+	int ret;
+
+	if (p.socket)
+		snprintf(socket, sizeof(socket), " %016llx", (unsigned long long)p.socket);
+	snprintf(text, sizeof(text), DMT_STATUS_SESSION "%016llx%s%s%s",
+		 (unsigned long long)p.session, role_words[p.role], socket,
+		 p.leases ? DMT_STATUS_LEASES : "");
+	ret = dmring_status_set(l->ring, p.loaded, 0, text);
+	if (!ret)
+		l->status = p;
+	return ret;
+}
+
+int dmt_status_announce(struct dmt_link *l, struct dmt_presence p)
+{
+	const struct dmt_presence *old = &l->status;
+	int ret = 0;
+
+	pthread_mutex_lock(&l->lock);
+	p.leases = old->leases && old->session == p.session;
+	if (p.session != old->session || p.role != old->role || p.loaded != old->loaded)
+		ret = publish_locked(l, p);
+	pthread_mutex_unlock(&l->lock);
+	return ret;
+}
+
+/* If the session has ended, its transaction is rejected anyway. */
+int dmt_status_tag_leases(struct dmt_link *l, __u64 session)
+{
+	struct dmt_presence p;
+	int ret = 0;
+
+	pthread_mutex_lock(&l->lock);
+	p = l->status;
+	p.leases = true;
+	if (p.session == session && !l->status.leases)
+		ret = publish_locked(l, p);
+	pthread_mutex_unlock(&l->lock);
+	return ret;
+}
+
+bool dmt_status_has_leases(struct dmt_link *l, __u64 session)
+{
+	bool leases;
+
+	pthread_mutex_lock(&l->lock);
+	leases = l->status.session == session && l->status.leases;
+	pthread_mutex_unlock(&l->lock);
+	return leases;
+}
+
+/* Advances *@text if it starts with @word */
+static bool skip(const char **text, const char *word)
+{
+	if (strncmp(*text, word, strlen(word)))
+		return false;
+	*text += strlen(word);
+	return true;
+}
+
+struct survey {
+	void (*fn)(const struct dmt_presence *p, void *arg);
+	void *arg;
+};
+
+static int survey_one(const struct dmring_member_status *s, void *arg)
+{
+	struct dmt_presence p = { .node = s->node, .member = s->member, .loaded = s->state };
+	const struct survey *survey = arg;
+	const char *text = s->text;
+
+	if (!skip(&text, DMT_STATUS_SESSION))
+		return 0;
+	p.session = strtoull(text, (char **)&text, 16);
+	for (p.role = DMT_ROLE_KEEPER; !skip(&text, role_words[p.role]);)
+		p.role--;
+	if (p.role == DMT_ROLE_KEEPER)
+		p.socket = strtoull(text, (char **)&text, 16);
+	p.leases = skip(&text, DMT_STATUS_LEASES);
+	survey->fn(&p, survey->arg);
+	return 0;
+}
+
+int dmt_status_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *p, void *arg),
+		      void *arg)
+{
+	struct survey survey = { fn, arg };
+	int ret = dmring_status_each(l->ring, survey_one, &survey);
+
+	return ret < 0 ? ret : 0;
+}

@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: a handle's session, and the choice of the arena that it reads
+ *
+ * The handle reads its host's keeper whenever that has the table, and runs a private replica
+ * otherwise. The session outlasts a change between the two, so a keeper's restart costs no lock.
+ * It ends when the host has no quorum, because the other hosts may then give its locks away.
+ */
+#include <sys/param.h>
+
+#include "table.h"
+
+#define IDLE_MS		1000
+#define POLL_MS		50	/* no event tells that a status has changed */
+#define LOOK_MS		5000	/* for a keeper, while the private replica is live */
+#define SHUN_MS		30000	/* a keeper that did not answer; also the wait for its copy */
+#define LAG_MAX_MS	15000	/* without a source, until the handle is stale */
+#define RESTART_MAX_MS	5000	/* for the keeper to return, before a large table is copied */
+#define ENTRIES_PER_MS	10
+
+static bool has_passed(__u64 since, __u64 ms)
+{
+	return now_ns() - since >= ms * 1000000;
+}
+
+void dmt_session_end(struct dmring_table *t, int error, const char *why)
+{
+	struct dmt_session *s = &t->session;
+	struct dmring_quorum quorum = { 0 };
+
+	dmt_tell_why(t, why);
+	dmt_turn_stale(t, error);
+	dmt_client_close(&s->client);
+	if (error)
+		return;
+	dmring_quorum_get(t->link.ring, &quorum);
+	s->generation = quorum.generation;
+	s->id = dmt_random();
+	s->source = 0;
+	s->lost_at = 0;
+	s->look_at = 0;
+	if (s->replica)
+		dmt_replica_set_session(s->replica, s->id);
+}
+
+static void lose_source(struct dmring_table *t, const char *why)
+{
+	struct dmt_session *s = &t->session;
+
+	if (s->source) {
+		dmt_follow(t);
+		dmt_tell_why(t, why);
+		dmt_disconnect(t);
+		s->lost_at = now_ns();
+	}
+	s->source = 0;
+	s->look_at = 0;
+}
+
+/* ---- the ring ---- */
+
+static void check_member(struct dmring_table *t)
+{
+	struct dmring_ev ev;
+	int ret;
+
+	while (!(ret = dmring_event(t->link.ring, &ev))) {
+		if (ev.what == DMRING_EV_REJECTED)
+			dmt_session_end(t, 0, "the ring rejected a message from this handle");
+	}
+	if (ret == -ENOTCONN)
+		dmt_session_end(t, ret, dmring_reason_str(dmring_reason(t->link.ring)));
+}
+
+/* A ring whose hosts cannot tell counts as having a quorum. */
+static void check_quorum(struct dmring_table *t)
+{
+	struct dmt_session *s = &t->session;
+	struct dmring_quorum quorum = { .generation = s->generation };
+	int ret = t->link.network ? dmring_quorum_get(t->link.ring, &quorum) : -EOPNOTSUPP;
+
+	s->lease_end = ret == -EOPNOTSUPP ? ~0ULL : ret ? 0 :
+		       quorum.confirmed_ns + quorum.lease_ms * 1000000ULL;
+	if (quorum.generation != s->generation)
+		dmt_session_end(t, 0, "this host has only just joined the ring");
+	else if (ret == -ENOLINK && t->live)
+		dmt_session_end(t, 0, NO_QUORUM_TEXT);
+}
+
+/* ---- finding a source ---- */
+
+/* @keeper: that of this host, or all zero. @loaded: any replica has the table. */
+struct survey {
+	__u32 node;
+	struct dmt_presence keeper;
+	bool loaded;
+};
+
+static void survey_one(const struct dmt_presence *p, void *arg)
+{
+	struct survey *survey = arg;
+
+	survey->loaded |= p->loaded;
+	if (p->socket && p->node == survey->node && !survey->keeper.loaded)
+		survey->keeper = *p;
+}
+
+static void drop_replica(struct dmt_session *s)
+{
+	if (s->replica)
+		dmt_replica_destroy(s->replica);
+	s->replica = NULL;
+}
+
+static int announce_client(struct dmring_table *t)
+{
+	return dmt_status_announce(&t->link, (struct dmt_presence){
+		.session = t->session.id, .role = DMT_ROLE_CLIENT });
+}
+
+/* A private replica that is in use goes on until the keeper has taken over. */
+static int connect_to(struct dmring_table *t, const struct dmt_presence *keeper)
+{
+	struct dmt_session *s = &t->session;
+	int ret;
+
+	if (!s->source)
+		drop_replica(s);
+	ret = (s->replica ? 0 : announce_client(t)) ?:
+	      dmt_client_connect(&s->client, &t->link, keeper->socket, s->id);
+	if (ret && ret != -EAGAIN)
+		s->shun_until = dmt_deadline(POLL_MS * 10);
+	return ret;
+}
+
+static void start_replica(struct dmring_table *t)
+{
+	struct dmt_session *s = &t->session;
+	struct dmring_table_opts opts = t->opts;
+	int ret;
+
+	opts.flags |= t->arena ? DMRING_TABLE_NOWAIT : 0;
+	ret = dmt_replica_create(&s->replica, &t->link, &opts);
+	if (ret) {
+		dmt_tell_why(t, dmring_why());
+		drop_replica(s);
+		if (!t->arena && !(t->opts.flags & DMRING_TABLE_NOWAIT))
+			dmt_session_end(t, ret, t->why);
+		return;
+	}
+	dmt_replica_set_session(s->replica, s->id);
+	dmt_replica_fall_back_on(s->replica, t->arena);
+}
+
+/* All clients of a keeper would otherwise copy the table whenever it restarts. */
+static bool expects_restart(const struct dmring_table *t)
+{
+	__u32 entries = t->arena ? dmt_tree_count(dmt_root(dmt_published(t->arena))) : 0;
+
+	return t->session.lost_at &&
+	       !has_passed(t->session.lost_at, MIN(entries / ENTRIES_PER_MS, RESTART_MAX_MS));
+}
+
+/* The keeper is getting a copy, which this handle can then read. */
+static void defer_copy(struct dmt_session *s, const struct survey *survey)
+{
+	bool defers = survey->keeper.session && !survey->keeper.loaded && survey->loaded;
+
+	s->deferring_since = defers ? s->deferring_since ?: now_ns() : 0;
+	if (defers && s->replica->phase != DMT_LIVE && !has_passed(s->deferring_since, SHUN_MS))
+		s->replica->join_at = dmt_deadline(4 * POLL_MS);
+}
+
+static void find_source(struct dmring_table *t)
+{
+	struct survey survey = { .node = t->link.node };
+	struct dmt_session *s = &t->session;
+
+	if (t->keeps || s->client.fd >= 0 || now_ns() < s->look_at)
+		return;
+	s->look_at = dmt_deadline(s->source ? LOOK_MS : POLL_MS);
+	if (dmt_status_survey(&t->link, survey_one, &survey))
+		return;
+	if (survey.keeper.loaded && now_ns() >= s->shun_until) {
+		int ret = connect_to(t, &survey.keeper);
+
+		if (!ret || ret == -EAGAIN)
+			return;
+	}
+	if (!s->replica && !expects_restart(t))
+		start_replica(t);
+	if (s->replica)
+		defer_copy(s, &survey);
+}
+
+int dmt_session_prepare(struct dmring_table *t)
+{
+	struct dmt_session *s = &t->session;
+	__u64 now;
+
+	check_member(t);
+	if (t->error)
+		return 0;
+	if (s->lost_at && has_passed(s->lost_at, LAG_MAX_MS))
+		dmt_session_end(t, 0, t->why);
+	find_source(t);
+	if (!s->source || (s->replica && s->client.fd >= 0))
+		return POLL_MS;
+	now = s->lease_end == ~0ULL ? 0 : boottime_ns();
+	return MIN((MAX(s->lease_end, now) - now) / 1000000 + 1, IDLE_MS);
+}
+
+/* ---- using it ---- */
+
+/**
+ * struct source - an arena that the session is listed in
+ * @version: of the table when it was listed
+ * @seq: the first step that may have one of its outcomes
+ */
+struct source {
+	struct dmt_arena *arena;
+	__u64 id;
+	__u64 version;
+	__u64 seq;
+};
+
+static bool continues(const struct dmring_table *t, const struct dmt_step *step)
+{
+	return t->live && dmt_origin(dmt_published(t->arena))->began == dmt_origin(step)->began;
+}
+
+/* Reads must see all earlier commits, and never go back. */
+static bool is_ready(struct dmring_table *t, const struct source *src)
+{
+	const struct dmt_status *status = &src->arena->header->status;
+	const struct dmt_step *step = dmt_published(src->arena);
+	char why[DMT_WHY_SIZE] = "waiting for the keepers to store the table";
+	int stall = dmt_describe_stall(src->arena, why);
+
+	if (!t->session.lease_end)
+		return false;
+	if (load_relaxed(&status->voters.flags) & DMT_READABLE &&
+	    (step->version >= src->version || stall == -EROFS || stall == -EHOSTDOWN) &&
+	    (!continues(t, step) || step->version >= dmt_published(t->arena)->version))
+		return true;
+	dmt_tell_why(t, why);
+	return false;
+}
+
+static int is_own(const struct dmt_entry *e, void *session)
+{
+	return e->owner == *(__u64 *)session;
+}
+
+static bool owns_lease(struct dmt_session *s, const struct dmt_arena *arena)
+{
+	return dmt_tree_each_lease(dmt_root(dmt_load(&arena->header->head)), is_own, &s->id);
+}
+
+/* A session that has ended is listed again by its JOIN, but without its leases. */
+static void adopt(struct dmring_table *t, const struct source *src)
+{
+	struct dmt_session *s = &t->session;
+
+	if (t->live && !s->source && dmt_status_has_leases(&t->link, s->id) &&
+	    !owns_lease(s, src->arena) && owns_lease(s, t->arena)) {
+		dmt_session_end(t, 0, "the other replicas declared this handle dead");
+		return;
+	}
+	s->source = src->id;
+	s->lost_at = 0;
+	s->look_at = dmt_deadline(LOOK_MS);
+	dmt_follow_into(t, src->arena, src->seq, continues(t, dmt_published(src->arena)));
+}
+
+static void use(struct dmring_table *t, const struct source *src)
+{
+	struct dmt_session *s = &t->session;
+
+	if (s->source)
+		dmt_follow(t);
+	if (s->source == src->id && src->arena != t->arena)
+		dmt_follow_into(t, src->arena, s->seen->seq + 1, true);
+	else if (s->source != src->id && is_ready(t, src))
+		adopt(t, src);
+}
+
+static void check_replica(struct dmring_table *t)
+{
+	struct dmt_session *s = &t->session;
+	struct dmt_replica *r = s->replica;
+	enum dmt_break broken = r->broken;
+
+	r->broken = DMT_INTACT;
+	if (broken)
+		lose_source(t, r->why);
+	if (broken == DMT_LOST || r->error || (broken && !dmt_status_has_leases(&t->link, s->id)))
+		dmt_session_end(t, r->error, r->why);
+	else if (r->listed)
+		use(t, &(struct source){
+			dmt_state_arena(&r->state), r->state.store.id, r->listed, ~0ULL });
+	else
+		dmt_tell_why(t, r->why);
+}
+
+static void lose_keeper(struct dmring_table *t, int error)
+{
+	struct dmt_session *s = &t->session;
+
+	if (!s->replica)
+		lose_source(t, "the keeper of this host has stopped");
+	else
+		s->replica->ready_due = true;
+	if (error != -ESTALE && (error != -ECONNRESET || !s->client.arena))
+		s->shun_until = dmt_deadline(error == -ECONNRESET ? POLL_MS * 10 : SHUN_MS);
+	dmt_client_close(&s->client);
+	if (error == -ESTALE)
+		dmt_session_end(t, 0, "the keeper of this host has ended this handle's session");
+}
+
+/* The private replica has the outcomes of the commits before the JOIN, and the keeper of the rest. */
+static void check_keeper(struct dmring_table *t)
+{
+	struct dmt_session *s = &t->session;
+	struct dmt_client *c = &s->client;
+	int ret = dmt_client_check(c, &t->link);
+
+	if (ret) {
+		lose_keeper(t, ret);
+		return;
+	}
+	if (!c->arena || (s->replica && s->source && s->replica->own_round != c->round))
+		return;
+	use(t, &(struct source){ c->arena, c->round, c->joined.version, c->joined.seq + 1 });
+	if (s->source && s->source == c->round) {
+		drop_replica(s);
+		announce_client(t);
+	}
+}
+
+void dmt_session_update(struct dmring_table *t)
+{
+	struct dmt_session *s = &t->session;
+
+	check_quorum(t);
+	if (s->replica)
+		check_replica(t);
+	if (s->client.fd >= 0)
+		check_keeper(t);
+	if (!s->lease_end && !t->error)
+		dmt_tell_why(t, NO_QUORUM_TEXT);
+}

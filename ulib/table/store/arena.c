@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: mappings of arenas, and their futexes
+ */
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include <linux/futex.h>
+#include <linux/time_types.h>
+
+#include "arena.h"
+
+#define ARENA_MAX	MIN((__u64)INT32_MAX * DMT_ALIGN, SIZE_MAX / 2)
+/* Readers get the writer's descriptor, but can neither write nor truncate through it. */
+#define SEALS		(F_SEAL_FUTURE_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL)
+
+static struct dmt_arena *map(size_t size, int protection, int fd)
+{
+	int flags = fd < 0 ? MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE : MAP_SHARED;
+	struct dmt_arena *a = malloc(sizeof(*a));
+	void *at = a ? mmap(NULL, size, protection, flags, fd, 0) : MAP_FAILED;
+
+	if (at == MAP_FAILED) {
+		free(a);
+		return NULL;
+	}
+	*a = (struct dmt_arena){ .header = at, .size = size, .refs = 1, .fd = -1 };
+	/* A child cannot use the table, and would keep the memory from being freed. */
+	if (!madvise(at, size, MADV_DONTFORK))
+		return a;
+	dmt_arena_put(a);
+	return NULL;
+}
+
+static struct dmt_arena *create_shared(size_t size)
+{
+	int fd = memfd_create("dmring-table", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	struct dmt_arena *a;
+
+	if (fd < 0)
+		return NULL;
+	a = ftruncate(fd, size) ? NULL : map(size, PROT_READ | PROT_WRITE, fd);
+	if (a && !fcntl(fd, F_ADD_SEALS, SEALS)) {
+		a->fd = fd;
+		return a;
+	}
+	dmt_arena_put(a);
+	close(fd);
+	return NULL;
+}
+
+struct dmt_arena *dmt_arena_create(__u64 size, bool shared)
+{
+	struct dmt_arena *a;
+
+	if (size > ARENA_MAX)
+		return NULL;
+	a = shared ? create_shared(size) : NULL;
+	return a ?: map(size, PROT_READ | PROT_WRITE, -1);
+}
+
+struct dmt_arena *dmt_arena_map(int fd)
+{
+	struct dmt_arena *a = NULL;
+	struct stat st;
+
+	if (!fstat(fd, &st) && (__u64)st.st_size >= sizeof(*a->header) &&
+	    (__u64)st.st_size <= ARENA_MAX)
+		a = map(st.st_size, PROT_READ, fd);
+	close(fd);
+	return a;
+}
+
+struct dmt_arena *dmt_arena_get(struct dmt_arena *a)
+{
+	if (a)
+		__atomic_add_fetch(&a->refs, 1, __ATOMIC_RELAXED);
+	return a;
+}
+
+void dmt_arena_put(struct dmt_arena *a)
+{
+	if (!a || __atomic_sub_fetch(&a->refs, 1, __ATOMIC_ACQ_REL))
+		return;
+	munmap(a->header, a->size);
+	if (a->fd >= 0)
+		close(a->fd);
+	free(a);
+}
+
+void dmt_snapshot_set(struct dmt_snapshot *snap, struct dmt_arena *arena,
+		      const struct dmt_step *step)
+{
+	dmt_arena_get(arena);
+	dmt_arena_put(snap->arena);
+	*snap = (struct dmt_snapshot){ arena, step };
+}
+
+void dmt_copy_words(void *to, const void *from, size_t size)
+{
+	__u64 __attribute((may_alias)) *out = to;
+	const __u64 __attribute((may_alias)) *in = from;
+
+	for (; size; size -= sizeof(*in))
+		store_relaxed(out++, load_relaxed(in++));
+}
+
+void dmt_arena_voters(const struct dmt_arena *a, struct dmt_voters *voters)
+{
+	dmt_copy_words(voters, &a->header->status.voters, sizeof(*voters));
+}
+
+void dmt_arena_wake(const struct dmt_arena *a, unsigned int bell)
+{
+	syscall(SYS_futex, &a->header->bell[bell], FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
+}
+
+void dmt_arena_ring(struct dmt_arena *a, __u64 bells)
+{
+	for (; bells; bells &= bells - 1) {
+		unsigned int bell = __builtin_ctzll(bells);
+
+		/* after what it announces; pairs with sleep_on_bell() */
+		store_release(&a->header->bell[bell], a->header->bell[bell] + 1);
+		dmt_arena_wake(a, bell);
+	}
+}
+
+void dmt_arena_wait(const struct dmt_arena *a, unsigned int bell, __u32 seen, int timeout_ms)
+{
+	struct __kernel_old_timespec time = { timeout_ms / 1000, timeout_ms % 1000 * 1000000 };
+
+	syscall(SYS_futex, &a->header->bell[bell], FUTEX_WAIT, seen, &time, NULL, 0);
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: appending steps to one arena
+ */
+#include <stdlib.h>
+
+#include "journal.h"
+
+struct change {
+	const struct dmt_entry *entry;
+	bool deleted;
+};
+
+int dmt_journal_create(struct dmt_journal *j, __u64 size, bool shared, const __u8 *secret)
+{
+	struct dmt_header *h;
+
+	*j = (struct dmt_journal){ .arena = dmt_arena_create(size, shared) };
+	if (!j->arena)
+		return -ENOMEM;
+	h = j->arena->header;
+	j->heap.next = (__u8 *)(h + 1);
+	if (secret)
+		memcpy(h->secret, secret, sizeof(h->secret));
+	else
+		arc4random_buf(h->secret, sizeof(h->secret));
+	return 0;
+}
+
+void dmt_journal_free(struct dmt_journal *j)
+{
+	dmt_arena_put(j->arena);
+	dmt_buf_free(&j->changes);
+	*j = (struct dmt_journal){ 0 };
+}
+
+__u64 dmt_journal_need(const struct dmt_journal *j, size_t puts, size_t bytes)
+{
+	__u64 nodes = dmt_tree_count(dmt_journal_root(j)) + puts;
+	__u64 changes = j->changes.len / sizeof(struct change) + nodes + puts;
+
+	return bytes + puts * dmt_entry_size(DMT_ALIGN, 0) + nodes * sizeof(struct dmt_node) +
+	       changes * sizeof(struct dmt_change) + sizeof(struct dmt_step) + sizeof(*j->origin);
+}
+
+static size_t size_of(const struct dmt_entry *e)
+{
+	return e ? dmt_entry_size(e->key_len, e->len) : 0;
+}
+
+void dmt_journal_put(struct dmt_journal *j, struct dmt_bytes key, struct dmt_bytes value,
+		     const struct dmt_entry *like)
+{
+	struct dmt_entry *e = dmt_alloc(&j->heap, dmt_entry_size(key.len, value.len));
+	struct dmt_header *h = j->arena->header;
+	struct change change = { e, false };
+
+	e->version = like->version;
+	e->owner = like->owner;
+	e->expires = like->expires;
+	e->hash = dmt_hash(h, key);
+	dmt_entry_fill(e, key, value);
+	j->bytes += size_of(e);
+	j->bytes -= size_of(dmt_tree_insert(&j->heap, &h->root, e));
+	dmt_buf_add(&j->changes, &change, sizeof(change));
+}
+
+void dmt_journal_del(struct dmt_journal *j, struct dmt_bytes key)
+{
+	struct change change = { dmt_tree_find(dmt_journal_root(j), key), true };
+
+	if (!change.entry)
+		return;
+	j->bytes -= size_of(dmt_tree_remove(&j->heap, &j->arena->header->root, key));
+	dmt_buf_add(&j->changes, &change, sizeof(change));
+}
+
+void dmt_journal_set_origin(struct dmt_journal *j, const struct dmring_table_origin *origin)
+{
+	j->origin = memcpy(dmt_alloc(&j->heap, sizeof(*origin)), origin, sizeof(*origin));
+}
+
+static void link_step(struct dmt_header *h, struct dmt_step *step)
+{
+	struct dmt_step *last = dmt_get(&h->head);
+
+	if (last) {
+		dmt_store(&last->next, step);
+	} else {
+		dmt_store(&h->first, step);
+		dmt_store(&h->published, step);
+	}
+	dmt_store(&h->head, step);
+}
+
+int dmt_journal_append(struct dmt_journal *j, const struct dmt_step *like)
+{
+	const struct change *changes = (void *)j->changes.data;
+	size_t i, count = j->changes.len / sizeof(*changes);
+	struct dmt_step *step;
+
+	if (j->changes.failed)
+		return -ENOMEM;
+	step = dmt_alloc(&j->heap, sizeof(*step) + count * sizeof(*step->change));
+	*step = (struct dmt_step){
+		.seq = like->seq, .version = like->version, .mark = like->mark,
+		.outcome = like->outcome, .bytes = j->bytes, .count = count,
+	};
+	dmt_set(&step->root, dmt_journal_root(j));
+	dmt_set(&step->origin, j->origin);
+	for (i = 0; i < count; i++) {
+		dmt_set(&step->change[i].entry, changes[i].entry);
+		step->change[i].deleted = changes[i].deleted;
+	}
+	link_step(j->arena->header, step);
+	j->heap.frozen = j->heap.next;
+	j->changes.len = 0;
+	if (j->changes.size > DMRING_MSG_MAX)
+		dmt_buf_free(&j->changes);
+	return 0;
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: a replica's memory
+ *
+ * Compaction starts when the garbage could be as large as the table, so its cost for each change is
+ * constant. It keeps the recent steps, from which watches resume.
+ */
+#include "store.h"
+
+#define GARBAGE_MIN	(4 << 20)	/* bytes */
+#define HISTORY		(1 << 20)	/* bytes */
+#define EMPTY_SIZE	(16 << 20)	/* bytes of address space */
+#define SLICE_NODES	16384
+#define SLICE_STEPS	512
+
+int dmt_store_create(struct dmt_store *s, struct dmt_snapshot from, bool shared)
+{
+	struct dmt_compaction *c = &s->compaction;
+
+	*s = (struct dmt_store){ .id = dmt_random(), .shared = shared };
+	if (!from.arena)
+		return dmt_journal_create(&s->journal, EMPTY_SIZE, shared, NULL);
+	if (dmt_compaction_begin(c, from, 2 * dmt_live_size(from.step), shared) ||
+	    dmt_compaction_copy(c, SIZE_MAX) < 0)
+		return -ENOMEM;
+	s->journal = c->to;
+	s->compacted = dmt_journal_used(&s->journal);
+	c->to = (struct dmt_journal){ 0 };
+	dmt_compaction_free(c);
+	return 0;
+}
+
+void dmt_store_free(struct dmt_store *s)
+{
+	dmt_journal_free(&s->journal);
+	dmt_compaction_free(&s->compaction);
+	*s = (struct dmt_store){ 0 };
+}
+
+/* ---- compacting ---- */
+
+static const struct dmt_step *oldest_recent(const struct dmt_journal *j)
+{
+	const struct dmt_step *step = dmt_get(&j->arena->header->first);
+
+	while (step->next.delta && j->heap.next - (__u8 *)step > HISTORY)
+		step = dmt_get(&step->next);
+	return step;
+}
+
+static int begin_compaction(struct dmt_store *s, __u64 need)
+{
+	const struct dmt_journal *j = &s->journal;
+	const struct dmt_step *recent = oldest_recent(j), *published = dmt_published(j->arena);
+	struct dmt_snapshot from = { j->arena, recent < published ? recent : published };
+	__u64 later = j->heap.next - (__u8 *)from.step;
+
+	dmt_compaction_free(&s->compaction);
+	s->compaction.recent = recent;
+	return dmt_compaction_begin(&s->compaction, from,
+				    later + need + 2 * dmt_live_size(dmt_journal_head(j)),
+				    s->shared);
+}
+
+/* The old arena stays as it is, and its readers move when they are told. */
+static void end_compaction(struct dmt_store *s)
+{
+	struct dmt_compaction *c = &s->compaction;
+	struct dmt_header *to = c->to.arena->header;
+	const struct dmt_header *from = s->journal.arena->header;
+	__u64 mark = dmt_published(s->journal.arena)->mark, bells = s->bells;
+	struct dmt_journal old = s->journal;
+
+	to->status = from->status;
+	to->complete_from = c->recent->seq;
+	s->journal = c->to;
+	s->index = NULL;
+	s->compacted = dmt_journal_used(&s->journal);
+	c->to = old;
+	dmt_compaction_free(c);
+	dmt_store_publish(s, mark);
+	s->bells = bells;
+}
+
+/* Returns 1 if it has ended */
+static int compact(struct dmt_store *s, size_t nodes, size_t steps)
+{
+	int ret = dmt_compaction_copy(&s->compaction, nodes);
+
+	if (ret > 0)
+		ret = dmt_compaction_replay(&s->compaction, steps);
+	if (ret > 0)
+		end_compaction(s);
+	return ret;
+}
+
+static bool is_compaction_due(const struct dmt_store *s)
+{
+	__u64 live = dmt_live_size(dmt_journal_head(&s->journal));
+
+	return dmt_journal_used(&s->journal) - s->compacted > live + GARBAGE_MIN ||
+	       dmt_journal_free_space(&s->journal) < live;
+}
+
+bool dmt_store_has_room(const struct dmt_store *s, size_t puts, size_t bytes)
+{
+	return dmt_journal_need(&s->journal, puts, bytes) <= dmt_journal_free_space(&s->journal);
+}
+
+int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes)
+{
+	if (dmt_store_has_room(s, puts, bytes))
+		return 0;
+	if (begin_compaction(s, dmt_journal_need(&s->journal, puts, bytes)) ||
+	    compact(s, SIZE_MAX, SIZE_MAX) < 0)
+		return -ENOMEM;
+	return 0;
+}
+
+/* ---- publishing ---- */
+
+int dmt_store_append(struct dmt_store *s, __u64 version, __u64 mark,
+		     const struct dmt_outcome *outcome)
+{
+	const struct dmt_step *head = dmt_journal_head(&s->journal);
+	struct dmt_step like = { .seq = head ? head->seq + 1 : 1, .version = version, .mark = mark };
+
+	if (outcome)
+		like.outcome = *outcome;
+	return dmt_journal_append(&s->journal, &like);
+}
+
+static const struct dmt_step *last_up_to(const struct dmt_step *step, __u64 mark)
+{
+	const struct dmt_step *next;
+
+	while ((next = dmt_get(&step->next)) && next->mark <= mark)
+		step = next;
+	return step;
+}
+
+void dmt_store_publish(struct dmt_store *s, __u64 mark)
+{
+	struct dmt_header *h = s->journal.arena->header;
+	const struct dmt_step *step = dmt_get(&h->published), *last = last_up_to(step, mark);
+	bool indexed = h->index.delta;
+
+	if (step == last)
+		return;
+	dmt_store(&h->index, NULL);
+	dmt_store(&h->published, last);
+	s->bells |= 1;
+	while (step != last) {
+		step = dmt_get(&step->next);
+		if (s->index && !dmt_index_apply(s->index, h, step))
+			s->index = NULL;
+		if (step->outcome.session)
+			s->bells |= 1ULL << dmt_bell_of(step->outcome.session);
+	}
+	if (indexed)
+		dmt_store(&h->index, s->index);
+}
+
+/* Returns whether more is due. If there is no room, compaction makes it. */
+static bool build_index(struct dmt_store *s)
+{
+	struct dmt_header *h = s->journal.arena->header;
+	const struct dmt_node *root = dmt_root(dmt_get(&h->published));
+	size_t size;
+
+	if (h->index.delta)
+		return false;
+	size = dmt_index_size(dmt_tree_count(root));
+	if (!s->index && size > dmt_journal_free_space(&s->journal))
+		return false;
+	if (!s->index)
+		s->index = dmt_index_init(dmt_alloc(&s->journal.heap, size), dmt_tree_count(root));
+	if (!dmt_index_fill(s->index, root))
+		return true;
+	dmt_store(&h->index, s->index);
+	return false;
+}
+
+int dmt_store_work(struct dmt_store *s)
+{
+	int ret = 0;
+
+	if (!s->compaction.to.arena && is_compaction_due(s))
+		ret = begin_compaction(s, 0);
+	if (!ret && s->compaction.to.arena)
+		ret = compact(s, SLICE_NODES, SLICE_STEPS);
+	if (ret == -ENOSPC)
+		ret = begin_compaction(s, 0);
+	return ret < 0 ? ret : build_index(s) || s->compaction.to.arena;
+}

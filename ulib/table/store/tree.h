@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: tables: persistent search trees in an arena */
+#ifndef LIBDMRING_TABLE_STORE_TREE_H
+#define LIBDMRING_TABLE_STORE_TREE_H
+
+#include "arena.h"
+
+#define DMT_NEVER	((1ULL << 63) - 1)
+
+/* Identifies the contents of a range of keys: any change alters one of the two. */
+struct dmt_summary {
+	__u64 newest;
+	__u32 count;
+};
+
+/**
+ * struct dmt_node - a tree; NULL is the empty one. Invariant once it belongs to a step.
+ * @count: entries in this subtree
+ * @newest: their highest version
+ * @soonest: their earliest expiry, or DMT_NEVER
+ * @leased: one of them is a lease
+ */
+struct dmt_node {
+	struct dmt_ptr child[2];
+	struct dmt_ptr entry;
+	__u32 count;
+	__u64 newest;
+	__u64 soonest : 63;
+	__u64 leased : 1;
+};
+
+/**
+ * struct dmt_heap - the free space of an arena. Callers make sure that it is enough.
+ * @frozen: nodes below this address belong to a step, and are copied before they change
+ */
+struct dmt_heap {
+	__u8 *next;
+	__u8 *frozen;
+};
+
+static inline size_t dmt_aligned(size_t size)
+{
+	return (size + DMT_ALIGN - 1) & ~(size_t)(DMT_ALIGN - 1);
+}
+
+/* The memory is zeroed. */
+static inline void *dmt_alloc(struct dmt_heap *h, size_t size)
+{
+	h->next += dmt_aligned(size);
+	return h->next - dmt_aligned(size);
+}
+
+static inline size_t dmt_entry_size(size_t key_len, size_t len)
+{
+	return dmt_aligned(offsetof(struct dmt_entry, data) + key_len + len + 2);
+}
+
+static inline struct dmt_bytes dmt_key(const struct dmt_entry *e)
+{
+	return DMT_BYTES(e->data, e->key_len);
+}
+
+static inline struct dmt_bytes dmt_value(const struct dmt_entry *e)
+{
+	return DMT_BYTES(e->data + e->key_len + 1, e->len);
+}
+
+static inline const struct dmt_node *dmt_root(const struct dmt_step *step)
+{
+	return dmt_get(&step->root);
+}
+
+static inline __u32 dmt_tree_count(const struct dmt_node *n)
+{
+	return n ? n->count : 0;
+}
+
+typedef int dmt_entry_fn(const struct dmt_entry *e, void *arg);
+
+__u32 dmt_hash(const struct dmt_header *h, struct dmt_bytes key);
+
+/* Sets the key and the value of @e, which has dmt_entry_size() zeroed bytes */
+void dmt_entry_fill(struct dmt_entry *e, struct dmt_bytes key, struct dmt_bytes value);
+struct dmring_entry dmt_entry_show(const struct dmt_entry *e, bool deleted);
+int dmt_compare(struct dmt_bytes a, struct dmt_bytes b);
+bool dmt_has_prefix(const struct dmt_entry *e, struct dmt_bytes prefix);
+
+/* Both return the entry that had the key, or NULL. Each frozen node is copied at most once. */
+const struct dmt_entry *dmt_tree_insert(struct dmt_heap *h, struct dmt_ptr *root,
+					const struct dmt_entry *e);
+const struct dmt_entry *dmt_tree_remove(struct dmt_heap *h, struct dmt_ptr *root,
+					struct dmt_bytes key);
+
+const struct dmt_entry *dmt_tree_find(const struct dmt_node *n, struct dmt_bytes key);
+/* The first entry with a greater key, or NULL */
+const struct dmt_entry *dmt_tree_after(const struct dmt_node *n, struct dmt_bytes key);
+struct dmt_summary dmt_tree_summary(const struct dmt_node *n, struct dmt_bytes prefix);
+
+/* These go in key order, until @fn returns anything but 0, and return that. */
+int dmt_tree_each(const struct dmt_node *n, struct dmt_bytes prefix, dmt_entry_fn *fn, void *arg);
+int dmt_tree_each_after(const struct dmt_node *n, struct dmt_bytes key, dmt_entry_fn *fn,
+			void *arg);
+int dmt_tree_each_lease(const struct dmt_node *n, dmt_entry_fn *fn, void *arg);
+int dmt_tree_each_expired(const struct dmt_node *n, __u64 now, dmt_entry_fn *fn, void *arg);
+int dmt_tree_diff(const struct dmt_node *from, const struct dmt_node *to, dmring_entry_fn *fn,
+		  void *arg);
+
+#endif /* LIBDMRING_TABLE_STORE_TREE_H */
