@@ -4,7 +4,9 @@
  *
  *   client RING run ID PROGRESS   run until killed; append a byte to PROGRESS for each commit
  *   client RING final             read all lists
- *   client RING lease KEY         take a lock, and report when it is lost
+ *   client RING lease KEY         wait for a lock; report when it is held and when it is lost (ms)
+ *   client RING count PREFIX      put PREFIX1, PREFIX2... until killed; print each that is acknowledged
+ *   client RING fill COUNT        write that many entries
  *   client RING create            open with CREATE; report what it waits for, then the table's size
  *
  * Each line is one write(). "invoke" precedes the commit, so a kill leaves an unknown outcome:
@@ -48,13 +50,13 @@ static void use_list(struct dmring_txn *txn, const char *key, bool append)
 {
 	static char longer[DMRING_TABLE_VALUE_MAX];
 	const char *list = get(txn, key);
-	static unsigned int count;
+	static unsigned int appends;
 
 	printf(" r:%s:%s", key, list);
 	if (!append)
 		return;
-	printf(" a:%s:%s.%x", key, id, ++count);
-	snprintf(longer, sizeof(longer), "%s%s.%x,", list, id, count);
+	printf(" a:%s:%s.%x", key, id, ++appends);
+	snprintf(longer, sizeof(longer), "%s%s.%x,", list, id, appends);
 	dmring_txn_put(txn, S(key), S(longer), 0);
 }
 
@@ -230,16 +232,52 @@ static void read_all(__u64 begin)
 static void report_loss(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
 {
 	if (ev->what == DMRING_TABLE_EV_STALE)
-		warnx("lost");
+		warnx("lost at %llu", boottime_ns() / 1000000);
 }
 
 static void lease(const char *key)
 {
-	if (dmring_table_watch(table, S(key), report_loss, NULL) < 0 ||
-	    dmring_table_put_if(table, S(key), S(""), 0, DMRING_TABLE_LEASE, -1) < 0)
+	int64_t token = -EAGAIN, version = 0;
+
+	while (token == -EAGAIN && (version = dmring_table_wait(table, version, -1)) > 0) {
+		token = dmring_table_put_if(table, S(key), S(""), 0, DMRING_TABLE_LEASE, -1);
+		if (token == -EAGAIN)
+			warnx("waiting");
+	}
+	if (token < 0 || dmring_table_watch(table, S(key), report_loss, NULL) < 0)
 		errx(1, "no lease: %s", dmring_why());
-	warnx("held");
+	warnx("held with token %lld at %llu", (long long)token, boottime_ns() / 1000000);
 	pause();
+}
+
+static void count(const char *prefix)
+{
+	char key[64];
+	int64_t ret;
+
+	for (unsigned int n = 1; dmring_table_wait(table, 0, -1) > 0; n++) {
+		snprintf(key, sizeof(key), "%s%u", prefix, n);
+		ret = dmring_table_put(table, S(key), S(key), -1);
+		if (ret > 0 && (printf("%lld \"%s\"\n", (long long)ret, key) < 0 || fflush(stdout)))
+			err(1, "stdout");
+	}
+}
+
+static void fill(int left)
+{
+	struct dmring_txn *txn;
+	char key[32];
+
+	while (left) {
+		if (dmring_table_begin(table, &txn))
+			errx(1, "%s", dmring_why());
+		do {
+			sprintf(key, "fill/%d", --left);
+			dmring_txn_put(txn, S(key), S("a value that has the length of a typical setting"), 0);
+		} while (left % 500);
+		if (dmring_table_commit(txn, -1) < 0)
+			errx(1, "%s", dmring_why());
+	}
 }
 
 static int create(const char *ring)
@@ -266,7 +304,7 @@ int main(int argc, char **argv)
 	__u64 begin = now_ns();
 
 	if (argc < 3)
-		errx(2, "usage: client RING run ID PROGRESS | final | lease KEY | create");
+		errx(2, "usage: client RING run|final|lease|count|fill|create ARGUMENT...");
 	if (!strcmp(argv[2], "create"))
 		return create(argv[1]);
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
@@ -277,6 +315,10 @@ int main(int argc, char **argv)
 		run(argv[4]);
 	else if (!strcmp(argv[2], "lease"))
 		lease(argv[3]);
+	else if (!strcmp(argv[2], "count"))
+		count(argv[3]);
+	else if (!strcmp(argv[2], "fill"))
+		fill(atoi(argv[3]));
 	else
 		read_all(begin);
 	return dmring_table_close(table) ? 1 : 0;

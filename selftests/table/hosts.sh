@@ -7,7 +7,7 @@
 #   ringd, keeper      ringd, keeper      ringd, keeper
 #   clients 0, 3       clients 1, 4       clients 2, 5
 
-keeper_on() { member "$1" "keeper$1" ringctl table keep v "$tmp/db$1" "${@:2}"; }
+keeper_on() { member "$1" "keeper$1" ringctl table keep v "$tmp/db$1" "${@:2}"; }	# HOST OPTION…
 has_ring() { on "$1" ringctl ring show v >/dev/null 2>&1; }
 
 boots() {	# HOST…
@@ -15,12 +15,13 @@ boots() {	# HOST…
 	ringd_start "$@"
 	for h; do
 		must until_true 60 has_ring "$h"
-		keeper_on "$h"
+		keeper_on "$h" "${keeper_options[@]}"
 	done
 }
 
-three_hosts() {
+three_hosts() {	# DEAD KEEPER-OPTION…
 	local h
+	keeper_options=("${@:2}")
 	must hosts_start 3
 	conf 3 dead $(($1 * slower))
 	boots 1 2 3
@@ -108,26 +109,25 @@ t_history() {
 	note "$out"
 }
 
-about[cut]='an isolated host loses its leases and reports unknown outcomes; the newest state is restored after a power failure'
+at_ms() { sed -n "s/.*$2.* at //p" "$tmp/$1"; }	# NAME EVENT
+
+about[cut]='an isolated holder knows before the next one starts; reads, watches and commits there say why they fail'
 t_cut() {
 	three_hosts 600
 	member 3 holder "$here/client" v lease lock
-	member 2 watch ringctl table watch v
+	expect_output holder held
+	member 2 next "$here/client" v lease lock
+	member 3 watch ringctl table watch v
+	expect_output next waiting
 	expect_output watch '"lock" "" lease'
 	TMPDIR=$tmp EDITOR="ip -n sw link set p3 nomaster; echo '{\"k\": 0}' >" \
-		refused 1 'outcome is unknown' on 3 ringctl table edit v timeout $((10 * slower))
-	expect_output watch 'del "lock"'
-	succeeds on 1 ringctl table put v k old
-	reconnect 3
-	expect_output holder lost
-	until_true 60 stored "$tmp/db3" old || bad 'host 3 does not catch up'
-	kill_member KILL holder watch keeper1 keeper2
+		refused 1 'outcome is unknown|no quorum' on 3 ringctl table edit v timeout $((10 * slower))
+	expect_output next held
+	(($(at_ms next held) > $(at_ms holder lost))) 2>/dev/null || bad "$(cat "$tmp/holder" "$tmp/next")"
+	matches 'the watch' stale "$(<"$tmp/watch")"
+	refused 1 'no quorum' on 3 ringctl table get v lock timeout 1
 	succeeds on 1 ringctl table put v k new
-	until_true 60 stored "$tmp/db3" new || bad 'host 3 does not store it'
-	kill_member KILL keeper3
-	keeper_on 1
-	keeper_on 2
-	until_true 60 grep -q 'keeper on host 3' "$tmp"/keeper[12] || bad "$(cat "$tmp"/keeper[12])"
-	keeper_on 3
-	equal restored new "$(on 1 ringctl table get v k)"
+	reconnect 3
+	expect_output watch 'has "k" "new"'
+	until_true 60 stored "$tmp/db3" new || bad 'host 3 does not catch up'
 }

@@ -102,7 +102,7 @@ t_behind() {
 	falls_behind slow drop
 }
 
-about[kept]='a configured keeper survives a kill and a full disk'
+about[kept]='a configured keeper survives a kill; with a full disk, puts fail and reads work'
 t_kept() {
 	local file=$tmp/disk/db
 	mkdir "$tmp/disk" && must mount -t tmpfs -o size=512k none "$tmp/disk"
@@ -118,9 +118,10 @@ t_kept() {
 	keeper "$file" 'kept in'
 	equal restored one "$(table get k)"
 	cat /dev/zero >"$tmp/disk/filler" 2>/dev/null
-	succeeds imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" replace
-	expect_output keeper 'cannot write .*full; retrying'
-	equal 'with a full disk' two "$(table get k)"
+	refused 1 'outcome is unknown.*No space left' imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" replace
+	expect_output keeper 'cannot write .*No space left on device; retrying'
+	refused 1 'table v: too few keepers can write.*No space left' table put k never
+	equal 'with a full disk' one "$(table get k)"
 	rm "$tmp/disk/filler"
 	until_true 60 stored "$file" two || bad 'the keeper does not catch up'
 	kill_member KILL keeper
@@ -172,11 +173,11 @@ t_boot() {
 	cat /dev/zero >"$tmp/full/filler" 2>/dev/null
 	start early configured 'ring v order safe\r\n Table\tv keep /db' "$here/client" v create
 	expect_output early 'waiting for the keeper'
-	keeper "$file" 'retrying'
+	keeper "$file" 'retrying|kept in'
 	expect_output early 'entries 1'
-	succeeds table put k new
 	rm "$tmp/full/filler"
-	until_true 60 stored "$file" new || bad "the keeper does not catch up: $(<"$tmp/keeper")"
+	until_true 60 table put k new 2>/dev/null || bad "the keeper does not recover: $(<"$tmp/keeper")"
+	succeeds stored "$file" new
 	stops keeper
 	umount "$tmp/full"
 	end_ring
@@ -217,17 +218,18 @@ t_torn() {
 	keeper "$tmp/db" 'kept in'
 	succeeds table put k precious
 	stops keeper
-	head -c 6000 "$tmp/db" >"$tmp/torn"
+	head -c -20 "$tmp/db" >"$tmp/torn"
 	sed s/precious/previous/ "$tmp/db" >"$tmp/changed"
 	refused 1 'checksum is wrong' table export file "$tmp/changed"
-	refused 1 'not a database' table keep "$tmp/keeper"
+	refused 1 'it is incomplete' table export file "$tmp/torn"
+	refused 1 "not a table's file" table keep "$tmp/keeper"
 	refused 1 'holds table v, not w' ringctl table keep w "$tmp/db"
 	keeper "$tmp/torn" 'is damaged'
 	refused 1 'nobody holds' table get k
 	start holder ringctl table hold v
 	expect_output holder holding
-	succeeds table put k other
 	expect_output keeper 'now .*torn.damaged-1'
+	succeeds table put k other
 	stops keeper
 	succeeds stored "$tmp/torn" other
 	{ head -c 512 /dev/zero; tail -c +513 "$tmp/db"; } >"$tmp/zeroed"
@@ -258,6 +260,127 @@ t_missed() {
 	stops keeper other
 	end_ring
 }
+
+about[copied]='a copy of a running keeper'\''s file is complete, and a deleted file is written again'
+t_copied() {
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	succeeds table put k first
+	cp "$tmp/db" "$tmp/copy"
+	succeeds stored "$tmp/copy" first
+	rm "$tmp/db"
+	succeeds table put l second
+	stops keeper
+	matches 'the keeper' 'was deleted or replaced' "$(<"$tmp/keeper")"
+	keeper "$tmp/db" 'kept in'
+	equal restored '{"k":"first","l":"second"}' "$(table export | tr -d ' \n')"
+	stops keeper
+	end_ring
+}
+
+# grows WHAT: a put gets a higher version than $last
+grows() {
+	local version
+	version=$(table put k "$1" -j)
+	version=${version//[^0-9]/}
+	((${version:-0} > last)) || bad "$1: version $version after $last"
+	last=$version
+}
+
+# session WHAT: a keeper runs for one put
+session() {
+	keeper "$tmp/db" 'kept in'
+	grows "$1"
+	stops keeper
+}
+
+about[versions]='versions grow after a backup is put back, after the clock is set back, and in a new table'
+t_versions() {
+	local last=0
+	new_ring
+	session created
+	session restarted
+	cp "$tmp/db" "$tmp/backup"
+	session later
+	cp "$tmp/backup" "$tmp/db"
+	session 'old file'
+	must date -s '-1 hour' >/dev/null
+	cp "$tmp/backup" "$tmp/db"
+	session 'old file and old clock'
+	rm "$tmp/db"
+	session 'no file and old clock'
+	must date -s '+2 hours' >/dev/null
+	rm "$tmp"/db*
+	session 'every disk lost'
+	must date -s '-1 hour' >/dev/null
+	end_ring
+}
+
+# overflows: writes more than the log of 64 KiB holds
+overflows() {
+	for _ in 1 2 3 4 5 6; do
+		succeeds table put filler "$(printf '%20000s' '')"
+	done
+}
+
+# keeps_lock: the holder is stopped during other traffic, and then sees its lock in a new copy
+keeps_lock() {
+	start owner "$here/client" v lease lock
+	expect_output owner held
+	kill_member STOP owner
+	overflows
+	matches 'while it is stopped' '"lock" "" lease' "$(table list)"
+	kill_member CONT owner
+	overflows
+	matches 'afterwards' '"lock" "" lease' "$(table list)"
+	equal 'the holder' '' "$(grep lost "$tmp/owner")"
+	kill_member KILL owner
+	refused 1 'no key' table get lock
+}
+
+about[stopped]='a stopped holder keeps its lock whatever else is written, with and without a keeper'
+t_stopped() {
+	new_ring log 64K slow evict 200
+	succeeds table put k v
+	keeps_lock
+	keeper "$tmp/db" 'kept in'
+	keeps_lock
+	stops keeper
+	end_ring
+}
+
+reads_keeper() { grep -q 'r--s.*memfd:dmring-table' "/proc/${pid[$1]}/maps"; }	# NAME
+
+about[shared]='processes read the keeper'\''s memory; their locks and watches outlast a change of the keeper'
+t_shared() {
+	local before
+	new_ring
+	start holder ringctl table hold v
+	expect_output holder holding
+	start owner "$here/client" v lease lock
+	start watch ringctl table watch v prefix k
+	expect_output owner held
+	expect_output watch loaded
+	succeeds "$here/client" v fill 2000
+	keeper "$tmp/db" 'kept in'
+	succeeds table put k one
+	until_true 60 reads_keeper owner || bad 'a process that was there first keeps its own copy'
+	until_true 60 reads_keeper watch || bad 'a watcher keeps its own copy'
+	before=$(of_machine bytes)
+	equal get one "$(table get k)"
+	(($(of_machine bytes) - before < 2000)) || bad "a get has sent $(($(of_machine bytes) - before)) bytes"
+	start other ringctl table keep v "$tmp/other"
+	expect_output other 'kept in'
+	kill_member KILL keeper
+	succeeds table put k two
+	expect_output watch 'put "k" "two"|has "k" "two"'
+	matches 'the lock' '"lock" "" lease' "$(table list prefix lock)"
+	equal 'interruptions' '' "$(grep -h 'lost\|stale' "$tmp/owner" "$tmp/watch")"
+	stops other
+	end_ring
+}
+
+of_machine() { ringctl -j -s ring show v | grep -oE "\"$1\": ?[0-9]+" | tr -cd 0-9; }	# FIELD
 
 about[locks]='a lock is released when its owner is killed; the lock and ratelimit examples work'
 t_locks() {

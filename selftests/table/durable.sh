@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+#
+# Tests of durability on the three hosts of hosts.sh. power-cuts.sh also loses unsynced data.
+
+put_on() { on "$1" ringctl table put v "${@:2}"; }
+expect_value() { equal "$2 on host $1" "$3" "$(on "$1" ringctl table get v "$2" timeout $((60 * slower)) 2>&1)"; }
+
+keepers_start() {	# HOST…
+	local h
+	for h; do
+		keeper_on "$h"
+	done
+}
+
+# waits HOST REASON: neither a read nor a write gets through
+waits() {
+	expect_output "keeper$1" "$2"
+	refused 1 "$2" on "$1" ringctl table get v k timeout "$slower"
+	refused 1 "$2" put_on "$1" k wrong timeout "$slower"
+}
+
+none_is_set_aside() { equal 'files set aside' '' "$(compgen -G "$tmp/db*.superseded*")"; }
+
+about[replaced]='an empty disk that starts first creates no table, and two of them do not outvote a full one'
+t_replaced() {
+	three_hosts 3000
+	succeeds put_on 1 k precious
+	until_true 60 stored "$tmp/db1" precious
+	kill_member KILL keeper{1..3}
+	rm "$tmp"/db3*
+	keepers_start 3
+	member 3 early "$here/client" v create
+	waits 3 'keeper on every host'
+	keepers_start 1 2
+	expect_output early 'entries 1'
+	expect_output keeper3 'kept in'
+	kill_member KILL keeper{1..3}
+	rm "$tmp"/db[23]*
+	keepers_start 1 2 3
+	waits 1 'too few are intact'
+	kill_member KILL keeper2
+	keeper_on 2 wait 0
+	expect_value 3 k precious
+	none_is_set_aside
+}
+
+about[created]='a table that a program creates before the keepers start gives way to the stored one'
+t_created() {
+	three_hosts 3000
+	succeeds put_on 1 k precious
+	until_true 60 stored "$tmp/db1" precious
+	kill_member KILL keeper{1..3}
+	rm "$tmp"/db3*
+	succeeds put_on 3 k early
+	keepers_start 3
+	expect_output keeper3 'kept in'
+	keepers_start 1 2
+	expect_output keeper1 'kept in'
+	expect_value 3 k precious
+	until_true 60 stored "$tmp/db3.superseded-1" early || bad "the early write is not kept: $(<"$tmp/keeper3")"
+}
+
+about[older]='a keeper that stopped last, or whose file was put back, does not outvote newer files'
+t_older() {
+	three_hosts 3000
+	succeeds put_on 1 k old
+	member 1 holder ringctl table hold v
+	expect_output holder holding
+	# A handle of the released library is a replica. This one becomes one when its keeper stops.
+	stops keeper1
+	succeeds put_on 1 other ''
+	stops keeper2
+	stops keeper3
+	cp "$tmp/db2" "$tmp/backup2"
+	keepers_start 1 2
+	succeeds put_on 1 k new
+	until_true 60 stored "$tmp/db1" new
+	kill_member KILL keeper1 keeper2 holder
+	keepers_start 3
+	waits 3 'keeper on host [12]'
+	cp "$tmp/backup2" "$tmp/db2"
+	keepers_start 2
+	waits 2 'keeper on host 1'
+	keepers_start 1
+	expect_value 3 k new
+	none_is_set_aside
+}
+
+has_acknowledged() { [ "$(cat "$tmp"/count? | wc -l)" -ge "$1" ]; }
+
+about[majority]='two keepers of three restore every acknowledged commit, and one alone acknowledges none'
+t_majority() {
+	local h
+	three_hosts 3000
+	for h in 1 2 3; do
+		member $h count$h "$here/client" v count "host$h/"
+	done
+	until_true 120 has_acknowledged 300 || bad 'no commits'
+	kill_member KILL keeper{1..3} count{1..3}
+	keepers_start 2 3
+	on 2 ringctl table list v timeout $((60 * slower)) | cut -d' ' -f1,2 | sort >"$tmp/restored"
+	equal 'lost commits' '' "$(sort "$tmp"/count? | comm -23 - "$tmp/restored" | head -n 3)"
+	succeeds put_on 2 k two
+	stops keeper3
+	refused 1 'too few keepers are running' put_on 2 k one timeout "$slower"
+	expect_value 2 k two
+	keepers_start 1
+	succeeds put_on 3 k again
+	none_is_set_aside
+}
+
+about[nosync]='with nosync, one keeper of three goes on, and its file is restored'
+t_nosync() {
+	three_hosts 3000 nosync
+	stops keeper1 keeper2
+	succeeds put_on 1 k alone
+	stops keeper3
+	keeper_on 1 nosync
+	waits 1 'keeper on host [23]'
+	keeper_on 3 nosync
+	expect_value 1 k alone
+}
