@@ -142,6 +142,7 @@ soak-tables:
 	VM_OUT=$(HISTORIES) $(loaded) --icount -- \
 		env COMMITS=$(COMMITS) SEED=$(SEED) ORDER=$(ORDER) HISTORIES=$(HISTORIES) selftests/table/run history
 	selftests/table/check-history 1000 $(HISTORIES)/history*
+	selftests/table/power-cuts.sh $(or $(RUNS),20) $(SEED)
 
 fuzz:
 	+cd $(TOP); tools/setup debug

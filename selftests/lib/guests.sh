@@ -34,6 +34,9 @@ guest_ring() {
 	done
 }
 
+# mount_disk: mounts the guest's disk (see new_disk) on /mnt
+mount_disk() { modprobe -a virtio_blk crc32c_generic ext4 && until_true 60 [ -b /dev/vda ] && mount /dev/vda /mnt; }
+
 #
 # Both
 #
@@ -53,6 +56,13 @@ if [ "${1:-}" != --guest ]; then
 	VM_CPUS=1 VM_MEM=${VM_MEM:-512} VM_LOAD=${DMRING_MODULE:-$root/kmod/dmring.ko}
 	unset VM_OUT
 fi
+
+# new_disk GUEST: an empty file system, for the guest's next boot
+new_disk() {
+	VM_DISKS=$vm_dir
+	rm -f "$VM_DISKS/disk$1.img"
+	mkfs.ext4 -q -E lazy_itable_init=0,lazy_journal_init=0 "$VM_DISKS/disk$1.img" 1G >/dev/null
+}
 
 # all_said PREFIX [GUEST…]: tests whether the file PREFIXi exists for each guest i
 all_said() {

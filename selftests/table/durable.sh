@@ -52,6 +52,8 @@ t_created() {
 	until_true 60 stored "$tmp/db1" precious
 	kill_member KILL keeper{1..3}
 	rm "$tmp"/db3*
+	member 3 holder ringctl table hold v
+	expect_output holder holding
 	succeeds put_on 3 k early
 	keepers_start 3
 	expect_output keeper3 'kept in'
@@ -67,7 +69,7 @@ t_older() {
 	succeeds put_on 1 k old
 	member 1 holder ringctl table hold v
 	expect_output holder holding
-	# A handle of the released library is a replica. This one becomes one when its keeper stops.
+	# It takes a replica of its own when its keeper stops.
 	stops keeper1
 	succeeds put_on 1 other ''
 	stops keeper2

@@ -147,17 +147,18 @@ t_health() {
 	matches 'no replica' '^unavailable: v: table "v" is not loaded: it has no replica$' "$report"
 	keeper "$tmp/db" 'kept in'
 	start holder ringctl table hold v
-	until_true 30 has_replicas 2 || bad "two replicas: $(ringctl health v)"
+	expect_output holder holding
+	until_true 30 has_replicas 1 || bad "the keeper's replica: $(ringctl health v)"
 	report=$(configured "$text" ringctl health v) || bad "with a keeper: $report"
 	stops keeper
 	report=$(configured "$text" ringctl health v)
-	equal 'status without the keeper' 1 $?
-	matches 'no keeper' "^degraded: v: no keeper stores table \"v\" in $tmp/db\$" "$report"
+	equal 'status without the keeper' 2 $?
+	matches 'no keeper' ": v: no keeper stores table \"v\" in $tmp/db\$" "$report"
 	stops holder
 	end_ring
 }
 
-has_replicas() { ringctl health v | has_line "^  table: $1 replicas\$"; }
+has_replicas() { ringctl health v | has_line "^  table: $1 replicas?\$"; }
 
 about[boot]='a program that starts first waits for the keeper, which restores even from a full disk'
 t_boot() {
@@ -223,7 +224,7 @@ t_torn() {
 	refused 1 'checksum is wrong' table export file "$tmp/changed"
 	refused 1 'it is incomplete' table export file "$tmp/torn"
 	refused 1 "not a table's file" table keep "$tmp/keeper"
-	refused 1 'holds table v, not w' ringctl table keep w "$tmp/db"
+	refused 1 'holds table v, not w' ringctl table export w file "$tmp/db"
 	keeper "$tmp/torn" 'is damaged'
 	refused 1 'nobody holds' table get k
 	start holder ringctl table hold v
@@ -369,7 +370,7 @@ t_shared() {
 	before=$(of_machine bytes)
 	equal get one "$(table get k)"
 	(($(of_machine bytes) - before < 2000)) || bad "a get has sent $(($(of_machine bytes) - before)) bytes"
-	start other ringctl table keep v "$tmp/other"
+	start other ringctl table keep v "$tmp/second.db"
 	expect_output other 'kept in'
 	kill_member KILL keeper
 	succeeds table put k two

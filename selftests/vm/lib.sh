@@ -49,6 +49,7 @@
 #   VM_LOAD      a module file to load before COMMAND; VM_LOAD_ARGS holds its parameters
 #   VM_ENV       names of variables to pass to COMMAND, e.g. "INPUT SEED"
 #   VM_OUT       a directory for results, which is kept; default: a temporary directory
+#   VM_DISKS     a directory; guest ID gets the image diskID.img in it as /dev/vda
 #   VM_APPEND    additional kernel command-line arguments
 #   VM_DMESG_ALLOW  extended regular expression for kernel log lines that do not fail the run
 #   VM_KEEP      1: keep the run's files even on success
@@ -356,6 +357,8 @@ vm_boot() {
 		net=(-netdev "tap,id=n0,ifname=tap$id,script=no,downscript=no"
 			-device "virtio-net-pci,netdev=n0,mac=$(printf 52:54:00:77:00:%02x "$id"),romfile=")
 	fi
+
+	[ -z "${VM_DISKS:-}" ] || machine+=(-drive "file=${VM_DISKS//,/,,}/disk$id.img,format=raw,if=virtio")
 
 	mkfifo "$dir/exec.in" "$dir/exec.out" || return $VM_E_SETUP
 	# Open the FIFO now, so that data written before QEMU opens it is not lost.
