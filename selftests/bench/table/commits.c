@@ -2,13 +2,12 @@
 /*
  * table-bench: commits, and joining a large table
  */
-#include <malloc.h>
 #include <math.h>
 
 #include "table.h"
 
-#define WARM_UP_NS	2e9
-#define MEASURE_NS	10e9
+#define WARM_UP_NS	1e9
+#define MEASURE_NS	5e9
 #define KEYS		1000
 #define FILL_BATCH	500
 
@@ -80,13 +79,10 @@ void bench_join(const char *ring, int entries)
 	double before = now(), joined;
 	struct dmring_table *t = open_table(ring);
 	struct dmring_table_info info;
-	struct mallinfo2 heap;
 
 	joined = now();
-	heap = mallinfo2();
 	must(dmring_table_stat(t, &info, sizeof(info)));
 	if (info.entries != (__u64)entries)
 		errx(1, "the replica has %llu entries", (unsigned long long)info.entries);
-	printf("join: %d entries in %.2f s, %zu bytes of memory each\n", entries,
-	       (joined - before) / 1e9, (heap.uordblks + heap.hblkhd) / entries);
+	printf("join: %d entries in %.2f s\n", entries, (joined - before) / 1e9);
 }

@@ -25,6 +25,8 @@ static struct dmring_table *open_filled(const char *ring, int entries)
 	for (int i = 0; i < entries; i++)
 		keys[i] = key_of(i);
 	fill(t, entries);
+	/* The replica builds its index when it is idle. */
+	sleep(5);
 	return t;
 }
 
@@ -46,6 +48,38 @@ void bench_get(const char *ring, int entries)
 	get_range(t, 0, entries);
 	printf("get: %.0f instructions among %d entries\n",
 	       (clock_ns(CLOCK_THREAD_CPUTIME_ID) - before) / entries, entries);
+}
+
+/* All that the guest does meanwhile counts, the keeper's part too. */
+void bench_open(const char *ring, int times)
+{
+	double sum = 0;
+
+	for (int i = 0; i < times; i++) {
+		double before = now();
+		struct dmring_table *t = open_table(ring);
+
+		sum += now() - before;
+		must(dmring_table_close(t));
+	}
+	printf("open: %.0f instructions\n", sum / times);
+}
+
+/* Reads every entry, and then keeps the table open. */
+void bench_scan(const char *ring, int entries)
+{
+	struct dmring_table *t = open_table(ring);
+	char value[VALUE_LEN];
+	struct key key = key_of(0);
+
+	for (int i = 0; i < entries; i++) {
+		must(dmring_table_get(t, key.text, KEY_LEN, value, sizeof(value), NULL));
+		for (char *digit = key.text + KEY_LEN - 1; ++*digit > '9'; digit--)
+			*digit = '0';
+	}
+	puts("done");
+	must(fflush(stdout));
+	pause();
 }
 
 static void *read_on(void *t)

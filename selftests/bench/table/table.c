@@ -17,6 +17,8 @@ static const struct measurement {
 	{ "load", "THREADS", bench_load },
 	{ "fill", "ENTRIES", bench_fill },
 	{ "join", "ENTRIES", bench_join },
+	{ "open", "TIMES", bench_open },
+	{ "scan", "ENTRIES", bench_scan },
 	{ "lock", "KILLS", bench_lock },
 	{ }
 };

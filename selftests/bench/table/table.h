@@ -74,6 +74,8 @@ void bench_join(const char *ring, int entries);
 
 /* reads.c */
 void bench_get(const char *ring, int entries);
+void bench_open(const char *ring, int times);
+void bench_scan(const char *ring, int entries);
 void bench_readers(const char *ring, int readers);
 
 /* lock.c */

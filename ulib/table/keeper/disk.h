@@ -31,6 +31,7 @@ struct dmt_offer {
  * @file: belongs to the thread, like all the following
  * @taken: the offer that it is working on
  * @rewrite_at: the length (bytes) at which the file is compacted
+ * @floor_unsynced: the floor has been written since its last sync
  * @error: of the last attempt to write, or 0
  * @settle_at: when to bring the header and the floor up to date (ns)
  */
@@ -54,6 +55,7 @@ struct dmt_disk {
 	struct dmt_file file;
 	struct dmt_offer taken;
 	__u64 rewrite_at;
+	bool floor_unsynced;
 	int error;
 	__u64 settle_at;
 	char logged[PATH_MAX + 2 * DMT_WHY_SIZE];

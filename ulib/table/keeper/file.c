@@ -50,7 +50,7 @@ int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool w
 {
 	int fd = open(path, (write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NONBLOCK, 0600);
 
-	*f = (struct dmt_file){ .synced.fd = fd, .open.fd = fd };
+	*f = (struct dmt_file){ .synced.fd = fd, .open.fd = fd, .floor_fd = -1 };
 	snprintf(f->name, sizeof(f->name), "%s", name);
 	if (fd < 0 || !realpath(path, f->path))
 		return dmt_file_fail(f, -errno, NULL);
@@ -61,7 +61,10 @@ void dmt_file_close(struct dmt_file *f)
 {
 	if (f->synced.fd >= 0)
 		close(f->synced.fd);
+	if (f->floor_fd >= 0)
+		close(f->floor_fd);
 	f->synced.fd = -1;
+	f->floor_fd = -1;
 	dmt_buf_free(&f->block);
 }
 

@@ -35,6 +35,7 @@ struct dmt_extent {
  * @tail: there may be bytes after that
  * @in_header: the length that the header vouches for
  * @open: what is being written; the descriptor is another one during a rewrite
+ * @floor_fd: of the floor, from its last synced write; or -1
  * @block: the block that is being filled, with its head
  */
 struct dmt_file {
@@ -44,6 +45,7 @@ struct dmt_file {
 	bool tail;
 	__u64 in_header;
 	struct dmt_extent open;
+	int floor_fd;
 	struct dmt_buf block;
 	char why[128];
 };

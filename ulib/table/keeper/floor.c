@@ -54,24 +54,37 @@ int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor)
 	return 0;
 }
 
-int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor)
+static int write_image(int fd, const struct dmt_floor *floor)
 {
 	struct image image = {
 		"dmring floor 1\n", htole64(floor->version), htole64(floor->began),
 		htole64(floor->mark), 0,
 	};
-	int fd = open_floor(f, O_WRONLY | O_CREAT), ret = 0;
+	ssize_t len;
+
+	image.sum = sum_of(&image);
+	len = pwrite(fd, &image, sizeof(image), 0);
+	return len == sizeof(image) ? 0 : len < 0 ? -errno : -ENOSPC;
+}
+
+/* The file is opened again, because somebody may have deleted it. */
+static int write_and_sync(struct dmt_file *f, const struct dmt_floor *floor)
+{
 	bool is_new;
 
-	if (fd < 0)
-		return dmt_file_fail(f, -errno, NULL);
-	image.sum = sum_of(&image);
-	is_new = !lseek(fd, 0, SEEK_END);
-	errno = ENOSPC;
-	if (pwrite(fd, &image, sizeof(image), 0) != sizeof(image) || fdatasync(fd))
-		ret = -errno;
-	close(fd);
-	if (!ret && is_new)
-		ret = dmt_sync_directory(f->path);
+	if (f->floor_fd >= 0)
+		close(f->floor_fd);
+	f->floor_fd = open_floor(f, O_WRONLY | O_CREAT);
+	if (f->floor_fd < 0)
+		return -errno;
+	is_new = !lseek(f->floor_fd, 0, SEEK_END);
+	return write_image(f->floor_fd, floor) ?: fdatasync(f->floor_fd) ? -errno :
+	       is_new ? dmt_sync_directory(f->path) : 0;
+}
+
+int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync)
+{
+	int ret = sync || f->floor_fd < 0 ? write_and_sync(f, floor) : write_image(f->floor_fd, floor);
+
 	return ret ? dmt_file_fail(f, ret, NULL) : 0;
 }

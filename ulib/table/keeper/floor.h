@@ -26,6 +26,7 @@ struct dmt_floor {
 
 /* Both return 0, or -errno with a message in f->why. */
 int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor);
-int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor);
+/* Without @sync, it outlasts the keeper, but perhaps not a power failure. */
+int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync);
 
 #endif /* LIBDMRING_TABLE_KEEPER_FLOOR_H */

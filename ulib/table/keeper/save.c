@@ -42,10 +42,11 @@ void dmt_disk_describe_locked(const struct dmt_disk *d, struct dmt_bid *bid)
 	bid->voters = d->stored.voters;
 }
 
-static int set_floor(struct dmt_disk *d, struct dmt_floor floor)
+static int set_floor(struct dmt_disk *d, struct dmt_floor floor, bool sync)
 {
-	int ret = dmt_floor_write(&d->file, &floor);
+	int ret = dmt_floor_write(&d->file, &floor, sync);
 
+	d->floor_unsynced = ret || !sync;
 	pthread_mutex_lock(&d->lock);
 	d->floor = ret ? d->floor : floor;
 	pthread_mutex_unlock(&d->lock);
@@ -63,17 +64,19 @@ static int promise(struct dmt_disk *d)
 	if (!floor.version)
 		floor.began = d->taken.voters.began;
 	floor.version = d->taken.voters.began;
-	return set_floor(d, floor);
+	return set_floor(d, floor, true);
 }
 
-static int raise_floor(struct dmt_disk *d)
+static int raise_floor(struct dmt_disk *d, bool sync)
 {
 	const struct dmt_step *step = d->stored.snapshot.step;
 	struct dmt_floor floor = {
 		MAX(d->floor.version, step->version), d->stored.voters.began, step->mark,
 	};
 
-	return memcmp(&floor, &d->floor, sizeof(floor)) ? set_floor(d, floor) : 0;
+	if (!memcmp(&floor, &d->floor, sizeof(floor)) && !(sync && d->floor_unsynced))
+		return 0;
+	return set_floor(d, floor, sync);
 }
 
 /* The last step in @arena up to @seq, or NULL if its steps begin later */
@@ -221,7 +224,6 @@ int dmt_disk_save(struct dmt_disk *d, bool settle)
 		return ret;
 	if (needs_writing(d, settle))
 		ret = store(d);
-	if (!ret && (settle || d->floor.began != d->stored.voters.began))
-		ret = dmt_file_settle(&d->file) ?: raise_floor(d);
-	return ret;
+	settle |= d->floor.began != d->stored.voters.began;
+	return ret ?: (settle ? dmt_file_settle(&d->file) : 0) ?: raise_floor(d, settle);
 }
