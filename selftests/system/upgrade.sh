@@ -164,8 +164,10 @@ verdict 'the current programs read the configuration, state files, table and fun
 power_cut
 # Host 1 has seen both hosts upgraded, so it would reject the released one.
 sed -i 's/^ring fleet /&auth optional /' "$tmp/h1/conf"
+# The released keepers cannot read format 2. They get the tables from host 1.
+succeeds rm "$tmp"/h2/{table.db,state/fleet.run.db}
 boot current released
 check_files
-verdict 'a released host reads the current files, and works with a current host'
+verdict 'a released host reads the current state files, and works with a current host'
 power_cut
 finish

@@ -115,6 +115,7 @@ t_majority() {
 about[nosync]='with nosync, one keeper of three goes on, and its file is restored'
 t_nosync() {
 	three_hosts 3000 nosync
+	succeeds put_on 1 k all
 	stops keeper1 keeper2
 	succeeds put_on 1 k alone
 	stops keeper3

@@ -2,6 +2,7 @@
 /*
  * libdmring: tables: applying a transaction to the state
  */
+#include "../../clock.h"
 #include "state.h"
 
 static bool key_holds(const struct dmt_state *s, const struct dmt_op *op)
@@ -59,7 +60,7 @@ static void put(struct dmt_state *s, const struct dmt_op *op, struct dmt_member 
 		sender->leases = true;
 	}
 	if (op->code == DMT_OP_EXPIRING)
-		like.expires = s->now + op->number;
+		like.expires = boottime_ns() / 1000000 + 1 + op->number;
 	dmt_journal_put(&s->store.journal, op->key, op->value, &like);
 }
 

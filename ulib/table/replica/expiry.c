@@ -47,13 +47,13 @@ static int add_deletion(const struct dmt_entry *e, void *arg)
 	return 1;
 }
 
-static int delete_expired(struct dmt_replica *r)
+static int delete_expired(struct dmt_replica *r, __u64 now)
 {
 	struct batch b = { .max = MIN(BATCH_BYTES, dmring_max_msg(r->link->ring)) };
 	int ret;
 
 	dmt_write_head(&b.msg, DMT_TXN, r->session, 0);
-	dmt_tree_each_expired(dmt_state_root(&r->state), r->state.now, add_deletion, &b);
+	dmt_tree_each_expired(dmt_state_root(&r->state), now, add_deletion, &b);
 	ret = dmt_link_send(r->link, &b.msg);
 	dmt_buf_free(&b.msg);
 	r->expiring = !ret;
@@ -63,12 +63,13 @@ static int delete_expired(struct dmt_replica *r)
 int dmt_expire(struct dmt_replica *r)
 {
 	const struct dmt_node *root = dmt_state_root(&r->state);
-	__u64 due;
+	__u64 due, now;
 
 	if (!root || root->soonest == DMT_NEVER || r->expiring)
 		return INT_MAX;
 	due = (__u64)root->soonest + delay_ms(r);
-	return due > r->state.now ? (int)MIN(due - r->state.now, INT_MAX) : delete_expired(r);
+	now = boottime_ns() / 1000000;
+	return due > now ? (int)MIN(due - now, INT_MAX) : delete_expired(r, now);
 }
 
 static void show_fence(struct dmt_state *s)

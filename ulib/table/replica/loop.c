@@ -119,8 +119,6 @@ static int receive_one(struct dmt_replica *r, int timeout_ms)
 	copy->len = 0;
 	dmt_buf_add(copy, m->data, m->len);
 	ret = copy->failed ? -ENOMEM : dmring_intact(r->link->reader);
-	if (timeout_ms)
-		r->state.now = boottime_ns() / 1000000;
 	if (!ret)
 		dmt_replica_deliver(r, m->type, DMT_BYTES(copy->data, copy->len));
 	/* DMRING_EV_GAP comes next */
@@ -162,7 +160,7 @@ static void show_status(struct dmt_replica *r)
 		s->store.bells = ~0ULL;
 	s->stepped = false;
 	dmt_copy_words(&status->voters, &s->voters, dmt_voters_size(&s->voters));
-	store_relaxed(&status->heartbeat, s->now);
+	store_relaxed(&status->heartbeat, boottime_ns() / 1000000);
 	store_relaxed(&status->skipped, r->skipped);
 	store_relaxed(&status->replicas, s->replicas);
 	store_relaxed(&status->legacy, s->legacy);
@@ -191,7 +189,7 @@ static void publish(struct dmt_replica *r)
 static int serve(struct dmt_replica *r)
 {
 	int ret = r->ready_due ? dmt_link_say(r->link, DMT_READY, r->session, 0) : 0;
-	__u64 now = r->state.now * 1000000;
+	__u64 now = r->fence_until ? boottime_ns() : 0;
 
 	r->ready_due = ret;
 	ret = ret ?: dmt_donor_send(&r->donor, &r->state, r->link, r->session) ?: dmt_audit(r) ?:
@@ -237,10 +235,8 @@ static int work(struct dmt_replica *r)
 
 void dmt_replica_run(struct dmt_replica *r, int timeout_ms)
 {
-	int sleep_ms;
+	int sleep_ms = work(r);
 
-	r->state.now = boottime_ns() / 1000000;
-	sleep_ms = work(r);
 	receive(r, MIN(timeout_ms, sleep_ms));
 	dmt_replica_replay(r, 8 * DMT_BATCH);
 	if (r->phase == DMT_LIVE)

@@ -26,13 +26,11 @@ void dmt_state_init(struct dmt_state *s)
 void dmt_state_clear(struct dmt_state *s)
 {
 	struct dmt_member *m, *next;
-	__u64 now = s->now;
 
 	cds_list_for_each_entry_safe(m, next, &s->members, list)
 		free(m);
 	dmt_store_free(&s->store);
 	dmt_state_init(s);
-	s->now = now;
 }
 
 int dmt_state_seal(struct dmt_state *s, const struct dmt_outcome *outcome)

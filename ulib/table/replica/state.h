@@ -34,7 +34,6 @@ struct dmt_member {
  * @departures: counts the sessions that have ended
  * @fence_raised: keys were added to @fence
  * @fence: as in struct dmt_status
- * @now: CLOCK_BOOTTIME (ms), from which a time to live counts
  */
 struct dmt_state {
 	struct dmt_store store;
@@ -50,7 +49,6 @@ struct dmt_state {
 	__u64 departures;
 	bool fence_raised;
 	__u64 fence[DMT_FENCE_WORDS];
-	__u64 now;
 };
 
 static inline struct dmt_arena *dmt_state_arena(const struct dmt_state *s)
