@@ -27,6 +27,7 @@ static const struct flag {
 /* Parser state, as far as it is needed to distinguish flags from arguments */
 struct line {
 	const struct object *object;
+	const struct verb *verb;	/* NULL if it is unknown, or the object has no verbs */
 	int skip;	/* number of following arguments that are not options: verb, ring name */
 	int plain;	/* number of following arguments that are never flags */
 };
@@ -127,10 +128,22 @@ static void advance(struct line *l, const char *word)
 		l->object = verb_find_object(objects_all, word);
 		l->skip = l->object && l->object->verbs->name ? 2 : 1;
 	} else if (l->skip) {
+		if (l->skip == 2)
+			l->verb = verb_find(l->object, word);
 		l->skip--;
 	} else {
 		l->plain = count_values(l->object, word);
 	}
+}
+
+/* Does "--" introduce another program's command line here? */
+static bool takes_command(const struct line *l)
+{
+	const struct arg_spec *d = l->verb ? l->verb->options : NULL;
+
+	while (d && d->name && strcmp(d->name, "--"))
+		d++;
+	return l->object && !l->skip && (l->object->command || (d && d->name));
 }
 
 /* Returns true if @word is a flag. Consumes its value from @w and reports errors in *@status. */
@@ -162,7 +175,7 @@ int flags_take(struct args *w)
 	while (!status && (word = args_next(&in))) {
 		if (!l.plain && !strcmp(word, "--")) {
 			l.plain = INT_MAX;
-			if (l.object && l.object->command && !l.skip)
+			if (takes_command(&l))
 				w->argv[w->argc++] = (char *)word;
 		} else if (!parse_flag(&l, &in, word, &status)) {
 			advance(&l, word);

@@ -3,12 +3,15 @@
 #ifndef COMMON_PROTO_ENTRIES_H
 #define COMMON_PROTO_ENTRIES_H
 
+#include <stdbool.h>
+
 #include <dmring_table.h>
 
-/* Initialize with zeros. */
+/* Initialize with zeros. @partial: they are from an export of one prefix */
 struct entries {
 	struct dmring_entry *at;
 	size_t count;
+	bool partial;
 };
 
 /* Appends a copy of @e, whose value may be NULL. Exits the process if out of memory. */

@@ -20,6 +20,8 @@
 
 #define BASE64		1	/* libsodium's variant with '+', '/' and padding */
 #define SPACES		" \t\r\n"
+/* Follows the export of a prefix. A member would be taken for an entry by other readers. */
+#define PARTIAL		"    "
 
 /* Parser state. @key and @value belong to the current member. */
 struct parser {
@@ -100,7 +102,7 @@ int table_json_write(const struct dmring_entry *e, void *writer)
 
 void table_json_end(const struct table_writer *w)
 {
-	fputs(w->count ? "\n}\n" : "{\n}\n", w->to);
+	fprintf(w->to, "%s\n}%s\n", w->count ? "" : "{", *w->prefix ? PARTIAL : "");
 }
 
 /*
@@ -220,6 +222,7 @@ static int parse_object(struct parser *p, struct entries *list)
 			return STATUS_FAILED;
 	if (!accept_char(p, '}'))
 		return fail(p, "expected a comma or a closing brace");
+	list->partial = !strncmp(p->at, PARTIAL, strlen(PARTIAL));
 	peek(p);
 	return p->at == p->end ? STATUS_OK : fail(p, "unexpected text after the JSON object");
 }

@@ -2,6 +2,7 @@
 /* The output formats of "ringctl health", other than JSON */
 #include <stdarg.h>
 
+#include "ctl/table/state.h"
 #include "names.h"
 #include "print.h"
 
@@ -63,6 +64,25 @@ static void print_functions(struct json_object *ring)
 	       wanted);
 }
 
+static struct json_object *table_of(struct json_object *ring)
+{
+	return field(ring, "table", json_type_object);
+}
+
+static void print_keepers(struct json_object *ring)
+{
+	char name[NAME_OF_HOST_SIZE];
+	struct json_object *k;
+
+	report_for_each(k, table_of(ring), "keeper_states") {
+		printf("  keeper on %s: %s", name_of_host(ring, field_number(k, "node"), name),
+		       field_text(k, "state"));
+		if (field(k, "lag", json_type_int))
+			printf(", lag %llu", field_number(k, "lag"));
+		putchar('\n');
+	}
+}
+
 static void print_ring(struct json_object *ring)
 {
 	__u64 members = field_number(ring, "members"), replicas = field_number(ring, "replicas");
@@ -78,6 +98,7 @@ static void print_ring(struct json_object *ring)
 		print_hosts(ring);
 	if (field(ring, "replicas", json_type_int))
 		printf("  table: %llu replica%s\n", replicas, plural(replicas));
+	print_keepers(ring);
 	if (field(ring, "functions", json_type_array))
 		print_functions(ring);
 }
@@ -155,6 +176,42 @@ static void sample_replicas(const char *metric, struct json_object *ring, const 
 		sample(metric, field_number(ring, "replicas"), "ring", name, NULL);
 }
 
+static void sample_writable(const char *metric, struct json_object *ring, const char *name)
+{
+	if (table_of(ring))
+		sample(metric, field_flag(table_of(ring), "writable"), "ring", name, NULL);
+}
+
+static void sample_keeper(const char *metric, __u64 value, struct json_object *ring,
+			  struct json_object *keeper)
+{
+	char host_name[NAME_OF_HOST_SIZE];
+
+	sample(metric, value, "ring", field_text(ring, "name"), "node",
+	       json_object_get_string(field(keeper, "node", json_type_int)), "host",
+	       name_of_host(ring, field_number(keeper, "node"), host_name), NULL);
+}
+
+static void sample_keepers_up(const char *metric, struct json_object *ring, const char *name)
+{
+	struct json_object *k;
+
+	(void)name;
+	report_for_each(k, table_of(ring), "keeper_states")
+		sample_keeper(metric, strcmp(field_text(k, "state"), KEEPER_STOPPED) &&
+			      !*field_text(k, "error"), ring, k);
+}
+
+static void sample_lags(const char *metric, struct json_object *ring, const char *name)
+{
+	struct json_object *k;
+
+	(void)name;
+	report_for_each(k, table_of(ring), "keeper_states")
+		if (field(k, "lag", json_type_int))
+			sample_keeper(metric, field_number(k, "lag"), ring, k);
+}
+
 static void sample_functions(const char *metric, struct json_object *ring, const char *name,
 			     const char *member)
 {
@@ -183,6 +240,9 @@ static const struct metric {
 	{ "dmring_ring_health", "0 healthy, 1 degraded, 2 unavailable", sample_health },
 	{ "dmring_host_in_view", "1 if the host is in the ring", sample_hosts },
 	{ "dmring_table_replicas", "Replicas that have the table", sample_replicas },
+	{ "dmring_table_writable", "1 if commits can become durable", sample_writable },
+	{ "dmring_table_keeper_up", "1 if the keeper runs and can write", sample_keepers_up },
+	{ "dmring_table_keeper_lag", "Versions that the keeper's disk lacks", sample_lags },
 	{ "dmring_function_instances", "Instances that should run", sample_wanted },
 	{ "dmring_function_instances_running", "Instances that run", sample_running },
 	{ }

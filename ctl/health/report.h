@@ -15,7 +15,7 @@ enum health { HEALTHY, DEGRADED, UNAVAILABLE };
 /**
  * struct subject - what a problem is about
  * @ring: its ring in the report, or NULL for this machine
- * @kind: "ring", "host", "table", "agent", "function", "program", "module" or "file"
+ * @kind: "ring", "host", "table", "keeper", "agent", "function", "program", "module" or "file"
  * @name: its name
  */
 struct subject {

@@ -109,6 +109,7 @@ static void check_ring(struct json_object *report, struct json_object *shown)
 	field_set_text(s.ring, "state", field_text(shown, "state"));
 	if (*field_text(shown, "like"))
 		field_set_text(s.ring, "like", field_text(shown, "like"));
+	field_set_number(s.ring, "node", field_number(shown, "node"));
 	field_set_number(s.ring, "members", field_number(shown, "members"));
 	field_set_number(s.ring, "view", field_number(shown, "view"));
 	if (!has_state(shown, DMRING_RING_UP))

@@ -11,11 +11,14 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/cli/retry.h"
@@ -28,31 +31,103 @@
 #include "verbs.h"
 
 #define HOLDING		"holding"
+#define NOTICE_S	2
+
+/* A thread that explains a long wait for table @name, unless @done is posted first */
+struct notice {
+	const char *name;
+	sem_t done;
+};
 
 int table_timeout_ms(const struct table_cmd *c)
 {
 	return c->timeout < 0 ? -1 : stop_ms_left(stop_deadline(c->timeout));
 }
 
+int table_status(const struct table_cmd *c, enum table_status status)
+{
+	return c->exitcodes ? (int)status : STATUS_FAILED;
+}
+
+static int status_of(const struct table_cmd *c, int ret)
+{
+	switch (-ret) {
+	case EINPROGRESS:
+		return table_status(c, TABLE_OUTCOME_UNKNOWN);
+	case ERANGE:
+		return table_status(c, TABLE_NO_HISTORY);
+	case EHOSTDOWN:
+	case ENOLINK:
+	case ENOTCONN:
+	case EROFS:
+	case ESRCH:
+	case ESTALE:
+	case ETIMEDOUT:
+		return table_status(c, TABLE_UNAVAILABLE);
+	}
+	return !c->table && client_ring_is_missing(ret) ? table_status(c, TABLE_UNAVAILABLE) :
+	       STATUS_FAILED;
+}
+
 int table_failed(const struct table_cmd *c, int ret)
 {
 	if (ret == -ESRCH)
-		return log_err("%s; it was never written, or all its replicas have exited",
-			       dmring_why());
-	return log_err("table %s: %s", c->name,
-		       *dmring_why() ? dmring_why() : dmring_strerror(ret));
+		log_err("%s; it was never written, or all its replicas have exited", dmring_why());
+	else
+		log_err("table %s: %s", c->name, *dmring_why() ? dmring_why() : dmring_strerror(ret));
+	return status_of(c, ret);
+}
+
+void table_notice_no_quorum(const char *name)
+{
+	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
+	struct dmring *ring;
+
+	if (dmring_attach(&ring, name, &opts))
+		return;
+	if (dmring_quorum_get(ring, NULL) == -ENOLINK)
+		log_info("table %s: this host has no quorum; waiting", name);
+	dmring_detach(ring);
+}
+
+static void *give_notice(void *notice)
+{
+	struct notice *n = notice;
+	struct timespec at;
+
+	clock_gettime(CLOCK_MONOTONIC, &at);
+	at.tv_sec += NOTICE_S;
+	if (sem_clockwait(&n->done, CLOCK_MONOTONIC, &at))
+		table_notice_no_quorum(n->name);
+	return NULL;
+}
+
+/* Opening in slices instead would restart the copy of a large table. */
+static int open_once(struct table_cmd *c, __u32 flags, int timeout_ms)
+{
+	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = flags };
+	struct notice notice = { .name = c->name };
+	pthread_t thread;
+	bool started = !sem_init(&notice.done, 0, 0) &&
+		       !pthread_create(&thread, NULL, give_notice, &notice);
+	int ret = dmring_table_open(&c->table, c->name, &opts, timeout_ms);
+
+	if (started) {
+		sem_post(&notice.done);
+		pthread_join(thread, NULL);
+	}
+	return ret;
 }
 
 /* @needs_replica: the command cannot create the table */
 static int try_open(struct table_cmd *c, __u32 flags, bool needs_replica)
 {
-	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = flags };
 	__s64 deadline = stop_deadline(c->timeout);
 	struct retry retry = retry_until(c->patient ? deadline : -1);
 	int ret;
 
 	do {
-		ret = dmring_table_open(&c->table, c->name, &opts, stop_ms_left(deadline));
+		ret = open_once(c, flags, stop_ms_left(deadline));
 	} while ((client_ring_is_missing(ret) || (ret == -ESRCH && needs_replica)) &&
 		 retry_pause(&retry, dmring_why()));
 	return ret;
@@ -86,10 +161,11 @@ static int open_or_create(struct table_cmd *c)
 		return table_open(c, DMRING_TABLE_CREATE);
 	if (ret == -ESRCH && c->patient)
 		ret = try_open(c, 0, true);
-	if (ret == -ESRCH)
-		return log_err("table %s is configured in %s, but no keeper is running; run \"%s\"",
-			       c->name, CONF_DEFAULT, "systemctl restart dmring-tables");
-	return ret ? table_failed(c, ret) : STATUS_OK;
+	if (ret != -ESRCH)
+		return ret ? table_failed(c, ret) : STATUS_OK;
+	log_err("table %s is configured in %s, but no keeper is running; run \"%s\"", c->name,
+		CONF_DEFAULT, "systemctl restart dmring-tables");
+	return table_status(c, TABLE_UNAVAILABLE);
 }
 
 static int holder_socket(const char *name, struct sockaddr_un *at)
@@ -201,10 +277,10 @@ static int start_holder(const char *name, __s64 timeout)
 int table_open_to_write(struct table_cmd *c)
 {
 	struct dmring_table_info info;
-	int ret;
+	int ret = open_or_create(c);
 
-	if (open_or_create(c))
-		return STATUS_FAILED;
+	if (ret)
+		return ret;
 	ret = dmring_table_stat(c->table, &info, sizeof(info));
 	if (ret)
 		return table_failed(c, ret);

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ringctl table get, list, watch, show and export
+ * ringctl table get, list, watch and export
  *
  * Opening the table is a barrier, so these commands see all earlier commits.
  */
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,11 +12,13 @@
 #include <json-c/json.h>
 
 #include "common/netlink/format.h"
+#include "common/proto/json-field.h"
 #include "common/proto/table-json.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
-#include "sqlite.h"
 #include "verbs.h"
+
+#define CHECK_MS	1000	/* of a watch, for a lost quorum */
 
 /* Owned by the watch callback while it is registered. @left is the number of changes to print. */
 struct watcher {
@@ -26,10 +27,11 @@ struct watcher {
 	bool loaded;
 };
 
-static void add_number(struct json_object *object, const char *name, __u64 n)
-{
-	json_object_object_add(object, name, json_object_new_uint64(n));
-}
+/* A snapshot, and the JSON array of its entries */
+struct listing {
+	struct dmring_txn *txn;
+	struct json_object *array;
+};
 
 /* @event and @e may be NULL */
 static struct json_object *describe(const char *event, __u64 version, const struct dmring_entry *e)
@@ -38,13 +40,23 @@ static struct json_object *describe(const char *event, __u64 version, const stru
 
 	if (event)
 		json_object_object_add(object, "event", json_object_new_string(event));
-	add_number(object, "version", version);
+	field_set_number(object, "version", version);
 	if (e)
 		json_object_object_add(object, "key", table_json_key(e));
 	if (e && e->value)
 		json_object_object_add(object, "value", table_json_value(e));
 	if (e && e->owner)
 		json_object_object_add(object, "lease", json_object_new_boolean(true));
+	return object;
+}
+
+static struct json_object *describe_with_ttl(struct dmring_txn *txn, const struct dmring_entry *e)
+{
+	struct json_object *object = describe(NULL, e->version, e);
+	__s64 ms = dmring_txn_ttl(txn, e->key, e->key_len);
+
+	if (ms > 0)
+		field_set_number(object, "ttl", (ms + 999) / 1000);
 	return object;
 }
 
@@ -72,10 +84,10 @@ static void print_line(const char *event, __u64 version, const struct dmring_ent
 	puts(e && e->owner ? " lease" : "");
 }
 
-static int print_value(const struct dmring_entry *e)
+static int print_value(struct dmring_txn *txn, const struct dmring_entry *e)
 {
 	if (cli_flags.json) {
-		print_line(NULL, e->version, e);
+		print_json(describe_with_ttl(txn, e));
 	} else {
 		fwrite(e->value, 1, e->len, stdout);
 		putchar('\n');
@@ -83,62 +95,62 @@ static int print_value(const struct dmring_entry *e)
 	return output_commit();
 }
 
+static int report_missing(const struct table_cmd *c)
+{
+	log_err("table %s has no key \"%s\"", c->name, c->key);
+	return table_status(c, TABLE_NO_KEY);
+}
+
 int table_get(struct table_cmd *c)
 {
+	int ret, status = table_open(c, DMRING_TABLE_STALE_OK);
 	struct dmring_txn *txn;
 	struct dmring_entry e;
-	int ret, status;
 
-	if (table_open(c, DMRING_TABLE_STALE_OK))
-		return STATUS_FAILED;
+	if (status)
+		return status;
 	ret = dmring_table_begin(c->table, &txn) ?: dmring_txn_get(txn, c->key, strlen(c->key), &e);
 	if (ret == -ENOENT)
-		status = log_err("table %s has no key \"%s\"", c->name, c->key);
+		status = report_missing(c);
 	else
-		status = ret ? table_failed(c, ret) : print_value(&e);
+		status = ret ? table_failed(c, ret) : print_value(txn, &e);
 	dmring_table_abort(txn);
 	return status;
 }
 
-static int walk(struct table_cmd *c, dmring_entry_fn *fn, void *arg)
+/* *@txn is the snapshot while @fn runs. */
+static int walk(struct table_cmd *c, struct dmring_txn **txn, dmring_entry_fn *fn, void *arg)
 {
-	int ret;
+	int ret, status = table_open(c, DMRING_TABLE_STALE_OK);
 
-	if (table_open(c, DMRING_TABLE_STALE_OK))
-		return STATUS_FAILED;
-	ret = dmring_table_each(c->table, c->prefix, strlen(c->prefix), fn, arg);
-	return ret < 0 ? table_failed(c, ret) : STATUS_OK;
+	if (status)
+		return status;
+	ret = dmring_table_begin(c->table, txn) ?:
+	      dmring_txn_each(*txn, c->prefix, strlen(c->prefix), fn, arg);
+	status = ret < 0 ? table_failed(c, ret) : STATUS_OK;
+	dmring_table_abort(*txn);
+	return status;
 }
 
-static int list_entry(const struct dmring_entry *e, void *array)
+static int list_entry(const struct dmring_entry *e, void *listing)
 {
-	if (array)
-		return json_object_array_add(array, describe(NULL, e->version, e)) ? -ENOMEM : 0;
+	const struct listing *l = listing;
+
+	if (l->array)
+		return json_object_array_add(l->array, describe_with_ttl(l->txn, e)) ? -ENOMEM : 0;
 	print_line(NULL, e->version, e);
 	return output_closed();
 }
 
 int table_list(struct table_cmd *c)
 {
-	struct json_object *array = cli_flags.json ? json_object_new_array() : NULL;
-	int status = walk(c, list_entry, array);
+	struct listing l = { .array = cli_flags.json ? json_object_new_array() : NULL };
+	int status = walk(c, &l.txn, list_entry, &l);
 
-	if (array && !status)
-		out_json(array);
-	json_object_put(array);
+	if (l.array && !status)
+		out_json(l.array);
+	json_object_put(l.array);
 	return status ?: output_commit();
-}
-
-static int export_sqlite(const struct table_cmd *c, struct table_writer *w)
-{
-	struct table_file f = { .path = c->file, .name = c->name };
-	int ret = table_file_open(&f, false);
-	struct dmring_entry e;
-
-	while (ret >= 0 && (ret = f.stored.next(&e, &f)) > 0)
-		table_json_write(&e, w);
-	table_file_close(&f);
-	return ret ? log_err("cannot read %s: %s", c->file, f.why) : STATUS_OK;
 }
 
 static int export_entry(const struct dmring_entry *e, uint64_t ttl_ms, void *writer)
@@ -148,59 +160,17 @@ static int export_entry(const struct dmring_entry *e, uint64_t ttl_ms, void *wri
 	return 0;
 }
 
-static int export_file(const struct table_cmd *c, struct table_writer *w)
-{
-	if (table_file_is_sqlite(c->file))
-		return export_sqlite(c, w);
-	if (dmring_table_read_file(c->file, c->name, export_entry, w) < 0)
-		return log_err("%s", dmring_why());
-	return STATUS_OK;
-}
-
 int table_export(struct table_cmd *c)
 {
 	struct table_writer w = { .to = stdout, .prefix = c->prefix };
+	struct dmring_txn *txn;
+	__u64 version;
+	int status = c->file ? table_read_stored(c, export_entry, &w, &version) :
+		     walk(c, &txn, table_json_write, &w);
 
-	if (c->file ? export_file(c, &w) : walk(c, table_json_write, &w))
-		return STATUS_FAILED;
+	if (status)
+		return status;
 	table_json_end(&w);
-	return output_commit();
-}
-
-/* This process's own replica is not counted. */
-static void print_info(const char *name, const struct dmring_table_info *info)
-{
-	struct json_object *object;
-
-	if (!cli_flags.json) {
-		printf("table %s version %llu entries %llu replicas %u keepers %u\n", name,
-		       (unsigned long long)info->version, (unsigned long long)info->entries,
-		       info->replicas - 1, info->keepers);
-		return;
-	}
-	object = json_object_new_object();
-	json_object_object_add(object, "table", json_object_new_string(name));
-	add_number(object, "version", info->version);
-	add_number(object, "entries", info->entries);
-	add_number(object, "replicas", info->replicas - 1);
-	add_number(object, "keepers", info->keepers);
-	print_json(object);
-}
-
-int table_show(struct table_cmd *c)
-{
-	struct dmring_table_info info;
-	__s64 ret;
-
-	if (table_open(c, 0))
-		return STATUS_FAILED;
-	/* The replica count is sure to include this replica only after a round trip. */
-	ret = dmring_table_sync(c->table, table_timeout_ms(c));
-	if (ret >= 0)
-		ret = dmring_table_stat(c->table, &info, sizeof(info));
-	if (ret)
-		return table_failed(c, ret);
-	print_info(c->name, &info);
 	return output_commit();
 }
 
@@ -224,28 +194,61 @@ static void print_event(struct dmring_table *t, const struct dmring_table_event 
 		print_line("stale", ev->version, NULL);
 	} else if (ev->entry.key) {
 		print_line(ev->entry.value ? "put" : "del", ev->version, &ev->entry);
-		w->left--;
+		/* A watch can be resumed only after a whole transaction. */
+		w->left -= w->left > 1 || !ev->more || !w->cmd->from;
 	}
 	if (output_flush() || !w->left || ev->what == DMRING_TABLE_EV_ENDED)
 		kill(getpid(), SIGTERM);
 }
 
+/* Returns false after a signal. A stale watch says why it waits, once for each reason. */
+static bool keep_waiting(const struct table_cmd *c, int ms)
+{
+	static char reason[256];
+
+	if (stop_poll(-1, 0, ms))
+		return false;
+	if (dmring_table_wait(c->table, 0, 0) != -ETIMEDOUT) {
+		*reason = '\0';
+	} else if (strncmp(reason, dmring_why(), sizeof(reason) - 1)) {
+		snprintf(reason, sizeof(reason), "%s", dmring_why());
+		table_notice_no_quorum(c->name);
+	}
+	return true;
+}
+
+/* Returns the watch's ID, 0 after a signal, or -errno. Another host may have shown c->from. */
+static int start_watch(const struct table_cmd *c, struct watcher *w)
+{
+	__s64 ret;
+
+	do {
+		ret = c->from ? dmring_table_sync(c->table, CHECK_MS) : 0;
+		if (ret >= 0)
+			ret = dmring_table_watch_from(c->table, c->prefix, strlen(c->prefix),
+						      c->from, print_event, w);
+		if (ret != -ETIMEDOUT && ret != -ESTALE && ret != -ENOLINK)
+			return ret;
+	} while (keep_waiting(c, ret == -ETIMEDOUT ? 0 : CHECK_MS));
+	return 0;
+}
+
 int table_watch(struct table_cmd *c)
 {
-	struct watcher w = { .cmd = c, .left = c->count ?: ~0ULL };
+	struct watcher w = { .cmd = c, .left = c->count ?: ~0ULL, .loaded = c->from };
 	struct dmring_table_info info;
 	int ret;
 
 	stop_catch();
 	stop_with_reader();
-	if (table_open(c, DMRING_TABLE_NOWAIT))
-		return STATUS_FAILED;
-	ret = dmring_table_watch(c->table, c->prefix, strlen(c->prefix), print_event, &w);
-	if (ret < 0)
-		return table_failed(c, ret);
-	while (!stop_poll(-1, 0, INT_MAX))
+	ret = table_open(c, DMRING_TABLE_NOWAIT);
+	if (ret)
+		return ret;
+	ret = start_watch(c, &w);
+	while (ret > 0 && keep_waiting(c, CHECK_MS))
 		;
-	ret = dmring_table_unwatch(c->table, ret) ?:
-	      dmring_table_stat(c->table, &info, sizeof(info));
+	if (ret > 0)
+		ret = dmring_table_unwatch(c->table, ret) ?:
+		      dmring_table_stat(c->table, &info, sizeof(info));
 	return ret ? table_failed(c, ret) : output_commit();
 }

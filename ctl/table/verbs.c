@@ -7,8 +7,6 @@
 #include "common/cli/args.h"
 #include "verbs.h"
 
-#define TIMEOUT_NS	30000000000LL
-
 static int set_condition(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct table_cmd *c = to;
@@ -30,19 +28,75 @@ static int set_timeout(struct args *w, const struct arg_spec *d, void *to)
 	return args_set_seconds(w, d, to);
 }
 
+static int set_prefix(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct table_cmd *c = to;
+
+	c->has_prefix = true;
+	return args_set_text(w, d, to);
+}
+
+static int set_ttl(struct args *w, const struct arg_spec *d, void *to)
+{
+	const struct table_cmd *c = to;
+
+	if (args_set_seconds(w, d, to))
+		return STATUS_USAGE;
+	if (c->ttl < 1000000 || c->ttl > (__s64)DMRING_TABLE_TTL_MAX * 1000000)
+		return args_error(w, "\"ttl\" must be from 0.001 to %llu seconds",
+				  DMRING_TABLE_TTL_MAX / 1000);
+	return STATUS_OK;
+}
+
+static int set_command(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct table_cmd *c = to;
+
+	if (!w->argc)
+		return args_error(w, "the command is missing after \"%s\"", d->name);
+	c->command = w->argv;
+	w->argc = 0;
+	return STATUS_OK;
+}
+
 #define AT(member)	offsetof(struct table_cmd, member)
 #define TIMEOUT		ARG("timeout", set_timeout, AT(timeout), .value = "SEC")
-#define PREFIX		ARG("prefix", args_set_text, AT(prefix))
+#define CODES		ARG("exitcodes", args_set_true, AT(exitcodes))
+#define PREFIX		ARG("prefix", set_prefix, AT(prefix), .value = "TEXT")
 #define IF(syntax)	ARG("if", set_condition, AT(version), .value = syntax)
 
-static const struct arg_spec plain_options[] = { TIMEOUT, { } };
-static const struct arg_spec range_options[] = { PREFIX, TIMEOUT, { } };
-static const struct arg_spec put_options[] = { IF("VERSION|absent|present"), TIMEOUT, { } };
-static const struct arg_spec del_options[] = { IF("VERSION|present"), TIMEOUT, { } };
+static const struct arg_spec hold_options[] = { TIMEOUT, { } };
+static const struct arg_spec plain_options[] = { TIMEOUT, CODES, { } };
+static const struct arg_spec range_options[] = { PREFIX, TIMEOUT, CODES, { } };
+static const struct arg_spec del_options[] = { IF("VERSION|present"), TIMEOUT, CODES, { } };
+
+static const struct arg_spec put_options[] = {
+	IF("VERSION|absent|present"), ARG("ttl", set_ttl, AT(ttl), .value = "SEC"), TIMEOUT, CODES,
+	{ }
+};
+
+static const struct arg_spec del_prefix_options[] = {
+	PREFIX, ARG("all", args_set_true, AT(all)), TIMEOUT, CODES, { }
+};
+
 static const struct arg_spec watch_options[] = {
 	PREFIX,
+	ARG("from", args_set_u64, AT(from), .value = "VERSION"),
 	ARG("count", args_set_u64, AT(count)),
+	CODES,
 	{ }
+};
+
+static const struct arg_spec lock_options[] = {
+	TIMEOUT,
+	ARG("unconfined", args_set_true, AT(unconfined)),
+	CODES,
+	ARG("--", set_command, 0, .value = "", .required = true, .rest = true),
+	{ }
+};
+
+static const struct arg_spec forget_options[] = {
+	ARG("node", args_set_u32, AT(node), .value = "ID", .required = true), TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec keep_options[] = {
@@ -50,22 +104,24 @@ static const struct arg_spec keep_options[] = {
 };
 
 static const struct arg_spec export_options[] = {
-	PREFIX, ARG("file", args_set_text, AT(file), .value = "FILE"), TIMEOUT, { }
+	PREFIX, ARG("file", args_set_text, AT(file), .value = "FILE"), TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec import_options[] = {
-	ARG("replace", args_set_true, AT(replace)), TIMEOUT, { }
+	PREFIX, ARG("replace", args_set_true, AT(replace)), TIMEOUT, CODES, { }
 };
 
 static int parse_name(struct args *w, struct table_cmd *c)
 {
-	*c = (struct table_cmd){ .prefix = "", .timeout = TIMEOUT_NS, .version = DMRING_TABLE_ANY };
+	*c = (struct table_cmd){
+		.prefix = "", .timeout = TABLE_TIMEOUT_NS, .version = DMRING_TABLE_ANY,
+	};
 	return args_ring(w, &c->name);
 }
 
 static int parse_key(struct args *w, struct table_cmd *c)
 {
-	if (parse_name(w, c) || args_require(w, &c->key, "the key is missing"))
+	if (args_require(w, &c->key, "the key is missing"))
 		return STATUS_USAGE;
 	if (!*c->key || strlen(c->key) > DMRING_TABLE_KEY_MAX)
 		return args_error(w, "a key must be 1 to %d bytes long, not %zu",
@@ -94,24 +150,56 @@ static int get(struct args *w)
 {
 	struct table_cmd c;
 
-	return parse_key(w, &c) ?: run(w, plain_options, &c, table_get);
+	return parse_name(w, &c) ?: parse_key(w, &c) ?: run(w, plain_options, &c, table_get);
 }
 
 static int put(struct args *w)
 {
 	struct table_cmd c;
 
-	return parse_key(w, &c) ?:
+	return parse_name(w, &c) ?: parse_key(w, &c) ?:
 	       args_require(w, &c.value,
 			    "the value is missing; write -- before a value that starts with -") ?:
 	       run(w, put_options, &c, table_put);
+}
+
+static bool next_is(const struct args *w, const char *word)
+{
+	return w->argc && !strcmp(w->argv[0], word);
+}
+
+/* "prefix" is also a valid key or file name. It is one if nothing follows, or an option of @d. */
+static bool is_prefix_form(const struct args *w, const struct arg_spec *d)
+{
+	if (w->argc < 2 || !next_is(w, "prefix"))
+		return false;
+	for (; d->name; d++)
+		if (!strcasecmp(d->name, w->argv[1]) && (w->argc > 2 || !*args_syntax(d)))
+			return false;
+	return true;
 }
 
 static int del(struct args *w)
 {
 	struct table_cmd c;
 
+	if (parse_name(w, &c))
+		return STATUS_USAGE;
+	if (is_prefix_form(w, del_options))
+		return run(w, del_prefix_options, &c, table_del_prefix);
 	return parse_key(w, &c) ?: run(w, del_options, &c, table_del);
+}
+
+/* A first "--" may also protect a key that looks like a flag. */
+static int lock(struct args *w)
+{
+	struct table_cmd c;
+
+	if (parse_name(w, &c))
+		return STATUS_USAGE;
+	if (next_is(w, "--"))
+		args_next(w);
+	return parse_key(w, &c) ?: run(w, lock_options, &c, table_lock);
 }
 
 static int list(struct args *w)
@@ -146,14 +234,39 @@ static int import(struct args *w)
 	if (parse_name(w, &c))
 		return STATUS_USAGE;
 	c.file = "-";
-	if (w->argc && strcmp(w->argv[0], "replace") && strcmp(w->argv[0], "timeout"))
+	if (w->argc && !next_is(w, "replace") && !next_is(w, "timeout") &&
+	    !next_is(w, "exitcodes") && !is_prefix_form(w, import_options))
 		c.file = args_next(w);
 	return run(w, import_options, &c, table_import);
 }
 
+static int run_with_file(struct args *w, int (*verb)(struct table_cmd *c))
+{
+	struct table_cmd c;
+
+	return parse_name(w, &c) ?:
+	       args_require(w, &c.file, "the name of the backup file is missing") ?:
+	       run(w, plain_options, &c, verb);
+}
+
+static int backup(struct args *w)
+{
+	return run_with_file(w, table_backup);
+}
+
+static int restore(struct args *w)
+{
+	return run_with_file(w, table_restore);
+}
+
+static int forget(struct args *w)
+{
+	return run_named(w, forget_options, table_forget);
+}
+
 static int hold(struct args *w)
 {
-	return run_named(w, plain_options, table_hold);
+	return run_named(w, hold_options, table_hold);
 }
 
 static int keep(struct args *w)
@@ -178,14 +291,19 @@ static int up(struct args *w)
 const struct verb table_verbs[] = {
 	VERB("get", "NAME KEY", get, .options = plain_options),
 	VERB("put", "NAME KEY VALUE|-", put, .options = put_options),
-	VERB("del", "NAME KEY", del, .options = del_options),
+	VERB("del", "NAME KEY", del, .options = del_options,
+	     .note = "in place of KEY: prefix TEXT, or prefix '' all"),
 	VERB("list", "NAME", list, .options = range_options),
 	VERB("watch", "NAME", watch, .options = watch_options),
+	VERB("lock", "NAME KEY", lock, .options = lock_options),
 	VERB("show", "NAME", show, .options = plain_options),
 	VERB("edit", "NAME", edit, .options = range_options),
 	VERB("export", "NAME", export, .options = export_options),
 	VERB("import", "NAME [FILE]", import, .options = import_options),
-	VERB("hold", "NAME", hold, .options = plain_options),
+	VERB("backup", "NAME FILE", backup, .options = plain_options),
+	VERB("restore", "NAME FILE", restore, .options = plain_options),
+	VERB("forget", "NAME", forget, .options = forget_options),
+	VERB("hold", "NAME", hold, .options = hold_options),
 	VERB("keep", "NAME FILE", keep, .options = keep_options),
 	VERB("up", "CONF", up),
 	{ }

@@ -1,34 +1,37 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ringctl table put, del, import and edit
- *
- * A change is a struct dmring_entry. A NULL value means deletion, and the version is the condition.
+ * ringctl table put, del and forget
  */
 #include <errno.h>
-#include <limits.h>
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
-#include <unistd.h>
 
-#include "common/proto/table-json.h"
 #include "common/util/stdout.h"
-#include "verbs.h"
-
-#define SUFFIX	".json"
+#include "changes.h"
 
 static int report_result(const struct table_cmd *c, __s64 ret)
 {
-	if (ret == -EAGAIN)
-		return log_err("table %s is unchanged: key \"%s\" %s", c->name, c->key,
-			       c->version == DMRING_TABLE_ABSENT ? "exists" :
-			       c->version == DMRING_TABLE_PRESENT ? "does not exist" :
-			       "does not have that version");
+	if (ret == -EAGAIN && c->key) {
+		log_err("table %s is unchanged: key \"%s\" %s", c->name, c->key,
+			c->version == DMRING_TABLE_ABSENT ? "exists" :
+			c->version == DMRING_TABLE_PRESENT ? "does not exist" :
+			"does not have that version");
+		return table_status(c, TABLE_CONFLICT);
+	}
 	if (ret < 0)
 		return table_failed(c, ret);
 	if (cli_flags.json)
 		printf("{\"version\":%lld}\n", (long long)ret);
 	return output_commit();
+}
+
+static __s64 put(const struct table_cmd *c, size_t len)
+{
+	if (c->ttl)
+		return dmring_table_put_ttl(c->table, c->key, strlen(c->key), c->value, len,
+					    c->version, c->ttl / 1000000, table_timeout_ms(c));
+	return dmring_table_put_if(c->table, c->key, strlen(c->key), c->value, len, c->version, 0,
+				   table_timeout_ms(c));
 }
 
 int table_put(struct table_cmd *c)
@@ -44,9 +47,7 @@ int table_put(struct table_cmd *c)
 		return log_err("cannot read stdin: %m");
 	if (len > DMRING_TABLE_VALUE_MAX)
 		return log_err("the value is too long (at most %d bytes)", DMRING_TABLE_VALUE_MAX);
-	return table_open_to_write(c) ?:
-	       report_result(c, dmring_table_put_if(c->table, c->key, strlen(c->key), c->value, len,
-						    c->version, 0, table_timeout_ms(c)));
+	return table_open_to_write(c) ?: report_result(c, put(c, len));
 }
 
 int table_del(struct table_cmd *c)
@@ -56,171 +57,40 @@ int table_del(struct table_cmd *c)
 						    table_timeout_ms(c)));
 }
 
-/* dmring_table_commit() also reports the errors of the transaction's earlier calls. */
-static __s64 commit(const struct table_cmd *c, const struct dmring_entry *change, size_t count)
+static int del_one_by_one(const struct table_cmd *c)
 {
-	__s64 ret = dmring_table_wait(c->table, 0, table_timeout_ms(c));
-	struct dmring_txn *txn;
+	struct entries keys = { 0 };
+	int status;
 
-	if (ret > 0)
-		ret = dmring_table_begin(c->table, &txn);
-	if (ret)
-		return ret;
-	for (; count--; change++) {
-		dmring_txn_expect(txn, change->key, change->key_len, change->version);
-		if (change->value)
-			dmring_txn_put(txn, change->key, change->key_len, change->value,
-				       change->len, 0);
-		else
-			dmring_txn_del(txn, change->key, change->key_len);
-	}
-	return dmring_table_commit(txn, table_timeout_ms(c));
+	log_info("table %s: a process with an older libdmring has it open, so %s", c->name,
+		 "the deletion is not atomic");
+	status = changes_read(c, CHANGES_DELETIONS, &keys) ?: changes_commit_in_parts(c, &keys);
+	entries_free(&keys);
+	return status ?: report_result(c, dmring_table_sync(c->table, table_timeout_ms(c)));
 }
 
-static int select_entry(const struct dmring_entry *e, void *list)
+int table_del_prefix(struct table_cmd *c)
 {
-	if (!e->owner)
-		entries_add(list, e);
-	return 0;
-}
-
-static int read_table(const struct table_cmd *c, struct entries *list)
-{
-	int ret = dmring_table_each(c->table, c->prefix, strlen(c->prefix), select_entry, list);
-
-	return ret ? table_failed(c, ret) : STATUS_OK;
-}
-
-/* Each change is conditional on the key's version in @old. */
-static void find_changes(const struct entries *old, const struct entries *new,
-			 struct entries *changes)
-{
-	size_t i;
-
-	for (i = 0; i < new->count; i++) {
-		struct dmring_entry e = new->at[i];
-		const struct dmring_entry *was = entries_find(old, &e);
-
-		e.version = was ? was->version : DMRING_TABLE_ABSENT;
-		if (!was || was->len != e.len || memcmp(was->value, e.value, e.len))
-			entries_add(changes, &e);
-	}
-	for (i = 0; i < old->count; i++) {
-		struct dmring_entry e = old->at[i];
-
-		e.value = NULL;
-		if (!entries_find(new, &e))
-			entries_add(changes, &e);
-	}
-}
-
-/* Commits unconditionally, in one transaction if the changes fit into one message. */
-static int commit_in_parts(const struct table_cmd *c, struct entries *changes)
-{
-	size_t i, done = 0, parts = 0, count = MIN(changes->count, DMRING_MSG_MAX / 4);
-
-	for (i = 0; i < changes->count; i++)
-		changes->at[i].version = DMRING_TABLE_ANY;
-	while (count) {
-		__s64 ret = commit(c, changes->at + done, count);
-
-		if (ret >= 0) {
-			done += count;
-			parts++;
-			count = MIN(count + count / 8 + 1, changes->count - done);
-		} else if (ret == -EMSGSIZE && count > 1) {
-			count /= 2;
-		} else if (ret != -EAGAIN) {
-			table_failed(c, ret);
-			return log_err("import stopped after %zu of %zu changes", done,
-				       changes->count);
-		}
-	}
-	if (parts > 1)
-		log_info("too large for one message of this ring; imported in %zu transactions",
-			 parts);
-	return STATUS_OK;
-}
-
-int table_import(struct table_cmd *c)
-{
-	struct entries old = { 0 }, new = { 0 }, changes = { 0 };
-	int status = table_json_read(c->file, &new) ?: table_open_to_write(c);
-
-	if (!status && c->replace) {
-		status = read_table(c, &old);
-		find_changes(&old, &new, &changes);
-	}
-	if (!status)
-		status = commit_in_parts(c, c->replace ? &changes : &new);
-	entries_free(&old);
-	entries_free(&new);
-	entries_free(&changes);
-	return status;
-}
-
-static int write_draft(char path[PATH_MAX], const struct entries *list)
-{
-	struct table_writer w = { .prefix = "" };
-	bool failed;
-	size_t i;
-	int fd;
-
-	snprintf(path, PATH_MAX, "%s/ringctl-XXXXXX" SUFFIX, getenv("TMPDIR") ?: "/tmp");
-	fd = mkstemps(path, strlen(SUFFIX));
-	w.to = fd < 0 ? NULL : fdopen(fd, "w");
-	if (!w.to)
-		return log_err("cannot create %s: %m", path);
-	for (i = 0; i < list->count; i++)
-		table_json_write(&list->at[i], &w);
-	table_json_end(&w);
-	failed = ferror(w.to);
-	if (!fclose(w.to) && !failed)
-		return STATUS_OK;
-	log_err("cannot write %s: %m", path);
-	unlink(path);
-	return STATUS_FAILED;
-}
-
-/* As in git, the variable is a shell command and may include arguments. */
-static int run_editor(const char *path)
-{
-	if (setenv("RINGCTL_DRAFT", path, 1) ||
-	    system("eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$RINGCTL_DRAFT\"'"))
-		return log_err("the editor failed; check $VISUAL and $EDITOR");
-	return STATUS_OK;
-}
-
-static int commit_edit(const struct table_cmd *c, const struct entries *old,
-		       const struct entries *new)
-{
-	struct entries changes = { 0 };
 	__s64 ret;
 
-	find_changes(old, new, &changes);
-	ret = changes.count ? commit(c, changes.at, changes.count) : 0;
-	entries_free(&changes);
-	if (ret == -EAGAIN)
-		return log_err("table %s is unchanged: another client has written an edited key",
-			       c->name);
-	return ret < 0 ? table_failed(c, ret) : STATUS_OK;
+	if (!*c->prefix != c->all) {
+		log_err(c->all ? "\"all\" needs an empty prefix" :
+			"the prefix is empty; add \"all\" to delete every key");
+		return STATUS_USAGE;
+	}
+	ret = table_open(c, 0);
+	if (ret)
+		return ret;
+	ret = dmring_table_del_prefix(c->table, c->prefix, strlen(c->prefix), table_timeout_ms(c));
+	return ret == -EOPNOTSUPP ? del_one_by_one(c) : report_result(c, ret);
 }
 
-int table_edit(struct table_cmd *c)
+int table_forget(struct table_cmd *c)
 {
-	struct entries old = { 0 }, new = { 0 };
-	char path[PATH_MAX];
-	int status = table_open_to_write(c) ?: read_table(c, &old) ?: write_draft(path, &old);
+	int ret = table_open(c, 0);
 
-	if (!status) {
-		status = run_editor(path) ?: table_json_read(path, &new) ?:
-			 commit_edit(c, &old, &new);
-		if (status)
-			log_info("your edits are saved in %s", path);
-		else
-			unlink(path);
-	}
-	entries_free(&old);
-	entries_free(&new);
-	return status;
+	if (ret)
+		return ret;
+	ret = dmring_table_forget(c->table, c->node, table_timeout_ms(c));
+	return ret ? table_failed(c, ret) : STATUS_OK;
 }

@@ -6,24 +6,20 @@
  *			+- init			\ a PID namespace
  *			'- manager -- program	/
  *
- * The kernel kills the guard when the agent dies or the timer expires. It kills init and the holder
- * when the guard dies, and the whole namespace when init dies. No user-space code runs for these
- * steps, so they work even if the processes are stopped, swapped out or blocked. init cannot own
- * the timer, because it ignores a SIGKILL from itself. Neither init nor the guard can hold the
- * address: deleting a device may block, which would delay the death of the program.
+ * common/util/fence.h describes how the kernel kills the namespace. The holder dies with the guard
+ * too. Neither init nor the guard can hold the address: deleting a device may block, which would
+ * delay the death of the program.
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
 #include <poll.h>
 #include <pwd.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -32,11 +28,11 @@
 #include <unistd.h>
 
 #include "common/util/errmsg.h"
+#include "common/util/fence.h"
 #include "common/util/spawn.h"
 #include "address/holder.h"
 #include "guard.h"
 
-#define NS_PER_S	1000000000
 /* The agent keeps the first cause, so this one shows only if the holder could not report. */
 #define HOLDER_DIED	"the process that holds the address (ringd-address) was killed"
 
@@ -50,6 +46,12 @@ __printf(1, 2) static _Noreturn void fail(const char *fmt, ...)
 	va_end(args);
 	dprintf(REPORT_FD, "failed: %s", message);
 	_exit(1);
+}
+
+static void set_realtime(void)
+{
+	if (!fence_set_realtime())
+		log_err("cannot set real-time priority: %m; high load may delay fencing");
 }
 
 /*
@@ -105,8 +107,7 @@ static _Noreturn void exec_manager(char **argv)
 
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) ||
-	    mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL))
+	if (!fence_mount_proc())
 		fail("cannot mount /proc in the PID namespace: %m");
 	set_limits(argv[GUARD_FILES], argv[GUARD_CGROUP]);
 	set_user(argv[GUARD_USER]);
@@ -114,48 +115,6 @@ static _Noreturn void exec_manager(char **argv)
 		fail("cannot change to directory %s: %m", dir);
 	execvp(argv[GUARD_COMMAND], argv + GUARD_COMMAND);
 	fail("cannot start %s: %m", argv[GUARD_COMMAND]);
-}
-
-/*
- * The namespace's init
- */
-
-/* Exiting needs CPU time. The program must not be able to starve the guard or init of it. */
-static void set_realtime(void)
-{
-	const struct sched_param lowest = { .sched_priority = 1 };
-
-	if (sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &lowest))
-		log_err("cannot set real-time priority: %m; high load may delay fencing");
-}
-
-/* The write fails if the guard died before the prctl() took effect. */
-static _Noreturn void run_init(int ready[2], bool fenced)
-{
-	close(ready[0]);
-	signal(SIGCHLD, SIG_IGN);
-	if (fenced)
-		set_realtime();
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) || write(ready[1], "", 1) != 1)
-		_exit(1);
-	close_range(0, ~0U, 0);
-	for (;;)
-		pause();
-}
-
-static void start_init(bool fenced)
-{
-	int ready[2];
-	char byte;
-	pid_t pid;
-
-	if (unshare(CLONE_NEWPID) || pipe2(ready, O_CLOEXEC))
-		fail("cannot create a PID namespace: %m");
-	pid = fork();
-	if (!pid)
-		run_init(ready, fenced);
-	if (pid < 0 || close(ready[1]) || read(ready[0], &byte, 1) != 1)
-		fail("cannot start the init process of the PID namespace: %m");
 }
 
 /*
@@ -184,16 +143,14 @@ static _Noreturn void run_holder(const char *address, pid_t guard, int ready)
  * The guard
  */
 
-/* Returns false for "no deadline". A deadline in the past kills the guard at once. */
+/* Returns false for "no deadline". */
 static bool read_deadline(timer_t timer)
 {
-	struct itimerspec when = { };
 	__u64 ns;
 
 	if (read(REPORT_FD, &ns, sizeof(ns)) != sizeof(ns))
 		_exit(1);
-	when.it_value = (struct timespec){ ns / NS_PER_S, ns % NS_PER_S };
-	if (timer_settime(timer, TIMER_ABSTIME, &when, NULL))
+	if (!fence_set_deadline(timer, ns))
 		fail("cannot set the fencing timer: %m");
 	return ns;
 }
@@ -264,7 +221,6 @@ static const char *shift_address(int *argc, char ***argv)
 
 int main(int argc, char **argv)
 {
-	struct sigevent expiry = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL };
 	const char *address = shift_address(&argc, &argv);
 	int signals = catch_signals();
 	pid_t manager, holder;
@@ -275,13 +231,14 @@ int main(int argc, char **argv)
 		log_err("this program is started by ringd-agent; see ringd-guard(8)");
 		return STATUS_USAGE;
 	}
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) || timer_create(CLOCK_BOOTTIME, &expiry, &timer))
+	if (!fence_create_timer(&timer))
 		fail("cannot create the fencing timer: %m");
 	fenced = read_deadline(timer);
 	if (fenced)
 		set_realtime();
 	holder = address ? start_holder(address, timer) : 0;
-	start_init(fenced);
+	if (!fence_start_init(fenced ? set_realtime : NULL))
+		fail("cannot create a PID namespace: %m");
 	manager = fork();
 	if (!manager)
 		exec_manager(argv);

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * ringctl table: lists of changes, and committing them
+ *
+ * A change is a struct dmring_entry. A NULL value means deletion, and the version is the condition.
+ */
+#ifndef CTL_TABLE_CHANGES_H
+#define CTL_TABLE_CHANGES_H
+
+#include "common/proto/entries.h"
+#include "verbs.h"
+
+/* A change is never a lease, so this field holds its time to live in ms, or 0. */
+#define CHANGE_TTL(e)	((e)->owner)
+
+enum changes_view {
+	CHANGES_VALUES,		/* the entries, except leases */
+	CHANGES_WITH_TTL,	/* the same, with CHANGE_TTL() */
+	CHANGES_DELETIONS,	/* a deletion of each entry */
+};
+
+/* Appends the entries with c->prefix to @list, in key order. Returns the exit status. */
+int changes_read(const struct table_cmd *c, enum changes_view view, struct entries *list);
+
+/*
+ * Appends what turns @old into @new, which are sorted, to @changes. Each change is conditional on
+ * the key's version in @old. Returns the number of deletions.
+ */
+size_t changes_find(const struct entries *old, const struct entries *new, struct entries *changes);
+
+/* One transaction, with the results of dmring_table_commit() */
+__s64 changes_commit(const struct table_cmd *c, const struct dmring_entry *change, size_t count);
+
+/* Unconditionally, in one transaction if they fit into one message. Returns the exit status. */
+int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes);
+
+#endif /* CTL_TABLE_CHANGES_H */

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* ringctl table edit */
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/proto/table-json.h"
+#include "changes.h"
+
+#define SUFFIX	".json"
+
+static int write_draft(char path[PATH_MAX], const struct entries *list)
+{
+	struct table_writer w = { .prefix = "" };
+	bool failed;
+	size_t i;
+	int fd;
+
+	snprintf(path, PATH_MAX, "%s/ringctl-XXXXXX" SUFFIX, getenv("TMPDIR") ?: "/tmp");
+	fd = mkstemps(path, strlen(SUFFIX));
+	w.to = fd < 0 ? NULL : fdopen(fd, "w");
+	if (!w.to)
+		return log_err("cannot create %s: %m", path);
+	for (i = 0; i < list->count; i++)
+		table_json_write(&list->at[i], &w);
+	table_json_end(&w);
+	failed = ferror(w.to);
+	if (!fclose(w.to) && !failed)
+		return STATUS_OK;
+	log_err("cannot write %s: %m", path);
+	unlink(path);
+	return STATUS_FAILED;
+}
+
+/* As in git, the variable is a shell command and may include arguments. */
+static int run_editor(const char *path)
+{
+	if (setenv("RINGCTL_DRAFT", path, 1) ||
+	    system("eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$RINGCTL_DRAFT\"'"))
+		return log_err("the editor failed; check $VISUAL and $EDITOR");
+	return STATUS_OK;
+}
+
+static int commit_edit(const struct table_cmd *c, const struct entries *old,
+		       const struct entries *new)
+{
+	struct entries changes = { 0 };
+	__s64 ret;
+
+	changes_find(old, new, &changes);
+	ret = changes.count ? changes_commit(c, changes.at, changes.count) : 0;
+	entries_free(&changes);
+	if (ret != -EAGAIN)
+		return ret < 0 ? table_failed(c, ret) : STATUS_OK;
+	log_err("table %s is unchanged: another client has written an edited key", c->name);
+	return table_status(c, TABLE_CONFLICT);
+}
+
+int table_edit(struct table_cmd *c)
+{
+	struct entries old = { 0 }, new = { 0 };
+	char path[PATH_MAX];
+	int status = table_open_to_write(c) ?: changes_read(c, CHANGES_VALUES, &old) ?:
+		     write_draft(path, &old);
+
+	if (!status) {
+		status = run_editor(path) ?: table_json_read(path, &new) ?:
+			 commit_edit(c, &old, &new);
+		if (status)
+			log_info("your edits are saved in %s", path);
+		else
+			unlink(path);
+	}
+	entries_free(&old);
+	entries_free(&new);
+	return status;
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* ringctl table lock: the guard, which runs the command until a deadline */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/util/fence.h"
+#include "common/util/log.h"
+#include "common/util/spawn.h"
+#include "guard.h"
+
+#define HINT	"; run as root, or use the option \"unconfined\""
+
+int guard_exit_status(int status)
+{
+	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+static bool write_text(const char *path, const char *text)
+{
+	int fd = open(path, O_WRONLY | O_CLOEXEC);
+	bool done = fd >= 0 && write(fd, text, strlen(text)) > 0;
+
+	if (fd >= 0)
+		close(fd);
+	return done;
+}
+
+/* The caller keeps its user and group IDs. */
+static bool enter_user_namespace(void)
+{
+	char users[32], groups[32];
+
+	snprintf(users, sizeof(users), "%u %u 1", geteuid(), geteuid());
+	snprintf(groups, sizeof(groups), "%u %u 1", getegid(), getegid());
+	return !unshare(CLONE_NEWUSER) && write_text("/proc/self/uid_map", users) &&
+	       write_text("/proc/self/setgroups", "deny") &&
+	       write_text("/proc/self/gid_map", groups);
+}
+
+/* Users without that privilege depend on the scheduler's fairness. */
+static void try_realtime(void)
+{
+	fence_set_realtime();
+}
+
+static bool confine(void)
+{
+	return fence_start_init(try_realtime) ||
+	       (errno == EPERM && enter_user_namespace() && fence_start_init(try_realtime));
+}
+
+static _Noreturn void exec_command(const struct guard_opts *opts)
+{
+	if (!opts->unconfined && !fence_mount_proc())
+		_exit(log_err("cannot mount /proc for the command: %m" HINT));
+	signal(SIGPIPE, SIG_DFL);
+	sigprocmask(SIG_SETMASK, &opts->mask, NULL);
+	execvp(opts->command[0], opts->command);
+	log_err("cannot run %s: %m", opts->command[0]);
+	_exit(errno == ENOENT ? 127 : 126);
+}
+
+static void read_deadline(int fd, timer_t timer)
+{
+	__u64 ns;
+
+	if (read(fd, &ns, sizeof(ns)) != sizeof(ns) || !fence_set_deadline(timer, ns))
+		raise(SIGKILL);
+}
+
+static int supervise(pid_t command, int deadlines, int signals, timer_t timer)
+{
+	struct pollfd fds[] = { { deadlines, POLLIN, 0 }, { signals, POLLIN, 0 } };
+	struct signalfd_siginfo info;
+	int status = 0;
+
+	while (!waitpid(command, &status, WNOHANG)) {
+		if (poll(fds, 2, -1) > 0 && fds[0].revents)
+			read_deadline(deadlines, timer);
+		if (read(signals, &info, sizeof(info)) > 0 && info.ssi_signo != SIGCHLD)
+			kill(command, info.ssi_signo);
+	}
+	return guard_exit_status(status);
+}
+
+/* Only the command stays in the caller's process group, which may own the terminal. */
+void guard_run(const struct guard_opts *opts, int fd)
+{
+	int signals = signalfd(-1, &opts->signals, SFD_CLOEXEC | SFD_NONBLOCK);
+	timer_t timer;
+	pid_t command;
+
+	if (signals < 0 || !fence_create_timer(&timer))
+		_exit(log_err("cannot create the fencing timer: %m"));
+	read_deadline(fd, timer);
+	if (!opts->unconfined && !confine())
+		_exit(log_err("cannot create a PID namespace for the command: %m" HINT));
+	command = opts->unconfined ? spawn_fork(SIGKILL) : fork();
+	if (!command)
+		exec_command(opts);
+	if (command < 0)
+		_exit(log_err("cannot run %s: %m", opts->command[0]));
+	setpgid(0, 0);
+	try_realtime();
+	_exit(supervise(command, fd, signals, timer));
+}

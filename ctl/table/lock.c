@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * ringctl table lock: running a command under a lock
+ *
+ *	ringctl -- owner -- guard -+- init		\ a PID namespace
+ *				   '- command		/
+ *
+ * The owner has the table's handle, and sends the guard the time until which the lock is safe. The
+ * kernel enforces that deadline. The owner and the guard leave ringctl's process group, so job
+ * control and signals to the group neither stop the renewal nor skip the clean-up.
+ *
+ * A lock is released when the handle's descriptors are closed, so the command has to end first.
+ * ringctl and the owner therefore share one table of descriptors. If either is killed, the other
+ * still holds the lock, and exits only when the command and all its descendants have ended.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/util/spawn.h"
+#include "guard.h"
+#include "reaper.h"
+#include "verbs.h"
+
+#define TOKEN_ENV	"DMRING_FENCE"
+#define RENEW_NS	100000000
+#define UNLOCK_MS	5000
+#define STATUS_KILLED	(128 + SIGKILL)
+#define OWNER_STACK	(2 << 20)
+
+/**
+ * struct lock - one run of the command; the owner has its own copy
+ * @cmd: the arguments, and the owner's handle
+ * @wait_ms: for other holders; -1 for no limit
+ * @parent: ringctl's first process
+ * @opts: of the guard
+ * @token: the fencing token
+ * @guard: its process
+ * @socket: for its deadlines
+ * @until: the last deadline that was sent
+ */
+struct lock {
+	struct table_cmd *cmd;
+	int wait_ms;
+	pid_t parent;
+	struct guard_opts opts;
+	__u64 token;
+	pid_t guard;
+	int socket;
+	__s64 until;
+};
+
+/*
+ * The owner
+ */
+
+static int report_holder(const struct table_cmd *c)
+{
+	char holder[HOST_NAME_MAX + 32] = "";
+
+	dmring_table_get(c->table, c->key, strlen(c->key), holder, sizeof(holder) - 1, NULL);
+	log_err("table %s: lock \"%s\" is held by \"%s\"", c->name, c->key, holder);
+	return table_status(c, TABLE_CONFLICT);
+}
+
+static int acquire(struct lock *l)
+{
+	char host[HOST_NAME_MAX + 1] = "", holder[sizeof(host) + 32];
+	struct table_cmd *c = l->cmd;
+	__s64 ret;
+
+	gethostname(host, sizeof(host) - 1);
+	snprintf(holder, sizeof(holder), "%s pid %d", host, l->parent);
+	ret = dmring_table_lock(c->table, c->key, strlen(c->key), holder, strlen(holder),
+				l->wait_ms);
+	l->token = ret;
+	if (ret == -EAGAIN)
+		return report_holder(c);
+	/* Whatever became of the attempt, closing the handle undoes it. */
+	return ret < 0 ? table_failed(c, ret == -EINPROGRESS ? -ETIMEDOUT : ret) : STATUS_OK;
+}
+
+/* Returns false if the lock is lost. A guard that does not read keeps its earlier deadline. */
+static bool renew(struct lock *l)
+{
+	const struct table_cmd *c = l->cmd;
+	__s64 until = dmring_table_lock_until(c->table, c->key, strlen(c->key), l->token);
+	__u64 ns = until == INT64_MAX ? 0 : until;
+
+	if (until < 0)
+		return false;
+	if (until != l->until && send(l->socket, &ns, sizeof(ns), MSG_DONTWAIT | MSG_NOSIGNAL) > 0)
+		l->until = until;
+	return true;
+}
+
+static int start_guard(struct lock *l)
+{
+	char token[24];
+	int fds[2];
+
+	snprintf(token, sizeof(token), "%llu", l->token);
+	if (setenv(TOKEN_ENV, token, 1) || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
+		return log_err("cannot run %s: %m", *l->opts.command);
+	l->socket = fds[0];
+	if (!renew(l)) {
+		log_err("table %s: the command was not started: %s", l->cmd->name, dmring_why());
+		return table_status(l->cmd, TABLE_UNAVAILABLE);
+	}
+	l->guard = spawn_fork(SIGKILL);
+	if (!l->guard)
+		guard_run(&l->opts, fds[1]);
+	return l->guard < 0 ? log_err("cannot run %s: %m", *l->opts.command) : STATUS_OK;
+}
+
+/* Also reaps the orphans of an unconfined command. */
+static bool has_exited(pid_t child, int *status)
+{
+	pid_t pid;
+
+	while ((pid = waitpid(-1, status, WNOHANG)) > 0)
+		if (pid == child)
+			return true;
+	return false;
+}
+
+/* Returns the guard's exit status, or -1 with dmring_why() if the command has to be killed. */
+static int supervise(struct lock *l)
+{
+	const struct timespec period = { .tv_nsec = RENEW_NS };
+	int status, signo;
+
+	while (!has_exited(l->guard, &status)) {
+		if (getppid() != l->parent)
+			return STATUS_KILLED;
+		if (!renew(l))
+			return -1;
+		signo = sigtimedwait(&l->opts.signals, NULL, &period);
+		if (signo > 0 && signo != SIGCHLD)
+			kill(l->guard, signo);
+	}
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	renew(l);
+	return -1;
+}
+
+/* The message comes last, because writing it may block. */
+static int run_command(struct lock *l)
+{
+	sigset_t all;
+	int status;
+
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, NULL);
+	prctl(PR_SET_PDEATHSIG, SIGCHLD);
+	status = reaper_start() ?: start_guard(l);
+	if (status)
+		return status;
+	setpgid(0, 0);
+	status = supervise(l);
+	reaper_kill_all();
+	if (status >= 0)
+		return status;
+	log_err("table %s: the command was killed: %s", l->cmd->name,
+		*dmring_why() ? dmring_why() : "the lock was not confirmed in time");
+	return STATUS_KILLED;
+}
+
+/* Closing releases the lock too, but does not wait until the next command can see that. */
+static int release(const struct lock *l, int status)
+{
+	const struct table_cmd *c = l->cmd;
+	bool held = dmring_table_lock_until(c->table, c->key, strlen(c->key), l->token) > 0;
+
+	if (held && dmring_table_del_if(c->table, c->key, strlen(c->key), l->token, UNLOCK_MS) < 0)
+		log_info("table %s: the release of the lock is delayed: %s", c->name, dmring_why());
+	return status;
+}
+
+/* Its name keeps "killall ringctl" from killing both processes that hold the lock. */
+static int run_owner(void *lock)
+{
+	struct lock *l = lock;
+	int status;
+
+	prctl(PR_SET_NAME, "dmring-lock");
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != l->parent)
+		_exit(STATUS_FAILED);
+	sigprocmask(SIG_SETMASK, &l->opts.mask, NULL);
+	status = table_open(l->cmd, 0) ?: acquire(l) ?: release(l, run_command(l));
+	if (l->cmd->table)
+		dmring_table_close(l->cmd->table);
+	_exit(status);
+}
+
+/*
+ * ringctl's first process
+ */
+
+static void block_signals(struct guard_opts *opts)
+{
+	static const int caught[] = {
+		SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM, 0
+	};
+	const int *signo;
+
+	signal(SIGCHLD, SIG_DFL);
+	sigemptyset(&opts->signals);
+	for (signo = caught; *signo; signo++)
+		sigaddset(&opts->signals, *signo);
+	sigprocmask(SIG_BLOCK, &opts->signals, &opts->mask);
+}
+
+/* The terminal sends these to the whole process group, and so to the command too. */
+static bool is_from_keyboard(const siginfo_t *info)
+{
+	return info->si_code == SI_KERNEL && (info->si_signo == SIGINT || info->si_signo == SIGQUIT);
+}
+
+/* Returns the owner's exit status. *@interrupted: SIGINT has arrived. */
+static int forward_signals(const struct lock *l, pid_t owner, bool *interrupted)
+{
+	siginfo_t info;
+	int status = 0;
+
+	while (!waitpid(owner, &status, WNOHANG)) {
+		if (sigwaitinfo(&l->opts.signals, &info) < 0)
+			continue;
+		*interrupted |= info.si_signo == SIGINT;
+		if (info.si_signo != SIGCHLD && !is_from_keyboard(&info))
+			kill(owner, info.si_signo);
+	}
+	if (WIFSIGNALED(status))
+		reaper_kill_all();
+	return guard_exit_status(status);
+}
+
+static int run(struct lock *l)
+{
+	static char stack[OWNER_STACK] __attribute((aligned(16)));
+	bool interrupted = false;
+	pid_t owner;
+	int status;
+
+	block_signals(&l->opts);
+	owner = clone(run_owner, stack + sizeof(stack), CLONE_FILES | SIGCHLD, l);
+	if (owner < 0)
+		return log_err("cannot start the process that holds the lock: %m");
+	status = forward_signals(l, owner, &interrupted);
+	/* A shell ends its script only if the program has died of SIGINT. */
+	if (interrupted && status == 128 + SIGINT) {
+		sigprocmask(SIG_SETMASK, &l->opts.mask, NULL);
+		raise(SIGINT);
+	}
+	return status;
+}
+
+/*
+ * The table is created here, so that its background holder is not taken for a part of the command.
+ * The handle is closed again, because only a process without threads can be cloned safely.
+ */
+int table_lock(struct table_cmd *c)
+{
+	struct lock l = {
+		.cmd = c, .wait_ms = c->patient ? table_timeout_ms(c) : -1, .parent = getpid(),
+		.opts = { .command = c->command, .unconfined = c->unconfined },
+	};
+	int status;
+
+	/* "timeout 0" is about other holders; opening the table always takes some time. */
+	if (!c->timeout) {
+		c->timeout = TABLE_TIMEOUT_NS;
+		c->patient = false;
+	}
+	status = table_open_to_write(c);
+	if (status)
+		return status;
+	dmring_table_close(c->table);
+	c->table = NULL;
+	return reaper_start() ?: run(&l);
+}

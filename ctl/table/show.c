@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* ringctl table show */
+#include <stdio.h>
+
+#include "common/netlink/format.h"
+#include "common/util/stdout.h"
+#include "state.h"
+#include "verbs.h"
+
+static void print_keeper(struct json_object *k)
+{
+	printf("keeper node %llu state %s", field_number(k, "node"), field_text(k, "state"));
+	if (field(k, "lag", json_type_int))
+		printf(" lag %llu", field_number(k, "lag"));
+	if (*field_text(k, "error"))
+		printf(" error \"%s\"", field_text(k, "error"));
+	putchar('\n');
+}
+
+static void print_text(struct json_object *state)
+{
+	struct json_object *keeper;
+	size_t i;
+
+	printf("table %s ", field_text(state, "table"));
+	if (field_number(state, "version"))
+		printf("version %llu entries %llu replicas %llu keepers %llu\n",
+		       field_number(state, "version"), field_number(state, "entries"),
+		       field_number(state, "replicas"), field_number(state, "keepers"));
+	else
+		puts("unavailable");
+	for (i = 0; (keeper = field_item(state, "keeper_states", i)); i++)
+		print_keeper(keeper);
+	if (field_number(state, "version") && !field_flag(state, "writable"))
+		printf("writes fail: %s\n", field_text(state, "error"));
+}
+
+static bool keep_quiet(const char *line)
+{
+	(void)line;
+	return false;
+}
+
+/* If the ring is missing, the census is empty, and opening the table reports that. */
+static void take_census(const char *name, struct table_census *census)
+{
+	log_set_hook(keep_quiet);
+	table_census_take(name, census);
+	log_set_hook(NULL);
+}
+
+static int examine(struct table_cmd *c, struct json_object *state)
+{
+	int ret = table_open(c, 0);
+
+	if (ret)
+		return ret;
+	ret = table_state_read(c->table, table_timeout_ms(c), state);
+	return ret ? table_failed(c, ret) : STATUS_OK;
+}
+
+/* Keepers may wait for ever, so the reason is shown early. */
+int table_show(struct table_cmd *c)
+{
+	struct json_object *state = json_object_new_object();
+	struct table_census census;
+	int status;
+
+	take_census(c->name, &census);
+	if (table_census_awaits_keepers(&census) && !c->patient)
+		c->timeout = TABLE_EXPLAIN_MS * 1000000LL;
+	field_set_text(state, "table", c->name);
+	status = examine(c, state);
+	if (status)
+		table_state_set_unavailable(state, &census);
+	if (!status || census.keepers)
+		(cli_flags.json ? out_json : print_text)(state);
+	json_object_put(state);
+	return status ?: output_commit();
+}

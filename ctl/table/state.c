@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The state of a table and its keepers */
+#include <poll.h>
+#include <string.h>
+
+#include <linux/dmring_netlink.h>
+#include <linux/netlink.h>
+
+#include "common/netlink/genl.h"
+#include "common/netlink/request.h"
+#include "common/text/table-status.h"
+#include "common/util/signals.h"
+#include "state.h"
+
+#define CATCH_UP_NS	3000000000LL	/* a keeper that takes longer is behind */
+#define POLL_MS		20
+
+/**
+ * struct sample - the table at one moment
+ * @start: the table's version at the first sample
+ * @info: its counters
+ * @count: the number of elements in @keeper, or -errno
+ * @keeper: its keepers
+ */
+struct sample {
+	__u64 start;
+	struct dmring_table_info info;
+	int count;
+	struct dmring_table_keeper keeper[DMRING_HOSTS_MAX];
+};
+
+static void count_replica(const struct nlattr *nest, void *arg)
+{
+	struct json_object *status = out_object(fields_status, nest);
+	const char *text = field_text(status, "text");
+	bool loaded = field_number(status, "state");
+	struct table_census *c = arg;
+
+	if (!strncmp(text, DMT_STATUS_SESSION, strlen(DMT_STATUS_SESSION)) &&
+	    !strstr(text, DMT_STATUS_CLIENT)) {
+		++*(loaded ? &c->loaded : &c->waiting);
+		if (strstr(text, DMT_STATUS_KEEPER) && c->keepers < DMRING_HOSTS_MAX) {
+			c->keeper[c->keepers].node = field_number(status, "node");
+			c->keeper[c->keepers++].loaded = loaded;
+		}
+	}
+	c->failed += !strcmp(text, DMT_STATUS_FAILED);
+	json_object_put(status);
+}
+
+static void clear_census(void *census)
+{
+	memset(census, 0, sizeof(struct table_census));
+}
+
+int table_census_take(const char *name, struct table_census *census)
+{
+	char buf[NL_REQUEST_SIZE];
+
+	clear_census(census);
+	request_get(buf, DMRING_CMD_STATUS_GET, NLM_F_DUMP, DMRING_A_STATUS, name);
+	return nl_dump((void *)buf, count_replica, clear_census, census);
+}
+
+bool table_census_is_kept_on(const struct table_census *census, __u32 node)
+{
+	unsigned int i;
+
+	for (i = 0; i < census->keepers; i++)
+		if (census->keeper[i].node == node && census->keeper[i].loaded)
+			return true;
+	return false;
+}
+
+/* Under load every keeper has some lag. It matters only if the keeper does not advance. */
+static bool is_behind(const struct sample *s, const struct dmring_table_keeper *k)
+{
+	const __u32 reports = DMRING_KEEPER_RUNNING | DMRING_KEEPER_STORED;
+
+	return (k->flags & (reports | DMRING_KEEPER_NOSYNC | DMRING_KEEPER_LEGACY)) == reports &&
+	       !k->error && k->lag > s->info.version - s->start;
+}
+
+static const char *state_of(const struct sample *s, const struct dmring_table_keeper *k)
+{
+	if (!(k->flags & DMRING_KEEPER_RUNNING))
+		return KEEPER_STOPPED;
+	if (k->error)
+		return KEEPER_FAILED;
+	if (k->flags & DMRING_KEEPER_LEGACY)
+		return "legacy";
+	if (k->flags & DMRING_KEEPER_NOSYNC)
+		return "nosync";
+	if (~k->flags & (DMRING_KEEPER_COUNTS | DMRING_KEEPER_STORED))
+		return "joining";
+	return is_behind(s, k) ? KEEPER_BEHIND : "ok";
+}
+
+/* Returns the number of keepers that are behind, or -errno. */
+static int take_sample(struct dmring_table *t, struct sample *s)
+{
+	int i, ret;
+
+	s->count = dmring_table_keepers(t, s->keeper, DMRING_HOSTS_MAX);
+	ret = s->count < 0 ? s->count : dmring_table_stat(t, &s->info, sizeof(s->info));
+	if (ret)
+		return ret;
+	s->start = s->start ?: s->info.version;
+	for (i = 0; i < s->count; i++)
+		ret += is_behind(s, &s->keeper[i]);
+	return ret;
+}
+
+static struct json_object *add_keeper(struct json_object *state, __u32 node, const char *word)
+{
+	struct json_object *keeper = json_object_new_object();
+
+	json_object_array_add(field(state, "keeper_states", json_type_array), keeper);
+	field_set_number(keeper, "node", node);
+	field_set_text(keeper, "state", word);
+	return keeper;
+}
+
+/* This process's own handle is not counted. */
+static void describe(const struct sample *s, struct json_object *state)
+{
+	const struct dmring_table_keeper *k;
+	struct json_object *keeper;
+
+	field_set_number(state, "version", s->info.version);
+	field_set_number(state, "entries", s->info.entries);
+	field_set_number(state, "replicas", s->info.replicas - 1);
+	field_set_number(state, "keepers", s->info.keepers);
+	json_object_object_add(state, "keeper_states", json_object_new_array());
+	for (k = s->keeper; k < s->keeper + s->count; k++) {
+		keeper = add_keeper(state, k->node, state_of(s, k));
+		if (k->flags & DMRING_KEEPER_STORED)
+			field_set_number(keeper, "lag", k->lag);
+		if (k->error)
+			field_set_text(keeper, "error", dmring_strerror(k->error));
+	}
+	field_set_flag(state, "writable", true);
+}
+
+static void set_error(struct json_object *state)
+{
+	field_set_flag(state, "writable", false);
+	field_set_text(state, "error", dmring_why());
+}
+
+/* The replica count is sure to include this handle only after a round trip. */
+int table_state_read(struct dmring_table *t, int timeout_ms, struct json_object *state)
+{
+	__s64 ret = dmring_table_sync(t, timeout_ms), deadline = stop_deadline(CATCH_UP_NS);
+	struct sample s = { 0 };
+
+	if (ret < 0)
+		return ret;
+	while ((ret = take_sample(t, &s)) > 0 && stop_ms_left(deadline))
+		poll(NULL, 0, POLL_MS);
+	if (ret < 0)
+		return ret;
+	describe(&s, state);
+	if (dmring_table_writable(t))
+		set_error(state);
+	return 0;
+}
+
+void table_state_set_unavailable(struct json_object *state, const struct table_census *census)
+{
+	unsigned int i;
+
+	json_object_object_add(state, "keeper_states", json_object_new_array());
+	for (i = 0; i < census->keepers; i++)
+		add_keeper(state, census->keeper[i].node,
+			   census->keeper[i].loaded ? "unknown" : "waiting");
+	set_error(state);
+}

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154 # inner shells; variables of run and lib/netns.sh
+#
+# Tests of "ringctl table lock", on one machine and on the three hosts of hosts.sh
+#
+#   ringctl -- owner -- guard -- job -- a daemon
+#
+# The job and its daemon hold a file lock. All hosts share one kernel, so the next job cannot take
+# that file lock while any process of the last one is alive.
+
+job=(sh -c 'exec 9>"$0"; flock -n 9 || echo overlap; setsid sleep 999 & echo "token $DMRING_FENCE"; wait' "$tmp/witness")
+
+locked() { table lock L "$@"; }
+child_of() { local all; read -ra all <"/proc/$1/task/$1/children"; echo "${all[-1]}"; }
+job_runs() { ! flock -n "$tmp/witness" true; }
+job_has_ended() { flock -n "$tmp/witness" true; }
+
+# takes_over NAME: its job starts alone, and with a token above $token, which is updated
+takes_over() {
+	local last=$token
+	expect_output "$1" '^token'
+	token=$(sed -n 's/^token //p' "$tmp/$1")
+	((token > last)) || bad "$1: token $token after $last"
+	! grep -q overlap "$tmp/$1" || bad "$1 started before the last job had ended"
+}
+
+about[command]='lock passes on input, signals and the exit status, and ends what the command leaves behind'
+t_command() {
+	local as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+	new_ring mode 0666
+	refused 7 '^in -j --$' locked -- sh -c 'read -r x; echo "$x $0 $1"; exit 7' -j -- <<<in
+	refused 127 'cannot run /missing' locked timeout 0 -- /missing
+	refused 2 'command is missing' locked --
+	succeeds locked -- flock "$tmp/witness" setsid -f sleep 999
+	succeeds job_has_ended
+	refused 0 '^65534 sh$' "${as_nobody[@]}" ringctl table lock v L -- sh -c 'echo "$(id -u) $(cat /proc/$$/comm)"'
+	start first ringctl table lock v L -- sh -c 'trap "exit 9" TERM; echo "token $DMRING_FENCE"; sleep 999 & wait'
+	expect_output first token
+	matches 'the token' "\"version\":$(cut -d' ' -f2 "$tmp/first")," "$(table get L -j)"
+	refused 1 "held by \".* pid ${pid[first]}\"" locked timeout 0 -- true
+	refused 81 'held by' locked timeout 0 exitcodes -- true
+	kill_member TERM first
+	wait "${pid[first]}"
+	equal 'status after a signal' 9 $?
+	start broken ringctl table lock v L timeout 0 -- "${job[@]}"
+	expect_output broken token
+	succeeds table del L
+	wait "${pid[broken]}"
+	equal 'status after a loss' 137 $?
+	expect_output broken 'killed: the lock is lost'
+	succeeds job_has_ended
+	end_ring
+}
+
+about[killed]='whichever process of lock is killed, the job ends before the lock is released'
+t_killed() {
+	local token=0
+	new_ring
+	start job1 ringctl table lock v L unconfined -- "${job[@]}"
+	takes_over job1
+	kill_member STOP job1
+	kill -KILL "$(child_of "${pid[job1]}")"
+	refused 1 'held by' locked timeout 1 -- true
+	succeeds job_runs
+	start job2 ringctl table lock v L unconfined -- "${job[@]}"
+	kill_member CONT job1
+	takes_over job2
+	start job3 setsid ringctl table lock v L -- "${job[@]}"
+	kill_member KILL job2
+	takes_over job3
+	start job4 ringctl table lock v L -- "${job[@]}"
+	kill -KILL -- "-${pid[job3]}"
+	takes_over job4
+	kill -KILL "$(child_of "$(child_of "${pid[job4]}")")"
+	succeeds locked -- flock -n "$tmp/witness" true
+	end_ring
+} 2>/dev/null
+
+# disturb NAME ROUND: what happens to ringctl while its host is cut off. Sets $stopped.
+disturb() {
+	local first=${pid[$1]} owner
+	owner=$(child_of "$first")
+	case $(($2 % 4)) in
+	1) stopped=("$first" "$owner" "$(child_of "$owner")") ;;
+	2) stopped=() ;;
+	3) stopped=("$first") ;;
+	0) stopped=(); kill_member KILL "$1" ;;
+	esac
+	[ ${#stopped[@]} = 0 ] || kill -STOP "${stopped[@]}"
+}
+
+about[fenced]='the job of a host that is cut off ends before the next one starts, even if ringctl is stopped'
+t_fenced() {
+	local n h=1 token=0 stopped
+	three_hosts 600
+	member 1 job1 ringctl table lock v L timeout $((60 * slower)) -- "${job[@]}"
+	takes_over job1
+	for ((n = 1; n <= ${CUTS:-2} && ! ${#test_bad}; n++, h = h % 3 + 1)); do
+		member $((h % 3 + 1)) job$((n + 1)) ringctl table lock v L -- "${job[@]}"
+		succeeds job_runs
+		isolate $h
+		disturb job$n $n
+		takes_over job$((n + 1))
+		((n > 1)) || refused 82 'no quorum; waiting' on $h ringctl table get v L timeout 3 exitcodes
+		kill -CONT "${stopped[@]}" 2>/dev/null
+		((n % 4 == 0)) || expect_output job$n 'the command was killed'
+		reconnect $h
+		succeeds on $h ringctl table get v L timeout $((120 * slower))
+	done
+	note "$((n - 1)) cut-offs"
+}

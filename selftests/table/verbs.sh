@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+#
+# Tests of the verbs of "ringctl table" for prefixes, expiry, backups and keepers. They use ring "v"
+# of one machine, except for the last one, which uses the three hosts of hosts.sh.
+
+expect_table() { equal "$1" "$2" "$(table export | tr -d ' \n')"; }	# WHEN JSON
+version_of() { table get "$1" -j | sed 's/^{"version":\([0-9]*\).*/\1/'; }
+
+about[prefix]='del and import touch only their prefix; the export of a prefix does not replace the whole table'
+t_prefix() {
+	new_ring
+	succeeds imports '{"a/1": 1, "a/2": 2, "b": 3, "prefix": 4}'
+	table export prefix a/ >"$tmp/part"
+	refused 1 'export of a prefix' table import "$tmp/part" replace
+	refused 0 'skipped: 1' imports '{"a/2": 5, "a/3": 6, "c": 7}' prefix a/ replace
+	expect_table import '{"a/2":"5","a/3":"6","b":"3","prefix":"4"}'
+	succeeds table del prefix if present
+	refused 2 'prefix is empty' table del prefix ''
+	succeeds table del prefix a/
+	expect_table del '{"b":"3"}'
+	refused 0 'keys deleted.*: 1$' table import "$tmp/part" replace prefix ''
+	succeeds table del prefix '' all
+	expect_table all '{}'
+	end_ring
+}
+
+about[resume]='an entry expires, a watch resumes, and exit statuses name the kind of failure'
+t_resume() {
+	local version
+	refused 82 'ring' table get k exitcodes
+	new_ring
+	refused 2 'must be from' table put k v ttl 0
+	succeeds table put k old ttl 5000
+	refused 0 '"value":"old","ttl":(4[0-9]|50)[0-9]{2}\}' table list -j
+	version=$(version_of k)
+	succeeds table put k new ttl 0.1 if "$version"
+	equal 'the watch' 'put "k" "new",del "k"' \
+		"$(timeout $((60 * slower)) ringctl table watch v from "$version" count 2 | cut -d' ' -f2- | paste -sd,)"
+	refused 84 'no longer known' table watch from 1 exitcodes
+	refused 80 'no key' table get k exitcodes
+	refused 81 'does not exist' table put k v if present exitcodes
+	end_ring
+}
+
+about[backup]='restore brings back a backup with higher versions; a damaged file changes nothing'
+t_backup() {
+	local version
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	succeeds imports '{"k": "old"}'
+	succeeds table put t x ttl 5000
+	succeeds table backup "$tmp/backup"
+	refused 1 'keeper' table backup "$tmp/db"
+	succeeds imports '{"k": "new", "extra": 1}'
+	version=$(version_of k)
+	head -c -1 "$tmp/backup" >"$tmp/short"
+	refused 1 'cannot read' table restore "$tmp/short"
+	expect_table damaged '{"extra":"1","k":"new","t":"x"}'
+	succeeds table restore "$tmp/backup"
+	expect_table restored '{"k":"old","t":"x"}'
+	(($(version_of k) > version)) || bad 'the version has gone back'
+	stops keeper
+	end_ring
+	new_ring
+	succeeds table restore "$tmp/backup"
+	refused 0 '"key":"k","value":"old"\}.*"value":"x","ttl":[0-9]{4}\}' table list -j
+	end_ring
+}
+
+health_on() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl health v "${@:2}"; }
+shows() { on 1 ringctl table show v | has_line "$1"; }
+expect_shown() { until_true 60 shows "$1" || bad "no /$1/ in: $(on 1 ringctl table show v 2>&1)"; }
+
+about[keepers]='show, health and the metrics report keepers that lag, are stopped or are waited for; forget'
+t_keepers() {
+	three_hosts 3000
+	expect_shown '^keeper node 3 state ok lag 0$'
+	refused 1 'is running' on 1 ringctl table forget v node 3
+	kill_member STOP keeper3
+	succeeds on 1 ringctl table put v k v
+	refused 1 'keeper on host 3 is [0-9]+ versions behind' health_on 1
+	kill_member KILL keeper2 keeper3
+	expect_shown '^writes fail: too few keepers are running'
+	refused 2 '^unavailable: v: writes to table "v" fail' health_on 1
+	refused 0 '^dmring_table_keeper_lag\{ring="v",node="3",host="host 3"\} [1-9]' health_on 1 --metrics
+	keeper_on 2
+	expect_shown '^keeper node 2 state ok'
+	refused 1 'ringctl table forget v node 3' health_on 1
+	succeeds on 1 ringctl table forget v node 3
+	until_true 60 health_on 1 >/dev/null || bad "after forget: $(health_on 1)"
+	kill_member KILL keeper1 keeper2
+	keeper_on 1
+	expect_output keeper1 'waiting for the keeper on host 2'
+	refused 82 '"node":1,"state":"waiting".*"error":"waiting for the keeper on host 2' \
+		on 1 ringctl table show v -j exitcodes timeout $((3 * slower))
+}
