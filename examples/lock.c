@@ -7,40 +7,42 @@
  *   ringctl ring add locks order safe && lock locks
  */
 #include <err.h>
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include <dmring_table.h>
 
-/* Returns the fencing token. Pass it to the guarded resource, which must reject lower tokens. */
-static long long lock(struct dmring_table *t)
-{
-	long long seen = 0, token;
+#define STEP_US	10000
 
-	while ((seen = dmring_table_wait(t, seen, -1)) > 0) {
-		if (dmring_table_get(t, "lock", 4, NULL, 0, NULL) != -ENOENT)
-			continue;
-		token = dmring_table_put_if(t, "lock", 4, "", 0, DMRING_TABLE_ABSENT,
-					    DMRING_TABLE_LEASE, -1);
-		/* With no timeout, an unknown outcome means that the handle has lost its leases. */
-		if (token != -EAGAIN && token != -EINPROGRESS)
-			return token;
-	}
-	return seen;
+/* One step of the guarded work. It must not begin unless the lock will outlast it. */
+static void step(struct dmring_table *t, long long token)
+{
+	long long until = dmring_table_lock_until(t, "lock", 4, token);
+	struct timespec now;
+
+	if (until < 0)
+		errx(1, "%s", dmring_why());
+	clock_gettime(CLOCK_BOOTTIME, &now);
+	if (now.tv_sec * 1000000000LL + now.tv_nsec + STEP_US * 1000LL > until)
+		errx(1, "the lock is about to be lost");
+	usleep(STEP_US);
 }
 
 static void work(const char *ring, int worker)
 {
 	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_CREATE };
 	struct dmring_table *t;
-	long long token = dmring_table_open(&t, ring, &opts, 30000) ?: lock(t);
+	long long token = dmring_table_open(&t, ring, &opts, 30000) ?:
+			  dmring_table_lock(t, "lock", 4, "", 0, -1);
 
 	if (token < 0)
 		errx(1, "%s", dmring_why());
+	/* Pass the fencing token to the guarded resource, which must reject lower tokens. */
 	dprintf(STDOUT_FILENO, "worker %d has the lock, token %lld\n", worker, token);
-	usleep(100000);
+	for (int i = 0; i < 10; i++)
+		step(t, token);
 	/* A worker that stays alive unlocks with dmring_table_del_if(t, "lock", 4, token, -1). */
 	dprintf(STDOUT_FILENO, "worker %d dies\n", worker);
 	raise(SIGKILL);

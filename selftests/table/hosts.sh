@@ -20,9 +20,13 @@ boots() {	# HOST…
 }
 
 three_hosts() {	# DEAD KEEPER-OPTION…
+	must hosts_start 3
+	three_keepers "$@"
+}
+
+three_keepers() {	# DEAD KEEPER-OPTION…
 	local h
 	keeper_options=("${@:2}")
-	must hosts_start 3
 	conf 3 dead $(($1 * slower))
 	boots 1 2 3
 	for h in 1 2 3; do

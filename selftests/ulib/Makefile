@@ -54,6 +54,7 @@ check: all
 	./pages
 	$(MAKE) -s -C $(ULIB)/python
 	LD_LIBRARY_PATH=$(ULIB) ./bindings.py
+	LD_LIBRARY_PATH=$(ULIB) ./python_tables.py
 
 $(addsuffix .asan,$(SANPROGS)): %.asan: %.c $(SRCS) $(HEADERS)
 	$(CC) $(SANFLAGS) -fsanitize=address,undefined \

@@ -14,7 +14,7 @@ ULIB	:= ..
 # Debian's package directory under /usr, the local one under any other prefix
 PYTHONDIR ?= $(if $(filter /usr,$(PREFIX)),/usr/lib/python3/dist-packages,$(PREFIX)/lib/python3.$(shell \
 	$(PYTHON) -c 'import sys; print(sys.version_info[1])')/dist-packages)
-INCLUDES = -I$(ULIB)/include -I../../include/uapi -I$(shell \
+INCLUDES = -I. -I$(ULIB)/include -I../../include/uapi -I$(shell \
 	$(PYTHON) -c 'import sysconfig; print(sysconfig.get_path("include"))')
 
 all: dmring/_lib.abi3.so
@@ -23,8 +23,8 @@ build/_lib.c: build_lib.py
 	@mkdir -p build
 	$(PYTHON) build_lib.py $@
 
-dmring/_lib.abi3.so: build/_lib.c $(ULIB)/include/dmring.h $(ULIB)/libdmring.so
-	$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< -L$(ULIB) -ldmring
+dmring/_lib.abi3.so: build/_lib.c queue.h $(wildcard $(ULIB)/include/*.h) $(ULIB)/libdmring.so
+	$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< -L$(ULIB) -ldmring -lurcu-bp
 
 $(ULIB)/libdmring.so:
 	$(MAKE) -C $(ULIB) libdmring.so

@@ -72,7 +72,90 @@ int dmring_reply_wait(struct dmring *r, uint64_t cap, const void *data, size_t l
 int dmring_refuse(struct dmring *r, uint64_t cap, int error);
 """
 
+TABLE_DECLARATIONS = """
+#define DMRING_TABLE_CREATE ...
+#define DMRING_TABLE_LEASE ...
+#define DMRING_TABLE_ABSENT ...
+#define DMRING_TABLE_PRESENT ...
+#define DMRING_TABLE_ANY ...
+struct dmring_table_opts {
+    size_t size;
+    uint32_t flags;
+    uint32_t scope;
+    ...;
+};
+struct dmring_entry {
+    const char *value;
+    size_t len;
+    uint64_t version;
+    uint64_t owner;
+    ...;
+};
+struct dmring_table_info {
+    uint64_t session;
+    ...;
+};
+struct dmring_table;
+struct dmring_txn;
+int dmring_table_open(struct dmring_table **t, const char *name,
+                      const struct dmring_table_opts *opts, int timeout_ms);
+int dmring_table_close(struct dmring_table *t);
+int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, size_t size);
+ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+                         size_t size, uint64_t *version);
+int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms);
+int64_t dmring_table_put_if(struct dmring_table *t, const void *key, size_t key_len,
+                            const void *value, size_t len, uint64_t version, unsigned int flags,
+                            int timeout_ms);
+int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key_len,
+                             const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
+                             int timeout_ms);
+int64_t dmring_table_del_if(struct dmring_table *t, const void *key, size_t key_len,
+                            uint64_t version, int timeout_ms);
+int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size_t prefix_len,
+                                int timeout_ms);
+int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_len,
+                          const void *value, size_t len, int timeout_ms);
+int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
+                                uint64_t token);
+int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn);
+int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms);
+void dmring_table_abort(struct dmring_txn *txn);
+uint64_t dmring_txn_version(const struct dmring_txn *txn);
+int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t key_len,
+                   struct dmring_entry *e);
+int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len);
+int dmring_txn_put(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
+                   size_t len, unsigned int flags);
+int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
+                       size_t len, uint64_t ttl_ms);
+int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t key_len);
+
+struct batch {
+    char *data;
+    size_t len;
+    bool stopped;
+    uint64_t reached;
+    ...;
+};
+struct queue {
+    int fd;
+    ...;
+};
+int batch_list(struct batch *b, struct dmring_txn *txn, const void *prefix, size_t len);
+struct queue *queue_new(struct dmring_table *table, size_t limit);
+int queue_start(struct queue *q, const void *prefix, size_t len, uint64_t version);
+void queue_take(struct queue *q, struct batch *to);
+void queue_wake(struct queue *q);
+void queue_free(struct queue *q);
+
+void free(void *memory);
+void urcu_bp_before_fork(void);
+void urcu_bp_after_fork_parent(void);
+void urcu_bp_after_fork_child(void);
+"""
+
 ffi = FFI()
-ffi.cdef(DECLARATIONS)
-ffi.set_source("dmring._lib", "#include <dmring.h>")
+ffi.cdef(DECLARATIONS + TABLE_DECLARATIONS)
+ffi.set_source("dmring._lib", '#include <urcu/urcu-bp.h>\n#include "queue.h"')
 ffi.emit_c_code(sys.argv[1])

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The asyncio interface: async for message in ring, await ring.call(…), ring.serve(…)."""
+"""The asyncio interface: async for message in ring, await ring.call(…), ring.serve(…).
+
+Table, Watch and Lock are the asyncio versions of the classes in dmring.
+"""
 from __future__ import annotations
 
 import asyncio
@@ -11,7 +14,10 @@ from collections import deque
 from typing import Any, AsyncIterator, Awaitable, Callable, Iterable, Optional, Union
 
 from dmring._lib import ffi, lib
+from dmring.aio_table import Lock, Table, Watch
 from dmring.ring import Data, Kind, Member, Message, check, failure, milliseconds
+
+__all__ = ["Handler", "Lock", "Ring", "Table", "Watch"]
 
 Handler = Callable[[bytes], Awaitable[bytes]]
 LOG = logging.getLogger("dmring")

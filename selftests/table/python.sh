@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+#
+# A test of the Python package; its roles are in python-client.py
+#
+#        h1                 h2                 h3
+#   ringd, keeper      ringd, keeper      ringd, keeper
+#                      successor          holder
+
+python_client() {	# HOST ROLE
+	member "$1" "$2" env LD_LIBRARY_PATH="$net_root/ulib" PYTHONPATH="$net_root/ulib/python" \
+		python3 -Bu "$here/python-client.py" "$2" "$tmp/stopped"
+}
+
+is_unlocked() { [[ $(on 2 ringctl table get v lock 2>&1) = *'no key'* ]]; }
+
+about[python]='Python: a cut-off holder stops before the next starts; failures have their exceptions; Ctrl-C ends a write'
+t_python() {
+	must hosts_start 3
+	# Python starts slowly in an emulated guest, and even more so beside a ring's heartbeats.
+	python_client 3 holder
+	python_client 2 successor
+	expect_output holder '^started'
+	expect_output successor '^started'
+	three_keepers 1000
+	kill_member USR1 holder successor
+	expect_output successor '^waiting'
+	isolate 3
+	expect_output successor '^ready for the keepers to fail'
+	ended holder
+	kill_member STOP keeper1
+	kill_member USR1 successor
+	ended successor
+	kill_member CONT keeper1
+	until_true 60 is_unlocked || bad "the successor's child keeps the lock"
+}

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The thread that takes a lock, checks that it is still held, and releases it.
+
+A caller that is interrupted or cancelled only sets a flag, so it never leaves a lock behind.
+"""
+from __future__ import annotations
+
+import errno
+import logging
+import threading
+import time
+from concurrent.futures import Future
+from contextlib import closing
+from typing import Any, Callable, NamedTuple, Optional
+
+from dmring._lib import ffi, lib
+from dmring.errors import (ConditionFailed, LockLost, OutcomeUnknown, TimedOut, Unavailable,
+                           check)
+from dmring.resource import Resource
+from dmring.ring import milliseconds
+from dmring.transaction import Transaction
+
+LOG = logging.getLogger("dmring")
+# A holder that is cut off has 0.5 s to stop; see DMRING_FENCE_MS.
+CHECK_SECONDS = 0.05
+SLICE_SECONDS = 0.25
+RELEASE_MS = 5000
+
+
+class Claim(NamedTuple):
+    """What to lock. turn admits one Hold of a table handle to the key at a time."""
+    table: Resource
+    key: bytes
+    value: bytes
+    turn: threading.Lock
+
+
+class Hold:
+    """One acquisition of a lock. acquired gets the fencing token, or 0 if the lock stayed held."""
+
+    def __init__(self, claim: Claim, timeout: Optional[float],
+                 on_lost: Optional[Callable[[], object]]) -> None:
+        self.acquired: Future[int] = Future()
+        self.released: Future[None] = Future()
+        self.lost = threading.Event()
+        self.unwanted = threading.Event()
+        # A caller that is cancelled must not cancel the work.
+        self.acquired.set_running_or_notify_cancel()
+        self.released.set_running_or_notify_cancel()
+        self._table, self._key, self._value, self._turn = claim
+        self._deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
+        self._on_lost = on_lost
+        self._token = 0
+        self._why: Optional[str] = None
+        self._lock = threading.RLock()      # protects _why, and is held while on_lost runs
+        self._table.add(self)
+
+    def check(self) -> None:
+        """Raise LockLost unless the lock is held now"""
+        try:
+            check(lib.dmring_table_lock_until(self._table.get(), self._key, len(self._key),
+                                              self._token))
+        except LockLost:
+            raise
+        except OSError as error:
+            raise LockLost(errno.ENOLCK, f"the lock is lost: {error.strerror}") from None
+        if self._why:
+            raise LockLost(errno.ENOLCK, self._why)
+
+    def close(self) -> None:
+        """The table is about to be closed, which passes the lock on"""
+        self._lose("the lock is lost: the table is closed")
+
+    def run(self) -> None:
+        """The thread"""
+        while not self._turn.acquire(timeout=self._slice()):
+            if self._gives_up():
+                self.acquired.set_result(0)
+                return
+        try:
+            self._token = self._acquire()
+        except Exception as error:      # pylint: disable=broad-except
+            self._fail(self.acquired, error)
+            return
+        if not self._token:
+            self._turn.release()
+        self.acquired.set_result(self._token)
+        if self._token:
+            self._monitor()
+            self._release()
+
+    def _slice(self) -> float:
+        return max(0, min(SLICE_SECONDS, self._deadline - time.monotonic()))
+
+    def _gives_up(self) -> bool:
+        return self.unwanted.is_set() or time.monotonic() >= self._deadline
+
+    def _fail(self, future: Future[Any], error: Exception) -> None:
+        unsure = bool(self._token) or isinstance(error, OutcomeUnknown)
+        if unsure and not self._token:
+            error = Unavailable(errno.ENOLINK, f"cannot take the lock: {error.args[1]}")
+        future.set_exception(error)
+        try:
+            while unsure and not self._clean_up():
+                time.sleep(SLICE_SECONDS)
+        finally:
+            self._turn.release()
+
+    def _acquire(self) -> int:
+        while True:
+            try:
+                return check(lib.dmring_table_lock(
+                    self._table.get(), self._key, len(self._key), self._value, len(self._value),
+                    milliseconds(self._slice())))
+            except (ConditionFailed, TimedOut) as error:
+                if not self._gives_up():
+                    continue
+                if isinstance(error, TimedOut):
+                    raise
+                return 0
+
+    def _monitor(self) -> None:
+        try:
+            self.check()
+            while not self.unwanted.wait(CHECK_SECONDS):
+                self.check()
+        except LockLost as error:
+            self._lose(error.strerror)
+
+    def _lose(self, why: str) -> None:
+        with self._lock:
+            if self._why or not self._token or self.unwanted.is_set():
+                return
+            self._why = why
+            self.lost.set()
+            try:
+                if self._on_lost:
+                    self._on_lost()
+            except Exception:       # pylint: disable=broad-except
+                LOG.exception("on_lost of the lock %r failed", self._key)
+
+    def _delete(self, version: int) -> None:
+        check(lib.dmring_table_del_if(self._table.get(), self._key, len(self._key), version,
+                                      RELEASE_MS))
+
+    def _release(self) -> None:
+        try:
+            self.check()
+            self._delete(self._token)
+        except ConditionFailed:
+            self._fail(self.released, LockLost(
+                errno.ENOLCK, "the lock is lost: its key was deleted or replaced"))
+        except OSError as error:
+            self._fail(self.released, error)
+        else:
+            self._turn.release()
+            self.released.set_result(None)
+
+    def _clean_up(self) -> bool:
+        """After a failure, the handle may own the key, which nobody else would ever delete.
+        Returns False to be called again."""
+        info = ffi.new("struct dmring_table_info *")
+        try:
+            check(lib.dmring_table_stat(self._table.get(), info, ffi.sizeof(info[0])))
+            if not info.session:
+                return True
+            if not self._token:
+                check(lib.dmring_table_sync(self._table.get(), RELEASE_MS))
+            with closing(Transaction(self._table)) as txn:
+                entry = txn.entry(self._key)
+            if entry.owner == info.session and self._token in (0, entry.version):
+                self._delete(entry.version)
+        except OSError as error:
+            return error.errno in (errno.ENOENT, errno.ENOTCONN)
+        return True

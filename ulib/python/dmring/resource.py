@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The lifetimes of the library's tables, transactions and watches."""
+from __future__ import annotations
+
+import errno
+import os
+import threading
+import weakref
+from typing import Any, Callable, Optional
+
+from dmring._lib import ffi, lib
+
+_tables: weakref.WeakSet[Resource] = weakref.WeakSet()
+
+
+class Resource:
+    """A C object that any thread may close at any time.
+
+    The object is freed with the last reference to the pointer that get() returns. So it outlasts
+    the calls in flight, and a table outlasts its children. Do not keep that pointer in a local
+    variable, because the traceback of an exception would keep it too."""
+
+    def __init__(self, what: str, create: Callable[[], Any], free: Callable[[Any], object],
+                 parent: Optional[Resource] = None,
+                 wake: Optional[Callable[[Any], object]] = None) -> None:
+        """close() calls wake, which ends the waits for the object"""
+        self._wake = wake
+        self._forked = False
+        self._what = what
+        self._parent = parent
+        self._lock = threading.RLock()      # protects _dependants
+        self._dependants: weakref.WeakSet[Any] = weakref.WeakSet()
+        held = [parent.get()] if parent else []
+        try:
+            raw = create()
+            self._pointer: Any = ffi.cast(ffi.typeof(raw), raw)
+            # Unlike __del__, this keeps the order in garbage cycles, and never runs at exit.
+            self._free = weakref.finalize(self._pointer, lambda *_: free(raw), *held)
+            self._free.atexit = False
+        finally:
+            held.clear()
+        if parent:
+            parent.add(self)
+        else:
+            _tables.add(self)
+
+    @property
+    def inherited(self) -> bool:
+        """Does it belong to the parent process?"""
+        return (self._parent or self)._forked
+
+    @property
+    def closed(self) -> bool:
+        """Does get() fail?"""
+        return self._pointer is None or not self._free.alive or self.inherited
+
+    def get(self) -> Any:
+        """Return the pointer"""
+        pointer = self._pointer
+        if pointer is not None and not self.closed:
+            return pointer
+        del pointer
+        raise OSError(errno.ENOTCONN,
+                      "the table belongs to the parent process; open it again after fork()"
+                      if self.inherited else f"the {self._what} is closed")
+
+    def add(self, dependant: Any) -> None:
+        """Call dependant.close() before this object is closed"""
+        with self._lock:
+            self._dependants.add(dependant)
+
+    def disown(self) -> Any:
+        """Return the pointer to a caller that frees the object and keeps its parent open"""
+        raw = ffi.cast(ffi.typeof(self.get()), self.get())
+        if not self._free.detach():
+            self.get()
+        return raw
+
+    def close(self) -> None:
+        """Free the object as soon as no call uses it"""
+        if self.inherited:
+            return
+        with self._lock:
+            dependants = list(self._dependants)
+        for dependant in dependants:
+            dependant.close()
+        held, self._pointer = self._pointer, None
+        if self._wake and held is not None and self._free.alive:
+            self._wake(held)
+
+    def leave_to_parent(self) -> None:
+        """In a child process. Its descriptors would keep the locks of a dead parent alive."""
+        self._forked = True
+        self._free()
+
+
+def _after_fork() -> None:
+    lib.urcu_bp_after_fork_child()
+    for table in list(_tables):
+        table.leave_to_parent()
+
+
+# Without liburcu's hooks, a child could wait forever for a reader that was not forked.
+os.register_at_fork(before=lib.urcu_bp_before_fork, after_in_parent=lib.urcu_bp_after_fork_parent,
+                    after_in_child=_after_fork)

@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The blocking interface of tables, and the base class that it shares with aio.Table."""
+from __future__ import annotations
+
+import errno
+import random
+import threading
+import time
+import weakref
+from contextlib import closing, contextmanager
+from typing import Any, Callable, Iterator, Optional, TypeVar
+
+from dmring._lib import ffi, lib
+from dmring.errors import ConditionFailed, TimedOut, check
+from dmring.hold import Claim
+from dmring.lock import Lock
+from dmring.resource import Resource
+from dmring.ring import milliseconds
+from dmring.transaction import Entry, Reader, Text, Transaction, encode, found, sized, ttl_ms
+from dmring.watch import Watch
+from dmring.workers import Workers
+
+T = TypeVar("T")
+Job = Callable[[], int]
+ABSENT: int = lib.DMRING_TABLE_ABSENT
+PRESENT: int = lib.DMRING_TABLE_PRESENT
+
+
+def _condition(version: Optional[int]) -> int:
+    return int(lib.DMRING_TABLE_ANY) if version is None else version
+
+
+class TableBase(Reader):
+    """The reads of a table, and its writes as jobs for a worker thread"""
+
+    def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
+                 process: bool = False) -> None:
+        """Open the table on a ring of order safe or total.
+
+        create=True: create an empty table if none exists.
+        timeout: for opening, and for each write; it can be changed later.
+        process=True: use an in-process ring, which needs no kernel module."""
+        self.name = name
+        self.timeout = timeout
+        self._opts = ffi.new("struct dmring_table_opts *", {
+            "size": ffi.sizeof("struct dmring_table_opts"),
+            "flags": lib.DMRING_TABLE_CREATE if create else 0,
+            "scope": lib.DMRING_PROCESS if process else 0})
+        self._opened: Optional[Resource] = None
+        self._workers = Workers()
+        self._turns: weakref.WeakValueDictionary[bytes, threading.Lock] = \
+            weakref.WeakValueDictionary()
+        self._turns_lock = threading.RLock()
+
+    @property
+    def version(self) -> int:
+        """The table's version, which each change increases"""
+        with closing(Transaction(self._table)) as txn:
+            return txn.version
+
+    def __getitem__(self, key: Text) -> bytes:
+        size = 256
+        while True:
+            buf = ffi.new("char[]", size)
+            length = found(lib.dmring_table_get(self._table.get(), *sized(key), buf, size,
+                                                ffi.NULL), key)
+            if length <= size:
+                return bytes(ffi.buffer(buf, length))
+            size = length
+
+    def entry(self, key: Text) -> Entry:
+        with closing(Transaction(self._table)) as txn:
+            return txn.entry(key)
+
+    def get_prefix(self, prefix: Text = b"") -> list[Entry]:
+        """Return the entries of one snapshot whose keys start with prefix, in key order"""
+        with closing(Transaction(self._table)) as txn:
+            return txn.get_prefix(prefix)
+
+    def ttl(self, key: Text) -> Optional[float]:
+        """Return the seconds until the entry expires, or None if it does not. Raises NoSuchKey."""
+        with closing(Transaction(self._table)) as txn:
+            return txn.ttl(key)
+
+    def close(self) -> None:
+        """End the handle's watches, transactions, leases and locks. Any thread may call this.
+        The leases and locks last until the calls in flight have returned."""
+        if self._opened:
+            self._opened.close()
+
+    @property
+    def _table(self) -> Resource:
+        if not self._opened:
+            raise OSError(errno.ENOTCONN, "the table is not open; use \"async with\" or \"await\"")
+        return self._opened
+
+    def _open(self) -> Resource:
+        def create() -> Any:
+            table = ffi.new("struct dmring_table **")
+            check(lib.dmring_table_open(table, self.name.encode(), self._opts,
+                                        milliseconds(self.timeout)))
+            return table[0]
+
+        return Resource("table", create, lib.dmring_table_close)
+
+    def _timed(self, call: Callable[[int], int]) -> Job:
+        """The time that a job waits for a worker counts towards its timeout."""
+        began, timeout = time.monotonic(), self.timeout
+
+        def job() -> int:
+            left = None if timeout is None else began + timeout - time.monotonic()
+            if left is not None and left <= 0:
+                raise TimedOut(errno.ETIMEDOUT, "timed out behind other calls to the table")
+            return check(call(milliseconds(left)))
+
+        return job
+
+    def _job(self, function: Callable[..., int], *arguments: object) -> Job:
+        return self._timed(lambda ms: function(self._table.get(), *arguments, ms))
+
+    def _put(self, key: Text, value: Text, ttl: Optional[float], lease: bool,
+             if_version: Optional[int]) -> Job:
+        entry = *sized(key), *sized(value), _condition(if_version)
+        if ttl is None:
+            return self._job(lib.dmring_table_put_if, *entry, lease * lib.DMRING_TABLE_LEASE)
+        return self._job(lib.dmring_table_put_ttl, *entry, ttl_ms(ttl, lease))
+
+    def _delete(self, key: Text, if_version: Optional[int]) -> Job:
+        return self._job(lib.dmring_table_del_if, *sized(key), _condition(if_version))
+
+    def _delete_prefix(self, prefix: Text) -> Job:
+        return self._job(lib.dmring_table_del_prefix, *sized(prefix))
+
+    def _commit(self, txn: Transaction) -> Job:
+        """A transaction that was rolled back is left at that, unless the table was closed."""
+        if txn.closed and not self._table.closed:
+            return lambda: txn.version
+        return self._timed(txn._commit)
+
+    def _pauses(self) -> Iterator[float]:
+        """The randomized pauses after conflicts. The first is 0."""
+        began, longest = time.monotonic(), 0.0
+        while not longest or self.timeout is None or time.monotonic() - began < self.timeout:
+            yield random.uniform(0, longest)
+            longest = min(2 * longest or 0.001, 0.1)
+        raise ConditionFailed(errno.EAGAIN, "the transaction had conflicts until the timeout")
+
+    def _claim(self, key: Text, value: Text) -> Claim:
+        self._table.get()
+        with self._turns_lock:
+            turn = self._turns.setdefault(encode(key), threading.Lock())
+        return Claim(self._table, encode(key), encode(value), turn)
+
+
+class Table(TableBase):
+    """A replicated key-value store. Threads may share a Table; a child process opens its own.
+
+    Keys and values are bytes; a str is encoded as UTF-8. Writes return the table's new version.
+    They raise ConditionFailed, Unavailable or OutcomeUnknown. The outcome of a write that a signal
+    handler interrupts is unknown too. Reads raise Unavailable on a host without quorum."""
+
+    def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
+                 process: bool = False) -> None:
+        super().__init__(name, create=create, timeout=timeout, process=process)
+        self._opened = self._workers.run(self._open)
+
+    def __enter__(self) -> Table:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def put(self, key: Text, value: Text, *, ttl: Optional[float] = None, lease: bool = False,
+            if_version: Optional[int] = None) -> int:
+        """Write an entry.
+
+        ttl: delete it after so many seconds, unless it is written again before.
+        lease=True: delete it when this handle is closed, dies or loses its quorum.
+        if_version: only if the entry has this version, is ABSENT, or is PRESENT."""
+        return self._workers.run(self._put(key, value, ttl, lease, if_version))
+
+    def delete(self, key: Text, *, if_version: Optional[int] = None) -> int:
+        """Delete the key, if it exists"""
+        return self._workers.run(self._delete(key, if_version))
+
+    def delete_prefix(self, prefix: Text) -> int:
+        """Atomically delete all keys that start with prefix"""
+        return self._workers.run(self._delete_prefix(prefix))
+
+    def sync(self) -> int:
+        """Wait until reads see all that was committed anywhere before this call"""
+        return self._workers.run(self._job(lib.dmring_table_sync))
+
+    @contextmanager
+    def transaction(self) -> Iterator[Transaction]:
+        """Commit at the end of the block, unless it raises an exception. Raises ConditionFailed if
+        anything that the block has read has changed by then."""
+        with closing(Transaction(self._table)) as txn:
+            yield txn
+            self._workers.run(self._commit(txn))
+
+    def transact(self, function: Callable[[Transaction], T]) -> T:
+        """Call function in a new transaction until that commits, and return its result.
+        Only conflicts are retried, until the timeout. Any other exception is passed on."""
+        pauses = self._pauses()
+        while True:
+            time.sleep(next(pauses))
+            with closing(Transaction(self._table)) as txn:
+                result = function(txn)
+                try:
+                    self._workers.run(self._commit(txn))
+                except ConditionFailed:
+                    continue
+                return result
+
+    def watch_prefix(self, prefix: Text = b"", *, since: int = 0) -> Watch:
+        """Watch the keys that start with prefix, from now on or after the version since. If that
+        version was seen through another handle, call sync() first. Raises HistoryLost if the
+        changes are no longer known."""
+        return Watch(self._table, prefix, since or self.version)
+
+    def lock(self, key: Text, value: Text = b"", *, timeout: Optional[float] = None,
+             on_lost: Optional[Callable[[], object]] = None) -> Lock:
+        """Return a lock, for "with" or acquire(). The key has the value while the lock is held.
+
+        timeout: how long to wait for other holders.
+        on_lost: called in another thread when the lock is lost. If this host was cut off, the
+        next holder starts 0.4 s later at the earliest."""
+        return Lock(self._claim(key, value), timeout, on_lost)

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Threads for the blocking calls of tables, which signals do not interrupt.
+
+ThreadPoolExecutor would delay the program's exit until all its calls have returned.
+"""
+from __future__ import annotations
+
+import os
+import queue
+import signal
+import threading
+from concurrent.futures import Future
+from typing import Any, Callable, TypeVar
+
+T = TypeVar("T")
+WORKERS_MAX = 64    # for each table; further calls wait for their turn
+IDLE_SECONDS = 5
+
+
+def start_thread(work: Callable[[], None]) -> None:
+    """Start a thread that takes no signals, and does not delay the program's exit"""
+    mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
+    try:
+        signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
+        threading.Thread(target=work, name="dmring", daemon=True).start()
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+
+
+def settle(future: Future[T], job: Callable[[], T]) -> None:
+    """Give the future the job's outcome, unless it was cancelled"""
+    if future.set_running_or_notify_cancel():
+        try:
+            future.set_result(job())
+        except Exception as error:      # pylint: disable=broad-except
+            future.set_exception(error)
+
+
+class Workers:
+    """A pool that grows on demand, and shrinks to nothing when it is idle"""
+
+    def __init__(self) -> None:
+        self._pid = os.getpid()
+        self._jobs: queue.SimpleQueue[tuple[Future[Any], Callable[[], Any]]] = queue.SimpleQueue()
+        self._lock = threading.RLock()      # protects the two counts
+        self._threads = 0
+        self._unfinished = 0
+
+    def submit(self, job: Callable[[], T]) -> Future[T]:
+        """Run the job in a thread of the pool"""
+        future: Future[T] = Future()
+        if self._pid != os.getpid():
+            settle(future, job)     # the threads are gone, and the job fails at once
+            return future
+        with self._lock:
+            self._unfinished += 1
+            self._jobs.put((future, job))
+            if self._threads < min(self._unfinished, WORKERS_MAX):
+                start_thread(self._work)
+                self._threads += 1
+        return future
+
+    def run(self, job: Callable[[], T]) -> T:
+        """Wait for the job, while signal handlers can run. Only the main thread has them."""
+        if threading.current_thread() is not threading.main_thread():
+            return job()
+        future = self.submit(job)
+        try:
+            return future.result()
+        finally:
+            future.cancel()
+
+    def _work(self) -> None:
+        while True:
+            try:
+                settle(*self._jobs.get(timeout=IDLE_SECONDS))
+                with self._lock:
+                    self._unfinished -= 1
+            except queue.Empty:
+                with self._lock:
+                    if self._jobs.empty():
+                        self._threads -= 1
+                        return
