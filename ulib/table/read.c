@@ -23,7 +23,7 @@ int dmt_may_wait(const struct dmring_table *t)
 
 static inline void read_unlock(struct dmring_table *t)
 {
-	tsan_release(t);
+	tsan_release(&t->generation);
 	urcu_bp_read_unlock();
 }
 
@@ -34,7 +34,7 @@ void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena)
 	store_release(&t->readable, arena);
 	if (old && old != arena)
 		urcu_bp_synchronize_rcu();
-	tsan_acquire(t);
+	tsan_acquire(&t->generation);
 }
 
 static inline const struct dmt_step *callback_step(const struct dmring_table *t)

@@ -129,7 +129,7 @@ static int connect_to(struct dmring_table *t, const struct dmt_presence *keeper)
 	ret = (s->replica ? 0 : announce_client(t)) ?:
 	      dmt_client_connect(&s->client, &t->link, keeper->socket, s->id);
 	if (ret && ret != -EAGAIN)
-		s->shun_until = dmt_deadline(POLL_MS * 10);
+		s->shun_until = dmt_deadline(LOOK_MS);
 	return ret;
 }
 
@@ -171,6 +171,13 @@ static void defer_copy(struct dmt_session *s, const struct survey *survey)
 		s->replica->join_at = dmt_deadline(4 * POLL_MS);
 }
 
+/* The keeper may not accept this handle, so a copy that has begun is not given up for it. */
+static bool may_connect(const struct dmt_session *s)
+{
+	return now_ns() >= s->shun_until &&
+	       (s->source || !s->replica || s->replica->phase == DMT_SEEKING);
+}
+
 static void find_source(struct dmring_table *t)
 {
 	struct survey survey = { .node = t->link.node };
@@ -181,7 +188,7 @@ static void find_source(struct dmring_table *t)
 	s->look_at = dmt_deadline(s->source ? LOOK_MS : POLL_MS);
 	if (dmt_status_survey(&t->link, survey_one, &survey))
 		return;
-	if (survey.keeper.loaded && now_ns() >= s->shun_until) {
+	if (survey.keeper.loaded && may_connect(s)) {
 		int ret = connect_to(t, &survey.keeper);
 
 		if (!ret || ret == -EAGAIN)
@@ -312,7 +319,7 @@ static void lose_keeper(struct dmring_table *t, int error)
 	else
 		s->replica->ready_due = true;
 	if (error != -ESTALE && (error != -ECONNRESET || !s->client.arena))
-		s->shun_until = dmt_deadline(error == -ECONNRESET ? POLL_MS * 10 : SHUN_MS);
+		s->shun_until = dmt_deadline(error == -ECONNRESET ? LOOK_MS : SHUN_MS);
 	dmt_client_close(&s->client);
 	if (error == -ESTALE)
 		dmt_session_end(t, 0, "the keeper of this host has ended this handle's session");
