@@ -38,7 +38,8 @@ static bool is_same_file(const char *a, const char *b)
 /* A link takes no space, and stays when the library replaces the file with one of format 2. */
 static int preserve_original(const struct table_cmd *c)
 {
-	char path[PATH_MAX], original[PATH_MAX + 32], log[PATH_MAX + 8], original_log[PATH_MAX + 40];
+	char path[PATH_MAX], original[PATH_MAX + 32];
+	char log[PATH_MAX + 8], original_log[PATH_MAX + 40];
 	unsigned int n = 1;
 
 	if (!realpath(c->file, path))

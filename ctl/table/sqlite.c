@@ -154,7 +154,7 @@ static int load(struct table_file *f)
 		return ret;
 	/* A copy of a running keeper's file without its -wal file looks like this. */
 	if (sqlite3_column_int(f->rows, 0))
-		return fail(f, -EBADMSG, "it is incomplete; its data was in the -wal file beside it");
+		return fail(f, -EBADMSG, "it is incomplete; its -wal file is missing");
 	if (!sqlite3_column_int(f->rows, 1))
 		return fail(f, -EINVAL, "it is the database of another program");
 	if (!sqlite3_column_int(f->rows, 2))

@@ -33,7 +33,8 @@ report() {
 # kmod/compat. GLib, libcurl, xxHash and the benchmarks' peers have names in mixed case.
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
-	local mixed_case=(services/ringapp services/functions common/ev selftests/bench/peers ulib/table/tree.c)
+	local mixed_case=(services/ringapp services/functions common/ev selftests/bench/peers ulib/table/store/tree.c
+		ulib/table/keeper/file.c)
 
 	{
 		git ls-files -- . ':!selftests' ':!kmod/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"

@@ -5,7 +5,7 @@
  *   client RING run ID PROGRESS   run until killed; append a byte to PROGRESS for each commit
  *   client RING final             read all lists
  *   client RING lease KEY         wait for a lock; report when it is held and when it is lost (ms)
- *   client RING count PREFIX      put PREFIX1, PREFIX2... until killed; print each that is acknowledged
+ *   client RING count PREFIX      put PREFIX1, PREFIX2... until killed; print those that commit
  *   client RING fill COUNT        write that many entries
  *   client RING create            open with CREATE; report what it waits for, then the table's size
  *
@@ -273,7 +273,7 @@ static void fill(int left)
 			errx(1, "%s", dmring_why());
 		do {
 			sprintf(key, "fill/%d", --left);
-			dmring_txn_put(txn, S(key), S("a value that has the length of a typical setting"), 0);
+			dmring_txn_put(txn, S(key), S("a value of about the usual length"), 0);
 		} while (left % 500);
 		if (dmring_table_commit(txn, -1) < 0)
 			errx(1, "%s", dmring_why());

@@ -249,8 +249,8 @@ static void restart(void)
 	put(client, "k", "1");
 	put(client, "replaced", "");
 	CHECK(put_ttl(client, "session", 3600000) > 0);
-	CHECK(dmring_table_put_if(client, S("replaced"), S(""), DMRING_TABLE_ANY, DMRING_TABLE_LEASE,
-				  LONG) > 0);
+	CHECK(dmring_table_put_if(client, S("replaced"), S(""), DMRING_TABLE_ANY,
+				  DMRING_TABLE_LEASE, LONG) > 0);
 	token = dmring_table_lock(client, S("lock"), S(""), LONG);
 	CHECK(dmring_table_lock_until(client, S("lock"), token) == INT64_MAX);
 	CHECK(dmring_table_lock(keeper, S("lock"), S(""), 0) == -EAGAIN);
@@ -332,7 +332,8 @@ static void backup(void)
 	CHECK(!rename(other, file));
 	t = keep();
 	CHECK(holds(t, "k=saved ") && put(t, "k", "again") > version);
-	CHECK(dmring_table_advance(t, 1ULL << 52, LONG) == 1LL << 52 && put(t, "k", "") > 1LL << 52);
+	CHECK(dmring_table_advance(t, 1ULL << 52, LONG) == 1LL << 52);
+	CHECK(put(t, "k", "") > 1LL << 52);
 	leave(t, NULL);
 	remove_files();
 }
@@ -347,7 +348,7 @@ int main(void)
 		{ "an old snapshot stays valid; memory and file stay small", old_snapshot },
 		{ "a client cannot change the keeper's memory", read_only },
 		{ "a table of 40 MB is copied, stored and restored", larger_than_arena },
-		{ "a client waits for its only keeper, and is told that its lock is lost", restart },
+		{ "a client waits for its only keeper, and loses its lock", restart },
 		{ "a cut or changed file is rejected, and a torn last commit is dropped", torn },
 		{ "a backup is one snapshot, and versions grow after it is put back", backup },
 	};

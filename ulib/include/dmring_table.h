@@ -2,10 +2,10 @@
 /*
  * libdmring: tables, a replicated key-value store with transactions
  *
- * A table uses a dedicated ring of order safe or total. A keeper ("ringctl table keep") is a replica
- * that stores the table in a file. A handle maps the memory of its host's keeper. Without one, a
- * library thread keeps a private replica. The table exists as long as any handle is open, or a
- * keeper has it in a file. With keepers, a commit returns when most of them have it on disk.
+ * A table uses a dedicated ring of order safe or total. A keeper ("ringctl table keep") stores it
+ * in a file. A handle maps the memory of its host's keeper. Without one, a library thread keeps a
+ * private replica. The table exists as long as any handle is open, or a keeper has it in a file.
+ * With keepers, a commit returns when most of them have it on disk.
  *
  * Return values, sizes and timeouts are as in dmring.h; dmring_why() returns the error message.
  * Keys and values are arbitrary bytes and are copied. Keys sort as by memcmp(), shorter ones first.
@@ -164,7 +164,7 @@ int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t key_len,
 int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_len,
 		    dmring_entry_fn *fn, void *arg);
 
-/* Return the time until the entry expires (ms, up to a second too long), or 0 if it does not expire.
+/* Return the time until the entry expires (ms, up to a second too long), or 0 for never.
  * It counts as a read, with the errors of dmring_txn_get().
  */
 int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len);
@@ -226,7 +226,9 @@ int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key
 			     const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
 			     int timeout_ms) DMRING_MUST_CHECK;
 
-/* Atomically delete all keys that start with @prefix, leases too. -EOPNOTSUPP as for a time to live. */
+/* Atomically delete all keys that start with @prefix, leases too. It fails with -EOPNOTSUPP as a
+ * time to live does.
+ */
 int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size_t prefix_len,
 				int timeout_ms) DMRING_MUST_CHECK;
 
@@ -290,14 +292,14 @@ int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t prefix
 		       dmring_watch_fn *fn, void *arg);
 
 /* Resume a watch: there is no first event, and the changes after @version are delivered from within
- * this call. A version of 0 starts a new watch. If the version was seen through another handle, call
- * dmring_table_sync() first.
+ * this call. A version of 0 starts a new watch. If the version was seen through another handle,
+ * call dmring_table_sync() first.
  *
  * -ERANGE  those changes are no longer known, or the table has not reached @version
  * -ESTALE  the handle is stale
  */
 int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t prefix_len,
-			    uint64_t version, dmring_watch_fn *fn, void *arg);
+			    __u64 version, dmring_watch_fn *fn, void *arg);
 
 /* Remove a watch. On return, the callback has finished and is not called again. -ENOENT. */
 int dmring_table_unwatch(struct dmring_table *t, int watch);

@@ -142,7 +142,8 @@ static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 ses
 {
 	struct dmt_commit c = {
 		.barrier = msg->len <= DMT_HEAD_SIZE,
-		.about_voters = msg->len > DMT_HEAD_SIZE && msg->data[DMT_HEAD_SIZE] == DMT_OP_FORGET,
+		.about_voters = msg->len > DMT_HEAD_SIZE &&
+				msg->data[DMT_HEAD_SIZE] == DMT_OP_FORGET,
 	};
 	__s64 result;
 	int ret;
@@ -240,7 +241,8 @@ static bool outlasts_fence(struct dmring_table *t, const struct dmt_request *req
 {
 	__u64 now;
 
-	return !req->locks.len || (!wait_until_clear(t, req, true, deadline, &now) && now == session);
+	return !req->locks.len ||
+	       (!wait_until_clear(t, req, true, deadline, &now) && now == session);
 }
 
 static int explain_unknown(struct dmring_table *t, __u64 session)
@@ -267,7 +269,8 @@ static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __
 	if (ret > 0 && !outlasts_fence(t, req, session, deadline))
 		ret = -EINPROGRESS;
 	if (ret == -EOPNOTSUPP)
-		dmring_fail(ret, "a process with an older libdmring has the table open, and does not support this operation; update and restart it");
+		dmring_fail(ret,
+			    "a process with an older libdmring has the table open, and does not support this operation; update and restart it");
 	return ret == -EINPROGRESS ? explain_unknown(t, session) : ret;
 }
 
@@ -337,7 +340,9 @@ void dmt_collect_outcomes(struct dmring_table *t)
 		s->seen = head;
 	while (s->seen != head) {
 		s->seen = dmt_load(&s->seen->next);
-		c = s->seen->outcome.session == s->id ? find_locked(t, s->seen->outcome.number) : NULL;
+		if (s->seen->outcome.session != s->id)
+			continue;
+		c = find_locked(t, s->seen->outcome.number);
 		if (!c)
 			continue;
 		c->version = s->seen->version;
@@ -346,7 +351,7 @@ void dmt_collect_outcomes(struct dmring_table *t)
 	pthread_mutex_unlock(&t->lock);
 }
 
-/* During a stall, all that was acknowledged is published, and a barrier need not wait for the rest. */
+/* During a stall, all that was acknowledged is published. A barrier needs no more. */
 static int64_t result_of(const struct dmt_commit *c, __u64 shown, int stall)
 {
 	if (!c->version)

@@ -60,7 +60,7 @@ int dmring_table_forget(struct dmring_table *t, uint32_t node, int timeout_ms)
 	if (ret == -ENOENT)
 		return dmring_fail(ret, "host %u has no keeper that counts", node);
 	if (ret == -EBUSY)
-		return dmring_fail(ret, "the keeper of host %u is running, or is the last one", node);
+		return dmring_fail(ret, "the keeper of host %u is running, or the last one", node);
 	if (ret == -EAGAIN)
 		return dmring_fail(ret, "another change of the keepers is not complete; try again");
 	return ret < 0 ? ret : 0;

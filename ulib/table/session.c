@@ -325,7 +325,7 @@ static void lose_keeper(struct dmring_table *t, int error)
 		dmt_session_end(t, 0, "the keeper of this host has ended this handle's session");
 }
 
-/* The private replica has the outcomes of the commits before the JOIN, and the keeper of the rest. */
+/* The private replica has the outcomes up to the JOIN, and the keeper has the later ones. */
 static void check_keeper(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;

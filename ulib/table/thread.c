@@ -98,7 +98,7 @@ static bool may_leave(struct dmring_table *t)
 	return dmt_replica_may_leave(r) && (!r->share.count || left < LINGER_MS - NOTICE_MS);
 }
 
-/* Process scope has no DMRING_EV_LEFT. A handle that has failed stays a member until it is closed. */
+/* Process scope has no DMRING_EV_LEFT. A failed handle stays a member until it is closed. */
 static void resign(struct dmring_table *t, bool failed)
 {
 	__u64 session = t->session.id, deadline = dmt_deadline(LINGER_MS);

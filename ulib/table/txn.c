@@ -372,7 +372,8 @@ int64_t dmring_table_put_if(struct dmring_table *t, const void *key, size_t key_
 
 	init(&txn, t);
 	return commit_and_release(&txn, dmring_txn_expect(&txn, key, key_len, version) ?:
-				  dmring_txn_put(&txn, key, key_len, value, len, flags), timeout_ms);
+				  dmring_txn_put(&txn, key, key_len, value, len, flags),
+				  timeout_ms);
 }
 
 int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key_len,

@@ -45,7 +45,9 @@ void dmt_kick(struct dmring_table *t)
 /* False when the time is up */
 static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 {
-	struct timespec at = { deadline ? (time_t)(deadline / 1000000000) : INT_MAX, deadline % 1000000000 };
+	struct timespec at = {
+		deadline ? (time_t)(deadline / 1000000000) : INT_MAX, deadline % 1000000000,
+	};
 
 	return !pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &at);
 }
@@ -110,8 +112,8 @@ static void describe_voters(const struct dmt_voters *v, int stall, char why[DMT_
 			continue;
 		if (stall == -EROFS && k->error && k->flags & DMT_PRESENT)
 			snprintf(why, DMT_WHY_SIZE,
-				 "too few keepers can write to their disks; on host %u: %s", k->node,
-				 dmring_strerror(k->error));
+				 "too few keepers can write to their disks; on host %u: %s",
+				 k->node, dmring_strerror(k->error));
 		else if (stall == -EHOSTDOWN && !(k->flags & DMT_PRESENT))
 			snprintf(why, DMT_WHY_SIZE,
 				 "too few keepers are running; start that of host %u, or see \"ringctl table forget\"",

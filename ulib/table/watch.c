@@ -92,20 +92,23 @@ void dmt_watches_follow(struct dmring_table *t)
 	*step = published;
 }
 
-/* A restore drops the leases without a trace, so the history begins with the epoch at the earliest. */
+/* A restore drops the leases without a trace, so no history reaches into an earlier epoch. */
 static int replay(struct dmring_table *t, struct watch *w)
 {
 	const struct dmt_step *step, *last;
 
 	if (!t->live)
-		return dmring_fail(t->error ?: -ESTALE, "cannot resume the watch: this handle is stale");
+		return dmring_fail(t->error ?: -ESTALE,
+				   "cannot resume the watch: this handle is stale");
 	step = dmt_load(&t->arena->header->first);
 	last = dmt_published(t->arena);
 	if (w->version > last->version)
-		return dmring_fail(-ERANGE, "cannot resume the watch: the table has not reached version %llu",
+		return dmring_fail(-ERANGE,
+				   "cannot resume the watch: the table has not reached version %llu",
 				   (unsigned long long)w->version);
 	if (w->version < step->version || w->version < dmt_origin(last)->began)
-		return dmring_fail(-ERANGE, "cannot resume the watch: the changes after version %llu are no longer known",
+		return dmring_fail(-ERANGE,
+				   "cannot resume the watch: the changes after version %llu are no longer known",
 				   (unsigned long long)w->version);
 	while (step != last) {
 		step = dmt_load(&step->next);
@@ -138,7 +141,7 @@ static int add_watch(struct dmring_table *t, struct watch *w)
 }
 
 int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t prefix_len,
-			    uint64_t version, dmring_watch_fn *fn, void *arg)
+			    __u64 version, dmring_watch_fn *fn, void *arg)
 {
 	int ret = dmt_may_wait(t) ?: dmt_check_prefix(prefix_len);
 	struct watch *w;

@@ -60,7 +60,7 @@ __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before);
 /* Was it deleted, replaced or cut by somebody else? */
 bool dmt_file_is_lost(const struct dmt_file *f);
 
-/* A commit is one call of begin, any number of add, and one of end. The first failure cancels it. */
+/* A commit is one call of begin, any number of add, and one of end. A failure cancels it. */
 int dmt_file_begin(struct dmt_file *f, bool rewrite);
 int dmt_file_add(struct dmt_file *f, struct dmt_encoder *enc);
 /* A rewrite renames the old file to @aside, unless that is NULL. */

@@ -84,7 +84,8 @@ static int write_and_sync(struct dmt_file *f, const struct dmt_floor *floor)
 
 int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync)
 {
-	int ret = sync || f->floor_fd < 0 ? write_and_sync(f, floor) : write_image(f->floor_fd, floor);
+	int ret = sync || f->floor_fd < 0 ? write_and_sync(f, floor) :
+					    write_image(f->floor_fd, floor);
 
 	return ret ? dmt_file_fail(f, ret, NULL) : 0;
 }

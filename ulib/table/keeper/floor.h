@@ -3,7 +3,7 @@
  * libdmring: tables: the floor, a small file beside a keeper's file
  *
  * It stays when the other file is deleted or put back from a backup. The keeper then knows that it
- * has lost data, and which versions were used. It is overwritten in place, so it works on a full disk.
+ * has lost data, and which versions were used. It is overwritten in place, even on a full disk.
  */
 #ifndef LIBDMRING_TABLE_KEEPER_FLOOR_H
 #define LIBDMRING_TABLE_KEEPER_FLOOR_H

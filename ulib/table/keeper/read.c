@@ -54,7 +54,7 @@ static int next_block(struct scan *s, struct dmt_reader *records)
 	block = head.bad || len > BLOCK_MAX ? NULL : peek(s, len);
 	if (!block || sum != dmt_block_sum(block, len, s->at.sum))
 		return -1;
-	*records = (struct dmt_reader){ .at = block + DMT_BLOCK_HEAD, .left = len - DMT_BLOCK_HEAD };
+	*records = (struct dmt_reader){ block + DMT_BLOCK_HEAD, len - DMT_BLOCK_HEAD, false };
 	s->at.length += len;
 	s->at.sum = sum;
 	return flags & DMT_BLOCK_COMMITS;
@@ -105,7 +105,8 @@ static int find_end(struct dmt_file *f, struct scan *s)
 			f->synced = s->at;
 	}
 	if (s->error)
-		return dmt_file_fail(f, s->error == -EIO ? -EBADMSG : s->error, strerror(-s->error));
+		return dmt_file_fail(f, s->error == -EIO ? -EBADMSG : s->error,
+				     strerror(-s->error));
 	if (f->synced.length && f->synced.length >= f->in_header)
 		return 0;
 	return dmt_file_fail(f, -EBADMSG, (__u64)lseek(s->at.fd, 0, SEEK_END) < f->in_header ?

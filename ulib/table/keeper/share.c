@@ -204,7 +204,8 @@ void dmt_share_update(struct dmt_share *sh, const struct dmt_state *s)
 	struct client *c, *next;
 	__u64 bells = 0;
 
-	if (!sh->id || (!sh->due && sh->arena == dmt_state_arena(s) && sh->departures == s->departures))
+	if (!sh->id ||
+	    (!sh->due && sh->arena == dmt_state_arena(s) && sh->departures == s->departures))
 		return;
 	sh->due = false;
 	cds_list_for_each_entry_safe(c, next, &sh->clients, list)

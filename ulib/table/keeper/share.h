@@ -3,7 +3,7 @@
  * libdmring: tables: handing a keeper's arena to the other processes of its host
  *
  * A client connects to the keeper's abstract socket and sends a random number. It then sends JOIN
- * with that number on the ring, which proves that it may read the table. When the JOIN is delivered,
+ * with that number on the ring, which proves that it may read the table. When that is delivered,
  * the keeper passes it the arena's descriptor. The keeper never waits for a client.
  */
 #ifndef LIBDMRING_TABLE_KEEPER_SHARE_H

@@ -38,15 +38,19 @@ static bool has_sought(const struct dmt_replica *r, int ms)
 	return ms >= 0 && r->seeking_since && now_ns() - r->seeking_since >= ms * 1000000ULL;
 }
 
-#define for_each_bid(bid, round) \
-	for ((bid) = (void *)(round)->bids.data; \
-	     (bid) && (__u8 *)(bid) < (round)->bids.data + (round)->bids.len; (bid)++)
+static struct dmt_bid *bid_at(const struct dmt_round *round, size_t i)
+{
+	struct dmt_bid *bids = (void *)round->bids.data;
+
+	return i < round->bids.len / sizeof(*bids) ? &bids[i] : NULL;
+}
 
 static struct dmt_bid *find_bid(const struct dmt_round *round, __u64 session)
 {
 	struct dmt_bid *bid;
+	size_t i;
 
-	for_each_bid(bid, round) {
+	for (i = 0; (bid = bid_at(round, i)); i++) {
 		if (bid->session == session)
 			return bid;
 	}
@@ -69,8 +73,9 @@ void dmt_round_add_bid(struct dmt_replica *r, const struct dmt_msg *m)
 bool dmt_round_has_local_keeper(const struct dmt_replica *r)
 {
 	const struct dmt_bid *bid;
+	size_t i;
 
-	for_each_bid(bid, &r->round) {
+	for (i = 0; (bid = bid_at(&r->round, i)); i++) {
 		if (bid->flags & DMT_DISK && bid->node == r->link->node)
 			return true;
 	}
@@ -154,7 +159,8 @@ static void count_member(const struct dmt_presence *p, void *arg)
 {
 	struct census *c = arg;
 	const struct dmt_bid *bid = find_bid(&c->replica->round, p->session);
-	bool needed = p->leases || p->role == DMT_ROLE_LEGACY || p->session == c->replica->session ||
+	bool needed = p->leases || p->role == DMT_ROLE_LEGACY ||
+		      p->session == c->replica->session ||
 		      (p->role != DMT_ROLE_CLIENT && !c->lenient);
 
 	if (bid && !p->loaded)
@@ -168,13 +174,16 @@ static void count_member(const struct dmt_presence *p, void *arg)
 static int explain_verdict(struct dmt_replica *r, const struct dmt_verdict *v)
 {
 	if (v->ruling == DMT_AWAIT_KEEPER) {
-		dmt_replica_explain(r, "waiting for the keeper on host %u, which may have a newer state",
+		dmt_replica_explain(r,
+				    "waiting for the keeper on host %u, which may have a newer state",
 				    v->node);
 	} else if (v->ruling == DMT_AWAIT_DISK) {
-		dmt_replica_explain(r, "the file on host %u is missing, damaged or old, and too few are intact; put it back, or accept the loss with the keeper's option \"wait\"",
+		dmt_replica_explain(r,
+				    "the file on host %u is missing, damaged or old, and too few are intact; put it back, or accept the loss with the keeper's option \"wait\"",
 				    v->node);
 	} else if (v->ruling == DMT_AWAIT_HOSTS) {
-		dmt_replica_explain(r, "waiting for a keeper on every host, because any may have the table on disk; to start with fewer, use the keeper's option \"wait\"");
+		dmt_replica_explain(r,
+				    "waiting for a keeper on every host, because any may have the table on disk; to start with fewer, use the keeper's option \"wait\"");
 	} else if (r->link->awaits_keeper) {
 		dmt_replica_explain(r, "waiting for the keeper configured in %s; %s", DMT_CONF,
 				    "see \"systemctl status dmring-tables\"");
@@ -241,7 +250,8 @@ static int elect(struct dmt_replica *r)
 	const struct dmt_presence *awaited = c.loaded.session ? &c.loaded : &c.silent;
 
 	if (awaited->session && awaited->session != r->session)
-		dmt_replica_explain(r, "member %u on host %u has the table open but has not answered",
+		dmt_replica_explain(r,
+				    "member %u on host %u has the table open but has not answered",
 				    awaited->member, awaited->node);
 	if (!ret && !c.loaded.session)
 		ret = take_part(r, &c, stable);

@@ -85,7 +85,8 @@ void dmt_fence_update(struct dmt_replica *r)
 	if (s->fence_raised) {
 		dmring_quorum_get(r->link->ring, &quorum);
 		r->fence_until = boottime_ns();
-		r->fence_until += r->link->network ? DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL : 0;
+		if (r->link->network)
+			r->fence_until += DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL;
 		s->fence_raised = false;
 		show_fence(s);
 	}

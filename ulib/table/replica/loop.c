@@ -101,7 +101,8 @@ static void reattach(struct dmt_replica *r)
 	if (ret == -ENOENT) {
 		dmt_replica_reset(r, DMT_LOST, -ENOTCONN, dmring_why());
 	} else if (ret) {
-		dmt_replica_explain(r, "this replica was evicted and cannot rejoin: %s", dmring_why());
+		dmt_replica_explain(r, "this replica was evicted and cannot rejoin: %s",
+				    dmring_why());
 		r->join_at = dmt_deadline(2 * POLL_MS);
 		poll(NULL, 0, POLL_MS);
 	}
@@ -143,20 +144,22 @@ static void receive(struct dmt_replica *r, int timeout_ms)
 static int find_stall(const struct dmt_replica *r)
 {
 	const struct dmt_state *s = &r->state;
-	__u64 pending = dmt_journal_head(&s->store.journal)->seq - dmt_published(dmt_state_arena(s))->seq;
+	__u64 pending = dmt_journal_head(&s->store.journal)->seq -
+			dmt_published(dmt_state_arena(s))->seq;
 
 	return dmt_voters_stall(&s->voters) ?: r->leaving ? -ESHUTDOWN :
 	       pending > PENDING_MAX ? -ENOBUFS : 0;
 }
 
-/* Outcomes that wait for the disks are also of interest during a stall; see dmt_finish_commits(). */
+/* During a stall, clients also need the outcomes that are not durable; see result_of(). */
 static void show_status(struct dmt_replica *r)
 {
 	struct dmt_state *s = &r->state;
 	struct dmt_status *status = &dmt_state_arena(s)->header->status;
 	int stall = find_stall(r);
 
-	if (stall != status->stall || (stall && s->stepped) || s->voters.flags != status->voters.flags)
+	if (stall != status->stall || (stall && s->stepped) ||
+	    s->voters.flags != status->voters.flags)
 		s->store.bells = ~0ULL;
 	s->stepped = false;
 	dmt_copy_words(&status->voters, &s->voters, dmt_voters_size(&s->voters));

@@ -44,13 +44,21 @@ static void conclude(struct dmt_replica *r, int ret)
 	}
 }
 
+/* Does the sender look for the outcome in this replica's arena? */
+static bool is_awaited_here(const struct dmt_replica *r, const struct dmt_msg *m)
+{
+	const struct dmt_member *sender;
+
+	if (!m->ref || m->session == r->session)
+		return m->ref;
+	sender = r->share.count ? dmt_state_member(&r->state, m->session) : NULL;
+	return sender && sender->node == r->link->node;
+}
+
 static void apply_txn(struct dmt_replica *r, const struct dmt_msg *m)
 {
-	const struct dmt_member *sender = r->share.id ? dmt_state_member(&r->state, m->session) : NULL;
-	bool own = m->session == r->session;
-
-	r->expiring &= !own || m->ref;
-	if (dmt_state_txn(&r->state, m, m->ref && (own || (sender && sender->node == r->link->node))))
+	r->expiring &= m->session != r->session || m->ref;
+	if (dmt_state_txn(&r->state, m, is_awaited_here(r, m)))
 		out_of_memory(r);
 }
 
@@ -266,7 +274,8 @@ static void deliver_message(struct dmt_replica *r, struct dmt_bytes bytes)
 	int ret = dmt_parse(bytes, &m);
 
 	if (ret == -EPROTONOSUPPORT && dmt_state_member(&r->state, m.session))
-		dmt_replica_reset(r, DMT_LOST, ret, "the table uses a newer format; update libdmring");
+		dmt_replica_reset(r, DMT_LOST, ret,
+				  "the table uses a newer format; update libdmring");
 	else if (ret)
 		r->skipped++;
 	else if (m.type == DMT_COPY || m.type == DMT_STREAM)

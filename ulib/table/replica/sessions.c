@@ -251,7 +251,7 @@ void dmt_state_ready(struct dmt_state *s, const struct dmt_msg *m)
 	ready->suspected = false;
 }
 
-/* ---- donors. The oldest is the likeliest to stay; if it does not answer, the others take turns. */
+/* ---- donors ---- */
 
 static bool serves(const struct dmt_member *m)
 {
@@ -263,6 +263,7 @@ bool dmt_member_is_donor(const struct dmt_member *m)
 	return (m->flags & (HOLDS | DMT_MODERN | DMT_COPYING)) == (DMT_SERVES | DMT_MODERN);
 }
 
+/* The oldest is the likeliest to stay; if it does not answer, the others take turns. */
 static const struct dmt_member *take_turn(const struct dmt_state *s, __u32 attempt,
 					  bool (*may)(const struct dmt_member *m))
 {

@@ -8,7 +8,8 @@
 /* A copy carries the time that is left, plus a bias that keeps it positive. */
 __u64 dmt_clock_shift(enum dmt_dialect dialect)
 {
-	__u64 zero = dialect == DMT_FOR_FILE ? clock_ns(CLOCK_REALTIME) / 1000000 : DMRING_TABLE_TTL_MAX;
+	__u64 zero = dialect == DMT_FOR_FILE ? clock_ns(CLOCK_REALTIME) / 1000000 :
+					       DMRING_TABLE_TTL_MAX;
 
 	return zero - boottime_ns() / 1000000;
 }

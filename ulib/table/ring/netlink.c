@@ -115,8 +115,8 @@ static int count_peers(struct mnl_socket *nl, const char *name, void *count)
 	return ret < 0 ? -errno : 0;
 }
 
-static int query(int (*fn)(struct mnl_socket *nl, const char *name, void *arg), const char *name,
-		 void *arg)
+static int with_socket(int (*fn)(struct mnl_socket *nl, const char *name, void *arg),
+		       const char *name, void *arg)
 {
 	struct mnl_socket *nl = mnl_socket_open2(NETLINK_GENERIC, SOCK_CLOEXEC);
 	int ret = nl ? fn(nl, name, arg) : -errno;
@@ -131,12 +131,12 @@ static int query(int (*fn)(struct mnl_socket *nl, const char *name, void *arg), 
 
 int dmt_ring_info(const char *name, struct dmt_ring_info *info)
 {
-	return query(get_ring, name, info);
+	return with_socket(get_ring, name, info);
 }
 
 int dmt_ring_peers(const char *name)
 {
 	int count = 0;
 
-	return query(count_peers, name, &count) ?: count;
+	return with_socket(count_peers, name, &count) ?: count;
 }

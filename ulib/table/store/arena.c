@@ -101,13 +101,17 @@ void dmt_snapshot_set(struct dmt_snapshot *snap, struct dmt_arena *arena,
 	*snap = (struct dmt_snapshot){ arena, step };
 }
 
+union word {
+	__u64 n;
+} __attribute((may_alias));
+
 void dmt_copy_words(void *to, const void *from, size_t size)
 {
-	__u64 __attribute((may_alias)) *out = to;
-	const __u64 __attribute((may_alias)) *in = from;
+	union word *out = to;
+	const union word *in = from;
 
 	for (; size; size -= sizeof(*in))
-		store_relaxed(out++, load_relaxed(in++));
+		store_relaxed(&out++->n, load_relaxed(&in++->n));
 }
 
 void dmt_arena_voters(const struct dmt_arena *a, struct dmt_voters *voters)

@@ -147,10 +147,25 @@ static inline __s32 dmt_distance(const struct dmt_ptr *p, const void *to)
 	return to ? (uintptr_t)to / DMT_ALIGN - (uintptr_t)p / DMT_ALIGN : 0;
 }
 
-#define dmt_get(p)		dmt_resolve(p, (p)->delta)
-#define dmt_set(p, to)		((p)->delta = dmt_distance(p, to))
-#define dmt_load(p)		dmt_resolve(p, load_acquire(&(p)->delta))
-#define dmt_store(p, to)	store_release(&(p)->delta, dmt_distance(p, to))
+static inline void *dmt_get(const struct dmt_ptr *p)
+{
+	return dmt_resolve(p, p->delta);
+}
+
+static inline void dmt_set(struct dmt_ptr *p, const void *to)
+{
+	p->delta = dmt_distance(p, to);
+}
+
+static inline void *dmt_load(const struct dmt_ptr *p)
+{
+	return dmt_resolve(p, load_acquire(&p->delta));
+}
+
+static inline void dmt_store(struct dmt_ptr *p, const void *to)
+{
+	store_release(&p->delta, dmt_distance(p, to));
+}
 
 static inline const struct dmt_step *dmt_published(const struct dmt_arena *a)
 {

@@ -27,7 +27,7 @@ int dmt_compaction_begin(struct dmt_compaction *c, struct dmt_snapshot from, __u
 			 bool shared);
 /* Copy up to @nodes nodes. Returns 1 once the snapshot is the first step of c->to; -ENOMEM */
 int dmt_compaction_copy(struct dmt_compaction *c, size_t nodes);
-/* Then repeat up to @steps later steps. Returns 1 if none is left; -ENOMEM; -ENOSPC: c->to is full */
+/* Then repeat up to @steps later steps. 1: none is left; -ENOMEM; -ENOSPC: c->to is full */
 int dmt_compaction_replay(struct dmt_compaction *c, size_t steps);
 void dmt_compaction_free(struct dmt_compaction *c);
 

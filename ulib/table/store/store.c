@@ -8,7 +8,7 @@
 #include "store.h"
 
 #define GARBAGE_MIN	(4 << 20)	/* bytes */
-#define HISTORY		(1 << 20)	/* bytes */
+#define HISTORY		0x100000	/* bytes */
 #define EMPTY_SIZE	(16 << 20)	/* bytes of address space */
 #define SLICE_NODES	16384
 #define SLICE_STEPS	512
@@ -123,7 +123,9 @@ int dmt_store_append(struct dmt_store *s, __u64 version, __u64 mark,
 		     const struct dmt_outcome *outcome)
 {
 	const struct dmt_step *head = dmt_journal_head(&s->journal);
-	struct dmt_step like = { .seq = head ? head->seq + 1 : 1, .version = version, .mark = mark };
+	struct dmt_step like = {
+		.seq = head ? head->seq + 1 : 1, .version = version, .mark = mark,
+	};
 
 	if (outcome)
 		like.outcome = *outcome;
