@@ -19,12 +19,12 @@
 
 /* Followed by the key and the value; see RECORD in transaction.py */
 struct record {
-	uint64_t version;
-	uint64_t owner;
-	uint32_t key_len;
-	uint32_t len;
-	uint32_t deleted;
-	uint32_t more;
+	__u64 version;
+	__u64 owner;
+	__u32 key_len;
+	__u32 len;
+	__u32 deleted;
+	__u32 more;
 };
 
 /**
@@ -37,7 +37,7 @@ struct batch {
 	size_t len;
 	size_t size;
 	bool stopped;
-	uint64_t reached;
+	__u64 reached;
 };
 
 /**
