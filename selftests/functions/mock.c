@@ -50,7 +50,9 @@ void mock_set_host(__u32 node, bool up)
 
 void mock_reset(unsigned int hosts)
 {
-	struct dmring_table_opts o = { sizeof(o), DMRING_TABLE_CREATE, DMRING_PROCESS, NULL, NULL };
+	struct dmring_table_opts o = {
+		.size = sizeof(o), .flags = DMRING_TABLE_CREATE, .scope = DMRING_PROCESS,
+	};
 	struct model *m = &mock.model;
 
 	if (m->table) {
