@@ -139,7 +139,7 @@ int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_
 
 /* ---- waiting; both return the replica's version, or -ETIMEDOUT ---- */
 
-/* Wait until reads see all that was committed anywhere before this call. -ENOLINK: no quorum. */
+/* Wait until reads see all that was committed anywhere before this call. That needs a quorum. */
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms);
 
 /* Wait until the replica is not stale and its version differs from @version. Sends nothing. */

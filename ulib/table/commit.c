@@ -255,7 +255,7 @@ static int explain_unknown(struct dmring_table *t, __u64 session)
 	else
 		strcpy(why, t->why);
 	pthread_mutex_unlock(&t->lock);
-	return dmring_fail(-EINPROGRESS, "the outcome is unknown: %s", why);
+	return dmring_fail(-EINPROGRESS, DMT_UNKNOWN_TEXT "%s", why);
 }
 
 static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __u64 session,

@@ -25,6 +25,7 @@
 
 #include "replica/replica.h"
 
+#define DMT_UNKNOWN_TEXT	"the outcome is unknown: "
 #define DMT_NO_SESSION		1	/* of a stale snapshot; real ones are random */
 #define DMT_COMMIT_BELLS	32	/* of more than 1,024 waiting commits, some wake in vain */
 

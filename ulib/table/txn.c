@@ -6,6 +6,7 @@
  * message, and take effect at its place in the ring's order if the conditions hold there.
  */
 #include <search.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "table.h"
@@ -434,6 +435,7 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms)
 {
 	__u64 deadline = dmt_deadline(timeout_ms);
+	char why[DMT_WHY_SIZE];
 	struct dmring_txn txn;
 	long ns = 0;
 	__s64 ret;
@@ -443,7 +445,8 @@ int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms)
 		ret = commit(&txn, deadline);
 	} while (ret == -EINPROGRESS && dmt_nap(&ns, deadline));
 	release(&txn);
-	if (ret == -EINPROGRESS)
-		return dmring_fail(-ETIMEDOUT, "timed out waiting for the ring or the keepers");
-	return ret;
+	if (ret != -EINPROGRESS)
+		return ret;
+	snprintf(why, sizeof(why), "%s", dmring_why());
+	return dmring_fail(-ETIMEDOUT, "%s", why + strlen(DMT_UNKNOWN_TEXT));
 }
