@@ -3,6 +3,7 @@
  * libdmring: tables: a keeper's disk thread
  */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "disk.h"
 
@@ -134,15 +135,6 @@ static void *run(void *disk)
 
 /* ---- opening and closing ---- */
 
-static bool is_outdated(const struct dmt_disk *d)
-{
-	const struct dmt_floor *floor = &d->floor;
-
-	if (floor->began != d->stored.voters.began)
-		return floor->began > d->stored.voters.began || !floor->version;
-	return floor->mark > d->stored.snapshot.step->mark;
-}
-
 static void take_loaded(struct dmt_disk *d, const struct dmt_state *s)
 {
 	struct dmt_arena *arena = dmt_state_arena(s);
@@ -151,13 +143,16 @@ static void take_loaded(struct dmt_disk *d, const struct dmt_state *s)
 		return;
 	dmt_snapshot_set(&d->stored.snapshot, arena, dmt_published(arena));
 	d->stored.voters = s->voters;
-	d->flags = is_outdated(d) ? DMT_OUTDATED : 0;
+	d->flags = dmt_is_outdated(&d->floor, &s->voters, s->version) ? DMT_OUTDATED : 0;
 }
 
 static int load_file(struct dmt_disk *d, struct dmt_state *s, const char *path)
 {
 	int ret = dmt_file_load(&d->file, s);
 
+	/* The bid must outlast a power cut, even if the last keeper was killed before its sync. */
+	if (!ret && d->file.synced.length && fdatasync(d->file.synced.fd))
+		ret = dmt_file_fail(&d->file, -errno, NULL);
 	if (ret != -EBADMSG)
 		return ret ? dmring_fail(ret, "cannot open %s: %s", path, d->file.why) : 0;
 	dmt_state_clear(s);

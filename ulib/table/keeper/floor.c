@@ -35,7 +35,7 @@ static __u64 sum_of(const struct image *image)
 
 int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor)
 {
-	int fd = open_floor(f, O_RDONLY);
+	int fd = open_floor(f, O_RDONLY), ret;
 	struct image image;
 
 	*floor = (struct dmt_floor){ 0 };
@@ -50,8 +50,10 @@ int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor)
 		*floor = (struct dmt_floor){
 			le64toh(image.version), le64toh(image.began), le64toh(image.mark),
 		};
+	/* A keeper that was killed may have written a promise, which this one will report. */
+	ret = floor->version && fdatasync(fd) ? dmt_file_fail(f, -errno, NULL) : 0;
 	close(fd);
-	return 0;
+	return ret;
 }
 
 static int write_image(int fd, const struct dmt_floor *floor)

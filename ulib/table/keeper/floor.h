@@ -8,21 +8,10 @@
 #ifndef LIBDMRING_TABLE_KEEPER_FLOOR_H
 #define LIBDMRING_TABLE_KEEPER_FLOOR_H
 
+#include "duty.h"
 #include "file.h"
 
 #define DMT_FLOOR_SUFFIX	".floor"
-
-/**
- * struct dmt_floor - all zero if the file is missing or damaged
- * @version: the highest version that was stored, or the latest epoch that was promised
- * @began: the other file has had at least this epoch...
- * @mark: ...and this mark
- */
-struct dmt_floor {
-	__u64 version;
-	__u64 began;
-	__u64 mark;
-};
 
 /* Both return 0, or -errno with a message in f->why. */
 int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor);

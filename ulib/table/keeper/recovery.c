@@ -8,28 +8,38 @@
 #include "recovery.h"
 
 /* Versions that a salvage skips, because lost commits may have had them */
-#define SALVAGE_GAP	(1ULL << 20)
-#define BLIND_GAP	(1ULL << 30)	/* if the clock is no help */
-#define CLOCK_SLACK	(1ULL << 24)	/* views let versions run a little ahead of the clock */
+#define SALVAGE_GAP	0x100000ULL
+#define BLIND_GAP	0x40000000ULL	/* if the clock is no help */
+#define SCATTER		0x10000		/* two salvages of one state must begin different epochs */
+#define CLOCK_SLACK	0x1000000ULL	/* views let versions run a little ahead of the clock */
 
-#define for_each_bid(b, ballot) \
-	for (size_t i_ = 0; i_ < (ballot)->count && ((b) = (ballot)->bid[i_]); i_++)
-
-bool dmt_is_same_table(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters)
+static const struct dmt_bid *bid_at(const struct dmt_ballot *ballot, size_t i)
 {
-	if (b->id && id)
-		return b->id == id;
-	return b->version && b->voters.born && b->voters.born == voters->born;
+	return i < ballot->count ? ballot->bid[i] : NULL;
 }
 
-static bool was_skipped(const struct dmt_voters *v, __u64 version)
-{
-	const struct dmt_gap *gap;
+#define for_each_bid(b, ballot)	for (size_t i_ = 0; ((b) = bid_at(ballot, i_)); i_++)
 
-	for (gap = v->gap; gap < v->gap + DMT_GAPS; gap++)
-		if (version > gap->resumed && version < gap->began)
-			return true;
-	return false;
+/* The ID comes with the first commit, which a restore may discard. */
+bool dmt_is_same_table(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters)
+{
+	if (b->voters.born && voters->born)
+		return b->voters.born == voters->born;
+	return id && b->id == id;
+}
+
+/* The last version of @old's epoch that the table has inherited, if that epoch has ended */
+static __u64 inherited(const struct dmt_voters *v, const struct dmt_voters *old)
+{
+	const struct dmt_gap *gap = v->gap, *last = v->gap + DMT_GAPS - 1;
+
+	for (; gap < last && gap[1].began; gap++) {
+		if (old->began >= gap[1].began)
+			return old->began == gap[1].began ? gap->resumed : 0;
+	}
+	if (old->began >= gap->began || (gap == last && old->salvaged != v->salvaged))
+		return 0;
+	return gap->resumed;
 }
 
 bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
@@ -40,12 +50,12 @@ bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 
 	if (!stored->id)
 		return false;
+	if (!dmt_is_same_table(stored, id, voters))
+		return true;
 	/* A restore by the majority discards only commits that were in flight. */
-	if (old->began >= voters->salvaged && dmt_voters_count(old, DMT_VOTES))
+	if (old->salvaged == voters->salvaged && dmt_is_durable(stored))
 		acknowledged = old->durable > old->changes ? old->durable - old->changes : 0;
-	if (acknowledged > stored->version)
-		acknowledged = stored->version;
-	return stored->id != id || acknowledged > version || was_skipped(voters, acknowledged);
+	return acknowledged > (old->began == voters->began ? version : inherited(voters, old));
 }
 
 bool dmt_is_durable(const struct dmt_bid *b)
@@ -53,20 +63,57 @@ bool dmt_is_durable(const struct dmt_bid *b)
 	return !(b->voters.flags & DMT_NOSYNC) && dmt_voters_count(&b->voters, DMT_VOTES);
 }
 
-/* A table that a program has created gives way to one that keepers have stored. */
-static int precedence(const struct dmt_bid *b)
+/* A program that starts before the keepers creates the table anew. The stored one has to win. */
+enum standing { UNWRITTEN, IN_MEMORY, STORED, CONFIRMED };
+
+static enum standing standing_of(__u64 id, const struct dmt_voters *v)
 {
-	return b->id ? 1 + !!(b->voters.flags & DMT_CONFIRMED) : 0;
+	if (!id && !(v->flags & DMT_WRITTEN))
+		return UNWRITTEN;
+	if (v->flags & DMT_CONFIRMED)
+		return CONFIRMED;
+	return dmt_voters_count(v, DMT_VOTES) ? STORED : IN_MEMORY;
+}
+
+/* A table with fewer keepers than hosts is never confirmed. Of two such, the older wins. */
+static bool outranks(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters)
+{
+	enum standing own = standing_of(b->id, &b->voters), other = standing_of(id, voters);
+
+	return own != other ? own > other : own == STORED && b->voters.born < voters->born;
+}
+
+bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters,
+		       bool legacy)
+{
+	return !dmt_is_same_table(b, id, voters) && outranks(b, id, voters) &&
+	       (!id || (b->flags & DMT_DISK && !legacy));
 }
 
 /* The epoch comes first: an old epoch may go on for long on a disk that never had a majority. */
 static bool is_newer(const struct dmt_bid *a, const struct dmt_bid *b)
 {
-	if (!dmt_is_same_table(a, b->id, &b->voters) && precedence(a) != precedence(b))
-		return precedence(a) > precedence(b);
 	if (a->voters.began != b->voters.began)
 		return a->voters.began > b->voters.began;
-	return dmt_mark(&a->voters, a->version) > dmt_mark(&b->voters, b->version);
+	if (a->version != b->version)
+		return a->version > b->version;
+	if (a->voters.changes != b->voters.changes)
+		return a->voters.changes > b->voters.changes;
+	return a->flags & DMT_DISK && !(b->flags & DMT_DISK);
+}
+
+/* Among the states of the table that @best has */
+static const struct dmt_bid *newest_like(const struct dmt_ballot *ballot, __u32 flags,
+					 const struct dmt_bid *best)
+{
+	const struct dmt_bid *b;
+
+	for_each_bid(b, ballot) {
+		if (b->flags & flags && dmt_is_same_table(b, best->id, &best->voters) &&
+		    is_newer(b, best))
+			best = b;
+	}
+	return best;
 }
 
 static const struct dmt_bid *newest_with(const struct dmt_ballot *ballot, __u32 flags)
@@ -74,10 +121,13 @@ static const struct dmt_bid *newest_with(const struct dmt_ballot *ballot, __u32 
 	const struct dmt_bid *b, *best = NULL;
 
 	for_each_bid(b, ballot) {
-		if ((b->flags & flags) == flags && b->version && (!best || is_newer(b, best)))
+		if (!(b->flags & flags) || !b->version)
+			continue;
+		if (!best || outranks(b, best->id, &best->voters) ||
+		    (!outranks(best, b->id, &b->voters) && is_newer(b, best)))
 			best = b;
 	}
-	return best;
+	return best ? newest_like(ballot, flags, best) : NULL;
 }
 
 static const struct dmt_bid *first_with(const struct dmt_ballot *ballot, __u32 flags)
@@ -111,13 +161,14 @@ static const struct dmt_bid *keeper_on(const struct dmt_ballot *ballot, __u32 no
 	const struct dmt_bid *b, *best = NULL;
 
 	for_each_bid(b, ballot) {
-		if (b->flags & DMT_KEEPS && b->node == node && (!best || b->version > best->version))
+		if (b->flags & DMT_KEEPS && b->node == node &&
+		    (!best || b->version > best->version))
 			best = b;
 	}
 	return best;
 }
 
-/* Does another disk remember that @k reported more than it has now? */
+/* Does another bid remember that @k has promised or reported more than it has now? */
 static bool has_regressed(const struct dmt_ballot *ballot, const struct dmt_bid *k)
 {
 	const struct dmt_voter *seen;
@@ -125,17 +176,29 @@ static bool has_regressed(const struct dmt_ballot *ballot, const struct dmt_bid 
 
 	for_each_bid(b, ballot) {
 		seen = dmt_voters_find(&b->voters, k->node);
-		if (!seen || !seen->stored || !dmt_is_same_table(b, k->id, &k->voters))
+		if (!seen || !dmt_is_same_table(b, k->id, &k->voters))
 			continue;
-		if (k->voters.began < b->voters.began ||
-		    (k->voters.began == b->voters.began &&
-		     dmt_mark(&k->voters, k->version) < seen->stored))
+		if (seen->flags & DMT_PROMISED && k->floor < b->voters.began)
+			return true;
+		if (seen->stored && (k->voters.began < b->voters.began ||
+				     (k->voters.began == b->voters.began &&
+				      dmt_mark(&k->voters, k->version) < seen->stored)))
 			return true;
 	}
 	return false;
 }
 
-/* The voters of one set, by what their bids show. @absent and @lost are examples. */
+/* A backup has no voters, and so cannot stand in for a keeper's own file. */
+static bool is_intact(const struct dmt_ballot *ballot, const struct dmt_bid *k)
+{
+	return (k->flags & (DMT_DISK | DMT_OUTDATED)) == DMT_DISK && k->voters.count &&
+	       !has_regressed(ballot, k);
+}
+
+/*
+ * The voters of one set, by what their bids show. @absent and @lost are examples.
+ * @with_best: have the best state and have promised no later epoch, which might lack that state
+ */
 struct tally {
 	unsigned int all;
 	unsigned int present;
@@ -156,9 +219,8 @@ static void count_voter(struct tally *t, const struct dmt_ballot *ballot,
 	t->present += !!k;
 	t->with_file += has_file;
 	t->with_best += has_file && k->version == best->version &&
-			k->voters.began == best->voters.began;
-	if (has_file && k->flags & DMT_DISK && !(k->flags & DMT_OUTDATED) &&
-	    !has_regressed(ballot, k))
+			k->voters.began == best->voters.began && k->floor <= k->version;
+	if (has_file && is_intact(ballot, k))
 		t->intact++;
 	else
 		*(k ? &t->lost : &t->absent) = node;
@@ -191,19 +253,6 @@ static struct dmt_verdict await(const struct tally *t)
 	return (struct dmt_verdict){ .ruling = DMT_AWAIT_DISK, .node = t->lost };
 }
 
-static struct dmt_verdict judge_majority(const struct dmt_ballot *ballot,
-					 const struct dmt_bid *best)
-{
-	struct tally now = tally(ballot, best, DMT_VOTES), before = tally(ballot, best, DMT_VOTED);
-
-	if (is_quorum(&now) && is_quorum(&before) && (ballot->settled || now.present == now.all))
-		return (struct dmt_verdict){ .ruling = DMT_RESTORE };
-	/* Every disk has gone back, so an operator has restored them. */
-	if (now.with_file == now.all && before.with_file == before.all)
-		return (struct dmt_verdict){ .ruling = DMT_SALVAGE };
-	return await(is_quorum(&now) && now.present == now.all ? &before : &now);
-}
-
 static unsigned int count_keepers(const struct dmt_ballot *ballot, __u32 without)
 {
 	const struct dmt_bid *b;
@@ -214,32 +263,74 @@ static unsigned int count_keepers(const struct dmt_ballot *ballot, __u32 without
 	return n;
 }
 
-/* Commits have not waited for some keepers, so any of those may have the newest state. */
+static bool is_cache(const struct dmt_ballot *ballot)
+{
+	const struct dmt_bid *b;
+
+	for_each_bid(b, ballot) {
+		if (b->flags & DMT_DISK && !(b->flags & DMT_UNSYNCED))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * An old file lists old voters, so only all hosts together show that there is no newer one. For a
+ * cache, the hosts of the view will do if they include the keepers that ran last.
+ */
+static bool may_salvage(const struct dmt_ballot *ballot, const struct dmt_bid *best)
+{
+	struct tally now = tally(ballot, best, DMT_VOTES), before = tally(ballot, best, DMT_VOTED);
+	struct tally last = tally(ballot, best, DMT_PRESENT);
+	unsigned int keepers = count_keepers(ballot, 0);
+
+	if (!dmt_is_durable(best))
+		return keepers >= ballot->hosts ||
+		       (is_cache(ballot) && keepers >= ballot->in_view && last.present == last.all);
+	/* Every disk has gone back, so an operator has restored them. */
+	return keepers >= ballot->hosts && now.with_file == now.all &&
+	       before.with_file == before.all;
+}
+
+static struct dmt_verdict judge_majority(const struct dmt_ballot *ballot,
+					 const struct dmt_bid *best)
+{
+	struct tally now = tally(ballot, best, DMT_VOTES), before = tally(ballot, best, DMT_VOTED);
+
+	if (is_quorum(&now) && is_quorum(&before) && (ballot->settled || now.present == now.all))
+		return (struct dmt_verdict){ .ruling = DMT_RESTORE };
+	if (may_salvage(ballot, best))
+		return (struct dmt_verdict){ .ruling = DMT_SALVAGE };
+	return await(is_quorum(&now) && now.present == now.all ? &before : &now);
+}
+
 static struct dmt_verdict judge(const struct dmt_ballot *ballot, const struct dmt_bid *best)
 {
 	struct tally silent = tally(ballot, best, DMT_PRESENT | DMT_SILENT);
-	struct tally last = tally(ballot, best, DMT_PRESENT);
-	struct dmt_verdict verdict = judge_majority(ballot, best);
 
+	/* Commits have not waited for these keepers, so any of them may have the newest state. */
 	if (silent.present < silent.all)
 		return await(&silent);
-	if (dmt_is_durable(best))
-		return verdict;
+	if (dmt_voters_count(&best->voters, DMT_VOTES))
+		return judge_majority(ballot, best);
 	/* A backup lists no keepers. */
-	if (best->flags & DMT_DISK && !best->voters.count && count_keepers(ballot, 0) < ballot->hosts)
+	if (best->flags & DMT_DISK && !best->voters.count &&
+	    count_keepers(ballot, 0) < ballot->hosts)
 		return (struct dmt_verdict){ .ruling = DMT_AWAIT_HOSTS };
-	if (last.present < last.all && verdict.ruling < DMT_CREATE)
-		return await(&last);
 	return (struct dmt_verdict){ .ruling = DMT_SALVAGE };
 }
 
-/* An empty disk proves nothing: it may be a replacement. All hosts together do. */
+/*
+ * An empty disk proves nothing: it may be a replacement. All hosts together do.
+ * A cache does not wait for hosts that are down, but is then not confirmed.
+ */
 static struct dmt_verdict judge_creation(const struct dmt_ballot *ballot)
 {
 	struct dmt_verdict verdict = { .winner = first_with(ballot, DMT_CREATES) };
+	unsigned int hosts = is_cache(ballot) ? ballot->in_view : ballot->hosts;
 
-	if (first_with(ballot, DMT_DISK) && ballot->hosts > 1 &&
-	    count_keepers(ballot, DMT_DAMAGED) < ballot->hosts && !first_with(ballot, DMT_IMPATIENT))
+	if (first_with(ballot, DMT_DISK) && hosts > 1 &&
+	    count_keepers(ballot, DMT_DAMAGED) < hosts && !first_with(ballot, DMT_IMPATIENT))
 		verdict.ruling = DMT_AWAIT_HOSTS;
 	else if (verdict.winner)
 		verdict.ruling = DMT_CREATE;
@@ -258,6 +349,8 @@ struct dmt_verdict dmt_recovery_decide(const struct dmt_ballot *ballot)
 		return judge_creation(ballot);
 	if (verdict.ruling < DMT_CREATE && first_with(ballot, DMT_IMPATIENT))
 		verdict.ruling = DMT_SALVAGE;
+	if (verdict.ruling == DMT_SALVAGE && best->flags & DMT_MODERN)
+		best = newest_like(ballot, DMT_MODERN, best);
 	verdict.winner = best;
 	return verdict;
 }
@@ -269,27 +362,36 @@ static __u64 first_version(const struct dmt_ballot *ballot, bool lossless, __u64
 	__u64 floor = 0;
 
 	for_each_bid(b, ballot) {
+		__u64 mark = dmt_mark(&b->voters, b->version);
+
 		floor = b->floor > floor ? b->floor : floor;
-		floor = b->version > floor ? b->version : floor;
+		floor = mark > floor ? mark : floor;
 	}
-	floor += lossless ? 1 : now + CLOCK_SLACK >= floor ? SALVAGE_GAP : BLIND_GAP;
+	if (lossless)
+		floor++;
+	else
+		floor += (now + CLOCK_SLACK >= floor ? SALVAGE_GAP : BLIND_GAP) + now % SCATTER;
 	return now > floor ? now : floor;
 }
 
-static void keep_voters(const struct dmt_ballot *ballot, const struct dmt_bid *best,
-			struct dmt_voters *v)
+/* Will every later restore have @best, even if this epoch never reaches a disk? */
+static bool is_chosen(const struct dmt_ballot *ballot, const struct dmt_bid *best)
 {
-	struct tally now = tally(ballot, best, DMT_VOTES), before = tally(ballot, best, DMT_VOTED);
+	struct tally now = tally(ballot, best, DMT_VOTES);
+
+	return best->voters.durable >= dmt_mark(&best->voters, best->version) ||
+	       (now.with_best >= dmt_majority(now.all) && !best->voters.joint_at);
+}
+
+static void keep_voters(const struct dmt_voters *old, struct dmt_voters *v)
+{
 	const struct dmt_voter *k;
 
-	dmt_for_each_voter(k, &best->voters) {
+	dmt_for_each_voter(k, old) {
 		if (k->flags & (DMT_VOTES | DMT_VOTED))
-			dmt_voters_add(v, k->node, k->flags & (DMT_VOTES | DMT_VOTED));
+			dmt_voters_add(v, k->node, k->flags & (DMT_VOTES | DMT_VOTED | DMT_ASYNC));
 	}
-	v->joint_at = best->voters.joint_at ? dmt_mark(v, v->began) : 0;
-	/* It can then be read even if the disks are full. */
-	if (now.with_best >= dmt_majority(now.all) && !before.all)
-		v->flags |= DMT_READABLE;
+	v->joint_at = old->joint_at ? v->began : 0;
 }
 
 static void appoint_voters(const struct dmt_ballot *ballot, struct dmt_voters *v)
@@ -298,7 +400,8 @@ static void appoint_voters(const struct dmt_ballot *ballot, struct dmt_voters *v
 
 	for_each_bid(b, ballot) {
 		if (b->flags & DMT_DISK)
-			dmt_voters_add(v, b->node, DMT_VOTES);
+			dmt_voters_add(v, b->node,
+				       DMT_VOTES | (b->flags & DMT_UNSYNCED ? DMT_ASYNC : 0));
 	}
 	if (!v->count)
 		v->flags |= DMT_ESTABLISHED | DMT_READABLE;
@@ -306,31 +409,59 @@ static void appoint_voters(const struct dmt_ballot *ballot, struct dmt_voters *v
 		v->flags |= DMT_CONFIRMED;
 }
 
+/*
+ * Keepers may have stored the table after a replica without voters was cut off. What that replica
+ * restores therefore counts as a new table, which gives way to theirs.
+ */
 static void inherit(struct dmt_voters *v, const struct dmt_bid *best)
 {
-	v->born = best->voters.born ?: v->began;
-	v->salvaged = best->voters.salvaged;
-	v->changes = best->voters.changes;
-	v->flags = best->voters.flags & (DMT_NOSYNC | DMT_CONFIRMED);
-	memcpy(v->gap + 1, best->voters.gap, sizeof(v->gap) - sizeof(*v->gap));
-	v->gap[0] = (struct dmt_gap){ best->version, v->began };
+	const struct dmt_voters *old = &best->voters;
+
+	if (!old->born || dmt_voters_count(old, DMT_VOTES))
+		v->born = old->born;
+	v->salvaged = old->salvaged;
+	v->flags = old->flags & DMT_NOSYNC;
+	memcpy(v->gap + 1, old->gap, sizeof(v->gap) - sizeof(*v->gap));
+	v->gap[0].resumed = best->version;
+	v->gap[1].began = old->began;
+}
+
+/* An older file may be why the table has won. With a lower standing it would give way at once. */
+static void inherit_standing(struct dmt_voters *v, const struct dmt_ballot *ballot,
+			     const struct dmt_bid *best)
+{
+	const struct dmt_bid *b;
+
+	for_each_bid(b, ballot) {
+		if (b == best || dmt_is_same_table(b, best->id, &best->voters))
+			v->flags |= (b->voters.flags & (DMT_CONFIRMED | DMT_WRITTEN)) |
+				    (b->id ? DMT_WRITTEN : 0);
+	}
 }
 
 void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict,
 			__u64 now, struct dmt_voters *v)
 {
-	memset(v, 0, sizeof(*v));
-	v->began = first_version(ballot, verdict->ruling == DMT_RESTORE, now);
-	v->born = v->began;
-	v->hosts = ballot->hosts;
-	if (verdict->ruling != DMT_CREATE)
-		inherit(v, verdict->winner);
-	if (verdict->ruling == DMT_SALVAGE) {
-		v->salvaged = v->began;
-		v->flags |= DMT_READABLE;
+	const struct dmt_bid *best = verdict->winner;
+	bool lossless = verdict->ruling == DMT_RESTORE && best->flags & DMT_DISK &&
+			dmt_is_durable(best);
+	__u64 began = first_version(ballot, lossless, now);
+
+	*v = (struct dmt_voters){
+		.born = began, .began = began, .nosync_at = began, .hosts = ballot->hosts,
+		.gap[0].began = began,
+	};
+	if (verdict->ruling != DMT_CREATE) {
+		inherit(v, best);
+		inherit_standing(v, ballot, best);
 	}
+	if (!lossless)
+		v->salvaged = began;
+	/* The table can then be read even if the disks are full. */
+	if (lossless ? is_chosen(ballot, best) : verdict->ruling != DMT_CREATE)
+		v->flags |= DMT_AGREED;
 	if (verdict->ruling == DMT_RESTORE)
-		keep_voters(ballot, verdict->winner, v);
+		keep_voters(&best->voters, v);
 	else
 		appoint_voters(ballot, v);
 }

@@ -41,23 +41,25 @@ struct dmt_bid {
 
 /**
  * struct dmt_ballot - the bids of one round
- * @hosts: the number of hosts in the view
+ * @hosts: the number of hosts of the ring, including those that are down
+ * @in_view: how many of them are in the view
  * @settled: keepers that start at about the same time have had time to bid
  */
 struct dmt_ballot {
 	const struct dmt_bid *const *bid;
 	size_t count;
 	unsigned int hosts;
+	unsigned int in_view;
 	bool settled;
 };
 
 enum dmt_ruling {
 	DMT_NO_TABLE,		/* nobody has a state, or may create one */
 	DMT_AWAIT_KEEPER,	/* the keeper on @node may have a newer state */
-	DMT_AWAIT_DISK,		/* the keeper on @node has lost its file, and too few others have one */
+	DMT_AWAIT_DISK,		/* the keeper on @node has lost its file; too few are intact */
 	DMT_AWAIT_HOSTS,	/* a host without a running keeper may have the table */
 	DMT_CREATE,
-	DMT_RESTORE,		/* with every acknowledged commit */
+	DMT_RESTORE,		/* by a majority; with every commit that has waited for the disks */
 	DMT_SALVAGE,		/* restore the newest state that is known */
 };
 
@@ -75,6 +77,9 @@ bool dmt_is_same_table(const struct dmt_bid *b, __u64 id, const struct dmt_voter
 /* May the file @stored have acknowledged commits that the live table lacks? */
 bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 		       const struct dmt_voters *voters);
+/* Must the live table end, because @b has the real one? @legacy: older libraries hold it */
+bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters,
+		       bool legacy);
 /* All members get the same winner from the same bids in the same order. */
 struct dmt_verdict dmt_recovery_decide(const struct dmt_ballot *ballot);
 /* The voters with which the winner begins a new epoch. @now: CLOCK_REALTIME (µs) */

@@ -53,26 +53,17 @@ static int set_floor(struct dmt_disk *d, struct dmt_floor floor, bool sync)
 	return ret;
 }
 
-/* No later restore that hears of this disk can then begin at or below this epoch. */
 static int promise(struct dmt_disk *d)
 {
-	struct dmt_floor floor = d->floor;
+	struct dmt_floor floor = dmt_floor_promised(d->floor, &d->stored.voters, &d->taken.voters);
 
-	if (floor.version >= d->taken.voters.began)
-		return 0;
-	/* A floor that is new knows nothing about the file, which so remains outdated. */
-	if (!floor.version)
-		floor.began = d->taken.voters.began;
-	floor.version = d->taken.voters.began;
 	return set_floor(d, floor, true);
 }
 
 static int raise_floor(struct dmt_disk *d, bool sync)
 {
-	const struct dmt_step *step = d->stored.snapshot.step;
-	struct dmt_floor floor = {
-		MAX(d->floor.version, step->version), d->stored.voters.began, step->mark,
-	};
+	struct dmt_floor floor = dmt_floor_raised(d->floor, &d->stored.voters,
+						  d->stored.snapshot.step->version);
 
 	if (!memcmp(&floor, &d->floor, sizeof(floor)) && !(sync && d->floor_unsynced))
 		return 0;
@@ -216,14 +207,32 @@ static bool needs_writing(const struct dmt_disk *d, bool settle)
 			  dmt_file_is_lost(&d->file));
 }
 
+static int perform(struct dmt_disk *d, enum dmt_duty duty)
+{
+	switch (duty) {
+	case DMT_PROMISE:
+		return promise(d);
+	case DMT_STORE:
+		return store(d);
+	case DMT_SETTLE:
+		return dmt_file_settle(&d->file) ?: raise_floor(d, true);
+	case DMT_RAISE:
+		return raise_floor(d, false);
+	default:
+		return 0;
+	}
+}
+
 int dmt_disk_save(struct dmt_disk *d, bool settle)
 {
-	int ret = promise(d);
+	bool behind = needs_writing(d, settle);
+	enum dmt_duty duty;
+	int ret;
 
-	if (ret || !(d->taken.voters.flags & DMT_ESTABLISHED))
-		return ret;
-	if (needs_writing(d, settle))
-		ret = store(d);
-	settle |= d->floor.began != d->stored.voters.began;
-	return ret ?: (settle ? dmt_file_settle(&d->file) : 0) ?: raise_floor(d, settle);
+	do {
+		duty = dmt_next_duty(&d->floor, &d->taken.voters, behind, settle);
+		ret = perform(d, duty);
+		behind &= duty != DMT_STORE;
+	} while (!ret && duty <= DMT_STORE);
+	return ret;
 }

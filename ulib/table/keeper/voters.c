@@ -8,7 +8,7 @@
 #include "voters.h"
 
 #define COUNTS		(DMT_VOTES | DMT_VOTED)
-#define NUMBER_MAX	(1ULL << 62)
+#define NUMBER_MAX	0x4000000000000000ULL
 
 const struct dmt_voter *dmt_voters_find(const struct dmt_voters *v, __u32 node)
 {
@@ -53,15 +53,18 @@ static bool quorum_agrees(const struct dmt_voters *v, unsigned int flags, __u64 
 	       set_agrees(v, DMT_VOTED, flags, mark, healthy);
 }
 
+/* A restore must find DMT_NOSYNC on the disks if any commit has not waited for them. */
 static bool waits_for_disks(const struct dmt_voters *v)
 {
-	return !(v->flags & DMT_ESTABLISHED) ||
-	       (!(v->flags & DMT_NOSYNC) && dmt_voters_count(v, DMT_VOTES));
+	return dmt_voters_count(v, DMT_VOTES) &&
+	       (!(v->flags & DMT_NOSYNC) || v->durable < v->nosync_at);
 }
 
 __u64 dmt_voters_visible(const struct dmt_voters *v)
 {
-	return waits_for_disks(v) ? v->durable : ~0ULL;
+	if (!waits_for_disks(v))
+		return ~0ULL;
+	return v->durable ?: v->flags & DMT_READABLE ? v->began : 0;
 }
 
 int dmt_voters_stall(const struct dmt_voters *v)
@@ -76,6 +79,7 @@ void dmt_voters_from_origin(struct dmt_voters *v, const struct dmring_table_orig
 	__u32 i;
 
 	*v = (struct dmt_voters){
+		.born = origin->id ? 0 : origin->began,
 		.began = origin->began, .salvaged = origin->began,
 		.flags = DMT_ESTABLISHED | DMT_READABLE,
 		.gap[0] = { origin->resumed, origin->began },
@@ -125,12 +129,12 @@ static void take_first_voters(struct dmt_voters *v, __u32 node, const struct dmt
 {
 	const struct dmt_voter *k;
 
-	v->born = v->began;
 	if (stored) {
 		dmt_for_each_voter(k, stored) {
 			if (k->flags & DMT_VOTES)
 				dmt_voters_add(v, k->node, DMT_VOTES);
 		}
+		v->born = stored->born;
 		v->changes += stored->changes;
 		v->flags |= stored->flags & DMT_CONFIRMED;
 	}
@@ -139,20 +143,34 @@ static void take_first_voters(struct dmt_voters *v, __u32 node, const struct dmt
 	confirm_if_complete(v);
 }
 
-void dmt_voters_join(struct dmt_voters *v, __u32 node, const struct dmt_voters *stored,
-		     unsigned int hosts)
+/* Absent voters count, so that the last keeper to run cannot end the table's durability. */
+static void update_nosync(struct dmt_voters *v, __u64 version)
 {
-	v->hosts = hosts ?: 1;
-	if (!dmt_voters_count(v, DMT_VOTES))
-		take_first_voters(v, node, stored);
-}
+	bool nosync = dmt_voters_count(v, DMT_VOTES | DMT_ASYNC) == dmt_voters_count(v, DMT_VOTES);
 
-void dmt_voters_set_nosync(struct dmt_voters *v, bool nosync)
-{
 	if (nosync == !!(v->flags & DMT_NOSYNC))
 		return;
 	v->flags ^= DMT_NOSYNC;
 	v->changes++;
+	v->nosync_at = dmt_mark(v, version);
+}
+
+void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter *keeper,
+		     const struct dmt_voters *stored, unsigned int hosts)
+{
+	struct dmt_voter *k;
+
+	/* This drops what it has reported in an earlier session, unless it counts. */
+	clear_flags(v, 0);
+	v->hosts = hosts ?: 1;
+	if (!dmt_voters_count(v, DMT_VOTES))
+		take_first_voters(v, keeper->node, stored);
+	dmt_voters_add(v, keeper->node, DMT_PRESENT);
+	dmt_for_each_voter(k, v) {
+		if (k->node == keeper->node)
+			k->flags = (k->flags & ~DMT_ASYNC) | keeper->flags;
+	}
+	update_nosync(v, version);
 }
 
 static void begin_change(struct dmt_voters *v, __u64 version, struct dmt_voter *changed)
@@ -164,6 +182,7 @@ static void begin_change(struct dmt_voters *v, __u64 version, struct dmt_voter *
 	changed->flags ^= DMT_VOTES;
 	v->changes++;
 	v->joint_at = dmt_mark(v, version);
+	update_nosync(v, version);
 }
 
 static void end_change(struct dmt_voters *v)
@@ -179,7 +198,7 @@ static void advance(struct dmt_voters *v)
 	const struct dmt_voter *k;
 
 	if (quorum_agrees(v, DMT_PROMISED, 0, false))
-		v->flags |= DMT_ESTABLISHED | (v->flags & DMT_NOSYNC ? DMT_READABLE : 0);
+		v->flags |= DMT_ESTABLISHED | (v->flags & DMT_AGREED ? DMT_READABLE : 0);
 	dmt_for_each_voter(k, v) {
 		if (k->stored > v->durable && quorum_agrees(v, 0, k->stored, false))
 			v->durable = k->stored;
@@ -218,6 +237,16 @@ void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 	promote(v, version);
 }
 
+/* No majority can agree. The operator vouches that this disk does not return. */
+static void force_out(struct dmt_voters *v, __u64 version, struct dmt_voter *k)
+{
+	k->flags &= ~COUNTS;
+	v->salvaged = version;
+	end_change(v);
+	update_nosync(v, version);
+	advance(v);
+}
+
 int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node)
 {
 	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, node);
@@ -227,23 +256,19 @@ int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node)
 		return -ENOENT;
 	if (k->flags & DMT_PRESENT || (k->flags & DMT_VOTES && dmt_voters_count(v, DMT_VOTES) == 1))
 		return -EBUSY;
-	if (stalled) {
-		/* No majority can agree. The operator vouches that this disk does not return. */
-		k->flags &= ~COUNTS;
-		end_change(v);
-		advance(v);
-	} else if (v->joint_at) {
-		return -EAGAIN;
-	} else {
+	if (stalled)
+		force_out(v, version, k);
+	else if (!v->joint_at)
 		begin_change(v, version, k);
-	}
+	else
+		return -EAGAIN;
 	return 0;
 }
 
 void dmt_voters_write(struct dmt_buf *b, const struct dmt_voters *v)
 {
 	const __u64 numbers[] = {
-		v->born, v->began, v->salvaged, v->changes, v->joint_at, v->durable,
+		v->born, v->began, v->salvaged, v->changes, v->joint_at, v->nosync_at, v->durable,
 	};
 	const struct dmt_voter *k;
 	size_t i, gaps = 0;
@@ -284,7 +309,8 @@ static bool read_voter(struct dmt_reader *r, struct dmt_voters *v)
 bool dmt_voters_read(struct dmt_reader *r, struct dmt_voters *v)
 {
 	__u64 *numbers[] = {
-		&v->born, &v->began, &v->salvaged, &v->changes, &v->joint_at, &v->durable,
+		&v->born, &v->began, &v->salvaged, &v->changes, &v->joint_at, &v->nosync_at,
+		&v->durable,
 	};
 	size_t i, count, gaps;
 

@@ -2,7 +2,7 @@
 /*
  * libdmring: tables: which keepers count, and what a majority of them has on disk
  *
- * Sans-IO. This is part of the replicated state: all replicas make the same calls in the same order.
+ * Sans-IO. This is part of the replicated state: all replicas make the same calls in one order.
  *
  * A *mark* is a position in the table's history: its version plus the number of changes of the
  * voters. Those changes cannot take a version, because replicas of older libraries do not see them.
@@ -21,12 +21,15 @@
 #define DMT_PRESENT	0x4U	/* its keeper has a session */
 #define DMT_PROMISED	0x8U	/* has stored that this epoch exists */
 #define DMT_SILENT	0x10U	/* stores the table without reporting it, as older keepers do */
+#define DMT_ASYNC	0x20U	/* had the option nosync when it last joined */
 
 /* dmt_voters.flags */
-#define DMT_NOSYNC	0x1U	/* commits do not wait for disks */
+#define DMT_NOSYNC	0x1U	/* all voters have DMT_ASYNC: commits need not wait for disks */
 #define DMT_ESTABLISHED	0x2U	/* a majority has promised, so keepers may store this epoch */
 #define DMT_READABLE	0x4U	/* the published step will not be rolled back */
 #define DMT_CONFIRMED	0x8U	/* no host had another table on disk when this one began */
+#define DMT_AGREED	0x10U	/* readable as soon as it is established */
+#define DMT_WRITTEN	0x20U	/* a restore has seen a commit, and may have discarded it */
 
 /**
  * struct dmt_voter - the keeper of one host
@@ -48,11 +51,12 @@ struct dmt_gap {
 
 /**
  * struct dmt_voters - the keepers of a table
- * @born: the epoch in which it was first stored; identifies a table that has no ID yet
+ * @born: the table's first epoch, which identifies it; 0 if a backup or an older library lost that
  * @began: the current epoch
- * @salvaged: the last epoch that may have begun without some acknowledged commits
- * @changes: of the voters and of DMT_NOSYNC
+ * @salvaged: the version at which acknowledged commits may last have been left behind
+ * @changes: of the voters and of DMT_NOSYNC, in this epoch
  * @joint_at: the mark of the change that is not durable yet, or 0
+ * @nosync_at: the mark at which DMT_NOSYNC was set; it takes effect when that is durable
  * @durable: a majority has stored this mark
  * @hosts: of the ring, as the last keeper to join saw it
  * @gap: newest first; unused ones are zero
@@ -63,6 +67,7 @@ struct dmt_voters {
 	__u64 salvaged;
 	__u64 changes;
 	__u64 joint_at;
+	__u64 nosync_at;
 	__u64 durable;
 	__u32 flags;
 	__u16 hosts;
@@ -71,8 +76,12 @@ struct dmt_voters {
 	struct dmt_voter voter[DMRING_HOSTS_MAX];
 };
 
-#define dmt_for_each_voter(k, v) \
-	for ((k) = (v)->voter; (k) < (v)->voter + (v)->count; (k)++)
+static inline struct dmt_voter *dmt_voter_at(const struct dmt_voters *v, size_t i)
+{
+	return i < v->count ? (struct dmt_voter *)&v->voter[i] : NULL;
+}
+
+#define dmt_for_each_voter(k, v)	for (size_t i_ = 0; ((k) = dmt_voter_at(v, i_)); i_++)
 
 /* The bytes that are in use */
 static inline size_t dmt_voters_size(const struct dmt_voters *v)
@@ -104,10 +113,12 @@ void dmt_voters_from_origin(struct dmt_voters *v, const struct dmring_table_orig
 void dmt_voters_add(struct dmt_voters *v, __u32 node, unsigned int flags);
 /* All keepers count as absent, until they are added again. */
 void dmt_voters_clear_presence(struct dmt_voters *v);
-/* A keeper joins. @stored: the voters in its file if that is of this table, or NULL */
-void dmt_voters_join(struct dmt_voters *v, __u32 node, const struct dmt_voters *stored,
-		     unsigned int hosts);
-void dmt_voters_set_nosync(struct dmt_voters *v, bool nosync);
+/*
+ * @keeper joins while the table has @version. Its flags are DMT_ASYNC or 0.
+ * @stored: the voters in its file if that is of this table, or NULL
+ */
+void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter *keeper,
+		     const struct dmt_voters *stored, unsigned int hosts);
 /* A keeper reports on the epoch @began, while the table has @version. A mark of 0 is a promise. */
 void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 		       const struct dmt_voter *report);

@@ -84,11 +84,19 @@ bool dmt_round_has_local_keeper(const struct dmt_replica *r)
 
 /* ---- introducing itself ---- */
 
-static int count_hosts(const struct dmt_link *l)
+static int count_view(const struct dmt_link *l)
 {
 	struct dmt_ring_info info = { .hosts = 1 };
 
 	return (l->network ? dmt_ring_info(l->name, &info) : 0) ?: (int)info.hosts;
+}
+
+/* Hosts that are down count too, because they may have the table on disk. */
+static int count_hosts(const struct dmt_link *l)
+{
+	int peers = l->network ? dmt_ring_peers(l->name) : 0;
+
+	return peers < 0 ? peers : peers + 1;
 }
 
 /* Brings r->bid and r->fallback up to date. @m: gets the rank and the flags */
@@ -198,13 +206,15 @@ static int explain_verdict(struct dmt_replica *r, const struct dmt_verdict *v)
 /* All have bid */
 static int decide(struct dmt_replica *r, const struct census *c, int hosts)
 {
+	int ret = count_view(r->link);
 	struct dmt_ballot ballot = {
-		(void *)c->bids.data, c->bids.len / sizeof(*ballot.bid), hosts,
+		(void *)c->bids.data, c->bids.len / sizeof(*ballot.bid), hosts, ret,
 		has_sought(r, GRACE_MS),
 	};
 	struct dmt_verdict verdict = dmt_recovery_decide(&ballot);
-	int ret;
 
+	if (ret < 0)
+		return ret;
 	if (verdict.ruling < DMT_CREATE)
 		return explain_verdict(r, &verdict);
 	if (verdict.winner->session != r->session) {
@@ -215,6 +225,7 @@ static int decide(struct dmt_replica *r, const struct census *c, int hosts)
 	dmt_recovery_found(&ballot, &verdict, clock_ns(CLOCK_REALTIME) / 1000, &r->round.voters);
 	ret = dmt_link_say(r->link, DMT_FOUND, r->session, r->round.id);
 	r->round.claimed = !ret;
+	r->round.partial = ballot.in_view < ballot.hosts;
 	r->round.restores = verdict.ruling != DMT_CREATE;
 	return ret;
 }

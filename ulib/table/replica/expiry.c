@@ -99,9 +99,7 @@ void dmt_fence_update(struct dmt_replica *r)
 
 void dmt_fence_all(struct dmt_replica *r)
 {
-	int peers = r->link->network ? dmt_ring_peers(r->link->name) : 0;
-
-	if (peers >= 0 && peers < r->round.voters.hosts)
+	if (!r->round.partial)
 		return;
 	memset(r->state.fence, 0xff, sizeof(r->state.fence));
 	r->state.fence_raised = true;

@@ -62,15 +62,6 @@ static void apply_txn(struct dmt_replica *r, const struct dmt_msg *m)
 		out_of_memory(r);
 }
 
-/* A program was quicker to start than the keepers, and has created the table anew. */
-static bool must_give_way(const struct dmt_state *s, const struct dmt_bid *bid, __u64 rank)
-{
-	if (!rank || !s->origin.id)
-		return rank;
-	return bid->flags & DMT_DISK && bid->voters.flags & DMT_CONFIRMED &&
-	       bid->id != s->origin.id && !(s->voters.flags & DMT_CONFIRMED) && !s->legacy;
-}
-
 static void welcome(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	if (m->session == r->session && r->phase == DMT_LIVE && m->ref == r->attempt.round) {
@@ -87,7 +78,8 @@ static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
 	int ret;
 
 	dmt_read_bid(m, &bid);
-	if (must_give_way(&r->state, &bid, m->join.rank)) {
+	if (m->join.rank &&
+	    dmt_must_give_way(&bid, r->state.origin.id, &r->state.voters, r->state.legacy)) {
 		dmt_replica_reset(r, DMT_LOST, 0, "restoring the table from a keeper's file");
 		return;
 	}

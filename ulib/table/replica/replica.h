@@ -58,6 +58,7 @@ struct dmt_attempt {
  * @unseen: its BIDs that have not been delivered
  * @claimed: it has sent FOUND, to begin with @voters
  * @restores: and with the entries of its fallback
+ * @partial: while some hosts are not in the view
  */
 struct dmt_round {
 	__u64 id;
@@ -66,6 +67,7 @@ struct dmt_round {
 	unsigned int unseen;
 	bool claimed;
 	bool restores;
+	bool partial;
 	struct dmt_voters voters;
 };
 

@@ -44,20 +44,14 @@ int dmt_state_add_member(struct dmt_state *s, __u64 session, const struct dmt_jo
 
 void dmt_state_find_keepers(struct dmt_state *s)
 {
-	unsigned int disks = 0, unsynced = 0;
 	struct dmt_member *m;
 
 	dmt_voters_clear_presence(&s->voters);
 	cds_list_for_each_entry(m, &s->members, list) {
-		if (!(m->flags & DMT_KEEPS))
-			continue;
-		dmt_voters_add(&s->voters, m->node,
-			       DMT_PRESENT | (m->flags & DMT_DISK ? 0 : DMT_SILENT));
-		disks += !!(m->flags & DMT_DISK);
-		unsynced += !!(m->flags & DMT_UNSYNCED);
+		if (m->flags & DMT_KEEPS)
+			dmt_voters_add(&s->voters, m->node,
+				       DMT_PRESENT | (m->flags & DMT_DISK ? 0 : DMT_SILENT));
 	}
-	if (disks)
-		dmt_voters_set_nosync(&s->voters, unsynced == disks);
 }
 
 static void add_to_origin(struct dmring_table_origin *origin, __u32 node)
@@ -215,9 +209,13 @@ int dmt_state_view(struct dmt_state *s, struct dmt_bytes hosts)
 
 static void add_keeper(struct dmt_state *s, const struct dmt_join *join, const struct dmt_bid *bid)
 {
+	struct dmt_voter keeper = {
+		.node = join->node, .flags = join->flags & DMT_UNSYNCED ? DMT_ASYNC : 0,
+	};
+	bool same = dmt_is_same_table(bid, s->origin.id, &s->voters);
+
 	if (join->flags & DMT_DISK)
-		dmt_voters_join(&s->voters, join->node,
-				bid->id && bid->id == s->origin.id ? &bid->voters : NULL,
+		dmt_voters_join(&s->voters, s->version, &keeper, same ? &bid->voters : NULL,
 				bid->voters.hosts);
 	list_keepers(s);
 }

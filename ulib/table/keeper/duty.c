@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: tables: what a keeper has to write next, and what its floor proves
+ *
+ * No state of an epoch is stored before a majority has promised the epoch. Every later restore
+ * hears of one of those disks, and so begins a higher epoch, whatever the clock says.
+ */
+#include "duty.h"
+
+enum dmt_duty dmt_next_duty(const struct dmt_floor *floor, const struct dmt_voters *offered,
+			    bool behind, bool settle)
+{
+	if (floor->version < offered->began)
+		return DMT_PROMISE;
+	if (!(offered->flags & DMT_ESTABLISHED))
+		return DMT_REST;
+	if (behind)
+		return DMT_STORE;
+	return settle || floor->began != offered->began ? DMT_SETTLE : DMT_RAISE;
+}
+
+/* A new floor does not vouch for a file that was there before it. */
+struct dmt_floor dmt_floor_promised(struct dmt_floor floor, const struct dmt_voters *stored,
+				    const struct dmt_voters *offered)
+{
+	if (!floor.version && !stored->began)
+		floor.began = offered->began;
+	floor.version = offered->began;
+	return floor;
+}
+
+struct dmt_floor dmt_floor_raised(struct dmt_floor floor, const struct dmt_voters *stored,
+				  __u64 version)
+{
+	floor.version = version > floor.version ? version : floor.version;
+	floor.began = stored->began;
+	floor.mark = dmt_mark(stored, version);
+	return floor;
+}
+
+bool dmt_is_outdated(const struct dmt_floor *floor, const struct dmt_voters *stored, __u64 version)
+{
+	if (!floor->began || floor->began > stored->began)
+		return true;
+	return floor->began == stored->began && floor->mark > dmt_mark(stored, version);
+}
