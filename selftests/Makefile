@@ -159,6 +159,7 @@ sim:
 	sim/sim -n $(SEEDS)
 	sim/sim -r -n $(SEEDS)
 	sim/sim -r -m -n $(SEEDS)
+	$(MAKE) -s -C table/sim check SEEDS=$(SEEDS)
 
 bench:
 	$(call prepare,bench)
@@ -175,7 +176,7 @@ bench-tables:
 	selftests/bench/tables
 
 clean:
-	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) ulib unit sim bench; do $(MAKE) -C $$dir clean; done
+	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) ulib unit sim table/sim bench; do $(MAKE) -C $$dir clean; done
 
 help:
 	@cat <<'T'
@@ -194,7 +195,7 @@ help:
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
-	  make sim             the protocol and ringd in the simulator: 1,000,000 schedules each (SEEDS=)
+	  make sim             the protocol, ringd and tables in simulators: 1,000,000 schedules each (SEEDS=)
 	  make soak            100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)

@@ -7,8 +7,9 @@
 #
 # DIR/Makefile builds into OUT, where COMMAND runs. Each line of DIR/mutants.list has a file of
 # the protocol core, a sed expression and a description. LIST=NAME selects
-# DIR/NAME.list and services/ringd/core. EACH=N tries every Nth fault, a different subset
-# for each commit. An expression that changes nothing fails, which keeps the list current.
+# DIR/NAME.list and services/ringd/core, and RULES=PATH selects other sources.
+# EACH=N tries every Nth fault, a different subset for each commit.
+# An expression that changes nothing fails, which keeps the list current.
 # A run that reaches 90 s of CPU time or 4 GB of memory counts as a detected fault.
 
 dir=$1
@@ -16,6 +17,7 @@ shift
 cd "$(dirname "$0")/.." || exit 1
 variable=CORE core=../kmod/core list=$dir/${LIST:-mutants}.list
 [ -z "$LIST" ] || variable=COORDINATOR core=../services/ringd/core
+[ -z "$RULES" ] || variable=RULES core=$RULES
 tmp=$(mktemp -d) || exit 1
 trap 'rm -rf "$tmp"' EXIT
 failed=0

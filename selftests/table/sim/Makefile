@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# The simulator of a table's keepers. SEEDS= sets how many schedules "check" runs.
+# RULES= selects another copy of the rules; mutants.sh uses it to inject faults.
+
+TABLE := ../../../ulib/table
+RULES ?= $(TABLE)/keeper
+OUT ?= .
+SEEDS ?= 10000
+CFLAGS ?= -O2 -g
+ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP -D_GNU_SOURCE \
+	      -ffunction-sections -I$(RULES) -I$(TABLE)/keeper -I$(TABLE)/../include \
+	      -I../../../include/uapi $(CFLAGS)
+OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c) voters.c recovery.c duty.c bytes.c)
+
+all: $(OUT)/sim
+
+$(OUT)/sim: $(OBJS)
+	$(CC) $(ALL_CFLAGS) -Wl,--gc-sections -o $@ $^
+
+$(OUT)/%.o: %.c
+	$(CC) $(ALL_CFLAGS) -c -o $@ $<
+
+$(OUT)/%.o: $(RULES)/%.c
+	$(CC) $(ALL_CFLAGS) -c -o $@ $<
+
+$(OUT)/%.o: $(TABLE)/%.c
+	$(CC) $(ALL_CFLAGS) -c -o $@ $<
+
+check: all
+	$(OUT)/sim -n $(SEEDS)
+
+mutants:
+	RULES=../ulib/table/keeper ../../lib/mutants.sh table/sim ./sim -n 100000 -q
+
+clean:
+	$(RM) $(OUT)/*.[od] $(OUT)/sim
+
+-include $(wildcard $(OUT)/*.d)
+
+.PHONY: all check mutants clean
