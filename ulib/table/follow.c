@@ -47,9 +47,9 @@ static void replace_arena(struct dmring_table *t, struct dmt_arena *arena, bool 
 {
 	struct dmt_arena *old = t->arena;
 
-	dmt_set_readable(t, dmt_arena_get(arena));
+	dmt_set_readable(t, arena);
 	pthread_mutex_lock(&t->lock);
-	t->arena = arena;
+	t->arena = dmt_arena_get(arena);
 	/* after the arena; pairs with dmring_table_begin() */
 	store_release(&t->live, t->session.id);
 	t->ring_generation = t->session.generation;

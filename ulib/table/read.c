@@ -5,6 +5,7 @@
  * A reader loads the handle's arena under RCU, so a get takes no lock and no reference.
  */
 #define _LGPL_SOURCE
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "../process/process.h"
@@ -21,20 +22,73 @@ int dmt_may_wait(const struct dmring_table *t)
 	return ret;
 }
 
-static inline void read_unlock(struct dmring_table *t)
+/* Only its address is used, for ThreadSanitizer. */
+static char readers;
+
+static inline void read_unlock(void)
 {
-	tsan_release(&t->generation);
+	tsan_release(&readers);
 	urcu_bp_read_unlock();
+}
+
+struct retired {
+	struct rcu_head rcu;
+	struct dmt_arena *arena;
+};
+
+static void put_retired(struct rcu_head *head)
+{
+	struct retired *old = container_of(head, struct retired, rcu);
+
+	tsan_acquire(&readers);
+	dmt_arena_put(old->arena);
+	free(old);
+}
+
+/* One helper for all tables of a process. liburcu's default one may be a parent's, and gone. */
+static void use_own_helper(void)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	static struct call_rcu_data *helper;
+	static __u64 generation;
+
+	pthread_mutex_lock(&lock);
+	if (!helper || dmring_forked(generation)) {
+		helper = urcu_bp_create_call_rcu_data(0, -1);
+		generation = dmring_fork_generation();
+	}
+	urcu_bp_set_thread_call_rcu_data(helper);
+	pthread_mutex_unlock(&lock);
+}
+
+/* The thread must not wait for a reader, which may be preempted, or be from before a fork. */
+static void retire(struct dmt_arena *arena)
+{
+	struct retired *old = malloc(sizeof(*old));
+
+	if (!old) {
+		urcu_bp_synchronize_rcu();
+		dmt_arena_put(arena);
+		return;
+	}
+	old->arena = arena;
+	tsan_release(&readers);
+	use_own_helper();
+	urcu_bp_call_rcu(&old->rcu, put_retired);
 }
 
 void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena)
 {
 	struct dmt_arena *old = t->readable;
 
-	store_release(&t->readable, arena);
-	if (old && old != arena)
-		urcu_bp_synchronize_rcu();
-	tsan_acquire(&t->generation);
+	if (arena == old)
+		return;
+	store_release(&t->readable, dmt_arena_get(arena));
+	/* A handle that is being closed has no readers. */
+	if (old && !load_acquire(&t->close_by))
+		retire(old);
+	else
+		dmt_arena_put(old);
 }
 
 static inline const struct dmt_step *callback_step(const struct dmring_table *t)
@@ -65,7 +119,7 @@ int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap)
 {
 	urcu_bp_read_lock();
 	take(t, load_acquire(&t->readable), snap);
-	read_unlock(t);
+	read_unlock();
 	return snap->arena ? 0 : unreadable(t);
 }
 
@@ -103,7 +157,7 @@ ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len
 	if (arena)
 		ret = copy_out(step ? dmt_tree_find(dmt_root(step), wanted) :
 				      dmt_index_find(arena->header, wanted), buf, size, version);
-	read_unlock(t);
+	read_unlock();
 	return arena ? ret : unreadable(t);
 }
 

@@ -65,6 +65,7 @@ static int release(struct dmring_table *t)
 {
 	int ret = dmt_link_close(&t->link);
 
+	dmt_arena_put(t->readable);
 	dmt_arena_put(t->arena);
 	free(t);
 	return ret;

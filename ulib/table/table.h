@@ -63,7 +63,7 @@ struct dmt_session {
 
 /**
  * struct dmring_table - a handle
- * @readable: @arena while reads are allowed, else NULL; RCU
+ * @readable: @arena while reads are allowed, else NULL; a reference; RCU
  * @calling: the step that a watch callback reads, or NULL; set under @watch_lock, and atomic
  * @generation: of forks; invariant, like all down to @link
  * @opts: without its pointers
@@ -190,7 +190,7 @@ int dmt_may_wait(const struct dmring_table *t);
 int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap);
 /* The same for a stale handle too; none if it has never had the table */
 void dmt_snapshot_last(struct dmring_table *t, struct dmt_snapshot *snap);
-/* The table's thread. On return, no reader is about to use the arena that was readable. */
+/* The table's thread. @arena may be NULL. */
 void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena);
 
 /* wait.c: make the table's thread look at the handle again */

@@ -139,7 +139,8 @@ int dmt_thread_start(struct dmring_table *t)
 
 void dmt_thread_stop(struct dmring_table *t)
 {
-	store_relaxed(&t->close_by, dmt_deadline(LINGER_MS));
+	/* after the last read; pairs with dmt_set_readable() */
+	store_release(&t->close_by, dmt_deadline(LINGER_MS));
 	dmt_link_wake(&t->link);
 	dmt_kick(t);
 	pthread_join(t->thread, NULL);

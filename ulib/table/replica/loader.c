@@ -4,6 +4,8 @@
  */
 #include "stream.h"
 
+#define PUT_MIN	8	/* bytes in a message */
+
 static int begin_store(struct dmt_loader *l)
 {
 	struct dmt_store *store = &l->state->store;
@@ -137,6 +139,9 @@ static int read_step(struct dmt_loader *l, struct dmt_reader *r)
 	if (l->dialect != DMT_FOR_REPLICA || version < l->version || version > l->state->version)
 		return -EBADMSG;
 	if (first ? begin_store(l) : close_step(l))
+		return -ENOMEM;
+	/* Watches may get this step, so it must not be split. It came from one message. */
+	if (!first && dmt_store_reserve(&l->state->store, DMRING_MSG_MAX / PUT_MIN, DMRING_MSG_MAX))
 		return -ENOMEM;
 	l->version = version;
 	l->mark = mark;
