@@ -49,8 +49,8 @@ static void check_keeper(struct json_object *report, const struct subject *table
 
 	name_of_host(s.ring, field_number(keeper, "node"), host);
 	snprintf(hint, sizeof(hint),
-		 SEE_KEEPER " there; if the host is gone, run \"ringctl table forget %s node %llu\"",
-		 table->name, field_number(keeper, "node"));
+		 "%s there; if the host is gone, run \"ringctl table forget %s node %llu\"",
+		 SEE_KEEPER, table->name, field_number(keeper, "node"));
 	if (!strcmp(state, KEEPER_STOPPED))
 		report_problem(report, &s, DEGRADED, hint, "the keeper on %s is not running", host);
 	else if (!strcmp(state, KEEPER_FAILED))
@@ -79,10 +79,12 @@ static void check_state(struct json_object *report, const struct subject *s,
 	} else if (ret) {
 		table_state_set_unavailable(state, census);
 		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",
-			       "table \"%s\" is not loaded: %s", s->name, field_text(state, "error"));
+			       "table \"%s\" is not loaded: %s", s->name,
+			       field_text(state, "error"));
 	} else if (!field_flag(state, "writable")) {
 		report_problem(report, s, UNAVAILABLE, "bring back a majority of the keepers",
-			       "writes to table \"%s\" fail: %s", s->name, field_text(state, "error"));
+			       "writes to table \"%s\" fail: %s", s->name,
+			       field_text(state, "error"));
 	}
 	report_for_each(keeper, ret ? NULL : state, "keeper_states")
 		check_keeper(report, s, keeper);
@@ -108,7 +110,8 @@ static void check_replicas(struct json_object *report, const struct subject *s, 
 	if (configured && !census.loaded && !field(s->ring, "table", json_type_object))
 		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",
 			       "table \"%s\" is not loaded: %s", s->name,
-			       census.waiting ? "its replicas wait for a keeper" : "it has no replica");
+			       census.waiting ? "its replicas wait for a keeper" :
+			       "it has no replica");
 	else if (census.failed)
 		report_problem(report, s, DEGRADED, "\"ringctl status\" lists them; restart them",
 			       "%u replicas of table \"%s\" have failed", census.failed, s->name);

@@ -56,15 +56,16 @@ static bool confine(void)
 	       (errno == EPERM && enter_user_namespace() && fence_start_init(try_realtime));
 }
 
-static _Noreturn void exec_command(const struct guard_opts *opts)
+/* Returns the exit status if it fails. */
+static int exec_command(const struct guard_opts *opts)
 {
 	if (!opts->unconfined && !fence_mount_proc())
-		_exit(log_err("cannot mount /proc for the command: %m" HINT));
+		return log_err("cannot mount /proc for the command: %m" HINT);
 	signal(SIGPIPE, SIG_DFL);
 	sigprocmask(SIG_SETMASK, &opts->mask, NULL);
 	execvp(opts->command[0], opts->command);
 	log_err("cannot run %s: %m", opts->command[0]);
-	_exit(errno == ENOENT ? 127 : 126);
+	return errno == ENOENT ? 127 : 126;
 }
 
 static void read_deadline(int fd, timer_t timer)
@@ -90,7 +91,10 @@ static int supervise(pid_t command, int deadlines, int signals, timer_t timer)
 	return guard_exit_status(status);
 }
 
-/* Only the command stays in the caller's process group, which may own the terminal. */
+/*
+ * Only the command stays in the caller's process group, which may own the terminal. A new group is
+ * not enough: the guard's death could then orphan the caller's group, which would get SIGHUP.
+ */
 void guard_run(const struct guard_opts *opts, int fd)
 {
 	int signals = signalfd(-1, &opts->signals, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -104,10 +108,10 @@ void guard_run(const struct guard_opts *opts, int fd)
 		_exit(log_err("cannot create a PID namespace for the command: %m" HINT));
 	command = opts->unconfined ? spawn_fork(SIGKILL) : fork();
 	if (!command)
-		exec_command(opts);
+		_exit(exec_command(opts));
 	if (command < 0)
 		_exit(log_err("cannot run %s: %m", opts->command[0]));
-	setpgid(0, 0);
+	setsid();
 	try_realtime();
 	_exit(supervise(command, fd, signals, timer));
 }

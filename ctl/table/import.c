@@ -25,8 +25,14 @@ static void keep_prefix(const struct table_cmd *c, struct entries *list)
 	list->count = kept;
 }
 
+static int reject_partial(const struct table_cmd *c)
+{
+	log_err("table %s is unchanged: %s is the export of a prefix", c->name, text_name(c->file));
+	return log_err("add \"prefix TEXT\", or \"prefix ''\" to delete all other keys");
+}
+
 /* Makes the entries with c->prefix equal to @new, except leases. */
-static int replace(const struct table_cmd *c, const struct entries *new)
+static int make_equal(const struct table_cmd *c, const struct entries *new)
 {
 	struct entries old = { 0 }, changes = { 0 };
 	int status = changes_read(c, CHANGES_WITH_TTL, &old);
@@ -34,8 +40,7 @@ static int replace(const struct table_cmd *c, const struct entries *new)
 
 	entries_free(&old);
 	if (!status && deleted && new->partial && !c->has_prefix)
-		status = log_err("table %s is unchanged: %s is the export of a prefix, and \"replace\" would delete all other keys (%zu); add \"prefix TEXT\", or \"prefix ''\" to do that",
-				 c->name, text_name(c->file), deleted);
+		status = reject_partial(c);
 	status = status ?: changes_commit_in_parts(c, &changes);
 	if (!status && deleted)
 		log_info("table %s: keys deleted because %s does not have them: %zu", c->name,
@@ -51,7 +56,7 @@ int table_import(struct table_cmd *c)
 
 	if (!status) {
 		keep_prefix(c, &new);
-		status = c->replace ? replace(c, &new) : changes_commit_in_parts(c, &new);
+		status = c->replace ? make_equal(c, &new) : changes_commit_in_parts(c, &new);
 	}
 	entries_free(&new);
 	return status;
@@ -97,7 +102,7 @@ int table_restore(struct table_cmd *c)
 	struct entries new = { 0 };
 	__u64 version;
 	int status = table_read_stored(c, add_stored, &new, &version) ?: table_open_to_write(c) ?:
-		     advance(c, version) ?: replace(c, &new);
+		     advance(c, version) ?: make_equal(c, &new);
 
 	entries_free(&new);
 	return status;

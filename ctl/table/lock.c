@@ -6,8 +6,8 @@
  *				   '- command		/
  *
  * The owner has the table's handle, and sends the guard the time until which the lock is safe. The
- * kernel enforces that deadline. The owner and the guard leave ringctl's process group, so job
- * control and signals to the group neither stop the renewal nor skip the clean-up.
+ * kernel enforces that deadline. The owner and the guard leave ringctl's session, so job control
+ * and signals to the process group neither stop the renewal nor skip the clean-up.
  *
  * A lock is released when the handle's descriptors are closed, so the command has to end first.
  * ringctl and the owner therefore share one table of descriptors. If either is killed, the other
@@ -107,7 +107,8 @@ static int start_guard(struct lock *l)
 	int fds[2];
 
 	snprintf(token, sizeof(token), "%llu", l->token);
-	if (setenv(TOKEN_ENV, token, 1) || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
+	if (setenv(TOKEN_ENV, token, 1) ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
 		return log_err("cannot run %s: %m", *l->opts.command);
 	l->socket = fds[0];
 	if (!renew(l)) {
@@ -164,7 +165,7 @@ static int run_command(struct lock *l)
 	status = reaper_start() ?: start_guard(l);
 	if (status)
 		return status;
-	setpgid(0, 0);
+	setsid();
 	status = supervise(l);
 	reaper_kill_all();
 	if (status >= 0)
@@ -175,7 +176,7 @@ static int run_command(struct lock *l)
 }
 
 /* Closing releases the lock too, but does not wait until the next command can see that. */
-static int release(const struct lock *l, int status)
+static int unlock(const struct lock *l, int status)
 {
 	const struct table_cmd *c = l->cmd;
 	bool held = dmring_table_lock_until(c->table, c->key, strlen(c->key), l->token) > 0;
@@ -195,7 +196,7 @@ static int run_owner(void *lock)
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != l->parent)
 		_exit(STATUS_FAILED);
 	sigprocmask(SIG_SETMASK, &l->opts.mask, NULL);
-	status = table_open(l->cmd, 0) ?: acquire(l) ?: release(l, run_command(l));
+	status = table_open(l->cmd, 0) ?: acquire(l) ?: unlock(l, run_command(l));
 	if (l->cmd->table)
 		dmring_table_close(l->cmd->table);
 	_exit(status);
@@ -222,7 +223,8 @@ static void block_signals(struct guard_opts *opts)
 /* The terminal sends these to the whole process group, and so to the command too. */
 static bool is_from_keyboard(const siginfo_t *info)
 {
-	return info->si_code == SI_KERNEL && (info->si_signo == SIGINT || info->si_signo == SIGQUIT);
+	return info->si_code == SI_KERNEL &&
+	       (info->si_signo == SIGINT || info->si_signo == SIGQUIT);
 }
 
 /* Returns the owner's exit status. *@interrupted: SIGINT has arrived. */

@@ -21,10 +21,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
 #include "common/cli/retry.h"
 #include "common/client/attach.h"
 #include "common/conf/config.h"
 #include "common/conf/parse.h"
+#include "common/netlink/ring-list.h"
 #include "common/util/signals.h"
 #include "common/util/spawn.h"
 #include "common/util/stdout.h"
@@ -74,7 +78,8 @@ int table_failed(const struct table_cmd *c, int ret)
 	if (ret == -ESRCH)
 		log_err("%s; it was never written, or all its replicas have exited", dmring_why());
 	else
-		log_err("table %s: %s", c->name, *dmring_why() ? dmring_why() : dmring_strerror(ret));
+		log_err("table %s: %s", c->name,
+			*dmring_why() ? dmring_why() : dmring_strerror(ret));
 	return status_of(c, ret);
 }
 
@@ -153,12 +158,40 @@ static bool should_be_kept(const char *name)
 	return kept;
 }
 
-static int open_or_create(struct table_cmd *c)
+static bool lacks_host(const struct ring *ring)
+{
+	const struct nlattr *hosts = ring ? attr_find(ring->nest, DMRING_A_RING_HOSTS) : NULL;
+	const struct peer *peer;
+	unsigned int configured = 1;
+
+	for (peer = hosts ? ring->peers : NULL; peer; peer = peer->next)
+		configured++;
+	return configured > 1 && configured > mnl_attr_get_u32(hosts);
+}
+
+/* A new table would replace the one that an absent host brings back. */
+static int check_all_present(const struct table_cmd *c)
+{
+	struct rings rings = { 0 };
+	int status = rings_read(&rings);
+
+	if (!status && lacks_host(rings_find(&rings, c->name))) {
+		log_err("table %s has no replica here, but an absent host may have one", c->name);
+		log_info("wait for that host, or create the table with \"ringctl table hold %s\"",
+			 c->name);
+		status = table_status(c, TABLE_UNAVAILABLE);
+	}
+	rings_free(&rings);
+	return status;
+}
+
+static int open_or_create(struct table_cmd *c, bool needs_all_hosts)
 {
 	int ret = try_open(c, 0, false);
 
 	if (ret == -ESRCH && !should_be_kept(c->name))
-		return table_open(c, DMRING_TABLE_CREATE);
+		return (needs_all_hosts ? check_all_present(c) : STATUS_OK) ?:
+		       table_open(c, DMRING_TABLE_CREATE);
 	if (ret == -ESRCH && c->patient)
 		ret = try_open(c, 0, true);
 	if (ret != -ESRCH)
@@ -228,7 +261,7 @@ int table_hold(struct table_cmd *c)
 	pid_t other;
 	int fd;
 
-	if (open_or_create(c))
+	if (open_or_create(c, false))
 		return STATUS_FAILED;
 	stop_catch();
 	fd = listen_as_holder(c->name);
@@ -277,7 +310,7 @@ static int start_holder(const char *name, __s64 timeout)
 int table_open_to_write(struct table_cmd *c)
 {
 	struct dmring_table_info info;
-	int ret = open_or_create(c);
+	int ret = open_or_create(c, true);
 
 	if (ret)
 		return ret;

@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
 #
 # Tests of the verbs of "ringctl table" for prefixes, expiry, backups and keepers. They use ring "v"
-# of one machine, except for the last one, which uses the three hosts of hosts.sh.
+# of one machine, except for the last two, which use the three hosts of hosts.sh.
 
 expect_table() { equal "$1" "$2" "$(table export | tr -d ' \n')"; }	# WHEN JSON
 version_of() { table get "$1" -j | sed 's/^{"version":\([0-9]*\).*/\1/'; }
@@ -94,4 +94,17 @@ t_keepers() {
 	expect_output keeper1 'waiting for the keeper on host 2'
 	refused 82 '"node":1,"state":"waiting".*"error":"waiting for the keeper on host 2' \
 		on 1 ringctl table show v -j exitcodes timeout $((3 * slower))
+}
+
+about[absent]='a write creates no table while a host that may hold it is absent'
+t_absent() {
+	ringd_form 3 dead $((600 * slower))
+	member 3 holder ringctl table hold v
+	expect_output holder holding
+	isolate 3
+	expect_ring '1 2'
+	refused 82 'an absent host may have one' on 1 ringctl table put v k v exitcodes
+	member 1 other ringctl table hold v
+	expect_output other holding
+	succeeds on 1 ringctl table put v k v
 }
