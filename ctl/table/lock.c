@@ -9,13 +9,12 @@
  * kernel enforces that deadline. The owner and the guard leave ringctl's session, so job control
  * and signals to the process group neither stop the renewal nor skip the clean-up.
  *
- * A lock is released when the handle's descriptors are closed, so the command has to end first.
- * ringctl and the owner therefore share one table of descriptors. If either is killed, the other
- * still holds the lock, and exits only when the command and all its descendants have ended.
+ * The command has to end before the lock is free. If ringctl is killed, the owner kills the command
+ * and then unlocks. If the owner is killed, the command dies a moment after the handle, so
+ * DMRING_TABLE_GUARDED makes the next holder wait for the fence time.
  */
 #include <errno.h>
 #include <limits.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +32,6 @@
 #define RENEW_NS	100000000
 #define UNLOCK_MS	5000
 #define STATUS_KILLED	(128 + SIGKILL)
-#define OWNER_STACK	(2 << 20)
 
 /**
  * struct lock - one run of the command; the owner has its own copy
@@ -175,7 +173,7 @@ static int run_command(struct lock *l)
 	return STATUS_KILLED;
 }
 
-/* Closing releases the lock too, but does not wait until the next command can see that. */
+/* Closing releases the lock too, but the next holder then waits for the fence time. */
 static int unlock(const struct lock *l, int status)
 {
 	const struct table_cmd *c = l->cmd;
@@ -186,20 +184,18 @@ static int unlock(const struct lock *l, int status)
 	return status;
 }
 
-/* Its name keeps "killall ringctl" from killing both processes that hold the lock. */
-static int run_owner(void *lock)
+/* Its name lets it survive "killall ringctl", and clean up. */
+static int run_owner(struct lock *l)
 {
-	struct lock *l = lock;
 	int status;
 
 	prctl(PR_SET_NAME, "dmring-lock");
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) || getppid() != l->parent)
-		_exit(STATUS_FAILED);
 	sigprocmask(SIG_SETMASK, &l->opts.mask, NULL);
-	status = table_open(l->cmd, 0) ?: acquire(l) ?: unlock(l, run_command(l));
+	status = table_open(l->cmd, DMRING_TABLE_GUARDED) ?: acquire(l) ?:
+		 unlock(l, run_command(l));
 	if (l->cmd->table)
 		dmring_table_close(l->cmd->table);
-	_exit(status);
+	return status;
 }
 
 /*
@@ -247,13 +243,14 @@ static int forward_signals(const struct lock *l, pid_t owner, bool *interrupted)
 
 static int run(struct lock *l)
 {
-	static char stack[OWNER_STACK] __attribute((aligned(16)));
 	bool interrupted = false;
 	pid_t owner;
 	int status;
 
 	block_signals(&l->opts);
-	owner = clone(run_owner, stack + sizeof(stack), CLONE_FILES | SIGCHLD, l);
+	owner = spawn_fork(SIGKILL);
+	if (!owner)
+		_exit(run_owner(l));
 	if (owner < 0)
 		return log_err("cannot start the process that holds the lock: %m");
 	status = forward_signals(l, owner, &interrupted);
@@ -267,7 +264,7 @@ static int run(struct lock *l)
 
 /*
  * The table is created here, so that its background holder is not taken for a part of the command.
- * The handle is closed again, because only a process without threads can be cloned safely.
+ * The handle is closed again, because only a process without threads can be forked safely.
  */
 int table_lock(struct table_cmd *c)
 {

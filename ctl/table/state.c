@@ -133,6 +133,9 @@ static void describe(const struct sample *s, struct json_object *state)
 	field_set_number(state, "keepers", s->info.keepers);
 	json_object_object_add(state, "keeper_states", json_object_new_array());
 	for (k = s->keeper; k < s->keeper + s->count; k++) {
+		/* It has been forgotten, or has never counted. */
+		if (!(k->flags & (DMRING_KEEPER_RUNNING | DMRING_KEEPER_COUNTS)))
+			continue;
 		keeper = add_keeper(state, k->node, state_of(s, k));
 		if (k->flags & DMRING_KEEPER_STORED)
 			field_set_number(keeper, "lag", k->lag);

@@ -54,16 +54,12 @@ t_command() {
 
 about[killed]='whichever process of lock is killed, the job ends before the lock is released'
 t_killed() {
-	local token=0
+	local token=0 owner since
 	new_ring
 	start job1 ringctl table lock v L unconfined -- "${job[@]}"
 	takes_over job1
-	kill_member STOP job1
-	kill -KILL "$(child_of "${pid[job1]}")"
-	refused 1 'held by' locked timeout 1 -- true
-	succeeds job_runs
 	start job2 ringctl table lock v L unconfined -- "${job[@]}"
-	kill_member CONT job1
+	kill -KILL "$(child_of "${pid[job1]}")"
 	takes_over job2
 	start job3 setsid ringctl table lock v L -- "${job[@]}"
 	kill_member KILL job2
@@ -71,8 +67,10 @@ t_killed() {
 	start job4 ringctl table lock v L -- "${job[@]}"
 	kill -KILL -- "-${pid[job3]}"
 	takes_over job4
-	kill -KILL "$(child_of "$(child_of "${pid[job4]}")")"
+	owner=$(child_of "${pid[job4]}") since=$(ms_now)
+	kill -KILL "$owner" "${pid[job4]}"
 	succeeds locked -- flock -n "$tmp/witness" true
+	(($(ms_now) - since >= 500)) || bad 'the lock of a dead owner was not fenced'
 	end_ring
 } 2>/dev/null
 

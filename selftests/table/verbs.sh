@@ -30,6 +30,7 @@ t_resume() {
 	local version
 	refused 82 'ring' table get k exitcodes
 	new_ring
+	keeper "$tmp/db" 'kept in'
 	refused 2 'must be from' table put k v ttl 0
 	succeeds table put k old ttl 5000
 	refused 0 '"value":"old","ttl":(4[0-9]|50)[0-9]{2}\}' table list -j
@@ -40,6 +41,7 @@ t_resume() {
 	refused 84 'no longer known' table watch from 1 exitcodes
 	refused 80 'no key' table get k exitcodes
 	refused 81 'does not exist' table put k v if present exitcodes
+	stops keeper
 	end_ring
 }
 

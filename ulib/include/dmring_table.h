@@ -46,6 +46,7 @@ extern "C" {
 #define DMRING_TABLE_UNFENCED	0x8U	/* the program itself waits for cut-off lock holders */
 #define DMRING_TABLE_NOSYNC	0x10U	/* keeper: commits need not wait for the disks */
 #define DMRING_TABLE_DAMAGED	0x20U	/* keeper: do not read the file, and set it aside */
+#define DMRING_TABLE_GUARDED	0x40U	/* work outlives the handle: fence the locks it leaves */
 
 /* Flag of a put: delete the entry when this handle is closed, dies or becomes stale */
 #define DMRING_TABLE_LEASE	0x1U

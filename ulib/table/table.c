@@ -10,7 +10,7 @@
 
 #define KEEPER_FLAGS	(DMRING_TABLE_NOSYNC | DMRING_TABLE_DAMAGED)
 #define FLAGS		(DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT | DMRING_TABLE_STALE_OK | \
-			 DMRING_TABLE_UNFENCED | KEEPER_FLAGS)
+			 DMRING_TABLE_UNFENCED | DMRING_TABLE_GUARDED | KEEPER_FLAGS)
 
 /* A caller newer than this library may set only what this one knows. */
 static int read_opts(struct dmring_table_opts *to, const struct dmring_table_opts *o)

@@ -22,6 +22,7 @@
 #define DMT_DAMAGED	0x200U	/* its file is unreadable */
 #define DMT_OUTDATED	0x400U	/* its file may be older than one that it had before */
 #define DMT_COPYING	0x800U	/* waits for a copy */
+#define DMT_GUARDED	0x1000U	/* its locks are fenced however it ends */
 
 /**
  * struct dmt_bid - the state that a member could restore

@@ -83,10 +83,10 @@ void dmt_fence_update(struct dmt_replica *r)
 	struct dmring_quorum quorum = { 0 };
 
 	if (s->fence_raised) {
-		dmring_quorum_get(r->link->ring, &quorum);
-		r->fence_until = boottime_ns();
 		if (r->link->network)
-			r->fence_until += DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL;
+			dmring_quorum_get(r->link->ring, &quorum);
+		r->fence_until = boottime_ns() +
+				 DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL;
 		s->fence_raised = false;
 		show_fence(s);
 	}

@@ -206,7 +206,7 @@ static void found(struct dmt_replica *r)
 	struct dmt_snapshot old = r->round.restores ? r->fallback : (struct dmt_snapshot){ 0 };
 	struct dmt_join self = {
 		.node = r->link->node, .member = dmring_id(r->link->ring),
-		.flags = r->flags | r->bid.flags | DMT_MODERN | DMT_SERVES,
+		.flags = r->flags | r->bid.flags | r->link->flags | DMT_SERVES,
 	};
 
 	if (dmt_state_found(&r->state, old, &r->round.voters, r->share.id) ||

@@ -148,7 +148,7 @@ static int end_leases(struct dmt_state *s, const struct dmt_member *m, bool fenc
 
 static int remove_member(struct dmt_state *s, struct dmt_member *m, bool fenced)
 {
-	int ret = end_leases(s, m, fenced);
+	int ret = end_leases(s, m, fenced || m->flags & DMT_GUARDED);
 	bool kept = m->flags & DMT_KEEPS;
 
 	s->legacy -= !(m->flags & DMT_MODERN);

@@ -68,6 +68,7 @@ int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_tabl
 
 	pthread_mutex_init(&l->lock, NULL);
 	l->scope = o->scope;
+	l->flags = DMT_MODERN | (o->flags & DMRING_TABLE_GUARDED ? DMT_GUARDED : 0);
 	l->name = strdup(name ?: "");
 	l->device = o->device ? strdup(o->device) : NULL;
 	if (!l->name || (o->device && !l->device))
@@ -156,7 +157,7 @@ int dmt_link_introduce(struct dmt_link *l, const struct dmt_msg *m, const struct
 
 	join.node = l->node;
 	join.member = dmring_id(l->ring);
-	join.flags |= DMT_MODERN;
+	join.flags |= l->flags;
 	dmt_write_head(&msg, m->type, m->session, m->ref);
 	dmt_write_join(&msg, &join);
 	if (bid)

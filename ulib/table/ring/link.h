@@ -53,6 +53,7 @@ struct dmt_presence {
  * @ring: the session's member; the table's thread is its receiving side
  * @reader: the replica's member, or NULL; belongs to the table's thread
  * @status: what the member's status shows
+ * @flags: what every introduction has: DMT_MODERN, and perhaps DMT_GUARDED
  * @network: it has other hosts, or may have
  * @tentative: what is delivered here may yet be lost with this host (order total)
  * @awaits_keeper: it was to create the table, but leaves that to the keeper in DMT_CONF
@@ -66,6 +67,7 @@ struct dmt_link {
 	char *device;
 	__u32 scope;
 	__u32 node;
+	__u32 flags;
 	bool network;
 	bool tentative;
 	bool awaits_keeper;
