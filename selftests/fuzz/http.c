@@ -12,6 +12,8 @@
  *
  * Covers: services/ringapp/routes.c services/ringapp/base/part.c services/ringapp/table/ops.c
  * Covers: services/ringapp/table/table.c services/ringapp/gateway/[bef]*.c
+ * Covers: services/ringapp/table/query.c services/ringapp/table/job.c
+ * Covers: services/ringapp/table/lock.c services/ringapp/table/stream.c
  * Covers: services/ringapp/gateway/page*.c services/ringapp/gateway/stream.c
  * Covers: services/ringapp/http/access.c services/ringapp/http/head.c services/ringapp/http/httpd.c
  * Covers: services/ringapp/backend/confine.c services/ringapp/backend/exchange.c
@@ -51,6 +53,7 @@
 #define TCP		0x4	/* the gateway believes that it listens on loopback */
 
 #define CLIENTS		2
+#define SESSION		7
 #define CALL_MAX	2000	/* bytes; larger bodies take several parts */
 #define STEPS		64	/* operations for one input */
 #define ROUNDS		64	/* of the event loop, after one operation */
@@ -95,6 +98,8 @@ static struct {
 	bool authorized;	/* the gateway has no token, or the input may contain it */
 	bool busy;		/* something has happened in this round */
 	bool served;		/* see history.h */
+	bool leased;		/* the gateway may have a lease, which it must end */
+	int commit_error;	/* of the next commit */
 	__u64 random;
 	__u64 parked;		/* the last call to a server that the input plays */
 	GQueue records;
@@ -337,10 +342,32 @@ void member_auto_attach(struct member *m, const char *ring) { member_attach(m, r
 void member_wait_writable(struct member *m) { abort(); }
 
 /*
- * The table has one entry, and forgets all writes.
+ * The table has the entry "k" and the lock "l", and forgets all writes except a lease on "f".
  */
 
 static const struct dmring_entry entry = { "k", 1, "\xff", 1, 5 };
+static const struct dmring_entry lock = { "l", 1, "token=4 ttl_ms=9 ", 17, 5 };
+static const struct dmring_entry lease = { "f", 1, "", 0, 6, SESSION };
+
+static bool is_key(const struct dmring_entry *e, const void *key, size_t len)
+{
+	return len == e->key_len && !memcmp(key, e->key, len);
+}
+
+static const struct dmring_entry *find(const void *key, size_t len)
+{
+	if (is_key(&lease, key, len))
+		return mock.leased ? &lease : NULL;
+	return is_key(&entry, key, len) ? &entry : is_key(&lock, key, len) ? &lock : NULL;
+}
+
+static int64_t commit(void)
+{
+	int err = mock.commit_error;
+
+	mock.commit_error = 0;
+	return err ?: (int64_t)lease.version;
+}
 
 static int check_key(const void *key, size_t len)
 {
@@ -350,8 +377,69 @@ static int check_key(const void *key, size_t len)
 
 int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t len, struct dmring_entry *e)
 {
-	*e = entry;
-	return check_key(key, len) ?: len == 1 && *(const char *)key == 'k' ? 0 : -ENOENT;
+	*e = *(find(key, len) ?: &entry);
+	return check_key(key, len) ?: find(key, len) ? 0 : -ENOENT;
+}
+
+ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t len, void *buf,
+			 size_t size, uint64_t *version)
+{
+	if (version)
+		*version = find(key, len) ? entry.version : 0;
+	return find(key, len) ? 0 : -ENOENT;
+}
+
+int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t len)
+{
+	mock.leased &= !is_key(&lease, key, len);
+	return check_key(key, len);
+}
+
+int64_t dmring_table_put_if(struct dmring_table *t, const void *key, size_t key_len,
+			    const void *value, size_t len, uint64_t version, unsigned int flags,
+			    int timeout_ms)
+{
+	int64_t result = check_key(key, key_len) ?: find(key, key_len) ? -EAGAIN : commit();
+
+	mock.leased |= is_key(&lease, key, key_len) && (result > 0 || result == -EINPROGRESS);
+	return result;
+}
+
+int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key_len,
+			     const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
+			     int timeout_ms)
+{
+	mock.leased &= !is_key(&lease, key, key_len);
+	return dmring_txn_put_ttl(NULL, key, key_len, value, len, ttl_ms) ?: commit();
+}
+
+int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
+		       size_t len, uint64_t ttl_ms)
+{
+	FUZZ_ASSERT(ttl_ms && ttl_ms <= DMRING_TABLE_TTL_MAX);
+	return dmring_txn_put(txn, key, key_len, value, len, 0);
+}
+
+int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size_t len,
+				int timeout_ms)
+{
+	FUZZ_ASSERT(len);
+	return check_key(prefix, len) ?: commit();
+}
+
+int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, size_t size)
+{
+	*info = (struct dmring_table_info){ .session = SESSION };
+	return 0;
+}
+
+int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t len,
+			    uint64_t version, dmring_watch_fn *fn, void *arg)
+{
+	if (version != entry.version - 1)
+		return -ERANGE;
+	fn(t, &(struct dmring_table_event){ DMRING_TABLE_EV_PUT, 0, entry.version, entry }, arg);
+	return guarded(1);
 }
 
 int dmring_txn_put(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
@@ -390,13 +478,23 @@ gboolean __wrap_g_thread_pool_push(GThreadPool *pool, void *job, GError **error)
 	return true;
 }
 
-int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t n) { return check_key(key, n); }
+int dmring_txn_expect(struct dmring_txn *txn, const void *key, size_t n, uint64_t v) { return 0; }
+int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t len) { return 1500; }
+int dmring_table_unwatch(struct dmring_table *t, int watch) { return 0; }
+
+int dmring_table_keepers(struct dmring_table *t, struct dmring_table_keeper *k, size_t n)
+{
+	return 1;
+}
+
+int64_t dmring_table_wait(struct dmring_table *t, uint64_t v, int ms) { return entry.version; }
+int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q) { return 0; }
 int dmring_table_open(struct dmring_table **t, const char *name, const struct dmring_table_opts *o,
 		      int timeout_ms) { return guarded(0); }
 int dmring_table_close(struct dmring_table *t) { return 0; }
 int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn) { return 0; }
 void dmring_table_abort(struct dmring_txn *txn) { }
-int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms) { return entry.version + 1; }
+int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms) { return commit(); }
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms) { return entry.version; }
 uint64_t dmring_txn_version(const struct dmring_txn *txn) { return entry.version; }
 
@@ -673,6 +771,13 @@ static void op_table_event(struct fuzz_input *in)
 		world.watch(NULL, &ev, world.watch_arg);
 }
 
+static void op_commit_fails(struct fuzz_input *in)
+{
+	static const int errors[] = { EINPROGRESS, EAGAIN, EROFS, EOPNOTSUPP };
+
+	mock.commit_error = -errors[fuzz_byte(in) % G_N_ELEMENTS(errors)];
+}
+
 static void op_wait(struct fuzz_input *in)
 {
 	fire_timer(INFINITY);
@@ -681,6 +786,7 @@ static void op_wait(struct fuzz_input *in)
 static void (*const ops[FUZZ_OPS])(struct fuzz_input *in) = {
 	[FUZZ_OP('a')] = op_app,
 	[FUZZ_OP('c')] = op_client,
+	[FUZZ_OP('f')] = op_commit_fails,
 	[FUZZ_OP('m')] = op_message,
 	[FUZZ_OP('q')] = op_request,
 	[FUZZ_OP('r')] = op_reply,
@@ -696,6 +802,7 @@ static void finish(void)
 {
 	for (int i = 0; i < CLIENTS; i++)
 		close_socket(&mock.clients[i]);
+	mock.commit_error = 0;
 	settle();
 	for (unsigned int left = world.members.length; left-- && world.members.length;)
 		lose(g_queue_peek_head(&world.members));
@@ -703,7 +810,7 @@ static void finish(void)
 	settle();
 	for (int left = 10000; left-- && fire_timer(httpd_busy() ? INFINITY : 0);)
 		settle();
-	FUZZ_ASSERT(!httpd_busy() && !exchange_busy());
+	FUZZ_ASSERT(!httpd_busy() && !exchange_busy() && !mock.leased);
 	/* The gateway forgets the senders of batches. */
 	for (unsigned int left = world.timers.length; left-- && fire_timer(INFINITY);)
 		ev_invoke_pending(EV_DEFAULT);

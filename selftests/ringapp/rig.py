@@ -111,13 +111,14 @@ class Process:
         return int(self.guest.run(f"grep {kind} /proc/{self.pid}/status").split()[1])
 
 
-def ring(name, guests, words="order total"):
-    """Creates a static ring whose timeouts tolerate a stalled machine."""
+def ring(name, guests, words="order total", dead=30000):
+    """Creates a static ring, and returns its port. The default timeout tolerates stalls."""
     port = next(numbers)
     conf = OUT / f"{name}.conf"
-    conf.write_text(f"ring {name} scope network insecure dead 30000 slow block {words}\n" +
+    conf.write_text(f"ring {name} scope network insecure dead {dead} slow block {words}\n" +
                     "".join(f"peer {name} node {g.node} addr {g.addr}:{port}\n" for g in guests))
     together(lambda g: g.run(f"ringctl up {conf} && ringctl ring wait {name} timeout 600"), guests)
+    return port
 
 
 class Client:

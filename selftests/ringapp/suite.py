@@ -11,6 +11,7 @@ import sys
 from types import SimpleNamespace
 
 import access
+import locks
 import manager
 import messages
 import mock
@@ -39,7 +40,7 @@ def test_graceful_shutdown(w):
     rig.equal(events.json("end"), {"why": "the gateway is shutting down"})
 
 
-tests = [test for module in (messages, services, access, manager, tables, pages)
+tests = [test for module in (messages, services, access, manager, locks, tables, pages)
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))

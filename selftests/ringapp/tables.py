@@ -9,7 +9,7 @@ from rig import equal
 TABLE = "/config/?table"
 
 
-def put(gateway, key, value, headers=None, status=204):
+def put(gateway, key, value, headers=None, status=201):
     return gateway.ask("PUT", f"{TABLE}/{key}", value, headers, status).getheader("ETag")
 
 
@@ -25,7 +25,7 @@ def test_entries(w):
     first = put(w.one, "greeting", "hello", {"If-None-Match": "*"})
     equal(put(w.two, "greeting", "other", {"If-None-Match": "*"}, 412), first)
     w.two.get(TABLE + "/greeting", headers={"If-None-Match": first}, status=304)
-    second = put(w.two, "greeting", "bye", {"If-Match": first})
+    second = put(w.two, "greeting", "bye", {"If-Match": first}, 204)
     put(w.one, "greeting", "late", {"If-Match": first}, 412)
     equal(w.one.get(TABLE + "/greeting&sync"), b"bye")
     equal(w.guests[0].run("ringctl table get config greeting").strip(), "bye")
@@ -46,12 +46,110 @@ def test_bad_input(w):
     put(w.one, "k", None, {"Content-Length": 131073}, 413)
     good = {"op": "put", "key": "untouched", "value": "v"}
     for op in (1, {**good, "op": "set"}, {**good, "value": 1}, {**good, "vesrion": 1},
-               {**good, "version": "1"}, {**good, "value": {"base64": "!"}}):
+               {**good, "version": "1"}, {**good, "value": {"base64": "!"}},
+               {**good, "ttl": 0}, {**good, "ttl": "1"}, {"op": "del", "key": "k", "ttl": 1}):
         w.one.ask("POST", TABLE, json.dumps([good, op]), status=400, text="operation 1")
     for body in ("", "{}", json.dumps([good]) + "]"):
         w.one.ask("POST", TABLE, body, status=400)
     w.one.get(TABLE + "/untouched&sync", status=404)
     w.one.ask("POST", "/config", "not a table request", status=404)
+
+
+def test_nothing_is_ignored(w):
+    put(w.one, "whole", "value")
+    for method, query, text in (
+            ("PUT", "/whole&lease", '"lease"'), ("PUT", "/whole&tll=2", '"tll"'),
+            ("PUT", "/whole&ttl=1&ttl=2", "twice"), ("PUT", "/whole&prefix=w", '"prefix"'),
+            *(("PUT", f"/whole&ttl={bad}", '"ttl"') for bad in ("", 0, -1, "2s", "1e3", 10 ** 30)),
+            ("GET", "/whole&ttl=1", '"ttl"'), ("GET", "&prefx=w", '"prefx"'),
+            ("GET", "&after=1", '"after"'), ("GET", "=whole", "?table/KEY"),
+            ("DELETE", "&prefix=", "empty"), ("POST", "/whole&lock=1", '"lock"'),
+            ("POST", "/whole&renew=", '"renew"')):
+        w.one.ask(method, TABLE + query, "x" * (method == "PUT"), status=400, text=text)
+    put(w.one, "whole", "al", {"Content-Range": "bytes 1-2/5"}, 400)
+    w.one.ask("DELETE", TABLE + "&prefix=w", None, {"If-None-Match": "*"}, 400)
+    w.one.ask("DELETE", TABLE, status=405)
+    equal(w.one.get(TABLE + "=&sync=&&prefix=whole&").count(b'"value":"value"'), 1)
+
+
+def test_one_put_creates(w):
+    responses = rig.together(lambda g: g.ask("PUT", TABLE + "/new", "v", status=None),
+                             [w.one, w.two] * 4)
+    equal(sorted(response.status for response in responses), [201] + [204] * 7)
+
+
+def test_time_to_live(w):
+    events = w.two.events(TABLE + "&prefix=ttl/")
+    events.json("table")
+    put(w.one, "ttl/long&ttl=1000", "v")
+    assert 800 < int(w.two.ask("GET", TABLE + "/ttl/long&sync").getheader("X-Dmring-TTL")) <= 1000
+    assert 800 < json.loads(w.two.get(TABLE + "&prefix=ttl/"))["entries"][0]["ttl"] <= 1000
+    assert 800 < run(w.two, {"op": "get", "key": "ttl/long"})["results"][0]["ttl"] <= 1000
+    put(w.one, "ttl/long", "v", status=204)
+    equal(w.one.ask("GET", TABLE + "/ttl/long").getheader("X-Dmring-TTL"), None)
+    put(w.one, "ttl/a&ttl=0.2", "v")
+    run(w.one, {"op": "put", "key": "ttl/b", "value": "v", "ttl": 0.2})
+    seen = []
+    rig.until(lambda: seen.extend(contents(events.json("change"))) or len(seen) == 6)
+    equal([key for key, value in seen if value is None], ["ttl/a", "ttl/b"])
+
+
+def test_a_stream_resumes(w):
+    """Without a keeper, a gateway knows only the changes since it opened the table."""
+    watch = TABLE + "&prefix=r/"
+    w.two.get(watch)
+    events = w.one.events(watch + "&sync")
+    start = events.json("table")["version"]
+    equal(events.id, str(start))
+    for key in ("r/a", "r", "r/b"):
+        put(w.one, key, "v")
+    events.json("change")
+    events.close()
+    w.one.ask("DELETE", watch, status=204)
+    equal(w.one.get(TABLE + "/r"), b"v")
+    missed = [[("r/b", "v")], [("r/a", None), ("r/b", None)]]
+    for resumed, wanted in ((w.two.events(f"{watch}&after={start}", events.id), missed),
+                            (w.one.events(f"{watch}&after={start}"), [[("r/a", "v")], *missed])):
+        equal([contents(resumed.json("change")) for _ in wanted], wanted)
+        resumed.json("resumed")
+    put(w.two, "r/c", "v")
+    equal(contents(resumed.json("change")), [("r/c", "v")])
+
+    for status in [201] + [204] * 10:
+        put(w.one, "r/large", "v" * 100000, status=status)
+    w.one.ask("DELETE", TABLE + "/r/large", status=204)
+    for after, why in ((1, "no longer known"), (2 ** 53, "not reached"), (start, "cannot resume")):
+        events = w.one.events(f"{watch}&after={after}")
+        assert why in events.json("missed")["why"]
+        equal(contents(events.json("table")), [("r/c", "v")])
+    w.one.get(watch, headers={"Accept": "text/event-stream", "Last-Event-ID": "x"}, status=400)
+
+
+def test_a_host_without_quorum_says_so(w):
+    """A stalled machine also ends this ring's short lease, so the set-up is repeated."""
+    port, table = rig.ring("cut", w.guests, "order safe", dead=1000), "/cut/?table"
+    gateway = w.guests[0].gateway("cut open timeout 1000")
+
+    def is_served():
+        return gateway.ask("PUT", table + "/k", "v", status=None).status < 300
+
+    rig.until(is_served)
+    events = gateway.events(table)
+    rig.until(lambda: events.next()[0] == "table")
+    w.guests[1].run("nft 'table inet cut { chain in { type filter hook input priority 0; "
+                    f"th dport {port} drop; th sport {port} drop; }}; }}'")
+    rig.until(lambda: gateway.ask("GET", table + "/k", status=None).status == 503, seconds=60)
+    for method, query in (("GET", "/k"), ("GET", ""), ("PUT", "/k"), ("POST", "/job&lock")):
+        rig.until(lambda: b"no quorum" in gateway.ask(method, table + query, status=None).body)
+    assert "no quorum" in events.json("stale")["why"]
+    late = gateway.events(table)
+    assert "no quorum" in late.json("stale")["why"]
+    w.guests[1].run("nft delete table inet cut")
+    for stream in (events, late):
+        rig.until(lambda: stream.next()[0] == "table")
+    rig.until(lambda: gateway.ask("GET", table + "/k", status=None).body == b"v")
+    gateway.process.stop()
+    rig.together(lambda guest: guest.run("ringctl ring del cut"), w.guests)
 
 
 def test_json_is_exact(w):

@@ -179,7 +179,7 @@ ROUTES = (("any", ("GET", "/"), 200), ("any", ("GET", "/?status"), 200),
           ("w", ("GET", "/RING/@host-9"), 503), ("w", ("POST", "/RING/@0123", "{}"), 503),
           ("rw", ("GET", "/RING", None, EVENTS), 200),
           ("rw", ("GET", "/RING/?page", None, EVENTS), 200),
-          ("rw", ("PUT", "/RING/?table/k", "v"), 204), ("rw", ("GET", "/RING/?table/k"), 200),
+          ("rw", ("PUT", "/RING/?table/k", "v"), 201), ("rw", ("GET", "/RING/?table/k"), 200),
           ("rw", ("GET", "/RING/?table"), 200), ("rw", ("GET", "/RING?table", None, EVENTS), 200),
           ("rw", ("POST", "/RING/?table", "[]"), 200),
           ("rw", ("DELETE", "/RING/?table/k"), 204))
@@ -228,7 +228,7 @@ def test_table_ring_has_its_own_mode():
     ring, table = new_ring("0606"), new_ring("0660", "order safe")
     gateway = Gateway(ring, f"check-clients table {table}")
     equal([gateway.code("PUT", f"/{table}/?table/k", "v", user=user)
-           for user in (MEMBER, STRANGER)], [204, 403])
+           for user in (MEMBER, STRANGER)], [201, 403])
     equal(gateway.code("GET", f"/{table}/?table/k", user=STRANGER), 403)
 
 

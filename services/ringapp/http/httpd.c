@@ -315,6 +315,11 @@ void httpd_drain(void)
 	run();
 }
 
+bool httpd_is_draining(void)
+{
+	return httpd.draining;
+}
+
 unsigned int httpd_busy(void)
 {
 	return httpd.busy;

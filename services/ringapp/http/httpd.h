@@ -13,6 +13,7 @@ int httpd_start(int fd, void (*route)(struct request *req));
 
 /* Stops accepting connections. Existing connections close after their next response. */
 void httpd_drain(void);
+bool httpd_is_draining(void);
 
 /* The number of requests in flight */
 unsigned int httpd_busy(void);

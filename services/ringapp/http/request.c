@@ -209,6 +209,10 @@ static unsigned int status_of(int err)
 		return MHD_HTTP_CONTENT_TOO_LARGE;
 	case EINPROGRESS:
 		return MHD_HTTP_GATEWAY_TIMEOUT;
+	case EOPNOTSUPP:
+		return MHD_HTTP_NOT_IMPLEMENTED;
+	case EROFS:
+		return MHD_HTTP_INSUFFICIENT_STORAGE;
 	default:
 		return MHD_HTTP_SERVICE_UNAVAILABLE;
 	}

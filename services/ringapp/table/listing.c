@@ -19,7 +19,50 @@ struct json_object *listing_entry_json(const struct dmring_entry *e)
 	return o;
 }
 
+/* Rounds down, because the library's result may be a second too long. */
+__u64 listing_ttl(struct dmring_txn *txn, const struct dmring_entry *e)
+{
+	__s64 ms = dmring_txn_ttl(txn, e->key, e->key_len);
+
+	return ms > 0 ? MAX(ms / 1000, 1) : 0;
+}
+
+struct json_object *listing_read_json(struct dmring_txn *txn, const struct dmring_entry *e)
+{
+	struct json_object *o = listing_entry_json(e);
+	__u64 ttl = e->value ? listing_ttl(txn, e) : 0;
+
+	if (ttl)
+		field_set_number(o, "ttl", ttl);
+	return o;
+}
+
+static size_t cost_of(const struct dmring_entry *e)
+{
+	return e->key_len + e->len + ENTRY_COST;
+}
+
+struct json_object *listing_of_changes(const struct entries *changes, const GString *prefix)
+{
+	struct json_object *list = json_object_new_array();
+	const struct dmring_entry *e;
+	size_t cost = 0;
+
+	for (e = changes->at; e < changes->at + changes->count; e++) {
+		if (e->key_len < prefix->len || memcmp(e->key, prefix->str, prefix->len))
+			continue;
+		cost += cost_of(e);
+		if (cost > ringapp_opts.backlog) {
+			json_object_put(list);
+			return NULL;
+		}
+		json_object_array_add(list, listing_entry_json(e));
+	}
+	return list;
+}
+
 struct listing {
+	struct dmring_txn *txn;
 	struct json_object *list;
 	size_t *held;
 };
@@ -28,10 +71,10 @@ static atomic_size_t all_held;
 
 static int list_entry(const struct dmring_entry *e, void *arg)
 {
-	size_t cost = e->key_len + e->len + ENTRY_COST;
+	size_t cost = cost_of(e);
 	struct listing *l = arg;
 
-	json_object_array_add(l->list, listing_entry_json(e));
+	json_object_array_add(l->list, listing_read_json(l->txn, e));
 	*l->held += cost;
 	all_held += cost;
 	if (*l->held > ringapp_opts.backlog)
@@ -42,7 +85,7 @@ static int list_entry(const struct dmring_entry *e, void *arg)
 int listing_create(size_t *held, struct json_object *to, struct dmring_txn *txn,
 		   const GString *prefix)
 {
-	struct listing l = { .list = json_object_new_array(), .held = held };
+	struct listing l = { .txn = txn, .list = json_object_new_array(), .held = held };
 
 	field_set_number(to, "version", dmring_txn_version(txn));
 	json_object_object_add(to, "entries", l.list);

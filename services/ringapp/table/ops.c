@@ -4,16 +4,19 @@
 
 #include "common/proto/json-parse.h"
 #include "listing.h"
+#include "lock.h"
 #include "ops.h"
 
 #define BOM	"\xef\xbb\xbf"
-#define MARKS	8	/* maximum number of opening brackets and commas per operation */
+#define MARKS	10	/* maximum number of opening brackets and commas per operation */
 
 struct op {
 	const char *verb;
 	GString *key;
 	GString *value;
 	struct json_object *version;
+	struct json_object *lock;
+	struct json_object *ttl;
 };
 
 static GString *decode(const char *text, size_t len)
@@ -45,6 +48,11 @@ static GString *value_of(struct json_object *o)
 			"");
 }
 
+static __u64 ttl_ms_of(const struct op *op)
+{
+	return query_ttl_ms(json_object_get_double(op->ttl));
+}
+
 /* Unknown fields are errors, so that a misspelled condition is not silently ignored. */
 static const char *validate(const struct op *op, struct json_object *o)
 {
@@ -55,10 +63,21 @@ static const char *validate(const struct op *op, struct json_object *o)
 		return "\"op\" must be \"get\", \"put\" or \"del\"";
 	if (!op->key || puts != !!op->value)
 		return "needs a \"key\", and a \"value\" only for \"put\" (strings or base64)";
-	if (json_object_object_length(o) != 2 + puts + !!op->version ||
-	    json_object_get_int64(op->version) < 0)
-		return "only op, key, value and version (an integer >= 0) are allowed";
+	if (json_object_object_length(o) != 2 + puts + !!op->version + !!op->lock + !!op->ttl ||
+	    json_object_get_int64(op->version) < 0 || json_object_get_int64(op->lock) < 0)
+		return "only op, key, value, and the numbers ttl, version and lock are allowed";
+	if (op->ttl && (!puts || !ttl_ms_of(op)))
+		return "\"ttl\" is only for \"put\", and must be " QUERY_TTL_RANGE;
 	return NULL;
+}
+
+static bool meets_conditions(const struct op *op, const struct dmring_entry *e)
+{
+	if (op->lock && (!e->value || !lock_ttl_ms(e, json_object_get_uint64(op->lock))))
+		return false;
+	/* an entry written earlier in this list has no version yet, but is not absent */
+	return !op->version || (json_object_get_uint64(op->version) == e->version &&
+				(!e->value || e->version));
 }
 
 static int apply(const struct op *op, struct dmring_txn *txn, struct json_object *results)
@@ -66,21 +85,19 @@ static int apply(const struct op *op, struct dmring_txn *txn, struct json_object
 	const struct dmring_entry absent = { .key = op->key->str, .key_len = op->key->len };
 	bool gets = !strcmp(op->verb, "get"), declines;
 	struct dmring_entry e = absent;
-	int err = gets || op->version ? dmring_txn_get(txn, e.key, e.key_len, &e) : 0;
+	int err = gets || op->version || op->lock ? dmring_txn_get(txn, e.key, e.key_len, &e) : 0;
 
 	if (err && err != -ENOENT)
 		return err;
 	if (err)
 		e = absent;
-	/* an entry written earlier in this list has no version yet, but is not absent */
-	declines = op->version && (json_object_get_uint64(op->version) != e.version ||
-				   (e.value && !e.version));
-	json_object_array_add(results, gets || declines ? listing_entry_json(&e) : NULL);
+	declines = !meets_conditions(op, &e);
+	json_object_array_add(results, gets || declines ? listing_read_json(txn, &e) : NULL);
 	if (gets || declines)
 		return declines ? TRANSACTION_DECLINED : 0;
 	if (!op->value)
 		return dmring_txn_del(txn, absent.key, absent.key_len);
-	return dmring_txn_put(txn, absent.key, absent.key_len, op->value->str, op->value->len, 0);
+	return transaction_put(txn, op->key, op->value, ttl_ms_of(op));
 }
 
 static int run_one(struct transaction *t, struct dmring_txn *txn, struct json_object *o,
@@ -88,7 +105,11 @@ static int run_one(struct transaction *t, struct dmring_txn *txn, struct json_ob
 {
 	g_autoptr(GString) key = bytes_of(field(o, "key", json_type_string), TABLE_BINARY_KEY);
 	g_autoptr(GString) value = value_of(o);
-	struct op op = { field_text(o, "op"), key, value, field(o, "version", json_type_int) };
+	struct op op = {
+		field_text(o, "op"), key, value, field(o, "version", json_type_int),
+		field(o, "lock", json_type_int),
+		field(o, "ttl", json_type_int) ?: field(o, "ttl", json_type_double),
+	};
 	const char *problem = validate(&op, o);
 
 	if (!problem)

@@ -4,6 +4,8 @@
 #include "base/options.h"
 #include "replica.h"
 
+#define ENTRY_BYTES	64	/* besides the key and the value, in an event */
+
 static GHashTable *replicas;	/* by name; holds a reference until the ring is deleted */
 
 static void free_change(void *arg)
@@ -11,24 +13,80 @@ static void free_change(void *arg)
 	struct change *c = arg;
 
 	entries_free(&c->entries);
+	g_free(c->why);
 	g_free(c);
+}
+
+/* Only a read that fails tells the cause. */
+static char *why_stale(struct dmring_table *t)
+{
+	return g_strdup(member_strerror(dmring_table_get(t, "-", 1, NULL, 0, NULL)));
+}
+
+/* Adds @ev to *@pending. Returns the change when it is complete; otherwise NULL. */
+static struct change *collect(struct change **pending, struct dmring_table *t,
+			      const struct dmring_table_event *ev)
+{
+	struct change *c = *pending ?: g_new0(struct change, 1);
+
+	c->what = ev->what;
+	c->version = ev->version;
+	if (ev->what == DMRING_TABLE_EV_PUT || ev->what == DMRING_TABLE_EV_DEL)
+		entries_add(&c->entries, &ev->entry);
+	if (ev->what == DMRING_TABLE_EV_STALE)
+		c->why = why_stale(t);
+	*pending = ev->more ? c : NULL;
+	return ev->more ? NULL : c;
 }
 
 /* Runs in the table's thread. */
 static void on_event(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
 {
 	struct replica *r = arg;
+	struct change *c = collect(&r->pending, t, ev);
 
-	if (!r->pending)
-		r->pending = g_new0(struct change, 1);
-	r->pending->what = ev->what;
-	r->pending->version = ev->version;
-	if (ev->what == DMRING_TABLE_EV_PUT || ev->what == DMRING_TABLE_EV_DEL)
-		entries_add(&r->pending->entries, &ev->entry);
-	if (ev->more)
+	if (!c)
 		return;
-	g_async_queue_push(r->changes, g_steal_pointer(&r->pending));
+	g_async_queue_push(r->changes, c);
 	ev_async_send(EV_DEFAULT, &r->changed);
+}
+
+/* Belongs to the watch callback until the watch is removed */
+struct replay {
+	struct change *pending;
+	GQueue changes;
+	ssize_t space;
+};
+
+static void on_replay(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
+{
+	struct replay *replay = arg;
+	struct change *c;
+
+	if (replay->space < 0)
+		return;
+	replay->space -= ev->entry.key_len + ev->entry.len + ENTRY_BYTES;
+	c = collect(&replay->pending, t, ev);
+	if (c)
+		g_queue_push_tail(&replay->changes, c);
+}
+
+int replica_replay(struct replica *r, const GString *prefix, __u64 version, size_t max,
+		   struct replica_watcher *w)
+{
+	struct replay replay = { .space = max };
+	int id = dmring_table_watch_from(r->table, prefix->str, prefix->len, version, on_replay,
+					 &replay);
+	int err = id < 0 ? id : dmring_table_unwatch(r->table, id);
+	GList *link;
+
+	if (replay.space < 0)
+		err = -E2BIG;
+	for (link = replay.changes.head; link && !err; link = link->next)
+		w->changed(w, link->data);
+	g_queue_clear_full(&replay.changes, free_change);
+	g_clear_pointer(&replay.pending, free_change);
+	return err;
 }
 
 static void notify_watchers(struct replica *r, const struct change *c)
@@ -42,9 +100,8 @@ static void notify_watchers(struct replica *r, const struct change *c)
 	}
 }
 
-static void on_changed(struct ev_loop *loop, struct ev_async *w, int events)
+void replica_flush(struct replica *r)
 {
-	struct replica *r = container_of(w, struct replica, changed);
 	int left = g_async_queue_length(r->changes);
 	bool ended = false;
 	struct change *c;
@@ -61,14 +118,39 @@ static void on_changed(struct ev_loop *loop, struct ev_async *w, int events)
 	}
 }
 
+static void on_changed(struct ev_loop *loop, struct ev_async *w, int events)
+{
+	replica_flush(container_of(w, struct replica, changed));
+}
+
+/* A stale handle does not tell a cut-off host from one that is still copying the table. */
+int replica_check_quorum(struct replica *r)
+{
+	static const struct member_ops ops = {
+		.flags = DMRING_SEND_ONLY, .space = DMRING_SPACE_MIN,
+	};
+
+	r->member.ops = &ops;
+	/* without the member, a request on a cut-off host fails only after its timeout */
+	if (member_attach(&r->member, r->name))
+		return 0;
+	return dmring_quorum_get(r->member.r, NULL) == -ENOLINK ? -ENOLINK : 0;
+}
+
 static void release(void *arg)
 {
 	struct replica *r = arg;
 
+	member_detach(&r->member);
 	dmring_table_close(r->table);
 	ev_async_stop(EV_DEFAULT, &r->changed);
 	g_async_queue_unref(r->changes);
 	g_free(r->name);
+}
+
+struct replica *replica_get(struct replica *r)
+{
+	return g_rc_box_acquire(r);
 }
 
 void replica_put(struct replica *r)
@@ -101,7 +183,7 @@ static int add_replica(const char *name)
 	return MIN(err, 0);
 }
 
-int replica_get(struct replica **r, const char *name)
+int replica_find(struct replica **r, const char *name)
 {
 	int err;
 
@@ -109,6 +191,6 @@ int replica_get(struct replica **r, const char *name)
 		replicas = g_hash_table_new(g_str_hash, g_str_equal);
 	err = g_hash_table_contains(replicas, name) ? 0 : add_replica(name);
 	if (!err)
-		*r = g_rc_box_acquire(g_hash_table_lookup(replicas, name));
+		*r = g_hash_table_lookup(replicas, name);
 	return err;
 }

@@ -2,25 +2,47 @@
 /*
  * Table changes as server-sent events
  *
- * A stream starts with a snapshot of all entries, followed by one event per transaction. A client
- * that reconnects gets a new snapshot, so it cannot miss a change.
+ * A stream starts with a snapshot of all entries, followed by one event per transaction. Event IDs
+ * are versions. A client that reconnects gets the changes after its version, or else a new
+ * snapshot, so it cannot miss a change.
  */
-#include "common/ev/json-util.h"
-#include "common/ev/member.h"
+#include "http/head.h"
 #include "http/sse.h"
 #include "listing.h"
 #include "stream.h"
+#include "transaction.h"
 
 #define UNREAD_MAX	(1024 * 1024)	/* bytes of unread changes per client */
 
 struct table_stream {
 	struct sse sse;
 	struct replica_watcher watcher;
-	struct replica *replica;
+	struct transaction t;	/* waits until the replica can be read */
+	bool starting;		/* @t is running */
+	bool closed;
 	GString *prefix;
 	__u64 version;		/* the client's version; 0 if it needs a snapshot */
 	size_t listed;
 };
+
+/* Frees @data. */
+static void send_version(struct table_stream *s, const char *type, struct json_object *data)
+{
+	g_autofree char *id = g_strdup_printf("%llu", s->version);
+
+	field_set_number(data, "version", s->version);
+	sse_send(&s->sse, type, id, data);
+}
+
+/* A snapshot follows as soon as the replica can be read. */
+static void send_gap(struct table_stream *s, const char *type, const char *why)
+{
+	struct json_object *data = json_object_new_object();
+
+	field_set_text(data, "why", why);
+	sse_send(&s->sse, type, NULL, data);
+	s->version = 0;
+}
 
 /* Runs when the client has read everything else. Changes in the snapshot may still arrive later. */
 static GBytes *send_all(struct sse *sse)
@@ -31,73 +53,149 @@ static GBytes *send_all(struct sse *sse)
 	int err;
 
 	listing_done(&s->listed);
-	if (s->version)
+	if (s->version || s->starting)
 		return NULL;
 	data = json_object_new_object();
-	err = dmring_table_begin(s->replica->table, &txn);
+	err = dmring_table_begin(s->t.replica->table, &txn);
 	if (!err) {
 		s->version = dmring_txn_version(txn);
 		err = listing_create(&s->listed, data, txn, s->prefix);
 		dmring_table_abort(txn);
 	}
 	if (!err)
-		sse_send(sse, "table", NULL, json_object_get(data));
+		send_version(s, "table", json_object_get(data));
 	else if (err != -ESTALE)
 		sse_end(sse, listing_strerror(err) ?: member_strerror(err));
 	json_object_put(data);
 	return NULL;
 }
 
-static void send_change(struct table_stream *s, const struct change *c)
+/* Returns false if the client needs a snapshot instead, or next. */
+static bool send_change(struct table_stream *s, const struct change *c)
 {
-	struct json_object *data = json_object_new_object(), *list = json_object_new_array();
-	const struct dmring_entry *e;
+	struct json_object *data, *list = listing_of_changes(&c->entries, s->prefix);
 
-	for (e = c->entries.at; e < c->entries.at + c->entries.count; e++)
-		if (e->key_len >= s->prefix->len && !memcmp(e->key, s->prefix->str, s->prefix->len))
-			json_object_array_add(list, listing_entry_json(e));
-	field_set_number(data, "version", c->version);
+	if (!list)
+		return false;
+	s->version = c->version;
+	data = json_object_new_object();
 	json_object_object_add(data, "entries", list);
 	if (json_object_array_length(list))
-		sse_send(&s->sse, "change", NULL, json_object_get(data));
+		send_version(s, "change", json_object_get(data));
 	json_object_put(data);
-	s->version = s->sse.queued && s->sse.queued->len > UNREAD_MAX ? 0 : c->version;
+	return !s->sse.queued || s->sse.queued->len <= UNREAD_MAX;
 }
 
+/* The loop reads a later version than the events show, so it skips those that a snapshot covers. */
 static void on_change(struct replica_watcher *w, const struct change *c)
 {
 	struct table_stream *s = container_of(w, struct table_stream, watcher);
 
-	if (c->what == DMRING_TABLE_EV_ENDED) {
+	if (c->what == DMRING_TABLE_EV_ENDED)
 		sse_end(&s->sse, dmring_reason_str(DMRING_REASON_RINGDEL));
-	} else if (!c->entries.count) {
-		if (s->version && c->what == DMRING_TABLE_EV_STALE)
-			sse_send(&s->sse, "stale", NULL, json_object_new_object());
+	if (c->what == DMRING_TABLE_EV_ENDED || s->starting)
+		return;
+	if (c->what == DMRING_TABLE_EV_STALE)
+		send_gap(s, "stale", c->why);
+	else if (s->version && c->version > s->version &&
+		 (c->what == DMRING_TABLE_EV_LOADED || !send_change(s, c)))
 		s->version = 0;
+	if (!s->version)
 		request_wake(s->sse.req);
-	} else if (s->version && c->version > s->version) {
-		send_change(s, c);
+}
+
+static void resume(struct table_stream *s)
+{
+	int err = replica_replay(s->t.replica, s->prefix, s->version, UNREAD_MAX, &s->watcher);
+
+	if (err) {
+		send_gap(s, "missed", err == -E2BIG ? "cannot resume the watch: too many changes" :
+			 member_strerror(err));
+	} else if (s->version) {
+		s->version = MAX(s->version, s->t.version);
+		send_version(s, "resumed", json_object_new_object());
 	}
+}
+
+static int read_version(struct transaction *t, struct dmring_txn *txn)
+{
+	t->version = dmring_txn_version(txn);
+	return 0;
+}
+
+static void free_stream(struct table_stream *s)
+{
+	replica_put(s->t.replica);
+	g_free(s->t.reason);
+	g_string_free(s->prefix, true);
+	g_free(s);
+}
+
+/* An error is an event, because an EventSource does not reconnect after an error status. */
+static void on_started(struct transaction *t)
+{
+	struct table_stream *s = container_of(t, struct table_stream, t);
+
+	if (s->closed) {
+		free_stream(s);
+		return;
+	}
+	/* skips the events of opening the table */
+	replica_flush(t->replica);
+	s->starting = false;
+	if (t->result)
+		send_gap(s, "stale", t->reason);
+	else if (s->version)
+		resume(s);
+	request_wake(s->sse.req);
 }
 
 static void closed(struct sse *sse)
 {
 	struct table_stream *s = container_of(sse, struct table_stream, sse);
 
-	g_queue_unlink(&s->replica->watchers, &s->watcher.link);
+	g_queue_unlink(&s->t.replica->watchers, &s->watcher.link);
 	listing_done(&s->listed);
-	replica_put(s->replica);
-	g_string_free(s->prefix, true);
-	g_free(s);
+	s->closed = true;
+	if (!s->starting)
+		free_stream(s);
 }
 
-void table_stream_open(struct request *req, struct replica *r, GString *prefix)
+/* The client's version may come from a gateway that is ahead of this one. */
+static bool is_behind(struct replica *r, __u64 version)
+{
+	struct dmring_table_info info;
+
+	return dmring_table_stat(r->table, &info, sizeof(info)) || info.version < version;
+}
+
+static void open_at(struct request *req, struct replica *r, const struct query *q, __u64 version)
 {
 	static const struct sse_ops ops = { .next = send_all, .closed = closed };
 	struct table_stream *s = g_new(struct table_stream, 1);
 
-	*s = (struct table_stream){ .replica = r, .prefix = prefix, .watcher.changed = on_change };
+	*s = (struct table_stream){
+		.t.replica = replica_get(r), .t.run = read_version, .t.done = on_started,
+		.t.syncs = q->given & QUERY_SYNC || is_behind(r, version),
+		.prefix = g_string_new_len(q->key->str, q->key->len), .version = version,
+		.watcher.changed = on_change, .starting = true,
+	};
+	if (!sse_open(&s->sse, req, &ops)) {
+		free_stream(s);
+		return;
+	}
 	g_queue_push_tail_link(&r->watchers, &s->watcher.link);
-	if (!sse_open(&s->sse, req, &ops))
-		closed(&s->sse);
+	transaction_start(&s->t);
+}
+
+/* An EventSource repeats its URL when it reconnects, so the header overrides "after". */
+void table_stream_open(struct request *req, struct replica *r, const struct query *q)
+{
+	const char *last = request_header(req, "Last-Event-ID");
+	__s64 version = last && last[0] ? head_length(last) : (__s64)q->version;
+
+	if (version < 0)
+		request_fail(req, -EINVAL, "Last-Event-ID must be a version");
+	else
+		open_at(req, r, q, version);
 }

@@ -4,9 +4,9 @@
 #define RINGAPP_TABLE_STREAM_H
 
 #include "http/request.h"
+#include "query.h"
 #include "replica.h"
 
-/* Takes ownership of @prefix and of the reference to @r. */
-void table_stream_open(struct request *req, struct replica *r, GString *prefix);
+void table_stream_open(struct request *req, struct replica *r, const struct query *q);
 
 #endif /* RINGAPP_TABLE_STREAM_H */

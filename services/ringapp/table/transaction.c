@@ -4,15 +4,23 @@
 #include "base/options.h"
 #include "transaction.h"
 
-#define WORKERS	64	/* also the maximum number of commits in flight */
+#define WORKERS	64	/* of a pool; also its maximum number of commits in flight */
 
 static GThreadPool *pool;
+static GThreadPool *call_pool;	/* taking a lock may wait long, and must not delay renewals */
 static GAsyncQueue *finished;
 static struct ev_async wake;
 
-static int left_ms(const struct transaction *t)
+int transaction_left_ms(const struct transaction *t)
 {
 	return MAX(t->deadline - now(), 0) * 1000;
+}
+
+int transaction_put(struct dmring_txn *txn, const GString *key, const GString *value, __u64 ttl_ms)
+{
+	if (ttl_ms)
+		return dmring_txn_put_ttl(txn, key->str, key->len, value->str, value->len, ttl_ms);
+	return dmring_txn_put(txn, key->str, key->len, value->str, value->len, 0);
 }
 
 /* Saves the error message before the next library call overwrites it. */
@@ -28,7 +36,6 @@ static int attempt(struct transaction *t)
 	struct dmring_txn *txn;
 	int result;
 
-	g_clear_pointer(&t->reason, g_free);
 	result = save_error(t, dmring_table_begin(t->replica->table, &txn));
 	if (result)
 		return result;
@@ -38,13 +45,13 @@ static int attempt(struct transaction *t)
 		dmring_table_abort(txn);
 		return result;
 	}
-	t->version = dmring_table_commit(txn, left_ms(t));
+	t->version = dmring_table_commit(txn, transaction_left_ms(t));
 	return save_error(t, t->version);
 }
 
 static int sync_replica(struct transaction *t)
 {
-	return save_error(t, dmring_table_sync(t->replica->table, left_ms(t)));
+	return save_error(t, dmring_table_sync(t->replica->table, transaction_left_ms(t)));
 }
 
 /* The client may know a newer version from another gateway, so sync before failing a condition. */
@@ -53,7 +60,10 @@ static int run_with_retries(struct transaction *t)
 	bool synced = false;
 	int result = -ETIMEDOUT;
 
-	while (left_ms(t)) {
+	while (transaction_left_ms(t)) {
+		g_clear_pointer(&t->reason, g_free);
+		if (t->call)
+			return save_error(t, t->call(t));
 		result = t->syncs ? sync_replica(t) : 0;
 		if (result)
 			return result;
@@ -84,24 +94,28 @@ static void on_wake(struct ev_loop *loop, struct ev_async *w, int events)
 		t->done(t);
 }
 
-static void start_pool(void)
+static void start_pools(void)
 {
 	finished = g_async_queue_new();
 	ev_async_init(&wake, on_wake);
 	ev_async_start(EV_DEFAULT, &wake);
 	pool = g_thread_pool_new(work, NULL, WORKERS, false, NULL);
+	call_pool = g_thread_pool_new(work, NULL, WORKERS, false, NULL);
 }
 
 void transaction_start(struct transaction *t)
 {
 	t->deadline = now() + ringapp_opts.timeout;
-	t->result = t->commits || t->syncs ? -ESTALE : attempt(t);
+	g_clear_pointer(&t->reason, g_free);
+	t->result = save_error(t, replica_check_quorum(t->replica));
+	if (!t->result)
+		t->result = t->commits || t->syncs ? -ESTALE : attempt(t);
 	if (t->result != -ESTALE) {
 		t->done(t);
 		return;
 	}
 	if (!pool)
-		start_pool();
-	if (!g_thread_pool_push(pool, t, NULL))
+		start_pools();
+	if (!g_thread_pool_push(t->call ? call_pool : pool, t, NULL))
 		log_err("cannot start a worker thread; the transaction waits for a free one");
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Browser client that makes a web page a member of a ring. See ringapp(1).
+ * Browser client that makes a web page a member of a ring, and takes locks. See ringapp(1).
  *
  *   import { attach } from "/dmring.js";
  *   const ring = await attach("fleet");
@@ -21,6 +21,7 @@ const BACKOFF_MIN_MS = 50;
 const BACKOFF_MAX_MS = 5000;
 const COMMAND_BYTES = 128;	// for a command's JSON line, without the message lengths
 const LENGTH_BYTES = 6;
+const LOCK_WAIT_S = 20;	// of one request; reverse proxies time out after 30 s or more
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -97,7 +98,7 @@ async function readEvents(body, take, alive) {
 	}
 }
 
-/** The HTTP requests of one member */
+/** The HTTP requests of one member or lock */
 class Gateway {
 	/**
 	 * @param {string} ring
@@ -506,4 +507,117 @@ export async function attach(name, options = {}) {
 		return ring;
 	ring.detach();
 	throw error;
+}
+
+/** A lock in a table. It is renewed four times per `ttl`, and given up a quarter before its end. */
+class Lock {
+	/**
+	 * @param {Gateway} gateway
+	 * @param {string} key
+	 * @param {number} ttl - seconds
+	 */
+	constructor(gateway, key, ttl) {
+		this._gateway = gateway;
+		this._path = `?table/${encodeURIComponent(key)}&`;
+		this._ttl = ttl;
+		this._quarterMs = ttl * 250;
+		this._end = new AbortController();
+		this._until = { monotonic: 0, date: 0 };	// the monotonic clock may stop during sleep
+		this._timer = 0;
+		this._renewals = 0;
+		/** The fencing token */
+		this.token = 0;
+		/** Aborted when the work must stop */
+		this.signal = this._end.signal;
+	}
+
+	/** Unlike `signal`, this does not depend on timers, which a browser may delay. */
+	get held() {
+		if (performance.now() >= this._until.monotonic || Date.now() >= this._until.date)
+			this._expire();
+		return !this.signal.aborted;
+	}
+
+	_expire() {
+		this._end.abort(new Error("the lock is lost: it could not be renewed in time"));
+	}
+
+	/**
+	 * The gateway's promise counts from the time of the request.
+	 * @param {string} query
+	 * @param {string} [body]
+	 */
+	async _request(query, body) {
+		const monotonic = performance.now(), date = Date.now();
+		const init = { method: "POST", body, signal: this.signal };
+		const { token, held } = await (await this._gateway.request(this._path + query, init)).json();
+		const ms = held * 1000 - this._quarterMs;
+
+		this.token = token;
+		if (monotonic + ms <= this._until.monotonic)
+			return;
+		this._until = { monotonic: monotonic + ms, date: date + ms };
+		clearTimeout(this._timer);
+		this._timer = setTimeout(() => this._expire(), monotonic + ms - performance.now());
+	}
+
+	/**
+	 * @param {number} wait - seconds
+	 * @param {string} holder
+	 */
+	async _acquire(wait, holder) {
+		const end = performance.now() + wait * 1000;
+
+		while (!this.token) {
+			const left = Math.min(Math.max(end - performance.now(), 0) / 1000, LOCK_WAIT_S);
+
+			await this._request(`lock&ttl=${this._ttl}&wait=${left.toFixed(3)}`, holder).catch(error => {
+				if (error.status !== 409 || left < LOCK_WAIT_S)
+					throw error;
+			});
+		}
+		this._renewals = setInterval(() => this._renew(), this._quarterMs);
+	}
+
+	/** After another error, the next renewal may still come in time. */
+	_renew() {
+		this._request(`renew=${this.token}`).catch(error => {
+			if (error.status === 412)
+				this._end.abort(error);
+		});
+	}
+
+	/** If the request fails, the lock expires by itself. */
+	async _release() {
+		const init = { method: "POST", signal: AbortSignal.timeout(Math.ceil(this._quarterMs)) };
+
+		this._end.abort(new Error("the lock was released"));
+		clearInterval(this._renewals);
+		clearTimeout(this._timer);
+		await Promise.allSettled([this._gateway.request(`${this._path}unlock=${this.token}`, init)]);
+	}
+}
+
+/**
+ * Waits for a lock, runs `work`, and releases the lock. Rejects if the lock was lost meanwhile.
+ * @template T
+ * @param {string} table
+ * @param {string} key
+ * @param {(lock: Lock) => T | Promise<T>} work
+ * @param {Options & {ttl?: number, wait?: number, holder?: string}} [options] - times in seconds
+ */
+export async function withLock(table, key, work, options = {}) {
+	const { ttl = 10, wait = Infinity, holder = "" } = options;
+	const lock = new Lock(new Gateway(table, options), key, ttl);
+
+	await lock._acquire(wait, holder);
+	try {
+		const result = lock.held ? await work(lock) : undefined;
+
+		if (!lock.held)
+			throw lock.signal.reason;
+		return /** @type {T} */ (result);
+	} finally {
+		await lock._release();
+	}
 }

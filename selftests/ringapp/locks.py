@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Locks over HTTP, and the keeper behind a gateway
+
+    clients, Chromium --> gateways (guest 1) == ring "jobs" == keeper, on a small tmpfs
+"""
+
+import functools
+import json
+import time
+
+import rig
+from browser import Page
+from rig import equal, until
+
+JOBS = "/jobs/?table"
+
+
+@functools.cache
+def set_up(guest):
+    """Returns the keeper and two gateways. The tests run in order, and the last one ends them."""
+    guest.run("ringctl ring add jobs order safe && mkdir /run/jobs && "
+              "mount -t tmpfs -o size=1m none /run/jobs")
+    keeper = guest.start("ringctl table keep jobs /run/jobs/db")
+    keeper.prints("kept in")
+    return keeper, gateway(guest), gateway(guest)
+
+
+def gateway(guest, timeout=100):
+    return guest.gateway(f"jobs open timeout {timeout}")
+
+
+def ask(client, query, status=200, body=None, text=""):
+    return client.ask("POST", f"{JOBS}/{query}", body, status=status, text=text)
+
+
+def lock(client, key, more="ttl=1000", body=None):
+    """Returns the token, and the time until which the lock is certainly held."""
+    sent = time.monotonic()
+    granted = json.loads(ask(client, f"{key}&lock&{more}", body=body).body)
+    return granted["token"], sent + granted["held"]
+
+
+def test_a_lock_works_through_any_gateway(w):
+    _, a, b = set_up(w.guests[0])
+    first = lock(a, "job", body="alice")[0]
+    equal(b.get(JOBS + "/job&sync").decode(), f"token={first} ttl_ms=1000000 alice")
+    ask(b, "job&lock&wait=0", 409, text="held by somebody else")
+    ask(a, "job&lock&wait=0.2", 409)
+    gone = a.send(f"POST {JOBS}/job&lock&ttl=1000 HTTP/1.0\r\n\r\n".encode())
+    waiting = rig.later(lock, a, "job")
+    equal(json.loads(ask(b, f"job&renew={first}").body), {"token": first, "held": 1000})
+    guarded = [{"op": "get", "key": "job", "lock": first}, {"op": "put", "key": "k", "value": "1"}]
+    b.ask("POST", JOBS, json.dumps(guarded))
+    gone.close()
+    assert not waiting.done()
+    ask(b, f"job&unlock={first}", 204)
+    second = waiting.result()[0]
+    assert second > first
+    ask(a, f"job&renew={first}", 412)
+    ask(a, f"job&unlock={first}", 412)
+    guarded[1]["value"] = "2"
+    a.ask("POST", JOBS, json.dumps(guarded), status=412)
+    equal(a.get(JOBS + "/k&sync"), b"1")
+    ask(a, f"job&unlock={second}", 204)
+    w.one.ask("POST", "/config/?table/job&lock", status=501, text="keeper")
+
+
+def test_holders_take_turns(w):
+    holders = []
+
+    def hold(client):
+        for _ in range(3):
+            token = lock(client, "turn")[0]
+            holders.append(token)
+            ask(client, f"turn&renew={token}")
+            holders.append(token)
+            ask(client, f"turn&unlock={token}", 204)
+
+    rig.together(hold, set_up(w.guests[0])[1:] * 3)
+    equal(holders, sorted(2 * list(set(holders))))
+    equal(len(holders), 36)
+
+
+def test_a_lock_outlives_its_gateway(w):
+    other, doomed = set_up(w.guests[0])[1], gateway(w.guests[0])
+    kept = lock(doomed, "kept")[0]
+    token, held_until = lock(doomed, "orphan", "ttl=3")
+    doomed.process.signal("KILL")
+    assert lock(other, "orphan")[0] > token
+    assert time.monotonic() > held_until
+    ask(other, f"kept&renew={kept}")
+
+
+def test_a_page_stops_before_the_next_holder(w):
+    _, a, b = set_up(w.guests[0])
+    page = Page(a.url + "/metrics")
+    page.run("window.withLock = (await import('/dmring.js')).withLock")
+    token = page.run("return withLock('jobs', 'a&b', lock => lock.token, { ttl: 1000 })")
+    assert lock(b, "a%26b", "wait=0&ttl=1000")[0] > token
+    equal(page.run("return withLock('jobs', 'a&b', () => 0, { wait: 0 }).catch(e => e.status)"),
+          409)
+
+    def outlasts_its_ttl():
+        """False if the machine has stalled"""
+        return page.run("""return new Promise(resolve => {
+            window.outcome = withLock("jobs", "page", lock => new Promise(stop => {
+                window.lock = lock;
+                lock.signal.onabort = stop;
+                setTimeout(() => lock.held && resolve(true), 3500);
+            }), { ttl: 3 }).catch(error => resolve(false) || error.message); })""")
+
+    until(outlasts_its_ttl)
+    a.process.signal("STOP")
+    lock(b, "page")
+    held = page.run("return lock.held")
+    a.process.signal("CONT")
+    equal(held, False)
+    assert "lock is lost" in page.run("return outcome")
+    page.close()
+
+
+def test_the_gateway_reads_the_keepers_memory(w):
+    keeper, a, _ = set_up(w.guests[0])
+    a.get(JOBS + "&sync")
+
+    def arenas(process):
+        maps = w.guests[0].run(f"cat /proc/{process.pid}/maps").splitlines()
+        return {(line.split()[1], line.split()[4]) for line in maps if "dmring-table" in line}
+
+    until(lambda: arenas(a.process) & {("r--s", inode) for _, inode in arenas(keeper)})
+
+
+def test_an_unknown_outcome_leaves_no_lock(w):
+    keeper, a, _ = set_up(w.guests[0])
+    hasty = gateway(w.guests[0], 1)
+
+    def times_out():
+        """False if the machine has stalled, and the gateway has sent nothing"""
+        until(lambda: hasty.ask("GET", JOBS + "&sync", status=None).status == 200)
+        keeper.signal("STOP")
+        status = ask(hasty, "unsure&lock&ttl=1000", None).status
+        keeper.signal("CONT")
+        return status == 504
+
+    until(times_out)
+    a.get(JOBS + "&sync")
+    lock(a, "unsure")
+    hasty.process.stop()
+
+
+def test_failing_keepers_are_named(w):
+    guest = w.guests[0]
+    keeper, a, b = set_up(guest)
+    guest.run("cat /dev/zero >/run/jobs/filler 2>/dev/null", 1)
+    until(lambda: a.ask("PUT", JOBS + "/big", "x" * 10000, status=None).status == 507)
+    a.ask("PUT", JOBS + "/more", "v", status=507, text="No space left")
+    a.get(JOBS + "/more", status=404)
+    guest.run("rm /run/jobs/filler")
+    until(lambda: a.ask("PUT", JOBS + "/more", "v", status=None).status < 300)
+
+    lock(a, "last")
+    waiting = b.send(f"POST {JOBS}/last&lock&wait=1000 HTTP/1.0\r\n\r\n".encode())
+    ask(b, "last&lock&wait=0", 409)
+    b.process.stop()
+    assert b"shutting down" in waiting.makefile("rb").read()
+
+    hasty = gateway(guest, 1)
+    keeper.stop()
+    until(lambda: b"waiting for the keeper on host" in
+          hasty.ask("PUT", JOBS + "/more", "v", status=503).body)
+    for client in (a, hasty):
+        client.process.stop()

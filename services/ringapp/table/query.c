@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The query of a table request. Unknown parameters are errors, so that none is silently ignored. */
+#include <math.h>
+
+#include <dmring_table.h>
+
+#include "http/head.h"
+#include "query.h"
+
+#define TABLE		"table"
+#define ENCODED		"percent-encoded; write \"%\" as %25"
+#define FENCING_TOKEN	"the lock's fencing token"
+
+/* "+" is not a space. */
+static bool take_key(struct query *q, const char *text)
+{
+	g_autoptr(GBytes) bytes = g_uri_unescape_bytes(text, -1, NULL, NULL);
+
+	if (bytes)
+		g_string_append_len(q->key, g_bytes_get_data(bytes, NULL), g_bytes_get_size(bytes));
+	return bytes;
+}
+
+static bool take_version(struct query *q, const char *text)
+{
+	q->version = head_length(text);
+	return (__s64)q->version >= 0;
+}
+
+/* Negative if @text is not a decimal number */
+static double seconds_of(const char *text)
+{
+	char *end;
+	double seconds = g_ascii_strtod(text, &end);
+
+	return !text[0] || *end || text[strspn(text, "0123456789.")] ? -1 : seconds;
+}
+
+__u64 query_ttl_ms(double seconds)
+{
+	return seconds >= 0.001 && seconds * 1000 <= DMRING_TABLE_TTL_MAX ?
+	       llround(seconds * 1000) : 0;
+}
+
+static bool take_ttl(struct query *q, const char *text)
+{
+	q->ttl_ms = query_ttl_ms(seconds_of(text));
+	return q->ttl_ms;
+}
+
+static bool take_wait(struct query *q, const char *text)
+{
+	q->wait = seconds_of(text);
+	return q->wait >= 0;
+}
+
+static bool take_nothing(struct query *q, const char *text)
+{
+	return !text[0];
+}
+
+/* Without @take, the value is ignored. */
+static const struct param {
+	const char *name;
+	unsigned int bit;
+	bool (*take)(struct query *q, const char *text);
+	const char *expected;
+} params[] = {
+	{ "token", QUERY_TOKEN, NULL, NULL },
+	{ "sync", QUERY_SYNC, NULL, NULL },
+	{ "prefix", QUERY_PREFIX, take_key, ENCODED },
+	{ "after", QUERY_AFTER, take_version, "a version" },
+	{ "ttl", QUERY_TTL, take_ttl, QUERY_TTL_RANGE },
+	{ "wait", QUERY_WAIT, take_wait, "a number of seconds" },
+	{ "lock", QUERY_LOCK, take_nothing, "given without a value" },
+	{ "renew", QUERY_RENEW, take_version, FENCING_TOKEN },
+	{ "unlock", QUERY_UNLOCK, take_version, FENCING_TOKEN },
+	{ }
+};
+
+const char *query_name(unsigned int set)
+{
+	const struct param *p = params;
+
+	while (!(p->bit & set))
+		p++;
+	return p->name;
+}
+
+static char *take_param(struct query *q, char *text)
+{
+	const char *name = strsep(&text, "=");
+	const struct param *p = params;
+
+	while (p->name && strcmp(p->name, name))
+		p++;
+	if (!p->name)
+		return g_strdup_printf("unknown parameter \"%s\"; in a key, write \"&\" as %%26",
+				       name);
+	if (q->given & p->bit)
+		return g_strdup_printf("the parameter \"%s\" is given twice", name);
+	q->given |= p->bit;
+	if (p->take && !p->take(q, text ?: ""))
+		return g_strdup_printf("the parameter \"%s\" must be %s", name, p->expected);
+	return NULL;
+}
+
+/* @text follows "table". Some HTTP libraries add "=" to a parameter without a value. */
+static char *take_target(struct query *q, const char *text)
+{
+	q->entry = text[0] == '/';
+	if (q->entry)
+		return take_key(q, text + 1) ? NULL : g_strdup("the key must be " ENCODED);
+	if (text[0] && text[1])
+		return g_strdup("the parameter \"table\" has no value; use ?table/KEY");
+	return NULL;
+}
+
+bool query_is_for_table(const char *text)
+{
+	return text && g_str_has_prefix(text, TABLE) && strchr("/&=", text[strlen(TABLE)]);
+}
+
+char *query_parse(struct query *q, const char *text)
+{
+	g_auto(GStrv) parts = g_strsplit(text, "&", 0);
+	char **part, *error;
+
+	*q = (struct query){ .key = g_string_new(NULL) };
+	error = take_target(q, parts[0] + strlen(TABLE));
+	for (part = parts + 1; *part && !error; part++)
+		error = **part ? take_param(q, *part) : NULL;
+	return error;
+}
