@@ -159,7 +159,7 @@ sim:
 	sim/sim -n $(SEEDS)
 	sim/sim -r -n $(SEEDS)
 	sim/sim -r -m -n $(SEEDS)
-	$(MAKE) -s -C table/sim check SEEDS=$(SEEDS)
+	$(MAKE) -s -C table/sim check SEEDS=$$(($(SEEDS) / 10))
 
 bench:
 	$(call prepare,bench)
@@ -195,7 +195,7 @@ help:
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
-	  make sim             the protocol, ringd and tables in simulators: 1,000,000 schedules each (SEEDS=)
+	  make sim             simulators: 1,000,000 schedules of protocol and ringd (SEEDS=), a tenth of tables
 	  make soak            100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)

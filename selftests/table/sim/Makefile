@@ -30,8 +30,10 @@ $(OUT)/%.o: $(TABLE)/%.c
 check: all
 	$(OUT)/sim -n $(SEEDS)
 
-mutants:
-	RULES=../ulib/table/keeper ../../lib/mutants.sh table/sim ./sim -n 100000 -q
+# The faults prove something only if the same schedules pass without them.
+mutants: all
+	$(OUT)/sim -n $(SEEDS) >/dev/null
+	RULES=../ulib/table/keeper ../../lib/mutants.sh table/sim ./sim -n $(SEEDS) -q
 
 clean:
 	$(RM) $(OUT)/*.[od] $(OUT)/sim

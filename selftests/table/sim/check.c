@@ -260,15 +260,16 @@ void check_joiner(const struct member *m)
 	const struct epoch *live = &w.epoch[table_of(head())];
 
 	if (m->disk && !m->disk->touched && own < live && own->began < live->began &&
-	    !live->forced && !w.era && last_acknowledged(m->fallback.commit, true))
+	    !live->forced && !w.era && !w.replanted &&
+	    last_acknowledged(m->fallback.commit, true))
 		fail("(a) the table of disk %d is replaced by a later one", m->host);
 }
 
 void check_replacement(const struct image *file, const struct image *live, bool set_aside)
 {
 	int commit = last_acknowledged(file->commit, false);
-	/* After an exempt rollback, such a commit looks like one that was in flight. */
-	bool unknown = w.deceived &&
+	/* The file does not record the loss, and its commit looks like one that was in flight. */
+	bool unknown = (w.deceived || mark_of(file) < w.misjudged) &&
 		       dmt_mark(&file->voters, w.commit[commit].version) > file->voters.durable;
 
 	w.totals.set_aside += set_aside;

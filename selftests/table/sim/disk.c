@@ -38,6 +38,8 @@ static void store(struct disk *d, const struct image *taken)
 		aside = dmt_is_superseded(&old, taken->id, taken->version, &taken->voters);
 		check_replacement(&d->file, taken, aside);
 	}
+	if (d->debt.table != table_of(taken))
+		d->debt = (struct debt){ .table = table_of(taken), .promised = d->debt.promised };
 	d->touched |= d->floor.began > taken->voters.began;
 	image_copy(&d->file, taken);
 	d->stored = d->copy;
@@ -57,7 +59,8 @@ static int perform(struct disk *d)
 	if (d->duty == DMT_STORE)
 		store(d, taken);
 	else if (d->duty == DMT_PROMISE)
-		d->floor = dmt_floor_promised(d->floor, &d->file.voters, &taken->voters);
+		d->floor = dmt_floor_promised(d->floor, &d->file.voters, d->file.version,
+					      taken->voters.began);
 	else if (d->duty != DMT_REST)
 		d->floor = dmt_floor_raised(d->floor, &d->file.voters, d->file.version);
 	if (d->duty == DMT_PROMISE || d->duty == DMT_SETTLE)
@@ -72,7 +75,6 @@ static void note_debt(struct disk *d, const struct report *r)
 		d->debt.promised = r->began;
 	if (!r->voter.stored)
 		return;
-	d->debt.table = table_of(&d->file);
 	d->debt.began = r->began;
 	d->debt.mark = r->voter.stored;
 }

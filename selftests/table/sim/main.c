@@ -19,6 +19,14 @@ static bool fails(__u64 seed)
 	return false;
 }
 
+static bool cases_fail(void)
+{
+	if (setjmp(w.failed))
+		return true;
+	cases_run();
+	return false;
+}
+
 static void print_totals(const struct totals *t)
 {
 	printf("# %lu durable commits, %lu power cuts, %lu restores by a majority\n", t->durable,
@@ -35,7 +43,7 @@ static void print_totals(const struct totals *t)
 	printf("# %lu files set aside\n", t->set_aside);
 }
 
-static int usage(void)
+static int explain(void)
 {
 	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-t SEED] [-q]\n%s",
 	       "  -t  run one schedule with a trace\n"
@@ -46,6 +54,7 @@ static int usage(void)
 int main(int argc, char **argv)
 {
 	__u64 first = 1, count = 1000, done, failed = 0, most = 10;
+	bool bad;
 	int opt;
 
 	while ((opt = getopt(argc, argv, "n:s:t:q")) != -1) {
@@ -56,14 +65,19 @@ int main(int argc, char **argv)
 		else if (opt == 'q')
 			most = 1;
 		else
-			return usage();
+			return explain();
 		w.trace |= opt == 't';
 	}
-	printf("KTAP version 1\n1..1\n");
+	printf("KTAP version 1\n1..2\n");
+	bad = cases_fail();
+	printf("%sok 1 directed cases\n", bad ? "not " : "");
+	if (bad && most == 1)
+		return 1;
 	for (done = 0; done < (w.trace ? 1 : count) && failed < most; done++)
 		failed += fails(first + done);
 	print_totals(&w.totals);
-	printf("%sok 1 %llu schedules, %llu violations\n", failed ? "not " : "", done, failed);
-	printf("# Totals: pass:%d fail:%d xfail:0 xpass:0 skip:0 error:0\n", !failed, !!failed);
-	return !!failed;
+	printf("%sok 2 %llu schedules, %llu violations\n", failed ? "not " : "", done, failed);
+	printf("# Totals: pass:%d fail:%d xfail:0 xpass:0 skip:0 error:0\n", !bad + !failed,
+	       bad + !!failed);
+	return bad || failed;
 }

@@ -5,7 +5,7 @@
 #include "sim.h"
 
 #define EVENTS		2000
-#define CALM_ROUNDS	40
+#define CALM_ROUNDS	60
 #define ALL_HOSTS	(BIT(w.hosts) - 1)
 
 /* The options that most keepers of this schedule have; one in @odd differs */
@@ -233,6 +233,7 @@ static void use_backup(void)
 	d = w.backup.version ? touch_disk("file from a backup") : NULL;
 	if (d) {
 		image_copy(&d->file, &w.backup);
+		w.replanted = true;
 		d->damaged = false;
 	}
 }
@@ -248,6 +249,7 @@ static void forget(struct member *m)
 	if (m->phase != DOWN || !is_writable() || !ring_forget(m->host))
 		return;
 	if (one_in(4)) {
+		w.misjudged = mark_of(head());
 		accept_loss();
 		return;
 	}
@@ -311,28 +313,29 @@ static void run_events(void)
 
 /* ---- calm ---- */
 
-static void run_all(void)
+static void run_all(bool settled)
 {
 	w.now += SECOND;
 	for_each_member(m) {
-		member_run(m, STEPS, true);
+		member_run(m, STEPS, settled);
 		while (disk_run(m, false))
 			;
 		ring_report(m);
 	}
 }
 
+/* An election goes ahead without some members only after all have had time to bid. */
 static void come_to_rest(void)
 {
 	int idle = 0;
 
-	for (int i = 0; i < CALM_ROUNDS && idle < 4; i++) {
-		int steps = w.steps;
+	for (int i = 0; i < CALM_ROUNDS && idle < 5; i++) {
+		int before = w.steps + w.round;
 
-		run_all();
-		idle = steps == w.steps ? idle + 1 : 0;
+		run_all(idle >= 2);
+		idle = before == w.steps + w.round ? idle + 1 : 0;
 	}
-	if (idle < 4)
+	if (idle < 5)
 		fail("(d) the table does not come to rest");
 }
 

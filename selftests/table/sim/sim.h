@@ -167,6 +167,8 @@ struct totals {
  * @forked: a loss was accepted, and some disk may still have the other history
  * @cached: some keeper has had the option nosync
  * @deceived: an exempt rollback has decided an election
+ * @replanted: the operator has put a backup on a disk
+ * @misjudged: the mark at which the operator has last forced out a disk that still existed
  */
 struct world {
 	__u64 random;
@@ -177,7 +179,8 @@ struct world {
 	__u64 now;
 	__u64 behind[HOSTS];
 	int round, copies, era, skips;
-	bool forked, cached, deceived;
+	bool forked, cached, deceived, replanted;
+	__u64 misjudged;
 	int steps, epochs, commits;
 
 	struct totals totals;
@@ -279,6 +282,9 @@ void check_history(void);
 bool must_commit(void);
 bool must_restore(void);
 void accept_loss(void);
+
+/* cases.c */
+void cases_run(void);
 
 /* schedule.c */
 void schedule_run(__u64 seed);

@@ -19,13 +19,18 @@ enum dmt_duty dmt_next_duty(const struct dmt_floor *floor, const struct dmt_vote
 	return settle || floor->began != offered->began ? DMT_SETTLE : DMT_RAISE;
 }
 
-/* A new floor does not vouch for a file that was there before it. */
+/*
+ * Readers of the new epoch may rely on all that the file has, so the floor records it. But a new
+ * floor does not vouch for a file that was there before it.
+ */
 struct dmt_floor dmt_floor_promised(struct dmt_floor floor, const struct dmt_voters *stored,
-				    const struct dmt_voters *offered)
+				    __u64 version, __u64 epoch)
 {
-	if (!floor.version && !stored->began)
-		floor.began = offered->began;
-	floor.version = offered->began;
+	if (!floor.version && !version)
+		floor.began = epoch;
+	else if (!dmt_is_outdated(&floor, stored, version))
+		floor = dmt_floor_raised(floor, stored, version);
+	floor.version = epoch > floor.version ? epoch : floor.version;
 	return floor;
 }
 

@@ -35,7 +35,7 @@ enum dmt_duty dmt_next_duty(const struct dmt_floor *floor, const struct dmt_vote
 			    bool behind, bool settle);
 /* In the following, @stored and @version describe the file. They are zero if it has no state. */
 struct dmt_floor dmt_floor_promised(struct dmt_floor floor, const struct dmt_voters *stored,
-				    const struct dmt_voters *offered);
+				    __u64 version, __u64 epoch);
 struct dmt_floor dmt_floor_raised(struct dmt_floor floor, const struct dmt_voters *stored,
 				  __u64 version);
 /* May the file be older than one that the keeper has had? */

@@ -337,6 +337,17 @@ static struct dmt_verdict judge_creation(const struct dmt_ballot *ballot)
 	return verdict;
 }
 
+static bool is_any_written(const struct dmt_ballot *ballot)
+{
+	const struct dmt_bid *b;
+
+	for_each_bid(b, ballot) {
+		if (b->id)
+			return true;
+	}
+	return false;
+}
+
 struct dmt_verdict dmt_recovery_decide(const struct dmt_ballot *ballot)
 {
 	const struct dmt_bid *best = find_best(ballot);
@@ -345,7 +356,7 @@ struct dmt_verdict dmt_recovery_decide(const struct dmt_ballot *ballot)
 	if (!best)
 		return judge_creation(ballot);
 	verdict = judge(ballot, best);
-	if (!best->id && (verdict.ruling != DMT_RESTORE || !(best->flags & DMT_DISK)))
+	if (!is_any_written(ballot) && (verdict.ruling != DMT_RESTORE || !(best->flags & DMT_DISK)))
 		return judge_creation(ballot);
 	if (verdict.ruling < DMT_CREATE && first_with(ballot, DMT_IMPATIENT))
 		verdict.ruling = DMT_SALVAGE;

@@ -55,7 +55,10 @@ static int set_floor(struct dmt_disk *d, struct dmt_floor floor, bool sync)
 
 static int promise(struct dmt_disk *d)
 {
-	struct dmt_floor floor = dmt_floor_promised(d->floor, &d->stored.voters, &d->taken.voters);
+	const struct dmt_step *step = d->stored.snapshot.step;
+	struct dmt_floor floor = dmt_floor_promised(d->floor, &d->stored.voters,
+						    step ? step->version : 0,
+						    d->taken.voters.began);
 
 	return set_floor(d, floor, true);
 }

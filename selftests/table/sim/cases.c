@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Directed cases, for faults that fewer than one in 10,000 schedules would show. The ring has the
+ * hosts 0, 1 and 2.
+ */
+#include "sim.h"
+
+#define BORN	100
+#define ALL	0x7
+
+#define expect(condition) \
+	((void)((condition) || (fail("%s: expected %s", __func__, #condition), 0)))
+
+static struct dmt_voters founded;
+
+static struct dmt_bid file(int host, __u64 began, __u64 version, unsigned int voters)
+{
+	struct dmt_bid b = {
+		.node = host, .flags = DMT_MODERN | DMT_CREATES | DMT_KEEPS | DMT_DISK, .id = 1,
+		.version = version, .floor = version, .voters = { .born = BORN, .began = began },
+	};
+
+	for (int h = 0; h < HOSTS; h++) {
+		if (voters & BIT(h))
+			dmt_voters_add(&b.voters, h, DMT_VOTES);
+	}
+	return b;
+}
+
+static enum dmt_ruling elect(const struct dmt_bid *bid, size_t count, __u64 now)
+{
+	const struct dmt_bid *bids[] = { bid, bid + (count > 1), bid + count - 1 };
+	struct dmt_ballot ballot = { bids, count, 3, 3, true };
+	struct dmt_verdict verdict = dmt_recovery_decide(&ballot);
+
+	if (verdict.ruling >= DMT_CREATE)
+		dmt_recovery_found(&ballot, &verdict, now, &founded);
+	return verdict.ruling;
+}
+
+/* Host 2 may have stored the promised epoch, without a commit that hosts 0 and 1 wrote late. */
+static void later_promise(void)
+{
+	struct dmt_bid b[] = { file(0, BORN, 110, ALL), file(1, BORN, 110, ALL) };
+
+	expect(elect(b, 2, 1) == DMT_RESTORE && founded.flags & DMT_AGREED);
+	b[1].floor = 200;
+	expect(elect(b, 2, 1) == DMT_RESTORE && !(founded.flags & DMT_AGREED));
+}
+
+static void long_old_epoch(void)
+{
+	struct dmt_bid b[] = { file(0, BORN, 900, ALL), file(1, 200, 210, ALL) };
+
+	expect(elect(b, 2, 1) == DMT_RESTORE && founded.gap[0].resumed == 210);
+}
+
+/* The file is from the time when host 0 was the only voter. */
+static void old_voters(void)
+{
+	struct dmt_bid b = file(0, BORN, 110, BIT(0));
+
+	b.flags |= DMT_OUTDATED;
+	expect(elect(&b, 1, 1) == DMT_AWAIT_DISK);
+}
+
+/* The replica was cut off before the first keeper joined. */
+static void stale_replica(void)
+{
+	struct dmt_bid replica = file(0, BORN, 105, 0), keeper = file(1, BORN, 110, ALL);
+
+	replica.flags = DMT_MODERN;
+	expect(elect(&replica, 1, 1000) == DMT_SALVAGE);
+	expect(dmt_must_give_way(&keeper, 1, &founded, false));
+}
+
+/* Only host 2 has stored the first commit, which gave the table its ID. */
+static void discarded_first_commit(void)
+{
+	struct dmt_bid b[] = { file(0, 200, 201, ALL), file(1, 200, 201, ALL),
+			       file(2, BORN, 110, ALL) };
+	struct dmt_bid other = file(0, 500, 510, BIT(0));
+
+	b[0].id = 0;
+	b[1].id = 0;
+	other.voters.born = 500;
+	expect(elect(b, 2, 1) == DMT_RESTORE && !dmt_must_give_way(&b[2], 0, &founded, false));
+	expect(elect(b, 3, 1) == DMT_RESTORE && !dmt_must_give_way(&other, 0, &founded, false));
+	/* A new table would give way to host 2 for ever. */
+	b[0].flags |= DMT_OUTDATED;
+	b[1] = (struct dmt_bid){ .node = 1, .flags = b[1].flags };
+	expect(elect(b, 3, 1) == DMT_AWAIT_DISK);
+}
+
+/* Two partitions accept the loss, each with its clock behind. */
+static void twin_salvages(void)
+{
+	struct dmt_bid b = file(0, BORN, 110, ALL);
+	__u64 first;
+
+	b.flags |= DMT_IMPATIENT;
+	expect(elect(&b, 1, 1) == DMT_SALVAGE);
+	first = founded.began;
+	expect(elect(&b, 1, 2) == DMT_SALVAGE && founded.began != first);
+}
+
+/* Readers may see a restored commit that the keeper has stored, but has never reported. */
+static void promise_covers_file(void)
+{
+	struct dmt_floor floor = { 109, BORN, 109 };
+	struct dmt_bid b = file(0, BORN, 110, ALL);
+
+	expect(!dmt_is_outdated(&floor, &b.voters, 109));
+	floor = dmt_floor_promised(floor, &b.voters, 110, 200);
+	expect(dmt_is_outdated(&floor, &b.voters, 109) && !dmt_is_outdated(&floor, &b.voters, 110));
+}
+
+static void nosync_waits_for_its_record(void)
+{
+	struct dmt_voters v = file(0, BORN, 110, BIT(0)).voters;
+	struct dmt_voter keeper = { .flags = DMT_ASYNC, .stored = 111 };
+
+	dmt_voters_join(&v, 110, &keeper, NULL, 3);
+	expect(dmt_voters_visible(&v) < 110);
+	dmt_voters_stored(&v, 110, BORN, &keeper);
+	expect(dmt_voters_visible(&v) == ~0ULL);
+}
+
+/* The other keepers were not gone after all, and have restored the table without host 0. */
+static void forced_out(void)
+{
+	struct dmt_bid alone = file(0, BORN, 120, ALL);
+	struct dmt_bid b[] = { file(1, BORN, 110, ALL), file(2, BORN, 110, ALL) };
+
+	dmt_voters_add(&alone.voters, 0, DMT_PRESENT);
+	expect(!dmt_voters_forget(&alone.voters, 111, 1));
+	expect(!dmt_voters_forget(&alone.voters, 111, 2));
+	expect(elect(b, 2, 1000) == DMT_RESTORE && dmt_is_superseded(&alone, 1, 1001, &founded));
+}
+
+void cases_run(void)
+{
+	later_promise();
+	long_old_epoch();
+	old_voters();
+	stale_replica();
+	discarded_first_commit();
+	twin_salvages();
+	promise_covers_file();
+	nosync_waits_for_its_record();
+	forced_out();
+}
