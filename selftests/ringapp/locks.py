@@ -17,16 +17,18 @@ JOBS = "/jobs/?table"
 
 @functools.cache
 def set_up(guest):
-    """Returns the keeper and two gateways. The tests run in order, and the last one ends them."""
-    guest.run("ringctl ring add jobs order safe && mkdir /run/jobs && "
-              "mount -t tmpfs -o size=1m none /run/jobs")
+    """Returns the keeper, a gateway of root and one of www-data. The last test ends them."""
+    guest.run("ringctl ring add jobs order safe group 33 mode 0660 && mkdir /run/jobs && "
+              "mount -t tmpfs -o size=1m none /run/jobs && "
+              "install -D services/ringapp/ringapp /run/www/ringapp")
     keeper = guest.start("ringctl table keep jobs /run/jobs/db")
     keeper.prints("kept in")
-    return keeper, gateway(guest), gateway(guest)
+    return keeper, gateway(guest), gateway(
+        guest, before="PATH=/run/www:/usr/bin setpriv --reuid 33 --regid 33 --clear-groups")
 
 
-def gateway(guest, timeout=100):
-    return guest.gateway(f"jobs open timeout {timeout}")
+def gateway(guest, timeout=100, before=""):
+    return guest.gateway(f"jobs open timeout {timeout}", before=before)
 
 
 def ask(client, query, status=200, body=None, text=""):
@@ -61,7 +63,14 @@ def test_a_lock_works_through_any_gateway(w):
     guarded[1]["value"] = "2"
     a.ask("POST", JOBS, json.dumps(guarded), status=412)
     equal(a.get(JOBS + "/k&sync"), b"1")
+    command = w.guests[0].start("ringctl table lock jobs job -- sh -c 'echo held; exec sleep 900'")
+    ask(a, f"job&renew={second}")
+    assert "held" not in command.output()
     ask(a, f"job&unlock={second}", 204)
+    command.prints("held")
+    ask(a, "job&lock&wait=0", 409)
+    command.signal("TERM")
+    lock(a, "job")
     w.one.ask("POST", "/config/?table/job&lock", status=501, text="keeper")
 
 
@@ -120,14 +129,15 @@ def test_a_page_stops_before_the_next_holder(w):
 
 
 def test_the_gateway_reads_the_keepers_memory(w):
-    keeper, a, _ = set_up(w.guests[0])
-    a.get(JOBS + "&sync")
+    keeper, *gateways = set_up(w.guests[0])
 
     def arenas(process):
         maps = w.guests[0].run(f"cat /proc/{process.pid}/maps").splitlines()
         return {(line.split()[1], line.split()[4]) for line in maps if "dmring-table" in line}
 
-    until(lambda: arenas(a.process) & {("r--s", inode) for _, inode in arenas(keeper)})
+    for client in gateways:
+        client.get(JOBS)
+        until(lambda: arenas(client.process) & {("r--s", inode) for _, inode in arenas(keeper)})
 
 
 def test_an_unknown_outcome_leaves_no_lock(w):

@@ -9,7 +9,7 @@
 #define ENTRY_COST	512	/* approximate size of an entry's json-c objects, in bytes */
 #define LISTINGS	4	/* of the maximum size that may be in memory at once */
 
-struct json_object *listing_entry_json(const struct dmring_entry *e)
+static struct json_object *entry_json(const struct dmring_entry *e)
 {
 	struct json_object *o = json_object_new_object();
 
@@ -27,9 +27,9 @@ __u64 listing_ttl(struct dmring_txn *txn, const struct dmring_entry *e)
 	return ms > 0 ? MAX(ms / 1000, 1) : 0;
 }
 
-struct json_object *listing_read_json(struct dmring_txn *txn, const struct dmring_entry *e)
+struct json_object *listing_entry_json(struct dmring_txn *txn, const struct dmring_entry *e)
 {
-	struct json_object *o = listing_entry_json(e);
+	struct json_object *o = entry_json(e);
 	__u64 ttl = e->value ? listing_ttl(txn, e) : 0;
 
 	if (ttl)
@@ -56,7 +56,7 @@ struct json_object *listing_of_changes(const struct entries *changes, const GStr
 			json_object_put(list);
 			return NULL;
 		}
-		json_object_array_add(list, listing_entry_json(e));
+		json_object_array_add(list, entry_json(e));
 	}
 	return list;
 }
@@ -74,7 +74,7 @@ static int list_entry(const struct dmring_entry *e, void *arg)
 	size_t cost = cost_of(e);
 	struct listing *l = arg;
 
-	json_object_array_add(l->list, listing_read_json(l->txn, e));
+	json_object_array_add(l->list, listing_entry_json(l->txn, e));
 	*l->held += cost;
 	all_held += cost;
 	if (*l->held > ringapp_opts.backlog)

@@ -8,14 +8,11 @@
 #include "common/ev/json-util.h"
 #include "common/proto/entries.h"
 
-/* {"key", "value", "version"}; the value is null for an absent entry. */
-struct json_object *listing_entry_json(const struct dmring_entry *e);
-
 /* The entry's remaining time in whole seconds, at least 1; or 0 if it does not expire */
 __u64 listing_ttl(struct dmring_txn *txn, const struct dmring_entry *e);
 
-/* listing_entry_json() for an entry that was read in @txn, with "ttl" if it expires */
-struct json_object *listing_read_json(struct dmring_txn *txn, const struct dmring_entry *e);
+/* {"key", "value", "version"}, and "ttl" if it expires. The value is null for an absent entry. */
+struct json_object *listing_entry_json(struct dmring_txn *txn, const struct dmring_entry *e);
 
 /* The array of the @changes with @prefix; NULL if it exceeds the limit of one listing */
 struct json_object *listing_of_changes(const struct entries *changes, const GString *prefix);

@@ -92,7 +92,7 @@ static int apply(const struct op *op, struct dmring_txn *txn, struct json_object
 	if (err)
 		e = absent;
 	declines = !meets_conditions(op, &e);
-	json_object_array_add(results, gets || declines ? listing_read_json(txn, &e) : NULL);
+	json_object_array_add(results, gets || declines ? listing_entry_json(txn, &e) : NULL);
 	if (gets || declines)
 		return declines ? TRANSACTION_DECLINED : 0;
 	if (!op->value)
