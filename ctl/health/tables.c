@@ -93,7 +93,8 @@ static void check_state(struct json_object *report, const struct subject *s,
 }
 
 /* A loaded table is opened only through this host's keeper; otherwise that would copy it. */
-static void check_replicas(struct json_object *report, const struct subject *s, bool configured)
+static void check_replicas(struct json_object *report, const struct subject *s,
+			   const struct conf_table *configured)
 {
 	struct table_census census;
 
@@ -112,6 +113,9 @@ static void check_replicas(struct json_object *report, const struct subject *s, 
 			       "table \"%s\" is not loaded: %s", s->name,
 			       census.waiting ? "its replicas wait for a keeper" :
 			       "it has no replica");
+	else if (configured && !configured->nosync && !census.keepers && !census.legacy)
+		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",
+			       "writes to table \"%s\" fail: no keeper is running", s->name);
 	else if (census.failed)
 		report_problem(report, s, DEGRADED, "\"ringctl status\" lists them; restart them",
 			       "%u replicas of table \"%s\" have failed", census.failed, s->name);

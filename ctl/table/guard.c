@@ -95,23 +95,23 @@ static int supervise(pid_t command, int deadlines, int signals, timer_t timer)
  * Only the command stays in the caller's process group, which may own the terminal. A new group is
  * not enough: the guard's death could then orphan the caller's group, which would get SIGHUP.
  */
-void guard_run(const struct guard_opts *opts, int fd)
+int guard_run(const struct guard_opts *opts, int fd)
 {
 	int signals = signalfd(-1, &opts->signals, SFD_CLOEXEC | SFD_NONBLOCK);
 	timer_t timer;
 	pid_t command;
 
 	if (signals < 0 || !fence_create_timer(&timer))
-		_exit(log_err("cannot create the fencing timer: %m"));
+		return log_err("cannot create the fencing timer: %m");
 	read_deadline(fd, timer);
 	if (!opts->unconfined && !confine())
-		_exit(log_err("cannot create a PID namespace for the command: %m" HINT));
+		return log_err("cannot create a PID namespace for the command: %m" HINT);
 	command = opts->unconfined ? spawn_fork(SIGKILL) : fork();
 	if (!command)
 		_exit(exec_command(opts));
 	if (command < 0)
-		_exit(log_err("cannot run %s: %m", opts->command[0]));
+		return log_err("cannot run %s: %m", opts->command[0]);
 	setsid();
 	try_realtime();
-	_exit(supervise(command, fd, signals, timer));
+	return supervise(command, fd, signals, timer);
 }

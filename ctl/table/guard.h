@@ -22,9 +22,9 @@ struct guard_opts {
 
 /*
  * For a new child process. It reads deadlines from the socket @fd, the first one before it starts
- * the command. Each is a __u64 as in fence_set_deadline(). It exits with the command's status.
+ * the command. Each is a __u64 as in fence_set_deadline(). Returns the exit status.
  */
-_Noreturn void guard_run(const struct guard_opts *opts, int fd);
+int guard_run(const struct guard_opts *opts, int fd);
 
 /* The exit status that a shell reports for the result @status of waitpid() */
 int guard_exit_status(int status);

@@ -115,7 +115,7 @@ static int start_guard(struct lock *l)
 	}
 	l->guard = spawn_fork(SIGKILL);
 	if (!l->guard)
-		guard_run(&l->opts, fds[1]);
+		_exit(guard_run(&l->opts, fds[1]));
 	return l->guard < 0 ? log_err("cannot run %s: %m", *l->opts.command) : STATUS_OK;
 }
 

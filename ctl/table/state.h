@@ -20,6 +20,7 @@
  * @loaded: the number of those that have the table
  * @waiting: of those that do not have it yet
  * @failed: of those that have failed
+ * @legacy: of those with an older library, which do not tell whether they are keepers
  * @keepers: the number of elements in @keeper
  * @keeper: the running keepers
  */
@@ -27,6 +28,7 @@ struct table_census {
 	unsigned int loaded;
 	unsigned int waiting;
 	unsigned int failed;
+	unsigned int legacy;
 	unsigned int keepers;
 	struct {
 		__u32 node;

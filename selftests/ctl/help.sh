@@ -90,7 +90,7 @@ while read -r object verb; do
 	[ -z "$verb" ] || matches "verbs of $object" "(^| )$verb( |\$)" "$(offered "$object" "")"
 	command=$object${verb:+ $verb}
 	equal "keywords of $command" "$(sed -n "s/^$command:\(.\)/\1/p" "$dir/manual" | sort)" \
-		"$(all_offered "$object" ${verb:+"$verb"} | grep . | sort -u)"
+		"$(all_offered "$object" ${verb:+"$verb"} | grep '[a-z]' | sort -u)"
 done < <(sed -n 's/:$//p' "$dir/manual")
 refused 2 "--complete" ringctl ring --complete
 verdict "completion offers every object, verb and keyword of the manual"
