@@ -265,6 +265,18 @@ void check_joiner(const struct member *m)
 		fail("(a) the table of disk %d is replaced by a later one", m->host);
 }
 
+/* Otherwise a later election may begin a lower epoch, which this file would then beat. */
+void check_store(const struct image *taken)
+{
+	unsigned int promised = 0;
+
+	for_each_host(h)
+		promised |= w.disk[h].debt.promised >= taken->voters.began ? BIT(h) : 0;
+	if (!covers(w.epoch[taken->epoch].founded, promised, true))
+		fail("(a) epoch %d is stored, but only the disks %#x have promised it",
+		     taken->epoch, promised);
+}
+
 void check_replacement(const struct image *file, const struct image *live, bool set_aside)
 {
 	int commit = last_acknowledged(file->commit, false);

@@ -33,6 +33,7 @@ static void store(struct disk *d, const struct image *taken)
 	struct dmt_bid old;
 	bool aside;
 
+	check_store(taken);
 	if (d->stored != d->copy && d->file.version) {
 		bid_describe(&old, &d->file);
 		aside = dmt_is_superseded(&old, taken->id, taken->version, &taken->voters);

@@ -118,6 +118,7 @@ void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_ruli
 	memcpy(&s->voters, voters, dmt_voters_size(voters));
 	s->version = voters->began;
 	s->epoch = w.epochs;
+	w.epoch[w.epochs].founded = s;
 	/* Voters that the election appoints bring their options along. */
 	for_each_host(h) {
 		if (w.member[h].round == w.round && ruling != DMT_RESTORE)

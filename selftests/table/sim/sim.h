@@ -68,6 +68,7 @@ struct step {
  * @forced: by the option wait; in the first epoch of a table, in any of its epochs
  * @reach: it has to begin at or above this version
  * @base: the commit with which it begins
+ * @founded: its first state
  * @lowest: of the versions that were read; 0 for none. Likewise @highest
  */
 struct epoch {
@@ -80,6 +81,7 @@ struct epoch {
 	__u64 reach;
 	int base;
 	int durable;
+	const struct image *founded;
 	__u64 lowest;
 	__u64 highest;
 };
@@ -276,6 +278,7 @@ void disk_lose_power(struct disk *d);
 void check_election(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict);
 void check_reader(const struct step *step);
 void check_joiner(const struct member *m);
+void check_store(const struct image *taken);
 void check_replacement(const struct image *file, const struct image *live, bool set_aside);
 void check_history(void);
 /* With the keepers that run now: must the live table commit, or must the table be restored? */
