@@ -16,7 +16,8 @@ static int read_kept(struct dmt_loader *l, const struct dmring_table_kept *kept)
 	struct dmring_entry e = { 0 };
 	int ret = 0;
 
-	if (kept->version > DMT_VERSION_MAX || kept->origin.keepers > DMRING_HOSTS_MAX)
+	if (kept->version > DMT_VERSION_MAX || kept->origin.began > DMT_VERSION_MAX ||
+	    kept->origin.keepers > DMRING_HOSTS_MAX)
 		return -EBADMSG;
 	l->state->version = kept->version;
 	l->state->origin = kept->origin;

@@ -128,6 +128,14 @@ static int read_member(struct dmt_loader *l, struct dmt_reader *r)
 	return dmt_state_add_member(l->state, session, &join);
 }
 
+/* May the open step be followed by one with these numbers? Watches rely on their order. */
+static bool may_precede(const struct dmt_loader *l, __u64 version, __u64 mark)
+{
+	const struct dmt_node *root = dmt_state_arena(l->state) ? dmt_state_root(l->state) : NULL;
+
+	return version >= l->version && mark >= l->mark && (!root || root->newest <= l->version);
+}
+
 static int read_step(struct dmt_loader *l, struct dmt_reader *r)
 {
 	bool first = !l->state->store.journal.arena;
@@ -136,7 +144,8 @@ static int read_step(struct dmt_loader *l, struct dmt_reader *r)
 
 	if (r->bad)
 		return -EAGAIN;
-	if (l->dialect != DMT_FOR_REPLICA || version < l->version || version > l->state->version)
+	if (l->dialect != DMT_FOR_REPLICA || version > l->state->version ||
+	    !may_precede(l, version, mark))
 		return -EBADMSG;
 	if (first ? begin_store(l) : close_step(l))
 		return -ENOMEM;
@@ -184,6 +193,8 @@ int dmt_load_end(struct dmt_loader *l)
 		dmt_voters_from_origin(&s->voters, &s->origin);
 	if (!l->has_voters && l->dialect != DMT_FOR_FILE)
 		dmt_state_find_keepers(s);
+	if (l->expires || l->mark > dmt_mark(&s->voters, s->version))
+		return -EBADMSG;
 	l->version = s->version;
 	l->mark = dmt_mark(&s->voters, s->version);
 	if (l->dialect != DMT_FOR_REPLICA)
