@@ -1,41 +1,46 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fuzz target: table messages, state transfer, and a keeper's file
+ * Fuzz target: table messages, statuses, state transfer and elections
  *
- *	SQLite rows --> ctl/table/sqlite.c --> replica <-- messages and events of a mock ring
+ *	a keeper's file <--> replica <-- messages, events and statuses of a mock ring
  *
  * The table's own event loop runs in this thread, and reads its records from the input. The input
- * is a digit with the flags below, the file if there is one, and a list of operations: a letter of
- * ops[] and its arguments.
+ * is a byte with the flags below, the stored state if there is one, and a list of operations: a
+ * letter of ops[] and its arguments.
  *
- * Covers: ulib/table/wire.c ulib/table/state.c ulib/table/replica.c ulib/table/transfer.c
- * Covers: ulib/table/join.c ulib/table/departures.c
- * Links: ulib/table/[a-z]*.c ulib/error.c ctl/table/sqlite.c
+ * Covers: ulib/table/ring/wire.c ulib/table/ring/status.c ulib/table/replica/[a-z]*.c
+ * Covers: ulib/table/keeper/voters.c
+ * Links: ulib/table/[a-z]*.c ulib/table/keeper/[a-z]*.c ulib/table/replica/[a-z]*.c
+ * Links: ulib/table/ring/[a-z]*.c ulib/table/store/[a-z]*.c ulib/error.c
  */
+#include <poll.h>
 #include <linux/dmring_netlink.h>
-#include <sqlite3.h>
 #include <urcu/urcu-bp.h>
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
-#include "ctl/table/sqlite.h"
+#include "common/text/table-status.h"
 #include "ulib/table/table.h"
-#include "fuzz.h"
+#include "table-invariants.h"
 
-#define CREATE		0x1
-#define STALE_OK	0x2
-#define WATCH		0x4
-#define KEPT		0x8
+#define CREATE		0x01
+#define STALE_OK	0x02
+#define WATCH		0x04
+#define KEPT		0x08	/* a program's own state follows; see next_kept() */
+#define NOSYNC		0x20
+#define KEEPER		0x40	/* its file follows; see table-input.h */
+#define NETWORK		0x80
 
-#define MESSAGE_MAX	200	/* bytes; a copy has several pieces */
+#define MESSAGE_MAX	400	/* bytes; a copy has several pieces */
 #define SENT_MAX	32
 
-/* The ring, the clock and the thread. libFuzzer uses the real ones, while @running is false. */
+/* The ring, the clock and the threads. libFuzzer uses the real ones, while @running is false. */
 static struct {
 	bool running;
+	__u8 flags;
 	struct fuzz_input in;
 	struct dmring_table *table;
-	void *(*thread)(void *arg);
+	void *(*table_thread)(void *arg);
+	void *(*disk_thread)(void *arg);
+	struct dmt_disk *disk;
 	__u64 now, random;
 	int reason;
 	struct dmt_buf record;
@@ -43,15 +48,24 @@ static struct {
 	unsigned int sent_head, sent_tail;
 	struct dmring_member_status status[4];	/* the first is the replica's */
 	__u64 watched;				/* version of the last watch event */
+	__u64 mirror[256];			/* versions of one-byte keys, by the watch */
 } mock;
+
+/* NULL unless there is a live one */
+static struct dmt_replica *live_replica(void)
+{
+	struct dmt_replica *r = mock.table->session.replica;
+
+	return r && r->phase == DMT_LIVE ? r : NULL;
+}
 
 /*
  * The system
  */
 
 int __real_clock_gettime(clockid_t clock, struct timespec *now);
-int __real_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*fn)(void *),
-			  void *arg);
+int __real_pthread_join(pthread_t id, void **result);
+void __real_dmt_share_open(struct dmt_share *sh, bool wanted);
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 {
@@ -61,22 +75,32 @@ int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 	return 0;
 }
 
-int __wrap_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*fn)(void *), void *arg)
+int __wrap_poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 {
-	if (!mock.running)
-		return __real_pthread_create(id, attr, fn, arg);
-	mock.thread = fn;
+	mock.now += timeout_ms * 1000000ULL;
 	return 0;
 }
 
-void __wrap_dmt_thread_stop(struct dmring_table *t)
+bool __wrap_dmt_nap(long *ns, __u64 deadline)
 {
+	return false;
 }
 
-/* The seed of the hash must not differ between runs. */
-void __wrap_arc4random_buf(void *buf, size_t size)
+/* A keeper starts its disk's thread first. */
+int __wrap_dmt_start_thread(pthread_t *id, void *(*fn)(void *arg), void *arg)
 {
-	memset(buf, 1, size);
+	if (mock.flags & KEEPER && !mock.disk) {
+		mock.disk_thread = fn;
+		mock.disk = arg;
+	} else {
+		mock.table_thread = fn;
+	}
+	return 0;
+}
+
+int __wrap_pthread_join(pthread_t id, void **result)
+{
+	return mock.running ? 0 : __real_pthread_join(id, result);
 }
 
 /* The first session is 'A', and its first round is 'B'. */
@@ -85,14 +109,29 @@ __u64 __wrap_dmt_random(void)
 	return 'A' + mock.random++;
 }
 
-void __wrap_dmt_store_thread_init(void)
-{
-}
-
 /* No other thread reads, so a grace period takes no time. */
 void __wrap_urcu_bp_call_rcu(struct rcu_head *head, void (*fn)(struct rcu_head *head))
 {
 	fn(head);
+}
+
+struct call_rcu_data *__wrap_urcu_bp_create_call_rcu_data(unsigned long flags, int cpu)
+{
+	return NULL;
+}
+
+/* No sockets, and so no random name for one */
+void __wrap_dmt_share_open(struct dmt_share *sh, bool wanted)
+{
+	__u64 random = mock.random;
+
+	__real_dmt_share_open(sh, false);
+	mock.random = random;
+}
+
+int __wrap_dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket, __u64 session)
+{
+	return -ECONNREFUSED;
 }
 
 bool __wrap_dmt_conf_keeps(const char *name)
@@ -102,48 +141,21 @@ bool __wrap_dmt_conf_keeps(const char *name)
 
 int __wrap_dmt_ring_info(const char *name, struct dmt_ring_info *info)
 {
-	*info = (struct dmt_ring_info){ 1, DMRING_SCOPE_MACHINE, DMRING_ORDER_SAFE };
+	*info = (struct dmt_ring_info){
+		.node = 1, .hosts = mock.flags & NETWORK ? 3 : 1, .order = DMRING_ORDER_SAFE,
+		.scope = mock.flags & NETWORK ? DMRING_SCOPE_NETWORK : DMRING_SCOPE_MACHINE,
+	};
 	return 0;
+}
+
+int __wrap_dmt_ring_peers(const char *name)
+{
+	return 2;
 }
 
 /*
  * Invariants
  */
-
-static int check_entry(struct dmt_entry *e, void *arg)
-{
-	const struct dmt_state *s = &mock.table->replica.state;
-	const struct dmt_member *owner = dmt_state_member(s, e->owner);
-	uint64_t version;
-
-	FUZZ_ASSERT(dmt_sizes_valid(e->key_len, e->len));
-	FUZZ_ASSERT(e->version && e->version <= s->image.version);
-	FUZZ_ASSERT(!e->owner || (owner && dmt_tree_find(owner->leases, dmt_key(e)) == e));
-	FUZZ_ASSERT(dmring_table_get(mock.table, e->data, e->key_len, NULL, 0, &version) == e->len);
-	FUZZ_ASSERT(version == e->version);
-	*(__u32 *)arg -= !!e->owner;
-	return 0;
-}
-
-/* Readers see the state. Leases and members agree. Calls can return the version as an int64_t. */
-static void check_state(void)
-{
-	const struct dmt_replica *r = &mock.table->replica;
-	unsigned int serving = 0;
-	struct dmt_member *m;
-	__u32 leases = 0;
-
-	if (r->phase != DMT_LIVE || r->batch.open)
-		return;
-	cds_list_for_each_entry(m, &r->state.members, list) {
-		FUZZ_ASSERT(m->session && dmt_state_member(&r->state, m->session) == m);
-		leases += dmt_tree_count(m->leases);
-		serving += !!(m->flags & DMT_SERVES);
-	}
-	dmt_tree_each(r->state.image.root, DMT_EMPTY, check_entry, &leases);
-	FUZZ_ASSERT(!leases && serving == r->state.serving);
-	FUZZ_ASSERT(r->state.image.version <= INT64_MAX);
-}
 
 /* A transaction has one encoding. */
 static void check_encoding(struct dmt_bytes bytes)
@@ -161,25 +173,62 @@ static void check_encoding(struct dmt_bytes bytes)
 	dmt_buf_free(&again);
 }
 
+/* A joiner would get the same table, and would show the same part of it. */
+static void check_copy(const struct dmt_state *s, enum dmt_dialect dialect)
+{
+	struct dmt_encoder enc = { .dialect = dialect };
+	struct dmt_state copy;
+	struct dmt_intake intake = { .loader = { .state = &copy, .dialect = dialect } };
+	struct dmt_buf b = { 0 };
+
+	dmt_state_init(&copy);
+	dmt_write(&b, 0, 8);
+	dmt_encode_state(&b, s, &enc);
+	FUZZ_ASSERT(dmt_encode(&enc, &b, SIZE_MAX));
+	dmt_write(&b, DMT_REC_END, 1);
+	FUZZ_ASSERT(dmt_intake_add(&intake, (struct dmt_reader){ b.data, b.len }) == 1);
+	check_state(&copy);
+	check_same(enc.last, dmt_journal_head(&copy.store.journal), dialect);
+	FUZZ_ASSERT(copy.replicas == s->replicas && copy.legacy == s->legacy);
+	if (dialect == DMT_FOR_REPLICA) {
+		check_same_voters(&s->voters, &copy.voters);
+		FUZZ_ASSERT(dmt_published(dmt_state_arena(&copy))->version ==
+			    dmt_published(dmt_state_arena(s))->version);
+	}
+	dmt_buf_free(&intake.rest);
+	dmt_buf_free(&b);
+	dmt_state_clear(&copy);
+}
+
+static int note_version(const struct dmring_entry *e, void *versions)
+{
+	if (e->key_len == 1)
+		((__u64 *)versions)[(__u8)*e->key] = e->value ? e->version : 0;
+	return 0;
+}
+
+/* The events are in order, and add up to what the callback reads. */
 static void watch(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
 {
-	if (ev->what == DMRING_TABLE_EV_PUT || ev->what == DMRING_TABLE_EV_DEL) {
-		FUZZ_ASSERT(ev->version >= mock.watched && ev->entry.version <= ev->version);
-		FUZZ_ASSERT(!ev->entry.key[ev->entry.key_len]);
+	bool changed = ev->what == DMRING_TABLE_EV_PUT || ev->what == DMRING_TABLE_EV_DEL;
+	__u64 read[ARRAY_SIZE(mock.mirror)] = { 0 };
+
+	if (changed) {
+		FUZZ_ASSERT(ev->version > mock.watched && ev->entry.version <= ev->version);
+		note_version(&ev->entry, mock.mirror);
 	}
+	if (ev->more || (!changed && ev->what != DMRING_TABLE_EV_LOADED))
+		return;
 	mock.watched = ev->version;
+	FUZZ_ASSERT(!dmring_table_each(t, "", 0, note_version, read));
+	FUZZ_ASSERT(!changed || !memcmp(read, mock.mirror, sizeof(read)));
+	memcpy(mock.mirror, read, sizeof(read));
 }
 
 /*
- * Operations. Each returns the type of the record that it has put into @b, or a negative errno.
+ * Operations. Each returns the type of the record that it has put into @b, a negative errno, or 0
+ * to go on with the next one.
  */
-
-static void add_block(struct dmt_buf *b, struct fuzz_input *in)
-{
-	struct fuzz_input block = fuzz_block(in);
-
-	dmt_buf_add(b, block.data, block.size);
-}
 
 static int op_echo(struct dmt_buf *b, struct fuzz_input *in)
 {
@@ -215,7 +264,7 @@ static int op_message(struct dmt_buf *b, struct fuzz_input *in)
 }
 
 /* Arguments: 1 for a bid, session, round, and the members of struct dmt_join */
-static int op_join(struct dmt_buf *b, struct fuzz_input *in)
+static void add_join(struct dmt_buf *b, struct fuzz_input *in, bool modern)
 {
 	struct dmt_join join;
 
@@ -223,72 +272,82 @@ static int op_join(struct dmt_buf *b, struct fuzz_input *in)
 	join.rank = fuzz_byte(in) % 16;
 	join.node = fuzz_byte(in) % 4;
 	join.member = fuzz_byte(in) % 4;
-	join.flags = fuzz_byte(in) % 16;
+	join.flags = modern ? fuzz_number(in, 2) | DMT_MODERN : fuzz_byte(in) % 16;
 	join.attempt = fuzz_byte(in) % 4;
 	dmt_write_join(b, &join);
+}
+
+static int op_legacy_join(struct dmt_buf *b, struct fuzz_input *in)
+{
+	add_join(b, in, false);
+	return DMRING_REC_DATA;
+}
+
+/* Further arguments: the table's ID, version and floor, and the voters */
+static int op_join(struct dmt_buf *b, struct fuzz_input *in)
+{
+	add_join(b, in, true);
+	add_versions(b, in, 3);
+	add_voters(b, in);
 	return DMRING_REC_DATA;
 }
 
 /* Arguments: session, number, and a block with an opcode, a key and a version for each operation */
 static int op_transaction(struct dmt_buf *b, struct fuzz_input *in)
 {
+	__u64 now = live_replica() ? live_replica()->state.version : 0;
 	struct fuzz_input block;
 
 	add_head(b, DMT_TXN, in);
 	for (block = fuzz_block(in); block.size;) {
-		struct dmt_op op = { .code = fuzz_byte(&block) % 8 };
+		struct dmt_op op = { .code = fuzz_byte(&block) % 16 % (DMT_OP_FORGET + 1) };
 		__u8 key = fuzz_byte(&block), age = fuzz_byte(&block) % 16;
 
-		op.key = op.value = DMT_BYTES(&key, 1);
+		op.key = DMT_BYTES(&key, !!key);
+		op.value = op.key;
 		op.count = age / 4;
-		op.version = age ? mock.table->replica.state.image.version - age % 4 : 0;
+		op.number = op.code == DMT_OP_EXPIRING ? age * 100 :
+			    op.code == DMT_OP_ADVANCE ? now + age - 4 : age ? now - age % 4 : 0;
 		dmt_write_op(b, &op);
 	}
 	return DMRING_REC_DATA;
 }
 
-/* A small number, or one near the sign bit or the end of the range */
-static __u64 version(struct fuzz_input *in)
+/* A keeper's report. Arguments: session, how far it lags (15 for a promise), and 'F' if it fails */
+static int op_stored(struct dmt_buf *b, struct fuzz_input *in)
 {
-	__u8 n = fuzz_byte(in);
+	__u8 session = fuzz_byte(in), lag = fuzz_byte(in) % 16;
+	const struct dmt_state *s;
 
-	return n < 0xc0 ? n : n < 0xe0 ? INT64_MAX - 0xd0 + (__u64)n : (__u64)(__s8)n;
-}
-
-/* One record of a copy; see table-protocol.rst */
-static void add_record(struct dmt_buf *b, struct fuzz_input *in)
-{
-	__u8 type = fuzz_byte(in) % 8, key;
-
-	dmt_write(b, type, 1);
-	if (type == 1) {
-		for (int i = 0; i < 4; i++)
-			dmt_write(b, version(in), 8);
-		dmt_write(b, 1, 4);
-		dmt_write(b, 2, 4);
-	} else if (type == 2) {
-		dmt_write(b, fuzz_byte(in), 8);
-		for (int i = 0; i < 3; i++)
-			dmt_write(b, fuzz_byte(in) % 16, 4);
-	} else if (type == 3) {
-		dmt_write(b, version(in), 8);
-		dmt_write(b, fuzz_byte(in), 8);
-		key = fuzz_byte(in);
-		dmt_write_bytes(b, DMT_BYTES(&key, !!key), 2);
-		dmt_write_bytes(b, DMT_BYTES(&key, 1), 4);
-	}
+	if (!live_replica())
+		return 0;
+	s = &live_replica()->state;
+	dmt_write_head(b, DMT_STORED, session,
+		       lag == 15 ? 0 : dmt_mark(&s->voters, s->version) - lag);
+	dmt_write(b, s->voters.began, 8);
+	dmt_write(b, fuzz_byte(in) == 'F' ? ENOSPC : 0, 2);
+	return DMRING_REC_DATA;
 }
 
 /* The next piece of the copy that the replica waits for. Argument: a block of records */
-static int op_copy(struct dmt_buf *b, struct fuzz_input *in)
+static int add_piece(struct dmt_buf *b, struct fuzz_input *in, enum dmt_type type)
 {
-	const struct dmt_attempt *a = &mock.table->replica.attempt;
+	const struct dmt_attempt *a = &mock.table->session.replica->attempt;
 
-	dmt_write_head(b, DMT_COPY, 'd', a->round);
+	dmt_write_head(b, type, 'd', a->round);
 	dmt_write(b, a->intake.offset, 8);
-	for (struct fuzz_input records = fuzz_block(in); records.size;)
-		add_record(b, &records);
+	add_records(b, in);
 	return DMRING_REC_DATA;
+}
+
+static int op_legacy_piece(struct dmt_buf *b, struct fuzz_input *in)
+{
+	return add_piece(b, in, DMT_COPY);
+}
+
+static int op_piece(struct dmt_buf *b, struct fuzz_input *in)
+{
+	return add_piece(b, in, DMT_STREAM);
 }
 
 /* Arguments: what, node, arg, arg2, and the set of hosts that stay */
@@ -311,13 +370,20 @@ static int op_event(struct dmt_buf *b, struct fuzz_input *in)
 	return DMRING_REC_EVENT;
 }
 
-/* Arguments: another member, whether it has a live replica, and its session */
+/* Arguments: another member, whether it has a live replica, its session, and its role up to ';' */
 static int op_status(struct dmt_buf *b, struct fuzz_input *in)
 {
-	struct dmring_member_status *s = &mock.status[1 + fuzz_byte(in) % 3];
+	unsigned int node = 1 + fuzz_byte(in) % 3;
+	struct dmring_member_status *s = &mock.status[node];
+	__u8 loaded = fuzz_byte(in) % 2, session = fuzz_byte(in);
+	char *role = fuzz_text(in, ';', NULL);
 
-	s->state = fuzz_byte(in) % 2;
-	snprintf(s->text, sizeof(s->text), "table session %x", fuzz_byte(in));
+	*s = (struct dmring_member_status){ .node = node, .state = loaded };
+	if (session)
+		snprintf(s->text, sizeof(s->text), DMT_STATUS_SESSION "%x%s", session, role);
+	else
+		snprintf(s->text, sizeof(s->text), "%s", role);
+	free(role);
 	return -ETIMEDOUT;
 }
 
@@ -332,17 +398,62 @@ static int op_evict(struct dmt_buf *b, struct fuzz_input *in)
 	return -ENOTCONN;
 }
 
+/*
+ * One turn of the disk's thread, after which the file has what the keeper reports. Argument: 'F' if
+ * the disk is full, or 'D' if the file is deleted first
+ */
+static int op_disk(struct dmt_buf *b, struct fuzz_input *in)
+{
+	struct dmt_disk *d = mock.disk;
+	__u8 fault = fuzz_byte(in);
+
+	if (!d)
+		return 0;
+	if (fault == 'D')
+		__wrap_unlink(TABLE_PATH);
+	folder.full = fault == 'F';
+	d->stop = true;
+	mock.disk_thread(d);
+	d->stop = false;
+	if (d->stored.store && d->file.synced.length && !dmt_file_is_lost(&d->file))
+		check_file(d->stored.snapshot.step, &d->stored.voters);
+	return -ETIMEDOUT;
+}
+
+/* As if there were much garbage */
+static int op_compact(struct dmt_buf *b, struct fuzz_input *in)
+{
+	if (live_replica())
+		live_replica()->state.store.compacted = SIZE_MAX / 2;
+	return -ETIMEDOUT;
+}
+
+static int op_check_copies(struct dmt_buf *b, struct fuzz_input *in)
+{
+	if (live_replica()) {
+		check_copy(&live_replica()->state, DMT_FOR_REPLICA);
+		check_copy(&live_replica()->state, DMT_FOR_LEGACY);
+	}
+	return 0;
+}
+
 static int (*const ops[FUZZ_OPS])(struct dmt_buf *b, struct fuzz_input *in) = {
 	[FUZZ_OP('b')] = op_bytes,
-	[FUZZ_OP('c')] = op_copy,
+	[FUZZ_OP('c')] = op_legacy_piece,
+	[FUZZ_OP('d')] = op_disk,
 	[FUZZ_OP('e')] = op_echo,
-	[FUZZ_OP('j')] = op_join,
+	[FUZZ_OP('g')] = op_compact,
+	[FUZZ_OP('j')] = op_legacy_join,
 	[FUZZ_OP('k')] = op_evict,
 	[FUZZ_OP('m')] = op_message,
+	[FUZZ_OP('n')] = op_join,
+	[FUZZ_OP('o')] = op_stored,
+	[FUZZ_OP('p')] = op_piece,
 	[FUZZ_OP('s')] = op_status,
 	[FUZZ_OP('t')] = op_transaction,
 	[FUZZ_OP('v')] = op_event,
 	[FUZZ_OP('w')] = op_wait,
+	[FUZZ_OP('x')] = op_check_copies,
 };
 
 /*
@@ -360,10 +471,12 @@ __u64 dmring_fork_generation(void)
 /* The ring is deleted when the input ends. */
 int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
 {
+	struct dmt_buf *scratch = &mock.table->session.replica->scratch;
 	static struct dmring_msg msg;
 	int type = 0;
 
-	check_state();
+	if (live_replica())
+		check_state(&live_replica()->state);
 	mock.record.len = 0;
 	while (!type && mock.in.size) {
 		__u8 op = FUZZ_OP(fuzz_byte(&mock.in));
@@ -376,8 +489,8 @@ int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
 	msg = (struct dmring_msg){ .data = mock.record.data, .len = mock.record.len, .type = type };
 	check_encoding(DMT_BYTES(msg.data, msg.len));
 	/* The replica then copies into a new buffer, at whose end ASan watches. */
-	dmt_buf_free(&mock.table->replica.scratch);
-	mock.table->replica.scratch = (struct dmt_buf){ .data = malloc(msg.len), .size = msg.len };
+	dmt_buf_free(scratch);
+	*scratch = (struct dmt_buf){ .data = malloc(msg.len), .size = msg.len };
 	*m = &msg;
 	return 0;
 }
@@ -387,7 +500,9 @@ int dmring_send(struct dmring *r, const void *data, size_t len)
 {
 	struct dmt_msg m;
 
-	FUZZ_ASSERT(len <= MESSAGE_MAX && !dmt_parse(DMT_BYTES(data, len), &m));
+	FUZZ_ASSERT(!dmt_parse(DMT_BYTES(data, len), &m));
+	if (len > MESSAGE_MAX)
+		return -EMSGSIZE;
 	if (mock.sent_tail - mock.sent_head == SENT_MAX)
 		return -EAGAIN;
 	dmt_buf_add(&mock.sent[mock.sent_tail++ % SENT_MAX], data, len);
@@ -411,7 +526,7 @@ int dmring_status_each(struct dmring *r, int (*fn)(const struct dmring_member_st
 
 int dmring_attach(struct dmring **r, const char *name, const struct dmring_opts *opts)
 {
-	*r = NULL;
+	*r = (struct dmring *)&mock;
 	return 0;
 }
 
@@ -423,130 +538,75 @@ uint64_t dmring_stable(struct dmring *r) { return 0; }
 
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 {
-	*q = (struct dmring_quorum){ 0 };
-	return -EOPNOTSUPP;
+	*q = (struct dmring_quorum){ .confirmed_ns = mock.now, .lease_ms = 3000 };
+	return 0;
 }
 
 int dmring_intact(struct dmring *r) { return 0; }
-int dmring_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms) { return 0; }
+int dmring_submit(struct dmring *r) { return 0; }
 int dmring_wake(struct dmring *r) { return 0; }
-int dmring_detach(struct dmring *r) { abort(); }
+int dmring_event(struct dmring *r, struct dmring_ev *ev) { return -EAGAIN; }
+int dmring_detach(struct dmring *r) { return 0; }
 int dmring_reserve(struct dmring *r, size_t len, void **buf) { abort(); }
 int dmring_commit(struct dmring *r, size_t len) { abort(); }
-int dmring_submit(struct dmring *r) { abort(); }
 
 /*
- * The file: a database in memory, whose cells have any type and value
+ * The handle
  */
 
-static void bind_cell(sqlite3_stmt *row, int column, struct fuzz_input *in)
+/* Arguments: a key, and its version unless the key is a space */
+static int next_kept(struct dmring_entry *e, void *arg)
 {
-	__u8 type = fuzz_byte(in);
-	size_t len;
-	char *text;
+	static char key;
 
-	if (type == 'i') {
-		sqlite3_bind_int64(row, column, version(in));
-	} else if (type == 't' || type == 'b') {
-		text = fuzz_text(in, ' ', &len);
-		if (type == 't')
-			sqlite3_bind_text(row, column, text, len, free);
-		else
-			sqlite3_bind_blob(row, column, text, len, free);
-	}
+	key = fuzz_byte(&mock.in);
+	if (!key || key == ' ')
+		return 0;
+	*e = (struct dmring_entry){ &key, 1, &key, 1, version(&mock.in) };
+	return 1;
 }
 
-static void insert_row(sqlite3 *db, const char *sql, struct fuzz_input *in)
+/* Arguments of KEPT: version, the table's ID, epoch, the other keeper, and the entries */
+static int open_table(void)
 {
-	sqlite3_stmt *row;
-
-	FUZZ_ASSERT(!sqlite3_prepare_v2(db, sql, -1, &row, NULL));
-	for (int column = 1; column <= sqlite3_bind_parameter_count(row); column++)
-		bind_cell(row, column, in);
-	FUZZ_ASSERT(sqlite3_step(row) == SQLITE_DONE);
-	sqlite3_finalize(row);
-}
-
-/* The checksum of the format, because no mutation would find it. */
-static __u64 checksum(sqlite3 *db)
-{
-	sqlite3_stmt *row;
-	__u64 sum = 0;
-
-	sqlite3_prepare_v2(db, "SELECT * FROM entry", -1, &row, NULL);
-	while (sqlite3_step(row) == SQLITE_ROW) {
-		const void *key = sqlite3_column_blob(row, 0), *value = sqlite3_column_blob(row, 1);
-
-		sum += XXH64(value ?: "", sqlite3_column_bytes(row, 1),
-			     XXH64(key ?: "", sqlite3_column_bytes(row, 0),
-				   sqlite3_column_int64(row, 2)));
-	}
-	sqlite3_finalize(row);
-	sqlite3_prepare_v2(db, "SELECT * FROM state", -1, &row, NULL);
-	if (sqlite3_step(row) == SQLITE_ROW) {
-		const void *keepers = sqlite3_column_blob(row, 5);
-		__u64 seed = 0;
-
-		for (int column = 1; column <= 4; column++)
-			seed += sqlite3_column_int64(row, column);
-		sum += XXH64(keepers ?: "", sqlite3_column_bytes(row, 5) & ~3, seed);
-	}
-	sqlite3_finalize(row);
-	return sum;
-}
-
-/* Consumes rows, each after "S" (state) or "E" (entry), and an error for the checksum. */
-int __wrap_sqlite3_open_v2(const char *path, sqlite3 **db, int flags, const char *vfs)
-{
-	static const char schema[] =
-		"PRAGMA application_id = 1684894818; PRAGMA user_version = 1;"
-		"CREATE TABLE entry (key, value, version);"
-		"CREATE TABLE state (name, version, id, began, resumed, keepers, checksum)";
-	char sql[64];
-	__u8 letter;
-
-	FUZZ_ASSERT(!sqlite3_open(":memory:", db));
-	FUZZ_ASSERT(!sqlite3_exec(*db, schema, NULL, NULL, NULL));
-	while ((letter = fuzz_byte(&mock.in)) == 'S' || letter == 'E')
-		insert_row(*db, letter == 'E' ? "INSERT INTO entry VALUES (?, ?, ?)" :
-			   "INSERT INTO state VALUES (?, ?, ?, ?, ?, ?, 0)", &mock.in);
-	snprintf(sql, sizeof(sql), "UPDATE state SET checksum = %lld", checksum(*db) + letter % 2);
-	return sqlite3_exec(*db, sql, NULL, NULL, NULL);
-}
-
-static int open_table(__u8 flags)
-{
-	struct table_file file = { .path = "/", .name = "t" };
+	struct dmring_table_kept kept = { .next = next_kept, .wait_ms = 1000, .origin.keepers = 1 };
 	struct dmring_table_opts opts = {
-		.size = sizeof(opts), .kept = flags & KEPT ? &file.stored : NULL,
-		.flags = DMRING_TABLE_NOWAIT | (flags & CREATE ? DMRING_TABLE_CREATE : 0) |
-			 (flags & STALE_OK ? DMRING_TABLE_STALE_OK : 0),
+		.size = sizeof(opts), .wait_ms = 5000,
+		.flags = DMRING_TABLE_NOWAIT | (mock.flags & CREATE ? DMRING_TABLE_CREATE : 0) |
+			 (mock.flags & STALE_OK ? DMRING_TABLE_STALE_OK : 0),
 	};
-	int err = opts.kept ? table_file_open(&file, false) : 0;
 
-	FUZZ_ASSERT(!err == !file.why[0]);
-	file.stored.wait_ms = 1000;
-	err = err ?: dmring_table_open(&mock.table, file.name, &opts, 0);
-	if (opts.kept)
-		table_file_close(&file);
-	return err;
+	if (mock.flags & KEEPER) {
+		opts.file = TABLE_PATH;
+		opts.flags |= mock.flags & NOSYNC ? DMRING_TABLE_NOSYNC : 0;
+		write_table_file(&mock.in);
+	}
+	if (mock.flags & KEPT) {
+		opts.kept = &kept;
+		kept.version = version(&mock.in);
+		kept.origin.id = fuzz_byte(&mock.in);
+		kept.origin.began = version(&mock.in);
+		kept.origin.keeper[0] = fuzz_byte(&mock.in) % 4;
+	}
+	return dmring_table_open(&mock.table, TABLE_NAME, &opts, 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	__u8 flags;
-
 	mock = (typeof(mock)){ .running = true, .in = { data, size }, .now = 1000000000 };
-	flags = fuzz_byte(&mock.in);
-	if (!open_table(flags)) {
-		if (flags & WATCH)
+	mock.flags = fuzz_byte(&mock.in);
+	mock.status[0].node = 1;
+	folder.mounted = true;
+	if (!open_table()) {
+		if (mock.flags & WATCH)
 			FUZZ_ASSERT(dmring_table_watch(mock.table, "", 0, watch, NULL) >= 0);
-		mock.thread(mock.table);
-		FUZZ_ASSERT(!dmring_table_close(mock.table));
+		mock.table_thread(mock.table);
+		FUZZ_ASSERT(!dmring_table_close(mock.table) || mock.disk);
 	}
 	for (int i = 0; i < SENT_MAX; i++)
 		dmt_buf_free(&mock.sent[i]);
 	dmt_buf_free(&mock.record);
+	folder_unmount();
 	mock.running = false;
 	return 0;
 }
