@@ -10,6 +10,7 @@
  * Covers: ulib/table/keeper/read.c ulib/table/keeper/floor.c ctl/table/sqlite.c
  * Links: ulib/table/[a-z]*.c ulib/table/keeper/[a-z]*.c ulib/table/replica/[a-z]*.c
  * Links: ulib/table/ring/[a-z]*.c ulib/table/store/[a-z]*.c ulib/error.c
+ * Links: ulib/table/base/[a-z]*.c ulib/table/rules/[a-z]*.c ulib/table/state/[a-z]*.c
  */
 #include <sqlite3.h>
 

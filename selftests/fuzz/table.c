@@ -9,9 +9,10 @@
  * letter of ops[] and its arguments.
  *
  * Covers: ulib/table/ring/wire.c ulib/table/ring/status.c ulib/table/replica/[a-z]*.c
- * Covers: ulib/table/keeper/voters.c
+ * Covers: ulib/table/rules/voters.c ulib/table/state/[a-z]*.c
  * Links: ulib/table/[a-z]*.c ulib/table/keeper/[a-z]*.c ulib/table/replica/[a-z]*.c
  * Links: ulib/table/ring/[a-z]*.c ulib/table/store/[a-z]*.c ulib/error.c
+ * Links: ulib/table/base/[a-z]*.c ulib/table/rules/[a-z]*.c ulib/table/state/[a-z]*.c
  */
 #include <poll.h>
 #include <linux/dmring_netlink.h>

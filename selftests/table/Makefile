@@ -20,8 +20,8 @@ $(PROGS): %: %.c rig.h $(ULIB)/libdmring.a
 	$(CC) $(CFLAGS) -o $@ $(filter-out %.h,$^) $(LIBS)
 
 client-faulty: client.c fault.h $(ULIB)/libdmring.a
-	sed 's/!key_holds(s, \&op)/(& \&\& !skip_conflict(all))/; s/^\tint count;$$/& const struct dmt_reader all __attribute((unused)) = ops;/' $(ULIB)/table/replica/apply.c | \
-		$(CC) $(CFLAGS) -I$(ULIB)/table/replica -include fault.h -o $@ -x c - -x none $(filter-out %.h,$^) $(LIBS)
+	sed 's/!key_holds(s, \&op)/(& \&\& !skip_conflict(all))/; s/^\tint count;$$/& const struct dmt_reader all __attribute((unused)) = ops;/' $(ULIB)/table/state/apply.c | \
+		$(CC) $(CFLAGS) -I$(ULIB)/table/state -include fault.h -o $@ -x c - -x none $(filter-out %.h,$^) $(LIBS)
 
 SOURCES	:= $(wildcard $(addsuffix /*.[ch],$(ULIB) $(ULIB)/process $(ULIB)/table $(ULIB)/table/* ../../common/text))
 %.asan: %.c rig.h $(SOURCES)

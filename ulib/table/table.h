@@ -7,11 +7,11 @@
  *
  * Layers; calls only go to lower numbers. Names that these files share start with dmt_.
  *
- *   0 bytes      buffers                     keeper/voters, recovery   the sans-IO rules
- *   1 store/     arenas, trees, compaction   ring/                     messages and statuses
- *   2 replica/   state, apply, sessions: the state machine; stream, loader, transfer: copies
+ *   0 base/      buffers                     rules/     voting and restoring, sans-IO
+ *   1 store/     arenas, trees, compaction   ring/      messages and statuses
+ *   2 state/     the state machine, and its stream of records
  *   3 keeper/    the file and its thread; sharing the arena
- *   4 replica/   the other files: joining, electing, applying, publishing
+ *   4 replica/   joining, electing, applying, publishing
  *   5 read       snapshots for readers       wait                      blocking calls
  *   6 commit     commits in flight           watch                     watch callbacks
  *   7 session    the choice of an arena

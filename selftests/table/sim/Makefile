@@ -4,12 +4,12 @@
 # RULES= selects another copy of the rules; mutants.sh uses it to inject faults.
 
 TABLE := ../../../ulib/table
-RULES ?= $(TABLE)/keeper
+RULES ?= $(TABLE)/rules
 OUT ?= .
 SEEDS ?= 10000
 CFLAGS ?= -O2 -g
 ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP -D_GNU_SOURCE \
-	      -ffunction-sections -I$(RULES) -I$(TABLE)/keeper -I$(TABLE)/../include \
+	      -ffunction-sections -I$(RULES) -I$(TABLE)/rules -I$(TABLE)/../include \
 	      -I../../../include/uapi $(CFLAGS)
 OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c) voters.c recovery.c duty.c bytes.c)
 
@@ -24,7 +24,7 @@ $(OUT)/%.o: %.c
 $(OUT)/%.o: $(RULES)/%.c
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
-$(OUT)/%.o: $(TABLE)/%.c
+$(OUT)/%.o: $(TABLE)/base/%.c
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
 check: all
@@ -33,7 +33,7 @@ check: all
 # The faults prove something only if the same schedules pass without them.
 mutants: all
 	$(OUT)/sim -n $(SEEDS) >/dev/null
-	RULES=../ulib/table/keeper ../../lib/mutants.sh table/sim ./sim -n $(SEEDS) -q
+	RULES=../ulib/table/rules ../../lib/mutants.sh table/sim ./sim -n $(SEEDS) -q
 
 clean:
 	$(RM) $(OUT)/*.[od] $(OUT)/sim

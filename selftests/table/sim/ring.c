@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The ring's order, and the state machine of replica/sessions.c without the entries
+ * The ring's order, and the state machine of state/sessions.c without the entries
  */
 #include "sim.h"
 

@@ -10,7 +10,7 @@
 
 #include <limits.h>
 
-#include "../replica/stream.h"
+#include "../state/stream.h"
 
 #define DMT_FILE_MAGIC	"dmring table 2\n"
 #define DMT_FILE_HEADER	512	/* bytes; one sector, so that it is replaced atomically */

@@ -8,7 +8,7 @@
 #ifndef LIBDMRING_TABLE_KEEPER_FLOOR_H
 #define LIBDMRING_TABLE_KEEPER_FLOOR_H
 
-#include "duty.h"
+#include "../rules/duty.h"
 #include "file.h"
 
 #define DMT_FLOOR_SUFFIX	".floor"

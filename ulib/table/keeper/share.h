@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "../replica/state.h"
+#include "../state/state.h"
 #include "../ring/link.h"
 
 /**

@@ -4,7 +4,7 @@
 #define LIBDMRING_TABLE_REPLICA_TRANSFER_H
 
 #include "../ring/link.h"
-#include "stream.h"
+#include "../state/stream.h"
 
 /**
  * struct dmt_donor - the copies that a replica is giving

@@ -3,7 +3,7 @@
 #ifndef LIBDMRING_TABLE_RING_WIRE_H
 #define LIBDMRING_TABLE_RING_WIRE_H
 
-#include "../keeper/recovery.h"
+#include "../rules/recovery.h"
 
 #define DMT_FORMAT	1
 #define DMT_HEAD_SIZE	24

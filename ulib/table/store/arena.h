@@ -12,7 +12,7 @@
 #ifndef LIBDMRING_TABLE_STORE_ARENA_H
 #define LIBDMRING_TABLE_STORE_ARENA_H
 
-#include "../keeper/voters.h"
+#include "../rules/voters.h"
 
 /* Changes with any structure in an arena. A reader with another layout keeps a private replica. */
 #define DMT_LAYOUT	1

@@ -3,8 +3,8 @@
  * libdmring: tables: a table as a stream of records, for copies and for files. The format is in
  * Documentation/internals/table-protocol.rst.
  */
-#ifndef LIBDMRING_TABLE_REPLICA_STREAM_H
-#define LIBDMRING_TABLE_REPLICA_STREAM_H
+#ifndef LIBDMRING_TABLE_STATE_STREAM_H
+#define LIBDMRING_TABLE_STATE_STREAM_H
 
 #include "state.h"
 
@@ -85,4 +85,4 @@ int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e);
 /* Complete the state, as END does */
 int dmt_load_end(struct dmt_loader *l);
 
-#endif /* LIBDMRING_TABLE_REPLICA_STREAM_H */
+#endif /* LIBDMRING_TABLE_STATE_STREAM_H */

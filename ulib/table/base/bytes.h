@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* libdmring: tables: byte strings, and buffers for encoding and decoding */
-#ifndef LIBDMRING_TABLE_BYTES_H
-#define LIBDMRING_TABLE_BYTES_H
+#ifndef LIBDMRING_TABLE_BASE_BYTES_H
+#define LIBDMRING_TABLE_BASE_BYTES_H
 
 #include <errno.h>
 #include <pthread.h>
 
 #include <dmring_table.h>
 
-#include "../internal.h"
+#include "../../internal.h"
 
 struct dmt_bytes {
 	const void *data;
@@ -55,4 +55,4 @@ static inline bool dmt_sizes_valid(size_t key_len, size_t len)
 	return key_len && key_len <= DMRING_TABLE_KEY_MAX && len <= DMRING_TABLE_VALUE_MAX;
 }
 
-#endif /* LIBDMRING_TABLE_BYTES_H */
+#endif /* LIBDMRING_TABLE_BASE_BYTES_H */

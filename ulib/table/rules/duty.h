@@ -4,8 +4,8 @@
  *
  * Sans-IO.
  */
-#ifndef LIBDMRING_TABLE_KEEPER_DUTY_H
-#define LIBDMRING_TABLE_KEEPER_DUTY_H
+#ifndef LIBDMRING_TABLE_RULES_DUTY_H
+#define LIBDMRING_TABLE_RULES_DUTY_H
 
 #include "voters.h"
 
@@ -41,4 +41,4 @@ struct dmt_floor dmt_floor_raised(struct dmt_floor floor, const struct dmt_voter
 /* May the file be older than one that the keeper has had? */
 bool dmt_is_outdated(const struct dmt_floor *floor, const struct dmt_voters *stored, __u64 version);
 
-#endif /* LIBDMRING_TABLE_KEEPER_DUTY_H */
+#endif /* LIBDMRING_TABLE_RULES_DUTY_H */

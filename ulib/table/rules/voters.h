@@ -8,10 +8,10 @@
  * voters. Those changes cannot take a version, because replicas of older libraries do not see them.
  * An *epoch* lasts from one restore to the next, and is named by its first version.
  */
-#ifndef LIBDMRING_TABLE_KEEPER_VOTERS_H
-#define LIBDMRING_TABLE_KEEPER_VOTERS_H
+#ifndef LIBDMRING_TABLE_RULES_VOTERS_H
+#define LIBDMRING_TABLE_RULES_VOTERS_H
 
-#include "../bytes.h"
+#include "../base/bytes.h"
 
 #define DMT_GAPS	8
 
@@ -129,4 +129,4 @@ void dmt_voters_write(struct dmt_buf *b, const struct dmt_voters *v);
 /* False if it is malformed or cut off; the latter sets r->bad */
 bool dmt_voters_read(struct dmt_reader *r, struct dmt_voters *v);
 
-#endif /* LIBDMRING_TABLE_KEEPER_VOTERS_H */
+#endif /* LIBDMRING_TABLE_RULES_VOTERS_H */

@@ -4,8 +4,8 @@
  *
  * Sans-IO. Documentation/internals/table-protocol.rst has the argument.
  */
-#ifndef LIBDMRING_TABLE_KEEPER_RECOVERY_H
-#define LIBDMRING_TABLE_KEEPER_RECOVERY_H
+#ifndef LIBDMRING_TABLE_RULES_RECOVERY_H
+#define LIBDMRING_TABLE_RULES_RECOVERY_H
 
 #include "voters.h"
 
@@ -87,4 +87,4 @@ struct dmt_verdict dmt_recovery_decide(const struct dmt_ballot *ballot);
 void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict,
 			__u64 now, struct dmt_voters *v);
 
-#endif /* LIBDMRING_TABLE_KEEPER_RECOVERY_H */
+#endif /* LIBDMRING_TABLE_RULES_RECOVERY_H */

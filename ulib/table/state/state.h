@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* libdmring: tables: the replicated state machine. Used only by the replica's thread. */
-#ifndef LIBDMRING_TABLE_REPLICA_STATE_H
-#define LIBDMRING_TABLE_REPLICA_STATE_H
+#ifndef LIBDMRING_TABLE_STATE_STATE_H
+#define LIBDMRING_TABLE_STATE_STATE_H
 
 #include <urcu/list.h>
 
@@ -99,4 +99,4 @@ int dmt_state_left(struct dmt_state *s, __u32 node, __u32 id);
 /* @hosts: the array behind a DMRING_EV_VIEW */
 int dmt_state_view(struct dmt_state *s, struct dmt_bytes hosts);
 
-#endif /* LIBDMRING_TABLE_REPLICA_STATE_H */
+#endif /* LIBDMRING_TABLE_STATE_STATE_H */
