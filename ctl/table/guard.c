@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/util/fence.h"
+#include "common/fence/fence.h"
 #include "common/util/log.h"
 #include "common/util/spawn.h"
 #include "guard.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringctl table lock: the guard runs the command until a deadline; see common/util/fence.h */
+/* ringctl table lock: the guard, which enforces the deadline; see common/fence/fence.h */
 #ifndef CTL_TABLE_GUARD_H
 #define CTL_TABLE_GUARD_H
 

@@ -6,7 +6,7 @@
  *			+- init			\ a PID namespace
  *			'- manager -- program	/
  *
- * common/util/fence.h describes how the kernel kills the namespace. The holder dies with the guard
+ * common/fence/fence.h describes how the kernel kills the namespace. The holder dies with the guard
  * too. Neither init nor the guard can hold the address: deleting a device may block, which would
  * delay the death of the program.
  */
@@ -27,8 +27,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/fence/fence.h"
 #include "common/util/errmsg.h"
-#include "common/util/fence.h"
 #include "common/util/spawn.h"
 #include "address/holder.h"
 #include "guard.h"
