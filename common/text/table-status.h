@@ -9,7 +9,7 @@
 #define DMT_STATUS_CLIENT	" client"
 #define DMT_STATUS_REPLICA	" replica"
 #define DMT_STATUS_KEEPER	" keeper"	/* and the name of its socket */
-#define DMT_STATUS_LEASES	" leases"	/* at the end, once the session has taken one */
+#define DMT_STATUS_LEASES	" leases"	/* at the end, while it may own some */
 
 #define DMT_STATUS_FAILED	"table failed"
 

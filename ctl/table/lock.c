@@ -38,6 +38,7 @@
  * @cmd: the arguments, and the owner's handle
  * @wait_ms: for other holders; -1 for no limit
  * @parent: ringctl's first process
+ * @alone: no other host can take the lock over, so a pause need not kill the command
  * @opts: of the guard
  * @token: the fencing token
  * @guard: its process
@@ -48,6 +49,7 @@ struct lock {
 	struct table_cmd *cmd;
 	int wait_ms;
 	pid_t parent;
+	bool alone;
 	struct guard_opts opts;
 	__u64 token;
 	pid_t guard;
@@ -90,7 +92,7 @@ static bool renew(struct lock *l)
 {
 	const struct table_cmd *c = l->cmd;
 	__s64 until = dmring_table_lock_until(c->table, c->key, strlen(c->key), l->token);
-	__u64 ns = until == INT64_MAX ? 0 : until;
+	__u64 ns = l->alone ? 0 : until;
 
 	if (until < 0)
 		return false;
@@ -272,6 +274,7 @@ int table_lock(struct table_cmd *c)
 		.cmd = c, .wait_ms = c->patient ? table_timeout_ms(c) : -1, .parent = getpid(),
 		.opts = { .command = c->command, .unconfined = c->unconfined },
 	};
+	struct table_hosts hosts;
 	int status;
 
 	/* "timeout 0" is about other holders; opening the table always takes some time. */
@@ -279,9 +282,10 @@ int table_lock(struct table_cmd *c)
 		c->timeout = TABLE_TIMEOUT_NS;
 		c->patient = false;
 	}
-	status = table_open_to_write(c);
+	status = table_open_to_write(c) ?: table_find_hosts(c, &hosts);
 	if (status)
 		return status;
+	l.alone = !hosts.network;
 	dmring_table_close(c->table);
 	c->table = NULL;
 	return reaper_start() ?: run(&l);

@@ -158,31 +158,35 @@ static bool should_be_kept(const char *name)
 	return kept;
 }
 
-static bool lacks_host(const struct ring *ring)
+int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts)
 {
-	const struct nlattr *hosts = ring ? attr_find(ring->nest, DMRING_A_RING_HOSTS) : NULL;
+	struct rings rings = { 0 };
+	int status = rings_read(&rings);
+	const struct ring *ring = status ? NULL : rings_find(&rings, c->name);
+	const struct nlattr *in_view = ring ? attr_find(ring->nest, DMRING_A_RING_HOSTS) : NULL;
+	const struct nlattr *scope = ring ? attr_find(ring->nest, DMRING_A_RING_SCOPE) : NULL;
 	const struct peer *peer;
-	unsigned int configured = 1;
+	unsigned int peers = 0;
 
-	for (peer = hosts ? ring->peers : NULL; peer; peer = peer->next)
-		configured++;
-	return configured > 1 && configured > mnl_attr_get_u32(hosts);
+	hosts->network = !scope || mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK;
+	for (peer = in_view ? ring->peers : NULL; peer; peer = peer->next)
+		peers++;
+	hosts->incomplete = peers && peers >= mnl_attr_get_u32(in_view);
+	rings_free(&rings);
+	return status;
 }
 
 /* A new table would replace the one that an absent host brings back. */
 static int check_all_present(const struct table_cmd *c)
 {
-	struct rings rings = { 0 };
-	int status = rings_read(&rings);
+	struct table_hosts hosts;
+	int status = table_find_hosts(c, &hosts);
 
-	if (!status && lacks_host(rings_find(&rings, c->name))) {
-		log_err("table %s has no replica here, but an absent host may have one", c->name);
-		log_info("wait for that host, or create the table with \"ringctl table hold %s\"",
-			 c->name);
-		status = table_status(c, TABLE_UNAVAILABLE);
-	}
-	rings_free(&rings);
-	return status;
+	if (status || !hosts.incomplete)
+		return status;
+	log_err("table %s has no replica here, but an absent host may have one", c->name);
+	log_info("wait for that host, or create the table with \"ringctl table hold %s\"", c->name);
+	return table_status(c, TABLE_UNAVAILABLE);
 }
 
 static int open_or_create(struct table_cmd *c, bool needs_all_hosts)

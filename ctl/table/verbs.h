@@ -66,7 +66,14 @@ struct table_cmd {
 	struct dmring_table *table;
 };
 
+/* @network: the ring's scope. @incomplete: a configured host is not in the view */
+struct table_hosts {
+	bool network;
+	bool incomplete;
+};
+
 /* open.c */
+int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts);
 int table_timeout_ms(const struct table_cmd *c);
 /* The exit status for @status */
 int table_status(const struct table_cmd *c, enum table_status status);

@@ -252,7 +252,7 @@ static void restart(void)
 	CHECK(dmring_table_put_if(client, S("replaced"), S(""), DMRING_TABLE_ANY,
 				  DMRING_TABLE_LEASE, LONG) > 0);
 	token = dmring_table_lock(client, S("lock"), S(""), LONG);
-	CHECK(dmring_table_lock_until(client, S("lock"), token) == INT64_MAX);
+	CHECK(dmring_table_lock_until(client, S("lock"), token) > 0);
 	CHECK(dmring_table_lock(keeper, S("lock"), S(""), 0) == -EAGAIN);
 	CHECK(file_has(file, "k=1 session=v~ "));
 	CHECK(dmring_table_watch(client, S("k"), record, text) > 0);
@@ -264,6 +264,23 @@ static void restart(void)
 	put(client, "k", "2");
 	CHECK(!strcmp(text, "loaded stale loaded k=2 ") && ttl_of(client, "session") > 0);
 	leave(client, keeper);
+	remove_files();
+}
+
+static void promised_time(void)
+{
+	struct dmring_table *keeper = keep(), *holder = join(0);
+	int64_t token = dmring_table_lock(holder, S("lock"), S(""), LONG);
+	int64_t until = dmring_table_lock_until(holder, S("lock"), token);
+
+	leave(keeper, NULL);
+	keeper = keep();
+	token = dmring_table_lock(keeper, S("lock"), S(""), LONG);
+	CHECK(token > 0 && until > 0 && (int64_t)boottime_ns() >= until);
+	CHECK(dmt_status_lessee(&keeper->link));
+	CHECK(dmring_table_del_if(keeper, S("lock"), token, LONG) > 0);
+	EVENTUALLY(!dmt_status_lessee(&keeper->link) && !dmt_status_lessee(&holder->link));
+	leave(holder, keeper);
 	remove_files();
 }
 
@@ -349,6 +366,8 @@ int main(void)
 		{ "a client cannot change the keeper's memory", read_only },
 		{ "a table of 40 MB is copied, stored and restored", larger_than_arena },
 		{ "a client waits for its only keeper, and loses its lock", restart },
+		{ "a restore passes no lock on within the time that its holder was promised",
+		  promised_time },
 		{ "a cut or changed file is rejected, and a torn last commit is dropped", torn },
 		{ "a backup is one snapshot, and versions grow after it is put back", backup },
 	};

@@ -247,8 +247,8 @@ int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_le
 			  const void *value, size_t len, int timeout_ms) DMRING_MUST_CHECK;
 
 /* Return the time until which no other handle gets the lock, unless somebody deletes its key: by
- * CLOCK_BOOTTIME (ns), or INT64_MAX on one host. The time advances while the host has a quorum, so
- * ask again before it. Makes no system call.
+ * CLOCK_BOOTTIME (ns). The time advances while the host has a quorum, so ask again before it.
+ * Makes no system call.
  *
  * -ENOLCK      the lock is lost; stop working at once
  * -EOPNOTSUPP  as in dmring_quorum_get()

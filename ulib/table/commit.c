@@ -50,7 +50,7 @@ static __u32 bit_of(const struct dmt_commit *c)
 	return 1U << c->number % BELL_BITS;
 }
 
-static bool await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
+static void await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
 {
 	struct __kernel_old_timespec at = { deadline / 1000000000, deadline % 1000000000 };
 	__u32 *bell = &t->bell[bell_of(c)], seen;
@@ -58,9 +58,8 @@ static bool await(struct dmring_table *t, const struct dmt_commit *c, __u64 dead
 	for (seen = load_acquire(bell); !load_acquire(&c->result); seen = load_acquire(bell)) {
 		if (syscall(SYS_futex, bell, FUTEX_WAIT_BITSET_PRIVATE, seen, deadline ? &at : NULL,
 			    NULL, bit_of(c)) && errno != EINTR && errno != EAGAIN)
-			return false;
+			return;
 	}
-	return true;
 }
 
 static bool in_session(struct dmring_table *t, __u64 session)
@@ -116,48 +115,45 @@ static void flush_if_first(struct dmring_table *t, struct dmt_commit *c)
 		dmt_link_flush(&t->link);
 }
 
-/* It was not woken. Returns its result, if it has one by now */
-static int64_t delist(struct dmring_table *t, struct dmt_commit *c)
+/* @unsent: why it was not sent, or 0. A later commit that is durable settles an unknown outcome. */
+static int64_t conclude(struct dmring_table *t, struct dmt_commit *c, int unsent)
 {
+	__s64 result = load_acquire(&c->result);
+
+	if (result && result != -EINPROGRESS && !load_relaxed(&t->unsure))
+		return unsent ?: result;
 	pthread_mutex_lock(&t->lock);
 	cds_list_del(&c->list);
-	pthread_mutex_unlock(&t->lock);
-	return c->result;
-}
-
-/* A later commit that is durable settles the outcome of an earlier one. */
-static void note_result(struct dmring_table *t, const struct dmt_commit *c, int64_t result)
-{
-	if (c->barrier || c->about_voters || (result != -EINPROGRESS && !load_relaxed(&t->unsure)))
-		return;
-	pthread_mutex_lock(&t->lock);
-	if (t->unsure < c->number)
+	result = c->result ?: -EINPROGRESS;
+	if (!unsent && !c->barrier && !c->about_voters && t->unsure < c->number)
 		store_relaxed(&t->unsure, result == -EINPROGRESS ? c->number : 0);
 	pthread_mutex_unlock(&t->lock);
+	return unsent ?: result;
 }
 
 /* -ESTALE: it was not sent, because @session is over or disconnected */
-static int64_t round_trip(struct dmring_table *t, struct dmt_buf *msg, __u64 session,
+static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req, __u64 session,
 			  __u64 deadline)
 {
+	struct dmt_buf *msg = req->msg;
 	struct dmt_commit c = {
 		.barrier = msg->len <= DMT_HEAD_SIZE,
 		.about_voters = msg->len > DMT_HEAD_SIZE &&
 				msg->data[DMT_HEAD_SIZE] == DMT_OP_FORGET,
 	};
-	__s64 result;
 	int ret;
 
 	if (!enlist(t, &c, session))
 		return -ESTALE;
 	dmt_write_head(msg, DMT_TXN, session, c.number);
-	ret = send_by(t, msg, session, deadline);
+	/* after enlist(), or review_leases() could undo it */
+	ret = (req->leases ? dmt_status_set_lessee(&t->link, session) : 0) ?:
+	      send_by(t, msg, session, deadline);
 	if (!ret)
 		flush_if_first(t, &c);
-	result = (!ret && await(t, &c, deadline) ? c.result : delist(t, &c)) ?: -EINPROGRESS;
 	if (!ret)
-		note_result(t, &c, result);
-	return ret ?: result;
+		await(t, &c, deadline);
+	return conclude(t, &c, ret);
 }
 
 static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
@@ -179,14 +175,15 @@ static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
  */
 static bool confirm(struct dmring_table *t, __u64 session, __u64 deadline)
 {
-	struct dmt_buf empty = { 0 };
+	struct dmt_buf msg = { 0 };
+	const struct dmt_request empty = { .msg = &msg };
 	bool certain = round_trip(t, &empty, session, deadline) > 0;
 	int i;
 
 	for (i = 0; i < 2 && certain; i++)
 		certain = wait_stable(t, session, deadline) &&
 			  round_trip(t, &empty, session, deadline) > 0;
-	dmt_buf_free(&empty);
+	dmt_buf_free(&msg);
 	return certain;
 }
 
@@ -261,8 +258,7 @@ static int explain_unknown(struct dmring_table *t, __u64 session)
 static int64_t attempt(struct dmring_table *t, const struct dmt_request *req, __u64 session,
 		       __u64 deadline)
 {
-	__s64 ret = (req->leases ? dmt_status_tag_leases(&t->link, session) : 0) ?:
-		    round_trip(t, req->msg, session, deadline);
+	__s64 ret = round_trip(t, req, session, deadline);
 
 	if (t->link.tentative && (ret > 0 || ret == -EAGAIN) && !confirm(t, session, deadline))
 		ret = -EINPROGRESS;

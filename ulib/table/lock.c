@@ -68,8 +68,8 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 	if (ret)
 		return dmring_fail(-ENOLCK, "the lock is lost: %s",
 				   ret == -ENOLINK ? NO_QUORUM_TEXT : "the ring was deleted");
-	if (dmring_table_stat(t, &info, sizeof(info)) || (t->link.network && !info.confirmed_ns))
+	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
 		info.session = 0;
 	return check_owner(t, DMT_BYTES(key, key_len), token, info.session) ?:
-	       t->link.network ? quorum.confirmed_ns + quorum.lease_ms * 1000000LL : INT64_MAX;
+	       quorum.confirmed_ns + quorum.lease_ms * 1000000LL;
 }

@@ -264,12 +264,26 @@ static bool owns_lease(struct dmt_session *s, const struct dmt_arena *arena)
 	return dmt_tree_each_lease(dmt_root(dmt_load(&arena->header->head)), is_own, &s->id);
 }
 
+/* A restore waits for every process whose status shows leases, even if it is stopped. */
+static void review_leases(struct dmring_table *t)
+{
+	struct dmt_session *s = &t->session;
+
+	if (!s->source || now_ns() < s->review_at || !dmt_status_lessee(&t->link))
+		return;
+	s->review_at = dmt_deadline(IDLE_MS);
+	pthread_mutex_lock(&t->lock);
+	if (cds_list_empty(&t->commits) && !t->unsure && !owns_lease(s, t->arena))
+		dmt_status_set_lessee(&t->link, 0);
+	pthread_mutex_unlock(&t->lock);
+}
+
 /* A session that has ended is listed again by its JOIN, but without its leases. */
 static void adopt(struct dmring_table *t, const struct source *src)
 {
 	struct dmt_session *s = &t->session;
 
-	if (t->live && !s->source && dmt_status_has_leases(&t->link, s->id) &&
+	if (t->live && !s->source && dmt_status_lessee(&t->link) == s->id &&
 	    !owns_lease(s, src->arena) && owns_lease(s, t->arena)) {
 		dmt_session_end(t, 0, "the other replicas declared this handle dead");
 		return;
@@ -301,7 +315,7 @@ static void check_replica(struct dmring_table *t)
 	r->broken = DMT_INTACT;
 	if (broken)
 		lose_source(t, r->why);
-	if (broken == DMT_LOST || r->error || (broken && !dmt_status_has_leases(&t->link, s->id)))
+	if (broken == DMT_LOST || r->error || (broken && dmt_status_lessee(&t->link) != s->id))
 		dmt_session_end(t, r->error, r->why);
 	else if (r->listed)
 		use(t, &(struct source){
@@ -354,6 +368,7 @@ void dmt_session_update(struct dmring_table *t)
 		check_replica(t);
 	if (s->client.fd >= 0)
 		check_keeper(t);
+	review_leases(t);
 	if (!s->lease_end && !t->error)
 		dmt_tell_why(t, NO_QUORUM_TEXT);
 }

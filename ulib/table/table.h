@@ -18,7 +18,7 @@
  *   8 thread     the event loop              txn                       transactions
  *   9 table      open and close              lock, backup, keepers     built on transactions
  *
- * Lock order: watch_lock, then lock. link.lock is taken with neither.
+ * Lock order: watch_lock, lock, link.lock.
  */
 #ifndef LIBDMRING_TABLE_TABLE_H
 #define LIBDMRING_TABLE_TABLE_H
@@ -43,6 +43,7 @@
  * @shun_until: the keeper has failed to answer, and is left alone until then
  * @deferring_since: since when the replica leaves the copy to the keeper, or 0
  * @lease_end: when the host's quorum ends unless it is renewed, by CLOCK_BOOTTIME; 0 if it has none
+ * @review_at: when to check next whether the session still owns a lease
  * @listen_until: every new step wakes the thread until then
  */
 struct dmt_session {
@@ -58,6 +59,7 @@ struct dmt_session {
 	__u64 shun_until;
 	__u64 deferring_since;
 	__u64 lease_end;
+	__u64 review_at;
 	__u64 listen_until;
 };
 

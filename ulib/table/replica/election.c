@@ -21,6 +21,7 @@
 /**
  * struct census - what statuses and bids say
  * @lenient: members that the election does not need are ignored
+ * @leases: a member has had leases until now
  * @loaded: a member that has a live replica; session 0 for none
  * @silent: likewise one that has not bid
  * @bids: array of pointers to the bids of the members that are still there
@@ -28,6 +29,7 @@
 struct census {
 	const struct dmt_replica *replica;
 	bool lenient;
+	bool leases;
 	struct dmt_presence loaded;
 	struct dmt_presence silent;
 	struct dmt_buf bids;
@@ -171,6 +173,7 @@ static void count_member(const struct dmt_presence *p, void *arg)
 		      p->session == c->replica->session ||
 		      (p->role != DMT_ROLE_CLIENT && !c->lenient);
 
+	c->leases |= p->leases;
 	if (bid && !p->loaded)
 		dmt_buf_add(&c->bids, &bid, sizeof(bid));
 	else if (needed && p->loaded)
@@ -225,7 +228,7 @@ static int decide(struct dmt_replica *r, const struct census *c, int hosts)
 	dmt_recovery_found(&ballot, &verdict, clock_ns(CLOCK_REALTIME) / 1000, &r->round.voters);
 	ret = dmt_link_say(r->link, DMT_FOUND, r->session, r->round.id);
 	r->round.claimed = !ret;
-	r->round.partial = ballot.in_view < ballot.hosts;
+	r->round.fences = c->leases || ballot.in_view < ballot.hosts;
 	r->round.restores = verdict.ruling != DMT_CREATE;
 	return ret;
 }
@@ -239,7 +242,7 @@ static int take_part(struct dmt_replica *r, const struct census *c, bool stable)
 	dmt_attempt_extend(r);
 	if (r->round.claimed || (r->link->network && !has_sought(r, SETTLE_MS)))
 		return 0;
-	if (dmt_status_has_leases(r->link, r->session)) {
+	if (dmt_status_lessee(r->link) == r->session) {
 		dmt_replica_explain(r, "no replica of the table is left");
 		r->broken = DMT_LOST;
 		return 0;

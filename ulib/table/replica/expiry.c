@@ -83,10 +83,8 @@ void dmt_fence_update(struct dmt_replica *r)
 	struct dmring_quorum quorum = { 0 };
 
 	if (s->fence_raised) {
-		if (r->link->network)
-			dmring_quorum_get(r->link->ring, &quorum);
-		r->fence_until = boottime_ns() +
-				 DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL;
+		dmring_quorum_get(r->link->ring, &quorum);
+		r->fence_until = boottime_ns() + DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL;
 		s->fence_raised = false;
 		show_fence(s);
 	}
@@ -95,12 +93,4 @@ void dmt_fence_update(struct dmt_replica *r)
 		memset(s->fence, 0, sizeof(s->fence));
 		show_fence(s);
 	}
-}
-
-void dmt_fence_all(struct dmt_replica *r)
-{
-	if (!r->round.partial)
-		return;
-	memset(r->state.fence, 0xff, sizeof(r->state.fence));
-	r->state.fence_raised = true;
 }

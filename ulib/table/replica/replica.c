@@ -216,7 +216,8 @@ static void found(struct dmt_replica *r)
 	}
 	if (r->disk)
 		dmt_disk_resume(r->disk, old, &r->state);
-	dmt_fence_all(r);
+	memset(r->state.fence, r->round.fences ? 0xff : 0, sizeof(r->state.fence));
+	r->state.fence_raised = r->round.fences;
 	go_live(r);
 }
 

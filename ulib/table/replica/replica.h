@@ -58,7 +58,7 @@ struct dmt_attempt {
  * @unseen: its BIDs that have not been delivered
  * @claimed: it has sent FOUND, to begin with @voters
  * @restores: and with the entries of its fallback
- * @partial: while some hosts are not in the view
+ * @fences: while the holder of a lock may still be at work
  */
 struct dmt_round {
 	__u64 id;
@@ -67,7 +67,7 @@ struct dmt_round {
 	unsigned int unseen;
 	bool claimed;
 	bool restores;
-	bool partial;
+	bool fences;
 	struct dmt_voters voters;
 };
 
@@ -179,7 +179,5 @@ void dmt_audit_probed(struct dmt_replica *r, const struct dmt_msg *probe);
 int dmt_expire(struct dmt_replica *r);
 /* Start and end the wait for holders that were cut off */
 void dmt_fence_update(struct dmt_replica *r);
-/* The table has just been founded: any holder may be on a host that is cut off. */
-void dmt_fence_all(struct dmt_replica *r);
 
 #endif /* LIBDMRING_TABLE_REPLICA_REPLICA_H */

@@ -35,7 +35,7 @@ enum dmt_role {
  * struct dmt_presence - a member of the ring that has the table open, by its status
  * @socket: names a keeper's socket, or is 0
  * @loaded: it has a live replica
- * @leases: its session may own leases
+ * @leases: it may own leases, or has lost some and has not had the table since
  */
 struct dmt_presence {
 	__u64 session;
@@ -49,10 +49,11 @@ struct dmt_presence {
 
 /**
  * struct dmt_link - invariant after dmt_link_open(), except for what @lock protects
- * @lock: protects the sending side of @ring, @status, and changes of @reader
+ * @lock: protects the sending side of @ring, @status, @lessee, and changes of @reader
  * @ring: the session's member; the table's thread is its receiving side
  * @reader: the replica's member, or NULL; belongs to the table's thread
  * @status: what the member's status shows
+ * @lessee: the session for which @status shows leases, or 0
  * @flags: what every introduction has: DMT_MODERN, and perhaps DMT_GUARDED
  * @network: it has other hosts, or may have
  * @tentative: what is delivered here may yet be lost with this host (order total)
@@ -63,6 +64,7 @@ struct dmt_link {
 	struct dmring *ring;
 	struct dmring *reader;
 	struct dmt_presence status;
+	__u64 lessee;
 	char *name;
 	char *device;
 	__u32 scope;
@@ -111,9 +113,9 @@ void dmt_link_detach_reader(struct dmt_link *l);
 
 /* status.c, any thread. Publish session, role, socket and @loaded, unless they are current. */
 int dmt_status_announce(struct dmt_link *l, struct dmt_presence p);
-/* Publish that @session may own leases, before it takes one */
-int dmt_status_tag_leases(struct dmt_link *l, __u64 session);
-bool dmt_status_has_leases(struct dmt_link *l, __u64 session);
+/* Publish that @session may own leases, before it takes one. 0: no session does. */
+int dmt_status_set_lessee(struct dmt_link *l, __u64 session);
+__u64 dmt_status_lessee(struct dmt_link *l);
 /* Calls @fn for all that have announced themselves; 0 or -errno */
 int dmt_status_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *p, void *arg),
 		      void *arg);

@@ -37,36 +37,38 @@ int dmt_status_announce(struct dmt_link *l, struct dmt_presence p)
 	int ret = 0;
 
 	pthread_mutex_lock(&l->lock);
-	p.leases = old->leases && old->session == p.session;
+	p.leases = old->leases;
 	if (p.session != old->session || p.role != old->role || p.loaded != old->loaded)
 		ret = publish_locked(l, p);
 	pthread_mutex_unlock(&l->lock);
 	return ret;
 }
 
-/* If the session has ended, its transaction is rejected anyway. */
-int dmt_status_tag_leases(struct dmt_link *l, __u64 session)
+int dmt_status_set_lessee(struct dmt_link *l, __u64 session)
 {
 	struct dmt_presence p;
 	int ret = 0;
 
 	pthread_mutex_lock(&l->lock);
 	p = l->status;
-	p.leases = true;
-	if (p.session == session && !l->status.leases)
-		ret = publish_locked(l, p);
+	p.leases = session;
+	/* If the session has ended, its transaction is rejected anyway. */
+	if (!session || session == p.session) {
+		ret = p.leases == l->status.leases ? 0 : publish_locked(l, p);
+		l->lessee = ret ? l->lessee : session;
+	}
 	pthread_mutex_unlock(&l->lock);
 	return ret;
 }
 
-bool dmt_status_has_leases(struct dmt_link *l, __u64 session)
+__u64 dmt_status_lessee(struct dmt_link *l)
 {
-	bool leases;
+	__u64 session;
 
 	pthread_mutex_lock(&l->lock);
-	leases = l->status.session == session && l->status.leases;
+	session = l->lessee;
 	pthread_mutex_unlock(&l->lock);
-	return leases;
+	return session;
 }
 
 /* Advances *@text if it starts with @word */

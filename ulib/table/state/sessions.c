@@ -168,15 +168,20 @@ int dmt_state_gone(struct dmt_state *s, const struct dmt_msg *m)
 	return gone ? remove_member(s, gone, m->session != m->ref) : 0;
 }
 
-int dmt_state_left(struct dmt_state *s, __u32 node, __u32 id)
+static int end_session_of(struct dmt_state *s, __u32 node, __u32 id, bool fenced)
 {
 	struct dmt_member *m;
 
 	cds_list_for_each_entry(m, &s->members, list) {
 		if (m->node == node && m->id == id)
-			return remove_member(s, m, false);
+			return remove_member(s, m, fenced);
 	}
 	return 0;
+}
+
+int dmt_state_left(struct dmt_state *s, __u32 node, __u32 id)
+{
+	return end_session_of(s, node, id, false);
 }
 
 static bool stays(struct dmt_bytes hosts, __u32 node)
@@ -232,7 +237,8 @@ int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *jo
 		return 0;
 	}
 	/* A member has one session: this also ends that of a handle which has become stale. */
-	if (dmt_state_left(s, join->node, join->member) || dmt_state_add_member(s, session, join))
+	if (end_session_of(s, join->node, join->member, true) ||
+	    dmt_state_add_member(s, session, join))
 		return -ENOMEM;
 	if (join->flags & DMT_KEEPS)
 		add_keeper(s, join, bid);
