@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/proto/table-lock.h"
 #include "changes.h"
 
 struct reading {
@@ -23,7 +24,7 @@ static int read_entry(const struct dmring_entry *e, void *reading)
 	CHANGE_TTL(&change) = ttl;
 	if (r->view == CHANGES_DELETIONS)
 		change = (struct dmring_entry){ .key = e->key, .key_len = e->key_len };
-	if (r->view == CHANGES_DELETIONS || !e->owner)
+	if (r->view == CHANGES_DELETIONS || !table_is_lock(e, ttl))
 		entries_add(r->list, &change);
 	return 0;
 }

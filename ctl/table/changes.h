@@ -15,7 +15,7 @@
 
 enum changes_view {
 	CHANGES_VALUES,		/* the entries, except leases */
-	CHANGES_WITH_TTL,	/* the same, with CHANGE_TTL() */
+	CHANGES_WITH_TTL,	/* with CHANGE_TTL(), and without any locks */
 	CHANGES_DELETIONS,	/* a deletion of each entry */
 };
 

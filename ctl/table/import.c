@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/proto/table-json.h"
+#include "common/proto/table-lock.h"
 #include "common/util/stdout.h"
 #include "common/util/textfile.h"
 #include "changes.h"
@@ -31,7 +32,7 @@ static int reject_partial(const struct table_cmd *c)
 	return log_err("add \"prefix TEXT\", or \"prefix ''\" to delete all other keys");
 }
 
-/* Makes the entries with c->prefix equal to @new, except leases. */
+/* Makes the entries with c->prefix equal to @new, except locks. */
 static int make_equal(const struct table_cmd *c, const struct entries *new)
 {
 	struct entries old = { 0 }, changes = { 0 };
@@ -85,7 +86,8 @@ static int add_stored(const struct dmring_entry *e, uint64_t ttl_ms, void *list)
 	struct dmring_entry change = *e;
 
 	CHANGE_TTL(&change) = ttl_ms;
-	entries_add(list, &change);
+	if (!table_is_lock(e, ttl_ms))
+		entries_add(list, &change);
 	return 0;
 }
 

@@ -14,6 +14,7 @@
 #include "common/netlink/format.h"
 #include "common/proto/json-field.h"
 #include "common/proto/table-json.h"
+#include "common/proto/table-lock.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
 #include "verbs.h"
@@ -31,6 +32,13 @@ struct watcher {
 struct listing {
 	struct dmring_txn *txn;
 	struct json_object *array;
+};
+
+/* @txn: the snapshot of a live table. @expiring: exported entries that have a time to live */
+struct export {
+	struct table_writer writer;
+	struct dmring_txn *txn;
+	size_t expiring;
 };
 
 /* @event and @e may be NULL */
@@ -153,24 +161,38 @@ int table_list(struct table_cmd *c)
 	return status ?: output_commit();
 }
 
-static int export_entry(const struct dmring_entry *e, uint64_t ttl_ms, void *writer)
+static int export_entry(const struct dmring_entry *e, uint64_t ttl_ms, void *export)
 {
-	(void)ttl_ms;
-	table_json_write(e, writer);
+	struct export *x = export;
+	size_t before = x->writer.count;
+
+	if (!table_is_lock(e, ttl_ms))
+		table_json_write(e, &x->writer);
+	x->expiring += ttl_ms && x->writer.count > before;
 	return 0;
+}
+
+static int export_live_entry(const struct dmring_entry *e, void *export)
+{
+	const struct export *x = export;
+	__s64 ms = dmring_txn_ttl(x->txn, e->key, e->key_len);
+
+	return ms < 0 ? ms : export_entry(e, ms, export);
 }
 
 int table_export(struct table_cmd *c)
 {
-	struct table_writer w = { .to = stdout, .prefix = c->prefix };
-	struct dmring_txn *txn;
+	struct export x = { .writer = { .to = stdout, .prefix = c->prefix } };
 	__u64 version;
-	int status = c->file ? table_read_stored(c, export_entry, &w, &version) :
-		     walk(c, &txn, table_json_write, &w);
+	int status = c->file ? table_read_stored(c, export_entry, &x, &version) :
+		     walk(c, &x.txn, export_live_entry, &x);
 
 	if (status)
 		return status;
-	table_json_end(&w);
+	table_json_end(&x.writer);
+	if (x.expiring)
+		log_info("table %s: entries exported without their time to live: %zu; %s", c->name,
+			 x.expiring, "\"ringctl table backup\" keeps it");
 	return output_commit();
 }
 

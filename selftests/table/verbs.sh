@@ -70,6 +70,22 @@ t_backup() {
 	end_ring
 }
 
+about[locked]='export, import and restore neither copy nor delete the lock of an HTTP client'
+t_locked() {
+	new_ring
+	succeeds table put data 'token=1 ttl_ms=1 without a time to live'
+	succeeds table put lock 'token=1 ttl_ms=5000000 ' ttl 5000
+	succeeds table put session x ttl 5000
+	refused 0 'without their time to live: 1;' table export
+	equal export 'data session' "$(table export 2>/dev/null | cut -sd'"' -f2 | xargs)"
+	succeeds table backup "$tmp/backup"
+	succeeds table put lock 'token=2 ttl_ms=5000000 ' ttl 5000
+	succeeds imports '{}' replace
+	succeeds table restore "$tmp/backup"
+	refused 0 '^token=2 ' table get lock
+	end_ring
+}
+
 health_on() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl health v "${@:2}"; }
 shows() { on 1 ringctl table show v | has_line "$1"; }
 expect_shown() { until_true 60 shows "$1" || bad "no /$1/ in: $(on 1 ringctl table show v 2>&1)"; }

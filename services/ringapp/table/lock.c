@@ -10,14 +10,13 @@
  * is cut off. The lease's version is the fencing token. It then replaces the lease with the entry.
  */
 #include <poll.h>
-#include <stdio.h>
 
 #include "base/options.h"
+#include "common/proto/table-lock.h"
 #include "http/httpd.h"
 #include "lock.h"
 #include "transaction.h"
 
-#define VALUE_FORMAT	"token=%llu ttl_ms=%llu "	/* followed by the request's body */
 #define BODY_MAX	1024
 #define TTL_MS		10000	/* by default */
 #define POLL_S		1.0	/* for clients that have left, and for failed clean-ups */
@@ -56,9 +55,7 @@ __u64 lock_ttl_ms(const struct dmring_entry *e, __u64 token)
 {
 	__u64 holder, ttl_ms;
 
-	if (sscanf(e->value, VALUE_FORMAT, &holder, &ttl_ms) != 2)
-		return 0;
-	return holder == token ? ttl_ms : 0;
+	return table_lock_parse(e, &holder, &ttl_ms) && holder == token ? ttl_ms : 0;
 }
 
 void lock_respond(struct request *req, __u64 token, __u64 held_ms)
@@ -87,7 +84,7 @@ static __s64 replace_lease(struct waiter *w)
 {
 	g_autoptr(GString) value = g_string_new(NULL);
 
-	g_string_printf(value, VALUE_FORMAT, w->token, w->ttl_ms);
+	g_string_printf(value, TABLE_LOCK_FORMAT, w->token, w->ttl_ms);
 	g_string_append_len(value, w->body->str, w->body->len);
 	w->held_ms = (__u64)((now() - w->arrived) * 1000) + w->ttl_ms;
 	return dmring_table_put_ttl(w->t.replica->table, w->key->str, w->key->len, value->str,
