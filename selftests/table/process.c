@@ -611,12 +611,17 @@ static void busy_keeper(void)
 static void forked(void)
 {
 	struct dmring_table *t = join(CREATE);
+	struct dmring_txn *txn;
+	struct dmring_entry e;
 	int status;
 
 	CHECK(lock(t, "k") > 0);
+	txn = begin(t);
+	CHECK(!dmring_txn_get(txn, S("k"), &e));
 	if (!fork())
 		_exit(dmring_table_get(t, S("k"), NULL, 0, NULL) != -ENOTCONN ||
-		      dmring_table_close(t));
+		      strcmp(e.value, "l") || dmring_table_close(t));
+	dmring_table_abort(txn);
 	CHECK(wait(&status) > 0 && !status && holds(t, "k=l "));
 	leave(t, NULL);
 }

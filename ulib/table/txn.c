@@ -52,7 +52,7 @@ static void release(struct dmring_txn *txn)
 		txn->all_writes = write->next;
 		free(write);
 	}
-	/* A child does not have the mapping, and may have another one in its place. */
+	/* A child may have closed the arena's descriptor, and opened another file. */
 	if (txn->snap.arena && !dmring_forked(txn->table->generation))
 		dmt_arena_put(txn->snap.arena);
 	dmt_buf_free(&txn->msg);

@@ -30,11 +30,7 @@ static struct dmt_arena *map(size_t size, int protection, int fd)
 		return NULL;
 	}
 	*a = (struct dmt_arena){ .header = at, .size = size, .refs = 1, .fd = -1 };
-	/* A child cannot use the table, and would keep the memory from being freed. */
-	if (!madvise(at, size, MADV_DONTFORK))
-		return a;
-	dmt_arena_put(a);
-	return NULL;
+	return a;
 }
 
 static struct dmt_arena *create_shared(size_t size)
