@@ -433,8 +433,8 @@ int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, si
 	return 0;
 }
 
-int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t len,
-			    __u64 version, dmring_watch_fn *fn, void *arg)
+int dmring_table_watch_from(struct dmring_table *t, const void *prefix,
+			    size_t len, uint64_t version, dmring_watch_fn *fn, void *arg)
 {
 	if (version != entry.version - 1)
 		return -ERANGE;

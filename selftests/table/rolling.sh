@@ -9,6 +9,8 @@
 #   start         released    released    released      on each host, a keeper and a writer of
 #   upgrade       current     ...         ...           each release
 #   power cut     current     current     off
+#   restart       current     current     current       only a released program has the table
+#   downgrade     released    released    released
 
 here=$(dirname "$(readlink -f "$0")")
 # shellcheck source=../lib/netns.sh
@@ -19,6 +21,7 @@ order=safe
 
 released() { on "$1" "$tmp/released" table "$2" v "${@:3}"; }	# HOST VERB ARGUMENT…
 current() { on "$1" ringctl table "$2" v "${@:3}"; }
+has_keepers() { [ "$(current 3 show | grep -c '^keeper .* ok lag 0$')" = "$1" ]; }	# COUNT
 is_kept() { grep -q 'kept in' "$tmp/keeper$1"; }
 has_written() { [ "$(wc -l <"$tmp/$1")" -ge "$2" ]; }	# WRITER COUNT
 
@@ -52,7 +55,7 @@ expect_all() {	# RELEASE HOST
 	equal "commits that the $1 ringctl lacks" '' "$(comm -23 "$tmp/expected" "$tmp/found" | head -n 3)"
 }
 
-plan 3
+plan 5
 must install "$1/ctl/ringctl" "$tmp/released"
 must hosts_start 3
 conf 3 dead $((5000 * slower))
@@ -86,4 +89,34 @@ keeper_on 2 ringctl
 expect_all current 1
 equal 'files set aside' '' "$(compgen -G "$tmp/db*.superseded*")"
 verdict 'two of the upgraded keepers restore every commit'
+
+succeeds current 1 put session x ttl 5000
+member 1 holder "$tmp/released" table hold v
+until_true 120 grep -q holding "$tmp/holder" || bad "$(<"$tmp/holder")"
+kill_member KILL keeper1 keeper2
+keeper_on 1 ringctl
+until_true 120 is_kept 1 || bad "$(<"$tmp/keeper1")"
+refused 1 'too few keepers are running' current 1 put k alone timeout $((5 * slower))
+kill_member KILL keeper1
+for h in 1 2 3; do
+	member $h keeper$h ringctl table keep v "$tmp/db$h"
+done
+expect_kept 1 2 3
+for h in 1 2 3; do
+	succeeds current $h put k $h
+done
+until_true 60 has_keepers 3 || bad "$(current 3 show)"
+refused 0 '"ttl":[0-9]{4}' current 1 get session -j
+verdict 'the copy of a released program costs neither the voters nor a time to live'
+
+member 2 writer nice "$here/client" v count downgrade/
+for h in 3 2 1; do
+	kill_member KILL keeper$h
+	rm "$tmp/db$h"
+	keeper_on $h "$tmp/released"
+	expect_kept $h
+	until_true 120 has_written writer $(($(wc -l <"$tmp/writer") + 20)) || bad "$(tail -n 3 "$tmp/writer")"
+done
+expect_all released 1
+verdict 'commits of the current library go on while the keepers are downgraded'
 finish

@@ -18,7 +18,6 @@ static struct dmring_table *keep(void)
 {
 	struct dmring_table_opts o = {
 		.size = sizeof(o), .flags = CREATE, .scope = DMRING_PROCESS, .file = file,
-		.wait_ms = -1,
 	};
 	struct dmring_table *t;
 

@@ -72,7 +72,7 @@ struct dmring_txn;
  * @log: receives a keeper's messages, from any thread; may be NULL
  * @log_arg: passed to @log
  * @wait_ms: after this time, a keeper that waits for other keepers accepts the loss of their
- *           commits. Set it to -1 to wait forever
+ *           commits. 0 or less: it waits forever
  */
 struct dmring_table_opts {
 	size_t size;
@@ -299,8 +299,8 @@ int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t prefix
  * -ERANGE  those changes are no longer known, or the table has not reached @version
  * -ESTALE  the handle is stale
  */
-int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t prefix_len,
-			    __u64 version, dmring_watch_fn *fn, void *arg);
+int dmring_table_watch_from(struct dmring_table *t, const void *prefix,
+			    size_t prefix_len, uint64_t version, dmring_watch_fn *fn, void *arg);
 
 /* Remove a watch. On return, the callback has finished and is not called again. -ENOENT. */
 int dmring_table_unwatch(struct dmring_table *t, int watch);
@@ -363,7 +363,7 @@ int dmring_table_keepers(struct dmring_table *t, struct dmring_table_keeper *kee
 int dmring_table_writable(struct dmring_table *t);
 
 /* Stop counting the keeper of host @node, whose file must never be used again. -ENOENT: it does not
- * count; -EBUSY: it is running, or the last one; -EAGAIN: another change is under way.
+ * count; -EBUSY: it is running, or the last one; -EAGAIN: another change is in progress.
  */
 int dmring_table_forget(struct dmring_table *t, uint32_t node, int timeout_ms);
 

@@ -129,6 +129,7 @@ int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE])
 	if (!stall)
 		return 0;
 	snprintf(why, DMT_WHY_SIZE, stall == -ESHUTDOWN ? "the keeper of this host is stopping" :
+		 stall == -EHOSTDOWN ? "no keeper is running; see \"systemctl status dmring-tables\"" :
 		 "the keepers have fallen behind; check their disks");
 	dmt_arena_voters(arena, &voters);
 	describe_voters(&voters, stall, why);

@@ -140,8 +140,8 @@ static int add_watch(struct dmring_table *t, struct watch *w)
 	return ret;
 }
 
-int dmring_table_watch_from(struct dmring_table *t, const void *prefix, size_t prefix_len,
-			    __u64 version, dmring_watch_fn *fn, void *arg)
+int dmring_table_watch_from(struct dmring_table *t, const void *prefix,
+			    size_t prefix_len, uint64_t version, dmring_watch_fn *fn, void *arg)
 {
 	int ret = dmt_may_wait(t) ?: dmt_check_prefix(prefix_len);
 	struct watch *w;

@@ -16,7 +16,6 @@
 /* Hosts repeat their members' statuses at the beginning of a view, and nothing marks the end. */
 #define SETTLE_MS	250
 #define GRACE_MS	2000	/* for members that the election does not need */
-#define LEGACY_ATTEMPTS	4	/* then an older library's copy will do */
 
 /**
  * struct census - what statuses and bids say
@@ -107,6 +106,8 @@ static void describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
 	if (r->disk)
 		dmt_disk_bid(r->disk, &r->bid, &r->fallback);
 	r->bid.voters.hosts = hosts;
+	r->bid.node = r->link->node;
+	r->bid.flags |= r->flags & DMT_UNSYNCED;
 	m->session = r->session;
 	m->join.rank = r->bid.id ? r->bid.version : 0;
 	m->join.attempt = r->attempts;
@@ -117,20 +118,37 @@ static void describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
 		m->join.flags |= DMT_IMPATIENT;
 }
 
-static void find_modern(const struct dmt_presence *p, void *found)
+/* @keeper: one of this library is running */
+struct donors {
+	bool modern;
+	bool keeper;
+};
+
+static void find_donors(const struct dmt_presence *p, void *arg)
 {
-	*(bool *)found |= p->loaded && p->role != DMT_ROLE_LEGACY;
+	struct donors *found = arg;
+
+	found->modern |= p->loaded && p->role != DMT_ROLE_LEGACY;
+	found->keeper |= p->role == DMT_ROLE_KEEPER;
+}
+
+/* A keeper goes first, because its file has the voters. */
+bool dmt_needs_legacy_copy(const struct dmt_replica *r)
+{
+	struct donors found = { 0 };
+
+	return !dmt_status_survey(r->link, find_donors, &found) && !found.modern &&
+	       (r->disk || !found.keeper);
 }
 
 static int send_join(struct dmt_replica *r)
 {
 	struct dmt_msg m = { .type = DMT_JOIN, .ref = dmt_random() };
 	int hosts = r->disk ? count_hosts(r->link) : 1, ret;
-	bool live = r->phase == DMT_LIVE, modern = false;
+	bool live = r->phase == DMT_LIVE;
 
-	ret = hosts < 0 ? hosts : live ? 0 : dmt_status_survey(r->link, find_modern, &modern);
-	if (ret)
-		return ret;
+	if (hosts < 0)
+		return hosts;
 	describe(r, &m, hosts);
 	m.join.flags |= live ? DMT_NO_COPY | DMT_SERVES : DMT_COPYING;
 	m.join.rank = live ? 0 : m.join.rank;
@@ -138,7 +156,6 @@ static int send_join(struct dmt_replica *r)
 	if (live)
 		dmt_snapshot_set(&r->fallback, NULL, NULL);
 	r->attempt.round = ret ? 0 : m.ref;
-	r->attempt.takes_legacy = !modern || r->attempts >= LEGACY_ATTEMPTS;
 	return ret;
 }
 

@@ -36,7 +36,8 @@ static void configure(struct dmt_replica *r, const struct dmring_table_opts *o)
 		   (o->file || o->kept ? DMT_KEEPS : 0) |
 		   (o->flags & DMRING_TABLE_NOSYNC ? DMT_UNSYNCED : 0);
 	r->waits = o->flags & DMRING_TABLE_NOWAIT;
-	r->patience_ms = o->file ? o->wait_ms : o->kept ? o->kept->wait_ms : -1;
+	r->needs_keeper = r->link->scope != DMRING_PROCESS && dmt_conf_keeps(r->link->name);
+	r->patience_ms = o->file ? o->wait_ms ?: -1 : o->kept ? o->kept->wait_ms : -1;
 	dmt_replica_explain(r, "the ring is not delivering messages; see \"ringctl ring show\"");
 }
 
@@ -147,6 +148,8 @@ static int find_stall(const struct dmt_replica *r)
 	__u64 pending = dmt_journal_head(&s->store.journal)->seq -
 			dmt_published(dmt_state_arena(s))->seq;
 
+	if (r->needs_keeper && !s->voters.count)
+		return -EHOSTDOWN;
 	return dmt_voters_stall(&s->voters) ?: r->leaving ? -ESHUTDOWN :
 	       pending > PENDING_MAX ? -ENOBUFS : 0;
 }
@@ -166,7 +169,6 @@ static void show_status(struct dmt_replica *r)
 	store_relaxed(&status->heartbeat, boottime_ns() / 1000000);
 	store_relaxed(&status->skipped, r->skipped);
 	store_relaxed(&status->replicas, s->replicas);
-	store_relaxed(&status->legacy, s->legacy);
 	store_relaxed(&status->stall, stall);
 }
 
@@ -202,16 +204,27 @@ static int serve(struct dmt_replica *r)
 	return r->share.due ? MIN(ret, POLL_MS) : ret;
 }
 
+/* After the status, which keeps later joiners from taking an older library's copy too */
+static int claim_copy(struct dmt_replica *r)
+{
+	struct dmt_attempt *a = &r->attempt;
+	int ret = a->tentative && !a->claimed ? dmt_link_say(r->link, DMT_READY, r->session, 0) : 0;
+
+	a->claimed = a->tentative && !ret;
+	return ret ?: a->claimed && a->replayed == a->backlog.len ? POLL_MS : 0;
+}
+
 static int send_due(struct dmt_replica *r)
 {
 	struct dmt_presence self = {
-		.session = r->session, .socket = r->share.id, .loaded = r->phase == DMT_LIVE,
+		.session = r->session, .socket = r->share.id,
+		.loaded = r->phase == DMT_LIVE || r->attempt.tentative,
 		.role = r->disk ? DMT_ROLE_KEEPER : DMT_ROLE_REPLICA,
 	};
 	int ret = dmt_status_announce(r->link, self);
 
 	if (ret || r->phase == DMT_REPLAYING)
-		return ret;
+		return ret ?: claim_copy(r);
 	return r->listed ? serve(r) : dmt_join_step(r) ?: POLL_MS;
 }
 

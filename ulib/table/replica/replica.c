@@ -92,6 +92,21 @@ static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
 	conclude(r, ret);
 }
 
+/*
+ * Each replica that takes an older library's copy derives voters of its own. The first to send
+ * READY keeps them, and the others ask again, for a copy from that one.
+ */
+static void apply_ready(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	const struct dmt_member *sender = dmt_state_member(&r->state, m->session);
+
+	dmt_state_ready(&r->state, m);
+	if (m->session == r->session)
+		r->attempt.tentative = false;
+	else if (r->attempt.tentative && sender && sender->flags & DMT_MODERN)
+		dmt_attempt_again(r);
+}
+
 static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	struct dmt_state *s = &r->state;
@@ -103,7 +118,7 @@ static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 	else if (m->type == DMT_GONE)
 		conclude(r, dmt_state_gone(s, m));
 	else if (m->type == DMT_READY)
-		dmt_state_ready(s, m);
+		apply_ready(r, m);
 	else if (dmt_state_stored(s, m))
 		out_of_memory(r);
 }
@@ -158,6 +173,8 @@ void dmt_replica_replay(struct dmt_replica *r, unsigned int count)
 	while (r->phase == DMT_REPLAYING && count--) {
 		if (r->attempt.replayed < r->attempt.backlog.len)
 			replay_one(r);
+		else if (r->attempt.tentative)
+			break;
 		else
 			go_live(r);
 	}
@@ -176,6 +193,7 @@ static bool is_awaited(struct dmt_replica *r, const struct dmt_msg *m)
 		a->intake.donor = m->session;
 		a->intake.loader = (struct dmt_loader){
 			.state = &r->state, .shared = r->share.id,
+			.known = r->fallback.step ? dmt_root(r->fallback.step) : NULL,
 			.dialect = m->type == DMT_STREAM ? DMT_FOR_REPLICA : DMT_FOR_LEGACY,
 		};
 	}
@@ -195,6 +213,9 @@ static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
 	r->phase = ret > 0 ? DMT_REPLAYING : DMT_LOADING;
 	dmt_attempt_extend(r);
 	dmt_replica_explain(r, "the table is still being copied");
+	r->attempt.tentative = ret > 0 && m->type == DMT_COPY;
+	if (r->attempt.tentative)
+		ret = dmt_state_recall_voters(&r->state, &r->bid);
 	if (ret == -ENOMEM)
 		out_of_memory(r);
 	else if (ret < 0)
@@ -257,6 +278,7 @@ static bool take_join(struct dmt_replica *r, const struct dmt_msg *m)
 	if (m->session != r->session || m->ref != r->attempt.round || r->phase == DMT_LIVE)
 		return false;
 	r->attempt.placed = true;
+	r->attempt.takes_legacy = dmt_needs_legacy_copy(r);
 	dmt_attempt_extend(r);
 	return true;
 }

@@ -36,6 +36,8 @@ enum dmt_break {
  * @round: of the JOIN, 0 until that is sent
  * @placed: the JOIN has been delivered: the copy is of that place in the order
  * @takes_legacy: an older library's copy will do
+ * @tentative: it has such a copy, and its READY has not been delivered
+ * @claimed: that READY is sent
  * @deadline: for the next piece (ns)
  * @backlog: what was delivered since the JOIN
  * @replayed: bytes of @backlog that are applied
@@ -44,6 +46,8 @@ struct dmt_attempt {
 	__u64 round;
 	bool placed;
 	bool takes_legacy;
+	bool tentative;
+	bool claimed;
 	__u64 deadline;
 	struct dmt_intake intake;
 	struct dmt_buf backlog;
@@ -74,6 +78,7 @@ struct dmt_round {
 /**
  * struct dmt_replica - times are in ns
  * @flags: DMT_CREATES, DMT_KEEPS and DMT_UNSYNCED
+ * @needs_keeper: DMT_CONF names a keeper, so commits wait while there is none
  * @waits: a handle that does not find the table keeps looking
  * @patience_ms: of a keeper, for the other keepers; negative for no limit
  * @disk: of a keeper with a file; otherwise NULL
@@ -100,6 +105,7 @@ struct dmt_round {
 struct dmt_replica {
 	struct dmt_link *link;
 	__u32 flags;
+	bool needs_keeper;
 	bool waits;
 	int patience_ms;
 	struct dmt_disk *disk;
@@ -168,6 +174,8 @@ void dmt_round_open(struct dmt_round *round, __u64 id);
 void dmt_round_add_bid(struct dmt_replica *r, const struct dmt_msg *m);
 /* Has a keeper of this host bid in the round? */
 bool dmt_round_has_local_keeper(const struct dmt_replica *r);
+/* Will no replica of this library have the table, unless this one takes an older one's copy? */
+bool dmt_needs_legacy_copy(const struct dmt_replica *r);
 /* While it is not listed: send what is due. -ESRCH there is no table; errors of the link */
 int dmt_join_step(struct dmt_replica *r);
 

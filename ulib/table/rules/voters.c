@@ -124,35 +124,42 @@ static void confirm_if_complete(struct dmt_voters *v)
 		v->flags |= DMT_CONFIRMED;
 }
 
-/* The table has no voters. Either it never had any, or only older libraries held it for a while. */
-static void take_first_voters(struct dmt_voters *v, __u32 node, const struct dmt_voters *stored)
-{
-	const struct dmt_voter *k;
-
-	if (stored) {
-		dmt_for_each_voter(k, stored) {
-			if (k->flags & DMT_VOTES)
-				dmt_voters_add(v, k->node, DMT_VOTES);
-		}
-		v->born = stored->born;
-		v->changes += stored->changes;
-		v->flags |= stored->flags & DMT_CONFIRMED;
-	}
-	dmt_voters_add(v, node, DMT_VOTES);
-	v->changes++;
-	confirm_if_complete(v);
-}
-
 /* Absent voters count, so that the last keeper to run cannot end the table's durability. */
 static void update_nosync(struct dmt_voters *v, __u64 version)
 {
-	bool nosync = dmt_voters_count(v, DMT_VOTES | DMT_ASYNC) == dmt_voters_count(v, DMT_VOTES);
+	unsigned int count = dmt_voters_count(v, DMT_VOTES);
+	bool nosync = count && dmt_voters_count(v, DMT_VOTES | DMT_ASYNC) == count;
 
 	if (nosync == !!(v->flags & DMT_NOSYNC))
 		return;
 	v->flags ^= DMT_NOSYNC;
 	v->changes++;
 	v->nosync_at = dmt_mark(v, version);
+}
+
+void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_voters *known)
+{
+	const struct dmt_voter *k;
+
+	dmt_for_each_voter(k, known) {
+		if (k->flags & DMT_VOTES)
+			dmt_voters_add(v, k->node, k->flags & (DMT_VOTES | DMT_ASYNC));
+	}
+	v->born = known->born;
+	v->changes += known->changes;
+	v->flags |= known->flags & DMT_CONFIRMED;
+	update_nosync(v, version);
+}
+
+/* The table has no voters. Either it never had any, or only older libraries held it for a while. */
+static void take_first_voters(struct dmt_voters *v, __u64 version, __u32 node,
+			      const struct dmt_voters *stored)
+{
+	if (stored)
+		dmt_voters_recall(v, version, stored);
+	dmt_voters_add(v, node, DMT_VOTES);
+	v->changes++;
+	confirm_if_complete(v);
 }
 
 void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter *keeper,
@@ -164,7 +171,7 @@ void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter
 	clear_flags(v, 0);
 	v->hosts = hosts ?: 1;
 	if (!dmt_voters_count(v, DMT_VOTES))
-		take_first_voters(v, keeper->node, stored);
+		take_first_voters(v, version, keeper->node, stored);
 	dmt_voters_add(v, keeper->node, DMT_PRESENT);
 	dmt_for_each_voter(k, v) {
 		if (k->node == keeper->node)
@@ -245,6 +252,14 @@ static void force_out(struct dmt_voters *v, __u64 version, struct dmt_voter *k)
 	end_change(v);
 	update_nosync(v, version);
 	advance(v);
+}
+
+void dmt_voters_downgrade(struct dmt_voters *v, __u64 version, __u32 node)
+{
+	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, node);
+
+	if (k && k->flags & COUNTS)
+		force_out(v, version, k);
 }
 
 int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node)

@@ -109,6 +109,8 @@ int dmt_voters_stall(const struct dmt_voters *v);
 
 /* For a table from a library that has no voters */
 void dmt_voters_from_origin(struct dmt_voters *v, const struct dmring_table_origin *origin);
+/* Such a table, at @version, gets the voters back that it had in the @known state. */
+void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_voters *known);
 /* Add @flags to the keeper on @node, which is added if there is room */
 void dmt_voters_add(struct dmt_voters *v, __u32 node, unsigned int flags);
 /* All keepers count as absent, until they are added again. */
@@ -122,6 +124,8 @@ void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter
 /* A keeper reports on the epoch @began, while the table has @version. A mark of 0 is a promise. */
 void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 		       const struct dmt_voter *report);
+/* The keeper on @node runs an older library, which never reports. It no longer counts. */
+void dmt_voters_downgrade(struct dmt_voters *v, __u64 version, __u32 node);
 /* Remove a voter for good. -ENOENT; -EBUSY: it is present, or the last one */
 int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node);
 

@@ -41,6 +41,15 @@ static int make_room(struct dmt_loader *l, size_t bytes)
 	return close_step(l) ?: dmt_store_reserve(store, 1, bytes);
 }
 
+static __u64 known_expiry(const struct dmt_loader *l, const struct dmring_entry *e)
+{
+	const struct dmt_entry *old = NULL;
+
+	if (l->known && l->known->soonest != DMT_NEVER)
+		old = dmt_tree_find(l->known, DMT_BYTES(e->key, e->key_len));
+	return old && old->version == e->version ? old->expires : 0;
+}
+
 int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
 {
 	struct dmt_entry like = { .version = e->version, .owner = e->owner, .expires = l->expires };
@@ -49,6 +58,7 @@ int dmt_load_entry(struct dmt_loader *l, const struct dmring_entry *e)
 		return -EBADMSG;
 	if (make_room(l, e->key_len + e->len))
 		return -ENOMEM;
+	like.expires = like.expires ?: known_expiry(l, e);
 	dmt_journal_put(&l->state->store.journal, DMT_BYTES(e->key, e->key_len),
 			DMT_BYTES(e->value, e->len), &like);
 	l->expires = 0;
@@ -110,6 +120,8 @@ static int read_origin(struct dmt_loader *l, struct dmt_reader *r)
 	l->state->origin = origin;
 	l->state->origin_changed = true;
 	l->has_origin = true;
+	if (l->dialect == DMT_FOR_LEGACY)
+		l->version = version;
 	return 0;
 }
 

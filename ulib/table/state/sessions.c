@@ -42,6 +42,18 @@ int dmt_state_add_member(struct dmt_state *s, __u64 session, const struct dmt_jo
 
 /* ---- keepers ---- */
 
+/* A host has one vote. A second keeper on it only has a spare copy. */
+static const struct dmt_member *first_keeper_on(const struct dmt_state *s, __u32 node)
+{
+	struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->flags & DMT_DISK && m->node == node)
+			return m;
+	}
+	return NULL;
+}
+
 void dmt_state_find_keepers(struct dmt_state *s)
 {
 	struct dmt_member *m;
@@ -51,6 +63,11 @@ void dmt_state_find_keepers(struct dmt_state *s)
 		if (m->flags & DMT_KEEPS)
 			dmt_voters_add(&s->voters, m->node,
 				       DMT_PRESENT | (m->flags & DMT_DISK ? 0 : DMT_SILENT));
+	}
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->flags & DMT_KEEPS && !(m->flags & DMT_MODERN) &&
+		    !first_keeper_on(s, m->node))
+			dmt_voters_downgrade(&s->voters, s->version, m->node);
 	}
 }
 
@@ -80,18 +97,6 @@ static void list_keepers(struct dmt_state *s)
 	dmt_state_find_keepers(s);
 }
 
-/* A host has one vote. A second keeper on it only has a spare copy. */
-static bool is_first_keeper(const struct dmt_state *s, const struct dmt_member *keeper)
-{
-	struct dmt_member *m;
-
-	cds_list_for_each_entry(m, &s->members, list) {
-		if (m->flags & DMT_DISK && m->node == keeper->node)
-			return m == keeper;
-	}
-	return false;
-}
-
 int dmt_state_stored(struct dmt_state *s, const struct dmt_msg *m)
 {
 	const struct dmt_member *keeper = dmt_state_member(s, m->session);
@@ -99,7 +104,7 @@ int dmt_state_stored(struct dmt_state *s, const struct dmt_msg *m)
 	__u64 began = dmt_read(&body, 8);
 	struct dmt_voter report = { .error = dmt_read(&body, 2), .stored = m->ref };
 
-	if (body.bad || !keeper || !is_first_keeper(s, keeper))
+	if (body.bad || !keeper || keeper != first_keeper_on(s, keeper->node))
 		return 0;
 	report.node = keeper->node;
 	dmt_voters_stored(&s->voters, s->version, began, &report);
@@ -212,17 +217,25 @@ int dmt_state_view(struct dmt_state *s, struct dmt_bytes hosts)
 
 /* ---- joining ---- */
 
-static void add_keeper(struct dmt_state *s, const struct dmt_join *join, const struct dmt_bid *bid)
+static void add_voter(struct dmt_state *s, const struct dmt_bid *bid)
 {
 	struct dmt_voter keeper = {
-		.node = join->node, .flags = join->flags & DMT_UNSYNCED ? DMT_ASYNC : 0,
+		.node = bid->node, .flags = bid->flags & DMT_UNSYNCED ? DMT_ASYNC : 0,
 	};
 	bool same = dmt_is_same_table(bid, s->origin.id, &s->voters);
 
-	if (join->flags & DMT_DISK)
-		dmt_voters_join(&s->voters, s->version, &keeper, same ? &bid->voters : NULL,
-				bid->voters.hosts);
-	list_keepers(s);
+	dmt_voters_join(&s->voters, s->version, &keeper, same ? &bid->voters : NULL,
+			bid->voters.hosts);
+}
+
+int dmt_state_recall_voters(struct dmt_state *s, const struct dmt_bid *known)
+{
+	if (known->flags & DMT_DISK)
+		add_voter(s, known);
+	else if (dmt_is_same_table(known, s->origin.id, &s->voters))
+		dmt_voters_recall(&s->voters, s->version, &known->voters);
+	dmt_state_find_keepers(s);
+	return dmt_state_seal(s, NULL);
 }
 
 /* A session joins again, and keeps its leases, when it changes where it reads the table. */
@@ -232,16 +245,16 @@ int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *jo
 	const __u32 changing = DMT_CLIENT | DMT_COPYING;
 	struct dmt_member *m = dmt_state_member(s, session);
 
-	if (m) {
+	if (m)
 		set_flags(s, m, (m->flags & ~changing) | (join->flags & changing));
-		return 0;
-	}
 	/* A member has one session: this also ends that of a handle which has become stale. */
-	if (end_session_of(s, join->node, join->member, true) ||
-	    dmt_state_add_member(s, session, join))
+	else if (end_session_of(s, join->node, join->member, true) ||
+		 dmt_state_add_member(s, session, join))
 		return -ENOMEM;
-	if (join->flags & DMT_KEEPS)
-		add_keeper(s, join, bid);
+	if (join->flags & DMT_DISK)
+		add_voter(s, bid);
+	if (!m && join->flags & DMT_KEEPS)
+		list_keepers(s);
 	return dmt_state_seal(s, NULL);
 }
 

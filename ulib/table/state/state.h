@@ -89,6 +89,8 @@ int dmt_state_add_member(struct dmt_state *s, __u64 session, const struct dmt_jo
 /* Derive from the sessions which keepers are present */
 void dmt_state_find_keepers(struct dmt_state *s);
 
+/* After the copy of an older library, which lacks the voters. @known: this member's last bid */
+int dmt_state_recall_voters(struct dmt_state *s, const struct dmt_bid *known);
 /* @bid: of a keeper with DMT_DISK; otherwise unused */
 int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *join,
 		   const struct dmt_bid *bid);

@@ -56,11 +56,12 @@ void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_e
 __u64 dmt_clock_shift(enum dmt_dialect dialect);
 
 /**
- * struct dmt_loader - builds a state from records. The caller initializes the first three fields.
+ * struct dmt_loader - builds a state from records. The caller initializes the first four fields.
  * @shared: as in struct dmt_store
+ * @known: earlier entries of the table, or NULL; for times to live that an older library has lost
  * @has_origin: the state has its version and origin
  * @has_voters: likewise
- * @version: of the open step; 0 before the first STEP
+ * @version: of the open step; in a file, 0 until the end
  * @mark: likewise
  * @published: the mark of the first step
  * @expires: for the next entry
@@ -69,6 +70,7 @@ struct dmt_loader {
 	struct dmt_state *state;
 	enum dmt_dialect dialect;
 	bool shared;
+	const struct dmt_node *known;
 	bool has_origin;
 	bool has_voters;
 	__u64 version;

@@ -81,7 +81,6 @@ struct dmt_step {
  * @heartbeat: the writer's CLOCK_BOOTTIME (ms); updated at least once a second
  * @skipped: foreign messages on the ring
  * @replicas: handles that hold the table
- * @legacy: of these, handles of a library that speaks only the original messages
  * @stall: as dmt_voters_stall(), or -ENOBUFS if too many steps wait for the disks
  * @fence: a Bloom filter of keys whose last holder may not know that it lost the lock
  */
@@ -89,8 +88,7 @@ struct dmt_status {
 	__u64 heartbeat;
 	__u64 skipped;
 	__u32 replicas;
-	__u32 legacy;
-	__s64 stall;
+	__s32 stall;
 	__u64 fence[DMT_FENCE_WORDS];
 	struct dmt_voters voters;
 };
