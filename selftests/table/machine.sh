@@ -381,6 +381,29 @@ t_shared() {
 	end_ring
 }
 
+private_kib() { awk '$1 == "Anonymous:" { print $2 }' "/proc/${pid[$1]}/smaps_rollup"; }	# NAME
+
+about[large]='a large table is on disk when its commit returns, and readers that start together do not copy it'
+t_large() {
+	local i before
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	succeeds "$here/client" v fill 50000
+	kill_member KILL keeper
+	keeper "$tmp/db" 'kept in'
+	refused 0 'entries 50000 ' table show
+	before=$(of_machine bytes)
+	for i in {1..10}; do
+		start reader$i ringctl table watch v prefix fill/49999
+	done
+	for i in {1..10}; do
+		expect_output reader$i 'has "fill/49999"'
+		(($(private_kib reader$i) < 1024)) || bad "reader $i has $(private_kib reader$i) KiB of its own"
+	done
+	(($(of_machine bytes) - before < 20000)) || bad "they have sent $(($(of_machine bytes) - before)) bytes"
+	end_ring
+}
+
 of_machine() { ringctl -j -s ring show v | grep -oE "\"$1\": ?[0-9]+" | tr -cd 0-9; }	# FIELD
 
 about[locks]='a lock is released when its owner is killed; the lock and ratelimit examples work'

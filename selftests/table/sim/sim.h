@@ -106,7 +106,7 @@ struct debt {
  * @flags: of the running keeper, like all the following
  * @stored: the copy of the table that the file continues
  * @taken: the step that the thread is working on, of the copy @copy; 0 while it is idle
- * @duty: the write that is under way
+ * @duty: the write that is in progress
  */
 struct disk {
 	struct image file;
@@ -269,7 +269,7 @@ void bid_describe(struct dmt_bid *bid, const struct image *i);
 
 /* disk.c */
 void disk_open(struct disk *d);
-/* Complete the write that is under way, and begin the next. False if the thread is idle */
+/* Complete the write that is in progress, and begin the next. False if the thread is idle */
 bool disk_run(struct member *m, bool settle);
 void disk_interrupt(struct member *m);
 void disk_lose_power(struct disk *d);
