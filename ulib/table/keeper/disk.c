@@ -59,6 +59,7 @@ static int report_locked(struct dmt_disk *d)
 	dmt_write(&msg, -d->error, 2);
 	ret = dmt_link_send(d->link, &msg);
 	dmt_buf_free(&msg);
+	d->in_flight = !ret;
 	return ret;
 }
 
@@ -126,7 +127,7 @@ static void *run(void *disk)
 		take_turn_locked(d);
 		if (d->error || (d->taken.voters.flags & DMT_NOSYNC && holds_taken(d)))
 			pause_locked(d, dmt_deadline(NOSYNC_MS));
-		while (!d->due && !d->stop && left_ms(d->settle_at))
+		while ((!d->due || d->in_flight) && !d->stop && left_ms(d->settle_at))
 			sleep_locked(d, d->settle_at);
 	}
 	take_turn_locked(d);
@@ -243,12 +244,20 @@ void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session
 	dmt_snapshot_set(&offer->snapshot, dmt_state_arena(s), head);
 	offer->store = s->store.id;
 	memcpy(&offer->voters, &s->voters, dmt_voters_size(&s->voters));
+	d->in_flight &= d->session == session;
 	d->session = session;
-	due = due && !d->due;
 	d->due |= due;
+	due = d->due && !d->in_flight;
 	pthread_mutex_unlock(&d->lock);
 	if (due)
 		pthread_cond_signal(&d->changed);
+}
+
+void dmt_disk_reported(struct dmt_disk *d)
+{
+	pthread_mutex_lock(&d->lock);
+	d->in_flight = false;
+	pthread_mutex_unlock(&d->lock);
 }
 
 void dmt_disk_withdraw(struct dmt_disk *d)

@@ -3,7 +3,8 @@
  * libdmring: tables: a keeper's disk thread
  *
  * It stores all that the replica has offered since the last write in one commit, and reports that
- * on the ring. A slow disk therefore delays neither the ring nor the host's readers.
+ * on the ring. A slow disk therefore delays neither the ring nor the host's readers. It writes again
+ * when that report has been delivered, so a busy ring gets fewer reports, of larger groups.
  */
 #ifndef LIBDMRING_TABLE_KEEPER_DISK_H
 #define LIBDMRING_TABLE_KEEPER_DISK_H
@@ -25,6 +26,7 @@ struct dmt_offer {
  * @offer: the replica's latest state
  * @session: in which to report; 0 while the replica is not live
  * @due: @offer needs to be stored, or a report to be sent
+ * @in_flight: the last report has not been delivered
  * @busy: the thread is working
  * @stored: what the file has
  * @flags: DMT_DAMAGED and DMT_OUTDATED
@@ -46,6 +48,7 @@ struct dmt_disk {
 	struct dmt_offer offer;
 	__u64 session;
 	bool due;
+	bool in_flight;
 	bool busy;
 	bool stop;
 	struct dmt_offer stored;
@@ -71,6 +74,8 @@ int dmt_disk_close(struct dmt_disk *d);
 
 /* The replica's thread. Offer the live state @s, and report in @session */
 void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session);
+/* A report of this keeper has been delivered. The next offer may be written. */
+void dmt_disk_reported(struct dmt_disk *d);
 /* End the reports. A later bid includes all that was reported. */
 void dmt_disk_withdraw(struct dmt_disk *d);
 /* What the file has. Sets all of @bid except the session and the node. */

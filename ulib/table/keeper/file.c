@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #define XXH_INLINE_ALL
@@ -19,6 +20,7 @@
 #include "file.h"
 
 #define NEW_SUFFIX	".new"
+#define RESERVE_MAX	0x100000	/* bytes */
 
 int dmt_file_fail(struct dmt_file *f, int error, const char *why)
 {
@@ -57,8 +59,17 @@ int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool w
 	return write ? lock(f, fd, f->path) : 0;
 }
 
+static int cut_tail(struct dmt_file *f)
+{
+	f->size = f->synced.length;
+	return ftruncate(f->synced.fd, f->size) ? -errno : 0;
+}
+
 void dmt_file_close(struct dmt_file *f)
 {
+	/* Zeros that stay do no harm. */
+	if (f->size > f->synced.length)
+		cut_tail(f);
 	if (f->synced.fd >= 0)
 		close(f->synced.fd);
 	if (f->floor_fd >= 0)
@@ -73,7 +84,7 @@ bool dmt_file_is_lost(const struct dmt_file *f)
 	struct stat st;
 
 	return !is_at(f->synced.fd, f->path, &st) || (__u64)st.st_size < f->synced.length ||
-	       ((__u64)st.st_size > f->synced.length && !f->tail);
+	       ((__u64)st.st_size != f->size && !f->tail);
 }
 
 __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before)
@@ -188,9 +199,7 @@ int dmt_file_begin(struct dmt_file *f, bool rewrite)
 	if (rewrite)
 		return begin_rewrite(f);
 	f->open = f->synced;
-	if (f->tail && ftruncate(f->synced.fd, f->synced.length))
-		return cancel(f, -errno);
-	return 0;
+	return f->tail && cut_tail(f) ? cancel(f, -errno) : 0;
 }
 
 int dmt_file_add(struct dmt_file *f, struct dmt_encoder *enc)
@@ -230,10 +239,25 @@ static int end_rewrite(struct dmt_file *f, const char *aside)
 		return cancel(f, ret);
 	close(f->synced.fd);
 	f->synced = f->open;
+	f->size = f->synced.length;
 	f->tail = false;
 	f->in_header = f->synced.length;
 	ret = dmt_sync_directory(f->path);
 	return ret ? dmt_file_fail(f, ret, NULL) : 0;
+}
+
+/*
+ * A sync that makes the file longer also writes the file system's journal, which takes three times
+ * as long. So the file grows in advance. Space from fallocate() would need the journal too.
+ */
+static void reserve(struct dmt_file *f)
+{
+	size_t len = MIN(f->open.length / 4, RESERVE_MAX);
+	__u8 *zeros = calloc(1, len);
+
+	f->size = f->open.length + len;
+	f->tail = !zeros || write_at(f->open.fd, zeros, len, f->open.length);
+	free(zeros);
 }
 
 int dmt_file_end(struct dmt_file *f, const struct dmt_step *step, const struct dmt_voters *voters,
@@ -244,12 +268,14 @@ int dmt_file_end(struct dmt_file *f, const struct dmt_step *step, const struct d
 	dmt_encode_origin(&f->block, step);
 	dmt_encode_voters(&f->block, voters);
 	ret = write_block(f, DMT_BLOCK_COMMITS);
-	if (!ret && is_rewriting(f))
-		return end_rewrite(f, aside);
+	if (is_rewriting(f))
+		return ret ? cancel(f, ret) : end_rewrite(f, aside);
+	f->tail = false;
+	if (!ret && f->open.length > f->size)
+		reserve(f);
 	if (ret || fdatasync(f->open.fd))
 		return cancel(f, ret ?: -errno);
 	f->synced = f->open;
-	f->tail = false;
 	return 0;
 }
 

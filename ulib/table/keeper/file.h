@@ -32,7 +32,8 @@ struct dmt_extent {
  * struct dmt_file - an open file
  * @name: of the table
  * @synced: up to the last commit
- * @tail: there may be bytes after that
+ * @size: of the file, which has only zeros after that, unless @tail is set
+ * @tail: there may be other bytes after the last commit
  * @in_header: the length that the header vouches for
  * @open: what is being written; the descriptor is another one during a rewrite
  * @floor_fd: of the floor, from its last synced write; or -1
@@ -42,6 +43,7 @@ struct dmt_file {
 	char path[PATH_MAX];
 	char name[DMRING_NAME_SIZE];
 	struct dmt_extent synced;
+	__u64 size;
 	bool tail;
 	__u64 in_header;
 	struct dmt_extent open;

@@ -107,20 +107,26 @@ static void apply_ready(struct dmt_replica *r, const struct dmt_msg *m)
 		dmt_attempt_again(r);
 }
 
+static void apply_stored(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	if (r->disk && m->session == r->session)
+		dmt_disk_reported(r->disk);
+	if (dmt_state_stored(&r->state, m))
+		out_of_memory(r);
+}
+
 static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 {
-	struct dmt_state *s = &r->state;
-
 	if (m->type == DMT_TXN)
 		apply_txn(r, m);
 	else if (m->type == DMT_JOIN)
 		apply_join(r, m);
 	else if (m->type == DMT_GONE)
-		conclude(r, dmt_state_gone(s, m));
+		conclude(r, dmt_state_gone(&r->state, m));
 	else if (m->type == DMT_READY)
 		apply_ready(r, m);
-	else if (dmt_state_stored(s, m))
-		out_of_memory(r);
+	else
+		apply_stored(r, m);
 }
 
 static void apply_event(struct dmt_replica *r, struct dmt_bytes bytes)
