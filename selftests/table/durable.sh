@@ -99,6 +99,8 @@ t_majority() {
 		member $h count$h "$here/client" v count "host$h/"
 	done
 	until_true 120 has_acknowledged 300 || bad 'no commits'
+	# As in a power cut, no keeper sees another one end.
+	kill_member STOP keeper{1..3}
 	kill_member KILL keeper{1..3} count{1..3}
 	keepers_start 2 3
 	on 2 ringctl table list v timeout $((60 * slower)) | cut -d' ' -f1,2 | sort >"$tmp/restored"

@@ -107,6 +107,7 @@ for h in 1 2 3; do
 done
 until_true 60 has_keepers 3 || bad "$(current 3 show)"
 refused 0 '"ttl":[0-9]{4}' current 1 get session -j
+equal 'files set aside' '' "$(compgen -G "$tmp/db*.superseded*")"
 verdict 'the copy of a released program costs neither the voters nor a time to live'
 
 member 2 writer nice "$here/client" v count downgrade/

@@ -145,6 +145,10 @@ void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_vot
 		if (k->flags & DMT_VOTES)
 			dmt_voters_add(v, k->node, k->flags & (DMT_VOTES | DMT_ASYNC));
 	}
+	if (known->began == v->began) {
+		v->salvaged = known->salvaged;
+		memcpy(v->gap, known->gap, sizeof(v->gap));
+	}
 	v->born = known->born;
 	v->changes += known->changes;
 	v->flags |= known->flags & DMT_CONFIRMED;
@@ -258,7 +262,11 @@ void dmt_voters_downgrade(struct dmt_voters *v, __u64 version, __u32 node)
 {
 	struct dmt_voter *k = (struct dmt_voter *)dmt_voters_find(v, node);
 
-	if (k && k->flags & COUNTS)
+	if (!k)
+		return;
+	/* or promote() would make it count again */
+	k->stored = 0;
+	if (k->flags & COUNTS)
 		force_out(v, version, k);
 }
 
