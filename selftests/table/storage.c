@@ -266,20 +266,32 @@ static void restart(void)
 	remove_files();
 }
 
+/* Returns the time until which @t may rely on the lock */
+static int64_t take_lock(struct dmring_table *t, int64_t promised)
+{
+	int64_t token = dmring_table_lock(t, S("lock"), S(""), LONG), until;
+
+	CHECK(token > 0 && (int64_t)boottime_ns() >= promised);
+	until = dmring_table_lock_until(t, S("lock"), token);
+	CHECK(until > promised);
+	return until;
+}
+
 static void promised_time(void)
 {
-	struct dmring_table *keeper = keep(), *holder = join(0);
-	int64_t token = dmring_table_lock(holder, S("lock"), S(""), LONG);
-	int64_t until = dmring_table_lock_until(holder, S("lock"), token);
+	struct dmt_msg new_session = { .type = DMT_JOIN, .session = 7, .join.flags = DMT_NO_COPY };
+	struct dmring_table *keeper = keep(), *first = join(0), *second = join(0);
+	int64_t until = take_lock(first, 0);
 
+	CHECK(!dmt_link_introduce(&first->link, &new_session, NULL));
+	until = take_lock(second, until);
 	leave(keeper, NULL);
 	keeper = keep();
-	token = dmring_table_lock(keeper, S("lock"), S(""), LONG);
-	CHECK(token > 0 && until > 0 && (int64_t)boottime_ns() >= until);
-	CHECK(dmt_status_lessee(&keeper->link));
-	CHECK(dmring_table_del_if(keeper, S("lock"), token, LONG) > 0);
-	EVENTUALLY(!dmt_status_lessee(&keeper->link) && !dmt_status_lessee(&holder->link));
-	leave(holder, keeper);
+	take_lock(keeper, until);
+	CHECK(dmt_status_lessee(&keeper->link) && dmring_table_del(keeper, S("lock"), LONG) > 0);
+	EVENTUALLY(!dmt_status_lessee(&keeper->link) && !dmt_status_lessee(&second->link));
+	leave(first, second);
+	leave(keeper, NULL);
 	remove_files();
 }
 
@@ -365,8 +377,7 @@ int main(void)
 		{ "a client cannot change the keeper's memory", read_only },
 		{ "a table of 40 MB is copied, stored and restored", larger_than_arena },
 		{ "a client waits for its only keeper, and loses its lock", restart },
-		{ "a restore passes no lock on within the time that its holder was promised",
-		  promised_time },
+		{ "no lock passes on within the time that its holder was promised", promised_time },
 		{ "a cut or changed file is rejected, and a torn last commit is dropped", torn },
 		{ "a backup is one snapshot, and versions grow after it is put back", backup },
 	};

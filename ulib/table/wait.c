@@ -129,7 +129,7 @@ int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE])
 	if (!stall)
 		return 0;
 	snprintf(why, DMT_WHY_SIZE, stall == -ESHUTDOWN ? "the keeper of this host is stopping" :
-		 stall == -EHOSTDOWN ? "no keeper is running; see \"systemctl status dmring-tables\"" :
+		 stall == -EHOSTDOWN ? "no keeper is running; start the one in " DMT_CONF :
 		 "the keepers have fallen behind; check their disks");
 	dmt_arena_voters(arena, &voters);
 	describe_voters(&voters, stall, why);

@@ -3,8 +3,8 @@
  * libdmring: tables: a keeper's disk thread
  *
  * It stores all that the replica has offered since the last write in one commit, and reports that
- * on the ring. A slow disk therefore delays neither the ring nor the host's readers. It writes again
- * when that report has been delivered, so a busy ring gets fewer reports, of larger groups.
+ * on the ring. A slow disk therefore delays neither the ring nor the host's readers. It writes
+ * again when that report has been delivered, so a busy ring gets fewer reports, of larger groups.
  */
 #ifndef LIBDMRING_TABLE_KEEPER_DISK_H
 #define LIBDMRING_TABLE_KEEPER_DISK_H

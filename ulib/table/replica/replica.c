@@ -179,10 +179,10 @@ void dmt_replica_replay(struct dmt_replica *r, unsigned int count)
 	while (r->phase == DMT_REPLAYING && count--) {
 		if (r->attempt.replayed < r->attempt.backlog.len)
 			replay_one(r);
-		else if (r->attempt.tentative)
-			break;
-		else
+		else if (!r->attempt.tentative)
 			go_live(r);
+		else
+			break;
 	}
 }
 
