@@ -89,6 +89,37 @@ t_older() {
 	none_is_set_aside
 }
 
+about[rollback]='two old files and one that has missed commits wait; old files on all hosts are restored, with a warning'
+t_rollback() {
+	local h
+	three_hosts 3000
+	succeeds put_on 1 k old
+	stops keeper3
+	for h in 1 2 3; do
+		cp "$tmp/db$h" "$tmp/backup$h"
+	done
+	succeeds put_on 1 k new
+	stops keeper1 keeper2
+	cp "$tmp/backup1" "$tmp/db1"
+	cp "$tmp/backup2" "$tmp/db2"
+	keepers_start 1 2 3
+	waits 3 'too few are intact'
+	stops keeper1
+	keeper_on 1 wait 0
+	expect_output keeper3 'may lack acknowledged commits'
+	stops keeper{1..3}
+	for h in 1 2 3; do
+		cp "$tmp/backup$h" "$tmp/db$h"
+	done
+	keepers_start 1 2 3
+	expect_output keeper2 'may lack acknowledged commits'
+	expect_value 2 k old
+	stops keeper{1..3}
+	truncate -s 200 "$tmp"/db[123]
+	keepers_start 1 2 3
+	waits 1 'is damaged, and no running keeper has another'
+}
+
 has_acknowledged() { [ "$(cat "$tmp"/count? | wc -l)" -ge "$1" ]; }
 
 about[majority]='two keepers of three restore every acknowledged commit, and one alone acknowledges none'

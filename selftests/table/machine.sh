@@ -310,6 +310,7 @@ t_versions() {
 	session 'old file and old clock'
 	rm "$tmp/db"
 	session 'no file and old clock'
+	matches 'the keeper' 'without a majority of intact files; it is empty' "$(<"$tmp/keeper")"
 	must date -s '+2 hours' >/dev/null
 	rm "$tmp"/db*
 	session 'every disk lost'

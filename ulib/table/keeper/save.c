@@ -183,11 +183,24 @@ static void set_stored(struct dmt_disk *d, const struct dmt_offer *offer)
 	pthread_mutex_unlock(&d->lock);
 }
 
+/* Has this disk had the table before a restore that could not prove that it lost nothing? */
+static bool follows_salvage(const struct dmt_disk *d)
+{
+	const struct dmt_voters *v = &d->taken.voters;
+
+	return d->floor.mark && d->floor.began < v->began && v->salvaged == v->began &&
+	       !(v->flags & DMT_NOSYNC);
+}
+
 /* The report must not count a file that somebody has deleted. */
 static int store(struct dmt_disk *d)
 {
 	int ret = write_taken(d);
 
+	if (!ret && follows_salvage(d))
+		dmt_disk_log(d, "the table restarted without a majority of intact files; %s",
+			     dmt_origin(d->taken.snapshot.step)->resumed ?
+			     "it may lack acknowledged commits" : "it is empty");
 	if (!ret && dmt_file_is_lost(&d->file)) {
 		dmt_disk_log(d, "%s was deleted or replaced; writing it again", d->file.path);
 		set_stored(d, NULL);

@@ -212,6 +212,10 @@ static int explain_verdict(struct dmt_replica *r, const struct dmt_verdict *v)
 	} else if (v->ruling == DMT_AWAIT_HOSTS) {
 		dmt_replica_explain(r,
 				    "waiting for a keeper on every host, because any may have the table on disk; to start with fewer, use the keeper's option \"wait\"");
+	} else if (v->ruling == DMT_AWAIT_REPAIR) {
+		dmt_replica_explain(r,
+				    "the file on host %u is damaged, and no running keeper has another; put a backup in its place, or move it away",
+				    v->node);
 	} else if (r->link->awaits_keeper) {
 		dmt_replica_explain(r, "waiting for the keeper configured in %s; %s", DMT_CONF,
 				    "see \"systemctl status dmring-tables\"");

@@ -288,7 +288,7 @@ static bool may_salvage(const struct dmt_ballot *ballot, const struct dmt_bid *b
 		return keepers >= ballot->hosts ||
 		       (is_cache(ballot) && keepers >= ballot->in_view && last.present == last.all);
 	/* Every disk has gone back, so an operator has restored them. */
-	return keepers >= ballot->hosts && now.with_file == now.all &&
+	return keepers >= ballot->hosts && !now.intact && now.with_file == now.all &&
 	       before.with_file == before.all;
 }
 
@@ -328,10 +328,12 @@ static struct dmt_verdict judge_creation(const struct dmt_ballot *ballot)
 {
 	struct dmt_verdict verdict = { .winner = first_with(ballot, DMT_CREATES) };
 	unsigned int hosts = is_cache(ballot) ? ballot->in_view : ballot->hosts;
+	const struct dmt_bid *damaged = first_with(ballot, DMT_DAMAGED);
 
+	verdict.node = damaged ? damaged->node : 0;
 	if (first_with(ballot, DMT_DISK) && hosts > 1 &&
 	    count_keepers(ballot, DMT_DAMAGED) < hosts && !first_with(ballot, DMT_IMPATIENT))
-		verdict.ruling = DMT_AWAIT_HOSTS;
+		verdict.ruling = damaged ? DMT_AWAIT_REPAIR : DMT_AWAIT_HOSTS;
 	else if (verdict.winner)
 		verdict.ruling = DMT_CREATE;
 	return verdict;

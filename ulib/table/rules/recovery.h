@@ -59,6 +59,7 @@ enum dmt_ruling {
 	DMT_AWAIT_KEEPER,	/* the keeper on @node may have a newer state */
 	DMT_AWAIT_DISK,		/* the keeper on @node has lost its file; too few are intact */
 	DMT_AWAIT_HOSTS,	/* a host without a running keeper may have the table */
+	DMT_AWAIT_REPAIR,	/* so may the damaged file on @node, and no other file has it */
 	DMT_CREATE,
 	DMT_RESTORE,		/* by a majority; with every commit that has waited for the disks */
 	DMT_SALVAGE,		/* restore the newest state that is known */
