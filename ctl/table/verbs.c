@@ -96,7 +96,8 @@ static const struct arg_spec lock_options[] = {
 };
 
 static const struct arg_spec forget_options[] = {
-	ARG("node", args_set_u32, AT(node), .value = "ID", .required = true), TIMEOUT, CODES, { }
+	ARG("node", args_set_u32, AT(node), .value = "ID", .required = true),
+	ARG("force", args_set_true, AT(force)), TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec keep_options[] = {

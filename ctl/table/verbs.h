@@ -60,6 +60,7 @@ struct table_cmd {
 	__u64 count;
 	bool replace;
 	bool all;
+	bool force;
 	bool unconfined;
 	bool nosync;
 	bool exitcodes;

@@ -85,9 +85,19 @@ int table_del_prefix(struct table_cmd *c)
 	return ret == -EOPNOTSUPP ? del_one_by_one(c) : report_result(c, ret);
 }
 
+/* The absent keepers could restore the table among themselves, without the later commits. */
+static int require_majority(const struct table_cmd *c)
+{
+	if (c->force || dmring_table_writable(c->table) != -EHOSTDOWN)
+		return STATUS_OK;
+	log_err("table %s: cannot forget a keeper while most are not running", c->name);
+	log_info("if they are gone for good, make sure that their files are too, and add \"force\"");
+	return table_status(c, TABLE_UNAVAILABLE);
+}
+
 int table_forget(struct table_cmd *c)
 {
-	int ret = table_open(c, 0);
+	int ret = table_open(c, 0) ?: require_majority(c);
 
 	if (ret)
 		return ret;

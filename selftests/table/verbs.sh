@@ -100,6 +100,7 @@ t_keepers() {
 	refused 1 'keeper on host 3 is [0-9]+ versions behind' health_on 1
 	kill_member KILL keeper2 keeper3
 	expect_shown '^writes fail: too few keepers are running'
+	refused 1 'add "force"' on 1 ringctl table forget v node 3
 	refused 2 '^unavailable: v: writes to table "v" fail' health_on 1
 	refused 0 '^dmring_table_keeper_lag\{ring="v",node="3",host="host 3"\} [1-9]' health_on 1 --metrics
 	keeper_on 2
@@ -112,6 +113,12 @@ t_keepers() {
 	expect_output keeper1 'waiting for the keeper on host 2'
 	refused 82 '"node":1,"state":"waiting".*"error":"waiting for the keeper on host 2' \
 		on 1 ringctl table show v -j exitcodes timeout $((3 * slower))
+	keeper_on 2
+	succeeds on 1 ringctl table put v k two
+	kill_member KILL keeper2
+	expect_shown '^writes fail'
+	succeeds on 1 ringctl table forget v node 2 force
+	succeeds on 1 ringctl table put v k alone
 }
 
 about[absent]='a write creates no table while a host that may hold it is absent'
