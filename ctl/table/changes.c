@@ -98,8 +98,10 @@ static int report_stop(const struct table_cmd *c, int ret, size_t done, size_t c
 {
 	int status = table_failed(c, ret);
 
+	if (!done)
+		return status;
 	log_err("stopped after %zu of %zu changes; repeat the command", done, count);
-	return done ? table_status(c, TABLE_OUTCOME_UNKNOWN) : status;
+	return table_status(c, TABLE_OUTCOME_UNKNOWN);
 }
 
 /* The number of changes from @first on whose keys and values alone fit into @size; at least 1 */

@@ -65,9 +65,12 @@ int table_import(struct table_cmd *c)
 
 int table_backup(struct table_cmd *c)
 {
-	int ret, status = table_open(c, DMRING_TABLE_STALE_OK);
 	struct dmring_txn *txn;
+	int ret, status;
 
+	if (!strcmp(c->file, "-"))
+		return log_err("cannot write a backup to stdout; name a file");
+	status = table_open(c, DMRING_TABLE_STALE_OK);
 	if (status)
 		return status;
 	ret = dmring_table_begin(c->table, &txn);

@@ -23,6 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/proto/table-lock.h"
 #include "common/util/spawn.h"
 #include "guard.h"
 #include "reaper.h"
@@ -70,12 +71,26 @@ static int report_holder(const struct table_cmd *c)
 	return table_status(c, TABLE_CONFLICT);
 }
 
+static void warn_of_data(const struct table_cmd *c)
+{
+	struct dmring_txn *txn;
+	struct dmring_entry e;
+
+	if (!dmring_table_begin(c->table, &txn) &&
+	    !dmring_txn_get(txn, c->key, strlen(c->key), &e) &&
+	    !table_is_lock(&e, dmring_txn_ttl(txn, e.key, e.key_len)))
+		log_info("table %s: \"%s\" is an ordinary entry; it blocks the lock until it is deleted",
+			 c->name, c->key);
+	dmring_table_abort(txn);
+}
+
 static int acquire(struct lock *l)
 {
 	char host[HOST_NAME_MAX + 1] = "", holder[sizeof(host) + 32];
 	struct table_cmd *c = l->cmd;
 	__s64 ret;
 
+	warn_of_data(c);
 	gethostname(host, sizeof(host) - 1);
 	snprintf(holder, sizeof(holder), "%s pid %d", host, l->parent);
 	ret = dmring_table_lock(c->table, c->key, strlen(c->key), holder, strlen(holder),

@@ -139,6 +139,7 @@ t_majority() {
 	succeeds put_on 2 k two
 	stops keeper3
 	refused 1 'too few keepers are running' put_on 2 k one timeout "$slower"
+	refused 1 'too few keepers are running' timeout $((25 * slower)) ringctl -n h2 table lock v L timeout "$slower" -- true
 	expect_value 2 k two
 	keepers_start 1
 	succeeds put_on 3 k again

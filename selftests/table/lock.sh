@@ -30,6 +30,8 @@ t_command() {
 	new_ring mode 0666
 	refused 7 '^in -j --$' locked -- sh -c 'read -r x; echo "$x $0 $1"; exit 7' -j -- <<<in
 	refused 127 'cannot run /missing' locked timeout 0 -- /missing
+	succeeds table put data x
+	refused 1 'ordinary entry' table lock data timeout 0 -- true
 	refused 2 'command is missing' locked --
 	succeeds locked -- flock "$tmp/witness" setsid -f sleep 999
 	succeeds job_has_ended

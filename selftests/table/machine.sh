@@ -371,6 +371,9 @@ t_shared() {
 	before=$(of_machine bytes)
 	equal get one "$(table get k)"
 	(($(of_machine bytes) - before < 2000)) || bad "a get has sent $(($(of_machine bytes) - before)) bytes"
+	kill_member STOP keeper
+	refused 1 'keeper of this host does not answer' table get k timeout 2
+	kill_member CONT keeper
 	start other ringctl table keep v "$tmp/second.db"
 	expect_output other 'kept in'
 	kill_member KILL keeper

@@ -54,6 +54,7 @@ t_backup() {
 	succeeds table put t x ttl 5000
 	succeeds table backup "$tmp/backup"
 	refused 1 'keeper' table backup "$tmp/db"
+	refused 1 'name a file' table backup -
 	succeeds imports '{"k": "new", "extra": 1}'
 	version=$(version_of k)
 	head -c -1 "$tmp/backup" >"$tmp/short"

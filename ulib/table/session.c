@@ -350,6 +350,8 @@ static void check_keeper(struct dmring_table *t)
 		lose_keeper(t, ret);
 		return;
 	}
+	if (!c->arena && !s->source && dmt_link_is_stable(&t->link))
+		dmt_tell_why(t, "the keeper of this host does not answer; is it stopped?");
 	if (!c->arena || (s->replica && s->source && s->replica->own_round != c->round))
 		return;
 	use(t, &(struct source){ c->arena, c->round, c->joined.version, c->joined.seq + 1 });
