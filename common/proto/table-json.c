@@ -91,7 +91,7 @@ int table_json_write(const struct dmring_entry *e, void *writer)
 {
 	struct table_writer *w = writer;
 
-	if (e->owner || !begins_with(e->key, e->key_len, w->prefix))
+	if (!begins_with(e->key, e->key_len, w->prefix))
 		return 0;
 	fputs(w->count++ ? ",\n  " : "{\n  ", w->to);
 	table_json_print(w->to, table_json_key(e));

@@ -19,7 +19,7 @@
 
 struct json_object;
 
-/* State of an export. It includes the entries with @prefix, except leases. */
+/* State of an export. It includes the entries with @prefix. */
 struct table_writer {
 	FILE *to;
 	const char *prefix;

@@ -17,7 +17,7 @@ static int read_entry(const struct dmring_entry *e, void *reading)
 {
 	const struct reading *r = reading;
 	struct dmring_entry change = *e;
-	__s64 ttl = r->view == CHANGES_WITH_TTL ? dmring_txn_ttl(r->txn, e->key, e->key_len) : 0;
+	__s64 ttl = r->view == CHANGES_VALUES ? dmring_txn_ttl(r->txn, e->key, e->key_len) : 0;
 
 	if (ttl < 0)
 		return ttl;
@@ -42,7 +42,7 @@ int changes_read(const struct table_cmd *c, enum changes_view view, struct entri
 
 static bool is_same(const struct dmring_entry *a, const struct dmring_entry *b)
 {
-	return !CHANGE_TTL(a) && !CHANGE_TTL(b) && a->len == b->len &&
+	return CHANGE_TTL(a) == CHANGE_TTL(b) && a->len == b->len &&
 	       !memcmp(a->value, b->value, a->len);
 }
 

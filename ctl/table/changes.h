@@ -14,8 +14,7 @@
 #define CHANGE_TTL(e)	((e)->owner)
 
 enum changes_view {
-	CHANGES_VALUES,		/* the entries, except leases */
-	CHANGES_WITH_TTL,	/* with CHANGE_TTL(), and without any locks */
+	CHANGES_VALUES,		/* the entries with their CHANGE_TTL(), except locks */
 	CHANGES_DELETIONS,	/* a deletion of each entry */
 };
 

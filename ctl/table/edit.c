@@ -43,12 +43,23 @@ static int run_editor(const char *path)
 	return STATUS_OK;
 }
 
-static int commit_edit(const struct table_cmd *c, const struct entries *old,
-		       const struct entries *new)
+static void keep_ttls(const struct entries *old, struct entries *new)
+{
+	const struct dmring_entry *was;
+	size_t i;
+
+	for (i = 0; i < new->count; i++) {
+		was = entries_find(old, &new->at[i]);
+		CHANGE_TTL(&new->at[i]) = was ? CHANGE_TTL(was) : 0;
+	}
+}
+
+static int commit_edit(const struct table_cmd *c, const struct entries *old, struct entries *new)
 {
 	struct entries changes = { 0 };
 	__s64 ret;
 
+	keep_ttls(old, new);
 	changes_find(old, new, &changes);
 	ret = changes.count ? changes_commit(c, changes.at, changes.count) : 0;
 	entries_free(&changes);

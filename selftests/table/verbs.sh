@@ -34,6 +34,8 @@ t_resume() {
 	refused 2 'must be from' table put k v ttl 0
 	succeeds table put k old ttl 5000
 	refused 0 '"value":"old","ttl":(4[0-9]|50)[0-9]{2}\}' table list -j
+	EDITOR='sed -i s/old/edited/' succeeds table edit
+	refused 0 '"value":"edited","ttl":' table get k -j
 	version=$(version_of k)
 	succeeds table put k new ttl 0.1 if "$version"
 	equal 'the watch' 'put "k" "new",del "k"' \
