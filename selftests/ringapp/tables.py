@@ -64,7 +64,7 @@ def test_nothing_is_ignored(w):
             ("GET", "/whole&ttl=1", '"ttl"'), ("GET", "&prefx=w", '"prefx"'),
             ("GET", "&after=1", '"after"'), ("GET", "=whole", "?table/KEY"),
             ("DELETE", "&prefix=", "empty"), ("POST", "/whole&lock=1", '"lock"'),
-            ("POST", "/whole&renew=", '"renew"')):
+            ("POST", "/whole&renew=", '"renew"'), ("PUT", "/whole?ttl=2", "&ttl=")):
         w.one.ask(method, TABLE + query, "x" * (method == "PUT"), status=400, text=text)
     put(w.one, "whole", "al", {"Content-Range": "bytes 1-2/5"}, 400)
     w.one.ask("DELETE", TABLE + "&prefix=w", None, {"If-None-Match": "*"}, 400)

@@ -83,6 +83,8 @@ def entries():
             [(large, second), (b"one", first)]
         with raises(dmring.ConditionFailed):
             a.delete("l", if_version=first)
+        with raises(ValueError, "everything"):
+            a.delete_prefix("")
         assert a.delete_prefix("k/") == b.sync() == b.version
         assert [e.key for e in b.get_prefix()] == [b"l"] and "l" in b
         b.delete("l", if_version=dmring.PRESENT)

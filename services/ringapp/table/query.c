@@ -109,6 +109,9 @@ static char *take_param(struct query *q, char *text)
 static char *take_target(struct query *q, const char *text)
 {
 	q->entry = text[0] == '/';
+	/* The habit of Consul's users would store a permanent entry under another key. */
+	if (q->entry && strstr(text, "?ttl="))
+		return g_strdup("write \"&ttl=\"; in a key, write \"?\" as %3F");
 	if (q->entry)
 		return take_key(q, text + 1) ? NULL : g_strdup("the key must be " ENCODED);
 	if (text[0] && text[1])

@@ -111,9 +111,9 @@ class Table(TableBase):
         """Delete the key, if it exists"""
         return await self._run(self._delete(key, if_version))
 
-    async def delete_prefix(self, prefix: Text) -> int:
-        """Atomically delete all keys that start with prefix"""
-        return await self._run(self._delete_prefix(prefix))
+    async def delete_prefix(self, prefix: Text, *, everything: bool = False) -> int:
+        """Atomically delete all keys that start with prefix. An empty one needs everything."""
+        return await self._run(self._delete_prefix(prefix, everything))
 
     async def sync(self) -> int:
         """Wait until reads see all that was committed anywhere before this call"""

@@ -128,7 +128,9 @@ class TableBase(Reader):
     def _delete(self, key: Text, if_version: Optional[int]) -> Job:
         return self._job(lib.dmring_table_del_if, *sized(key), _condition(if_version))
 
-    def _delete_prefix(self, prefix: Text) -> Job:
+    def _delete_prefix(self, prefix: Text, everything: bool) -> Job:
+        if not prefix and not everything:
+            raise ValueError("the prefix is empty; pass everything=True to delete every key")
         return self._job(lib.dmring_table_del_prefix, *sized(prefix))
 
     def _commit(self, txn: Transaction) -> Job:
@@ -183,9 +185,9 @@ class Table(TableBase):
         """Delete the key, if it exists"""
         return self._workers.run(self._delete(key, if_version))
 
-    def delete_prefix(self, prefix: Text) -> int:
-        """Atomically delete all keys that start with prefix"""
-        return self._workers.run(self._delete_prefix(prefix))
+    def delete_prefix(self, prefix: Text, *, everything: bool = False) -> int:
+        """Atomically delete all keys that start with prefix. An empty one needs everything."""
+        return self._workers.run(self._delete_prefix(prefix, everything))
 
     def sync(self) -> int:
         """Wait until reads see all that was committed anywhere before this call"""
