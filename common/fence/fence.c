@@ -33,7 +33,8 @@ bool fence_set_realtime(void)
 }
 
 /* The write fails if the guard died before the prctl() took effect. */
-static _Noreturn void run_init(int ready[2], void (*prepare)(void))
+__attribute((noreturn))
+static void run_init(int ready[2], void (*prepare)(void))
 {
 	close(ready[0]);
 	signal(SIGCHLD, SIG_IGN);

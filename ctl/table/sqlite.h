@@ -36,7 +36,7 @@ struct table_file {
 
 bool table_file_is_sqlite(const char *path);
 
-/* A writer locks the file, and merges its -wal file when it closes. Close it after a failure too. */
+/* A writer locks the file, and merges its -wal file when it closes. Close it after errors too. */
 int table_file_open(struct table_file *f, bool write);
 void table_file_close(struct table_file *f);
 

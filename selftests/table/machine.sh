@@ -268,6 +268,9 @@ t_copied() {
 	keeper "$tmp/db" 'kept in'
 	succeeds table put k first
 	cp "$tmp/db" "$tmp/copy"
+	kill_member STOP keeper
+	refused 1 'keeper of this host does not answer' table get k timeout 3
+	kill_member CONT keeper
 	succeeds stored "$tmp/copy" first
 	rm "$tmp/db"
 	succeeds table put l second
@@ -371,9 +374,6 @@ t_shared() {
 	before=$(of_machine bytes)
 	equal get one "$(table get k)"
 	(($(of_machine bytes) - before < 2000)) || bad "a get has sent $(($(of_machine bytes) - before)) bytes"
-	kill_member STOP keeper
-	refused 1 'keeper of this host does not answer' table get k timeout 2
-	kill_member CONT keeper
 	start other ringctl table keep v "$tmp/second.db"
 	expect_output other 'kept in'
 	kill_member KILL keeper
