@@ -398,11 +398,11 @@ t_large() {
 	refused 0 'entries 50000 ' table show
 	before=$(of_machine bytes)
 	for i in {1..10}; do
-		start reader$i ringctl table watch v prefix fill/49999
+		start "reader$i" ringctl table watch v prefix fill/49999
 	done
 	for i in {1..10}; do
-		expect_output reader$i 'has "fill/49999"'
-		(($(private_kib reader$i) < 1024)) || bad "reader $i has $(private_kib reader$i) KiB of its own"
+		expect_output "reader$i" 'has "fill/49999"'
+		(($(private_kib "reader$i") < 1024)) || bad "reader $i has $(private_kib "reader$i") KiB of its own"
 	done
 	(($(of_machine bytes) - before < 20000)) || bad "they have sent $(($(of_machine bytes) - before)) bytes"
 	end_ring

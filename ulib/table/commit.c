@@ -149,10 +149,10 @@ static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req,
 	/* after enlist(), or review_leases() could undo it */
 	ret = (req->leases ? dmt_status_set_lessee(&t->link, session) : 0) ?:
 	      send_by(t, msg, session, deadline);
-	if (!ret)
+	if (!ret) {
 		flush_if_first(t, &c);
-	if (!ret)
 		await(t, &c, deadline);
+	}
 	return conclude(t, &c, ret);
 }
 

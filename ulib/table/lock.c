@@ -11,14 +11,18 @@
 static int64_t try_lock(struct dmring_table *t, struct dmt_bytes key, struct dmt_bytes value,
 			__u64 deadline)
 {
-	int least_ms = dmring_table_writable(t) ? 0 : COMMIT_MS;
 	ssize_t ret = dmring_table_get(t, key.data, key.len, NULL, 0, NULL);
+	long ns = 0;
 
 	if (ret != -ENOENT)
 		return ret >= 0 || ret == -ESTALE ? -EAGAIN : ret;
+	while (dmring_table_writable(t) == -EHOSTDOWN) {
+		if (!dmt_nap(&ns, deadline))
+			return -ETIMEDOUT;
+	}
 	return dmring_table_put_if(t, key.data, key.len, value.data, value.len, DMRING_TABLE_ABSENT,
 				   DMRING_TABLE_LEASE,
-				   deadline ? MAX(left_ms(deadline), least_ms) : -1);
+				   deadline ? MAX(left_ms(deadline), COMMIT_MS) : -1);
 }
 
 /* An attempt whose session has ended holds nothing, whatever became of it. */
