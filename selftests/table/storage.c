@@ -344,6 +344,29 @@ static void torn(void)
 	remove_files();
 }
 
+/* The file grows in advance, so these copies have its size. */
+static void overwritten(void)
+{
+	static char old[65536];
+	struct dmring_table *t = keep();
+	static char value[20000];
+	size_t len;
+	int fd;
+
+	for (int i = 0; i < 5; i++) {
+		CHECK(dmring_table_put(t, S("a"), value, sizeof(value), LONG) > 0);
+		len = read_file(old, sizeof(old));
+		put(t, "a", "1");
+		put(t, "k", "lost");
+		fd = open(file, O_WRONLY);
+		CHECK(write(fd, old, len) == (ssize_t)len && !close(fd));
+		put(t, "k", "kept");
+		CHECK(file_has(file, "a=1 k=kept "));
+	}
+	leave(t, NULL);
+	remove_files();
+}
+
 static void backup(void)
 {
 	struct dmring_table *t = keep();
@@ -379,6 +402,7 @@ int main(void)
 		{ "a client waits for its only keeper, and loses its lock", restart },
 		{ "no lock passes on within the time that its holder was promised", promised_time },
 		{ "a cut or changed file is rejected, and a torn last commit is dropped", torn },
+		{ "a file that is overwritten with an older copy is written again", overwritten },
 		{ "a backup is one snapshot, and versions grow after it is put back", backup },
 	};
 	int status;

@@ -79,12 +79,20 @@ void dmt_file_close(struct dmt_file *f)
 	dmt_buf_free(&f->block);
 }
 
+/* An older copy of the file can have the same size. */
+static bool has_last_block(const struct dmt_extent *e)
+{
+	__u64 sum;
+
+	return pread(e->fd, &sum, sizeof(sum), e->last) == sizeof(sum) && le64toh(sum) == e->sum;
+}
+
 bool dmt_file_is_lost(const struct dmt_file *f)
 {
 	struct stat st;
 
 	return !is_at(f->synced.fd, f->path, &st) || (__u64)st.st_size < f->synced.length ||
-	       ((__u64)st.st_size != f->size && !f->tail);
+	       ((__u64)st.st_size != f->size && !f->tail) || !has_last_block(&f->synced);
 }
 
 __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before)
@@ -154,6 +162,7 @@ static int write_block(struct dmt_file *f, __u32 flags)
 	word = htole64(f->open.sum);
 	memcpy(b->data, &word, sizeof(word));
 	ret = write_at(f->open.fd, b->data, b->len, f->open.length);
+	f->open.last = f->open.length;
 	f->open.length += b->len;
 	begin_block(f);
 	return ret;

@@ -20,11 +20,13 @@
 
 /**
  * struct dmt_extent - a file up to the end of a block
- * @sum: the checksum of that block, which covers the earlier ones too
+ * @last: where that block begins
+ * @sum: its checksum, which covers the earlier ones too
  */
 struct dmt_extent {
 	int fd;
 	__u64 length;
+	__u64 last;
 	__u64 sum;
 };
 
@@ -59,7 +61,7 @@ void dmt_file_close(struct dmt_file *f);
 int dmt_file_fail(struct dmt_file *f, int error, const char *why);
 /* The checksum of the block at @head, after a block with the checksum @before */
 __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before);
-/* Was it deleted, replaced or cut by somebody else? */
+/* Was it deleted, replaced, cut or overwritten by somebody else? */
 bool dmt_file_is_lost(const struct dmt_file *f);
 
 /* A commit is one call of begin, any number of add, and one of end. A failure cancels it. */

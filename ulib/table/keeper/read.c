@@ -55,6 +55,7 @@ static int next_block(struct scan *s, struct dmt_reader *records)
 	if (!block || sum != dmt_block_sum(block, len, s->at.sum))
 		return -1;
 	*records = (struct dmt_reader){ block + DMT_BLOCK_HEAD, len - DMT_BLOCK_HEAD, false };
+	s->at.last = s->at.length;
 	s->at.length += len;
 	s->at.sum = sum;
 	return flags & DMT_BLOCK_COMMITS;
@@ -132,7 +133,7 @@ static int load_blocks(struct dmt_file *f, struct scan *s, struct dmt_state *sta
 
 int dmt_file_load(struct dmt_file *f, struct dmt_state *state)
 {
-	struct scan s = { .at = { f->synced.fd, DMT_FILE_HEADER, 0 } };
+	struct scan s = { .at = { .fd = f->synced.fd, .length = DMT_FILE_HEADER } };
 	__u8 header[HEADER_USED];
 	ssize_t len = pread(f->synced.fd, header, sizeof(header), 0);
 	int ret;

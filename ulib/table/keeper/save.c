@@ -192,23 +192,34 @@ static bool follows_salvage(const struct dmt_disk *d)
 	       !(v->flags & DMT_NOSYNC);
 }
 
-/* The report must not count a file that somebody has deleted. */
+/* Makes the next write a rewrite if somebody has deleted or changed the file */
+static bool notice_loss(struct dmt_disk *d)
+{
+	if (!dmt_file_is_lost(&d->file))
+		return false;
+	dmt_disk_log(d, "%s was deleted or replaced; writing it again", d->file.path);
+	set_stored(d, NULL);
+	return true;
+}
+
+/* The new commit would hide an earlier change, and the report must not count a deleted file. */
 static int store(struct dmt_disk *d)
 {
-	int ret = write_taken(d);
+	int ret;
 
-	if (!ret && follows_salvage(d))
+	if (d->stored.store == d->taken.store)
+		notice_loss(d);
+	ret = write_taken(d);
+	if (!ret && notice_loss(d))
+		ret = write_taken(d);
+	if (ret)
+		return ret;
+	if (follows_salvage(d))
 		dmt_disk_log(d, "the table restarted without a majority of intact files; %s",
 			     dmt_origin(d->taken.snapshot.step)->resumed ?
 			     "it may lack acknowledged commits" : "it is empty");
-	if (!ret && dmt_file_is_lost(&d->file)) {
-		dmt_disk_log(d, "%s was deleted or replaced; writing it again", d->file.path);
-		set_stored(d, NULL);
-		ret = write_taken(d);
-	}
-	if (!ret)
-		set_stored(d, &d->taken);
-	return ret;
+	set_stored(d, &d->taken);
+	return 0;
 }
 
 /* What the other keepers have reported is stored too: it reveals a disk that comes back old. */
