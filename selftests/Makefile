@@ -201,7 +201,7 @@ help:
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)
 	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 1 GiB
 	  make soak-functions  functions while guests die, 20 times (RUNS=); 1,000 instances on 32 hosts
-	  make soak-tables     100,000 transactions with kills, partitions and joins (COMMITS=, ORDER=, SEED=)
+	  make soak-tables     100,000 transactions with faults (COMMITS=, ORDER=, SEED=); 20 power cuts (RUNS=)
 	  make bench           benchmarks against sockets, ZeroMQ, iceoryx, Redis and others
 	  make bench-web       ringapp against nginx, with wrk
 	  make bench-tables    table reads and locks, and commits against etcd

@@ -89,6 +89,13 @@ disturb() {
 	[ ${#stopped[@]} = 0 ] || kill -STOP "${stopped[@]}"
 }
 
+# From its third departure on, ringd delays the return of a host, for up to 5 minutes.
+reset_flap_damping() {
+	ringd_kill 1 2 3
+	ringd_start 1 2 3
+	expect_ring '1 2 3'
+}
+
 about[fenced]='the job of a host that is cut off ends before the next one starts, even if ringctl is stopped'
 t_fenced() {
 	local n h=1 token=0 stopped
@@ -106,6 +113,7 @@ t_fenced() {
 		((n % 4 == 0)) || expect_output job$n 'the command was killed'
 		reconnect $h
 		succeeds on $h ringctl table get v L timeout $((120 * slower))
+		((n % 6)) || reset_flap_damping
 	done
 	note "$((n - 1)) cut-offs"
 }
