@@ -14,7 +14,8 @@ dmring-bench: $(filter src/%,$(OBJS)) $(LIBCOMMON) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
 
 # Symbols are bound once, and not in each of thousands of processes.
-dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends report dmring seqpacket) $(LIBDMRING)
+dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends report dmring calls seqpacket) \
+		$(LIBDMRING)
 	$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
 		-lzmq -lnng -liceoryx_binding_c -lcpg -lcorosync_common -lhiredis -lnats
 

@@ -2,7 +2,7 @@
 """The cases and transports to measure."""
 from typing import NamedTuple
 
-OURS = ["dmring", "dmring-send", "dmring-poll"]
+OURS = ["dmring", "dmring-send", "dmring-poll", "dmring-call"]
 ALTERNATIVES = ["seqpacket", "seqpacket-mmsg", "mq", "zeromq-ipc", "zeromq-tcp", "iceoryx",
                 "iceoryx-spin", "nng", "tipc", "corosync", "redis", "nats"]
 LIMIT = "tcp-relay"
@@ -36,6 +36,11 @@ MATRIX = """rt/64 1:1/64 1:1/8K 1:1/64K 1:1/1M 1:8/64 8:1/64 4:4/64
     hosts/rt/64 hosts/1:2/64 hosts/1:2/8K hosts/1:2/64K hosts/1:2/1M hosts/2:1/64 hosts/3:3/64
     """.split()
 
+# The rows and columns of "requests"
+REQUESTS = {"hosts/rt/64": "one at a time", "hosts/rt:64/64": "64 in flight",
+            "hosts/rt/8K": "8 KiB"}
+RING_SIZES = [2, 3, 8, 16, 32]
+
 # The curves of "scale": the case at each point. A ring has 4,096 members at most.
 ALONE = "1:1/64"
 MEMBER_COUNTS = (4, 16, 64, 256, 1024, 4096)
@@ -62,4 +67,4 @@ def on_hosts(case: str) -> bool:
 
 
 def is_round_trip(case: str) -> bool:
-    return "rt" in case.split("/")
+    return any(part.startswith("rt") for part in case.split("/"))

@@ -89,3 +89,22 @@ def senders(icount: Results, wall: Results) -> str:
     rows = [[str(n), figure(cost[n]), figure(1e9 / time[n]), figure(time[1] / time[n])]
             for n in cost]
     return table(["senders", "instructions", "messages/s", "ratio"], rows)
+
+
+def requests(by_hosts: dict[int, Results]) -> str:
+    """Each cost is followed by its ratio to bare TCP in the same guest."""
+    def row(hosts: int, transport: str) -> list[str]:
+        texts = [transport, str(hosts)]
+        for case in cases.REQUESTS:
+            cells = by_hosts[hosts].get(case, {})
+            cell, limit = cells.get(transport), cells.get(cases.LIMIT)
+            texts += [figure(cell.time) if cell else "",
+                      f"{cell.time / limit.time:.2f}" if cell and limit else ""]
+        return texts
+
+    first = min(by_hosts)
+    measured = {name for cells in by_hosts[first].values() for name in cells}
+    rows = [row(hosts, name) for name in [cases.LIMIT, *cases.OURS, *cases.ALTERNATIVES]
+            if name in measured for hosts in (by_hosts if name in cases.OURS else [first])]
+    titles = [text for title in cases.REQUESTS.values() for text in (title, "ratio")]
+    return table(["transport", "hosts", *titles], rows)

@@ -14,6 +14,7 @@
 #include "../src/ends.h"
 
 #define BATCH		64
+#define IN_FLIGHT_MAX	1024
 #define GRACE_SECONDS	2	/* until the ring stops waiting for idle members */
 /* Many receivers need a longer run, or the barriers would dominate the result. */
 #define NS_PER_RECEIVER	150000ULL
@@ -34,15 +35,23 @@ static int number(const char **at, long most)
 	return n < 1 || n > most ? 0 : n;
 }
 
+static bool parse_round_trip(struct bench_case *c, const char **at)
+{
+	c->shape = BENCH_ROUNDTRIP;
+	c->senders = 1;
+	c->receivers = 1;
+	if (skip(at, ":")) {
+		c->shape = BENCH_REQUESTS;
+		c->batch = number(at, IN_FLIGHT_MAX);
+	}
+	return c->batch && skip(at, "/");
+}
+
 static bool parse_shape(struct bench_case *c, const char **at)
 {
 	c->hosts = skip(at, "hosts/");
-	if (skip(at, "rt/")) {
-		c->shape = BENCH_ROUNDTRIP;
-		c->senders = 1;
-		c->receivers = 1;
-		return true;
-	}
+	if (skip(at, "rt"))
+		return parse_round_trip(c, at);
 	c->shape = BENCH_STREAM;
 	c->senders = number(at, BENCH_SENDERS_MAX);
 	c->receivers = skip(at, ":") ? number(at, BENCH_ENDS_MAX) : 0;

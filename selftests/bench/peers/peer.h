@@ -12,6 +12,7 @@
 #include "../src/ends.h"
 
 #define PEER_SHAPES	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_STREAM))
+#define PEER_CALLS	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_REQUESTS))
 #define PEER_DIR	"/run/bench"
 #define PEER_PORT	7300	/* of end 0 */
 

@@ -5,7 +5,7 @@
  *
  *	sender --> last receiver --> ... --> receiver 0
  *
- * A round trip uses one connection in both directions.
+ * Round trips use one connection in both directions, and one write for each request and reply.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -87,7 +87,7 @@ static int relay_flush(struct bench_end *e)
 
 static int relay_send(struct bench_end *e, const void *data, size_t len)
 {
-	if (len >= WRITE_SIZE || e->c->shape == BENCH_ROUNDTRIP)
+	if (len >= WRITE_SIZE || e->c->shape != BENCH_STREAM)
 		return put(data, len);
 	memcpy(out + out_len, data, len);
 	out_len += len;
@@ -115,7 +115,7 @@ static int relay_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg
 
 const struct bench_transport bench_tcp_relay = {
 	.name = "tcp-relay",
-	.shapes = PEER_SHAPES,
+	.shapes = PEER_SHAPES | PEER_CALLS,
 	.traits = BENCH_NETWORK | BENCH_ONE_SENDER | BENCH_BUFFERS,
 	.open = relay_open,
 	.connect = relay_connect,

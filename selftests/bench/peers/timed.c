@@ -55,6 +55,8 @@ struct party {
 	__u64 tag;			/* tag of the next message to send */
 	__u64 due[BENCH_SENDERS_MAX];	/* next tag from each sender */
 	__u64 missing;			/* messages still to receive */
+	__u64 stride;			/* one in so many messages carries its send time */
+	__u64 untimed;			/* messages until the next of those */
 };
 
 static __u64 word_at(const __u8 *at)
@@ -139,20 +141,26 @@ static int receive(struct party *p, __u64 count)
 	return err || !p->echoes ? err : flush(p->e);
 }
 
+/* Inline, because a call would add to the cost of every message in a stream. */
+static inline int send_next(struct party *p)
+{
+	bool timed = !--p->untimed;
+
+	if (timed)
+		p->untimed = p->stride;
+	stamp(p, p->tag++, timed ? bench_now() : 0);
+	return p->e->c->t->send(p->e, p->data, p->size);
+}
+
 static int send_all(struct party *p, __u64 count)
 {
 	const struct bench_case *c = p->e->c;
-	/* odd, so that every position in a batch is sampled */
-	__u64 stride = (count * c->senders * c->receivers / BENCH_DELAYS_MAX + 1) | 1;
 	__u64 batch = c->t->traits & BENCH_BUFFERS ? count : c->batch;
-	__u64 i, timed = stride, flushed = 0;
+	__u64 i, flushed = 0;
 	int err = 0;
 
 	for (i = 1; !err && i <= count; i++) {
-		stamp(p, p->tag++, i == timed ? bench_now() : 0);
-		if (i == timed)
-			timed += stride;
-		err = c->t->send(p->e, p->data, p->size);
+		err = send_next(p);
 		if (c->shape == BENCH_ROUNDTRIP) {
 			err = err ?: receive(p, 1);
 		} else if (i == flushed + batch || i == count) {
@@ -161,6 +169,31 @@ static int send_all(struct party *p, __u64 count)
 		}
 	}
 	return err;
+}
+
+static int ask_many(struct party *p, __u64 count)
+{
+	const struct bench_case *c = p->e->c;
+	__u64 unsent = count;
+	int err = 0;
+
+	p->missing = count;
+	while (!err && p->missing) {
+		for (; !err && unsent && p->missing - unsent < c->batch; unsent--)
+			err = send_next(p);
+		err = err ?: c->t->recv(p->e, p->missing - unsent, sink, p);
+	}
+	return err;
+}
+
+static int send_round(struct party *p, __u64 count)
+{
+	const struct bench_case *c = p->e->c;
+
+	/* odd, so that every position in a batch is sampled */
+	p->stride = (count * c->senders * c->receivers / BENCH_DELAYS_MAX + 1) | 1;
+	p->untimed = p->stride;
+	return c->shape == BENCH_REQUESTS ? ask_many(p, count) : send_all(p, count);
 }
 
 /* Derived from the idle time, which the kernel measures exactly. It only samples other times. */
@@ -196,6 +229,8 @@ static __u64 least_count(const struct bench_case *c)
 {
 	__u64 stream = MIN(STREAM_COUNT_MIN, STREAM_BYTES_MIN / c->size) / c->senders;
 
+	if (c->shape == BENCH_REQUESTS)
+		return COUNT_MIN * c->batch;
 	return c->shape == BENCH_STREAM ? MAX(stream, COUNT_MIN) : COUNT_MIN;
 }
 
@@ -242,7 +277,7 @@ static int do_round(struct party *p)
 
 	alarm(TIMEOUT_SECONDS + r->wanted_ns / 1e9);
 	r->begin[nr] = bench_now();
-	err = nr < c->receivers ? receive(p, r->count * c->senders) : send_all(p, r->count);
+	err = nr < c->receivers ? receive(p, r->count * c->senders) : send_round(p, r->count);
 	r->end[nr] = bench_now();
 	if (err)
 		return err;
@@ -286,7 +321,7 @@ static int take_part(struct bench_end *e, void *arg)
 	if (e->who == BENCH_SENDER)
 		p.tag = p.due[e->nr - c->receivers];
 	else
-		p.echoes = c->shape == BENCH_ROUNDTRIP;
+		p.echoes = c->shape != BENCH_STREAM;
 	alarm(TIMEOUT_SECONDS);
 	err = do_rounds(&p);
 	free(p.data);

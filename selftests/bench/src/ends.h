@@ -6,7 +6,8 @@
  *	sender 0        sender 1        sender 2
  *	receiver 2      receiver 1      receiver 0
  *
- * So 1:2 is a broadcast to the other hosts, and 2:1 comes from the other hosts.
+ * So 1:2 is a broadcast to the other hosts, and 2:1 comes from the other hosts. A round trip
+ * goes from host 1 to host 2, in a ring of any size.
  */
 #ifndef BENCH_ENDS_H
 #define BENCH_ENDS_H
@@ -27,6 +28,8 @@ static inline int bench_ends(const struct bench_case *c)
 
 static inline int bench_host(const struct bench_case *c, int nr)
 {
+	if (c->shape != BENCH_STREAM)
+		return nr < c->receivers ? 2 : 1;
 	if (nr < c->receivers)
 		return BENCH_HOSTS - nr % BENCH_HOSTS;
 	return 1 + (nr - c->receivers) % BENCH_HOSTS;
