@@ -543,6 +543,17 @@ int host_install(struct host *h, u32 number, u32 attempt)
  * Boot and crash
  */
 
+/*
+ * In a quarter of the schedules, a third of the boots start the previous protocol version. The
+ * ring's version then changes in both directions from view to view.
+ */
+static u16 newest_version(const struct world *w, u64 inc)
+{
+	bool mixed = (w->o.seed & 12) == 12;
+
+	return mixed && !(inc % 3) ? DMRING_WIRE_VERSION : DMRING_WIRE_NEWEST;
+}
+
 void host_boot(struct world *w, u16 no)
 {
 	struct host *h = &w->host[no];
@@ -552,6 +563,8 @@ void host_boot(struct world *w, u16 no)
 	};
 	char why[DMRING_WHY_SIZE];
 
+	cfg.newest = newest_version(w, cfg.inc);
+	sim_trace(w, "host %u: boots with protocol version %u", no + 1, cfg.newest);
 	h->w = w;
 	h->no = no;
 	h->up = true;
