@@ -13,8 +13,9 @@
  *
  * No user address is accessed under a lock that ranks below member->lock. Nothing sleeps under
  * ring->lock, and no task holds two ring locks. Wake-ups, netlink messages, zaps and a member's
- * last put happen after the unlock. Socket callbacks run in softirq and take none of these locks,
- * so ring->lock need not disable bottom halves. A task that changes the peers or the view holds
+ * last put happen after the unlock. Socket callbacks run in softirq and wait for none of these
+ * locks, so ring->lock need not disable bottom halves. Those of direct links try ring->lock, so
+ * delivery under it must be safe in softirq. A task that changes the peers or the view holds
  * ring->conf while it waits for the ring's thread. The thread never takes ring->conf; it may read
  * the peers because the waiter holds it.
  *
@@ -41,7 +42,7 @@
 #include "access/permission.h"
 #include "core/core.h"
 #include "core/election/rules.h"
-#include "core/rpc/exchange.h"
+#include "core/rpc/mesh.h"
 #include "idset.h"
 #include "msg/log.h"
 #include "slot.h"
@@ -211,6 +212,8 @@ struct dmring_member {
 	u64 dropped;
 	u64 rejected;
 	u64 last_no;			/* record of its last message; 0 before the first */
+	struct dmring_sender order;	/* what its next record must follow; see mesh.h */
+	bool has_offered;		/* since its last unicast; set without the lock */
 	u64 read_seen;			/* log_head + out_head at its last turn */
 	u64 sent_then;			/* @sent when @read_seen last changed */
 	u32 next_offer;			/* handle of the next service it offers */
@@ -304,6 +307,7 @@ enum dmring_work {
 	DMRING_WORK_STATE,		/* the proxy or the ring state changed: notify */
 	DMRING_WORK_ELECTION,		/* a ballot or an election timeout has changed */
 	DMRING_WORK_CALLS,		/* a request has an early deadline */
+	DMRING_WORK_MESH,		/* a direct link is needed, or needs the thread */
 };
 
 #define DMRING_EVENTS_MAX	64
@@ -474,6 +478,7 @@ struct dmring_ring {
 
 	u64 out_bytes;			/* bytes put in output spaces, plus equivalent work */
 	struct dmring_direct *direct;	/* requests and services; set once, on demand */
+	struct dmring_mesh *mesh;	/* set with @direct, if the scope is network */
 	/* by source, or NULL; written under conf too, and read under either */
 	struct dmring_reservations *reserved[__DMRING_RESERVED_BY_MAX];
 

@@ -155,4 +155,11 @@ static inline u64 dmring_deadline_by(u64 deadline, s64 ahead)
 	return deadline < U64_MAX - by ? deadline + by : U64_MAX;
 }
 
+/* The identity of @m, or of the kernel (NULL) */
+static inline struct dmring_ident dmring_sender_ident(const struct dmring_ring *ring,
+						      const struct dmring_member *m)
+{
+	return m ? dmring_member_ident(m) : (struct dmring_ident){ .node = ring->cfg.node };
+}
+
 #endif /* _DMRING_MEMBER_H */

@@ -73,6 +73,10 @@ static const struct out_field stat_fields[] = {
 	STAT("calls_open", CALLS_OPEN),
 	STAT("served", SERVED),
 	STAT("stale", STALE),
+	STAT("direct_links", DIRECT_LINKS),
+	STAT("direct_sent", DIRECT_SENT),
+	STAT("direct_relayed", DIRECT_RELAYED),
+	STAT("direct_failures", DIRECT_FAILURES),
 	{ }
 };
 

@@ -86,6 +86,13 @@ static inline enum dmring_auth_mode dmring_auth_mode(const struct dmring_auth_cf
 	return cfg->required ? DMRING_AUTH_REQUIRED : DMRING_AUTH_OPTIONAL;
 }
 
+/* May a connection whose exchange is @a speak for host @node? */
+static inline bool dmring_auth_admits(const struct dmring_auth *a,
+				      const struct dmring_auth_cfg *cfg, u32 node)
+{
+	return a->step == DMRING_AUTH_DONE ? a->peer == node : !a->step && !cfg->required;
+}
+
 /* Does @next accept every key of @cfg? */
 bool dmring_auth_keeps_keys(const struct dmring_auth_cfg *cfg, const struct dmring_auth_cfg *next);
 

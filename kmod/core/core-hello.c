@@ -153,8 +153,7 @@ static int check_incs(const struct dmring_core *c, char *why)
 
 static int check_auth(const struct dmring_core *c, const struct dmring_auth *auth, char *why)
 {
-	if (auth->step == DMRING_AUTH_DONE ? auth->peer == c->hello.node :
-					     !auth->step && !c->auth.required)
+	if (dmring_auth_admits(auth, &c->auth, c->hello.node))
 		return 0;
 	return dmring_why(why, -EACCES,
 			  "host %u did not authenticate, which host %u requires; see \"auth\" in dmring.conf(5)",

@@ -16,6 +16,14 @@
 /* All waiters also retry periodically, at the same time, in case of a missed wake-up (134 ms). */
 #define RETRY_INTERVAL	BIT_ULL(27)
 
+/* Unacknowledged bytes for one host: four of the largest records */
+#define MESH_QUEUE	(256U << 10)
+
+static void schedule_mesh(void *ring)
+{
+	dmring_thread_kick(ring, DMRING_WORK_MESH);
+}
+
 static void init(struct dmring_direct *d)
 {
 	INIT_LIST_HEAD(&d->services);
@@ -51,7 +59,7 @@ int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange
 	/* pairs with the store-release below */
 	if (smp_load_acquire(&ring->direct))
 		return 0;
-	d = kvzalloc(sizeof(*d), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	d = kvzalloc(struct_size(d, mesh, network), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	if (d && network)
 		unicasts = __vmalloc(ring->log.size,
 				     GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
@@ -62,8 +70,11 @@ int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange
 	init(d);
 	dmring_exchange_init(&d->exchange, ops, ring, ring->cfg.node, &ring->core.view, d->table,
 			     d->host_offers);
+	if (network)
+		dmring_mesh_init(d->mesh, &ring->core, &d->exchange, schedule_mesh, MESH_QUEUE);
 	dmring_ring_lock(ring);
 	if (!ring->direct) {
+		ring->mesh = network ? d->mesh : NULL;
 		ring->log.unicasts = unicasts;
 		/* all of it before the pointer; pairs with the load-acquire above */
 		smp_store_release(&ring->direct, d);
@@ -82,7 +93,7 @@ void dmring_direct_free(struct dmring_ring *ring)
 	struct dmring_direct *d = ring->direct;
 	struct dmring_service *service, *next;
 	struct dmring_status *status, *tmp;
-	int source;
+	int source, i;
 
 	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++)
 		kvfree(ring->reserved[source]);
@@ -92,6 +103,8 @@ void dmring_direct_free(struct dmring_ring *ring)
 		kfree(service);
 	rbtree_postorder_for_each_entry_safe(status, tmp, &d->statuses, node)
 		kfree(status);
+	for (i = 0; ring->mesh && i < ring->mesh->peers; i++)
+		kvfree(ring->mesh->peer[i].ch.queue);
 	kvfree(d);
 }
 
@@ -101,7 +114,7 @@ size_t dmring_direct_bytes(const struct dmring_ring *ring)
 
 	if (!d)
 		return 0;
-	return sizeof(*d) + (ring->log.unicasts ? ring->log.size : 0) +
+	return struct_size(d, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
 	       d->service_count * sizeof(struct dmring_service) +
 	       d->status_count * sizeof(struct dmring_status);
 }

@@ -95,6 +95,7 @@ struct dmring_direct {
 	struct rb_root statuses;	/* by host and member */
 	struct dmring_call table[DMRING_CALLS_TABLE];
 	struct dmring_host_offer host_offers[DMRING_OFFERS_TABLE];
+	struct dmring_mesh mesh[];	/* one with scope network: ring->mesh */
 };
 
 /*

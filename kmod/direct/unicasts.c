@@ -4,9 +4,8 @@
  * meaning, and all that ends a call without a reply. This file connects those rules to the ring's
  * members, services, output spaces and clock.
  *
- * A unicast is sent like a message, in its sender's stream. It is therefore ordered after the
- * sender's earlier messages, retransmitted and deduplicated. A reply that the kernel generates
- * waits in its call entry for window space.
+ * A unicast takes a direct link (paths.c), or is sent like a message in its host's stream. A reply
+ * that the kernel generates waits in its call entry for space.
  *
  * Locking: ring->lock.
  */
@@ -143,6 +142,9 @@ static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const
 	struct dmring_delivery d;
 	int err;
 
+	/* it was relayed without its payload */
+	if (p->error)
+		return p->error;
 	dmring_delivery_init(&d, p->flags, deadline, with->ident, &with->body, with->len);
 	if (!p->dest)
 		return dmring_delivery_each(ring, service, NULL, &d) ? EAGAIN : 0;
@@ -297,6 +299,7 @@ void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 void dmring_unicasts_view(struct dmring_ring *ring)
 {
 	dmring_services_view(ring);
+	dmring_mesh_view(ring->mesh);
 	dmring_exchange_view(&ring->direct->exchange);
 }
 

@@ -6,6 +6,7 @@
  * Locking: ring->lock.
  */
 #include "append.h"
+#include "direct/paths.h"
 #include "flow.h"
 #include "member.h"
 #include "proxy/thread.h"
@@ -76,7 +77,7 @@ static noinline void open_unicast(struct dmring_ring *ring, u32 at)
 		dmring_source_take(&src, &ident, sizeof(ident));
 	dmring_source_take(&src, head, sizeof(head));
 	/* validated on receipt, or built locally */
-	if (WARN_ON_ONCE(dmring_unicast_get_head(head, &p)))
+	if (WARN_ON_ONCE(dmring_unicast_get_head(head, &p)) || !dmring_mesh_arrived(ring->mesh, &p))
 		return;
 	p.len = rec->len - DMRING_WIRE_UNICAST;
 	dmring_unicasts_arrived(ring, &p, rec->flags & DMRING_REC_IDENT ? &ident : NULL, &src,
@@ -233,25 +234,81 @@ void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *id
 	end_record(ring);
 }
 
-void dmring_append_unicast(struct dmring_ring *ring, const struct dmring_member *m,
-			   const struct dmring_outgoing *o)
+/*
+ * Unicasts
+ */
+
+static void append_unicast(struct dmring_ring *ring, const struct dmring_ident *ident,
+			   const struct dmring_unicast *p, const struct dmring_source *body,
+			   u32 len)
 {
-	struct dmring_ident ident = { .node = ring->cfg.node };
 	struct dmring_log *log = &ring->log;
 	u8 head[DMRING_WIRE_UNICAST];
 	u64 pos;
 
-	if (m)
-		ident = dmring_member_ident(m);
-	dmring_unicast_put(head, &o->p);
-	dmring_append_begin(ring, dmring_ring_ident(ring, &ident), DMRING_REC_UNICAST,
-			    sizeof(head) + o->len);
+	dmring_unicast_put(head, p);
+	dmring_append_begin(ring, dmring_ring_ident(ring, ident), DMRING_REC_UNICAST,
+			    sizeof(head) + len);
 	pos = ring->fill.pos + ring->fill.head;
 	write_to(log, DMRING_REC_UNICAST, pos, head, sizeof(head));
-	dmring_space_copy(log->unicasts, log->size, pos + sizeof(head), &o->body, 0, o->len);
+	dmring_space_copy(log->unicasts, log->size, pos + sizeof(head), body, 0, len);
 	end_record(ring);
-	dmring_core_add(&ring->core, 0, DMRING_ENTRY_UNICAST, sizeof(head) + o->len);
+	dmring_core_add(&ring->core, 0, DMRING_ENTRY_UNICAST, sizeof(head) + len);
+}
+
+int dmring_append_relays(struct dmring_ring *ring, struct dmring_batch *batch)
+{
+	struct dmring_source body;
+	struct dmring_relay r;
+
+	while (dmring_mesh_next_relay(ring->mesh, &r)) {
+		if (!batch->left)
+			return -EINPROGRESS;
+		if (dmring_flow_reserve(ring, DMRING_WIRE_UNICAST + r.f.p.len, batch))
+			return -EAGAIN;
+		body = (struct dmring_source){ r.peer->ch.queue, r.at, r.peer->ch.size - 1 };
+		append_unicast(ring, &r.f.ident, &r.f.p, &body, r.f.p.len);
+		dmring_mesh_relayed(ring->mesh, &r);
+		deliver_new(ring, 1);
+		dmring_batch_spend(batch, r.f.p.len);
+	}
+	return 0;
+}
+
+static int send_on_ring(struct dmring_ring *ring, struct dmring_member *m,
+			struct dmring_outgoing *o, struct dmring_batch *batch)
+{
+	struct dmring_sender *sender = dmring_path_sender(ring, m);
+	struct dmring_ident ident = dmring_sender_ident(ring, m);
+	/* announcements follow nothing */
+	int ret = m || o->p.dest ? dmring_append_follow(ring, sender, batch) : 0;
+
+	ret = ret ?: dmring_flow_reserve(ring, DMRING_WIRE_UNICAST + o->len, batch);
+	ret = ret ?: dmring_unicasts_sending(ring, m, o);
+	if (ret != DMRING_TAKEN_OUT)
+		return ret;
+	append_unicast(ring, &ident, &o->p, &o->body, o->len);
+	dmring_mesh_on_ring(ring->mesh, sender, &o->p);
 	deliver_new(ring, 1);
+	return DMRING_TAKEN;
+}
+
+int dmring_append_unicast(struct dmring_ring *ring, struct dmring_member *m,
+			  struct dmring_outgoing *o, struct dmring_batch *batch)
+{
+	struct dmring_mesh_peer *peer;
+	enum dmring_path path = dmring_path_choose(ring, m, o, &peer);
+	int ret;
+
+	if (path == DMRING_PATH_RING)
+		return send_on_ring(ring, m, o, batch);
+	if (path == DMRING_PATH_WAIT)
+		return DMRING_TAKEN_LATER;
+	ret = dmring_unicasts_sending(ring, m, o);
+	if (ret != DMRING_TAKEN_OUT)
+		return ret;
+	dmring_path_direct(ring, m, peer, o);
+	return DMRING_TAKEN;
 }
 
 /*
@@ -290,7 +347,8 @@ static bool put_departure(struct dmring_ring *ring, struct dmring_batch *batch,
 {
 	if (!ring->core.gate)
 		return is_isolated(&ring->core.view) && put_event(ring, &d->ev);
-	if (dmring_flow_reserve(ring, sizeof(d->ev), batch))
+	if ((ring->mesh && dmring_append_relays(ring, batch)) ||
+	    dmring_flow_reserve(ring, sizeof(d->ev), batch))
 		return false;
 	dmring_append_event(ring, dmring_ring_ident(ring, &d->ident), &d->ev,
 			    sizeof(d->ev));
@@ -315,13 +373,12 @@ static void put_unicasts(struct dmring_ring *ring, struct dmring_batch *batch)
 	struct dmring_outgoing o = {};
 
 	while (batch->left && dmring_unicasts_due(ring, &o)) {
-		if (dmring_flow_reserve(ring, DMRING_WIRE_UNICAST + o.len, batch))
+		if (dmring_append_unicast(ring, NULL, &o, batch) != DMRING_TAKEN)
 			break;
-		if (dmring_unicasts_sending(ring, NULL, &o) != DMRING_TAKEN_OUT)
-			break;
-		dmring_append_unicast(ring, NULL, &o);
 		dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	}
+	/* also those just added to a channel that has no link yet */
+	dmring_append_relays(ring, batch);
 }
 
 void dmring_append_own(struct dmring_ring *ring, struct dmring_batch *batch)
@@ -353,10 +410,12 @@ void dmring_append_own(struct dmring_ring *ring, struct dmring_batch *batch)
 }
 
 void dmring_append_departure(struct dmring_ring *ring, struct dmring_batch *batch,
-			     const struct dmring_member *m)
+			     struct dmring_member *m)
 {
 	struct dmring_events *q = &ring->events;
 
+	if (ring->mesh)
+		dmring_mesh_follow(ring->mesh, &m->order);
 	/* no record is partly copied here */
 	if (q->left_tail - q->left_head == DMRING_EVENTS_MAX)
 		dmring_append_own(ring, batch);

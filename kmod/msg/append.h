@@ -33,12 +33,30 @@ void dmring_append_brief(struct dmring_ring *ring, const u8 *head);
 /* Append a whole event. */
 void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *ident,
 			 const void *payload, u32 len);
+
 /*
- * Append and deliver a whole unicast of @m, or of the kernel (NULL). The caller has reserved space
- * and called dmring_unicasts_sending().
+ * Move the records that must be relayed from the channels to the log. Returns 0 if none is left,
+ * -EAGAIN if the log is full, or -EINPROGRESS if the batch is used up.
  */
-void dmring_append_unicast(struct dmring_ring *ring, const struct dmring_member *m,
-			   const struct dmring_outgoing *o);
+int dmring_append_relays(struct dmring_ring *ring, struct dmring_batch *batch);
+
+/* The same, with all that the next ring record of @sender must follow. ring->mesh may be NULL. */
+static inline int dmring_append_follow(struct dmring_ring *ring, struct dmring_sender *sender,
+				       struct dmring_batch *batch)
+{
+	if (!ring->mesh)
+		return 0;
+	if (dmring_peer_set_any(&sender->peers))
+		dmring_mesh_follow(ring->mesh, sender);
+	return dmring_peer_set_any(&ring->mesh->relay) ? dmring_append_relays(ring, batch) : 0;
+}
+
+/*
+ * Send a unicast of @m, or of the kernel (NULL), through a channel or the log. Returns
+ * DMRING_TAKEN, DMRING_TAKEN_LATER, -EMSGSIZE, or an error of dmring_append_relays().
+ */
+int dmring_append_unicast(struct dmring_ring *ring, struct dmring_member *m,
+			  struct dmring_outgoing *o, struct dmring_batch *batch);
 
 /*
  * The kernel's own events and unicasts. No record may be partly copied.
@@ -56,6 +74,6 @@ void dmring_append_own(struct dmring_ring *ring, struct dmring_batch *batch);
 
 /* Queue the departure event of @m, whose accepted input is all in the log. */
 void dmring_append_departure(struct dmring_ring *ring, struct dmring_batch *batch,
-			     const struct dmring_member *m);
+			     struct dmring_member *m);
 
 #endif /* _DMRING_MSG_APPEND_H */

@@ -28,6 +28,7 @@
 #include <linux/slab.h>
 
 #include "append.h"
+#include "direct/paths.h"
 #include "flow.h"
 #include "member.h"
 #include "proxy/thread.h"
@@ -164,19 +165,14 @@ static void start(struct dmring_ring *ring, struct dmring_member *m,
 static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dmring_outgoing *o,
 		    struct dmring_batch *batch)
 {
-	int ret = dmring_flow_reserve(ring, DMRING_WIRE_UNICAST + o->len, batch);
+	int ret = dmring_append_unicast(ring, m, o, batch);
 
 	if (ret == -EMSGSIZE && o->p.kind == DMRING_UNICAST_REQUEST)
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
 	if (ret == -EAGAIN && o->p.kind == DMRING_UNICAST_REQUEST)
 		/* its deadline may pass meanwhile */
 		dmring_direct_wait_until(m, o->req.deadline ?: U64_MAX);
-	if (!ret)
-		ret = dmring_unicasts_sending(ring, m, o);
-	if (ret != DMRING_TAKEN_OUT)
-		return ret;
-	dmring_append_unicast(ring, m, o);
-	return DMRING_TAKEN;
+	return ret;
 }
 
 /* Consume a request or reply. Returns 1 if done, -EAGAIN log full, or -EBUSY otherwise blocked. */
@@ -189,8 +185,8 @@ static int take_direct(struct dmring_ring *ring, struct dmring_member *m,
 	batch->urgent = true;
 	if (ret == DMRING_TAKEN_OUT)
 		ret = send_out(ring, m, o, batch);
-	if (ret == -EAGAIN)
-		return ret;
+	if (ret == -EAGAIN || ret == -EINPROGRESS)
+		return ret == -EAGAIN ? ret : 1;
 	if (ret == DMRING_TAKEN_LATER)
 		return -EBUSY;
 	dmring_batch_spend(batch, o->len);
@@ -221,9 +217,10 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		return take_direct(ring, m, in, batch);
 	if (dmring_member_tracks_own(m) && !reserve_own_run(m))
 		return 0;
-	ret = in->err ?: dmring_flow_reserve(ring, in->len, batch);
-	if (ret == -EAGAIN)
-		return ret;
+	ret = in->err ?: dmring_append_follow(ring, &m->order, batch) ?:
+	      dmring_flow_reserve(ring, in->len, batch);
+	if (ret == -EAGAIN || ret == -EINPROGRESS)
+		return ret == -EAGAIN ? ret : 1;
 	if (ret) {
 		reject(m, in, ret);
 		dmring_batch_spend(batch, DMRING_BATCH_MIN);
@@ -246,7 +243,8 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 
 	if (dmring_member_tracks_own(m))
 		quota = min(quota, free_own_runs(m));
-	if (quota <= 0 || batch->full || ring->fill.active)
+	/* after a rejected message, the burst would not follow the member's direct records */
+	if (quota <= 0 || batch->full || ring->fill.active || ring->fill.in.err)
 		return 0;
 	dmring_burst_init(b, quota, batch->left);
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
@@ -511,6 +509,8 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_batch *batch)
 	bool next = true;
 
 	dmring_direct_resume_departed(ring);
+	if (ring->mesh)
+		dmring_mesh_check_awaited(ring->mesh);
 	/* a smaller budget is not enough for one turn */
 	while (next && batch->left > DMRING_BATCH_MIN)
 		next = take_and_charge(ring, batch);
@@ -561,7 +561,7 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
 	};
 	enum step step;
-	bool linked;
+	bool linked, direct;
 	struct dmring_big *spent;
 	u64 before, first;
 
@@ -577,6 +577,7 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	linked = dmring_ring_is_network(ring) && (dmring_core_next_no(&ring->core) != before ||
 						  dmring_core_first(&ring->core) != first);
 	batch.kick |= linked && half_window_waits(ring);
+	direct = dmring_links_have_output(ring);
 	spin_unlock(&ring->lock);
 
 	/* publish before checking for sleepers; pairs with dmring_idset_set() in dmring_arm() */
@@ -586,6 +587,8 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 		if (linked || batch.kick)
 			dmring_thread_kick(ring, DMRING_WORK_SEND);
 	}
+	if (direct)
+		dmring_links_send(ring);
 	put_done(&batch);
 	dmring_ring_free_spent(spent);
 	return step;

@@ -79,6 +79,10 @@ struct ring_snapshot {
 	u64 open;
 	u64 served_calls;
 	u64 stale;
+	u64 direct_links;
+	u64 direct_sent;
+	u64 direct_relayed;
+	u64 direct_failures;
 	u8 term_why;
 	u8 state;
 	u8 auth;
@@ -111,6 +115,14 @@ static void copy_role(const struct dmring_ring *ring, struct ring_snapshot *snap
 	snap->term_since = ring->role.since;
 	snap->terms = ring->role.proxy->terms;
 	dmring_election_totals(ring->role.proxy, &snap->served, &snap->carried);
+}
+
+static void copy_mesh(const struct dmring_mesh *mesh, struct ring_snapshot *snap)
+{
+	snap->direct_links = mesh->links;
+	snap->direct_sent = mesh->sent;
+	snap->direct_relayed = mesh->relayed;
+	snap->direct_failures = mesh->failures;
 }
 
 static void copy_calls(const struct dmring_exchange *x, struct ring_snapshot *snap)
@@ -154,6 +166,8 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	copy_role(ring, snap);
 	if (ring->direct)
 		copy_calls(&ring->direct->exchange, snap);
+	if (ring->mesh)
+		copy_mesh(ring->mesh, snap);
 }
 
 static void copy_ring(struct dmring_ring *ring, struct ring_snapshot *snap)
@@ -193,6 +207,10 @@ static const struct ring_stat {
 	STAT(CALLS_OPEN, open),
 	STAT(SERVED, served_calls),
 	STAT(STALE, stale),
+	STAT(DIRECT_LINKS, direct_links),
+	STAT(DIRECT_SENT, direct_sent),
+	STAT(DIRECT_RELAYED, direct_relayed),
+	STAT(DIRECT_FAILURES, direct_failures),
 #undef STAT
 };
 

@@ -4,7 +4,7 @@
  *
  * Locking: the thread only. The core is called with ring->lock held, as core.h documents.
  */
-#include "neighbours.h"
+#include "mesh.h"
 #include "thread.h"
 
 /* The next connection from the base ring or from the listener, or NULL */
@@ -95,6 +95,12 @@ static bool names_ring(const struct dmring_conn *conn)
 	       !memcmp(dmring_conn_peek(conn), DMRING_WIRE_SHARED, DMRING_WIRE_HDR);
 }
 
+static bool is_direct(const struct dmring_conn *conn)
+{
+	return !conn->auth.step &&
+	       !memcmp(dmring_conn_peek(conn), DMRING_WIRE_DIRECT, DMRING_WIRE_HDR);
+}
+
 static void hand_over(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
 	char name[DMRING_NAME_SIZE];
@@ -121,6 +127,12 @@ static bool step_pending(struct dmring_neighbours *nb, struct dmring_conn *conn,
 	}
 	if (names_ring(conn)) {
 		hand_over(nb, conn);
+		return false;
+	}
+	if (is_direct(conn)) {
+		dmring_conn_consume(conn, DMRING_WIRE_HDR);
+		dmring_pending_take(nb, conn);
+		dmring_mesh_accept(nb, conn);
 		return false;
 	}
 	if (dmring_core_hello_hdr(&nb->ring->core, dmring_conn_peek(conn), &f, &nb->act)) {

@@ -6,8 +6,8 @@
  * exists. So they are always aborted, never closed gracefully, and none stays in FIN_WAIT with
  * timers running. Data that an abort cuts off is retransmitted when the link resumes.
  *
- * Locking: a connection belongs to its thread. The socket callbacks run in softirq under
- * sk_callback_lock, read sk_user_data and only wake the thread. Accepted sockets inherit the
+ * Locking: a connection has one user at a time. The socket callbacks run in softirq under
+ * sk_callback_lock, and call the waker in sk_user_data. Accepted sockets inherit the
  * listener's callbacks and waker, as intended.
  */
 #include <linux/in.h>
@@ -24,28 +24,31 @@
 
 #include "link.h"
 
-#define RESERVED_PORTS	256
+#define RING_PORTS	256	/* the highest privileged ports */
+#define DIRECT_PORTS	100	/* those below; connections to different hosts share them */
 #define SOCK_BACKLOG	128	/* all rings that share a listener can connect at once */
 
-static void call_waker(struct sock *sk)
+static void call_waker(struct sock *sk, bool input)
 {
 	struct dmring_waker *waker;
 
 	read_lock_bh(&sk->sk_callback_lock);
 	waker = sk->sk_user_data;
-	if (waker)
+	if (waker && input && waker->read)
+		waker->read(waker, sk);
+	else if (waker)
 		waker->wake(waker);
 	read_unlock_bh(&sk->sk_callback_lock);
 }
 
 static void link_data_ready(struct sock *sk)
 {
-	call_waker(sk);
+	call_waker(sk, true);
 }
 
 static void link_state_change(struct sock *sk)
 {
-	call_waker(sk);
+	call_waker(sk, false);
 }
 
 static void link_write_space(struct sock *sk)
@@ -54,7 +57,7 @@ static void link_write_space(struct sock *sk)
 		return;
 	if (sk->sk_socket)
 		clear_bit(SOCK_NOSPACE, &sk->sk_socket->flags);
-	call_waker(sk);
+	call_waker(sk, false);
 }
 
 static void hook(struct socket *sock, struct dmring_waker *waker)
@@ -206,27 +209,31 @@ static void conn_free(struct dmring_conn *conn)
 }
 
 /* Use a random port: the peer may still have the previous connection and ignore the SYN. */
-static int bind_reserved(struct socket *sock)
+static int bind_reserved(struct socket *sock, bool direct)
 {
 	struct sockaddr_storage any = { .ss_family = sock->sk->sk_family };
-	u32 i, first = get_random_u32();
+	u32 top = PROT_SOCK - 1 - (direct ? RING_PORTS : 0);
+	u32 ports = direct ? DIRECT_PORTS : RING_PORTS;
+	u32 i, first = get_random_u32() % ports;
 	int err = -EADDRINUSE;
 
-	for (i = 0; i < RESERVED_PORTS && err == -EADDRINUSE; i++) {
-		*port_of(&any) = htons(PROT_SOCK - 1 - (first + i) % RESERVED_PORTS);
+	if (direct)
+		sock_set_reuseaddr(sock->sk);
+	for (i = 0; i < ports && err == -EADDRINUSE; i++) {
+		*port_of(&any) = htons(top - (first + i) % ports);
 		err = kernel_bind(sock, (void *)&any, addr_len(&any));
 	}
 	return err;
 }
 
-static int connect_to(struct dmring_conn *conn, struct dmring_device *device, bool resvport)
+static int connect_to(struct dmring_conn *conn, struct dmring_device *device, enum dmring_port port)
 {
 	int err;
 
 	mutex_lock(&device->lock);
 	err = dmring_device_bind(device, &conn->binding, conn->sock->sk);
-	if (!err && resvport)
-		err = bind_reserved(conn->sock);
+	if (!err && port != DMRING_PORT_ANY)
+		err = bind_reserved(conn->sock, port == DMRING_PORT_DIRECT);
 	if (!err)
 		err = kernel_connect(conn->sock, (void *)&conn->peer, addr_len(&conn->peer),
 				     O_NONBLOCK);
@@ -235,7 +242,7 @@ static int connect_to(struct dmring_conn *conn, struct dmring_device *device, bo
 }
 
 struct dmring_conn *dmring_conn_open(struct dmring_device *device,
-				     const struct sockaddr_storage *addr, bool resvport,
+				     const struct sockaddr_storage *addr, enum dmring_port port,
 				     u32 out_size, struct dmring_waker *waker)
 {
 	struct dmring_conn *conn = conn_alloc(out_size);
@@ -250,7 +257,7 @@ struct dmring_conn *dmring_conn_open(struct dmring_device *device,
 		conn_free(conn);
 		return ERR_PTR(err);
 	}
-	err = connect_to(conn, device, resvport);
+	err = connect_to(conn, device, port);
 	if (err) {
 		dmring_conn_close(conn);
 		return ERR_PTR(err);
@@ -344,6 +351,27 @@ bool dmring_conn_is_reserved(struct dmring_conn *conn)
 	return port && port < PROT_SOCK;
 }
 
+void dmring_conn_set_waker(struct dmring_conn *conn, struct dmring_waker *waker)
+{
+	hook(conn->sock, waker);
+}
+
+void dmring_conn_set_reader(struct dmring_conn *conn, dmring_reader_fn *read)
+{
+	struct sock *sk = conn->sock->sk;
+	struct dmring_waker *waker;
+
+	write_lock_bh(&sk->sk_callback_lock);
+	waker = sk->sk_user_data;
+	waker->read = read;
+	write_unlock_bh(&sk->sk_callback_lock);
+}
+
+bool dmring_conn_has_ended(const struct dmring_conn *conn)
+{
+	return READ_ONCE(conn->sock->sk->sk_state) != TCP_ESTABLISHED;
+}
+
 void dmring_conn_close(struct dmring_conn *conn)
 {
 	dmring_device_leave(&conn->binding);
@@ -425,7 +453,8 @@ int dmring_conn_send(struct dmring_conn *conn)
 
 		iov_iter_kvec(&msg.msg_iter, ITER_SOURCE, conn->vec, conn->vecs, conn->bytes);
 		iov_iter_advance(&msg.msg_iter, conn->sent);
-		n = sock_sendmsg(conn->sock, &msg);
+		/* not sock_sendmsg(): a security module would judge the member that sends */
+		n = conn->sock->ops->sendmsg(conn->sock, &msg, msg_data_left(&msg));
 		if (n < 0)
 			return n;
 		conn->sent += n;

@@ -20,12 +20,26 @@ struct net;
 /* Segments gathered for one sendmsg */
 #define DMRING_CONN_VECS	128
 
-/*
- * Callback for socket events. It runs in softirq, so it may only set bits and wake. It must outlive
- * its sockets.
+struct dmring_waker;
+typedef void dmring_reader_fn(struct dmring_waker *waker, struct sock *sk);
+
+/**
+ * struct dmring_waker - callbacks for socket events; they run in softirq
+ * @wake: may only set bits and wake
+ * @read: if set, it replaces @wake for input, and is called with the socket locked
+ *
+ * A waker must outlive its sockets.
  */
 struct dmring_waker {
 	void (*wake)(struct dmring_waker *waker);
+	dmring_reader_fn *read;
+};
+
+/* The local port of a connection. Direct links leave the ring's privileged ports free. */
+enum dmring_port {
+	DMRING_PORT_ANY,
+	DMRING_PORT_RING,
+	DMRING_PORT_DIRECT,
 };
 
 /* A connection; belongs to one thread */
@@ -75,7 +89,7 @@ bool dmring_addr_is_local(struct net *net, const struct sockaddr_storage *addr);
 
 /* Begin to connect; see dmring_conn_state(). @out_size: output buffer (bytes). */
 struct dmring_conn *dmring_conn_open(struct dmring_device *device,
-				     const struct sockaddr_storage *addr, bool resvport,
+				     const struct sockaddr_storage *addr, enum dmring_port port,
 				     u32 out_size, struct dmring_waker *waker);
 /* The next connection waiting at @l; ERR_PTR(-EAGAIN) if there is none. */
 struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_device *device,
@@ -91,8 +105,13 @@ int dmring_conn_move(struct dmring_conn *conn, struct dmring_device *device,
  * -ENOTCONN if the connection has ended.
  */
 int dmring_conn_seed(struct dmring_conn *conn, bool accepted, struct dmring_auth_seed *seed);
-/* Is the peer's port privileged, as with @resvport above? */
+/* Is the peer's port privileged, as with @port above? */
 bool dmring_conn_is_reserved(struct dmring_conn *conn);
+void dmring_conn_set_waker(struct dmring_conn *conn, struct dmring_waker *waker);
+/* Set @read in the connection's waker, which no other connection may use. */
+void dmring_conn_set_reader(struct dmring_conn *conn, dmring_reader_fn *read);
+/* Has an established connection been reset or closed? */
+bool dmring_conn_has_ended(const struct dmring_conn *conn);
 /* Abort the connection. Nothing lingers, so the namespace can be destroyed at once. */
 void dmring_conn_close(struct dmring_conn *conn);
 

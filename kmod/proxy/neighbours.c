@@ -17,6 +17,7 @@
 
 #include "core/text.h"
 #include "member.h"
+#include "mesh.h"
 #include "msg/pump.h"
 #include "neighbours.h"
 #include "report.h"
@@ -34,6 +35,7 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 	nb->ring = ring;
 	nb->waker.wake = wake_thread;
 	INIT_LIST_HEAD(&nb->pending);
+	INIT_LIST_HEAD(&nb->links);
 	dmring_share_begin(nb);
 	return dmring_listener_begin(nb);
 }
@@ -50,11 +52,13 @@ static void close_links(struct dmring_neighbours *nb)
 	nb->out_known = false;
 	nb->in_body = false;
 	dmring_pending_drop_all(nb);
+	dmring_mesh_abort(nb);
 }
 
 void dmring_neighbours_exit(struct dmring_neighbours *nb)
 {
 	close_links(nb);
+	dmring_mesh_exit(nb);
 	dmring_listener_end(nb);
 	dmring_share_end(nb);
 	memzero_explicit(nb->ring->core.auth.key, sizeof(nb->ring->core.auth.key));
@@ -106,11 +110,12 @@ void dmring_neighbours_publish_sizes(struct dmring_ring *ring)
 static void open_link(struct dmring_neighbours *nb)
 {
 	const struct dmring_peer *peer = dmring_peer_of(nb, dmring_core_succ(&nb->ring->core));
+	bool resvport = nb->ring->cfg.flags & DMRING_RING_RESVPORT;
 
 	if (WARN_ON_ONCE(!peer || nb->out))
 		return;
 	nb->out = dmring_conn_open(peer->shared ? &nb->share.device : &nb->device, &peer->addr,
-				   nb->ring->cfg.flags & DMRING_RING_RESVPORT, DMRING_SEND_BUF,
+				   resvport ? DMRING_PORT_RING : DMRING_PORT_ANY, DMRING_SEND_BUF,
 				   &nb->waker);
 	nb->out_known = false;
 	if (IS_ERR(nb->out)) {
@@ -257,6 +262,8 @@ static void follow_move(struct dmring_neighbours *nb)
 
 	if (peer)
 		was = *peer;
+	if (memcmp(nb->peers, nb->ring->peers, nb->peer_count * sizeof(*nb->peers)))
+		dmring_mesh_abort(nb);
 	take_peers(nb);
 	peer = dmring_peer_of(nb, next);
 	if (peer &&
@@ -291,6 +298,7 @@ static void follow_keys(struct dmring_neighbours *nb, const struct dmring_auth_c
 	if (stale & BIT(DMRING_IN))
 		dmring_neighbours_down(nb, DMRING_IN, -EKEYEXPIRED);
 	dmring_pending_drop_all(nb);
+	dmring_mesh_abort(nb);
 }
 
 static void follow_dead(struct dmring_neighbours *nb)
@@ -382,16 +390,6 @@ void dmring_neighbours_follow(struct dmring_neighbours *nb)
 	show_links(nb);
 }
 
-static void put_name(struct dmring_conn *conn, const char *name)
-{
-	u8 *buf = dmring_conn_tail(conn);
-
-	memcpy(buf, DMRING_WIRE_SHARED, DMRING_WIRE_HDR);
-	strscpy_pad(buf + DMRING_WIRE_HDR, name, DMRING_NAME_SIZE);
-	dmring_conn_put(conn, DMRING_WIRE_HDR + DMRING_NAME_SIZE);
-	conn->needs_name = false;
-}
-
 /* Queue the AUTH frame, the HELLO, or both, on a link. */
 static void put_handshake(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 what)
 {
@@ -399,7 +397,7 @@ static void put_handshake(struct dmring_neighbours *nb, struct dmring_conn *conn
 
 	dmring_conn_begin(conn);
 	if (conn->needs_name)
-		put_name(conn, nb->ring->cfg.name);
+		dmring_put_name(conn, nb->ring->cfg.name);
 	if (what & DMRING_ACT_AUTH)
 		dmring_put_auth(conn, &core->out_auth);
 	if (!(what & DMRING_ACT_HELLO))

@@ -48,6 +48,7 @@ struct dmring_neighbours {
 	struct dmring_conn *in;
 	struct list_head pending;	/* accepted and awaiting HELLO, or closing */
 	u32 pending_count;
+	struct list_head links;		/* direct links, also those in their handshake */
 	struct dmring_peer peers[DMRING_HOSTS_MAX - 1];
 	u32 peer_count;
 	u64 stopped_at;			/* ns, start of the current view change */
@@ -74,6 +75,16 @@ dmring_peer_of(const struct dmring_neighbours *nb, u32 node)
 		if (nb->peers[i].node == node)
 			return &nb->peers[i];
 	return NULL;
+}
+
+static inline void dmring_put_name(struct dmring_conn *conn, const char *name)
+{
+	u8 *buf = dmring_conn_tail(conn);
+
+	memcpy(buf, DMRING_WIRE_SHARED, DMRING_WIRE_HDR);
+	strscpy_pad(buf + DMRING_WIRE_HDR, name, DMRING_NAME_SIZE);
+	dmring_conn_put(conn, DMRING_WIRE_HDR + DMRING_NAME_SIZE);
+	conn->needs_name = false;
 }
 
 static inline void dmring_put_auth(struct dmring_conn *conn, const struct dmring_auth *auth)

@@ -37,6 +37,7 @@
 #include "direct/requests.h"
 #include "election.h"
 #include "member.h"
+#include "mesh.h"
 #include "msg/flow.h"
 #include "msg/pump.h"
 #include "msg/wait.h"
@@ -68,6 +69,7 @@ struct dmring_thread {
 	u64 slow_next;			/* ns; next poll of slow readers, 0 for none */
 	u64 election_next;		/* ns; next election check, DMRING_NEVER for none */
 	u64 calls_next;			/* ns; next check of requests, DMRING_NEVER for none */
+	u64 mesh_next;			/* ns; next pass over the direct links, or DMRING_NEVER */
 	u64 busy_from;			/* ns; when it last woke or polled */
 	u64 coalesce_until;		/* ns; DMRING_NEVER unless coalescing */
 	u32 coalesce_backoff;		/* intervals to skip after a useless one */
@@ -423,6 +425,8 @@ static bool thread_pass(struct dmring_thread *t)
 		more = dmring_neighbours_receive(&t->nb);
 		dmring_flow_release(ring);
 		coalescing = !more && coalesce_continues(t, work);
+		if (work & BIT(DMRING_WORK_MESH) || t->nb.now >= t->mesh_next)
+			t->mesh_next = dmring_mesh_pass(&t->nb);
 		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->work))
 			work |= BIT(DMRING_WORK_PUMP);
 	}
@@ -462,7 +466,7 @@ static u64 thread_sleep(struct dmring_thread *t)
 	if (t->slow_next)
 		at = min(at, t->slow_next);
 	at = min3(at, t->election_next, t->calls_next);
-	at = min(at, t->coalesce_until);
+	at = min3(at, t->coalesce_until, t->mesh_next);
 	expires = at > KTIME_MAX ? KTIME_MAX : at;
 	prepare_to_wait(&ring->thread_wq, &wait, TASK_IDLE | TASK_FREEZABLE);
 	if (!READ_ONCE(ring->work) && !kthread_should_stop()) {
@@ -561,6 +565,7 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	t->ring = ring;
 	t->election_next = DMRING_NEVER;
 	t->calls_next = DMRING_NEVER;
+	t->mesh_next = DMRING_NEVER;
 	t->coalesce_until = DMRING_NEVER;
 	t->may_use_rt = !ring->quota.account && capable(CAP_SYS_NICE);
 	t->memcg = get_mem_cgroup_from_mm(current->mm);

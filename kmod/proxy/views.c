@@ -35,6 +35,8 @@ static int prepare(struct dmring_neighbours *nb, const struct dmring_view_reques
 				  dmring_new_incarnation(), why);
 	if (!err)
 		nb->rx.what = DMRING_RX_DISCARD;
+	if (!err && ring->mesh)
+		dmring_mesh_stop(ring->mesh);
 	dmring_ring_unlock(ring);
 	return err;
 }
@@ -162,9 +164,11 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 	/* before the event: a member that has read it must find the new generation */
 	if (ring->core.change.joins)
 		WRITE_ONCE(ring->log.group->generation, ring->log.group->generation + 1);
-	if (ring->direct)
+	if (ring->direct) {
 		dmring_exchange_new_view(&ring->direct->exchange, &ring->core.change.record,
 					 lost);
+		dmring_mesh_new_view(ring->mesh);
+	}
 	dmring_deliver_view(ring, event, len);
 	if (lost)
 		ring->lost_no = ring->view_no;

@@ -25,6 +25,8 @@ about=()
 . "$here/call-hides.sh"
 # shellcheck source=call-status.sh
 . "$here/call-status.sh"
+# shellcheck source=call-direct.sh
+. "$here/call-direct.sh"
 
 order=${1:-fifo}
 shift
@@ -549,5 +551,5 @@ t_each() {
 }
 
 # shellcheck disable=SC2046 # names of tests
-[ $# != 0 ] || set -- $(tests_in "$0" "$here/call-hides.sh" "$here/call-status.sh")
+[ $# != 0 ] || set -- $(tests_in "$0" "$here"/call-{hides,status,direct}.sh)
 run_tests ", order $order" "$@"

@@ -13,6 +13,7 @@ It tries each WAY on a new connection, and prints "WAY: admitted" or "WAY: ERRNO
     replay    the recorded frames, from the same port
     relay     proofs with the real key that were made for another connection
 
+With "direct-" before a WAY, it opens a direct link instead of the ring's.
 Only "key" and "relay" read KEY-FILE.
 """
 
@@ -25,7 +26,7 @@ import socket
 import struct
 import sys
 
-HELLO, REFUSE, AUTH = 1, 2, 7
+HELLO, REFUSE, AUTH, OPEN = 1, 2, 7, 32
 PORT = 600
 
 ring, view = (json.loads(text)[0] for text in sys.argv[1:3])
@@ -49,6 +50,12 @@ def hello():
                        hosts[node][0], order, ring["identify"], ring["dead_ms"], ring["log"], 64,
                        view.get("ordered") or 0, 0)
     return frame(HELLO, body + b"".join(struct.pack("<I4xQQ", n, *h) for n, h in hosts.items()))
+
+
+def open_direct():
+    incarnation = next(int(h["incarnation"], 16) for h in view["hosts"] if h["node"] == node)
+    return frame(OPEN, struct.pack("<IIQII32s", node, view["view"], incarnation, ring["node"],
+                                   ring["dead_ms"], name))
 
 
 def link_key():
@@ -114,9 +121,11 @@ def attempt(way):
         conn.bind(("::", PORT))
         conn.connect((address.strip("[]"), int(port)))
         try:
-            WAYS[way](conn)
-            conn.sendall(hello())
-            receive(conn, HELLO)
+            direct = way.startswith("direct-")
+            conn.sendall(b"drngLINK" if direct else b"")
+            WAYS[way.removeprefix("direct-")](conn)
+            conn.sendall(open_direct() if direct else hello())
+            receive(conn, OPEN if direct else HELLO)
         except Refused as refusal:
             return refusal
     return "admitted"

@@ -62,7 +62,7 @@ stays_out() {
 	equal "links that came up on $2" "$ups" "$(of_ring 2 "$2" link_ups)"
 }
 
-plan 7
+plan 8
 must hosts_start 2
 for h in 1 2; do
 	must on $h sysctl -qw net.ipv4.ip_unprivileged_port_start=0
@@ -94,6 +94,11 @@ equal 'with the key' 'key: admitted replay: EKEYREJECTED relay: EKEYREJECTED' \
 	"$(pose 1 v key replay relay)"
 expect_closed v
 verdict 'replay: a recorded handshake fails, and so does one that was made for another connection'
+
+expected='direct-plain: EACCES direct-guess: EKEYREJECTED direct-key: admitted'
+equal 'direct links' "$expected direct-replay: EKEYREJECTED direct-relay: EKEYREJECTED" \
+	"$(pose 1 v direct-{plain,guess,key,replay,relay})"
+verdict 'direct: a direct link needs the key too, and a proof for its own connection'
 
 configure
 lose_ring 1

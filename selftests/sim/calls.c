@@ -279,6 +279,71 @@ static void put_unicast(struct host *h, const struct dmring_unicast *p, const st
 	host_put(h, &tag, data, sizeof(data));
 }
 
+/* Move the records that must be relayed to the ring. Returns false if some remain. */
+static bool relay(struct host *h)
+{
+	struct dmring_relay r;
+	struct load load;
+	u32 i;
+
+	while (dmring_mesh_next_relay(&h->direct.mesh, &r)) {
+		if (!ring_has_space(h, UNICAST_LEN))
+			return false;
+		for (i = 0; i < sizeof(load); i++)
+			((u8 *)&load)[i] = r.peer->ch.queue[(r.at + i) % r.peer->ch.size];
+		put_unicast(h, &r.f.p, &load);
+		dmring_mesh_relayed(&h->direct.mesh, &r);
+	}
+	return true;
+}
+
+/* May the next record of @s, of @len bytes, enter the ring? If not, a retry is scheduled. */
+static bool ring_is_ready(struct host *h, struct dmring_sender *s, u32 len)
+{
+	dmring_mesh_follow(&h->direct.mesh, s);
+	return relay(h) && ring_has_space(h, len);
+}
+
+/* The way of one unicast: the channel of @peer, or the ring if that is NULL */
+struct way {
+	struct dmring_sender *sender;
+	struct dmring_mesh_peer *peer;
+};
+
+/* Can the unicast of @m, or of the host (NULL), be sent now? */
+static bool find_way(struct host *h, struct member *m, const struct dmring_unicast *p,
+		     struct way *way)
+{
+	struct dmring_mesh *mesh = &h->direct.mesh;
+	enum dmring_path path;
+
+	way->sender = m ? &m->order : &mesh->own;
+	path = dmring_mesh_route(mesh, way->sender, p, sizeof(struct load), &way->peer);
+	if (path == DMRING_PATH_DIRECT)
+		return true;
+	way->peer = NULL;
+	if (path == DMRING_PATH_RING || !m)
+		return ring_is_ready(h, way->sender, UNICAST_LEN);
+	m->waits = true;
+	return false;
+}
+
+static void send_unicast(struct host *h, const struct way *way, const struct dmring_unicast *p,
+			 const struct load *load)
+{
+	u64 at, i;
+
+	if (!way->peer) {
+		put_unicast(h, p, load);
+		dmring_mesh_on_ring(&h->direct.mesh, way->sender, p);
+		return;
+	}
+	at = dmring_mesh_append(&h->direct.mesh, way->sender, way->peer, p, NULL, sizeof(*load));
+	for (i = 0; i < sizeof(*load); i++)
+		way->peer->ch.queue[(at + i) % way->peer->ch.size] = load ? ((u8 *)load)[i] : 0;
+	host_wake(h, h->w->now);
+}
+
 /* Does a local client wait for this reply? *@alone: it has left, so the ledger cannot know. */
 static bool is_waited_for(struct host *h, const struct dmring_unicast *p, bool *alone)
 {
@@ -291,26 +356,37 @@ static bool is_waited_for(struct host *h, const struct dmring_unicast *p, bool *
 	return e->dest == p->from && !e->ended && !e->known;
 }
 
-void calls_unicast(struct host *h, const u8 *data, u32 len)
+void calls_arrived(struct host *h, const struct dmring_unicast *p, const u8 *data)
 {
 	struct calls *k = &h->calls;
-	struct dmring_unicast p;
 	struct load load;
 	u64 stale = k->x.stale;
 	bool late, alone = false;
+
+	memcpy(&load, data, sizeof(load));
+	/* A confirmation of the end is not a late reply: the entry was kept for it. */
+	late = p->kind == DMRING_UNICAST_REPLY && p->no && p->dest == h->no + 1U &&
+	       !is_waited_for(h, p, &alone) && !(p->flags & DMRING_REPLY_RING);
+	dmring_exchange_arrived(&k->x, p, &load, h->w->now, any_number(h->w));
+	if (!alone && k->x.stale - stale != late)
+		sim_fail(h->w, "wrong count of stale replies", h->no + 1, "");
+}
+
+void calls_unicast(struct host *h, const u8 *data, u32 len)
+{
+	struct dmring_unicast p;
+	bool relayed;
 
 	/* The payload is the simulator's own, with a fixed size. */
 	if (dmring_unicast_get_head(data, &p) ||
 	    dmring_unicast_get(data, p.kind == DMRING_UNICAST_OFFER ? DMRING_WIRE_UNICAST : len, &p,
 			       NULL))
 		sim_fail(h->w, "invalid unicast", h->no + 1, "");
-	memcpy(&load, data + DMRING_WIRE_UNICAST, sizeof(load));
-	/* A confirmation of the end is not a late reply: the entry was kept for it. */
-	late = p.kind == DMRING_UNICAST_REPLY && p.no && p.dest == h->no + 1U &&
-	       !is_waited_for(h, &p, &alone) && !(p.flags & DMRING_REPLY_RING);
-	dmring_exchange_arrived(&k->x, &p, &load, h->w->now, any_number(h->w));
-	if (!alone && k->x.stale - stale != late)
-		sim_fail(h->w, "wrong count of stale replies", h->no + 1, "");
+	relayed = dmring_unicast_is_relayed(&p) && p.dest == h->no + 1U;
+	if (!dmring_mesh_arrived(&h->direct.mesh, &p))
+		return;
+	h->w->relayed += relayed;
+	calls_arrived(h, &p, data + DMRING_WIRE_UNICAST);
 }
 
 void calls_message(struct host *h, const struct tag *tag)
@@ -348,14 +424,16 @@ void calls_flush(struct host *h)
 	struct dmring_exchange *x = &h->calls.x;
 	struct dmring_unicast p;
 	struct dmring_call *c;
+	struct way way;
 
-	while (x->calls.notify.count && ring_has_space(h, UNICAST_LEN)) {
+	while (x->calls.notify.count) {
 		c = dmring_exchange_due(x, &p);
-		if (!c)
+		if (!c || !find_way(h, NULL, &p, &way))
 			break;
 		dmring_exchange_sent(x, c, p.flags);
-		put_unicast(h, &p, NULL);
+		send_unicast(h, &way, &p, NULL);
 	}
+	relay(h);
 	while (h->calls.dirty && ring_has_space(h, UNICAST_LEN))
 		announce(h);
 }
@@ -382,10 +460,11 @@ static bool take_message(struct host *h, struct member *m, const struct space_re
 	u32 len = sizeof(tag) + below(h->w, 40);
 	u8 data[256];
 
-	if (!ring_has_space(h, sizeof(tag) + 40))
+	if (!ring_is_ready(h, &m->order, sizeof(tag) + 40))
 		return false;
 	/* 0 means that no message was sent. */
 	m->last_no = host_put(h, &tag, data, len) + 1;
+	m->order.message = m->last_no;
 	return true;
 }
 
@@ -418,7 +497,10 @@ static bool send_request(struct host *h, struct member *m, const struct space_re
 		.from = h->no + 1,
 	};
 	struct dmring_call *c;
+	struct way way;
 
+	if (!find_way(h, m, &p, &way))
+		return false;
 	name_of(l->load.service, p.name);
 	if (!dest) {
 		p.arg = l->load.call;
@@ -434,13 +516,13 @@ static bool send_request(struct host *h, struct member *m, const struct space_re
 		e->dest = dest;
 		h->calls.call_of[c->no % DMRING_CALLS_TABLE] = l->load.call;
 	}
-	put_unicast(h, &p, &l->load);
+	send_unicast(h, &way, &p, &l->load);
 	return true;
 }
 
 static bool take_each(struct host *h, struct member *m, const struct space_rec *l, bool elsewhere)
 {
-	if (elsewhere && !ring_has_space(h, UNICAST_LEN))
+	if (elsewhere && !ring_is_ready(h, &m->order, UNICAST_LEN))
 		return false;
 	put_to_each(h, &l->load, l->flags, m->tag);
 	if (m->attached)
@@ -485,8 +567,6 @@ static bool take_request(struct host *h, struct member *m, const struct space_re
 							  &err);
 	if (server)
 		return deliver_here(h, m, l, server);
-	if (remote && !ring_has_space(h, UNICAST_LEN))
-		return false;
 	node = dmring_exchange_choose(x, name, NULL, &remote);
 	if (node)
 		return send_request(h, m, l, node);
@@ -530,6 +610,7 @@ static bool take_reply(struct host *h, struct member *m, const struct space_rec 
 	struct dmring_call *c;
 	struct dmring_unicast p;
 	u64 stale = x->stale;
+	struct way way;
 
 	c = dmring_exchange_held(x, l->cap, &m->party);
 	if (!c && x->stale != stale + 1)
@@ -544,11 +625,11 @@ static bool take_reply(struct host *h, struct member *m, const struct space_rec 
 		return waits(h, m, 0);
 	if (dmring_call_is_ours(c))
 		return reply_here(h, m, l, c);
-	if (!ring_has_space(h, UNICAST_LEN))
-		return false;
 	dmring_exchange_reply_unicast(x, c, l->error, l->flags, &p);
+	if (!find_way(h, m, &p, &way))
+		return false;
 	dmring_exchange_sent(x, c, l->flags);
-	put_unicast(h, &p, &l->load);
+	send_unicast(h, &way, &p, &l->load);
 	return true;
 }
 

@@ -252,6 +252,7 @@ static void sync_auth(struct daemon *d)
 		if (!d->w->daemons->of[i].upgraded)
 			sim_fail(d->w, "a host of version 5 is locked out", i + 1, "");
 	links_set_auth(&h->links, &auth);
+	dmring_mesh_stop(&h->direct.mesh);
 	host_wake(h, d->w->now + 1);
 }
 

@@ -7,7 +7,8 @@ static void cut_some(struct world *w)
 	struct host *h = &w->host[below(w, w->o.hosts)];
 	struct end *e = below(w, 2) ? &h->links.in : &h->links.out;
 
-	if (!e->conn || e->conn->cut)
+	direct_cut(h);
+	if (!e->conn || e->conn->cut || !below(w, 3))
 		return;
 	sim_trace(w, "a link of host %u breaks", h->no + 1);
 	net_cut(w, e->conn);

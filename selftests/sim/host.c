@@ -88,7 +88,7 @@ static void delivered(struct host *h, u64 no, u64 pos)
 		view_begins(h, &h->w->history.record[tag.id - 1]);
 }
 
-static void log_index(struct host *h)
+void host_deliver(struct host *h)
 {
 	u64 no;
 
@@ -110,7 +110,7 @@ static void log_store(struct host *h, u64 no, const u8 *data, u32 len)
 static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
 {
 	log_store(h, no, data, len);
-	log_index(h);
+	host_deliver(h);
 }
 
 /* Store the burst @b, which the core has just added. Its payloads are in @buf. */
@@ -125,7 +125,7 @@ static void log_put_burst(struct host *h, const struct dmring_burst *b, const u8
 	if (dmring_core_index_burst(&h->core, b->count))
 		for (i = 0; i < b->count; i++)
 			delivered(h, no + i, pos + i);
-	log_index(h);
+	host_deliver(h);
 }
 
 /* Some schedules use bursts, as the module does. The others use only single records. */
@@ -246,7 +246,7 @@ static void check_act(struct links *l, const struct dmring_act *act)
 
 static void acted(struct links *l)
 {
-	log_index(host_of(l));
+	host_deliver(host_of(l));
 }
 
 /* The equivalent of dmring_core_unicast() for unicasts that start with a tag */
@@ -475,6 +475,7 @@ int host_prepare(struct host *h, u32 number, u32 attempt, bool joins)
 	if (err)
 		return err;
 	h->links.in.rx.what = DMRING_RX_DISCARD;
+	dmring_mesh_stop(&h->direct.mesh);
 	follow(h);
 	return 0;
 }
@@ -494,7 +495,7 @@ int host_fill(struct host *h, const struct dmring_view_record *rec)
 /* Readers that lag behind in past views must not block the next view. */
 static int free_view_space(struct host *h, u32 len)
 {
-	log_index(h);
+	host_deliver(h);
 	dmring_core_advance(&h->core, SIM_SLOTS);
 	if (!dmring_core_view_space(&h->core, len))
 		return 0;

@@ -278,6 +278,7 @@ void members_boot(struct host *h)
 
 	dmring_exchange_init(&k->x, &calls_ops, h, h->no + 1, &h->core.view, k->table,
 			     k->offers);
+	direct_boot(h);
 	memset(k->member, 0, sizeof(k->member));
 	memset(k->call_of, 0, sizeof(k->call_of));
 	memset(k->heard, 0, sizeof(k->heard));
@@ -300,6 +301,7 @@ void members_crash(struct host *h)
 	u32 i;
 
 	h->calls.run_at = SIM_NEVER;
+	direct_close_all(h);
 	ledger_separated(h, true);
 	for (i = 0; i < SIM_MEMBERS; i++)
 		if (h->calls.member[i].attached)
@@ -328,12 +330,14 @@ void members_install(struct host *h, const struct dmring_view_record *rec)
 	for (node = 1; node <= h->w->o.hosts; node++)
 		k->lost[node - 1] |= is_lost(&h->core.view, rec, node);
 	dmring_exchange_new_view(&k->x, rec, lossy);
+	dmring_mesh_new_view(&h->direct.mesh);
 }
 
 void members_view(struct host *h)
 {
 	struct calls *k = &h->calls;
 
+	dmring_mesh_view(&h->direct.mesh);
 	dmring_exchange_view(&k->x);
 	ledger_separated(h, false);
 	k->views++;
@@ -385,7 +389,7 @@ bool members_done(const struct host *h)
 	const struct calls *k = &h->calls;
 	u32 i;
 
-	if (is_used(&k->x) || k->dirty)
+	if (is_used(&k->x) || k->dirty || !direct_done(h))
 		return false;
 	for (i = 0; i < SIM_MEMBERS; i++) {
 		const struct member *m = &k->member[i];

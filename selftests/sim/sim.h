@@ -13,6 +13,7 @@
  *	daemons	ringd's view coordinators
  *	host	one host: log, reader, link thread
  *	calls	the module's side of RPC, around the core
+ *	direct	the connections of direct links
  *	members	members that send requests, serve them and die
  *	net	connections
  *	history	the checker for message delivery
@@ -24,7 +25,7 @@
 #include <stdlib.h>
 #include "core.h"
 #include "core-internal.h"
-#include "rpc/exchange.h"
+#include "rpc/mesh.h"
 #include "../lib/links.h"
 #include "../lib/random.h"
 
@@ -45,6 +46,8 @@
 #define SIM_OPEN	16		/* open requests per server */
 #define SIM_HELD	64		/* the same, including those that have ended */
 
+#define SIM_DIRECT	20		/* direct connections of a host */
+#define SIM_QUEUE	4096U		/* bytes of a channel's queue */
 #define MS		DMRING_NS_PER_MS
 #define SIM_START	(1000 * MS)	/* the clock at the start of a schedule */
 
@@ -251,6 +254,7 @@ struct member {
 	bool waits;		/* its next record is blocked */
 	u64 clogged_at;
 	u64 last_no;		/* record of its last message */
+	struct dmring_sender order;
 	struct held held[SIM_HELD];
 	u32 held_count;
 	struct held spent;	/* a request that it has already answered */
@@ -283,6 +287,37 @@ void calls_flush(struct host *h);
 /* Handle a delivered record: a member's message, or the part of an RPC unicast after its tag. */
 void calls_message(struct host *h, const struct tag *tag);
 void calls_unicast(struct host *h, const u8 *data, u32 len);
+/* Handle a request or reply from either path; @data is its payload. */
+void calls_arrived(struct host *h, const struct dmring_unicast *p, const u8 *data);
+
+/*
+ * direct
+ */
+
+struct direct_link {
+	bool used, up;
+	struct end end;		/* no connection while the attempt is not answered */
+	u32 got;		/* bytes in end.head */
+	struct dmring_handshake hs;
+	u32 sent;		/* bytes of hs.out */
+	bool sending;		/* @out is not yet written */
+	struct dmring_channel_output out;
+	u32 done[3];		/* bytes of its three pieces */
+};
+
+struct direct {
+	struct dmring_mesh mesh;
+	struct direct_link link[SIM_DIRECT];
+	u8 queue[SIM_HOSTS][SIM_QUEUE];
+};
+
+void direct_boot(struct host *h);
+void direct_run(struct host *h);
+/* Cut some of the host's direct links. */
+void direct_cut(struct host *h);
+void direct_close_all(struct host *h);
+/* Are all records acknowledged? */
+bool direct_done(const struct host *h);
 
 /*
  * members
@@ -328,6 +363,7 @@ struct host {
 	u32 next_len;
 	struct links links;
 	struct calls calls;
+	struct direct direct;
 };
 
 void host_boot(struct world *w, u16 no);
@@ -336,6 +372,8 @@ void host_run(struct host *h);
 void host_send(struct host *h);
 void host_read(struct host *h);
 void host_event(struct host *h);
+/* Deliver all records whose turn has come. */
+void host_deliver(struct host *h);
 /* Add an own record, for which the window must have space. Returns its number. */
 u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len);
 /* The three steps; 0 or -errno. */
@@ -508,6 +546,7 @@ struct world {
 	struct history history;
 	struct ledger *ledger;
 	u64 replies, ends;
+	u64 direct, relayed;	/* records of channels, by the carrier that delivered them */
 	struct host *host;
 	struct daemons *daemons;
 	u16 voters;		/* hosts that may form the ring */

@@ -176,6 +176,7 @@ static void run_hosts(struct world *w)
 			members_run(h);
 		if (h->run_at <= w->now) {
 			host_run(h);
+			direct_run(h);
 			notify_daemon(w, h);
 			observe(w, h);
 		}
@@ -350,8 +351,10 @@ static void close_all(struct world *w)
 {
 	u16 i;
 
-	for (i = 0; i < w->o.hosts; i++)
+	for (i = 0; i < w->o.hosts; i++) {
 		links_close_all(&w->host[i].links);
+		direct_close_all(&w->host[i]);
+	}
 }
 
 const char *world_run(struct world *w, const struct sim_opts *o)

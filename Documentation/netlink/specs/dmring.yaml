@@ -546,6 +546,22 @@ attribute-sets:
         name: killed
         type: u64
         doc: Members that were killed by a signal.
+      -
+        name: direct-links
+        type: u64
+        doc: Direct links that are up now.
+      -
+        name: direct-sent
+        type: u64
+        doc: Requests and replies queued for direct links.
+      -
+        name: direct-relayed
+        type: u64
+        doc: Those that were also sent round the ring.
+      -
+        name: direct-failures
+        type: u64
+        doc: Direct links that could not be opened, or that stalled.
   -
     name: peer
     name-prefix: dmring-a-peer-

@@ -310,6 +310,10 @@ enum dmring_attr_stat {
 	DMRING_A_STAT_FULL,		/* times that a message found the log full */
 	DMRING_A_STAT_DROPPED,		/* records skipped for slow members */
 	DMRING_A_STAT_EVICTED,		/* involuntary departures, part of LEFT */
+	DMRING_A_STAT_DIRECT_LINKS,	/* direct links that are up now */
+	DMRING_A_STAT_DIRECT_SENT,	/* requests and replies queued for direct links */
+	DMRING_A_STAT_DIRECT_RELAYED,	/* those that were also sent round the ring */
+	DMRING_A_STAT_DIRECT_FAILURES,	/* direct links that could not be opened, or stalled */
 	DMRING_A_STAT_REJECTED,		/* messages rejected by the kernel */
 	DMRING_A_STAT_WAKES,		/* members woken */
 	DMRING_A_STAT_SENT,		/* frames of messages sent to the successor */

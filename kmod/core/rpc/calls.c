@@ -40,8 +40,8 @@ struct dmring_call *dmring_calls_add(struct dmring_calls *t, u64 rnd)
 	if (!c)
 		return NULL;
 	memset(c, 0, sizeof(*c));
-	/* Bit 62 keeps the number non-zero for any random value. */
-	c->no = (rnd | 1ULL << 62) & ~(1ULL << 63 | INDEX_MASK);
+	/* Bit 62 keeps the number non-zero for any random value. Relaying uses the next two. */
+	c->no = (rnd & ((1ULL << 60) - 1) & ~INDEX_MASK) | 1ULL << 62;
 	c->no |= link - 1;
 	c->state = DMRING_CALL_OPEN;
 	t->used++;

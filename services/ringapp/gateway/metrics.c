@@ -30,6 +30,9 @@ static const struct {
 	  "Bytes received from the previous host" },
 	{ "dmring_link_ups_total", "/stats/link_ups", "Links that came up" },
 	{ "dmring_link_errors_total", "/stats/link_errors", "Links that failed" },
+	{ "dmring_direct_links", "/stats/direct_links", "Direct links that are up" },
+	{ "dmring_direct_failures_total", "/stats/direct_failures",
+	  "Direct links that could not be opened, or stalled" },
 	{ "dmring_calls_replied_total", "/stats/calls_replied", "Requests that got a reply" },
 	{ "dmring_calls_failed_total", "/stats/calls_failed", "Requests failed by the ring" },
 };

@@ -1,0 +1,278 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The queue and the frames of a channel; see channel.h. */
+#include "channel.h"
+
+/* Where a relayed reply has its record number. Version 5 checks only the name's first byte. */
+#define REPLY_SEQ_AT	4
+
+/*
+ * The queue
+ */
+
+static void queue_write(struct dmring_channel *ch, u64 pos, const u8 *from, u32 len)
+{
+	u32 at = pos & (ch->size - 1), n = min(len, ch->size - at);
+
+	memcpy(ch->queue + at, from, n);
+	if (n != len)
+		memcpy(ch->queue, from + n, len - n);
+}
+
+static void queue_read(const struct dmring_channel *ch, u64 pos, u8 *to, u32 len)
+{
+	u32 at = pos & (ch->size - 1), n = min(len, ch->size - at);
+
+	memcpy(to, ch->queue + at, n);
+	if (n != len)
+		memcpy(to + n, ch->queue, len - n);
+}
+
+static u32 queued_len(const struct dmring_channel *ch, u64 pos)
+{
+	u8 len[4];
+
+	if ((pos & (ch->size - 1)) + sizeof(len) <= ch->size)
+		return dmring_get32(ch->queue + (pos & (ch->size - 1)));
+	queue_read(ch, pos, len, sizeof(len));
+	return dmring_get32(len);
+}
+
+/*
+ * Frames
+ */
+
+static u32 head_len(bool identify)
+{
+	return DMRING_CHANNEL_HEAD_MAX - (identify ? 0 : DMRING_WIRE_IDENT);
+}
+
+/* Every frame acknowledges all that was received. */
+static void put_head(struct dmring_channel *ch, u8 *buf, u32 len, u8 type, u64 ordered)
+{
+	dmring_put32(buf, len);
+	dmring_put32(buf + 4, type);
+	dmring_put32(buf + 8, type == DMRING_CHANNEL_RECORD ? ch->tail.seq : 0);
+	dmring_put32(buf + 12, ch->have);
+	dmring_put64(buf + 16, ordered);
+	ch->owed = 0;
+}
+
+static void put_ident(u8 *buf, const struct dmring_ident *ident)
+{
+	dmring_put32(buf, ident->pid);
+	dmring_put32(buf + 4, ident->uid);
+	dmring_put32(buf + 8, ident->gid);
+	dmring_put32(buf + 12, ident->node);
+}
+
+static void get_ident(const u8 *buf, struct dmring_ident *ident)
+{
+	ident->pid = dmring_get32(buf);
+	ident->uid = dmring_get32(buf + 4);
+	ident->gid = dmring_get32(buf + 8);
+	ident->node = dmring_get32(buf + 12);
+}
+
+int dmring_channel_frame_len(const u8 *buf, char *why)
+{
+	u32 len = dmring_get32(buf);
+
+	if (len >= DMRING_CHANNEL_HEAD && len <= DMRING_CHANNEL_FRAME_MAX)
+		return len;
+	return dmring_why(why, -EPROTO, "protocol error: frame has an invalid length (%u bytes)",
+			  len);
+}
+
+static int decode_record(const u8 *buf, bool identify, struct dmring_channel_frame *f, char *why)
+{
+	u32 at = f->head - DMRING_WIRE_UNICAST;
+	int err = dmring_unicast_get(buf + at, f->len - at, &f->p, why);
+
+	if (err)
+		return err;
+	if (identify)
+		get_ident(buf + DMRING_CHANNEL_HEAD, &f->ident);
+	f->p.len = f->len - f->head;
+	/* Only a request to one server and its replies have a call number. */
+	if (f->p.no && (!identify || f->ident.node == f->p.from))
+		return 0;
+	return dmring_why(why, -EPROTO, "protocol error: invalid record on a direct link");
+}
+
+int dmring_channel_decode(const u8 *buf, u32 len, bool identify, struct dmring_channel_frame *f,
+			  char *why)
+{
+	u32 type = dmring_get32(buf + 4);
+
+	f->type = type & 0xff;
+	f->len = len;
+	f->head = type == DMRING_CHANNEL_RECORD ? head_len(identify) : DMRING_CHANNEL_HEAD;
+	f->seq = dmring_get32(buf + 8);
+	f->ack = dmring_get32(buf + 12);
+	f->ordered = dmring_get64(buf + 16);
+	if (type == DMRING_CHANNEL_RECORD && len >= f->head)
+		return decode_record(buf, identify, f, why);
+	if (type == DMRING_CHANNEL_ACK && len == f->head && !f->seq)
+		return 0;
+	return dmring_why(why, -EPROTO, "protocol error: invalid frame of type %u (%u bytes)",
+			  f->type, len);
+}
+
+/*
+ * Sending
+ */
+
+u64 dmring_channel_append(struct dmring_channel *ch, const struct dmring_unicast *p,
+			  const struct dmring_ident *ident, u32 len, u64 ordered)
+{
+	u8 buf[DMRING_CHANNEL_HEAD_MAX];
+	u32 head = head_len(ident);
+
+	ch->tail.seq++;
+	put_head(ch, buf, head + len, DMRING_CHANNEL_RECORD, ordered);
+	if (ident)
+		put_ident(buf + DMRING_CHANNEL_HEAD, ident);
+	dmring_unicast_put(buf + head - DMRING_WIRE_UNICAST, p);
+	queue_write(ch, ch->tail.at, buf, head);
+	ch->tail.at += head + len;
+	return ch->tail.at - len;
+}
+
+int dmring_channel_ack(struct dmring_channel *ch, u32 seq, char *why)
+{
+	int count = (int)(seq - ch->acked.seq);
+
+	/* A retransmitted record carries an old acknowledgment. */
+	if (count <= 0)
+		return 0;
+	if ((u32)count > ch->tail.seq - ch->acked.seq)
+		return dmring_why(why, -EPROTO,
+				  "protocol error: ACK for record %u, which was never sent", seq);
+	if (seq == ch->tail.seq)
+		ch->acked = ch->tail;
+	for (; ch->acked.seq != seq; ch->acked.seq++)
+		ch->acked.at += queued_len(ch, ch->acked.at);
+	if (ch->relayed.at < ch->acked.at)
+		ch->relayed = ch->acked;
+	ch->gathered = max(ch->gathered, ch->acked.at);
+	return count;
+}
+
+void dmring_channel_reset(struct dmring_channel *ch)
+{
+	ch->tail.seq = 0;
+	ch->acked = ch->tail;
+	ch->relayed = ch->tail;
+	ch->gathered = ch->tail.at;
+}
+
+void dmring_channel_resume(struct dmring_channel *ch)
+{
+	ch->gathered = ch->acked.at;
+	ch->ack_due = true;
+}
+
+void dmring_channel_gather(struct dmring_channel *ch, u64 ordered,
+			   struct dmring_channel_output *out)
+{
+	u32 len = ch->tail.at - ch->gathered, at = ch->gathered & (ch->size - 1);
+
+	out->ack_len = ch->ack_due ? DMRING_CHANNEL_HEAD : 0;
+	if (ch->ack_due)
+		put_head(ch, out->ack, DMRING_CHANNEL_HEAD, DMRING_CHANNEL_ACK, ordered);
+	out->data[0] = len ? ch->queue + at : NULL;
+	out->len[0] = min(len, ch->size - at);
+	out->data[1] = ch->queue;
+	out->len[1] = len - out->len[0];
+	ch->ack_due = false;
+	ch->sending = true;
+	ch->pinned = ch->gathered;
+	ch->gathered = ch->tail.at;
+}
+
+/*
+ * Receiving
+ */
+
+int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channel_frame *f,
+			   char *why)
+{
+	int ahead = (int)(f->seq - ch->have);
+
+	if (f->type == DMRING_CHANNEL_ACK)
+		return 0;
+	if (ahead > 1)
+		return dmring_why(why, -EPROTO, "protocol error: record %u follows record %u",
+				  f->seq, ch->have);
+	/* A sender blocks only when more than half of its queue is in use. */
+	ch->owed += f->len;
+	ch->ack_due |= ch->owed >= ch->size / 4;
+	ch->have += ahead == 1;
+	return ahead == 1;
+}
+
+/*
+ * Relaying. A host of version 5 may join while records are queued, and must forward them. So the
+ * marks use only fields that it does not check.
+ */
+
+/* The time left of a request, rounded up to 32 bits of ms; 0 for no deadline */
+static u32 ms_left(u64 ns)
+{
+	u64 ms = div_u64(ns, DMRING_NS_PER_MS) + !!ns;
+
+	return ms > ~0U ? 0 : ms;
+}
+
+u64 dmring_channel_peek_relay(const struct dmring_channel *ch, bool identify, u32 max,
+			      struct dmring_channel_frame *f)
+{
+	struct dmring_unicast *p = &f->p;
+	u8 buf[DMRING_CHANNEL_HEAD_MAX];
+
+	queue_read(ch, ch->relayed.at, buf, head_len(identify));
+	dmring_channel_decode(buf, dmring_get32(buf), identify, f, NULL);
+	if (p->kind == DMRING_UNICAST_REQUEST)
+		p->arg = ms_left(p->arg) | (u64)f->seq << 32;
+	else
+		dmring_put32((u8 *)p->name + REPLY_SEQ_AT, f->seq);
+	p->no |= DMRING_RELAYED;
+	/* The ring's maximum shrinks when hosts join. */
+	if (p->len > max) {
+		p->no |= DMRING_RELAYED_CUT;
+		p->len = 0;
+	}
+	return ch->relayed.at + f->head;
+}
+
+void dmring_channel_relayed(struct dmring_channel *ch, const struct dmring_channel_frame *f)
+{
+	ch->relayed.at += f->len;
+	ch->relayed.seq = f->seq;
+}
+
+/* A request without its payload is rejected. A reply without its payload ends the call. */
+static void fail_cut(struct dmring_unicast *p)
+{
+	p->error = EMSGSIZE;
+	if (p->kind == DMRING_UNICAST_REQUEST)
+		return;
+	p->flags = DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN;
+	p->arg = 0;
+}
+
+bool dmring_channel_receive_relay(struct dmring_channel *ch, struct dmring_unicast *p)
+{
+	bool request = p->kind == DMRING_UNICAST_REQUEST;
+	u32 seq = request ? p->arg >> 32 : dmring_get32((u8 *)p->name + REPLY_SEQ_AT);
+
+	if (seq != ch->have + 1)
+		return false;
+	ch->have = seq;
+	if (request)
+		p->arg = (u32)p->arg * DMRING_NS_PER_MS;
+	if (p->no & DMRING_RELAYED_CUT)
+		fail_cut(p);
+	p->no &= ~(DMRING_RELAYED | DMRING_RELAYED_CUT);
+	return true;
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A channel: the numbered requests and replies between this host and one peer. The sender keeps
+ * each record in a queue until it is acknowledged. Two carriers read that queue independently: the
+ * direct link, and the ring, which "relays" records. The receiver drops duplicates by their number.
+ *
+ *	   acked        relayed     gathered       tail
+ *	-----+-------------+-----------+-------------+---> bytes of frames
+ *
+ * The formats are in Documentation/internals/protocol.rst. The ring lock protects all state.
+ */
+#ifndef DMRING_CORE_RPC_CHANNEL_H
+#define DMRING_CORE_RPC_CHANNEL_H
+
+#include "../unicast.h"
+
+/* Frame types of a direct link. AUTH and REFUSE are those of the ring's links. */
+enum dmring_channel_type {
+	DMRING_CHANNEL_OPEN = 32,
+	DMRING_CHANNEL_RECORD,
+	DMRING_CHANNEL_ACK,
+};
+
+/* Sizes (bytes): an ACK, which is also the start of a RECORD; all headers; a whole frame */
+#define DMRING_CHANNEL_HEAD	24U
+#define DMRING_CHANNEL_HEAD_MAX	(DMRING_CHANNEL_HEAD + DMRING_WIRE_IDENT + DMRING_WIRE_UNICAST)
+#define DMRING_CHANNEL_FRAME_MAX (DMRING_CHANNEL_HEAD_MAX + DMRING_DIRECT_MAX)
+
+/* The end of record @seq, at position @at of the queue. Record numbers wrap around. */
+struct dmring_channel_pos {
+	u64 at;
+	u32 seq;
+};
+
+/**
+ * struct dmring_channel - the records to and from one peer; initially zeros
+ * @queue: @size bytes, provided by the caller; NULL while the channel is not in use
+ * @size: a power of two, at least twice the largest frame, and the same on all hosts
+ * @acked: the peer has delivered the records up to here, or is certain to get them from the ring
+ * @relayed: these records are acknowledged or in the ring
+ * @tail: the last record
+ * @gathered: position up to which the link has taken the queue
+ * @pinned: with @sending: start of the bytes that the link is sending
+ * @sending: the link has not yet copied all that it has taken
+ * @have: the last record from the peer that was delivered
+ * @owed: bytes received since the last acknowledgment
+ * @ack_due: the acknowledgment must not wait for a record to carry it
+ */
+struct dmring_channel {
+	u8 *queue;
+	u32 size;
+	struct dmring_channel_pos acked;
+	struct dmring_channel_pos relayed;
+	struct dmring_channel_pos tail;
+	u64 gathered;
+	u64 pinned;
+	bool sending;
+	u32 have;
+	u32 owed;
+	bool ack_due;
+};
+
+/**
+ * struct dmring_channel_frame - a decoded RECORD or ACK
+ * @type: enum dmring_channel_type
+ * @len: length of the whole frame (bytes)
+ * @head: length of its headers; the payload follows
+ * @seq: number of the record
+ * @ack: the sender has delivered the receiver's records up to this number
+ * @ordered: the sender knows that every host knows the order up to this position
+ * @ident: the sending member, in a ring with "identify"
+ * @p: header of the request or reply
+ */
+struct dmring_channel_frame {
+	u8 type;
+	u32 len;
+	u32 head;
+	u32 seq;
+	u32 ack;
+	u64 ordered;
+	struct dmring_ident ident;
+	struct dmring_unicast p;
+};
+
+/* What the link sends next: @ack_len bytes of @ack, and then two pieces of the queue */
+struct dmring_channel_output {
+	u8 ack[DMRING_CHANNEL_HEAD];
+	u32 ack_len;
+	const u8 *data[2];
+	u32 len[2];
+};
+
+static inline bool dmring_channel_is_empty(const struct dmring_channel *ch)
+{
+	return ch->acked.at == ch->tail.at;
+}
+
+/* Is there space for a record with @len bytes of payload? */
+static inline bool dmring_channel_has_space(const struct dmring_channel *ch, u32 len)
+{
+	u64 head = ch->sending ? min(ch->pinned, ch->acked.at) : ch->acked.at;
+
+	return ch->queue && ch->tail.at - head + DMRING_CHANNEL_HEAD_MAX + len <= ch->size;
+}
+
+/*
+ * Append a record, for which there is space. @ident: NULL without "identify". Returns the position
+ * in the queue to which the caller must copy the @len bytes of payload.
+ */
+u64 dmring_channel_append(struct dmring_channel *ch, const struct dmring_unicast *p,
+			  const struct dmring_ident *ident, u32 len, u64 ordered);
+/* Free the records up to @seq. Returns how many, or -EPROTO if that record does not exist. */
+int dmring_channel_ack(struct dmring_channel *ch, u32 seq, char *why);
+/* Drop all queued records, and number the next one 1. */
+void dmring_channel_reset(struct dmring_channel *ch);
+
+/*
+ * The link
+ */
+
+/* A new link is up: it starts with an ACK, and sends all unacknowledged records. */
+void dmring_channel_resume(struct dmring_channel *ch);
+
+static inline bool dmring_channel_has_output(const struct dmring_channel *ch)
+{
+	return !ch->sending && (ch->ack_due || ch->gathered != ch->tail.at);
+}
+
+/* Take all output. Its bytes stay in place until dmring_channel_sent(), also without the lock. */
+void dmring_channel_gather(struct dmring_channel *ch, u64 ordered,
+			   struct dmring_channel_output *out);
+
+static inline void dmring_channel_sent(struct dmring_channel *ch)
+{
+	ch->sending = false;
+}
+
+/* The length of the frame that starts with the DMRING_WIRE_HDR bytes at @buf, or -EPROTO */
+int dmring_channel_frame_len(const u8 *buf, char *why);
+/* Decode and validate a whole frame of @len bytes. Returns 0 or -EPROTO. */
+int dmring_channel_decode(const u8 *buf, u32 len, bool identify, struct dmring_channel_frame *f,
+			  char *why);
+/* Account a frame from the link. Returns 1 if it is to be delivered, 0 if not, or -EPROTO. */
+int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channel_frame *f,
+			   char *why);
+
+/*
+ * The ring
+ */
+
+/*
+ * Decode the record after @ch->relayed into @f, with f->p marked as relayed. If the payload exceeds
+ * @max bytes, it is omitted and the request fails. Returns the position of the payload; its length
+ * is f->p.len.
+ */
+u64 dmring_channel_peek_relay(const struct dmring_channel *ch, bool identify, u32 max,
+			      struct dmring_channel_frame *f);
+/* That record is now in the ring. */
+void dmring_channel_relayed(struct dmring_channel *ch, const struct dmring_channel_frame *f);
+
+/* Marks in the call number of a relayed unicast. No host uses them with the top bit clear. */
+#define DMRING_RELAYED		0x2000000000000000ULL
+#define DMRING_RELAYED_CUT	0x1000000000000000ULL
+
+static inline bool dmring_unicast_is_relayed(const struct dmring_unicast *p)
+{
+	return (p->no & (1ULL << 63 | DMRING_RELAYED)) == DMRING_RELAYED;
+}
+
+/* Restore the header of a relayed unicast. Returns true if it is to be delivered. */
+bool dmring_channel_receive_relay(struct dmring_channel *ch, struct dmring_unicast *p);
+
+#endif /* DMRING_CORE_RPC_CHANNEL_H */

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Opening and closing direct links, and their timers. A link has no heartbeat, because every record
+ * is acknowledged. The timers only sample counters, so a request needs no clock and no timer.
+ */
+#include "mesh-internal.h"
+
+#define BACKOFF_MAX	(10000 * DMRING_NS_PER_MS)
+#define TICKS_PER_DEAD	4
+#define NOTHING_QUEUED	(~0ULL)
+
+static void close_link(struct dmring_mesh *m, struct dmring_mesh_peer *peer)
+{
+	m->links -= peer->state == DMRING_MESH_UP;
+	peer->state = DMRING_MESH_IDLE;
+	peer->link = NULL;
+	peer->wanted = false;
+	if (!dmring_channel_is_empty(&peer->ch)) {
+		dmring_mesh_mark(m, &m->relay, peer);
+		m->exchange->ops->due(m->exchange->ring);
+	}
+	dmring_mesh_retry(m);
+}
+
+void dmring_mesh_up(struct dmring_mesh *m, struct dmring_mesh_peer *peer, void *link, u64 now,
+		    u32 dead_ms)
+{
+	m->links += peer->state != DMRING_MESH_UP;
+	peer->state = DMRING_MESH_UP;
+	peer->link = link;
+	peer->failed = false;
+	peer->wanted = false;
+	peer->dead = dead_ms * DMRING_NS_PER_MS;
+	peer->seen = NOTHING_QUEUED;
+	peer->idle_at = now + DMRING_MESH_IDLE_NS;
+	dmring_channel_resume(&peer->ch);
+	dmring_mesh_mark(m, &m->output, peer);
+}
+
+/* The peer resets a link when it is idle or prepares a view. It may also be connecting itself. */
+static bool is_failure(const struct dmring_mesh_peer *peer, int err)
+{
+	return peer->state == DMRING_MESH_UP ? err != -ECONNRESET : err != -EALREADY;
+}
+
+void dmring_mesh_down(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now, int err)
+{
+	peer->failed = is_failure(peer, err);
+	m->failures += peer->failed;
+	peer->wants_auth = err == -EACCES || (peer->wants_auth && err != -ENOKEY);
+	peer->backoff = min_t(u64, max(2 * peer->backoff, DMRING_BACKOFF_MIN), BACKOFF_MAX);
+	peer->retry_at = now + peer->backoff;
+	close_link(m, peer);
+}
+
+void dmring_mesh_stop(struct dmring_mesh *m)
+{
+	struct dmring_mesh_peer *peer;
+
+	for (peer = m->peer; peer < m->peer + m->peers; peer++) {
+		peer->retry_at = 0;
+		if (peer->state != DMRING_MESH_IDLE)
+			close_link(m, peer);
+	}
+	m->schedule(m->exchange->ring);
+}
+
+u8 *dmring_mesh_set_queue(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u8 *queue)
+{
+	u8 *old = peer->ch.queue;
+
+	peer->ch.queue = queue;
+	dmring_mesh_retry(m);
+	return old;
+}
+
+/*
+ * Timers
+ */
+
+static bool is_unused(const struct dmring_mesh_peer *peer, u64 now)
+{
+	return now >= peer->idle_at && dmring_channel_is_empty(&peer->ch);
+}
+
+/* The peer acknowledges at its next tick at the latest. */
+static bool is_stalled(const struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
+{
+	u64 seen = dmring_channel_is_empty(&peer->ch) ? NOTHING_QUEUED : peer->ch.acked.at;
+
+	if (seen != peer->seen || seen == NOTHING_QUEUED)
+		peer->since = now;
+	peer->seen = seen;
+	return now - peer->since >= max(dmring_session_timeout(&m->core->out), peer->dead);
+}
+
+static bool times_out(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now, char *why)
+{
+	if (peer->state == DMRING_MESH_IDLE)
+		return false;
+	if (peer->state == DMRING_MESH_UP)
+		return is_stalled(m, peer, now) &&
+		       dmring_why(why, 1, "no acknowledgment within the dead timeout");
+	return now - peer->since >= dmring_core_hello_timeout(m->core) &&
+	       dmring_why(why, 1, "no answer; check that no firewall blocks the ring's port");
+}
+
+static void tick_up(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
+{
+	if (peer->ch.owed) {
+		peer->ch.ack_due = true;
+		dmring_mesh_mark(m, &m->output, peer);
+	} else if (is_unused(peer, now)) {
+		close_link(m, peer);
+	}
+}
+
+/* Without a link, no acknowledgment comes. But the peer is certain to get a settled record. */
+static void free_relayed(struct dmring_mesh *m, struct dmring_mesh_peer *peer)
+{
+	if (dmring_mesh_is_settled(m, peer->relay_no))
+		dmring_channel_ack(&peer->ch, peer->ch.relayed.seq, NULL);
+}
+
+static bool needs_link(const struct dmring_mesh *m, const struct dmring_mesh_peer *peer)
+{
+	return (peer->wanted || !dmring_channel_is_empty(&peer->ch)) && dmring_mesh_may_link(m);
+}
+
+static enum dmring_mesh_act tick_idle(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
+{
+	bool gone = !m->exchange->view_due &&
+		    dmring_view_index(&m->core->view, peer->node) == DMRING_VIEW_NONE;
+
+	if (gone)
+		peer->idle_at = 0;
+	peer->wanted &= !is_unused(peer, now) && dmring_mesh_may_link(m);
+	if (!gone && needs_link(m, peer) && now >= peer->retry_at) {
+		peer->state = DMRING_MESH_CONNECTING;
+		peer->wanted = false;
+		peer->since = now;
+		return DMRING_MESH_CONNECT;
+	}
+	if (!is_unused(peer, now) || peer->ch.sending)
+		return DMRING_MESH_NOTHING;
+	if (peer->ch.queue)
+		return DMRING_MESH_FREE;
+	if (gone)
+		peer->node = 0;
+	return DMRING_MESH_NOTHING;
+}
+
+enum dmring_mesh_act dmring_mesh_tick(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now,
+				      char *why)
+{
+	if (!peer->node)
+		return DMRING_MESH_NOTHING;
+	if (peer->active)
+		peer->idle_at = now + DMRING_MESH_IDLE_NS;
+	peer->active = false;
+	if (times_out(m, peer, now, why)) {
+		dmring_mesh_down(m, peer, now, -ETIMEDOUT);
+		return DMRING_MESH_TIMED_OUT;
+	}
+	if (!peer->ch.queue && !peer->failed && !is_unused(peer, now))
+		return DMRING_MESH_ALLOC;
+	if (peer->state == DMRING_MESH_UP)
+		tick_up(m, peer, now);
+	if (peer->state != DMRING_MESH_UP)
+		free_relayed(m, peer);
+	return peer->state == DMRING_MESH_IDLE ? tick_idle(m, peer, now) : DMRING_MESH_NOTHING;
+}
+
+u64 dmring_mesh_deadline(const struct dmring_mesh *m, u64 now)
+{
+	u64 tick = now + m->core->cfg.dead_ms * (DMRING_NS_PER_MS / TICKS_PER_DEAD), at = ~0ULL;
+	const struct dmring_mesh_peer *peer;
+
+	for (peer = m->peer; peer < m->peer + m->peers; peer++) {
+		if (peer->state != DMRING_MESH_IDLE || peer->ch.queue)
+			at = min(at, tick);
+		if (peer->state == DMRING_MESH_IDLE && needs_link(m, peer))
+			at = min(at, max(peer->retry_at, now + DMRING_NS_PER_MS));
+	}
+	return at;
+}

@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The mesh: direct links for requests and replies. It has a channel (channel.h) for each peer, and
+ * decides whether a unicast takes the channel or the ring.
+ *
+ * What one member sends arrives in order, whichever path each record takes:
+ *  - A record enters a channel only if the member's earlier ring records are "settled": every host
+ *    has them and knows their position. The receiver delivers what it can from the ring first.
+ *  - Before a record enters the ring, the member's unacknowledged channel records are relayed.
+ *
+ * A channel lasts as long as both hosts stay in the ring without loss. A link lasts at most for one
+ * view. While there is no link, all records of the channel are relayed. After a failed attempt to
+ * open one, new records take the ring until a later attempt succeeds.
+ *
+ *	IDLE -> CONNECTING -> HANDSHAKE -> UP		either host may connect
+ *	 ^----------'-------------'--------'
+ *
+ * The caller owns the connections. It closes one when it is no longer the @link of its peer. Ring
+ * records are given as their record number + 1, or 0 for none. The ring lock protects all state.
+ */
+#ifndef DMRING_CORE_RPC_MESH_H
+#define DMRING_CORE_RPC_MESH_H
+
+#include "../core.h"
+#include "channel.h"
+#include "exchange.h"
+
+#define DMRING_MESH_VERSION	6	/* first protocol version with direct links */
+#define DMRING_MESH_IDLE_NS	(10000 * DMRING_NS_PER_MS)	/* an unused link is then closed */
+
+/* The first bytes of a direct link, after those of a shared link */
+#define DMRING_WIRE_DIRECT	"drngLINK"
+
+enum dmring_mesh_state {
+	DMRING_MESH_IDLE,
+	DMRING_MESH_CONNECTING,
+	DMRING_MESH_HANDSHAKE,
+	DMRING_MESH_UP,
+};
+
+/**
+ * struct dmring_mesh_peer - another host
+ * @node: its node ID; 0 if the entry is free
+ * @ch: the records to and from it
+ * @relay_to: position in the queue up to which records must be relayed although the link is up
+ * @relay_no: the ring record that was relayed last
+ * @link: the caller's connection; NULL in IDLE
+ * @state: enum dmring_mesh_state
+ * @wanted: a member has asked for the link or the queue since the last attempt
+ * @active: the channel was used since the last tick
+ * @failed: the last attempt failed, or the last link stalled
+ * @wants_auth: the peer has rejected a handshake because it lacked AUTH
+ * @since: when the attempt began. In UP: when the link was last seen to make progress.
+ * @seen: the last acknowledged position at that time, or ~0 if the queue was empty
+ * @dead: the peer's dead timeout (ns)
+ * @idle_at: when the channel counts as unused
+ * @retry_at: no attempt starts before this time
+ * @backoff: delay after the next failure (ns); 0 for the minimum
+ */
+struct dmring_mesh_peer {
+	u32 node;
+	struct dmring_channel ch;
+	u64 relay_to;
+	u64 relay_no;
+	void *link;
+	u8 state;
+	bool wanted;
+	bool active;
+	bool failed;
+	bool wants_auth;
+	u64 since;
+	u64 seen;
+	u64 dead;
+	u64 idle_at;
+	u64 retry_at;
+	u64 backoff;
+};
+
+/* A set of peers, by their index in dmring_mesh.peer */
+struct dmring_peer_set {
+	u32 word[DMRING_HOSTS_MAX / 32];
+};
+
+static inline bool dmring_peer_set_any(const struct dmring_peer_set *s)
+{
+	u32 i, any = 0;
+
+	for (i = 0; i < ARRAY_SIZE(s->word); i++)
+		any |= s->word[i];
+	return any;
+}
+
+/**
+ * struct dmring_sender - what the next record of a member must follow; initially zeros
+ * @message: a ring record. While it is not settled, the member's unicasts take the ring.
+ * @unicast: its last unicast in the ring. The next one waits for it, in order to leave the ring.
+ * @peers: channels that it has used since its last ring record
+ */
+struct dmring_sender {
+	u64 message;
+	u64 unicast;
+	struct dmring_peer_set peers;
+};
+
+/**
+ * struct dmring_mesh - the direct links of one host
+ * @core: (invariant)
+ * @exchange: its ops retry blocked members and start the pump (invariant)
+ * @schedule: asks for dmring_mesh_tick() on all peers; gets the exchange's @ring (invariant)
+ * @queue_size: size of each channel's queue (invariant)
+ * @peers: entries of @peer from this index on have never been used
+ * @peer: the other hosts
+ * @relay: peers that may have records to relay
+ * @output: peers whose link may have output
+ * @own: the sender of the host's own results, which must follow the reply parts of all members
+ * @last_no: the last unicast that this host put into the ring
+ * @awaited: the oldest ring record that a blocked member waits for
+ * @links: links that are up
+ * @sent: total records that entered a channel
+ * @relayed: how many of those were relayed
+ * @failures: total failed attempts and stalled links
+ */
+struct dmring_mesh {
+	struct dmring_core *core;
+	struct dmring_exchange *exchange;
+	void (*schedule)(void *ring);
+	u32 queue_size;
+	u32 peers;
+	struct dmring_mesh_peer peer[DMRING_HOSTS_MAX];
+	struct dmring_peer_set relay;
+	struct dmring_peer_set output;
+	struct dmring_sender own;
+	u64 last_no;
+	u64 awaited;
+	u32 links;
+	u64 sent;
+	u64 relayed;
+	u64 failures;
+};
+
+void dmring_mesh_init(struct dmring_mesh *m, struct dmring_core *core, struct dmring_exchange *x,
+		      void (*schedule)(void *ring), u32 queue_size);
+
+/*
+ * Sending
+ */
+
+enum dmring_path {
+	DMRING_PATH_RING,	/* dmring_mesh_follow(), relay, append, dmring_mesh_on_ring() */
+	DMRING_PATH_DIRECT,	/* dmring_mesh_append() */
+	DMRING_PATH_WAIT,	/* ask again after the exchange's retry() */
+};
+
+/* Choose the path for a unicast of @s with @len bytes of payload. *@peer is set for DIRECT. */
+enum dmring_path dmring_mesh_route(struct dmring_mesh *m, struct dmring_sender *s,
+				   const struct dmring_unicast *p, u32 len,
+				   struct dmring_mesh_peer **peer);
+/* As dmring_channel_append() */
+u64 dmring_mesh_append(struct dmring_mesh *m, struct dmring_sender *s,
+		       struct dmring_mesh_peer *peer, const struct dmring_unicast *p,
+		       const struct dmring_ident *ident, u32 len);
+/* The unicast @p of @s has just entered the ring. */
+void dmring_mesh_on_ring(struct dmring_mesh *m, struct dmring_sender *s,
+			 const struct dmring_unicast *p);
+/* Retry the members that wait for a ring record, if it is settled now. */
+void dmring_mesh_check_awaited(struct dmring_mesh *m);
+
+/* A record of @s is about to enter the ring. It must wait until nothing is left to relay. */
+void dmring_mesh_follow(struct dmring_mesh *m, struct dmring_sender *s);
+
+/* A record to be relayed: @f.p, @f.ident, and @f.p.len bytes at position @at of @peer's queue */
+struct dmring_relay {
+	struct dmring_mesh_peer *peer;
+	struct dmring_channel_frame f;
+	u64 at;
+};
+
+/* Get the next record to relay, or return false. Call the second once it is in the ring. */
+bool dmring_mesh_next_relay(struct dmring_mesh *m, struct dmring_relay *r);
+void dmring_mesh_relayed(struct dmring_mesh *m, const struct dmring_relay *r);
+
+/* Remove and return the next peer whose link is up and has output; NULL if there is none. */
+struct dmring_mesh_peer *dmring_mesh_next_output(struct dmring_mesh *m);
+/* As dmring_channel_gather() */
+void dmring_mesh_gather(struct dmring_mesh *m, struct dmring_mesh_peer *peer,
+			struct dmring_channel_output *out);
+/* The gathered output is sent, or its link is closed. */
+void dmring_mesh_sent(struct dmring_mesh *m, struct dmring_mesh_peer *peer);
+
+/*
+ * Receiving
+ */
+
+/*
+ * Decode a whole frame from the link that is up, and apply its acknowledgements. This may be
+ * repeated. The caller then delivers all that it can from the ring, and calls the second function.
+ * Both return -EPROTO for an invalid frame. The second returns 1 if @f->p is to be delivered.
+ */
+int dmring_mesh_decode(struct dmring_mesh *m, struct dmring_mesh_peer *peer, const u8 *buf, u32 len,
+		       struct dmring_channel_frame *f, char *why);
+int dmring_mesh_receive(struct dmring_mesh *m, struct dmring_mesh_peer *peer,
+			const struct dmring_channel_frame *f, char *why);
+/* The ring has delivered the unicast @p. Restores a relayed one; false if it is to be dropped. */
+bool dmring_mesh_arrived(struct dmring_mesh *m, struct dmring_unicast *p);
+
+/*
+ * Views. Call these after dmring_exchange_new_view() and before dmring_exchange_view().
+ */
+void dmring_mesh_new_view(struct dmring_mesh *m);
+void dmring_mesh_view(struct dmring_mesh *m);
+
+/*
+ * mesh-links.c: connections and time
+ */
+
+enum dmring_mesh_act {
+	DMRING_MESH_NOTHING,
+	DMRING_MESH_ALLOC,	/* dmring_mesh_set_queue(), or dmring_mesh_down() on failure */
+	DMRING_MESH_FREE,	/* dmring_mesh_set_queue() with NULL, without releasing the lock */
+	DMRING_MESH_CONNECT,	/* set @link, or call dmring_mesh_down() on failure */
+	DMRING_MESH_TIMED_OUT,	/* the link went down; only report @why */
+};
+
+/* Run the timers of one peer. Repeat until there is nothing to do. */
+enum dmring_mesh_act dmring_mesh_tick(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now,
+				      char *why);
+/* When the next tick is due after one at @now; ~0 for never */
+u64 dmring_mesh_deadline(const struct dmring_mesh *m, u64 now);
+/* Returns the previous queue. */
+u8 *dmring_mesh_set_queue(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u8 *queue);
+/* The link or the attempt has failed with the negative errno @err. */
+void dmring_mesh_down(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now, int err);
+/* End all links: a view was prepared, or the keys, the device or an address have changed. */
+void dmring_mesh_stop(struct dmring_mesh *m);
+
+/*
+ * mesh-handshake.c
+ */
+
+/* Most bytes of one received frame, and most bytes to send in one step */
+#define DMRING_HANDSHAKE_MAX	160U
+
+/**
+ * struct dmring_handshake - the handshake on one connection
+ * @link: the caller's connection
+ * @peer: set by the connector. The acceptor starts with NULL.
+ * @auth: starts with only its seed
+ * @out_len: bytes of @out to send after each step
+ * @out: frames to send
+ */
+struct dmring_handshake {
+	void *link;
+	struct dmring_mesh_peer *peer;
+	struct dmring_auth auth;
+	u32 out_len;
+	u8 out[DMRING_HANDSHAKE_MAX];
+};
+
+/* The connection that DMRING_MESH_CONNECT asked for is established. */
+void dmring_mesh_connected(struct dmring_mesh *m, struct dmring_handshake *h);
+/* The length of the frame that starts with the DMRING_WIRE_HDR bytes at @buf, or -EPROTO */
+int dmring_handshake_frame_len(const u8 *buf, char *why);
+/*
+ * Handle a whole frame; an acceptor has skipped DMRING_WIRE_DIRECT. Returns 0 if another one must
+ * follow, and 1 if the connection is now the link of h->peer. After a negative errno an acceptor
+ * sends REFUSE, and a connector calls dmring_mesh_down().
+ */
+int dmring_mesh_handshake(struct dmring_mesh *m, struct dmring_handshake *h, u64 now,
+			  const u8 *buf, u32 len, char *why);
+
+#endif /* DMRING_CORE_RPC_MESH_H */

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of call-tests.sh
+#
+# Tests of direct links. Host 1 calls a server on host 3, which is not its neighbour.
+#
+#	h1 --> h2 --> h3 --> h4 --> h1
+#	 '== direct ==='
+
+direct_start() {	# OPTIONS…
+	local hosts_known=1
+	must hosts_start 4
+	must ring_up v 4 order "$order" mode 0666 "$@"
+	server 3 serve serve v work
+	known v work 3:1
+	# The server's replies follow its announcement until every host has that.
+	calls_work 20
+}
+
+calls_work() {	# COUNT
+	part 1 ask ask v work "$1" 1
+	all_answered "$1"
+}
+
+all_answered() {	# COUNT
+	ended ask
+	equal 'host 1' "asked $1 answered $1 wrong 0" "$(result ask)"
+}
+
+above() { (($(of_ring "$2" v "$3") > $1)); }	# NUMBER HOST FIELD
+links_are() { equals "$1" 1 v direct_links && equals "$1" 3 v direct_links; }
+calls_directly() { calls_work 20 && links_are 1; }
+
+about[direct]='requests need no other host, also after their idle link was closed'
+t_direct() {
+	local sent busy
+	direct_start dead 60000 identify
+	until_true 20 calls_directly || bad 'no direct link'
+	busy=$(of_ring 1 v mem_ring) sent=$(of_ring 3 v direct_sent)
+	unplug 2
+	unplug 4
+	calls_work 300
+	equal 'replies of host 3' $((sent + 300)) "$(of_ring 3 v direct_sent)"
+	until_true 40 links_are 0 || bad 'the idle link stays open'
+	(($(of_ring 1 v mem_ring) < busy)) || bad 'the buffers of the link are not freed'
+	calls_work 300
+	nothing_open v 1 3
+	equal 'failures' 0 "$(of_ring 1 v direct_failures)"
+}
+
+about[resets]='a direct link is reset again and again: no request is lost or executed twice'
+t_resets() {
+	local count=$((requests / 4)) served n
+	direct_start dead 10000
+	part 1 ask ask v work $count 1
+	for ((n = 0; n < 1000; n++)); do
+		said ask '^asked' && break
+		reset_link $((n % 2 ? 1 : 3)) $((n % 2 ? 3 : 1))
+	done
+	all_answered $count
+	note "$n resets, $(of_ring 1 v direct_relayed) requests relayed"
+	equal 'served' $((count + 20)) "$(of_ring 3 v served)"
+	nothing_open v 1 3
+}
+
+about[firewall]='requests take the ring while a firewall drops the direct link, and leave it again'
+t_firewall() {
+	local served
+	direct_start dead $((1500 * slower))
+	until_true 20 calls_directly || bad 'no direct link'
+	served=$(of_ring 3 v served)
+	cut_link 1 3
+	calls_work 200
+	equal 'served' $((served + 200)) "$(of_ring 3 v served)"
+	succeeds above 0 1 direct_failures
+	heal_link 1 3
+	until_true 60 calls_directly || bad 'the direct link does not return'
+	nothing_open v 1 3
+}
+
+about[through]='requests between two hosts continue through the loss of a third and the view change'
+t_through() {
+	local count=$((requests / 4)) served
+	direct_start dead 60000 slow block log 256K
+	part 1 ask ask v work $count 1
+	until_true 30 above 100 3 served || bad 'no requests are served'
+	kill_member STOP serve
+	ip netns del h2
+	ip -n sw link del p2
+	served=$(of_ring 3 v served)
+	kill_member CONT serve
+	until_true 30 above $((served + 100)) 3 served || bad 'requests wait for the lost host'
+	view --reason broken v 1,3,4
+	all_answered $count
+	equal 'served' $((count + 20)) "$(of_ring 3 v served)"
+	nothing_open v 1 3
+}
+
+about[offers]='a client that hears of a new service in a reply can call it at once'
+t_offers() {
+	direct_start dead 10000
+	part 3 opens opens v door
+	hosts_known=1 known v door 3:1
+	part 1 enters enters v door 40
+	ended enters
+	equal 'host 1' 'entered 40' "$(result enters)"
+}

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* The connections of a host's direct links: the counterpart of kmod/proxy/mesh*.c. */
+#include "sim.h"
+
+static void schedule(void *host)
+{
+	struct host *h = host;
+
+	host_wake(h, h->w->now);
+}
+
+void direct_boot(struct host *h)
+{
+	/* The small queue holds three records, so senders wait for acknowledgements. */
+	dmring_mesh_init(&h->direct.mesh, &h->core, &h->calls.x, schedule,
+			 h->w->o.seed & 16 ? SIM_QUEUE / 8 : SIM_QUEUE);
+}
+
+static bool is_current(const struct direct_link *l)
+{
+	return !l->hs.peer || l->hs.peer->link == l;
+}
+
+static void close_link(struct host *h, struct direct_link *l)
+{
+	if (l->sending)
+		dmring_mesh_sent(&h->direct.mesh, l->hs.peer);
+	if (l->end.conn)
+		net_close(h->w, &l->end);
+	l->end.conn = NULL;
+	l->used = false;
+}
+
+void direct_close_all(struct host *h)
+{
+	u32 i;
+
+	for (i = 0; i < SIM_DIRECT; i++) {
+		h->direct.link[i].sending = false;
+		if (h->direct.link[i].used)
+			close_link(h, &h->direct.link[i]);
+	}
+}
+
+void direct_cut(struct host *h)
+{
+	u32 i;
+
+	for (i = 0; i < SIM_DIRECT; i++) {
+		struct conn *c = h->direct.link[i].end.conn;
+
+		if (!c || c->cut || below(h->w, 2))
+			continue;
+		sim_trace(h->w, "the direct link between hosts %u and %u breaks", c->host[0] + 1,
+			  c->host[1] + 1);
+		net_cut(h->w, c);
+	}
+}
+
+/*
+ * Opening
+ */
+
+static struct direct_link *new_link(struct host *h)
+{
+	struct direct_link *l;
+
+	for (l = h->direct.link; l < h->direct.link + SIM_DIRECT; l++) {
+		if (l->used)
+			continue;
+		l->hs = (struct dmring_handshake){ .link = l };
+		dmring_put64(l->hs.auth.seed.nonce, any_number(h->w));
+		l->used = true;
+		l->up = false;
+		l->sending = false;
+		l->got = 0;
+		l->sent = 0;
+		return l;
+	}
+	return NULL;
+}
+
+/* Returns 0 or an error. An attempt that is blocked is never answered. */
+static int connect_to(struct host *h, struct dmring_mesh_peer *peer)
+{
+	struct world *w = h->w;
+	struct host *other = &w->host[peer->node - 1];
+	struct direct_link *l = new_link(h), *accepted;
+
+	if (!l)
+		return -ENOMEM;
+	l->hs.peer = peer;
+	peer->link = l;
+	if (blocked(w, h->no, other->no) || blocked(w, other->no, h->no))
+		return 0;
+	accepted = other->up ? new_link(other) : NULL;
+	if (!accepted)
+		return -ECONNREFUSED;
+	net_open(w, &l->end, &accepted->end, h->no, other->no);
+	dmring_mesh_connected(&h->direct.mesh, &l->hs);
+	if (memcmp(l->hs.out, DMRING_WIRE_DIRECT, DMRING_WIRE_HDR))
+		sim_fail(w, "a direct link does not introduce itself", h->no + 1, "");
+	l->sent = DMRING_WIRE_HDR;
+	host_wake(h, w->now);
+	return 0;
+}
+
+/*
+ * Receiving
+ */
+
+/* Returns the length of the whole frame in l->end.head, 0 if it is incomplete, or an error. */
+static int read_frame(struct host *h, struct direct_link *l, char *why)
+{
+	int want = DMRING_WIRE_HDR, n;
+
+	for (;;) {
+		if (l->got >= DMRING_WIRE_HDR)
+			want = l->up ? dmring_channel_frame_len(l->end.head, why) :
+				       dmring_handshake_frame_len(l->end.head, why);
+		if (want < 0 || (int)l->got == want)
+			return want;
+		n = net_read(h->w, &l->end, l->end.head + l->got, want - l->got);
+		if (n <= 0)
+			return n ? -ECONNRESET : 0;
+		l->got += n;
+	}
+}
+
+static int take_record(struct host *h, struct direct_link *l, u32 len, char *why)
+{
+	struct dmring_mesh *m = &h->direct.mesh;
+	struct dmring_channel_frame f;
+	int ret = dmring_mesh_decode(m, l->hs.peer, l->end.head, len, &f, why);
+
+	if (ret || f.type == DMRING_CHANNEL_ACK)
+		return ret;
+	host_deliver(h);
+	ret = dmring_mesh_receive(m, l->hs.peer, &f, why);
+	if (ret > 0)
+		calls_arrived(h, &f.p, l->end.head + f.head);
+	h->w->direct += ret > 0;
+	return min(ret, 0);
+}
+
+static int take_greeting(struct host *h, struct direct_link *l, u32 len, char *why)
+{
+	int ret = dmring_mesh_handshake(&h->direct.mesh, &l->hs, h->w->now, l->end.head, len, why);
+
+	l->sent = 0;
+	l->up = ret > 0;
+	if (ret > 0 && h->core.auth.required && l->hs.auth.step != DMRING_AUTH_DONE)
+		sim_fail(h->w, "a direct link is not authenticated", h->no + 1, "");
+	if (ret > 0)
+		sim_trace(h->w, "host %u: direct link with host %u is up", h->no + 1,
+			  l->hs.peer->node);
+	return min(ret, 0);
+}
+
+static int receive(struct host *h, struct direct_link *l, char *why)
+{
+	int ret = 0, len = 0;
+
+	while (!ret && (l->up || l->sent == l->hs.out_len) && (len = read_frame(h, l, why)) > 0) {
+		l->got = 0;
+		ret = l->up ? take_record(h, l, len, why) : take_greeting(h, l, len, why);
+	}
+	return ret ?: min(len, 0);
+}
+
+/*
+ * Sending
+ */
+
+/* Write @len bytes, of which *@done are written. Returns 1 if all are, 0 if not, or an error. */
+static int write_all(struct host *h, struct direct_link *l, const u8 *buf, u32 len, u32 *done)
+{
+	int n = 1;
+
+	while (*done < len && n > 0) {
+		n = net_write(h->w, &l->end, buf + *done, len - *done);
+		*done += max(n, 0);
+		/* A full socket: the rest of the queue must stay in place meanwhile. */
+		if (n > 0 && *done < len && !below(h->w, 4))
+			n = 0;
+	}
+	if (!n)
+		host_wake(h, h->w->now + 1 + below(h->w, 4 * MS));
+	return n < 0 ? -ECONNRESET : *done == len;
+}
+
+static int send_output(struct host *h, struct direct_link *l)
+{
+	int ret = write_all(h, l, l->hs.out, l->hs.out_len, &l->sent);
+
+	if (ret > 0 && l->sending)
+		ret = write_all(h, l, l->out.ack, l->out.ack_len, &l->done[0]);
+	if (ret > 0 && l->sending)
+		ret = write_all(h, l, l->out.data[0], l->out.len[0], &l->done[1]);
+	if (ret > 0 && l->sending)
+		ret = write_all(h, l, l->out.data[1], l->out.len[1], &l->done[2]);
+	if (ret > 0 && l->sending) {
+		l->sending = false;
+		dmring_mesh_sent(&h->direct.mesh, l->hs.peer);
+	}
+	return min(ret, 0);
+}
+
+/* Take output only as the core announces it, so that a lost mark stalls the link. */
+static void gather(struct host *h)
+{
+	struct dmring_mesh_peer *peer;
+
+	while ((peer = dmring_mesh_next_output(&h->direct.mesh))) {
+		struct direct_link *l = peer->link;
+
+		dmring_mesh_gather(&h->direct.mesh, peer, &l->out);
+		memset(l->done, 0, sizeof(l->done));
+		l->sending = true;
+		if (send_output(h, l))
+			host_wake(h, h->w->now);
+	}
+}
+
+/*
+ * A pass
+ */
+
+static void fail(struct host *h, struct direct_link *l, int err, const char *why)
+{
+	u8 buf[DMRING_WIRE_REFUSE_MAX];
+	u32 done = 0;
+
+	if (err == -EPROTO)
+		sim_fail(h->w, "protocol error on a direct link", h->no + 1, why);
+	sim_trace(h->w, "host %u: direct link with host %u ends: %d %s", h->no + 1,
+		  l->hs.peer ? l->hs.peer->node : 0, err, why);
+	if (!l->hs.peer && why[0])
+		write_all(h, l, buf, dmring_wire_put_refuse(buf, err, why), &done);
+	if (l->hs.peer)
+		dmring_mesh_down(&h->direct.mesh, l->hs.peer, h->w->now, err);
+	close_link(h, l);
+}
+
+static void serve(struct host *h, struct direct_link *l)
+{
+	char why[DMRING_WHY_SIZE] = "";
+	int err;
+
+	if (!l->used || !is_current(l) || !l->end.conn)
+		return;
+	err = send_output(h, l) ?: receive(h, l, why) ?: send_output(h, l);
+	if (!err && !l->hs.peer && h->w->now > l->end.since + dmring_core_hello_timeout(&h->core))
+		err = -ETIMEDOUT;
+	if (err)
+		fail(h, l, err, why);
+}
+
+static void tick(struct host *h, struct dmring_mesh_peer *peer)
+{
+	struct dmring_mesh *m = &h->direct.mesh;
+	struct world *w = h->w;
+	enum dmring_mesh_act act;
+	int err;
+
+	while ((act = dmring_mesh_tick(m, peer, w->now, NULL))) {
+		err = act == DMRING_MESH_CONNECT ? connect_to(h, peer) : 0;
+		if (act == DMRING_MESH_ALLOC && !w->quiet && !below(w, 32))
+			err = -ENOMEM;
+		else if (act == DMRING_MESH_ALLOC)
+			dmring_mesh_set_queue(m, peer, h->direct.queue[peer->node - 1]);
+		else if (act == DMRING_MESH_FREE)
+			dmring_mesh_set_queue(m, peer, NULL);
+		if (err)
+			dmring_mesh_down(m, peer, w->now, err);
+	}
+}
+
+void direct_run(struct host *h)
+{
+	struct dmring_mesh *m = &h->direct.mesh;
+	struct direct_link *l, *end = h->direct.link + SIM_DIRECT;
+	u32 i;
+
+	if (h->w->now < h->frozen)
+		return;
+	dmring_mesh_check_awaited(m);
+	for (l = h->direct.link; l < end; l++)
+		serve(h, l);
+	for (i = 0; i < m->peers; i++)
+		tick(h, &m->peer[i]);
+	for (l = h->direct.link; l < end; l++) {
+		if (l->used && !is_current(l))
+			close_link(h, l);
+		else if (l->used)
+			host_wake(h, max(net_arrives(h->w, &l->end), h->w->now + 1000));
+	}
+	gather(h);
+	host_wake(h, dmring_mesh_deadline(m, h->w->now));
+}
+
+bool direct_done(const struct host *h)
+{
+	const struct dmring_mesh *m = &h->direct.mesh;
+	u32 i;
+
+	for (i = 0; i < m->peers; i++)
+		if (!dmring_channel_is_empty(&m->peer[i].ch))
+			return false;
+	return true;
+}
