@@ -269,8 +269,9 @@ int dmring_append_relays(struct dmring_ring *ring, struct dmring_batch *batch)
 		body = (struct dmring_source){ r.peer->ch.queue, r.at, r.peer->ch.size - 1 };
 		append_unicast(ring, &r.f.ident, &r.f.p, &body, r.f.p.len);
 		dmring_mesh_relayed(ring->mesh, &r);
-		deliver_new(ring, 1);
 		dmring_batch_spend(batch, r.f.p.len);
+		/* delivering here could end the call whose result the caller is about to send */
+		dmring_thread_kick(ring, DMRING_WORK_PUMP);
 	}
 	return 0;
 }
@@ -281,7 +282,7 @@ static int send_on_ring(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_sender *sender = dmring_path_sender(ring, m);
 	struct dmring_ident ident = dmring_sender_ident(ring, m);
 	/* announcements follow nothing */
-	int ret = m || o->p.dest ? dmring_append_follow(ring, sender, batch) : 0;
+	int ret = m || o->p.dest ? dmring_append_follow(ring, sender, o->p.dest, batch) : 0;
 
 	ret = ret ?: dmring_flow_reserve(ring, DMRING_WIRE_UNICAST + o->len, batch);
 	ret = ret ?: dmring_unicasts_sending(ring, m, o);
@@ -415,7 +416,7 @@ void dmring_append_departure(struct dmring_ring *ring, struct dmring_batch *batc
 	struct dmring_events *q = &ring->events;
 
 	if (ring->mesh)
-		dmring_mesh_follow(ring->mesh, &m->order);
+		dmring_mesh_follow(ring->mesh, &m->order, 0);
 	/* no record is partly copied here */
 	if (q->left_tail - q->left_head == DMRING_EVENTS_MAX)
 		dmring_append_own(ring, batch);

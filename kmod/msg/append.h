@@ -40,14 +40,14 @@ void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *id
  */
 int dmring_append_relays(struct dmring_ring *ring, struct dmring_batch *batch);
 
-/* The same, with all that the next ring record of @sender must follow. ring->mesh may be NULL. */
+/* The same, after dmring_mesh_follow(). ring->mesh may be NULL. */
 static inline int dmring_append_follow(struct dmring_ring *ring, struct dmring_sender *sender,
-				       struct dmring_batch *batch)
+				       u32 dest, struct dmring_batch *batch)
 {
 	if (!ring->mesh)
 		return 0;
 	if (dmring_peer_set_any(&sender->peers))
-		dmring_mesh_follow(ring->mesh, sender);
+		dmring_mesh_follow(ring->mesh, sender, dest);
 	return dmring_peer_set_any(&ring->mesh->relay) ? dmring_append_relays(ring, batch) : 0;
 }
 

@@ -217,7 +217,7 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		return take_direct(ring, m, in, batch);
 	if (dmring_member_tracks_own(m) && !reserve_own_run(m))
 		return 0;
-	ret = in->err ?: dmring_append_follow(ring, &m->order, batch) ?:
+	ret = in->err ?: dmring_append_follow(ring, &m->order, 0, batch) ?:
 	      dmring_flow_reserve(ring, in->len, batch);
 	if (ret == -EAGAIN || ret == -EINPROGRESS)
 		return ret == -EAGAIN ? ret : 1;
@@ -554,6 +554,15 @@ static bool half_window_waits(struct dmring_ring *ring)
 	return true;
 }
 
+/* In a user namespace, a member could be throttled in a socket that others need under RTNL. */
+static void send_direct(struct dmring_ring *ring, enum dmring_runner who)
+{
+	if (who == DMRING_BY_MEMBER && ring->user_ns != &init_user_ns)
+		dmring_thread_kick(ring, DMRING_WORK_MESH);
+	else
+		dmring_links_send(ring);
+}
+
 /* Run one batch, then wake readers and kick the thread. */
 static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 {
@@ -588,7 +597,7 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 			dmring_thread_kick(ring, DMRING_WORK_SEND);
 	}
 	if (direct)
-		dmring_links_send(ring);
+		send_direct(ring, who);
 	put_done(&batch);
 	dmring_ring_free_spent(spent);
 	return step;

@@ -101,7 +101,7 @@ static int addr_len(const struct sockaddr_storage *addr)
 
 static void tune(struct socket *sock)
 {
-	/* no swapping or filesystem recursion is possible below a ring's thread */
+	/* no swapping or filesystem recursion is possible below a ring's thread or a member */
 	sock->sk->sk_allocation = GFP_KERNEL;
 	tcp_sock_set_nodelay(sock->sk);
 }

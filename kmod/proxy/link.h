@@ -42,7 +42,7 @@ enum dmring_port {
 	DMRING_PORT_DIRECT,
 };
 
-/* A connection; belongs to one thread */
+/* A connection; it has one user at a time */
 struct dmring_conn {
 	struct list_head node;		/* for the owner's use */
 	struct socket *sock;

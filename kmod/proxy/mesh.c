@@ -204,7 +204,6 @@ void dmring_mesh_exit(struct dmring_neighbours *nb)
 	struct dmring_direct_link *link, *next;
 	struct dmring_ring *ring = nb->ring;
 
-	dmring_mesh_abort(nb);
 	list_for_each_entry_safe(link, next, &nb->links, node) {
 		wait_event(ring->thread_wq, take_link(link));
 		dmring_mesh_close(nb, link, 0);

@@ -12,7 +12,7 @@
 
 /* Serve all links and run their timers. Returns when the next pass is due (ns); U64_MAX never. */
 u64 dmring_mesh_pass(struct dmring_neighbours *nb);
-/* Close all links. The thread has ended; this waits for sending members. */
+/* After the thread and dmring_mesh_abort(): close all links. Waits for sending members. */
 void dmring_mesh_exit(struct dmring_neighbours *nb);
 
 /*

@@ -7,7 +7,6 @@
  */
 #include <linux/slab.h>
 
-#include "direct/requests.h"
 #include "mesh.h"
 #include "thread.h"
 
@@ -105,10 +104,10 @@ static void limit_handshakes(struct dmring_neighbours *nb)
 
 void dmring_mesh_accept(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
-	struct dmring_direct_link *link = new_link(nb);
+	/* only clients and servers need links; pairs with dmring_direct_prepare() */
+	struct dmring_direct_link *link = smp_load_acquire(&nb->ring->direct) ? new_link(nb) : NULL;
 
-	if (!link || dmring_direct_prepare(nb->ring, &dmring_unicasts_ops)) {
-		kfree(link);
+	if (!link) {
 		dmring_conn_close(conn);
 		return;
 	}

@@ -314,6 +314,8 @@ static void follow_dead(struct dmring_neighbours *nb)
 	dmring_ring_unlock(nb->ring);
 	if (reconnect)
 		abort_links(nb);
+	else
+		dmring_mesh_abort(nb);
 }
 
 int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)

@@ -216,7 +216,7 @@ static void op_relay(struct fuzz_input *in)
 {
 	struct dmring_relay r;
 
-	dmring_mesh_follow(&mesh, &sender);
+	dmring_mesh_follow(&mesh, &sender, 0);
 	if (!dmring_mesh_next_relay(&mesh, &r))
 		return;
 	FUZZ_ASSERT(r.f.seq == peer->ch.relayed.seq + 1 && dmring_unicast_is_relayed(&r.f.p));

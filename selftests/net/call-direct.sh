@@ -85,7 +85,7 @@ t_through() {
 	until_true 30 above 100 3 served || bad 'no requests are served'
 	kill_member STOP serve
 	ip netns del h2
-	ip -n sw link del p2
+	ip -n sw link del p2 2>/dev/null	# it may have been deleted with the namespace
 	served=$(of_ring 3 v served)
 	kill_member CONT serve
 	until_true 30 above $((served + 100)) 3 served || bad 'requests wait for the lost host'

@@ -95,9 +95,13 @@ equal 'with the key' 'key: admitted replay: EKEYREJECTED relay: EKEYREJECTED' \
 expect_closed v
 verdict 'replay: a recorded handshake fails, and so does one that was made for another connection'
 
+# A host without clients and servers closes direct links at once.
+member 2 server ringctl serve v service echo cat
+until_true 30 members_are 2 v 1 || bad "no server: $(cat "$tmp/server")"
 expected='direct-plain: EACCES direct-guess: EKEYREJECTED direct-key: admitted'
 equal 'direct links' "$expected direct-replay: EKEYREJECTED direct-relay: EKEYREJECTED" \
 	"$(pose 1 v direct-{plain,guess,key,replay,relay})"
+kill_member TERM server
 verdict 'direct: a direct link needs the key too, and a proof for its own connection'
 
 configure

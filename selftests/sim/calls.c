@@ -297,10 +297,10 @@ static bool relay(struct host *h)
 	return true;
 }
 
-/* May the next record of @s, of @len bytes, enter the ring? If not, a retry is scheduled. */
-static bool ring_is_ready(struct host *h, struct dmring_sender *s, u32 len)
+/* May the next record of @s, for host @dest, enter the ring? If not, a retry is scheduled. */
+static bool ring_is_ready(struct host *h, struct dmring_sender *s, u32 dest, u32 len)
 {
-	dmring_mesh_follow(&h->direct.mesh, s);
+	dmring_mesh_follow(&h->direct.mesh, s, dest);
 	return relay(h) && ring_has_space(h, len);
 }
 
@@ -323,7 +323,7 @@ static bool find_way(struct host *h, struct member *m, const struct dmring_unica
 		return true;
 	way->peer = NULL;
 	if (path == DMRING_PATH_RING || !m)
-		return ring_is_ready(h, way->sender, UNICAST_LEN);
+		return ring_is_ready(h, way->sender, p->dest, UNICAST_LEN);
 	m->waits = true;
 	return false;
 }
@@ -460,7 +460,7 @@ static bool take_message(struct host *h, struct member *m, const struct space_re
 	u32 len = sizeof(tag) + below(h->w, 40);
 	u8 data[256];
 
-	if (!ring_is_ready(h, &m->order, sizeof(tag) + 40))
+	if (!ring_is_ready(h, &m->order, 0, sizeof(tag) + 40))
 		return false;
 	/* 0 means that no message was sent. */
 	m->last_no = host_put(h, &tag, data, len) + 1;
@@ -522,7 +522,7 @@ static bool send_request(struct host *h, struct member *m, const struct space_re
 
 static bool take_each(struct host *h, struct member *m, const struct space_rec *l, bool elsewhere)
 {
-	if (elsewhere && !ring_is_ready(h, &m->order, UNICAST_LEN))
+	if (elsewhere && !ring_is_ready(h, &m->order, 0, UNICAST_LEN))
 		return false;
 	put_to_each(h, &l->load, l->flags, m->tag);
 	if (m->attached)
@@ -629,6 +629,7 @@ static bool take_reply(struct host *h, struct member *m, const struct space_rec 
 	if (!find_way(h, m, &p, &way))
 		return false;
 	dmring_exchange_sent(x, c, l->flags);
+	ledger_entry(h->w, l->load.call)->parts_sent += !!(l->flags & DMRING_REPLY_MORE);
 	send_unicast(h, &way, &p, &l->load);
 	return true;
 }

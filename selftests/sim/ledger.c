@@ -7,7 +7,7 @@
  * Each request ends once. A reply comes from the assigned server, complete and in order. Errors
  * need a cause:
  *
- *	EOWNERDEAD	the server died before it replied
+ *	EOWNERDEAD	the server died before it replied, and its earlier parts have arrived
  *	EHOSTDOWN	a view excluded the server's host, or the client's host lost messages
  *	ETIMEDOUT	the deadline passed
  *	ENOBUFS		a reply arrived and the client had no space for it
@@ -111,7 +111,8 @@ static bool may_end(const struct host *h, const struct entry *e, u32 error, u32 
 	*outcome = DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN;
 	switch (error) {
 	case EOWNERDEAD:
-		return e->holder && w->ledger->actor[e->holder].gone && !e->answered;
+		return e->holder && w->ledger->actor[e->holder].gone && !e->answered &&
+		       e->parts >= e->parts_sent;
 	case EHOSTDOWN:
 		return e->dest && (h->calls.lossy || h->calls.lost[e->dest - 1]);
 	case ETIMEDOUT:

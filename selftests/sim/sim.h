@@ -181,6 +181,7 @@ struct entry {
 	bool clogged;		/* the client had no space for a reply */
 	bool too_large;
 	u32 parts;		/* reply parts received */
+	u32 parts_sent;		/* reply parts that have left the server's host */
 	u32 refused;		/* errno with which a host rejected it */
 	u32 missed;		/* bitmap of hosts that could not reach each server */
 	u32 parted;		/* bitmap of hosts that may be unable to report that */

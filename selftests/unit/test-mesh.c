@@ -266,6 +266,69 @@ static void stalled_link_falls_back(void)
 	CHECK(tick(&a, dmring_mesh_deadline(&a.mesh, NOW + dead)) == DMRING_MESH_CONNECT);
 }
 
+/* @s sends @p through the ring, where it stays unsettled. */
+static void on_ring(struct dmring_sender *s, const struct dmring_unicast *p)
+{
+	dmring_mesh_follow(&a.mesh, s, p->dest);
+	dmring_core_add(&c, 0, DMRING_ENTRY_UNICAST, DMRING_WIRE_UNICAST);
+	dmring_mesh_on_ring(&a.mesh, s, p);
+}
+
+static void third_host_blocks_nothing(void)
+{
+	struct dmring_unicast p, to_third;
+	struct dmring_relay r;
+
+	link_up();
+	p = request_of(&a);
+	to_third = p;
+	to_third.dest = 1;
+	append(&a, &p, 0);
+	on_ring(&a.sender, &to_third);
+	CHECK(!dmring_mesh_next_relay(&a.mesh, &r) && route(&a, 0) == DMRING_PATH_DIRECT);
+	on_ring(&a.sender, &p);
+	CHECK(dmring_mesh_next_relay(&a.mesh, &r) && route(&a, 0) == DMRING_PATH_WAIT);
+}
+
+static enum dmring_path route_result(u16 error)
+{
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_RING, .error = error, .dest = 3,
+	};
+
+	return dmring_mesh_route(&a.mesh, &a.mesh.own, &p, 0, &a.peer);
+}
+
+static void results_follow(void)
+{
+	struct dmring_unicast part = { .kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE };
+
+	link_up();
+	CHECK(route_result(ESRCH) == DMRING_PATH_DIRECT);
+	c.closed = true;
+	CHECK(route_result(ESRCH) == DMRING_PATH_RING);
+	part.dest = 1;
+	on_ring(&a.sender, &part);
+	CHECK(route_result(ETIMEDOUT) == DMRING_PATH_DIRECT);
+	part.dest = 3;
+	on_ring(&a.sender, &part);
+	CHECK(route_result(ETIMEDOUT) != DMRING_PATH_DIRECT);
+}
+
+static void preempted_sender(void)
+{
+	struct dmring_handshake at_a = { .link = &at_a };
+	struct dmring_channel_output out;
+
+	link_up();
+	dmring_mesh_gather(&a.mesh, a.peer, &out);
+	dmring_mesh_down(&a.mesh, a.peer, NOW, -ETIMEDOUT);
+	CHECK(route(&a, 0) == DMRING_PATH_RING && !tick(&a, NOW + 1000 * MS));
+	CHECK(pass(&b, &a, &at_a) == -EBUSY);
+	dmring_mesh_sent(&a.mesh, a.peer);
+	CHECK(tick(&a, NOW + 1000 * MS) == DMRING_MESH_CONNECT);
+}
+
 static void idle_link_is_closed(void)
 {
 	link_up();
@@ -324,6 +387,9 @@ const struct test mesh_tests[] = {
 	{ "a channel's full queue blocks the sender", full_queue_waits },
 	{ "invalid records on a direct link are rejected", rejects_invalid_records },
 	{ "a stalled direct link is replaced by the ring, and retried", stalled_link_falls_back },
+	{ "a unicast for a third host keeps nothing off a direct link", third_host_blocks_nothing },
+	{ "a direct result overtakes neither a withdrawal nor a reply part", results_follow },
+	{ "no direct link is opened while a member still sends on the last", preempted_sender },
 	{ "an idle direct link is closed, and its queue freed", idle_link_is_closed },
 	{ "a channel's record is relayed once, and fails if it no longer fits", relays },
 	{ }

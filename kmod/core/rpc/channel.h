@@ -7,7 +7,7 @@
  *	   acked        relayed     gathered       tail
  *	-----+-------------+-----------+-------------+---> bytes of frames
  *
- * The formats are in Documentation/internals/protocol.rst. The ring lock protects all state.
+ * The formats are in Documentation/internals/direct-links.rst. The ring lock protects the state.
  */
 #ifndef DMRING_CORE_RPC_CHANNEL_H
 #define DMRING_CORE_RPC_CHANNEL_H

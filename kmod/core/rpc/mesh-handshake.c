@@ -128,6 +128,9 @@ static int accept_open(struct dmring_mesh *m, struct dmring_handshake *h, u32 no
 		return dmring_why(why, -ENOSPC, "host %u has too many peers", m->core->cfg.node);
 	if (peer->state == DMRING_MESH_HANDSHAKE && m->core->cfg.node < node)
 		return dmring_why(why, -EALREADY, "host %u is connecting too", m->core->cfg.node);
+	if (peer->state != DMRING_MESH_UP && peer->ch.sending)
+		return dmring_why(why, -EBUSY, "host %u is still sending on the last link",
+				  m->core->cfg.node);
 	h->peer = peer;
 	put_open(m->core, h);
 	return 0;

@@ -122,9 +122,11 @@ static void free_relayed(struct dmring_mesh *m, struct dmring_mesh_peer *peer)
 		dmring_channel_ack(&peer->ch, peer->ch.relayed.seq, NULL);
 }
 
+/* A new link could not send while a preempted member is still sending on the last one. */
 static bool needs_link(const struct dmring_mesh *m, const struct dmring_mesh_peer *peer)
 {
-	return (peer->wanted || !dmring_channel_is_empty(&peer->ch)) && dmring_mesh_may_link(m);
+	return (peer->wanted || !dmring_channel_is_empty(&peer->ch)) && !peer->ch.sending &&
+	       dmring_mesh_may_link(m);
 }
 
 static enum dmring_mesh_act tick_idle(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)

@@ -29,6 +29,14 @@ struct dmring_mesh_peer *dmring_mesh_peer(struct dmring_mesh *m, u32 node)
 	return unused;
 }
 
+static bool has_peer(const struct dmring_mesh *m, const struct dmring_peer_set *set,
+		     const struct dmring_mesh_peer *peer)
+{
+	u32 i = peer - m->peer;
+
+	return set->word[i / 32] >> i % 32 & 1;
+}
+
 /* Remove and return the first peer of @set; NULL if it is empty. */
 static struct dmring_mesh_peer *take_first(struct dmring_mesh *m, struct dmring_peer_set *set)
 {
@@ -82,7 +90,7 @@ static enum dmring_path route_to(struct dmring_mesh *m, const struct dmring_send
 	if (peer->failed || !dmring_mesh_is_settled(m, s->message))
 		return DMRING_PATH_RING;
 	/* Without this wait, a member whose requests overlap would never leave the ring. */
-	if (!dmring_mesh_is_settled(m, s->unicast)) {
+	if (has_peer(m, &s->behind, peer) && !dmring_mesh_is_settled(m, s->unicast)) {
 		if (up && (!m->awaited || s->unicast < m->awaited))
 			m->awaited = s->unicast;
 		return up ? DMRING_PATH_WAIT : DMRING_PATH_RING;
@@ -92,12 +100,21 @@ static enum dmring_path route_to(struct dmring_mesh *m, const struct dmring_send
 	return up || !peer->ch.queue ? DMRING_PATH_WAIT : DMRING_PATH_RING;
 }
 
+/* A client that retries must not choose this host again, so the withdrawal goes with the result. */
+static bool reports_lost_server(const struct dmring_unicast *p)
+{
+	return p->kind == DMRING_UNICAST_REPLY && p->flags & DMRING_REPLY_RING &&
+	       (p->error == ESRCH || p->error == EOWNERDEAD);
+}
+
 enum dmring_path dmring_mesh_route(struct dmring_mesh *m, struct dmring_sender *s,
 				   const struct dmring_unicast *p, u32 len,
 				   struct dmring_mesh_peer **peer)
 {
 	/* Announcements, requests to each server and their failure reports have no call. */
 	if (!p->dest || p->member || !m->core->gate || !dmring_mesh_may_link(m))
+		return DMRING_PATH_RING;
+	if (reports_lost_server(p) && m->core->closed)
 		return DMRING_PATH_RING;
 	/* Any record may have to be relayed. The ring rejects this one. */
 	if (DMRING_WIRE_UNICAST + len > dmring_core_max_msg(m->core))
@@ -127,19 +144,30 @@ u64 dmring_mesh_append(struct dmring_mesh *m, struct dmring_sender *s,
 	return dmring_channel_append(&peer->ch, p, ident, len, ordered(m));
 }
 
+static void note_unicast(struct dmring_mesh *m, struct dmring_sender *s, u32 dest)
+{
+	struct dmring_mesh_peer *peer = dest ? dmring_mesh_peer(m, dest) : NULL;
+
+	/* A request to each server is a broadcast. */
+	if (!peer) {
+		s->message = m->last_no;
+		return;
+	}
+	if (dmring_mesh_is_settled(m, s->unicast))
+		s->behind = (struct dmring_peer_set){ };
+	s->unicast = m->last_no;
+	dmring_mesh_mark(m, &s->behind, peer);
+}
+
 void dmring_mesh_on_ring(struct dmring_mesh *m, struct dmring_sender *s,
 			 const struct dmring_unicast *p)
 {
 	m->last_no = dmring_core_next_no(m->core);
 	if (s == &m->own)
 		return;
-	/* A request to each server is a broadcast. */
-	if (p->dest)
-		s->unicast = m->last_no;
-	else
-		s->message = m->last_no;
+	note_unicast(m, s, p->dest);
 	if (is_part(p))
-		m->own.message = m->last_no;
+		note_unicast(m, &m->own, p->dest);
 }
 
 void dmring_mesh_check_awaited(struct dmring_mesh *m)
@@ -154,14 +182,20 @@ void dmring_mesh_check_awaited(struct dmring_mesh *m)
  * Relaying
  */
 
-void dmring_mesh_follow(struct dmring_mesh *m, struct dmring_sender *s)
+void dmring_mesh_follow(struct dmring_mesh *m, struct dmring_sender *s, u32 dest)
 {
+	struct dmring_peer_set others = { };
 	struct dmring_mesh_peer *peer;
 
 	while ((peer = take_first(m, &s->peers))) {
+		if (dest && peer->node != dest) {
+			dmring_mesh_mark(m, &others, peer);
+			continue;
+		}
 		peer->relay_to = peer->ch.tail.at;
 		dmring_mesh_mark(m, &m->relay, peer);
 	}
+	s->peers = others;
 }
 
 static bool must_relay(const struct dmring_mesh_peer *peer)

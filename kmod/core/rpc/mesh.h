@@ -3,7 +3,7 @@
  * The mesh: direct links for requests and replies. It has a channel (channel.h) for each peer, and
  * decides whether a unicast takes the channel or the ring.
  *
- * What one member sends arrives in order, whichever path each record takes:
+ * What one member sends arrives at each host in order, whichever path each record takes:
  *  - A record enters a channel only if the member's earlier ring records are "settled": every host
  *    has them and knows their position. The receiver delivers what it can from the ring first.
  *  - Before a record enters the ring, the member's unacknowledged channel records are relayed.
@@ -93,12 +93,14 @@ static inline bool dmring_peer_set_any(const struct dmring_peer_set *s)
 /**
  * struct dmring_sender - what the next record of a member must follow; initially zeros
  * @message: a ring record. While it is not settled, the member's unicasts take the ring.
- * @unicast: its last unicast in the ring. The next one waits for it, in order to leave the ring.
- * @peers: channels that it has used since its last ring record
+ * @unicast: its last unicast in the ring
+ * @behind: peers whose next unicast waits until @unicast is settled, in order to leave the ring
+ * @peers: channels that may have records of the member which are not yet relayed
  */
 struct dmring_sender {
 	u64 message;
 	u64 unicast;
+	struct dmring_peer_set behind;
 	struct dmring_peer_set peers;
 };
 
@@ -165,8 +167,11 @@ void dmring_mesh_on_ring(struct dmring_mesh *m, struct dmring_sender *s,
 /* Retry the members that wait for a ring record, if it is settled now. */
 void dmring_mesh_check_awaited(struct dmring_mesh *m);
 
-/* A record of @s is about to enter the ring. It must wait until nothing is left to relay. */
-void dmring_mesh_follow(struct dmring_mesh *m, struct dmring_sender *s);
+/*
+ * A record of @s for host @dest, or for all (0), is about to enter the ring. It must wait until
+ * nothing is left to relay.
+ */
+void dmring_mesh_follow(struct dmring_mesh *m, struct dmring_sender *s, u32 dest);
 
 /* A record to be relayed: @f.p, @f.ident, and @f.p.len bytes at position @at of @peer's queue */
 struct dmring_relay {
