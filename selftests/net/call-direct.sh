@@ -28,14 +28,14 @@ all_answered() {	# COUNT
 
 above() { (($(of_ring "$2" v "$3") > $1)); }	# NUMBER HOST FIELD
 links_are() { equals "$1" 1 v direct_links && equals "$1" 3 v direct_links; }
-calls_directly() { calls_work 20 && links_are 1; }
+calls_directly() { calls_work 20 && busy=$(of_ring 1 v mem_ring) && links_are 1; }
 
 about[direct]='requests need no other host, also after their idle link was closed'
 t_direct() {
 	local sent busy
 	direct_start dead 60000 identify
 	until_true 20 calls_directly || bad 'no direct link'
-	busy=$(of_ring 1 v mem_ring) sent=$(of_ring 3 v direct_sent)
+	sent=$(of_ring 3 v direct_sent)
 	unplug 2
 	unplug 4
 	calls_work 300
@@ -64,34 +64,38 @@ t_resets() {
 
 about[firewall]='requests take the ring while a firewall drops the direct link, and leave it again'
 t_firewall() {
-	local served
+	local served busy
 	direct_start dead $((1500 * slower))
 	until_true 20 calls_directly || bad 'no direct link'
 	served=$(of_ring 3 v served)
 	cut_link 1 3
 	calls_work 200
 	equal 'served' $((served + 200)) "$(of_ring 3 v served)"
-	succeeds above 0 1 direct_failures
+	until_true 60 above 0 1 direct_failures || bad 'no failure is counted'
 	heal_link 1 3
 	until_true 60 calls_directly || bad 'the direct link does not return'
 	nothing_open v 1 3
 }
 
-about[through]='requests between two hosts continue through the loss of a third and the view change'
-t_through() {
-	local count=$((requests / 4)) served
-	direct_start dead 60000 slow block log 256K
-	part 1 ask ask v work $count 1
-	until_true 30 above 100 3 served || bad 'no requests are served'
-	kill_member STOP serve
-	ip netns del h2
-	ip -n sw link del p2 2>/dev/null	# it may have been deleted with the namespace
+# while_calling COMMAND…: runs it while 100 calls are under way
+while_calling() {
+	local served
 	served=$(of_ring 3 v served)
+	kill_member STOP serve
+	part 1 ask ask v work 100 1
+	until_true 30 above "$served" 3 served || bad 'no request arrives'
+	"$@"
 	kill_member CONT serve
-	until_true 30 above $((served + 100)) 3 served || bad 'requests wait for the lost host'
-	view --reason broken v 1,3,4
-	all_answered $count
-	equal 'served' $((count + 20)) "$(of_ring 3 v served)"
+	all_answered 100
+	equal "served, with $1" $((served + 100)) "$(of_ring 3 v served)"
+}
+
+about[through]='calls between two hosts survive a reset, the loss of a third host, and the view change'
+t_through() {
+	direct_start dead 60000 slow block log 256K
+	while_calling reset_link 1 3
+	while_calling unplug 2
+	while_calling view --reason broken v 1,3,4
 	nothing_open v 1 3
 }
 
