@@ -106,6 +106,16 @@ static inline void dmring_response_add(struct dmring_response *a, const struct d
 #define SIDE_ALIGN	128
 
 struct dmring_dispatch;
+/* FNV-1a, for the hash tables of services */
+static inline __u32 name_hash(const char *name)
+{
+	__u32 hash = 2166136261U;
+
+	for (; *name; name++)
+		hash = (hash ^ (__u8)*name) * 16777619U;
+	return hash;
+}
+
 struct dmring_retry_queue;
 
 /* Read-mostly fields come first, then the send side, then the receive side. */
