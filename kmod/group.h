@@ -433,6 +433,7 @@ struct dmring_ring {
 	u32 peer_count;			/* protected by conf */
 	const struct dmring_auth_cfg *new_auth;	/* for the thread, or NULL; protected by conf */
 
+	struct mem_cgroup *memcg;	/* the creator's, or NULL; invariant */
 	size_t thread_bytes;		/* memory of the thread's buffers, for show */
 	struct dmring_pace pace;
 	wait_queue_head_t thread_wq;

@@ -6,6 +6,7 @@
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
 #include <linux/ktime.h>
+#include <linux/memcontrol.h>
 #include <linux/nsproxy.h>
 #include <linux/random.h>
 #include <linux/sched.h>
@@ -222,6 +223,7 @@ static void ring_free_work(struct work_struct *work)
 	bitmap_free(ring->events.unlogged);
 	bitmap_free(ring->events.unnotified);
 	kvfree(ring->peers);
+	mem_cgroup_put(ring->memcg);
 	kvfree(ring);
 	if (atomic_dec_and_test(&rings))
 		wake_up_var(&rings);
@@ -252,6 +254,7 @@ struct dmring_ring *dmring_ring_new(struct net *net, const struct dmring_ring_co
 	atomic_inc(&rings);
 	ring_init(ring, net, cfg);
 	ring->quota = *quota;
+	ring->memcg = get_mem_cgroup_from_mm(current->mm);
 	err = ring_alloc(ring, extack, cfg->log_size);
 	if (!err)
 		err = core_init(ring, cfg, extack);

@@ -276,8 +276,10 @@ bool dmring_out_kick_reached(struct dmring_member *m)
  * Buffer limit of a member. Each of its calls, open or with a buffered end, may have what another
  * host can send for it: partial replies and the final one. For hosts that send partial replies
  * without pause, there is also the larger of BUFFER_SPACES output spaces and BUFFER_MIN bytes.
+ * At most BUFFER_CALLS calls count, which bounds the memory at 181 MiB more than that.
  */
 #define BUFFER_PER_CALL	(DMRING_EXCHANGE_AHEAD + DMRING_EXCHANGE_PART + DMRING_DIRECT_MAX)
+#define BUFFER_CALLS	1024U
 #define BUFFER_SPACES	16U
 #define BUFFER_MIN	(256U << 10)
 
@@ -331,7 +333,8 @@ static bool is_last(const struct dmring_buffered_reply *k)
 
 static bool may_buffer(const struct dmring_member *m, u32 len)
 {
-	u64 calls = m->party.calls[DMRING_CALL_CLIENT].count + m->buffered_finals;
+	u64 calls = min(m->party.calls[DMRING_CALL_CLIENT].count + m->buffered_finals,
+			BUFFER_CALLS);
 	u64 most = max(BUFFER_SPACES * (u64)m->slot.out_size, BUFFER_MIN) + calls * BUFFER_PER_CALL;
 
 	return m->buffered_bytes + DMRING_EXCHANGE_PART + len <= most;

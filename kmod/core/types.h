@@ -3,8 +3,8 @@
  * Basic types and helpers of the protocol core. Only this header depends on whether the core is
  * compiled into the module or into a user-space program (ringd, unit tests, simulator).
  *
- * The core is sans-IO: it makes no kernel call, reads no clock, opens no socket and allocates
- * nothing. Functions take inputs and return actions. The caller provides all memory.
+ * The core is sans-IO: it makes no kernel call, reads no clock, opens no socket and has no
+ * allocator. Functions take inputs and return actions. The caller provides all memory.
  */
 #ifndef _DMRING_CORE_TYPES_H
 #define _DMRING_CORE_TYPES_H

@@ -5,6 +5,7 @@
  * Locking: ring->lock; ring->direct is set once under it.
  */
 #include <linux/ktime.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include <linux/vmalloc.h>
 
@@ -15,6 +16,9 @@
 #define WAKE_BATCH	4
 /* All waiters also retry periodically, at the same time, in case of a missed wake-up (134 ms). */
 #define RETRY_INTERVAL	BIT_ULL(27)
+#define STARVED_NS	(4 * NSEC_PER_MSEC)
+#define TRIM_NS		NSEC_PER_SEC
+#define TRIM_BUDGET	2048		/* chunks freed without releasing the lock */
 
 /* Unacknowledged bytes for one host: four of the largest records */
 #define MESH_QUEUE	(256U << 10)
@@ -27,6 +31,9 @@ static void schedule_mesh(void *ring)
 static void init(struct dmring_direct *d)
 {
 	INIT_LIST_HEAD(&d->services);
+	INIT_LIST_HEAD(&d->dirty_services);
+	INIT_LIST_HEAD(&d->withheld);
+	INIT_LIST_HEAD(&d->awaited);
 	INIT_LIST_HEAD(&d->waiting);
 	INIT_LIST_HEAD(&d->table_waiters);
 	INIT_LIST_HEAD(&d->timed);
@@ -37,6 +44,9 @@ static void init(struct dmring_direct *d)
 	d->buffered_until = U64_MAX;
 	d->busy_at = U64_MAX;
 	d->check_at = U64_MAX;
+	d->starved_until = U64_MAX;
+	d->trim_at = U64_MAX;
+	d->announcer.version = DMRING_WIRE_NEWEST;
 }
 
 int dmring_direct_fits(struct dmring_ring *ring, char *why)
@@ -68,8 +78,7 @@ int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange
 		return -ENOMEM;
 	}
 	init(d);
-	dmring_exchange_init(&d->exchange, ops, ring, ring->cfg.node, &ring->core.view, d->table,
-			     d->host_offers);
+	dmring_exchange_init(&d->exchange, ops, ring, ring->cfg.node, &ring->core.view);
 	if (network)
 		dmring_mesh_init(d->mesh, &ring->core, &d->exchange, schedule_mesh, MESH_QUEUE);
 	dmring_ring_lock(ring);
@@ -105,6 +114,7 @@ void dmring_direct_free(struct dmring_ring *ring)
 		kfree(status);
 	for (i = 0; ring->mesh && i < ring->mesh->peers; i++)
 		kvfree(ring->mesh->peer[i].ch.queue);
+	dmring_exchange_destroy(&d->exchange);
 	kvfree(d);
 }
 
@@ -115,8 +125,49 @@ size_t dmring_direct_bytes(const struct dmring_ring *ring)
 	if (!d)
 		return 0;
 	return struct_size(d, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
-	       d->service_count * sizeof(struct dmring_service) +
+	       d->exchange.mem.bytes + d->announcer.names * sizeof(struct dmring_service) +
 	       d->status_count * sizeof(struct dmring_status);
+}
+
+/* The tables serve all members, so the ring's creator pays for them, as for the log. */
+void *dmring_direct_alloc(struct dmring_ring *ring, size_t size)
+{
+	struct dmring_direct *d = ring->direct;
+	struct mem_cgroup *old = set_active_memcg(ring->memcg);
+	void *p = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+
+	set_active_memcg(old);
+	if (d->trim_at == U64_MAX && d->exchange.calls.chunks >= DMRING_CALLS_KEPT) {
+		d->trim_at = ktime_get_ns() + TRIM_NS;
+		dmring_direct_schedule(ring, d->trim_at);
+	}
+	return p;
+}
+
+void dmring_direct_starved(struct dmring_ring *ring)
+{
+	struct dmring_direct *d = ring->direct;
+
+	if (d->starved_until != U64_MAX)
+		return;
+	d->starved_until = ktime_get_ns() + STARVED_NS;
+	dmring_direct_schedule(ring, d->starved_until);
+}
+
+u64 dmring_direct_check_memory(struct dmring_ring *ring, u64 now)
+{
+	struct dmring_direct *d = ring->direct;
+
+	/* the thread runs the pump after each check */
+	if (now >= d->starved_until) {
+		d->starved_until = U64_MAX;
+		if (ring->mesh)
+			schedule_mesh(ring);
+	}
+	if (now >= d->trim_at)
+		d->trim_at = dmring_calls_trim(&d->exchange.calls, TRIM_BUDGET) ? now + TRIM_NS :
+										  U64_MAX;
+	return min(d->starved_until, d->trim_at);
 }
 
 u32 dmring_direct_busy(const struct dmring_service *service)
@@ -173,6 +224,14 @@ void dmring_direct_wait(struct dmring_member *m, struct list_head *in, u64 until
 	}
 	wait_in(m, in, until);
 	m->waits_in = in;
+}
+
+void dmring_direct_wait_for(struct dmring_member *m, struct dmring_service *service,
+			    enum dmring_wait_kind kind, u64 until)
+{
+	if (list_empty(&service->awaited_node))
+		list_add_tail(&service->awaited_node, &m->ring->direct->awaited);
+	dmring_direct_wait(m, &service->waiting[kind], until);
 }
 
 void dmring_direct_wait_any(struct dmring_member *m, u64 until)
@@ -262,18 +321,27 @@ static void retry(struct list_head *list, u32 n)
 	}
 }
 
+static bool has_waiters(const struct dmring_service *service)
+{
+	return !list_empty(&service->waiting[DMRING_WAIT_CALL]) ||
+	       !list_empty(&service->waiting[DMRING_WAIT_ONE_WAY]);
+}
+
 /* Retry the lists that are woken one by one: @only that list, or all if NULL. */
 static void retry_turns(struct dmring_direct *d, const struct list_head *only, u32 n)
 {
-	struct dmring_service *service;
+	struct dmring_service *service, *next;
 	int kind;
 
 	if (!only || only == &d->table_waiters)
 		retry(&d->table_waiters, n);
-	list_for_each_entry(service, &d->services, node)
+	list_for_each_entry_safe(service, next, &d->awaited, awaited_node) {
 		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
 			if (!only || only == &service->waiting[kind])
 				retry(&service->waiting[kind], n);
+		if (!has_waiters(service))
+			list_del_init(&service->awaited_node);
+	}
 }
 
 void dmring_direct_turn_over(struct dmring_member *m)
@@ -361,7 +429,7 @@ void dmring_direct_retry_late(struct dmring_ring *ring, u64 now)
 	until = min3(retry_late(&d->waiting, now), retry_late(&d->table_waiters, now),
 		     retry_late(&d->timed, now));
 	until = min(until, retry_replies(d, now));
-	list_for_each_entry(service, &d->services, node)
+	list_for_each_entry(service, &d->awaited, awaited_node)
 		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
 			until = min(until, retry_late(&service->waiting[kind], now));
 	d->waiting_until = until;

@@ -14,6 +14,7 @@
 #include "group.h"
 
 #define DMRING_STATUS_MAX	4096	/* remote statuses; divided among the hosts */
+#define DMRING_SERVICE_BUCKETS	512U
 
 /* Separate wait lists, so that one kind of request does not block the other */
 enum dmring_wait_kind {
@@ -25,14 +26,19 @@ enum dmring_wait_kind {
 /* A service that local members offer. Protected by ring->lock. */
 struct dmring_service {
 	struct list_head node;		/* direct->services */
+	struct hlist_node hash_node;	/* direct->by_name */
+	struct list_head dirty_node;	/* direct->dirty_services or withheld: to be announced */
+	struct list_head awaited_node;	/* direct->awaited */
 	struct list_head offers;	/* its servers, in round-robin order */
 	/* members whose next request finds all servers full, by kind of request */
 	struct list_head waiting[DMRING_WAIT_KINDS];
 	char name[DMRING_NAME_SIZE];
+	u64 serial;			/* rises along direct->services */
 	u32 members;
 	u32 leaving;			/* departed servers that are not drained yet */
 	u32 busy_announced;		/* requests being served, as last announced */
-	bool dirty;			/* changed since the last announcement */
+	bool exposed;			/* see struct dmring_announcer */
+	bool withheld;			/* it is in direct->withheld */
 	bool listed;			/* see dmring_names_is_listed() */
 	kuid_t last_user;		/* of the server that was removed last */
 };
@@ -43,6 +49,7 @@ struct dmring_offer {
 	struct list_head member_node;	/* member->offers */
 	struct dmring_service *service;
 	struct dmring_member *member;
+	u64 serial;			/* rises along member->offers */
 	u32 handle;
 	u32 flags;			/* DMRING_OFFER_* */
 };
@@ -72,11 +79,13 @@ struct dmring_outgoing {
 
 /* Protected by ring->lock */
 struct dmring_direct {
-	struct dmring_exchange exchange;
 	struct dmring_outgoing out;	/* the unicast being taken from an input space */
-	struct list_head services;
-	u32 service_count;
-	u32 dirty_services;
+	struct list_head services;	/* oldest first */
+	u64 serial;			/* of the newest service or offer */
+	struct dmring_announcer announcer;	/* also counts the services */
+	struct list_head dirty_services;	/* changed since their last announcement */
+	struct list_head withheld;	/* the same, but too many for a host of version 5 */
+	struct list_head awaited;	/* services that may have waiters */
 	struct list_head waiting;	/* members whose request waits for something else */
 	struct list_head table_waiters;	/* for a call table entry, or another host's quota */
 	struct list_head timed;		/* for log space */
@@ -87,14 +96,16 @@ struct dmring_direct {
 	u64 buffered_until;		/* ns: no buffered reply expires before this */
 	u64 check_at;			/* ns: the thread's next deadline check */
 	u64 busy_at;			/* ns: next check of server load; U64_MAX if idle */
+	u64 starved_until;		/* ns: delivery waits for memory; U64_MAX if not */
+	u64 trim_at;			/* ns: the call table shrinks next; U64_MAX if small */
 	struct list_head dirty;
 	DECLARE_BITMAP(gone, DMRING_SLOTS_MAX);	/* removed statuses that are not announced yet */
 	u32 gone_count;
 	u32 status_count;		/* of other hosts */
 	u32 announced_count;		/* local statuses that other hosts learn of */
 	struct rb_root statuses;	/* by host and member */
-	struct dmring_call table[DMRING_CALLS_TABLE];
-	struct dmring_host_offer host_offers[DMRING_OFFERS_TABLE];
+	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
+	struct dmring_exchange exchange;
 	struct dmring_mesh mesh[];	/* one with scope network: ring->mesh */
 };
 
@@ -109,6 +120,36 @@ void dmring_direct_free(struct dmring_ring *ring);
 /* Current memory use (bytes) */
 size_t dmring_direct_bytes(const struct dmring_ring *ring);
 
+/* The allocator of the tables. Any context. */
+void *dmring_direct_alloc(struct dmring_ring *ring, size_t size);
+/* Give back unused memory, if that is due. Returns the next time for this function (ns). */
+u64 dmring_direct_check_memory(struct dmring_ring *ring, u64 now);
+/* Make the thread run the pump and read the direct links in a few milliseconds. */
+void dmring_direct_starved(struct dmring_ring *ring);
+
+/*
+ * Is there memory for the next dmring_unicasts_arrived() under this hold of ring->lock? If not, the
+ * unicast must wait, and the thread tries again in a few milliseconds. Any context.
+ */
+static inline bool dmring_direct_can_receive(struct dmring_ring *ring)
+{
+	if (likely(dmring_exchange_reserve(&ring->direct->exchange)))
+		return true;
+	dmring_direct_starved(ring);
+	return false;
+}
+
+/*
+ * The protocol version that decides the limits. While a view negotiates its version, nothing is
+ * sent on the ring, and the previous version stays in force.
+ */
+static inline u16 dmring_direct_version(struct dmring_ring *ring)
+{
+	if (ring->core.sizes.final)
+		ring->direct->announcer.version = dmring_core_version(&ring->core);
+	return ring->direct->announcer.version;
+}
+
 /* Number of requests that the local servers are serving */
 u32 dmring_direct_busy(const struct dmring_service *service);
 
@@ -122,6 +163,9 @@ void dmring_direct_schedule(struct dmring_ring *ring, u64 when);
  * things, so each also retries about seven times a second.
  */
 void dmring_direct_wait(struct dmring_member *m, struct list_head *in, u64 until);
+/* The same, in the list of @service for requests of this @kind */
+void dmring_direct_wait_for(struct dmring_member *m, struct dmring_service *service,
+			    enum dmring_wait_kind kind, u64 until);
 /* Block the next request until anything changes, at most @until. */
 void dmring_direct_wait_any(struct dmring_member *m, u64 until);
 /* Block the next request until the log has space, at most @until. */

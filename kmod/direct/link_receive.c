@@ -24,10 +24,14 @@ struct reader {
 	struct dmring_direct_link *link;
 	bool in_callback;
 	bool stopped;		/* the rest is left to the thread's next pass */
+	bool starved;		/* that pass is already scheduled, for lack of memory */
 	bool has_read;
 };
 
-/* Deliver the ring records that this frame may have to follow. Returns false if some remain. */
+/*
+ * Deliver the ring records that this frame may have to follow. Returns false if some remain, or if
+ * there is no memory for the frame. Delivery reserves that memory, and stops if it cannot.
+ */
 static bool catch_up(struct dmring_ring *ring)
 {
 	u64 before = ring->log.next;
@@ -37,7 +41,7 @@ static bool catch_up(struct dmring_ring *ring)
 		dmring_log_publish(&ring->log);
 		dmring_thread_kick(ring, DMRING_WORK_PUMP);
 	}
-	return !more;
+	return !more && dmring_exchange_has_reserve(&ring->direct->exchange);
 }
 
 /* Handle a whole frame. Returns 0, -EAGAIN if it must be read again later, or -EPROTO. */
@@ -146,6 +150,7 @@ static int read_packet(read_descriptor_t *desc, struct sk_buff *skb, unsigned in
 	__acquire(&ring->lock);
 	if (link->hs.peer->link == link && !link->err)
 		used = take_packet(link, skb, offset, len);
+	r->starved = ring->direct->starved_until != U64_MAX;
 	if (dmring_links_have_output(ring))
 		dmring_thread_kick(ring, DMRING_WORK_MESH);
 	dmring_ring_unlock(ring);
@@ -165,7 +170,7 @@ static void read_socket(struct dmring_direct_link *link, struct sock *sk, bool i
 	/* dmring_ring_unlock() had the barrier that pairs with dmring_arm() */
 	if (r.has_read)
 		dmring_wake(ring, in_callback ? DMRING_SENDER_WAKES : ring->cfg.slots);
-	if (r.stopped)
+	if (r.stopped && !r.starved)
 		dmring_thread_kick(ring, DMRING_WORK_MESH);
 }
 

@@ -16,6 +16,8 @@
 #define PROCESS_DIGITS	16	/* of the random name of one ringapp process */
 #define NAMES_PER_ENTRY	2U	/* an HTTP application offers "shop" and "shop/" */
 #define NAMES_KEPT_MAX	16U	/* most names that are kept free for reservations */
+#define CHECK_BATCH	64U	/* offers compared with all reservations in one hold of the lock */
+#define OLD_HOST_CAUSE	" while a host of protocol version 5 is in the ring"
 
 /* How specifically a reservation covers a name. A prefix ranks by its length, below these. */
 #define RANK_NONE	0U
@@ -133,7 +135,6 @@ static const char *find_obstacle(const struct dmring_member *m,
 				 const struct dmring_ioc_offer *args)
 {
 	const char *name = args->service;
-	u32 step = 0;
 
 	if (!m->may_read)
 		return "serving requests needs read permission on the ring";
@@ -148,20 +149,29 @@ static const char *find_obstacle(const struct dmring_member *m,
 	if (is_taken(m, service))
 		return "the name is in use by another user";
 	/* local servers are preferred, so @m would get all requests from this host */
-	if (is_process_name(name) &&
-	    dmring_offers_next(&m->ring->direct->exchange.offers, name, &step))
+	if (is_process_name(name) && dmring_offers_first(&m->ring->direct->exchange.offers, name))
 		return "the name is in use on another host";
 	return NULL;
 }
 
-bool dmring_names_trespasses(const struct dmring_member *m)
+bool dmring_names_trespasses(const struct dmring_member *m, u64 *next)
 {
 	const struct dmring_offer *offer;
+	u32 left = CHECK_BATCH;
+	u64 from = *next;
 
-	list_for_each_entry(offer, &m->offers, member_node)
+	*next = 0;
+	list_for_each_entry(offer, &m->offers, member_node) {
+		if (offer->serial < from)
+			continue;
+		if (!left--) {
+			*next = offer->serial;
+			break;
+		}
 		if (is_reserved_for_others(m, offer->service->name, offer->flags) ||
 		    is_taken(m, offer->service))
 			return true;
+	}
 	return false;
 }
 
@@ -180,8 +190,18 @@ static bool is_held_by(const struct dmring_service *service, const struct dmring
 	return !service->members && uid_eq(service->last_user, user->uid);
 }
 
+static bool has_old_host(struct dmring_ring *ring)
+{
+	return dmring_ring_is_network(ring) && dmring_direct_version(ring) < DMRING_LIMITS_VERSION;
+}
+
+static u32 names_max(struct dmring_ring *ring)
+{
+	return has_old_host(ring) ? DMRING_OFFERS_V5 : DMRING_OFFERS_MAX;
+}
+
 /* The free entries, without those that are kept for reserved names */
-static u32 count_free(const struct dmring_ring *ring)
+static u32 count_free(struct dmring_ring *ring)
 {
 	const struct dmring_service *service;
 	u32 kept = 0, listed = 0, source, used;
@@ -191,20 +211,20 @@ static u32 count_free(const struct dmring_ring *ring)
 	kept = min(kept * NAMES_PER_ENTRY, NAMES_KEPT_MAX);
 	list_for_each_entry(service, &ring->direct->services, node)
 		listed += service->listed;
-	used = ring->direct->service_count - listed + max(kept, listed);
-	return used < DMRING_OFFERS_MAX ? DMRING_OFFERS_MAX - used : 0;
+	used = ring->direct->announcer.names - listed + max(kept, listed);
+	return names_max(ring) - min(used, names_max(ring));
 }
 
 /* Joining a service takes no entry, but keeps one in use after the other servers have left. */
 static bool has_share(const struct dmring_member *m, const struct dmring_service *wanted)
 {
 	const struct dmring_direct *d = m->ring->direct;
-	/* in a large ring, the other hosts keep fewer names of this one */
-	u32 most = min_t(u32, DMRING_OFFERS_MAX,
-			 DMRING_OFFERS_TABLE / dmring_exchange_others(&d->exchange));
+	u32 most = names_max(m->ring), held = 0;
 	const struct dmring_service *service;
-	u32 held = 0;
 
+	/* in a large ring, a host of version 5 keeps fewer names of this one */
+	if (has_old_host(m->ring))
+		most = min(most, DMRING_OFFERS_V5_TOTAL / dmring_exchange_others(&d->exchange));
 	list_for_each_entry(service, &d->services, node)
 		held += service != wanted && !service->listed && is_held_by(service, m->user);
 	return held < most && dmring_share_allows(held, most - held) &&
@@ -215,19 +235,21 @@ int dmring_names_admit(const struct dmring_member *m, const struct dmring_servic
 		       struct dmring_ioc_offer *args)
 {
 	const char *obstacle = find_obstacle(m, service, args);
-	const struct dmring_ring *ring = m->ring;
+	struct dmring_ring *ring = m->ring;
+	const char *cause = has_old_host(ring) ? OLD_HOST_CAUSE : "";
 
 	if (obstacle)
 		return dmring_why(args->why, -EACCES, "permission denied: cannot offer \"%s\": %s",
 				  args->service, obstacle);
-	if (!service && ring->direct->service_count == DMRING_OFFERS_MAX)
+	if (!service && ring->direct->announcer.names >= names_max(ring))
 		return dmring_why(args->why, -ENOSPC,
-				  "cannot offer another service: this host has reached the limit of %u",
-				  DMRING_OFFERS_MAX);
+				  "cannot offer another service: this host has reached the limit of %u%s",
+				  names_max(ring), cause);
 	if (dmring_user_is_limited(ring, m) && !dmring_names_is_listed(ring, args->service) &&
 	    !has_share(m, service))
 		return dmring_why(args->why, -ENOSPC,
-				  "cannot offer another service: this user has its share of the host's %u names; reserved names do not count",
-				  DMRING_OFFERS_MAX);
+				  "cannot offer another service: this user has its share of the host's %u names%s",
+				  names_max(ring),
+				  *cause ? cause : "; reserved names do not count");
 	return 0;
 }

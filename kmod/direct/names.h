@@ -25,8 +25,11 @@ struct dmring_reservations {
 int dmring_names_admit(const struct dmring_member *m, const struct dmring_service *service,
 		       struct dmring_ioc_offer *args);
 
-/* Does @m serve a name that it may no longer offer? */
-bool dmring_names_trespasses(const struct dmring_member *m);
+/*
+ * Does @m serve a name that it may no longer offer? Checks only some offers, from the serial number
+ * *@next on. Start at 0, and repeat while *@next is not 0.
+ */
+bool dmring_names_trespasses(const struct dmring_member *m, u64 *next);
 
 /* Is @name reserved as such, and not only by a prefix? */
 bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name);

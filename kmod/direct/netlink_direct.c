@@ -12,8 +12,8 @@
 #include "proxy/thread.h"
 #include "requests.h"
 
-/* A dump numbers the local services first, then the remote ones in table order. */
-#define REMOTE_BASE	DMRING_OFFERS_MAX
+/* A dump has the local services first, by serial number, then the remote ones by position. */
+#define REMOTE_BASE	BIT_ULL(62)
 
 struct service_snapshot {
 	char name[DMRING_NAME_SIZE];
@@ -22,40 +22,44 @@ struct service_snapshot {
 	u32 busy;
 };
 
-static bool copy_local(struct dmring_ring *ring, u32 nr, struct service_snapshot *snap)
+static bool copy_local(struct dmring_ring *ring, u64 *at, struct service_snapshot *snap)
 {
-	struct dmring_service *service;
+	const struct dmring_service *service = dmring_services_from(ring, *at);
 
-	list_for_each_entry(service, &ring->direct->services, node) {
-		if (nr--)
-			continue;
-		memcpy(snap->name, service->name, sizeof(snap->name));
-		snap->node = ring->cfg.node;
-		snap->members = service->members;
-		snap->busy = dmring_direct_busy(service);
-		return snap->members;
-	}
-	return false;
+	if (!service)
+		return false;
+	*at = service->serial;
+	memcpy(snap->name, service->name, sizeof(snap->name));
+	snap->node = ring->cfg.node;
+	snap->members = service->members;
+	snap->busy = dmring_direct_busy(service);
+	return true;
 }
 
-static bool copy_remote(struct dmring_ring *ring, u32 nr, struct service_snapshot *snap)
+static bool copy_remote(struct dmring_ring *ring, u64 *at, struct service_snapshot *snap)
 {
-	const struct dmring_host_offer *h = &ring->direct->host_offers[nr];
+	u64 position = *at < REMOTE_BASE ? 0 : *at - REMOTE_BASE;
+	const struct dmring_host_offer *h;
 
+	h = dmring_offers_from(&ring->direct->exchange.offers, &position);
+	if (!h)
+		return false;
+	*at = REMOTE_BASE + position;
 	memcpy(snap->name, h->name, sizeof(snap->name));
 	snap->node = h->node;
 	snap->members = h->members;
 	snap->busy = h->busy;
-	return snap->members;
+	return true;
 }
 
-static bool copy_service(struct dmring_ring *ring, u32 nr, struct service_snapshot *snap)
+/* Copy the first service at or after *@at, and set *@at to its position. False at the end. */
+static bool copy_service(struct dmring_ring *ring, u64 *at, struct service_snapshot *snap)
 {
 	bool there;
 
 	dmring_ring_lock(ring);
-	there = nr < REMOTE_BASE ? copy_local(ring, nr, snap) :
-				   copy_remote(ring, nr - REMOTE_BASE, snap);
+	there = ring->direct && ((*at < REMOTE_BASE && copy_local(ring, at, snap)) ||
+				 copy_remote(ring, at, snap));
 	dmring_ring_unlock(ring);
 	return there;
 }
@@ -73,26 +77,14 @@ static int put_service(const struct dmring_show *s, const struct dmring_ring *ri
 	       (s->admin && nla_put_u32(skb, DMRING_A_SERVICE_BUSY, snap->busy));
 }
 
-/* The position after the last service */
-static u32 services_end(struct dmring_ring *ring)
-{
-	u32 end;
-
-	dmring_ring_lock(ring);
-	end = ring->direct ? REMOTE_BASE + ring->direct->exchange.offers.fresh : 0;
-	dmring_ring_unlock(ring);
-	return end;
-}
-
 int dmring_show_services(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
 {
-	u32 end = services_end(ring);
 	struct service_snapshot snap;
 	struct dmring_show_nest m;
 	int err;
 
-	for (; *next < end; ++*next) {
-		if (!copy_service(ring, *next, &snap))
+	for (; copy_service(ring, next, &snap); ++*next) {
+		if (!snap.members)
 			continue;
 		err = dmring_show_begin(s, DMRING_CMD_SERVICE_GET, DMRING_A_SERVICE, &m);
 		if (!err)

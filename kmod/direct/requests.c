@@ -119,7 +119,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	list_move_tail(&offer->node, &offer->service->offers);
 	if (!c)
 		return;
-	dmring_exchange_assign(&direct->exchange, c, &m->party, at);
+	dmring_exchange_assign(c, &m->party, at);
 	dmring_services_busy(ring);
 }
 
@@ -189,19 +189,16 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 	return DMRING_TAKEN;
 }
 
-/* Wait in list @in. A departed member waits for at most the slow-reader timeout. */
-static int full(struct dmring_ring *ring, struct dmring_member *m, struct list_head *in,
-		const struct dmring_in_request *req)
+/* Until when may the request wait? 0: not at all. A departed member has the slow-reader timeout. */
+static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
+		      const struct dmring_in_request *req)
 {
 	u64 until = req->deadline ?: U64_MAX;
 
-	if (!m->attached) {
-		until = min(until, m->left_at + dmring_slow_ns(ring));
-		if (ktime_get_ns() >= until)
-			return dmring_requests_fail(ring, m, req, EAGAIN);
-	}
-	dmring_direct_wait(m, in, until);
-	return DMRING_TAKEN_LATER;
+	if (m->attached)
+		return until;
+	until = min(until, m->left_at + dmring_slow_ns(ring));
+	return ktime_get_ns() < until ? until : 0;
 }
 
 /* All local servers are full. */
@@ -209,15 +206,23 @@ static int all_full(struct dmring_ring *ring, struct dmring_member *m,
 		    struct dmring_service *service, const struct dmring_in_request *req)
 {
 	bool one_way = req->flags & DMRING_REQUEST_ONE_WAY;
+	u64 until = wait_limit(ring, m, req);
 
-	return full(ring, m,
-		    &service->waiting[one_way ? DMRING_WAIT_ONE_WAY : DMRING_WAIT_CALL], req);
+	if (!until)
+		return dmring_requests_fail(ring, m, req, EAGAIN);
+	dmring_direct_wait_for(m, service, one_way ? DMRING_WAIT_ONE_WAY : DMRING_WAIT_CALL, until);
+	return DMRING_TAKEN_LATER;
 }
 
 int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
 			     const struct dmring_in_request *req)
 {
-	return full(ring, m, &ring->direct->table_waiters, req);
+	u64 until = wait_limit(ring, m, req);
+
+	if (!until)
+		return dmring_requests_fail(ring, m, req, EAGAIN);
+	dmring_direct_wait(m, &ring->direct->table_waiters, until);
+	return DMRING_TAKEN_LATER;
 }
 
 static bool reserved_zero(const struct dmring_in_request *req)
@@ -274,6 +279,15 @@ static int to_nobody(struct dmring_ring *ring, struct dmring_member *m,
 	return dmring_requests_fail(ring, m, req, err);
 }
 
+/* May a local service get another entry of the call table? */
+static bool service_has_share(const struct dmring_ring *ring, const struct dmring_service *service)
+{
+	const struct dmring_exchange *x = &ring->direct->exchange;
+
+	return !dmring_exchange_is_crowded(x) ||
+	       dmring_exchange_service_fits(x, dmring_direct_busy(service));
+}
+
 /* Send to one server. Returns an enum dmring_taken. */
 static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 		  struct dmring_service *service, struct dmring_outgoing *o,
@@ -290,7 +304,7 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 	if (!offer)
 		return to_nobody(ring, m, service, &o->req, err);
 	if (!one_way) {
-		c = dmring_call_new(ring, m, &o->req);
+		c = service_has_share(ring, service) ? dmring_call_new(ring, m, &o->req) : NULL;
 		if (!c)
 			return dmring_requests_too_many(ring, m, &o->req);
 	}
@@ -352,7 +366,6 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 		   struct dmring_delivery *d)
 {
 	bool here = service && service->members;
-	u32 step = 0;
 
 	if (each_is_too_much(service, dmring_out_need(&d->out)))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
@@ -360,7 +373,7 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 	ring->out_bytes += here ? service->members * OFFER_COST : 0;
 	if (!each_has_space(service, m, dmring_out_need(&d->out)))
 		return all_full(ring, m, service, &o->req);
-	if (dmring_offers_next(&ring->direct->exchange.offers, o->req.service, &step)) {
+	if (dmring_offers_first(&ring->direct->exchange.offers, o->req.service)) {
 		request_out(ring, o);
 		o->p.arg = o->req.cookie;
 		o->p.member = m->sender;
@@ -375,12 +388,12 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 
 /*
  * A client whose replies are blocked must read before it sends more requests. Otherwise a client
- * that keeps sending would eventually lose replies.
+ * that keeps sending would eventually lose replies, or fill the table with unread errors.
  */
 static bool is_over_limit(struct dmring_ring *ring, struct dmring_member *m,
 			  const struct dmring_in_request *req)
 {
-	return m->party.calls[DMRING_CALL_CLIENT].count >= DMRING_CALLS_MAX ||
+	return m->party.ended.count >= DMRING_CALLS_MAX ||
 	       (m->congested_at && !(req->flags & DMRING_REQUEST_ONE_WAY) &&
 		dmring_replies_wait(ring, m));
 }

@@ -27,6 +27,8 @@ int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_stat
 bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmring_status *now);
 
 struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name);
+/* The oldest service whose serial number is at least @serial, or NULL */
+struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial);
 
 /* The service that departed member @m had offered as @handle, or NULL */
 struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle);
@@ -129,7 +131,7 @@ static inline u64 dmring_call_random(void)
 	return (u64)get_random_u32() << 24;
 }
 
-/* Allocate a call entry for @m. Returns NULL if there are too many. */
+/* Allocate a call entry for @m. Returns NULL if there are too many, or without memory. */
 struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_member *m,
 				    const struct dmring_in_request *req);
 

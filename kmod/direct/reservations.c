@@ -15,6 +15,7 @@
 #include "names.h"
 #include "proxy/thread.h"
 #include "report.h"
+#include "requests.h"
 #include "reservations.h"
 
 #define ATTR(name)	DMRING_A_RESERVATION_##name
@@ -35,19 +36,43 @@ const struct nla_policy dmring_reservations_policy[ATTR(MAX) + 1] = {
  * Enforcing
  */
 
-/* One member at a time: checking all of them takes too long for one hold of the lock. */
-void dmring_reservations_enforce(struct dmring_ring *ring)
+/* Comparing all names with all reservations takes too long for one hold of the lock. */
+static void enforce_on(struct dmring_ring *ring, u32 id)
 {
 	struct dmring_member *m;
-	u32 id;
+	u64 next = 0;
 
-	for (id = 0; id < ring->cfg.slots; id++) {
-		if (!rcu_access_pointer(ring->table[id]))
-			continue;
+	do {
 		dmring_ring_lock(ring);
 		m = dmring_member_at(ring, id);
-		if (m && dmring_names_trespasses(m))
+		if (m && dmring_names_trespasses(m, &next))
 			dmring_member_leave_locked(m, DMRING_REASON_RESERVED);
+		dmring_ring_unlock(ring);
+		cond_resched();
+	} while (m && next);
+}
+
+void dmring_reservations_enforce(struct dmring_ring *ring)
+{
+	u32 id;
+
+	for (id = 0; id < ring->cfg.slots; id++)
+		if (rcu_access_pointer(ring->table[id]))
+			enforce_on(ring, id);
+}
+
+/* Update the services up to serial number @last. Newer ones were added under the new rules. */
+static void mark_listed(struct dmring_ring *ring, u64 last)
+{
+	struct dmring_service *service;
+	u64 next = 1;
+
+	while (next <= last) {
+		dmring_ring_lock(ring);
+		service = dmring_services_from(ring, next);
+		if (service)
+			service->listed = dmring_names_is_listed(ring, service->name);
+		next = service ? service->serial + 1 : U64_MAX;
 		dmring_ring_unlock(ring);
 		cond_resched();
 	}
@@ -57,14 +82,13 @@ void dmring_reservations_enforce(struct dmring_ring *ring)
 static struct dmring_reservations *install(struct dmring_ring *ring, u8 source,
 					   struct dmring_reservations *all)
 {
-	struct dmring_service *service;
+	u64 last;
 
 	dmring_ring_lock(ring);
 	swap(ring->reserved[source], all);
-	if (ring->direct)
-		list_for_each_entry(service, &ring->direct->services, node)
-			service->listed = dmring_names_is_listed(ring, service->name);
+	last = ring->direct ? ring->direct->serial : 0;
 	dmring_ring_unlock(ring);
+	mark_listed(ring, last);
 	dmring_reservations_enforce(ring);
 	return all;
 }

@@ -21,22 +21,38 @@
  * Services
  */
 
+static struct hlist_head *bucket_of(struct dmring_direct *d, const char *name)
+{
+	return &d->by_name[dmring_name_hash(name) % DMRING_SERVICE_BUCKETS];
+}
+
 struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name)
 {
 	struct dmring_service *service;
 
-	list_for_each_entry(service, &ring->direct->services, node)
+	hlist_for_each_entry(service, bucket_of(ring->direct, name), hash_node)
 		if (!memcmp(service->name, name, DMRING_NAME_SIZE))
+			return service;
+	return NULL;
+}
+
+struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial)
+{
+	struct dmring_service *service;
+
+	list_for_each_entry(service, &ring->direct->services, node)
+		if (service->serial >= serial)
 			return service;
 	return NULL;
 }
 
 static struct dmring_offer *find_offer(struct dmring_member *m, const char *name)
 {
+	const struct dmring_service *service = dmring_services_find(m->ring, name);
 	struct dmring_offer *offer;
 
 	list_for_each_entry(offer, &m->offers, member_node)
-		if (!memcmp(offer->service->name, name, DMRING_NAME_SIZE))
+		if (offer->service == service)
 			return offer;
 	return NULL;
 }
@@ -45,19 +61,52 @@ static void service_changed(struct dmring_ring *ring, struct dmring_service *ser
 {
 	if (!dmring_ring_is_network(ring))
 		return;
-	ring->direct->dirty_services += !service->dirty;
-	service->dirty = true;
+	if (list_empty(&service->dirty_node) || service->withheld)
+		list_move_tail(&service->dirty_node, &ring->direct->dirty_services);
+	service->withheld = false;
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+}
+
+static struct dmring_service *new_service(const char *name)
+{
+	struct dmring_service *service = kzalloc(sizeof(*service), GFP_KERNEL_ACCOUNT);
+
+	if (!service)
+		return NULL;
+	INIT_LIST_HEAD(&service->dirty_node);
+	INIT_LIST_HEAD(&service->awaited_node);
+	INIT_LIST_HEAD(&service->offers);
+	INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_CALL]);
+	INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_ONE_WAY]);
+	memcpy(service->name, name, sizeof(service->name));
+	return service;
+}
+
+static void add_service(struct dmring_ring *ring, struct dmring_service *service)
+{
+	struct dmring_direct *d = ring->direct;
+
+	service->listed = dmring_names_is_listed(ring, service->name);
+	service->serial = ++d->serial;
+	list_add_tail(&service->node, &d->services);
+	hlist_add_head(&service->hash_node, bucket_of(d, service->name));
+	d->announcer.names++;
 }
 
 /* A service without servers stays until that is announced and its departed servers are drained. */
 static void put_service(struct dmring_ring *ring, struct dmring_service *service)
 {
-	if (service->members || service->leaving || service->dirty)
+	if (service->members || service->leaving || !list_empty(&service->dirty_node))
 		return;
 	list_del(&service->node);
-	ring->direct->service_count--;
+	hlist_del(&service->hash_node);
+	list_del(&service->awaited_node);
+	ring->direct->announcer.names--;
 	kfree(service);
+	/* that may have made room for another name */
+	if (!list_empty(&ring->direct->withheld))
+		service_changed(ring, list_first_entry(&ring->direct->withheld,
+						       struct dmring_service, dirty_node));
 }
 
 /* Remove one server. If it was the last, its waiters would wait in vain, so retry them. */
@@ -76,7 +125,6 @@ static void remove_server(struct dmring_ring *ring, const struct dmring_offer *o
 static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 			struct dmring_service **service, struct dmring_offer *offer)
 {
-	struct dmring_direct *d = m->ring->direct;
 	struct dmring_service *s = dmring_services_find(m->ring, args->service);
 	int err;
 
@@ -91,13 +139,12 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 	if (!s) {
 		s = *service;
 		*service = NULL;
-		s->listed = dmring_names_is_listed(m->ring, s->name);
-		list_add_tail(&s->node, &d->services);
-		d->service_count++;
+		add_service(m->ring, s);
 	}
 	offer->service = s;
 	offer->member = m;
 	offer->flags = args->flags;
+	offer->serial = ++m->ring->direct->serial;
 	offer->handle = m->next_offer++;
 	args->handle = offer->handle;
 	s->members++;
@@ -110,15 +157,11 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 
 static int offer(struct dmring_member *m, struct dmring_ioc_offer *args)
 {
-	struct dmring_service *service = kzalloc(sizeof(*service), GFP_KERNEL_ACCOUNT);
+	struct dmring_service *service = new_service(args->service);
 	struct dmring_offer *new = kzalloc(sizeof(*new), GFP_KERNEL_ACCOUNT);
 	int err = -ENOMEM;
 
 	if (service && new) {
-		INIT_LIST_HEAD(&service->offers);
-		INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_CALL]);
-		INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_ONE_WAY]);
-		memcpy(service->name, args->service, sizeof(service->name));
 		dmring_ring_lock(m->ring);
 		err = offer_locked(m, args, &service, new);
 		dmring_ring_unlock(m->ring);
@@ -470,7 +513,7 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 		u32 n = dmring_direct_busy(service);
 
 		busy |= n;
-		if (is_significant(n, service->busy_announced))
+		if (!service->withheld && is_significant(n, service->busy_announced))
 			service_changed(ring, service);
 	}
 	d->busy_at = busy ? now + LOAD_INTERVAL_NS : U64_MAX;
@@ -479,21 +522,26 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 
 struct dmring_service *dmring_services_due(struct dmring_ring *ring)
 {
-	struct dmring_service *service;
+	struct dmring_direct *d = ring->direct;
+	struct dmring_service *service, *next;
 
-	if (!ring->direct->dirty_services)
-		return NULL;
-	list_for_each_entry(service, &ring->direct->services, node)
-		if (service->dirty)
+	list_for_each_entry_safe(service, next, &d->dirty_services, dirty_node) {
+		dmring_direct_version(ring);
+		if (dmring_offers_may_announce(&d->announcer, service->exposed, service->members))
 			return service;
+		list_move_tail(&service->dirty_node, &d->withheld);
+		service->withheld = true;
+		ring->stats.events_lost++;
+	}
 	return NULL;
 }
 
 void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy)
 {
-	service->dirty = false;
+	list_del_init(&service->dirty_node);
+	service->exposed = dmring_offers_announced(&ring->direct->announcer, service->exposed,
+						   service->members);
 	service->busy_announced = busy;
-	ring->direct->dirty_services--;
 	put_service(ring, service);
 }
 

@@ -10,6 +10,7 @@
  * Locking: ring->lock.
  */
 #include <linux/ktime.h>
+#include <linux/slab.h>
 
 #include "member.h"
 #include "proxy/thread.h"
@@ -233,6 +234,21 @@ static void due(void *ring)
 	dmring_thread_kick(ring, DMRING_WORK_PUMP);
 }
 
+static u16 version(void *ring)
+{
+	return dmring_direct_version(ring);
+}
+
+static void *alloc(void *ring, size_t size)
+{
+	return dmring_direct_alloc(ring, size);
+}
+
+static void release(void *p)
+{
+	kfree(p);
+}
+
 const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.serve = serve,
 	.reassign = reassign,
@@ -243,6 +259,9 @@ const struct dmring_exchange_ops dmring_unicasts_ops = {
 	.retry = retry,
 	.arm_timer = arm_timer,
 	.due = due,
+	.version = version,
+	.alloc = alloc,
+	.free = release,
 };
 
 /*
@@ -323,7 +342,7 @@ u64 dmring_unicasts_expire(struct dmring_ring *ring)
 	if (now >= d->buffered_until)
 		dmring_replies_expire(ring, now);
 	at = min3(t->next_deadline, d->waiting_until, dmring_services_check_load(ring, now));
-	at = min(at, d->buffered_until);
+	at = min3(at, d->buffered_until, dmring_direct_check_memory(ring, now));
 	if (at != U64_MAX)
 		at = max(at, now + CHECK_INTERVAL_NS);
 	d->check_at = at;

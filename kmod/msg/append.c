@@ -110,6 +110,8 @@ bool dmring_append_deliver(struct dmring_ring *ring, u32 budget)
 	while (budget) {
 		u64 before = ring->out_bytes;
 
+		if (ring->direct && !dmring_direct_can_receive(ring))
+			return false;
 		if (!dmring_core_index(&ring->core, &no))
 			return false;
 		deliver(ring, no, dmring_retain_entry(&ring->core.retain, no));

@@ -278,7 +278,7 @@ static void drop_leaving(struct dmring_ring *ring)
 	list_for_each_entry(m, &leaving, node) {
 		dmring_direct_forget(m);
 		if (ring->direct)
-			dmring_exchange_dropped(&ring->direct->exchange, &m->party);
+			dmring_exchange_dropped(&m->party);
 		list_del_init(&m->stall_node);
 	}
 	spin_unlock(&ring->lock);

@@ -569,6 +569,13 @@ static int dump_reservations(struct sk_buff *skb, struct netlink_callback *cb)
 	return dump(skb, cb, dmring_reservations_show);
 }
 
+/* The buffer must hold a whole member, with the names of its services. */
+static int start_members(struct netlink_callback *cb)
+{
+	cb->min_dump_alloc = DMRING_MEMBER_REPLY_MAX;
+	return 0;
+}
+
 static int dump_members(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	return dump(skb, cb, dmring_show_members);
@@ -634,7 +641,8 @@ static const struct genl_ops dmring_ops[] = {
 	DO(PEER_SET, peer_top),
 	DO(PEER_DEL, peer_id_top),
 	SHOW(PEER_GET, NULL, dump_peers, peer_name_top),
-	SHOW(MEMBER_GET, NULL, dump_members, member_name_top),
+	{ .cmd = DMRING_CMD_MEMBER_GET, .start = start_members, .dumpit = dump_members,
+	  .done = dump_done, .policy = member_name_top, .maxattr = DMRING_A_MAX },
 	DO(MEMBER_EVICT, member_id_top),
 	DO(PROXY_ELECT, member_id_top),
 	{ .cmd = DMRING_CMD_VIEW_GET, .doit = do_command, .start = start_views,

@@ -111,6 +111,8 @@ extern const struct nla_policy dmring_view_policy[];
 int dmring_view_do(struct dmring_ring *ring, u8 step, const struct nlattr *nest,
 		   struct nlattr **tb, struct netlink_ext_ack *extack);
 
+/* Maximum size of a member in a dump (bytes). Programs read dumps with buffers of 32 KiB. */
+#define DMRING_MEMBER_REPLY_MAX	(30 << 10)
 /* Maximum size of a view reply (bytes) */
 #define DMRING_VIEW_REPLY_MAX	(24 << 10)
 

@@ -455,6 +455,9 @@ int dmring_show_peers(const struct dmring_show *s, struct dmring_ring *ring, u64
  * Members
  */
 
+/* Room for the names of a member's services; its other attributes need less than 1 KiB. */
+#define SERVICE_BYTES	(DMRING_MEMBER_REPLY_MAX - SZ_1K)
+
 struct member_snapshot {
 	u64 backlog;
 	u64 sent;
@@ -533,11 +536,15 @@ static int put_candidacy(const struct dmring_show *s, const struct member_snapsh
 
 static int put_calls(const struct dmring_show *s, const struct member_snapshot *snap)
 {
-	u32 i;
+	u32 i, bytes = 0;
 
-	for (i = 0; i < snap->offers; i++)
+	for (i = 0; i < snap->offers; i++) {
+		bytes += nla_total_size(strlen(snap->offer[i]) + 1);
+		if (bytes > SERVICE_BYTES)
+			break;
 		if (nla_put_string(s->skb, DMRING_A_MEMBER_SERVICE, snap->offer[i]))
 			return -EMSGSIZE;
+	}
 	return s->admin && (nla_put_u32(s->skb, DMRING_A_MEMBER_CALLS, snap->calls) ||
 			    nla_put_u32(s->skb, DMRING_A_MEMBER_HELD, snap->held));
 }
@@ -577,7 +584,7 @@ static int put_member(const struct dmring_show *s, const struct dmring_ring *rin
 int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
 {
 	/* too large for the stack, because of the service names */
-	struct member_snapshot *snap = kmalloc(sizeof(*snap), GFP_KERNEL);
+	struct member_snapshot *snap = kvmalloc(sizeof(*snap), GFP_KERNEL);
 	struct dmring_show_nest m;
 	int err = 0;
 
@@ -592,6 +599,6 @@ int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u
 		if (err)
 			break;
 	}
-	kfree(snap);
+	kvfree(snap);
 	return err;
 }

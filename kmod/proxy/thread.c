@@ -23,7 +23,6 @@
 #include <linux/kcov.h>
 #include <linux/kthread.h>
 #include <linux/ktime.h>
-#include <linux/memcontrol.h>
 #include <linux/pid.h>
 #include <linux/sched.h>
 #include <linux/sched/isolation.h>
@@ -79,7 +78,6 @@ struct dmring_thread {
 	s64 rt_budget;			/* ns; remaining real-time budget */
 	u64 rt_updated;			/* ns; when the budget was last updated */
 	u64 cpu_charged;		/* ns of CPU time that ring->quota has been charged */
-	struct mem_cgroup *memcg;	/* the creator's, or NULL */
 	/* the KCOV handle of the creator; its type depends on the kernel version */
 	typeof(kcov_common_handle()) kcov;
 	struct completion config_done;
@@ -499,7 +497,7 @@ static int thread_main(void *arg)
 	u64 due = U64_MAX;
 
 	/* charge the thread's allocations to the ring's creator, like the ring itself */
-	set_active_memcg(t->memcg);
+	set_active_memcg(t->ring->memcg);
 	/* otherwise it would send and receive messages that a hibernation image lacks */
 	set_freezable();
 	for (throttle(t); !kthread_freezable_should_stop(NULL); throttle(t)) {
@@ -550,7 +548,6 @@ static void thread_free(struct dmring_thread *t)
 	if (dmring_ring_is_network(t->ring))
 		dmring_neighbours_exit(&t->nb);
 	t->ring->thread = NULL;
-	mem_cgroup_put(t->memcg);
 	kvfree(t);
 }
 
@@ -568,7 +565,6 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	t->mesh_next = DMRING_NEVER;
 	t->coalesce_until = DMRING_NEVER;
 	t->may_use_rt = !ring->quota.account && capable(CAP_SYS_NICE);
-	t->memcg = get_mem_cgroup_from_mm(current->mm);
 	t->kcov = kcov_common_handle();
 	init_completion(&t->config_done);
 	ring->thread = t;

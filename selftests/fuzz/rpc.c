@@ -18,8 +18,6 @@
 #define MEMBERS	4
 #define STEPS	10000	/* operations for one input, with repetitions */
 
-static struct dmring_call calls[DMRING_CALLS_TABLE];
-static struct dmring_host_offer offers[DMRING_OFFERS_TABLE];
 static struct dmring_exchange x;
 static struct dmring_view view;
 
@@ -36,6 +34,8 @@ static struct {
 #define NO_SPACE	0x02
 #define BUFFERS		0x04
 #define TOO_LARGE	0x08
+#define NO_MEMORY	0x10
+#define OLD_HOST	0x20
 
 /*
  * Callbacks
@@ -48,7 +48,7 @@ static int serve(void *unused, const struct dmring_unicast *p, u64 deadline, con
 	if (ring.mood & NO_SERVER)
 		return ESRCH;
 	if (c)
-		dmring_exchange_assign(&x, c, &ring.member[(u8)p->name[0] % MEMBERS], 0);
+		dmring_exchange_assign(c, &ring.member[(u8)p->name[0] % MEMBERS], 0);
 	return 0;
 }
 
@@ -56,7 +56,7 @@ static bool reassign(void *unused, struct dmring_call *c)
 {
 	if (ring.mood & NO_SERVER)
 		return false;
-	dmring_exchange_assign(&x, c, &ring.member[(c->server - ring.member + 1) % MEMBERS], 0);
+	dmring_exchange_assign(c, &ring.member[(c->server - ring.member + 1) % MEMBERS], 0);
 	return true;
 }
 
@@ -86,7 +86,7 @@ static bool notify(void *unused, const struct dmring_call *c, u32 error, u32 fla
 
 static void wait_for_space(void *unused, struct dmring_party *client)
 {
-	FUZZ_ASSERT(client->ends_due);
+	FUZZ_ASSERT(client->ended.count);
 }
 
 /* The module looks the member up by this ID. */
@@ -104,10 +104,20 @@ static void nothing(void *unused)
 {
 }
 
+static u16 version(void *unused)
+{
+	return ring.mood & OLD_HOST ? 5 : 6;
+}
+
+static void *alloc(void *unused, size_t size)
+{
+	return ring.mood & NO_MEMORY ? NULL : malloc(size);
+}
+
 static const struct dmring_exchange_ops exchange_ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
-	.arm_timer = arm_timer, .due = nothing,
+	.arm_timer = arm_timer, .due = nothing, .version = version, .alloc = alloc, .free = free,
 };
 
 /*
@@ -118,8 +128,8 @@ static u32 length(const struct dmring_call_list *list, enum dmring_call_side sid
 {
 	u32 count = 0;
 
-	for (struct dmring_call *c = dmring_calls_first(&x.calls, list); c;
-	     c = dmring_calls_next(&x.calls, c, side))
+	for (struct dmring_call *c = list->head; c;
+	     c = c->next[side])
 		FUZZ_ASSERT(c->state != DMRING_CALL_FREE && ++count <= list->count);
 	FUZZ_ASSERT(count == list->count);
 	return count;
@@ -128,34 +138,34 @@ static u32 length(const struct dmring_call_list *list, enum dmring_call_side sid
 /* Each list has exactly the calls that claim to be in it. */
 static void check_lists(void)
 {
-	u32 clients = 0, servers = 0, ended = 0;
+	u32 clients = 0, servers = 0, due = 0, at = 0;
+	struct dmring_call *c;
 
 	for (struct dmring_party *m = ring.member; m < ring.member + MEMBERS; m++) {
 		clients += length(&m->calls[DMRING_CALL_CLIENT], DMRING_CALL_CLIENT);
 		servers += length(&m->calls[DMRING_CALL_SERVER], DMRING_CALL_SERVER);
-		ended += m->ends_due;
+		due += length(&m->ended, DMRING_CALL_DUE) + length(&m->parts, DMRING_CALL_DUE);
 	}
 	servers += length(&x.calls.notify, DMRING_CALL_SERVER);
 	servers += length(&x.calls.owed, DMRING_CALL_SERVER);
-	for (struct dmring_call *c = calls; c < calls + x.calls.fresh; c++) {
-		if (c->state == DMRING_CALL_FREE)
-			continue;
+	while ((c = dmring_calls_each(&x.calls, &at))) {
 		clients -= !!c->client;
 		servers -= !!c->server + c->owed + (c->state == DMRING_CALL_NOTIFY);
-		ended -= c->state == DMRING_CALL_ENDED;
+		due -= (c->state == DMRING_CALL_ENDED) + c->buffered;
+		FUZZ_ASSERT(c->state != DMRING_CALL_OPEN || !c->deadline ||
+			    c->deadline >= x.calls.next_deadline);
 	}
-	FUZZ_ASSERT(!clients && !servers && !ended);
+	FUZZ_ASSERT(!clients && !servers && !due);
 }
 
 /* The counters agree with the table, and no host exceeds its share of it. */
 static void check_usage(void)
 {
 	struct dmring_host_usage count[HOSTS + 1] = { 0 };
-	u32 used = 0, own = 0, charged = 0, charged_sent[HOSTS + 1] = { 0 };
+	u32 used = 0, own = 0, charged = 0, charged_sent[HOSTS + 1] = { 0 }, at = 0;
+	struct dmring_call *c;
 
-	for (struct dmring_call *c = calls; c < calls + x.calls.fresh; c++) {
-		if (c->state == DMRING_CALL_FREE)
-			continue;
+	while ((c = dmring_calls_each(&x.calls, &at))) {
 		used++;
 		charged += !!c->caller;
 		charged_sent[c->node] += !!c->caller;
@@ -171,8 +181,28 @@ static void check_usage(void)
 
 		FUZZ_ASSERT(use->sent == count[node].sent && use->open == count[node].open);
 		FUZZ_ASSERT(ring.user.sent[use - x.use] == charged_sent[node]);
-		FUZZ_ASSERT(use->extra == count[node].extra && use->open <= DMRING_EXCHANGE_SHARE);
+		FUZZ_ASSERT(use->extra == count[node].extra && use->open <= DMRING_EXCHANGE_QUOTA);
 	}
+}
+
+/* Each call to another host is counted in an offer, and no offer stays without a reason. */
+static void check_offers(void)
+{
+	u32 sent[HOSTS + 1] = { 0 }, names = 0;
+
+	for (struct dmring_host_offer *h = x.offers.oldest; h; h = h->next[DMRING_OFFER_ALL]) {
+		FUZZ_ASSERT(h->members || h->sent);
+		FUZZ_ASSERT(dmring_offers_find(&x.offers, h->node, h->name) == h);
+		sent[h->node] += h->sent;
+		names += !!h->members;
+	}
+	for (u32 i = 0; i < DMRING_HOSTS_MAX; i++) {
+		FUZZ_ASSERT(x.offers.host[i].count <= DMRING_OFFERS_MAX);
+		names -= x.offers.host[i].count;
+	}
+	FUZZ_ASSERT(!names);
+	for (u32 node = HERE + 1; node <= HOSTS; node++)
+		FUZZ_ASSERT(sent[node] == dmring_exchange_use(&x, node)->sent);
 }
 
 /* Another host would close the link after an invalid unicast. */
@@ -192,9 +222,10 @@ static void check_outgoing(const struct dmring_unicast *p)
 /* The number of the call at a small index of the table, or else that index */
 static u64 call_number(struct fuzz_input *in)
 {
+	struct dmring_call_chunk *chunk = x.calls.groups ? x.calls.group[0]->chunk[0] : NULL;
 	u8 i = fuzz_byte(in) % 16;
 
-	return i < x.calls.fresh ? calls[i].no : i;
+	return chunk && chunk->call[i].no ? chunk->call[i].no : i;
 }
 
 /* @buf has @len bytes, like the payload of a record. The core checks the source. */
@@ -207,7 +238,8 @@ static void arrive(const u8 *buf, u32 len)
 		FUZZ_ASSERT(!memcmp(again, buf, dmring_unicast_put(again, &p)));
 		FUZZ_ASSERT(!dmring_unicast_get_head(copy, &p));
 		p.len = len - DMRING_WIRE_UNICAST;
-		dmring_exchange_arrived(&x, &p, NULL, ring.now, next_random(&ring.rnd));
+		if (dmring_exchange_reserve(&x))
+			dmring_exchange_arrived(&x, &p, NULL, ring.now, next_random(&ring.rnd));
 	}
 	free(copy);
 }
@@ -230,7 +262,7 @@ static void op_unicast(struct fuzz_input *in)
 	p.name[0] = fuzz_byte(in);
 	/* Repetitions announce different services. */
 	if (p.name[0] == '*')
-		snprintf(p.name, sizeof(p.name), "%u", ring.steps % 128);
+		snprintf(p.name, sizeof(p.name), "%u", ring.steps % 2048);
 	arrive(buf, dmring_unicast_put(buf, &p) + fuzz_byte(in) * 256);
 }
 
@@ -294,7 +326,7 @@ static void op_call(struct fuzz_input *in)
 	if (c && user)
 		dmring_call_charge(c, user);
 	if (c && local) {
-		dmring_exchange_assign(&x, c, &ring.member[p.name[0] % MEMBERS], 0);
+		dmring_exchange_assign(c, &ring.member[p.name[0] % MEMBERS], 0);
 	} else if (c) {
 		dmring_exchange_send(&x, c, &p, ring.now);
 		check_outgoing(&p);
@@ -371,6 +403,7 @@ static void op_wait(struct fuzz_input *in)
 	ring.now += fuzz_byte(in);
 	if (ring.now >= x.calls.next_deadline)
 		dmring_exchange_expire(&x, ring.now, 1 + fuzz_byte(in));
+	dmring_calls_trim(&x.calls, 8);
 }
 
 static void op_mood(struct fuzz_input *in)
@@ -418,15 +451,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memset(&ring, 0, sizeof(ring));
 	ring.now = 1;
 	view = (struct dmring_view){ .count = HOSTS, .node = { 1, 2, 3, 4 } };
-	dmring_exchange_init(&x, &exchange_ops, NULL, HERE, &view, calls, offers);
+	dmring_exchange_init(&x, &exchange_ops, NULL, HERE, &view);
 	while (in.size)
 		run_operation(&in);
 	check_lists();
 	check_usage();
+	check_offers();
 	for (struct dmring_party *m = ring.member; m < ring.member + MEMBERS; m++) {
 		dmring_exchange_left(&x, m);
-		dmring_exchange_dropped(&x, m);
+		dmring_exchange_dropped(m);
 		FUZZ_ASSERT(!m->calls[DMRING_CALL_SERVER].count);
 	}
+	dmring_exchange_destroy(&x);
+	FUZZ_ASSERT(!x.mem.bytes);
 	return 0;
 }

@@ -6,7 +6,7 @@
 DMRING_CACHE ?= /var/cache/dmring
 KSELFTEST ?= $(DMRING_CACHE)/linux-source-6.1/tools/testing/selftests
 ULIB := ../../ulib
-vpath %.c ../lib ../ulib
+vpath %.c ../lib ../ulib ../net/fixtures ../../kmod/core
 
 CFLAGS ?= -O2 -g
 override CFLAGS += -std=gnu11 -Wall -Wextra -pthread
@@ -28,6 +28,7 @@ crash-points: crash-scenes.o step.o
 crash-points: override LDFLAGS += -Wl,-z,now
 
 racers fuzz-mmap: bystanders.o
+old-host: fake.o wire.o unicast.o text.o
 
 $(ULIB)/libdmring.a: FORCE
 	$(MAKE) -C $(ULIB) libdmring.a

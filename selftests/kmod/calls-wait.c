@@ -13,10 +13,10 @@
 #include "../lib/calls.h"
 #include "../lib/uring.h"
 
-#define CROWD	2	/* clients whose calls fill half of a ring's call table */
-#define HALF	(CROWD * DMRING_CALLS_MAX)
-#define TABLE	(2 * HALF)
-#define SERVERS	(CROWD + 2)	/* theirs, and two for clients within their quota */
+#define HALF	131072	/* of a ring's call table */
+#define CROWD	2	/* clients whose calls fill that */
+#define FULL	(HALF / DMRING_CALLS_MAX)	/* servers that hold those */
+#define SERVERS	(FULL + 2)	/* and two for clients within their quota */
 #define MEMBERS	(4 + CROWD + SERVERS)
 #define SHARE	(HALF / 2 / MEMBERS)	/* of the next quarter */
 
@@ -158,17 +158,14 @@ static unsigned long long busy(void)
 static void hold(struct __test_metadata *_metadata, struct dmring *client, struct dmring *server,
 		 int n)
 {
-	struct dmring_msg m;
 	char name[16];
 	int i;
 
 	snprintf(name, sizeof(name), "held%u", dmring_id(server));
 	ASSERT_EQ(0, dmring_offer(server, name, NULL));
-	for (i = 0; i < n; i++) {
-		ASSERT_EQ(0, dmring_call_start(client, name, "h", 1, i, 0, -1));
-		ASSERT_EQ(0, next(server, &m, WAIT_MS)) TH_LOG("%s %d", name, i);
-		ASSERT_EQ(0, dmring_release(server));
-	}
+	for (i = 0; i < n; i++)
+		ASSERT_TRUE(rig_within(WAIT_MS,
+				       !dmring_call_start(client, name, "h", 1, i, 0, -1)));
 }
 
 /* Half of the table is taken, and @d has used up its share of the other half. */
@@ -177,32 +174,34 @@ static void fill_table(struct __test_metadata *_metadata, FIXTURE_DATA(waiting) 
 	int i;
 
 	for (i = 0; i < SERVERS; i++) {
-		self->server[i] = join(self->name, 0);
+		self->server[i] = join(self->name, 128 << 10);
 		ASSERT_NE(NULL, self->server[i]) TH_LOG("%s", dmring_why());
 	}
 	for (i = 0; i < CROWD; i++) {
 		self->client[i] = join(self->name, 0);
 		ASSERT_NE(NULL, self->client[i]) TH_LOG("%s", dmring_why());
 	}
-	for (i = 0; i < CROWD; i++)
-		hold(_metadata, self->client[i], self->server[i], DMRING_CALLS_MAX);
-	hold(_metadata, self->d, self->server[CROWD], SHARE);
-	ASSERT_EQ(HALF + SHARE, rig_ring_stat(self->name, DMRING_A_STAT_CALLS_OPEN));
+	for (i = 0; i < FULL; i++)
+		hold(_metadata, self->client[i % CROWD], self->server[i], DMRING_CALLS_MAX);
+	hold(_metadata, self->d, self->server[FULL], SHARE);
+	ASSERT_TRUE(are_open(self->name, HALF + SHARE));
 }
 
 /* Whatever one client uses, the others get their share, even after clients have left. */
 TEST_F(waiting, each_client_has_a_quota)
 {
+	struct dmring *other;
 	uint64_t i;
 
 	fill_table(_metadata, self);
+	other = self->server[FULL + 1];
 	ASSERT_EQ(0, dmring_call_start(self->d, "work", "d", 1, 5000, 0, -1));
 	nothing(_metadata, self->s);
-	ASSERT_EQ(0, dmring_offer(self->t, "else", NULL));
+	ASSERT_EQ(0, dmring_offer(other, "else", NULL));
 	for (i = 0; i < SHARE; i++)
-		ASSERT_EQ(0, dmring_call_start(self->c, "else", "c", 1, i, 0, WAIT_MS));
+		ASSERT_EQ(0, dmring_call_start(self->c, "else", "c", 1, i, 0, -1));
 	for (i = 0; i < SHARE; i++) {
-		ASSERT_EQ(0, dmring_reply(self->t, request(_metadata, self->t, "c"), "r", 1));
+		ASSERT_EQ(0, dmring_reply(other, request(_metadata, other, "c"), "r", 1));
 		ends(_metadata, self->c, i, 0, "r");
 	}
 	nothing(_metadata, self->s);
@@ -212,24 +211,17 @@ TEST_F(waiting, each_client_has_a_quota)
 	request(_metadata, self->s, "d");
 }
 
-/* A member that leaves with many unsent requests takes at most half of the table. */
+/* A member that leaves with many unsent requests gets none of the second half of the table. */
 TEST_F(waiting, departed_member_has_no_quota)
 {
-	struct dmring_opts o = { .size = sizeof(o), .flags = DMRING_CALLS, .in_size = 1 << 20 };
-	struct dmring *many;
 	int i;
 
-	ASSERT_EQ(0, dmring_attach(&many, self->name, &o));
-	for (i = 0; i < SERVERS; i++) {
-		self->server[i] = join(self->name, 1 << 18);
-		ASSERT_NE(NULL, self->server[i]) TH_LOG("%s", dmring_why());
-		ASSERT_EQ(0, dmring_offer(self->server[i], "never", NULL));
-	}
-	for (i = 0; i < TABLE; i++)
-		ASSERT_EQ(0, dmring_call_start(many, "never", "n", 1, i, 0, -1)) TH_LOG("%d", i);
-	leave(&many);
-	rig_sleep(200);
-	EXPECT_LE(rig_ring_stat(self->name, DMRING_A_STAT_CALLS_OPEN), HALF);
+	fill_table(_metadata, self);
+	for (i = 0; i < 100; i++)
+		ASSERT_EQ(0, ask(self->d, "d", i, 0, -1));
+	leave(&self->d);
+	EXPECT_TRUE(are_open(self->name, HALF));
+	nothing(_metadata, self->s);
 	ASSERT_EQ(0, dmring_call_start(self->c, "work", "c", 1, 1, 0, WAIT_MS));
 	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "c"), "r", 1));
 	ends(_metadata, self->c, 1, 0, "r");
@@ -350,7 +342,7 @@ TEST_F(waiting, for_space_and_for_a_table_entry)
 	int i;
 
 	fill_table(_metadata, self);
-	hold(_metadata, self->c, self->server[CROWD + 1], SHARE);
+	hold(_metadata, self->c, self->server[FULL + 1], SHARE);
 	memset(text, 'x', sizeof(text));
 	memset(big, 'y', sizeof(big));
 	/* less space than the large request needs */

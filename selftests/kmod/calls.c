@@ -550,7 +550,7 @@ TEST_F(calls, too_long)
 	ends(_metadata, self->s, 3, 0, "short");
 }
 
-/* The limit of requests in flight is per member and does not affect other members. */
+/* The limit of unanswered requests is per server and does not affect other members. */
 TEST_F(calls, a_flood_of_requests)
 {
 	struct dmring *big = join(self->name, 1 << 20);
@@ -576,6 +576,29 @@ TEST_F(calls, a_flood_of_requests)
 	}
 	dmring_detach(big);
 	free(cap);
+}
+
+/* A client with many requests at a stuck server still reaches another, also through the queue. */
+TEST_F(calls, a_stuck_server_delays_no_other)
+{
+	struct dmring *stuck = join(self->name, 1 << 20);
+	const struct dmring_msg *m;
+	uint64_t i;
+
+	ASSERT_NE(NULL, stuck);
+	ASSERT_EQ(0, dmring_offer(stuck, "stuck", NULL));
+	for (i = 0; i < DMRING_CALLS_MAX; i++)
+		ASSERT_TRUE(rig_within(WAIT_MS,
+				       !dmring_call_start(self->c, "stuck", "", 0, i, 0, -1)));
+	for (; i < 20 * DMRING_CALLS_MAX; i++)
+		ASSERT_EQ(0, dmring_call_queue(self->c, "stuck", "", 0, i, 0, -1));
+	ASSERT_EQ(0, dmring_call_queue(self->c, "work", "q", 1, i, 0, -1));
+	ASSERT_TRUE(rig_within(WAIT_MS, dmring_next(self->c, &m, 0) == -ETIMEDOUT &&
+			       !dmring_wait(self->s, DMRING_WAIT_READ, 1, 0)));
+	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "q"), "r", 1));
+	ASSERT_EQ(0, dmring_next(self->c, &m, WAIT_MS));
+	EXPECT_TRUE(m->ref == i && !m->error);
+	dmring_detach(stuck);
 }
 
 TEST_F(calls, names)

@@ -275,13 +275,13 @@ TEST(one_user_cannot_take_all_names)
 
 	ring(.mode = 0666, .uid = ALICE);
 	alice = member(ALICE, "r");
-	EXPECT_EQ(48, offer_many(alice, "a"));
+	EXPECT_EQ(768, offer_many(alice, "a"));
 	EXPECT_EQ(-ENOSPC, dmring_offer(member(ALICE, "r"), "more", NULL));
 	EXPECT_TRUE(strstr(dmring_why(), "its share")) TH_LOG("%s", dmring_why());
 	EXPECT_EQ(0, dmring_offer(member(ALICE, "r"), "a0", NULL));
-	EXPECT_EQ(12, offer_many(member(BOB, "r"), "b"));
+	EXPECT_EQ(192, offer_many(member(BOB, "r"), "b"));
 	EXPECT_EQ(-ENOSPC, dmring_offer(alice, "b0", NULL));
-	EXPECT_EQ(4, offer_many(member(ROOT, "r"), "r"));
+	EXPECT_EQ(64, offer_many(member(ROOT, "r"), "r"));
 }
 
 /* The ring's peer is absent, so withdrawn names wait for their announcement. */
@@ -299,10 +299,10 @@ TEST(withdrawn_names_count)
 		if (!dmring_offer(alice, name, NULL))
 			dmring_withdraw(alice, name);
 	}
-	EXPECT_EQ(12, offer_many(member(BOB, "r"), "b"));
+	EXPECT_EQ(192, offer_many(member(BOB, "r"), "b"));
 }
 
-/* With 128 hosts, each keeps 16 names and 32 statuses of each other host. */
+/* With 128 hosts, each keeps all names and 32 statuses of each other host. */
 TEST(shares_of_a_large_ring)
 {
 	uint64_t lost;
@@ -311,7 +311,7 @@ TEST(shares_of_a_large_ring)
 	ring(.mode = 0666, .node = 1, .log = 4 << 20);
 	for (i = 2; i <= DMRING_HOSTS_MAX; i++)
 		ASSERT_EQ(0, rig_peer_add("r", i, LOOPBACK, 7000 + i));
-	EXPECT_EQ(12, offer_many(member(ALICE, "r"), "a"));
+	EXPECT_EQ(768, offer_many(member(ALICE, "r"), "a"));
 	lost = rig_ring_stat("r", DMRING_A_STAT_EVENTS_LOST);
 	for (i = 0; i < 32; i++)
 		ASSERT_EQ(0, dmring_status_set(member(ALICE, "r"), 0, 0, "alice"));
@@ -336,6 +336,17 @@ TEST(reserved_names_have_room)
 	EXPECT_EQ(-ENOSPC, dmring_offer(alice, "other", NULL));
 	EXPECT_EQ(0, dmring_offer(alice, "shop", NULL));
 	EXPECT_EQ(0, dmring_offer(alice, "shop/", NULL));
+}
+
+TEST(reservation_reaches_the_last_of_many_names)
+{
+	struct dmring *bob;
+
+	ring(.mode = 0666);
+	bob = member(BOB, "r");
+	ASSERT_EQ(768, offer_many(bob, "b"));
+	ASSERT_EQ(0, reserve("r", "b767", ALICE));
+	EXPECT_EQ(-ENOTCONN, dmring_withdraw(bob, "b0"));
 }
 
 static int attach_many(uid_t uid)
@@ -368,35 +379,6 @@ TEST(owner_of_a_private_ring_has_everything)
 	ring(.mode = 0600, .uid = ALICE, .slots = 16);
 	EXPECT_EQ(DMRING_OFFERS_MAX, offer_many(member(ALICE, "r"), "a"));
 	EXPECT_EQ(15, attach_many(ALICE));
-}
-
-/* Without a limit, members with one call each would take the last quarter of the table. */
-TEST(one_user_cannot_take_all_calls)
-{
-	const struct dmring_opts small = {
-		.size = sizeof(small), .flags = DMRING_CALLS | DMRING_SEND_ONLY,
-		.in_size = DMRING_SPACE_MIN, .out_size = DMRING_SPACE_MIN,
-	};
-	struct dmring *server;
-	int i;
-
-	ring(.mode = 0666);
-	for (i = 0; i < 5; i++)
-		ASSERT_EQ(0, dmring_offer(member(ALICE, "r"), "stuck", NULL));
-	server = member(BOB, "r");
-	ASSERT_EQ(0, dmring_offer(server, "work", NULL));
-	call_many(_metadata, ALICE, "r", "stuck", 4096);
-	for (i = 0; i < 1280; i++) {
-		struct dmring *r;
-
-		ASSERT_EQ(0, attach_with(&r, ALICE, "r", &small));
-		ASSERT_EQ(0, dmring_call_start(r, "stuck", "", 0, 1, 0, -1));
-	}
-	ASSERT_TRUE(rig_within(WAIT_MS, open_calls("r") >= 3072));
-	EXPECT_EQ(3072, open_calls("r"));
-	expect_served(_metadata, member(CAROL, "r"), server, "work");
-	call_many(_metadata, CAROL, "r", "work", 128);
-	EXPECT_TRUE(rig_within(WAIT_MS, open_calls("r") == 3072 + 128));
 }
 
 /*
@@ -438,13 +420,13 @@ static int offer_with_both_ids(void)
 {
 	int first = offer_many(attach_inside(0), "a");
 
-	return first + offer_many(attach_inside(1), "b");
+	return first + offer_many(attach_inside(1), "b") != 768;
 }
 
 TEST(subordinate_ids_have_one_share)
 {
 	ring(.mode = 0666);
-	EXPECT_EQ(48, in_namespace_of_alice(offer_with_both_ids));
+	EXPECT_EQ(0, in_namespace_of_alice(offer_with_both_ids));
 }
 
 static int offer_names_of_root(void)

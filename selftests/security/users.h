@@ -53,27 +53,13 @@ static inline int attach_as(struct dmring **r, uid_t uid, const char *ring, uint
 /* Offers "PREFIX0", "PREFIX1" and so on until that fails. Returns how many it offered. */
 static inline int offer_many(struct dmring *r, const char *prefix)
 {
-	char name[DMRING_NAME_SIZE];
+	char name[2 * DMRING_NAME_SIZE];
 	int n = -1;
 
 	do
 		snprintf(name, sizeof(name), "%s%d", prefix, ++n);
 	while (!dmring_offer(r, name, NULL));
 	return n;
-}
-
-/* Queues @count calls without a deadline from new members of @uid, 128 from each. */
-static inline void call_many(struct __test_metadata *_metadata, uid_t uid, const char *ring,
-			     const char *service, int count)
-{
-	struct dmring *r = NULL;
-	int i;
-
-	for (i = 0; i < count; i++) {
-		if (i % 128 == 0)
-			r = member(uid, ring);
-		ASSERT_EQ(0, dmring_call_start(r, service, "", 0, i, 0, -1));
-	}
 }
 
 static inline uint64_t open_calls(const char *ring)

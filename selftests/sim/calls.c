@@ -90,7 +90,7 @@ static void put_request(struct host *h, struct member *m, const struct load *loa
 	u64 at = put_out(h, m, &l);
 
 	if (c)
-		dmring_exchange_assign(&h->calls.x, c, &m->party, at);
+		dmring_exchange_assign(c, &m->party, at);
 	ledger_assigned(h, load, m->actor, moved);
 }
 
@@ -245,7 +245,19 @@ static void due(void *host)
 	calls_soon(h, h->w->now);
 }
 
+static u16 version(void *ring)
+{
+	return dmring_core_version(&((struct host *)ring)->core);
+}
+
+static void *alloc(void *ring, size_t size)
+{
+	(void)ring;
+	return malloc(size);
+}
+
 const struct dmring_exchange_ops calls_ops = {
+	.version = version, .alloc = alloc, .free = free,
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space,
 	.missed = missed, .retry = retry, .arm_timer = arm_timer, .due = due,
@@ -347,7 +359,7 @@ static void send_unicast(struct host *h, const struct way *way, const struct dmr
 /* Does a local client wait for this reply? *@alone: it has left, so the ledger cannot know. */
 static bool is_waited_for(struct host *h, const struct dmring_unicast *p, bool *alone)
 {
-	u64 call = h->calls.call_of[p->no % DMRING_CALLS_TABLE];
+	u64 call = h->calls.call_of[p->no % SIM_CALL_INDEXES];
 	const struct entry *e = call ? ledger_entry(h->w, call) : NULL;
 
 	if (!e || e->no != p->no)
@@ -514,7 +526,7 @@ static bool send_request(struct host *h, struct member *m, const struct space_re
 		dmring_exchange_send(&h->calls.x, c, &p, h->w->now);
 		e->no = c->no;
 		e->dest = dest;
-		h->calls.call_of[c->no % DMRING_CALLS_TABLE] = l->load.call;
+		h->calls.call_of[c->no % SIM_CALL_INDEXES] = l->load.call;
 	}
 	send_unicast(h, &way, &p, &l->load);
 	return true;
@@ -551,7 +563,7 @@ static bool take_request(struct host *h, struct member *m, const struct space_re
 	struct dmring_exchange *x = &h->calls.x;
 	struct member *server;
 	char name[DMRING_NAME_SIZE];
-	u32 node, err = ESRCH, step = 0;
+	u32 node, err = ESRCH;
 	bool remote;
 
 	if (l->deadline && h->w->now >= l->deadline)
@@ -559,7 +571,7 @@ static bool take_request(struct host *h, struct member *m, const struct space_re
 	if (!is_its_turn(h, m))
 		return waits(h, m, l->deadline);
 	name_of(l->load.service, name);
-	remote = dmring_offers_next(&x->offers, name, &step);
+	remote = dmring_offers_first(&x->offers, name);
 	if (l->flags & DMRING_REQUEST_EACH)
 		return take_each(h, m, l, remote);
 	/* The module prefers a local server. The simulator exercises both paths. */

@@ -276,8 +276,8 @@ void members_boot(struct host *h)
 	struct calls *k = &h->calls;
 	u32 i;
 
-	dmring_exchange_init(&k->x, &calls_ops, h, h->no + 1, &h->core.view, k->table,
-			     k->offers);
+	dmring_exchange_destroy(&k->x);
+	dmring_exchange_init(&k->x, &calls_ops, h, h->no + 1, &h->core.view);
 	direct_boot(h);
 	memset(k->member, 0, sizeof(k->member));
 	memset(k->call_of, 0, sizeof(k->call_of));
@@ -350,14 +350,10 @@ void members_view(struct host *h)
 /* Number of servers of @service on host @node, according to this host's table */
 static u32 offered(const struct calls *k, u32 node, u32 service)
 {
-	const struct dmring_offers *o = &k->x.offers;
-	u32 i;
+	const char name[DMRING_NAME_SIZE] = { 'a' + service };
+	const struct dmring_host_offer *h = dmring_offers_find(&k->x.offers, node, name);
 
-	for (i = 0; i < o->fresh; i++)
-		if (o->table[i].members && o->table[i].node == node &&
-		    o->table[i].name[0] == (char)('a' + service))
-			return o->table[i].members;
-	return 0;
+	return h ? h->members : 0;
 }
 
 static bool knows_offers(const struct host *h, const struct host *other)
@@ -394,7 +390,7 @@ bool members_done(const struct host *h)
 	for (i = 0; i < SIM_MEMBERS; i++) {
 		const struct member *m = &k->member[i];
 
-		if (m->there && (!m->attached || m->in_count || m->party.ends_due ||
+		if (m->there && (!m->attached || m->in_count || m->party.ended.count ||
 				 m->party.calls[DMRING_CALL_CLIENT].count ||
 				 m->party.calls[DMRING_CALL_SERVER].count))
 			return false;

@@ -261,10 +261,10 @@ struct member {
 	struct held spent;	/* a request that it has already answered */
 };
 
+#define SIM_CALL_INDEXES	8192U	/* more than a simulated host's call table reaches */
+
 struct calls {
 	struct dmring_exchange x;
-	struct dmring_call table[DMRING_CALLS_TABLE];
-	struct dmring_host_offer offers[DMRING_OFFERS_TABLE];
 	struct member member[SIM_MEMBERS];
 	u32 next_tag;
 	u32 turn;
@@ -275,7 +275,7 @@ struct calls {
 	u32 views;		/* delivered */
 	bool lossy;		/* an installed, undelivered view lost messages */
 	bool lost[SIM_HOSTS];
-	u64 call_of[DMRING_CALLS_TABLE];	/* ledger index, by call table index */
+	u64 call_of[SIM_CALL_INDEXES];		/* ledger index, by call table index */
 	u64 heard[SIM_ACTORS];			/* last record number of each sender */
 };
 

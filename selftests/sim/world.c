@@ -407,6 +407,8 @@ void world_free(struct world *w)
 	for (i = 0; i < SIM_HOSTS; i++)
 		if (w->host[i].links.ops)
 			links_free(&w->host[i].links);
+	for (i = 0; i < SIM_HOSTS; i++)
+		dmring_exchange_destroy(&w->host[i].calls.x);
 	net_free(w);
 	daemons_free(w);
 	for (i = 0; i < w->history.life_size; i++)

@@ -516,6 +516,8 @@ TEST_F(calls, limits)
 		EXPECT_EQ(0, dmring_offer(self->b, name, NULL));
 	}
 	EXPECT_EQ(-ENOSPC, dmring_offer(self->b, "one more", NULL));
+	/* the client still reaches the other services */
+	EXPECT_EQ(0, dmring_call_start(self->client, name, NULL, 0, 1, 0, -1));
 	EXPECT_EQ(0, dmring_withdraw(self->b, name));
 	EXPECT_EQ(0, dmring_offer(self->b, "one more", NULL));
 	EXPECT_EQ(-EEXIST, dmring_offer(self->b, "one more", NULL));

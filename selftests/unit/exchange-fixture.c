@@ -5,8 +5,6 @@
 /* Most of the ops are empty. */
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
-struct dmring_call calls_table[DMRING_CALLS_TABLE];
-struct dmring_host_offer offers[DMRING_OFFERS_TABLE];
 struct dmring_exchange x;
 struct dmring_view view;
 
@@ -18,14 +16,14 @@ static int serve(void *of, const struct dmring_unicast *p, u64 deadline, const v
 	ring.served++;
 	ring.deadline = deadline;
 	if (!ring.serve && c)
-		dmring_exchange_assign(&x, c, SERVER, 0);
+		dmring_exchange_assign(c, SERVER, 0);
 	return ring.serve;
 }
 
 static bool reassign(void *of, struct dmring_call *c)
 {
 	if (ring.moves)
-		dmring_exchange_assign(&x, c, OTHER, 0);
+		dmring_exchange_assign(c, OTHER, 0);
 	return ring.moves;
 }
 
@@ -64,11 +62,21 @@ static void arm_timer(void *of, u64 when)
 	ring.looks++;
 }
 
+static u16 version(void *of)
+{
+	return ring.version;
+}
+
+static void *alloc(void *of, size_t size)
+{
+	return ring.no_memory ? NULL : malloc(size);
+}
+
 static const struct dmring_exchange_ops ops = {
 	.serve = serve, .reassign = reassign, .reply = reply, .notify = notify,
 	.wait_for_space = wait_for_space, .missed = missed, .retry = nothing,
 	.arm_timer = arm_timer,
-	.due = nothing,
+	.due = nothing, .version = version, .alloc = alloc, .free = free,
 };
 
 void reset(void)
@@ -76,10 +84,13 @@ void reset(void)
 	u32 i;
 
 	memset(&ring, 0, sizeof(ring));
+	ring.version = DMRING_LIMITS_VERSION;
 	view.count = 2;
 	for (i = 0; i < DMRING_HOSTS_MAX; i++)
 		view.node[i] = HERE + i;
-	dmring_exchange_init(&x, &ops, NULL, HERE, &view, calls_table, offers);
+	dmring_exchange_destroy(&x);
+	CHECK(!x.mem.bytes);
+	dmring_exchange_init(&x, &ops, NULL, HERE, &view);
 }
 
 struct dmring_call *begin(u32 flags, u64 deadline)
@@ -104,7 +115,7 @@ struct dmring_call *held(u32 flags)
 {
 	struct dmring_call *c = begin(flags, 0);
 
-	dmring_exchange_assign(&x, c, SERVER, 0);
+	dmring_exchange_assign(c, SERVER, 0);
 	return c;
 }
 
@@ -136,5 +147,5 @@ void check_empty(void)
 	CHECK(!x.calls.used && !x.calls.notify.count);
 	for (i = 0; i < 3; i++)
 		CHECK(!ring.party[i].calls[0].count && !ring.party[i].calls[1].count &&
-		      !ring.party[i].ends_due);
+		      !ring.party[i].ended.count && !ring.party[i].parts.count);
 }

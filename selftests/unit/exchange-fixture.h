@@ -16,8 +16,6 @@
 #define SERVER (&ring.party[1])
 #define OTHER (&ring.party[2])
 
-extern struct dmring_call calls_table[DMRING_CALLS_TABLE];
-extern struct dmring_host_offer offers[DMRING_OFFERS_TABLE];
 extern struct dmring_exchange x;
 extern struct dmring_view view;
 
@@ -25,7 +23,8 @@ extern struct dmring_view view;
 extern struct exchange_ring {
 	struct dmring_party party[3];
 	int serve, reply;
-	bool full, moves;
+	bool full, moves, no_memory;
+	u16 version;
 	u32 served, replies, told, error, end, missed, wants, looks;
 	u64 deadline;
 } ring;

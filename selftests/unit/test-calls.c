@@ -6,13 +6,27 @@
 #include "unicast.h"
 #include "../lib/random.h"
 
-static struct dmring_call table[DMRING_CALLS_TABLE];
+static bool no_memory;
+
+static void *alloc(void *owner, size_t size)
+{
+	(void)owner;
+	CHECK(size <= 4096);
+	return no_memory ? NULL : memset(malloc(size), 0x5a, size);
+}
+
+static struct dmring_memory mem = { .alloc = alloc, .free = free };
 static struct dmring_calls t;
+static struct dmring_offers o;
 
 static void fresh(void)
 {
-	memset(table, 0x5a, sizeof(table));
-	dmring_calls_init(&t, table);
+	no_memory = false;
+	dmring_calls_destroy(&t);
+	dmring_offers_destroy(&o);
+	CHECK(!mem.bytes);
+	dmring_calls_init(&t, &mem);
+	dmring_offers_init(&o, &mem);
 }
 
 /* A call number is valid only while its call exists, and cannot be guessed. */
@@ -34,22 +48,75 @@ static void numbers(void)
 	dmring_calls_del(&t, a);
 	CHECK(!dmring_calls_find(&t, no) && t.used == 1);
 	/* The entry is reused with another number. */
-	a = dmring_calls_add(&t, 12345ULL << 20);
-	CHECK(a == &table[0] && a->no != no && !dmring_calls_find(&t, no));
+	CHECK(dmring_calls_add(&t, 12345ULL << 24) == a);
+	CHECK(!dmring_calls_find(&t, a->no | 31) && a->no != no && !dmring_calls_find(&t, no));
 }
 
-static void full(void)
+#define GROUP	(DMRING_CALLS_GROUP * DMRING_CALLS_CHUNK)
+#define MANY	(2 * GROUP + 100)
+
+static struct dmring_call *many[MANY];
+
+static void add_many(void)
 {
-	struct dmring_call *c;
 	u32 i;
 
 	fresh();
-	for (i = 0; i < DMRING_CALLS_TABLE; i++)
-		CHECK(dmring_calls_add(&t, i * 77ULL << 13));
-	CHECK(!dmring_calls_add(&t, 1) && t.used == DMRING_CALLS_TABLE);
-	c = &table[4711];
-	dmring_calls_del(&t, c);
-	CHECK(dmring_calls_add(&t, 1) == c && !dmring_calls_add(&t, 1));
+	for (i = 0; i < MANY; i++)
+		many[i] = dmring_calls_add(&t, (u64)i << 24);
+}
+
+static u32 count_each(void)
+{
+	u32 at = 0, count = 0;
+
+	while (dmring_calls_each(&t, &at))
+		count++;
+	return count;
+}
+
+static void growth(void)
+{
+	u32 i;
+
+	add_many();
+	for (i = 0; i < MANY; i++)
+		CHECK(dmring_calls_find(&t, many[i]->no) == many[i]);
+	CHECK(t.groups == 3 && t.chunks == MANY / DMRING_CALLS_CHUNK + 1 && count_each() == MANY);
+	/* Without memory, the free entries are still used. */
+	no_memory = true;
+	while (dmring_calls_reserve(&t))
+		CHECK(dmring_calls_add(&t, 1));
+	CHECK(t.used == t.chunks * DMRING_CALLS_CHUNK && !dmring_calls_add(&t, 1));
+	dmring_calls_del(&t, many[4711]);
+	CHECK(dmring_calls_add(&t, 1) == many[4711] && !dmring_calls_add(&t, 1));
+	fresh();
+	no_memory = true;
+	CHECK(!dmring_calls_add(&t, 1) && !t.groups && !count_each());
+}
+
+/* Empty chunks are freed, and their places are used again. */
+static void trimming(void)
+{
+	u64 gone;
+	u32 i;
+
+	add_many();
+	gone = many[5500]->no;
+	dmring_calls_set_deadline(&t, many[5500], 7);
+	for (i = 0; i < MANY; i++)
+		if (i % 1000 != 999)
+			dmring_calls_del(&t, many[i]);
+	CHECK(dmring_calls_trim(&t, 10) && t.chunks == MANY / DMRING_CALLS_CHUNK + 1 - 10);
+	CHECK(dmring_calls_trim(&t, ~0U) && t.chunks == MANY / 1000 && count_each() == t.chunks);
+	i = 0;
+	CHECK(!dmring_calls_find(&t, gone) && !dmring_calls_expired(&t, 7, &i));
+	for (i = 999; i < MANY; i += 1000)
+		dmring_calls_del(&t, many[i]);
+	CHECK(!dmring_calls_trim(&t, ~0U) && t.chunks == DMRING_CALLS_KEPT);
+	for (i = 0; i < MANY; i++)
+		CHECK(dmring_calls_add(&t, 1));
+	CHECK(t.groups == 3 && count_each() == MANY);
 }
 
 #define SOME 40
@@ -63,11 +130,11 @@ struct model {
 static void same(const struct dmring_call_list *list, const struct model *m,
 		 enum dmring_call_side side)
 {
-	struct dmring_call *c = dmring_calls_first(&t, list);
+	struct dmring_call *c = list->head;
 	u32 i;
 
 	CHECK(list->count == m->count);
-	for (i = 0; i < m->count; i++, c = c ? dmring_calls_next(&t, c, side) : NULL)
+	for (i = 0; i < m->count; i++, c = c ? c->next[side] : NULL)
 		CHECK(c == m->at[i]);
 	CHECK(!c);
 }
@@ -93,13 +160,13 @@ static void lists(void)
 		if (m->count < SOME && next_random(&seed) % 2) {
 			struct dmring_call *c = dmring_calls_add(&t, next_random(&seed));
 
-			dmring_calls_link(&t, &list[k], c, side);
+			dmring_calls_link(&list[k], c, side);
 			m->at[m->count++] = c;
 		} else if (m->count) {
 			u32 i = next_random(&seed) % m->count;
 			struct dmring_call *c = m->at[i];
 
-			dmring_calls_unlink(&t, &list[k], c, side);
+			dmring_calls_unlink(&list[k], c, side);
 			dmring_calls_del(&t, c);
 			model_remove(m, i);
 		}
@@ -112,19 +179,18 @@ static void lists(void)
 static void both_sides(void)
 {
 	struct dmring_call_list client = { 0 }, server = { 0 };
-	struct dmring_call *c;
+	struct dmring_call *c[3];
 	int i;
 
 	fresh();
 	for (i = 0; i < 3; i++) {
-		c = dmring_calls_add(&t, i * 99999ULL << 13);
-		dmring_calls_link(&t, &client, c, DMRING_CALL_CLIENT);
-		dmring_calls_link(&t, &server, c, DMRING_CALL_SERVER);
+		c[i] = dmring_calls_add(&t, i * 99999ULL << 24);
+		dmring_calls_link(&client, c[i], DMRING_CALL_CLIENT);
+		dmring_calls_link(&server, c[i], DMRING_CALL_SERVER);
 	}
-	dmring_calls_unlink(&t, &server, &table[1], DMRING_CALL_SERVER);
+	dmring_calls_unlink(&server, c[1], DMRING_CALL_SERVER);
 	CHECK(client.count == 3 && server.count == 2);
-	CHECK(dmring_calls_next(&t, &table[0], DMRING_CALL_CLIENT) == &table[1]);
-	CHECK(dmring_calls_next(&t, &table[0], DMRING_CALL_SERVER) == &table[2]);
+	CHECK(c[0]->next[DMRING_CALL_CLIENT] == c[1] && c[0]->next[DMRING_CALL_SERVER] == c[2]);
 }
 
 static u64 expire_all(u64 now)
@@ -156,12 +222,30 @@ static void deadlines(void)
 	CHECK(expire_all(99) == 0 && t.next_deadline == 100);
 	CHECK(expire_all(100) == (2 | 16) && t.next_deadline == 300);
 	CHECK(expire_all(400) == 8 && t.next_deadline == 500);
-	table[0].state = DMRING_CALL_ENDED;	/* ended for another reason */
+	t.partial->call[0].state = DMRING_CALL_ENDED;	/* ended for another reason */
 	CHECK(expire_all(1000) == 0 && t.next_deadline == ~0ULL && t.used == 2);
 }
 
-static struct dmring_host_offer offers[DMRING_OFFERS_TABLE];
-static struct dmring_offers o;
+/* Each call of a large table expires at its time. The scan reads only the chunks that are due. */
+static void many_deadlines(void)
+{
+	u32 i, now, due[100] = { 0 };
+	u64 seed = 7;
+
+	add_many();
+	for (i = 0; i < MANY; i++) {
+		now = 1 + i / 200 + next_random(&seed) % 20;
+		many[i]->cookie = 1;
+		dmring_calls_set_deadline(&t, many[i], now);
+		due[now]++;
+	}
+	many[MANY - 1]->deadline = 1;
+	CHECK(expire_all(1) == due[1] && many[MANY - 1]->state == DMRING_CALL_OPEN);
+	many[MANY - 1]->deadline = now;
+	for (now = 2; now < ARRAY_SIZE(due); now++)
+		CHECK(expire_all(now) == due[now] && t.next_deadline > now);
+	CHECK(!t.used && t.next_deadline == ~0ULL);
+}
 
 static void named(char *name, const char *text)
 {
@@ -173,10 +257,9 @@ static u32 next_node(const char *text)
 {
 	char name[DMRING_NAME_SIZE];
 	struct dmring_host_offer *h;
-	u32 step = 0;
 
 	named(name, text);
-	h = dmring_offers_next(&o, name, &step);
+	h = dmring_offers_first(&o, name);
 	if (h)
 		dmring_offers_chosen(&o, h);
 	return h ? h->node : 0;
@@ -194,7 +277,7 @@ static void round_robin(void)
 {
 	u32 i, seen[4] = { 0 };
 
-	dmring_offers_init(&o, offers);
+	fresh();
 	CHECK(!next_node("work"));
 	announce(1, "work", 2);
 	announce(2, "rest", 1);
@@ -209,31 +292,134 @@ static void round_robin(void)
 		CHECK(next_node("work") == 1 && next_node("rest") == 2);
 	announce(1, "work", 0);
 	CHECK(!next_node("work") && !next_node("wor") && !next_node("work "));
-	/* Entries are reused. */
-	announce(9, "new", 1);
-	CHECK(o.fresh == 4 && next_node("new") == 9);
+	announce(2, "rest", 0);
+	CHECK(!mem.bytes);
+}
+
+static void announce_all(u32 node)
+{
+	char name[DMRING_NAME_SIZE];
+	u32 i;
+
+	for (i = 0; i < DMRING_OFFERS_MAX; i++) {
+		snprintf(name, sizeof(name), "s%u", i);
+		announce(node, name, 1);
+	}
 }
 
 static void too_many_offers(void)
 {
 	char name[DMRING_NAME_SIZE];
-	u32 i, node;
 
-	dmring_offers_init(&o, offers);
-	for (i = 0; i < DMRING_OFFERS_MAX; i++) {
-		snprintf(name, sizeof(name), "s%u", i);
-		announce(1, name, 1);
-	}
+	fresh();
+	announce_all(1);
 	named(name, "one more");
 	CHECK(!dmring_offers_may(&o, 1, name) && dmring_offers_may(&o, 2, name));
+	announce(1, "one more", 1);
+	CHECK(o.lost == 1 && !next_node("one more"));
 	named(name, "s5");
 	CHECK(dmring_offers_may(&o, 1, name));
-	for (node = 2; node <= DMRING_OFFERS_TABLE / DMRING_OFFERS_MAX + 1; node++)
-		for (i = 0; i < DMRING_OFFERS_MAX; i++) {
-			snprintf(name, sizeof(name), "s%u", i);
-			announce(node, name, 1);
-		}
-	CHECK(o.fresh == DMRING_OFFERS_TABLE && o.lost == DMRING_OFFERS_MAX);
+	announce(1, "s5", 0);
+	announce(1, "one more", 1);
+	CHECK(o.lost == 1 && next_node("one more") == 1);
+	no_memory = true;
+	announce(2, "s5", 1);
+	CHECK(o.lost == 2 && !next_node("s5"));
+}
+
+/* Names that share a bucket take their turns independently. */
+static void many_offers(void)
+{
+	static const u32 kept[] = { 3, 1 };
+	char name[DMRING_NAME_SIZE];
+	u32 i, node, longest = 0;
+
+	fresh();
+	for (node = 1; node <= 3; node++)
+		announce_all(node);
+	for (i = 0; i < 4 * DMRING_OFFERS_MAX; i++) {
+		snprintf(name, sizeof(name), "s%u", i % DMRING_OFFERS_MAX);
+		CHECK(next_node(name) == 1 + i / DMRING_OFFERS_MAX % 3);
+	}
+	for (i = 0; i < DMRING_OFFERS_BUCKETS; i++) {
+		u32 length = 0;
+
+		for (struct dmring_host_offer *h = o.bucket[i]; h; h = h->next[DMRING_OFFER_BUCKET])
+			length++;
+		longest = max(longest, length);
+	}
+	CHECK(longest > 3 && longest <= 3 * 6);
+	dmring_offers_keep(&o, kept, ARRAY_SIZE(kept));
+	CHECK(next_node("s7") == 3 && next_node("s7") == 1 && next_node("s7") == 3);
+}
+
+/* A dump returns each lasting offer once, oldest first, whatever else changes. */
+static void offers_dump(void)
+{
+	const struct dmring_host_offer *h;
+	char name[DMRING_NAME_SIZE];
+	u32 seen = 0;
+	u64 at;
+
+	fresh();
+	announce_all(1);
+	announce_all(2);
+	for (at = 0; (h = dmring_offers_from(&o, &at)); at++, seen++) {
+		snprintf(name, sizeof(name), "s%u", seen % DMRING_OFFERS_MAX);
+		CHECK(h->node == 1 + seen / DMRING_OFFERS_MAX && !strcmp(h->name, name));
+		CHECK(dmring_offers_from(&o, &at) == h);
+		next_node(name);
+		if (seen % 3 == 0)
+			announce(h->node, name, 0);
+	}
+	CHECK(seen == 2 * DMRING_OFFERS_MAX);
+}
+
+#define NAMES	100
+
+/* Our services, and what a host of version 5 knows of them */
+static struct {
+	struct dmring_announcer a;
+	bool exposed[NAMES], known[NAMES];
+	u32 known_count;
+} ours;
+
+static bool tell(u32 i, u32 members)
+{
+	if (!dmring_offers_may_announce(&ours.a, ours.exposed[i], members))
+		return false;
+	ours.exposed[i] = dmring_offers_announced(&ours.a, ours.exposed[i], members);
+	if (ours.a.version >= DMRING_LIMITS_VERSION)
+		return true;
+	CHECK(ours.known[i] || ours.known_count < DMRING_OFFERS_V5);
+	ours.known_count += !!members - ours.known[i];
+	ours.known[i] = members;
+	return true;
+}
+
+static u32 tell_all(u16 version, u32 names)
+{
+	u32 i, told = 0;
+
+	ours.a.version = version;
+	ours.a.names = names;
+	for (i = 0; i < names; i++)
+		told += tell(i, 1);
+	return told;
+}
+
+static void old_host_joins(void)
+{
+	memset(&ours, 0, sizeof(ours));
+	CHECK(tell_all(6, NAMES) == NAMES && !ours.a.exposed);
+	CHECK(tell_all(5, NAMES) == 63 && tell_all(5, NAMES) == 63);
+	/* Newer hosts learn of every withdrawal. That of a known name makes room for another. */
+	CHECK(tell(99, 0) && !tell(98, 1) && tell(0, 0) && tell(98, 1) && !tell(97, 1));
+	CHECK(tell_all(6, NAMES) == NAMES && !ours.a.exposed);
+	memset(&ours, 0, sizeof(ours));
+	CHECK(tell_all(5, 64) == 64 && tell(5, 2));
+	ours.a.names++;
+	CHECK(!tell(64, 1) && !tell(64, 0) && tell(5, 0) && tell(64, 0));
 }
 
 static u8 wire[DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE];
@@ -373,12 +559,17 @@ static void any_bytes(void)
 
 const struct test call_tests[] = {
 	{ "calls: call numbers cannot be guessed or reused", numbers },
-	{ "calls: a full table", full },
+	{ "calls: the table grows", growth },
+	{ "calls: the table shrinks", trimming },
 	{ "calls: lists", lists },
 	{ "calls: both sides at once", both_sides },
 	{ "calls: deadlines", deadlines },
+	{ "calls: deadlines of a large table", many_deadlines },
 	{ "offers: round-robin", round_robin },
 	{ "offers: too many", too_many_offers },
+	{ "offers: many names on several hosts", many_offers },
+	{ "offers: a dump during changes", offers_dump },
+	{ "offers: a host of version 5 joins", old_host_joins },
 	{ "unicasts: requests", requests },
 	{ "unicasts: replies", replies },
 	{ "unicasts: announcements", announcements },

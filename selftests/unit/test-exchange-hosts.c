@@ -3,8 +3,11 @@
 #include "exchange-fixture.h"
 
 #define OTHERS	2U			/* hosts FAR and FAR + 1 */
-#define SHARE	(DMRING_EXCHANGE_SHARE / OTHERS)
+#define QUOTA	DMRING_EXCHANGE_QUOTA
 #define EXTRA	(DMRING_EXCHANGE_EXTRA / OTHERS)
+
+_Static_assert(DMRING_EXCHANGE_OWN + DMRING_HOSTS_MAX * QUOTA + DMRING_EXCHANGE_EXTRA <
+	       DMRING_CALLS_TABLE, "the table holds the calls of all hosts");
 
 static void installs(u32 a, bool stays_a, u32 b, bool stays_b, bool lossy)
 {
@@ -15,6 +18,20 @@ static void installs(u32 a, bool stays_a, u32 b, bool stays_b, bool lossy)
 	rec.host[1] = (struct dmring_next_host){ .node = a, .stays = stays_a };
 	rec.host[2] = (struct dmring_next_host){ .node = b, .stays = stays_b };
 	dmring_exchange_new_view(&x, &rec, lossy);
+}
+
+static void announce(u32 from, char name, u32 members)
+{
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_OFFER, .from = from, .member = members, .name = { name },
+	};
+
+	dmring_exchange_arrived(&x, &p, NULL, 0, 0);
+}
+
+static void offer(u32 from)
+{
+	announce(from, 'x', 1);
 }
 
 /* A remote client learns that its request was delivered, or why it failed. */
@@ -68,15 +85,15 @@ static void to_each(void)
 /* All requests time out before they arrive. Each still has an entry when its reply comes. */
 static void early_timeout(void)
 {
-	u64 no[SHARE];
+	static u64 no[QUOTA];
 	u32 i;
 
 	reset();
 	view.count = OTHERS + 1;
-	for (i = 0; i < SHARE; i++)
+	for (i = 0; i < QUOTA; i++)
 		no[i] = remote_call(0, 100)->no;
 	dmring_exchange_expire(&x, 100, ~0U);
-	CHECK(ring.told == SHARE && x.failed == SHARE && ring.error == ETIMEDOUT);
+	CHECK(ring.told == QUOTA && x.failed == QUOTA && ring.error == ETIMEDOUT);
 	CHECK(!CLIENT->calls[DMRING_CALL_CLIENT].count && !dmring_exchange_may_send(&x, FAR));
 	/*
 	 * One gets a late reply, one a late reply part, and the rest a timeout from the server's
@@ -87,19 +104,19 @@ static void early_timeout(void)
 	replies(FAR, no[0], 0, 0);
 	CHECK(x.stale == 2);
 	replies(FAR, no[1], DMRING_REPLY_MORE, 0);
-	CHECK(x.stale == 3 && x.calls.used == SHARE - 1);
-	for (i = 1; i < SHARE; i++)
+	CHECK(x.stale == 3 && x.calls.used == QUOTA - 1);
+	for (i = 1; i < QUOTA; i++)
 		replies(FAR, no[i], DMRING_REPLY_RING, ETIMEDOUT);
-	CHECK(x.stale == 3 && !ring.replies && ring.told == SHARE);
+	CHECK(x.stale == 3 && !ring.replies && ring.told == QUOTA);
 	check_empty();
-	CHECK(!x.own && !dmring_exchange_use(&x, FAR)->sent && x.failed == SHARE);
+	CHECK(!x.own && !dmring_exchange_use(&x, FAR)->sent && x.failed == QUOTA);
 	/* A client that does not read, and then leaves */
 	ring.full = true;
 	for (i = 0; i < 3; i++)
 		no[i] = remote_call(0, 100)->no;
 	dmring_exchange_expire(&x, 100, ~0U);
 	replies(FAR, no[0], 0, 0);
-	CHECK(CLIENT->ends_due == 3 && dmring_exchange_use(&x, FAR)->sent == 2 && x.stale == 4);
+	CHECK(CLIENT->ended.count == 3 && dmring_exchange_use(&x, FAR)->sent == 2 && x.stale == 4);
 	dmring_exchange_left(&x, CLIENT);
 	CHECK(x.calls.used == 2 && x.own == 2);
 	replies(FAR, no[1], DMRING_REPLY_RING, ETIMEDOUT);
@@ -107,7 +124,7 @@ static void early_timeout(void)
 	installs(FAR, false, FAR + 1, true, false);
 	dmring_exchange_view(&x);
 	check_empty();
-	CHECK(!x.own && !dmring_exchange_use(&x, FAR)->sent && x.failed == SHARE + 3);
+	CHECK(!x.own && !dmring_exchange_use(&x, FAR)->sent && x.failed == QUOTA + 3);
 }
 
 #define PART	60000U			/* bytes; the window holds two parts */
@@ -123,7 +140,7 @@ static void parts_sent(void)
 
 	reset();
 	request_of(FAR, older);
-	c = dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]);
+	c = SERVER->calls[DMRING_CALL_SERVER].head;
 	for (i = 0; i < 10; i++) {
 		CHECK(dmring_exchange_may_part(c, PART));
 		dmring_exchange_part_sent(c, PART);
@@ -131,7 +148,7 @@ static void parts_sent(void)
 	}
 	dmring_exchange_sent(&x, c, 0);
 	request_of(FAR, paced);
-	c = dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]);
+	c = SERVER->calls[DMRING_CALL_SERVER].head;
 	dmring_exchange_reply_unicast(&x, c, 0, DMRING_REPLY_MORE, &p);
 	CHECK(p.no == paced && p.arg == c->no);
 	for (i = 0; i < 2; i++) {
@@ -235,6 +252,26 @@ static void parts_received(void)
 	check_empty();
 }
 
+/* When buffered parts are dropped, only their calls fail. */
+static void parts_lost(void)
+{
+	struct dmring_call *delivered, *buffered;
+
+	reset();
+	delivered = remote_call(0, 0);
+	buffered = remote_call(0, 0);
+	part(delivered->no, FAR_NO);
+	ring.reply = 1;
+	part(buffered->no, FAR_NO);
+	part(remote_call(0, 100)->no, FAR_NO);
+	ring.full = true;
+	dmring_exchange_expire(&x, 100, 9);
+	CHECK(CLIENT->parts.count == 1 && CLIENT->ended.count == 1);
+	dmring_exchange_lost_parts(&x, CLIENT);
+	CHECK(delivered->state == DMRING_CALL_OPEN && buffered->error == ENOBUFS);
+	CHECK(!CLIENT->parts.count && CLIENT->ended.count == 2);
+}
+
 /* The first reply part does not fit. The entry remains until the last part arrives. */
 static void no_space_for_part(void)
 {
@@ -252,7 +289,7 @@ static void no_space_for_part(void)
 	CHECK(!dmring_exchange_use(&x, FAR)->sent);
 }
 
-/* Failure reports for requests to each server do not use the host's share. */
+/* Failure reports for requests to each server do not use the host's quota. */
 static void misses(void)
 {
 	struct dmring_unicast p = {
@@ -272,7 +309,7 @@ static void misses(void)
 		dmring_exchange_sent(&x, dmring_exchange_due(&x, &p), 0);
 		CHECK(p.member == 5 && !p.no && p.error == EAGAIN);
 	}
-	CHECK(!x.calls.used && !use->extra);
+	CHECK(!x.calls.used && !use->extra && !x.extra);
 	ring.serve = 0;
 	/* A one-way request ends on delivery. */
 	arrives(DMRING_UNICAST_REQUEST, FAR, 7, DMRING_REQUEST_ONE_WAY, 0, 0);
@@ -281,7 +318,7 @@ static void misses(void)
 	CHECK(!x.calls.used && !use->open);
 }
 
-/* A host that exceeds its share does not affect another host. */
+/* A host that exceeds its quota does not affect another host. */
 static void flood(void)
 {
 	struct dmring_unicast p;
@@ -290,20 +327,20 @@ static void flood(void)
 
 	reset();
 	view.count = OTHERS + 1;
-	for (i = 1; i <= SHARE; i++)
+	for (i = 1; i <= QUOTA; i++)
 		request_of(FAR, i);
-	CHECK(ring.served == SHARE && !dmring_exchange_due(&x, &p));
-	/* Requests beyond the share are rejected, */
-	for (; i <= SHARE + EXTRA; i++)
+	CHECK(ring.served == QUOTA && !dmring_exchange_due(&x, &p));
+	/* Requests beyond the quota are rejected, */
+	for (; i <= QUOTA + EXTRA; i++)
 		request_of(FAR, i);
-	CHECK(ring.served == SHARE && !x.dropped);
+	CHECK(ring.served == QUOTA && !x.dropped);
 	/* and further ones are dropped. */
 	request_of(FAR, i);
 	CHECK(x.dropped == 1);
-	for (i = 1; i <= SHARE; i++)
+	for (i = 1; i <= QUOTA; i++)
 		request_of(FAR + 1, i);
-	CHECK(ring.served == 2 * SHARE && x.dropped == 1);
-	for (i = SHARE + 1; i <= SHARE + EXTRA; i++) {
+	CHECK(ring.served == 2 * QUOTA && x.dropped == 1);
+	for (i = QUOTA + 1; i <= QUOTA + EXTRA; i++) {
 		c = dmring_exchange_due(&x, &p);
 		CHECK(c && p.dest == FAR && p.no == i && p.error == EAGAIN);
 		CHECK(p.flags == DMRING_REPLY_RING);
@@ -311,73 +348,55 @@ static void flood(void)
 	}
 	CHECK(!dmring_exchange_due(&x, &p));
 	/* An ended call frees its entry. */
-	c = dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]);
+	c = SERVER->calls[DMRING_CALL_SERVER].head;
 	dmring_exchange_reply_unicast(&x, c, 0, 0, &p);
 	CHECK(p.dest == FAR && p.no == 1);
 	dmring_exchange_sent(&x, c, 0);
-	request_of(FAR, 9999);
-	CHECK(ring.served == 2 * SHARE + 1 && x.dropped == 1);
-	request_of(FAR, 10000);
-	CHECK(ring.served == 2 * SHARE + 1 && dmring_exchange_due(&x, &p) && p.no == 10000);
+	request_of(FAR, 99999);
+	CHECK(ring.served == 2 * QUOTA + 1 && x.dropped == 1);
+	request_of(FAR, 100000);
+	CHECK(ring.served == 2 * QUOTA + 1 && dmring_exchange_due(&x, &p) && p.no == 100000);
 }
 
-/* Install a view of @count hosts in which all hosts stay, or all but the first remote one. */
-static void next_view(u16 count, bool first_stays)
+/* The size of the ring changes no quota, unless a host of version 5 is in it. */
+static void quota_by_version(void)
 {
-	static struct dmring_view_record rec;
-	u16 i, n = first_stays ? 0 : 1;
-
-	rec.count = count;
-	rec.host[0] = (struct dmring_next_host){ .node = HERE, .stays = true };
-	for (i = 1; i < count; i++) {
-		u16 before = i + n;
-
-		rec.host[i].node = before < view.count ? view.node[before] :
-				   view.node[view.count - 1] + 1 + before - view.count;
-		rec.host[i].stays = before < view.count;
-	}
-	dmring_exchange_new_view(&x, &rec, false);
-	view.count = count;
-	for (i = 1; i < count; i++)
-		view.node[i] = rec.host[i].node;
-}
-
-/* Hosts join one by one and fill their shrinking shares. All calls fit the table. */
-static void shares_of_joiners(void)
-{
-	struct dmring_unicast p;
-	u32 i, n = 0;
+	struct dmring_host_usage *use;
 
 	reset();
-	for (;;) {
-		u32 node = view.node[view.count - 1];
+	view.count = DMRING_HOSTS_MAX;
+	use = dmring_exchange_use(&x, FAR);
+	use->sent = QUOTA - 1;
+	CHECK(dmring_exchange_may_send(&x, FAR));
+	ring.version = 5;
+	CHECK(!dmring_exchange_may_send(&x, FAR));
+	view.count = OTHERS + 1;
+	use->sent = 278;
+	CHECK(dmring_exchange_may_send(&x, FAR));
+	use->sent++;
+	CHECK(!dmring_exchange_may_send(&x, FAR));
+}
 
-		for (i = 1; i <= DMRING_EXCHANGE_SHARE / dmring_exchange_others(&x); i++, n++)
-			request_of(node, i);
-		if (view.count == DMRING_HOSTS_MAX)
-			break;
-		next_view(view.count + 1, true);
-		dmring_exchange_view(&x);
+/* After a successful reservation, a unicast needs no more memory. */
+static void no_memory(void)
+{
+	const char name[DMRING_NAME_SIZE] = "x";
+	u32 i;
+
+	reset();
+	ring.no_memory = true;
+	CHECK(!dmring_exchange_reserve(&x) && !begin(0, 0) && !x.own && !x.begun);
+	for (i = 1; i <= 100; i++) {
+		ring.no_memory = false;
+		CHECK(dmring_exchange_reserve(&x));
+		ring.no_memory = true;
+		if (i % 2)
+			request_of(FAR, i);
+		else
+			offer(FAR + i / 2);
 	}
-	CHECK(n > 5 * DMRING_EXCHANGE_SHARE && n <= DMRING_EXCHANGE_OPEN);
-	CHECK(ring.served == n && !x.extra && !x.dropped);
-	for (i = 0; i < DMRING_EXCHANGE_OWN; i++)
-		CHECK(begin(0, 0));
-	/* Each host keeps the share that it had when it joined, and has used it up. */
-	request_of(FAR, n);
-	request_of(FAR + 1, n);
-	CHECK(ring.served == n && x.extra == 2 && !x.dropped);
-	CHECK(dmring_exchange_due(&x, &p) && p.dest == FAR && p.no == n && p.error == EAGAIN);
-	/* An ended call frees its entry. */
-	dmring_exchange_sent(&x, dmring_exchange_due(&x, &p), p.flags);
-	CHECK(x.extra == 1);
-	dmring_exchange_end(&x, dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]),
-			    EOWNERDEAD, DMRING_REPLY_RING);
-	dmring_exchange_sent(&x, dmring_exchange_due(&x, &p), p.flags);
-	dmring_exchange_sent(&x, dmring_exchange_due(&x, &p), p.flags);
-	CHECK(!x.extra && x.calls.used == DMRING_EXCHANGE_OWN + n - 1);
-	request_of(FAR, n);
-	CHECK(ring.served == n + 1);
+	CHECK(ring.served == 50 && !x.dropped && !x.offers.lost && !dmring_exchange_reserve(&x));
+	CHECK(dmring_offers_find(&x.offers, FAR + 50, name));
 }
 
 /* Failure reports to all hosts together cannot fill the table. */
@@ -395,8 +414,7 @@ static void extra_limit(void)
 			dmring_exchange_arrived(&x, &p, NULL, 1000, i);
 		if (view.count == 8)
 			break;
-		next_view(view.count + 1, true);
-		dmring_exchange_view(&x);
+		view.count++;
 	}
 	CHECK(x.extra == DMRING_EXCHANGE_EXTRA && x.calls.used == x.extra && x.dropped);
 }
@@ -409,7 +427,7 @@ static void own_share(void)
 	reset();
 	view.count = OTHERS + 1;
 	first = remote_call(0, 0)->no;
-	for (i = 1; i < SHARE; i++)
+	for (i = 1; i < QUOTA; i++)
 		remote_call(0, 0);
 	CHECK(!dmring_exchange_may_send(&x, FAR) && dmring_exchange_may_send(&x, FAR + 1));
 	replies(FAR + 1, first, 0, 0);
@@ -427,18 +445,18 @@ static void own_share(void)
 /* A client that does not read holds local entries, but no remote quota. */
 static void no_space_for_results(void)
 {
-	u64 no[SHARE];
+	static u64 no[QUOTA];
 	u32 i;
 
 	reset();
 	view.count = OTHERS + 1;
-	for (i = 0; i < SHARE; i++)
+	for (i = 0; i < QUOTA; i++)
 		no[i] = remote_call(0, 0)->no;
 	CHECK(!dmring_exchange_may_send(&x, FAR));
 	ring.full = true;
-	for (i = 0; i < SHARE; i++)
+	for (i = 0; i < QUOTA; i++)
 		replies(FAR, no[i], DMRING_REPLY_RING, EOWNERDEAD);
-	CHECK(CLIENT->ends_due == SHARE && x.own == SHARE);
+	CHECK(CLIENT->ended.count == QUOTA && x.own == QUOTA);
 	CHECK(dmring_exchange_may_send(&x, FAR) && !dmring_exchange_use(&x, FAR)->sent);
 	ring.full = false;
 	dmring_exchange_flush(&x, CLIENT);
@@ -461,18 +479,9 @@ static void many_hosts(void)
 	CHECK(dmring_exchange_use(&x, 2)->open == 1);
 	for (i = 3; i < 1 + DMRING_HOSTS_MAX; i++)
 		dmring_exchange_use(&x, i)->statuses = 1;
-	dmring_exchange_use(&x, i)->others = 2;
-	CHECK(dmring_exchange_use(&x, i++)->others == 2);
+	dmring_exchange_use(&x, i)->sent = 2;
+	CHECK(dmring_exchange_use(&x, i++)->sent == 2);
 	CHECK(!dmring_exchange_use(&x, i) && dmring_exchange_use(&x, 3)->statuses == 1);
-}
-
-static void offer(u32 from)
-{
-	struct dmring_unicast p = {
-		.kind = DMRING_UNICAST_OFFER, .from = from, .member = 1, .name = "x",
-	};
-
-	dmring_exchange_arrived(&x, &p, NULL, 0, 0);
 }
 
 /* Hosts are chosen round-robin, skipping those whose quota is used up. */
@@ -488,14 +497,14 @@ static void host_selection(void)
 	CHECK(!dmring_exchange_choose(&x, name, NULL, &served) && !served);
 	offer(FAR + 1);
 	offer(FAR);
-	for (i = 0; i < SHARE; i++) {
+	for (i = 0; i < QUOTA; i++) {
 		struct dmring_call *c = remote_call(0, 0);
 
 		first = first ?: c;
 	}
 	for (i = 0; i < 3; i++)
 		CHECK(dmring_exchange_choose(&x, name, NULL, &served) == FAR + 1 && served);
-	dmring_exchange_use(&x, FAR + 1)->sent = SHARE;
+	dmring_exchange_use(&x, FAR + 1)->sent = QUOTA;
 	CHECK(!dmring_exchange_choose(&x, name, NULL, &served) && served);
 	CHECK(!dmring_exchange_choose(&x, other, NULL, &served) && !served);
 	dmring_exchange_use(&x, FAR + 1)->sent = 0;
@@ -508,42 +517,96 @@ static void host_selection(void)
 	CHECK(!dmring_exchange_choose(&x, name, NULL, &served) && served);
 }
 
-/* Sends calls of @caller for as long as its share allows. Returns the last one. */
-static struct dmring_call *send_share(struct dmring_caller *caller)
-{
-	const char name[DMRING_NAME_SIZE] = "x";
-	struct dmring_call *c = NULL;
-	struct dmring_unicast p;
-	bool served;
+static u64 last_sent;
 
-	while ((p.dest = dmring_exchange_choose(&x, name, caller, &served))) {
+/* Calls service @name for as long as the shares allow. Returns the number of calls. */
+static u32 send_share(struct dmring_caller *caller, char name)
+{
+	struct dmring_unicast p = { .name = { name } };
+	struct dmring_call *c;
+	bool served;
+	u32 count;
+
+	for (count = 0; (p.dest = dmring_exchange_choose(&x, p.name, caller, &served)); count++) {
 		c = dmring_exchange_begin(&x, NULL, 0, 0, 0, 1);
-		dmring_call_charge(c, caller);
+		if (caller)
+			dmring_call_charge(c, caller);
 		dmring_exchange_send(&x, c, &p, 0);
+		last_sent = c->no;
 	}
-	return c;
+	return count;
+}
+
+/* The rule rounds down by a few entries. */
+static bool is_about(u32 count, u32 expected)
+{
+	return count <= expected && count + 4 >= expected;
 }
 
 /* A user gets three quarters of what the others leave of a host's quota, even without members. */
 static void user_shares(void)
 {
 	struct dmring_caller first = { }, second = { };
-	struct dmring_call *last;
+	char name;
 
 	reset();
-	view.count = OTHERS + 1;
-	offer(FAR);
-	last = send_share(&first);
-	CHECK(first.calls == SHARE * 3 / 4);
-	replies(FAR, last->no, 0, 0);
-	CHECK(first.calls == SHARE * 3 / 4 - 1);
+	for (name = 'a'; name <= 'z'; name++) {
+		announce(FAR, name, 1);
+		send_share(&first, name);
+	}
+	CHECK(first.calls == QUOTA * 3 / 4);
+	replies(FAR, last_sent, 0, 0);
+	CHECK(first.calls == QUOTA * 3 / 4 - 1);
 	CHECK(first.sent[dmring_exchange_use(&x, FAR) - x.use] == first.calls);
-	CHECK(send_share(&first) && first.calls == SHARE * 3 / 4);
-	CHECK(send_share(&second) && second.calls == (SHARE - first.calls) * 3 / 4);
+	CHECK(send_share(&first, 'z') == 1);
+	/* Another user still reaches the service that has most of those calls. */
+	CHECK(send_share(&second, 'a') > 1000);
+	for (name = 'b'; name <= 'z'; name++)
+		send_share(&second, name);
+	CHECK(second.calls == (QUOTA - first.calls) * 3 / 4);
 	offer(FAR + 1);
-	CHECK(send_share(&first) && first.calls == SHARE * 3 / 4 * 2);
+	CHECK(send_share(&first, 'x') > QUOTA / 2);
 	CHECK(dmring_share_allows(0, 1) && !dmring_share_allows(1, 1));
 	CHECK(!dmring_share_allows(0, 0));
+}
+
+/* A service gets three quarters of what the others leave of a quota or of a user's share. */
+static void service_shares(void)
+{
+	struct dmring_caller user = { };
+
+	reset();
+	announce(FAR, 'a', 1);
+	announce(FAR, 'b', 1);
+	CHECK(is_about(send_share(&user, 'a'), QUOTA * 9 / 16) && user.calls >= 16384);
+	CHECK(is_about(send_share(NULL, 'a'), QUOTA * 3 / 16 + 2));
+	replies(FAR, last_sent, 0, 0);
+	/* Its calls still count after it has withdrawn and returned. */
+	announce(FAR, 'a', 0);
+	CHECK(!send_share(NULL, 'a'));
+	announce(FAR, 'a', 1);
+	CHECK(send_share(NULL, 'a') == 1);
+	CHECK(send_share(&user, 'b') > 1000 && send_share(NULL, 'b') > 1000);
+	/* A withdrawn offer goes with its last call. */
+	announce(FAR, 'a', 0);
+	installs(FAR, false, FAR + 1, true, false);
+	dmring_exchange_view(&x);
+	CHECK(!x.offers.oldest && !user.calls);
+	check_empty();
+}
+
+/* A service on many hosts gets a quarter of what the others leave of this host's calls. */
+static void service_on_many_hosts(void)
+{
+	u32 node;
+
+	reset();
+	for (node = FAR; node < FAR + 16; node++) {
+		announce(node, 'a', 1);
+		announce(node, 'b', 1);
+	}
+	CHECK(send_share(NULL, 'a') == DMRING_EXCHANGE_OWN / 4);
+	CHECK(send_share(NULL, 'b') == DMRING_EXCHANGE_OWN * 3 / 16);
 }
 
 /* Delivering a view ends the calls to and from the hosts that did not stay. */
@@ -565,7 +628,7 @@ static void views(void)
 	dmring_exchange_view(&x);
 	CHECK(dmring_exchange_may_send(&x, FAR));
 	CHECK(x.calls.used == 2 && !ring.told && !dmring_exchange_due(&x, &p));
-	CHECK(offers[0].members == 1 && !offers[1].members);
+	CHECK(x.offers.oldest->node == FAR && !x.offers.oldest->next[DMRING_OFFER_ALL]);
 	installs(FAR, true, FAR + 1, true, true);
 	dmring_exchange_view(&x);
 	CHECK(ring.told == 1 && ring.error == EHOSTDOWN && !dmring_calls_find(&x.calls, no));
@@ -587,65 +650,27 @@ static void views_at_once(void)
 	CHECK(dmring_exchange_stays(&x, FAR));
 }
 
-/* Requests sent before a view change are checked against the earlier shares. */
-static void share_before(void)
-{
-	struct dmring_host_usage *use;
-	u32 i, n;
-
-	reset();
-	use = dmring_exchange_use(&x, FAR);
-	/* Requests queued before the change arrive both before and after the view record. */
-	next_view(5, true);
-	for (n = 1; n <= DMRING_EXCHANGE_SHARE / 2; n++)
-		request_of(FAR, n);
-	dmring_exchange_view(&x);
-	next_view(9, true);
-	dmring_exchange_view(&x);
-	for (; n <= DMRING_EXCHANGE_SHARE; n++)
-		request_of(FAR, n);
-	CHECK(ring.served == DMRING_EXCHANGE_SHARE && use->open == ring.served && !x.extra);
-	request_of(FAR, n);
-	CHECK(ring.served == DMRING_EXCHANGE_SHARE && x.extra == 1);
-	/* A host that joined later has always had a smaller share. */
-	for (i = 1; i <= DMRING_EXCHANGE_SHARE / 4 + 1; i++)
-		request_of(FAR + 1, i);
-	CHECK(ring.served == DMRING_EXCHANGE_SHARE + i - 2 && x.extra == 2);
-	/* The first host leaves. Its entries remain until the view is delivered. */
-	use = dmring_exchange_use(&x, FAR + 1);
-	next_view(3, false);
-	request_of(FAR + 1, i++);
-	CHECK(x.extra == 3 && use->open == DMRING_EXCHANGE_SHARE / 4);
-	dmring_exchange_view(&x);
-	CHECK(!dmring_exchange_use(&x, FAR)->others && x.extra == 2);
-	/* The second host then keeps half of the quota, even if more hosts join. */
-	next_view(9, true);
-	dmring_exchange_view(&x);
-	for (n = use->open; n < DMRING_EXCHANGE_SHARE / 2; n++)
-		request_of(FAR + 1, n);
-	CHECK(x.extra == 2 && use->open == DMRING_EXCHANGE_SHARE / 2);
-	request_of(FAR + 1, n);
-	CHECK(x.extra == 3 && use->open == DMRING_EXCHANGE_SHARE / 2);
-}
-
 const struct test exchange_host_tests[] = {
 	{ "exchange: results for remote clients", remote_results },
 	{ "exchange: requests to each server", to_each },
 	{ "exchange: requests that expect no reply", misses },
-	{ "exchange: a host exceeds its share", flood },
+	{ "exchange: a host exceeds its quota", flood },
 	{ "exchange: timeout before the request arrives", early_timeout },
 	{ "exchange: no space for a reply part", no_space_for_part },
 	{ "exchange: reply parts wait for credit", parts_sent },
 	{ "exchange: consumed parts return credit", parts_received },
-	{ "exchange: shares of hosts that join", shares_of_joiners },
+	{ "exchange: buffered parts are dropped", parts_lost },
+	{ "exchange: quota by protocol version", quota_by_version },
+	{ "exchange: no memory", no_memory },
 	{ "exchange: global limit of failure reports", extra_limit },
 	{ "exchange: limits of local calls", own_share },
 	{ "exchange: no space for many results", no_space_for_results },
 	{ "exchange: usage entries are reused", many_hosts },
 	{ "exchange: host selection", host_selection },
 	{ "exchange: shares of users", user_shares },
+	{ "exchange: shares of services", service_shares },
+	{ "exchange: a service on many hosts", service_on_many_hosts },
 	{ "exchange: views", views },
 	{ "exchange: two undelivered views", views_at_once },
-	{ "exchange: shares before and after a view", share_before },
 	{ NULL, NULL },
 };

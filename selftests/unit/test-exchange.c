@@ -21,7 +21,7 @@ static void reply_source(void)
 	CHECK(x.stale == 3 && ring.replies == 1 && x.replied == 1);
 	/* A host cannot answer its own request. */
 	arrives(DMRING_UNICAST_REQUEST, FAR, 77, 0, 0, 0);
-	c = dmring_calls_first(&x.calls, &SERVER->calls[DMRING_CALL_SERVER]);
+	c = SERVER->calls[DMRING_CALL_SERVER].head;
 	CHECK(c && c->peer_no == 77 && c->node == FAR);
 	replies(FAR, c->no, 0, 0);
 	CHECK(x.stale == 4 && ring.replies == 1);
@@ -78,7 +78,7 @@ static void reassignment(void)
 	reset();
 	ring.moves = true;
 	server_dies(DMRING_REQUEST_IDEMPOTENT, false);
-	c = dmring_calls_first(&x.calls, &OTHER->calls[DMRING_CALL_SERVER]);
+	c = OTHER->calls[DMRING_CALL_SERVER].head;
 	CHECK(c && c->server == OTHER && !ring.told);
 	dmring_exchange_end(&x, c, 0, 0);
 	check_empty();
@@ -122,7 +122,7 @@ static void server_is_dropped(void)
 	a = held(DMRING_REQUEST_IDEMPOTENT);
 	b = held(0);
 	dmring_exchange_left(&x, SERVER);
-	dmring_exchange_dropped(&x, SERVER);
+	dmring_exchange_dropped(SERVER);
 	CHECK(!a->server && !b->server && !SERVER->calls[DMRING_CALL_SERVER].count);
 	CHECK(x.calls.used == 2 && !ring.told);
 	memset(SERVER, 0xaa, sizeof(*SERVER));
@@ -193,9 +193,9 @@ static void client_leaves(void)
 	/* The call has ended, but the result is not yet reported. */
 	ring.full = true;
 	dmring_exchange_end(&x, begin(0, 0), EOWNERDEAD, DMRING_REPLY_RING);
-	CHECK(x.calls.used == 1 && CLIENT->ends_due == 1);
+	CHECK(x.calls.used == 1 && CLIENT->ended.count == 1);
 	dmring_exchange_left(&x, CLIENT);
-	CHECK(!x.calls.used && !x.own && !CLIENT->ends_due);
+	CHECK(!x.calls.used && !x.own && !CLIENT->ended.count);
 	/* The client left before its request was processed. */
 	c = dmring_exchange_begin(&x, NULL, 5, 0, 0, 9);
 	CHECK(c && !c->client);
@@ -226,7 +226,7 @@ static void no_space_for_result(void)
 	ring.full = true;
 	no = remote_call(0, 500)->no;
 	dmring_exchange_expire(&x, 500, 9);
-	CHECK(ring.wants == 1 && CLIENT->ends_due == 1 && x.failed == 1);
+	CHECK(ring.wants == 1 && CLIENT->ended.count == 1 && x.failed == 1);
 	dmring_exchange_expire(&x, 900, 9);
 	dmring_exchange_flush(&x, CLIENT);
 	CHECK(ring.wants == 2 && x.calls.used == 1 && x.failed == 1);
@@ -254,9 +254,8 @@ static void deadlines(void)
 	CHECK(x.calls.used == 2 && !x.failed && dmring_exchange_due(&x, &p));
 	CHECK(p.no == 77 && p.error == ETIMEDOUT && p.flags & DMRING_REPLY_RING);
 	reset();
-	begin(0, 100);
+	CHECK(begin(0, 100)->deadline == 100);
 	begin(0, 101);
-	CHECK(calls_table[0].deadline == 100);
 	dmring_exchange_expire(&x, 200, 1);
 	CHECK(ring.told == 1 && x.calls.next_deadline <= 200);
 	dmring_exchange_expire(&x, 200, 1);

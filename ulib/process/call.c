@@ -33,12 +33,14 @@ struct server {
 /**
  * struct offer - a service; calls_lock
  * @node: in the ring's offers
+ * @hash_node: in the ring's by_name
  * @servers: never empty; in round-robin order, next server first
  * @handle: the service number
  * @name: the service name
  */
 struct offer {
 	struct cds_list_head node;
+	struct cds_hlist_node hash_node;
 	struct cds_list_head servers;
 	__u32 handle;
 	char name[DMRING_NAME_SIZE];
@@ -153,11 +155,16 @@ static void send_failure(struct process_member *to, struct unicast *request, int
 
 /* ---- services ---- */
 
+static struct cds_hlist_head *bucket_of(struct process_ring *ring, const char *name)
+{
+	return &ring->by_name[name_hash(name) % OFFER_BUCKETS];
+}
+
 static struct offer *find_offer(struct process_ring *ring, const char *name)
 {
 	struct offer *o;
 
-	cds_list_for_each_entry(o, &ring->offers, node) {
+	cds_hlist_for_each_entry_2(o, bucket_of(ring, name), hash_node) {
 		if (!strcmp(o->name, name))
 			return o;
 	}
@@ -196,6 +203,7 @@ static struct offer *new_offer(struct process_ring *ring, const char *name)
 	o->handle = ++ring->handles;
 	strcpy(o->name, name);
 	cds_list_add_tail(&o->node, &ring->offers);
+	cds_hlist_add_head(&o->hash_node, bucket_of(ring, name));
 	ring->offer_count++;
 	return o;
 }
@@ -205,6 +213,7 @@ static void drop_offer_if_empty(struct process_ring *ring, struct offer *o)
 	if (!cds_list_empty(&o->servers))
 		return;
 	cds_list_del(&o->node);
+	cds_hlist_del(&o->hash_node);
 	ring->offer_count--;
 	free(o);
 }
@@ -331,10 +340,9 @@ static void del_call(struct call *c)
 
 	unassign_server(c);
 	cds_list_del(&c->of_client);
-	c->client->pending_count--;
 	put_unicast(c->request);
 	free(c);
-	/* Both the client and the server can now take another request. */
+	/* The server can now take another request. */
 	dmring_process_wake_senders(ring);
 }
 
@@ -361,12 +369,9 @@ static void set_deadline(struct process_member *m, const struct unicast *request
 
 static int begin_call(struct process_member *m, struct offer *o, struct unicast *u)
 {
-	struct call *c;
+	struct call *c = malloc(sizeof(*c));
 	struct process_member *to;
 
-	if (m->pending_count >= DMRING_CALLS_MAX)
-		return -EAGAIN;
-	c = malloc(sizeof(*c));
 	if (!c)
 		return dmring_fail(-ENOMEM, "cannot send the request: out of memory");
 	to = choose_server(o, u);
@@ -378,7 +383,6 @@ static int begin_call(struct process_member *m, struct offer *o, struct unicast 
 	c->request = get_unicast(u);
 	c->client = m;
 	cds_list_add_tail(&c->of_client, &m->pending);
-	m->pending_count++;
 	assign_server(c, to);
 	set_deadline(m, u);
 	post(to, &u->entry, u);
@@ -463,8 +467,6 @@ static bool would_accept(struct process_member *m, struct offer *o)
 	bool each = q->flags & DMRING_REQUEST_EACH;
 	struct server *s;
 
-	if (!(q->flags & DMRING_REQUEST_ONE_WAY) && m->pending_count >= DMRING_CALLS_MAX)
-		return false;
 	cds_list_for_each_entry(s, &o->servers, node) {
 		if (s->m == m)
 			continue;

@@ -15,6 +15,7 @@
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <urcu-bp.h>
+#include <urcu/hlist.h>
 #include <urcu/list.h>
 #include <urcu/wfcqueue.h>
 
@@ -89,6 +90,8 @@ struct snapshot {
 	struct process_member *m[];
 };
 
+#define OFFER_BUCKETS	256U
+
 /**
  * struct process_ring - an in-process ring
  * @node: in the list of rings; rings_lock
@@ -98,6 +101,7 @@ struct snapshot {
  * @generation: fork generation, so that a child does not see its parent's rings; invariant
  * @calls_lock: protects all request state; nests inside rings_lock
  * @offers: list of services; calls_lock
+ * @by_name: hash table of @offers; calls_lock
  * @offer_count: length of @offers; calls_lock
  * @handles: last service number; calls_lock
  * @caps: last capability; calls_lock
@@ -113,6 +117,7 @@ struct process_ring {
 	__u64 generation;
 	pthread_mutex_t calls_lock;
 	struct cds_list_head offers;
+	struct cds_hlist_head by_name[OFFER_BUCKETS];
 	unsigned int offer_count;
 	__u32 handles;
 	__u64 caps;
@@ -164,7 +169,6 @@ struct blocked_request {
  *
  * Protected by the ring's calls_lock:
  * @pending: own requests in flight, oldest first
- * @pending_count: length of @pending
  * @serving: requests that this member has to answer, oldest first
  * @serving_count: length of @serving
  * @next_deadline: lower bound (ns) of the deadlines in @pending, 0 for none; read without the lock
@@ -206,7 +210,6 @@ struct process_member {
 
 	alignas(SIDE_ALIGN) struct cds_list_head pending;
 	struct cds_list_head serving;
-	unsigned int pending_count;
 	unsigned int serving_count;
 	__u64 next_deadline;
 

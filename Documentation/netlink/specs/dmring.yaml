@@ -694,7 +694,7 @@ attribute-sets:
         name: service
         type: string
         multi-attr: true
-        doc: For each service that it offers.
+        doc: For each service that it offers, up to 29 KiB.
       -
         name: calls
         type: u32

@@ -90,8 +90,8 @@
 #define DMRING_SPACE_MIN	4096U		/* input and output space */
 #define DMRING_SPACE_MAX	(1U << 22)
 #define DMRING_DIRECT_MAX	(60U << 10)	/* payload of a request or a reply (bytes) */
-#define DMRING_CALLS_MAX	1024	/* per member: requests in flight, and being served */
-#define DMRING_OFFERS_MAX	64	/* services per host and ring */
+#define DMRING_CALLS_MAX	1024	/* unanswered requests at one serving member */
+#define DMRING_OFFERS_MAX	1024	/* services per host and ring */
 #define DMRING_STATUS_SIZE	64	/* text of a status, terminating NUL included */
 
 /* mmap offsets; each area is mapped whole, from its start */
@@ -727,8 +727,9 @@ struct dmring_ioc_resign {
  * Errors: -EINVAL unknown flags, nonzero @reserved, an empty name or a control character;
  * -EOPNOTSUPP attached without DMRING_ATTACH_CALLS; -ENAMETOOLONG; -EEXIST this member already
  * serves the name; -ENOENT (with END) it does not serve the name; -ENOSPC this host serves
- * DMRING_OFFERS_MAX names, or the user has its share of them; -EACCES the member has no read
- * permission, the name is reserved for another user, or it is protected as above; -ENOMEM.
+ * DMRING_OFFERS_MAX names (64 while a host of protocol version 5 is in the ring), or the user has
+ * its share of them; -EACCES the member has no read permission, the name is reserved for another
+ * user, or it is protected as above; -ENOMEM.
  */
 struct dmring_ioc_offer {
 	char service[DMRING_NAME_SIZE];

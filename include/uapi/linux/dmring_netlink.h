@@ -391,7 +391,7 @@ enum dmring_attr_member {
 	DMRING_A_MEMBER_SERVED_MS,	/* u64, ms as the proxy */
 	DMRING_A_MEMBER_CARRIED,	/* u64, messages to and from the links as the proxy */
 	DMRING_A_MEMBER_CARRIED_BYTES,	/* u64, of payload */
-	DMRING_A_MEMBER_SERVICE,	/* string, for each service it offers */
+	DMRING_A_MEMBER_SERVICE,	/* string, for each service it offers, up to 29 KiB */
 	DMRING_A_MEMBER_CALLS,		/* u32, its requests in flight */
 	DMRING_A_MEMBER_HELD,		/* u32, requests that it is serving */
 

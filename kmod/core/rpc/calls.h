@@ -11,15 +11,25 @@
  * a member that does not hold the call.
  *
  * Entries are linked into the client's and the server's list (struct dmring_party, embedded in the
- * member), or into the list of results still to be sent to another host. The caller provides all
- * memory. The ring lock protects all state.
+ * member), or into the list of results still to be sent to another host.
+ *
+ * The table grows and shrinks by chunks of one page, and an entry never moves:
+ *
+ *	table --> up to 600 groups --> 256 chunks each --> 30 entries each
+ *
+ * The ring lock protects all state.
  */
 #ifndef DMRING_CORE_RPC_CALLS_H
 #define DMRING_CORE_RPC_CALLS_H
 
+#include "memory.h"
 #include "share.h"
 
-#define DMRING_CALLS_TABLE	8192U	/* entries of a ring instance, a power of two */
+#define DMRING_CALLS_CHUNK	30U	/* entries in a chunk */
+#define DMRING_CALLS_GROUP	256U	/* chunks in a group */
+#define DMRING_CALLS_GROUPS	600U
+#define DMRING_CALLS_TABLE	(DMRING_CALLS_GROUPS * DMRING_CALLS_GROUP * DMRING_CALLS_CHUNK)
+#define DMRING_CALLS_KEPT	4U	/* chunks that dmring_calls_trim() leaves */
 
 enum dmring_call_state {
 	DMRING_CALL_FREE,
@@ -29,23 +39,24 @@ enum dmring_call_state {
 	DMRING_CALL_OVER,	/* ended locally; waiting for the server's host to confirm */
 };
 
-/* The two lists an entry may be in */
+/* The lists that an entry may be in */
 enum dmring_call_side {
 	DMRING_CALL_CLIENT,
 	DMRING_CALL_SERVER,	/* also used for the lists in struct dmring_calls */
+	DMRING_CALL_DUE,	/* the client's @ended or @parts */
 	DMRING_CALL_SIDES
 };
 
 struct dmring_call_list {
-	u32 head;	/* index + 1; 0: empty */
+	struct dmring_call *head;	/* the oldest entry, or NULL */
 	u32 count;
 };
 
 /* A member's calls; embedded in the member and zero-initialised */
 struct dmring_party {
-	struct dmring_call_list calls[DMRING_CALL_SIDES];	/* as client, as server */
-	u32 ends_due;		/* client calls that have ended but are not yet reported */
-	bool parts_due;		/* reply parts may have been consumed without returning credit */
+	struct dmring_call_list calls[DMRING_CALL_SERVER + 1];	/* as client, as server */
+	struct dmring_call_list ended;	/* client calls that have ended but are not yet reported */
+	struct dmring_call_list parts;	/* client calls whose reply parts are buffered */
 };
 
 /**
@@ -61,6 +72,7 @@ struct dmring_party {
  * @server: the serving member; NULL if it is remote or not yet chosen. A server that has left
  *          keeps its calls until its input space is drained.
  * @caller: the local user who is charged with the call, or NULL
+ * @offer: remote server: the entry that counts the call, or NULL
  * @flags: DMRING_REQUEST_*
  * @error: errno of the result, in ENDED and NOTIFY
  * @end: DMRING_REPLY_* of the result, in ENDED and NOTIFY
@@ -69,10 +81,11 @@ struct dmring_party {
  * @answered: the server replied before it left, and the reply is still to be forwarded
  * @owed: @ahead must be returned as credit to the server's host
  * @unpaced: the client's host has turned off flow control for reply parts
+ * @buffered: the call is in its client's @parts
  * @ahead: bytes of reply parts. Remote client: sent, but not yet credited. Local client: received,
  *         but not yet reported to the server's host.
- * @next: list links, index + 1
- * @prev: list links, index + 1
+ * @next: list links
+ * @prev: list links
  */
 struct dmring_call {
 	u64 no;
@@ -86,6 +99,7 @@ struct dmring_call {
 	struct dmring_party *client;
 	struct dmring_party *server;
 	struct dmring_caller *caller;
+	struct dmring_host_offer *offer;
 	u32 node;
 	u16 flags;
 	u16 error;
@@ -95,34 +109,68 @@ struct dmring_call {
 	bool answered : 1;
 	bool owed : 1;
 	bool unpaced : 1;
+	bool buffered : 1;
 	u32 ahead;
-	u32 next[DMRING_CALL_SIDES];
-	u32 prev[DMRING_CALL_SIDES];
+	struct dmring_call *next[DMRING_CALL_SIDES];
+	struct dmring_call *prev[DMRING_CALL_SIDES];
+};
+
+struct dmring_call_chunk {
+	struct dmring_call_chunk *next;	/* in the table's @partial, unless @free is 0 */
+	u32 free;			/* a bit for each free entry */
+	u32 number;			/* position in the table */
+	struct dmring_call call[DMRING_CALLS_CHUNK];
+};
+
+struct dmring_call_group {
+	struct dmring_call_chunk *chunk[DMRING_CALLS_GROUP];	/* NULL: not allocated */
+	u64 earliest[DMRING_CALLS_GROUP];	/* ns: no call of that chunk expires before */
 };
 
 /**
  * struct dmring_calls - the call table
- * @table: DMRING_CALLS_TABLE entries, provided by the caller
- * @free: head of the free list, index + 1
- * @fresh: entries from this index on have never been used
+ * @mem: the allocator (invariant)
+ * @partial: the chunks that have a free entry
+ * @groups: number of groups; they are freed only with the table
+ * @chunks: number of chunks
+ * @vacant: all chunks with a lower number are allocated
  * @used: number of entries in use
  * @next_deadline: no call expires before this time (ns); ~0 for never
  * @notify: calls in DMRING_CALL_NOTIFY, linked through their server side
  * @owed: calls with @owed set, linked through their server side
+ * @group: the groups
+ * @earliest: no call of that group expires before this time (ns)
  */
 struct dmring_calls {
-	struct dmring_call *table;
-	u32 free;
-	u32 fresh;
+	struct dmring_memory *mem;
+	struct dmring_call_chunk *partial;
+	u32 groups;
+	u32 chunks;
+	u32 vacant;
 	u32 used;
 	u64 next_deadline;
 	struct dmring_call_list notify;
 	struct dmring_call_list owed;
+	struct dmring_call_group *group[DMRING_CALLS_GROUPS];
+	u64 earliest[DMRING_CALLS_GROUPS];
 };
 
-void dmring_calls_init(struct dmring_calls *t, struct dmring_call *table);
+void dmring_calls_init(struct dmring_calls *t, struct dmring_memory *mem);
+/* Free all memory, including that of calls in flight. */
+void dmring_calls_destroy(struct dmring_calls *t);
 
-/* Allocate a zeroed OPEN call with a number derived from @rnd. NULL if the table is full. */
+/* Add a chunk. Returns false if the table is full, or if there is no memory. */
+bool dmring_calls_grow(struct dmring_calls *t);
+/* Free at most @budget empty chunks. Returns true if a later call might free more. */
+bool dmring_calls_trim(struct dmring_calls *t, u32 budget);
+
+/* Make sure that the next dmring_calls_add() succeeds. Returns false if it might not. */
+static inline bool dmring_calls_reserve(struct dmring_calls *t)
+{
+	return t->partial || dmring_calls_grow(t);
+}
+
+/* Allocate a zeroed OPEN call with a number derived from @rnd. NULL if the table cannot grow. */
 struct dmring_call *dmring_calls_add(struct dmring_calls *t, u64 rnd);
 /* Free a call, which must not be in any list. */
 void dmring_calls_del(struct dmring_calls *t, struct dmring_call *c);
@@ -134,23 +182,22 @@ static inline bool dmring_call_no_is_paced(u64 no)
 
 /* Look up a call by number. Returns NULL if it does not exist. */
 struct dmring_call *dmring_calls_find(const struct dmring_calls *t, u64 no);
+/* Iterate over all calls. Start with *@at 0; NULL at the end. Calls may be freed meanwhile. */
+struct dmring_call *dmring_calls_each(const struct dmring_calls *t, u32 *at);
 
-void dmring_calls_link(struct dmring_calls *t, struct dmring_call_list *list,
-		       struct dmring_call *c, enum dmring_call_side side);
-void dmring_calls_unlink(struct dmring_calls *t, struct dmring_call_list *list,
-			 struct dmring_call *c, enum dmring_call_side side);
-/* The oldest call of a list, and the call after @c; NULL at the end */
-struct dmring_call *dmring_calls_first(const struct dmring_calls *t,
-				       const struct dmring_call_list *list);
-struct dmring_call *dmring_calls_next(const struct dmring_calls *t, const struct dmring_call *c,
-				      enum dmring_call_side side);
+/* Append @c to a list, and remove it. */
+void dmring_calls_link(struct dmring_call_list *list, struct dmring_call *c,
+		       enum dmring_call_side side);
+void dmring_calls_unlink(struct dmring_call_list *list, struct dmring_call *c,
+			 enum dmring_call_side side);
 
 /* Set the deadline (ns; 0 for none). Returns true if it is now the earliest one. */
 bool dmring_calls_set_deadline(struct dmring_calls *t, struct dmring_call *c, u64 deadline);
 
 /*
- * Return the next expired OPEN call, scanning from index *@at. The caller starts at 0 and ends each
- * returned call. NULL means that the scan is complete and next_deadline is accurate again.
+ * Return the next expired OPEN call, scanning from position *@at. The caller starts at 0 and ends
+ * each returned call. NULL means that the scan is complete and next_deadline is accurate again. The
+ * scan skips the groups and chunks in which no deadline has passed.
  */
 struct dmring_call *dmring_calls_expired(struct dmring_calls *t, u64 now, u32 *at);
 

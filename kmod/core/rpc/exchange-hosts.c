@@ -24,13 +24,13 @@ void dmring_exchange_reply_unicast(const struct dmring_exchange *x, const struct
 
 struct dmring_call *dmring_exchange_due(const struct dmring_exchange *x, struct dmring_unicast *p)
 {
-	struct dmring_call *c = dmring_calls_first(&x->calls, &x->calls.notify);
+	struct dmring_call *c = x->calls.notify.head;
 
 	if (c) {
 		dmring_exchange_reply_unicast(x, c, c->error, c->end, p);
 		return c;
 	}
-	c = dmring_calls_first(&x->calls, &x->calls.owed);
+	c = x->calls.owed.head;
 	if (c)
 		*p = (struct dmring_unicast){
 			.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE,
@@ -42,7 +42,7 @@ struct dmring_call *dmring_exchange_due(const struct dmring_exchange *x, struct 
 static void dequeue_result(struct dmring_exchange *x, struct dmring_call *c)
 {
 	if (c->state == DMRING_CALL_NOTIFY)
-		dmring_calls_unlink(&x->calls, &x->calls.notify, c, DMRING_CALL_SERVER);
+		dmring_calls_unlink(&x->calls.notify, c, DMRING_CALL_SERVER);
 }
 
 void dmring_exchange_sent(struct dmring_exchange *x, struct dmring_call *c, u32 flags)
@@ -104,7 +104,7 @@ static void part_arrived(struct dmring_exchange *x, struct dmring_call *c,
 	if (c->state != DMRING_CALL_OPEN || !c->client)
 		dmring_exchange_unpace(x, c);
 	else if (kept)
-		c->client->parts_due = true;
+		dmring_exchange_set_buffered(c, true);
 	else if (c->ahead >= DMRING_EXCHANGE_AHEAD / 4)
 		dmring_exchange_queue_credit(x, c);
 }
@@ -112,20 +112,17 @@ static void part_arrived(struct dmring_exchange *x, struct dmring_call *c,
 /* The parts buffered for @m are gone: either they were @taken, or their calls fail with ENOBUFS. */
 static void settle_parts(struct dmring_exchange *x, struct dmring_party *m, bool taken)
 {
-	struct dmring_call *c = NULL, *next;
+	struct dmring_call *c;
 
-	if (m->parts_due)
-		c = dmring_calls_first(&x->calls, &m->calls[DMRING_CALL_CLIENT]);
-	for (; c; c = next) {
-		next = dmring_calls_next(&x->calls, c, DMRING_CALL_CLIENT);
+	while ((c = m->parts.head)) {
+		dmring_exchange_set_buffered(c, false);
 		if (!c->node || !c->ahead)
 			continue;
 		if (taken)
 			dmring_exchange_queue_credit(x, c);
-		else if (c->state == DMRING_CALL_OPEN)
+		else
 			dmring_exchange_end(x, c, ENOBUFS, DMRING_END_UNKNOWN);
 	}
-	m->parts_due = false;
 }
 
 void dmring_exchange_consumed(struct dmring_exchange *x, struct dmring_party *m)
@@ -142,17 +139,7 @@ void dmring_exchange_lost_parts(struct dmring_exchange *x, struct dmring_party *
  * From other hosts
  */
 
-/* A host's share. A request delivered before a new view's record was sent under the old share. */
-static u32 share_of(const struct dmring_exchange *x, const struct dmring_host_usage *use)
-{
-	u32 others = dmring_exchange_others(x);
-
-	if (use->others && (x->view_due || use->others < others))
-		others = use->others;
-	return DMRING_EXCHANGE_SHARE / others;
-}
-
-/* Allocate an entry from @node's share. *@extra: the entry only serves to report a failure. */
+/* Allocate an entry from @node's quota. *@extra: the entry only serves to report a failure. */
 static struct dmring_call *remote_entry(struct dmring_exchange *x, u32 node, bool *extra, u64 rnd)
 {
 	struct dmring_host_usage *use = dmring_exchange_use(x, node);
@@ -160,7 +147,7 @@ static struct dmring_call *remote_entry(struct dmring_exchange *x, u32 node, boo
 
 	if (!use)
 		return NULL;
-	*extra = *extra || use->open >= share_of(x, use);
+	*extra = *extra || use->open >= DMRING_EXCHANGE_QUOTA;
 	if (*extra && (x->extra >= DMRING_EXCHANGE_EXTRA ||
 		       use->extra >= DMRING_EXCHANGE_EXTRA / dmring_exchange_others(x)))
 		return NULL;
@@ -177,7 +164,7 @@ static struct dmring_call *remote_entry(struct dmring_exchange *x, u32 node, boo
 static struct dmring_call *remote_call(struct dmring_exchange *x, const struct dmring_unicast *p,
 				       u64 rnd)
 {
-	/* The sending host does not track requests to each server, so they have no share. */
+	/* The sending host does not track requests to each server, so they have no quota. */
 	bool extra = !p->dest;
 	struct dmring_call *c = remote_entry(x, p->from, &extra, rnd);
 
@@ -310,22 +297,6 @@ bool dmring_exchange_stays(const struct dmring_exchange *x, u32 node)
 	return false;
 }
 
-/* The view is about to end: remember for each host the fewest hosts that it has shared with. */
-static void note_others(struct dmring_exchange *x)
-{
-	u32 others = dmring_exchange_others(x);
-	struct dmring_host_usage *use;
-	u16 i;
-
-	for (i = 0; i < x->view->count; i++) {
-		if (x->view->node[i] == x->node)
-			continue;
-		use = dmring_exchange_use(x, x->view->node[i]);
-		if (use && (!use->others || use->others > others))
-			use->others = others;
-	}
-}
-
 void dmring_exchange_new_view(struct dmring_exchange *x, const struct dmring_view_record *rec,
 			      bool lossy)
 {
@@ -339,7 +310,6 @@ void dmring_exchange_new_view(struct dmring_exchange *x, const struct dmring_vie
 			x->kept[n++] = node;
 	}
 	x->kept_count = n;
-	note_others(x);
 	x->view_due = true;
 }
 
@@ -356,20 +326,13 @@ static void lose_host(struct dmring_exchange *x, struct dmring_call *c)
 
 void dmring_exchange_view(struct dmring_exchange *x)
 {
-	u32 i;
+	struct dmring_call *c;
+	u32 at = 0;
 
-	for (i = 0; i < x->calls.fresh; i++) {
-		struct dmring_call *c = &x->calls.table[i];
-
-		if (c->state != DMRING_CALL_FREE && c->node && !dmring_exchange_stays(x, c->node))
+	while ((c = dmring_calls_each(&x->calls, &at)))
+		if (c->node && !dmring_exchange_stays(x, c->node))
 			lose_host(x, c);
-	}
-	for (i = 0; i < DMRING_HOSTS_MAX; i++)
-		if (!dmring_exchange_stays(x, x->use[i].node))
-			x->use[i].others = 0;
-	for (i = 0; i < x->offers.fresh; i++)
-		if (!dmring_exchange_stays(x, x->offers.table[i].node))
-			x->offers.table[i].members = 0;
+	dmring_offers_keep(&x->offers, x->kept, x->kept_count);
 	x->view_due = false;
 	/* A request may have been waiting behind messages that were lost with the view. */
 	x->ops->retry(x->ring);

@@ -12,6 +12,8 @@
 void dmring_exchange_finish(struct dmring_exchange *x, struct dmring_call *c);
 /* Release the call's share of the remote host's quota, and detach it from that host. */
 void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c);
+/* Add the call to its client's list of calls with buffered reply parts, or remove it. */
+void dmring_exchange_set_buffered(struct dmring_call *c, bool buffered);
 /* Queue or cancel a credit update for the server's host. */
 void dmring_exchange_queue_credit(struct dmring_exchange *x, struct dmring_call *c);
 void dmring_exchange_cancel_credit(struct dmring_exchange *x, struct dmring_call *c);

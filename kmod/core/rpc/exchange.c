@@ -3,16 +3,22 @@
 #include "exchange-internal.h"
 
 void dmring_exchange_init(struct dmring_exchange *x, const struct dmring_exchange_ops *ops,
-			  void *ring, u32 node, const struct dmring_view *view,
-			  struct dmring_call *calls, struct dmring_host_offer *offers)
+			  void *ring, u32 node, const struct dmring_view *view)
 {
 	memset(x, 0, sizeof(*x));
-	dmring_calls_init(&x->calls, calls);
-	dmring_offers_init(&x->offers, offers);
+	x->mem = (struct dmring_memory){ .alloc = ops->alloc, .free = ops->free, .owner = ring };
+	dmring_calls_init(&x->calls, &x->mem);
+	dmring_offers_init(&x->offers, &x->mem);
 	x->ops = ops;
 	x->ring = ring;
 	x->node = node;
 	x->view = view;
+}
+
+void dmring_exchange_destroy(struct dmring_exchange *x)
+{
+	dmring_calls_destroy(&x->calls);
+	dmring_offers_destroy(&x->offers);
 }
 
 struct dmring_host_usage *dmring_exchange_use(struct dmring_exchange *x, u32 node)
@@ -22,8 +28,7 @@ struct dmring_host_usage *dmring_exchange_use(struct dmring_exchange *x, u32 nod
 	for (use = x->use; use < x->use + DMRING_HOSTS_MAX; use++) {
 		if (use->node == node)
 			return use;
-		if (!unused && !use->sent && !use->open && !use->extra && !use->statuses &&
-		    !use->others)
+		if (!unused && !use->sent && !use->open && !use->extra && !use->statuses)
 			unused = use;
 		/* The remaining entries have never been used. */
 		if (!use->node)
@@ -38,21 +43,33 @@ struct dmring_host_usage *dmring_exchange_use(struct dmring_exchange *x, u32 nod
  * Lists
  */
 
-static void drop_client(struct dmring_exchange *x, struct dmring_call *c)
+void dmring_exchange_set_buffered(struct dmring_call *c, bool buffered)
+{
+	if (c->buffered == buffered)
+		return;
+	c->buffered = buffered;
+	if (buffered)
+		dmring_calls_link(&c->client->parts, c, DMRING_CALL_DUE);
+	else
+		dmring_calls_unlink(&c->client->parts, c, DMRING_CALL_DUE);
+}
+
+static void drop_client(struct dmring_call *c)
 {
 	if (!c->client)
 		return;
-	dmring_calls_unlink(&x->calls, &c->client->calls[DMRING_CALL_CLIENT], c,
-			    DMRING_CALL_CLIENT);
+	if (c->state == DMRING_CALL_ENDED)
+		dmring_calls_unlink(&c->client->ended, c, DMRING_CALL_DUE);
+	dmring_exchange_set_buffered(c, false);
+	dmring_calls_unlink(&c->client->calls[DMRING_CALL_CLIENT], c, DMRING_CALL_CLIENT);
 	c->client = NULL;
 }
 
-static void drop_server(struct dmring_exchange *x, struct dmring_call *c)
+static void drop_server(struct dmring_call *c)
 {
 	if (!c->server)
 		return;
-	dmring_calls_unlink(&x->calls, &c->server->calls[DMRING_CALL_SERVER], c,
-			    DMRING_CALL_SERVER);
+	dmring_calls_unlink(&c->server->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
 	c->server = NULL;
 }
 
@@ -65,7 +82,7 @@ void dmring_exchange_queue_credit(struct dmring_exchange *x, struct dmring_call 
 	if (c->owed)
 		return;
 	c->owed = true;
-	dmring_calls_link(&x->calls, &x->calls.owed, c, DMRING_CALL_SERVER);
+	dmring_calls_link(&x->calls.owed, c, DMRING_CALL_SERVER);
 	x->ops->due(x->ring);
 }
 
@@ -74,7 +91,7 @@ void dmring_exchange_cancel_credit(struct dmring_exchange *x, struct dmring_call
 	if (!c->owed)
 		return;
 	c->owed = false;
-	dmring_calls_unlink(&x->calls, &x->calls.owed, c, DMRING_CALL_SERVER);
+	dmring_calls_unlink(&x->calls.owed, c, DMRING_CALL_SERVER);
 }
 
 void dmring_exchange_unpace(struct dmring_exchange *x, struct dmring_call *c)
@@ -92,8 +109,11 @@ void dmring_exchange_unpace(struct dmring_exchange *x, struct dmring_call *c)
 
 void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c)
 {
-	struct dmring_host_usage *use = c->node ? dmring_exchange_use(x, c->node) : NULL;
+	struct dmring_host_usage *use;
 
+	if (!c->node)
+		return;
+	use = dmring_exchange_use(x, c->node);
 	dmring_exchange_cancel_credit(x, c);
 	if (use && dmring_call_is_ours(c)) {
 		use->sent--;
@@ -105,6 +125,9 @@ void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c)
 	} else if (use) {
 		use->open--;
 	}
+	if (c->offer)
+		dmring_offers_put(&x->offers, c->offer);
+	c->offer = NULL;
 	c->node = 0;
 }
 
@@ -120,8 +143,8 @@ static void free_call(struct dmring_exchange *x, struct dmring_call *c)
 /* A request may be waiting for the table entry or for the server. */
 void dmring_exchange_finish(struct dmring_exchange *x, struct dmring_call *c)
 {
-	drop_server(x, c);
-	drop_client(x, c);
+	drop_server(c);
+	drop_client(c);
 	free_call(x, c);
 	x->ops->retry(x->ring);
 }
@@ -161,7 +184,7 @@ static void result_delivered(struct dmring_exchange *x, struct dmring_call *c)
 		dmring_exchange_finish(x, c);
 		return;
 	}
-	drop_client(x, c);
+	drop_client(c);
 	c->state = DMRING_CALL_OVER;
 	x->ops->retry(x->ring);
 }
@@ -176,9 +199,10 @@ static void end_local(struct dmring_exchange *x, struct dmring_call *c, u32 erro
 		result_delivered(x, c);
 		return;
 	}
-	drop_server(x, c);
+	drop_server(c);
 	set_result(c, DMRING_CALL_ENDED, error, flags);
-	c->client->ends_due++;
+	dmring_exchange_set_buffered(c, false);
+	dmring_calls_link(&c->client->ended, c, DMRING_CALL_DUE);
 	x->ops->retry(x->ring);
 	x->ops->wait_for_space(x->ring, c->client);
 }
@@ -186,9 +210,9 @@ static void end_local(struct dmring_exchange *x, struct dmring_call *c, u32 erro
 /* Queue the result for the client's host. */
 static void end_remote(struct dmring_exchange *x, struct dmring_call *c, u32 error, u32 flags)
 {
-	drop_server(x, c);
+	drop_server(c);
 	set_result(c, DMRING_CALL_NOTIFY, error, flags);
-	dmring_calls_link(&x->calls, &x->calls.notify, c, DMRING_CALL_SERVER);
+	dmring_calls_link(&x->calls.notify, c, DMRING_CALL_SERVER);
 	x->ops->retry(x->ring);
 	x->ops->due(x->ring);
 }
@@ -203,20 +227,11 @@ void dmring_exchange_end(struct dmring_exchange *x, struct dmring_call *c, u32 e
 
 void dmring_exchange_flush(struct dmring_exchange *x, struct dmring_party *m)
 {
-	struct dmring_call *c, *next;
+	struct dmring_call *c;
 
-	if (!m->ends_due)
-		return;
-	for (c = dmring_calls_first(&x->calls, &m->calls[DMRING_CALL_CLIENT]); c; c = next) {
-		next = dmring_calls_next(&x->calls, c, DMRING_CALL_CLIENT);
-		if (c->state != DMRING_CALL_ENDED)
-			continue;
-		if (!x->ops->notify(x->ring, c, c->error, c->end))
-			break;
-		m->ends_due--;
+	while ((c = m->ended.head) && x->ops->notify(x->ring, c, c->error, c->end))
 		result_delivered(x, c);
-	}
-	if (m->ends_due)
+	if (c)
 		x->ops->wait_for_space(x->ring, m);
 }
 
@@ -237,8 +252,7 @@ struct dmring_call *dmring_exchange_begin(struct dmring_exchange *x, struct dmri
 	c->flags = flags;
 	if (m) {
 		c->client = m;
-		dmring_calls_link(&x->calls, &m->calls[DMRING_CALL_CLIENT], c,
-				  DMRING_CALL_CLIENT);
+		dmring_calls_link(&m->calls[DMRING_CALL_CLIENT], c, DMRING_CALL_CLIENT);
 	}
 	x->begun++;
 	dmring_exchange_set_deadline(x, c, deadline);
@@ -248,43 +262,59 @@ struct dmring_call *dmring_exchange_begin(struct dmring_exchange *x, struct dmri
 /* The most calls in flight to one host */
 static u32 quota_of(const struct dmring_exchange *x)
 {
-	return DMRING_EXCHANGE_SHARE / dmring_exchange_others(x);
+	if (x->ops->version(x->ring) >= DMRING_LIMITS_VERSION)
+		return DMRING_EXCHANGE_QUOTA;
+	return DMRING_EXCHANGE_QUOTA_V5 / dmring_exchange_others(x);
+}
+
+/* What is left of a host's quota. @use may be NULL. */
+static u32 quota_left(const struct dmring_exchange *x, const struct dmring_host_usage *use)
+{
+	u32 quota = quota_of(x);
+
+	/* Until the view record is delivered, it is unknown which calls in flight survive. */
+	return use && !x->view_due && use->sent < quota ? quota - use->sent : 0;
 }
 
 bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node)
 {
-	struct dmring_host_usage *use = dmring_exchange_use(x, node);
-
-	/* Until the view record is delivered, it is unknown which calls in flight survive. */
-	return use && !x->view_due && use->sent < quota_of(x);
+	return quota_left(x, dmring_exchange_use(x, node));
 }
 
-/* Host @node has quota left. */
-static bool has_share(struct dmring_exchange *x, const struct dmring_caller *caller, u32 node)
+/*
+ * A service gets its share of the host's quota. It also gets only a share of a limited user's
+ * share, so that this user can still call other services. The user's calls to the service are not
+ * counted as such; they are at most the user's, and at most the service's.
+ */
+static bool has_share(struct dmring_exchange *x, const struct dmring_host_offer *h,
+		      const struct dmring_caller *limited)
 {
-	const struct dmring_host_usage *use = dmring_exchange_use(x, node);
+	const struct dmring_host_usage *use = dmring_exchange_use(x, h->node);
+	u32 left = quota_left(x, use), held;
 
-	return dmring_share_allows(caller->sent[use - x->use], quota_of(x) - use->sent);
+	if (!dmring_share_allows(h->sent, left))
+		return false;
+	if (!limited)
+		return true;
+	held = limited->sent[use - x->use];
+	return dmring_share_allows(min(held, h->sent), dmring_share_left(held, left));
 }
 
 u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name,
 			   const struct dmring_caller *limited, bool *served)
 {
-	struct dmring_host_offer *h;
-	u32 step = 0;
+	struct dmring_host_offer *h = dmring_offers_first(&x->offers, name);
 
-	*served = false;
-	while ((h = dmring_offers_next(&x->offers, name, &step))) {
-		*served = true;
-		if (x->own >= DMRING_EXCHANGE_OWN)
-			break;
-		if (!dmring_exchange_may_send(x, h->node) ||
-		    (limited && !has_share(x, limited, h->node)))
-			continue;
-		dmring_offers_chosen(&x->offers, h);
-		return h->node;
-	}
-	return 0;
+	*served = h;
+	if (dmring_exchange_is_crowded(x) &&
+	    !dmring_exchange_service_fits(x, dmring_offers_sent(&x->offers, name)))
+		return 0;
+	while (h && !has_share(x, h, limited))
+		h = dmring_offers_next(h);
+	if (!h)
+		return 0;
+	dmring_offers_chosen(&x->offers, h);
+	return h->node;
 }
 
 void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
@@ -296,21 +326,23 @@ void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 	use->sent++;
 	if (c->caller)
 		c->caller->sent[use - x->use]++;
+	c->offer = dmring_offers_find(&x->offers, p->dest, p->name);
+	if (c->offer)
+		c->offer->sent++;
 	p->no = c->no;
 	p->arg = 0;
 	if (c->deadline)
 		p->arg = c->deadline > now ? c->deadline - now : 1;
 }
 
-void dmring_exchange_assign(struct dmring_exchange *x, struct dmring_call *c,
-			    struct dmring_party *m, u64 out_at)
+void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 out_at)
 {
 	/* The call may still be assigned to a server that has left. */
-	drop_server(x, c);
+	drop_server(c);
 	c->out_at = out_at;
 	c->answered = false;
 	c->server = m;
-	dmring_calls_link(&x->calls, &m->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
+	dmring_calls_link(&m->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
 }
 
 struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
@@ -353,8 +385,8 @@ void dmring_exchange_left(struct dmring_exchange *x, struct dmring_party *m)
 	 * No client waits for these calls any more, but local or remote servers still hold them.
 	 * Cancel local ones before they fill the table.
 	 */
-	while ((c = dmring_calls_first(&x->calls, &m->calls[DMRING_CALL_CLIENT]))) {
-		drop_client(x, c);
+	while ((c = m->calls[DMRING_CALL_CLIENT].head)) {
+		drop_client(c);
 		dmring_exchange_unpace(x, c);
 		if (c->state == DMRING_CALL_ENDED && c->node)
 			c->state = DMRING_CALL_OVER;
@@ -363,7 +395,6 @@ void dmring_exchange_left(struct dmring_exchange *x, struct dmring_party *m)
 		else if (!c->node && x->own > DMRING_EXCHANGE_OWN / 2)
 			end_local(x, c, ECANCELED, DMRING_REPLY_RING);
 	}
-	m->ends_due = 0;
 	x->ops->retry(x->ring);
 }
 
@@ -382,8 +413,8 @@ static void end_held(struct dmring_exchange *x, struct dmring_party *m, bool all
 {
 	struct dmring_call *c, *next;
 
-	for (c = dmring_calls_first(&x->calls, &m->calls[DMRING_CALL_SERVER]); c; c = next) {
-		next = dmring_calls_next(&x->calls, c, DMRING_CALL_SERVER);
+	for (c = m->calls[DMRING_CALL_SERVER].head; c; c = next) {
+		next = c->next[DMRING_CALL_SERVER];
 		if ((all || ends_early(c)) && !reassign(x, c))
 			dmring_exchange_end(x, c, EOWNERDEAD, DMRING_END_UNKNOWN);
 	}
@@ -407,12 +438,12 @@ void dmring_exchange_drained(struct dmring_exchange *x, struct dmring_party *m)
 	end_held(x, m, true);
 }
 
-void dmring_exchange_dropped(struct dmring_exchange *x, struct dmring_party *m)
+void dmring_exchange_dropped(struct dmring_party *m)
 {
 	struct dmring_call *c;
 
-	while ((c = dmring_calls_first(&x->calls, &m->calls[DMRING_CALL_SERVER])))
-		drop_server(x, c);
+	while ((c = m->calls[DMRING_CALL_SERVER].head))
+		drop_server(c);
 }
 
 /*
@@ -424,11 +455,6 @@ void dmring_exchange_expire(struct dmring_exchange *x, u64 now, u32 budget)
 	struct dmring_call *c;
 	u32 at = 0;
 
-	while ((c = dmring_calls_expired(&x->calls, now, &at))) {
+	while (budget-- && (c = dmring_calls_expired(&x->calls, now, &at)))
 		dmring_exchange_end(x, c, ETIMEDOUT, DMRING_END_UNKNOWN);
-		if (!--budget) {
-			x->calls.next_deadline = now;
-			break;
-		}
-	}
 }

@@ -32,22 +32,14 @@
 #include "../unicast.h"
 #include "../view.h"
 
-/*
- * Partition of the call table: calls started by local members, calls from other hosts, and entries
- * that only report a failure to another host.
- */
-#define DMRING_EXCHANGE_OWN	(DMRING_CALLS_TABLE / 2)
-#define DMRING_EXCHANGE_OPEN	(DMRING_CALLS_TABLE / 8 * 3)
-#define DMRING_EXCHANGE_EXTRA	(DMRING_CALLS_TABLE / 8)
-
-/*
- * A host may have SHARE / (number of other hosts) calls in flight to one other host. The quota
- * shrinks when hosts join, but started calls remain. The receiver therefore allows each host the
- * largest quota that it has had since it joined. The i-th oldest host has always shared with at
- * least i - 1 others. The total is thus at most SHARE * (1 + 1/2 + ... + 1/(DMRING_HOSTS_MAX - 1)),
- * which is less than OPEN.
- */
-#define DMRING_EXCHANGE_SHARE	(DMRING_EXCHANGE_OPEN * 2 / 11)
+/* Calls in flight from local members, to all hosts together */
+#define DMRING_EXCHANGE_OWN	262144U
+/* Calls in flight from one host to another. Every host accepts this many from every other. */
+#define DMRING_EXCHANGE_QUOTA	32768U
+/* In a ring of version 5, a host's quota is this divided by the number of other hosts. */
+#define DMRING_EXCHANGE_QUOTA_V5	558U
+/* Entries that only report a failure to another host */
+#define DMRING_EXCHANGE_EXTRA	1024U
 
 /* Accounted overhead of a reply part: roughly the memory needed to buffer it */
 #define DMRING_EXCHANGE_PART	256U
@@ -61,10 +53,8 @@
  * @node: node ID
  * @sent: calls in flight to that host
  * @open: calls from that host
- * @extra: calls from that host that exceed its share and will be rejected
+ * @extra: calls from that host that exceed its quota and will be rejected
  * @statuses: status entries of its members; maintained by the caller
- * @others: fewest hosts, itself included, that shared the quota in its past views; 0 if it has
- *	no past view
  */
 struct dmring_host_usage {
 	u32 node;
@@ -72,7 +62,6 @@ struct dmring_host_usage {
 	u32 open;
 	u32 extra;
 	u32 statuses;
-	u32 others;
 };
 
 /* Callbacks. @ring is the pointer given to dmring_exchange_init(). */
@@ -104,18 +93,22 @@ struct dmring_exchange_ops {
 	void (*arm_timer)(void *ring, u64 when);
 	/* A unicast for another host is pending; see dmring_exchange_due(). */
 	void (*due)(void *ring);
+	/* The protocol version that all hosts of the ring support */
+	u16 (*version)(void *ring);
+	/* See struct dmring_memory. */
+	void *(*alloc)(void *ring, size_t size);
+	void (*free)(void *p);
 };
 
 /**
  * struct dmring_exchange - the calls of one host
- * @calls: the call table
- * @offers: services of other hosts
+ * @mem: the allocator of @calls and @offers
  * @ops: (invariant)
  * @ring: argument for the ops (invariant)
  * @node: this host's node ID (invariant)
  * @view: the current view, owned by the caller (the pointer is invariant)
  * @own: calls in flight from local members
- * @extra: remote calls beyond their hosts' shares
+ * @extra: remote calls beyond their hosts' quotas
  * @use: usage per remote host
  * @view_due: a view is installed, but its record is not yet delivered
  * @kept_count: number of entries in @kept
@@ -126,10 +119,11 @@ struct dmring_exchange_ops {
  * @served: total requests delivered to local members
  * @stale: replies that no client waited for, or from a member that did not hold the request
  * @dropped: remote requests dropped for lack of an entry
+ * @calls: the call table
+ * @offers: services of other hosts
  */
 struct dmring_exchange {
-	struct dmring_calls calls;
-	struct dmring_offers offers;
+	struct dmring_memory mem;
 	const struct dmring_exchange_ops *ops;
 	void *ring;
 	u32 node;
@@ -146,14 +140,31 @@ struct dmring_exchange {
 	u64 served;
 	u64 stale;
 	u64 dropped;
+	struct dmring_calls calls;
+	struct dmring_offers offers;
 };
 
-/* @calls and @offers: the tables' memory, see calls.h and offers.h */
 void dmring_exchange_init(struct dmring_exchange *x, const struct dmring_exchange_ops *ops,
-			  void *ring, u32 node, const struct dmring_view *view,
-			  struct dmring_call *calls, struct dmring_host_offer *offers);
+			  void *ring, u32 node, const struct dmring_view *view);
+/* Free the tables. No member may refer to a call any more. */
+void dmring_exchange_destroy(struct dmring_exchange *x);
 
-/* Number of remote hosts that share the quota; at least 1 */
+/*
+ * Allocate what the next dmring_exchange_arrived() may need. If this returns false, the unicast
+ * must wait: a request without an entry would never end.
+ */
+static inline bool dmring_exchange_reserve(struct dmring_exchange *x)
+{
+	return dmring_calls_reserve(&x->calls) && dmring_offers_reserve(&x->offers);
+}
+
+/* Is that memory there already? */
+static inline bool dmring_exchange_has_reserve(const struct dmring_exchange *x)
+{
+	return x->calls.partial && x->offers.spare;
+}
+
+/* Number of remote hosts; at least 1 */
 static inline u32 dmring_exchange_others(const struct dmring_exchange *x)
 {
 	return x->view->count > 2 ? x->view->count - 1 : 1;
@@ -174,7 +185,7 @@ static inline bool dmring_call_is_ours(const struct dmring_call *c)
 
 /*
  * Start a call. @m: the client, or NULL if it has left and gets no result. Returns NULL if too many
- * calls are in flight.
+ * calls are in flight, or if there is no memory.
  */
 struct dmring_call *dmring_exchange_begin(struct dmring_exchange *x, struct dmring_party *m,
 					  u64 cookie, u32 flags, u64 deadline, u64 rnd);
@@ -185,12 +196,26 @@ static inline void dmring_call_charge(struct dmring_call *c, struct dmring_calle
 	caller->calls++;
 }
 
+/*
+ * May a service that holds @held calls of local members get another? One service gets a quarter of
+ * what the others leave of DMRING_EXCHANGE_OWN. That takes no counting while the table is small.
+ */
+static inline bool dmring_exchange_is_crowded(const struct dmring_exchange *x)
+{
+	return x->own >= DMRING_EXCHANGE_OWN / 4;
+}
+
+static inline bool dmring_exchange_service_fits(const struct dmring_exchange *x, u32 held)
+{
+	return 3 * held < DMRING_EXCHANGE_OWN - x->own;
+}
+
 /* Does the quota allow another call to host @node? */
 bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node);
 /*
  * Choose the next host, round-robin, that serves @name and has quota left. Returns its node ID, or
- * 0; *@served then reports whether any host serves @name. @limited, unless NULL, gets only its
- * share of each host's quota.
+ * 0; *@served then reports whether any host serves @name. The service gets only its share of each
+ * host's quota, and so does @limited, unless it is NULL.
  */
 u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name,
 			   const struct dmring_caller *limited, bool *served);
@@ -198,8 +223,7 @@ u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name,
 void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 			  struct dmring_unicast *p, u64 now);
 /* Assign the call to server @m. The request is at @out_at in the server's output space. */
-void dmring_exchange_assign(struct dmring_exchange *x, struct dmring_call *c,
-			    struct dmring_party *m, u64 out_at);
+void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 out_at);
 /* Look up call @no for a reply from @m. If @m does not hold it, count it stale and return NULL. */
 struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
 					 const struct dmring_party *m);
@@ -230,7 +254,7 @@ void dmring_exchange_answered(struct dmring_exchange *x, u64 no, const struct dm
 void dmring_exchange_unanswered(struct dmring_exchange *x, struct dmring_party *m);
 void dmring_exchange_drained(struct dmring_exchange *x, struct dmring_party *m);
 /* Replaces dmring_exchange_drained() when the ring is deleted: drop all references to @m. */
-void dmring_exchange_dropped(struct dmring_exchange *x, struct dmring_party *m);
+void dmring_exchange_dropped(struct dmring_party *m);
 
 /*
  * Between hosts

@@ -1,49 +1,149 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Service discovery: the services that other hosts have announced. An announcement replaces the
- * host's previous one for the same name. An announcement with zero members removes the entry. A
- * host's entries are removed when the host leaves.
+ * Service discovery: the services that other hosts have announced, and the rule for announcing this
+ * host's. An announcement replaces the host's previous one for the same name. An announcement with
+ * zero members withdraws the offer. A host's offers are withdrawn when the host leaves.
  *
- * The caller provides the fixed-size table. The ring lock protects all state.
+ * The offers are in a hash table by name, and each is allocated on demand. The ring lock protects
+ * all state.
  */
 #ifndef DMRING_CORE_RPC_OFFERS_H
 #define DMRING_CORE_RPC_OFFERS_H
 
-#include "../types.h"
+#include "memory.h"
 
-#define DMRING_OFFERS_TABLE	2048	/* entries for all hosts together */
+#define DMRING_OFFERS_BUCKETS	2048U
 
-/* members == 0: free */
+/* The first protocol version with the present limits of services and requests */
+#define DMRING_LIMITS_VERSION	6
+/* An older host keeps this many names of each host, and this many of all hosts together. */
+#define DMRING_OFFERS_V5	64U
+#define DMRING_OFFERS_V5_TOTAL	2048U
+
+/* The two lists that an offer is in */
+enum dmring_offer_list {
+	DMRING_OFFER_BUCKET,	/* in round-robin order */
+	DMRING_OFFER_ALL,	/* oldest first */
+	DMRING_OFFER_LISTS
+};
+
+/**
+ * struct dmring_host_offer - one service on one other host
+ * @name: the service
+ * @next: list links; NULL at the end
+ * @prev: list links; the first one's is the last
+ * @position: for dmring_offers_from(): a serial number, and the bucket in the low bits
+ * @node: the host
+ * @members: servers on that host; 0: withdrawn, and kept only until @sent is 0
+ * @busy: requests being served at the time of the announcement
+ * @sent: calls of this host that are in flight to it
+ */
 struct dmring_host_offer {
 	char name[DMRING_NAME_SIZE];
+	struct dmring_host_offer *next[DMRING_OFFER_LISTS];
+	struct dmring_host_offer *prev[DMRING_OFFER_LISTS];
+	u64 position;
 	u32 node;
-	u32 members;	/* number of servers on that host */
-	u32 busy;	/* requests being served at the time of the announcement */
+	u32 members;
+	u32 busy;
+	u32 sent;
+};
+
+/* The number of names that a host offers; free if that is 0 */
+struct dmring_host_names {
+	u32 node;
+	u32 count;
 };
 
 /**
  * struct dmring_offers - the table of remote services
- * @table: DMRING_OFFERS_TABLE entries, provided by the caller
- * @fresh: all entries from this index on are free
- * @turn: round-robin cursor
- * @lost: announcements dropped for lack of space
+ * @mem: the allocator (invariant)
+ * @spare: the entry for the next new offer, or NULL
+ * @oldest: the list of all entries
+ * @serial: of the newest entry
+ * @lost: announcements dropped because of their host's limit, or for lack of memory
+ * @host: names per host
+ * @bucket: the entries, by dmring_name_hash()
  */
 struct dmring_offers {
-	struct dmring_host_offer *table;
-	u32 fresh;
-	u32 turn;
+	struct dmring_memory *mem;
+	struct dmring_host_offer *spare;
+	struct dmring_host_offer *oldest;
+	u64 serial;
 	u64 lost;
+	struct dmring_host_names host[DMRING_HOSTS_MAX];
+	struct dmring_host_offer *bucket[DMRING_OFFERS_BUCKETS];
 };
 
-void dmring_offers_init(struct dmring_offers *o, struct dmring_host_offer *table);
+/* A hash of a NUL-padded service name, with 16 bits */
+static inline u32 dmring_name_hash(const char *name)
+{
+	const u64 golden = 0x9e3779b97f4a7c15ULL;
+	u64 hash = 0, word;
+	u32 i;
+
+	for (i = 0; i < DMRING_NAME_SIZE && name[i]; i += sizeof(word)) {
+		memcpy(&word, name + i, sizeof(word));
+		hash = (hash ^ word) * golden;
+		hash ^= hash >> 32;
+	}
+	return hash * golden >> 48;
+}
+
+void dmring_offers_init(struct dmring_offers *o, struct dmring_memory *mem);
+void dmring_offers_destroy(struct dmring_offers *o);
+
+/* Make sure that the next announcement needs no memory. Returns false if there is none. */
+static inline bool dmring_offers_reserve(struct dmring_offers *o)
+{
+	if (!o->spare)
+		o->spare = dmring_memory_get(o->mem, sizeof(*o->spare));
+	return o->spare;
+}
+
 /* May host @node announce @name? True if it is below its limit or already offers @name. */
-bool dmring_offers_may(const struct dmring_offers *o, u32 node, const char *name);
+bool dmring_offers_may(struct dmring_offers *o, u32 node, const char *name);
 void dmring_offers_set(struct dmring_offers *o, u32 node, const char *name, u32 members,
 		       u32 busy);
-/* Iterate over the hosts that serve @name, round-robin. Start with *@step 0; NULL at the end. */
-struct dmring_host_offer *dmring_offers_next(const struct dmring_offers *o, const char *name,
-					     u32 *step);
-/* @h was chosen: start the next iteration after it. */
-void dmring_offers_chosen(struct dmring_offers *o, const struct dmring_host_offer *h);
+/* Withdraw the offers of all hosts but the @count ones in @kept. */
+void dmring_offers_keep(struct dmring_offers *o, const u32 *kept, u32 count);
+
+/* Iterate over the hosts that serve @name, in round-robin order. NULL at the end. */
+struct dmring_host_offer *dmring_offers_first(const struct dmring_offers *o, const char *name);
+struct dmring_host_offer *dmring_offers_next(const struct dmring_host_offer *h);
+/* @h was chosen: it becomes the last in that order. */
+void dmring_offers_chosen(struct dmring_offers *o, struct dmring_host_offer *h);
+/* The entry of host @node for @name, even if it is withdrawn; or NULL */
+struct dmring_host_offer *dmring_offers_find(const struct dmring_offers *o, u32 node,
+					     const char *name);
+/* A call that was counted in @h->sent has ended. This may free @h. */
+void dmring_offers_put(struct dmring_offers *o, struct dmring_host_offer *h);
+/* Calls in flight to service @name, on all hosts together */
+u32 dmring_offers_sent(const struct dmring_offers *o, const char *name);
+
+/*
+ * Return the first offer at or after position *@at, and set *@at to its position. NULL at the end.
+ * An offer keeps its position, and a newer offer has a higher one.
+ */
+const struct dmring_host_offer *dmring_offers_from(const struct dmring_offers *o, u64 *at);
+
+/**
+ * struct dmring_announcer - this host's announcements
+ * @version: protocol version of the ring
+ * @names: this host's services, including those whose withdrawal is still to be announced
+ * @exposed: how many of those a host of version 5 may know
+ */
+struct dmring_announcer {
+	u16 version;
+	u32 names;
+	u32 exposed;
+};
+
+/*
+ * May a service with @members servers be announced now? @exposed is its share of @a->exposed. Call
+ * the second function when the announcement is sent; it returns the new @exposed.
+ */
+bool dmring_offers_may_announce(const struct dmring_announcer *a, bool exposed, u32 members);
+bool dmring_offers_announced(struct dmring_announcer *a, bool exposed, u32 members);
 
 #endif /* DMRING_CORE_RPC_OFFERS_H */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The rule that keeps one user from using up a table that all users of a host share.
+ * The rule that keeps one user, or one service, from using up a table that all of them share.
  */
 #ifndef DMRING_CORE_RPC_SHARE_H
 #define DMRING_CORE_RPC_SHARE_H
@@ -14,6 +14,14 @@
 static inline bool dmring_share_allows(u32 held, u32 free)
 {
 	return free && (!held || held < 3 * (free - 1));
+}
+
+/* How many more of the @free entries that rule allows */
+static inline u32 dmring_share_left(u32 held, u32 free)
+{
+	if (!dmring_share_allows(held, free))
+		return 0;
+	return max((3 * free - held) / 4, 1U);
 }
 
 /**

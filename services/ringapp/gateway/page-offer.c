@@ -12,7 +12,8 @@
 #include "history.h"
 #include "page-offer.h"
 
-#define NAMES_MAX	(DMRING_OFFERS_MAX / 4)	/* for all pages; each also has a notice */
+/* For all pages; each name also has a notice. A host has 64 names in a ring of version 5. */
+#define NAMES_MAX	16
 
 struct offer {
 	char service[DMRING_NAME_SIZE];

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The limits of services and requests in a ring with a host of protocol version 5
+ *
+ *	node 1: this program, as that host <--- loopback ---> node 2: the module, with one member
+ */
+#include <arpa/inet.h>
+#include <sched.h>
+
+/* The core and the library each have a function of this name. */
+#define dmring_why core_why
+#include "../net/fixtures/fake.h"
+#undef dmring_why
+#include "../lib/calls.h"
+
+#define OLD_NAMES	64
+#define OLD_QUOTA	558
+
+FIXTURE(old) {
+	struct fake f;
+	struct dmring *r;
+};
+
+FIXTURE_SETUP(old)
+{
+	const struct rig_conf conf = { .node = FAKE_HOST, .port = FAKE_HOST_PORT, .log = FAKE_LOG };
+
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, system("ip link set lo up"));
+	ASSERT_EQ(0, fake_listen(&self->f));
+	ASSERT_EQ(0, rig_ring_add(FAKE_RING, &conf));
+	ASSERT_EQ(0, system("ctl/ringctl ring set " FAKE_RING " dead 60000"));
+	ASSERT_EQ(0, rig_peer_add(FAKE_RING, FAKE_NODE, INADDR_LOOPBACK, FAKE_PORT));
+	self->r = join(FAKE_RING, 0);
+	ASSERT_NE(NULL, self->r);
+}
+
+FIXTURE_TEARDOWN(old)
+{
+	leave(&self->r);
+	EXPECT_EQ(0, rig_ring_del(FAKE_RING));
+}
+
+static const char *name_of(int i)
+{
+	static char name[16];
+
+	snprintf(name, sizeof(name), "s%d", i);
+	return name;
+}
+
+static void old_host_joins(struct __test_metadata *_metadata, struct fake *f)
+{
+	ASSERT_EQ(0, fake_open(f));
+	ASSERT_TRUE(rig_within(WAIT_MS,
+			       rig_ring_get(FAKE_RING, DMRING_A_RING_STATE) == DMRING_RING_CLOSED));
+}
+
+/* The next record that the old host receives must announce service @i. */
+static void announced(struct __test_metadata *_metadata, struct fake *f, int i, u32 members)
+{
+	u8 buf[DMRING_WIRE_UNICAST];
+	struct dmring_unicast p;
+
+	ASSERT_EQ(DMRING_WIRE_UNICAST, fake_receive(f, buf, sizeof(buf)));
+	ASSERT_EQ(0, dmring_unicast_get(buf, sizeof(buf), &p, NULL));
+	ASSERT_EQ(DMRING_UNICAST_OFFER, p.kind);
+	ASSERT_STREQ(name_of(i), p.name);
+	ASSERT_EQ(members, p.member);
+}
+
+TEST_F(old, further_offers_are_rejected)
+{
+	old_host_joins(_metadata, &self->f);
+	for (int i = 0; i < OLD_NAMES; i++) {
+		ASSERT_EQ(0, dmring_offer(self->r, name_of(i), NULL));
+		announced(_metadata, &self->f, i, 1);
+	}
+	EXPECT_EQ(-ENOSPC, dmring_offer(self->r, "more", NULL));
+	EXPECT_TRUE(strstr(dmring_why(), "64 while a host of protocol version 5 is in the ring"))
+		TH_LOG("%s", dmring_why());
+}
+
+TEST_F(old, earlier_offers_are_withheld)
+{
+	u8 buf[8];
+
+	for (int i = 0; i < 100; i++)
+		ASSERT_EQ(0, dmring_offer(self->r, name_of(i), NULL));
+	old_host_joins(_metadata, &self->f);
+	for (int i = 0; i < OLD_NAMES - 1; i++)
+		announced(_metadata, &self->f, i, 1);
+	ASSERT_EQ(0, dmring_withdraw(self->r, name_of(99)));
+	announced(_metadata, &self->f, 99, 0);
+	/* The next in line is withheld again, behind the others. */
+	ASSERT_EQ(0, dmring_send(self->r, "next", 4));
+	ASSERT_EQ(4, fake_receive(&self->f, buf, sizeof(buf)));
+	ASSERT_EQ(0, dmring_withdraw(self->r, name_of(0)));
+	announced(_metadata, &self->f, 0, 0);
+	announced(_metadata, &self->f, OLD_NAMES, 1);
+	ASSERT_EQ(0, dmring_send(self->r, "last", 4));
+	ASSERT_EQ(4, fake_receive(&self->f, buf, sizeof(buf)));
+}
+
+TEST_F(old, requests_keep_the_old_quota)
+{
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_OFFER, .from = FAKE_NODE, .member = 1, .name = "work",
+	};
+	u8 head[DMRING_WIRE_UNICAST], buf[FAKE_FRAME];
+	u32 len, share = OLD_QUOTA * 3 / 4;
+
+	old_host_joins(_metadata, &self->f);
+	len = fake_data(&self->f, buf, FAKE_NODE, self->f.seq + 1, head,
+			dmring_unicast_put(head, &p));
+	dmring_put16(buf + 36, DMRING_REC_UNICAST);
+	ASSERT_EQ(0, fake_send(self->f.to, buf, len));
+	ASSERT_TRUE(rig_within(WAIT_MS,
+			       !system("ctl/ringctl service show " FAKE_RING " | grep -qw work")));
+	for (u32 i = 0; i <= share; i++)
+		ASSERT_EQ(0, ask(self->r, "", i, DMRING_REQUEST_RETURN, -1));
+	ends(_metadata, self->r, share, -EAGAIN, "");
+	EXPECT_TRUE(are_open(FAKE_RING, share));
+}
+
+TEST_HARNESS_MAIN

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The limits of requests and services at their full size, and the shares of users and services.
+ *
+ *	host 1: clients ------ veth ------ host 2: servers     each a network namespace
+ */
+#include "hosts.h"
+
+#define IN_FLIGHT	16384	/* what one member of one user may have at one service, at least */
+#define SERVICE_SHARE	18432	/* and at most */
+#define QUOTA		32768	/* requests from one host to another */
+#define STUCK		32	/* services that can hold that many */
+#define TABLE		262144	/* requests of one host's members */
+#define HOARDERS	20	/* servers that can hold more than SERVICE_SHARE */
+
+/* A member with space for DMRING_CALLS_MAX unread requests */
+static struct dmring *roomy(struct __test_metadata *_metadata, uid_t uid, const char *service)
+{
+	const struct dmring_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_CALLS | DMRING_SEND_ONLY,
+		.out_size = 128 << 10,
+	};
+	struct dmring *r;
+
+	ASSERT_EQ(0, attach_with(&r, uid, "r", &opts)) TH_LOG("%s", dmring_why());
+	if (service)
+		ASSERT_EQ(0, dmring_offer(r, service, NULL)) TH_LOG("%s", dmring_why());
+	return r;
+}
+
+/* Starts @count calls. Each has its cookie as its payload. */
+static void start_calls(struct __test_metadata *_metadata, struct dmring *r, const char *service,
+			uint32_t count, unsigned int flags, int timeout_ms)
+{
+	int err;
+
+	for (uint32_t i = 0; i < count; i++) {
+		while ((err = dmring_call_start(r, service, &i, sizeof(i), i, flags, timeout_ms))) {
+			ASSERT_EQ(-EAGAIN, err);
+			ASSERT_EQ(0, dmring_wait(r, DMRING_WAIT_WRITE, sizeof(i), WAIT_MS))
+				TH_LOG("request %u", i);
+		}
+	}
+}
+
+/* Offers "hold" on host 2, and returns on host 1 when that knows the service. */
+static void start_servers(struct __test_metadata *_metadata, FIXTURE_DATA(hosts) *self,
+			  struct dmring **server)
+{
+	on(2);
+	server[0] = roomy(_metadata, ALICE, "hold");
+	on(1);
+	await_service(_metadata, server[0], "hold");
+	on(2);
+	for (int i = 1; i < HOARDERS; i++)
+		server[i] = roomy(_metadata, ALICE, "hold");
+	on(1);
+}
+
+/* Echoes the requests that @server has, and checks their replies. Returns their number. */
+static uint32_t echo_all(struct __test_metadata *_metadata, struct dmring *server,
+			 struct dmring *client, bool *ended)
+{
+	struct dmring_msg m;
+	uint32_t count;
+
+	for (count = 0; !dmring_peek(server, &m); count++)
+		ASSERT_EQ(0, dmring_reply(server, m.ref, m.data, m.len));
+	for (uint32_t i = 0; i < count; i++) {
+		ASSERT_EQ(0, next(client, &m, WAIT_MS));
+		ASSERT_EQ(0, m.error);
+		ASSERT_TRUE(m.ref < IN_FLIGHT && m.ref == *(uint32_t *)m.data && !ended[m.ref]);
+		ended[m.ref] = true;
+		ASSERT_EQ(0, dmring_release(client));
+	}
+	return count;
+}
+
+static uint64_t memory(void)
+{
+	return rig_ring_get("r", DMRING_A_RING_MEM_RING);
+}
+
+TEST_F(hosts, many_requests_in_flight)
+{
+	static bool ended[IN_FLIGHT];
+	struct dmring *server[HOARDERS], *client;
+	uint64_t idle, replies = 0;
+
+	start_servers(_metadata, self, server);
+	client = roomy(_metadata, BOB, NULL);
+	idle = memory();
+	start_calls(_metadata, client, "hold", IN_FLIGHT, 0, -1);
+	ASSERT_TRUE(are_open("r", IN_FLIGHT));
+	EXPECT_GT(memory(), idle + IN_FLIGHT * 64);
+	on(2);
+	ASSERT_TRUE(are_open("r", IN_FLIGHT));
+	on(1);
+	for (int i = 0; i < HOARDERS; i++)
+		replies += echo_all(_metadata, server[i], client, ended);
+	EXPECT_EQ(IN_FLIGHT, replies);
+	EXPECT_TRUE(are_open("r", 0));
+	EXPECT_TRUE(rig_within(WAIT_MS, memory() < idle + (64 << 10)));
+}
+
+TEST_F(hosts, many_requests_expire)
+{
+	static bool ended[IN_FLIGHT];
+	struct dmring *server[HOARDERS], *client;
+	struct dmring_msg m;
+
+	start_servers(_metadata, self, server);
+	client = member(BOB, "r");
+	for (int i = 0; i < IN_FLIGHT; i++)
+		ASSERT_EQ(0, dmring_call_queue(client, "hold", "", 0, i, 0, 1 + i % 500));
+	for (int i = 0; i < IN_FLIGHT; i++) {
+		const struct dmring_msg *reply;
+
+		ASSERT_EQ(0, dmring_next(client, &reply, WAIT_MS));
+		ASSERT_EQ(-ETIMEDOUT, reply->error);
+		ASSERT_FALSE(ended[reply->ref]);
+		ended[reply->ref] = true;
+	}
+	EXPECT_TRUE(are_open("r", 0));
+	EXPECT_EQ(-EAGAIN, dmring_peek(client, &m));
+}
+
+/* One member, like a gateway, calls a service that never replies, and then another. */
+TEST_F(hosts, hoarding_service_starves_no_other)
+{
+	struct dmring *hoarder[HOARDERS], *server, *gateway;
+	struct dmring_msg m;
+
+	on(2);
+	server = roomy(_metadata, ALICE, "work");
+	start_servers(_metadata, self, hoarder);
+	gateway = roomy(_metadata, BOB, NULL);
+	start_calls(_metadata, gateway, "hold", SERVICE_SHARE + 100, DMRING_REQUEST_RETURN, -1);
+	do {
+		ASSERT_EQ(0, next(gateway, &m, WAIT_MS));
+		ASSERT_EQ(-EAGAIN, m.error);
+		ASSERT_LE(SERVICE_SHARE - 4, m.ref);
+	} while (m.ref != SERVICE_SHARE + 99);
+	ASSERT_EQ(0, dmring_release(gateway));
+	EXPECT_LE(open_calls("r"), SERVICE_SHARE);
+	expect_served(_metadata, gateway, server, "work");
+	expect_served(_metadata, member(BOB, "r"), server, "work");
+}
+
+/* The calls keep their quota after their client has left, so they must count for its user. */
+TEST_F(hosts, one_user_cannot_take_the_quota)
+{
+	struct dmring *server, *r;
+	char name[16];
+	int i;
+
+	on(2);
+	for (i = 0; i < STUCK; i++) {
+		snprintf(name, sizeof(name), "stuck%d", i);
+		roomy(_metadata, ALICE, name);
+	}
+	server = roomy(_metadata, BOB, "work");
+	on(1);
+	await_service(_metadata, server, "work");
+	for (i = 0; i < STUCK; i++) {
+		r = roomy(_metadata, ALICE, NULL);
+		snprintf(name, sizeof(name), "stuck%d", i);
+		start_calls(_metadata, r, name, 800, DMRING_REQUEST_RETURN, -1);
+		leave(&r);
+	}
+	ASSERT_TRUE(rig_within(WAIT_MS, open_calls("r") >= QUOTA * 3 / 4 - 256));
+	expect_served(_metadata, member(CAROL, "r"), server, "work");
+	EXPECT_GE(QUOTA * 3 / 4, open_calls("r"));
+}
+
+/* How often does ringctl show a service whose name starts with "far-" or "a-name"? */
+static int names_in(const char *object)
+{
+	char command[128];
+	int count = -1;
+	FILE *out;
+
+	snprintf(command, sizeof(command),
+		 "ctl/ringctl -j %s show r | grep -oE '\"(far-|a-name)' | wc -l", object);
+	out = popen(command, "r");
+	if (out && fscanf(out, "%d", &count) != 1)
+		count = -1;
+	if (out)
+		pclose(out);
+	return count;
+}
+
+TEST_F(hosts, many_services)
+{
+	struct dmring *server, *client;
+	char name[DMRING_NAME_SIZE];
+
+	on(2);
+	server = member(ROOT, "r");
+	EXPECT_EQ(1024, offer_many(server, "far-"));
+	EXPECT_EQ(1024, names_in("member"));
+	on(1);
+	client = member(ROOT, "r");
+	EXPECT_EQ(1024, offer_many(client, "a-name-of-the-longest-kind-"));
+	EXPECT_TRUE(strstr(dmring_why(), "limit of 1024")) TH_LOG("%s", dmring_why());
+	EXPECT_LT(800, names_in("member"));
+	ASSERT_TRUE(rig_within(WAIT_MS, names_in("service") == 2048));
+	for (int i = 0; i < 1024; i++) {
+		snprintf(name, sizeof(name), "far-%d", i);
+		expect_served(_metadata, client, server, name);
+	}
+	leave(&server);
+	EXPECT_TRUE(rig_within(WAIT_MS, names_in("service") == 1024));
+}
+
+/* The same on one host, for a service with enough servers to hold half of the table */
+TEST_F(hosts, local_service_takes_a_quarter)
+{
+	struct dmring *server, *gateway;
+
+	on(1);
+	for (int i = 0; i < TABLE / 4 / DMRING_CALLS_MAX + 1; i++)
+		roomy(_metadata, ALICE, "hold");
+	server = roomy(_metadata, ALICE, "work");
+	gateway = roomy(_metadata, BOB, NULL);
+	start_calls(_metadata, gateway, "hold", TABLE / 4 + 1, DMRING_REQUEST_RETURN, -1);
+	ends(_metadata, gateway, TABLE / 4, -EAGAIN, "");
+	expect_served(_metadata, gateway, server, "work");
+}
+
+#define SERVICES	200
+
+/* A new member of @uid makes @count calls, to all services in turn. */
+static void call_around(struct __test_metadata *_metadata, uid_t uid, int count)
+{
+	struct dmring *r = member(uid, "r");
+	static unsigned int turn;
+	char name[16];
+
+	while (count--) {
+		snprintf(name, sizeof(name), "s%u", turn++ % SERVICES);
+		start_calls(_metadata, r, name, 1, 0, -1);
+	}
+}
+
+/* Without a limit, members with one call each would take the last quarter of the table. */
+TEST_F(hosts, one_user_cannot_take_the_table)
+{
+	int members = SERVICES + 1, left = TABLE / 4, share;
+	char name[16];
+
+	on(1);
+	for (int i = 0; i < SERVICES; i++) {
+		snprintf(name, sizeof(name), "s%d", i);
+		roomy(_metadata, ROOT, name);
+	}
+	call_around(_metadata, ALICE, TABLE / 2);
+	for (; left; left -= share) {
+		share = TABLE / 4 / ++members;
+		share = share < left ? share : left;
+		call_around(_metadata, ALICE, share);
+	}
+	for (int i = 0; i < 64; i++)
+		call_around(_metadata, ALICE, 1);
+	ASSERT_TRUE(are_open("r", TABLE / 4 * 3));
+	call_around(_metadata, CAROL, 128);
+	EXPECT_TRUE(are_open("r", TABLE / 4 * 3 + 128));
+}
+
+#define FAILSLAB	"/sys/kernel/debug/failslab/"
+
+/* Makes this many per cent of the atomic allocations fail, also those in softirq. */
+static bool fail_allocations(const char *percent)
+{
+	return rig_write_file(FAILSLAB "task-filter", "N") &&
+	       rig_write_file(FAILSLAB "ignore-gfp-wait", "Y") &&
+	       rig_write_file(FAILSLAB "verbose", "0") && rig_write_file(FAILSLAB "times", "-1") &&
+	       rig_write_file(FAILSLAB "probability", percent);
+}
+
+TEST_F(hosts, requests_wait_for_memory)
+{
+	static bool ended[IN_FLIGHT];
+	struct dmring *server[HOARDERS], *client;
+	uint64_t replies = 0;
+
+	if (access(FAILSLAB, F_OK))
+		SKIP(return, "this kernel has no fault injection");
+	start_servers(_metadata, self, server);
+	client = roomy(_metadata, BOB, NULL);
+	ASSERT_TRUE(fail_allocations("10"));
+	start_calls(_metadata, client, "hold", 2000, 0, -1);
+	on(2);
+	EXPECT_TRUE(are_open("r", 2000));
+	ASSERT_TRUE(fail_allocations("0"));
+	for (int i = 0; i < HOARDERS; i++)
+		replies += echo_all(_metadata, server[i], client, ended);
+	EXPECT_EQ(2000, replies);
+}
+
+TEST_HARNESS_MAIN
