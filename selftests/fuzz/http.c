@@ -61,7 +61,7 @@
 struct ringapp_opts ringapp_opts = {
 	.ring = "r", .tables = (char *[]){ "t", NULL }, .origins = (char *[]){ "http://o", NULL },
 	.body = 100000, .headers = 4096, .backlog = 2000, .connections = 8, .members = 1,
-	.streams = STREAMS_BY_VIEW, .timeout = 30, .wait = 3, .keep = 60, .idle = 60,
+	.streams = 512, .timeout = 30, .wait = 3, .keep = 60, .idle = 60,
 	.service = "app", .at = "unix:/mock",
 };
 
@@ -509,7 +509,6 @@ static void respond_empty(struct request *req, unsigned int status)
 
 struct json_object *status_snapshot(unsigned int hidden) { return json_object_new_int(guarded(0)); }
 char **status_service_names(void) { return g_strsplit("ext", ",", guarded(0)); }
-unsigned int status_host_count(void) { return 2; }
 bool status_has_application(const char *service) { return !strcmp(service, "app"); }
 void status_refresh(void) { }
 const struct ring_access *status_access(const char *ring) { return NULL; }

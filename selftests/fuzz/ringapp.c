@@ -297,7 +297,6 @@ static void op_host(void)
 
 	check_public(host);
 	json_object_put(host);
-	status_host_count();
 }
 
 static void op_services(void)
@@ -510,7 +509,7 @@ static void free_options(void)
 	g_free(ringapp_opts.token);
 	g_strfreev(ringapp_opts.origins);
 	g_strfreev(ringapp_opts.tables);
-	ringapp_opts = (struct ringapp_opts){ .streams = STREAMS_BY_VIEW };
+	ringapp_opts = (struct ringapp_opts){ 0 };
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

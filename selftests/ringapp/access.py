@@ -95,7 +95,6 @@ def test_help_matches_the_manual(w):
     equal(sorted(re.findall(r"^  ([a-z][a-z-]*) ", usage, re.M)),
           sorted(re.findall(r"^\.TP\n\.BI? ([a-z-]+)", page.replace("\\-", "-"), re.M)))
     defaults = dict(re.findall(r"^\.B ([a-z]+) (\d\w*)$", page, re.M))
-    del defaults["streams"]  # depends on the number of hosts
     equal(dict(re.findall(r"^  ([a-z]+) .*\(default (\d\w*)\)$", usage, re.M)), defaults)
 
 

@@ -19,7 +19,7 @@
 #define SECONDS_MAX	86400
 #define HELP_WIDTH	21	/* columns for a keyword and its value */
 
-struct ringapp_opts ringapp_opts = { .streams = STREAMS_BY_VIEW };
+struct ringapp_opts ringapp_opts;
 
 static int take_seconds(struct args *w, const struct arg_spec *d, void *to)
 {
@@ -100,8 +100,8 @@ static const struct option_spec specs[] = {
 	       "maximum number of connections"),
 	OPTION("members", args_set_u32, members, "N", "256",
 	       "pages with a service or a status"),
-	OPTION("streams", args_set_u32, streams, "N", NULL,
-	       "streamed responses (default depends on the hosts)"),
+	OPTION("streams", args_set_u32, streams, "N", "512",
+	       "streamed responses"),
 	OPTION("timeout", take_seconds, timeout, "SEC", "30",
 	       "request timeout"),
 	OPTION("wait", take_seconds, wait, "SEC", "3",

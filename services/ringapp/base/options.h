@@ -6,8 +6,6 @@
 #include "common/ev/base.h"
 #include "common/util/sockaddr.h"
 
-#define STREAMS_BY_VIEW	G_MAXUINT32
-
 /* Invariant after ringapp_opts_parse(). Sizes are bytes. A string that was not given is NULL. */
 struct ringapp_opts {
 	const char *ring;

@@ -248,15 +248,6 @@ struct json_object *status_of_host(void)
 	return host;
 }
 
-unsigned int status_host_count(void)
-{
-	struct json_object *rings = only_ours(DUMP(RING, fields_ring, NULL), "name");
-	unsigned int count = field_number(json_object_array_get_idx(rings, 0), "hosts");
-
-	json_object_put(rings);
-	return count;
-}
-
 static int by_service(const void *a, const void *b)
 {
 	return strcmp(field_text(*(struct json_object **)a, "service"),

@@ -30,9 +30,6 @@ struct json_object *status_of_host(void);
 /* The sorted names of the services that clients can call. Free with g_strfreev(). */
 char **status_service_names(void);
 
-/* The number of hosts in the current view; 0 if the ring does not exist */
-unsigned int status_host_count(void);
-
 /* Does an HTTP application offer @service, or does its manager wait for it to come up? */
 bool status_has_application(const char *service);
 

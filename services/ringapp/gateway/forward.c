@@ -29,9 +29,6 @@
 #define FIELD_COST	64		/* libmicrohttpd's overhead per header, in bytes */
 #define HEAD_SPARE	1024
 #define RESPONSE_SHARE	8		/* a request leaves 1/8 of "headers" to the response */
-#define STREAMS_MAX	200		/* upper bound of the default for "streams" */
-#define HOST_CALLS	558		/* calls in flight from one host, split among the others */
-#define VIEW_AGE_S	1
 
 enum stage {
 	FIRST,
@@ -291,21 +288,6 @@ static bool head_fits(const struct forward *f, struct head h)
 	return need <= ringapp_opts.headers;
 }
 
-/* All streams may go to one host. The default leaves half of the calls to its other services. */
-static unsigned int streams_max(void)
-{
-	static unsigned int hosts;
-	static double updated;
-
-	if (ringapp_opts.streams != STREAMS_BY_VIEW)
-		return ringapp_opts.streams;
-	if (!hosts || now() > updated + VIEW_AGE_S) {
-		hosts = status_host_count();
-		updated = now();
-	}
-	return hosts > 1 ? MIN(STREAMS_MAX, HOST_CALLS / (hosts - 1) / 2) : STREAMS_MAX;
-}
-
 /* Returns an error message or NULL. */
 static const char *take_head(struct forward *f, const struct part *p)
 {
@@ -320,7 +302,7 @@ static const char *take_head(struct forward *f, const struct part *p)
 	if (!head_fits(f, h))
 		return "the request and response headers exceed the gateway's \"headers\" limit";
 	f->open_ended = p->flags & PART_MORE && h.length < 0;
-	if (f->open_ended && ++open_ended > streams_max())
+	if (f->open_ended && ++open_ended > ringapp_opts.streams)
 		return "too many streamed responses: the gateway's \"streams\" limit is reached";
 	respond(f, status, NULL, h.length, p);
 	while (head_next(&h, &name, &value))
