@@ -35,6 +35,13 @@ static inline u16 dmring_rec_flags(const struct dmring_core *c)
 	return c->cfg.identify ? DMRING_REC_IDENT : 0;
 }
 
+/* May a frame carry a burst? Not in a fill, whose cut may end at any message. */
+static inline bool dmring_core_has_bursts(const struct dmring_core *c)
+{
+	return dmring_core_version(c) >= DMRING_BURST_VERSION &&
+	       c->change.phase != DMRING_PHASE_FILL;
+}
+
 static inline bool dmring_pow2_between(u64 n, u64 least, u64 most)
 {
 	return n >= least && n <= most && !(n & (n - 1));

@@ -17,6 +17,9 @@ static int check_frame(const struct dmring_core *c, const struct dmring_session 
 		return dmring_why(why, -EPROTO, ident ?
 				  "protocol error: message has an unexpected sender identity" :
 				  "protocol error: message has no sender identity");
+	if (f->flags & DMRING_FRAME_BURST)
+		return dmring_core_has_bursts(c) ? 0 :
+		       dmring_why(why, -EPROTO, "protocol error: unexpected burst");
 	if (f->body > dmring_core_max_msg(c))
 		return dmring_why(why, -EPROTO, "protocol error: message too large (%u bytes)",
 				  f->body);
@@ -189,13 +192,22 @@ static int check_data(const struct dmring_core *c, struct dmring_rx *rx, char *w
 	return dmring_view_check_inc(&c->view, rx->origin, d->inc, why);
 }
 
+/* A burst that starts with a duplicate may continue with new messages, so it is not discarded. */
+static int check_duplicate(const struct dmring_data *d, char *why)
+{
+	if (!d->burst)
+		return 0;
+	return dmring_why(why, -EPROTO, "protocol error: burst repeats message %llu from host %u",
+			  d->seq, d->node);
+}
+
 static int data_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_rx *rx,
 		   struct dmring_act *act)
 {
 	int err = dmring_wire_get_data(buf, len, &rx->data, act->why);
 
 	/* The limit also applies to the payload that a brief frame omits. */
-	if (!err && rx->data.len > dmring_core_max_msg(c))
+	if (!err && !rx->data.burst && rx->data.len > dmring_core_max_msg(c))
 		err = dmring_why(act->why, -EPROTO, "protocol error: message too large (%u bytes)",
 				 rx->data.len);
 	if (!err && c->change.phase == DMRING_PHASE_PREPARED) {
@@ -211,7 +223,8 @@ static int data_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_
 		return dmring_why(act->why, -EPROTO,
 				  "protocol error: message %llu from host %u is beyond the cut",
 				  rx->data.seq, rx->data.node);
-	rx->cost = dmring_cost(rx->data.len, rx->data.flags);
+	/* Only the body of a burst shows its cost. */
+	rx->cost = dmring_cost(rx->data.burst ? 0 : rx->data.len, rx->data.flags);
 	switch (dmring_retain_accept(&c->retain, rx->origin, rx->data.seq, rx->cost,
 				     c->sizes.window, act->why)) {
 	case DMRING_ACCEPT_NEW:
@@ -219,7 +232,7 @@ static int data_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_
 		return 0;
 	case DMRING_ACCEPT_DUPLICATE:
 		rx->what = DMRING_RX_DISCARD;
-		return 0;
+		return check_duplicate(&rx->data, act->why);
 	default:
 		return -EPROTO;
 	}
@@ -360,10 +373,23 @@ u64 dmring_core_deliver(struct dmring_core *c, const struct dmring_rx *rx)
 				 rx->data.flags | entry_kind(rx), rx->cost);
 }
 
+int dmring_core_unpack(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
+		       const u8 *buf, struct dmring_burst *b, struct dmring_act *act)
+{
+	dmring_act_clear(act, dmring_neighbour(c, DMRING_IN));
+	dmring_burst_init(b, DMRING_BURST_MAX, ~0U);
+	dmring_core_limit_burst(c, rx->origin, b);
+	act->err = dmring_wire_unpack(buf, rx->data.len, b, act->why);
+	if (act->err)
+		return dmring_core_proto_error(c, DMRING_IN, now, rnd, act);
+	dmring_retain_add_burst(&c->retain, rx->origin, 0, 0, b);
+	return 0;
+}
+
 u32 dmring_core_deliver_burst(struct dmring_core *c, struct dmring_rx *rx, const u8 *buf, u32 len,
 			      struct dmring_burst *b)
 {
-	if (rx->what != DMRING_RX_DELIVER || rx->data.type != DMRING_REC_DATA ||
+	if (rx->what != DMRING_RX_DELIVER || rx->data.type != DMRING_REC_DATA || rx->data.burst ||
 	    c->change.phase != DMRING_PHASE_RUN)
 		return 0;
 	dmring_core_limit_burst(c, rx->origin, b);

@@ -2,6 +2,9 @@
 /* Set-up of the protocol core, its interface to the pump, and outgoing frames. */
 #include "core-internal.h"
 
+/* A longer message is sent straight from the log, and its own header hardly matters. */
+#define PACK_COST_MAX	576U
+
 static u32 node_at(const struct dmring_core *c, u16 idx)
 {
 	return idx == DMRING_VIEW_NONE ? 0 : c->view.node[idx];
@@ -353,8 +356,8 @@ u32 dmring_core_body(struct dmring_core *c, u64 no, u32 len)
 	return is_brief(c, dmring_retain_entry(&c->retain, no), len) ? DMRING_WIRE_UNICAST : len;
 }
 
-u32 dmring_core_data(struct dmring_core *c, u64 no, u32 len,
-		     const struct dmring_ident *ident, u8 *buf)
+static u32 put_data(struct dmring_core *c, u64 no, u32 len, bool burst,
+		    const struct dmring_ident *ident, u8 *buf)
 {
 	const struct dmring_entry *e = dmring_retain_entry(&c->retain, no);
 	struct dmring_data d = {
@@ -366,11 +369,31 @@ u32 dmring_core_data(struct dmring_core *c, u64 no, u32 len,
 		.type = rec_type(e),
 		.flags = e->flags & DMRING_REC_IDENT,
 		.brief = is_brief(c, e, len),
+		.burst = burst,
 	};
 
 	if (ident)
 		d.ident = *ident;
 	return dmring_wire_put_data(buf, &d);
+}
+
+u32 dmring_core_data(struct dmring_core *c, u64 no, u32 len,
+		     const struct dmring_ident *ident, u8 *buf)
+{
+	return put_data(c, no, len, false, ident, buf);
+}
+
+u32 dmring_core_packable(const struct dmring_core *c, u64 no)
+{
+	/* A message takes less space in a burst than in the log. */
+	return dmring_core_has_bursts(c) ?
+	       dmring_retain_count_short(&c->retain, no, PACK_COST_MAX, DMRING_WIRE_BURST_MAX) : 0;
+}
+
+u32 dmring_core_put_burst(struct dmring_core *c, u64 no, u32 len,
+			  const struct dmring_ident *ident, u8 *buf)
+{
+	return put_data(c, no, len, true, ident, buf);
 }
 
 u32 dmring_core_put_order(struct dmring_core *c, u8 *buf)

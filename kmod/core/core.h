@@ -26,8 +26,8 @@
  *      dmring_core_hello_timeout().
  *   2. Frames. Read DMRING_WIRE_HDR bytes and call dmring_core_frame(). Read up to frame.head
  *      bytes and call dmring_core_head(). On DMRING_RX_DELIVER, read frame.body bytes of payload;
- *      then, without releasing the lock, copy them to the log and call dmring_core_deliver(). On
- *      DMRING_RX_DISCARD, read frame.body bytes and drop them.
+ *      then, without releasing the lock, copy them to the log and call dmring_core_deliver(), or
+ *      dmring_core_unpack() for a burst. On DMRING_RX_DISCARD, read the payload and drop it.
  *   3. Activity. Call dmring_core_rx_done() after each read that returned data, and
  *      dmring_core_tx_done() after each complete frame written. Call dmring_core_down() when a
  *      connection fails or cannot be opened.
@@ -501,7 +501,16 @@ u32 dmring_core_data(struct dmring_core *c, u64 no, u32 len,
 		     const struct dmring_ident *ident, u8 *buf);
 u32 dmring_core_body(struct dmring_core *c, u64 no, u32 len);
 
-/* [LT] The last byte of record @no has been written to the socket. */
+/*
+ * [LT] How many records, from the next record @no on, may share one frame; possibly 0. The caller
+ * may pack fewer, and must stop where the sender's identity changes. It writes each message with
+ * dmring_wire_pack(), then the header as above, with the length of the whole body as @len.
+ */
+u32 dmring_core_packable(const struct dmring_core *c, u64 no);
+u32 dmring_core_put_burst(struct dmring_core *c, u64 no, u32 len,
+			  const struct dmring_ident *ident, u8 *buf);
+
+/* [LT] The frame that ends with record @no has been written to the socket. */
 static inline void dmring_core_sent(struct dmring_core *c, u64 no)
 {
 	dmring_retain_sent(&c->retain, no);
@@ -578,6 +587,14 @@ int dmring_core_flood(struct dmring_core *c, u64 now, u32 rnd, const struct dmri
 
 /* [LT] Add a received record that is now in the log. Returns its record number. */
 u64 dmring_core_deliver(struct dmring_core *c, const struct dmring_rx *rx);
+
+/*
+ * [LT] Instead, if rx->data.burst is set: decode the body @buf into @b, and add its messages. The
+ * caller must copy them to the log before releasing the lock. Returns -EPROTO and fills @act if any
+ * of them is invalid; none is added then.
+ */
+int dmring_core_unpack(struct dmring_core *c, u64 now, u32 rnd, const struct dmring_rx *rx,
+		       const u8 *buf, struct dmring_burst *b, struct dmring_act *act);
 
 /*
  * [LT] @rx has just been delivered, and @buf holds the bytes that followed it on the link. Parse a

@@ -303,6 +303,23 @@ bool dmring_retain_next(struct dmring_retain *r, u64 *no)
 	return r->sent != r->next;
 }
 
+u32 dmring_retain_count_short(const struct dmring_retain *r, u64 no, u32 each, u32 total)
+{
+	u32 n, most = min_t(u64, DMRING_BURST_MAX, r->next - no);
+	u16 origin = entry(r, no)->origin;
+
+	for (n = 0; n < most; n++) {
+		const struct dmring_entry *e = entry(r, no + n);
+		u32 cost = cost_of(r, no + n, 1);
+
+		if (e->origin != origin || e->flags & (DMRING_ENTRY_EVENT | DMRING_ENTRY_UNICAST) ||
+		    cost > min(each, total))
+			break;
+		total -= cost;
+	}
+	return n;
+}
+
 /* The oldest kept record of the current view */
 static u64 first_in_view(const struct dmring_retain *r)
 {

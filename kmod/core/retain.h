@@ -218,6 +218,12 @@ enum dmring_pin dmring_retain_pin(const struct dmring_retain *r);
  */
 bool dmring_retain_next(struct dmring_retain *r, u64 *no);
 
+/*
+ * Count the consecutive ordinary messages of one origin, from record @no on, that cost at most
+ * @each each and @total together. Returns at most DMRING_BURST_MAX.
+ */
+u32 dmring_retain_count_short(const struct dmring_retain *r, u64 no, u32 each, u32 total);
+
 static inline void dmring_retain_sent(struct dmring_retain *r, u64 no)
 {
 	r->origin[dmring_retain_entry(r, no)->origin].link_seq = dmring_retain_seq(r, no);

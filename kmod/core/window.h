@@ -80,11 +80,11 @@ int dmring_window_check(struct dmring_window *w, u64 own_cost, u32 cost, bool *r
 
 /*
  * Bursts: batches of consecutive ordinary messages from one sender, in an input space or in a
- * link's receive buffer. A burst is validated, copied and accounted as a unit. In the log and on
- * the wire each message is a normal record, so no other code depends on bursts.
+ * link's receive buffer. A burst is validated, copied and accounted as a unit. In the log each
+ * message is a normal record. On the wire, short messages share one frame since version 6.
  *
- * A burst never rejects a record. It ends before the first record that is not clearly valid. That
- * record takes the single-record path, which reports the error.
+ * A burst of separate records never rejects one. It ends before the first record that is not
+ * clearly valid. That record takes the single-record path, which reports the error.
  */
 #define DMRING_BURST_MAX	64U
 

@@ -20,7 +20,7 @@ static const struct {
 	[DMRING_FRAME_DATA] = {
 		.min_len = DMRING_WIRE_DATA,
 		.max_len = DMRING_WIRE_DATA_MAX + DMRING_MSG_MAX,
-		.flags = DMRING_FRAME_IDENT | DMRING_FRAME_BRIEF,
+		.flags = DMRING_FRAME_IDENT | DMRING_FRAME_BRIEF | DMRING_FRAME_BURST,
 	},
 	[DMRING_FRAME_ACK] = {
 		.min_len = DMRING_WIRE_ACKS,
@@ -313,7 +313,8 @@ u32 dmring_wire_put_data(u8 *buf, const struct dmring_data *d)
 	u32 head = ident ? DMRING_WIRE_DATA_MAX : DMRING_WIRE_DATA;
 
 	put_hdr(buf, head + dmring_data_body(d), DMRING_FRAME_DATA,
-		(ident ? DMRING_FRAME_IDENT : 0) | (d->brief ? DMRING_FRAME_BRIEF : 0));
+		(ident ? DMRING_FRAME_IDENT : 0) | (d->brief ? DMRING_FRAME_BRIEF : 0) |
+		(d->burst ? DMRING_FRAME_BURST : 0));
 	dmring_put32(buf + 8, d->node);
 	dmring_put32(buf + 12, d->view);
 	dmring_put64(buf + 16, d->inc);
@@ -343,6 +344,8 @@ static bool body_fits(const struct dmring_data *d, u32 body)
 {
 	if (body != dmring_data_body(d))
 		return false;
+	if (d->burst && (d->type != DMRING_REC_DATA || !body || body > DMRING_WIRE_BURST_MAX))
+		return false;
 	return !d->brief || (d->type == DMRING_REC_UNICAST && d->len > body);
 }
 
@@ -361,6 +364,7 @@ int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *wh
 	get_data_fields(buf, d);
 	flags = f.flags & DMRING_FRAME_IDENT ? DMRING_REC_IDENT : 0;
 	d->brief = f.flags & DMRING_FRAME_BRIEF;
+	d->burst = f.flags & DMRING_FRAME_BURST;
 	if (!body_fits(d, f.body) || d->flags != flags ||
 	    (d->type != DMRING_REC_DATA && d->type != DMRING_REC_EVENT &&
 	     d->type != DMRING_REC_UNICAST))
@@ -409,6 +413,26 @@ u32 dmring_wire_get_burst(const u8 *buf, u32 len, const struct dmring_data *last
 		at += head + body;
 	}
 	return at;
+}
+
+int dmring_wire_unpack(const u8 *buf, u32 len, struct dmring_burst *b, char *why)
+{
+	u32 at = 0;
+
+	while (at + DMRING_WIRE_LEN <= len) {
+		u32 payload = dmring_get16(buf + at);
+
+		at += DMRING_WIRE_LEN;
+		if (!dmring_burst_add(b, at, payload))
+			return dmring_why(why, -EPROTO,
+					  "protocol error: message %u of a burst exceeds a size limit or its origin's window",
+					  b->count + 1);
+		at += payload;
+	}
+	if (at != len)
+		return dmring_why(why, -EPROTO,
+				  "protocol error: burst has an invalid length (%u bytes)", len);
+	return 0;
 }
 
 u32 dmring_wire_put_ev(u8 *buf, const struct dmring_ev *ev)

@@ -47,6 +47,10 @@ enum dmring_frame_type {
 /* Frame flags */
 #define DMRING_FRAME_IDENT	0x01	/* DATA only: identity follows the header */
 #define DMRING_FRAME_BRIEF	0x02	/* unicast past its destination: header only */
+#define DMRING_FRAME_BURST	0x04	/* DATA only: several messages, each after its length */
+
+/* The first protocol version with bursts in one frame */
+#define DMRING_BURST_VERSION	6
 
 /* Sizes (bytes, common header included) */
 #define DMRING_WIRE_HDR		8U
@@ -56,6 +60,8 @@ enum dmring_frame_type {
 #define DMRING_WIRE_DATA	40U
 #define DMRING_WIRE_IDENT	16U	/* when DMRING_FRAME_IDENT is set */
 #define DMRING_WIRE_DATA_MAX	(DMRING_WIRE_DATA + DMRING_WIRE_IDENT)
+#define DMRING_WIRE_LEN		2U	/* precedes each message of a burst */
+#define DMRING_WIRE_BURST_MAX	8192U	/* the body of a burst */
 #define DMRING_WIRE_EV		24U	/* payload of a DATA frame that is an event */
 #define DMRING_WIRE_UNICAST	64U	/* unicast header, at the start of the payload */
 #define DMRING_WIRE_ACKS	24U	/* plus DMRING_WIRE_ACK per entry */
@@ -79,7 +85,7 @@ enum dmring_frame_type {
 /**
  * struct dmring_frame - decoded common header
  * @type: DMRING_FRAME_*
- * @flags: DMRING_FRAME_IDENT; for a unicast also DMRING_FRAME_BRIEF
+ * @flags: for DATA: DMRING_FRAME_IDENT, DMRING_FRAME_BRIEF and DMRING_FRAME_BURST
  * @len: length of the whole frame (bytes)
  * @head: bytes to buffer before the frame is handled; at most DMRING_WIRE_HEAD_MAX
  * @body: payload that follows @head (bytes); non-zero only for DATA
@@ -145,6 +151,7 @@ struct dmring_hello {
  *        DMRING_REC_UNICAST
  * @flags: DMRING_REC_IDENT or 0
  * @brief: unicast only: the frame carries just the first DMRING_WIRE_UNICAST bytes of the payload
+ * @burst: the frame carries consecutive messages, from @seq on, in a body of @len bytes
  * @ident: valid with DMRING_REC_IDENT
  */
 struct dmring_data {
@@ -156,6 +163,7 @@ struct dmring_data {
 	u16 type;
 	u16 flags;
 	bool brief;
+	bool burst;
 	struct dmring_ident ident;
 };
 
@@ -259,6 +267,16 @@ int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *wh
  */
 u32 dmring_wire_get_burst(const u8 *buf, u32 len, const struct dmring_data *last,
 			  struct dmring_burst *b);
+
+/* Start a message of @len bytes at @p, in the body of a burst. Returns where its payload goes. */
+static inline u8 *dmring_wire_pack(u8 *p, u16 len)
+{
+	dmring_put16(p, len);
+	return p + DMRING_WIRE_LEN;
+}
+
+/* Decode the body of a burst into the empty @b. All its messages must be within @b's limits. */
+int dmring_wire_unpack(const u8 *buf, u32 len, struct dmring_burst *b, char *why);
 
 /* The payload of an event, DMRING_WIRE_EV bytes. The caller validates its content. */
 u32 dmring_wire_put_ev(u8 *buf, const struct dmring_ev *ev);

@@ -61,21 +61,26 @@ void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx,
 	} while (!done);
 }
 
-u32 dmring_deliver_burst(struct dmring_ring *ring, struct dmring_rx *rx, const u8 *buf, u32 len)
+void dmring_deliver_messages(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *buf)
 {
 	struct dmring_source src = { .base = buf, .mask = U64_MAX };
+
+	dmring_append_burst(ring, dmring_ring_ident(ring, &rx->data.ident), &src);
+	ring->stats.received += ring->burst.count;
+	ring->stats.received_bytes += ring->burst.bytes;
+	dmring_append_deliver_burst(ring, NULL);
+	dmring_log_publish(&ring->log);
+}
+
+u32 dmring_deliver_burst(struct dmring_ring *ring, struct dmring_rx *rx, const u8 *buf, u32 len)
+{
 	struct dmring_burst *b = &ring->burst;
 
 	dmring_ring_lock(ring);
 	dmring_burst_init(b, DMRING_BURST_MAX, DMRING_BATCH_BYTES);
 	len = ring->fill.active ? 0 : dmring_core_deliver_burst(&ring->core, rx, buf, len, b);
-	if (len) {
-		dmring_append_burst(ring, dmring_ring_ident(ring, &rx->data.ident), &src);
-		ring->stats.received += b->count;
-		ring->stats.received_bytes += b->bytes;
-		dmring_append_deliver_burst(ring, NULL);
-		dmring_log_publish(&ring->log);
-	}
+	if (len)
+		dmring_deliver_messages(ring, rx, buf);
 	dmring_ring_unlock(ring);
 	return len;
 }

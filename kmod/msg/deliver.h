@@ -11,6 +11,12 @@
 void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
 
 /*
+ * Append the messages of ring->burst, which the core has just added from @buf. The caller holds
+ * ring->lock, and has no record partly copied.
+ */
+void dmring_deliver_messages(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *buf);
+
+/*
  * Append a burst of messages from the @len bytes at @buf, which follow that record. Returns the
  * number of bytes consumed. Takes ring->lock.
  */

@@ -16,6 +16,7 @@
 #include "direct/requests.h"
 #include "election.h"
 #include "msg/deliver.h"
+#include "msg/pump.h"
 #include "neighbours.h"
 #include "thread.h"
 
@@ -26,7 +27,7 @@
 #define RECEIVE_PASS	(160U << 10)	/* the power-of-two buffer has space to finish a body */
 #define SEND_BYTES	(128U << 10)	/* gathered for one sendmsg */
 #define SEND_PASS	4		/* sendmsg calls per pass */
-#define SEND_ORDERS	8		/* ORDER frames per sendmsg; also limits the records */
+#define SEND_ORDERS	8		/* ORDER frames per sendmsg; also limits the DATA frames */
 #define COPY_BREAK	512		/* bytes; up to this, copying beats another segment */
 
 static struct dmring_conn *conn_of(struct dmring_neighbours *nb, enum dmring_dir dir)
@@ -83,6 +84,29 @@ static int check_unicast(struct dmring_neighbours *nb, const u8 *payload)
 	return err ? -EPIPE : 0;
 }
 
+/* Deliver the messages in the @body of a burst. Returns as deliver() does. */
+static int unpack(struct dmring_neighbours *nb, const u8 *body)
+{
+	struct dmring_ring *ring = nb->ring;
+	struct dmring_big *spent;
+	int err;
+
+	if (nb->rx.what != DMRING_RX_DELIVER)
+		return 1;
+	dmring_pump_lock_flushed(ring);
+	err = dmring_core_unpack(&ring->core, nb->now, nb->rnd, &nb->rx, body, &ring->burst,
+				 &nb->act);
+	if (!err)
+		dmring_deliver_messages(ring, &nb->rx, body);
+	if (!err && ring->role.takeover_from)
+		dmring_election_carried(ring);
+	spent = dmring_ring_take_spent(ring);
+	dmring_ring_unlock(ring);
+	dmring_ring_free_spent(spent);
+	dmring_neighbours_act(nb, DMRING_IN, nb->now);
+	return err ? -EPIPE : 1;
+}
+
 /* Returns 1 when done, or an error; -EPIPE if the link is closed. */
 static int deliver(struct dmring_neighbours *nb, const u8 *payload)
 {
@@ -122,11 +146,12 @@ static int take_body(struct dmring_neighbours *nb, struct dmring_conn *conn)
 	nb->in_body = dmring_conn_have(conn) < len;
 	if (nb->in_body)
 		return 0;
-	ret = deliver(nb, dmring_conn_peek(conn));
+	ret = nb->rx.data.burst ? unpack(nb, dmring_conn_peek(conn)) :
+				  deliver(nb, dmring_conn_peek(conn));
 	if (ret < 0)
 		return ret;
 	dmring_conn_consume(conn, len);
-	while (dmring_conn_have(conn) > DMRING_WIRE_DATA_MAX) {
+	while (!nb->rx.data.burst && dmring_conn_have(conn) > DMRING_WIRE_DATA_MAX) {
 		len = dmring_deliver_burst(nb->ring, &nb->rx, dmring_conn_peek(conn),
 					   dmring_conn_have(conn));
 		if (!len)
@@ -281,11 +306,64 @@ static void add_record(struct dmring_ring *ring, struct dmring_conn *conn, u64 n
 	ring->stats.sent_bytes += rec->len;
 }
 
-/* Is there space for a record of three segments, and the control frames after it? */
+/* Point @src at the payload of message @no, and return its length. @ident: NULL if it has none */
+static __always_inline u32 open_message(struct dmring_ring *ring, u64 no,
+					struct dmring_source *src, struct dmring_ident *ident)
+{
+	const struct dmring_entry *e = dmring_retain_entry(&ring->core.retain, no);
+	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, false);
+
+	*src = (struct dmring_source){
+		ring->log.data, rec->pos + sizeof(*rec), ring->log.size - 1
+	};
+	if (ident)
+		dmring_source_take(src, ident, sizeof(*ident));
+	return rec->len;
+}
+
+/* Add up to @most messages, from record @no on, as one frame. Returns their number. */
+static noinline u32 add_burst(struct dmring_ring *ring, struct dmring_conn *conn, u64 no, u32 most)
+{
+	bool named = ring->core.cfg.identify;
+	u8 *head = dmring_conn_tail(conn);
+	u8 *body = head + (named ? DMRING_WIRE_DATA_MAX : DMRING_WIRE_DATA), *p = body;
+	struct dmring_ident first, ident;
+	struct dmring_source src;
+	u32 n;
+
+	open_message(ring, no, &src, named ? &first : NULL);
+	for (n = 0; n < most; n++) {
+		u32 len = open_message(ring, no + n, &src, named ? &ident : NULL);
+
+		if (named && memcmp(&ident, &first, sizeof(first)))
+			break;
+		p = dmring_wire_pack(p, len);
+		dmring_source_take(&src, p, len);
+		p += len;
+	}
+	dmring_core_put_burst(&ring->core, no, p - body, named ? &first : NULL, head);
+	dmring_conn_put(conn, p - head);
+	ring->stats.sent += n;
+	ring->stats.sent_bytes += p - body - n * DMRING_WIRE_LEN;
+	return n;
+}
+
+/* Add a frame that starts with record @no. Returns the number of its records. */
+static u32 add_frame(struct dmring_ring *ring, struct dmring_conn *conn, u64 no)
+{
+	u32 most = dmring_core_packable(&ring->core, no);
+
+	if (most > 1)
+		return add_burst(ring, conn, no, most);
+	add_record(ring, conn, no);
+	return 1;
+}
+
+/* Is there space for a burst or a record of three segments, and the control frames after it? */
 static bool has_space(const struct dmring_conn *conn)
 {
-	u32 need = DMRING_WIRE_DATA_MAX + COPY_BREAK + SEND_ORDERS * DMRING_WIRE_ORDER_MAX +
-		   DMRING_WIRE_ACKS_MAX;
+	u32 need = DMRING_WIRE_DATA_MAX + DMRING_WIRE_BURST_MAX +
+		   SEND_ORDERS * DMRING_WIRE_ORDER_MAX + DMRING_WIRE_ACKS_MAX;
 
 	return conn->bytes < SEND_BYTES && conn->out_used + need <= DMRING_SEND_BUF &&
 	       conn->vecs + 4 <= DMRING_CONN_VECS;
@@ -298,8 +376,8 @@ static bool add_data(struct dmring_ring *ring, struct dmring_conn *conn)
 	int left = SEND_ORDERS * DMRING_ORDER_RUNS;
 
 	while (left-- && has_space(conn) && dmring_core_next(&ring->core, &no)) {
-		add_record(ring, conn, no);
-		dmring_core_sent(&ring->core, no);
+		no += add_frame(ring, conn, no);
+		dmring_core_sent(&ring->core, no - 1);
 	}
 	return ring->stats.sent != before;
 }

@@ -26,10 +26,11 @@
 
 /* The third byte of the input */
 #define IDENTIFY	0x01
-#define BURSTS		0x02	/* receive in bursts */
+#define BURSTS		0x02	/* receive separate frames in bursts */
 #define SMALL_MAX	0x04	/* host 1 has a smaller "max" than the other hosts */
 #define COORDINATED	0x08
 #define ADAPTIVE	0x40
+#define MIXED		0x80	/* host 2 supports only the previous protocol version */
 
 struct pipe {
 	u32 head, tail;
@@ -255,6 +256,17 @@ static void received(struct links *l, struct end *e)
 	free(payload);
 }
 
+static void unpacked(struct links *l, struct end *e, const struct dmring_burst *b)
+{
+	FUZZ_ASSERT(e == &l->in && b->count && dmring_core_version(l->core) > DMRING_WIRE_VERSION);
+	for (u32 i = 0; i < b->count; i++) {
+		FUZZ_ASSERT(b->msg[i].len <= dmring_core_max_msg(l->core));
+		FUZZ_ASSERT((u64)b->msg[i].at + b->msg[i].len <= e->frame.body);
+	}
+	store_burst(l->host, b);
+	pump(l);
+}
+
 static u32 put_record(struct links *l, u64 no, u8 *buf)
 {
 	const struct record *r = record_of(l->host, no);
@@ -407,7 +419,7 @@ static void acted(struct links *l)
 static const struct links_ops links_ops = {
 	.record_max = LOG, .read = end_read, .write = end_write, .close = end_close,
 	.connect = end_connect, .acts = check_act, .acted = acted, .came = received,
-	.record = put_record,
+	.unpacked = unpacked, .record = put_record,
 };
 
 /*
@@ -423,6 +435,7 @@ static void boot(struct host *h)
 		.max_msg = ring.flags & SMALL_MAX && h == hosts ? 200 : 0,
 		.identify = ring.flags & IDENTIFY, .coordinated = ring.flags & COORDINATED,
 		.adaptive_dead = ring.flags & ADAPTIVE,
+		.newest = ring.flags & MIXED && h == hosts + 1 ? DMRING_WIRE_VERSION : 0,
 	};
 
 	h->links = (struct links){

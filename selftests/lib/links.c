@@ -101,7 +101,8 @@ void links_free(struct links *l)
 static void make_tx(struct links *l, struct end *e)
 {
 	if (!e->tx)
-		e->tx = malloc(DMRING_WIRE_HEAD_MAX + l->ops->record_max);
+		e->tx = malloc(DMRING_WIRE_HEAD_MAX +
+			       max(l->ops->record_max, DMRING_WIRE_BURST_MAX));
 }
 
 static void refuse(struct links *l, struct end *e, const struct dmring_act *act)
@@ -258,9 +259,22 @@ static void got_head(struct links *l, struct end *e)
 	links_act(l, e, &act);
 }
 
+static void got_burst(struct links *l, struct end *e)
+{
+	struct dmring_burst b;
+	struct dmring_act act;
+
+	if (dmring_core_unpack(l->core, *l->now, random_u64(l), &e->rx, e->body, &b, &act))
+		links_act(l, e, &act);
+	else
+		l->ops->unpacked(l, e, &b);
+}
+
 static void got_frame(struct links *l, struct end *e)
 {
-	if (e->rx.what != DMRING_RX_NONE)
+	if (e->rx.what == DMRING_RX_DELIVER && e->rx.data.burst)
+		got_burst(l, e);
+	else if (e->rx.what != DMRING_RX_NONE)
 		l->ops->came(l, e);
 	reset_rx(e);
 }
@@ -305,6 +319,39 @@ bool links_pull(struct links *l, struct end *e)
  * Output
  */
 
+/* Pack @count records, from @no on, into one frame. Their own frames provide the payloads. */
+static u32 put_burst(struct links *l, u64 no, u32 count, u8 *buf)
+{
+	static u8 single[DMRING_WIRE_DATA_MAX + DMRING_WIRE_BURST_MAX];
+	bool named = l->core->cfg.identify;
+	u32 i, head = named ? DMRING_WIRE_DATA_MAX : DMRING_WIRE_DATA;
+	struct dmring_data d;
+	u8 *p = buf + head;
+
+	for (i = 0; i < count; i++) {
+		u32 len = l->ops->record(l, no + i, single) - head;
+
+		p = dmring_wire_pack(p, len);
+		memcpy(p, single + head, len);
+		p += len;
+	}
+	dmring_wire_get_data(single, head, &d, NULL);
+	dmring_core_put_burst(l->core, no, p - buf - head, named ? &d.ident : NULL, buf);
+	return p - buf;
+}
+
+/* Encode a frame that starts with record e->tx_no, and leave its last record there. */
+static u32 put_records(struct links *l, struct end *e)
+{
+	u64 no = e->tx_no;
+	u32 count = dmring_core_packable(l->core, no);
+
+	if (count < 2)
+		return l->ops->record(l, no, e->tx);
+	e->tx_no += count - 1;
+	return put_burst(l, no, count, e->tx);
+}
+
 /* Encode the next frame; returns 0 if none is due. Acks and order sometimes precede data. */
 static u32 next_frame(struct links *l, struct end *e)
 {
@@ -326,7 +373,7 @@ static u32 next_frame(struct links *l, struct end *e)
 		len = dmring_core_put_order(c, e->tx);
 	if (!len && dmring_core_next(c, &e->tx_no)) {
 		e->tx_record = true;
-		return l->ops->record(l, e->tx_no, e->tx);
+		return put_records(l, e);
 	}
 	if (!len)
 		len = dmring_core_put_order(c, e->tx);

@@ -54,6 +54,8 @@ struct links_ops {
 	void (*acted)(struct links *l);
 	/* A record has arrived in e->rx and e->body. */
 	void (*came)(struct links *l, struct end *e);
+	/* The core has added the messages of @b, whose payloads are in e->body. */
+	void (*unpacked)(struct links *l, struct end *e, const struct dmring_burst *b);
 	/* Encode the DATA frame of record @no. Returns its length. */
 	u32 (*record)(struct links *l, u64 no, u8 *buf);
 };

@@ -128,7 +128,7 @@ static void log_put_burst(struct host *h, const struct dmring_burst *b, const u8
 	host_deliver(h);
 }
 
-/* Some schedules use bursts, as the module does. The others use only single records. */
+/* Some schedules add separate records in bursts, as the module does. The others add each alone. */
 static bool has_bursts(const struct world *w)
 {
 	return w->o.seed & 2 && !w->o.shipped;
@@ -293,6 +293,11 @@ static void record_received(struct links *l, struct end *e)
 		receive_burst(h, e);
 }
 
+static void burst_received(struct links *l, struct end *e, const struct dmring_burst *b)
+{
+	log_put_burst(host_of(l), b, e->body);
+}
+
 static u32 put_record(struct links *l, u64 no, u8 *buf)
 {
 	struct host *h = host_of(l);
@@ -308,7 +313,7 @@ static u32 put_record(struct links *l, u64 no, u8 *buf)
 static const struct links_ops links_ops = {
 	.record_max = 4096, .read = end_read, .write = end_write, .close = end_close,
 	.connect = end_connect, .acts = check_act, .acted = acted, .came = record_received,
-	.record = put_record,
+	.unpacked = burst_received, .record = put_record,
 };
 
 static u64 next_run(const struct host *h)

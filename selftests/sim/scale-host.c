@@ -110,7 +110,7 @@ static void log_index(struct host *h)
 	dmring_core_advance(&h->core, h->core.retain.mask + 1);
 }
 
-static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
+static void log_store(struct host *h, u64 no, const u8 *data, u32 len)
 {
 	struct record *rec = &h->rec[no & h->core.retain.mask];
 
@@ -120,6 +120,11 @@ static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
 	no = dmring_core_first(&h->core);
 	if (h->tail - h->rec[no & h->core.retain.mask].pos > h->core.cfg.log)
 		ring_fail(h->ring, "the log overflows", h->no + 1, "");
+}
+
+static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
+{
+	log_store(h, no, data, len);
 	log_index(h);
 }
 
@@ -240,9 +245,22 @@ static void record_received(struct links *l, struct end *e)
 		ring_fail(h->ring, "sent twice", h->no + 1, "");
 }
 
+static void burst_received(struct links *l, struct end *e, const struct dmring_burst *b)
+{
+	u64 no = dmring_core_next_no(l->core) - b->count;
+	struct host *h = host_of(l);
+	u32 i;
+
+	for (i = 0; i < b->count; i++)
+		log_store(h, no + i, e->body + b->msg[i].at, b->msg[i].len);
+	h->clock += (b->count - 1) * FRAME_TIME;
+	log_index(h);
+}
+
 static const struct links_ops links_ops = {
 	.record_max = SIZE_MAX_MSG, .read = end_read, .write = end_write, .close = end_close,
 	.connect = end_connect, .acts = check_act, .acted = acted, .came = record_received,
+	.unpacked = burst_received,
 };
 
 /* Frames for one socket call, batched as in the module */
@@ -261,6 +279,32 @@ static void add_frame(struct batch *b, u32 len, u64 *counter)
 	*counter += len;
 }
 
+static u32 put_record(struct host *h, u64 no, u8 *buf)
+{
+	const struct record *rec = &h->rec[no & h->core.retain.mask];
+	u32 head = dmring_core_data(&h->core, no, rec->len, NULL, buf);
+
+	log_read(h, rec->pos + 16, buf + head, rec->len);
+	return head + rec->len;
+}
+
+static u32 put_burst(struct host *h, u64 no, u32 count, u8 *buf)
+{
+	u8 *p = buf + DMRING_WIRE_DATA;
+	u32 i;
+
+	for (i = 0; i < count; i++) {
+		const struct record *rec = &h->rec[(no + i) & h->core.retain.mask];
+
+		p = dmring_wire_pack(p, rec->len);
+		log_read(h, rec->pos + 16, p, rec->len);
+		p += rec->len;
+	}
+	dmring_core_put_burst(&h->core, no, p - buf - DMRING_WIRE_DATA, NULL, buf);
+	h->clock += (count - 1) * FRAME_TIME;
+	return p - buf;
+}
+
 static void add_records(struct host *h, struct batch *b)
 {
 	struct traffic *t = &h->ring->traffic;
@@ -268,15 +312,14 @@ static void add_records(struct host *h, struct batch *b)
 
 	while (b->frames < GATHER_RECORDS && b->len < GATHER_BYTES &&
 	       dmring_core_next(&h->core, &no)) {
-		const struct record *rec = &h->rec[no & h->core.retain.mask];
+		u32 count = dmring_core_packable(&h->core, no) ?: 1;
 		u8 *at = b->buf + b->len;
-		u32 head = dmring_core_data(&h->core, no, rec->len, NULL, at);
 
-		log_read(h, rec->pos + 16, at + head, rec->len);
-		add_frame(b, head + rec->len, &t->headers);
-		t->headers -= rec->len;
-		t->payload += rec->len;
-		dmring_core_sent(&h->core, no);
+		add_frame(b, count > 1 ? put_burst(h, no, count, at) : put_record(h, no, at),
+			  &t->headers);
+		t->headers -= count * h->ring->o.size;
+		t->payload += count * h->ring->o.size;
+		dmring_core_sent(&h->core, no + count - 1);
 	}
 }
 

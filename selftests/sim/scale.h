@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The scalability benchmark: 2 to 128 hosts run the real core in virtual time. The only fault is a
- * host that stops on request. The model charges time for link bandwidth, link delay, and each frame
- * that a link thread sends or receives.
+ * host that stops on request. The model charges time for link bandwidth, link delay, and each
+ * message or control frame that a link thread sends or receives.
  *
  *	scale		measurements and tables
  *	scale-ring	the ring and its clock

@@ -89,3 +89,15 @@ void join(void)
 	beat_in(3, false);
 	CHECK(act.what == (DMRING_ACT_UP | DMRING_ACT_SIZES | DMRING_ACT_GATE | DMRING_ACT_CLOSED));
 }
+
+void join_newest(void)
+{
+	struct dmring_beat b = { .chain = 3, .log = 65536, .version = DMRING_WIRE_NEWEST };
+
+	boot(&c, 2);
+	CHECK(!greet(1, NULL) && !greet(3, NULL));
+	b.rec = c.rec;
+	dmring_wire_put_beat(buf, &b);
+	CHECK(!dmring_core_frame(&c, DMRING_IN, 6 * MS, 0, buf, &f, &act));
+	CHECK(!dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act) && c.gate);
+}

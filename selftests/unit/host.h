@@ -31,5 +31,7 @@ void beat_in(u16 chain, bool final);
 u64 index_all(void);
 /* Bring up both links and close the ring. */
 void join(void);
+/* join() forms a ring of version 5. This one has the newest version. */
+void join_newest(void);
 
 #endif

@@ -271,6 +271,15 @@ static void record_received(struct links *l, struct end *e)
 		fail(h->ring, "sent twice", h->core.cfg.node, "");
 }
 
+static void burst_received(struct links *l, struct end *e, const struct dmring_burst *b)
+{
+	u64 no = dmring_core_next_no(l->core) - b->count;
+	u32 i;
+
+	for (i = 0; i < b->count; i++)
+		log_put(host_of(l), no + i, e->body + b->msg[i].at, b->msg[i].len);
+}
+
 static u32 put_record(struct links *l, u64 no, u8 *buf)
 {
 	struct host *h = host_of(l);
@@ -287,7 +296,7 @@ static u32 put_record(struct links *l, u64 no, u8 *buf)
 static const struct links_ops links_ops = {
 	.record_max = DMRING_MSG_MAX, .read = end_read, .write = end_write, .close = end_close,
 	.connect = end_connect, .acts = check_act, .acted = acted, .came = record_received,
-	.record = put_record,
+	.unpacked = burst_received, .record = put_record,
 };
 
 static void host_thread(struct host *h)

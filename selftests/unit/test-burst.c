@@ -136,9 +136,132 @@ static void own_window(void)
 	CHECK(!may_send(0));
 }
 
+/*
+ * Bursts in one frame
+ */
+
+/* Build a frame of @count messages of @len bytes from host 1. Returns its header. */
+static struct dmring_data pack(u64 seq, u32 count, u16 len)
+{
+	struct dmring_data d = {
+		.node = 1, .view = 1, .inc = 101, .seq = seq, .type = DMRING_REC_DATA,
+		.burst = true, .len = count * (DMRING_WIRE_LEN + len),
+	};
+	u8 *p = stream + dmring_wire_put_data(stream, &d);
+
+	while (count--)
+		p = dmring_wire_pack(p, len) + len;
+	return d;
+}
+
+static int unpack(void)
+{
+	return dmring_core_frame(&c, DMRING_IN, 0, 0, stream, &f, &act) ?:
+	       dmring_core_head(&c, DMRING_IN, 0, 0, &f, stream, &rx, &act) ?:
+	       dmring_core_unpack(&c, 0, 0, &rx, stream + f.head, &burst, &act);
+}
+
+/* The frame closes the link, and none of its messages is added. */
+static bool is_rejected(const char *text)
+{
+	u64 next = dmring_core_next_no(&c);
+
+	return unpack() == -EPROTO && act.what & DMRING_ACT_CLOSE && strstr(act.why, text) &&
+	       dmring_core_next_no(&c) == next;
+}
+
+static void frame_accepted(void)
+{
+	join_newest();
+	pack(1, DMRING_BURST_MAX, 100);
+	CHECK(!unpack() && burst.count == DMRING_BURST_MAX && burst.msg[2].at == 206);
+	CHECK(c.retain.origin[0].have_seq == 64 && c.retain.origin[0].have_cost == 64 * 128);
+	/* Header prediction must not take a burst for a message. */
+	pack(2, 1, 0);
+	CHECK(receive_burst(0, DMRING_WIRE_DATA + DMRING_WIRE_LEN) == 0);
+	/* The size limit is for each message, not for the frame. */
+	c.sizes.rec = DMRING_COST_MIN;
+	pack(65, 10, 48);
+	CHECK(!unpack() && burst.bytes == 480 && index_all() == 74);
+	pack(75, 1, 49);
+	CHECK(is_rejected("message 1 of a burst exceeds"));
+}
+
+static void frame_malformed(void)
+{
+	struct dmring_data d[6];
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(d); i++)
+		d[i] = pack(1, 2, 11);
+	d[0].len--;
+	d[1].len++;
+	d[2].len = 0;
+	d[3].len = DMRING_WIRE_BURST_MAX + 1;
+	d[4].type = DMRING_REC_UNICAST;
+	d[5].brief = true;
+	for (i = 0; i < ARRAY_SIZE(d); i++) {
+		join_newest();
+		dmring_wire_put_data(stream, &d[i]);
+		CHECK(is_rejected(i < 2 ? "burst has an invalid length" : "type or flags"));
+	}
+	join_newest();
+	pack(1, DMRING_BURST_MAX + 1, 0);
+	CHECK(is_rejected("message 65 of a burst"));
+}
+
+static void frame_unexpected(void)
+{
+	u64 seq = 1;
+
+	pack(1, 2, 0);
+	join();
+	CHECK(is_rejected("unexpected burst"));
+	join_newest();
+	c.change.phase = DMRING_PHASE_FILL;
+	CHECK(is_rejected("unexpected burst"));
+	join_newest();
+	CHECK(!unpack());
+	pack(2, 2, 0);
+	CHECK(is_rejected("burst repeats message 2"));
+	join_newest();
+	for (pack(seq, 50, 0); seq < SLOTS && !unpack(); pack(seq, 50, 0))
+		seq += 50;
+	CHECK(strstr(act.why, "window") && c.retain.used == (seq - 1) * DMRING_COST_MIN);
+	CHECK(c.retain.used <= 3 * c.sizes.window);
+}
+
+static u64 add_own(u32 count, u16 flags, u32 len)
+{
+	u64 first = dmring_core_next_no(&c);
+
+	while (count--)
+		dmring_core_add(&c, 0, flags, len);
+	return first;
+}
+
+static void frame_limits(void)
+{
+	join();
+	CHECK(!dmring_core_packable(&c, add_own(2, 0, 0)));
+	join_newest();
+	CHECK(dmring_core_packable(&c, add_own(70, 0, 0)) == DMRING_BURST_MAX);
+	add_own(1, DMRING_ENTRY_UNICAST, 64);
+	CHECK(dmring_core_packable(&c, 67) == 3 && !dmring_core_packable(&c, 70));
+	CHECK(!dmring_core_packable(&c, add_own(2, DMRING_ENTRY_EVENT, 24)));
+	CHECK(!dmring_core_packable(&c, add_own(2, 0, 600)));
+	CHECK(dmring_core_packable(&c, add_own(20, 0, 496)) == DMRING_WIRE_BURST_MAX / 512);
+	pack(1, 2, 0);
+	CHECK(!unpack() && dmring_core_packable(&c, dmring_core_next_no(&c) - 5) == 3);
+}
+
 const struct test burst_tests[] = {
 	{ "burst: accepts valid frames, only within a view", valid_frames },
 	{ "burst: accepts no more than single records do", corrupted },
 	{ "burst: respects the sender's window", own_window },
+	{ "burst: one frame carries several messages", frame_accepted },
+	{ "burst: a malformed frame is rejected as a whole", frame_malformed },
+	{ "burst: a frame needs version 6, new messages and a window", frame_unexpected },
+	{ "burst: only short messages of one origin share a frame", frame_limits },
 	{ NULL, NULL },
 };

@@ -246,7 +246,7 @@ struct patch {
 static const struct patch patches[] = {
 	{ 0, 4, 0, "unknown frame type" }, { 0, 4, 8, "unknown frame type" },
 	{ 0, 4, 255, "unknown frame type" },
-	{ 0, 5, 1, "unknown flags" }, { 2, 5, 4, "unknown flags" }, { 2, 5, 2, "type or flags" },
+	{ 0, 5, 1, "unknown flags" }, { 2, 5, 8, "unknown flags" }, { 2, 5, 2, "type or flags" },
 	{ 4, 6, 1, "unknown flags" },
 	{ 5, 7, 1, "unknown flags" }, { 0, 8, 0, "not a dmring host" },
 	{ 0, 12, 1, "host 3 has protocol version 1, but this host has version 6" },
