@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Acknowledgements, which travel round the ring with the data: what is stable, what is released,
- * and which origin is blocked. Acks are cumulative and idempotent, so a duplicate or late one is
- * harmless. The ring lock protects all state.
+ * which origin is blocked, and to whom an origin lends its window. Acks are cumulative and
+ * idempotent, so a duplicate is harmless. The ring lock protects all state.
  */
 #ifndef _DMRING_CORE_ACK_H
 #define _DMRING_CORE_ACK_H
@@ -17,11 +17,21 @@
  * @up: latest received from the predecessor
  * @down: latest sent to the successor on this connection
  * @down_ordered: latest "ordered" position sent on this connection
+ * @loan: the loan to pass on. It lags behind @up while this host still uses a recalled loan.
+ * @had_loan: a loan of the origin has been sent to the successor in this view
+ * @resend: the origin's ack is to be sent even if all its values are 0
+ * @epoch: dmring_retain.tail at the start of this epoch
+ * @mark: each stream's cumulative cost at that time
  */
 struct dmring_ack_state {
 	struct dmring_ack up[DMRING_HOSTS_MAX];
 	struct dmring_ack down[DMRING_HOSTS_MAX];
 	u64 down_ordered;
+	u32 loan[DMRING_HOSTS_MAX];
+	bool had_loan[DMRING_HOSTS_MAX];
+	bool resend[DMRING_HOSTS_MAX];
+	u32 epoch;
+	u64 mark[DMRING_HOSTS_MAX];
 };
 
 /* Compute the ack that the successor is to receive for origin @o. */
@@ -56,5 +66,14 @@ int dmring_ack_check(const struct dmring_view *v, const struct dmring_retain *r,
 void dmring_ack_apply(struct dmring_ack_state *a, const struct dmring_view *v,
 		      struct dmring_retain *r, struct dmring_window *w,
 		      const struct dmring_ack *m);
+
+/* Check the loan of an ack that has passed dmring_ack_check(): 0 or -EPROTO. */
+int dmring_ack_check_loan(const struct dmring_view *v, const struct dmring_sizes *s,
+			  const struct dmring_ack *m, char *why);
+
+/* After the acks of a frame: give, take and return loans, and set the window's limit. */
+void dmring_ack_update_loans(struct dmring_ack_state *a, const struct dmring_view *v,
+			     const struct dmring_retain *r, struct dmring_window *w,
+			     const struct dmring_sizes *s);
 
 #endif /* _DMRING_CORE_ACK_H */

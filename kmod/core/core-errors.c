@@ -58,7 +58,8 @@ static void describe_chain(const struct dmring_core *c, char *why)
 
 static bool window_is_full(const struct dmring_core *c)
 {
-	return c->gate && c->window.want > c->window.released;
+	return c->gate && (c->window.want > c->window.released ||
+			   (c->window.lent && c->window.blocked));
 }
 
 void dmring_core_why(const struct dmring_core *c, char *why)

@@ -35,6 +35,12 @@ static inline u16 dmring_rec_flags(const struct dmring_core *c)
 	return c->cfg.identify ? DMRING_REC_IDENT : 0;
 }
 
+/* The part of all windows that holds no record. Only false loans make this the tighter limit. */
+static inline u32 dmring_core_unused(const struct dmring_core *c)
+{
+	return c->sizes.total - min_t(u32, c->sizes.total, c->retain.used - c->retain.event_used);
+}
+
 /* May a frame carry a burst? Not in a fill, whose cut may end at any message. */
 static inline bool dmring_core_has_bursts(const struct dmring_core *c)
 {

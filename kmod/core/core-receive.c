@@ -99,7 +99,8 @@ static int acks_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_
 
 	for (i = 0; i < count && !err; i++) {
 		dmring_wire_get_ack(buf, i, &m);
-		err = dmring_ack_check(&c->view, &c->retain, &m, c->sizes.window, act->why);
+		err = dmring_ack_check(&c->view, &c->retain, &m, c->sizes.widest, act->why) ?:
+		      dmring_ack_check_loan(&c->view, &c->sizes, &m, act->why);
 	}
 	if (err)
 		return err;
@@ -107,6 +108,7 @@ static int acks_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_
 		dmring_wire_get_ack(buf, i, &m);
 		dmring_ack_apply(&c->ack, &c->view, &c->retain, &c->window, &m);
 	}
+	dmring_ack_update_loans(&c->ack, &c->view, &c->retain, &c->window, &c->sizes);
 	dmring_order_set_stable(&c->retain, ordered);
 	act->what |= DMRING_ACT_PUMP;
 	return 0;
@@ -201,6 +203,30 @@ static int check_duplicate(const struct dmring_data *d, char *why)
 			  d->seq, d->node);
 }
 
+static int accept_data(struct dmring_core *c, struct dmring_rx *rx, char *why)
+{
+	const struct dmring_data *d = &rx->data;
+
+	/* Only the body of a burst shows its cost. */
+	rx->cost = dmring_cost(d->burst ? 0 : d->len, d->flags);
+	switch (dmring_retain_accept(&c->retain, rx->origin, d->seq, rx->cost, c->sizes.widest,
+				     why)) {
+	case DMRING_ACCEPT_NEW:
+		break;
+	case DMRING_ACCEPT_DUPLICATE:
+		rx->what = DMRING_RX_DISCARD;
+		return check_duplicate(d, why);
+	default:
+		return -EPROTO;
+	}
+	if (rx->cost > dmring_core_unused(c))
+		return dmring_why(why, -EPROTO,
+				  "protocol error: message %llu exceeds the sum of all windows",
+				  d->seq);
+	dmring_view_learn(&c->view, rx->origin, d->inc);
+	return 0;
+}
+
 static int data_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_rx *rx,
 		   struct dmring_act *act)
 {
@@ -223,19 +249,7 @@ static int data_in(struct dmring_core *c, const u8 *buf, u32 len, struct dmring_
 		return dmring_why(act->why, -EPROTO,
 				  "protocol error: message %llu from host %u is beyond the cut",
 				  rx->data.seq, rx->data.node);
-	/* Only the body of a burst shows its cost. */
-	rx->cost = dmring_cost(rx->data.burst ? 0 : rx->data.len, rx->data.flags);
-	switch (dmring_retain_accept(&c->retain, rx->origin, rx->data.seq, rx->cost,
-				     c->sizes.window, act->why)) {
-	case DMRING_ACCEPT_NEW:
-		dmring_view_learn(&c->view, rx->origin, rx->data.inc);
-		return 0;
-	case DMRING_ACCEPT_DUPLICATE:
-		rx->what = DMRING_RX_DISCARD;
-		return check_duplicate(&rx->data, act->why);
-	default:
-		return -EPROTO;
-	}
+	return accept_data(c, rx, act->why);
 }
 
 /* The peer rejected the handshake: report its error message as the cause. */

@@ -68,6 +68,7 @@ int dmring_core_own_sizes(const struct dmring_core *c, u16 hosts, struct dmring_
 	s->window = dmring_window_size(s->log, s->rec, hosts);
 	if (!c->cfg.network)
 		s->window = s->log - dmring_event_share(s->log);
+	dmring_window_share(s, hosts, DMRING_WIRE_VERSION);
 	if (s->window >= s->rec)
 		return dmring_core_check_hosts(c, hosts, why);
 	return dmring_why(why, -EMSGSIZE,
@@ -200,6 +201,7 @@ u32 dmring_core_max_msg(const struct dmring_core *c)
 
 int dmring_core_space(struct dmring_core *c, u32 len, bool *kick)
 {
+	u32 cost = dmring_cost(len, dmring_rec_flags(c));
 	bool raised = false;
 	int err;
 
@@ -208,10 +210,10 @@ int dmring_core_space(struct dmring_core *c, u32 len, bool *kick)
 		return -EMSGSIZE;
 	if (!c->gate)
 		return -EAGAIN;
-	err = dmring_window_check(&c->window, c->retain.origin[c->view.self].have_cost,
-				  dmring_cost(len, dmring_rec_flags(c)), &raised);
+	err = dmring_window_check(&c->window, c->retain.origin[c->view.self].have_cost, cost,
+				  &raised);
 	*kick = raised && c->cfg.network;
-	return err;
+	return err ?: cost > dmring_core_unused(c) ? -EAGAIN : 0;
 }
 
 u64 dmring_core_add(struct dmring_core *c, u32 sender, u16 flags, u32 len)
@@ -225,13 +227,14 @@ void dmring_core_limit_burst(const struct dmring_core *c, u16 origin, struct dmr
 {
 	const struct dmring_retain *r = &c->retain;
 	const struct dmring_origin *o = &r->origin[origin];
-	u64 end = o->freed_cost + c->sizes.window;
+	u64 end = o->freed_cost + c->sizes.widest;
 
 	if (origin == c->view.self)
 		end = c->gate ? c->window.released + c->window.limit : 0;
 	b->flags = dmring_rec_flags(c);
 	b->max_len = dmring_core_max_msg(c);
 	b->max_cost = end > o->have_cost ? min_t(u64, b->max_cost, end - o->have_cost) : 0;
+	b->max_cost = min(b->max_cost, dmring_core_unused(c));
 	b->max_count = min_t(u64, b->max_count, r->first + r->mask + 1 - r->next);
 }
 

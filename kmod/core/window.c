@@ -20,14 +20,45 @@ u32 dmring_window_size(u32 log, u32 rec, u16 hosts)
 	return window >= rec ? window : 0;
 }
 
+void dmring_window_share(struct dmring_sizes *s, u16 hosts, u16 version)
+{
+	s->loan = version >= DMRING_LOAN_VERSION ? s->window - s->window / DMRING_KEPT_SHARE : 0;
+	s->widest = s->window + (hosts - 1) * s->loan;
+	s->total = hosts * s->window;
+}
+
+/* Returns true if the recall can be announced now. A loan must first have come round the ring. */
+static bool recall(struct dmring_window *w)
+{
+	w->blocked = true;
+	w->wish = 0;
+	if (!w->loan || w->echo != w->loan)
+		return false;
+	w->loan = 0;
+	return true;
+}
+
+/* The lent part comes back by a recall, so no reader is blamed for it. */
+static bool raise_want(struct dmring_window *w, u64 end)
+{
+	u64 own = (u64)w->limit + w->lent;
+
+	if (end <= max(w->want, w->released) + own)
+		return false;
+	w->want = end - own;
+	return true;
+}
+
 int dmring_window_check(struct dmring_window *w, u64 own_cost, u32 cost, bool *raised)
 {
 	u64 end = own_cost + cost;
+	bool news;
 
 	if (end <= w->released + w->limit)
 		return 0;
+	news = recall(w);
+	news |= raise_want(w, end);
 	if (raised)
-		*raised = end - w->limit > w->want;
-	w->want = max(w->want, end - w->limit);
+		*raised = news;
 	return -EAGAIN;
 }

@@ -6,8 +6,12 @@
  * All hosts use the ring's smallest log size L and smallest maximum record size R. These are
  * compatible: the host with log L has a valid window for its own maximum, which is at least R, and
  * its window for R is no smaller. An origin's sent cost exceeds the cost released by every host by
- * at most one window. A host therefore keeps at most one window per origin. All windows, one
+ * at most its window. A host therefore keeps at most one window per origin. All windows, one
  * maximum record and the event share together fit into L.
+ *
+ * Since version 6, an idle origin lends most of its window to a busy one; see ack.c. The sum of the
+ * windows never grows. A host also checks that sum itself, so false loans cannot overflow its log.
+ * The spare maximum record covers one that was admitted but is not in the log yet.
  *
  * The cost of a record is its accounted size, which is the same on every host.
  * All sizes are below 2^31, so none needs a 64-bit division.
@@ -18,12 +22,17 @@
 #include "types.h"
 
 #define DMRING_EVENT_SHARE	32	/* 1/32 of a log is reserved for local events */
+#define DMRING_KEPT_SHARE	8	/* a lender keeps 1/8 of its window */
+#define DMRING_LOAN_VERSION	6	/* the first protocol version with loans */
 
 /**
  * struct dmring_sizes - sizes of the whole ring
  * @log: smallest log (bytes)
  * @rec: maximum record size (cost)
- * @window: cost that one origin may have outstanding
+ * @window: cost that one origin may have outstanding without loans
+ * @loan: the part of a window that is lent; 0 if the ring has no loans
+ * @widest: the window of an origin that has borrowed from all others
+ * @total: the sum of all windows
  * @version: newest protocol version that all hosts support
  * @final: agreed by all hosts; set once, before the first message is sequenced
  */
@@ -31,20 +40,33 @@ struct dmring_sizes {
 	u32 log;
 	u32 rec;
 	u32 window;
+	u32 loan;
+	u32 widest;
+	u32 total;
 	u16 version;
 	bool final;
 };
 
 /**
  * struct dmring_window - this host's own window
- * @limit: cost that may be outstanding
+ * @limit: cost that may be outstanding, with loans given and taken
  * @released: own cumulative cost released by every host
  * @want: own cumulative cost that must be released before sending can continue
+ * @lent: cost that is missing from @limit, because it is lent or has not been returned yet
+ * @loan: node ID of the borrower, as announced; 0 for none
+ * @echo: the last value of @loan that has come round the ring
+ * @wish: the value that @loan is to get
+ * @blocked: a message has not fitted in this epoch
  */
 struct dmring_window {
 	u32 limit;
 	u64 released;
 	u64 want;
+	u32 lent;
+	u32 loan;
+	u32 echo;
+	u32 wish;
+	bool blocked;
 };
 
 /* Cost of a record of @len payload bytes; @flags: DMRING_REC_IDENT or 0. */
@@ -72,9 +94,12 @@ u32 dmring_window_auto_rec(u32 log, u16 hosts, u16 flags);
 /* Window for these sizes; 0 when it would be below @rec. */
 u32 dmring_window_size(u32 log, u32 rec, u16 hosts);
 
+/* Derive the sizes that follow from @s->window, for a ring of protocol @version. */
+void dmring_window_share(struct dmring_sizes *s, u16 hosts, u16 version);
+
 /*
  * Check that a record of @cost fits the window after @own_cost. Returns 0, or -EAGAIN after
- * updating @w->want; *@raised then reports whether it increased.
+ * updating @w->want and recalling a loan; *@raised then reports whether there is an ack to send.
  */
 int dmring_window_check(struct dmring_window *w, u64 own_cost, u32 cost, bool *raised);
 

@@ -469,7 +469,7 @@ void dmring_wire_put_ack(u8 *buf, u16 i, const struct dmring_ack *m)
 	u8 *p = buf + DMRING_WIRE_ACKS + i * DMRING_WIRE_ACK;
 
 	dmring_put32(p, m->node);
-	dmring_put32(p + 4, 0);
+	dmring_put32(p + 4, m->loan);
 	dmring_put64(p + 8, m->stable);
 	dmring_put64(p + 16, m->released);
 	dmring_put64(p + 24, m->want);
@@ -492,7 +492,7 @@ int dmring_wire_get_acks(const u8 *buf, u32 len, u64 *ordered, u16 *count, char 
 	if (dmring_get16(buf + 10) || dmring_get32(buf + 12))
 		return dmring_why(why, -EPROTO, "protocol error: ACK has unknown flags");
 	for (i = 0; i < *count; i++, p += DMRING_WIRE_ACK)
-		if (!dmring_get32(p) || dmring_get32(p + 4) ||
+		if (!dmring_get32(p) || dmring_get32(p + 4) == dmring_get32(p) ||
 		    (i && dmring_get32(p) <= dmring_get32(p - DMRING_WIRE_ACK)))
 			return dmring_why(why, -EPROTO,
 					  "protocol error: entry %u of ACK is invalid", i);
@@ -504,6 +504,7 @@ void dmring_wire_get_ack(const u8 *buf, u16 i, struct dmring_ack *m)
 	const u8 *p = buf + DMRING_WIRE_ACKS + i * DMRING_WIRE_ACK;
 
 	m->node = dmring_get32(p);
+	m->loan = dmring_get32(p + 4);
 	m->stable = dmring_get64(p + 8);
 	m->released = dmring_get64(p + 16);
 	m->want = dmring_get64(p + 24);

@@ -174,15 +174,17 @@ static inline u32 dmring_data_body(const struct dmring_data *d)
 }
 
 /**
- * struct dmring_ack - cumulative state of one origin's stream; the values never decrease
+ * struct dmring_ack - cumulative state of one origin's stream; the numbers never decrease
  * @node: origin
  * @stable: every host has the stream up to this sequence number; in an ack to the origin, the
  *          sender of the ack has it
  * @released: cumulative cost released by the origin and all hosts up to the sender of this ack
  * @want: the origin is blocked until every host has released this much
+ * @loan: node ID of the host to which the origin lends part of its window; 0 for none
  */
 struct dmring_ack {
 	u32 node;
+	u32 loan;
 	u64 stable;
 	u64 released;
 	u64 want;

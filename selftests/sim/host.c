@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* One simulated host: its log, reader and link thread, and the steps of a view change. */
+#include "report.h"
 #include "sim.h"
 
 /*
@@ -336,6 +337,32 @@ static u64 next_run(const struct host *h)
 	return max(at, h->w->now + 1000);
 }
 
+/* What an origin has outstanding or may still send */
+static u64 claim(const struct dmring_core *c)
+{
+	u64 outstanding = c->retain.origin[c->view.self].have_cost - c->window.released;
+
+	return max_t(u64, c->window.limit, outstanding < DMRING_COST_BASE ? outstanding : 0);
+}
+
+/* However windows are lent, their sum must fit the log. */
+static void check_windows(const struct host *h)
+{
+	const struct dmring_core *c = &h->core;
+	u64 sum = 0;
+	u16 i;
+
+	for (i = 0; i < c->view.count && c->sizes.final; i++) {
+		const struct host *other = &h->w->host[c->view.node[i] - 1];
+
+		if (other->up && other->core.sizes.final &&
+		    report_same_view(&c->view, &other->core.view))
+			sum += claim(&other->core);
+	}
+	if (sum > c->sizes.total)
+		sim_fail(h->w, "the windows exceed their sum", h->no + 1, "");
+}
+
 void host_run(struct host *h)
 {
 	struct links *l = &h->links;
@@ -366,6 +393,7 @@ void host_run(struct host *h)
 		h->cursor = h->core.retain.order.index;
 		dmring_core_read(&h->core, h->cursor);
 	}
+	check_windows(h);
 	host_wake(h, next_run(h));
 }
 
@@ -422,14 +450,41 @@ static void send_burst(struct host *h)
 	log_put_burst(h, &b, data);
 }
 
-void host_send(struct host *h)
+/*
+ * In some schedules a few hosts fill their windows and the others rarely send, so that windows are
+ * lent and recalled. The roles change every 64 ms.
+ */
+static bool has_skewed_load(const struct world *w)
+{
+	return w->o.seed % 5 == 1;
+}
+
+static bool is_busy(const struct host *h)
+{
+	return has_skewed_load(h->w) && (h->no + h->w->o.seed + h->w->now / (64 * MS)) % 3 == 0;
+}
+
+/* Returns the number of messages to send now. */
+static u32 plan_sends(struct host *h)
 {
 	struct world *w = h->w;
 	u32 n = 1 + below(w, 4);
+
+	if (is_busy(h)) {
+		h->send_at = w->now + 1 + below(w, 2 * MS);
+		return 8 * n;
+	}
+	h->send_at = w->now + 1 + below(w, 16 * MS);
+	return has_skewed_load(w) && below(w, 2) ? 0 : n;
+}
+
+void host_send(struct host *h)
+{
+	struct world *w = h->w;
+	u32 n = plan_sends(h);
 	u8 data[4096];
 	bool kick;
 
-	h->send_at = w->now + 1 + below(w, 16 * MS);
 	if (w->now < h->frozen)
 		return;
 	while (n--) {
@@ -437,7 +492,7 @@ void host_send(struct host *h)
 		u32 len;
 
 		if (!h->next_len)
-			h->next_len = sizeof(tag) + below(w, w->large);
+			h->next_len = sizeof(tag) + below(w, is_busy(h) ? 4000 : w->large);
 		len = min(h->next_len, dmring_core_max_msg(&h->core));
 		if (dmring_core_space(&h->core, len, &kick)) {
 			host_wake(h, w->now);

@@ -23,7 +23,7 @@ void test_fail(const char *file, int line, const char *what)
 static const struct test *const suites[] = {
 	wire_tests, size_tests, call_tests, exchange_tests, exchange_host_tests, retain_tests,
 	core_tests, error_tests, view_tests, election_tests, latency_tests, ring_tests, frame_tests,
-	burst_tests, auth_tests, lease_tests, mesh_tests, order_tests,
+	burst_tests, ack_tests, auth_tests, lease_tests, mesh_tests, order_tests,
 };
 
 static unsigned int each(const char *only, bool run, unsigned int *failed)

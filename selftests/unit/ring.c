@@ -393,7 +393,7 @@ static void observe(struct ring *r, u16 o)
 	}
 	if (own->window.released > freed)
 		fail(r, "released, but not freed on every host", o + 1, "");
-	if (own->retain.origin[o].have_cost - own->window.released > own->window.limit &&
+	if (own->retain.origin[o].have_cost - own->window.released > own->sizes.widest &&
 	    own->retain.origin[o].have_cost)
 		fail(r, "window exceeded", o + 1, "");
 	if (own->retain.used > own->cfg.log)

@@ -266,7 +266,7 @@ static const struct patch patches[] = {
 	{ 2, 39, 1, "type or flags" }, { 3, 52, 4, "does not match the origin" },
 	{ 4, 8, 0, "(0 entries" }, { 4, 8, 1, "(1 entries" }, { 4, 8, 129, "(129 entries" },
 	{ 4, 10, 1, "unknown flags" }, { 4, 15, 1, "unknown flags" },
-	{ 4, 24, 0, "entry 0 of ACK" }, { 4, 28, 1, "entry 0 of ACK" },
+	{ 4, 24, 0, "entry 0 of ACK" }, { 4, 28, 4, "entry 0 of ACK" },
 	{ 4, 56, 4, "entry 1 of ACK" },
 	{ 5, 8, 129, "unknown flags" }, { 5, 10, 2, "unknown flags" },
 	{ 6, 8, 0, "0 runs" }, { 6, 8, 1, "1 runs" }, { 6, 9, 1, "258 runs" },

@@ -17,7 +17,7 @@ struct test {
 
 extern const struct test call_tests[], exchange_tests[], exchange_host_tests[], wire_tests[],
 			 size_tests[], retain_tests[], core_tests[], frame_tests[], order_tests[],
-			 burst_tests[], auth_tests[], lease_tests[], mesh_tests[],
+			 burst_tests[], ack_tests[], auth_tests[], lease_tests[], mesh_tests[],
 			 view_tests[], ring_tests[], latency_tests[], error_tests[],
 			 election_tests[];
 
