@@ -548,7 +548,7 @@ static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_batch 
 /* Send half a window while the other half fills. True only once: the link may be down or full. */
 static bool half_window_waits(struct dmring_ring *ring)
 {
-	if (ring->log.tail - ring->gathered < ring->core.sizes.window / 2)
+	if (ring->log.tail - ring->gathered < ring->core.window.limit / 2)
 		return false;
 	ring->gathered = ring->log.tail;
 	return true;
