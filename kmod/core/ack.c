@@ -67,6 +67,41 @@ bool dmring_ack_pending(const struct dmring_ack_state *a, const struct dmring_vi
 	return has_news(a, v->self, &m) || dmring_ack_owed(a, v, r, w);
 }
 
+/* Does a member or another host wait for the news in @m itself? */
+static bool is_awaited(const struct dmring_ack_state *a, const struct dmring_view *v, u16 o,
+		       const struct dmring_ack *m)
+{
+	const struct dmring_ack *last = &a->down[o];
+
+	return (o == v->succ && m->stable > last->stable) || m->want > last->want ||
+	       m->loan != last->loan || a->resend[o];
+}
+
+/* Is origin @o blocked, or has it used a quarter of its own window? */
+static bool needs_space(const struct dmring_ack *last, const struct dmring_origin *here,
+			const struct dmring_sizes *s)
+{
+	u32 window = s->window - (last->loan ? s->loan : 0);
+
+	return last->want > last->released || here->have_cost - last->released >= window / 4;
+}
+
+/* Records are freed in log order, so an origin that needs space depends on all streams' acks. */
+bool dmring_ack_urgent(const struct dmring_ack_state *a, const struct dmring_view *v,
+		       const struct dmring_retain *r, const struct dmring_window *w,
+		       const struct dmring_sizes *s)
+{
+	struct dmring_ack m;
+	u16 o;
+
+	for (o = 0; o < v->count; o++) {
+		dmring_ack_out(a, v, r, w, o, &m);
+		if (is_awaited(a, v, o, &m) || needs_space(&a->down[o], &r->origin[o], s))
+			return true;
+	}
+	return ordered_out(v, r) > a->down_ordered;
+}
+
 u32 dmring_ack_encode(struct dmring_ack_state *a, const struct dmring_view *v,
 		      const struct dmring_retain *r, const struct dmring_window *w, u8 *buf)
 {

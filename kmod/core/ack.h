@@ -12,6 +12,9 @@
 #include "view.h"
 #include "window.h"
 
+/* Acks that nobody waits for are sent with the next frame, or this long after the last one. */
+#define DMRING_ACK_DELAY	(50 * DMRING_NS_PER_MS)
+
 /**
  * struct dmring_ack_state - acks, indexed by origin
  * @up: latest received from the predecessor
@@ -48,6 +51,11 @@ bool dmring_ack_pending(const struct dmring_ack_state *a, const struct dmring_vi
 			const struct dmring_retain *r, const struct dmring_window *w);
 u32 dmring_ack_encode(struct dmring_ack_state *a, const struct dmring_view *v,
 		      const struct dmring_retain *r, const struct dmring_window *w, u8 *buf);
+
+/* Given that acks are pending: would anybody have to wait if they were deferred? */
+bool dmring_ack_urgent(const struct dmring_ack_state *a, const struct dmring_view *v,
+		       const struct dmring_retain *r, const struct dmring_window *w,
+		       const struct dmring_sizes *s);
 
 /* Resend all acks, after a reconnect. */
 void dmring_ack_restart(struct dmring_ack_state *a);

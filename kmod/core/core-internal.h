@@ -94,6 +94,12 @@ void dmring_core_update_links(struct dmring_core *c, struct dmring_act *act);
 /* Handle the lap in a heartbeat from the successor. Returns 0 or -EPROTO. */
 int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why);
 
+/* May ACK frames be sent now? */
+static inline bool dmring_core_may_ack(const struct dmring_core *c)
+{
+	return c->out.state == DMRING_SESSION_STREAM && c->change.phase == DMRING_PHASE_RUN;
+}
+
 /* Is a new lap waiting to be sent to the predecessor? */
 static inline bool dmring_core_lap_due(const struct dmring_core *c)
 {

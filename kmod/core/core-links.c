@@ -291,12 +291,16 @@ void dmring_core_tick(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 r
 
 u64 dmring_core_deadline_full(const struct dmring_core *c, bool out_full, bool in_full)
 {
+	u64 at = min(dmring_session_deadline(&c->in, in_full),
+		     dmring_session_deadline(&c->out, out_full));
+
 	if (c->beat_now && !out_full && c->out.state == DMRING_SESSION_STREAM)
 		return 0;
 	if (!in_full && dmring_core_lap_due(c))
 		return 0;
-	return min(dmring_session_deadline(&c->in, in_full),
-		   dmring_session_deadline(&c->out, out_full));
+	if (c->acks_deferred && !out_full && dmring_core_may_ack(c))
+		return min(at, c->out.last_tx + DMRING_ACK_DELAY);
+	return at;
 }
 
 u64 dmring_core_deadline(const struct dmring_core *c)

@@ -411,26 +411,31 @@ u32 dmring_core_put_order(struct dmring_core *c, u8 *buf)
 	return dmring_wire_put_order(buf, &f);
 }
 
-/* May ACK frames be sent now? */
-static bool may_send_acks(const struct dmring_core *c)
-{
-	return c->out.state == DMRING_SESSION_STREAM && c->change.phase == DMRING_PHASE_RUN;
-}
-
 bool dmring_core_acks_due(const struct dmring_core *c)
 {
-	return may_send_acks(c) &&
+	return dmring_core_may_ack(c) &&
 	       dmring_ack_pending(&c->ack, &c->view, &c->retain, &c->window);
 }
 
 bool dmring_core_owes_acks(const struct dmring_core *c)
 {
-	return may_send_acks(c) && dmring_ack_owed(&c->ack, &c->view, &c->retain, &c->window);
+	return dmring_core_may_ack(c) &&
+	       dmring_ack_owed(&c->ack, &c->view, &c->retain, &c->window);
+}
+
+bool dmring_core_acks_alone(struct dmring_core *c, u64 now)
+{
+	bool due = dmring_core_acks_due(c);
+
+	c->acks_deferred = due && now < c->out.last_tx + DMRING_ACK_DELAY &&
+			   !dmring_ack_urgent(&c->ack, &c->view, &c->retain, &c->window, &c->sizes);
+	return due && !c->acks_deferred;
 }
 
 u32 dmring_core_acks(struct dmring_core *c, u8 *buf)
 {
-	if (!may_send_acks(c))
+	c->acks_deferred = false;
+	if (!dmring_core_may_ack(c))
 		return 0;
 	return dmring_ack_encode(&c->ack, &c->view, &c->retain, &c->window, buf);
 }

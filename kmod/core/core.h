@@ -35,8 +35,8 @@
  *      than dmring_core_deadline(). Then call dmring_core_lease_tick().
  *   5. Output, while OUT is in STREAM. Send a BEAT if dmring_core_beat_due(). Then use
  *      dmring_core_next()/_data()/_sent() while the socket accepts data. Then send
- *      dmring_core_put_order(), and dmring_core_acks() if dmring_core_acks_due(). Frames never
- *      interleave.
+ *      dmring_core_put_order(), and dmring_core_acks() if it follows another frame or if
+ *      dmring_core_acks_alone(). Frames never interleave.
  * After each call that fills a struct dmring_act, the thread performs the actions in bit order.
  *
  * A view change calls dmring_core_prepare(), dmring_core_fill() and, once dmring_core_complete()
@@ -231,6 +231,7 @@ static inline bool dmring_quorum_is_lost(u32 changes)
  * @lease: (thread)
  * @refused: the last reported rejection of a non-neighbour, and its time (thread)
  * @beat_now: @chain has changed, so send a heartbeat at once (thread)
+ * @acks_deferred: acks are pending that nobody waits for (thread)
  * @hello: scratch for HELLO frames (thread)
  * @spare: scratch for a new view (set-up)
  */
@@ -259,6 +260,7 @@ struct dmring_core {
 		u64 at;
 	} refused;
 	bool beat_now;
+	bool acks_deferred;
 	struct dmring_hello hello;
 	struct dmring_view spare;
 };
@@ -522,6 +524,11 @@ u32 dmring_core_put_order(struct dmring_core *c, u8 *buf);
 /* [LT] OUT: encode acks (DMRING_WIRE_ACKS_MAX bytes). Returns the length, 0 if none is due. */
 bool dmring_core_acks_due(const struct dmring_core *c);
 u32 dmring_core_acks(struct dmring_core *c, u8 *buf);
+/*
+ * [LT] OUT has no other frame to send: are the acks worth a send of their own, which wakes the
+ * successor? If not, dmring_core_deadline() includes the time at which they will be.
+ */
+bool dmring_core_acks_alone(struct dmring_core *c, u64 now);
 /* [LT] Is an ack due for anything other than this host's own stream? */
 bool dmring_core_owes_acks(const struct dmring_core *c);
 
@@ -644,7 +651,7 @@ u64 dmring_core_lease_tick(struct dmring_core *c, u64 now);
 #define DMRING_RING_WHY	(2 * DMRING_WHY_SIZE)
 void dmring_core_why(const struct dmring_core *c, char *why);
 
-/* [T] When the next tick or beat is due; ~0 for never. */
+/* [T] When the next tick, beat or deferred ack is due; ~0 for never. */
 u64 dmring_core_deadline(const struct dmring_core *c);
 
 /*

@@ -407,7 +407,7 @@ static void gather(struct dmring_neighbours *nb, enum dmring_dir dir, struct dmr
 	ring->gathered = ring->log.tail;
 	if (dmring_retain_has_order(&core->retain))
 		add_order(core, conn);
-	if (dmring_core_acks_due(core))
+	if (dmring_conn_sending(conn) || dmring_core_acks_alone(core, nb->now))
 		dmring_conn_put(conn, dmring_core_acks(core, dmring_conn_tail(conn)));
 	dmring_ring_unlock(ring);
 }

@@ -60,6 +60,7 @@ void links_close(struct links *l, struct end *e)
 	e->tx_len = 0;
 	e->tx_off = 0;
 	e->tx_record = false;
+	e->follows = false;
 	e->hello = false;
 	e->auth.step = DMRING_AUTH_UNUSED;
 }
@@ -367,7 +368,7 @@ static u32 next_frame(struct links *l, struct end *e)
 		return dmring_core_put_beat(c, dir, e->tx);
 	if (dir == DMRING_IN)
 		return 0;
-	if (one_in(l, 3))
+	if (one_in(l, 3) && e->follows)
 		len = dmring_core_acks(c, e->tx);
 	if (!len && one_in(l, 3))
 		len = dmring_core_put_order(c, e->tx);
@@ -377,7 +378,7 @@ static u32 next_frame(struct links *l, struct end *e)
 	}
 	if (!len)
 		len = dmring_core_put_order(c, e->tx);
-	if (!len && dmring_core_acks_due(c))
+	if (!len && (e->follows || dmring_core_acks_alone(c, *l->now)))
 		len = dmring_core_acks(c, e->tx);
 	return len;
 }
@@ -392,6 +393,7 @@ bool links_push(struct links *l, struct end *e)
 		e->tx_record = false;
 		e->tx_off = 0;
 		e->tx_len = next_frame(l, e);
+		e->follows = e->tx_len;
 	}
 	if (!e->tx_len)
 		return false;

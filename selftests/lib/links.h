@@ -34,6 +34,7 @@ struct end {
 	u32 tx_len, tx_off;
 	bool tx_record;
 	u64 tx_no;
+	bool follows;		/* the next frame would share a send with the last one */
 	bool hello;		/* a HELLO is to be sent */
 	struct dmring_auth auth;	/* of an accepted connection */
 };

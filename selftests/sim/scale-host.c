@@ -340,7 +340,7 @@ static void gather(struct host *h, struct end *e, struct batch *b)
 		return;
 	add_records(h, b);
 	add_frame(b, dmring_core_put_order(c, b->buf + b->len), &t->orders);
-	if (dmring_core_acks_due(c))
+	if (b->frames || dmring_core_acks_alone(c, h->clock))
 		add_frame(b, dmring_core_acks(c, b->buf + b->len), &t->acks);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests of the window loans that acks carry, on host 2 of three. */
+/* Tests of when acks are sent and of the loans that they carry, on host 2 of three. */
 #include "host.h"
 #include "test.h"
 
@@ -194,7 +194,73 @@ static void false_loans(void)
 	CHECK(data_in(3) == -EPROTO && strstr(act.why, "the sum of all windows"));
 }
 
+/*
+ * Deferred acks
+ */
+
+/* Send all acks at 6 ms. */
+static void flush(void)
+{
+	serve();
+	dmring_core_put_beat(&c, DMRING_OUT, buf);
+	dmring_core_acks(&c, buf);
+	dmring_core_tx_done(&c, DMRING_OUT, 6 * MS);
+}
+
+/* A message of host 1 has been forwarded, and has become stable. */
+static void leave_ack_pending(void)
+{
+	join_newest();
+	c.out.beat = 1000 * MS;
+	c.in.beat = 1000 * MS;
+	CHECK(!data_in(1));
+	flush();
+	CHECK(!ack_in((struct dmring_ack){ .node = 1, .stable = 1, .released = COST }));
+	serve();
+	CHECK(dmring_core_acks_due(&c) && !dmring_core_acks_alone(&c, 6 * MS));
+}
+
+static void deferred(void)
+{
+	u64 due = 6 * MS + DMRING_ACK_DELAY;
+
+	leave_ack_pending();
+	CHECK(dmring_core_deadline(&c) == due && dmring_core_deadline_full(&c, true, false) > due);
+	CHECK(!dmring_core_acks_alone(&c, due - 1) && dmring_core_acks_alone(&c, due));
+	leave_ack_pending();
+	CHECK(dmring_core_acks(&c, buf) && dmring_core_deadline(&c) > due);
+	CHECK(!dmring_core_acks_alone(&c, due));
+	leave_ack_pending();
+	CHECK(!dmring_core_prepare(&c, 2, 1, false, 7, why) && dmring_core_deadline(&c) > due);
+}
+
+static void awaited(void)
+{
+	/* The successor's members wait until their messages are stable. */
+	leave_ack_pending();
+	CHECK(!data_in(3) && dmring_core_acks_alone(&c, 6 * MS));
+	leave_ack_pending();
+	CHECK(!ack_in((struct dmring_ack){ .node = 1, .loan = 3 }));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+	leave_ack_pending();
+	c.retain.order.stable++;
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+	/* An origin is blocked: its want is urgent, and so is any ack until it is satisfied. */
+	leave_ack_pending();
+	CHECK(!ack_in((struct dmring_ack){ .node = 3, .want = 1 }));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS) && !data_in(1));
+	flush();
+	CHECK(!ack_in((struct dmring_ack){ .node = 1, .stable = 2 }));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+	leave_ack_pending();
+	while (c.retain.origin[0].have_cost < c.sizes.window / 4)
+		CHECK(!dmring_core_acks_alone(&c, 6 * MS) && !data_in(1));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+}
+
 const struct test ack_tests[] = {
+	{ "ack: is deferred for a limited time if nobody waits for it", deferred },
+	{ "ack: is sent at once if somebody waits for it", awaited },
 	{ "loan: an idle host lends to a blocked one, since version 6", lends_when_idle },
 	{ "loan: moves to the host that is busy now", follows_the_load },
 	{ "loan: a message that does not fit recalls it", recalls },
