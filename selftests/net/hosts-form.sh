@@ -119,6 +119,45 @@ t_identify() {
 	equal 'identities on host 1' 3 "$(grep -c '^ident' "$tmp/recv1")"
 }
 
+about[bursts]='short messages that share a frame keep their own identities'
+t_bursts() {
+	local s
+	must hosts_start 3
+	succeeds ring_up who 3 identify
+	receiver 3 recv3 -s 2 -c 200 -t $((30 * slower)) -i who
+	# Both senders' messages wait in the log, and are then sent together.
+	cut_link 1 2 reset
+	for s in 0 1; do
+		sender 1 "send$s" -s $s -c 200 -l 100 -g "$tmp/gate" -k 2 who
+		succeeds until_true 30 has_messages 1 who $((100 * (s + 1)))
+	done
+	heal_link 1 2
+	: >"$tmp/gate.1"
+	ended send0 send1 recv3
+	for s in 0 1; do
+		succeeds grep -qFx "ident sender $s node 1 pid ${pid[send$s]} uid 0 gid 0" "$tmp/recv3"
+	done
+}
+
+has_messages() { [ "$(of_ring "$1" "$2" messages)" -ge "$3" ]; }	# HOST RING COUNT
+
+about[loans]='a busy host borrows the windows of idle hosts, and returns them'
+t_loans() {
+	must hosts_start 3
+	succeeds ring_up wide 3 slow block dead 10000
+	receiver 3 slow -s 1 -c 60 -u 50000 -t $((30 * slower)) wide
+	sender 1 first -s 0 -c 60 -m 65000 -l 65000 wide
+	ended first slow
+	receiver 3 stopped -s 2 -c 12 -t $((60 * slower)) wide
+	kill_member STOP stopped
+	# Its own window holds three of these messages.
+	sender 1 borrower -s 0 -c 12 -m 65000 -l 65000 -t $((60 * slower)) wide
+	succeeds until_true 30 has_messages 1 wide 69
+	sender 2 lender -s 1 -c 12 -m 100000 -l 100000 -t $((60 * slower)) wide
+	kill_member CONT stopped
+	ended borrower lender stopped
+}
+
 about[big]='messages of 1 MiB, with logs that hold them'
 t_big() {
 	local h
