@@ -20,12 +20,8 @@
 #include "neighbours.h"
 #include "thread.h"
 
-/*
- * Bytes received before sending resumes. They are forwarded together, and the successor waits for
- * them. A larger value slows a ring of many hosts; a smaller one costs more socket calls.
- */
-#define RECEIVE_PASS	(160U << 10)	/* the power-of-two buffer has space to finish a body */
-#define SEND_BYTES	(128U << 10)	/* gathered for one sendmsg */
+#define RECEIVE_BYTES	(160U << 10)	/* the power-of-two buffer has space to finish a body */
+#define SEND_BYTES	(384U << 10)	/* gathered for one sendmsg */
 #define SEND_PASS	4		/* sendmsg calls per pass */
 #define SEND_ORDERS	8		/* ORDER frames per sendmsg; also limits the DATA frames */
 #define COPY_BREAK	512		/* bytes; up to this, copying beats another segment */
@@ -215,14 +211,26 @@ static u32 wanted(const struct dmring_neighbours *nb, enum dmring_dir dir)
 {
 	if (dir == DMRING_OUT)
 		return DMRING_CONN_SMALL;
-	return nb->in_body ? dmring_data_body(&nb->rx.data) : RECEIVE_PASS;
+	return nb->in_body ? dmring_data_body(&nb->rx.data) : RECEIVE_BYTES;
+}
+
+/*
+ * Bytes received before sending resumes. They are forwarded together, and the successor waits for
+ * them. Each pass wakes the successor and the readers, so passes should be long. But the hosts only
+ * work in parallel if a window has a part for each link that it crosses.
+ */
+static u32 pass_bytes(const struct dmring_core *core)
+{
+	u32 parts = max(core->view.count - 1, 2);
+
+	return clamp(core->sizes.widest / parts, RECEIVE_BYTES, SEND_BYTES);
 }
 
 static bool receive(struct dmring_neighbours *nb, enum dmring_dir dir)
 {
-	u32 taken = 0;
+	u32 taken = 0, most = pass_bytes(&nb->ring->core);
 
-	while (taken < RECEIVE_PASS) {
+	while (taken < most) {
 		struct dmring_conn *conn = conn_of(nb, dir);
 		int n, ret;
 
@@ -474,7 +482,7 @@ static void check_connecting(struct dmring_neighbours *nb)
 /* Count as if both links were up, so that the figure does not fluctuate with them. */
 static void count_buffers(struct dmring_neighbours *nb)
 {
-	u32 bytes = max_t(u32, nb->in ? nb->in->size : 0, roundup_pow_of_two(RECEIVE_PASS)) +
+	u32 bytes = max_t(u32, nb->in ? nb->in->size : 0, roundup_pow_of_two(RECEIVE_BYTES)) +
 		    DMRING_SEND_BUF;
 
 	WRITE_ONCE(nb->ring->thread_bytes, nb->ring->thread_bytes + bytes - nb->buffers);
