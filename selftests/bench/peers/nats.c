@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Core NATS. The library's flusher batches a stream; a round trip bypasses it. Subscriptions have
- * no pending limits, because exceeding one drops messages.
+ * no pending limits, because exceeding one drops messages. nats-call is request/reply: a
+ * request names the client's inbox, and the server publishes the reply there.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -14,6 +15,8 @@
 
 static natsConnection *connection;
 static natsSubscription *sub;
+static natsInbox *inbox;	/* of nats-call's client */
+static natsMsg *msg;		/* the message being received */
 
 static int result(natsStatus status, const char *what)
 {
@@ -37,21 +40,25 @@ static natsStatus dial(const struct bench_case *c)
 	return status;
 }
 
+static int subscribe(const char *subject)
+{
+	return result(natsConnection_SubscribeSync(&sub, connection, subject) ?:
+		      natsSubscription_SetPendingLimits(sub, -1, -1) ?:
+		      natsConnection_Flush(connection), "subscribe");
+}
+
 static int client_open(struct bench_end *e)
 {
 	int err = result(dial(e->c), "connect");
 
-	if (err || !peer_receives(e))
-		return err;
-	return result(natsConnection_SubscribeSync(&sub, connection, peer_topic_in(e)) ?:
-		      natsSubscription_SetPendingLimits(sub, -1, -1) ?:
-		      natsConnection_Flush(connection), "subscribe");
+	return err || !peer_receives(e) ? err : subscribe(peer_topic_in(e));
 }
 
 static void client_close(struct bench_end *e)
 {
 	natsSubscription_Destroy(sub);
 	natsConnection_Destroy(connection);
+	natsInbox_Destroy(inbox);
 }
 
 static int client_send(struct bench_end *e, const void *data, size_t len)
@@ -61,7 +68,6 @@ static int client_send(struct bench_end *e, const void *data, size_t len)
 
 static int client_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 {
-	natsMsg *msg;
 	int err = result(natsSubscription_NextMsg(&msg, sub, INT_MAX), "receive");
 
 	if (err)
@@ -78,5 +84,31 @@ const struct bench_transport bench_nats = {
 	.open = client_open,
 	.close = client_close,
 	.send = client_send,
+	.recv = client_recv,
+};
+
+static int call_open(struct bench_end *e)
+{
+	if (e->who != BENCH_SENDER)
+		return client_open(e);
+	return result(dial(e->c) ?: natsInbox_Create(&inbox), "connect") ?: subscribe(inbox);
+}
+
+static int call_send(struct bench_end *e, const void *data, size_t len)
+{
+	if (e->who == BENCH_SENDER)
+		return result(natsConnection_PublishRequest(connection, peer_topic_out(e), inbox,
+							    data, len), "request");
+	return result(natsConnection_Publish(connection, natsMsg_GetReply(msg), data, len),
+		      "reply");
+}
+
+const struct bench_transport bench_nats_call = {
+	.name = "nats-call",
+	.shapes = PEER_CALLS,
+	.traits = BENCH_NETWORK | BENCH_HELPERS,
+	.open = call_open,
+	.close = client_close,
+	.send = call_send,
 	.recv = client_recv,
 };

@@ -21,21 +21,24 @@ extern const struct bench_transport bench_iceoryx;
 extern const struct bench_transport bench_iceoryx_spin;
 extern const struct bench_transport bench_mq;
 extern const struct bench_transport bench_nats;
+extern const struct bench_transport bench_nats_call;
 extern const struct bench_transport bench_nng;
 extern const struct bench_transport bench_redis;
 extern const struct bench_transport bench_tcp_relay;
 extern const struct bench_transport bench_tipc;
+extern const struct bench_transport bench_tipc_call;
+extern const struct bench_transport bench_zeromq_call;
 extern const struct bench_transport bench_zeromq_ipc;
 extern const struct bench_transport bench_zeromq_tcp;
 
 static inline bool peer_sends(const struct bench_end *e)
 {
-	return e->who == BENCH_SENDER || e->c->shape == BENCH_ROUNDTRIP;
+	return e->who == BENCH_SENDER || e->c->shape != BENCH_STREAM;
 }
 
 static inline bool peer_receives(const struct bench_end *e)
 {
-	return e->who != BENCH_SENDER || e->c->shape == BENCH_ROUNDTRIP;
+	return e->who != BENCH_SENDER || e->c->shape != BENCH_STREAM;
 }
 
 /* The number of ends on the other side, and the index of the @i-th of them */

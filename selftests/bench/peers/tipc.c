@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * TIPC: multicast in a communication group, which unlike plain datagrams has flow control.
- * All senders are one instance of the group and all receivers another.
+ * All senders are one instance of the group and all receivers another. tipc-call uses one
+ * connection instead.
  */
 #include <errno.h>
 #include <sys/socket.h>
@@ -11,7 +12,8 @@
 
 #include "peer.h"
 
-#define FIRST_GROUP	1000
+#define FIRST_TYPE	1000
+#define RETRY_US	1000
 
 static int fd;
 static struct sockaddr_tipc others = { .family = AF_TIPC, .addrtype = TIPC_SERVICE_RANGE };
@@ -20,7 +22,7 @@ static char buf[TIPC_MAX_USER_MSG_SIZE];
 static int group_open(struct bench_end *e)
 {
 	struct tipc_group_req req = {
-		.type = FIRST_GROUP + e->run,
+		.type = FIRST_TYPE + e->run,
 		.instance = e->who == BENCH_SENDER,
 		.scope = TIPC_CLUSTER_SCOPE,
 		.flags = TIPC_GROUP_MEMBER_EVTS,
@@ -44,7 +46,7 @@ static int group_connect(struct bench_end *e)
 	return 0;
 }
 
-static void group_close(struct bench_end *e)
+static void tipc_close(struct bench_end *e)
 {
 	close(fd);
 }
@@ -56,7 +58,7 @@ static int group_send(struct bench_end *e, const void *data, size_t len)
 	return 0;
 }
 
-static int group_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+static int tipc_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 {
 	ssize_t len = recv(fd, buf, sizeof(buf), 0);
 
@@ -70,7 +72,75 @@ const struct bench_transport bench_tipc = {
 	.most = TIPC_MAX_USER_MSG_SIZE,
 	.open = group_open,
 	.connect = group_connect,
-	.close = group_close,
+	.close = tipc_close,
 	.send = group_send,
-	.recv = group_recv,
+	.recv = tipc_recv,
+};
+
+static struct sockaddr_tipc service(const struct bench_end *e)
+{
+	return (struct sockaddr_tipc){
+		.family = AF_TIPC,
+		.addrtype = TIPC_SERVICE_ADDR,
+		.scope = TIPC_CLUSTER_SCOPE,
+		.addr.name.name.type = FIRST_TYPE + e->run,
+	};
+}
+
+static int call_open(struct bench_end *e)
+{
+	struct sockaddr_tipc a = service(e);
+
+	if (e->who == BENCH_SENDER)
+		return 0;
+	fd = socket(AF_TIPC, SOCK_SEQPACKET, 0);
+	if (fd < 0 || bind(fd, (struct sockaddr *)&a, sizeof(a)) || listen(fd, 1))
+		return bench_fail(errno, "TIPC: listen");
+	return 0;
+}
+
+/* The service's name may not have reached this host yet. */
+static int dial(const struct bench_end *e)
+{
+	struct sockaddr_tipc a = service(e);
+
+	for (;;) {
+		fd = socket(AF_TIPC, SOCK_SEQPACKET, 0);
+		if (fd >= 0 && !connect(fd, (struct sockaddr *)&a, sizeof(a)))
+			return 0;
+		if (errno != EHOSTUNREACH)
+			return bench_fail(errno, "TIPC: connect");
+		close(fd);
+		usleep(RETRY_US);
+	}
+}
+
+static int call_connect(struct bench_end *e)
+{
+	int listener = fd;
+
+	if (e->who == BENCH_SENDER)
+		return dial(e);
+	fd = accept(listener, NULL, NULL);
+	if (fd < 0)
+		return bench_fail(errno, "TIPC: accept");
+	close(listener);
+	return 0;
+}
+
+static int call_send(struct bench_end *e, const void *data, size_t len)
+{
+	return send(fd, data, len, MSG_NOSIGNAL) < 0 ? bench_fail(errno, "TIPC: send") : 0;
+}
+
+const struct bench_transport bench_tipc_call = {
+	.name = "tipc-call",
+	.shapes = PEER_CALLS,
+	.traits = BENCH_NETWORK,
+	.most = TIPC_MAX_USER_MSG_SIZE,
+	.open = call_open,
+	.connect = call_connect,
+	.close = tipc_close,
+	.send = call_send,
+	.recv = tipc_recv,
 };

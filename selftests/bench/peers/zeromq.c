@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * ZeroMQ, publish and subscribe. Unlike PUB, XPUB can block at the high-water mark instead of
- * dropping, and reports subscriptions. The I/O thread batches messages.
+ * dropping, and reports subscriptions. The I/O thread batches messages. zeromq-call sends requests
+ * from a DEALER to a ROUTER, over TCP.
  */
 #include <errno.h>
 
@@ -13,6 +14,7 @@
 
 static void *context, *pub, *sub;
 static zmq_msg_t msg;
+static zmq_msg_t client;	/* routing ID of the request being served */
 
 static int fail(const char *what)
 {
@@ -26,16 +28,24 @@ static int set(void *socket, int option, int value)
 
 static const char *url(const struct bench_end *e, int nr)
 {
-	return peer_url(e->c, nr, e->c->t == &bench_zeromq_tcp);
+	return peer_url(e->c, nr, e->c->t != &bench_zeromq_ipc);
+}
+
+static int open_context(void)
+{
+	context = zmq_ctx_new();
+	if (!context || zmq_ctx_set(context, ZMQ_BLOCKY, 0) || zmq_msg_init(&msg) ||
+	    zmq_msg_init(&client))
+		return fail("context");
+	return 0;
 }
 
 static int zeromq_open(struct bench_end *e)
 {
-	context = zmq_ctx_new();
-	if (!context || zmq_ctx_set(context, ZMQ_BLOCKY, 0) || zmq_msg_init(&msg))
-		return fail("context");
-	if (!peer_sends(e))
-		return 0;
+	int err = open_context();
+
+	if (err || !peer_sends(e))
+		return err;
 	pub = zmq_socket(context, ZMQ_XPUB);
 	if (!pub || set(pub, ZMQ_XPUB_NODROP, 1) || set(pub, ZMQ_XPUB_VERBOSE, 1) ||
 	    set(pub, ZMQ_SNDHWM, peer_depth(e->c, HWM_MAX)) || zmq_bind(pub, url(e, e->nr)))
@@ -70,9 +80,10 @@ static int zeromq_connect(struct bench_end *e)
 static void zeromq_close(struct bench_end *e)
 {
 	zmq_msg_close(&msg);
+	zmq_msg_close(&client);
 	if (pub)
 		zmq_close(pub);
-	if (sub)
+	if (sub && sub != pub)
 		zmq_close(sub);
 	zmq_ctx_term(context);
 }
@@ -109,4 +120,49 @@ const struct bench_transport bench_zeromq_tcp = {
 	.close = zeromq_close,
 	.send = zeromq_send,
 	.recv = zeromq_recv,
+};
+
+/* One socket sends and receives. Without a high-water mark, the ROUTER drops nothing. */
+static int call_open(struct bench_end *e)
+{
+	bool serves = e->who != BENCH_SENDER;
+	int err = open_context();
+
+	if (err)
+		return err;
+	pub = zmq_socket(context, serves ? ZMQ_ROUTER : ZMQ_DEALER);
+	sub = pub;
+	if (!pub || set(pub, ZMQ_SNDHWM, 0) || (serves && zmq_bind(pub, url(e, 0))))
+		return fail("socket");
+	return 0;
+}
+
+static int call_connect(struct bench_end *e)
+{
+	return e->who == BENCH_SENDER && zmq_connect(pub, url(e, 0)) ? fail("connect") : 0;
+}
+
+static int call_send(struct bench_end *e, const void *data, size_t len)
+{
+	if (e->who != BENCH_SENDER && zmq_msg_send(&client, pub, ZMQ_SNDMORE) < 0)
+		return fail("send");
+	return zeromq_send(e, data, len);
+}
+
+static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
+{
+	if (e->who != BENCH_SENDER && zmq_msg_recv(&client, sub, 0) < 0)
+		return fail("receive");
+	return zeromq_recv(e, max, sink, arg);
+}
+
+const struct bench_transport bench_zeromq_call = {
+	.name = "zeromq-call",
+	.shapes = PEER_CALLS,
+	.traits = BENCH_NETWORK | BENCH_HELPERS,
+	.open = call_open,
+	.connect = call_connect,
+	.close = zeromq_close,
+	.send = call_send,
+	.recv = call_recv,
 };
