@@ -2,9 +2,11 @@
 """The cases and transports to measure."""
 from typing import NamedTuple
 
-OURS = ["dmring", "dmring-send", "dmring-poll", "dmring-call"]
+CALL = "dmring-call"
+CALL_PEERS = ["tipc-call", "zeromq-call", "nats-call"]
+OURS = ["dmring", "dmring-send", "dmring-poll", CALL]
 ALTERNATIVES = ["seqpacket", "seqpacket-mmsg", "mq", "zeromq-ipc", "zeromq-tcp", "iceoryx",
-                "iceoryx-spin", "nng", "tipc", "corosync", "redis", "nats"]
+                "iceoryx-spin", "nng", "tipc", "corosync", "redis", "nats", *CALL_PEERS]
 LIMIT = "tcp-relay"
 TRANSPORTS = OURS + ALTERNATIVES + [LIMIT]
 
@@ -20,13 +22,18 @@ class Headline(NamedTuple):
 
 
 LOCAL = ["zeromq-ipc", "mq", "iceoryx-spin"]
-NETWORK = ["zeromq-tcp", "redis", "nats"]
+NETWORK = ["zeromq-tcp", "redis", "nats", "tipc"]
+OVER_TCP = ["zeromq-tcp", "zeromq-call", "nng", "redis", "nats", "nats-call"]
 HEADLINES = [
     Headline("1:1/64", "dmring", LOCAL),
     Headline("1:8/64", "dmring", LOCAL, ["dmring-poll"]),
     Headline("rt/64", "dmring", ["seqpacket"], ["mq", "iceoryx-spin"]),
     Headline("rt/64", "dmring-send", ["seqpacket"]),
     Headline("rt/64", "dmring-poll", ["dmring", "dmring-send"]),
+]
+HOST_HEADLINES = [
+    Headline("hosts/rt/64", CALL, OVER_TCP),
+    Headline("hosts/rt/64", CALL, ["tipc", "tipc-call"], [LIMIT, "dmring"]),
     Headline("hosts/1:2/64", "dmring", NETWORK, [LIMIT]),
     Headline("hosts/1:2/8K", "dmring", NETWORK, [LIMIT]),
     Headline("hosts/1:2/64K", "dmring", NETWORK, [LIMIT]),
@@ -50,9 +57,9 @@ READERS = {n: f"1:{n - 1}/64" for n in (2, *MEMBER_COUNTS[:-1])}    # more take 
 SENDERS = {n: f"{n}:1/64" for n in range(1, 9)}
 
 
-def headline() -> Plan:
+def headline(rows: list[Headline]) -> Plan:
     plan: Plan = {}
-    for row in HEADLINES:
+    for row in rows:
         names = [*plan.get(row.case, []), row.ours, *row.rivals, *row.also_shown]
         plan[row.case] = list(dict.fromkeys(names))
     return plan

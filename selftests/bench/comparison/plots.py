@@ -58,7 +58,8 @@ def case_row(results: Results, case: str, x: Axis, y: int) -> Iterator[str]:
     yield line([(x.begin, y), (x.end, y)])
     yield text(x.end + 10, y, best.transport, colour=ORANGE)
     for cells, colour in ((others, GREY), (results.ranked(case, [cases.LIMIT]), GREEN),
-                          ([best], ORANGE), ([results[case]["dmring"]], BLUE)):
+                          ([best], ORANGE),
+                          (results.ranked(case, ["dmring", cases.CALL]), BLUE)):
         yield from (dot(x.at(cell.rate), y, colour, cell.transport) for cell in cells)
 
 

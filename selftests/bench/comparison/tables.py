@@ -42,9 +42,9 @@ def runs_note(results: Results) -> str:
     return f"\nRuns for each figure: {runs}.{failed}\n"
 
 
-def headline(results: Results) -> str:
+def headline(results: Results, headlines: list[cases.Headline]) -> str:
     rows = []
-    for row in cases.HEADLINES:
+    for row in headlines:
         ours = results[row.case][row.ours]
         best, *others = results.ranked(row.case, row.rivals)
         rows.append([row.case, named([ours]), named([best]), figure(best.time / ours.time),
@@ -52,11 +52,12 @@ def headline(results: Results) -> str:
     return table(["case", "dmring", "compared with", "ratio", "others"], rows)
 
 
-def summary_row(results: Results, case: str) -> list[str]:
-    ours, rivals = results[case]["dmring"], results.ranked(case, cases.ALTERNATIVES)
+def summary_row(results: Results, case: str, transport: str) -> list[str]:
+    ours, rivals = results[case][transport], results.ranked(case, cases.ALTERNATIVES)
     faster = sum(rival.time < ours.time for rival in rivals)
     limit = results[case].get(cases.LIMIT)
-    return [case, speed(ours), *microseconds(ours), speed(limit) if limit else "",
+    return [case + ", request" * (transport == cases.CALL),
+            speed(ours), *microseconds(ours), speed(limit) if limit else "",
             named(rivals[:1]), figure(rivals[0].time / ours.time),
             f"**{faster} of {len(rivals)}**" if faster else "none"]
 
@@ -64,7 +65,8 @@ def summary_row(results: Results, case: str) -> list[str]:
 def summary(results: Results) -> str:
     head = ["case", "dmring", "p50", "p99", "p99.9", "CPU", "bare TCP", "best alternative",
             "ratio", "slower than"]
-    return table(head, [summary_row(results, case) for case in cases.MATRIX])
+    return table(head, [summary_row(results, case, transport) for case in cases.MATRIX
+                        for transport in ("dmring", cases.CALL) if transport in results[case]])
 
 
 def details(results: Results) -> str:
@@ -91,20 +93,28 @@ def senders(icount: Results, wall: Results) -> str:
     return table(["senders", "instructions", "messages/s", "ratio"], rows)
 
 
-def requests(by_hosts: dict[int, Results]) -> str:
-    """Each cost is followed by its ratio to bare TCP in the same guest."""
-    def row(hosts: int, transport: str) -> list[str]:
-        texts = [transport, str(hosts)]
-        for case in cases.REQUESTS:
-            cells = by_hosts[hosts].get(case, {})
-            cell, limit = cells.get(transport), cells.get(cases.LIMIT)
-            texts += [figure(cell.time) if cell else "",
-                      f"{cell.time / limit.time:.2f}" if cell and limit else ""]
-        return texts
+def instructions(cell: Cell) -> float:
+    """Some alternatives wait for timers, and the clock counts that idle time too."""
+    return min(cell.time, cell.cpu) if cell.transport in cases.ALTERNATIVES else cell.time
 
-    first = min(by_hosts)
-    measured = {name for cells in by_hosts[first].values() for name in cells}
-    rows = [row(hosts, name) for name in [cases.LIMIT, *cases.OURS, *cases.ALTERNATIVES]
-            if name in measured for hosts in (by_hosts if name in cases.OURS else [first])]
+
+def requests_row(results: Results, transport: str, hosts: int) -> list[str]:
+    """Each cost is followed by its ratio to bare TCP in the same run."""
+    row = [transport, str(hosts)]
+    for case in cases.REQUESTS:
+        cell, limit = (results.get(case, {}).get(name) for name in (transport, cases.LIMIT))
+        row += [figure(instructions(cell)) if cell else "",
+                f"{instructions(cell) / limit.time:.2f}" if cell and limit else ""]
+    return row
+
+
+def requests(runs: list[tuple[int, Results]]) -> str:
+    """`runs` has the results for each ring size. Only dmring gets a row for every size."""
+    rows: dict[tuple[str, int], list[str]] = {}
+    for name in [cases.LIMIT, *cases.OURS, *cases.ALTERNATIVES]:
+        for hosts, results in runs:
+            if any(name in cells for cells in results.values()):
+                rows.setdefault((name, hosts * (name in cases.OURS)),
+                                requests_row(results, name, hosts))
     titles = [text for title in cases.REQUESTS.values() for text in (title, "ratio")]
-    return table(["transport", "hosts", *titles], rows)
+    return table(["transport", "hosts", *titles], list(rows.values()))

@@ -153,6 +153,7 @@ static struct json_object *runs_json(const struct bench_cell *cell)
 	for (t = cell->timing; !cell->failed && t < cell->timing + cell->runs; t++) {
 		o = json_object_new_object();
 		json_object_object_add(o, "messages", json_object_new_uint64(t->messages));
+		json_object_object_add(o, "begin_ns", json_object_new_uint64(t->begin));
 		json_object_object_add(o, "ns", json_object_new_uint64(t->ns));
 		json_object_object_add(o, "cpu_ns", json_object_new_uint64(t->cpu_ns));
 		json_object_array_add(list, o);

@@ -114,11 +114,7 @@ start_tipc() {
 
 # start_peers N ARGUMENT…: starts only the servers that are named, because idle ones use CPU time
 start_peers() {
-	local peer i
-	# for clients of a server on their own host
-	for ((i = 1; $1 > 1 && i <= $1; i++)); do
-		ip -n bench-$i link set lo up || return
-	done
+	local peer
 	mkdir -p $dir && ulimit -n 16384 -q unlimited || return
 	# a Unix socket rejects messages larger than its buffer
 	sysctl -q net.core.wmem_default=$((2 << 20)) net.core.{w,r}mem_max=$((8 << 20)) || return

@@ -212,7 +212,7 @@ static int read_busy(__s64 *ns)
 	return n == 1 ? 0 : bench_fail(EPROTO, "/proc/uptime");
 }
 
-static __u64 duration(const struct run *r, const struct bench_case *c)
+static void note_interval(struct run *r, const struct bench_case *c)
 {
 	__u64 begin = ~0ULL, end = 0;
 	int i;
@@ -221,7 +221,8 @@ static __u64 duration(const struct run *r, const struct bench_case *c)
 		begin = MIN(begin, r->begin[i]);
 	for (i = 0; i < bench_ends(c); i++)
 		end = MAX(end, r->end[i]);
-	return end - begin;
+	r->timing.begin = begin;
+	r->timing.ns = end - begin;
 }
 
 /* With fewer messages, one stall of the machine would dominate a stream's result. */
@@ -262,7 +263,7 @@ static int end_round(struct run *r, const struct bench_case *c)
 	int err = read_busy(&busy);
 
 	r->timing.messages = r->count * c->senders;
-	r->timing.ns = duration(r, c);
+	note_interval(r, c);
 	r->timing.cpu_ns = MAX(busy - r->busy_before, 0);
 	r->busy_before = busy;
 	plan_next(r, c);

@@ -12,11 +12,13 @@
 /**
  * struct bench_timing - the outcome of a run
  * @messages: total of all senders
+ * @begin: time of the first message (CLOCK_MONOTONIC, ns)
  * @ns: from the first message until the last receiver had the last message
  * @cpu_ns: non-idle CPU time in that period, with a resolution of 10 ms
  */
 struct bench_timing {
 	__u64 messages;
+	__u64 begin;
 	__u64 ns;
 	__u64 cpu_ns;
 };
