@@ -48,6 +48,11 @@ REQUESTS = {"hosts/rt/64": "one at a time", "hosts/rt:64/64": "64 in flight",
             "hosts/rt/8K": "8 KiB"}
 RING_SIZES = [2, 3, 8, 16, 32]
 
+# The rows of "encryption"
+ENCRYPTION = {"1:2/64": "broadcast, 64 bytes", "1:2/8K": "broadcast, 8 KiB",
+              "rt/64": "request, one at a time", "rt:64/64": "request, 64 in flight",
+              "rt/8K": "request, 8 KiB"}
+
 # The curves of "scale": the case at each point. A ring has 4,096 members at most.
 ALONE = "1:1/64"
 MEMBER_COUNTS = (4, 16, 64, 256, 1024, 4096)
@@ -65,12 +70,17 @@ def headline(rows: list[Headline]) -> Plan:
     return plan
 
 
+def encryption() -> Plan:
+    return {f"{ring}/{case}": [CALL if is_round_trip(case) else "dmring"]
+            for case in ENCRYPTION for ring in ("hosts", "encrypted")}
+
+
 def dmring_alone(*curves: dict[int, str]) -> Plan:
     return {case: ["dmring"] for curve in curves for case in curve.values()}
 
 
 def on_hosts(case: str) -> bool:
-    return case.startswith("hosts/")
+    return case.startswith(("hosts/", "encrypted/"))
 
 
 def is_round_trip(case: str) -> bool:

@@ -3,7 +3,7 @@
 import re
 
 from . import cases
-from .results import Cell, Results
+from .results import Cell, Raw, Results
 
 
 def figure(value: float) -> str:
@@ -118,3 +118,18 @@ def requests(runs: list[tuple[int, Results]]) -> str:
                                 requests_row(results, name, hosts))
     titles = [text for title in cases.REQUESTS.values() for text in (title, "ratio")]
     return table(["transport", "hosts", *titles], list(rows.values()))
+
+
+def encryption(results: Results) -> str:
+    rows = []
+    for case, title in cases.ENCRYPTION.items():
+        plain, encrypted = (results.ranked(f"{ring}/{case}", cases.OURS)[0].time
+                            for ring in ("hosts", "encrypted"))
+        rows.append([title, figure(plain), figure(encrypted), f"{encrypted / plain:.2f}"])
+    return table(["case", "insecure", "encrypted", "ratio"], rows)
+
+
+def outage(intervals: Raw) -> str:
+    rows = [[interval["what"], *(figure(interval[key] / 1e6) for key in ("p50_ns", "max_ns"))]
+            for interval in intervals]
+    return table(["milliseconds", "median", "maximum"], rows)

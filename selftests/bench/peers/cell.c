@@ -49,7 +49,6 @@ static bool parse_round_trip(struct bench_case *c, const char **at)
 
 static bool parse_shape(struct bench_case *c, const char **at)
 {
-	c->hosts = skip(at, "hosts/");
 	if (skip(at, "rt"))
 		return parse_round_trip(c, at);
 	c->shape = BENCH_STREAM;
@@ -83,6 +82,8 @@ int bench_cell_parse(struct bench_cell *cell, const char *name)
 	const char *at = name;
 
 	*cell = (struct bench_cell){ .name = name, .c.batch = BATCH };
+	cell->encrypted = skip(&at, "encrypted/");
+	cell->c.hosts = cell->encrypted || skip(&at, "hosts/");
 	if (!parse_shape(&cell->c, &at) || !parse_size(&cell->c, &at) ||
 	    !parse_bystanders(cell, &at) || *at ||
 	    bench_ends(&cell->c) + cell->bystanders > BENCH_ENDS_MAX)
@@ -98,6 +99,7 @@ bool bench_cell_possible(const struct bench_cell *cell)
 
 	return t->shapes & 1U << c->shape && (!t->most || c->size <= t->most) &&
 	       (!c->hosts || t->traits & BENCH_NETWORK) &&
+	       (!cell->encrypted || (t->traits & BENCH_RING && c->size <= BENCH_SIZE_MAX)) &&
 	       (!crowd || t->traits & BENCH_MANY_RECEIVERS) &&
 	       (c->senders == 1 || !(t->traits & BENCH_ONE_SENDER));
 }
@@ -142,6 +144,8 @@ int bench_cell_run(struct bench_cell *cell, __u64 ns)
 	s->ns = more;
 	/* the default log is too small for the largest messages */
 	bench_opts.ring = cell->c.size > BENCH_SIZE_MAX ? "large" : "bench";
+	if (cell->encrypted)
+		bench_opts.ring = "encrypted";
 	return run_among_bystanders(cell, MAX(ns, cell->c.receivers * NS_PER_RECEIVER));
 }
 

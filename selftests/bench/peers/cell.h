@@ -11,6 +11,7 @@
  * struct bench_cell - a case on one transport, and its runs
  * @name: name of the case
  * @c: the case, parsed from @name
+ * @encrypted: the case uses the ring that runs through WireGuard
  * @bystanders: number of idle members in the ring
  * @bystander_flags: their attach flags
  * @failed: a run failed, so the results are invalid
@@ -21,6 +22,7 @@
 struct bench_cell {
 	const char *name;
 	struct bench_case c;
+	bool encrypted;
 	int bystanders;
 	__u32 bystander_flags;
 	bool failed;

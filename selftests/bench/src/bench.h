@@ -44,7 +44,7 @@ struct bench_transport;
  * @shape: the traffic pattern
  * @senders: number of senders; each sends to all receivers
  * @receivers: number of receivers
- * @hosts: the processes are spread over three hosts, see ends.h
+ * @hosts: the processes are spread over several hosts, see ends.h
  * @size: message size (bytes)
  * @batch: messages between two flushes, or requests in flight
  * @count: number of timed messages
@@ -90,6 +90,7 @@ enum bench_trait {
 	BENCH_MANY_RECEIVERS = 8,	/* may have more than BENCH_RECEIVERS_MAX receivers */
 	BENCH_BUFFERS = 16,	/* sends when its buffer is full: only the last batch is flushed */
 	BENCH_DESTRUCTORS = 32,	/* disconnects from its server in exit(), which is slow */
+	BENCH_RING = 64,	/* uses the ring that bench_opts names */
 };
 
 /**
@@ -145,14 +146,15 @@ extern const struct bench_transport *const bench_transports[];
  * @shape: the only shape to measure, -1 for all
  * @repeat: number of runs of each case
  * @scale: length of each case, in percent of the default
+ * @remote: for "measure": the processes are on different hosts, see ends.h
  * @json: output file, or NULL
  * @members: number of members, for "memory" and "departures"
- * @departures: number of departures of a member, or of a host ("views")
+ * @departures: number of departures of a member, or of a host ("views", "outage")
  * @busy: for "departures": the other members use CPU time
  * @flood: for "departures": the background sender is not paced
  * @seconds: duration of "idle"
- * @netns: for "hosts" and "views": comma-separated network namespaces
- * @bridge: for "views": the network namespace of the bridge between them
+ * @netns: for "hosts", "views" and "outage": comma-separated network namespaces
+ * @bridge: for "views" and "outage": the network namespace of the bridge between them
  */
 struct bench_options {
 	const char *ring;
@@ -163,6 +165,7 @@ struct bench_options {
 	int shape;
 	unsigned int repeat;
 	unsigned int scale;
+	bool remote;
 	const char *json;
 	unsigned int members;
 	unsigned int departures;
@@ -185,6 +188,7 @@ int bench_memory(void);
 int bench_departures(void);
 int bench_hosts(void);
 int bench_views(void);
+int bench_outage(void);
 
 /* Split "a,b,c" in place. Returns the number of parts, or a negative value. */
 int bench_list(char *list, char **part, int most);
@@ -197,6 +201,9 @@ int bench_finish(int status);
 
 /* Enter a network namespace created by "ip netns". Returns 0 or -errno. */
 int bench_enter(const char *netns);
+
+/* Set the bridge port of @host up or down. @sock is in the bridge's namespace. 0 or -errno. */
+int bench_set_port(int sock, int host, bool up);
 
 /* Print the message and strerror(@err) to stderr. Returns -@err, or -EPROTO if @err is 0. */
 int bench_fail(int err, const char *format, ...)

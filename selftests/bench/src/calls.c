@@ -163,7 +163,7 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 const struct bench_transport bench_dmring_call = {
 	.name = "dmring-call",
 	.shapes = 1U << BENCH_ROUNDTRIP | 1U << BENCH_REQUESTS,
-	.traits = BENCH_NETWORK,
+	.traits = BENCH_RING | BENCH_NETWORK,
 	.most = DMRING_DIRECT_MAX,
 	.open = call_open,
 	.close = call_close,

@@ -2,11 +2,13 @@
 /* Helpers for errors, arguments, namespaces and time */
 #include <errno.h>
 #include <fcntl.h>
+#include <net/if.h>
 #include <sched.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -47,6 +49,14 @@ int bench_enter(const char *netns)
 	if (fd >= 0)
 		close(fd);
 	return err ? bench_fail(err, "%s", path) : 0;
+}
+
+int bench_set_port(int sock, int host, bool up)
+{
+	struct ifreq r = { .ifr_flags = up ? IFF_UP : 0 };
+
+	snprintf(r.ifr_name, sizeof(r.ifr_name), "p%d", host);
+	return ioctl(sock, SIOCSIFFLAGS, &r) ? bench_fail(errno, "%s", r.ifr_name) : 0;
 }
 
 int bench_number(const char *text, unsigned int *to)

@@ -39,6 +39,7 @@ static const struct command {
 	{ "departures", bench_departures },
 	{ "hosts", bench_hosts },
 	{ "views", bench_views },
+	{ "outage", bench_outage },
 };
 
 static void help(FILE *to)
@@ -46,7 +47,7 @@ static void help(FILE *to)
 	const struct bench_transport *const *t;
 
 	fputs("usage: dmring-bench [OPTION]... measure | idle | memory | departures |\n"
-	      "       hosts | views\n"
+	      "       hosts | views | outage\n"
 	      "\n"
 	      "  measure   round trip, requests, stream and fan-out on each transport\n"
 	      "  idle      check that a ring without traffic uses no CPU\n"
@@ -54,6 +55,7 @@ static void help(FILE *to)
 	      "  departures  proxy failover time, and time to report a departure\n"
 	      "  hosts     cost of a message when several hosts send to all\n"
 	      "  views     pause during a view change, and time to detect a failed host\n"
+	      "  outage    pause of requests between two hosts while ringd excludes a third\n"
 	      "\n"
 	      "  -r NAME   the ring, created with \"slow block\" (default bench)\n"
 	      "  -i        time is instructions: needs a guest with one CPU and icount, shift 0\n"
@@ -67,13 +69,14 @@ static void help(FILE *to)
 	      "  -c N      measure: only with N receivers\n"
 	      "  -n N      measure: number of runs; the median is used (default 3)\n"
 	      "  -x PERC   measure: length of a case, in percent (default 100)\n"
+	      "  -R        measure: between the hosts bench-1, bench-2, … of selftests/bench/guest\n"
 	      "  -m N      memory, departures: members (default 1000)\n"
-	      "  -e N      departures, views: number of departures (default 200)\n"
+	      "  -e N      departures, views, outage: number of departures (default 200)\n"
 	      "  -b        departures: the other members are busy, not asleep\n"
 	      "  -f        departures: background traffic at full speed instead of paced\n"
-	      "  -H NAMES  hosts, views: network namespaces with the ring, as node 1, 2, …; hosts:\n"
-	      "            -r may name several rings\n"
-	      "  -S NAME   views: the namespace of the bridge; p1, p2, … are its ports to the hosts\n"
+	      "  -H NAMES  hosts, views, outage: network namespaces with the ring, as node 1, 2, …;\n"
+	      "            hosts: -r may name several rings\n"
+	      "  -S NAME   views, outage: the namespace of the bridge; its ports are p1, p2, …\n"
 	      "  -w SEC    idle: how long to watch (default 5)\n", to);
 }
 
@@ -115,6 +118,9 @@ static int option(int c)
 		return bench_number(optarg, &bench_opts.repeat);
 	case 'x':
 		return bench_number(optarg, &bench_opts.scale);
+	case 'R':
+		bench_opts.remote = true;
+		return 0;
 	case 'm':
 		return bench_number(optarg, &bench_opts.members);
 	case 'e':
@@ -142,7 +148,7 @@ int main(int argc, char **argv)
 	size_t i;
 	int c;
 
-	while ((c = getopt(argc, argv, "r:io:t:s:k:c:n:x:m:e:bfw:H:S:h")) != -1) {
+	while ((c = getopt(argc, argv, "r:io:t:s:k:c:n:x:Rm:e:bfw:H:S:h")) != -1) {
 		if (c == 'h') {
 			help(stdout);
 			return bench_finish(0);

@@ -82,6 +82,7 @@ static bool wanted(const struct bench_transport *t, enum bench_shape shape, size
 	size_t len = strlen(t->name);
 
 	if (!(t->shapes & 1U << shape) || (t->most && bytes > t->most) ||
+	    (bench_opts.remote && !(t->traits & BENCH_NETWORK)) ||
 	    (bench_opts.shape >= 0 && (enum bench_shape)bench_opts.shape != shape))
 		return false;
 	if (!list)
@@ -100,7 +101,7 @@ static int each_transport(enum bench_shape shape, int n, size_t size)
 	for (t = bench_transports; *t; t++) {
 		struct bench_case c = {
 			.t = *t, .shape = shape, .senders = 1, .receivers = n, .size = size,
-			.batch = BATCH,
+			.batch = BATCH, .hosts = bench_opts.remote,
 		};
 
 		if (!wanted(*t, shape, size) || n_results == RESULTS_MAX)

@@ -19,13 +19,11 @@
  * The receivers check that no message from a remaining host is lost.
  */
 #include <errno.h>
-#include <net/if.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -219,15 +217,6 @@ static void sample(int kind, __u64 ns)
 	samples[kind].ns[samples[kind].n++] = ns;
 }
 
-/* Set the last host's bridge port up or down. @sock is in the bridge's namespace. */
-static int set_port(int sock, bool up)
-{
-	struct ifreq r = { .ifr_flags = up ? IFF_UP : 0 };
-
-	snprintf(r.ifr_name, sizeof(r.ifr_name), "p%d", hosts);
-	return ioctl(sock, SIOCSIFFLAGS, &r) ? bench_fail(errno, "%s", r.ifr_name) : 0;
-}
-
 static bool wait_for(const __u64 *at)
 {
 	__u64 end = bench_now() + PATIENCE_NS;
@@ -246,7 +235,7 @@ static int silence(int sock)
 	for (i = 0; i < hosts; i++)
 		put(&seen[i].missed, 0);
 	from = bench_now();
-	err = set_port(sock, false);
+	err = bench_set_port(sock, hosts, false);
 	if (err)
 		return err;
 	if (!wait_for(&seen[0].missed) || !wait_for(&seen[hosts - 2].missed))
@@ -317,7 +306,7 @@ static int rounds(struct coordinator *c, int sock)
 		if (!err)
 			err = change(c, LEAVES, view++, false);
 		if (!err)
-			err = set_port(sock, true);
+			err = bench_set_port(sock, hosts, true);
 		usleep(REACH_US);
 		if (!err)
 			err = change(c, COMES, view++, true);

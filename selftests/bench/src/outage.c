@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The pause of requests between two hosts while a third host fails silently. ringd manages the
+ * ring, so it excludes that host and readmits it.
+ *
+ *	host 1            host 2     …     host N
+ *	client ---------> server           its bridge port goes down
+ *
+ *	round:	requests with all hosts				USUAL
+ *		requests until after the view without host N	FAILING
+ *		port up, until host N is back
+ *
+ * Each sample is the longest request of such a period. A request that fails ends the run.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <dmring.h>
+#include <json-c/json.h>
+
+#include "bench.h"
+#include "report.h"
+
+#define SERVICE		"outage"
+#define SIZE		64		/* bytes of a request */
+#define PACE_US		1000		/* between a reply and the next request */
+#define SETTLE_NS	200000000ULL	/* requests before and after a failure */
+/* ringd delays the return of a host that keeps failing by up to 5 minutes. */
+#define PATIENCE_SECONDS 400
+
+enum { USUAL, FAILING, KINDS };
+
+struct client {
+	struct dmring *caller;
+	struct dmring *watcher;		/* receives the ring's events */
+	int bridge;			/* a socket in the bridge's namespace */
+	int hosts;
+	unsigned int views;		/* installed since the start */
+	bool closed;			/* all links of the current view are up */
+	__u64 longest;			/* request of this period (ns) */
+};
+
+static struct bench_samples samples[KINDS] = {
+	[USUAL] = { "longest request, all hosts up" },
+	[FAILING] = { "longest request, a host fails" },
+};
+
+static int attach(struct dmring **r, const char *netns, __u32 flags)
+{
+	const struct dmring_opts opts = { .size = sizeof(opts), .flags = flags };
+	int err = bench_enter(netns);
+
+	if (err)
+		return err;
+	err = dmring_attach(r, bench_opts.ring, &opts);
+	return err ? bench_fail(-err, "%s: %s", netns, dmring_why()) : 0;
+}
+
+static int serve(const char *netns, int ready)
+{
+	struct dmring_msg m;
+	struct dmring *r;
+	int err = attach(&r, netns, DMRING_CALLS | DMRING_SEND_ONLY);
+
+	if (err)
+		return err;
+	err = dmring_offer(r, SERVICE, NULL);
+	close(ready);
+	while (!err) {
+		err = dmring_wait(r, DMRING_WAIT_READ, 1, -1);
+		while (!err && !dmring_peek(r, &m))
+			err = dmring_reply(r, m.ref, m.data, m.len);
+		err = err ?: dmring_release(r);
+	}
+	return bench_fail(-err, "server: %s", dmring_why());
+}
+
+static int start_server(const char *netns)
+{
+	int ready[2];
+	pid_t pid;
+	char byte;
+
+	if (pipe(ready))
+		return bench_fail(errno, "pipe");
+	pid = fork();
+	if (pid < 0)
+		return bench_fail(errno, "fork");
+	if (!pid) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		exit(!!serve(netns, ready[1]));
+	}
+	close(ready[1]);
+	if (read(ready[0], &byte, 1) < 0)
+		return bench_fail(errno, "pipe");
+	close(ready[0]);
+	/* until the offer has reached the client's host */
+	usleep(SETTLE_NS / 1000);
+	return 0;
+}
+
+static int take_events(struct client *c)
+{
+	struct dmring_msg m;
+	struct dmring_ev ev;
+	int err;
+
+	while (!dmring_peek(c->watcher, &m)) {
+		if (m.type != DMRING_REC_EVENT)
+			continue;
+		memcpy(&ev, m.data, sizeof(ev));
+		c->views += ev.what == DMRING_EV_VIEW;
+		if (ev.what == DMRING_EV_VIEW || ev.what == DMRING_EV_BROKEN)
+			c->closed = false;
+		else if (ev.what == DMRING_EV_CLOSED)
+			c->closed = true;
+	}
+	err = dmring_release(c->watcher);
+	return err ? bench_fail(-err, "events: %s", dmring_why()) : 0;
+}
+
+static int ask(struct client *c)
+{
+	char request[SIZE] = "", reply[SIZE];
+	__u64 begin = bench_now(), took;
+	ssize_t len = dmring_call(c->caller, SERVICE, request, SIZE, reply, SIZE, -1);
+
+	took = bench_now() - begin;
+	if (len < 0)
+		return bench_fail(-len, "request: %s", dmring_why());
+	c->longest = MAX(c->longest, took);
+	usleep(PACE_US);
+	return take_events(c);
+}
+
+static int sleep_for_events(struct client *c)
+{
+	int err = dmring_wait(c->watcher, DMRING_WAIT_READ, 1, -1);
+
+	return err ? bench_fail(-err, "events: %s", dmring_why()) : take_events(c);
+}
+
+/* Set the last host's port, and repeat @step until the ring is closed in the next view. */
+static int change_view(struct client *c, bool up, int (*step)(struct client *c))
+{
+	unsigned int before = c->views;
+	int err = bench_set_port(c->bridge, c->hosts, up);
+
+	while (!err && (c->views == before || !c->closed))
+		err = step(c);
+	return err;
+}
+
+static int end_period(struct client *c, struct bench_samples *s)
+{
+	__u64 end = bench_now() + SETTLE_NS;
+	int err = 0;
+
+	while (!err && bench_now() < end)
+		err = ask(c);
+	s->ns[s->n++] = c->longest;
+	c->longest = 0;
+	return err;
+}
+
+static int rounds(struct client *c)
+{
+	unsigned int i;
+	int err = 0;
+
+	for (i = 0; !err && i < bench_opts.departures; i++) {
+		alarm(PATIENCE_SECONDS);
+		err = (i ? change_view(c, true, sleep_for_events) : 0) ?:
+		      end_period(c, &samples[USUAL]) ?:
+		      change_view(c, false, ask) ?:
+		      end_period(c, &samples[FAILING]);
+	}
+	return err;
+}
+
+static int report(void)
+{
+	struct json_object *all = json_object_new_array();
+	int i;
+
+	for (i = 0; i < KINDS; i++) {
+		json_object_array_add(all, bench_samples_json(&samples[i]));
+		printf("%s: median %.2f ms, maximum %.2f ms\n", samples[i].name,
+		       bench_percentile(&samples[i], 50) / 1e6,
+		       bench_percentile(&samples[i], 100) / 1e6);
+	}
+	return bench_write_json(bench_opts.json, all);
+}
+
+static int prepare(struct client *c, char **netns)
+{
+	int i, err;
+
+	for (i = 0; i < KINDS; i++) {
+		samples[i].ns = calloc(bench_opts.departures, sizeof(*samples[i].ns));
+		if (!samples[i].ns)
+			return bench_fail(ENOMEM, "samples");
+	}
+	err = start_server(netns[1]) ?:
+	      attach(&c->caller, netns[0], DMRING_CALLS | DMRING_SEND_ONLY) ?:
+	      attach(&c->watcher, netns[0], DMRING_EVENTS) ?:
+	      bench_enter(bench_opts.bridge);
+	if (err)
+		return err;
+	c->bridge = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (c->bridge < 0)
+		return bench_fail(errno, "socket");
+	/* the first requests include connection setup */
+	err = end_period(c, &samples[USUAL]);
+	samples[USUAL].n = 0;
+	return err;
+}
+
+int bench_outage(void)
+{
+	char *netns[DMRING_HOSTS_MAX];
+	struct client c = {};
+
+	if (!bench_opts.netns || !bench_opts.bridge)
+		return !!bench_fail(EINVAL, "\"outage\" needs -H and -S: network namespaces");
+	c.hosts = bench_list(strdupa(bench_opts.netns), netns, DMRING_HOSTS_MAX);
+	if (c.hosts < 3)
+		return !!bench_fail(EINVAL, "\"outage\" needs three hosts");
+	return prepare(&c, netns) || rounds(&c) || report();
+}
