@@ -37,6 +37,7 @@ enum bench_shape {
 };
 
 struct bench_transport;
+struct dmring;
 
 /**
  * struct bench_case - parameters of one measurement
@@ -201,6 +202,9 @@ int bench_finish(int status);
 
 /* Enter a network namespace created by "ip netns". Returns 0 or -errno. */
 int bench_enter(const char *netns);
+
+/* Repeat an empty request until the offer of @service has reached this host. 0 or -errno. */
+int bench_probe(struct dmring *r, const char *service);
 
 /* Set the bridge port of @host up or down. @sock is in the bridge's namespace. 0 or -errno. */
 int bench_set_port(int sock, int host, bool up);

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <dmring.h>
 
@@ -17,6 +18,7 @@
 #define SERVICE		"bench"
 #define HEADS		128	/* maximum header bytes of a request or reply */
 #define SPACE_MIN	65536U
+#define RETRY_US	1000
 
 /**
  * struct caller - state of the client or the server
@@ -50,6 +52,31 @@ static __u32 space(const struct bench_case *c)
 	return n;
 }
 
+int bench_probe(struct dmring *r, const char *service)
+{
+	ssize_t n;
+	char none;
+
+	while ((n = dmring_call(r, service, "", 0, &none, 0, -1)) == -ESRCH)
+		usleep(RETRY_US);
+	return n;
+}
+
+static int answer_probe(struct dmring *r)
+{
+	struct dmring_msg m;
+	int err;
+
+	do {
+		err = dmring_wait(r, DMRING_WAIT_READ, 1, -1);
+		if (!err)
+			err = dmring_peek(r, &m);
+		if (err == -EAGAIN)
+			err = dmring_release(r) ?: -EAGAIN;
+	} while (err == -EAGAIN);
+	return err ?: dmring_reply(r, m.ref, "", 0) ?: dmring_release(r) ?: dmring_submit(r);
+}
+
 static int call_open(struct bench_end *e)
 {
 	struct caller *c = calloc(1, sizeof(*c) + e->c->size);
@@ -68,6 +95,8 @@ static int call_open(struct bench_end *e)
 	err = dmring_attach(&c->r, bench_opts.ring, &opts);
 	if (!err && serves(e))
 		err = dmring_offer(c->r, SERVICE, NULL);
+	if (!err && e->c->hosts)
+		err = serves(e) ? answer_probe(c->r) : bench_probe(c->r, SERVICE);
 	return err ? bench_fail(-err, "ring %s: %s", bench_opts.ring, dmring_why()) : 0;
 }
 

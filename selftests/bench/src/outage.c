@@ -63,7 +63,7 @@ static int attach(struct dmring **r, const char *netns, __u32 flags)
 	return err ? bench_fail(-err, "%s: %s", netns, dmring_why()) : 0;
 }
 
-static int serve(const char *netns, int ready)
+static int serve(const char *netns)
 {
 	struct dmring_msg m;
 	struct dmring *r;
@@ -72,7 +72,6 @@ static int serve(const char *netns, int ready)
 	if (err)
 		return err;
 	err = dmring_offer(r, SERVICE, NULL);
-	close(ready);
 	while (!err) {
 		err = dmring_wait(r, DMRING_WAIT_READ, 1, -1);
 		while (!err && !dmring_peek(r, &m))
@@ -84,26 +83,12 @@ static int serve(const char *netns, int ready)
 
 static int start_server(const char *netns)
 {
-	int ready[2];
-	pid_t pid;
-	char byte;
+	pid_t pid = fork();
 
-	if (pipe(ready))
-		return bench_fail(errno, "pipe");
-	pid = fork();
-	if (pid < 0)
-		return bench_fail(errno, "fork");
-	if (!pid) {
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		exit(!!serve(netns, ready[1]));
-	}
-	close(ready[1]);
-	if (read(ready[0], &byte, 1) < 0)
-		return bench_fail(errno, "pipe");
-	close(ready[0]);
-	/* until the offer has reached the client's host */
-	usleep(SETTLE_NS / 1000);
-	return 0;
+	if (pid)
+		return pid < 0 ? bench_fail(errno, "fork") : 0;
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	exit(!!serve(netns));
 }
 
 static int take_events(struct client *c)
@@ -217,10 +202,9 @@ static int prepare(struct client *c, char **netns)
 	c->bridge = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (c->bridge < 0)
 		return bench_fail(errno, "socket");
-	/* the first requests include connection setup */
-	err = end_period(c, &samples[USUAL]);
-	samples[USUAL].n = 0;
-	return err;
+	alarm(PATIENCE_SECONDS);
+	err = bench_probe(c->caller, SERVICE);
+	return err ? bench_fail(-err, "first request: %s", dmring_why()) : 0;
 }
 
 int bench_outage(void)
