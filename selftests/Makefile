@@ -163,7 +163,7 @@ sim:
 
 bench:
 	$(call prepare,bench)
-	selftests/bench/compare headline matrix scale
+	selftests/bench/compare headline matrix scale requests outage encryption
 	selftests/bench/run
 
 bench-web:

@@ -7,6 +7,7 @@
  * Locking: the socket lock, and within it ring->lock. The callback runs in softirq, and may have
  * interrupted a holder of ring->lock. So it only tries that lock.
  */
+#include <linux/sched/mm.h>
 #include <linux/skbuff.h>
 #include <net/sock.h>
 
@@ -125,16 +126,6 @@ static u32 take_packet(struct dmring_direct_link *link, struct sk_buff *skb, u32
 	return used;
 }
 
-/* Without CONFIG_SMP, spin_trylock() also succeeds if the interrupted task holds the lock. */
-static bool lock_ring(struct dmring_ring *ring, bool in_callback)
-{
-	if (in_callback)
-		return IS_ENABLED(CONFIG_SMP) && spin_trylock(&ring->lock);
-	dmring_ring_lock(ring);
-	__release(&ring->lock);
-	return true;
-}
-
 static int read_packet(read_descriptor_t *desc, struct sk_buff *skb, unsigned int offset,
 		       size_t len)
 {
@@ -143,11 +134,16 @@ static int read_packet(read_descriptor_t *desc, struct sk_buff *skb, unsigned in
 	struct dmring_ring *ring = link->ring;
 	u32 used = 0;
 
-	r->stopped = r->stopped || desc->written >= RECEIVE_BYTES ||
-		     !lock_ring(ring, r->in_callback);
 	if (r->stopped)
 		return 0;
-	__acquire(&ring->lock);
+	r->stopped = true;
+	if (desc->written >= RECEIVE_BYTES)
+		return 0;
+	/* without CONFIG_SMP, spin_trylock() also succeeds if the interrupted task has the lock */
+	if (!r->in_callback)
+		dmring_ring_lock(ring);
+	else if (!IS_ENABLED(CONFIG_SMP) || !spin_trylock(&ring->lock))
+		return 0;
 	if (link->hs.peer->link == link && !link->err)
 		used = take_packet(link, skb, offset, len);
 	r->starved = ring->direct->starved_until != U64_MAX;
@@ -165,8 +161,11 @@ static void read_socket(struct dmring_direct_link *link, struct sock *sk, bool i
 	struct reader r = { .link = link, .in_callback = in_callback };
 	read_descriptor_t desc = { .arg.data = &r, .count = 1 };
 	struct dmring_ring *ring = link->ring;
+	/* buffered replies are charged to the ring's creator, whoever runs the callback */
+	struct mem_cgroup *memcg = set_active_memcg(ring->memcg);
 
 	link->conn->sock->ops->read_sock(sk, &desc, read_packet);
+	set_active_memcg(memcg);
 	/* dmring_ring_unlock() had the barrier that pairs with dmring_arm() */
 	if (r.has_read)
 		dmring_wake(ring, in_callback ? DMRING_SENDER_WAKES : ring->cfg.slots);
