@@ -196,7 +196,7 @@ void dmring_ack_apply(struct dmring_ack_state *a, const struct dmring_view *v,
 }
 
 /*
- * Loans. An idle origin lends most of its window to a busy one, and names the borrower in its own
+ * Loans. An idle origin lends a part of its window to a busy one, and names the borrower in its own
  * ack. That value travels round the ring and comes back as the echo. The lender changes it only
  * when the echo is equal to it, so every host sees every change.
  *

@@ -38,7 +38,9 @@ static inline u16 dmring_rec_flags(const struct dmring_core *c)
 /* The part of all windows that holds no record. Only false loans make this the tighter limit. */
 static inline u32 dmring_core_unused(const struct dmring_core *c)
 {
-	return c->sizes.total - min_t(u32, c->sizes.total, c->retain.used - c->retain.event_used);
+	u32 used = c->retain.used - c->retain.event_used + c->window.arriving;
+
+	return c->sizes.total - min(c->sizes.total, used);
 }
 
 /* May a frame carry a burst? Not in a fill, whose cut may end at any message. */

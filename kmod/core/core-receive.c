@@ -207,6 +207,7 @@ static int accept_data(struct dmring_core *c, struct dmring_rx *rx, char *why)
 {
 	const struct dmring_data *d = &rx->data;
 
+	c->window.arriving = 0;
 	/* Only the body of a burst shows its cost. */
 	rx->cost = dmring_cost(d->burst ? 0 : d->len, d->flags);
 	switch (dmring_retain_accept(&c->retain, rx->origin, d->seq, rx->cost, c->sizes.widest,
@@ -223,6 +224,7 @@ static int accept_data(struct dmring_core *c, struct dmring_rx *rx, char *why)
 		return dmring_why(why, -EPROTO,
 				  "protocol error: message %llu exceeds the sum of all windows",
 				  d->seq);
+	c->window.arriving = d->burst ? 0 : rx->cost;
 	dmring_view_learn(&c->view, rx->origin, d->inc);
 	return 0;
 }
@@ -383,6 +385,7 @@ static u16 entry_kind(const struct dmring_rx *rx)
 
 u64 dmring_core_deliver(struct dmring_core *c, const struct dmring_rx *rx)
 {
+	c->window.arriving = 0;
 	return dmring_retain_add(&c->retain, rx->origin, 0,
 				 rx->data.flags | entry_kind(rx), rx->cost);
 }

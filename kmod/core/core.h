@@ -563,7 +563,10 @@ u64 dmring_core_hello_timeout(const struct dmring_core *c);
 int dmring_core_frame(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
 		      const u8 *buf, struct dmring_frame *f, struct dmring_act *act);
 
-/* [LT] Handle the first f->head bytes of a frame. On error the link is down. */
+/*
+ * [LT] Handle the first f->head bytes of a frame. On error the link is down. Every own message that
+ * dmring_core_space() has admitted must have been added.
+ */
 int dmring_core_head(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
 		     const struct dmring_frame *f, const u8 *buf,
 		     struct dmring_rx *rx, struct dmring_act *act);

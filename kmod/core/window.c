@@ -22,7 +22,8 @@ u32 dmring_window_size(u32 log, u32 rec, u16 hosts)
 
 void dmring_window_share(struct dmring_sizes *s, u16 hosts, u16 version)
 {
-	s->loan = version >= DMRING_LOAN_VERSION ? s->window - s->window / DMRING_KEPT_SHARE : 0;
+	s->loan = version >= DMRING_LOAN_VERSION ? (s->rec / hosts) & ~63U : 0;
+	s->window += s->loan;
 	s->widest = s->window + (hosts - 1) * s->loan;
 	s->total = hosts * s->window;
 }

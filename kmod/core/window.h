@@ -9,9 +9,10 @@
  * at most its window. A host therefore keeps at most one window per origin. All windows, one
  * maximum record and the event share together fit into L.
  *
- * Since version 6, an idle origin lends most of its window to a busy one; see ack.c. The sum of the
+ * Since version 6, the space of that record is divided among the windows. An idle origin lends its
+ * part to a busy one; see ack.c. It never lends the rest: the borrower's records would fill the log
+ * until local readers had read them, and a reader that sends would wait for itself. The sum of the
  * windows never grows. A host also checks that sum itself, so false loans cannot overflow its log.
- * The spare maximum record covers one that was admitted but is not in the log yet.
  *
  * The cost of a record is its accounted size, which is the same on every host.
  * All sizes are below 2^31, so none needs a 64-bit division.
@@ -22,7 +23,6 @@
 #include "types.h"
 
 #define DMRING_EVENT_SHARE	32	/* 1/32 of a log is reserved for local events */
-#define DMRING_KEPT_SHARE	8	/* a lender keeps 1/8 of its window */
 #define DMRING_LOAN_VERSION	6	/* the first protocol version with loans */
 
 /**
@@ -57,6 +57,7 @@ struct dmring_sizes {
  * @echo: the last value of @loan that has come round the ring
  * @wish: the value that @loan is to get
  * @blocked: a message has not fitted in this epoch
+ * @arriving: cost of the received record that is accepted, but not in the log yet
  */
 struct dmring_window {
 	u32 limit;
@@ -67,6 +68,7 @@ struct dmring_window {
 	u32 echo;
 	u32 wish;
 	bool blocked;
+	u32 arriving;
 };
 
 /* Cost of a record of @len payload bytes; @flags: DMRING_REC_IDENT or 0. */
@@ -94,7 +96,7 @@ u32 dmring_window_auto_rec(u32 log, u16 hosts, u16 flags);
 /* Window for these sizes; 0 when it would be below @rec. */
 u32 dmring_window_size(u32 log, u32 rec, u16 hosts);
 
-/* Derive the sizes that follow from @s->window, for a ring of protocol @version. */
+/* Widen the result of dmring_window_size() in @s for protocol @version, and derive the rest. */
 void dmring_window_share(struct dmring_sizes *s, u16 hosts, u16 version);
 
 /*

@@ -57,7 +57,8 @@ static int read_departure(struct dmring_neighbours *nb, const u8 *payload, struc
 static bool delivers_at_once(const struct dmring_ring *ring)
 {
 	return ring->cfg.order == DMRING_ORDER_FIFO &&
-	       ring->core.change.phase == DMRING_PHASE_RUN;
+	       ring->core.change.phase == DMRING_PHASE_RUN &&
+	       ring->core.retain.order.delivered == dmring_core_next_no(&ring->core);
 }
 
 /* The same for a unicast. The first one may also fail with -ENOMEM. */
@@ -167,7 +168,8 @@ static int take_head(struct dmring_neighbours *nb, enum dmring_dir dir, struct d
 	int err;
 
 	nb->acks_only &= f->type == DMRING_FRAME_ACK;
-	dmring_ring_lock(ring);
+	/* loans and the check of their sum must count a member's partly copied message */
+	dmring_pump_lock_flushed(ring);
 	err = dmring_core_head(&ring->core, dir, nb->now, nb->rnd, f, dmring_conn_peek(conn),
 			       rx, &nb->act);
 	dmring_ring_unlock(ring);

@@ -141,7 +141,7 @@ t_bursts() {
 
 has_messages() { [ "$(of_ring "$1" "$2" messages)" -ge "$3" ]; }	# HOST RING COUNT
 
-about[loans]='a busy host borrows the windows of idle hosts, and returns them'
+about[loans]='a busy host borrows from idle hosts, which can still send without any reader'
 t_loans() {
 	must hosts_start 3
 	succeeds ring_up wide 3 slow block dead 10000
@@ -150,10 +150,11 @@ t_loans() {
 	ended first slow
 	receiver 3 stopped -s 2 -c 12 -t $((60 * slower)) wide
 	kill_member STOP stopped
-	# Its own window holds three of these messages.
+	# Its own window holds five of these messages.
 	sender 1 borrower -s 0 -c 12 -m 65000 -l 65000 -t $((60 * slower)) wide
-	succeeds until_true 30 has_messages 1 wide 69
+	succeeds until_true 30 has_messages 1 wide 67
 	sender 2 lender -s 1 -c 12 -m 100000 -l 100000 -t $((60 * slower)) wide
+	succeeds until_true 30 has_messages 3 wide 69
 	kill_member CONT stopped
 	ended borrower lender stopped
 }

@@ -14,17 +14,22 @@ static int ack_in(struct dmring_ack m)
 	       dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act);
 }
 
-static int data_in(u32 node)
+static int head_in(u32 node)
 {
 	struct dmring_data d = {
 		.node = node, .view = 1, .inc = 100 + node, .len = LEN, .type = DMRING_REC_DATA,
 		.seq = c.retain.origin[node - 1].have_seq + 1,
 	};
-	int err;
 
 	dmring_wire_put_data(buf, &d);
-	err = dmring_core_frame(&c, DMRING_IN, 6 * MS, 0, buf, &f, &act) ?:
-	      dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act);
+	return dmring_core_frame(&c, DMRING_IN, 6 * MS, 0, buf, &f, &act) ?:
+	       dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act);
+}
+
+static int data_in(u32 node)
+{
+	int err = head_in(node);
+
 	if (!err)
 		dmring_core_deliver(&c, &rx);
 	return err;
@@ -63,7 +68,7 @@ static u32 epoch(void)
 
 static u32 kept(void)
 {
-	return c.sizes.window / DMRING_KEPT_SHARE;
+	return c.sizes.window - c.sizes.loan;
 }
 
 /* Returns the cost of the own messages that fit. */
@@ -125,22 +130,34 @@ static void follows_the_load(void)
 	CHECK(loan_out(2) == 3 && c.window.limit == kept());
 }
 
-static void recalls(void)
+/* The largest message needs no recall, but the next one does. Returns true if an ack is due. */
+static bool exceeds_kept(void)
 {
+	u32 largest = dmring_core_max_msg(&c);
 	bool kick;
 
+	CHECK(!dmring_core_space(&c, largest, &kick) && !c.window.blocked);
+	dmring_core_add(&c, 0, 0, largest);
+	CHECK(dmring_core_space(&c, LEN, &kick) == -EAGAIN);
+	return kick;
+}
+
+static void recalls(void)
+{
 	lend_to_first();
 	/* An echo of 0 would be taken for the return, so the recall waits for the loan's echo. */
-	CHECK(dmring_core_space(&c, 2 * kept(), &kick) == -EAGAIN && !kick);
+	CHECK(!exceeds_kept());
 	CHECK(!ack_in((struct dmring_ack){ .node = 2 }) && c.window.limit == kept());
 	CHECK(!ack_in((struct dmring_ack){ .node = 2, .loan = 1 }) && loan_out(2) == 0);
 
 	lend_to_first();
 	CHECK(!ack_in((struct dmring_ack){ .node = 2, .loan = 1 }));
-	CHECK(dmring_core_space(&c, 2 * kept(), &kick) == -EAGAIN && kick && !c.window.want);
+	CHECK(exceeds_kept() && !c.window.want);
 	CHECK(loan_out(2) == 0 && loan_out(2) == -1);
 	dmring_ack_restart(&c.ack);
 	CHECK(loan_out(2) == 0 && loan_out(2) == -1);
+	serve();
+	CHECK(!ack_in((struct dmring_ack){ .node = 2, .stable = 1, .loan = 1 }));
 	stream(1, epoch(), true);
 	CHECK(c.window.limit == kept());
 	CHECK(!ack_in((struct dmring_ack){ .node = 2 }) && c.window.limit == c.sizes.window);
@@ -183,11 +200,15 @@ static void false_loans(void)
 	CHECK(ack_in((struct dmring_ack){ .node = 1, .loan = 9 }) && strstr(act.why, "loan"));
 	join_newest();
 	CHECK(ack_in((struct dmring_ack){ .node = 1, .loan = 1 }) == -EPROTO);
-	/* Host 1 uses loans that nobody gave. */
+	/* Hosts 1 and 3 use loans that nobody gave. The body of the last message is still to come. */
 	join_newest();
 	while (c.retain.used + COST <= c.sizes.widest)
 		CHECK(!data_in(1));
-	CHECK(fill_window() < c.sizes.window / 2 && c.retain.used <= c.sizes.total);
+	while (c.retain.used < c.sizes.widest + c.sizes.window)
+		CHECK(!data_in(3));
+	CHECK(!head_in(3) && fill_window() < kept());
+	dmring_core_deliver(&c, &rx);
+	CHECK(c.retain.used <= c.sizes.total);
 	dmring_burst_init(&b, 1, ~0U);
 	dmring_core_limit_burst(&c, c.view.self, &b);
 	CHECK(!dmring_burst_add(&b, 0, LEN));
