@@ -299,7 +299,8 @@ static int flush_lane(struct dmring *r, struct lane *lane)
 		if (ret)
 			return fail_request(r, p, ret);
 	}
-	if (lane->first)
+	/* without credits, a request that comes back would not start the back-off */
+	if (lane->first || !lane->credits)
 		back_off(lane);
 	dmring_why_clear();	/* a failed send is retried */
 	return 0;

@@ -176,7 +176,7 @@ u32 dmring_direct_busy(const struct dmring_service *service)
 	u32 busy = 0;
 
 	list_for_each_entry(offer, &service->offers, node)
-		busy += offer->member->party.calls[DMRING_CALL_SERVER].count;
+		busy += offer->held;
 	return busy;
 }
 

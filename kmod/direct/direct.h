@@ -52,6 +52,7 @@ struct dmring_offer {
 	u64 serial;			/* rises along member->offers */
 	u32 handle;
 	u32 flags;			/* DMRING_OFFER_* */
+	u32 held;			/* calls that the member holds for this service */
 };
 
 /* The status of a local or remote member. Protected by ring->lock. */

@@ -44,17 +44,26 @@ void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
 	d->out.head = &d->req;
 }
 
-/* Blocked replies have priority, or requests would starve them. */
-static bool accepts(struct dmring_member *m, u32 need, bool one_way)
+/* A member with several services gives each only a share of the calls that it can hold. */
+static bool may_hold(const struct dmring_offer *offer)
 {
-	return !dmring_replies_congested(m) && dmring_out_has_space(m, need) &&
-	       (one_way || m->party.calls[DMRING_CALL_SERVER].count < DMRING_CALLS_MAX);
+	const struct dmring_member *m = offer->member;
+	u32 free = DMRING_CALLS_MAX - m->party.calls[DMRING_CALL_SERVER].count;
+
+	return list_is_singular(&m->offers) ? free : dmring_share_allows(offer->held, free);
+}
+
+/* Blocked replies have priority, or requests would starve them. */
+static bool accepts(const struct dmring_offer *offer, u32 need, bool one_way)
+{
+	return !dmring_replies_congested(offer->member) &&
+	       dmring_out_has_space(offer->member, need) && (one_way || may_hold(offer));
 }
 
 /* Ask a full server to ring, and check again: it may just have read. */
-static bool accepts_after_kick(struct dmring_member *m, u32 need, bool one_way)
+static bool accepts_after_kick(const struct dmring_offer *offer, u32 need, bool one_way)
 {
-	return dmring_out_request_kick(m) && accepts(m, need, one_way);
+	return dmring_out_request_kick(offer->member) && accepts(offer, need, one_way);
 }
 
 /* @probes counts the full servers tried; a thousand may come before one with space. */
@@ -71,7 +80,7 @@ static struct dmring_offer *choose(struct dmring_service *service, const struct 
 			continue;
 		}
 		*err = EAGAIN;
-		if (accepts(offer->member, need, one_way))
+		if (accepts(offer, need, one_way))
 			return offer;
 		++*probes;
 	}
@@ -79,7 +88,7 @@ static struct dmring_offer *choose(struct dmring_service *service, const struct 
 		return NULL;
 	list_for_each_entry(offer, &service->offers, node) {
 		if (offer->member != not && dmring_out_fits(offer->member, need) &&
-		    accepts_after_kick(offer->member, need, one_way))
+		    accepts_after_kick(offer, need, one_way))
 			return offer;
 		++*probes;
 	}
@@ -120,6 +129,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	if (!c)
 		return;
 	dmring_exchange_assign(c, &m->party, at);
+	dmring_call_count_in(c, &offer->held);
 	dmring_services_busy(ring);
 }
 
@@ -322,8 +332,8 @@ static bool each_has_space(struct dmring_service *service, const struct dmring_m
 	list_for_each_entry(offer, &service->offers, node) {
 		if (offer->member == m || !dmring_out_fits(offer->member, need))
 			continue;
-		if (!accepts(offer->member, need, true) &&
-		    !accepts_after_kick(offer->member, need, true))
+		if (!accepts(offer, need, true) &&
+		    !accepts_after_kick(offer, need, true))
 			return false;
 	}
 	return true;
@@ -352,7 +362,7 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 			break;
 		if (offer->member == not)
 			continue;
-		if (dmring_out_fits(offer->member, need) && accepts(offer->member, need, true))
+		if (dmring_out_fits(offer->member, need) && accepts(offer, need, true))
 			dmring_delivery_put(ring, offer, d, NULL);
 		else
 			missed++;

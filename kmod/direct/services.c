@@ -96,6 +96,8 @@ static void add_service(struct dmring_ring *ring, struct dmring_service *service
 /* A service without servers stays until that is announced and its departed servers are drained. */
 static void put_service(struct dmring_ring *ring, struct dmring_service *service)
 {
+	struct dmring_service *next;
+
 	if (service->members || service->leaving || !list_empty(&service->dirty_node))
 		return;
 	list_del(&service->node);
@@ -103,10 +105,12 @@ static void put_service(struct dmring_ring *ring, struct dmring_service *service
 	list_del(&service->awaited_node);
 	ring->direct->announcer.names--;
 	kfree(service);
-	/* that may have made room for another name */
-	if (!list_empty(&ring->direct->withheld))
-		service_changed(ring, list_first_entry(&ring->direct->withheld,
-						       struct dmring_service, dirty_node));
+	/* that may have made room for another name, or for all of them */
+	list_for_each_entry_safe(service, next, &ring->direct->withheld, dirty_node) {
+		service_changed(ring, service);
+		if (ring->direct->announcer.names > DMRING_OFFERS_V5)
+			break;
+	}
 }
 
 /* Remove one server. If it was the last, its waiters would wait in vain, so retry them. */
@@ -178,6 +182,7 @@ static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
 
 	list_del(&offer->node);
 	list_del(&offer->member_node);
+	dmring_exchange_uncount(&offer->member->party, &offer->held);
 	remove_server(ring, offer);
 	kfree(offer);
 	put_service(ring, service);

@@ -15,12 +15,14 @@
 #include <net/genetlink.h>
 #include <net/sock.h>
 
+#include "direct/direct.h"
 #include "direct/reservations.h"
 #include "compat/compat.h"
 #include "group.h"
 #include "netlink.h"
 #include "options.h"
 #include "proxy/election.h"
+#include "proxy/thread.h"
 #include "report.h"
 #include "ring.h"
 
@@ -569,10 +571,20 @@ static int dump_reservations(struct sk_buff *skb, struct netlink_callback *cb)
 	return dump(skb, cb, dmring_reservations_show);
 }
 
-/* The buffer must hold a whole member, with the names of its services. */
+/*
+ * The buffer must hold a whole member, with the names of its services. Programs with small buffers
+ * keep working unless a ring has more names than earlier releases allowed.
+ */
 static int start_members(struct netlink_callback *cb)
 {
-	cb->min_dump_alloc = DMRING_MEMBER_REPLY_MAX;
+	struct dmring_ring *ring = NULL;
+
+	while ((ring = dmring_ring_next(sock_net(cb->skb->sk), ring))) {
+		dmring_ring_lock(ring);
+		if (ring->direct && ring->direct->announcer.names > DMRING_OFFERS_V5)
+			cb->min_dump_alloc = DMRING_MEMBER_REPLY_MAX;
+		dmring_ring_unlock(ring);
+	}
 	return 0;
 }
 

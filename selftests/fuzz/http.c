@@ -61,7 +61,7 @@
 struct ringapp_opts ringapp_opts = {
 	.ring = "r", .tables = (char *[]){ "t", NULL }, .origins = (char *[]){ "http://o", NULL },
 	.body = 100000, .headers = 4096, .backlog = 2000, .connections = 8, .members = 1,
-	.streams = 512, .timeout = 30, .wait = 3, .keep = 60, .idle = 60,
+	.streams = 256, .timeout = 30, .wait = 3, .keep = 60, .idle = 60,
 	.service = "app", .at = "unix:/mock",
 };
 

@@ -198,7 +198,7 @@ def test_time_and_size_limits(w):
 
 
 def test_stream_limit_on_a_large_ring(w):
-    """With 71 hosts (only this one is up), a host may have 7 calls in flight to another."""
+    """The limit does not shrink with 71 hosts (only this one is up)."""
     guest, conf = w.guests[0], rig.OUT / "wide.conf"
     conf.write_text("ring wide scope network insecure node 1\n" + "".join(
         f"peer wide node {n} addr 127.0.0.1:{7000 + n}\n" for n in range(1, 72)))
@@ -207,7 +207,7 @@ def test_stream_limit_on_a_large_ring(w):
     gateway.sees("shop")
     path = "/wide/shop/never/" + urllib.parse.quote(CHUNKED)
     streams = [gateway.open("GET", path) for _ in range(4)]
-    equal([stream.status for stream in streams], [200, 200, 200, 502])
+    equal([stream.status for stream in streams], [200] * 4)
     guest.run(f"kill -9 {gateway.process.pid}; ringctl ring del wide")
 
 

@@ -47,14 +47,15 @@ static void start_calls(struct __test_metadata *_metadata, struct dmring *r, con
 static void start_servers(struct __test_metadata *_metadata, FIXTURE_DATA(hosts) *self,
 			  struct dmring **server)
 {
+	struct dmring *last;
+
 	on(2);
-	server[0] = roomy(_metadata, ALICE, "hold");
-	on(1);
-	await_service(_metadata, server[0], "hold");
-	on(2);
-	for (int i = 1; i < HOARDERS; i++)
+	for (int i = 0; i < HOARDERS; i++)
 		server[i] = roomy(_metadata, ALICE, "hold");
+	/* A host announces in order, so host 1 then knows all these servers. */
+	last = roomy(_metadata, ALICE, "last");
 	on(1);
+	await_service(_metadata, last, "last");
 }
 
 /* Echoes the requests that @server has, and checks their replies. Returns their number. */
@@ -145,6 +146,50 @@ TEST_F(hosts, hoarding_service_starves_no_other)
 	EXPECT_LE(open_calls("r"), SERVICE_SHARE);
 	expect_served(_metadata, gateway, server, "work");
 	expect_served(_metadata, member(BOB, "r"), server, "work");
+}
+
+TEST_F(hosts, requests_wait_for_a_full_remote_server)
+{
+	struct dmring *server, *client;
+
+	on(2);
+	server = roomy(_metadata, ALICE, "hold");
+	on(1);
+	await_service(_metadata, server, "hold");
+	client = roomy(_metadata, BOB, NULL);
+	start_calls(_metadata, client, "hold", DMRING_CALLS_MAX + 50, 0, -1);
+	ASSERT_TRUE(are_open("r", DMRING_CALLS_MAX));
+	for (uint32_t i = 0; i < DMRING_CALLS_MAX + 50; i++) {
+		struct dmring_msg m;
+
+		ASSERT_EQ(0, next(server, &m, WAIT_MS));
+		ASSERT_EQ(0, dmring_reply(server, m.ref, "", 0) ?: dmring_release(server));
+		ASSERT_EQ(0, next(client, &m, WAIT_MS));
+		ASSERT_EQ(0, m.error);
+		ASSERT_EQ(i, m.ref);
+		ASSERT_EQ(0, dmring_release(client));
+	}
+}
+
+TEST_F(hosts, hoarding_service_leaves_room_in_its_member)
+{
+	struct dmring *server, *gateway;
+	uint32_t share = DMRING_CALLS_MAX * 3 / 4;
+	struct dmring_msg m;
+
+	on(1);
+	server = roomy(_metadata, ALICE, "hold");
+	ASSERT_EQ(0, dmring_offer(server, "work", NULL));
+	gateway = roomy(_metadata, BOB, NULL);
+	start_calls(_metadata, gateway, "hold", share + 1, DMRING_REQUEST_RETURN, -1);
+	ends(_metadata, gateway, share, -EAGAIN, "");
+	for (uint32_t i = 0; i < share; i++)
+		ASSERT_EQ(0, next(server, &m, WAIT_MS) ?: dmring_release(server));
+	/* The calls outlive the offer that counts them. */
+	expect_served(_metadata, gateway, server, "work");
+	ASSERT_EQ(0, dmring_withdraw(server, "hold"));
+	EXPECT_EQ(0, dmring_reply(server, m.ref, "", 0));
+	ends(_metadata, gateway, share - 1, 0, "");
 }
 
 /* The calls keep their quota after their client has left, so they must count for its user. */

@@ -31,7 +31,7 @@ static void announce(u32 from, char name, u32 members)
 
 static void offer(u32 from)
 {
-	announce(from, 'x', 1);
+	announce(from, 'x', DMRING_SLOTS_MAX);
 }
 
 /* A remote client learns that its request was delivered, or why it failed. */
@@ -551,7 +551,7 @@ static void user_shares(void)
 
 	reset();
 	for (name = 'a'; name <= 'z'; name++) {
-		announce(FAR, name, 1);
+		announce(FAR, name, DMRING_SLOTS_MAX);
 		send_share(&first, name);
 	}
 	CHECK(first.calls == QUOTA * 3 / 4);
@@ -576,15 +576,15 @@ static void service_shares(void)
 	struct dmring_caller user = { };
 
 	reset();
-	announce(FAR, 'a', 1);
-	announce(FAR, 'b', 1);
+	announce(FAR, 'a', DMRING_SLOTS_MAX);
+	announce(FAR, 'b', DMRING_SLOTS_MAX);
 	CHECK(is_about(send_share(&user, 'a'), QUOTA * 9 / 16) && user.calls >= 16384);
 	CHECK(is_about(send_share(NULL, 'a'), QUOTA * 3 / 16 + 2));
 	replies(FAR, last_sent, 0, 0);
 	/* Its calls still count after it has withdrawn and returned. */
 	announce(FAR, 'a', 0);
 	CHECK(!send_share(NULL, 'a'));
-	announce(FAR, 'a', 1);
+	announce(FAR, 'a', DMRING_SLOTS_MAX);
 	CHECK(send_share(NULL, 'a') == 1);
 	CHECK(send_share(&user, 'b') > 1000 && send_share(NULL, 'b') > 1000);
 	/* A withdrawn offer goes with its last call. */
@@ -602,8 +602,8 @@ static void service_on_many_hosts(void)
 
 	reset();
 	for (node = FAR; node < FAR + 16; node++) {
-		announce(node, 'a', 1);
-		announce(node, 'b', 1);
+		announce(node, 'a', DMRING_SLOTS_MAX);
+		announce(node, 'b', DMRING_SLOTS_MAX);
 	}
 	CHECK(send_share(NULL, 'a') == DMRING_EXCHANGE_OWN / 4);
 	CHECK(send_share(NULL, 'b') == DMRING_EXCHANGE_OWN * 3 / 16);

@@ -73,6 +73,7 @@ struct dmring_party {
  *          keeps its calls until its input space is drained.
  * @caller: the local user who is charged with the call, or NULL
  * @offer: remote server: the entry that counts the call, or NULL
+ * @held: local server: the caller's counter of this call, or NULL
  * @flags: DMRING_REQUEST_*
  * @error: errno of the result, in ENDED and NOTIFY
  * @end: DMRING_REPLY_* of the result, in ENDED and NOTIFY
@@ -99,7 +100,10 @@ struct dmring_call {
 	struct dmring_party *client;
 	struct dmring_party *server;
 	struct dmring_caller *caller;
-	struct dmring_host_offer *offer;
+	union {
+		struct dmring_host_offer *offer;
+		u32 *held;
+	};
 	u32 node;
 	u16 flags;
 	u16 error;

@@ -70,6 +70,9 @@ static void drop_server(struct dmring_call *c)
 	if (!c->server)
 		return;
 	dmring_calls_unlink(&c->server->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
+	if (c->held)
+		--*c->held;
+	c->held = NULL;
 	c->server = NULL;
 }
 
@@ -125,9 +128,10 @@ void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c)
 	} else if (use) {
 		use->open--;
 	}
-	if (c->offer)
+	if (dmring_call_is_ours(c) && c->offer) {
 		dmring_offers_put(&x->offers, c->offer);
-	c->offer = NULL;
+		c->offer = NULL;
+	}
 	c->node = 0;
 }
 
@@ -292,7 +296,8 @@ static bool has_share(struct dmring_exchange *x, const struct dmring_host_offer 
 	const struct dmring_host_usage *use = dmring_exchange_use(x, h->node);
 	u32 left = quota_left(x, use), held;
 
-	if (!dmring_share_allows(h->sent, left))
+	/* What the servers cannot hold waits here. On their host it would fail. */
+	if (!dmring_share_allows(h->sent, left) || h->sent / DMRING_CALLS_MAX >= h->members)
 		return false;
 	if (!limited)
 		return true;
@@ -343,6 +348,15 @@ void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 o
 	c->answered = false;
 	c->server = m;
 	dmring_calls_link(&m->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
+}
+
+void dmring_exchange_uncount(struct dmring_party *m, const u32 *held)
+{
+	struct dmring_call *c;
+
+	for (c = m->calls[DMRING_CALL_SERVER].head; c; c = c->next[DMRING_CALL_SERVER])
+		if (c->held == held)
+			c->held = NULL;
 }
 
 struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,

@@ -224,6 +224,16 @@ void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 			  struct dmring_unicast *p, u64 now);
 /* Assign the call to server @m. The request is at @out_at in the server's output space. */
 void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 out_at);
+
+/* Count a call that was just assigned in *@held, for as long as its server holds it. */
+static inline void dmring_call_count_in(struct dmring_call *c, u32 *held)
+{
+	c->held = held;
+	++*held;
+}
+
+/* The counter @held is about to be freed, although @m may still hold calls that count there. */
+void dmring_exchange_uncount(struct dmring_party *m, const u32 *held);
 /* Look up call @no for a reply from @m. If @m does not hold it, count it stale and return NULL. */
 struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
 					 const struct dmring_party *m);

@@ -100,7 +100,7 @@ static const struct option_spec specs[] = {
 	       "maximum number of connections"),
 	OPTION("members", args_set_u32, members, "N", "256",
 	       "pages with a service or a status"),
-	OPTION("streams", args_set_u32, streams, "N", "512",
+	OPTION("streams", args_set_u32, streams, "N", "256",
 	       "streamed responses"),
 	OPTION("timeout", take_seconds, timeout, "SEC", "30",
 	       "request timeout"),
