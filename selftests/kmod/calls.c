@@ -561,15 +561,16 @@ TEST_F(calls, a_flood_of_requests)
 	ASSERT_EQ(0, dmring_withdraw(self->s, "work"));
 	ASSERT_EQ(0, dmring_offer(big, "work", NULL));
 	ASSERT_EQ(0, dmring_offer(self->t, "else", NULL));
+	/* The input space fills up if the ring's thread has the lock meanwhile. */
 	for (i = 0; i < n; i++)
-		if (dmring_call_start(self->c, "work", "f", 1, i, 0, -1) == -EAGAIN)
-			break;
+		while (dmring_call_start(self->c, "work", "f", 1, i, 0, -1) == -EAGAIN)
+			ASSERT_EQ(0, dmring_wait(self->c, DMRING_WAIT_WRITE, 128, WAIT_MS));
 	EXPECT_TRUE(are_open(self->name, DMRING_CALLS_MAX));
 	ASSERT_EQ(0, dmring_call_start(self->d, "else", "q", 1, 1, 0, WAIT_MS));
 	ASSERT_EQ(0, dmring_reply(self->t, request(_metadata, self->t, "q"), "r", 1));
 	ends(_metadata, self->d, 1, 0, "r");
 	EXPECT_EQ(DMRING_CALLS_MAX, rig_ring_stat(self->name, DMRING_A_STAT_CALLS_OPEN));
-	for (n = i, i = 0; i < n; i++) {
+	for (i = 0; i < n; i++) {
 		cap[i] = request(_metadata, big, "f");
 		ASSERT_EQ(0, dmring_reply(big, cap[i], "", 0));
 		ends(_metadata, self->c, i, 0, "");
