@@ -196,11 +196,11 @@ void dmring_ack_apply(struct dmring_ack_state *a, const struct dmring_view *v,
 }
 
 /*
- * Loans. An idle origin lends a part of its window to a busy one, and names the borrower in its own
+ * Loans. An idle origin grants part of its window to a busy one, and names the borrower in its own
  * ack. That value travels round the ring and comes back as the echo. The lender changes it only
  * when the echo is equal to it, so every host sees every change.
  *
- *	lend	the lender narrows its window, then announces the borrower
+ *	grant	the lender narrows its window, then announces the borrower
  *	borrow	the borrower widens its window when it sees that
  *	recall	the lender announces 0
  *	return	the borrower narrows its window, and passes on the 0 once its outstanding cost fits
@@ -259,7 +259,7 @@ static void begin_epoch(struct dmring_ack_state *a, const struct dmring_view *v,
 }
 
 /* Take the next step towards the wish. @outstanding: own cost that is not released everywhere */
-static void lend(struct dmring_window *w, const struct dmring_sizes *s, u64 outstanding)
+static void grant(struct dmring_window *w, const struct dmring_sizes *s, u64 outstanding)
 {
 	if (w->echo == w->loan && w->loan != w->wish)
 		w->loan = !w->loan && outstanding <= s->window - s->loan ? w->wish : 0;
@@ -295,6 +295,6 @@ void dmring_ack_update_loans(struct dmring_ack_state *a, const struct dmring_vie
 		w->wish = choose_borrower(a, v, r, w, s);
 		begin_epoch(a, v, r, w);
 	}
-	lend(w, s, own_cost - w->released);
+	grant(w, s, own_cost - w->released);
 	borrow(a, v, w, s, own_cost);
 }

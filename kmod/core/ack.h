@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Acknowledgements, which travel round the ring with the data: what is stable, what is released,
- * which origin is blocked, and to whom an origin lends its window. Acks are cumulative and
+ * which origin is blocked, and to whom an origin grants a loan. Acks are cumulative and
  * idempotent, so a duplicate is harmless. The ring lock protects all state.
  */
 #ifndef _DMRING_CORE_ACK_H

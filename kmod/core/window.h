@@ -9,8 +9,8 @@
  * at most its window. A host therefore keeps at most one window per origin. All windows, one
  * maximum record and the event share together fit into L.
  *
- * Since version 6, the space of that record is divided among the windows. An idle origin lends its
- * part to a busy one; see ack.c. It never lends the rest: the borrower's records would fill the log
+ * Since version 6, the space of that record is divided among the windows. An idle origin grants its
+ * part to a busy one; see ack.c. It keeps the rest: the borrower's records would fill the log
  * until local readers had read them, and a reader that sends would wait for itself. The sum of the
  * windows never grows. A host also checks that sum itself, so false loans cannot overflow its log.
  *

@@ -180,7 +180,7 @@ static inline u32 dmring_data_body(const struct dmring_data *d)
  *          sender of the ack has it
  * @released: cumulative cost released by the origin and all hosts up to the sender of this ack
  * @want: the origin is blocked until every host has released this much
- * @loan: node ID of the host to which the origin lends part of its window; 0 for none
+ * @loan: node ID of the host to which the origin grants part of its window; 0 for none
  */
 struct dmring_ack {
 	u32 node;

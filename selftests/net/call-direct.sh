@@ -77,7 +77,7 @@ t_firewall() {
 	nothing_open v 1 3
 }
 
-# while_calling COMMAND…: runs it while 100 calls are under way
+# while_calling COMMAND…: runs it while 100 calls are in flight
 while_calling() {
 	local served
 	served=$(of_ring 3 v served)

@@ -282,7 +282,7 @@ static void awaited(void)
 const struct test ack_tests[] = {
 	{ "ack: is deferred for a limited time if nobody waits for it", deferred },
 	{ "ack: is sent at once if somebody waits for it", awaited },
-	{ "loan: an idle host lends to a blocked one, since version 6", lends_when_idle },
+	{ "loan: an idle host grants one to a blocked host, since version 6", lends_when_idle },
 	{ "loan: moves to the host that is busy now", follows_the_load },
 	{ "loan: a message that does not fit recalls it", recalls },
 	{ "loan: is returned only when it is no longer used", returns_when_drained },
