@@ -589,6 +589,7 @@ static void service_shares(void)
 	CHECK(send_share(&user, 'b') > 1000 && send_share(NULL, 'b') > 1000);
 	/* A withdrawn offer goes with its last call. */
 	announce(FAR, 'a', 0);
+	CHECK(!dmring_offers_first(&x.offers, (char[DMRING_NAME_SIZE]){ 'a' }));
 	installs(FAR, false, FAR + 1, true, false);
 	dmring_exchange_view(&x);
 	CHECK(!x.offers.oldest && !user.calls);
