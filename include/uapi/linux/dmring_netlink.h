@@ -310,10 +310,6 @@ enum dmring_attr_stat {
 	DMRING_A_STAT_FULL,		/* times that a message found the log full */
 	DMRING_A_STAT_DROPPED,		/* records skipped for slow members */
 	DMRING_A_STAT_EVICTED,		/* involuntary departures, part of LEFT */
-	DMRING_A_STAT_DIRECT_LINKS,	/* direct links that are up now */
-	DMRING_A_STAT_DIRECT_SENT,	/* requests and replies queued for direct links */
-	DMRING_A_STAT_DIRECT_RELAYED,	/* those that were also sent round the ring */
-	DMRING_A_STAT_DIRECT_FAILURES,	/* direct links that could not be opened, or stalled */
 	DMRING_A_STAT_REJECTED,		/* messages rejected by the kernel */
 	DMRING_A_STAT_WAKES,		/* members woken */
 	DMRING_A_STAT_SENT,		/* frames of messages sent to the successor */
@@ -334,6 +330,10 @@ enum dmring_attr_stat {
 	DMRING_A_STAT_STALE,		/* replies dropped: late, repeated or without capability */
 	DMRING_A_STAT_LEFT,		/* members that have left, for whatever reason */
 	DMRING_A_STAT_KILLED,		/* departures caused by a signal, part of LEFT */
+	DMRING_A_STAT_DIRECT_LINKS,	/* direct links that are up now */
+	DMRING_A_STAT_DIRECT_SENT,	/* requests and replies queued for direct links */
+	DMRING_A_STAT_DIRECT_RELAYED,	/* those that were also sent round the ring */
+	DMRING_A_STAT_DIRECT_FAILURES,	/* direct links that could not be opened, or stalled */
 
 	__DMRING_A_STAT_MAX
 };
