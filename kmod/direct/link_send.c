@@ -23,7 +23,7 @@ static void gather(struct dmring_direct_link *link)
 	dmring_conn_add(conn, out.data[1], out.len[1]);
 }
 
-void dmring_link_send(struct dmring_direct_link *link)
+void dmring_link_send(struct dmring_direct_link *link) __must_hold(&link->ring->lock)
 {
 	struct dmring_ring *ring = link->ring;
 	int err;
