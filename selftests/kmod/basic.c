@@ -9,6 +9,7 @@
  */
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sys/ioctl.h>
 
 #include <dmring.h>
@@ -676,8 +677,18 @@ TEST(one_mebibyte)
 	free(in);
 }
 
-#define POLLED		50	/* messages that must arrive without a doorbell */
-#define POLLED_MS	30000
+#define POLLED		50	/* messages to send without a doorbell */
+#define POLLED_MS	30000	/* time limit for the first of them */
+#define POLLED_REST_MS	2000	/* and for the rest */
+
+static int pin(pid_t pid, int cpu)
+{
+	cpu_set_t set;
+
+	CPU_ZERO(&set);
+	CPU_SET(cpu, &set);
+	return sched_setaffinity(pid, sizeof(set), &set);
+}
 
 /* Busy-wait for the next message; otherwise the thread would go to sleep too. */
 static bool watch_for(struct rig_member *m, unsigned int want)
@@ -692,6 +703,7 @@ static bool watch_for(struct rig_member *m, unsigned int want)
 /*
  * In polling mode, sending needs no system call while DMRING_MARK_WAKEUP is clear. How many
  * messages find the thread awake depends on the guest's host; all must arrive either way.
+ * The thread polls only on a CPU of its own, and the scheduler need not give it one.
  */
 TEST(polling_without_doorbell)
 {
@@ -704,6 +716,8 @@ TEST(polling_without_doorbell)
 		SKIP(return, "the thread polls on two CPUs or more");
 	ASSERT_EQ(0, rig_ring_add(name, NULL));
 	ASSERT_EQ(0, rig_join(&m, name, DMRING_ATTACH_POLL));
+	ASSERT_EQ(0, pin(0, 0));
+	ASSERT_EQ(0, pin(rig_thread_of(name) ?: -1, 1));
 	for (round = 0; round < 3; round++) {
 		/* when idle, the thread sets the mark and sleeps */
 		EXPECT_TRUE(rig_within(WAIT_MS, m.kern->marks & DMRING_MARK_WAKEUP));
@@ -716,13 +730,13 @@ TEST(polling_without_doorbell)
 			if (m.kern->marks & DMRING_MARK_WAKEUP) {
 				ASSERT_EQ(0, rig_submit(&m));
 				bells++;
-			} else {
-				quiet++;
+			} else if (!quiet++) {
+				end = rig_ms() + POLLED_REST_MS;
 			}
 			ASSERT_TRUE(watch_for(&m, i++)) TH_LOG("message %u", i);
 		}
 		TH_LOG("%u doorbells, %u messages without", bells, quiet);
-		EXPECT_EQ(POLLED, quiet);
+		EXPECT_LT(0, quiet);
 	}
 	rig_leave(&m);
 	EXPECT_EQ(0, rig_ring_del(name));

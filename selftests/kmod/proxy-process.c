@@ -6,7 +6,6 @@
  *	this process: ring of scope network, one host -- members 0, 1, 2, ...
  *	children: the members that are stopped, frozen and so on
  */
-#include <dirent.h>
 #include <netinet/in.h>
 #include <pthread.h>
 #include <sched.h>
@@ -384,34 +383,10 @@ TEST_F(proxy, a_process_that_is_killed_is_followed_by_another_process)
  * The thread's priority
  */
 
-/* The PID of the ring's thread, 0 for none */
-static pid_t thread_of(const char *ring)
-{
-	char want[64], path[64], comm[64];
-	DIR *proc = opendir("/proc");
-	struct dirent *d;
-	pid_t pid = 0;
-
-	snprintf(want, sizeof(want), "dmring/%s\n", ring);
-	while (proc && !pid && (d = readdir(proc))) {
-		FILE *f;
-
-		snprintf(path, sizeof(path), "/proc/%d/comm", atoi(d->d_name));
-		f = fopen(path, "r");
-		if (f && fgets(comm, sizeof(comm), f) && !strcmp(comm, want))
-			pid = atoi(d->d_name);
-		if (f)
-			fclose(f);
-	}
-	if (proc)
-		closedir(proc);
-	return pid;
-}
-
 TEST_F(proxy, the_thread_takes_the_nice_value_within_bounds)
 {
 	static const struct { int nice, taken; } cases[] = { { 3, 3 }, { 19, 5 }, { -7, 0 } };
-	pid_t thread = thread_of(name);
+	pid_t thread = rig_thread_of(name);
 	size_t i;
 
 	ASSERT_NE(0, thread);
@@ -428,7 +403,7 @@ TEST_F(proxy, the_thread_takes_the_nice_value_within_bounds)
 /* The thread is real-time while it has little to do, and normal when it is kept busy. */
 TEST_F(proxy, thread_is_real_time_within_its_budget)
 {
-	pid_t thread = thread_of(name);
+	pid_t thread = rig_thread_of(name);
 	struct rig_member poller = {};
 	int i, err, was = SCHED_FIFO;
 	uint64_t end;
@@ -457,7 +432,7 @@ TEST_F(proxy, thread_is_real_time_within_its_budget)
 /* The thread's policy: the first real-time one seen in @looks checks; -1 without a thread */
 static int policy_of(const char *ring, int looks)
 {
-	pid_t thread = thread_of(ring);
+	pid_t thread = rig_thread_of(ring);
 	int i, policy = thread ? SCHED_OTHER : -1;
 
 	for (i = 0; i < looks && policy == SCHED_OTHER; i++) {

@@ -3,9 +3,11 @@
  * Members that use the raw interface of uapi/linux/dmring.h, so that tests can do
  * what the library would prevent. Also helpers for time and child processes.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -432,6 +434,29 @@ bool rig_write_file(const char *path, const char *text)
 	if (fd >= 0)
 		close(fd);
 	return ok;
+}
+
+pid_t rig_thread_of(const char *ring)
+{
+	char want[64], path[64], comm[64];
+	DIR *proc = opendir("/proc");
+	struct dirent *d;
+	pid_t pid = 0;
+
+	snprintf(want, sizeof(want), "dmring/%s\n", ring);
+	while (proc && !pid && (d = readdir(proc))) {
+		FILE *f;
+
+		snprintf(path, sizeof(path), "/proc/%d/comm", atoi(d->d_name));
+		f = fopen(path, "r");
+		if (f && fgets(comm, sizeof(comm), f) && !strcmp(comm, want))
+			pid = atoi(d->d_name);
+		if (f)
+			fclose(f);
+	}
+	if (proc)
+		closedir(proc);
+	return pid;
 }
 
 unsigned long rig_knob(const char *name, unsigned long fallback)

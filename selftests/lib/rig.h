@@ -153,6 +153,8 @@ int rig_private_event(struct rig_member *m, struct dmring_ev *ev);
 
 uint64_t rig_ms(void);
 void rig_sleep(int ms);
+/* The PID of the ring's thread, 0 for none */
+pid_t rig_thread_of(const char *ring);
 /*
  * Waits up to @ms for @cond, and runs @meanwhile between checks. The last check happens after
  * the deadline, so a process that was not scheduled in time does not fail falsely.
