@@ -479,32 +479,26 @@ about[quits]='the pending remote requests of a departing client fail without aff
 t_quits() {
 	local h
 	calls_start slow block
-	for h in a b; do
-		server 1 hold$h hold r here
-		part 1 fill$h wait r here 1024
-		until_true 60 said fill$h '^begun' || bad "fill$h: $(cat "$tmp/fill$h")"
-	done
-	until_true 60 equals 2048 1 r calls_open || bad "$(of_ring 1 r calls_open) calls are open"
-	server 3 holdc hold r far
+	server 3 hold hold r far
 	server 3 serve serve r work
 	known r far 3:1
 	known r work 3:1
+	# The server holds 1,024 requests, so 1,000 of the second client's have to wait.
+	part 1 fill wait r far 1000
+	until_true 60 equals 1000 1 r calls || bad "fill: $(cat "$tmp/fill")"
 	part 1 quits wait r far 1024
 	until_true 60 said quits '^begun' || bad "$(cat "$tmp/quits")"
-	until_true 60 asked_more_than 1 2100 || bad "host 1 made only $(of_ring 1 r calls) calls"
-	sleep 1
-	note "host 1 made $(of_ring 1 r calls) calls"
+	until_true 60 equals 1024 3 r calls_open || bad "$(of_ring 3 r calls_open) calls are open"
+	equal 'calls before the departure' 1024 "$(of_ring 1 r calls)"
 	kill_member KILL quits
 	# The remaining requests may wait for as long as the slow-reader timeout.
-	until_true 60 equals 3072 1 r calls || bad "only $(of_ring 1 r calls) of 3072 calls have started"
+	until_true 60 equals 2024 1 r calls || bad "only $(of_ring 1 r calls) of 2024 calls have started"
 	part 2 ask ask r work 100 2
 	ended ask
 	equal 'host 2' 'asked 100 answered 100 wrong 0' "$(result ask)"
-	end_of holda holdb holdc
-	ended filla fillb
-	for h in a b; do
-		matches fill$h 'ended 1024 replied 1024' "$(result fill$h)"
-	done
+	end_of hold
+	ended fill
+	matches fill 'ended 1000 replied 1000' "$(result fill)"
 	nothing_open r 1 2 3
 	for h in 1 2 3; do
 		equal "protocol errors on host $h" 0 "$(of_ring $h r link_errors)"
