@@ -4,6 +4,8 @@
  *
  *	host 1: clients ------ veth ------ host 2: servers     each a network namespace
  */
+#include <inttypes.h>
+
 #include "hosts.h"
 
 #define IN_FLIGHT	16384	/* what one member of one user may have at one service, at least */
@@ -12,6 +14,7 @@
 #define STUCK		32	/* services that can hold that many */
 #define TABLE		262144	/* requests of one host's members */
 #define HOARDERS	20	/* servers that can hold more than SERVICE_SHARE */
+#define LINK_IDLE_MS	15000	/* an unused direct link closes after 10 s and two of its ticks */
 
 /* A member with space for DMRING_CALLS_MAX unread requests */
 static struct dmring *roomy(struct __test_metadata *_metadata, uid_t uid, const char *service)
@@ -101,7 +104,9 @@ TEST_F(hosts, many_requests_in_flight)
 		replies += echo_all(_metadata, server[i], client, ended);
 	EXPECT_EQ(IN_FLIGHT, replies);
 	EXPECT_TRUE(are_open("r", 0));
-	EXPECT_TRUE(rig_within(WAIT_MS, memory() < idle + (64 << 10)));
+	/* @idle may predate the direct link, which keeps its buffers until it is idle itself. */
+	EXPECT_TRUE(rig_within(LINK_IDLE_MS + WAIT_MS, memory() < idle + (64 << 10)))
+		TH_LOG("%" PRIu64 " bytes, %" PRIu64 " before", memory(), idle);
 }
 
 TEST_F(hosts, many_requests_expire)
