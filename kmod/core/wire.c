@@ -291,7 +291,7 @@ int dmring_wire_get_refuse(const u8 *buf, u32 len, int *err, char *text, char *w
 
 /* DATA */
 
-static void put_ident(u8 *p, const struct dmring_ident *id)
+void dmring_wire_put_ident(u8 *p, const struct dmring_ident *id)
 {
 	dmring_put32(p, id->pid);
 	dmring_put32(p + 4, id->uid);
@@ -299,7 +299,7 @@ static void put_ident(u8 *p, const struct dmring_ident *id)
 	dmring_put32(p + 12, id->node);
 }
 
-static void get_ident(const u8 *p, struct dmring_ident *id)
+void dmring_wire_get_ident(const u8 *p, struct dmring_ident *id)
 {
 	id->pid = dmring_get32(p);
 	id->uid = dmring_get32(p + 4);
@@ -323,7 +323,7 @@ u32 dmring_wire_put_data(u8 *buf, const struct dmring_data *d)
 	dmring_put16(buf + 36, d->type);
 	dmring_put16(buf + 38, d->flags);
 	if (ident)
-		put_ident(buf + DMRING_WIRE_DATA, &d->ident);
+		dmring_wire_put_ident(buf + DMRING_WIRE_DATA, &d->ident);
 	return head;
 }
 
@@ -377,7 +377,7 @@ int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *wh
 		return dmring_why(why, -EPROTO,
 				  "protocol error: DATA header has no incarnation or no sequence number");
 	if (flags)
-		get_ident(buf + DMRING_WIRE_DATA, &d->ident);
+		dmring_wire_get_ident(buf + DMRING_WIRE_DATA, &d->ident);
 	if (flags && d->ident.node != d->node)
 		return dmring_why(why, -EPROTO,
 				  "protocol error: the sender's identity in DATA does not match the origin");

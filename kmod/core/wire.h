@@ -261,6 +261,10 @@ u32 dmring_wire_put_refuse(u8 *buf, int err, const char *text);
 /* @text: DMRING_WHY_SIZE bytes, made printable; @err: a negative errno */
 int dmring_wire_get_refuse(const u8 *buf, u32 len, int *err, char *text, char *why);
 
+/* An identity takes DMRING_WIRE_IDENT bytes. */
+void dmring_wire_put_ident(u8 *p, const struct dmring_ident *id);
+void dmring_wire_get_ident(const u8 *p, struct dmring_ident *id);
+
 u32 dmring_wire_put_data(u8 *buf, const struct dmring_data *d);
 int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *why);
 /*

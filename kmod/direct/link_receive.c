@@ -61,7 +61,7 @@ static int take_frame(struct dmring_direct_link *link, const u8 *buf, u32 len)
 	if (ret <= 0)
 		return ret;
 	body.off = f.head;
-	dmring_unicasts_arrived(ring, &f.p, dmring_ring_ident(ring, &f.ident), &body, f.p.len);
+	dmring_unicasts_arrived(ring, &f.p, dmring_ring_ident(ring, &f.ident), &body);
 	return 0;
 }
 

@@ -216,8 +216,7 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o);
 
 /* A unicast has reached its position in the order; @body follows its header. */
 void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
-			     const struct dmring_ident *ident,
-			     const struct dmring_source *body, u32 len);
+			     const struct dmring_ident *ident, const struct dmring_source *body);
 
 /* @m has left; later, all its accepted input has been consumed. */
 void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m);

@@ -279,10 +279,9 @@ static void status_arrived(struct dmring_ring *ring, const struct dmring_unicast
 }
 
 void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
-			     const struct dmring_ident *ident,
-			     const struct dmring_source *body, u32 len)
+			     const struct dmring_ident *ident, const struct dmring_source *body)
 {
-	struct dmring_payload payload = { .ident = ident, .body = *body, .len = len };
+	struct dmring_payload payload = { .ident = ident, .body = *body, .len = p->len };
 	struct dmring_exchange *x = &ring->direct->exchange;
 
 	/* with many hosts most are for others: skip the clock and the random number */

@@ -80,8 +80,7 @@ static noinline void open_unicast(struct dmring_ring *ring, u32 at)
 	if (WARN_ON_ONCE(dmring_unicast_get_head(head, &p)) || !dmring_mesh_arrived(ring->mesh, &p))
 		return;
 	p.len = rec->len - DMRING_WIRE_UNICAST;
-	dmring_unicasts_arrived(ring, &p, rec->flags & DMRING_REC_IDENT ? &ident : NULL, &src,
-				p.len);
+	dmring_unicasts_arrived(ring, &p, rec->flags & DMRING_REC_IDENT ? &ident : NULL, &src);
 }
 
 /* Deliver record @no, whose table entry is @e. */

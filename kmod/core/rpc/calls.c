@@ -115,7 +115,7 @@ struct dmring_call *dmring_calls_add(struct dmring_calls *t, u64 rnd)
 	if (!dmring_calls_reserve(t))
 		return NULL;
 	chunk = t->partial;
-	slot = __builtin_ctz(chunk->free);
+	slot = ffs(chunk->free) - 1;
 	chunk->free &= chunk->free - 1;
 	if (!chunk->free)
 		t->partial = chunk->next;

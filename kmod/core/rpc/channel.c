@@ -57,22 +57,6 @@ static void put_head(struct dmring_channel *ch, u8 *buf, u32 len, u8 type, u64 o
 	ch->owed = 0;
 }
 
-static void put_ident(u8 *buf, const struct dmring_ident *ident)
-{
-	dmring_put32(buf, ident->pid);
-	dmring_put32(buf + 4, ident->uid);
-	dmring_put32(buf + 8, ident->gid);
-	dmring_put32(buf + 12, ident->node);
-}
-
-static void get_ident(const u8 *buf, struct dmring_ident *ident)
-{
-	ident->pid = dmring_get32(buf);
-	ident->uid = dmring_get32(buf + 4);
-	ident->gid = dmring_get32(buf + 8);
-	ident->node = dmring_get32(buf + 12);
-}
-
 int dmring_channel_frame_len(const u8 *buf, char *why)
 {
 	u32 len = dmring_get32(buf);
@@ -91,7 +75,7 @@ static int decode_record(const u8 *buf, bool identify, struct dmring_channel_fra
 	if (err)
 		return err;
 	if (identify)
-		get_ident(buf + DMRING_CHANNEL_HEAD, &f->ident);
+		dmring_wire_get_ident(buf + DMRING_CHANNEL_HEAD, &f->ident);
 	f->p.len = f->len - f->head;
 	/* Only a request to one server and its replies have a call number. */
 	if (f->p.no && (!identify || f->ident.node == f->p.from))
@@ -131,7 +115,7 @@ u64 dmring_channel_append(struct dmring_channel *ch, const struct dmring_unicast
 	ch->tail.seq++;
 	put_head(ch, buf, head + len, DMRING_CHANNEL_RECORD, ordered);
 	if (ident)
-		put_ident(buf + DMRING_CHANNEL_HEAD, ident);
+		dmring_wire_put_ident(buf + DMRING_CHANNEL_HEAD, ident);
 	dmring_unicast_put(buf + head - DMRING_WIRE_UNICAST, p);
 	queue_write(ch, ch->tail.at, buf, head);
 	ch->tail.at += head + len;
