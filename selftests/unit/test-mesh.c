@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of the direct link between hosts 2 and 3. The simulator tests order and view changes. */
 #include "host.h"
-#include "rpc/mesh.h"
+#include "rpc/mesh-internal.h"
 #include "test.h"
 #include "../lib/links.h"
 
@@ -266,6 +266,55 @@ static void stalled_link_falls_back(void)
 	CHECK(tick(&a, dmring_mesh_deadline(&a.mesh, NOW + dead)) == DMRING_MESH_CONNECT);
 }
 
+/* A link that came up at @now stalls. Returns how long it takes until the next attempt. */
+static u64 pause_after_stall(u64 *now)
+{
+	u64 dead = c.cfg.dead_ms * MS, pause = 0;
+
+	dmring_mesh_up(&a.mesh, a.peer, &a, *now, c.cfg.dead_ms);
+	a.peer->backoff = 0;	/* small frames were acknowledged */
+	CHECK(!tick(&a, *now) && tick(&a, *now + dead) == DMRING_MESH_TIMED_OUT);
+	*now += dead;
+	while (pause < 1000000 * MS && tick(&a, *now + pause) != DMRING_MESH_CONNECT)
+		pause = dmring_mesh_deadline(&a.mesh, *now + pause) - *now;
+	*now += pause;
+	return pause;
+}
+
+static void stalling_path_is_avoided(void)
+{
+	struct dmring_unicast p;
+	u64 now = NOW, dead;
+	int i;
+
+	link_up();
+	p = request_of(&a);
+	dead = c.cfg.dead_ms * MS;
+	c.closed = true;
+	append(&a, &p, 0);
+	CHECK(pause_after_stall(&now) == 2 * dead);
+	CHECK(pause_after_stall(&now) == 8 * dead);
+	for (i = 0; i < 5; i++)
+		pause_after_stall(&now);
+	CHECK(pause_after_stall(&now) == 300000 * MS);
+	now += 300000 * MS;
+	CHECK(pause_after_stall(&now) == 2 * dead);
+}
+
+static void avoided_peer_is_refused(void)
+{
+	struct dmring_handshake at_a = { .link = &at_a };
+
+	start();
+	route(&a, 0);
+	a.peer->avoid_until = NOW + 1;
+	connect_from(&b);
+	c.closed = true;
+	CHECK(pass(&b, &a, &at_a) == -ESTALE && !a.mesh.links);
+	c.closed = false;
+	CHECK(pass(&b, &a, &at_a) == 1);
+}
+
 /* @s sends @p through the ring, where it stays unsettled. */
 static void on_ring(struct dmring_sender *s, const struct dmring_unicast *p)
 {
@@ -387,6 +436,8 @@ const struct test mesh_tests[] = {
 	{ "a channel's full queue blocks the sender", full_queue_waits },
 	{ "invalid records on a direct link are rejected", rejects_invalid_records },
 	{ "a stalled direct link is replaced by the ring, and retried", stalled_link_falls_back },
+	{ "each stall of a direct link lengthens the pause", stalling_path_is_avoided },
+	{ "after a stall, the peer's own link is refused too", avoided_peer_is_refused },
 	{ "a unicast for a third host keeps nothing off a direct link", third_host_blocks_nothing },
 	{ "a direct result overtakes neither a withdrawal nor a reply part", results_follow },
 	{ "no direct link is opened while a member still sends on the last", preempted_sender },

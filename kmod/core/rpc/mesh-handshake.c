@@ -120,12 +120,16 @@ static int check_open(const struct dmring_mesh *m, const struct dmring_handshake
 }
 
 /* If both hosts connect at once, the connection of the lower node ID wins. */
-static int accept_open(struct dmring_mesh *m, struct dmring_handshake *h, u32 node, char *why)
+static int accept_open(struct dmring_mesh *m, struct dmring_handshake *h, u64 now, u32 node,
+		       char *why)
 {
 	struct dmring_mesh_peer *peer = dmring_mesh_peer(m, node);
 
 	if (!peer)
 		return dmring_why(why, -ENOSPC, "host %u has too many peers", m->core->cfg.node);
+	if (now < dmring_mesh_avoid_until(m, peer))
+		return dmring_why(why, -ESTALE, "the last direct link of host %u has stalled",
+				  m->core->cfg.node);
 	if (peer->state == DMRING_MESH_HANDSHAKE && m->core->cfg.node < node)
 		return dmring_why(why, -EALREADY, "host %u is connecting too", m->core->cfg.node);
 	if (peer->state != DMRING_MESH_UP && peer->ch.sending)
@@ -145,7 +149,7 @@ static int open_in(struct dmring_mesh *m, struct dmring_handshake *h, u64 now, c
 	get_open(buf, &o);
 	err = check_open(m, h, &o, why);
 	if (!err && !h->peer)
-		err = accept_open(m, h, o.node, why);
+		err = accept_open(m, h, now, o.node, why);
 	if (err)
 		return err;
 	dmring_mesh_up(m, h->peer, h->link, now, o.dead_ms);

@@ -37,4 +37,11 @@ bool dmring_mesh_is_settled(const struct dmring_mesh *m, u64 no);
 void dmring_mesh_up(struct dmring_mesh *m, struct dmring_mesh_peer *peer, void *link, u64 now,
 		    u32 dead_ms);
 
+/* No link is opened or accepted before this time. A ring that is not closed is no alternative. */
+static inline u64 dmring_mesh_avoid_until(const struct dmring_mesh *m,
+					  const struct dmring_mesh_peer *peer)
+{
+	return m->core->closed ? peer->avoid_until : 0;
+}
+
 #endif /* DMRING_CORE_RPC_MESH_INTERNAL_H */

@@ -6,6 +6,7 @@
 #include "mesh-internal.h"
 
 #define BACKOFF_MAX	(10000 * DMRING_NS_PER_MS)
+#define AVOID_MAX	(300000 * DMRING_NS_PER_MS)
 #define TICKS_PER_DEAD	4
 #define NOTHING_QUEUED	(~0ULL)
 
@@ -59,6 +60,7 @@ void dmring_mesh_stop(struct dmring_mesh *m)
 
 	for (peer = m->peer; peer < m->peer + m->peers; peer++) {
 		peer->retry_at = 0;
+		peer->avoid_until = 0;
 		if (peer->state != DMRING_MESH_IDLE)
 			close_link(m, peer);
 	}
@@ -105,6 +107,24 @@ static bool times_out(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 
 	       dmring_why(why, 1, "no answer; check that no firewall blocks the ring's port");
 }
 
+/*
+ * A path that drops only large packets passes every handshake, and then stalls requests for a whole
+ * timeout. So pause for twice that time, and four times longer after each further stall.
+ */
+static void avoid(struct dmring_mesh_peer *peer, u64 now)
+{
+	bool again = peer->avoid_until && now < peer->avoid_until + AVOID_MAX;
+
+	peer->avoid_for = again ? 4 * peer->avoid_for : 2 * (now - peer->since);
+	peer->avoid_for = min_t(u64, peer->avoid_for, AVOID_MAX);
+	peer->avoid_until = now + peer->avoid_for;
+}
+
+static u64 next_attempt(const struct dmring_mesh *m, const struct dmring_mesh_peer *peer)
+{
+	return max(peer->retry_at, dmring_mesh_avoid_until(m, peer));
+}
+
 static void tick_up(struct dmring_mesh *m, struct dmring_mesh_peer *peer, u64 now)
 {
 	if (peer->ch.owed) {
@@ -137,7 +157,7 @@ static enum dmring_mesh_act tick_idle(struct dmring_mesh *m, struct dmring_mesh_
 	if (gone)
 		peer->idle_at = 0;
 	peer->wanted &= !is_unused(peer, now) && dmring_mesh_may_link(m);
-	if (!gone && needs_link(m, peer) && now >= peer->retry_at) {
+	if (!gone && needs_link(m, peer) && now >= next_attempt(m, peer)) {
 		peer->state = DMRING_MESH_CONNECTING;
 		peer->wanted = false;
 		peer->since = now;
@@ -161,6 +181,8 @@ enum dmring_mesh_act dmring_mesh_tick(struct dmring_mesh *m, struct dmring_mesh_
 		peer->idle_at = now + DMRING_MESH_IDLE_NS;
 	peer->active = false;
 	if (times_out(m, peer, now, why)) {
+		if (peer->state == DMRING_MESH_UP)
+			avoid(peer, now);
 		dmring_mesh_down(m, peer, now, -ETIMEDOUT);
 		return DMRING_MESH_TIMED_OUT;
 	}
@@ -182,7 +204,7 @@ u64 dmring_mesh_deadline(const struct dmring_mesh *m, u64 now)
 		if (peer->state != DMRING_MESH_IDLE || peer->ch.queue)
 			at = min(at, tick);
 		if (peer->state == DMRING_MESH_IDLE && needs_link(m, peer))
-			at = min(at, max(peer->retry_at, now + DMRING_NS_PER_MS));
+			at = min(at, max(next_attempt(m, peer), now + DMRING_NS_PER_MS));
 	}
 	return at;
 }

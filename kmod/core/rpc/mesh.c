@@ -333,6 +333,7 @@ void dmring_mesh_new_view(struct dmring_mesh *m)
 		peer->wanted = false;
 		peer->retry_at = 0;
 		peer->backoff = 0;
+		peer->avoid_until = 0;
 	}
 }
 

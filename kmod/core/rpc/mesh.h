@@ -56,6 +56,8 @@ enum dmring_mesh_state {
  * @idle_at: when the channel counts as unused
  * @retry_at: no attempt starts before this time
  * @backoff: delay after the next failure (ns); 0 for the minimum
+ * @avoid_until: after a stall, the ring is preferred to a new link until this time
+ * @avoid_for: the length of that pause (ns)
  */
 struct dmring_mesh_peer {
 	u32 node;
@@ -74,6 +76,8 @@ struct dmring_mesh_peer {
 	u64 idle_at;
 	u64 retry_at;
 	u64 backoff;
+	u64 avoid_until;
+	u64 avoid_for;
 };
 
 /* A set of peers, by their index in dmring_mesh.peer */
