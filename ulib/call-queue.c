@@ -12,9 +12,9 @@
  * request to another one.
  *
  * Credits limit the send rate. Each reply means that a server has finished a request, and adds two
- * credits. A "servers full" error removes all credits. Without replies, the first waiting request
- * is retried with exponential back-off. So only a few requests bounce at a time, and their error
- * replies fit in the member's output space.
+ * credits. A "servers full" error removes all credits. Without replies, a timer with exponential
+ * back-off adds credits: one after that error, and twice as many each time that none follows. So
+ * only a few requests bounce at a time, and servers that hold their requests are still filled.
  *
  * Threads: the receive side resends requests, so one thread must own both sides.
  */
@@ -52,6 +52,7 @@ struct queued_request {
  * @last: tail pointer of the waiting list
  * @requests: number of requests, waiting or in flight
  * @credits: number of requests that may be sent now
+ * @refill: credits that the timer adds when there are none
  * @backoff_ms: current back-off; 0 after a reply
  * @retry_at: earliest time (ns) of the next retry; 0 for immediately
  * @service: the service name
@@ -63,6 +64,7 @@ struct lane {
 	struct queued_request **last;
 	size_t requests;
 	unsigned int credits;
+	unsigned int refill;
 	unsigned int backoff_ms;
 	__u64 retry_at;
 	char service[DMRING_NAME_SIZE];
@@ -103,6 +105,7 @@ static struct lane *get_lane(struct dmring_retry_queue *q, const char *service)
 		return NULL;
 	lane->last = &lane->first;
 	lane->credits = INITIAL_CREDITS;
+	lane->refill = 1;
 	strcpy(lane->service, service);
 	cds_hlist_add_head(&lane->hash_node, head);
 	return lane;
@@ -243,6 +246,7 @@ static void remove_credits(struct lane *lane)
 	if (lane->credits)
 		back_off(lane);
 	lane->credits = 0;
+	lane->refill = 1;
 }
 
 static void add_credits(struct lane *lane)
@@ -287,9 +291,18 @@ static int fail_request(struct dmring *r, struct queued_request *p, int error)
 	return 1;
 }
 
+static void refill(struct lane *lane)
+{
+	if (lane->credits)
+		return;
+	lane->credits = lane->refill;
+	if (lane->refill < MAX_CREDITS)
+		lane->refill *= 2;
+}
+
 static int flush_lane(struct dmring *r, struct lane *lane)
 {
-	for (lane->credits += !lane->credits; lane->first && lane->credits; lane->credits--) {
+	for (refill(lane); lane->first && lane->credits; lane->credits--) {
 		struct queued_request *p = lane->first, *next = p->next;
 		int ret = send_one(r, p);
 

@@ -109,6 +109,21 @@ TEST_F(hosts, many_requests_in_flight)
 		TH_LOG("%" PRIu64 " bytes, %" PRIu64 " before", memory(), idle);
 }
 
+/* No reply shows that the servers have space, and the library has to find out. */
+TEST_F(hosts, queued_requests_fill_the_servers)
+{
+	struct dmring *server[HOARDERS], *client;
+	const struct dmring_msg *m;
+
+	start_servers(_metadata, self, server);
+	client = member(BOB, "r");
+	for (int i = 0; i < IN_FLIGHT / 4; i++)
+		ASSERT_EQ(0, dmring_call_queue(client, "hold", "", 0, i, 0, -1));
+	EXPECT_TRUE(rig_within(6 * WAIT_MS, dmring_next(client, &m, 200) == -ETIMEDOUT &&
+					    open_calls("r") == IN_FLIGHT / 4))
+		TH_LOG("%u requests are in flight", (unsigned int)open_calls("r"));
+}
+
 TEST_F(hosts, many_requests_expire)
 {
 	static bool ended[IN_FLIGHT];
