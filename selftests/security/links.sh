@@ -97,7 +97,8 @@ verdict 'replay: a recorded handshake fails, and so does one that was made for a
 
 # A host without clients and servers closes direct links at once.
 member 2 server ringctl serve v service echo cat
-until_true 30 members_are 2 v 1 || bad "no server: $(cat "$tmp/server")"
+serves() { on 2 ringctl service show v | has_line ' echo '; }
+until_true 30 serves || bad "no server: $(cat "$tmp/server")"
 expected='direct-plain: EACCES direct-guess: EKEYREJECTED direct-key: admitted'
 equal 'direct links' "$expected direct-replay: EKEYREJECTED direct-relay: EKEYREJECTED" \
 	"$(pose 1 v direct-{plain,guess,key,replay,relay})"
