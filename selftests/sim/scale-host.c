@@ -263,7 +263,7 @@ static const struct links_ops links_ops = {
 	.unpacked = burst_received,
 };
 
-/* Frames for one socket call, batched as in the module */
+/* Frames for one socket call */
 struct batch {
 	u8 buf[GATHER_MAX];
 	u32 frame[GATHER_RECORDS + 4];
@@ -308,13 +308,14 @@ static u32 put_burst(struct host *h, u64 no, u32 count, u8 *buf)
 static void add_records(struct host *h, struct batch *b)
 {
 	struct traffic *t = &h->ring->traffic;
+	u32 left = GATHER_RECORDS;
 	u64 no;
 
-	while (b->frames < GATHER_RECORDS && b->len < GATHER_BYTES &&
-	       dmring_core_next(&h->core, &no)) {
-		u32 count = dmring_core_packable(&h->core, no) ?: 1;
+	while (left && b->len < GATHER_BYTES && dmring_core_next(&h->core, &no)) {
+		u32 count = min(dmring_core_packable(&h->core, no) ?: 1, left);
 		u8 *at = b->buf + b->len;
 
+		left -= count;
 		add_frame(b, count > 1 ? put_burst(h, no, count, at) : put_record(h, no, at),
 			  &t->headers);
 		t->headers -= count * h->ring->o.size;
@@ -386,9 +387,11 @@ static u64 next_run(const struct host *h)
 
 static void receive(struct host *h, struct end *e)
 {
-	u32 reads = 3 * RECEIVE_PASS / (h->ring->o.size + DMRING_WIRE_DATA);
+	u32 records = RECEIVE_PASS / (h->ring->o.size + DMRING_WIRE_DATA), reads = 3 * records;
+	u64 end = dmring_core_next_no(&h->core) + records;
 
-	while (reads-- && e->conn && links_pull(&h->links, e))
+	while (reads-- && dmring_core_next_no(&h->core) < end && e->conn &&
+	       links_pull(&h->links, e))
 		;
 }
 

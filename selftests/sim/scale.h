@@ -31,7 +31,7 @@
 #define FRAME_TIME	(9891ULL / 2 / 2 / 3)
 
 #define SIZE_MAX_MSG	8192U		/* largest message here */
-#define GATHER_BYTES	(64U << 10)	/* as in the module: bytes per send call */
+#define GATHER_BYTES	(64U << 10)	/* bytes per send call */
 #define GATHER_RECORDS	32		/* records per send call */
 #define GATHER_PASS	8		/* send calls before the next read */
 #define RECEIVE_PASS	(32U << 10)	/* bytes read before the next send */
