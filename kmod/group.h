@@ -435,6 +435,7 @@ struct dmring_ring {
 
 	struct mem_cgroup *memcg;	/* the creator's, or NULL; invariant */
 	size_t thread_bytes;		/* memory of the thread's buffers, for show */
+	size_t mesh_bytes;		/* the same for its direct links */
 	struct dmring_pace pace;
 	wait_queue_head_t thread_wq;
 	unsigned long work;		/* bits of enum dmring_work, atomic */

@@ -59,6 +59,7 @@ struct ring_snapshot {
 	struct dmring_stats stats;
 	u64 log_used;
 	u64 mem;
+	u64 mesh_mem;
 	u64 incarnation;
 	u64 term;
 	u64 term_since;
@@ -152,6 +153,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	snap->stats.duplicates += ring->core.retain.duplicates;
 	snap->log_used = ring->core.retain.used;
 	snap->mem = dmring_ring_bytes(ring);
+	snap->mesh_mem = READ_ONCE(ring->mesh_bytes);
 	snap->incarnation = ring->core.cfg.inc;
 	snap->members = ring->count;
 	snap->hosts = ring->core.view.count;
@@ -295,8 +297,16 @@ static int put_network(const struct dmring_show *s, const struct ring_snapshot *
 					      DMRING_A_RING_PAD));
 }
 
-static int put_state(struct sk_buff *skb, const struct ring_snapshot *snap)
+static bool may_see_stats(const struct dmring_show *s, const struct ring_snapshot *snap)
 {
+	return s->admin || uid_eq(s->uid, snap->cfg.uid);
+}
+
+/* The buffers of direct links would show a server that a request came from another host. */
+static int put_state(const struct dmring_show *s, const struct ring_snapshot *snap)
+{
+	u64 mem = snap->mem + (may_see_stats(s, snap) ? snap->mesh_mem : 0);
+	struct sk_buff *skb = s->skb;
 	u64 member = DMRING_MEMBER_BYTES +
 		     dmring_slot_bytes(DMRING_IN_DEFAULT, DMRING_OUT_DEFAULT);
 
@@ -304,7 +314,7 @@ static int put_state(struct sk_buff *skb, const struct ring_snapshot *snap)
 	       nla_put_u32(skb, DMRING_A_RING_MEMBERS, snap->members) ||
 	       nla_put_u32(skb, DMRING_A_RING_HOSTS, snap->hosts) ||
 	       nla_put_u32(skb, DMRING_A_RING_VIEW, snap->view) ||
-	       nla_put_u64_64bit(skb, DMRING_A_RING_MEM_RING, snap->mem, DMRING_A_RING_PAD) ||
+	       nla_put_u64_64bit(skb, DMRING_A_RING_MEM_RING, mem, DMRING_A_RING_PAD) ||
 	       nla_put_u64_64bit(skb, DMRING_A_RING_MEM_MEMBER, member, DMRING_A_RING_PAD);
 }
 
@@ -313,7 +323,7 @@ static int put_details(const struct dmring_show *s, const struct ring_snapshot *
 {
 	return (snap->why[0] && nla_put_string(s->skb, DMRING_A_RING_WHY, snap->why)) ||
 	       put_proxy(s, snap) ||
-	       ((s->admin || uid_eq(s->uid, snap->cfg.uid)) && put_stats(s->skb, snap));
+	       (may_see_stats(s, snap) && put_stats(s->skb, snap));
 }
 
 int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring)
@@ -325,7 +335,7 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring)
 	if (err)
 		return err;
 	copy_ring(ring, &snap);
-	err = put_config(s, &snap) || put_network(s, &snap) || put_state(s->skb, &snap) ||
+	err = put_config(s, &snap) || put_network(s, &snap) || put_state(s, &snap) ||
 	      (dmring_ring_is_hidden(ring, s->sk) ? nla_put_flag(s->skb, DMRING_A_RING_HIDDEN) :
 						    put_details(s, &snap));
 	return dmring_show_end(s, &m, err);

@@ -111,7 +111,7 @@ static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
 
 	if (!queue)
 		return -ENOMEM;
-	dmring_thread_count_bytes(ring, peer->ch.size);
+	dmring_mesh_count_bytes(ring, peer->ch.size);
 	dmring_ring_lock(ring);
 	dmring_mesh_set_queue(ring->mesh, peer, queue);
 	dmring_ring_unlock(ring);
@@ -121,7 +121,7 @@ static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
 static void free_queue(struct dmring_ring *ring, u8 *queue)
 {
 	if (queue)
-		dmring_thread_count_bytes(ring, -(long)ring->mesh->queue_size);
+		dmring_mesh_count_bytes(ring, -(long)ring->mesh->queue_size);
 	kvfree(queue);
 }
 

@@ -6,6 +6,12 @@
 #include "direct/paths.h"
 #include "neighbours.h"
 
+/* A direct link has allocated @bytes of buffers, or freed them if negative. */
+static inline void dmring_mesh_count_bytes(struct dmring_ring *ring, long bytes)
+{
+	WRITE_ONCE(ring->mesh_bytes, ring->mesh_bytes + bytes);
+}
+
 /*
  * mesh.c: opening, serving and closing links
  */

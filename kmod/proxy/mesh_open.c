@@ -42,7 +42,7 @@ void dmring_mesh_close(struct dmring_neighbours *nb, struct dmring_direct_link *
 		dmring_conn_close(link->conn);
 	}
 	if (link->frame)
-		dmring_thread_count_bytes(nb->ring, -(long)DMRING_CHANNEL_FRAME_MAX);
+		dmring_mesh_count_bytes(nb->ring, -(long)DMRING_CHANNEL_FRAME_MAX);
 	kvfree(link->frame);
 	kfree(link);
 }
@@ -177,7 +177,7 @@ static int start_receiving(struct dmring_direct_link *link)
 	link->frame = kvmalloc(DMRING_CHANNEL_FRAME_MAX, BUFFER_GFP);
 	if (!link->frame)
 		return -ENOMEM;
-	dmring_thread_count_bytes(link->ring, DMRING_CHANNEL_FRAME_MAX);
+	dmring_mesh_count_bytes(link->ring, DMRING_CHANNEL_FRAME_MAX);
 	dmring_conn_set_reader(link->conn, dmring_link_data_ready);
 	return 0;
 }

@@ -487,7 +487,7 @@ static void count_buffers(struct dmring_neighbours *nb)
 	u32 bytes = max_t(u32, nb->in ? nb->in->size : 0, roundup_pow_of_two(RECEIVE_BYTES)) +
 		    DMRING_SEND_BUF;
 
-	dmring_thread_count_bytes(nb->ring, (long)bytes - nb->buffers);
+	WRITE_ONCE(nb->ring->thread_bytes, nb->ring->thread_bytes + bytes - nb->buffers);
 	nb->buffers = bytes;
 }
 

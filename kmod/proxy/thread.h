@@ -18,12 +18,6 @@ static inline void dmring_thread_kick(struct dmring_ring *ring, enum dmring_work
 		wake_up(&ring->thread_wq);
 }
 
-/* The thread has allocated @bytes of buffers, or freed them if negative. */
-static inline void dmring_thread_count_bytes(struct dmring_ring *ring, long bytes)
-{
-	WRITE_ONCE(ring->thread_bytes, ring->thread_bytes + bytes);
-}
-
 static inline bool dmring_poll_is_paused(const struct dmring_ring *ring)
 {
 	return time_before64(get_jiffies_64(), READ_ONCE(ring->pace.poll_from));

@@ -30,9 +30,13 @@ above() { (($(of_ring "$2" v "$3") > $1)); }	# NUMBER HOST FIELD
 links_are() { equals "$1" 1 v direct_links && equals "$1" 3 v direct_links; }
 calls_directly() { calls_work 20 && busy=$(of_ring 1 v mem_ring) && links_are 1; }
 
+public_memory() {
+	on 3 setpriv --reuid=65534 --regid=65534 --clear-groups ringctl -j ring show v | grep -o '"mem_ring": *[0-9]*'
+}
+
 about[direct]='requests need no other host, also after their idle link was closed'
 t_direct() {
-	local sent busy
+	local sent busy public
 	direct_start dead 60000 identify
 	until_true 20 calls_directly || bad 'no direct link'
 	sent=$(of_ring 3 v direct_sent)
@@ -40,8 +44,10 @@ t_direct() {
 	unplug 4
 	calls_work 300
 	equal 'replies of host 3' $((sent + 300)) "$(of_ring 3 v direct_sent)"
+	public=$(public_memory) || bad 'other users see no mem_ring'
 	until_true 40 links_are 0 || bad 'the idle link stays open'
 	(($(of_ring 1 v mem_ring) < busy)) || bad 'the buffers of the link are not freed'
+	equal 'memory that other users see' "$public" "$(public_memory)"
 	calls_work 300
 	nothing_open v 1 3
 	equal 'failures' 0 "$(of_ring 1 v direct_failures)"
