@@ -28,10 +28,12 @@ ssize_t dmring_read_iter(struct kiocb *iocb, struct iov_iter *to);
 ssize_t dmring_write_iter(struct kiocb *iocb, struct iov_iter *from);
 
 /*
- * DMRING_IOC_SEND. Returns 0, -EMSGSIZE over the ring's largest message, -EAGAIN one is already
- * pending, -ENOLINK, -EFAULT, -ENOMEM, or -EPROTO in_tail is invalid.
+ * DMRING_IOC_PUBLISH, or DMRING_IOC_SEND if @topic_len is 0. Returns 0, -EMSGSIZE over the ring's
+ * largest message, -EAGAIN one is already pending, -ENOLINK, -EFAULT, -ENOMEM, or -EPROTO in_tail
+ * is invalid.
  */
-int dmring_send_big(struct dmring_member *m, const void __user *data, u32 len);
+int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
+		    const void __user *data, u32 len);
 
 /*
  * DMRING_IOC_REPLY. Returns 0, -EOPNOTSUPP attached without DMRING_ATTACH_CALLS, -EMSGSIZE, -EAGAIN

@@ -184,13 +184,15 @@ ssize_t dmring_read_iter(struct kiocb *iocb, struct iov_iter *to)
  * Writing
  */
 
-static struct dmring_big *big_alloc(u32 len)
+static struct dmring_big *big_alloc(u16 type, u32 len)
 {
 	struct dmring_big *big = kvmalloc(struct_size(big, data, len),
 					  GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
-	if (big)
-		big->len = len;
+	if (!big)
+		return NULL;
+	big->type = type;
+	big->len = len;
 	return big;
 }
 
@@ -230,20 +232,26 @@ static bool in_time(struct dmring_member *m, u64 tail)
 	return ok;
 }
 
-int dmring_send_big(struct dmring_member *m, const void __user *data, u32 len)
+int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
+		    const void __user *data, u32 len)
 {
+	u32 head = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0;
 	struct dmring_big *big;
 
-	if (len > READ_ONCE(m->slot.kern->max_msg))
+	if ((u64)head + len > READ_ONCE(m->slot.kern->max_msg))
 		return -EMSGSIZE;
 	if (!dmring_ring_has_quorum(m->ring))
 		return -ENOLINK;
 	if (READ_ONCE(m->big))
 		return -EAGAIN;
-	big = big_alloc(len);
+	big = big_alloc(head ? DMRING_REC_TOPIC : DMRING_REC_DATA, head + len);
 	if (!big)
 		return -ENOMEM;
-	if (copy_from_user(big->data, data, len)) {
+	if (head) {
+		big->data[0] = topic_len;
+		memcpy_and_pad(big->data + 1, head - 1, topic, topic_len, 0);
+	}
+	if (copy_from_user(big->data + head, data, len)) {
 		kvfree(big);
 		return -EFAULT;
 	}
@@ -284,7 +292,7 @@ int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *ar
 		return -EMSGSIZE;
 	if (!dmring_ring_has_quorum(m->ring))
 		return -ENOLINK;
-	reply = big_alloc(sizeof(*head) + args->len);
+	reply = big_alloc(DMRING_REC_REPLY, sizeof(*head) + args->len);
 	if (!reply)
 		return -ENOMEM;
 	memcpy(reply->data, head, sizeof(*head));
@@ -321,7 +329,7 @@ static int in_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 
 static int big_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 {
-	struct dmring_big *big = big_alloc(len);
+	struct dmring_big *big = big_alloc(DMRING_REC_DATA, len);
 
 	if (!big)
 		return -ENOMEM;

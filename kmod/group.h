@@ -8,6 +8,7 @@
  *   member->lock	attach and detach, write(2); ->read_lock, read(2)
  *   mmap_lock		of the task that faults or unmaps
  *   member->map_lock	fault against zap
+ *   topics->lock	subscriptions
  *   ring->lock		spinlock: members, log, retention, pump
  * report.c, device.c, proxy/share.c and access/account.c document how their own locks nest.
  *
@@ -54,6 +55,8 @@ struct dmring_ntf_info;
 struct dmring_reservations;
 struct dmring_ring;
 struct dmring_status;
+struct dmring_subscriber;
+struct dmring_topics;
 struct dmring_user;
 
 /* Requested configuration of a ring; dmring_ring_add() fills in the defaults */
@@ -100,6 +103,7 @@ struct dmring_big {
 	struct dmring_big *next;	/* in m->replies, or on ring->spent */
 	u64 at;			/* consumed when in_head reaches this position */
 	u32 len;
+	u16 type;		/* DMRING_REC_* */
 	u8 data[];
 };
 
@@ -239,6 +243,7 @@ struct dmring_member {
 	u64 reply_since;		/* ns, since when its own reply is blocked, or 0 */
 	bool spared;			/* was skipped once because it was busy with calls */
 	struct dmring_status *status;
+	struct dmring_subscriber *subscriber;	/* set once, under map_lock too; or NULL */
 	u64 terms;			/* terms as the proxy */
 	struct dmring_load carried;	/* link traffic in its earlier terms */
 	struct dmring_big *big;		/* read without the lock by waiters */
@@ -333,12 +338,13 @@ struct dmring_events {
 	unsigned long *unnotified;	/* IDs whose departure was not notified yet */
 };
 
-/* Readers that block senders, see msg/flow.c; protected by ring->lock */
+/* Readers that block senders, see msg/slow.c; protected by ring->lock */
 struct dmring_slow_state {
 	struct dmring_member *reader;	/* the slowest reader, if known */
 	bool watched;			/* the thread polls the cursors; read without the lock */
 	u64 since;			/* ns, start of the "slow evict" timeout, or 0 */
 	u64 target;			/* index position that readers must reach in time */
+	u64 topic_target;		/* the same for subscribers, in the topic index */
 };
 
 /* Spin, poll and wake-up tuning, see wait.c and thread.c. Lockless; all but @coalesce are hints. */
@@ -481,6 +487,8 @@ struct dmring_ring {
 	u64 out_bytes;			/* bytes put in output spaces, plus equivalent work */
 	struct dmring_direct *direct;	/* requests and services; set once, on demand */
 	struct dmring_mesh *mesh;	/* set with @direct, if the scope is network */
+	struct dmring_topics *topics;	/* subscriptions; set once, on demand */
+	u64 views_shown;		/* updates of the group page; read without the lock */
 	/* by source, or NULL; written under conf too, and read under either */
 	struct dmring_reservations *reserved[__DMRING_RESERVED_BY_MAX];
 

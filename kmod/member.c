@@ -32,6 +32,7 @@
 #include "proxy/thread.h"
 #include "report.h"
 #include "ring.h"
+#include "topic/topics.h"
 #include "trace.h"
 
 /* Limits of one round of notifications. Listeners' filters run meanwhile and delay heartbeats. */
@@ -60,10 +61,10 @@ void dmring_member_exit(void)
 	kmem_cache_destroy(member_cache);
 }
 
-/* Ranges of page offsets, see mmap.c; 2^28 of them fit a positive loff_t */
+/* Ranges of page offsets, see mmap.c; 2^27 of them fit a positive loff_t */
 static DEFINE_IDA(map_ids);
-#define MAP_ID_SHIFT	(DMRING_MAP_SHIFT + 3 - PAGE_SHIFT)
-#define MAP_ID_MAX	((1U << 28) - 1)
+#define MAP_ID_SHIFT	(DMRING_MAP_SHIFT + 4 - PAGE_SHIFT)
+#define MAP_ID_MAX	((1U << 27) - 1)
 
 static s64 boottime_offset(void)
 {
@@ -140,6 +141,7 @@ static void member_free(struct kref *ref)
 	list_for_each_entry_safe(offer, next, &m->offers, member_node)
 		kfree(offer);
 	dmring_charge_put(&m->slot.charge);
+	dmring_topics_free_member(m);
 	kvfree(m->big);
 	dmring_ring_free_spent(m->replies);
 	put_pid(m->process);
@@ -159,6 +161,7 @@ void dmring_member_release(struct dmring_member *m)
 	mutex_lock(&m->map_lock);
 	WRITE_ONCE(m->mapping, NULL);
 	mutex_unlock(&m->map_lock);
+	dmring_topics_forget(m);
 	/* the file is gone, so nothing polls or reads any more */
 	dmring_netns_del_file(m);
 	ida_free(&map_ids, m->map_base >> MAP_ID_SHIFT);
@@ -173,8 +176,9 @@ static void zap(struct work_struct *work)
 
 	mutex_lock(&m->map_lock);
 	if (m->mapping)
-		unmap_mapping_range(m->mapping, from, 2ULL << DMRING_MAP_SHIFT, 1);
+		unmap_mapping_range(m->mapping, from, 4ULL << DMRING_MAP_SHIFT, 1);
 	mutex_unlock(&m->map_lock);
+	dmring_topics_forget(m);
 	dmring_member_put(m);
 }
 
@@ -266,6 +270,7 @@ bool dmring_member_request_kick(struct dmring_member *m, u64 target)
 
 	/* keep an earlier request that is nearer */
 	WRITE_ONCE(kern->kick_at, min(target, kern->kick_at));
+	dmring_member_touch(m);
 	/* kick_at stored before its cursor is read; pairs with the reader's full barrier */
 	smp_mb();
 	return dmring_member_cursor(m) >= target || kern->kick_at == U64_MAX;
@@ -570,6 +575,7 @@ static void member_unlink(struct dmring_ring *ring, struct dmring_member *m)
 	m->user->members--;
 	if (ring->slow.reader == m)
 		ring->slow.reader = NULL;
+	dmring_topics_left(m);
 }
 
 static bool reason_is_eviction(u8 reason)

@@ -39,7 +39,7 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason);
 /* The DMRING_REASON_* for a member that the calling process closes */
 u8 dmring_member_exit_reason(void);
 
-/* Unmap log and index from the process asynchronously, and drop the caller's reference. */
+/* Asynchronously unmap the ring's areas, end the subscriptions and drop the caller's reference. */
 void dmring_member_zap(struct dmring_member *m);
 
 /*
@@ -84,6 +84,14 @@ static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clea
 		atomic_andnot(clear, marks);
 	if (set & ~now)
 		atomic_or(set, marks);
+}
+
+/* @m has missed @count records. ring->lock held. */
+static inline void dmring_member_count_dropped(struct dmring_member *m, u64 count)
+{
+	m->dropped += count;
+	m->ring->stats.dropped += count;
+	WRITE_ONCE(m->slot.kern->dropped, m->dropped);
 }
 
 /* Is @m attached? If so, its ring and slot may be used. */

@@ -22,6 +22,7 @@
 #include "proxy/thread.h"
 #include "report.h"
 #include "ring.h"
+#include "topic/topics.h"
 
 static struct workqueue_struct *free_wq;	/* invariant */
 static atomic_t rings;		/* rings not yet freed; any context */
@@ -69,6 +70,11 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 	WRITE_ONCE(group->view, v->number);
 	WRITE_ONCE(group->hosts, v->count);
 	WRITE_ONCE(group->flags, v->quorum ? 0 : DMRING_GROUP_NO_QUORUM);
+	/* a new view keeps the last version until its hosts have agreed */
+	if (ring->core.sizes.final || !group->protocol)
+		WRITE_ONCE(group->protocol, ring->core.sizes.version);
+	/* after the flags; pairs with wake_with_topics() */
+	smp_store_release(&ring->views_shown, ring->views_shown + 1);
 }
 
 void dmring_ring_show_lease(struct dmring_ring *ring)
@@ -192,7 +198,8 @@ size_t dmring_ring_bytes(const struct dmring_ring *ring)
 	       table_bytes(ring) +
 	       ring->cfg.slots * sizeof(*ring->table) + 3 * ring->cfg.slots / BITS_PER_BYTE +
 	       (ring->peers ? (DMRING_HOSTS_MAX - 1) * sizeof(*ring->peers) : 0) +
-	       READ_ONCE(ring->thread_bytes) + dmring_direct_bytes(ring);
+	       READ_ONCE(ring->thread_bytes) + dmring_direct_bytes(ring) +
+	       dmring_topics_bytes(ring);
 }
 
 void dmring_ring_free_spent(struct dmring_big *spent)
@@ -215,6 +222,7 @@ static void ring_free_work(struct work_struct *work)
 		destroy_workqueue(ring->zap_wq);
 	dmring_ring_free_spent(ring->spent);
 	dmring_direct_free(ring);
+	dmring_topics_free(ring);
 	dmring_user_free_all(ring);
 	dmring_log_free(&ring->log);
 	vfree(ring->entries);

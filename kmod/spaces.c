@@ -6,6 +6,7 @@
 
 #include "member.h"
 #include "spaces.h"
+#include "topic/topics.h"
 
 /*
  * Input
@@ -16,14 +17,14 @@ static bool may_send(const struct dmring_member *m, u16 type)
 {
 	if (type == DMRING_REC_REQUEST || type == DMRING_REC_REPLY)
 		return m->flags & DMRING_ATTACH_CALLS;
-	return type == DMRING_REC_DATA;
+	return dmring_is_message(type);
 }
 
-static int from_big(struct dmring_big *big, u16 type, struct dmring_input *in)
+static int from_big(struct dmring_big *big, struct dmring_input *in)
 {
 	*in = (struct dmring_input){
-		.src = { .base = big->data, .mask = U64_MAX }, .len = big->len, .type = type,
-		.big = big,
+		.src = { .base = big->data, .mask = U64_MAX }, .len = big->len,
+		.type = big->type, .big = big,
 	};
 	return 1;
 }
@@ -59,9 +60,9 @@ static bool queued_reply_is_next(const struct dmring_member *m, u64 at)
 int dmring_input_next(struct dmring_member *m, u64 tail, struct dmring_input *in)
 {
 	if (m->big && m->big->at == m->in_head)
-		return from_big(m->big, DMRING_REC_DATA, in);
+		return from_big(m->big, in);
 	if (queued_reply_is_next(m, m->in_head))
-		return from_big(m->replies, DMRING_REC_REPLY, in);
+		return from_big(m->replies, in);
 	/* in_head can be beyond @tail if the member was evicted in the middle of a message */
 	if ((s64)(tail - m->in_head) <= 0)
 		return 0;
@@ -82,7 +83,7 @@ void dmring_input_burst(struct dmring_member *m, u64 tail, struct dmring_burst *
 		at = in.next;
 	*all = (struct dmring_input){
 		.src = { m->slot.in, m->in_head, m->slot.in_size - 1 },
-		.at = m->in_head, .next = at,
+		.type = DMRING_REC_DATA, .at = m->in_head, .next = at,
 	};
 }
 
@@ -91,7 +92,7 @@ int dmring_input_ahead(struct dmring_member *m, u64 tail, struct dmring_input *i
 	if ((s64)(m->reply_at - m->in_head) < 0)
 		m->reply_at = m->in_head;
 	if (queued_reply_is_next(m, m->reply_at))
-		return from_big(m->replies, DMRING_REC_REPLY, in);
+		return from_big(m->replies, in);
 	if ((s64)(tail - m->reply_at) <= 0)
 		return 0;
 	return from_space(m, m->reply_at, tail, in) > 0;
@@ -116,15 +117,14 @@ void dmring_input_done(struct dmring_member *m, const struct dmring_input *in)
 {
 	if (in->big) {
 		big_done(m, in->big);
-		return;
-	}
-	if (in->at != m->in_head) {
+	} else if (in->at != m->in_head) {
 		m->reply_at = in->next;
-		return;
+	} else {
+		WRITE_ONCE(m->in_head, in->next);
+		/* pairs with the sender's load-acquire of in_head: the space may be reused */
+		smp_store_release(&m->slot.kern->in_head, in->next);
 	}
-	WRITE_ONCE(m->in_head, in->next);
-	/* pairs with the sender's load-acquire of in_head: the space may be written again */
-	smp_store_release(&m->slot.kern->in_head, in->next);
+	dmring_member_touch(m);
 }
 
 bool dmring_input_queue_reply(struct dmring_member *m, struct dmring_big *reply)
@@ -191,6 +191,10 @@ static __always_inline u64 put_head(struct dmring_member *m, const struct dmring
 	};
 	u64 at = m->out_tail;
 
+	if (m->subscriber && !out->urgent) {
+		rec.pos = m->subscriber->wanted.tail << 32 | lower_32_bits(rec.pos);
+		rec.flags |= DMRING_REC_AFTER_TOPIC;
+	}
 	/* a header never wraps: both size and positions are multiples of DMRING_ALIGN */
 	memcpy(m->slot.out + (at & (m->slot.out_size - 1)), &rec, sizeof(rec));
 	at += sizeof(rec);
@@ -206,6 +210,7 @@ static void publish(struct dmring_member *m, u32 need)
 	/* pairs with the reader's load-acquire of out_tail */
 	smp_store_release(&m->slot.kern->out_tail, m->out_tail);
 	dmring_member_mark(m, DMRING_MARK_OUT, 0);
+	dmring_member_touch(m);
 }
 
 u64 dmring_out_put(struct dmring_member *m, const struct dmring_out *out)

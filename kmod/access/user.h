@@ -15,6 +15,7 @@ struct dmring_user {
 	atomic_t refs;			/* members that point here; rises only under the lock */
 	u32 members;			/* attached */
 	u32 statuses;			/* announced to other hosts */
+	u32 subscriptions;
 	struct dmring_caller caller;
 };
 

@@ -191,6 +191,8 @@ static int check_data(const struct dmring_core *c, struct dmring_rx *rx, char *w
 	rx->what = ret ? DMRING_RX_DELIVER : DMRING_RX_DISCARD;
 	if (!ret)
 		return 0;
+	if (d->type == DMRING_REC_TOPIC && dmring_core_version(c) < DMRING_TOPIC_PROTOCOL)
+		return dmring_why(why, -EPROTO, "protocol error: unexpected message with a topic");
 	return dmring_view_check_inc(&c->view, rx->origin, d->inc, why);
 }
 
@@ -380,6 +382,8 @@ static u16 entry_kind(const struct dmring_rx *rx)
 	if (rx->data.type == DMRING_REC_UNICAST)
 		return DMRING_ENTRY_UNICAST | (rx->data.brief ? DMRING_ENTRY_BRIEF : 0) |
 		       (rx->arrives ? DMRING_ENTRY_ARRIVED : 0);
+	if (rx->data.type == DMRING_REC_TOPIC)
+		return DMRING_ENTRY_TOPIC;
 	return rx->data.type == DMRING_REC_EVENT ? DMRING_ENTRY_EVENT : 0;
 }
 

@@ -337,6 +337,8 @@ static u16 rec_type(const struct dmring_entry *e)
 {
 	if (e->flags & DMRING_ENTRY_UNICAST)
 		return DMRING_REC_UNICAST;
+	if (e->flags & DMRING_ENTRY_TOPIC)
+		return DMRING_REC_TOPIC;
 	return e->flags & DMRING_ENTRY_EVENT ? DMRING_REC_EVENT : DMRING_REC_DATA;
 }
 

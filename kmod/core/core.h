@@ -385,8 +385,8 @@ int dmring_core_space(struct dmring_core *c, u32 len, bool *kick);
 
 /*
  * [L] Add an own message that is now in the log, after dmring_core_space() returned 0.
- * Returns its record number. @flags: 0, DMRING_ENTRY_NOTED, or DMRING_ENTRY_UNICAST for a unicast,
- * whose @len includes its header.
+ * Returns its record number. @flags: 0, or one of DMRING_ENTRY_NOTED, _UNICAST and _TOPIC. With the
+ * last two, @len includes the header.
  */
 u64 dmring_core_add(struct dmring_core *c, u32 sender, u16 flags, u32 len);
 

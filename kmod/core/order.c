@@ -113,18 +113,18 @@ void dmring_order_drop(struct dmring_retain *r, u64 end, u64 base)
 	r->dropped = r->next;
 }
 
-static bool is_unicast(const struct dmring_retain *r, u64 no)
+static bool is_unindexed(const struct dmring_retain *r, u64 no)
 {
-	return r->table[no & r->mask].flags & DMRING_ENTRY_UNICAST;
+	return r->table[no & r->mask].flags & DMRING_ENTRY_UNINDEXED;
 }
 
-/* Mark a record as delivered. Store its index position, or a unicast's order position. */
+/* Mark a record as delivered. Store its index position if it has one, or its order position. */
 static void mark_delivered(struct dmring_retain *r, u64 no)
 {
 	struct dmring_ordering *o = &r->order;
 
 	dmring_retain_entry(r, no)->flags |= DMRING_ENTRY_PLACED;
-	place(r, no)->at = (u32)(is_unicast(r, no) ? o->delivered - 1 : o->index++);
+	place(r, no)->at = (u32)(is_unindexed(r, no) ? o->delivered - 1 : o->index++);
 }
 
 u64 dmring_order_index(const struct dmring_retain *r, u64 no)
@@ -137,7 +137,7 @@ bool dmring_order_is_held(const struct dmring_retain *r, u64 no)
 	const struct dmring_ordering *o = &r->order;
 
 	/* Positions of past views no longer matter, and may have been moved back. */
-	if (is_unicast(r, no))
+	if (is_unindexed(r, no))
 		return no < r->base || dmring_widen(o->delivered, place(r, no)->at) < o->stable;
 	return dmring_order_index(r, no) < o->held;
 }
@@ -148,11 +148,11 @@ static void move_held(struct dmring_retain *r, u64 end)
 	struct dmring_ordering *o = &r->order;
 	u64 pos = end;
 
-	/* Skip unicasts, which have no index position. */
+	/* Skip the records that have no index position. */
 	while (pos > o->held_to) {
 		u64 no = record_at(r, --pos);
 
-		if (!is_unicast(r, no)) {
+		if (!is_unindexed(r, no)) {
 			o->held = dmring_order_index(r, no) + 1;
 			break;
 		}

@@ -187,8 +187,8 @@ static bool is_ordered(const struct dmring_retain *r, const struct dmring_entry 
 /* Have all local readers passed the record? Unicasts have no readers. */
 static bool is_read(const struct dmring_retain *r, const struct dmring_entry *e, u64 no)
 {
-	if (e->flags & DMRING_ENTRY_UNICAST)
-		return true;
+	if (e->flags & DMRING_ENTRY_UNINDEXED)
+		return !(e->flags & DMRING_ENTRY_UNREAD);
 	return (dmring_retain_is_fifo(r) ? r->first_index + (no - r->first) :
 					   dmring_order_index(r, no)) < r->read;
 }
@@ -205,7 +205,7 @@ static bool is_dropped(const struct dmring_retain *r, const struct dmring_entry 
 	       r->order.delivered >= r->order.dropped;
 }
 
-/* What prevents freeing record @no? Valid only if no kept unicast precedes the record. */
+/* What prevents freeing record @no? Valid only if all kept records before it are indexed. */
 static enum dmring_pin pin(const struct dmring_retain *r, u64 no)
 {
 	const struct dmring_entry *e = entry(r, no);
@@ -249,7 +249,7 @@ static u32 count_free(const struct dmring_retain *r, u32 most)
 	u64 first = r->first;
 	u32 n = 1;
 
-	if (first < r->base || entry(r, first)->flags & DMRING_ENTRY_UNICAST)
+	if (first < r->base || entry(r, first)->flags & DMRING_ENTRY_UNINDEXED)
 		return 1;
 	most = min_t(u64, most, r->next - first);
 	while (2 * n <= most && same_kind(r, first + n, first + 2 * n) &&
@@ -274,7 +274,7 @@ static u32 free_first(struct dmring_retain *r, u32 count)
 		r->origin[e->origin].freed_cost += cost;
 	}
 	r->used -= cost;
-	r->first_index += e->flags & DMRING_ENTRY_UNICAST ? 0 : count;
+	r->first_index += e->flags & DMRING_ENTRY_UNINDEXED ? 0 : count;
 	r->first += count;
 	r->sent = max(r->sent, r->first);
 	return cost;
@@ -312,8 +312,8 @@ u32 dmring_retain_count_short(const struct dmring_retain *r, u64 no, u32 each, u
 		const struct dmring_entry *e = entry(r, no + n);
 		u32 cost = cost_of(r, no + n, 1);
 
-		if (e->origin != origin || e->flags & (DMRING_ENTRY_EVENT | DMRING_ENTRY_UNICAST) ||
-		    cost > min(each, total))
+		if (e->origin != origin || cost > min(each, total) ||
+		    e->flags & (DMRING_ENTRY_EVENT | DMRING_ENTRY_UNINDEXED))
 			break;
 		total -= cost;
 	}

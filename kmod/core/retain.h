@@ -3,7 +3,7 @@
  * The retention table, a private companion of the log. It tracks each record's origin and log
  * position, what pins the record, and where transmission continues. Records are numbered from 0 in
  * log order. order.c assigns their index positions, which follow log order with "order fifo".
- * Unicasts have no index position.
+ * Unicasts and messages with a topic have no index position.
  *
  *	 first           sent                next
  *	   |  pinned       |  to be sent       |
@@ -11,7 +11,7 @@
  *	      ^ base: earlier records belong to past views and wait only for readers
  *
  * Records are freed strictly in order. A record can be freed when:
- *  - it has been delivered and every local reader has passed it,
+ *  - it has been delivered and every local reader, or every subscriber, has passed it,
  *  - it has been sent on the OUT link (unless the successor is its origin), and
  *  - every host has the record and knows its position.
  * Local event records wait only for readers.
@@ -37,9 +37,12 @@
 #define DMRING_ENTRY_NOTED	0x4000	/* for the caller: the sender wants its position */
 #define DMRING_ENTRY_PLACED	0x2000	/* set by order.c: delivered */
 #define DMRING_ENTRY_VIEW	0x1000	/* the record that starts a view */
-#define DMRING_ENTRY_UNICAST	0x0800	/* takes no index position */
+#define DMRING_ENTRY_UNICAST	0x0800	/* a request, a reply or an announcement */
 #define DMRING_ENTRY_BRIEF	0x0400	/* unicast: only its header is stored here */
 #define DMRING_ENTRY_ARRIVED	0x0200	/* unicast: addressed to this host */
+#define DMRING_ENTRY_TOPIC	0x0100	/* a message with a topic */
+#define DMRING_ENTRY_UNREAD	0x0080	/* topic: a subscriber may still have to read it */
+#define DMRING_ENTRY_UNINDEXED	(DMRING_ENTRY_UNICAST | DMRING_ENTRY_TOPIC)
 
 /* One entry of 16 bytes per record. The table size is a power of two. */
 struct dmring_entry {
@@ -184,7 +187,7 @@ static inline bool dmring_retain_deliver(struct dmring_retain *r, u64 *no)
 	if (r->order.delivered == r->next)
 		return false;
 	r->order.delivered++;
-	r->order.index += !(r->table[*no & r->mask].flags & DMRING_ENTRY_UNICAST);
+	r->order.index += !(r->table[*no & r->mask].flags & DMRING_ENTRY_UNINDEXED);
 	return true;
 }
 
@@ -196,6 +199,23 @@ static inline bool dmring_retain_delivered(const struct dmring_retain *r, u64 no
 	if (no < r->first || r->table[no & r->mask].flags & DMRING_ENTRY_PLACED)
 		return true;
 	return no < r->dropped && r->order.delivered >= r->order.dropped;
+}
+
+/*
+ * Pin or unpin a message with a topic for its subscribers. It must be pinned when it is delivered,
+ * before anything is freed. The low half of @no is enough.
+ */
+static inline void dmring_retain_set_unread(struct dmring_retain *r, u64 no, bool unread)
+{
+	struct dmring_entry *e = dmring_retain_entry(r, no);
+
+	e->flags = unread ? e->flags | DMRING_ENTRY_UNREAD : e->flags & ~DMRING_ENTRY_UNREAD;
+}
+
+/* Is the oldest record pinned in that way? */
+static inline bool dmring_retain_awaits_subscriber(const struct dmring_retain *r)
+{
+	return r->first != r->next && r->table[r->first & r->mask].flags & DMRING_ENTRY_UNREAD;
 }
 
 /* Append the next record of @origin (or an event); returns its number. */

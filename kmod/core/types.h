@@ -18,6 +18,7 @@
 #include <linux/dmring.h>
 #include <linux/dmring_netlink.h>
 #else
+#include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -38,6 +39,8 @@ typedef __u64 u64;
 #define min_t(t, a, b) ({ t _a = (a), _b = (b); _a < _b ? _a : _b; })
 #define max_t(t, a, b) ({ t _a = (a), _b = (b); _a > _b ? _a : _b; })
 #define container_of(p, type, member) ((type *)((char *)(p) - offsetof(type, member)))
+#define WRITE_ONCE(x, value) ((x) = (value))
+#define hweight64(x) __builtin_popcountll(x)
 #define ARRAY_SIZE(a) (sizeof(a) / sizeof((a)[0]))
 #ifndef __printf
 #define __printf(a, b) __attribute((format(printf, a, b)))

@@ -367,7 +367,7 @@ int dmring_wire_get_data(const u8 *buf, u32 len, struct dmring_data *d, char *wh
 	d->burst = f.flags & DMRING_FRAME_BURST;
 	if (!body_fits(d, f.body) || d->flags != flags ||
 	    (d->type != DMRING_REC_DATA && d->type != DMRING_REC_EVENT &&
-	     d->type != DMRING_REC_UNICAST))
+	     d->type != DMRING_REC_UNICAST && d->type != DMRING_REC_TOPIC))
 		return dmring_why(why, -EPROTO,
 				  "protocol error: DATA header has an invalid length, type or flags");
 	if (d->type == DMRING_REC_EVENT && d->len != DMRING_WIRE_EV)

@@ -147,8 +147,8 @@ struct dmring_hello {
  * @inc: incarnation of the origin
  * @seq: sequence number in the origin's stream, from 1
  * @len: payload (bytes)
- * @type: DMRING_REC_DATA; DMRING_REC_EVENT with DMRING_WIRE_EV bytes of payload; or
- *        DMRING_REC_UNICAST
+ * @type: DMRING_REC_DATA, DMRING_REC_TOPIC, DMRING_REC_UNICAST, or DMRING_REC_EVENT with
+ *        DMRING_WIRE_EV bytes of payload
  * @flags: DMRING_REC_IDENT or 0
  * @brief: unicast only: the frame carries just the first DMRING_WIRE_UNICAST bytes of the payload
  * @burst: the frame carries consecutive messages, from @seq on, in a body of @len bytes

@@ -10,6 +10,7 @@
 #include "flow.h"
 #include "member.h"
 #include "proxy/thread.h"
+#include "topic/topics.h"
 
 #define AT_ONCE		3U	/* extra records delivered with each append */
 #define OUT_BYTES	256U	/* output-space bytes that count as one record */
@@ -83,6 +84,15 @@ static noinline void open_unicast(struct dmring_ring *ring, u32 at)
 	dmring_unicasts_arrived(ring, &p, rec->flags & DMRING_REC_IDENT ? &ident : NULL, &src);
 }
 
+static noinline void view_delivered(struct dmring_ring *ring)
+{
+	ring->view_end = dmring_core_index_pos(&ring->core) + 1;
+	if (ring->topics)
+		ring->topics->view_end = ring->topics->next;
+	if (ring->direct)
+		dmring_unicasts_view(ring);
+}
+
 /* Deliver record @no, whose table entry is @e. */
 static void deliver(struct dmring_ring *ring, u64 no, const struct dmring_entry *e)
 {
@@ -90,12 +100,12 @@ static void deliver(struct dmring_ring *ring, u64 no, const struct dmring_entry 
 		open_unicast(ring, e->at);
 		return;
 	}
-	dmring_log_enter(&ring->log, e->at);
-	if (no == ring->view_no) {
-		ring->view_end = dmring_core_index_pos(&ring->core) + 1;
-		if (ring->direct)
-			dmring_unicasts_view(ring);
-	}
+	if (e->flags & DMRING_ENTRY_TOPIC)
+		dmring_topics_deliver(ring, no);
+	else
+		dmring_log_enter(&ring->log, e->at);
+	if (no == ring->view_no)
+		view_delivered(ring);
 	if (ring->direct && e->sender)
 		unblock_sender(ring, e->sender);
 	if (e->flags & DMRING_ENTRY_NOTED)
@@ -219,7 +229,7 @@ static void end_record(struct dmring_ring *ring)
 
 void dmring_append_commit(struct dmring_ring *ring)
 {
-	if (ring->fill.type == DMRING_REC_DATA) {
+	if (dmring_is_message(ring->fill.type)) {
 		ring->stats.messages++;
 		ring->stats.bytes += ring->fill.len;
 	}

@@ -9,6 +9,7 @@
 
 #define DMRING_BATCH_BYTES	(64U << 10)	/* copied in one batch */
 #define DMRING_BATCH_MIN	256U		/* minimum budget cost of a message or a turn */
+#define DMRING_READER_COST	16U		/* budget cost of checking one reader */
 
 /* State of one pump run, from lock to unlock */
 struct dmring_batch {
@@ -75,11 +76,11 @@ bool dmring_flow_request_kick(struct dmring_ring *ring);
 void dmring_flow_extend_timeouts(struct dmring_ring *ring, u64 ns);
 
 /*
- * Evict readers below index position @target. Members that never read, or are busy with requests,
- * are skipped to @target instead. Returns false if some remain for the next poll, because the queue
- * of departure events is limited.
+ * Evict the readers that have not read all records of past views. Members that never read, or are
+ * busy with requests, are skipped instead. Returns false if some remain, because the queue of
+ * departure events is limited.
  */
-bool dmring_flow_evict_below(struct dmring_ring *ring, u64 target);
+bool dmring_flow_evict_past(struct dmring_ring *ring);
 
 /* Skip @m to index position @target if it only sends; otherwise return false. */
 bool dmring_flow_skip(struct dmring_member *m, u64 target);

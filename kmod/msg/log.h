@@ -58,6 +58,18 @@ static inline u64 dmring_log_payload(const struct dmring_rec *rec)
 	       (rec->flags & DMRING_REC_IDENT ? sizeof(struct dmring_ident) : 0);
 }
 
+/* Is a topic of @topic_len bytes valid in a record of @len bytes? */
+static inline bool dmring_topic_head_ok(u32 topic_len, u32 len)
+{
+	return topic_len && DMRING_TOPIC_HEAD(topic_len) <= len;
+}
+
+/* Is this a member's broadcast, with or without a topic? */
+static inline bool dmring_is_message(u16 type)
+{
+	return type == DMRING_REC_DATA || type == DMRING_REC_TOPIC;
+}
+
 void dmring_log_tally_event(struct dmring_log *log, const struct dmring_rec *rec);
 
 /* Add this record to the index. Readers see it after dmring_log_publish(). */

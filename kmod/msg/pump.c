@@ -34,6 +34,7 @@
 #include "proxy/thread.h"
 #include "pump.h"
 #include "spaces.h"
+#include "topic/topics.h"
 #include "wait.h"
 
 #define SLOT_QUOTA	64		/* messages of one slot before the next one's turn */
@@ -93,15 +94,23 @@ static bool reserve_own_run(struct dmring_member *m)
 	return false;
 }
 
-static u16 entry_flags(const struct dmring_member *m)
+/* Own messages with a topic are marked in another way, see DMRING_WANTED_OWN. */
+static bool needs_own_run(const struct dmring_member *m, u16 type)
 {
+	return dmring_member_tracks_own(m) && type != DMRING_REC_TOPIC;
+}
+
+static u16 entry_flags(const struct dmring_member *m, u16 type)
+{
+	if (type == DMRING_REC_TOPIC)
+		return DMRING_ENTRY_TOPIC;
 	return dmring_member_tracks_own(m) ? DMRING_ENTRY_NOTED : 0;
 }
 
 /* Account the last @count records of the log, which came from input @in of @m. */
 static void count_sent(struct dmring_member *m, const struct dmring_input *in, u32 count)
 {
-	if (dmring_member_tracks_own(m))
+	if (needs_own_run(m, in->type))
 		m->own_due += count;
 	m->last_no = dmring_core_next_no(&m->ring->core);
 	m->sent += count;
@@ -117,7 +126,7 @@ static void finish(struct dmring_ring *ring)
 {
 	struct dmring_fill *fill = &ring->fill;
 
-	dmring_core_add(&ring->core, fill->m->sender, entry_flags(fill->m), fill->len);
+	dmring_core_add(&ring->core, fill->m->sender, entry_flags(fill->m, fill->type), fill->len);
 	count_sent(fill->m, &fill->in, 1);
 	dmring_append_commit(ring);
 }
@@ -156,7 +165,7 @@ static void start(struct dmring_ring *ring, struct dmring_member *m,
 {
 	struct dmring_ident ident = dmring_member_ident(m);
 
-	dmring_append_begin(ring, dmring_ring_ident(ring, &ident), DMRING_REC_DATA, in->len);
+	dmring_append_begin(ring, dmring_ring_ident(ring, &ident), in->type, in->len);
 	ring->fill.m = m;
 	ring->fill.src = in->src;
 }
@@ -197,6 +206,19 @@ static int take_direct(struct dmring_ring *ring, struct dmring_member *m,
 	return 1;
 }
 
+/* The protocol version is final here, because the ring has space for the message. */
+static noinline int check_topic(const struct dmring_ring *ring, const struct dmring_input *in)
+{
+	struct dmring_source src = in->src;
+	u8 len = 0;
+
+	if (in->len)
+		dmring_source_take(&src, &len, 1);
+	if (!dmring_topic_head_ok(len, in->len))
+		return -EINVAL;
+	return dmring_core_version(&ring->core) < DMRING_TOPIC_PROTOCOL ? -EOPNOTSUPP : 0;
+}
+
 /*
  * Consume one record of @m. Returns 1 if it was moved or begun, 0 if there is none, -EAGAIN if the
  * log is full, -EPROTO for invalid input, or -EBUSY if it is blocked and will be retried.
@@ -213,14 +235,16 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		dmring_input_done(m, in);
 		return 1;
 	}
-	if (!in->err && in->type != DMRING_REC_DATA)
+	if (!in->err && !dmring_is_message(in->type))
 		return take_direct(ring, m, in, batch);
-	if (dmring_member_tracks_own(m) && !reserve_own_run(m))
+	if (needs_own_run(m, in->type) && !reserve_own_run(m))
 		return 0;
 	ret = in->err ?: dmring_append_follow(ring, &m->order, 0, batch) ?:
 	      dmring_flow_reserve(ring, in->len, batch);
 	if (ret == -EAGAIN || ret == -EINPROGRESS)
 		return ret == -EAGAIN ? ret : 1;
+	if (!ret && in->type == DMRING_REC_TOPIC)
+		ret = check_topic(ring, in);
 	if (ret) {
 		reject(m, in, ret);
 		dmring_batch_spend(batch, DMRING_BATCH_MIN);
@@ -252,7 +276,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	if (!b->count)
 		return 0;
 	dmring_append_burst(ring, dmring_ring_ident(ring, &ident), &all.src);
-	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m), b);
+	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m, DMRING_REC_DATA), b);
 	count_sent(m, &all, b->count);
 	dmring_batch_spend(batch, b->cost);
 	dmring_append_deliver_burst(ring, m);
@@ -305,7 +329,8 @@ static void read_enough(struct dmring_ring *ring, struct dmring_member *m,
 {
 	u64 kick_at = m->slot.kern->kick_at;
 
-	if (kick_at == U64_MAX || dmring_member_cursor(m) < kick_at)
+	if (!(m->subscriber && dmring_topics_kick_reached(m->subscriber)) &&
+	    (kick_at == U64_MAX || dmring_member_cursor(m) < kick_at))
 		return;
 	dmring_flow_reclaim(ring);
 	batch->kick |= dmring_ring_is_network(ring);
@@ -382,7 +407,8 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 /* A member that keeps sending without reading is streaming, and not waiting for an answer. */
 static bool streams(struct dmring_member *m, u64 sent_before)
 {
-	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m);
+	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m) +
+		   READ_ONCE(m->slot.user->topic_head);
 
 	if (read != m->read_seen)
 		m->sent_then = sent_before;
@@ -465,9 +491,10 @@ static bool take_turns(struct dmring_ring *ring, struct dmring_batch *batch)
 static bool index_backlog(struct dmring_ring *ring, struct dmring_batch *batch)
 {
 	u64 before = ring->log.next, first = dmring_core_first(&ring->core);
+	u64 delivered = ring->core.retain.order.delivered;
 	bool more = dmring_append_deliver(ring, DMRING_INDEX_BUDGET);
 
-	if (ring->log.next == before)
+	if (ring->log.next == before && ring->core.retain.order.delivered == delivered)
 		return more;
 	dmring_flow_reclaim(ring);
 	batch->kick |= dmring_core_first(&ring->core) != first;

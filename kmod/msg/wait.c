@@ -125,7 +125,7 @@ static int try_later(struct dmring_member *m, __poll_t events)
 
 /*
  * A single-threaded member that waits only for space cannot start reading before that wait ends.
- * Senders need not wait for it, see flow.c.
+ * Senders need not wait for it, see slow.c.
  */
 static void note_cannot_read(struct dmring_member *m, s64 timeout)
 {

@@ -15,6 +15,10 @@
  * edge-triggered users therefore need nothing more. A member whose threshold (wake_at) is not
  * reached stays armed.
  *
+ * A message with a topic concerns few members, so a ring with subscribers does not check all armed
+ * members each time. It does that only after the group index or the group page has changed.
+ * Otherwise it checks those that dmring_member_touch() has named.
+ *
  * Locking: none; members are looked up under RCU. wake_at, log_head and in_tail are read from user
  * memory and used only for this decision. Invalid values disturb only that member's sleep.
  */
@@ -22,6 +26,7 @@
 
 #include "member.h"
 #include "proxy/thread.h"
+#include "topic/topics.h"
 #include "wait.h"
 
 /* The events that can be armed; each fires once and must be armed again */
@@ -43,6 +48,15 @@ static bool can_read(const struct dmring_member *m)
 	return head < tail && (tail >= at || READ_ONCE(m->slot.kern->kick_at) != U64_MAX);
 }
 
+static bool can_read_topic(const struct dmring_member *m)
+{
+	u64 tail = READ_ONCE(m->slot.kern->topic_tail);
+
+	return tail && READ_ONCE(m->slot.user->topic_head) < tail &&
+	       (tail >= READ_ONCE(m->slot.user->topic_wake_at) ||
+		READ_ONCE(m->slot.kern->topic_kick) != U64_MAX);
+}
+
 bool dmring_has_input_space(const struct dmring_member *m, u32 space)
 {
 	/* write(2) reuses the space only after the pump's copy; pairs with dmring_input_done() */
@@ -58,7 +72,7 @@ __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 
 	if (!dmring_member_attached(m))
 		return EPOLLHUP | EPOLLERR | EPOLLIN;
-	if (dmring_member_reads(m) && can_read(m))
+	if (dmring_member_reads(m) && (can_read(m) || can_read_topic(m)))
 		mask |= EPOLLIN | EPOLLRDNORM;
 	if (READ_ONCE(m->slot.user->out_head) != READ_ONCE(m->out_tail) && READ_ONCE(m->mapped))
 		mask |= EPOLLPRI | EPOLLIN | EPOLLRDNORM;
@@ -78,7 +92,7 @@ void dmring_arm(struct dmring_member *m, __poll_t events)
 }
 
 /* The ready events that @m has armed */
-static __poll_t ready_for(struct dmring_member *m)
+static __always_inline __poll_t ready_for(struct dmring_member *m)
 {
 	__poll_t armed = (__force __poll_t)atomic_read(&m->armed);
 	__poll_t mask = dmring_ready(m, armed);
@@ -89,7 +103,7 @@ static __poll_t ready_for(struct dmring_member *m)
 	       (armed & EPOLLOUT ? mask & (EPOLLOUT | EPOLLWRNORM) : 0);
 }
 
-static void wake_member(struct dmring_member *m, __poll_t mask)
+static __always_inline void wake_member(struct dmring_member *m, __poll_t mask)
 {
 	atomic_andnot((__force int)(mask & KINDS), &m->armed);
 	if (mask & EPOLLIN)
@@ -118,7 +132,7 @@ static bool is_armed(struct dmring_ring *ring, u32 id)
  * belong to another member than the one woken. Returns true if a member armed while the bit or its
  * summary was clear: a waker may have missed it, so the word must be scanned again.
  */
-static bool disarm(struct dmring_ring *ring, u32 id)
+static __always_inline bool disarm(struct dmring_ring *ring, u32 id)
 {
 	bool again;
 
@@ -132,10 +146,10 @@ static bool disarm(struct dmring_ring *ring, u32 id)
 	return true;
 }
 
-/* One word of armed members; false when the limit was reached */
-static bool wake_word(struct dmring_ring *ring, u32 w, u32 *max)
+/* The armed members among @only in word @w; false when the limit was reached */
+static __always_inline bool wake_word(struct dmring_ring *ring, u32 w, unsigned long only, u32 *max)
 {
-	unsigned long bits = READ_ONCE(ring->armed.word[w]);
+	unsigned long bits = READ_ONCE(ring->armed.word[w]) & only;
 
 	while (bits) {
 		u32 id = w * BITS_PER_LONG + __ffs(bits);
@@ -155,18 +169,62 @@ static bool wake_word(struct dmring_ring *ring, u32 w, u32 *max)
 	return true;
 }
 
-void dmring_wake(struct dmring_ring *ring, u32 max)
+static __always_inline bool wake_all(struct dmring_ring *ring, u32 *max)
 {
 	u32 w;
 
-	rcu_read_lock();
 	for (w = 0; (w = dmring_idset_next_word(&ring->armed, w)) < DMRING_IDSET_WORDS; w++) {
 		if (w * BITS_PER_LONG >= ring->cfg.slots)
 			break;
-		if (!wake_word(ring, w, &max)) {
-			dmring_thread_kick(ring, DMRING_WORK_WAKE);
-			break;
+		if (!wake_word(ring, w, ~0UL, max))
+			return false;
+	}
+	return true;
+}
+
+/* Bounded, because other tasks may keep touching members. */
+static bool wake_touched(struct dmring_ring *ring, struct dmring_idset *touched, u32 *max)
+{
+	u32 left = ring->cfg.slots;
+	int id = 0;
+
+	while ((id = dmring_idset_next(touched, id)) >= 0) {
+		if (!left--)
+			return false;
+		/* full barrier; a later change sets it again */
+		dmring_idset_clear(touched, id);
+		if (!wake_word(ring, BIT_WORD(id), BIT_MASK(id), max)) {
+			dmring_idset_set(touched, id);
+			return false;
 		}
 	}
+	return true;
+}
+
+/* A stale value in @scanned, from a concurrent waker, only causes another scan. */
+static noinline bool wake_with_topics(struct dmring_ring *ring, struct dmring_topics *t, u32 max)
+{
+	/* pairs with dmring_ring_show_view() */
+	u64 state = smp_load_acquire(&ring->views_shown) + READ_ONCE(ring->log.published);
+
+	if (state != READ_ONCE(t->scanned)) {
+		/* that state before the armed members; pairs with dmring_arm() */
+		smp_mb();
+		if (!wake_all(ring, &max))
+			return false;
+		WRITE_ONCE(t->scanned, state);
+	}
+	return wake_touched(ring, &t->touched, &max);
+}
+
+void dmring_wake(struct dmring_ring *ring, u32 max)
+{
+	struct dmring_topics *t = dmring_topics_of(ring);
+	bool done;
+
+	rcu_read_lock();
+	done = t ? wake_with_topics(ring, t, max) : wake_all(ring, &max);
 	rcu_read_unlock();
+	if (!done)
+		dmring_thread_kick(ring, DMRING_WORK_WAKE);
 }

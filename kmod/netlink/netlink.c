@@ -38,7 +38,7 @@ static struct genl_family dmring_family;
 static_assert(DMRING_A_RING_NAME == ATTR_RING && DMRING_A_PEER_RING == ATTR_RING &&
 	      DMRING_A_MEMBER_RING == ATTR_RING && DMRING_A_VIEW_RING == ATTR_RING &&
 	      DMRING_A_SERVICE_RING == ATTR_RING && DMRING_A_STATUS_RING == ATTR_RING);
-static_assert(DMRING_A_RESERVATION_RING == ATTR_RING);
+static_assert(DMRING_A_RESERVATION_RING == ATTR_RING && DMRING_A_TOPIC_RING == ATTR_RING);
 static_assert(DMRING_A_PEER_NODE == ATTR_ID && DMRING_A_MEMBER_ID == ATTR_ID);
 static_assert(DMRING_A_MEMBER_MAX >= DMRING_A_PEER_MAX);
 static_assert(DMRING_A_AUTH_RING == ATTR_RING && DMRING_A_MEMBER_MAX >= DMRING_A_AUTH_MAX);
@@ -90,6 +90,7 @@ TOP_POLICY(member_name_top, MEMBER, name_policy);
 TOP_POLICY(view_name_top, VIEW, name_policy);
 TOP_POLICY(service_name_top, SERVICE, name_policy);
 TOP_POLICY(status_name_top, STATUS, name_policy);
+TOP_POLICY(topic_name_top, TOPIC, name_policy);
 TOP_POLICY(reservation_top, RESERVATION, dmring_reservations_policy);
 TOP_POLICY(reservation_name_top, RESERVATION, name_policy);
 TOP_POLICY(alert_top, EVENT, alert_policy);
@@ -566,6 +567,11 @@ static int dump_statuses(struct sk_buff *skb, struct netlink_callback *cb)
 	return dump(skb, cb, dmring_show_statuses);
 }
 
+static int dump_topics(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	return dump(skb, cb, dmring_show_topics);
+}
+
 static int dump_reservations(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	return dump(skb, cb, dmring_reservations_show);
@@ -669,6 +675,7 @@ static const struct genl_ops dmring_ops[] = {
 	SHOW(STATUS_GET, NULL, dump_statuses, status_name_top),
 	DO(RESERVATION_SET, reservation_top),
 	SHOW(RESERVATION_GET, NULL, dump_reservations, reservation_name_top),
+	SHOW(TOPIC_GET, NULL, dump_topics, topic_name_top),
 };
 
 static const struct genl_multicast_group dmring_groups[] = {

@@ -87,12 +87,13 @@ int dmring_show_peers(const struct dmring_show *s, struct dmring_ring *ring, u64
 int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 /*
- * direct/netlink_direct.c: replies about services and statuses
+ * direct/netlink_direct.c, topic/netlink_topics.c: replies about services, statuses and topics
  */
 
 /* Dump from number *@next. After -EMSGSIZE, resume at *@next. */
 int dmring_show_services(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 int dmring_show_statuses(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
+int dmring_show_topics(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 /*
  * auth.c: the keys of a ring's links

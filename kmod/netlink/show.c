@@ -19,6 +19,7 @@
 #include "proxy/thread.h"
 #include "report.h"
 #include "ring.h"
+#include "topic/topics.h"
 
 int dmring_show_begin(const struct dmring_show *s, u8 cmd, u16 object,
 		      struct dmring_show_nest *m)
@@ -508,6 +509,10 @@ static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m
 	dmring_ballot_read(READ_ONCE(*m->candidate->ballot), &snap->ballot);
 	snap->backlog = dmring_member_reads(m) ?
 		       ring->log.published - dmring_member_cursor(m) : 0;
+	if (m->subscriber) {
+		snap->backlog += dmring_topics_backlog(m->subscriber);
+		snap->mem += dmring_topics_wanted_bytes(ring);
+	}
 	strscpy(snap->comm, m->comm, sizeof(snap->comm));
 	snap->calls = m->party.calls[DMRING_CALL_CLIENT].count;
 	snap->held = m->party.calls[DMRING_CALL_SERVER].count;

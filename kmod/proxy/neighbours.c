@@ -104,6 +104,7 @@ void dmring_neighbours_publish_sizes(struct dmring_ring *ring)
 	dmring_ring_lock(ring);
 	list_for_each_entry(m, &ring->members, node)
 		WRITE_ONCE(m->slot.kern->max_msg, dmring_core_max_msg(&ring->core));
+	dmring_ring_show_view(ring);
 	dmring_ring_unlock(ring);
 }
 

@@ -112,7 +112,7 @@ static int deliver(struct dmring_neighbours *nb, const u8 *payload)
 	bool event = nb->rx.data.type == DMRING_REC_EVENT;
 	int err = 0;
 
-	if (nb->rx.data.type == DMRING_REC_DATA) {
+	if (dmring_is_message(nb->rx.data.type)) {
 		dmring_stat_add(&ring->stats.received, 1);
 		dmring_stat_add(&ring->stats.received_bytes, nb->rx.data.len);
 	}

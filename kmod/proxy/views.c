@@ -61,7 +61,7 @@ static int reclaim_space(struct dmring_neighbours *nb, u32 len, char *why)
 	if (!dmring_core_view_space(&ring->core, len))
 		return 0;
 	if (ktime_get_ns() >= late) {
-		dmring_flow_evict_below(ring, ring->view_end);
+		dmring_flow_evict_past(ring);
 		dmring_flow_reclaim(ring);
 	}
 	if (!dmring_core_view_space(&ring->core, len))

@@ -158,7 +158,8 @@ static int needs_membership(int fd)
 	static const unsigned long ioctls[] = {
 		DMRING_IOC_ENTER, DMRING_IOC_SUBMIT, DMRING_IOC_SEND, DMRING_IOC_DETACH,
 		DMRING_IOC_BALLOT, DMRING_IOC_RESIGN, DMRING_IOC_OFFER, DMRING_IOC_STATUS,
-		DMRING_IOC_STATUSES, DMRING_IOC_REPLY, DMRING_IOC_POSITION,
+		DMRING_IOC_STATUSES, DMRING_IOC_REPLY, DMRING_IOC_POSITION, DMRING_IOC_SUBSCRIBE,
+		DMRING_IOC_PUBLISH,
 	};
 	uint64_t arg[128] = {};
 	size_t i;
@@ -289,7 +290,8 @@ static bool is_unprivileged(int cmd)
 	return cmd == DMRING_CMD_RING_GET || cmd == DMRING_CMD_PEER_GET ||
 	       cmd == DMRING_CMD_MEMBER_GET || cmd == DMRING_CMD_VIEW_GET ||
 	       cmd == DMRING_CMD_SERVICE_GET || cmd == DMRING_CMD_STATUS_GET ||
-	       cmd == DMRING_CMD_RESERVATION_GET || cmd == DMRING_CMD_EVENT_NTF;
+	       cmd == DMRING_CMD_RESERVATION_GET || cmd == DMRING_CMD_TOPIC_GET ||
+	       cmd == DMRING_CMD_EVENT_NTF;
 }
 
 /* The first command that is not denied, or 0. The permission is checked before the attributes. */

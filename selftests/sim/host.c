@@ -66,6 +66,13 @@ static void dispatch(struct host *h, u64 no, const struct tag *tag)
 	calls_unicast(h, data + sizeof(*tag), rec->len - sizeof(*tag));
 }
 
+static u16 flags_of(const struct tag *tag)
+{
+	if (tag->unicast == UNICAST_TOPIC)
+		return DMRING_ENTRY_TOPIC;
+	return tag->unicast ? DMRING_ENTRY_UNICAST : 0;
+}
+
 /* Record a delivery. Members read in this order. */
 static void delivered(struct host *h, u64 no, u64 pos)
 {
@@ -75,8 +82,10 @@ static void delivered(struct host *h, u64 no, u64 pos)
 	if (h->read_at == SIM_NEVER)
 		h->read_at = h->w->now + below(h->w, 4 * MS);
 	log_read(h, h->rec[no & (SIM_SLOTS - 1)].pos + 16, (u8 *)&tag, sizeof(tag));
-	if (!tag.unicast == !!(e->flags & DMRING_ENTRY_UNICAST))
-		sim_fail(h->w, "the unicast flag has changed", h->no + 1, "");
+	if ((e->flags & DMRING_ENTRY_UNINDEXED) != flags_of(&tag))
+		sim_fail(h->w, "the record's type has changed", h->no + 1, "");
+	if (tag.unicast == UNICAST_TOPIC)
+		topics_delivered(h, no, &tag);
 	/* Unicasts have no index position, but are delivered in order. */
 	if (!tag.unicast)
 		h->index[pos & (SIM_SLOTS - 1)] = no;
@@ -139,10 +148,9 @@ static bool has_bursts(const struct world *w)
  * The reader
  */
 
-/* Check the payload. history.c checks whether the message belongs here. */
-static void reader_take(struct host *h, u64 pos)
+/* history.c checks whether the message belongs here. */
+u64 host_check(struct host *h, u64 no)
 {
-	u64 no = h->index[pos & (SIM_SLOTS - 1)];
 	const struct dmring_entry *e = dmring_retain_entry(&h->core.retain, no);
 	const struct rec *rec = &h->rec[no & (SIM_SLOTS - 1)];
 	u8 data[4096];
@@ -150,13 +158,14 @@ static void reader_take(struct host *h, u64 pos)
 	u32 i;
 
 	if (e->origin == DMRING_ORIGIN_EVENT)
-		return;
+		return 0;
 	log_read(h, rec->pos + 16, data, rec->len);
 	memcpy(&tag, data, sizeof(tag));
 	for (i = sizeof(tag); i < rec->len && data[i] == pattern(tag.id, i); i++)
 		;
 	if (i < rec->len)
 		sim_fail(h->w, "message corrupted", h->no + 1, "");
+	return tag.id;
 }
 
 static void reader_read(struct host *h, u32 n)
@@ -164,7 +173,7 @@ static void reader_read(struct host *h, u32 n)
 	u64 end = h->core.retain.order.index;
 
 	while (n-- && h->cursor != end)
-		reader_take(h, h->cursor++);
+		host_check(h, h->index[h->cursor++ & (SIM_SLOTS - 1)]);
 	dmring_core_read(&h->core, h->cursor);
 	dmring_core_advance(&h->core, 1 + below(h->w, 64));
 	host_wake(h, h->w->now);
@@ -172,12 +181,15 @@ static void reader_read(struct host *h, u32 n)
 
 void host_read(struct host *h)
 {
+	bool behind;
+
 	if (h->w->now < h->reader_frozen) {
 		h->read_at = h->reader_frozen;
 		return;
 	}
+	behind = topics_read(h);
 	reader_read(h, 1 + below(h->w, 30));
-	h->read_at = h->cursor == h->core.retain.order.index ? SIM_NEVER :
+	h->read_at = h->cursor == h->core.retain.order.index && !behind ? SIM_NEVER :
 		     h->w->now + below(h->w, 4 * MS);
 }
 
@@ -392,6 +404,7 @@ void host_run(struct host *h)
 		h->reader_frozen = 0;
 		h->cursor = h->core.retain.order.index;
 		dmring_core_read(&h->core, h->cursor);
+		topics_skip(h);
 	}
 	check_windows(h);
 	host_wake(h, next_run(h));
@@ -426,7 +439,7 @@ u64 host_put(struct host *h, struct tag *tag, u8 *data, u32 len)
 	u64 no;
 
 	compose(h, tag, dmring_core_own_seq(&h->core) + 1, data, len);
-	no = dmring_core_add(&h->core, 0, tag->unicast ? DMRING_ENTRY_UNICAST : 0, len);
+	no = dmring_core_add(&h->core, 0, flags_of(tag), len);
 	log_put(h, no, data, len);
 	host_wake(h, h->w->now);
 	return no;
@@ -498,6 +511,9 @@ void host_send(struct host *h)
 			host_wake(h, w->now);
 			return;
 		}
+		if (topics_in_use(w) && dmring_core_version(&h->core) >= DMRING_TOPIC_PROTOCOL &&
+		    below(w, 2))
+			tag.unicast = UNICAST_TOPIC;
 		host_put(h, &tag, data, len);
 		h->next_len = 0;
 		if (!n && !tag.unicast && has_bursts(w))
@@ -638,6 +654,7 @@ void host_boot(struct world *w, u16 no)
 	h->links.rnd = &w->rnd;
 	h->tail = SIM_LOG;
 	h->cursor = 0;
+	topics_boot(h);
 	h->run_at = w->now;
 	h->send_at = w->now + below(w, 10 * MS);
 	h->read_at = w->now;

@@ -199,6 +199,7 @@ int main(int argc, char **argv)
 	printf("# requests: %llu ended with a reply, %llu without\n", w->replies, w->ends);
 	printf("# channels: %llu records arrived on a direct link, %llu were relayed\n", w->direct,
 	       w->relayed);
+	printf("# subscribers read %llu messages\n", w->topic_reads);
 	printf("%sok 1 %llu schedules, %llu violations\n", failed ? "not " : "", i - first, failed);
 	printf("# Totals: pass:%d fail:%d xfail:0 xpass:0 skip:0 error:0\n", !failed, !!failed);
 	world_free(w);

@@ -15,6 +15,7 @@
  *	calls	the module's side of RPC, around the core
  *	direct	the connections of direct links
  *	members	members that send requests, serve them and die
+ *	topics	subscribers, and the checker for what they get
  *	net	connections
  *	history	the checker for message delivery
  *	ledger	the checker for RPC results
@@ -26,6 +27,7 @@
 #include "core.h"
 #include "core-internal.h"
 #include "rpc/mesh.h"
+#include "../../kmod/topic/wanted.h"
 #include "../lib/links.h"
 #include "../lib/random.h"
 
@@ -38,6 +40,7 @@
 #define SIM_NEVER	(~0ULL)
 #define BIT(i) (1U << (i))
 #define SIM_MEMBERS	4		/* per host at one time */
+#define SIM_SUBSCRIBERS	3		/* per host */
 #define SIM_ACTORS	2048		/* members in a whole schedule */
 #define SIM_CALLS	8192		/* requests in a whole schedule */
 #define SIM_SERVICES	3
@@ -109,7 +112,8 @@ struct tag {
 	u64 number;		/* position among all records of that member */
 };
 
-enum unicast_kind { UNICAST_NONE, UNICAST_NOTHING, UNICAST_CALLS };
+/* A message with a topic is listed here because it has no index position either. */
+enum unicast_kind { UNICAST_NONE, UNICAST_NOTHING, UNICAST_CALLS, UNICAST_TOPIC };
 
 struct item {
 	bool view;		/* else a message */
@@ -333,6 +337,32 @@ void members_view(struct host *h);
 bool members_done(const struct host *h);
 
 /*
+ * topics
+ */
+
+struct subscriber {
+	struct dmring_wanted wanted;
+	u64 words[SIM_SLOTS / DMRING_WANTED_PER_WORD];
+	u32 topics;			/* bitmap */
+	u64 expected[SIM_SLOTS];	/* message IDs, from @taken to @queued */
+	u64 taken, queued;
+};
+
+struct topics {
+	u64 index[SIM_SLOTS];		/* record numbers */
+	u64 next, unpinned;
+	struct subscriber subscriber[SIM_SUBSCRIBERS];
+};
+
+bool topics_in_use(const struct world *w);
+void topics_boot(struct host *h);
+void topics_delivered(struct host *h, u64 no, const struct tag *tag);
+/* Let each subscriber read a little. Returns true if any has more to read. */
+bool topics_read(struct host *h);
+/* Drop all unread messages. */
+void topics_skip(struct host *h);
+
+/*
  * host
  */
 
@@ -365,6 +395,7 @@ struct host {
 	struct links links;
 	struct calls calls;
 	struct direct direct;
+	struct topics topics;
 };
 
 void host_boot(struct world *w, u16 no);
@@ -373,6 +404,8 @@ void host_run(struct host *h);
 void host_send(struct host *h);
 void host_read(struct host *h);
 void host_event(struct host *h);
+/* Check the payload of message @no, and return its ID. */
+u64 host_check(struct host *h, u64 no);
 /* Deliver all records whose turn has come. */
 void host_deliver(struct host *h);
 /* Add an own record, for which the window must have space. Returns its number. */
@@ -548,6 +581,7 @@ struct world {
 	struct ledger *ledger;
 	u64 replies, ends;
 	u64 direct, relayed;	/* records of channels, by the carrier that delivered them */
+	u64 topic_reads;
 	struct host *host;
 	struct daemons *daemons;
 	u16 voters;		/* hosts that may form the ring */

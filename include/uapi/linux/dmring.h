@@ -3,7 +3,7 @@
  * User-space interface of /dev/dmring, the cluster message ring.
  *
  * A process opens /dev/dmring for reading and writing and attaches the descriptor to a ring with
- * DMRING_IOC_ATTACH. It then maps up to seven areas at the offsets below. Each area must be mapped
+ * DMRING_IOC_ATTACH. It then maps up to nine areas at the offsets below. Each area must be mapped
  * whole, from its start, with MAP_SHARED:
  *
  *   DMRING_MAP_USER    rw  one page    struct dmring_user_page
@@ -13,6 +13,10 @@
  *   DMRING_MAP_GROUP   r   one page    struct dmring_group_page, shared by all members
  *   DMRING_MAP_LOG     r   2 x log_size  group log, mapped twice in a row
  *   DMRING_MAP_INDEX   r   8 x index_size  group index, __u64 log positions
+ *   DMRING_MAP_TOPICS  r   16 x index_size  topic index, struct dmring_topic_entry
+ *   DMRING_MAP_WANTED  r   index_size / 4   the entries of the topic index that are for this member
+ *
+ * The last two exist after DMRING_IOC_SUBSCRIBE.
  *
  * All positions are 64-bit counters that only grow. A position modulo the size of its area (a power
  * of two) is an offset. Each shared word has one writer, named below.
@@ -34,9 +38,17 @@
  * The output space is read in the same way, with out_tail (load-acquire it after index_tail),
  * out_head and out_kick. A record there is due once all index entries before its pos are read.
  *
+ * Messages with a topic are not in the group index. A subscriber finds them as follows:
+ * 1. Load-acquire topic_tail, after index_tail and before out_tail. Then load-acquire topic_base.
+ * 2. From topic_head or topic_base, whichever is higher, find the first position below topic_tail
+ *    that has DMRING_WANTED. Its entry names the record, which is due after the due records of the
+ *    output space.
+ * 3. Check and release it as above, with topic_base, topic_head and topic_kick. topic_base also
+ *    passes positions that are not wanted. Messages were skipped only if topic_dropped has changed.
+ *
  * open(2) binds the file to the caller's network namespace. Errors:
  *   -EACCES    not opened for both reading and writing
- *   -ENOSPC    2^28 files are open
+ *   -ENOSPC    2^27 files are open
  *   -ENOMEM    out of memory
  *
  * mmap(2) errors:
@@ -46,9 +58,10 @@
  *   -EACCES    the area does not allow this protection
  *   -EBUSY     the user page was mapped before, even if that mapping is gone
  * Mappings cannot be split, moved, extended, inherited or given more permissions. Unmapping the
- * user page ends the membership. After an eviction, LOG and INDEX read as zeros and the kernel
- * ignores the other areas. The kernel cannot pin these pages. O_DIRECT, MSG_ZEROCOPY and io_uring's
- * fixed buffers therefore fail with -EFAULT on payloads in place, and debuggers cannot read them.
+ * user page ends the membership. After an eviction, the areas from LOG on read as zeros and the
+ * kernel ignores the others. The kernel cannot pin these pages. O_DIRECT, MSG_ZEROCOPY and fixed
+ * buffers of io_uring therefore fail with -EFAULT on payloads in place, and debuggers cannot read
+ * them.
  *
  * A member that maps nothing uses read(2), write(2) and poll(2), one message per call. A message
  * may be empty, but writev(2) of zero bytes sends nothing. Reading and writing fail with -EBUSY
@@ -93,6 +106,9 @@
 #define DMRING_CALLS_MAX	1024	/* unanswered requests at one serving member */
 #define DMRING_OFFERS_MAX	1024	/* services per host and ring */
 #define DMRING_STATUS_SIZE	64	/* text of a status, terminating NUL included */
+#define DMRING_TOPIC_MAX	255	/* length of a topic (bytes) */
+#define DMRING_SUBSCRIPTIONS_MAX (1U << 20)	/* of one user, per host and ring */
+#define DMRING_TOPIC_PROTOCOL	6	/* the first protocol version with topics */
 
 /* mmap offsets; each area is mapped whole, from its start */
 #define DMRING_MAP_SHIFT	32
@@ -103,14 +119,18 @@
 #define DMRING_MAP_GROUP	(4ULL << DMRING_MAP_SHIFT)
 #define DMRING_MAP_LOG		(5ULL << DMRING_MAP_SHIFT)
 #define DMRING_MAP_INDEX	(6ULL << DMRING_MAP_SHIFT)
+#define DMRING_MAP_TOPICS	(7ULL << DMRING_MAP_SHIFT)
+#define DMRING_MAP_WANTED	(8ULL << DMRING_MAP_SHIFT)
 
 /**
  * struct dmring_user_page - the page that a member writes and the kernel reads
  * @in_tail: end of the accepted messages in the input space (bytes)
  * @out_head: read position in the output space (bytes)
  * @log_head: read position in the index (entries)
+ * @topic_head: read position in the topic index (entries)
  * @wake_at: do not wake this member for data until index_tail reaches this value; 0 for any data.
  *           Ignored while this reader keeps the log full
+ * @topic_wake_at: the same for messages with a topic, and topic_tail
  * @ballot: the member's candidacy in proxy elections, see DMRING_BALLOT_*. The kernel writes it at
  *          attach and at DMRING_IOC_BALLOT; the member may write it at any time
  * @doing: why this member is not reading, DMRING_DOES_*
@@ -125,9 +145,11 @@ struct dmring_user_page {
 	__u64 out_head;
 	__u8 pad1[120];
 	__u64 log_head;
-	__u8 pad2[120];
+	__u64 topic_head;
+	__u8 pad2[112];
 	__u64 wake_at;
-	__u8 pad3[120];
+	__u64 topic_wake_at;
+	__u8 pad3[112];
 	__u64 ballot;
 	__u8 pad4[120];
 	__u32 doing;
@@ -201,10 +223,14 @@ struct dmring_run {
  * @boottime_offset: what the member's time namespace adds to CLOCK_BOOTTIME (ns)
  * @in_head: end of what the kernel has consumed from the input space (bytes)
  * @out_tail: end of the records in the output space (bytes)
+ * @topic_tail: position after the last entry of the topic index that is for this member
  * @log_base: oldest index position this member may still read; advances when it is skipped
  * @dropped: records skipped for this member, including those it held then and may have read
  * @kick_at: ring the doorbell when log_head reaches this value; ~0 for never
  * @out_kick: ring the doorbell when out_head reaches this value; ~0 for never
+ * @topic_base: oldest position of the topic index that this member may still read
+ * @topic_dropped: the messages with a topic among @dropped
+ * @topic_kick: ring the doorbell when topic_head reaches this value; ~0 for never
  * @sent: this member's messages appended to the log
  * @stable: how many of those every host holds
  * @rejected: this member's messages that the kernel rejected; each is reported by an event if the
@@ -224,7 +250,8 @@ struct dmring_kernel_page {
 	__u64 in_head;
 	__u8 pad1[120];
 	__u64 out_tail;
-	__u8 pad2[120];
+	__u64 topic_tail;
+	__u8 pad2[112];
 	__u64 log_base;
 	__u64 dropped;
 	__u64 kick_at;
@@ -233,7 +260,10 @@ struct dmring_kernel_page {
 	__u64 own_tail;
 	__u64 stable;
 	__u64 out_kick;
-	__u8 pad3[64];
+	__u64 topic_base;
+	__u64 topic_dropped;
+	__u64 topic_kick;
+	__u8 pad3[40];
 	struct dmring_run own[DMRING_OWN_RUNS];
 	__u8 reserved[2560];
 };
@@ -248,6 +278,8 @@ struct dmring_kernel_page {
  * @confirmed: no other host had excluded this one at this time (ns of CLOCK_BOOTTIME in the initial
  *             time namespace), or DMRING_CONFIRMED_*. Load-acquire it before @generation
  * @lease_ms: this host has a quorum until this long after @confirmed; 0 in modules of protocol 5
+ * @protocol: the newest protocol version that all hosts support, as far as known; 0 in modules of
+ *            protocol 5
  */
 struct dmring_group_page {
 	__u64 index_tail;
@@ -258,7 +290,8 @@ struct dmring_group_page {
 	__u32 generation;
 	__u64 confirmed;
 	__u32 lease_ms;
-	__u8 pad1[100];
+	__u32 protocol;
+	__u8 pad1[96];
 	__u8 reserved[3840];
 };
 
@@ -286,19 +319,51 @@ struct dmring_group_page {
 #define DMRING_REC_EVENT	2	/* payload: struct dmring_ev */
 #define DMRING_REC_REQUEST	3	/* a struct dmring_in_request or dmring_request, data */
 #define DMRING_REC_REPLY	4	/* a struct dmring_in_reply or dmring_reply, data */
+#define DMRING_REC_TOPIC	5	/* a topic header, data */
 
 /* Record flags */
 #define DMRING_REC_IDENT	(1U << 0)	/* struct dmring_ident before the payload */
+/*
+ * Only in the output space of a subscriber: pos has the low half of the index position, and above
+ * that the low half of topic_tail at the time. The record follows both.
+ */
+#define DMRING_REC_AFTER_TOPIC	(1U << 1)
+
+/*
+ * Size of a topic header: one byte with the topic's length, from 1, then the topic and padding. It
+ * counts towards max_msg.
+ */
+#define DMRING_TOPIC_HEAD(len)	(((len) / DMRING_ALIGN + 1) * DMRING_ALIGN)
+
+/**
+ * struct dmring_topic_entry - an entry of the topic index, which has the order of delivery
+ * @pos: log position of a DMRING_REC_TOPIC
+ * @after: low half of the position in the group index that the message follows
+ * @kernel: for the kernel's use
+ */
+struct dmring_topic_entry {
+	__u64 pos;
+	__u32 after;
+	__u32 kernel;
+};
+
+/* DMRING_MAP_WANTED is an array of __u64, with two bits for each entry of the topic index. */
+#define DMRING_WANTED_PER_WORD	32
+#define DMRING_WANTED_WORD(pos, size)	(((pos) & ((size) - 1)) / DMRING_WANTED_PER_WORD)
+#define DMRING_WANTED_SHIFT(pos)		((pos) % DMRING_WANTED_PER_WORD * 2)
+#define DMRING_WANTED		(1U << 0)	/* the message is for this member */
+#define DMRING_WANTED_OWN	(1U << 1)	/* and is its own; only with DMRING_ATTACH_OWN */
 
 /**
  * struct dmring_in_rec - header of a message in the input space
  * @len: payload (bytes)
- * @type: DMRING_REC_DATA; with DMRING_ATTACH_CALLS also DMRING_REC_REQUEST, DMRING_REC_REPLY
+ * @type: DMRING_REC_DATA or _TOPIC; with DMRING_ATTACH_CALLS also _REQUEST and _REPLY
  * @flags: zero
  * @reserved: zero
  *
  * The next header follows the payload at the next multiple of DMRING_ALIGN. A message that is too
- * long or has an invalid header is reported by DMRING_EV_REJECTED.
+ * long or has an invalid header is reported by DMRING_EV_REJECTED. So is a message with a topic
+ * while the ring's protocol is below DMRING_TOPIC_PROTOCOL, with EOPNOTSUPP.
  */
 struct dmring_in_rec {
 	__u32 len;
@@ -313,7 +378,7 @@ struct dmring_in_rec {
  *       follows, or 0 if it is due at once
  * @len: payload (bytes), struct dmring_ident not counted
  * @type: DMRING_REC_*
- * @flags: DMRING_REC_IDENT
+ * @flags: DMRING_REC_IDENT, DMRING_REC_AFTER_TOPIC
  */
 struct dmring_rec {
 	__u64 pos;
@@ -644,6 +709,52 @@ struct dmring_ioc_send {
 };
 
 /**
+ * struct dmring_ioc_publish - DMRING_IOC_SEND for a message with a topic
+ * @data: address of the payload
+ * @len: length of the payload (bytes)
+ * @topic_len: length of @topic (bytes), from 1 to DMRING_TOPIC_MAX, or the call fails with -EINVAL
+ * @reserved: zero
+ * @topic: any bytes
+ */
+struct dmring_ioc_publish {
+	__u64 data;
+	__u32 len;
+	__u32 topic_len;
+	__u64 reserved;
+	__u8 topic[DMRING_TOPIC_MAX + 1];
+};
+
+/* dmring_ioc_subscribe.flags */
+#define DMRING_SUBSCRIBE_PREFIX	(1U << 0)	/* all topics that start with @topic */
+#define DMRING_SUBSCRIBE_END	(1U << 1)	/* unsubscribe */
+#define DMRING_SUBSCRIBE_PREPARE (1U << 2)	/* only create the areas; no other flag, no topic */
+#define DMRING_SUBSCRIBE_FLAGS	0x7U
+
+/**
+ * struct dmring_ioc_subscribe - start or stop receiving the messages of a topic
+ * @flags: DMRING_SUBSCRIBE_*
+ * @len: length of @topic (bytes). Only a prefix may be empty
+ * @reserved: zero
+ * @topic: any bytes
+ * @why: out: error message; empty on success
+ *
+ * The change applies to all messages that this host delivers after the call. A message that matches
+ * several subscriptions of a member arrives once.
+ *
+ * Errors: -EINVAL unknown flags, nonzero @reserved, or an empty topic; -ENAMETOOLONG; -EOPNOTSUPP
+ * attached with SEND_ONLY, the user page is not mapped, or the ring's protocol is below
+ * DMRING_TOPIC_PROTOCOL; -EEXIST the member has this subscription; -ENOENT (with END) it does not;
+ * -ENOSPC the user has DMRING_SUBSCRIPTIONS_MAX; -ENOBUFS over the locked-memory limit; -ENOMEM.
+ */
+struct dmring_ioc_subscribe {
+	__u32 flags;
+	__u32 len;
+	__u64 reserved;
+	__u8 topic[DMRING_TOPIC_MAX + 1];
+	char why[DMRING_WHY_SIZE];
+};
+
+/**
  * struct dmring_ioc_reply - reply to a request when the input space is full
  * @reply: the header, as in the input space
  * @data: address of the payload
@@ -835,5 +946,7 @@ struct dmring_position {
 #define DMRING_IOC_REPLY	_IOW(DMRING_IOC_MAGIC, 11, struct dmring_ioc_reply)
 #define DMRING_IOC_POSITION	_IOWR(DMRING_IOC_MAGIC, 12, struct dmring_position)
 #define DMRING_IOC_ATTACH_OPENER _IOWR(DMRING_IOC_MAGIC, 13, struct dmring_ioc_attach)
+#define DMRING_IOC_SUBSCRIBE	_IOWR(DMRING_IOC_MAGIC, 14, struct dmring_ioc_subscribe)
+#define DMRING_IOC_PUBLISH	_IOW(DMRING_IOC_MAGIC, 15, struct dmring_ioc_publish)
 
 #endif /* _UAPI_LINUX_DMRING_H */

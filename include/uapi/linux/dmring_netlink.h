@@ -38,6 +38,8 @@
  *   PROXY_ELECT DMRING_A_MEMBER { RING } to hold an election, { RING, ID } to make that member
  *               the proxy
  *   SERVICE_GET, STATUS_GET dumps, DMRING_A_SERVICE or _STATUS { RING } optional; return the same
+ *   TOPIC_GET   the same for DMRING_A_TOPIC: the subscriptions on this host, in the rings that the
+ *               caller owns or administers
  *   VIEW_GET    DMRING_A_VIEW { RING } or a dump; returns DMRING_A_VIEW { RING, NUMBER, QUORUM,
  *               BASE, HOST { NODE, INCARNATION, SEQ: its messages held here }, ORDERED, SAFE,
  *               INCARNATION, PHASE, and during a view change PREPARED, ATTEMPT, JOIN,
@@ -153,6 +155,7 @@ enum dmring_cmd {
 	DMRING_CMD_AUTH_SET,
 	DMRING_CMD_RESERVATION_SET,
 	DMRING_CMD_RESERVATION_GET,
+	DMRING_CMD_TOPIC_GET,
 
 	__DMRING_CMD_MAX
 };
@@ -171,6 +174,7 @@ enum dmring_attr {
 	DMRING_A_STATUS,		/* nested, dmring_attr_status */
 	DMRING_A_AUTH,			/* nested, dmring_attr_auth */
 	DMRING_A_RESERVATION,		/* nested, dmring_attr_reservation */
+	DMRING_A_TOPIC,			/* nested, dmring_attr_topic */
 
 	__DMRING_A_MAX
 };
@@ -428,6 +432,19 @@ enum dmring_attr_status {
 };
 
 #define DMRING_A_STATUS_MAX (__DMRING_A_STATUS_MAX - 1)
+
+enum dmring_attr_topic {
+	DMRING_A_TOPIC_UNSPEC,
+	DMRING_A_TOPIC_RING,		/* string, ring name; in a request: a filter */
+	/* replies only */
+	DMRING_A_TOPIC_NAME,		/* binary, up to DMRING_TOPIC_MAX bytes */
+	DMRING_A_TOPIC_PREFIX,		/* flag: NAME is a prefix */
+	DMRING_A_TOPIC_MEMBERS,		/* u32, number of subscribers on this host */
+
+	__DMRING_A_TOPIC_MAX
+};
+
+#define DMRING_A_TOPIC_MAX (__DMRING_A_TOPIC_MAX - 1)
 
 #define DMRING_RESERVATIONS_MAX	1024	/* per ring and source */
 

@@ -31,6 +31,8 @@ union argument {
 	struct dmring_ioc_status status;
 	struct dmring_ioc_statuses statuses;
 	struct dmring_ioc_reply reply;
+	struct dmring_ioc_subscribe subscribe;
+	struct dmring_ioc_publish publish;
 	struct dmring_position position;
 	char bytes[ARGUMENT_MAX];
 };
@@ -152,6 +154,13 @@ static int timeout_of(const struct step *s)
 	return step_ms(s) ? step_patience(step_ms(s)) : 0;
 }
 
+/* Returns the length. */
+static uint32_t set_topic(const struct step *s, uint8_t *topic)
+{
+	step_copy_name((char *)topic, ARG(s, NAME), DMRING_TOPIC_MAX);
+	return strnlen((char *)topic, DMRING_TOPIC_MAX);
+}
+
 /* An ioctl that is not listed here gets zeros and the patches. */
 static void set_fields(const struct step *s, union argument *arg)
 {
@@ -184,6 +193,14 @@ static void set_fields(const struct step *s, union argument *arg)
 							     ARG(s, FLAGS) };
 		arg->reply.len = step_size(s);
 		break;
+	case DMRING_IOC_SUBSCRIBE:
+		arg->subscribe.flags = ARG(s, FLAGS);
+		arg->subscribe.len = set_topic(s, arg->subscribe.topic);
+		break;
+	case DMRING_IOC_PUBLISH:
+		arg->publish.len = step_size(s);
+		arg->publish.topic_len = set_topic(s, arg->publish.topic);
+		break;
 	case DMRING_IOC_POSITION:
 		arg->position.view = ARG(s, VALUE);
 	}
@@ -198,6 +215,8 @@ static void set_pointers(const struct step *s, union argument *arg)
 		arg->send.data = payload;
 	} else if (ARG(s, CALL) == DMRING_IOC_REPLY) {
 		arg->reply.data = payload;
+	} else if (ARG(s, CALL) == DMRING_IOC_PUBLISH) {
+		arg->publish.data = payload;
 	} else if (ARG(s, CALL) == DMRING_IOC_STATUSES) {
 		arg->statuses.count %= STATUSES_MAX;
 		arg->statuses.statuses = (uintptr_t)data_of(s, scratch, 0);

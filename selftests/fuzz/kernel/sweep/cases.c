@@ -5,6 +5,7 @@
 #define NETWORK		"ring scope=1;"
 #define PEER		NETWORK "netlink cmd=PEER_ADD @PEER_NODE=2 @PEER_ADDR=1;"
 #define SERVER		"join flags=ATTACH_CALLS; ioctl call=OFFER;"
+#define SUBSCRIBER	"join; ioctl call=SUBSCRIBE;"
 #define CLIENT		"join member=1 flags=ATTACH_CALLS;"
 #define REQUESTED	"ring;" SERVER CLIENT "request member=1; collect;"
 #define REPLIED		"collect member=1 size=100"
@@ -47,6 +48,14 @@ const struct sweep_case sweep_cases[] = {
 	  "ioctl call=OFFER member=1 error=EEXIST", 2, 2 },
 	{ "withdraw an offer", "ring;" SERVER, "ioctl call=OFFER flags=OFFER_END",
 	  OBJECTS(SERVICE, 0), 0, 1 },
+	{ "subscribe", "ring; join", "ioctl call=SUBSCRIBE", OBJECTS(TOPIC, 1), 6, 2,
+	  CASE_KVMALLOC },
+	{ "subscribe, second member", "ring;" SUBSCRIBER "join member=1",
+	  "ioctl call=SUBSCRIBE member=1", "ioctl call=SUBSCRIBE member=1 error=EEXIST", 3, 2 },
+	{ "unsubscribe", "ring;" SUBSCRIBER, "ioctl call=SUBSCRIBE flags=SUBSCRIBE_END",
+	  OBJECTS(TOPIC, 0), 0, 1 },
+	{ "publish", "ring;" SUBSCRIBER, "ioctl call=PUBLISH size=10000",
+	  "ioctl call=ENTER flags=ENTER_READ ms=400", 1, 2, CASE_KVMALLOC },
 	{ "first status", "ring; attach", "ioctl call=STATUS", OBJECTS(STATUS, 1), 2, 1,
 	  CASE_KVMALLOC },
 	{ "second status", NETWORK "attach; ioctl call=STATUS", "ioctl call=STATUS value=2",
@@ -115,6 +124,7 @@ const struct sweep_case sweep_cases[] = {
 	  OBJECTS(MEMBER, 2), "", NETLINK(1), CASE_REPEATS },
 	{ "dump views", NETWORK, OBJECTS(VIEW, 1), "", NETLINK(0), CASE_REPEATS },
 	{ "dump services", "ring;" SERVER, OBJECTS(SERVICE, 1), "", NETLINK(0), CASE_REPEATS },
+	{ "dump topics", "ring;" SUBSCRIBER, OBJECTS(TOPIC, 1), "", NETLINK(0), CASE_REPEATS },
 	{ "dump statuses", "ring; attach; ioctl call=STATUS", OBJECTS(STATUS, 1), "", NETLINK(0),
 	  CASE_REPEATS },
 	{ "dump reservations", "ring;" RESERVE, OBJECTS(RESERVATION, 1), "", NETLINK(0),

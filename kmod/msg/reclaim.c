@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Tracking readers, and freeing the log space that they have passed.
+ *
+ * Each member's cursor is read from its memory. The slowest reader is searched again only when it
+ * has moved. Members that never read are at the end of the list, behind a floor at which the search
+ * stops. Senders are told how far their messages are stable before anything is freed, while the
+ * entries are still in the table.
+ *
+ * Locking: ring->lock.
+ */
+#include "flow.h"
+#include "member.h"
+#include "proxy/thread.h"
+#include "topic/topics.h"
+
+#define FREE_BUDGET	4096		/* records freed at a time */
+
+static void find_slowest(struct dmring_ring *ring)
+{
+	u64 least = U64_MAX;
+	struct dmring_member *m;
+
+	ring->slow.reader = NULL;
+	list_for_each_entry(m, &ring->reading, read_node) {
+		u64 cursor;
+
+		if (m->floor >= least)
+			break;
+		cursor = dmring_member_cursor(m);
+		ring->out_bytes += DMRING_READER_COST;
+		if (cursor < least) {
+			ring->slow.reader = m;
+			least = cursor;
+		}
+	}
+	dmring_core_read(&ring->core, least);
+}
+
+/* Count one more message of this sender as held by every host. */
+static void credit_stable(struct dmring_ring *ring, u32 sender)
+{
+	struct dmring_member *m = dmring_member_of(ring, sender);
+
+	if (m)
+		WRITE_ONCE(m->slot.kern->stable, ++m->stable);
+}
+
+/* Must run before anything is freed, because it reads the records' table entries. */
+bool dmring_flow_report_stable(struct dmring_ring *ring)
+{
+	struct dmring_retain *r = &ring->core.retain;
+	u64 stable = dmring_core_own_stable(&ring->core);
+	u32 budget = FREE_BUDGET;
+
+	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stable_seen == stable)
+		return true;
+	/* freed records were either reported already or came from other hosts */
+	ring->stable_next = max(ring->stable_next, r->first);
+	for (; ring->stable_next < r->next; ring->stable_next++) {
+		const struct dmring_entry *e = dmring_retain_entry(r, ring->stable_next);
+
+		if (!budget--)
+			return false;
+		if (e->origin != r->self)
+			continue;
+		if (dmring_retain_seq(r, ring->stable_next) > stable)
+			break;
+		if (!(e->flags & DMRING_ENTRY_EVENT))
+			credit_stable(ring, e->sender);
+	}
+	ring->stable_seen = stable;
+	return true;
+}
+
+void dmring_flow_reclaim(struct dmring_ring *ring)
+{
+	/* search all readers only when the slowest one has moved */
+	if (!ring->slow.reader || dmring_member_cursor(ring->slow.reader) != ring->core.retain.read)
+		find_slowest(ring);
+	if (ring->topics)
+		dmring_topics_reclaim(ring, FREE_BUDGET);
+	if (dmring_flow_report_stable(ring))
+		dmring_core_advance(&ring->core, FREE_BUDGET);
+	else
+		dmring_thread_kick(ring, DMRING_WORK_PUMP);
+}

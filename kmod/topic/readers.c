@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Delivering messages to their subscribers, and tracking what those have read. The work is
+ * proportional to the subscribers that get a message or are behind, not to all members.
+ *
+ * Locking: ring->lock. Ordering: topic_tail is released after the entry, its bit and topic_base,
+ * and before any later index entry or output record. topic_base is stored before the words and
+ * records below it are reused.
+ */
+#include "member.h"
+#include "topics.h"
+
+#define VISIT_COST	16	/* batch budget for one lookup or subscriber (bytes) */
+
+static void show_base(struct dmring_subscriber *s)
+{
+	struct dmring_kernel_page *kern = s->member->slot.kern;
+
+	if (kern->topic_base == s->wanted.head)
+		return;
+	/* after topic_dropped; pairs with the reader's load-acquire of topic_base */
+	smp_store_release(&kern->topic_base, s->wanted.head);
+	/* before what is overwritten; pairs with the reader's check of a record */
+	smp_wmb();
+}
+
+/* Take over the member's read position. Returns true if it has unread messages. */
+static bool is_behind(struct dmring_subscriber *s)
+{
+	/* pairs with the reader's store-release: it is done with everything before that */
+	dmring_wanted_pass(&s->wanted, smp_load_acquire(&s->member->slot.user->topic_head));
+	show_base(s);
+	return s->wanted.head != s->wanted.tail;
+}
+
+bool dmring_topics_is_below(struct dmring_subscriber *s, u64 pos)
+{
+	return is_behind(s) && s->wanted.head < pos;
+}
+
+u64 dmring_topics_backlog(struct dmring_subscriber *s)
+{
+	return is_behind(s) ? dmring_wanted_count(&s->wanted, U64_MAX) : 0;
+}
+
+/*
+ * Delivery
+ */
+
+/* Add the next position of the topic index for @s. @sender: as in the core's table. */
+static bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 sender)
+{
+	struct dmring_member *m = s->member;
+	u32 own = sender == m->sender ? m->flags : 0;
+	u64 bits = DMRING_WANTED | (own & DMRING_ATTACH_OWN ? DMRING_WANTED_OWN : 0);
+
+	if (!m->attached || own & DMRING_ATTACH_NO_ECHO || s->wanted.tail > t->next)
+		return false;
+	is_behind(s);
+	m->ring->out_bytes += sizeof(u64) * dmring_wanted_add(&s->wanted, t->next, bits);
+	show_base(s);
+	/* pairs with the reader's load-acquire of topic_tail */
+	smp_store_release(&m->slot.kern->topic_tail, s->wanted.tail);
+	if (list_empty(&s->behind_node))
+		list_add_tail(&s->behind_node, &t->behind);
+	dmring_member_touch(m);
+	return true;
+}
+
+/* Returns true if a subscriber of this topic or prefix gets the message. */
+static bool offer_all(struct dmring_ring *ring, const u8 *name, u32 len, bool prefix, u32 sender)
+{
+	struct dmring_topic *topic = dmring_topics_find(ring->topics, name, len, prefix);
+	struct dmring_subscription *sub;
+	bool any = false;
+
+	ring->out_bytes += VISIT_COST * (1 + (topic ? topic->members : 0)) + len;
+	if (topic)
+		list_for_each_entry(sub, &topic->subscriptions, topic_node)
+			any |= offer(ring->topics, sub->subscriber, sender);
+	return any;
+}
+
+/*
+ * Copy the record's topic to @name, and return its length. The sender may have changed the header
+ * during the copy into the log. An invalid one gives 0, alike on all hosts.
+ */
+static u32 read_topic(const struct dmring_log *log, const struct dmring_rec *rec, u8 *name)
+{
+	struct dmring_source src = { log->data, dmring_log_payload(rec), log->size - 1 };
+	u8 len;
+
+	dmring_source_take(&src, &len, 1);
+	if (!dmring_topic_head_ok(len, rec->len))
+		return 0;
+	dmring_source_take(&src, name, len);
+	return len;
+}
+
+void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
+{
+	const struct dmring_entry *e = dmring_retain_entry(&ring->core.retain, no);
+	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, false);
+	struct dmring_topics *t = ring->topics;
+	u8 name[DMRING_TOPIC_MAX];
+	u32 n, len = t ? read_topic(&ring->log, rec, name) : 0;
+	bool any;
+
+	if (!len)
+		return;
+	/* every unread entry has a record in the log, so this one is free */
+	t->index[t->next & (ring->log.entries - 1)] = (struct dmring_topic_entry){
+		.pos = rec->pos, .after = ring->log.next, .kernel = no,
+	};
+	rcu_read_lock();
+	any = offer_all(ring, name, len, false, e->sender);
+	for_each_set_bit(n, t->lengths, len + 1)
+		any |= offer_all(ring, name, n, true, e->sender);
+	rcu_read_unlock();
+	dmring_retain_set_unread(&ring->core.retain, no, any);
+	t->next += any;
+}
+
+/*
+ * Reclaiming
+ */
+
+static void find_slowest(struct dmring_topics *t)
+{
+	struct dmring_subscriber *s, *next;
+
+	t->slowest = NULL;
+	t->least = t->next;
+	list_for_each_entry_safe(s, next, &t->behind, behind_node) {
+		s->member->ring->out_bytes += VISIT_COST;
+		if (!is_behind(s)) {
+			list_del_init(&s->behind_node);
+		} else if (s->wanted.head < t->least) {
+			t->slowest = s;
+			t->least = s->wanted.head;
+		}
+	}
+}
+
+void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget)
+{
+	struct dmring_topics *t = ring->topics;
+	u64 mask = ring->log.entries - 1;
+
+	/* search all only when the slowest one has moved */
+	if (!t->slowest || !dmring_topics_is_below(t->slowest, t->least + 1))
+		find_slowest(t);
+	for (; budget && t->unpinned < t->least; budget--, t->unpinned++)
+		dmring_retain_set_unread(&ring->core.retain, t->index[t->unpinned & mask].kernel,
+					 false);
+}
+
+void dmring_topics_left(struct dmring_member *m)
+{
+	if (!m->subscriber)
+		return;
+	list_del_init(&m->subscriber->behind_node);
+	if (m->ring->topics->slowest == m->subscriber)
+		m->ring->topics->slowest = NULL;
+}
+
+/*
+ * Slow subscribers; msg/slow.c has the policy.
+ */
+
+struct dmring_subscriber *dmring_topics_culprit(const struct dmring_ring *ring)
+{
+	const struct dmring_topics *t = ring->topics;
+
+	/* with a backlog of records to unpin, the oldest one has been read */
+	return dmring_retain_awaits_subscriber(&ring->core.retain) && t->unpinned == t->least ?
+	       t->slowest : NULL;
+}
+
+bool dmring_topics_request_kick(struct dmring_subscriber *s)
+{
+	struct dmring_member *m = s->member;
+	u64 at = min(dmring_topics_part(m->ring->topics, 4), s->wanted.tail);
+	u64 earlier = m->slot.kern->topic_kick;
+
+	/* keep an earlier request that is nearer */
+	if (earlier > s->wanted.head)
+		at = min(at, earlier);
+	WRITE_ONCE(m->slot.kern->topic_kick, at);
+	dmring_member_touch(m);
+	/* topic_kick stored before its cursor is read; pairs with the reader's full barrier */
+	smp_mb();
+	return !dmring_topics_is_below(s, at);
+}
+
+bool dmring_topics_kick_reached(struct dmring_subscriber *s)
+{
+	struct dmring_kernel_page *kern = s->member->slot.kern;
+
+	if (kern->topic_kick == U64_MAX || dmring_topics_is_below(s, kern->topic_kick))
+		return false;
+	WRITE_ONCE(kern->topic_kick, U64_MAX);
+	return true;
+}
+
+void dmring_topics_skip(struct dmring_subscriber *s, u64 pos)
+{
+	struct dmring_member *m = s->member;
+	struct dmring_kernel_page *kern = m->slot.kern;
+	u64 from = s->wanted.head, count = dmring_wanted_skip(&s->wanted, pos);
+
+	m->ring->out_bytes += (s->wanted.head - from) / DMRING_WANTED_PER_WORD * sizeof(u64);
+	WRITE_ONCE(kern->topic_dropped, kern->topic_dropped + count);
+	dmring_member_count_dropped(m, count);
+	show_base(s);
+}

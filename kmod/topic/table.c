@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The subscriptions of a ring on this host. Topics and prefixes share one hash table. A message is
+ * looked up once as a topic, and once for each length of prefix that is in use.
+ *
+ * Locking: topics->lock. The pump only needs ring->lock, so the lists that it walks are changed
+ * under both.
+ */
+#include <linux/jhash.h>
+#include <linux/rhashtable.h>
+#include <linux/slab.h>
+
+#include "access/user.h"
+#include "core/text.h"
+#include "member.h"
+#include "proxy/thread.h"
+#include "topics.h"
+
+struct topic_key {
+	const u8 *name;
+	u32 len;
+	bool prefix;
+};
+
+static u32 hash_key(const void *data, u32 len, u32 seed)
+{
+	const struct topic_key *key = data;
+
+	return jhash(key->name, key->len, seed + key->prefix);
+}
+
+static u32 hash_topic(const void *data, u32 len, u32 seed)
+{
+	const struct dmring_topic *topic = data;
+
+	return hash_key(&(struct topic_key){ topic->name, topic->len, topic->prefix }, len, seed);
+}
+
+static int compare(struct rhashtable_compare_arg *arg, const void *data)
+{
+	const struct dmring_topic *topic = data;
+	const struct topic_key *key = arg->key;
+
+	return key->len != topic->len || key->prefix != topic->prefix ||
+	       memcmp(key->name, topic->name, key->len);
+}
+
+static const struct rhashtable_params params = {
+	.head_offset = offsetof(struct dmring_topic, hash_node),
+	.hashfn = hash_key,
+	.obj_hashfn = hash_topic,
+	.obj_cmpfn = compare,
+	.automatic_shrinking = true,
+};
+
+int dmring_topics_no_memory(char *why, int err)
+{
+	return dmring_why(why, err, "cannot subscribe: %s", err == -ENOBUFS ?
+			  "over the locked-memory limit; raise it (ulimit -l)" : "out of memory");
+}
+
+int dmring_topics_init_table(struct dmring_topics *t)
+{
+	mutex_init(&t->lock);
+	xa_init_flags(&t->by_id, XA_FLAGS_ALLOC | XA_FLAGS_ACCOUNT);
+	return rhashtable_init(&t->by_name, &params);
+}
+
+struct dmring_topic *dmring_topics_find(struct dmring_topics *t, const u8 *name, u32 len,
+					bool prefix)
+{
+	const struct topic_key key = { name, len, prefix };
+
+	return rhashtable_lookup_fast(&t->by_name, &key, params);
+}
+
+/*
+ * Topics
+ */
+
+static void count_bytes(struct dmring_topics *t, long bytes)
+{
+	WRITE_ONCE(t->bytes, t->bytes + bytes);
+}
+
+/* The hash table fails only if it cannot grow, for lack of memory. */
+static int insert_topic(struct dmring_topics *t, struct dmring_topic *topic)
+{
+	int err = xa_alloc(&t->by_id, &topic->id, topic, xa_limit_31b, GFP_KERNEL_ACCOUNT);
+
+	if (err)
+		return err;
+	err = rhashtable_insert_fast(&t->by_name, &topic->hash_node, params);
+	if (err)
+		xa_erase(&t->by_id, topic->id);
+	return err;
+}
+
+static struct dmring_topic *new_topic(struct dmring_topics *t,
+				      const struct dmring_ioc_subscribe *args)
+{
+	struct dmring_topic *topic = kzalloc(struct_size(topic, name, args->len),
+					     GFP_KERNEL_ACCOUNT);
+
+	if (!topic)
+		return NULL;
+	INIT_LIST_HEAD(&topic->subscriptions);
+	topic->prefix = args->flags & DMRING_SUBSCRIBE_PREFIX;
+	topic->len = args->len;
+	memcpy(topic->name, args->topic, args->len);
+	if (insert_topic(t, topic)) {
+		kfree(topic);
+		return NULL;
+	}
+	count_bytes(t, struct_size(topic, name, topic->len));
+	return topic;
+}
+
+static void free_if_unused(struct dmring_topics *t, struct dmring_topic *topic)
+{
+	if (!topic || topic->members)
+		return;
+	rhashtable_remove_fast(&t->by_name, &topic->hash_node, params);
+	xa_erase(&t->by_id, topic->id);
+	count_bytes(t, -(long)struct_size(topic, name, topic->len));
+	kfree_rcu(topic, rcu);
+}
+
+/*
+ * Locked memory. A subscription costs its topic's length and a part of its structures. That bounds
+ * a user's memory in all rings, and lets 100,000 short topics fit the usual limit of 8 MiB.
+ */
+
+#define COST_EACH	32
+
+/* One page of it */
+struct credit {
+	struct list_head node;
+	struct dmring_charge charge;
+};
+
+static int add_cost(struct dmring_subscriber *s, u32 len, char *why)
+{
+	struct credit *credit;
+	int err;
+
+	if (s->cost + COST_EACH + len > s->credit) {
+		credit = kzalloc(sizeof(*credit), GFP_KERNEL_ACCOUNT);
+		err = credit ? dmring_charge_get(&credit->charge, PAGE_SIZE) : -ENOMEM;
+		if (err) {
+			kfree(credit);
+			return dmring_topics_no_memory(why, err);
+		}
+		list_add(&credit->node, &s->credits);
+		s->credit += PAGE_SIZE;
+	}
+	s->cost += COST_EACH + len;
+	return 0;
+}
+
+static void remove_cost(struct dmring_subscriber *s, u32 len)
+{
+	struct credit *credit = list_first_entry(&s->credits, struct credit, node);
+
+	s->cost -= COST_EACH + len;
+	if (s->credit - s->cost < PAGE_SIZE)
+		return;
+	list_del(&credit->node);
+	dmring_charge_put(&credit->charge);
+	kfree(credit);
+	s->credit -= PAGE_SIZE;
+}
+
+/*
+ * Subscriptions
+ */
+
+/* @change: 1 or -1. ring->lock held. */
+static void count(const struct dmring_subscription *sub, int change)
+{
+	struct dmring_member *m = sub->subscriber->member;
+	struct dmring_topics *t = m->ring->topics;
+	struct dmring_topic *topic = sub->topic;
+
+	m->user->subscriptions += change;
+	topic->members += change;
+	count_bytes(t, change * (long)sizeof(*sub));
+	if (!topic->prefix)
+		return;
+	t->prefixes[topic->len] += change;
+	__assign_bit(topic->len, t->lengths, t->prefixes[topic->len]);
+}
+
+static int link(struct dmring_subscription *sub, char *why)
+{
+	struct dmring_member *m = sub->subscriber->member;
+	int err = 0;
+
+	dmring_ring_lock(m->ring);
+	if (!m->attached) {
+		err = -ENOTCONN;
+	} else if (m->user->subscriptions >= DMRING_SUBSCRIPTIONS_MAX) {
+		err = dmring_why(why, -ENOSPC,
+				 "cannot subscribe: this user has %u subscriptions on this host; use prefixes",
+				 DMRING_SUBSCRIPTIONS_MAX);
+	} else {
+		list_add_tail(&sub->topic_node, &sub->topic->subscriptions);
+		list_add_tail(&sub->member_node, &sub->subscriber->subscriptions);
+		count(sub, 1);
+	}
+	dmring_ring_unlock(m->ring);
+	return err;
+}
+
+/* @topic: NULL if it does not exist yet */
+static int create(struct dmring_member *m, struct dmring_topic *topic,
+		  struct dmring_ioc_subscribe *args)
+{
+	struct dmring_subscription *sub = kmalloc(sizeof(*sub), GFP_KERNEL_ACCOUNT);
+	struct dmring_topics *t = m->ring->topics;
+	int err;
+
+	if (sub && !topic)
+		topic = new_topic(t, args);
+	if (!sub || !topic) {
+		kfree(sub);
+		return dmring_topics_no_memory(args->why, -ENOMEM);
+	}
+	sub->topic = topic;
+	sub->subscriber = m->subscriber;
+	err = link(sub, args->why);
+	if (err) {
+		kfree(sub);
+		free_if_unused(t, topic);
+	}
+	return err;
+}
+
+static int add(struct dmring_member *m, struct dmring_topic *topic,
+	       struct dmring_ioc_subscribe *args)
+{
+	int err = add_cost(m->subscriber, args->len, args->why);
+
+	if (err)
+		return err;
+	err = create(m, topic, args);
+	if (err)
+		remove_cost(m->subscriber, args->len);
+	return err;
+}
+
+static void remove(struct dmring_subscription *sub)
+{
+	struct dmring_ring *ring = sub->subscriber->member->ring;
+
+	dmring_ring_lock(ring);
+	list_del(&sub->topic_node);
+	list_del(&sub->member_node);
+	count(sub, -1);
+	dmring_ring_unlock(ring);
+	remove_cost(sub->subscriber, sub->topic->len);
+	free_if_unused(ring->topics, sub->topic);
+	kfree(sub);
+}
+
+static struct dmring_subscription *subscription_of(const struct dmring_member *m,
+						   const struct dmring_topic *topic)
+{
+	struct dmring_subscription *sub;
+
+	if (topic)
+		list_for_each_entry(sub, &topic->subscriptions, topic_node)
+			if (sub->subscriber == m->subscriber)
+				return sub;
+	return NULL;
+}
+
+int dmring_topics_subscribe(struct dmring_member *m, struct dmring_ioc_subscribe *args)
+{
+	bool end = args->flags & DMRING_SUBSCRIBE_END;
+	struct dmring_topics *t = m->ring->topics;
+	struct dmring_subscription *sub;
+	struct dmring_topic *topic;
+	int err = 0;
+
+	mutex_lock(&t->lock);
+	topic = dmring_topics_find(t, args->topic, args->len,
+				   args->flags & DMRING_SUBSCRIBE_PREFIX);
+	sub = subscription_of(m, topic);
+	if (end && sub)
+		remove(sub);
+	else if (end)
+		err = dmring_why(args->why, -ENOENT,
+				 "cannot unsubscribe: this member has no such subscription");
+	else if (sub)
+		err = dmring_why(args->why, -EEXIST, "this member has that subscription already");
+	else
+		err = add(m, topic, args);
+	mutex_unlock(&t->lock);
+	return err;
+}
+
+/* One at a time, so that other members can subscribe meanwhile */
+void dmring_topics_forget(struct dmring_member *m)
+{
+	/* pairs with prepare_member() */
+	struct dmring_subscriber *s = smp_load_acquire(&m->subscriber);
+	bool more = s;
+
+	while (more) {
+		mutex_lock(&m->ring->topics->lock);
+		more = !list_empty(&s->subscriptions);
+		if (more)
+			remove(list_first_entry(&s->subscriptions, struct dmring_subscription,
+						member_node));
+		mutex_unlock(&m->ring->topics->lock);
+		cond_resched();
+	}
+}

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Topics on this host: the subscriptions, and the index of the messages that match any.
+ *
+ * A message with a topic is an ordinary record of the log and of the order, but is not in the group
+ * index. So members that did not subscribe never see it. On delivery it gets a position in the
+ * topic index, and each subscriber gets a bit for that position. The record stays pinned until all
+ * subscribers have passed its position.
+ *
+ *	topic index	| a | b | a | c | b |		shared; each entry names a record
+ *	subscriber 1	  1   0   1			wants a
+ *	subscriber 2	      1   0   1   1		wants b and c
+ *
+ * Locking: ring->lock, unless noted. topics->lock is taken outside it, and after member->map_lock.
+ */
+#ifndef _DMRING_TOPIC_TOPICS_H
+#define _DMRING_TOPIC_TOPICS_H
+
+#include <linux/rhashtable-types.h>
+#include <linux/xarray.h>
+
+#include "group.h"
+#include "wanted.h"
+
+/* A member that has subscribed. It is freed with the member. */
+struct dmring_subscriber {
+	struct dmring_member *member;	/* invariant, like @charge */
+	struct dmring_charge charge;
+	struct list_head subscriptions;	/* protected by topics->lock, like the next three */
+	struct list_head credits;	/* locked memory for them, see table.c */
+	size_t credit;			/* bytes */
+	size_t cost;			/* bytes; at most @credit */
+	struct list_head behind_node;	/* in topics->behind */
+	struct dmring_wanted wanted;
+};
+
+/* A topic or prefix with at least one subscription. Written under topics->lock. */
+struct dmring_topic {
+	struct rhash_head hash_node;
+	struct rcu_head rcu;
+	struct list_head subscriptions;	/* written under ring->lock too, and read under either */
+	u32 members;			/* length of that list */
+	u32 id;				/* in topics->by_id */
+	bool prefix;
+	u8 len;
+	u8 name[];
+};
+
+/* Invariant, except for the list nodes */
+struct dmring_subscription {
+	struct list_head topic_node;
+	struct list_head member_node;
+	struct dmring_topic *topic;
+	struct dmring_subscriber *subscriber;
+};
+
+struct dmring_topics {
+	struct dmring_topic_entry *index;	/* invariant; as long as the group index */
+
+	struct mutex lock;		/* one change of subscriptions at a time */
+	struct rhashtable by_name;	/* read under RCU */
+	struct xarray by_id;		/* for dumps; protected by lock */
+	size_t bytes;			/* of topics and subscriptions; read without a lock */
+
+	/* protected by ring->lock */
+	u32 prefixes[DMRING_TOPIC_MAX + 1];	/* subscriptions to prefixes, by length */
+	DECLARE_BITMAP(lengths, DMRING_TOPIC_MAX + 1);	/* where that is not 0 */
+	u64 next;			/* entries written */
+	u64 least;			/* no subscriber has an unread position below this */
+	u64 unpinned;			/* the records before this position are not pinned */
+	u64 view_end;			/* @next at the last view event */
+	struct list_head behind;	/* all subscribers with unread messages, and some without */
+	struct dmring_subscriber *slowest;	/* the one at @least, or NULL */
+
+	/* lockless, see wake.c */
+	struct dmring_idset touched;	/* members that may have become ready */
+	u64 scanned;			/* the ring's state when all armed members were checked */
+};
+
+/* The ring's topics, or NULL if no member has subscribed yet. Any context. */
+static inline struct dmring_topics *dmring_topics_of(const struct dmring_ring *ring)
+{
+	/* pairs with prepare_ring() */
+	return smp_load_acquire(&ring->topics);
+}
+
+/* Something has changed that may make @m alone ready. */
+static inline void dmring_member_touch(struct dmring_member *m)
+{
+	if (m->ring->topics)
+		dmring_idset_set(&m->ring->topics->touched, m->id);
+}
+
+/*
+ * areas.c. These may sleep, and are called without ring->lock, unless noted.
+ */
+
+/* Make @m a subscriber. Returns 0, or -ENOMEM or -ENOBUFS with a message in @why. */
+int dmring_topics_prepare(struct dmring_member *m, char *why);
+/* Called after the last reference is gone. The first may be called in any task context. */
+void dmring_topics_free_member(struct dmring_member *m);
+void dmring_topics_free(struct dmring_ring *ring);
+/* Sizes of the two areas, and the ring's memory for topics. Any context. */
+size_t dmring_topics_index_bytes(const struct dmring_ring *ring);
+size_t dmring_topics_wanted_bytes(const struct dmring_ring *ring);
+size_t dmring_topics_bytes(const struct dmring_ring *ring);
+
+/*
+ * table.c. The first three may sleep, and are called without ring->lock.
+ */
+
+int dmring_topics_init_table(struct dmring_topics *t);
+/* DMRING_IOC_SUBSCRIBE for a subscriber; @args is valid. Errors have a message in args->why. */
+int dmring_topics_subscribe(struct dmring_member *m, struct dmring_ioc_subscribe *args);
+/* Remove all subscriptions of @m, which has left. */
+void dmring_topics_forget(struct dmring_member *m);
+/* Describe -ENOBUFS or -ENOMEM in @why, and return it. */
+int dmring_topics_no_memory(char *why, int err);
+/* The topic or prefix with this name, or NULL. RCU read lock or topics->lock held. */
+struct dmring_topic *dmring_topics_find(struct dmring_topics *t, const u8 *name, u32 len,
+					bool prefix);
+
+/*
+ * readers.c
+ */
+
+/* Deliver record @no, a message with a topic. */
+void dmring_topics_deliver(struct dmring_ring *ring, u64 no);
+/* Read the relevant cursors, and unpin at most @budget records that all subscribers have passed. */
+void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget);
+/* Has @s reached its topic_kick? If so, the request is cleared. */
+bool dmring_topics_kick_reached(struct dmring_subscriber *s);
+/* @m is leaving, and pins nothing any more. */
+void dmring_topics_left(struct dmring_member *m);
+
+/* The subscriber that pins the oldest record, if one does */
+struct dmring_subscriber *dmring_topics_culprit(const struct dmring_ring *ring);
+/* Ask @s to ring after part of its backlog. Returns true if it has read that. */
+bool dmring_topics_request_kick(struct dmring_subscriber *s);
+/* Does @s have an unread message below position @pos? */
+bool dmring_topics_is_below(struct dmring_subscriber *s, u64 pos);
+/* The number of messages that @s has not read */
+u64 dmring_topics_backlog(struct dmring_subscriber *s);
+/* Drop the messages that @s has not read below position @pos. */
+void dmring_topics_skip(struct dmring_subscriber *s, u64 pos);
+
+/* The position that lies 1 / @parts of the way through the slowest subscriber's backlog */
+static inline u64 dmring_topics_part(const struct dmring_topics *t, u32 parts)
+{
+	return t->least + max(div_u64(t->next - t->least, parts), 1ULL);
+}
+
+#endif /* _DMRING_TOPIC_TOPICS_H */
