@@ -9,11 +9,13 @@
  *   2 stream      receiving from a kernel ring: log, index, output space
  *     ballot      proxy election
  *     quorum      the quorum lease
+ *     subscribe   subscriptions on a kernel ring
  *     request     services, status and replies on a kernel ring
  *   3 ring        struct dmring_ops for kernel rings
  *     process/    struct dmring_ops for in-process rings
  *   4 api         public messaging functions, common to both scopes
  *   5 call        public functions for requests, replies and status
+ *     topic       public functions for topics
  *     reply       blocking reply
  *     call-queue  queued requests with retries
  *   6 next        the receive loop
@@ -147,6 +149,9 @@ struct dmring {
  * @discard: cancel the open reservation
  * @submit: ring the doorbell
  * @send_big: send a message that is too large for @reserve
+ * @publish: accept a message with a valid topic and size; the caller still has to call @submit.
+ *           After -EAGAIN, a wait for space waits for this message
+ * @subscribe: change a subscription; @flags: DMRING_SUBSCRIBE_PREFIX and _END
  * @next: peek at the next record, and count it in @held unless WANT_EVENT
  * @unpeek: undo the last @next; allowed only if nothing else is held
  * @check: check that all held records (with @last: the last one) are intact
@@ -176,6 +181,9 @@ struct dmring_ops {
 	void (*discard)(struct dmring *r);
 	int (*submit)(struct dmring *r);
 	int (*send_big)(struct dmring *r, const void *data, size_t len);
+	int (*publish)(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+		       size_t len);
+	int (*subscribe)(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 	int (*next)(struct dmring *r, struct dmring_msg *m,
 		    enum dmring_want want);
 	void (*unpeek)(struct dmring *r);
@@ -213,6 +221,28 @@ struct dmring_ops {
 	int (*quorum)(struct dmring *r, struct dmring_quorum *q);
 };
 
+/* Write the DMRING_TOPIC_HEAD(@len) bytes that precede the payload of a message with a topic */
+static inline void dmring_put_topic(__u8 *to, const void *topic, size_t len)
+{
+	memset(to + DMRING_TOPIC_HEAD(len) - DMRING_ALIGN, 0, DMRING_ALIGN);
+	to[0] = len;
+	memcpy(to + 1, topic, len);
+}
+
+/* Turn the DMRING_REC_TOPIC in @m into what programs get. Returns false if it is invalid. */
+static inline bool dmring_take_topic(struct dmring_msg *m)
+{
+	size_t len = m->len ? load_relaxed((const __u8 *)m->data) : 0;
+
+	if (!len || DMRING_TOPIC_HEAD(len) > m->len)
+		return false;
+	m->type = DMRING_REC_DATA;
+	m->service = len;
+	m->data = (const __u8 *)m->data + DMRING_TOPIC_HEAD(len);
+	m->len -= DMRING_TOPIC_HEAD(len);
+	return true;
+}
+
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 
 /* error.c: set this thread's error message, and return @err */
@@ -231,6 +261,8 @@ static inline void dmring_why_clear(void)
 /**
  * struct dmring_slot - a slot and its areas (see linux/dmring.h)
  * @log: NULL for a send-only member, as is @index
+ * @topics: NULL before the first subscription; set once, by any thread
+ * @wanted: the same, after @topics (release)
  */
 struct dmring_slot {
 	int fd;
@@ -241,6 +273,8 @@ struct dmring_slot {
 	const __u8 *out;
 	const __u8 *log;
 	const __u64 *index;
+	const struct dmring_topic_entry *topics;
+	const __u64 *wanted;
 	struct dmring_ioc_attach a;	/* as returned by the kernel */
 };
 
@@ -250,6 +284,7 @@ extern const struct dmring_delegate *dmring_delegation;
 /* mapping.c */
 int dmring_slot_open(struct dmring_slot *s, const char *name,
 		     const struct dmring_opts *o);
+int dmring_slot_map_topics(struct dmring_slot *s);
 void dmring_slot_close(struct dmring_slot *s, bool forked);
 __u64 dmring_fork_generation(void);
 extern __u64 *dmring_fork_page __attribute((visibility("hidden")));
@@ -274,6 +309,9 @@ int dmring_member_in_office(struct dmring *r);
 
 /* quorum.c */
 int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q);
+
+/* subscribe.c */
+int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 
 /* request.c */
 int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *handle);

@@ -2,8 +2,8 @@
 /*
  * libdmring: opening, attaching and mapping a slot of /dev/dmring
  *
- * Threads: one thread opens or closes a slot. Only the fork generation page is shared. It is
- * written under fork_lock and read without a lock.
+ * Threads: one thread opens or closes a slot; any may map the areas of topics. Otherwise only
+ * the fork generation page is shared. It is written under fork_lock and read without a lock.
  */
 #include <assert.h>
 #include <errno.h>
@@ -202,6 +202,37 @@ static void unmap(const void *p, size_t len)
 		munmap((void *)p, len);
 }
 
+static size_t topics_size(const struct dmring_slot *s)
+{
+	return s->a.index_size * sizeof(*s->topics);
+}
+
+static size_t wanted_size(const struct dmring_slot *s)
+{
+	return s->a.index_size / DMRING_WANTED_PER_WORD * sizeof(*s->wanted);
+}
+
+/* If several threads map the area at once, the first one wins. */
+static int map_once(struct dmring_slot *s, const void **to, const char *what, __u64 offset,
+		    size_t len)
+{
+	const void *none = NULL, *p = map_area(s, what, offset, len, false);
+
+	if (!p)
+		return -errno;
+	if (!__atomic_compare_exchange_n(to, &none, p, false, __ATOMIC_RELEASE, __ATOMIC_ACQUIRE))
+		unmap(p, len);
+	return 0;
+}
+
+int dmring_slot_map_topics(struct dmring_slot *s)
+{
+	return map_once(s, (const void **)&s->topics, "topic index", DMRING_MAP_TOPICS,
+			topics_size(s)) ?:
+	       map_once(s, (const void **)&s->wanted, "subscriber's bits", DMRING_MAP_WANTED,
+			wanted_size(s));
+}
+
 /*
  * Detach first; otherwise the kernel would report the member as closed rather than detached. A
  * child only closes the descriptor. It did not inherit the mappings, and their addresses may have
@@ -213,6 +244,8 @@ void dmring_slot_close(struct dmring_slot *s, bool forked)
 
 	if (!forked) {
 		ioctl(s->fd, DMRING_IOC_DETACH);
+		unmap(s->wanted, wanted_size(s));
+		unmap(s->topics, topics_size(s));
 		unmap(s->index, 8 * s->a.index_size);
 		unmap(s->log, 2 * s->a.log_size);
 		unmap(s->group, page);

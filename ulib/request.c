@@ -103,7 +103,8 @@ static int find(struct dmring_member *k, struct dmring_response *a, struct dmrin
 /* Whether nothing was readable at the last refresh */
 static bool is_empty(const struct dmring_member *k)
 {
-	return k->cur.out == k->out_tail && (!k->s.index || k->cur.log == k->tail);
+	return k->cur.out == k->out_tail && k->cur.topic >= k->topic_tail &&
+	       (!k->s.index || k->cur.log == k->tail);
 }
 
 /* Other records precede the reply. Free those that the reader would skip, and search again. */

@@ -245,23 +245,26 @@ static __attribute((cold)) int request_space(struct dmring_member *k, __u64 need
 	return !ret || ret == -ETIMEDOUT ? -EAGAIN : ret;
 }
 
-static int ring_send_big(struct dmring *r, const void *data, size_t len)
+/* Send a message of @len bytes that is too large for the input space, with ioctl @cmd. */
+static int send_by_ioctl(struct dmring_member *k, unsigned long cmd, const void *arg, size_t len)
 {
-	struct dmring_member *k = dmring_member(r);
-	struct dmring_ioc_send send = {
-		.data = (uintptr_t)data,
-		.len = len,
-	};
 	__u64 tail = k->in_tail;
 	int ret;
 
 	do {
-		ret = ioctl(k->s.fd, DMRING_IOC_SEND, &send) ? io_error(k) : 0;
+		ret = ioctl(k->s.fd, cmd, arg) ? io_error(k) : 0;
 	} while (ret == -EAGAIN && !request_space(k, in_cost(len)));
 	k->shortfall = ret == -EAGAIN ? in_cost(len) : 0;
 	if (!ret)
 		store_relaxed(&k->submitted, tail);
 	return ret;
+}
+
+static int ring_send_big(struct dmring *r, const void *data, size_t len)
+{
+	struct dmring_ioc_send send = { .data = (uintptr_t)data, .len = len };
+
+	return send_by_ioctl(dmring_member(r), DMRING_IOC_SEND, &send, len);
 }
 
 /* Reserve space for a record of @len bytes; @limit is the largest allowed length. */
@@ -291,6 +294,38 @@ static int ring_reserve(struct dmring *r, size_t len, void **buf)
 	struct dmring_member *k = dmring_member(r);
 
 	return reserve_space(k, len, load_relaxed(&k->s.kernel->max_msg), buf);
+}
+
+static int publish_big(struct dmring_member *k, const void *topic, size_t topic_len,
+		       const void *data, size_t len)
+{
+	struct dmring_ioc_publish p = {
+		.data = (uintptr_t)data, .len = len, .topic_len = topic_len,
+	};
+
+	memcpy(p.topic, topic, topic_len);
+	return send_by_ioctl(k, DMRING_IOC_PUBLISH, &p, DMRING_TOPIC_HEAD(topic_len) + len);
+}
+
+static int ring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			size_t len)
+{
+	struct dmring_member *k = dmring_member(r);
+	size_t head = DMRING_TOPIC_HEAD(topic_len);
+	int ret = dmring_check_topics(k);
+	void *buf = NULL;
+
+	if (!ret && in_cost(head + len) > k->s.a.in_size)
+		return publish_big(k, topic, topic_len, data, len);
+	if (!ret)
+		ret = ring_reserve(r, head + len, &buf);
+	if (ret)
+		return ret;
+	dmring_put_topic(buf, topic, topic_len);
+	if (len)
+		memcpy((__u8 *)buf + head, data, len);
+	publish_record(k, DMRING_REC_TOPIC, head + len);
+	return 0;
 }
 
 /* Publish a record of @type whose payload is @head followed by @data */
@@ -339,6 +374,12 @@ static int ring_reply(struct dmring *r, const struct dmring_in_reply *p, const v
 	return ret;
 }
 
+static void set_wake_at(struct dmring_member *k, __u64 at, __u64 topic_at)
+{
+	store_relaxed(&k->s.user->wake_at, at);
+	store_relaxed(&k->s.user->topic_wake_at, topic_at);
+}
+
 /* Set the wake-up threshold, sleep in the kernel, and clear the threshold */
 static int sleep_in_kernel(struct dmring_member *k, unsigned int what,
 			   size_t n, int timeout_ms)
@@ -349,12 +390,12 @@ static int sleep_in_kernel(struct dmring_member *k, unsigned int what,
 	if (what & DMRING_WAIT_READ && !k->r.held)
 		dmring_stream_consume(&k->r);	/* release the skipped records */
 	if (at) {
-		store_relaxed(&k->s.user->wake_at, at);
+		set_wake_at(k, at, k->cur.topic + 1);
 		full_fence();
 	}
 	ret = enter(k, what, space_wanted(k, n), timeout_ms);
 	if (at)
-		store_relaxed(&k->s.user->wake_at, 0);
+		set_wake_at(k, 0, 0);
 	return ret;
 }
 
@@ -382,10 +423,10 @@ static int wait_private(struct dmring_member *k, int ms)
 {
 	int ret;
 
-	store_relaxed(&k->s.user->wake_at, ~0ULL);
+	set_wake_at(k, ~0ULL, ~0ULL);
 	full_fence();
 	ret = enter(k, DMRING_WAIT_READ, 0, ms);
-	store_relaxed(&k->s.user->wake_at, 0);
+	set_wake_at(k, 0, 0);
 	return ret;
 }
 
@@ -556,6 +597,8 @@ static const struct dmring_ops kernel_ops = {
 	.discard = ring_discard,
 	.submit = ring_submit,
 	.send_big = ring_send_big,
+	.publish = ring_publish,
+	.subscribe = dmring_member_subscribe,
 	.next = dmring_stream_next,
 	.unpeek = dmring_stream_unpeek,
 	.check = dmring_stream_check,

@@ -2,10 +2,10 @@
 /*
  * libdmring: receiving from a kernel ring: log, index, output space and events
  *
- * The stream merges two sources. The index lists the records that are delivered to all members on
- * this host. The output space holds records for this member alone. Each of those carries an index
- * position, and is due once all entries before that position have been read. With DMRING_NO_ECHO,
- * runs of own messages are skipped.
+ * The stream merges three sources. The index lists the records that are delivered to all members on
+ * this host. The topic index lists the messages with a topic. The output space holds records for
+ * this member alone. The last two carry the positions that they follow in the sources before, and
+ * are due once those have been read. With DMRING_NO_ECHO, runs of own messages are skipped.
  *
  * Threads: the receive side.
  *
@@ -13,8 +13,8 @@
  * private variable and validated there. Sizes are those returned at attach.
  *
  *   dmring_stream_refresh()
- *       Loads index_tail, then out_tail (acquire). Pairs with the pump, which stores the record,
- *       out_tail, the index entry, the own run and index_tail in that order (release). So a record
+ *       Loads index_tail, topic_tail and out_tail in that order (acquire). Pairs with the pump,
+ *       which releases the last two with each record, and index_tail after a batch. So a record
  *       that is due before a visible entry is visible too.
  *   check_base()
  *       Read fence between reading a record and loading log_base and state. Pairs with the pump,
@@ -30,7 +30,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
-#include "clock.h"
+#include "record.h"
 #include "stream.h"
 
 #define NONE	(~0ULL)
@@ -60,6 +60,7 @@ void dmring_stream_init(struct dmring_member *k)
 	k->tail = k->cur.log;
 	k->first = NONE;
 	k->last = NONE;
+	k->last_topic = NONE;
 	dmring_set_activity(k, DMRING_DOES_SEND);
 }
 
@@ -68,18 +69,15 @@ static bool send_only(const struct dmring_member *k)
 	return !k->s.index;
 }
 
-static __u64 align(__u64 n)
-{
-	return (n + DMRING_ALIGN - 1) & ~(__u64)(DMRING_ALIGN - 1);
-}
-
 /* A page that the kernel has unmapped reads as zero. Such a tail is behind the cursor: ignore it */
 static void refresh_out(struct dmring_member *k)
 {
 	__u64 tail = load_acquire(&k->s.kernel->out_tail);
 
-	if (tail - k->cur.out <= k->s.a.out_size)
-		k->out_tail = tail;
+	if (tail == k->out_tail || tail - k->cur.out > k->s.a.out_size)
+		return;
+	k->out_tail = tail;
+	k->plain_end = 0;
 }
 
 void dmring_stream_refresh(struct dmring_member *k)
@@ -91,6 +89,8 @@ void dmring_stream_refresh(struct dmring_member *k)
 		if ((__s64)(tail - k->cur.log) >= 0)
 			k->tail = tail;
 		k->own.count = 0;
+		k->plain_end = 0;
+		k->topic_tail = load_acquire(&k->s.kernel->topic_tail);
 	}
 	refresh_out(k);
 }
@@ -107,6 +107,13 @@ static int check_base(struct dmring_member *k, __u64 pos, __u64 *base)
 	return *base > pos ? -EOVERFLOW : 0;
 }
 
+/* The same for position @pos of the topic index, or NONE */
+static int check_topic_base(struct dmring_member *k, __u64 pos)
+{
+	read_fence();
+	return load_relaxed(&k->s.kernel->topic_base) > pos ? -EOVERFLOW : 0;
+}
+
 /* The record is invalid: either the kernel has unmapped the pages, or it has a bug. */
 static int invalid_record(struct dmring_member *k)
 {
@@ -116,71 +123,30 @@ static int invalid_record(struct dmring_member *k)
 			   (unsigned long long)k->cur.log);
 }
 
-static inline void header(const void *at, struct dmring_rec *rec)
+/*
+ * The index position that has these low bits, if it is ahead of the cursor; otherwise the cursor.
+ * The cursor may lag by any amount, but no position is more than an index ahead of the tail.
+ */
+static __u64 index_position(const struct dmring_member *k, __u32 low)
 {
-	const struct dmring_rec *from = at;
+	__u64 most = load_relaxed(&k->s.group->index_tail) + k->s.a.index_size;
+	__u64 pos = most - (__u32)(most - low);
 
-	rec->pos = load_relaxed(&from->pos);
-	rec->len = load_relaxed(&from->len);
-	rec->type = load_relaxed(&from->type);
-	rec->flags = load_relaxed(&from->flags);
+	return (__s64)(pos - k->cur.log) > 0 ? pos : k->cur.log;
 }
 
-/* Size of a record including header and identity, without padding */
-static __u64 record_size(const struct dmring_rec *rec)
+/* Does @rec, of the output space, follow a message with a topic that is still unread? */
+static bool follows_topic(const struct dmring_member *k, const struct dmring_rec *rec)
 {
-	__u64 n = sizeof(*rec) + (__u64)rec->len;
+	__u64 base;
+	__u32 ahead;
 
-	return rec->flags & DMRING_REC_IDENT ?
-	       n + sizeof(struct dmring_ident) : n;
-}
-
-static inline void describe(const __u8 *at, const struct dmring_rec *rec,
-			    __u64 pos, struct dmring_msg *m)
-{
-	memset(m, 0, sizeof(*m));
-	at += sizeof(*rec);
-	if (rec->flags & DMRING_REC_IDENT) {
-		m->ident = (const struct dmring_ident *)at;
-		at += sizeof(struct dmring_ident);
-	}
-	m->data = at;
-	m->len = rec->len;
-	m->type = rec->type;
-	m->pos = pos;
-}
-
-static size_t request_head(const struct dmring_request *from, struct dmring_msg *m)
-{
-	m->ref = load_relaxed(&from->cap);
-	m->service = load_relaxed(&from->service);
-	m->flags = load_relaxed(&from->flags);
-	m->left_ms = left_ms(load_relaxed(&from->deadline));
-	return sizeof(*from);
-}
-
-static size_t reply_head(const struct dmring_reply *from, struct dmring_msg *m)
-{
-	m->ref = load_relaxed(&from->cookie);
-	m->flags = load_relaxed(&from->flags);
-	m->error = -(int)load_relaxed(&from->error);
-	return sizeof(*from);
-}
-
-/* Parse and strip a request or reply header; returns false if the record is too short */
-static bool describe_call(struct dmring_msg *m)
-{
-	size_t head;
-
-	if (m->type != DMRING_REC_REQUEST && m->type != DMRING_REC_REPLY)
-		return true;
-	if (m->type == DMRING_REC_REQUEST)
-		head = m->len < sizeof(struct dmring_request) ? 0 : request_head(m->data, m);
-	else
-		head = m->len < sizeof(struct dmring_reply) ? 0 : reply_head(m->data, m);
-	m->data = (const __u8 *)m->data + head;
-	m->len -= head;
-	return head;
+	if (!(rec->flags & DMRING_REC_AFTER_TOPIC))
+		return false;
+	base = load_relaxed(&k->s.kernel->topic_base);
+	ahead = (rec->pos >> 32) - (base > k->cur.topic ? base : k->cur.topic);
+	/* The record may name a very old position, if the member's topics are quiet. */
+	return ahead && ahead <= k->s.a.index_size;
 }
 
 int dmring_stream_out(struct dmring_member *k, __u64 at, struct dmring_record *found)
@@ -194,14 +160,17 @@ int dmring_stream_out(struct dmring_member *k, __u64 at, struct dmring_record *f
 	if (size > k->out_tail - at)
 		return invalid_record(k);
 	/* An urgent event has no position of its own. */
-	describe(from, &rec, rec.pos ?: k->cur.log, &found->m);
+	describe(from, &rec, rec.flags & DMRING_REC_AFTER_TOPIC ? index_position(k, rec.pos) :
+			     rec.pos ?: k->cur.log, &found->m);
 	if (!describe_call(&found->m))
 		return invalid_record(k);
 	if (check_base(k, NONE, &base))
 		return dmring_detached_error(k);
-	found->after.log = k->cur.log;
+	found->after = k->cur;
 	found->after.out = at + size;
-	found->in_log = false;
+	found->from = FROM_OUT;
+	found->due = send_only(k) ||
+		     ((__s64)(found->m.pos - k->cur.log) <= 0 && !follows_topic(k, &rec));
 	return 0;
 }
 
@@ -213,17 +182,18 @@ static int peek_out(struct dmring_member *k, struct dmring_record *found)
 	if (k->cur.out == k->out_tail)
 		return -EAGAIN;
 	ret = dmring_stream_out(k, k->cur.out, found);
-	if (!ret && !send_only(k) && (__s64)(found->m.pos - k->cur.log) > 0)
-		return -EAGAIN;
-	return ret;
+	return !ret && !found->due ? -EAGAIN : ret;
 }
 
 static void publish(struct dmring_member *k)
 {
 	bool log = k->cur.log != k->rel.log, out = k->cur.out != k->rel.out;
+	bool topic = k->cur.topic != k->rel.topic;
 
-	if (!log && !out)
+	if (!log && !out && !topic)
 		return;
+	if (topic)
+		store_release(&k->s.user->topic_head, k->cur.topic);
 	if (out)
 		store_release(&k->s.user->out_head, k->cur.out);
 	if (log)
@@ -231,8 +201,18 @@ static void publish(struct dmring_member *k)
 	k->rel = k->cur;
 	full_fence();
 	if ((log && k->cur.log >= load_relaxed(&k->s.kernel->kick_at)) ||
+	    (topic && k->cur.topic >= load_relaxed(&k->s.kernel->topic_kick)) ||
 	    (out && k->cur.out >= load_relaxed(&k->s.kernel->out_kick)))
 		ioctl(k->s.fd, DMRING_IOC_SUBMIT);
+}
+
+/* The kernel counts held messages when it skips a member, but the program has got them. */
+static void consume_topics(struct dmring_member *k)
+{
+	__u64 skipped = load_relaxed(&k->s.kernel->topic_dropped) - k->topic_dropped;
+
+	k->topic_dropped += skipped < k->held_topics ? skipped : k->held_topics;
+	k->held_topics = 0;
 }
 
 void dmring_stream_consume(struct dmring *r)
@@ -242,6 +222,8 @@ void dmring_stream_consume(struct dmring *r)
 	publish(k);
 	k->first = NONE;
 	k->last = NONE;
+	if (k->held_topics)
+		consume_topics(k);
 	k->ev_mark = k->ev_tail;
 	k->gap_reported = 0;
 	r->held = 0;
@@ -257,6 +239,7 @@ static int skip_gap(struct dmring_member *k, __u64 base)
 		return -EAGAIN;
 	k->gap += base - k->cur.log;
 	k->cur.log = base;
+	k->plain_end = 0;
 	k->own.count = 0;
 	dmring_stream_consume(&k->r);
 	return -EOVERFLOW;
@@ -300,17 +283,6 @@ static bool at_own(struct dmring_member *k)
 	return k->cur.log >= k->own.first;
 }
 
-/* Return the record at index position @at and copy its header to @rec; NULL if it is invalid */
-static inline const __u8 *log_record(const struct dmring_member *k, __u64 at,
-				     struct dmring_rec *rec)
-{
-	__u64 entry = load_relaxed(&k->s.index[at & (k->s.a.index_size - 1)]);
-	const __u8 *from = k->s.log + (entry & (k->s.a.log_size - DMRING_ALIGN));
-
-	header(from, rec);
-	return rec->pos == entry && record_size(rec) <= k->s.a.log_size ? from : NULL;
-}
-
 /* Read the record at the index cursor, which is before the tail */
 static int peek_log(struct dmring_member *k, struct dmring_record *found)
 {
@@ -325,10 +297,83 @@ static int peek_log(struct dmring_member *k, struct dmring_record *found)
 		return invalid_record(k);
 	describe(from, &rec, at, &found->m);
 	found->m.own = k->r.flags & DMRING_OWN && at_own(k);
+	found->after = k->cur;
 	found->after.log = at + 1;
-	found->after.out = k->cur.out;
-	found->in_log = true;
+	found->from = FROM_INDEX;
 	return 0;
+}
+
+/* Move the topic cursor up to topic_base. Returns the number of skipped messages. */
+static __u64 pass_topic_base(struct dmring_member *k)
+{
+	__u64 base = load_acquire(&k->s.kernel->topic_base);
+	__u64 skipped = load_relaxed(&k->s.kernel->topic_dropped) - k->topic_dropped;
+
+	if (skipped && k->r.held)
+		return skipped;
+	if (base > k->cur.topic)
+		k->cur.topic = base;
+	k->topic_dropped += skipped;
+	return skipped;
+}
+
+/* The first wanted position from @pos on, with its DMRING_WANTED* in *@bits; topic_tail for none */
+static __u64 next_wanted(const struct dmring_member *k, __u64 pos, unsigned int *bits)
+{
+	const __u64 *wanted = load_acquire(&k->s.wanted);
+
+	while (wanted && pos < k->topic_tail) {
+		__u64 word = load_relaxed(&wanted[DMRING_WANTED_WORD(pos, k->s.a.index_size)]) >>
+			     DMRING_WANTED_SHIFT(pos);
+
+		*bits = word;
+		if (word & DMRING_WANTED)
+			return pos;
+		pos = word ? pos + 1 : (pos | (DMRING_WANTED_PER_WORD - 1)) + 1;
+	}
+	return k->topic_tail;
+}
+
+/* Read the message at position @at of the topic index; returns false if it is invalid */
+static bool read_topic(struct dmring_member *k, __u64 at, struct dmring_record *found)
+{
+	const struct dmring_topic_entry *e = &k->s.topics[at & (k->s.a.index_size - 1)];
+	struct dmring_rec rec;
+	const __u8 *from = record_at(k, load_relaxed(&e->pos), &rec);
+
+	if (!from)
+		return false;
+	describe(from, &rec, index_position(k, load_relaxed(&e->after)), &found->m);
+	found->after = k->cur;
+	found->after.topic = at + 1;
+	found->from = FROM_TOPICS;
+	return dmring_take_topic(&found->m);
+}
+
+/* Read the next message with a topic, if one exists and is due. -EOVERFLOW: try again. */
+static __attribute((noinline)) int peek_topic(struct dmring_member *k, struct dmring_record *found)
+{
+	__u64 skipped = pass_topic_base(k), at;
+	unsigned int bits = 0;
+	bool valid;
+
+	if (skipped && k->r.held)
+		return -EBUSY;
+	if (skipped) {
+		k->gap += skipped;
+		dmring_stream_consume(&k->r);
+	}
+	if (skipped || k->cur.topic >= k->topic_tail)
+		return -EOVERFLOW;
+	at = next_wanted(k, k->cur.topic, &bits);
+	valid = at < k->topic_tail && read_topic(k, at, found);
+	/* topic_base may have passed the search, and the kernel reused what it has read */
+	if (check_topic_base(k, k->cur.topic))
+		return -EOVERFLOW;
+	if (!valid || !dmring_attached(k))
+		return invalid_record(k);
+	found->m.own = !!(bits & DMRING_WANTED_OWN);
+	return found->m.pos == k->cur.log ? 0 : -EAGAIN;
 }
 
 /* Skip own messages at the cursor; returns whether it skipped any */
@@ -346,7 +391,7 @@ static bool skip_own(struct dmring_member *k)
 
 /*
  * Read the next record of the stream without advancing past it. Returns 0, -EAGAIN, -ENOTCONN,
- * -EIO, or -EOVERFLOW if the cursor was moved over a gap.
+ * -EIO, or -EOVERFLOW if the cursor was moved; k->gap then shows whether records were skipped.
  */
 static int peek_record(struct dmring_member *k, struct dmring_record *found)
 {
@@ -356,8 +401,11 @@ static int peek_record(struct dmring_member *k, struct dmring_record *found)
 		if (k->cur.log >= k->tail)
 			dmring_stream_refresh(k);
 		ret = peek_out(k, found);
+		if (ret == -EAGAIN && k->cur.topic < k->topic_tail)
+			ret = peek_topic(k, found);
+		/* Nothing after a gap is read until the held records are released. */
 		if (ret != -EAGAIN)
-			return ret;
+			return ret == -EBUSY ? -EAGAIN : ret;
 		if (k->cur.log >= k->tail)
 			return dmring_attached(k) ? -EAGAIN : dmring_detached_error(k);
 	} while (skip_own(k));
@@ -370,7 +418,7 @@ static void advance(struct dmring_member *k, const struct dmring_record *found)
 	k->cur = found->after;
 }
 
-/* @pos: the record's index position, or NONE if it is in the output space */
+/* @pos: the record's index position, or NONE if it is not in the index */
 static inline void hold(struct dmring_member *k, __u64 pos)
 {
 	k->r.held++;
@@ -379,9 +427,21 @@ static inline void hold(struct dmring_member *k, __u64 pos)
 		if (k->first != NONE)
 			return;
 		k->first = k->last;
+	} else {
+		k->last_topic = NONE;
 	}
 	/* Only for the first log record of a batch: this is the hot path of every reader. */
 	dmring_set_activity(k, DMRING_DOES_READ);
+}
+
+static void hold_record(struct dmring_member *k, const struct dmring_record *found)
+{
+	hold(k, found->from == FROM_INDEX ? found->m.pos : NONE);
+	if (found->from != FROM_TOPICS)
+		return;
+	k->last_topic = found->after.topic - 1;
+	if (!k->held_topics++)
+		k->first_topic = k->last_topic;
 }
 
 /* Copy an event; returns false if it was overwritten during the copy */
@@ -393,7 +453,7 @@ static bool copy_event(struct dmring_member *k, const struct dmring_record *foun
 
 	memset(ev, 0, sizeof(*ev));
 	memcpy(ev, found->m.data, len < sizeof(*ev) ? len : sizeof(*ev));
-	return !check_base(k, found->in_log ? found->m.pos : NONE, &base);
+	return !check_base(k, found->from == FROM_INDEX ? found->m.pos : NONE, &base);
 }
 
 static void queue_event(struct dmring_member *k, const struct dmring_ev *ev)
@@ -431,6 +491,7 @@ static int report_gap(struct dmring_member *k, struct dmring_msg *m,
 		k->gap_reported += k->gap_ev.arg;
 		k->r.held++;
 		k->last = NONE;
+		k->last_topic = NONE;
 	}
 	return 0;
 }
@@ -527,19 +588,20 @@ static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmri
 		return ret;
 	if (!ret) {
 		advance(k, &found);
-		hold(k, found.in_log ? found.m.pos : NONE);
+		hold_record(k, &found);
 	}
 	*m = found.m;
 	return 0;
 }
 
-/* Whether the next record is known to be in the log, and needs no check for own messages */
-static bool log_is_next(const struct dmring_member *k)
+/* The index position up to which the stream has only log records, and none of them is own */
+static __u64 plain_end(const struct dmring_member *k)
 {
-	if (k->cur.log >= k->tail || k->cur.out != k->out_tail || k->gap)
-		return false;
-	return !(k->r.flags & (DMRING_NO_ECHO | DMRING_OWN)) ||
-	       (k->own.count && k->cur.log < k->own.first);
+	if (k->cur.out != k->out_tail || k->cur.topic < k->topic_tail || k->gap)
+		return 0;
+	if (!(k->r.flags & (DMRING_NO_ECHO | DMRING_OWN)))
+		return k->tail;
+	return !k->own.count ? 0 : k->own.first < k->tail ? k->own.first : k->tail;
 }
 
 int dmring_stream_next(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
@@ -547,8 +609,11 @@ int dmring_stream_next(struct dmring *r, struct dmring_msg *m, enum dmring_want 
 	struct dmring_member *k = dmring_member(r);
 	__u64 at = k->cur.log, base;
 	struct dmring_rec rec;
-	const __u8 *from = log_is_next(k) ? log_record(k, at, &rec) : NULL;
+	const __u8 *from;
 
+	if (at >= k->plain_end)
+		k->plain_end = plain_end(k);
+	from = at < k->plain_end ? log_record(k, at, &rec) : NULL;
 	if (!from || rec.type != DMRING_REC_DATA || check_base(k, at, &base))
 		return next_any(k, m, want);
 	describe(from, &rec, at, m);
@@ -567,6 +632,8 @@ int dmring_stream_check(struct dmring *r, bool last)
 	if (!r->held)
 		return 0;
 	ret = check_base(k, pos, &base);
+	if (!ret && k->held_topics && !(last && pos != NONE))
+		ret = check_topic_base(k, last ? k->last_topic : k->first_topic);
 	return ret == -ENOTCONN ? dmring_detached_error(k) : ret;
 }
 
@@ -575,6 +642,8 @@ void dmring_stream_unpeek(struct dmring *r)
 	struct dmring_member *k = dmring_member(r);
 
 	k->cur = k->prev;
+	k->held_topics = 0;
+	k->plain_end = 0;
 	dmring_stream_consume(r);
 }
 
@@ -586,15 +655,18 @@ void dmring_stream_unpeek(struct dmring *r)
  */
 static int rewind_lost(struct dmring_member *k)
 {
-	__u64 base = load_relaxed(&k->s.kernel->log_base);
+	__u64 base = load_relaxed(&k->s.kernel->log_base), skipped;
 
 	k->cur = k->rel;
-	k->gap += k->gap_reported;
+	k->plain_end = 0;
+	k->r.held = 0;
+	k->held_topics = 0;
+	skipped = pass_topic_base(k);
 	if (base > k->cur.log) {
-		if (k->r.flags & DMRING_EVENTS)
-			k->gap += base - k->cur.log;
+		skipped += base - k->cur.log;
 		k->cur.log = base;
 	}
+	k->gap += k->gap_reported + (k->r.flags & DMRING_EVENTS ? skipped : 0);
 	k->own.count = 0;
 	k->ev_tail = k->ev_mark > k->ev_head ? k->ev_mark : k->ev_head;
 	return -EOVERFLOW;
@@ -656,12 +728,12 @@ int dmring_stream_ready(struct dmring_member *k, size_t n)
 		return 1;
 	do {
 		ret = peek_record(k, &found);
-	} while (!ret && !wanted(k, &found, want));
+	} while (ret == -EOVERFLOW ? !k->gap : !ret && !wanted(k, &found, want));
 	if (ret == -EOVERFLOW || k->ev_tail != events)
 		return 1;
 	if (ret)
 		return ret == -EAGAIN ? 0 : ret;
-	if (n < 2 || !found.in_log)
+	if (n < 2 || found.from != FROM_INDEX)
 		return 1;
 	dmring_stream_refresh(k);
 	return k->tail - k->cur.log >= n;

@@ -16,13 +16,22 @@
 struct dmring_cursor {
 	__u64 log;	/* index position */
 	__u64 out;	/* byte position in the output space */
+	__u64 topic;	/* position in the topic index */
+};
+
+/* Where a record was found */
+enum dmring_source {
+	FROM_OUT,
+	FROM_INDEX,
+	FROM_TOPICS,
 };
 
 /* A validated record; @after is the cursor that follows it */
 struct dmring_record {
 	struct dmring_msg m;
 	struct dmring_cursor after;
-	bool in_log;
+	enum dmring_source from;
+	bool due;		/* all records before it have been read */
 };
 
 /**
@@ -45,9 +54,15 @@ struct dmring_record {
  * @rel: end of the released records
  * @prev: @cur before the last peek
  * @tail: cached copy of index_tail
- * @out_tail: cached copy of out_tail, loaded after @tail
+ * @topic_tail: cached copy of topic_tail, loaded after @tail
+ * @out_tail: cached copy of out_tail, loaded after @topic_tail
+ * @plain_end: cached result of plain_end(); reset by whatever may lower that
  * @first: index position of the first held log record, ~0 for none
  * @last: index position of the last peeked record, ~0 if it is not in the log
+ * @held_topics: number of held messages that have a topic
+ * @first_topic: position of the first of those in the topic index
+ * @last_topic: like @last, in the topic index; valid only if @last is ~0
+ * @topic_dropped: the kernel's count, as far as it was added to @gap or reported
  * @gap: number of skipped entries that have not been reported
  * @gap_ev: storage for the gap event
  * @gap_reported: skipped entries reported in gap events since the last release
@@ -80,9 +95,15 @@ struct dmring_member {
 	struct dmring_cursor rel;
 	struct dmring_cursor prev;
 	__u64 tail;
+	__u64 topic_tail;
 	__u64 out_tail;
+	__u64 plain_end;
 	__u64 first;
 	__u64 last;
+	__u64 held_topics;
+	__u64 first_topic;
+	__u64 last_topic;
+	__u64 topic_dropped;
 	__u64 gap;
 	struct dmring_ev gap_ev;
 	__u64 gap_reported;
@@ -144,6 +165,9 @@ static inline bool dmring_stream_has_deferred(const struct dmring_member *k)
 {
 	return k->deferred && k->ev_head != k->ev_tail;
 }
+
+/* subscribe.c: 0 if the ring supports topics, else -EOPNOTSUPP with a message */
+int dmring_check_topics(const struct dmring_member *k);
 
 /* request.c: append the next part of the reply; -EAGAIN if it has not arrived */
 int dmring_member_poll_reply(struct dmring_member *k, struct dmring_response *a);

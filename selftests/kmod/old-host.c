@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The limits of services and requests in a ring with a host of protocol version 5
+ * The limits of services, requests and topics in a ring with a host of protocol version 5
  *
  *	node 1: this program, as that host <--- loopback ---> node 2: the module, with one member
  */
@@ -121,6 +121,24 @@ TEST_F(old, requests_keep_the_old_quota)
 		ASSERT_EQ(0, ask(self->r, "", i, DMRING_REQUEST_RETURN, -1));
 	ends(_metadata, self->r, share, -EAGAIN, "");
 	EXPECT_TRUE(are_open(FAKE_RING, share));
+}
+
+/* The first message is accepted before the old host's version is known. */
+TEST_F(old, topics_are_rejected)
+{
+	struct dmring_ev ev;
+	u8 buf[8];
+
+	ASSERT_EQ(0, dmring_publish(self->r, "a", 1, "early", 5));
+	old_host_joins(_metadata, &self->f);
+	ASSERT_TRUE(rig_within(WAIT_MS, !dmring_event(self->r, &ev) &&
+					ev.what == DMRING_EV_REJECTED));
+	EXPECT_EQ(EOPNOTSUPP, ev.reason);
+	EXPECT_TRUE(rig_within(WAIT_MS, dmring_subscribe(self->r, "a", 1, 0) == -EOPNOTSUPP));
+	EXPECT_EQ(-EOPNOTSUPP, dmring_publish(self->r, "a", 1, "late", 4));
+	EXPECT_TRUE(strstr(dmring_why(), "too old for topics")) TH_LOG("%s", dmring_why());
+	ASSERT_EQ(0, dmring_send(self->r, "end", 3));
+	EXPECT_EQ(3, fake_receive(&self->f, buf, sizeof(buf)));
 }
 
 TEST_HARNESS_MAIN

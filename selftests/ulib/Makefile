@@ -18,16 +18,18 @@ SRCS	:= $(wildcard $(ULIB)/*.c $(ULIB)/process/*.c)
 SANFLAGS := -std=gnu11 -D_GNU_SOURCE -O1 -g -pthread -I../.. -I$(ULIB)/include \
 	    -I../../include/uapi -isystem $(KSELFTEST) -DDMRING_COMMIT='""'
 
-SANPROGS := process_scope process_threads process_loops status-process
+SANPROGS := process_scope process_threads process_loops process_topics status-process
 MEMSRCS	:= $(filter-out %/mapping.c,$(SRCS))
-PROGS	:= process_scope process_threads process_loops why signals stream_memory cplusplus wrapper
+PROGS	:= process_scope process_threads process_loops process_topics why signals stream_memory \
+	   cplusplus wrapper
 
 all: $(PROGS)
 
 $(ULIB)/libdmring.a $(ULIB)/libdmring.so: FORCE
 	$(MAKE) -C $(ULIB) $(notdir $@)
 
-process_scope process_threads process_loops why signals: %: %.c $(HEADERS) $(ULIB)/libdmring.a
+process_scope process_threads process_loops process_topics why signals: %: %.c $(HEADERS) \
+		$(ULIB)/libdmring.a
 	$(CC) $(COMMON) $(CFLAGS) -o $@ $< $(ULIB)/libdmring.a $(LIBS)
 
 signals: LIBS += -lmnl
@@ -46,6 +48,7 @@ check: all
 	./process_scope
 	./process_threads
 	./process_loops
+	./process_topics
 	./why
 	./signals
 	./stream_memory
@@ -68,11 +71,13 @@ sanitize: $(addsuffix .asan,$(SANPROGS) stream_memory) \
 	./process_scope.asan
 	./process_threads.asan 2000
 	./process_loops.asan
+	./process_topics.asan
 	./status-process.asan
 	./stream_memory.asan
 	TSAN_OPTIONS="suppressions=tsan.supp" ./process_scope.tsan
 	TSAN_OPTIONS="suppressions=tsan.supp" ./process_threads.tsan 2000
 	TSAN_OPTIONS="suppressions=tsan.supp" ./process_loops.tsan
+	TSAN_OPTIONS="suppressions=tsan.supp" ./process_topics.tsan
 	TSAN_OPTIONS="suppressions=tsan.supp" ./status-process.tsan
 
 MEMCHECK := valgrind -q --leak-check=full --child-silent-after-fork=yes \

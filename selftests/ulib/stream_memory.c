@@ -78,6 +78,13 @@ int dmring_slot_open(struct dmring_slot *s, const char *name,
 	return 0;
 }
 
+/* This slot has no topic areas. */
+int dmring_slot_map_topics(struct dmring_slot *s)
+{
+	(void)s;
+	return -EOPNOTSUPP;
+}
+
 void dmring_slot_close(struct dmring_slot *s, bool forked)
 {
 	(void)forked;

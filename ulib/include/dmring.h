@@ -51,7 +51,7 @@ extern "C" {
 #define DMRING_CALLS		DMRING_ATTACH_CALLS	/* send or serve requests (RPC) */
 #define DMRING_EVENTS		0x10000U	/* receive events among the messages */
 #define DMRING_WEIGH		0x20000U	/* derive the election weight from CPU load */
-/* Batch requests and replies: they are submitted by dmring_submit() or dmring_wait() */
+/* Batch requests, replies and dmring_publish(): dmring_submit() or dmring_wait() submits them */
 #define DMRING_BATCH		0x40000U
 #define DMRING_UNRESERVED	0x80000U	/* acts for others: may offer no reserved name */
 
@@ -62,6 +62,9 @@ extern "C" {
 /* dmring_wait() */
 #define DMRING_WAIT_READ	1U
 #define DMRING_WAIT_WRITE	2U
+
+/* dmring_subscribe(), dmring_unsubscribe() */
+#define DMRING_PREFIX		DMRING_SUBSCRIBE_PREFIX	/* all topics that start with these bytes */
 
 struct dmring;
 
@@ -106,7 +109,7 @@ struct dmring_opts {
  * @ident: the sender; NULL unless the ring was created with "identify"
  * @ref: request: the capability for dmring_reply(), or 0 for a one-way request. Reply: the cookie
  *       that was passed to dmring_call_start()
- * @service: request: the service number from dmring_offer()
+ * @service: request: the service number from dmring_offer(). Message: for dmring_topic()
  * @flags: request: DMRING_REQUEST_*. Reply: DMRING_REPLY_*
  * @error: reply: 0, or -errno if the request failed (see struct dmring_reply)
  * @left_ms: request: time until the deadline; negative if it has no deadline
@@ -312,6 +315,47 @@ int dmring_dispatch_start(struct dmring *r,
 
 /* [recv] Stop the dispatch thread. On return, the handler has finished and is not called again. */
 int dmring_dispatch_stop(struct dmring *r);
+
+/* ---- topics ---- */
+
+/* [send] Like dmring_send(), but only the subscribers of @topic receive the message. A topic is 1
+ * to DMRING_TOPIC_MAX arbitrary bytes. It takes DMRING_TOPIC_HEAD(@topic_len) bytes of
+ * dmring_max_msg(). The ring's order covers messages with and without topics.
+ *
+ * -EINVAL, -ENAMETOOLONG  invalid topic
+ * -EOPNOTSUPP  the kernel module of this or another host is too old
+ * -EAGAIN, -EMSGSIZE, -EBUSY, -ENOLINK, -ENOTCONN
+ */
+int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+		   size_t len);
+
+/* [send] Like dmring_publish(), but wait up to @timeout_ms for space. Adds -ETIMEDOUT, -EINTR. */
+int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			size_t len, int timeout_ms) DMRING_MUST_CHECK;
+
+/* [any] Receive the messages of @topic, in addition to those without a topic. With DMRING_PREFIX in
+ * @flags, receive all topics that start with @topic, which may be empty. Every message that is
+ * published after the call arrives, once, however many subscriptions match it. @topic is copied.
+ *
+ * -EINVAL, -ENAMETOOLONG  invalid topic or flags
+ * -EEXIST      this member has the subscription already
+ * -ENOSPC      the user has DMRING_SUBSCRIPTIONS_MAX subscriptions in this ring on this host
+ * -EOPNOTSUPP  attached with DMRING_SEND_ONLY, or a kernel module is too old
+ * -ENOBUFS     over the locked-memory limit
+ * -ENOMEM, -ENOTCONN
+ */
+int dmring_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+
+/* [any] End the subscription with the same arguments. Messages that have arrived stay readable.
+ * -ENOENT: this member has no such subscription.
+ */
+int dmring_unsubscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+
+/* [any] Return the topic of the received message @m, and store its length in *@len. The topic is
+ * not NUL-terminated, and is valid as long as m->data. Returns NULL, with a length of 0, if @m has
+ * no topic.
+ */
+const char *dmring_topic(const struct dmring_msg *m, size_t *len);
 
 /* ---- requests (RPC); need DMRING_CALLS at attach ---- */
 

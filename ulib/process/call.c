@@ -463,7 +463,7 @@ static int request_locked(struct process_member *m, const char *service, struct 
 /* Whether any server (with DMRING_REQUEST_EACH: every server) has space for the blocked request */
 static bool would_accept(struct process_member *m, struct offer *o)
 {
-	const struct blocked_request *q = &m->blocked;
+	const struct blocked_send *q = &m->blocked;
 	bool each = q->flags & DMRING_REQUEST_EACH;
 	struct server *s;
 
@@ -498,9 +498,10 @@ bool dmring_process_can_request(struct process_member *m)
 static void record_blocked(struct process_member *m, const struct dmring_in_request *q, size_t len,
 			   int err)
 {
-	m->blocked.service[0] = '\0';
+	m->blocked.type = 0;
 	if (err != -EAGAIN)
 		return;
+	m->blocked.type = DMRING_REC_REQUEST;
 	m->blocked.len = len;
 	m->blocked.flags = q->flags;
 	strcpy(m->blocked.service, q->service);

@@ -13,7 +13,8 @@
  * in-process rings in the child must call liburcu's fork hooks.
  *
  * The sender of a request or a reply appends it to one member's queue, under the ring's calls_lock
- * (see call.c).
+ * (see call.c). A message with a topic goes only to the queues of its subscribers, under the ring's
+ * topics_lock (see publish.c).
  *
  * Threads: commit and submit may run concurrently with any operation of other members. @load is the
  * only word that several threads write without a lock.
@@ -87,6 +88,7 @@ static struct process_ring *create_ring(const char *name, __u64 generation)
 	CDS_INIT_LIST_HEAD(&ring->offers);
 	pthread_mutex_init(&ring->status_lock, NULL);
 	CDS_INIT_LIST_HEAD(&ring->statuses);
+	pthread_mutex_init(&ring->topics_lock, NULL);
 	ring->generation = generation;
 	strcpy(ring->name, name);
 	cds_list_add(&ring->node, &rings);
@@ -123,6 +125,8 @@ static void drop_ring_if_empty(struct process_ring *ring)
 	cds_list_del(&ring->node);
 	pthread_mutex_destroy(&ring->calls_lock);
 	pthread_mutex_destroy(&ring->status_lock);
+	pthread_mutex_destroy(&ring->topics_lock);
+	free(ring->topics.buckets);
 	free(ring->snapshot);
 	free(ring);
 }
@@ -192,6 +196,7 @@ static void free_member(struct rcu_head *head)
 	close(m->r.fd);
 	if (m->space_fd >= 0)
 		close(m->space_fd);
+	free(m->audience);
 	free(m);
 }
 
@@ -216,6 +221,7 @@ static void leave_locked(struct process_member *m, struct snapshot *s)
 
 	dmring_process_end_calls(m);
 	dmring_process_clear_status(m);
+	dmring_process_unsubscribe_all(m);
 	replace(ring, s, m, NULL);
 	if (ring->snapshot->members)
 		dmring_process_wake_senders(ring);
@@ -321,6 +327,8 @@ static const struct dmring_ops process_ops = {
 	.discard = dmring_process_discard,
 	.submit = dmring_process_submit,
 	.send_big = process_send_big,
+	.publish = dmring_process_publish,
+	.subscribe = dmring_process_subscribe,
 	.next = dmring_process_next,
 	.unpeek = dmring_process_unpeek,
 	.check = process_check,
@@ -360,6 +368,7 @@ static int init_member(struct process_member *m, const struct dmring_opts *o)
 	CDS_INIT_LIST_HEAD(&m->pending);
 	CDS_INIT_LIST_HEAD(&m->serving);
 	CDS_INIT_LIST_HEAD(&m->with_status);
+	CDS_INIT_LIST_HEAD(&m->subscriptions);
 	__cds_wfcq_init(&m->head, &m->tail);
 	m->r.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (m->r.fd >= 0)

@@ -2,12 +2,14 @@
 /*
  * libdmring: process scope: shared types and functions
  *
- *   process.c  rings, attach and detach; its header describes the design
- *   send.c     broadcast and wake-ups
- *   queue.c    a member's receive queue
- *   recv.c     receiving and waiting
- *   call.c     services, requests and replies
- *   status.c   member status
+ *   process.c        rings, attach and detach; its header describes the design
+ *   send.c           broadcast and wake-ups
+ *   queue.c          a member's receive queue
+ *   recv.c           receiving and waiting
+ *   subscriptions.c  subscriptions, and the search for a message's subscribers
+ *   publish.c        sending messages with a topic
+ *   call.c           services, requests and replies
+ *   status.c         member status
  */
 #ifndef LIBDMRING_PROCESS_PROCESS_H
 #define LIBDMRING_PROCESS_PROCESS_H
@@ -35,9 +37,9 @@ struct queue_entry {
 };
 
 /**
- * struct packet - a message. All types except DMRING_REC_DATA are embedded in a struct unicast
+ * struct packet - a message. Requests, replies and events are embedded in a struct unicast
  * @refs: number of members that have not released the packet; atomic
- * @len: payload (bytes)
+ * @len: payload (bytes), including the topic header of a DMRING_REC_TOPIC
  * @entries: one queue entry per receiver, allocated when the receivers are known
  * @type: DMRING_REC_*
  */
@@ -90,6 +92,24 @@ struct snapshot {
 	struct process_member *m[];
 };
 
+/**
+ * struct topic_table - the subscriptions of a ring
+ * @buckets: hash table of topics and prefixes; NULL before the first subscription
+ * @bits: log2 of the number of @buckets
+ * @topics: number of entries in @buckets
+ * @subscriptions: number of subscriptions of all members
+ * @searches: number of searches for subscribers
+ * @prefixes: number of prefixes of each length
+ */
+struct topic_table {
+	struct cds_hlist_head *buckets;
+	unsigned int bits;
+	unsigned int topics;
+	unsigned int subscriptions;
+	__u64 searches;
+	unsigned int prefixes[DMRING_TOPIC_MAX + 1];
+};
+
 #define OFFER_BUCKETS	256U
 
 /**
@@ -107,6 +127,8 @@ struct snapshot {
  * @caps: last capability; calls_lock
  * @status_lock: protects all statuses; nests inside rings_lock
  * @statuses: members that have a status, sorted by ID; status_lock
+ * @topics_lock: protects all subscriptions; nests inside rings_lock
+ * @topics: topics_lock
  * @name: invariant
  */
 struct process_ring {
@@ -123,14 +145,27 @@ struct process_ring {
 	__u64 caps;
 	pthread_mutex_t status_lock;
 	struct cds_list_head statuses;
+	pthread_mutex_t topics_lock;
+	struct topic_table topics;
 	char name[DMRING_NAME_SIZE];
 };
 
-/* The last send, if it was a request that failed with -EAGAIN; otherwise @service is empty */
-struct blocked_request {
+/**
+ * struct blocked_send - the last send, if it failed with -EAGAIN and was not for all members
+ * @type: DMRING_REC_REQUEST, DMRING_REC_TOPIC, or 0 for none
+ * @len: as in struct packet
+ * @flags: request: DMRING_REQUEST_*
+ * @service: request: the service
+ * @topic_len: message: length of @topic
+ * @topic: message: the topic
+ */
+struct blocked_send {
+	__u16 type;
 	size_t len;
 	__u32 flags;
 	char service[DMRING_NAME_SIZE];
+	__u8 topic_len;
+	__u8 topic[DMRING_TOPIC_MAX];
 };
 
 /**
@@ -143,7 +178,9 @@ struct blocked_request {
  * @building: the open reservation
  * @sent: number of accepted messages; other threads may read it
  * @unsubmitted: messages were committed, but their receivers have not been woken
- * @blocked: the request that a wait for space is for, if any
+ * @audience: the result of the last search for subscribers, or NULL; private, and has no @members
+ * @audience_size: capacity of @audience
+ * @blocked: the request or message that a wait for space is for, if any
  * @space_fd: eventfd for waits for space, -1 until first needed
  *
  * Send side of any member:
@@ -176,6 +213,10 @@ struct blocked_request {
  * Protected by the ring's status_lock:
  * @with_status: node in the ring's statuses, or empty
  * @status: this member's status
+ *
+ * Protected by the ring's topics_lock:
+ * @subscriptions: list of this member's subscriptions
+ * @found_in: the last search that found this member, so that it gets a message only once
  */
 struct process_member {
 	struct dmring r;
@@ -188,7 +229,9 @@ struct process_member {
 	__u64 sent;
 	bool unsubmitted;
 	int space_fd;
-	struct blocked_request blocked;
+	struct snapshot *audience;
+	size_t audience_size;
+	struct blocked_send blocked;
 
 	alignas(SIDE_ALIGN) __u64 load;
 	struct cds_wfcq_tail tail;
@@ -215,6 +258,9 @@ struct process_member {
 
 	struct cds_list_head with_status;
 	struct dmring_member_status status;
+
+	struct cds_list_head subscriptions;
+	__u64 found_in;
 };
 
 static inline struct process_member *process_member(struct dmring *r)
@@ -281,6 +327,9 @@ bool dmring_process_take_space(struct process_member *m, __u64 bytes);
 void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry, struct packet *p,
 			    bool own);
 void dmring_process_wake_senders(struct process_ring *ring);
+/* Queue @p for all receivers of @s, or for none. On success, the receivers own @p. */
+int dmring_process_deliver(struct process_member *from, struct snapshot *s, struct packet *p);
+bool dmring_process_all_have_space(struct process_member *from, struct snapshot *s, size_t len);
 bool dmring_process_has_space(struct process_member *from, size_t len);
 int dmring_process_reserve(struct dmring *r, size_t len, void **buf);
 int dmring_process_commit(struct dmring *r, size_t len);
@@ -307,6 +356,20 @@ int dmring_process_wake(struct dmring *r);
 int dmring_process_event(struct dmring *r, struct dmring_ev *ev);
 int dmring_process_until(struct dmring *r);
 int dmring_process_wait_reply(struct dmring *r, struct dmring_response *a);
+
+/* subscriptions.c */
+int dmring_process_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+/* On detach: end the member's subscriptions */
+void dmring_process_unsubscribe_all(struct process_member *m);
+/* Fill and return from->audience with the receivers of a message; NULL without memory */
+struct snapshot *dmring_process_audience_locked(struct process_member *from, const __u8 *topic,
+						size_t len);
+
+/* publish.c */
+int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			   size_t len);
+/* Whether the blocked message would now be accepted, or fail immediately */
+bool dmring_process_can_publish(struct process_member *m);
 
 /* call.c */
 int dmring_process_offer(struct dmring *r, const char *service, bool end, __u32 *handle);

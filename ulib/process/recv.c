@@ -93,7 +93,11 @@ static void describe(const struct process_member *m, const struct queue_entry *e
 	msg->type = p->type;
 	msg->own = m->r.flags & DMRING_OWN && entry->own;
 	msg->pos = m->pos;
-	if (p->type == DMRING_REC_REQUEST || p->type == DMRING_REC_REPLY)
+	if (p->type == DMRING_REC_DATA)
+		return;
+	if (p->type == DMRING_REC_TOPIC)
+		dmring_take_topic(msg);
+	else if (p->type != DMRING_REC_EVENT)
 		describe_unicast(unicast(p), msg);
 }
 
@@ -186,8 +190,9 @@ static bool ready(struct process_member *m, unsigned int what, size_t n)
 		return true;
 	if (!(what & DMRING_WAIT_WRITE))
 		return false;
-	return m->blocked.service[0] ? dmring_process_can_request(m) :
-				       dmring_process_has_space(m, n);
+	if (m->blocked.type == DMRING_REC_TOPIC)
+		return dmring_process_can_publish(m);
+	return m->blocked.type ? dmring_process_can_request(m) : dmring_process_has_space(m, n);
 }
 
 /* Request a wake-up; the caller then checks its condition once more before it sleeps. */

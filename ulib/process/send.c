@@ -18,7 +18,7 @@ void dmring_process_put_packet(struct packet *p)
 	if (__atomic_sub_fetch(&p->refs, 1, __ATOMIC_ACQ_REL))
 		return;
 	free(p->entries);
-	if (p->type == DMRING_REC_DATA) {
+	if (p->type == DMRING_REC_DATA || p->type == DMRING_REC_TOPIC) {
 		free(p);
 		return;
 	}
@@ -138,7 +138,7 @@ static void append(struct process_member *from, struct snapshot *s, struct packe
  * The sender holds a reference while it appends, because the first readers may release the packet
  * before the last one has received it.
  */
-static int deliver(struct process_member *from, struct snapshot *s, struct packet *p)
+int dmring_process_deliver(struct process_member *from, struct snapshot *s, struct packet *p)
 {
 	size_t i, n = 0;
 	int ret;
@@ -158,13 +158,12 @@ static int deliver(struct process_member *from, struct snapshot *s, struct packe
 	return 0;
 }
 
-bool dmring_process_has_space(struct process_member *from, size_t len)
+inline bool dmring_process_all_have_space(struct process_member *from, struct snapshot *s,
+					  size_t len)
 {
-	struct snapshot *s;
 	bool space = true;
 	size_t i;
 
-	s = get_members(from->ring);
 	for (i = 0; space && i < s->receivers; i++) {
 		if (skips(from, s->m[i]))
 			continue;
@@ -172,6 +171,14 @@ bool dmring_process_has_space(struct process_member *from, size_t len)
 		if (!space)
 			dmring_process_kick(s->m[i]);
 	}
+	return space;
+}
+
+bool dmring_process_has_space(struct process_member *from, size_t len)
+{
+	struct snapshot *s = get_members(from->ring);
+	bool space = dmring_process_all_have_space(from, s, len);
+
 	put_members(from->ring, s);
 	return space;
 }
@@ -184,7 +191,7 @@ int dmring_process_reserve(struct dmring *r, size_t len, void **buf)
 	if (len > DMRING_MSG_MAX)
 		return dmring_fail(-EMSGSIZE, "a message of %zu bytes is too large (at most %u)",
 				   len, DMRING_MSG_MAX);
-	m->blocked.service[0] = '\0';
+	m->blocked.type = 0;
 	if (!dmring_process_has_space(m, len))
 		return -EAGAIN;
 	p = malloc(sizeof(*p) + len);
@@ -205,7 +212,7 @@ int dmring_process_commit(struct dmring *r, size_t len)
 
 	m->building->len = len;
 	s = get_members(m->ring);
-	ret = deliver(m, s, m->building);
+	ret = dmring_process_deliver(m, s, m->building);
 	put_members(m->ring, s);
 	if (ret)
 		return ret;

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: process scope: sending messages with a topic
+ *
+ * The search for subscribers and the delivery share one hold of topics_lock. So no message arrives
+ * after dmring_unsubscribe() has returned, and all subscribers see one order.
+ *
+ * Threads: a member's send side. Memory ordering: see the top of process.c.
+ */
+#define _LGPL_SOURCE
+#include <errno.h>
+#include <stdlib.h>
+
+#include "process.h"
+
+static int no_memory(void)
+{
+	return dmring_fail(-ENOMEM, "cannot publish the message: out of memory");
+}
+
+static struct packet *new_packet(const void *topic, size_t topic_len, const void *data, size_t len)
+{
+	size_t head = DMRING_TOPIC_HEAD(topic_len);
+	struct packet *p = malloc(sizeof(*p) + head + len);
+
+	if (!p)
+		return NULL;
+	*p = (struct packet){ .refs = 1, .len = head + len, .type = DMRING_REC_TOPIC };
+	dmring_put_topic(p->data, topic, topic_len);
+	if (len)
+		memcpy(p->data + head, data, len);
+	return p;
+}
+
+/* This does not wait for a submit, which would have to visit every member to find the readers. */
+static void wake_audience(const struct snapshot *audience)
+{
+	size_t i;
+
+	full_fence();
+	for (i = 0; i < audience->receivers; i++)
+		dmring_process_signal(audience->m[i]);
+}
+
+/* The read-side section keeps the subscribers alive, so they are woken outside the lock. */
+static int deliver_to_subscribers(struct process_member *m, const void *topic, size_t topic_len,
+				  struct packet *p)
+{
+	struct snapshot *members = get_members(m->ring), *audience;
+	int ret;
+
+	pthread_mutex_lock(&m->ring->topics_lock);
+	audience = dmring_process_audience_locked(m, topic, topic_len);
+	ret = audience ? dmring_process_deliver(m, audience, p) : no_memory();
+	pthread_mutex_unlock(&m->ring->topics_lock);
+	if (!ret)
+		wake_audience(audience);
+	put_members(m->ring, members);
+	return ret;
+}
+
+static void record_blocked(struct blocked_send *b, const void *topic, size_t topic_len, size_t len)
+{
+	b->type = DMRING_REC_TOPIC;
+	b->len = DMRING_TOPIC_HEAD(topic_len) + len;
+	b->topic_len = topic_len;
+	memcpy(b->topic, topic, topic_len);
+}
+
+int dmring_process_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			   size_t len)
+{
+	struct packet *p = new_packet(topic, topic_len, data, len);
+	struct process_member *m = process_member(r);
+	int ret;
+
+	m->blocked.type = 0;
+	if (!p)
+		return no_memory();
+	ret = deliver_to_subscribers(m, topic, topic_len, p);
+	if (ret == -EAGAIN)
+		record_blocked(&m->blocked, topic, topic_len, len);
+	if (ret)
+		dmring_process_put_packet(p);
+	else
+		store_relaxed(&m->sent, m->sent + 1);
+	return ret;
+}
+
+bool dmring_process_can_publish(struct process_member *m)
+{
+	struct snapshot *audience;
+	bool may;
+
+	pthread_mutex_lock(&m->ring->topics_lock);
+	audience = dmring_process_audience_locked(m, m->blocked.topic, m->blocked.topic_len);
+	may = !audience || dmring_process_all_have_space(m, audience, m->blocked.len);
+	pthread_mutex_unlock(&m->ring->topics_lock);
+	return may;
+}

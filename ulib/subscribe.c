@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: subscriptions on a kernel ring
+ *
+ * Threads: any thread may subscribe. The areas are mapped before the first subscription, so the
+ * receive side finds them when it sees a message.
+ */
+#include <errno.h>
+#include <string.h>
+#include <sys/ioctl.h>
+
+#include "stream.h"
+
+int dmring_check_topics(const struct dmring_member *k)
+{
+	__u32 protocol = load_relaxed(&k->s.group->protocol);
+
+	if (protocol >= DMRING_TOPIC_PROTOCOL)
+		return 0;
+	if (!protocol)
+		return dmring_fail(-EOPNOTSUPP,
+				   "the kernel module is too old for topics; update it");
+	return dmring_fail(-EOPNOTSUPP,
+			   "a host of ring \"%s\" is too old for topics (protocol version %u); upgrade it",
+			   k->s.a.name, protocol);
+}
+
+static int ioctl_subscribe(struct dmring_member *k, const void *topic, size_t len, __u32 flags)
+{
+	struct dmring_ioc_subscribe s = { .flags = flags, .len = len };
+
+	if (len)
+		memcpy(s.topic, topic, len);
+	return ioctl(k->s.fd, DMRING_IOC_SUBSCRIBE, &s) ? dmring_ioctl_error(k, s.why) : 0;
+}
+
+int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
+{
+	struct dmring_member *k = dmring_member(r);
+	bool mapped = load_acquire(&k->s.wanted);
+	int ret = mapped && flags & DMRING_SUBSCRIBE_END ? 0 : dmring_check_topics(k);
+
+	if (!ret && !mapped)
+		ret = ioctl_subscribe(k, NULL, 0, DMRING_SUBSCRIBE_PREPARE) ?:
+		      dmring_slot_map_topics(&k->s);
+	return ret ?: ioctl_subscribe(k, topic, len, flags);
+}

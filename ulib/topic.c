@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: public functions for topics, common to both scopes
+ *
+ * Threads: see dmring.h. This file takes no locks.
+ */
+#include <errno.h>
+
+#include "clock.h"
+#include "internal.h"
+
+static int check_topic(struct dmring *r, const void *topic, size_t len, bool prefix)
+{
+	int ret = dmring_api_enter(r);
+
+	if (ret)
+		return ret;
+	if (len > DMRING_TOPIC_MAX)
+		return dmring_fail(-ENAMETOOLONG, "a topic of %zu bytes is too long (at most %u)",
+				   len, DMRING_TOPIC_MAX);
+	if (len ? !topic : !prefix)
+		return dmring_fail(-EINVAL, "the topic is empty");
+	return 0;
+}
+
+static int check_size(struct dmring *r, size_t topic_len, size_t len)
+{
+	size_t head = DMRING_TOPIC_HEAD(topic_len), max = r->ops->max_msg(r);
+
+	if (head <= max && len <= max - head)
+		return 0;
+	return dmring_fail(-EMSGSIZE,
+			   "a message of %zu bytes is too large: the ring's maximum is %zu, and the topic takes %zu",
+			   len, max, head);
+}
+
+int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+		   size_t len)
+{
+	int ret = check_topic(r, topic, topic_len, false);
+
+	if (!ret)
+		ret = check_size(r, topic_len, len);
+	if (!ret)
+		ret = dmring_send_begin(r);
+	if (ret)
+		return ret;
+	ret = r->ops->publish(r, topic, topic_len, data, len);
+	dmring_send_end(r);
+	return ret || r->flags & DMRING_BATCH ? ret : dmring_doorbell(r);
+}
+
+int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+			size_t len, int timeout_ms)
+{
+	int ret = dmring_publish(r, topic, topic_len, data, len);
+	__u64 end = ret == -EAGAIN && timeout_ms >= 0 ? now_ns() + timeout_ms * 1000000ULL : 0;
+
+	while (ret == -EAGAIN) {
+		ret = dmring_wait(r, DMRING_WAIT_WRITE, 0, left_ms(end));
+		if (!ret)
+			ret = dmring_publish(r, topic, topic_len, data, len);
+		if (ret == -EAGAIN && !left_ms(end))
+			return -ETIMEDOUT;
+	}
+	return ret;
+}
+
+static int change(struct dmring *r, const void *topic, size_t len, unsigned int flags, bool end)
+{
+	int ret = check_topic(r, topic, len, flags & DMRING_PREFIX);
+
+	if (ret)
+		return ret;
+	if (flags & ~DMRING_PREFIX)
+		return dmring_fail(-EINVAL, "unknown flags %#x", flags & ~DMRING_PREFIX);
+	if (r->flags & DMRING_SEND_ONLY)
+		return dmring_fail(-EOPNOTSUPP, "a send-only member cannot subscribe");
+	return r->ops->subscribe(r, topic, len, flags | (end ? DMRING_SUBSCRIBE_END : 0));
+}
+
+int dmring_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
+{
+	return change(r, topic, len, flags, false);
+}
+
+int dmring_unsubscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
+{
+	return change(r, topic, len, flags, true);
+}
+
+const char *dmring_topic(const struct dmring_msg *m, size_t *len)
+{
+	*len = m->type == DMRING_REC_DATA ? m->service : 0;
+	return *len ? (const char *)m->data - DMRING_TOPIC_HEAD(*len) + 1 : NULL;
+}
