@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Tests of the Python package in process scope: messages, requests, errors, asyncio. KTAP."""
+"""Tests of the Python package in process scope: messages, topics, requests, asyncio. KTAP."""
 import asyncio
 import contextlib
 import errno
@@ -46,6 +46,37 @@ def messages() -> None:
         assert failed.errno == errno.EINVAL
     else:
         raise AssertionError("a closed ring accepted a message")
+
+
+def errno_of(function, *args, **options) -> int:
+    """Return the errno that the call raises, or 0"""
+    try:
+        function(*args, **options)
+    except OSError as failed:
+        return failed.errno
+    return 0
+
+
+def topics() -> None:
+    """exact topics, prefixes, binary topics and their errors"""
+    with dmring.Ring("t", process=True) as a, dmring.Ring("t", process=True) as b:
+        a.subscribe("é")
+        a.subscribe(b"\0", prefix=True)
+        b.publish("é".encode(), b"1")
+        b.publish("éé", b"unwanted")
+        b.publish(bytearray(b"\0\xff\0"), memoryview(b"2345").cast("I"))
+        b.send(b"6")
+        assert errno_of(a.subscribe, "é") == errno.EEXIST
+        assert errno_of(a.unsubscribe, "é", prefix=True) == errno.ENOENT
+        assert errno_of(b.publish, "", b"") == errno.EINVAL
+        assert errno_of(b.publish, "é" * 128, b"") == errno.ENAMETOOLONG
+        a.unsubscribe(b"\0", prefix=True)
+        b.publish(b"\0", b"late")
+        data = dmring.Kind.DATA
+        assert [(m.topic, m) for m in iter(lambda: a.next(0), None)] == [
+            ("é".encode(), dmring.Message(data, b"1")),
+            (b"\0\xff\0", dmring.Message(data, b"2345")), (None, dmring.Message(data, b"6"))]
+        assert [b.next(0), b.next(0)] == [dmring.Message(data, b"6"), None]
 
 
 def requests() -> None:
@@ -125,6 +156,27 @@ async def _stream() -> None:
         await task
 
 
+async def _topics() -> None:
+    count = 3000        # more than the queues can hold
+
+    async def talk(ring: aio.Ring) -> None:
+        for i in range(count):
+            await ring.publish("other", b"unwanted")
+            await ring.publish(f"n/{i}", b"%d" % i)
+
+    with aio.Ring("at", process=True) as reader, \
+            aio.Ring("at", process=True, messages=False) as sender:
+        reader.subscribe("n/", prefix=True)
+        task = asyncio.create_task(talk(sender))
+        got = []
+        async for message in reader:
+            got.append((message.topic, message.data))
+            if len(got) == count:
+                reader.close()
+        await task
+        assert got == [(b"n/%d" % i, b"%d" % i) for i in range(count)]
+
+
 async def _unread() -> None:
     """A server that never reads its broadcast messages"""
     async def echo(data: bytes) -> bytes:
@@ -156,6 +208,11 @@ def asyncio_messages() -> None:
     asyncio.run(asyncio.wait_for(_stream(), 60))
 
 
+def asyncio_topics() -> None:
+    """asyncio: a subscriber gets its topics in order, and the publisher waits for it"""
+    asyncio.run(asyncio.wait_for(_topics(), 60))
+
+
 def signals() -> None:
     """no thread of the library takes a signal that the program blocks later"""
     with dmring.Ring("signals", process=True):
@@ -167,7 +224,8 @@ def signals() -> None:
 
 def main() -> int:
     """Run all tests"""
-    tests = [messages, requests, asyncio_requests, asyncio_messages, asyncio_unread, signals]
+    tests = [messages, topics, requests, asyncio_requests, asyncio_messages, asyncio_topics,
+             asyncio_unread, signals]
     failed = 0
     print(f"KTAP version 1\n1..{len(tests)}")
     for i, test in enumerate(tests, 1):

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-// Tests of dmring.hpp: handles, allocation-free messages, requests and errors
+// Tests of dmring.hpp: handles, allocation-free messages, topics, requests and errors
 #include <cstdlib>
 #include <new>
 #include <thread>
@@ -62,6 +62,33 @@ static void test_messages()
 	CHECK(allocated == before);
 }
 
+static void test_topics()
+{
+	dmring_opts one_message = opts(0);
+
+	one_message.queue_len = 1;
+	dmr::ring rx("topics", one_message), tx("topics", opts(DMRING_SEND_ONLY));
+	const std::string_view binary("a\0b", 3);
+
+	rx.subscribe("a", DMRING_PREFIX);
+	tx.publish("b", "unwanted");
+	tx.publish(binary, "one");
+	CHECK(!tx.try_publish("a", "full"));
+	dmr::message m = rx.next(dmr::milliseconds(0));
+	CHECK(m && m.is_data() && m.topic() == binary && m.text() == "one");
+	rx.unsubscribe("a", DMRING_PREFIX);
+	CHECK(tx.try_publish("a", "late") && !rx.next(dmr::milliseconds(0)));
+	tx.send("plain");
+	m = rx.next();
+	CHECK(m.topic().empty() && m.text() == "plain");
+	try {
+		rx.unsubscribe("a");
+		CHECK(!"unsubscribed");
+	} catch (const dmr::error &e) {
+		CHECK(e.code().value() == ENOENT);
+	}
+}
+
 static void test_requests()
 {
 	const char *const services[] = { "twice", nullptr };
@@ -108,6 +135,7 @@ int main()
 {
 	static const ktap_test tests[] = {
 		{ "C++: messages need no allocation", test_messages },
+		{ "C++: topics", test_topics },
 		{ "C++: requests, and wake() stops the server", test_requests },
 		{ "C++: errors are thrown with their message", test_errors },
 	};

@@ -11,7 +11,8 @@
  * allocates nothing. Expected outcomes (a receive timeout, a full buffer) are return values. All
  * other failures throw dmr::error: code() is the errno and what() the error message.
  *
- * Threads: one sender and one receiver per handle, as in dmring.h. Any thread may call wake().
+ * Threads: one sender and one receiver per handle, as in dmring.h. Any thread may call wake(),
+ * subscribe() and unsubscribe().
  */
 #ifndef DMRING_HPP
 #define DMRING_HPP
@@ -48,6 +49,15 @@ public:
 	/* All fields of struct dmring_msg */
 	const dmring_msg *operator->() const { return m_; }
 	std::string_view text() const { return {static_cast<const char *>(m_->data), m_->len}; }
+
+	/* Empty if the message has no topic */
+	std::string_view topic() const
+	{
+		std::size_t len;
+		const char *name = dmring_topic(m_, &len);
+
+		return {name, len};
+	}
 
 	bool is_data() const { return m_->type == DMRING_REC_DATA; }
 	bool is_request() const { return m_->type == DMRING_REC_REQUEST; }
@@ -100,6 +110,32 @@ public:
 	[[nodiscard]] bool try_send(std::string_view data)
 	{
 		return done(dmring_send(get(), data.data(), data.size()));
+	}
+
+	/* Like send(), but only the subscribers of @topic receive the message */
+	void publish(std::string_view topic, std::string_view data, milliseconds timeout = for_ever)
+	{
+		check(dmring_publish_wait(get(), topic.data(), topic.size(), data.data(),
+					  data.size(), ms(timeout)));
+	}
+
+	/* Returns false if the send buffer is full */
+	[[nodiscard]] bool try_publish(std::string_view topic, std::string_view data)
+	{
+		return done(dmring_publish(get(), topic.data(), topic.size(), data.data(),
+					   data.size()));
+	}
+
+	/* @flags: 0 or DMRING_PREFIX. Throws EEXIST if the subscription exists */
+	void subscribe(std::string_view topic, unsigned int flags = 0)
+	{
+		check(dmring_subscribe(get(), topic.data(), topic.size(), flags));
+	}
+
+	/* Takes the arguments of subscribe(). Throws ENOENT if the subscription does not exist */
+	void unsubscribe(std::string_view topic, unsigned int flags = 0)
+	{
+		check(dmring_unsubscribe(get(), topic.data(), topic.size(), flags));
 	}
 
 	/* Returns the next message of any type; an empty one after a timeout, wake() or a signal */

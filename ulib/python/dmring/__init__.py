@@ -3,8 +3,8 @@
 
 Ring and Table are the blocking interface. Give each thread its own Ring; threads may share a
 Table. aio.Ring and aio.Table are for asyncio.
-Payloads are bytes. Timeouts are in seconds, and None waits forever. Failures raise
-OSError with the library's error message; timeouts raise TimeoutError.
+Payloads and topics are bytes; a str topic is encoded as UTF-8. Timeouts are in seconds, and None
+waits forever. Failures raise OSError with the library's error message; timeouts raise TimeoutError.
 """
 from dmring.errors import (ConditionFailed, HistoryLost, LockLost, NoSuchKey, OutcomeUnknown,
                            TableError, Unavailable)

@@ -15,7 +15,8 @@ from typing import Any, AsyncIterator, Awaitable, Callable, Iterable, Optional, 
 
 from dmring._lib import ffi, lib
 from dmring.aio_table import Lock, Table, Watch
-from dmring.ring import Data, Kind, Member, Message, check, failure, milliseconds
+from dmring.ring import (Data, Kind, Member, Message, Topic, check, failure, milliseconds,
+                         sized_buffer)
 
 __all__ = ["Handler", "Lock", "Ring", "Table", "Watch"]
 
@@ -87,6 +88,12 @@ class Ring(Member):
         """Broadcast to all members, waiting for buffer space if necessary"""
         await asyncio.wait_for(self._retry_when_full(
             lambda: lib.dmring_send(self._r, ffi.from_buffer(data), len(data))), timeout)
+
+    async def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None) -> None:
+        """Send to the subscribers of the topic, waiting for buffer space if necessary"""
+        await asyncio.wait_for(self._retry_when_full(
+            lambda: lib.dmring_publish(self._r, *sized_buffer(topic), *sized_buffer(data))),
+            timeout)
 
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
                    idempotent: bool = False) -> bytes:

@@ -11,6 +11,7 @@ from typing import Any, Iterable, Iterator, NamedTuple, Optional, Type, TypeVar,
 from dmring._lib import ffi, lib
 
 Data = Union[bytes, bytearray, memoryview]
+Topic = Union[str, Data]
 Self = TypeVar("Self", bound="Member")
 NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
 
@@ -43,11 +44,25 @@ class Message(NamedTuple):
     error: int = 0
     own: bool = False
 
+    @property
+    def topic(self) -> Optional[bytes]:
+        """None unless the message was sent with publish()"""
+        return None
+
     def event(self) -> Event:
         """Decode a message of kind EVENT"""
         e = ffi.cast("struct dmring_ev *", ffi.from_buffer(self.data))
         text = ffi.string(lib.dmring_event_str(e.what)).decode()
         return Event(text, e.what, e.reason, e.node, e.arg, e.arg2)
+
+
+class TopicMessage(Message):
+    """Keeps the topic outside the tuple, because programs unpack seven fields"""
+    _topic: bytes
+
+    @property
+    def topic(self) -> bytes:
+        return self._topic
 
 
 def failure(err: int, text: str = "") -> OSError:
@@ -67,6 +82,12 @@ def check(result: int) -> int:
 def milliseconds(seconds: Optional[float]) -> int:
     """Convert a timeout to the library's milliseconds, rounding up"""
     return -1 if seconds is None else max(0, -int(-seconds * 1000 // 1))
+
+
+def sized_buffer(data: Topic) -> tuple[Any, int]:
+    """Convert a topic or a payload to the library's two arguments; a str becomes UTF-8"""
+    buffer = ffi.from_buffer(data.encode() if isinstance(data, str) else data)
+    return buffer, len(buffer)
 
 
 class Member:
@@ -91,6 +112,7 @@ class Member:
         check(lib.dmring_attach(handle, name.encode(), opts))
         self._r = handle[0]
         self._next = ffi.new("const struct dmring_msg **")
+        self._topic_len = ffi.new("size_t *")
         for service in services:
             self.offer(service)
 
@@ -99,6 +121,20 @@ class Member:
         number = ffi.new("uint32_t *")
         check(lib.dmring_offer(self._r, service.encode(), number))
         return int(number[0])
+
+    def subscribe(self, topic: Topic, *, prefix: bool = False) -> None:
+        """Receive the topic from now on; with prefix=True, all topics that start with it.
+
+        Any thread may call this. Raises FileExistsError if the subscription exists."""
+        check(lib.dmring_subscribe(self._r, *sized_buffer(topic),
+                                   lib.DMRING_PREFIX if prefix else 0))
+
+    def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
+        """End the subscription with the same arguments, or raise FileNotFoundError.
+
+        Messages that have arrived stay readable."""
+        check(lib.dmring_unsubscribe(self._r, *sized_buffer(topic),
+                                     lib.DMRING_PREFIX if prefix else 0))
 
     def has_quorum(self) -> bool:
         """Return False if the other hosts may have continued without this one"""
@@ -131,11 +167,18 @@ class Member:
         result = lib.dmring_next(self._r, self._next, timeout_ms)
         if result:
             return result, None
-        m = self._next[0]
-        message = Message(Kind(m.type), bytes(ffi.buffer(m.data, m.len)), m.ref, m.service,
-                          m.flags, -m.error, bool(m.own))
+        message = self._copy(self._next[0])
         result = lib.dmring_release(self._r)
         return result, None if result else message
+
+    def _copy(self, m: Any) -> Message:
+        kind, data = Kind(m.type), bytes(ffi.buffer(m.data, m.len))
+        # In a message, service belongs to dmring_topic().
+        if kind != Kind.DATA or not m.service:
+            return Message(kind, data, m.ref, m.service, m.flags, -m.error, bool(m.own))
+        message = TopicMessage(kind, data, own=bool(m.own))
+        message._topic = ffi.unpack(lib.dmring_topic(m, self._topic_len), self._topic_len[0])
+        return message
 
 
 class Ring(Member):
@@ -147,6 +190,14 @@ class Ring(Member):
         while result == -errno.EINTR:       # retry after Python's signal handler has run
             result = lib.dmring_send_wait(self._r, ffi.from_buffer(data), len(data),
                                           milliseconds(timeout))
+        check(result)
+
+    def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None) -> None:
+        """Send to the subscribers of the topic, waiting for buffer space if necessary"""
+        result = -errno.EINTR
+        while result == -errno.EINTR:
+            result = lib.dmring_publish_wait(self._r, *sized_buffer(topic), *sized_buffer(data),
+                                             milliseconds(timeout))
         check(result)
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
