@@ -19,6 +19,7 @@ const struct object objects_all[] = {
 	OBJECT(host),
 	OBJECT(health, .flags = health_flags),
 	OBJECT(ports, .flags = ports_flags),
+	OBJECT(topic),
 	OBJECT(service),
 	OBJECT(status),
 	OBJECT(monitor),

@@ -12,6 +12,7 @@ extern const struct verb peer_verbs[];
 extern const struct verb member_verbs[];
 extern const struct verb proxy_verbs[];
 extern const struct verb view_verbs[];
+extern const struct verb topic_verbs[];
 extern const struct verb service_verbs[];
 extern const struct verb status_verbs[];
 extern const struct verb monitor_verbs[];

@@ -10,6 +10,9 @@ _ringctl_expand()
 	case $1 in
 	NAME) ringctl proxy show "${netns[@]}" | sed -n 's/^ring \([^ ]*\).*/\1/p' ;;
 	SERVICE) ringctl service show "${netns[@]}" | awk 'NR > 1 { print $2 }' | sort -u ;;
+	# Only topics that need no quoting: other users choose them.
+	TOPIC | PREFIX) ringctl topic show "${netns[@]}" |
+		awk 'NR > 1 && NF == 4 && $4 !~ /[^[:alnum:]_.:\/@+,-]/ { print $4 }' | sort -u ;;
 	DEVICE) ip -brief link show type wireguard | cut -d' ' -f1 ;;
 	NETNS) ip netns list | cut -d' ' -f1 ;;
 	NETNS=*) netns=(--netns "${1#*=}") ;;

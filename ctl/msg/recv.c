@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ringctl recv: printing broadcasts, or the requests to a service
+ * ringctl recv: printing broadcasts, the messages of topics, or the requests to a service
  */
 #include <errno.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <dmring.h>
 
@@ -16,27 +17,43 @@
 #include "common/client/stall-notice.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
+#include "topic-text.h"
+
+#define SKIP_AT_ONCE	1024	/* messages without a topic between checks of the timeout */
+
+struct subscription {
+	const char *topic;
+	unsigned int flags;
+};
 
 /**
  * struct receiver - options and state of "recv"
  * @ring: name of the ring
  * @r: ring handle
  * @buf: buffer for one message
+ * @subs: topics and prefixes; has space for one per argument
+ * @sub_count: entries used in @subs
  * @service: service to offer, NULL to receive broadcasts
  * @limit: exit after this many messages
  * @timeout: idle timeout in ns, negative for no limit
  * @raw: add no newline
+ * @label: print the topic before each message
  * @count: messages printed so far
+ * @skipped: messages without a topic that print_pending() has passed
  */
 struct receiver {
 	const char *ring;
 	struct dmring *r;
 	char *buf;
+	struct subscription *subs;
+	size_t sub_count;
 	const char *service;
 	__u64 limit;
 	__s64 timeout;
 	bool raw;
+	bool label;
 	__u64 count;
+	unsigned int skipped;
 };
 
 static bool is_done(const struct receiver *rc)
@@ -68,6 +85,39 @@ static int print_message(struct receiver *rc)
 	else if (len == -EOVERFLOW)
 		report_gap(rc);
 	return len < 0 && len != -EOVERFLOW ? (int)len : 0;
+}
+
+/* Like dmring_recv(), and copies the topic. A message without a topic is not copied. */
+static ssize_t copy_with_topic(struct receiver *rc, char *topic, size_t *topic_len)
+{
+	struct dmring_msg m;
+	int err = dmring_peek(rc->r, &m), released;
+	const char *from = err ? NULL : dmring_topic(&m, topic_len);
+
+	if (from) {
+		memcpy(topic, from, *topic_len);
+		memcpy(rc->buf, m.data, m.len);
+	}
+	released = dmring_release(rc->r);	/* also releases skipped events */
+	return err ?: released ?: (ssize_t)m.len;
+}
+
+static int print_subscribed(struct receiver *rc)
+{
+	char topic[DMRING_TOPIC_MAX], text[TOPIC_TEXT_SIZE];
+	size_t topic_len = 0;
+	ssize_t len = copy_with_topic(rc, topic, &topic_len);
+
+	if (len == -EOVERFLOW)
+		report_gap(rc);
+	if (len < 0)
+		return len == -EOVERFLOW ? 0 : (int)len;
+	if (!topic_len)
+		return ++rc->skipped < SKIP_AT_ONCE ? 0 : -EAGAIN;
+	if (rc->label)
+		printf("%s\t", topic_escape(text, topic, topic_len));
+	print(rc, rc->buf, len);
+	return 0;
 }
 
 /* The reply is empty. It only reports whether the request was printed. */
@@ -120,8 +170,10 @@ static int print_pending(struct receiver *rc)
 {
 	int ret = 0;
 
+	rc->skipped = 0;
 	while (!ret && !is_done(rc))
-		ret = rc->service ? print_request(rc) : print_message(rc);
+		ret = rc->service ? print_request(rc) :
+		      rc->sub_count ? print_subscribed(rc) : print_message(rc);
 	return ret == -EAGAIN ? 0 : ret;
 }
 
@@ -166,6 +218,20 @@ static __u32 attach_flags(const struct receiver *rc)
 	return rc->service ? DMRING_SEND_ONLY | DMRING_CALLS : 0;
 }
 
+/* A topic may be given twice. */
+static int subscribe(const struct receiver *rc)
+{
+	const struct subscription *s;
+	int ret;
+
+	for (s = rc->subs; s < rc->subs + rc->sub_count; s++) {
+		ret = dmring_subscribe(rc->r, s->topic, strlen(s->topic), s->flags);
+		if (ret && ret != -EEXIST)
+			return ret;
+	}
+	return 0;
+}
+
 static int recv_ring(struct receiver *rc)
 {
 	__s64 deadline = stop_deadline(rc->timeout);
@@ -173,14 +239,30 @@ static int recv_ring(struct receiver *rc)
 
 	if (client_attach_until(&rc->r, rc->ring, attach_flags(rc), deadline))
 		return STATUS_FAILED;
-	ret = rc->service ? dmring_offer(rc->r, rc->service, NULL) : 0;
-	status = ret ? client_rejected("offering the service", ret) :
+	ret = rc->service ? dmring_offer(rc->r, rc->service, NULL) : subscribe(rc);
+	status = ret ? client_rejected(rc->service ? "offering the service" : "subscribing", ret) :
 		       recv_status(rc, receive(rc, deadline));
 	dmring_detach(rc->r);
 	return status;
 }
 
+/* @d->bit: the flags for dmring_subscribe() */
+static int take_topic(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct receiver *rc = to;
+	const char *topic;
+
+	if (args_require(w, &topic, "\"%s\" needs a value", d->name) ||
+	    topic_check(w, topic, d->bit & DMRING_PREFIX))
+		return STATUS_USAGE;
+	rc->subs[rc->sub_count++] = (struct subscription){ topic, d->bit };
+	return STATUS_OK;
+}
+
 static const struct arg_spec recv_options[] = {
+	ARG("topic", take_topic, 0, .value = "TOPIC", .repeats = true),
+	ARG("prefix", take_topic, 0, .value = "PREFIX", .repeats = true, .bit = DMRING_PREFIX),
+	ARG("label", args_set_true, offsetof(struct receiver, label)),
 	ARG("service", args_set_text, offsetof(struct receiver, service), .value = "SERVICE"),
 	ARG("count", args_set_u64, offsetof(struct receiver, limit)),
 	ARG("timeout", args_set_seconds, offsetof(struct receiver, timeout)),
@@ -188,24 +270,39 @@ static const struct arg_spec recv_options[] = {
 	{ }
 };
 
+static int parse(struct args *w, struct receiver *rc)
+{
+	if (args_ring(w, &rc->ring) || args_parse(w, recv_options, rc))
+		return STATUS_USAGE;
+	if (rc->sub_count && rc->service)
+		return args_error(w, "\"%s\" cannot be combined with \"service\"",
+				  rc->subs->flags ? "prefix" : "topic");
+	if (rc->label && !rc->sub_count)
+		return args_error(w, "\"label\" needs \"topic\" or \"prefix\"");
+	return STATUS_OK;
+}
+
 static int recv_run(struct args *w)
 {
 	struct receiver rc = { .limit = UINT64_MAX, .timeout = -1 };
 	int status;
 
-	if (args_ring(w, &rc.ring) || args_parse(w, recv_options, &rc))
-		return STATUS_USAGE;
 	rc.buf = malloc(DMRING_MSG_MAX);
-	if (!rc.buf)
-		return log_err("cannot allocate the receive buffer: out of memory");
-	stop_catch();
-	stop_with_reader();
-	status = recv_ring(&rc);
+	rc.subs = calloc(w->argc + 1, sizeof(*rc.subs));
+	status = rc.buf && rc.subs ? parse(w, &rc) :
+				     log_err("cannot allocate the receive buffer: out of memory");
+	if (!status) {
+		stop_catch();
+		stop_with_reader();
+		status = recv_ring(&rc);
+	}
+	free(rc.subs);
 	free(rc.buf);
 	return status;
 }
 
 const struct verb recv_verbs[] = {
-	VERB(NULL, "NAME", recv_run, .options = recv_options),
+	VERB(NULL, "NAME", recv_run, .options = recv_options,
+	     .note = "with topic or prefix, only those messages; label prints each one's topic"),
 	{ }
 };

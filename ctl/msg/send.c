@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ringctl send: broadcasts, and one-way requests to a service
+ * ringctl send: broadcasts, messages with a topic, and one-way requests to a service
  */
 #include <errno.h>
 #include <stdbool.h>
@@ -17,6 +17,7 @@
 #include "common/client/stall-notice.h"
 #include "common/util/signals.h"
 #include "lines.h"
+#include "topic-text.h"
 
 #define DOORBELL	64	/* generated messages per dmring_submit() */
 #define NOT_GIVEN	UINT64_MAX
@@ -27,6 +28,7 @@
 /**
  * struct sender - options and state of "send"
  * @r: ring handle
+ * @topic: topic of the messages, or NULL
  * @service: destination, NULL for a broadcast
  * @each: send to every member that offers @service
  * @count: number of messages to generate, or NOT_GIVEN
@@ -35,6 +37,7 @@
  */
 struct sender {
 	struct dmring *r;
+	const char *topic;
 	const char *service;
 	bool each;
 	__u64 count;
@@ -49,7 +52,10 @@ static const char *unit(const struct sender *s)
 
 static size_t max_size(const struct sender *s)
 {
-	return s->service ? DMRING_DIRECT_MAX : dmring_max_msg(s->r);
+	size_t head = s->topic ? DMRING_TOPIC_HEAD(strlen(s->topic)) : 0;
+	size_t max = s->service ? DMRING_DIRECT_MAX : dmring_max_msg(s->r);
+
+	return max > head ? max - head : 0;
 }
 
 /* ---- broadcasts ---- */
@@ -68,15 +74,21 @@ static int try_broadcast(struct dmring *r, const void *data, size_t len)
 	return dmring_commit(r, len);
 }
 
-static int broadcast(struct dmring *r, const void *data, size_t len)
+static int publish(const struct sender *s, const void *data, size_t len, int ms)
 {
-	int ret = try_broadcast(r, data, len);
+	return dmring_publish_wait(s->r, s->topic, strlen(s->topic), data, len, ms);
+}
+
+static int broadcast(const struct sender *s, const void *data, size_t len)
+{
+	int ret = s->topic ? publish(s, data, len, 0) : try_broadcast(s->r, data, len);
 
 	while (ret == -EAGAIN || ret == -ETIMEDOUT || ret == -EINTR) {
 		if (stop_requested())
 			return -EINTR;
 		stall_notice_check(true);
-		ret = dmring_send_wait(r, data, len, CLIENT_SLICE_MS);
+		ret = s->topic ? publish(s, data, len, CLIENT_SLICE_MS) :
+				 dmring_send_wait(s->r, data, len, CLIENT_SLICE_MS);
 	}
 	stall_notice_reset();
 	return ret;
@@ -154,12 +166,12 @@ static int await_failures(struct sender *s)
 
 static int send_one(struct sender *s, const void *data, size_t len, __u64 number)
 {
-	return s->service ? request(s, data, len, number) : broadcast(s->r, data, len);
+	return s->service ? request(s, data, len, number) : broadcast(s, data, len);
 }
 
 static int send_failed(struct sender *s, int ret)
 {
-	if (ret == -EINVAL || ret == -ENAMETOOLONG)
+	if (ret == -EINVAL || ret == -ENAMETOOLONG || (s->topic && ret == -EOPNOTSUPP))
 		return client_rejected("sending", ret);
 	return client_failed(s->r, "sending", ret);
 }
@@ -279,13 +291,14 @@ static int finish(struct sender *s, int status)
 	if (!status && ret)
 		status = send_failed(s, ret);
 	if (!status && dmring_rejected(s->r))
-		status = log_err("the ring rejected %llu messages", (__u64)dmring_rejected(s->r));
+		status = log_err("the ring rejected %llu messages%s", (__u64)dmring_rejected(s->r),
+				 s->topic ? "; a host may be too old for topics" : "");
 	return !status && s->undelivered ? STATUS_FAILED : status;
 }
 
 static int send_ring(struct sender *s, const char *name)
 {
-	__u32 flags = s->service ? DMRING_CALLS | DMRING_EVENTS : 0;
+	__u32 flags = s->service ? DMRING_CALLS | DMRING_EVENTS : s->topic ? DMRING_BATCH : 0;
 	int status;
 
 	stop_catch();
@@ -298,6 +311,7 @@ static int send_ring(struct sender *s, const char *name)
 }
 
 static const struct arg_spec send_options[] = {
+	ARG("topic", args_set_text, offsetof(struct sender, topic), .value = "TOPIC"),
 	ARG("service", args_set_text, offsetof(struct sender, service), .value = "SERVICE"),
 	ARG("each", args_set_true, offsetof(struct sender, each)),
 	ARG("count", args_set_u64, offsetof(struct sender, count)),
@@ -320,6 +334,10 @@ static int send_run(struct args *w)
 					     "\"count\" needs \"size\"");
 	if (s.each && !s.service)
 		return args_error(w, "\"each\" needs \"service\"");
+	if (s.topic && s.service)
+		return args_error(w, "\"topic\" cannot be combined with \"service\"");
+	if (s.topic && topic_check(w, s.topic, false))
+		return STATUS_USAGE;
 	return send_ring(&s, name);
 }
 

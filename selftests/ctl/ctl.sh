@@ -9,7 +9,7 @@
 #   10.9.0.1:5000      <-------------   10.9.0.2:5000
 #           a0 ------------------------- b0   (veth)
 #
-# Usage: ctl.sh [streams]. With "streams", only streams.sh runs.
+# Usage: ctl.sh [streams|topics]. With an argument, only streams.sh or topics.sh runs.
 
 set -u
 # shellcheck source=../lib/netlink.sh
@@ -213,6 +213,11 @@ if [ "${1:-}" = streams ]; then
 	clean_up_and_finish
 	exit
 fi
+if [ "${1:-}" = topics ]; then
+	. selftests/ctl/topics.sh
+	clean_up_and_finish
+	exit
+fi
 
 # --- usage errors: status 2, and the message names the argument ---
 
@@ -375,7 +380,7 @@ rejected 'needs "listen"' add r "${network[@]}" node 1
 rejected 'TLS.*"insecure"' \
 	add r scope network node 1 listen 127.0.0.1:5000
 for what in "ring del" "ring show" "ring wait" "ring set" "peer show" "member show" "proxy show" \
-		"view show" "service show" "status" "recv" "send"; do
+		"view show" "topic show" "service show" "status" "recv" "send"; do
 	# shellcheck disable=SC2086 # split into arguments
 	reports 1 "$no_ring" ringctl $what r
 done
@@ -1081,5 +1086,6 @@ holds "monitor: a member ID is reused only after its leave event" \
 ip netns del a
 ip netns del b
 
+. selftests/ctl/topics.sh
 . selftests/ctl/streams.sh
 clean_up_and_finish

@@ -188,7 +188,7 @@ run 0 "(clean up)" ringctl ring del f
 # shellcheck disable=SC2016 # for the inner shell
 run 0 "completion: skips flags, and offers ring names" bash -c '. ctl/ringctl.bash
 	COMP_WORDS=(ringctl -j recv -p s "") COMP_CWORD=5
-	_ringctl && [ "${COMPREPLY[*]}" = "service count timeout raw" ] &&
+	_ringctl && [ "${COMPREPLY[*]}" = "topic prefix label service count timeout raw" ] &&
 	COMP_WORDS=(ringctl ring -s show "") COMP_CWORD=4 && _ringctl && [ "${COMPREPLY[*]}" = s ]'
 ip netns add c
 ringctl -n c ring add inner

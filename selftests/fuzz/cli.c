@@ -9,6 +9,7 @@
  * Covers: common/netlink/ring-list.c common/util/trusted-path.c ctl/msg/lines.c
  * Covers: ulib/table/ring/netlink.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
+ * Links: ctl/topic.c ctl/msg/topic-text.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c ulib/error.c
  */
 #include <arpa/inet.h>
@@ -47,7 +48,7 @@
 /* The objects of ringctl that only talk to the kernel */
 const struct object objects_all[] = {
 	OBJECT(ring), OBJECT(peer), OBJECT(member), OBJECT(proxy), OBJECT(view), OBJECT(service),
-	OBJECT(status), OBJECT(monitor), { }
+	OBJECT(status), OBJECT(monitor), OBJECT(topic), { }
 };
 
 const struct out_field ringd_status_fields[] = { OUT("leader", NULL, 0), { } };
