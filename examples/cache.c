@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Cache invalidation with pub/sub
+ * Cache invalidation with a topic
  *
  *   cache RING DIR   read the commands "get KEY" and "set KEY VALUE" from stdin, one per line
  *
  * The values are files in DIR, which all hosts share. Setting a key invalidates it in all caches.
+ * Invalidations have their own topic, so the ring's other members do not receive them.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -12,6 +13,8 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 #include <dmring.h>
+
+#define TOPIC "cache.invalidate"
 
 static struct { char key[32], value[96]; } cache[1024];
 
@@ -36,7 +39,7 @@ static const char *get(const char *key)
 	return strcmp(cache[at].key, key) ? "" : cache[at].value;
 }
 
-/* Write the file before broadcasting the invalidation, so that other caches read the new value. */
+/* Write the file before publishing the invalidation, so that other caches read the new value. */
 static void set(struct dmring *ring, const char *key, const char *value)
 {
 	FILE *f = fopen(key, "w");
@@ -44,8 +47,8 @@ static void set(struct dmring *ring, const char *key, const char *value)
 	if (!f || fputs(value, f) < 0 || fclose(f))
 		perror(key);
 	cache[hash(key)].key[0] = '\0';
-	if (dmring_send_wait(ring, key, strlen(key) + 1, -1))	/* invalidate() reconnects */
-		fprintf(stderr, "%s\n", dmring_why());
+	if (dmring_publish_wait(ring, TOPIC, strlen(TOPIC), key, strlen(key) + 1, -1))
+		fprintf(stderr, "%s\n", dmring_why());	/* invalidate() reconnects */
 }
 
 static struct dmring *join(const char *name, int epoll)
@@ -54,8 +57,13 @@ static struct dmring *join(const char *name, int epoll)
 	struct epoll_event ev = { .events = EPOLLIN };
 	struct dmring *ring;
 
-	for (; dmring_attach(&ring, name, &opts); sleep(1))
+	while (dmring_attach(&ring, name, &opts) ||
+	       dmring_subscribe(ring, TOPIC, strlen(TOPIC), 0)) {
 		fprintf(stderr, "%s\n", dmring_why());
+		if (ring)
+			dmring_detach(ring);
+		sleep(1);
+	}
 	memset(cache, 0, sizeof(cache));	/* invalidations may have been missed */
 	epoll_ctl(epoll, EPOLL_CTL_ADD, dmring_fd(ring), &ev);
 	return ring;
@@ -65,10 +73,12 @@ static struct dmring *join(const char *name, int epoll)
 static struct dmring *invalidate(struct dmring *ring, const char *name, int epoll)
 {
 	const struct dmring_msg *m;
+	size_t len;
 	int ret;
 
 	while (!(ret = dmring_next(ring, &m, 0)))
-		cache[hash(m->data)].key[0] = '\0';
+		if (dmring_topic(m, &len))	/* messages without a topic arrive too */
+			cache[hash(m->data)].key[0] = '\0';
 	if (ret == -ETIMEDOUT)
 		return ring;
 	dmring_detach(ring);	/* evicted, or messages were skipped */

@@ -87,7 +87,7 @@ t_cache() {
 	for h in 1 2 3; do
 		fed_member $h cache$h "$examples/cache" r "$dir"
 	done
-	until_true 20 members_are 1 r 1 || bad 'no cache on host 1'
+	until_true 20 has_topic 1 cache.invalidate || bad 'the cache has not subscribed'
 	for key in a b c d e f g h; do
 		send_input cache1 "set $key 1"
 	done
@@ -106,6 +106,9 @@ t_cache() {
 	ask_all 2 cache2 cache3 cache4
 	rm -r "$dir"
 }
+
+# has_topic HOST TOPIC
+has_topic() { on "$1" ringctl topic show r | has_line " $2\$"; }
 
 # ask_all VALUE NAME…: wait until each cache returns VALUE for every key
 ask_all() {
