@@ -208,6 +208,10 @@ attribute-sets:
         name: reservation
         type: nest
         nested-attributes: reservation
+      -
+        name: topic
+        type: nest
+        nested-attributes: topic
   -
     name: ring
     name-prefix: dmring-a-ring-
@@ -728,6 +732,26 @@ attribute-sets:
         type: u32
         doc: Requests being served, as last announced.
   -
+    name: topic
+    name-prefix: dmring-a-topic-
+    enum-name: dmring-attr-topic
+    attributes:
+      -
+        name: ring
+        type: string
+      -
+        name: name
+        type: binary
+        doc: The topic, up to 255 bytes. This and the following attributes appear only in replies.
+      -
+        name: prefix
+        type: flag
+        doc: The name is a prefix.
+      -
+        name: members
+        type: u32
+        doc: Number of subscribers on this host.
+  -
     name: reservation
     name-prefix: dmring-a-reservation-
     enum-name: dmring-attr-reservation
@@ -1190,6 +1214,15 @@ operations:
           attributes: [ reservation ]
         reply:
           attributes: [ reservation ]
+    -
+      name: topic-get
+      doc: Show the subscriptions on this host, in the rings that the caller owns or administers.
+      attribute-set: dmring
+      dump:
+        request:
+          attributes: [ topic ]
+        reply:
+          attributes: [ topic ]
 
 mcast-groups:
   list:
