@@ -6,6 +6,7 @@
 #define CASE_REPEATS	(1U << 0)	/* all attempts share one set-up, which is faster */
 #define CASE_KVMALLOC	(1U << 1)	/* also try two failures in a row; see fault_plan() */
 #define CASE_THREAD	(1U << 2)	/* the failures hit the thread of ring "a" on host 0 */
+#define CASE_AREA	(1U << 3)	/* a new mappable area of the member outlasts a failure */
 
 /**
  * struct sweep_case - an operation in one state. The three texts are programs.

@@ -87,6 +87,16 @@ void snapshot_take(struct snapshot *s, unsigned int host)
 	}
 }
 
+void snapshot_ignore_member_memory(struct snapshot *s)
+{
+	unsigned int i;
+
+	for (i = 0; i < s->count; i++)
+		if (s->values[i].object == DMRING_A_MEMBER &&
+		    s->values[i].attr == DMRING_A_MEMBER_MEM)
+			s->values[i].value = 0;
+}
+
 static bool same_place(const struct snapshot_value *a, const struct snapshot_value *b)
 {
 	return a->object == b->object && a->attr == b->attr && a->inner == b->inner;

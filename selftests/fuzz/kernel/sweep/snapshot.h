@@ -20,6 +20,7 @@ struct snapshot {
 };
 
 void snapshot_take(struct snapshot *s, unsigned int host);
+void snapshot_ignore_member_memory(struct snapshot *s);
 /* Returns a description of the first difference, valid until the next call; or NULL. */
 const char *snapshot_compare(const struct snapshot *before, const struct snapshot *after);
 

@@ -96,6 +96,10 @@ static enum outcome inject_into_call(struct sweep *w, unsigned int nth, bool twi
 		return BROKEN;
 	}
 	snapshot_take(&after, ARG(s, HOST));
+	if (w->c->flags & CASE_AREA) {
+		snapshot_ignore_member_memory(&before);
+		snapshot_ignore_member_memory(&after);
+	}
 	return recover(s, ret, snapshot_compare(&before, &after)) ? FAILED : BROKEN;
 }
 
