@@ -315,10 +315,11 @@ static int ring_publish(struct dmring *r, const void *topic, size_t topic_len, c
 	int ret = dmring_check_topics(k);
 	void *buf = NULL;
 
-	if (!ret && in_cost(head + len) > k->s.a.in_size)
+	if (ret)
+		return ret;
+	if (in_cost(head + len) > k->s.a.in_size)
 		return publish_big(k, topic, topic_len, data, len);
-	if (!ret)
-		ret = ring_reserve(r, head + len, &buf);
+	ret = ring_reserve(r, head + len, &buf);
 	if (ret)
 		return ret;
 	dmring_put_topic(buf, topic, topic_len);
