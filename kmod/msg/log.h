@@ -13,6 +13,7 @@
 struct dmring_tally {
 	u32 view;
 	u64 count;
+	u64 topics;
 };
 
 /* Positions are protected by the ring's lock, as is @unicasts, set once; the rest is invariant. */

@@ -103,10 +103,11 @@ void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 	const struct dmring_rec *rec = dmring_log_at(&ring->log, e->at, false);
 	struct dmring_topics *t = ring->topics;
 	u8 name[DMRING_TOPIC_MAX];
-	u32 n, len = t ? read_topic(&ring->log, rec, name) : 0;
+	u32 n, len = read_topic(&ring->log, rec, name);
 	bool any;
 
-	if (!len)
+	ring->log.next_tally.topics += !!len;
+	if (!len || !t)
 		return;
 	/* every unread entry has a record in the log, so this one is free */
 	t->index[t->next & (ring->log.entries - 1)] = (struct dmring_topic_entry){
@@ -119,6 +120,15 @@ void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 	rcu_read_unlock();
 	dmring_retain_set_unread(&ring->core.retain, no, any);
 	t->next += any;
+}
+
+u64 dmring_topics_position(const struct dmring_member *m, u32 view)
+{
+	const struct dmring_subscriber *s = m->subscriber;
+
+	if (!s || view > s->start.view)
+		return 0;
+	return view == s->start.view ? s->start.topics : DMRING_POSITION_PAST;
 }
 
 /*

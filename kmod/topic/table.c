@@ -207,6 +207,8 @@ static int link(struct dmring_subscription *sub, char *why)
 		list_add_tail(&sub->topic_node, &sub->topic->subscriptions);
 		list_add_tail(&sub->member_node, &sub->subscriber->subscriptions);
 		count(sub, 1);
+		if (!sub->subscriber->start.view)
+			sub->subscriber->start = m->ring->log.next_tally;
 	}
 	dmring_ring_unlock(m->ring);
 	return err;

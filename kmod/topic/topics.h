@@ -32,6 +32,7 @@ struct dmring_subscriber {
 	size_t cost;			/* bytes; at most @credit */
 	struct list_head behind_node;	/* in topics->behind */
 	struct dmring_wanted wanted;
+	struct dmring_tally start;	/* at the first subscription; all zeros before it */
 };
 
 /* A topic or prefix with at least one subscription. Written under topics->lock. */
@@ -130,6 +131,8 @@ void dmring_topics_deliver(struct dmring_ring *ring, u64 no);
 void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget);
 /* Has @s reached its topic_kick? If so, the request is cleared. */
 bool dmring_topics_kick_reached(struct dmring_subscriber *s);
+/* @topics of struct dmring_position, for @m in @view */
+u64 dmring_topics_position(const struct dmring_member *m, u32 view);
 /* @m is leaving, and pins nothing any more. */
 void dmring_topics_left(struct dmring_member *m);
 

@@ -88,6 +88,28 @@ TEST_F(topics, changes_apply_from_the_call_on)
 	EXPECT_STREQ("a:1 a:2 a:3", arrived(other));
 }
 
+TEST_F(topics, position_counts_up_to_the_first_subscription)
+{
+	struct dmring *late = attach_to(self->name, 0);
+	struct dmring_position p;
+
+	/* nobody on the ring has subscribed yet */
+	publish_each("a", "b");
+	ASSERT_EQ(0, subscribe(self->sub, "", DMRING_PREFIX));
+	publish_each("c");
+	ASSERT_EQ(0, dmring_position_get(late, 0, &p));
+	EXPECT_EQ(0, p.topics);
+	ASSERT_EQ(0, subscribe(late, "", DMRING_PREFIX));
+	ASSERT_EQ(0, subscribe(self->sub, "d", 0));
+	ASSERT_EQ(0, dmring_position_get(late, 0, &p));
+	EXPECT_EQ(3, p.topics);
+	EXPECT_EQ(0, p.count);
+	ASSERT_EQ(0, dmring_position_get(self->sub, 0, &p));
+	EXPECT_EQ(2, p.topics);
+	ASSERT_EQ(0, dmring_position_get(self->sub, p.view + 1, &p));
+	EXPECT_EQ(0, p.topics);
+}
+
 /* The raw interface of released programs: neither the index nor the descriptor shows anything. */
 TEST_F(topics, other_members_see_no_change)
 {

@@ -913,17 +913,26 @@ struct dmring_ioc_statuses {
  *         has its own. With total and safe it is 0 unless @view is installed and its hosts have
  *         connected
  * @count: out: messages (DMRING_REC_DATA) of @view that were delivered before the member attached
- * @reserved: zero, or the call fails with -EINVAL
+ * @topics: out: messages with a topic of @view that were delivered before the member's first
+ *          subscription, or DMRING_POSITION_PAST if @view had ended by then. 0 if the member has
+ *          never subscribed
+ * @reserved: zero on input, or the call fails with -EINVAL
  *
  * A member that counts messages from here, and from 0 at each DMRING_EV_VIEW, gives each message
- * the same number as all other members with that @epoch, on any host.
+ * the same number as all other members with that @epoch, on any host. Messages with a topic are
+ * counted separately, from @topics. That needs the empty prefix as the first subscription.
  */
 struct dmring_position {
 	__u32 view;
 	__u32 epoch;
 	__u64 count;
-	__u64 reserved[2];
+	__extension__ union {
+		__u64 topics;
+		__u64 reserved[2];
+	};
 };
+
+#define DMRING_POSITION_PAST	(~0ULL)
 
 /*
  * DETACH leaves the ring; accepted messages are still delivered. SUBMIT is the doorbell: it makes
