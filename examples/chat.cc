@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A chat in C++. "chat RING NAME" sends each line of stdin to all other members, on all hosts.
+// A chat in C++. "chat RING NAME [ROOM]" sends each line of stdin to the others in that room, on
+// all hosts. A room is a topic, which web/chat.html uses too.
 #include <cstdlib>
 #include <iostream>
 #include <thread>
@@ -7,11 +8,11 @@
 #include <dmring.hpp>
 
 // Runs in a second thread: one thread may send while another one reads
-static void send_input(dmr::ring &ring, const std::string &name)
+static void send_input(dmr::ring &ring, const std::string &topic, const std::string &name)
 {
 	try {
 		for (std::string line; std::getline(std::cin, line);)
-			ring.send(name + ": " + line);
+			ring.publish(topic, name + ": " + line);
 		ring.wake();
 	} catch (const dmr::error &e) {
 		std::cerr << e.what() << '\n';
@@ -20,15 +21,16 @@ static void send_input(dmr::ring &ring, const std::string &name)
 
 int main(int argc, char **argv)
 {
-	if (argc != 3) {
-		std::cerr << "usage: chat RING NAME\n";
+	if (argc != 3 && argc != 4) {
+		std::cerr << "usage: chat RING NAME [ROOM]\n";
 		return 2;
 	}
 	try {
+		std::string topic = std::string("chat.") + (argc == 4 ? argv[3] : "lobby");
 		dmr::ring ring(argv[1], DMRING_NO_ECHO);
-		std::thread keyboard(send_input, std::ref(ring), argv[2]);
 
-		keyboard.detach();
+		ring.subscribe(topic);
+		std::thread(send_input, std::ref(ring), topic, argv[2]).detach();
 		while (dmr::message m = ring.next())
 			std::cout << m.text() << std::endl;
 		return 0;

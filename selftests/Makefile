@@ -94,7 +94,7 @@ demo:
 demo-web:
 	$(call prepare,web)
 	$(MAKE) -C selftests/ringapp
-	$(MAKE) -C examples hello
+	$(MAKE) -C examples chat
 	selftests/ringapp/run 3 demo build/demo-web
 
 vm:
@@ -171,6 +171,10 @@ bench-web:
 	$(MAKE) -C selftests/ringapp
 	$(loaded) -- selftests/bench/web
 
+bench-redis:
+	$(call prepare,bench)
+	selftests/bench/redis
+
 bench-tables:
 	$(call prepare,bench-tables)
 	selftests/bench/tables
@@ -204,10 +208,11 @@ help:
 	  make soak-tables     100,000 transactions with faults (COMMITS=, ORDER=, SEED=); 20 power cuts (RUNS=)
 	  make bench           benchmarks against sockets, ZeroMQ, iceoryx, Redis and others
 	  make bench-web       ringapp against nginx, with wrk
+	  make bench-redis     the Redis gateway against a Redis server, on three guests
 	  make bench-tables    table reads and locks, and commits against etcd
 	T
 
 .PHONY: for-guests programs test-programs kmod-debug check check-all check-rest check-kernels check-compat check-install \
 	kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
-	fuzz coverage bench bench-web bench-tables clean help
+	fuzz coverage bench bench-web bench-redis bench-tables clean help

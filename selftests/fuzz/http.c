@@ -11,18 +11,19 @@
  * and its arguments. A text ends with "|", and "~" in it stands for NUL.
  *
  * Covers: services/ringapp/routes.c services/ringapp/base/part.c services/ringapp/table/ops.c
- * Covers: services/ringapp/table/table.c services/ringapp/gateway/[bef]*.c
+ * Covers: services/ringapp/table/table.c services/ringapp/gateway/f*.c
  * Covers: services/ringapp/table/query.c services/ringapp/table/job.c
  * Covers: services/ringapp/table/lock.c services/ringapp/table/stream.c
- * Covers: services/ringapp/gateway/page*.c services/ringapp/gateway/stream.c
+ * Covers: services/ringapp/messages/[a-z]*.c services/ringapp/base/topic-map.c
  * Covers: services/ringapp/http/access.c services/ringapp/http/head.c services/ringapp/http/httpd.c
  * Covers: services/ringapp/backend/confine.c services/ringapp/backend/exchange.c
  * Covers: services/ringapp/backend/upstream.c
  * Links: services/ringapp/table/[a-z]*.c services/ringapp/base/counters.c
  * Links: services/ringapp/base/service-name.c services/ringapp/http/request.c
  * Links: services/ringapp/http/sse.c services/ringapp/http/permission.c
+ * Links: services/ringapp/server/rights.c
  * Links: services/ringapp/gateway/call.c services/ringapp/gateway/outcome.c
- * Links: services/ringapp/gateway/post.c services/ringapp/backend/dial.c
+ * Links: services/ringapp/backend/dial.c
  * Links: services/ringapp/backend/libcurl.c services/ringapp/backend/transfer.c
  * Links: common/proto/entries.c common/proto/json-parse.c common/proto/table-json.c
  * Links: common/netlink/format.c common/cli/verb.c common/cli/args.c common/util/[a-z]*.c
@@ -41,9 +42,9 @@
 #include "base/part.h"
 #include "base/status.h"
 #include "gateway/call.h"
-#include "gateway/stream.h"
 #include "http/head.h"
 #include "http/httpd.h"
+#include "messages/stream.h"
 #include "services/ringapp/routes.h"
 #include "fuzz.h"
 #include "mock-alarm.h"
@@ -326,6 +327,22 @@ static int guarded(int result)
 	return result;
 }
 
+int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
+		   size_t len)
+{
+	free(fuzz_copy(topic, topic_len));
+	free(fuzz_copy(data, len));
+	return 0;
+}
+
+/* The topic precedes the data. */
+const char *dmring_topic(const struct dmring_msg *m, size_t *len)
+{
+	*len = m->service;
+	return *len ? (const char *)m->data - *len : NULL;
+}
+
+int dmring_subscribe(struct dmring *r, const void *t, size_t len, unsigned int flags) { return 0; }
 int dmring_send(struct dmring *r, const void *data, size_t len) { return guarded(0); }
 int dmring_commit(struct dmring *r, size_t len) { return 0; }
 int dmring_submit(struct dmring *r) { return 0; }
@@ -521,7 +538,7 @@ void metrics_respond(struct request *req) { respond_empty(req, guarded(MHD_HTTP_
 void peer_identify(struct peer_user *user, int fd, bool groups) { user->kind = PEER_REMOTE; }
 bool peer_is_in_group(const struct peer_user *user, gid_t gid) { return false; }
 void peer_forget(struct peer_user *user) { }
-void listen_close(int fd) { abort(); }
+void listen_close(struct listener *l) { abort(); }
 void health_failed(const char *reason) { }
 char *listener_check(int fd, double opened) { return NULL; }
 const char *ringapp_opts_at_socket(void) { return strchr(ringapp_opts.at, '/'); }
@@ -750,6 +767,19 @@ static void op_message(struct fuzz_input *in)
 	broadcast(&(struct dmring_msg){ .type = DMRING_REC_DATA, .data = s->str, .len = s->len });
 }
 
+/* Arguments: a digit with the length of the topic, and a text that starts with the topic */
+static void op_publish(struct fuzz_input *in)
+{
+	size_t len = fuzz_byte(in) % 16;
+	g_autoptr(GString) s = text(in);
+
+	if (len <= s->len)
+		broadcast(&(struct dmring_msg){
+			.type = DMRING_REC_DATA, .data = s->str + len, .len = s->len - len,
+			.service = len,
+		});
+}
+
 /* Arguments: the number of the view, and its flags */
 static void op_view(struct fuzz_input *in)
 {
@@ -787,6 +817,7 @@ static void (*const ops[FUZZ_OPS])(struct fuzz_input *in) = {
 	[FUZZ_OP('c')] = op_client,
 	[FUZZ_OP('f')] = op_commit_fails,
 	[FUZZ_OP('m')] = op_message,
+	[FUZZ_OP('p')] = op_publish,
 	[FUZZ_OP('q')] = op_request,
 	[FUZZ_OP('r')] = op_reply,
 	[FUZZ_OP('t')] = op_table_event,
@@ -830,7 +861,7 @@ static void run(const uint8_t *data, size_t size, __u64 random)
 			  memchr(data, '%', size);
 	ringapp_opts.token = mock.flags & TOKEN ? "secret" : NULL;
 	ringapp_opts.token_file = ringapp_opts.token;
-	ringapp_opts.addr.len = mock.flags & TCP ? sizeof(struct sockaddr_in) : 0;
+	ringapp_opts.http.addr.len = mock.flags & TCP ? sizeof(struct sockaddr_in) : 0;
 	member_attach(&sidecar, ringapp_opts.ring);
 	for (int steps = STEPS; in.size && steps;) {
 		uint8_t op = FUZZ_OP(fuzz_byte(&in));
@@ -855,6 +886,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
 	static const char page[] = "0c0GET /r?page HTTP/1.0\nAccept: text/event-stream\n\n|";
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	static struct listener listener;
 
 	signal(SIGPIPE, SIG_IGN);
 	world.now = 1;
@@ -863,9 +895,10 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	/* The kernel picks an unused abstract name. */
 	FUZZ_ASSERT(!bind(fd, (void *)&world.gateway, sizeof(sa_family_t)) && !listen(fd, STEPS));
 	FUZZ_ASSERT(!getsockname(fd, (void *)&world.gateway, &world.gateway_len));
-	ringapp_opts.listen = "";
+	ringapp_opts.http.name = "";
+	listener.fd = fd;
 	ev_set_invoke_pending_cb(EV_DEFAULT, invoke_pending);
-	FUZZ_ASSERT(!transfer_setup() && !httpd_start(fd, routes_dispatch));
+	FUZZ_ASSERT(!transfer_setup() && !httpd_start(&listener, routes_dispatch));
 	stream_init();
 	run((const uint8_t *)page, strlen(page), 1000);
 	return 0;

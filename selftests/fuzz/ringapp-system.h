@@ -35,7 +35,7 @@ static struct {
 	int other;		/* /dev/null */
 	dev_t device_number;
 	int held;		/* descriptors that the monitor may keep */
-	bool unlinked;
+	bool unlinked[2];	/* the sockets of "listen" and "redis" */
 	double now;
 	struct ev_io *watcher;	/* the last one that was started */
 	struct json_object *events;
@@ -150,10 +150,13 @@ int __wrap_stat(const char *path, struct stat *st)
 
 int __wrap_unlink(const char *path)
 {
+	bool redis = path == ringapp_opts.redis.name;
+	const struct endpoint *at = redis ? &ringapp_opts.redis : &ringapp_opts.http;
+
 	if (!mock.active)
 		return __real_unlink(path);
-	FUZZ_ASSERT(!world.unlinked && !ringapp_opts.addr.len && path == ringapp_opts.listen);
-	world.unlinked = true;
+	FUZZ_ASSERT(!world.unlinked[redis] && !at->addr.len && path == at->name);
+	world.unlinked[redis] = true;
 	return result();
 }
 

@@ -14,7 +14,7 @@
  * Covers: services/ringapp/monitor/serve.c services/ringapp/monitor/rings.c
  * Covers: services/ringapp/monitor/program.c services/ringapp/base/status.c
  * Covers: services/ringapp/base/offer-state.c services/ringapp/base/sock-diag.c
- * Covers: services/ringapp/http/peer.c services/ringapp/http/claim.c
+ * Covers: services/ringapp/server/peer.c services/ringapp/server/claim.c
  * Covers: services/ringapp/backend/socket-owner.c
  * Links: services/ringapp/base/counters.c services/ringapp/base/service-name.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c
@@ -31,8 +31,8 @@
 #include "base/service-name.h"
 #include "base/sock-diag.h"
 #include "base/status.h"
-#include "http/claim.h"
-#include "http/peer.h"
+#include "server/claim.h"
+#include "server/peer.h"
 #include "fuzz.h"
 #include "mock-netlink.h"
 #include "ringapp-system.h"
@@ -202,8 +202,10 @@ static void op_open(void)
 {
 	close_result(world.delegate->open_conf());
 	close_result(monitor_connect());
-	if (monitor_is_privileged())
-		monitor_unlink();
+	if (!monitor_is_privileged())
+		return;
+	monitor_unlink(&ringapp_opts.http);
+	monitor_unlink(&ringapp_opts.redis);
 }
 
 static void on_program_exit(int status)
@@ -420,16 +422,17 @@ static void op_claim(void)
 {
 	bool may_fail = mock.countdown;
 	g_autofree char *others = NULL;
+	struct ev_io claim = { };
 	int status;
 
 	mock.has_rival = number() & 1;
 	others = text();
 	mock.text = others;
-	status = claim_take("http://gateway");
+	status = claim_take(&claim, &ringapp_opts.http, "http://gateway");
 	FUZZ_ASSERT(may_fail || !!status == (mock.has_rival && strcmp(ringapp_opts.ring, "rival")));
 	if (!status)
 		ev_invoke(EV_DEFAULT, world.watcher, EV_READ);
-	claim_drop();
+	claim_drop(&claim);
 	mock.claim[0] = '\0';
 }
 
@@ -489,16 +492,22 @@ static void run_ops(struct fuzz_input *in)
 	json_object_array_del_idx(world.events, 0, json_object_array_length(world.events));
 }
 
+static bool is_local(const struct endpoint *at)
+{
+	return !at->addr.len || addr_is_loopback(&at->addr);
+}
+
 /* A gateway is open to other hosts or users only if the command line says so. */
 static void check_options(const struct ringapp_opts *o)
 {
 	FUZZ_ASSERT(*o->ring && strlen(o->ring) < DMRING_NAME_SIZE && !strchr(o->ring, '/'));
-	FUZZ_ASSERT(!o->addr.len || addr_is_loopback(&o->addr) || o->token || o->open);
+	FUZZ_ASSERT((is_local(&o->http) && is_local(&o->redis)) || o->token || o->open);
 	FUZZ_ASSERT(!o->private_gateway || (o->command && (o->token || o->open)));
 	FUZZ_ASSERT(o->token ? *o->token : !o->supervised && !o->token_file);
 	for (const char *at = o->token; at && *at; at++)
 		FUZZ_ASSERT(g_ascii_isgraph(*at));
-	FUZZ_ASSERT(o->service ? o->at && service_may_speak_http(o->service) : !o->at && o->listen);
+	FUZZ_ASSERT(o->service ? o->at && service_may_speak_http(o->service) :
+				 !o->at && (o->http.name || o->redis.name));
 	FUZZ_ASSERT(!o->health || (*o->health == '/' && !strpbrk(o->health, " \r\n")));
 	FUZZ_ASSERT(!o->command || o->command[0]);
 	FUZZ_ASSERT(o->timeout > 0 && o->timeout <= 86400 && o->connections && o->headers >= 4096);

@@ -7,7 +7,7 @@ RINGAPP := $(TOP)/services/ringapp
 
 all: $(PROGS) senders
 
-senders: senders.c $(RINGAPP)/gateway/batch.c $(RINGAPP)/base/counters.c \
+senders: senders.c $(RINGAPP)/messages/batch.c $(RINGAPP)/base/counters.c \
 	$(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \
 		-I$(TOP) -I$(RINGAPP) -I$(TOP)/ulib/include -I$(TOP)/include/uapi -o $@ $^ \

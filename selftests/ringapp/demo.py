@@ -39,7 +39,7 @@ class Demo:
         for page in self.pages:
             until(lambda: self.sent[-1] in page.text("#lines"), "the line in both pages")
             equal(page.text("#lines").splitlines(), self.sent)
-        equal(self.program.output().splitlines(), self.sent)
+        equal(self.program.output().splitlines(), self.sent[1:])
         return f"all three have the same {len(self.sent)} lines"
 
     def page_is_loaded(self):
@@ -56,11 +56,13 @@ class Demo:
         return f"{response.body.decode().strip()}, as {response.getheader('Content-Type')}"
 
     def conversation(self):
-        """two pages and a C program on host 3 talk"""
-        self.program = self.hosts[2].start("stdbuf -oL examples/hello fleet")
-        self.program.prints("hello")
-        self.sent.append("hello")
-        return self.talk("Hello, C. This is the first page.", "And this is the <second> one.")
+        """two pages and a C++ program on host 3 talk"""
+        self.hosts[2].run("mkfifo /run/keyboard")
+        self.program = self.hosts[2].start("examples/chat fleet C++ <>/run/keyboard")
+        self.hosts[2].run("echo hello >/run/keyboard")
+        self.sent.append("C++: hello")
+        until(lambda: self.sent[0] in self.pages[0].text("#lines"), "the program's line")
+        return self.talk("Hello, C++. This is the first page.", "And this is the <second> one.")
 
     def application_dies(self):
         """the application is killed"""
@@ -77,7 +79,7 @@ class Demo:
         self.hosts[0].start("ringapp fleet check-clients").prints("is at")
         self.sent.append("Sent while the gateway was down.")
         self.hosts[0].run(f"kill -STOP {self.gateway.pid}; echo '{self.sent[-1]}' |"
-                          f"ringctl send fleet; kill -9 {self.gateway.pid}")
+                          f"ringctl send fleet topic chat.lobby; kill -9 {self.gateway.pid}")
         self.program.prints(self.sent[-1])
         self.talk()
         return self.talk("The first page is still here.", "So is the second.")
@@ -91,7 +93,7 @@ class Demo:
         assert old["pid"] != self.program.pid
         self.hosts[2].run(f"kill -9 {old['pid']}")
         until(lambda: proxy()["pid"] == self.program.pid, "the election")
-        return "the C program is elected; " + self.talk("Who is the proxy now?", "Nothing is lost.")
+        return "the program is elected; " + self.talk("Who is the proxy now?", "Nothing is lost.")
 
     def screenshots(self):
         """the dashboard shows hosts, services and the pages"""

@@ -12,6 +12,8 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import resp
+
 ROOT = Path(__file__).resolve().parents[2]
 OUT = Path(os.environ["VM_OUT"])
 HERE = "10.77.0.254"
@@ -76,6 +78,12 @@ class Guest:
         process = self.start(f"{before} ringapp listen {self.addr}:{port} {words}")
         process.prints("is at http")
         return Client(self.addr, port, process)
+
+    def redis(self, words="fleet open"):
+        port = next(numbers)
+        process = self.start(f"ringapp {words} redis {self.addr}:{port}")
+        process.prints("is at redis")
+        return resp.Server((self.addr, port), process)
 
 
 class Process:
@@ -175,11 +183,13 @@ class Events:
         assert response.status == 200, response.read()
         self.response = response
         self.id = None
+        self.topic = None  # of the last event, percent-encoded
         self.close = response.close
 
     def next(self):
         """Returns the next event's type and data, or None at the end of the stream."""
         kind, data, end = "message", [], time.monotonic() + TIMEOUT
+        self.topic = None
         for line in self.response:
             assert time.monotonic() < end, "the stream sends only comments"
             name, _, value = line[:-1].decode().partition(": ")
@@ -189,6 +199,8 @@ class Events:
                 kind = value
             elif name == "id":
                 self.id = value
+            elif name == "topic":
+                self.topic = value
             elif line == b"\n" and data:
                 return kind, "\n".join(data)
         return None

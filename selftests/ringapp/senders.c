@@ -6,7 +6,7 @@
  */
 #include <time.h>
 
-#include "gateway/batch.h"
+#include "messages/batch.h"
 #include "../lib/ktap.h"
 
 #define BITS	14

@@ -19,6 +19,7 @@ import pages
 import rig
 import services
 import tables
+import topics
 
 
 def set_up():
@@ -40,7 +41,7 @@ def test_graceful_shutdown(w):
     rig.equal(events.json("end"), {"why": "the gateway is shutting down"})
 
 
-tests = [test for module in (messages, services, access, manager, locks, tables, pages)
+tests = [test for module in (messages, topics, services, access, manager, locks, tables, pages)
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))

@@ -27,6 +27,9 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "ringapp"))
+import resp  # noqa: E402
+
 ROOT = Path(__file__).resolve().parents[2]
 TMP = Path(tempfile.mkdtemp())
 TIMEOUT = 120  # seconds; detects hangs, not slowness
@@ -429,6 +432,58 @@ def test_page_gets_no_reserved_name():
     ringctl(f"service reserve {ring} later user 0")
     assert page.gateway.code("POST", "/RING/later", "password") in (502, 503)
     equal(page.requests, [])
+
+
+def redis_gateway(ring, words, address):
+    process = start(TMP / "ringapp", ring, "redis",
+                    address if isinstance(address, str) else f"{address[0]}:{address[1]}",
+                    *words.split())
+    until(lambda: re.search(" is at (redis|unix):", process.output()) or process.poll() is not None)
+    return resp.Server(address, process)
+
+
+def redis_rights(server, user):
+    """The first word of the reply to each kind of command, on a new connection"""
+    def word(*command):
+        with acting_as(user):
+            client = server.connect()
+        reply = client.call(*command)
+        client.close()
+        return reply.split()[0] if isinstance(reply, resp.Error) else "ok"
+
+    return " ".join(word(*command) for command in (
+        ["PING"], ["PUBLISH", "a", "m"], ["SUBSCRIBE", "a"], ["PSUBSCRIBE", "*"],
+        ["SSUBSCRIBE", "a"], ["PUBSUB", "CHANNELS"]))
+
+
+def test_redis_follows_the_mode():
+    ring = new_ring()
+    for address in (("127.0.0.1", next(numbers)), f"{TMP}/redis"):
+        server = redis_gateway(ring, "check-clients", address)
+        for mode, allowed in (("0660", 0), ("0664", 1), ("0662", 2), ("0666", 6)):
+            ringctl(f"ring set {ring} mode {mode}")
+            equal((mode, redis_rights(server, STRANGER).split()),
+                  (mode, ["ok"] * allowed + ["NOPERM"] * (6 - allowed)))
+        with acting_as(STRANGER):
+            stranger, publisher = server.subscriber("a"), server.connect()
+        with acting_as(MEMBER):
+            member = server.subscriber("a")
+        equal(publisher.call("PUBLISH", "b", "m"), 0)
+        ringctl(f"ring set {ring} mode 0660")
+        assert "needs write permission" in publisher.call("PUBLISH", "a", "forged")
+        equal(stranger.read(), resp.CLOSED)
+        equal(member.call("PING"), [b"pong", b""])
+        assert "warning" not in server.process.output(), server.process.output()
+        server.process.terminate()
+        equal(server.process.wait(), 0)
+    assert not os.path.exists(address)
+    assert "every local user" in redis_gateway(ring, "", ("127.0.0.1", 6379)).process.output()
+
+
+def test_redis_of_a_manager_admits_only_its_user():
+    server = redis_gateway(new_ring("0666"), "-- sleep 1000", ("127.0.0.1", next(numbers)))
+    equal(set(redis_rights(server, STRANGER).split()), {"NOAUTH"})
+    equal(set(redis_rights(server, ADMIN).split()), {"ok"})
 
 
 def set_up():

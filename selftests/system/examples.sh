@@ -137,7 +137,7 @@ t_chat() {
 		fed_member $h chat$h "$examples/chat" r "host$h"
 	done
 	for h in 1 2 3; do
-		until_true 20 members_are $h r 1 || bad "chat did not attach on host $h"
+		until_true 20 has_topic $h chat.lobby || bad "chat did not subscribe on host $h"
 	done
 	for ((i = 1; i <= lines; i++)); do
 		for h in 1 2 3; do

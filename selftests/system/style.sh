@@ -38,7 +38,7 @@ run_checkpatch() {
 
 	{
 		git ls-files -- . ':!selftests' ':!kmod/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"
-		git ls-files selftests/bench/src selftests/bench/table selftests/common
+		git ls-files selftests/bench/src selftests/bench/table selftests/bench/pubsub selftests/common
 	} | grep '\.[ch]$' | xargs "${c[@]}" -f
 	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'CURL(?:M|U|SH|Msg|M?code)?' \
 		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$work/types"
@@ -68,7 +68,7 @@ python() {
 
 	(cd ulib/python && "${mypy[@]}" dmring build_lib.py)
 	"${mypy[@]}" --scripts-are-modules selftests/bench/compare selftests/bench/comparison \
-		selftests/system/{docs,layout} examples/web/shop.py
+		selftests/system/{docs,layout} examples/web/shop.py examples/redis/invalidate.py
 	scripts py python3 | sort -u | xargs flake8 --max-line-length 100
 }
 
@@ -76,6 +76,10 @@ javascript() {
 	local bin=$cache/lint/node_modules/.bin
 	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" services/ringapp/web
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 services/ringapp/web/*.js
+	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" examples/redis selftests/redis
+	# The example imports its packages from beside it.
+	cp examples/redis/*.mjs "$work" && ln -s "$cache/redis-clients/node_modules" "$work" &&
+		(cd "$work" && "$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module nodenext ./*.mjs)
 }
 
 shell() {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Start-up and graceful shutdown of ringapp, the HTTP gateway and sidecar */
+/* Start-up and graceful shutdown of ringapp, the gateway and sidecar */
 #include <signal.h>
 #include <stdio.h>
 
@@ -12,13 +12,12 @@
 #include "base/options.h"
 #include "base/status.h"
 #include "gateway/host.h"
-#include "gateway/stream.h"
 #include "http/httpd.h"
-#include "http/listen.h"
-#include "http/permission.h"
 #include "http/sse.h"
+#include "messages/stream.h"
 #include "monitor/privsep.h"
 #include "monitor/program.h"
+#include "redis/server.h"
 #include "routes.h"
 
 #define SHUTDOWN_POLL_S	0.02
@@ -46,6 +45,7 @@ static void stop_gateway(void)
 {
 	manager_signal(SIGKILL);
 	httpd_drain();
+	redis_stop();
 }
 
 /* Ends the streams on every poll, because a keep-alive connection may have opened a new one. */
@@ -140,20 +140,44 @@ static void catch_signals(void)
 	catch(SIGUSR2, on_other_signal);
 }
 
-/* The address may need privileges. They are dropped before the first client is accepted. */
-static int start_gateway(void)
+static struct listener http = { .at = &ringapp_opts.http }, redis = { .at = &ringapp_opts.redis };
+
+static int open_listener(struct listener *l)
+{
+	if (!l->at->name)
+		return STATUS_OK;
+	if (listen_open(l))
+		return STATUS_FAILED;
+	rights_warn_if_wider(l->at);
+	return STATUS_OK;
+}
+
+static void log_address(const struct listener *l, const char *scheme)
+{
+	g_autofree char *url = listen_url(l, scheme);
+
+	log_info("ring %s is at %s", ringapp_opts.ring, url);
+}
+
+/* The addresses may need privileges. They are dropped before the first client is accepted. */
+static int start_gateways(void)
 {
 	g_autofree char *url = NULL;
-	int fd = status_init() ? -1 : listen_open();
 
-	if (fd < 0)
+	if (((http.at->name || redis.at->name) && status_init()) || open_listener(&http) ||
+	    open_listener(&redis))
 		return STATUS_FAILED;
-	url = listen_url(fd);
-	permission_warn_if_wider();
-	if (privsep_start(url) || httpd_start(fd, routes_dispatch))
+	url = http.at->name ? listen_url(&http, "http") : NULL;
+	if (privsep_start(url) || (url && httpd_start(&http, routes_dispatch)))
 		return STATUS_FAILED;
-	stream_init();
-	log_info("ring %s is at %s", ringapp_opts.ring, url);
+	if (url) {
+		stream_init();
+		log_address(&http, "http");
+	}
+	if (redis.at->name) {
+		redis_start(&redis);
+		log_address(&redis, "redis");
+	}
 	return STATUS_OK;
 }
 
@@ -167,7 +191,7 @@ static int run(void)
 	if (!ev_default_loop(EVBACKEND_EPOLL | EVFLAG_NOENV))
 		return log_err("cannot create the event loop: %m");
 	catch_signals();
-	if (ringapp_opts.listen ? start_gateway() : privsep_start(NULL))
+	if (start_gateways())
 		return STATUS_FAILED;
 	host_serve();
 	if (is_sidecar())

@@ -926,6 +926,7 @@ struct dmring_position {
 	__u32 view;
 	__u32 epoch;
 	__u64 count;
+
 	__extension__ union {
 		__u64 topics;
 		__u64 reserved[2];

@@ -13,7 +13,7 @@ enum monitor_op {
 	MONITOR_DUMP,		/* @value: a DMRING_CMD_*_GET. Returns a file of attributes */
 	MONITOR_OPEN_CONF,	/* returns /etc/dmring.conf */
 	MONITOR_CONNECT,	/* returns a connection to the Unix socket of "at" */
-	MONITOR_UNLINK,		/* remove the Unix socket of "listen" */
+	MONITOR_UNLINK,		/* remove the Unix socket of "listen", or of "redis" if @value */
 	MONITOR_START,		/* start the program */
 	MONITOR_SIGNAL,		/* @value: a signal for the program */
 	MONITOR_RUNS_AS,	/* @value: a user ID. Succeeds if the program has such a process */

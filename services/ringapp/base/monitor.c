@@ -9,7 +9,6 @@
 #include "common/netlink/request.h"
 #include "monitor-msg.h"
 #include "monitor.h"
-#include "options.h"
 
 static struct {
 	GMutex lock;		/* one request at a time on @channel */
@@ -127,12 +126,12 @@ int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*rest
 	return read_dump(fd, fn, arg);
 }
 
-void monitor_unlink(void)
+void monitor_unlink(const struct endpoint *at)
 {
 	if (monitor.privileged)
-		call_for_status(MONITOR_UNLINK, 0);
+		call_for_status(MONITOR_UNLINK, at == &ringapp_opts.redis);
 	else
-		unlink(ringapp_opts.listen);
+		unlink(at->name);
 }
 
 int monitor_connect(void)

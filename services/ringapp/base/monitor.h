@@ -12,6 +12,7 @@
 
 #include "common/ev/base.h"
 #include "common/netlink/genl.h"
+#include "options.h"
 
 /* Starts using the monitor. @exits is a pipe with one wait status for each run of the program. */
 void monitor_use(int channel, int exits, bool privileged);
@@ -26,8 +27,8 @@ bool monitor_is_privileged(void);
 int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*restart)(void *arg),
 		 void *arg);
 
-/* Removes the gateway's Unix socket. */
-void monitor_unlink(void);
+/* Removes a gateway's Unix socket. */
+void monitor_unlink(const struct endpoint *at);
 
 /* Returns a non-blocking connection to the Unix socket of "at". Needs a monitor. */
 int monitor_connect(void);

@@ -16,6 +16,8 @@
 #define LISTEN		"127.0.0.1:7780"
 #define HEADERS_MIN	4096
 #define HEADERS_MAX	65536
+#define BUFFER_MIN	(2 << 20)	/* above the largest message */
+#define BUFFER_MAX	(1024 << 20)
 #define SECONDS_MAX	86400
 #define HELP_WIDTH	21	/* columns for a keyword and its value */
 
@@ -76,8 +78,10 @@ struct option_spec {
 static const struct option_spec specs[] = {
 	OPTION("ring", args_set_text, ring, "RING", NULL,
 	       "the ring, if it has the name of an option"),
-	OPTION("listen", args_set_text, listen, "ADDR:PORT|PATH", NULL,
-	       "gateway address (default " LISTEN ")"),
+	OPTION("listen", args_set_text, http.name, "ADDR:PORT|PATH", NULL,
+	       "HTTP gateway address (default " LISTEN ")"),
+	OPTION("redis", args_set_text, redis.name, "ADDR:PORT|PATH", NULL,
+	       "serve Redis pub/sub clients at this address"),
 	OPTION("check-clients", args_set_true, check_clients, "", NULL,
 	       "apply the ring's permissions to local clients"),
 	OPTION("token", args_set_text, token_file, "FILE", NULL,
@@ -94,6 +98,8 @@ static const struct option_spec specs[] = {
 	       "request plus response headers"),
 	OPTION("backlog", args_set_bytes, backlog, "BYTES", "64M",
 	       "messages kept for reconnecting clients"),
+	OPTION("redis-buffer", args_set_bytes, redis_buffer, "BYTES", "32M",
+	       "unread output of a Redis client"),
 	OPTION("keep", take_seconds, keep, "SEC", "60",
 	       "how long these messages are kept"),
 	OPTION("connections", args_set_u32, connections, "N", "16384",
@@ -133,7 +139,7 @@ void ringapp_opts_print_help(void)
 	const struct option_spec *spec;
 
 	puts("usage: ringapp RING [OPTION...] [offer SERVICE at URL] [-- COMMAND...]\n\n"
-	     "HTTP gateway to a ring, with a dashboard, and sidecar for HTTP applications.\n");
+	     "HTTP and Redis gateway to a ring, and sidecar for HTTP applications.\n");
 	for (spec = specs; spec < SPECS_END; spec++) {
 		printf("  %s %-*s %s", spec->word.name, HELP_WIDTH - (int)strlen(spec->word.name),
 		       spec->word.value, spec->help);
@@ -174,6 +180,15 @@ static const struct arg_spec *find_key(const char *name)
 	return NULL;
 }
 
+/* In released versions, "redis" is not a keyword. So it names the ring if no value follows. */
+static const struct arg_spec *key_at(const struct args *w, int i)
+{
+	const struct arg_spec *d = find_key(w->argv[i]);
+	bool has_value = i + 1 < w->argc && !find_key(w->argv[i + 1]);
+
+	return d && d->at == offsetof(struct ringapp_opts, redis.name) && !has_value ? NULL : d;
+}
+
 /* Removes the ring name: the first argument that is neither a keyword nor a value. */
 static void take_ring(struct args *w)
 {
@@ -181,7 +196,7 @@ static void take_ring(struct args *w)
 	int i;
 
 	for (i = 0; i < w->argc; i += d->take == args_set_true ? 1 : 2) {
-		d = find_key(w->argv[i]);
+		d = key_at(w, i);
 		if (!d)
 			break;
 		if (d->take == take_command || d->at == offsetof(struct ringapp_opts, ring))
@@ -239,25 +254,31 @@ static int check_origins(const struct args *w)
 	return STATUS_OK;
 }
 
+static int read_endpoint(const struct args *w, const char *key, struct endpoint *at)
+{
+	if (!at->name || (strchr(at->name, '/') && !strstr(at->name, "://")))
+		return STATUS_OK;
+	if (addr_read(w, key, at->name, &at->addr))
+		return STATUS_USAGE;
+	if (!addr_is_loopback(&at->addr) && !ringapp_opts.token_file && !ringapp_opts.open)
+		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
+				  at->name);
+	return STATUS_OK;
+}
+
 static int check_listen(const struct args *w)
 {
-	if (!ringapp_opts.listen && ringapp_opts.command) {
+	struct endpoint *http = &ringapp_opts.http;
+
+	if (!http->name && ringapp_opts.command) {
 		ringapp_opts.private_gateway = true;
-		ringapp_opts.listen = "a free port";
-		addr_set_v4(&ringapp_opts.addr, (struct in_addr){ htonl(INADDR_LOOPBACK) });
+		http->name = "a free port";
+		addr_set_v4(&http->addr, (struct in_addr){ htonl(INADDR_LOOPBACK) });
 		return STATUS_OK;
 	}
-	if (!ringapp_opts.listen && !ringapp_opts.service)
-		ringapp_opts.listen = LISTEN;
-	if (!ringapp_opts.listen ||
-	    (strchr(ringapp_opts.listen, '/') && !strstr(ringapp_opts.listen, "://")))
-		return STATUS_OK;
-	if (addr_read(w, "listen", ringapp_opts.listen, &ringapp_opts.addr))
-		return STATUS_USAGE;
-	if (!addr_is_loopback(&ringapp_opts.addr) && !ringapp_opts.token_file && !ringapp_opts.open)
-		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
-				  ringapp_opts.listen);
-	return STATUS_OK;
+	if (!http->name && !ringapp_opts.service && !ringapp_opts.redis.name)
+		http->name = LISTEN;
+	return read_endpoint(w, "listen", http);
 }
 
 const char *ringapp_opts_at_socket(void)
@@ -300,6 +321,8 @@ static int check_limits(const struct args *w)
 	if (ringapp_opts.headers < HEADERS_MIN || ringapp_opts.headers > HEADERS_MAX)
 		return args_error(w, "\"headers\" must be between %d and %d bytes",
 				  HEADERS_MIN, HEADERS_MAX);
+	if (ringapp_opts.redis_buffer < BUFFER_MIN || ringapp_opts.redis_buffer > BUFFER_MAX)
+		return args_error(w, "\"redis-buffer\" must be between 2M and 1G");
 	if (!ringapp_opts.timeout || !ringapp_opts.idle || !ringapp_opts.start ||
 	    !ringapp_opts.connections)
 		return args_error(w, "timeout, idle, start and connections must not be 0");
@@ -345,7 +368,7 @@ int ringapp_opts_parse(int argc, char **argv)
 	if (take_options(&w))
 		return STATUS_USAGE;
 	if (check_rings(&w) || check_limits(&w) || check_offer(&w) || check_origins(&w) ||
-	    check_listen(&w))
+	    check_listen(&w) || read_endpoint(&w, "redis", &ringapp_opts.redis))
 		return STATUS_USAGE;
 	/* without a token, every local user could reach the ring through this gateway */
 	if (!ringapp_opts.token_file &&

@@ -6,14 +6,20 @@
 #include "common/ev/base.h"
 #include "common/util/sockaddr.h"
 
+/* Where a gateway listens */
+struct endpoint {
+	const char *name;	/* ADDR:PORT or a path; NULL: no such gateway */
+	struct addr addr;	/* its length is 0 for a Unix socket */
+};
+
 /* Invariant after ringapp_opts_parse(). Sizes are bytes. A string that was not given is NULL. */
 struct ringapp_opts {
 	const char *ring;
 	uid_t uid;		/* the user who started ringapp */
 
-	const char *listen;	/* NULL: no gateway */
-	struct addr addr;	/* of @listen; its length is 0 for a Unix socket */
-	bool private_gateway;	/* on an ephemeral port, only for @command */
+	struct endpoint http;
+	struct endpoint redis;
+	bool private_gateway;	/* @http is an ephemeral port, only for @command */
 	bool open;
 	bool check_clients;
 	const char *token_file;
@@ -23,6 +29,7 @@ struct ringapp_opts {
 	__u64 body;
 	__u64 headers;
 	__u64 backlog;
+	__u64 redis_buffer;
 	__u32 connections;
 	__u32 members;
 	__u32 streams;

@@ -29,3 +29,11 @@ void service_of_process(char to[DMRING_NAME_SIZE], __u64 id)
 {
 	snprintf(to, DMRING_NAME_SIZE, "@%016llx", id);
 }
+
+bool service_is_process(const char *service)
+{
+	const size_t digits = 16;
+
+	return service[0] == '@' && strspn(service + 1, "0123456789abcdef") == digits &&
+	       !service[1 + digits];
+}

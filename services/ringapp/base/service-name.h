@@ -7,6 +7,9 @@
 
 #include "common/proto/service-names.h"
 
+/* A page announces a name this long before it offers the name. */
+#define PAGE_NOTICE_S	0.2
+
 /* May a user choose this name? A "/" or a leading "@" marks the internal names below. */
 bool service_is_plain(const char *service);
 
@@ -21,5 +24,6 @@ void service_of_page(char to[DMRING_NAME_SIZE], const char *service);
 
 /* "@" and a random ID: the name that addresses one process */
 void service_of_process(char to[DMRING_NAME_SIZE], __u64 id);
+bool service_is_process(const char *service);
 
 #endif /* RINGAPP_BASE_SERVICE_NAME_H */

@@ -48,7 +48,7 @@ static struct addr client_of(const struct request *req)
 		MHD_get_connection_info(req->conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
 	struct addr client;
 
-	if (!ringapp_opts.addr.len || !addr_from_sockaddr(&client, info->client_addr))
+	if (!ringapp_opts.http.addr.len || !addr_from_sockaddr(&client, info->client_addr))
 		addr_set_v4(&client, (struct in_addr){ htonl(INADDR_LOOPBACK) });
 	return client;
 }

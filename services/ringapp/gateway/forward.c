@@ -10,6 +10,7 @@
  * about two parts.
  */
 #include "base/counters.h"
+#include "base/history.h"
 #include "base/options.h"
 #include "base/part.h"
 #include "base/service-name.h"
@@ -19,9 +20,7 @@
 #include "call.h"
 #include "forward-head.h"
 #include "forward.h"
-#include "history.h"
 #include "outcome.h"
-#include "page-offer.h"
 
 #define RUNS_MAX	4		/* a request that crashes servers must not crash them all */
 #define PLAIN_MAX	(16 << 20)	/* unread bytes; a plain reply has no backpressure */

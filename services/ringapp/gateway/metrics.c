@@ -4,7 +4,7 @@
 #include "base/options.h"
 #include "base/status.h"
 #include "http/permission.h"
-#include "feed.h"
+#include "messages/feed.h"
 #include "metrics.h"
 
 #define TYPE_METRICS	"text/plain; version=0.0.4; charset=utf-8"
@@ -167,7 +167,7 @@ static void add_messages(GString *to)
 
 void metrics_respond(struct request *req)
 {
-	unsigned int hidden = permission_is_checked() ? permission_hidden_fields(req) : 0;
+	unsigned int hidden = rights_are_checked() ? permission_hidden_fields(req) : 0;
 	struct json_object *all = status_snapshot(hidden);
 	GString *text = g_string_new(NULL);
 

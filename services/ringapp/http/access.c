@@ -5,8 +5,6 @@
  * Any site can make a browser send requests to a loopback address, so listening on loopback is not
  * sufficient protection.
  */
-#include <sodium.h>
-
 #include "base/options.h"
 #include "access.h"
 
@@ -62,7 +60,7 @@ static bool may_be_rebound(const struct request *req, const char *host)
 {
 	g_autofree char *name = NULL;
 
-	if (is_token_protected(req) || ringapp_opts.open || !ringapp_opts.addr.len ||
+	if (is_token_protected(req) || ringapp_opts.open || !ringapp_opts.http.addr.len ||
 	    !request_header(req, "Accept-Language"))
 		return false;
 	name = g_ascii_strdown(host, strcspn(host, ":"));
@@ -87,9 +85,7 @@ static bool respond_preflight(struct request *req)
 
 static bool is_token(const char *text)
 {
-	size_t len = strlen(ringapp_opts.token);
-
-	return text && strlen(text) == len && !sodium_memcmp(text, ringapp_opts.token, len);
+	return text && rights_is_token(text, strlen(text));
 }
 
 static bool is_token_param(const char *param, const char *end)
@@ -185,10 +181,5 @@ void access_add_cors_headers(struct request *req)
 
 bool access_is_authorized(struct request *req)
 {
-	if (!ringapp_opts.token || req->has_token)
-		return true;
-	if (ringapp_opts.token_file)
-		return false;
-	peer_identify(req->user, request_fd(req), false);
-	return req->user->kind == PEER_LOCAL && req->user->uid == ringapp_opts.uid;
+	return req->has_token || rights_need_no_token(req->user, request_fd(req));
 }

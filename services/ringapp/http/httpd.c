@@ -11,7 +11,6 @@
 #include "access.h"
 #include "head.h"
 #include "httpd.h"
-#include "listen.h"
 
 /*
  * libmicrohttpd cannot respond in the middle of a body, and a client that is still sending may lose
@@ -25,6 +24,7 @@
 
 static struct {
 	struct MHD_Daemon *daemon;
+	struct listener *listener;
 	void (*route)(struct request *req);
 	unsigned int busy;
 	bool draining;
@@ -63,7 +63,7 @@ static struct client *client_of(struct MHD_Connection *conn)
  */
 static void limit_linger(bool on)
 {
-	if (!ringapp_opts.addr.len)
+	if (!ringapp_opts.http.addr.len)
 		linger_limit(on);
 }
 
@@ -278,12 +278,15 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 	run();
 }
 
-int httpd_start(int fd, void (*route)(struct request *req))
+int httpd_start(struct listener *l, void (*route)(struct request *req))
 {
+	int fd;
+
+	httpd.listener = l;
 	httpd.route = route;
 	httpd.daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
 					on_request, NULL,
-					MHD_OPTION_LISTEN_SOCKET, fd,
+					MHD_OPTION_LISTEN_SOCKET, l->fd,
 					MHD_OPTION_NOTIFY_CONNECTION, on_connection, NULL,
 					MHD_OPTION_URI_LOG_CALLBACK, on_target, NULL,
 					MHD_OPTION_NOTIFY_COMPLETED, on_end, NULL,
@@ -311,7 +314,8 @@ void httpd_drain(void)
 	httpd.draining = true;
 	/* accept the connections in the listen queue, which closing the socket would reset */
 	run();
-	listen_close(MHD_quiesce_daemon(httpd.daemon));
+	MHD_quiesce_daemon(httpd.daemon);
+	listen_close(httpd.listener);
 	run();
 }
 

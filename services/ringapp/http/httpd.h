@@ -3,13 +3,14 @@
 #ifndef RINGAPP_HTTP_HTTPD_H
 #define RINGAPP_HTTP_HTTPD_H
 
+#include "server/listen.h"
 #include "request.h"
 
 /*
  * Serves the socket from listen_open(). @route is called for each well-formed request, and either
  * responds or installs a handler. Returns an exit status.
  */
-int httpd_start(int fd, void (*route)(struct request *req));
+int httpd_start(struct listener *l, void (*route)(struct request *req));
 
 /* Stops accepting connections. Existing connections close after their next response. */
 void httpd_drain(void);

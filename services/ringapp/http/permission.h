@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The permissions of a client on a ring: the option "check-clients" */
+/* The permissions of an HTTP client on a ring */
 #ifndef RINGAPP_HTTP_PERMISSION_H
 #define RINGAPP_HTTP_PERMISSION_H
 
@@ -14,13 +14,7 @@ bool permission_check(struct request *req, const char *ring, enum permission nee
 /* Has the ring changed, so that permission_check() would fail now? Call status_refresh() first. */
 bool permission_is_revoked(const struct request *req);
 
-/* Does the ring's mode decide who may use this gateway? */
-bool permission_is_checked(void);
-
 /* The flags, OUT_OWNER or OUT_ADMIN, of the status fields that the kernel hides from this user */
 unsigned int permission_hidden_fields(struct request *req);
-
-/* Logs a warning if the gateway lets users in whom the ring's mode may exclude. */
-void permission_warn_if_wider(void);
 
 #endif /* RINGAPP_HTTP_PERMISSION_H */

@@ -6,7 +6,7 @@
 #include <microhttpd.h>
 
 #include "common/ev/base.h"
-#include "peer.h"
+#include "server/rights.h"
 
 #define TYPE_TEXT	"text/plain; charset=utf-8"
 #define TYPE_JSON	"application/json"
@@ -17,13 +17,6 @@
 
 struct json_object;
 struct request;
-
-/* What a request does on a ring */
-enum permission {
-	MAY_INSPECT,	/* read the status, the metrics or the static files */
-	MAY_SEND,	/* send messages and call services */
-	MAY_JOIN,	/* receive messages, offer services, or use the table */
-};
 
 /**
  * struct request_ops - the handler of a request; each callback may be NULL
@@ -51,7 +44,7 @@ struct request {
 	bool bearer;		/* the Authorization header holds the gateway's token */
 	bool has_token;		/* in any form */
 	struct peer_user *user;	/* belongs to the connection; see peer_identify() */
-	const char *ring;	/* on which a local client needs a permission; or NULL */
+	const char *ring;	/* on which the client needs a permission; or NULL */
 	enum permission need;
 
 	const struct request_ops *ops;

@@ -9,7 +9,6 @@
 #include "sse.h"
 
 #define COMMENT_S	15	/* keep-alive: reverse proxies time out after 30 s or more */
-#define RECHECK_S	1	/* of the clients' permissions */
 #define BLOCK		2048	/* bytes of send buffer per stream */
 #define RETRY_MIN_MS	250	/* jitter, so that a gateway's pages do not all reconnect at once */
 #define RETRY_MAX_MS	1500
@@ -156,8 +155,8 @@ static void start_timers(void)
 {
 	ev_timer_init(&comment, on_comment, COMMENT_S, COMMENT_S);
 	ev_timer_start(EV_DEFAULT, &comment);
-	ev_timer_init(&recheck, on_recheck, RECHECK_S, RECHECK_S);
-	if (permission_is_checked())
+	ev_timer_init(&recheck, on_recheck, RIGHTS_RECHECK_S, RIGHTS_RECHECK_S);
+	if (rights_are_checked())
 		ev_timer_start(EV_DEFAULT, &recheck);
 }
 

@@ -43,14 +43,15 @@ static int connect_application(void)
 }
 
 /* Only once: afterwards the path may belong to a successor. */
-static int unlink_gateway(void)
+static int unlink_gateway(bool redis)
 {
-	static bool done;
+	const struct endpoint *at = redis ? &ringapp_opts.redis : &ringapp_opts.http;
+	static bool done[2];
 
-	if (done || !ringapp_opts.listen || ringapp_opts.addr.len)
+	if (done[redis] || !at->name || at->addr.len)
 		return -EPERM;
-	done = true;
-	return unlink(ringapp_opts.listen) ? -errno : 0;
+	done[redis] = true;
+	return unlink(at->name) ? -errno : 0;
 }
 
 /* Returns 0, a descriptor for the reply, or a negative errno. Descriptor 0 is always in use. */
@@ -67,7 +68,7 @@ static int execute(struct monitor_msg *msg, int fd, const char *url)
 	case MONITOR_CONNECT:
 		return connect_application();
 	case MONITOR_UNLINK:
-		return unlink_gateway();
+		return unlink_gateway(msg->value);
 	case MONITOR_START:
 		return program_start(url);
 	case MONITOR_SIGNAL:

@@ -6,21 +6,26 @@
  *   const ring = await attach("fleet");
  *   ring.on("message", text => console.log(text));
  *   await ring.send("hello");
+ *   await ring.subscribe("room.1", text => console.log(text));
+ *   await ring.publish("room.1", "hello");
  */
 
 /** @typedef {string | Uint8Array} Data - text if it is UTF-8, unless attached with `binary` */
 /** @typedef {(data: Data) => unknown} Server - its result, awaited, is the reply */
 /** @typedef {{url?: string | URL, token?: string, binary?: boolean}} Options */
 /** @typedef {{page: string, gateway: string, max: number}} Session */
-/** @typedef {{bytes: Uint8Array, resolve: () => void, reject: (e: unknown) => void}} Outgoing */
-/** @typedef {{type: string, id?: string, data: string[]}} StreamEvent */
+/** @typedef {{bytes: Uint8Array, topic: Uint8Array}} Message - the topic may be empty */
+/** @typedef {Message & {resolve: () => void, reject: (e: unknown) => void}} Outgoing */
+/** @typedef {{type: string, id?: string, topic?: string, data: string[]}} StreamEvent */
+/** @typedef {(data: Data, topic: Data) => void} Subscriber */
 
 const SILENCE_MS = 40000;	// the gateway sends a keep-alive comment every 15 s
 const COMMAND_TIMEOUT_MS = 30000;	// including all retries
 const BACKOFF_MIN_MS = 50;
 const BACKOFF_MAX_MS = 5000;
 const COMMAND_BYTES = 128;	// for a command's JSON line, without the message lengths
-const LENGTH_BYTES = 6;
+const LENGTH_BYTES = 10;	// for the lengths of a message and its topic
+const TOPIC_MAX = 255;
 const LOCK_WAIT_S = 20;	// of one request; reverse proxies time out after 30 s or more
 
 const encoder = new TextEncoder();
@@ -46,6 +51,40 @@ function bytesOf(data) {
 	if (ArrayBuffer.isView(data))
 		return new Uint8Array(data.buffer, data.byteOffset, data.byteLength).slice();
 	return encoder.encode(typeof data === "string" ? data : JSON.stringify(data));
+}
+
+/**
+ * @param {Data} topic
+ * @param {number} [least] - bytes
+ */
+function topicBytes(topic, least = 1) {
+	if (typeof topic !== "string" && !ArrayBuffer.isView(topic))
+		throw new TypeError("a topic must be a string or a Uint8Array");
+	const bytes = bytesOf(topic);
+
+	if (bytes.length < least || bytes.length > TOPIC_MAX)
+		throw new RangeError(`a topic must have ${least} to ${TOPIC_MAX} bytes, not ${bytes.length}`);
+	return bytes;
+}
+
+/** @param {Uint8Array} bytes */
+function toPercent(bytes) {
+	return Array.from(bytes, byte => "%" + byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** @param {string} text */
+function fromPercent(text) {
+	return Uint8Array.from(text.match(/%..|./g) || [],
+		part => part.length > 1 ? parseInt(part.slice(1), 16) : part.charCodeAt(0));
+}
+
+/** @param {Uint8Array} bytes */
+function textIfValid(bytes) {
+	try {
+		return decoder.decode(bytes);
+	} catch {
+		return bytes;
+	}
 }
 
 /** @param {string} text */
@@ -90,6 +129,8 @@ async function readEvents(body, take, alive) {
 				event.id = value;
 			} else if (line.startsWith("event: ")) {
 				event.type = value;
+			} else if (line.startsWith("topic: ")) {
+				event.topic = value;
 			} else if (!line) {
 				take(event);
 				event = { type: "message", data: [] };
@@ -196,23 +237,31 @@ class Outbox {
 		return this.queue.splice(0, count);
 	}
 
-	/** @param {number} max - bytes */
+	/**
+	 * Either all messages of a batch have a topic, or none.
+	 * @param {number} max - bytes
+	 */
 	batch(max) {
 		let space = max - COMMAND_BYTES;
-		const end = this.queue.findIndex(({ bytes }) => (space -= bytes.length + LENGTH_BYTES) < 0);
+		const end = this.queue.findIndex(({ bytes, topic }) =>
+			!topic.length !== !this.queue[0].topic.length ||
+			(space -= topic.length + bytes.length + LENGTH_BYTES) < 0);
 
-		return this.queue.slice(0, end < 0 ? undefined : end).map(({ bytes }) => bytes);
+		return this.queue.slice(0, end < 0 ? undefined : end);
 	}
 
 	/**
 	 * The gateway accepts as many messages as fit into the ring, and returns the next number.
 	 * @param {Session} session
-	 * @param {Uint8Array[]} batch
+	 * @param {Message[]} batch
 	 */
 	async sendBatch(session, batch) {
 		const { sender, first } = this;
-		const args = { op: "send", sender, first, lengths: batch.map(bytes => bytes.length) };
-		const accepted = Number(await this.gateway.command(session, args, batch)) - first;
+		const lengths = batch.map(({ bytes, topic }) => topic.length + bytes.length);
+		const topics = batch.map(({ topic }) => topic.length);
+		const args = { sender, first, lengths, ...topics[0] ? { op: "publish", topics } : { op: "send" } };
+		const data = batch.flatMap(({ bytes, topic }) => [topic, bytes]);
+		const accepted = Number(await this.gateway.command(session, args, data)) - first;
 
 		if (accepted > 0)
 			this.take(accepted).forEach(message => message.resolve());
@@ -221,8 +270,74 @@ class Outbox {
 	}
 
 	async sendLarge() {
-		await this.gateway.request("", { method: "POST", body: this.queue[0].bytes });
+		const { bytes, topic } = this.queue[0];
+
+		await this.gateway.request(topic.length ? `?topic=${toPercent(topic)}` : "",
+			{ method: "POST", body: bytes });
 		this.take(1)[0].resolve();
+	}
+}
+
+/** A page's subscriptions. Each has a key, which is its query parameter for the gateway. */
+class Subscriptions {
+	constructor() {
+		/** @type {Map<string, Set<{subscriber: Subscriber}>>} */
+		this.byKey = new Map();
+	}
+
+	/**
+	 * @param {Uint8Array} topic
+	 * @param {boolean} prefix
+	 */
+	static key(topic, prefix) {
+		return `${prefix ? "prefix" : "topic"}=${toPercent(topic)}`;
+	}
+
+	/**
+	 * Returns a function that removes the subscriber.
+	 * @param {string} key
+	 * @param {Subscriber} subscriber
+	 */
+	add(key, subscriber) {
+		const all = this.byKey.get(key) || new Set(), entry = { subscriber };
+
+		this.byKey.set(key, all.add(entry));
+		return () => {
+			if (all.delete(entry) && !all.size)
+				this.byKey.delete(key);
+		};
+	}
+
+	/**
+	 * As with events, a subscriber's exception does not affect the others.
+	 * @param {Uint8Array} topic
+	 * @param {Data} data
+	 */
+	deliver(topic, data) {
+		const keys = [Subscriptions.key(topic, false)], whole = Subscriptions.key(topic, true);
+
+		for (let cut = 0; cut <= topic.length; cut++)
+			keys.push(whole.slice(0, whole.length - "%00".length * cut));
+		for (const { subscriber } of keys.flatMap(key => [...this.byKey.get(key) || []])) {
+			try {
+				subscriber(data, textIfValid(topic));
+			} catch (error) {
+				reportError(error);
+			}
+		}
+	}
+
+	/** @param {number} max - bytes of each query string */
+	queries(max) {
+		/** @type {string[]} */
+		const queries = [];
+
+		for (const key of this.byKey.keys()) {
+			if (!queries.length || queries[queries.length - 1].length + key.length >= max)
+				queries.push("");
+			queries[queries.length - 1] += `${key}&`;
+		}
+		return queries;
 	}
 }
 
@@ -243,9 +358,11 @@ class Ring {
 		this._session = null;
 		/** @type {Map<string, Server>} */
 		this._servers = new Map();
+		this._subscriptions = new Subscriptions();
+		this._paused = false;	// the stream waits until the subscriptions are restored
 		/** @type {object | null} */
 		this._status = null;
-		/** @type {Promise<unknown>} Serialises changes of services and status */
+		/** @type {Promise<unknown>} Serialises changes of subscriptions, services and status */
 		this._changes = Promise.resolve();
 	}
 
@@ -271,8 +388,47 @@ class Ring {
 	 */
 	send(data) {
 		return new Promise((resolve, reject) => {
-			this._outbox.add({ bytes: bytesOf(data), resolve, reject });
+			this._outbox.add({ bytes: bytesOf(data), topic: new Uint8Array(), resolve, reject });
 		});
+	}
+
+	/**
+	 * Like send(), but only the subscribers of `topic` receive the message.
+	 * @param {Data} topic
+	 * @param {unknown} data
+	 * @returns {Promise<void>}
+	 */
+	publish(topic, data) {
+		return new Promise((resolve, reject) => {
+			this._outbox.add({ bytes: bytesOf(data), topic: topicBytes(topic), resolve, reject });
+		});
+	}
+
+	/**
+	 * Calls `subscriber` for each message on `topic` that is published after this has resolved.
+	 * @param {Data} topic
+	 * @param {Subscriber} subscriber
+	 * @param {{prefix?: boolean}} [options] - `prefix`: all topics that start with `topic`
+	 * @returns {Promise<() => Promise<void>>} resolves with a function that unsubscribes
+	 */
+	async subscribe(topic, subscriber, { prefix = false } = {}) {
+		const key = Subscriptions.key(topicBytes(topic, prefix ? 0 : 1), prefix);
+		// a message may overtake the response to the command
+		const remove = this._subscriptions.add(key, subscriber);
+		const update = () => this._change(async session => {
+			const op = this._subscriptions.byKey.has(key) ? "subscribe" : "unsubscribe";
+
+			await this._gateway.command(session, { op }, [encoder.encode(key)]);
+		});
+
+		await update().catch(error => {
+			remove();
+			throw error;
+		});
+		return async () => {
+			remove();
+			await update();
+		};
 	}
 
 	/**
@@ -356,11 +512,7 @@ class Ring {
 
 	/** @param {Uint8Array} bytes */
 	_data(bytes) {
-		try {
-			return this._binary ? bytes : decoder.decode(bytes);
-		} catch {
-			return bytes;
-		}
+		return this._binary ? bytes : textIfValid(bytes);
 	}
 
 	async _connected() {
@@ -394,8 +546,28 @@ class Ring {
 		return done;
 	}
 
+	/**
+	 * A stream that stayed paused would be silent forever, so a failure starts a new one.
+	 * @param {Session} session
+	 */
+	async _resume(session) {
+		try {
+			for (const query of this._subscriptions.queries(session.max - COMMAND_BYTES))
+				await this._gateway.command(session, { op: "subscribe" }, [encoder.encode(query)]);
+			await this._gateway.command(session, { op: "resume" });
+			if (session === this._session)
+				this._paused = false;
+		} catch (error) {
+			if (session === this._session)
+				this._stream.abort(error);
+			throw error;
+		}
+	}
+
 	/** @param {Session} session */
 	async _restore(session) {
+		if (this._paused)
+			await this._resume(session);
 		for (const service of this._servers.keys())
 			await this._gateway.command(session, { op: "offer", service });
 		if (this._status)
@@ -428,7 +600,7 @@ class Ring {
 	}
 
 	/** @param {StreamEvent} event */
-	_take({ type, id, data }) {
+	_take({ type, id, topic, data }) {
 		const text = data.join("\n");
 		/** @param {unknown} error */
 		const report = error => this._emit("error", error);
@@ -436,10 +608,14 @@ class Ring {
 		this._lastId = id || this._lastId;
 		if (!data.length || this._detached)
 			return;
-		if (type === "message") {
-			this._emit(type, this._binary ? encoder.encode(text) : text);
-		} else if (type === "binary") {
-			this._emit("message", this._data(fromBase64(text)));
+		if (type === "message" || type === "binary") {
+			const message = type === "binary" ? this._data(fromBase64(text)) :
+				this._binary ? encoder.encode(text) : text;
+
+			if (topic)
+				this._subscriptions.deliver(fromPercent(topic), message);
+			else
+				this._emit("message", message);
 		} else if (type === "page") {
 			this._session = JSON.parse(text);
 			this._change(session => this._restore(session)).catch(report);
@@ -466,7 +642,9 @@ class Ring {
 
 		try {
 			alive();
-			const { body } = await this._gateway.request("?page", { headers, signal: stream.signal });
+			this._paused = this._subscriptions.byKey.size > 0;
+			const query = this._paused ? "?page&paused" : "?page";
+			const { body } = await this._gateway.request(query, { headers, signal: stream.signal });
 
 			if (body)
 				await readEvents(body, event => this._take(event), alive);
@@ -483,7 +661,7 @@ class Ring {
 		for (let failures = 0; !this._detached; await backOff(failures)) {
 			const error = await this._listen();
 
-			failures = this._session ? 0 : failures + 1;
+			failures = this._session && !this._paused ? 0 : failures + 1;
 			this._session = null;
 			if (!this._detached)
 				this._emit("error", error);

@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Sizes, slow clients, and a ring that is full, absent or skips the gateway"""
+
+import json
+import socket
+
+import rig
+from resp import CLOSED, encode
+from rig import equal, until
+
+
+def local(w, name, ring_words, words=""):
+    """A gateway on a ring of its own"""
+    w.guests[0].run(f"ringctl ring add {name} {ring_words}")
+    return w.guests[0].redis(f"{name} open {words}")
+
+
+def publish_all(client, channel, messages):
+    writer = rig.later(client.write, b"".join(encode("PUBLISH", channel, m) for m in messages))
+    replies = [client.read() for _ in messages]
+    writer.result()
+    assert all(isinstance(reply, int) for reply in replies), set(replies)
+
+
+def test_names_and_sizes(w):
+    client, subscriber = w.one.connect(), w.two.subscriber("size")
+    for name, text in (("", "empty"), ("x" * 256, "too long")):
+        client.fails(text, "PUBLISH", name, "m")
+        for verb in ("SUBSCRIBE", "PSUBSCRIBE"):
+            client.fails("1 to 255 bytes", verb, "valid", name)
+    equal(client.call("PUBSUB", "NUMSUB", "valid"), [b"valid", 0])
+    most = json.loads(w.guests[0].run("ringctl -j ring show fleet"))[0]["max_msg"] - 16
+    client.fails("too large", "PUBLISH", "size", b"x" * (most + 1))
+    huge = encode("PUBLISH", "size", b"x" * (3 << 20), "more")
+    client.write(huge[:100])
+    client.fails("too large")
+    client.write(huge[100:])
+    messages = [bytes([n]) * most for n in range(8)]
+    reader = rig.later(lambda: [subscriber.read()[2] for _ in messages])
+    publish_all(client, "size", messages)
+    assert reader.result() == messages
+    client.write(b"*2000000000\r\n")
+    client.fails("too large")
+    subscriber.close()
+
+
+def test_100000_subscriptions(w):
+    names = [b"user.%06d" % n for n in range(100000)]
+    server = w.guests[1].redis("fleet open timeout 1000 idle 1000")
+    client, asker = server.connect(), w.one.connect()
+    client.sock.settimeout(900)
+    client.write(encode("SUBSCRIBE", *names))
+    assert [client.read()[1:] for _ in names] == [[name, n + 1] for n, name in enumerate(names)]
+    print(f"# the gateway uses {server.process.memory() // 1024} MiB")
+    assert server.process.memory() < 100 << 10
+    asker.call("PUBLISH", names[77777], "m")
+    equal(client.read(), [b"message", names[77777], b"m"])
+    assert asker.call("PUBSUB", "CHANNELS", "user.00*") == names[:10000]
+    assert asker.call("PUBSUB", "NUMSUB", *names[:10000])[1::2] == [1] * 10000
+    server.process.signal("KILL")
+
+
+def test_locked_memory_limits_subscriptions(w):
+    w.guests[0].run("ringctl ring add frugal mode 0666; cp $(which ringapp) /run")
+    process = w.guests[0].start(
+        "prlimit --memlock=524288 setpriv --reuid 4001 --regid 4001 --clear-groups"
+        f" /run/ringapp frugal open redis {w.guests[0].addr}:6379")
+    process.prints("is at")
+    client = rig.resp.Server((w.guests[0].addr, 6379)).subscriber("kept")
+    client.fails("locked", "SUBSCRIBE", "kept", *(b"%0255d" % n for n in range(3000)))
+    equal(client.call("SUBSCRIBE", "next"), [b"subscribe", b"next", 2])
+    process.stop()
+
+
+def test_slow_subscriber_delays_nobody(w):
+    server = local(w, "brisk", "slow block", "redis-buffer 2M")
+    slow, fast = server.subscriber("c"), server.subscriber("c")
+    slow.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+    messages, publisher = [b"%050000d" % n for n in range(200)], server.connect()
+    for message in messages:
+        publisher.call("PUBLISH", "c", message)
+        assert fast.read()[2] == message
+    server.process.prints('its output exceeds "redis-buffer"')
+    got = slow.payloads()
+    assert 0 < len(got) < len(messages) and got == messages[:len(got)], len(got)
+
+    deaf = server.connect()
+    try:
+        deaf.write(encode("ECHO", "x" * 50000) * 2000)
+    except ConnectionError:
+        pass
+    server.process.prints('its output exceeds "redis-buffer"', 2)
+    assert server.process.memory() < 32 << 10, server.process.memory()
+    server.process.stop()
+
+
+def test_all_buffers_are_bounded(w):
+    server = local(w, "crowd", "", "redis-buffer 2M idle 3000")
+    half = b"*3\r\n" + b"$1000000\r\n" + b"x" * 1000000 + b"\r\n$1000000\r\n" + b"x" * 900000
+    subscriber, clients = server.subscriber("c"), [server.connect() for _ in range(36)]
+    for client in clients:
+        client.write(half)
+    server.process.prints("used up the gateway's buffers")
+    equal(server.connect().call("PUBLISH", "c", "m"), 1)
+    equal(subscriber.read()[2], b"m")
+    server.process.stop()
+
+
+def test_timeouts_and_connections(w):
+    server = local(w, "strict", "", "idle 1 connections 2")
+    idle, half = server.subscriber("c"), server.connect()
+    server.connect().fails("max number of clients")
+    half.write(b"*2\r\n$4\r\nECHO")
+    half.fails("the rest of a command")
+    equal((half.read(), idle.call("PING")), (CLOSED, [b"pong", b""]))
+    server.process.stop()
+    equal(idle.read(), CLOSED)
+
+
+def test_full_ring_blocks_publishers(w):
+    server = local(w, "full", "slow block log 64K", "timeout 1000")
+    hasty = w.guests[0].redis("full open timeout 1")
+    stuck = w.guests[0].reader("full topic c count 2001")
+    until(lambda: "c" in w.guests[0].run("ringctl topic show full").split())
+    stuck.signal("STOP")
+    batches = [[b"%s%04d" % (name, n) + b"." * 500 for n in range(1000)] for name in (b"a", b"b")]
+    publishers = [rig.later(publish_all, server.connect(), "c", batch) for batch in batches]
+    client = hasty.connect()
+    until(lambda: "the ring is full" in str(client.call("PUBLISH", "d", "x" * 8000)))
+    equal((client.call("PING"), server.connect().call("PING")), ("PONG", "PONG"))
+    stuck.signal("CONT")
+    for publisher in publishers:
+        publisher.result()
+    server.connect().call("PUBLISH", "c", "end")
+    equal(stuck.number("status"), 0)
+    by_publisher = sorted(stuck.output().encode().split(), key=lambda message: message[0])
+    assert by_publisher == batches[0] + batches[1] + [b"end"]
+    rig.together(rig.Process.stop, [server.process, hasty.process])
+
+
+def test_subscriber_never_misses_silently(w):
+    for name, policy in (("skips", "drop"), ("evicts", "evict 100")):
+        server = local(w, name, f"slow {policy} log 64K")
+        subscriber, publisher = server.subscriber("c"), server.connect()
+        publisher.call("PUBLISH", "c", "%01000d" % 0)
+        equal(int(subscriber.read()[2]), 0)
+        server.process.signal("STOP")
+        w.guests[0].run(f"seq -f %01000.0f 1000 | ringctl send {name} topic c")
+        server.process.signal("CONT")
+        equal(subscriber.payloads(), [])
+        server.process.prints("disconnected 1 Redis subscribers")
+        subscriber = server.subscriber("c")
+        equal((publisher.call("PUBLISH", "c", "again"), subscriber.read()[2]), (1, b"again"))
+        server.process.stop()
+
+
+def test_ring_comes_and_goes(w):
+    server = w.guests[0].redis("later open")
+    for _ in range(2):
+        server.connect().fails("LOADING")
+        w.guests[0].run("ringctl ring add later")
+        subscriber, client = server.subscriber("c"), server.connect()
+        equal(client.call("PUBSUB", "NUMSUB", "c"), [b"c", 1])
+        equal((client.call("PUBLISH", "c", "m"), subscriber.read()[2]), (1, b"m"))
+        w.guests[0].run("ringctl ring del later")
+        equal(subscriber.read(), CLOSED)
+        client.fails("later", "PUBLISH", "c", "m")
+        client.fails("LOADING", "SUBSCRIBE", "c")
+        equal(client.read(), CLOSED)
+    server.process.stop()

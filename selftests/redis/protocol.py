@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The commands and their exact replies"""
+
+import socket
+
+import rig
+from resp import CLOSED, Push, encode
+from rig import equal, until
+
+
+def test_channels_and_patterns(w):
+    client, publisher = w.two.connect(), w.one.connect()
+    binary = b"\0\xff\r\n" + b"x" * 251
+    client.write(encode("subscribe", "a", binary, "a") + encode("PSUBSCRIBE", "a*", "*[0-9]") +
+                 encode("SSUBSCRIBE", "s"))
+    equal([client.read() for _ in range(6)],
+          [[b"subscribe", b"a", 1], [b"subscribe", binary, 2], [b"subscribe", b"a", 2],
+           [b"psubscribe", b"a*", 3], [b"psubscribe", b"*[0-9]", 4], [b"ssubscribe", b"s", 1]])
+    for channel, message in (("a", ""), ("b", "no"), (binary, binary), ("b7", "7")):
+        equal(publisher.call("PUBLISH", channel, message), 0)
+    equal(publisher.call("SPUBLISH", "s", "shard"), 0)
+    equal([client.read() for _ in range(5)],
+          [[b"message", b"a", b""], [b"pmessage", b"a*", b"a", b""], [b"message", binary, binary],
+           [b"pmessage", b"*[0-9]", b"b7", b"7"], [b"smessage", b"s", b"shard"]])
+
+    client.fails("subscribed RESP2 connection", "PUBLISH", "a", "x")
+    equal(client.call("PING", "p"), [b"pong", b"p"])
+    equal(client.call("UNSUBSCRIBE", "never"), [b"unsubscribe", b"never", 4])
+    equal(client.call("UNSUBSCRIBE", "a"), [b"unsubscribe", b"a", 3])
+    equal(w.two.connect().call("PUBLISH", "a", "pattern only"), 1)
+    equal(client.read(), [b"pmessage", b"a*", b"a", b"pattern only"])
+    client.write(encode("PUNSUBSCRIBE") * 2 + encode("UNSUBSCRIBE") + encode("SUNSUBSCRIBE"))
+    equal([client.read() for _ in range(5)],
+          [[b"punsubscribe", b"*[0-9]", 2], [b"punsubscribe", b"a*", 1], [b"punsubscribe", None, 1],
+           [b"unsubscribe", binary, 0], [b"sunsubscribe", b"s", 0]])
+    equal(client.call("PING"), "PONG")
+    equal(w.guests[1].run("ringctl -j topic show fleet").strip(), "[]")
+
+
+def test_resp3(w):
+    client = w.one.connect()
+    client.fails("NOPROTO", "HELLO", "4")
+    client.fails("Syntax", "HELLO", "3", "AUTH", "x")
+    equal(client.call("HELLO")[4:6], [b"proto", 2])
+    hello = client.call("HELLO", "3", "SETNAME", "mine")
+    equal((hello[b"proto"], hello[b"id"]), (3, client.call("CLIENT", "ID")))
+    equal(client.call("CLIENT", "GETNAME"), b"mine")
+    old = w.one.subscriber("three")
+    replies = [client.call("SUBSCRIBE", "three"), client.call("PING"),
+               client.call("PUBLISH", "three", "m"), client.read(), old.read()]
+    equal(replies, [[b"subscribe", b"three", 1], "PONG", 2] + [[b"message", b"three", b"m"]] * 2)
+    equal([type(reply) for reply in replies], [Push, str, int, Push, list])
+    equal(client.call("RESET"), "RESET")
+    client.write(encode("CLIENT", "GETNAME") + encode("PUBLISH", "three", "m"))
+    equal(client.file.read(9), b"$-1\r\n:1\r\n")
+    old.close()
+
+
+def test_other_commands(w):
+    client = w.one.connect()
+    for command in (["SELECT", 3], ["CLIENT", "SETINFO", "lib-name", "x"], ["AUTH", "unneeded"],
+                    ["client", "setname", "n"]):
+        equal(client.call(*command), "OK")
+    assert b"\r\nloading:0\r\n" in client.call("INFO")
+    for command in (["GET", "k"], ["MULTI"], ["CLIENT", "KILL"], ["PUBSUB", "X"], [b"\r\n+OK\xff"]):
+        client.fails("only publish/subscribe is supported", *command)
+    for command in (["PUBLISH", "a"], ["SUBSCRIBE"], ["PUBSUB", "NUMPAT", "x"], ["PING", 1, 2]):
+        client.fails("wrong number of arguments", *command)
+    client.fails("number", "SELECT", "x")
+    client.fails("without spaces", "CLIENT", "SETNAME", "a b")
+    client.write(encode("QUIT") + encode("PING"))
+    equal((client.read(), client.read()), ("OK", CLOSED))
+
+
+def test_inline_and_split_commands(w):
+    client = w.one.connect()
+    client.write(b"\r\n*0\r\nping\n  ECHO \"a \\x00\\n\\\"\"\r\necho 'it\\'s \\n'\necho \"\"\n")
+    equal([client.read() for _ in range(4)], ["PONG", b'a \0\n"', b"it's \\n", b""])
+    client.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    other = w.one.connect()
+    for byte in encode("ECHO", "split"):
+        client.write(bytes([byte]))
+        equal(other.call("PING"), "PONG")
+    equal(client.read(), b"split")
+    client.write(encode("PUBSUB", "NUMSUB") + encode("ECHO", "last") + b"*2\r\n$4\r\nEC")
+    client.sock.shutdown(socket.SHUT_WR)
+    equal([client.read() for _ in range(3)], [[], b"last", CLOSED])
+    for text in (b"*x\r\n", b"*1\r\n:1\r\n", b"*1\r\n$-1\r\n", b"*1\r\n$1\r\nab\r\n", b'echo "a\n',
+                 b"*99999999999\r\n", b"x" * 70000):
+        client = w.one.connect()
+        client.write(text)
+        client.fails("Protocol error")
+        equal(client.read(), CLOSED)
+
+
+def test_a_web_page_cannot_publish(w):
+    subscriber = w.one.subscriber("web")
+    for method in (b"POST", b"PUT"):
+        client = w.one.connect()
+        client.write(method + b" / HTTP/1.1\r\nHost: x\r\n\r\nPUBLISH web forged\r\n")
+        assert "not HTTP" in list(iter(client.read, CLOSED))[-1]
+    w.one.connect().call("PUBLISH", "web", "real")
+    equal(subscriber.read()[2], b"real")
+    subscriber.close()
+
+
+def test_pubsub_counts_the_whole_ring(w):
+    extra = w.guests[0].redis()
+    servers = w.servers + [extra]
+    clients = [server.subscriber("n.all", f"n.{i}") for i, server in enumerate(servers)]
+    clients += [server.subscriber("n.*", verb="psubscribe") for server in servers]
+    clients += [w.two.subscriber("n.?", verb="psubscribe"),
+                w.two.subscriber("n.all", verb="ssubscribe")]
+    asker = w.three.connect()
+    until(lambda: asker.call("PUBSUB", "NUMSUB", "n.all")[1] == 4)
+    equal(asker.call("PUBSUB", "NUMSUB", "n.1", "none", "n.all", "n.1", "", "x" * 300),
+          [b"n.1", 1, b"none", 0, b"n.all", 4, b"n.1", 1, b"", 0, b"x" * 300, 0])
+    equal(asker.call("PUBSUB", "CHANNELS", "n.[^0]*"), [b"n.1", b"n.2", b"n.3", b"n.all"])
+    equal(asker.call("PUBSUB", "NUMPAT"), 2)
+    equal(asker.call("PUBSUB", "SHARDCHANNELS"), [b"n.all"])
+    equal(asker.call("PUBSUB", "SHARDNUMSUB", "n.all"), [b"n.all", 1])
+
+    def subscribe_and_count(n):
+        clients.append(w.one.subscriber(f"new{n}"))
+        client = w.two.connect()
+        client.write((encode("PUBSUB", "NUMSUB", f"new{n}") + encode("ECHO", n)) * 2)
+        return [client.read() for _ in range(4)]
+
+    equal(rig.together(subscribe_and_count, range(8)),
+          [[[b"new%d" % n, 1], b"%d" % n] * 2 for n in range(8)])
+    hasty = w.guests[1].redis("fleet open timeout 2")
+    extra.process.signal("STOP")
+    hasty.connect().fails("does not answer", "PUBSUB", "NUMPAT")
+    asker.write(encode("PUBSUB", "NUMSUB", "n.all"))
+    extra.process.signal("KILL")
+    equal(asker.read(), [b"n.all", 3])
+    hasty.process.stop()
+    for client in clients:
+        client.close()
+    until(lambda: asker.call("PUBSUB", "CHANNELS") == [])
+
+
+def test_token(w):
+    (rig.OUT / "token").write_text("secret\n")
+    server = w.guests[0].redis(f"fleet token {rig.OUT}/token idle 3000")
+    client = server.connect()
+    for command in (["PING"], ["PUBLISH", "a", "m"], ["SUBSCRIBE", "a"], ["PUBSUB", "NUMPAT"],
+                    ["INFO"], ["HELLO", "3"]):
+        client.fails("NOAUTH", *command)
+    for command in (["AUTH", "secre"], ["AUTH", "secret\0"], ["AUTH", "secret", "x"],
+                    ["HELLO", "3", "AUTH", "default", ""]):
+        client.fails("WRONGPASS", *command)
+        client.fails("NOAUTH", "PING")
+    for command in (["AUTH", "secret"], ["AUTH", "anyone", "secret"],
+                    ["HELLO", "3", "AUTH", "default", "secret"]):
+        client.write(encode(*command) + encode("PUBLISH", "a", "x" * 20000) + encode("RESET"))
+        equal([client.read() for _ in range(3)][1:], [0, "RESET"])
+        client.fails("NOAUTH", "PING")
+    client.write(b"*2\r\n$4\r\nAUTH\r\n$1000000\r\n")
+    client.fails("NOAUTH")
+    equal(client.read(), CLOSED)
+    server.process.stop()
+
+
+def test_command_line(w):
+    guest, address = w.guests[0], "%s:%d" % w.one.address
+    for words, status, text in (
+            (f"fleet redis {guest.addr}:1", 2, 'add "token FILE"'),
+            ("fleet redis 127.0.0.1:1 redis-buffer 1M", 2, "between 2M and 1G"),
+            (f"other open redis {address}", 1, "a gateway of ring fleet (Redis) uses it"),
+            (f"fleet open listen {address}", 1, "a gateway of ring fleet (Redis) uses it")):
+        assert text in guest.run(f"ringapp {words} 2>&1", status), words
+    # as in released versions, a ring may have this name
+    gateway = guest.gateway("redis open")
+    assert "ring redis is at http" in gateway.process.output()
+    gateway.process.stop()

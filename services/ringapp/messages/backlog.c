@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Replay buffer of the ring's recent messages */
+#include "backlog.h"
+
+#define ENTRY_COST	192	/* approximate overhead per entry, in bytes */
+
+const struct backlog_entry *backlog_at(const struct backlog *b, __u64 no)
+{
+	return &g_array_index(b->entries, struct backlog_entry, b->dropped + no - b->first);
+}
+
+const struct event_id *backlog_before(const struct backlog *b, __u64 no)
+{
+	return no == b->first ? &b->base : &backlog_at(b, no - 1)->id;
+}
+
+static size_t cost(const struct backlog_entry *e)
+{
+	return g_bytes_get_size(e->text) + e->topic_len + ENTRY_COST;
+}
+
+static void drop_first(struct backlog *b)
+{
+	const struct backlog_entry *e = backlog_at(b, b->first);
+
+	b->base = e->id;
+	b->bytes -= cost(e);
+	g_bytes_unref(e->text);
+	g_free(e->topic);
+	b->first++;
+	if (++b->dropped * 2 < b->entries->len)
+		return;
+	g_array_remove_range(b->entries, 0, b->dropped);
+	b->dropped = 0;
+}
+
+void backlog_trim(struct backlog *b, double time, size_t bytes)
+{
+	while (b->first != b->next && (b->bytes > bytes || backlog_at(b, b->first)->time < time))
+		drop_first(b);
+}
+
+void backlog_reset(struct backlog *b, const struct event_id *base)
+{
+	if (!b->entries)
+		b->entries = g_array_new(false, false, sizeof(struct backlog_entry));
+	backlog_trim(b, 0, 0);
+	b->first = ++b->next;
+	b->base = *base;
+}
+
+void backlog_add(struct backlog *b, const struct backlog_entry *e)
+{
+	g_array_append_vals(b->entries, e, 1);
+	b->bytes += cost(e);
+	b->next++;
+}
+
+enum backlog_found backlog_find(const struct backlog *b, const struct event_id *id, bool topics,
+				__u64 *no)
+{
+	struct event_id wanted = event_id_seen(*id, topics), found;
+	const struct event_id *last = backlog_before(b, b->next);
+	__u64 low = b->first, high = b->next, middle;
+
+	if (event_id_is_before(last, &wanted))
+		return last->view == id->view && event_id_epochs_differ(last, id) ? BACKLOG_GONE :
+										    BACKLOG_AHEAD;
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (event_id_is_before(backlog_before(b, middle), &wanted))
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	*no = low;
+	found = event_id_seen(*backlog_before(b, low), topics);
+	return event_id_distance(&wanted, &found) ? BACKLOG_GONE : BACKLOG_HERE;
+}

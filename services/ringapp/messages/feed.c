@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The member that reads for all clients. It never waits, so no client can stall the ring. */
+#include <stdio.h>
+
+#include <zlib.h>
+
+#include "base/counters.h"
+#include "base/options.h"
+#include "http/sse.h"
+#include "feed.h"
+
+#define TRIM_S		5
+#define SUBSCRIBE_S	1	/* retry: a ring has no topics until its last host is upgraded */
+
+struct feed feed_state;
+
+static void trim(void)
+{
+	backlog_trim(&feed_state.backlog, now() - ringapp_opts.keep, ringapp_opts.backlog);
+	if (feed_state.backlog.bytes)
+		timer_set(&feed_state.trim, TRIM_S);
+}
+
+static void on_trim(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	trim();
+}
+
+static void on_changed(struct ev_loop *loop, struct ev_idle *w, int events)
+{
+	trim();
+	feed_state.ops->changed();
+}
+
+/* EventSource ignores this field. */
+static void add_topic_field(GString *text, const struct backlog_entry *e)
+{
+	g_autofree char *coded = g_uri_escape_bytes((guint8 *)e->topic, e->topic_len, NULL);
+
+	g_string_append_printf(text, "topic: %s\n", coded);
+}
+
+/* @data may point into the ring's log. The copy is valid only if the log was intact afterwards. */
+static int add(struct backlog_entry e, const char *type, const char *data, size_t len)
+{
+	g_autoptr(GString) text = g_string_sized_new(len + 2 * EVENT_ID_SIZE);
+	char id[EVENT_ID_SIZE];
+	int err;
+
+	e.id = feed_state.at;
+	e.time = now();
+	if (e.topic)
+		add_topic_field(text, &e);
+	event_id_write(id, &e.id);
+	sse_format(text, type, id, data, len);
+	err = dmring_intact(feed_state.member.r);
+	if (err) {
+		g_free(e.topic);
+		return err;
+	}
+	e.text = g_bytes_new(text->str, text->len);
+	feed_state.ops->before(&e);
+	backlog_add(&feed_state.backlog, &e);
+	backlog_trim(&feed_state.backlog, 0, ringapp_opts.backlog);
+	invoke_soon(&feed_state.changed);
+	return 0;
+}
+
+static int add_event(enum audience audience, const char *type, const char *json)
+{
+	return add((struct backlog_entry){ .audience = audience }, type, json, strlen(json));
+}
+
+static void reset(void)
+{
+	feed_state.ops->before(NULL);
+	backlog_reset(&feed_state.backlog, &feed_state.at);
+	invoke_soon(&feed_state.changed);
+}
+
+/* A ring that is still forming has no epoch. */
+static void learn_epoch(void)
+{
+	struct dmring_position p;
+
+	if (!feed_state.at.epoch &&
+	    !dmring_position_get(feed_state.member.r, feed_state.at.view, &p))
+		feed_state.at.epoch = p.epoch;
+}
+
+/* Returns true if the count of the messages with a topic has become known. */
+static bool learn_topics(void)
+{
+	struct dmring_position p;
+
+	if (!feed_state.subscribed || feed_state.counts_topics ||
+	    dmring_position_get(feed_state.member.r, feed_state.at.view, &p) ||
+	    p.topics == DMRING_POSITION_PAST)
+		return false;
+	feed_state.at.topics = p.topics;
+	feed_state.counts_topics = true;
+	return true;
+}
+
+/* A client that resumes from before the feed's subscription must learn what it may have missed. */
+static int mark_subscription(void)
+{
+	return learn_topics() ? add_event(FOR_SUBSCRIBERS, "missed", "{\"count\":null}") : 0;
+}
+
+/* Advances the position, and returns the message's entry without its text. */
+static struct backlog_entry count(const struct dmring_msg *msg)
+{
+	size_t len;
+	const char *topic = dmring_topic(msg, &len);
+	__u32 sum = crc32(crc32(0, (const void *)topic, len), msg->data, msg->len) ?: 1;
+
+	if (!topic) {
+		feed_state.at.count++;
+		feed_state.at.sum = sum;
+		return (struct backlog_entry){ .audience = FOR_PLAIN };
+	}
+	feed_state.at.topics++;
+	feed_state.at.topic_sum = sum;
+	return (struct backlog_entry){
+		.audience = FOR_TOPIC, .topic = g_memdup2(topic, len), .topic_len = len,
+	};
+}
+
+static int add_message(const struct dmring_msg *msg)
+{
+	g_autofree char *coded = NULL;
+
+	learn_epoch();
+	counters_add_message(msg->len);
+	if (sse_is_text(msg->data, msg->len))
+		return add(count(msg), NULL, msg->data, msg->len);
+	coded = g_base64_encode(msg->data, msg->len);
+	return add(count(msg), "binary", coded, strlen(coded));
+}
+
+static int add_view(const struct dmring_ev *ev)
+{
+	char text[64];
+
+	feed_state.at = (struct event_id){ .view = ev->arg };
+	learn_epoch();
+	if (ev->arg2 & DMRING_VIEW_JOINED)
+		reset();
+	snprintf(text, sizeof(text), "{\"view\":%u,\"quorum\":%s}", feed_state.at.view,
+		 ev->arg2 & DMRING_VIEW_QUORUM ? "true" : "false");
+	return add_event(FOR_ALL, "view", text) ?: mark_subscription();
+}
+
+static int on_message(struct member *m, const struct dmring_msg *msg)
+{
+	const struct dmring_ev *ev = msg->data;
+
+	if (msg->type == DMRING_REC_DATA)
+		return add_message(msg);
+	/* the message count is lost, and only attaching again recovers it */
+	if (ev->what == DMRING_EV_GAP)
+		return -EOVERFLOW;
+	return ev->what == DMRING_EV_VIEW ? add_view(ev) : 0;
+}
+
+static int subscribe(void)
+{
+	int err = feed_state.subscribed ? 0 :
+		  dmring_subscribe(feed_state.member.r, "", 0, DMRING_PREFIX);
+
+	feed_state.subscribed = !err;
+	return err;
+}
+
+int feed_subscribe(void)
+{
+	return subscribe() ?: mark_subscription();
+}
+
+/* A client that asks for a topic gets the error. */
+static void on_subscribe(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	if (feed_state.member.r && feed_subscribe())
+		timer_set(w, SUBSCRIBE_S);
+}
+
+static int on_attached(struct member *m)
+{
+	bool wants_topics = feed_state.subscribed || !ringapp_opts.private_gateway;
+	struct dmring_position p;
+	int err = dmring_position_get(m->r, 0, &p);
+
+	if (err)
+		return err;
+	feed_state.at = (struct event_id){ .view = p.view, .count = p.count, .epoch = p.epoch };
+	feed_state.subscribed = false;
+	feed_state.counts_topics = false;
+	if (wants_topics && subscribe())
+		timer_set(&feed_state.subscribe, SUBSCRIBE_S);
+	learn_topics();
+	reset();
+	return 0;
+}
+
+static void on_lost(struct member *m, const char *reason)
+{
+	if (member_attach(m, ringapp_opts.ring))
+		feed_state.ops->end(reason);
+	else
+		log_err("may have missed messages of ring %s: %s; notifying clients",
+			ringapp_opts.ring, reason);
+}
+
+void feed_init(const struct feed_ops *readers)
+{
+	static const struct member_ops ops = {
+		.attached = on_attached, .message = on_message, .lost = on_lost,
+	};
+
+	feed_state.member.ops = &ops;
+	feed_state.ops = readers;
+	ev_init(&feed_state.subscribe, on_subscribe);
+	ev_init(&feed_state.trim, on_trim);
+	ev_init(&feed_state.changed, on_changed);
+	/* A public gateway needs a backlog for other gateways' clients; a private one does not. */
+	if (!ringapp_opts.private_gateway)
+		member_auto_attach(&feed_state.member, ringapp_opts.ring);
+}

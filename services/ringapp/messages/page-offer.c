@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The services that a page offers
+ *
+ * A page must not receive the requests of an HTTP application, also while that application is
+ * down. Documentation/internals/ringapp.rst describes how the calling gateway and this file ensure
+ * that.
+ */
+#include "base/history.h"
+#include "base/part.h"
+#include "base/service-name.h"
+#include "base/status.h"
+#include "page-offer.h"
+
+/* For all pages; each name also has a notice. A host has 64 names in a ring of version 5. */
+#define NAMES_MAX	16
+
+struct offer {
+	char service[DMRING_NAME_SIZE];
+	struct page_offers *all;
+	GList link;		/* in all->list */
+	bool offered;		/* false while only the notice is offered */
+	__u32 handle;
+	__u64 cap;		/* of the command that waits for @offered, or 0 */
+	struct ev_timer notice;
+};
+
+/* A name that pages of this gateway offer */
+struct name {
+	char text[DMRING_NAME_SIZE];
+	unsigned int pages;
+};
+
+static GTree *names;
+
+static bool get_name(const char *service)
+{
+	struct name *n;
+
+	names = names ?: string_tree_new(g_free);
+	n = g_tree_lookup(names, service);
+	if (!n && g_tree_nnodes(names) >= NAMES_MAX)
+		return false;
+	if (!n) {
+		n = g_new0(struct name, 1);
+		g_strlcpy(n->text, service, sizeof(n->text));
+		g_tree_insert(names, n->text, n);
+	}
+	n->pages++;
+	return true;
+}
+
+static void put_name(const char *service)
+{
+	struct name *n = g_tree_lookup(names, service);
+
+	if (!--n->pages)
+		g_tree_remove(names, service);
+}
+
+static bool is_application(const char *service)
+{
+	return service_may_speak_http(service) &&
+	       (history_is_application(service) || status_has_application(service));
+}
+
+static struct offer *find(const struct page_offers *all, const char *service)
+{
+	GList *link;
+
+	for (link = all->list.head; link; link = link->next)
+		if (!strcmp(((struct offer *)link->data)->service, service))
+			return link->data;
+	return NULL;
+}
+
+/* Ends the command that waits for @o, if there is one. */
+static void answer(struct offer *o, int err, const char *reason)
+{
+	if (o->all->commands->r && err)
+		member_refuse(o->all->commands, o->cap, err, reason);
+	else if (o->all->commands->r)
+		member_reply(o->all->commands, o->cap, NULL, 0);
+	o->cap = 0;
+}
+
+static void free_offer(struct offer *o)
+{
+	answer(o, -ECANCELED, "the page has withdrawn the service or left the ring");
+	ev_timer_stop(EV_DEFAULT, &o->notice);
+	g_queue_unlink(&o->all->list, &o->link);
+	put_name(o->service);
+	g_free(o);
+}
+
+/* A name that is too long for an application needs no notice. */
+static int set_notice(const struct offer *o, bool wanted)
+{
+	char name[DMRING_NAME_SIZE];
+
+	if (!service_may_speak_http(o->service))
+		return 0;
+	service_of_page(name, o->service);
+	return wanted ? dmring_offer(o->all->page->r, name, NULL) :
+			dmring_withdraw(o->all->page->r, name);
+}
+
+/* The notice goes last. */
+static int withdraw(struct offer *o)
+{
+	int err = o->offered ? dmring_withdraw(o->all->page->r, o->service) : 0;
+
+	if (!err)
+		err = set_notice(o, false);
+	free_offer(o);
+	return err;
+}
+
+static void on_notice(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct offer *o = container_of(w, struct offer, notice);
+	int err;
+
+	if (!o->all->page->r) {
+		free_offer(o);
+		return;
+	}
+	err = dmring_offer(o->all->page->r, o->service, &o->handle);
+	answer(o, err, member_strerror(err));
+	o->offered = !err;
+	if (err && withdraw(o))
+		log_err("cannot withdraw a page's notice: %s", dmring_why());
+}
+
+static int begin(struct page_offers *all, const char *service, __u64 cap)
+{
+	struct offer *o = g_new(struct offer, 1);
+	int err;
+
+	*o = (struct offer){ .all = all, .link.data = o };
+	g_strlcpy(o->service, service, sizeof(o->service));
+	ev_init(&o->notice, on_notice);
+	g_queue_push_tail_link(&all->list, &o->link);
+	err = set_notice(o, true);
+	if (err) {
+		free_offer(o);
+		return err;
+	}
+	o->cap = cap;
+	ev_now_update(EV_DEFAULT);
+	timer_set(&o->notice, PAGE_NOTICE_S);
+	return -EINPROGRESS;
+}
+
+static int fail(const char **reason, int err, const char *text)
+{
+	*reason = text;
+	return err;
+}
+
+int page_offer_add(struct page_offers *all, const char *service, __u64 cap, const char **reason)
+{
+	struct offer *o = find(all, service);
+
+	if (o && o->offered)
+		return 0;
+	if (o) {
+		answer(o, -EALREADY, "the page has repeated this command");
+		o->cap = cap;
+		return -EINPROGRESS;
+	}
+	if (!service_is_plain(service) || strlen(service) >= DMRING_NAME_SIZE)
+		return fail(reason, -EINVAL,
+			    "invalid service name: empty, too long, or with \"/\" or a leading \"@\"");
+	if (is_application(service))
+		return fail(reason, -EACCES, "a page cannot offer the name of an HTTP application");
+	if (!get_name(service))
+		return fail(reason, -ENOSPC, "the pages of this gateway offer too many services");
+	return begin(all, service, cap);
+}
+
+int page_offer_withdraw(struct page_offers *all, const char *service)
+{
+	struct offer *o = find(all, service);
+
+	return o ? withdraw(o) : 0;
+}
+
+void page_offer_clear(struct page_offers *all)
+{
+	while (all->list.head)
+		free_offer(all->list.head->data);
+}
+
+const char *page_offer_admit(struct page_offers *all, const struct dmring_msg *request)
+{
+	const struct offer *o;
+	GList *link;
+
+	for (link = all->list.head; link; link = link->next) {
+		o = link->data;
+		if (!o->offered || o->handle != request->service)
+			continue;
+		if (!is_application(o->service))
+			return o->service;
+		member_refuse(all->page, request->ref, EPROTOTYPE, SPEAKS_HTTP);
+		return NULL;
+	}
+	member_refuse(all->page, request->ref, ENOENT, "the page does not offer this service");
+	return NULL;
+}

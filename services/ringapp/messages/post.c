@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* POST /RING. While the ring is full, requests wait in arrival order. */
+#include "common/ev/member.h"
+#include "base/counters.h"
+#include "base/options.h"
+#include "post.h"
+#include "topic-query.h"
+
+struct post {
+	struct request *req;
+	struct topic_key *topic;	/* or NULL */
+	GList link;			/* its data is set while the request waits */
+	struct ev_timer deadline;
+};
+
+static GQueue waiting;
+
+static void stop_waiting(struct post *p)
+{
+	ev_timer_stop(EV_DEFAULT, &p->deadline);
+	if (g_steal_pointer(&p->link.data))
+		g_queue_unlink(&waiting, &p->link);
+}
+
+static void on_end(struct request *req)
+{
+	struct post *p = req->state;
+
+	stop_waiting(p);
+	g_free(p->topic);
+	g_free(p);
+}
+
+static int send_body(struct dmring *r, const struct post *p)
+{
+	const GString *body = p->req->body;
+
+	return p->topic ? dmring_publish(r, p->topic->name, p->topic->len, body->str, body->len) :
+			  dmring_send(r, body->str, body->len);
+}
+
+/* Returns false if the ring is full. */
+static bool try_send(struct member *m, const struct post *p)
+{
+	int err = member_attach(m, ringapp_opts.ring);
+	struct request *req = p->req;
+
+	if (err) {
+		request_fail(req, err, m->reason);
+		return true;
+	}
+	err = send_body(m->r, p);
+	if (err == -EAGAIN)
+		member_wait_writable(m);
+	else if (err)
+		request_fail(req, err, member_strerror(err));
+	else
+		request_respond(req, MHD_HTTP_NO_CONTENT, NULL, "", 0);
+	counters_all.posted += !err;
+	return err != -EAGAIN;
+}
+
+static void send_waiting(struct member *m)
+{
+	struct post *p;
+
+	while ((p = g_queue_peek_head(&waiting)) && try_send(m, p))
+		stop_waiting(p);
+}
+
+static void on_lost(struct member *m, const char *reason)
+{
+	send_waiting(m);
+}
+
+static const struct member_ops sender_ops = {
+	.flags = DMRING_SEND_ONLY, .writable = send_waiting, .lost = on_lost,
+};
+
+static struct member sender = { .ops = &sender_ops };
+
+static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct post *p = container_of(w, struct post, deadline);
+
+	request_reject(p->req, MHD_HTTP_SERVICE_UNAVAILABLE,
+		       "message not sent: ring \"%s\" was full for %g s", ringapp_opts.ring,
+		       ringapp_opts.timeout);
+	stop_waiting(p);
+}
+
+static void on_body(struct request *req)
+{
+	struct post *p = req->state;
+
+	if (!waiting.length && try_send(&sender, p))
+		return;
+	p->link.data = p;
+	g_queue_push_tail_link(&waiting, &p->link);
+	timer_set(&p->deadline, ringapp_opts.timeout);
+}
+
+static void accept_body(struct request *req, const struct topic_key *topic)
+{
+	static const struct request_ops ops = { .body = on_body, .end = on_end };
+	size_t max = dmring_max_msg(sender.r), head = topic ? DMRING_TOPIC_HEAD(topic->len) : 0;
+	struct post *p;
+
+	if (!request_set_handler(req, &ops, max - MIN(head, max), DMRING_MSG_MAX))
+		return;
+	p = g_new0(struct post, 1);
+	p->req = req;
+	p->topic = topic ? topic_key_alloc(sizeof(*topic), topic) : NULL;
+	ev_init(&p->deadline, on_deadline);
+	req->state = p;
+}
+
+void post_open(struct request *req)
+{
+	g_autoptr(GPtrArray) keys = NULL;
+	int err = member_attach(&sender, ringapp_opts.ring);
+	const struct topic_key *topic;
+	const char *error;
+
+	keys = topic_query_parse(req->query, G_MAXSIZE, &error);
+	topic = keys && keys->len ? keys->pdata[0] : NULL;
+	if (topic && (keys->len > 1 || topic->kind == DMRING_PREFIX))
+		error = "a message has at most one \"topic\", and no \"prefix\"";
+	if (error)
+		request_fail(req, -EINVAL, error);
+	else if (err)
+		request_fail(req, err, sender.reason);
+	else
+		accept_body(req, topic);
+}

@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * GET /RING. Each client has a cursor in the backlog and reads at its own pace.
+ *
+ * A stream that has read everything is idle: its cursor is implicitly at the end. Only an entry
+ * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
+ */
+#include <json-c/json.h>
+
+#include "base/counters.h"
+#include "base/options.h"
+#include "feed.h"
+#include "page.h"
+#include "stream.h"
+#include "topic-query.h"
+
+#define AHEAD_S	10	/* wait for this host to reach a view that a client has seen elsewhere */
+
+struct stream {
+	struct sse sse;
+	GQueue *queue;		/* one of the three below */
+	GList link;
+	bool plain;		/* it takes the messages without a topic */
+	struct filter filter;
+	struct event_id at;	/* the position before @no, or the one to resume from */
+	struct event_id told;	/* the client's last event ID */
+	__u64 no;		/* the next backlog entry, unless @seeking or idle */
+	bool seeking;
+	struct ev_timer ahead;
+	struct page *page;	/* or NULL */
+	const char *end_reason;	/* reason to end after the remaining entries; or NULL */
+};
+
+static GQueue busy, idle_plain, idle_others;
+
+static void enqueue(struct stream *s, GQueue *queue)
+{
+	if (s->queue)
+		g_queue_unlink(s->queue, &s->link);
+	s->queue = queue;
+	g_queue_push_tail_link(queue, &s->link);
+}
+
+static bool has_topics(const struct stream *s)
+{
+	return s->filter.subscriptions;
+}
+
+static void move_to(struct stream *s, __u64 no)
+{
+	s->no = no;
+	s->at = *backlog_before(&feed_state.backlog, no);
+}
+
+/* Lets the client resume from here, even if the connection breaks before the next message. */
+static void tell_position(struct stream *s)
+{
+	char id[EVENT_ID_SIZE];
+
+	s->told = s->at;
+	event_id_write(id, &s->at);
+	g_string_append_printf(sse_queue(&s->sse), "id: %s\n\n", id);
+}
+
+/*
+ * Continues at the oldest entry if the whole backlog is known to be new to the client. Otherwise
+ * continues at the current position, because no message may be delivered twice.
+ */
+static void skip(struct stream *s, bool all_is_new)
+{
+	struct event_id from = event_id_seen(s->at, has_topics(s));
+	struct event_id to = event_id_seen(feed_state.backlog.base, has_topics(s));
+	__s64 count = event_id_distance(&from, &to);
+	bool is_exact = count > 0 && s->plain && from.topics == to.topics;
+	struct json_object *data;
+	char id[EVENT_ID_SIZE];
+
+	move_to(s, all_is_new || count >= 0 ? feed_state.backlog.first : feed_state.backlog.next);
+	if (!count)
+		return;
+	data = json_object_new_object();
+	json_object_object_add(data, "count", is_exact ? json_object_new_int64(count) : NULL);
+	s->told = s->at;
+	event_id_write(id, &s->at);
+	sse_send(&s->sse, "missed", id, data);
+	counters_all.missed++;
+}
+
+/* This host counts the same messages, so it will reach the client's position or a new view. */
+static bool will_catch_up(const struct stream *s)
+{
+	return !s->end_reason && s->at.epoch && s->at.epoch == feed_state.at.epoch &&
+	       s->at.view == feed_state.at.view;
+}
+
+static void on_too_far_ahead(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct stream *s = container_of(w, struct stream, ahead);
+
+	s->seeking = will_catch_up(s);
+	if (s->seeking)
+		timer_set(w, AHEAD_S);
+	else
+		skip(s, false);
+}
+
+static void seek(struct stream *s)
+{
+	enum backlog_found found = backlog_find(&feed_state.backlog, &s->at, has_topics(s), &s->no);
+
+	s->seeking = found == BACKLOG_AHEAD;
+	if (!s->seeking)
+		ev_timer_stop(EV_DEFAULT, &s->ahead);
+	else if (!ev_is_active(&s->ahead) && !ev_is_pending(&s->ahead))
+		timer_set(&s->ahead, AHEAD_S);
+	if (found == BACKLOG_GONE)
+		skip(s, s->at.view && s->at.view < feed_state.backlog.base.view);
+}
+
+static bool wants(const struct stream *s, const struct backlog_entry *e)
+{
+	switch (e->audience) {
+	case FOR_PLAIN:
+		return s->plain;
+	case FOR_TOPIC:
+		return filter_matches(&s->filter, e->topic, e->topic_len);
+	case FOR_SUBSCRIBERS:
+		return has_topics(s);
+	default:
+		return true;
+	}
+}
+
+/*
+ * This runs again after each keep-alive comment. A subscriber of a quiet topic then gets a recent
+ * ID, because other topics push its last one out of the backlog.
+ */
+static void rest(struct stream *s)
+{
+	move_to(s, feed_state.backlog.next);
+	if (s->end_reason) {
+		sse_end(&s->sse, s->end_reason);
+		return;
+	}
+	if (has_topics(s) && event_id_distance(&s->told, &s->at))
+		tell_position(s);
+	enqueue(s, s->plain ? &idle_plain : &idle_others);
+}
+
+static GBytes *next_wanted(struct stream *s)
+{
+	const struct backlog_entry *e;
+
+	while (s->queue == &busy && s->no < feed_state.backlog.next) {
+		e = backlog_at(&feed_state.backlog, s->no++);
+		s->at = e->id;
+		if (wants(s, e)) {
+			s->told = s->at;
+			return g_bytes_ref(e->text);
+		}
+	}
+	rest(s);
+	return NULL;
+}
+
+static GBytes *next_event(struct sse *sse)
+{
+	struct stream *s = container_of(sse, struct stream, sse);
+
+	if (s->filter.paused && !s->end_reason)
+		return NULL;
+	if (s->filter.paused)
+		sse_end(sse, s->end_reason);
+	else if (s->seeking)
+		seek(s);
+	if (s->queue == &busy && !s->seeking && s->no < feed_state.backlog.first)
+		skip(s, true);
+	return s->seeking || sse->queued ? NULL : next_wanted(s);
+}
+
+static void closed(struct sse *sse)
+{
+	struct stream *s = container_of(sse, struct stream, sse);
+
+	ev_timer_stop(EV_DEFAULT, &s->ahead);
+	g_queue_unlink(s->queue, &s->link);
+	if (s->page)
+		page_close(s->page);
+	filter_clear(&s->filter);
+	g_free(s);
+}
+
+/* The header takes precedence, because a browser reconnects with the original URL. */
+static void begin(struct stream *s, const struct request *req)
+{
+	const char *last = request_header(req, "Last-Event-ID") ?: request_param(req, "after");
+
+	ev_init(&s->ahead, on_too_far_ahead);
+	s->seeking = last && last[0];
+	if (!s->seeking) {
+		move_to(s, feed_state.backlog.next);
+		tell_position(s);
+	} else if (!event_id_read(&s->at, last)) {
+		s->at = (struct event_id){};
+	}
+	s->told = s->at;
+}
+
+static void start(struct request *req, const GPtrArray *topics)
+{
+	static const struct sse_ops ops = { .next = next_event, .closed = closed };
+	struct stream *s = g_new0(struct stream, 1);
+	bool is_page = request_param(req, "page");
+
+	if (!filter_add(&s->filter, topics))
+		request_fail(req, -E2BIG, FILTER_FULL);
+	if (req->response || !sse_open(&s->sse, req, &ops)) {
+		filter_clear(&s->filter);
+		g_free(s);
+		return;
+	}
+	s->plain = is_page || !topics->len;
+	s->filter.paused = is_page && request_param(req, "paused");
+	s->link.data = s;
+	enqueue(s, &busy);
+	begin(s, req);
+	if (is_page)
+		s->page = page_open(&s->sse, &s->filter);
+}
+
+void stream_open(struct request *req)
+{
+	g_autoptr(GPtrArray) topics = NULL;
+	const char *error;
+	int err;
+
+	topics = topic_query_parse(req->query, G_MAXSIZE, &error);
+	err = topics ? member_attach(&feed_state.member, ringapp_opts.ring) : -EINVAL;
+	if (err) {
+		request_fail(req, err, error ?: feed_state.member.reason);
+		return;
+	}
+	err = topics->len ? feed_subscribe() : 0;
+	if (err)
+		request_fail(req, err, member_strerror(err));
+	else
+		start(req, topics);
+}
+
+static void make_busy(struct stream *s)
+{
+	if (s->queue == &busy)
+		return;
+	move_to(s, feed_state.backlog.next);
+	enqueue(s, &busy);
+}
+
+static void make_all_busy(GQueue *idle)
+{
+	while (idle->length)
+		make_busy(g_queue_peek_head(idle));
+}
+
+static void on_match(struct filter *f)
+{
+	make_busy(container_of(f, struct stream, filter));
+}
+
+static void before_change(const struct backlog_entry *e)
+{
+	if (e && e->audience == FOR_TOPIC) {
+		filter_each(e->topic, e->topic_len, on_match);
+		return;
+	}
+	make_all_busy(&idle_plain);
+	if (!e || e->audience != FOR_PLAIN)
+		make_all_busy(&idle_others);
+}
+
+static void wake_busy(void)
+{
+	GList *link;
+
+	for (link = busy.head; link; link = link->next)
+		request_wake(((struct stream *)link->data)->sse.req);
+}
+
+static void end_all(const char *reason)
+{
+	GList *link;
+
+	before_change(NULL);
+	for (link = busy.head; link; link = link->next)
+		((struct stream *)link->data)->end_reason = reason;
+	wake_busy();
+}
+
+void stream_init(void)
+{
+	static const struct feed_ops ops = {
+		.before = before_change, .changed = wake_busy, .end = end_all,
+	};
+
+	feed_init(&ops);
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The parameters "topic" and "prefix" of a query string. Their values may have any bytes. */
+#include "topic-query.h"
+
+/* As in a form, "+" stands for a space. Returns an error message or NULL. */
+static const char *add(GPtrArray *keys, char *value, unsigned int kind)
+{
+	g_autoptr(GBytes) name = NULL;
+	struct topic_key key = { .kind = kind };
+
+	name = g_uri_unescape_bytes(g_strdelimit(value, "+", ' '), -1, NULL, NULL);
+	if (!name)
+		return "invalid topic: \"%\" needs two hexadecimal digits; write it as %25";
+	key.name = g_bytes_get_data(name, &key.len) ?: "";
+	if (key.len > DMRING_TOPIC_MAX)
+		return "the topic is too long: it may have 255 bytes";
+	if (!key.len && kind != DMRING_PREFIX)
+		return "the topic is empty";
+	g_ptr_array_add(keys, topic_key_alloc(sizeof(key), &key));
+	return NULL;
+}
+
+GPtrArray *topic_query_parse(const char *query, size_t len, const char **error)
+{
+	g_autoptr(GPtrArray) keys = g_ptr_array_new_with_free_func(g_free);
+	g_autofree char *copy = query ? g_strndup(query, strnlen(query, len)) : NULL;
+	char *rest = copy, *name, *value, none[] = "";
+
+	for (*error = NULL; rest && !*error;) {
+		value = strsep(&rest, "&");
+		name = strsep(&value, "=");
+		if (!strcmp(name, "topic"))
+			*error = add(keys, value ?: none, 0);
+		else if (!strcmp(name, "prefix"))
+			*error = add(keys, value ?: none, DMRING_PREFIX);
+	}
+	return *error ? NULL : g_steal_pointer(&keys);
+}

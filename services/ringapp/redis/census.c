@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Counting the subscriptions of all Redis gateways of the ring
+ *
+ * A gateway's status names the service on which it answers queries. A count asks the gateways one
+ * after the other. So it includes every confirmed subscription, and subscribing sends nothing.
+ */
+#include "common/ev/member.h"
+#include "base/random.h"
+#include "base/service-name.h"
+#include "census.h"
+
+#define STATUS		"Redis gateway "	/* followed by its service */
+
+static struct member member;
+static char own_service[DMRING_NAME_SIZE];
+
+static struct {
+	census_fn *done;	/* NULL: no count runs */
+	enum tally_op op;
+	GPtrArray *names;
+	GPtrArray *gateways;	/* the services still to ask, the current one last */
+	unsigned int next;	/* the first of @names that the current gateway was not asked for */
+	double deadline;
+	struct tally tally;
+	struct ev_idle step;	/* never started: see invoke_soon() */
+	char *error;		/* or NULL */
+} count;
+
+static const char *current_gateway(void)
+{
+	return count.gateways->pdata[count.gateways->len - 1];
+}
+
+static void next_gateway(void)
+{
+	g_ptr_array_set_size(count.gateways, count.gateways->len - 1);
+	count.next = 0;
+	count.tally.last = NULL;
+}
+
+static void fail(const char *reason)
+{
+	if (!count.error)
+		count.error = g_strdup_printf("cannot count the ring's subscriptions: %s", reason);
+}
+
+static void add_reply(const char *data, size_t len)
+{
+	struct tally *t = &count.tally;
+
+	if (!tally_add(t, data, len))
+		fail("a gateway sent an invalid reply");
+	else if (count.op == TALLY_LIST && t->bytes > ringapp_opts.redis_buffer)
+		fail("the list exceeds \"redis-buffer\"; use a pattern");
+	else if (count.op == TALLY_LIST ? !t->last : count.next == count.names->len)
+		next_gateway();
+}
+
+/* Asks for as many names as the reply has space for, and for at least one. */
+static void put_names(GString *query, size_t max)
+{
+	const struct topic_key *key;
+	size_t reply_len = query->len;
+
+	for (; count.next < count.names->len; count.next++) {
+		key = count.names->pdata[count.next];
+		if (reply_len + 1 + key->len + TALLY_COUNT_SIZE > max && query->len > 2)
+			return;
+		reply_len += 1 + key->len + TALLY_COUNT_SIZE;
+		tally_put_name(query, key->name, key->len);
+	}
+}
+
+static void make_query(GString *query, size_t max)
+{
+	const struct topic_key *pattern, *last = count.tally.last;
+
+	tally_begin_query(query, count.op, count.tally.kind);
+	if (count.op == TALLY_COUNT) {
+		put_names(query, max);
+		return;
+	}
+	pattern = count.names->pdata[0];
+	tally_put_name(query, pattern->name, pattern->len);
+	tally_put_name(query, last ? last->name : "", last ? last->len : 0);
+}
+
+/* Returns true if a reply will follow. A request never reaches its own member. */
+static bool ask(void)
+{
+	g_autoptr(GString) query = g_string_new(NULL), reply = g_string_new(NULL);
+	size_t max = member_call_max(&member);
+	bool local = !strcmp(current_gateway(), own_service);
+	int err;
+
+	make_query(query, max);
+	err = local ? tally_answer(reply, max, query->str, query->len) :
+		      dmring_call_start(member.r, current_gateway(), query->str, query->len, 1, 0,
+					MAX(count.deadline - now(), 0.001) * 1000);
+	if (err)
+		fail(local ? dmring_strerror(err) : member_strerror(err));
+	else if (local)
+		add_reply(reply->str, reply->len);
+	return !err && !local;
+}
+
+static void finish(void)
+{
+	g_autofree char *error = g_steal_pointer(&count.error);
+	struct tally result = count.tally;
+	census_fn *done = count.done;
+
+	count.done = NULL;
+	g_ptr_array_unref(count.names);
+	g_ptr_array_unref(count.gateways);
+	done(&result, error);
+	tally_clear(&result);
+}
+
+static void on_step(struct ev_loop *loop, struct ev_idle *w, int events)
+{
+	while (!count.error && count.gateways->len)
+		if (now() > count.deadline)
+			fail("it takes too long");
+		else if (ask())
+			return;
+	finish();
+}
+
+/* A gateway that has died has no subscribers. It may have answered in part. */
+static void on_reply(const struct dmring_msg *msg)
+{
+	int err = msg->error;
+
+	if (!err)
+		add_reply(msg->data, msg->len);
+	else if (err == -ESRCH || err == -EOWNERDEAD || err == -EHOSTDOWN)
+		next_gateway();
+	else
+		fail(err == -ETIMEDOUT ? "a gateway does not answer" : dmring_strerror(err));
+	invoke_soon(&count.step);
+}
+
+static void on_query(const struct dmring_msg *msg)
+{
+	g_autoptr(GString) reply = g_string_new(NULL);
+	int err = tally_answer(reply, member_call_max(&member), msg->data, msg->len);
+
+	if (err)
+		member_refuse(&member, msg->ref, err, "cannot answer this query for subscriptions");
+	else
+		member_reply(&member, msg->ref, reply->str, reply->len);
+}
+
+static int on_message(struct member *m, const struct dmring_msg *msg)
+{
+	if (msg->type == DMRING_REC_REQUEST)
+		on_query(msg);
+	else if (msg->type == DMRING_REC_REPLY && count.done)
+		on_reply(msg);
+	return 0;
+}
+
+static int on_attached(struct member *m)
+{
+	g_autofree char *status = g_strconcat(STATUS, own_service, NULL);
+
+	return dmring_offer(m->r, own_service, NULL) ?: dmring_status_set(m->r, 0, 0, status);
+}
+
+/* The subscribers may still be there, so they must be counted again. */
+static void on_lost(struct member *m, const char *reason)
+{
+	if (count.done) {
+		fail(reason);
+		invoke_soon(&count.step);
+	}
+	census_attach();
+}
+
+const char *census_attach(void)
+{
+	static const struct member_ops ops = {
+		.flags = MEMBER_CALLS, .space = 128 << 10,
+		.attached = on_attached, .message = on_message, .lost = on_lost,
+	};
+
+	if (!member.ops) {
+		member.ops = &ops;
+		service_of_process(own_service, random_id());
+		ev_init(&count.step, on_step);
+	}
+	return member_attach(&member, ringapp_opts.ring) ? member.reason : NULL;
+}
+
+/* Another member's status must not direct queries to an application's service. */
+static int add_gateway(const struct dmring_member_status *s, void *arg)
+{
+	const char *service = s->text + strlen(STATUS);
+
+	if (g_str_has_prefix(s->text, STATUS) && service_is_process(service) &&
+	    !g_ptr_array_find_with_equal_func(count.gateways, service, g_str_equal, NULL))
+		g_ptr_array_add(count.gateways, g_strdup(service));
+	return 0;
+}
+
+void census_start(enum tally_op op, enum channel_kind kind, GPtrArray *names, census_fn *done)
+{
+	const char *error = census_attach();
+	int err;
+
+	count.done = done;
+	count.op = op;
+	count.names = names;
+	count.gateways = g_ptr_array_new_with_free_func(g_free);
+	count.next = 0;
+	count.deadline = now() + ringapp_opts.timeout;
+	count.tally = (struct tally){ .kind = kind };
+	g_ptr_array_add(count.gateways, g_strdup(own_service));
+	err = error ? 0 : dmring_status_each(member.r, add_gateway, NULL);
+	if (error || err < 0)
+		fail(error ?: member_strerror(err));
+	invoke_soon(&count.step);
+}

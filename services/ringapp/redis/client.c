@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A Redis client. A command that has to wait stays in the input, and is parsed again. */
+#include <linux/dmring.h>
+
+#include "client.h"
+
+#define WORDS_MAX	1048576
+
+/* Enough for HELLO with a token */
+static const struct resp_limits before_auth = { .words = 16, .word = 4096, .command = 16384 };
+
+void client_reject(struct client *c, const char *code, const char *reason)
+{
+	if (c->conn.state != CONNECTION_OPEN)
+		return;
+	reply_error(client_out(c), "%s %s", code, reason);
+	connection_end(&c->conn);
+}
+
+/* The check takes a system call, so its result holds for all commands that arrived together. */
+bool client_permit(struct client *c, enum permission need)
+{
+	g_autofree char *reason = NULL;
+
+	if (!(c->permitted & 1 << need) &&
+	    rights_check(&c->user, c->conn.fd, ringapp_opts.ring, need, &reason)) {
+		reply_error(client_out(c), "NOPERM %s", reason);
+		return false;
+	}
+	c->permitted |= 1 << need;
+	return true;
+}
+
+void client_wait(struct client *c, struct client_queue *queue)
+{
+	static __u64 waits;
+
+	c->blocked = true;
+	if (c->queue)
+		return;
+	c->queue = queue;
+	c->wait_id = ++waits;
+	g_queue_push_tail_link(&queue->clients, &c->wait_link);
+	timer_set(&c->deadline, ringapp_opts.timeout);
+}
+
+static void stop_waiting(struct client *c)
+{
+	if (!c->queue)
+		return;
+	g_queue_unlink(&c->queue->clients, &c->wait_link);
+	c->queue = NULL;
+	ev_timer_stop(EV_DEFAULT, &c->deadline);
+}
+
+struct client *client_first(struct client_queue *queue)
+{
+	struct client *c;
+
+	while ((c = g_queue_peek_head(&queue->clients)) && c->conn.state != CONNECTION_OPEN)
+		stop_waiting(c);
+	return c;
+}
+
+/* The connection stays open, because a library would send the same command on a new one. */
+static void reject_too_large(struct client *c)
+{
+	if (!c->authorized)
+		client_reject(c, "NOAUTH", ERR_NO_TOKEN);
+	else
+		reply_error(client_out(c),
+			    "ERR the command is too large: the limits are %u bytes for a string, %u strings, and %llu bytes in all",
+			    DMRING_MSG_MAX, WORDS_MAX, ringapp_opts.redis_buffer);
+}
+
+/* Returns false if the next command cannot run yet. */
+static bool step(struct client *c)
+{
+	const struct resp_limits limits = { WORDS_MAX, DMRING_MSG_MAX, ringapp_opts.redis_buffer };
+	struct resp_result r;
+	enum resp_status status = resp_parse(&c->parser, c->authorized ? &limits : &before_auth,
+					     c->conn.in->str + c->used, c->conn.in->len - c->used,
+					     &r);
+
+	c->blocked = false;
+	c->command_len = r.used;
+	if (status == RESP_COMMAND)
+		c->ops->execute(c, r.words);
+	else if (status == RESP_TOO_LARGE)
+		reject_too_large(c);
+	else if (status == RESP_INVALID)
+		client_reject(c, "ERR Protocol error:", r.error);
+	if (status == RESP_INCOMPLETE || c->blocked)
+		return false;
+	stop_waiting(c);
+	c->used += r.used;
+	connection_check(&c->conn);
+	return true;
+}
+
+/* Input does not extend the time for authentication. An idle client has no deadline. */
+static void set_deadline(struct client *c)
+{
+	bool in_command = c->conn.in || c->parser.discarding;
+
+	if (c->queue || (!c->authorized && ev_is_active(&c->deadline)))
+		return;
+	if (in_command || !c->authorized)
+		timer_set(&c->deadline, ringapp_opts.idle);
+	else
+		ev_timer_stop(EV_DEFAULT, &c->deadline);
+}
+
+void client_retry(struct client *c)
+{
+	c->permitted = 0;
+	while (c->conn.state == CONNECTION_OPEN && step(c))
+		continue;
+	c->ops->done(c);
+	connection_consume(&c->conn, c->used, !c->queue);
+	c->used = 0;
+	set_deadline(c);
+}
+
+void client_complete(struct client *c)
+{
+	stop_waiting(c);
+	c->used += c->command_len;
+	connection_check(&c->conn);
+	client_retry(c);
+}
+
+static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct client *c = container_of(w, struct client, deadline);
+
+	if (!c->queue) {
+		client_reject(c, "ERR timed out waiting for",
+			      c->authorized ? "the rest of a command" : "AUTH");
+	} else if (c->conn.state == CONNECTION_OPEN) {
+		reply_error(client_out(c), "ERR timed out after %g s: %s", ringapp_opts.timeout,
+			    c->queue->timeout_error);
+		client_complete(c);
+	}
+}
+
+static void on_input(struct connection *conn)
+{
+	client_retry(client_of(conn));
+}
+
+static void on_closed(struct connection *conn)
+{
+	struct client *c = client_of(conn);
+
+	stop_waiting(c);
+	ev_timer_stop(EV_DEFAULT, &c->deadline);
+	c->ops->closed(c);
+	peer_forget(&c->user);
+	g_free(c->name);
+	g_free(c);
+}
+
+struct client *client_new(int fd, const struct client_ops *ops)
+{
+	static const struct connection_ops conn_ops = { .input = on_input, .closed = on_closed };
+	struct client *c = g_new0(struct client, 1);
+	static __u64 ids;
+
+	connection_open(&c->conn, fd, &conn_ops);
+	c->ops = ops;
+	c->id = ++ids;
+	c->authorized = rights_need_no_token(&c->user, fd);
+	c->wait_link.data = c;
+	ev_init(&c->deadline, on_deadline);
+	set_deadline(c);
+	return c;
+}

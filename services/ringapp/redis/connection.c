@@ -1,0 +1,286 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A non-blocking connection with buffers of limited size
+ *
+ * Output is collected during a loop iteration, so a burst of messages costs one send() for each
+ * subscriber. Nothing ever waits for a socket.
+ */
+#include <netdb.h>
+
+#include "common/util/linger.h"
+#include "base/options.h"
+#include "connection.h"
+
+#define BLOCK		(64 << 10)	/* bytes to read at once, and to collect before sending */
+#define TOTAL_BUFFERS	32		/* the limit of all connections, in "redis-buffer"s */
+#define SPARES		64
+#define SPARE_MAX	(4 * BLOCK)
+
+GQueue connections_all;
+
+static GQueue dirty;
+static __u64 total_held;
+
+/* An idle connection has no buffers. Reusing them avoids growing a new one for each burst. */
+static GString *spares[SPARES];
+static unsigned int spare_count;
+
+static void release_output(struct connection *c)
+{
+	GString *out = g_steal_pointer(&c->out);
+
+	c->sent = 0;
+	if (out && spare_count < SPARES && out->allocated_len <= SPARE_MAX)
+		spares[spare_count++] = g_string_truncate(out, 0);
+	else if (out)
+		g_string_free(out, true);
+}
+
+static size_t unsent(const struct connection *c)
+{
+	return c->out ? c->out->len - c->sent : 0;
+}
+
+/* On a Unix socket, reading or closing can wait for a socket that the client has attached. */
+static void limit_linger(bool on)
+{
+	if (!ringapp_opts.redis.addr.len)
+		linger_limit(on);
+}
+
+static void on_prepare(struct ev_loop *loop, struct ev_prepare *w, int events)
+{
+	connections_flush();
+	ev_prepare_stop(loop, w);
+}
+
+static void mark_dirty(struct connection *c)
+{
+	static struct ev_prepare flush;
+
+	if (c->dirty.data)
+		return;
+	c->dirty.data = c;
+	g_queue_push_tail_link(&dirty, &c->dirty);
+	ev_set_cb(&flush, on_prepare);
+	ev_prepare_start(EV_DEFAULT, &flush);
+}
+
+static void log_drop(const struct connection *c, const char *reason)
+{
+	char host[NI_MAXHOST], port[NI_MAXSERV];
+	struct addr peer = { .len = sizeof(peer.v6) };
+
+	if (ringapp_opts.redis.addr.len && !getpeername(c->fd, &peer.any, &peer.len) &&
+	    !getnameinfo(&peer.any, peer.len, host, sizeof(host), port, sizeof(port),
+			 NI_NUMERICHOST | NI_NUMERICSERV))
+		log_err("disconnected the Redis client at %s port %s: %s", host, port, reason);
+	else
+		log_err("disconnected a Redis client: %s", reason);
+}
+
+/* The buffers stay until the flush, because a caller further up may be using them. */
+void connection_drop(struct connection *c, const char *reason)
+{
+	if (c->state == CONNECTION_DEAD)
+		return;
+	if (reason)
+		log_drop(c, reason);
+	c->state = CONNECTION_DEAD;
+	total_held -= c->held;
+	c->held = 0;
+	ev_io_stop(EV_DEFAULT, &c->readable);
+	ev_io_stop(EV_DEFAULT, &c->writable);
+	ev_timer_stop(EV_DEFAULT, &c->linger);
+	mark_dirty(c);
+}
+
+static void drop_largest(void)
+{
+	struct connection *c, *largest = NULL;
+	GList *link;
+
+	for (link = connections_all.head; link; link = link->next) {
+		c = link->data;
+		if (!largest || c->held > largest->held)
+			largest = c;
+	}
+	connection_drop(largest,
+			"slow clients have used up the gateway's buffers, and it held the most");
+}
+
+/* Output counts only while the socket is full, so a burst to many fast readers drops none. */
+static void account(struct connection *c)
+{
+	size_t held = (c->in ? c->in->len : 0) + (ev_is_active(&c->writable) ? unsent(c) : 0);
+
+	if (c->state == CONNECTION_DEAD)
+		return;
+	total_held = total_held - c->held + held;
+	c->held = held;
+	while (total_held > TOTAL_BUFFERS * ringapp_opts.redis_buffer)
+		drop_largest();
+}
+
+/* Closing a socket that has unread input could destroy the last reply with a reset. */
+static void all_sent(struct connection *c)
+{
+	release_output(c);
+	ev_io_stop(EV_DEFAULT, &c->writable);
+	if (c->state == CONNECTION_ENDING && (c->eof || shutdown(c->fd, SHUT_WR)))
+		connection_drop(c, NULL);
+}
+
+static void send_output(struct connection *c)
+{
+	ssize_t n = unsent(c) ? send(c->fd, c->out->str + c->sent, unsent(c), MSG_NOSIGNAL) : 0;
+
+	if (n < 0 && errno != EAGAIN) {
+		connection_drop(c, NULL);
+		return;
+	}
+	c->sent += MAX(n, 0);
+	if (!unsent(c)) {
+		all_sent(c);
+	} else {
+		ev_io_start(EV_DEFAULT, &c->writable);
+		if (c->sent > unsent(c)) {
+			g_string_erase(c->out, 0, c->sent);
+			c->sent = 0;
+		}
+	}
+	account(c);
+}
+
+static void close_now(struct connection *c)
+{
+	g_queue_unlink(&connections_all, &c->link);
+	release_output(c);
+	if (c->in)
+		g_string_free(c->in, true);
+	limit_linger(true);
+	close(c->fd);
+	limit_linger(false);
+	c->ops->closed(c);
+}
+
+void connections_flush(void)
+{
+	struct connection *c;
+
+	while (dirty.length) {
+		c = g_steal_pointer(&g_queue_pop_head_link(&dirty)->data);
+		if (c->state == CONNECTION_DEAD)
+			close_now(c);
+		else if (!ev_is_active(&c->writable))
+			send_output(c);
+	}
+}
+
+GString *connection_output(struct connection *c)
+{
+	if (!c->out)
+		c->out = spare_count ? spares[--spare_count] : g_string_new(NULL);
+	mark_dirty(c);
+	return c->out;
+}
+
+void connection_check(struct connection *c)
+{
+	if (unsent(c) > ringapp_opts.redis_buffer)
+		connection_drop(c, "it reads too slowly, and its output exceeds \"redis-buffer\"");
+	else if (ev_is_active(&c->writable))
+		account(c);
+}
+
+void connection_write(struct connection *c, const char *data, size_t len)
+{
+	if (c->state != CONNECTION_OPEN)
+		return;
+	g_string_append_len(connection_output(c), data, len);
+	if (unsent(c) >= BLOCK && !ev_is_active(&c->writable))
+		send_output(c);
+	connection_check(c);
+}
+
+void connection_end(struct connection *c)
+{
+	if (c->state != CONNECTION_OPEN)
+		return;
+	c->state = CONNECTION_ENDING;
+	if (c->eof)
+		ev_io_stop(EV_DEFAULT, &c->readable);
+	else
+		ev_io_start(EV_DEFAULT, &c->readable);
+	timer_set(&c->linger, ringapp_opts.idle);
+	mark_dirty(c);
+}
+
+void connection_consume(struct connection *c, size_t len, bool read_more)
+{
+	if (c->in && len == c->in->len)
+		g_string_free(g_steal_pointer(&c->in), true);
+	else if (len)
+		g_string_erase(c->in, 0, len);
+	account(c);
+	if (c->state != CONNECTION_OPEN)
+		return;
+	if (read_more)
+		ev_io_start(EV_DEFAULT, &c->readable);
+	else
+		ev_io_stop(EV_DEFAULT, &c->readable);
+}
+
+/* A client may close its sending side and still read the replies. */
+static void on_eof(struct connection *c)
+{
+	c->eof = true;
+	ev_io_stop(EV_DEFAULT, &c->readable);
+	connection_end(c);
+	mark_dirty(c);
+}
+
+static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	struct connection *c = container_of(w, struct connection, readable);
+	static char block[BLOCK];
+	ssize_t n;
+	int err;
+
+	limit_linger(true);
+	n = recv(c->fd, block, sizeof(block), 0);
+	err = errno;
+	limit_linger(false);
+	if (n > 0 && c->state == CONNECTION_OPEN) {
+		c->in = g_string_append_len(c->in ?: g_string_sized_new(n), block, n);
+		c->ops->input(c);
+	} else if (!n) {
+		on_eof(c);
+	} else if (n < 0 && err != EAGAIN && err != EINTR) {
+		connection_drop(c, NULL);
+	}
+}
+
+static void on_writable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	send_output(container_of(w, struct connection, writable));
+}
+
+static void on_linger(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	connection_drop(container_of(w, struct connection, linger), NULL);
+}
+
+void connection_open(struct connection *c, int fd, const struct connection_ops *ops)
+{
+	c->ops = ops;
+	c->fd = fd;
+	c->link.data = c;
+	g_queue_push_tail_link(&connections_all, &c->link);
+	ev_io_init(&c->readable, on_readable, fd, EV_READ);
+	ev_io_init(&c->writable, on_writable, fd, EV_WRITE);
+	ev_init(&c->linger, on_linger);
+	/* messages that have arrived are delivered before a command that would unsubscribe */
+	ev_set_priority(&c->readable, -1);
+	ev_io_start(EV_DEFAULT, &c->readable);
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The command PUBLISH. While the ring is full, clients wait in arrival order. */
+#include "common/ev/member.h"
+#include "base/counters.h"
+#include "channels.h"
+#include "publish.h"
+
+static struct client_queue waiting = {
+	.timeout_error = "the ring is full, and the message was not published",
+};
+
+static struct client *turn;	/* may publish although others wait */
+static bool unsubmitted;
+
+/* A client that fills the ring again goes to the end of the queue. */
+static void resume(struct member *m)
+{
+	while (!ev_is_active(&m->writable) && (turn = client_first(&waiting)))
+		client_retry(turn);
+	turn = NULL;
+}
+
+static void on_lost(struct member *m, const char *reason)
+{
+	resume(m);
+}
+
+static const struct member_ops sender_ops = {
+	.flags = DMRING_SEND_ONLY | DMRING_BATCH, .space = 128 << 10,
+	.writable = resume, .lost = on_lost,
+};
+
+static struct member sender = { .ops = &sender_ops };
+
+static void try_publish(struct client *c, struct resp_string channel, struct resp_string message)
+{
+	int err = dmring_publish(sender.r, channel.data, channel.len, message.data, message.len);
+
+	if (err == -EAGAIN) {
+		member_wait_writable(&sender);
+		client_wait(c, &waiting);
+	} else if (err) {
+		reply_error(client_out(c), "ERR %s", member_strerror(err));
+	} else {
+		unsubmitted = true;
+		counters_all.posted++;
+		reply_header(client_out(c), REPLY_NUMBER,
+			     channels_count_receivers(channel.data, channel.len));
+	}
+}
+
+/*
+ * The ring would accept the message, and might report its loss when no client can be told. One
+ * check serves a whole batch.
+ */
+static bool is_cut_off(void)
+{
+	return !unsubmitted && dmring_quorum_get(sender.r, NULL) == -ENOLINK;
+}
+
+void publish_run(struct client *c, struct resp_words args)
+{
+	struct resp_string channel = resp_take(&args), message = resp_take(&args);
+
+	if (c != turn && client_first(&waiting))
+		client_wait(c, &waiting);
+	else if (member_attach(&sender, ringapp_opts.ring))
+		reply_error(client_out(c), "ERR %s", sender.reason);
+	else if (is_cut_off())
+		reply_error(client_out(c), "ERR " ERR_NO_QUORUM);
+	else
+		try_publish(c, channel, message);
+}
+
+void publish_submit(struct client *c)
+{
+	if (unsubmitted && dmring_submit(sender.r))
+		connection_drop(&c->conn, "the gateway was detached during PUBLISH");
+	unsubmitted = false;
+}
