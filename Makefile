@@ -14,7 +14,7 @@ SERVICES := services/ringd services/ringapp services/functions
 PROGRAMS := ulib ctl $(SERVICES)
 TEST_TARGETS := check check-all check-rest check-debug check-kcsan check-arm64 check-kernels check-compat \
 	check-install demo demo-web soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
-	fuzz coverage bench bench-web bench-tables vm for-guests
+	fuzz coverage bench bench-web bench-redis bench-tables vm for-guests
 
 all: kmod userspace
 core: kmod ctl
