@@ -93,6 +93,20 @@ def test_inline_and_split_commands(w):
         equal(client.read(), CLOSED)
 
 
+def test_connections_are_served_in_arrival_order(w):
+    """redis-py's subscribe() does not wait for the confirmation."""
+    clients = [w.one.connect(), w.one.connect()]
+    for subscriber, publisher in (clients, reversed(clients)):
+        equal([client.call("RESET") for client in clients], ["RESET"] * 2)
+        w.one.process.signal("STOP")
+        subscriber.write(encode("SUBSCRIBE", "hasty"))
+        publisher.write(encode("PUBLISH", "hasty", "m"))
+        w.one.process.signal("CONT")
+        equal(publisher.read(), 1)
+        equal([subscriber.read()[0] for _ in range(2)], [b"subscribe", b"message"])
+    subscriber.close()
+
+
 def test_a_web_page_cannot_publish(w):
     subscriber = w.one.subscriber("web")
     for method in (b"POST", b"PUT"):

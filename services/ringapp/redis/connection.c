@@ -92,6 +92,7 @@ void connection_drop(struct connection *c, const char *reason)
 	ev_io_stop(EV_DEFAULT, &c->readable);
 	ev_io_stop(EV_DEFAULT, &c->writable);
 	ev_timer_stop(EV_DEFAULT, &c->linger);
+	ev_clear_pending(EV_DEFAULT, &c->turn);
 	mark_dirty(c);
 }
 
@@ -240,9 +241,9 @@ static void on_eof(struct connection *c)
 	mark_dirty(c);
 }
 
-static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+static void on_turn(struct ev_loop *loop, struct ev_idle *w, int events)
 {
-	struct connection *c = container_of(w, struct connection, readable);
+	struct connection *c = container_of(w, struct connection, turn);
 	static char block[BLOCK];
 	ssize_t n;
 	int err;
@@ -259,6 +260,16 @@ static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
 	} else if (n < 0 && err != EAGAIN && err != EINTR) {
 		connection_drop(c, NULL);
 	}
+}
+
+/*
+ * Programs subscribe on one connection and publish on another, without waiting in between. As in
+ * Redis, that works only in arrival order. libev invokes pending watchers last to first, so queuing
+ * them a second time restores that order.
+ */
+static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	invoke_soon(&container_of(w, struct connection, readable)->turn);
 }
 
 static void on_writable(struct ev_loop *loop, struct ev_io *w, int events)
@@ -280,7 +291,8 @@ void connection_open(struct connection *c, int fd, const struct connection_ops *
 	ev_io_init(&c->readable, on_readable, fd, EV_READ);
 	ev_io_init(&c->writable, on_writable, fd, EV_WRITE);
 	ev_init(&c->linger, on_linger);
-	/* messages that have arrived are delivered before a command that would unsubscribe */
-	ev_set_priority(&c->readable, -1);
+	ev_init(&c->turn, on_turn);
+	/* also delivers the messages that have arrived before a command can unsubscribe */
+	ev_set_priority(&c->turn, -1);
 	ev_io_start(EV_DEFAULT, &c->readable);
 }

@@ -31,6 +31,7 @@ struct connection {
 	GList link;		/* in connections_all */
 	GList dirty;		/* its data is set while the connection waits for the next flush */
 	struct ev_io readable;
+	struct ev_idle turn;	/* never started: see on_readable() */
 	struct ev_io writable;	/* active while the socket is full */
 	struct ev_timer linger;
 	bool eof;
