@@ -22,10 +22,16 @@ void member_detach(struct member *m)
 	m->r = NULL;
 }
 
+static const char *loss_reason(const struct member *m, int err)
+{
+	if (err == -EOVERFLOW)
+		return "the ring skipped messages that were not read in time";
+	return err == -ENOTCONN ? dmring_reason_str(dmring_reason(m->r)) : dmring_strerror(err);
+}
+
 static void handle_loss(struct member *m, int err)
 {
-	const char *reason = err == -ENOTCONN ? dmring_reason_str(dmring_reason(m->r)) :
-					     dmring_strerror(err);
+	const char *reason = loss_reason(m, err);
 
 	member_detach(m);
 	if (m->ring)
@@ -45,9 +51,8 @@ static void log_losses(const struct dmring_ev *ev)
 			dmring_strerror(ev->reason));
 }
 
-static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+void member_read(struct member *m)
 {
-	struct member *m = container_of(w, struct member, readable);
 	struct dmring_msg msg;
 	int i, err = 0;
 
@@ -62,6 +67,11 @@ static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
 		err = dmring_release(m->r);
 	if (err)
 		handle_loss(m, err);
+}
+
+static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	member_read(container_of(w, struct member, readable));
 }
 
 static void on_writable(struct ev_loop *loop, struct ev_io *w, int events)

@@ -51,6 +51,9 @@ void member_auto_attach(struct member *m, const char *ring);
 /* Does not call ops->lost. */
 void member_detach(struct member *m);
 
+/* Reads one batch without waiting for the loop. @m must be attached, and not in a callback. */
+void member_read(struct member *m);
+
 /* Call after -EAGAIN: ops->writable runs once when a retry may succeed. */
 void member_wait_writable(struct member *m);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A Socket.IO chat server that runs on any number of hosts. Nothing in it is specific to dmring.
+// A Socket.IO chat server that runs on any number of hosts. It works with Redis too.
 //
 //   npm install socket.io @socket.io/redis-adapter redis
 //   node socketio.mjs
@@ -15,8 +15,12 @@ for (const client of [publisher, subscriber]) {
 	await client.connect();
 }
 
+// The adapter does not catch the errors of PUBLISH, so each of them would end the process.
+process.on("unhandledRejection", error => console.error(`a broadcast has failed: ${error}`));
+
 const io = new Server(Number(process.env.PORT ?? 3000), {
 	adapter: createAdapter(publisher, subscriber),
+	maxHttpBufferSize: 100000,	// below the size limit of a message
 });
 
 io.on("connection", socket => {

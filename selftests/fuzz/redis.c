@@ -142,12 +142,15 @@ void member_reply(struct member *m, __u64 cap, const void *data, size_t len)
 	tally_clear(&t);
 }
 
+void member_auto_attach(struct member *m, const char *ring) { member_attach(m, ring); }
+void member_read(struct member *m) { }
 void member_refuse(struct member *m, __u64 cap, int error, const char *reason) { }
 void member_wait_writable(struct member *m) { m->writable.active = true; }
 size_t member_call_max(const struct member *m) { return CALL_MAX; }
 const char *member_strerror(int err) { return "error"; }
 int dmring_offer(struct dmring *r, const char *service, __u32 *handle) { return 0; }
 int dmring_status_set(struct dmring *r, __u32 state, __u32 progress, const char *text) { return 0; }
+uint32_t dmring_max_msg(struct dmring *r) { return 1000; }
 int dmring_submit(struct dmring *r) { return 0; }
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q) { return 0; }
 int dmring_intact(struct dmring *r) { return 0; }
@@ -276,6 +279,7 @@ static void op_view(struct fuzz_input *in)
 	struct dmring_ev ev = { .what = DMRING_EV_VIEW, .arg2 = fuzz_byte(in) % 4 };
 
 	give(mock.reader, (struct dmring_msg){ .type = DMRING_REC_EVENT, .data = &ev });
+	FUZZ_ASSERT(!(ev.arg2 & DMRING_VIEW_JOINED) || !g_tree_nnodes(mock.topics));
 }
 
 static void op_lose(struct fuzz_input *in)
@@ -366,8 +370,8 @@ static GString *transcript(const GString *s, size_t piece)
 
 static void op_split(struct fuzz_input *in)
 {
-	g_autoptr(GString) s = text(in), whole = transcript(s, s->len);
-	g_autoptr(GString) split = transcript(s, 1 + s->len / 256);
+	g_autoptr(GString) s = g_string_truncate(text(in), 512);
+	g_autoptr(GString) whole = transcript(s, s->len), split = transcript(s, 1);
 
 	FUZZ_ASSERT(g_string_equal(whole, split));
 }
@@ -403,11 +407,17 @@ static void finish(void)
 	FUZZ_ASSERT(!connections_all.length && !g_tree_nnodes(mock.topics));
 }
 
+int LLVMFuzzerInitialize(int *argc, char ***argv)
+{
+	mock.topics = topic_tree_new(g_free);
+	census_init();
+	return 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct fuzz_input in = { data, size };
 
-	mock.topics = mock.topics ?: topic_tree_new(g_free);
 	ringapp_opts.token = fuzz_byte(&in) % 2 ? "secret" : NULL;
 	ringapp_opts.token_file = ringapp_opts.token;
 	mock.authorized = !ringapp_opts.token || memchr(data, 's', size) || memchr(data, '\\', size);

@@ -22,6 +22,7 @@ PYTHON = os.environ.get("PYTHON", sys.executable)
 # Unlike vm_cut, this leaves the way to the clients open.
 CUT = """nft 'table ip cut { chain in { type filter hook input priority 0;
     ip saddr { 10.77.0.1, 10.77.0.2 } drop; }; }'"""
+SOCKET_IO = "socket.io-request#/#"  # each server subscribes to this
 ROUNDS = 100  # before and after the kill
 
 
@@ -78,11 +79,19 @@ def script(path):
     """Node.js looks for packages beside the script."""
     with contextlib.suppress(FileExistsError):
         (rig.OUT / "node_modules").symlink_to(PACKAGES)
-    return shutil.copy(path, rig.OUT)
+    copy = rig.OUT / path.name
+    return copy if copy.exists() else shutil.copy(path, copy)
+
+
+def start_user(stack, server):
+    """Starts the Socket.IO example, and returns a user of it."""
+    port = next(rig.numbers)
+    Program(stack, NODE, script(EXAMPLES / "socketio.mjs"), REDIS_URL=server.url, PORT=str(port))
+    return Program(stack, NODE, script(HERE / "peer.mjs"), "socket.io", f"http://127.0.0.1:{port}")
 
 
 def test_cut_off_host_disconnects_its_subscribers(w):
-    """The example notices that, and the subscribers of the other hosts notice nothing."""
+    """The examples recover from that, and the subscribers of the other hosts notice nothing."""
     example = [PYTHON, EXAMPLES / "invalidate.py"]
     with contextlib.ExitStack() as stack:
         near, far = (Program(stack, *example, REDIS_URL=s.url) for s in (w.two, w.three))
@@ -92,6 +101,9 @@ def test_cut_off_host_disconnects_its_subscribers(w):
             subprocess.run(example + [key], env={"REDIS_URL": w.one.url}, check=True)
             near.prints(f"drop {key}")
 
+        users = [start_user(stack, server) for server in (w.two, w.three)]
+        for user in users:
+            user.prints("ready")
         near.prints("drop everything")
         far.prints("drop everything")
         invalidate("before")
@@ -100,7 +112,9 @@ def test_cut_off_host_disconnects_its_subscribers(w):
         try:
             invalidate("missed")
             equal((raw.read()[2], raw.read()), (b"before", CLOSED))
-            publisher.fails("no quorum", "PUBLISH", "invalidate", "lost")
+            equal(publisher.read(), CLOSED)
+            users[1].say("without quorum")
+            users[1].prints("without quorum")
             w.three.connect().fails("LOADING this host has no quorum")
         finally:
             w.guests[2].run("nft delete table ip cut")
@@ -108,6 +122,9 @@ def test_cut_off_host_disconnects_its_subscribers(w):
         until(lambda: w.one.connect().call("PUBSUB", "NUMSUB", "invalidate")[1] == 2)
         invalidate("after")
         far.prints("drop after")
+        until(lambda: w.one.connect().call("PUBSUB", "NUMSUB", SOCKET_IO)[1] == 2)
+        until(lambda: users[1].say("back") or "back" in users[0].lines)
+        equal(users[1].lines.count("ready"), 1)
         equal(near.lines, ["drop everything", "drop before", "drop missed", "drop after"])
         equal([line for line, _ in itertools.groupby(far.lines)],
               ["drop everything", "drop before", "drop everything", "drop after"])
@@ -115,12 +132,10 @@ def test_cut_off_host_disconnects_its_subscribers(w):
 
 def start_host(stack, server):
     """Returns the clients of the channel "load", and a user of Socket.IO."""
-    peer, port = script(HERE / "peer.mjs"), next(rig.numbers)
-    Program(stack, NODE, script(EXAMPLES / "socketio.mjs"), REDIS_URL=server.url, PORT=str(port))
-    clients = [Program(stack, NODE, peer, library, server.url)
+    clients = [Program(stack, NODE, script(HERE / "peer.mjs"), library, server.url)
                for library in ("node-redis2", "node-redis3", "ioredis")]
     clients += [Program(stack, PYTHON, HERE / "peer.py", server.url), Cli(stack, server.url)]
-    return clients, Program(stack, NODE, peer, "socket.io", f"http://127.0.0.1:{port}")
+    return clients, start_user(stack, server)
 
 
 def talk(groups, turns):
@@ -154,7 +169,7 @@ def test_clients_survive_a_killed_host(w):
         for client in (redis | users).values():
             client.prints("ready")
         asker = w.two.connect()
-        until(lambda: asker.call("PUBSUB", "NUMSUB", "socket.io-request#/#")[1] == 3)
+        until(lambda: asker.call("PUBSUB", "NUMSUB", SOCKET_IO)[1] == 3)
         users["2.user"].say("?")
         users["2.user"].prints("users 3")
         for _ in talk([redis, users], range(ROUNDS)):

@@ -57,6 +57,18 @@ def test_100000_subscriptions(w):
     equal(client.read(), [b"message", names[77777], b"m"])
     assert asker.call("PUBSUB", "CHANNELS", "user.00*") == names[:10000]
     assert asker.call("PUBSUB", "NUMSUB", *names[:10000])[1::2] == [1] * 10000
+    client.close()
+    until(lambda: asker.call("PUBSUB", "NUMSUB", names[-1])[1] == 0)
+    equal(w.guests[1].run("ringctl -j topic show fleet").strip(), "[]")
+    server.process.stop()
+
+
+def test_too_many_subscriptions(w):
+    """The confirmations exceed the buffer, which is not the client's fault."""
+    server = local(w, "greedy", "", "redis-buffer 4M idle 1000")
+    client = server.subscriber(*(b"*%x" % n for n in range(262144)), verb="psubscribe")
+    client.fails("a client may have 262144 subscriptions", "SUBSCRIBE", "one more")
+    equal(client.call("PING"), [b"pong", b""])
     server.process.signal("KILL")
 
 
@@ -97,12 +109,37 @@ def test_slow_subscriber_delays_nobody(w):
 def test_all_buffers_are_bounded(w):
     server = local(w, "crowd", "", "redis-buffer 2M idle 3000")
     half = b"*3\r\n" + b"$1000000\r\n" + b"x" * 1000000 + b"\r\n$1000000\r\n" + b"x" * 900000
-    subscriber, clients = server.subscriber("c"), [server.connect() for _ in range(36)]
+    subscriber, clients = server.subscriber("c"), [server.connect() for _ in range(60)]
     for client in clients:
         client.write(half)
     server.process.prints("used up the gateway's buffers")
     equal(server.connect().call("PUBLISH", "c", "m"), 1)
     equal(subscriber.read()[2], b"m")
+    assert server.process.memory() < 90 << 10, server.process.memory()
+    server.process.stop()
+
+
+def test_replies_do_not_pile_up_before_auth(w):
+    (rig.OUT / "token").write_text("secret\n")
+    server = w.guests[0].redis(f"fleet token {rig.OUT}/token")
+    clients = [server.connect() for _ in range(20)]
+    for client in clients:
+        client.fails("NOAUTH", "PING")
+    server.process.signal("STOP")
+    for client in clients:
+        client.write(b"x\n" * 20000)
+    server.process.signal("CONT")
+    server.process.prints("disconnected the Redis client", len(clients))
+    assert server.process.memory() < 12 << 10, server.process.memory()
+    server.process.stop()
+
+
+def test_gateway_does_not_overrun_itself(w):
+    server = local(w, "lossy", "slow drop log 64K")
+    subscriber, messages = server.subscriber("c"), [b"%d" % n for n in range(20000)]
+    reader = rig.later(lambda: [subscriber.read()[-1] for _ in messages])
+    publish_all(server.connect(), "c", messages)
+    assert reader.result() == messages, server.process.output()
     server.process.stop()
 
 

@@ -104,6 +104,12 @@ def test_quiet_topic_keeps_its_position(w):
     gateway.post("q", "noisy")
     for stream, text in ((quiet, "2"), (resumed, "2"), (plain, "q"), (plain_again, "q")):
         stream.expect(text)
+    w.guests[0].run("seq 2000 | ringctl send noisy")
+    until(lambda: gateway.status()["gateway"]["messages"] == 4004)
+    only_plain_is_gone = gateway.events("/noisy?topic=quiet", quiet.id)
+    publish(gateway, "quiet", "3", "noisy")
+    for stream in (quiet, only_plain_is_gone):
+        stream.expect("3")
     w.guests[0].run("ringctl ring del noisy")
     assert "deleted" in quiet.json("end")["why"]
     gateway.process.stop()
@@ -169,10 +175,18 @@ def test_paused_page_misses_nothing(w):
     w.one.post("3")
     again = w.two.events("/fleet?page&paused", events.id)
     page = again.json("page")
-    for op, data in (("subscribe", "topic=a"), ("resume", "")):
+
+    def command(op, data=""):
         w.one.ask("POST", "/fleet/" + page["gateway"],
                   json.dumps({"op": op, "page": page["page"]}) + "\n" + data)
+
+    command("subscribe", "topic=a&prefix=b")
+    command("resume")
     again.expect("2", "3")
+    command("unsubscribe", "topic=a&topic=b")
+    publish(w.one, "a", "4")
+    publish(w.one, "b", "5")
+    again.expect("5")
 
 
 def test_chat_with_redis_and_ringctl(w):

@@ -71,12 +71,12 @@ static void skip(struct stream *s, bool all_is_new)
 	struct event_id from = event_id_seen(s->at, has_topics(s));
 	struct event_id to = event_id_seen(feed_state.backlog.base, has_topics(s));
 	__s64 count = event_id_distance(&from, &to);
-	bool is_exact = count > 0 && s->plain && from.topics == to.topics;
+	bool is_exact = count > 0 && from.topics == to.topics;
 	struct json_object *data;
 	char id[EVENT_ID_SIZE];
 
 	move_to(s, all_is_new || count >= 0 ? feed_state.backlog.first : feed_state.backlog.next);
-	if (!count)
+	if (!count || (is_exact && !s->plain))
 		return;
 	data = json_object_new_object();
 	json_object_object_add(data, "count", is_exact ? json_object_new_int64(count) : NULL);

@@ -169,28 +169,29 @@ static int on_attached(struct member *m)
 	return dmring_offer(m->r, own_service, NULL) ?: dmring_status_set(m->r, 0, 0, status);
 }
 
-/* The subscribers may still be there, so they must be counted again. */
 static void on_lost(struct member *m, const char *reason)
 {
 	if (count.done) {
 		fail(reason);
 		invoke_soon(&count.step);
 	}
-	census_attach();
 }
 
-const char *census_attach(void)
+void census_init(void)
 {
 	static const struct member_ops ops = {
 		.flags = MEMBER_CALLS, .space = 128 << 10,
 		.attached = on_attached, .message = on_message, .lost = on_lost,
 	};
 
-	if (!member.ops) {
-		member.ops = &ops;
-		service_of_process(own_service, random_id());
-		ev_init(&count.step, on_step);
-	}
+	member.ops = &ops;
+	service_of_process(own_service, random_id());
+	ev_init(&count.step, on_step);
+	member_auto_attach(&member, ringapp_opts.ring);
+}
+
+const char *census_attach(void)
+{
 	return member_attach(&member, ringapp_opts.ring) ? member.reason : NULL;
 }
 

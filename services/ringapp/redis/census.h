@@ -5,7 +5,10 @@
 
 #include "tally.h"
 
-/* Makes this gateway known to the others, unless it is. Returns an error message or NULL. */
+/* Makes this gateway known to the others, now or as soon as the ring exists. */
+void census_init(void);
+
+/* Does not wait for the next retry of that. Returns an error message or NULL. */
 const char *census_attach(void);
 
 /* Gets the result or an error message, valid during the call. It may start the next count. */

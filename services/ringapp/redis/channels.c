@@ -211,7 +211,7 @@ static void deliver(struct topic_link *link, void *delivery)
 }
 
 /* They get the messages that are already in their buffers. */
-static void disconnect_subscribers(const char *reason)
+static void disconnect(bool publishers_too, const char *reason)
 {
 	unsigned int count = 0;
 	struct client *c;
@@ -219,10 +219,9 @@ static void disconnect_subscribers(const char *reason)
 
 	for (link = connections_all.head; link; link = link->next) {
 		c = client_of(link->data);
-		if (!client_is_subscriber(c))
-			continue;
-		count += c->conn.state == CONNECTION_OPEN;
-		connection_end(&c->conn);
+		count += client_is_subscriber(c) && c->conn.state == CONNECTION_OPEN;
+		if (publishers_too || client_is_subscriber(c))
+			connection_end(&c->conn);
 		channels_remove_all(c);
 	}
 	if (count)
@@ -230,14 +229,15 @@ static void disconnect_subscribers(const char *reason)
 			count, ringapp_opts.ring, reason);
 }
 
+/* Without a connection, libraries queue their messages. An error would reach the application. */
 static int on_event(const struct dmring_ev *ev)
 {
 	if (ev->what == DMRING_EV_GAP)
 		return -EOVERFLOW;
 	if (ev->what == DMRING_EV_VIEW && ev->arg2 & DMRING_VIEW_JOINED)
-		disconnect_subscribers("this host was not in the ring");
+		disconnect(false, "this host was not in the ring");
 	else if (ev->what == DMRING_EV_NO_QUORUM)
-		disconnect_subscribers(ERR_NO_QUORUM);
+		disconnect(true, ERR_NO_QUORUM);
 	return 0;
 }
 
@@ -255,7 +255,13 @@ static int on_message(struct member *m, const struct dmring_msg *msg)
 
 static void on_lost(struct member *m, const char *reason)
 {
-	disconnect_subscribers(reason);
+	disconnect(false, reason);
+}
+
+void channels_read(void)
+{
+	if (reader.r)
+		member_read(&reader);
 }
 
 const char *channels_attach(void)

@@ -18,6 +18,9 @@ struct channel {
 /* Attaches the member unless it is attached. Returns why it cannot deliver now, or NULL. */
 const char *channels_attach(void);
 
+/* Delivers the messages that have arrived. No client may be in the middle of a reply. */
+void channels_read(void);
+
 /*
  * Subscribes the client. Needs the attached member, and a name of valid length. Returns 0, -EEXIST,
  * or another -errno with a message in *@reason.

@@ -73,6 +73,19 @@ static void reject_too_large(struct client *c)
 			    DMRING_MSG_MAX, WORDS_MAX, ringapp_opts.redis_buffer);
 }
 
+/* One reply may exceed the limit, because even a fast client has had no time to read it. */
+static bool has_room(struct client *c)
+{
+	return connection_has_room(&c->conn, c->authorized ? ringapp_opts.redis_buffer :
+							     before_auth.command);
+}
+
+static void send_replies(struct client *c)
+{
+	c->ops->done(c);
+	connection_send(&c->conn);
+}
+
 /* Returns false if the next command cannot run yet. */
 static bool step(struct client *c)
 {
@@ -84,7 +97,7 @@ static bool step(struct client *c)
 
 	c->blocked = false;
 	c->command_len = r.used;
-	if (status == RESP_COMMAND)
+	if (status == RESP_COMMAND && has_room(c))
 		c->ops->execute(c, r.words);
 	else if (status == RESP_TOO_LARGE)
 		reject_too_large(c);
@@ -94,7 +107,6 @@ static bool step(struct client *c)
 		return false;
 	stop_waiting(c);
 	c->used += r.used;
-	connection_check(&c->conn);
 	return true;
 }
 
@@ -115,8 +127,9 @@ void client_retry(struct client *c)
 {
 	c->permitted = 0;
 	while (c->conn.state == CONNECTION_OPEN && step(c))
-		continue;
-	c->ops->done(c);
+		if (connection_has_block(&c->conn) && !ev_is_active(&c->conn.writable))
+			send_replies(c);
+	send_replies(c);
 	connection_consume(&c->conn, c->used, !c->queue);
 	c->used = 0;
 	set_deadline(c);
@@ -126,7 +139,6 @@ void client_complete(struct client *c)
 {
 	stop_waiting(c);
 	c->used += c->command_len;
-	connection_check(&c->conn);
 	client_retry(c);
 }
 

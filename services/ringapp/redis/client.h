@@ -22,7 +22,7 @@ struct client;
 /**
  * struct client_ops - the commands
  * @execute: appends the reply, or calls client_wait()
- * @done: no more commands will run now, and their replies have not been sent yet
+ * @done: the replies so far are about to be sent
  * @closed: the client is about to be freed
  */
 struct client_ops {

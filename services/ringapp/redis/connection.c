@@ -13,6 +13,7 @@
 
 #define BLOCK		(64 << 10)	/* bytes to read at once, and to collect before sending */
 #define TOTAL_BUFFERS	32		/* the limit of all connections, in "redis-buffer"s */
+#define LINGER_S	2		/* for the peer to close, after the last output */
 #define SPARES		64
 #define SPARE_MAX	(4 * BLOCK)
 
@@ -128,7 +129,10 @@ static void all_sent(struct connection *c)
 {
 	release_output(c);
 	ev_io_stop(EV_DEFAULT, &c->writable);
-	if (c->state == CONNECTION_ENDING && (c->eof || shutdown(c->fd, SHUT_WR)))
+	if (c->state != CONNECTION_ENDING)
+		return;
+	timer_set(&c->linger, LINGER_S);
+	if (c->eof || shutdown(c->fd, SHUT_WR))
 		connection_drop(c, NULL);
 }
 
@@ -186,22 +190,32 @@ GString *connection_output(struct connection *c)
 	return c->out;
 }
 
-void connection_check(struct connection *c)
+bool connection_has_room(struct connection *c, size_t limit)
 {
-	if (unsent(c) > ringapp_opts.redis_buffer)
+	if (unsent(c) > limit)
 		connection_drop(c, "it reads too slowly, and its output exceeds \"redis-buffer\"");
-	else if (ev_is_active(&c->writable))
+	return c->state == CONNECTION_OPEN;
+}
+
+bool connection_has_block(const struct connection *c)
+{
+	return unsent(c) >= BLOCK;
+}
+
+void connection_send(struct connection *c)
+{
+	if (ev_is_active(&c->writable))
 		account(c);
+	else if (c->state != CONNECTION_DEAD && connection_has_block(c))
+		send_output(c);
 }
 
 void connection_write(struct connection *c, const char *data, size_t len)
 {
-	if (c->state != CONNECTION_OPEN)
+	if (!connection_has_room(c, ringapp_opts.redis_buffer - len))
 		return;
 	g_string_append_len(connection_output(c), data, len);
-	if (unsent(c) >= BLOCK && !ev_is_active(&c->writable))
-		send_output(c);
-	connection_check(c);
+	connection_send(c);
 }
 
 void connection_end(struct connection *c)

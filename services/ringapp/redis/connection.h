@@ -49,13 +49,17 @@ void connection_open(struct connection *c, int fd, const struct connection_ops *
 /* Removes @len bytes from the start of the input, and continues or stops reading. */
 void connection_consume(struct connection *c, size_t len, bool read_more);
 
-/* The buffer to append to, which is sent before the loop sleeps. Call connection_check() next. */
+/* Drops the connection if more than @limit bytes are unsent. Returns true if it is open. */
+bool connection_has_room(struct connection *c, size_t limit);
+
+/* The buffer to append to. It is sent before the loop sleeps. */
 GString *connection_output(struct connection *c);
 
-/* Drops the connection if it has too much output. */
-void connection_check(struct connection *c);
+/* Once the output has a block, connection_send() must follow, or its memory is not counted. */
+bool connection_has_block(const struct connection *c);
+void connection_send(struct connection *c);
 
-/* Appends and checks. It may send at once. */
+/* All of the above, for one message */
 void connection_write(struct connection *c, const char *data, size_t len);
 
 /* Closes the connection after its output. */

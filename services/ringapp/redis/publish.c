@@ -5,12 +5,15 @@
 #include "channels.h"
 #include "publish.h"
 
+#define BATCH_MAX	(32 << 10)	/* bytes of the log */
+#define RECORD_COST	48		/* of a message, besides its channel and data */
+
 static struct client_queue waiting = {
 	.timeout_error = "the ring is full, and the message was not published",
 };
 
 static struct client *turn;	/* may publish although others wait */
-static bool unsubmitted;
+static size_t unsubmitted;	/* bytes of the log */
 
 /* A client that fills the ring again goes to the end of the queue. */
 static void resume(struct member *m)
@@ -42,7 +45,7 @@ static void try_publish(struct client *c, struct resp_string channel, struct res
 	} else if (err) {
 		reply_error(client_out(c), "ERR %s", member_strerror(err));
 	} else {
-		unsubmitted = true;
+		unsubmitted += RECORD_COST + channel.len + message.len;
 		counters_all.posted++;
 		reply_header(client_out(c), REPLY_NUMBER,
 			     channels_count_receivers(channel.data, channel.len));
@@ -70,11 +73,17 @@ void publish_run(struct client *c, struct resp_words args)
 		reply_error(client_out(c), "ERR " ERR_NO_QUORUM);
 	else
 		try_publish(c, channel, message);
+	if (unsubmitted && unsubmitted >= MIN(BATCH_MAX, dmring_max_msg(sender.r) / 2))
+		publish_submit(c);
 }
 
+/* Reading at once keeps the gateway from overrunning its own reader, which "slow drop" allows. */
 void publish_submit(struct client *c)
 {
-	if (unsubmitted && dmring_submit(sender.r))
+	if (!unsubmitted)
+		return;
+	unsubmitted = 0;
+	if (dmring_submit(sender.r))
 		connection_drop(&c->conn, "the gateway was detached during PUBLISH");
-	unsubmitted = false;
+	channels_read();
 }

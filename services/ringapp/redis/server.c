@@ -28,6 +28,15 @@ static void tune_tcp(int fd)
 		log_err("cannot set the TCP options of a Redis client: %m");
 }
 
+/* A client that has already closed its socket will not see the error. */
+static void turn_away(struct client *c)
+{
+	if (c->user.kind == PEER_UNKNOWN)
+		log_err("rejected a Redis client whose user is unknown; %s",
+			"it must wait for its replies, or use a Unix socket");
+	connection_end(&c->conn);
+}
+
 /*
  * Without its ring or a quorum, the gateway looks like a Redis server that is starting, so
  * libraries retry. A user without any permission must not occupy connections.
@@ -42,7 +51,7 @@ static void admit(int fd)
 	if (error)
 		client_reject(c, "LOADING", error);
 	else if (!client_permit(c, MAY_INSPECT))
-		connection_end(&c->conn);
+		turn_away(c);
 }
 
 static void on_paused(struct ev_loop *loop, struct ev_timer *w, int events)
@@ -86,6 +95,7 @@ static void on_recheck(struct ev_loop *loop, struct ev_timer *w, int events)
 void redis_start(struct listener *l)
 {
 	listener = l;
+	census_init();
 	ev_io_init(&acceptable, on_acceptable, l->fd, EV_READ);
 	ev_io_start(EV_DEFAULT, &acceptable);
 	ev_init(&paused, on_paused);

@@ -26,6 +26,7 @@ const BACKOFF_MAX_MS = 5000;
 const COMMAND_BYTES = 128;	// for a command's JSON line, without the message lengths
 const LENGTH_BYTES = 10;	// for the lengths of a message and its topic
 const TOPIC_MAX = 255;
+const SUBSCRIPTIONS_MAX = 4096;	// of the gateway; more could never be restored
 const LOCK_WAIT_S = 20;	// of one request; reverse proxies time out after 30 s or more
 
 const encoder = new TextEncoder();
@@ -301,6 +302,8 @@ class Subscriptions {
 	add(key, subscriber) {
 		const all = this.byKey.get(key) || new Set(), entry = { subscriber };
 
+		if (!all.size && this.byKey.size === SUBSCRIPTIONS_MAX)
+			throw new RangeError(`a page may have ${SUBSCRIPTIONS_MAX} subscriptions; use prefixes`);
 		this.byKey.set(key, all.add(entry));
 		return () => {
 			if (all.delete(entry) && !all.size)
