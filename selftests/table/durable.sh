@@ -122,28 +122,54 @@ t_rollback() {
 
 has_acknowledged() { [ "$(cat "$tmp"/count? | wc -l)" -ge "$1" ]; }
 
-about[majority]='two keepers of three restore every acknowledged commit, and one alone acknowledges none'
-t_majority() {
+# As in a power cut, no keeper sees another one end.
+power_cut_under_load() {
 	local h
 	three_hosts 3000
 	for h in 1 2 3; do
 		member $h count$h "$here/client" v count "host$h/"
 	done
 	until_true 120 has_acknowledged 300 || bad 'no commits'
-	# As in a power cut, no keeper sees another one end.
 	kill_member STOP keeper{1..3}
 	kill_member KILL keeper{1..3} count{1..3}
-	keepers_start 2 3
+}
+
+nothing_is_lost() {
 	on 2 ringctl table list v timeout $((60 * slower)) | cut -d' ' -f1,2 | sort >"$tmp/restored"
+	[ -s "$tmp/restored" ] || bad 'the table is not restored'
 	equal 'lost commits' '' "$(sort "$tmp"/count? | comm -23 - "$tmp/restored" | head -n 3)"
+}
+
+about[crash]='all keepers are killed under load, and restore every acknowledged commit'
+t_crash() {
+	power_cut_under_load
+	keepers_start 1 2 3
+	expect_output keeper2 'kept in'
+	nothing_is_lost
+}
+
+about[majority]='two keepers of three restore every acknowledged commit, and go on'
+t_majority() {
+	power_cut_under_load
+	keepers_start 2 3
+	nothing_is_lost
 	succeeds put_on 2 k two
-	stops keeper3
-	refused 1 'too few keepers are running' put_on 2 k one timeout "$slower"
-	refused 1 'too few keepers are running' timeout $((25 * slower)) ringctl -n h2 table lock v L timeout "$slower" -- true
-	expect_value 2 k two
 	keepers_start 1
 	succeeds put_on 3 k again
 	none_is_set_aside
+}
+
+about[alone]='two keepers die one after the other, and the last one acknowledges nothing'
+t_alone() {
+	three_hosts 3000
+	kill_member KILL keeper3
+	succeeds put_on 1 k two
+	stops keeper2
+	refused 1 'too few keepers are running' put_on 1 k one timeout "$slower"
+	refused 1 'too few keepers are running' timeout $((25 * slower)) ringctl -n h1 table lock v L timeout "$slower" -- true
+	expect_value 1 k two
+	keepers_start 3
+	succeeds put_on 1 k again
 }
 
 about[nosync]='with nosync, one keeper of three goes on, and its file is restored'

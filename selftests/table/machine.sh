@@ -14,8 +14,8 @@ start() {	# NAME COMMAND…
 	pid[$1]=$!
 }
 
-keeper() {	# FILE PATTERN
-	start keeper ringctl table keep v "$1"
+keeper() {	# FILE PATTERN [OPTION…]
+	start keeper ringctl table keep v "$1" "${@:3}"
 	expect_output keeper "$2"
 }
 
@@ -226,7 +226,9 @@ t_torn() {
 	refused 1 "not a table's file" table keep "$tmp/keeper"
 	refused 1 'holds table v, not w' ringctl table export w file "$tmp/db"
 	keeper "$tmp/torn" 'is damaged'
-	refused 1 'nobody holds' table get k
+	refused 1 'is damaged, and no running keeper' table put k wrong timeout $((5 * slower))
+	stops keeper
+	keeper "$tmp/torn" 'is damaged' wait 0
 	start holder ringctl table hold v
 	expect_output holder holding
 	expect_output keeper 'now .*torn.damaged-1'

@@ -316,7 +316,7 @@ static void torn(void)
 {
 	static char old[8192], new[8192];
 	struct dmring_table *t = keep();
-	size_t old_len, new_len, len;
+	size_t old_len, new_len, len, accepted = 0;
 	char text[100];
 
 	put(t, "a", "1");
@@ -339,8 +339,15 @@ static void torn(void)
 	memcpy(new, old, DMT_FILE_HEADER);
 	for (len = old_len; len < new_len; len++) {
 		write_other(new, len);
+		accepted += dmring_table_read_file(other, "t", print_stored, text) != -EBADMSG;
+		CHECK(!truncate(other, sizeof(new)));
 		CHECK(file_has(other, "a=1 ") || file_has(other, "a=1 b=2 "));
 	}
+	/* A copy that is cut is rejected, except at the end of a commit. A keeper takes it. */
+	CHECK(accepted < (new_len - old_len) / 32);
+	CHECK(!truncate(other, new_len - 1) && !rename(other, file));
+	leave(keep(), NULL);
+	CHECK(file_has(file, "a=1 ") || file_has(file, "a=1 b=2 "));
 	remove_files();
 }
 

@@ -60,6 +60,9 @@ int64_t dmring_table_read_file(const char *path, const char *name, dmring_stored
 	ret = dmt_file_open(&f, path, name, false) ?: dmt_file_load(&f, &s);
 	if (!ret && !dmt_state_arena(&s))
 		ret = dmt_file_fail(&f, -EBADMSG, "it is empty");
+	/* The header of a copy may not vouch for the last commits yet. */
+	if (!ret && f.cut)
+		ret = dmt_file_fail(&f, -EBADMSG, "it is incomplete");
 	if (ret)
 		dmring_fail(ret, "cannot read %s: %s", path, f.why);
 	else

@@ -36,6 +36,7 @@ struct dmt_extent {
  * @synced: up to the last commit
  * @size: of the file, which has only zeros after that, unless @tail is set
  * @tail: there may be other bytes after the last commit
+ * @cut: when it was loaded, it ended in the middle of a block
  * @in_header: the length that the header vouches for
  * @open: what is being written; the descriptor is another one during a rewrite
  * @floor_fd: of the floor, from its last synced write; or -1
@@ -47,6 +48,7 @@ struct dmt_file {
 	struct dmt_extent synced;
 	__u64 size;
 	bool tail;
+	bool cut;
 	__u64 in_header;
 	struct dmt_extent open;
 	int floor_fd;

@@ -24,6 +24,7 @@ struct scan {
 	__u64 from;
 	size_t len;
 	int error;
+	bool cut;	/* the file ends within the next block */
 };
 
 /* The next @len bytes, or NULL */
@@ -40,6 +41,16 @@ static const __u8 *peek(struct scan *s, size_t len)
 	return s->at.length + len <= s->from + s->len ? s->data + (s->at.length - s->from) : NULL;
 }
 
+/* Is the end of the file, which peek() has just reached, more than the zeros of a reserve? */
+static bool has_rest(const struct scan *s)
+{
+	size_t i = 0;
+
+	while (i < s->len && !s->data[i])
+		i++;
+	return i < s->len;
+}
+
 /* Returns the block's flags, or -1 if there is no valid one */
 static int next_block(struct scan *s, struct dmt_reader *records)
 {
@@ -52,6 +63,7 @@ static int next_block(struct scan *s, struct dmt_reader *records)
 	len = dmt_read(&head, 4) + DMT_BLOCK_HEAD;
 	flags = dmt_read(&head, 4);
 	block = head.bad || len > BLOCK_MAX ? NULL : peek(s, len);
+	s->cut = !block && len <= BLOCK_MAX && has_rest(s);
 	if (!block || sum != dmt_block_sum(block, len, s->at.sum))
 		return -1;
 	*records = (struct dmt_reader){ block + DMT_BLOCK_HEAD, len - DMT_BLOCK_HEAD, false };
@@ -108,6 +120,7 @@ static int find_end(struct dmt_file *f, struct scan *s)
 	if (s->error)
 		return dmt_file_fail(f, s->error == -EIO ? -EBADMSG : s->error,
 				     strerror(-s->error));
+	f->cut = s->cut;
 	if (f->synced.length && f->synced.length >= f->in_header)
 		return 0;
 	return dmt_file_fail(f, -EBADMSG, (__u64)lseek(s->at.fd, 0, SEEK_END) < f->in_header ?

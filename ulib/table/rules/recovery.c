@@ -331,7 +331,7 @@ static struct dmt_verdict judge_creation(const struct dmt_ballot *ballot)
 	const struct dmt_bid *damaged = first_with(ballot, DMT_DAMAGED);
 
 	verdict.node = damaged ? damaged->node : 0;
-	if (first_with(ballot, DMT_DISK) && hosts > 1 &&
+	if (first_with(ballot, DMT_DISK) && (hosts > 1 || damaged) &&
 	    count_keepers(ballot, DMT_DAMAGED) < hosts && !first_with(ballot, DMT_IMPATIENT))
 		verdict.ruling = damaged ? DMT_AWAIT_REPAIR : DMT_AWAIT_HOSTS;
 	else if (verdict.winner)
