@@ -24,7 +24,7 @@
 #define RUN_NS		3000000000LL
 #define CLOCK_PROBES	100
 #define SAMPLES		1024
-#define BATCH_MAX	256
+#define BATCH_MAX	1024
 #define PUBLISH		"*3\r\n$7\r\nPUBLISH\r\n$5\r\nbench\r\n$64\r\n"
 #define MESSAGE		"*3\r\n$7\r\nmessage\r\n$5\r\nbench\r\n$64\r\n"
 #define HEAD_LEN	(sizeof(MESSAGE) - 1)
