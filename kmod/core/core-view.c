@@ -88,6 +88,8 @@ int dmring_core_prepare(struct dmring_core *c, u32 number, u32 attempt, bool joi
 	/* Keep the new incarnation across attempts at one view: they may reuse the record. */
 	if (c->change.phase == DMRING_PHASE_RUN || c->change.number != number || !c->change.joins)
 		c->change.next_inc = next_inc;
+	if (c->change.phase == DMRING_PHASE_RUN)
+		c->change.beats = 0;
 	c->change.joins = joins;
 	c->change.stays = joins ? c->change.stays : attempt;
 	c->change.number = number;

@@ -451,6 +451,20 @@ bool dmring_core_beat_due(const struct dmring_core *c, enum dmring_dir dir, u64 
 	return dmring_session_beat_due(&c->out, now);
 }
 
+/*
+ * A prepared host stops the ring. If the prepare step has not reached the other hosts within the
+ * dead timeout, break the chain. Otherwise they would never see a reason to change the view.
+ */
+static void break_chain_if_stalled(struct dmring_change *change, struct dmring_beat *b)
+{
+	if (change->phase != DMRING_PHASE_PREPARED)
+		return;
+	if (change->beats < DMRING_BEATS_PER_DEAD)
+		change->beats++;
+	else
+		b->chain = 0;
+}
+
 u32 dmring_core_put_beat(struct dmring_core *c, enum dmring_dir dir, u8 *buf)
 {
 	struct dmring_beat b = c->chain;
@@ -460,6 +474,7 @@ u32 dmring_core_put_beat(struct dmring_core *c, enum dmring_dir dir, u8 *buf)
 		return dmring_wire_put_beat(buf, &(struct dmring_beat){ .lap = c->lease.lap });
 	}
 	c->beat_now = false;
+	break_chain_if_stalled(&c->change, &b);
 	/* All hosts support a final version. Before that, send none that the successor lacks. */
 	if (!b.final)
 		b.version = min(b.version, c->next_newest);

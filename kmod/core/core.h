@@ -160,6 +160,7 @@ enum dmring_phase {
  * @phase: enum dmring_phase
  * @joins: this host is prepared to join, which means leaving its current view, if any
  * @gave_up: the host has left for good: it received a record as a joiner, or never had a view
+ * @beats: heartbeats sent in PREPARED since the host left RUN, up to one dead timeout's worth
  * @stays: highest attempt prepared as a staying host; survives later prepares of other views
  * @number: number of the view that was prepared last
  * @attempt: highest attempt at view @number
@@ -173,6 +174,7 @@ struct dmring_change {
 	u8 phase;
 	bool joins;
 	bool gave_up;
+	u8 beats;
 	u32 stays;
 	u32 number;
 	u32 attempt;

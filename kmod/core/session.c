@@ -57,10 +57,10 @@ void dmring_session_note_pause(struct dmring_session *s, u64 ns, u64 now)
 	s->pause_until = now + DMRING_PAUSE_MEMORY;
 }
 
-/* Three heartbeats fit into the shorter of the two dead timeouts. */
+/* The shorter of the two dead timeouts applies. */
 void dmring_session_set_beat(struct dmring_session *s, u32 own_ms, u32 peer_ms)
 {
-	s->beat = min(own_ms, peer_ms) * (DMRING_NS_PER_MS / 3);
+	s->beat = min(own_ms, peer_ms) * (DMRING_NS_PER_MS / DMRING_BEATS_PER_DEAD);
 }
 
 /* A random time between @wait / 2 and @wait, so that hosts do not reconnect in lockstep. */

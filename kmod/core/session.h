@@ -109,6 +109,8 @@ static inline void dmring_session_note_rx(struct dmring_session *s, u64 now)
 	s->last_rx = now;
 }
 
+#define DMRING_BEATS_PER_DEAD	3
+
 /* Derive the heartbeat interval from the local dead timeout and the one in the peer's HELLO. */
 void dmring_session_set_beat(struct dmring_session *s, u32 own_ms, u32 peer_ms);
 

@@ -80,6 +80,32 @@ static void prepare(void)
 	check_err(dmring_core_set_hosts(&c, NULL, 0, 0, why), -EBUSY, "hosts are set by views");
 }
 
+static u16 next_chain(void)
+{
+	struct dmring_beat b;
+
+	CHECK(!dmring_wire_get_beat(buf, dmring_core_put_beat(&c, DMRING_OUT, buf), &b, why));
+	return b.chain;
+}
+
+static void stays_prepared(void)
+{
+	int i;
+
+	boot(&c, 2);
+	join();
+	for (i = 0; i < 10; i++)
+		CHECK(next_chain() == 3);
+	CHECK(!dmring_core_prepare(&c, 2, 1, false, INC, why));
+	for (i = 0; i < DMRING_BEATS_PER_DEAD; i++)
+		CHECK(next_chain() == 3);
+	CHECK(next_chain() == 0);
+	/* Another attempt does not hide the stall. */
+	CHECK(!dmring_core_prepare(&c, 2, 3, false, INC, why));
+	for (i = 0; i < 300; i++)
+		CHECK(next_chain() == 0);
+}
+
 static void prepare_to_join(void)
 {
 	in_view_1(DMRING_ORDER_FIFO);
@@ -573,6 +599,7 @@ static void no_quorum(void)
 
 const struct test view_tests[] = {
 	{ "view: prepare needs the next number and a higher attempt", prepare },
+	{ "view: a host that stays prepared breaks the chain", stays_prepared },
 	{ "view: a joiner keeps its incarnation across attempts", prepare_to_join },
 	{ "view: a coordinated ring starts without a view", coordinated },
 	{ "view: none in machine scope", machine_scope },
