@@ -12,8 +12,9 @@ MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildca
 include ../lib/core.mk
 
 SEEDS ?= 10000
-# Rare schedules: a host that receives no datagrams, and a broken link between new neighbours
-RARE := 41893 105272 12215 29318 35848 191315
+# Rare schedules: a host that receives no datagrams, a broken link between new neighbours, a leader
+# that prepares only itself, and a link that breaks just after a probe
+RARE := 41893 105272 12215 29318 35848 191315 9864 45717
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
 

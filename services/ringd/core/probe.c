@@ -80,6 +80,16 @@ static u64 first_at(const struct coordinator *c, u16 i, bool joins, bool suspect
 	return at;
 }
 
+/* A success must be recent when a view change relies on it, so a fault shortens the pause. */
+static u64 repeat_at(const struct coordinator *c, u16 i)
+{
+	const struct probe *p = &c->known[i].probe;
+
+	if (p->result != PROBE_OK)
+		return p->next_at;
+	return p->next_at + max(TIMEOUT_MIN, 2 * detector_interval(c, i));
+}
+
 /* The first probe is short, to find faults early. The second one must suit a slow path. */
 static u64 timeout_of(const struct coordinator *c, const struct probe *p)
 {
@@ -126,7 +136,7 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 		return NEVER;
 	}
 	p->needed_at = p->needed_at ?: c->now;
-	at = max(first_at(c, i, joins, suspect), p->next_at);
+	at = max(first_at(c, i, joins, suspect), repeat_at(c, i));
 	if (p->running || !detector_is_reachable(c, i))
 		return NEVER;
 	if (at > c->now)
@@ -172,8 +182,7 @@ void probe_done(struct coordinator *c, u16 i, enum probe_result result)
 		return;
 	if (is_timed)
 		p->duration = c->now - p->began_at;
-	/* A success must be recent when a view change relies on it. */
-	p->next_at = c->now + max(TIMEOUT_MIN, 2 * detector_interval(c, i));
+	p->next_at = c->now;
 }
 
 static bool is_same(const struct probe_report *a, const struct probe_report *b)
