@@ -77,7 +77,7 @@ static size_t receive(int fd, void *to, size_t size, int flags)
 	return must(recv(fd, to, size, flags), "receive") ?: (errx(1, "disconnected"), 0);
 }
 
-static _Noreturn void serve_clock(void)
+static __attribute((noreturn)) void serve_clock(void)
 {
 	struct sockaddr_in at = { .sin_family = AF_INET, .sin_port = htons(PORT) };
 	int fd = must(socket(AF_INET, SOCK_DGRAM, 0), "create a socket");
