@@ -455,6 +455,14 @@ static void fill_up(struct __test_metadata *_metadata, struct scene *s, int way)
 	EXPECT_EQ(-ETIMEDOUT, err);
 }
 
+/* io_uring's task work interrupts epoll_wait() as a signal does, also after the ring is closed. */
+static int wait_edge(int edge, int ms)
+{
+	struct epoll_event ev;
+
+	return TEMP_FAILURE_RETRY(epoll_wait(edge, &ev, 1, ms));
+}
+
 static void tells_of_room(struct __test_metadata *_metadata, struct scene *s, int way)
 {
 	struct pollfd p = { .fd = dmring_fd(s->x), .events = POLLOUT };
@@ -464,18 +472,18 @@ static void tells_of_room(struct __test_metadata *_metadata, struct scene *s, in
 	uint64_t op;
 
 	ASSERT_EQ(0, epoll_ctl(edge, EPOLL_CTL_ADD, p.fd, &ev));
-	ASSERT_EQ(1, epoll_wait(edge, &ev, 1, WAIT_MS));
+	ASSERT_EQ(1, wait_edge(edge, WAIT_MS));
 	ASSERT_EQ(0, uring_open(&u));
 	u.events = POLLOUT;
 	fill_up(_metadata, s, way);
-	while (epoll_wait(edge, &ev, 1, 0))
+	while (wait_edge(edge, 0))
 		;
 	ASSERT_EQ(-EAGAIN, ways[way].send(s));
 	EXPECT_EQ(0, poll(&p, 1, 0)) TH_LOG("%s", ways[way].name);
-	EXPECT_EQ(0, epoll_wait(edge, &ev, 1, 50)) TH_LOG("%s", ways[way].name);
+	EXPECT_EQ(0, wait_edge(edge, 50)) TH_LOG("%s", ways[way].name);
 	ASSERT_EQ(1, uring_put(&u, IORING_OP_POLL_ADD, p.fd, NULL, 0));
 	read_on(s, ways[way].replies);
-	EXPECT_EQ(1, epoll_wait(edge, &ev, 1, WAIT_MS)) TH_LOG("%s", ways[way].name);
+	EXPECT_EQ(1, wait_edge(edge, WAIT_MS)) TH_LOG("%s", ways[way].name);
 	EXPECT_EQ(1, poll(&p, 1, WAIT_MS)) TH_LOG("%s", ways[way].name);
 	EXPECT_EQ(POLLOUT, uring_get(&u, &op) & POLLOUT);
 	EXPECT_EQ(0, dmring_wait(s->x, DMRING_WAIT_WRITE, ways[way].len, WAIT_MS));
