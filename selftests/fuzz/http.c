@@ -534,7 +534,7 @@ bool history_expects_server(const char *service) { return mock.served; }
 bool history_is_application(const char *service) { return false; }
 bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path, "/dmring.js"); }
 void assets_respond(struct request *req, unsigned int status) { respond_empty(req, status); }
-void metrics_respond(struct request *req) { respond_empty(req, guarded(MHD_HTTP_OK)); }
+void metrics_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }
 void peer_identify(struct peer_user *user, int fd, bool groups) { user->kind = PEER_REMOTE; }
 bool peer_is_in_group(const struct peer_user *user, gid_t gid) { return false; }
 void peer_forget(struct peer_user *user) { }

@@ -40,7 +40,7 @@ static void respond_status(struct request *req)
 	if (err != -EACCES)
 		all = status_snapshot(permission_hidden_fields(req));
 	if (all)
-		request_json(req, MHD_HTTP_OK, all);
+		request_json(req, HTTP_OK, all);
 	else
 		request_fail(req, err ?: -ENOENT,
 			     err ? call_member.reason : "the ring was deleted");
@@ -62,7 +62,7 @@ static void route_ring(struct request *req)
 	else if (request_param(req, "status"))
 		respond_status(req);
 	else
-		request_reject(req, MHD_HTTP_NOT_ACCEPTABLE,
+		request_reject(req, HTTP_NOT_ACCEPTABLE,
 			       "send \"Accept: %s\" to receive messages, or request /%s/?status",
 			       TYPE_EVENTS, ringapp_opts.ring);
 }
@@ -76,7 +76,7 @@ static void route_service(struct request *req, const char *path)
 	if (service && service[0] && strlen(service) < DMRING_NAME_SIZE && head_is_value(service))
 		forward_open(req, service, path);
 	else
-		request_reject(req, MHD_HTTP_BAD_REQUEST,
+		request_reject(req, HTTP_BAD_REQUEST,
 			       "invalid service name: use 1 to %d printable bytes without a slash",
 			       DMRING_NAME_SIZE - 1);
 }
@@ -105,7 +105,7 @@ static void reject_unknown_ring(struct request *req, const char *ring)
 
 	if (!permit(req, MAY_INSPECT))
 		return;
-	request_reject(req, MHD_HTTP_NOT_FOUND,
+	request_reject(req, HTTP_NOT_FOUND,
 		       "unknown ring \"%s\"; this gateway serves: %s%s%s", ring, ringapp_opts.ring,
 		       tables ? "; as tables only (?table): " : "", tables ?: "");
 }
@@ -130,9 +130,9 @@ static void route_by_name(struct request *req)
 static void reject_unauthorized(struct request *req, bool wants_page)
 {
 	if (wants_page)
-		assets_respond(req, MHD_HTTP_UNAUTHORIZED);
+		assets_respond(req, HTTP_UNAUTHORIZED);
 	else
-		request_reject(req, MHD_HTTP_UNAUTHORIZED,
+		request_reject(req, HTTP_UNAUTHORIZED,
 			       "missing or wrong token: send \"Authorization: Bearer\" or ?token=");
 	request_add_header(req, "WWW-Authenticate", "Bearer");
 }
@@ -145,7 +145,7 @@ static void route_overview(struct request *req, bool root)
 	if (root && request_param(req, "status"))
 		respond_status(req);
 	else if (assets_exist(req->path))
-		assets_respond(req, MHD_HTTP_OK);
+		assets_respond(req, HTTP_OK);
 	else
 		metrics_respond(req);
 }

@@ -176,7 +176,7 @@ static bool is_too_large(struct forward *f)
 
 	if (!g_strv_contains((const char *const *)names, f->service))
 		return false;
-	request_reject(f->req, MHD_HTTP_CONTENT_TOO_LARGE,
+	request_reject(f->req, HTTP_CONTENT_TOO_LARGE,
 		       "service \"%s\" is not an HTTP application and accepts at most %zu bytes",
 		       f->service, f->req->capacity);
 	return true;
@@ -257,7 +257,7 @@ static void respond(struct forward *f, unsigned int status, const char *type, __
 
 	count(f);
 	history_note_server(f->service, f->stage != PLAIN);
-	if (status == MHD_HTTP_NO_CONTENT)
+	if (status == HTTP_NO_CONTENT)
 		length = 0;
 	if (whole && (length == (__s64)p->len || (length < 0 && p->len))) {
 		request_respond(f->req, status, type, p->data, p->len);
@@ -295,7 +295,7 @@ static const char *take_head(struct forward *f, const struct part *p)
 	struct head h;
 
 	if (f->req->response || !head_read(&h, p->head, p->head_len) ||
-	    !g_ascii_string_to_unsigned(h.verb, 10, MHD_HTTP_OK, HTTP_STATUS_END - 1, &status,
+	    !g_ascii_string_to_unsigned(h.verb, 10, HTTP_OK, HTTP_STATUS_END - 1, &status,
 					NULL))
 		return "the response has an invalid status or an invalid header";
 	if (!head_fits(f, h))
@@ -325,7 +325,7 @@ static void take_plain(struct forward *f, const struct dmring_msg *msg)
 	struct part p = { .flags = more ? PART_MORE : 0, .data = msg->data, .len = msg->len };
 
 	if (!f->req->response)
-		respond(f, MHD_HTTP_OK, TYPE_TEXT, more ? LENGTH_UNKNOWN : (__s64)p.len, &p);
+		respond(f, HTTP_OK, TYPE_TEXT, more ? LENGTH_UNKNOWN : (__s64)p.len, &p);
 	take_data(f, &p);
 	if (more && f->out->len > PLAIN_MAX)
 		fail(f, OUTCOME_REJECTED, "the client reads too slowly for a plain server's reply");
@@ -468,9 +468,9 @@ void forward_open(struct request *req, const char *service, const char *path)
 	call_init(&f->call, on_reply);
 	req->state = f;
 	if (PART_HEADER + f->head->len > max)
-		request_reject(req, MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
+		request_reject(req, HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
 			       "the headers exceed the ring's request limit of %zu bytes", max);
 	else if (request_cost(f) + ringapp_opts.headers / RESPONSE_SHARE > ringapp_opts.headers)
-		request_reject(req, MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
+		request_reject(req, HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
 			       "headers and cookies are too large for the \"headers\" limit");
 }

@@ -174,7 +174,7 @@ void metrics_respond(struct request *req)
 	add_ring(text, all);
 	add_requests(text);
 	add_messages(text);
-	request_respond(req, MHD_HTTP_OK, TYPE_METRICS, text->str, text->len);
+	request_respond(req, HTTP_OK, TYPE_METRICS, text->str, text->len);
 	g_string_free(text, true);
 	json_object_put(all);
 }

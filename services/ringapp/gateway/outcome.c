@@ -42,11 +42,11 @@ char *outcome_message(const struct dmring_msg *msg)
 void outcome_respond(struct request *req, const char *service, enum outcome how, const char *reason)
 {
 	static const unsigned int status[] = {
-		[OUTCOME_ABSENT] = MHD_HTTP_SERVICE_UNAVAILABLE,
-		[OUTCOME_UNSENT] = MHD_HTTP_SERVICE_UNAVAILABLE,
-		[OUTCOME_DIED] = MHD_HTTP_BAD_GATEWAY,
-		[OUTCOME_TIMEOUT] = MHD_HTTP_GATEWAY_TIMEOUT,
-		[OUTCOME_REJECTED] = MHD_HTTP_BAD_GATEWAY,
+		[OUTCOME_ABSENT] = HTTP_SERVICE_UNAVAILABLE,
+		[OUTCOME_UNSENT] = HTTP_SERVICE_UNAVAILABLE,
+		[OUTCOME_DIED] = HTTP_BAD_GATEWAY,
+		[OUTCOME_TIMEOUT] = HTTP_GATEWAY_TIMEOUT,
+		[OUTCOME_REJECTED] = HTTP_BAD_GATEWAY,
 	};
 	g_autofree char *list = NULL;
 	char **names;

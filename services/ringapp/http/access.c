@@ -75,7 +75,7 @@ static bool respond_preflight(struct request *req)
 
 	if (!method || !request_is(req, "OPTIONS"))
 		return false;
-	request_respond(req, MHD_HTTP_NO_CONTENT, NULL, "", 0);
+	request_respond(req, HTTP_NO_CONTENT, NULL, "", 0);
 	request_add_header(req, "Access-Control-Allow-Methods", method);
 	if (headers)
 		request_add_header(req, "Access-Control-Allow-Headers", headers);
@@ -137,7 +137,7 @@ void access_begin(struct request *req)
 
 static bool reject_site(struct request *req, const char *site, const char *hint)
 {
-	request_reject(req, MHD_HTTP_FORBIDDEN,
+	request_reject(req, HTTP_FORBIDDEN,
 		       "pages of %s may not use this gateway: list the site in \"origin\"%s",
 		       site, hint);
 	return false;
@@ -164,7 +164,7 @@ bool access_check_link(struct request *req)
 	if (is_token_protected(req) || req->origin ||
 	    !(same(site, "cross-site") || same(site, "same-site")))
 		return true;
-	request_reject(req, MHD_HTTP_FORBIDDEN,
+	request_reject(req, HTTP_FORBIDDEN,
 		       "links from other sites may only lead to HTTP applications");
 	return false;
 }

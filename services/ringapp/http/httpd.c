@@ -189,7 +189,7 @@ static enum MHD_Result begin(struct request *req, const char *method, const char
 	httpd.busy++;
 	problem = validate(req, version);
 	if (problem) {
-		request_reject(req, MHD_HTTP_BAD_REQUEST, "%s", problem);
+		request_reject(req, HTTP_BAD_REQUEST, "%s", problem);
 		return send_response(req);
 	}
 	httpd.route(req);

@@ -7,7 +7,7 @@
 bool request_fits(struct request *req, __u64 bytes)
 {
 	if (bytes > req->limit)
-		request_reject(req, MHD_HTTP_CONTENT_TOO_LARGE,
+		request_reject(req, HTTP_CONTENT_TOO_LARGE,
 			       "the request body is too large: the limit is %llu bytes",
 			       req->limit);
 	return bytes <= req->limit;
@@ -162,7 +162,7 @@ void request_stream(struct request *req, unsigned int status, const char *type, 
 	/* otherwise nginx buffers a slow stream */
 	request_add_header(req, "X-Accel-Buffering", "no");
 	/* otherwise libmicrohttpd 0.9.75 sends a final chunk where no body is allowed */
-	if (request_is(req, "HEAD") || status == MHD_HTTP_NOT_MODIFIED)
+	if (request_is(req, "HEAD") || status == HTTP_NOT_MODIFIED)
 		MHD_set_response_options(req->response, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
 }
 
@@ -197,24 +197,24 @@ static unsigned int status_of(int err)
 	switch (-err) {
 	case EACCES:
 	case EPERM:
-		return MHD_HTTP_FORBIDDEN;
+		return HTTP_FORBIDDEN;
 	case ENOENT:
-		return MHD_HTTP_NOT_FOUND;
+		return HTTP_NOT_FOUND;
 	case EINVAL:
 	case ENAMETOOLONG:
 	case E2BIG:
 	case EPROTOTYPE:
-		return MHD_HTTP_BAD_REQUEST;
+		return HTTP_BAD_REQUEST;
 	case EMSGSIZE:
-		return MHD_HTTP_CONTENT_TOO_LARGE;
+		return HTTP_CONTENT_TOO_LARGE;
 	case EINPROGRESS:
-		return MHD_HTTP_GATEWAY_TIMEOUT;
+		return HTTP_GATEWAY_TIMEOUT;
 	case EOPNOTSUPP:
-		return MHD_HTTP_NOT_IMPLEMENTED;
+		return HTTP_NOT_IMPLEMENTED;
 	case EROFS:
-		return MHD_HTTP_INSUFFICIENT_STORAGE;
+		return HTTP_INSUFFICIENT_STORAGE;
 	default:
-		return MHD_HTTP_SERVICE_UNAVAILABLE;
+		return HTTP_SERVICE_UNAVAILABLE;
 	}
 }
 
@@ -225,7 +225,7 @@ void request_fail(struct request *req, int err, const char *reason)
 
 void request_allow(struct request *req, const char *methods)
 {
-	request_reject(req, MHD_HTTP_METHOD_NOT_ALLOWED, "method not allowed; this path accepts %s",
+	request_reject(req, HTTP_METHOD_NOT_ALLOWED, "method not allowed; this path accepts %s",
 		       methods);
 	request_add_header(req, "Allow", methods);
 }

@@ -7,6 +7,7 @@
 
 #include "common/ev/base.h"
 #include "server/rights.h"
+#include "code.h"
 
 #define TYPE_TEXT	"text/plain; charset=utf-8"
 #define TYPE_JSON	"application/json"

@@ -176,7 +176,7 @@ bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
 	ev_io_start(EV_DEFAULT, &s->disconnect);
 	if (all.length == 1)
 		start_timers();
-	request_stream(req, MHD_HTTP_OK, TYPE_EVENTS, LENGTH_UNKNOWN, BLOCK);
+	request_stream(req, HTTP_OK, TYPE_EVENTS, LENGTH_UNKNOWN, BLOCK);
 	request_add_header(req, "Connection", "close");
 	/* No blank line: some browsers would treat it as an event that clears the last event ID. */
 	g_string_append_printf(sse_queue(s), ": dmring\nretry: %d\n",

@@ -55,7 +55,7 @@ static bool try_send(struct member *m, const struct post *p)
 	else if (err)
 		request_fail(req, err, member_strerror(err));
 	else
-		request_respond(req, MHD_HTTP_NO_CONTENT, NULL, "", 0);
+		request_respond(req, HTTP_NO_CONTENT, NULL, "", 0);
 	counters_all.posted += !err;
 	return err != -EAGAIN;
 }
@@ -83,7 +83,7 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct post *p = container_of(w, struct post, deadline);
 
-	request_reject(p->req, MHD_HTTP_SERVICE_UNAVAILABLE,
+	request_reject(p->req, HTTP_SERVICE_UNAVAILABLE,
 		       "message not sent: ring \"%s\" was full for %g s", ringapp_opts.ring,
 		       ringapp_opts.timeout);
 	stop_waiting(p);

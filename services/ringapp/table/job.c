@@ -77,7 +77,7 @@ static void on_body(struct request *req)
 	if (request_is(req, "POST") && !j->query.entry) {
 		j->ops = table_ops_parse(req->body, &error);
 		if (!j->ops) {
-			request_reject(req, MHD_HTTP_BAD_REQUEST,
+			request_reject(req, HTTP_BAD_REQUEST,
 				       "expected a UTF-8 JSON array of at most %d operations%s%s",
 				       TABLE_OPS_MAX, error ? ": " : "", error ?: "");
 			return;
@@ -138,12 +138,12 @@ static bool matches(const char *tags, __u64 version)
 static unsigned int status_for(const struct job *j, __u64 version)
 {
 	if (j->match && !matches(j->match, version))
-		return MHD_HTTP_PRECONDITION_FAILED;
+		return HTTP_PRECONDITION_FAILED;
 	if (j->none_match && matches(j->none_match, version))
-		return j->t.commits ? MHD_HTTP_PRECONDITION_FAILED : MHD_HTTP_NOT_MODIFIED;
+		return j->t.commits ? HTTP_PRECONDITION_FAILED : HTTP_NOT_MODIFIED;
 	if (!version)
-		return j->puts ? MHD_HTTP_CREATED : MHD_HTTP_NOT_FOUND;
-	return j->t.commits ? MHD_HTTP_NO_CONTENT : MHD_HTTP_OK;
+		return j->puts ? HTTP_CREATED : HTTP_NOT_FOUND;
+	return j->t.commits ? HTTP_NO_CONTENT : HTTP_OK;
 }
 
 /* An unconditional put depends only on the key's existence, so that overwrites do not conflict. */
@@ -171,7 +171,7 @@ static int run_entry(struct transaction *t, struct dmring_txn *txn)
 		return err;
 	j->etag = err ? 0 : e.version;
 	j->status = status_for(j, j->etag);
-	if (j->status >= MHD_HTTP_BAD_REQUEST)
+	if (j->status >= HTTP_BAD_REQUEST)
 		return TRANSACTION_DECLINED;
 	if (j->puts)
 		return transaction_put(txn, j->query.key, j->value, j->query.ttl_ms);
@@ -235,11 +235,11 @@ static int run_held_lock(struct transaction *t, struct dmring_txn *txn)
 static void answer_held_lock(struct job *j)
 {
 	if (j->t.result)
-		request_reject(j->req, MHD_HTTP_PRECONDITION_FAILED,
+		request_reject(j->req, HTTP_PRECONDITION_FAILED,
 			       "the lock of token %llu has expired or was released",
 			       j->query.version);
 	else if (j->query.given & QUERY_UNLOCK)
-		request_respond(j->req, MHD_HTTP_NO_CONTENT, NULL, "", 0);
+		request_respond(j->req, HTTP_NO_CONTENT, NULL, "", 0);
 	else
 		lock_respond(j->req, j->query.version, j->ttl);
 }
@@ -266,7 +266,7 @@ static void answer_table(struct job *j)
 {
 	if (!j->t.result && j->ops)
 		field_set_number(j->json, "version", j->t.version);
-	request_json(j->req, j->t.result ? MHD_HTTP_PRECONDITION_FAILED : MHD_HTTP_OK,
+	request_json(j->req, j->t.result ? HTTP_PRECONDITION_FAILED : HTTP_OK,
 		     g_steal_pointer(&j->json));
 }
 
@@ -289,7 +289,7 @@ static __s64 del_prefix(struct transaction *t)
 
 static void answer_del_prefix(struct job *j)
 {
-	request_respond(j->req, MHD_HTTP_NO_CONTENT, NULL, "", 0);
+	request_respond(j->req, HTTP_NO_CONTENT, NULL, "", 0);
 }
 
 /* An unset variable in a script must not empty the table. */

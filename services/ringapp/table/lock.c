@@ -63,7 +63,7 @@ void lock_respond(struct request *req, __u64 token, __u64 held_ms)
 	g_autofree char *text = g_strdup_printf("{\"token\":%llu,\"held\":%llu.%03llu}\n", token,
 						held_ms / 1000, held_ms % 1000);
 
-	request_respond(req, MHD_HTTP_OK, TYPE_JSON, text, strlen(text));
+	request_respond(req, HTTP_OK, TYPE_JSON, text, strlen(text));
 }
 
 /* ---- in a worker ---- */
@@ -225,7 +225,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int events)
 	if (w->req && httpd_is_draining())
 		request_fail(take_request(w), -ESHUTDOWN, "the gateway is shutting down");
 	if (w->req && late && (w->tried || !may_be_free(w)))
-		request_reject(take_request(w), MHD_HTTP_CONFLICT,
+		request_reject(take_request(w), HTTP_CONFLICT,
 			       "the lock is held by somebody else");
 	if (w->unsettled || (w->req && may_be_free(w)))
 		start(w);

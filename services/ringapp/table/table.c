@@ -71,7 +71,7 @@ static void dispatch(struct request *req, const char *ring, const struct query *
 		return;
 	}
 	if (stray) {
-		request_reject(req, MHD_HTTP_BAD_REQUEST,
+		request_reject(req, HTTP_BAD_REQUEST,
 			       "the parameter \"%s\" does not apply to this request",
 			       query_name(stray));
 		return;
