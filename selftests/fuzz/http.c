@@ -41,6 +41,7 @@
 #include "base/options.h"
 #include "base/part.h"
 #include "base/status.h"
+#include "base/traffic.h"
 #include "gateway/call.h"
 #include "http/head.h"
 #include "http/httpd.h"
@@ -532,6 +533,7 @@ const struct ring_access *status_access(const char *ring) { return NULL; }
 void history_note_server(const char *service, bool http) { mock.served = true; }
 bool history_expects_server(const char *service) { return mock.served; }
 bool history_is_application(const char *service) { return false; }
+void traffic_record(const char *service, unsigned int status, double seconds) { }
 bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path, "/dmring.js"); }
 void assets_respond(struct request *req, unsigned int status) { respond_empty(req, status); }
 void metrics_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }

@@ -15,6 +15,7 @@
 #include "base/part.h"
 #include "base/service-name.h"
 #include "base/status.h"
+#include "base/traffic.h"
 #include "http/access.h"
 #include "http/head.h"
 #include "call.h"
@@ -125,10 +126,13 @@ static void stop(struct forward *f)
 }
 
 /* Requests to ringapp's internal services, from pages and dashboards, are not counted. */
-static void count(const struct forward *f)
+static void count(const struct forward *f, unsigned int status)
 {
+	double seconds = now() - f->started;
+
 	if (service_is_plain(f->service))
-		counters_add_wait(now() - f->started);
+		counters_add_wait(seconds);
+	traffic_record(f->service, status, seconds);
 }
 
 /*
@@ -139,8 +143,8 @@ static void fail(struct forward *f, enum outcome how, const char *reason)
 {
 	stop(f);
 	if (!f->req->response) {
-		count(f);
 		outcome_respond(f->req, f->service, how, reason);
+		count(f, f->req->status);
 		return;
 	}
 	log_err("service \"%s\": response truncated: %s", f->service, reason);
@@ -255,8 +259,8 @@ static void respond(struct forward *f, unsigned int status, const char *type, __
 {
 	bool whole = !(p->flags & PART_MORE);
 
-	count(f);
 	history_note_server(f->service, f->stage != PLAIN);
+	count(f, status);
 	if (status == HTTP_NO_CONTENT)
 		length = 0;
 	if (whole && (length == (__s64)p->len || (length < 0 && p->len))) {

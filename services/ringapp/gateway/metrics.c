@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* GET /metrics, in the Prometheus text format */
+#include <unistd.h>
+
 #include "base/counters.h"
 #include "base/options.h"
 #include "base/status.h"
+#include "base/traffic.h"
 #include "http/permission.h"
 #include "messages/feed.h"
 #include "metrics.h"
 
-#define TYPE_METRICS	"text/plain; version=0.0.4; charset=utf-8"
+#define TYPE_METRICS		"text/plain; version=0.0.4; charset=utf-8"
+#define SERVICE_REQUESTS	"ringapp_service_requests_total"
+#define SERVICE_LATENCY		"ringapp_service_latency_seconds"
 
 /* Ring metrics by JSON pointer. The kernel shows /stats only to the ring's owner and to root. */
 static const struct {
@@ -57,6 +62,16 @@ static void label(GString *to, const char *name, const char *value)
 	g_string_append_c(to, '"');
 }
 
+/* Gateways may share a port. Without this label, their counters would form one series. */
+static void label_process(GString *to, const char *metric)
+{
+	static pid_t pid;
+
+	pid = pid ?: getpid();
+	if (g_str_has_prefix(metric, "ringapp_"))
+		g_string_append_printf(to, ",pid=\"%d\"", pid);
+}
+
 /* The variable arguments are pairs of label name and value, followed by NULL. */
 static void sample(GString *to, const char *name, double value, ...)
 {
@@ -64,6 +79,7 @@ static void sample(GString *to, const char *name, double value, ...)
 
 	g_string_append_printf(to, "%s{", name);
 	label(to, "ring", ringapp_opts.ring);
+	label_process(to, name);
 	va_start(labels, value);
 	while ((name = va_arg(labels, const char *))) {
 		g_string_append_c(to, ',');
@@ -152,6 +168,51 @@ static void add_requests(GString *to)
 	single(to, "ringapp_broken_total", counters_all.broken, "Truncated responses");
 }
 
+static void add_statuses(GString *to, const char *name, const struct traffic *t)
+{
+	char code[sizeof("4294967295")];
+	int i;
+
+	for (i = 0; i < TRAFFIC_CODES && t->codes[i].count; i++) {
+		g_snprintf(code, sizeof(code), "%u", t->codes[i].status);
+		sample(to, name, t->codes[i].count, "service", t->service, "code", code, NULL);
+	}
+	for (i = 0; i < TRAFFIC_CLASSES; i++) {
+		if (!t->classes[i])
+			continue;
+		g_snprintf(code, sizeof(code), "%dxx", i);
+		sample(to, name, t->classes[i], "service", t->service, "code", code, NULL);
+	}
+}
+
+static void add_latencies(GString *to, const struct traffic *t)
+{
+	char text[G_ASCII_DTOSTR_BUF_SIZE];
+	__u64 count = 0;
+	int i;
+
+	for (i = 0; i < TRAFFIC_BUCKETS; i++) {
+		count += t->buckets[i];
+		sample(to, SERVICE_LATENCY "_bucket", count, "service", t->service, "le",
+		       g_ascii_formatd(text, sizeof(text), "%g", traffic_bounds[i]), NULL);
+	}
+	sample(to, SERVICE_LATENCY "_bucket", t->count, "service", t->service, "le", "+Inf", NULL);
+	sample(to, SERVICE_LATENCY "_sum", t->seconds, "service", t->service, NULL);
+	sample(to, SERVICE_LATENCY "_count", t->count, "service", t->service, NULL);
+}
+
+static void add_services(GString *to)
+{
+	const struct traffic *t;
+
+	describe(to, SERVICE_REQUESTS, "Requests by service and status code");
+	for (t = traffic_next(NULL); t; t = traffic_next(t))
+		add_statuses(to, SERVICE_REQUESTS, t);
+	describe(to, SERVICE_LATENCY, "Time from a request to the start of its response");
+	for (t = traffic_next(NULL); t; t = traffic_next(t))
+		add_latencies(to, t);
+}
+
 static void add_messages(GString *to)
 {
 	single(to, "ringapp_messages_total", counters_all.messages, "Messages read");
@@ -173,6 +234,7 @@ void metrics_respond(struct request *req)
 
 	add_ring(text, all);
 	add_requests(text);
+	add_services(text);
 	add_messages(text);
 	request_respond(req, HTTP_OK, TYPE_METRICS, text->str, text->len);
 	g_string_free(text, true);
