@@ -5,6 +5,7 @@ import atexit
 import functools
 import os
 import shutil
+from urllib.parse import urljoin
 
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
@@ -41,6 +42,10 @@ class Page:
     def run(self, script):
         """The body of an async function"""
         return self.front().execute_script(f"return (async () => {{ {script} }})()")
+
+    def follow(self, path):
+        """Navigates within the site, which puts the current page into the back/forward cache."""
+        self.front().get(urljoin(driver().current_url, path))
 
     def text(self, selector="body"):
         return self.run(f"return document.querySelector('{selector}').innerText")

@@ -82,6 +82,10 @@ class Handler(BaseHTTPRequestHandler):
                            "sum": digest(self.body())}).encode()
         self.answer([text], len(text))
 
+    def on_mime(self):
+        text = f"Content-Type: {self.headers['Content-Type']}\n\n".encode() + b"".join(self.body())
+        self.answer([text], len(text))
+
     def on_big(self):
         self.answer(blocks(int(self.argument)), self.argument)
 

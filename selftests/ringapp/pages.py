@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """dmring.js and the dashboard, in Chromium"""
 
+import email
+import hashlib
 import json
 
 import rig
@@ -64,6 +66,100 @@ def test_a_page_is_a_member(w):
     w.one.sees("upper", 0)
     dashboard.close()
     client.close()
+
+
+def test_back_forward_cache(w):
+    """A browser has six connections for a site, and keeps six pages in its cache."""
+    gateway, holder = w.guests[1].gateway(), member(w.one.url)
+    holder.run("await ring.subscribe('left', text => got.push(text))")
+    page = Page(gateway.url + "/fleet/shop/")  # the gateway's own pages are never cached
+    for n in range(7):
+        page.follow(f"?{n}")
+        page.run(f"""
+            const ring = await (await import("/dmring.js")).attach("fleet");
+            window.got = [];
+            for (const type of ["message", "missed", "error"])
+                ring.on(type, what => got.push(String(what)));
+            await ring.subscribe("cached", text => got.push(text));
+            if ({n} == 5)
+                await ring.offer("cached", () => "page {n}");
+            addEventListener("pagehide", () => ring.publish("left", "page {n}"));""")
+        until(lambda: gateway.metric("ringapp_streams") == 1, "one stream", 40)
+    w.one.sees("cached", 0)
+    until(lambda: holder.run("return got.includes('page 5')"))
+    holder.run("await Promise.all([ring.send('one'), ring.publish('cached', 'two')])")
+    until(lambda: page.run("return got") == ["one", "two"])
+    page.front().back()
+    holder.run("await ring.send('three')")
+    until(lambda: page.run("return got.includes('three')"))
+    equal(page.run("return [location.search, got]"), ["?5", ["one", "two", "three"]])
+    until(lambda: w.one.ask("POST", "/fleet/cached/", status=None).body == b"page 5")
+    page.close()
+    holder.close()
+    gateway.process.stop()
+
+
+def test_cached_page_stops_waiting_for_a_lock(w):
+    page = Page(w.one.url + "/metrics")
+    page.run("""
+        window.waits = [];
+        window.fetch = (url, { signal }) => new Promise((_, reject) => {
+            waits.push(signal);
+            signal.onabort = () => reject(signal.reason);
+        });
+        (await import("/dmring.js")).withLock("config", "key", () => 0);""")
+    page.follow("?next")
+    page.front().back()
+    until(lambda: page.run("return waits.map(signal => signal.aborted)") == [True, False])
+    page.close()
+
+
+BODIES = """
+    const bytes = new TextEncoder().encode("<bytes>"), form = new FormData();
+    const frame = document.body.appendChild(document.createElement("iframe")).contentWindow;
+    form.append("file", new File(["content"], "a.txt"));
+    const bodies = [new Blob(["blob"], { type: "image/png" }), "text", new File(["file"], "f"),
+        new URLSearchParams({ a: "b c" }), bytes.buffer, new DataView(bytes.buffer, 1, 5),
+        { n: [1] }, new frame.Blob(["frame"]), new Blob(["stream"]).stream(), form];"""
+SENT = [("blob", "image/png"), ("text", "text/plain;charset=UTF-8"), ("file", None),
+        ("a=b+c", "application/x-www-form-urlencoded;charset=UTF-8"), ("<bytes>", None),
+        ("bytes", None), ('{"n":[1]}', "application/json"), ("frame", None), ("stream", None)]
+
+
+def test_messages_of_every_body_type(w):
+    page = member(w.one.url)
+    results = page.run(BODIES + """
+        const broken = new ReadableStream({ pull: stream => stream.error(new Error("broken")) });
+        const sent = [...bodies, broken, "end"].map(body => ring.send(body));
+        bytes.fill(0);
+        form.delete("file");
+        return (await Promise.allSettled(sent)).map(result => result.status);""")
+    equal(results, ["fulfilled"] * 10 + ["rejected", "fulfilled"])
+    until(lambda: page.run("return got.includes('end')"))
+    *got, form, _ = page.run("return got")
+    equal(got, [text for text, _ in SENT])
+    assert 'filename="a.txt"' in form and "\r\n\r\ncontent\r\n" in form, form
+    page.run("await ring.offer('blob', text => new Blob([text, '!']))")
+    equal(page.run("return ring.call('blob', new Blob(['reply']))"), "reply!")
+    page.close()
+
+
+def test_calls_of_every_body_type(w):
+    page = member(w.one.url)
+    *echoes, own, empty = map(json.loads, page.run(BODIES + """
+        const headers = new Headers({ "content-type": "application/ld+json" });
+        return Promise.all([...bodies.slice(0, -1).map(body => ring.call("shop", body)),
+            ring.call("shop", {}, { headers }), ring.call("shop", null, { method: "GET" })]);"""))
+    for echo, (text, kind) in zip([*echoes, own, empty],
+                                  [*SENT, ("{}", "application/ld+json"), ("", None)], strict=True):
+        headers = {name.lower(): value for name, value in echo["headers"]}
+        equal((text, echo["sum"], headers.get("content-type")),
+              (text, hashlib.sha1(text.encode()).hexdigest(), kind))
+    form = email.message_from_string(
+        page.run(BODIES + "return ring.call('shop', form, { path: 'mime' })"))
+    equal([(part.get_filename(), part.get_payload()) for part in form.get_payload()],
+          [("a.txt", "content")])
+    page.close()
 
 
 def test_bad_commands(w):

@@ -15,7 +15,9 @@
 /** @typedef {{url?: string | URL, token?: string, binary?: boolean}} Options */
 /** @typedef {{page: string, gateway: string, max: number}} Session */
 /** @typedef {{bytes: Uint8Array, topic: Uint8Array}} Message - the topic may be empty */
-/** @typedef {Message & {resolve: () => void, reject: (e: unknown) => void}} Outgoing */
+/** @typedef {{resolve: () => void, reject: (e: unknown) => void}} Pending */
+/** @typedef {Message & Pending} Outgoing */
+/** @typedef {string | Uint8Array | Blob | FormData | URLSearchParams | ReadableStream} Content */
 /** @typedef {{type: string, id?: string, topic?: string, data: string[]}} StreamEvent */
 /** @typedef {(data: Data, topic: Data) => void} Subscriber */
 
@@ -45,13 +47,114 @@ export class RingError extends Error {
 	}
 }
 
-/** @param {unknown} data - text, bytes, or any value that can be encoded as JSON */
-function bytesOf(data) {
-	if (data instanceof ArrayBuffer)
-		return new Uint8Array(data.slice(0));
+/**
+ * Tracks whether the browser has frozen the page, as in the back/forward cache. A frozen page keeps
+ * its connections, and a site has only six. So requests that wait must end before the page freezes.
+ */
+class Lifecycle {
+	constructor() {
+		this.frozen = false;
+		/** @type {Set<AbortController>} Aborted when the page freezes */
+		this.waiting = new Set();
+		/** @type {(() => void)[]} */
+		this.sleepers = [];
+		for (const type of ["pagehide", "freeze"])
+			globalThis.addEventListener?.(type, () => this.freeze(), { capture: true });
+		for (const type of ["pageshow", "resume"])
+			globalThis.addEventListener?.(type, () => this.thaw(), { capture: true });
+	}
+
+	freeze() {
+		this.frozen = true;
+		this.waiting.forEach(request => request.abort(FROZEN));
+	}
+
+	thaw() {
+		this.frozen = false;
+		this.sleepers.splice(0).forEach(wake => wake());
+	}
+
+	async running() {
+		while (this.frozen)
+			await new Promise(resolve => this.sleepers.push(() => resolve(null)));
+	}
+}
+
+const FROZEN = new Error("the page is frozen");
+const lifecycle = new Lifecycle();
+
+/** @param {ArrayBufferView} view */
+function copyBytes(view) {
+	return new Uint8Array(view.buffer, view.byteOffset, view.byteLength).slice();
+}
+
+/** @param {FormData} form */
+function copyForm(form) {
+	const copy = new FormData();
+
+	form.forEach((value, name) => copy.append(name, value));
+	return copy;
+}
+
+/**
+ * Returns a copy of `data` if fetch() accepts it as a body, and otherwise null. The caller may
+ * change `data` afterwards. Unlike instanceof, the tag also identifies the objects of other frames.
+ * @param {any} data
+ * @returns {Content | null}
+ */
+function contentOf(data) {
 	if (ArrayBuffer.isView(data))
-		return new Uint8Array(data.buffer, data.byteOffset, data.byteLength).slice();
-	return encoder.encode(typeof data === "string" ? data : JSON.stringify(data));
+		return copyBytes(data);
+	switch (data?.[Symbol.toStringTag]) {
+	case "ArrayBuffer":
+	case "SharedArrayBuffer":
+		return new Uint8Array(data).slice();
+	case "FormData":
+		return copyForm(data);
+	case "URLSearchParams":
+		return new URLSearchParams(data);
+	case "Blob":
+	case "File":
+	case "ReadableStream":
+		return data;
+	default:
+		return typeof data === "string" ? data : null;
+	}
+}
+
+/**
+ * Returns the bytes that fetch() would send, or JSON. The result is a function if they must be read.
+ * @param {unknown} data
+ * @returns {Uint8Array | (() => Promise<Uint8Array>)}
+ */
+function bytesOf(data) {
+	const content = contentOf(data) ?? JSON.stringify(data) ?? "";
+
+	if (typeof content === "string")
+		return encoder.encode(content);
+	if (content instanceof Uint8Array)
+		return content;
+	return async () => new Uint8Array(await new Response(content).arrayBuffer());
+}
+
+/**
+ * Adds `data` to the request of a call. fetch() chooses the Content-Type, except for JSON.
+ * @param {unknown} data
+ * @param {RequestInit} init
+ * @returns {Promise<RequestInit>}
+ */
+async function withBody(data, { method = "POST", ...init }) {
+	const headers = new Headers(init.headers);
+	let body = contentOf(data);
+
+	if (data === undefined || (data === null && /^(GET|HEAD)$/i.test(method)))
+		return { method, ...init };
+	if (body === null && !headers.has("Content-Type"))
+		headers.set("Content-Type", "application/json");
+	// browsers stream a request only over HTTP/2
+	if (Object(body)[Symbol.toStringTag] === "ReadableStream")
+		body = await new Response(body).blob();
+	return { method, body: body ?? JSON.stringify(data), ...init, headers };
 }
 
 /**
@@ -61,7 +164,7 @@ function bytesOf(data) {
 function topicBytes(topic, least = 1) {
 	if (typeof topic !== "string" && !ArrayBuffer.isView(topic))
 		throw new TypeError("a topic must be a string or a Uint8Array");
-	const bytes = bytesOf(topic);
+	const bytes = typeof topic === "string" ? encoder.encode(topic) : copyBytes(topic);
 
 	if (bytes.length < least || bytes.length > TOPIC_MAX)
 		throw new RangeError(`a topic must have ${least} to ${TOPIC_MAX} bytes, not ${bytes.length}`);
@@ -158,7 +261,9 @@ class Gateway {
 	 * @param {RequestInit} [init]
 	 */
 	async request(path, init = {}) {
-		const headers = { ...this.headers, ...init.headers };
+		const headers = new Headers(this.headers);
+
+		new Headers(init.headers).forEach((value, name) => headers.set(name, value));
 		const response = await fetch(this.url + path, { cache: "no-store", ...init, headers });
 
 		if (!response.ok)
@@ -179,7 +284,7 @@ class Gateway {
 
 		for (let failures = 0; ; failures++) {
 			try {
-				const response = await this.request(session.gateway, { method: "POST", body, signal });
+				const response = await this.request(`${session.gateway}/`, { method: "POST", body, signal });
 
 				return await response.text();
 			} catch (error) {
@@ -205,10 +310,33 @@ class Outbox {
 		/** @type {Outgoing[]} */
 		this.queue = [];
 		this.running = false;
+		/** @type {Promise<void> | null} Resolves when all messages are in the queue */
+		this.reading = null;
+	}
+
+	/**
+	 * A message that must be read first, such as a Blob, delays the later ones.
+	 * @param {Uint8Array} topic
+	 * @param {unknown} data
+	 * @param {Pending} pending
+	 */
+	add(topic, data, pending) {
+		const bytes = bytesOf(data);
+
+		if (!this.reading && bytes instanceof Uint8Array) {
+			this.enqueue({ topic, bytes, ...pending });
+			return;
+		}
+		const reading = this.reading = Promise.resolve(this.reading).then(async () => {
+			this.enqueue({ topic, bytes: bytes instanceof Uint8Array ? bytes : await bytes(), ...pending });
+		}).catch(pending.reject).then(() => {
+			if (this.reading === reading)
+				this.reading = null;
+		});
 	}
 
 	/** @param {Outgoing} message */
-	add(message) {
+	enqueue(message) {
 		this.queue.push(message);
 		if (!this.running)
 			this.run();
@@ -351,7 +479,8 @@ class Ring {
 	 */
 	constructor(name, options) {
 		this._gateway = new Gateway(name, options);
-		this._outbox = new Outbox(this._gateway, () => this._connected());
+		this._outbox = new Outbox(this._gateway, async () =>
+			(lifecycle.frozen && this._beforeFreeze) || this._connected());
 		this._binary = options.binary;
 		this._events = new EventTarget();
 		this._stream = new AbortController();
@@ -359,6 +488,8 @@ class Ring {
 		this._lastId = "";
 		/** @type {Session | null} */
 		this._session = null;
+		/** @type {Session | null} Messages need no stream, so a "pagehide" handler can still send. */
+		this._beforeFreeze = null;
 		/** @type {Map<string, Server>} */
 		this._servers = new Map();
 		this._subscriptions = new Subscriptions();
@@ -391,7 +522,7 @@ class Ring {
 	 */
 	send(data) {
 		return new Promise((resolve, reject) => {
-			this._outbox.add({ bytes: bytesOf(data), topic: new Uint8Array(), resolve, reject });
+			this._outbox.add(new Uint8Array(), data, { resolve, reject });
 		});
 	}
 
@@ -403,7 +534,7 @@ class Ring {
 	 */
 	publish(topic, data) {
 		return new Promise((resolve, reject) => {
-			this._outbox.add({ bytes: bytesOf(data), topic: topicBytes(topic), resolve, reject });
+			this._outbox.add(topicBytes(topic), data, { resolve, reject });
 		});
 	}
 
@@ -441,9 +572,8 @@ class Ring {
 	 * @param {RequestInit & {path?: string}} [init] - for an application; the default is "POST /"
 	 */
 	async call(service, data, { path = "/", ...init } = {}) {
-		const body = data === undefined ? null : bytesOf(data);
 		const url = encodeURIComponent(service) + path.replace(/^\/?/, "/");
-		const response = await this._gateway.request(url, { method: "POST", body, ...init });
+		const response = await this._gateway.request(url, await withBody(data, init));
 
 		return this._data(new Uint8Array(await response.arrayBuffer()));
 	}
@@ -487,6 +617,7 @@ class Ring {
 	/** Leaves the ring. Queued messages that are not yet in flight are rejected. */
 	detach() {
 		this._detached = true;
+		this._beforeFreeze = null;
 		this._stream.abort();
 		this._emit("detached");
 	}
@@ -591,12 +722,14 @@ class Ring {
 
 			if (!server)
 				throw new Error("the page has withdrawn this service");
-			reply = bytesOf(await server(this._data(fromBase64(data))));
+			const bytes = bytesOf(await server(this._data(fromBase64(data))));
+
+			reply = bytes instanceof Uint8Array ? bytes : await bytes();
 			if (reply.length > session.max - COMMAND_BYTES)
 				throw new Error(`the page's reply is too large: ${reply.length} bytes`);
 		} catch (error) {
 			op = "refuse";
-			reply = bytesOf(String(error).slice(0, COMMAND_BYTES));
+			reply = encoder.encode(String(error).slice(0, COMMAND_BYTES));
 		}
 		if (request !== "0")
 			await this._gateway.command(session, { op, request }, [reply]);
@@ -645,6 +778,7 @@ class Ring {
 
 		try {
 			alive();
+			lifecycle.waiting.add(stream);
 			this._paused = this._subscriptions.byKey.size > 0;
 			const query = this._paused ? "?page&paused" : "?page";
 			const { body } = await this._gateway.request(query, { headers, signal: stream.signal });
@@ -653,20 +787,25 @@ class Ring {
 				await readEvents(body, event => this._take(event), alive);
 			return new Error("the gateway closed the event stream");
 		} catch (error) {
-			return error;
+			return stream.signal.reason ?? error;
 		} finally {
+			lifecycle.waiting.delete(stream);
 			clearTimeout(watchdog);
 			stream.abort();
 		}
 	}
 
 	async _run() {
-		for (let failures = 0; !this._detached; await backOff(failures)) {
+		for (let failures = 0; ; await backOff(failures)) {
+			await lifecycle.running();
+			if (this._detached)
+				return;
 			const error = await this._listen();
 
-			failures = this._session && !this._paused ? 0 : failures + 1;
+			failures = error === FROZEN || (this._session && !this._paused) ? 0 : failures + 1;
+			this._beforeFreeze = error === FROZEN ? this._session : null;
 			this._session = null;
-			if (!this._detached)
+			if (!this._detached && error !== FROZEN)
 				this._emit("error", error);
 		}
 	}
@@ -726,11 +865,11 @@ class Lock {
 	/**
 	 * The gateway's promise counts from the time of the request.
 	 * @param {string} query
-	 * @param {string} [body]
+	 * @param {RequestInit} [more]
 	 */
-	async _request(query, body) {
+	async _request(query, more) {
 		const monotonic = performance.now(), date = Date.now();
-		const init = { method: "POST", body, signal: this.signal };
+		const init = { method: "POST", signal: this.signal, ...more };
 		const { token, held } = await (await this._gateway.request(this._path + query, init)).json();
 		const ms = held * 1000 - this._quarterMs;
 
@@ -750,12 +889,16 @@ class Lock {
 		const end = performance.now() + wait * 1000;
 
 		while (!this.token) {
+			await lifecycle.running();
 			const left = Math.min(Math.max(end - performance.now(), 0) / 1000, LOCK_WAIT_S);
+			const query = `lock&ttl=${this._ttl}&wait=${left.toFixed(3)}`;
+			const request = new AbortController();
 
-			await this._request(`lock&ttl=${this._ttl}&wait=${left.toFixed(3)}`, holder).catch(error => {
-				if (error.status !== 409 || left < LOCK_WAIT_S)
+			lifecycle.waiting.add(request);
+			await this._request(query, { body: holder, signal: request.signal }).catch(error => {
+				if (!request.signal.aborted && (error.status !== 409 || left < LOCK_WAIT_S))
 					throw error;
-			});
+			}).finally(() => lifecycle.waiting.delete(request));
 		}
 		this._renewals = setInterval(() => this._renew(), this._quarterMs);
 	}
