@@ -169,7 +169,7 @@ bench:
 bench-web:
 	$(call prepare,web)
 	$(MAKE) -C selftests/ringapp
-	$(loaded) -- selftests/bench/web
+	$(loaded) --mem 2048 --env DMRING_CACHE --env IDLE -- selftests/bench/web $(ARGS)
 
 bench-redis:
 	$(call prepare,bench)
@@ -207,7 +207,7 @@ help:
 	  make soak-functions  functions while guests die, 20 times (RUNS=); 1,000 instances on 32 hosts
 	  make soak-tables     100,000 transactions with faults (COMMITS=, ORDER=, SEED=); 20 power cuts (RUNS=)
 	  make bench           benchmarks against sockets, ZeroMQ, iceoryx, Redis and others
-	  make bench-web       ringapp against nginx, with wrk
+	  make bench-web       ringapp against nginx and HAProxy, with wrk; ARGS="SECONDS RUNS ROW..."
 	  make bench-redis     the Redis gateway against a Redis server, on three guests
 	  make bench-tables    table reads and locks, and commits against etcd
 	T

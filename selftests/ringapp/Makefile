@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 
 CFLAGS ?= -O2 -g
-PROGS := tiny-app tiny-client
+PROGS := tiny-app tiny-client tiny-idle
 TOP := ../..
 RINGAPP := $(TOP)/services/ringapp
 

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * tiny-app PORT: a fast-starting HTTP application for requests without a body. It responds with the
- * request line, appends the line of each POST to /run/posts, and writes its pid to /run/PORT.pid.
+ * tiny-app PORT [any]: a fast-starting HTTP application for requests without a body. It listens on
+ * the loopback address, or on any address, and writes its pid to /run/PORT.pid.
+ *
+ *   GET /bulk       8 MiB of zeros
+ *   GET /events     an event stream that is idle after its first event
+ *   GET /websocket  a WebSocket that is idle after its first message, for the key of tiny-idle
+ *   anything else   the request line; that of a POST is also appended to /run/posts
  */
 #include <err.h>
 #include <fcntl.h>
@@ -11,9 +16,42 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
+#define BULK_BYTES	(8 << 20)
+
 static int posts;
+
+/* The reader notices a connection that has failed, so the writers only stop. */
+static void send_bulk(int fd)
+{
+	static char zeros[256 << 10];
+	size_t left = BULK_BYTES;
+	ssize_t sent;
+
+	dprintf(fd, "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\n\r\n", left);
+	while (left && (sent = write(fd, zeros, MIN(left, sizeof(zeros)))) > 0)
+		left -= sent;
+}
+
+static void respond(int fd, const char *request)
+{
+	if (request[0] == 'P')
+		dprintf(posts, "%s", request);
+	if (!strcmp(request, "GET /bulk HTTP/1.1\r\n"))
+		send_bulk(fd);
+	else if (!strcmp(request, "GET /events HTTP/1.1\r\n"))
+		dprintf(fd, "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n"
+			"Transfer-Encoding: chunked\r\n\r\nd\r\ndata: hello\n\n\r\n");
+	else if (!strcmp(request, "GET /websocket HTTP/1.1\r\n"))
+		dprintf(fd, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
+			"Connection: Upgrade\r\n"
+			"Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n\x81\x05hello");
+	else
+		dprintf(fd, "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\n\r\n%s", strlen(request),
+			request);
+}
 
 static void *serve(void *arg)
 {
@@ -23,10 +61,7 @@ static void *serve(void *arg)
 	while (fgets(first, sizeof(first), in)) {
 		while (fgets(line, sizeof(line), in) && line[0] != '\r')
 			;
-		if (first[0] == 'P')
-			dprintf(posts, "%s", first);
-		dprintf(fileno(in), "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\n\r\n%s",
-			strlen(first), first);
+		respond(fileno(in), first);
 	}
 	fclose(in);
 	return NULL;
@@ -40,8 +75,10 @@ int main(int argc, char **argv)
 	char path[64];
 	FILE *client;
 
-	if (argc != 2)
-		errx(2, "usage: tiny-app PORT");
+	if (argc == 3 && !strcmp(argv[2], "any"))
+		addr.sin_addr.s_addr = htonl(INADDR_ANY);
+	else if (argc != 2)
+		errx(2, "usage: tiny-app PORT [any]");
 	signal(SIGPIPE, SIG_IGN);
 	addr.sin_port = htons(atoi(argv[1]));
 	snprintf(path, sizeof(path), "/run/%s.pid", argv[1]);
