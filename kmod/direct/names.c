@@ -21,7 +21,8 @@
 
 /* How specifically a reservation covers a name. A prefix ranks by its length, below these. */
 #define RANK_NONE	0U
-#define RANK_ALIAS	DMRING_NAME_SIZE
+#define RANK_INSTANCE	DMRING_NAME_SIZE
+#define RANK_ALIAS	(RANK_INSTANCE + 1)
 #define RANK_EXACT	(RANK_ALIAS + 1)
 
 /*
@@ -44,6 +45,8 @@ static u32 rank_of(const char *reserved, const char *name)
 		return RANK_EXACT;
 	if (!strcmp(bare, reserved) || (!strncmp(name, reserved, len) && !strcmp(name + len, "/")))
 		return RANK_ALIAS;
+	if (!strncmp(name, reserved, len) && str_has_prefix(name + len, "/@"))
+		return RANK_INSTANCE;
 	return RANK_NONE;
 }
 

@@ -135,7 +135,7 @@ TEST(write_only_cannot_answer_for_a_server)
 
 TEST(reserved_name_is_for_its_user)
 {
-	const char *const names[] = { "shop", "shop/", "/shop" };
+	const char *const names[] = { "shop", "shop/", "/shop", "shop/@", "shop/@0123abcd" };
 	struct dmring *alice, *bob, *root, *page;
 	unsigned int i;
 
@@ -152,6 +152,7 @@ TEST(reserved_name_is_for_its_user)
 		EXPECT_EQ(0, dmring_offer(alice, names[i], NULL));
 	}
 	EXPECT_EQ(0, dmring_offer(bob, "shopping", NULL));
+	EXPECT_EQ(0, dmring_offer(bob, "shop/v2", NULL));
 	EXPECT_EQ(0, dmring_offer(page, "chat", NULL));
 	ASSERT_EQ(0, reserve("r", "chat", ALICE));
 	EXPECT_EQ(DMRING_REASON_RESERVED, dmring_reason(page));
