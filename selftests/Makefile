@@ -126,7 +126,7 @@ soak-safe:
 soak-web:
 	$(call prepare,check,programs)
 	$(loaded) --icount -- selftests/ringapp/storm.sh 100000
-	FULL=1 selftests/ringapp/run 2 suite idle_pages large_bodies forced_reconnects
+	FULL=1 selftests/ringapp/run 2 suite idle_pages large_bodies forced_reconnects relays
 
 soak-functions:
 	$(call prepare,check,programs)
@@ -203,7 +203,7 @@ help:
 	  make soak            100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)
-	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 1 GiB
+	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 200 applications, 1 GiB
 	  make soak-functions  functions while guests die, 20 times (RUNS=); 1,000 instances on 32 hosts
 	  make soak-tables     100,000 transactions with faults (COMMITS=, ORDER=, SEED=); 20 power cuts (RUNS=)
 	  make bench           benchmarks against sockets, ZeroMQ, iceoryx, Redis and others

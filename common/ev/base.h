@@ -41,6 +41,19 @@ static inline GTree *string_tree_new(void (*free_value)(void *value))
 	return g_tree_new_full(string_tree_compare, NULL, NULL, free_value);
 }
 
+static inline int id_tree_compare(const void *a, const void *b, void *arg)
+{
+	const guint64 *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+/* The same for 64-bit numbers */
+static inline GTree *id_tree_new(void (*free_value)(void *value))
+{
+	return g_tree_new_full(id_tree_compare, NULL, NULL, free_value);
+}
+
 /* Restarts the timer to fire once, @after seconds from now. */
 static inline void timer_set(struct ev_timer *t, double after)
 {

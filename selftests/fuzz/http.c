@@ -6,25 +6,26 @@
  *	   ^                     ^     ^                      ^
  *	   '------------- the input speaks for these ---------'
  *
- * libmicrohttpd and libcurl are real, on Unix sockets of this process. Timers and the clock are
- * mocks. The input is a digit with the flags below, and a list of operations: a letter of ops[]
- * and its arguments. A text ends with "|", and "~" in it stands for NUL.
+ * Clients and the application are Unix sockets of this process. Timers and the clock are mocks.
+ * The input is a digit with the flags below, and a list of operations: a letter of ops[] and its
+ * arguments. A text ends with "|", and "~" in it stands for NUL.
  *
  * Covers: services/ringapp/routes.c services/ringapp/base/part.c services/ringapp/table/ops.c
  * Covers: services/ringapp/table/table.c services/ringapp/gateway/f*.c
  * Covers: services/ringapp/table/query.c services/ringapp/table/job.c
  * Covers: services/ringapp/table/lock.c services/ringapp/table/stream.c
  * Covers: services/ringapp/messages/[a-z]*.c services/ringapp/base/topic-map.c
- * Covers: services/ringapp/http/access.c services/ringapp/http/head.c services/ringapp/http/httpd.c
+ * Covers: services/ringapp/http/[a-z]*.c services/ringapp/server/wire.c
+ * Covers: services/ringapp/base/site.c services/ringapp/relay/pipe.c
  * Covers: services/ringapp/backend/confine.c services/ringapp/backend/exchange.c
- * Covers: services/ringapp/backend/upstream.c
+ * Covers: services/ringapp/backend/upstream.c services/ringapp/backend/outlet.c
  * Links: services/ringapp/table/[a-z]*.c services/ringapp/base/counters.c
- * Links: services/ringapp/base/service-name.c services/ringapp/http/request.c
- * Links: services/ringapp/http/sse.c services/ringapp/http/permission.c
- * Links: services/ringapp/server/rights.c
+ * Links: services/ringapp/base/service-name.c services/ringapp/relay/[a-z]*.c
+ * Links: services/ringapp/server/rights.c services/ringapp/server/accept.c
+ * Links: services/ringapp/server/tls.c services/ringapp/gateway/tunnel.c
+ * Links: services/ringapp/gateway/cancel.c services/ringapp/gateway/load.c
  * Links: services/ringapp/gateway/call.c services/ringapp/gateway/outcome.c
- * Links: services/ringapp/backend/dial.c
- * Links: services/ringapp/backend/libcurl.c services/ringapp/backend/transfer.c
+ * Links: services/ringapp/backend/dial.c services/ringapp/backend/pool.c
  * Links: common/proto/entries.c common/proto/json-parse.c common/proto/table-json.c
  * Links: common/netlink/format.c common/cli/verb.c common/cli/args.c common/util/[a-z]*.c
  * Links: common/text/[a-z]*.c
@@ -37,12 +38,14 @@
 #include <dmring_table.h>
 
 #include "backend/exchange.h"
-#include "backend/transfer.h"
+#include "backend/target.h"
 #include "base/options.h"
 #include "base/part.h"
+#include "base/site.h"
 #include "base/status.h"
 #include "base/traffic.h"
 #include "gateway/call.h"
+#include "http/access-log.h"
 #include "http/head.h"
 #include "http/httpd.h"
 #include "messages/stream.h"
@@ -54,6 +57,7 @@
 #define CONFINED	0x2	/* "at" has a path */
 #define TCP		0x4	/* the gateway believes that it listens on loopback */
 
+#define FROM_SIDECAR	(1ULL << 63)	/* in the capability of its calls */
 #define CLIENTS		2
 #define SESSION		7
 #define CALL_MAX	2000	/* bytes; larger bodies take several parts */
@@ -63,9 +67,12 @@
 struct ringapp_opts ringapp_opts = {
 	.ring = "r", .tables = (char *[]){ "t", NULL }, .origins = (char *[]){ "http://o", NULL },
 	.body = 100000, .headers = 4096, .backlog = 2000, .connections = 8, .members = 1,
-	.streams = 256, .timeout = 30, .wait = 3, .keep = 60, .idle = 60,
-	.service = "app", .at = "unix:/mock",
+	.streams = 256, .timeout = 30, .app_timeout = 60, .wait = 3, .keep = 60, .idle = 60,
+	.service = "app", .at = "unix:/mock", .access_log = "/dev/null",
 };
+
+struct target target_app = { .authority = "localhost" };
+static struct member sidecar;
 
 /* A record on its way to a member: a request if it has a service, else a reply to the gateway */
 struct record {
@@ -98,6 +105,7 @@ static struct {
 static struct {
 	uint8_t flags;
 	bool authorized;	/* the gateway has no token, or the input may contain it */
+	bool may_be_public;	/* the input may name the site, or have a preflight */
 	bool busy;		/* something has happened in this round */
 	bool served;		/* see history.h */
 	bool leased;		/* the gateway may have a lease, which it must end */
@@ -119,10 +127,9 @@ gint64 __wrap_g_get_monotonic_time(void)
 	return world.now * 1e6;
 }
 
-void __wrap_arc4random_buf(void *buf, size_t size)
+__u64 random_id(void)
 {
-	mock.random++;
-	memcpy(buf, &mock.random, size);
+	return ++mock.random;
 }
 
 static int by_time(const void *a, const void *b, void *unused)
@@ -151,6 +158,14 @@ void __wrap_ev_timer_stop(struct ev_loop *loop, struct ev_timer *w)
 	g_free(link->data);
 	g_queue_delete_link(&world.timers, link);
 	w->active = false;
+}
+
+void __wrap_ev_timer_again(struct ev_loop *loop, struct ev_timer *w)
+{
+	__wrap_ev_timer_stop(loop, w);
+	w->at = w->repeat;
+	if (w->repeat)
+		__wrap_ev_timer_start(loop, w);
 }
 
 /* Fires the next timer, if it is due within @seconds. */
@@ -212,14 +227,18 @@ static void deliver(struct record *r)
 	struct offer *o = find_offer(r->service);
 
 	r->msg.service = o ? o - world.offers : 0;
-	if (o || !r->service[0])
+	if (!r->service[0] && r->msg.ref & FROM_SIDECAR) {
+		r->msg.ref &= ~FROM_SIDECAR;
+		give(&sidecar, &r->msg);
+	} else if (o || !r->service[0]) {
 		give(o ? o->member : &call_member, &r->msg);
-	else if (strchr("e@", r->service[0]))
+	} else if (strchr("e@", r->service[0])) {
 		mock.parked = r->msg.ref ?: mock.parked;
-	else
+	} else {
 		queue("", (struct dmring_msg){
 			.ref = r->msg.ref, .error = -ESRCH, .flags = DMRING_REPLY_RING,
 		});
+	}
 	free((void *)r->msg.data);
 	g_free(r);
 }
@@ -271,6 +290,15 @@ int dmring_reply(struct dmring *r, __u64 cap, const void *data, size_t len)
 	return 0;
 }
 
+int dmring_reply_part(struct dmring *r, __u64 cap, const void *data, size_t len)
+{
+	FUZZ_ASSERT(len <= CALL_MAX);
+	queue("", (struct dmring_msg){
+		.ref = cap, .data = data, .len = len, .flags = DMRING_REPLY_MORE,
+	});
+	return 0;
+}
+
 int dmring_refuse_why(struct dmring *r, __u64 cap, int error, const char *why)
 {
 	queue("", (struct dmring_msg){
@@ -286,8 +314,11 @@ int dmring_call_start(struct dmring *r, const char *service, const void *data, s
 	struct part p;
 	struct head h;
 
-	FUZZ_ASSERT(mock.authorized && len <= CALL_MAX && *service);
-	if (strlen(service) > 1 && g_str_has_suffix(service, "/"))
+	if (r == sidecar.r)
+		cookie |= FROM_SIDECAR;
+	FUZZ_ASSERT((mock.authorized || mock.may_be_public || r == sidecar.r) && len <= CALL_MAX);
+	FUZZ_ASSERT(*service);
+	if (cookie && strlen(service) > 1 && g_str_has_suffix(service, "/"))
 		FUZZ_ASSERT(!part_read(&p, data, len) && head_read(&h, p.head, p.head_len) &&
 			    head_is_target(h.target));
 	queue(service, (struct dmring_msg){
@@ -545,7 +576,10 @@ void health_failed(const char *reason) { }
 char *listener_check(int fd, double opened) { return NULL; }
 const char *ringapp_opts_at_socket(void) { return strchr(ringapp_opts.at, '/'); }
 bool monitor_is_privileged(void) { return true; }
-bool __wrap_transfer_has_prefix(void) { return mock.flags & CONFINED; }
+bool ringapp_opts_at_is_tcp(void) { return false; }
+void target_refresh(bool failed) { }
+bool directory_is_application(const char *service) { return !strcmp(service, "app"); }
+bool directory_allows_any_origin(const char *service) { return !strcmp(service, "ext"); }
 
 /*
  * The sidecar and its application
@@ -558,8 +592,10 @@ static int offer_app(struct member *m)
 
 static int serve(struct member *m, const struct dmring_msg *msg)
 {
-	if (msg->type == DMRING_REC_REQUEST)
-		exchange_handle(m, msg, world.offers[msg->service].service[0] == '@');
+	if (msg->type == DMRING_REC_REQUEST && world.offers[msg->service].service[0] != '@')
+		exchange_take_first(msg, "sticky=1");
+	else
+		exchange_take_other(msg);
 	return 0;
 }
 
@@ -667,7 +703,7 @@ static GString *text(struct fuzz_input *in)
 	return s;
 }
 
-/* A digit with the flags, plus 4 for no part at all; the exchange; the head; and the data */
+/* A digit with the flags, 4 for no part, 8 for PART_RELAY; the exchange; the head; the data */
 static GString *part(struct fuzz_input *in)
 {
 	uint8_t flags = fuzz_byte(in);
@@ -678,6 +714,7 @@ static GString *part(struct fuzz_input *in)
 
 	if (flags & 4)
 		return g_steal_pointer(&data);
+	p.flags |= flags & 8 ? PART_RELAY : 0;
 	p.head = head->str;
 	p.head_len = MIN(head->len, UINT16_MAX);
 	p.data = data->str;
@@ -861,6 +898,8 @@ static void run(const uint8_t *data, size_t size, __u64 random)
 	mock = (typeof(mock)){ .flags = fuzz_byte(&in), .random = random, .app_head = app_head };
 	mock.authorized = !(mock.flags & TOKEN) || memmem(data, size, "secret", 6) ||
 			  memchr(data, '%', size);
+	mock.may_be_public = memmem(data, size, ".1", 2) || memmem(data, size, "OPTIONS", 7);
+	target_app.prefix = mock.flags & CONFINED ? "/p" : "";
 	ringapp_opts.token = mock.flags & TOKEN ? "secret" : NULL;
 	ringapp_opts.token_file = ringapp_opts.token;
 	ringapp_opts.http.addr.len = mock.flags & TCP ? sizeof(struct sockaddr_in) : 0;
@@ -899,8 +938,13 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	FUZZ_ASSERT(!getsockname(fd, (void *)&world.gateway, &world.gateway_len));
 	ringapp_opts.http.name = "";
 	listener.fd = fd;
+	listener.at = &ringapp_opts.http;
 	ev_set_invoke_pending_cb(EV_DEFAULT, invoke_pending);
-	FUZZ_ASSERT(!transfer_setup() && !httpd_start(&listener, routes_dispatch));
+	ringapp_opts.sites = g_array_new(false, false, sizeof(struct site));
+	g_array_append_vals(ringapp_opts.sites, &(struct site){ "*.1", "app" }, 1);
+	FUZZ_ASSERT(!access_log_open());
+	exchange_init(&sidecar);
+	httpd_start(&listener, routes_dispatch);
 	stream_init();
 	run((const uint8_t *)page, strlen(page), 1000);
 	return 0;

@@ -13,6 +13,7 @@
  * Covers: services/ringapp/redis/subscribe.c services/ringapp/redis/tally.c
  * Links: services/ringapp/base/topic-map.c services/ringapp/base/counters.c
  * Links: services/ringapp/base/service-name.c services/ringapp/server/rights.c
+ * Links: services/ringapp/base/random.c
  * Links: common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <unistd.h>

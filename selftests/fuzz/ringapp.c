@@ -16,6 +16,7 @@
  * Covers: services/ringapp/base/offer-state.c services/ringapp/base/sock-diag.c
  * Covers: services/ringapp/server/peer.c services/ringapp/server/claim.c
  * Covers: services/ringapp/backend/socket-owner.c
+ * Links: services/ringapp/base/site.c services/ringapp/base/random.c
  * Links: services/ringapp/base/counters.c services/ringapp/base/service-name.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
@@ -28,6 +29,7 @@
 #include "base/monitor-msg.h"
 #include "base/monitor.h"
 #include "base/options.h"
+#include "base/site.h"
 #include "base/service-name.h"
 #include "base/sock-diag.h"
 #include "base/status.h"
@@ -501,13 +503,16 @@ static bool is_local(const struct endpoint *at)
 static void check_options(const struct ringapp_opts *o)
 {
 	FUZZ_ASSERT(*o->ring && strlen(o->ring) < DMRING_NAME_SIZE && !strchr(o->ring, '/'));
-	FUZZ_ASSERT((is_local(&o->http) && is_local(&o->redis)) || o->token || o->open);
+	FUZZ_ASSERT(((is_local(&o->http) || o->sites_only) && is_local(&o->redis)) || o->token ||
+		    o->open);
+	for (size_t i = 0; i < o->forward_count; i++)
+		FUZZ_ASSERT(!o->token_file && (is_local(&o->forwards[i].at) || o->open));
 	FUZZ_ASSERT(!o->private_gateway || (o->command && (o->token || o->open)));
 	FUZZ_ASSERT(o->token ? *o->token : !o->supervised && !o->token_file);
 	for (const char *at = o->token; at && *at; at++)
 		FUZZ_ASSERT(g_ascii_isgraph(*at));
 	FUZZ_ASSERT(o->service ? o->at && service_may_speak_http(o->service) :
-				 !o->at && (o->http.name || o->redis.name));
+				 !o->at && (o->http.name || o->redis.name || o->forward_count));
 	FUZZ_ASSERT(!o->health || (*o->health == '/' && !strpbrk(o->health, " \r\n")));
 	FUZZ_ASSERT(!o->command || o->command[0]);
 	FUZZ_ASSERT(o->timeout > 0 && o->timeout <= 86400 && o->connections && o->headers >= 4096);
@@ -518,6 +523,9 @@ static void free_options(void)
 	g_free(ringapp_opts.token);
 	g_strfreev(ringapp_opts.origins);
 	g_strfreev(ringapp_opts.tables);
+	for (size_t i = 0; ringapp_opts.sites && i < ringapp_opts.sites->len; i++)
+		g_free(g_array_index(ringapp_opts.sites, struct site, i).host);
+	g_clear_pointer(&ringapp_opts.sites, g_array_unref);
 	ringapp_opts = (struct ringapp_opts){ 0 };
 }
 

@@ -83,7 +83,18 @@ def test_command_lines(w):
                         ("fleet offer a at 127.0.0.1:80", 'invalid URL "127.0.0.1:80"'),
                         ("fleet --", "command"), ("fleet offer a/b at http://x", 'name "a/b"'),
                         ("fleet body much", "much"), ("fleet origin example.org", "SCHEME"),
-                        ("fleet token /dev/null", "0 words")):
+                        ("fleet token /dev/null", "0 words"), ("fleet site shop", "HOST=SERVICE"),
+                        ("fleet site http://a.example=shop", "without a scheme"),
+                        ("fleet site a=x,b=y", "repeat the option"),
+                        ("fleet site A=x site a.=y", "given twice"),
+                        ("fleet site a=x redis 10.77.0.1:1", '"token FILE"'),
+                        ("fleet forward 127.0.0.1:1 db", "to SERVICE"),
+                        ("forward 10.77.0.1:1 to db fleet", 'add "open"'),
+                        ("fleet forward 127.0.0.1:1 to db token /dev/null", "cannot send a token"),
+                        ("fleet offer a at tcp://x", "invalid URL"),
+                        ("fleet offer a at tcp://x:1 health /", "HTTP application"),
+                        ("fleet offer a at http://x at-ca /dev/null", "https"),
+                        (f"fleet offer {'a' * 22} at http://x sticky", "1 to 21 bytes")):
         done = subprocess.run(["ringapp", *args.split()], capture_output=True, text=True,
                               timeout=rig.TIMEOUT)
         assert done.returncode == 2 and error in done.stderr, done

@@ -7,6 +7,7 @@ import hashlib
 import json
 import queue
 import random
+import ssl
 import threading
 import urllib.parse
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -37,7 +38,7 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
     def handle(self):
-        with contextlib.suppress(ConnectionError):
+        with contextlib.suppress(ConnectionError, ssl.SSLError):
             super().handle()
 
     def __getattr__(self, name):
@@ -113,8 +114,26 @@ class Handler(BaseHTTPRequestHandler):
 
     def on_never(self):
         self.wfile.write(urllib.parse.unquote_to_bytes(self.argument))
+        self.on_wait()
+
+    def on_wait(self):
         self.rfile.read()
         raise EOFError
+
+    def on_socket(self):
+        """Switches protocols if asked to, greets, and then echoes until the client half-closes."""
+        if self.headers.get("Upgrade") != "websocket":
+            return self.answer([], 0, 426)
+        self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n"
+                         b"Upgrade: websocket\r\nSec-WebSocket-Accept: ok\r\n\r\nhello")
+        while data := self.rfile.read1():
+            self.wfile.write(data)
+        self.wfile.write(b"bye")
+        self.close_connection = True
+
+    def on_port(self):
+        text = str(self.server.server_address[1]).encode()
+        self.answer([text], len(text))
 
     def on_meet(self):
         self.server.barrier.wait(TIMEOUT)
@@ -124,8 +143,10 @@ class Handler(BaseHTTPRequestHandler):
 class Application(ThreadingHTTPServer):
     request_queue_size = 1024
 
-    def __init__(self):
+    def __init__(self, tls=None):
         super().__init__((HERE, 0), Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, True, do_handshake_on_connect=False)
         self.url = f"http://{HERE}:{self.server_address[1]}"
         self.seen = collections.Counter()
         self.broken = set()

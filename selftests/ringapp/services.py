@@ -34,14 +34,16 @@ def test_request_is_unchanged(w):
     for path in ("/", "/a/../b/./%2e%2e/c%2Fd%00", "//x//", "/q?a=1&b=%20+&a", "/?"):
         equal(echo(w.one, "GET", path)["line"], f"GET {path} HTTP/1.1")
     for method in ("POST", "PUT", "DELETE", "PROPFIND", "GET", "OPTIONS"):
-        seen = echo(w.one, method, "?q", b"body")
+        seen = echo(w.one, method, "/?q" if method == "GET" else "?q", b"body")
         equal((seen["line"], seen["sum"]), (f"{method} /?q HTTP/1.1", digest([b"body"])))
     sent = {"Host": "shop.example", "Cookie": "a=b; c=d", "X-Empty": "", "Accept-Encoding": "br"}
     hops = {"Connection": "close, X-Hop", "X-Hop": "1", "TE": "trailers", "Upgrade": "h2c",
-            "X-Forwarded-For": "192.0.2.1", "X-Forwarded-Proto": "https"}
+            "X-Forwarded-For": "192.0.2.1", "X-Forwarded-Proto": "https",
+            "X_Forwarded_For": "192.0.2.2"}
     equal(dict(echo(w.one, "POST", "/", b"", {**sent, **hops})["headers"]),
           {**sent, "Content-Length": "0", "X-Forwarded-For": rig.HERE, "X-Forwarded-Proto": "http",
-           "X-Forwarded-Host": "shop.example", "X-Forwarded-Prefix": "/fleet/shop"})
+           "X-Forwarded-Host": "shop.example", "X-Forwarded-Prefix": "/fleet/shop",
+           "Via": "1.1 ringapp"})
     assert ["Accept", "a/b"] in echo(w.one, "GET", "/", None, {"Accept": "a/b"})["headers"]
 
 
@@ -50,7 +52,7 @@ def test_response_is_unchanged(w):
         b"HTTP/1.1 103 Early\r\nLink: x\r\n\r\nHTTP/1.1 418 Tea\r\nSet-Cookie: a=1\r\nX-Empty:\r\n"
         b"Set-Cookie: b=2\r\nConnection: X-Hop\r\nX-Hop: 1\r\nContent-Encoding: gzip\r\n\r\ntea"),
         status=418)
-    equal(response.body, b"tea")
+    equal((response.reason, response.body), ("Tea", b"tea"))
     equal([response.getheader(n) for n in ("Set-Cookie", "X-Empty", "X-Hop", "Content-Encoding")],
           ["a=1, b=2", "", None, "gzip"])
     connection = w.one.connect()
@@ -65,7 +67,8 @@ def test_response_is_unchanged(w):
         equal((response.status, response.getheader("Content-Length")), (status, length))
         response.close()
     for method, path in (("HEAD", raw(CHUNKED)), ("GET", raw(b"HTTP/1.1 304 Same\r\n\r\n"))):
-        sock = w.one.send(f"{method} {path} HTTP/1.1\r\nHost: x\r\n\r\n".encode())
+        sock = w.one.send(
+            f"{method} {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n".encode())
         equal(sock.makefile("rb").read().partition(b"\r\n\r\n")[2], b"")
 
 
@@ -118,7 +121,7 @@ def test_only_idempotent_requests_are_retried(w):
         equal(w.app.seen[path], runs)
     w.one.get("/fleet/shop/dies/99", status=502, text="disconnected during the request")
     equal(w.app.seen["/dies/99"], 4)
-    # libcurl must not retry on a reused connection either
+    # an idle connection must not make a request run twice either
     echo(w.one, "GET", "/")
     w.one.ask("DELETE", raw(b""), status=502)
     equal(w.app.seen["/raw/"], 1)
@@ -129,20 +132,11 @@ def test_invalid_responses(w):
                      OK + b"X: a\x01b\r\n\r\n", OK + b"X Y: a\r\n\r\n", OK + b"X: a\rb\r\n\r\n",
                      OK + b"Content-Length: 1\r\nContent-Length: 2\r\n\r\nab"):
         w.one.get(raw(response), status=502, text='service "shop": ')
-    w.app.script("wide", OK + b"Content-Length: 0\r\nX: " + b"x" * 20000 + b"\r\n\r\n", None)
-    w.one.get("/fleet/shop/script/wide", status=502, text="headers")
+    w.app.script("wide", OK + b"Content-Length: 0\r\nX: " + b"x" * 400000 + b"\r\n\r\n", None)
+    w.one.get("/fleet/shop/script/wide", status=502, text="headers exceed")
+    equal(w.app.seen["/script/wide"], 1)
     short = w.one.open("GET", raw(OK + b"Content-Length: 9\r\n\r\nshort"))
     assert short.status == 502 or is_cut_off(short)
-
-
-def test_large_cookies(w):
-    """A request is either rejected before it runs, or its response is delivered."""
-    for size, status in ((5000, 200), (6000, 200), (6500, 431), (7000, 431), (7500, 431)):
-        name = f"cookies{size}"
-        w.app.script(name, OK + b"Connection: close\r\nContent-Length: 0\r\nX: " +
-                     b"x" * 1900 + b"\r\n\r\n", None)
-        w.one.ask("POST", f"/fleet/shop/script/{name}", None, {"Cookie": "c=" + "x" * size}, status)
-        equal(w.app.seen[f"/script/{name}"], status == 200)
 
 
 def test_duplicate_response(w):
@@ -181,13 +175,12 @@ def test_client_disconnects(w):
 def test_time_and_size_limits(w):
     server = w.guests[1].start(f"ringapp fleet offer brisk at {w.app.url}/never idle 1")
     gateway, short_idle = rig.together(w.guests[0].gateway, (
-        "fleet open timeout 1 body 100K streams 0", "fleet open idle 2"))
+        "fleet open timeout 1 body 100K", "fleet open idle 2"))
     silent = short_idle.send(b"GET /fle")
     until(lambda: gateway.get("/fleet/shop/never", status=504,
                               text="no reply before the deadline") and
           w.app.seen["/never"])
     until(lambda: "/never" in w.app.broken)
-    until(lambda: b'"streams"' in gateway.get(raw(CHUNKED, "never"), status=None))
     w.one.sees("brisk")
     assert is_cut_off(w.one.open("GET", "/fleet/brisk/" + urllib.parse.quote(CHUNKED)))
     equal(silent.recv(100), b"")
@@ -221,7 +214,7 @@ def test_plain_servers(w):
     w.one.ask("POST", "/fleet/sh", "exit 3", status=502, text="3")
     w.two.ask("POST", "/fleet/sh", bytes(70000), status=413, text="is not an HTTP application")
     w.one.get("/fleet/sh", headers={"Sec-Fetch-Site": "cross-site"}, status=403)
-    w.one.get("/fleet/shop", headers={"Sec-Fetch-Site": "cross-site"})
+    w.one.get("/fleet/shop/", headers={"Sec-Fetch-Site": "cross-site"})
     w.one.get("/fleet/none/", status=503,
               text="nobody serves this service; services on the ring: sh, shop")
     w.one.get("/other/shop", status=404, text="serves: fleet")

@@ -17,8 +17,11 @@ import messages
 import metrics
 import mock
 import pages
+import relays
 import rig
 import services
+import sites
+import syntax
 import tables
 import topics
 
@@ -42,8 +45,8 @@ def test_graceful_shutdown(w):
     rig.equal(events.json("end"), {"why": "the gateway is shutting down"})
 
 
-tests = [test for module in (messages, topics, services, access, manager, locks, tables, pages,
-                             metrics)
+tests = [test for module in (messages, topics, services, syntax, sites, relays, access, manager,
+                             locks, tables, pages, metrics)
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))

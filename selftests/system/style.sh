@@ -30,7 +30,7 @@ report() {
 }
 
 # checkpatch does not know the syntax of trace headers. Version checks are the purpose of
-# kmod/compat. GLib, libcurl, xxHash and the benchmarks' peers have names in mixed case.
+# kmod/compat. GLib, xxHash and the benchmarks' peers have names in mixed case.
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
 	local mixed_case=(services/ringapp services/functions common/ev selftests/bench/peers ulib/table/store/tree.c
@@ -40,7 +40,7 @@ run_checkpatch() {
 		git ls-files -- . ':!selftests' ':!kmod/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"
 		git ls-files selftests/bench/src selftests/bench/table selftests/bench/pubsub selftests/common
 	} | grep '\.[ch]$' | xargs "${c[@]}" -f
-	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'CURL(?:M|U|SH|Msg|M?code)?' \
+	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'SSL(?:_CTX)?' \
 		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$work/types"
 	git ls-files "${mixed_case[@]}" | grep '\.[ch]$' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$work/types" -f
 	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/trace.h

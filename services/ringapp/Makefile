@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# ringapp, the HTTP gateway and sidecar. It loads libcurl at run time.
+# ringapp, the HTTP gateway and sidecar.
 
-PACKAGES := libmicrohttpd glib-2.0 zlib json-c libmnl libsodium liburcu-bp
+PACKAGES := libssl libcrypto glib-2.0 zlib json-c libmnl libsodium liburcu-bp
 BIN := ringapp
 PAGES := ringapp.1
 include ../../tools/rules.mk
 
 override CFLAGS += $(EV_CFLAGS)
-override CPPFLAGS += $(shell $(PKG_CONFIG) --cflags libcurl)
 override LDLIBS += -lev -lm
 
 ringapp: $(OBJS) $(LIBCOMMON_EV) $(LIBCOMMON) $(LIBDMRING)

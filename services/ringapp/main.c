@@ -8,10 +8,15 @@
 #include "common/util/spawn.h"
 #include "backend/exchange.h"
 #include "backend/manager.h"
-#include "backend/transfer.h"
+#include "backend/target.h"
 #include "base/options.h"
 #include "base/status.h"
+#include "gateway/call.h"
+#include "gateway/forward.h"
 #include "gateway/host.h"
+#include "gateway/port.h"
+#include "gateway/tunnel.h"
+#include "http/access-log.h"
 #include "http/httpd.h"
 #include "http/sse.h"
 #include "messages/stream.h"
@@ -45,6 +50,7 @@ static void stop_gateway(void)
 {
 	manager_signal(SIGKILL);
 	httpd_drain();
+	ports_stop();
 	redis_stop();
 }
 
@@ -52,7 +58,8 @@ static void stop_gateway(void)
 static unsigned int gateway_busy(void)
 {
 	sse_end_all("the gateway is shutting down");
-	return httpd_busy();
+	forward_end_events();
+	return httpd_busy() + ports_busy() + tunnel_drain() + hub_is_sending(&call_hub);
 }
 
 /* The gateway stops last, because the program may call other services while it shuts down. */
@@ -61,7 +68,7 @@ static const struct step {
 	unsigned int (*busy)(void);
 	const char *what;
 } steps[] = {
-	{ withdraw, exchange_busy, "requests to the application" },
+	{ withdraw, exchange_drain, "requests to the application" },
 	{ stop_program, manager_busy, "the program to exit" },
 	{ stop_gateway, gateway_busy, "client requests" },
 	{ }
@@ -148,7 +155,8 @@ static int open_listener(struct listener *l)
 		return STATUS_OK;
 	if (listen_open(l))
 		return STATUS_FAILED;
-	rights_warn_if_wider(l->at);
+	if (l != &http || !ringapp_opts.sites_only)
+		rights_warn_if_wider(l->at);
 	return STATUS_OK;
 }
 
@@ -162,15 +170,18 @@ static void log_address(const struct listener *l, const char *scheme)
 /* The addresses may need privileges. They are dropped before the first client is accepted. */
 static int start_gateways(void)
 {
+	bool has_clients = http.at->name || redis.at->name || ringapp_opts.forward_count;
 	g_autofree char *url = NULL;
 
-	if (((http.at->name || redis.at->name) && status_init()) || open_listener(&http) ||
-	    open_listener(&redis))
+	if ((has_clients && status_init()) || open_listener(&http) || open_listener(&redis) ||
+	    ports_open() || access_log_open())
 		return STATUS_FAILED;
 	url = http.at->name ? listen_url(&http, "http") : NULL;
-	if (privsep_start(url) || (url && httpd_start(&http, routes_dispatch)))
+	if (privsep_start(url))
 		return STATUS_FAILED;
+	ports_start();
 	if (url) {
+		httpd_start(&http, routes_dispatch);
 		stream_init();
 		log_address(&http, "http");
 	}
@@ -183,7 +194,7 @@ static int start_gateways(void)
 
 static int run(void)
 {
-	int status = ringapp_opts.at && !ringapp_opts.supervised ? transfer_setup() : STATUS_OK;
+	int status = ringapp_opts.at ? target_setup() : STATUS_OK;
 
 	if (status)
 		return status;
@@ -199,12 +210,9 @@ static int run(void)
 	/* ringapp inherits ringd's high priority, so that a failover is fast on a busy host */
 	if (ringapp_opts.supervised && !spawn_reset_priority())
 		return log_err("cannot reset the scheduling priority: %m");
-	/* load libcurl while the program starts, so that it does not delay a failover */
-	status = ringapp_opts.at && ringapp_opts.supervised ? transfer_setup() : STATUS_OK;
-	if (status)
-		return status;
 	sd_notify_send("READY=1");
 	ev_run(EV_DEFAULT, 0);
+	access_log_flush();
 	return shutdown_state.status;
 }
 

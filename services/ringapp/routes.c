@@ -3,8 +3,10 @@
 #include <dmring.h>
 
 #include "base/options.h"
+#include "base/site.h"
 #include "base/status.h"
 #include "gateway/call.h"
+#include "gateway/directory.h"
 #include "gateway/forward.h"
 #include "gateway/metrics.h"
 #include "http/access.h"
@@ -67,18 +69,36 @@ static void route_ring(struct request *req)
 			       TYPE_EVENTS, ringapp_opts.ring);
 }
 
+/* The relative links of a page need the slash. 308 keeps the method. */
+static void add_slash(struct request *req)
+{
+	g_autofree char *location = g_strconcat(req->path, "/", strchrnul(req->target, '?'), NULL);
+
+	request_respond(req, HTTP_PERMANENT_REDIRECT, TYPE_TEXT, "", 0);
+	request_add_header(req, "Location", location);
+}
+
+/* Programs that do not follow redirects keep their plain servers, their POSTs and their streams. */
+static bool lacks_slash(const struct request *req, const char *service, const char *path)
+{
+	return !*path && head_is_read_only(req->method) && !request_wants_events(req) &&
+	       !message_wants_websocket(req->head) && directory_is_application(service);
+}
+
 static void route_service(struct request *req, const char *path)
 {
 	g_autofree char *service = take_name(&path);
 
 	if (!permit(req, MAY_SEND))
 		return;
-	if (service && service[0] && strlen(service) < DMRING_NAME_SIZE && head_is_value(service))
-		forward_open(req, service, path);
-	else
+	if (!service || !*service || strlen(service) >= DMRING_NAME_SIZE || !head_is_value(service))
 		request_reject(req, HTTP_BAD_REQUEST,
 			       "invalid service name: use 1 to %d printable bytes without a slash",
 			       DMRING_NAME_SIZE - 1);
+	else if (lacks_slash(req, service, path))
+		add_slash(req);
+	else
+		forward_open(req, service, path);
 }
 
 /* The name from the command line, if the gateway serves the table of @ring; otherwise NULL */
@@ -150,19 +170,93 @@ static void route_overview(struct request *req, bool root)
 		metrics_respond(req);
 }
 
-void routes_dispatch(struct request *req)
+/* A browser sends no credentials in a preflight. */
+static bool is_admitted(struct request *req)
+{
+	return access_is_authorized(req) ||
+	       (req->app_policy && access_is_preflight(req) && req->length <= 0 &&
+		req->length != LENGTH_UNKNOWN);
+}
+
+/* Is it a request of a foreign page for an application with the option "any-origin"? */
+static bool is_up_to_application(const struct request *req)
+{
+	const char *path = req->path;
+	g_autofree char *ring = NULL;
+	g_autofree char *service = NULL;
+
+	if (!access_is_foreign(req))
+		return false;
+	ring = take_name(&path);
+	service = *path && !g_strcmp0(ring, ringapp_opts.ring) ? take_name(&path) : NULL;
+	return service && directory_allows_any_origin(service);
+}
+
+static void route_by_path(struct request *req)
 {
 	bool reads = head_is_read_only(req->method) && !request_wants_events(req);
 	bool root = reads && !strcmp(req->path, "/");
 	bool is_static = reads && !root && assets_exist(req->path);
 
-	access_begin(req);
+	req->app_policy = is_up_to_application(req);
 	if (!is_static && !access_check_site(req))
 		return;
-	if (!is_static && !access_is_authorized(req))
+	if (!is_static && !is_admitted(req))
 		reject_unauthorized(req, root && !request_param(req, "status"));
 	else if (is_static || root || (reads && !strcmp(req->path, "/metrics")))
 		route_overview(req, root);
 	else
 		route_by_name(req);
+}
+
+/* A site is public, and its scripts must not run where a browser holds the token's cookie. */
+static void route_site(struct request *req, const char *service)
+{
+	req->on_site = true;
+	req->app_policy = true;
+	req->sets_cookie = false;
+	forward_open(req, service, req->path);
+}
+
+/* In released versions, such a host name reaches the ring's routes. */
+static bool is_for_the_ring(struct request *req, const char *service)
+{
+	const char *path = req->path;
+	g_autofree char *ring = take_name(&path);
+
+	return (find_table(ring) || !strcmp(req->path, "/metrics") ||
+		(req->path[1] ? assets_exist(req->path) : !!request_param(req, "status"))) &&
+	       !directory_is_application(service);
+}
+
+/* Nobody has chosen to publish this service, so the gateway's access control applies. */
+static void route_localhost(struct request *req, const char *service)
+{
+	req->on_site = true;
+	req->app_policy = true;
+	if (access_is_from_the_web(req) && !directory_allows_any_origin(service))
+		request_reject(req, HTTP_FORBIDDEN,
+			       "pages of other machines may not use %s.localhost: configure a \"site\", or offer the service with \"any-origin\"",
+			       service);
+	else if (!access_is_authorized(req) &&
+		 !(is_admitted(req) && directory_allows_any_origin(service)))
+		reject_unauthorized(req, false);
+	else if (permit(req, MAY_SEND))
+		forward_open(req, service, req->path);
+}
+
+void routes_dispatch(struct request *req)
+{
+	const char *site = site_find(ringapp_opts.sites, req->host);
+	g_autofree char *local = site ? NULL : site_of_localhost(req->host);
+
+	access_begin(req);
+	if (site)
+		route_site(req, site);
+	else if (ringapp_opts.sites_only)
+		request_reject(req, HTTP_NOT_FOUND, "there is no site for this host name");
+	else if (local && !is_for_the_ring(req, local))
+		route_localhost(req, local);
+	else
+		route_by_path(req);
 }

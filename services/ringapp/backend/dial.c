@@ -1,87 +1,194 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Sockets for libcurl's connections to the application */
+/* New connections to the application */
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #include "base/monitor.h"
 #include "base/options.h"
+#include "server/tls.h"
 #include "dial.h"
 #include "listener.h"
+#include "target.h"
 
-#define TYPE	(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)
+#define TYPE		(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)
+#define QUEUE_FULL_S	0.01	/* a Unix socket does not wait for space in the listen queue */
+#define NEXT_ADDRESS_S	2
+
+static void close_socket(struct dial *d)
+{
+	ev_io_stop(EV_DEFAULT, &d->io);
+	ev_timer_stop(EV_DEFAULT, &d->timer);
+	g_clear_pointer(&d->tls, tls_free);
+	if (d->connecting)
+		close(d->io.fd);
+	d->connecting = false;
+}
+
+void dial_stop(struct dial *d)
+{
+	close_socket(d);
+	g_clear_pointer(&d->error, g_free);
+}
+
+static void fail(struct dial *d)
+{
+	close_socket(d);
+	d->done(d, NULL);
+}
+
+static unsigned int address_index(const struct dial *d)
+{
+	return (target_app.preferred + d->tried) % MAX(target_app.count, 1);
+}
+
+static void connect_failed(struct dial *d, int err)
+{
+	close_socket(d);
+	if (++d->tried < target_app.count) {
+		timer_set(&d->timer, 0);
+		return;
+	}
+	if (!ringapp_opts_at_socket())
+		target_refresh(true);
+	if (target_app.error && !target_app.count)
+		d->error = g_strdup_printf("cannot resolve %s: %s", target_app.host,
+					   target_app.error);
+	else
+		d->error = g_strdup_printf("cannot connect to %s: %s",
+					   ringapp_opts_at_socket() ?: target_app.authority,
+					   g_strerror(err));
+	fail(d);
+}
+
+static void succeed(struct dial *d)
+{
+	struct wire *w = wire_new(d->io.fd, ringapp_opts_at_socket());
+
+	w->tls = g_steal_pointer(&d->tls);
+	d->connecting = false;
+	close_socket(d);
+	d->done(d, w);
+}
+
+static void wait_for(struct dial *d, int events)
+{
+	ev_io_stop(EV_DEFAULT, &d->io);
+	ev_io_set(&d->io, d->io.fd, events);
+	ev_io_start(EV_DEFAULT, &d->io);
+}
+
+static void shake_hands(struct dial *d)
+{
+	int events = d->tls ? tls_handshake(d->tls, &d->error) : 0;
+
+	if (events < 0)
+		fail(d);
+	else if (events)
+		wait_for(d, events);
+	else
+		succeed(d);
+}
+
+static void connected(struct dial *d)
+{
+	ev_timer_stop(EV_DEFAULT, &d->timer);
+	target_app.preferred = address_index(d);
+	d->error = listener_check(d->io.fd, d->opened);
+	d->rejected = d->error;
+	if (d->rejected) {
+		fail(d);
+		return;
+	}
+	if (target_app.is_tls)
+		d->tls = tls_new(d->io.fd, target_app.host);
+	shake_hands(d);
+}
+
+static void on_io(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	struct dial *d = container_of(w, struct dial, io);
+	socklen_t len = sizeof(int);
+	int err;
+
+	if (d->tls)
+		shake_hands(d);
+	else if (getsockopt(w->fd, SOL_SOCKET, SO_ERROR, &err, &len))
+		connect_failed(d, errno);
+	else if (err)
+		connect_failed(d, err);
+	else
+		connected(d);
+}
+
+/* Returns a socket that is connected or connecting, or a negative errno. */
+static int open_socket(const struct sockaddr *to, socklen_t len)
+{
+	int err, fd = socket(to->sa_family, TYPE, 0);
+
+	if (fd < 0)
+		return -errno;
+	if ((to->sa_family == AF_UNIX || !wire_tune(fd)) &&
+	    (!connect(fd, to, len) || errno == EINPROGRESS))
+		return fd;
+	err = -errno;
+	close(fd);
+	return err;
+}
 
 /* Root's application may have a Unix socket that this process can no longer reach. */
-static bool monitor_connects(void)
+static int open_path(const char *path)
 {
-	return ringapp_opts_at_socket() && monitor_is_privileged();
+	struct sockaddr_un to = { .sun_family = AF_UNIX };
+
+	if (monitor_is_privileged())
+		return monitor_connect();
+	if (g_strlcpy(to.sun_path, path, sizeof(to.sun_path)) >= sizeof(to.sun_path))
+		return -ENAMETOOLONG;
+	return open_socket((struct sockaddr *)&to, sizeof(to));
 }
 
-/*
- * With CURL_SOCKOPT_ALREADY_CONNECTED, libcurl 7.88 still calls connect(), and then idles for
- * 200 ms. Instead it gets the address of a listener whose queue is always full. connect() then
- * fails with EAGAIN before it looks at the socket. libcurl takes that as "in progress", and finds
- * the socket connected.
- */
-static void redirect_connect(struct curl_sockaddr *to)
+static int open_address(const struct dial *d)
 {
-	static struct sockaddr full = { .sa_family = AF_UNIX };
-	static socklen_t len;
+	const struct addr *to;
+
+	target_refresh(false);
+	to = &target_app.addrs[address_index(d)];
+	return target_app.count ? open_socket(&to->any, to->len) : -EHOSTUNREACH;
+}
+
+static void try_next(struct dial *d)
+{
+	const char *path = ringapp_opts_at_socket();
 	int fd;
 
-	if (!len) {
-		len = sizeof(full);
-		fd = socket(AF_UNIX, TYPE, 0);
-		if (bind(fd, &full, sizeof(full.sa_family)) || getsockname(fd, &full, &len) ||
-		    listen(fd, 0) ||
-		    (connect(socket(AF_UNIX, TYPE, 0), &full, len) && errno != EAGAIN))
-			g_error("cannot set up the HTTP client: %s", g_strerror(errno));
+	d->opened = now();
+	fd = path ? open_path(path) : open_address(d);
+	if (fd == -EAGAIN && path) {
+		timer_set(&d->timer, QUEUE_FULL_S);
+	} else if (fd < 0) {
+		connect_failed(d, -fd);
+	} else {
+		d->connecting = true;
+		ev_io_init(&d->io, on_io, fd, EV_WRITE);
+		ev_io_start(EV_DEFAULT, &d->io);
+		if (d->tried + 1 < target_app.count)
+			timer_set(&d->timer, NEXT_ADDRESS_S);
 	}
-	to->addr = full;
-	to->addrlen = len;
 }
 
-static int open_by_monitor(struct dial *d, struct curl_sockaddr *to)
+static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	int fd = monitor_connect();
+	struct dial *d = container_of(w, struct dial, timer);
 
-	if (fd >= 0) {
-		redirect_connect(to);
-		return fd;
-	}
-	g_free(d->error);
-	d->error = g_strdup_printf("cannot connect to %s: %s", ringapp_opts.at, g_strerror(-fd));
-	return CURL_SOCKET_BAD;
+	if (d->connecting)
+		connect_failed(d, ETIMEDOUT);
+	else
+		try_next(d);
 }
 
-static curl_socket_t on_open(void *arg, curlsocktype purpose, struct curl_sockaddr *to)
+void dial_start(struct dial *d, void (*done)(struct dial *d, struct wire *w))
 {
-	struct dial *d = arg;
-	int fd = monitor_connects() ? open_by_monitor(d, to) :
-				      socket(to->family, TYPE, to->protocol);
-
-	d->fds[to->family == AF_INET6] = fd;
-	d->opened = d->opened ?: now();
-	return fd;
-}
-
-/* A reused connection was checked when it was new: only successful transfers return theirs. */
-static int on_connected(void *arg, char *ip, char *local_ip, int port, int local_port)
-{
-	struct dial *d = arg;
-
-	if (!d->opened)
-		return CURL_PREREQFUNC_OK;
-	g_free(d->error);
-	d->error = listener_check(d->fds[!ringapp_opts_at_socket() && strchr(ip, ':')], d->opened);
-	d->opened = 0;
-	d->rejected = d->error;
-	return d->rejected ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
-}
-
-void dial_init(struct dial *d, CURL *easy)
-{
-	*d = (struct dial){ .fds = { -1, -1 } };
-	curl(easy_setopt)(easy, CURLOPT_OPENSOCKETFUNCTION, on_open);
-	curl(easy_setopt)(easy, CURLOPT_OPENSOCKETDATA, d);
-	curl(easy_setopt)(easy, CURLOPT_PREREQFUNCTION, on_connected);
-	curl(easy_setopt)(easy, CURLOPT_PREREQDATA, d);
+	*d = (struct dial){ .done = done };
+	ev_init(&d->timer, on_timer);
+	invoke_soon(&d->timer);
 }

@@ -1,26 +1,38 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sockets for libcurl's connections to the application */
+/* New connections to the application */
 #ifndef RINGAPP_BACKEND_DIAL_H
 #define RINGAPP_BACKEND_DIAL_H
 
-#include "common/ev/base.h"
-#include "libcurl.h"
+#include "server/wire.h"
 
 /**
- * struct dial - the new connection of one transfer
- * @fds: the last socket opened, for IPv6 and for the other families: libcurl tries both at once
- * @opened: when the first socket was opened; 0 if none awaits the check of its listener
- * @error: why the connection failed or was not used, if libcurl does not know; or NULL
+ * struct dial - one attempt to connect; zero it first
+ * @done: receives the connection, or NULL and @error. Never called from within dial_start()
+ * @error: why it has failed; valid until dial_stop()
  * @rejected: @error is from listener_check()
+ * @tried: the number of addresses that have failed
+ * @opened: a time before connect()
+ * @connecting: @io has a socket
+ * @tls: during the handshake; or NULL
+ * @io: waits for the socket
+ * @timer: starts the attempt, or moves on to the next address
  */
 struct dial {
-	int fds[2];
-	double opened;
+	void (*done)(struct dial *d, struct wire *w);
 	char *error;
 	bool rejected;
+	unsigned int tried;
+	double opened;
+	bool connecting;
+	struct ssl_st *tls;
+	struct ev_io io;
+	struct ev_timer timer;
 };
 
-/* Makes @easy send nothing on a connection that fails listener_check(). Free d->error later. */
-void dial_init(struct dial *d, CURL *easy);
+/* Nothing is sent to a listener that fails listener_check(). The caller limits the time. */
+void dial_start(struct dial *d, void (*done)(struct dial *d, struct wire *w));
+
+/* May be called at any time, also from d->done. */
+void dial_stop(struct dial *d);
 
 #endif /* RINGAPP_BACKEND_DIAL_H */

@@ -5,13 +5,21 @@
 
 #include "common/ev/member.h"
 
-/* Handles a request to "SERVICE/" or, with @own_name, to this process's own service name. */
-void exchange_handle(struct member *m, const struct dmring_msg *msg, bool own_name);
+void exchange_init(struct member *m);
+
+/* Handles a request that starts an exchange. @cookie is a Set-Cookie header to add, or NULL. */
+void exchange_take_first(const struct dmring_msg *msg, const char *cookie);
+
+/* Handles any other record of the member. */
+void exchange_take_other(const struct dmring_msg *msg);
 
 /* Drops all exchanges after the member was detached. */
 void exchange_drop_all(void);
 
 unsigned int exchange_busy(void);
+
+/* Call it repeatedly during the shutdown, until it returns 0. It ends what would never end. */
+unsigned int exchange_drain(void);
 
 /* The number of responses from the application so far */
 __u64 exchange_answered(void);

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Health checks of the application */
 #include "base/options.h"
+#include "http/code.h"
 #include "health.h"
-#include "transfer.h"
+#include "upstream.h"
 
 #define DOWN_INTERVAL_MIN_S	0.005	/* between probes; grows up to the maximum */
 #define DOWN_INTERVAL_MAX_S	0.25
 #define UP_INTERVAL_S		1	/* between probes while it is up */
-#define PROBE_TIMEOUT_S		5L
+#define PROBE_TIMEOUT_S		5
 #define FAILURES		3	/* consecutive; a closed port counts as down at once */
 
 static struct {
@@ -17,8 +18,9 @@ static struct {
 	bool stranger;				/* as last passed to @changed */
 	unsigned int failures;
 	double interval;
-	struct transfer probe;
-	struct ev_timer timer;
+	struct upstream *probe;			/* or NULL */
+	struct ev_idle progress;		/* never started: see invoke_soon() */
+	struct ev_timer timer;			/* for the next probe, or its deadline */
 } health;
 
 static void mark_down(const char *reason, bool stranger)
@@ -45,37 +47,65 @@ static void mark_up(void)
 	health.up = true;
 }
 
-static void on_done(struct transfer *t, CURLcode result)
+static void stop_probe(void)
 {
-	if (result == CURLE_OK)
-		mark_up();
-	else if (!health.up || result == CURLE_COULDNT_CONNECT || ++health.failures == FAILURES)
-		mark_down(transfer_strerror(t, result), t->dial.rejected);
-	else
-		timer_set(&health.timer, UP_INTERVAL_S);
-	transfer_free(t);
+	if (health.probe)
+		upstream_free(health.probe);
+	g_clear_pointer(&health.probe, g_free);
+	ev_idle_stop(EV_DEFAULT, &health.progress);
 }
 
-static size_t discard(char *data, size_t one, size_t len, void *arg)
+/* Frees @reason. */
+static void probe_failed(char *reason)
 {
-	return len;
+	bool closed = health.probe->error == ECONNREFUSED, stranger = health.probe->dial.rejected;
+
+	stop_probe();
+	if (!health.up || closed || ++health.failures == FAILURES)
+		mark_down(reason, stranger);
+	else
+		timer_set(&health.timer, UP_INTERVAL_S);
+	g_free(reason);
+}
+
+static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
+{
+	struct upstream *u = health.probe;
+
+	if (u->error) {
+		probe_failed(g_strdup(u->dial.error ?: u->reason));
+	} else if (u->status >= HTTP_BAD_REQUEST) {
+		probe_failed(g_strdup_printf("the health check returned status %u", u->status));
+	} else if (u->done || u->switched) {
+		stop_probe();
+		mark_up();
+	} else {
+		upstream_consume(u, u->out->len);
+	}
 }
 
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	struct transfer *t = &health.probe;
+	static const char fields[] = "Accept\0*/*";
+	const struct head h = {
+		"GET", ringapp_opts.health, LENGTH_NONE, fields, fields + sizeof(fields),
+	};
 
-	transfer_init(t, ringapp_opts.health ?: "/", false, on_done);
-	curl(easy_setopt)(t->easy, CURLOPT_CONNECT_ONLY, (long)!ringapp_opts.health);
-	curl(easy_setopt)(t->easy, CURLOPT_FAILONERROR, 1L);
-	curl(easy_setopt)(t->easy, CURLOPT_TIMEOUT, PROBE_TIMEOUT_S);
-	curl(easy_setopt)(t->easy, CURLOPT_WRITEFUNCTION, discard);
-	transfer_start(t);
+	if (health.probe) {
+		probe_failed(g_strdup_printf("the health check timed out after %d s",
+					     PROBE_TIMEOUT_S));
+		return;
+	}
+	health.probe = g_new0(struct upstream, 1);
+	health.probe->probes = true;
+	upstream_start(health.probe, ringapp_opts.health ? &h : NULL, false, &health.progress);
+	timer_set(w, PROBE_TIMEOUT_S);
 }
 
 void health_start(void (*changed)(const char *reason, bool stranger))
 {
 	health.changed = changed;
+	ev_init(&health.progress, on_progress);
 	ev_init(&health.timer, on_timer);
 	timer_set(&health.timer, 0);
 }
@@ -83,7 +113,7 @@ void health_start(void (*changed)(const char *reason, bool stranger))
 void health_stop(void)
 {
 	ev_timer_stop(EV_DEFAULT, &health.timer);
-	transfer_free(&health.probe);
+	stop_probe();
 	memset(&health, 0, sizeof(health));
 }
 
@@ -91,6 +121,6 @@ void health_failed(const char *reason)
 {
 	if (!health.up)
 		return;
-	transfer_free(&health.probe);
+	stop_probe();
 	mark_down(reason, false);
 }

@@ -5,13 +5,14 @@
 #include "common/proto/sidecar-report.h"
 #include "base/options.h"
 #include "base/part.h"
+#include "base/random.h"
 #include "base/service-name.h"
 #include "exchange.h"
 #include "offer.h"
 
 #define RETRY_S	1
 
-/* One of the service's two names */
+/* One of the service's names; empty if it is not used */
 struct name {
 	char text[DMRING_NAME_SIZE];
 	bool offered;
@@ -22,6 +23,9 @@ static struct {
 	struct member member;
 	struct name http;
 	struct name bare;
+	struct name instance;
+	struct name any_origin;
+	char *cookie;		/* with "sticky": the Set-Cookie header that names @instance */
 	enum offer_state state;
 	unsigned int restarts;
 	char text[DMRING_STATUS_SIZE];
@@ -34,7 +38,7 @@ static int set_name(struct name *n, bool wanted)
 {
 	int err;
 
-	if (n->offered == wanted)
+	if (n->offered == wanted || !n->text[0])
 		return 0;
 	err = wanted ? dmring_offer(offer.member.r, n->text, &n->handle) :
 		       dmring_withdraw(offer.member.r, n->text);
@@ -45,9 +49,10 @@ static int set_name(struct name *n, bool wanted)
 
 static int publish(struct member *m)
 {
-	bool wanted = ringapp_opts.service && offer.state == OFFER_SERVING;
+	bool wanted = offer.state == OFFER_SERVING;
 
-	return set_name(&offer.http, wanted) ?: set_name(&offer.bare, wanted) ?:
+	return set_name(&offer.any_origin, true) ?: set_name(&offer.instance, wanted) ?:
+	       set_name(&offer.http, wanted) ?: set_name(&offer.bare, wanted) ?:
 	       dmring_status_set(m->r, offer.state, offer.restarts, offer.text);
 }
 
@@ -83,19 +88,28 @@ static int on_attached(struct member *m)
 {
 	offer.http.offered = false;
 	offer.bare.offered = false;
+	offer.instance.offered = false;
+	offer.any_origin.offered = false;
 	timer_set(&offer.retry, 0);
 	return 0;
+}
+
+static bool is_for(const struct name *n, const struct dmring_msg *msg)
+{
+	return msg->type == DMRING_REC_REQUEST && n->text[0] && msg->service == n->handle;
 }
 
 /* The bare name is offered only for listings. Requests to it lack method and path, so they fail. */
 static int on_request(struct member *m, const struct dmring_msg *msg)
 {
-	if (msg->type != DMRING_REC_REQUEST)
-		return 0;
-	if (msg->service == offer.bare.handle)
+	if (is_for(&offer.http, msg))
+		exchange_take_first(msg, offer.cookie);
+	else if (is_for(&offer.instance, msg))
+		exchange_take_first(msg, NULL);
+	else if (is_for(&offer.bare, msg))
 		member_refuse(m, msg->ref, EPROTOTYPE, SPEAKS_HTTP);
 	else
-		exchange_handle(m, msg, msg->service != offer.http.handle);
+		exchange_take_other(msg);
 	return 0;
 }
 
@@ -106,6 +120,26 @@ static void on_lost(struct member *m, const char *reason)
 	exchange_drop_all();
 }
 
+static void choose_instance(const char *service)
+{
+	g_autofree char *name = service_sticky_cookie(service);
+	char digits[INSTANCE_DIGITS + 1];
+
+	snprintf(digits, sizeof(digits), "%08x", (__u32)random_id());
+	service_of_instance(offer.instance.text, service, digits);
+	offer.cookie = g_strdup_printf("%s=%s; Path=/; HttpOnly", name, digits);
+}
+
+static void choose_names(const char *service)
+{
+	service_of_http(offer.http.text, service);
+	g_strlcpy(offer.bare.text, service, sizeof(offer.bare.text));
+	if (ringapp_opts.sticky)
+		choose_instance(service);
+	if (ringapp_opts.any_origin)
+		service_of_any_origin(offer.any_origin.text, service);
+}
+
 void offer_init(void)
 {
 	static const struct member_ops ops = {
@@ -113,10 +147,9 @@ void offer_init(void)
 		.attached = on_attached, .message = on_request, .lost = on_lost,
 	};
 
-	if (ringapp_opts.service) {
-		service_of_http(offer.http.text, ringapp_opts.service);
-		g_strlcpy(offer.bare.text, ringapp_opts.service, sizeof(offer.bare.text));
-	}
+	if (ringapp_opts.service)
+		choose_names(ringapp_opts.service);
+	exchange_init(&offer.member);
 	ev_init(&offer.retry, on_retry);
 	offer.state = OFFER_STARTING;
 	offer.member.ops = &ops;

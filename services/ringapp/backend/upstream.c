@@ -2,237 +2,333 @@
 /* One HTTP request to the application */
 #include <linux/dmring.h>
 
+#include "http/code.h"
+#include "http/parse.h"
+#include "pool.h"
+#include "target.h"
 #include "upstream.h"
 
-bool upstream_is_full(const struct upstream *u)
+#define HEAD_MAX	DMRING_DIRECT_MAX
+#define SPARE_MAX	256	/* bytes that the empty buffer of an idle stream may keep */
+
+static void drop_request(struct upstream *u)
 {
-	return u->out->len >= DMRING_DIRECT_MAX;
+	if (u->unsent)
+		g_string_free(g_steal_pointer(&u->unsent), true);
+	u->reused = false;
 }
 
-static size_t on_read(char *buf, size_t one, size_t size, void *arg)
+void upstream_finish(struct upstream *u)
 {
-	struct upstream *u = arg;
-	size_t n = MIN(size, u->in->len);
-
-	if (!n && !u->in_ended) {
-		u->paused = true;
-		return CURL_READFUNC_PAUSE;
-	}
-	memcpy(buf, u->in->str, n);
-	g_string_erase(u->in, 0, n);
+	g_clear_pointer(&u->wire, wire_close);
+	u->done = true;
 	invoke_soon(u->progress);
-	return n;
-}
-
-static size_t on_write(char *data, size_t one, size_t len, void *arg)
-{
-	struct upstream *u = arg;
-
-	if (upstream_is_full(u)) {
-		u->paused = true;
-		return CURL_WRITEFUNC_PAUSE;
-	}
-	g_string_append_len(u->out, data, len);
-	invoke_soon(u->progress);
-	return len;
-}
-
-/* All fields of that name, joined by commas, or NULL. The caller frees the result. */
-static char *values_of(CURL *easy, const char *name)
-{
-	struct curl_header *h;
-	char *values = NULL, *before;
-	size_t i;
-
-	for (i = 0; !curl(easy_header)(easy, name, i, CURLH_HEADER, -1, &h); i++) {
-		before = values;
-		values = before ? g_strconcat(before, ",", h->value, NULL) : g_strdup(h->value);
-		g_free(before);
-	}
-	return values;
-}
-
-/* Returns false if the end of the body is ambiguous. */
-static bool read_length(struct upstream *u)
-{
-	g_autofree char *coding = values_of(u->transfer.easy, "Transfer-Encoding");
-	g_autofree char *length = values_of(u->transfer.easy, "Content-Length");
-
-	u->length = length ? head_length(length) : LENGTH_UNKNOWN;
-	if (coding)
-		return !length && !g_ascii_strcasecmp(coding, "chunked");
-	return !length || u->length >= 0;
-}
-
-static void read_head(struct upstream *u, long status)
-{
-	g_autofree char *connection = values_of(u->transfer.easy, "Connection");
-	struct curl_header *h = NULL;
-	char verb[24];
-
-	g_snprintf(verb, sizeof(verb), "%ld", status);
-	u->head = g_string_sized_new(511);
-	head_begin(u->head, verb, "", u->length);
-	/* libcurl 7.88 leaves the line ending in an empty value */
-	while ((h = curl(easy_nextheader)(u->transfer.easy, CURLH_HEADER, -1, h)))
-		if (!head_is_hop(h->name, connection))
-			head_add(u->head, h->name, h->value + strspn(h->value, "\r\n"));
-	invoke_soon(u->progress);
-}
-
-/* libcurl parses the head. This callback only waits for the empty line that ends the final head. */
-static size_t on_header(char *line, size_t one, size_t len, void *arg)
-{
-	struct upstream *u = arg;
-	long status = 0;
-
-	/* libcurl would truncate the value at the CR */
-	if (len > 2 && memchr(line, '\r', len - 2))
-		return 0;
-	if (u->head || (line[0] != '\r' && line[0] != '\n'))
-		return len;
-	curl(easy_getinfo)(u->transfer.easy, CURLINFO_RESPONSE_CODE, &status);
-	if (status / 100 == 1 && status != 101)
-		return len;
-	if (!read_length(u))
-		return 0;
-	read_head(u, status);
-	return len;
 }
 
 static void fail(struct upstream *u, int error, const char *what, const char *detail)
 {
 	u->error = error;
 	u->reason = g_strdup_printf("the application %s: %s", what, detail);
+	upstream_finish(u);
 }
 
-/* The refused connection may be libcurl's second attempt, after it has already sent the request. */
-static bool has_sent(CURL *easy)
+static void fail_response(struct upstream *u, const char *detail)
 {
-	long size = 0;
+	fail(u, EPROTO, "sent an invalid response", detail);
+}
 
-	curl(easy_getinfo)(easy, CURLINFO_REQUEST_SIZE, &size);
+/*
+ * The response
+ */
+
+bool upstream_is_full(const struct upstream *u)
+{
+	return u->out->len >= DMRING_DIRECT_MAX;
+}
+
+static void encode_head(struct upstream *u, const struct message *m)
+{
+	const struct message_field *f;
+	const char status[] = {
+		'0' + m->status / 100, '0' + m->status / 10 % 10, '0' + m->status % 10, '\0',
+	};
+
+	u->head = g_string_sized_new(255);
+	head_begin(u->head, status, m->reason, u->length);
+	for (f = m->fields; f < m->fields + m->count; f++) {
+		if (!message_is_hop(m, f))
+			head_add(u->head, f->name, f->value);
+		if (message_field_is(f, "Content-Type"))
+			u->is_events = strcasestr(f->value, "text/event-stream");
+	}
+}
+
+static void take_message(struct upstream *u, const struct message *m)
+{
+	bool is_empty = u->is_head || m->status == HTTP_NO_CONTENT ||
+			m->status == HTTP_NOT_MODIFIED;
+
+	u->switched = m->status == HTTP_SWITCHING_PROTOCOLS;
+	if (u->switched && !u->upgrades) {
+		u->switched = false;
+		fail_response(u, "it switched protocols without a request for a WebSocket");
+	} else if (u->switched || m->status >= HTTP_OK) {
+		u->status = m->status;
+		u->length = MAX(m->length, LENGTH_UNKNOWN);
+		u->keeps_alive = message_keeps_alive(m);
+		body_init(&u->framing, is_empty ? 0 : u->length, m->chunked && !is_empty);
+		encode_head(u, m);
+	}
+}
+
+/* Returns the number of bytes consumed. Interim responses are dropped. */
+static size_t take_head(struct upstream *u, const char *data, size_t len)
+{
+	size_t size = message_measure(data, MIN(len, HEAD_MAX), &u->scanned);
+	struct message_error error;
+	struct message *m;
+
+	if (!size) {
+		if (len >= HEAD_MAX)
+			fail_response(u, "its headers exceed 60 KiB");
+		else if (strncmp(data, "HTTP/", MIN(len, strlen("HTTP/"))))
+			fail_response(u, "the first line is not HTTP/1.1");
+		return 0;
+	}
+	u->scanned = 0;
+	m = message_parse_response(data, size, &error);
+	if (m)
+		take_message(u, m);
+	else
+		fail_response(u, error.text);
+	g_free(m);
 	return size;
 }
 
-static void on_done(struct transfer *t, CURLcode result)
-{
-	struct upstream *u = container_of(t, struct upstream, transfer);
-	const char *detail = transfer_strerror(t, result);
+static void on_dialed(struct dial *d, struct wire *w);
 
-	u->done = true;
-	invoke_soon(u->progress);
-	if (result == CURLE_OK && u->head)
-		return;
-	if (result == CURLE_WRITE_ERROR)
-		fail(u, EPROTO, "sent an invalid response", "stray CR or ambiguous length");
-	else if (result == CURLE_WEIRD_SERVER_REPLY || result == CURLE_UNSUPPORTED_PROTOCOL ||
-		 result == CURLE_BAD_CONTENT_ENCODING || result == CURLE_OUT_OF_MEMORY)
-		fail(u, EPROTO, "sent an invalid response", detail);
-	else if (result == CURLE_COULDNT_CONNECT && !has_sent(t->easy))
-		fail(u, ECONNREFUSED, "is not reachable", detail);
-	else
+/* The application may close an idle connection just as a request is sent. */
+static void take_eof(struct upstream *u)
+{
+	if (u->reused) {
+		u->reused = false;
+		g_clear_pointer(&u->wire, wire_close);
+		dial_start(&u->dial, on_dialed);
+	} else if (u->head && u->framing.state == BODY_UNTIL_EOF && !u->wire->error) {
+		upstream_finish(u);
+	} else {
 		fail(u, ECONNRESET, "disconnected during the request",
-		     result ? detail : "incomplete response headers");
+		     u->wire->error ? g_strerror(u->wire->error) :
+		     u->head ? "incomplete response body" : "incomplete response headers");
+	}
 }
 
-static void add_line(struct upstream *u, const char *name, const char *mark, const char *value)
+static void complete(struct upstream *u, bool is_clean)
 {
-	g_autofree char *line = g_strconcat(name, mark, value, NULL);
-
-	u->fields = curl(slist_append)(u->fields, line);
-	if (!u->fields)
-		g_error("cannot build the request's head: out of memory");
+	if (is_clean && u->may_repeat && u->keeps_alive && !u->wire->eof && !u->wire->error &&
+	    !wire_unsent(u->wire))
+		pool_put(g_steal_pointer(&u->wire));
+	upstream_finish(u);
 }
 
-/* "Name;" sends an empty field. "Name:" stops libcurl from adding its default. */
-static void set_fields(struct upstream *u, struct head *h)
+static size_t take_body(struct upstream *u, const char *data, size_t len)
 {
+	size_t room = DMRING_DIRECT_MAX - MIN(u->out->len, DMRING_DIRECT_MAX);
+	size_t used = body_take(&u->framing, data, len, u->out, room);
+
+	if (u->framing.state == BODY_DONE)
+		complete(u, used == len);
+	else if (u->framing.state == BODY_INVALID)
+		fail_response(u, "malformed chunks");
+	else if (used == len && u->wire->eof)
+		take_eof(u);
+	else
+		u->wire->limit = 1;
+	return used;
+}
+
+static size_t run(struct wire *w, const char *data, size_t len)
+{
+	struct upstream *u = w->owner;
+	size_t used = 0, n = 1;
+
+	invoke_soon(u->progress);
+	if (len)
+		drop_request(u);
+	while (n && !u->head && !u->done) {
+		n = take_head(u, data + used, len - used);
+		used += n;
+	}
+	if (u->switched)
+		wire_set_owner(w, wire_hold, NULL, 1);
+	else if (u->head)
+		used += take_body(u, data + used, len - used);
+	else if (!u->done && w->eof)
+		take_eof(u);
+	return used;
+}
+
+void upstream_consume(struct upstream *u, size_t len)
+{
+	g_string_erase(u->out, 0, len);
+	if (u->is_events && !u->out->len && u->out->allocated_len > SPARE_MAX) {
+		g_string_free(u->out, true);
+		u->out = g_string_new(NULL);
+	}
+	if (u->wire && u->wire->in && len)
+		wire_wake(u->wire);
+}
+
+struct wire *upstream_take_wire(struct upstream *u)
+{
+	return g_steal_pointer(&u->wire);
+}
+
+/*
+ * The request
+ */
+
+static void send_request(struct upstream *u, struct wire *w)
+{
+	u->wire = w;
+	wire_set_owner(w, run, u, HEAD_MAX);
+	wire_write(w, u->unsent->str, u->unsent->len);
+	if (!u->reused)
+		drop_request(u);
+}
+
+/* After a reused connection, the request may have run. It is then not "refused". */
+static void on_dialed(struct dial *d, struct wire *w)
+{
+	struct upstream *u = container_of(d, struct upstream, dial);
+
+	invoke_soon(u->progress);
+	if (!w) {
+		fail(u, u->has_sent ? ECONNRESET : ECONNREFUSED, "is not reachable", d->error);
+	} else if (u->unsent) {
+		send_request(u, w);
+	} else {
+		u->wire = w;
+		u->switched = true;
+	}
+}
+
+static void add_fields(GString *to, struct head h)
+{
+	bool has_host = false, has_credentials = !target_app.credentials;
 	const char *name, *value;
 
-	while (head_next(h, &name, &value))
-		add_line(u, name, value[0] ? ": " : ";", value);
-	add_line(u, "Accept", ":", "");
-	add_line(u, "Expect", ":", "");
-	/* a server that ignores the body would take it as another request, with any path */
-	if (transfer_has_prefix() && h->length != LENGTH_NONE)
-		add_line(u, "Connection", ": ", "close");
-	curl(easy_setopt)(u->transfer.easy, CURLOPT_HTTPHEADER, u->fields);
-}
-
-static void set_method(CURL *easy, const struct head *h)
-{
-	curl(easy_setopt)(easy, CURLOPT_CUSTOMREQUEST, h->verb);
-	if (h->length != LENGTH_NONE) {
-		curl(easy_setopt)(easy, CURLOPT_UPLOAD, 1L);
-		curl(easy_setopt)(easy, CURLOPT_INFILESIZE_LARGE, (curl_off_t)h->length);
+	while (head_next(&h, &name, &value)) {
+		has_host = has_host || !g_ascii_strcasecmp(name, "Host");
+		has_credentials = has_credentials || !g_ascii_strcasecmp(name, "Authorization");
+		head_add_line(to, name, value);
 	}
-	if (!strcmp(h->verb, "HEAD"))
-		curl(easy_setopt)(easy, CURLOPT_NOBODY, 1L);
+	if (!has_host)
+		head_add_line(to, "Host", target_app.authority);
+	if (!has_credentials)
+		head_add_line(to, "Authorization", target_app.credentials);
 }
 
-void upstream_start(struct upstream *u, struct head h, void *progress)
+static void add_framing(GString *to, __s64 length, bool upgrade)
 {
-	struct transfer *t = &u->transfer;
+	if (length == LENGTH_UNKNOWN) {
+		head_add_line(to, "Transfer-Encoding", "chunked");
+	} else if (length >= 0) {
+		g_string_append(to, "Content-Length: ");
+		head_add_number(to, length);
+		g_string_append(to, "\r\n");
+	}
+	/* a server that ignores the body would take it as another request, with any path */
+	if (*target_app.prefix && length != LENGTH_NONE)
+		head_add_line(to, "Connection", "close");
+	if (upgrade)
+		g_string_append(to, "Connection: Upgrade\r\nUpgrade: websocket\r\n");
+}
+
+static GString *format_head(const struct head *h, bool upgrade)
+{
+	GString *to = g_string_sized_new(511);
+
+	g_string_append(to, h->verb);
+	g_string_append_c(to, ' ');
+	g_string_append(to, target_app.prefix);
+	g_string_append(to, h->target);
+	g_string_append(to, " HTTP/1.1\r\n");
+	add_fields(to, *h);
+	add_framing(to, h->length, upgrade);
+	return g_string_append(to, "\r\n");
+}
+
+/* Any other request gets a new connection, so that a broken one never makes it run twice. */
+void upstream_start(struct upstream *u, const struct head *h, bool upgrade, void *progress)
+{
+	struct wire *w;
 
 	u->progress = progress;
-	u->in = g_string_new(NULL);
 	u->out = g_string_new(NULL);
-	u->in_left = h.length == LENGTH_NONE ? 0 : h.length;
-	transfer_init(t, h.target, head_is_read_only(h.verb) && h.length == LENGTH_NONE, on_done);
-	set_method(t->easy, &h);
-	set_fields(u, &h);
-	curl(easy_setopt)(t->easy, CURLOPT_READFUNCTION, on_read);
-	curl(easy_setopt)(t->easy, CURLOPT_READDATA, u);
-	curl(easy_setopt)(t->easy, CURLOPT_WRITEFUNCTION, on_write);
-	curl(easy_setopt)(t->easy, CURLOPT_WRITEDATA, u);
-	curl(easy_setopt)(t->easy, CURLOPT_HEADERFUNCTION, on_header);
-	curl(easy_setopt)(t->easy, CURLOPT_HEADERDATA, u);
-	transfer_start(t);
+	if (h) {
+		u->upgrades = upgrade && h->length == LENGTH_NONE;
+		u->is_head = !strcmp(h->verb, "HEAD");
+		u->may_repeat = head_is_read_only(h->verb) && h->length == LENGTH_NONE &&
+				!upgrade && !u->probes;
+		u->in_left = h->length == LENGTH_NONE ? 0 : h->length;
+		u->unsent = format_head(h, u->upgrades);
+	}
+	w = u->may_repeat ? pool_get() : NULL;
+	u->reused = w;
+	u->has_sent = w;
+	if (w)
+		send_request(u, w);
+	else
+		dial_start(&u->dial, on_dialed);
 }
 
 void upstream_free(struct upstream *u)
 {
-	transfer_free(&u->transfer);
-	curl(slist_free_all)(u->fields);
-	g_string_free(u->in, true);
+	dial_stop(&u->dial);
+	g_clear_pointer(&u->wire, wire_close);
+	drop_request(u);
 	g_string_free(u->out, true);
 	if (u->head)
 		g_string_free(u->head, true);
 	g_free(u->reason);
 }
 
-/* Resumes both directions. A direction that is still blocked pauses again. */
-static void resume(struct upstream *u)
+static void send_body(struct upstream *u, const char *data, size_t len)
 {
-	CURLcode result;
+	if (u->wire)
+		wire_write(u->wire, data, len);
+	else if (u->unsent)
+		g_string_append_len(u->unsent, data, len);
+}
 
-	if (!u->paused || u->done)
-		return;
-	u->paused = false;
-	result = curl(easy_pause)(u->transfer.easy, CURLPAUSE_CONT);
-	if (result) {
-		on_done(&u->transfer, result);
-		transfer_free(&u->transfer);
-	}
+static void send_chunk(struct upstream *u, const char *data, size_t len, bool more)
+{
+	g_autoptr(GString) chunk = g_string_new(NULL);
+
+	body_add_chunk(chunk, data, len);
+	if (!more)
+		g_string_append(chunk, BODY_LAST_CHUNK);
+	send_body(u, chunk->str, chunk->len);
 }
 
 bool upstream_put(struct upstream *u, const char *data, size_t len, bool more)
 {
-	if (u->in_left >= 0) {
-		if ((__s64)len > u->in_left || (!more && (__s64)len != u->in_left))
-			return false;
-		u->in_left -= len;
-	}
-	g_string_append_len(u->in, data, len);
+	if (u->in_ended)
+		return !len;
+	if (u->in_left >= 0 && ((__s64)len > u->in_left || (!more && (__s64)len != u->in_left)))
+		return false;
 	u->in_ended = !more;
-	resume(u);
+	if (u->in_left < 0) {
+		send_chunk(u, data, len, more);
+	} else {
+		u->in_left -= len;
+		send_body(u, data, len);
+	}
 	return true;
 }
 
-void upstream_consume(struct upstream *u, size_t len)
+bool upstream_wants_more(const struct upstream *u)
 {
-	g_string_erase(u->out, 0, len);
-	if (!upstream_is_full(u))
-		resume(u);
+	return !u->in_ended && u->wire && !wire_unsent(u->wire);
 }

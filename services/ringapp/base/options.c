@@ -12,13 +12,16 @@
 #include "options.h"
 #include "random.h"
 #include "service-name.h"
+#include "site.h"
 
 #define LISTEN		"127.0.0.1:7780"
 #define HEADERS_MIN	4096
 #define HEADERS_MAX	65536
 #define BUFFER_MIN	(2 << 20)	/* above the largest message */
 #define BUFFER_MAX	(1024 << 20)
+#define FORWARD_WORDS	4
 #define SECONDS_MAX	86400
+#define APP_TIMEOUT_S	60		/* as in nginx */
 #define HELP_WIDTH	21	/* columns for a keyword and its value */
 
 struct ringapp_opts ringapp_opts;
@@ -51,6 +54,29 @@ static int take_list(struct args *w, const struct arg_spec *d, void *to)
 	return STATUS_OK;
 }
 
+static int take_timeout(struct args *w, const struct arg_spec *d, void *to)
+{
+	int status = take_seconds(w, d, to);
+
+	ringapp_opts.app_timeout = ringapp_opts.timeout;
+	return status;
+}
+
+static int take_forward(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct forward_opt *f = &ringapp_opts.forwards[ringapp_opts.forward_count];
+
+	if (ringapp_opts.forward_count == FORWARDS_MAX)
+		return args_error(w, "\"forward\" may be given at most %d times", FORWARDS_MAX);
+	if (w->argc < FORWARD_WORDS - 1 || g_ascii_strcasecmp(w->argv[1], "to"))
+		return args_error(w, "\"forward\" requires ADDR:PORT to SERVICE");
+	f->at.name = args_next(w);
+	args_next(w);
+	f->service = args_next(w);
+	ringapp_opts.forward_count++;
+	return addr_read(w, "forward", f->at.name, &f->at.addr);
+}
+
 static int take_command(struct args *w, const struct arg_spec *d, void *to)
 {
 	if (!w->argc)
@@ -75,6 +101,10 @@ struct option_spec {
 #define OPTION(name, parse, field, syntax, ...) \
 	{ ARG(name, parse, offsetof(struct ringapp_opts, field), .value = (syntax)), __VA_ARGS__ }
 
+#define REPEATED(name, parse, field, syntax, ...) \
+	{ ARG(name, parse, offsetof(struct ringapp_opts, field), .value = (syntax), \
+	      .repeats = true), __VA_ARGS__ }
+
 static const struct option_spec specs[] = {
 	OPTION("ring", args_set_text, ring, "RING", NULL,
 	       "the ring, if it has the name of an option"),
@@ -82,6 +112,12 @@ static const struct option_spec specs[] = {
 	       "HTTP gateway address (default " LISTEN ")"),
 	OPTION("redis", args_set_text, redis.name, "ADDR:PORT|PATH", NULL,
 	       "serve Redis pub/sub clients at this address"),
+	REPEATED("site", site_take, sites, "HOST=SERVICE", NULL,
+		 "serve an application under a host name"),
+	REPEATED("forward", take_forward, forwards, "ADDR:PORT to SERVICE", NULL,
+		 "forward TCP connections to a service"),
+	OPTION("access-log", args_set_text, access_log, "FILE", NULL,
+	       "log each request; \"-\" is standard output"),
 	OPTION("check-clients", args_set_true, check_clients, "", NULL,
 	       "apply the ring's permissions to local clients"),
 	OPTION("token", args_set_text, token_file, "FILE", NULL,
@@ -94,8 +130,8 @@ static const struct option_spec specs[] = {
 	       "additional rings, served only as tables"),
 	OPTION("body", args_set_bytes, body, "BYTES", "1G",
 	       "maximum size of a request body"),
-	OPTION("headers", args_set_bytes, headers, "BYTES", "16K",
-	       "request plus response headers"),
+	OPTION("headers", args_set_bytes, headers, "BYTES", "48K",
+	       "maximum size of a request's headers"),
 	OPTION("backlog", args_set_bytes, backlog, "BYTES", "64M",
 	       "messages kept for reconnecting clients"),
 	OPTION("redis-buffer", args_set_bytes, redis_buffer, "BYTES", "32M",
@@ -106,9 +142,9 @@ static const struct option_spec specs[] = {
 	       "maximum number of connections"),
 	OPTION("members", args_set_u32, members, "N", "256",
 	       "pages with a service or a status"),
-	OPTION("streams", args_set_u32, streams, "N", "256",
-	       "streamed responses"),
-	OPTION("timeout", take_seconds, timeout, "SEC", "30",
+	OPTION("streams", args_set_u32, streams, "N", "8192",
+	       "open streams of one service"),
+	OPTION("timeout", take_timeout, timeout, "SEC", "30",
 	       "request timeout"),
 	OPTION("wait", take_seconds, wait, "SEC", "3",
 	       "wait for a server that is restarting"),
@@ -117,9 +153,15 @@ static const struct option_spec specs[] = {
 	OPTION("offer", args_set_text, service, "SERVICE", NULL,
 	       "offer an HTTP application as this service"),
 	OPTION("at", args_set_text, at, "URL", NULL,
-	       "its address: http://HOST:PORT[/PATH] or unix:PATH"),
+	       "its address: http[s]://, tcp:// or unix:PATH"),
 	OPTION("at-user", args_set_text, at_user, "USER", NULL,
 	       "the user who must own that address"),
+	OPTION("at-ca", args_set_text, at_ca, "FILE", NULL,
+	       "the CA certificates for https://"),
+	OPTION("sticky", args_set_true, sticky, "", NULL,
+	       "keep each browser with one instance"),
+	OPTION("any-origin", args_set_true, any_origin, "", NULL,
+	       "the application checks origins itself"),
 	OPTION("health", args_set_text, health, "PATH", NULL,
 	       "its health check path"),
 	OPTION("start", take_seconds, start, "SEC", "120",
@@ -141,8 +183,9 @@ void ringapp_opts_print_help(void)
 	puts("usage: ringapp RING [OPTION...] [offer SERVICE at URL] [-- COMMAND...]\n\n"
 	     "HTTP and Redis gateway to a ring, and sidecar for HTTP applications.\n");
 	for (spec = specs; spec < SPECS_END; spec++) {
-		printf("  %s %-*s %s", spec->word.name, HELP_WIDTH - (int)strlen(spec->word.name),
-		       spec->word.value, spec->help);
+		printf("  %s %-*s %s", spec->word.name,
+		       MAX(HELP_WIDTH - (int)strlen(spec->word.name), 0), spec->word.value,
+		       spec->help);
 		if (spec->initial)
 			printf(" (default %s)", spec->initial);
 		putchar('\n');
@@ -167,6 +210,7 @@ static int take_options(struct args *w)
 			return STATUS_USAGE;
 		table[spec - specs] = spec->word;
 	}
+	ringapp_opts.app_timeout = APP_TIMEOUT_S;
 	return args_parse(w, table, &ringapp_opts);
 }
 
@@ -180,13 +224,28 @@ static const struct arg_spec *find_key(const char *name)
 	return NULL;
 }
 
-/* In released versions, "redis" is not a keyword. So it names the ring if no value follows. */
+static int count_words(const struct arg_spec *d)
+{
+	return d->take == args_set_true ? 1 : d->take == take_forward ? FORWARD_WORDS : 2;
+}
+
+/* In released versions these words can name the ring. So they do if no suitable value follows. */
+static bool is_new_key(const char *word)
+{
+	static const char *const keys[] = {
+		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin", NULL,
+	};
+	g_autofree char *key = g_ascii_strdown(word, -1);
+
+	return g_strv_contains(keys, key);
+}
+
 static const struct arg_spec *key_at(const struct args *w, int i)
 {
 	const struct arg_spec *d = find_key(w->argv[i]);
 	bool has_value = i + 1 < w->argc && !find_key(w->argv[i + 1]);
 
-	return d && d->at == offsetof(struct ringapp_opts, redis.name) && !has_value ? NULL : d;
+	return d && is_new_key(d->name) && !has_value && (!i || count_words(d) > 1) ? NULL : d;
 }
 
 /* Removes the ring name: the first argument that is neither a keyword nor a value. */
@@ -195,7 +254,7 @@ static void take_ring(struct args *w)
 	const struct arg_spec *d;
 	int i;
 
-	for (i = 0; i < w->argc; i += d->take == args_set_true ? 1 : 2) {
+	for (i = 0; i < w->argc; i += count_words(d)) {
 		d = key_at(w, i);
 		if (!d)
 			break;
@@ -260,9 +319,12 @@ static int read_endpoint(const struct args *w, const char *key, struct endpoint 
 		return STATUS_OK;
 	if (addr_read(w, key, at->name, &at->addr))
 		return STATUS_USAGE;
-	if (!addr_is_loopback(&at->addr) && !ringapp_opts.token_file && !ringapp_opts.open)
+	if (addr_is_loopback(&at->addr) || ringapp_opts.token_file || ringapp_opts.open)
+		return STATUS_OK;
+	if (at != &ringapp_opts.http || !ringapp_opts.sites)
 		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
 				  at->name);
+	ringapp_opts.sites_only = true;
 	return STATUS_OK;
 }
 
@@ -270,13 +332,16 @@ static int check_listen(const struct args *w)
 {
 	struct endpoint *http = &ringapp_opts.http;
 
+	if (!http->name && ringapp_opts.sites)
+		http->name = LISTEN;
 	if (!http->name && ringapp_opts.command) {
 		ringapp_opts.private_gateway = true;
 		http->name = "a free port";
 		addr_set_v4(&http->addr, (struct in_addr){ htonl(INADDR_LOOPBACK) });
 		return STATUS_OK;
 	}
-	if (!http->name && !ringapp_opts.service && !ringapp_opts.redis.name)
+	if (!http->name && !ringapp_opts.service && !ringapp_opts.redis.name &&
+	    !ringapp_opts.forward_count)
 		http->name = LISTEN;
 	return read_endpoint(w, "listen", http);
 }
@@ -286,6 +351,48 @@ const char *ringapp_opts_at_socket(void)
 	const char *at = ringapp_opts.at;
 
 	return at && g_str_has_prefix(at, "unix:") ? at + strlen("unix:") : NULL;
+}
+
+bool ringapp_opts_at_is_tcp(void)
+{
+	return ringapp_opts.at && !g_ascii_strncasecmp(ringapp_opts.at, "tcp:", strlen("tcp:"));
+}
+
+static int check_service(const struct args *w, const char *service, size_t max)
+{
+	if (service_may_speak_http(service) && strlen(service) <= max)
+		return STATUS_OK;
+	return args_error(w, "invalid service name \"%s\": use 1 to %zu bytes, %s", service, max,
+			  "without \"/\" or a leading \"@\"");
+}
+
+static int check_forwards(const struct args *w)
+{
+	const struct forward_opt *f = ringapp_opts.forwards;
+
+	for (; f < ringapp_opts.forwards + ringapp_opts.forward_count; f++) {
+		if (ringapp_opts.token_file)
+			return args_error(w,
+					  "a TCP client cannot send a token; run \"forward\" in another ringapp");
+		if (!addr_is_loopback(&f->at.addr) && !ringapp_opts.open)
+			return args_error(w, "other hosts can reach %s; add \"open\"", f->at.name);
+		if (check_service(w, f->service, SERVICE_HTTP_MAX))
+			return STATUS_USAGE;
+	}
+	return STATUS_OK;
+}
+
+static int check_http_options(const struct args *w)
+{
+	const char *at = ringapp_opts.at ?: "";
+
+	if ((ringapp_opts.health || ringapp_opts.sticky || ringapp_opts.any_origin) &&
+	    (!*at || ringapp_opts_at_is_tcp()))
+		return args_error(w,
+				  "\"health\", \"sticky\" and \"any-origin\" require \"at URL\" with an HTTP application");
+	if (ringapp_opts.at_ca && g_ascii_strncasecmp(at, "https:", strlen("https:")))
+		return args_error(w, "\"at-ca\" requires \"at https://...\"");
+	return STATUS_OK;
 }
 
 static int find_at_user(const struct args *w)
@@ -304,16 +411,17 @@ static int find_at_user(const struct args *w)
 
 static int check_offer(const struct args *w)
 {
+	size_t max = ringapp_opts.sticky ? SERVICE_STICKY_MAX :
+		     ringapp_opts.any_origin ? SERVICE_ANY_ORIGIN_MAX : SERVICE_HTTP_MAX;
+
 	if (!ringapp_opts.service != !ringapp_opts.at)
 		return args_error(w, "\"offer SERVICE\" and \"at URL\" must be used together");
 	if (ringapp_opts.health && (!ringapp_opts.at || ringapp_opts.health[0] != '/' ||
 				    !is_ascii_word(ringapp_opts.health)))
 		return args_error(w, "\"health\" requires \"at URL\" and a path such as /healthz");
-	if (ringapp_opts.service && !service_may_speak_http(ringapp_opts.service))
-		return args_error(w, "invalid service name \"%s\": use 1 to %d bytes, %s",
-				  ringapp_opts.service, SERVICE_HTTP_MAX,
-				  "without \"/\" or a leading \"@\"");
-	return find_at_user(w);
+	if (ringapp_opts.service && check_service(w, ringapp_opts.service, max))
+		return STATUS_USAGE;
+	return check_http_options(w) ?: find_at_user(w);
 }
 
 static int check_limits(const struct args *w)
@@ -368,7 +476,8 @@ int ringapp_opts_parse(int argc, char **argv)
 	if (take_options(&w))
 		return STATUS_USAGE;
 	if (check_rings(&w) || check_limits(&w) || check_offer(&w) || check_origins(&w) ||
-	    check_listen(&w) || read_endpoint(&w, "redis", &ringapp_opts.redis))
+	    check_listen(&w) || read_endpoint(&w, "redis", &ringapp_opts.redis) ||
+	    check_forwards(&w))
 		return STATUS_USAGE;
 	/* without a token, every local user could reach the ring through this gateway */
 	if (!ringapp_opts.token_file &&

@@ -12,6 +12,14 @@ struct endpoint {
 	struct addr addr;	/* its length is 0 for a Unix socket */
 };
 
+#define FORWARDS_MAX	256
+
+/* The option "forward" */
+struct forward_opt {
+	struct endpoint at;
+	const char *service;
+};
+
 /* Invariant after ringapp_opts_parse(). Sizes are bytes. A string that was not given is NULL. */
 struct ringapp_opts {
 	const char *ring;
@@ -26,6 +34,11 @@ struct ringapp_opts {
 	char *token;		/* from @token_file, or random for a manager's program */
 	char **origins;
 	char **tables;
+	GArray *sites;		/* of struct site */
+	bool sites_only;	/* others can reach @http without a token or "open" */
+	struct forward_opt forwards[FORWARDS_MAX];
+	unsigned int forward_count;
+	const char *access_log;
 	__u64 body;
 	__u64 headers;
 	__u64 backlog;
@@ -34,6 +47,7 @@ struct ringapp_opts {
 	__u32 members;
 	__u32 streams;
 	double timeout;
+	double app_timeout;	/* until an application's response starts */
 	double wait;
 	double keep;
 
@@ -41,7 +55,10 @@ struct ringapp_opts {
 	const char *at;
 	const char *at_user;
 	uid_t at_uid;		/* of @at_user, or else @uid */
+	const char *at_ca;
 	const char *health;
+	bool sticky;
+	bool any_origin;
 	char **command;
 	double start;
 	bool supervised;	/* by ringd-agent, see common/proto/sidecar-report.h */
@@ -59,5 +76,8 @@ void ringapp_opts_print_help(void);
 
 /* The PATH of "at unix:PATH", or NULL */
 const char *ringapp_opts_at_socket(void);
+
+/* Is it "at tcp://..."? */
+bool ringapp_opts_at_is_tcp(void);
 
 #endif /* RINGAPP_BASE_OPTIONS_H */

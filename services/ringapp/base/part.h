@@ -14,6 +14,8 @@
 
 #define PART_MORE	0x1	/* more of the sender's body follows */
 #define PART_CANCEL	0x2	/* the client has disconnected */
+#define PART_RELAY	0x4	/* first request: upgrade, or connect. Reply: attach a relay */
+#define PART_TRUNK	0x8	/* it opens a trunk; see relay/trunk.c */
 
 /*
  * The error text for a request to an application's name without the slash. It is part of the wire
@@ -25,7 +27,7 @@
  * struct part - a piece of an HTTP request or response
  * @flags: PART_*
  * @server: the process that handles the exchange, see service_of_process()
- * @exchange: ID of the exchange in that process; 0 in the first request
+ * @exchange: ID of the exchange in that process; a proposal, or 0, in the first request
  * @head: see head.h; sent once in each direction
  * @head_len: 0 if the part has no head
  * @data: the next piece of the body

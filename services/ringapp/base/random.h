@@ -3,16 +3,9 @@
 #ifndef RINGAPP_BASE_RANDOM_H
 #define RINGAPP_BASE_RANDOM_H
 
-#include <stdlib.h>
 #include <linux/types.h>
 
-/* Unpredictable, and never 0 */
-static inline __u64 random_id(void)
-{
-	__u64 id;
-
-	arc4random_buf(&id, sizeof(id));
-	return id ?: 1;
-}
+/* Unpredictable, and never 0. Only for the main thread of the main process. */
+__u64 random_id(void);
 
 #endif /* RINGAPP_BASE_RANDOM_H */

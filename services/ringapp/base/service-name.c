@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <glib.h>
+
 #include "service-name.h"
 
 bool service_is_plain(const char *service)
@@ -17,12 +19,30 @@ bool service_may_speak_http(const char *service)
 
 void service_of_http(char to[DMRING_NAME_SIZE], const char *service)
 {
-	snprintf(to, DMRING_NAME_SIZE, "%s/", service);
+	g_strlcpy(to, service, DMRING_NAME_SIZE);
+	g_strlcat(to, "/", DMRING_NAME_SIZE);
 }
 
 void service_of_page(char to[DMRING_NAME_SIZE], const char *service)
 {
 	snprintf(to, DMRING_NAME_SIZE, "/%s", service);
+}
+
+void service_of_any_origin(char to[DMRING_NAME_SIZE], const char *service)
+{
+	service_of_instance(to, service, "");
+}
+
+void service_of_instance(char to[DMRING_NAME_SIZE], const char *service, const char *instance)
+{
+	snprintf(to, DMRING_NAME_SIZE, "%s/@%s", service, instance);
+}
+
+char *service_sticky_cookie(const char *service)
+{
+	g_autofree char *escaped = g_uri_escape_string(service, NULL, false);
+
+	return g_strconcat(STICKY_PREFIX, escaped, NULL);
 }
 
 void service_of_process(char to[DMRING_NAME_SIZE], __u64 id)

@@ -10,6 +10,7 @@
 #include "offer-state.h"
 #include "options.h"
 #include "service-name.h"
+#include "site.h"
 #include "status.h"
 
 #define EVENTS_KEPT	100
@@ -172,6 +173,22 @@ static void name_functions_service(struct json_object *all, struct json_object *
 			field_set_text(all, "functions", SERVICE_OF_FUNCTIONS);
 }
 
+static struct json_object *sites(void)
+{
+	struct json_object *list = json_object_new_array(), *o;
+	const struct site *site;
+	size_t i;
+
+	for (i = 0; ringapp_opts.sites && i < ringapp_opts.sites->len; i++) {
+		site = &g_array_index(ringapp_opts.sites, struct site, i);
+		o = json_object_new_object();
+		field_set_text(o, "host", site->host);
+		field_set_text(o, "service", site->service);
+		json_object_array_add(list, o);
+	}
+	return list;
+}
+
 static struct json_object *gateway(void)
 {
 	struct json_object *o = json_object_new_object();
@@ -181,6 +198,7 @@ static struct json_object *gateway(void)
 	field_set_number(o, "bytes", counters_all.bytes);
 	field_set_number(o, "requests", counters_all.waits_count);
 	field_set_number(o, "streams", counters_all.streams);
+	json_object_object_add(o, "sites", sites());
 	return o;
 }
 

@@ -40,6 +40,10 @@ static int on_reply(struct member *m, const struct dmring_msg *msg)
 {
 	struct call *c;
 
+	if (hub_take(&call_hub, msg))
+		return 0;
+	if (msg->type == DMRING_REC_REQUEST)
+		member_refuse(m, msg->ref, EPROTO, "this name only accepts trunks");
 	if (msg->type != DMRING_REC_REPLY)
 		return 0;
 	c = g_hash_table_lookup(in_flight, &msg->ref);
@@ -52,6 +56,7 @@ static void on_lost(struct member *m, const char *reason)
 {
 	GList *calls = in_flight ? g_hash_table_get_values(in_flight) : NULL, *link;
 
+	hub_reset(&call_hub, reason);
 	for (link = calls; link; link = link->next)
 		end(link->data, -ENOTCONN, DMRING_REPLY_UNKNOWN, reason);
 	g_list_free(calls);
@@ -62,6 +67,17 @@ static const struct member_ops caller_ops = {
 };
 
 struct member call_member = { .ops = &caller_ops };
+struct hub call_hub = { .member = &call_member, .ops = &relay_trunk_ops };
+
+const char *call_prepare_relay(void)
+{
+	int err;
+
+	if (member_attach(&call_member, ringapp_opts.ring))
+		return call_member.reason;
+	err = hub_offer(&call_hub);
+	return err ? member_strerror(err) : NULL;
+}
 
 static int send_request(struct call *c)
 {

@@ -5,6 +5,7 @@
 
 #include "common/ev/member.h"
 #include "common/util/backoff.h"
+#include "relay/relay.h"
 
 /**
  * struct call - a reusable handle for one request at a time
@@ -28,6 +29,10 @@ struct call {
 };
 
 extern struct member call_member;
+extern struct hub call_hub;
+
+/* Offers the gateway's own name, which a relay needs. Returns an error message or NULL. */
+const char *call_prepare_relay(void);
 
 void call_init(struct call *c, void (*reply)(struct call *c, const struct dmring_msg *msg));
 void call_free(struct call *c);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* /RING/SERVICE/PATH: forwarding of an HTTP request to one server of a service */
+/* Forwarding of an HTTP request to one server of a service */
 #ifndef RINGAPP_GATEWAY_FORWARD_H
 #define RINGAPP_GATEWAY_FORWARD_H
 
@@ -7,5 +7,8 @@
 
 /* @path is the part of req->path after the service name. */
 void forward_open(struct request *req, const char *service, const char *path);
+
+/* For the shutdown. An EventSource then reconnects, and may reach another gateway. */
+void forward_end_events(void);
 
 #endif /* RINGAPP_GATEWAY_FORWARD_H */

@@ -48,9 +48,21 @@ void outcome_respond(struct request *req, const char *service, enum outcome how,
 		[OUTCOME_TIMEOUT] = HTTP_GATEWAY_TIMEOUT,
 		[OUTCOME_REJECTED] = HTTP_BAD_GATEWAY,
 	};
+	static const char *const summary[] = {
+		[OUTCOME_ABSENT] = "the application is not available",
+		[OUTCOME_UNSENT] = "the application is not available",
+		[OUTCOME_DIED] = "the application failed during the request",
+		[OUTCOME_TIMEOUT] = "the application did not respond in time",
+		[OUTCOME_REJECTED] = "the application's response was not valid",
+	};
 	g_autofree char *list = NULL;
 	char **names;
 
+	if (req->on_site) {
+		list = g_strdup_printf("service \"%s\": %s", service, reason);
+		request_reject_vaguely(req, status[how], summary[how], list);
+		return;
+	}
 	if (how != OUTCOME_ABSENT) {
 		request_reject(req, status[how], "service \"%s\": %s", service, reason);
 		return;

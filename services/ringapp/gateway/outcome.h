@@ -21,7 +21,7 @@ enum outcome outcome_of(const struct dmring_msg *msg, bool http);
 /* The error message from the ring or the server. The caller frees it. */
 char *outcome_message(const struct dmring_msg *msg);
 
-/* The status is 503 only if the request did not run. */
+/* The status is 503 only if the request did not run. On a site, only the log has @reason. */
 void outcome_respond(struct request *req, const char *service, enum outcome how,
 		     const char *reason);
 

@@ -7,8 +7,10 @@
  */
 #include "base/options.h"
 #include "access.h"
+#include "pass.h"
 
 #define BEARER		"Bearer "
+#define LOCAL_ORIGIN	"^https?://(([^/:]+\\.)?localhost|127(\\.\\d+){3}|\\[::1\\])(:\\d+)?$"
 #define ALLOW_ORIGIN	"Access-Control-Allow-Origin"
 
 static bool same(const char *a, const char *b)
@@ -40,10 +42,25 @@ static bool is_listed(const char *site)
  */
 static bool is_own_page(const struct request *req, const char *origin)
 {
-	return same(authority_of(origin), request_header(req, "Host")) ||
+	return same(authority_of(origin), req->host) ||
 	       same(authority_of(origin), request_header(req, "X-Forwarded-Host")) ||
 	       same(request_header(req, "Sec-Fetch-Site"), "same-origin") ||
 	       same(request_header(req, "X-Requested-With"), "dmring");
+}
+
+bool access_is_foreign(const struct request *req)
+{
+	const char *origin = request_header(req, "Origin");
+
+	return origin && !is_own_page(req, origin);
+}
+
+/* Links and images send no Origin header. */
+static bool is_foreign_link(const struct request *req)
+{
+	const char *site = request_header(req, "Sec-Fetch-Site");
+
+	return same(site, "cross-site") || same(site, "same-site");
 }
 
 /* A private gateway also admits its own user without the token, and so that user's browser. */
@@ -68,12 +85,17 @@ static bool may_be_rebound(const struct request *req, const char *host)
 	       !g_str_has_suffix(name, ".localhost") && !is_listed(host);
 }
 
+bool access_is_preflight(const struct request *req)
+{
+	return request_is(req, "OPTIONS") && request_header(req, "Access-Control-Request-Method");
+}
+
 static bool respond_preflight(struct request *req)
 {
 	const char *method = request_header(req, "Access-Control-Request-Method");
 	const char *headers = request_header(req, "Access-Control-Request-Headers");
 
-	if (!method || !request_is(req, "OPTIONS"))
+	if (!access_is_preflight(req))
 		return false;
 	request_respond(req, HTTP_NO_CONTENT, NULL, "", 0);
 	request_add_header(req, "Access-Control-Allow-Methods", method);
@@ -123,7 +145,11 @@ static bool take_token(struct request *req)
 
 	req->bearer = auth && !g_ascii_strncasecmp(auth, BEARER, strlen(BEARER)) &&
 		      is_token(auth + strlen(BEARER));
-	return take_from_query(req) || req->bearer || is_token(request_header(req, TOKEN_HEADER));
+	req->sets_cookie = take_from_query(req);
+	if (req->sets_cookie || req->bearer || is_token(request_header(req, TOKEN_HEADER)))
+		return true;
+	/* a page on another port of this host also makes the browser send the cookie */
+	return !access_is_foreign(req) && !is_foreign_link(req) && pass_is_sent(req);
 }
 
 void access_begin(struct request *req)
@@ -145,35 +171,41 @@ static bool reject_site(struct request *req, const char *site, const char *hint)
 
 bool access_check_site(struct request *req)
 {
-	const char *origin = request_header(req, "Origin"), *host = request_header(req, "Host");
-
-	if (req->origin)
+	if (req->origin && !req->app_policy)
 		return !respond_preflight(req);
-	if (origin && !is_own_page(req, origin))
-		return reject_site(req, origin,
+	if (!req->app_policy && access_is_foreign(req))
+		return reject_site(req, request_header(req, "Origin"),
 				   ", or make the reverse proxy send X-Forwarded-Host");
-	if (host && may_be_rebound(req, host))
-		return reject_site(req, host, "");
+	if (req->host && may_be_rebound(req, req->host))
+		return reject_site(req, req->host, "");
 	return true;
+}
+
+bool access_is_from_the_web(const struct request *req)
+{
+	return !is_token_protected(req) && !ringapp_opts.open && !req->origin &&
+	       request_header(req, "Accept-Language") && access_is_foreign(req) &&
+	       !g_regex_match_simple(LOCAL_ORIGIN, request_header(req, "Origin"), 0, 0);
 }
 
 bool access_check_link(struct request *req)
 {
-	const char *site = request_header(req, "Sec-Fetch-Site");
-
-	if (is_token_protected(req) || req->origin ||
-	    !(same(site, "cross-site") || same(site, "same-site")))
+	if (is_token_protected(req) || req->origin || !is_foreign_link(req))
 		return true;
 	request_reject(req, HTTP_FORBIDDEN,
 		       "links from other sites may only lead to HTTP applications");
 	return false;
 }
 
-void access_add_cors_headers(struct request *req)
+void access_add_headers(struct request *req)
 {
+	if (req->sets_cookie)
+		pass_add_to_response(req);
+	if (req->app_policy)
+		return;
 	if (ringapp_opts.origins)
 		request_add_header(req, "Vary", "Origin");
-	if (!req->origin || MHD_get_response_header(req->response, ALLOW_ORIGIN))
+	if (!req->origin || request_has_response_header(req, ALLOW_ORIGIN))
 		return;
 	request_add_header(req, ALLOW_ORIGIN, req->origin);
 	request_add_header(req, "Access-Control-Expose-Headers", "*");

@@ -10,6 +10,13 @@
 /* Sets req->origin and req->has_token, and removes the token from req->query. Call it first. */
 void access_begin(struct request *req);
 
+/* Does the request come from a page of another origin? */
+bool access_is_foreign(const struct request *req);
+bool access_is_preflight(const struct request *req);
+
+/* Is it a browser with a page from another machine, at a gateway that only loopback protects? */
+bool access_is_from_the_web(const struct request *req);
+
 /* Returns false if it has responded: to a CORS preflight, or to reject a foreign origin. */
 bool access_check_site(struct request *req);
 
@@ -22,7 +29,7 @@ bool access_check_link(struct request *req);
 /* True if the request has the token or needs none */
 bool access_is_authorized(struct request *req);
 
-/* Adds the CORS headers that let a page of req->origin read the response. */
-void access_add_cors_headers(struct request *req);
+/* Adds the token's cookie, and the CORS headers for a page of req->origin. */
+void access_add_headers(struct request *req);
 
 #endif /* RINGAPP_HTTP_ACCESS_H */

@@ -7,14 +7,36 @@ static void add(GString *to, const char *text)
 	g_string_append_len(to, text, strlen(text) + 1);
 }
 
+void head_add_number(GString *to, __s64 number)
+{
+	char digits[24], *end = digits + sizeof(digits), *at = end;
+	__u64 rest = ABS(number);
+
+	do {
+		*--at = '0' + rest % 10;
+		rest /= 10;
+	} while (rest);
+	if (number < 0)
+		*--at = '-';
+	g_string_append_len(to, at, end - at);
+}
+
+void head_add_line(GString *to, const char *name, const char *value)
+{
+	size_t at = to->len;
+	char *end;
+
+	g_string_set_size(to, at + strlen(name) + strlen(value) + strlen(": \r\n"));
+	end = stpcpy(to->str + at, name);
+	stpcpy(stpcpy(stpcpy(end, ": "), value), "\r\n");
+}
+
 void head_begin(GString *to, const char *verb, const char *target, __s64 length)
 {
-	char number[24];
-
-	g_snprintf(number, sizeof(number), "%lld", length);
 	add(to, verb);
 	add(to, target);
-	add(to, number);
+	head_add_number(to, length);
+	g_string_append_c(to, '\0');
 }
 
 void head_add(GString *to, const char *name, const char *value)
@@ -45,15 +67,22 @@ static bool has_good_fields(struct head h)
 	const char *name, *value;
 
 	while (head_next(&h, &name, &value))
-		if (!head_is_token(name) || !head_is_value(value) || head_is_hop(name, NULL))
+		if (!head_is_token(name) || !head_is_value(value) || head_is_hop(name))
 			return false;
 	return !name;
+}
+
+static bool read_length(struct head *h, const char *text)
+{
+	__s64 n = head_length(text + (*text == '-'));
+
+	h->length = *text == '-' ? -n : n;
+	return n >= 0 && h->length >= LENGTH_NONE;
 }
 
 bool head_read(struct head *h, const char *data, size_t len)
 {
 	const char *length;
-	gint64 n;
 
 	if (!len || data[len - 1])
 		return false;
@@ -62,10 +91,9 @@ bool head_read(struct head *h, const char *data, size_t len)
 	h->verb = take(h);
 	h->target = take(h);
 	length = take(h);
-	if (!length || !g_ascii_string_to_signed(length, 10, LENGTH_NONE, G_MAXINT64, &n, NULL))
+	if (!length || !read_length(h, length))
 		return false;
-	h->length = n;
-	return head_is_token(h->verb) && has_good_fields(*h);
+	return head_is_token(h->verb) && head_is_value(h->target) && has_good_fields(*h);
 }
 
 bool head_is_token(const char *text)
@@ -89,33 +117,21 @@ bool head_is_target(const char *text)
 	return text[0] == '/' && head_is_value(text) && !strpbrk(text, " \t");
 }
 
-static bool is_listed(const char *name, const char *list)
+/* Each hop does its own body framing and handles Expect itself. */
+bool head_is_hop(const char *name)
 {
-	size_t len = strlen(name), n;
-
-	for (; *list; list += n) {
-		list += strspn(list, ", \t");
-		n = strcspn(list, ", \t");
-		if (n == len && !g_ascii_strncasecmp(list, name, len))
-			return true;
-	}
-	return false;
-}
-
-bool head_is_hop(const char *name, const char *connection)
-{
-	/* Each hop does its own body framing and handles Expect itself. */
 	static const char *const hops[] = {
 		"connection", "keep-alive", "proxy-connection", "proxy-authenticate",
 		"proxy-authorization", "te", "trailer", "transfer-encoding", "upgrade",
 		"content-length", "expect",
 	};
+	char first = g_ascii_tolower(name[0]);
 	size_t i;
 
 	for (i = 0; i < G_N_ELEMENTS(hops); i++)
-		if (!g_ascii_strcasecmp(name, hops[i]))
+		if (first == hops[i][0] && !g_ascii_strcasecmp(name, hops[i]))
 			return true;
-	return connection && is_listed(name, connection);
+	return false;
 }
 
 bool head_is_read_only(const char *method)
@@ -125,9 +141,11 @@ bool head_is_read_only(const char *method)
 
 __s64 head_length(const char *text)
 {
-	guint64 n;
+	const char *at = text;
+	__s64 n = 0;
 
-	if (!g_ascii_string_to_unsigned(text, 10, 0, G_MAXINT64, &n, NULL))
-		return LENGTH_UNKNOWN;
-	return n;
+	for (; g_ascii_isdigit(*at); at++)
+		if (__builtin_mul_overflow(n, 10, &n) || __builtin_add_overflow(n, *at - '0', &n))
+			return LENGTH_UNKNOWN;
+	return at == text || *at ? LENGTH_UNKNOWN : n;
 }

@@ -11,7 +11,7 @@
 /**
  * struct head - a validated head; points into the buffer that it was parsed from
  * @verb: method, or status
- * @target: path and query; empty in a response
+ * @target: path and query, or the reason phrase, which may be empty
  * @length: of the body (bytes), or LENGTH_*
  * @fields: name, value, name ...
  * @end: the end of @fields
@@ -27,6 +27,10 @@ struct head {
 void head_begin(GString *to, const char *verb, const char *target, __s64 length);
 void head_add(GString *to, const char *name, const char *value);
 
+/* These append the text of HTTP/1.1: a decimal number, and "NAME: VALUE" with its line end. */
+void head_add_number(GString *to, __s64 number);
+void head_add_line(GString *to, const char *name, const char *value);
+
 /* Returns false if @data is malformed or contains anything that HTTP does not allow. */
 bool head_read(struct head *h, const char *data, size_t len);
 
@@ -38,8 +42,8 @@ bool head_is_token(const char *text);
 bool head_is_value(const char *text);
 bool head_is_target(const char *text);
 
-/* Is this a hop-by-hop field? @connection is the value of the Connection header, or NULL. */
-bool head_is_hop(const char *name, const char *connection);
+/* Is this always a hop-by-hop field? */
+bool head_is_hop(const char *name);
 
 /* GET or HEAD */
 bool head_is_read_only(const char *method);

@@ -1,322 +1,303 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * HTTP server. libmicrohttpd calls on_request() for the head, for each piece of the body, and then
- * until there is a response. A connection is suspended while it waits.
+ * HTTP/1.1 server. Each event of a connection calls run(), which advances it as far as it can:
+ *
+ *   head --> body to the handler --> response --+--> next head
+ *                                               '--> linger, close
  */
-#include <math.h>
+#include <arpa/inet.h>
 
 #include "common/util/linger.h"
 #include "base/counters.h"
 #include "base/options.h"
-#include "access.h"
-#include "head.h"
+#include "server/accept.h"
+#include "access-log.h"
 #include "httpd.h"
+#include "intake.h"
+#include "response.h"
 
-/*
- * libmicrohttpd cannot respond in the middle of a body, and a client that is still sending may lose
- * the response to a TCP reset. So a rejected body is read and discarded, up to this many bytes
- * beyond its limit.
- */
-#define DISCARD_MAX	(16 << 20)
-#define DISCARD_KNOWN	(64 << 10)	/* total bytes, if rejected before the body starts */
-
-#define UPLOAD_POLL_S	1
+#define QUIET_S		5	/* ends the lingering of a client that sends nothing */
+#define FULL_RESPONSE	\
+	"HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n" \
+	"Content-Type: text/plain\r\n\r\n" \
+	"too many clients: the gateway's limit \"connections\" is reached\n"
 
 static struct {
-	struct MHD_Daemon *daemon;
-	struct listener *listener;
+	struct acceptor acceptor;
 	void (*route)(struct request *req);
+	unsigned int connections;
 	unsigned int busy;
 	bool draining;
-	struct ev_io io;
-	struct ev_timer timer;
 } httpd;
 
-/*
- * A connection. libmicrohttpd does not call on_end() for a request that it rejects before the first
- * on_request(). So the connection owns @request, which lives until the next one at most.
- */
 struct client {
+	struct wire *wire;
+	struct addr addr;
+	char ip[INET6_ADDRSTRLEN];
 	struct peer_user user;
-	struct request *request;
+	struct request *request;	/* or NULL */
+	enum response_state response;	/* of @request */
+	size_t scanned;			/* bytes of the next head */
+	double linger_until;		/* 0 before the last response is sent */
+	struct ev_timer idle;		/* active while the gateway waits for the client */
 };
 
-static void free_request(struct client *client)
+static void end_request(struct client *c)
 {
-	struct request *req = g_steal_pointer(&client->request);
+	struct request *req = g_steal_pointer(&c->request);
 
-	if (!req)
-		return;
-	g_string_free(req->body, true);
-	g_free(req->path);
+	req->suspended = false;
+	if (req->head_sent)
+		counters_all.responses[req->status]++;
+	access_log_add(req);
+	if (req->ops && req->ops->end)
+		req->ops->end(req);
+	response_free(req);
+	intake_free(req);
 	g_free(req);
+	httpd.busy--;
 }
 
-static struct client *client_of(struct MHD_Connection *conn)
+static void forget(struct client *c)
 {
-	return MHD_get_connection_info(conn, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+	if (c->request)
+		end_request(c);
+	ev_timer_stop(EV_DEFAULT, &c->idle);
+	peer_forget(&c->user);
+	g_free(c);
 }
 
-/*
- * libmicrohttpd reads and closes the connections, so the limit is on while it runs. The limit is
- * off in the handlers of requests, because a signal would make their waits for a ring fail.
- */
-static void limit_linger(bool on)
+/* If only the end of the connection delimits the body, only a reset shows that it is truncated. */
+static void drop(struct client *c)
 {
-	if (!ringapp_opts.http.addr.len)
-		linger_limit(on);
+	const struct request *req = c->request;
+	bool reset = req && req->head_sent && req->content_length < 0 && !req->chunked;
+	struct wire *w = c->wire;
+
+	forget(c);
+	if (reset)
+		wire_reset(w);
+	else
+		wire_close(w);
 }
 
-static void on_connection(void *arg, struct MHD_Connection *conn, void **context,
-			  enum MHD_ConnectionNotificationCode what)
+static void on_idle(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	struct client *client = *context;
+	struct client *c = container_of(w, struct client, idle);
 
-	if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-		*context = g_new0(struct client, 1);
-		return;
-	}
-	free_request(client);
-	peer_forget(&client->user);
-	g_clear_pointer(context, g_free);
+	if (c->request)
+		request_log_failure(c->request, "disconnected the client: it stalled (\"idle\")");
+	drop(c);
 }
 
-/* The only callback that sees the request target before it is decoded */
-static void *on_target(void *arg, const char *target, struct MHD_Connection *conn)
+static void wait_for_client(struct client *c, double seconds)
+{
+	c->idle.repeat = seconds;
+	ev_timer_again(EV_DEFAULT, &c->idle);
+}
+
+/* Closing a socket with unread input could destroy the response with a reset. */
+static size_t linger(struct wire *w, const char *data, size_t len)
+{
+	struct client *c = w->owner;
+
+	if (w->eof || w->error || now() > c->linger_until)
+		drop(c);
+	else
+		wait_for_client(c, QUIET_S);
+	return len;
+}
+
+static void begin_lingering(struct client *c)
+{
+	c->linger_until = now() + ringapp_opts.idle;
+	wire_shutdown(c->wire);
+	wire_set_owner(c->wire, linger, c, 1);
+	wire_wake(c->wire);
+}
+
+static struct request *new_request(struct client *c)
 {
 	struct request *req = g_new0(struct request, 1);
-	struct client *client = client_of(conn);
 
-	free_request(client);
-	client->request = req;
-	req->conn = conn;
-	req->user = &client->user;
-	req->server = &httpd.io;
-	req->query = g_strdup(target ?: "");
-	req->path = strsep(&req->query, "?");
-	req->body = g_string_new(NULL);
-	req->limit = ringapp_opts.body;
+	req->wire = c->wire;
+	req->user = &c->user;
+	req->client = &c->addr;
+	req->client_ip = c->ip;
+	c->request = req;
+	c->response = RESPONSE_WAITS;
+	c->scanned = 0;
+	httpd.busy++;
 	return req;
 }
 
-static void on_end(void *arg, struct MHD_Connection *conn, void **state,
-		   enum MHD_RequestTerminationCode how)
+/* Anything else, such as TLS, may never send the empty line that ends a head. */
+static bool may_be_http(const char *data, size_t len)
 {
-	struct request *req = g_steal_pointer(state);
+	return !len || g_ascii_isgraph(data[0]);
+}
 
-	if (!req)
+/* Starts a request if its head is complete. Returns the number of bytes consumed. */
+static size_t take_head(struct client *c, const char *data, size_t len)
+{
+	size_t size = message_measure(data, MIN(len, ringapp_opts.headers), &c->scanned);
+
+	if (!size && len >= ringapp_opts.headers)
+		intake_oversized(new_request(c), data, len);
+	else if (size)
+		intake_head(new_request(c), data, size);
+	else if (!may_be_http(data, len))
+		intake_head(new_request(c), "\n\n", strlen("\n\n"));
+	if (c->request && !c->request->response) {
+		httpd.route(c->request);
+		intake_begin_body(c->request);
+	}
+	return size;
+}
+
+/* Clients may send empty lines between requests. */
+static size_t skip_empty_lines(const char *data, size_t len)
+{
+	size_t n = 0;
+
+	while (n < len && (data[n] == '\r' || data[n] == '\n'))
+		n++;
+	return n;
+}
+
+static void respond(struct client *c)
+{
+	struct request *req = c->request;
+
+	if (c->wire->eof && !req->hung_up && req->ops && req->ops->hangup) {
+		req->hung_up = true;
+		req->ops->hangup(req);
+	}
+	if (!req->response || c->response == RESPONSE_SENT || c->response == RESPONSE_BROKEN)
 		return;
-	req->suspended = false;
-	ev_timer_stop(EV_DEFAULT, &req->upload);
-	if (req->ops && req->ops->end) {
-		limit_linger(false);
-		req->ops->end(req);
-		limit_linger(true);
+	req->closes |= httpd.draining;
+	c->response = response_send(req);
+}
+
+static bool is_finished(const struct client *c)
+{
+	return c->response == RESPONSE_SENT && !wire_unsent(c->wire) &&
+	       (c->request->closes || c->request->framing.state == BODY_DONE);
+}
+
+/* Returns true if the connection is ready for the next request. Otherwise @c may be freed. */
+static bool finish(struct client *c)
+{
+	struct request *req = c->request;
+	bool closes = req->closes;
+
+	if (req->status == HTTP_SWITCHING_PROTOCOLS) {
+		req->ops->upgraded(req, c->wire);
+		forget(c);
+		return false;
 	}
-	if (req->response)
-		MHD_destroy_response(req->response);
-	httpd.busy -= !!req->method;
-	free_request(client_of(conn));
+	end_request(c);
+	if (closes)
+		begin_lingering(c);
+	else
+		wait_for_client(c, ringapp_opts.idle);
+	return !closes;
 }
 
-struct header_counts {
-	bool bad;
-	int hosts;
-	int framings;
-};
-
-static enum MHD_Result count_field(void *arg, enum MHD_ValueKind kind, const char *name,
-				   const char *value)
+static bool needs_body(const struct client *c)
 {
-	struct header_counts *c = arg;
+	const struct request *req = c->request;
 
-	c->bad |= !head_is_token(name) || !head_is_value(value);
-	c->hosts += !g_ascii_strcasecmp(name, "Host");
-	c->framings += !g_ascii_strcasecmp(name, "Content-Length") ||
-		       !g_ascii_strcasecmp(name, "Transfer-Encoding");
-	return MHD_YES;
+	return req->framing.state != BODY_DONE &&
+	       (req->response ? c->response == RESPONSE_SENT : !req->notified);
 }
 
-/*
- * Checks for what libmicrohttpd accepts but two servers might parse differently. Sets req->length.
- * Returns an error message or NULL.
- */
-static const char *validate(struct request *req, const char *version)
+/* @is_left: unconsumed input is waiting. The time for a head does not restart with each byte. */
+static void wait_for_more(struct client *c, bool is_left)
 {
-	const char *coding = request_header(req, "Transfer-Encoding");
-	const char *length = request_header(req, "Content-Length");
-	struct header_counts c = {};
+	struct request *req = c->request;
+	bool needs_input = !req || (!is_left && needs_body(c));
+	bool blocked = c->response == RESPONSE_BLOCKED || wire_unsent(c->wire);
 
-	MHD_get_connection_values(req->conn, MHD_HEADER_KIND, count_field, &c);
-	req->length = coding ? LENGTH_UNKNOWN : length ? head_length(length) : LENGTH_NONE;
-	if (c.bad)
-		return "a header has an invalid name or contains a control character";
-	if (c.hosts > 1 || (!c.hosts && strcmp(version, MHD_HTTP_VERSION_1_0)))
-		return "the request must have exactly one Host header";
-	if (c.framings > 1 || (coding && g_ascii_strcasecmp(coding, "chunked")) ||
-	    (length && req->length < 0))
-		return "use either one valid Content-Length or \"Transfer-Encoding: chunked\"";
-	if (!head_is_token(req->method) || !head_is_target(req->path) ||
-	    (req->query && (!head_is_value(req->query) || strpbrk(req->query, " \t"))))
-		return "invalid method or target; use a path without spaces or control characters";
-	return NULL;
-}
-
-static enum MHD_Result send_response(struct request *req)
-{
-	access_add_cors_headers(req);
-	if (httpd.draining)
-		request_add_header(req, "Connection", "close");
-	counters_all.responses[req->status]++;
-	return MHD_queue_response(req->conn, req->status, req->response);
-}
-
-/* libmicrohttpd misses an EOF that arrives together with data. shutdown() makes it notice. */
-static void on_upload(struct ev_loop *loop, struct ev_timer *w, int events)
-{
-	struct request *req = container_of(w, struct request, upload);
-
-	if (!req->suspended && request_is_abandoned(req))
-		shutdown(request_fd(req), SHUT_RD);
-}
-
-/* Responding from here closes the connection. */
-static enum MHD_Result begin(struct request *req, const char *method, const char *version)
-{
-	const char *problem;
-
-	req->method = method;
-	httpd.busy++;
-	problem = validate(req, version);
-	if (problem) {
-		request_reject(req, HTTP_BAD_REQUEST, "%s", problem);
-		return send_response(req);
+	if (c->wire->error || (c->wire->eof && needs_input && !blocked) ||
+	    (c->response == RESPONSE_BROKEN && !blocked)) {
+		drop(c);
+	} else if (req) {
+		req->suspended = !blocked;
+		wait_for_client(c, needs_input || blocked ? ringapp_opts.idle : 0);
 	}
-	httpd.route(req);
-	if (req->response && (req->length > DISCARD_KNOWN || req->length == LENGTH_UNKNOWN ||
-			      request_header(req, "Expect")))
-		return send_response(req);
-	ev_timer_init(&req->upload, on_upload, UPLOAD_POLL_S, UPLOAD_POLL_S);
-	ev_timer_start(EV_DEFAULT, &req->upload);
-	return MHD_YES;
 }
 
-static void notify_handler(struct request *req)
+static size_t run(struct wire *w, const char *data, size_t len)
 {
-	if (req->notified || req->response)
+	struct client *c = w->owner;
+	size_t used = 0;
+
+	while (!w->error) {
+		if (!c->request) {
+			used += skip_empty_lines(data + used, len - used);
+			used += take_head(c, data + used, len - used);
+		}
+		if (!c->request)
+			break;
+		c->request->suspended = false;
+		used += intake_body(c->request, data + used, len - used);
+		respond(c);
+		if (!is_finished(c))
+			break;
+		if (!finish(c))
+			return used;
+	}
+	wait_for_more(c, used < len);
+	return used;
+}
+
+/* Reading the request first keeps a reset from destroying the response. */
+static void turn_away(int fd)
+{
+	static double logged;
+	char head[4096];
+
+	if (now() > logged + 1) {
+		logged = now();
+		log_err("rejecting HTTP clients: the limit \"connections\" is reached");
+	}
+	linger_limit(true);
+	recv(fd, head, sizeof(head), 0);
+	send(fd, FULL_RESPONSE, strlen(FULL_RESPONSE), MSG_NOSIGNAL);
+	linger_close(fd);
+}
+
+static void admit(struct acceptor *a, int fd, const struct addr *peer)
+{
+	struct client *c;
+
+	if (httpd.connections >= ringapp_opts.connections) {
+		turn_away(fd);
 		return;
-	req->notified = true;
-	if (req->ops->body)
-		req->ops->body(req);
-}
-
-/* On return, *@len is the number of bytes not consumed. */
-static enum MHD_Result take_body(struct request *req, const char *data, size_t *len)
-{
-	size_t n = req->notified ? 0 : MIN(*len, req->capacity - req->body->len);
-
-	if (!req->response && request_fits(req, req->received + *len)) {
-		g_string_append_len(req->body, data, n);
-		if (n < *len)
-			notify_handler(req);
 	}
-	if (req->response)
-		n = *len;
-	req->received += n;
-	*len -= n;
-	if (*len)
-		request_suspend(req);
-	return req->received - MIN(req->received, req->limit) > DISCARD_MAX ? MHD_NO : MHD_YES;
+	c = g_new(struct client, 1);
+	*c = (struct client){ .wire = wire_new(fd, !a->listener->at->addr.len), .addr = *peer };
+	inet_ntop(peer->any.sa_family, addr_bytes(peer), c->ip, sizeof(c->ip));
+	wire_set_owner(c->wire, run, c, ringapp_opts.headers);
+	c->wire->count = &httpd.connections;
+	httpd.connections++;
+	ev_init(&c->idle, on_idle);
+	wait_for_client(c, ringapp_opts.idle);
 }
 
-static enum MHD_Result advance(struct request *req, const char *method, const char *version,
-			       const char *data, size_t *len)
+void httpd_start(struct listener *l, void (*route)(struct request *req))
 {
-	if (!req->method)
-		return begin(req, method, version);
-	if (*len)
-		return take_body(req, data, len);
-	ev_timer_stop(EV_DEFAULT, &req->upload);
-	req->complete = true;
-	notify_handler(req);
-	if (req->response)
-		return send_response(req);
-	request_suspend(req);
-	return MHD_YES;
-}
-
-static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const char *url,
-				  const char *method, const char *version, const char *data,
-				  size_t *len, void **state)
-{
-	enum MHD_Result result;
-
-	limit_linger(false);
-	result = advance(*state, method, version, data, len);
-	limit_linger(true);
-	return result;
-}
-
-static void run(void)
-{
-	MHD_UNSIGNED_LONG_LONG ms;
-
-	limit_linger(true);
-	MHD_run(httpd.daemon);
-	limit_linger(false);
-	if (MHD_get_timeout(httpd.daemon, &ms))
-		timer_set(&httpd.timer, ms / 1e3);
-}
-
-static void on_io(struct ev_loop *loop, struct ev_io *w, int events)
-{
-	run();
-}
-
-static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
-{
-	run();
-}
-
-int httpd_start(struct listener *l, void (*route)(struct request *req))
-{
-	int fd;
-
-	httpd.listener = l;
+	httpd.acceptor = (struct acceptor){ .listener = l, .admit = admit };
 	httpd.route = route;
-	httpd.daemon = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
-					on_request, NULL,
-					MHD_OPTION_LISTEN_SOCKET, l->fd,
-					MHD_OPTION_NOTIFY_CONNECTION, on_connection, NULL,
-					MHD_OPTION_URI_LOG_CALLBACK, on_target, NULL,
-					MHD_OPTION_NOTIFY_COMPLETED, on_end, NULL,
-					MHD_OPTION_CONNECTION_LIMIT, ringapp_opts.connections,
-					MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-					(size_t)ringapp_opts.headers,
-					MHD_OPTION_CONNECTION_TIMEOUT,
-					(unsigned int)ceil(ringapp_opts.idle),
-					MHD_OPTION_END);
-	if (!httpd.daemon)
-		return log_err("cannot start the HTTP server: %m");
-	fd = MHD_get_daemon_info(httpd.daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
-	ev_io_init(&httpd.io, on_io, fd, EV_READ);
-	/* run once for all connections that were resumed in a loop iteration */
-	ev_set_priority(&httpd.io, EV_MINPRI + 1);
-	ev_init(&httpd.timer, on_timer);
-	ev_io_start(EV_DEFAULT, &httpd.io);
-	return STATUS_OK;
+	acceptor_start(&httpd.acceptor);
 }
 
 void httpd_drain(void)
 {
-	if (!httpd.daemon)
-		return;
 	httpd.draining = true;
-	/* accept the connections in the listen queue, which closing the socket would reset */
-	run();
-	MHD_quiesce_daemon(httpd.daemon);
-	listen_close(httpd.listener);
-	run();
+	if (httpd.acceptor.listener)
+		acceptor_stop(&httpd.acceptor);
 }
 
 bool httpd_is_draining(void)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* HTTP server: libmicrohttpd in the event loop */
+/* HTTP/1.1 server */
 #ifndef RINGAPP_HTTP_HTTPD_H
 #define RINGAPP_HTTP_HTTPD_H
 
@@ -8,9 +8,9 @@
 
 /*
  * Serves the socket from listen_open(). @route is called for each well-formed request, and either
- * responds or installs a handler. Returns an exit status.
+ * responds or installs a handler.
  */
-int httpd_start(struct listener *l, void (*route)(struct request *req));
+void httpd_start(struct listener *l, void (*route)(struct request *req));
 
 /* Stops accepting connections. Existing connections close after their next response. */
 void httpd_drain(void);

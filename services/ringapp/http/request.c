@@ -30,20 +30,11 @@ void request_more(struct request *req)
 	request_wake(req);
 }
 
-void request_suspend(struct request *req)
-{
-	if (!req->suspended)
-		MHD_suspend_connection(req->conn);
-	req->suspended = true;
-}
-
 void request_wake(struct request *req)
 {
-	if (!req->suspended)
-		return;
+	if (req->suspended)
+		wire_wake(req->wire);
 	req->suspended = false;
-	MHD_resume_connection(req->conn);
-	invoke_soon(req->server);
 }
 
 bool request_is(const struct request *req, const char *method)
@@ -53,42 +44,51 @@ bool request_is(const struct request *req, const char *method)
 
 const char *request_header(const struct request *req, const char *name)
 {
-	return MHD_lookup_connection_value(req->conn, MHD_HEADER_KIND, name);
+	return req->head ? message_get(req->head, name) : NULL;
 }
 
-const char *request_param(const struct request *req, const char *name)
+/* An invalid escape stays as it is. */
+static char *decode(const char *text, const char *end)
 {
-	const char *value;
+	char *raw = g_strdelimit(g_strndup(text, end - text), "+", ' ');
+	char *decoded = g_uri_unescape_string(raw, NULL);
 
-	if (!MHD_lookup_connection_value_n(req->conn, MHD_GET_ARGUMENT_KIND, name, strlen(name),
-					   &value, NULL))
-		return NULL;
-	return value ?: "";
+	if (!decoded)
+		return raw;
+	g_free(raw);
+	return decoded;
 }
 
-struct joined {
-	const char *name;
-	char *values;
-};
-
-static enum MHD_Result join(void *arg, enum MHD_ValueKind kind, const char *name, const char *value)
+const char *request_param(struct request *req, const char *name)
 {
-	struct joined *j = arg;
-	char *before = j->values;
+	g_autofree char *key = NULL;
+	const char *at, *end, *mark;
 
-	if (g_ascii_strcasecmp(name, j->name))
-		return MHD_YES;
-	j->values = before ? g_strconcat(before, ", ", value, NULL) : g_strdup(value);
-	g_free(before);
-	return MHD_YES;
+	for (at = req->query; at && *at; at = end + !!*end) {
+		end = strchrnul(at, '&');
+		mark = memchr(at, '=', end - at) ?: end;
+		g_free(key);
+		key = decode(at, mark);
+		if (g_ascii_strcasecmp(key, name))
+			continue;
+		req->params = g_slist_prepend(req->params, decode(mark + (mark < end), end));
+		return req->params->data;
+	}
+	return NULL;
 }
 
 char *request_headers(const struct request *req, const char *name)
 {
-	struct joined j = { .name = name };
+	const struct message_field *f;
+	GString *values = NULL;
 
-	MHD_get_connection_values(req->conn, MHD_HEADER_KIND, join, &j);
-	return j.values;
+	for (f = req->head->fields; f < req->head->fields + req->head->count; f++) {
+		if (!message_field_is(f, name))
+			continue;
+		values = values ? g_string_append(values, ", ") : g_string_new(NULL);
+		g_string_append(values, f->value);
+	}
+	return values ? g_string_free(values, false) : NULL;
 }
 
 bool request_wants_events(const struct request *req)
@@ -99,33 +99,34 @@ bool request_wants_events(const struct request *req)
 
 int request_fd(const struct request *req)
 {
-	return MHD_get_connection_info(req->conn, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-}
-
-bool request_is_abandoned(const struct request *req)
-{
-	char byte;
-	ssize_t n = recv(request_fd(req), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-
-	return !n || (n < 0 && errno != EAGAIN);
+	return wire_fd(req->wire);
 }
 
 void request_add_header(struct request *req, const char *name, const char *value)
 {
-	/* libmicrohttpd rejects an empty value; the client strips the space */
-	if (!MHD_add_response_header(req->response, name, value[0] ? value : " "))
-		log_err("cannot add header %s; sending the response without it", name);
+	head_add_line(req->response, name, value);
 }
 
-static void respond(struct request *req, unsigned int status, const char *type,
-		    struct MHD_Response *response)
+bool request_has_response_header(const struct request *req, const char *name)
 {
-	if (!response)
-		g_error("cannot create the response: out of memory");
-	if (req->response)
-		MHD_destroy_response(req->response);
-	req->response = response;
+	size_t len = strlen(name);
+	const char *line;
+
+	for (line = req->response->str; *line; line = strchr(line, '\n') + 1)
+		if (!g_ascii_strncasecmp(line, name, len) && line[len] == ':')
+			return true;
+	return false;
+}
+
+/* Replaces a response that is not sent yet. */
+static void respond(struct request *req, unsigned int status, const char *type, __s64 length)
+{
+	req->response = g_string_truncate(req->response ?: g_string_sized_new(255), 0);
+	if (req->content)
+		g_string_free(g_steal_pointer(&req->content), true);
+	g_clear_pointer(&req->reason, g_free);
 	req->status = status;
+	req->content_length = length;
 	if (type) {
 		request_add_header(req, "Content-Type", type);
 		request_add_header(req, "X-Content-Type-Options", "nosniff");
@@ -137,33 +138,16 @@ static void respond(struct request *req, unsigned int status, const char *type,
 void request_respond(struct request *req, unsigned int status, const char *type, const void *data,
 		     size_t len)
 {
-	respond(req, status, type,
-		MHD_create_response_from_buffer(len, (void *)data, MHD_RESPMEM_MUST_COPY));
+	respond(req, status, type, len);
+	req->content = g_string_new_len(data, len);
 }
 
-static ssize_t read_body(void *arg, uint64_t pos, char *buf, size_t size)
+void request_stream(struct request *req, unsigned int status, const char *type, __s64 length)
 {
-	struct request *req = arg;
-	ssize_t n = req->ops->read(req, buf, size);
-
-	if (!n)
-		request_suspend(req);
-	return n;
-}
-
-void request_stream(struct request *req, unsigned int status, const char *type, __s64 length,
-		    size_t block)
-{
-	respond(req, status, type,
-		MHD_create_response_from_callback(length < 0 ? MHD_SIZE_UNKNOWN : (__u64)length,
-						  block, read_body, req, NULL));
-	if (length >= 0)
-		return;
+	respond(req, status, type, length);
 	/* otherwise nginx buffers a slow stream */
-	request_add_header(req, "X-Accel-Buffering", "no");
-	/* otherwise libmicrohttpd 0.9.75 sends a final chunk where no body is allowed */
-	if (request_is(req, "HEAD") || status == HTTP_NOT_MODIFIED)
-		MHD_set_response_options(req->response, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
+	if (length < 0 && status != HTTP_SWITCHING_PROTOCOLS)
+		request_add_header(req, "X-Accel-Buffering", "no");
 }
 
 static void respond_line(struct request *req, unsigned int status, const char *type,
@@ -181,15 +165,41 @@ void request_json(struct request *req, unsigned int status, struct json_object *
 	json_object_put(object);
 }
 
+/* The query is left out, because it may have secrets. */
+void request_log_failure(const struct request *req, const char *text)
+{
+	g_autofree char *line = NULL;
+
+	line = g_strdup_printf("%s %.32s %.100s%.200s: %s", req->client_ip, req->method,
+			       req->host ?: "", req->path, text);
+	log_err("%s", make_printable(line));
+}
+
+static bool is_failure(unsigned int status)
+{
+	return status != HTTP_NOT_FOUND && status != HTTP_CONFLICT &&
+	       status != HTTP_PRECONDITION_FAILED && status >= HTTP_BAD_REQUEST;
+}
+
+void request_reject_vaguely(struct request *req, unsigned int status, const char *summary,
+			    const char *detail)
+{
+	g_autofree char *line = g_strdup_printf("%u %s", status, detail);
+
+	respond_line(req, status, TYPE_TEXT, summary);
+	if (is_failure(status))
+		request_log_failure(req, line);
+}
+
 void request_reject(struct request *req, unsigned int status, const char *fmt, ...)
 {
 	g_autofree char *text = NULL;
 	va_list args;
 
 	va_start(args, fmt);
-	text = g_strdup_vprintf(fmt, args);
+	text = make_printable(g_strdup_vprintf(fmt, args));
 	va_end(args);
-	respond_line(req, status, TYPE_TEXT, make_printable(text));
+	request_reject_vaguely(req, status, text, text);
 }
 
 static unsigned int status_of(int err)

@@ -9,12 +9,11 @@
 #include "sse.h"
 
 #define COMMENT_S	15	/* keep-alive: reverse proxies time out after 30 s or more */
-#define BLOCK		2048	/* bytes of send buffer per stream */
 #define RETRY_MIN_MS	250	/* jitter, so that a gateway's pages do not all reconnect at once */
 #define RETRY_MAX_MS	1500
 
 static GQueue all;
-static struct ev_timer comment;	/* shared: each resume scans all suspended connections */
+static struct ev_timer comment;
 static struct ev_timer recheck;
 
 bool sse_is_text(const char *data, size_t len)
@@ -112,7 +111,6 @@ static void end(struct request *req)
 {
 	struct sse *s = req->state;
 
-	ev_io_stop(EV_DEFAULT, &s->disconnect);
 	g_queue_unlink(&all, &s->link);
 	if (!all.length) {
 		ev_timer_stop(EV_DEFAULT, &comment);
@@ -125,11 +123,9 @@ static void end(struct request *req)
 	s->ops->closed(s);
 }
 
-/* libmicrohttpd does not watch suspended connections. Here, readable means disconnected. */
-static void on_disconnect(struct ev_loop *loop, struct ev_io *w, int events)
+static void on_hangup(struct request *req)
 {
-	ev_io_stop(loop, w);
-	sse_end(container_of(w, struct sse, disconnect), "the client closed the connection");
+	sse_end(req->state, "the client closed the connection");
 }
 
 static void on_comment(struct ev_loop *loop, struct ev_timer *w, int events)
@@ -162,7 +158,9 @@ static void start_timers(void)
 
 bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
 {
-	static const struct request_ops request_ops = { .read = read_events, .end = end };
+	static const struct request_ops request_ops = {
+		.read = read_events, .hangup = on_hangup, .end = end,
+	};
 
 	if (!request_set_handler(req, &request_ops, 0, 0))
 		return false;
@@ -172,12 +170,10 @@ bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
 	s->link.data = s;
 	g_queue_push_tail_link(&all, &s->link);
 	counters_all.streams++;
-	ev_io_init(&s->disconnect, on_disconnect, request_fd(req), EV_READ);
-	ev_io_start(EV_DEFAULT, &s->disconnect);
 	if (all.length == 1)
 		start_timers();
-	request_stream(req, HTTP_OK, TYPE_EVENTS, LENGTH_UNKNOWN, BLOCK);
-	request_add_header(req, "Connection", "close");
+	request_stream(req, HTTP_OK, TYPE_EVENTS, LENGTH_UNKNOWN);
+	req->closes = true;
 	/* No blank line: some browsers would treat it as an event that clears the last event ID. */
 	g_string_append_printf(sse_queue(s), ": dmring\nretry: %d\n",
 			       g_random_int_range(RETRY_MIN_MS, RETRY_MAX_MS));

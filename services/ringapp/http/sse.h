@@ -25,7 +25,6 @@ struct sse {
 	size_t sent;		/* bytes of @text already sent */
 	GString *queued;	/* sent before further events from @ops; or NULL */
 	bool closing;		/* close the stream after @queued */
-	struct ev_io disconnect;
 };
 
 /* @s must be zeroed. Returns false if @req was rejected. */

@@ -191,7 +191,7 @@ static void closed(struct sse *sse)
 }
 
 /* The header takes precedence, because a browser reconnects with the original URL. */
-static void begin(struct stream *s, const struct request *req)
+static void begin(struct stream *s, struct request *req)
 {
 	const char *last = request_header(req, "Last-Event-ID") ?: request_param(req, "after");
 

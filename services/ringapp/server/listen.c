@@ -9,6 +9,7 @@
 #include "base/monitor.h"
 #include "claim.h"
 #include "listen.h"
+#include "wire.h"
 
 #define TYPE	(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)
 
@@ -46,14 +47,15 @@ static int bind_path(int fd, const char *path)
 /* An ephemeral port is not shared: with SO_REUSEPORT the kernel could pick one that is in use. */
 static bool is_shared(const struct listener *l)
 {
-	return l->at->addr.len && addr_port(&l->at->addr);
+	return l->at->addr.len && addr_port(&l->at->addr) && !l->exclusive;
 }
 
 static int bind_port(const struct listener *l)
 {
-	int shared = is_shared(l);
+	int shared = is_shared(l), fixed = !!addr_port(&l->at->addr);
 
-	return setsockopt(l->fd, SOL_SOCKET, SO_REUSEADDR, &shared, sizeof(shared)) ||
+	return wire_tune(l->fd) ||
+	       setsockopt(l->fd, SOL_SOCKET, SO_REUSEADDR, &fixed, sizeof(fixed)) ||
 	       setsockopt(l->fd, SOL_SOCKET, SO_REUSEPORT, &shared, sizeof(shared)) ||
 	       bind(l->fd, &l->at->addr.any, l->at->addr.len);
 }

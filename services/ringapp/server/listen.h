@@ -5,9 +5,10 @@
 
 #include "base/options.h"
 
-/* Set @at, and zero the rest. */
+/* Set @at and @exclusive, and zero the rest. */
 struct listener {
 	const struct endpoint *at;
+	bool exclusive;		/* other gateways of the ring may not share the port */
 	int fd;
 	struct ev_io claim;
 };

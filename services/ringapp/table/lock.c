@@ -164,7 +164,7 @@ static struct request *take_request(struct waiter *w)
 	return g_steal_pointer(&w->req);
 }
 
-/* Unlike request_is_abandoned(), this also sees a close behind a pipelined request. */
+/* This also sees a close that the loop has not read yet. */
 static void check_client(struct waiter *w)
 {
 	if (w->req && poll(&(struct pollfd){ request_fd(w->req), POLLRDHUP, 0 }, 1, 0) > 0)

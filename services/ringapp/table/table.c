@@ -83,7 +83,7 @@ static void dispatch(struct request *req, const char *ring, const struct query *
 		route->open(req, r, q);
 }
 
-bool table_is_requested(const struct request *req)
+bool table_is_requested(struct request *req)
 {
 	return query_is_for_table(req->query);
 }

@@ -5,7 +5,7 @@
 
 #include "http/request.h"
 
-bool table_is_requested(const struct request *req);
+bool table_is_requested(struct request *req);
 void table_serve(struct request *req, const char *ring);
 
 #endif /* RINGAPP_TABLE_TABLE_H */

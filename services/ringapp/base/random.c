@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Random IDs */
+#include <stdlib.h>
+
+#include "random.h"
+
+#define POOL	64	/* each refill is a system call, and each request needs an ID */
+
+__u64 random_id(void)
+{
+	static __u64 pool[POOL];
+	static unsigned int left;
+
+	if (!left) {
+		arc4random_buf(pool, sizeof(pool));
+		left = POOL;
+	}
+	return pool[--left] ?: 1;
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Trunks: ordered, flow-controlled channels for frames between a gateway and a sidecar */
+#ifndef RINGAPP_RELAY_TRUNK_H
+#define RINGAPP_RELAY_TRUNK_H
+
+#include "common/ev/member.h"
+#include "common/util/backoff.h"
+#include "base/part.h"
+
+#define FRAME_VALUE_MAX	0xffffff
+
+enum frame_type {
+	FRAME_ATTACH = 1,
+	FRAME_DATA,		/* its value is the length of the data that follows */
+	FRAME_CREDIT,
+	FRAME_END,
+	FRAME_RESET,
+};
+
+struct frame {
+	__u64 relay;
+	enum frame_type type;
+	__u32 value;
+	const char *data;
+};
+
+struct trunk;
+
+/**
+ * struct trunk_ops - the user of trunks
+ * @frame: returns false if the frame violates the protocol, which ends the trunk
+ * @room: trunk_is_full() is false again
+ * @failed: the trunk is about to be freed
+ */
+struct trunk_ops {
+	bool (*frame)(struct trunk *t, const struct frame *f);
+	void (*room)(struct trunk *t);
+	void (*failed)(struct trunk *t, const char *reason);
+};
+
+/**
+ * struct hub - a member's own name, and its trunks. Set the first three fields; zero the rest.
+ * @member: it passes its records to hub_take(), and its loss to hub_reset()
+ * @ops: for all trunks
+ * @attach: of a sidecar: the gateway attaches to the exchange @id. NULL in a gateway
+ * @id: of the name; 0 while it is not offered
+ * @trunks: by key
+ * @unused: withdraws the name
+ */
+struct hub {
+	struct member *member;
+	const struct trunk_ops *ops;
+	bool (*attach)(struct trunk *t, __u64 id);
+	__u64 id;
+	GHashTable *trunks;
+	struct ev_timer unused;
+};
+
+struct trunk {
+	struct hub *hub;
+	__u64 key;		/* a secret of both ends, and the cookie of each one's call */
+	__u64 peer;		/* the ID of the other hub */
+	__u64 cap;		/* of the peer's call; 0 until it arrives */
+	double opened;
+	struct backoff backoff;
+	struct ev_timer retry;	/* of our call, or of sending */
+	struct ev_timer check;	/* ends a trunk that is silent, or that has no users */
+	unsigned int silent_checks;
+	bool owes_heartbeat;
+	struct ev_idle flush;	/* never started: see invoke_soon() */
+	bool calling;		/* our call is in flight */
+
+	GQueue parts;		/* of GString; not yet sent */
+	size_t queued;		/* bytes of @parts */
+	size_t in_flight;	/* cost of the parts that the peer has not acknowledged */
+	size_t received;	/* the same for our side */
+
+	GTree *relays;		/* these two are for @ops */
+	GQueue blocked;
+	double used;		/* when the last relay ended */
+};
+
+/* Offers the hub's name for a while, and as long as it has trunks. Returns 0 or -errno. */
+int hub_offer(struct hub *h);
+
+/* Returns true if the record belongs to a trunk. Pass requests only if they are for the name. */
+bool hub_take(struct hub *h, const struct dmring_msg *msg);
+
+/* Ends all trunks. Call it also after the member was detached. */
+void hub_reset(struct hub *h, const char *reason);
+
+/* Does a trunk have unsent frames? */
+bool hub_is_sending(const struct hub *h);
+
+/* A gateway's trunk to the hub @peer. Call hub_offer() first. A failure is reported later. */
+struct trunk *trunk_get(struct hub *h, __u64 peer);
+
+/* Queues the frame. It is sent before the loop sleeps, if the peer keeps up. */
+void trunk_send(struct trunk *t, struct frame f);
+
+/* Should senders of data wait? */
+bool trunk_is_full(const struct trunk *t);
+
+#endif /* RINGAPP_RELAY_TRUNK_H */

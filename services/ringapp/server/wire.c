@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* A connected socket in the event loop */
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include "common/util/linger.h"
+#include "tls.h"
+#include "wire.h"
+
+#define KEEPALIVE_S	300	/* as in Redis; it finds the idle peers whose host has died */
+
+int wire_tune(int fd)
+{
+	const int on = 1, idle = KEEPALIVE_S;
+
+	return setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) ?:
+	       setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle)) ?:
+	       setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+}
+
+/* On a Unix socket, reading or closing can wait for a socket that the peer has attached. */
+static void limit_linger(const struct wire *w, bool on)
+{
+	if (w->is_unix)
+		linger_limit(on);
+}
+
+static void free_buffer(GString **buffer)
+{
+	if (*buffer)
+		g_string_free(g_steal_pointer(buffer), true);
+}
+
+static void release(struct wire *w)
+{
+	free_buffer(&w->in);
+	free_buffer(&w->out);
+	g_free(w);
+}
+
+void wire_close(struct wire *w)
+{
+	ev_io_stop(EV_DEFAULT, &w->readable);
+	ev_io_stop(EV_DEFAULT, &w->writable);
+	if (w->tls)
+		tls_free(w->tls);
+	limit_linger(w, true);
+	close(wire_fd(w));
+	limit_linger(w, false);
+	if (w->count)
+		--*w->count;
+	w->closed = true;
+	if (!w->running)
+		release(w);
+}
+
+/* If the option fails, the socket is already dead. */
+void wire_reset(struct wire *w)
+{
+	const struct linger abort = { .l_onoff = 1 };
+
+	setsockopt(wire_fd(w), SOL_SOCKET, SO_LINGER, &abort, sizeof(abort));
+	wire_close(w);
+}
+
+static void keep_rest(struct wire *w, const char *data, size_t len, size_t used)
+{
+	if (used == len)
+		free_buffer(&w->in);
+	else if (w->in)
+		g_string_erase(w->in, 0, used);
+	else
+		w->in = g_string_new_len(data + used, len - used);
+}
+
+/* ev_io_stop() would cancel a wire_wake(). */
+static void watch_input(struct wire *w)
+{
+	bool woken = ev_is_pending(&w->readable);
+
+	if (!w->eof && (!w->in || w->in->len < w->limit)) {
+		ev_io_start(EV_DEFAULT, &w->readable);
+		return;
+	}
+	ev_io_stop(EV_DEFAULT, &w->readable);
+	if (woken)
+		wire_wake(w);
+}
+
+/* New input is copied only if some is left over. */
+static void deliver(struct wire *w, const char *data, size_t len)
+{
+	size_t used;
+
+	if (w->in) {
+		data = g_string_append_len(w->in, data, len)->str;
+		len = w->in->len;
+	}
+	w->running = true;
+	used = w->run(w, data, len);
+	w->running = false;
+	if (w->closed) {
+		release(w);
+		return;
+	}
+	keep_rest(w, data, len, used);
+	watch_input(w);
+}
+
+static size_t receive(struct wire *w, char *block)
+{
+	ssize_t n;
+	int err;
+
+	limit_linger(w, true);
+	n = w->tls ? tls_recv(w->tls, block, WIRE_BLOCK) : recv(wire_fd(w), block, WIRE_BLOCK, 0);
+	err = n < 0 ? errno : 0;
+	limit_linger(w, false);
+	if (n <= 0 && err != EAGAIN && err != EINTR) {
+		w->eof = true;
+		w->error = w->error ?: err;
+	}
+	return MAX(n, 0);
+}
+
+static void on_readable(struct ev_loop *loop, struct ev_io *io, int events)
+{
+	struct wire *w = container_of(io, struct wire, readable);
+	static char block[WIRE_BLOCK];
+
+	deliver(w, block, events & EV_READ ? receive(w, block) : 0);
+}
+
+void wire_fail(struct wire *w, int error)
+{
+	w->error = error;
+	wire_wake(w);
+}
+
+/* Returns the number of bytes that are sent or, after an error, discarded. */
+static size_t transmit(struct wire *w, const char *data, size_t len)
+{
+	size_t done = 0;
+	ssize_t n;
+
+	while (done < len && !w->error) {
+		n = w->tls ? tls_send(w->tls, data + done, len - done) :
+			     send(wire_fd(w), data, len, MSG_NOSIGNAL);
+		done += MAX(n, 0);
+		if (n < 0 && errno != EAGAIN)
+			wire_fail(w, errno);
+		else if (n < 0 || !w->tls)
+			return done;
+	}
+	return len;
+}
+
+static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
+{
+	struct wire *w = container_of(io, struct wire, writable);
+
+	if (w->out)
+		w->sent += transmit(w, w->out->str + w->sent, wire_unsent(w));
+	if (!wire_unsent(w)) {
+		ev_io_stop(loop, io);
+		free_buffer(&w->out);
+		w->sent = 0;
+	} else if (w->sent > wire_unsent(w)) {
+		g_string_erase(w->out, 0, w->sent);
+		w->sent = 0;
+	}
+	wire_run(w);
+}
+
+void wire_write(struct wire *w, const char *data, size_t len)
+{
+	size_t done = w->out ? 0 : transmit(w, data, len);
+
+	if (done == len)
+		return;
+	w->out = g_string_append_len(w->out ?: g_string_sized_new(len), data + done, len - done);
+	ev_io_start(EV_DEFAULT, &w->writable);
+}
+
+/* If this fails, the connection was reset, and the next read reports that. */
+void wire_shutdown(struct wire *w)
+{
+	if (w->tls && !w->error)
+		tls_shutdown(w->tls);
+	shutdown(wire_fd(w), SHUT_WR);
+}
+
+void wire_run(struct wire *w)
+{
+	deliver(w, "", 0);
+}
+
+void wire_wake(struct wire *w)
+{
+	invoke_soon(&w->readable);
+}
+
+void wire_yield(struct wire *w)
+{
+	ev_io_start(EV_DEFAULT, &w->writable);
+}
+
+size_t wire_hold(struct wire *w, const char *data, size_t len)
+{
+	return 0;
+}
+
+void wire_set_owner(struct wire *w, wire_fn *run, void *owner, size_t limit)
+{
+	w->run = run;
+	w->owner = owner;
+	w->limit = limit;
+}
+
+struct wire *wire_new(int fd, bool is_unix)
+{
+	struct wire *w = g_new0(struct wire, 1);
+
+	w->is_unix = is_unix;
+	wire_set_owner(w, wire_hold, NULL, 1);
+	ev_io_init(&w->readable, on_readable, fd, EV_READ);
+	ev_io_init(&w->writable, on_writable, fd, EV_WRITE);
+	ev_io_start(EV_DEFAULT, &w->readable);
+	return w;
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A connected socket in the event loop. It has buffers only while data waits. */
+#ifndef RINGAPP_SERVER_WIRE_H
+#define RINGAPP_SERVER_WIRE_H
+
+#include "common/ev/base.h"
+
+#define WIRE_BLOCK	61424	/* bytes to read at once; with its headers, a block fills a reply */
+
+struct ssl_st;
+struct wire;
+
+/*
+ * Called after each event: input, the end of the input, an error, progress of waiting output, and
+ * wire_wake(). @data is all unconsumed input. Returns how many bytes of it are now consumed.
+ * Of the functions below, only wire_run() calls it.
+ */
+typedef size_t wire_fn(struct wire *w, const char *data, size_t len);
+
+struct wire {
+	wire_fn *run;		/* this and the next three are for the owner to set */
+	void *owner;
+	size_t limit;		/* reading pauses while this much input is unconsumed */
+	unsigned int *count;	/* decremented when the socket is closed; or NULL */
+	struct ssl_st *tls;	/* or NULL */
+	bool is_unix;
+	bool eof;		/* no more input will arrive */
+	bool running;
+	bool closed;		/* while @running */
+	int error;		/* errno of a failed read or write; output is then discarded */
+	struct ev_io readable;
+	struct ev_io writable;	/* active while the socket is full */
+	GString *in;		/* NULL if empty, like @out */
+	GString *out;
+	size_t sent;		/* bytes of @out */
+};
+
+/* Sets the options of a TCP socket. Accepted sockets inherit them. Returns 0, or -1 and errno. */
+int wire_tune(int fd);
+
+/* Takes ownership of the non-blocking socket @fd. Its first owner is wire_hold(). */
+struct wire *wire_new(int fd, bool is_unix);
+void wire_set_owner(struct wire *w, wire_fn *run, void *owner, size_t limit);
+
+/* Both free @w, discard unsent output, and may be called from w->run. wire_reset() sends RST. */
+void wire_close(struct wire *w);
+void wire_reset(struct wire *w);
+
+/* Sends at once, and buffers what the socket does not take. */
+void wire_write(struct wire *w, const char *data, size_t len);
+
+/* Treats the connection as broken: w->run follows, with @error set. */
+void wire_fail(struct wire *w, int error);
+
+/* Half-closes the connection. No output may be waiting. */
+void wire_shutdown(struct wire *w);
+
+/* Makes w->run run at once, in this iteration of the loop, or in the next one. */
+void wire_run(struct wire *w);
+void wire_wake(struct wire *w);
+void wire_yield(struct wire *w);
+
+/* A wire_fn that leaves all input to the next owner */
+size_t wire_hold(struct wire *w, const char *data, size_t len);
+
+static inline size_t wire_unsent(const struct wire *w)
+{
+	return w->out ? w->out->len - w->sent : 0;
+}
+
+static inline int wire_fd(const struct wire *w)
+{
+	return w->readable.fd;
+}
+
+#endif /* RINGAPP_SERVER_WIRE_H */
