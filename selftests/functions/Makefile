@@ -7,7 +7,8 @@ override CFLAGS += -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -pthread
 
 all: logic worker
 
-logic: logic.c addresses.c format.c mock.c relocate.c addresses.h format.h mock.h relocate.h \
+logic: logic.c addresses.c format.c mock.c offers.c relocate.c \
+	addresses.h format.h mock.h offers.h relocate.h \
 	$(TOP)/services/functions/libfunctions.a $(TOP)/common/libdmcommon-ev.a \
 	$(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 	$(CC) $(CFLAGS) -I$(TOP) -I$(TOP)/services/functions -I$(TOP)/ulib/include \

@@ -72,27 +72,18 @@ static void conflicts(void)
 	mock_write_file("a.conf", NULL);
 }
 
-static __u64 format_after_pass(void)
-{
-	struct batch *b = mock_begin();
-
-	batch_update_format(b);
-	mock_commit(b);
-	return model_entry(&mock.model, KEY_FORMAT)->format.version;
-}
-
 /* Agents of 488c9bd exit if the format is not 1. They must never see an address. */
 static void format_follows_addresses(void)
 {
 	struct batch stale;
 
 	mock_reset(1);
-	assert_equal(format_after_pass(), 1);
+	assert_equal(mock_update_format(), 1);
 	mock_define("a address 192.0.2.9/24 -- x");
 	assert_equal(model_entry(&mock.model, KEY_FORMAT)->format.version, 2);
 	mock_settle();
 	mock_define("a -- x");
-	assert_equal(format_after_pass(), 2);
+	assert_equal(mock_update_format(), 2);
 	mock_settle();
 
 	stale = *mock_begin();
@@ -101,7 +92,7 @@ static void format_follows_addresses(void)
 	assert_equal(dmring_table_commit(stale.txn, -1), -EAGAIN);
 	mock_define("b -- x");
 	mock_settle();
-	assert_equal(format_after_pass(), 1);
+	assert_equal(mock_update_format(), 1);
 }
 
 static void no_rollback_for_several_instances(void)

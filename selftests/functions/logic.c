@@ -8,6 +8,7 @@
 #include "addresses.h"
 #include "format.h"
 #include "mock.h"
+#include "offers.h"
 #include "relocate.h"
 
 #define load(node)	count_entries(KEY_INSTANCE, node)
@@ -419,6 +420,7 @@ int main(int argc, char **argv)
 	g_test_add_func("/verbs-are-reserved", verbs_are_reserved);
 	addresses_add_tests();
 	format_add_tests();
+	offers_add_tests();
 	relocate_add_tests();
 	return g_test_run() || remove(mock.dir);
 }

@@ -91,6 +91,15 @@ void mock_define(const char *fmt, ...)
 	mock_commit(b);
 }
 
+__u64 mock_update_format(void)
+{
+	struct batch *b = mock_begin();
+
+	batch_update_format(b);
+	mock_commit(b);
+	return model_entry(&mock.model, KEY_FORMAT)->format.version;
+}
+
 const char *mock_write_file(const char *name, const char *text)
 {
 	g_autofree char *path = g_build_filename(mock.dir, name, NULL);

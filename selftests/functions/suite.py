@@ -47,10 +47,11 @@ def test_start_and_usage_errors():
 
 def test_help_and_completion():
     has(sh("ringctl run help"), "ringctl run NAME wait [FUNCTION] [timeout SEC]\n",
-        "[cpu PERCENT]", "[env NAME=VALUE]...", " -- COMMAND...\n")
+        "[cpu PERCENT]", "[sticky]", "[any-origin]", "[env NAME=VALUE]...", " -- COMMAND...\n")
     has(sh("ringctl logs help"), "ringctl logs NAME FUNCTION [lines N] [follow]\n")
     has(sh("ringctl --complete run fleet ''"), "show\n", "rebalance\n")
     has(sh("ringctl --complete run fleet shop count 2 ''"), "hosts\n", "grace\n")
+    has(sh("ringctl --complete run fleet shop sticky ''"), "any-origin\n", "hosts\n")
 
 
 def test_control_links_are_for_root():
@@ -81,6 +82,25 @@ def test_rolling_update_under_load():
     assert "ANSWER" not in str(shown)
     gateway.terminate()
     remove("shop")
+
+
+def test_options_of_offers():
+    """The worker speaks HTTP, which a forwarded port passes on like any other protocol."""
+    at = f"{QUICK} env ANSWER=yes at %s://127.0.0.1:{{port}} {WORKER}"
+    gateway = one.start("ringapp listen 10.9.0.1:7781 fleet open", "offers")
+    forward = one.start("ringapp fleet open forward 10.9.0.1:6432 to db", "offers")
+    one.run("db hosts 2 " + at % "tcp")
+    one.run("basket hosts 3 sticky any-origin " + at % "http")
+    one.wait()
+    one.wait_for_log("is at http://10.9.0.1:7781", "offers")
+    one.wait_for_log("is at tcp", "offers")
+    equal(rig.Client("10.9.0.1", 6432).get("/"), b"yes")
+    response = rig.Client("10.9.0.1", 7781).ask("POST", "/fleet/basket/", text="yes",
+                                                headers={"Origin": "http://elsewhere.test"})
+    has(response.getheader("Set-Cookie", ""), "basket=")
+    gateway.terminate()
+    forward.terminate()
+    remove("db", "basket")
 
 
 def test_environment_limits_and_logs():

@@ -67,6 +67,10 @@ char **command_argv(const struct launch *l)
 	add_option(to, l, "offer", *r->at ? l->function : "");
 	add_option(to, l, "at", r->at);
 	add_option(to, l, "health", r->health);
+	if (r->sticky)
+		add(to, "sticky");
+	if (r->any_origin)
+		add(to, "any-origin");
 	add_option(to, l, "table", r->table);
 	add(to, "grace");
 	add(to, "%g", r->grace / 1e3);

@@ -44,7 +44,8 @@ static int run_show(struct args *w)
 
 static int write_definition(struct session *s, struct batch *b, void *definition)
 {
-	g_autofree char *error = addresses_check(b->model, definition, NULL);
+	g_autofree char *error = definition_check_agents(definition, b->model) ?:
+				 addresses_check(b->model, definition, NULL);
 	const struct definition *d = definition;
 
 	if (error)

@@ -51,9 +51,7 @@ static char *check_hosts(const struct model *m, const struct definition *d)
 
 	while ((e = model_next(m, KEY_HOST, e))) {
 		if (e->host.format < FORMAT_ADDRESSES)
-			return g_strdup_printf("the agent of host %u (%s) is too old; %s",
-					       model_host_node(e), e->host.name,
-					       "upgrade dmring there, and restart ringd-functions");
+			return g_strdup_printf(AGENT_TOO_OLD, model_host_node(e), e->host.name);
 		if (contains(e->host.addresses, d->address.host))
 			return g_strdup_printf("it is configured on host %u (%s); %s",
 					       model_host_node(e), e->host.name,

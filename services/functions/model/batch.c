@@ -102,8 +102,12 @@ static void write_format(struct batch *b, __u64 version)
 /* The dependencies here and below make one of two concurrent calls fail. */
 void batch_require_format(struct batch *b, __u64 version)
 {
+	const struct entry *old = model_entry(b->model, KEY_FORMAT);
+
 	batch_depend(b, KEY_FORMAT);
-	write_format(b, version);
+	b->format = MAX(b->format, version);
+	if (!old || old->format.version < b->format)
+		write_format(b, b->format);
 }
 
 void batch_update_format(struct batch *b)
@@ -112,8 +116,7 @@ void batch_update_format(struct batch *b)
 	__u64 version = FORMAT_BASE;
 
 	while ((e = model_next(b->model, KEY_REVISION, e)))
-		if (*e->revision.address)
-			version = FORMAT_ADDRESSES;
+		version = MAX(version, revision_format(&e->revision));
 	if (old && old->format.version > version)
 		batch_depend(b, KEY_REVISION);
 	write_format(b, version);

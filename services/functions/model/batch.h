@@ -15,11 +15,13 @@
  * @model: the snapshot that the writes are based on; at least as new as @txn
  * @txn: the caller of batch_begin() must commit or abort it
  * @bytes: size of the writes so far; 0 if the batch is empty
+ * @format: the highest version that batch_require_format() was given
  */
 struct batch {
 	struct model *model;
 	struct dmring_txn *txn;
 	size_t bytes;
+	__u64 format;
 };
 
 /* Also updates the model. Returns 0 or an error of dmring_table_begin(). */
@@ -38,7 +40,7 @@ __printf(3, 4) void batch_swap(struct batch *b, struct json_object *value, const
 /* batch_swap() for the entry of the function @name */
 void batch_swap_function(struct batch *b, const char *name, const struct function_spec *spec);
 
-/* Sets the table's format to @version, which the following writes need. */
+/* Raises the table's format to at least @version, which the following writes need. */
 void batch_require_format(struct batch *b, __u64 version);
 
 /* Sets the table's format to the lowest version that its contents allow. */

@@ -200,9 +200,13 @@ char *conf_dir_check(const struct conf_dir *conf, const struct model *m)
 
 	if (conf->error)
 		return g_strconcat(conf->location, " has an error; see that host's journal", NULL);
-	for (; node && !error; node = g_tree_node_next(node))
-		if (has_changed(g_tree_node_value(node), m))
-			error = addresses_check(m, g_tree_node_value(node), conf->definitions);
+	for (; node && !error; node = g_tree_node_next(node)) {
+		const struct definition *d = g_tree_node_value(node);
+
+		if (has_changed(d, m))
+			error = definition_check_agents(d, m) ?:
+				addresses_check(m, d, conf->definitions);
+	}
 	return error;
 }
 

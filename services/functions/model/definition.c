@@ -7,6 +7,7 @@
 #define NAME_CHARS	G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "_"
 #define TEXT_MAX	1024		/* bytes */
 #define DURATION_MAX_MS	86400000
+#define URL_PATTERN	"^((https?://|unix:).|tcp://[^/?#@]+:([0-9]+|\\{port\\})/?$)"
 
 /* The verbs of "ringctl run", which cannot be function names */
 static const char *const reserved_names[] = {
@@ -117,6 +118,7 @@ static int parse_command(struct args *w, const struct arg_spec *opt, void *to)
 }
 
 static const struct arg_spec parsers[] = {
+	[SYNTAX_FLAG] = { .take = args_set_true },
 	[SYNTAX_TEXT] = { .take = parse_text },
 	[SYNTAX_PATH] = { .take = parse_path },
 	[SYNTAX_NUMBER] = { .take = parse_number },
@@ -180,6 +182,29 @@ static int parse_name(struct args *w, struct definition *d)
 	return STATUS_OK;
 }
 
+/* ringapp would reject the same, but only when an instance starts. */
+static int validate_offer(const struct args *w, const struct definition *d)
+{
+	const struct revision *r = &d->revision;
+	const char *http_option = r->sticky ? "sticky" : r->any_origin ? "any-origin" :
+				  *r->health ? "health" : NULL;
+	size_t longest = r->sticky ? SERVICE_STICKY_MAX : r->any_origin ? SERVICE_ANY_ORIGIN_MAX :
+			 SERVICE_HTTP_MAX;
+
+	if (*r->at && !g_regex_match_simple(URL_PATTERN, r->at, G_REGEX_CASELESS, 0))
+		return args_error(w, "\"at\" needs a URL, such as %s",
+				  "http://127.0.0.1:8000 or tcp://127.0.0.1:5432");
+	if (http_option && !*r->at)
+		return args_error(w, "\"%s\" requires \"at URL\"", http_option);
+	if (http_option && revision_is_tcp(r))
+		return args_error(w, "\"%s\" requires HTTP; remove it, or use \"at http://\"",
+				  http_option);
+	if (strlen(d->name) > longest)
+		return args_error(w, "function name \"%s\" is too long: \"%s\" allows %zu bytes",
+				  d->name, http_option, longest);
+	return STATUS_OK;
+}
+
 static int validate(const struct args *w, const struct definition *d)
 {
 	const struct revision *r = &d->revision;
@@ -191,14 +216,10 @@ static int validate(const struct args *w, const struct definition *d)
 		return args_error(w, "\"count\" must be at most %d", COUNT_MAX);
 	if (*r->address && d->function.count != 1)
 		return args_error(w, "\"address\" requires \"count 1\": only one host can have it");
-	if (*r->at && !g_regex_match_simple("^(https?://|unix:).", r->at, G_REGEX_CASELESS, 0))
-		return args_error(w, "\"at\" needs a URL, such as http://127.0.0.1:8000");
-	if (*r->health && !*r->at)
-		return args_error(w, "\"health\" requires \"at URL\"");
 	if (strlen(json_text(r->json)) > REVISION_MAX)
 		return args_error(w, "function \"%s\": command and environment exceed %d bytes",
 				  d->name, REVISION_MAX);
-	return STATUS_OK;
+	return validate_offer(w, d);
 }
 
 /* The parsers leave pointers into the arguments; refreshing the records copies the strings. */
@@ -241,6 +262,18 @@ void definition_free(void *definition)
 	g_free(d);
 }
 
+char *definition_check_agents(const struct definition *d, const struct model *m)
+{
+	const char *option = revision_offer_option(&d->revision);
+	const struct entry *e = NULL;
+
+	while (option && (e = model_next(m, KEY_HOST, e)))
+		if (e->host.format < FORMAT_OFFERS)
+			return g_strdup_printf("function \"%s\" cannot have \"%s\": " AGENT_TOO_OLD,
+					       d->name, option, model_host_node(e), e->host.name);
+	return NULL;
+}
+
 /* Repeating a definition after "restart" must not start another rolling update. */
 static bool equal_but_for_generation(const struct revision *stored, const struct revision *new)
 {
@@ -272,8 +305,8 @@ void definition_store(const struct definition *d, struct batch *b)
 	const struct function_spec *old = model_function(b->model, d->name);
 	struct function_spec spec = d->function;
 
-	if (*d->revision.address)
-		batch_require_format(b, FORMAT_ADDRESSES);
+	if (revision_format(&d->revision) > FORMAT_BASE)
+		batch_require_format(b, revision_format(&d->revision));
 	if (old && equal_but_for_generation(model_revision(b->model, d->name, old->revision),
 					    &d->revision))
 		spec.revision = old->revision;

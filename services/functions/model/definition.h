@@ -24,6 +24,13 @@ const struct arg_spec *definition_options(void);
 struct definition *definition_parse(struct args *w);
 void definition_free(void *definition);
 
+/* The format of a message, with a node ID and a host name */
+#define AGENT_TOO_OLD \
+	"the agent of host %u (%s) is too old; upgrade dmring there, and restart ringd-functions"
+
+/* Returns NULL if all agents support the options of the offer, or else a message to be freed. */
+char *definition_check_agents(const struct definition *d, const struct model *m);
+
 /* Creates or replaces the function. A stopped function starts again. */
 void definition_store(const struct definition *d, struct batch *b);
 

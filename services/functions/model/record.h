@@ -14,6 +14,7 @@
 /* How a user writes a field's value on a command line or in functions.d */
 enum record_syntax {
 	SYNTAX_NONE,		/* users cannot set the field */
+	SYNTAX_FLAG,		/* the keyword alone */
 	SYNTAX_TEXT,
 	SYNTAX_PATH,		/* starts with "/" */
 	SYNTAX_NUMBER,
@@ -26,7 +27,7 @@ enum record_syntax {
 
 /**
  * struct record_field - descriptor of one field; a table of them ends with a NULL @name
- * @name: of the C member, the JSON member and the option
+ * @name: of the JSON member and the option, and usually of the C member
  * @offset: of the C member
  * @type: JSON type, derived from the type of the C member
  * @always: a new object has the field even if it is 0, false or empty
@@ -55,8 +56,10 @@ struct record_field {
 #define RECORD_MEMBER(lvalue) \
 	.offset = (size_t)&(lvalue), .type = RECORD_JSON_TYPE((typeof(lvalue))0)
 
-#define RECORD_FIELD(type, member, ...) \
-	{ .name = #member, RECORD_MEMBER((*(struct type *)0).member), __VA_ARGS__ }
+#define RECORD_NAMED(text, type, member, ...) \
+	{ .name = (text), RECORD_MEMBER((*(struct type *)0).member), __VA_ARGS__ }
+
+#define RECORD_FIELD(type, member, ...)	RECORD_NAMED(#member, type, member, __VA_ARGS__)
 
 /* Sets each numeric member to its default. */
 void record_set_defaults(const struct record_field *fields, void *record);

@@ -26,6 +26,8 @@ const struct record_field schema_revision[] = {
 	RECORD_FIELD(revision, address, OPTION(ADDRESS, "IP/BITS")),
 	RECORD_FIELD(revision, at, OPTION(TEXT, "URL")),
 	RECORD_FIELD(revision, health, OPTION(PATH, "PATH")),
+	RECORD_FIELD(revision, sticky, OPTION(FLAG, "")),
+	RECORD_NAMED("any-origin", revision, any_origin, OPTION(FLAG, "")),
 	RECORD_FIELD(revision, table, OPTION(TEXT, "RINGS")),
 	RECORD_FIELD(revision, user, OPTION(TEXT, "USER")),
 	RECORD_FIELD(revision, dir, OPTION(PATH, "PATH")),

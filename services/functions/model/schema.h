@@ -14,7 +14,8 @@
 /* Versions of the table's format. The table has the lowest one that its contents allow. */
 #define FORMAT_BASE		1
 #define FORMAT_ADDRESSES	2	/* a revision has an address; older agents ignore it */
-#define FORMAT_NEWEST		FORMAT_ADDRESSES
+#define FORMAT_OFFERS		3	/* see revision_offer_option() */
+#define FORMAT_NEWEST		FORMAT_OFFERS
 
 #define KEY_SIZE	96
 
@@ -81,6 +82,8 @@ struct revision {
 	const char *address;
 	const char *at;
 	const char *health;
+	bool sticky;
+	bool any_origin;
 	const char *table;
 	const char *user;
 	const char *dir;
@@ -194,6 +197,27 @@ static inline const char *function_target(const struct function_spec *spec)
 static inline const char *revision_endpoint(const struct revision *r)
 {
 	return r && *r->at && !strstr(r->at, PORT_PLACEHOLDER) ? r->at : NULL;
+}
+
+static inline bool revision_is_tcp(const struct revision *r)
+{
+	return !g_ascii_strncasecmp(r->at, "tcp:", strlen("tcp:"));
+}
+
+/* The first option that needs FORMAT_OFFERS, or NULL. Older agents ignore it or cannot start it. */
+static inline const char *revision_offer_option(const struct revision *r)
+{
+	if (revision_is_tcp(r))
+		return "at tcp://";
+	return r->sticky ? "sticky" : r->any_origin ? "any-origin" : NULL;
+}
+
+/* The lowest format that may contain the revision */
+static inline __u64 revision_format(const struct revision *r)
+{
+	if (revision_offer_option(r))
+		return FORMAT_OFFERS;
+	return *r->address ? FORMAT_ADDRESSES : FORMAT_BASE;
 }
 
 /* Copies the floating address without its prefix length, or "". Returns @to. */
