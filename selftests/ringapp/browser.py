@@ -20,6 +20,7 @@ def driver():
     for flag in ("headless", "disable-gpu", "disable-quic", "no-first-run", "disable-sync",
                  "disable-background-networking", "disable-component-update",
                  "disable-dev-shm-usage", "disable-background-timer-throttling",
+                 "host-resolver-rules=MAP *.test 10.77.0.1",
                  *(["no-sandbox"] if os.geteuid() == 0 else [])):
         options.add_argument("--" + flag)
     chromium = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)

@@ -76,7 +76,7 @@ javascript() {
 	local bin=$cache/lint/node_modules/.bin
 	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" services/ringapp/web
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 services/ringapp/web/*.js
-	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" examples/redis selftests/redis
+	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" examples/redis selftests/redis selftests/apps
 	# The example imports its packages from beside it.
 	cp examples/redis/*.mjs "$work" && ln -s "$cache/redis-clients/node_modules" "$work" &&
 		(cd "$work" && "$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module nodenext ./*.mjs)
