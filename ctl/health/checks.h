@@ -3,7 +3,7 @@
 #ifndef CTL_HEALTH_CHECKS_H
 #define CTL_HEALTH_CHECKS_H
 
-#include "report.h"
+#include "common/health/report.h"
 
 struct conf;
 
@@ -12,6 +12,9 @@ struct conf;
  * one ring together with its control ring. The other checks need these entries.
  */
 void check_rings(struct json_object *report, const struct conf *conf, const char *only);
+
+/* The programs that a ringapp keeps restarting */
+void check_managers(struct json_object *report);
 
 /* The replicas on each ring, and the keepers that @conf has for this host */
 void check_tables(struct json_object *report, const struct conf *conf);

@@ -46,6 +46,7 @@ static struct json_object *examine(const char *only)
 	log_set_hook(keep_error);
 	read_conf(report, &conf);
 	check_rings(report, &conf, only);
+	check_managers(report);
 	check_tables(report, &conf);
 	check_functions(report);
 	check_binaries(report);

@@ -2,8 +2,8 @@
 /* The output formats of "ringctl health", other than JSON */
 #include <stdarg.h>
 
+#include "common/health/names.h"
 #include "ctl/table/state.h"
-#include "names.h"
 #include "print.h"
 
 #define HOSTS_LISTED	8	/* a larger ring lists only the hosts that are not "in" */

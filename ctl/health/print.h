@@ -3,7 +3,7 @@
 #ifndef CTL_HEALTH_PRINT_H
 #define CTL_HEALTH_PRINT_H
 
-#include "report.h"
+#include "common/health/report.h"
 
 /* The first line is a summary, as monitoring plugins print it. */
 void print_text(struct json_object *report);

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* "ringctl health": rings, hosts and links */
-#include <stdlib.h>
+/* "ringctl health": rings, hosts, links and managed programs */
 #include <string.h>
+#include <linux/netlink.h>
 
 #include "common/conf/config.h"
-#include "common/netlink/enum-names.h"
+#include "common/health/names.h"
+#include "common/health/rules.h"
+#include "common/netlink/fields.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/request.h"
 #include "common/proto/functions.h"
 #include "common/proto/ringd-client.h"
-#include "common/proto/ringd-status.h"
 #include "checks.h"
-#include "names.h"
-
-#define SEE_RINGD	"see \"systemctl status ringd\" and \"journalctl -u ringd\""
 
 static bool is_selected(const char *name, const char *only)
 {
@@ -22,104 +20,9 @@ static bool is_selected(const char *name, const char *only)
 	return !only || !strcmp(name, only) || !strcmp(name, control_name(only, control));
 }
 
-static bool has_state(struct json_object *ring, enum dmring_ring_state state)
+static int ask_ringd(const char *ring, struct json_object **response, char **why)
 {
-	return !strcmp(field_text(ring, "state"), names_state[state]);
-}
-
-static bool is_base_of(const char *base, struct json_object *ring)
-{
-	char control[DMRING_NAME_SIZE];
-
-	return !strcmp(control_name(base, control), field_text(ring, "name")) ||
-	       (*base && !strcmp(base, field_text(ring, "like")));
-}
-
-/* A host's problem usually affects the rings that follow its ring, too. It is listed once. */
-static bool is_known(struct json_object *report, const struct subject *s)
-{
-	struct json_object *p;
-
-	report_for_each(p, report, "problems")
-		if (is_base_of(field_text(p, "ring"), s->ring) &&
-		    !strcmp(field_text(p, "kind"), s->kind) &&
-		    !strcmp(field_text(p, "name"), s->name))
-			return true;
-	return false;
-}
-
-static void add_ringd_problem(struct json_object *report, struct json_object *ring,
-			      struct json_object *p)
-{
-	enum health health = field_flag(p, "unavailable") ? UNAVAILABLE : DEGRADED;
-	struct subject s = { ring, "ring", field_text(ring, "name") };
-	char name[NAME_OF_HOST_SIZE];
-
-	if (field_number(p, "node")) {
-		s.kind = "host";
-		s.name = name_of_host(ring, field_number(p, "node"), name);
-	}
-	if (is_known(report, &s))
-		report_lower(ring, health);
-	else
-		report_problem(report, &s, health, field_text(p, "hint"), "%s",
-			       field_text(p, "cause"));
-}
-
-static void add_from_ringd(struct json_object *report, struct json_object *ring,
-			   struct json_object *status)
-{
-	struct json_object *item;
-
-	json_object_object_add(ring, "hosts", ringd_status_hosts(status));
-	report_for_each(item, ring, "hosts")
-		json_object_object_del(item, "ring");
-	report_set_text(ring, "quorum", field_text(status, "quorum"));
-	report_for_each(item, status, "problems")
-		add_ringd_problem(report, ring, item);
-}
-
-/* ringd also adopts rings that "ringctl up" has created, which are not marked as coordinated. */
-static void ask_ringd(struct json_object *report, const struct subject *s, bool needs_ringd)
-{
-	struct json_object *status;
-	char *why;
-	int err = ringd_request("show", s->name, 0, &status, &why);
-
-	if (!err) {
-		add_from_ringd(report, s->ring, status);
-		json_object_put(status);
-		return;
-	}
-	if (err == -EACCES)
-		report_unchecked(report, "control rings");
-	else if (needs_ringd)
-		report_problem(report, s, DEGRADED, SEE_RINGD,
-			       "this host cannot take part in a view change: %s", why);
-	free(why);
-}
-
-/* @shown: the kernel's state of the ring, as in "ringctl -j ring show" */
-static void check_ring(struct json_object *report, struct json_object *shown)
-{
-	const char *name = field_text(shown, "name"), *why = field_text(shown, "why");
-	struct subject s = { report_add_ring(report, name), "ring", name };
-	bool is_up = has_state(shown, DMRING_RING_UP) || has_state(shown, DMRING_RING_CLOSED);
-
-	field_set_text(s.ring, "state", field_text(shown, "state"));
-	if (*field_text(shown, "like"))
-		field_set_text(s.ring, "like", field_text(shown, "like"));
-	field_set_number(s.ring, "node", field_number(shown, "node"));
-	field_set_number(s.ring, "members", field_number(shown, "members"));
-	field_set_number(s.ring, "view", field_number(shown, "view"));
-	if (!has_state(shown, DMRING_RING_UP))
-		ask_ringd(report, &s, field_flag(shown, "coordinated"));
-	if (!is_up && report_health(s.ring) != UNAVAILABLE)
-		report_problem(report, &s, UNAVAILABLE, "check that host, and the path to it",
-			       "the ring is %s%s%s", field_text(shown, "state"), *why ? ": " : "",
-			       why);
-	else if (is_up && *why && report_health(s.ring) != UNAVAILABLE)
-		report_problem(report, &s, DEGRADED, "see \"ringctl member show\"", "%s", why);
+	return ringd_request("show", ring, 0, response, why);
 }
 
 static void check_exists(struct json_object *report, const char *name, const char *hint)
@@ -155,7 +58,7 @@ static void check_all(struct json_object *report, struct json_object *list, cons
 			name = field_text(shown, "name");
 			if ((name_is_control(name) || *field_text(shown, "like")) == pass &&
 			    is_selected(name, only))
-				check_ring(report, shown);
+				health_check_ring(report, shown, ask_ringd);
 		}
 	}
 }
@@ -179,4 +82,32 @@ void check_rings(struct json_object *report, const struct conf *conf, const char
 			check_configured(report, ring);
 	if (only)
 		check_exists(report, only, "\"ringctl ring show\" lists the rings");
+}
+
+static void check_statuses(struct json_object *report, struct json_object *ring)
+{
+	struct out out = { .fields = fields_status };
+	struct json_object *status;
+	char buf[NL_REQUEST_SIZE];
+	struct crash_loop loop;
+	size_t i;
+
+	request_get(buf, DMRING_CMD_STATUS_GET, NLM_F_DUMP, DMRING_A_STATUS,
+		    field_text(ring, "name"));
+	if (nl_dump((void *)buf, out_add, out_restart, &out))
+		report_unchecked(report, "managed programs");
+	else
+		for (i = 0; (status = json_object_array_get_idx(out.list, i)); i++)
+			if (health_is_crash_loop(status, &loop))
+				health_add_crash_loop(report, ring, &loop);
+	json_object_put(out.list);
+}
+
+void check_managers(struct json_object *report)
+{
+	struct json_object *ring;
+
+	report_for_each(ring, report, "rings")
+		if (*field_text(ring, "state") && !name_is_control(field_text(ring, "name")))
+			check_statuses(report, ring);
 }

@@ -4,9 +4,9 @@
 #include <sys/stat.h>
 
 #include "common/conf/config.h"
+#include "common/health/names.h"
 #include "ctl/table/state.h"
 #include "checks.h"
-#include "names.h"
 
 #define SEE_KEEPER	"see \"systemctl status dmring-tables\""
 #define OPEN_MS		10000

@@ -17,6 +17,11 @@
  * Covers: services/ringapp/server/peer.c services/ringapp/server/claim.c
  * Covers: services/ringapp/backend/socket-owner.c
  * Links: services/ringapp/base/site.c services/ringapp/base/random.c
+ * Covers: services/ringapp/health/verdict.c services/ringapp/health/inventory.c
+ * Covers: services/ringapp/health/restarts.c common/health/crash-loop.c
+ * Links: common/health/[a-z]*.c common/proto/json-parse.c common/proto/ringd-status.c
+ * Links: common/proto/ringd-client.c common/ev/json-util.c
+ * Links: services/ringapp/base/traffic.c services/ringapp/base/history.c
  * Links: services/ringapp/base/counters.c services/ringapp/base/service-name.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
@@ -25,7 +30,9 @@
 #include "common/netlink/attr.h"
 #include "common/netlink/format.h"
 #include "common/netlink/request.h"
+#include "common/proto/json-parse.h"
 #include "backend/socket-owner.h"
+#include "base/history.h"
 #include "base/monitor-msg.h"
 #include "base/monitor.h"
 #include "base/options.h"
@@ -33,6 +40,8 @@
 #include "base/service-name.h"
 #include "base/sock-diag.h"
 #include "base/status.h"
+#include "base/traffic.h"
+#include "health/verdict.h"
 #include "server/claim.h"
 #include "server/peer.h"
 #include "fuzz.h"
@@ -295,6 +304,52 @@ static void op_snapshot(void)
 	json_object_put(all);
 }
 
+/*
+ * Members choose statuses, and any user can answer for a host. Arguments: the seconds that have
+ * passed, and JSON with a snapshot as "all" and the other members of struct facts
+ */
+static void op_verdict(void)
+{
+	int seconds = number() & 0x3ff;
+	g_autofree char *json = text();
+	struct json_object *in = json_parse(json, strlen(json), JSON_ALLOW_BYTES, NULL);
+	struct json_object *all = field(in, "all", json_type_object), *health, *o;
+	const struct facts facts = {
+		.ringd = field(in, "ringd", json_type_object),
+		.ringd_error = field_flag(in, "error") ? "no answer" : NULL,
+		.functions = json_object_object_get(in, "functions"),
+		.names = json_object_object_get(in, "names"),
+	};
+
+	world.now += seconds;
+	health = verdict_of(all, &facts);
+	FUZZ_ASSERT(!strcmp(field_text(health, "health"), "healthy") ==
+		    !field_item(health, "problems", 0));
+	check_public(field(health, "problems", json_type_array));
+	check_public(field(health, "hosts", json_type_array));
+	for (size_t i = 0; (o = field_item(health, "services", i)); i++)
+		FUZZ_ASSERT(field_number(o, "errors") <= field_number(o, "requests"));
+	json_object_put(health);
+	json_object_put(in);
+}
+
+/* Arguments: 0 for a name without a server, 1 for a page's, 2 for an application's; a status */
+static void op_traffic(void)
+{
+	int kind = number() % 3;
+	unsigned int status = number() & 0x3ff;
+	g_autofree char *service = text();
+	__u64 before;
+
+	service[MIN(strlen(service), DMRING_NAME_SIZE - 1)] = '\0';
+	before = traffic_recent(service).requests;
+	if (kind)
+		history_note_server(service, kind == 2);
+	traffic_record(service, status, 0.01);
+	FUZZ_ASSERT(kind != 2 || !service_is_plain(service) ||
+		    traffic_recent(service).requests == before + 1);
+}
+
 static void op_host(void)
 {
 	struct json_object *host = status_of_host();
@@ -453,8 +508,10 @@ static void (*const ops[FUZZ_OPS])(void) = {
 	[FUZZ_OP('o')] = op_open,
 	[FUZZ_OP('p')] = op_privileged,
 	[FUZZ_OP('s')] = op_snapshot,
+	[FUZZ_OP('t')] = op_traffic,
 	[FUZZ_OP('u')] = op_runs_as,
 	[FUZZ_OP('v')] = op_values,
+	[FUZZ_OP('w')] = op_verdict,
 	[FUZZ_OP('x')] = op_exit,
 };
 

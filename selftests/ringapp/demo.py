@@ -100,15 +100,15 @@ class Demo:
         self.hosts[2].start("ringapp fleet -- ringctl serve fleet service hello echo hi")
         for host in self.hosts[1:]:
             host.start("ringctl serve fleet service clock date")
-        until(lambda: self.dashboard.text("#services").count("clock") == 2 and
+        until(lambda: "clock\tserving\tvm2, vm3" in self.dashboard.text("#services") and
               "hello" in self.dashboard.text("#services"), "the services")
-        until(lambda: self.dashboard.run("return circle.textContent").count("proxy") == 3)
+        until(lambda: "3 of 3 hosts up" in self.dashboard.text("#health"), "the hosts")
         until(lambda: self.dashboard.text("#status").count("chatting") == 2, "the pages' status")
         until(lambda: "election" in self.dashboard.text("#events"), "the election")
         to = Path(sys.argv[1])
         to.mkdir(parents=True, exist_ok=True)
         self.pages[0].screenshot(to / "chat.png", 700, 480)
-        self.dashboard.screenshot(to / "dashboard.png", 1200, 1180)
+        self.dashboard.screenshot(to / "dashboard.png", 1200, 1250)
         self.dashboard.screenshot(to / "dashboard-phone-dark.png", 380, 1900, "dark")
         return f"screenshots are in {to}"
 

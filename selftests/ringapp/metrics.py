@@ -19,10 +19,10 @@ def requests(gateway):
             for labels, value in samples(gateway, "ringapp_service_requests_total")}
 
 
-def answer_with(gateway, status, service="shop"):
+def answer_with(gateway, status, service="/fleet/shop"):
     head = urllib.parse.quote(
         f"HTTP/1.1 {status} X\r\nContent-Length: 0\r\nConnection: close\r\n\r\n", safe="")
-    gateway.get(f"/fleet/{service}/raw/{head}", status=status)
+    gateway.get(f"{service}/raw/{head}", status=status)
 
 
 def test_requests_and_latency(w):

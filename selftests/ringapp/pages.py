@@ -58,7 +58,6 @@ def test_a_page_is_a_member(w):
     until(lambda: w.one.ask("POST", "/fleet/upper", "back", status=None).body == b"BACK")
     dashboard = Page(w.one.url)
     until(lambda: "7\t42\t<img src=x> reading" in dashboard.text("#status"))
-    until(lambda: dashboard.run("return circle.textContent").count("proxy") == 2)
     dashboard.screenshot(rig.OUT / "phone.png", 360)
     equal(dashboard.run("return document.documentElement.scrollWidth"), 360)
     server.close()

@@ -11,6 +11,7 @@ import sys
 from types import SimpleNamespace
 
 import access
+import dashboard
 import locks
 import manager
 import messages
@@ -46,7 +47,7 @@ def test_graceful_shutdown(w):
 
 
 tests = [test for module in (messages, topics, services, syntax, sites, relays, access, manager,
-                             locks, tables, pages, metrics)
+                             locks, tables, pages, metrics, dashboard)
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))

@@ -20,3 +20,10 @@ bool offer_state_describes(const char *service, unsigned int state, const char *
 	start = g_strconcat(service, ": ", offer_state_names[state], NULL);
 	return g_str_has_prefix(text, start);
 }
+
+char *offer_state_subject(unsigned int state, const char *text)
+{
+	g_autofree char *name = g_strndup(text, (strstr(text, ": ") ?: text) - text);
+
+	return name[0] && offer_state_describes(name, state, text) ? g_steal_pointer(&name) : NULL;
+}

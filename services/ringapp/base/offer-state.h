@@ -19,4 +19,7 @@ extern const char *const offer_state_names[];
 /* Is this the status of a manager of @service? */
 bool offer_state_describes(const char *service, unsigned int state, const char *text);
 
+/* The service or command of a manager's status, for g_free(). NULL for any other status. */
+char *offer_state_subject(unsigned int state, const char *text);
+
 #endif /* RINGAPP_BASE_OFFER_STATE_H */

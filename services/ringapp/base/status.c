@@ -19,6 +19,7 @@
 static struct nl *subscription;
 static struct json_object *recent;
 static struct ev_io readable;
+static status_review_fn review;
 
 /* struct ring_access by name */
 static GTree *accesses;
@@ -229,18 +230,31 @@ struct json_object *status_snapshot(unsigned int hidden)
 	add_list(all, "members", DUMP(MEMBER, fields_member, ringapp_opts.ring), fields_member,
 		 hidden);
 	name_functions_service(all, services);
-	add_list(all, "services", only_plain(services), fields_service, hidden);
+	add_list(all, "services", services, fields_service, hidden);
 	add_list(all, "status", DUMP(STATUS, fields_status, ringapp_opts.ring), fields_status,
 		 hidden);
 	json_object_object_add(all, "events", json_object_get(recent));
 	json_object_object_add(all, "gateway", gateway());
+	if (review)
+		review(all);
+	only_plain(services);
 	return all;
+}
+
+void status_set_review(status_review_fn fn)
+{
+	review = fn;
 }
 
 static void copy_link(struct json_object *to, struct json_object *peer, const char *direction)
 {
 	if (strcmp(field_text(peer, direction), "none"))
 		field_set_text(to, direction, field_text(peer, direction));
+}
+
+static struct json_object *own_name(void)
+{
+	return out_string(g_get_host_name(), strlen(g_get_host_name()));
 }
 
 struct json_object *status_of_host(void)
@@ -252,6 +266,7 @@ struct json_object *status_of_host(void)
 	if (ring) {
 		host = json_object_new_object();
 		field_set_number(host, "node", field_number(ring, "node"));
+		json_object_object_add(host, "name", own_name());
 		field_set_number(host, "members", field_number(ring, "members"));
 		field_set_number(host, "proxy",
 				 field_number(field(ring, "proxy", json_type_object), "pid"));

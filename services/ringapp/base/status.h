@@ -24,7 +24,11 @@ int status_init(void);
  */
 struct json_object *status_snapshot(unsigned int hidden);
 
-/* This host's proxy, member count and links. NULL if the ring does not exist. */
+/* Sees each snapshot, and may add to it. Its "services" still include the internal names. */
+typedef void (*status_review_fn)(struct json_object *snapshot);
+void status_set_review(status_review_fn fn);
+
+/* This host's name, proxy, member count and links. NULL if the ring does not exist. */
 struct json_object *status_of_host(void);
 
 /* The sorted names of the services that clients can call. Free with g_strfreev(). */

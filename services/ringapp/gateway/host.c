@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The service "@host-NODE". Only a host itself knows its proxy and the state of its links. */
+/* The service "@host-NODE". Only a host itself knows its name, its proxy and its links. */
 #include <stdio.h>
 
 #include "common/ev/member.h"
@@ -7,6 +7,7 @@
 #include "base/service-name.h"
 #include "base/status.h"
 #include "host.h"
+#include "survey.h"
 
 #define RETRY_S	1
 
@@ -66,4 +67,6 @@ void host_serve(void)
 	member.ops = &ops;
 	ev_init(&retry, on_retry);
 	member_auto_attach(&member, ringapp_opts.ring);
+	if (ringapp_opts.http.name)
+		survey_start(&member);
 }

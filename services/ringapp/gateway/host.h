@@ -3,6 +3,7 @@
 #ifndef RINGAPP_GATEWAY_HOST_H
 #define RINGAPP_GATEWAY_HOST_H
 
+/* Also starts the survey, if this process is an HTTP gateway. */
 void host_serve(void);
 
 #endif /* RINGAPP_GATEWAY_HOST_H */

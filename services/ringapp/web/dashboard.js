@@ -7,8 +7,19 @@ const PERIOD_MS = 1000;
 const TIMEOUT_MS = 10000;
 const PLOT_S = 120;
 const ROWS_MAX = 200;
-const RADIUS = 118;
-const RATES = ["messages", "bytes", "requests"];
+const LOOP_RESTARTS = 3;
+const RADIUS = 96;
+const OUTSIDE_X = 190;
+const RATES = ["requests", "messages", "bytes"];
+/** The states in a manager's status, by their numbers */
+const MANAGER_STATES = ["", "starting", "serving", "down", "restarting", "stopping"];
+/** The colours of the states of the ring, hosts, services and instances. Others are a warning. */
+const TONES = {
+	good: ["healthy", "up", "serving", "running"],
+	bad: ["unavailable", "dead", "unreachable", "missing", "crash loop", "failing", "down", "failed",
+		"restarting", "pending"],
+	dim: ["absent", "stopped", "gone"],
+};
 
 const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
 /** @type {Row[]} Rate samples with their times */
@@ -17,6 +28,8 @@ let rates = [];
 const counters = new Map();
 /** @type {Map<number, Row>} Reports from the other hosts, by node ID */
 const reports = new Map();
+/** @type {Map<number, Row>} The names and states of the hosts, by node ID */
+let known = new Map();
 
 /** @param {string} id */
 function byId(id) {
@@ -41,24 +54,68 @@ function elementFactory(namespace) {
 const html = elementFactory("http://www.w3.org/1999/xhtml");
 const svg = elementFactory("http://www.w3.org/2000/svg");
 
+/** @param {string} state */
+function tone(state) {
+	return Object.entries(TONES).find(([, states]) => states.includes(state))?.[0] ?? "warn";
+}
+
+/** @param {string} state */
+function badge(state) {
+	return html("span", { class: `badge ${tone(state)}` }, state);
+}
+
+/**
+ * @param {number} n
+ * @param {string} noun
+ */
+function count(n, noun) {
+	return `${n} ${noun}${n === 1 ? "" : "s"}`;
+}
+
+/** @param {number} node */
+function hostName(node) {
+	return known.get(node)?.name ?? `host ${node}`;
+}
+
+/**
+ * The kernel knows a host only by its number. So does ringd, unless dmring.conf has a name.
+ * @param {string} text
+ */
+function withNames(text) {
+	return text.replace(/\b(?:host|node) (\d+)\b/g, (_, node) => hostName(Number(node)));
+}
+
+/**
+ * Replacing an unchanged element would clear the user's selection, and lose a click on a link.
+ * @param {Element} old
+ * @param {Element} fresh
+ */
+function update(old, fresh) {
+	if (old.isEqualNode(fresh))
+		return;
+	if (!["table", "tr"].includes(fresh.localName) || old.children.length !== fresh.children.length)
+		old.replaceWith(fresh);
+	else
+		[...fresh.children].forEach((child, i) => update(old.children[i], child));
+}
+
 /**
  * @param {string} id
- * @param {Row[]} rows - the keys become the column headings
+ * @param {Row[]} rows - the keys become the column headings; a value is text or an element
  * @param {number} [omitted] - the number of further rows that the server left out
  */
 function showTable(id, rows, omitted = 0) {
 	const more = Math.max(rows.length - ROWS_MAX, 0) + omitted;
 	const names = Object.keys(rows[0] || {});
 	/** @type {(tag: string, cells: unknown[]) => Element} */
-	const line = (tag, cells) => html("tr", {}, ...cells.map(c => html(tag, {}, String(c ?? "–"))));
+	const line = (tag, cells) => html("tr", {}, ...cells.map(cell =>
+		html(tag, {}, cell instanceof Element ? cell : String(cell ?? "–"))));
 	const table = html("table", { id }, line("th", rows.length ? names : ["none"]),
 		...rows.slice(0, ROWS_MAX).map(row => line("td", Object.values(row))));
 
 	if (more)
 		table.append(line("th", [`and ${more} more`]));
-	// replacing an unchanged table would clear the user's selection
-	if (!table.isEqualNode(byId(id)))
-		byId(id).replaceWith(table);
+	update(byId(id), table);
 }
 
 /** @param {number} turn - clockwise from the top; 1 is a full circle */
@@ -82,16 +139,19 @@ function drawLink(from, to) {
 
 /**
  * @param {Row} host
+ * @param {string} at - its coordinates
  * @param {number} r
  */
-function drawHost(host, r) {
-	const kind = `${host.in_view ? "good" : "bad"} ${host.self ? "self" : ""}`;
-	const note = r < 30 ? "" : !host.in_view ? "away" : host.proxy ? `proxy ${host.proxy}` : "";
+function drawHost(host, at, r) {
+	const note = r < 30 || host.state === "up" ? "" : host.state;
+	const short = r < 30 ? `${host.node}` : host.name.split(".")[0];
+	/** @type {(text: string, most: number) => number} */
+	const fit = (text, most) => Math.min(most, 2.7 * r / text.length);
 
-	return svg("g", { class: kind, transform: `translate(${place(host.turn)})` },
-		svg("circle", { r }),
-		svg("text", { "y": note ? -r / 5 : 0, "font-size": Math.min(r, 22) }, `${host.node || "here"}`),
-		svg("text", { "y": r / 3, "font-size": r / 4 }, note));
+	return svg("g", { class: `${tone(host.state)} ${host.self ? "self" : ""}`, transform: `translate(${at})` },
+		svg("title", {}, `${host.name}: ${host.state}`), svg("circle", { r }),
+		svg("text", { "y": note ? -r / 5 : 0, "font-size": fit(short, 18) }, short),
+		svg("text", { "class": "note", "y": r / 4, "font-size": fit(note, 13) }, note));
 }
 
 /**
@@ -107,32 +167,101 @@ function linkState(ring, from, to) {
 }
 
 /**
+ * Hosts that are not in the view stand beside the ring.
  * @param {Row} ring
- * @param {Row[]} hosts
+ * @param {Row[]} hosts - in the order of their node IDs
  */
-function showHosts(ring, hosts) {
-	const linked = hosts.sort((a, b) => a.node - b.node).filter(host => host.in_view);
-
-	hosts.forEach((host, i) => {
-		const report = host.self ? { ...ring, proxy: ring.proxy?.pid } :
-			host.service && reports.get(host.node);
-
-		Object.assign(host, { turn: i / hosts.length, proxy: report?.proxy, members: report?.members });
-	});
+function drawRing(ring, hosts) {
+	const outside = hosts.filter(host => !host.in_view), step = 2.8 * RADIUS / outside.length;
+	const linked = hosts.filter(host => host.in_view).map((host, i, all) =>
+		({ ...host, turn: i / all.length }));
 	const links = linked.length < 2 ? [] : linked.map((host, i) => {
 		const next = linked[(i + 1) % linked.length];
 
-		host.link = linkState(ring, host, next);
-		return drawLink(host, next);
+		return drawLink({ ...host, link: linkState(ring, host, next) }, next);
 	});
 
 	byId("circle").replaceChildren(...links,
-		...hosts.map(host => drawHost(host, Math.min(42, 2.4 * RADIUS / hosts.length))),
-		svg("text", {}, `view ${ring.view}`));
+		...linked.map(host => drawHost(host, place(host.turn), Math.min(40, 2.4 * RADIUS / linked.length))),
+		...outside.map((host, i) => drawHost(host,
+			`${OUTSIDE_X} ${(i + 0.5 - outside.length / 2) * step}`, Math.min(40, 0.45 * step))));
+	byId("circle").setAttribute("viewBox", `-140 -140 ${outside.length ? 375 : 280} 280`);
+}
+
+/**
+ * @param {Row} ring
+ * @param {Row[]} peers - the kernel's list, which may lack a dead host
+ * @param {Row[]} services
+ */
+function showHosts(ring, peers, services) {
+	const hosts = [...known.values()].sort((a, b) => a.node - b.node).map(host =>
+		({ ...peers.find(peer => peer.node === host.node), ...host }));
+
+	drawRing(ring, hosts);
 	showTable("hosts", hosts.map(host => ({
-		host: host.node, members: host.members, proxy: host.proxy || null,
-		link: host.in_view ? host.link : "away", address: host.addr || null,
+		host: html("span", {}, host.name, html("span", { class: "dim" }, host.self ? " (this host)" : "")),
+		state: badge(host.state),
+		services: services.filter(service => service.hosts.includes(host.node)).length,
+		members: host.self ? ring.members : host.state === "up" && host.service ?
+			reports.get(host.node)?.members : null,
 	})));
+}
+
+/**
+ * A site with a wildcard has no name to link to.
+ * @param {string} ring
+ * @param {Row[]} sites
+ * @param {string} service
+ */
+function serviceLink(ring, sites, service) {
+	const site = sites.find(s => s.service === service && !s.host.includes("*"));
+	const href = site ? `//${site.host}${location.port && ":"}${location.port}/` :
+		`./${encodeURIComponent(ring)}/${encodeURIComponent(service)}/`;
+
+	return html("a", { href }, service);
+}
+
+/** @param {Row} service */
+function errorRate({ requests, errors, state }) {
+	const rate = 100 * errors / requests;
+	const kind = !errors ? "dim" : tone(state) === "bad" ? "bad" : "warn";
+
+	return requests ? html("span", { class: kind }, `${errors && rate < 1 ? "<1" : Math.round(rate)}%`) : null;
+}
+
+/** @param {Row} service */
+function serviceHosts({ hosts, lost, waiting }) {
+	const names = [...hosts.map(hostName), ...lost.map((/** @type {number} */ node) =>
+		html("span", { class: "bad" }, `${hostName(node)} (lost)`))];
+
+	if (waiting && !hosts.includes(waiting))
+		names.push(html("span", { class: "warn" }, `${hostName(waiting)} (not serving)`));
+	return names.length ? html("span", {}, ...names.flatMap(name => [", ", name]).slice(1)) : null;
+}
+
+/**
+ * @param {string} ring
+ * @param {Row[]} services
+ * @param {Row[]} sites
+ */
+function showServices(ring, services, sites) {
+	/** @type {(service: Row) => number} */
+	const rank = service => ["bad", "warn", "good", "dim"].indexOf(tone(service.state));
+
+	showTable("services", [...services].sort((a, b) => rank(a) - rank(b)).map(s => ({
+		service: serviceLink(ring, sites, s.service), state: badge(s.state), hosts: serviceHosts(s),
+		requests: compact.format(s.requests), errors: errorRate(s),
+	})));
+}
+
+/** @param {Row} status */
+function statusRow({ node, member, state, progress, text }) {
+	const word = MANAGER_STATES[state], managed = word && text.includes(`: ${word}`);
+
+	return {
+		member: `${hostName(node)}/${member}`, state: managed ? badge(word) : state,
+		progress: managed ? count(progress, "restart") : progress, text,
+	};
 }
 
 /** @param {Row} gateway */
@@ -161,46 +290,73 @@ function plot(name) {
 
 /** @param {Row} event */
 function eventRow(event) {
-	const details = Object.entries(event).filter(([key]) => !["time", "ring", "event"].includes(key));
+	const details = Object.entries(event).filter(([key]) => !["time", "ring", "event", "pid"].includes(key));
 
 	return {
 		time: new Date(event.time * 1000).toLocaleTimeString("en-GB"),
 		event: event.event === "proxy" ? "election" : event.event,
-		details: details.map(([key, value]) => `${key.replace("_", " ")} ${value}`).join(", "),
+		details: withNames(details.map(([key, value]) =>
+			key === "why" ? value : `${key.replace("_", " ")} ${value}`).join(", ")),
 	};
 }
 
-/** @param {string} [text] */
-function showError(text) {
-	Object.assign(byId("error"), { textContent: text, hidden: !text });
+/** @param {Row} problem */
+function problemItem({ kind, name, cause, hint }) {
+	const state = kind === "host" && [...known.values()].find(host => host.name === name)?.state;
+	const lead = state && tone(state) === "bad" ? `${name} is ${state}: ` : "";
+	const text = ["host", "ring"].includes(kind) ? withNames(cause) : cause;
+
+	return html("li", {}, html("b", {}, lead || text), lead && text,
+		html("small", { class: "dim" }, `Next step: ${hint}`));
 }
 
-/** @param {Row} ring */
-function showHeader(ring) {
-	const healthy = ["up", "closed"].includes(ring.state);
+/**
+ * @param {string} verdict
+ * @param {string} tally
+ * @param {Row[]} problems
+ * @param {string[]} unchecked
+ */
+function showVerdict(verdict, tally, problems = [], unchecked = []) {
+	const word = verdict[0].toUpperCase() + verdict.slice(1);
 
-	document.title = `${ring.name} – dmring`;
-	byId("name").textContent = ring.name;
-	byId("summary").textContent = `scope ${ring.scope} · order ${ring.order}`;
-	Object.assign(byId("state"), {
-		textContent: ring.state === "closed" ? "all links up" : ring.state,
-		className: `badge ${healthy ? "good" : "bad"}`, hidden: false,
+	document.title = `${word} – ${byId("name").textContent}`;
+	Object.assign(byId("health"), { className: tone(verdict), hidden: false });
+	// a screen reader announces each change
+	if (byId("verdict").textContent !== word)
+		byId("verdict").textContent = word;
+	byId("tally").textContent = tally;
+	update(byId("problems"), html("ul", { id: "problems" }, ...problems.map(problemItem)));
+	Object.assign(byId("unchecked"), {
+		textContent: `Not checked here: ${unchecked.join(", ")}. Run "ringctl health" as root.`,
+		hidden: !unchecked.length,
 	});
-	showError(healthy ? "" : ring.why);
 }
 
-/** @param {Record<string, Row[]>} all */
-function show({ rings: [ring], hosts, members, services, status, events, gateway }) {
-	showHeader(ring);
-	showHosts(ring, hosts);
+/** @param {Row} health */
+function showHealth({ health, hosts, services, problems, unchecked }) {
+	/** @type {(list: Row[], noun: string, states: string[]) => string} */
+	const share = (list, noun, states) =>
+		`${list.filter(o => states.includes(o.state)).length} of ${count(list.length, noun)} ${states[0]}`;
+	const wanted = services.filter((/** @type {Row} */ service) => service.state !== "gone");
+
+	showVerdict(health, [share(hosts, "host", ["up"]),
+		wanted.length ? share(wanted, "service", ["serving", "reduced"]) : "no services"].join(" · "),
+	problems, unchecked);
+}
+
+/** @param {Row} all */
+function show({ rings: [ring], hosts, members, status, events, gateway, health }) {
+	known = new Map(health.hosts.map((/** @type {Row} */ host) => [host.node, host]));
+	byId("name").textContent = ring.name;
+	byId("summary").textContent = `scope ${ring.scope} · order ${ring.order} · view ${ring.view}`;
+	showHealth(health);
+	showServices(ring.name, health.services, gateway.sites ?? []);
+	showHosts(ring, hosts, health.services);
 	recordRates(gateway);
 	byId("plots").replaceChildren(...RATES.map(plot));
-	showTable("services", services.map(s =>
-		({ service: s.service, host: s.node, servers: s.members, busy: s.busy })));
-	showTable("status", status.map(s =>
-		({ member: `${s.node}/${s.member}`, state: s.state, progress: s.progress, text: s.text })));
+	showTable("status", status.map(statusRow));
 	showTable("events", events.reverse().map(eventRow));
-	showTable("members", members.map(m =>
+	showTable("members", members.map((/** @type {Row} */ m) =>
 		({ id: m.id, pid: m.pid, program: m.comm, services: m.services.join(", ") || null })));
 	Object.assign(byId("main"), { hidden: false, className: "" });
 }
@@ -227,13 +383,24 @@ async function queryHosts({ rings: [ring], hosts }) {
 	}
 }
 
+/**
+ * An instance that keeps failing also runs for moments. Its function has an alert then.
+ * @param {Row} instance
+ * @param {Row[]} alerts
+ */
+function instanceState({ function: name, state, restarts }, alerts) {
+	if (state === "running" && alerts.some(alert => alert.function === name))
+		return html("span", { class: "badge warn" }, state);
+	return badge(state === "failed" && restarts >= LOOP_RESTARTS ? "crash loop" : state);
+}
+
 /** @param {{supervisor: number, omitted: number, alerts: Row[], instances: Row[]}} answer */
 function showFunctions({ supervisor, omitted, alerts, instances }) {
-	byId("supervisor").textContent = supervisor ? `supervised by host ${supervisor}` : "no supervisor";
+	byId("supervisor").textContent = supervisor ? `supervised by ${hostName(supervisor)}` : "no supervisor";
 	byId("alerts").replaceChildren(...alerts.map(alert =>
 		html("p", { class: "bad" }, `${alert.function}: ${alert.text}`)));
 	showTable("instances", instances.map(i => ({
-		function: i.function, instance: i.instance, host: i.host, state: i.state,
+		function: i.function, instance: i.instance, host: i.host && hostName(i.host), state: instanceState(i, alerts),
 		since: i.since && new Date(i.since * 1000).toLocaleString("sv"),
 		restarts: i.restarts, detail: i.detail,
 	})), omitted);
@@ -258,9 +425,8 @@ async function refresh() {
 		querying = querying ||
 			queryFunctions(all).then(() => queryHosts(all)).then(() => { querying = null; });
 	} catch (error) {
-		showError(`Cannot read the status: ${/** @type {Error} */ (error).message}`);
+		showVerdict("unknown", `Cannot read the status: ${/** @type {Error} */ (error).message}`);
 		byId("main").className = "stale";
-		byId("state").hidden = true;
 	}
 	// a hidden tab gets no animation frames, so it stops polling
 	setTimeout(() => requestAnimationFrame(refresh), PERIOD_MS);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Names of hosts and rings in the report */
-#ifndef CTL_HEALTH_NAMES_H
-#define CTL_HEALTH_NAMES_H
+#ifndef COMMON_HEALTH_NAMES_H
+#define COMMON_HEALTH_NAMES_H
 
 #include <stdio.h>
 #include <string.h>
@@ -31,4 +31,4 @@ static inline bool name_is_control(const char *ring)
 	return suffix && !strcmp(suffix, CONTROL_SUFFIX);
 }
 
-#endif /* CTL_HEALTH_NAMES_H */
+#endif /* COMMON_HEALTH_NAMES_H */

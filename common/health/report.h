@@ -3,8 +3,8 @@
  * The result of "ringctl health": one JSON object, which ringctl(8) describes. The checks add to
  * it, and all output formats are printed from it.
  */
-#ifndef CTL_HEALTH_REPORT_H
-#define CTL_HEALTH_REPORT_H
+#ifndef COMMON_HEALTH_REPORT_H
+#define COMMON_HEALTH_REPORT_H
 
 #include "common/proto/json-field.h"
 #include "common/util/log.h"
@@ -15,7 +15,8 @@ enum health { HEALTHY, DEGRADED, UNAVAILABLE };
 /**
  * struct subject - what a problem is about
  * @ring: its ring in the report, or NULL for this machine
- * @kind: "ring", "host", "table", "keeper", "agent", "function", "program", "module" or "file"
+ * @kind: "ring", "host", "table", "keeper", "agent", "function", "service", "program", "module"
+ *        or "file"
  * @name: its name
  */
 struct subject {
@@ -51,4 +52,4 @@ void report_set_text(struct json_object *o, const char *name, const char *text);
 #define report_for_each(item, o, list) \
 	for (size_t _i = 0; ((item) = field_item(o, list, _i)); _i++)
 
-#endif /* CTL_HEALTH_REPORT_H */
+#endif /* COMMON_HEALTH_REPORT_H */

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The health of a ring, its hosts and its links */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/netlink/enum-names.h"
+#include "common/proto/ringd-status.h"
+#include "names.h"
+#include "rules.h"
+
+static bool has_state(struct json_object *ring, enum dmring_ring_state state)
+{
+	return !strcmp(field_text(ring, "state"), names_state[state]);
+}
+
+static bool is_base_of(const char *base, struct json_object *ring)
+{
+	char control[DMRING_NAME_SIZE];
+
+	return !strcmp(control_name(base, control), field_text(ring, "name")) ||
+	       (*base && !strcmp(base, field_text(ring, "like")));
+}
+
+/* A host's problem usually affects the rings that follow its ring, too. It is listed once. */
+static bool is_known(struct json_object *report, const struct subject *s)
+{
+	struct json_object *p;
+
+	report_for_each(p, report, "problems")
+		if (is_base_of(field_text(p, "ring"), s->ring) &&
+		    !strcmp(field_text(p, "kind"), s->kind) &&
+		    !strcmp(field_text(p, "name"), s->name))
+			return true;
+	return false;
+}
+
+static void add_ringd_problem(struct json_object *report, struct json_object *ring,
+			      struct json_object *p)
+{
+	enum health health = field_flag(p, "unavailable") ? UNAVAILABLE : DEGRADED;
+	struct subject s = { ring, "ring", field_text(ring, "name") };
+	char name[NAME_OF_HOST_SIZE];
+
+	if (field_number(p, "node")) {
+		s.kind = "host";
+		s.name = name_of_host(ring, field_number(p, "node"), name);
+	}
+	if (is_known(report, &s))
+		report_lower(ring, health);
+	else
+		report_problem(report, &s, health, field_text(p, "hint"), "%s",
+			       field_text(p, "cause"));
+}
+
+static void add_from_ringd(struct json_object *report, struct json_object *ring,
+			   struct json_object *status)
+{
+	struct json_object *item;
+
+	json_object_object_add(ring, "hosts", ringd_status_hosts(status));
+	report_for_each(item, ring, "hosts")
+		json_object_object_del(item, "ring");
+	report_set_text(ring, "quorum", field_text(status, "quorum"));
+	report_for_each(item, status, "problems")
+		add_ringd_problem(report, ring, item);
+}
+
+/* ringd also adopts rings that "ringctl up" has created, which are not marked as coordinated. */
+static void ask_ringd(struct json_object *report, const struct subject *s, bool needs_ringd,
+		      health_ringd_fn show)
+{
+	struct json_object *status;
+	char *why;
+	int err = show(s->name, &status, &why);
+
+	if (!err) {
+		add_from_ringd(report, s->ring, status);
+		json_object_put(status);
+		return;
+	}
+	if (err == -EACCES)
+		report_unchecked(report, "control rings");
+	else if (needs_ringd && err == -EINPROGRESS)
+		report_unchecked(report, "hosts");
+	else if (needs_ringd)
+		report_problem(report, s, DEGRADED, SEE_RINGD,
+			       "this host cannot take part in a view change: %s", why);
+	free(why);
+}
+
+struct json_object *health_check_ring(struct json_object *report, struct json_object *shown,
+				      health_ringd_fn show)
+{
+	const char *name = field_text(shown, "name"), *why = field_text(shown, "why");
+	struct subject s = { report_add_ring(report, name), "ring", name };
+	bool is_up = has_state(shown, DMRING_RING_UP) || has_state(shown, DMRING_RING_CLOSED);
+
+	field_set_text(s.ring, "state", field_text(shown, "state"));
+	if (*field_text(shown, "like"))
+		field_set_text(s.ring, "like", field_text(shown, "like"));
+	field_set_number(s.ring, "node", field_number(shown, "node"));
+	field_set_number(s.ring, "members", field_number(shown, "members"));
+	field_set_number(s.ring, "view", field_number(shown, "view"));
+	if (!has_state(shown, DMRING_RING_UP))
+		ask_ringd(report, &s, field_flag(shown, "coordinated"), show);
+	if (!is_up && report_health(s.ring) != UNAVAILABLE)
+		report_problem(report, &s, UNAVAILABLE, "check that host, and the path to it",
+			       "the ring is %s%s%s", field_text(shown, "state"), *why ? ": " : "",
+			       why);
+	else if (is_up && *why && report_health(s.ring) != UNAVAILABLE)
+		report_problem(report, &s, DEGRADED, "see \"ringctl member show\"", "%s", why);
+	return s.ring;
+}
