@@ -91,3 +91,17 @@ def test_sites(w):
     equal(links(page)["shop"], f"http://shop.example.org:{gateway.port}/")
     page.close()
     gateway.process.stop()
+
+
+def test_links_work_after_login(w):
+    w.guests[0].run("umask 077; echo s3cret+/ >/run/board-token")
+    gateway = w.guests[0].gateway("fleet token /run/board-token")
+    page = Page(gateway.url)
+    until(lambda: page.run("return !login.hidden"), "the form")
+    page.front().find_element("id", "token").send_keys("s3cret+/\n")
+    until(lambda: page.front().find_elements("link text", "shop"), "the link")
+    assert "s3cret" not in page.front().current_url
+    page.front().get(links(page)["shop"])
+    says(page, "body", "GET / HTTP/1.1")
+    page.close()
+    gateway.process.stop()

@@ -440,8 +440,11 @@ function takeToken() {
 		history.replaceState(null, "", location.pathname);
 	}
 	byId("login").addEventListener("submit", event => {
+		const token = /** @type {HTMLInputElement} */ (byId("token")).value.trim();
+
 		event.preventDefault();
-		sessionStorage.setItem("token", /** @type {HTMLInputElement} */ (byId("token")).value.trim());
+		// only a token in the URL sets the cookie, which the links to services need
+		location.replace(`?token=${encodeURIComponent(token)}`);
 	});
 }
 
