@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Start-up and graceful shutdown of ringapp, the gateway and sidecar */
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 
@@ -27,6 +28,7 @@
 
 #define SHUTDOWN_POLL_S	0.02
 #define EXIT_MARGIN_S	5
+#define HEAP_SPARE	(1 << 20)
 
 static bool is_sidecar(void)
 {
@@ -198,6 +200,8 @@ static int run(void)
 
 	if (status)
 		return status;
+	/* otherwise a bulk transfer gives its buffers back to the kernel after each burst */
+	mallopt(M_TRIM_THRESHOLD, HEAP_SPARE);
 	program_raise_file_limit();
 	if (!ev_default_loop(EVBACKEND_EPOLL | EVFLAG_NOENV))
 		return log_err("cannot create the event loop: %m");

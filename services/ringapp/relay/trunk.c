@@ -16,8 +16,9 @@
 #define KEY_MARK	0x4000000000000000ULL	/* the cookies of other calls are small */
 #define KEY_MASK	(KEY_MARK - 1)
 #define ACK_SIZE	sizeof(__be32)
-#define WINDOW		(160 << 10)	/* the kernel buffers 181 KiB of replies for each call */
+#define WINDOW		(169 << 10)	/* the kernel buffers 181 KiB of replies for each call */
 #define PART_COST	256		/* its overhead for each part, at most */
+#define PART_MAX	(56 << 10)	/* three fit into the window */
 #define QUEUE_MAX	(128 << 10)
 #define OPEN_S		10		/* for the name of the peer to reach this host */
 #define CHECK_S		5		/* also the interval of heartbeats */
@@ -82,7 +83,7 @@ void trunk_send(struct trunk *t, struct frame f)
 
 	if (!t->hub->member->r)
 		return;
-	max = member_call_max(t->hub->member);
+	max = MIN(member_call_max(t->hub->member), PART_MAX);
 	do {
 		part = part_for(t, left, max);
 		n = MIN(left, max - part->len - sizeof(h));
@@ -126,7 +127,7 @@ static int send_parts(struct trunk *t)
 		t->queued -= part->len;
 		free_part(g_queue_pop_head(&t->parts));
 	}
-	return t->received >= WINDOW / 2 || t->owes_heartbeat ? send_part(t, ack, sizeof(ack)) : 0;
+	return t->received >= WINDOW / 4 || t->owes_heartbeat ? send_part(t, ack, sizeof(ack)) : 0;
 }
 
 static void on_flush(struct ev_loop *loop, struct ev_idle *w, int events)

@@ -5,7 +5,7 @@
 
 #include "common/ev/base.h"
 
-#define WIRE_BLOCK	61424	/* bytes to read at once; with its headers, a block fills a reply */
+#define WIRE_BLOCK	57328	/* bytes to read at once; it fills one part of a trunk */
 
 struct ssl_st;
 struct wire;
