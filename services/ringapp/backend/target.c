@@ -15,6 +15,7 @@ struct target target_app;
 /* While @thread runs, it owns @result and @status. */
 static struct {
 	char port[8];
+	bool is_localhost;
 	GThread *thread;
 	struct addrinfo *result;
 	int status;
@@ -68,6 +69,8 @@ static void on_finished(struct ev_loop *loop, struct ev_async *w, int events)
 
 void target_refresh(bool failed)
 {
+	if (lookup.is_localhost)
+		return;
 	if (!lookup.done) {
 		look_up();
 		take_result();
@@ -104,6 +107,22 @@ static char *basic_credentials(const char *userinfo)
 	return g_strconcat("Basic ", coded, NULL);
 }
 
+/* RFC 6761: these names mean both loopback addresses, whatever /etc/hosts says. */
+static void take_localhost(in_port_t port)
+{
+	g_autofree char *name = g_ascii_strdown(target_app.host, -1);
+	struct addr *addrs = target_app.addrs;
+
+	lookup.is_localhost = !strcmp(name, "localhost") || g_str_has_suffix(name, ".localhost");
+	if (!lookup.is_localhost)
+		return;
+	addr_set_v4(&addrs[0], (struct in_addr){ htonl(INADDR_LOOPBACK) });
+	addr_set_v6(&addrs[1], in6addr_loopback, 0);
+	addr_set_port(&addrs[0], port);
+	addr_set_port(&addrs[1], port);
+	target_app.count = 2;
+}
+
 static void take_url(GUri *uri)
 {
 	g_autofree char *url = NULL;
@@ -119,7 +138,9 @@ static void take_url(GUri *uri)
 		t->prefix[strlen(t->prefix) - 1] = '\0';
 	if (g_uri_get_userinfo(uri))
 		t->credentials = basic_credentials(g_uri_get_userinfo(uri));
-	g_snprintf(lookup.port, sizeof(lookup.port), "%d", port > 0 ? port : t->is_tls ? 443 : 80);
+	port = port > 0 ? port : t->is_tls ? 443 : 80;
+	g_snprintf(lookup.port, sizeof(lookup.port), "%d", port);
+	take_localhost(htons(port));
 }
 
 int target_setup(void)

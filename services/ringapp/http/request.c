@@ -146,7 +146,8 @@ void request_stream(struct request *req, unsigned int status, const char *type, 
 {
 	respond(req, status, type, length);
 	/* otherwise nginx buffers a slow stream */
-	if (length < 0 && status != HTTP_SWITCHING_PROTOCOLS)
+	if (length < 0 && status != HTTP_SWITCHING_PROTOCOLS && status != HTTP_NOT_MODIFIED &&
+	    !request_is(req, "HEAD"))
 		request_add_header(req, "X-Accel-Buffering", "no");
 }
 
