@@ -564,6 +564,7 @@ static void check_options(const struct ringapp_opts *o)
 		    o->open);
 	for (size_t i = 0; i < o->forward_count; i++)
 		FUZZ_ASSERT(!o->token_file && (is_local(&o->forwards[i].at) || o->open));
+	FUZZ_ASSERT(!o->ticket_file || (o->token && !o->open && strlen(o->ticket_key) >= 32));
 	FUZZ_ASSERT(!o->private_gateway || (o->command && (o->token || o->open)));
 	FUZZ_ASSERT(o->token ? *o->token : !o->supervised && !o->token_file);
 	for (const char *at = o->token; at && *at; at++)
@@ -578,6 +579,7 @@ static void check_options(const struct ringapp_opts *o)
 static void free_options(void)
 {
 	g_free(ringapp_opts.token);
+	g_free(ringapp_opts.ticket_key);
 	g_strfreev(ringapp_opts.origins);
 	g_strfreev(ringapp_opts.tables);
 	for (size_t i = 0; ringapp_opts.sites && i < ringapp_opts.sites->len; i++)

@@ -12,7 +12,7 @@
 # fills in the builder, with the same compiler and paths.
 
 build_dependencies='pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev
-	libsqlite3-dev libssl-dev libev-dev libglib2.0-dev zlib1g-dev'
+	libsqlite3-dev libjwt-dev libssl-dev libev-dev libglib2.0-dev zlib1g-dev'
 # /usr/lib/ccache has gcc, but cc only if ccache was configured after the compiler.
 ccache_settings='CC=gcc CCACHE_COMPILERCHECK=string:guest CCACHE_INODECACHE=1 CCACHE_MAXSIZE=200M
 CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,locale,time_macros'

@@ -24,6 +24,7 @@ import services
 import sites
 import syntax
 import tables
+import tickets
 import topics
 
 
@@ -47,7 +48,7 @@ def test_graceful_shutdown(w):
 
 
 tests = [test for module in (messages, topics, services, syntax, sites, relays, access, manager,
-                             locks, tables, pages, metrics, dashboard)
+                             locks, tables, pages, tickets, metrics, dashboard)
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))

@@ -2,7 +2,7 @@
 #
 # ringapp, the HTTP gateway and sidecar.
 
-PACKAGES := libssl libcrypto glib-2.0 zlib json-c libmnl libsodium liburcu-bp
+PACKAGES := libssl libcrypto glib-2.0 zlib json-c libjwt libmnl libsodium liburcu-bp
 BIN := ringapp
 PAGES := ringapp.1
 include ../../tools/rules.mk

@@ -3,6 +3,7 @@
 #include <dmring.h>
 
 #include "base/options.h"
+#include "base/service-name.h"
 #include "base/site.h"
 #include "base/status.h"
 #include "gateway/call.h"
@@ -12,6 +13,7 @@
 #include "http/access.h"
 #include "http/head.h"
 #include "http/permission.h"
+#include "http/ticket-request.h"
 #include "messages/post.h"
 #include "messages/stream.h"
 #include "table/table.h"
@@ -146,11 +148,61 @@ static void route_by_name(struct request *req)
 		route_service(req, path);
 }
 
+/*
+ * Tickets have their own routes, so that a new route of the ring is closed to them.
+ */
+
+static void deny_ticket(struct request *req)
+{
+	request_fail(req, -EACCES, TICKET_DENIED "this request, only topics and services");
+}
+
+/* forward.c checks a page's command when its body has arrived. */
+static void route_ticket_call(struct request *req, const char *service, const char *path)
+{
+	struct topic_key name = { .name = service, .len = strlen(service) };
+	g_autofree char *denial = NULL;
+
+	if (!service_is_process(service) || !request_is(req, "POST"))
+		denial = ticket_check(req->ticket, TICKET_CALL, &name);
+	if (denial)
+		request_fail(req, -EACCES, denial);
+	else if (lacks_slash(req, service, path))
+		add_slash(req);
+	else
+		forward_open(req, service, path);
+}
+
+/* post_open() and stream_open() check the topics. */
+static void route_ticket(struct request *req)
+{
+	const char *path = req->path;
+	g_autofree char *ring = take_name(&path);
+	g_autofree char *service = NULL;
+	bool ours = !g_strcmp0(ring, ringapp_opts.ring), is_root = !path[0] || !path[1];
+	bool for_topics = ours && is_root && !table_is_requested(req) &&
+			  !request_param(req, "status");
+
+	service = ours && !is_root ? take_name(&path) : NULL;
+	if (service && *service)
+		route_ticket_call(req, service, path);
+	else if (for_topics && request_is(req, "POST"))
+		post_open(req);
+	else if (for_topics && request_wants_events(req))
+		stream_open(req);
+	else
+		deny_ticket(req);
+}
+
 /* The dashboard page contains no secrets and prompts for the token. */
 static void reject_unauthorized(struct request *req, bool wants_page)
 {
 	if (wants_page)
 		assets_respond(req, HTTP_UNAUTHORIZED);
+	else if (ringapp_opts.ticket_key)
+		request_reject(req, HTTP_UNAUTHORIZED,
+			       "missing ticket or token: send %s or \"Authorization: Bearer\"",
+			       TICKET_HEADER);
 	else
 		request_reject(req, HTTP_UNAUTHORIZED,
 			       "missing or wrong token: send \"Authorization: Bearer\" or ?token=");
@@ -192,7 +244,7 @@ static bool is_up_to_application(const struct request *req)
 	return service && directory_allows_any_origin(service);
 }
 
-static void route_by_path(struct request *req)
+static void route_by_path(struct request *req, const char *ticket)
 {
 	bool reads = head_is_read_only(req->method) && !request_wants_events(req);
 	bool root = reads && !strcmp(req->path, "/");
@@ -201,12 +253,16 @@ static void route_by_path(struct request *req)
 	req->app_policy = is_up_to_application(req);
 	if (!is_static && !access_check_site(req))
 		return;
-	if (!is_static && !is_admitted(req))
+	if (!is_static && ticket) {
+		if (ticket_admit(req, ticket))
+			route_ticket(req);
+	} else if (!is_static && !is_admitted(req)) {
 		reject_unauthorized(req, root && !request_param(req, "status"));
-	else if (is_static || root || (reads && !strcmp(req->path, "/metrics")))
+	} else if (is_static || root || (reads && !strcmp(req->path, "/metrics"))) {
 		route_overview(req, root);
-	else
+	} else {
 		route_by_name(req);
+	}
 }
 
 /* A site is public, and its scripts must not run where a browser holds the token's cookie. */
@@ -245,18 +301,29 @@ static void route_localhost(struct request *req, const char *service)
 		forward_open(req, service, req->path);
 }
 
+static void route_localhost_ticket(struct request *req, const char *service, const char *ticket)
+{
+	req->on_site = true;
+	req->app_policy = true;
+	if (ticket_admit(req, ticket))
+		route_ticket_call(req, service, req->path);
+}
+
 void routes_dispatch(struct request *req)
 {
 	const char *site = site_find(ringapp_opts.sites, req->host);
 	g_autofree char *local = site ? NULL : site_of_localhost(req->host);
+	g_autofree char *ticket = ticket_take(req);
 
 	access_begin(req);
 	if (site)
 		route_site(req, site);
 	else if (ringapp_opts.sites_only)
 		request_reject(req, HTTP_NOT_FOUND, "there is no site for this host name");
-	else if (local && !is_for_the_ring(req, local))
-		route_localhost(req, local);
+	else if (!local || is_for_the_ring(req, local))
+		route_by_path(req, ticket);
+	else if (ticket)
+		route_localhost_ticket(req, local, ticket);
 	else
-		route_by_path(req);
+		route_localhost(req, local);
 }

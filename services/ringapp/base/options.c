@@ -20,6 +20,7 @@
 #define BUFFER_MIN	(2 << 20)	/* above the largest message */
 #define BUFFER_MAX	(1024 << 20)
 #define FORWARD_WORDS	4
+#define TICKET_KEY_MIN	32		/* for HS256; see RFC 7518, section 3.2 */
 #define SECONDS_MAX	86400
 #define APP_TIMEOUT_S	60		/* as in nginx */
 #define HELP_WIDTH	21	/* columns for a keyword and its value */
@@ -122,6 +123,8 @@ static const struct option_spec specs[] = {
 	       "apply the ring's permissions to local clients"),
 	OPTION("token", args_set_text, token_file, "FILE", NULL,
 	       "require the token that is stored in FILE"),
+	OPTION("ticket-key", args_set_text, ticket_file, "FILE", NULL,
+	       "admit tickets that are signed with the key in FILE"),
 	OPTION("open", args_set_true, open, "", NULL,
 	       "allow access without a token"),
 	OPTION("origin", take_list, origins, "URL[,URL...]", NULL,
@@ -233,7 +236,8 @@ static int count_words(const struct arg_spec *d)
 static bool is_new_key(const char *word)
 {
 	static const char *const keys[] = {
-		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin", NULL,
+		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin",
+		"ticket-key", NULL,
 	};
 	g_autofree char *key = g_ascii_strdown(word, -1);
 
@@ -275,25 +279,65 @@ static bool is_ascii_word(const char *text)
 	return !*text;
 }
 
-static int read_token(const struct args *w)
+/* Reads the file's one word into *@to. @option names the file in messages. */
+static int read_secret(const struct args *w, const char *option, const char *path, char **to)
 {
-	char *text = text_read(ringapp_opts.token_file), *rest = text, *words[TEXT_WORDS + 1];
+	char *text = text_read(path), *rest = text, *words[TEXT_WORDS + 1];
 	int n, count = 0;
 
 	if (!text)
 		return STATUS_FAILED;
 	while ((n = dmtext_split(&rest, words)) >= 0) {
 		if (n && !count)
-			ringapp_opts.token = g_strdup(words[0]);
+			*to = g_strdup(words[0]);
 		count += n;
 	}
 	free(text);
 	if (count != 1)
-		return args_error(w, "token file %s has %d words, not 1; see \"ringctl key\"",
-				  ringapp_opts.token_file, count);
-	if (!is_ascii_word(ringapp_opts.token))
-		return args_error(w, "token file %s must contain only printable ASCII",
-				  ringapp_opts.token_file);
+		return args_error(w, "%s file %s has %d words, not 1; see \"ringctl key\"", option,
+				  path, count);
+	if (!is_ascii_word(*to))
+		return args_error(w, "%s file %s must contain only printable ASCII", option, path);
+	return STATUS_OK;
+}
+
+static int set_token(const struct args *w)
+{
+	if (ringapp_opts.token_file)
+		return read_secret(w, "token", ringapp_opts.token_file, &ringapp_opts.token);
+	/* without a token, every local user could reach the ring through this gateway */
+	if (ringapp_opts.supervised || ringapp_opts.ticket_file ||
+	    (ringapp_opts.private_gateway && !ringapp_opts.open))
+		ringapp_opts.token = g_strdup_printf("%016llx%016llx", random_id(), random_id());
+	return STATUS_OK;
+}
+
+/* Each holder of a ticket can try to guess the key offline. */
+static int read_ticket_key(const struct args *w)
+{
+	const char *path = ringapp_opts.ticket_file;
+	int status = path ? read_secret(w, "ticket-key", path, &ringapp_opts.ticket_key) : 0;
+
+	if (!path || status)
+		return status;
+	if (strlen(ringapp_opts.ticket_key) < TICKET_KEY_MIN)
+		return args_error(w, "the key in %s needs at least %d bytes; see \"ringctl key\"",
+				  path, TICKET_KEY_MIN);
+	if (!g_strcmp0(ringapp_opts.ticket_key, ringapp_opts.token))
+		return args_error(w, "the key in %s must differ from the token", path);
+	return STATUS_OK;
+}
+
+static int check_tickets(const struct args *w)
+{
+	if (!ringapp_opts.ticket_file)
+		return STATUS_OK;
+	if (ringapp_opts.open)
+		return args_error(w, "\"ticket-key\" and \"open\" cannot be used together");
+	if (!ringapp_opts.http.name || ringapp_opts.private_gateway)
+		return args_error(w, "\"ticket-key\" requires an HTTP gateway; add \"listen\"");
+	if (ringapp_opts.redis.name && !ringapp_opts.token_file)
+		return args_error(w, "a Redis client cannot send a ticket; add \"token FILE\"");
 	return STATUS_OK;
 }
 
@@ -319,7 +363,7 @@ static int read_endpoint(const struct args *w, const char *key, struct endpoint 
 		return STATUS_OK;
 	if (addr_read(w, key, at->name, &at->addr))
 		return STATUS_USAGE;
-	if (addr_is_loopback(&at->addr) || ringapp_opts.token_file || ringapp_opts.open)
+	if (addr_is_loopback(&at->addr) || ringapp_opts_is_locked() || ringapp_opts.open)
 		return STATUS_OK;
 	if (at != &ringapp_opts.http || !ringapp_opts.sites)
 		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
@@ -371,7 +415,7 @@ static int check_forwards(const struct args *w)
 	const struct forward_opt *f = ringapp_opts.forwards;
 
 	for (; f < ringapp_opts.forwards + ringapp_opts.forward_count; f++) {
-		if (ringapp_opts.token_file)
+		if (ringapp_opts_is_locked())
 			return args_error(w,
 					  "a TCP client cannot send a token; run \"forward\" in another ringapp");
 		if (!addr_is_loopback(&f->at.addr) && !ringapp_opts.open)
@@ -477,11 +521,7 @@ int ringapp_opts_parse(int argc, char **argv)
 		return STATUS_USAGE;
 	if (check_rings(&w) || check_limits(&w) || check_offer(&w) || check_origins(&w) ||
 	    check_listen(&w) || read_endpoint(&w, "redis", &ringapp_opts.redis) ||
-	    check_forwards(&w))
+	    check_forwards(&w) || check_tickets(&w))
 		return STATUS_USAGE;
-	/* without a token, every local user could reach the ring through this gateway */
-	if (!ringapp_opts.token_file &&
-	    (ringapp_opts.supervised || (ringapp_opts.private_gateway && !ringapp_opts.open)))
-		ringapp_opts.token = g_strdup_printf("%016llx%016llx", random_id(), random_id());
-	return ringapp_opts.token_file ? read_token(&w) : STATUS_OK;
+	return set_token(&w) ?: read_ticket_key(&w);
 }

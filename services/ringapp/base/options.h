@@ -31,7 +31,9 @@ struct ringapp_opts {
 	bool open;
 	bool check_clients;
 	const char *token_file;
-	char *token;		/* from @token_file, or random for a manager's program */
+	char *token;		/* from @token_file, or random if not everybody is admitted */
+	const char *ticket_file;
+	char *ticket_key;	/* from @ticket_file */
 	char **origins;
 	char **tables;
 	GArray *sites;		/* of struct site */
@@ -73,6 +75,12 @@ extern struct ringapp_opts ringapp_opts;
 int ringapp_opts_parse(int argc, char **argv);
 
 void ringapp_opts_print_help(void);
+
+/* Does every client need a token or a ticket, even one of the gateway's own user? */
+static inline bool ringapp_opts_is_locked(void)
+{
+	return ringapp_opts.token_file || ringapp_opts.ticket_file;
+}
 
 /* The PATH of "at unix:PATH", or NULL */
 const char *ringapp_opts_at_socket(void);

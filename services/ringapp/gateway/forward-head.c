@@ -3,6 +3,7 @@
 #include "http/access.h"
 #include "http/cookie.h"
 #include "http/pass.h"
+#include "http/ticket-request.h"
 #include "forward-head.h"
 
 #define FORWARDED	"X-Forwarded-"
@@ -26,7 +27,9 @@ static bool is_forwarded(const char *name)
 
 static bool is_ours(const struct copy *c, const struct message_field *f)
 {
-	if (c->req->has_token && message_field_is(f, "Referer"))
+	if (ticket_is_in_field(f->name, f->value))
+		return true;
+	if ((c->req->has_token || c->req->ticket) && message_field_is(f, "Referer"))
 		return strstr(f->value, "token=");
 	if (is_forwarded(f->name))
 		return !c->trusted || strchr(f->name, '_') || message_field_is(f, FORWARDED "For");

@@ -3,6 +3,7 @@
 #include "base/options.h"
 #include "base/service-name.h"
 #include "http/cookie.h"
+#include "messages/page-command.h"
 #include "forward-head.h"
 #include "forward-state.h"
 #include "forward.h"
@@ -14,12 +15,26 @@
  */
 #define HANGUP_S	2
 
+/* The only internal service that a ticket reaches is the process with its page. */
+static void start(struct forward *f)
+{
+	g_autofree char *denial = NULL;
+	struct request *req = f->req;
+
+	if (req->ticket && !service_is_plain(req->service))
+		denial = page_command_check_text(req->body->str, req->body->len, req->ticket);
+	if (denial)
+		request_fail(req, -EACCES, denial);
+	else
+		forward_call_first(f);
+}
+
 static void on_body(struct request *req)
 {
 	struct forward *f = req->state;
 
 	if (f->stage == STAGE_IDLE)
-		forward_call_first(f);
+		start(f);
 	else if (f->stage == STAGE_NEXT && f->awaits_body)
 		forward_call_next(f);
 }
@@ -52,7 +67,17 @@ static void on_upgraded(struct request *req, struct wire *wire)
 		return;
 	}
 	f->stage = STAGE_DONE;
-	tunnel_open(wire, req->service, &f->peer, &f->share, req->ring ? req->user : NULL);
+	tunnel_open(wire, req->service, &f->peer, &f->share, req->ring ? req->user : NULL,
+		    g_steal_pointer(&req->ticket));
+}
+
+/* A response of known length ends by itself. One that has not begun is checked again. */
+static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)
+{
+	struct forward *f = w->data;
+
+	if (f->out && f->req->content_length == LENGTH_UNKNOWN && f->stage != STAGE_DONE)
+		forward_fail(f, OUTCOME_REJECTED, TICKET_EXPIRED);
 }
 
 static void on_end(struct request *req)
@@ -102,6 +127,8 @@ static struct forward *forward_new(struct request *req, const char *path)
 	call_init(&f->call, forward_take_reply);
 	ev_init(&f->slow, on_slow);
 	ev_timer_init(&f->hangup, on_silence, 0, HANGUP_S);
+	if (req->ticket)
+		ticket_watch(req->ticket, on_ticket_expired, f);
 	req->state = f;
 	return f;
 }

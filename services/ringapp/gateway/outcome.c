@@ -63,7 +63,7 @@ void outcome_respond(struct request *req, const char *service, enum outcome how,
 		request_reject_vaguely(req, status[how], summary[how], list);
 		return;
 	}
-	if (how != OUTCOME_ABSENT) {
+	if (how != OUTCOME_ABSENT || req->ticket) {
 		request_reject(req, status[how], "service \"%s\": %s", service, reason);
 		return;
 	}

@@ -84,7 +84,7 @@ static void on_reply(struct call *c, const struct dmring_msg *msg)
 		return;
 	}
 	history_note_server(o->service, true);
-	tunnel_open(o->wire, o->service, &p, &o->share, &o->user);
+	tunnel_open(o->wire, o->service, &p, &o->share, &o->user, NULL);
 	finish(o);
 }
 

@@ -12,6 +12,7 @@ struct tunnel {
 	char service[DMRING_NAME_SIZE];
 	struct load_share share;
 	struct peer_user user;
+	struct ticket *ticket;	/* or NULL */
 };
 
 static GQueue all;
@@ -28,6 +29,7 @@ static void on_closed(struct pipe *p, const char *reason)
 		ev_timer_stop(EV_DEFAULT, &recheck);
 	load_leave(&t->share);
 	peer_forget(&t->user);
+	ticket_free(t->ticket);
 	g_free(t);
 }
 
@@ -45,8 +47,13 @@ static void on_recheck(struct ev_loop *loop, struct ev_timer *w, int events)
 	}
 }
 
+static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)
+{
+	pipe_reset(&((struct tunnel *)w->data)->pipe, TICKET_EXPIRED);
+}
+
 void tunnel_open(struct wire *w, const char *service, const struct part *reply,
-		 struct load_share *share, struct peer_user *user)
+		 struct load_share *share, struct peer_user *user, struct ticket *ticket)
 {
 	struct tunnel *t = g_new0(struct tunnel, 1);
 
@@ -57,6 +64,9 @@ void tunnel_open(struct wire *w, const char *service, const struct part *reply,
 		t->user = *user;
 		user->groups = NULL;
 	}
+	t->ticket = ticket;
+	if (ticket)
+		ticket_watch(ticket, on_ticket_expired, t);
 	t->link.data = t;
 	g_queue_push_tail_link(&all, &t->link);
 	if (all.length == 1 && rights_are_checked()) {

@@ -4,6 +4,7 @@
 #define RINGAPP_GATEWAY_TUNNEL_H
 
 #include "base/part.h"
+#include "http/ticket.h"
 #include "server/peer.h"
 #include "server/wire.h"
 #include "load.h"
@@ -11,9 +12,10 @@
 /*
  * Connects @w to the exchange that @reply names. Call hub_offer(&call_hub) first. Takes over @w and
  * the contents of @share and @user. @user is NULL if the client needs no permission.
+ * Also takes over @ticket, which may be NULL. The tunnel ends when that expires.
  */
 void tunnel_open(struct wire *w, const char *service, const struct part *reply,
-		 struct load_share *share, struct peer_user *user);
+		 struct load_share *share, struct peer_user *user, struct ticket *ticket);
 
 /* Call it repeatedly during the shutdown, until it returns 0. It soon resets all tunnels. */
 unsigned int tunnel_drain(void);

@@ -6,6 +6,7 @@
 
 #include "base/options.h"
 #include "access-log.h"
+#include "ticket-request.h"
 
 static struct {
 	int fd;
@@ -81,7 +82,8 @@ static void add_query(GString *to, const char *query)
 	g_string_append_c(to, '?');
 	for (at = query; *at; at = end) {
 		end = strchrnul(at, '&');
-		secret = g_str_has_prefix(at, "token=") || g_str_has_prefix(at, "ticket=");
+		secret = g_str_has_prefix(at, "token=") || g_str_has_prefix(at, "ticket=") ||
+			 g_str_has_prefix(at, TICKET_PARAM);
 		add_escaped(to, at, (secret ? strchr(at, '=') + 1 : end) - at);
 		if (*end)
 			g_string_append_c(to, *end++);

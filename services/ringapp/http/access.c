@@ -66,7 +66,7 @@ static bool is_foreign_link(const struct request *req)
 /* A private gateway also admits its own user without the token, and so that user's browser. */
 static bool is_token_protected(const struct request *req)
 {
-	return ringapp_opts.token_file || req->has_token;
+	return ringapp_opts_is_locked() || req->has_token;
 }
 
 /*

@@ -15,6 +15,7 @@
 #include "httpd.h"
 #include "intake.h"
 #include "response.h"
+#include "ticket.h"
 
 #define QUIET_S		5	/* ends the lingering of a client that sends nothing */
 #define FULL_RESPONSE	\
@@ -52,6 +53,7 @@ static void end_request(struct client *c)
 	access_log_add(req);
 	if (req->ops && req->ops->end)
 		req->ops->end(req);
+	ticket_free(req->ticket);
 	response_free(req);
 	intake_free(req);
 	g_free(req);

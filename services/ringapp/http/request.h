@@ -21,6 +21,7 @@
 
 struct json_object;
 struct request;
+struct ticket;
 
 /**
  * struct request_ops - the handler of a request; each callback may be NULL
@@ -60,6 +61,7 @@ struct request {
 	bool bearer;		/* the Authorization header holds the gateway's token */
 	bool has_token;		/* in any form */
 	bool sets_cookie;	/* the token was in the URL */
+	struct ticket *ticket;	/* limits the client to its claims; or NULL */
 	bool on_site;		/* routed by host name: the client learns nothing about the ring */
 	bool app_policy;	/* the application decides about origins */
 	const char *ring;	/* on which the client needs a permission; or NULL */

@@ -46,25 +46,6 @@ static struct sender *sender_of(const char *name)
 	return s;
 }
 
-static __u64 length_at(struct json_object *lengths, size_t i)
-{
-	return json_object_get_uint64(json_object_array_get_idx(lengths, i));
-}
-
-/* @topics: NULL, or for each message how many of its first bytes are its topic */
-static bool lengths_match(struct json_object *lengths, struct json_object *topics, size_t len)
-{
-	size_t i;
-
-	for (i = 0; i < json_object_array_length(lengths); i++) {
-		if (length_at(lengths, i) > len ||
-		    (topics && length_at(topics, i) > length_at(lengths, i)))
-			return false;
-		len -= length_at(lengths, i);
-	}
-	return !len;
-}
-
 static int commit(struct dmring *r, const char *data, size_t len)
 {
 	void *buf;
@@ -76,19 +57,20 @@ static int commit(struct dmring *r, const char *data, size_t len)
 	return dmring_commit(r, len);
 }
 
-static int send_new(struct dmring *r, struct sender *s, __u64 first, struct json_object *lengths,
-		    struct json_object *topics, const char *data)
+static int send_new(struct dmring *r, struct sender *s, const struct page_command *c)
 {
+	__u64 first = field_number(c->args, "first");
+	bool publishes = !strcmp(c->op, "publish");
+	const char *data = c->data;
 	size_t i, len, head;
 	int err;
 
-	for (i = 0; i < json_object_array_length(lengths); i++, data += len) {
-		len = length_at(lengths, i);
+	for (i = 0; i < page_command_count(c); i++, data += len) {
+		len = page_command_message(c, i, &head);
 		if (first + i < s->next)
 			continue;
-		head = topics ? length_at(topics, i) : 0;
-		err = topics ? dmring_publish(r, data, head, data + head, len - head) :
-			       commit(r, data, len);
+		err = publishes ? dmring_publish(r, data, head, data + head, len - head) :
+				  commit(r, data, len);
 		if (err)
 			return err;
 		s->next = first + i + 1;
@@ -101,19 +83,14 @@ static int send_new(struct dmring *r, struct sender *s, __u64 first, struct json
  * The member that sent the messages also sends the reply, so the reply follows them in the ring's
  * order. This matters because the page's next messages may go through another host.
  */
-void batch_send(struct member *m, __u64 cap, struct json_object *command, const char *data,
-		size_t len)
+void batch_send(struct member *m, __u64 cap, const struct page_command *c)
 {
-	struct json_object *lengths = field(command, "lengths", json_type_array);
-	struct json_object *topics = field(command, "topics", json_type_array);
-	bool publishes = !strcmp(field_text(command, "op"), "publish");
-	const char *name = field_text(command, "sender");
+	const char *name = field_text(c->args, "sender");
 	struct sender *s;
 	char next[24];
 	int err;
 
-	if (!name[0] || strlen(name) > NAME_MAX_LEN || !lengths || publishes != !!topics ||
-	    !lengths_match(lengths, topics, len)) {
+	if (!name[0] || strlen(name) > NAME_MAX_LEN || !page_command_is_batch(c)) {
 		member_refuse(m, cap, EINVAL,
 			      "a batch needs a sender, and lengths that match the data");
 		return;
@@ -123,7 +100,7 @@ void batch_send(struct member *m, __u64 cap, struct json_object *command, const 
 		member_refuse(m, cap, EUSERS, "too many pages are sending through this gateway");
 		return;
 	}
-	err = send_new(m->r, s, field_number(command, "first"), lengths, topics, data);
+	err = send_new(m->r, s, c);
 	if (err && err != -EAGAIN)
 		member_refuse(m, cap, err, member_strerror(err));
 	else

@@ -3,11 +3,10 @@
 #ifndef RINGAPP_MESSAGES_BATCH_H
 #define RINGAPP_MESSAGES_BATCH_H
 
-#include "common/ev/json-util.h"
 #include "common/ev/member.h"
+#include "page-command.h"
 
-/* Executes the command "send" or "publish" for the messages in @data, and replies to @cap. */
-void batch_send(struct member *m, __u64 cap, struct json_object *command, const char *data,
-		size_t len);
+/* Executes the command "send" or "publish", and replies to @cap. */
+void batch_send(struct member *m, __u64 cap, const struct page_command *c);
 
 #endif /* RINGAPP_MESSAGES_BATCH_H */

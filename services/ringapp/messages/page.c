@@ -8,7 +8,6 @@
  */
 #include <stdio.h>
 
-#include "common/proto/json-parse.h"
 #include "base/counters.h"
 #include "base/options.h"
 #include "base/random.h"
@@ -33,10 +32,9 @@ struct page {
 
 struct command {
 	__u64 cap;
-	struct json_object *args;
-	const char *data;
-	size_t len;
+	struct page_command in;
 	const char *reason;	/* error message; NULL to use the library's */
+	char *denial;		/* allocated, if it is the @reason */
 };
 
 static GHashTable *pages;
@@ -132,36 +130,37 @@ static int attach_page(struct page *p, struct command *c)
 
 static int do_offer(struct page *p, struct command *c)
 {
-	return page_offer_add(&p->offers, field_text(c->args, "service"), c->cap, &c->reason);
+	return page_offer_add(&p->offers, field_text(c->in.args, "service"), c->cap, &c->reason);
 }
 
 static int do_withdraw(struct page *p, struct command *c)
 {
-	return page_offer_withdraw(&p->offers, field_text(c->args, "service"));
+	return page_offer_withdraw(&p->offers, field_text(c->in.args, "service"));
 }
 
 static int do_status(struct page *p, struct command *c)
 {
-	return dmring_status_set(p->member.r, field_number(c->args, "state"),
-				 field_number(c->args, "progress"), field_text(c->args, "text"));
+	return dmring_status_set(p->member.r, field_number(c->in.args, "state"),
+				 field_number(c->in.args, "progress"),
+				 field_text(c->in.args, "text"));
 }
 
 static int do_reply(struct page *p, struct command *c)
 {
-	return dmring_reply(p->member.r, get_id(c->args, "request"), c->data, c->len);
+	return dmring_reply(p->member.r, get_id(c->in.args, "request"), c->in.data, c->in.len);
 }
 
 static int do_refuse(struct page *p, struct command *c)
 {
-	g_autofree char *reason = g_strndup(c->data, MIN(c->len, DMRING_WHY_SIZE - 1));
+	g_autofree char *reason = g_strndup(c->in.data, MIN(c->in.len, DMRING_WHY_SIZE - 1));
 
-	return dmring_refuse_why(p->member.r, get_id(c->args, "request"), EIO, reason);
+	return dmring_refuse_why(p->member.r, get_id(c->in.args, "request"), EIO, reason);
 }
 
 /* The data is a query string. Waking the stream sends the page an event ID to resume from. */
 static int do_subscribe(struct page *p, struct command *c)
 {
-	g_autoptr(GPtrArray) keys = topic_query_parse(c->data, c->len, &c->reason);
+	g_autoptr(GPtrArray) keys = topic_query_parse(c->in.data, c->in.len, &c->reason);
 	int err = keys ? member_attach(&feed_state.member, ringapp_opts.ring) : -EINVAL;
 
 	if (err)
@@ -177,7 +176,7 @@ static int do_subscribe(struct page *p, struct command *c)
 
 static int do_unsubscribe(struct page *p, struct command *c)
 {
-	g_autoptr(GPtrArray) keys = topic_query_parse(c->data, c->len, &c->reason);
+	g_autoptr(GPtrArray) keys = topic_query_parse(c->in.data, c->in.len, &c->reason);
 
 	if (!keys)
 		return -EINVAL;
@@ -210,30 +209,21 @@ static const struct {
 
 static int run(struct command *c)
 {
-	__u64 id = get_id(c->args, "page");
+	__u64 id = get_id(c->in.args, "page");
 	struct page *p = g_hash_table_lookup(pages, &id);
 	size_t i;
 
 	if (!p || p->sse->closing)
 		return fail(c, -ESTALE, "unknown page: its event stream has ended");
+	/* the command may have come with another ticket, which expires before the stream's */
+	c->denial = page_command_check(&c->in, p->sse->req->ticket);
+	if (c->denial)
+		return fail(c, -EACCES, c->denial);
 	ev_timer_stop(EV_DEFAULT, &p->reply_timer);
 	for (i = 0; i < G_N_ELEMENTS(verbs); i++)
-		if (!strcmp(verbs[i].name, field_text(c->args, "op")))
+		if (!strcmp(verbs[i].name, c->in.op))
 			return (verbs[i].needs_slot ? attach_page(p, c) : 0) ?: verbs[i].run(p, c);
 	return fail(c, -EINVAL, "unknown page command");
-}
-
-/* Returns an error message or NULL. */
-static const char *read_command(struct command *c, const struct dmring_msg *msg)
-{
-	const char *data = msg->data, *end = memchr(data, '\n', msg->len), *error;
-	size_t line_len = end ? (size_t)(end + 1 - data) : msg->len;
-
-	*c = (struct command){
-		.cap = msg->ref, .args = json_parse(data, line_len, 0, &error),
-		.data = data + line_len, .len = msg->len - line_len,
-	};
-	return error;
 }
 
 static void answer(struct member *m, struct command *c)
@@ -248,20 +238,20 @@ static void answer(struct member *m, struct command *c)
 
 static int on_command(struct member *m, const struct dmring_msg *msg)
 {
-	const char *error, *op;
-	struct command c;
+	struct command c = { .cap = msg->ref };
+	const char *error;
 
 	if (msg->type != DMRING_REC_REQUEST)
 		return 0;
-	error = read_command(&c, msg);
-	op = field_text(c.args, "op");
+	error = page_command_read(&c.in, msg->data, msg->len);
 	if (error)
 		member_refuse(m, msg->ref, EINVAL, error);
-	else if (!strcmp(op, "send") || !strcmp(op, "publish"))
-		batch_send(m, msg->ref, c.args, c.data, c.len);
+	else if (!strcmp(c.in.op, "send") || !strcmp(c.in.op, "publish"))
+		batch_send(m, msg->ref, &c.in);
 	else
 		answer(m, &c);
-	json_object_put(c.args);
+	json_object_put(c.in.args);
+	g_free(c.denial);
 	return 0;
 }
 

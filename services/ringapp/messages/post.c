@@ -3,6 +3,7 @@
 #include "common/ev/member.h"
 #include "base/counters.h"
 #include "base/options.h"
+#include "http/ticket.h"
 #include "post.h"
 #include "topic-query.h"
 
@@ -118,6 +119,7 @@ static void accept_body(struct request *req, const struct topic_key *topic)
 void post_open(struct request *req)
 {
 	g_autoptr(GPtrArray) keys = NULL;
+	g_autofree char *denial = NULL;
 	int err = member_attach(&sender, ringapp_opts.ring);
 	const struct topic_key *topic;
 	const char *error;
@@ -126,8 +128,11 @@ void post_open(struct request *req)
 	topic = keys && keys->len ? keys->pdata[0] : NULL;
 	if (topic && (keys->len > 1 || topic->kind == DMRING_PREFIX))
 		error = "a message has at most one \"topic\", and no \"prefix\"";
+	denial = ticket_check(req->ticket, TICKET_WRITE, topic ?: &(struct topic_key){});
 	if (error)
 		request_fail(req, -EINVAL, error);
+	else if (denial)
+		request_fail(req, -EACCES, denial);
 	else if (err)
 		request_fail(req, err, sender.reason);
 	else

@@ -5,10 +5,11 @@
  * A stream that has read everything is idle: its cursor is implicitly at the end. Only an entry
  * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
  */
-#include <json-c/json.h>
-
+#include "common/proto/json-field.h"
 #include "base/counters.h"
 #include "base/options.h"
+#include "http/ticket.h"
+#include "event-mask.h"
 #include "feed.h"
 #include "page.h"
 #include "stream.h"
@@ -52,13 +53,26 @@ static void move_to(struct stream *s, __u64 no)
 	s->at = *backlog_before(&feed_state.backlog, no);
 }
 
+/* Converts between a position and the form in which the client knows it. */
+static struct event_id translate(const struct stream *s, struct event_id id)
+{
+	return s->sse.req->ticket ? event_mask(id) : id;
+}
+
+static void write_position(struct stream *s, char id[EVENT_ID_SIZE])
+{
+	struct event_id shown = translate(s, s->at);
+
+	s->told = s->at;
+	event_id_write(id, &shown);
+}
+
 /* Lets the client resume from here, even if the connection breaks before the next message. */
 static void tell_position(struct stream *s)
 {
 	char id[EVENT_ID_SIZE];
 
-	s->told = s->at;
-	event_id_write(id, &s->at);
+	write_position(s, id);
 	g_string_append_printf(sse_queue(&s->sse), "id: %s\n\n", id);
 }
 
@@ -80,8 +94,7 @@ static void skip(struct stream *s, bool all_is_new)
 		return;
 	data = json_object_new_object();
 	json_object_object_add(data, "count", is_exact ? json_object_new_int64(count) : NULL);
-	s->told = s->at;
-	event_id_write(id, &s->at);
+	write_position(s, id);
 	sse_send(&s->sse, "missed", id, data);
 	counters_all.missed++;
 }
@@ -156,7 +169,7 @@ static GBytes *next_wanted(struct stream *s)
 		s->at = e->id;
 		if (wants(s, e)) {
 			s->told = s->at;
-			return g_bytes_ref(e->text);
+			return s->sse.req->ticket ? event_mask_entry(e) : g_bytes_ref(e->text);
 		}
 	}
 	rest(s);
@@ -200,10 +213,21 @@ static void begin(struct stream *s, struct request *req)
 	if (!s->seeking) {
 		move_to(s, feed_state.backlog.next);
 		tell_position(s);
-	} else if (!event_id_read(&s->at, last)) {
-		s->at = (struct event_id){};
+	} else {
+		s->at = event_id_read(&s->at, last) ? translate(s, s->at) : (struct event_id){};
 	}
 	s->told = s->at;
+}
+
+static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)
+{
+	struct json_object *data = json_object_new_object();
+	struct stream *s = w->data;
+
+	field_set_text(data, "why", TICKET_EXPIRED);
+	field_set_flag(data, "expired", true);
+	sse_send(&s->sse, "end", NULL, data);
+	s->sse.closing = true;
 }
 
 static void start(struct request *req, const GPtrArray *topics)
@@ -219,13 +243,28 @@ static void start(struct request *req, const GPtrArray *topics)
 		g_free(s);
 		return;
 	}
-	s->plain = is_page || !topics->len;
+	s->plain = !req->ticket && (is_page || !topics->len);
 	s->filter.paused = is_page && request_param(req, "paused");
 	s->link.data = s;
 	enqueue(s, &busy);
 	begin(s, req);
+	if (req->ticket)
+		ticket_watch(req->ticket, on_ticket_expired, s);
 	if (is_page)
 		s->page = page_open(&s->sse, &s->filter);
+}
+
+static bool is_allowed(struct request *req, const GPtrArray *topics)
+{
+	g_autofree char *denial = NULL;
+
+	if (topics->len || request_param(req, "page"))
+		denial = ticket_check_subscriptions(req->ticket, topics);
+	else
+		denial = ticket_check(req->ticket, TICKET_READ, &(struct topic_key){});
+	if (denial)
+		request_fail(req, -EACCES, denial);
+	return !denial;
 }
 
 void stream_open(struct request *req)
@@ -235,6 +274,8 @@ void stream_open(struct request *req)
 	int err;
 
 	topics = topic_query_parse(req->query, G_MAXSIZE, &error);
+	if (topics && !is_allowed(req, topics))
+		return;
 	err = topics ? member_attach(&feed_state.member, ringapp_opts.ring) : -EINVAL;
 	if (err) {
 		request_fail(req, err, error ?: feed_state.member.reason);

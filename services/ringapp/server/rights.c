@@ -30,7 +30,7 @@ bool rights_need_no_token(struct peer_user *user, int fd)
 {
 	if (!ringapp_opts.token)
 		return true;
-	if (ringapp_opts.token_file)
+	if (ringapp_opts_is_locked())
 		return false;
 	peer_identify(user, fd, false);
 	return user->kind == PEER_LOCAL && user->uid == ringapp_opts.uid;
@@ -129,6 +129,8 @@ void rights_warn_if_wider(const struct endpoint *at)
 {
 	if (ringapp_opts.token_file && has_mode(ringapp_opts.token_file, 0006))
 		warn("every user who can open the token file", "run \"chmod o=\" on that file");
+	if (ringapp_opts.ticket_file && has_mode(ringapp_opts.ticket_file, 0006))
+		warn("every user who can open the ticket key", "run \"chmod o=\" on that file");
 	if (ringapp_opts.token)
 		return;
 	if (at->addr.len && !addr_is_loopback(&at->addr))

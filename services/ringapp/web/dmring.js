@@ -12,7 +12,8 @@
 
 /** @typedef {string | Uint8Array} Data - text if it is UTF-8, unless attached with `binary` */
 /** @typedef {(data: Data) => unknown} Server - its result, awaited, is the reply */
-/** @typedef {{url?: string | URL, token?: string, binary?: boolean}} Options */
+/** @typedef {string | (() => string | Promise<string>)} TicketSource */
+/** @typedef {{url?: string | URL, token?: string, ticket?: TicketSource, binary?: boolean}} Options */
 /** @typedef {{page: string, gateway: string, max: number}} Session */
 /** @typedef {{bytes: Uint8Array, topic: Uint8Array}} Message - the topic may be empty */
 /** @typedef {{resolve: () => void, reject: (e: unknown) => void}} Pending */
@@ -30,6 +31,10 @@ const LENGTH_BYTES = 10;	// for the lengths of a message and its topic
 const TOPIC_MAX = 255;
 const SUBSCRIPTIONS_MAX = 4096;	// of the gateway; more could never be restored
 const LOCK_WAIT_S = 20;	// of one request; reverse proxies time out after 30 s or more
+
+// Reasons to end a stream that are no failures
+const FROZEN = new Error("the page is frozen");
+const NEW_TICKET = new Error("the page has a new ticket");
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -80,7 +85,6 @@ class Lifecycle {
 	}
 }
 
-const FROZEN = new Error("the page is frozen");
 const lifecycle = new Lifecycle();
 
 /** @param {ArrayBufferView} view */
@@ -243,29 +247,111 @@ async function readEvents(body, take, alive) {
 	}
 }
 
+/**
+ * @param {unknown} error
+ * @returns {error is RingError}
+ */
+function isDenial(error) {
+	return error instanceof RingError && error.status === 403;
+}
+
+/** The current ticket. Only the gateway decides when it has expired: a page's clock may be wrong. */
+class Tickets {
+	/** @param {TicketSource} source */
+	constructor(source) {
+		this.source = source;
+		this.renewable = typeof source === "function";
+		/** @type {Promise<string> | null} */
+		this.current = null;
+	}
+
+	/** Concurrent requests share one call of the source. */
+	get() {
+		this.current = this.current || this.obtain();
+		return this.current;
+	}
+
+	async obtain() {
+		const ticket = typeof this.source === "function" ? await this.source() : this.source;
+
+		if (typeof ticket !== "string" || !ticket)
+			throw new TypeError('"ticket" must be a string, or a function that resolves with one');
+		return ticket.trim();
+	}
+
+	/** @param {Promise<string> | null | undefined} ticket - ignored if it was replaced already */
+	discard(ticket) {
+		if (ticket === this.current)
+			this.current = null;
+	}
+}
+
+/**
+ * Like `promise`, but rejects as soon as `signal` is aborted.
+ * @template T
+ * @param {Promise<T>} promise
+ * @param {AbortSignal | null | undefined} signal
+ * @returns {Promise<T>}
+ */
+function abortable(promise, signal) {
+	return new Promise((resolve, reject) => {
+		const abort = () => reject(signal?.reason);
+
+		if (signal?.aborted)
+			abort();
+		signal?.addEventListener("abort", abort);
+		promise.then(resolve, reject).finally(() => signal?.removeEventListener("abort", abort));
+	});
+}
+
 /** The HTTP requests of one member or lock */
 class Gateway {
 	/**
 	 * @param {string} ring
 	 * @param {Options} options
 	 */
-	constructor(ring, { url, token }) {
+	constructor(ring, { url, token, ticket }) {
 		const base = url ? new URL(url, location.href) : new URL(".", import.meta.url);
 
 		this.url = `${base.href.replace(/\/$/, "")}/${encodeURIComponent(ring)}/`;
 		this.headers = { "X-Requested-With": "dmring", ...token && { "X-Dmring-Token": token } };
+		this.tickets = ticket === undefined ? null : new Tickets(ticket);
 	}
 
 	/**
+	 * @param {string} path
+	 * @param {RequestInit} init
+	 * @param {Promise<string>} [ticket]
+	 */
+	async fetch(path, init, ticket) {
+		const headers = new Headers(this.headers);
+
+		new Headers(init.headers).forEach((value, name) => headers.set(name, value));
+		try {
+			if (ticket)
+				headers.set("X-Dmring-Ticket", await abortable(ticket, init.signal));
+		} catch (error) {
+			// the source has failed, or may never answer
+			this.tickets?.discard(ticket);
+			throw error;
+		}
+		return fetch(this.url + path, { cache: "no-store", ...init, headers });
+	}
+
+	/**
+	 * A request whose ticket the gateway rejects has not run, so it is repeated with a new ticket.
 	 * @param {string} path - relative to the ring's URL
 	 * @param {RequestInit} [init]
 	 */
 	async request(path, init = {}) {
-		const headers = new Headers(this.headers);
+		const ticket = this.tickets?.get();
+		let response = await this.fetch(path, init, ticket);
 
-		new Headers(init.headers).forEach((value, name) => headers.set(name, value));
-		const response = await fetch(this.url + path, { cache: "no-store", ...init, headers });
-
+		if (this.tickets?.renewable && response.status === 401 &&
+		    response.headers.get("WWW-Authenticate") === "Dmring-Ticket") {
+			this.tickets.discard(ticket);
+			response = await this.fetch(path, init, this.tickets.get());
+		}
 		if (!response.ok)
 			throw new RingError((await response.text()).trim(), response.status);
 		return response;
@@ -310,6 +396,7 @@ class Outbox {
 		/** @type {Outgoing[]} */
 		this.queue = [];
 		this.running = false;
+		this.singlyUntil = 0;	// the messages before this sequence number are not batched
 		/** @type {Promise<void> | null} Resolves when all messages are in the queue */
 		this.reading = null;
 	}
@@ -349,12 +436,16 @@ class Outbox {
 
 			try {
 				const session = await this.session();
-				const batch = this.batch(session.max);
+				const batch = this.batch(session.max).slice(0, this.first < this.singlyUntil ? 1 : undefined);
 
 				count = batch.length || 1;
 				await (batch.length ? this.sendBatch(session, batch) : this.sendLarge());
 			} catch (error) {
-				this.take(count).forEach(message => message.reject(error));
+				// one denied topic fails a whole batch, but must not fail the other messages
+				if (isDenial(error) && count > 1)
+					this.singlyUntil = this.first + count;
+				else
+					this.take(count).forEach(message => message.reject(error));
 			}
 		}
 		this.running = false;
@@ -422,6 +513,13 @@ class Subscriptions {
 		return `${prefix ? "prefix" : "topic"}=${toPercent(topic)}`;
 	}
 
+	/** @param {string} key */
+	static parse(key) {
+		const [kind, topic] = key.split("=");
+
+		return { topic: textIfValid(fromPercent(topic)), prefix: kind === "prefix" };
+	}
+
 	/**
 	 * Returns a function that removes the subscriber.
 	 * @param {string} key
@@ -458,17 +556,30 @@ class Subscriptions {
 		}
 	}
 
-	/** @param {number} max - bytes of each query string */
-	queries(max) {
-		/** @type {string[]} */
-		const queries = [];
+	/**
+	 * Removes all subscribers of `key`. Returns false if there were none.
+	 * @param {string} key
+	 */
+	drop(key) {
+		this.byKey.get(key)?.clear();
+		return this.byKey.delete(key);
+	}
+
+	/** @param {number} max - bytes of each group's query string */
+	groups(max) {
+		/** @type {string[][]} */
+		const groups = [];
+		let space = 0;
 
 		for (const key of this.byKey.keys()) {
-			if (!queries.length || queries[queries.length - 1].length + key.length >= max)
-				queries.push("");
-			queries[queries.length - 1] += `${key}&`;
+			if (key.length >= space) {
+				groups.push([]);
+				space = max;
+			}
+			groups[groups.length - 1].push(key);
+			space -= key.length + 1;
 		}
-		return queries;
+		return groups;
 	}
 }
 
@@ -501,7 +612,8 @@ class Ring {
 	}
 
 	/**
-	 * "message" (Data), "missed" ({count}), "view" ({view, quorum}), "open", "error" (Error)
+	 * "message" (Data), "missed" ({count}), "view" ({view, quorum}), "open", "error" (Error),
+	 * "denied" ({topic, prefix, why})
 	 * @param {string} type
 	 * @param {(what: any) => void} handler
 	 * @returns {() => void} removes the handler
@@ -614,6 +726,24 @@ class Ring {
 		});
 	}
 
+	/**
+	 * Replaces the ticket before it expires, for example to get more rights. No message is lost.
+	 * Later operations use the new ticket.
+	 */
+	async refresh() {
+		const { tickets } = this._gateway;
+
+		if (!tickets?.renewable)
+			throw new TypeError('refresh() needs a function as the option "ticket"');
+		await this._change(async () => {
+			const ticket = await tickets.obtain();
+
+			tickets.current = Promise.resolve(ticket);
+			this._session = null;
+			this._stream.abort(NEW_TICKET);
+		});
+	}
+
 	/** Leaves the ring. Queued messages that are not yet in flight are rejected. */
 	detach() {
 		this._detached = true;
@@ -681,13 +811,33 @@ class Ring {
 	}
 
 	/**
+	 * Restores subscriptions. Those that a new ticket no longer allows end with a "denied" event.
+	 * @param {Session} session
+	 * @param {string[]} keys
+	 */
+	async _resubscribe(session, keys) {
+		try {
+			await this._gateway.command(session, { op: "subscribe" }, [encoder.encode(keys.join("&"))]);
+		} catch (error) {
+			if (!isDenial(error) || !this._gateway.tickets)
+				throw error;
+			if (keys.length > 1) {
+				await this._resubscribe(session, keys.slice(0, keys.length >> 1));
+				await this._resubscribe(session, keys.slice(keys.length >> 1));
+			} else if (this._subscriptions.drop(keys[0])) {
+				this._emit("denied", { ...Subscriptions.parse(keys[0]), why: error.message });
+			}
+		}
+	}
+
+	/**
 	 * A stream that stayed paused would be silent forever, so a failure starts a new one.
 	 * @param {Session} session
 	 */
 	async _resume(session) {
 		try {
-			for (const query of this._subscriptions.queries(session.max - COMMAND_BYTES))
-				await this._gateway.command(session, { op: "subscribe" }, [encoder.encode(query)]);
+			for (const keys of this._subscriptions.groups(session.max - COMMAND_BYTES))
+				await this._resubscribe(session, keys);
 			await this._gateway.command(session, { op: "resume" });
 			if (session === this._session)
 				this._paused = false;
@@ -759,7 +909,9 @@ class Ring {
 		} else if (type === "request" && this._session) {
 			this._serve(this._session, JSON.parse(text)).catch(report);
 		} else if (type === "end") {
-			throw new RingError(JSON.parse(text).why, 503);
+			const { why, expired } = JSON.parse(text);
+
+			throw new RingError(why, expired ? 401 : 503);
 		} else {
 			this._emit(type, JSON.parse(text));
 		}
@@ -769,7 +921,8 @@ class Ring {
 	async _listen() {
 		const stream = this._stream = new AbortController();
 		const headers = { "Accept": "text/event-stream", "Last-Event-ID": this._lastId };
-		let watchdog = 0;
+		const { tickets } = this._gateway;
+		let watchdog = 0, ticket;
 		const alive = () => {
 			clearTimeout(watchdog);
 			watchdog = setTimeout(() => stream.abort(new Error("the gateway stopped responding")),
@@ -783,11 +936,15 @@ class Ring {
 			const query = this._paused ? "?page&paused" : "?page";
 			const { body } = await this._gateway.request(query, { headers, signal: stream.signal });
 
+			ticket = tickets?.current;
 			if (body)
-				await readEvents(body, event => this._take(event), alive);
+				await readEvents(body, event => stream.signal.aborted || this._take(event), alive);
 			return new Error("the gateway closed the event stream");
 		} catch (error) {
-			return stream.signal.reason ?? error;
+			if (!ticket || !tickets?.renewable || !(error instanceof RingError) || error.status !== 401)
+				return stream.signal.reason ?? error;
+			tickets.discard(ticket);
+			return NEW_TICKET;
 		} finally {
 			lifecycle.waiting.delete(stream);
 			clearTimeout(watchdog);
@@ -800,13 +957,16 @@ class Ring {
 			await lifecycle.running();
 			if (this._detached)
 				return;
-			const error = await this._listen();
+			const error = await this._listen(), planned = error === FROZEN || error === NEW_TICKET;
 
-			failures = error === FROZEN || (this._session && !this._paused) ? 0 : failures + 1;
+			failures = planned || (this._session && !this._paused) ? 0 : failures + 1;
 			this._beforeFreeze = error === FROZEN ? this._session : null;
 			this._session = null;
-			if (!this._detached && error !== FROZEN)
+			if (!this._detached && !planned)
 				this._emit("error", error);
+			// a fixed ticket never becomes valid again
+			if (this._gateway.tickets?.renewable === false && error instanceof RingError && error.status === 401)
+				this.detach();
 		}
 	}
 }
