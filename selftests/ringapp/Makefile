@@ -7,9 +7,11 @@ RINGAPP := $(TOP)/services/ringapp
 
 all: $(PROGS) senders
 
-senders: senders.c $(RINGAPP)/messages/batch.c $(RINGAPP)/base/counters.c \
+senders: senders.c $(RINGAPP)/messages/batch.c $(RINGAPP)/messages/page-command.c \
+	$(RINGAPP)/base/counters.c \
 	$(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \
+		-ffunction-sections -Wl,--gc-sections \
 		-I$(TOP) -I$(RINGAPP) -I$(TOP)/ulib/include -I$(TOP)/include/uapi -o $@ $^ \
 		$(shell pkg-config --cflags --libs glib-2.0 json-c libmnl liburcu-bp) -lev -lm
 
