@@ -96,9 +96,12 @@ def requests():
                                     "Access-Control-Request-Headers": "x-mine"}
 
 
-def added(host):
+def added(host, request):
+    """The sidecar reuses a connection only for a request that it may repeat."""
+    method, _, body, _ = request
+    close = {} if method in ("GET", "HEAD") and body is None else {"Connection": "close"}
     return {"X-Forwarded-For": rig.HERE, "X-Forwarded-Host": host, "X-Forwarded-Proto": "http",
-            "Via": "1.1 ringapp"}
+            "Via": "1.1 ringapp", **close}
 
 
 def exchange(connection, request, more):
@@ -143,7 +146,7 @@ def test_httpbin_responds_equally(w):
     direct, site = start_httpbin(w).connect(), w.gateway.connect()
     host, different = {"Host": f"{HOST}:{w.gateway.port}"}, 0
     for request in requests():
-        correct = exchange(direct, request, host | added(host["Host"]))
+        correct = exchange(direct, request, host | added(host["Host"], request))
         assert correct.status != 500 or "500" in request[1], f"httpbin fails for {request[1]}"
         ignored = UNEQUAL if correct.getheader("Content-Length") else UNEQUAL | UNKNOWN_LENGTH
         wanted = comparable(correct, ignored)

@@ -2,12 +2,13 @@
 """/RING/SERVICE/PATH, from a gateway on one host to an application on another"""
 
 import http.client
+import http.server
 import json
 import threading
 import urllib.parse
 
 import rig
-from mock import blocks, digest
+from mock import Handler, blocks, digest
 from rig import equal, until
 
 OK = b"HTTP/1.1 200 OK\r\n"
@@ -43,7 +44,7 @@ def test_request_is_unchanged(w):
     equal(dict(echo(w.one, "POST", "/", b"", {**sent, **hops})["headers"]),
           {**sent, "Content-Length": "0", "X-Forwarded-For": rig.HERE, "X-Forwarded-Proto": "http",
            "X-Forwarded-Host": "shop.example", "X-Forwarded-Prefix": "/fleet/shop",
-           "Via": "1.1 ringapp"})
+           "Via": "1.1 ringapp", "Connection": "close"})
     assert ["Accept", "a/b"] in echo(w.one, "GET", "/", None, {"Accept": "a/b"})["headers"]
 
 
@@ -150,6 +151,18 @@ def test_duplicate_response(w):
     script.put(None)
     w.guests[1].run("true")
     w.one.get("/fleet/twice/next", text="GET /next ")
+    server.stop()
+
+
+def test_server_that_takes_one_connection_at_a_time(w):
+    """An idle connection to it would block the next one."""
+    app = http.server.HTTPServer((rig.HERE, 0), Handler)
+    app.seen = w.app.seen
+    threading.Thread(target=app.serve_forever, daemon=True).start()
+    server = w.guests[1].start(f"ringapp fleet offer single at http://{rig.HERE}:{app.server_port}")
+    w.one.sees("single")
+    for method in ("GET", "POST", "GET", "GET", "POST"):
+        w.one.ask(method, "/fleet/single/x", text=f"{method} /x ")
     server.stop()
 
 

@@ -125,8 +125,13 @@ def test_token_cookie(w):
     style = gateway.get("/fleet/shop/style.css", headers={"Cookie": f"a=1; {cookie}; b=2"})
     equal(dict(json.loads(style)["headers"])["Cookie"], "a=1; b=2")
     for headers in ({}, {"Cookie": cookie[:-1]}, {"Cookie": cookie, **FOREIGN},
-                    {"Cookie": cookie, "Sec-Fetch-Site": "same-site"}, {"Host": "shop.localhost"}):
+                    {"Cookie": cookie, "Sec-Fetch-Site": "same-site"}, {"Host": "shop.localhost"},
+                    {"Cookie": cookie, "Referer": f"http://{gateway.addr}:1/"}):
         gateway.get("/fleet/shop/style.css", headers=headers, status=401)
+    # an image on another port can leave out the Referer, and must not call a plain server
+    gateway.get("/fleet/plain", headers={"Cookie": cookie}, status=403)
+    gateway.get("/fleet/plain", headers={"Cookie": cookie, "Referer": gateway.url + "/x"},
+                status=503)
     equal(gateway.ask("GET", "/?token=wrong", status=401).getheader("Set-Cookie"), None)
     gateway.process.stop()
 

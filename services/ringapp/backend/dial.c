@@ -38,13 +38,21 @@ static void fail(struct dial *d)
 
 static unsigned int address_index(const struct dial *d)
 {
-	return (target_app.preferred + d->tried) % MAX(target_app.count, 1);
+	return (d->first + d->tried) % MAX(target_app.count, 1);
 }
 
 static void connect_failed(struct dial *d, int err)
 {
 	close_socket(d);
 	if (++d->tried < target_app.count) {
+		timer_set(&d->timer, 0);
+		return;
+	}
+	/* its listen queue may be full; as the last address, it has no time limit */
+	if (d->slow) {
+		d->tried = target_app.count - 1;
+		d->first = d->slow;
+		d->slow = 0;
 		timer_set(&d->timer, 0);
 		return;
 	}
@@ -180,15 +188,17 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct dial *d = container_of(w, struct dial, timer);
 
-	if (d->connecting)
-		connect_failed(d, ETIMEDOUT);
-	else
+	if (!d->connecting) {
 		try_next(d);
+		return;
+	}
+	d->slow = d->slow ?: address_index(d) + 1;
+	connect_failed(d, ETIMEDOUT);
 }
 
 void dial_start(struct dial *d, void (*done)(struct dial *d, struct wire *w))
 {
-	*d = (struct dial){ .done = done };
+	*d = (struct dial){ .done = done, .first = target_app.preferred };
 	ev_init(&d->timer, on_timer);
 	invoke_soon(&d->timer);
 }

@@ -10,7 +10,9 @@
  * @done: receives the connection, or NULL and @error. Never called from within dial_start()
  * @error: why it has failed; valid until dial_stop()
  * @rejected: @error is from listener_check()
+ * @first: the address to start with
  * @tried: the number of addresses that have failed
+ * @slow: 1 more than an address that has not answered in time; or 0
  * @opened: a time before connect()
  * @connecting: @io has a socket
  * @tls: during the handshake; or NULL
@@ -21,7 +23,9 @@ struct dial {
 	void (*done)(struct dial *d, struct wire *w);
 	char *error;
 	bool rejected;
+	unsigned int first;
 	unsigned int tried;
+	unsigned int slow;
 	double opened;
 	bool connecting;
 	struct ssl_st *tls;

@@ -3,9 +3,28 @@
 #include "pool.h"
 
 #define IDLE_MAX	128
+#define SWEEP_S		0.1	/* an idle connection blocks a server that takes one at a time */
 
-static struct wire *idle[IDLE_MAX];
+static struct wire *idle[IDLE_MAX];	/* the most recently used one is last */
 static unsigned int count;
+static unsigned int unused;		/* how many have not been used since the last sweep */
+static struct ev_timer sweep;
+
+static void close_at(unsigned int i)
+{
+	wire_close(idle[i]);
+	memmove(idle + i, idle + i + 1, (--count - i) * sizeof(*idle));
+	unused -= i < unused;
+}
+
+static void on_sweep(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	while (unused)
+		close_at(0);
+	unused = count;
+	if (!count)
+		ev_timer_stop(loop, w);
+}
 
 /* Input can only be a second response to the last request. No other client may get it. */
 static size_t run(struct wire *w, const char *data, size_t len)
@@ -16,16 +35,19 @@ static size_t run(struct wire *w, const char *data, size_t len)
 		return 0;
 	while (idle[i] != w)
 		i++;
-	memmove(idle + i, idle + i + 1, (--count - i) * sizeof(*idle));
-	wire_close(w);
+	close_at(i);
 	return 0;
 }
 
 struct wire *pool_get(void)
 {
 	while (count && ev_is_pending(&idle[count - 1]->readable))
-		wire_close(idle[--count]);
-	return count ? idle[--count] : NULL;
+		close_at(count - 1);
+	if (!count)
+		return NULL;
+	count--;
+	unused = MIN(unused, count);
+	return idle[count];
 }
 
 void pool_put(struct wire *w)
@@ -36,10 +58,14 @@ void pool_put(struct wire *w)
 	}
 	wire_set_owner(w, run, NULL, 1);
 	idle[count++] = w;
+	if (ev_is_active(&sweep))
+		return;
+	ev_timer_init(&sweep, on_sweep, SWEEP_S, SWEEP_S);
+	ev_timer_start(EV_DEFAULT, &sweep);
 }
 
 void pool_clear(void)
 {
 	while (count)
-		wire_close(idle[--count]);
+		close_at(count - 1);
 }

@@ -229,7 +229,11 @@ static void add_fields(GString *to, struct head h)
 		head_add_line(to, "Authorization", target_app.credentials);
 }
 
-static void add_framing(GString *to, __s64 length, bool upgrade)
+/*
+ * With "close", the server closes first, so the connection does not keep one of our ports. And a
+ * server that ignores the body cannot take it as another request, with any path.
+ */
+static void add_framing(GString *to, const struct upstream *u, __s64 length)
 {
 	if (length == LENGTH_UNKNOWN) {
 		head_add_line(to, "Transfer-Encoding", "chunked");
@@ -238,14 +242,13 @@ static void add_framing(GString *to, __s64 length, bool upgrade)
 		head_add_number(to, length);
 		g_string_append(to, "\r\n");
 	}
-	/* a server that ignores the body would take it as another request, with any path */
-	if (*target_app.prefix && length != LENGTH_NONE)
-		head_add_line(to, "Connection", "close");
-	if (upgrade)
+	if (u->upgrades)
 		g_string_append(to, "Connection: Upgrade\r\nUpgrade: websocket\r\n");
+	else if (!u->may_repeat)
+		head_add_line(to, "Connection", "close");
 }
 
-static GString *format_head(const struct head *h, bool upgrade)
+static GString *format_head(const struct upstream *u, const struct head *h)
 {
 	GString *to = g_string_sized_new(511);
 
@@ -255,7 +258,7 @@ static GString *format_head(const struct head *h, bool upgrade)
 	g_string_append(to, h->target);
 	g_string_append(to, " HTTP/1.1\r\n");
 	add_fields(to, *h);
-	add_framing(to, h->length, upgrade);
+	add_framing(to, u, h->length);
 	return g_string_append(to, "\r\n");
 }
 
@@ -272,7 +275,7 @@ void upstream_start(struct upstream *u, const struct head *h, bool upgrade, void
 		u->may_repeat = head_is_read_only(h->verb) && h->length == LENGTH_NONE &&
 				!upgrade && !u->probes;
 		u->in_left = h->length == LENGTH_NONE ? 0 : h->length;
-		u->unsent = format_head(h, u->upgrades);
+		u->unsent = format_head(u, h);
 	}
 	w = u->may_repeat ? pool_get() : NULL;
 	u->reused = w;

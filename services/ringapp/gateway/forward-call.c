@@ -71,6 +71,11 @@ void forward_call_first(struct forward *f)
 
 void forward_call_next(struct forward *f)
 {
+	/* the gateway has rejected the rest of the upload, which must not look complete */
+	if (f->req->response && f->head) {
+		forward_stop(f);
+		return;
+	}
 	f->awaits_body = false;
 	ev_timer_stop(EV_DEFAULT, &f->slow);
 	write_part(f, f->peer);

@@ -139,6 +139,29 @@ static bool take_from_query(struct request *req)
 	return false;
 }
 
+static bool has_foreign_referer(const struct request *req)
+{
+	const char *referer = request_header(req, "Referer") ?: "", *host = authority_of(referer);
+	g_autofree char *origin = host ? g_strndup(referer, strchrnul(host, '/') - referer) : NULL;
+
+	return origin && !is_own_page(req, origin);
+}
+
+/*
+ * A page on another port or a sibling host also makes the browser send the cookie. Over plain HTTP,
+ * its images send no Sec-Fetch-Site, and it can suppress the Referer.
+ */
+static bool take_cookie(struct request *req)
+{
+	if (access_is_foreign(req) || is_foreign_link(req) || has_foreign_referer(req) ||
+	    !pass_is_sent(req))
+		return false;
+	req->may_be_link = !request_header(req, "Origin") && !request_header(req, "Referer") &&
+			   !request_header(req, "Sec-Fetch-Site") &&
+			   !request_header(req, "X-Requested-With");
+	return true;
+}
+
 static bool take_token(struct request *req)
 {
 	const char *auth = request_header(req, "Authorization");
@@ -148,8 +171,7 @@ static bool take_token(struct request *req)
 	req->sets_cookie = take_from_query(req);
 	if (req->sets_cookie || req->bearer || is_token(request_header(req, TOKEN_HEADER)))
 		return true;
-	/* a page on another port of this host also makes the browser send the cookie */
-	return !access_is_foreign(req) && !is_foreign_link(req) && pass_is_sent(req);
+	return take_cookie(req);
 }
 
 void access_begin(struct request *req)
@@ -190,7 +212,7 @@ bool access_is_from_the_web(const struct request *req)
 
 bool access_check_link(struct request *req)
 {
-	if (is_token_protected(req) || req->origin || !is_foreign_link(req))
+	if (!req->may_be_link && (is_token_protected(req) || req->origin || !is_foreign_link(req)))
 		return true;
 	request_reject(req, HTTP_FORBIDDEN,
 		       "links from other sites may only lead to HTTP applications");

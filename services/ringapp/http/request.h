@@ -60,6 +60,7 @@ struct request {
 	const char *origin;	/* a foreign origin that may read the response */
 	bool bearer;		/* the Authorization header holds the gateway's token */
 	bool has_token;		/* in any form */
+	bool may_be_link;	/* it is only in the cookie, and the request hides its origin */
 	bool sets_cookie;	/* the token was in the URL */
 	struct ticket *ticket;	/* limits the client to its claims; or NULL */
 	bool on_site;		/* routed by host name: the client learns nothing about the ring */

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Pipes: the copying of bytes between a socket and a relay */
+#include <sys/socket.h>
+
 #include "pipe.h"
+
+#define CHECK_S	2
 
 void pipe_reset(struct pipe *p, const char *reason)
 {
+	ev_timer_stop(EV_DEFAULT, &p->check);
 	relay_close(&p->relay);
 	wire_reset(p->wire);
 	p->closed(p, reason);
@@ -42,11 +47,26 @@ static size_t run(struct wire *w, const char *data, size_t len)
 	if (w->eof && n == len)
 		relay_end(&p->relay);
 	pass_end(p);
+	if (w->eof || n < len)
+		ev_timer_start(EV_DEFAULT, &p->check);
+	else
+		ev_timer_stop(EV_DEFAULT, &p->check);
 	if (p->shut && p->relay.sent_end) {
+		ev_timer_stop(EV_DEFAULT, &p->check);
 		wire_close(w);
 		p->closed(p, NULL);
 	}
 	return n;
+}
+
+static void on_check(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct pipe *p = container_of(w, struct pipe, check);
+	socklen_t len = sizeof(int);
+	int err;
+
+	if (getsockopt(wire_fd(p->wire), SOL_SOCKET, SO_ERROR, &err, &len) || err)
+		pipe_reset(p, NULL);
 }
 
 static void on_data(struct relay *r, const char *data, size_t len)
@@ -77,6 +97,7 @@ void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
 
 	p->wire = w;
 	p->closed = closed;
+	ev_timer_init(&p->check, on_check, CHECK_S, CHECK_S);
 	relay_attach(&p->relay, &ops, t, id);
 	wire_set_owner(w, run, p, 1);
 	wire_wake(w);

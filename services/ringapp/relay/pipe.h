@@ -14,6 +14,7 @@
  * @wire: this end
  * @closed: both are closed, and the owner may free the pipe. @reason is for the log, or NULL
  * @held: bytes from @relay that are not yet returned as credit
+ * @check: looks for a reset while @wire is not being read
  * @shut: the end of @relay was passed on
  */
 struct pipe {
@@ -21,6 +22,7 @@ struct pipe {
 	struct wire *wire;
 	void (*closed)(struct pipe *p, const char *reason);
 	size_t held;
+	struct ev_timer check;
 	bool shut;
 };
 

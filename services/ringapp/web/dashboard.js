@@ -364,7 +364,9 @@ function show({ rings: [ring], hosts, members, status, events, gateway, health }
 /** @param {string} path */
 async function get(path) {
 	const headers = { "X-Dmring-Token": sessionStorage.getItem("token") || "" };
-	const response = await fetch(path, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+	const response = await fetch(path, {
+		headers: { "X-Requested-With": "dmring", ...headers }, signal: AbortSignal.timeout(TIMEOUT_MS),
+	});
 
 	byId("login").hidden = response.status !== 401;
 	if (!response.ok)
