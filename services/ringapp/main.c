@@ -28,7 +28,7 @@
 
 #define SHUTDOWN_POLL_S	0.02
 #define EXIT_MARGIN_S	5
-#define HEAP_SPARE	(1 << 20)
+#define HEAP_SPARE	(1024 << 10)
 
 static bool is_sidecar(void)
 {
