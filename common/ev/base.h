@@ -54,6 +54,15 @@ static inline GTree *id_tree_new(void (*free_value)(void *value))
 	return g_tree_new_full(id_tree_compare, NULL, NULL, free_value);
 }
 
+/* Gives back the memory of an empty buffer that may stay idle for long. */
+static inline void string_shrink(GString **s)
+{
+	if ((*s)->len || (*s)->allocated_len <= 256)
+		return;
+	g_string_free(*s, true);
+	*s = g_string_new(NULL);
+}
+
 /* Restarts the timer to fire once, @after seconds from now. */
 static inline void timer_set(struct ev_timer *t, double after)
 {

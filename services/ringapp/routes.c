@@ -29,6 +29,26 @@ static char *take_name(const char **path)
 	return g_uri_unescape_segment(name, *path, "/");
 }
 
+/* The path "/RING/SERVICE/REST". A name is NULL if it is missing or malformed. */
+struct route {
+	char *ring;
+	char *service;
+	const char *rest;
+	bool ours;		/* @ring is the gateway's main ring */
+	bool is_root;		/* the path ends with @ring, or with a slash after it */
+};
+
+static struct route route_parse(const char *path)
+{
+	struct route r = { .ring = take_name(&path) };
+
+	r.ours = !g_strcmp0(r.ring, ringapp_opts.ring);
+	r.is_root = !path[0] || !path[1];
+	r.service = r.is_root ? NULL : take_name(&path);
+	r.rest = path;
+	return r;
+}
+
 /* Rejects the request and returns false if the client lacks the permission on the main ring. */
 static bool permit(struct request *req, enum permission need)
 {
@@ -87,10 +107,8 @@ static bool lacks_slash(const struct request *req, const char *service, const ch
 	       !message_wants_websocket(req->head) && directory_is_application(service);
 }
 
-static void route_service(struct request *req, const char *path)
+static void route_service(struct request *req, const char *service, const char *path)
 {
-	g_autofree char *service = take_name(&path);
-
 	if (!permit(req, MAY_SEND))
 		return;
 	if (!service || !*service || strlen(service) >= DMRING_NAME_SIZE || !head_is_value(service))
@@ -132,20 +150,16 @@ static void reject_unknown_ring(struct request *req, const char *ring)
 		       tables ? "; as tables only (?table): " : "", tables ?: "");
 }
 
-static void route_by_name(struct request *req)
+static void route_by_name(struct request *req, const struct route *r)
 {
-	const char *path = req->path;
-	g_autofree char *ring = take_name(&path);
-	bool ours = !g_strcmp0(ring, ringapp_opts.ring), is_root = !path[0] || !path[1];
-
-	if (is_root && table_is_requested(req) && find_table(ring))
-		route_table(req, find_table(ring));
-	else if (!ours)
-		reject_unknown_ring(req, ring ?: req->path);
-	else if (is_root)
+	if (r->is_root && table_is_requested(req) && find_table(r->ring))
+		route_table(req, find_table(r->ring));
+	else if (!r->ours)
+		reject_unknown_ring(req, r->ring ?: req->path);
+	else if (r->is_root)
 		route_ring(req);
 	else
-		route_service(req, path);
+		route_service(req, r->service, r->rest);
 }
 
 /*
@@ -174,18 +188,13 @@ static void route_ticket_call(struct request *req, const char *service, const ch
 }
 
 /* post_open() and stream_open() check the topics. */
-static void route_ticket(struct request *req)
+static void route_ticket(struct request *req, const struct route *r)
 {
-	const char *path = req->path;
-	g_autofree char *ring = take_name(&path);
-	g_autofree char *service = NULL;
-	bool ours = !g_strcmp0(ring, ringapp_opts.ring), is_root = !path[0] || !path[1];
-	bool for_topics = ours && is_root && !table_is_requested(req) &&
+	bool for_topics = r->ours && r->is_root && !table_is_requested(req) &&
 			  !request_param(req, "status");
 
-	service = ours && !is_root ? take_name(&path) : NULL;
-	if (service && *service)
-		route_ticket_call(req, service, path);
+	if (r->ours && r->service && *r->service)
+		route_ticket_call(req, r->service, r->rest);
 	else if (for_topics && request_is(req, "POST"))
 		post_open(req);
 	else if (for_topics && request_wants_events(req))
@@ -223,45 +232,41 @@ static void route_overview(struct request *req, bool root)
 }
 
 /* A browser sends no credentials in a preflight. */
+static bool is_empty_preflight(const struct request *req)
+{
+	return access_is_preflight(req) && req->length <= 0 && req->length != LENGTH_UNKNOWN;
+}
+
 static bool is_admitted(struct request *req)
 {
-	return access_is_authorized(req) ||
-	       (req->app_policy && access_is_preflight(req) && req->length <= 0 &&
-		req->length != LENGTH_UNKNOWN);
+	return access_is_authorized(req) || (req->app_policy && is_empty_preflight(req));
 }
 
 /* Is it a request of a foreign page for an application with the option "any-origin"? */
-static bool is_up_to_application(const struct request *req)
+static bool is_up_to_application(const struct request *req, const struct route *r)
 {
-	const char *path = req->path;
-	g_autofree char *ring = NULL;
-	g_autofree char *service = NULL;
-
-	if (!access_is_foreign(req))
-		return false;
-	ring = take_name(&path);
-	service = *path && !g_strcmp0(ring, ringapp_opts.ring) ? take_name(&path) : NULL;
-	return service && directory_allows_any_origin(service);
+	return r->ours && r->service && access_is_foreign(req) &&
+	       directory_allows_any_origin(r->service);
 }
 
-static void route_by_path(struct request *req, const char *ticket)
+static void route_by_path(struct request *req, const struct route *r, const char *ticket)
 {
 	bool reads = head_is_read_only(req->method) && !request_wants_events(req);
 	bool root = reads && !strcmp(req->path, "/");
 	bool is_static = reads && !root && assets_exist(req->path);
 
-	req->app_policy = is_up_to_application(req);
+	req->app_policy = is_up_to_application(req, r);
 	if (!is_static && !access_check_site(req))
 		return;
 	if (!is_static && ticket) {
 		if (ticket_admit(req, ticket))
-			route_ticket(req);
+			route_ticket(req, r);
 	} else if (!is_static && !is_admitted(req)) {
 		reject_unauthorized(req, root && !request_param(req, "status"));
 	} else if (is_static || root || (reads && !strcmp(req->path, "/metrics"))) {
 		route_overview(req, root);
 	} else {
-		route_by_name(req);
+		route_by_name(req, r);
 	}
 }
 
@@ -275,12 +280,9 @@ static void route_site(struct request *req, const char *service)
 }
 
 /* In released versions, such a host name reaches the ring's routes. */
-static bool is_for_the_ring(struct request *req, const char *service)
+static bool is_for_the_ring(struct request *req, const struct route *r, const char *service)
 {
-	const char *path = req->path;
-	g_autofree char *ring = take_name(&path);
-
-	return (find_table(ring) || !strcmp(req->path, "/metrics") ||
+	return (find_table(r->ring) || !strcmp(req->path, "/metrics") ||
 		(req->path[1] ? assets_exist(req->path) : !!request_param(req, "status"))) &&
 	       !directory_is_application(service);
 }
@@ -295,7 +297,7 @@ static void route_localhost(struct request *req, const char *service)
 			       "pages of other machines may not use %s.localhost: configure a \"site\", or offer the service with \"any-origin\"",
 			       service);
 	else if (!access_is_authorized(req) &&
-		 !(is_admitted(req) && directory_allows_any_origin(service)))
+		 !(is_empty_preflight(req) && directory_allows_any_origin(service)))
 		reject_unauthorized(req, false);
 	else if (permit(req, MAY_SEND))
 		forward_open(req, service, req->path);
@@ -309,10 +311,24 @@ static void route_localhost_ticket(struct request *req, const char *service, con
 		route_ticket_call(req, service, req->path);
 }
 
+static void route_unless_site(struct request *req, const char *ticket)
+{
+	g_autofree char *local = site_of_localhost(req->host);
+	struct route r = route_parse(req->path);
+
+	if (!local || is_for_the_ring(req, &r, local))
+		route_by_path(req, &r, ticket);
+	else if (ticket)
+		route_localhost_ticket(req, local, ticket);
+	else
+		route_localhost(req, local);
+	g_free(r.ring);
+	g_free(r.service);
+}
+
 void routes_dispatch(struct request *req)
 {
 	const char *site = site_find(ringapp_opts.sites, req->host);
-	g_autofree char *local = site ? NULL : site_of_localhost(req->host);
 	g_autofree char *ticket = ticket_take(req);
 
 	access_begin(req);
@@ -320,10 +336,6 @@ void routes_dispatch(struct request *req)
 		route_site(req, site);
 	else if (ringapp_opts.sites_only)
 		request_reject(req, HTTP_NOT_FOUND, "there is no site for this host name");
-	else if (!local || is_for_the_ring(req, local))
-		route_by_path(req, ticket);
-	else if (ticket)
-		route_localhost_ticket(req, local, ticket);
 	else
-		route_localhost(req, local);
+		route_unless_site(req, ticket);
 }

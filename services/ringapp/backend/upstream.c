@@ -9,7 +9,6 @@
 #include "upstream.h"
 
 #define HEAD_MAX	DMRING_DIRECT_MAX
-#define SPARE_MAX	256	/* bytes that the empty buffer of an idle stream may keep */
 
 static void drop_request(struct upstream *u)
 {
@@ -171,10 +170,8 @@ static size_t run(struct wire *w, const char *data, size_t len)
 void upstream_consume(struct upstream *u, size_t len)
 {
 	g_string_erase(u->out, 0, len);
-	if (u->is_events && !u->out->len && u->out->allocated_len > SPARE_MAX) {
-		g_string_free(u->out, true);
-		u->out = g_string_new(NULL);
-	}
+	if (u->is_events)
+		string_shrink(&u->out);
 	if (u->wire && u->wire->in && len)
 		wire_wake(u->wire);
 }

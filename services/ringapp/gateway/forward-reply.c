@@ -9,7 +9,6 @@
 #define PLAIN_MAX	(16 << 20)	/* unread bytes; a plain reply has no backpressure */
 #define ANNOUNCED_S	2		/* time for a server's own name to reach this host */
 #define SLOW_S		2		/* the server must hear of a slow upload this often */
-#define SPARE_MAX	256		/* bytes that the empty buffer of an idle stream keeps */
 
 static GQueue event_streams;
 
@@ -209,10 +208,8 @@ static void consume(struct forward *f, size_t len)
 	size_t early = MIN(len, f->unrelayed);
 
 	g_string_erase(f->out, 0, len);
-	if (f->link.data && !f->out->len && f->out->allocated_len > SPARE_MAX) {
-		g_string_free(f->out, true);
-		f->out = g_string_new(NULL);
-	}
+	if (f->link.data)
+		string_shrink(&f->out);
 	f->unrelayed -= early;
 	if (f->stage == STAGE_RELAYED)
 		relay_consume(&f->relay, len - early);
