@@ -9,6 +9,7 @@
  *   anything else   the request line; that of a POST is also appended to /run/posts
  */
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
@@ -16,12 +17,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #define BULK_BYTES	(8 << 20)
 
-static int posts;
+static int posts, idle;
 
 /* The reader notices a connection that has failed, so the writers only stop. */
 static void send_bulk(int fd)
@@ -53,6 +55,24 @@ static void respond(int fd, const char *request)
 			request);
 }
 
+static void *close_idle(void *epoll)
+{
+	struct epoll_event event;
+
+	while (TEMP_FAILURE_RETRY(epoll_wait(*(int *)epoll, &event, 1, -1)) == 1)
+		close(event.data.fd);
+	err(1, "cannot watch the idle connections");
+}
+
+/* Thousands of threads would disturb a benchmark of the other services. */
+static void keep_idle(int fd)
+{
+	struct epoll_event event = { .events = EPOLLRDHUP | EPOLLONESHOT, .data.fd = dup(fd) };
+
+	if (epoll_ctl(idle, EPOLL_CTL_ADD, event.data.fd, &event))
+		err(1, "cannot keep an idle connection");
+}
+
 static void *serve(void *arg)
 {
 	char first[256], line[1024];
@@ -62,6 +82,10 @@ static void *serve(void *arg)
 		while (fgets(line, sizeof(line), in) && line[0] != '\r')
 			;
 		respond(fileno(in), first);
+		if (!strncmp(first, "GET /events ", 12) || !strncmp(first, "GET /websocket ", 15)) {
+			keep_idle(fileno(in));
+			break;
+		}
 	}
 	fclose(in);
 	return NULL;
@@ -87,6 +111,9 @@ int main(int argc, char **argv)
 	    bind(fd, (void *)&addr, sizeof(addr)) || listen(fd, SOMAXCONN) ||
 	    dprintf(creat(path, 0644), "%d\n", getpid()) < 0)
 		err(1, "port %s", argv[1]);
+	idle = epoll_create1(0);
+	if (idle < 0 || pthread_create(&thread, NULL, close_idle, &idle))
+		errx(1, "cannot start the thread for idle connections");
 	while ((client = fdopen(accept(fd, NULL, NULL), "r")) &&
 	       !pthread_create(&thread, NULL, serve, client))
 		pthread_detach(thread);
