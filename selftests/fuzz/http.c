@@ -23,6 +23,7 @@
  * Links: services/ringapp/base/service-name.c services/ringapp/relay/[a-z]*.c
  * Links: services/ringapp/server/rights.c services/ringapp/server/accept.c
  * Links: services/ringapp/server/tls.c services/ringapp/gateway/tunnel.c
+ * Links: services/ringapp/server/splice.c
  * Links: services/ringapp/gateway/cancel.c services/ringapp/gateway/load.c
  * Links: services/ringapp/gateway/call.c services/ringapp/gateway/outcome.c
  * Links: services/ringapp/backend/dial.c services/ringapp/backend/pool.c
@@ -560,6 +561,9 @@ struct json_object *status_snapshot(unsigned int hidden) { return json_object_ne
 char **status_service_names(void) { return g_strsplit("ext", ",", guarded(0)); }
 bool status_has_application(const char *service) { return !strcmp(service, "app"); }
 void status_refresh(void) { }
+bool path_find(struct path *p, __u64 process) { return false; }
+int path_listen(const struct path *p, in_port_t *port) { abort(); }
+int path_connect(const struct path *p, in_port_t port) { abort(); }
 const struct ring_access *status_access(const char *ring) { return NULL; }
 void history_note_server(const char *service, bool http) { mock.served = true; }
 bool history_expects_server(const char *service) { return mock.served; }

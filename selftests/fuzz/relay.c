@@ -75,9 +75,14 @@ static void on_reset(struct relay *r, const char *reason)
 	FUZZ_ASSERT(!r->trunk);
 }
 
+static void on_bypass(struct relay *r, const struct frame *f)
+{
+	free(fuzz_copy(f->data, f->type == FRAME_BYPASS ? f->value : 0));
+}
+
 static bool on_attach(struct trunk *t, __u64 id)
 {
-	static const struct relay_ops ops = { on_data, on_changed, on_reset };
+	static const struct relay_ops ops = { on_data, on_changed, on_reset, on_bypass };
 
 	if (id >= RELAYS || owners[id].relay.trunk)
 		return false;
@@ -127,7 +132,7 @@ static void op_part(struct fuzz_input *in)
 static void op_frame(struct fuzz_input *in)
 {
 	static __be32 words[4 + (256 << 10) / sizeof(__be32)];
-	__u32 id = fuzz_byte(in) % 8, type = fuzz_byte(in) % 8, value = fuzz_byte(in) << 10;
+	__u32 id = fuzz_byte(in) % 8, type = fuzz_byte(in) % 16, value = fuzz_byte(in) << 10;
 
 	words[0] = htobe32(fuzz_byte(in) << 10);
 	words[2] = htobe32(id);

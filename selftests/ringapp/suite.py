@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """run 2 suite [FILTER...]: the ringapp tests whose names contain one of the filters.
-FULL=1 selects sizes that take minutes.
+FULL=1 selects sizes that take minutes. Those of bypass.py run only if a filter selects them.
 
     clients, Chromium --> gateway "one" (guest 1) == ring "fleet" == gateway "two" (guest 2)
                                                                      ringapp "shop" --> mock.py
@@ -11,6 +11,7 @@ import sys
 from types import SimpleNamespace
 
 import access
+import bypass
 import dashboard
 import locks
 import manager
@@ -47,8 +48,9 @@ def test_graceful_shutdown(w):
     rig.equal(events.json("end"), {"why": "the gateway is shutting down"})
 
 
-tests = [test for module in (messages, topics, services, syntax, sites, relays, access, manager,
-                             locks, tables, pages, tickets, metrics, dashboard)
+modules = [messages, topics, services, syntax, sites, relays, access, manager, locks, tables, pages,
+           tickets, metrics, dashboard]
+tests = [test for module in modules + ([bypass] if sys.argv[1:] else [])
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))

@@ -3,8 +3,7 @@
 #ifndef RINGAPP_RELAY_PIPE_H
 #define RINGAPP_RELAY_PIPE_H
 
-#include "server/wire.h"
-#include "relay.h"
+#include "bypass.h"
 
 #define PIPE_DRAIN_S	2	/* at shutdown; nobody knows when a pipe would end by itself */
 
@@ -12,6 +11,7 @@
  * struct pipe - zero it before pipe_start()
  * @relay: the other end
  * @wire: this end
+ * @bypasses: carry bulk data instead of @relay
  * @closed: both are closed, and the owner may free the pipe. @reason is for the log, or NULL
  * @held: bytes from @relay that are not yet returned as credit
  * @check: looks for a reset while @wire is not being read
@@ -20,6 +20,7 @@
 struct pipe {
 	struct relay relay;
 	struct wire *wire;
+	struct bypasses bypasses;
 	void (*closed)(struct pipe *p, const char *reason);
 	size_t held;
 	struct ev_timer check;

@@ -62,6 +62,12 @@ void relay_send(struct relay *r, const char *data, size_t len)
 		trunk_send(r->trunk, (struct frame){ r->id, FRAME_DATA, len, data });
 }
 
+void relay_signal(struct relay *r, enum frame_type type, const void *data, size_t len)
+{
+	if (r->trunk)
+		trunk_send(r->trunk, (struct frame){ r->id, type, len, data });
+}
+
 void relay_end(struct relay *r)
 {
 	if (!r->trunk || r->sent_end)
@@ -125,6 +131,12 @@ static bool take_frame(struct relay *r, const struct frame *f)
 		detach(r);
 		r->ops->reset(r, NULL);
 		return true;
+	case FRAME_BYPASS:
+	case FRAME_SWITCH:
+	case FRAME_RESUME:
+		if (r->ops->bypass)
+			r->ops->bypass(r, f);
+		return r->ops->bypass;
 	default:
 		return false;
 	}

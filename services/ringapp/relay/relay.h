@@ -12,11 +12,13 @@ struct relay;
  * @data: it must take all data, and call relay_consume() when it has passed some on
  * @changed: @got_end is now set, or relay_room() may have grown
  * @reset: the relay is broken, and is now detached. @reason is NULL if the other end has reset it
+ * @bypass: a frame for bypass_take(). NULL if the owner has no bypasses
  */
 struct relay_ops {
 	void (*data)(struct relay *r, const char *data, size_t len);
 	void (*changed)(struct relay *r);
 	void (*reset)(struct relay *r, const char *reason);
+	void (*bypass)(struct relay *r, const struct frame *f);
 };
 
 /* Zero it first. It detaches by itself when both directions have ended. */
@@ -40,6 +42,9 @@ void relay_attach(struct relay *r, const struct relay_ops *ops, struct trunk *t,
 /* How many bytes may be sent now. If none, ops->changed follows. */
 size_t relay_room(struct relay *r);
 void relay_send(struct relay *r, const char *data, size_t len);
+
+/* Sends a frame of a bypass, if the relay is still attached. */
+void relay_signal(struct relay *r, enum frame_type type, const void *data, size_t len);
 
 /* Ends this direction, after the data that was sent. */
 void relay_end(struct relay *r);

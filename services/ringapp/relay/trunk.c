@@ -32,6 +32,11 @@ struct frame_header {
 	__be32 word;		/* the type in the top byte, and the value */
 };
 
+static size_t data_length(const struct frame *f)
+{
+	return f->type == FRAME_DATA || f->type == FRAME_BYPASS ? f->value : 0;
+}
+
 static void free_part(void *part)
 {
 	g_string_free(part, true);
@@ -77,7 +82,7 @@ static GString *part_for(struct trunk *t, size_t len, size_t max)
 
 void trunk_send(struct trunk *t, struct frame f)
 {
-	size_t left = f.type == FRAME_DATA ? f.value : 0, max, n;
+	size_t left = data_length(&f), max, n;
 	struct frame_header h = { .relay = { htobe32(f.relay >> 32), htobe32(f.relay) } };
 	GString *part;
 
@@ -162,9 +167,9 @@ static bool take_frames(struct trunk *t, const char *data, const char *end)
 			.type = be32toh(h.word) >> 24,
 			.value = be32toh(h.word) & FRAME_VALUE_MAX, .data = data,
 		};
-		if (f.type == FRAME_DATA && f.value > end - data)
+		if (data_length(&f) > (size_t)(end - data))
 			return false;
-		data += f.type == FRAME_DATA ? f.value : 0;
+		data += data_length(&f);
 		if (!t->hub->ops->frame(t, &f))
 			return false;
 	}

@@ -6,6 +6,7 @@
 #include "common/ev/member.h"
 #include "common/util/backoff.h"
 #include "base/part.h"
+#include "base/path.h"
 
 #define FRAME_VALUE_MAX	0xffffff
 
@@ -15,6 +16,9 @@ enum frame_type {
 	FRAME_CREDIT,
 	FRAME_END,
 	FRAME_RESET,
+	FRAME_BYPASS,		/* it has data too; this and the rest are for bypass.c */
+	FRAME_SWITCH,
+	FRAME_RESUME,
 };
 
 struct frame {
@@ -78,6 +82,10 @@ struct trunk {
 	GTree *relays;		/* these two are for @ops */
 	GQueue blocked;
 	double used;		/* when the last relay ended */
+
+	struct path path;	/* these three are for bypass.c */
+	double path_expires;
+	double bypass_after;
 };
 
 /* Offers the hub's name for a while, and as long as it has trunks. Returns 0 or -errno. */

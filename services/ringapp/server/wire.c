@@ -36,11 +36,26 @@ static void release(struct wire *w)
 {
 	free_buffer(&w->in);
 	free_buffer(&w->out);
+	g_clear_pointer(&w->spliced, splice_free);
 	g_free(w);
+}
+
+void wire_set_sink(struct wire *w, struct wire *sink)
+{
+	if (w->sink)
+		w->sink->source = NULL;
+	w->sink = sink;
+	if (sink)
+		sink->source = w;
+	wire_wake(w);
 }
 
 void wire_close(struct wire *w)
 {
+	if (w->source)
+		wire_set_sink(w->source, NULL);
+	if (w->sink)
+		wire_set_sink(w, NULL);
 	ev_io_stop(EV_DEFAULT, &w->readable);
 	ev_io_stop(EV_DEFAULT, &w->writable);
 	if (w->tls)
@@ -74,12 +89,17 @@ static void keep_rest(struct wire *w, const char *data, size_t len, size_t used)
 		w->in = g_string_new_len(data + used, len - used);
 }
 
+static bool wants_input(const struct wire *w)
+{
+	return !w->eof && (w->sink ? !wire_unsent(w->sink) : !w->in || w->in->len < w->limit);
+}
+
 /* ev_io_stop() would cancel a wire_wake(). */
 static void watch_input(struct wire *w)
 {
 	bool woken = ev_is_pending(&w->readable);
 
-	if (!w->eof && (!w->in || w->in->len < w->limit)) {
+	if (wants_input(w)) {
 		ev_io_start(EV_DEFAULT, &w->readable);
 		return;
 	}
@@ -97,6 +117,12 @@ static void deliver(struct wire *w, const char *data, size_t len)
 		data = g_string_append_len(w->in, data, len)->str;
 		len = w->in->len;
 	}
+	if (w->sink && len) {
+		wire_write(w->sink, data, len);
+		free_buffer(&w->in);
+		data = "";
+		len = 0;
+	}
 	w->running = true;
 	used = w->run(w, data, len);
 	w->running = false;
@@ -108,6 +134,12 @@ static void deliver(struct wire *w, const char *data, size_t len)
 	watch_input(w);
 }
 
+static void end_input(struct wire *w, int error)
+{
+	w->eof = true;
+	w->error = w->error ?: error;
+}
+
 static size_t receive(struct wire *w, char *block)
 {
 	ssize_t n;
@@ -117,11 +149,40 @@ static size_t receive(struct wire *w, char *block)
 	n = w->tls ? tls_recv(w->tls, block, WIRE_BLOCK) : recv(wire_fd(w), block, WIRE_BLOCK, 0);
 	err = n < 0 ? errno : 0;
 	limit_linger(w, false);
-	if (n <= 0 && err != EAGAIN && err != EINTR) {
-		w->eof = true;
-		w->error = w->error ?: err;
-	}
+	if (n <= 0 && err != EAGAIN && err != EINTR)
+		end_input(w, err);
 	return MAX(n, 0);
+}
+
+static void send_spliced(struct wire *w)
+{
+	int err = w->error ?: splice_to(w->spliced, wire_fd(w));
+
+	if (err)
+		wire_fail(w, err);
+	if (err || !w->spliced->len)
+		g_clear_pointer(&w->spliced, splice_free);
+	else
+		ev_io_start(EV_DEFAULT, &w->writable);
+}
+
+/* Returns false if the input must be copied. */
+static bool splice_input(struct wire *w)
+{
+	struct wire *sink = w->sink;
+
+	if (!sink || w->in || w->tls || sink->tls || w->is_unix)
+		return false;
+	if (wire_unsent(sink))
+		return true;
+	sink->spliced = splice_from(wire_fd(w));
+	if (sink->spliced)
+		send_spliced(sink);
+	else if (errno)
+		end_input(w, errno);
+	else
+		return false;
+	return true;
 }
 
 static void on_readable(struct ev_loop *loop, struct ev_io *io, int events)
@@ -129,7 +190,7 @@ static void on_readable(struct ev_loop *loop, struct ev_io *io, int events)
 	struct wire *w = container_of(io, struct wire, readable);
 	static char block[WIRE_BLOCK];
 
-	deliver(w, block, events & EV_READ ? receive(w, block) : 0);
+	deliver(w, block, events & EV_READ && !splice_input(w) ? receive(w, block) : 0);
 }
 
 void wire_fail(struct wire *w, int error)
@@ -156,26 +217,36 @@ static size_t transmit(struct wire *w, const char *data, size_t len)
 	return len;
 }
 
+static void send_buffer(struct wire *w)
+{
+	w->sent += transmit(w, w->out->str + w->sent, wire_unsent(w));
+	if (w->sent <= wire_unsent(w))
+		return;
+	if (wire_unsent(w))
+		g_string_erase(w->out, 0, w->sent);
+	else
+		free_buffer(&w->out);
+	w->sent = 0;
+}
+
 static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 {
 	struct wire *w = container_of(io, struct wire, writable);
 
-	if (w->out)
-		w->sent += transmit(w, w->out->str + w->sent, wire_unsent(w));
-	if (!wire_unsent(w)) {
+	if (w->spliced)
+		send_spliced(w);
+	if (w->out && !w->spliced)
+		send_buffer(w);
+	if (!wire_unsent(w))
 		ev_io_stop(loop, io);
-		free_buffer(&w->out);
-		w->sent = 0;
-	} else if (w->sent > wire_unsent(w)) {
-		g_string_erase(w->out, 0, w->sent);
-		w->sent = 0;
-	}
+	if (w->source)
+		watch_input(w->source);
 	wire_run(w);
 }
 
 void wire_write(struct wire *w, const char *data, size_t len)
 {
-	size_t done = w->out ? 0 : transmit(w, data, len);
+	size_t done = wire_unsent(w) ? 0 : transmit(w, data, len);
 
 	if (done == len)
 		return;

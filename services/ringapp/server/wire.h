@@ -4,6 +4,7 @@
 #define RINGAPP_SERVER_WIRE_H
 
 #include "common/ev/base.h"
+#include "splice.h"
 
 #define WIRE_BLOCK	57328	/* bytes to read at once; it fills one part of a trunk */
 
@@ -33,6 +34,9 @@ struct wire {
 	GString *in;		/* NULL if empty, like @out */
 	GString *out;
 	size_t sent;		/* bytes of @out */
+	struct spliced *spliced;	/* output that precedes @out; or NULL */
+	struct wire *sink;	/* see wire_set_sink() */
+	struct wire *source;	/* the wire whose sink this is */
 };
 
 /* Sets the options of a TCP socket. Accepted sockets inherit them. Returns 0, or -1 and errno. */
@@ -41,6 +45,12 @@ int wire_tune(int fd);
 /* Takes ownership of the non-blocking socket @fd. Its first owner is wire_hold(). */
 struct wire *wire_new(int fd, bool is_unix);
 void wire_set_owner(struct wire *w, wire_fn *run, void *owner, size_t limit);
+
+/*
+ * Passes all input of @w to @sink, until that is closed or replaced by NULL. w->run still runs
+ * after each event, but gets no data. Reading pauses while @sink has unsent output.
+ */
+void wire_set_sink(struct wire *w, struct wire *sink);
 
 /* Both free @w, discard unsent output, and may be called from w->run. wire_reset() sends RST. */
 void wire_close(struct wire *w);
@@ -65,7 +75,7 @@ size_t wire_hold(struct wire *w, const char *data, size_t len);
 
 static inline size_t wire_unsent(const struct wire *w)
 {
-	return w->out ? w->out->len - w->sent : 0;
+	return (w->spliced ? w->spliced->len : 0) + (w->out ? w->out->len - w->sent : 0);
 }
 
 static inline int wire_fd(const struct wire *w)

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Bulk transfers through "forward", which leave the ring for a TCP connection of their own"""
+
+import contextlib
+import hashlib
+import itertools
+import socket
+
+import rig
+from mock import blocks, digest
+from relays import Server, abort, is_reset, read_all, send_all, websocket
+from rig import HERE, TIMEOUT, equal, until
+
+BULK = 3 << 20
+
+
+def sockets(process, state="established"):
+    """The local addresses of the process's TCP sockets, except those of clients and applications"""
+    lines = process.guest.run(f"ss -Htnp state {state}").splitlines()
+    return [line.split()[2] for line in lines if f"pid={process.pid}," in line and HERE not in line]
+
+
+class Transfer:
+    """One direction of a connection. It checks the contents at the end."""
+
+    def __init__(self, sender, receiver):
+        self.sender, self.sent = sender, hashlib.sha1()
+        self.blocks = blocks(1 << 40)
+        self.received = rig.later(digest, read_all(receiver))
+
+    def send(self, count):
+        for block in itertools.islice(self.blocks, count):
+            self.sender.sendall(block)
+            self.sent.update(block)
+
+    def until(self, fact):
+        def step():
+            self.send(16)
+            return fact()
+        return until(step)
+
+    def until_bypassed(self, process):
+        """Returns the local address of the process's bypass, when data has passed through it."""
+        def carries():
+            lines = process.guest.run("ss -HOtnpi state established").splitlines()
+            return [line.split()[2] for line in lines
+                    if f"pid={process.pid}," in line and HERE not in line and
+                    any(word.startswith(("bytes_sent:", "bytes_received:")) and
+                        int(word.split(":")[1]) > 1 << 20 for word in line.split())]
+        return self.until(carries)[0]
+
+    def end(self):
+        self.sender.shutdown(socket.SHUT_WR)
+        equal(self.received.result(), self.sent.hexdigest())
+
+
+@contextlib.contextmanager
+def firewall(guest, rule):
+    guest.run("nft 'table ip wall { chain in { type filter hook input priority 0; " +
+              rule + "; }; }'")
+    try:
+        yield
+    finally:
+        guest.run("nft delete table ip wall")
+
+
+def stop(server):
+    rig.together(rig.Process.stop, [server.port, server.sidecar])
+
+
+def test_comes_and_goes(w):
+    server = Server(w.guests[1], w.guests[0], w.one, "bulk")
+    client, app = server.connect()
+    up, down = Transfer(client, app), Transfer(app, client)
+    up.until_bypassed(server.sidecar)
+    until(lambda: not sockets(server.sidecar) + sockets(server.port), "the idle bypass to close")
+    # the end of one direction on the ring, while the other has a bypass
+    down.until_bypassed(server.sidecar)
+    up.send(1)
+    up.end()
+    down.until_bypassed(server.sidecar)
+    # splice() stops at an urgent byte, which is not part of the stream
+    app.send(b"!", socket.MSG_OOB)
+    down.send(8)
+    down.end()
+    until(lambda: not sockets(server.sidecar) + sockets(server.port), "all bypasses to close")
+    equal(server.port.output().count("reset"), 0)
+    stop(server)
+
+
+def test_on_one_host(w):
+    server = Server(w.guests[0], w.guests[0], w.one, "near")
+    transfer = Transfer(*server.connect())
+    assert transfer.until_bypassed(server.sidecar).startswith("127.0.0.1:")
+    transfer.end()
+    stop(server)
+
+
+def test_websocket(w):
+    sock, reader = websocket(w.one)
+    sender = rig.later(send_all, sock, blocks(4 * BULK))
+    equal(digest([reader.read()]), digest([*blocks(4 * BULK), b"bye"]))
+    sender.result()
+
+
+def test_failures_reset_the_connection(w):
+    server = Server(w.guests[1], w.guests[0], w.one, "frail", silence=5)
+    for verdict in ("reject with tcp reset", "drop"):
+        client, app = server.connect()
+        down = Transfer(app, client)
+        port = down.until_bypassed(server.sidecar).split(":")[1]
+        with firewall(w.guests[0], f"tcp sport {port} {verdict}"):
+            with contextlib.suppress(ConnectionError):
+                down.until(down.received.done)
+            assert isinstance(down.received.exception(), ConnectionResetError)
+    # the application's last words overtake nothing, and its reset is no failure of ringapp
+    logged = server.port.output()
+    client, app = server.connect()
+    up = Transfer(client, app)
+    up.until_bypassed(server.sidecar)
+    app.sendall(b"too large")
+    app.shutdown(socket.SHUT_RD)
+    up.received.result()
+    abort(app)
+    equal(client.recv(100), b"too large")
+    assert is_reset(client)
+    equal(server.port.output(), logged)
+    client, app = server.connect()
+    down = Transfer(app, client)
+    down.until_bypassed(server.sidecar)
+    server.sidecar.signal("KILL")
+    assert isinstance(down.received.exception(), ConnectionResetError)
+    server.port.stop()
+
+
+def test_firewall_and_stranger(w):
+    """Neither gets in the way of the data, and the stranger gets none of it."""
+    for stranger in (False, True):
+        server = Server(w.guests[1], w.guests[0], w.one, f"walled{stranger:d}")
+        client, app = server.connect()
+        down = Transfer(app, client)
+        with firewall(w.guests[1], f"ip saddr {w.guests[0].addr} tcp dport > 30000 "
+                      "tcp flags & (syn | ack) == syn drop"):
+            if stranger:
+                addr, port = down.until(lambda: sockets(server.sidecar, "listening"))[0].split(":")
+                with socket.create_connection((addr, port), TIMEOUT) as sock:
+                    greeting = sock.makefile("rb").read(16384)
+                    sock.sendall(greeting[:16])
+                    with contextlib.suppress(ConnectionResetError):
+                        equal(sock.recv(1), b"")
+            down.until(lambda: sockets(server.sidecar, "listening") or
+                       "cannot open a bypass" in server.sidecar.output())
+            server.sidecar.prints("the handshake has failed" if stranger else "does a firewall")
+            down.send(BULK >> 16)
+            down.end()
+        stop(server)
+
+
+def test_stays_in_the_tunnel(w):
+    conf, port = rig.OUT / "sealed.conf", next(rig.numbers)
+    conf.write_text("ring sealed scope network key /run/sealed.key dead 30000\n" +
+                    "".join(f"peer sealed node {g.node} addr {g.addr}:{port}\n" for g in w.guests))
+    rig.together(lambda g: g.run(f"umask 077; echo {'A' * 42}E= >/run/sealed.key"), w.guests)
+    daemons = rig.together(lambda g: g.start(f"ringd -c {conf}"), w.guests)
+    watcher = w.guests[0].gateway("sealed open")
+    until(lambda: watcher.metric("dmring_up") and watcher.metric("dmring_hosts") == 2)
+    server = Server(w.guests[1], w.guests[0], watcher, "secret", "sealed")
+    transfer = Transfer(*server.connect())
+    for process in (server.port, server.sidecar):
+        device = process.guest.run("wg show interfaces").strip()
+        assert f"%{device}:" in transfer.until_bypassed(process)
+    transfer.end()
+    rig.together(rig.Process.stop, [server.port, server.sidecar, watcher.process])
+    rig.together(lambda daemon: daemon.signal("KILL"), daemons)
+    rig.together(lambda guest: guest.run("ringctl ring del sealed"), w.guests)
