@@ -66,13 +66,6 @@ static struct row *new_row(struct rows *all)
 	return &rows[all->count++];
 }
 
-static __u32 members_of(const struct nlattr *nest)
-{
-	const struct nlattr *attr = attr_find(nest, DMRING_A_TOPIC_MEMBERS);
-
-	return attr && !mnl_attr_validate(attr, MNL_TYPE_U32) ? mnl_attr_get_u32(attr) : 0;
-}
-
 static void add_row(const struct nlattr *nest, void *arg)
 {
 	const struct nlattr *ring = attr_find(nest, DMRING_A_TOPIC_RING);
@@ -89,7 +82,7 @@ static void add_row(const struct nlattr *nest, void *arg)
 		*row = (struct row){
 			.ring = out_str(NULL, ring),
 			.topic = json_object_new_string(text),
-			.members = members_of(nest),
+			.members = attr_find_u32(nest, DMRING_A_TOPIC_MEMBERS),
 			.prefix = attr_find(nest, DMRING_A_TOPIC_PREFIX),
 		};
 	all->no_memory |= !row || !row->ring || !row->topic;

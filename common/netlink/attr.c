@@ -29,11 +29,16 @@ const char *attr_find_str(const struct nlattr *nest, __u16 type)
 	return mnl_attr_get_str(attr);
 }
 
+__u32 attr_find_u32(const struct nlattr *nest, __u16 type)
+{
+	const struct nlattr *attr = attr_find(nest, type);
+
+	return attr && !mnl_attr_validate(attr, MNL_TYPE_U32) ? mnl_attr_get_u32(attr) : 0;
+}
+
 __u32 attr_ring_flags(const struct nlattr *nest)
 {
-	const struct nlattr *flags = attr_find(nest, DMRING_A_RING_FLAGS);
-
-	return flags ? mnl_attr_get_u32(flags) : 0;
+	return attr_find_u32(nest, DMRING_A_RING_FLAGS);
 }
 
 struct nlattr *attr_copy(const struct nlattr *attr)

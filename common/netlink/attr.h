@@ -16,6 +16,9 @@ const struct nlattr *attr_find(const struct nlattr *nest, __u16 type);
 /* Returns the string of this @type, or NULL if it is missing or has no terminating NUL. */
 const char *attr_find_str(const struct nlattr *nest, __u16 type);
 
+/* Returns the number of this @type, or 0 if it is missing or does not have 32 bits. */
+__u32 attr_find_u32(const struct nlattr *nest, __u16 type);
+
 /* The DMRING_RING_* flags in a DMRING_A_RING nest, 0 if it has none */
 __u32 attr_ring_flags(const struct nlattr *nest);
 

@@ -3,7 +3,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/attr.h"
@@ -18,13 +17,6 @@ struct search {
 	__u32 node;		/* of @service */
 	bool shared;		/* that host is reached through the listener of the base ring */
 };
-
-static __u32 number(const struct nlattr *nest, __u16 type)
-{
-	const struct nlattr *attr = attr_find(nest, type);
-
-	return attr ? mnl_attr_get_u32(attr) : 0;
-}
 
 static struct addr address(const struct nlattr *nest, __u16 type)
 {
@@ -45,14 +37,14 @@ static void see_service(const struct nlattr *nest, void *arg)
 	if (g_strcmp0(attr_find_str(nest, DMRING_A_SERVICE_NAME), s->service))
 		return;
 	s->offered = true;
-	s->node = number(nest, DMRING_A_SERVICE_NODE);
+	s->node = attr_find_u32(nest, DMRING_A_SERVICE_NODE);
 }
 
 static void see_peer(const struct nlattr *nest, void *arg)
 {
 	struct search *s = arg;
 
-	if (number(nest, DMRING_A_PEER_NODE) != s->node)
+	if (attr_find_u32(nest, DMRING_A_PEER_NODE) != s->node)
 		return;
 	s->path->remote = address(nest, DMRING_A_PEER_ADDR);
 	s->shared = attr_find(nest, DMRING_A_PEER_SHARED);
@@ -66,7 +58,7 @@ static void see_ring(const struct nlattr *nest, void *arg)
 
 	if (g_strcmp0(attr_find_str(nest, DMRING_A_RING_NAME), ringapp_opts.ring))
 		return;
-	if (number(nest, DMRING_A_RING_NODE) == s->node) {
+	if (attr_find_u32(nest, DMRING_A_RING_NODE) == s->node) {
 		addr_set_v4(&p->local, (struct in_addr){ htonl(INADDR_LOOPBACK) });
 		p->remote = p->local;
 		return;
