@@ -54,16 +54,6 @@ class Transfer:
         equal(self.received.result(), self.sent.hexdigest())
 
 
-@contextlib.contextmanager
-def firewall(guest, rule):
-    guest.run("nft 'table ip wall { chain in { type filter hook input priority 0; " +
-              rule + "; }; }'")
-    try:
-        yield
-    finally:
-        guest.run("nft delete table ip wall")
-
-
 def stop(server):
     rig.together(rig.Process.stop, [server.port, server.sidecar])
 
@@ -109,7 +99,7 @@ def test_failures_reset_the_connection(w):
         client, app = server.connect()
         down = Transfer(app, client)
         port = down.until_bypassed(server.sidecar).split(":")[1]
-        with firewall(w.guests[0], f"tcp sport {port} {verdict}"):
+        with w.guests[0].firewall(f"tcp sport {port} {verdict}"):
             with contextlib.suppress(ConnectionError):
                 down.until(down.received.done)
             assert isinstance(down.received.exception(), ConnectionResetError)
@@ -139,8 +129,8 @@ def test_firewall_and_stranger(w):
         server = Server(w.guests[1], w.guests[0], w.one, f"walled{stranger:d}")
         client, app = server.connect()
         down = Transfer(app, client)
-        with firewall(w.guests[1], f"ip saddr {w.guests[0].addr} tcp dport > 30000 "
-                      "tcp flags & (syn | ack) == syn drop"):
+        with w.guests[1].firewall(f"ip saddr {w.guests[0].addr} tcp dport > 30000 "
+                                  "tcp flags & (syn | ack) == syn drop"):
             if stranger:
                 addr, port = down.until(lambda: sockets(server.sidecar, "listening"))[0].split(":")
                 with socket.create_connection((addr, port), TIMEOUT) as sock:

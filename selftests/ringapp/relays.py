@@ -249,13 +249,9 @@ def test_host_is_cut_off(w):
     until(lambda: watcher.metric("dmring_up") and watcher.metric("dmring_hosts") == 2)
     server = Server(w.guests[1], w.guests[0], watcher, "far", "frail", silence=15)
     pair = server.connect()
-    w.guests[1].run("nft 'table ip cut { chain in { type filter hook input priority 0; "
-                    f"meta l4proto {{ tcp, udp }} th dport {port} drop; tcp sport {port} drop; "
-                    "}; }'")
-    try:
+    with w.guests[1].firewall(f"meta l4proto {{ tcp, udp }} th dport {port} drop; "
+                              f"tcp sport {port} drop"):
         assert all(map(is_reset, pair))
-    finally:
-        w.guests[1].run("nft delete table ip cut")
     rig.together(rig.Process.stop, [server.port, server.sidecar, watcher.process])
     rig.together(lambda daemon: daemon.signal("KILL"), daemons)
     rig.together(lambda guest: guest.run("ringctl ring del frail"), w.guests)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Fixtures for the scripts that "run" starts: guest commands, HTTP clients and KTAP output."""
 
+import contextlib
 import http.client
 import itertools
 import json
@@ -68,6 +69,16 @@ class Guest:
 
     def start(self, command):
         return Process(self, command)
+
+    @contextlib.contextmanager
+    def firewall(self, rules):
+        """Applies nftables rules to the guest's input."""
+        self.run("nft 'table inet wall { chain in { type filter hook input priority 0; " +
+                 rules + "; }; }'")
+        try:
+            yield
+        finally:
+            self.run("nft delete table inet wall")
 
     def reader(self, words):
         """Starts a receiver whose output has only messages; stall notices go to another file."""
