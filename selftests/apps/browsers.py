@@ -95,14 +95,15 @@ def start_two(w, service, host, *args):
 
 
 def test_socket_io_with_two_instances(w):
-    start_two(w, "chat", "chat.test")
-    page = Page(w.url("chat.test"))
-    for transports in (["websocket"], ["polling"], ["polling", "websocket"]):
+    start_two(w, "chat", "chat0.test")
+    # A closed socket still sends requests. On a shared host name, they would replace the cookie.
+    for n, transports in enumerate((["websocket"], ["polling"], ["polling", "websocket"])):
+        page = Page(w.url(f"chat{n}.test"))
         # So the handshake itself chooses the instance, as for a page from another server.
         page.front().delete_all_cookies()
         equal(page.run(CONVERSATION % json.dumps(transports)),
               [transports[-1], list(range(10)), list(range(100)), True])
-    page.close()
+        page.close()
 
 
 def start_shop(w):

@@ -9,7 +9,9 @@ const [host, port] = process.argv.slice(2);
 const app = express();
 const server = createServer(app);
 
-app.get("/", (request, response) => response.send("<script src='/socket.io/socket.io.js'></script>"));
+// Without the link, the browser's request for an icon would race with the handshake for the cookie.
+app.get("/", (request, response) =>
+	response.send("<link rel=icon href=data:,><script src='/socket.io/socket.io.js'></script>"));
 app.get("/port", (request, response) => response.json(Number(port)));
 new Server(server).on("connection", socket => {
 	socket.on("echo", (data, reply) => reply(data));

@@ -13,8 +13,9 @@ from pathlib import Path
 import rig
 
 CACHE = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"))
-SITES = {"admin.test": "django", "chat.test": "chat", "api.shop.test": "api",
-         "www.shop.test": "pages", "login.test": "pages", "httpbin.test": "httpbin"}
+SITES = {"admin.test": "django", "api.shop.test": "api", "www.shop.test": "pages",
+         "login.test": "pages", "httpbin.test": "httpbin",
+         **{f"chat{n}.test": "chat" for n in range(3)}}
 
 
 def output(*command, **more):
