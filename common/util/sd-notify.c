@@ -14,6 +14,11 @@
 
 static int connected = -1;	/* by sd_notify_connect() */
 
+bool sd_notify_is_service(void)
+{
+	return getenv("NOTIFY_SOCKET");
+}
+
 /* Returns -1 outside a systemd service. */
 static int open_socket(void)
 {

@@ -3,7 +3,12 @@
 #ifndef COMMON_UTIL_SD_NOTIFY_H
 #define COMMON_UTIL_SD_NOTIFY_H
 
+#include <stdbool.h>
+
 #include "errmsg.h"
+
+/* Does systemd expect notifications from this process? */
+bool sd_notify_is_service(void);
 
 /* Connects now, for a process that is about to drop its privileges. Optional otherwise. */
 void sd_notify_connect(void);

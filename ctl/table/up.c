@@ -132,7 +132,10 @@ static int load(struct keepers *all, const char *path)
 	return status;
 }
 
-/* stdin cannot be read again. */
+/*
+ * stdin cannot be read again. A service stays even without tables. Otherwise each reload would be a
+ * start, which systemd rate-limits, and a reload during the exit would be lost.
+ */
 static void supervise(struct keepers *all, const char *path, const sigset_t *hangup)
 {
 	struct keeper *k;
@@ -143,7 +146,7 @@ static void supervise(struct keepers *all, const char *path, const sigset_t *han
 			log_info("cannot reload %s; keeping the current keepers", path);
 		for (k = all->first; k; k = k->next)
 			restart_if_due(k);
-	} while (all->first && !stop_poll(-1, 0, POLL_MS));
+	} while ((all->first || sd_notify_is_service()) && !stop_poll(-1, 0, POLL_MS));
 }
 
 int table_up(const char *path)

@@ -151,8 +151,16 @@ applies() {
 
 keeps() {
 	local first
+	# With a limit of one start, no reload may need a new process.
+	mkdir $units/dmring-tables.service.d
+	printf '[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1\n' >$units/dmring-tables.service.d/limit.conf
+	succeeds inside systemctl daemon-reload
+	succeeds inside systemctl reset-failed
+	succeeds inside systemctl restart dmring-tables
 	configure t1
 	applies t1 reload ringd
+	rm -r $units/dmring-tables.service.d
+	succeeds inside systemctl daemon-reload
 	first=$(keeper t1)
 	configure t1 t2
 	applies t2 restart ringd
