@@ -136,15 +136,13 @@ def test_a_host_without_quorum_says_so(w):
     rig.until(is_served)
     events = gateway.events(table)
     rig.until(lambda: events.next()[0] == "table")
-    w.guests[1].run("nft 'table inet cut { chain in { type filter hook input priority 0; "
-                    f"th dport {port} drop; th sport {port} drop; }}; }}'")
-    rig.until(lambda: gateway.ask("GET", table + "/k", status=None).status == 503, seconds=60)
-    for method, query in (("GET", "/k"), ("GET", ""), ("PUT", "/k"), ("POST", "/job&lock")):
-        rig.until(lambda: b"no quorum" in gateway.ask(method, table + query, status=None).body)
-    assert "no quorum" in events.json("stale")["why"]
-    late = gateway.events(table)
-    assert "no quorum" in late.json("stale")["why"]
-    w.guests[1].run("nft delete table inet cut")
+    with w.guests[1].firewall(f"th dport {port} drop; th sport {port} drop"):
+        rig.until(lambda: gateway.ask("GET", table + "/k", status=None).status == 503, seconds=60)
+        for method, query in (("GET", "/k"), ("GET", ""), ("PUT", "/k"), ("POST", "/job&lock")):
+            rig.until(lambda: b"no quorum" in gateway.ask(method, table + query, status=None).body)
+        assert "no quorum" in events.json("stale")["why"]
+        late = gateway.events(table)
+        assert "no quorum" in late.json("stale")["why"]
     for stream in (events, late):
         rig.until(lambda: stream.next()[0] == "table")
     rig.until(lambda: gateway.ask("GET", table + "/k", status=None).body == b"v")
