@@ -195,7 +195,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 		if (ops[op])
 			ops[op](&in);
-		ev_invoke_pending(EV_DEFAULT);
+		ev_run(EV_DEFAULT, EVRUN_NOWAIT);
 	}
 	hub_reset(&hub, "end");
 	for (int i = 0; i < RELAYS; i++)
