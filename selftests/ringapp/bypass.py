@@ -1,23 +1,35 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Bulk transfers through "forward", which leave the ring for a TCP connection of their own"""
+"""run 2 bypass [FILTER...]: bulk transfers, which leave the ring for their own TCP connection"""
 
 import contextlib
 import hashlib
 import itertools
+import re
 import socket
+import sys
+from types import SimpleNamespace
 
 import rig
-from mock import blocks, digest
-from relays import Server, abort, is_reset, read_all, send_all, websocket
+from mock import Application, blocks, digest
+from relays import Server, abort, is_reset, read_all, websocket
 from rig import HERE, TIMEOUT, equal, until
+from syntax import https_application
 
 BULK = 3 << 20
 
 
-def sockets(process, state="established"):
+def set_up():
+    guests = [rig.Guest(1), rig.Guest(2)]
+    rig.ring("fleet", guests)
+    return SimpleNamespace(guests=guests, one=guests[0].gateway("fleet open timeout 100"))
+
+
+def sockets(process, state="established", carried=0):
     """The local addresses of the process's TCP sockets, except those of clients and applications"""
-    lines = process.guest.run(f"ss -Htnp state {state}").splitlines()
-    return [line.split()[2] for line in lines if f"pid={process.pid}," in line and HERE not in line]
+    lines = process.guest.run(f"ss -HOtnpi state {state}").splitlines()
+    return [line.split()[2] for line in lines
+            if f"pid={process.pid}," in line and HERE not in line and
+            sum(map(int, re.findall(r"bytes_(?:sent|received):(\d+)", line))) >= carried]
 
 
 class Transfer:
@@ -41,13 +53,7 @@ class Transfer:
 
     def until_bypassed(self, process):
         """Returns the local address of the process's bypass, when data has passed through it."""
-        def carries():
-            lines = process.guest.run("ss -HOtnpi state established").splitlines()
-            return [line.split()[2] for line in lines
-                    if f"pid={process.pid}," in line and HERE not in line and
-                    any(word.startswith(("bytes_sent:", "bytes_received:")) and
-                        int(word.split(":")[1]) > 1 << 20 for word in line.split())]
-        return self.until(carries)[0]
+        return self.until(lambda: sockets(process, carried=1 << 20))[0]
 
     def end(self):
         self.sender.shutdown(socket.SHUT_WR)
@@ -87,10 +93,33 @@ def test_on_one_host(w):
 
 
 def test_websocket(w):
-    sock, reader = websocket(w.one)
-    sender = rig.later(send_all, sock, blocks(4 * BULK))
-    equal(digest([reader.read()]), digest([*blocks(4 * BULK), b"bye"]))
-    sender.result()
+    """The application echoes. With TLS, the sidecar copies instead of splicing."""
+    for name, at in (("plain", Application().url), ("tls", "%s at-ca %s" % https_application())):
+        sidecar = w.guests[1].start(f"ringapp fleet timeout 100 offer {name} at {at}")
+        w.one.sees(name)
+        sock, _ = websocket(w.one, name)
+        echo = Transfer(sock, sock)
+        echo.until(lambda: len(sockets(sidecar, carried=1 << 20)) == 2)
+        echo.sent.update(b"bye")
+        echo.end()
+        sidecar.stop()
+
+
+def test_follows_the_device(w):
+    rig.ring("moved", w.guests)
+    watcher = w.guests[0].gateway("moved open")
+    server = Server(w.guests[1], w.guests[0], watcher, "mover", "moved")
+    transfer = Transfer(*server.connect())
+    assert "%" not in transfer.until_bypassed(server.port)
+    for guest in w.guests:
+        device = guest.run(f"ip -o addr show to {guest.addr}").split()[1]
+        # A pause would close the bypass anyway.
+        change = rig.later(guest.run, f"ringctl ring set moved dev {device}")
+        transfer.until(change.done)
+        change.result()
+    until(lambda: "%" in transfer.until_bypassed(server.port), "a bypass on the device")
+    transfer.end()
+    rig.together(rig.Process.stop, [server.port, server.sidecar, watcher.process])
 
 
 def test_failures_reset_the_connection(w):
@@ -103,6 +132,7 @@ def test_failures_reset_the_connection(w):
             with contextlib.suppress(ConnectionError):
                 down.until(down.received.done)
             assert isinstance(down.received.exception(), ConnectionResetError)
+    server.sidecar.prints("reset a connection: its bypass to the other ringapp has stalled")
     # the application's last words overtake nothing, and its reset is no failure of ringapp
     logged = server.port.output()
     client, app = server.connect()
@@ -141,6 +171,7 @@ def test_firewall_and_stranger(w):
             down.until(lambda: sockets(server.sidecar, "listening") or
                        "cannot open a bypass" in server.sidecar.output())
             server.sidecar.prints("the handshake has failed" if stranger else "does a firewall")
+            until(lambda: not sockets(server.port, "syn-sent"), "the receiver to give up", 60)
             down.send(BULK >> 16)
             down.end()
         stop(server)
@@ -163,3 +194,7 @@ def test_stays_in_the_tunnel(w):
     rig.together(rig.Process.stop, [server.port, server.sidecar, watcher.process])
     rig.together(lambda daemon: daemon.signal("KILL"), daemons)
     rig.together(lambda guest: guest.run("ringctl ring del sealed"), w.guests)
+
+
+sys.exit(rig.run_tests([test for name, test in list(vars().items()) if name.startswith("test_") and
+                        any(word in name for word in sys.argv[1:] or [""])], set_up()))

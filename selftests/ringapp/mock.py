@@ -126,7 +126,7 @@ class Handler(BaseHTTPRequestHandler):
             return self.answer([], 0, 426)
         self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n"
                          b"Upgrade: websocket\r\nSec-WebSocket-Accept: ok\r\n\r\nhello")
-        while data := self.rfile.read1():
+        while data := self.rfile.read1(1 << 16):
             self.wfile.write(data)
         self.wfile.write(b"bye")
         self.close_connection = True

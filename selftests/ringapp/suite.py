@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """run 2 suite [FILTER...]: the ringapp tests whose names contain one of the filters.
-FULL=1 selects sizes that take minutes. Those of bypass.py run only if a filter selects them.
+FULL=1 selects sizes that take minutes.
 
     clients, Chromium --> gateway "one" (guest 1) == ring "fleet" == gateway "two" (guest 2)
                                                                      ringapp "shop" --> mock.py
@@ -11,7 +11,6 @@ import sys
 from types import SimpleNamespace
 
 import access
-import bypass
 import dashboard
 import locks
 import manager
@@ -50,7 +49,7 @@ def test_graceful_shutdown(w):
 
 modules = [messages, topics, services, syntax, sites, relays, access, manager, locks, tables, pages,
            tickets, metrics, dashboard]
-tests = [test for module in modules + ([bypass] if sys.argv[1:] else [])
+tests = [test for module in modules
          for name, test in vars(module).items() if name.startswith("test_") and
          any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))

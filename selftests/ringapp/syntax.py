@@ -135,14 +135,19 @@ def test_slow_upload(w):
     server.stop()
 
 
-def test_https_with_a_private_ca(w):
+def https_application():
+    """Returns its URL and its self-signed certificate."""
     key, cert = rig.OUT / "key.pem", rig.OUT / "cert.pem"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=app",
                     "-addext", f"subjectAltName=IP:{rig.HERE}", "-keyout", key, "-out", cert],
                    check=True, capture_output=True)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(cert, key)
-    url = mock.Application(context).url.replace("http", "https")
+    return mock.Application(context).url.replace("http", "https"), cert
+
+
+def test_https_with_a_private_ca(w):
+    url, cert = https_application()
     wary, trusting = rig.together(w.guests[1].start, (
         f"ringapp fleet offer wary at {url}", f"ringapp fleet offer tls at {url} at-ca {cert}"))
     wary.prints("certificate rejected: self-signed certificate")

@@ -103,6 +103,9 @@ static void on_closed(struct pipe *p, const char *reason)
 {
 	struct connection *c = container_of(p, struct connection, pipe);
 
+	/* The gateway cannot tell this from a reset by the application. */
+	if (p->bypasses.error)
+		log_err("reset a connection: %s", reason);
 	g_queue_unlink(&connections, &c->link);
 	g_free(c);
 }

@@ -4,6 +4,7 @@
 #define RINGAPP_BASE_PATH_H
 
 #include <net/if.h>
+#include <string.h>
 
 #include <linux/types.h>
 
@@ -18,6 +19,12 @@ struct path {
 
 /* Looks up the process with this ID; see service_of_process(). Returns false if it is unknown. */
 bool path_find(struct path *p, __u64 process);
+
+static inline bool path_same(const struct path *a, const struct path *b)
+{
+	return addr_same(&a->local, &b->local) && addr_same(&a->remote, &b->remote) &&
+	       !strcmp(a->dev, b->dev);
+}
 
 /* These return a non-blocking TCP socket, or -1 and errno. Ports are in network byte order. */
 int path_listen(const struct path *p, in_port_t *port);

@@ -50,6 +50,8 @@ struct bypass {
 	struct ev_io listener;		/* of a sender */
 	struct ev_timer tick;
 	unsigned int stalled_ticks;
+	struct path path;		/* of a sender, like @outdated */
+	bool outdated;			/* the ring has left @path, perhaps for an encrypted one */
 };
 
 static unsigned int count;
@@ -153,7 +155,7 @@ static size_t run_sender(struct wire *w, const char *data, size_t len)
 	if (b->state == CARRYING && (w->error || w->eof || len)) {
 		wire_set_sink(b->all->local, NULL);
 		fail_soon(b);
-	} else if (b->all->local->eof) {
+	} else if (b->all->local->eof || b->outdated) {
 		finish_sending(b);
 	}
 	return 0;
@@ -203,6 +205,7 @@ static void on_acceptable(struct ev_loop *loop, struct ev_io *w, int events)
 /* TCP_USER_TIMEOUT would also end a connection whose receiver only has a slow client. */
 static void check_progress(struct bypass *b)
 {
+	const struct path *path = path_of(b->all->relay->trunk);
 	socklen_t len = sizeof(struct tcp_info);
 	struct tcp_info info = {};
 
@@ -211,9 +214,10 @@ static void check_progress(struct bypass *b)
 		b->stalled_ticks++;
 	else
 		b->stalled_ticks = 0;
-	if (b->stalled_ticks * TICK_S > ringapp_opts.timeout)
+	b->outdated |= !path || !path_same(path, &b->path);
+	if (b->stalled_ticks * TICK_S > trunk_timeout())
 		fail(b->all, "its bypass to the other ringapp has stalled (\"timeout\")");
-	else if (info.tcpi_last_data_sent >= IDLE_MS)
+	else if (b->outdated || info.tcpi_last_data_sent >= IDLE_MS)
 		finish_sending(b);
 }
 
@@ -246,6 +250,7 @@ static void make_offer(struct bypasses *all)
 	if (fd >= 0) {
 		all->out = bypass_new(all);
 		all->out->offer = offer;
+		all->out->path = *path;
 		start_listening(all->out, fd);
 	}
 	if (fd < 0 || wire_tune(fd))
@@ -338,6 +343,15 @@ static size_t take_greeting(struct wire *w, const char *data, size_t len)
 	return 0;
 }
 
+/* A sender that withdraws its offer before the connection exists has no way to say so. */
+static void on_unused(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	struct bypass *b = container_of(w, struct bypass, tick);
+
+	if (b->state == OPENING)
+		bypass_free(&b->all->in);
+}
+
 static void take_offer(struct bypasses *all, const void *data)
 {
 	const struct path *path = count < BYPASSES_MAX ? path_of(all->relay->trunk) : NULL;
@@ -354,6 +368,8 @@ static void take_offer(struct bypasses *all, const void *data)
 	all->in->offer = offer;
 	all->in->wire = wire_new(fd, false);
 	wire_set_owner(all->in->wire, take_greeting, all->in, GREETING_SIZE);
+	ev_timer_init(&all->in->tick, on_unused, OPEN_S, 0);
+	ev_timer_start(EV_DEFAULT, &all->in->tick);
 }
 
 void bypass_take(struct bypasses *all, const struct frame *f)

@@ -262,6 +262,11 @@ static void on_retry(struct ev_loop *loop, struct ev_timer *w, int events)
 		fail(t, member_strerror(err));
 }
 
+double trunk_timeout(void)
+{
+	return MAX(ringapp_opts.timeout, SILENT_MIN_S);
+}
+
 /* A ring without ringd never excludes a dead host, so only the silence shows its death. */
 static void on_check(struct ev_loop *loop, struct ev_timer *w, int events)
 {
@@ -270,7 +275,7 @@ static void on_check(struct ev_loop *loop, struct ev_timer *w, int events)
 
 	t->owes_heartbeat = true;
 	invoke_soon(&t->flush);
-	if (t->silent_checks++ * CHECK_S >= MAX(ringapp_opts.timeout, SILENT_MIN_S))
+	if (t->silent_checks++ * CHECK_S >= trunk_timeout())
 		fail(t, "the other ringapp or its host does not respond (\"timeout\")");
 	else if (!g_tree_nnodes(t->relays) && !t->queued && now() > t->used + unused)
 		fail(t, "the trunk is unused");

@@ -90,6 +90,9 @@ struct trunk {
 	double bypass_after;
 };
 
+/* Seconds of silence after which the other ringapp counts as dead */
+double trunk_timeout(void);
+
 /* Offers the hub's name for a while, and as long as it has trunks. Returns 0 or -errno. */
 int hub_offer(struct hub *h);
 
