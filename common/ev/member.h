@@ -15,6 +15,7 @@ struct member;
  * struct member_ops - attach options and callbacks; each callback may be NULL
  * @flags: as in struct dmring_opts
  * @space: input and output space in bytes, 0 for the library's defaults
+ * @pipelined: reads in small batches, for members that relay many calls
  * @attached: returns 0, or -errno with dmring_why() set, which detaches the member again
  * @message: receives records of every type; must not detach. An error ends the membership
  * @writable: see member_wait_writable()
@@ -23,6 +24,7 @@ struct member;
 struct member_ops {
 	__u32 flags;
 	__u32 space;
+	bool pipelined;
 	int (*attached)(struct member *m);
 	int (*message)(struct member *m, const struct dmring_msg *msg);
 	void (*writable)(struct member *m);
@@ -36,13 +38,14 @@ struct member {
 	char reason[2 * DMRING_WHY_SIZE];	/* error message of the last failed attach */
 	const char *ring;		/* the ring of member_auto_attach(), or NULL */
 	int logged_err;			/* the last attach error that was logged */
+	unsigned int next_batch;	/* messages to read next; 0 without a backlog */
 	struct ev_io readable;
 	struct ev_io writable;
 	struct ev_prepare submit;
 	struct ev_timer retry;
 };
 
-/* Attaches unless already attached. Returns 0, or -errno with a message in m->why. */
+/* Attaches unless already attached. Returns 0, or -errno with a message in m->reason. */
 int member_attach(struct member *m, const char *ring);
 
 /* Attaches now or as soon as possible, and again after every loss. @ring must stay valid. */
@@ -53,6 +56,12 @@ void member_detach(struct member *m);
 
 /* Reads one batch without waiting for the loop. @m must be attached, and not in a callback. */
 void member_read(struct member *m);
+
+/* Returns true if the last batch was full, so that more messages may be waiting. */
+static inline bool member_has_backlog(const struct member *m)
+{
+	return m->next_batch;
+}
 
 /* Call after -EAGAIN: ops->writable runs once when a retry may succeed. */
 void member_wait_writable(struct member *m);

@@ -386,7 +386,7 @@ unsigned int exchange_drain(void)
 	g_tree_foreach(server.all, end_events, NULL);
 	outlet_end_all(is_late);
 	pool_clear();
-	return exchange_busy() + hub_is_sending(&server.hub);
+	return exchange_busy() + hub_is_sending(&server.hub) + member_has_backlog(server.member);
 }
 
 __u64 exchange_answered(void)
