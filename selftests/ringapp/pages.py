@@ -67,12 +67,24 @@ def test_a_page_is_a_member(w):
     client.close()
 
 
-def test_back_forward_cache(w):
+def test_cached_pages_hold_no_connection(w):
     """A browser has six connections for a site, and keeps six pages in its cache."""
-    gateway, holder = w.guests[1].gateway(), member(w.one.url)
-    holder.run("await ring.subscribe('left', text => got.push(text))")
+    gateway = w.guests[1].gateway()
     page = Page(gateway.url + "/fleet/shop/")  # the gateway's own pages are never cached
     for n in range(7):
+        page.follow(f"?{n}")
+        page.run('await (await import("/dmring.js")).attach("fleet")')
+        until(lambda: gateway.metric("ringapp_streams") == 1, f"one stream on page {n}", 40)
+    page.close()
+    gateway.process.stop()
+
+
+def test_back_forward_cache(w):
+    """A cached page gives up its service, and gets the messages that it missed when it returns."""
+    gateway, holder = w.guests[1].gateway(), member(w.one.url)
+    holder.run("await ring.subscribe('left', text => got.push(text))")
+    page = Page(gateway.url + "/fleet/shop/")
+    for n in range(2):
         page.follow(f"?{n}")
         page.run(f"""
             const ring = await (await import("/dmring.js")).attach("fleet");
@@ -80,19 +92,19 @@ def test_back_forward_cache(w):
             for (const type of ["message", "missed", "error"])
                 ring.on(type, what => got.push(String(what)));
             await ring.subscribe("cached", text => got.push(text));
-            if ({n} == 5)
+            if ({n} == 0)
                 await ring.offer("cached", () => "page {n}");
             addEventListener("pagehide", () => ring.publish("left", "page {n}"));""")
         until(lambda: gateway.metric("ringapp_streams") == 1, "one stream", 40)
     w.one.sees("cached", 0)
-    until(lambda: holder.run("return got.includes('page 5')"))
+    until(lambda: holder.run("return got.includes('page 0')"))
     holder.run("await Promise.all([ring.send('one'), ring.publish('cached', 'two')])")
     until(lambda: page.run("return got") == ["one", "two"])
     page.front().back()
     holder.run("await ring.send('three')")
     until(lambda: page.run("return got.includes('three')"))
-    equal(page.run("return [location.search, got]"), ["?5", ["one", "two", "three"]])
-    until(lambda: w.one.ask("POST", "/fleet/cached/", status=None).body == b"page 5")
+    equal(page.run("return [location.search, got]"), ["?0", ["one", "two", "three"]])
+    until(lambda: w.one.ask("POST", "/fleet/cached/", status=None).body == b"page 0")
     page.close()
     holder.close()
     gateway.process.stop()

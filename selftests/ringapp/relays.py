@@ -226,17 +226,25 @@ def test_one_service_cannot_take_all_connections(w):
     gateway.process.stop()
 
 
-def test_shutdown_with_open_streams(w):
+def shut_down_with(w, open_stream, has_ended):
     """Waiting for "grace" would end with status 1."""
     for stops_sidecar in (True, False):
         sidecar = w.guests[1].start(f"ringapp fleet offer live at {w.app.url} grace 100")
         gateway = w.guests[0].gateway("fleet open grace 100")
         gateway.sees("live")
-        events, (sock, _) = event_stream(gateway, "live"), websocket(gateway, "live")
+        stream = open_stream(gateway, "live")
         first, second = (sidecar, gateway.process)[::1 if stops_sidecar else -1]
         first.stop()
-        assert not is_cut_off(events) and is_reset(sock)
+        assert has_ended(stream)
         second.stop()
+
+
+def test_shutdown_with_an_event_stream(w):
+    shut_down_with(w, event_stream, lambda events: not is_cut_off(events))
+
+
+def test_shutdown_with_a_websocket(w):
+    shut_down_with(w, websocket, lambda stream: is_reset(stream[0]))
 
 
 def test_host_is_cut_off(w):
