@@ -169,7 +169,7 @@ bench:
 bench-web:
 	$(call prepare,web)
 	$(MAKE) -C selftests/ringapp
-	$(loaded) --mem 2048 --env DMRING_CACHE --env IDLE -- selftests/bench/web $(ARGS)
+	$(loaded) --mem 2048 --env DMRING_CACHE --env IDLE --env CONNECTIONS -- selftests/bench/web $(ARGS)
 
 bench-redis:
 	$(call prepare,bench)
