@@ -21,7 +21,6 @@ void member_detach(struct member *m)
 	ev_prepare_stop(EV_DEFAULT, &m->submit);
 	dmring_detach(m->r);
 	m->r = NULL;
-	m->next_batch = 0;
 }
 
 static const char *loss_reason(const struct member *m, int err)

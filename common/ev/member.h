@@ -38,7 +38,7 @@ struct member {
 	char reason[2 * DMRING_WHY_SIZE];	/* error message of the last failed attach */
 	const char *ring;		/* the ring of member_auto_attach(), or NULL */
 	int logged_err;			/* the last attach error that was logged */
-	unsigned int next_batch;	/* messages to read next; 0 without a backlog */
+	unsigned int next_batch;	/* messages to read next; 0 for the smallest batch */
 	struct ev_io readable;
 	struct ev_io writable;
 	struct ev_prepare submit;
@@ -56,12 +56,6 @@ void member_detach(struct member *m);
 
 /* Reads one batch without waiting for the loop. @m must be attached, and not in a callback. */
 void member_read(struct member *m);
-
-/* Returns true if the last batch was full, so that more messages may be waiting. */
-static inline bool member_has_backlog(const struct member *m)
-{
-	return m->next_batch;
-}
 
 /* Call after -EAGAIN: ops->writable runs once when a retry may succeed. */
 void member_wait_writable(struct member *m);

@@ -381,12 +381,15 @@ unsigned int exchange_drain(void)
 
 	if (!server.all)
 		return 0;
+	/* the loop reads small batches, so requests from before the withdrawal may be unread */
+	if (server.member->r)
+		member_read(server.member);
 	server.draining_since = server.draining_since ?: now();
 	is_late = now() > server.draining_since + PIPE_DRAIN_S;
 	g_tree_foreach(server.all, end_events, NULL);
 	outlet_end_all(is_late);
 	pool_clear();
-	return exchange_busy() + hub_is_sending(&server.hub) + member_has_backlog(server.member);
+	return exchange_busy() + hub_is_sending(&server.hub);
 }
 
 __u64 exchange_answered(void)
