@@ -2,6 +2,8 @@
 /* Link state: ring connectivity, link failures and timers. */
 #include "core-internal.h"
 
+#define MTU_HINT	"; check whether the network drops large packets (MTU)"
+
 /*
  * The chain: connectivity and sizes of the ring
  */
@@ -164,17 +166,17 @@ int dmring_core_refused(struct dmring_core *c, enum dmring_dir dir, u64 now, u32
 }
 
 /*
- * If the path drops large packets, the handshake succeeds and then the stream stalls. The successor
- * times out and closes each new connection. Detect that pattern.
+ * Counts a connection that ends. If the path drops large packets, each connection stalls after the
+ * HELLOs. Either host may time out first, and the other one then sees it close the connection.
  */
-static bool closes_early(struct dmring_session *s, u64 now)
+static bool keeps_ending_early(struct dmring_session *s, u64 now)
 {
-	bool early = s->dir == DMRING_OUT && s->state == DMRING_SESSION_STREAM &&
-		     now < s->since + 2 * dmring_session_hello_timeout(s);
+	bool early = now < s->since + 2 * dmring_session_hello_timeout(s);
 
-	if (s->state == DMRING_SESSION_STREAM)
-		s->early_closes = early ? s->early_closes + 1 : 0;
-	return early && s->early_closes > 2;
+	if (s->state != DMRING_SESSION_STREAM && s->dir == DMRING_OUT)
+		return false;
+	s->early_ends = early ? s->early_ends + 1 : 0;
+	return s->early_ends > 2;
 }
 
 void dmring_core_down(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
@@ -185,10 +187,9 @@ void dmring_core_down(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 r
 	dmring_act_clear(act, dmring_neighbour(c, dir));
 	if (s->state == DMRING_SESSION_IDLE || s->state == DMRING_SESSION_WAIT)
 		return;
-	if (closes_early(s, now))
-		act->err = dmring_why(act->why, err,
-				      "host %u keeps closing the connection; check whether the network drops large packets (MTU)",
-				      act->node);
+	if (keeps_ending_early(s, now))
+		act->err = dmring_why(act->why, err, "host %u keeps closing the connection%s",
+				      act->node, MTU_HINT);
 	else
 		act->err = dmring_why(act->why, err, "no connection with host %u: %s", act->node,
 				      dmring_net_error(err));
@@ -261,12 +262,12 @@ static void link_timeout(struct dmring_core *c, enum dmring_dir dir, u64 now, u3
 
 	if (s->state == DMRING_SESSION_STREAM) {
 		s->silent_since = s->last_rx;
-		act->err = dmring_why(act->why, -ETIMEDOUT, "no heartbeat from host %u for %u ms",
-				      act->node, ms);
+		act->err = dmring_why(act->why, -ETIMEDOUT, "no heartbeat from host %u for %u ms%s",
+				      act->node, ms, keeps_ending_early(s, now) ? MTU_HINT : "");
 	} else if (dir == DMRING_IN) {
 		act->err = dmring_why(act->why, -ETIMEDOUT,
-				      "handshake with host %u timed out after its HELLO; check whether the network drops large packets (MTU)",
-				      act->node);
+				      "handshake with host %u timed out after its HELLO%s",
+				      act->node, MTU_HINT);
 	} else {
 		act->err = dmring_why(act->why, -ETIMEDOUT,
 				      "host %u does not answer; check that it is up and that no firewall blocks the ring's port",

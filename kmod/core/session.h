@@ -59,7 +59,7 @@ enum dmring_session_state {
  * @authenticates: the current connection began with AUTH
  * @wants_auth: OUT: the successor has rejected the last handshake because it lacked AUTH
  * @silent_since: @last_rx at the time of a dead timeout; 0 if none occurred
- * @early_closes: number of consecutive connections that the peer closed soon after the handshake
+ * @early_ends: number of consecutive connections that failed soon after the HELLOs
  */
 struct dmring_session {
 	u8 dir;
@@ -74,7 +74,7 @@ struct dmring_session {
 	u64 pause;
 	u64 pause_until;
 	u64 silent_since;
-	u32 early_closes;
+	u32 early_ends;
 	u64 beat;
 	u64 since;
 	u64 last_rx;

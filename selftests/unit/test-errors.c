@@ -132,6 +132,34 @@ static void large_packets(void)
 	CHECK(!strstr(act.why, "MTU"));
 }
 
+/* The first heartbeat is lost with the data. The predecessor times out before the handshake does. */
+static void large_packets_closed_in_handshake(void)
+{
+	u32 i;
+
+	boot(&c, 2);
+	CHECK(!greet(3, NULL));
+	for (i = 0; i < 3; i++) {
+		CHECK(!greet(1, NULL));
+		dmring_core_down(&c, DMRING_IN, 200 * MS, 0, -ECONNRESET, &act);
+		CHECK(shows(i < 2 ? "connection closed" : "closing the connection; check whether"));
+	}
+}
+
+/* Only the first heartbeat of each connection arrives. */
+static void large_packets_silence(void)
+{
+	u32 i;
+
+	boot(&c, 2);
+	for (i = 0; i < 3; i++) {
+		CHECK(!greet(1, NULL));
+		beat_in(0, false);
+		dmring_core_tick(&c, DMRING_IN, 1500 * MS, 0, &act);
+		CHECK(strstr(act.why, "no heartbeat") && !!strstr(act.why, "MTU") == (i == 2));
+	}
+}
+
 static void names(void)
 {
 	static const char *const good[] = {
@@ -171,6 +199,8 @@ const struct test error_tests[] = {
 	{ "errors: incompatible versions", versions },
 	{ "errors: a host that is not a neighbour", non_neighbour },
 	{ "errors: large packets are dropped", large_packets },
+	{ "errors: large packets are dropped during the handshake", large_packets_closed_in_handshake },
+	{ "errors: large packets are dropped after the first heartbeat", large_packets_silence },
 	{ "errors: ring names", names },
 	{ "errors: socket errors", socket_errors },
 	{ NULL, NULL },
