@@ -3,7 +3,6 @@
 #include "member.h"
 
 #define READ_BATCH		1024	/* messages per wake-up, so that other watchers can run */
-#define READ_BATCH_MIN	4
 #define RETRY_S		0.25
 #define PARCEL_HEADER	64	/* bytes of max_msg that a call between hosts needs for itself */
 
@@ -52,40 +51,27 @@ static void log_losses(const struct dmring_ev *ev)
 			dmring_strerror(ev->reason));
 }
 
-static void read_batch(struct member *m, unsigned int limit)
+void member_read(struct member *m)
 {
 	struct dmring_msg msg;
-	unsigned int i;
-	int err = 0;
+	int i, err = 0;
 
-	for (i = 0; !err && i < limit; i++) {
+	for (i = 0; !err && i < READ_BATCH; i++) {
 		err = dmring_peek(m->r, &msg);
 		if (!err && msg.type == DMRING_REC_EVENT)
 			log_losses(msg.data);
 		if (!err && m->ops->message)
 			err = m->ops->message(m, &msg);
 	}
-	m->next_batch = err ? 0 : MIN(2 * limit, READ_BATCH);
 	if (!err || err == -EAGAIN)
 		err = dmring_release(m->r);
 	if (err)
 		handle_loss(m, err);
 }
 
-void member_read(struct member *m)
-{
-	read_batch(m, READ_BATCH);
-}
-
-/*
- * If both ends of a call read everything before they send, all calls travel as one batch, and the
- * ends take turns. A small first batch lets them work in parallel. It doubles under a backlog.
- */
 static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
 {
-	struct member *m = container_of(w, struct member, readable);
-
-	read_batch(m, m->ops->pipelined ? m->next_batch ?: READ_BATCH_MIN : READ_BATCH);
+	member_read(container_of(w, struct member, readable));
 }
 
 static void on_writable(struct ev_loop *loop, struct ev_io *w, int events)

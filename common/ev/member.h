@@ -15,7 +15,6 @@ struct member;
  * struct member_ops - attach options and callbacks; each callback may be NULL
  * @flags: as in struct dmring_opts
  * @space: input and output space in bytes, 0 for the library's defaults
- * @pipelined: reads in small batches, for members that relay many calls
  * @attached: returns 0, or -errno with dmring_why() set, which detaches the member again
  * @message: receives records of every type; must not detach. An error ends the membership
  * @writable: see member_wait_writable()
@@ -24,7 +23,6 @@ struct member;
 struct member_ops {
 	__u32 flags;
 	__u32 space;
-	bool pipelined;
 	int (*attached)(struct member *m);
 	int (*message)(struct member *m, const struct dmring_msg *msg);
 	void (*writable)(struct member *m);
@@ -38,7 +36,6 @@ struct member {
 	char reason[2 * DMRING_WHY_SIZE];	/* error message of the last failed attach */
 	const char *ring;		/* the ring of member_auto_attach(), or NULL */
 	int logged_err;			/* the last attach error that was logged */
-	unsigned int next_batch;	/* messages to read next; 0 for the smallest batch */
 	struct ev_io readable;
 	struct ev_io writable;
 	struct ev_prepare submit;

@@ -244,8 +244,6 @@ static void deliver(struct record *r)
 	g_free(r);
 }
 
-void member_read(struct member *m) { }
-
 int member_attach(struct member *m, const char *ring)
 {
 	if (m->r)

@@ -381,9 +381,6 @@ unsigned int exchange_drain(void)
 
 	if (!server.all)
 		return 0;
-	/* the loop reads small batches, so requests from before the withdrawal may be unread */
-	if (server.member->r)
-		member_read(server.member);
 	server.draining_since = server.draining_since ?: now();
 	is_late = now() > server.draining_since + PIPE_DRAIN_S;
 	g_tree_foreach(server.all, end_events, NULL);

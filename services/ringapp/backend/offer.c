@@ -143,7 +143,7 @@ static void choose_names(const char *service)
 void offer_init(void)
 {
 	static const struct member_ops ops = {
-		.flags = MEMBER_CALLS, .space = 128 << 10, .pipelined = true,
+		.flags = MEMBER_CALLS, .space = 128 << 10,
 		.attached = on_attached, .message = on_request, .lost = on_lost,
 	};
 

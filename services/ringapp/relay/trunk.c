@@ -20,8 +20,6 @@
 #define PART_COST	256		/* its overhead for each part, at most */
 #define PART_MAX	(56 << 10)	/* three fit into the window */
 #define QUEUE_MAX	(128 << 10)
-#define GATHER_BYTES	4096		/* a part of this size is worth its own system call */
-#define GATHER_TURNS	4
 #define OPEN_S		10		/* for the name of the peer to reach this host */
 #define CHECK_S		5		/* also the interval of heartbeats */
 #define SILENT_MIN_S	15
@@ -54,7 +52,7 @@ static void fail(struct trunk *t, const char *reason)
 		member_refuse(h->member, t->cap, ECONNABORTED, reason);
 	ev_timer_stop(EV_DEFAULT, &t->retry);
 	ev_timer_stop(EV_DEFAULT, &t->check);
-	ev_timer_stop(EV_DEFAULT, &t->flush);
+	ev_idle_stop(EV_DEFAULT, &t->flush);
 	g_queue_clear_full(&t->parts, free_part);
 	g_tree_unref(t->relays);
 	g_free(t);
@@ -101,7 +99,6 @@ void trunk_send(struct trunk *t, struct frame f)
 		t->queued += sizeof(h) + n;
 		left -= n;
 	} while (left);
-	t->grew = true;
 	invoke_soon(&t->flush);
 }
 
@@ -138,26 +135,11 @@ static int send_parts(struct trunk *t)
 	return t->received >= WINDOW / 4 || t->owes_heartbeat ? send_part(t, ack, sizeof(ack)) : 0;
 }
 
-/* Polling the sockets once more costs less than a part, and often adds frames to this one. */
-static bool keeps_gathering(struct trunk *t)
-{
-	bool grew = t->grew;
-
-	t->grew = false;
-	t->turns = grew && t->queued < GATHER_BYTES && t->turns < GATHER_TURNS ? t->turns + 1 : 0;
-	return t->turns;
-}
-
-static void on_flush(struct ev_loop *loop, struct ev_timer *w, int events)
+static void on_flush(struct ev_loop *loop, struct ev_idle *w, int events)
 {
 	struct trunk *t = container_of(w, struct trunk, flush);
-	int err;
+	int err = t->cap ? send_parts(t) : 0;
 
-	if (keeps_gathering(t)) {
-		timer_set(w, 0);
-		return;
-	}
-	err = t->cap ? send_parts(t) : 0;
 	if (err && err != -EAGAIN) {
 		fail(t, member_strerror(err));
 		return;

@@ -71,9 +71,7 @@ struct trunk {
 	struct ev_timer check;	/* ends a trunk that is silent, or that has no users */
 	unsigned int silent_checks;
 	bool owes_heartbeat;
-	struct ev_timer flush;	/* runs after all other watchers of a loop iteration */
-	bool grew;		/* frames were queued since it ran */
-	unsigned int turns;	/* iterations for which it has waited */
+	struct ev_idle flush;	/* never started: see invoke_soon() */
 	bool calling;		/* our call is in flight */
 
 	GQueue parts;		/* of GString; not yet sent */
