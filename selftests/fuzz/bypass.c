@@ -8,6 +8,7 @@
  * Covers: services/ringapp/relay/bypass.c services/ringapp/relay/pipe.c
  * Covers: services/ringapp/server/splice.c
  * Links: services/ringapp/server/wire.c services/ringapp/server/tls.c
+ * Links: services/ringapp/server/multisend.c
  * Links: common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <signal.h>

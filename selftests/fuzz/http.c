@@ -23,7 +23,7 @@
  * Links: services/ringapp/base/service-name.c services/ringapp/relay/[a-z]*.c
  * Links: services/ringapp/server/rights.c services/ringapp/server/accept.c
  * Links: services/ringapp/server/tls.c services/ringapp/gateway/tunnel.c
- * Links: services/ringapp/server/splice.c
+ * Links: services/ringapp/server/splice.c services/ringapp/server/multisend.c
  * Links: services/ringapp/gateway/cancel.c services/ringapp/gateway/load.c
  * Links: services/ringapp/gateway/call.c services/ringapp/gateway/outcome.c
  * Links: services/ringapp/backend/dial.c services/ringapp/backend/pool.c

@@ -2,24 +2,28 @@
 
 CFLAGS ?= -O2 -g
 PROGS := tiny-app tiny-client tiny-idle
+UNITS := senders wires
 TOP := ../..
 RINGAPP := $(TOP)/services/ringapp
+LIBS := $(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 
-all: $(PROGS) senders
+all: $(PROGS) $(UNITS)
 
-senders: senders.c $(RINGAPP)/messages/batch.c $(RINGAPP)/messages/page-command.c \
-	$(RINGAPP)/base/counters.c \
-	$(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
+senders: $(addprefix $(RINGAPP)/,messages/batch.c messages/page-command.c base/counters.c)
+wires: $(addprefix $(RINGAPP)/server/,wire.c multisend.c splice.c tls.c)
+
+$(UNITS): %: %.c $(LIBS)
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \
 		-ffunction-sections -Wl,--gc-sections \
-		-I$(TOP) -I$(RINGAPP) -I$(TOP)/ulib/include -I$(TOP)/include/uapi -o $@ $^ \
-		$(shell pkg-config --cflags --libs glib-2.0 json-c libmnl liburcu-bp) -lev -lm
+		-I$(TOP) -I$(RINGAPP) -I$(TOP)/ulib/include -I$(TOP)/include/uapi -o $@ \
+		$(filter %.c,$^) $(LIBS) \
+		$(shell pkg-config --cflags --libs glib-2.0 json-c libmnl liburcu-bp libssl libcrypto) -lev -lm
 
 # Static linking makes the frequent restarts faster.
 $(PROGS): %: %.c
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -pthread $(CFLAGS) -static -o $@ $<
 
 clean:
-	$(RM) $(PROGS) senders
+	$(RM) $(PROGS) $(UNITS)
 
 .PHONY: all clean

@@ -5,10 +5,22 @@
 #include <sys/socket.h>
 
 #include "common/util/linger.h"
+#include "multisend.h"
 #include "tls.h"
 #include "wire.h"
 
 #define KEEPALIVE_S	300	/* as in Redis; it finds the idle peers whose host has died */
+#define BATCH_MAX	64
+#define BATCH_LEN_MAX	4096	/* a longer write is not worth the copy */
+
+/* The wires that are @in_batch */
+static struct {
+	struct wire *wires[BATCH_MAX];
+	unsigned int count;
+	struct ev_idle flush;	/* never started: see invoke_soon() */
+} batch;
+
+static void send_batch(void);
 
 int wire_tune(int fd)
 {
@@ -52,6 +64,8 @@ void wire_set_sink(struct wire *w, struct wire *sink)
 
 void wire_close(struct wire *w)
 {
+	if (w->in_batch)
+		send_batch();
 	if (w->source)
 		wire_set_sink(w->source, NULL);
 	if (w->sink)
@@ -217,9 +231,9 @@ static size_t transmit(struct wire *w, const char *data, size_t len)
 	return len;
 }
 
-static void send_buffer(struct wire *w)
+static void consume_buffer(struct wire *w, size_t len)
 {
-	w->sent += transmit(w, w->out->str + w->sent, wire_unsent(w));
+	w->sent += len;
 	if (w->sent <= wire_unsent(w))
 		return;
 	if (wire_unsent(w))
@@ -229,14 +243,57 @@ static void send_buffer(struct wire *w)
 	w->sent = 0;
 }
 
+/* Owners learn of the progress later, so this is safe inside their callbacks. */
+static void send_batch(void)
+{
+	struct send_job jobs[BATCH_MAX];
+	unsigned int i;
+	struct wire *w;
+
+	for (i = 0; i < batch.count; i++) {
+		w = batch.wires[i];
+		jobs[i] = (struct send_job){ wire_fd(w), w->out->str, w->out->len, 0, 0 };
+	}
+	multisend_run(jobs, batch.count);
+	for (i = 0; i < batch.count; i++) {
+		w = batch.wires[i];
+		w->in_batch = false;
+		consume_buffer(w, jobs[i].sent);
+		if (jobs[i].error != EAGAIN)
+			w->error = w->error ?: jobs[i].error;
+		if (w->out)
+			ev_io_start(EV_DEFAULT, &w->writable);
+		invoke_soon(&w->writable);
+	}
+	batch.count = 0;
+}
+
+static void on_flush(struct ev_loop *loop, struct ev_idle *w, int events)
+{
+	send_batch();
+}
+
+static void join_batch(struct wire *w)
+{
+	if (batch.count == BATCH_MAX)
+		send_batch();
+	if (!ev_cb(&batch.flush))
+		ev_init(&batch.flush, on_flush);
+	batch.wires[batch.count++] = w;
+	w->in_batch = true;
+	invoke_soon(&batch.flush);
+}
+
 static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 {
 	struct wire *w = container_of(io, struct wire, writable);
 
+	if (w->in_batch)
+		send_batch();
 	if (w->spliced)
 		send_spliced(w);
 	if (w->out && !w->spliced)
-		send_buffer(w);
+		consume_buffer(w, transmit(w, w->out->str + w->sent, wire_unsent(w)));
 	if (!wire_unsent(w))
 		ev_io_stop(loop, io);
 	if (w->source)
@@ -246,12 +303,18 @@ static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 
 void wire_write(struct wire *w, const char *data, size_t len)
 {
-	size_t done = wire_unsent(w) ? 0 : transmit(w, data, len);
+	size_t done;
 
+	if (w->in_batch && len > BATCH_LEN_MAX)
+		send_batch();
+	if (w->batches && len && len <= BATCH_LEN_MAX && !w->error && !wire_unsent(w))
+		join_batch(w);
+	done = w->in_batch || wire_unsent(w) ? 0 : transmit(w, data, len);
 	if (done == len)
 		return;
 	w->out = g_string_append_len(w->out ?: g_string_sized_new(len), data + done, len - done);
-	ev_io_start(EV_DEFAULT, &w->writable);
+	if (!w->in_batch)
+		ev_io_start(EV_DEFAULT, &w->writable);
 }
 
 /* If this fails, the connection was reset, and the next read reports that. */

@@ -24,6 +24,8 @@ struct wire {
 	size_t limit;		/* reading pauses while this much input is unconsumed */
 	unsigned int *count;	/* decremented when the socket is closed; or NULL */
 	struct ssl_st *tls;	/* or NULL */
+	bool batches;		/* see wire_write(); not with @tls */
+	bool in_batch;		/* @out waits for the batch, and is all the unsent output */
 	bool is_unix;
 	bool eof;		/* no more input will arrive */
 	bool running;
@@ -56,7 +58,11 @@ void wire_set_sink(struct wire *w, struct wire *sink);
 void wire_close(struct wire *w);
 void wire_reset(struct wire *w);
 
-/* Sends at once, and buffers what the socket does not take. */
+/*
+ * Sends at once, and buffers what the socket does not take. With w->batches, a small write waits
+ * until the current callback returns, and is then sent in parallel with those of other wires.
+ * Until then it counts as unsent, but closing the wire does not discard it.
+ */
 void wire_write(struct wire *w, const char *data, size_t len);
 
 /* Treats the connection as broken: w->run follows, with @error set. */
