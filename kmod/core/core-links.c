@@ -166,17 +166,24 @@ int dmring_core_refused(struct dmring_core *c, enum dmring_dir dir, u64 now, u32
 }
 
 /*
- * Counts a connection that ends. If the path drops large packets, each connection stalls after the
- * HELLOs. Either host may time out first, and the other one then sees it close the connection.
+ * If the path drops large packets, each connection stalls right after the HELLOs. Either host may
+ * time out first. The other one then sees a reset, about one dead timeout into the connection.
  */
-static bool keeps_ending_early(struct dmring_session *s, u64 now)
+static bool has_stalled(const struct dmring_session *s, u64 now, int err)
 {
-	bool early = now < s->since + 2 * dmring_session_hello_timeout(s);
+	if (err == -ETIMEDOUT)
+		return s->last_rx < s->since + s->beat;
+	return (err == -ECONNRESET || err == -EPIPE) && now >= s->since + 2 * s->beat &&
+	       now < s->since + 2 * dmring_session_hello_timeout(s);
+}
 
+/* Counts a connection that ends with @err. */
+static bool keeps_stalling(struct dmring_session *s, u64 now, int err)
+{
 	if (s->state != DMRING_SESSION_STREAM && s->dir == DMRING_OUT)
 		return false;
-	s->early_ends = early ? s->early_ends + 1 : 0;
-	return s->early_ends > 2;
+	s->stalls = has_stalled(s, now, err) ? s->stalls + 1 : 0;
+	return s->stalls > 2;
 }
 
 void dmring_core_down(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 rnd,
@@ -187,7 +194,7 @@ void dmring_core_down(struct dmring_core *c, enum dmring_dir dir, u64 now, u32 r
 	dmring_act_clear(act, dmring_neighbour(c, dir));
 	if (s->state == DMRING_SESSION_IDLE || s->state == DMRING_SESSION_WAIT)
 		return;
-	if (keeps_ending_early(s, now))
+	if (keeps_stalling(s, now, err))
 		act->err = dmring_why(act->why, err, "host %u keeps closing the connection%s",
 				      act->node, MTU_HINT);
 	else
@@ -263,7 +270,8 @@ static void link_timeout(struct dmring_core *c, enum dmring_dir dir, u64 now, u3
 	if (s->state == DMRING_SESSION_STREAM) {
 		s->silent_since = s->last_rx;
 		act->err = dmring_why(act->why, -ETIMEDOUT, "no heartbeat from host %u for %u ms%s",
-				      act->node, ms, keeps_ending_early(s, now) ? MTU_HINT : "");
+				      act->node, ms,
+				      keeps_stalling(s, now, -ETIMEDOUT) ? MTU_HINT : "");
 	} else if (dir == DMRING_IN) {
 		act->err = dmring_why(act->why, -ETIMEDOUT,
 				      "handshake with host %u timed out after its HELLO%s",

@@ -59,7 +59,7 @@ enum dmring_session_state {
  * @authenticates: the current connection began with AUTH
  * @wants_auth: OUT: the successor has rejected the last handshake because it lacked AUTH
  * @silent_since: @last_rx at the time of a dead timeout; 0 if none occurred
- * @early_ends: number of consecutive connections that failed soon after the HELLOs
+ * @stalls: number of consecutive connections that stalled right after the HELLOs
  */
 struct dmring_session {
 	u8 dir;
@@ -74,7 +74,7 @@ struct dmring_session {
 	u64 pause;
 	u64 pause_until;
 	u64 silent_since;
-	u32 early_ends;
+	u32 stalls;
 	u64 beat;
 	u64 since;
 	u64 last_rx;

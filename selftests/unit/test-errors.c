@@ -132,7 +132,7 @@ static void large_packets(void)
 	CHECK(!strstr(act.why, "MTU"));
 }
 
-/* The first heartbeat is lost with the data. The predecessor times out before the handshake does. */
+/* The first heartbeat is lost with the data. The predecessor times out before the handshake. */
 static void large_packets_closed_in_handshake(void)
 {
 	u32 i;
@@ -157,6 +157,29 @@ static void large_packets_silence(void)
 		beat_in(0, false);
 		dmring_core_tick(&c, DMRING_IN, 1500 * MS, 0, &act);
 		CHECK(strstr(act.why, "no heartbeat") && !!strstr(act.why, "MTU") == (i == 2));
+	}
+}
+
+/* Three connections in a row end within a second, but none of them has stalled at its start. */
+static void no_mtu_hint(void)
+{
+	static const struct { u32 ms; int err; } ends[] = {
+		{ 200, -ECONNABORTED }, { 50, -ECONNRESET }, { 1000, -ETIMEDOUT },
+	};
+	u32 i;
+
+	for (i = 0; i < 3 * ARRAY_SIZE(ends); i++) {
+		if (!(i % 3))
+			boot(&c, 2);
+		CHECK(!greet(1, NULL));
+		beat_in(0, false);
+		c.in.last_rx += ends[i / 3].ms * MS / 5;
+		if (ends[i / 3].err == -ETIMEDOUT)
+			dmring_core_tick(&c, DMRING_IN, ends[i / 3].ms * MS, 0, &act);
+		else
+			dmring_core_down(&c, DMRING_IN, ends[i / 3].ms * MS, 0, ends[i / 3].err,
+					 &act);
+		CHECK(act.what & DMRING_ACT_CLOSE && !strstr(act.why, "MTU"));
 	}
 }
 
@@ -199,8 +222,9 @@ const struct test error_tests[] = {
 	{ "errors: incompatible versions", versions },
 	{ "errors: a host that is not a neighbour", non_neighbour },
 	{ "errors: large packets are dropped", large_packets },
-	{ "errors: large packets are dropped during the handshake", large_packets_closed_in_handshake },
+	{ "errors: large packets are dropped in the handshake", large_packets_closed_in_handshake },
 	{ "errors: large packets are dropped after the first heartbeat", large_packets_silence },
+	{ "errors: other short connections do not point to the MTU", no_mtu_hint },
 	{ "errors: ring names", names },
 	{ "errors: socket errors", socket_errors },
 	{ NULL, NULL },
