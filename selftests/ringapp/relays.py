@@ -247,6 +247,20 @@ def test_shutdown_with_a_websocket(w):
     shut_down_with(w, websocket, lambda stream: is_reset(stream[0]))
 
 
+def test_shutdown_with_unread_requests(w):
+    sidecar = w.guests[1].start(f"ringapp fleet offer burst at {w.app.url} grace 100")
+    w.one.sees("burst")
+    sidecar.signal("STOP")
+    clients = [w.one.connect() for _ in range(4)]
+    for client in clients:
+        client.request("GET", "/fleet/burst/")
+    w.one.get("/fleet/shop/")  # it follows them on the link
+    sidecar.signal("TERM")
+    sidecar.signal("CONT")
+    equal([client.getresponse().status for client in clients], [200] * 4)
+    equal(sidecar.number("status"), 0)
+
+
 def test_host_is_cut_off(w):
     """Host 1 keeps the quorum, and resets at the view change. Host 2 notices only the silence."""
     conf, port = rig.OUT / "frail.conf", next(rig.numbers)

@@ -146,13 +146,29 @@ static void errors(void)
 	close_links();
 }
 
-static bool blocks_alarm(const char *thread)
+static __u64 status_of(const char *thread, const char *field, int base)
 {
 	g_autofree char *path = g_strdup_printf("/proc/self/task/%s/status", thread);
 	g_autofree char *text = NULL;
 
 	CHECK(g_file_get_contents(path, &text, NULL, NULL));
-	return strtoull(strstr(text, "SigBlk:") + strlen("SigBlk:"), NULL, 16) >> (SIGALRM - 1) & 1;
+	return strtoull(strstr(text, field) + strlen(field), NULL, base);
+}
+
+static bool wakes_again(const char *thread)
+{
+	const char *sleeps = "\nvoluntary_ctxt_switches:";
+	__u64 goal = status_of(thread, sleeps, 10) + 5;
+	int turns;
+
+	open_links();
+	for (turns = 0; turns < TURNS_MAX && status_of(thread, sleeps, 10) < goal; turns++) {
+		for (int i = 0; i < LINKS; i++)
+			put(&links[i], 1);
+		turn();
+	}
+	close_links();
+	return turns < TURNS_MAX;
 }
 
 /* The tests above have sent full batches. */
@@ -160,12 +176,16 @@ static void helpers(void)
 {
 	g_autoptr(GDir) threads = g_dir_open("/proc/self/task", 0, NULL);
 	const char *thread;
+	bool is_helper;
 	cpu_set_t cpus;
 	int count = 0;
 
 	CHECK(!sched_getaffinity(0, sizeof(cpus), &cpus));
-	for (; (thread = g_dir_read_name(threads)); count++)
-		CHECK(blocks_alarm(thread) == (atoi(thread) != getpid()));
+	for (; (thread = g_dir_read_name(threads)); count++) {
+		is_helper = atoi(thread) != getpid();
+		CHECK((status_of(thread, "SigBlk:", 16) >> (SIGALRM - 1) & 1) == is_helper);
+		CHECK(!is_helper || wakes_again(thread));
+	}
 	CHECK(count == MIN(CPU_COUNT(&cpus), 4));
 }
 
@@ -175,7 +195,7 @@ int main(void)
 		{ "small and large writes arrive in order, also through full sockets", order },
 		{ "closing a wire sends its batched write", last_words },
 		{ "an error reaches only the owner of its wire", errors },
-		{ "each further CPU has a helper, which takes no signals", helpers },
+		{ "each further CPU has a helper, which wakes up and takes no signals", helpers },
 	};
 
 	return ktap_run(tests, ARRAY_SIZE(tests));

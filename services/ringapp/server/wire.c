@@ -273,6 +273,11 @@ static void on_flush(struct ev_loop *loop, struct ev_idle *w, int events)
 	send_batch();
 }
 
+static bool may_batch(const struct wire *w, size_t len)
+{
+	return w->batches && len <= BATCH_LEN_MAX && !w->error && (w->in_batch || !wire_unsent(w));
+}
+
 static void join_batch(struct wire *w)
 {
 	if (batch.count == BATCH_MAX)
@@ -288,6 +293,7 @@ static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 {
 	struct wire *w = container_of(io, struct wire, writable);
 
+	/* only send_batch() may consume the output of a wire in the batch */
 	if (w->in_batch)
 		send_batch();
 	if (w->spliced)
@@ -301,20 +307,36 @@ static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 	wire_run(w);
 }
 
-void wire_write(struct wire *w, const char *data, size_t len)
+static void append(struct wire *w, const char *data, size_t len)
+{
+	w->out = g_string_append_len(w->out ?: g_string_sized_new(len), data, len);
+}
+
+static void write_now(struct wire *w, const char *data, size_t len)
 {
 	size_t done;
 
-	if (w->in_batch && len > BATCH_LEN_MAX)
+	/* behind unsent output, all of @data would be copied */
+	if (w->in_batch)
 		send_batch();
-	if (w->batches && len && len <= BATCH_LEN_MAX && !w->error && !wire_unsent(w))
-		join_batch(w);
-	done = w->in_batch || wire_unsent(w) ? 0 : transmit(w, data, len);
+	done = wire_unsent(w) ? 0 : transmit(w, data, len);
 	if (done == len)
 		return;
-	w->out = g_string_append_len(w->out ?: g_string_sized_new(len), data + done, len - done);
+	append(w, data + done, len - done);
+	ev_io_start(EV_DEFAULT, &w->writable);
+}
+
+void wire_write(struct wire *w, const char *data, size_t len)
+{
+	if (!len)
+		return;
+	if (!may_batch(w, len)) {
+		write_now(w, data, len);
+		return;
+	}
 	if (!w->in_batch)
-		ev_io_start(EV_DEFAULT, &w->writable);
+		join_batch(w);
+	append(w, data, len);
 }
 
 /* If this fails, the connection was reset, and the next read reports that. */

@@ -54,14 +54,17 @@ void wire_set_owner(struct wire *w, wire_fn *run, void *owner, size_t limit);
  */
 void wire_set_sink(struct wire *w, struct wire *sink);
 
-/* Both free @w, discard unsent output, and may be called from w->run. wire_reset() sends RST. */
+/*
+ * Both free @w, and may be called from w->run. They send a batched write, and discard what the
+ * socket has not taken. wire_reset() sends RST.
+ */
 void wire_close(struct wire *w);
 void wire_reset(struct wire *w);
 
 /*
  * Sends at once, and buffers what the socket does not take. With w->batches, a small write waits
  * until the current callback returns, and is then sent in parallel with those of other wires.
- * Until then it counts as unsent, but closing the wire does not discard it.
+ * Until then it counts as unsent.
  */
 void wire_write(struct wire *w, const char *data, size_t len);
 
