@@ -275,7 +275,8 @@ static void on_flush(struct ev_loop *loop, struct ev_idle *w, int events)
 
 static bool may_batch(const struct wire *w, size_t len)
 {
-	return w->batches && len <= BATCH_LEN_MAX && !w->error && (w->in_batch || !wire_unsent(w));
+	return w->batches && !w->tls && !w->error && len <= BATCH_LEN_MAX &&
+	       (w->in_batch || !wire_unsent(w));
 }
 
 static void join_batch(struct wire *w)

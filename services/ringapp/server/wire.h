@@ -24,7 +24,7 @@ struct wire {
 	size_t limit;		/* reading pauses while this much input is unconsumed */
 	unsigned int *count;	/* decremented when the socket is closed; or NULL */
 	struct ssl_st *tls;	/* or NULL */
-	bool batches;		/* see wire_write(); not with @tls */
+	bool batches;		/* see wire_write(); has no effect with @tls */
 	bool in_batch;		/* @out waits for the batch, and is all the unsent output */
 	bool is_unix;
 	bool eof;		/* no more input will arrive */
