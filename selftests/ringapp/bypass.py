@@ -124,15 +124,16 @@ def test_follows_the_device(w):
 
 def test_failures_reset_the_connection(w):
     server = Server(w.guests[1], w.guests[0], w.one, "frail", silence=5)
-    for verdict in ("reject with tcp reset", "drop"):
-        client, app = server.connect()
-        down = Transfer(app, client)
-        port = down.until_bypassed(server.sidecar).split(":")[1]
-        with w.guests[0].firewall(f"tcp sport {port} {verdict}"):
+    for verdict, result in (("reject with tcp reset", "failed"), ("drop", "stalled")):
+        # The rule names no port, because a pause replaces the bypass with another one.
+        with w.guests[0].firewall(f"ip saddr {w.guests[1].addr} tcp sport > 30000 "
+                                  f"tcp dport > 30000 quota over 2 mbytes {verdict}"):
+            client, app = server.connect()
+            down = Transfer(app, client)
             with contextlib.suppress(ConnectionError):
                 down.until(down.received.done)
             assert isinstance(down.received.exception(), ConnectionResetError)
-    server.sidecar.prints("reset a connection: its bypass to the other ringapp has stalled")
+        server.sidecar.prints(f"reset a connection: its bypass to the other ringapp has {result}")
     # the application's last words overtake nothing, and its reset is no failure of ringapp
     logged = server.port.output()
     client, app = server.connect()
