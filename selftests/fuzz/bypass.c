@@ -154,6 +154,13 @@ static void op_resume(struct fuzz_input *in)
 	give_frame(FRAME_RESUME, NULL, 0);
 }
 
+static void op_broken(struct fuzz_input *in)
+{
+	give_frame(FRAME_BROKEN, NULL, 0);
+	settle();
+	FUZZ_ASSERT(mock.closed);
+}
+
 static void op_end(struct fuzz_input *in)
 {
 	mock.ended = true;
@@ -226,6 +233,7 @@ static void (*const ops[FUZZ_OPS])(struct fuzz_input *in) = {
 	[FUZZ_OP('e')] = op_end,
 	[FUZZ_OP('g')] = op_greet,
 	[FUZZ_OP('h')] = op_shut,
+	[FUZZ_OP('k')] = op_broken,
 	[FUZZ_OP('o')] = op_offer,
 	[FUZZ_OP('r')] = op_read,
 	[FUZZ_OP('s')] = op_switch,

@@ -20,8 +20,8 @@ BULK = 3 << 20
 
 def set_up():
     guests = [rig.Guest(1), rig.Guest(2)]
-    rig.ring("fleet", guests)
-    return SimpleNamespace(guests=guests, one=guests[0].gateway("fleet open timeout 100"))
+    return SimpleNamespace(guests=guests, ring_port=rig.ring("fleet", guests),
+                           one=guests[0].gateway("fleet open timeout 100"))
 
 
 def sockets(process, state="established", carried=0):
@@ -124,7 +124,8 @@ def test_follows_the_device(w):
 
 def test_failures_reset_the_connection(w):
     server = Server(w.guests[1], w.guests[0], w.one, "frail", silence=5)
-    for verdict, result in (("reject with tcp reset", "failed"), ("drop", "stalled")):
+    for verdict, process, result in (("reject with tcp reset", server.port, "failed"),
+                                     ("drop", server.sidecar, "stalled")):
         # The rule names no port, because a pause replaces the bypass with another one.
         with w.guests[0].firewall(f"ip saddr {w.guests[1].addr} tcp sport > 30000 "
                                   f"tcp dport > 30000 quota over 2 mbytes {verdict}"):
@@ -133,25 +134,32 @@ def test_failures_reset_the_connection(w):
             with contextlib.suppress(ConnectionError):
                 down.until(down.received.done)
             assert isinstance(down.received.exception(), ConnectionResetError)
-        server.sidecar.prints(f"reset a connection: its bypass to the other ringapp has {result}")
-    # the application's last words overtake nothing, and its reset is no failure of ringapp
-    logged = server.port.output()
-    client, app = server.connect()
-    up = Transfer(client, app)
-    up.until_bypassed(server.sidecar)
-    app.sendall(b"too large")
-    app.shutdown(socket.SHUT_RD)
-    up.received.result()
-    abort(app)
-    equal(client.recv(100), b"too large")
-    assert is_reset(client)
-    equal(server.port.output(), logged)
+        process.prints(f"reset a connection: its bypass to the other ringapp has {result}")
     client, app = server.connect()
     down = Transfer(app, client)
     down.until_bypassed(server.sidecar)
     server.sidecar.signal("KILL")
     assert isinstance(down.received.exception(), ConnectionResetError)
     server.port.stop()
+
+
+def test_rejected_upload_on_a_slow_ring(w):
+    """The application's reset reaches the sender on the bypass, long before its last data."""
+    server = Server(w.guests[1], w.guests[0], w.one, "picky")
+    client, app = server.connect()
+    up = Transfer(client, app)
+    up.until_bypassed(server.sidecar)
+    with w.guests[0].firewall(f"tcp sport {w.ring_port} drop; tcp dport {w.ring_port} drop"):
+        app.sendall(b"too large")
+        app.shutdown(socket.SHUT_RD)
+        up.received.result()
+        abort(app)
+        until(lambda: re.search(r"rto:([3-9]\d{3}|\d{5})", w.guests[1].run("ss -ti")),
+              "a retransmission back-off of 3 s")
+    equal(client.recv(100), b"too large")
+    assert is_reset(client)
+    equal(server.port.output().count("reset"), 0)
+    stop(server)
 
 
 def test_firewall_and_stranger(w):

@@ -39,7 +39,7 @@ enum state {
 	READY,		/* a receiver has answered, and waits for FRAME_SWITCH */
 	CARRYING,
 	CLOSING,	/* a sender has sent FIN, and waits for FRAME_RESUME */
-	FAILING,
+	FAILING,	/* it has sent FRAME_BROKEN, and waits for FRAME_RESET */
 };
 
 struct bypass {
@@ -101,17 +101,15 @@ static void fail(struct bypasses *all, const char *error)
 	wire_wake(all->local);
 }
 
-static void on_failed(struct ev_loop *loop, struct ev_timer *w, int events)
-{
-	fail(container_of(w, struct bypass, tick)->all, BROKEN);
-}
-
-/* Usually the other end has reset the relay. Its last data and FRAME_RESET are on the trunk. */
-static void fail_soon(struct bypass *b)
+/*
+ * Usually the other end has reset the relay, and its last data is still on the trunk. A reset by
+ * this end would discard that data.
+ */
+static void report_broken(struct bypass *b)
 {
 	b->state = FAILING;
-	ev_set_cb(&b->tick, on_failed);
-	timer_set(&b->tick, TICK_S);
+	ev_timer_stop(EV_DEFAULT, &b->tick);
+	relay_signal(b->all->relay, FRAME_BROKEN, NULL, 0);
 }
 
 static const struct path *path_of(struct trunk *t)
@@ -154,7 +152,7 @@ static size_t run_sender(struct wire *w, const char *data, size_t len)
 
 	if (b->state == CARRYING && (w->error || w->eof || len)) {
 		wire_set_sink(b->all->local, NULL);
-		fail_soon(b);
+		report_broken(b);
 	} else if (b->all->local->eof || b->outdated) {
 		finish_sending(b);
 	}
@@ -313,7 +311,7 @@ static size_t run_receiver(struct wire *w, const char *data, size_t len)
 		/* the sender has withdrawn its offer */
 		bypass_free(&all->in);
 	} else if (b->state == CARRYING && w->error) {
-		fail_soon(b);
+		report_broken(b);
 	} else if (b->state == CARRYING && w->eof) {
 		relay_signal(all->relay, FRAME_RESUME, NULL, 0);
 		bypass_free(&all->in);
@@ -387,6 +385,7 @@ void bypass_take(struct bypasses *all, const struct frame *f)
 		bypass_free(&all->in);
 		take_offer(all, f->data);
 	} else {
+		/* FRAME_BROKEN, or a violation of the protocol */
 		fail(all, BROKEN);
 	}
 }

@@ -32,7 +32,7 @@ void bypass_run(struct bypasses *all, size_t sent);
 /* Must the owner keep its data and its end off the relay? */
 bool bypass_is_carrying(const struct bypasses *all);
 
-/* Handles FRAME_BYPASS, FRAME_SWITCH and FRAME_RESUME. */
+/* Handles FRAME_BYPASS, FRAME_SWITCH, FRAME_RESUME and FRAME_BROKEN. */
 void bypass_take(struct bypasses *all, const struct frame *f);
 
 /* Discards the data in flight. */

@@ -134,6 +134,7 @@ static bool take_frame(struct relay *r, const struct frame *f)
 	case FRAME_BYPASS:
 	case FRAME_SWITCH:
 	case FRAME_RESUME:
+	case FRAME_BROKEN:
 		if (r->ops->bypass)
 			r->ops->bypass(r, f);
 		return r->ops->bypass;

@@ -19,6 +19,7 @@ enum frame_type {
 	FRAME_BYPASS,		/* it has data too; this and the rest are for bypass.c */
 	FRAME_SWITCH,
 	FRAME_RESUME,
+	FRAME_BROKEN,
 };
 
 struct frame {
