@@ -40,8 +40,8 @@ def set_up():
     w.ringds = rig.together(start_ringd, w.hosts)
     until(lambda: ringctl(w, "run fleet -j hosts 2>&1; :").count('"role"') == 3, "agents", 600)
     ringctl(w, "run fleet mailer hosts 3 -- sleep 9999")
-    for node, name in ((2, "shop"), (2, "search"), (3, "shop"), (3, "billing")):
-        w.hosts[node - 1].start(f"ringapp fleet offer {name} at {w.app.url}")
+    for node, name in ((3, "shop"), (3, "billing"), (2, "shop"), (2, "search")):
+        w.hosts[node - 1].start(f"ringapp fleet offer {name} at {w.app.url}").prints("serving")
     w.gateway = w.hosts[0].gateway()
     w.page = Page(w.gateway.url)
     return w
@@ -74,9 +74,13 @@ def test_healthy(w):
     says(w.page, "#services", "shop\tserving\tvm2, vm3\t20\t0%")
     says(w.page, "#instances", "mailer\t1\tvm3\trunning")
     agrees_with_ringctl(w, "healthy")
-    equal(w.gateway.status()["health"]["unchecked"], [])
+    until(lambda: w.gateway.status()["health"]["unchecked"] == [], "all checks to run")
     assert "fleet.run" not in json.dumps(w.gateway.status())
     capture(w, "healthy")
+
+
+def sees_crash_loop(gateway):
+    return "crash loop" in json.dumps(gateway.status()["health"]["problems"])
 
 
 def test_crash_loop(w):
@@ -84,10 +88,13 @@ def test_crash_loop(w):
     manager = w.hosts[1].start("ringapp fleet offer reports at http://127.0.0.1:8000 -- "
                                "timeout 3 busybox httpd -f -p 127.0.0.1:8000")
     says(w.page, "#health", "Degraded", '"reports" is in a crash loop on vm2')
+    capture(w, "crash-loop")
+    late = w.hosts[0].gateway()  # it has not seen the first restarts
+    until(lambda: sees_crash_loop(late))
     for _ in range(2):
         manager.prints("reports: serving", manager.output().count("reports: serving") + 1)
-        assert "crash loop" in json.dumps(w.gateway.status()["health"]["problems"])
-    capture(w, "crash-loop")
+        equal([sees_crash_loop(w.gateway), sees_crash_loop(late)], [True, True])
+    late.process.stop()
     manager.stop()
     ringctl(w, "run fleet broken -- false")
     says(w.page, "#health", 'function "broken" has', "exit status 1")
@@ -125,7 +132,7 @@ def test_host_returns_without_its_services(w):
     capture(w, "missing-service")
     for name in ("billing", "shop"):
         w.hosts[0].start(f"ringapp fleet offer {name} at {w.app.url}")
-    says(w.page, "#services", "billing\tserving\tvm1\t", "shop\tserving\tvm2, vm1\t")
+    says(w.page, "#services", "billing\tserving\tvm1\t", "shop\tserving\tvm1, vm2\t")
     agrees_with_ringctl(w, "healthy")
 
 

@@ -39,7 +39,7 @@ struct place {
 /**
  * struct service - a name in the inventory
  * @name: the key in the inventory
- * @places: of struct place
+ * @places: of struct place, sorted by node
  * @http: an HTTP application has offered it
  * @usual: the number of servers before a host was lost
  * @now: what the current snapshot says
@@ -101,13 +101,14 @@ static struct service *get_service(const char *name)
 
 static struct place *get_place(struct service *s, __u32 node)
 {
+	unsigned int i = 0;
 	struct place *p;
 
-	for (p = first_place(s); p; p = next_place(s, p))
+	for (p = first_place(s); p && p->node <= node; p = next_place(s, p), i++)
 		if (p->node == node)
 			return p;
-	g_array_append_vals(s->places, &(struct place){ .node = node }, 1);
-	return &g_array_index(s->places, struct place, s->places->len - 1);
+	g_array_insert_vals(s->places, i, &(struct place){ .node = node }, 1);
+	return &g_array_index(s->places, struct place, i);
 }
 
 static bool is_down(struct json_object *report, __u32 node)

@@ -52,11 +52,16 @@ bool restarts_are_looping(struct json_object *status, const char *name, struct c
 		m->series += restarts - m->last.restarts;
 		m->restarted = now();
 	}
+	/* the series may have begun before the first status */
+	if (evident) {
+		m->series = MAX(m->series, CRASH_LOOP_RESTARTS);
+		m->restarted = now();
+	}
 	m->last.restarts = restarts;
 	if (loop->reason[0])
 		strcpy(m->last.reason, loop->reason);
 	*loop = m->last;
-	return evident || (m->series >= CRASH_LOOP_RESTARTS && now() < m->restarted + lasts);
+	return m->series >= CRASH_LOOP_RESTARTS && now() < m->restarted + lasts;
 }
 
 void restarts_forget_others(void)
