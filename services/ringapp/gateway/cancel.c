@@ -11,7 +11,7 @@
 #include "base/service-name.h"
 #include "cancel.h"
 
-#define TIMEOUT_MS	1000
+#define TIMEOUT_MS	30000	/* the kernel drops a later request, and a busy ring is slow */
 
 static const struct member_ops ops = { .flags = MEMBER_CALLS, .space = DMRING_SPACE_MIN };
 static struct member member = { .ops = &ops };
