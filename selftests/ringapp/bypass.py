@@ -7,6 +7,7 @@ import itertools
 import re
 import socket
 import sys
+from concurrent.futures import wait
 from types import SimpleNamespace
 
 import rig
@@ -48,7 +49,11 @@ class Transfer:
     def until(self, fact):
         def step():
             self.send(16)
-            return fact()
+            # A command in a guest can take so long that an idle bypass would close.
+            check = rig.later(fact)
+            while not wait([check], 0.5).done:
+                self.send(1)
+            return check.result()
         return until(step)
 
     def until_bypassed(self, process):

@@ -120,17 +120,17 @@ def test_client_aborts_before_the_response(w):
 
 
 def test_slow_upload(w):
-    """The sidecar forgets an exchange 6 s after its last part. Filling one takes longer here."""
-    server = w.guests[1].start(f"ringapp fleet offer patient at {w.app.url} idle 1")
+    """The sidecar forgets an exchange 12 s after its last part. Filling one takes longer here."""
+    server = w.guests[1].start(f"ringapp fleet offer patient at {w.app.url} idle 7")
     w.one.sees("patient")
-    pieces = [bytes(130000)] + [b"x" * 100] * 16
+    pieces = [bytes(130000)] + [b"x" * 100] * 28
 
     def trickle():
         for piece in pieces:
             yield piece
             time.sleep(0.5)
 
-    seen = w.one.ask("PUT", "/fleet/patient/", trickle(), {"Content-Length": 131600})
+    seen = w.one.ask("PUT", "/fleet/patient/", trickle(), {"Content-Length": 132800})
     equal(json.loads(seen.body)["sum"], mock.digest(pieces))
     server.stop()
 
