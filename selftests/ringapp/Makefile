@@ -2,13 +2,14 @@
 
 CFLAGS ?= -O2 -g
 PROGS := tiny-app tiny-client tiny-idle
-UNITS := senders wires
+UNITS := restarts senders wires
 TOP := ../..
 RINGAPP := $(TOP)/services/ringapp
 LIBS := $(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 
 all: $(PROGS) $(UNITS)
 
+restarts: $(RINGAPP)/health/restarts.c
 senders: $(addprefix $(RINGAPP)/,messages/batch.c messages/page-command.c base/counters.c)
 wires: $(addprefix $(RINGAPP)/server/,wire.c multisend.c splice.c tls.c)
 

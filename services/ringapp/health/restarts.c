@@ -9,7 +9,7 @@
 #include "restarts.h"
 
 #define SERIES_S	60	/* restarts that are further apart are no series */
-#define RECOVERED_S	15	/* a program that has run for this long has left its loop */
+#define RECOVERED_S	15	/* a program that has served for this long has left its loop */
 
 _Static_assert(OFFER_RESTARTING == MANAGER_RESTARTING, "ringctl reads the same statuses");
 
@@ -17,7 +17,9 @@ struct manager {
 	char key[sizeof("4294967295/4294967295")];	/* its node and member */
 	struct crash_loop last;
 	__u64 series;		/* restarts in quick succession */
+	double first_seen;
 	double restarted;
+	double serving_since;
 };
 
 static GTree *previous, *current;
@@ -33,6 +35,7 @@ static struct manager *recall(struct json_object *status, const char *name)
 	g_strlcpy(m->last.name, name, sizeof(m->last.name));
 	m->last.node = field_number(status, "node");
 	m->last.restarts = field_number(status, "progress");
+	m->first_seen = now();
 	if (old && !strcmp(old->last.name, name) && old->last.restarts <= m->last.restarts)
 		*m = *old;
 	current = current ?: string_tree_new(g_free);
@@ -40,28 +43,35 @@ static struct manager *recall(struct json_object *status, const char *name)
 	return m;
 }
 
+static void count_restarts(struct manager *m, __u64 restarts, bool evident)
+{
+	__u64 series = now() < m->restarted + SERIES_S ? m->series : 0;
+
+	series += restarts - m->last.restarts;
+	/* the series may have begun before the first status */
+	if (evident && now() < m->first_seen + SERIES_S)
+		series = MAX(series, CRASH_LOOP_RESTARTS);
+	else if (restarts == m->last.restarts)
+		return;
+	m->series = series;
+	m->restarted = now();
+	m->serving_since = now();
+	m->last.restarts = restarts;
+}
+
 bool restarts_are_looping(struct json_object *status, const char *name, struct crash_loop *loop)
 {
-	__u64 restarts = field_number(status, "progress"), state = field_number(status, "state");
 	struct manager *m = recall(status, name);
 	bool evident = health_is_crash_loop(status, loop);
-	double lasts = state == OFFER_SERVING ? RECOVERED_S : SERIES_S;
 
-	if (restarts > m->last.restarts) {
-		m->series = now() < m->restarted + SERIES_S ? m->series : 0;
-		m->series += restarts - m->last.restarts;
-		m->restarted = now();
-	}
-	/* the series may have begun before the first status */
-	if (evident) {
-		m->series = MAX(m->series, CRASH_LOOP_RESTARTS);
-		m->restarted = now();
-	}
-	m->last.restarts = restarts;
+	count_restarts(m, field_number(status, "progress"), evident);
+	if (field_number(status, "state") != OFFER_SERVING)
+		m->serving_since = now();
 	if (loop->reason[0])
 		strcpy(m->last.reason, loop->reason);
 	*loop = m->last;
-	return m->series >= CRASH_LOOP_RESTARTS && now() < m->restarted + lasts;
+	return evident || (m->series >= CRASH_LOOP_RESTARTS && now() < m->restarted + SERIES_S &&
+			   now() < m->serving_since + RECOVERED_S);
 }
 
 void restarts_forget_others(void)
