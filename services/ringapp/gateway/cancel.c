@@ -11,9 +11,14 @@
 #include "base/service-name.h"
 #include "cancel.h"
 
-#define TIMEOUT_MS	30000	/* the kernel drops a later request, and a busy ring is slow */
+/*
+ * The kernel drops a request that is still queued after TIMEOUT_MS. Until then, one for a hung
+ * sidecar holds up the others, and SPACE must fit them.
+ */
+#define TIMEOUT_MS	10000
+#define SPACE		(64 << 10)
 
-static const struct member_ops ops = { .flags = MEMBER_CALLS, .space = DMRING_SPACE_MIN };
+static const struct member_ops ops = { .flags = MEMBER_CALLS, .space = SPACE };
 static struct member member = { .ops = &ops };
 
 /* If it fails, the server ends the request at its deadline. */
