@@ -154,7 +154,9 @@ def test_rejected_upload_on_a_slow_ring(w):
     client, app = server.connect()
     up = Transfer(client, app)
     up.until_bypassed(server.sidecar)
-    with w.guests[0].firewall(f"tcp sport {w.ring_port} drop; tcp dport {w.ring_port} drop"):
+    wall = w.guests[0].firewall(f"tcp sport {w.ring_port} drop; tcp dport {w.ring_port} drop")
+    with contextlib.ExitStack() as stack:
+        up.until(lambda: stack.enter_context(wall) or True)  # the bypass must not become idle
         app.sendall(b"too large")
         app.shutdown(socket.SHUT_RD)
         up.received.result()
