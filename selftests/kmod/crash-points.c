@@ -274,7 +274,7 @@ static int start_at(struct crash *c, uint32_t k)
 		err = start(c);
 		if (err)
 			return err;
-		err = step_go(&c->step, k);
+		err = step_go(&c->step, k, c->sh->in_tail);
 		if (err != -EAGAIN)
 			break;
 		/* its position is unknown, so any of its messages may have been accepted */

@@ -328,7 +328,7 @@ static int run_to(struct step *s, uint64_t pc, uint32_t times)
 	return err;
 }
 
-int step_go(struct step *s, uint32_t k)
+static int run_to_step(struct step *s, uint32_t k)
 {
 	const struct step_at *at = s->trace->at;
 	uint32_t i = k && !s->whole ? at[k].via : 0;
@@ -345,6 +345,25 @@ int step_go(struct step *s, uint32_t k)
 			err = -EAGAIN;
 	}
 	return err;
+}
+
+/* Another path can reach the same breakpoint, for example in the C library's ioctl(). */
+int step_go(struct step *s, uint32_t k, const void *word)
+{
+	const struct step_at *at = s->trace->at;
+	uint64_t before, after;
+	int err;
+
+	if (!word)
+		return run_to_step(s, k);
+	err = load(s, word, &before);
+	if (!err)
+		err = run_to_step(s, k);
+	if (!err)
+		err = load(s, word, &after);
+	if (err)
+		return err;
+	return after - before == at[k].word - at[0].word ? 0 : -EAGAIN;
 }
 
 int step_syscall(struct step *s)

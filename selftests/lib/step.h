@@ -62,8 +62,11 @@ int step_start(struct step *s, void (*fn)(void *arg), void *arg);
 int step_cont(struct step *s);
 /* Steps through the call and records it. @word, unless NULL, is read in the child at each step. */
 int step_record(struct step *s, const void *word);
-/* Runs the first @k instructions of the call. */
-int step_go(struct step *s, uint32_t k);
+/*
+ * Runs the first @k instructions of the call. Returns -EAGAIN if the child left the recorded path,
+ * or if @word, unless NULL, has not changed by the recorded amount.
+ */
+int step_go(struct step *s, uint32_t k, const void *word);
 /* Runs to the entry of the next system call. A second call runs to its exit. */
 int step_syscall(struct step *s);
 /* Resumes the child, on another CPU if possible, without waiting for it. */
