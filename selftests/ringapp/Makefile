@@ -2,16 +2,16 @@
 
 CFLAGS ?= -O2 -g
 PROGS := tiny-app tiny-client tiny-idle
-UNITS := restarts senders wires
+UNITS := unit/restarts unit/senders unit/wires
 TOP := ../..
 RINGAPP := $(TOP)/services/ringapp
 LIBS := $(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 
 all: $(PROGS) $(UNITS)
 
-restarts: $(RINGAPP)/health/restarts.c
-senders: $(addprefix $(RINGAPP)/,messages/batch.c messages/page-command.c base/counters.c)
-wires: $(addprefix $(RINGAPP)/server/,wire.c multisend.c splice.c tls.c)
+unit/restarts: $(RINGAPP)/health/restarts.c
+unit/senders: $(addprefix $(RINGAPP)/,messages/batch.c messages/page-command.c base/counters.c)
+unit/wires: $(addprefix $(RINGAPP)/server/,wire.c multisend.c splice.c tls.c)
 
 $(UNITS): %: %.c $(LIBS)
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \

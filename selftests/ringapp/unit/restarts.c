@@ -3,7 +3,7 @@
 #include "common/ev/base.h"
 #include "base/offer-state.h"
 #include "health/restarts.h"
-#include "../lib/ktap.h"
+#include "../../lib/ktap.h"
 
 static gint64 clock_s = 1000;
 

@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 
 #include "server/wire.h"
-#include "../lib/ktap.h"
-#include "../lib/random.h"
+#include "../../lib/ktap.h"
+#include "../../lib/random.h"
 
 #define LINKS		150	/* more than one batch holds */
 #define ROUNDS		40

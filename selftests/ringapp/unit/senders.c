@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "messages/batch.h"
-#include "../lib/ktap.h"
+#include "../../lib/ktap.h"
 
 #define BITS	14
 
