@@ -46,14 +46,17 @@ class Transfer:
             self.sender.sendall(block)
             self.sent.update(block)
 
+    def during(self, function, *args):
+        """Keeps sending: a command in a guest can take so long that an idle bypass would close."""
+        call = rig.later(function, *args)
+        while not wait([call], 0.5).done:
+            self.send(1)
+        return call.result()
+
     def until(self, fact):
         def step():
             self.send(16)
-            # A command in a guest can take so long that an idle bypass would close.
-            check = rig.later(fact)
-            while not wait([check], 0.5).done:
-                self.send(1)
-            return check.result()
+            return self.during(fact)
         return until(step)
 
     def until_bypassed(self, process):
@@ -151,12 +154,13 @@ def test_failures_reset_the_connection(w):
 def test_rejected_upload_on_a_slow_ring(w):
     """The application's reset reaches the sender on the bypass, long before its last data."""
     server = Server(w.guests[1], w.guests[0], w.one, "picky")
+    logged = server.port.output()
     client, app = server.connect()
     up = Transfer(client, app)
     up.until_bypassed(server.sidecar)
     wall = w.guests[0].firewall(f"tcp sport {w.ring_port} drop; tcp dport {w.ring_port} drop")
     with contextlib.ExitStack() as stack:
-        up.until(lambda: stack.enter_context(wall) or True)  # the bypass must not become idle
+        up.during(stack.enter_context, wall)
         app.sendall(b"too large")
         app.shutdown(socket.SHUT_RD)
         up.received.result()
@@ -165,7 +169,7 @@ def test_rejected_upload_on_a_slow_ring(w):
               "a retransmission back-off of 3 s")
     equal(client.recv(100), b"too large")
     assert is_reset(client)
-    equal(server.port.output().count("reset"), 0)
+    equal(server.port.output(), logged)
     stop(server)
 
 
