@@ -15,6 +15,7 @@ PROGS := hello bare echo workqueue cache board lock ratelimit
 CXXPROGS := chat
 
 ifneq ($(TREE),)
+include $(TREE)/tools/quiet.mk
 LIB := $(TREE)/ulib/libdmring.a
 override CPPFLAGS += -I$(TREE)/ulib/include -I$(TREE)/include/uapi
 override LDLIBS += $(LIB) $(shell $(PKG_CONFIG) --libs liburcu-bp libmnl) -pthread
@@ -26,10 +27,10 @@ endif
 all: $(PROGS) $(CXXPROGS)
 
 $(PROGS): %: %.c $(LIB)
-	$(CC) $(CFLAGS) $(CPPFLAGS) $(LDFLAGS) -o $@ $< $(LDLIBS)
+	$(QUIET_CC)$(CC) $(CFLAGS) $(CPPFLAGS) $(LDFLAGS) -o $@ $< $(LDLIBS)
 
 $(CXXPROGS): %: %.cc $(LIB)
-	$(CXX) $(CXXFLAGS) $(CPPFLAGS) $(LDFLAGS) -o $@ $< $(LDLIBS)
+	$(QUIET_CC)$(CXX) $(CXXFLAGS) $(CPPFLAGS) $(LDFLAGS) -o $@ $< $(LDLIBS)
 
 ifneq ($(TREE),)
 $(LIB):

@@ -4,6 +4,7 @@
 # Each target first installs the packages that it needs (tools/setup) and builds for the guests.
 
 include ../tools/kerneldir.mk
+include ../tools/quiet.mk
 
 TOP := $(abspath ..)
 DMRING_CACHE ?= /var/cache/dmring
@@ -29,6 +30,10 @@ for-guests:
 	$(MAKE) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
 	$(MAKE) $(J) -C bench
 
+for-demo:
+	echo 'demo: building the module and the programs'
+	$(MAKE) $(if $(filter 1,$(V)),,-s) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
+
 programs: for-guests
 	$(MAKE) test-programs
 
@@ -40,16 +45,16 @@ check:
 	selftests/run-all --tier quick
 
 check-all:
-	$(call prepare,check)
+	$(call prepare,check-all)
 	selftests/run-all
 
 # The tests that "check-all" adds to "check"
 check-rest:
-	$(call prepare,check)
+	$(call prepare,check-all)
 	selftests/run-all --tier full
 
 check-kernels:
-	$(call prepare,check,programs)
+	$(call prepare,check-all,programs)
 	selftests/system/kernels boot $(KERNEL)
 
 check-compat:
@@ -59,6 +64,10 @@ check-compat:
 check-install:
 	cd $(TOP); tools/setup install
 	selftests/install/run
+
+check-fresh:
+	cd $(TOP); tools/setup fresh
+	selftests/system/fresh
 
 check-debug:
 	$(call prepare,debug)
@@ -88,7 +97,7 @@ kmod-debug kmod-kcsan: kmod-%:
 	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/selftests/vm/planted modules
 
 demo:
-	$(call prepare,demo)
+	$(call prepare,demo,for-demo)
 	examples/demo/demo
 
 demo-web:
@@ -189,7 +198,7 @@ help:
 	  make demo            a file through a ring of three guests; one guest dies and returns (INPUT=FILE)
 	  make demo-web        three guests, nginx, applications and a browser; screenshots in build/demo-web
 	  make vm              a shell in a guest with the module loaded
-	  make check           tests of every component, within 12 minutes
+	  make check           tests of every component; needs only packages of Debian 12
 	  make check-all       all tests; check-rest runs only those that check leaves out
 	  make check-debug     the guests' tests on a kernel with KASAN, lockdep and kmemleak
 	  make check-kcsan     the concurrency tests on a kernel with KCSAN, the data race detector
@@ -197,6 +206,7 @@ help:
 	  make check-kernels   the module on Linux 6.1, 6.12 and the newest kernel (KERNEL=: on one)
 	  make check-compat    released programs, files and hosts with today's code, at full size
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
+	  make check-fresh     demo and check in a minimal Debian 12; the native tests in Debian 13
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
 	  make sim             simulators: 1,000,000 schedules of protocol and ringd (SEEDS=), a tenth of tables
@@ -212,7 +222,7 @@ help:
 	  make bench-tables    table reads and locks, and commits against etcd
 	T
 
-.PHONY: for-guests programs test-programs kmod-debug check check-all check-rest check-kernels check-compat check-install \
-	kmod-kcsan check-kcsan check-arm64 \
+.PHONY: for-guests for-demo programs test-programs kmod-debug check check-all check-rest check-kernels check-compat check-install \
+	check-fresh kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-web bench-redis bench-tables clean help

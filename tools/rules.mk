@@ -11,6 +11,7 @@
 # Every .c file in the folder and its subfolders is in $(OBJS). Every *.service.in is a unit.
 
 TOP := $(patsubst %/tools/rules.mk,%,$(lastword $(MAKEFILE_LIST)))
+include $(TOP)/tools/quiet.mk
 
 PREFIX ?= /usr/local
 BINDIR ?= $(PREFIX)/bin
@@ -43,12 +44,15 @@ INSTALLED += $(BIN:%=$(BINDIR)/%) $(SBIN:%=$(SBINDIR)/%) $(UNITS:%=$(UNITDIR)/%)
 all: $(PROGRAMS)
 
 $(PROGRAMS):
-	$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
+	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
+
+%.o: %.c
+	$(QUIET_CC)$(COMPILE.c) -o $@ $<
 
 # Objects of different subfolders may have the same name: "q" keeps both.
 define archive
 $(RM) $@
-$(AR) qcs $@ $^
+$(QUIET_AR)$(AR) qcs $@ $^
 endef
 
 $(LIBDMRING) $(LIBCOMMON) $(LIBCOMMON_EV):

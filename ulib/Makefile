@@ -2,6 +2,8 @@
 #
 # libdmring: make, make install PREFIX=/usr/local DESTDIR=, make uninstall
 
+include ../tools/quiet.mk
+
 PREFIX	?= /usr/local
 LIBDIR	?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
@@ -40,7 +42,7 @@ ALIASES	= ../tools/man-aliases $(PAGES)
 all: libdmring.so libdmring.a dmring.pc
 
 libdmring.so.$(VERSION): $(PICS) $(TEXT) libdmring.map
-	$(CC) $(CFLAGS) $(LDFLAGS) -shared -Wl,-soname,libdmring.so.$(MAJOR) \
+	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -shared -Wl,-soname,libdmring.so.$(MAJOR) \
 		-Wl,--version-script=libdmring.map -Wl,--no-undefined \
 		-o $@ $(PICS) $(TEXT) $(URCU_LIBS) $(MNL_LIBS)
 
@@ -50,7 +52,7 @@ libdmring.so: libdmring.so.$(VERSION)
 
 libdmring.a: $(OBJS) $(TEXT)
 	rm -f $@
-	$(AR) qcs $@ $^
+	$(QUIET_AR)$(AR) qcs $@ $^
 
 ../common/text/%.o: ../common/text/%.c $(wildcard ../common/text/*.h)
 	$(MAKE) -C ../common text/$*.o
@@ -62,13 +64,13 @@ commit.stamp: FORCE
 	@echo '$(COMMIT)' | cmp -s - $@ || echo '$(COMMIT)' > $@
 
 %.pic.o: %.c
-	$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -fno-semantic-interposition -MMD -MP -c -o $@ $<
+	$(QUIET_CC)$(CC) $(CPPFLAGS) $(CFLAGS) -fPIC -fno-semantic-interposition -MMD -MP -c -o $@ $<
 
 %.o: %.c
-	$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(QUIET_CC)$(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 dmring.pc: dmring.pc.in $(UAPI)/linux/dmring.h Makefile
-	$(MAKE_PC) $< > $@
+	$(QUIET_GEN)$(MAKE_PC) $< > $@
 
 install: libdmring.so libdmring.a
 	$(INSTALL) -d $(DESTDIR)$(LIBDIR)/pkgconfig \

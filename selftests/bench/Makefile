@@ -17,7 +17,7 @@ pubsub-bench: $(filter pubsub/%,$(OBJS))
 # Symbols are bound once, and not in each of thousands of processes.
 dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends report dmring calls seqpacket) \
 		$(LIBDMRING)
-	$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
+	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
 		-lzmq -lnng -liceoryx_binding_c -lcpg -lcorosync_common -lhiredis -lnats
 
 peers/%.o: override CFLAGS += -Wno-unused-parameter

@@ -4,7 +4,8 @@
 # The linters, the type checkers and the style rules. KTAP; a check passes if it prints nothing.
 # selftests/system/kernels checks the module's warnings.
 #
-#   style.sh [c|scripts]     only the checks of C, which take minutes, or only the others
+#   style.sh [c|scripts|javascript]    only one group. The checks of C take minutes, and those of
+#                                      JavaScript need the npm packages of "tools/setup check-all".
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 
@@ -111,10 +112,12 @@ if [ "${1:-scripts}" = scripts ]; then
 	report "only kmod/compat compares kernel versions" < <(
 		git grep -nE 'LINUX_VERSION_CODE|KERNEL_VERSION\(' -- '*.[ch]' ':!kmod/compat')
 	report "Python: types and style" < <(python 2>&1)
-	report "JavaScript: types and style" < <(javascript 2>&1)
 	report "shellcheck is silent" < <(shell 2>&1)
 	report "each function of the library has a manual page" < <(pages)
 	report "the text uses standard terms" < <(dialect)
+fi
+if [ "${1:-javascript}" = javascript ]; then
+	report "JavaScript: types and style" < <(javascript 2>&1)
 fi
 echo "1..$count"
 [ "$failed" -eq 0 ]

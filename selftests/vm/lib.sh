@@ -136,7 +136,7 @@ vm_find_kernel() {
 		break
 	done
 	if [ -z "$vm_kernel" ]; then
-		vm_say "no kernel $want in $vm_cache; run, as root: tools/setup $vm_setup (tools/setup check for newer ones)"
+		vm_say "no kernel $want in $vm_cache; run, as root: tools/setup $vm_setup (tools/setup check-all for newer ones)"
 		return 1
 	fi
 	vm_image=$d/boot/vmlinux-$vm_kernel

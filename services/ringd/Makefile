@@ -18,4 +18,4 @@ libringd.a: $(filter-out main.o,$(OBJS))
 
 # ringd validates view records with the kernel's own code.
 kmod-view.o: $(TOP)/kmod/core/view.c
-	$(COMPILE.c) -o $@ $<
+	$(QUIET_CC)$(COMPILE.c) -o $@ $<

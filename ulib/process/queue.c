@@ -11,18 +11,15 @@
 
 bool dmring_process_queue_empty(struct process_member *m)
 {
-	cds_wfcq_head_ptr_t head = { ._h = &m->head };
-
-	return cds_wfcq_empty(head, &m->tail);
+	return cds_wfcq_empty(&m->head, &m->tail);
 }
 
 struct queue_entry *dmring_process_dequeue(struct process_member *m)
 {
-	cds_wfcq_head_ptr_t head = { ._h = &m->head };
 	struct cds_wfcq_node *node;
 	struct queue_entry *entry;
 
-	node = __cds_wfcq_dequeue_nonblocking(head, &m->tail);
+	node = __cds_wfcq_dequeue_nonblocking(&m->head, &m->tail);
 	if (!node || node == CDS_WFCQ_WOULDBLOCK)
 		return NULL;
 	entry = caa_container_of(node, struct queue_entry, node);

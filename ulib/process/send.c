@@ -114,14 +114,12 @@ static int take_space_all(struct process_member *from, struct snapshot *s,
 void dmring_process_enqueue(struct process_member *m, struct queue_entry *entry, struct packet *p,
 			    bool own)
 {
-	cds_wfcq_head_ptr_t head = { ._h = &m->head };
-
 	entry->p = p;
 	entry->own = own;
 	entry->next = NULL;
 	cds_wfcq_node_init(&entry->node);
 	tsan_release(entry);
-	cds_wfcq_enqueue(head, &m->tail, &entry->node);
+	cds_wfcq_enqueue(&m->head, &m->tail, &entry->node);
 }
 
 static void append(struct process_member *from, struct snapshot *s, struct packet *p)

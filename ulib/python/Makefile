@@ -3,6 +3,8 @@
 # The Python package "dmring": make, make install DESTDIR=. Building needs python3-cffi and
 # python3-dev. Running needs python3-cffi-backend and the library.
 
+include ../../tools/quiet.mk
+
 PYTHON	?= /usr/bin/python3
 PREFIX	?= /usr/local
 DESTDIR	?=
@@ -21,10 +23,10 @@ all: dmring/_lib.abi3.so
 
 build/_lib.c: build_lib.py
 	@mkdir -p build
-	$(PYTHON) build_lib.py $@
+	$(QUIET_GEN)$(PYTHON) build_lib.py $@
 
 dmring/_lib.abi3.so: build/_lib.c queue.h $(wildcard $(ULIB)/include/*.h) $(ULIB)/libdmring.so
-	$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< -L$(ULIB) -ldmring -lurcu-bp
+	$(QUIET_CC)$(CC) $(CFLAGS) $(CPPFLAGS) $(INCLUDES) -fPIC -shared $(LDFLAGS) -o $@ $< -L$(ULIB) -ldmring -lurcu-bp
 
 $(ULIB)/libdmring.so:
 	$(MAKE) -C $(ULIB) libdmring.so
