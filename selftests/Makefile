@@ -28,7 +28,7 @@ loaded = $(guest) --load kmod/dmring.ko
 
 for-guests:
 	$(MAKE) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
-	$(MAKE) $(J) -C bench
+	$(MAKE) $(J) -C ../bench
 
 for-demo:
 	echo 'demo: building the module and the programs'
@@ -172,24 +172,24 @@ sim:
 
 bench:
 	$(call prepare,bench)
-	selftests/bench/compare headline matrix scale requests outage encryption
-	selftests/bench/run
+	bench/compare headline matrix scale requests outage encryption
+	bench/run
 
 bench-web:
 	$(call prepare,web)
 	$(MAKE) -C selftests/ringapp
-	$(loaded) --mem 2048 --env DMRING_CACHE --env IDLE --env CONNECTIONS -- selftests/bench/web $(ARGS)
+	$(loaded) --mem 2048 --env DMRING_CACHE --env IDLE --env CONNECTIONS -- bench/web $(ARGS)
 
 bench-redis:
 	$(call prepare,bench)
-	selftests/bench/redis
+	bench/redis
 
 bench-tables:
 	$(call prepare,bench-tables)
-	selftests/bench/tables
+	bench/tables
 
 clean:
-	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) ulib unit sim table/sim bench; do $(MAKE) -C $$dir clean; done
+	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) ulib unit sim table/sim; do $(MAKE) -C $$dir clean; done
 
 help:
 	@cat <<'T'

@@ -209,7 +209,7 @@ ip netns del c
 # --- the benchmark must not deadlock when the sockets are full in both directions ---
 
 run 0 "dmring-bench: requests of 8 KiB" timeout 120 \
-	selftests/bench/dmring-bench -t seqpacket -k requests -s 8192 -x 1 -n 1 measure
+	bench/dmring-bench -t seqpacket -k requests -s 8192 -x 1 -n 1 measure
 
 exec {open}>&-
 run 0 "(clean up)" ringctl ring del s

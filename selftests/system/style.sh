@@ -34,12 +34,12 @@ report() {
 # kmod/compat. GLib, xxHash and the benchmarks' peers have names in mixed case.
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
-	local mixed_case=(services/ringapp services/functions common/ev selftests/bench/peers ulib/table/store/tree.c
+	local mixed_case=(services/ringapp services/functions common/ev bench/peers ulib/table/store/tree.c
 		ulib/table/keeper/file.c)
 
 	{
 		git ls-files -- . ':!selftests' ':!kmod/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"
-		git ls-files selftests/bench/src selftests/bench/table selftests/bench/pubsub selftests/common
+		git ls-files selftests/common
 	} | grep '\.[ch]$' | xargs "${c[@]}" -f
 	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'SSL(?:_CTX)?' \
 		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$work/types"
@@ -54,7 +54,7 @@ build_user() {
 	mkdir -p "$work/user"
 	git ls-files | cpio -pdm --quiet "$work/user"
 	CFLAGS=-O2 MAKEFLAGS='' make -s -C "$work/user" userspace 2>&1
-	CFLAGS=-O2 MAKEFLAGS='' make -s -C "$work/user/selftests/bench" 2>&1
+	CFLAGS=-O2 MAKEFLAGS='' make -s -C "$work/user/bench" 2>&1
 }
 
 # scripts PATTERN: the files with this extension, or with such an interpreter in their first line
@@ -68,7 +68,7 @@ python() {
 	local mypy=(mypy --strict --no-error-summary --cache-dir "$PWD/ulib/python/.mypy_cache")
 
 	(cd ulib/python && "${mypy[@]}" dmring build_lib.py)
-	"${mypy[@]}" --scripts-are-modules selftests/bench/compare selftests/bench/comparison \
+	"${mypy[@]}" --scripts-are-modules bench/compare bench/comparison \
 		selftests/system/{docs,layout} examples/web/shop.py examples/redis/invalidate.py
 	scripts py python3 | sort -u | xargs flake8 --max-line-length 100
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * table-bench WHAT RING N: one measurement of a table; selftests/bench/tables runs them in guests
+ * table-bench WHAT RING N: one measurement of a table; bench/tables runs them in guests
  */
 #include <string.h>
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 #
-# Sourced by selftests/bench/guest. start_NAME N sets up an alternative on one host (N = 1) or on
+# Sourced by bench/guest. start_NAME N sets up an alternative on one host (N = 1) or on
 # the hosts of "bridged N". The servers run until the guest shuts down.
 
 servers=${DMRING_CACHE:-/var/cache/dmring}/peers/usr
@@ -22,7 +22,7 @@ serve() {
 eventually() {
 	local end=$((SECONDS + 60))
 	until "$@"; do
-		((SECONDS < end)) || { echo "selftests/bench/guest: timed out waiting for: $*" >&2; return 1; }
+		((SECONDS < end)) || { echo "bench/guest: timed out waiting for: $*" >&2; return 1; }
 		sleep 0.2
 	done
 }

@@ -87,7 +87,7 @@ int bench_cell_parse(struct bench_cell *cell, const char *name)
 	if (!parse_shape(&cell->c, &at) || !parse_size(&cell->c, &at) ||
 	    !parse_bystanders(cell, &at) || *at ||
 	    bench_ends(&cell->c) + cell->bystanders > BENCH_ENDS_MAX)
-		return bench_fail(0, "invalid case '%s'; see selftests/bench/compare -h", name);
+		return bench_fail(0, "invalid case '%s'; see bench/compare -h", name);
 	return 0;
 }
 

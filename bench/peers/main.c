@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * dmring-compare: the program that selftests/bench/compare runs in a guest. It is separate from
+ * dmring-compare: the program that bench/compare runs in a guest. It is separate from
  * dmring-bench because it links the libraries of all alternatives. Each pass runs every case once
  * on every transport, so a temporary slowdown affects one run of many cells, but no median.
  */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * pubsub-bench: the Redis clients of selftests/bench/redis
+ * pubsub-bench: the Redis clients of bench/redis
  *
  *   pubsub-bench clock                       tells the others the time of this host
  *   pubsub-bench offset ADDR                 prints how far that host's clock is ahead (ns)

@@ -6,7 +6,7 @@
 PACKAGES := json-c libmnl liburcu-bp
 UNINSTALLED := dmring-bench table-bench pubsub-bench
 CLEAN := dmring-compare out
-include ../../tools/rules.mk
+include ../tools/rules.mk
 
 override CFLAGS += -std=gnu11
 

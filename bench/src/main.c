@@ -69,7 +69,7 @@ static void help(FILE *to)
 	      "  -c N      measure: only with N receivers\n"
 	      "  -n N      measure: number of runs; the median is used (default 3)\n"
 	      "  -x PERC   measure: length of a case, in percent (default 100)\n"
-	      "  -R        measure: between the hosts bench-1, bench-2, … of selftests/bench/guest\n"
+	      "  -R        measure: between the hosts bench-1, bench-2, … of bench/guest\n"
 	      "  -m N      memory, departures: members (default 1000)\n"
 	      "  -e N      departures, views, outage: number of departures (default 200)\n"
 	      "  -b        departures: the other members are busy, not asleep\n"

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The parts of selftests/bench/compare."""
+"""The parts of bench/compare."""

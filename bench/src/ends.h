@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The processes of a run and their placement on the hosts that selftests/bench/guest creates:
+ * The processes of a run and their placement on the hosts that bench/guest creates:
  *
  *	host 1          host 2          host 3
  *	sender 0        sender 1        sender 2
