@@ -42,8 +42,8 @@
 #include <linux/dmring_netlink.h>
 #include "access/permission.h"
 #include "core/core.h"
-#include "core/election/rules.h"
-#include "core/rpc/mesh.h"
+#include "core/election.h"
+#include "core/direct-links/mesh.h"
 #include "idset.h"
 #include "msg/log.h"
 #include "slot.h"

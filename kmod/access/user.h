@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The users of a ring on this host, and what each holds of the ring's tables. core/rpc/share.h has
- * the rule that limits them.
+ * The users of a ring on this host, and what each holds of the ring's tables.
+ * core/rpc/fair-share.h has the rule that limits them.
  */
 #ifndef _DMRING_ACCESS_USER_H
 #define _DMRING_ACCESS_USER_H

@@ -5,7 +5,7 @@
  * as for any record, with two differences. The bytes are stored outside the log, where no member
  * can read them. And a unicast takes no index position, so it wakes no reader.
  *
- * Requests and replies take the ring only if they cannot take a direct link; see rpc/mesh.h.
+ * Requests and replies take the ring only if they cannot take a direct link; see direct-links/.
  * Announcements and requests to each server use the same format with destination 0: all hosts.
  *
  * Past its destination a unicast is "brief": only its header is forwarded. Every host accounts for

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Direct links as the pump sees them. core/rpc/mesh.h has the rules. */
+/* Direct links as the pump sees them. core/direct-links/mesh.h has the rules. */
 #ifndef _DMRING_DIRECT_PATHS_H
 #define _DMRING_DIRECT_PATHS_H
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Proxy election. kmod/core/election/rules.h has the rules. This file reads the ballots and hands
+ * Proxy election. kmod/core/election.h has the rules. This file reads the ballots and hands
  * over the proxy role. It informs the old and new proxy by a mark and a private event, and all
  * local members by an event in the stream.
  *

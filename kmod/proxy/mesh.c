@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The thread's pass over the direct links. It performs the actions of core/rpc/mesh.h, and does the
- * sending and receiving that members and socket callbacks have left.
+ * The thread's pass over the direct links. It performs the actions of core/direct-links/mesh.h,
+ * and does the sending and receiving that members and socket callbacks have left.
  *
  * Locking: the thread only. ring->lock protects the mesh; see struct dmring_direct_link.
  */

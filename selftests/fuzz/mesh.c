@@ -11,12 +11,12 @@
  *   d N       the link fails with errno N              y   the ring takes a relayed record
  *   a         the next handshake is an acceptor's      v   the peer is lost in a view change
  *
- * Covers: kmod/core/rpc/channel.c kmod/core/rpc/mesh*.c
+ * Covers: kmod/core/direct-links/[a-z]*.c
  * Links: kmod/core/[a-z]*.c kmod/core/rpc/[a-z]*.c selftests/lib/links.c
  */
 #include "../lib/links.h"
 #include "fuzz.h"
-#include "rpc/mesh.h"
+#include "direct-links/mesh.h"
 
 #define SLOTS	1024
 #define QUEUE	1024

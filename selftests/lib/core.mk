@@ -10,7 +10,7 @@ ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP 
 
 CORE_OBJS := $(patsubst $(CORE)/%.c,$(OUT)/core-%.o,$(sort $(wildcard $(CORE)/*.c)))
 CORE_OBJS += $(patsubst $(CORE)/rpc/%.c,$(OUT)/rpc-%.o,$(sort $(wildcard $(CORE)/rpc/*.c)))
-CORE_OBJS += $(OUT)/election-rules.o
+CORE_OBJS += $(patsubst $(CORE)/direct-links/%.c,$(OUT)/direct-%.o,$(sort $(wildcard $(CORE)/direct-links/*.c)))
 SRCS ?= $(sort $(wildcard *.c))
 OBJS := $(patsubst %.c,$(OUT)/%.o,$(SRCS)) $(OUT)/links.o
 
@@ -25,7 +25,7 @@ $(OUT)/core-%.o: $(CORE)/%.c
 $(OUT)/rpc-%.o: $(CORE)/rpc/%.c
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
-$(OUT)/election-%.o: $(CORE)/election/%.c
+$(OUT)/direct-%.o: $(CORE)/direct-links/%.c
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
 $(OUT)/coordinator-%.o: $(COORDINATOR)/%.c

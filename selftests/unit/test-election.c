@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Exhaustive tests of the election rules for small groups. */
-#include "election/rules.h"
+#include "election.h"
 #include "test.h"
 
 #define KINDS	32U	/* variants of a member: five bits */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of the direct link between hosts 2 and 3. The simulator tests order and view changes. */
 #include "host.h"
-#include "rpc/mesh-internal.h"
+#include "direct-links/mesh-internal.h"
 #include "test.h"
 #include "../lib/links.h"
 

@@ -23,7 +23,7 @@
 #define DMRING_CORE_RPC_CALLS_H
 
 #include "memory.h"
-#include "share.h"
+#include "fair-share.h"
 
 #define DMRING_CALLS_CHUNK	30U	/* entries in a chunk */
 #define DMRING_CALLS_GROUP	256U	/* chunks in a group */

@@ -2,8 +2,8 @@
 /*
  * The rule that keeps one user, or one service, from using up a table that all of them share.
  */
-#ifndef DMRING_CORE_RPC_SHARE_H
-#define DMRING_CORE_RPC_SHARE_H
+#ifndef DMRING_CORE_RPC_FAIR_SHARE_H
+#define DMRING_CORE_RPC_FAIR_SHARE_H
 
 #include "../types.h"
 
@@ -34,4 +34,4 @@ struct dmring_caller {
 	u16 sent[DMRING_HOSTS_MAX];
 };
 
-#endif /* DMRING_CORE_RPC_SHARE_H */
+#endif /* DMRING_CORE_RPC_FAIR_SHARE_H */

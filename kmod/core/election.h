@@ -14,10 +14,10 @@
  * All functions are pure. Times are nanoseconds of any monotonic clock. The per-ballot code is
  * inline, because a thousand ballots may be counted while the ring waits.
  */
-#ifndef _DMRING_CORE_ELECTION_RULES_H
-#define _DMRING_CORE_ELECTION_RULES_H
+#ifndef _DMRING_CORE_ELECTION_H
+#define _DMRING_CORE_ELECTION_H
 
-#include "../types.h"
+#include "types.h"
 
 /* State of a member's process */
 enum dmring_run_state {
@@ -151,4 +151,4 @@ struct dmring_term_state {
  */
 u8 dmring_term_check(const struct dmring_term_state *o, u64 now, u64 *next);
 
-#endif /* _DMRING_CORE_ELECTION_RULES_H */
+#endif /* _DMRING_CORE_ELECTION_H */

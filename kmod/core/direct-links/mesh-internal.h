@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Declarations private to mesh*.c. */
-#ifndef DMRING_CORE_RPC_MESH_INTERNAL_H
-#define DMRING_CORE_RPC_MESH_INTERNAL_H
+#ifndef DMRING_CORE_MESH_INTERNAL_H
+#define DMRING_CORE_MESH_INTERNAL_H
 
 #include "mesh.h"
 
@@ -44,4 +44,4 @@ static inline u64 dmring_mesh_avoid_until(const struct dmring_mesh *m,
 	return m->core->closed ? peer->avoid_until : 0;
 }
 
-#endif /* DMRING_CORE_RPC_MESH_INTERNAL_H */
+#endif /* DMRING_CORE_MESH_INTERNAL_H */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Proxy election rules: choosing the winner and ending a term. */
-#include "rules.h"
+#include "election.h"
 
 #define POLL_INTERVAL	(DMRING_BALLOT_LOOK_MS * DMRING_NS_PER_MS)
 
