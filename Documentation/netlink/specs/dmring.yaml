@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: ((GPL-2.0 WITH Linux-syscall-note) OR BSD-3-Clause)
 
 name: dmring
-protocol: genetlink
+protocol: genetlink-c
 uapi-header: linux/dmring_netlink.h
+c-family-name: dmring-genl-name
+c-version-name: dmring-genl-version
 
 doc: >-
   Control of cluster message rings in the caller's network namespace: rings, their peers (the other
@@ -28,6 +30,7 @@ definitions:
   -
     type: enum
     name: ring-state
+    name-prefix: dmring-ring-
     entries:
       -
         name: up
@@ -58,6 +61,7 @@ definitions:
   -
     type: flags
     name: ring-flags
+    name-prefix: dmring-ring-
     entries:
       -
         name: identify
@@ -79,6 +83,7 @@ definitions:
   -
     type: enum
     name: link-state
+    name-prefix: dmring-link-
     entries:
       -
         name: none
@@ -98,6 +103,7 @@ definitions:
   -
     type: flags
     name: attach-flags
+    name-prefix: dmring-attach-
     header: linux/dmring.h
     entries: [ no-echo, send-only, poll, unwilling, own, calls ]
   -
@@ -114,6 +120,7 @@ definitions:
   -
     type: enum
     name: term-reason
+    name-prefix: dmring-term-
     header: linux/dmring.h
     doc: Why a proxy term began.
     value-start: 1
@@ -1228,5 +1235,7 @@ mcast-groups:
   list:
     -
       name: admin-events
+      c-define-name: dmring-genl-admin-events
     -
       name: events
+      c-define-name: dmring-genl-events

@@ -2,7 +2,8 @@
 /*
  * The generic netlink family "dmring": ring configuration, status and events.
  *
- * Documentation/netlink/specs/dmring.yaml describes it for code generators.
+ * Documentation/netlink/specs/dmring.yaml describes it for code generators. The comment of each
+ * attribute below names its type, and selftests/system/netlink-spec compares the two files.
  *
  * Changes need CAP_NET_ADMIN over the network namespace (-EPERM). Reads are unprivileged and show
  * only the caller's namespace. A rejected request changes nothing and has an error message in the
@@ -509,7 +510,7 @@ enum dmring_attr_view {
 	DMRING_A_VIEW_ORDERED,		/* u64, order position; see protocol.rst */
 	DMRING_A_VIEW_BASE,		/* u64, order position at which the view begins */
 	DMRING_A_VIEW_HOST,		/* nested, dmring_attr_view_host, for each; ascending */
-	DMRING_A_VIEW_CUT,		/* the same, for each host of the view that ends */
+	DMRING_A_VIEW_CUT,		/* nested like HOST, for each host of the old view */
 	/* replies only */
 	DMRING_A_VIEW_PHASE,		/* u8, dmring_view_phase */
 	DMRING_A_VIEW_PREPARED,		/* u32, number of the view that was prepared */
