@@ -1,66 +1,110 @@
-#!/bin/sh
+#!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# Mutation test: injects one fault at a time into a copy of the sources; COMMAND must fail.
+# Mutation test: plants one fault at a time in a copy of the sources. COMMAND must then fail.
 #
-#   mutants.sh DIR COMMAND…
+#   mutants.sh LIST COMMAND…   builds and tests each mutant of LIST, a path below selftests
+#   mutants.sh                 only checks that all mutants of all lists still apply
 #
-# DIR/Makefile builds into OUT, where COMMAND runs. Each line of DIR/mutants.list has a file of
-# the protocol core, a sed expression and a description. LIST=NAME selects
-# DIR/NAME.list and services/ringd/core, and RULES=PATH selects other sources.
-# EACH=N tries every Nth fault, a different subset for each commit.
-# An expression that changes nothing fails, which keeps the list current.
-# A run that reaches 90 s of CPU time or 4 GB of memory counts as a detected fault.
+# The first line of a list is "VARIABLE=FOLDER": the sources to mutate, and the variable that tells
+# the Makefile beside the list where their copy is. That Makefile builds into OUT, where COMMAND
+# runs. Each other line is "FILE|SED EXPRESSION|DESCRIPTION".
+#
+# A mutant is "found" if COMMAND fails, or reaches 90 s of CPU time or 4 GB of memory. It has
+# "survived" if COMMAND passes: a test is missing. It is "stale" if its expression changes nothing
+# or the result does not build: the list must follow a change of the sources. Both are failures.
+#
+# EACH=N tries every Nth mutant, a different subset for each commit.
 
-dir=$1
-shift
 cd "$(dirname "$0")/.." || exit 1
-variable=CORE core=../kmod/core list=$dir/${LIST:-mutants}.list
-[ -z "$LIST" ] || variable=COORDINATOR core=../services/ringd/core
-[ -z "$RULES" ] || variable=RULES core=$RULES
 tmp=$(mktemp -d) || exit 1
 trap 'rm -rf "$tmp"' EXIT
-failed=0
-n=0
-last=
 
-# Builds with one file mutated and runs the command, which must fail.
-# shellcheck disable=SC3045 # dash and bash support ulimit -t and -v
-try() {
-	file=$1 expr=$2 what=$3
-	shift 3
-	n=$((n + 1))
-	# Restore the previously mutated file and mutate this one; make rebuilds both.
-	[ -z "$last" ] || cp "$core/$last" "$tmp/core/$last"
-	sed "$expr" "$core/$file" >"$tmp/core/$file"
-	last=$file
-	if cmp -s "$core/$file" "$tmp/core/$file"; then
-		echo "# the expression no longer changes $file: $expr"
-	elif ! build; then
-		echo "# does not build: $expr"
-	elif ! (cd "$tmp" && ulimit -t 90 && ulimit -v 4000000 && exec "$@") >"$tmp/out" 2>&1; then
-		echo "ok $n found: $what"
-		return
-	fi
-	echo "not ok $n not found: $what"
-	failed=$((failed + 1))
+# parse LINE: sets file, expression and description. The expression may contain "|".
+parse() {
+	file=${1%%|*} description=${1##*|} expression=${1#*|}
+	expression=${expression%|*}
+}
+
+# mutate OUTPUT: applies the expression, and fails if that changes nothing
+mutate() {
+	sed "$expression" "../$sources/$file" >"$1" && ! cmp -s "../$sources/$file" "$1"
+}
+
+check_lists() {
+	local lists list line result n=0 status=0
+
+	mapfile -t lists < <(find . -name '*.list' -printf '%P\n' | sort)
+	echo "1..${#lists[@]}"
+	for list in "${lists[@]}"; do
+		result=ok
+		IFS='=' read -r variable sources <"$list"
+		while IFS= read -r line; do
+			parse "$line"
+			mutate "$tmp/mutant" && continue
+			echo "# stale: $description: $expression does not change $sources/$file"
+			result="not ok" status=1
+		done < <(tail -n +2 "$list")
+		echo "$result $((++n)) all mutants of $list apply"
+	done
+	return $status
 }
 
 build() {
-	make -s -C "$dir" "$variable=$tmp/core" OUT="$tmp" CFLAGS="-O1 -w" >"$tmp/make" 2>&1
+	make -s -C "${list%/*}" "$variable=$tmp/sources" OUT="$tmp" CFLAGS="-O1 -w" >"$tmp/log" 2>&1
 }
 
-mkdir "$tmp/core"
-(cd "$core" && find . -name '*.[ch]' -exec cp -p --parents -t "$tmp/core" {} +) || exit 1
+passes() {
+	(cd "$tmp" && ulimit -t 90 -v 4000000 && exec "$@") >"$tmp/log" 2>&1
+} 2>/dev/null
+
+# try COMMAND…: tests the current mutant, and sets result
+try() {
+	if ! mutate "$tmp/sources/$file"; then
+		echo "# $expression does not change $sources/$file"
+		result=stale
+	elif ! build; then
+		grep -m 3 error "$tmp/log" | sed 's/^/# does not build: /'
+		result=stale
+	elif passes "$@"; then
+		result=survived
+	else
+		result=found
+	fi
+	cp "../$sources/$file" "$tmp/sources/$file"
+}
+
+test_list() {
+	local each=${EACH:-1} lines line n=0
+	local -A count=([found]=0 [survived]=0 [stale]=0)
+	local turn=$(($(git rev-list --count HEAD 2>/dev/null || echo 0) % each))
+
+	IFS='=' read -r variable sources <"$list"
+	mkdir "$tmp/sources"
+	(cd "../$sources" && find . -name '*.[ch]' -exec cp -p --parents -t "$tmp/sources" {} +) || exit 1
+	# A failure with a mutant proves something only if the same command passes without one.
+	if ! build || ! passes "$@"; then
+		tail -n 20 "$tmp/log" | sed 's/^/# /'
+		echo "Bail out! $* fails without a mutant"
+		return 1
+	fi
+	mapfile -t lines < <(tail -n +2 "$list" | awk -v n="$each" -v k="$turn" 'NR % n == k')
+	echo "1..${#lines[@]}"
+	for line in "${lines[@]}"; do
+		parse "$line"
+		try "$@"
+		count[$result]=$((count[$result] + 1))
+		[ $result = found ] || printf 'not '
+		echo "ok $((++n)) $result: $description"
+	done
+	echo "# Totals: found:${count[found]} survived:${count[survived]} stale:${count[stale]}"
+	[ "${count[found]}" = $n ]
+}
+
 echo "KTAP version 1"
-each=${EACH:-1}
-turn=$(($(git rev-list --count HEAD 2>/dev/null || echo 0) % each))
-awk -v n="$each" -v k="$turn" 'NR % n == k' "$list" >"$tmp/list"
-echo "1..$(wc -l <"$tmp/list")"
-while IFS= read -r line; do
-	what=${line##*|}
-	rest=${line%|*}
-	try "${rest%%|*}" "${rest#*|}" "$what" "$@" </dev/null
-done <"$tmp/list"
-echo "# Totals: pass:$((n - failed)) fail:$failed xfail:0 xpass:0 skip:0 error:0"
-[ "$failed" -eq 0 ]
+if [ $# = 0 ]; then
+	check_lists
+else
+	list=$1
+	test_list "${@:2}" </dev/null
+fi

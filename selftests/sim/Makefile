@@ -26,9 +26,9 @@ check: all
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 
 mutants:
-	EACH=$(EACH) ../lib/mutants.sh sim ./sim -n 3000 -q
-	EACH=$(EACH) LIST=coordinator ../lib/mutants.sh sim ./sim -r -n 10000 -q
-	EACH=$(EACH) LIST=majority ../lib/mutants.sh sim ./sim -r -m -n 8000 -q
+	EACH=$(EACH) ../lib/mutants.sh sim/mutants.list ./sim -n 3000 -q
+	EACH=$(EACH) ../lib/mutants.sh sim/coordinator.list ./sim -r -n 10000 -q
+	EACH=$(EACH) ../lib/mutants.sh sim/majority.list ./sim -r -m -n 8000 -q
 
 check-scale: $(OUT)/scale-run
 	$(OUT)/scale-run -q

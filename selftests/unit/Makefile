@@ -13,6 +13,6 @@ check: all
 	DMRING_ROUNDS=$(ROUNDS) $(OUT)/unit
 
 mutants:
-	../lib/mutants.sh unit env DMRING_STOP=1 DMRING_ROUNDS=40 ./unit
+	../lib/mutants.sh unit/mutants.list env DMRING_STOP=1 DMRING_ROUNDS=40 ./unit
 
 .PHONY: mutants
