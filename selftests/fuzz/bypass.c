@@ -6,16 +6,14 @@
  * this process, and the relay is a mock.
  *
  * Covers: services/ringapp/relay/bypass.c services/ringapp/relay/pipe.c
- * Covers: services/ringapp/server/splice.c
- * Links: services/ringapp/server/wire.c services/ringapp/server/tls.c
- * Links: services/ringapp/server/multisend.c
- * Links: common/util/[a-z]*.c common/text/[a-z]*.c
+ * Covers: services/ringapp/socket/splice.c
+ * Links: services/ringapp/socket/[mtw]*.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <signal.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/options.h"
+#include "options/options.h"
 #include "relay/pipe.h"
 #include "fuzz.h"
 

@@ -10,26 +10,20 @@
  * The input is a digit with the flags below, and a list of operations: a letter of ops[] and its
  * arguments. A text ends with "|", and "~" in it stands for NUL.
  *
- * Covers: services/ringapp/routes.c services/ringapp/base/part.c services/ringapp/table/ops.c
- * Covers: services/ringapp/table/table.c services/ringapp/gateway/f*.c
- * Covers: services/ringapp/table/query.c services/ringapp/table/job.c
- * Covers: services/ringapp/table/lock.c services/ringapp/table/stream.c
- * Covers: services/ringapp/messages/[a-z]*.c services/ringapp/base/topic-map.c
- * Covers: services/ringapp/http/[a-z]*.c services/ringapp/server/wire.c
- * Covers: services/ringapp/base/site.c services/ringapp/relay/pipe.c
- * Covers: services/ringapp/backend/confine.c services/ringapp/backend/exchange.c
- * Covers: services/ringapp/backend/upstream.c services/ringapp/backend/outlet.c
- * Links: services/ringapp/table/[a-z]*.c services/ringapp/base/counters.c
- * Links: services/ringapp/base/service-name.c services/ringapp/relay/[a-z]*.c
- * Links: services/ringapp/server/rights.c services/ringapp/server/accept.c
- * Links: services/ringapp/server/tls.c services/ringapp/gateway/tunnel.c
- * Links: services/ringapp/server/splice.c services/ringapp/server/multisend.c
- * Links: services/ringapp/gateway/cancel.c services/ringapp/gateway/load.c
- * Links: services/ringapp/gateway/call.c services/ringapp/gateway/outcome.c
- * Links: services/ringapp/backend/dial.c services/ringapp/backend/pool.c
- * Links: common/proto/entries.c common/proto/json-parse.c common/proto/table-json.c
- * Links: common/netlink/format.c common/cli/verb.c common/cli/args.c common/util/[a-z]*.c
- * Links: common/text/[a-z]*.c
+ * Covers: services/ringapp/routes.c services/ringapp/httpd/[a-z]*.c
+ * Covers: services/ringapp/protocol/[bhp]*.c services/ringapp/auth/ticket.c
+ * Covers: services/ringapp/table/[joqs]*.c services/ringapp/table/table.c
+ * Covers: services/ringapp/table/lock.c services/ringapp/forward/f*.c
+ * Covers: services/ringapp/messages/[a-z]*.c services/ringapp/util/topic-map.c
+ * Covers: services/ringapp/socket/wire.c services/ringapp/options/site.c
+ * Covers: services/ringapp/relay/pipe.c services/ringapp/sidecar/[cer]*.c
+ * Covers: services/ringapp/sidecar/upstream.c
+ * Links: services/ringapp/table/[a-z]*.c services/ringapp/status/counters.c
+ * Links: services/ringapp/protocol/service-name.c services/ringapp/relay/[brt]*.c
+ * Links: services/ringapp/auth/rights.c services/ringapp/socket/[amst]*.c
+ * Links: services/ringapp/forward/[clot]*.c services/ringapp/sidecar/[dp]*.c common/proto/entries.c
+ * Links: common/proto/json-parse.c common/proto/table-json.c common/netlink/format.c
+ * Links: common/cli/verb.c common/cli/args.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <math.h>
 #include <signal.h>
@@ -38,19 +32,19 @@
 
 #include <dmring_table.h>
 
-#include "backend/exchange.h"
-#include "backend/target.h"
-#include "base/options.h"
-#include "base/part.h"
-#include "base/site.h"
-#include "base/status.h"
-#include "base/traffic.h"
-#include "gateway/call.h"
-#include "http/access-log.h"
-#include "http/head.h"
-#include "http/httpd.h"
+#include "forward/call.h"
+#include "httpd/access-log.h"
+#include "httpd/httpd.h"
 #include "messages/stream.h"
+#include "options/options.h"
+#include "options/site.h"
+#include "protocol/head.h"
+#include "protocol/part.h"
 #include "services/ringapp/routes.h"
+#include "sidecar/exchange.h"
+#include "sidecar/target.h"
+#include "status/status.h"
+#include "status/traffic.h"
 #include "fuzz.h"
 #include "mock-alarm.h"
 

@@ -10,19 +10,18 @@
  * operations: a letter of ops[] and its arguments. A text ends with "|".
  *
  * Covers: services/ringapp/redis/[a-r]*.c services/ringapp/redis/session.c
- * Covers: services/ringapp/redis/subscribe.c services/ringapp/redis/tally.c
- * Links: services/ringapp/base/topic-map.c services/ringapp/base/counters.c
- * Links: services/ringapp/base/service-name.c services/ringapp/server/rights.c
- * Links: services/ringapp/base/random.c
- * Links: common/util/[a-z]*.c common/text/[a-z]*.c
+ * Covers: services/ringapp/redis/subscribe.c
+ * Links: services/ringapp/util/topic-map.c services/ringapp/util/random.c
+ * Links: services/ringapp/status/counters.c services/ringapp/protocol/service-name.c
+ * Links: services/ringapp/auth/rights.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <unistd.h>
 
 #include "common/ev/member.h"
-#include "base/status.h"
 #include "redis/census.h"
 #include "redis/commands.h"
 #include "redis/glob.h"
+#include "status/status.h"
 #include "fuzz.h"
 
 #define CLIENTS		3

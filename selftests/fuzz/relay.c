@@ -6,12 +6,12 @@
  * It is a list of operations: a letter of ops[] and its arguments. Relays have the IDs 0 to 3.
  *
  * Covers: services/ringapp/relay/trunk.c services/ringapp/relay/relay.c
- * Links: services/ringapp/base/part.c services/ringapp/base/service-name.c
+ * Links: services/ringapp/protocol/part.c services/ringapp/protocol/service-name.c
  * Links: common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <endian.h>
 
-#include "base/options.h"
+#include "options/options.h"
 #include "relay/relay.h"
 #include "fuzz.h"
 

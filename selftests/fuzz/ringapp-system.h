@@ -15,8 +15,8 @@
 
 #include "common/conf/config.h"
 #include "common/util/spawn.h"
-#include "base/options.h"
 #include "monitor/serve.h"
+#include "options/options.h"
 #include "fuzz.h"
 #include "mock-alarm.h"
 #include "mock-names.h"

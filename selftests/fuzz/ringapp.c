@@ -10,20 +10,16 @@
  * a letter of ops[], its arguments, and the replies of mock-netlink.h. A text ends with "|". The
  * monitor runs in this process, whenever ringapp waits for it.
  *
- * Covers: services/ringapp/base/options.c services/ringapp/base/monitor*.c
- * Covers: services/ringapp/monitor/serve.c services/ringapp/monitor/rings.c
- * Covers: services/ringapp/monitor/program.c services/ringapp/base/status.c
- * Covers: services/ringapp/base/offer-state.c services/ringapp/base/sock-diag.c
- * Covers: services/ringapp/server/peer.c services/ringapp/server/claim.c
- * Covers: services/ringapp/backend/socket-owner.c
- * Links: services/ringapp/base/site.c services/ringapp/base/random.c
- * Covers: services/ringapp/health/verdict.c services/ringapp/health/inventory.c
- * Covers: services/ringapp/health/restarts.c common/health/crash-loop.c
+ * Covers: services/ringapp/options/options.c services/ringapp/monitor/[cmrs]*.c
+ * Covers: services/ringapp/monitor/program.c services/ringapp/status/status.c
+ * Covers: services/ringapp/protocol/offer-state.c services/ringapp/auth/[ps]*.c
+ * Covers: services/ringapp/socket/claim.c services/ringapp/dashboard/[irv]*.c
+ * Covers: common/health/crash-loop.c
+ * Links: services/ringapp/options/site.c services/ringapp/util/random.c
+ * Links: services/ringapp/status/[cht]*.c services/ringapp/protocol/service-name.c
  * Links: common/health/[a-z]*.c common/proto/json-parse.c common/proto/ringd-status.c
- * Links: common/proto/ringd-client.c common/ev/json-util.c
- * Links: services/ringapp/base/traffic.c services/ringapp/base/history.c
- * Links: services/ringapp/base/counters.c services/ringapp/base/service-name.c
- * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c
+ * Links: common/proto/ringd-client.c common/ev/json-util.c common/cli/[a-z]*.c
+ * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
 #include <arpa/inet.h>
 
@@ -31,19 +27,19 @@
 #include "common/netlink/format.h"
 #include "common/netlink/request.h"
 #include "common/proto/json-parse.h"
-#include "backend/socket-owner.h"
-#include "base/history.h"
-#include "base/monitor-msg.h"
-#include "base/monitor.h"
-#include "base/options.h"
-#include "base/site.h"
-#include "base/service-name.h"
-#include "base/sock-diag.h"
-#include "base/status.h"
-#include "base/traffic.h"
-#include "health/verdict.h"
-#include "server/claim.h"
-#include "server/peer.h"
+#include "auth/peer.h"
+#include "auth/sock-diag.h"
+#include "auth/socket-owner.h"
+#include "dashboard/verdict.h"
+#include "monitor/client.h"
+#include "monitor/message.h"
+#include "options/options.h"
+#include "options/site.h"
+#include "protocol/service-name.h"
+#include "socket/claim.h"
+#include "status/history.h"
+#include "status/status.h"
+#include "status/traffic.h"
 #include "fuzz.h"
 #include "mock-netlink.h"
 #include "ringapp-system.h"

@@ -5,14 +5,14 @@
  * The input is a letter and texts that end with "|". "r" is followed by a raw ticket. Any other
  * letter is followed by a header and claims, which the target signs, and by a page command.
  *
- * Covers: services/ringapp/http/ticket.c services/ringapp/messages/page-command.c
- * Links: services/ringapp/messages/topic-query.c services/ringapp/base/topic-map.c
- * Links: services/ringapp/base/service-name.c common/proto/json-parse.c common/util/[a-z]*.c
+ * Covers: services/ringapp/auth/ticket.c services/ringapp/messages/page-command.c
+ * Links: services/ringapp/messages/topic-query.c services/ringapp/util/topic-map.c
+ * Links: services/ringapp/protocol/service-name.c common/proto/json-parse.c common/util/[a-z]*.c
  * Links: common/text/[a-z]*.c
  */
-#include "base/options.h"
 #include "messages/page-command.h"
 #include "messages/topic-query.h"
+#include "options/options.h"
 #include "fuzz.h"
 
 #define KEY	"0123456789abcdef0123456789abcdef"

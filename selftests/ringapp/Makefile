@@ -9,9 +9,9 @@ LIBS := $(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/l
 
 all: $(PROGS) $(UNITS)
 
-unit/restarts: $(RINGAPP)/health/restarts.c
-unit/senders: $(addprefix $(RINGAPP)/,messages/batch.c messages/page-command.c base/counters.c)
-unit/wires: $(addprefix $(RINGAPP)/server/,wire.c multisend.c splice.c tls.c)
+unit/restarts: $(RINGAPP)/dashboard/restarts.c
+unit/senders: $(addprefix $(RINGAPP)/,messages/page-send.c messages/page-command.c status/counters.c)
+unit/wires: $(addprefix $(RINGAPP)/socket/,wire.c multisend.c splice.c tls.c)
 
 $(UNITS): %: %.c $(LIBS)
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \

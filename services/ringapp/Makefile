@@ -12,4 +12,4 @@ override LDLIBS += -lev -lm
 
 ringapp: $(OBJS) $(LIBCOMMON_EV) $(LIBCOMMON) $(LIBDMRING)
 
-assets.o: $(wildcard web/*)
+dashboard/assets.o: $(wildcard web/*)

@@ -3,7 +3,7 @@
 #ifndef RINGAPP_ROUTES_H
 #define RINGAPP_ROUTES_H
 
-#include "http/request.h"
+#include "httpd/request.h"
 
 /* Responds to the request or passes it to a handler. */
 void routes_dispatch(struct request *req);

@@ -6,7 +6,7 @@
  */
 #include <time.h>
 
-#include "messages/batch.h"
+#include "messages/page-send.h"
 #include "../../lib/ktap.h"
 
 #define BITS	14

@@ -8,7 +8,7 @@
 #include <signal.h>
 #include <sys/socket.h>
 
-#include "server/wire.h"
+#include "socket/wire.h"
 #include "../../lib/ktap.h"
 #include "../../lib/random.h"
 

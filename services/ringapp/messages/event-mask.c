@@ -8,7 +8,7 @@
  */
 #include <sodium.h>
 
-#include "base/options.h"
+#include "options/options.h"
 #include "event-mask.h"
 
 #define ID_FIELD	"id: "

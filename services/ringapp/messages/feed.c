@@ -4,9 +4,9 @@
 
 #include <zlib.h>
 
-#include "base/counters.h"
-#include "base/options.h"
-#include "http/sse.h"
+#include "httpd/sse.h"
+#include "options/options.h"
+#include "status/counters.h"
 #include "feed.h"
 
 #define TRIM_S		5

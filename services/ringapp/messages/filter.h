@@ -3,7 +3,7 @@
 #ifndef RINGAPP_MESSAGES_FILTER_H
 #define RINGAPP_MESSAGES_FILTER_H
 
-#include "base/topic-map.h"
+#include "util/topic-map.h"
 
 #define FILTER_MAX	4096
 #define FILTER_FULL	"a stream may have " G_STRINGIFY(FILTER_MAX) " subscriptions; use prefixes"

@@ -4,7 +4,7 @@
 #define RINGAPP_MESSAGES_PAGE_COMMAND_H
 
 #include "common/proto/json-field.h"
-#include "http/ticket.h"
+#include "auth/ticket.h"
 
 /* One line of JSON, followed by data */
 struct page_command {

@@ -6,10 +6,10 @@
  * down. Documentation/internals/ringapp.rst describes how the calling gateway and this file ensure
  * that.
  */
-#include "base/history.h"
-#include "base/part.h"
-#include "base/service-name.h"
-#include "base/status.h"
+#include "protocol/part.h"
+#include "protocol/service-name.h"
+#include "status/history.h"
+#include "status/status.h"
 #include "page-offer.h"
 
 /* For all pages; each name also has a notice. A host has 64 names in a ring of version 5. */

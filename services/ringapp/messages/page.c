@@ -8,13 +8,13 @@
  */
 #include <stdio.h>
 
-#include "base/counters.h"
-#include "base/options.h"
-#include "base/random.h"
-#include "base/service-name.h"
-#include "batch.h"
+#include "options/options.h"
+#include "protocol/service-name.h"
+#include "status/counters.h"
+#include "util/random.h"
 #include "feed.h"
 #include "page-offer.h"
+#include "page-send.h"
 #include "page.h"
 #include "topic-query.h"
 

@@ -3,7 +3,7 @@
 #ifndef RINGAPP_MESSAGES_PAGE_H
 #define RINGAPP_MESSAGES_PAGE_H
 
-#include "http/sse.h"
+#include "httpd/sse.h"
 #include "filter.h"
 
 struct page;

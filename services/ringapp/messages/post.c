@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* POST /RING. While the ring is full, requests wait in arrival order. */
 #include "common/ev/member.h"
-#include "base/counters.h"
-#include "base/options.h"
-#include "http/ticket.h"
+#include "auth/ticket.h"
+#include "options/options.h"
+#include "status/counters.h"
 #include "post.h"
 #include "topic-query.h"
 

@@ -3,7 +3,7 @@
 #ifndef RINGAPP_MESSAGES_POST_H
 #define RINGAPP_MESSAGES_POST_H
 
-#include "http/request.h"
+#include "httpd/request.h"
 
 void post_open(struct request *req);
 

@@ -6,9 +6,9 @@
  * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
  */
 #include "common/proto/json-field.h"
-#include "base/counters.h"
-#include "base/options.h"
-#include "http/ticket.h"
+#include "auth/ticket.h"
+#include "options/options.h"
+#include "status/counters.h"
 #include "event-mask.h"
 #include "feed.h"
 #include "page.h"

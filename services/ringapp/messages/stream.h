@@ -3,7 +3,7 @@
 #ifndef RINGAPP_MESSAGES_STREAM_H
 #define RINGAPP_MESSAGES_STREAM_H
 
-#include "http/request.h"
+#include "httpd/request.h"
 
 void stream_init(void);
 void stream_open(struct request *req);

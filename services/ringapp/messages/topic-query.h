@@ -3,7 +3,7 @@
 #ifndef RINGAPP_MESSAGES_TOPIC_QUERY_H
 #define RINGAPP_MESSAGES_TOPIC_QUERY_H
 
-#include "base/topic-map.h"
+#include "util/topic-map.h"
 
 /*
  * Returns a struct topic_key for each of them, in an array that the caller frees. Ignores other

@@ -12,8 +12,8 @@
 
 #include "common/proto/sidecar-report.h"
 #include "common/util/sd-notify.h"
-#include "base/monitor.h"
-#include "base/options.h"
+#include "options/options.h"
+#include "client.h"
 #include "privsep.h"
 #include "serve.h"
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/util/spawn.h"
-#include "base/options.h"
+#include "options/options.h"
 #include "program.h"
 
 #define DEPTH_MAX	256	/* generations of descendants */

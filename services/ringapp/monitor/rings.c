@@ -13,7 +13,7 @@
 #include "common/netlink/attr.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/request.h"
-#include "base/options.h"
+#include "options/options.h"
 #include "rings.h"
 
 static bool is_served(const char *name)

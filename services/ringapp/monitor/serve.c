@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "common/conf/config.h"
-#include "base/monitor-msg.h"
-#include "base/options.h"
+#include "options/options.h"
+#include "message.h"
 #include "program.h"
 #include "rings.h"
 #include "serve.h"

@@ -6,8 +6,8 @@
  * after the other. So it includes every confirmed subscription, and subscribing sends nothing.
  */
 #include "common/ev/member.h"
-#include "base/random.h"
-#include "base/service-name.h"
+#include "protocol/service-name.h"
+#include "util/random.h"
 #include "census.h"
 
 #define STATUS		"Redis gateway "	/* followed by its service */

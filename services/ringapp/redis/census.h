@@ -3,7 +3,7 @@
 #ifndef RINGAPP_REDIS_CENSUS_H
 #define RINGAPP_REDIS_CENSUS_H
 
-#include "tally.h"
+#include "census-query.h"
 
 /* Makes this gateway known to the others, now or as soon as the ring exists. */
 void census_init(void);

@@ -3,7 +3,7 @@
 #ifndef RINGAPP_REDIS_CHANNELS_H
 #define RINGAPP_REDIS_CHANNELS_H
 
-#include "base/topic-map.h"
+#include "util/topic-map.h"
 #include "client.h"
 
 #define ERR_NO_QUORUM	"this host has no quorum; see \"ringctl health\""

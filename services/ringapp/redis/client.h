@@ -3,7 +3,7 @@
 #ifndef RINGAPP_REDIS_CLIENT_H
 #define RINGAPP_REDIS_CLIENT_H
 
-#include "server/rights.h"
+#include "auth/rights.h"
 #include "connection.h"
 #include "reply.h"
 #include "resp.h"

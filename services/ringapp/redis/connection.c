@@ -8,7 +8,7 @@
 #include <netdb.h>
 
 #include "common/util/linger.h"
-#include "base/options.h"
+#include "options/options.h"
 #include "connection.h"
 
 #define BLOCK		(64 << 10)	/* bytes to read at once, and to collect before sending */

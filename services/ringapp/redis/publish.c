@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The command PUBLISH. While the ring is full, clients wait in arrival order. */
 #include "common/ev/member.h"
-#include "base/counters.h"
+#include "status/counters.h"
 #include "channels.h"
 #include "publish.h"
 

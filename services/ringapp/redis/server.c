@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway for Redis clients: accepting them, and withdrawing their access */
 #include "common/util/linger.h"
-#include "base/status.h"
-#include "server/accept.h"
+#include "socket/accept.h"
+#include "status/status.h"
 #include "census.h"
 #include "channels.h"
 #include "commands.h"

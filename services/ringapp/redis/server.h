@@ -3,7 +3,7 @@
 #ifndef RINGAPP_REDIS_SERVER_H
 #define RINGAPP_REDIS_SERVER_H
 
-#include "server/listen.h"
+#include "socket/listen.h"
 
 /* Accepts clients on @l, which is open and must stay valid. */
 void redis_start(struct listener *l);

@@ -12,7 +12,7 @@
 
 #include <sodium.h>
 
-#include "base/options.h"
+#include "options/options.h"
 #include "bypass.h"
 
 #define LARGE_READ	(16 << 10)

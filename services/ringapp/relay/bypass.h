@@ -3,7 +3,7 @@
 #ifndef RINGAPP_RELAY_BYPASS_H
 #define RINGAPP_RELAY_BYPASS_H
 
-#include "server/wire.h"
+#include "socket/wire.h"
 #include "relay.h"
 
 struct bypass;

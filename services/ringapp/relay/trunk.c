@@ -8,9 +8,9 @@
  */
 #include <endian.h>
 
-#include "base/options.h"
-#include "base/random.h"
-#include "base/service-name.h"
+#include "options/options.h"
+#include "protocol/service-name.h"
+#include "util/random.h"
 #include "trunk.h"
 
 #define KEY_MARK	0x4000000000000000ULL	/* the cookies of other calls are small */

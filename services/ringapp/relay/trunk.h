@@ -5,8 +5,8 @@
 
 #include "common/ev/member.h"
 #include "common/util/backoff.h"
-#include "base/part.h"
-#include "base/path.h"
+#include "protocol/part.h"
+#include "path.h"
 
 #define FRAME_VALUE_MAX	0xffffff
 

@@ -3,7 +3,7 @@
 #include <stdatomic.h>
 
 #include "common/proto/table-json.h"
-#include "base/options.h"
+#include "options/options.h"
 #include "listing.h"
 
 #define ENTRY_COST	512	/* approximate size of an entry's json-c objects, in bytes */

@@ -11,9 +11,9 @@
  */
 #include <poll.h>
 
-#include "base/options.h"
 #include "common/proto/table-lock.h"
-#include "http/httpd.h"
+#include "httpd/httpd.h"
+#include "options/options.h"
 #include "lock.h"
 #include "transaction.h"
 

@@ -4,7 +4,7 @@
 
 #include <dmring_table.h>
 
-#include "http/head.h"
+#include "protocol/head.h"
 #include "query.h"
 
 #define TABLE		"table"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway's table replicas */
 #include "common/ev/json-util.h"
-#include "base/options.h"
+#include "options/options.h"
 #include "replica.h"
 
 #define ENTRY_BYTES	64	/* besides the key and the value, in an event */

@@ -6,8 +6,8 @@
  * are versions. A client that reconnects gets the changes after its version, or else a new
  * snapshot, so it cannot miss a change.
  */
-#include "http/head.h"
-#include "http/sse.h"
+#include "httpd/sse.h"
+#include "protocol/head.h"
 #include "listing.h"
 #include "stream.h"
 #include "transaction.h"

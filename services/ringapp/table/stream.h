@@ -3,7 +3,7 @@
 #ifndef RINGAPP_TABLE_STREAM_H
 #define RINGAPP_TABLE_STREAM_H
 
-#include "http/request.h"
+#include "httpd/request.h"
 #include "query.h"
 #include "replica.h"
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Routing of /RING/?table and /RING/?table/KEY */
 #include "common/ev/member.h"
-#include "http/access.h"
-#include "http/head.h"
+#include "httpd/access.h"
+#include "protocol/head.h"
 #include "job.h"
 #include "lock.h"
 #include "stream.h"

@@ -3,7 +3,7 @@
 #ifndef RINGAPP_TABLE_TABLE_H
 #define RINGAPP_TABLE_TABLE_H
 
-#include "http/request.h"
+#include "httpd/request.h"
 
 bool table_is_requested(struct request *req);
 void table_serve(struct request *req, const char *ring);

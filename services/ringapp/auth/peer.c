@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Identification of a connection's user. TCP has no SO_PEERCRED, so it needs sock_diag(7). */
+#include <grp.h>
+#include <limits.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include "peer.h"
+#include "sock-diag.h"
+
+#define OVERFLOW_UID	65534
+
+/* In a user namespace, the kernel reports all unmapped users as one user. */
+static bool may_be_unmapped(uid_t uid)
+{
+	g_autofree char *map = NULL;
+
+	return uid == OVERFLOW_UID && g_file_get_contents("/proc/self/uid_map", &map, NULL, NULL) &&
+	       !strstr(map, " 4294967295");
+}
+
+static void set_user(struct peer_user *user, uid_t uid)
+{
+	user->kind = may_be_unmapped(uid) ? PEER_UNKNOWN : PEER_LOCAL;
+	user->uid = uid;
+}
+
+static void set_groups(struct peer_user *user, gid_t primary, const gid_t *others, size_t count)
+{
+	user->groups = g_array_new(false, false, sizeof(gid_t));
+	g_array_append_val(user->groups, primary);
+	g_array_append_vals(user->groups, others, count);
+}
+
+static gid_t group_buffer[NGROUPS_MAX];
+
+static void identify_unix(struct peer_user *user, int fd)
+{
+	struct ucred cred;
+	socklen_t len = sizeof(cred), groups_len = sizeof(group_buffer);
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &len))
+		return;
+	set_user(user, cred.uid);
+	if (user->kind == PEER_LOCAL &&
+	    !getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, group_buffer, &groups_len))
+		set_groups(user, cred.gid, group_buffer, groups_len / sizeof(gid_t));
+}
+
+static void look_up_groups(struct peer_user *user)
+{
+	const struct passwd *entry = getpwuid(user->uid);
+	int count = G_N_ELEMENTS(group_buffer);
+	gid_t primary = entry ? entry->pw_gid : 0;
+
+	if (entry && getgrouplist(entry->pw_name, primary, group_buffer, &count) >= 0)
+		set_groups(user, primary, group_buffer, count);
+}
+
+/* Finds the socket at the other end of a connection. Returns 0, -ESRCH or another -errno. */
+static int find_socket(const struct addr *local, const struct addr *remote,
+		       struct inet_diag_msg *found)
+{
+	__u32 scope = remote->any.sa_family == AF_INET6 ? remote->v6.sin6_scope_id : 0;
+	int err = sock_diag_find(remote, local, scope ?: LOOPBACK_IFINDEX, found);
+
+	/* without such a connection, the kernel reports a listener on that port */
+	if (err == -ENOENT || (!err && found->id.idiag_dport != addr_port(local)))
+		return -ESRCH;
+	return err;
+}
+
+static void identify_tcp(struct peer_user *user, int fd, const struct addr *local)
+{
+	struct inet_diag_msg found = {};
+	struct addr remote;
+	int err;
+
+	if (sock_diag_peer_addr(fd, &remote))
+		return;
+	err = find_socket(local, &remote, &found);
+	/* after a reset, the client's socket is gone, and another user may have its address */
+	if (sock_diag_peer_addr(fd, &remote))
+		return;
+	/* a closed socket has no inode, and shows root as its owner */
+	if (!err && found.idiag_inode)
+		set_user(user, found.idiag_uid);
+	else if (err == -ESRCH && !addr_is_loopback(&remote) && !addr_same_host(&remote, local))
+		user->kind = PEER_REMOTE;
+}
+
+void peer_identify(struct peer_user *user, int fd, bool with_groups)
+{
+	struct addr local;
+
+	if (user->kind != PEER_UNKNOWN || sock_diag_local_addr(fd, &local))
+		return;
+	if (local.any.sa_family == AF_UNIX) {
+		identify_unix(user, fd);
+		return;
+	}
+	identify_tcp(user, fd, &local);
+	if (user->kind == PEER_LOCAL && with_groups)
+		look_up_groups(user);
+}
+
+bool peer_is_in_group(const struct peer_user *user, gid_t gid)
+{
+	unsigned int i;
+
+	for (i = 0; i < user->groups->len; i++)
+		if (g_array_index(user->groups, gid_t, i) == gid)
+			return true;
+	return false;
+}
+
+void peer_forget(struct peer_user *user)
+{
+	if (user->groups)
+		g_array_unref(user->groups);
+}

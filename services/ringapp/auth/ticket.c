@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tickets: signed JSON Web Tokens (RFC 7519) that limit a client to some topics and services
+ *
+ * libjwt verifies only the signature. It uses whichever algorithm the token names, and checks no
+ * claim. It rejects the algorithm "none" if it is given a key, and \u0000 in strings.
+ */
+#include <stdlib.h>
+
+#include <jwt.h>
+
+#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
+#include "options/options.h"
+#include "protocol/service-name.h"
+#include "ticket.h"
+
+#define TEXT_MAX	8192	/* libjwt copies the text to the stack */
+#define LIFETIME_MAX_S	86400	/* an "exp" in milliseconds would never expire */
+#define PARTS		3
+#define BASE64URL	G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_"
+
+static const struct {
+	const char *claim;
+	const char *action;
+	const char *error;
+} rights[] = {
+	[TICKET_READ] = {
+		"read", "reading the topic",
+		"the ticket's \"read\" must be a list of topics and {\"prefix\": TEXT}",
+	},
+	[TICKET_WRITE] = {
+		"write", "writing to the topic",
+		"the ticket's \"write\" must be a list of topics and {\"prefix\": TEXT}",
+	},
+	[TICKET_CALL] = {
+		"call", "calling the service",
+		"the ticket's \"call\" must be a list of service names",
+	},
+};
+
+/* libjwt skips other characters, and writes beyond its buffer if a part is empty. */
+static bool is_well_formed(const char *text)
+{
+	size_t len;
+	int part;
+
+	if (strlen(text) > TEXT_MAX)
+		return false;
+	for (part = 1; part <= PARTS; part++, text += len + 1) {
+		len = strspn(text, BASE64URL);
+		if (!len || text[len] != (part < PARTS ? '.' : '\0'))
+			return false;
+	}
+	return true;
+}
+
+/* Returns the claims as JSON text for free(), or NULL. ringapp knows no extension for "crit". */
+static char *signed_claims(const char *text)
+{
+	const char *key = ringapp_opts.ticket_key;
+	char *claims = NULL, *extensions;
+	jwt_t *jwt;
+
+	if (jwt_decode(&jwt, text, (const unsigned char *)key, strlen(key)))
+		return NULL;
+	extensions = jwt_get_headers_json(jwt, "crit");
+	if (jwt_get_alg(jwt) == JWT_ALG_HS256 && !extensions)
+		claims = jwt_get_grants_json(jwt, NULL);
+	free(extensions);
+	jwt_free(jwt);
+	return claims;
+}
+
+static bool has(struct json_object *claims, const char *name)
+{
+	return json_object_object_get_ex(claims, name, NULL);
+}
+
+static bool read_time(struct json_object *claims, const char *name, double *time)
+{
+	struct json_object *value = field(claims, name, json_type_int) ?:
+				    field(claims, name, json_type_double);
+
+	*time = json_object_get_double(value);
+	return value;
+}
+
+/* Returns an error message or NULL. */
+static const char *check_times(struct ticket *t, struct json_object *claims, double time)
+{
+	double start;
+
+	if (!read_time(claims, "exp", &t->expires))
+		return "the ticket has no expiry time: set \"exp\" to a number";
+	if (t->expires <= time)
+		return TICKET_EXPIRED;
+	if (t->expires > time + LIFETIME_MAX_S)
+		return "the ticket is valid for more than 24 hours: \"exp\" counts seconds";
+	if (has(claims, "nbf") && (!read_time(claims, "nbf", &start) || start > time))
+		return "the ticket is not valid yet: check \"nbf\" and the clocks";
+	return NULL;
+}
+
+static bool is_our_ring(struct json_object *name)
+{
+	return json_object_is_type(name, json_type_string) &&
+	       !strcmp(json_object_get_string(name), ringapp_opts.ring);
+}
+
+static bool is_for_us(struct json_object *claims)
+{
+	struct json_object *list = field(claims, "aud", json_type_array);
+	size_t i;
+
+	for (i = 0; list && i < json_object_array_length(list); i++)
+		if (is_our_ring(json_object_array_get_idx(list, i)))
+			return true;
+	return !has(claims, "aud") || is_our_ring(json_object_object_get(claims, "aud"));
+}
+
+static bool is_valid(enum ticket_right right, const struct topic_key *key)
+{
+	if (right == TICKET_CALL)
+		return !key->kind && key->len < DMRING_NAME_SIZE && service_is_plain(key->name);
+	return key->len <= DMRING_TOPIC_MAX && (key->len || key->kind);
+}
+
+/* A prefix is an object, so that no name that a user chooses can become a wildcard. */
+static bool add_grant(struct ticket *t, enum ticket_right right, struct json_object *item)
+{
+	struct topic_key key = {};
+
+	if (json_object_is_type(item, json_type_object) && json_object_object_length(item) == 1) {
+		key.kind = DMRING_PREFIX;
+		item = json_object_object_get(item, "prefix");
+	}
+	if (!json_object_is_type(item, json_type_string))
+		return false;
+	key.name = json_object_get_string(item);
+	key.len = json_object_get_string_len(item);
+	if (!is_valid(right, &key))
+		return false;
+	g_ptr_array_add(t->grants[right], topic_key_alloc(sizeof(key), &key));
+	return true;
+}
+
+static bool add_grants(struct ticket *t, enum ticket_right right, struct json_object *claims)
+{
+	struct json_object *list = field(claims, rights[right].claim, json_type_array);
+	size_t i;
+
+	for (i = 0; list && i < json_object_array_length(list); i++)
+		if (!add_grant(t, right, json_object_array_get_idx(list, i)))
+			return false;
+	return list || !has(claims, rights[right].claim);
+}
+
+/* Returns an error message or NULL. */
+static const char *read_claims(struct ticket *t, struct json_object *claims, double time)
+{
+	enum ticket_right right;
+
+	if (!json_object_is_type(claims, json_type_object))
+		return "the ticket's claims are not a JSON object";
+	if (!is_for_us(claims))
+		return "the ticket is for another ring: \"aud\" must be absent or name this ring";
+	for (right = 0; right < TICKET_RIGHTS; right++)
+		if (!add_grants(t, right, claims))
+			return rights[right].error;
+	return check_times(t, claims, time);
+}
+
+static struct ticket *ticket_of(const char *json, double time, const char **error)
+{
+	struct json_object *claims = json_parse(json, strlen(json), 0, NULL);
+	struct ticket *t = g_new0(struct ticket, 1);
+	enum ticket_right right;
+
+	for (right = 0; right < TICKET_RIGHTS; right++)
+		t->grants[right] = g_ptr_array_new_with_free_func(g_free);
+	*error = read_claims(t, claims, time);
+	json_object_put(claims);
+	if (*error)
+		g_clear_pointer(&t, ticket_free);
+	return t;
+}
+
+struct ticket *ticket_verify(const char *text, double time, const char **error)
+{
+	struct ticket *t;
+	char *json;
+
+	if (!is_well_formed(text)) {
+		*error = "the ticket is not a signed JWT of up to " G_STRINGIFY(TEXT_MAX) " bytes";
+		return NULL;
+	}
+	json = signed_claims(text);
+	if (!json) {
+		*error = "the ticket is invalid: sign it with HS256 and the \"ticket-key\"";
+		return NULL;
+	}
+	t = ticket_of(json, time, error);
+	free(json);
+	return t;
+}
+
+void ticket_free(struct ticket *t)
+{
+	enum ticket_right right;
+
+	if (!t)
+		return;
+	ev_periodic_stop(EV_DEFAULT, &t->expiry);
+	for (right = 0; right < TICKET_RIGHTS; right++)
+		g_ptr_array_unref(t->grants[right]);
+	g_free(t);
+}
+
+static bool covers(const struct topic_key *grant, const struct topic_key *key)
+{
+	if (grant->kind == DMRING_PREFIX ? key->len < grant->len :
+					   key->kind || key->len != grant->len)
+		return false;
+	return !memcmp(key->name, grant->name, grant->len);
+}
+
+char *ticket_check(const struct ticket *t, enum ticket_right right, const struct topic_key *key)
+{
+	g_autofree char *name = NULL;
+	unsigned int i;
+
+	if (!t)
+		return NULL;
+	if (!key->len && !key->kind)
+		return g_strdup(TICKET_DENIED "messages without a topic");
+	for (i = 0; i < t->grants[right]->len; i++)
+		if (covers(t->grants[right]->pdata[i], key))
+			return NULL;
+	name = make_printable(g_utf8_make_valid(key->name, MIN(key->len, DMRING_TOPIC_MAX)));
+	return g_strdup_printf(TICKET_DENIED "%s%s \"%s\"", rights[right].action,
+			       key->kind ? " prefix" : "", name);
+}
+
+char *ticket_check_subscriptions(const struct ticket *t, const GPtrArray *keys)
+{
+	char *denial = NULL;
+	unsigned int i;
+
+	for (i = 0; i < keys->len && !denial; i++)
+		denial = ticket_check(t, TICKET_READ, keys->pdata[i]);
+	return denial;
+}
+
+static ev_tstamp next_call(struct ev_periodic *w, ev_tstamp time)
+{
+	double expires = container_of(w, struct ticket, expiry)->expires;
+
+	return time < expires ? expires : time + 1;
+}
+
+/* A periodic watcher follows the wall clock, also if that is set. */
+void ticket_watch(struct ticket *t, void (*fn)(struct ev_loop *loop, struct ev_periodic *w, int ev),
+		  void *data)
+{
+	ev_periodic_stop(EV_DEFAULT, &t->expiry);
+	ev_periodic_init(&t->expiry, fn, 0, 0, next_call);
+	t->expiry.data = data;
+	ev_periodic_start(EV_DEFAULT, &t->expiry);
+}

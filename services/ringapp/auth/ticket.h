@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tickets: signed JSON Web Tokens that limit a client to some topics and services */
+#ifndef RINGAPP_AUTH_TICKET_H
+#define RINGAPP_AUTH_TICKET_H
+
+#include "util/topic-map.h"
+
+#define TICKET_DENIED	"permission denied: the ticket does not allow "
+#define TICKET_EXPIRED	"the ticket has expired"
+
+enum ticket_right {
+	TICKET_READ,
+	TICKET_WRITE,
+	TICKET_CALL,
+	TICKET_RIGHTS,
+};
+
+struct ticket {
+	double expires;				/* seconds since 1970 */
+	GPtrArray *grants[TICKET_RIGHTS];	/* of struct topic_key; also for services */
+	struct ev_periodic expiry;		/* see ticket_watch() */
+};
+
+/*
+ * Verifies @text with the gateway's key, at @time in seconds since 1970. Returns a ticket for
+ * ticket_free(), or NULL and a static message in *@error.
+ */
+struct ticket *ticket_verify(const char *text, double time, const char **error);
+
+/* @t may be NULL. */
+void ticket_free(struct ticket *t);
+
+/*
+ * Returns NULL if @t allows that, or if @t is NULL. Otherwise returns an error message that the
+ * caller frees. A prefix is allowed only if every topic with that prefix is.
+ */
+char *ticket_check(const struct ticket *t, enum ticket_right right, const struct topic_key *key);
+
+/* The same for reading each of the @keys */
+char *ticket_check_subscriptions(const struct ticket *t, const GPtrArray *keys);
+
+/* Calls @fn when @t expires, and then every second, until @t is freed or watched again. */
+void ticket_watch(struct ticket *t, void (*fn)(struct ev_loop *loop, struct ev_periodic *w, int ev),
+		  void *data);
+
+#endif /* RINGAPP_AUTH_TICKET_H */

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* GET /metrics, in the Prometheus text format */
+#include <unistd.h>
+
+#include "httpd/permission.h"
+#include "messages/feed.h"
+#include "options/options.h"
+#include "status/counters.h"
+#include "status/status.h"
+#include "status/traffic.h"
+#include "metrics.h"
+
+#define TYPE_METRICS		"text/plain; version=0.0.4; charset=utf-8"
+#define SERVICE_REQUESTS	"ringapp_service_requests_total"
+#define SERVICE_LATENCY		"ringapp_service_latency_seconds"
+
+/* Ring metrics by JSON pointer. The kernel shows /stats only to the ring's owner and to root. */
+static const struct {
+	const char *name;
+	const char *pointer;
+	const char *help;
+} of_ring[] = {
+	{ "dmring_members", "/members", "Members on this host" },
+	{ "dmring_hosts", "/hosts", "Hosts in the view" },
+	{ "dmring_view", "/view", "Current view number" },
+	{ "dmring_elections_total", "/proxy/term", "Proxy elections on this host" },
+	{ "dmring_messages_total", "/stats/messages", "Messages in this host's log" },
+	{ "dmring_bytes_total", "/stats/bytes", "Payload bytes in this host's log" },
+	{ "dmring_log_used_bytes", "/stats/log_used", "Log space not yet released" },
+	{ "dmring_waits_total", "/stats/full", "Times a sender waited for space" },
+	{ "dmring_dropped_total", "/stats/dropped", "Records skipped for slow readers" },
+	{ "dmring_evicted_total", "/stats/evicted", "Members evicted" },
+	{ "dmring_link_sent_bytes_total", "/stats/sent_bytes", "Bytes sent to the next host" },
+	{ "dmring_link_received_bytes_total", "/stats/received_bytes",
+	  "Bytes received from the previous host" },
+	{ "dmring_link_ups_total", "/stats/link_ups", "Links that came up" },
+	{ "dmring_link_errors_total", "/stats/link_errors", "Links that failed" },
+	{ "dmring_direct_links", "/stats/direct_links", "Direct links that are up" },
+	{ "dmring_direct_failures_total", "/stats/direct_failures",
+	  "Direct links that could not be opened, or stalled" },
+	{ "dmring_calls_replied_total", "/stats/calls_replied", "Requests that got a reply" },
+	{ "dmring_calls_failed_total", "/stats/calls_failed", "Requests failed by the ring" },
+};
+
+static void describe(GString *to, const char *name, const char *help)
+{
+	const char *type = g_str_has_suffix(name, "_total") ? "counter" :
+			   g_str_has_suffix(name, "_seconds") ? "histogram" : "gauge";
+
+	g_string_append_printf(to, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+/* Ring and service names contain no control characters. */
+static void label(GString *to, const char *name, const char *value)
+{
+	g_string_append_printf(to, "%s=\"", name);
+	for (; *value; value++) {
+		if (*value == '"' || *value == '\\')
+			g_string_append_c(to, '\\');
+		g_string_append_c(to, *value);
+	}
+	g_string_append_c(to, '"');
+}
+
+/* Gateways may share a port. Without this label, their counters would form one series. */
+static void label_process(GString *to, const char *metric)
+{
+	static pid_t pid;
+
+	pid = pid ?: getpid();
+	if (g_str_has_prefix(metric, "ringapp_"))
+		g_string_append_printf(to, ",pid=\"%d\"", pid);
+}
+
+/* The variable arguments are pairs of label name and value, followed by NULL. */
+static void sample(GString *to, const char *name, double value, ...)
+{
+	va_list labels;
+
+	g_string_append_printf(to, "%s{", name);
+	label(to, "ring", ringapp_opts.ring);
+	label_process(to, name);
+	va_start(labels, value);
+	while ((name = va_arg(labels, const char *))) {
+		g_string_append_c(to, ',');
+		label(to, name, va_arg(labels, const char *));
+	}
+	va_end(labels);
+	g_string_append_printf(to, "} %.16g\n", value);
+}
+
+static void single(GString *to, const char *name, double value, const char *help)
+{
+	describe(to, name, help);
+	sample(to, name, value, NULL);
+}
+
+static const char *node_of(struct json_object *o)
+{
+	return json_object_get_string(field(o, "node", json_type_int));
+}
+
+static void add_link(GString *to, struct json_object *host, const char *direction)
+{
+	const char *state = field_text(host, direction);
+
+	if (state[0] && strcmp(state, "none"))
+		sample(to, "dmring_link_up", !strcmp(state, "up"), "node", node_of(host),
+		       "direction", direction, NULL);
+}
+
+static void add_lists(GString *to, struct json_object *hosts, struct json_object *services)
+{
+	struct json_object *o;
+	size_t i;
+
+	describe(to, "dmring_link_up", "Whether a link to or from a neighbour is up");
+	for (i = 0; (o = json_object_array_get_idx(hosts, i)); i++) {
+		add_link(to, o, "in");
+		add_link(to, o, "out");
+	}
+	describe(to, "dmring_servers", "Members that offer a service");
+	for (i = 0; (o = json_object_array_get_idx(services, i)); i++)
+		sample(to, "dmring_servers", field_number(o, "members"), "node", node_of(o),
+		       "service", field_text(o, "service"), NULL);
+}
+
+static void add_ring(GString *to, struct json_object *all)
+{
+	struct json_object *ring = NULL, *value;
+	const char *state;
+	size_t i;
+
+	if (all)
+		ring = json_object_array_get_idx(field(all, "rings", json_type_array), 0);
+	state = field_text(ring, "state");
+	single(to, "dmring_up", !strcmp(state, "up") || !strcmp(state, "closed"),
+	       "The ring exists, and all its links are up");
+	if (!ring)
+		return;
+	for (i = 0; i < G_N_ELEMENTS(of_ring); i++)
+		if (!json_pointer_get(ring, of_ring[i].pointer, &value) && value)
+			single(to, of_ring[i].name, json_object_get_double(value), of_ring[i].help);
+	add_lists(to, field(all, "hosts", json_type_array),
+		  field(all, "services", json_type_array));
+}
+
+static void add_requests(GString *to)
+{
+	char text[G_ASCII_DTOSTR_BUF_SIZE];
+	int i;
+
+	describe(to, "ringapp_requests_total", "HTTP requests by status code");
+	for (i = 0; i < HTTP_STATUS_END; i++) {
+		if (!counters_all.responses[i])
+			continue;
+		g_snprintf(text, sizeof(text), "%d", i);
+		sample(to, "ringapp_requests_total", counters_all.responses[i], "code", text, NULL);
+	}
+	describe(to, "ringapp_wait_seconds", "Time from a service request to its response");
+	for (i = 0; i < WAIT_BUCKETS; i++)
+		sample(to, "ringapp_wait_seconds_bucket", counters_all.waits[i], "le",
+		       g_ascii_formatd(text, sizeof(text), "%g", counters_wait_bounds[i]), NULL);
+	sample(to, "ringapp_wait_seconds_bucket", counters_all.waits_count, "le", "+Inf", NULL);
+	sample(to, "ringapp_wait_seconds_sum", counters_all.waits_sum, NULL);
+	sample(to, "ringapp_wait_seconds_count", counters_all.waits_count, NULL);
+	single(to, "ringapp_retries_total", counters_all.retries, "Retries after a server died");
+	single(to, "ringapp_broken_total", counters_all.broken, "Truncated responses");
+}
+
+static void add_statuses(GString *to, const char *name, const struct traffic *t)
+{
+	char code[sizeof("4294967295")];
+	int i;
+
+	for (i = 0; i < TRAFFIC_CODES && t->codes[i].count; i++) {
+		g_snprintf(code, sizeof(code), "%u", t->codes[i].status);
+		sample(to, name, t->codes[i].count, "service", t->service, "code", code, NULL);
+	}
+	for (i = 0; i < TRAFFIC_CLASSES; i++) {
+		if (!t->classes[i])
+			continue;
+		g_snprintf(code, sizeof(code), "%dxx", i);
+		sample(to, name, t->classes[i], "service", t->service, "code", code, NULL);
+	}
+}
+
+static void add_latencies(GString *to, const struct traffic *t)
+{
+	char text[G_ASCII_DTOSTR_BUF_SIZE];
+	__u64 count = 0;
+	int i;
+
+	for (i = 0; i < TRAFFIC_BUCKETS; i++) {
+		count += t->buckets[i];
+		sample(to, SERVICE_LATENCY "_bucket", count, "service", t->service, "le",
+		       g_ascii_formatd(text, sizeof(text), "%g", traffic_bounds[i]), NULL);
+	}
+	sample(to, SERVICE_LATENCY "_bucket", t->count, "service", t->service, "le", "+Inf", NULL);
+	sample(to, SERVICE_LATENCY "_sum", t->seconds, "service", t->service, NULL);
+	sample(to, SERVICE_LATENCY "_count", t->count, "service", t->service, NULL);
+}
+
+static void add_services(GString *to)
+{
+	const struct traffic *t;
+
+	describe(to, SERVICE_REQUESTS, "Requests by service and status code");
+	for (t = traffic_next(NULL); t; t = traffic_next(t))
+		add_statuses(to, SERVICE_REQUESTS, t);
+	describe(to, SERVICE_LATENCY, "Time from a request to the start of its response");
+	for (t = traffic_next(NULL); t; t = traffic_next(t))
+		add_latencies(to, t);
+}
+
+static void add_messages(GString *to)
+{
+	single(to, "ringapp_messages_total", counters_all.messages, "Messages read");
+	single(to, "ringapp_bytes_total", counters_all.bytes, "Payload bytes read");
+	single(to, "ringapp_message_rate", counters_message_rate(),
+	       "Messages read in the last second");
+	single(to, "ringapp_posted_total", counters_all.posted, "Messages sent for clients");
+	single(to, "ringapp_missed_total", counters_all.missed, "Gaps reported to clients");
+	single(to, "ringapp_backlog_bytes", feed_state.backlog.bytes, "Size of the replay backlog");
+	single(to, "ringapp_streams", counters_all.streams, "Open event streams");
+	single(to, "ringapp_page_members", counters_all.page_members, "Pages with a slot");
+}
+
+void metrics_respond(struct request *req)
+{
+	unsigned int hidden = rights_are_checked() ? permission_hidden_fields(req) : 0;
+	struct json_object *all = status_snapshot(hidden);
+	GString *text = g_string_new(NULL);
+
+	add_ring(text, all);
+	add_requests(text);
+	add_services(text);
+	add_messages(text);
+	request_respond(req, HTTP_OK, TYPE_METRICS, text->str, text->len);
+	g_string_free(text, true);
+	json_object_put(all);
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The recent restarts of managed programs
+ *
+ * One status shows a crash loop only between two runs. A series of them also shows it during a run.
+ */
+#include "common/ev/base.h"
+#include "protocol/offer-state.h"
+#include "restarts.h"
+
+#define SERIES_S	60	/* restarts that are further apart are no series */
+#define RECOVERED_S	15	/* a program that has served for this long has left its loop */
+
+_Static_assert(OFFER_RESTARTING == MANAGER_RESTARTING, "ringctl reads the same statuses");
+
+struct manager {
+	char key[sizeof("4294967295/4294967295")];	/* its node and member */
+	struct crash_loop last;
+	__u64 series;		/* restarts in quick succession */
+	double first_seen;
+	double restarted;
+	double serving_since;
+};
+
+static GTree *previous, *current;
+
+/* Member numbers are reused, so the name and the count must fit too. */
+static struct manager *recall(struct json_object *status, const char *name)
+{
+	struct manager *m = g_new0(struct manager, 1), *old;
+
+	g_snprintf(m->key, sizeof(m->key), "%llu/%llu", field_number(status, "node"),
+		   field_number(status, "member"));
+	old = previous ? g_tree_lookup(previous, m->key) : NULL;
+	g_strlcpy(m->last.name, name, sizeof(m->last.name));
+	m->last.node = field_number(status, "node");
+	m->last.restarts = field_number(status, "progress");
+	m->first_seen = now();
+	if (old && !strcmp(old->last.name, name) && old->last.restarts <= m->last.restarts)
+		*m = *old;
+	current = current ?: string_tree_new(g_free);
+	g_tree_replace(current, m->key, m);
+	return m;
+}
+
+static void count_restarts(struct manager *m, __u64 restarts, bool evident)
+{
+	__u64 series = now() < m->restarted + SERIES_S ? m->series : 0;
+
+	series += restarts - m->last.restarts;
+	/* the series may have begun before the first status */
+	if (evident && now() < m->first_seen + SERIES_S)
+		series = MAX(series, CRASH_LOOP_RESTARTS);
+	else if (restarts == m->last.restarts)
+		return;
+	m->series = series;
+	m->restarted = now();
+	m->serving_since = now();
+	m->last.restarts = restarts;
+}
+
+bool restarts_are_looping(struct json_object *status, const char *name, struct crash_loop *loop)
+{
+	struct manager *m = recall(status, name);
+	bool evident = health_is_crash_loop(status, loop);
+
+	count_restarts(m, field_number(status, "progress"), evident);
+	if (field_number(status, "state") != OFFER_SERVING)
+		m->serving_since = now();
+	if (loop->reason[0])
+		strcpy(m->last.reason, loop->reason);
+	*loop = m->last;
+	return evident || (m->series >= CRASH_LOOP_RESTARTS && now() < m->restarted + SERIES_S &&
+			   now() < m->serving_since + RECOVERED_S);
+}
+
+void restarts_forget_others(void)
+{
+	if (previous)
+		g_tree_destroy(previous);
+	previous = g_steal_pointer(&current);
+}

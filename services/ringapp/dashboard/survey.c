@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The background queries behind "health" in "?status"
+ *
+ * No client waits for ringd or for another host. A snapshot is judged by the previous answers, and
+ * starts the next queries. Without clients a timer takes snapshots, because the services of a host
+ * must be known before that host dies.
+ */
+#include <stdlib.h>
+
+#include "common/health/report.h"
+#include "common/netlink/format.h"
+#include "common/proto/json-parse.h"
+#include "common/proto/ringd-client.h"
+#include "forward/call.h"
+#include "options/options.h"
+#include "protocol/service-name.h"
+#include "status/status.h"
+#include "survey.h"
+#include "verdict.h"
+
+#define BUSY_PERIOD_S	0.5
+#define IDLE_PERIOD_S	5
+#define CALL_TIMEOUT_S	5
+#define OUTDATED_S	20	/* a manager's own gateway has no timer */
+
+static struct facts facts;
+static double started;
+static struct ev_timer idle;
+
+/* The thread owns @err, @response and @why until it is joined. */
+static struct {
+	GThread *thread;
+	struct ev_async done;
+	int err;
+	struct json_object *response;
+	char *why;
+} ringd;
+
+static struct call functions_call, name_call;
+static bool functions_busy;
+static __u32 name_busy;		/* the host that is being asked, or 0 */
+static GHashTable *answered;	/* the hosts that need not be asked */
+
+/*
+ * ringd
+ */
+
+static void *query_ringd(void *unused)
+{
+	ringd.err = ringd_request("show", ringapp_opts.ring, 0, &ringd.response, &ringd.why);
+	ev_async_send(EV_DEFAULT, &ringd.done);
+	return NULL;
+}
+
+static void forget_ringd(void)
+{
+	g_clear_pointer(&facts.ringd, json_object_put);
+	g_clear_pointer(&facts.ringd_error, free);
+}
+
+static void on_ringd(struct ev_loop *loop, struct ev_async *w, int events)
+{
+	g_thread_join(g_steal_pointer(&ringd.thread));
+	forget_ringd();
+	if (ringd.err)
+		facts.ringd_error = ringd.why;
+	else
+		facts.ringd = ringd.response;
+}
+
+static void ask_ringd(struct json_object *ring)
+{
+	g_autoptr(GError) error = NULL;
+
+	if (ringd.thread || !strcmp(field_text(ring, "state"), "up"))
+		return;
+	ringd.thread = g_thread_try_new("survey", query_ringd, NULL, &error);
+	if (ringd.thread)
+		return;
+	forget_ringd();
+	facts.ringd_error = strdup(error->message);
+}
+
+/*
+ * The agents, and the ringapps of the other hosts
+ */
+
+static struct json_object *parse_reply(const struct dmring_msg *msg)
+{
+	if (msg->error || msg->flags & DMRING_REPLY_MORE)
+		return NULL;
+	return json_parse(msg->data, msg->len, JSON_ALLOW_BYTES, NULL);
+}
+
+static void send_call(struct call *c, const char *service)
+{
+	g_strlcpy(c->service, service, sizeof(c->service));
+	c->deadline = now() + CALL_TIMEOUT_S;
+	call_start(c);
+}
+
+static void on_functions(struct call *c, const struct dmring_msg *msg)
+{
+	call_stop(c);
+	functions_busy = false;
+	json_object_put(facts.functions);
+	facts.functions = parse_reply(msg);
+}
+
+static void ask_functions(struct json_object *all)
+{
+	if (!*field_text(all, "functions"))
+		g_clear_pointer(&facts.functions, json_object_put);
+	if (functions_busy || !*field_text(all, "functions"))
+		return;
+	functions_busy = true;
+	send_call(&functions_call, SERVICE_OF_FUNCTIONS);
+}
+
+static void set_name(__u32 node, const char *name)
+{
+	g_autofree char *key = g_strdup_printf("%u", node);
+
+	json_object_object_add(facts.names, key, out_string(name, strnlen(name, HOST_NAME_MAX)));
+}
+
+/* An older ringapp reports no name. */
+static void on_name(struct call *c, const struct dmring_msg *msg)
+{
+	struct json_object *host = parse_reply(msg);
+
+	call_stop(c);
+	if (host)
+		g_hash_table_add(answered, GUINT_TO_POINTER(name_busy));
+	if (*field_text(host, "name"))
+		set_name(name_busy, field_text(host, "name"));
+	name_busy = 0;
+	json_object_put(host);
+}
+
+/* A host that returns may be another machine, so it is asked again. */
+static gboolean has_left(void *node, void *unused, void *all)
+{
+	struct json_object *host;
+
+	report_for_each(host, all, "hosts")
+		if (field_number(host, "node") == GPOINTER_TO_UINT(node))
+			break;
+	return !*field_text(host, "service");
+}
+
+/* Hosts take turns, so that one that never answers does not hide the names of the others. */
+static void ask_name(struct json_object *all)
+{
+	struct json_object *hosts = field(all, "hosts", json_type_array), *host;
+	size_t i, count = json_object_array_length(hosts);
+	static size_t turn;
+
+	g_hash_table_foreach_remove(answered, has_left, all);
+	for (i = 0; i < count && !name_busy; i++) {
+		host = json_object_array_get_idx(hosts, turn++ % count);
+		if (field_flag(host, "self") || !*field_text(host, "service") ||
+		    g_hash_table_contains(answered, GUINT_TO_POINTER(field_number(host, "node"))))
+			continue;
+		name_busy = field_number(host, "node");
+		send_call(&name_call, field_text(host, "service"));
+	}
+}
+
+/*
+ * Snapshots
+ */
+
+static void review(struct json_object *all)
+{
+	struct json_object *ring = field_item(all, "rings", 0);
+
+	if (now() > started + OUTDATED_S) {
+		forget_ringd();
+		g_clear_pointer(&facts.functions, json_object_put);
+	}
+	set_name(field_number(ring, "node"), g_get_host_name());
+	json_object_object_add(all, "health", verdict_of(all, &facts));
+	if (now() < started + BUSY_PERIOD_S)
+		return;
+	started = now();
+	ask_ringd(ring);
+	ask_functions(all);
+	ask_name(all);
+}
+
+static void on_idle(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	const struct member *witness = w->data;
+
+	if (witness->r)
+		json_object_put(status_snapshot(0));
+}
+
+void survey_start(struct member *witness)
+{
+	answered = g_hash_table_new(NULL, NULL);
+	facts.names = json_object_new_object();
+	call_init(&functions_call, on_functions);
+	call_init(&name_call, on_name);
+	ev_async_init(&ringd.done, on_ringd);
+	ev_async_start(EV_DEFAULT, &ringd.done);
+	status_set_review(review);
+	/* a host may run hundreds of managers */
+	if (ringapp_opts.private_gateway)
+		return;
+	ev_timer_init(&idle, on_idle, 0, IDLE_PERIOD_S);
+	idle.data = witness;
+	ev_timer_start(EV_DEFAULT, &idle);
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The verdict on the ring, its hosts and its services
+ *
+ * The rules are those of "ringctl health". The facts are those that ringd tells every local user,
+ * and that the agents tell every member. So the verdict needs no privileges and reveals none.
+ */
+#include "common/health/names.h"
+#include "common/health/rules.h"
+#include "common/text/table-status.h"
+#include "protocol/service-name.h"
+#include "inventory.h"
+#include "verdict.h"
+
+#define AGENTS_EXPECTED_S	600
+
+static const struct facts *facts;	/* during verdict_of() */
+
+static struct json_object *add_list(struct json_object *o, const char *name)
+{
+	struct json_object *list = json_object_new_array();
+
+	json_object_object_add(o, name, list);
+	return list;
+}
+
+static struct json_object *append(struct json_object *list)
+{
+	struct json_object *item = json_object_new_object();
+
+	json_object_array_add(list, item);
+	return item;
+}
+
+static struct json_object *find_node(struct json_object *o, const char *list, __u64 node)
+{
+	struct json_object *item;
+
+	report_for_each(item, o, list)
+		if (field_number(item, "node") == node)
+			break;
+	return item;
+}
+
+/*
+ * Hosts
+ */
+
+/* The name in dmring.conf has precedence, because "ringctl health" shows that one. */
+static void add_names(struct json_object *o)
+{
+	char node[sizeof("18446744073709551615")];
+	struct json_object *host;
+
+	report_for_each(host, o, "hosts") {
+		g_snprintf(node, sizeof(node), "%llu", field_number(host, "node"));
+		if (json_object_is_type(host, json_type_object) && !*field_text(host, "name"))
+			field_set_text(host, "name", field_text(facts->names, node));
+	}
+}
+
+static int recall_ringd(const char *ring, struct json_object **response, char **why)
+{
+	if (!facts->ringd) {
+		*why = facts->ringd_error ? strdup(facts->ringd_error) : NULL;
+		return *why ? -EIO : -EINPROGRESS;
+	}
+	*response = json_copy(facts->ringd);
+	add_names(*response);
+	return 0;
+}
+
+/* Without ringd, the kernel's peers are the hosts. */
+static void add_kernel_hosts(struct json_object *ring, struct json_object *all)
+{
+	struct json_object *list = add_list(ring, "hosts"), *peer, *host;
+
+	report_for_each(peer, all, "hosts") {
+		host = append(list);
+		field_set_number(host, "node", field_number(peer, "node"));
+		field_set_text(host, "state", "in");
+	}
+	add_names(ring);
+}
+
+static bool is_link_down(struct json_object *peer, const char *direction)
+{
+	const char *state = field_text(peer, direction);
+
+	return *state && strcmp(state, "none") && strcmp(state, "up");
+}
+
+static bool is_reachable(struct json_object *peer)
+{
+	return !peer || field_flag(peer, "self") ||
+	       (field_flag(peer, "in_view") && !is_link_down(peer, "in") &&
+		!is_link_down(peer, "out"));
+}
+
+/* ringd reports no problem for a host that is away, but is not expected back. */
+static const char *state_of_host(struct json_object *host, struct json_object *all)
+{
+	static const char *const words[][2] = {
+		{ "joins", "joining" }, { "held", "held back" }, { "leaves", "leaving" },
+		{ "out", "drained" },
+	};
+	const char *state = field_text(host, "state");
+	__u64 node = field_number(host, "node");
+	size_t i;
+
+	if (!strcmp(state, "away"))
+		return find_node(facts->ringd, "problems", node) ? HOST_DEAD : "absent";
+	for (i = 0; i < G_N_ELEMENTS(words); i++)
+		if (!strcmp(state, words[i][0]))
+			return words[i][1];
+	return is_reachable(find_node(all, "hosts", node)) ? HOST_UP : HOST_UNREACHABLE;
+}
+
+static void list_hosts(struct json_object *report, struct json_object *ring,
+		       struct json_object *all)
+{
+	struct json_object *list = add_list(report, "hosts"), *host, *row;
+	char name[NAME_OF_HOST_SIZE];
+
+	report_for_each(host, ring, "hosts") {
+		row = append(list);
+		field_set_number(row, "node", field_number(host, "node"));
+		report_set_text(row, "name", name_of_host(ring, field_number(host, "node"), name));
+		field_set_text(row, "state", state_of_host(host, all));
+	}
+}
+
+/*
+ * Functions. The agents' public reply lists instances, and the rules need their counts.
+ */
+
+static struct json_object *count_instances(struct json_object *reply)
+{
+	g_autoptr(GTree) by_name = string_tree_new(NULL);
+	struct json_object *list = json_object_new_array(), *in, *f;
+	const char *name, *state;
+
+	report_for_each(in, reply, "instances") {
+		name = field_text(in, "function");
+		state = field_text(in, "state");
+		f = g_tree_lookup(by_name, name);
+		if (!f) {
+			f = append(list);
+			report_set_text(f, "function", name);
+			g_tree_insert(by_name, (char *)name, f);
+		}
+		/* an instance that stops has been moved or removed, or is being replaced */
+		if (!field_number(in, "instance") || !strcmp(state, "stopping"))
+			continue;
+		field_set_number(f, "count", field_number(f, "count") + 1);
+		field_set_number(f, "running",
+				 field_number(f, "running") + !strcmp(state, "running"));
+	}
+	return list;
+}
+
+/* If all agents end, the ring looks like one without functions. */
+static bool expects_agents(struct json_object *all)
+{
+	static double until;
+
+	if (*field_text(all, "functions"))
+		until = now() + AGENTS_EXPECTED_S;
+	return now() < until;
+}
+
+static void check_functions(struct json_object *report, struct json_object *ring,
+			    struct json_object *all)
+{
+	struct json_object *status = json_object_new_object(), *service;
+	struct json_object *agents = add_list(status, "agents");
+
+	report_for_each(service, all, "services")
+		if (!strcmp(field_text(service, "service"), SERVICE_OF_FUNCTIONS))
+			field_set_number(append(agents), "host", field_number(service, "node"));
+	if (report_health(ring) != UNAVAILABLE)
+		health_check_agents(report, ring, ring, status);
+	if (!facts->functions || field_number(facts->functions, "omitted")) {
+		report_unchecked(report, "functions");
+	} else {
+		json_object_object_add(status, "functions", count_instances(facts->functions));
+		json_object_object_add(status, "alerts",
+				       json_object_get(field(facts->functions, "alerts",
+							     json_type_array)));
+		health_check_functions(report, ring, status);
+	}
+	json_object_put(status);
+}
+
+/* Only a process that opens a table can tell whether writes succeed. */
+static void note_tables(struct json_object *report, struct json_object *all)
+{
+	struct json_object *status;
+
+	report_for_each(status, all, "status")
+		if (g_str_has_prefix(field_text(status, "text"), DMT_STATUS_SESSION) ||
+		    !strcmp(field_text(status, "text"), DMT_STATUS_FAILED))
+			report_unchecked(report, "tables");
+}
+
+struct json_object *verdict_of(struct json_object *all, const struct facts *known)
+{
+	struct json_object *report = report_new(), *ring;
+
+	facts = known;
+	ring = health_check_ring(report, field_item(all, "rings", 0), recall_ringd);
+	if (!field(ring, "hosts", json_type_array))
+		add_kernel_hosts(ring, all);
+	list_hosts(report, ring, all);
+	if (expects_agents(all))
+		check_functions(report, ring, all);
+	note_tables(report, all);
+	inventory_check(report, ring, all);
+	json_object_object_del(report, "rings");
+	return report;
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The calls of a forwarded request, and their failures. See forward-state.h. */
+#include "httpd/access.h"
+#include "options/options.h"
+#include "protocol/service-name.h"
+#include "status/counters.h"
+#include "status/history.h"
+#include "status/status.h"
+#include "status/traffic.h"
+#include "util/random.h"
+#include "cancel.h"
+#include "forward-state.h"
+
+#define RUNS_MAX	4	/* a request that crashes servers must not crash them all */
+
+static void write_part(struct forward *f, struct part p)
+{
+	const struct request *req = f->req;
+
+	if (!req->response) {
+		p.data = req->body->str;
+		p.len = MIN(req->body->len, req->capacity - PART_HEADER - p.head_len);
+		p.flags |= p.len < req->body->len || !req->complete ? PART_MORE : 0;
+	}
+	f->in_flight = p.len;
+	part_write(f->call.data, &p);
+}
+
+static void prepare_plain(struct forward *f)
+{
+	f->stage = STAGE_PLAIN;
+	g_strlcpy(f->call.service, f->req->service, sizeof(f->call.service));
+	g_string_truncate(f->call.data, 0);
+	g_string_append_len(f->call.data, f->req->body->str, f->req->body->len);
+}
+
+static void prepare_probe(struct forward *f)
+{
+	f->stage = STAGE_PROBE;
+	f->probed = now();
+	service_of_page(f->call.service, f->req->service);
+	g_string_truncate(f->call.data, 0);
+}
+
+static void prepare_first(struct forward *f)
+{
+	if (!service_may_speak_http(f->req->service)) {
+		prepare_plain(f);
+		return;
+	}
+	f->stage = STAGE_FIRST;
+	f->peer.exchange = random_id();
+	if (f->instance)
+		service_of_instance(f->call.service, f->req->service, f->instance);
+	else
+		service_of_http(f->call.service, f->req->service);
+	write_part(f, (struct part){
+		.flags = f->upgrades ? PART_RELAY : 0, .exchange = f->peer.exchange,
+		.head = f->head->str, .head_len = f->head->len,
+	});
+}
+
+void forward_call_first(struct forward *f)
+{
+	f->started = now();
+	f->call.deadline = f->started + ringapp_opts.app_timeout;
+	prepare_first(f);
+	if (f->stage == STAGE_FIRST || access_check_link(f->req))
+		call_start(&f->call);
+}
+
+void forward_call_next(struct forward *f)
+{
+	/* the gateway has rejected the rest of the upload, which must not look complete */
+	if (f->req->response && f->head) {
+		forward_stop(f);
+		return;
+	}
+	f->awaits_body = false;
+	ev_timer_stop(EV_DEFAULT, &f->slow);
+	write_part(f, f->peer);
+	f->call.deadline = now() + ringapp_opts.app_timeout;
+	call_start(&f->call);
+}
+
+/* If the cancellation is lost, the server times out a little later. */
+void forward_stop(struct forward *f)
+{
+	if (f->stage == STAGE_FIRST && f->call.cookie)
+		cancel_everywhere(f->req->service, f->peer.exchange);
+	call_stop(&f->call);
+	relay_close(&f->relay);
+	ev_timer_stop(EV_DEFAULT, &f->slow);
+	if (f->stage == STAGE_NEXT) {
+		f->peer.flags = PART_CANCEL;
+		part_write(f->call.data, &f->peer);
+		call_notify(&f->call);
+	}
+	f->stage = STAGE_DONE;
+}
+
+/* Requests to ringapp's internal services, from pages and dashboards, are not counted. */
+void forward_count(const struct forward *f, unsigned int status)
+{
+	double seconds = now() - f->started;
+
+	if (service_is_plain(f->req->service))
+		counters_add_wait(seconds);
+	traffic_record(f->req->service, status, seconds);
+}
+
+/*
+ * Failures
+ */
+
+void forward_fail(struct forward *f, enum outcome how, const char *reason)
+{
+	g_autofree char *text = NULL;
+
+	forward_stop(f);
+	if (!f->req->response) {
+		outcome_respond(f->req, f->req->service, how, reason);
+		forward_count(f, f->req->status);
+		return;
+	}
+	text = g_strdup_printf("service \"%s\": response truncated: %s", f->req->service, reason);
+	request_log_failure(f->req, text);
+	counters_all.broken++;
+	f->broken = true;
+	request_wake(f->req);
+}
+
+static bool may_wait(struct forward *f)
+{
+	if (!f->wait_until)
+		f->wait_until = MIN(now() + ringapp_opts.wait, (now() + f->call.deadline) / 2);
+	return now() < f->wait_until && history_expects_server(f->req->service);
+}
+
+static bool may_repeat(struct forward *f, const char *reason)
+{
+	if (!head_is_read_only(f->req->method) && !request_header(f->req, "Idempotency-Key"))
+		return false;
+	g_free(f->died);
+	f->died = g_strdup(reason);
+	f->wait_until = 0;
+	if (++f->deaths == RUNS_MAX)
+		return false;
+	counters_all.retries++;
+	return true;
+}
+
+/* No HTTP server exists and the body exceeds one request: rejects it if a plain server exists. */
+static bool is_too_large(struct forward *f)
+{
+	g_auto(GStrv) names = status_service_names();
+
+	if (!g_strv_contains((const char *const *)names, f->req->service))
+		return false;
+	request_reject(f->req, HTTP_CONTENT_TOO_LARGE,
+		       "service \"%s\" is not an HTTP application and accepts at most %zu bytes",
+		       f->req->service, f->req->capacity);
+	return true;
+}
+
+static void give_up(struct forward *f, enum outcome how, const char *reason)
+{
+	if (f->died && (how == OUTCOME_ABSENT || how == OUTCOME_UNSENT))
+		forward_fail(f, OUTCOME_DIED, f->died);
+	else
+		forward_fail(f, how, reason);
+}
+
+/* A site, or a page of another origin, must not reach what does not expect the web. */
+static bool may_fall_back(const struct forward *f)
+{
+	return !f->req->on_site && !f->req->app_policy && !f->upgrades;
+}
+
+/* The new server replaces the cookie. */
+static void leave_instance(struct forward *f)
+{
+	g_clear_pointer(&f->instance, g_free);
+	prepare_first(f);
+	call_start(&f->call);
+}
+
+/* Everything sent so far is still buffered, so the request can be retried on another server. */
+static void first_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
+{
+	enum outcome how = outcome_of(msg, f->stage == STAGE_FIRST);
+	bool nobody = how == OUTCOME_ABSENT && msg->error == -ESRCH;
+
+	if (nobody && f->stage == STAGE_FIRST && f->req->complete && may_fall_back(f)) {
+		if (f->has_target || history_is_application(f->req->service))
+			prepare_probe(f);
+		else
+			prepare_plain(f);
+		if (access_check_link(f->req))
+			call_start(&f->call);
+		return;
+	}
+	if (!nobody)
+		history_note_server(f->req->service,
+				    f->stage == STAGE_FIRST && !(msg->flags & DMRING_REPLY_RING));
+	if (how == OUTCOME_ABSENT ? may_wait(f) : how == OUTCOME_DIED && may_repeat(f, reason)) {
+		prepare_first(f);
+		call_retry(&f->call);
+	} else if (!nobody || f->req->complete || !may_fall_back(f) || !is_too_large(f)) {
+		give_up(f, how, reason);
+	}
+}
+
+/* A recent probe without a server shows that no page can offer the service yet. */
+static void probe_ended(struct forward *f, const struct dmring_msg *msg)
+{
+	bool nobody = msg->error == -ESRCH && msg->flags & DMRING_REPLY_RING;
+
+	if (nobody && now() < f->probed + PAGE_NOTICE_S / 2) {
+		prepare_plain(f);
+		call_start(&f->call);
+		dmring_submit(call_member.r);
+	} else if (nobody ? now() < f->call.deadline : may_wait(f)) {
+		prepare_first(f);
+		call_retry(&f->call);
+	} else {
+		give_up(f, OUTCOME_ABSENT,
+			"no HTTP application offers it, and a page may not receive this request");
+	}
+}
+
+static void later_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
+{
+	bool nobody = msg->error == -ESRCH && msg->flags & DMRING_REPLY_RING;
+
+	if (nobody && f->stage == STAGE_NEXT && now() < f->wait_until)
+		call_retry(&f->call);
+	else
+		forward_fail(f, msg->error == -ETIMEDOUT ? OUTCOME_TIMEOUT : OUTCOME_DIED,
+			     nobody ? dmring_end_str(EOWNERDEAD) : reason);
+}
+
+void forward_call_failed(struct forward *f, const struct dmring_msg *msg)
+{
+	g_autofree char *reason = outcome_message(msg);
+
+	if (f->stage == STAGE_PROBE)
+		probe_ended(f, msg);
+	else if (f->stage == STAGE_NEXT || f->req->response)
+		later_failed(f, msg, reason);
+	else if (f->instance && outcome_of(msg, true) == OUTCOME_ABSENT)
+		leave_instance(f);
+	else
+		first_failed(f, msg, reason);
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Classification of failed calls */
+#include "protocol/part.h"
+#include "status/status.h"
+#include "outcome.h"
+
+static enum outcome of_ring(const struct dmring_msg *msg)
+{
+	if (msg->error == -ETIMEDOUT)
+		return OUTCOME_TIMEOUT;
+	if (msg->flags & DMRING_REPLY_UNKNOWN)
+		return OUTCOME_DIED;
+	return msg->error == -ESRCH ? OUTCOME_ABSENT : OUTCOME_UNSENT;
+}
+
+/* An HTTP server appeared between the call to "SERVICE/" and the fallback to the bare name. */
+static bool speaks_http(const struct dmring_msg *msg)
+{
+	return msg->error == -EPROTOTYPE && msg->len == strlen(SPEAKS_HTTP) &&
+	       !memcmp(msg->data, SPEAKS_HTTP, msg->len);
+}
+
+enum outcome outcome_of(const struct dmring_msg *msg, bool http)
+{
+	if (msg->flags & DMRING_REPLY_RING)
+		return of_ring(msg);
+	if (http ? msg->error == -ECONNREFUSED : speaks_http(msg))
+		return OUTCOME_ABSENT;
+	if (http && msg->error == -ECONNRESET)
+		return OUTCOME_DIED;
+	return msg->error == -ETIMEDOUT ? OUTCOME_TIMEOUT : OUTCOME_REJECTED;
+}
+
+char *outcome_message(const struct dmring_msg *msg)
+{
+	if (msg->len)
+		return make_printable(g_utf8_make_valid(msg->data, MIN(msg->len, DMRING_WHY_SIZE)));
+	return g_strdup(msg->flags & DMRING_REPLY_RING ? dmring_end_str(msg->error) :
+							 dmring_strerror(msg->error));
+}
+
+void outcome_respond(struct request *req, const char *service, enum outcome how, const char *reason)
+{
+	static const unsigned int status[] = {
+		[OUTCOME_ABSENT] = HTTP_SERVICE_UNAVAILABLE,
+		[OUTCOME_UNSENT] = HTTP_SERVICE_UNAVAILABLE,
+		[OUTCOME_DIED] = HTTP_BAD_GATEWAY,
+		[OUTCOME_TIMEOUT] = HTTP_GATEWAY_TIMEOUT,
+		[OUTCOME_REJECTED] = HTTP_BAD_GATEWAY,
+	};
+	static const char *const summary[] = {
+		[OUTCOME_ABSENT] = "the application is not available",
+		[OUTCOME_UNSENT] = "the application is not available",
+		[OUTCOME_DIED] = "the application failed during the request",
+		[OUTCOME_TIMEOUT] = "the application did not respond in time",
+		[OUTCOME_REJECTED] = "the application's response was not valid",
+	};
+	g_autofree char *list = NULL;
+	char **names;
+
+	if (req->on_site) {
+		list = g_strdup_printf("service \"%s\": %s", service, reason);
+		request_reject_vaguely(req, status[how], summary[how], list);
+		return;
+	}
+	if (how != OUTCOME_ABSENT || req->ticket) {
+		request_reject(req, status[how], "service \"%s\": %s", service, reason);
+		return;
+	}
+	names = status_service_names();
+	list = g_strjoinv(", ", names);
+	request_reject(req, status[how], "service \"%s\": %s; services on the ring: %s", service,
+		       reason, list[0] ? list : "none");
+	g_strfreev(names);
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The gateway's end of WebSockets and forwarded TCP connections */
+#include "auth/rights.h"
+#include "relay/pipe.h"
+#include "status/status.h"
+#include "call.h"
+#include "tunnel.h"
+
+struct tunnel {
+	GList link;
+	struct pipe pipe;
+	char service[DMRING_NAME_SIZE];
+	struct load_share share;
+	struct peer_user user;
+	struct ticket *ticket;	/* or NULL */
+};
+
+static GQueue all;
+static struct ev_timer recheck;
+
+static void on_closed(struct pipe *p, const char *reason)
+{
+	struct tunnel *t = container_of(p, struct tunnel, pipe);
+
+	if (reason)
+		log_err("service \"%s\": reset a connection: %s", t->service, reason);
+	g_queue_unlink(&all, &t->link);
+	if (!all.length)
+		ev_timer_stop(EV_DEFAULT, &recheck);
+	load_leave(&t->share);
+	peer_forget(&t->user);
+	ticket_free(t->ticket);
+	g_free(t);
+}
+
+static void on_recheck(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	GList *link, *next;
+	struct tunnel *t;
+
+	status_refresh();
+	for (link = all.head; link; link = next) {
+		next = link->next;
+		t = link->data;
+		if (rights_are_revoked(&t->user, ringapp_opts.ring, MAY_SEND))
+			pipe_reset(&t->pipe, "its user has lost the permission on the ring");
+	}
+}
+
+static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)
+{
+	pipe_reset(&((struct tunnel *)w->data)->pipe, TICKET_EXPIRED);
+}
+
+void tunnel_open(struct wire *w, const char *service, const struct part *reply,
+		 struct load_share *share, struct peer_user *user, struct ticket *ticket)
+{
+	struct tunnel *t = g_new0(struct tunnel, 1);
+
+	g_strlcpy(t->service, service, sizeof(t->service));
+	t->share = *share;
+	share->load = NULL;
+	if (user) {
+		t->user = *user;
+		user->groups = NULL;
+	}
+	t->ticket = ticket;
+	if (ticket)
+		ticket_watch(ticket, on_ticket_expired, t);
+	t->link.data = t;
+	g_queue_push_tail_link(&all, &t->link);
+	if (all.length == 1 && rights_are_checked()) {
+		ev_timer_init(&recheck, on_recheck, RIGHTS_RECHECK_S, RIGHTS_RECHECK_S);
+		ev_timer_start(EV_DEFAULT, &recheck);
+	}
+	pipe_start(&t->pipe, w, trunk_get(&call_hub, reply->server), reply->exchange, on_closed);
+}
+
+unsigned int tunnel_drain(void)
+{
+	static double began;
+
+	began = began ?: now();
+	while (all.length && now() > began + PIPE_DRAIN_S)
+		pipe_reset(&((struct tunnel *)all.head->data)->pipe, NULL);
+	return all.length;
+}

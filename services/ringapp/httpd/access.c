@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Access control: tokens and cross-origin checks
+ *
+ * Any site can make a browser send requests to a loopback address, so listening on loopback is not
+ * sufficient protection.
+ */
+#include "options/options.h"
+#include "access.h"
+#include "token-cookie.h"
+
+#define BEARER		"Bearer "
+#define LOCAL_ORIGIN	"^https?://(([^/:]+\\.)?localhost|127(\\.\\d+){3}|\\[::1\\])(:\\d+)?$"
+#define ALLOW_ORIGIN	"Access-Control-Allow-Origin"
+
+static bool same(const char *a, const char *b)
+{
+	return a && b && !g_ascii_strcasecmp(a, b);
+}
+
+static const char *authority_of(const char *origin)
+{
+	const char *mark = strstr(origin, "://");
+
+	return mark ? mark + strlen("://") : NULL;
+}
+
+/* @site is an origin or the value of the Host header. */
+static bool is_listed(const char *site)
+{
+	char **origin;
+
+	for (origin = ringapp_opts.origins; origin && *origin; origin++)
+		if (same(*origin, "*") || same(*origin, site) || same(authority_of(*origin), site))
+			return true;
+	return false;
+}
+
+/*
+ * A reverse proxy may hide the host name that the page used. A page of another site cannot set any
+ * of these headers without a preflight, and that preflight is rejected.
+ */
+static bool is_own_page(const struct request *req, const char *origin)
+{
+	return same(authority_of(origin), req->host) ||
+	       same(authority_of(origin), request_header(req, "X-Forwarded-Host")) ||
+	       same(request_header(req, "Sec-Fetch-Site"), "same-origin") ||
+	       same(request_header(req, "X-Requested-With"), "dmring");
+}
+
+bool access_is_foreign(const struct request *req)
+{
+	const char *origin = request_header(req, "Origin");
+
+	return origin && !is_own_page(req, origin);
+}
+
+/* Links and images send no Origin header. */
+static bool is_foreign_link(const struct request *req)
+{
+	const char *site = request_header(req, "Sec-Fetch-Site");
+
+	return same(site, "cross-site") || same(site, "same-site");
+}
+
+/* A private gateway also admits its own user without the token, and so that user's browser. */
+static bool is_token_protected(const struct request *req)
+{
+	return ringapp_opts_is_locked() || req->has_token;
+}
+
+/*
+ * DNS rebinding: a site resolves its own name to this host. The attack needs a public DNS name and
+ * a browser. Browsers are recognised by Accept-Language, which a page cannot remove.
+ */
+static bool may_be_rebound(const struct request *req, const char *host)
+{
+	g_autofree char *name = NULL;
+
+	if (is_token_protected(req) || ringapp_opts.open || !ringapp_opts.http.addr.len ||
+	    !request_header(req, "Accept-Language"))
+		return false;
+	name = g_ascii_strdown(host, strcspn(host, ":"));
+	return strchr(name, '.') && !g_hostname_is_ip_address(name) &&
+	       !g_str_has_suffix(name, ".localhost") && !is_listed(host);
+}
+
+bool access_is_preflight(const struct request *req)
+{
+	return request_is(req, "OPTIONS") && request_header(req, "Access-Control-Request-Method");
+}
+
+static bool respond_preflight(struct request *req)
+{
+	const char *method = request_header(req, "Access-Control-Request-Method");
+	const char *headers = request_header(req, "Access-Control-Request-Headers");
+
+	if (!access_is_preflight(req))
+		return false;
+	request_respond(req, HTTP_NO_CONTENT, NULL, "", 0);
+	request_add_header(req, "Access-Control-Allow-Methods", method);
+	if (headers)
+		request_add_header(req, "Access-Control-Allow-Headers", headers);
+	request_add_header(req, "Access-Control-Max-Age", "600");
+	return true;
+}
+
+static bool is_token(const char *text)
+{
+	return text && rights_is_token(text, strlen(text));
+}
+
+static bool is_token_param(const char *param, const char *end)
+{
+	g_autofree char *value = NULL;
+
+	if (g_str_has_prefix(param, "token="))
+		value = g_uri_unescape_segment(param + strlen("token="), end, NULL);
+	return is_token(value);
+}
+
+/* An EventSource cannot set headers. The token is removed so that applications never log it. */
+static bool take_from_query(struct request *req)
+{
+	char *at, *end;
+
+	for (at = req->query; at && *at; at = end + !!*end) {
+		end = strchrnul(at, '&');
+		if (!is_token_param(at, end))
+			continue;
+		if (*end)
+			memmove(at, end + 1, strlen(end));
+		else if (at == req->query)
+			req->query = NULL;
+		else
+			at[-1] = '\0';
+		return true;
+	}
+	return false;
+}
+
+static bool has_foreign_referer(const struct request *req)
+{
+	const char *referer = request_header(req, "Referer") ?: "", *host = authority_of(referer);
+	g_autofree char *origin = host ? g_strndup(referer, strchrnul(host, '/') - referer) : NULL;
+
+	return origin && !is_own_page(req, origin);
+}
+
+/*
+ * A page on another port or a sibling host also makes the browser send the cookie. Over plain HTTP,
+ * its images send no Sec-Fetch-Site, and it can suppress the Referer.
+ */
+static bool take_cookie(struct request *req)
+{
+	if (access_is_foreign(req) || is_foreign_link(req) || has_foreign_referer(req) ||
+	    !pass_is_sent(req))
+		return false;
+	req->may_be_link = !request_header(req, "Origin") && !request_header(req, "Referer") &&
+			   !request_header(req, "Sec-Fetch-Site") &&
+			   !request_header(req, "X-Requested-With");
+	return true;
+}
+
+static bool take_token(struct request *req)
+{
+	const char *auth = request_header(req, "Authorization");
+
+	req->bearer = auth && !g_ascii_strncasecmp(auth, BEARER, strlen(BEARER)) &&
+		      is_token(auth + strlen(BEARER));
+	req->sets_cookie = take_from_query(req);
+	if (req->sets_cookie || req->bearer || is_token(request_header(req, TOKEN_HEADER)))
+		return true;
+	return take_cookie(req);
+}
+
+void access_begin(struct request *req)
+{
+	const char *origin = request_header(req, "Origin");
+
+	if (origin && is_listed(origin))
+		req->origin = origin;
+	req->has_token = ringapp_opts.token && take_token(req);
+}
+
+static bool reject_site(struct request *req, const char *site, const char *hint)
+{
+	request_reject(req, HTTP_FORBIDDEN,
+		       "pages of %s may not use this gateway: list the site in \"origin\"%s",
+		       site, hint);
+	return false;
+}
+
+bool access_check_site(struct request *req)
+{
+	if (req->origin && !req->app_policy)
+		return !respond_preflight(req);
+	if (!req->app_policy && access_is_foreign(req))
+		return reject_site(req, request_header(req, "Origin"),
+				   ", or make the reverse proxy send X-Forwarded-Host");
+	if (req->host && may_be_rebound(req, req->host))
+		return reject_site(req, req->host, "");
+	return true;
+}
+
+bool access_is_from_the_web(const struct request *req)
+{
+	return !is_token_protected(req) && !ringapp_opts.open && !req->origin &&
+	       request_header(req, "Accept-Language") && access_is_foreign(req) &&
+	       !g_regex_match_simple(LOCAL_ORIGIN, request_header(req, "Origin"), 0, 0);
+}
+
+bool access_check_link(struct request *req)
+{
+	if (!req->may_be_link && (is_token_protected(req) || req->origin || !is_foreign_link(req)))
+		return true;
+	request_reject(req, HTTP_FORBIDDEN,
+		       "links from other sites may only lead to HTTP applications");
+	return false;
+}
+
+void access_add_headers(struct request *req)
+{
+	if (req->sets_cookie)
+		pass_add_to_response(req);
+	if (req->app_policy)
+		return;
+	if (ringapp_opts.origins)
+		request_add_header(req, "Vary", "Origin");
+	if (!req->origin || request_has_response_header(req, ALLOW_ORIGIN))
+		return;
+	request_add_header(req, ALLOW_ORIGIN, req->origin);
+	request_add_header(req, "Access-Control-Expose-Headers", "*");
+}
+
+bool access_is_authorized(struct request *req)
+{
+	return req->has_token || rights_need_no_token(req->user, request_fd(req));
+}

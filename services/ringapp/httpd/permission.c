@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The permissions of an HTTP client on a ring */
+#include "common/netlink/format.h"
+#include "status/status.h"
+#include "permission.h"
+
+bool permission_check(struct request *req, const char *ring, enum permission need)
+{
+	g_autofree char *reason = NULL;
+	int err = rights_check(req->user, request_fd(req), ring, need, &reason);
+
+	req->ring = ring;
+	req->need = need;
+	if (err)
+		request_fail(req, err, reason);
+	return !err;
+}
+
+bool permission_is_revoked(const struct request *req)
+{
+	return req->ring && rights_are_revoked(req->user, req->ring, req->need);
+}
+
+unsigned int permission_hidden_fields(struct request *req)
+{
+	const struct ring_access *ring;
+
+	if (ringapp_opts.token)
+		return 0;
+	peer_identify(req->user, request_fd(req), rights_are_checked());
+	if (req->user->kind != PEER_LOCAL)
+		return OUT_OWNER | OUT_ADMIN;
+	if (!req->user->uid)
+		return 0;
+	status_refresh();
+	ring = status_access(ringapp_opts.ring);
+	return ring && ring->owner == req->user->uid ? OUT_ADMIN : OUT_OWNER | OUT_ADMIN;
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Batched sending of a page's messages, with deduplication of retries
+ *
+ * Both the browser and dmring.js retry a POST when a connection breaks. So each sender numbers its
+ * messages, and the gateway remembers the next number that it expects.
+ */
+#include <stdio.h>
+
+#include "status/counters.h"
+#include "page-send.h"
+
+#define REMEMBER_S	300	/* much longer than dmring.js retries */
+#define SENDERS_MAX	100000
+#define NAME_MAX_LEN	64
+
+struct sender {
+	char name[NAME_MAX_LEN + 1];
+	__u64 next;		/* number of the first message not yet accepted */
+	struct ev_timer forget;
+};
+
+static GTree *senders;
+
+static void on_forget(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	g_tree_remove(senders, container_of(w, struct sender, forget)->name);
+}
+
+/* Returns NULL if there are too many senders. */
+static struct sender *sender_of(const char *name)
+{
+	struct sender *s;
+
+	if (!senders)
+		senders = string_tree_new(g_free);
+	s = g_tree_lookup(senders, name);
+	if (!s && g_tree_nnodes(senders) < SENDERS_MAX) {
+		s = g_new0(struct sender, 1);
+		g_strlcpy(s->name, name, sizeof(s->name));
+		ev_init(&s->forget, on_forget);
+		g_tree_insert(senders, s->name, s);
+	}
+	if (s)
+		timer_set(&s->forget, REMEMBER_S);
+	return s;
+}
+
+static int commit(struct dmring *r, const char *data, size_t len)
+{
+	void *buf;
+	int err = dmring_reserve(r, len, &buf);
+
+	if (err)
+		return err;
+	memcpy(buf, data, len);
+	return dmring_commit(r, len);
+}
+
+static int send_new(struct dmring *r, struct sender *s, const struct page_command *c)
+{
+	__u64 first = field_number(c->args, "first");
+	bool publishes = !strcmp(c->op, "publish");
+	const char *data = c->data;
+	size_t i, len, head;
+	int err;
+
+	for (i = 0; i < page_command_count(c); i++, data += len) {
+		len = page_command_message(c, i, &head);
+		if (first + i < s->next)
+			continue;
+		err = publishes ? dmring_publish(r, data, head, data + head, len - head) :
+				  commit(r, data, len);
+		if (err)
+			return err;
+		s->next = first + i + 1;
+		counters_all.posted++;
+	}
+	return 0;
+}
+
+/*
+ * The member that sent the messages also sends the reply, so the reply follows them in the ring's
+ * order. This matters because the page's next messages may go through another host.
+ */
+void batch_send(struct member *m, __u64 cap, const struct page_command *c)
+{
+	const char *name = field_text(c->args, "sender");
+	struct sender *s;
+	char next[24];
+	int err;
+
+	if (!name[0] || strlen(name) > NAME_MAX_LEN || !page_command_is_batch(c)) {
+		member_refuse(m, cap, EINVAL,
+			      "a batch needs a sender, and lengths that match the data");
+		return;
+	}
+	s = sender_of(name);
+	if (!s) {
+		member_refuse(m, cap, EUSERS, "too many pages are sending through this gateway");
+		return;
+	}
+	err = send_new(m->r, s, c);
+	if (err && err != -EAGAIN)
+		member_refuse(m, cap, err, member_strerror(err));
+	else
+		member_reply(m, cap, next, snprintf(next, sizeof(next), "%llu", s->next));
+}

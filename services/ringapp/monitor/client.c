@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Requests to the monitor */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <dmring.h>
+#include <libmnl/libmnl.h>
+
+#include "common/netlink/request.h"
+#include "client.h"
+#include "message.h"
+
+static struct {
+	GMutex lock;		/* one request at a time on @channel */
+	int channel;		/* invariant */
+	bool privileged;	/* invariant */
+	struct ev_io exits;
+	void (*exited)(int status);
+} monitor;
+
+/* Skips the exit handlers, because this may be a table's thread. */
+static _Noreturn void monitor_died(void)
+{
+	_exit(log_err("the monitor process has died; exiting"));
+}
+
+/* Sends @fd along unless it is negative. @result may be NULL if the reply has no descriptor. */
+static int call(struct monitor_msg *msg, int fd, int *result)
+{
+	int unused;
+
+	g_mutex_lock(&monitor.lock);
+	if (!monitor_msg_send(monitor.channel, msg, fd) ||
+	    !monitor_msg_receive(monitor.channel, msg, result ?: &unused))
+		monitor_died();
+	g_mutex_unlock(&monitor.lock);
+	return msg->value;
+}
+
+static int call_for_status(enum monitor_op op, int value)
+{
+	return call(&(struct monitor_msg){ .op = op, .value = value }, -1, NULL);
+}
+
+static int call_for_fd(struct monitor_msg *msg)
+{
+	int fd;
+
+	return call(msg, -1, &fd) ?: fd;
+}
+
+static int attach(int fd, struct dmring_ioc_attach *args)
+{
+	struct monitor_msg msg = { .op = MONITOR_ATTACH, .attach = *args };
+	int err = call(&msg, fd, NULL);
+
+	*args = msg.attach;
+	return err;
+}
+
+static int open_conf(void)
+{
+	return call_for_fd(&(struct monitor_msg){ .op = MONITOR_OPEN_CONF });
+}
+
+static void on_exit_status(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	int status;
+
+	if (read(w->fd, &status, sizeof(status)) != sizeof(status))
+		monitor_died();
+	monitor.exited(status);
+}
+
+void monitor_use(int channel, int exits, bool privileged)
+{
+	static const struct dmring_delegate delegate = { .attach = attach, .open_conf = open_conf };
+
+	monitor.channel = channel;
+	monitor.privileged = privileged;
+	if (privileged)
+		dmring_delegate_set(&delegate);
+	ev_io_init(&monitor.exits, on_exit_status, exits, EV_READ);
+	ev_io_start(EV_DEFAULT, &monitor.exits);
+}
+
+bool monitor_is_privileged(void)
+{
+	return monitor.privileged;
+}
+
+/* Closes @fd. */
+static int read_dump(int fd, nl_fn fn, void *arg)
+{
+	g_autoptr(GError) error = NULL;
+	g_autoptr(GMappedFile) file = g_mapped_file_new_from_fd(fd, false, &error);
+	const struct nlattr *attr;
+	const void *data;
+
+	close(fd);
+	if (!file)
+		return log_err("cannot read the ring's status: %s", error->message);
+	/* an empty file has no mapping */
+	data = g_mapped_file_get_contents(file) ?: "";
+	mnl_attr_for_each_payload(data, g_mapped_file_get_length(file))
+		fn(attr, arg);
+	return STATUS_OK;
+}
+
+int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*restart)(void *arg),
+		 void *arg)
+{
+	struct monitor_msg msg = { .op = MONITOR_DUMP, .value = cmd };
+	char buf[NL_REQUEST_SIZE];
+	int fd;
+
+	if (!monitor.privileged) {
+		request_get(buf, cmd, NLM_F_DUMP, object, ring);
+		return nl_dump((void *)buf, fn, restart, arg);
+	}
+	g_strlcpy(msg.attach.name, ring ?: "", sizeof(msg.attach.name));
+	fd = call_for_fd(&msg);
+	if (fd < 0)
+		return log_err("cannot read the ring's status: %s", g_strerror(-fd));
+	restart(arg);
+	return read_dump(fd, fn, arg);
+}
+
+void monitor_unlink(const struct endpoint *at)
+{
+	if (monitor.privileged)
+		call_for_status(MONITOR_UNLINK, at == &ringapp_opts.redis);
+	else
+		unlink(at->name);
+}
+
+int monitor_connect(void)
+{
+	return call_for_fd(&(struct monitor_msg){ .op = MONITOR_CONNECT });
+}
+
+int monitor_start_program(void (*exited)(int status))
+{
+	monitor.exited = exited;
+	return call_for_status(MONITOR_START, 0);
+}
+
+void monitor_signal_program(int signo)
+{
+	call_for_status(MONITOR_SIGNAL, signo);
+}
+
+bool monitor_program_runs_as(uid_t uid)
+{
+	return !call_for_status(MONITOR_RUNS_AS, uid);
+}

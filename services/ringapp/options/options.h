@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Command-line options; ringapp(1) documents each of them */
+#ifndef RINGAPP_OPTIONS_OPTIONS_H
+#define RINGAPP_OPTIONS_OPTIONS_H
+
+#include "common/ev/base.h"
+#include "common/util/sockaddr.h"
+
+/* Where a gateway listens */
+struct endpoint {
+	const char *name;	/* ADDR:PORT or a path; NULL: no such gateway */
+	struct addr addr;	/* its length is 0 for a Unix socket */
+};
+
+#define FORWARDS_MAX	256
+
+/* The option "forward" */
+struct forward_opt {
+	struct endpoint at;
+	const char *service;
+};
+
+/* Invariant after ringapp_opts_parse(). Sizes are bytes. A string that was not given is NULL. */
+struct ringapp_opts {
+	const char *ring;
+	uid_t uid;		/* the user who started ringapp */
+
+	struct endpoint http;
+	struct endpoint redis;
+	bool private_gateway;	/* @http is an ephemeral port, only for @command */
+	bool open;
+	bool check_clients;
+	const char *token_file;
+	char *token;		/* from @token_file, or random if not everybody is admitted */
+	const char *ticket_file;
+	char *ticket_key;	/* from @ticket_file */
+	char **origins;
+	char **tables;
+	GArray *sites;		/* of struct site */
+	bool sites_only;	/* others can reach @http without a token or "open" */
+	struct forward_opt forwards[FORWARDS_MAX];
+	unsigned int forward_count;
+	const char *access_log;
+	__u64 body;
+	__u64 headers;
+	__u64 backlog;
+	__u64 redis_buffer;
+	__u32 connections;
+	__u32 members;
+	__u32 streams;
+	double timeout;
+	double app_timeout;	/* until an application's response starts */
+	double wait;
+	double keep;
+
+	const char *service;
+	const char *at;
+	const char *at_user;
+	uid_t at_uid;		/* of @at_user, or else @uid */
+	const char *at_ca;
+	const char *health;
+	bool sticky;
+	bool any_origin;
+	char **command;
+	double start;
+	bool supervised;	/* by ringd-agent, see common/proto/sidecar-report.h */
+
+	double idle;
+	double grace;
+};
+
+extern struct ringapp_opts ringapp_opts;
+
+/* Logs errors and returns an exit status. */
+int ringapp_opts_parse(int argc, char **argv);
+
+void ringapp_opts_print_help(void);
+
+/* Does every client need a token or a ticket, even one of the gateway's own user? */
+static inline bool ringapp_opts_is_locked(void)
+{
+	return ringapp_opts.token_file || ringapp_opts.ticket_file;
+}
+
+/* The PATH of "at unix:PATH", or NULL */
+const char *ringapp_opts_at_socket(void);
+
+/* Is it "at tcp://..."? */
+bool ringapp_opts_at_is_tcp(void);
+
+#endif /* RINGAPP_OPTIONS_OPTIONS_H */

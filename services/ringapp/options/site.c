@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Sites: the routing of requests by their host name */
+#include "protocol/service-name.h"
+#include "site.h"
+
+#define LOCALHOST	".localhost"
+#define HOST_PATTERN	"^(\\*|(\\*\\.)?[a-z0-9_-]+(\\.[a-z0-9_-]+)*|\\[[0-9a-f:.]+\\])$"
+
+/* Without the port, and without the dot that may end a domain name */
+static size_t name_length(const char *host)
+{
+	size_t len = host[0] == '[' ? strcspn(host, "]") + !!strchr(host, ']') : strcspn(host, ":");
+
+	return len - (len && host[len - 1] == '.');
+}
+
+static bool ends_with(const char *name, size_t len, const char *suffix)
+{
+	size_t n = strlen(suffix);
+
+	return len >= n && !g_ascii_strncasecmp(name + len - n, suffix, n);
+}
+
+/* Returns 0 if it does not match, and more for a more specific pattern. */
+static size_t rank(const char *pattern, const char *name, size_t len)
+{
+	if (pattern[0] == '*')
+		return ends_with(name, len, pattern + 1) ? strlen(pattern) : 0;
+	return strlen(pattern) == len && ends_with(name, len, pattern) ? G_MAXSIZE : 0;
+}
+
+const char *site_find(const GArray *sites, const char *host)
+{
+	size_t i, len = name_length(host ?: ""), best = 0, r;
+	const char *service = NULL;
+	const struct site *s;
+
+	for (i = 0; sites && i < sites->len; i++) {
+		s = &g_array_index(sites, struct site, i);
+		r = rank(s->host, host ?: "", len);
+		if (r > best) {
+			best = r;
+			service = s->service;
+		}
+	}
+	return service;
+}
+
+char *site_of_localhost(const char *host)
+{
+	g_autofree char *service = NULL;
+	size_t len = name_length(host ?: "");
+
+	if (!host || !ends_with(host, len, LOCALHOST))
+		return NULL;
+	service = g_ascii_strdown(host, len - strlen(LOCALHOST));
+	return service_may_speak_http(service) ? g_steal_pointer(&service) : NULL;
+}
+
+static bool is_given(const GArray *sites, const char *host)
+{
+	size_t i;
+
+	for (i = 0; i < sites->len; i++)
+		if (!strcmp(g_array_index(sites, struct site, i).host, host))
+			return true;
+	return false;
+}
+
+/* Browsers send an international name in its ASCII form. */
+static int add(struct args *w, GArray *sites, const char *text, const char *mark)
+{
+	g_autofree char *given = g_strndup(text, mark - text - (mark > text && mark[-1] == '.'));
+	g_autofree char *host = g_hostname_to_ascii(given);
+	struct site site = { .service = mark + 1 };
+
+	if (!host || !g_regex_match_simple(HOST_PATTERN, host, G_REGEX_DOLLAR_ENDONLY, 0))
+		return args_invalid(w, text,
+				    "\"site\": invalid host \"%s\"; use NAME, *.DOMAIN or *, without a scheme or a port",
+				    given);
+	if (!service_may_speak_http(site.service) || strchr(site.service, '='))
+		return args_invalid(w, text,
+				    "\"site\": invalid service name \"%s\"; repeat the option for each site",
+				    site.service);
+	if (is_given(sites, host))
+		return args_error(w, "\"site\": the host %s is given twice", host);
+	site.host = g_steal_pointer(&host);
+	g_array_append_val(sites, site);
+	return STATUS_OK;
+}
+
+int site_take(struct args *w, const struct arg_spec *d, void *to)
+{
+	GArray **sites = (GArray **)((char *)to + d->at);
+	const char *text;
+
+	if (args_require(w, &text, "\"site\" requires HOST=SERVICE"))
+		return STATUS_USAGE;
+	if (!strchr(text, '='))
+		return args_invalid(w, text, "\"site\": \"%s\" is not HOST=SERVICE", text);
+	*sites = *sites ?: g_array_new(false, false, sizeof(struct site));
+	return add(w, *sites, text, strchr(text, '='));
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The queries with which gateways count each other's subscriptions. Any member can send them. */
+#include "census-query.h"
+#include "glob.h"
+
+struct input {
+	const char *at;
+	size_t left;
+};
+
+static const char *take(struct input *in, size_t len)
+{
+	if (len > in->left)
+		return NULL;
+	in->at += len;
+	in->left -= len;
+	return in->at - len;
+}
+
+static bool take_name(struct input *in, struct topic_key *key)
+{
+	const char *len = take(in, 1);
+
+	key->len = len ? (unsigned char)*len : 0;
+	key->name = len ? take(in, key->len) : NULL;
+	return key->name;
+}
+
+void tally_begin_query(GString *query, enum tally_op op, enum channel_kind kind)
+{
+	g_string_append_c(g_string_truncate(query, 0), op);
+	g_string_append_c(query, kind);
+}
+
+void tally_put_name(GString *query, const char *name, size_t len)
+{
+	g_string_append_c(query, len);
+	g_string_append_len(query, name, len);
+}
+
+static bool put_entry(GString *reply, size_t max, const struct channel *ch)
+{
+	guint32 count = GUINT32_TO_BE(ch->subscriptions.length);
+
+	if (reply->len + 1 + ch->key.len + TALLY_COUNT_SIZE > max)
+		return false;
+	tally_put_name(reply, ch->key.name, ch->key.len);
+	g_string_append_len(reply, (const char *)&count, TALLY_COUNT_SIZE);
+	return true;
+}
+
+static int answer_count(GString *reply, size_t max, struct input in, struct topic_key key)
+{
+	const struct channel *ch;
+
+	while (in.left) {
+		if (!take_name(&in, &key))
+			return -EINVAL;
+		ch = channels_find(&key);
+		if (ch && !put_entry(reply, max, ch))
+			return -EMSGSIZE;
+	}
+	return 0;
+}
+
+static int answer_list(GString *reply, size_t max, struct input in, struct topic_key after)
+{
+	struct topic_key pattern;
+	const struct channel *ch;
+
+	if (!take_name(&in, &pattern) || !take_name(&in, &after) || in.left)
+		return -EINVAL;
+	for (ch = channels_after(&after); ch; ch = channels_after(&ch->key))
+		if (glob_matches(pattern.name, pattern.len, ch->key.name, ch->key.len) &&
+		    !put_entry(reply, max, ch))
+			break;
+	reply->str[0] = !!ch;
+	return ch && reply->len == 1 ? -EMSGSIZE : 0;
+}
+
+int tally_answer(GString *reply, size_t max, const char *query, size_t len)
+{
+	struct input in = { query, len };
+	const char *head = take(&in, 2);
+	struct topic_key key = { .kind = head ? (unsigned char)head[1] : CHANNEL_KINDS };
+
+	g_string_append_c(g_string_truncate(reply, 0), 0);
+	if (key.kind >= CHANNEL_KINDS || (head[0] != TALLY_COUNT && head[0] != TALLY_LIST))
+		return -EINVAL;
+	return head[0] == TALLY_COUNT ? answer_count(reply, max, in, key) :
+					answer_list(reply, max, in, key);
+}
+
+static struct tally_entry *entry_of(struct tally *t, const struct topic_key *key)
+{
+	struct tally_entry *e;
+
+	t->entries = t->entries ?: topic_tree_new(g_free);
+	e = g_tree_lookup(t->entries, key);
+	if (e)
+		return e;
+	e = topic_key_alloc(sizeof(*e), key);
+	g_tree_insert(t->entries, e, e);
+	t->bytes += key->len + sizeof("$255\r\n\r\n");
+	return e;
+}
+
+bool tally_add(struct tally *t, const char *reply, size_t len)
+{
+	struct input in = { reply, len };
+	const char *continues = take(&in, 1), *bytes;
+	struct topic_key key = { .kind = t->kind };
+	struct tally_entry *e = NULL;
+	guint32 count;
+
+	while (in.left) {
+		bytes = take_name(&in, &key) ? take(&in, TALLY_COUNT_SIZE) : NULL;
+		if (!bytes)
+			return false;
+		memcpy(&count, bytes, sizeof(count));
+		e = entry_of(t, &key);
+		e->count += GUINT32_FROM_BE(count);
+	}
+	t->last = continues && *continues && e ? &e->key : NULL;
+	return continues && (!*continues || e);
+}
+
+void tally_clear(struct tally *t)
+{
+	g_clear_pointer(&t->entries, g_tree_unref);
+	t->bytes = 0;
+	t->last = NULL;
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The path to another process. All of it comes from the kernel, and nothing from that process. */
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <linux/dmring_netlink.h>
+
+#include "common/netlink/attr.h"
+#include "monitor/client.h"
+#include "protocol/service-name.h"
+#include "path.h"
+
+struct search {
+	struct path *path;
+	char service[DMRING_NAME_SIZE];
+	bool offered;
+	__u32 node;		/* of @service */
+	bool shared;		/* that host is reached through the listener of the base ring */
+};
+
+static struct addr address(const struct nlattr *nest, __u16 type)
+{
+	const struct nlattr *attr = attr_find(nest, type);
+	struct addr a = {};
+
+	if (attr) {
+		a = attr_addr(attr);
+		addr_set_port(&a, 0);
+	}
+	return a;
+}
+
+static void see_service(const struct nlattr *nest, void *arg)
+{
+	struct search *s = arg;
+
+	if (g_strcmp0(attr_find_str(nest, DMRING_A_SERVICE_NAME), s->service))
+		return;
+	s->offered = true;
+	s->node = attr_find_u32(nest, DMRING_A_SERVICE_NODE);
+}
+
+static void see_peer(const struct nlattr *nest, void *arg)
+{
+	struct search *s = arg;
+
+	if (attr_find_u32(nest, DMRING_A_PEER_NODE) != s->node)
+		return;
+	s->path->remote = address(nest, DMRING_A_PEER_ADDR);
+	s->shared = attr_find(nest, DMRING_A_PEER_SHARED);
+}
+
+static void see_ring(const struct nlattr *nest, void *arg)
+{
+	struct search *s = arg;
+	const char *dev = s->shared ? attr_find_str(nest, DMRING_A_RING_LIKE_DEV) : NULL;
+	struct path *p = s->path;
+
+	if (g_strcmp0(attr_find_str(nest, DMRING_A_RING_NAME), ringapp_opts.ring))
+		return;
+	if (attr_find_u32(nest, DMRING_A_RING_NODE) == s->node) {
+		addr_set_v4(&p->local, (struct in_addr){ htonl(INADDR_LOOPBACK) });
+		p->remote = p->local;
+		return;
+	}
+	g_strlcpy(p->dev, dev ?: attr_find_str(nest, DMRING_A_RING_DEV) ?: "", sizeof(p->dev));
+	p->local = address(nest, DMRING_A_RING_LISTEN);
+	if (s->shared)
+		p->local = (struct addr){
+			.any.sa_family = p->remote.any.sa_family, .len = p->remote.len,
+		};
+}
+
+/* A dump that starts again only repeats what it has said. */
+static void restart(void *arg)
+{
+}
+
+#define DUMP(what, ring, fn, s)	\
+	monitor_dump(DMRING_CMD_##what##_GET, DMRING_A_##what, ring, fn, restart, s)
+
+bool path_find(struct path *p, __u64 process)
+{
+	struct search s = { .path = p };
+
+	*p = (struct path){};
+	service_of_process(s.service, process);
+	return !DUMP(SERVICE, ringapp_opts.ring, see_service, &s) && s.offered &&
+	       !DUMP(PEER, ringapp_opts.ring, see_peer, &s) && !DUMP(RING, NULL, see_ring, &s) &&
+	       p->local.len && p->remote.len;
+}
+
+static int close_failed(int fd)
+{
+	int err = errno;
+
+	close(fd);
+	errno = err;
+	return -1;
+}
+
+/* Without the device, data would leave unencrypted when the tunnel's route is missing. */
+static int open_socket(const struct path *p, const struct addr *a)
+{
+	int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0 && p->dev[0] &&
+	    setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, p->dev, strlen(p->dev)))
+		return close_failed(fd);
+	return fd;
+}
+
+int path_listen(const struct path *p, in_port_t *port)
+{
+	struct addr at = p->local;
+	int fd = open_socket(p, &at);
+
+	if (fd < 0)
+		return fd;
+	if (bind(fd, &at.any, at.len) || listen(fd, 1) || getsockname(fd, &at.any, &at.len))
+		return close_failed(fd);
+	*port = addr_port(&at);
+	return fd;
+}
+
+int path_connect(const struct path *p, in_port_t port)
+{
+	struct addr to = p->remote;
+	int fd = open_socket(p, &to);
+
+	addr_set_port(&to, port);
+	if (fd >= 0 && connect(fd, &to.any, to.len) && errno != EINPROGRESS)
+		return close_failed(fd);
+	return fd;
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Health checks of the application */
+#include "options/options.h"
+#include "protocol/code.h"
+#include "health-check.h"
+#include "upstream.h"
+
+#define DOWN_INTERVAL_MIN_S	0.005	/* between probes; grows up to the maximum */
+#define DOWN_INTERVAL_MAX_S	0.25
+#define UP_INTERVAL_S		1	/* between probes while it is up */
+#define PROBE_TIMEOUT_S		5
+#define FAILURES		3	/* consecutive; a closed port counts as down at once */
+
+static struct {
+	void (*changed)(const char *reason, bool stranger);	/* NULL while stopped */
+	bool up;
+	bool notified;				/* @changed knows that it is down */
+	bool stranger;				/* as last passed to @changed */
+	unsigned int failures;
+	double interval;
+	struct upstream *probe;			/* or NULL */
+	struct ev_idle progress;		/* never started: see invoke_soon() */
+	struct ev_timer timer;			/* for the next probe, or its deadline */
+} health;
+
+static void mark_down(const char *reason, bool stranger)
+{
+	if (health.up)
+		health.interval = 0;
+	health.up = false;
+	health.interval = CLAMP(health.interval * 1.3, DOWN_INTERVAL_MIN_S, DOWN_INTERVAL_MAX_S);
+	timer_set(&health.timer, health.interval);
+	if (!health.notified || stranger != health.stranger)
+		health.changed(reason, stranger);
+	health.stranger = stranger;
+	health.notified = true;
+}
+
+static void mark_up(void)
+{
+	health.failures = 0;
+	health.notified = false;
+	timer_set(&health.timer, UP_INTERVAL_S);
+	/* ringd-agent needs a successful probe before it considers a new revision stable */
+	if (!health.up || (ringapp_opts.supervised && ringapp_opts.health))
+		health.changed(NULL, false);
+	health.up = true;
+}
+
+static void stop_probe(void)
+{
+	if (health.probe)
+		upstream_free(health.probe);
+	g_clear_pointer(&health.probe, g_free);
+	ev_idle_stop(EV_DEFAULT, &health.progress);
+}
+
+/* Frees @reason. */
+static void probe_failed(char *reason)
+{
+	bool closed = health.probe->error == ECONNREFUSED, stranger = health.probe->dial.rejected;
+
+	stop_probe();
+	if (!health.up || closed || ++health.failures == FAILURES)
+		mark_down(reason, stranger);
+	else
+		timer_set(&health.timer, UP_INTERVAL_S);
+	g_free(reason);
+}
+
+static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
+{
+	struct upstream *u = health.probe;
+
+	if (u->error) {
+		probe_failed(g_strdup(u->dial.error ?: u->reason));
+	} else if (u->status >= HTTP_BAD_REQUEST) {
+		probe_failed(g_strdup_printf("the health check returned status %u", u->status));
+	} else if (u->done || u->switched) {
+		stop_probe();
+		mark_up();
+	} else {
+		upstream_consume(u, u->out->len);
+	}
+}
+
+static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	static const char fields[] = "Accept\0*/*";
+	const struct head h = {
+		"GET", ringapp_opts.health, LENGTH_NONE, fields, fields + sizeof(fields),
+	};
+
+	if (health.probe) {
+		probe_failed(g_strdup_printf("the health check timed out after %d s",
+					     PROBE_TIMEOUT_S));
+		return;
+	}
+	health.probe = g_new0(struct upstream, 1);
+	health.probe->probes = true;
+	upstream_start(health.probe, ringapp_opts.health ? &h : NULL, false, &health.progress);
+	timer_set(w, PROBE_TIMEOUT_S);
+}
+
+void health_start(void (*changed)(const char *reason, bool stranger))
+{
+	health.changed = changed;
+	ev_init(&health.progress, on_progress);
+	ev_init(&health.timer, on_timer);
+	timer_set(&health.timer, 0);
+}
+
+void health_stop(void)
+{
+	ev_timer_stop(EV_DEFAULT, &health.timer);
+	stop_probe();
+	memset(&health, 0, sizeof(health));
+}
+
+void health_failed(const char *reason)
+{
+	if (!health.up)
+		return;
+	stop_probe();
+	mark_down(reason, false);
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The check that a connection to "at" has reached the application, and not another local user */
+#include "auth/socket-owner.h"
+#include "monitor/client.h"
+#include "options/options.h"
+#include "listener-check.h"
+
+/* The last other user that was found among the program's processes; 0 if none */
+static uid_t switched_to;
+
+/* Root can take any connection anyway. Its listener may be a port that a container publishes. */
+static bool is_trusted(uid_t uid)
+{
+	if (!uid || uid == ringapp_opts.at_uid || uid == switched_to)
+		return true;
+	if (!ringapp_opts.command || !monitor_program_runs_as(uid))
+		return false;
+	switched_to = uid;
+	return true;
+}
+
+char *listener_check(int fd, double opened)
+{
+	uid_t uid;
+	int err;
+
+	if (!ringapp_opts.command && !ringapp_opts.at_user)
+		return NULL;
+	err = socket_owner_of_peer(fd, opened, &uid);
+	if (err == -EREMOTE)
+		return NULL;
+	if (err)
+		return g_strdup_printf("cannot find the owner of the listener at %s: %s",
+				       ringapp_opts.at, g_strerror(-err));
+	if (is_trusted(uid))
+		return NULL;
+	return g_strdup_printf("another user (uid %u) listens at %s", uid, ringapp_opts.at);
+}
+
+void listener_reset(void)
+{
+	switched_to = 0;
+}

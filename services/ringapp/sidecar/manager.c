@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Supervision of the managed program; its service is offered while it is healthy */
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+
+#include "common/util/backoff.h"
+#include "monitor/client.h"
+#include "options/options.h"
+#include "exchange.h"
+#include "health-check.h"
+#include "listener-check.h"
+#include "manager.h"
+#include "offer.h"
+
+#define BACKOFF_MIN_S		0.05
+#define BACKOFF_MAX_S		30
+#define BACKOFF_SERVED_S	1	/* maximum if the program had come up: it is useful then */
+#define STABLE_S		10	/* serving for this long resets the back-off */
+#define FIRST_PROBE_S		1	/* how long an early exit waits for its result */
+
+static struct {
+	bool running;
+	int status;		/* wait status of the last run */
+	bool probed;		/* the health check has a result for this run */
+	char *stranger;		/* that result, if it is that the listener is not trusted */
+	unsigned int restarts;
+	struct backoff backoff;
+	double serving_since;	/* 0 if the current run has not served */
+	__u64 answered;		/* exchange_answered() at the start of this run */
+	bool stopping;
+	struct ev_timer ended;
+	struct ev_timer restart;
+	struct ev_timer hung;
+} manager = { .backoff = { .min = BACKOFF_MIN_S, .max = BACKOFF_MAX_S } };
+
+static void publish(enum offer_state state, const char *detail)
+{
+	offer_set(state, manager.restarts, detail);
+}
+
+void manager_signal(int signo)
+{
+	if (manager.running)
+		monitor_signal_program(signo);
+}
+
+static void on_hung(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	log_err("%s did not respond at %s for %g s (\"start\"); killing it",
+		ringapp_opts.command[0], ringapp_opts.at, ringapp_opts.start);
+	manager_signal(SIGKILL);
+}
+
+static void mark_serving(void)
+{
+	ev_timer_stop(EV_DEFAULT, &manager.hung);
+	manager.serving_since = manager.serving_since ?: now();
+	publish(OFFER_SERVING, NULL);
+}
+
+/* A closed port is normal while the program starts. Only a stranger is news then. */
+static void mark_not_serving(const char *reason, bool is_news)
+{
+	if (ringapp_opts.command && !ringapp_opts.supervised && !ev_is_active(&manager.hung))
+		timer_set(&manager.hung, ringapp_opts.start);
+	if (manager.serving_since || !ringapp_opts.command)
+		publish(OFFER_DOWN, reason);
+	else if (is_news)
+		publish(OFFER_STARTING, reason);
+	else
+		offer_report("starting", reason);
+}
+
+static void on_health(const char *reason, bool stranger)
+{
+	bool is_news = stranger || manager.stranger;
+
+	manager.probed = true;
+	g_free(manager.stranger);
+	manager.stranger = stranger ? g_strdup(reason) : NULL;
+	if (ringapp_opts.command && !manager.running)
+		timer_set(&manager.ended, 0);
+	else if (reason)
+		mark_not_serving(reason, is_news);
+	else
+		mark_serving();
+}
+
+static bool was_stable(void)
+{
+	return manager.serving_since && (exchange_answered() != manager.answered ||
+					 now() - manager.serving_since >= STABLE_S);
+}
+
+static void restart_later(const char *reason)
+{
+	g_autofree char *detail = NULL;
+	struct backoff *backoff = &manager.backoff;
+
+	if (ringapp_opts.supervised) {
+		offer_report("failed", reason);
+		exit(STATUS_FAILED);
+	}
+	if (was_stable())
+		backoff_reset(backoff);
+	backoff_next(backoff);
+	if (ringapp_opts.at && manager.serving_since)
+		backoff->delay = MIN(backoff->delay, BACKOFF_SERVED_S);
+	manager.restarts++;
+	detail = g_strdup_printf("%s; next start in %g s", reason, backoff->delay);
+	publish(OFFER_RESTARTING, detail);
+	timer_set(&manager.restart, backoff->delay);
+}
+
+static void on_ended(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	g_autofree char *reason = NULL;
+	bool exited = WIFEXITED(manager.status);
+
+	health_stop();
+	reason = g_strdup_printf("%s%s%s %d", manager.stranger ?: "", manager.stranger ? "; " : "",
+				 exited ? "exit status" : "killed by signal",
+				 exited ? WEXITSTATUS(manager.status) : WTERMSIG(manager.status));
+	restart_later(reason);
+}
+
+/* A program exits at once if its port is taken. The first probe tells whether that is the cause. */
+static void on_exited(int status)
+{
+	manager.running = false;
+	manager.status = status;
+	ev_timer_stop(EV_DEFAULT, &manager.hung);
+	if (manager.stopping)
+		return;
+	if (manager.probed)
+		on_ended(EV_DEFAULT, &manager.ended, 0);
+	else
+		timer_set(&manager.ended, FIRST_PROBE_S);
+}
+
+static bool start_program(void)
+{
+	g_autofree char *reason = NULL;
+	int err = monitor_start_program(on_exited);
+
+	if (!err)
+		return true;
+	reason = g_strdup_printf("cannot run %s: %s", ringapp_opts.command[0], g_strerror(-err));
+	restart_later(err == -ENOENT ? "no such command" : reason);
+	return false;
+}
+
+static void on_restart(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	manager.serving_since = 0;
+	manager.answered = exchange_answered();
+	manager.probed = false;
+	g_clear_pointer(&manager.stranger, g_free);
+	listener_reset();
+	manager.running = start_program();
+	if (!manager.running)
+		return;
+	publish(OFFER_STARTING, NULL);
+	if (ringapp_opts.at)
+		health_start(on_health);
+	else
+		on_health(NULL, false);
+}
+
+void manager_start(void)
+{
+	ev_init(&manager.ended, on_ended);
+	ev_init(&manager.restart, on_restart);
+	ev_init(&manager.hung, on_hung);
+	offer_init();
+	if (ringapp_opts.command)
+		on_restart(EV_DEFAULT, &manager.restart, 0);
+	else
+		health_start(on_health);
+}
+
+void manager_withdraw(void)
+{
+	manager.stopping = true;
+	ev_timer_stop(EV_DEFAULT, &manager.ended);
+	ev_timer_stop(EV_DEFAULT, &manager.restart);
+	ev_timer_stop(EV_DEFAULT, &manager.hung);
+	health_stop();
+	publish(OFFER_STOPPING, NULL);
+}
+
+unsigned int manager_busy(void)
+{
+	return manager.running;
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The sidecar's end of relays: long responses, WebSockets and TCP connections */
+#include "options/options.h"
+#include "relay/pipe.h"
+#include "relayed.h"
+
+struct stream {
+	GList link;
+	struct relay relay;
+	struct upstream *up;
+	struct ev_idle progress;	/* never started: see invoke_soon() */
+	struct ev_timer stalled;
+};
+
+struct connection {
+	GList link;
+	struct pipe pipe;
+};
+
+static GQueue streams, connections;
+
+static void free_upstream(struct upstream *u)
+{
+	upstream_free(u);
+	g_free(u);
+}
+
+static void close_stream(struct stream *s)
+{
+	relay_close(&s->relay);
+	free_upstream(s->up);
+	ev_idle_stop(EV_DEFAULT, &s->progress);
+	ev_timer_stop(EV_DEFAULT, &s->stalled);
+	g_queue_unlink(&streams, &s->link);
+	g_free(s);
+}
+
+static void advance(struct stream *s)
+{
+	struct upstream *u = s->up;
+	size_t room = relay_room(&s->relay), n = MIN(u->out->len, room);
+
+	relay_send(&s->relay, u->out->str, n);
+	upstream_consume(u, n);
+	if (u->out->len || u->is_events)
+		ev_timer_stop(EV_DEFAULT, &s->stalled);
+	else
+		ev_timer_again(EV_DEFAULT, &s->stalled);
+	if (!u->done || u->out->len)
+		return;
+	if (u->error)
+		log_err("response truncated: %s", u->reason);
+	else
+		relay_end(&s->relay);
+	close_stream(s);
+}
+
+static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
+{
+	advance(container_of(w, struct stream, progress));
+}
+
+static void on_stalled(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	log_err("response truncated: the application stalled (\"idle\")");
+	close_stream(container_of(w, struct stream, stalled));
+}
+
+static void on_changed(struct relay *r)
+{
+	advance(container_of(r, struct stream, relay));
+}
+
+static void on_reset(struct relay *r, const char *reason)
+{
+	close_stream(container_of(r, struct stream, relay));
+}
+
+/* The request is over, so a gateway has nothing to send. */
+static void on_data(struct relay *r, const char *data, size_t len)
+{
+	on_reset(r, NULL);
+}
+
+static void start_stream(struct upstream *u, struct trunk *t, __u64 id)
+{
+	static const struct relay_ops ops = {
+		.data = on_data, .changed = on_changed, .reset = on_reset,
+	};
+	struct stream *s = g_new0(struct stream, 1);
+
+	s->link.data = s;
+	g_queue_push_tail_link(&streams, &s->link);
+	s->up = u;
+	u->progress = &s->progress;
+	ev_init(&s->progress, on_progress);
+	ev_timer_init(&s->stalled, on_stalled, 0, ringapp_opts.idle);
+	relay_attach(&s->relay, &ops, t, id);
+	invoke_soon(&s->progress);
+}
+
+static void on_closed(struct pipe *p, const char *reason)
+{
+	struct connection *c = container_of(p, struct connection, pipe);
+
+	/* The gateway cannot tell this from a reset by the application. */
+	if (p->bypasses.error)
+		log_err("reset a connection: %s", reason);
+	g_queue_unlink(&connections, &c->link);
+	g_free(c);
+}
+
+void outlet_start(struct upstream *u, struct trunk *t, __u64 id)
+{
+	struct connection *c;
+
+	if (!u->switched) {
+		start_stream(u, t, id);
+		return;
+	}
+	c = g_new0(struct connection, 1);
+	c->link.data = c;
+	g_queue_push_tail_link(&connections, &c->link);
+	pipe_start(&c->pipe, upstream_take_wire(u), t, id, on_closed);
+	free_upstream(u);
+}
+
+void outlet_end_all(bool reset)
+{
+	struct stream *s;
+	GList *link;
+
+	for (link = streams.head; link; link = link->next) {
+		s = link->data;
+		if (!s->up->is_events)
+			continue;
+		upstream_finish(s->up);
+		if (reset)
+			upstream_consume(s->up, s->up->out->len);
+	}
+	while (reset && connections.length)
+		pipe_reset(&((struct connection *)connections.head->data)->pipe, NULL);
+}
+
+unsigned int outlet_count(void)
+{
+	return streams.length + connections.length;
+}

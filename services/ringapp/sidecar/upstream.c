@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* One HTTP request to the application */
+#include <linux/dmring.h>
+
+#include "protocol/code.h"
+#include "protocol/parse.h"
+#include "pool.h"
+#include "target.h"
+#include "upstream.h"
+
+#define HEAD_MAX	DMRING_DIRECT_MAX
+
+static void drop_request(struct upstream *u)
+{
+	if (u->unsent)
+		g_string_free(g_steal_pointer(&u->unsent), true);
+	u->reused = false;
+}
+
+void upstream_finish(struct upstream *u)
+{
+	g_clear_pointer(&u->wire, wire_close);
+	u->done = true;
+	invoke_soon(u->progress);
+}
+
+static void fail(struct upstream *u, int error, const char *what, const char *detail)
+{
+	u->error = error;
+	u->reason = g_strdup_printf("the application %s: %s", what, detail);
+	upstream_finish(u);
+}
+
+static void fail_response(struct upstream *u, const char *detail)
+{
+	fail(u, EPROTO, "sent an invalid response", detail);
+}
+
+/*
+ * The response
+ */
+
+bool upstream_is_full(const struct upstream *u)
+{
+	return u->out->len >= DMRING_DIRECT_MAX;
+}
+
+static void encode_head(struct upstream *u, const struct message *m)
+{
+	const struct message_field *f;
+	const char status[] = {
+		'0' + m->status / 100, '0' + m->status / 10 % 10, '0' + m->status % 10, '\0',
+	};
+
+	u->head = g_string_sized_new(255);
+	head_begin(u->head, status, m->reason, u->length);
+	for (f = m->fields; f < m->fields + m->count; f++) {
+		if (!message_is_hop(m, f))
+			head_add(u->head, f->name, f->value);
+		if (message_field_is(f, "Content-Type"))
+			u->is_events = strcasestr(f->value, "text/event-stream");
+	}
+}
+
+static void take_message(struct upstream *u, const struct message *m)
+{
+	bool is_empty = u->is_head || m->status == HTTP_NO_CONTENT ||
+			m->status == HTTP_NOT_MODIFIED;
+
+	u->switched = m->status == HTTP_SWITCHING_PROTOCOLS;
+	if (u->switched && !u->upgrades) {
+		u->switched = false;
+		fail_response(u, "it switched protocols without a request for a WebSocket");
+	} else if (u->switched || m->status >= HTTP_OK) {
+		u->status = m->status;
+		u->length = MAX(m->length, LENGTH_UNKNOWN);
+		u->keeps_alive = message_keeps_alive(m);
+		body_init(&u->framing, is_empty ? 0 : u->length, m->chunked && !is_empty);
+		encode_head(u, m);
+	}
+}
+
+/* Returns the number of bytes consumed. Interim responses are dropped. */
+static size_t take_head(struct upstream *u, const char *data, size_t len)
+{
+	size_t size = message_measure(data, MIN(len, HEAD_MAX), &u->scanned);
+	struct message_error error;
+	struct message *m;
+
+	if (!size) {
+		if (len >= HEAD_MAX)
+			fail_response(u, "its headers exceed 60 KiB");
+		else if (strncmp(data, "HTTP/", MIN(len, strlen("HTTP/"))))
+			fail_response(u, "the first line is not HTTP/1.1");
+		return 0;
+	}
+	u->scanned = 0;
+	m = message_parse_response(data, size, &error);
+	if (m)
+		take_message(u, m);
+	else
+		fail_response(u, error.text);
+	g_free(m);
+	return size;
+}
+
+static void on_dialed(struct dial *d, struct wire *w);
+
+/* The application may close an idle connection just as a request is sent. */
+static void take_eof(struct upstream *u)
+{
+	if (u->reused) {
+		u->reused = false;
+		g_clear_pointer(&u->wire, wire_close);
+		dial_start(&u->dial, on_dialed);
+	} else if (u->head && u->framing.state == BODY_UNTIL_EOF && !u->wire->error) {
+		upstream_finish(u);
+	} else {
+		fail(u, ECONNRESET, "disconnected during the request",
+		     u->wire->error ? g_strerror(u->wire->error) :
+		     u->head ? "incomplete response body" : "incomplete response headers");
+	}
+}
+
+static void complete(struct upstream *u, bool is_clean)
+{
+	if (is_clean && u->may_repeat && u->keeps_alive && !u->wire->eof && !u->wire->error &&
+	    !wire_unsent(u->wire))
+		pool_put(g_steal_pointer(&u->wire));
+	upstream_finish(u);
+}
+
+static size_t take_body(struct upstream *u, const char *data, size_t len)
+{
+	size_t room = DMRING_DIRECT_MAX - MIN(u->out->len, DMRING_DIRECT_MAX);
+	size_t used = body_take(&u->framing, data, len, u->out, room);
+
+	if (u->framing.state == BODY_DONE)
+		complete(u, used == len);
+	else if (u->framing.state == BODY_INVALID)
+		fail_response(u, "malformed chunks");
+	else if (used == len && u->wire->eof)
+		take_eof(u);
+	else
+		u->wire->limit = 1;
+	return used;
+}
+
+static size_t run(struct wire *w, const char *data, size_t len)
+{
+	struct upstream *u = w->owner;
+	size_t used = 0, n = 1;
+
+	invoke_soon(u->progress);
+	if (len)
+		drop_request(u);
+	while (n && !u->head && !u->done) {
+		n = take_head(u, data + used, len - used);
+		used += n;
+	}
+	if (u->switched)
+		wire_set_owner(w, wire_hold, NULL, 1);
+	else if (u->head)
+		used += take_body(u, data + used, len - used);
+	else if (!u->done && w->eof)
+		take_eof(u);
+	return used;
+}
+
+void upstream_consume(struct upstream *u, size_t len)
+{
+	g_string_erase(u->out, 0, len);
+	if (u->is_events)
+		string_shrink(&u->out);
+	if (u->wire && u->wire->in && len)
+		wire_wake(u->wire);
+}
+
+struct wire *upstream_take_wire(struct upstream *u)
+{
+	return g_steal_pointer(&u->wire);
+}
+
+/*
+ * The request
+ */
+
+static void send_request(struct upstream *u, struct wire *w)
+{
+	u->wire = w;
+	wire_set_owner(w, run, u, HEAD_MAX);
+	wire_write(w, u->unsent->str, u->unsent->len);
+	if (!u->reused)
+		drop_request(u);
+}
+
+/* After a reused connection, the request may have run. It is then not "refused". */
+static void on_dialed(struct dial *d, struct wire *w)
+{
+	struct upstream *u = container_of(d, struct upstream, dial);
+
+	invoke_soon(u->progress);
+	if (!w) {
+		fail(u, u->has_sent ? ECONNRESET : ECONNREFUSED, "is not reachable", d->error);
+	} else if (u->unsent) {
+		send_request(u, w);
+	} else {
+		u->wire = w;
+		u->switched = true;
+	}
+}
+
+static void add_fields(GString *to, struct head h)
+{
+	bool has_host = false, has_credentials = !target_app.credentials;
+	const char *name, *value;
+
+	while (head_next(&h, &name, &value)) {
+		has_host = has_host || !g_ascii_strcasecmp(name, "Host");
+		has_credentials = has_credentials || !g_ascii_strcasecmp(name, "Authorization");
+		head_add_line(to, name, value);
+	}
+	if (!has_host)
+		head_add_line(to, "Host", target_app.authority);
+	if (!has_credentials)
+		head_add_line(to, "Authorization", target_app.credentials);
+}
+
+/*
+ * With "close", the server closes first, so the connection does not keep one of our ports. And a
+ * server that ignores the body cannot take it as another request, with any path.
+ */
+static void add_framing(GString *to, const struct upstream *u, __s64 length)
+{
+	if (length == LENGTH_UNKNOWN) {
+		head_add_line(to, "Transfer-Encoding", "chunked");
+	} else if (length >= 0) {
+		g_string_append(to, "Content-Length: ");
+		head_add_number(to, length);
+		g_string_append(to, "\r\n");
+	}
+	if (u->upgrades)
+		g_string_append(to, "Connection: Upgrade\r\nUpgrade: websocket\r\n");
+	else if (!u->may_repeat)
+		head_add_line(to, "Connection", "close");
+}
+
+static GString *format_head(const struct upstream *u, const struct head *h)
+{
+	GString *to = g_string_sized_new(511);
+
+	g_string_append(to, h->verb);
+	g_string_append_c(to, ' ');
+	g_string_append(to, target_app.prefix);
+	g_string_append(to, h->target);
+	g_string_append(to, " HTTP/1.1\r\n");
+	add_fields(to, *h);
+	add_framing(to, u, h->length);
+	return g_string_append(to, "\r\n");
+}
+
+/* Any other request gets a new connection, so that a broken one never makes it run twice. */
+void upstream_start(struct upstream *u, const struct head *h, bool upgrade, void *progress)
+{
+	struct wire *w;
+
+	u->progress = progress;
+	u->out = g_string_new(NULL);
+	if (h) {
+		u->upgrades = upgrade && h->length == LENGTH_NONE;
+		u->is_head = !strcmp(h->verb, "HEAD");
+		u->may_repeat = head_is_read_only(h->verb) && h->length == LENGTH_NONE &&
+				!upgrade && !u->probes;
+		u->in_left = h->length == LENGTH_NONE ? 0 : h->length;
+		u->unsent = format_head(u, h);
+	}
+	w = u->may_repeat ? pool_get() : NULL;
+	u->reused = w;
+	u->has_sent = w;
+	if (w)
+		send_request(u, w);
+	else
+		dial_start(&u->dial, on_dialed);
+}
+
+void upstream_free(struct upstream *u)
+{
+	dial_stop(&u->dial);
+	g_clear_pointer(&u->wire, wire_close);
+	drop_request(u);
+	g_string_free(u->out, true);
+	if (u->head)
+		g_string_free(u->head, true);
+	g_free(u->reason);
+}
+
+static void send_body(struct upstream *u, const char *data, size_t len)
+{
+	if (u->wire)
+		wire_write(u->wire, data, len);
+	else if (u->unsent)
+		g_string_append_len(u->unsent, data, len);
+}
+
+static void send_chunk(struct upstream *u, const char *data, size_t len, bool more)
+{
+	g_autoptr(GString) chunk = g_string_new(NULL);
+
+	body_add_chunk(chunk, data, len);
+	if (!more)
+		g_string_append(chunk, BODY_LAST_CHUNK);
+	send_body(u, chunk->str, chunk->len);
+}
+
+bool upstream_put(struct upstream *u, const char *data, size_t len, bool more)
+{
+	if (u->in_ended)
+		return !len;
+	if (u->in_left >= 0 && ((__s64)len > u->in_left || (!more && (__s64)len != u->in_left)))
+		return false;
+	u->in_ended = !more;
+	if (u->in_left < 0) {
+		send_chunk(u, data, len, more);
+	} else {
+		u->in_left -= len;
+		send_body(u, data, len);
+	}
+	return true;
+}
+
+bool upstream_wants_more(const struct upstream *u)
+{
+	return !u->in_ended && u->wire && !wire_unsent(u->wire);
+}

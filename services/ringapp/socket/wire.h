@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A connected socket in the event loop. It has buffers only while data waits. */
+#ifndef RINGAPP_SOCKET_WIRE_H
+#define RINGAPP_SOCKET_WIRE_H
+
+#include "common/ev/base.h"
+#include "splice.h"
+
+#define WIRE_BLOCK	57328	/* bytes to read at once; it fills one part of a trunk */
+
+struct ssl_st;
+struct wire;
+
+/*
+ * Called after each event: input, the end of the input, an error, progress of waiting output, and
+ * wire_wake(). @data is all unconsumed input. Returns how many bytes of it are now consumed.
+ * Of the functions below, only wire_run() calls it.
+ */
+typedef size_t wire_fn(struct wire *w, const char *data, size_t len);
+
+struct wire {
+	wire_fn *run;		/* this and the next three are for the owner to set */
+	void *owner;
+	size_t limit;		/* reading pauses while this much input is unconsumed */
+	unsigned int *count;	/* decremented when the socket is closed; or NULL */
+	struct ssl_st *tls;	/* or NULL */
+	bool batches;		/* see wire_write(); has no effect with @tls */
+	bool in_batch;		/* @out waits for the batch, and is all the unsent output */
+	bool is_unix;
+	bool eof;		/* no more input will arrive */
+	bool running;
+	bool closed;		/* while @running */
+	int error;		/* errno of a failed read or write; output is then discarded */
+	struct ev_io readable;
+	struct ev_io writable;	/* active while the socket is full */
+	GString *in;		/* NULL if empty, like @out */
+	GString *out;
+	size_t sent;		/* bytes of @out */
+	struct spliced *spliced;	/* output that precedes @out; or NULL */
+	struct wire *sink;	/* see wire_set_sink() */
+	struct wire *source;	/* the wire whose sink this is */
+};
+
+/* Sets the options of a TCP socket. Accepted sockets inherit them. Returns 0, or -1 and errno. */
+int wire_tune(int fd);
+
+/* Takes ownership of the non-blocking socket @fd. Its first owner is wire_hold(). */
+struct wire *wire_new(int fd, bool is_unix);
+void wire_set_owner(struct wire *w, wire_fn *run, void *owner, size_t limit);
+
+/*
+ * Passes all input of @w to @sink, until that is closed or replaced by NULL. w->run still runs
+ * after each event, but gets no data. Reading pauses while @sink has unsent output.
+ */
+void wire_set_sink(struct wire *w, struct wire *sink);
+
+/*
+ * Both free @w, and may be called from w->run. They send a batched write, and discard what the
+ * socket has not taken. wire_reset() sends RST.
+ */
+void wire_close(struct wire *w);
+void wire_reset(struct wire *w);
+
+/*
+ * Sends at once, and buffers what the socket does not take. With w->batches, a small write waits
+ * until the current callback returns, and is then sent in parallel with those of other wires.
+ * Until then it counts as unsent.
+ */
+void wire_write(struct wire *w, const char *data, size_t len);
+
+/* Treats the connection as broken: w->run follows, with @error set. */
+void wire_fail(struct wire *w, int error);
+
+/* Half-closes the connection. No output may be waiting. */
+void wire_shutdown(struct wire *w);
+
+/* Makes w->run run at once, in this iteration of the loop, or in the next one. */
+void wire_run(struct wire *w);
+void wire_wake(struct wire *w);
+void wire_yield(struct wire *w);
+
+/* A wire_fn that leaves all input to the next owner */
+size_t wire_hold(struct wire *w, const char *data, size_t len);
+
+static inline size_t wire_unsent(const struct wire *w)
+{
+	return (w->spliced ? w->spliced->len : 0) + (w->out ? w->out->len - w->sent : 0);
+}
+
+static inline int wire_fd(const struct wire *w)
+{
+	return w->readable.fd;
+}
+
+#endif /* RINGAPP_SOCKET_WIRE_H */

@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Status snapshots of the ring, read over netlink */
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
+#include "common/netlink/fields.h"
+#include "common/netlink/genl.h"
+#include "monitor/client.h"
+#include "options/options.h"
+#include "options/site.h"
+#include "protocol/offer-state.h"
+#include "protocol/service-name.h"
+#include "counters.h"
+#include "status.h"
+
+#define EVENTS_KEPT	100
+#define ACCESS_AGE_S	1	/* also limits the effect of a failed query */
+
+static struct nl *subscription;
+static struct json_object *recent;
+static struct ev_io readable;
+static status_review_fn review;
+
+/* struct ring_access by name */
+static GTree *accesses;
+static double accesses_expire;
+
+/* Member events are left out because they are too frequent. */
+static void record_event(const struct nlattr *nest, void *arg)
+{
+	struct json_object *event = out_object(fields_event, nest);
+
+	out_keep_public(fields_event, event, OUT_OWNER | OUT_ADMIN);
+	if (!nest || g_str_has_prefix(field_text(event, "event"), "ring-"))
+		accesses_expire = 0;
+	if (!nest) {
+		field_set_text(event, "event", "events-lost");
+	} else if (strcmp(field_text(event, "ring"), ringapp_opts.ring) ||
+		   g_str_has_prefix(field_text(event, "event"), "member-")) {
+		json_object_put(event);
+		return;
+	}
+	json_object_array_add(recent, event);
+	if (json_object_array_length(recent) > EVENTS_KEPT)
+		json_object_array_del_idx(recent, 0, 1);
+}
+
+static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	if (nl_events(subscription, record_event, NULL))
+		ev_io_stop(loop, w);
+}
+
+int status_init(void)
+{
+	recent = json_object_new_array();
+	/* a host may run hundreds of managers, and every event would wake them all */
+	if (ringapp_opts.private_gateway)
+		return STATUS_OK;
+	subscription = nl_open();
+	if (!subscription || nl_subscribe(subscription))
+		return STATUS_FAILED;
+	ev_io_init(&readable, on_readable, nl_fd(subscription), EV_READ);
+	ev_io_start(EV_DEFAULT, &readable);
+	return STATUS_OK;
+}
+
+static void add_public(const struct nlattr *nest, void *arg)
+{
+	struct out *out = arg;
+	struct json_object *o = out_object(out->fields, nest);
+
+	out_keep_public(out->fields, o, 0);
+	json_object_array_add(out->list, o);
+}
+
+/* Dumps the objects of @ring, or of all rings if NULL. On error, logs and returns an empty list. */
+static struct json_object *dump(__u8 cmd, __u16 object, const struct out_field *fields,
+				const char *ring)
+{
+	struct out out = { .fields = fields };
+
+	if (monitor_dump(cmd, object, ring, add_public, out_restart, &out))
+		out_restart(&out);
+	return out.list;
+}
+
+#define DUMP(what, fields, ring)	dump(DMRING_CMD_##what##_GET, DMRING_A_##what, fields, ring)
+
+/* Clients must not see the other rings of this host. */
+static struct json_object *only_ours(struct json_object *list, const char *key)
+{
+	size_t i = json_object_array_length(list);
+
+	while (i--)
+		if (strcmp(field_text(json_object_array_get_idx(list, i), key), ringapp_opts.ring))
+			json_object_array_del_idx(list, i, 1);
+	return list;
+}
+
+/* Removes the internal service names. */
+static struct json_object *only_plain(struct json_object *list)
+{
+	size_t i = json_object_array_length(list);
+
+	while (i--)
+		if (!service_is_plain(field_text(json_object_array_get_idx(list, i), "service")))
+			json_object_array_del_idx(list, i, 1);
+	return list;
+}
+
+static bool is_in_view(struct json_object *view, __u64 node)
+{
+	struct json_object *in = field(view, "hosts", json_type_array);
+	size_t i;
+
+	for (i = 0; in && i < json_object_array_length(in); i++)
+		if (field_number(json_object_array_get_idx(in, i), "node") == node)
+			return true;
+	return !in;
+}
+
+/* Sets "service" for each host that runs a ringapp: the service that reports on that host. */
+static void name_host_services(struct json_object *hosts, struct json_object *services)
+{
+	struct json_object *s, *host;
+	size_t i, j;
+
+	for (i = 0; (s = json_object_array_get_idx(services, i)); i++) {
+		if (!g_str_has_prefix(field_text(s, "service"), SERVICE_OF_HOST))
+			continue;
+		for (j = 0; (host = json_object_array_get_idx(hosts, j)); j++)
+			if (field_number(host, "node") == field_number(s, "node"))
+				field_set_text(host, "service", field_text(s, "service"));
+	}
+}
+
+static struct json_object *own_host(struct json_object *ring)
+{
+	struct json_object *host = json_object_new_object();
+
+	field_set_text(host, "ring", ringapp_opts.ring);
+	field_set_number(host, "node", field_number(ring, "node"));
+	field_set_text(host, "addr", field_text(ring, "listen"));
+	field_set_flag(host, "self", true);
+	return host;
+}
+
+static struct json_object *hosts(struct json_object *ring, struct json_object *services)
+{
+	struct json_object *views = only_ours(DUMP(VIEW, fields_view, NULL), "ring");
+	struct json_object *list = DUMP(PEER, fields_peer, ringapp_opts.ring), *host;
+	size_t i;
+	bool in;
+
+	json_object_array_add(list, own_host(ring));
+	for (i = 0; (host = json_object_array_get_idx(list, i)); i++) {
+		in = is_in_view(json_object_array_get_idx(views, 0), field_number(host, "node"));
+		field_set_flag(host, "in_view", in);
+	}
+	name_host_services(list, services);
+	json_object_put(views);
+	return list;
+}
+
+/* Sets "functions" if the ring runs functions: the service that reports on them. */
+static void name_functions_service(struct json_object *all, struct json_object *services)
+{
+	struct json_object *s;
+	size_t i;
+
+	for (i = 0; (s = json_object_array_get_idx(services, i)); i++)
+		if (!strcmp(field_text(s, "service"), SERVICE_OF_FUNCTIONS))
+			field_set_text(all, "functions", SERVICE_OF_FUNCTIONS);
+}
+
+static struct json_object *sites(void)
+{
+	struct json_object *list = json_object_new_array(), *o;
+	const struct site *site;
+	size_t i;
+
+	for (i = 0; ringapp_opts.sites && i < ringapp_opts.sites->len; i++) {
+		site = &g_array_index(ringapp_opts.sites, struct site, i);
+		o = json_object_new_object();
+		field_set_text(o, "host", site->host);
+		field_set_text(o, "service", site->service);
+		json_object_array_add(list, o);
+	}
+	return list;
+}
+
+static struct json_object *gateway(void)
+{
+	struct json_object *o = json_object_new_object();
+
+	field_set_number(o, "pid", getpid());
+	field_set_number(o, "messages", counters_all.messages);
+	field_set_number(o, "bytes", counters_all.bytes);
+	field_set_number(o, "requests", counters_all.waits_count);
+	field_set_number(o, "streams", counters_all.streams);
+	json_object_object_add(o, "sites", sites());
+	return o;
+}
+
+/* The kernel tells a privileged gateway more than it would tell the client. */
+static void add_list(struct json_object *all, const char *name, struct json_object *list,
+		     const struct out_field *fields, unsigned int hidden)
+{
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(list); i++)
+		out_keep_public(fields, json_object_array_get_idx(list, i), hidden);
+	json_object_object_add(all, name, list);
+}
+
+struct json_object *status_snapshot(unsigned int hidden)
+{
+	struct json_object *rings = only_ours(DUMP(RING, fields_ring, NULL), "name");
+	struct json_object *ring = json_object_array_get_idx(rings, 0), *services, *all;
+
+	if (!ring) {
+		json_object_put(rings);
+		return NULL;
+	}
+	services = DUMP(SERVICE, fields_service, ringapp_opts.ring);
+	all = json_object_new_object();
+	add_list(all, "rings", rings, fields_ring, hidden);
+	add_list(all, "hosts", hosts(ring, services), fields_peer, hidden);
+	add_list(all, "members", DUMP(MEMBER, fields_member, ringapp_opts.ring), fields_member,
+		 hidden);
+	name_functions_service(all, services);
+	add_list(all, "services", services, fields_service, hidden);
+	add_list(all, "status", DUMP(STATUS, fields_status, ringapp_opts.ring), fields_status,
+		 hidden);
+	json_object_object_add(all, "events", json_object_get(recent));
+	json_object_object_add(all, "gateway", gateway());
+	if (review)
+		review(all);
+	only_plain(services);
+	return all;
+}
+
+void status_set_review(status_review_fn fn)
+{
+	review = fn;
+}
+
+static void copy_link(struct json_object *to, struct json_object *peer, const char *direction)
+{
+	if (strcmp(field_text(peer, direction), "none"))
+		field_set_text(to, direction, field_text(peer, direction));
+}
+
+static struct json_object *own_name(void)
+{
+	return out_string(g_get_host_name(), strlen(g_get_host_name()));
+}
+
+struct json_object *status_of_host(void)
+{
+	struct json_object *rings = only_ours(DUMP(RING, fields_ring, NULL), "name");
+	struct json_object *ring = json_object_array_get_idx(rings, 0), *peers, *peer, *host = NULL;
+	size_t i;
+
+	if (ring) {
+		host = json_object_new_object();
+		field_set_number(host, "node", field_number(ring, "node"));
+		json_object_object_add(host, "name", own_name());
+		field_set_number(host, "members", field_number(ring, "members"));
+		field_set_number(host, "proxy",
+				 field_number(field(ring, "proxy", json_type_object), "pid"));
+		peers = DUMP(PEER, fields_peer, ringapp_opts.ring);
+		for (i = 0; (peer = json_object_array_get_idx(peers, i)); i++) {
+			copy_link(host, peer, "in");
+			copy_link(host, peer, "out");
+		}
+		json_object_put(peers);
+	}
+	json_object_put(rings);
+	return host;
+}
+
+static int by_service(const void *a, const void *b)
+{
+	return strcmp(field_text(*(struct json_object **)a, "service"),
+		      field_text(*(struct json_object **)b, "service"));
+}
+
+char **status_service_names(void)
+{
+	struct json_object *list = only_plain(DUMP(SERVICE, fields_service, ringapp_opts.ring));
+	struct json_object *service;
+	char **names = g_new0(char *, json_object_array_length(list) + 1);
+	size_t i, n = 0;
+
+	json_object_array_sort(list, by_service);
+	for (i = 0; (service = json_object_array_get_idx(list, i)); i++)
+		if (!n || strcmp(names[n - 1], field_text(service, "service")))
+			names[n++] = g_strdup(field_text(service, "service"));
+	json_object_put(list);
+	return names;
+}
+
+static bool is_offered(const char *name)
+{
+	struct json_object *list = DUMP(SERVICE, fields_service, ringapp_opts.ring), *s;
+	bool found = false;
+	size_t i;
+
+	for (i = 0; !found && (s = json_object_array_get_idx(list, i)); i++)
+		found = !strcmp(field_text(s, "service"), name);
+	json_object_put(list);
+	return found;
+}
+
+static bool is_managed(const char *service)
+{
+	struct json_object *list = DUMP(STATUS, fields_status, ringapp_opts.ring), *s;
+	bool found = false;
+	size_t i;
+
+	for (i = 0; !found && (s = json_object_array_get_idx(list, i)); i++)
+		found = offer_state_describes(service, field_number(s, "state"),
+					      field_text(s, "text"));
+	json_object_put(list);
+	return found;
+}
+
+bool status_has_application(const char *service)
+{
+	char name[DMRING_NAME_SIZE];
+
+	service_of_http(name, service);
+	return is_offered(name) || is_managed(service);
+}
+
+static void add_access(struct json_object *ring)
+{
+	struct ring_access *a = g_new(struct ring_access, 1);
+
+	g_strlcpy(a->name, field_text(ring, "name"), sizeof(a->name));
+	a->owner = field_number(ring, "owner");
+	a->group = field_number(ring, "group");
+	a->mode = g_ascii_strtoull(field_text(ring, "mode"), NULL, 8);
+	g_tree_replace(accesses, a->name, a);
+}
+
+/* The kernel sends the event before it acknowledges a change, so no later request can miss it. */
+void status_refresh(void)
+{
+	struct json_object *rings, *ring;
+	size_t i;
+
+	if (ev_is_active(&readable))
+		on_readable(EV_DEFAULT, &readable, EV_READ);
+	if (ev_is_active(&readable) && now() < accesses_expire)
+		return;
+	accesses_expire = now() + ACCESS_AGE_S;
+	accesses = accesses ?: string_tree_new(g_free);
+	g_tree_remove_all(accesses);
+	rings = DUMP(RING, fields_ring, NULL);
+	for (i = 0; (ring = json_object_array_get_idx(rings, i)); i++)
+		add_access(ring);
+	json_object_put(rings);
+}
+
+const struct ring_access *status_access(const char *ring)
+{
+	return g_tree_lookup(accesses, ring);
+}
