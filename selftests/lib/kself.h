@@ -1,17 +1,154 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The kernel's kselftest harness, with a longer timeout for slow guests
+ * The harness of all C tests: the kernel's kselftest_harness.h, with a few additions
  *
- * Each test runs in its own child process and process group, so its open files
- * are closed when it ends. It creates its own ring, named after its pid.
+ *	PROGRAM [WORD...]	runs the tests whose name contains one of the words, or all tests
+ *	DMRING_STOP=1		ends the run at the first failure
+ *
+ * Each test runs in its own child process and process group. It starts with fresh global
+ * variables, and its open files are closed when it ends. The tests of a program may be spread
+ * over several files, of which one has TEST_HARNESS_MAIN.
  */
 #ifndef SELFTESTS_LIB_KSELF_H
 #define SELFTESTS_LIB_KSELF_H
 
+/* The kernel's header defines these symbols. They are weak so that several files can include it. */
+#pragma weak _fixture_global
+#pragma weak __active_test
+#pragma weak __wait_for_test
+#pragma weak __run_test
+
 #include <kselftest_harness.h>
+#include <signal.h>
+#include <sys/prctl.h>
+
+#include "check.h"
 
 /* This only catches hangs. An emulated guest on a busy machine can be very slow. */
 #undef TEST_TIMEOUT_DEFAULT
 #define TEST_TIMEOUT_DEFAULT	600
+
+#define KSELF_MAX_REPORTS	10	/* failures of CHECK() that one test prints */
+
+struct kself {
+	struct __test_metadata *test;	/* the test that is running */
+	void (*body)(struct __test_metadata *test, struct __fixture_variant_metadata *variant);
+	unsigned int failed_checks;	/* atomic: any thread may call CHECK() */
+	struct __fixture_metadata slow;	/* the tests of TEST_SLOW() */
+};
+
+#pragma weak kself
+struct kself kself = { .slow.name = "slow" };
+
+/* Like TEST(), but runs after all other tests, so that DMRING_STOP ends most failing runs early. */
+#define TEST_SLOW(name)								\
+	static struct __test_metadata _##name##_object;				\
+	static void __attribute__((constructor(101))) mark_slow_##name(void)	\
+	{									\
+		_##name##_object.fixture = &kself.slow;				\
+	}									\
+	TEST(name)
+
+#pragma weak check_failed
+void check_failed(const char *file, int line, const char *what)
+{
+	if (__atomic_fetch_add(&kself.failed_checks, 1, __ATOMIC_RELAXED) < KSELF_MAX_REPORTS)
+		printf("# %s:%d: %s\n", file, line, what);
+	if (getenv("DMRING_STOP"))
+		_exit(KSFT_FAIL);
+}
+
+/* Returns true if the running test has failed so far. A long loop can then end early. */
+static inline bool kself_has_failed(void)
+{
+	return __atomic_load_n(&kself.failed_checks, __ATOMIC_RELAXED) || !kself.test->passed;
+}
+
+/*
+ * Runs a test in its child process. The kernel's harness would end the child with _exit(), which
+ * skips the sanitizers' leak check and does not write coverage data.
+ */
+static inline void kself_child(struct __test_metadata *test,
+			       struct __fixture_variant_metadata *variant)
+{
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	kself.body(test, variant);
+	if (kself_has_failed())
+		exit(KSFT_FAIL);
+	if (!test->skip)
+		exit(KSFT_PASS);
+}
+
+static inline bool kself_selects(char **words, const struct __test_metadata *test,
+				 const struct __fixture_variant_metadata *variant)
+{
+	bool selected = !*words;
+	char name[256];
+
+	snprintf(name, sizeof(name), "%s%s%s.%s", test->fixture->name, *variant->name ? "." : "",
+		 variant->name, test->name);
+	for (; *words; words++)
+		selected |= !!strstr(name, *words);
+	return selected;
+}
+
+static inline void kself_run_test(struct __test_metadata *test,
+				  struct __fixture_variant_metadata *variant)
+{
+	test->results = mmap(NULL, sizeof(*test->results), PROT_READ | PROT_WRITE,
+			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (test->results == MAP_FAILED)
+		ksft_exit_fail_msg("cannot map the test's results: %m\n");
+	kself.test = test;
+	kself.body = test->fn;
+	test->fn = kself_child;
+	__run_test(test->fixture, variant, test);
+	test->fn = kself.body;
+	munmap(test->results, sizeof(*test->results));
+	if (!test->passed && getenv("DMRING_STOP"))
+		ksft_exit_fail();
+}
+
+/* Counts the tests that @words select. If @run is true, also runs them. */
+static inline unsigned int kself_visit(char **words, bool run)
+{
+	struct __fixture_variant_metadata no_variant = { .name = "" }, *variant;
+	struct __fixture_metadata *fixture;
+	struct __test_metadata *test;
+	unsigned int count = 0;
+
+	for (fixture = __fixture_list; fixture; fixture = fixture->next) {
+		for (variant = fixture->variant ?: &no_variant; variant; variant = variant->next) {
+			for (test = fixture->tests; test; test = test->next) {
+				if (!kself_selects(words, test, variant))
+					continue;
+				count++;
+				if (run)
+					kself_run_test(test, variant);
+			}
+		}
+	}
+	return count;
+}
+
+static inline int kself_main(int argc, char **argv)
+{
+	char **words = argv + (argc > 0);
+	unsigned int count;
+
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	__register_fixture(&kself.slow);
+	count = kself_visit(words, false);
+	ksft_print_header();
+	if (!count)
+		ksft_exit_fail_msg("no test has such a word in its name\n");
+	ksft_set_plan(count);
+	kself_visit(words, true);
+	ksft_print_cnts();
+	return ksft_get_fail_cnt() ? KSFT_FAIL : KSFT_PASS;
+}
+
+/* TEST_HARNESS_MAIN calls this function. */
+#define test_harness_run kself_main
 
 #endif /* SELFTESTS_LIB_KSELF_H */
