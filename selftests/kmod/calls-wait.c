@@ -11,7 +11,7 @@
 #include <sys/epoll.h>
 
 #include "../lib/calls.h"
-#include "../lib/uring.h"
+#include "uring.h"
 
 #define HALF	131072	/* of a ring's call table */
 #define CROWD	2	/* clients whose calls fill that */

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "../lib/rig.h"
-#include "../lib/step.h"
+#include "step.h"
 #include "../lib/traffic.h"
 
 #define CRASH_WITNESS	1U		/* senders of messages */

@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <signal.h>
 
-#include "../lib/member-exit-rig.h"
+#include "member-exit-rig.h"
 
 #define CROWD	200	/* more than the departure queue holds */
 

@@ -20,7 +20,7 @@
 #include "../lib/kself.h"
 #include "../lib/rig.h"
 #include "../lib/traffic.h"
-#include "../lib/uring.h"
+#include "uring.h"
 
 #define LOG	(256U << 10)
 

@@ -15,7 +15,7 @@
 #include <sys/ioctl.h>
 #include <sys/poll.h>
 
-#include "../lib/bystanders.h"
+#include "bystanders.h"
 #include "../lib/kself.h"
 #include "../lib/random.h"
 #include "../lib/rig.h"

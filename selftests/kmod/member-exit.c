@@ -15,7 +15,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "../lib/member-exit-rig.h"
+#include "member-exit-rig.h"
 
 #define ACCEPTED	50U	/* the leaver's accepted messages, doorbell or not */
 

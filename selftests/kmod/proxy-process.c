@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "../lib/proxy-rig.h"
+#include "proxy-rig.h"
 #include "../lib/random.h"
 
 /*

@@ -9,7 +9,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 
-#include "../lib/proxy-rig.h"
+#include "proxy-rig.h"
 
 TEST_F(proxy, oldest_wins_a_tie_then_the_next)
 {

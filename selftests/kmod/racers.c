@@ -24,7 +24,7 @@
 #include <sys/poll.h>
 #include <unistd.h>
 
-#include "../lib/bystanders.h"
+#include "bystanders.h"
 #include "../lib/kself.h"
 #include "../lib/random.h"
 #include "../lib/rig.h"

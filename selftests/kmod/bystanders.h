@@ -10,8 +10,8 @@
  * every message of the two senders arrives intact, once and in order. The rates of the turns
  * show the cost of the misbehaviour beyond its CPU time. Rates are only printed, not checked.
  */
-#ifndef SELFTESTS_LIB_BYSTANDERS_H
-#define SELFTESTS_LIB_BYSTANDERS_H
+#ifndef SELFTESTS_KMOD_BYSTANDERS_H
+#define SELFTESTS_KMOD_BYSTANDERS_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -65,4 +65,4 @@ int bystanders_stop(struct bystanders *b);
 /* "120/s alone, 80/s beside busy threads, 78/s beside these (97 % of that)" */
 const char *bystanders_text(const struct bystanders *b);
 
-#endif /* SELFTESTS_LIB_BYSTANDERS_H */
+#endif /* SELFTESTS_KMOD_BYSTANDERS_H */

@@ -9,8 +9,8 @@
 
 #include <dmring.h>
 #include "bystanders.h"
-#include "rig.h"
-#include "traffic.h"
+#include "../lib/rig.h"
+#include "../lib/traffic.h"
 
 #define LEN		500U
 #define TURN_MS		1000	/* duration of one turn */

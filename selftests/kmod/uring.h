@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Minimal io_uring wrapper over the raw system calls */
-#ifndef SELFTESTS_LIB_URING_H
-#define SELFTESTS_LIB_URING_H
+#ifndef SELFTESTS_KMOD_URING_H
+#define SELFTESTS_KMOD_URING_H
 
 #include <errno.h>
 #include <stdint.h>
@@ -67,4 +67,4 @@ static inline int uring_get(struct uring *u, uint64_t *op)
 	return res;
 }
 
-#endif /* SELFTESTS_LIB_URING_H */
+#endif /* SELFTESTS_KMOD_URING_H */

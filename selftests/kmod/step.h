@@ -13,8 +13,8 @@
  * Functions return 0 or -errno. -ENOENT: the child has exited. -EAGAIN: its path
  * differs from the recording.
  */
-#ifndef SELFTESTS_LIB_STEP_H
-#define SELFTESTS_LIB_STEP_H
+#ifndef SELFTESTS_KMOD_STEP_H
+#define SELFTESTS_KMOD_STEP_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -76,4 +76,4 @@ bool step_asleep(pid_t pid);
 /* Sends SIGKILL and waits for the child to exit. */
 int step_kill(struct step *s);
 
-#endif /* SELFTESTS_LIB_STEP_H */
+#endif /* SELFTESTS_KMOD_STEP_H */

@@ -7,15 +7,15 @@
  *	                  +--- ring -----+
  *	talker (child) --/                 \--> (no echo: the talker is send-only)
  */
-#ifndef SELFTESTS_LIB_MEMBER_EXIT_RIG_H
-#define SELFTESTS_LIB_MEMBER_EXIT_RIG_H
+#ifndef SELFTESTS_KMOD_MEMBER_EXIT_RIG_H
+#define SELFTESTS_KMOD_MEMBER_EXIT_RIG_H
 
 #include <sys/mman.h>
 #include <sys/wait.h>
 
-#include "kself.h"
-#include "rig.h"
-#include "traffic.h"
+#include "../lib/kself.h"
+#include "../lib/rig.h"
+#include "../lib/traffic.h"
 
 #define LEN		300U
 #define TALKER		1U
@@ -122,4 +122,4 @@ FIXTURE_TEARDOWN(member_exit)
 	EXPECT_EQ(0, rig_ring_del(self->name));
 }
 
-#endif /* SELFTESTS_LIB_MEMBER_EXIT_RIG_H */
+#endif /* SELFTESTS_KMOD_MEMBER_EXIT_RIG_H */

@@ -4,13 +4,13 @@
  * process. The tests check all members' marks after each step. There is never more than one
  * proxy, and there is exactly one while any member is willing.
  */
-#ifndef SELFTESTS_LIB_PROXY_RIG_H
-#define SELFTESTS_LIB_PROXY_RIG_H
+#ifndef SELFTESTS_KMOD_PROXY_RIG_H
+#define SELFTESTS_KMOD_PROXY_RIG_H
 
 #include <libmnl/libmnl.h>
 
-#include "kself.h"
-#include "rig.h"
+#include "../lib/kself.h"
+#include "../lib/rig.h"
 
 #define LOOPBACK	0x7f000001
 #define MEMBERS		4
@@ -88,4 +88,4 @@ static void leave(struct rig_member *m)
 	memset(m, 0, sizeof(*m));
 }
 
-#endif /* SELFTESTS_LIB_PROXY_RIG_H */
+#endif /* SELFTESTS_KMOD_PROXY_RIG_H */

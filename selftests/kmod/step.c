@@ -23,7 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "rig.h"
+#include "../lib/rig.h"
 #include "step.h"
 
 #define CHECK_EVERY	8	/* polls between two checks whether the child is asleep */
