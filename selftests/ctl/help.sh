@@ -21,7 +21,7 @@ cd "$dir/empty" || exit
 # Lines of "COMMAND:KEYWORD", and "COMMAND:" for each command, from the subsection headings of the
 # manual. For a heading with [OPTIONS], the keywords are the tags of the subsection.
 manual_keywords() {
-	sed 's/\\-/-/g' "$top/Documentation/man/ringctl.8" | awk '
+	sed 's/\\-/-/g' "$top"/Documentation/man/{ringctl,ringctl-table}.8 | awk '
 		function bold(text) {
 			while (match(text, /\\fB[a-z-]+/)) {
 				print command ":" substr(text, RSTART + 3, RLENGTH - 3)
