@@ -70,11 +70,9 @@ def summary(results: Results) -> str:
 
 
 def details(results: Results) -> str:
-    rows = [[case, cell.transport, speed(cell), figure(cell.time), f"{cell.spread * 100:.0f} %",
-             *microseconds(cell)]
+    rows = [[case, cell.transport, speed(cell), f"{cell.spread * 100:.0f}", *microseconds(cell)]
             for case in results for cell in results.ranked(case, cases.TRANSPORTS)]
-    return table(["case", "transport", "speed", "ns each", "spread", "p50", "p99", "p99.9", "CPU"],
-                 rows)
+    return table(["case", "transport", "speed", "spread", "p50", "p99", "p99.9", "CPU"], rows)
 
 
 def members(icount: Results) -> str:
