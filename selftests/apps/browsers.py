@@ -13,7 +13,7 @@ from selenium.webdriver.common.by import By
 
 import rig
 from browser import Page
-from rig import equal, until
+from ktap import equal, until
 from world import CACHE, output
 
 CONVERSATION = """

@@ -19,7 +19,7 @@ from urllib.parse import unquote
 import httpbin
 
 import rig
-from rig import equal
+from ktap import equal
 from world import output
 
 HOST = "httpbin.test"

@@ -13,15 +13,12 @@ import sys
 
 import browsers
 import conformance
-import rig
+import ktap
 import tcp
 import webdav
 from world import World
 
 for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
     del os.environ[name]
-tests = [test for module in (conformance, webdav, tcp, browsers)
-         for name, test in vars(module).items() if name.startswith("test_") and
-         any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
 with World() as world:
-    sys.exit(rig.run_tests(tests, world))
+    sys.exit(ktap.run(ktap.select(conformance, webdav, tcp, browsers), world))

@@ -9,8 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 
+import ktap
 import rig
-from rig import equal
+from ktap import equal
 from world import CACHE, output
 
 POSTGRES = CACHE / "postgresql/usr/lib/postgresql/15/bin"
@@ -43,7 +44,7 @@ def converse(method, seed):
     """Sends each message only after the previous reply, so both directions are open at once."""
     sizes = 1, 100, 70_000, 1 << 20, 5
     requests, rng = queue.Queue(), random.Random(seed)
-    call = method(iter(requests.get, None), timeout=rig.TIMEOUT)
+    call = method(iter(requests.get, None), timeout=ktap.TIMEOUT)
     try:
         for message in map(rng.randbytes, sizes):
             requests.put(message)
@@ -58,7 +59,7 @@ def test_grpc_streams_in_both_directions(w):
     with grpc.insecure_channel(w.forward("grpc", start_grpc(w))) as channel:
         method = channel.stream_stream("/T/Reverse")
         rig.together(lambda seed: converse(method, seed), range(3))
-        failed = method(iter([b"fail"]), timeout=rig.TIMEOUT)
+        failed = method(iter([b"fail"]), timeout=ktap.TIMEOUT)
         equal((failed.code(), failed.details()), (grpc.StatusCode.OUT_OF_RANGE, "as requested"))
 
 
@@ -70,7 +71,7 @@ def start_postgresql(w):
     (home / "data/pg_hba.conf").write_text("host all all 10.77.0.2/32 scram-sha-256\n")
     port = w.serve(POSTGRES / "postgres", "-D", home / "data", "-F", "-h", rig.HERE, "-p", "{port}",
                    "-k", home, "-c", "jit=off", user=NOBODY, stop=signal.SIGINT)
-    rig.until(lambda: "ready" in (home / "data/postmaster.pid").read_text(), "PostgreSQL")
+    ktap.until(lambda: "ready" in (home / "data/postmaster.pid").read_text(), "PostgreSQL")
     return port
 
 
@@ -90,6 +91,6 @@ def test_psql(w):
     # Ctrl-C sends its request on a second connection, and waits until the server closes that.
     sleeper = subprocess.Popen([*psql, "-c", "select pg_sleep(600)"], stderr=subprocess.PIPE)
     w.callback(sleeper.kill)
-    rig.until(lambda: query("select 1 from pg_stat_activity where wait_event = 'PgSleep'"))
+    ktap.until(lambda: query("select 1 from pg_stat_activity where wait_event = 'PgSleep'"))
     sleeper.send_signal(signal.SIGINT)
-    assert b"canceling statement due to user" in sleeper.communicate(timeout=rig.TIMEOUT)[1]
+    assert b"canceling statement due to user" in sleeper.communicate(timeout=ktap.TIMEOUT)[1]

@@ -4,7 +4,7 @@
 import re
 
 import rig
-from rig import equal
+from ktap import equal
 from world import output
 
 MODULES = "mpm_event", "authn_core", "authz_core", "dav", "dav_fs"

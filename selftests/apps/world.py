@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import ktap
 import rig
 
 CACHE = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"))
@@ -20,7 +21,7 @@ SITES = {"admin.test": "django", "api.shop.test": "api", "www.shop.test": "pages
 
 def output(*command, **more):
     """Runs a command on this machine, and expects status 0."""
-    done = subprocess.run(command, capture_output=True, text=True, timeout=rig.TIMEOUT, **more)
+    done = subprocess.run(command, capture_output=True, text=True, timeout=ktap.TIMEOUT, **more)
     assert done.returncode == 0, f"{command}: status {done.returncode}: {done.stderr[-1000:]}"
     return done.stdout
 
@@ -56,7 +57,7 @@ class World(contextlib.ExitStack):
             process = subprocess.Popen(["setpriv", *user, "--pdeathsig", "TERM", *words], cwd="/",
                                        stdin=subprocess.DEVNULL, stdout=file, stderr=file,
                                        start_new_session=True)
-        rig.until(lambda: listens(port) or process.poll() is not None, words[0])
+        ktap.until(lambda: listens(port) or process.poll() is not None, words[0])
         assert process.poll() is None, log.read_text()[-1000:]
         self.callback(process.wait)
         self.callback(os.killpg, process.pid, stop)

@@ -19,8 +19,8 @@ import sys
 from contextlib import suppress
 
 import fleet
-from fleet import TMP, has, pids, sh, until
-from rig import equal
+from fleet import TMP, pids, until
+from ktap import equal, has, sh
 
 FLOATING = {"v4": "10.9.0.9/24", "v6": "fd09::9/64"}
 IPS = [prefix.split("/")[0] for prefix in FLOATING.values()]
@@ -248,6 +248,6 @@ def test_clean_shutdown():
 
 
 by_nsid = {row["id"]: hosts[int(row["name"][1:]) - 1] for row in json.loads(sh("ip -j netns"))}
-status = fleet.run_tests(globals(), sys.argv[1:])
+status = fleet.run_tests()
 watcher.terminate()
 sys.exit(status)

@@ -6,35 +6,19 @@ import os
 import shutil
 import signal
 import subprocess
-import time
+from functools import partial
 from pathlib import Path
 
-import rig
-from rig import ROOT
+import ktap
+from ktap import ROOT, sh
 
 TMP = Path("/run/functions")
 PROGRAMS = ("ctl/ringctl services/ringd/ringd services/ringapp/ringapp "
             "services/functions/ringd-agent services/functions/ringd-guard "
             "services/functions/ringctl-run selftests/functions/worker")
 WORKER = f"-- worker {TMP}"
-
-
-def until(condition, what, seconds=180):
-    end = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < end, f"timed out waiting for {what}"
-        time.sleep(0.4)
-    return result
-
-
-def sh(script, status=0):
-    done = subprocess.run(script, shell=True, capture_output=True, text=True)
-    assert status in (None, done.returncode), f"{script}: {done.returncode}: {done.stderr}"
-    return done.stderr if status else done.stdout
-
-
-def has(text, *parts):
-    assert all(part in text for part in parts), f"{parts} not in {text}"
+# Most conditions start a process, which takes CPU time from the hosts.
+until = partial(ktap.until, seconds=180, pause=0.4)
 
 
 def pids(pattern):
@@ -99,7 +83,7 @@ class Host:
 
     def wait_for_agents(self, count):
         until(lambda: len(json.loads(self.run("-j hosts", None) or "[]")) == count,
-              f"{count} agents", 600)
+              f"{count} agents", seconds=600)
 
     def wait_for_log(self, text, name="journal"):
         until(lambda: text in (self.dir / name).read_text(), f"'{text}' in {name} {self.node}")
@@ -136,11 +120,10 @@ def shut_down(hosts):
     sh("ip -all netns del")
 
 
-def run_tests(names, filters):
-    """Runs the first and the last test in `names`, and the others that match a filter."""
-    first, *tests, last = [test for name, test in names.items() if name.startswith("test_")]
-    tests = [test for test in tests if any(part in test.__name__ for part in filters or [""])]
-    status = rig.run_tests([first, *tests, last])
+def run_tests():
+    """Runs the script's first and last test, and those that the command line selects."""
+    first, *others, last = ktap.find().items()
+    status = ktap.run(dict([first, *(test for test in others if test[0] in ktap.select()), last]))
     if status:
-        print(sh(f"tail -n 70 {TMP}/h*/journal | sed 's/^/# /'"))
+        ktap.note(sh(f"tail -n 70 {TMP}/h*/journal"))
     return status

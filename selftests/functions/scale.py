@@ -7,7 +7,7 @@ from collections import Counter
 
 import fleet
 from fleet import pids, until
-from rig import equal
+from ktap import equal
 
 count, instances = map(int, sys.argv[1:] or (32, 1000))
 lost, host, *others = fleet.create(count, "insecure dead 20000")

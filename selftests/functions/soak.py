@@ -20,7 +20,8 @@ import rig
 import worklog
 from browser import Page
 from load import Load
-from rig import OUT, ROOT, equal, order, until
+from ktap import ROOT, equal, until
+from rig import OUT, order
 
 COUNTS = {"shop": 3, "cart": 3, "search": 2, "scheduler": 1, "mailer": 1}
 GETS = [("GET", f"/fleet/{name}/") for name, count in COUNTS.items() if count > 1]

@@ -12,9 +12,9 @@ from pathlib import Path
 import fleet
 import rig
 import worklog
-from fleet import TMP, WORKER, has, pids, sh, until
+from fleet import TMP, WORKER, pids, until
 from load import Load
-from rig import equal
+from ktap import equal, has, sh
 
 QUICK = "steady 0.2 grace 0.3"
 SHOP = "shop count 3 steady 0.5 at http://127.0.0.1:8000 health /up env PORT=8000"
@@ -390,4 +390,4 @@ def test_clean_shutdown():
     fleet.shut_down(hosts)
 
 
-sys.exit(fleet.run_tests(globals(), sys.argv[1:]))
+sys.exit(fleet.run_tests())

@@ -11,11 +11,12 @@ import sys
 import threading
 from pathlib import Path
 
+import ktap
 import rig
 from resp import CLOSED
-from rig import equal, until
+from ktap import equal, until
 
-HERE, EXAMPLES = Path(__file__).parent, rig.ROOT / "examples/redis"
+HERE, EXAMPLES = Path(__file__).parent, ktap.ROOT / "examples/redis"
 PACKAGES = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"), "redis-clients/node_modules")
 NODE = os.environ.get("NODE", "node")
 PYTHON = os.environ.get("PYTHON", sys.executable)

@@ -6,7 +6,7 @@ import socket
 
 import rig
 from resp import CLOSED, encode
-from rig import equal, until
+from ktap import equal, until
 
 
 def local(w, name, ring_words, words=""):

@@ -5,7 +5,7 @@ import socket
 
 import rig
 from resp import CLOSED, Push, encode
-from rig import equal, until
+from ktap import equal, until
 
 
 def test_channels_and_patterns(w):

@@ -9,6 +9,7 @@ of the filters. The clients run outside the guests.
 import sys
 from types import SimpleNamespace
 
+import ktap
 import libraries
 import limits
 import protocol
@@ -26,11 +27,8 @@ def set_up():
     world.servers = rig.together(lambda g: g.redis("fleet open timeout 100"), guests)
     world.one, world.two, world.three = world.servers
     libraries.wait_for_hosts(guests)
-    rig.until(lambda: all(server.connect().call("PING") == "PONG" for server in world.servers))
+    ktap.until(lambda: all(server.connect().call("PING") == "PONG" for server in world.servers))
     return world
 
 
-tests = [test for module in (protocol, limits, libraries)
-         for name, test in vars(module).items() if name.startswith("test_") and
-         any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
-sys.exit(rig.run_tests(tests, set_up()))
+sys.exit(ktap.run(ktap.select(protocol, limits, libraries), set_up()))

@@ -5,8 +5,9 @@ import json
 import re
 import subprocess
 
+import ktap
 import rig
-from rig import equal
+from ktap import equal
 
 
 def test_bad_framing(w):
@@ -96,13 +97,13 @@ def test_command_lines(w):
                         ("fleet offer a at http://x at-ca /dev/null", "https"),
                         (f"fleet offer {'a' * 22} at http://x sticky", "1 to 21 bytes")):
         done = subprocess.run(["ringapp", *args.split()], capture_output=True, text=True,
-                              timeout=rig.TIMEOUT)
+                              timeout=ktap.TIMEOUT)
         assert done.returncode == 2 and error in done.stderr, done
 
 
 def test_help_matches_the_manual(w):
     usage = subprocess.check_output(["ringapp", "--help"], text=True)
-    page = (rig.ROOT / "Documentation/man/ringapp.1").read_text().partition(".SH OPTIONS")[2]
+    page = (ktap.ROOT / "Documentation/man/ringapp.1").read_text().partition(".SH OPTIONS")[2]
     equal(sorted(re.findall(r"^  ([a-z][a-z-]*) ", usage, re.M)),
           sorted(re.findall(r"^\.TP\n\.BI? ([a-z-]+)", page.replace("\\-", "-"), re.M)))
     defaults = dict(re.findall(r"^\.B ([a-z]+) (\d\w*)$", page, re.M))
@@ -115,7 +116,7 @@ def test_loopback_and_manual_examples(w):
     for gateway in gateways:
         gateway.prints("is at http://127.0.0.1:7780")
     assert "gateway of ring fleet" in guest.run("timeout 100 ringapp config 2>&1", 1)
-    page = (rig.ROOT / "Documentation/man/ringapp.1").read_text().replace("\\-", "-")
+    page = (ktap.ROOT / "Documentation/man/ringapp.1").read_text().replace("\\-", "-")
     lines = re.findall(r"^curl.*7780.*", page.replace("\\(aq", "'"), re.M)
     stream = guest.start(lines[0])
     stream.prints("id: ")

@@ -10,10 +10,12 @@ import sys
 from concurrent.futures import wait
 from types import SimpleNamespace
 
+import ktap
 import rig
 from mock import Application, blocks, digest
 from relays import Server, abort, is_reset, read_all, websocket
-from rig import HERE, TIMEOUT, equal, until
+from ktap import TIMEOUT, equal, until
+from rig import HERE
 from syntax import https_application
 
 BULK = 3 << 20
@@ -216,5 +218,4 @@ def test_stays_in_the_tunnel(w):
     rig.together(lambda guest: guest.run("ringctl ring del sealed"), w.guests)
 
 
-sys.exit(rig.run_tests([test for name, test in list(vars().items()) if name.startswith("test_") and
-                        any(word in name for word in sys.argv[1:] or [""])], set_up()))
+sys.exit(ktap.run(ktap.select(), set_up()))

@@ -6,7 +6,7 @@ import json
 import rig
 from browser import Page
 from metrics import answer_with
-from rig import equal, until
+from ktap import equal, until
 
 
 def says(page, selector, *texts):

@@ -14,7 +14,7 @@ from pathlib import Path
 import rig
 from browser import Page
 from pages import nginx
-from rig import equal, until
+from ktap import equal, until
 
 
 class Demo:

@@ -10,7 +10,7 @@ import time
 
 import rig
 from browser import Page
-from rig import equal, until
+from ktap import equal, until
 
 JOBS = "/jobs/?table"
 

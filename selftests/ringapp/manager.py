@@ -4,7 +4,7 @@
 import re
 
 import rig
-from rig import equal, until
+from ktap import equal, until
 
 
 def shows(w, text):

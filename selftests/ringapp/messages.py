@@ -7,7 +7,7 @@ import re
 import resource
 
 import rig
-from rig import equal, until
+from ktap import equal, until
 
 
 def test_text_and_binary_messages(w):

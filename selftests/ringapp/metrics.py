@@ -5,7 +5,7 @@ import re
 import urllib.parse
 
 import rig
-from rig import equal, until
+from ktap import equal, until
 
 
 def samples(gateway, name):

@@ -12,7 +12,8 @@ import threading
 import urllib.parse
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from rig import HERE, TIMEOUT
+from ktap import TIMEOUT
+from rig import HERE
 
 BLOCK = random.Random(1).randbytes(65521)
 

@@ -12,11 +12,13 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import mock
+import ktap
 import rig
 from browser import Page
 from dashboard import colour, says
 from metrics import answer_with
-from rig import OUT, equal, until
+from ktap import equal, until
+from rig import OUT
 
 RUN_DIR = "env DMRING_RUN_DIR=/run/dmring"
 
@@ -151,5 +153,4 @@ def test_failing_requests(w):
     capture(w, "failing")
 
 
-sys.exit(rig.run_tests([test for name, test in list(vars().items()) if name.startswith("test_")],
-                       set_up()))
+sys.exit(ktap.run(ktap.find(), set_up()))

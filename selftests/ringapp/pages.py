@@ -5,10 +5,11 @@ import email
 import hashlib
 import json
 
+import ktap
 import rig
 from balancer import Balancer
 from browser import Page
-from rig import equal, until
+from ktap import equal, until
 
 
 def member(url):
@@ -26,7 +27,7 @@ def nginx(guest):
     """Starts nginx with the example configuration."""
     (rig.OUT / "nginx.conf").write_text(f"""
         daemon off; user root; pid /run/nginx.pid; error_log stderr notice; events {{ }}
-        http {{ access_log off; include {rig.ROOT}/examples/web/nginx.conf; }}""")
+        http {{ access_log off; include {ktap.ROOT}/examples/web/nginx.conf; }}""")
     process = guest.start(f"nginx -c {rig.OUT}/nginx.conf")
     process.prints("start worker process")
     return rig.Client(guest.addr, 80, process)

@@ -10,7 +10,8 @@ import threading
 
 import rig
 from mock import blocks, digest
-from rig import HERE, TIMEOUT, equal, until
+from ktap import TIMEOUT, equal, until
+from rig import HERE
 from services import CHUNKED, OK, is_cut_off, raw
 
 EVENTS = OK + b"Content-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n:\n\r\n"

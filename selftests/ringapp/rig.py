@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Fixtures for the scripts that "run" starts: guest commands, HTTP clients and KTAP output."""
+"""Fixtures for the scripts that "run" starts: guest commands and HTTP clients."""
 
 import contextlib
 import http.client
@@ -9,33 +9,15 @@ import os
 import socket
 import subprocess
 import time
-import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import resp
+from ktap import ROOT, TIMEOUT, equal, until
 
-ROOT = Path(__file__).resolve().parents[2]
 OUT = Path(os.environ["VM_OUT"])
 HERE = "10.77.0.254"
-TIMEOUT = 120  # seconds; detects hangs, not slowness
 numbers = itertools.count(8100)
-
-
-def until(fact, what="", seconds=TIMEOUT):
-    """Polls until fact() is true, and returns its result."""
-    end = time.monotonic() + seconds
-    while True:
-        late = time.monotonic() > end
-        result = fact()
-        if result:
-            return result
-        assert not late, f"timed out waiting for {what or 'a condition'}"
-        time.sleep(0.05)
-
-
-def equal(got, wanted):
-    assert got == wanted, f"got {got!r:.400}, wanted {wanted!r:.400}"
 
 
 def together(function, things):
@@ -223,23 +205,3 @@ class Events:
 
     def expect(self, *messages):
         equal([self.next() for _ in messages], [("message", text) for text in messages])
-
-
-def run_tests(tests, *args):
-    """Runs the tests and returns the exit status."""
-    failed = 0
-    print(f"KTAP version 1\n1..{len(tests)}")
-    for number, test in enumerate(tests, 1):
-        began, result = time.monotonic(), "ok"
-        module = Path(test.__code__.co_filename).stem
-        try:
-            test(*args)
-        except Exception as error:
-            for frame in traceback.extract_tb(error.__traceback__):
-                if frame.filename == test.__code__.co_filename:
-                    print(f"# {module}.py:{frame.lineno}: {frame.line}")
-            print(f"# {type(error).__name__}: {str(error)!r:.1500}")
-            failed, result = 1, "not ok"
-        print(f"{result} {number} {module}.{test.__name__[5:]}"
-              f" ({time.monotonic() - began:.1f} s)")
-    return failed

@@ -9,7 +9,7 @@ import urllib.parse
 
 import rig
 from mock import Handler, blocks, digest
-from rig import equal, until
+from ktap import equal, until
 
 OK = b"HTTP/1.1 200 OK\r\n"
 CHUNKED = OK + b"Transfer-Encoding: chunked\r\n\r\n"

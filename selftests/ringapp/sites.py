@@ -6,7 +6,7 @@ import re
 
 import mock
 import rig
-from rig import equal, until
+from ktap import equal, until
 
 FOREIGN = {"Origin": "https://other.example", "Accept-Language": "en"}
 PREFLIGHT = {**FOREIGN, "Access-Control-Request-Method": "PUT"}

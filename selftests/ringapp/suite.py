@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import access
 import dashboard
+import ktap
 import locks
 import manager
 import messages
@@ -44,12 +45,9 @@ def test_graceful_shutdown(w):
     events = w.one.events()
     for process in (w.shop, w.one.process, w.two.process):
         process.stop()
-    rig.equal(events.json("end"), {"why": "the gateway is shutting down"})
+    ktap.equal(events.json("end"), {"why": "the gateway is shutting down"})
 
 
 modules = [messages, topics, services, syntax, sites, relays, access, manager, locks, tables, pages,
            tickets, metrics, dashboard]
-tests = [test for module in modules
-         for name, test in vars(module).items() if name.startswith("test_") and
-         any(word in f"{module.__name__}.{name}" for word in sys.argv[1:] or [""])]
-sys.exit(rig.run_tests(tests + [test_graceful_shutdown], set_up()))
+sys.exit(ktap.run(ktap.select(*modules) | ktap.find(), set_up()))

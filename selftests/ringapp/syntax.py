@@ -10,7 +10,7 @@ import time
 
 import mock
 import rig
-from rig import equal, until
+from ktap import equal, until
 from services import CHUNKED, OK, echo, raw
 
 GET = b"GET /fleet/shop/%s HTTP/1.1\r\nHost: x\r\n"

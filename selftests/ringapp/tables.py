@@ -3,8 +3,9 @@
 
 import json
 
+import ktap
 import rig
-from rig import equal
+from ktap import equal
 
 TABLE = "/config/?table"
 
@@ -90,7 +91,7 @@ def test_time_to_live(w):
     put(w.one, "ttl/a&ttl=0.2", "v")
     run(w.one, {"op": "put", "key": "ttl/b", "value": "v", "ttl": 0.2})
     seen = []
-    rig.until(lambda: seen.extend(contents(events.json("change"))) or len(seen) == 6)
+    ktap.until(lambda: seen.extend(contents(events.json("change"))) or len(seen) == 6)
     equal([key for key, value in seen if value is None], ["ttl/a", "ttl/b"])
 
 
@@ -133,19 +134,19 @@ def test_a_host_without_quorum_says_so(w):
     def is_served():
         return gateway.ask("PUT", table + "/k", "v", status=None).status < 300
 
-    rig.until(is_served)
+    ktap.until(is_served)
     events = gateway.events(table)
-    rig.until(lambda: events.next()[0] == "table")
+    ktap.until(lambda: events.next()[0] == "table")
     with w.guests[1].firewall(f"th dport {port} drop; th sport {port} drop"):
-        rig.until(lambda: gateway.ask("GET", table + "/k", status=None).status == 503, seconds=60)
+        ktap.until(lambda: gateway.ask("GET", table + "/k", status=None).status == 503, seconds=60)
         for method, query in (("GET", "/k"), ("GET", ""), ("PUT", "/k"), ("POST", "/job&lock")):
-            rig.until(lambda: b"no quorum" in gateway.ask(method, table + query, status=None).body)
+            ktap.until(lambda: b"no quorum" in gateway.ask(method, table + query, status=None).body)
         assert "no quorum" in events.json("stale")["why"]
         late = gateway.events(table)
         assert "no quorum" in late.json("stale")["why"]
     for stream in (events, late):
-        rig.until(lambda: stream.next()[0] == "table")
-    rig.until(lambda: gateway.ask("GET", table + "/k", status=None).body == b"v")
+        ktap.until(lambda: stream.next()[0] == "table")
+    ktap.until(lambda: gateway.ask("GET", table + "/k", status=None).body == b"v")
     gateway.process.stop()
     rig.together(lambda guest: guest.run("ringctl ring del cut"), w.guests)
 
@@ -181,7 +182,7 @@ def test_transfers_and_their_stream(w):
                   for e, by in zip(read, (-1, 1))]
         return "failed" not in run(gateway, {"op": "del", "key": "else"}, *writes, status=None)
 
-    rig.together(lambda gateway: [rig.until(lambda: transfer(gateway)) for _ in range(10)],
+    rig.together(lambda gateway: [ktap.until(lambda: transfer(gateway)) for _ in range(10)],
                  [w.one, w.two] * 2)
     for n in range(1, 41):
         equal(contents(events.json("change")), [("bank/a", str(-n)), ("bank/b", str(n))])
@@ -189,5 +190,5 @@ def test_transfers_and_their_stream(w):
     equal(contents(events.json("change")), [("bank/a", None)])
 
     w.guests[1].run("ringctl ring del config")
-    rig.until(lambda: events.next()[0] == "end")
+    ktap.until(lambda: events.next()[0] == "end")
     w.two.get(TABLE, status=404)

@@ -17,10 +17,11 @@ import zlib
 
 import jwt
 
+import ktap
 import rig
 from balancer import Balancer
 from browser import Page
-from rig import equal, until
+from ktap import equal, until
 
 KEY = "the/key+of/the/tickets+in/these/tests="
 TOKEN = {"X-Dmring-Token": "s3cret"}
@@ -116,7 +117,7 @@ def test_command_lines(w):
                         (f"{key} listen 127.0.0.1:1 forward 127.0.0.1:2 to db", "TCP client"),
                         (f"{key} -- true", '"listen"')):
         done = subprocess.run(["ringapp", "fleet", *args.split()], capture_output=True, text=True,
-                              timeout=rig.TIMEOUT)
+                              timeout=ktap.TIMEOUT)
         assert done.returncode == 2 and error in done.stderr, done
 
 

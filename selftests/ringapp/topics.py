@@ -7,7 +7,7 @@ import rig
 from balancer import Balancer
 from browser import Page
 from pages import member
-from rig import equal, until
+from ktap import equal, until
 
 
 def publish(gateway, topic, text, name="fleet"):

@@ -22,17 +22,15 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
-import traceback
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "ringapp"))
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "ringapp")]
+import ktap  # noqa: E402
 import resp  # noqa: E402
+from ktap import ROOT, TIMEOUT, equal, until  # noqa: E402
 
-ROOT = Path(__file__).resolve().parents[2]
 TMP = Path(tempfile.mkdtemp())
-TIMEOUT = 120  # seconds; detects hangs, not slowness
 GROUP = 4100
 # uid, gid, supplementary groups. The user database agrees, and lacks NAMELESS.
 ADMIN, OWNER, PRIMARY = (0, 0, []), (4001, 4001, []), (4002, GROUP, [])
@@ -40,18 +38,6 @@ MEMBER, STRANGER, NAMELESS = (4003, 4003, [GROUP]), (4004, 4004, []), (4005, 400
 EVENTS = {"Accept": "text/event-stream"}
 numbers = itertools.count(8100)
 processes = []
-
-
-def equal(got, wanted):
-    assert got == wanted, f"got {got!r:.600}, wanted {wanted!r:.600}"
-
-
-def until(fact):
-    end = time.monotonic() + TIMEOUT
-    while not (result := fact()):
-        assert time.monotonic() < end, "timed out"
-        time.sleep(0.02)
-    return result
 
 
 def ringctl(words):
@@ -496,25 +482,18 @@ def set_up():
         print(f"ring:x:{GROUP}:user{MEMBER[0]}", file=group)
 
 
-def run(number, test):
-    result = "ok"
+@contextlib.contextmanager
+def killing_processes():
     try:
-        test()
-    except Exception:
-        print(re.sub(r"(?m)^", "# ", traceback.format_exc().rstrip()))
-        result = "not ok"
-    while processes:
-        processes[-1].kill()
-        processes.pop().wait()
-    print(f"{result} {number} {test.__name__[5:]}", flush=True)
-    return result == "ok"
+        yield
+    finally:
+        while processes:
+            processes[-1].kill()
+            processes.pop().wait()
 
 
-tests = [test for name, test in list(globals().items())
-         if name.startswith("test_") and any(word in name for word in sys.argv[1:] or [""])]
 set_up()
-print(f"KTAP version 1\n1..{len(tests)}")
-results = [run(number, test) for number, test in enumerate(tests, 1)]
+failed = ktap.run(ktap.select(), around=killing_processes)
 for left in json.loads(ringctl("-j ring show")):
     ringctl(f"ring del {left['name']}")
-sys.exit(not all(results))
+sys.exit(failed)

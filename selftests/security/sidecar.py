@@ -7,6 +7,7 @@
 """
 
 import array
+import contextlib
 import ctypes
 import errno
 import fcntl
@@ -22,22 +23,14 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "ringapp"))
+sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "ringapp")]
+import ktap  # noqa: E402
 import rig  # noqa: E402
-from rig import ROOT, equal  # noqa: E402
+from ktap import ROOT, TIMEOUT, equal, sh, until  # noqa: E402
 
 TMP = Path("/run/sidecar")
 WWW, STRANGER = 33, 65534
-TIMEOUT = int(os.environ.get("TIMEOUT", rig.TIMEOUT))
 running = []
-
-
-def until(fact, what):
-    return rig.until(fact, what, TIMEOUT)
-
-
-def sh(script):
-    return subprocess.run(script, shell=True, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
 class Process:
@@ -396,25 +389,21 @@ def stop_all(keep):
         process.child.wait()
 
 
-def isolated(test):
-    """The result has the test's name and file for rig.run_tests()."""
-    def run():
-        try:
-            test()
-        except Exception:
-            for process in running[1:]:
-                print(re.sub("(?m)^", "# ", f"{process.child.args}\n{process.output()[-400:]}"))
-            raise
-        finally:
-            stop_all(keep=1)
-    run.__name__ = test.__name__
-    return run
+@contextlib.contextmanager
+def isolated():
+    """Stops the processes of a test. If the test fails, it first prints their output."""
+    try:
+        yield
+    except Exception:
+        for process in running[1:]:
+            ktap.note(f"{process.child.args}\n{process.output()[-400:]}")
+        raise
+    finally:
+        stop_all(keep=1)
 
 
 gateway = set_up()
-failed = rig.run_tests([isolated(test) for name, test in list(globals().items())
-                        if name.startswith("test_") and
-                        any(word in name for word in sys.argv[1:] or [""])])
+failed = ktap.run(ktap.select(), around=isolated)
 stop_all(keep=0)
 until(lambda: not sh("pgrep -r R,S,D ringapp; :"), "the monitors' exit")
 sys.exit(failed)

@@ -68,7 +68,7 @@ python() {
 	local mypy=(mypy --strict --no-error-summary --cache-dir "$PWD/ulib/python/.mypy_cache")
 
 	(cd ulib/python && "${mypy[@]}" dmring build_lib.py)
-	"${mypy[@]}" --scripts-are-modules bench/compare bench/comparison \
+	MYPYPATH=selftests/lib "${mypy[@]}" --scripts-are-modules bench/compare bench/comparison \
 		selftests/system/{docs,layout} examples/web/shop.py examples/redis/invalidate.py
 	scripts py python3 | sort -u | xargs flake8 --max-line-length 100
 }

@@ -10,13 +10,13 @@ import os
 import signal
 import sys
 import threading
-import traceback
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "ulib/python"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
 
-# pylint: disable=wrong-import-position
 import dmring  # noqa: E402
+import ktap  # noqa: E402
 from dmring import aio  # noqa: E402
 
 
@@ -31,7 +31,7 @@ def fails_with(error: int, data: bytes) -> int:
     return 0
 
 
-def messages() -> None:
+def test_messages() -> None:
     """messages of any length, and timeouts"""
     with dmring.Ring("m", process=True) as a, dmring.Ring("m", process=True, echo=False) as b:
         a.send(b"one")
@@ -57,7 +57,7 @@ def errno_of(function, *args, **options) -> int:
     return 0
 
 
-def topics() -> None:
+def test_topics() -> None:
     """exact topics, prefixes, binary topics and their errors"""
     with dmring.Ring("t", process=True) as a, dmring.Ring("t", process=True) as b:
         a.subscribe("é")
@@ -79,7 +79,7 @@ def topics() -> None:
         assert [b.next(0), b.next(0)] == [dmring.Message(data, b"6"), None]
 
 
-def requests() -> None:
+def test_requests() -> None:
     """requests to a server in another thread"""
     with dmring.Ring("r", process=True, services=["twice"]) as server, \
             dmring.Ring("r", process=True) as client:
@@ -190,7 +190,7 @@ async def _unread() -> None:
         assert await client.call("echo", b"still there", 10) == b"still there"
 
 
-def asyncio_unread() -> None:
+def test_asyncio_unread() -> None:
     """asyncio: unread messages do not block senders"""
     with contextlib.redirect_stderr(io.StringIO()) as log:
         logging.basicConfig(stream=log, force=True)
@@ -198,22 +198,22 @@ def asyncio_unread() -> None:
     assert log.getvalue().count("messages=False") == 2, log.getvalue()
 
 
-def asyncio_requests() -> None:
+def test_asyncio_requests() -> None:
     """asyncio: thousands of requests at once, each with its own reply"""
     asyncio.run(asyncio.wait_for(_many(), 60))
 
 
-def asyncio_messages() -> None:
+def test_asyncio_messages() -> None:
     """asyncio: messages arrive in order until close()"""
     asyncio.run(asyncio.wait_for(_stream(), 60))
 
 
-def asyncio_topics() -> None:
+def test_asyncio_topics() -> None:
     """asyncio: a subscriber gets its topics in order, and the publisher waits for it"""
     asyncio.run(asyncio.wait_for(_topics(), 60))
 
 
-def signals() -> None:
+def test_signals() -> None:
     """no thread of the library takes a signal that the program blocks later"""
     with dmring.Ring("signals", process=True):
         signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
@@ -222,22 +222,4 @@ def signals() -> None:
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGTERM})
 
 
-def main() -> int:
-    """Run all tests"""
-    tests = [messages, topics, requests, asyncio_requests, asyncio_messages, asyncio_topics,
-             asyncio_unread, signals]
-    failed = 0
-    print(f"KTAP version 1\n1..{len(tests)}")
-    for i, test in enumerate(tests, 1):
-        result = "ok"
-        try:
-            test()
-        except Exception:  # pylint: disable=broad-except
-            result, failed = "not ok", failed + 1
-            print("#", traceback.format_exc().replace("\n", "\n# "))
-        print(result, i, "Python:", test.__doc__)
-    return failed > 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+sys.exit(ktap.run(ktap.select()))

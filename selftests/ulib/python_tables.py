@@ -22,22 +22,14 @@ from pathlib import Path
 
 PACKAGE = Path(__file__).resolve().parents[2] / "ulib/python"
 sys.path.insert(0, str(PACKAGE))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
 
-# pylint: disable=wrong-import-position
 import dmring  # noqa: E402
+import ktap  # noqa: E402
 from dmring import aio  # noqa: E402
+from ktap import raises  # noqa: E402
 
 names = (f"t{i}" for i in itertools.count())
-
-
-@contextlib.contextmanager
-def raises(kind, text=""):
-    try:
-        yield
-    except kind as error:
-        assert text in str(error), error
-    else:
-        raise AssertionError(f"no {kind.__name__}")
 
 
 @contextlib.contextmanager
@@ -56,7 +48,6 @@ def in_asyncio(test):
     def start():
         asyncio.run(run())
 
-    start.__doc__ = test.__doc__
     return start
 
 
@@ -66,7 +57,7 @@ def add_one(txn):
     return count
 
 
-def entries():
+def test_entries():
     """put, get, conditions, prefixes, and an exception for each kind of failure"""
     with raises(dmring.Unavailable):
         dmring.Table("missing", process=True)
@@ -99,7 +90,7 @@ def entries():
         a.get("l")
 
 
-def expiry():
+def test_expiry():
     """an entry ends with its time to live, and a lease with its handle"""
     with two_handles() as (a, b), a.watch_prefix() as watch:
         a.put("long", "", ttl=1000)
@@ -113,7 +104,7 @@ def expiry():
         assert watch.next()[:2] == (b"lease", None)
 
 
-def transactions():
+def test_transactions():
     """transactions commit, conflict and roll back; transact() loses no update"""
     with two_handles() as (a, b):
         with a.transaction() as txn:
@@ -140,7 +131,7 @@ def transactions():
             a.close()
 
 
-def watches():
+def test_watches():
     """a watch reports whole transactions in order, resumes, and ends with close()"""
     with two_handles() as (a, b):
         with a.watch_prefix("w/") as watch:
@@ -160,7 +151,7 @@ def watches():
             a.watch_prefix(since=txn.version + 1000)
 
 
-def unread_watch():
+def test_unread_watch():
     """a watch that is not read catches up while it can; then it stays small, and says so"""
     def write(count):
         return [a.put("k", bytes(100000)) for _ in range(count)]
@@ -174,7 +165,7 @@ def unread_watch():
         assert got == versions[:42], len(got)
 
 
-def locks():
+def test_locks():
     """a lock excludes threads and handles, and its tokens increase"""
     def work(table):
         with table.lock("lock") as lock:
@@ -194,7 +185,7 @@ def locks():
         assert b.lock("lock").acquire()
 
 
-def lost_locks():
+def test_lost_locks():
     """a holder learns that its key was deleted, or that its table is being closed"""
     with two_handles() as (a, b):
         told = threading.Event()
@@ -211,7 +202,7 @@ def lost_locks():
             lock.check()
 
 
-def interrupts():
+def test_interrupts():
     """Ctrl-C ends the waits for a lock and a change, and leaves no lock behind"""
     with two_handles() as (a, b):
         with b.lock("lock"), a.watch_prefix("none") as watch:
@@ -222,7 +213,7 @@ def interrupts():
         assert a.lock("lock").acquire()
 
 
-def forks():
+def test_forks():
     """a child can use none of its parent's objects, harms none, and can open a table"""
     with two_handles() as (a, _), a.watch_prefix("k") as watch, a.lock("lock") as lock:
         a.put("k", "parent")
@@ -242,7 +233,7 @@ def forks():
         assert os.waitpid(child, 0)[1] == 0 and watch.next().value == b"parent"
 
 
-def endings():
+def test_endings():
     """garbage closes its table; a program exits with writers, watches and locks at work"""
     with dmring.Table(next(names), create=True, process=True) as a, a.watch_prefix() as watch:
         b = dmring.Table(a.name, process=True)
@@ -265,7 +256,7 @@ def endings():
 
 
 @in_asyncio
-async def asyncio_writes(a, b):
+async def test_asyncio_writes(a, b):
     """asyncio: concurrent writes and transactions, and a watch that sees them all"""
     async def slowly(txn):
         await asyncio.sleep(0)
@@ -291,7 +282,7 @@ async def asyncio_writes(a, b):
 
 
 @in_asyncio
-async def asyncio_locks(a, b):
+async def test_asyncio_locks(a, b):
     """asyncio: a loss cancels the holder's block; a cancelled task leaves no lock behind"""
     async def hold(table):
         async with table.lock("lock"):
@@ -316,23 +307,11 @@ async def asyncio_locks(a, b):
         await holder
 
 
-def main():
-    tests = [entries, expiry, transactions, watches, unread_watch, locks, lost_locks, interrupts,
-             forks, endings, asyncio_writes, asyncio_locks]
-    failed = 0
-    signal.signal(signal.SIGINT, signal.default_int_handler)    # ignored in background jobs
-    print(f"KTAP version 1\n1..{len(tests)}", flush=True)
-    for i, test in enumerate(tests, 1):
-        result = "ok"
-        faulthandler.dump_traceback_later(120, exit=True)
-        try:
-            test()
-        except Exception:  # pylint: disable=broad-except
-            result, failed = "not ok", failed + 1
-            print("#", traceback.format_exc().replace("\n", "\n# "))
-        print(result, i, "Python:", test.__doc__, flush=True)
-    return failed > 0
+@contextlib.contextmanager
+def watchdog():
+    faulthandler.dump_traceback_later(ktap.TIMEOUT, exit=True)
+    yield
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+signal.signal(signal.SIGINT, signal.default_int_handler)    # ignored in background jobs
+sys.exit(ktap.run(ktap.select(), around=watchdog))
