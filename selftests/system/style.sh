@@ -69,7 +69,7 @@ python() {
 
 	(cd ulib/python && "${mypy[@]}" dmring build_lib.py)
 	MYPYPATH=selftests/lib "${mypy[@]}" --scripts-are-modules bench/compare bench/comparison \
-		selftests/system/{docs,layout} examples/web/shop.py examples/redis/invalidate.py
+		selftests/system/{docs,layout,netlink-spec,speed} examples/web/shop.py examples/redis/invalidate.py
 	scripts py python3 | sort -u | xargs flake8 --max-line-length 100
 }
 
