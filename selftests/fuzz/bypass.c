@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "options/options.h"
-#include "relay/pipe.h"
+#include "relay/relay.h"
 #include "fuzz.h"
 
 #define TYPE		(SOCK_STREAM | SOCK_NONBLOCK)

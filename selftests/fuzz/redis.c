@@ -18,9 +18,9 @@
 #include <unistd.h>
 
 #include "common/ev/member.h"
-#include "redis/census.h"
-#include "redis/commands.h"
-#include "redis/glob.h"
+#include "redis/channels.h"
+#include "redis/redis.h"
+#include "redis/resp.h"
 #include "status/status.h"
 #include "fuzz.h"
 

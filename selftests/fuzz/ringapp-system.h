@@ -15,7 +15,7 @@
 
 #include "common/conf/config.h"
 #include "common/util/spawn.h"
-#include "monitor/serve.h"
+#include "monitor/internal.h"
 #include "options/options.h"
 #include "fuzz.h"
 #include "mock-alarm.h"

@@ -10,8 +10,8 @@
  * Links: services/ringapp/protocol/service-name.c common/proto/json-parse.c common/util/[a-z]*.c
  * Links: common/text/[a-z]*.c
  */
-#include "messages/page-command.h"
-#include "messages/topic-query.h"
+#include "messages/messages.h"
+#include "messages/page.h"
 #include "options/options.h"
 #include "fuzz.h"
 

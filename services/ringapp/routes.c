@@ -2,20 +2,12 @@
 /* Routing of HTTP requests. Only the ring and service names in the path are percent-decoded. */
 #include <dmring.h>
 
-#include "dashboard/assets.h"
-#include "dashboard/metrics.h"
+#include "dashboard/dashboard.h"
 #include "forward/call.h"
 #include "forward/forward.h"
 #include "httpd/access.h"
-#include "httpd/permission.h"
-#include "httpd/ticket-request.h"
-#include "messages/post.h"
-#include "messages/stream.h"
-#include "options/options.h"
-#include "options/site.h"
-#include "protocol/head.h"
-#include "protocol/service-name.h"
-#include "status/directory.h"
+#include "messages/messages.h"
+#include "protocol/ring.h"
 #include "status/status.h"
 #include "table/table.h"
 #include "routes.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* When a gateway reports a crash loop. The clock is a mock, so a test can cover hours. */
 #include "common/ev/base.h"
-#include "dashboard/restarts.h"
-#include "protocol/offer-state.h"
+#include "dashboard/health.h"
+#include "protocol/ring.h"
 #include "../../lib/ktap.h"
 
 static gint64 clock_s = 1000;

@@ -6,7 +6,7 @@
  */
 #include <time.h>
 
-#include "messages/page-send.h"
+#include "messages/page.h"
 #include "../../lib/ktap.h"
 
 #define BITS	14

@@ -5,8 +5,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "peer.h"
-#include "sock-diag.h"
+#include "identity.h"
 
 #define OVERFLOW_UID	65534
 

@@ -4,7 +4,7 @@
 #define RINGAPP_AUTH_RIGHTS_H
 
 #include "options/options.h"
-#include "peer.h"
+#include "identity.h"
 
 #define RIGHTS_RECHECK_S	1	/* how often to call rights_are_revoked() for a receiver */
 

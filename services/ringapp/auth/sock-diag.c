@@ -6,7 +6,7 @@
 #include <linux/sock_diag.h>
 
 #include "common/netlink/socket.h"
-#include "sock-diag.h"
+#include "identity.h"
 
 static int get_addr(int (*get)(int fd, __SOCKADDR_ARG addr, socklen_t *len), int fd,
 		    struct addr *to)

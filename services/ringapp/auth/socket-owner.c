@@ -2,10 +2,8 @@
 /* Identification of the local user that an outgoing connection has reached */
 #include <linux/rtnetlink.h>
 
-#include "common/ev/base.h"
 #include "common/netlink/socket.h"
-#include "sock-diag.h"
-#include "socket-owner.h"
+#include "identity.h"
 
 #define REQUEST_SIZE	256
 

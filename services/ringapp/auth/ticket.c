@@ -12,7 +12,7 @@
 #include "common/proto/json-field.h"
 #include "common/proto/json-parse.h"
 #include "options/options.h"
-#include "protocol/service-name.h"
+#include "protocol/ring.h"
 #include "ticket.h"
 
 #define TEXT_MAX	8192	/* libjwt copies the text to the stack */

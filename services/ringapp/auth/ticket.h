@@ -3,7 +3,7 @@
 #ifndef RINGAPP_AUTH_TICKET_H
 #define RINGAPP_AUTH_TICKET_H
 
-#include "util/topic-map.h"
+#include "util/util.h"
 
 #define TICKET_DENIED	"permission denied: the ticket does not allow "
 #define TICKET_EXPIRED	"the ticket has expired"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The files of web/, embedded in the executable */
-#include "assets.h"
+#include "dashboard.h"
 
 #define TYPE_SCRIPT	"text/javascript; charset=utf-8"
 

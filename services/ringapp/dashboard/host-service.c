@@ -2,12 +2,9 @@
 /* The service "@host-NODE". Only a host itself knows its name, its proxy and its links. */
 #include <stdio.h>
 
-#include "common/ev/member.h"
-#include "options/options.h"
-#include "protocol/service-name.h"
+#include "protocol/ring.h"
 #include "status/status.h"
-#include "host-service.h"
-#include "survey.h"
+#include "dashboard.h"
 
 #define RETRY_S	1
 

@@ -7,11 +7,9 @@
  * purpose, so that is a problem only if a site or a client still needs the service.
  */
 #include "common/health/names.h"
-#include "protocol/offer-state.h"
-#include "protocol/service-name.h"
-#include "status/traffic.h"
-#include "inventory.h"
-#include "restarts.h"
+#include "protocol/ring.h"
+#include "status/stats.h"
+#include "health.h"
 
 #define KEEP_S		600	/* an HTTP application without a server, or a host's lost service */
 #define KEEP_BRIEFLY_S	60	/* any other service without a server */

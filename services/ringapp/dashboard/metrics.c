@@ -2,13 +2,11 @@
 /* GET /metrics, in the Prometheus text format */
 #include <unistd.h>
 
-#include "httpd/permission.h"
+#include "httpd/access.h"
 #include "messages/feed.h"
-#include "options/options.h"
-#include "status/counters.h"
+#include "status/stats.h"
 #include "status/status.h"
-#include "status/traffic.h"
-#include "metrics.h"
+#include "dashboard.h"
 
 #define TYPE_METRICS		"text/plain; version=0.0.4; charset=utf-8"
 #define SERVICE_REQUESTS	"ringapp_service_requests_total"

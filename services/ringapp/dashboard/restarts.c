@@ -5,8 +5,8 @@
  * One status shows a crash loop only between two runs. A series of them also shows it during a run.
  */
 #include "common/ev/base.h"
-#include "protocol/offer-state.h"
-#include "restarts.h"
+#include "protocol/ring.h"
+#include "health.h"
 
 #define SERIES_S	60	/* restarts that are further apart are no series */
 #define RECOVERED_S	15	/* a program that has served for this long has left its loop */

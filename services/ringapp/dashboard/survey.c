@@ -13,11 +13,10 @@
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "forward/call.h"
-#include "options/options.h"
-#include "protocol/service-name.h"
+#include "protocol/ring.h"
 #include "status/status.h"
-#include "survey.h"
-#include "verdict.h"
+#include "dashboard.h"
+#include "health.h"
 
 #define BUSY_PERIOD_S	0.5
 #define IDLE_PERIOD_S	5

@@ -6,11 +6,9 @@
  * and that the agents tell every member. So the verdict needs no privileges and reveals none.
  */
 #include "common/health/names.h"
-#include "common/health/rules.h"
 #include "common/text/table-status.h"
-#include "protocol/service-name.h"
-#include "inventory.h"
-#include "verdict.h"
+#include "protocol/ring.h"
+#include "health.h"
 
 #define AGENTS_EXPECTED_S	600
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway's asynchronous RPC calls */
-#include "options/options.h"
 #include "call.h"
 
 #define BACKOFF_MIN_S	0.002

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The gateway's asynchronous RPC calls, all made through one member */
+/* The calls with which a gateway reaches services on the ring, their failures and their limits */
 #ifndef RINGAPP_FORWARD_CALL_H
 #define RINGAPP_FORWARD_CALL_H
 
-#include "common/ev/member.h"
-#include "common/util/backoff.h"
+#include <linux/types.h>
+#include <dmring.h>
+
+#include "httpd/request.h"
 #include "relay/relay.h"
 
 /**
@@ -48,5 +50,48 @@ void call_stop(struct call *c);
 
 /* Sends the request one-way, if that is possible without waiting. */
 void call_notify(struct call *c);
+
+/* outcome.c: Classification of failed calls, for retries and for the HTTP status */
+
+enum outcome {
+	OUTCOME_ABSENT,		/* no server was found; the request did not run */
+	OUTCOME_UNSENT,		/* the request did not run, for another reason */
+	OUTCOME_DIED,		/* the server died with the request in flight */
+	OUTCOME_TIMEOUT,
+	OUTCOME_REJECTED,	/* the server rejected it or sent an invalid response */
+};
+
+/* @http is true if the request was a part. The server's errors are then those of upstream.h. */
+enum outcome outcome_of(const struct dmring_msg *msg, bool http);
+
+/* The error message from the ring or the server. The caller frees it. */
+char *outcome_message(const struct dmring_msg *msg);
+
+/* The status is 503 only if the request did not run. On a site, only the log has @reason. */
+void outcome_respond(struct request *req, const char *service, enum outcome how,
+		     const char *reason);
+
+/* cancel.c: Cancellation of a request whose server is not known yet */
+
+/* Tells all servers of the HTTP application @service, if that is possible without waiting. */
+void cancel_everywhere(const char *service, __u64 exchange);
+
+/* load.c: The limits of each service in this gateway. They are checked before a request is sent. */
+
+struct load;
+
+/* One client's part of the load of a service. Zero it first. */
+struct load_share {
+	struct load *load;	/* NULL unless it is counted */
+	bool is_stream;
+};
+
+/* Counts the client and returns NULL, or else returns the limit that @service has reached. */
+const char *load_enter(struct load_share *s, const char *service, bool is_stream);
+
+/* A request has turned out to be a stream. It has run, so no limit applies. */
+void load_mark_stream(struct load_share *s);
+
+void load_leave(struct load_share *s);
 
 #endif /* RINGAPP_FORWARD_CALL_H */

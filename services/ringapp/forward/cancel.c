@@ -5,11 +5,7 @@
  * A request to each server travels round the ring, and waits for a host that has failed. It has its
  * own member, because that would delay the member's later requests.
  */
-#include "common/ev/member.h"
-#include "options/options.h"
-#include "protocol/part.h"
-#include "protocol/service-name.h"
-#include "cancel.h"
+#include "call.h"
 
 /*
  * The kernel drops a request that is still queued after TIMEOUT_MS. Until then, one for a hung

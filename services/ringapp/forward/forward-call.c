@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The calls of a forwarded request, and their failures. See forward-state.h. */
 #include "httpd/access.h"
-#include "options/options.h"
-#include "protocol/service-name.h"
-#include "status/counters.h"
-#include "status/history.h"
+#include "status/stats.h"
 #include "status/status.h"
-#include "status/traffic.h"
-#include "util/random.h"
-#include "cancel.h"
-#include "forward-state.h"
+#include "util/util.h"
+#include "state.h"
 
 #define RUNS_MAX	4	/* a request that crashes servers must not crash them all */
 

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rewriting of a client's request head for the application */
 #include "httpd/access.h"
-#include "httpd/cookie.h"
-#include "httpd/ticket-request.h"
-#include "httpd/token-cookie.h"
-#include "forward-head.h"
+#include "state.h"
 
 #define FORWARDED	"X-Forwarded-"
 

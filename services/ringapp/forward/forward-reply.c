@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The response to a forwarded request. See forward-state.h. */
-#include "protocol/service-name.h"
-#include "status/counters.h"
-#include "status/history.h"
-#include "forward-state.h"
+#include "status/stats.h"
 #include "forward.h"
+#include "state.h"
 
 #define PLAIN_MAX	(16 << 20)	/* unread bytes; a plain reply has no backpressure */
 #define ANNOUNCED_S	2		/* time for a server's own name to reach this host */

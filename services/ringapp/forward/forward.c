@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The client's side of a forwarded request. See forward-state.h. */
-#include "httpd/cookie.h"
-#include "messages/page-command.h"
-#include "options/options.h"
-#include "protocol/service-name.h"
-#include "forward-head.h"
-#include "forward-state.h"
+#include "httpd/access.h"
+#include "messages/page.h"
 #include "forward.h"
-#include "tunnel.h"
+#include "state.h"
 
 /*
  * A client that has closed its side may still wait for the response, as "nc" does. Only silence

@@ -2,8 +2,7 @@
 /* The limits of each service in this gateway */
 #include <linux/dmring.h>
 
-#include "options/options.h"
-#include "load.h"
+#include "call.h"
 
 struct load {
 	char service[DMRING_NAME_SIZE];

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Classification of failed calls */
-#include "protocol/part.h"
 #include "status/status.h"
-#include "outcome.h"
+#include "call.h"
 
 static enum outcome of_ring(const struct dmring_msg *msg)
 {

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The option "forward". No data is sent before a server has connected, so any retry is safe. */
-#include "auth/rights.h"
-#include "protocol/service-name.h"
-#include "socket/accept.h"
-#include "status/history.h"
-#include "call.h"
-#include "outcome.h"
-#include "port.h"
-#include "tunnel.h"
+#include "socket/listen.h"
+#include "status/stats.h"
+#include "forward.h"
 
 struct port {
 	const char *service;

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway's end of WebSockets and forwarded TCP connections */
-#include "auth/rights.h"
-#include "relay/pipe.h"
 #include "status/status.h"
-#include "call.h"
-#include "tunnel.h"
+#include "forward.h"
 
 struct tunnel {
 	GList link;

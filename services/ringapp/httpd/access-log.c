@@ -4,9 +4,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "options/options.h"
-#include "access-log.h"
-#include "ticket-request.h"
+#include "access.h"
+#include "httpd.h"
 
 static struct {
 	int fd;

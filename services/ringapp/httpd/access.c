@@ -5,9 +5,7 @@
  * Any site can make a browser send requests to a loopback address, so listening on loopback is not
  * sufficient protection.
  */
-#include "options/options.h"
 #include "access.h"
-#include "token-cookie.h"
 
 #define BEARER		"Bearer "
 #define LOCAL_ORIGIN	"^https?://(([^/:]+\\.)?localhost|127(\\.\\d+){3}|\\[::1\\])(:\\d+)?$"

@@ -9,13 +9,8 @@
 
 #include "common/util/linger.h"
 #include "auth/ticket.h"
-#include "options/options.h"
-#include "socket/accept.h"
-#include "status/counters.h"
-#include "access-log.h"
+#include "status/stats.h"
 #include "httpd.h"
-#include "intake.h"
-#include "response.h"
 
 #define QUIET_S		5	/* ends the lingering of a client that sends nothing */
 #define FULL_RESPONSE	\

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* HTTP/1.1 server */
+/* The HTTP/1.1 server that a gateway runs for its clients */
 #ifndef RINGAPP_HTTPD_HTTPD_H
 #define RINGAPP_HTTPD_HTTPD_H
 
@@ -18,5 +18,50 @@ bool httpd_is_draining(void);
 
 /* The number of requests in flight */
 unsigned int httpd_busy(void);
+
+/* intake.c: Reading of a client's request */
+
+/*
+ * Fills in @req from the head in @data, whose length is from message_measure(). @req has only the
+ * fields of its connection. Rejects the request if the head is malformed.
+ */
+void intake_head(struct request *req, const char *data, size_t len);
+
+/* Like intake_head(), for a head that exceeds the limit. @data is its start. */
+void intake_oversized(struct request *req, const char *data, size_t len);
+
+/* Call after routing. Asks a waiting client for the body, or decides not to wait for it. */
+void intake_begin_body(struct request *req);
+
+/* Passes the body to the handler, or discards it after a response. Returns the bytes consumed. */
+size_t intake_body(struct request *req, const char *data, size_t len);
+
+/* Frees the contents of @req. */
+void intake_free(struct request *req);
+
+/* response.c: Writing of the response to a client */
+
+enum response_state {
+	RESPONSE_WAITS,		/* for the handler */
+	RESPONSE_BLOCKED,	/* by the socket; the wire runs again */
+	RESPONSE_SENT,
+	RESPONSE_BROKEN,	/* the client must not take it as complete */
+};
+
+/* Sends what the socket takes. req->response must be set. */
+enum response_state response_send(struct request *req);
+
+/* Frees the response of @req, if it has one. */
+void response_free(struct request *req);
+
+/* access-log.c: The access log */
+
+/* Opens the file of "access-log", if there is one. Returns an exit status. */
+int access_log_open(void);
+
+/* Adds the line of a request that has ended. It is written before the loop sleeps. */
+void access_log_add(const struct request *req);
+
+void access_log_flush(void);
 
 #endif /* RINGAPP_HTTPD_HTTPD_H */

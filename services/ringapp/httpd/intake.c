@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reading of a client's request */
-#include "options/options.h"
-#include "intake.h"
+#include "httpd.h"
 
 #define CONTINUE	"HTTP/1.1 100 Continue\r\n\r\n"
 

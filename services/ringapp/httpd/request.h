@@ -5,11 +5,8 @@
 
 #include <linux/dmring.h>
 
-#include "common/ev/base.h"
 #include "auth/rights.h"
-#include "protocol/body.h"
-#include "protocol/code.h"
-#include "protocol/parse.h"
+#include "protocol/http.h"
 #include "socket/wire.h"
 
 #define TYPE_TEXT	"text/plain; charset=utf-8"

@@ -3,7 +3,7 @@
 #include <time.h>
 
 #include "access.h"
-#include "response.h"
+#include "httpd.h"
 
 #define DISCARD_MAX	(64 << 10)	/* unread bytes of a request that keep the connection */
 #define BLOCKS_MAX	4		/* for one client, before the others get their turn */

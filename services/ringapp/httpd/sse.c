@@ -2,10 +2,9 @@
 /* Server-sent event (SSE) responses */
 #include <json-c/json.h>
 
-#include "protocol/head.h"
-#include "status/counters.h"
+#include "status/stats.h"
 #include "status/status.h"
-#include "permission.h"
+#include "access.h"
 #include "sse.h"
 
 #define COMMENT_S	15	/* keep-alive: reverse proxies time out after 30 s or more */

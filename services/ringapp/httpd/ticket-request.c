@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The ticket of an HTTP request */
-#include "options/options.h"
-#include "ticket-request.h"
+#include "access.h"
 
 /* Returns the last ticket. An EventSource and a WebSocket cannot set headers. */
 static char *take_from_query(struct request *req)

@@ -7,9 +7,7 @@
  */
 #include <sodium.h>
 
-#include "options/options.h"
-#include "cookie.h"
-#include "token-cookie.h"
+#include "access.h"
 
 #define NAME_DIGITS	8
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Replay buffer of the ring's recent messages */
-#include "backlog.h"
+#include "feed.h"
 
 #define ENTRY_COST	192	/* approximate overhead per entry, in bytes */
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "event-id.h"
+#include "feed.h"
 
 void event_id_write(char to[EVENT_ID_SIZE], const struct event_id *id)
 {

@@ -9,7 +9,7 @@
 #include <sodium.h>
 
 #include "options/options.h"
-#include "event-mask.h"
+#include "feed.h"
 
 #define ID_FIELD	"id: "
 #define CONTEXT		"ringapp event IDs"

@@ -6,7 +6,7 @@
 
 #include "httpd/sse.h"
 #include "options/options.h"
-#include "status/counters.h"
+#include "status/stats.h"
 #include "feed.h"
 
 #define TRIM_S		5

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The subscriptions of an event stream */
-#include "filter.h"
+#include "messages.h"
 
 struct subscription {
 	struct topic_key key;

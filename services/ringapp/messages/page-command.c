@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The format of a page's commands, and the ones that a ticket allows */
 #include "common/proto/json-parse.h"
-#include "page-command.h"
-#include "topic-query.h"
+#include "page.h"
 
 const char *page_command_read(struct page_command *c, const char *text, size_t len)
 {

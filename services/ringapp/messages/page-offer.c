@@ -6,11 +6,10 @@
  * down. Documentation/internals/ringapp.rst describes how the calling gateway and this file ensure
  * that.
  */
-#include "protocol/part.h"
-#include "protocol/service-name.h"
-#include "status/history.h"
+#include "protocol/ring.h"
+#include "status/stats.h"
 #include "status/status.h"
-#include "page-offer.h"
+#include "page.h"
 
 /* For all pages; each name also has a notice. A host has 64 names in a ring of version 5. */
 #define NAMES_MAX	16

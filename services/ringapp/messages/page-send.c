@@ -7,8 +7,8 @@
  */
 #include <stdio.h>
 
-#include "status/counters.h"
-#include "page-send.h"
+#include "status/stats.h"
+#include "page.h"
 
 #define REMEMBER_S	300	/* much longer than dmring.js retries */
 #define SENDERS_MAX	100000

@@ -8,15 +8,10 @@
  */
 #include <stdio.h>
 
-#include "options/options.h"
-#include "protocol/service-name.h"
-#include "status/counters.h"
-#include "util/random.h"
+#include "protocol/ring.h"
+#include "status/stats.h"
 #include "feed.h"
-#include "page-offer.h"
-#include "page-send.h"
 #include "page.h"
-#include "topic-query.h"
 
 #define UNREAD_MAX	(256 << 10)	/* bytes of unread requests per page */
 #define NUMBER_SIZE	24

@@ -1,10 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A web page as a member. Its services and status last as long as its event stream. */
+/*
+ * Web pages as ring members
+ *
+ * A page receives through an event stream from one gateway. It acts by sending commands to that
+ * gateway, as ring requests. Its services and its status last as long as its event stream. A ticket
+ * is a signed token that limits a page to some topics.
+ */
 #ifndef RINGAPP_MESSAGES_PAGE_H
 #define RINGAPP_MESSAGES_PAGE_H
 
+#include "common/ev/member.h"
+#include "common/proto/json-field.h"
+#include "auth/ticket.h"
 #include "httpd/sse.h"
-#include "filter.h"
+#include "messages.h"
 
 struct page;
 
@@ -16,5 +25,60 @@ struct page *page_open(struct sse *sse, struct filter *filter);
 
 /* Call when the page's stream has closed. */
 void page_close(struct page *p);
+
+/* page-command.c: The format of a page's commands, and the ones that a ticket allows. No I/O. */
+
+/* One line of JSON, followed by data */
+struct page_command {
+	struct json_object *args;	/* or NULL */
+	const char *op;			/* in @args; "" if absent */
+	const char *data;		/* in the text */
+	size_t len;
+};
+
+/* Returns a static error message or NULL. In both cases, the caller releases c->args. */
+const char *page_command_read(struct page_command *c, const char *text, size_t len);
+
+/* Is @c a valid "send" or "publish"? The lengths of its messages then match its data. */
+bool page_command_is_batch(const struct page_command *c);
+
+/* Message @i of a batch: returns its length, including the topic of *@topic_len bytes. */
+size_t page_command_message(const struct page_command *c, size_t i, size_t *topic_len);
+
+/* The number of messages in a batch */
+size_t page_command_count(const struct page_command *c);
+
+/* Both return NULL if @t allows the command or is NULL; otherwise a message for g_free(). */
+char *page_command_check(const struct page_command *c, const struct ticket *t);
+char *page_command_check_text(const char *text, size_t len, const struct ticket *t);
+
+/* page-send.c: Batched sending of a page's messages, with deduplication of retries */
+
+/* Executes the command "send" or "publish", and replies to @cap. */
+void batch_send(struct member *m, __u64 cap, const struct page_command *c);
+
+/* page-offer.c: The services that a page offers */
+
+/* Set the two members, and zero the rest. */
+struct page_offers {
+	struct member *page;	/* offers the services */
+	struct member *commands;	/* receives the page's commands */
+	GQueue list;
+};
+
+/*
+ * Runs the command "offer", whose reply capability is @cap. Returns 0, -EINPROGRESS if it will
+ * reply later, or another -errno with a message in *@reason or dmring_why().
+ */
+int page_offer_add(struct page_offers *all, const char *service, __u64 cap, const char **reason);
+
+/* Returns 0, or -errno with dmring_why() set. */
+int page_offer_withdraw(struct page_offers *all, const char *service);
+
+/* Call after the page has detached. */
+void page_offer_clear(struct page_offers *all);
+
+/* Returns the service of a request for the page, or rejects the request and returns NULL. */
+const char *page_offer_admit(struct page_offers *all, const struct dmring_msg *request);
 
 #endif /* RINGAPP_MESSAGES_PAGE_H */

@@ -2,10 +2,8 @@
 /* POST /RING. While the ring is full, requests wait in arrival order. */
 #include "common/ev/member.h"
 #include "auth/ticket.h"
-#include "options/options.h"
-#include "status/counters.h"
-#include "post.h"
-#include "topic-query.h"
+#include "status/stats.h"
+#include "messages.h"
 
 struct post {
 	struct request *req;

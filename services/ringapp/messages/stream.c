@@ -5,15 +5,9 @@
  * A stream that has read everything is idle: its cursor is implicitly at the end. Only an entry
  * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
  */
-#include "common/proto/json-field.h"
-#include "auth/ticket.h"
-#include "options/options.h"
-#include "status/counters.h"
-#include "event-mask.h"
+#include "status/stats.h"
 #include "feed.h"
 #include "page.h"
-#include "stream.h"
-#include "topic-query.h"
 
 #define AHEAD_S	10	/* wait for this host to reach a view that a client has seen elsewhere */
 

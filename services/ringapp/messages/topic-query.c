@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The parameters "topic" and "prefix" of a query string. Their values may have any bytes. */
-#include "topic-query.h"
+#include "messages.h"
 
 /* As in a form, "+" stands for a space. Returns an error message or NULL. */
 static const char *add(GPtrArray *keys, char *value, unsigned int kind)

@@ -7,8 +7,8 @@
 #include <libmnl/libmnl.h>
 
 #include "common/netlink/request.h"
-#include "client.h"
-#include "message.h"
+#include "internal.h"
+#include "monitor.h"
 
 static struct {
 	GMutex lock;		/* one request at a time on @channel */

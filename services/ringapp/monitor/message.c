@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "message.h"
+#include "internal.h"
 
 /* The length is given without padding, which would have space for a second descriptor. */
 #define CONTROL_LEN	CMSG_LEN(sizeof(int))

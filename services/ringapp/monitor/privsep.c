@@ -12,10 +12,8 @@
 
 #include "common/proto/sidecar-report.h"
 #include "common/util/sd-notify.h"
-#include "options/options.h"
-#include "client.h"
-#include "privsep.h"
-#include "serve.h"
+#include "internal.h"
+#include "monitor.h"
 
 /*
  * The user and group of a ringapp that root has started. Debian and systemd never allocate this ID.

@@ -8,7 +8,7 @@
 
 #include "common/util/spawn.h"
 #include "options/options.h"
-#include "program.h"
+#include "internal.h"
 
 #define DEPTH_MAX	256	/* generations of descendants */
 

@@ -14,7 +14,7 @@
 #include "common/netlink/genl.h"
 #include "common/netlink/request.h"
 #include "options/options.h"
-#include "rings.h"
+#include "internal.h"
 
 static bool is_served(const char *name)
 {

@@ -10,10 +10,7 @@
 
 #include "common/conf/config.h"
 #include "options/options.h"
-#include "message.h"
-#include "program.h"
-#include "rings.h"
-#include "serve.h"
+#include "internal.h"
 
 static int open_conf(void)
 {

@@ -6,13 +6,11 @@
 #include <unistd.h>
 
 #include "common/cli/addr-parse.h"
-#include "common/cli/args.h"
 #include "common/proto/functions.h"
 #include "common/util/textfile.h"
-#include "protocol/service-name.h"
-#include "util/random.h"
+#include "protocol/ring.h"
+#include "util/util.h"
 #include "options.h"
-#include "site.h"
 
 #define LISTEN		"127.0.0.1:7780"
 #define HEADERS_MIN	4096

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Sites: the routing of requests by their host name */
-#include "protocol/service-name.h"
-#include "site.h"
+#include "protocol/ring.h"
+#include "options.h"
 
 #define LOCALHOST	".localhost"
 #define HOST_PATTERN	"^(\\*|(\\*\\.)?[a-z0-9_-]+(\\.[a-z0-9_-]+)*|\\[[0-9a-f:.]+\\])$"

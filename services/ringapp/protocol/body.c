@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The framing of HTTP/1.1 bodies (RFC 9112, sections 6 and 7) */
-#include "body.h"
+#include "http.h"
 
 #define FRAMING_MAX	(32 << 10)	/* bytes of extensions or trailers in a row */
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Encoding of HTTP heads, and validation according to RFC 9110 */
-#include "head.h"
+#include "http.h"
 
 static void add(GString *to, const char *text)
 {

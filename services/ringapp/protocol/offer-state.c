@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The states of an application */
-#include "common/ev/base.h"
-#include "offer-state.h"
+#include "ring.h"
 
 const char *const offer_state_names[] = {
 	[OFFER_STARTING] = "starting",

@@ -4,8 +4,7 @@
  *
  * It rejects whatever two parsers might read differently. A line may end with LF alone.
  */
-#include "code.h"
-#include "parse.h"
+#include "http.h"
 
 #define VERSION_LEN	strlen("HTTP/1.1")
 #define STATUS_DIGITS	3

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <endian.h>
 
-#include "part.h"
+#include "ring.h"
 
 #define MAGIC	"\0dmh"
 #define VERSION	1

@@ -5,7 +5,7 @@
 
 #include <glib.h>
 
-#include "service-name.h"
+#include "ring.h"
 
 bool service_is_plain(const char *service)
 {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The queries with which gateways count each other's subscriptions. Any member can send them. */
-#include "census-query.h"
-#include "glob.h"
+#include "channels.h"
 
 struct input {
 	const char *at;

@@ -6,9 +6,8 @@
  * after the other. So it includes every confirmed subscription, and subscribing sends nothing.
  */
 #include "common/ev/member.h"
-#include "protocol/service-name.h"
-#include "util/random.h"
-#include "census.h"
+#include "protocol/ring.h"
+#include "channels.h"
 
 #define STATUS		"Redis gateway "	/* followed by its service */
 

@@ -9,7 +9,6 @@
  */
 #include "common/ev/member.h"
 #include "channels.h"
-#include "glob.h"
 
 #define CLIENT_MAX	262144	/* subscriptions of one client, and of all */
 #define TOTAL_MAX	1048576

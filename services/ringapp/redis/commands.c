@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The table of Redis commands, and the checks that precede each of them */
 #include "channels.h"
-#include "commands.h"
-#include "publish.h"
-#include "pubsub.h"
-#include "session.h"
-#include "subscribe.h"
+#include "redis.h"
 
 #define MANY		G_MAXSIZE
 #define QUOTE_MAX	64

@@ -8,8 +8,7 @@
 #include <netdb.h>
 
 #include "common/util/linger.h"
-#include "options/options.h"
-#include "connection.h"
+#include "client.h"
 
 #define BLOCK		(64 << 10)	/* bytes to read at once, and to collect before sending */
 #define TOTAL_BUFFERS	32		/* the limit of all connections, in "redis-buffer"s */

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "glob.h"
+#include "resp.h"
 
 struct cursor {
 	const unsigned char *at;

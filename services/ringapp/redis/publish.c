@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The command PUBLISH. While the ring is full, clients wait in arrival order. */
 #include "common/ev/member.h"
-#include "status/counters.h"
+#include "status/stats.h"
 #include "channels.h"
-#include "publish.h"
+#include "redis.h"
 
 #define BATCH_MAX	(32 << 10)	/* bytes of the log */
 #define RECORD_COST	48		/* of a message, besides its channel and data */

@@ -3,8 +3,8 @@
  * The command PUBSUB. Clients take turns, which bounds the memory for results. A command runs
  * twice: it starts a count, and then it formats the result.
  */
-#include "census.h"
-#include "pubsub.h"
+#include "channels.h"
+#include "redis.h"
 
 static struct client_queue waiting = {
 	.timeout_error = "cannot count the ring's subscriptions: a gateway does not answer",

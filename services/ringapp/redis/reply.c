@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Encoding of values in RESP */
-#include "reply.h"
+#include "resp.h"
 
 /* Every message has several headers, and printf() would take most of their time. */
 void reply_header(GString *to, enum reply_type type, __u64 number)

@@ -6,7 +6,6 @@
  *
  * hiredis parses only the first form, and allocates whatever size a header announces.
  */
-#include "reply.h"
 #include "resp.h"
 
 #define DIGITS_MAX	10

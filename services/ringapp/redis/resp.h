@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The parser of commands in RESP, the Redis protocol. No I/O. */
+/* The syntax of RESP, the Redis protocol. These functions do no I/O. */
 #ifndef RINGAPP_REDIS_RESP_H
 #define RINGAPP_REDIS_RESP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <linux/types.h>
 
 #include "common/ev/base.h"
 
@@ -58,5 +62,34 @@ struct resp_string resp_take(struct resp_words *words);
 
 /* Compares without regard to case. */
 bool resp_is(struct resp_string word, const char *text);
+
+/* reply.c: Encoding of values in RESP. Each function appends to @to. */
+
+enum reply_type {
+	REPLY_NUMBER = ':',
+	REPLY_STRING = '$',
+	REPLY_ARRAY = '*',
+	REPLY_MAP = '%',	/* RESP3, like the next one */
+	REPLY_PUSH = '>',
+};
+
+/* A number, or the header of a value with @number elements */
+void reply_header(GString *to, enum reply_type type, __u64 number);
+
+void reply_string(GString *to, const char *data, size_t len);
+void reply_text(GString *to, const char *text);
+void reply_null(GString *to, bool resp3);
+void reply_status(GString *to, const char *word);
+
+/* The text starts with a code such as ERR. Control characters in it are replaced. */
+__printf(2, 3) void reply_error(GString *to, const char *fmt, ...);
+
+/* glob.c: Redis's patterns: "*", "?", "[a-z]", "[^a]" and "\" */
+
+/* Both may have any bytes. The time is at most the product of their lengths. */
+bool glob_matches(const char *pattern, size_t pattern_len, const char *name, size_t len);
+
+/* The number of bytes at the start of @pattern that every match starts with */
+size_t glob_prefix_len(const char *pattern, size_t len);
 
 #endif /* RINGAPP_REDIS_RESP_H */

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway for Redis clients: accepting them, and withdrawing their access */
 #include "common/util/linger.h"
-#include "socket/accept.h"
 #include "status/status.h"
-#include "census.h"
 #include "channels.h"
-#include "commands.h"
-#include "server.h"
+#include "redis.h"
 
 #define ERR_FULL	"-ERR max number of clients reached: see the option \"connections\"\r\n"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands that concern only the connection. Libraries compare the codes of their errors. */
 #include "channels.h"
-#include "session.h"
+#include "redis.h"
 
 #define REDIS_VERSION	"7.0.0"	/* libraries choose their commands by it */
 #define NAME_MAX_LEN	1024

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands SUBSCRIBE and UNSUBSCRIBE. Each name gets its own confirmation. */
-#include "census.h"
 #include "channels.h"
-#include "subscribe.h"
+#include "redis.h"
 
 static const char *const verbs[CHANNEL_KINDS][2] = {
 	[CHANNEL_EXACT] = { "unsubscribe", "subscribe" },

@@ -13,7 +13,7 @@
 #include <sodium.h>
 
 #include "options/options.h"
-#include "bypass.h"
+#include "relay.h"
 
 #define LARGE_READ	(16 << 10)
 #define BULK		(1024 << 10)	/* about when a bypass has paid for its set-up */

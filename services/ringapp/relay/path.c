@@ -6,9 +6,8 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/attr.h"
-#include "monitor/client.h"
-#include "protocol/service-name.h"
-#include "path.h"
+#include "monitor/monitor.h"
+#include "trunk.h"
 
 struct search {
 	struct path *path;

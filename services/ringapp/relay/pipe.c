@@ -2,7 +2,7 @@
 /* Pipes: the copying of bytes between a socket and a relay */
 #include <sys/socket.h>
 
-#include "pipe.h"
+#include "relay.h"
 
 #define CHECK_S	2
 

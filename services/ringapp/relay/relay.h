@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Relays: byte streams in both directions, with backpressure and half-close, on a trunk */
+/*
+ * Relays: byte streams in both directions, with backpressure and half-close
+ *
+ * A relay connects a gateway to a sidecar for one client. All relays between two ringapps share one
+ * trunk, a channel over the ring. A bypass is a direct TCP connection that replaces the trunk for
+ * one direction of a relay during a bulk transfer. A pipe copies between a relay and a socket.
+ */
 #ifndef RINGAPP_RELAY_RELAY_H
 #define RINGAPP_RELAY_RELAY_H
 
+#include "socket/wire.h"
 #include "trunk.h"
 
 struct relay;
@@ -54,5 +61,70 @@ void relay_consume(struct relay *r, size_t len);
 
 /* Resets the relay, if it is still attached. */
 void relay_close(struct relay *r);
+
+/* bypass.c: Bypasses: TCP connections that carry one direction of a relay during a bulk transfer */
+
+struct bypass;
+
+/**
+ * struct bypasses - those of one relay. Set the first two fields, and zero the rest.
+ * @relay: carries the data before and after a bypass
+ * @local: the source of @out and the sink of @in. It is woken when anything changes
+ * @error: a static string, once data may be lost. The owner must then reset the relay
+ * @out: or NULL, like @in
+ * @in: for the other end's @out
+ * @bulk: bytes of large reads since the last @out
+ */
+struct bypasses {
+	struct relay *relay;
+	struct wire *local;
+	const char *error;
+	struct bypass *out;
+	struct bypass *in;
+	size_t bulk;
+};
+
+/* Call it whenever @local has run and @sent bytes went to the relay. */
+void bypass_run(struct bypasses *all, size_t sent);
+
+/* Must the owner keep its data and its end off the relay? */
+bool bypass_is_carrying(const struct bypasses *all);
+
+/* Handles FRAME_BYPASS, FRAME_SWITCH, FRAME_RESUME and FRAME_BROKEN. */
+void bypass_take(struct bypasses *all, const struct frame *f);
+
+/* Discards the data in flight. */
+void bypass_close_all(struct bypasses *all);
+
+/* pipe.c: Pipes: the copying of bytes between a socket and a relay */
+
+#define PIPE_DRAIN_S	2	/* at shutdown; nobody knows when a pipe would end by itself */
+
+/**
+ * struct pipe - zero it before pipe_start()
+ * @relay: the other end
+ * @wire: this end
+ * @bypasses: carry bulk data instead of @relay
+ * @closed: both are closed, and the owner may free the pipe. @reason is for the log, or NULL
+ * @held: bytes from @relay that are not yet returned as credit
+ * @check: looks for a reset while @wire is not being read
+ * @shut: the end of @relay was passed on
+ */
+struct pipe {
+	struct relay relay;
+	struct wire *wire;
+	struct bypasses bypasses;
+	void (*closed)(struct pipe *p, const char *reason);
+	size_t held;
+	struct ev_timer check;
+	bool shut;
+};
+
+/* Takes over @w with its unconsumed input, and attaches to the exchange @id. */
+void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
+		void (*closed)(struct pipe *p, const char *reason));
+
+/* Resets both ends, and calls p->closed. */
+void pipe_reset(struct pipe *p, const char *reason);
 
 #endif /* RINGAPP_RELAY_RELAY_H */

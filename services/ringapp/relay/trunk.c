@@ -9,8 +9,7 @@
 #include <endian.h>
 
 #include "options/options.h"
-#include "protocol/service-name.h"
-#include "util/random.h"
+#include "util/util.h"
 #include "trunk.h"
 
 #define KEY_MARK	0x4000000000000000ULL	/* the cookies of other calls are small */

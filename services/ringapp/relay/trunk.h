@@ -1,12 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Trunks: ordered, flow-controlled channels for frames between a gateway and a sidecar */
+/*
+ * Trunks: ordered, flow-controlled channels between a gateway and a sidecar
+ *
+ * A relay is the byte stream of one client, such as a WebSocket. All relays between two ringapps
+ * share one trunk, which carries their frames in the replies to two ring calls that never end. A
+ * hub is the local end of all trunks of one member. A bypass is a direct TCP connection that
+ * carries the bulk data of a relay.
+ */
 #ifndef RINGAPP_RELAY_TRUNK_H
 #define RINGAPP_RELAY_TRUNK_H
 
+#include <string.h>
+#include <linux/types.h>
+#include <net/if.h>
+
 #include "common/ev/member.h"
 #include "common/util/backoff.h"
-#include "protocol/part.h"
-#include "path.h"
+#include "common/util/sockaddr.h"
+#include "protocol/ring.h"
+
+/* path.c: The addresses and the device that the ring's own links use to reach another process */
+
+/* The ports are 0. */
+struct path {
+	struct addr local;	/* may be the wildcard address */
+	struct addr remote;
+	char dev[IF_NAMESIZE];	/* "" for none */
+};
+
+/* Looks up the process with this ID; see service_of_process(). Returns false if it is unknown. */
+bool path_find(struct path *p, __u64 process);
+
+static inline bool path_same(const struct path *a, const struct path *b)
+{
+	return addr_same(&a->local, &b->local) && addr_same(&a->remote, &b->remote) &&
+	       !strcmp(a->dev, b->dev);
+}
+
+/* These return a non-blocking TCP socket, or -1 and errno. Ports are in network byte order. */
+int path_listen(const struct path *p, in_port_t *port);
+int path_connect(const struct path *p, in_port_t port);
+
+/* trunk.c: Trunks: ordered, flow-controlled channels for frames between a gateway and a sidecar */
 
 #define FRAME_VALUE_MAX	0xffffff
 

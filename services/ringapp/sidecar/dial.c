@@ -3,12 +3,9 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "monitor/client.h"
+#include "monitor/monitor.h"
 #include "options/options.h"
-#include "socket/tls.h"
-#include "dial.h"
-#include "listener-check.h"
-#include "target.h"
+#include "upstream.h"
 
 #define TYPE		(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)
 #define QUEUE_FULL_S	0.01	/* a Unix socket does not wait for space in the listen queue */

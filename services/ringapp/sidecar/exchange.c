@@ -1,15 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Server side of HTTP over the ring. Each call gets exactly one reply: see advance(). */
 #include "options/options.h"
-#include "protocol/part.h"
-#include "relay/pipe.h"
-#include "util/random.h"
-#include "confine.h"
-#include "exchange.h"
-#include "health-check.h"
-#include "pool.h"
-#include "relayed.h"
-#include "target.h"
+#include "relay/relay.h"
+#include "util/util.h"
+#include "sidecar.h"
 
 /*
  * How long a response head waits for its body. A response in one part is cheaper, and the request

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Health checks of the application */
 #include "options/options.h"
-#include "protocol/code.h"
-#include "health-check.h"
-#include "upstream.h"
+#include "sidecar.h"
 
 #define DOWN_INTERVAL_MIN_S	0.005	/* between probes; grows up to the maximum */
 #define DOWN_INTERVAL_MAX_S	0.25

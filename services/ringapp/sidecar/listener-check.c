@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The check that a connection to "at" has reached the application, and not another local user */
-#include "auth/socket-owner.h"
-#include "monitor/client.h"
+#include "auth/identity.h"
+#include "monitor/monitor.h"
 #include "options/options.h"
-#include "listener-check.h"
+#include "upstream.h"
 
 /* The last other user that was found among the program's processes; 0 if none */
 static uid_t switched_to;

@@ -4,14 +4,9 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
-#include "common/util/backoff.h"
-#include "monitor/client.h"
+#include "monitor/monitor.h"
 #include "options/options.h"
-#include "exchange.h"
-#include "health-check.h"
-#include "listener-check.h"
-#include "manager.h"
-#include "offer.h"
+#include "sidecar.h"
 
 #define BACKOFF_MIN_S		0.05
 #define BACKOFF_MAX_S		30

@@ -4,11 +4,8 @@
 
 #include "common/proto/sidecar-report.h"
 #include "options/options.h"
-#include "protocol/part.h"
-#include "protocol/service-name.h"
-#include "util/random.h"
-#include "exchange.h"
-#include "offer.h"
+#include "util/util.h"
+#include "sidecar.h"
 
 #define RETRY_S	1
 

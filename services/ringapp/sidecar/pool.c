@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Idle keep-alive connections to the application */
-#include "pool.h"
+#include "upstream.h"
 
 #define IDLE_MAX	128
 #define SWEEP_S		0.1	/* an idle connection blocks a server that takes one at a time */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The sidecar's end of relays: long responses, WebSockets and TCP connections */
 #include "options/options.h"
-#include "relay/pipe.h"
-#include "relayed.h"
+#include "relay/relay.h"
+#include "sidecar.h"
 
 struct stream {
 	GList link;

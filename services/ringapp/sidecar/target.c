@@ -4,8 +4,7 @@
 #include <signal.h>
 
 #include "options/options.h"
-#include "socket/tls.h"
-#include "target.h"
+#include "upstream.h"
 
 #define REFRESH_S		60
 #define REFRESH_FAILED_S	1

@@ -2,10 +2,6 @@
 /* One HTTP request to the application */
 #include <linux/dmring.h>
 
-#include "protocol/code.h"
-#include "protocol/parse.h"
-#include "pool.h"
-#include "target.h"
 #include "upstream.h"
 
 #define HEAD_MAX	DMRING_DIRECT_MAX

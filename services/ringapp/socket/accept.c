@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Accepting the clients of a listening socket */
-#include "accept.h"
+#include "listen.h"
 
 #define BATCH		64
 #define PAUSE_S		1

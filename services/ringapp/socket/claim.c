@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "common/util/linger.h"
-#include "util/random.h"
-#include "claim.h"
+#include "util/util.h"
+#include "listen.h"
 
 static int new_socket(void)
 {

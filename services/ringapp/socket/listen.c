@@ -6,8 +6,7 @@
 #include <unistd.h>
 
 #include "common/util/linger.h"
-#include "monitor/client.h"
-#include "claim.h"
+#include "monitor/monitor.h"
 #include "listen.h"
 #include "wire.h"
 

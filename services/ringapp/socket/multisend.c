@@ -10,8 +10,7 @@
 #include <signal.h>
 #include <sys/socket.h>
 
-#include "common/ev/base.h"
-#include "multisend.h"
+#include "wire.h"
 
 #define JOBS_PER_THREAD	3	/* fewer are not worth a wake-up */
 #define HELPERS_MAX	3

@@ -3,8 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/ev/base.h"
-#include "splice.h"
+#include "wire.h"
 
 #define PIPE_SIZE	(256 << 10)
 #define SPLICE_MAX	(1024 << 10)	/* a slot of a pipe can refer to more than one page */

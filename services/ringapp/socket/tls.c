@@ -3,7 +3,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "tls.h"
+#include "wire.h"
 
 static SSL_CTX *context;
 

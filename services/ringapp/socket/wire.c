@@ -5,8 +5,6 @@
 #include <sys/socket.h>
 
 #include "common/util/linger.h"
-#include "multisend.h"
-#include "tls.h"
 #include "wire.h"
 
 #define KEEPALIVE_S	300	/* as in Redis; it finds the idle peers whose host has died */

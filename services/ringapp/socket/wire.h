@@ -1,10 +1,76 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A connected socket in the event loop. It has buffers only while data waits. */
+/*
+ * Connected sockets in the event loop
+ *
+ * A wire is a non-blocking socket with an input and an output buffer, which exist only while data
+ * waits. The owner of a wire is the code that currently handles the socket's events.
+ */
 #ifndef RINGAPP_SOCKET_WIRE_H
 #define RINGAPP_SOCKET_WIRE_H
 
+#include <stddef.h>
+#include <sys/types.h>
+
 #include "common/ev/base.h"
-#include "splice.h"
+
+/* splice.c: Moving data from one socket to another without copying it; see splice(2) */
+
+/* A pipe with @len bytes on their way */
+struct spliced {
+	int fds[2];
+	size_t len;
+};
+
+/*
+ * Takes what the non-blocking socket @fd has received. Returns NULL if it has taken nothing.
+ * errno is then the socket's error, or 0 if the caller must use recv(), which also shows the end.
+ */
+struct spliced *splice_from(int fd);
+
+/* Sends as much as the non-blocking socket @fd takes. Returns 0 or an errno. */
+int splice_to(struct spliced *s, int fd);
+
+/* Discards what is left. */
+void splice_free(struct spliced *s);
+
+/* tls.c: TLS for connections to the application */
+
+struct ssl_st;
+
+/* Trusts the certificates in @ca_file, or the system's if it is NULL. Returns an exit status. */
+int tls_setup(const char *ca_file);
+
+/* Starts a session that accepts only a certificate for @host, a name or an IP address. */
+struct ssl_st *tls_new(int fd, const char *host);
+void tls_free(struct ssl_st *tls);
+
+/* Returns 0 when done, EV_READ or EV_WRITE to wait, or -1 and a message that the caller frees. */
+int tls_handshake(struct ssl_st *tls, char **error);
+
+/* Like recv() and send(). After EAGAIN, the next tls_send() must start with the same bytes. */
+ssize_t tls_recv(struct ssl_st *tls, void *buf, size_t size);
+ssize_t tls_send(struct ssl_st *tls, const void *data, size_t len);
+
+/* Tells the peer that no more data follows. */
+void tls_shutdown(struct ssl_st *tls);
+
+/* multisend.c: Sending on many sockets in parallel */
+
+struct send_job {
+	int fd;			/* a non-blocking socket */
+	const char *data;
+	size_t len;
+	size_t sent;		/* this and @error are the result */
+	int error;		/* errno, or 0 */
+};
+
+/*
+ * Calls send(2) once for each job, and returns when all have their result. The jobs run in any
+ * order, so no two may share a socket. Only the thread of the event loop may call it.
+ */
+void multisend_run(struct send_job *jobs, unsigned int count);
+
+/* wire.c: A connected socket in the event loop. It has buffers only while data waits. */
 
 #define WIRE_BLOCK	57328	/* bytes to read at once; it fills one part of a trunk */
 

@@ -3,10 +3,10 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/attr.h"
-#include "monitor/client.h"
-#include "protocol/service-name.h"
-#include "directory.h"
-#include "history.h"
+#include "monitor/monitor.h"
+#include "protocol/ring.h"
+#include "stats.h"
+#include "status.h"
 
 #define FOUND_S		1	/* the age at which a result is checked again */
 #define MISSING_S	0.1

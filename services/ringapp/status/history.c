@@ -2,8 +2,7 @@
 /* What this gateway remembers about the services that it has called */
 #include <linux/dmring.h>
 
-#include "common/ev/base.h"
-#include "history.h"
+#include "stats.h"
 
 #define RECENT_S	60
 #define SERVICES_MAX	4096

@@ -5,12 +5,10 @@
 
 #include "common/netlink/fields.h"
 #include "common/netlink/genl.h"
-#include "monitor/client.h"
+#include "monitor/monitor.h"
 #include "options/options.h"
-#include "options/site.h"
-#include "protocol/offer-state.h"
-#include "protocol/service-name.h"
-#include "counters.h"
+#include "protocol/ring.h"
+#include "stats.h"
 #include "status.h"
 
 #define EVENTS_KEPT	100

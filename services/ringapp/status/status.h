@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Status snapshots of the ring, with the fields of "ringctl -j" */
+/* What the kernel reports about the ring, its services and its permissions */
 #ifndef RINGAPP_STATUS_STATUS_H
 #define RINGAPP_STATUS_STATUS_H
 
+#include <stdbool.h>
 #include <linux/dmring.h>
 
 #include "common/ev/json-util.h"
@@ -42,5 +43,16 @@ void status_refresh(void);
 
 /* Valid until the next status_refresh(). NULL if @ring does not exist. */
 const struct ring_access *status_access(const char *ring);
+
+/*
+ * directory.c: What the ring's services have declared about themselves. The answers may be a second
+ * old.
+ */
+
+/* Is @service an HTTP application, or has it been one? */
+bool directory_is_application(const char *service);
+
+/* Does a server of @service have the option "any-origin"? */
+bool directory_allows_any_origin(const char *service);
 
 #endif /* RINGAPP_STATUS_STATUS_H */

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The requests that this gateway has forwarded to each service */
-#include "common/ev/base.h"
-#include "protocol/service-name.h"
-#include "history.h"
-#include "traffic.h"
+#include "protocol/ring.h"
+#include "stats.h"
 
 #define SERVICES_MAX	1024
 #define SLICE_S		10

@@ -2,11 +2,7 @@
 /* Table requests that consist of one transaction. An entry's ETag is its version. */
 #include <stdio.h>
 
-#include "protocol/head.h"
-#include "job.h"
-#include "listing.h"
-#include "lock.h"
-#include "ops.h"
+#include "table.h"
 
 #define NUMBER_SIZE	24
 

@@ -2,9 +2,8 @@
 /* Table entries and snapshots as JSON */
 #include <stdatomic.h>
 
-#include "common/proto/table-json.h"
 #include "options/options.h"
-#include "listing.h"
+#include "replica.h"
 
 #define ENTRY_COST	512	/* approximate size of an entry's json-c objects, in bytes */
 #define LISTINGS	4	/* of the maximum size that may be in memory at once */

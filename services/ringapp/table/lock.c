@@ -13,9 +13,7 @@
 
 #include "common/proto/table-lock.h"
 #include "httpd/httpd.h"
-#include "options/options.h"
-#include "lock.h"
-#include "transaction.h"
+#include "table.h"
 
 #define BODY_MAX	1024
 #define TTL_MS		10000	/* by default */

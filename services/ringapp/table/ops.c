@@ -3,9 +3,7 @@
 #include <sodium.h>
 
 #include "common/proto/json-parse.h"
-#include "listing.h"
-#include "lock.h"
-#include "ops.h"
+#include "table.h"
 
 #define BOM	"\xef\xbb\xbf"
 #define MARKS	10	/* maximum number of opening brackets and commas per operation */

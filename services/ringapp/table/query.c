@@ -4,8 +4,7 @@
 
 #include <dmring_table.h>
 
-#include "protocol/head.h"
-#include "query.h"
+#include "table.h"
 
 #define TABLE		"table"
 #define ENCODED		"percent-encoded; write \"%\" as %25"

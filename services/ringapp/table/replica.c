@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway's table replicas */
-#include "common/ev/json-util.h"
 #include "options/options.h"
 #include "replica.h"
 

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The gateway's table replicas, opened on first use */
+/*
+ * The gateway's access to key-value tables. A replica is the local copy of one table, which the
+ * gateway opens on first use.
+ */
 #ifndef RINGAPP_TABLE_REPLICA_H
 #define RINGAPP_TABLE_REPLICA_H
 
 #include <dmring_table.h>
 
+#include "common/ev/json-util.h"
 #include "common/ev/member.h"
+#include "common/proto/entries.h"
 #include "common/proto/table-json.h"
 
 /* One transaction, or a DMRING_TABLE_EV_* without entries */
@@ -52,5 +57,80 @@ void replica_flush(struct replica *r);
  */
 int replica_replay(struct replica *r, const GString *prefix, __u64 version, size_t max,
 		   struct replica_watcher *w);
+
+/*
+ * transaction.c: Table transactions for clients. Anything that may block runs in a worker thread.
+ */
+
+/* Result of transaction.run: a precondition is not met, so the transaction is aborted */
+#define TRANSACTION_DECLINED	1
+
+/**
+ * struct transaction - owned by a worker from transaction_start() until @done is called
+ * @replica: the table
+ * @run: reads and writes, possibly several times; returns 0, TRANSACTION_DECLINED or -errno
+ * @call: replaces @run with library calls that commit; runs once, and returns -errno on failure
+ * @done: called in the loop thread, possibly from within transaction_start()
+ * @commits: false for a read-only transaction on the local replica
+ * @syncs: first wait until the replica has caught up with all commits
+ * @deadline: on the clock of now()
+ * @result: the result of @run, or the error of the commit
+ * @version: the table's version after the commit
+ * @reason: the error message, which the caller frees; @run and @call may set it
+ */
+struct transaction {
+	struct replica *replica;
+	int (*run)(struct transaction *t, struct dmring_txn *txn);
+	__s64 (*call)(struct transaction *t);
+	void (*done)(struct transaction *t);
+	bool commits;
+	bool syncs;
+	double deadline;
+	int result;
+	__u64 version;
+	char *reason;
+};
+
+void transaction_start(struct transaction *t);
+int transaction_left_ms(const struct transaction *t);
+
+/* Writes an entry, which expires unless @ttl_ms is 0. */
+int transaction_put(struct dmring_txn *txn, const GString *key, const GString *value, __u64 ttl_ms);
+
+/* listing.c: Table entries and snapshots as JSON. Any thread may call these functions. */
+
+/* The entry's remaining time in whole seconds, at least 1; or 0 if it does not expire */
+__u64 listing_ttl(struct dmring_txn *txn, const struct dmring_entry *e);
+
+/* {"key", "value", "version"}, and "ttl" if it expires. The value is null for an absent entry. */
+struct json_object *listing_entry_json(struct dmring_txn *txn, const struct dmring_entry *e);
+
+/* The array of the @changes with @prefix; NULL if it exceeds the limit of one listing */
+struct json_object *listing_of_changes(const struct entries *changes, const GString *prefix);
+
+/*
+ * Adds "version" and the "entries" with @prefix to @to. All listings that clients have not read
+ * yet share a memory limit. *@held counts towards that limit until listing_done().
+ */
+int listing_create(size_t *held, struct json_object *to, struct dmring_txn *txn,
+		   const GString *prefix);
+void listing_done(size_t *held);
+
+/* The error message if @err comes from that limit; otherwise NULL */
+const char *listing_strerror(int err);
+
+/* ops.c: Execution of a JSON list of operations as one transaction */
+
+#define TABLE_OPS_MAX	256	/* each may return a value of the maximum size */
+
+/* For transaction.run. Sets "results" in @to, and the index "failed" if a condition is not met. */
+int table_ops_run(struct transaction *t, struct dmring_txn *txn, struct json_object *ops,
+		  struct json_object *to);
+
+/*
+ * Returns NULL unless @text is exactly one JSON array of at most TABLE_OPS_MAX elements.
+ * *@error is the parser's message, or NULL.
+ */
+struct json_object *table_ops_parse(const GString *text, const char **error);
 
 #endif /* RINGAPP_TABLE_REPLICA_H */

@@ -7,10 +7,7 @@
  * snapshot, so it cannot miss a change.
  */
 #include "httpd/sse.h"
-#include "protocol/head.h"
-#include "listing.h"
-#include "stream.h"
-#include "transaction.h"
+#include "table.h"
 
 #define UNREAD_MAX	(1024 * 1024)	/* bytes of unread changes per client */
 

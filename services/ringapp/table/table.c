@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Routing of /RING/?table and /RING/?table/KEY */
-#include "common/ev/member.h"
 #include "httpd/access.h"
-#include "protocol/head.h"
-#include "job.h"
-#include "lock.h"
-#include "stream.h"
 #include "table.h"
 
 #define EVERYWHERE	(QUERY_TOKEN | QUERY_SYNC)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Table transactions for clients, retried after conflicts until their deadline */
-#include "common/ev/member.h"
 #include "options/options.h"
-#include "transaction.h"
+#include "replica.h"
 
 #define WORKERS	64	/* of a pool; also its maximum number of commits in flight */
 

@@ -2,7 +2,7 @@
 /* Random IDs */
 #include <stdlib.h>
 
-#include "random.h"
+#include "util.h"
 
 #define POOL	64	/* each refill is a system call, and each request needs an ID */
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* An index from a message's topic to those who want it */
-#include "topic-map.h"
+#include "util.h"
 
 struct topic_node {
 	struct topic_key key;

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The object "health" in the response to "?status". It holds the verdict on the ring, its hosts and
+ * its services. A snapshot is the JSON object with the kernel's status of the ring.
+ */
+#ifndef RINGAPP_DASHBOARD_HEALTH_H
+#define RINGAPP_DASHBOARD_HEALTH_H
+
+#include "common/ev/json-util.h"
+#include "common/health/rules.h"
+
+/*
+ * verdict.c: The object "health" of "?status": the verdict on the ring, its hosts and its services
+ */
+
+/**
+ * struct facts - what the kernel does not know
+ * @ringd: ringd's response to "show", or NULL
+ * @ringd_error: why ringd has not responded; also NULL if it has not been asked yet
+ * @functions: the reply of SERVICE_OF_FUNCTIONS, or NULL
+ * @names: the names that hosts have reported, by node ID
+ */
+struct facts {
+	struct json_object *ringd;
+	char *ringd_error;
+	struct json_object *functions;
+	struct json_object *names;
+};
+
+/* @all is a snapshot as a status_review_fn gets it. ringapp(1) describes the result. */
+struct json_object *verdict_of(struct json_object *all, const struct facts *facts);
+
+/* inventory.c: The services that the ring has or recently had, and their states */
+
+/* States of the report's "hosts" */
+#define HOST_UP			"up"
+#define HOST_DEAD		"dead"
+#define HOST_UNREACHABLE	"unreachable"
+
+/*
+ * Remembers the services of the snapshot @all. Adds the list "services" and their problems to
+ * @report, which has the list "hosts" and the entry @ring.
+ */
+void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all);
+
+/* restarts.c: The recent restarts of managed programs */
+
+/* Records @status, that of the manager of @name. Sets *@loop if the result is true. */
+bool restarts_are_looping(struct json_object *status, const char *name, struct crash_loop *loop);
+
+/* Forgets the managers that have not been recorded since the last call. */
+void restarts_forget_others(void);
+
+#endif /* RINGAPP_DASHBOARD_HEALTH_H */

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The inside of the monitor, the child process that keeps the privileges with which ringapp was
+ * started. The monitor performs a few operations for ringapp, and runs the managed program.
+ */
+#ifndef RINGAPP_MONITOR_INTERNAL_H
+#define RINGAPP_MONITOR_INTERNAL_H
+
+#include <stdbool.h>
+#include <linux/dmring.h>
+
+#include "common/ev/base.h"
+
+/* message.c: Messages between ringapp and its monitor. Each request gets one reply. */
+
+/* A request never carries a path or a command. The monitor takes those from its own options. */
+enum monitor_op {
+	MONITOR_ATTACH,		/* attach the descriptor as @attach says */
+	MONITOR_DUMP,		/* @value: a DMRING_CMD_*_GET. Returns a file of attributes */
+	MONITOR_OPEN_CONF,	/* returns /etc/dmring.conf */
+	MONITOR_CONNECT,	/* returns a connection to the Unix socket of "at" */
+	MONITOR_UNLINK,		/* remove the Unix socket of "listen", or of "redis" if @value */
+	MONITOR_START,		/* start the program */
+	MONITOR_SIGNAL,		/* @value: a signal for the program */
+	MONITOR_RUNS_AS,	/* @value: a user ID. Succeeds if the program has such a process */
+};
+
+/**
+ * struct monitor_msg - a request or its reply
+ * @op: enum monitor_op
+ * @value: the argument; in a reply, 0 or a negative errno
+ * @attach: for MONITOR_ATTACH. For MONITOR_DUMP, its name selects a ring, or all if empty.
+ */
+struct monitor_msg {
+	__u32 op;
+	__s32 value;
+	struct dmring_ioc_attach attach;
+};
+
+/* @fd is passed along unless it is negative. Returns false if the peer has exited. */
+bool monitor_msg_send(int channel, const struct monitor_msg *msg, int fd);
+
+/*
+ * *@fd becomes the passed descriptor, or -EBADF if there is none, or -EMFILE if it was dropped.
+ * Returns false if the peer has exited or the message is malformed.
+ */
+bool monitor_msg_receive(int channel, struct monitor_msg *msg, int *fd);
+
+/* serve.c: The monitor's main loop */
+
+/*
+ * Serves the requests on @channel until ringapp exits, and then kills the program. Writes the
+ * program's wait statuses to @exits. @url is the gateway's, or NULL. All signals must be blocked.
+ * Returns an exit status.
+ */
+int serve_requests(int channel, int exits, const char *url);
+
+/*
+ * program.c: The managed program, as a child of the monitor. Functions return 0 or a negative
+ * errno.
+ */
+
+/* Raises ringapp's limit of open files to the hard limit. The program keeps the original limit. */
+void program_raise_file_limit(void);
+
+/* Starts the command in a new session, with $DMRING_URL set to @url. It dies with the monitor. */
+int program_start(const char *url);
+
+/* Accepts only the signals that ringapp(1) lists. SIGKILL goes to the whole process group. */
+int program_signal(int signo);
+
+/* Reaps all children that have exited. Returns true, with *@status, if the program was one. */
+bool program_reap(int *status);
+
+/* Fails unless @uid is the effective user of one of the monitor's descendants. */
+int program_runs_as(uid_t uid);
+
+/* rings.c: The monitor's access to rings. It is limited to those on ringapp's command line. */
+
+/* Attaches @fd for the process that opened it. Returns 0 or a negative errno. */
+int rings_attach(int fd, struct dmring_ioc_attach *args);
+
+/*
+ * Runs the netlink dump @cmd for the ring @name, or for all if it is "". Returns a file with the
+ * objects' attributes, or a negative errno.
+ */
+int rings_dump(int cmd, const char *name);
+
+#endif /* RINGAPP_MONITOR_INTERNAL_H */

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Privilege separation
+ *
+ *	ringapp --- monitor --- program
+ *
+ * ringapp forks the monitor and gives up its privileges before it reads any input. The monitor
+ * keeps them, and performs the few operations of base/monitor-msg.h.
+ */
+#ifndef RINGAPP_MONITOR_MONITOR_H
+#define RINGAPP_MONITOR_MONITOR_H
+
+#include <sys/types.h>
+
+#include "common/netlink/genl.h"
+#include "options/options.h"
+
+/* Closes what a privileged caller left open, and opens 0 to 2 if closed. Returns an exit status. */
+int privsep_clean_descriptors(void);
+
+/* Call it before attaching or starting a thread. @url is the gateway's. Returns an exit status. */
+int privsep_start(const char *url);
+
+/*
+ * client.c: Requests to the monitor, the process that keeps the privileges with which ringapp was started
+ *
+ * A monitor exists if ringapp was privileged or has a command. All requests block and are
+ * thread-safe. Functions that return int return a negative errno on failure, unless noted.
+ */
+
+/* Starts using the monitor. @exits is a pipe with one wait status for each run of the program. */
+void monitor_use(int channel, int exits, bool privileged);
+
+/* Does the monitor have privileges that this process has given up? */
+bool monitor_is_privileged(void);
+
+/*
+ * Like nl_dump() for @cmd and the objects of @ring, or of all rings if NULL. A privileged monitor
+ * leaves out the rings that ringapp does not serve. Returns an exit status.
+ */
+int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*restart)(void *arg),
+		 void *arg);
+
+/* Removes a gateway's Unix socket. */
+void monitor_unlink(const struct endpoint *at);
+
+/* Returns a non-blocking connection to the Unix socket of "at". Needs a monitor. */
+int monitor_connect(void);
+
+/* The following need a command. @exited receives the wait status, in the event loop. */
+int monitor_start_program(void (*exited)(int status));
+
+/* SIGKILL goes to the program's whole process group. */
+void monitor_signal_program(int signo);
+
+/* Is @uid the effective user of the program or of one of its descendants? */
+bool monitor_program_runs_as(uid_t uid);
+
+#endif /* RINGAPP_MONITOR_MONITOR_H */

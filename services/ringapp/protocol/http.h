@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The syntax of HTTP/1.1, for the server and for the sidecar's client. These functions do no I/O.
+ *
+ * The head of a request or response is its first line and its header fields. struct message is a
+ * head as it arrives on a socket. struct head is the encoding in which a head crosses the ring.
+ */
+#ifndef RINGAPP_PROTOCOL_HTTP_H
+#define RINGAPP_PROTOCOL_HTTP_H
+
+#include "common/ev/base.h"
+
+enum {
+	HTTP_CONTINUE = 100,
+	HTTP_SWITCHING_PROTOCOLS = 101,
+	HTTP_OK = 200,
+	HTTP_CREATED = 201,
+	HTTP_NO_CONTENT = 204,
+	HTTP_NOT_MODIFIED = 304,
+	HTTP_PERMANENT_REDIRECT = 308,
+	HTTP_BAD_REQUEST = 400,
+	HTTP_UNAUTHORIZED = 401,
+	HTTP_FORBIDDEN = 403,
+	HTTP_NOT_FOUND = 404,
+	HTTP_METHOD_NOT_ALLOWED = 405,
+	HTTP_NOT_ACCEPTABLE = 406,
+	HTTP_CONFLICT = 409,
+	HTTP_PRECONDITION_FAILED = 412,
+	HTTP_CONTENT_TOO_LARGE = 413,
+	HTTP_URI_TOO_LONG = 414,
+	HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE = 431,
+	HTTP_CLIENT_CLOSED_REQUEST = 499,	/* only in logs and metrics, as in nginx */
+	HTTP_INTERNAL_SERVER_ERROR = 500,
+	HTTP_NOT_IMPLEMENTED = 501,
+	HTTP_BAD_GATEWAY = 502,
+	HTTP_SERVICE_UNAVAILABLE = 503,
+	HTTP_GATEWAY_TIMEOUT = 504,
+	HTTP_VERSION_NOT_SUPPORTED = 505,
+	HTTP_INSUFFICIENT_STORAGE = 507,
+};
+
+/* head.c: The head of an HTTP request or response, encoded as NUL-terminated strings */
+
+#define LENGTH_UNKNOWN	(-1)
+#define LENGTH_NONE	(-2)	/* a request without a body */
+
+/**
+ * struct head - a validated head; points into the buffer that it was parsed from
+ * @verb: method, or status
+ * @target: path and query, or the reason phrase, which may be empty
+ * @length: of the body (bytes), or LENGTH_*
+ * @fields: name, value, name ...
+ * @end: the end of @fields
+ */
+struct head {
+	const char *verb;
+	const char *target;
+	__s64 length;
+	const char *fields;
+	const char *end;
+};
+
+void head_begin(GString *to, const char *verb, const char *target, __s64 length);
+void head_add(GString *to, const char *name, const char *value);
+
+/* These append the text of HTTP/1.1: a decimal number, and "NAME: VALUE" with its line end. */
+void head_add_number(GString *to, __s64 number);
+void head_add_line(GString *to, const char *name, const char *value);
+
+/* Returns false if @data is malformed or contains anything that HTTP does not allow. */
+bool head_read(struct head *h, const char *data, size_t len);
+
+/* Consumes the next field of @h. Returns false at the end. */
+bool head_next(struct head *h, const char **name, const char **value);
+
+/* Methods and field names are tokens. */
+bool head_is_token(const char *text);
+bool head_is_value(const char *text);
+bool head_is_target(const char *text);
+
+/* Is this always a hop-by-hop field? */
+bool head_is_hop(const char *name);
+
+/* GET or HEAD */
+bool head_is_read_only(const char *method);
+
+/* Parses a Content-Length value. Returns LENGTH_UNKNOWN if it is invalid. */
+__s64 head_length(const char *text);
+
+/* parse.c: Parsing of the heads of HTTP/1.1 requests and responses (RFC 9112) */
+
+struct message_field {
+	const char *name;
+	const char *value;
+	size_t name_len;
+};
+
+/* A head. It is one allocation with its strings; free it with g_free(). */
+struct message {
+	char *method;		/* of a request, like @target */
+	char *target;
+	unsigned int status;	/* of a response, like @reason */
+	char *reason;
+	bool is_1_0;		/* the version of HTTP */
+	bool chunked;
+	__s64 length;		/* Content-Length; LENGTH_UNKNOWN if @chunked; else LENGTH_NONE */
+	char connection[160];	/* all Connection fields; short, because each field is looked up */
+	unsigned int count;
+	struct message_field fields[];
+};
+
+/* What is wrong with a head, and the status for a client that has sent it */
+struct message_error {
+	unsigned int status;
+	const char *text;
+};
+
+/*
+ * Returns the length of the head at the start of @data, or 0 if it is incomplete. *@scanned must
+ * be 0 for each new head; it keeps the cost linear.
+ */
+size_t message_measure(const char *data, size_t len, size_t *scanned);
+
+/* @len is from message_measure(). Both return NULL after setting *@error. */
+struct message *message_parse_request(const char *data, size_t len, struct message_error *error);
+struct message *message_parse_response(const char *data, size_t len, struct message_error *error);
+
+static inline bool message_field_is(const struct message_field *f, const char *name)
+{
+	return f->name_len == strlen(name) && !g_ascii_strcasecmp(f->name, name);
+}
+
+/* The first field of that name, or NULL */
+const char *message_get(const struct message *m, const char *name);
+
+bool message_wants_websocket(const struct message *m);
+
+/* Does @f apply only to the connection on which @m arrived? */
+bool message_is_hop(const struct message *m, const struct message_field *f);
+
+/* May the connection carry another message after this one? */
+bool message_keeps_alive(const struct message *m);
+
+/* body.c: The framing of HTTP/1.1 bodies (RFC 9112, sections 6 and 7) */
+
+#define BODY_LAST_CHUNK	"0\r\n\r\n"
+
+enum body_state {
+	BODY_DONE,
+	BODY_INVALID,
+	BODY_SIZED,
+	BODY_UNTIL_EOF,
+	BODY_CHUNK_SIZE,
+	BODY_CHUNK_EXTENSION,
+	BODY_CHUNK_DATA,
+	BODY_CHUNK_END,
+	BODY_TRAILER,
+};
+
+struct body {
+	enum body_state state;
+	__u64 left;		/* bytes of the body, or of the chunk */
+	__u64 total;		/* bytes decoded so far */
+	unsigned int framing;	/* bytes since the last data */
+	unsigned int column;	/* bytes of the current line of framing */
+	bool cr;		/* the last byte of framing was CR */
+};
+
+/* Without @chunked, a negative @length means that the body ends with the connection. */
+void body_init(struct body *b, __s64 length, bool chunked);
+
+/*
+ * Decodes at most @room bytes, and appends them to @to unless it is NULL. Discards trailers.
+ * Returns how many bytes of @data it has consumed.
+ */
+size_t body_take(struct body *b, const char *data, size_t len, GString *to, size_t room);
+
+/* Appends @data as a chunk, unless it is empty. */
+void body_add_chunk(GString *to, const char *data, size_t len);
+
+#endif /* RINGAPP_PROTOCOL_HTTP_H */

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* What this gateway has counted and observed while it served its clients */
+#ifndef RINGAPP_STATUS_STATS_H
+#define RINGAPP_STATUS_STATS_H
+
+#include <stdbool.h>
+#include <linux/dmring.h>
+
+#include "common/ev/base.h"
+
+/* counters.c: Counters for /metrics and the dashboard */
+
+#define HTTP_STATUS_END	600
+#define WAIT_BUCKETS	8
+
+struct counters {
+	__u64 responses[HTTP_STATUS_END];	/* by HTTP status */
+	__u64 broken;			/* truncated responses */
+	__u64 retries;
+	__u64 posted;
+	__u64 messages;
+	__u64 bytes;
+	__u64 missed;			/* "missed" events sent */
+	__u64 streams;			/* currently open */
+	__u64 page_members;		/* currently attached */
+	__u64 waits[WAIT_BUCKETS];	/* response times, by counters_wait_bounds[] */
+	__u64 waits_count;
+	double waits_sum;
+};
+
+extern struct counters counters_all;
+extern const double counters_wait_bounds[WAIT_BUCKETS];
+
+void counters_add_wait(double seconds);
+void counters_add_message(size_t len);
+
+/* Messages read in the last full second */
+__u64 counters_message_rate(void);
+
+/* history.c: What this gateway remembers about the services that it has called */
+
+/* Records that a server has taken a request. @http: it was an HTTP application. */
+void history_note_server(const char *service, bool http);
+
+/* A service that had a server recently is probably restarting, so requests wait for it. */
+bool history_expects_server(const char *service);
+
+/* Has an HTTP application ever served this name? */
+bool history_is_application(const char *service);
+
+/* traffic.c: The requests that this gateway has forwarded to each service */
+
+#define TRAFFIC_BUCKETS		14
+#define TRAFFIC_CODES		24	/* distinct statuses of one service */
+#define TRAFFIC_CLASSES		6	/* a status divided by 100 is less */
+#define TRAFFIC_SLICES		6	/* of the last minute */
+
+/* Stands for all names that have had no server. No service can have this name. */
+#define TRAFFIC_UNKNOWN		"@unknown"
+
+/* An error is a status of 500 or more. */
+struct traffic_sum {
+	__u64 requests;
+	__u64 errors;
+};
+
+/**
+ * struct traffic - the counters of one service
+ * @service: its name
+ * @codes: requests by status, in the order of first use; an unused element has the count 0
+ * @classes: requests whose status found no space in @codes, by its first digit
+ * @buckets: requests by latency, not cumulative; see traffic_bounds[]
+ * @count: all requests
+ * @seconds: the sum of their latencies
+ * @slice: the number of the time slice with the last request
+ * @slices: recent requests, by that number modulo TRAFFIC_SLICES
+ */
+struct traffic {
+	char service[DMRING_NAME_SIZE];
+	struct {
+		unsigned int status;
+		__u64 count;
+	} codes[TRAFFIC_CODES];
+	__u64 classes[TRAFFIC_CLASSES];
+	__u64 buckets[TRAFFIC_BUCKETS];
+	__u64 count;
+	double seconds;
+	__u64 slice;
+	struct traffic_sum slices[TRAFFIC_SLICES];
+};
+
+/* The upper bounds of the buckets, in seconds */
+extern const double traffic_bounds[TRAFFIC_BUCKETS];
+
+/*
+ * Counts a request. @status is 499 if the client has left before the response. If a server has
+ * answered, call history_note_server() first. Requests to internal names are ignored.
+ */
+void traffic_record(const char *service, unsigned int status, double seconds);
+
+/* Iterates in the order of names. Start with NULL; the result is NULL at the end. */
+const struct traffic *traffic_next(const struct traffic *previous);
+
+/* The requests of the last minute */
+struct traffic_sum traffic_recent(const char *service);
+
+#endif /* RINGAPP_STATUS_STATS_H */

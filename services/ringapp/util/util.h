@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Helpers that do not depend on the rest of ringapp */
+#ifndef RINGAPP_UTIL_UTIL_H
+#define RINGAPP_UTIL_UTIL_H
+
+#include <linux/types.h>
+#include <dmring.h>
+
+#include "common/ev/base.h"
+
+/* random.c: Random IDs */
+
+/* Unpredictable, and never 0. Only for the main thread of the main process. */
+__u64 random_id(void);
+
+/* topic-map.c: An index from a message's topic to those who want it. No I/O. */
+
+/* A binary name as the key of a tree. In a map, @kind is 0 or DMRING_PREFIX. */
+struct topic_key {
+	const char *name;
+	size_t len;
+	unsigned int kind;
+};
+
+/* One interest in a topic or a prefix, as part of its owner's structure */
+struct topic_link {
+	GList link;
+	struct topic_node *node;
+};
+
+/* Initialize it with zeros. */
+struct topic_map {
+	GTree *nodes;
+	unsigned int prefixes[DMRING_TOPIC_MAX + 1];	/* number of prefixes, by length */
+};
+
+/* A tree whose keys and values are structures from topic_key_alloc(), by kind and then by name */
+GTree *topic_tree_new(void (*free_value)(void *value));
+
+/* A zeroed structure of @size bytes that starts with a deep copy of @key. Free it with g_free(). */
+void *topic_key_alloc(size_t size, const struct topic_key *key);
+
+/* Both return true if @link is, or was, the only one of its key. The key must be a valid topic. */
+bool topic_map_add(struct topic_map *map, struct topic_link *link, const struct topic_key *key);
+bool topic_map_remove(struct topic_map *map, struct topic_link *link);
+
+/* Calls @fn for each link of @topic and of its prefixes. @fn must not change the map. */
+void topic_map_each(const struct topic_map *map, const char *topic, size_t len,
+		    void (*fn)(struct topic_link *link, void *arg), void *arg);
+
+#endif /* RINGAPP_UTIL_UTIL_H */
