@@ -57,14 +57,13 @@ def summary_row(results: Results, case: str, transport: str) -> list[str]:
     faster = sum(rival.time < ours.time for rival in rivals)
     limit = results[case].get(cases.LIMIT)
     return [case + ", request" * (transport == cases.CALL),
-            speed(ours), *microseconds(ours), speed(limit) if limit else "",
+            speed(ours), speed(limit) if limit else "",
             named(rivals[:1]), figure(rivals[0].time / ours.time),
             f"**{faster} of {len(rivals)}**" if faster else "none"]
 
 
 def summary(results: Results) -> str:
-    head = ["case", "dmring", "p50", "p99", "p99.9", "CPU", "bare TCP", "best alternative",
-            "ratio", "slower than"]
+    head = ["case", "dmring", "bare TCP", "best alternative", "ratio", "slower than"]
     return table(head, [summary_row(results, case, transport) for case in cases.MATRIX
                         for transport in ("dmring", cases.CALL) if transport in results[case]])
 
