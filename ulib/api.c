@@ -23,7 +23,7 @@ inline int dmring_check_handle(struct dmring *r)
 
 inline int dmring_api_enter(struct dmring *r)
 {
-	dmring_why_clear();
+	why_clear();
 	return dmring_check_handle(r);
 }
 
@@ -145,7 +145,7 @@ int dmring_send(struct dmring *r, const void *data, size_t len)
 	if (!ret) {
 		ret = send_small(r, buf, data, len);
 	} else if (ret == -EMSGSIZE && len <= r->ops->max_msg(r)) {
-		dmring_why_clear();
+		why_clear();
 		big = true;
 		ret = r->ops->send_big(r, data, len);
 	}

@@ -173,7 +173,7 @@ static struct dmring_retry_queue *get_queue(struct dmring *r)
 		CDS_INIT_LIST_HEAD(&r->retry_queue->waiting);
 		if (r->ops->wake(r) != -EOPNOTSUPP)
 			r->retry_queue->return_flag = DMRING_REQUEST_RETURN;
-		dmring_why_clear();
+		why_clear();
 	}
 	return r->retry_queue;
 }
@@ -287,7 +287,7 @@ static int fail_request(struct dmring *r, struct queued_request *p, int error)
 		.error = error, .data = "",
 	};
 	free_request(p);
-	dmring_why_clear();	/* the reply carries the error */
+	why_clear();	/* the reply carries the error */
 	return 1;
 }
 
@@ -315,7 +315,7 @@ static int flush_lane(struct dmring *r, struct lane *lane)
 	/* without credits, a request that comes back would not start the back-off */
 	if (lane->first || !lane->credits)
 		back_off(lane);
-	dmring_why_clear();	/* a failed send is retried */
+	why_clear();	/* a failed send is retried */
 	return 0;
 }
 

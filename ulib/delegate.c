@@ -10,3 +10,8 @@ void dmring_delegate_set(const struct dmring_delegate *delegate)
 {
 	dmring_delegation = delegate;
 }
+
+const struct dmring_delegate *dmring_delegate_get(void)
+{
+	return dmring_delegation;
+}

@@ -25,6 +25,11 @@ int dmring_fail(int err, const char *fmt, ...)
 	return err;
 }
 
+void dmring_why_clear(void)
+{
+	why_clear();
+}
+
 const char *dmring_why(void)
 {
 	return dmring_has_why ? why : "";

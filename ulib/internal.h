@@ -245,15 +245,12 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
 
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 
-/* error.c: set this thread's error message, and return @err */
-int dmring_fail(int err, const char *fmt, ...)
-	__attribute((cold, format(printf, 2, 3)));
 /*
- * Whether this thread has an error message. Every fallible call starts by clearing it, so it uses
- * the fast initial-exec TLS model.
+ * error.c: whether this thread has an error message. Every fallible call starts by clearing this
+ * flag, so the flag uses the fast initial-exec TLS model.
  */
 extern __thread bool dmring_has_why __attribute((tls_model("initial-exec"), visibility("hidden")));
-static inline void dmring_why_clear(void)
+static inline void why_clear(void)
 {
 	dmring_has_why = false;
 }

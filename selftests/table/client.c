@@ -25,7 +25,7 @@
 #include <unistd.h>
 #include <dmring_table.h>
 
-#include "clock.h"
+#include "base/base.h"
 
 #define S(text)		(text), strlen(text)
 #define LISTS		16

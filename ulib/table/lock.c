@@ -72,7 +72,7 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 		return ret;
 	if (ret)
 		return dmring_fail(-ENOLCK, "the lock is lost: %s",
-				   ret == -ENOLINK ? NO_QUORUM_TEXT : "the ring was deleted");
+				   ret == -ENOLINK ? dmring_end_str(ENOLINK) : "the ring was deleted");
 	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
 		info.session = 0;
 	return check_owner(t, DMT_BYTES(key, key_len), token, info.session) ?:

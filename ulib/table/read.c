@@ -7,9 +7,19 @@
 #define _LGPL_SOURCE
 #include <stdlib.h>
 #include <sys/param.h>
+#include <urcu-bp.h>
 
-#include "../process/process.h"
 #include "table.h"
+
+/* ThreadSanitizer does not see the ordering that liburcu provides, so these annotations show it. */
+#ifdef __SANITIZE_THREAD__
+#include <sanitizer/tsan_interface.h>
+#define tsan_release(p)	__tsan_release(p)
+#define tsan_acquire(p)	__tsan_acquire(p)
+#else
+#define tsan_release(p)	((void)(p))
+#define tsan_acquire(p)	((void)(p))
+#endif
 
 __thread const struct dmring_table *dmt_in_callback;
 
@@ -38,33 +48,40 @@ struct retired {
 
 static void put_retired(struct rcu_head *head)
 {
-	struct retired *old = container_of(head, struct retired, rcu);
+	struct retired *old = caa_container_of(head, struct retired, rcu);
 
 	tsan_acquire(&readers);
 	dmt_arena_put(old->arena);
 	free(old);
 }
 
-/* One helper for all tables of a process. liburcu's default one may be a parent's, and gone. */
-static void use_own_helper(void)
+/*
+ * Selects the call_rcu() helper thread that all tables of this process share. liburcu's default
+ * helper may have been started before a fork(), and then does not exist in this process.
+ * Returns false if memory runs out.
+ */
+static bool use_own_helper(void)
 {
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	static struct call_rcu_data *helper;
-	static __u64 generation;
+	static struct call_rcu_data **helper;
+	bool found;
 
 	pthread_mutex_lock(&lock);
-	if (!helper || dmring_forked(generation)) {
-		helper = urcu_bp_create_call_rcu_data(0, -1);
-		generation = dmring_fork_generation();
-	}
-	urcu_bp_set_thread_call_rcu_data(helper);
+	if (!helper)
+		helper = dmt_map_wipe_on_fork(sizeof(*helper));
+	found = helper;
+	if (found && !*helper)
+		*helper = urcu_bp_create_call_rcu_data(0, -1);
+	if (found)
+		urcu_bp_set_thread_call_rcu_data(*helper);
 	pthread_mutex_unlock(&lock);
+	return found;
 }
 
 /* The thread must not wait for a reader, which may be preempted, or be from before a fork. */
 static void retire(struct dmt_arena *arena)
 {
-	struct retired *old = malloc(sizeof(*old));
+	struct retired *old = use_own_helper() ? malloc(sizeof(*old)) : NULL;
 
 	if (!old) {
 		urcu_bp_synchronize_rcu();
@@ -73,7 +90,6 @@ static void retire(struct dmt_arena *arena)
 	}
 	old->arena = arena;
 	tsan_release(&readers);
-	use_own_helper();
 	urcu_bp_call_rcu(&old->rcu, put_retired);
 }
 

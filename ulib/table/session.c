@@ -84,7 +84,7 @@ static void check_quorum(struct dmring_table *t)
 	if (quorum.generation != s->generation)
 		dmt_session_end(t, 0, "this host has only just joined the ring");
 	else if (ret == -ENOLINK && t->live)
-		dmt_session_end(t, 0, NO_QUORUM_TEXT);
+		dmt_session_end(t, 0, dmring_end_str(ENOLINK));
 }
 
 /* ---- finding a source ---- */
@@ -372,5 +372,5 @@ void dmt_session_update(struct dmring_table *t)
 		check_keeper(t);
 	review_leases(t);
 	if (!s->lease_end && !t->error)
-		dmt_tell_why(t, NO_QUORUM_TEXT);
+		dmt_tell_why(t, dmring_end_str(ENOLINK));
 }

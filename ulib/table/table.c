@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 
 #include "table.h"
@@ -39,7 +40,12 @@ static struct dmring_table *create(const struct dmring_table_opts *o)
 
 	if (!t)
 		return NULL;
-	t->generation = dmring_fork_generation();
+	t->in_opener = dmt_map_wipe_on_fork(sizeof(*t->in_opener));
+	if (!t->in_opener) {
+		free(t);
+		return NULL;
+	}
+	*t->in_opener = true;
 	t->opts.flags = o->flags;
 	t->keeps = o->file || o->kept;
 	t->session.client.fd = -1;
@@ -67,6 +73,7 @@ static int release(struct dmring_table *t)
 
 	dmt_arena_put(t->readable);
 	dmt_arena_put(t->arena);
+	munmap(t->in_opener, sizeof(*t->in_opener));
 	free(t);
 	return ret;
 }

@@ -67,7 +67,7 @@ struct dmt_session {
  * struct dmring_table - a handle
  * @readable: @arena while reads are allowed, else NULL; a reference; RCU
  * @calling: the step that a watch callback reads, or NULL; set under @watch_lock, and atomic
- * @generation: of forks; invariant, like all down to @link
+ * @in_opener: true, but false in a child process; invariant, like all down to @link
  * @opts: without its pointers
  * @keeps: the handle stores the table, and so always has its own replica
  * @close_by: when the thread has to end (ns), 0 while the handle is open; atomic
@@ -93,7 +93,7 @@ struct dmt_session {
 struct dmring_table {
 	struct dmt_arena *readable;
 	const struct dmt_step *calling;
-	__u64 generation;
+	bool *in_opener;
 	struct dmring_table_opts opts;
 	bool keeps;
 	pthread_t thread;
@@ -165,7 +165,7 @@ static inline int dmt_usable(const struct dmring_table *t)
 	dmring_why_clear();
 	if (!t)
 		return dmring_fail(-EINVAL, "invalid argument: the handle is NULL");
-	if (dmring_forked(t->generation))
+	if (!*t->in_opener)
 		return dmring_fail(-ENOTCONN,
 				   "the handle belongs to the parent process; open the table again after fork()");
 	return 0;

@@ -53,7 +53,7 @@ static void release(struct dmring_txn *txn)
 		free(write);
 	}
 	/* A child may have closed the arena's descriptor, and opened another file. */
-	if (txn->snap.arena && !dmring_forked(txn->table->generation))
+	if (txn->snap.arena && *txn->table->in_opener)
 		dmt_arena_put(txn->snap.arena);
 	dmt_buf_free(&txn->msg);
 }

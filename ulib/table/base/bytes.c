@@ -3,31 +3,9 @@
  * libdmring: tables: buffers for encoding and decoding
  */
 #include <endian.h>
-#include <signal.h>
 #include <stdlib.h>
 
 #include "bytes.h"
-
-__u64 dmt_random(void)
-{
-	__u64 n;
-
-	arc4random_buf(&n, sizeof(n));
-	return n ?: 1;
-}
-
-/* Signals are for the program's own threads. */
-int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg)
-{
-	sigset_t all, old;
-	int err;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	err = pthread_create(thread, NULL, fn, arg);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	return err ? dmring_fail(-err, "cannot start a thread: %s", dmring_strerror(err)) : 0;
-}
 
 static void grow(struct dmt_buf *b, size_t need)
 {

@@ -3,12 +3,7 @@
 #ifndef LIBDMRING_TABLE_BASE_BYTES_H
 #define LIBDMRING_TABLE_BASE_BYTES_H
 
-#include <errno.h>
-#include <pthread.h>
-
-#include <dmring_table.h>
-
-#include "../../internal.h"
+#include "base.h"
 
 struct dmt_bytes {
 	const void *data;
@@ -32,12 +27,6 @@ struct dmt_reader {
 	size_t left;
 	bool bad;
 };
-
-/* Never 0 */
-__u64 dmt_random(void);
-
-/* Starts a thread with all signals blocked. 0, or -errno and a message */
-int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);
 
 void dmt_buf_add(struct dmt_buf *b, const void *data, size_t len);
 /* Remove the first @len bytes */

@@ -89,6 +89,16 @@ static int check_magic(struct dmt_file *f, const __u8 *header, size_t len)
 	return 0;
 }
 
+/* Copies text from the file for an error message. Control characters become '?'. */
+static void copy_printable(char *to, size_t size, const char *from)
+{
+	size_t i;
+
+	for (i = 0; i + 1 < size && from[i]; i++)
+		to[i] = (unsigned char)from[i] < ' ' || from[i] == 0x7f ? '?' : from[i];
+	to[i] = '\0';
+}
+
 static int read_header(struct dmt_file *f, const __u8 *header, size_t len)
 {
 	struct dmt_reader numbers = { .at = header + HEADER_USED - 16, .left = 16 };
@@ -103,7 +113,7 @@ static int read_header(struct dmt_file *f, const __u8 *header, size_t len)
 		return dmt_file_fail(f, -EBADMSG, "its checksum is wrong");
 	if (!strncmp(name, f->name, sizeof(f->name)))
 		return 0;
-	dmring_copy_text(shown, sizeof(shown), name, strnlen(name, sizeof(shown)));
+	copy_printable(shown, sizeof(shown), name);
 	snprintf(f->why, sizeof(f->why), "it holds table %s, not %s", shown, f->name);
 	return -EINVAL;
 }

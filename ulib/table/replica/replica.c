@@ -335,7 +335,7 @@ static void deliver_event(struct dmt_replica *r, struct dmt_bytes bytes)
 	if (ev->what == DMRING_EV_GAP)
 		dmt_replica_reset(r, DMT_GAP, 0, "this replica has missed messages");
 	else if (is_view && !(ev->arg2 & DMRING_VIEW_QUORUM))
-		dmt_replica_reset(r, DMT_LOST, 0, NO_QUORUM_TEXT);
+		dmt_replica_reset(r, DMT_LOST, 0, dmring_end_str(ENOLINK));
 	else if (is_view && ev->arg2 & DMRING_VIEW_JOINED)
 		dmt_replica_reset(r, DMT_LOST, 0, "this host has only just joined the ring");
 	else if (is_view || ev->what == DMRING_EV_LEFT)

@@ -43,12 +43,13 @@ static bool has_table(char *text, const char *name)
 
 static FILE *open_conf(void)
 {
+	const struct dmring_delegate *delegate = dmring_delegate_get();
 	FILE *file;
 	int fd;
 
-	if (!dmring_delegation)
+	if (!delegate)
 		return fopen(DMT_CONF, "re");
-	fd = dmring_delegation->open_conf();
+	fd = delegate->open_conf();
 	if (fd < 0)
 		return NULL;
 	file = fdopen(fd, "r");

@@ -10,7 +10,6 @@
 
 #include <pthread.h>
 
-#include "../../clock.h"
 #include "wire.h"
 
 #define DMT_CONF	"/etc/dmring.conf"
@@ -74,12 +73,6 @@ struct dmt_link {
 	bool tentative;
 	bool awaits_keeper;
 };
-
-/* Point in time (ns), 0 for never */
-static inline __u64 dmt_deadline(int ms)
-{
-	return ms < 0 ? 0 : now_ns() + ms * 1000000ULL;
-}
 
 /* conf.c: false also if the file cannot be read */
 bool dmt_conf_keeps(const char *name);

@@ -2,7 +2,6 @@
 /*
  * libdmring: tables: applying a transaction to the state
  */
-#include "../../clock.h"
 #include "state.h"
 
 static bool key_holds(const struct dmt_state *s, const struct dmt_op *op)

@@ -2,7 +2,6 @@
 /*
  * libdmring: tables: encoding a table as a stream of records
  */
-#include "../../clock.h"
 #include "stream.h"
 
 /* A copy carries the time that is left, plus a bias that keeps it positive. */
