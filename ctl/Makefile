@@ -5,6 +5,7 @@
 PACKAGES := libmnl json-c libsodium sqlite3 liburcu-bp
 BIN := ringctl
 PAGES := dmring.conf.5 dmring.7 ringctl.8 ringctl-table.8
+OBJS := $(patsubst %.c,%.o,$(wildcard ../services/tables/cli/*.c))
 include ../tools/rules.mk
 
 COMPLETION := $(PREFIX)/share/bash-completion/completions/ringctl

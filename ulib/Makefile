@@ -19,7 +19,7 @@ VERSION	:= $(shell sed -n 's/^.define DMRING_VERSION.*"\(.*\)"/\1/p' $(UAPI)/lin
 MAJOR	:= $(firstword $(subst ., ,$(VERSION)))
 COMMIT	:= $(shell sh ../tools/commit 2>/dev/null)
 
-SRCS	:= $(sort $(wildcard *.c process/*.c table/*.c table/*/*.c))
+SRCS	:= $(sort $(wildcard *.c process/*.c ../services/tables/lib/*.c ../services/tables/lib/*/*.c))
 # The reader of dmring.conf, which the programs share. Its objects are position-independent.
 TEXT	:= $(patsubst %.c,%.o,$(wildcard ../common/text/*.c))
 OBJS	:= $(SRCS:.c=.o)
@@ -30,7 +30,7 @@ URCU_LIBS   := $(shell pkg-config --libs liburcu-bp 2>/dev/null || echo -lurcu-b
 MNL_LIBS    := $(shell pkg-config --libs libmnl 2>/dev/null || echo -lmnl)
 
 override CFLAGS += -std=gnu11 -Wall -Wextra -pthread -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 \
-		   -Iinclude -I$(UAPI) $(URCU_CFLAGS)
+		   -I.. -Iinclude -I$(UAPI) $(URCU_CFLAGS)
 
 MAKE_PC	= sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@LIBDIR@|$(LIBDIR)|' \
 	      -e 's|@INCLUDEDIR@|$(INCLUDEDIR)|' -e 's|@VERSION@|$(VERSION)|'

@@ -5,7 +5,7 @@
 
 #include "common/conf/config.h"
 #include "common/health/names.h"
-#include "ctl/table/state.h"
+#include "services/tables/cli/state.h"
 #include "checks.h"
 
 #define SEE_KEEPER	"see \"systemctl status dmring-tables\""

@@ -7,7 +7,7 @@
  * Covers: common/cli/[a-z]*.c common/util/invalid-char.c ctl/flags.c ctl/view.c
  * Covers: common/netlink/format.c common/netlink/genl.c common/netlink/socket.c
  * Covers: common/netlink/ring-list.c common/util/trusted-path.c ctl/msg/lines.c
- * Covers: ulib/table/ring/netlink.c
+ * Covers: services/tables/lib/ring/netlink.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
  * Links: ctl/topic.c ctl/msg/topic-text.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c ulib/error.c
@@ -37,7 +37,7 @@
 #include "ctl/flags.h"
 #include "ctl/msg/lines.h"
 #include "ctl/objects.h"
-#include "ulib/table/ring/link.h"
+#include "services/tables/lib/ring/link.h"
 #include "fuzz.h"
 #include "mock-names.h"
 #include "mock-netlink.h"

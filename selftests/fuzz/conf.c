@@ -5,7 +5,7 @@
  * The input is the file. It is also read as ringd's file of reserved names.
  *
  * Covers: common/text/[a-z]*.c common/conf/config.c common/conf/parse.c common/conf/identity.c
- * Covers: ulib/table/ring/conf.c common/proto/reserved-file.c
+ * Covers: services/tables/lib/ring/conf.c common/proto/reserved-file.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/[a-z]*.c
  */
 #include <arpa/inet.h>
@@ -17,7 +17,7 @@
 #include "common/conf/parse.h"
 #include "common/netlink/attr.h"
 #include "common/proto/reserved-file.h"
-#include "ulib/table/ring/link.h"
+#include "services/tables/lib/ring/link.h"
 #include "fuzz.h"
 #include "mock-names.h"
 

@@ -3,19 +3,21 @@
  * Fuzz target: the files of a table's keeper
  *
  *	blocks, floor --> keeper/read.c, floor.c --.
- *	SQLite rows ----> ctl/table/sqlite.c ------+--> state --> keeper/file.c --> the same state
+ *	SQLite rows ----> cli/sqlite.c ------------+--> state --> keeper/file.c --> the same state
  *
  * The input is 'Q' and the rows of a database, or the parts of a file as in table-input.h.
  *
- * Covers: ulib/table/keeper/read.c ulib/table/keeper/floor.c ctl/table/sqlite.c
- * Links: ulib/table/[a-z]*.c ulib/table/keeper/[a-z]*.c ulib/table/replica/[a-z]*.c
- * Links: ulib/table/ring/[a-z]*.c ulib/table/store/[a-z]*.c ulib/error.c
- * Links: ulib/table/base/[a-z]*.c ulib/table/rules/[a-z]*.c ulib/table/state/[a-z]*.c
+ * Covers: services/tables/lib/keeper/read.c services/tables/lib/keeper/floor.c
+ * Covers: services/tables/cli/sqlite.c
+ * Links: services/tables/lib/[a-z]*.c services/tables/lib/keeper/[a-z]*.c
+ * Links: services/tables/lib/replica/[a-z]*.c services/tables/lib/ring/[a-z]*.c
+ * Links: services/tables/lib/store/[a-z]*.c ulib/error.c services/tables/lib/base/[a-z]*.c
+ * Links: services/tables/lib/rules/[a-z]*.c services/tables/lib/state/[a-z]*.c
  */
 #include <sqlite3.h>
 
-#include "ctl/table/sqlite.h"
-#include "ulib/table/keeper/disk.h"
+#include "services/tables/cli/sqlite.h"
+#include "services/tables/lib/keeper/disk.h"
 #include "table-invariants.h"
 
 static struct fuzz_input input;

@@ -6,7 +6,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "ulib/table/keeper/floor.h"
+#include "services/tables/lib/keeper/floor.h"
 #include "mock-files.h"
 
 #define TABLE_NAME	"t"

@@ -8,18 +8,20 @@
  * is a byte with the flags below, the stored state if there is one, and a list of operations: a
  * letter of ops[] and its arguments.
  *
- * Covers: ulib/table/ring/wire.c ulib/table/ring/status.c ulib/table/replica/[a-z]*.c
- * Covers: ulib/table/rules/voters.c ulib/table/state/[a-z]*.c
- * Links: ulib/table/[a-z]*.c ulib/table/keeper/[a-z]*.c ulib/table/replica/[a-z]*.c
- * Links: ulib/table/ring/[a-z]*.c ulib/table/store/[a-z]*.c ulib/error.c
- * Links: ulib/table/base/[a-z]*.c ulib/table/rules/[a-z]*.c ulib/table/state/[a-z]*.c
+ * Covers: services/tables/lib/ring/wire.c services/tables/lib/ring/status.c
+ * Covers: services/tables/lib/replica/[a-z]*.c services/tables/lib/rules/voters.c
+ * Covers: services/tables/lib/state/[a-z]*.c
+ * Links: services/tables/lib/[a-z]*.c services/tables/lib/keeper/[a-z]*.c
+ * Links: services/tables/lib/replica/[a-z]*.c services/tables/lib/ring/[a-z]*.c
+ * Links: services/tables/lib/store/[a-z]*.c ulib/error.c services/tables/lib/base/[a-z]*.c
+ * Links: services/tables/lib/rules/[a-z]*.c services/tables/lib/state/[a-z]*.c
  */
 #include <poll.h>
 #include <linux/dmring_netlink.h>
 #include <urcu/urcu-bp.h>
 
 #include "common/text/table-status.h"
-#include "ulib/table/table.h"
+#include "services/tables/lib/table.h"
 #include "table-invariants.h"
 
 #define CREATE		0x01

@@ -5,9 +5,10 @@
 #   make sanitize    run them under AddressSanitizer and ThreadSanitizer
 
 ULIB	:= ../../ulib
+TABLE	:= ../../services/tables/lib
 CFLAGS	?= -O2 -g
 override CFLAGS += -std=gnu11 -Wall -Wextra -Wno-unused-parameter -pthread -D_GNU_SOURCE \
-		   -I$(ULIB) -I$(ULIB)/table -I$(ULIB)/include -I../../include/uapi -DDMRING_COMMIT='""'
+		   -I../.. -I$(TABLE) -I$(ULIB)/include -I../../include/uapi -DDMRING_COMMIT='""'
 LIBS	:= -lurcu-bp -lmnl
 PROGS	:= process storage client
 
@@ -20,10 +21,10 @@ $(PROGS): %: %.c rig.h $(ULIB)/libdmring.a
 	$(CC) $(CFLAGS) -o $@ $(filter-out %.h,$^) $(LIBS)
 
 client-faulty: client.c fault.h $(ULIB)/libdmring.a
-	sed 's/!key_holds(s, \&op)/(& \&\& !skip_conflict(all))/; s/^\tint count;$$/& const struct dmt_reader all __attribute((unused)) = ops;/' $(ULIB)/table/state/apply.c | \
-		$(CC) $(CFLAGS) -I$(ULIB)/table/state -include fault.h -o $@ -x c - -x none $(filter-out %.h,$^) $(LIBS)
+	sed 's/!key_holds(s, \&op)/(& \&\& !skip_conflict(all))/; s/^\tint count;$$/& const struct dmt_reader all __attribute((unused)) = ops;/' $(TABLE)/state/apply.c | \
+		$(CC) $(CFLAGS) -I$(TABLE)/state -include fault.h -o $@ -x c - -x none $(filter-out %.h,$^) $(LIBS)
 
-SOURCES	:= $(wildcard $(addsuffix /*.[ch],$(ULIB) $(ULIB)/process $(ULIB)/table $(ULIB)/table/* ../../common/text))
+SOURCES	:= $(wildcard $(addsuffix /*.[ch],$(ULIB) $(ULIB)/process $(TABLE) $(TABLE)/* ../../common/text))
 %.asan: %.c rig.h $(SOURCES)
 	$(CC) $(CFLAGS) -O1 -fsanitize=address,undefined -fno-sanitize=alignment -fno-sanitize-recover \
 		-o $@ $(filter %.c,$^) $(LIBS)

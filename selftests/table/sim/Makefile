@@ -3,13 +3,13 @@
 # The simulator of a table's keepers. SEEDS= sets how many schedules "check" runs.
 # RULES= selects another copy of the rules; mutants.sh uses it to inject faults.
 
-TABLE := ../../../ulib/table
+TABLE := ../../../services/tables/lib
 RULES ?= $(TABLE)/rules
 OUT ?= .
 SEEDS ?= 10000
 CFLAGS ?= -O2 -g
 ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP -D_GNU_SOURCE \
-	      -ffunction-sections -I$(RULES) -I$(TABLE)/rules -I$(TABLE)/../include \
+	      -ffunction-sections -I$(RULES) -I$(TABLE)/rules -I../../../ulib/include \
 	      -I../../../include/uapi $(CFLAGS)
 OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c) voters.c recovery.c duty.c bytes.c base.c)
 

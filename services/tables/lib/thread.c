@@ -5,7 +5,7 @@
 #include <poll.h>
 #include <sys/param.h>
 
-#include "../../common/text/table-status.h"
+#include "common/text/table-status.h"
 #include "table.h"
 
 #define RETRY_MS	10

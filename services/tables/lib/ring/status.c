@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "../../../common/text/table-status.h"
+#include "common/text/table-status.h"
 #include "link.h"
 
 static const char *const role_words[] = {

@@ -11,8 +11,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "../../../common/text/decode.h"
-#include "../../../common/text/split.h"
+#include "common/text/decode.h"
+#include "common/text/split.h"
 #include "link.h"
 
 #define CONF_MAX	(64 * TEXT_MAX)
