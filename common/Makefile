@@ -14,7 +14,7 @@ libdmcommon.a: $(filter-out ev/%,$(OBJS))
 libdmcommon-ev.a: $(filter ev/%,$(OBJS))
 	$(archive)
 
-# libdmring contains these.
+# libdmring-table contains these.
 text/%.o: override CFLAGS += -fPIC -fvisibility=hidden
 
 ev/%.o: override CFLAGS += $(EV_CFLAGS)

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# ringctl. It also needs the header of xxHash.
+# ringctl. It starts other programs for the commands of the optional layers; see external.c.
 
-PACKAGES := libmnl json-c libsodium sqlite3 liburcu-bp
+PACKAGES := libmnl json-c libsodium liburcu-bp
 BIN := ringctl
-PAGES := dmring.conf.5 dmring.7 ringctl.8 ringctl-table.8
-OBJS := $(patsubst %.c,%.o,$(wildcard ../services/tables/cli/*.c))
+PAGES := dmring.conf.5 dmring.7 ringctl.8
 include ../tools/rules.mk
 
 COMPLETION := $(PREFIX)/share/bash-completion/completions/ringctl
@@ -13,7 +12,7 @@ OWN_DIRS := $(PREFIX)/share/bash-completion
 # Version 1.0 installed ringctl in sbin, which comes first in root's PATH.
 INSTALLED += $(COMPLETION) $(SBINDIR)/ringctl
 
-ringctl: $(OBJS) $(LIBCOMMON) $(LIBDMRING)
+ringctl: $(OBJS) $(LIBCOMMON) $(LIBCORE)
 
 install: install-completion
 install-completion:

@@ -9,7 +9,7 @@
 #include "common/proto/ringd-client.h"
 #include "common/proto/ringd-status.h"
 #include "objects.h"
-#include "run.h"
+#include "external.h"
 
 static int log_and_free(char *error)
 {

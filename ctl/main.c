@@ -13,6 +13,7 @@
 #include "common/cli/dispatch.h"
 #include "common/cli/help.h"
 #include "common/util/stdout.h"
+#include "external.h"
 #include "flags.h"
 #include "netns.h"
 #include "objects.h"
@@ -24,8 +25,12 @@ static int show_help(void)
 	puts("Usage: ringctl [FLAGS] OBJECT VERB [ARGUMENTS]\n\nFlags, anywhere on the line:");
 	flags_help(stdout);
 	puts("\nCommands:");
-	for (o = objects_all; o->name; o++)
-		help_object(o);
+	for (o = objects_all; o->name; o++) {
+		if (o->verbs == table_verbs)
+			table_help(o);
+		else
+			help_object(o);
+	}
 	puts("\nNAME is a ring. BYTES accepts the suffixes K, M and G.");
 	puts("\"ringctl OBJECT help\" shows one object. See also ringctl(8).");
 	return output_commit();

@@ -27,7 +27,7 @@ const struct object objects_all[] = {
 	OBJECT(recv),
 	OBJECT(call),
 	OBJECT(serve),
-	OBJECT(table),
+	OBJECT(table, .external = true),
 	OBJECT(run, .external = true, .command = true),
 	OBJECT(logs, .external = true),
 	OBJECT(up, .flags = up_flags),

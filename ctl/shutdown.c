@@ -26,7 +26,7 @@
 #include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
 #include "objects.h"
-#include "run.h"
+#include "external.h"
 
 #define POLL_MS		250
 #define LISTEN_NS	5000000000LL	/* hosts that are shut down together do not start at once */

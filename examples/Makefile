@@ -34,7 +34,11 @@ $(CXXPROGS): %: %.cc $(LIB)
 
 ifneq ($(TREE),)
 $(LIB):
-	$(MAKE) -C $(TREE)/ulib libdmring.a
+	$(MAKE) -C $(TREE)/ulib
+
+lock ratelimit: $(TREE)/ulib/libdmring-table.a
+$(TREE)/ulib/libdmring-table.a: | $(LIB)
+	$(MAKE) -C $(TREE)/services/tables/lib
 endif
 
 clean:

@@ -22,7 +22,9 @@ PKG_CONFIG ?= pkg-config
 
 # libdmring is linked statically, so that the tools also run where it is not installed.
 # Packages have dependencies instead, and set SHARED=1.
-LIBDMRING := $(TOP)/ulib/libdmring.$(if $(SHARED),so,a)
+# LIBCORE has only messaging. LIBDMRING also has tables.
+LIBCORE := $(TOP)/ulib/$(if $(SHARED),libdmring.so,libdmring-core.a)
+LIBDMRING := $(TOP)/services/tables/lib/libdmring-table.$(if $(SHARED),so,a) $(LIBCORE)
 LIBCOMMON := $(TOP)/common/libdmcommon.a
 LIBCOMMON_EV := $(TOP)/common/libdmcommon-ev.a
 

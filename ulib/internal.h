@@ -21,7 +21,7 @@
  *   6 next        the receive loop
  *     dispatch    the dispatch thread
  *     attach      attach and detach
- *   7 table/      replicated tables, see table/table.h
+ *     compat/     forwarders to libdmring-table, in the shared library only
  *
  * struct dmring is the common head of both kinds of handle. The send side writes @open and the
  * scope's send state. The receive side writes @held. Attach and dispatch start/stop write the

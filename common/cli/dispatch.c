@@ -31,6 +31,8 @@ int dispatch_object(const struct object *objects, struct args *w)
 		return args_error(w, "unknown object \"%s\"; see \"ringctl help\"", name);
 	if (cli_flags.help || (w->argc == 1 && !strcmp(w->argv[0], "help")))
 		return show_help(o);
+	if (o->external)
+		return o->verbs->run(w);
 	if (!o->delegated || !w->argc || strcmp(w->argv[0], COMPLETE_FLAG))
 		return verb_run(o, w);
 	args_next(w);

@@ -2,7 +2,7 @@
 /*
  * Decoding of text files, whatever editor, system and encoding they come from
  *
- * common/text is the only reader of the syntax of dmring.conf. libdmring contains it, too. So it
+ * common/text is the only reader of the syntax of dmring.conf. libdmring-table contains it. So it
  * uses nothing but the C library, logs nothing, and is thread-safe.
  */
 #ifndef COMMON_TEXT_DECODE_H

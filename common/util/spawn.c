@@ -32,7 +32,8 @@ static char *find_prefix(char *program)
 char *spawn_find_program(char *name, char path[PATH_MAX])
 {
 	static const char *const dirs[] = {
-		"sbin", "bin", "ctl", "services/functions", "services/ringapp", NULL
+		"sbin", "bin", "ctl", "services/functions", "services/ringapp",
+		"services/tables/cli", NULL
 	};
 	char self[PATH_MAX] = "", *prefix;
 	const char *const *dir;
@@ -179,7 +180,7 @@ static void exec_child(const struct spawn_opts *opts, pid_t parent, sigset_t mas
 	    set_up_files(opts, &error_fd) && (!opts->reset_priority || spawn_reset_priority()) &&
 	    (!opts->nofile || !setrlimit(RLIMIT_NOFILE, opts->nofile))) {
 		set_up_signals(opts->reset_signals, mask);
-		execvpe(opts->argv[0], opts->argv, opts->env);
+		execvpe(opts->program ?: opts->argv[0], opts->argv, opts->env);
 	}
 	/* If this write fails, the parent sees the exit status instead. */
 	_exit(write(error_fd, &errno, sizeof(errno)) < 0 ? 126 : 127);

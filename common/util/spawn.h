@@ -16,6 +16,7 @@
 /**
  * struct spawn_opts - how to start a program; only @argv is required
  * @argv: the command; argv[0] is looked up in the caller's PATH
+ * @program: the file to execute in place of argv[0], or NULL
  * @env: the environment, or NULL for the caller's; systemd's variables for the caller are removed
  * @death_signal: sent to the child when the calling thread exits
  * @new_session: the child leads a new session and process group
@@ -30,6 +31,7 @@
  */
 struct spawn_opts {
 	char *const *argv;
+	const char *program;
 	char *const *env;
 	int death_signal;
 	bool new_session;

@@ -3,7 +3,7 @@
 #include <stdarg.h>
 
 #include "common/health/names.h"
-#include "services/tables/cli/state.h"
+#include "common/health/table-census.h"
 #include "print.h"
 
 #define HOSTS_LISTED	8	/* a larger ring lists only the hosts that are not "in" */

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* "ringctl health": tables */
+/* "ringctl health": the replicas and keepers of tables */
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "common/conf/config.h"
 #include "common/health/names.h"
-#include "services/tables/cli/state.h"
+#include "common/health/table-census.h"
+#include "common/proto/json-parse.h"
+#include "common/util/spawn.h"
+#include "capture.h"
 #include "checks.h"
 
 #define SEE_KEEPER	"see \"systemctl status dmring-tables\""
-#define OPEN_MS		10000
 
 /* Reading /proc/locks cannot disturb a keeper that is just starting, as a test lock would. */
 static bool is_locked(const struct stat *file)
@@ -63,33 +66,46 @@ static void check_keeper(struct json_object *report, const struct subject *table
 			       field_number(keeper, "lag"));
 }
 
+/* Takes ownership of @state. */
 static void check_state(struct json_object *report, const struct subject *s,
-			const struct table_census *census)
+			struct json_object *state)
 {
-	int timeout_ms = census->loaded ? OPEN_MS : TABLE_EXPLAIN_MS;
-	struct json_object *state = json_object_new_object(), *keeper;
-	struct dmring_table *t;
-	int ret = dmring_table_open(&t, s->name, NULL, timeout_ms) ?:
-		  table_state_read(t, timeout_ms, state);
+	struct json_object *keeper;
 
 	json_object_object_add(s->ring, "table", state);
-	if (ret == -EACCES || ret == -EPERM) {
-		json_object_object_del(s->ring, "table");
-		report_unchecked(report, "keepers");
-	} else if (ret) {
-		table_state_set_unavailable(state, census);
+	if (!field(state, "version", json_type_int)) {
 		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",
 			       "table \"%s\" is not loaded: %s", s->name,
 			       field_text(state, "error"));
-	} else if (!field_flag(state, "writable")) {
+		return;
+	}
+	if (!field_flag(state, "writable"))
 		report_problem(report, s, UNAVAILABLE, "bring back a majority of the keepers",
 			       "writes to table \"%s\" fail: %s", s->name,
 			       field_text(state, "error"));
-	}
-	report_for_each(keeper, ret ? NULL : state, "keeper_states")
+	report_for_each(keeper, state, "keeper_states")
 		check_keeper(report, s, keeper);
-	if (t)
-		dmring_table_close(t);
+}
+
+/* ringctl has no table code, so ringctl-table opens the table. */
+static void query_state(struct json_object *report, const struct subject *s)
+{
+	char path[PATH_MAX], *program = spawn_find_program(TABLE_PROGRAM, path), *text;
+	struct json_object *state;
+	bool ok;
+
+	text = capture_output((char *[]){ program, TABLE_STATE_COMMAND, (char *)s->name, NULL },
+			      &ok);
+	state = ok ? json_parse(text, strlen(text), JSON_ALLOW_BYTES, NULL) : NULL;
+	if (!state)
+		report_problem(report, s, DEGRADED, "check that " TABLE_PROGRAM " is installed",
+			       "cannot examine table \"%s\": %s", s->name, text);
+	else if (!field(state, "writable", json_type_boolean))
+		report_unchecked(report, "keepers");
+	else
+		check_state(report, s, json_object_get(state));
+	json_object_put(state);
+	free(text);
 }
 
 /* A loaded table is opened only through this host's keeper; otherwise that would copy it. */
@@ -106,7 +122,7 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 		field_set_number(s->ring, "replicas", census.loaded);
 	if (table_census_awaits_keepers(&census) ||
 	    table_census_is_kept_on(&census, field_number(s->ring, "node")))
-		check_state(report, s, &census);
+		query_state(report, s);
 	/* Without a keeper, a replica that is alone for a moment is about to create the table. */
 	if (configured && !census.loaded && !field(s->ring, "table", json_type_object))
 		report_problem(report, s, UNAVAILABLE, SEE_KEEPER " on each host with a keeper",

@@ -13,7 +13,8 @@ import ktap
 from ktap import ROOT, sh
 
 TMP = Path("/run/functions")
-PROGRAMS = ("ctl/ringctl services/ringd/ringd services/ringapp/ringapp "
+PROGRAMS = ("ctl/ringctl services/tables/cli/ringctl-table "
+            "services/ringd/ringd services/ringapp/ringapp "
             "services/functions/ringd-agent services/functions/ringd-guard "
             "services/functions/ringctl-run selftests/functions/worker")
 WORKER = f"-- worker {TMP}"

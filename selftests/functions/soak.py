@@ -32,6 +32,7 @@ delays = {"count above 1": [], "count 1": []}
 class Host(rig.Guest):
     def set_up(self):
         self.run(f"""set -e; mkdir -p /run/bin /run/dmring; date -s '{self.node * 3} days ago'
+            cp services/tables/cli/ringctl-table /run/bin
             cp ctl/ringctl services/ringd/ringd services/ringapp/ringapp /run/bin
             cp services/functions/ringctl-run services/functions/ringd-[ag]* /run/bin
             cp selftests/functions/worker /run/bin; selftests/functions/preload /run/bin/ringapp

@@ -15,7 +15,8 @@ PROGS	:= process storage client
 all: $(PROGS) client-faulty
 
 $(ULIB)/libdmring.a: FORCE
-	$(MAKE) -C $(ULIB) libdmring.a
+	$(MAKE) -C $(ULIB)
+	$(MAKE) -C $(TABLE)
 
 $(PROGS): %: %.c rig.h $(ULIB)/libdmring.a
 	$(CC) $(CFLAGS) -o $@ $(filter-out %.h,$^) $(LIBS)

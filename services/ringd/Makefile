@@ -10,7 +10,7 @@ include ../../tools/rules.mk
 
 override CPPFLAGS += -I$(TOP)/kmod/core
 
-ringd: main.o libringd.a $(LIBCOMMON) $(LIBDMRING)
+ringd: main.o libringd.a $(LIBCOMMON) $(LIBCORE)
 
 # The tests link this archive, too.
 libringd.a: $(filter-out main.o,$(OBJS))

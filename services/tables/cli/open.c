@@ -291,9 +291,9 @@ static int await_holder(FILE *from, const char *name)
 static int start_holder(const char *name, __s64 timeout)
 {
 	char self[PATH_MAX] = "", seconds[32], *argv[] = {
-		self, "table", "hold", "--", (char *)name, "timeout", seconds, NULL
+		program_invocation_name, "table", "hold", (char *)name, "timeout", seconds, NULL
 	};
-	struct spawn_opts opts = { .argv = argv, .new_session = true, .dir = "/" };
+	struct spawn_opts opts = { .argv = argv, .program = self, .new_session = true, .dir = "/" };
 	int fds[2], err, status;
 	FILE *from;
 

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The state of a table and its keepers */
+#include <errno.h>
 #include <poll.h>
-#include <string.h>
 
-#include <linux/dmring_netlink.h>
-#include <linux/netlink.h>
-
-#include "common/netlink/genl.h"
-#include "common/netlink/request.h"
-#include "common/text/table-status.h"
+#include "common/netlink/format.h"
+#include "common/util/log.h"
 #include "common/util/signals.h"
+#include "common/util/stdout.h"
 #include "state.h"
 
 #define CATCH_UP_NS	3000000000LL	/* a keeper that takes longer is behind */
+#define OPEN_MS		10000
 #define POLL_MS		20
 
 /**
@@ -28,50 +26,6 @@ struct sample {
 	int count;
 	struct dmring_table_keeper keeper[DMRING_HOSTS_MAX];
 };
-
-static void count_replica(const struct nlattr *nest, void *arg)
-{
-	struct json_object *status = out_object(fields_status, nest);
-	const char *text = field_text(status, "text");
-	bool loaded = field_number(status, "state");
-	struct table_census *c = arg;
-
-	if (!strncmp(text, DMT_STATUS_SESSION, strlen(DMT_STATUS_SESSION)) &&
-	    !strstr(text, DMT_STATUS_CLIENT)) {
-		++*(loaded ? &c->loaded : &c->waiting);
-		c->legacy += !strstr(text, DMT_STATUS_KEEPER) && !strstr(text, DMT_STATUS_REPLICA);
-		if (strstr(text, DMT_STATUS_KEEPER) && c->keepers < DMRING_HOSTS_MAX) {
-			c->keeper[c->keepers].node = field_number(status, "node");
-			c->keeper[c->keepers++].loaded = loaded;
-		}
-	}
-	c->failed += !strcmp(text, DMT_STATUS_FAILED);
-	json_object_put(status);
-}
-
-static void clear_census(void *census)
-{
-	memset(census, 0, sizeof(struct table_census));
-}
-
-int table_census_take(const char *name, struct table_census *census)
-{
-	char buf[NL_REQUEST_SIZE];
-
-	clear_census(census);
-	request_get(buf, DMRING_CMD_STATUS_GET, NLM_F_DUMP, DMRING_A_STATUS, name);
-	return nl_dump((void *)buf, count_replica, clear_census, census);
-}
-
-bool table_census_is_kept_on(const struct table_census *census, __u32 node)
-{
-	unsigned int i;
-
-	for (i = 0; i < census->keepers; i++)
-		if (census->keeper[i].node == node && census->keeper[i].loaded)
-			return true;
-	return false;
-}
 
 /* Under load every keeper has some lag. It matters only if the keeper does not advance. */
 static bool is_behind(const struct sample *s, const struct dmring_table_keeper *k)
@@ -179,4 +133,26 @@ void table_state_set_unavailable(struct json_object *state, const struct table_c
 		add_keeper(state, census->keeper[i].node,
 			   census->keeper[i].loaded ? "unknown" : "waiting");
 	set_error(state);
+}
+
+int table_state_print(const char *name)
+{
+	struct table_census census;
+	struct json_object *state;
+	struct dmring_table *t;
+	int timeout_ms, ret;
+
+	if (table_census_take(name, &census))
+		return STATUS_FAILED;
+	timeout_ms = census.loaded ? OPEN_MS : TABLE_EXPLAIN_MS;
+	state = json_object_new_object();
+	ret = dmring_table_open(&t, name, NULL, timeout_ms) ?:
+	      table_state_read(t, timeout_ms, state);
+	if (ret && ret != -EACCES && ret != -EPERM)
+		table_state_set_unavailable(state, &census);
+	if (t)
+		dmring_table_close(t);
+	out_json(state);
+	json_object_put(state);
+	return output_commit();
 }

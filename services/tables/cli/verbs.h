@@ -73,6 +73,9 @@ struct table_hosts {
 	bool incomplete;
 };
 
+/* verbs.c */
+extern const struct verb table_verbs[];
+
 /* open.c */
 int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts);
 int table_timeout_ms(const struct table_cmd *c);

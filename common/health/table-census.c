@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Counting the replicas of a table by the statuses that they publish on their ring */
+#include <string.h>
+
+#include <linux/dmring_netlink.h>
+#include <linux/netlink.h>
+
+#include "common/netlink/genl.h"
+#include "common/netlink/request.h"
+#include "common/proto/json-field.h"
+#include "common/text/table-status.h"
+#include "table-census.h"
+
+static void count_replica(const struct nlattr *nest, void *arg)
+{
+	struct json_object *status = out_object(fields_status, nest);
+	const char *text = field_text(status, "text");
+	bool loaded = field_number(status, "state");
+	struct table_census *c = arg;
+
+	if (!strncmp(text, DMT_STATUS_SESSION, strlen(DMT_STATUS_SESSION)) &&
+	    !strstr(text, DMT_STATUS_CLIENT)) {
+		++*(loaded ? &c->loaded : &c->waiting);
+		c->legacy += !strstr(text, DMT_STATUS_KEEPER) && !strstr(text, DMT_STATUS_REPLICA);
+		if (strstr(text, DMT_STATUS_KEEPER) && c->keepers < DMRING_HOSTS_MAX) {
+			c->keeper[c->keepers].node = field_number(status, "node");
+			c->keeper[c->keepers++].loaded = loaded;
+		}
+	}
+	c->failed += !strcmp(text, DMT_STATUS_FAILED);
+	json_object_put(status);
+}
+
+static void clear_census(void *census)
+{
+	memset(census, 0, sizeof(struct table_census));
+}
+
+int table_census_take(const char *name, struct table_census *census)
+{
+	char buf[NL_REQUEST_SIZE];
+
+	clear_census(census);
+	request_get(buf, DMRING_CMD_STATUS_GET, NLM_F_DUMP, DMRING_A_STATUS, name);
+	return nl_dump((void *)buf, count_replica, clear_census, census);
+}
+
+bool table_census_is_kept_on(const struct table_census *census, __u32 node)
+{
+	unsigned int i;
+
+	for (i = 0; i < census->keepers; i++)
+		if (census->keeper[i].node == node && census->keeper[i].loaded)
+			return true;
+	return false;
+}

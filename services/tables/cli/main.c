@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Entry point of ringctl-table, which implements "ringctl table". It is a separate program so that
+ * ringctl needs neither the table library nor SQLite.
+ *
+ * ringctl parses the global flags, and executes this program as "ringctl [-j|-jp] table ARGUMENTS".
+ */
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+
+#include "common/cli/args.h"
+#include "common/cli/dispatch.h"
+#include "common/util/stdout.h"
+#include "state.h"
+#include "verbs.h"
+
+static const struct object objects[] = {
+	{ .name = "table", .verbs = table_verbs, .delegated = true },
+	{ }
+};
+
+static int run(struct args *w)
+{
+	if (w->argc == 2 && !strcmp(w->argv[0], TABLE_STATE_COMMAND))
+		return table_state_print(w->argv[1]);
+	if (w->argc && (!strcmp(w->argv[0], "-j") || !strcmp(w->argv[0], "-jp"))) {
+		cli_flags.json = true;
+		cli_flags.pretty = strchr(args_next(w), 'p');
+	}
+	return dispatch_object(objects, w);
+}
+
+int main(int argc, char **argv)
+{
+	struct args w = { .argc = argc - 1, .argv = argv + 1, .where = "" };
+
+	/* Process lists and "ringctl member show" name the command that the user has typed. */
+	prctl(PR_SET_NAME, "ringctl");
+	signal(SIGPIPE, SIG_IGN);
+	return output_open() ? STATUS_FAILED : output_close(run(&w));
+}

@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+#
+# libdmring-table. It also needs the header of xxHash. Its public header is in ulib/include, because
+# libdmring forwards the same functions.
+
+NAME := dmring-table
+ARCHIVE := libdmring-table.a
+SRCS := $(sort $(wildcard *.c */*.c))
+PACKAGES := liburcu-bp libmnl
+include ../../../tools/library.mk
+
+ULIB := $(TOP)/ulib
+CLEAN := $(ULIB)/libdmring-table.* $(ULIB)/libdmring.a
+
+override CFLAGS += -I$(TOP)
+# Calls within this library must not take a detour through libdmring's forwarders.
+override LDFLAGS += -Wl,-Bsymbolic-functions
+
+# The reader of dmring.conf, which the programs share. Its objects are position-independent.
+TEXT := $(patsubst %.c,%.o,$(wildcard $(TOP)/common/text/*.c))
+$(TEXT): %.o: %.c $(wildcard $(TOP)/common/text/*.h)
+	$(MAKE) -C $(TOP)/common text/$(@F)
+
+$(ARCHIVE): $(TEXT)
+$(SO).$(VERSION): $(TEXT) $(ULIB)/libdmring.so
+
+$(ULIB)/libdmring.so:
+	$(MAKE) -C $(ULIB)
+
+# With these links, ulib/ has all libraries, like the directory in which they are installed.
+all: $(addprefix $(ULIB)/,$(SO) $(ARCHIVE) libdmring.a)
+$(ULIB)/$(SO): $(SO)
+	ln -sf ../services/tables/lib/$(SO) ../services/tables/lib/$(SONAME) $(ULIB)
+$(ULIB)/$(ARCHIVE) $(ULIB)/libdmring.a &: $(ARCHIVE) | $(ULIB)/libdmring.so
+	ln -sf ../services/tables/lib/$< $(ULIB)
+	$(call write_static_script,$(ULIB))
