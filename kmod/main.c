@@ -11,12 +11,12 @@
 #include <linux/dmring.h>
 #include <linux/module.h>
 
-#include "access/account.h"
-#include "chardev.h"
-#include "device.h"
-#include "group.h"
-#include "member.h"
+#include "chardev/chardev.h"
 #include "netlink/netlink.h"
+#include "ring/member.h"
+#include "ring/ring.h"
+#include "socket/device.h"
+#include "util/account.h"
 
 static int __init dmring_init(void)
 {

@@ -3,8 +3,8 @@
 #ifndef _DMRING_MSG_APPEND_H
 #define _DMRING_MSG_APPEND_H
 
-#include "direct/requests.h"
 #include "flow.h"
+#include "rpc/requests.h"
 
 /* Records delivered in one batch when many become deliverable at once */
 #define DMRING_INDEX_BUDGET	1024U

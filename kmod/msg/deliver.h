@@ -5,7 +5,7 @@
 #ifndef _DMRING_MSG_DELIVER_H
 #define _DMRING_MSG_DELIVER_H
 
-#include "group.h"
+#include "ring/ring.h"
 
 /* Append a validated record with rx->data.len bytes of @payload. Takes ring->lock. */
 void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);

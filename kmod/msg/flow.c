@@ -5,7 +5,7 @@
  * Locking: ring->lock.
  */
 #include "flow.h"
-#include "proxy/thread.h"
+#include "thread/thread.h"
 
 #define RECLAIM_TRIES	64		/* attempts to reclaim space for one message */
 

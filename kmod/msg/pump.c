@@ -28,12 +28,12 @@
 #include <linux/slab.h>
 
 #include "append.h"
-#include "direct/paths.h"
 #include "flow.h"
-#include "member.h"
-#include "proxy/thread.h"
 #include "pump.h"
-#include "spaces.h"
+#include "ring/member.h"
+#include "ring/spaces.h"
+#include "rpc/direct_link.h"
+#include "thread/thread.h"
 #include "topic/topics.h"
 #include "wait.h"
 

@@ -5,7 +5,7 @@
 #ifndef _DMRING_MSG_PUMP_H
 #define _DMRING_MSG_PUMP_H
 
-#include "group.h"
+#include "ring/ring.h"
 
 struct dmring_batch;
 

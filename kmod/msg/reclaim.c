@@ -10,8 +10,8 @@
  * Locking: ring->lock.
  */
 #include "flow.h"
-#include "member.h"
-#include "proxy/thread.h"
+#include "ring/member.h"
+#include "thread/thread.h"
 #include "topic/topics.h"
 
 #define FREE_BUDGET	4096		/* records freed at a time */

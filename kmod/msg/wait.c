@@ -8,9 +8,9 @@
 #include <linux/sched/stat.h>
 #include <linux/wait.h>
 
-#include "member.h"
-#include "proxy/thread.h"
 #include "pump.h"
+#include "ring/member.h"
+#include "thread/thread.h"
 #include "wait.h"
 
 /*

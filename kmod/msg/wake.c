@@ -24,8 +24,8 @@
  */
 #include <linux/wait.h>
 
-#include "member.h"
-#include "proxy/thread.h"
+#include "ring/member.h"
+#include "thread/thread.h"
 #include "topic/topics.h"
 #include "wait.h"
 

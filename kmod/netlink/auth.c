@@ -8,10 +8,10 @@
 #include <crypto/blake2s.h>
 
 #include "compat/compat.h"
+#include "lifetime/lifetime.h"
 #include "netlink.h"
-#include "proxy/thread.h"
-#include "report.h"
-#include "ring.h"
+#include "thread/thread.h"
+#include "util/report.h"
 
 static_assert(DMRING_KEY_SIZE == BLAKE2S_KEY_SIZE && DMRING_KEY_SIZE == BLAKE2S_HASH_SIZE);
 

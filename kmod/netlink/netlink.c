@@ -15,16 +15,16 @@
 #include <net/genetlink.h>
 #include <net/sock.h>
 
-#include "direct/direct.h"
-#include "direct/reservations.h"
 #include "compat/compat.h"
-#include "group.h"
+#include "config/config.h"
+#include "lifetime/lifetime.h"
 #include "netlink.h"
-#include "options.h"
-#include "proxy/election.h"
-#include "proxy/thread.h"
-#include "report.h"
-#include "ring.h"
+#include "reservations.h"
+#include "ring/election.h"
+#include "ring/ring.h"
+#include "rpc/rpc.h"
+#include "thread/thread.h"
+#include "util/report.h"
 
 static struct genl_family dmring_family;
 

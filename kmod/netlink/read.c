@@ -11,12 +11,12 @@
 #include <net/ipv6.h>
 #include <net/sock.h>
 
+#include "config/config.h"
 #include "core/text.h"
-#include "group.h"
+#include "lifetime/lifetime.h"
 #include "netlink.h"
-#include "options.h"
-#include "report.h"
-#include "ring.h"
+#include "ring/ring.h"
+#include "util/report.h"
 
 int dmring_read_nest(const struct genl_info *info, u16 object, struct nlattr **tb, int max)
 {

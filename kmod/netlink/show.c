@@ -10,16 +10,16 @@
 #include <net/genetlink.h>
 #include <net/sock.h>
 
-#include "direct/direct.h"
-#include "member.h"
+#include "config/config.h"
+#include "lifetime/lifetime.h"
 #include "msg/flow.h"
 #include "netlink.h"
-#include "options.h"
-#include "proxy/election.h"
-#include "proxy/thread.h"
-#include "report.h"
-#include "ring.h"
+#include "ring/election.h"
+#include "ring/member.h"
+#include "rpc/rpc.h"
+#include "thread/thread.h"
 #include "topic/topics.h"
+#include "util/report.h"
 
 int dmring_show_begin(const struct dmring_show *s, u8 cmd, u16 object,
 		      struct dmring_show_nest *m)

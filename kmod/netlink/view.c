@@ -8,10 +8,10 @@
  */
 #include <linux/slab.h>
 
-#include "group.h"
 #include "netlink.h"
-#include "proxy/thread.h"
-#include "report.h"
+#include "ring/ring.h"
+#include "thread/thread.h"
+#include "util/report.h"
 
 #define VIEW(name)	DMRING_A_VIEW_##name
 #define HOST(name)	DMRING_A_VIEW_HOST_##name

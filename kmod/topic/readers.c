@@ -7,7 +7,7 @@
  * and before any later index entry or output record. topic_base is stored before the words and
  * records below it are reused.
  */
-#include "member.h"
+#include "ring/member.h"
 #include "topics.h"
 
 #define VISIT_COST	16	/* batch budget for one lookup or subscriber (bytes) */

@@ -10,10 +10,10 @@
 #include <linux/rhashtable.h>
 #include <linux/slab.h>
 
-#include "access/user.h"
 #include "core/text.h"
-#include "member.h"
-#include "proxy/thread.h"
+#include "ring/member.h"
+#include "ring/user.h"
+#include "thread/thread.h"
 #include "topics.h"
 
 struct topic_key {

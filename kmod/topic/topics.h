@@ -19,7 +19,7 @@
 #include <linux/rhashtable-types.h>
 #include <linux/xarray.h>
 
-#include "group.h"
+#include "ring/ring.h"
 #include "wanted.h"
 
 /* A member that has subscribed. It is freed with the member. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Model of the set of active slots, kmod/idset.c. Members set their bits, and the holder of the
+ * Model of the set of active slots, kmod/util/idset.c. Members set their bits, and the holder of the
  * ring lock consumes them. The model has one word of two slots and its summary bit. Each of SETTERS
  * members sets a bit SETS times. After each it runs the pump, unless another member is running it.
  * Every access to a word is a separate step. Memory is sequentially consistent, as the barriers

@@ -38,13 +38,13 @@ run_checkpatch() {
 		ulib/table/keeper/file.c)
 
 	{
-		git ls-files -- . ':!selftests' ':!kmod/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"
+		git ls-files -- . ':!selftests' ':!kmod/util/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"
 		git ls-files selftests/common
 	} | grep '\.[ch]$' | xargs "${c[@]}" -f
 	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'SSL(?:_CTX)?' \
 		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$work/types"
 	git ls-files "${mixed_case[@]}" | grep '\.[ch]$' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$work/types" -f
-	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/trace.h
+	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/util/trace.h
 	git ls-files 'kmod/compat/*.[ch]' |
 		xargs "${c[@]}" --ignore LINUX_VERSION_CODE,CONSTANT_COMPARISON -f
 }

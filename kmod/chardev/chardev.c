@@ -1,0 +1,549 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The character device /dev/dmring: file operations and ioctls. One open file is one member.
+ *
+ * Every argument is copied in once and fully validated before it is used. Nonzero reserved fields
+ * are rejected.
+ *
+ * Locking: member->lock around attach, member->map_lock around mmap. Leaving needs only ring->lock.
+ */
+#include <linux/fdtable.h>
+#include <linux/file.h>
+#include <linux/fs.h>
+#include <linux/ktime.h>
+#include <linux/miscdevice.h>
+#include <linux/module.h>
+#include <linux/sched.h>
+#include <linux/uaccess.h>
+
+#include "chardev.h"
+#include "msg/pump.h"
+#include "msg/wait.h"
+#include "netlink/reservations.h"
+#include "ring/election.h"
+#include "ring/member.h"
+#include "rpc/names.h"
+#include "rpc/requests.h"
+#include "thread/thread.h"
+#include "topic/topics.h"
+
+static int ring_open(struct inode *inode, struct file *file)
+{
+	struct dmring_member *m;
+
+	if ((file->f_mode & (FMODE_READ | FMODE_WRITE)) != (FMODE_READ | FMODE_WRITE))
+		return -EACCES;
+	m = dmring_member_open(file->f_mapping);
+	if (IS_ERR(m))
+		return PTR_ERR(m);
+	file->private_data = m;
+	file->f_mode |= FMODE_NOWAIT;
+	return stream_open(inode, file);
+}
+
+static int ring_release(struct inode *inode, struct file *file)
+{
+	struct dmring_member *m = file->private_data;
+
+	if (dmring_member_attached(m))
+		dmring_pump_leave(m, dmring_member_exit_reason());
+	dmring_member_release(m);
+	return 0;
+}
+
+static int same_file(const void *want, struct file *file, unsigned int fd)
+{
+	return file == want;
+}
+
+/*
+ * Does the process still have a descriptor for @file? Not if its file table is being destroyed:
+ * kernels from 6.13 leave the descriptors in the table while they close them. Processes that share
+ * the table (CLONE_FILES) count as the process that attached.
+ */
+static bool still_has(struct files_struct *files, const struct file *file)
+{
+	return atomic_read(&files->count) && iterate_fd(files, 0, same_file, file);
+}
+
+/*
+ * The member leaves when the process that attached closes its last descriptor for the file, even if
+ * other processes still hold the file.
+ */
+static int ring_flush(struct file *file, fl_owner_t id)
+{
+	struct dmring_member *m = file->private_data;
+
+	if (dmring_member_attached(m) && m->owner == id && !still_has(id, file))
+		dmring_pump_leave(m, dmring_member_exit_reason());
+	return 0;
+}
+
+/*
+ * ioctls
+ */
+
+#define BAD_FLAGS	"invalid argument: unknown flags, or reserved fields that are not zero"
+#define BAD_RESERVED	"invalid argument: reserved fields must be zero"
+
+/*
+ * Copy in an argument, and clear its error message @why in both copies. A call that cannot write
+ * its results thus fails before it has any effect.
+ */
+static int copy_argument(void *args, void __user *arg, size_t size, char *why)
+{
+	if (copy_from_user(args, arg, size) ||
+	    clear_user(arg + (why - (char *)args), DMRING_WHY_SIZE))
+		return -EFAULT;
+	memset(why, 0, DMRING_WHY_SIZE);
+	return 0;
+}
+
+/* Only a call that has failed copies out here, so -EFAULT never hides a change. */
+static long copy_error(void __user *arg, const void *args, size_t size, long err)
+{
+	return err && copy_to_user(arg, args, size) ? -EFAULT : err;
+}
+
+static int check_attach(struct dmring_ioc_attach *args)
+{
+	if (args->abi != DMRING_ABI) {
+		snprintf(args->why, sizeof(args->why),
+			 "ABI mismatch: this module speaks ABI %u, the program ABI %u; update the older one",
+			 DMRING_ABI, args->abi);
+		return -EPROTONOSUPPORT;
+	}
+	if (args->flags & ~DMRING_ATTACH_FLAGS ||
+	    memchr_inv(args->reserved, 0, sizeof(args->reserved))) {
+		strscpy(args->why, BAD_FLAGS, sizeof(args->why));
+		return -EINVAL;
+	}
+	if (args->flags & DMRING_ATTACH_SEND_ONLY &&
+	    args->flags & (DMRING_ATTACH_NO_ECHO | DMRING_ATTACH_OWN)) {
+		strscpy(args->why,
+			"invalid flags: \"send only\" goes with neither \"no echo\" nor \"own\"",
+			sizeof(args->why));
+		return -EINVAL;
+	}
+	if (strnlen(args->name, sizeof(args->name)) == sizeof(args->name) || !args->name[0]) {
+		snprintf(args->why, sizeof(args->why),
+			 "invalid name: a ring's name has 1 to %d bytes", DMRING_NAME_SIZE - 1);
+		return -ENAMETOOLONG;
+	}
+	return 0;
+}
+
+static long attach(struct dmring_member *m, void __user *arg, bool for_opener)
+{
+	struct dmring_ioc_attach args;
+	int err;
+
+	if (copy_argument(&args, arg, sizeof(args), args.why))
+		return -EFAULT;
+	err = check_attach(&args);
+	/* a write(2) may hold it for long */
+	if (!err && mutex_lock_interruptible(&m->lock))
+		err = -ERESTARTNOHAND;
+	if (!err) {
+		err = dmring_member_attach(m, &args, for_opener);
+		mutex_unlock(&m->lock);
+	}
+	if (copy_to_user(arg, &args, sizeof(args))) {
+		if (!err)
+			dmring_pump_leave(m, DMRING_REASON_DETACHED);
+		return -EFAULT;
+	}
+	return err;
+}
+
+static long ioc_attach(struct dmring_member *m, void __user *arg)
+{
+	return attach(m, arg, false);
+}
+
+static long ioc_attach_opener(struct dmring_member *m, void __user *arg)
+{
+	return attach(m, arg, true);
+}
+
+static long ioc_detach(struct dmring_member *m, void __user *arg)
+{
+	return dmring_pump_leave(m, DMRING_REASON_DETACHED) ? 0 : -ENOTCONN;
+}
+
+static long ioc_submit(struct dmring_member *m, void __user *arg)
+{
+	return dmring_pump_submit(m);
+}
+
+/*
+ * A stopped, traced or frozen task restarts the call with the same arguments (-ERESTARTNOHAND).
+ * Only an absolute time then preserves the remaining timeout.
+ */
+static s64 timeout_of(const struct dmring_ioc_enter *args)
+{
+	u64 until;
+
+	if (!(args->flags & DMRING_ENTER_UNTIL))
+		return args->timeout_ns;
+	until = dmring_deadline_by(max(args->timeout_ns, 1LL), -dmring_clock_ahead());
+	return max((s64)min_t(u64, until, KTIME_MAX) - ktime_get(), 0LL);
+}
+
+static long ioc_enter(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_enter args;
+	__poll_t events = 0;
+	u32 room;
+	int err = 0;
+
+	if (copy_from_user(&args, arg, sizeof(args)))
+		return -EFAULT;
+	if (args.flags & ~DMRING_ENTER_FLAGS || args.reserved[0] || args.reserved[1])
+		return -EINVAL;
+	if (args.flags & DMRING_ENTER_WRITE ? args.room > m->slot.in_size : args.room)
+		return -EINVAL;
+	if (args.flags & DMRING_ENTER_WAKE) {
+		if (args.flags != DMRING_ENTER_WAKE)
+			return -EINVAL;
+		dmring_wait_end(m);
+		return 0;
+	}
+	if (args.flags & DMRING_ENTER_READ)
+		events |= EPOLLIN | EPOLLPRI;
+	if (args.flags & DMRING_ENTER_WRITE)
+		events |= EPOLLOUT;
+	if (args.flags & DMRING_ENTER_UNTIL && !events)
+		return -EINVAL;
+	if (args.flags & DMRING_ENTER_SUBMIT)
+		err = dmring_pump_submit(m);
+	if (err || !events)
+		return err;
+	room = args.room ?: m->slot.in_size / 4;
+	err = dmring_wait(m, events, room, timeout_of(&args), args.flags & DMRING_ENTER_SPIN);
+	return err == -EINTR ? -ERESTARTNOHAND : err;
+}
+
+static long ioc_send(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_send args;
+
+	if (copy_from_user(&args, arg, sizeof(args)))
+		return -EFAULT;
+	if (args.reserved)
+		return -EINVAL;
+	return dmring_send_big(m, NULL, 0, u64_to_user_ptr(args.data), args.len);
+}
+
+static long ioc_publish(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_publish args;
+
+	if (copy_from_user(&args, arg, sizeof(args)))
+		return -EFAULT;
+	if (args.reserved || !args.topic_len || args.topic_len > DMRING_TOPIC_MAX)
+		return -EINVAL;
+	return dmring_send_big(m, args.topic, args.topic_len, u64_to_user_ptr(args.data), args.len);
+}
+
+static int check_subscription(struct dmring_ioc_subscribe *args)
+{
+	bool prepare = args->flags & DMRING_SUBSCRIBE_PREPARE;
+
+	if (args->flags & ~DMRING_SUBSCRIBE_FLAGS || args->reserved ||
+	    (prepare && (args->flags != DMRING_SUBSCRIBE_PREPARE || args->len)))
+		return dmring_why(args->why, -EINVAL, BAD_FLAGS);
+	if (args->len > DMRING_TOPIC_MAX)
+		return dmring_why(args->why, -ENAMETOOLONG, "the topic is longer than %d bytes",
+				  DMRING_TOPIC_MAX);
+	if (!args->len && !prepare && !(args->flags & DMRING_SUBSCRIBE_PREFIX))
+		return dmring_why(args->why, -EINVAL, "the topic is empty");
+	return 0;
+}
+
+static int check_subscriber(const struct dmring_member *m, struct dmring_ioc_subscribe *args)
+{
+	bool adds = !(args->flags & (DMRING_SUBSCRIBE_END | DMRING_SUBSCRIBE_PREPARE));
+
+	if (!dmring_member_reads(m))
+		return dmring_why(args->why, -EOPNOTSUPP, "a send-only member cannot subscribe");
+	if (!READ_ONCE(m->mapped))
+		return dmring_why(args->why, -EOPNOTSUPP,
+				  "a member that uses read(2) cannot subscribe; map its slot");
+	if (adds && READ_ONCE(m->ring->log.group->protocol) < DMRING_TOPIC_PROTOCOL)
+		return dmring_why(args->why, -EOPNOTSUPP,
+				  "cannot subscribe: a host of ring \"%s\" is too old for topics; upgrade it",
+				  m->ring->cfg.name);
+	return 0;
+}
+
+static long ioc_subscribe(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_subscribe args;
+	long err;
+
+	if (copy_argument(&args, arg, sizeof(args), args.why))
+		return -EFAULT;
+	err = check_subscription(&args) ?: check_subscriber(m, &args) ?:
+	      dmring_topics_prepare(m, args.why);
+	if (!err && !(args.flags & DMRING_SUBSCRIBE_PREPARE))
+		err = dmring_topics_subscribe(m, &args);
+	/* its messages must not be skipped as those of a member that only sends */
+	if (!err)
+		dmring_member_set_reader(m);
+	return copy_error(arg, &args, sizeof(args), err);
+}
+
+static long ioc_reply(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_reply args;
+
+	if (copy_from_user(&args, arg, sizeof(args)))
+		return -EFAULT;
+	if (args.reserved)
+		return -EINVAL;
+	return dmring_send_reply(m, &args);
+}
+
+static long ioc_ballot(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_ballot args;
+	long err;
+
+	if (copy_argument(&args, arg, sizeof(args), args.why))
+		return -EFAULT;
+	if (args.flags & ~DMRING_BALLOT_IS_WILLING || args.reserved)
+		err = dmring_why(args.why, -EINVAL, BAD_FLAGS);
+	else
+		err = dmring_election_ballot(m, args.flags & DMRING_BALLOT_IS_WILLING,
+					     args.weight, args.why);
+	return copy_error(arg, &args, sizeof(args), err);
+}
+
+static long ioc_resign(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_resign args;
+	long err;
+
+	if (copy_argument(&args, arg, sizeof(args), args.why))
+		return -EFAULT;
+	if (args.reserved)
+		err = dmring_why(args.why, -EINVAL, BAD_RESERVED);
+	else
+		err = dmring_election_resign(m, args.why);
+	return copy_error(arg, &args, sizeof(args), err);
+}
+
+/* An offer whose handle the caller does not get is withdrawn. */
+static int offer(struct dmring_member *m, struct dmring_ioc_offer *args,
+		 struct dmring_ioc_offer __user *arg)
+{
+	int err = dmring_services_offer(m, args);
+
+	WRITE_ONCE(m->has_offered, true);
+	if (err || args->flags & DMRING_OFFER_END ||
+	    !copy_to_user(&arg->handle, &args->handle, sizeof(args->handle)))
+		return err;
+	args->flags = DMRING_OFFER_END;
+	dmring_services_offer(m, args);
+	return -EFAULT;
+}
+
+static long ioc_offer(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_offer args;
+	long err;
+
+	if (copy_argument(&args, arg, sizeof(args), args.why))
+		return -EFAULT;
+	if (args.flags & ~DMRING_OFFER_FLAGS || args.reserved)
+		err = dmring_why(args.why, -EINVAL, BAD_FLAGS);
+	else
+		err = offer(m, &args, arg);
+	if (!err && dmring_names_displaces(m, args.service))
+		dmring_reservations_enforce(m->ring);
+	return copy_error(arg, &args, sizeof(args), err);
+}
+
+static int check_status(const struct dmring_ioc_status *args, char *why)
+{
+	if (args->reserved)
+		return dmring_why(why, -EINVAL, BAD_RESERVED);
+	if (strnlen(args->text, DMRING_STATUS_SIZE) == DMRING_STATUS_SIZE)
+		return dmring_why(why, -ENAMETOOLONG, "the status text is longer than %d bytes",
+				  DMRING_STATUS_SIZE - 1);
+	if (!dmring_status_text_ok(args->text))
+		return dmring_why(why, -EINVAL,
+				  "the status text must be printable and padded with NUL bytes");
+	return 0;
+}
+
+static long ioc_status(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_status args;
+	long err;
+
+	if (copy_argument(&args, arg, sizeof(args), args.why))
+		return -EFAULT;
+	err = check_status(&args, args.why);
+	if (!err)
+		err = dmring_direct_fits(m->ring, args.why);
+	if (!err)
+		err = dmring_direct_prepare(m->ring, &dmring_unicasts_ops);
+	if (!err)
+		err = dmring_services_status(m, &args);
+	return copy_error(arg, &args, sizeof(args), err);
+}
+
+/* One at a time: nothing is copied out under the ring's lock */
+static int copy_statuses(struct dmring_ring *ring, struct dmring_ioc_statuses *args)
+{
+	struct dmring_member_status __user *to = u64_to_user_ptr(args->statuses);
+	struct dmring_status now;
+	u64 next = args->next;
+	u32 n = 0;
+
+	while (n < args->count && dmring_services_next_status(ring, &next, &now)) {
+		struct dmring_member_status s = {
+			.node = now.host,
+			.member = now.member,
+			.state = now.state,
+			.progress = now.progress,
+		};
+
+		memcpy(s.text, now.text, sizeof(s.text));
+		if (copy_to_user(to + n++, &s, sizeof(s)))
+			return -EFAULT;
+		cond_resched();
+	}
+	args->next = next;
+	args->count = n;
+	return 0;
+}
+
+static long ioc_statuses(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_ioc_statuses args;
+	long err;
+
+	if (copy_argument(&args, arg, sizeof(args), args.why))
+		return -EFAULT;
+	if (memchr_inv(args.reserved, 0, sizeof(args.reserved)))
+		err = dmring_why(args.why, -EINVAL, BAD_RESERVED);
+	else if (!m->may_read)
+		err = dmring_why(args.why, -EACCES,
+				 "permission denied: statuses need read permission on ring \"%s\"",
+				 m->ring->cfg.name);
+	else
+		err = copy_statuses(m->ring, &args);
+	return copy_to_user(arg, &args, sizeof(args)) ? -EFAULT : err;
+}
+
+static long ioc_position(struct dmring_member *m, void __user *arg)
+{
+	struct dmring_position args;
+
+	if (copy_from_user(&args, arg, sizeof(args)))
+		return -EFAULT;
+	if (memchr_inv(args.reserved, 0, sizeof(args.reserved)))
+		return -EINVAL;
+	args.view = args.view ?: m->start.view;
+	args.count = args.view == m->start.view ? m->start.count : 0;
+	dmring_ring_lock(m->ring);
+	args.epoch = dmring_ring_epoch(m->ring, args.view);
+	args.topics = dmring_topics_position(m, args.view);
+	dmring_ring_unlock(m->ring);
+	return copy_to_user(arg, &args, sizeof(args)) ? -EFAULT : 0;
+}
+
+/* Those marked @attached fail with -ENOTCONN without a membership. */
+static const struct {
+	unsigned int cmd;
+	bool attached;
+	long (*fn)(struct dmring_member *m, void __user *arg);
+} ioctls[] = {
+	{ DMRING_IOC_ENTER, true, ioc_enter },
+	{ DMRING_IOC_SUBMIT, true, ioc_submit },
+	{ DMRING_IOC_SEND, true, ioc_send },
+	{ DMRING_IOC_ATTACH, false, ioc_attach },
+	{ DMRING_IOC_DETACH, true, ioc_detach },
+	{ DMRING_IOC_BALLOT, true, ioc_ballot },
+	{ DMRING_IOC_RESIGN, true, ioc_resign },
+	{ DMRING_IOC_OFFER, true, ioc_offer },
+	{ DMRING_IOC_STATUS, true, ioc_status },
+	{ DMRING_IOC_STATUSES, true, ioc_statuses },
+	{ DMRING_IOC_REPLY, true, ioc_reply },
+	{ DMRING_IOC_POSITION, true, ioc_position },
+	{ DMRING_IOC_ATTACH_OPENER, false, ioc_attach_opener },
+	{ DMRING_IOC_SUBSCRIBE, true, ioc_subscribe },
+	{ DMRING_IOC_PUBLISH, true, ioc_publish },
+};
+
+static long ring_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
+{
+	struct dmring_member *m = file->private_data;
+	int i;
+
+	for (i = 0; i < ARRAY_SIZE(ioctls); i++) {
+		if (ioctls[i].cmd != cmd)
+			continue;
+		if (ioctls[i].attached && !dmring_member_attached(m))
+			return -ENOTCONN;
+		return ioctls[i].fn(m, (void __user *)arg);
+	}
+	return -ENOTTY;
+}
+
+static __poll_t ring_poll(struct file *file, poll_table *wait)
+{
+	struct dmring_member *m = file->private_data;
+
+	poll_wait(file, &m->wq, wait);
+	if (!dmring_member_attached(m))
+		return EPOLLHUP | EPOLLERR;
+	if (poll_requested_events(wait) & (EPOLLIN | EPOLLRDNORM))
+		dmring_member_set_reader(m);
+	return dmring_poll(m);
+}
+
+static int ring_mmap(struct file *file, struct vm_area_struct *vma)
+{
+	struct dmring_member *m = file->private_data;
+	int err;
+
+	mutex_lock(&m->map_lock);
+	err = dmring_mmap(m, vma);
+	mutex_unlock(&m->map_lock);
+	return err;
+}
+
+static const struct file_operations ring_fops = {
+	.owner = THIS_MODULE,
+	.open = ring_open,
+	.release = ring_release,
+	.flush = ring_flush,
+	.read_iter = dmring_read_iter,
+	.write_iter = dmring_write_iter,
+	.poll = ring_poll,
+	.mmap = ring_mmap,
+	.unlocked_ioctl = ring_ioctl,
+	.compat_ioctl = compat_ptr_ioctl,
+};
+
+/* Any user may open the device; each ring's mode controls who may attach. */
+static struct miscdevice ring_dev = {
+	.minor = MISC_DYNAMIC_MINOR,
+	.name = "dmring",
+	.fops = &ring_fops,
+	.mode = 0666,
+};
+
+int dmring_chardev_init(void)
+{
+	return misc_register(&ring_dev);
+}
+
+void dmring_chardev_exit(void)
+{
+	misc_deregister(&ring_dev);
+}

@@ -1,0 +1,404 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * read(2) and write(2), one message per call, and the ioctls for large messages. The kernel keeps
+ * the cursor and writes the input space itself, so a process that maps nothing is an ordinary
+ * member.
+ *
+ * Payloads are copied from and to user memory without ring->lock. A read copies straight from the
+ * log, where the member's cursor pins the record. If the member was skipped meanwhile, the copy is
+ * discarded. A write copies into the member's input space, or into a separate buffer if the message
+ * is too long.
+ *
+ * Locking: member->read_lock and member->lock, outside ring->lock.
+ */
+#include <linux/mm.h>
+#include <linux/sched.h>
+#include <linux/slab.h>
+#include <linux/uaccess.h>
+#include <linux/uio.h>
+
+#include "chardev.h"
+#include "msg/pump.h"
+#include "msg/wait.h"
+#include "ring/member.h"
+#include "ring/spaces.h"
+#include "thread/thread.h"
+
+#define SCAN_BATCH	256	/* records skipped without releasing the lock */
+
+static int lock_for(struct mutex *lock, bool nowait)
+{
+	if (nowait)
+		return mutex_trylock(lock) ? 0 : -EAGAIN;
+	return mutex_lock_interruptible(lock) ? -ERESTARTSYS : 0;
+}
+
+static bool is_nowait(const struct kiocb *iocb)
+{
+	return iocb->ki_flags & IOCB_NOWAIT || iocb->ki_filp->f_flags & O_NONBLOCK;
+}
+
+/*
+ * Reading
+ */
+
+/* Examine one record. Returns 0 for a message, 1 if it was skipped, or -errno. */
+static int examine(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
+{
+	/* a detached member's cursor pins nothing, so the record may be overwritten */
+	if (!m->attached)
+		return -ENOTCONN;
+	if (m->flags & DMRING_ATTACH_NO_ECHO)
+		dmring_member_pass_own(m);
+	if (m->cursor >= m->ring->log.published)
+		return -EAGAIN;
+	*no = m->cursor;
+	*rec = *dmring_log_rec(&m->ring->log, *no);
+	if (rec->type == DMRING_REC_DATA)
+		return 0;
+	WRITE_ONCE(m->cursor, m->cursor + 1);
+	return 1;
+}
+
+/* The next message for read(), its position in *@no; -EAGAIN, -ENOTCONN. */
+static int find_next(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
+{
+	int err, i;
+
+	do {
+		dmring_ring_lock(m->ring);
+		for (i = 0, err = 1; err > 0 && i < SCAN_BATCH; i++)
+			err = examine(m, no, rec);
+		dmring_ring_unlock(m->ring);
+		cond_resched();
+	} while (err > 0);
+	return err;
+}
+
+/* Advance the cursor past record @no. Returns false if the member was skipped or detached. */
+static bool consume(struct dmring_member *m, u64 no)
+{
+	bool ok;
+
+	dmring_ring_lock(m->ring);
+	ok = m->attached && m->cursor == no;
+	if (ok)
+		WRITE_ONCE(m->cursor, m->cursor + 1);
+	dmring_ring_unlock(m->ring);
+	return ok;
+}
+
+static int copy_record(struct dmring_member *m, const struct dmring_rec *rec, struct iov_iter *to)
+{
+	const struct dmring_log *log = &m->ring->log;
+	u64 at = dmring_log_payload(rec) & (log->size - 1);
+	size_t first = min_t(u64, rec->len, log->size - at);
+
+	if (iov_iter_count(to) < rec->len)
+		return -EMSGSIZE;
+	if (copy_to_iter(log->data + at, first, to) != first ||
+	    copy_to_iter(log->data, rec->len - first, to) != rec->len - first)
+		return -EFAULT;
+	return 0;
+}
+
+/* Read one message, or return -EAGAIN. Retries if the member was skipped during the copy. */
+static ssize_t read_one(struct dmring_member *m, struct iov_iter *to)
+{
+	const struct iov_iter start = *to;
+	struct dmring_rec rec;
+	u64 no;
+	int err;
+
+	for (;;) {
+		err = find_next(m, &no, &rec);
+		if (!err)
+			err = copy_record(m, &rec, to);
+		if (!err && consume(m, no))
+			return rec.len;
+		*to = start;
+		if (err)
+			return err;
+		if (!dmring_member_attached(m))
+			return -ENOTCONN;
+	}
+}
+
+/* Ring the doorbell at kick_at: a sender is waiting for the space. */
+static void kick_if_requested(struct dmring_member *m)
+{
+	if (READ_ONCE(m->slot.kern->kick_at) <= READ_ONCE(m->cursor))
+		dmring_pump_submit(m);
+}
+
+static ssize_t read_wait(struct dmring_member *m, struct iov_iter *to, bool nowait)
+{
+	for (;;) {
+		ssize_t ret = read_one(m, to);
+		int err;
+
+		if (ret != -EAGAIN)
+			return ret;
+		if (!dmring_member_attached(m))
+			return -ENOTCONN;
+		if (nowait)
+			return ret;
+		err = dmring_wait(m, EPOLLIN, 0, -1, true);
+		if (err && err != -ENOTCONN)
+			return err == -EINTR ? -ERESTARTSYS : err;
+		/* mapped meanwhile: log_head now decides whether there is something to read */
+		if (READ_ONCE(m->mapped))
+			return -EBUSY;
+	}
+}
+
+static int check_file(const struct dmring_member *m)
+{
+	/* pairs with the attach, which sets ring last */
+	if (!smp_load_acquire(&m->ring))
+		return -ENOTCONN;
+	return READ_ONCE(m->mapped) ? -EBUSY : 0;
+}
+
+ssize_t dmring_read_iter(struct kiocb *iocb, struct iov_iter *to)
+{
+	struct dmring_member *m = iocb->ki_filp->private_data;
+	bool nowait = is_nowait(iocb);
+	ssize_t ret = check_file(m);
+
+	if (!ret && !dmring_member_reads(m))
+		ret = -EBADF;
+	if (!ret)
+		ret = lock_for(&m->read_lock, nowait);
+	if (ret)
+		return ret;
+	dmring_member_set_reader(m);
+	ret = read_wait(m, to, nowait);
+	mutex_unlock(&m->read_lock);
+	if (ret >= 0)
+		kick_if_requested(m);
+	return ret;
+}
+
+/*
+ * Writing
+ */
+
+static struct dmring_big *big_alloc(u16 type, u32 len)
+{
+	struct dmring_big *big = kvmalloc(struct_size(big, data, len),
+					  GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+
+	if (!big)
+		return NULL;
+	big->type = type;
+	big->len = len;
+	return big;
+}
+
+/* Queue a large message after everything up to in_tail. */
+static int big_put(struct dmring_member *m, struct dmring_big *big)
+{
+	int err = 0;
+
+	dmring_ring_lock(m->ring);
+	big->at = dmring_member_in_tail(m);
+	if (!m->attached)
+		err = -ENOTCONN;
+	else if (m->big)
+		err = -EAGAIN;
+	else if (big->at == U64_MAX)
+		err = -EPROTO;
+	else
+		WRITE_ONCE(m->big, big);
+	dmring_ring_unlock(m->ring);
+	if (err) {
+		kvfree(big);
+		return err;
+	}
+	/* accepted, even if the membership ends right now */
+	dmring_pump_submit(m);
+	return 0;
+}
+
+/* Was the input up to @tail accepted before the member left? Then it is delivered. */
+static bool in_time(struct dmring_member *m, u64 tail)
+{
+	bool ok;
+
+	dmring_ring_lock(m->ring);
+	ok = m->attached || (s64)(m->in_end - tail) >= 0;
+	dmring_ring_unlock(m->ring);
+	return ok;
+}
+
+int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
+		    const void __user *data, u32 len)
+{
+	u32 head = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0;
+	struct dmring_big *big;
+
+	if ((u64)head + len > READ_ONCE(m->slot.kern->max_msg))
+		return -EMSGSIZE;
+	if (!dmring_ring_has_quorum(m->ring))
+		return -ENOLINK;
+	if (READ_ONCE(m->big))
+		return -EAGAIN;
+	big = big_alloc(head ? DMRING_REC_TOPIC : DMRING_REC_DATA, head + len);
+	if (!big)
+		return -ENOMEM;
+	if (head) {
+		big->data[0] = topic_len;
+		memcpy_and_pad(big->data + 1, head - 1, topic, topic_len, 0);
+	}
+	if (copy_from_user(big->data + head, data, len)) {
+		kvfree(big);
+		return -EFAULT;
+	}
+	return big_put(m, big);
+}
+
+/* Queue a reply after everything up to in_tail. It may overtake blocked requests. */
+static int reply_put(struct dmring_member *m, struct dmring_big *reply)
+{
+	int err = 0;
+
+	dmring_ring_lock(m->ring);
+	reply->at = dmring_member_in_tail(m);
+	if (!m->attached)
+		err = -ENOTCONN;
+	else if (reply->at == U64_MAX)
+		err = -EPROTO;
+	else if (!dmring_input_queue_reply(m, reply))
+		err = -EAGAIN;
+	dmring_ring_unlock(m->ring);
+	if (err) {
+		kvfree(reply);
+		return err;
+	}
+	/* accepted, even if the membership ends right now */
+	dmring_pump_submit(m);
+	return 0;
+}
+
+int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *args)
+{
+	const struct dmring_in_reply *head = &args->reply;
+	struct dmring_big *reply;
+
+	if (!(m->flags & DMRING_ATTACH_CALLS))
+		return -EOPNOTSUPP;
+	if (args->len > DMRING_DIRECT_MAX)
+		return -EMSGSIZE;
+	if (!dmring_ring_has_quorum(m->ring))
+		return -ENOLINK;
+	reply = big_alloc(DMRING_REC_REPLY, sizeof(*head) + args->len);
+	if (!reply)
+		return -ENOMEM;
+	memcpy(reply->data, head, sizeof(*head));
+	if (copy_from_user(reply->data + sizeof(*head), u64_to_user_ptr(args->data), args->len)) {
+		kvfree(reply);
+		return -EFAULT;
+	}
+	return reply_put(m, reply);
+}
+
+/*
+ * Write into the input space. The caller has checked for space, but the user page may have been
+ * mapped since, so in_tail is untrusted.
+ */
+static int in_write(struct dmring_member *m, struct iov_iter *from, u32 len)
+{
+	u32 size = m->slot.in_size;
+	u64 tail = dmring_member_in_tail(m);
+	u64 at = (tail + sizeof(struct dmring_in_rec)) & (size - 1);
+	struct dmring_in_rec rec = { .len = len, .type = DMRING_REC_DATA };
+	size_t first = min_t(u64, len, size - at);
+
+	if (tail == U64_MAX)
+		return -EPROTO;
+	if (copy_from_iter(m->slot.in + at, first, from) != first ||
+	    copy_from_iter(m->slot.in, len - first, from) != len - first)
+		return -EFAULT;
+	memcpy(m->slot.in + (tail & (size - 1)), &rec, sizeof(rec));
+	tail += ALIGN(sizeof(rec) + len, DMRING_ALIGN);
+	/* accepted; pairs with dmring_member_in_tail() */
+	smp_store_release(&m->slot.user->in_tail, tail);
+	return dmring_pump_submit(m) && !in_time(m, tail) ? -ENOTCONN : 0;
+}
+
+static int big_write(struct dmring_member *m, struct iov_iter *from, u32 len)
+{
+	struct dmring_big *big = big_alloc(DMRING_REC_DATA, len);
+
+	if (!big)
+		return -ENOMEM;
+	if (copy_from_iter(big->data, len, from) != len) {
+		kvfree(big);
+		return -EFAULT;
+	}
+	return big_put(m, big);
+}
+
+/* Wait for @wanted bytes of input space, and until no large message is pending. */
+static int wait_space(struct dmring_member *m, u32 wanted, bool nowait)
+{
+	for (;;) {
+		int err = dmring_wait(m, EPOLLOUT, wanted, nowait ? 0 : -1, false);
+
+		if (err)
+			return err == -ETIMEDOUT ? -EAGAIN : err == -EINTR ? -ERESTARTSYS : err;
+		if (!dmring_ring_has_quorum(m->ring))
+			return -ENOLINK;
+		/*
+		 * it may have woken for a lost quorum that is back, while the space is still full
+		 */
+		if (dmring_has_input_space(m, wanted))
+			return 0;
+		if (signal_pending(current))
+			return -ERESTARTSYS;
+	}
+}
+
+static ssize_t write_one(struct dmring_member *m, struct iov_iter *from, bool nowait)
+{
+	size_t len = iov_iter_count(from);
+	u32 space, wanted;
+	int err;
+
+	if (len > READ_ONCE(m->slot.kern->max_msg))
+		return -EMSGSIZE;
+	space = ALIGN(sizeof(struct dmring_in_rec) + len, DMRING_ALIGN);
+	/* a large message waits until the input space is empty */
+	wanted = min(space, m->slot.in_size);
+	for (;;) {
+		err = wait_space(m, wanted, nowait);
+		if (err)
+			return err;
+		if (space <= m->slot.in_size)
+			err = in_write(m, from, len);
+		else
+			err = big_write(m, from, len);
+		if (err != -EAGAIN || nowait)
+			return err ?: len;
+		/* another thread's large message came first */
+		iov_iter_revert(from, len);
+		if (signal_pending(current))
+			return -ERESTARTSYS;
+	}
+}
+
+ssize_t dmring_write_iter(struct kiocb *iocb, struct iov_iter *from)
+{
+	struct dmring_member *m = iocb->ki_filp->private_data;
+	bool nowait = is_nowait(iocb);
+	ssize_t ret = check_file(m);
+
+	if (!ret)
+		ret = lock_for(&m->lock, nowait);
+	if (ret)
+		return ret;
+	ret = dmring_member_attached(m) ? write_one(m, from, nowait) : -ENOTCONN;
+	mutex_unlock(&m->lock);
+	return ret;
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Ring options: netlink policy, defaults and validation.
+ */
+#ifndef _DMRING_CONFIG_H
+#define _DMRING_CONFIG_H
+
+#include <net/netlink.h>
+
+#include "ring/ring.h"
+
+/* Policy of the DMRING_A_RING nest; read-only after dmring_options_init() */
+extern struct nla_policy dmring_options_policy[DMRING_A_RING_MAX + 1];
+
+void dmring_options_init(void);
+
+/* Copy the numeric options in @tb, which passed the policy, to @cfg. Returns 0 or -ERANGE. */
+int dmring_options_read(struct nlattr **tb, struct dmring_ring_config *cfg,
+			struct netlink_ext_ack *extack);
+/* Append the numeric options of @cfg to a reply. Returns 0 or -EMSGSIZE. */
+int dmring_options_put(struct sk_buff *skb, const struct dmring_ring_config *cfg);
+
+/* Give omitted options their defaults. Owner and group default to the caller's. */
+void dmring_options_set_defaults(struct dmring_ring_config *cfg);
+
+/* Returns -EINVAL if @cfg has an option that requires scope network, else 0. */
+int dmring_options_check_machine(const struct dmring_ring_config *cfg,
+				 struct netlink_ext_ack *extack);
+/* Returns -EOPNOTSUPP if @cfg has an option that RING_SET cannot change, else 0. */
+int dmring_options_check_change(const struct dmring_ring_config *cfg,
+				struct netlink_ext_ack *extack);
+/* Copy the changeable options that were given in @from to @cfg. */
+void dmring_options_change(struct dmring_ring_config *cfg, const struct dmring_ring_config *from);
+
+#endif /* _DMRING_CONFIG_H */

@@ -1,0 +1,704 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Member life cycle: opening, attaching and leaving.
+ *
+ * Removal has phases. Under ring->lock the member leaves the table, its ID is freed and its cursor
+ * stops counting. It stays on ring->leaving until the pump has drained its accepted input. The
+ * ring's thread then notifies listeners and has the log unmapped (process context). Releasing the
+ * file drops the last user. The memory is freed after a grace period, because wakers access members
+ * under RCU.
+ *
+ * Memory ordering: each counter in user memory is read once with acquire into a local variable and
+ * validated before use. This pairs with the user's store-release.
+ */
+#include <linux/cred.h>
+#include <linux/fs.h>
+#include <linux/idr.h>
+#include <linux/ktime.h>
+#include <linux/mm.h>
+#include <linux/poll.h>
+#include <linux/sched.h>
+#include <linux/sched/signal.h>
+#include <linux/slab.h>
+#include <linux/time_namespace.h>
+#include <linux/vmalloc.h>
+#include <linux/user_namespace.h>
+#include <linux/nsproxy.h>
+
+#include "lifetime.h"
+#include "ring/election.h"
+#include "ring/member.h"
+#include "ring/user.h"
+#include "rpc/requests.h"
+#include "thread/thread.h"
+#include "topic/topics.h"
+#include "util/report.h"
+#include "util/trace.h"
+
+/* Limits of one round of notifications. Listeners' filters run meanwhile and delay heartbeats. */
+#define NOTIFY_MAX	16
+#define NOTIFY_NS	NSEC_PER_MSEC
+
+/* Dedicated caches, so that unloading the module warns of leaks */
+static struct kmem_cache *member_cache;
+static struct kmem_cache *candidate_cache;
+
+int dmring_member_init(void)
+{
+	member_cache = KMEM_CACHE(dmring_member, SLAB_ACCOUNT);
+	if (!member_cache)
+		return -ENOMEM;
+	candidate_cache = KMEM_CACHE(dmring_candidate, SLAB_ACCOUNT);
+	if (candidate_cache)
+		return 0;
+	kmem_cache_destroy(member_cache);
+	return -ENOMEM;
+}
+
+void dmring_member_exit(void)
+{
+	kmem_cache_destroy(candidate_cache);
+	kmem_cache_destroy(member_cache);
+}
+
+/* Ranges of page offsets, see mmap.c; 2^27 of them fit a positive loff_t */
+static DEFINE_IDA(map_ids);
+#define MAP_ID_SHIFT	(DMRING_MAP_SHIFT + 4 - PAGE_SHIFT)
+#define MAP_ID_MAX	((1U << 27) - 1)
+
+static s64 boottime_offset(void)
+{
+	struct timespec64 offset = {};
+
+	timens_add_boottime(&offset);
+	return timespec64_to_ns(&offset);
+}
+
+/* Make the calling process the member's process. @m is not attached yet. */
+static void set_process(struct dmring_member *m)
+{
+	put_pid(m->process);
+	m->process = get_pid(task_tgid(current));
+	m->pid = task_tgid_nr(current);
+	m->owner = current->files;
+	m->clock_ahead = dmring_clock_ahead();
+	m->boottime_offset = boottime_offset();
+	get_task_comm(m->comm, current->group_leader);
+}
+
+struct dmring_member *dmring_member_open(struct address_space *mapping)
+{
+	struct dmring_member *m = kmem_cache_zalloc(member_cache, GFP_KERNEL_ACCOUNT);
+	int id;
+
+	if (!m)
+		return ERR_PTR(-ENOMEM);
+	id = ida_alloc_max(&map_ids, MAP_ID_MAX, GFP_KERNEL);
+	if (id < 0) {
+		kmem_cache_free(member_cache, m);
+		return ERR_PTR(id);
+	}
+	kref_init(&m->ref);
+	init_waitqueue_head(&m->wq);
+	mutex_init(&m->lock);
+	mutex_init(&m->read_lock);
+	mutex_init(&m->map_lock);
+	INIT_LIST_HEAD(&m->node);
+	INIT_LIST_HEAD(&m->read_node);
+	INIT_LIST_HEAD(&m->poll_node);
+	INIT_LIST_HEAD(&m->joined_node);
+	INIT_LIST_HEAD(&m->departed_node);
+	INIT_LIST_HEAD(&m->offers);
+	INIT_LIST_HEAD(&m->wait_node);
+	INIT_LIST_HEAD(&m->reply_node);
+	m->replies_end = &m->replies;
+	m->buffered_tail = &m->buffered;
+	INIT_LIST_HEAD(&m->stall_node);
+	m->mapping = mapping;
+	m->map_base = (u64)id << MAP_ID_SHIFT;
+	set_process(m);
+	dmring_netns_add_file(m);
+	return m;
+}
+
+static void member_free_rcu(struct rcu_head *rcu)
+{
+	struct dmring_member *m = container_of(rcu, struct dmring_member, rcu);
+
+	vfree(m->slot.mem);
+	if (m->candidate)
+		kmem_cache_free(candidate_cache, m->candidate);
+	kmem_cache_free(member_cache, m);
+}
+
+static void member_free(struct kref *ref)
+{
+	struct dmring_member *m = container_of(ref, struct dmring_member, ref);
+
+	struct dmring_offer *offer, *next;
+
+	/* left over if the ring was deleted before the member was drained */
+	list_for_each_entry_safe(offer, next, &m->offers, member_node)
+		kfree(offer);
+	dmring_charge_put(&m->slot.charge);
+	dmring_topics_free_member(m);
+	kvfree(m->big);
+	dmring_ring_free_spent(m->replies);
+	put_pid(m->process);
+	dmring_user_put(m->user);
+	if (m->ring)
+		dmring_ring_put(m->ring);
+	call_rcu(&m->rcu, member_free_rcu);
+}
+
+void dmring_member_put(struct dmring_member *m)
+{
+	kref_put(&m->ref, member_free);
+}
+
+void dmring_member_release(struct dmring_member *m)
+{
+	mutex_lock(&m->map_lock);
+	WRITE_ONCE(m->mapping, NULL);
+	mutex_unlock(&m->map_lock);
+	dmring_topics_forget(m);
+	/* the file is gone, so nothing polls or reads any more */
+	dmring_netns_del_file(m);
+	ida_free(&map_ids, m->map_base >> MAP_ID_SHIFT);
+	dmring_member_put(m);
+}
+
+/* Runs in a workqueue: a fault on the same file may hold map_lock while it waits for memory. */
+static void zap(struct work_struct *work)
+{
+	struct dmring_member *m = container_of(work, struct dmring_member, zap_work);
+	loff_t from = (loff_t)(m->map_base << PAGE_SHIFT) + DMRING_MAP_LOG;
+
+	mutex_lock(&m->map_lock);
+	if (m->mapping)
+		unmap_mapping_range(m->mapping, from, 4ULL << DMRING_MAP_SHIFT, 1);
+	mutex_unlock(&m->map_lock);
+	dmring_topics_forget(m);
+	dmring_member_put(m);
+}
+
+void dmring_member_zap(struct dmring_member *m)
+{
+	/* the file is gone, and all its mappings */
+	if (!READ_ONCE(m->mapping)) {
+		dmring_member_put(m);
+		return;
+	}
+	INIT_WORK(&m->zap_work, zap);
+	queue_work(m->ring->zap_wq, &m->zap_work);
+}
+
+u8 dmring_member_exit_reason(void)
+{
+	if ((current->flags & PF_EXITING) && (current->exit_code & 0x7f))
+		return DMRING_REASON_KILLED;
+	if (fatal_signal_pending(current))
+		return DMRING_REASON_KILLED;
+	return DMRING_REASON_CLOSED;
+}
+
+u64 dmring_member_skip_own(const struct dmring_member *m, u64 head)
+{
+	const struct dmring_kernel_page *kern = m->slot.kern;
+	u64 tail = READ_ONCE(m->own_tail);
+	u64 least = tail > DMRING_OWN_RUNS ? tail - DMRING_OWN_RUNS : 0;
+	u64 i;
+
+	for (i = tail; i > least; i--) {
+		const struct dmring_run *run = &kern->own[(i - 1) % DMRING_OWN_RUNS];
+
+		if (READ_ONCE(run->first) + READ_ONCE(run->count) <= head)
+			break;
+	}
+	for (; i < tail; i++) {
+		const struct dmring_run *run = &kern->own[i % DMRING_OWN_RUNS];
+		u64 first = READ_ONCE(run->first);
+
+		if (head >= first && head - first < READ_ONCE(run->count))
+			head = first + READ_ONCE(run->count);
+	}
+	return head;
+}
+
+void dmring_member_pass_own(struct dmring_member *m)
+{
+	WRITE_ONCE(m->cursor, min(dmring_member_skip_own(m, m->cursor), m->ring->log.published));
+}
+
+/*
+ * Without echo, a member's own messages count as read once they are next: it never sees them and
+ * may have no reason to look. kick_at is compared with log_head by the member itself, so it stays
+ * set until log_head reaches it.
+ */
+u64 dmring_member_cursor(struct dmring_member *m)
+{
+	u64 head = dmring_member_log_head(m);
+
+	if (head > m->cursor)
+		WRITE_ONCE(m->cursor, head);
+	if (m->flags & DMRING_ATTACH_NO_ECHO)
+		dmring_member_pass_own(m);
+	if (m->slot.kern->kick_at <= head) {
+		WRITE_ONCE(m->slot.kern->kick_at, U64_MAX);
+		/*
+		 * the member may now miss the doorbell request, and its input may be waiting for it
+		 */
+		if (m->attached)
+			dmring_idset_set(&m->ring->active, m->id);
+	}
+	return m->cursor;
+}
+
+u64 dmring_member_log_head(const struct dmring_member *m)
+{
+	/* pairs with the reader's store-release: it is done with everything before head */
+	u64 head = smp_load_acquire(&m->slot.user->log_head);
+
+	if (!READ_ONCE(m->mapped))
+		return m->cursor;
+	return head <= m->ring->log.published ? head : 0;
+}
+
+bool dmring_member_request_kick(struct dmring_member *m, u64 target)
+{
+	struct dmring_kernel_page *kern = m->slot.kern;
+
+	/* keep an earlier request that is nearer */
+	WRITE_ONCE(kern->kick_at, min(target, kern->kick_at));
+	dmring_member_touch(m);
+	/* kick_at stored before its cursor is read; pairs with the reader's full barrier */
+	smp_mb();
+	return dmring_member_cursor(m) >= target || kern->kick_at == U64_MAX;
+}
+
+u64 dmring_member_in_tail(const struct dmring_member *m)
+{
+	/* pairs with the sender's store-release: everything before tail is complete */
+	u64 tail = smp_load_acquire(&m->slot.user->in_tail);
+
+	if (tail - READ_ONCE(m->in_head) > m->slot.in_size || tail % DMRING_ALIGN)
+		return U64_MAX;
+	return tail;
+}
+
+/* Record the caller's rights in @m, and check that they suffice for @args. */
+static int check_permission(struct dmring_ring *ring, struct dmring_member *m,
+			    struct dmring_ioc_attach *args, bool admin)
+{
+	struct dmring_permission perm = dmring_ring_permission(ring);
+	unsigned int may = dmring_permission_of(&perm, current_cred());
+
+	m->fsuid = current_fsuid();
+	m->admin = admin;
+	m->may_read = admin || may & MAY_READ;
+	if (!admin && !(may & MAY_WRITE))
+		return dmring_why(args->why, -EACCES,
+				  "permission denied: ring \"%s\" has mode %04o, so you may not attach to it",
+				  ring->cfg.name, perm.mode);
+	if (!m->may_read && !(args->flags & DMRING_ATTACH_SEND_ONLY))
+		return dmring_why(args->why, -EACCES,
+				  "permission denied: ring \"%s\" has mode %04o, so you may not attach to it, except to send",
+				  ring->cfg.name, perm.mode);
+	return 0;
+}
+
+/*
+ * The ballot's address for elections, which read thousands of ballots, each on its own page. The
+ * direct map uses huge pages, so it needs fewer TLB entries and shorter page walks than vmalloc.
+ */
+static const u64 *ballot_of(const struct dmring_slot *slot)
+{
+	const u64 *ballot = &slot->user->ballot;
+	const void *page = page_address(vmalloc_to_page(ballot));
+
+	return page ? page + offset_in_page(ballot) : ballot;
+}
+
+s64 dmring_clock_ahead(void)
+{
+	struct timespec64 ahead = {};
+
+	timens_add_monotonic(&ahead);
+	return timespec64_to_ns(&ahead);
+}
+
+/* The ballot of members without read permission, whatever their user page says */
+static const u64 unwilling_ballot = DMRING_WEIGHT_DEFAULT;
+
+/* Initialise @m before it becomes visible. */
+static void member_init(struct dmring_member *m, const struct dmring_ioc_attach *args)
+{
+	const struct cred *cred = current_cred();
+
+	m->flags = args->flags;
+	m->uid = from_kuid_munged(&init_user_ns, cred->uid);
+	m->gid = from_kgid_munged(&init_user_ns, cred->gid);
+	m->candidate->ballot = m->may_read ? ballot_of(&m->slot) : &unwilling_ballot;
+	m->candidate->member = m;
+	m->candidate->since = ktime_get_ns();
+}
+
+/*
+ * Returns a free ID, which must exist. Avoid IDs whose departure is not reported yet: an
+ * observer would attribute that departure to the new member.
+ */
+static u32 free_id(const struct dmring_ring *ring)
+{
+	u32 id = find_first_zero_bit(ring->used, ring->cfg.slots);
+	u32 i;
+
+	for (i = id; i < ring->cfg.slots;
+	     i = find_next_zero_bit(ring->used, ring->cfg.slots, i + 1))
+		if (!test_bit(i, ring->events.unlogged) && !test_bit(i, ring->events.unnotified))
+			return i;
+	return id;
+}
+
+/* ring->lock held */
+static int check_room(const struct dmring_ring *ring, const struct dmring_member *m, char *why)
+{
+	u32 free = ring->cfg.slots - ring->count;
+
+	if (ring->dead)
+		return dmring_why(why, -ENOENT, "cannot attach: the ring was deleted");
+	if (!free)
+		return dmring_why(why, -EUSERS, "cannot attach: all %u slots of the ring are taken",
+				  ring->cfg.slots);
+	if (dmring_user_is_limited(ring, m) && !dmring_share_allows(m->user->members, free))
+		return dmring_why(why, -EUSERS,
+				  "cannot attach: this user has its share of the ring's %u slots; the other %u are for other users",
+				  ring->cfg.slots, free);
+	return 0;
+}
+
+/* ring->lock held, and check_room() has passed */
+static void member_join(struct dmring_ring *ring, struct dmring_member *m)
+{
+	struct dmring_kernel_page *kern = m->slot.kern;
+	bool willing = m->may_read && !(m->flags & DMRING_ATTACH_UNWILLING);
+	u32 id = free_id(ring);
+
+	m->user->members++;
+	__set_bit(id, ring->used);
+	m->id = id;
+	/* 0 means no sender */
+	do {
+		m->sender = ++ring->next_sender * DMRING_SLOTS_MAX + id;
+	} while (!m->sender);
+	m->may_read_since = m->candidate->since;
+	m->quorum_changes = ring->quorum_changes;
+	m->cursor = ring->log.published;
+	m->start = ring->log.published_tally;
+	m->slot.user->log_head = m->cursor;
+	m->slot.user->ballot = DMRING_WEIGHT_DEFAULT | (willing ? DMRING_BALLOT_WILLING : 0);
+	kern->log_base = m->cursor;
+	kern->kick_at = U64_MAX;
+	kern->out_kick = U64_MAX;
+	kern->max_msg = dmring_core_max_msg(&ring->core);
+	kern->boottime_offset = m->boottime_offset;
+	kern->state = DMRING_STATE_ATTACHED;
+	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP;
+	/* lookups in the table need m->ring; pairs with dmring_member_attached() */
+	smp_store_release(&m->ring, ring);
+	list_add_tail(&m->node, &ring->members);
+	list_add_tail(&m->candidate->node, &ring->candidates);
+	if (dmring_member_reads(m))
+		list_add(&m->read_node, &ring->reading);
+	if (m->flags & DMRING_ATTACH_POLL)
+		list_add_tail(&m->poll_node, &ring->polling);
+	kref_get(&m->ref);
+	list_add_tail(&m->joined_node, &ring->events.joined);
+	ring->count++;
+	rcu_assign_pointer(ring->table[id], m);
+	/* last, so that wakers find a member that can wait; pairs with dmring_member_attached() */
+	smp_store_release(&m->attached, true);
+	dmring_election_joined(ring, m);
+}
+
+/* Allocate the member's slot and its candidate entry. */
+static int member_alloc_slot(struct dmring_member *m, struct dmring_ioc_attach *args)
+{
+	int err = dmring_slot_alloc(&m->slot, args->in_size, args->out_size);
+
+	if (!err) {
+		m->candidate = kmem_cache_zalloc(candidate_cache, GFP_KERNEL_ACCOUNT);
+		if (m->candidate)
+			return 0;
+		dmring_slot_free(&m->slot);
+		err = -ENOMEM;
+	}
+	snprintf(args->why, sizeof(args->why),
+		 err == -ENOBUFS ?
+		 "a slot of %zu bytes is over the locked-memory limit; raise it (ulimit -l)" :
+		 "cannot allocate a slot of %zu bytes: out of memory",
+		 dmring_slot_bytes(args->in_size, args->out_size));
+	return err;
+}
+
+static void member_free_slot(struct dmring_member *m)
+{
+	kmem_cache_free(candidate_cache, m->candidate);
+	m->candidate = NULL;
+	dmring_slot_free(&m->slot);
+}
+
+static int prepare_calls(struct dmring_ring *ring, struct dmring_ioc_attach *args)
+{
+	int err = dmring_direct_fits(ring, args->why);
+
+	if (err)
+		return err;
+	err = dmring_direct_prepare(ring, &dmring_unicasts_ops);
+	if (err)
+		strscpy(args->why, "cannot allocate the ring's request table: out of memory",
+			sizeof(args->why));
+	return err;
+}
+
+/* @m has its slot. */
+static int join_as_user(struct dmring_ring *ring, struct dmring_member *m,
+			struct dmring_ioc_attach *args)
+{
+	int err;
+
+	m->user = dmring_user_get(ring);
+	if (!m->user)
+		return dmring_why(args->why, -ENOMEM, "cannot attach: out of memory");
+	member_init(m, args);
+	dmring_ring_lock(ring);
+	err = check_room(ring, m, args->why);
+	if (!err)
+		member_join(ring, m);
+	dmring_ring_unlock(ring);
+	if (err) {
+		dmring_user_put(m->user);
+		m->user = NULL;
+	}
+	return err;
+}
+
+static int attach_to(struct dmring_ring *ring, struct dmring_member *m,
+		     struct dmring_ioc_attach *args, bool admin)
+{
+	int err = check_permission(ring, m, args, admin) ?: member_alloc_slot(m, args);
+
+	if (err)
+		return err;
+	if (args->flags & DMRING_ATTACH_CALLS)
+		err = prepare_calls(ring, args);
+	if (!err)
+		err = join_as_user(ring, m, args);
+	if (err)
+		member_free_slot(m);
+	return err;
+}
+
+static void attach_results(const struct dmring_member *m, struct dmring_ioc_attach *args)
+{
+	args->id = m->id;
+	/* the member is visible, so a new view or a skip may change these two */
+	args->max_msg = READ_ONCE(m->slot.kern->max_msg);
+	args->start = READ_ONCE(m->slot.kern->log_base);
+	args->log_size = m->ring->log.size;
+	args->index_size = m->ring->log.entries;
+}
+
+/* The opener may have exited and its PID been reused, so only an administrator may name it. */
+static int choose_process(struct dmring_member *m, bool for_opener, bool admin, char *why)
+{
+	if (!for_opener) {
+		set_process(m);
+	} else if (!admin) {
+		strscpy(why, "permission denied: attaching for another process needs CAP_NET_ADMIN",
+			DMRING_WHY_SIZE);
+		return -EPERM;
+	}
+	return 0;
+}
+
+int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener)
+{
+	struct dmring_ring *ring;
+	bool admin;
+	int err;
+
+	/* only once, so that waiters and faults never confuse two memberships */
+	if (m->ring) {
+		strscpy(args->why, "this descriptor was attached before; open /dev/dmring again",
+			sizeof(args->why));
+		return -EISCONN;
+	}
+	args->in_size = dmring_space_size(args->in_size ?: DMRING_IN_DEFAULT);
+	args->out_size = dmring_space_size(args->out_size ?: DMRING_OUT_DEFAULT);
+	if (!dmring_space_ok(args->in_size) || !dmring_space_ok(args->out_size)) {
+		snprintf(args->why, sizeof(args->why),
+			 "invalid size: input and output space are powers of two from %u to %u bytes",
+			 DMRING_SPACE_MIN, DMRING_SPACE_MAX);
+		return -EINVAL;
+	}
+	ring = dmring_netns_ring(m, args->name, &admin);
+	if (!ring) {
+		snprintf(args->why, sizeof(args->why), DMRING_NO_RING_FMT, args->name);
+		return -ENOENT;
+	}
+	err = choose_process(m, for_opener, admin, args->why) ?: attach_to(ring, m, args, admin);
+	if (err) {
+		dmring_ring_put(ring);
+		return err;
+	}
+	attach_results(m, args);
+	dmring_thread_kick(ring, DMRING_WORK_MEMBERS);
+	dmring_thread_kick(ring, DMRING_WORK_STATE);
+	if (m->flags & DMRING_ATTACH_POLL)
+		dmring_thread_kick(ring, DMRING_WORK_POLL);
+	return 0;
+}
+
+/* Remove @m from everything through which the pump, wakers and policies find it. */
+static void member_unlink(struct dmring_ring *ring, struct dmring_member *m)
+{
+	RCU_INIT_POINTER(ring->table[m->id], NULL);
+	dmring_idset_clear(&ring->active, m->id);
+	dmring_idset_clear(&ring->armed, m->id);
+	__clear_bit(m->id, ring->used);
+	__set_bit(m->id, ring->events.unlogged);
+	__set_bit(m->id, ring->events.unnotified);
+	list_del_init(&m->candidate->node);
+	list_del_init(&m->read_node);
+	list_del_init(&m->poll_node);
+	ring->count--;
+	m->user->members--;
+	if (ring->slow.reader == m)
+		ring->slow.reader = NULL;
+	dmring_topics_left(m);
+}
+
+static bool reason_is_eviction(u8 reason)
+{
+	return reason >= DMRING_REASON_SLOW;
+}
+
+bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
+{
+	struct dmring_ring *ring = m->ring;
+	struct dmring_kernel_page *kern = m->slot.kern;
+
+	if (!m->attached)
+		return false;
+	kern->reason = reason;
+	/* reason before state; pairs with the library's load-acquire of state */
+	smp_store_release(&kern->state, DMRING_STATE_DETACHED);
+	dmring_member_mark(m, reason_is_eviction(reason) ? DMRING_MARK_EVICTED : 0,
+			   DMRING_MARK_IN | DMRING_MARK_OFFICE);
+	/* a caller that gets -ENOTCONN sees the reason; pairs with dmring_member_attached() */
+	smp_store_release(&m->attached, false);
+	m->left_at = m->left_at ?: ktime_get_ns();
+	m->reason = reason;
+	m->in_end = dmring_member_in_tail(m);
+	if (m->in_end == U64_MAX || reason == DMRING_REASON_BADINPUT)
+		m->in_end = m->in_head;
+	member_unlink(ring, m);
+
+	kref_get(&m->ref);
+	list_move_tail(&m->node, &ring->leaving);
+	kref_get(&m->ref);
+	list_add_tail(&m->departed_node, &ring->events.departed);
+
+	ring->stats.left++;
+	ring->stats.killed += reason == DMRING_REASON_KILLED;
+	ring->stats.evicted += reason_is_eviction(reason);
+	/* the thread wakes during the election; nothing else may ever drain the input of @m */
+	dmring_thread_kick(ring, DMRING_WORK_MEMBERS);
+	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	if (ring->direct)
+		dmring_unicasts_left(ring, m);
+	dmring_election_left(ring, m);
+	trace_dmring_member_leave(ring->cfg.name, m->id, m->pid, reason,
+				  m->left_at - m->candidate->since);
+	return true;
+}
+
+bool dmring_member_leave(struct dmring_member *m, u8 reason)
+{
+	struct dmring_ring *ring = m->ring;
+	u64 now = ktime_get_ns();
+	bool left;
+
+	dmring_ring_lock(ring);
+	if (m->attached)
+		m->left_at = now;
+	left = dmring_member_leave_locked(m, reason);
+	dmring_ring_unlock(ring);
+	return left;
+}
+
+/*
+ * Netlink notifications of joins and departures. The ring's thread sends them without locks held,
+ * and has the log unmapped from departed members.
+ */
+
+static void notify_join(struct dmring_ring *ring, struct dmring_member *m)
+{
+	dmring_ring_notify(ring, &(struct dmring_ntf_info){
+		.what = DMRING_NTF_MEMBER_JOIN, .has_member = true,
+		.member = m->id, .pid = m->pid });
+	dmring_member_put(m);
+}
+
+static void notify_leave(struct dmring_ring *ring, struct dmring_member *m)
+{
+	wake_up_interruptible_poll(&m->wq, EPOLLHUP | EPOLLERR | EPOLLIN | EPOLLPRI);
+	dmring_ring_notify(ring, &(struct dmring_ntf_info){
+		.what = DMRING_NTF_MEMBER_LEAVE, .has_member = true,
+		.member = m->id, .pid = m->pid, .reason = m->reason,
+		.duration = m->left_at - m->candidate->since });
+	dmring_ring_lock(ring);
+	__clear_bit(m->id, ring->events.unnotified);
+	dmring_ring_unlock(ring);
+	/* a former member must not read the log */
+	dmring_member_zap(m);
+}
+
+/*
+ * Departures go first, so that a process that attaches in a loop cannot starve them. A departed
+ * member's pending join is notified before its departure. Returns false if nothing is pending.
+ */
+static bool notify_one(struct dmring_ring *ring)
+{
+	struct dmring_member *joined, *departed;
+
+	dmring_ring_lock(ring);
+	departed = list_first_entry_or_null(&ring->events.departed, struct dmring_member,
+					    departed_node);
+	if (departed) {
+		list_del_init(&departed->departed_node);
+		joined = list_empty(&departed->joined_node) ? NULL : departed;
+	} else {
+		joined = list_first_entry_or_null(&ring->events.joined, struct dmring_member,
+						  joined_node);
+	}
+	if (joined)
+		list_del_init(&joined->joined_node);
+	dmring_ring_unlock(ring);
+	if (joined)
+		notify_join(ring, joined);
+	if (departed)
+		notify_leave(ring, departed);
+	return joined || departed;
+}
+
+bool dmring_member_notify_pending(struct dmring_ring *ring)
+{
+	u64 end = ktime_get_ns() + NOTIFY_NS;
+	int i;
+
+	for (i = 0; i < NOTIFY_MAX && ktime_get_ns() < end; i++)
+		if (!notify_one(ring))
+			return false;
+	return true;
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The thread's pass over the direct links. It performs the actions of core/direct-links/mesh.h,
+ * and does the sending and receiving that members and socket callbacks have left.
+ *
+ * Locking: the thread only. ring->lock protects the mesh; see struct dmring_direct_link.
+ */
+#include <linux/ktime.h>
+#include <linux/slab.h>
+
+#include "core/text.h"
+#include "direct_links.h"
+#include "thread/thread.h"
+
+/* Is the link that of its peer, or still in the handshake of an acceptor? ring->lock held. */
+static bool is_current(const struct dmring_direct_link *link)
+{
+	return !link->hs.peer || link->hs.peer->link == link;
+}
+
+static bool take_link(struct dmring_direct_link *link)
+{
+	bool taken;
+
+	dmring_ring_lock(link->ring);
+	taken = !link->busy;
+	link->skipped = !taken;
+	link->busy = true;
+	dmring_ring_unlock(link->ring);
+	return taken;
+}
+
+/* Log the first of a series of failures. Hosts may differ briefly in view and keys. */
+static void report(struct dmring_neighbours *nb, const struct dmring_mesh_peer *peer,
+		   bool had_failed, int err, const char *why)
+{
+	if (err == -EPROTO)
+		dmring_stat_add(&nb->ring->stats.link_errors, 1);
+	if (peer->failed && !had_failed && err != -ESTALE && err != -EACCES)
+		dmring_ring_log(nb->ring, "no direct link with host %u, requests take the ring: %s",
+				peer->node, why[0] ? why : dmring_net_error(err));
+}
+
+static void peer_down(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer, int err,
+		      const char *why)
+{
+	bool had_failed = peer->failed;
+
+	dmring_ring_lock(nb->ring);
+	dmring_mesh_down(nb->ring->mesh, peer, nb->now, err);
+	dmring_ring_unlock(nb->ring);
+	report(nb, peer, had_failed, err, why);
+}
+
+/* Close a link that the thread has taken. Only the thread changes peer->link and peer->failed. */
+static void end_link(struct dmring_neighbours *nb, struct dmring_direct_link *link, int err)
+{
+	struct dmring_mesh_peer *peer = link->hs.peer;
+
+	if (peer && is_current(link))
+		peer_down(nb, peer, err, link->why);
+	if (!peer && err != -ESTALE && err != -EALREADY && link->why[0])
+		dmring_stat_add(&nb->ring->stats.refused, 1);
+	if (link->up && dmring_conn_sending(link->conn)) {
+		dmring_ring_lock(nb->ring);
+		dmring_mesh_sent(nb->ring->mesh, peer);
+		dmring_ring_unlock(nb->ring);
+	}
+	dmring_mesh_close(nb, link, err);
+}
+
+/* Receive and send. Returns 0 with the link released, or an error. */
+static int transfer(struct dmring_direct_link *link)
+{
+	int err;
+
+	dmring_link_receive(link);
+	dmring_ring_lock(link->ring);
+	if (!link->err)
+		dmring_link_send(link);
+	err = link->err ?: dmring_conn_has_ended(link->conn) ? -ECONNRESET : 0;
+	link->busy = err;
+	dmring_ring_unlock(link->ring);
+	return err == -EPIPE ? -ECONNRESET : err;
+}
+
+static void serve_link(struct dmring_neighbours *nb, struct dmring_direct_link *link)
+{
+	int err = 0;
+
+	/* nobody else uses a link before it is up */
+	if (link->up && !take_link(link))
+		return;
+	if (!is_current(link))
+		err = -ECONNABORTED;
+	else if (!link->up)
+		err = dmring_mesh_greet(nb, link);
+	if (!err && link->up)
+		err = transfer(link);
+	if (err)
+		end_link(nb, link, err);
+}
+
+/*
+ * Timers
+ */
+
+static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
+{
+	u8 *queue = kvmalloc(peer->ch.size, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+
+	if (!queue)
+		return -ENOMEM;
+	dmring_mesh_count_bytes(ring, peer->ch.size);
+	dmring_ring_lock(ring);
+	dmring_mesh_set_queue(ring->mesh, peer, queue);
+	dmring_ring_unlock(ring);
+	return 0;
+}
+
+static void free_queue(struct dmring_ring *ring, u8 *queue)
+{
+	if (queue)
+		dmring_mesh_count_bytes(ring, -(long)ring->mesh->queue_size);
+	kvfree(queue);
+}
+
+/* Perform the next action for @peer. Returns false if there is none. */
+static bool tick(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
+{
+	struct dmring_ring *ring = nb->ring;
+	enum dmring_mesh_act act;
+	u8 *unused = NULL;
+	bool had_failed;
+	int err = 0;
+
+	dmring_ring_lock(ring);
+	had_failed = peer->failed;
+	act = dmring_mesh_tick(ring->mesh, peer, nb->now, nb->act.why);
+	if (act == DMRING_MESH_FREE)
+		unused = dmring_mesh_set_queue(ring->mesh, peer, NULL);
+	dmring_ring_unlock(ring);
+	free_queue(ring, unused);
+	if (act == DMRING_MESH_TIMED_OUT)
+		report(nb, peer, had_failed, -ETIMEDOUT, nb->act.why);
+	else if (act == DMRING_MESH_ALLOC)
+		err = alloc_queue(ring, peer);
+	else if (act == DMRING_MESH_CONNECT)
+		err = dmring_mesh_connect(nb, peer);
+	if (err)
+		peer_down(nb, peer, err, "");
+	return act != DMRING_MESH_NOTHING;
+}
+
+static u32 count_peers(struct dmring_ring *ring)
+{
+	u32 count;
+
+	dmring_ring_lock(ring);
+	count = ring->mesh ? ring->mesh->peers : 0;
+	dmring_ring_unlock(ring);
+	return count;
+}
+
+/* Links that the timers have ended, and output that they have added, need another pass. */
+static u64 next_pass(struct dmring_neighbours *nb)
+{
+	struct dmring_ring *ring = nb->ring;
+	struct dmring_direct_link *link;
+	u64 at;
+
+	dmring_ring_lock(ring);
+	at = ring->mesh ? dmring_mesh_deadline(ring->mesh, nb->now) : U64_MAX;
+	list_for_each_entry(link, &nb->links, node) {
+		if (!link->hs.peer)
+			at = min(at, link->conn->deadline);
+		else if (!is_current(link) && !link->skipped)
+			at = nb->now;
+	}
+	dmring_ring_unlock(ring);
+	return at;
+}
+
+u64 dmring_mesh_pass(struct dmring_neighbours *nb)
+{
+	struct dmring_direct_link *link, *next;
+	u32 i, peers;
+
+	nb->now = ktime_get_ns();
+	list_for_each_entry_safe(link, next, &nb->links, node)
+		serve_link(nb, link);
+	peers = count_peers(nb->ring);
+	/* bounded: each action changes the state that has caused it */
+	for (i = 0; i < peers; i++)
+		while (tick(nb, &nb->ring->mesh->peer[i]))
+			;
+	if (peers)
+		dmring_links_send(nb->ring);
+	return next_pass(nb);
+}
+
+void dmring_mesh_exit(struct dmring_neighbours *nb)
+{
+	struct dmring_direct_link *link, *next;
+	struct dmring_ring *ring = nb->ring;
+
+	list_for_each_entry_safe(link, next, &nb->links, node) {
+		wait_event(ring->thread_wq, take_link(link));
+		dmring_mesh_close(nb, link, 0);
+	}
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A host's two links: to its successor and from its predecessor. Only the ring's thread calls these
+ * functions, unless noted.
+ */
+#ifndef _DMRING_NET_NEIGHBOURS_H
+#define _DMRING_NET_NEIGHBOURS_H
+
+#include "ring/ring.h"
+#include "socket/conn.h"
+
+/* Output buffer of the link to the successor (bytes) */
+#define DMRING_SEND_BUF	(60U << 10)
+
+/**
+ * struct dmring_share - a ring's use of another ring's listener; see share.c
+ * @node: in dmring_net.shares while the ring has a base
+ * @base: name of the base ring, or ""
+ * @device: the device that shared links are bound to, if any
+ * @queue: connections that the base ring has handed over
+ * @queued: their number
+ *
+ * Protected by dmring_net.share_lock. Only the ring's thread changes @base and @device.
+ */
+struct dmring_share {
+	struct list_head node;
+	char base[DMRING_NAME_SIZE];
+	struct dmring_device device;
+	struct list_head queue;
+	u32 queued;
+};
+
+struct dmring_neighbours {
+	struct dmring_ring *ring;	/* invariant */
+	struct dmring_waker waker;	/* invariant */
+	struct dmring_share share;
+
+	/* private to the thread */
+	u64 now;			/* ns, last clock reading in this pass */
+	u32 rnd;			/* a random number for this pass */
+	struct dmring_device device;	/* the device of the listener and its links, if any */
+	struct dmring_listener listener;
+	int listen_err;			/* why listening failed */
+	u64 listen_next;		/* ns; when to retry listening */
+	char unreachable[DMRING_WHY_SIZE];	/* why other hosts cannot reach this one */
+	u64 check_next;			/* ns; when to check that again */
+	struct dmring_conn *out;
+	struct dmring_conn *in;
+	struct list_head pending;	/* accepted and awaiting HELLO, or closing */
+	u32 pending_count;
+	struct list_head links;		/* direct links, also those in their handshake */
+	struct dmring_peer peers[DMRING_HOSTS_MAX - 1];
+	u32 peer_count;
+	u64 stopped_at;			/* ns, start of the current view change */
+	u64 quorum_due;			/* ns; when dmring_quorum_update() is next due */
+	u64 quorum_retry;		/* ns; when to notify members again, or 0 */
+	struct dmring_rx rx;		/* record being received, if in_body */
+	u32 buffers;			/* bytes, as counted in ring->thread_bytes */
+	bool in_body;
+	bool acks_only;			/* only ACKs were received in this pass */
+	struct dmring_act act;		/* scratch */
+	u8 event[DMRING_VIEW_EV_MAX] __aligned(8);	/* scratch */
+	struct dmring_frame frame;	/* being received, if in_known */
+	bool in_known;
+	bool out_known;
+	struct dmring_frame out_frame;
+};
+
+static inline const struct dmring_peer *
+dmring_peer_of(const struct dmring_neighbours *nb, u32 node)
+{
+	u32 i;
+
+	for (i = 0; i < nb->peer_count; i++)
+		if (nb->peers[i].node == node)
+			return &nb->peers[i];
+	return NULL;
+}
+
+static inline void dmring_put_name(struct dmring_conn *conn, const char *name)
+{
+	u8 *buf = dmring_conn_tail(conn);
+
+	memcpy(buf, DMRING_WIRE_SHARED, DMRING_WIRE_HDR);
+	strscpy_pad(buf + DMRING_WIRE_HDR, name, DMRING_NAME_SIZE);
+	dmring_conn_put(conn, DMRING_WIRE_HDR + DMRING_NAME_SIZE);
+	conn->needs_name = false;
+}
+
+static inline void dmring_put_auth(struct dmring_conn *conn, const struct dmring_auth *auth)
+{
+	memcpy(dmring_conn_tail(conn), auth->frame, sizeof(auth->frame));
+	dmring_conn_put(conn, sizeof(auth->frame));
+}
+
+/*
+ * Called by the ring's creator, before the thread runs. Opens the listener, unless its device does
+ * not exist yet.
+ */
+int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *ring);
+/* After the thread has ended. */
+void dmring_neighbours_exit(struct dmring_neighbours *nb);
+
+/* When the next pass is due at the latest (ns, CLOCK_MONOTONIC); ~0 never. */
+u64 dmring_neighbours_deadline(struct dmring_neighbours *nb);
+
+/*
+ * Apply the ring's peers, device and new keys, reconnecting links as needed. The task that waits
+ * for this holds ring->conf. Returns 0, or an error with a message in @why.
+ */
+int dmring_neighbours_config(struct dmring_neighbours *nb, char *why);
+
+/* After a view-change step: take over the peers and close the links that the core has dropped. */
+void dmring_neighbours_follow(struct dmring_neighbours *nb);
+
+/* Publish the maximum message size to members; it may have become known or smaller. */
+void dmring_neighbours_publish_sizes(struct dmring_ring *ring);
+
+/* Perform the actions in nb->act. */
+void dmring_neighbours_act(struct dmring_neighbours *nb, enum dmring_dir dir, u64 now);
+/* Perform only those that concern the whole ring, and publish the link states. */
+void dmring_neighbours_report(struct dmring_neighbours *nb);
+/* Make @conn, whose HELLO the core has accepted, the link from the predecessor. */
+void dmring_neighbours_set_in(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
+/* The connection failed: close it, inform the core and perform its actions. */
+void dmring_neighbours_down(struct dmring_neighbours *nb, enum dmring_dir dir, int err);
+/* Update the message that explains why the ring is not healthy. */
+void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now);
+
+/*
+ * pending.c: connections that are not a link
+ */
+
+#define DMRING_PENDING_MAX	8	/* for each ring that uses the listener */
+
+/* Add an accepted connection, or close it. This may drop another one. */
+void dmring_pending_add(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
+/* Remove @conn from the list. The caller closes it or makes it the link. */
+void dmring_pending_take(struct dmring_neighbours *nb, struct dmring_conn *conn);
+/* Remove and close */
+void dmring_pending_drop(struct dmring_neighbours *nb, struct dmring_conn *conn);
+void dmring_pending_drop_all(struct dmring_neighbours *nb);
+/* Close @conn, which is not in the list, with a rejection if nb->act asks for one. */
+void dmring_pending_end(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
+
+/*
+ * accept.c: the handshake of accepted connections
+ */
+
+/* Accept connections and process their HELLOs. Returns true if there may be more. */
+bool dmring_neighbours_accept(struct dmring_neighbours *nb, u64 now);
+
+/*
+ * listener.c: the listener and its device
+ */
+
+/* Before the thread runs; and after it has ended, when no link is open any more */
+int dmring_listener_begin(struct dmring_neighbours *nb);
+void dmring_listener_end(struct dmring_neighbours *nb);
+/* Listen again if the device has come back. Returns true if the listener is up. */
+bool dmring_listener_keep(struct dmring_neighbours *nb, u64 now);
+/* Listen on device @name; no link is open. A missing device is not an error. */
+int dmring_listener_move(struct dmring_neighbours *nb, const char *name, u64 now, char *why);
+/* Periodically update nb->unreachable. */
+void dmring_listener_check(struct dmring_neighbours *nb, u64 now);
+
+/*
+ * share.c: links through the listener of another ring
+ */
+
+/* Before the thread runs; and after it has ended, when no link is open any more */
+void dmring_share_begin(struct dmring_neighbours *nb);
+void dmring_share_end(struct dmring_neighbours *nb);
+/* Does the configuration have another base ring, or another device for shared links? */
+bool dmring_share_is_stale(const struct dmring_neighbours *nb);
+/* Apply that configuration; no link is open. */
+void dmring_share_follow(struct dmring_neighbours *nb);
+/*
+ * Hand @conn over to the ring @name, which has DMRING_NAME_SIZE bytes and may lack a NUL. Returns
+ * false if no ring takes it; the caller must then close it.
+ */
+bool dmring_share_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name);
+/* The next connection that was handed over, or NULL */
+struct dmring_conn *dmring_share_take(struct dmring_neighbours *nb);
+/* The number of rings that have this one as their base */
+u32 dmring_share_count(struct dmring_neighbours *base);
+
+/*
+ * neighbours_io.c: receiving and sending on the two links
+ */
+
+/* Accept, receive and tick; then send after the pump has run. True: there is more to do. */
+bool dmring_neighbours_receive(struct dmring_neighbours *nb);
+bool dmring_neighbours_send(struct dmring_neighbours *nb);
+/* Between the two: would deferring the send delay only this host's own stream? */
+bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
+
+/*
+ * quorum.c: the quorum lease
+ */
+
+/* Call after receiving, and after each change of the ring. @now: CLOCK_MONOTONIC (ns) */
+void dmring_quorum_update(struct dmring_neighbours *nb, u64 now);
+
+/*
+ * views.c: view changes
+ */
+
+/* Perform one step for a coordinator. Returns 0, or an error with a message in @why. */
+int dmring_views_step(struct dmring_neighbours *nb, const struct dmring_view_request *req,
+		      char *why);
+
+#endif /* _DMRING_NET_NEIGHBOURS_H */

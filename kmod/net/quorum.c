@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The quorum lease: runs the core's timer, publishes the lease, and reports when it ends
+ *
+ * Members compare the published time with their own clock. Their answer is therefore correct even
+ * while this thread is late.
+ *
+ * Locking: the thread only. Takes ring->lock to notify the members.
+ */
+#include <linux/ktime.h>
+
+#include "neighbours.h"
+#include "ring/member.h"
+#include "ring/spaces.h"
+#include "thread/thread.h"
+#include "util/report.h"
+
+#define RETRY_NS	(50 * NSEC_PER_MSEC)	/* for members whose output space is full */
+
+/* Returns false if the output space is full. A member that is behind gets the last two changes. */
+static bool notify_member(struct dmring_member *m, u32 changes)
+{
+	if (changes - m->quorum_changes > 2)
+		m->quorum_changes += round_down(changes - m->quorum_changes - 1, 2);
+	while (m->quorum_changes != changes) {
+		bool lost = dmring_quorum_is_lost(m->quorum_changes + 1);
+		struct dmring_ev ev = { .what = lost ? DMRING_EV_NO_QUORUM : DMRING_EV_QUORUM };
+
+		if (!dmring_out_urgent_event(m, &ev))
+			return false;
+		m->quorum_changes++;
+	}
+	return true;
+}
+
+static void notify_members(struct dmring_neighbours *nb, u64 now)
+{
+	struct dmring_ring *ring = nb->ring;
+	struct dmring_member *m;
+	bool done = true;
+
+	dmring_ring_lock(ring);
+	ring->quorum_changes = ring->core.lease.changes;
+	list_for_each_entry(m, &ring->members, node)
+		done &= notify_member(m, ring->quorum_changes);
+	dmring_ring_unlock(ring);
+	nb->quorum_retry = done ? 0 : now + RETRY_NS;
+}
+
+static void notify_listeners(struct dmring_ring *ring, u32 changes)
+{
+	bool lost = dmring_quorum_is_lost(changes);
+
+	if (lost)
+		dmring_ring_log(ring, "no quorum: the other hosts may continue without this one");
+	dmring_ring_notify(ring, &(struct dmring_ntf_info){
+		.what = lost ? DMRING_NTF_NO_QUORUM : DMRING_NTF_QUORUM });
+}
+
+void dmring_quorum_update(struct dmring_neighbours *nb, u64 now)
+{
+	struct dmring_ring *ring = nb->ring;
+	u64 boottime = ktime_mono_to_any(now, TK_OFFS_BOOT);
+	u64 due = dmring_core_lease_tick(&ring->core, boottime);
+	u32 reported = ring->quorum_changes, changes = ring->core.lease.changes;
+
+	dmring_ring_show_lease(ring);
+	if (reported != changes || (nb->quorum_retry && now >= nb->quorum_retry))
+		notify_members(nb, now);
+	while (reported != changes)
+		notify_listeners(ring, ++reported);
+	due = due == U64_MAX ? due : max(due, boottime) - boottime + now;
+	nb->quorum_due = min_not_zero(due, nb->quorum_retry);
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Shared links: connections that use the listener of another ring, the base ring.
+ *
+ * A shared link starts with the name of its ring. The base ring's thread reads only that name and
+ * hands the connection over. The named ring then checks it like one from its own listener. A ring
+ * gets connections only from the ring that it names as its base, and only through its own choice of
+ * device. Rings refer to each other by name, so either can be deleted first.
+ *
+ * Locking, outermost first: dmring_net.share_lock, device->lock.
+ */
+#include "lifetime/lifetime.h"
+#include "neighbours.h"
+#include "thread/thread.h"
+
+#define QUEUE_MAX	32
+
+static const char *device_of(const struct dmring_ring_config *cfg)
+{
+	if (!cfg->like[0])
+		return "";
+	return cfg->like_dev[0] ? cfg->like_dev : cfg->dev;
+}
+
+static void device_changed(struct dmring_device *device)
+{
+	struct dmring_neighbours *nb = container_of(device, struct dmring_neighbours, share.device);
+
+	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
+}
+
+/* dmring_net.share_lock held */
+static struct dmring_conn *dequeue(struct dmring_share *share)
+{
+	struct dmring_conn *conn = list_first_entry(&share->queue, struct dmring_conn, node);
+
+	list_del(&conn->node);
+	WRITE_ONCE(share->queued, share->queued - 1);
+	return conn;
+}
+
+static void set_base(struct dmring_neighbours *nb, const char *base, const char *device)
+{
+	struct dmring_net *dn = dmring_netns(nb->ring->net);
+	struct dmring_share *share = &nb->share;
+
+	mutex_lock(&dn->share_lock);
+	while (share->queued)
+		dmring_conn_close(dequeue(share));
+	list_del_init(&share->node);
+	strscpy(share->base, base, sizeof(share->base));
+	dmring_device_use(&share->device, device);
+	if (base[0])
+		list_add_tail(&share->node, &dn->shares);
+	mutex_unlock(&dn->share_lock);
+}
+
+bool dmring_share_is_stale(const struct dmring_neighbours *nb)
+{
+	return strcmp(nb->share.base, nb->ring->cfg.like) ||
+	       strcmp(nb->share.device.name, device_of(&nb->ring->cfg));
+}
+
+void dmring_share_follow(struct dmring_neighbours *nb)
+{
+	set_base(nb, nb->ring->cfg.like, device_of(&nb->ring->cfg));
+}
+
+void dmring_share_begin(struct dmring_neighbours *nb)
+{
+	struct dmring_share *share = &nb->share;
+
+	INIT_LIST_HEAD(&share->node);
+	INIT_LIST_HEAD(&share->queue);
+	share->device.net = nb->ring->net;
+	share->device.changed = device_changed;
+	share->device.any_kind = nb->ring->cfg.flags & DMRING_RING_INSECURE;
+	dmring_device_open(&share->device);
+	dmring_share_follow(nb);
+}
+
+void dmring_share_end(struct dmring_neighbours *nb)
+{
+	set_base(nb, "", "");
+	dmring_device_close(&nb->share.device);
+}
+
+/* dmring_net.share_lock held */
+static bool is_base_of(const struct dmring_neighbours *base, const struct dmring_neighbours *nb)
+{
+	return !strcmp(nb->share.base, base->ring->cfg.name);
+}
+
+/* dmring_net.share_lock held */
+static bool enqueue(struct dmring_neighbours *nb, struct dmring_conn *conn)
+{
+	struct dmring_share *share = &nb->share;
+
+	if (share->queued == QUEUE_MAX || dmring_conn_move(conn, &share->device, &nb->waker))
+		return false;
+	conn->handed_over = true;
+	list_add_tail(&conn->node, &share->queue);
+	WRITE_ONCE(share->queued, share->queued + 1);
+	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
+	return true;
+}
+
+bool dmring_share_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name)
+{
+	struct dmring_net *dn = dmring_netns(base->ring->net);
+	struct dmring_neighbours *nb;
+	bool given = false;
+
+	mutex_lock(&dn->share_lock);
+	list_for_each_entry(nb, &dn->shares, share.node) {
+		if (is_base_of(base, nb) && !strncmp(nb->ring->cfg.name, name, DMRING_NAME_SIZE)) {
+			given = enqueue(nb, conn);
+			break;
+		}
+	}
+	mutex_unlock(&dn->share_lock);
+	return given;
+}
+
+struct dmring_conn *dmring_share_take(struct dmring_neighbours *nb)
+{
+	struct dmring_net *dn;
+	struct dmring_conn *conn;
+
+	/* Only this thread lowers the count. A kick, and so another pass, follows each rise. */
+	if (!READ_ONCE(nb->share.queued))
+		return NULL;
+	dn = dmring_netns(nb->ring->net);
+	mutex_lock(&dn->share_lock);
+	conn = dequeue(&nb->share);
+	mutex_unlock(&dn->share_lock);
+	return conn;
+}
+
+u32 dmring_share_count(struct dmring_neighbours *base)
+{
+	struct dmring_net *dn = dmring_netns(base->ring->net);
+	struct dmring_neighbours *nb;
+	u32 count = 0;
+
+	mutex_lock(&dn->share_lock);
+	list_for_each_entry(nb, &dn->shares, share.node)
+		count += is_base_of(base, nb);
+	mutex_unlock(&dn->share_lock);
+	return count;
+}

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * View changes. kmod/core makes the decisions, and the ring's thread performs them here. A
+ * coordinator requests each step by netlink and holds ring->conf while it waits.
+ *
+ * The event of a new view needs log space, and a reader must not block a view change. So at install
+ * time, readers with unread records from before the ending view are evicted, once the "dead"
+ * timeout has passed since the prepare step.
+ *
+ * Locking: the thread only; ring->lock as core.h documents.
+ */
+#include <linux/ktime.h>
+
+#include "msg/deliver.h"
+#include "msg/flow.h"
+#include "msg/pump.h"
+#include "neighbours.h"
+#include "ring/member.h"
+#include "ring/spaces.h"
+#include "rpc/rpc.h"
+#include "thread/thread.h"
+#include "util/report.h"
+
+static int prepare(struct dmring_neighbours *nb, const struct dmring_view_request *req, char *why)
+{
+	struct dmring_ring *ring = nb->ring;
+	int err;
+
+	/* a partly copied message was accepted, and belongs to the ending view */
+	dmring_pump_lock_flushed(ring);
+	/* a coordinated ring begins prepared */
+	if (ring->core.change.phase == DMRING_PHASE_RUN || !nb->stopped_at)
+		nb->stopped_at = ktime_get_ns();
+	err = dmring_core_prepare(&ring->core, req->number, req->attempt, req->joins,
+				  dmring_new_incarnation(), why);
+	if (!err)
+		nb->rx.what = DMRING_RX_DISCARD;
+	if (!err && ring->mesh)
+		dmring_mesh_stop(ring->mesh);
+	dmring_ring_unlock(ring);
+	return err;
+}
+
+static int fill(struct dmring_neighbours *nb, const struct dmring_view_request *req, char *why)
+{
+	int err;
+
+	dmring_ring_lock(nb->ring);
+	err = dmring_core_fill(&nb->ring->core, req->rec, ktime_get_ns(), why);
+	dmring_ring_unlock(nb->ring);
+	return err;
+}
+
+/* Reclaim space for the view event. ring->lock held. */
+static int reclaim_space(struct dmring_neighbours *nb, u32 len, char *why)
+{
+	struct dmring_ring *ring = nb->ring;
+	u64 late = nb->stopped_at + ring->core.cfg.dead_ms * NSEC_PER_MSEC;
+
+	dmring_flow_reclaim(ring);
+	if (!dmring_core_view_space(&ring->core, len))
+		return 0;
+	if (ktime_get_ns() >= late) {
+		dmring_flow_evict_past(ring);
+		dmring_flow_reclaim(ring);
+	}
+	if (!dmring_core_view_space(&ring->core, len))
+		return 0;
+	strscpy(why,
+		"cannot install the view yet: local members have unread messages of earlier views; ask again",
+		DMRING_WHY_SIZE);
+	return -EAGAIN;
+}
+
+/* Is this host of the ending view absent from the next one, or back as a new incarnation? */
+static bool has_left(const struct dmring_view_record *rec, u32 node)
+{
+	const struct dmring_next_host *h = dmring_view_next_host(rec, node);
+
+	return !h || !h->stays;
+}
+
+/* Build the view event for members, with its list of hosts. Returns its length. */
+static u32 describe(const struct dmring_change *ch, u8 *buf)
+{
+	const struct dmring_view_record *rec = &ch->record;
+	struct dmring_ev *ev = (struct dmring_ev *)buf;
+	struct dmring_ev_host *h = (struct dmring_ev_host *)(ev + 1);
+	u16 i;
+
+	*ev = (struct dmring_ev){
+		.what = DMRING_EV_VIEW, .arg = rec->number,
+		.arg2 = (rec->quorum ? DMRING_VIEW_QUORUM : 0) |
+			(ch->joins ? DMRING_VIEW_JOINED : 0),
+	};
+	for (i = 0; i < rec->count; i++)
+		*h++ = (struct dmring_ev_host){
+			.node = rec->host[i].node,
+			.what = rec->host[i].stays ? DMRING_HOST_STAYED : DMRING_HOST_JOINED,
+		};
+	for (i = 0; i < rec->cuts; i++)
+		if (has_left(rec, rec->cut[i].node))
+			*h++ = (struct dmring_ev_host){
+				.node = rec->cut[i].node, .what = DMRING_HOST_LEFT,
+				.reason = rec->cut[i].reason,
+			};
+	return (u8 *)h - buf;
+}
+
+/* Report the member's unstable messages, which may not have reached all hosts. */
+static void report_lost(struct dmring_member *m)
+{
+	struct dmring_ev ev = {
+		.what = DMRING_EV_LOST, .arg = m->doubt ?: m->stable + 1, .arg2 = m->sent,
+	};
+
+	/* messages without a position in the order get none, or an uncounted one (append.c) */
+	m->own_due = 0;
+	if (m->own_waits)
+		dmring_idset_set(&m->ring->active, m->id);
+	m->own_waits = false;
+	m->doubt = 0;
+	if (ev.arg <= ev.arg2 && !dmring_out_event(m, &ev))
+		m->ring->stats.events_lost++;
+}
+
+/* Does a majority of the ending view stay? Then the messages it holds are authoritative. */
+static bool is_majority(const struct dmring_view_record *rec)
+{
+	u16 i, stay = 0;
+
+	for (i = 0; i < rec->count; i++)
+		stay += rec->host[i].stays;
+	return 2 * stay > rec->cuts;
+}
+
+/*
+ * With a quorum, all hosts of the view now hold everything that local members have sent. Without
+ * one, that depends on the view in which the partitions merge. If a minority continues anyway, the
+ * messages that the other side may have cut off stay in doubt.
+ */
+static void settle(struct dmring_ring *ring, bool lost)
+{
+	bool doubtful = !is_majority(&ring->core.change.record);
+	struct dmring_member *m;
+
+	if (!lost && !ring->core.view.quorum)
+		return;
+	list_for_each_entry(m, &ring->members, node) {
+		if (lost)
+			report_lost(m);
+		else if (doubtful && !m->doubt && m->stable != m->sent)
+			m->doubt = m->stable + 1;
+		m->stable = m->sent;
+		WRITE_ONCE(m->slot.kern->stable, m->stable);
+	}
+}
+
+static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 len)
+{
+	struct dmring_ring *ring = nb->ring;
+	bool lost = dmring_core_is_lossy(&ring->core);
+
+	/* before the event: a member that has read it must find the new generation */
+	if (ring->core.change.joins)
+		WRITE_ONCE(ring->log.group->generation, ring->log.group->generation + 1);
+	if (ring->direct) {
+		dmring_exchange_new_view(&ring->direct->exchange, &ring->core.change.record,
+					 lost);
+		dmring_mesh_new_view(ring->mesh);
+	}
+	dmring_deliver_view(ring, event, len);
+	if (lost)
+		ring->lost_no = ring->view_no;
+	settle(ring, lost);
+	ring->stable_seen = 0;
+	ring->stable_next = ring->core.retain.base;
+	dmring_ring_show_view(ring);
+}
+
+/*
+ * Wait until the previous view's event is delivered. Otherwise the calls that it must end could not
+ * be told from later ones.
+ */
+static int check_backlog(const struct dmring_ring *ring, char *why)
+{
+	if (!ring->direct || !ring->direct->exchange.view_due)
+		return 0;
+	strscpy(why,
+		"cannot install the view yet: messages of earlier views await delivery on this host; ask again",
+		DMRING_WHY_SIZE);
+	return -EAGAIN;
+}
+
+/* Notify listeners of the hosts that left and joined, as far as fits, and of the duration. */
+static void sd_notify_send(struct dmring_neighbours *nb, u32 number, u32 len)
+{
+	const struct dmring_ev_host *h = (void *)nb->event + sizeof(struct dmring_ev);
+	char why[DMRING_WHY_SIZE];
+	int n = 0;
+
+	for (; (const u8 *)h < nb->event + len; h++)
+		if (h->what != DMRING_HOST_STAYED)
+			n += scnprintf(why + n, sizeof(why) - n, "%shost %u %s", n ? ", " : "",
+				       h->node, h->what == DMRING_HOST_LEFT ? "left" : "joined");
+	dmring_ring_notify(nb->ring, &(struct dmring_ntf_info){
+		.what = DMRING_NTF_VIEW, .view = number,
+		.duration = ktime_get_ns() - nb->stopped_at, .why = n ? why : NULL });
+}
+
+static int install(struct dmring_neighbours *nb, const struct dmring_view_request *req, char *why)
+{
+	struct dmring_ring *ring = nb->ring;
+	u8 *event = nb->event;
+	u32 len = 0;
+	int err;
+
+	dmring_ring_lock(ring);
+	err = dmring_core_check_install(&ring->core, req->number, req->attempt, why);
+	if (!err)
+		err = check_backlog(ring, why);
+	if (!err) {
+		len = describe(&ring->core.change, event);
+		err = reclaim_space(nb, len, why);
+	}
+	if (!err)
+		install_locked(nb, event, len);
+	dmring_ring_unlock(ring);
+	if (err)
+		return err;
+	dmring_neighbours_publish_sizes(ring);
+	sd_notify_send(nb, req->number, len);
+	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	dmring_thread_kick(ring, DMRING_WORK_WAKE);
+	return 0;
+}
+
+int dmring_views_step(struct dmring_neighbours *nb, const struct dmring_view_request *req,
+		      char *why)
+{
+	int err;
+
+	if (req->step == DMRING_VIEW_PREPARE)
+		err = prepare(nb, req, why);
+	else if (req->step == DMRING_VIEW_FILL)
+		err = fill(nb, req, why);
+	else
+		err = install(nb, req, why);
+	if (!err)
+		dmring_neighbours_follow(nb);
+	return err;
+}

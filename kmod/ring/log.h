@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Storage of the group log and its index. The retention rules of kmod/core decide what may be
+ * overwritten, and the pump serialises the callers.
+ */
+#ifndef _DMRING_RING_LOG_H
+#define _DMRING_RING_LOG_H
+
+#include "core/window.h"
+#include "slot.h"
+
+/* Progress of the index, counted alike on every host: see struct dmring_position */
+struct dmring_tally {
+	u32 view;
+	u64 count;
+	u64 topics;
+};
+
+/* Positions are protected by the ring's lock, as is @unicasts, set once; the rest is invariant. */
+struct dmring_log {
+	struct dmring_charge charge;
+	u8 *data;
+	u64 size;
+	u64 *index;
+	u64 entries;
+	struct dmring_group_page *group;
+	u8 *unicasts;		/* parallel to @data, never mapped; allocated on demand */
+	u64 tail;		/* bytes ever appended, from @size */
+	u64 published;		/* index entries readers may see */
+	u64 next;		/* index entries written */
+	struct dmring_tally published_tally;
+	struct dmring_tally next_tally;
+};
+
+int dmring_log_alloc(struct dmring_log *log, u64 size);
+void dmring_log_free(struct dmring_log *log);
+size_t dmring_log_bytes(u64 size);
+
+/* The buffer that holds a record. Members cannot read the one for unicasts. */
+static inline u8 *dmring_log_space(const struct dmring_log *log, bool unicast)
+{
+	return unicast ? log->unicasts : log->data;
+}
+
+/* The record that an index entry names */
+const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry);
+
+/* The record at position @at of the core's table. Records are aligned, so no header wraps. */
+static inline const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at,
+						     bool unicast)
+{
+	return (void *)(dmring_log_space(log, unicast) + ((at * DMRING_ALIGN) & (log->size - 1)));
+}
+
+/* Where the payload of a record begins */
+static inline u64 dmring_log_payload(const struct dmring_rec *rec)
+{
+	return rec->pos + sizeof(*rec) +
+	       (rec->flags & DMRING_REC_IDENT ? sizeof(struct dmring_ident) : 0);
+}
+
+/* Is a topic of @topic_len bytes valid in a record of @len bytes? */
+static inline bool dmring_topic_head_ok(u32 topic_len, u32 len)
+{
+	return topic_len && DMRING_TOPIC_HEAD(topic_len) <= len;
+}
+
+/* Is this a member's broadcast, with or without a topic? */
+static inline bool dmring_is_message(u16 type)
+{
+	return type == DMRING_REC_DATA || type == DMRING_REC_TOPIC;
+}
+
+void dmring_log_tally_event(struct dmring_log *log, const struct dmring_rec *rec);
+
+/* Add this record to the index. Readers see it after dmring_log_publish(). */
+static inline void dmring_log_enter(struct dmring_log *log, u32 at)
+{
+	const struct dmring_rec *rec = dmring_log_at(log, at, false);
+
+	WRITE_ONCE(log->index[log->next & (log->entries - 1)], rec->pos);
+	log->next++;
+	if (rec->type == DMRING_REC_DATA)
+		log->next_tally.count++;
+	else
+		dmring_log_tally_event(log, rec);
+}
+
+/* The same for the messages of @b, which are the last records of the log */
+void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b);
+void dmring_log_publish(struct dmring_log *log);
+
+#endif /* _DMRING_RING_LOG_H */

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A member's slot, the accounting of mapped memory, and ring-buffer copy helpers.
+ */
+#ifndef _DMRING_RING_SLOT_H
+#define _DMRING_RING_SLOT_H
+
+#include <linux/bits.h>
+#include <linux/compiler.h>
+#include <linux/string.h>
+#include <linux/types.h>
+
+#include <linux/dmring.h>
+#include "util/account.h"
+
+#define DMRING_IN_DEFAULT	(32U << 10)
+#define DMRING_OUT_DEFAULT	(4U << 10)
+
+/* Invariant from alloc to free; the pages have the writers that the uAPI names */
+struct dmring_slot {
+	struct dmring_charge charge;
+	void *mem;
+	size_t bytes;
+	u32 in_size;
+	u32 out_size;
+	struct dmring_user_page *user;
+	struct dmring_kernel_page *kern;
+	u8 *in;
+	u8 *out;
+};
+
+/*
+ * The source of a copy: a linear buffer (@mask all ones) or a ring buffer. Both are at kernel
+ * addresses, but user processes may change the bytes during the copy.
+ */
+struct dmring_source {
+	const u8 *base;
+	u64 off;
+	u64 mask;
+};
+
+/* memcpy() without its start-up cost, which dominates for short messages */
+static __always_inline void dmring_copy(u8 *to, const u8 *from, size_t n)
+{
+	size_t at;
+
+	if (__builtin_constant_p(n) || n < 16 || n > 128) {
+		memcpy(to, from, n);
+		return;
+	}
+	for (at = 0; at < n - 16; at += 16)
+		memcpy(to + at, from + at, 16);
+	memcpy(to + n - 16, from + n - 16, 16);
+}
+
+void dmring_space_copy_split(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done,
+			     u32 n);
+
+/* Copy @n bytes from @src, @done bytes in, to @pos of a space of @size bytes (a power of two). */
+static __always_inline void dmring_space_copy(u8 *to, u64 size, u64 pos,
+					      const struct dmring_source *src, u32 done, u32 n)
+{
+	u64 to_at = pos & (size - 1), from_at = (src->off + done) & src->mask;
+
+	if (likely(n && n <= size - to_at && n - 1 <= src->mask - from_at))
+		dmring_copy(to + to_at, src->base + from_at, n);
+	else
+		dmring_space_copy_split(to, size, pos, src, done, n);
+}
+
+/* Copy the next @n bytes of @src to @to and advance. Used to read a header once, then check it. */
+static __always_inline void dmring_source_take(struct dmring_source *src, void *to, u32 n)
+{
+	u64 at = src->off & src->mask;
+
+	if (src->mask - at >= n)
+		dmring_copy(to, src->base + at, n);
+	else
+		dmring_space_copy_split(to, BIT_ULL(32), 0, src, 0, n);
+	/* keep the compiler from reading the source again after the check */
+	barrier();
+	src->off += n;
+}
+
+/* Sizes were checked by dmring_space_ok(). */
+int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size);
+void dmring_slot_free(struct dmring_slot *slot);
+bool dmring_space_ok(u32 size);
+/* The actual size for a requested one: whole pages, which are 16 or 64 KiB on some machines */
+u32 dmring_space_size(u32 requested);
+size_t dmring_slot_bytes(u32 in_size, u32 out_size);
+
+#endif /* _DMRING_RING_SLOT_H */

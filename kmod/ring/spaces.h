@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A member's input and output spaces. ring->lock held throughout.
+ */
+#ifndef _DMRING_RING_SPACES_H
+#define _DMRING_RING_SPACES_H
+
+#include "ring.h"
+
+/*
+ * Input: what the member has submitted and the pump has not consumed. That is its input space, one
+ * large message, and the replies from DMRING_IOC_REPLY.
+ *
+ * Messages and requests are consumed in order, and so are replies. A reply keeps its position among
+ * the others, but overtakes a blocked request. Otherwise members that call each other would
+ * deadlock, each with its replies stuck behind its requests.
+ */
+
+/* Get the next record before @tail. Returns 1, 0 if there is none, or -EPROTO if it is invalid. */
+int dmring_input_next(struct dmring_member *m, u64 tail, struct dmring_input *in);
+/* Add the next messages to @b. If there are any, @all describes them as one input. */
+void dmring_input_burst(struct dmring_member *m, u64 tail, struct dmring_burst *b,
+			struct dmring_input *all);
+/*
+ * Scan past a blocked request: get the next record, which is a reply or is to be skipped. Returns
+ * 1, or 0 if there is none or it is invalid.
+ */
+int dmring_input_ahead(struct dmring_member *m, u64 tail, struct dmring_input *in);
+
+/* Is this a reply that has already overtaken a request? */
+static inline bool dmring_input_has_overtaken(const struct dmring_member *m,
+					      const struct dmring_input *in)
+{
+	return in->type == DMRING_REC_REPLY && !in->big && !in->err &&
+	       (s64)(m->reply_at - in->at) > 0;
+}
+
+/* Mark the record as consumed. Its space is free once everything before it is consumed too. */
+void dmring_input_done(struct dmring_member *m, const struct dmring_input *in);
+
+/* Queue a reply, header first, from DMRING_IOC_REPLY. Returns false if too many are queued. */
+bool dmring_input_queue_reply(struct dmring_member *m, struct dmring_big *reply);
+
+/*
+ * Output: records for this member alone
+ */
+
+/* A record: header, identity if @ident, @head, then @len bytes of @body */
+struct dmring_out {
+	u16 type;
+	bool urgent;		/* it does not wait for the messages before it */
+	const struct dmring_ident *ident;
+	const void *head;
+	u32 head_len;
+	struct dmring_source body;
+	u32 len;
+};
+
+/* Size of a reply without payload, which ends a request (bytes) */
+#define DMRING_END_SIZE		ALIGN(sizeof(struct dmring_rec) + sizeof(struct dmring_reply), \
+				      DMRING_ALIGN)
+
+/* Size of the record (bytes) */
+u32 dmring_out_need(const struct dmring_out *out);
+/* Are @need bytes free now? Could they ever fit? */
+bool dmring_out_has_space(struct dmring_member *m, u32 need);
+static inline bool dmring_out_fits(const struct dmring_member *m, u32 need)
+{
+	return need <= m->slot.out_size;
+}
+
+/* Write a record, for which there must be space. Returns its position. */
+u64 dmring_out_put(struct dmring_member *m, const struct dmring_out *out);
+/*
+ * Buffer a reply that does not fit. The output space counts as full until the reply is written.
+ * Returns false if memory or the buffer limit is exhausted.
+ */
+bool dmring_out_buffer(struct dmring_member *m, const struct dmring_ident *ident,
+		       const struct dmring_reply *reply, const struct dmring_source *body, u32 len);
+/* Write the buffered replies that fit now. Returns true if none is left. */
+bool dmring_out_flush(struct dmring_member *m);
+/* The member is not reading: drop its partial replies, and turn the final ones into ENOBUFS. */
+void dmring_out_shorten(struct dmring_member *m);
+/* The member has left: free its buffered replies. */
+void dmring_out_drop(struct dmring_member *m);
+
+/* Write a private event. Returns false if the space is full or @m has left. */
+bool dmring_out_event(struct dmring_member *m, const struct dmring_ev *ev);
+/* The same for an event that overtakes the unread messages of the log */
+bool dmring_out_urgent_event(struct dmring_member *m, const struct dmring_ev *ev);
+
+/* The member's read position; the last valid one if it reports an invalid one. */
+u64 dmring_out_head(struct dmring_member *m);
+/* Ask the member to ring the doorbell when it has read more. Returns true if it already has. */
+bool dmring_out_request_kick(struct dmring_member *m);
+/* Has the member reached out_kick? If so, the request is cleared. */
+bool dmring_out_kick_reached(struct dmring_member *m);
+
+#endif /* _DMRING_RING_SPACES_H */

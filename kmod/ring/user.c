@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The users of a ring on this host.
+ *
+ * An entry outlives the user's members while their calls are in flight. Otherwise a user could get
+ * a new share by attaching again. Unused entries are freed at the next attach.
+ *
+ * Locking: ring->lock.
+ */
+#include <linux/cred.h>
+#include <linux/slab.h>
+#include <linux/user_namespace.h>
+
+#include "thread/thread.h"
+#include "user.h"
+
+/*
+ * A user with subordinate IDs has thousands of user IDs, so a user namespace below the ring's
+ * counts as its creator. The IDs in a namespace that root has created are different users.
+ */
+static kuid_t responsible_uid(const struct dmring_ring *ring, const struct cred *cred)
+{
+	const struct user_namespace *ns;
+	kuid_t uid = cred->fsuid;
+
+	for (ns = cred->user_ns; ns && ns != ring->user_ns; ns = ns->parent)
+		if (!uid_eq(ns->owner, GLOBAL_ROOT_UID))
+			uid = ns->owner;
+	return uid;
+}
+
+static bool is_unused(const struct dmring_user *user)
+{
+	/* pairs with dmring_user_put() */
+	return !atomic_read_acquire(&user->refs) && !user->caller.calls;
+}
+
+static struct dmring_user *find_and_prune(struct dmring_ring *ring, kuid_t uid)
+{
+	struct dmring_user *user, *next, *found = NULL;
+
+	list_for_each_entry_safe(user, next, &ring->users, node) {
+		if (uid_eq(user->uid, uid)) {
+			found = user;
+		} else if (is_unused(user)) {
+			list_del(&user->node);
+			kfree(user);
+		}
+	}
+	return found;
+}
+
+struct dmring_user *dmring_user_get(struct dmring_ring *ring)
+{
+	struct dmring_user *user, *new = kzalloc(sizeof(*new), GFP_KERNEL_ACCOUNT);
+
+	if (!new)
+		return NULL;
+	new->uid = responsible_uid(ring, current_cred());
+	dmring_ring_lock(ring);
+	user = find_and_prune(ring, new->uid);
+	if (!user) {
+		swap(user, new);
+		list_add(&user->node, &ring->users);
+	}
+	atomic_inc(&user->refs);
+	dmring_ring_unlock(ring);
+	kfree(new);
+	return user;
+}
+
+void dmring_user_put(struct dmring_user *user)
+{
+	if (user)
+		atomic_dec_return_release(&user->refs);
+}
+
+void dmring_user_free_all(struct dmring_ring *ring)
+{
+	struct dmring_user *user, *next;
+
+	list_for_each_entry_safe(user, next, &ring->users, node)
+		kfree(user);
+}

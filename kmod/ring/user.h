@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * The users of a ring on this host, and what each holds of the ring's tables.
+ * core/rpc/fair-share.h has the rule that limits them.
+ */
+#ifndef _DMRING_RING_USER_H
+#define _DMRING_RING_USER_H
+
+#include "ring.h"
+
+/* Protected by ring->lock, unless noted */
+struct dmring_user {
+	struct list_head node;		/* ring->users */
+	kuid_t uid;			/* invariant */
+	atomic_t refs;			/* members that point here; rises only under the lock */
+	u32 members;			/* attached */
+	u32 statuses;			/* announced to other hosts */
+	u32 subscriptions;
+	struct dmring_caller caller;
+};
+
+/* The entry of the calling task's user, with a reference; NULL if out of memory. May sleep. */
+struct dmring_user *dmring_user_get(struct dmring_ring *ring);
+/* @user may be NULL. Its ring must still exist. Any context. */
+void dmring_user_put(struct dmring_user *user);
+/* Called after the ring's last reference is gone. */
+void dmring_user_free_all(struct dmring_ring *ring);
+
+/*
+ * Is @m limited to its user's share? Administrators are not. Neither is the owner of a ring that
+ * admits no other user. ring->lock held.
+ */
+static inline bool dmring_user_is_limited(const struct dmring_ring *ring,
+					  const struct dmring_member *m)
+{
+	return !m->admin && (ring->cfg.mode & 0022 || !uid_eq(m->fsuid, ring->cfg.uid));
+}
+
+#endif /* _DMRING_RING_USER_H */

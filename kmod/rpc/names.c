@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The rules about who may offer which service name: reservations, the protected names of ringapp
+ * and ringd-agent, and each user's share of the host's names. The uAPI headers state the rules.
+ *
+ * They are checked when a name is offered and when the reservations change, never for a request.
+ *
+ * Locking: ring->lock.
+ */
+#include <linux/cred.h>
+#include <linux/string.h>
+
+#include "names.h"
+#include "ring/user.h"
+
+#define PROCESS_DIGITS	16	/* of the random name of one ringapp process */
+#define NAMES_PER_ENTRY	2U	/* an HTTP application offers "shop" and "shop/" */
+#define NAMES_KEPT_MAX	16U	/* most names that are kept free for reservations */
+#define CHECK_BATCH	64U	/* offers compared with all reservations in one hold of the lock */
+#define OLD_HOST_CAUSE	" while a host of protocol version 5 is in the ring"
+
+/* How specifically a reservation covers a name. A prefix ranks by its length, below these. */
+#define RANK_NONE	0U
+#define RANK_INSTANCE	DMRING_NAME_SIZE
+#define RANK_ALIAS	(RANK_INSTANCE + 1)
+#define RANK_EXACT	(RANK_ALIAS + 1)
+
+/*
+ * Reservations
+ */
+
+static u32 rank_of(const char *reserved, const char *name)
+{
+	const char *bare = name + (name[0] == '/');
+	u32 len = strlen(reserved);
+
+	if (reserved[len - 1] == '*') {
+		/* reserving everything must not stop the gateways */
+		if (len == 1)
+			return name[0] == '@' ? RANK_NONE : len;
+		return !strncmp(name, reserved, len - 1) || !strncmp(bare, reserved, len - 1) ?
+		       len : RANK_NONE;
+	}
+	if (!strcmp(name, reserved))
+		return RANK_EXACT;
+	if (!strcmp(bare, reserved) || (!strncmp(name, reserved, len) && !strcmp(name + len, "/")))
+		return RANK_ALIAS;
+	if (!strncmp(name, reserved, len) && str_has_prefix(name + len, "/@"))
+		return RANK_INSTANCE;
+	return RANK_NONE;
+}
+
+/* The most specific reservations of a name */
+struct match {
+	u32 rank;
+	bool includes;		/* one of them is for the user in question */
+};
+
+static struct match find_match(const struct dmring_ring *ring, const char *name, kuid_t uid)
+{
+	struct match best = { RANK_NONE };
+	u32 source, i;
+
+	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++) {
+		const struct dmring_reservations *all = ring->reserved[source];
+
+		for (i = 0; all && i < all->count; i++) {
+			u32 rank = rank_of(all->entry[i].name, name);
+
+			if (rank > best.rank)
+				best = (struct match){ rank };
+			if (rank == best.rank && uid_eq(all->entry[i].uid, uid))
+				best.includes = true;
+		}
+	}
+	return best;
+}
+
+bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name)
+{
+	return find_match(ring, name, INVALID_UID).rank >= RANK_ALIAS;
+}
+
+/* @flags: DMRING_OFFER_* */
+static bool is_reserved_for_others(const struct dmring_member *m, const char *name, u32 flags)
+{
+	struct match match = find_match(m->ring, name, m->fsuid);
+
+	return match.rank != RANK_NONE && (!match.includes || flags & DMRING_OFFER_UNRESERVED);
+}
+
+/*
+ * Protected names
+ */
+
+static bool is_host_name(const char *name)
+{
+	return str_has_prefix(name, DMRING_SERVICE_HOST);
+}
+
+static bool is_process_name(const char *name)
+{
+	return name[0] == '@' && strspn(name + 1, "0123456789abcdef") == PROCESS_DIGITS &&
+	       !name[1 + PROCESS_DIGITS];
+}
+
+/* An unprivileged gateway looks like any other member, but it cannot keep the name from root. */
+bool dmring_names_displaces(const struct dmring_member *m, const char *name)
+{
+	return m->admin && is_host_name(name);
+}
+
+static bool names_this_host(const struct dmring_ring *ring, const char *name)
+{
+	char own[DMRING_NAME_SIZE];
+
+	snprintf(own, sizeof(own), DMRING_SERVICE_HOST "%u", ring->cfg.node);
+	return ring->cfg.node && !strcmp(name, own);
+}
+
+/* Must @m leave @service, which may be NULL, to another user? */
+static bool is_taken(const struct dmring_member *m, const struct dmring_service *service)
+{
+	const struct dmring_offer *offer;
+
+	if (!service || (!is_host_name(service->name) && !is_process_name(service->name)))
+		return false;
+	list_for_each_entry(offer, &service->offers, node)
+		if (!uid_eq(offer->member->fsuid, m->fsuid) &&
+		    (offer->member->admin || !dmring_names_displaces(m, service->name)))
+			return true;
+	return false;
+}
+
+/* Why @m may not offer the name, or NULL */
+static const char *find_obstacle(const struct dmring_member *m,
+				 const struct dmring_service *service,
+				 const struct dmring_ioc_offer *args)
+{
+	const char *name = args->service;
+
+	if (!m->may_read)
+		return "serving requests needs read permission on the ring";
+	if (is_reserved_for_others(m, name, args->flags))
+		return "the name is reserved for another user";
+	if (!strcmp(name, DMRING_SERVICE_FUNCTIONS) && !m->admin)
+		return "the name is reserved for ringd-agent";
+	if (!strcmp(name, DMRING_SERVICE_SHUTDOWN) && !m->admin)
+		return "the name is reserved for administrators";
+	if (is_host_name(name) && !names_this_host(m->ring, name))
+		return "the name is reserved for another host";
+	if (is_taken(m, service))
+		return "the name is in use by another user";
+	/* local servers are preferred, so @m would get all requests from this host */
+	if (is_process_name(name) && dmring_offers_first(&m->ring->direct->exchange.offers, name))
+		return "the name is in use on another host";
+	return NULL;
+}
+
+bool dmring_names_trespasses(const struct dmring_member *m, u64 *next)
+{
+	const struct dmring_offer *offer;
+	u32 left = CHECK_BATCH;
+	u64 from = *next;
+
+	*next = 0;
+	list_for_each_entry(offer, &m->offers, member_node) {
+		if (offer->serial < from)
+			continue;
+		if (!left--) {
+			*next = offer->serial;
+			break;
+		}
+		if (is_reserved_for_others(m, offer->service->name, offer->flags) ||
+		    is_taken(m, offer->service))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Shares
+ */
+
+/* A service without servers still takes an entry for a while. Its last server answers for that. */
+static bool is_held_by(const struct dmring_service *service, const struct dmring_user *user)
+{
+	const struct dmring_offer *offer;
+
+	list_for_each_entry(offer, &service->offers, node)
+		if (offer->member->user == user)
+			return true;
+	return !service->members && uid_eq(service->last_user, user->uid);
+}
+
+static bool has_old_host(struct dmring_ring *ring)
+{
+	return dmring_ring_is_network(ring) && dmring_direct_version(ring) < DMRING_LIMITS_VERSION;
+}
+
+static u32 names_max(struct dmring_ring *ring)
+{
+	return has_old_host(ring) ? DMRING_OFFERS_V5 : DMRING_OFFERS_MAX;
+}
+
+/* The free entries, without those that are kept for reserved names */
+static u32 count_free(struct dmring_ring *ring)
+{
+	const struct dmring_service *service;
+	u32 kept = 0, listed = 0, source, used;
+
+	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++)
+		kept += ring->reserved[source] ? ring->reserved[source]->count : 0;
+	kept = min(kept * NAMES_PER_ENTRY, NAMES_KEPT_MAX);
+	list_for_each_entry(service, &ring->direct->services, node)
+		listed += service->listed;
+	used = ring->direct->announcer.names - listed + max(kept, listed);
+	return names_max(ring) - min(used, names_max(ring));
+}
+
+/* Joining a service takes no entry, but keeps one in use after the other servers have left. */
+static bool has_share(const struct dmring_member *m, const struct dmring_service *wanted)
+{
+	const struct dmring_direct *d = m->ring->direct;
+	u32 most = names_max(m->ring), held = 0;
+	const struct dmring_service *service;
+
+	/* in a large ring, a host of version 5 keeps fewer names of this one */
+	if (has_old_host(m->ring))
+		most = min(most, DMRING_OFFERS_V5_TOTAL / dmring_exchange_others(&d->exchange));
+	list_for_each_entry(service, &d->services, node)
+		held += service != wanted && !service->listed && is_held_by(service, m->user);
+	return held < most && dmring_share_allows(held, most - held) &&
+	       (wanted || dmring_share_allows(held, count_free(m->ring)));
+}
+
+int dmring_names_admit(const struct dmring_member *m, const struct dmring_service *service,
+		       struct dmring_ioc_offer *args)
+{
+	const char *obstacle = find_obstacle(m, service, args);
+	struct dmring_ring *ring = m->ring;
+	const char *cause = has_old_host(ring) ? OLD_HOST_CAUSE : "";
+
+	if (obstacle)
+		return dmring_why(args->why, -EACCES, "permission denied: cannot offer \"%s\": %s",
+				  args->service, obstacle);
+	if (!service && ring->direct->announcer.names >= names_max(ring))
+		return dmring_why(args->why, -ENOSPC,
+				  "cannot offer another service: this host has reached the limit of %u%s",
+				  names_max(ring), cause);
+	if (dmring_user_is_limited(ring, m) && !dmring_names_is_listed(ring, args->service) &&
+	    !has_share(m, service))
+		return dmring_why(args->why, -ENOSPC,
+				  "cannot offer another service: this user has its share of the host's %u names%s",
+				  names_max(ring),
+				  *cause ? cause : "; reserved names do not count");
+	return 0;
+}

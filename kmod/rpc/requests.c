@@ -1,0 +1,471 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Routing of requests: from the client's input space straight into a local server's output space,
+ * or as unicasts to another host.
+ *
+ * A request that cannot be delivered now stays at the head of the client's input space. It blocks
+ * the client's later input, except replies, which overtake it. A delivered request has a call entry
+ * (core/rpc/calls.h) until it ends.
+ *
+ * When a server leaves, the requests it was serving end at once, except those whose replies are
+ * still in its input. Unread requests are still in its output space. After the server is drained,
+ * these go to another server if the client marked them idempotent.
+ *
+ * Locking: ring->lock. Headers are copied out of the input space once, then checked.
+ */
+#include <linux/ktime.h>
+
+#include "requests.h"
+#include "ring/member.h"
+#include "ring/spaces.h"
+#include "ring/user.h"
+#include "thread/thread.h"
+
+/* most bytes copied for one request to all servers */
+#define EACH_BYTES	(2U << 20)
+#define OFFER_COST	64U			/* budget cost of checking one offer (bytes) */
+
+/*
+ * To a server
+ */
+
+void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
+			  const struct dmring_ident *ident, const struct dmring_source *body,
+			  u32 len)
+{
+	*d = (struct dmring_delivery){
+		.deadline = deadline,
+		.req = { .flags = flags },
+		.out = {
+			.type = DMRING_REC_REQUEST, .ident = ident, .head_len = sizeof(d->req),
+			.body = *body, .len = len,
+		},
+	};
+	d->out.head = &d->req;
+}
+
+/* A member with several services gives each only a share of the calls that it can hold. */
+static bool may_hold(const struct dmring_offer *offer)
+{
+	const struct dmring_member *m = offer->member;
+	u32 free = DMRING_CALLS_MAX - m->party.calls[DMRING_CALL_SERVER].count;
+
+	return list_is_singular(&m->offers) ? free : dmring_share_allows(offer->held, free);
+}
+
+/* Blocked replies have priority, or requests would starve them. */
+static bool accepts(const struct dmring_offer *offer, u32 need, bool one_way)
+{
+	return !dmring_replies_congested(offer->member) &&
+	       dmring_out_has_space(offer->member, need) && (one_way || may_hold(offer));
+}
+
+/* Ask a full server to ring, and check again: it may just have read. */
+static bool accepts_after_kick(const struct dmring_offer *offer, u32 need, bool one_way)
+{
+	return dmring_out_request_kick(offer->member) && accepts(offer, need, one_way);
+}
+
+/* @probes counts the full servers tried; a thousand may come before one with space. */
+static struct dmring_offer *choose(struct dmring_service *service, const struct dmring_member *not,
+				   u32 need, bool one_way, int *err, u32 *probes)
+{
+	struct dmring_offer *offer;
+
+	list_for_each_entry(offer, &service->offers, node) {
+		if (offer->member == not)
+			continue;
+		if (!dmring_out_fits(offer->member, need)) {
+			*err = *err == ESRCH ? EMSGSIZE : *err;
+			continue;
+		}
+		*err = EAGAIN;
+		if (accepts(offer, need, one_way))
+			return offer;
+		++*probes;
+	}
+	if (*err != EAGAIN)
+		return NULL;
+	list_for_each_entry(offer, &service->offers, node) {
+		if (offer->member != not && dmring_out_fits(offer->member, need) &&
+		    accepts_after_kick(offer, need, one_way))
+			return offer;
+		++*probes;
+	}
+	return NULL;
+}
+
+struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
+					    struct dmring_service *service,
+					    const struct dmring_member *not, u32 need,
+					    bool one_way, int *err)
+{
+	struct dmring_offer *offer;
+	u32 probes = 0;
+
+	*err = ESRCH;
+	if (!service)
+		return NULL;
+	offer = choose(service, not, need, one_way, err, &probes);
+	ring->out_bytes += probes * OFFER_COST;
+	ring->direct->probes += probes;
+	return offer;
+}
+
+void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
+			 struct dmring_delivery *d, struct dmring_call *c)
+{
+	struct dmring_direct *direct = ring->direct;
+	struct dmring_member *m = offer->member;
+	u64 at;
+
+	d->req.service = offer->handle;
+	d->req.deadline = dmring_deadline_by(d->deadline, m->clock_ahead);
+	d->req.cap = c ? c->no : 0;
+	at = dmring_out_put(m, &d->out);
+	direct->exchange.served++;
+	/* round robin */
+	list_move_tail(&offer->node, &offer->service->offers);
+	if (!c)
+		return;
+	dmring_exchange_assign(c, &m->party, at);
+	dmring_call_count_in(c, &offer->held);
+	dmring_services_busy(ring);
+}
+
+/*
+ * Quota of the call table. Half of the entries are first come, first served. Beyond that, a user is
+ * limited to its share. If the user holds more than is free, each of its members may have an equal
+ * share of the third quarter, and one entry of the last. So a member hardly ever finds no entry.
+ * Departed members of such a user get none.
+ */
+static bool has_share(const struct dmring_ring *ring, const struct dmring_member *m)
+{
+	u32 own = ring->direct->exchange.own, quarter = DMRING_EXCHANGE_OWN / 4, share = 1;
+	u32 held = m->user->caller.calls, free = DMRING_EXCHANGE_OWN - own;
+
+	if (own < 2 * quarter || held < free)
+		return true;
+	if (dmring_user_is_limited(ring, m) && !dmring_share_allows(held, free))
+		return false;
+	if (own < 3 * quarter)
+		share = max(quarter / max(ring->count, 1U), 1U);
+	return m->attached && m->party.calls[DMRING_CALL_CLIENT].count < share;
+}
+
+struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_member *m,
+				    const struct dmring_in_request *req)
+{
+	struct dmring_call *c;
+
+	if (!has_share(ring, m))
+		return NULL;
+	/* a departed member receives no reply */
+	c = dmring_exchange_begin(&ring->direct->exchange, m->attached ? &m->party : NULL,
+				  req->cookie, req->flags, req->deadline, dmring_call_random());
+	if (c)
+		dmring_call_charge(c, &m->user->caller);
+	return c;
+}
+
+/*
+ * Out of an input space: requests
+ */
+
+static int later(struct dmring_member *m, u64 until)
+{
+	dmring_direct_wait_any(m, until);
+	return DMRING_TAKEN_LATER;
+}
+
+static int not_its_turn(struct dmring_member *m, u64 until)
+{
+	m->waits_turn = true;
+	return later(m, until);
+}
+
+/* Fail a request that has no call entry yet. */
+int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
+			 const struct dmring_in_request *req, u32 error)
+{
+	bool one_way = req->flags & DMRING_REQUEST_ONE_WAY;
+
+	if (m->attached && !dmring_replies_end(m, req->cookie, one_way, error, DMRING_REPLY_RING)) {
+		dmring_replies_want_space(ring, m);
+		return DMRING_TAKEN_LATER;
+	}
+	ring->direct->exchange.begun++;
+	ring->direct->exchange.failed++;
+	return DMRING_TAKEN;
+}
+
+/* Until when may the request wait? 0: not at all. A departed member has the slow-reader timeout. */
+static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
+		      const struct dmring_in_request *req)
+{
+	u64 until = req->deadline ?: U64_MAX;
+
+	if (m->attached)
+		return until;
+	until = min(until, m->left_at + dmring_slow_ns(ring));
+	return ktime_get_ns() < until ? until : 0;
+}
+
+/* All local servers are full. */
+static int all_full(struct dmring_ring *ring, struct dmring_member *m,
+		    struct dmring_service *service, const struct dmring_in_request *req)
+{
+	bool one_way = req->flags & DMRING_REQUEST_ONE_WAY;
+	u64 until = wait_limit(ring, m, req);
+
+	if (!until)
+		return dmring_requests_fail(ring, m, req, EAGAIN);
+	dmring_direct_wait_for(m, service, one_way ? DMRING_WAIT_ONE_WAY : DMRING_WAIT_CALL, until);
+	return DMRING_TAKEN_LATER;
+}
+
+int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
+			     const struct dmring_in_request *req)
+{
+	u64 until = wait_limit(ring, m, req);
+
+	if (!until)
+		return dmring_requests_fail(ring, m, req, EAGAIN);
+	dmring_direct_wait(m, &ring->direct->table_waiters, until);
+	return DMRING_TAKEN_LATER;
+}
+
+static bool reserved_zero(const struct dmring_in_request *req)
+{
+	return !req->reserved[0] && !req->reserved[1] && !req->reserved[2];
+}
+
+static int check_request(const struct dmring_in_request *req, u32 len)
+{
+	if (req->flags & ~DMRING_REQUEST_FLAGS || !reserved_zero(req))
+		return -EINVAL;
+	if (req->flags & DMRING_REQUEST_EACH && !(req->flags & DMRING_REQUEST_ONE_WAY))
+		return -EINVAL;
+	return len - sizeof(*req) > DMRING_DIRECT_MAX ? -EMSGSIZE : 0;
+}
+
+static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
+{
+	o->p = (struct dmring_unicast){
+		.kind = DMRING_UNICAST_REQUEST, .flags = o->req.flags, .from = ring->cfg.node,
+	};
+	memcpy(o->p.name, o->req.service, sizeof(o->p.name));
+}
+
+/*
+ * Choose the next host in round-robin order. Returns false if there is none, as on a ring of scope
+ * machine. *@err is then EBUSY if too many requests are in flight.
+ */
+static bool choose_host(struct dmring_ring *ring, const struct dmring_member *m,
+			struct dmring_outgoing *o, int *err)
+{
+	struct dmring_caller *limited = dmring_user_is_limited(ring, m) ? &m->user->caller : NULL;
+	bool served;
+	u32 node = dmring_exchange_choose(&ring->direct->exchange, o->req.service, limited,
+					  &served);
+
+	if (!node) {
+		*err = served && *err != EAGAIN ? EBUSY : *err;
+		return false;
+	}
+	request_out(ring, o);
+	o->p.dest = node;
+	return true;
+}
+
+/* No local or remote server can take the request, for reason @err. */
+static int to_nobody(struct dmring_ring *ring, struct dmring_member *m,
+		     struct dmring_service *service, const struct dmring_in_request *req, int err)
+{
+	if (err == EAGAIN)
+		return all_full(ring, m, service, req);
+	if (err == EBUSY)
+		return dmring_requests_too_many(ring, m, req);
+	return dmring_requests_fail(ring, m, req, err);
+}
+
+/* May a local service get another entry of the call table? */
+static bool service_has_share(const struct dmring_ring *ring, const struct dmring_service *service)
+{
+	const struct dmring_exchange *x = &ring->direct->exchange;
+
+	return !dmring_exchange_is_crowded(x) ||
+	       dmring_exchange_service_fits(x, dmring_direct_busy(service));
+}
+
+/* Send to one server. Returns an enum dmring_taken. */
+static int to_one(struct dmring_ring *ring, struct dmring_member *m,
+		  struct dmring_service *service, struct dmring_outgoing *o,
+		  struct dmring_delivery *d)
+{
+	bool one_way = o->req.flags & DMRING_REQUEST_ONE_WAY;
+	struct dmring_call *c = NULL;
+	struct dmring_offer *offer;
+	int err;
+
+	offer = dmring_delivery_choose(ring, service, m, dmring_out_need(&d->out), one_way, &err);
+	if (!offer && choose_host(ring, m, o, &err))
+		return DMRING_TAKEN_OUT;
+	if (!offer)
+		return to_nobody(ring, m, service, &o->req, err);
+	if (!one_way) {
+		c = service_has_share(ring, service) ? dmring_call_new(ring, m, &o->req) : NULL;
+		if (!c)
+			return dmring_requests_too_many(ring, m, &o->req);
+	}
+	dmring_delivery_put(ring, offer, d, c);
+	return DMRING_TAKEN;
+}
+
+/* Does every local server that can ever fit the request have space now? */
+static bool each_has_space(struct dmring_service *service, const struct dmring_member *m, u32 need)
+{
+	struct dmring_offer *offer;
+
+	if (!service)
+		return true;
+	list_for_each_entry(offer, &service->offers, node) {
+		if (offer->member == m || !dmring_out_fits(offer->member, need))
+			continue;
+		if (!accepts(offer, need, true) &&
+		    !accepts_after_kick(offer, need, true))
+			return false;
+	}
+	return true;
+}
+
+/* All copies are made under one lock hold, so their total size is limited. */
+static bool each_is_too_much(const struct dmring_service *service, u32 need)
+{
+	return service && (u64)need * service->members > EACH_BYTES;
+}
+
+/* Put it before each member here; how many had no space large enough */
+u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
+			 const struct dmring_member *not, struct dmring_delivery *d)
+{
+	u32 need = dmring_out_need(&d->out), left = service ? service->members : 0, missed = 0;
+	struct dmring_offer *offer, *next;
+
+	if (!service)
+		return 0;
+	if (each_is_too_much(service, need))
+		return service->members;
+	/* each server moves to the end of the list on delivery */
+	list_for_each_entry_safe(offer, next, &service->offers, node) {
+		if (!left--)
+			break;
+		if (offer->member == not)
+			continue;
+		if (dmring_out_fits(offer->member, need) && accepts(offer, need, true))
+			dmring_delivery_put(ring, offer, d, NULL);
+		else
+			missed++;
+	}
+	ring->out_bytes += missed * OFFER_COST;
+	return missed;
+}
+
+static int to_each(struct dmring_ring *ring, struct dmring_member *m,
+		   struct dmring_service *service, struct dmring_outgoing *o,
+		   struct dmring_delivery *d)
+{
+	bool here = service && service->members;
+
+	if (each_is_too_much(service, dmring_out_need(&d->out)))
+		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
+	/* checking each server costs budget too */
+	ring->out_bytes += here ? service->members * OFFER_COST : 0;
+	if (!each_has_space(service, m, dmring_out_need(&d->out)))
+		return all_full(ring, m, service, &o->req);
+	if (dmring_offers_first(&ring->direct->exchange.offers, o->req.service)) {
+		request_out(ring, o);
+		o->p.arg = o->req.cookie;
+		o->p.member = m->sender;
+		return DMRING_TAKEN_OUT;
+	}
+	if (!here)
+		return dmring_requests_fail(ring, m, &o->req, ESRCH);
+	if (dmring_delivery_each(ring, service, m, d))
+		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
+	return DMRING_TAKEN;
+}
+
+/*
+ * A client whose replies are blocked must read before it sends more requests. Otherwise a client
+ * that keeps sending would eventually lose replies, or fill the table with unread errors.
+ */
+static bool is_over_limit(struct dmring_ring *ring, struct dmring_member *m,
+			  const struct dmring_in_request *req)
+{
+	return m->party.ended.count >= DMRING_CALLS_MAX ||
+	       (m->congested_at && !(req->flags & DMRING_REQUEST_ONE_WAY) &&
+		dmring_replies_wait(ring, m));
+}
+
+static int take_request(struct dmring_ring *ring, struct dmring_member *m,
+			const struct dmring_source *src, u32 len, struct dmring_outgoing *o)
+{
+	struct dmring_ident ident = dmring_member_ident(m);
+	struct dmring_service *service;
+	struct dmring_delivery d;
+	bool returns;
+	u64 until;
+	int err;
+
+	if (len < sizeof(o->req))
+		return -EINVAL;
+	o->body = *src;
+	dmring_source_take(&o->body, &o->req, sizeof(o->req));
+	o->req.deadline = dmring_deadline_by(o->req.deadline, -m->clock_ahead);
+	/* this flag is not passed on to the server */
+	returns = o->req.flags & DMRING_REQUEST_RETURN;
+	o->req.flags &= ~DMRING_REQUEST_RETURN;
+	err = check_request(&o->req, len);
+	if (err)
+		return err;
+	/* the name of a local service is known to be valid */
+	service = dmring_services_find(ring, o->req.service);
+	if (!service && !dmring_service_name_ok(o->req.service))
+		return -EINVAL;
+	until = o->req.deadline ?: U64_MAX;
+	if (o->req.deadline && ktime_get_ns() >= o->req.deadline)
+		return dmring_requests_fail(ring, m, &o->req, ETIMEDOUT);
+	if (!dmring_direct_is_its_turn(m))
+		return not_its_turn(m, until);
+	if (m->attached && is_over_limit(ring, m, &o->req))
+		return returns ? dmring_requests_fail(ring, m, &o->req, EAGAIN) : later(m, until);
+	o->len = len - sizeof(o->req);
+	dmring_delivery_init(&d, o->req.flags, o->req.deadline,
+			     dmring_ring_ident(ring, &ident), &o->body, o->len);
+	if (o->req.flags & DMRING_REQUEST_EACH)
+		return to_each(ring, m, service, o, &d);
+	err = to_one(ring, m, service, o, &d);
+	return err == DMRING_TAKEN_LATER && returns ?
+	       dmring_requests_fail(ring, m, &o->req, EAGAIN) : err;
+}
+
+int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 type,
+			 const struct dmring_source *src, u32 len, struct dmring_outgoing *o)
+{
+	int ret;
+
+	o->len = 0;
+	if (type == DMRING_REC_REQUEST) {
+		ret = take_request(ring, m, src, len, o);
+		if (ret != DMRING_TAKEN_LATER)
+			dmring_direct_unblock(m);
+		return ret;
+	}
+	ret = dmring_replies_take(ring, m, src, len, o);
+	if (ret != DMRING_TAKEN_LATER) {
+		m->reply_since = 0;
+		dmring_direct_unblock_reply(m);
+	}
+	return ret;
+}

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Requests, replies, services and statuses. Unless noted, ring->lock is held and ring->direct
+ * exists.
+ */
+#ifndef _DMRING_RPC_REQUESTS_H
+#define _DMRING_RPC_REQUESTS_H
+
+#include <linux/random.h>
+
+#include "ring/spaces.h"
+#include "rpc.h"
+
+/*
+ * services.c: offers and statuses, both of local members and as announced by other hosts
+ */
+
+/* For ioctls. Returns 0, or -errno with a message, as the uAPI documents. May sleep. */
+int dmring_services_offer(struct dmring_member *m, struct dmring_ioc_offer *args);
+/* @args have been checked; 0, -ENOMEM or -ENOTCONN. May sleep. */
+int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args);
+
+/*
+ * Copy the next status, in order of host and member, and advance *@next, which starts at 0. Returns
+ * false at the end. A status that exists throughout the iteration is returned once.
+ */
+bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmring_status *now);
+
+struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name);
+/* The oldest service whose serial number is at least @serial, or NULL */
+struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial);
+
+/* The service that departed member @m had offered as @handle, or NULL */
+struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle);
+
+/* @m has left: withdraw its offers and status. Once it is drained, free the offers. */
+void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m);
+void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m);
+
+/* The status of a member that another host announces */
+void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring_unicast *p,
+				   const char *text);
+
+/*
+ * A view was installed: drop the statuses of excluded hosts, and announce all local offers and
+ * statuses again for the hosts that joined.
+ */
+void dmring_services_view(struct dmring_ring *ring);
+
+/*
+ * A local server has received a request: schedule a load check. That check announces significant
+ * changes of load, and returns the time of the next one (ns).
+ */
+void dmring_services_busy(struct dmring_ring *ring);
+u64 dmring_services_check_load(struct dmring_ring *ring, u64 now);
+
+/* Announcements: get the next pending one, and mark it as sent. */
+struct dmring_service *dmring_services_due(struct dmring_ring *ring);
+void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy);
+/* A member whose status was removed, or -1. Removals are announced before updates. */
+int dmring_services_gone_due(struct dmring_ring *ring);
+void dmring_services_gone_announced(struct dmring_ring *ring, u32 member);
+struct dmring_status *dmring_services_status_due(struct dmring_ring *ring);
+
+/*
+ * requests.c: requests from and to local members
+ */
+
+enum dmring_taken {
+	DMRING_TAKEN,		/* done: delivered, or it has ended */
+	DMRING_TAKEN_LATER,	/* blocked: it stays in the input and is retried */
+	DMRING_TAKEN_OUT,	/* to be sent as a unicast */
+};
+
+/*
+ * Process the next request or reply of @m, with @len bytes of payload at @src. Returns an enum
+ * dmring_taken, or -errno to reject the record. With DMRING_TAKEN_OUT, @o has the unicast.
+ */
+int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 type,
+			 const struct dmring_source *src, u32 len, struct dmring_outgoing *o);
+
+/* Too many requests are in flight: wait (DMRING_TAKEN_LATER), or fail the request. */
+int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
+			     const struct dmring_in_request *req);
+/* Fail a request that has no call entry: DMRING_TAKEN, or _LATER if the output space is full. */
+int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
+			 const struct dmring_in_request *req, u32 error);
+
+/*
+ * Helpers for unicasts.c
+ */
+
+/* A request being delivered to a local server */
+struct dmring_delivery {
+	u64 deadline;			/* ns, by the host's clock */
+	struct dmring_request req;
+	struct dmring_out out;
+};
+
+void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
+			  const struct dmring_ident *ident, const struct dmring_source *body,
+			  u32 len);
+/*
+ * Choose the next server with space in round-robin order, other than @not. Otherwise returns NULL
+ * with *@err: ESRCH no server, EMSGSIZE too large for all, or EAGAIN all are full. Full servers are
+ * asked to ring.
+ */
+struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
+					    struct dmring_service *service,
+					    const struct dmring_member *not, u32 need,
+					    bool one_way, int *err);
+/* Deliver to that server, which has space. @c: the call entry, or NULL */
+void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
+			 struct dmring_delivery *d, struct dmring_call *c);
+/* Deliver to every local server but @not. Returns how many had no space. */
+u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
+			 const struct dmring_member *not, struct dmring_delivery *d);
+
+/* The client, if it is a local member */
+static inline struct dmring_member *dmring_call_client(const struct dmring_call *c)
+{
+	return c->client ? container_of(c->client, struct dmring_member, party) : NULL;
+}
+
+/*
+ * Randomness that makes a call's number differ from earlier ones. Only the call's holder can use
+ * the number, so 32 bits are enough, at half the cost of 64.
+ */
+static inline u64 dmring_call_random(void)
+{
+	return (u64)get_random_u32() << 24;
+}
+
+/* Allocate a call entry for @m. Returns NULL if there are too many, or without memory. */
+struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_member *m,
+				    const struct dmring_in_request *req);
+
+/*
+ * replies.c: replies, and errors that end a request, for local clients
+ */
+
+/* Process the next reply of @m. Returns as dmring_requests_take() does. */
+int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
+			const struct dmring_source *src, u32 len, struct dmring_outgoing *o);
+
+/* On a turn of @m: deliver the replies and errors that did not fit before. */
+void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m);
+
+/*
+ * Congested: a reply did not fit in the output space, and the member has not yet read half of what
+ * was there at that time.
+ */
+static inline bool dmring_replies_congested(struct dmring_member *m)
+{
+	if (m->congested_at && dmring_out_head(m) >= m->congested_to)
+		m->congested_at = 0;
+	return m->congested_at;
+}
+
+/* Are replies still waiting for space? If so, the member is asked to ring when it reads. */
+bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m);
+
+/* The payload of a request or reply, after its header */
+struct dmring_payload {
+	const struct dmring_ident *ident;
+	struct dmring_source body;
+	u32 len;
+};
+
+/*
+ * Deliver a reply or partial reply to @m, which is NULL if the client has left. Keep @spare more
+ * bytes free, if the output space is large enough. Returns 0, -EMSGSIZE if the reply can never fit,
+ * or -ENOBUFS if the space is full.
+ */
+int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c, u32 error,
+			   u32 flags, const struct dmring_payload *payload, u32 spare);
+/*
+ * Buffer that reply. Returns 1, 0 if it fitted after all, or -ENOBUFS if @m is idle or over limit.
+ */
+int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
+			  const struct dmring_call *c, u32 error, u32 flags,
+			  const struct dmring_payload *payload);
+/* Fail the buffered replies of idle members with ENOBUFS. Call after direct->buffered_until. */
+void dmring_replies_expire(struct dmring_ring *ring, u64 now);
+
+/*
+ * Report the end of a request to @m. Returns false if its output space is full;
+ * dmring_replies_want_space() then gives it a turn once it has read.
+ */
+bool dmring_replies_end(struct dmring_member *m, u64 cookie, bool one_way, u32 error, u32 flags);
+bool dmring_replies_end_call(struct dmring_member *m, const struct dmring_call *c, u32 error,
+			     u32 flags);
+void dmring_replies_want_space(struct dmring_ring *ring, struct dmring_member *m);
+
+/*
+ * @m has left: mark the calls with replies in its pending input as answered. Returns false if that
+ * input is too long to scan now.
+ */
+bool dmring_replies_answered(struct dmring_ring *ring, const struct dmring_member *m);
+
+/*
+ * unicasts.c: traffic between hosts, and the glue to the core's call rules
+ */
+
+/* Callbacks of the call rules, for dmring_direct_prepare() */
+extern const struct dmring_exchange_ops dmring_unicasts_ops;
+
+/*
+ * Account a unicast of @m, or of the kernel (NULL), that has log space. It is sent only if this
+ * returns DMRING_TAKEN_OUT; see enum dmring_taken.
+ */
+int dmring_unicasts_sending(struct dmring_ring *ring, struct dmring_member *m,
+			    struct dmring_outgoing *o);
+/* The next unicast of the kernel's own, if there is one */
+bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o);
+
+/* A unicast has reached its position in the order; @body follows its header. */
+void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
+			     const struct dmring_ident *ident, const struct dmring_source *body);
+
+/* @m has left; later, all its accepted input has been consumed. */
+void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m);
+void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m);
+
+/* A view was installed. */
+void dmring_unicasts_view(struct dmring_ring *ring);
+
+/* Handle expired deadlines. Returns the time of the next check (ns). Takes ring->lock. */
+u64 dmring_unicasts_expire(struct dmring_ring *ring);
+
+#endif /* _DMRING_RPC_REQUESTS_H */

@@ -1,0 +1,436 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * A ring's state for requests, services and statuses, and the wait lists of blocked members.
+ *
+ * Locking: ring->lock; ring->direct is set once under it.
+ */
+#include <linux/ktime.h>
+#include <linux/sched/mm.h>
+#include <linux/slab.h>
+#include <linux/vmalloc.h>
+
+#include "rpc.h"
+#include "thread/thread.h"
+
+/* Members woken per list and retry: the freed resource may not suit the first one */
+#define WAKE_BATCH	4
+/* All waiters also retry periodically, at the same time, in case of a missed wake-up (134 ms). */
+#define RETRY_INTERVAL	BIT_ULL(27)
+#define STARVED_NS	(4 * NSEC_PER_MSEC)
+#define TRIM_NS		NSEC_PER_SEC
+#define TRIM_BUDGET	2048		/* chunks freed without releasing the lock */
+
+/* Unacknowledged bytes for one host: four of the largest records */
+#define MESH_QUEUE	(256U << 10)
+
+static void schedule_mesh(void *ring)
+{
+	dmring_thread_kick(ring, DMRING_WORK_MESH);
+}
+
+static void init(struct dmring_direct *d)
+{
+	INIT_LIST_HEAD(&d->services);
+	INIT_LIST_HEAD(&d->dirty_services);
+	INIT_LIST_HEAD(&d->withheld);
+	INIT_LIST_HEAD(&d->awaited);
+	INIT_LIST_HEAD(&d->waiting);
+	INIT_LIST_HEAD(&d->table_waiters);
+	INIT_LIST_HEAD(&d->timed);
+	INIT_LIST_HEAD(&d->replying);
+	INIT_LIST_HEAD(&d->dirty);
+	d->statuses = RB_ROOT;
+	d->waiting_until = U64_MAX;
+	d->buffered_until = U64_MAX;
+	d->busy_at = U64_MAX;
+	d->check_at = U64_MAX;
+	d->starved_until = U64_MAX;
+	d->trim_at = U64_MAX;
+	d->announcer.version = DMRING_WIRE_NEWEST;
+}
+
+int dmring_direct_fits(struct dmring_ring *ring, char *why)
+{
+	u32 least = DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE;
+
+	if (!dmring_ring_is_network(ring) || dmring_core_max_msg(&ring->core) >= least)
+		return 0;
+	return dmring_why(why, -EMSGSIZE,
+			  "requests and statuses between hosts need a \"max\" of at least %u bytes",
+			  least);
+}
+
+int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
+{
+	bool network = dmring_ring_is_network(ring);
+	struct dmring_direct *d;
+	u8 *unicasts = NULL;
+
+	/* pairs with the store-release below */
+	if (smp_load_acquire(&ring->direct))
+		return 0;
+	d = kvzalloc(struct_size(d, mesh, network), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	if (d && network)
+		unicasts = __vmalloc(ring->log.size,
+				     GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
+	if (!d || (network && !unicasts)) {
+		kvfree(d);
+		return -ENOMEM;
+	}
+	init(d);
+	dmring_exchange_init(&d->exchange, ops, ring, ring->cfg.node, &ring->core.view);
+	if (network)
+		dmring_mesh_init(d->mesh, &ring->core, &d->exchange, schedule_mesh, MESH_QUEUE);
+	dmring_ring_lock(ring);
+	if (!ring->direct) {
+		ring->mesh = network ? d->mesh : NULL;
+		ring->log.unicasts = unicasts;
+		/* all of it before the pointer; pairs with the load-acquire above */
+		smp_store_release(&ring->direct, d);
+		unicasts = NULL;
+		d = NULL;
+	}
+	dmring_ring_unlock(ring);
+	kvfree(d);
+	vfree(unicasts);
+	return 0;
+}
+
+/* Called after the ring's last reference is gone. */
+void dmring_direct_free(struct dmring_ring *ring)
+{
+	struct dmring_direct *d = ring->direct;
+	struct dmring_service *service, *next;
+	struct dmring_status *status, *tmp;
+	int source, i;
+
+	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++)
+		kvfree(ring->reserved[source]);
+	if (!d)
+		return;
+	list_for_each_entry_safe(service, next, &d->services, node)
+		kfree(service);
+	rbtree_postorder_for_each_entry_safe(status, tmp, &d->statuses, node)
+		kfree(status);
+	for (i = 0; ring->mesh && i < ring->mesh->peers; i++)
+		kvfree(ring->mesh->peer[i].ch.queue);
+	dmring_exchange_destroy(&d->exchange);
+	kvfree(d);
+}
+
+size_t dmring_direct_bytes(const struct dmring_ring *ring)
+{
+	const struct dmring_direct *d = ring->direct;
+
+	if (!d)
+		return 0;
+	return struct_size(d, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
+	       d->exchange.mem.bytes + d->announcer.names * sizeof(struct dmring_service) +
+	       d->status_count * sizeof(struct dmring_status);
+}
+
+/* The tables serve all members, so the ring's creator pays for them, as for the log. */
+void *dmring_direct_alloc(struct dmring_ring *ring, size_t size)
+{
+	struct dmring_direct *d = ring->direct;
+	struct mem_cgroup *old = set_active_memcg(ring->memcg);
+	void *p = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+
+	set_active_memcg(old);
+	if (d->trim_at == U64_MAX && d->exchange.calls.chunks >= DMRING_CALLS_KEPT) {
+		d->trim_at = ktime_get_ns() + TRIM_NS;
+		dmring_direct_schedule(ring, d->trim_at);
+	}
+	return p;
+}
+
+void dmring_direct_starved(struct dmring_ring *ring)
+{
+	struct dmring_direct *d = ring->direct;
+
+	if (d->starved_until != U64_MAX)
+		return;
+	d->starved_until = ktime_get_ns() + STARVED_NS;
+	dmring_direct_schedule(ring, d->starved_until);
+}
+
+u64 dmring_direct_check_memory(struct dmring_ring *ring, u64 now)
+{
+	struct dmring_direct *d = ring->direct;
+
+	/* the thread runs the pump after each check */
+	if (now >= d->starved_until) {
+		d->starved_until = U64_MAX;
+		if (ring->mesh)
+			schedule_mesh(ring);
+	}
+	if (now >= d->trim_at)
+		d->trim_at = dmring_calls_trim(&d->exchange.calls, TRIM_BUDGET) ? now + TRIM_NS :
+										  U64_MAX;
+	return min(d->starved_until, d->trim_at);
+}
+
+u32 dmring_direct_busy(const struct dmring_service *service)
+{
+	const struct dmring_offer *offer;
+	u32 busy = 0;
+
+	list_for_each_entry(offer, &service->offers, node)
+		busy += offer->held;
+	return busy;
+}
+
+void dmring_direct_schedule(struct dmring_ring *ring, u64 when)
+{
+	if (when >= ring->direct->check_at)
+		return;
+	ring->direct->check_at = when;
+	dmring_thread_kick(ring, DMRING_WORK_CALLS);
+}
+
+/* Make the thread retry waiters no later than @when. */
+static void schedule_retry(struct dmring_ring *ring, u64 when)
+{
+	ring->direct->waiting_until = min(ring->direct->waiting_until, when);
+	dmring_direct_schedule(ring, when);
+}
+
+static void set_until(struct dmring_member *m, u64 until)
+{
+	m->wait_until = until;
+	schedule_retry(m->ring, until);
+}
+
+static u64 next_retry(u64 now)
+{
+	return (now | (RETRY_INTERVAL - 1)) + 1;
+}
+
+static void wait_in(struct dmring_member *m, struct list_head *list, u64 until)
+{
+	dmring_direct_unblock(m);
+	list_add_tail(&m->wait_node, list);
+	m->ring->direct->waiters++;
+	set_until(m, until);
+}
+
+void dmring_direct_wait(struct dmring_member *m, struct list_head *in, u64 until)
+{
+	until = min(until, next_retry(ktime_get_ns()));
+	/* a periodic retry keeps the member's place; one woken in vain goes to the end */
+	if (in == m->waits_in) {
+		set_until(m, until);
+		return;
+	}
+	wait_in(m, in, until);
+	m->waits_in = in;
+}
+
+void dmring_direct_wait_for(struct dmring_member *m, struct dmring_service *service,
+			    enum dmring_wait_kind kind, u64 until)
+{
+	if (list_empty(&service->awaited_node))
+		list_add_tail(&service->awaited_node, &m->ring->direct->awaited);
+	dmring_direct_wait(m, &service->waiting[kind], until);
+}
+
+void dmring_direct_wait_any(struct dmring_member *m, u64 until)
+{
+	wait_in(m, &m->ring->direct->waiting, min(until, next_retry(ktime_get_ns())));
+}
+
+void dmring_direct_wait_until(struct dmring_member *m, u64 until)
+{
+	wait_in(m, &m->ring->direct->timed, until);
+}
+
+void dmring_direct_unblock(struct dmring_member *m)
+{
+	if (list_empty(&m->wait_node))
+		return;
+	list_del_init(&m->wait_node);
+	m->waits_in = NULL;
+	m->ring->direct->waiters--;
+}
+
+void dmring_direct_reply_waits(struct dmring_member *m, u64 until)
+{
+	dmring_direct_unblock_reply(m);
+	list_add_tail(&m->reply_node, &m->ring->direct->replying);
+	m->ring->direct->waiters++;
+	m->reply_until = min(until, next_retry(ktime_get_ns()));
+	schedule_retry(m->ring, m->reply_until);
+}
+
+void dmring_direct_unblock_reply(struct dmring_member *m)
+{
+	if (list_empty(&m->reply_node))
+		return;
+	list_del_init(&m->reply_node);
+	m->ring->direct->waiters--;
+}
+
+void dmring_direct_forget(struct dmring_member *m)
+{
+	dmring_direct_unblock(m);
+	dmring_direct_unblock_reply(m);
+}
+
+/* A departed member gets its turn on ring->leaving. */
+static void give_turn(struct dmring_member *m)
+{
+	struct dmring_ring *ring = m->ring;
+
+	m->waits_turn = false;
+	if (m->attached) {
+		dmring_idset_set(&ring->active, m->id);
+	} else {
+		list_move_tail(&m->node, &ring->leaving);
+		dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	}
+}
+
+static void another_turn(struct dmring_member *m)
+{
+	m->woken_from = m->waits_in ?: m->woken_from;
+	dmring_direct_unblock(m);
+	give_turn(m);
+}
+
+void dmring_direct_resume_departed(struct dmring_ring *ring)
+{
+	struct dmring_member *m, *next;
+
+	/* without requests, lingering members wait for other things, and there may be many */
+	if (!ring->direct)
+		return;
+	list_for_each_entry_safe(m, next, &ring->lingering, node)
+		if (m->waits_turn && dmring_direct_is_its_turn(m))
+			another_turn(m);
+}
+
+/* Retry the first @n members of @list. */
+static void retry(struct list_head *list, u32 n)
+{
+	struct dmring_member *m, *next;
+
+	list_for_each_entry_safe(m, next, list, wait_node) {
+		if (!n--)
+			break;
+		another_turn(m);
+	}
+}
+
+static bool has_waiters(const struct dmring_service *service)
+{
+	return !list_empty(&service->waiting[DMRING_WAIT_CALL]) ||
+	       !list_empty(&service->waiting[DMRING_WAIT_ONE_WAY]);
+}
+
+/* Retry the lists that are woken one by one: @only that list, or all if NULL. */
+static void retry_turns(struct dmring_direct *d, const struct list_head *only, u32 n)
+{
+	struct dmring_service *service, *next;
+	int kind;
+
+	if (!only || only == &d->table_waiters)
+		retry(&d->table_waiters, n);
+	list_for_each_entry_safe(service, next, &d->awaited, awaited_node) {
+		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
+			if (!only || only == &service->waiting[kind])
+				retry(&service->waiting[kind], n);
+		if (!has_waiters(service))
+			list_del_init(&service->awaited_node);
+	}
+}
+
+void dmring_direct_turn_over(struct dmring_member *m)
+{
+	const struct list_head *in = m->woken_from;
+
+	/* a member stalled for log space still claims what it was woken for */
+	if (!list_empty(&m->stall_node))
+		return;
+	m->woken_from = NULL;
+	/* the service may have been freed, so the list is only compared, not accessed */
+	if (in && in != m->waits_in)
+		retry_turns(m->ring->direct, in, 1);
+}
+
+void dmring_direct_retry_service(struct dmring_service *service)
+{
+	int kind;
+
+	for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
+		retry(&service->waiting[kind], U32_MAX);
+}
+
+/* Retry the blocked replies that are due by @now. Returns the next due time of the others. */
+static u64 retry_replies(struct dmring_direct *d, u64 now)
+{
+	struct dmring_member *m, *next;
+	u64 until = U64_MAX;
+
+	list_for_each_entry_safe(m, next, &d->replying, reply_node) {
+		if (m->reply_until > now) {
+			until = min(until, m->reply_until);
+			continue;
+		}
+		dmring_direct_unblock_reply(m);
+		give_turn(m);
+	}
+	return until;
+}
+
+void dmring_direct_retry(struct dmring_ring *ring)
+{
+	struct dmring_direct *d = ring->direct;
+
+	if (!d->waiters)
+		return;
+	retry_replies(d, U64_MAX);
+	retry(&d->waiting, U32_MAX);
+	retry_turns(d, NULL, WAKE_BATCH);
+}
+
+/* Periodic retry. A member in a list that is woken one by one keeps its place. */
+static void retry_periodic(struct dmring_member *m, u64 now)
+{
+	if (!m->attached || !m->waits_in) {
+		another_turn(m);
+		return;
+	}
+	m->wait_until = next_retry(now);
+	dmring_idset_set(&m->ring->active, m->id);
+}
+
+/* Retry the members of @list that are due. Returns the next due time of the others. */
+static u64 retry_late(struct list_head *list, u64 now)
+{
+	struct dmring_member *m, *next;
+	u64 until = U64_MAX;
+
+	list_for_each_entry_safe(m, next, list, wait_node) {
+		if (m->wait_until <= now)
+			retry_periodic(m, now);
+		if (!list_empty(&m->wait_node))
+			until = min(until, m->wait_until);
+	}
+	return until;
+}
+
+void dmring_direct_retry_late(struct dmring_ring *ring, u64 now)
+{
+	struct dmring_direct *d = ring->direct;
+	struct dmring_service *service;
+	u64 until;
+	int kind;
+
+	until = min3(retry_late(&d->waiting, now), retry_late(&d->table_waiters, now),
+		     retry_late(&d->timed, now));
+	until = min(until, retry_replies(d, now));
+	list_for_each_entry(service, &d->awaited, awaited_node)
+		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
+			until = min(until, retry_late(&service->waiting[kind], now));
+	d->waiting_until = until;
+}

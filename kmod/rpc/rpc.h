@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A ring's state for requests, services and statuses. It is allocated when the first member
+ * attaches with DMRING_ATTACH_CALLS or sets a status, or when the first unicast arrives. It lives
+ * as long as the ring.
+ *
+ * struct dmring_member documents the wait lists.
+ */
+#ifndef _DMRING_RPC_H
+#define _DMRING_RPC_H
+
+#include <linux/rbtree.h>
+
+#include "ring/ring.h"
+
+#define DMRING_STATUS_MAX	4096	/* remote statuses; divided among the hosts */
+#define DMRING_SERVICE_BUCKETS	512U
+
+/* Separate wait lists, so that one kind of request does not block the other */
+enum dmring_wait_kind {
+	DMRING_WAIT_CALL,	/* also needs a server below DMRING_CALLS_MAX */
+	DMRING_WAIT_ONE_WAY,
+	DMRING_WAIT_KINDS
+};
+
+/* A service that local members offer. Protected by ring->lock. */
+struct dmring_service {
+	struct list_head node;		/* direct->services */
+	struct hlist_node hash_node;	/* direct->by_name */
+	struct list_head dirty_node;	/* direct->dirty_services or withheld: to be announced */
+	struct list_head awaited_node;	/* direct->awaited */
+	struct list_head offers;	/* its servers, in round-robin order */
+	/* members whose next request finds all servers full, by kind of request */
+	struct list_head waiting[DMRING_WAIT_KINDS];
+	char name[DMRING_NAME_SIZE];
+	u64 serial;			/* rises along direct->services */
+	u32 members;
+	u32 leaving;			/* departed servers that are not drained yet */
+	u32 busy_announced;		/* requests being served, as last announced */
+	bool exposed;			/* see struct dmring_announcer */
+	bool withheld;			/* it is in direct->withheld */
+	bool listed;			/* see dmring_names_is_listed() */
+	kuid_t last_user;		/* of the server that was removed last */
+};
+
+/* One member's offer of one service. Protected by ring->lock. */
+struct dmring_offer {
+	struct list_head node;		/* service->offers */
+	struct list_head member_node;	/* member->offers */
+	struct dmring_service *service;
+	struct dmring_member *member;
+	u64 serial;			/* rises along member->offers */
+	u32 handle;
+	u32 flags;			/* DMRING_OFFER_* */
+	u32 held;			/* calls that the member holds for this service */
+};
+
+/* The status of a local or remote member. Protected by ring->lock. */
+struct dmring_status {
+	struct rb_node node;		/* direct->statuses */
+	struct list_head dirty_node;	/* direct->dirty: not announced yet */
+	u32 host;
+	u32 member;
+	u32 state;
+	u32 progress;
+	char text[DMRING_STATUS_SIZE];
+	bool announced;			/* local: other hosts learn of it */
+};
+
+/* A unicast to be sent, and the object it concerns */
+struct dmring_outgoing {
+	struct dmring_unicast p;
+	struct dmring_source body;
+	u32 len;			/* of the body */
+	struct dmring_in_request req;	/* of a request */
+	struct dmring_call *call;	/* of a reply */
+	struct dmring_service *service;	/* of an offer */
+	struct dmring_status *status;	/* of a status */
+};
+
+/* Protected by ring->lock */
+struct dmring_direct {
+	struct dmring_outgoing out;	/* the unicast being taken from an input space */
+	struct list_head services;	/* oldest first */
+	u64 serial;			/* of the newest service or offer */
+	struct dmring_announcer announcer;	/* also counts the services */
+	struct list_head dirty_services;	/* changed since their last announcement */
+	struct list_head withheld;	/* the same, but too many for a host of version 5 */
+	struct list_head awaited;	/* services that may have waiters */
+	struct list_head waiting;	/* members whose request waits for something else */
+	struct list_head table_waiters;	/* for a call table entry, or another host's quota */
+	struct list_head timed;		/* for log space */
+	struct list_head replying;	/* members whose next reply waits; independent */
+	u32 waiters;			/* in all these lists and those of services */
+	u32 probes;			/* full servers tried while re-routing requests */
+	u64 waiting_until;		/* ns: no waiter is due before this */
+	u64 buffered_until;		/* ns: no buffered reply expires before this */
+	u64 check_at;			/* ns: the thread's next deadline check */
+	u64 busy_at;			/* ns: next check of server load; U64_MAX if idle */
+	u64 starved_until;		/* ns: delivery waits for memory; U64_MAX if not */
+	u64 trim_at;			/* ns: the call table shrinks next; U64_MAX if small */
+	struct list_head dirty;
+	DECLARE_BITMAP(gone, DMRING_SLOTS_MAX);	/* removed statuses that are not announced yet */
+	u32 gone_count;
+	u32 status_count;		/* of other hosts */
+	u32 announced_count;		/* local statuses that other hosts learn of */
+	struct rb_root statuses;	/* by host and member */
+	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
+	struct dmring_exchange exchange;
+	struct dmring_mesh mesh[];	/* one with scope network: ring->mesh */
+};
+
+/*
+ * dmring_direct_fits() checks that unicasts fit the ring's "max". It returns 0, or -EMSGSIZE with a
+ * message in @why. dmring_direct_prepare() allocates ring->direct if needed. It may sleep, and
+ * returns 0 or -ENOMEM.
+ */
+int dmring_direct_fits(struct dmring_ring *ring, char *why);
+int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
+void dmring_direct_free(struct dmring_ring *ring);
+/* Current memory use (bytes) */
+size_t dmring_direct_bytes(const struct dmring_ring *ring);
+
+/* The allocator of the tables. Any context. */
+void *dmring_direct_alloc(struct dmring_ring *ring, size_t size);
+/* Give back unused memory, if that is due. Returns the next time for this function (ns). */
+u64 dmring_direct_check_memory(struct dmring_ring *ring, u64 now);
+/* Make the thread run the pump and read the direct links in a few milliseconds. */
+void dmring_direct_starved(struct dmring_ring *ring);
+
+/*
+ * Is there memory for the next dmring_unicasts_arrived() under this hold of ring->lock? If not, the
+ * unicast must wait, and the thread tries again in a few milliseconds. Any context.
+ */
+static inline bool dmring_direct_can_receive(struct dmring_ring *ring)
+{
+	if (likely(dmring_exchange_reserve(&ring->direct->exchange)))
+		return true;
+	dmring_direct_starved(ring);
+	return false;
+}
+
+/*
+ * The protocol version that decides the limits. While a view negotiates its version, nothing is
+ * sent on the ring, and the previous version stays in force.
+ */
+static inline u16 dmring_direct_version(struct dmring_ring *ring)
+{
+	if (ring->core.sizes.final)
+		ring->direct->announcer.version = dmring_core_version(&ring->core);
+	return ring->direct->announcer.version;
+}
+
+/* Number of requests that the local servers are serving */
+u32 dmring_direct_busy(const struct dmring_service *service);
+
+/* Make the thread check deadlines no later than @when (ns). */
+void dmring_direct_schedule(struct dmring_ring *ring, u64 when);
+
+/*
+ * Block the next request @in a service's list or table_waiters, at most @until (ns). A change
+ * wakes the first few of each list, and each of those that proceeds wakes the next. This avoids a
+ * thundering herd for the one entry that a finished request frees. Waiters may need different
+ * things, so each also retries about seven times a second.
+ */
+void dmring_direct_wait(struct dmring_member *m, struct list_head *in, u64 until);
+/* The same, in the list of @service for requests of this @kind */
+void dmring_direct_wait_for(struct dmring_member *m, struct dmring_service *service,
+			    enum dmring_wait_kind kind, u64 until);
+/* Block the next request until anything changes, at most @until. */
+void dmring_direct_wait_any(struct dmring_member *m, u64 until);
+/* Block the next request until the log has space, at most @until. */
+void dmring_direct_wait_until(struct dmring_member *m, u64 until);
+void dmring_direct_unblock(struct dmring_member *m);
+/* Block the next reply until anything changes, at most @until (ns). */
+void dmring_direct_reply_waits(struct dmring_member *m, u64 until);
+void dmring_direct_unblock_reply(struct dmring_member *m);
+/* Remove the member from all wait lists. */
+void dmring_direct_forget(struct dmring_member *m);
+/* Something has changed: retry the waiters. */
+void dmring_direct_retry(struct dmring_ring *ring);
+/* @m has had its turn. If it was woken for that and does not wait there again, wake the next. */
+void dmring_direct_turn_over(struct dmring_member *m);
+/* Retry all members that wait for @service. */
+void dmring_direct_retry_service(struct dmring_service *service);
+/* Retry the waiters that are due. */
+void dmring_direct_retry_late(struct dmring_ring *ring, u64 now);
+
+/* May the next record of @m be delivered? Only after its earlier messages were delivered. */
+static inline bool dmring_direct_is_its_turn(const struct dmring_member *m)
+{
+	return !m->last_no || dmring_core_delivered(&m->ring->core, m->last_no - 1);
+}
+
+/* Resume the departed members whose earlier messages have now been delivered. */
+void dmring_direct_resume_departed(struct dmring_ring *ring);
+
+#endif /* _DMRING_RPC_H */

@@ -1,0 +1,569 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Service offers and member statuses.
+ *
+ * Hosts announce state, not changes: the number of servers of each service, and each member's
+ * latest status. So an announcement can wait while the window is full and be replaced by a later
+ * one, and nothing piles up.
+ *
+ * Locking: ring->lock; memory is allocated before it is taken.
+ */
+#include <linux/ktime.h>
+#include <linux/slab.h>
+
+#include "names.h"
+#include "requests.h"
+#include "ring/member.h"
+#include "ring/user.h"
+#include "thread/thread.h"
+
+/*
+ * Services
+ */
+
+static struct hlist_head *bucket_of(struct dmring_direct *d, const char *name)
+{
+	return &d->by_name[dmring_name_hash(name) % DMRING_SERVICE_BUCKETS];
+}
+
+struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name)
+{
+	struct dmring_service *service;
+
+	hlist_for_each_entry(service, bucket_of(ring->direct, name), hash_node)
+		if (!memcmp(service->name, name, DMRING_NAME_SIZE))
+			return service;
+	return NULL;
+}
+
+struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial)
+{
+	struct dmring_service *service;
+
+	list_for_each_entry(service, &ring->direct->services, node)
+		if (service->serial >= serial)
+			return service;
+	return NULL;
+}
+
+static struct dmring_offer *find_offer(struct dmring_member *m, const char *name)
+{
+	const struct dmring_service *service = dmring_services_find(m->ring, name);
+	struct dmring_offer *offer;
+
+	list_for_each_entry(offer, &m->offers, member_node)
+		if (offer->service == service)
+			return offer;
+	return NULL;
+}
+
+static void service_changed(struct dmring_ring *ring, struct dmring_service *service)
+{
+	if (!dmring_ring_is_network(ring))
+		return;
+	if (list_empty(&service->dirty_node) || service->withheld)
+		list_move_tail(&service->dirty_node, &ring->direct->dirty_services);
+	service->withheld = false;
+	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+}
+
+static struct dmring_service *new_service(const char *name)
+{
+	struct dmring_service *service = kzalloc(sizeof(*service), GFP_KERNEL_ACCOUNT);
+
+	if (!service)
+		return NULL;
+	INIT_LIST_HEAD(&service->dirty_node);
+	INIT_LIST_HEAD(&service->awaited_node);
+	INIT_LIST_HEAD(&service->offers);
+	INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_CALL]);
+	INIT_LIST_HEAD(&service->waiting[DMRING_WAIT_ONE_WAY]);
+	memcpy(service->name, name, sizeof(service->name));
+	return service;
+}
+
+static void add_service(struct dmring_ring *ring, struct dmring_service *service)
+{
+	struct dmring_direct *d = ring->direct;
+
+	service->listed = dmring_names_is_listed(ring, service->name);
+	service->serial = ++d->serial;
+	list_add_tail(&service->node, &d->services);
+	hlist_add_head(&service->hash_node, bucket_of(d, service->name));
+	d->announcer.names++;
+}
+
+/* A service without servers stays until that is announced and its departed servers are drained. */
+static void put_service(struct dmring_ring *ring, struct dmring_service *service)
+{
+	struct dmring_service *next;
+
+	if (service->members || service->leaving || !list_empty(&service->dirty_node))
+		return;
+	list_del(&service->node);
+	hlist_del(&service->hash_node);
+	list_del(&service->awaited_node);
+	ring->direct->announcer.names--;
+	kfree(service);
+	/* that may have made room for another name, or for all of them */
+	list_for_each_entry_safe(service, next, &ring->direct->withheld, dirty_node) {
+		service_changed(ring, service);
+		if (ring->direct->announcer.names > DMRING_OFFERS_V5)
+			break;
+	}
+}
+
+/* Remove one server. If it was the last, its waiters would wait in vain, so retry them. */
+static void remove_server(struct dmring_ring *ring, const struct dmring_offer *offer)
+{
+	struct dmring_service *service = offer->service;
+
+	service->members--;
+	service->last_user = offer->member->user->uid;
+	if (!service->members)
+		dmring_direct_retry_service(service);
+	service_changed(ring, service);
+}
+
+/* @service and @offer are newly allocated. *@service becomes NULL if it was used. */
+static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
+			struct dmring_service **service, struct dmring_offer *offer)
+{
+	struct dmring_service *s = dmring_services_find(m->ring, args->service);
+	int err;
+
+	if (!m->attached)
+		return -ENOTCONN;
+	if (find_offer(m, args->service))
+		return dmring_why(args->why, -EEXIST, "this member already serves \"%s\"",
+				  args->service);
+	err = dmring_names_admit(m, s, args);
+	if (err)
+		return err;
+	if (!s) {
+		s = *service;
+		*service = NULL;
+		add_service(m->ring, s);
+	}
+	offer->service = s;
+	offer->member = m;
+	offer->flags = args->flags;
+	offer->serial = ++m->ring->direct->serial;
+	offer->handle = m->next_offer++;
+	args->handle = offer->handle;
+	s->members++;
+	list_add_tail(&offer->node, &s->offers);
+	list_add_tail(&offer->member_node, &m->offers);
+	service_changed(m->ring, s);
+	dmring_direct_retry(m->ring);
+	return 0;
+}
+
+static int offer(struct dmring_member *m, struct dmring_ioc_offer *args)
+{
+	struct dmring_service *service = new_service(args->service);
+	struct dmring_offer *new = kzalloc(sizeof(*new), GFP_KERNEL_ACCOUNT);
+	int err = -ENOMEM;
+
+	if (service && new) {
+		dmring_ring_lock(m->ring);
+		err = offer_locked(m, args, &service, new);
+		dmring_ring_unlock(m->ring);
+	}
+	kfree(service);
+	if (err)
+		kfree(new);
+	return err;
+}
+
+static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
+{
+	struct dmring_service *service = offer->service;
+
+	list_del(&offer->node);
+	list_del(&offer->member_node);
+	dmring_exchange_uncount(&offer->member->party, &offer->held);
+	remove_server(ring, offer);
+	kfree(offer);
+	put_service(ring, service);
+}
+
+static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
+{
+	struct dmring_offer *offer;
+	int err = 0;
+
+	dmring_ring_lock(m->ring);
+	/* a departed member can no longer withdraw its offers */
+	offer = m->attached ? find_offer(m, args->service) : NULL;
+	if (!m->attached) {
+		err = -ENOTCONN;
+	} else if (offer) {
+		end_offer(m->ring, offer);
+		/* a request to all servers may have been waiting only for this one */
+		dmring_direct_retry(m->ring);
+	} else {
+		err = dmring_why(args->why, -ENOENT, "this member does not serve \"%s\"",
+				 args->service);
+	}
+	dmring_ring_unlock(m->ring);
+	return err;
+}
+
+int dmring_services_offer(struct dmring_member *m, struct dmring_ioc_offer *args)
+{
+	if (!(m->flags & DMRING_ATTACH_CALLS))
+		return dmring_why(args->why, -EOPNOTSUPP,
+				  "cannot offer a service: this member was attached without the \"calls\" flag");
+	if (strnlen(args->service, DMRING_NAME_SIZE) == DMRING_NAME_SIZE)
+		return dmring_why(args->why, -ENAMETOOLONG,
+				  "the service name is longer than %d bytes", DMRING_NAME_SIZE - 1);
+	if (!dmring_service_name_ok(args->service))
+		return dmring_why(args->why, -EINVAL,
+				  "the service name must be 1 to %d printable characters, padded with NUL bytes",
+				  DMRING_NAME_SIZE - 1);
+	return args->flags & DMRING_OFFER_END ? withdraw(m, args) : offer(m, args);
+}
+
+/*
+ * Status
+ */
+
+static u64 status_key(u32 host, u32 member)
+{
+	return (u64)host << 32 | member;
+}
+
+static struct dmring_status *status_at(struct rb_node *node)
+{
+	return rb_entry_safe(node, struct dmring_status, node);
+}
+
+static u64 key_at(const struct rb_node *node)
+{
+	const struct dmring_status *s = rb_entry(node, struct dmring_status, node);
+
+	return status_key(s->host, s->member);
+}
+
+static bool status_less(struct rb_node *a, const struct rb_node *b)
+{
+	return key_at(a) < key_at(b);
+}
+
+/* The first one with @key or a higher one; or NULL */
+static struct dmring_status *status_from(struct dmring_direct *d, u64 key)
+{
+	struct rb_node *node = d->statuses.rb_node, *found = NULL;
+
+	while (node) {
+		if (key_at(node) < key) {
+			node = node->rb_right;
+		} else {
+			found = node;
+			node = node->rb_left;
+		}
+	}
+	return status_at(found);
+}
+
+static struct dmring_status *find_status(struct dmring_direct *d, u32 host, u32 member)
+{
+	struct dmring_status *s = status_from(d, status_key(host, member));
+
+	return s && s->host == host && s->member == member ? s : NULL;
+}
+
+bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmring_status *now)
+{
+	const struct dmring_status *s;
+	bool found;
+
+	/* pairs with dmring_direct_prepare() */
+	if (!smp_load_acquire(&ring->direct))
+		return false;
+	dmring_ring_lock(ring);
+	s = status_from(ring->direct, *next);
+	found = s;
+	if (found) {
+		*now = *s;
+		*next = status_key(s->host, s->member) + 1;
+	}
+	dmring_ring_unlock(ring);
+	return found;
+}
+
+static void drop_status(struct dmring_ring *ring, struct dmring_status *s)
+{
+	if (s->host != ring->cfg.node) {
+		ring->direct->status_count--;
+		dmring_exchange_use(&ring->direct->exchange, s->host)->statuses--;
+	}
+	rb_erase(&s->node, &ring->direct->statuses);
+	list_del_init(&s->dirty_node);
+	kfree(s);
+}
+
+/* How many statuses a host keeps of each other host */
+static u32 statuses_per_host(const struct dmring_direct *d)
+{
+	return DMRING_STATUS_MAX / dmring_exchange_others(&d->exchange);
+}
+
+/* A status beyond its user's share stays on this host. Other hosts then have room for all users. */
+static void admit_status(struct dmring_ring *ring, struct dmring_member *m)
+{
+	struct dmring_direct *d = ring->direct;
+	u32 most = statuses_per_host(d);
+
+	if (m->status->announced || !dmring_ring_is_network(ring))
+		return;
+	if (dmring_user_is_limited(ring, m) &&
+	    !dmring_share_allows(m->user->statuses, most - min(most, d->announced_count))) {
+		ring->stats.events_lost++;
+		return;
+	}
+	m->status->announced = true;
+	m->user->statuses++;
+	d->announced_count++;
+}
+
+static void status_changed(struct dmring_ring *ring, struct dmring_status *s)
+{
+	if (!s->announced)
+		return;
+	if (list_empty(&s->dirty_node))
+		list_add_tail(&s->dirty_node, &ring->direct->dirty);
+	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+}
+
+/* Announce the removal before any status of the next member with this ID. */
+static void status_gone(struct dmring_ring *ring, struct dmring_member *m)
+{
+	bool announced = m->status->announced;
+
+	drop_status(ring, m->status);
+	m->status = NULL;
+	if (!announced)
+		return;
+	m->user->statuses--;
+	ring->direct->announced_count--;
+	ring->direct->gone_count += !__test_and_set_bit(m->id, ring->direct->gone);
+	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+}
+
+int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args)
+{
+	struct dmring_ring *ring = m->ring;
+	struct dmring_status *new;
+	int err = 0;
+
+	new = kzalloc(sizeof(*new), GFP_KERNEL_ACCOUNT);
+	if (!new)
+		return -ENOMEM;
+	INIT_LIST_HEAD(&new->dirty_node);
+	dmring_ring_lock(ring);
+	if (!m->attached) {
+		err = -ENOTCONN;
+	} else {
+		if (!m->status) {
+			m->status = new;
+			new = NULL;
+			m->status->host = ring->cfg.node;
+			m->status->member = m->id;
+			rb_add(&m->status->node, &ring->direct->statuses, status_less);
+		}
+		m->status->state = args->state;
+		m->status->progress = args->progress;
+		memcpy(m->status->text, args->text, sizeof(args->text));
+		admit_status(ring, m);
+		status_changed(ring, m->status);
+	}
+	dmring_ring_unlock(ring);
+	kfree(new);
+	return err;
+}
+
+/*
+ * Departures, and statuses from other hosts
+ */
+
+void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m)
+{
+	struct dmring_offer *offer, *next;
+
+	if (m->status)
+		status_gone(ring, m);
+	/* keep the offers: its unread requests may go to other servers of the service */
+	list_for_each_entry_safe(offer, next, &m->offers, member_node) {
+		list_del_init(&offer->node);
+		offer->service->leaving++;
+		remove_server(ring, offer);
+	}
+}
+
+struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle)
+{
+	struct dmring_offer *offer;
+
+	list_for_each_entry(offer, &m->offers, member_node)
+		if (offer->handle == handle)
+			return offer->service;
+	return NULL;
+}
+
+void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
+{
+	struct dmring_offer *offer, *next;
+
+	list_for_each_entry_safe(offer, next, &m->offers, member_node) {
+		list_del(&offer->member_node);
+		offer->service->leaving--;
+		put_service(ring, offer->service);
+		kfree(offer);
+	}
+}
+
+/* Add a remote member's first status. NULL: its host's quota is used up, or out of memory. */
+static struct dmring_status *new_status(struct dmring_direct *d, u32 node, u32 member)
+{
+	struct dmring_host_usage *use = dmring_exchange_use(&d->exchange, node);
+	struct dmring_status *s;
+
+	if (!use || use->statuses >= statuses_per_host(d))
+		return NULL;
+	s = kzalloc(sizeof(*s), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+	if (!s)
+		return NULL;
+	s->host = node;
+	s->member = member;
+	INIT_LIST_HEAD(&s->dirty_node);
+	rb_add(&s->node, &d->statuses, status_less);
+	d->status_count++;
+	use->statuses++;
+	return s;
+}
+
+void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring_unicast *p,
+				   const char *text)
+{
+	struct dmring_direct *d = ring->direct;
+	struct dmring_status *s = find_status(d, p->from, p->member);
+
+	if (p->flags & DMRING_STATUS_GONE) {
+		if (s)
+			drop_status(ring, s);
+		return;
+	}
+	s = s ?: new_status(d, p->from, p->member);
+	if (!s) {
+		ring->stats.events_lost++;
+		return;
+	}
+	s->state = (u32)p->arg;
+	s->progress = p->arg >> 32;
+	memcpy(s->text, text, DMRING_STATUS_SIZE);
+}
+
+void dmring_services_view(struct dmring_ring *ring)
+{
+	struct dmring_direct *d = ring->direct;
+	struct dmring_service *service;
+	struct dmring_status *s, *next;
+
+	for (s = status_at(rb_first(&d->statuses)); s; s = next) {
+		next = status_at(rb_next(&s->node));
+		if (s->host == ring->cfg.node)
+			status_changed(ring, s);
+		else if (!dmring_exchange_stays(&d->exchange, s->host))
+			drop_status(ring, s);
+	}
+	list_for_each_entry(service, &d->services, node)
+		service_changed(ring, service);
+}
+
+/*
+ * Announcing
+ */
+
+#define LOAD_INTERVAL_NS	(250 * NSEC_PER_MSEC)
+
+void dmring_services_busy(struct dmring_ring *ring)
+{
+	struct dmring_direct *d = ring->direct;
+
+	if (d->busy_at != U64_MAX || !dmring_ring_is_network(ring))
+		return;
+	d->busy_at = ktime_get_ns() + LOAD_INTERVAL_NS;
+	dmring_direct_schedule(ring, d->busy_at);
+}
+
+/* Announce only a change between idle and busy, or a large change of load. */
+static bool is_significant(u32 busy, u32 announced)
+{
+	u32 more = busy > announced ? busy - announced : announced - busy;
+
+	return !busy != !announced || more > announced / 4 + 3;
+}
+
+u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
+{
+	struct dmring_direct *d = ring->direct;
+	struct dmring_service *service;
+	bool busy = false;
+
+	if (now < d->busy_at)
+		return d->busy_at;
+	list_for_each_entry(service, &d->services, node) {
+		u32 n = dmring_direct_busy(service);
+
+		busy |= n;
+		if (!service->withheld && is_significant(n, service->busy_announced))
+			service_changed(ring, service);
+	}
+	d->busy_at = busy ? now + LOAD_INTERVAL_NS : U64_MAX;
+	return d->busy_at;
+}
+
+struct dmring_service *dmring_services_due(struct dmring_ring *ring)
+{
+	struct dmring_direct *d = ring->direct;
+	struct dmring_service *service, *next;
+
+	list_for_each_entry_safe(service, next, &d->dirty_services, dirty_node) {
+		dmring_direct_version(ring);
+		if (dmring_offers_may_announce(&d->announcer, service->exposed, service->members))
+			return service;
+		list_move_tail(&service->dirty_node, &d->withheld);
+		service->withheld = true;
+		ring->stats.events_lost++;
+	}
+	return NULL;
+}
+
+void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy)
+{
+	list_del_init(&service->dirty_node);
+	service->exposed = dmring_offers_announced(&ring->direct->announcer, service->exposed,
+						   service->members);
+	service->busy_announced = busy;
+	put_service(ring, service);
+}
+
+int dmring_services_gone_due(struct dmring_ring *ring)
+{
+	if (!ring->direct->gone_count)
+		return -1;
+	return find_first_bit(ring->direct->gone, DMRING_SLOTS_MAX);
+}
+
+void dmring_services_gone_announced(struct dmring_ring *ring, u32 member)
+{
+	__clear_bit(member, ring->direct->gone);
+	ring->direct->gone_count--;
+}
+
+struct dmring_status *dmring_services_status_due(struct dmring_ring *ring)
+{
+	return list_first_entry_or_null(&ring->direct->dirty, struct dmring_status, dirty_node);
+}

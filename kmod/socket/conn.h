@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Non-blocking TCP connections over kernel sockets, independent of the protocol.
+ */
+#ifndef _DMRING_SOCKET_CONN_H
+#define _DMRING_SOCKET_CONN_H
+
+#include <linux/dmring.h>
+#include <linux/net.h>
+#include <linux/socket.h>
+#include <linux/uio.h>
+
+#include "core/auth.h"
+#include "device.h"
+
+struct net;
+
+/* Buffer size of a connection that carries only control frames (bytes) */
+#define DMRING_CONN_SMALL	DMRING_WIRE_HEAD_MAX
+/* Segments gathered for one sendmsg */
+#define DMRING_CONN_VECS	128
+
+struct dmring_waker;
+typedef void dmring_reader_fn(struct dmring_waker *waker, struct sock *sk);
+
+/**
+ * struct dmring_waker - callbacks for socket events; they run in softirq
+ * @wake: may only set bits and wake
+ * @read: if set, it replaces @wake for input, and is called with the socket locked
+ *
+ * A waker must outlive its sockets.
+ */
+struct dmring_waker {
+	void (*wake)(struct dmring_waker *waker);
+	dmring_reader_fn *read;
+};
+
+/* The local port of a connection. Direct links leave the ring's privileged ports free. */
+enum dmring_port {
+	DMRING_PORT_ANY,
+	DMRING_PORT_RING,
+	DMRING_PORT_DIRECT,
+};
+
+/* A connection; it has one user at a time */
+struct dmring_conn {
+	struct list_head node;		/* for the owner's use */
+	struct socket *sock;
+	struct dmring_binding binding;
+	struct sockaddr_storage peer;
+	u64 deadline;			/* ns; for the owner's use */
+	bool closing;			/* for the owner's use: close once the output is sent */
+	bool needs_name;		/* for the owner's use: a shared link, not yet named */
+	bool handed_over;		/* for the owner's use: it came from the base ring */
+	struct dmring_auth auth;	/* for the owner's use */
+
+	/* input: bytes start..end of buf are not consumed */
+	u8 *buf;
+	u32 size;
+	u32 start;
+	u32 end;
+
+	/* output: the segments hold @bytes, of which @sent are sent */
+	struct kvec vec[DMRING_CONN_VECS];
+	u32 vecs;
+	u32 bytes;
+	u32 sent;
+	u32 out_used;
+	u8 out[];			/* headers, control frames and short payloads */
+};
+
+/* A listening socket; belongs to one thread. All zeros while not listening */
+struct dmring_listener {
+	struct socket *sock;
+	struct dmring_binding binding;
+};
+
+/*
+ * Returns 0 or -errno. The listener and its connections are bound to @device, if it has a name, and
+ * are aborted when it disappears.
+ */
+int dmring_listen(struct dmring_listener *l, struct dmring_device *device,
+		  const struct sockaddr_storage *addr, struct dmring_waker *waker);
+/* Is the socket still listening? */
+bool dmring_listens(const struct dmring_listener *l);
+void dmring_unlisten(struct dmring_listener *l);
+/* Is @addr local or a wildcard? A listener may be bound before its address exists. May sleep. */
+bool dmring_addr_is_local(struct net *net, const struct sockaddr_storage *addr);
+
+/* Begin to connect; see dmring_conn_state(). @out_size: output buffer (bytes). */
+struct dmring_conn *dmring_conn_open(struct dmring_device *device,
+				     const struct sockaddr_storage *addr, enum dmring_port port,
+				     u32 out_size, struct dmring_waker *waker);
+/* The next connection waiting at @l; ERR_PTR(-EAGAIN) if there is none. */
+struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_device *device,
+				       struct dmring_waker *waker);
+/*
+ * Tie an accepted connection to another owner's @device and @waker. Returns 0, or -ENODEV if it did
+ * not arrive on that device; it must then be closed.
+ */
+int dmring_conn_move(struct dmring_conn *conn, struct dmring_device *device,
+		     struct dmring_waker *waker);
+/*
+ * Fill @seed for an established connection. @accepted: it came from a listener. Returns 0, or
+ * -ENOTCONN if the connection has ended.
+ */
+int dmring_conn_seed(struct dmring_conn *conn, bool accepted, struct dmring_auth_seed *seed);
+/* Is the peer's port privileged, as with @port above? */
+bool dmring_conn_is_reserved(struct dmring_conn *conn);
+void dmring_conn_set_waker(struct dmring_conn *conn, struct dmring_waker *waker);
+/* Set @read in the connection's waker, which no other connection may use. */
+void dmring_conn_set_reader(struct dmring_conn *conn, dmring_reader_fn *read);
+/* Has an established connection been reset or closed? */
+bool dmring_conn_has_ended(const struct dmring_conn *conn);
+/* Abort the connection. Nothing lingers, so the namespace can be destroyed at once. */
+void dmring_conn_close(struct dmring_conn *conn);
+
+/* Returns 0 if connected, -EINPROGRESS, or the error of the connection. */
+int dmring_conn_state(const struct dmring_conn *conn);
+
+/*
+ * Read until @want contiguous bytes are unconsumed; the buffer grows as needed. Returns the bytes
+ * read, -EAGAIN no input, -ENOBUFS already @want bytes, -ECONNRESET closed by the peer, or another
+ * error.
+ */
+int dmring_conn_fill(struct dmring_conn *conn, u32 want);
+
+static inline u32 dmring_conn_have(const struct dmring_conn *conn)
+{
+	return conn->end - conn->start;
+}
+
+static inline const u8 *dmring_conn_peek(const struct dmring_conn *conn)
+{
+	return conn->buf + conn->start;
+}
+
+static inline void dmring_conn_consume(struct dmring_conn *conn, u32 n)
+{
+	conn->start += n;
+	if (conn->start != conn->end)
+		return;
+	conn->start = 0;
+	conn->end = 0;
+}
+
+/* Start gathering output. The caller stays within the output buffer and DMRING_CONN_VECS. */
+void dmring_conn_begin(struct dmring_conn *conn);
+
+/* Add bytes by reference. They must stay in place until they are sent. */
+static inline void dmring_conn_add(struct dmring_conn *conn, const void *data, u32 len)
+{
+	struct kvec *vec = conn->vec + conn->vecs;
+
+	if (conn->vecs && vec[-1].iov_base + vec[-1].iov_len == data)
+		vec[-1].iov_len += len;
+	else if (len && !WARN_ON_ONCE(conn->vecs == DMRING_CONN_VECS))
+		conn->vec[conn->vecs++] = (struct kvec){ (void *)data, len };
+	else
+		return;
+	conn->bytes += len;
+}
+
+/* Where to write the bytes that dmring_conn_put() then adds */
+static inline u8 *dmring_conn_tail(struct dmring_conn *conn)
+{
+	return conn->out + conn->out_used;
+}
+
+static inline void dmring_conn_put(struct dmring_conn *conn, u32 len)
+{
+	dmring_conn_add(conn, dmring_conn_tail(conn), len);
+	conn->out_used += len;
+}
+
+/* Send the gathered output, or the rest of it. Returns 0 if all is sent, -EAGAIN, or an error. */
+int dmring_conn_send(struct dmring_conn *conn);
+static inline bool dmring_conn_sending(const struct dmring_conn *conn)
+{
+	return conn->bytes;
+}
+
+/* Does the peer have address @addr, ignoring the port? */
+bool dmring_conn_from(const struct dmring_conn *conn, const struct sockaddr_storage *addr);
+
+#endif /* _DMRING_SOCKET_CONN_H */

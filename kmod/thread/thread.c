@@ -1,0 +1,612 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The ring's kernel thread. It does what must not depend on any member: serving the links,
+ * finishing the pump's work, waking many readers, reporting departures and polling slow readers. It
+ * sleeps indefinitely on an idle ring of scope machine. With scope network it wakes for heartbeats.
+ *
+ * Polling mode: while members with DMRING_ATTACH_POLL are active, the thread polls their in_tail,
+ * so they need no doorbell. After POLL_IDLE_NS without input it sets their DMRING_MARK_WAKEUP,
+ * checks once more, and sleeps. A polling thread escapes all CPU limits, so polling is disabled if
+ * the ring's creator may not use real-time threads; the mark then stays set. Polling also needs an
+ * otherwise idle CPU. Without one the thread pauses it, and senders ring the doorbell.
+ *
+ *	sender				thread
+ *	store in_tail			set DMRING_MARK_WAKEUP
+ *	full barrier			full barrier
+ *	load marks: ring if set		load in_tail: continue if there is input
+ *
+ * Locking: takes locks only briefly, and holds none while it sleeps.
+ */
+#include <linux/capability.h>
+#include <linux/freezer.h>
+#include <linux/hrtimer.h>
+#include <linux/kcov.h>
+#include <linux/kthread.h>
+#include <linux/ktime.h>
+#include <linux/pid.h>
+#include <linux/sched.h>
+#include <linux/sched/isolation.h>
+#include <linux/sched/mm.h>
+#include <linux/sched/stat.h>
+#include <linux/sched/task.h>
+#include <linux/slab.h>
+#include <linux/topology.h>
+
+#include "core/text.h"
+#include "lifetime/lifetime.h"
+#include "msg/flow.h"
+#include "msg/pump.h"
+#include "msg/wait.h"
+#include "net/direct_links.h"
+#include "net/neighbours.h"
+#include "ring/election.h"
+#include "ring/member.h"
+#include "rpc/requests.h"
+#include "thread.h"
+#include "util/report.h"
+
+#define POLL_IDLE_NS	NSEC_PER_MSEC
+#define POLL_PAUSE_MAX	(HZ / 8)
+#define PAUSE_MIN_NS	(50 * NSEC_PER_MSEC)	/* a wake-up this late means a pause */
+#define NICE_WORST	5	/* highest nice value inherited from the proxy */
+
+/* Real-time priority for half of one CPU's time, and for at most 10 ms at once */
+#define RT_SHARE	2
+#define RT_BUDGET_MAX	((s64)5 * NSEC_PER_MSEC)
+
+/* Coalescing lasts this many times as long as the preceding work, up to a limit. */
+#define COALESCE_FACTOR	8
+#define COALESCE_MAX_NS	(2 * NSEC_PER_MSEC)
+#define COALESCE_SKIPS_MAX	255U
+
+/* Private to the thread, except config_*, which is handed over with a completion */
+struct dmring_thread {
+	struct dmring_ring *ring;
+	struct task_struct *task;
+	u64 poll_until;			/* ns; in polling mode, sleep then if no input comes */
+	unsigned long poll_pause;	/* jiffies; length of the last polling pause */
+	u64 slow_next;			/* ns; next poll of slow readers, 0 for none */
+	u64 election_next;		/* ns; next election check, DMRING_NEVER for none */
+	u64 calls_next;			/* ns; next check of requests, DMRING_NEVER for none */
+	u64 mesh_next;			/* ns; next pass over the direct links, or DMRING_NEVER */
+	u64 busy_from;			/* ns; when it last woke or polled */
+	u64 coalesce_until;		/* ns; DMRING_NEVER unless coalescing */
+	u32 coalesce_backoff;		/* intervals to skip after a useless one */
+	u32 coalesce_skips;		/* intervals still to be skipped */
+	bool may_use_rt;		/* invariant: the creator may use real-time threads */
+	bool is_rt;			/* running at real-time priority */
+	s64 rt_budget;			/* ns; remaining real-time budget */
+	u64 rt_updated;			/* ns; when the budget was last updated */
+	u64 cpu_charged;		/* ns of CPU time that ring->quota has been charged */
+	/* the KCOV handle of the creator; its type depends on the kernel version */
+	typeof(kcov_common_handle()) kcov;
+	struct completion config_done;
+	const struct dmring_view_request *config_view;	/* a view-change step, or NULL for peers */
+	int config_err;
+	char config_why[DMRING_WHY_SIZE];
+	struct dmring_neighbours nb;
+};
+
+/*
+ * Polling mode
+ */
+
+/* Activate the slots of members in polling mode that have new input; true if there were any */
+static bool poll_slots(struct dmring_ring *ring)
+{
+	struct dmring_member *m;
+	bool found = false;
+
+	dmring_ring_lock(ring);
+	list_for_each_entry(m, &ring->polling, poll_node) {
+		u64 tail = READ_ONCE(m->slot.user->in_tail);
+
+		/* input that was seen before is waiting for space, not for the poll */
+		if (tail == m->poll_seen)
+			continue;
+		m->poll_seen = tail;
+		dmring_idset_set(&ring->active, m->id);
+		found = true;
+	}
+	dmring_ring_unlock(ring);
+	return found;
+}
+
+static void poll_marks(struct dmring_ring *ring, u32 set, u32 clear)
+{
+	struct dmring_member *m;
+
+	dmring_ring_lock(ring);
+	list_for_each_entry(m, &ring->polling, poll_node)
+		dmring_member_mark(m, set, clear);
+	dmring_ring_unlock(ring);
+	/* marks before in_tail is read; pairs with the sender's full barrier */
+	smp_mb();
+}
+
+/* Pause twice as long as last time, unless that was long ago. */
+static void poll_pause(struct dmring_thread *t)
+{
+	u64 now = get_jiffies_64();
+
+	if (now - t->ring->pace.poll_from > t->poll_pause)
+		t->poll_pause = 0;
+	t->poll_pause = clamp_t(unsigned long, 2 * t->poll_pause, 1, POLL_PAUSE_MAX);
+	WRITE_ONCE(t->ring->pace.poll_from, now + t->poll_pause);
+}
+
+static bool may_poll(struct dmring_thread *t)
+{
+	if (list_empty(&t->ring->polling) || dmring_poll_is_paused(t->ring))
+		return false;
+	if (t->may_use_rt && num_online_cpus() > 1) {
+		if (single_task_running())
+			return true;
+		/* at normal priority the thread wakes on an idle CPU, if there is one */
+		t->rt_budget = min(t->rt_budget, 0LL);
+	}
+	poll_pause(t);
+	return false;
+}
+
+/* Make senders ring the doorbell again. Returns true if input arrived meanwhile. */
+static bool poll_end(struct dmring_thread *t)
+{
+	t->poll_until = 0;
+	poll_marks(t->ring, DMRING_MARK_WAKEUP, 0);
+	if (!poll_slots(t->ring))
+		return false;
+	dmring_pump(t->ring, DMRING_BY_THREAD);
+	return true;
+}
+
+/* One polling iteration. Returns true if the thread must not sleep. */
+static bool poll_turn(struct dmring_thread *t, bool requested)
+{
+	bool found;
+	u64 now;
+
+	if (!requested && !t->poll_until)
+		return false;
+	if (!may_poll(t))
+		return t->poll_until && poll_end(t);
+	if (requested)
+		poll_marks(t->ring, 0, DMRING_MARK_WAKEUP);
+	now = ktime_get_ns();
+	t->busy_from = now;
+	found = poll_slots(t->ring);
+	if (found || requested)
+		t->poll_until = now + POLL_IDLE_NS;
+	if (found)
+		dmring_pump(t->ring, DMRING_BY_THREAD);
+	return now < t->poll_until || poll_end(t);
+}
+
+/*
+ * Slow readers
+ */
+
+static void watch_slow(struct dmring_thread *t)
+{
+	struct dmring_ring *ring = t->ring;
+	u64 now = ktime_get_ns();
+
+	if (t->slow_next && now < t->slow_next)
+		return;
+	t->slow_next = 0;
+	if (dmring_flow_poll(ring, now))
+		t->slow_next = now + DMRING_FLOW_POLL_NS;
+	dmring_pump(ring, DMRING_BY_THREAD);
+	/* the log may just have filled, and nothing else would report that */
+	if (READ_ONCE(ring->full))
+		t->slow_next = t->slow_next ?: now + DMRING_FLOW_POLL_NS;
+}
+
+static bool senders_wait(struct dmring_ring *ring)
+{
+	bool waits;
+
+	dmring_ring_lock(ring);
+	waits = ring->full || dmring_core_slow(&ring->core);
+	dmring_ring_unlock(ring);
+	return waits;
+}
+
+/*
+ * Following the proxy
+ */
+
+/* Remove isolated CPUs and those kept free of kernel threads. Returns false if none remains. */
+static bool keep_housekeeping(struct cpumask *mask)
+{
+	int cpu;
+
+	/* the isolated set may change, and older kernels track the two kinds separately */
+	rcu_read_lock();
+	for_each_cpu(cpu, mask)
+		if (!housekeeping_cpu(cpu, HK_TYPE_KTHREAD) ||
+		    !housekeeping_cpu(cpu, HK_TYPE_DOMAIN))
+			cpumask_clear_cpu(cpu, mask);
+	rcu_read_unlock();
+	return !cpumask_empty(mask);
+}
+
+/* The CPUs of the NUMA nodes on which @task may run; without @task, all housekeeping CPUs */
+static void nodes_of(const struct task_struct *task, struct cpumask *mask)
+{
+	int cpu;
+
+	cpumask_clear(mask);
+	if (task)
+		for_each_cpu_and(cpu, task->cpus_ptr, cpu_online_mask)
+			cpumask_or(mask, mask, cpumask_of_node(cpu_to_node(cpu)));
+	if (keep_housekeeping(mask))
+		return;
+	cpumask_copy(mask, cpu_possible_mask);
+	keep_housekeeping(mask);
+}
+
+/*
+ * Follow the proxy's placement and priority, within bounds. Stay near its CPUs, but do not bind to
+ * a single one that may be busy. Never use a negative nice value, nor one so high that the proxy
+ * could slow the ring.
+ */
+static void follow_proxy(struct dmring_ring *ring)
+{
+	struct pid *process = dmring_election_process(ring);
+	struct task_struct *task = process ? get_pid_task(process, PIDTYPE_TGID) : NULL;
+	cpumask_var_t mask;
+
+	put_pid(process);
+	set_user_nice(current, task ? clamp(task_nice(task), 0, NICE_WORST) : 0);
+	if (zalloc_cpumask_var(&mask, GFP_KERNEL)) {
+		nodes_of(task, mask);
+		/* only a hint: on failure, the thread stays where it is */
+		set_cpus_allowed_ptr(current, mask);
+		free_cpumask_var(mask);
+	}
+	if (task)
+		put_task_struct(task);
+}
+
+static void check_election(struct dmring_thread *t, unsigned long work)
+{
+	u64 now = ktime_get_ns();
+
+	if (work & BIT(DMRING_WORK_ELECTION) || now >= t->election_next)
+		t->election_next = dmring_election_check(t->ring);
+	if (work & BIT(DMRING_WORK_STATE) && dmring_election_notify(t->ring))
+		follow_proxy(t->ring);
+}
+
+/*
+ * Priority. The thread's work is mostly short, and others wait for it, also on other hosts. So it
+ * wakes at the lowest real-time priority, ahead of CPU-bound tasks. When its budget is used up, it
+ * continues at normal priority with the proxy's nice value. Members that keep it busy thus take no
+ * more than that budget from other tasks. In a user namespace, or if the ring's creator lacks
+ * CAP_SYS_NICE, the thread always has normal priority.
+ */
+
+/* @idle: the thread has slept since the last update */
+static void update_rt_budget(struct dmring_thread *t, bool idle)
+{
+	u64 now = ktime_get_ns();
+	s64 spent = now - t->rt_updated;
+
+	t->rt_updated = now;
+	t->rt_budget += div_u64(spent, RT_SHARE);
+	if (t->is_rt && !idle)
+		t->rt_budget -= spent;
+	/* polling never finishes, so it gets no budget */
+	if (t->poll_until)
+		t->rt_budget = 0;
+	/* limit the debt, so that a long pause (of a guest, for example) is soon repaid */
+	t->rt_budget = clamp(t->rt_budget, -RT_BUDGET_MAX, RT_BUDGET_MAX);
+}
+
+static void raise_priority(struct dmring_thread *t)
+{
+	if (!t->may_use_rt || t->is_rt || t->rt_budget < RT_BUDGET_MAX)
+		return;
+	t->is_rt = true;
+	sched_set_fifo_low(current);
+}
+
+static void lower_priority(struct dmring_thread *t)
+{
+	if (!t->is_rt || t->rt_budget > 0)
+		return;
+	t->is_rt = false;
+	sched_set_normal(current, task_nice(current));
+}
+
+/*
+ * In a user namespace, sleep until the user's threads are within their CPU budget again.
+ *
+ * Moving the thread into the creator's cgroup would charge its time too. But a cgroup with a kernel
+ * thread can be neither frozen nor removed. And the user could throttle the thread while it holds
+ * device->lock, for which others wait under RTNL.
+ */
+static void throttle(struct dmring_thread *t)
+{
+	u64 used = READ_ONCE(current->se.sum_exec_runtime);
+	ktime_t until;
+
+	if (!t->ring->quota.account)
+		return;
+	until = dmring_quota_use_cpu(&t->ring->quota, used - t->cpu_charged);
+	t->cpu_charged = used;
+	if (!ktime_before(ktime_get(), until))
+		return;
+	/* not on ring->thread_wq, so that new work does not end the sleep */
+	set_current_state(TASK_IDLE | TASK_FREEZABLE);
+	if (!kthread_should_stop())
+		schedule_hrtimeout(&until, HRTIMER_MODE_ABS);
+	__set_current_state(TASK_RUNNING);
+}
+
+/*
+ * Coalescing, like interrupt moderation in a network card. A pass costs nearly the same for one
+ * message as for a thousand. So for a short interval after a pass, streaming members wake neither
+ * readers nor the thread. The interval ends early for other members, a full log, half a window of
+ * data, link input, or a sender that starts to wait. Acks of the stream itself are processed
+ * without ending it: answering each with the data queued since would keep all sends small.
+ */
+
+static void coalesce_begin(struct dmring_thread *t, u64 now)
+{
+	if (t->coalesce_until != DMRING_NEVER || !READ_ONCE(t->ring->pace.streamed))
+		return;
+	WRITE_ONCE(t->ring->pace.streamed, false);
+	if (t->coalesce_skips) {
+		t->coalesce_skips--;
+		return;
+	}
+	t->coalesce_until = now +
+			    min_t(u64, COALESCE_FACTOR * (now - t->busy_from), COALESCE_MAX_NS);
+	atomic_set(&t->ring->pace.coalesce, 1);
+}
+
+static bool coalesce_continues(struct dmring_thread *t, unsigned long work)
+{
+	return t->coalesce_until != DMRING_NEVER && work == BIT(DMRING_WORK_LINK) &&
+	       t->nb.now < t->coalesce_until && dmring_neighbours_can_wait(&t->nb);
+}
+
+/*
+ * The deferred wake-ups and sends follow. A full interval that deferred only one batch was useless,
+ * unless the sender may simply have had no CPU.
+ */
+static void coalesce_end(struct dmring_thread *t, u64 now)
+{
+	int batches;
+
+	if (t->coalesce_until == DMRING_NEVER)
+		return;
+	/* full barrier; pairs with leave_to_thread() */
+	batches = atomic_xchg(&t->ring->pace.coalesce, 0) - 1;
+	if (batches > 1) {
+		t->coalesce_backoff = 0;
+	} else if (batches == 1 && now >= t->coalesce_until && single_task_running()) {
+		t->coalesce_skips = t->coalesce_backoff;
+		t->coalesce_backoff = min(2 * t->coalesce_backoff + 1, COALESCE_SKIPS_MAX);
+	}
+	t->coalesce_until = DMRING_NEVER;
+}
+
+/*
+ * The loop
+ */
+
+static void do_config(struct dmring_thread *t)
+{
+	if (t->config_view)
+		t->config_err = dmring_views_step(&t->nb, t->config_view, t->config_why);
+	else
+		t->config_err = dmring_neighbours_config(&t->nb, t->config_why);
+	if (dmring_ring_is_network(t->ring))
+		dmring_quorum_update(&t->nb, ktime_get_ns());
+	complete(&t->config_done);
+}
+
+/* Returns true if there is more to do at once */
+static bool thread_pass(struct dmring_thread *t)
+{
+	struct dmring_ring *ring = t->ring;
+	/* full barrier; pairs with dmring_thread_kick() */
+	unsigned long work = xchg(&ring->work, 0);
+	bool more = false, coalescing = false;
+
+	if (work & BIT(DMRING_WORK_CONFIG))
+		do_config(t);
+	if (dmring_ring_is_network(ring)) {
+		more = dmring_neighbours_receive(&t->nb);
+		dmring_flow_release(ring);
+		coalescing = !more && coalesce_continues(t, work);
+		if (work & BIT(DMRING_WORK_MESH) || t->nb.now >= t->mesh_next)
+			t->mesh_next = dmring_mesh_pass(&t->nb);
+		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->work))
+			work |= BIT(DMRING_WORK_PUMP);
+	}
+	if (!coalescing)
+		coalesce_end(t, t->rt_updated);
+	if (work & BIT(DMRING_WORK_CALLS) || ktime_get_ns() >= t->calls_next) {
+		t->calls_next = dmring_unicasts_expire(ring);
+		work |= BIT(DMRING_WORK_PUMP);
+	}
+	if (work & BIT(DMRING_WORK_PUMP))
+		dmring_pump(ring, DMRING_BY_THREAD);
+	if (dmring_ring_is_network(ring) && !coalescing)
+		more |= dmring_neighbours_send(&t->nb);
+	/* publish before checking for sleepers; pairs with dmring_idset_set() in dmring_arm() */
+	smp_mb();
+	/* a member that keeps re-arming is served again in the next pass */
+	dmring_wake(ring, ring->cfg.slots);
+	/* netlink and page-table work can wait until the messages are sent */
+	if (work & BIT(DMRING_WORK_MEMBERS) && dmring_member_notify_pending(ring))
+		dmring_thread_kick(ring, DMRING_WORK_MEMBERS);
+	if (dmring_ring_is_network(ring))
+		check_election(t, work);
+	if (t->slow_next || senders_wait(ring))
+		watch_slow(t);
+	more |= poll_turn(t, work & BIT(DMRING_WORK_POLL));
+	return more;
+}
+
+/* Returns the time at which the thread was due to wake (ns). */
+static u64 thread_sleep(struct dmring_thread *t)
+{
+	struct dmring_ring *ring = t->ring;
+	u64 at = dmring_ring_is_network(ring) ? dmring_neighbours_deadline(&t->nb) : U64_MAX;
+	ktime_t expires;
+	DEFINE_WAIT(wait);
+
+	if (t->slow_next)
+		at = min(at, t->slow_next);
+	at = min3(at, t->election_next, t->calls_next);
+	at = min3(at, t->coalesce_until, t->mesh_next);
+	expires = at > KTIME_MAX ? KTIME_MAX : at;
+	prepare_to_wait(&ring->thread_wq, &wait, TASK_IDLE | TASK_FREEZABLE);
+	if (!READ_ONCE(ring->work) && !kthread_should_stop()) {
+		if (at == U64_MAX)
+			schedule();
+		else
+			schedule_hrtimeout(&expires, HRTIMER_MODE_ABS);
+	}
+	finish_wait(&ring->thread_wq, &wait);
+	return at;
+}
+
+/*
+ * Detect a pause; @due is when the thread should have run (ns). If the machine was paused or
+ * frozen, or had no CPU time even for this thread, members could not run either.
+ */
+static void detect_pause(struct dmring_thread *t, u64 due)
+{
+	u64 now = ktime_get_ns();
+
+	if (now < due || now - due < PAUSE_MIN_NS)
+		return;
+	dmring_flow_extend_timeouts(t->ring, now - due);
+	t->nb.stopped_at += now - due;
+}
+
+static int thread_main(void *arg)
+{
+	struct dmring_thread *t = arg;
+	u64 due = U64_MAX;
+
+	/* charge the thread's allocations to the ring's creator, like the ring itself */
+	set_active_memcg(t->ring->memcg);
+	/* otherwise it would send and receive messages that a hibernation image lacks */
+	set_freezable();
+	for (throttle(t); !kthread_freezable_should_stop(NULL); throttle(t)) {
+		bool more;
+
+		detect_pause(t, due);
+		due = ktime_get_ns();
+		/* lets a fuzzer that created the ring trace the pass; nothing without KCOV */
+		kcov_remote_start_common(t->kcov);
+		more = thread_pass(t);
+		kcov_remote_stop();
+		update_rt_budget(t, false);
+		lower_priority(t);
+		/* yield even if woken before sleeping; polling is ended first, in one pass */
+		if (!t->poll_until || single_task_running())
+			cond_resched();
+		if (more)
+			continue;
+		raise_priority(t);
+		if (READ_ONCE(t->ring->work))
+			continue;
+		coalesce_begin(t, t->rt_updated);
+		due = thread_sleep(t);
+		update_rt_budget(t, true);
+		/* the wake-up latency counts as work */
+		t->busy_from = t->rt_updated - READ_ONCE(t->ring->pace.wake_ns);
+	}
+	set_active_memcg(NULL);
+	return 0;
+}
+
+/*
+ * Start and stop
+ */
+
+static int open_listener(struct dmring_thread *t, struct netlink_ext_ack *extack)
+{
+	int err = dmring_neighbours_init(&t->nb, t->ring);
+
+	if (err)
+		dmring_extack(extack, "cannot listen on %pISpc: %s", &t->ring->cfg.listen,
+			      dmring_net_error(err));
+	return err;
+}
+
+static void thread_free(struct dmring_thread *t)
+{
+	if (dmring_ring_is_network(t->ring))
+		dmring_neighbours_exit(&t->nb);
+	t->ring->thread = NULL;
+	kvfree(t);
+}
+
+int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack)
+{
+	struct dmring_thread *t = kvzalloc(sizeof(*t), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	struct task_struct *task;
+	int err = 0;
+
+	if (!t)
+		return -ENOMEM;
+	t->ring = ring;
+	t->election_next = DMRING_NEVER;
+	t->calls_next = DMRING_NEVER;
+	t->mesh_next = DMRING_NEVER;
+	t->coalesce_until = DMRING_NEVER;
+	t->may_use_rt = !ring->quota.account && capable(CAP_SYS_NICE);
+	t->kcov = kcov_common_handle();
+	init_completion(&t->config_done);
+	ring->thread = t;
+	ring->thread_bytes = sizeof(*t);
+	dmring_ring_show_view(ring);
+	dmring_ring_show_lease(ring);
+	ring->quorum_changes = ring->core.lease.changes;
+	if (dmring_ring_is_network(ring))
+		err = open_listener(t, extack);
+	if (!err) {
+		task = kthread_run(thread_main, t, "dmring/%s", ring->cfg.name);
+		err = PTR_ERR_OR_ZERO(task);
+		t->task = task;
+	}
+	if (err)
+		thread_free(t);
+	return err;
+}
+
+void dmring_thread_stop(struct dmring_ring *ring)
+{
+	kthread_stop(ring->thread->task);
+	thread_free(ring->thread);
+}
+
+int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_request *view,
+			 struct netlink_ext_ack *extack)
+{
+	struct dmring_thread *t = ring->thread;
+
+	/* deletion also holds ring->conf, so the thread is either running or gone for good */
+	if (!t) {
+		dmring_extack(extack, "ring \"%s\" is being deleted", ring->cfg.name);
+		return -ENOENT;
+	}
+	t->config_view = view;
+	t->config_why[0] = '\0';
+	reinit_completion(&t->config_done);
+	dmring_thread_kick(ring, DMRING_WORK_CONFIG);
+	wait_for_completion(&t->config_done);
+	/* without an error, the message is a warning */
+	if (t->config_why[0])
+		dmring_extack(extack, "%s", t->config_why);
+	return t->config_err;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Resource limits per user: locked memory, and the rings and CPU time of user namespaces.
+ */
+#ifndef _DMRING_UTIL_ACCOUNT_H
+#define _DMRING_UTIL_ACCOUNT_H
+
+#include <linux/types.h>
+
+struct dmring_account;
+struct netlink_ext_ack;
+struct user_namespace;
+
+/* Pages that count against a locked-memory limit; invariant between get and put */
+struct dmring_charge {
+	struct dmring_account *account;		/* NULL if nothing is charged */
+	unsigned long pages;
+	unsigned int pool;
+};
+
+/* Charge the current user. Returns 0, -ENOBUFS or -ENOMEM. @charge must be zeroed. May sleep. */
+int dmring_charge_get(struct dmring_charge *charge, size_t bytes);
+/* Does nothing if nothing is charged. Any task context. */
+void dmring_charge_put(struct dmring_charge *charge);
+
+/* A ring that counts against the limits of a user namespace; invariant between get and put */
+struct dmring_quota {
+	struct dmring_account *account;		/* NULL in the initial user namespace */
+	bool network;
+};
+
+/*
+ * Count a ring whose network namespace belongs to @ns. Returns 0, or -EPERM, -EDQUOT or -ENOMEM
+ * with a message in @extack. @quota must be zeroed. May sleep.
+ */
+int dmring_quota_get(struct dmring_quota *quota, struct user_namespace *ns, bool network,
+		     struct netlink_ext_ack *extack);
+/* Does nothing if nothing is counted. Any task context. */
+void dmring_quota_put(struct dmring_quota *quota);
+/* Charge @ns of CPU time. Returns when the thread may run again (ns, CLOCK_MONOTONIC). */
+u64 dmring_quota_use_cpu(const struct dmring_quota *quota, u64 ns);
+
+/* Call after all charges and quotas are put. */
+void dmring_accounts_exit(void);
+
+#endif /* _DMRING_UTIL_ACCOUNT_H */

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A set of member IDs. With two levels, finding the next of 4,096 IDs takes two word searches.
+ *
+ * Locking: set and clear work in any context. Ordering: dmring_idset_set() has a full barrier after
+ * setting the bit, and dmring_idset_clear() has one after clearing it. So a task that sets after a
+ * store and a task that clears before loading that data cannot miss each other.
+ */
+#ifndef _DMRING_UTIL_IDSET_H
+#define _DMRING_UTIL_IDSET_H
+
+#include <linux/bitmap.h>
+#include <linux/math.h>
+
+#include <linux/dmring.h>
+
+#define DMRING_IDSET_WORDS	(DMRING_SLOTS_MAX / BITS_PER_LONG)
+
+struct dmring_idset {
+	DECLARE_BITMAP(sum, DMRING_IDSET_WORDS);	/* words that may be non-zero */
+	unsigned long word[DMRING_IDSET_WORDS];
+};
+
+void dmring_idset_set(struct dmring_idset *set, u32 id);
+/*
+ * Returns true if IDs were added to the emptied word meanwhile. Other tasks may have seen its
+ * summary clear and given up, so the caller must check the set again.
+ */
+bool dmring_idset_clear(struct dmring_idset *set, u32 id);
+/* The first set ID at or after @start, wrapping around; -1 if the set is empty. */
+int dmring_idset_next(struct dmring_idset *set, u32 start);
+
+/*
+ * The first word at or after @w that may be non-zero, or DMRING_IDSET_WORDS. find_next_bit() will
+ * not do: its plain loads may be repeated, and the summary changes at any time.
+ */
+static inline u32 dmring_idset_next_word(const struct dmring_idset *set, u32 w)
+{
+	for (; w < DMRING_IDSET_WORDS; w = round_down(w, BITS_PER_LONG) + BITS_PER_LONG) {
+		unsigned long bits = READ_ONCE(set->sum[BIT_WORD(w)]) >> (w % BITS_PER_LONG);
+
+		if (bits)
+			return w + __ffs(bits);
+	}
+	return DMRING_IDSET_WORDS;
+}
+
+static inline bool dmring_idset_any(const struct dmring_idset *set)
+{
+	unsigned long bits = 0;
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(set->sum); i++)
+		bits |= READ_ONCE(set->sum[i]);
+	return bits;
+}
+
+#endif /* _DMRING_UTIL_IDSET_H */

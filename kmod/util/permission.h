@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Permission checks against a ring's owner, group and mode.
+ */
+#ifndef _DMRING_UTIL_PERMISSION_H
+#define _DMRING_UTIL_PERMISSION_H
+
+#include <linux/types.h>
+#include <linux/uidgid.h>
+
+struct cred;
+struct net;
+struct sock;
+
+/* A copy of the options that decide about access */
+struct dmring_permission {
+	kuid_t uid;
+	kgid_t gid;
+	u32 mode;
+};
+
+/* What the mode grants to @cred: MAY_READ, MAY_WRITE, both or 0. Capabilities do not count. */
+unsigned int dmring_permission_of(const struct dmring_permission *perm, const struct cred *cred);
+
+/*
+ * Has the netlink socket @sk read permission on a ring in @net, or CAP_NET_ADMIN there? As for a
+ * file, the credentials of the socket's opener count. Any task context.
+ */
+bool dmring_socket_may_read(const struct dmring_permission *perm, const struct net *net,
+			    struct sock *sk);
+
+#endif /* _DMRING_UTIL_PERMISSION_H */

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Netlink error messages and event notifications.
+ */
+#ifndef _DMRING_UTIL_REPORT_H
+#define _DMRING_UTIL_REPORT_H
+
+#include <linux/netlink.h>
+
+#include <linux/dmring.h>
+
+struct genl_family;
+struct net;
+
+/**
+ * struct dmring_extack_buf - an extended ack and the storage for its message
+ *
+ * netlink.c creates one per request and keeps it until the ack is sent, so no other request can
+ * overwrite the text.
+ */
+struct dmring_extack_buf {
+	struct netlink_ext_ack extack;
+	char text[DMRING_WHY_SIZE];
+};
+
+/* Set the message of @extack, which is NULL or in a struct dmring_extack_buf. Process context. */
+__printf(2, 3) void dmring_extack(struct netlink_ext_ack *extack, const char *fmt, ...);
+
+/* The message for an unknown ring name. Released versions of ringctl match its beginning. */
+#define DMRING_NO_RING_FMT	"there is no ring \"%s\" here"
+
+/* Netlink policy of an attribute that only replies carry */
+#define DMRING_POLICY_READ_ONLY	{ .type = NLA_REJECT, .reject_message = "attribute is read-only" }
+
+/**
+ * struct dmring_ntf_info - an event for netlink listeners
+ * @what: enum dmring_ntf of the uAPI
+ * @reason: DMRING_REASON_*, or DMRING_TERM_* for a proxy event
+ * @has_member: @member and @pid are valid
+ * @member: member id
+ * @pid: its process, in the initial PID namespace
+ * @node: host, 0 for none
+ * @view: number of a view, 0 for none
+ * @term: term of a proxy
+ * @duration: ns, of the membership or of the term that ended
+ * @why: a message, or NULL
+ */
+struct dmring_ntf_info {
+	u8 what;
+	u8 reason;
+	bool has_member;
+	u32 member;
+	u32 pid;
+	u32 node;
+	u32 view;
+	u64 term;
+	u64 duration;
+	const char *why;
+};
+
+/* The family's multicast groups. The public one is last: released clients may take the last. */
+enum dmring_event_group {
+	DMRING_GROUP_ADMIN,
+	DMRING_GROUP_PUBLIC,
+};
+
+/* Send events to the listeners of @family; NULL stops that. No event is in flight on return. */
+void dmring_notify_set(const struct genl_family *family);
+/* If @hide is set, unprivileged listeners get only @ring and the kind. May sleep; no lock held. */
+void dmring_notify(struct net *net, const char *ring, bool hide,
+		   const struct dmring_ntf_info *info);
+
+#endif /* _DMRING_UTIL_REPORT_H */
