@@ -212,7 +212,7 @@ struct json_object *json_parse_next(struct json_input *in)
 	} while (s.depth);
 	value = build(in, begin);
 	json_c_visit(value, 0, count_member, &members);
-	if (!value || members == s.all_members)
+	if (!value || members == s.all_members || in->flags & JSON_ALLOW_DUPLICATES)
 		return value;
 	fail(in, "an object has two members with the same name");
 	json_object_put(value);

@@ -7,6 +7,7 @@
 
 #define JSON_ALLOW_NUL		0x1	/* \u0000 in strings; never in the names of members */
 #define JSON_ALLOW_BYTES	0x2	/* strings keep invalid UTF-8, as in file names */
+#define JSON_ALLOW_DUPLICATES	0x4	/* of members with the same name, the last one counts */
 
 struct json_object;
 

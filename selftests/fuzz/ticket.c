@@ -5,7 +5,7 @@
  * The input is a letter and texts that end with "|". "r" is followed by a raw ticket. Any other
  * letter is followed by a header and claims, which the target signs, and by a page command.
  *
- * Covers: services/ringapp/auth/ticket.c services/ringapp/messages/page-command.c
+ * Covers: services/ringapp/auth/[jt]*.c services/ringapp/messages/page-command.c
  * Links: services/ringapp/messages/topic-query.c services/ringapp/util/topic-map.c
  * Links: services/ringapp/protocol/service-name.c common/proto/json-parse.c common/util/[a-z]*.c
  * Links: common/text/[a-z]*.c

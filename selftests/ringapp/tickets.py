@@ -79,6 +79,9 @@ def test_invalid_tickets(w):
             (sign_text('{"alg":"RS256"}', exp), "HS256"),
             (sign_text('{"alg":"HS256"}', "[1]"), "not a JSON object"),
             (f"{head}.{sign(read=[{'prefix': ''}]).split('.')[1]}.{signature}", "HS256"),
+            (sign_text('{"alg":"HS256"}', '{"exp":NaN}'), "HS256"), (sign()[:-1], "HS256"),
+            (sign(headers={"typ": "at+jwt"}), "HS256"), (sign(large=2**63), "HS256"),
+            (sign() + "=", "not a signed JWT"), (sign(long="x" * 8192), "not a signed JWT"),
             (sign(headers={"crit": ["x"]}), "HS256"), (sign(read=["a\0b"]), "HS256"),
             (jwt.encode(RIGHTS, KEY), "no expiry"), (sign(exp="never"), "no expiry"),
             (sign(-60), "has expired"), (sign(exp=int(time.time() * 1000)), "24 hours"),
@@ -91,6 +94,8 @@ def test_invalid_tickets(w):
     w.one.get("/fleet/shop/invalid", headers=held(), status=401, text='no "ticket-key"')
     equal(w.app.seen["/invalid"], 0)
     b.get("/fleet/shop/", headers=held(sign(aud=["x", "fleet"], nbf=1, sub="alice")))
+    repeated = json.dumps({"exp": time.time() + 3000, **RIGHTS}).replace("{", '{"exp":1,', 1)
+    b.get("/fleet/shop/", headers=held(sign_text('{"alg":"hs256"}', repeated)))
 
 
 def test_nobody_else_is_admitted(w):

@@ -2,9 +2,9 @@
 #
 # ringapp, the HTTP gateway and sidecar.
 
-PACKAGES := libssl libcrypto glib-2.0 zlib json-c libjwt libmnl libsodium liburcu-bp
+PACKAGES := libssl libcrypto glib-2.0 json-c libmnl libsodium liburcu-bp
 BIN := ringapp
-PAGES := ringapp.1
+PAGES := $(notdir $(wildcard ../../Documentation/man/ringapp*))
 include ../../tools/rules.mk
 
 override CFLAGS += $(EV_CFLAGS)

@@ -2,23 +2,16 @@
 /*
  * Tickets: signed JSON Web Tokens (RFC 7519) that limit a client to some topics and services
  *
- * libjwt verifies only the signature. It uses whichever algorithm the token names, and checks no
- * claim. It rejects the algorithm "none" if it is given a key, and \u0000 in strings.
+ * jwt.c verifies the signature, and this file checks the claims. A grant is one entry of the claim
+ * "read", "write" or "call": a topic, a topic prefix or a service name.
  */
-#include <stdlib.h>
-
-#include <jwt.h>
-
 #include "common/proto/json-field.h"
-#include "common/proto/json-parse.h"
 #include "options/options.h"
 #include "protocol/ring.h"
 #include "ticket.h"
 
-#define TEXT_MAX	8192	/* libjwt copies the text to the stack */
+#define TEXT_MAX	8192
 #define LIFETIME_MAX_S	86400	/* an "exp" in milliseconds would never expire */
-#define PARTS		3
-#define BASE64URL	G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_"
 
 static const struct {
 	const char *claim;
@@ -38,39 +31,6 @@ static const struct {
 		"the ticket's \"call\" must be a list of service names",
 	},
 };
-
-/* libjwt skips other characters, and writes beyond its buffer if a part is empty. */
-static bool is_well_formed(const char *text)
-{
-	size_t len;
-	int part;
-
-	if (strlen(text) > TEXT_MAX)
-		return false;
-	for (part = 1; part <= PARTS; part++, text += len + 1) {
-		len = strspn(text, BASE64URL);
-		if (!len || text[len] != (part < PARTS ? '.' : '\0'))
-			return false;
-	}
-	return true;
-}
-
-/* Returns the claims as JSON text for free(), or NULL. ringapp knows no extension for "crit". */
-static char *signed_claims(const char *text)
-{
-	const char *key = ringapp_opts.ticket_key;
-	char *claims = NULL, *extensions;
-	jwt_t *jwt;
-
-	if (jwt_decode(&jwt, text, (const unsigned char *)key, strlen(key)))
-		return NULL;
-	extensions = jwt_get_headers_json(jwt, "crit");
-	if (jwt_get_alg(jwt) == JWT_ALG_HS256 && !extensions)
-		claims = jwt_get_grants_json(jwt, NULL);
-	free(extensions);
-	jwt_free(jwt);
-	return claims;
-}
 
 static bool has(struct json_object *claims, const char *name)
 {
@@ -171,9 +131,9 @@ static const char *read_claims(struct ticket *t, struct json_object *claims, dou
 	return check_times(t, claims, time);
 }
 
-static struct ticket *ticket_of(const char *json, double time, const char **error)
+/* Frees @claims. */
+static struct ticket *ticket_of(struct json_object *claims, double time, const char **error)
 {
-	struct json_object *claims = json_parse(json, strlen(json), 0, NULL);
 	struct ticket *t = g_new0(struct ticket, 1);
 	enum ticket_right right;
 
@@ -188,21 +148,18 @@ static struct ticket *ticket_of(const char *json, double time, const char **erro
 
 struct ticket *ticket_verify(const char *text, double time, const char **error)
 {
-	struct ticket *t;
-	char *json;
+	struct json_object *claims;
 
-	if (!is_well_formed(text)) {
+	if (strlen(text) > TEXT_MAX || !jwt_is_well_formed(text)) {
 		*error = "the ticket is not a signed JWT of up to " G_STRINGIFY(TEXT_MAX) " bytes";
 		return NULL;
 	}
-	json = signed_claims(text);
-	if (!json) {
+	claims = jwt_verify(text, ringapp_opts.ticket_key);
+	if (!claims) {
 		*error = "the ticket is invalid: sign it with HS256 and the \"ticket-key\"";
 		return NULL;
 	}
-	t = ticket_of(json, time, error);
-	free(json);
-	return t;
+	return ticket_of(claims, time, error);
 }
 
 void ticket_free(struct ticket *t)

@@ -43,4 +43,12 @@ char *ticket_check_subscriptions(const struct ticket *t, const GPtrArray *keys);
 void ticket_watch(struct ticket *t, void (*fn)(struct ev_loop *loop, struct ev_periodic *w, int ev),
 		  void *data);
 
+/* jwt.c: The format and the signature of a JSON Web Token */
+
+/* Does @text consist of three base64url segments, none of them empty, with dots between them? */
+bool jwt_is_well_formed(const char *text);
+
+/* Returns the claims of the well-formed @text, or NULL unless it is signed with HS256 and @key. */
+struct json_object *jwt_verify(const char *text, const char *key);
+
 #endif /* RINGAPP_AUTH_TICKET_H */

@@ -2,11 +2,10 @@
 /* The member that reads for all clients. It never waits, so no client can stall the ring. */
 #include <stdio.h>
 
-#include <zlib.h>
-
 #include "httpd/sse.h"
 #include "options/options.h"
 #include "status/stats.h"
+#include "util/util.h"
 #include "feed.h"
 
 #define TRIM_S		5
@@ -113,7 +112,7 @@ static struct backlog_entry count(const struct dmring_msg *msg)
 {
 	size_t len;
 	const char *topic = dmring_topic(msg, &len);
-	__u32 sum = crc32(crc32(0, (const void *)topic, len), msg->data, msg->len) ?: 1;
+	__u32 sum = crc32_update(crc32_update(0, topic, len), msg->data, msg->len) ?: 1;
 
 	if (!topic) {
 		feed_state.at.count++;

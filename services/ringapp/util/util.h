@@ -8,6 +8,11 @@
 
 #include "common/ev/base.h"
 
+/* crc32.c: Checksums */
+
+/* Extends @crc, which is 0 at the start, with @data. Only the main thread may call this. */
+__u32 crc32_update(__u32 crc, const void *data, size_t len);
+
 /* random.c: Random IDs */
 
 /* Unpredictable, and never 0. Only for the main thread of the main process. */
