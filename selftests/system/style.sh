@@ -34,8 +34,8 @@ report() {
 # kmod/compat. GLib, xxHash and the benchmarks' peers have names in mixed case.
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
-	local mixed_case=(services/ringapp services/functions common/ev bench/peers ulib/table/store/tree.c
-		ulib/table/keeper/file.c)
+	local mixed_case=(services/ringapp services/functions common/ev bench/peers services/tables/lib/store/tree.c
+		services/tables/lib/keeper/file.c)
 
 	{
 		git ls-files -- . ':!selftests' ':!kmod/util/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"
@@ -97,7 +97,7 @@ pages() {
 # Words that nobody searches for; see Documentation/internals/style.rst
 dialect() {
 	git grep -InwiE 'lends?|anew|mend(s|ed)?|flaws?|nonsense|storeys?|taken back|in hand|under way|of its own accord' \
-		-- . ':!ulib/table' ':!selftests/system/style.sh' ':!selftests/system/compat-messages.sed' \
+		-- . ':!selftests/system/style.sh' ':!selftests/system/compat-messages.sed' \
 		':!COPYING'
 }
 
