@@ -6,13 +6,15 @@
 #
 #   $cache/base.img   Debian 12 with systemd, an older kernel 6.1 and a package mirror, but no dmring
 #   $cache/builder    the same tree plus the build dependencies
-#   $work/media.img   the packages, a clone, the guest-* scripts and a ccache; read-only
+#   $work/media.img   the packages, those of a release, a clone, the guest-* scripts and a ccache; read-only
 #
 # An emulated compiler needs minutes for the module. So the guests use a ccache that this machine
 # fills in the builder, with the same compiler and paths.
 
 build_dependencies='pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev
-	libsqlite3-dev libjwt-dev libssl-dev libev-dev libglib2.0-dev zlib1g-dev'
+	libsqlite3-dev libssl-dev libev-dev libglib2.0-dev'
+# The release from which the test upgrades, and the library that only its packages need
+released=7715ffd4 released_dependencies=libjwt0
 # /usr/lib/ccache has gcc, but cc only if ccache was configured after the compiler.
 ccache_settings='CC=gcc CCACHE_COMPILERCHECK=string:guest CCACHE_INODECACHE=1 CCACHE_MAXSIZE=200M
 CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,locale,time_macros'
@@ -123,7 +125,7 @@ make_base() {
 		--essential-hook="$(declare -f small_initramfs); small_initramfs \"\$1\"" \
 		--customize-hook='rm -f "$1"/var/cache/apt/archives/*.deb' \
 		--customize-hook="APT_CONFIG=\$MMDEBSTRAP_APT_CONFIG apt-get -y --download-only install \
-			linux-image-amd64 $headers ${build_dependencies//$'\n'/}" \
+			linux-image-amd64 $headers ${build_dependencies//$'\n'/} $released_dependencies" \
 		bookworm "$new/root" "$new/sources" || return
 	prune_modules "$new/root" && fill_mirror "$new/root" && add_units "$new/root" &&
 		configure_root "$new/root" && mkfs.ext4 -q -d "$new/root" "$new/base.img" 6G || return
@@ -140,7 +142,7 @@ update_base() {
 	old=$(old_kernel "$new")
 	[ -n "$old" ] || { echo "apt lists fewer than two 6.1 kernels; run apt-get update"; return 1; }
 	stamp="$old $new $({
-		declare -p build_dependencies
+		declare -p build_dependencies released_dependencies
 		declare -f make_base prune_modules fill_mirror add_units configure_root small_initramfs
 	} | cksum)"
 	[ "$(cat "$cache/stamp" 2>/dev/null)" != "$stamp" ] || return 0
@@ -168,10 +170,19 @@ fill_ccache() {
 	cp -a "$cache/builder/var/cache/ccache" "$1/"
 }
 
+# A release does not change, so its packages are kept.
+build_released_packages() {
+	local tree=$work/released
+	[ ! -d "$cache/$released" ] || return 0
+	mkdir -p "$tree" && git archive $released | tar -x -C "$tree" && "$tree/tools/deb" &&
+		mv "$tree/build/deb" "$cache/$released"
+}
+
 # fill_media: the part of the second disk that depends on the product
 fill_media() {
 	local media=$work/media
-	mkdir -p "$media/build/deb" && cp build/deb/*.deb "$media/build/deb/" &&
+	build_released_packages && install -D -t "$media/released" "$cache/$released"/{dmring,libdmring1}_*.deb &&
+		install -D -t "$media/build/deb" build/deb/*.deb &&
 		git clone -q --bare . "$media/dmring.git" && fill_ccache "$media" || return
 	echo "$ccache_settings CCACHE_DIR=/media/test/ccache CCACHE_READONLY=1 CCACHE_NOSTATS=1" \
 		CCACHE_TEMPDIR=/tmp/ccache >"$media/environment"
