@@ -12,8 +12,6 @@
 # Usage: ctl.sh [streams|topics]. With an argument, only streams.sh or topics.sh runs.
 
 set -u
-# shellcheck source=../lib/netlink.sh
-. "$(dirname "$(readlink -f "$0")")/../lib/netlink.sh"
 # shellcheck source=../lib/ktap.sh
 . "${0%/*}/../lib/ktap.sh"
 export PATH=$PWD/ctl:$PATH

@@ -7,11 +7,10 @@
 #
 # Node i is guest i; the ring is "guests" and goes 1 -> 2 -> 3 -> 1.
 
-root=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
+[ "${1:-}" = --guest ] || . "${BASH_SOURCE[0]%/*}/../vm/lib.sh"
+. "${BASH_SOURCE[0]%/*}/ktap.sh"
 flood=$root/selftests/net/fixtures/flood
-export PATH=$root/ctl:$PATH LC_ALL=C
-# shellcheck source=ktap.sh
-. "$root/selftests/lib/ktap.sh"
+export PATH=$root/ctl:$PATH
 
 #
 # In a guest
@@ -34,6 +33,15 @@ guest_ring() {
 	done
 }
 
+# guest_ringd STATE-DIRECTORY LOG: starts ringd with the file of guests_conf, and waits for the ring.
+# Sets $daemon. The state directory may be shared from outside, where it cannot hold a socket.
+guest_ringd() {
+	mkdir -p "$1"
+	DMRING_RUN_DIR=$tmp "$root/services/ringd/ringd" -c "$VM_OUT/dmring.conf" -d "$1" 2>>"$VM_OUT/$2" &
+	daemon=$!
+	must until_true 300 attempt ringctl ring show guests
+}
+
 # mount_disk: mounts the guest's disk (see new_disk) on /mnt
 mount_disk() { modprobe -a virtio_blk crc32c_generic ext4 && until_true 60 [ -b /dev/vda ] && mount /dev/vda /mnt; }
 
@@ -51,11 +59,18 @@ value_of() { [[ $2 =~ \"$1\":\ ?\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
 #
 
 if [ "${1:-}" != --guest ]; then
-	# shellcheck source=../vm/lib.sh
-	. "$root/selftests/vm/lib.sh"
 	VM_CPUS=1 VM_MEM=${VM_MEM:-512} VM_LOAD=${DMRING_MODULE:-$root/kmod/dmring.ko}
 	unset VM_OUT
 fi
+
+# guests_conf OPTIONS…: writes the configuration file that the ringds of all guests share
+guests_conf() {
+	echo "ring guests scope network $*"
+	printf 'peer guests node %d addr 10.77.0.%d:7700\n' 1 1 2 2 3 3
+} >"$VM_OUT/dmring.conf"
+
+# guest_exits GUEST: waits for the guest's command, and checks its status and the kernel's log
+guest_exits() { vm_wait "$1" || bad "guest $1 exits with $?: $(tail -n 5 "$(vm_output "$1")")"; }
 
 # new_disk GUEST: an empty file system, for the guest's next boot
 new_disk() {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034 # variables for the scripts that source this file
 #
 # Helpers that model hosts as network namespaces. Sourced by bash scripts that run as root,
 # in the repository, in a guest with the module loaded.
@@ -14,17 +14,12 @@
 #
 # Node i is host i; its ring listens on port 7000. The ring goes 1 -> 2 -> ... -> N -> 1.
 
-export LC_ALL=C
-net_root=$(readlink -f "$(dirname "${BASH_SOURCE[0]}")/../..")
-fixtures=$net_root/selftests/net/fixtures
+. "${BASH_SOURCE[0]%/*}/ktap.sh"
+net_root=$root
+fixtures=$root/selftests/net/fixtures
 flood=$fixtures/flood
-# shellcheck source=ktap.sh
-. "$net_root/selftests/lib/ktap.sh"
-# shellcheck source=netlink.sh
-. "$net_root/selftests/lib/netlink.sh"
 hosts=0			# number of hosts
-tmp=$(mktemp -d)	# output of background processes
-export PATH=$net_root/ctl:$PATH
+export PATH=$root/ctl:$PATH
 
 # --- hosts ---
 
@@ -49,6 +44,7 @@ in_host() {
 hosts_start() {	# hosts_start N
 	local i
 	hosts=$1
+	defer hosts_stop
 	{
 		echo "netns add sw"
 		for ((i = 1; i <= hosts; i++)); do
@@ -97,51 +93,38 @@ hosts_stop() {
 	hosts=0
 }
 
-jobs_stop() {
-	local pids
-	pids=$(jobs -p)
+# host_dies HOST: deletes the namespace while its processes are running, then kills them
+host_dies() {
+	local pids name
+	pids=$(ip netns pids "h$1")
+	ip netns del "h$1"
+	ip -n sw link del "p$1"	# it may have been deleted with the namespace
 	# shellcheck disable=SC2086 # a list of words
-	[ -z "$pids" ] || { kill -CONT $pids; kill -KILL $pids; } 2>/dev/null
-	wait 2>/dev/null
-	pid=()
+	[ -z "$pids" ] || kill -KILL $pids
+	for name in "${!pid[@]}"; do
+		! has_line "^${pid[$name]}\$" <<<"$pids" || { wait "${pid[$name]}"; unset "pid[$name]"; }
+	done
+} 2>/dev/null
+
+# rings_delete: deletes the rings outside the hosts' namespaces
+rings_delete() {
+	local word name
+	while read -r word name _; do
+		[ "$word" != ring ] || succeeds ringctl ring del "$name"
+	done < <(ringctl ring show)
 }
 
 unused() { [ "$(</sys/module/dmring/refcnt)" = 0 ]; }
 
-# everything_gone: cleans up after a test, and checks that the module is unused
-everything_gone() {
-	jobs_stop
-	hosts_stop
-	until_true 30 unused || bad "the module is still in use: $(cat /sys/module/dmring/refcnt)"
-	rm -rf "${tmp:?}"/*
+# teardown: cleans up after a case, and checks that the module is unused
+teardown() {
+	rings_delete
+	cleanup
+	until_true 30 unused || bad "the module is still in use: $(</sys/module/dmring/refcnt)"
 }
 
-# tests_in FILE…: prints the names of the test functions in the files, without "t_"
-tests_in() { grep -ohE '^t_[a-z0-9_]+' "$@" | sed 's/^t_//'; }
-
-# run_tests SUFFIX NAME…: runs the tests in order; ${about[NAME]} is the description
-# shellcheck disable=SC2154 # the sourcing script defines "about"
-run_tests() {
-	local words=$1 name begin
-	shift
-	plan $#
-	must [ -x "$flood" ]
-	for name; do
-		begin=$SECONDS
-		"t_$name"
-		everything_gone
-		note "$name took $((SECONDS - begin)) s"
-		verdict "$name$words: ${about[$name]}"
-	done
-	finish
-}
-
-cleanup() {
-	jobs_stop
-	hosts_stop
-	rm -rf "$tmp"
-}
-trap cleanup EXIT
+everything_gone() { teardown; }
+run_tests() { variant=$1 run_cases "${@:2}"; }
 
 # --- rings ---
 
@@ -224,16 +207,11 @@ is_closed() {
 
 # --- members ---
 
-# member HOST NAME COMMAND…: runs in the background; output in $tmp/NAME, process ID in ${pid[NAME]}
-declare -A pid=()
+# member HOST NAME COMMAND…: like "spawn", on HOST
 member() {
-	local host=$1 name=$2
 	local -a cmd
-	shift 2
-	: >"$tmp/$name"
-	in_host "$host" "$@"
-	"${cmd[@]}" >"$tmp/$name" 2>&1 &
-	pid[$name]=$!
+	in_host "$1" "${@:3}"
+	spawn "$2" "${cmd[@]}"
 }
 
 # go_on NAME PASSED ALL: ends the senders' throttling ("flood send -u US -g $tmp/NAME").
@@ -258,33 +236,18 @@ sender() {	# HOST NAME OPTIONS… RING
 	member "$host" "$name" "$flood" send "$@"
 }
 
-# ended NAME…: waits for each process and expects status 0; shows its last lines on failure
-ended() {
-	local name status
-	for name; do
-		wait "${pid[$name]}"
-		status=$?
-		[ $status = 0 ] || bad "$name: status $status: $(tail -n 3 "$tmp/$name")"
-	done
+# subscribed PID: tests whether PID has joined a generic netlink (16) multicast group in its netns
+subscribed() {
+	local protocol port groups
+	while read -r _ protocol port groups _; do
+		[ "$protocol $port" != "16 $1" ] || [ $((16#$groups)) = 0 ] || return 0
+	done 2>/dev/null <"/proc/$1/net/netlink"
+	return 1
 }
 
-# result NAME: prints the last line of NAME's output
-result() { tail -n 1 "$tmp/$1"; }
-
-# kill_member SIGNAL NAME…
-kill_member() {
-	local sig=$1 name
-	shift
-	for name; do
-		kill "-$sig" "${pid[$name]}"
-		# Suppress the shell's "Killed" message.
-		[ "$sig" != KILL ] || wait "${pid[$name]}" 2>/dev/null
-	done
-}
-
-# watch HOST RING: starts "ringctl monitor", and waits until it subscribes; output: $tmp/monitorHOST
+# watch HOST [RING]: starts "ringctl monitor", and waits until it subscribes; output: $tmp/monitorHOST
 watch() {
-	member "$1" "monitor$1" ringctl monitor "$2"
+	member "$1" "monitor$1" ringctl monitor "${@:2}"
 	until_true 30 subscribed "${pid[monitor$1]}" ||
 		bad "the monitor on host $1 did not subscribe: $(cat "$tmp/monitor$1")"
 }
@@ -306,14 +269,15 @@ cut_link() {	# A B [reset]
 	EOT
 }
 
-# Blocks traffic from A to B only
-cut_one_way() {	# A B
-	on "$2" nft -f - <<-EOT
-		table inet cut$1 {
-			chain in { type filter hook input priority 0; ip saddr 10.9.0.$1 drop; }
-		}
-	EOT
+# drop_input HOST MATCH [TAG]: HOST drops the packets that nft's MATCH selects, until
+# "heal_link TAG HOST". The default TAG is 0.
+drop_input() {
+	on "$1" nft "table inet cut${3:-0} { chain in { type filter hook input priority 0; $2 drop; }; }" ||
+		bad "host $1 cannot drop '$2'"
 }
+
+# cut_one_way A B: blocks traffic from A to B only
+cut_one_way() { drop_input "$2" "ip saddr 10.9.0.$1" "$1"; }
 
 heal_link() {	# A B
 	on "$2" nft delete table inet "cut$1"
@@ -321,6 +285,11 @@ heal_link() {	# A B
 
 unplug() { ip -n sw link set "p$1" down; }
 plug() { ip -n sw link set "p$1" up; }
+
+# Like unplug and plug, but the carrier stays up. After a lost carrier, the bridge needs a second
+# to forward again.
+isolate() { ip -n sw link set "p$1" nomaster; }
+reconnect() { ip -n sw link set "p$1" master br0; }
 
 # Resets the connections between A and B; new connections are allowed
 reset_link() {	# A B
