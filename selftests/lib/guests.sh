@@ -7,7 +7,9 @@
 #
 # Node i is guest i; the ring is "guests" and goes 1 -> 2 -> 3 -> 1.
 
+# shellcheck source=selftests/vm/lib.sh
 [ "${1:-}" = --guest ] || . "${BASH_SOURCE[0]%/*}/../vm/lib.sh"
+# shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
 flood=$root/selftests/net/fixtures/flood
 export PATH=$root/ctl:$PATH
@@ -50,9 +52,6 @@ mount_disk() { modprobe -a virtio_blk crc32c_generic ext4 && until_true 60 [ -b 
 #
 
 said() { : >"$VM_OUT/$1"; }
-
-# value_of FIELD JSON: prints the value of the first field with that name
-value_of() { [[ $2 =~ \"$1\":\ ?\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
 
 #
 # On the host

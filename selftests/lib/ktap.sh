@@ -12,6 +12,7 @@ here=${here:-$(dirname "$(readlink -f "$0")")}		# the directory of the script
 tmp=$(mktemp -d) || exit				# emptied after each case, deleted at exit
 slower=${DMRING_SLOWER:-1}				# multiplies timeouts on slow machines
 as_nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=-all)
+# shellcheck source=selftests/lib/nap.sh
 . "${BASH_SOURCE[0]%/*}/nap.sh"
 
 # --- results ---
@@ -94,6 +95,9 @@ refused() {
 	matches "$*" "$pattern" "$out"
 }
 
+# value_of FIELD JSON: prints the value of the first field with that name
+value_of() { [[ ! $2 =~ \"$1\":\ ?\"?([^\",}]*) ]] || echo "${BASH_REMATCH[1]}"; }
+
 # --- waiting ---
 
 ms_now() { echo $((${EPOCHREALTIME/./} / 1000)); }
@@ -148,6 +152,9 @@ spawn() {	# NAME COMMAND…
 expect_output() {
 	until_true "${3:-60}" grep -qE -- "$2" "$tmp/$1" || bad "$1 did not print /$2/: $(tail -n 5 "$tmp/$1")"
 }
+
+# has_lines COUNT NAME [PATTERN]: the process has printed at least COUNT matching lines
+has_lines() { [ "$(grep -acE -- "${3:-}" "$tmp/$2")" -ge "$1" ]; }
 
 # result NAME: prints the last line of the process's output
 result() { tail -n 1 "$tmp/$1"; }

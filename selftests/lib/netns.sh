@@ -14,6 +14,7 @@
 #
 # Node i is host i; its ring listens on port 7000. The ring goes 1 -> 2 -> ... -> N -> 1.
 
+# shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
 net_root=$root
 fixtures=$root/selftests/net/fixtures
@@ -170,13 +171,7 @@ ring_down() {	# RING N
 }
 
 # of_ring HOST RING FIELD: prints a field of "ring show", including the statistics
-of_ring() {
-	local all
-	all=$(on "$1" ringctl -j -s ring show "$2")
-	if [[ $all =~ \"$3\":\ ?\"?([^\",}]*) ]]; then
-		echo "${BASH_REMATCH[1]}"
-	fi
-}
+of_ring() { value_of "$3" "$(on "$1" ringctl -j -s ring show "$2")"; }
 
 # of_peer HOST RING NODE FIELD: prints a field of "peer show"
 of_peer() {

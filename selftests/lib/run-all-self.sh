@@ -8,263 +8,134 @@
 
 set -u
 unset KEEP JOBS KERNEL
-cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
-tmp=$(mktemp -d) || exit 1
-trap 'rm -rf "$tmp"' EXIT
-number=0 failed=0
+. "$(dirname "$0")/ktap.sh"
+cd "$root" || exit
+export SUITES=$tmp/table
 kind=host	# of the suite
 
-# result STATUS NAME WHY: passes if STATUS is 0; otherwise shows the last run
-result() {
-	number=$((number + 1))
-	[ "$1" != 0 ] || { echo "ok $number $2"; return; }
-	failed=$((failed + 1))
-	sed 's/^/# /' "$tmp/out"
-	echo "# $3"
-	echo "not ok $number $2"
-}
-
-# expect STATUS "SUM" NAME CANNED-STATUS: canned output on standard input
-expect() {
-	local status sum
-	cat >"$tmp/canned"
-	printf '#!/bin/sh\ncat %s\nexit %s\n' "$tmp/canned" "$4" >"$tmp/suite"
+# write_suite SCRIPT: the program of all suites in the table
+write_suite() {
+	printf '#!/bin/sh\n%s\n' "$1" >"$tmp/suite"
 	chmod +x "$tmp/suite"
-	echo "canned | quick | $kind | | $tmp/suite" >"$tmp/table"
-	SUITES=$tmp/table selftests/run-all >"$tmp/out" 2>&1
-	status=$?
-	sum=$(tail -n 1 "$tmp/out")
-	[ "$status" = "$1" ] && [ "$sum" = "$2" ]
-	result $? "$3" "status $status, expected $1; expected \"$2\""
 }
 
-echo "KTAP version 1"
-echo "1..32"
+# counts NAME STATUS "PASSED FAILED SKIPPED" OUTPUT: the suite prints OUTPUT, whose lines are
+# separated by "|", and exits with STATUS. run-all must fail exactly if it counts a failure.
+counts() {
+	local passed failed skipped
+	read -r passed failed skipped <<<"$3"
+	printf %s "${4:+$4|}" | tr '|' '\n' >"$tmp/canned"
+	write_suite "cat $tmp/canned; exit $2"
+	echo "canned | quick | $kind | | $tmp/suite" >"$SUITES"
+	spawn out selftests/run-all
+	exits $((failed > 0)) out
+	equal 'the sum' "$passed passed, $failed failed, $skipped skipped" "$(result out)"
+	verdict "$1"
+}
 
-expect 0 "2 passed, 0 failed, 0 skipped" "all tests pass" 0 <<'T'
-KTAP version 1
-1..2
-ok 1 one
-ok 2 two
-T
-expect 1 "1 passed, 1 failed, 0 skipped" "a failure" 1 <<'T'
-1..2
-ok 1 one
-not ok 2 two
-T
-[ "$(grep -A 9 '^# failed: canned$' "$tmp/out" | grep -c '^#   not ok 2 two$')" = 1 ]
-result $? "failures are repeated at the end" "the failure was not repeated exactly once"
-expect 1 "1 passed, 1 failed, 0 skipped" "a failure that the exit status hides" 0 <<'T'
-1..2
-ok 1 one
-not ok 2 two
-T
-expect 1 "2 passed, 1 failed, 0 skipped" "an exit status without a failure" 3 <<'T'
-1..2
-ok 1 one
-ok 2 two
-T
-expect 1 "1 passed, 2 failed, 0 skipped" "missing results" 0 <<'T'
-1..3
-ok 1 one
-T
-expect 1 "0 passed, 1 failed, 0 skipped" "no output at all" 0 </dev/null
-expect 1 "0 passed, 1 failed, 0 skipped" "a plan and nothing else" 0 <<'T'
-1..1
-T
-expect 0 "1 passed, 0 failed, 1 skipped" "a skip" 0 <<'T'
-1..2
-ok 1 one
-ok 2 two # SKIP there is no two
-T
-expect 0 "2 passed, 0 failed, 1 skipped" "a suite that was cut off" 0 <<'T'
-KTAP version 1
-1..2
-  KTAP version 1
-  1..5
-  ok 1 a
-ok 1 long in 9 s # SKIP cut off after 9 s: the time is up
-ok 2 other
-T
-expect 1 "1 passed, 1 failed, 1 skipped" "a failure in a suite that was cut off" 0 <<'T'
-1..1
-  1..5
-  ok 1 a
-  not ok 2 b
-ok 1 long in 9 s # SKIP cut off after 9 s: the time is up
-T
-expect 0 "3 passed, 0 failed, 0 skipped" "subtests are counted once" 0 <<'T'
-KTAP version 1
-1..2
-  KTAP version 1
-  1..2
-  ok 1 a
-  ok 2 b
-ok 1 both
-ok 2 alone
-T
-expect 1 "2 passed, 1 failed, 0 skipped" "a failed subtest" 1 <<'T'
-1..2
-    1..2
-    ok 1 a
-    not ok 2 b
-not ok 1 both
-ok 2 alone
-T
-expect 1 "3 passed, 1 failed, 0 skipped" "a failed test whose subtests pass" 1 <<'T'
-1..2
-  1..2
-  ok 1 a
-  ok 2 b
-not ok 1 both
-ok 2 alone
-T
-expect 1 "1 passed, 1 failed, 0 skipped" "a suite bails out" 0 <<'T'
-1..1
-ok 1 one
-Bail out! the rest makes no sense
-T
-expect 1 "2 passed, 1 failed, 0 skipped" "two programs, the first one cut short" 0 <<'T'
-TAP version 13
-1..2
-ok 1 one
-TAP version 13
-1..1
-ok 1 two
-T
-expect 0 "2 passed, 0 failed, 0 skipped" "the plan comes last" 0 <<'T'
-ok 1 one
-ok 2 two
-1..2
-T
-expect 1 "2 passed, 1 failed, 0 skipped" "the plan comes last, and is larger" 0 <<'T'
-ok 1 one
-ok 2 two
-1..3
-T
+plan 32
 
-UNTIL=1 expect 0 "0 passed, 0 failed, 1 skipped" "the deadline has passed" 1 <<'T'
-1..1
-not ok 1 one
-T
+cut_off='ok 1 long in 9 s # SKIP cut off after 9 s: the time is up'
+counts 'all tests pass' 0 '2 0 0' 'KTAP version 1|1..2|ok 1 one|ok 2 two'
+counts 'a failure' 1 '1 1 0' '1..2|ok 1 one|not ok 2 two'
+equal repetitions 1 "$(grep -A 9 '^# failed: canned$' "$tmp/out" | grep -c '^#   not ok 2 two$')"
+verdict 'failures are repeated at the end'
+counts 'a failure that the exit status hides' 0 '1 1 0' '1..2|ok 1 one|not ok 2 two'
+counts 'an exit status without a failure' 3 '2 1 0' '1..2|ok 1 one|ok 2 two'
+counts 'missing results' 0 '1 2 0' '1..3|ok 1 one'
+counts 'no output at all' 0 '0 1 0' ''
+counts 'a plan and nothing else' 0 '0 1 0' '1..1'
+counts 'a skip' 0 '1 0 1' '1..2|ok 1 one|ok 2 two # SKIP there is no two'
+counts 'a suite that was cut off' 0 '2 0 1' \
+	"KTAP version 1|1..2|  KTAP version 1|  1..5|  ok 1 a|$cut_off|ok 2 other"
+counts 'a failure in a suite that was cut off' 0 '1 1 1' "1..1|  1..5|  ok 1 a|  not ok 2 b|$cut_off"
+counts 'subtests are counted once' 0 '3 0 0' \
+	'KTAP version 1|1..2|  KTAP version 1|  1..2|  ok 1 a|  ok 2 b|ok 1 both|ok 2 alone'
+counts 'a failed subtest' 1 '2 1 0' '1..2|    1..2|    ok 1 a|    not ok 2 b|not ok 1 both|ok 2 alone'
+counts 'a failed test whose subtests pass' 1 '3 1 0' '1..2|  1..2|  ok 1 a|  ok 2 b|not ok 1 both|ok 2 alone'
+counts 'a suite bails out' 0 '1 1 0' '1..1|ok 1 one|Bail out! the rest makes no sense'
+counts 'two programs, the first one cut short' 0 '2 1 0' \
+	'TAP version 13|1..2|ok 1 one|TAP version 13|1..1|ok 1 two'
+counts 'the plan comes last' 0 '2 0 0' 'ok 1 one|ok 2 two|1..2'
+counts 'the plan comes last, and is larger' 0 '2 1 0' 'ok 1 one|ok 2 two|1..3'
+UNTIL=1 counts 'the deadline has passed' 1 '0 0 1' '1..1|not ok 1 one'
 
 echo "9 lazy - $tmp/suite" >"$tmp/turn"
-UNTIL=$(($(date +%s) + 5)) selftests/vm/in-turn /dev/null "$tmp/turn" >"$tmp/out" 2>&1 &&
-	grep -q '^ok 1 lazy # SKIP it takes 9 s, and -*[0-9]* are left$' "$tmp/out"
-result $? "in-turn skips a suite that would miss the deadline" "the reason for the skip is missing"
+UNTIL=$(($(date +%s) + 5)) refused 0 '^ok 1 lazy # SKIP it takes 9 s' selftests/vm/in-turn /dev/null "$tmp/turn"
+verdict 'in-turn skips a suite that would miss the deadline'
 
 # Terminating run-all terminates its suites and their children.
 ends_all() {
-	local runner i suite status
-	printf '#!/bin/sh\nsleep 1000 &\necho $! >%s\nwait\n' "$tmp/pid" >"$tmp/suite"
-	echo "long | quick | $kind | | $tmp/suite" >"$tmp/table"
-	SUITES=$tmp/table selftests/run-all >"$tmp/out" 2>&1 &
-	runner=$!
-	for ((i = 0; i < 300; i++)); do
-		[ ! -s "$tmp/pid" ] || break
-		sleep 0.1
-	done
-	kill -TERM $runner
-	wait $runner
-	status=$?
-	read -r suite <"$tmp/pid" || return
-	# A zombie counts as ended.
-	for ((i = 0; i < 100; i++)); do
-		grep -q '^State:[[:space:]][^ZX]' "/proc/$suite/status" 2>/dev/null || break
-		sleep 0.1
-	done
-	[ $i -lt 100 ] || { kill "$suite"; return 1; }
-	[ $status = 130 ]
+	rm -f "$tmp/pid"
+	write_suite "sleep 1000 & echo \$! >$tmp/pid; wait"
+	echo "long | quick | $kind | | $tmp/suite" >"$SUITES"
+	spawn out selftests/run-all
+	must until_true 30 [ -s "$tmp/pid" ]
+	kill_member TERM out
+	exits 130 out
+	until_true 10 has_exited "$(<"$tmp/pid")" || { bad 'the suite still runs'; kill "$(<"$tmp/pid")"; }
 }
 ends_all
-result $? "terminating run-all ends its suites" "the suite still runs, or it did not end with status 130"
+verdict 'terminating run-all ends its suites'
 
-# Side suites are counted like the others.
 kind=side
-expect 0 "1 passed, 0 failed, 0 skipped" "a side suite passes" 0 <<'T'
-1..1
-ok 1 one
-T
-expect 1 "0 passed, 1 failed, 0 skipped" "a side suite fails" 1 <<'T'
-1..1
-not ok 1 one
-T
-rm "$tmp/pid"
+counts 'a side suite passes' 0 '1 0 0' '1..1|ok 1 one'
+counts 'a side suite fails' 1 '0 1 0' '1..1|not ok 1 one'
 ends_all
-result $? "terminating run-all ends side suites, too" "the suite still runs, or it did not end with status 130"
+verdict 'terminating run-all ends side suites, too'
 
-# After the side suites, the spare lane takes the last suite. Here the first one waits for it.
-cat >"$tmp/suite" <<'T'
-#!/bin/sh
-echo 1..1
-[ "$1" != last ] || touch "$0.ran"
-for i in $(seq 100); do
-	[ ! -e "$0.ran" ] && [ "$1" != side ] || { echo "ok 1 $1"; exit; }
-	sleep 0.1
-done
-echo "not ok 1 $1"
-T
-cat >"$tmp/table" <<T
-first | quick | host | | $tmp/suite first
-beside | quick | side | | $tmp/suite side
-last | quick | host | | $tmp/suite last
-T
-JOBS=1 SUITES=$tmp/table selftests/run-all >"$tmp/out" 2>&1
-result $? "the spare lane runs the last suite in parallel with the first" "$(grep 'not ok' "$tmp/out" | tr '\n' ' ')"
-
-# With two CPUs, two suites run in parallel. Each waits for the other.
-cat >"$tmp/suite" <<'T'
-#!/bin/sh
-touch "$0.$1"
+# "suite NAME OTHER" passes if the suite OTHER has started, or starts within 10 s.
+# shellcheck disable=SC2016 # for the script
+write_suite 'touch "$0.$1"
 echo 1..1
 for i in $(seq 100); do
 	[ ! -e "$0.$2" ] || { echo "ok 1 $1"; exit; }
 	sleep 0.1
 done
-echo "not ok 1 $1"
+echo "not ok 1 $1"'
+cat >"$SUITES" <<T
+first | quick | host | | $tmp/suite first last
+beside | quick | side | | $tmp/suite side side
+last | quick | host | | $tmp/suite last last
 T
+JOBS=1 succeeds selftests/run-all
+verdict 'after the side suites, their lane runs the last suite in parallel with the first'
+
 for kind in 'host | --cpus 1' 'side |'; do
 	rm -f "$tmp"/suite.*
-	printf '%s | quick | %s | %s\n' left "$kind" "$tmp/suite left right" right "$kind" "$tmp/suite right left" >"$tmp/table"
-	OMP_NUM_THREADS=2 SUITES=$tmp/table selftests/run-all >"$tmp/out" 2>&1
-	result $? "two suites at a time: $kind" "$(grep 'not ok' "$tmp/out" | tr '\n' ' ')"
+	printf '%s | quick | %s | %s\n' left "$kind" "$tmp/suite left right" right "$kind" "$tmp/suite right left" >"$SUITES"
+	OMP_NUM_THREADS=2 succeeds selftests/run-all
+	verdict "with two CPUs, two suites run at a time: $kind"
 done
 
-echo "lazy | quick | guest | | $tmp/suite" >"$tmp/table"
-KERNEL=debug SUITES=$tmp/table selftests/run-all >"$tmp/out" 2>&1
-[ $? = 2 ] && grep -q 'suite lazy has no duration for the debug kernel' "$tmp/out"
-result $? "a missing duration for the debug kernel is an error" "the error message is missing"
+echo "lazy | quick | guest | | $tmp/suite" >"$SUITES"
+KERNEL=debug refused 2 'lazy has no duration' selftests/run-all
+verdict 'a missing duration for the debug kernel is an error'
 
-# On the debug kernel, each suite is in exactly one share.
-# shellcheck disable=SC2016 # for the script
-printf '#!/bin/sh\necho "$1" >>%s\necho 1..1\necho ok 1 "$1"\n' "$tmp/ran" >"$tmp/suite"
+write_suite "echo \$1 >>$tmp/ran; echo 1..1; echo ok 1 \$1"
 for i in 1 2 3 4 5; do
 	echo "n$i | quick | host | | | 1 $tmp/suite n$i"
-done >"$tmp/table"
-: >"$tmp/ran"
+done >"$SUITES"
 for i in 1 2 3; do
-	KERNEL=debug SHARE=$i/3 SUITES=$tmp/table selftests/run-all >"$tmp/out" 2>&1
-	wc -l <"$tmp/ran" >>"$tmp/after"
+	KERNEL=debug SHARE=$i/3 succeeds selftests/run-all
+	[ $i != 1 ] || equal 'suites of the first share' 2 "$(wc -l <"$tmp/ran")"
 done
-[ "$(sort "$tmp/ran" | tr '\n' ' ')" = "n1 n2 n3 n4 n5 " ] && [ "$(head -n 1 "$tmp/after")" = 2 ]
-result $? "shares of the suites on the debug kernel" "$(tr '\n' ' ' <"$tmp/ran") ran in total, $(tr '\n' ' ' <"$tmp/after")after each share"
+equal 'suites of all shares' 'n1 n2 n3 n4 n5' "$(sort "$tmp/ran" | xargs)"
+verdict 'on the debug kernel, each suite is in exactly one share'
 
-# Each suite is in exactly one tier.
-printf '%s | %s | host | | %s\n' a quick "$tmp/suite a" b full "$tmp/suite b" >"$tmp/table"
+printf '%s | %s | host | | %s\n' a quick "$tmp/suite a" b full "$tmp/suite b" >"$SUITES"
 : >"$tmp/ran"
 for tier in quick full ''; do
-	JOBS=1 SUITES=$tmp/table selftests/run-all ${tier:+--tier "$tier"} >"$tmp/out" 2>&1
+	JOBS=1 succeeds selftests/run-all ${tier:+--tier "$tier"}
 	echo / >>"$tmp/ran"
 done
-[ "$(tr -d '\n' <"$tmp/ran")" = a/b/ab/ ]
-result $? "the tiers split the suites" "these ran: $(tr -d '\n' <"$tmp/ran")"
+equal 'suites of each run' a/b/ab/ "$(tr -d '\n' <"$tmp/ran")"
+verdict 'each suite is in exactly one tier'
 
-echo "typo | quik | host | | $tmp/suite" >"$tmp/typo"
-SUITES=$tmp/typo selftests/run-all --tier full >"$tmp/out" 2>&1
-[ $? = 2 ] && grep -q 'suite typo has the tier "quik"' "$tmp/out"
-result $? "a misspelt tier is an error" "the suite was dropped silently"
+SHARE=3 refused 2 'SHARE is K/N' selftests/run-all
+verdict 'an invalid SHARE is an error'
 
-SHARE=3 SUITES=$tmp/table selftests/run-all >"$tmp/out" 2>&1
-[ $? = 2 ] && grep -q 'SHARE is K/N' "$tmp/out"
-result $? "an invalid SHARE is an error" "the error message is missing"
-[ $failed -eq 0 ]
+echo "typo | quik | host | | $tmp/suite" >"$SUITES"
+refused 2 'typo has the tier "quik"' selftests/run-all --tier full
+verdict 'a misspelt tier is an error'
+finish

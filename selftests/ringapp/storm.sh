@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck disable=SC2154 # variables of lib/netns.sh
 #
 #   storm.sh REQUESTS
 #
@@ -10,10 +9,8 @@
 #   16 clients --> gateway, manager --> tiny-app (host 1) == two managers --> tiny-app (host 2)
 
 set -u
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=/dev/null
-. "$here/../lib/netns.sh"
-PATH=$here:$here/../../services/ringapp:$PATH
+. "$(dirname "$0")/../lib/netns.sh"
+PATH=$here:$root/services/ringapp:$PATH
 total=$1 clients=(client{0..15})
 
 # The application on host 1 gets all requests while it is up, so it is killed most often.

@@ -8,14 +8,10 @@
 #
 #   cut-off.sh [TEST…]     runs all tests, or the named ones (without their "t_")
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=cluster-rig.sh
-. "$here/cluster-rig.sh"
+. "$(dirname "$0")/../lib/ringd.sh"
 
 order=safe
-watcher=$net_root/selftests/net/fixtures/lease-watch
+watcher=$root/selftests/net/fixtures/lease-watch
 dead=${DEAD_MS:-1000}
 lease=$((2000 + 2 * dead))
 fence=$((lease * 5 / 4 + 500))
@@ -23,9 +19,6 @@ offset=1000000	# of a time namespace (ms)
 shift_clock=(unshare --time --boottime $((offset / 1000)) --fork --kill-child)
 # The debug kernel has no time namespaces.
 [ -e /proc/self/ns/time ] || offset=0 shift_clock=()
-
-printed() { grep -q "^$2" "$tmp/$1"; }	# MEMBER PATTERN
-expect_line() { until_true 60 printed "$@" || bad "$1 does not print '$2': $(cat "$tmp/$1")"; }
 
 # field MEMBER EVENT NAME: from the first line of that event
 field() { sed -nE "/^$2:/{s/.* $3 (-?[0-9]+).*/\\1/p;q}" "$tmp/$1"; }
@@ -40,17 +33,17 @@ has_quorum() { on "$1" "$watcher" v query | has_line '^attached: query 0$'; }
 start_watchers() {
 	local h name
 	for h in 1 2 3; do
-		until_true 30 has_quorum $h || bad "host $h has no quorum"
+		eventually 30 has_quorum $h
 		member $h read$h "$watcher" v read
 	done
 	member 3 shifted "${shift_clock[@]}" "$watcher" v read
 	member 3 late "$watcher" v late
 	member 3 full "$watcher" v full
 	for name in read1 read2 read3 shifted late full; do
-		expect_line $name 'attached: query 0$'
+		expect_output $name '^attached: query 0$'
 	done
 	member 3 recv ringctl recv v
-	until_true 30 members_are 3 v 5 || bad 'ringctl is not attached'
+	eventually 30 members_are 3 v 5
 	watch 3 v
 }
 
@@ -72,57 +65,51 @@ t_bound() {
 	local view
 	ringd_form 3 dead "$dead" quorum majority
 	start_watchers
-	on 1 ringctl send v <<<'before the cut' || bad 'cannot send'
-	expect_line recv 'before the cut'
+	succeeds on 1 ringctl send v <<<'before the cut'
+	expect_output recv '^before the cut'
 	unplug 3
-	expect_line read1 view
-	expect_line read2 view
-	expect_line read3 'no quorum'
-	expect_line shifted 'no quorum'
+	expect_output read1 ^view
+	expect_output read2 ^view
+	expect_output read3 '^no quorum'
+	expect_output shifted '^no quorum'
 	view=$({ field read1 view at; field read2 view at; } | sort -n | head -n 1)
 	check_bounds read3 0 "$view"
 	check_bounds shifted $offset "$view"
-	expect_line recv 'ringctl: ring "v" has no quorum'
-	until_true 30 heard 3 'no-quorum' || bad "monitor: $(cat "$tmp/monitor3")"
+	expect_output recv '^ringctl: ring "v" has no quorum'
+	expect_output monitor3 no-quorum
 
-	kill -USR1 "${pid[late]}" "${pid[full]}"
-	expect_line late message
+	kill_member USR1 late full
+	expect_output late ^message
 	equal 'events before unread messages' 'attached,no quorum,message: before the cut' "$(events late)"
-	expect_line full 'no quorum'
+	expect_output full '^no quorum'
 
 	plug 3
-	expect_line read3 quorum
+	expect_output read3 ^quorum
 	equal 'events of the cut-off host' 'attached,no quorum,quorum' "$(events read3)"
 	equal 'the query after the return' 0 "$(field read3 quorum query)"
 	equal 'the generation' $(($(field read3 'no quorum' generation) + 1)) "$(field read3 quorum generation)"
 	equal 'events of the majority' 'attached attached' "$(events read1) $(events read2)"
-	[ -z "$test_bad" ] || journals
 }
 
 about[daemons]='the lease needs no ringd, and ends on every host when no majority is left'
 t_daemons() {
-	local before
 	ringd_form 3 dead "$dead" quorum majority
 	member 1 read1 "$watcher" v read
-	expect_line read1 attached
+	expect_output read1 ^attached
 	ringd_kill 1 2 3
-	before=$(ms_now)
-	until_true 60 has_passed $((before + lease + 500)) || bad 'the clock stands still'
+	# A whole lease must pass without ringd.
+	nap $((lease / 1000 + 1))
 	has_quorum 1 || bad 'no quorum without ringd'
-	printed read1 'no quorum' && bad "a false alarm: $(cat "$tmp/read1")"
+	lacks 'events without ringd' '^no quorum' "$(<"$tmp/read1")"
 	unplug 2
 	unplug 3
-	expect_line read1 'no quorum'
+	expect_output read1 '^no quorum'
 	member 1 newcomer "$watcher" v read
-	expect_line newcomer 'attached: query -67$'
+	expect_output newcomer '^attached: query -67$'
 	plug 2
 	plug 3
-	expect_line newcomer quorum
+	expect_output newcomer ^quorum
 	equal 'the generation' "$(field read1 'no quorum' generation)" "$(field newcomer quorum generation)"
 }
 
-has_passed() { [ "$(ms_now)" -gt "$1" ]; }
-
-# shellcheck disable=SC2046 # names of tests
-[ $# != 0 ] || set -- $(tests_in "$0")
-run_tests '' "$@"
+run_cases "$@"

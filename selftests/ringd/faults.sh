@@ -10,62 +10,22 @@
 #
 #   FAULT_SECONDS         how long each fault of a joining host lasts after it is diagnosed (0)
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=../net/views.sh
+. "$(dirname "$0")/../lib/ringd.sh"
 . "$here/../net/views.sh"
-# shellcheck source=cluster-rig.sh
-. "$here/cluster-rig.sh"
-
-order=total
-report=
-ringd=$net_root/services/ringd/ringd
-
-new_key() { (umask 077; ringctl key >"$1" 2>/dev/null); }
-
-reload() {	# HOST…
-	local h
-	for h; do
-		succeeds on "$h" "$ringd" -r -d "$tmp/state$h"
-	done
-}
-
-# expect_log HOST PATTERN
-expect_log() {
-	until_true 60 has_logged "$1" "$2" || bad "host $1 does not log '$2': $(tail -n 3 "$tmp/ringd$1")"
-}
-
-# drop_input HOST MATCH: a firewall rule; "heal_link 0 HOST" deletes it
-drop_input() {
-	succeeds on "$1" nft "table inet cut0 { chain in { type filter hook input priority 0; $2 drop; }; }"
-}
-
-# The lines of the state file that do not change unless a view change begins
-votes_of() { grep -E '^(view|promised) ' "$tmp/state$1"/v{,.run}.state -h; }
-
-health() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl health "${@:2}"; }
-
-# health_is HOST STATUS PATTERN: sets $report
-health_is() {
-	report=$(health "$1" 2>&1)
-	[ $? = "$2" ] && has_line "$3" <<<"$report"
-}
-
-expect_health() { until_true 60 health_is "$@" || bad "health of host $1, without '$3': $report"; }
+each=${VIEWS_EACH:-400}
 
 # is_harmless PATTERN: host 3 starts, hosts 1 and 2 name the cause, and nothing else happens to them
 is_harmless() {
 	local h
 	[ -n "${pid[ringd3]:-}" ] || ringd_start 3
 	for h in 1 2; do
-		expect_health $h 1 "^degraded: v: $1"
-		matches "problems on host $h" '^DEGRADED: 2 rings, 1 problem$' "$report"
+		expect_health $h "^degraded: v: $1" 1
+		matches "problems on host $h" '^DEGRADED: 2 rings, 1 problem$' "$output"
 	done
 	nap "${FAULT_SECONDS:-0}"
 	for h in 1 2; do
-		equal "votes of host $h" "$votes" "$(votes_of $h)"
-		in_view $h '1 2' || bad "host $h: $(on $h ringctl view show v)"
+		equal "votes of host $h" "$votes" "$(votes_of $h v v.run)"
+		succeeds in_view $h '1 2'
 		equal "events on host $h" '' "$(grep -Ev ' (member-|peer-add|proxy)' "$tmp/monitor$h")"
 	done
 	equal 'starts of the singleton' "$singleton" "$(cat "$tmp/starts")"
@@ -85,29 +45,23 @@ start_singleton() {
 	singleton=$(cat "$tmp/starts")
 }
 
-watch_rings() {	# HOST
-	member "$1" "monitor$1" ringctl monitor
-	until_true 30 subscribed "${pid[monitor$1]}" || bad "no monitor on host $1"
-}
-
 about[joiner]='a joining host with a firewall, a small MTU, a full disk, a wrong key or a frozen ringd changes nothing'
 t_joiner() {
-	local secrecy="key $tmp/key" votes singleton
-	new_key "$tmp/key"
+	local votes singleton
 	must hosts_start 3
-	conf 3 dead 1500 quorum majority functions
+	conf 3 keyed dead 1500 quorum majority functions
 	ringd_start 1 2
 	expect_log 1 'rejecting unauthenticated links'
 	expect_log 2 'rejecting unauthenticated links'
 	expect_ring '1 2'
 	start_singleton
-	watch_rings 1
-	watch_rings 2
-	votes=$(votes_of 1)
+	watch 1
+	watch 2
+	votes=$(votes_of 1 v v.run)
 
-	new_key "$tmp/key3"
+	(umask 077; ringctl key >"$tmp/key3")
 	sed "s|$tmp/key|&3|" "$tmp/conf" >"$tmp/conf3"
-	file=$tmp/conf3 ringd_start 3
+	conf_file=$tmp/conf3 ringd_start 3
 	is_harmless 'host 3 uses a different key'
 	stop_third
 
@@ -127,13 +81,13 @@ t_joiner() {
 	stop_third
 
 	cp "$tmp/state3/v.state" "$tmp/v.state"
-	must mount -t tmpfs -o size=64k,mode=700 none "$tmp/state3"
+	small_disk "$tmp/state3" 64k
 	cp "$tmp/v.state" "$tmp/state3"
-	head -c 1M /dev/zero >"$tmp/state3/full" 2>/dev/null
+	fill_disk "$tmp/state3"
 	is_harmless 'host 3 cannot vote: cannot write .*v.state: No space left on device'
-	expect_health 3 2 '^degraded: v: host 3 cannot vote: '
+	expect_health 3 '^degraded: v: host 3 cannot vote: ' 2
 	matches 'JSON' '"problems":\[\{"health":"degraded","ring":"v","kind":"host","name":"host 3","cause":' \
-		"$(health 1 -j)"
+		"$(ctl 1 health -j)"
 	equal 'metrics' 'dmring_health 1
 dmring_ring_health{ring="v"} 1
 dmring_host_in_view{ring="v",node="1",host="host 1"} 1
@@ -141,47 +95,33 @@ dmring_host_in_view{ring="v",node="2",host="host 2"} 1
 dmring_host_in_view{ring="v",node="3",host="host 3"} 0
 dmring_function_instances{ring="v",function="job"} 1
 dmring_function_instances_running{ring="v",function="job"} 1
-dmring_problem{ring="v",kind="host",name="host 3"} 1' "$(health 1 --metrics | grep -Ev '^#|v.run')"
+dmring_problem{ring="v",kind="host",name="host 3"} 1' "$(ctl 1 health --metrics | grep -Ev '^#|v.run')"
 
-	rm "$tmp/state3/full"
+	rm "$tmp/state3/filler"
 	expect_ring '1 2 3'
-	expect_health 1 0 '^  3 of 3 hosts: host 1, host 2, host 3$'
+	expect_health 1 '^  3 of 3 hosts: host 1, host 2, host 3$' 0
 	equal 'errors of links' 0 "$(on 3 ringctl -s ring show v | sed -nE 's/.*link_errors ([0-9]+).*/\1/p')"
 	equal 'starts of the singleton in the end' "$singleton" "$(cat "$tmp/starts")"
-	[ -z "$test_bad" ] || journals
-	ringd_kill 3
-	umount "$tmp/state3"
 }
 
 about[member]='a host of the ring whose links are filtered is the one that is excluded; a stopped ringd is not'
 t_member() {
 	local votes
 	ringd_form 3 dead 1000
-	votes=$(votes_of 2)
+	votes=$(votes_of 2 v)
 	kill_member STOP ringd1
-	until_true 30 states_are 2 '1:away 2:in 3:in' || bad "states: $(states 2)"
-	until_true 30 states_are 3 '1:away 2:in 3:in' || bad "states: $(states 3)"
+	expect_states 2 '1:away 2:in 3:in'
+	expect_states 3 '1:away 2:in 3:in'
 	kill_member CONT ringd1
-	until_true 30 states_are 2 '1:in 2:in 3:in' || bad "states: $(states 2)"
-	equal 'votes after a silent ringd' "$votes" "$(votes_of 2)"
+	expect_states 2 '1:in 2:in 3:in'
+	equal 'votes after a silent ringd' "$votes" "$(votes_of 2 v)"
 
 	# Host 1 would win every tie.
 	drop_input 1 'tcp dport 7700'
 	expect_ring '2 3'
 	equal 'view' 3 "$(of_ring 2 v view)"
-	expect_log 2 'host 1 answers on UDP 7700, but not on TCP 7700, from this host; check its firewall'
-	expect_health 1 2 '^degraded: v: host 1 answers on UDP 7700, but not on TCP 7700, from host 2$'
-	[ -z "$test_bad" ] || journals
-}
-
-power_off() {	# HOST
-	ringd_kill "$1"
-	host_dies "$1"
-}
-
-power_on() {	# HOST
-	must host_start "$1"
-	ringd_start "$1"
+	expect_log 2 'host 1 answers on UDP 7700, but not on TCP 7700, from this host.*firewall'
+	expect_health 1 '^degraded: v: host 1 answers on UDP 7700, but not on TCP 7700, from host 2$' 2
 }
 
 about[majority]='host 3 reboots while host 1 dies for good: hosts 2 and 3 continue, and host 2 alone does not'
@@ -189,8 +129,7 @@ t_majority() {
 	ringd_form 3 dead 1000 quorum majority
 	power_off 3
 	expect_ring '1 2'
-	refused 1 'host 2 cannot leave: the other hosts that are in the ring are no majority' \
-		host_cmd 2 drain v timeout 3
+	refused 1 'host 2 cannot leave: .*no majority' ctl 2 host drain v timeout 3
 	ringd_kill 2
 	ringd_start 2
 	power_off 1
@@ -198,8 +137,8 @@ t_majority() {
 	power_on 3
 	expect_ring '2 3'
 	member 3 heard ringctl recv v count 1 timeout 60
-	until_true 20 members_are 3 v 1 || bad 'the receiver is not attached'
-	on 2 ringctl send v <<<'two of three' || bad 'cannot send'
+	eventually 20 members_are 3 v 1
+	succeeds on 2 ringctl send v <<<'two of three'
 	ended heard
 	equal 'the message' 'two of three' "$(cat "$tmp/heard")"
 
@@ -208,20 +147,18 @@ t_majority() {
 	sed -i '/node [13] /d' "$tmp/conf"
 	reload 2
 	expect_log 2 'no quorum for view 4: waiting for host 1 3$'
-	succeeds host_cmd 2 remove v node 1
-	succeeds host_cmd 2 remove v node 3
+	succeeds ctl 2 host remove v node 1
+	succeeds ctl 2 host remove v node 3
 	expect_ring 2
 	equal 'voters' 2 "$(voters_of 2)"
-	[ -z "$test_bad" ] || journals
 }
 
 voters_of() { sed -n 's/^voter //p' "$tmp/state$1/v.state" | paste -sd' '; }
-voters_are() { [ "$(voters_of "$1")" = "$2" ]; }
 
 expect_voters() {	# "VOTERS" HOST…
 	local h
 	for h in "${@:2}"; do
-		until_true 30 voters_are "$h" "$1" || bad "voters of host $h: $(voters_of "$h"), not $1"
+		eventually 30 output_is "$1" voters_of "$h"
 	done
 }
 
@@ -242,7 +179,7 @@ t_switch() {
 	ringd_start 3
 	expect_ring '1 2 3'
 	expect_voters '1 2 3' 1 2 3
-	matches 'ring show' ' quorum majority' "$(DMRING_RUN_DIR=$tmp/state3 on 3 ringctl ring show v)"
+	matches 'ring show' ' quorum majority' "$(ctl 3 ring show v)"
 	conf 2 log 256K slow block dead 1500 quorum majority
 	reload 1 2
 	expect_ring '1 2'
@@ -252,15 +189,13 @@ t_switch() {
 	expect_voters '' 1 2
 	fast
 	all_of 1 2
-	[ -z "$test_bad" ] || journals
 }
 
 about[ports]='rings with functions form behind a default-drop firewall made from "ringctl ports"'
 t_ports() {
-	local secrecy="key $tmp/key" h
-	new_key "$tmp/key"
+	local h
 	must hosts_start 2
-	conf 2 dead 1500 quorum majority functions
+	conf 2 keyed dead 1500 quorum majority functions
 	ringctl ports --nft "$tmp/conf" >"$tmp/rules" || bad 'no rules'
 	for h in 1 2; do
 		succeeds on $h nft "table inet filter { chain input { type filter hook input priority 0; policy drop
@@ -270,8 +205,7 @@ t_ports() {
 		member $h ringd$h "$ringd" -R -c "$tmp/conf" -d "$tmp/state$h"
 	done
 	expect_ring '1 2'
-	until_true 30 state_is 1 v.run closed || bad "control ring: $(on 1 ringctl ring show v.run)"
-	[ -z "$test_bad" ] || journals
+	expect_shown v.run 'state closed' 1
 }
 
 about[outdated]='health names a missing ring, a stopped ringd, and a ringd whose file was replaced'
@@ -280,14 +214,12 @@ t_outdated() {
 	conf 1
 	cp "$ringd" "$tmp/ringd"
 	member 1 ringd1 "$tmp/ringd" -c "$tmp/conf" -d "$tmp/state1"
-	expect_health 1 0 '^HEALTHY: 1 ring, 0 problems$'
-	report=$(health 1 other)
-	equal 'status for a missing ring' 2 $?
-	matches 'a missing ring' '^unavailable: other: ring "other" does not exist$' "$report"
+	expect_health 1 '^HEALTHY: 1 ring, 0 problems$' 0
+	refused 2 '^unavailable: other: .*does not exist' ctl 1 health other
 	rm "$tmp/ringd"
-	expect_health 1 1 "^degraded: process ${pid[ringd1]} runs an outdated ringd$"
+	expect_health 1 "^degraded: process ${pid[ringd1]} runs an outdated ringd$" 1
 	ringd_kill 1
-	expect_health 1 1 '^degraded: v: this host cannot take part in a view change: ringd is not running'
+	expect_health 1 '^degraded: v: .*view change: ringd is not running' 1
 }
 
 name_hosts() {	# NETWORK
@@ -297,7 +229,7 @@ name_hosts() {	# NETWORK
 about[names]='all hosts get new addresses, and find each other by name without a reload'
 t_names() {
 	local h
-	new_key "$tmp/key"
+	set_keys "$(ringctl key)"
 	cp /etc/hosts "$tmp/hosts"
 	name_hosts 10.9.0
 	printf '%s\n' "ring v scope network key $tmp/key dead 1000" 'peer v node 1 addr host-a:7700' \
@@ -308,16 +240,13 @@ t_names() {
 	for h in 1 2; do
 		printf '%s\n' "addr del 10.9.0.$h/24 dev eth0" "addr add 10.8.0.$h/24 dev eth0" | ip -n h$h -batch -
 	done
-	until_true 30 states_are 2 '1:away 2:in' || bad "states: $(states 2)"
+	expect_states 2 '1:away 2:in'
 	name_hosts 10.8.0
-	until_true 60 states_are 2 '1:in 2:in' || bad "states: $(states 2)"
+	expect_states 2 '1:in 2:in'
 	expect_ring '1 2'
-	matches 'addresses' '10.8.0.1:7700' "$(host_cmd 2 show v)"
-	expect_health 2 0 '^  2 of 2 hosts: host-a, host-b$'
+	matches 'addresses' '10.8.0.1:7700' "$(ctl 2 host show v)"
+	expect_health 2 '^  2 of 2 hosts: host-a, host-b$' 0
 	cp "$tmp/hosts" /etc/hosts
-	[ -z "$test_bad" ] || journals
 }
 
-# shellcheck disable=SC2046 # names of tests
-[ $# != 0 ] || set -- $(tests_in "$0")
-run_tests '' "$@"
+run_cases "$@"

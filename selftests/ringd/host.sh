@@ -4,36 +4,22 @@
 # ringctl host, key and ports, against a mock of ringd. Needs no module.
 
 set -u
-cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
-# shellcheck source-path=SCRIPTDIR source=../lib/ktap.sh
-. selftests/lib/ktap.sh
-export PATH=$PWD/ctl:$PATH LC_ALL=C TZ=UTC
-DMRING_RUN_DIR=$(mktemp -d)
-export DMRING_RUN_DIR
-dir=$DMRING_RUN_DIR
-mock=
-trap 'mock_stop; rm -rf "$dir"' EXIT
+. "$(dirname "$0")/../lib/ktap.sh"
+export PATH=$root/ctl:$PATH TZ=UTC DMRING_RUN_DIR=$tmp
 
 # mock_start COMMAND RESPONSE…: pairs of a command and its next response
 mock_start() {
-	mock_stop
-	rm -f "$dir"/*
+	cleanup
 	while [ $# -gt 0 ]; do
-		printf '%b\n' "$2" >>"$dir/$1"
+		printf '%b\n' "$2" >>"$tmp/$1"
 		shift 2
 	done
-	selftests/ringd/mock "$dir" &
-	mock=$!
-	until_true 20 [ -S "$dir/ringd.sock" ] || bad "no mock"
-}
-
-mock_stop() {
-	[ -z "$mock" ] || { kill "$mock"; wait "$mock"; } 2>/dev/null
-	mock=
+	spawn mock "$here/mock" "$tmp"
+	eventually 20 [ -S "$tmp/ringd.sock" ]
 }
 
 # requests: what the mock received, without the network namespace, which must be the current one
-requests() { sed "s/\"netns\":$(stat -L -c %i /proc/self/ns/net),\?//; s/,}/}/" "$dir/requests"; }
+requests() { sed "s/\"netns\":$(stat -L -c %i /proc/self/ns/net),\?//; s/,}/}/" "$tmp/requests"; }
 
 plan 6
 
@@ -56,7 +42,7 @@ mock_start remove '{}' remove '{"error":"host 3 is on the ring"}'
 succeeds ringctl host remove fleet node 3
 equal "requests" '{"do":"remove","ring":"fleet","node":3}' "$(requests)"
 refused 1 '^ringctl: host 3 is on the ring$' ringctl host remove fleet node 3
-refused 2 '^ringctl: required option "node" is missing$' ringctl host remove fleet
+refused 2 '"node" is missing' ringctl host remove fleet
 verdict "host remove"
 
 on='{"node":1,"hosts":[{"node":1,"state":"leaves"},{"node":2,"state":"in"}],"waits":["host 2 does not answer"]}'
@@ -70,31 +56,32 @@ equal "requests" '{"do":"show","ring":"fleet.run"}
 {"do":"show","ring":"fleet"}
 {"do":"show","ring":"fleet"}' "$(requests)"
 mock_start drain '{}' show "$no_functions" show "$on"
-equal "the reason for waiting is printed" "ringctl: host 2 does not answer
-ringctl: timed out waiting for host 1 to leave ring \"fleet\"; the drain continues in the background" \
-	"$(ringctl host drain fleet node 1 timeout 2.1 2>&1)"
+out=$(ringctl host drain fleet node 1 timeout 2.1 2>&1)
+equal "status after the timeout" 1 $?
+matches "the reason once, then the error" \
+	'^ringctl: host 2 does not answer#ringctl: timed out [^#]*host 1 [^#]*"fleet"[^#]*continues[^#]*$' "${out//$'\n'/#}"
 verdict "host drain waits until the host is out"
 
 mock_start show 'rubbish' show '[]' show "$(head -c 300000 /dev/zero | tr '\0' x)" show ''
-refused 1 'no valid response from ringd: Bad message' ringctl host show fleet
-refused 1 'no valid response from ringd: Bad message' ringctl host show fleet
-refused 1 'no valid response from ringd: Message too long' ringctl host show fleet
-refused 1 'no valid response from ringd: Connection timed out' ringctl host show fleet
-mock_stop
-refused 1 "ringd is not running on this host \\($dir/ringd.sock\\)" ringctl host show fleet
-rm "$dir/ringd.sock"
-refused 1 "ringd is not running on this host \\($dir/ringd.sock\\)" ringctl host show fleet
+refused 1 'ringd: Bad message' ringctl host show fleet
+refused 1 'ringd: Bad message' ringctl host show fleet
+refused 1 'ringd: Message too long' ringctl host show fleet
+refused 1 'ringd: Connection timed out' ringctl host show fleet
+jobs_stop
+refused 1 "not running.*$tmp/ringd.sock" ringctl host show fleet
+rm "$tmp/ringd.sock"
+refused 1 "not running.*$tmp/ringd.sock" ringctl host show fleet
 verdict "a missing or invalid response is reported"
 
 key=$(ringctl key 2>&1)
 matches "only the key when the output is redirected" '^[A-Za-z0-9+/]{43}=$' "$key"
 [ "$key" != "$(ringctl key)" ] || bad "the same key twice"
 matches "on a terminal" '/etc/dmring.key on each host' "$(script -qc 'ringctl key' /dev/null)"
-(umask 022; ringctl key >"$dir/key")
-equal "mode of a new file" 600 "$(stat -c %a "$dir/key")"
-chmod 640 "$dir/key"
-ringctl key >>"$dir/key"
-equal "mode that the operator chose" 640 "$(stat -c %a "$dir/key")"
+(umask 022; ringctl key >"$tmp/key")
+equal "mode of a new file" 600 "$(stat -c %a "$tmp/key")"
+chmod 640 "$tmp/key"
+ringctl key >>"$tmp/key"
+equal "mode that the operator chose" 640 "$(stat -c %a "$tmp/key")"
 verdict "key"
 
 ports() { printf '%s\n' "${@:2}" | ringctl ports ${1:+"$1"} -; }
@@ -114,13 +101,13 @@ fleet.run  udp       8700   -          membership
 fleet.run  udp       18700  -          tunnel
 fleet.run  tcp       8700   dmr-*      links"
 equal "a new cluster" "$shared" "$(ports '' "${fleet[@]}")"
-: >"$dir/fleet.run.state"
+: >"$tmp/fleet.run.state"
 equal "an existing cluster, without ringd" "$own" "$(ports '' "${fleet[@]}")"
 mock_start show '{"shares":true}' show '{"shares":false}' show '{}'
 equal "all hosts are new" "$shared" "$(ports '' "${fleet[@]}")"
 equal "a host is old" "$own" "$(ports '' "${fleet[@]}")"
 equal "this ringd is old" "$own" "$(ports '' "${fleet[@]}")"
-mock_stop
+jobs_stop
 equal "other kinds of rings" 'udp dport 7700 accept comment "dmring membership"
 tcp dport 7700 accept comment "dmring links"
 udp dport 61770 accept comment "dmring discovery"

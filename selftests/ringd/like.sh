@@ -8,16 +8,9 @@
 #
 #   like.sh [TEST…]     runs all tests, or the named ones (without their "t_")
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=cluster-rig.sh
-. "$here/cluster-rig.sh"
+. "$(dirname "$0")/../lib/ringd.sh"
 
 order=fifo
-report=
-
-ctl() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl "${@:2}"; }	# HOST ARGS…
 
 # Each host has a file of its own, which starts as a copy of $tmp/conf.
 # The rules track no connections: two hosts that send to each other would open a UDP port.
@@ -34,7 +27,7 @@ start_behind_firewalls() {	# N
 			}; }
 		EOT
 		cp "$tmp/conf" "$tmp/conf$h"
-		file=$tmp/conf$h ringd_start $h
+		conf_file=$tmp/conf$h ringd_start $h
 	done
 }
 
@@ -42,23 +35,11 @@ edit() {	# SED-SCRIPT HOST…: and reloads
 	local h
 	for h in "${@:2}"; do
 		sed -i "$1" "$tmp/conf$h"
-		succeeds on "$h" "$net_root/services/ringd/ringd" -r -d "$tmp/state$h"
+		reload "$h"
 	done
 }
 
-shows() { on "$1" ringctl ring show "$2" 2>&1 | paste -sd' ' | has_line "$3"; }	# HOST RING PATTERN
-
-expect_shown() {	# RING PATTERN HOST…
-	local h
-	for h in "${@:3}"; do
-		until_true 60 shows "$h" "$1" "$2" || bad "host $h: no /$2/ in $(on "$h" ringctl ring show "$1" 2>&1)"
-	done
-}
-
-expect_closed() { expect_shown "$1" "state closed .* hosts $(($# - 1)) " "${@:2}"; }	# RING HOST…
-
-health_has() { report=$(ctl "$1" health 2>&1); has_line "$2" <<<"$report"; }
-expect_health() { until_true 60 health_has "$@" || bad "health of host $1, without '$2': $report"; }
+expect_closed() { expect_shown "$1" "state closed .* members [0-9]+ hosts $(($# - 1)) " "${@:2}"; }	# RING HOST…
 
 expect_delivery() {	# RING FROM TO
 	receiver "$3" recv -s 1 -c 50 -t 60 "$1"
@@ -66,21 +47,17 @@ expect_delivery() {	# RING FROM TO
 	ended send recv
 }
 
-votes_of() { grep -E '^(view|promised) ' "$tmp/state$1/$2.state"; }	# HOST RING
-
-set_keys() {	# KEY…
-	(umask 077; printf '%s\n' "$@" >"$tmp/key")
-	edit '' 1 2 3
+use_keys() {	# KEY…
+	set_keys "$@"
+	reload 1 2 3
 }
-
-removes() { ctl 1 host remove v node "$1" >"$tmp/out" 2>&1; }	# NODE
 
 about[line]='one line adds a ring, host by host, and "functions" needs no port either'
 t_line() {
-	local secrecy="key $tmp/key" votes old new
+	local votes old new
 	old=$(ringctl key) new=$(ringctl key)
-	(umask 077; echo "$old" >"$tmp/key")
-	conf 3 dead 2000 quorum majority
+	set_keys "$old"
+	conf 3 keyed dead 2000 quorum majority
 	start_behind_firewalls 3
 	expect_closed v 1 2 3
 	votes=$(votes_of 3 v)
@@ -101,9 +78,9 @@ t_line() {
 	equal 'votes of the base ring' "$votes" "$(votes_of 3 v)"
 
 	# The last step makes the links reconnect.
-	set_keys "$old" "$new"
-	set_keys "$new" "$old"
-	set_keys "$new"
+	use_keys "$old" "$new"
+	use_keys "$new" "$old"
+	use_keys "$new"
 	expect_closed c 1 2 3
 	expect_delivery c 3 2
 
@@ -111,39 +88,33 @@ t_line() {
 	matches 'after the drain' '^c +3 .* out' "$(ctl 3 host show c)"
 	expect_closed c 1 2
 	expect_health 1 '^degraded: v: host 3 is drained'
-	equal 'problems of host 3' 1 "$(grep -c '^degraded: .*host 3' <<<"$report")"
+	equal 'problems of host 3' 1 "$(grep -c '^degraded: .*host 3' <<<"$output")"
 
 	unplug 2
 	unplug 3
-	until_true 60 removes 2 || bad "$(<"$tmp/out")"
-	until_true 60 removes 3 || bad "$(<"$tmp/out")"
+	eventually 60 ctl 1 host remove v node 2
+	eventually 60 ctl 1 host remove v node 3
 	expect_closed c 1
-	[ -z "$test_bad" ] || journals
 }
-
-has_quorum() { ctl "$1" -j health "$2" | has_line "\"quorum\":\"$3\""; }
-has_peers() { [ "$(on "$1" wg show dmr-v peers | wc -l)" = "$2" ]; }
 
 about[changes]='the ring follows the hosts, options and deletion of its base'
 t_changes() {
-	local secrecy="key $tmp/key"
-	(umask 077; ringctl key >"$tmp/key")
-	conf 3 dead 2000
+	conf 3 keyed dead 2000
 	echo 'ring c like v order total' >>"$tmp/conf"
 	start_behind_firewalls 3
 	expect_closed c 1 2 3
 
 	edit '/node 3/d' 1 2
 	expect_closed c 1 2
-	until_true 60 has_peers 1 1 || bad "the tunnel keeps host 3: $(on 1 wg show dmr-v)"
+	eventually 60 output_is 1 eval 'on 1 wg show dmr-v peers | wc -l'
 	ringd_kill 3
-	file=$tmp/conf3 ringd_start 3
+	conf_file=$tmp/conf3 ringd_start 3
 	edit '2i peer v node 3 addr 10.9.0.3:7700' 1 2
 	expect_closed c 1 2 3
 
 	edit 's/dead 2000/dead 2500 quorum majority/' 1 2 3
 	expect_shown c 'dead_ms 2500' 1
-	until_true 60 has_quorum 1 c majority || bad "$(ctl 1 health c)"
+	eventually 60 output_has '"quorum":"majority"' ctl 1 -j health c
 
 	succeeds on 2 ringctl ring del v
 	expect_closed v 1 2 3
@@ -152,13 +123,12 @@ t_changes() {
 	expect_delivery c 2 1
 
 	edit '/like/d' 3
-	until_true 60 has_no_ring 3 c || bad 'host 3 keeps the ring'
+	eventually 60 fails on 3 ringctl ring show c
 	expect_closed c 1 2
 	expect_closed v 1 2 3
 	edit d 1
-	until_true 60 has_no_ring 1 v || bad 'host 1 keeps the base ring'
-	until_true 60 has_no_ring 1 c || bad 'host 1 keeps the ring'
-	[ -z "$test_bad" ] || journals
+	eventually 60 fails on 1 ringctl ring show v
+	eventually 60 fails on 1 ringctl ring show c
 }
 
 # name_ring PORT RING: on host 1, starts a shared link and sends an invalid frame
@@ -188,7 +158,6 @@ t_open() {
 	name_ring 7700 c2
 	equal 'invalid frames of c1, other and c2' '0 0 1' \
 		"$(for r in c1 other c2; do of_ring 1 $r link_errors; done | paste -sd' ')"
-	[ -z "$test_bad" ] || journals
 }
 
 about[partition]='a new ring on a base with discovery forms only on a majority of that base'
@@ -197,7 +166,7 @@ t_partition() {
 	start_behind_firewalls 3
 	expect_closed v 1 2 3
 	edit '1a ring c like v order safe' 3
-	until_true 60 has_logged 3 'c: no quorum for view 1' || bad 'host 3 does not wait'
+	expect_log 3 'c: no quorum for view 1'
 	unplug 3
 	expect_closed v 1 2
 	edit '1a ring c like v order safe' 1 2
@@ -205,9 +174,6 @@ t_partition() {
 	matches 'the cluster ID on host 3' '^birth 0x0+$' "$(grep ^birth "$tmp/state3/c.state")"
 	plug 3
 	expect_closed c 1 2 3
-	[ -z "$test_bad" ] || journals
 }
 
-# shellcheck disable=SC2046 # names of tests
-[ $# != 0 ] || set -- $(tests_in "$0")
-run_tests '' "$@"
+run_cases "$@"

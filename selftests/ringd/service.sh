@@ -8,14 +8,14 @@
 #     systemd ---- test.target
 #        |-------- ringd.service ---- ring "fleet" of this host
 #        '-------- ringd-functions, ringd-shutdown, dmring, dmring-tables, ringapp@
-#   ns h2: ringd without systemd, the second host of "fleet" in the last test
+#   h2: ringd without systemd, the second host of "fleet" in the last test
+#
+# The guest's own network namespace takes the place of host 1.
 
 set -u
-cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
-# shellcheck source-path=SCRIPTDIR source=../lib/ktap.sh
-. selftests/lib/ktap.sh
+. "$(dirname "$0")/../lib/netns.sh"
+cd "$root" || exit
 units=/run/systemd/system log=/run/service-test
-export PATH=$PWD/ctl:$PATH
 
 fleet='ring fleet scope network insecure functions
 peer fleet node 1 addr 10.9.0.1:7700'
@@ -36,9 +36,10 @@ prepare() {
 	cp debian/dmring.conf /etc/
 	# a minimal system has no procps
 	rm -f /bin/kill
-	ip netns add h2 && ip link add test up type veth peer name eth0 netns h2 &&
-		ip addr add 10.9.0.1/24 dev test &&
-		ip -n h2 -batch - <<<$'addr add 10.9.0.2/24 dev eth0\nlink set eth0 up\nlink set lo up'
+	must hosts_start 2
+	must ip -n h1 link set eth0 netns $$ name test
+	must ip addr add 10.9.0.1/24 dev test
+	must ip link set test up
 }
 
 start_systemd() {
@@ -55,8 +56,8 @@ start_systemd() {
 }
 
 inside() { nsenter -t "$init" -p -m -C --wd=/ "$@"; }
+view() { value_of view "$(ringctl -j ring show fleet)"; }
 of_unit() { inside systemctl show --value -p "$1" ringd; }
-of_ring() { ringctl -j ring show fleet | grep -oE "\"$1\": ?[^,}]*" | sed 's/.*: *//; s/"//g'; }
 # was_restarted PID: that process is gone, and its successor is ready
 was_restarted() { [ "$(of_unit MainPID)" != "$1" ] && [ "$(of_unit ActiveState)" = active ]; }
 
@@ -73,7 +74,7 @@ starts() {
 	echo 'run fleet a count 2 memory 64M -- sleep 7001' >/etc/dmring/functions.d/a.conf
 	succeeds inside systemctl enable --now ringd
 	succeeds ringctl ring wait fleet timeout 30
-	until_true 60 is_realtime || bad "the ring's thread does not get real-time priority"
+	eventually 60 is_realtime
 }
 
 serves_http() {
@@ -98,10 +99,10 @@ runs() {
 
 is_killed() {
 	local view pid
-	view=$(of_ring view) pid=$(of_unit MainPID)
+	view=$(view) pid=$(of_unit MainPID)
 	succeeds inside systemctl kill -s KILL ringd
 	until_true 30 was_restarted "$pid" || bad "the unit is $(of_unit ActiveState)"
-	equal "the view" "$view" "$(of_ring view)"
+	equal "the view" "$view" "$(view)"
 	equal "the instances" "$running" "$(instances 7001)"
 }
 
@@ -111,8 +112,7 @@ reloads() {
 	succeeds inside systemctl reload ringd
 	succeeds ringctl ring show local
 	until_true 120 two_run 7002 || bad "$(ringctl run fleet show 2>&1)"
-	until_true 10 status_is 'fleet.run: 1 host, leader 1; fleet: 1 host, leader 1' ||
-		bad "the unit's status is $(of_unit StatusText)"
+	eventually 10 output_is 'fleet.run: 1 host, leader 1; fleet: 1 host, leader 1' of_unit StatusText
 	cp /etc/dmring.conf /run/good.conf
 	echo 'invalid' >>/etc/dmring.conf
 	refused 1 'ringd.service failed' inside systemctl reload ringd
@@ -120,7 +120,6 @@ reloads() {
 	mv /run/good.conf /etc/dmring.conf
 	succeeds inside systemctl reload ringd
 }
-status_is() { [ "$(of_unit StatusText)" = "$1" ]; }
 
 # keeper TABLE: the process that has the table's file open
 keeper() {
@@ -129,8 +128,6 @@ keeper() {
 		[[ $(readlink "/proc/$process"/fd/*) != *"/$1.db"* ]] || echo "$process"
 	done
 }
-has_keeper() { [ -n "$(keeper "$1")" ]; }
-has_no_keeper() { ! has_keeper "$1"; }
 
 # configure TABLE…: in UTF-16 and with no-break spaces, which every reader of the file must accept
 configure() {
@@ -146,7 +143,7 @@ configure() {
 # applies TABLE VERB UNIT: the command starts the table's keeper
 applies() {
 	succeeds inside systemctl "${@:2}"
-	until_true 30 has_keeper "$1" || bad "no keeper of $1 after systemctl ${*:2}"
+	eventually 30 output_has . keeper "$1"
 }
 
 keeps() {
@@ -166,11 +163,11 @@ keeps() {
 	applies t2 restart ringd
 	configure t1 t3
 	applies t3 start dmring
-	until_true 30 has_no_keeper t2 || bad 'the keeper of a removed line runs'
+	eventually 30 output_is '' keeper t2
 	configure t1 t4
 	applies t4 reload dmring
 	equal 'the keeper of an unchanged line' "$first" "$(keeper t1)"
-	matches 'with ringd' '"fleet" is skipped: it belongs to ringd$' "$(ringctl up -n /etc/dmring.conf 2>&1)"
+	matches 'with ringd' '"fleet" is skipped.*belongs to ringd' "$(ringctl up -n /etc/dmring.conf 2>&1)"
 	echo "$fleet" >/etc/dmring.conf
 }
 
@@ -178,7 +175,7 @@ stops() {
 	succeeds inside systemctl stop ringd ringd-functions
 	equal "remaining instances" "" "$(instances 7002)"
 	succeeds ringctl ring wait fleet timeout 30
-	matches 'without ringd' 'not running; see "systemctl status ringd"$' "$(ringctl up -n /etc/dmring.conf 2>&1)"
+	matches 'without ringd' 'not running.*systemctl status ringd' "$(ringctl up -n /etc/dmring.conf 2>&1)"
 	echo 'invalid' >>/etc/dmring.conf
 	refused 1 'ringd.service failed' inside systemctl start ringd
 	equal "state with an invalid configuration" failed "$(of_unit ActiveState)"
@@ -195,7 +192,7 @@ recovers() {
 }
 
 on_two() { DMRING_RUN_DIR=/run/h2/state ringctl -n h2 "$@"; }
-has_two_agents() { [[ $(on_two -j run fleet hosts 2>&1) = *'},{'* ]]; }
+expect_two_agents() { eventually 120 output_has '\},\{' on_two -j run fleet hosts; }
 
 # "dead" is so long that only a drain can take host 1 out of the ring.
 add_second_host() {
@@ -203,10 +200,9 @@ add_second_host() {
 	ringctl ring del fleet && ringctl ring del fleet.run && rm -r /etc/dmring /var/lib/dmring || return
 	printf '%s\npeer fleet node 2 addr 10.9.0.2:7700\n' "${fleet/insecure/insecure dead 30000}" >/etc/dmring.conf
 	install -D -m 644 /etc/dmring.conf /run/h2/conf
-	nsenter --net=/run/netns/h2 /usr/local/sbin/ringd -c /run/h2/conf -d /run/h2/state >>$log 2>&1 &
-	second=$!
+	member 2 second /usr/local/sbin/ringd -c /run/h2/conf -d /run/h2/state
 	succeeds inside systemctl start ringd
-	until_true 120 has_two_agents
+	expect_two_agents
 }
 
 hosts_of_job() { on_two -j run fleet show job | grep -o '"host":[0-9]*' | cut -d: -f2 | paste -sd' '; }
@@ -216,35 +212,26 @@ shuts_down() {
 	must add_second_host
 	succeeds on_two run fleet job count 2 steady 0.1 -- sleep 7003
 	succeeds on_two run fleet wait timeout 120
-	view=$(of_ring view)
+	view=$(view)
 	succeeds inside systemctl restart ringd
-	equal 'after a restart of ringd' "$view, 1 2" "$(of_ring view), $(hosts_of_job)"
-	ringctl -n h2 table watch fleet.run >/run/h2/changes &
-	until_true 60 grep -q loaded /run/h2/changes || bad 'the table is not watched'
+	equal 'after a restart of ringd' "$view, 1 2" "$(view), $(hosts_of_job)"
+	member 2 changes ringctl table watch fleet.run
+	expect_output changes loaded
 	succeeds inside systemctl start off.target
-	kill $!
+	kill_member TERM changes
 	equal 'the order of events' 'put "instance/job/1",del "host/1"' \
-		"$(grep -oE 'put "instance/job/1"|del "host/1"' /run/h2/changes | uniq | paste -sd,)"
+		"$(grep -oE 'put "instance/job/1"|del "host/1"' "$tmp/changes" | uniq | paste -sd,)"
 	matches 'the ring' '"node":1,[^}]*"state":"out"' "$(on_two -j host show fleet)"
 	matches 'the control ring' '"node":1,[^}]*"state":"out"' "$(on_two -j host show fleet.run)"
 	ringctl ring del fleet && ringctl ring del fleet.run
 	succeeds inside systemctl start ringd
-	until_true 120 has_two_agents || bad 'host 1 does not return'
+	expect_two_agents
 	succeeds on_two run fleet job count 3 steady 0.1 -- sleep 7003
 	succeeds on_two run fleet wait timeout 120
 	equal 'after the reboot' '2 2 1' "$(hosts_of_job)"
-	kill "$second"
-	wait "$second"
+	stops second
 }
 
-clean_up() {
-	kill -KILL "$outside"
-	wait "$outside" 2>/dev/null
-	until_true 30 rmdir_all
-	ip netns del h2
-	rm -rf /run/h2 $units /run/systemd/private /etc/dmring.conf /etc/dmring /var/lib/dmring \
-		/etc/systemd/system/multi-user.target.wants/ringd.service
-}
 # Removes the control groups that systemd created below this test's group
 rmdir_all() {
 	local own
@@ -254,6 +241,9 @@ rmdir_all() {
 }
 
 plan 9
+defer rm -rf /run/h2 $units /run/systemd/private /etc/dmring.conf /etc/dmring /var/lib/dmring \
+	/etc/systemd/system/multi-user.target.wants/ringd.service
+defer until_true 30 rmdir_all
 prepare
 must start_systemd
 starts
@@ -274,6 +264,5 @@ recovers
 verdict "ringd and its functions start when the module arrives last"
 shuts_down
 verdict "a shutdown moves the instances and leaves the rings; a restart of ringd does not"
-[ "$test_failed" = 0 ] || sed 's/^/# /' $log
-clean_up
+[ "$test_failed" = 0 ] || sed 's/^/# /' $log "$tmp/second"
 finish

@@ -26,11 +26,7 @@
 # SEED chooses which guest to kill and when. DMRING_MODULE=FILE selects another module. VM_KEEP=1
 # keeps the output of members and ringd, as a failure does.
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/guests.sh
-. "$here/../lib/guests.sh"
-# shellcheck source=../lib/nap.sh
-. "$here/../lib/nap.sh"
+. "$(dirname "$0")/../lib/guests.sh"
 dead=1500		# ms
 slack=500		# ms that a sender may wait beyond that
 count=1000000		# messages per sender; never reached
@@ -48,14 +44,9 @@ ring_of_three() {
 
 # --guest BOOT_ID MAX_BOOTS: runs at each boot
 guest() {
-	local boot_id=$1 late=() daemon receiver sender
+	local boot_id=$1 late=() receiver sender
 	[ "$boot_id" -le 3 ] || late=(-j)
-	mkdir -p "$VM_OUT/disk$VM_ID"
-	# The state directory is shared from outside the guest, and cannot hold sockets.
-	DMRING_RUN_DIR=$(mktemp -d) "$root/services/ringd/ringd" -c "$VM_OUT/dmring.conf" \
-		-d "$VM_OUT/disk$VM_ID" 2>>"$VM_OUT/ringd.$VM_ID" &
-	daemon=$!
-	until ringctl ring show guests >/dev/null 2>&1; do nap 0.1; done
+	guest_ringd "$VM_OUT/disk$VM_ID" "ringd.$VM_ID"
 	"$flood" recv -e -p "${late[@]}" -s "$2" -c $count -n 100 -t 900 guests \
 		>"$VM_OUT/recv.$boot_id" 2>&1 &
 	receiver=$!
@@ -74,8 +65,8 @@ guest() {
 	kill -TERM $receiver
 	wait $receiver
 	echo "status $?" >>"$VM_OUT/recv.$boot_id"
-	kill -TERM $daemon
-	wait $daemon
+	kill -TERM "$daemon"
+	wait "$daemon"
 	ringctl ring del guests
 }
 
@@ -122,6 +113,13 @@ longest_wait() {
 	tail -n +"$2" "$VM_OUT/send.$1" | sed -n 's/.*: waited \([0-9]*\) ms/\1/p' | sort -n | tail -n 1
 }
 
+all_hear() {
+	local i
+	for i in 1 2 3; do
+		eventually 60 had $i 500
+	done
+}
+
 lines_of() { wc -l <"$VM_OUT/$1"; }
 
 one_round() {
@@ -135,10 +133,10 @@ one_round() {
 	[ -z "$(vm_scan "$vm_dir/$killed/console")" ] ||
 		bad "guest $killed had kernel warnings: $(vm_scan "$vm_dir/$killed/console")"
 	boot $killed
-	until_true 300 had $killed 500 || bad "guest $killed is not readmitted"
+	eventually 300 had $killed 500
 	for i in 1 2 3; do
 		[ $i != $killed ] || continue
-		until_true 60 had $i 500 || bad "guest $i hears nothing"
+		eventually 60 had $i 500
 		ms=$(longest_wait "${boot_id[i]}" $((start[i] + 1)))
 		[ "${ms:-0}" -le "$longest" ] || longest=$ms
 	done
@@ -159,13 +157,11 @@ pause_guest() {
 	was=$(joins "$paused")
 	kill -STOP "$(vm_qemu $guest)"
 	for i in 1 2 3; do
-		[ $i = $guest ] || until_true 60 misses $i $guest || bad "guest $i does not exclude guest $guest"
+		[ $i = $guest ] || eventually 60 misses $i $guest
 	done
 	kill -CONT "$(vm_qemu $guest)"
-	until_true 300 has_joined "$paused" "$was" || bad "guest $guest is not readmitted"
-	for i in 1 2 3; do
-		until_true 60 had $i 500 || bad "guest $i hears nothing"
-	done
+	eventually 300 has_joined "$paused" "$was"
+	all_hear
 	note "guest $guest was paused"
 }
 
@@ -258,12 +254,7 @@ plan 5
 must [ -x "$flood" -a -e "$VM_LOAD" -a -x "$root/services/ringd/ringd" ]
 note "seed $seed"
 must vm_net_start 3
-{
-	echo "ring guests scope network order total insecure slow block dead $dead log 128K"
-	for i in 1 2 3; do
-		echo "peer guests node $i addr 10.77.0.$i:7700"
-	done
-} >"$VM_OUT/dmring.conf"
+guests_conf order total insecure slow block dead $dead log 128K
 for i in 1 2 3; do
 	boot $i
 done
@@ -272,10 +263,7 @@ for i in 1 2 3; do
 		bad "guest $i is not in a ring of three: $(tail -n 5 "$VM_OUT/ringd.$i")"
 done
 said go
-for i in 1 2 3; do
-	until_true 60 had $i 500 || bad "guest $i hears nothing"
-done
-[ -z "$test_bad" ] || vm_failed=yes
+all_hear
 verdict "three guests form a ring, in $SECONDS s"
 
 while more_rounds && [ -z "$test_bad" ]; do
@@ -283,19 +271,17 @@ while more_rounds && [ -z "$test_bad" ]; do
 done
 note "the longest wait of a sender: p50 $(p 50) ms, p99 $(p 99) ms, in ${#waits[@]} rounds"
 [ "$(p 99)" -le $((dead + slack)) ] || bad "a sender waited longer than $((dead + slack)) ms"
-[ -z "$test_bad" ] || vm_failed=yes
 verdict 'guests are killed and return repeatedly, and no sender waits long'
 
 paused=0
-[ -n "$vm_failed" ] || pause_guest
-[ -z "$test_bad" ] || vm_failed=yes
+[ "$test_failed" != 0 ] || pause_guest
 verdict 'a paused guest is excluded, and returns with its members'
 
 said stop
-until_true 60 all_said sent || bad 'the senders do not exit'
+eventually 60 all_said sent
 said end
 for i in 1 2 3; do
-	vm_wait $i || bad "guest $i exits with $?: $(tail -n 5 "$(vm_output $i)")"
+	guest_exits $i
 done
 verdict 'the kernels log no warnings'
 
@@ -305,6 +291,5 @@ while read -r wrong; do
 	bad "${wrong##*/}"
 done < <(awk -v paused="$paused" -v lost="$lost" "$check_views" "$VM_OUT"/recv.* 2>"$vm_dir/views")
 note "$(cat "$vm_dir/views"), $(sed -nE 's/^recv .* received ([0-9]+) .*/\1/p' "$VM_OUT/recv.${boot_id[1]}") messages on guest 1 since its last boot"
-[ -z "$test_bad" ] || vm_failed=yes
 verdict 'no message of a surviving host is lost, and all arrive in the same order'
 finish

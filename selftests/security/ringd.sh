@@ -7,19 +7,10 @@
 #                     key, configuration     10.9.0.1   |    10.9.0.2
 #                     and state files                   nftables rewrites sources, drops fragments
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=../ringd/cluster-rig.sh
-. "$here/../ringd/cluster-rig.sh"
+. "$(dirname "$0")/../lib/ringd.sh"
 
 order=fifo
-ringd=$net_root/services/ringd/ringd
-nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
 unset DMRING_RUN_DIR
-
-# logs PATTERN: host 1's ringd logs a matching line
-logs() { until_true 20 has_logged 1 "$1" || bad "no /$1/ in: $(cat "$tmp/ringd1")"; }
 
 # rejects PATTERN [OPTION]: ringd does not start. One that does is stopped.
 rejects() { refused 1 "$1" on 1 timeout 10 "$ringd" -c "$tmp/conf" -d "$tmp/state1" "${@:2}"; }
@@ -42,12 +33,12 @@ keyless() {
 
 	echo "$line" >"$tmp/conf"
 	ringd_start 1
-	until_true 30 in_view 1 1 || bad "no ring: $(cat "$tmp/ringd1")"
-	has_logged 1 'v: warning: the ring has no key' || bad "no warning: $(cat "$tmp/ringd1")"
-	matches status 'not authenticated: the ring has no key' "$(DMRING_RUN_DIR=$tmp/state1 on 1 ringctl ring show v)"
+	expect_ring 1
+	expect_log 1 'v: warning: the ring has no key'
+	matches status 'not authenticated: the ring has no key' "$(ctl 1 ring show v)"
 	echo "$line key $tmp/key" >"$tmp/conf"
-	succeeds on 1 "$ringd" -r -d "$tmp/state1"
-	[[ $(DMRING_RUN_DIR=$tmp/state1 on 1 ringctl ring show v) != *'has no key'* ]] || bad 'still warns'
+	reload 1
+	lacks status 'has no key' "$(ctl 1 ring show v)"
 	stop 1
 	verdict 'keyless-warns: "dev" alone works, with a warning in the log and the status'
 }
@@ -70,12 +61,12 @@ key_files() {
 		echo "ring ${name%/*} scope network node 1 listen 10.9.0.1:$((port++)) insecure key $k/$name"
 	done >"$tmp/conf"
 	ringd_start 1
-	logs ': volume: view '
-	logs ': admins: view '
+	expect_log 1 ': volume: view '
+	expect_log 1 ': admins: view '
 	for name in "writable: .*chmod go-w $k/writable" "foreign: .*chown 0 $k/foreign" \
 		"sticky: .*chown -h 0 $k/sticky/link" "home: .*chown 0 $k/home" "group: .*chmod go-w $k/group"; do
-		has_logged 1 ": $name\"" || bad "no /$name/"
-		has_no_ring 1 "${name%%:*}" || bad "ring ${name%%:*} exists"
+		expect_log 1 ": $name\""
+		refused 1 'no ring' on 1 ringctl ring show "${name%%:*}"
 	done
 	stop 1
 	umount "$k/volume"
@@ -83,9 +74,9 @@ key_files() {
 
 	echo "ring v scope network node 1 listen 0.0.0.0:7700 insecure key $k/home/key" >"$k/home/conf"
 	chown 65534:65534 "$k"/home/*
-	member 1 ringd1 "${nobody[@]}" unshare -Urn "$ringd" -c "$k/home/conf" -d "$k/home/state"
-	logs ': v: view '
-	! has_logged 1 'not safe' || bad "$(cat "$tmp/ringd1")"
+	member 1 ringd1 "${as_nobody[@]}" unshare -Urn "$ringd" -c "$k/home/conf" -d "$k/home/state"
+	expect_log 1 ': v: view '
+	lacks 'the log' 'not safe' "$(<"$tmp/ringd1")"
 	ringd_kill 1
 	verdict "own-files: a user's own files are accepted in a user namespace"
 }
@@ -108,11 +99,11 @@ what_runs_as_root() {
 	echo "run v f -- touch $tmp/ran" >"$d/f.conf"
 	chown 65534 "$d/f.conf"
 	ringd_start 1
-	logs "f.conf is not safe: .* run \"chown 0 $d/f.conf\""
+	expect_log 1 "f.conf is not safe: .* run \"chown 0 $d/f.conf\""
 	chown 0 "$d/f.conf"
 	chmod 777 "$d"
-	reload 1
-	logs "functions.d is not safe: .* run \"chmod go-w $d\""
+	kill_member HUP ringd1
+	expect_log 1 "functions.d is not safe: .* run \"chmod go-w $d\""
 	[ ! -e "$tmp/ran" ] || bad 'the command has run'
 	verdict 'root-files: functions need a configuration and a state that only root can change'
 }
@@ -121,12 +112,12 @@ what_runs_as_root() {
 control_socket() {
 	local out
 	local -x DMRING_RUN_DIR=$tmp/state1
-	matches 'an ordinary ring' '^v +1 +10.9.0.1:7700' "$(on 1 "${nobody[@]}" ringctl host show v)"
+	matches 'an ordinary ring' '^v +1 +10.9.0.1:7700' "$(on 1 "${as_nobody[@]}" ringctl host show v)"
 	matches 'root' '^v.run +1 +10.9.0.1:7700' "$(on 1 ringctl host show v.run)"
-	refused 1 'permission denied' on 1 "${nobody[@]}" ringctl host show v.run
-	refused 1 '"drain" requires root' on 1 "${nobody[@]}" ringctl host drain v
-	refused 1 '"remove" requires root' on 1 "${nobody[@]}" ringctl host remove v node 2
-	refused 1 '"reload" requires root' on 1 "${nobody[@]}" "$ringd" -r
+	refused 1 'permission denied' on 1 "${as_nobody[@]}" ringctl host show v.run
+	refused 1 '"drain" requires root' on 1 "${as_nobody[@]}" ringctl host drain v
+	refused 1 '"remove" requires root' on 1 "${as_nobody[@]}" ringctl host remove v node 2
+	refused 1 '"reload" requires root' on 1 "${as_nobody[@]}" "$ringd" -r
 	verdict 'socket-permissions: other users change nothing, and do not see the control ring'
 
 	conf 1
@@ -134,7 +125,7 @@ control_socket() {
 	chmod 666 "$tmp/conf"
 	out=$(on 1 "$here/../ringd/bad-clients" "$tmp/state1/ringd.sock" "${pid[ringd1]}" \
 		reload displace queue linger impostor 2>&1)
-	has_logged 1 'warning: configuration file .* is not safe' || bad 'no warning'
+	expect_log 1 'warning: configuration file .* is not safe'
 	chmod 644 "$tmp/conf"
 	verdict 'config-warns: without functions, an unsafe configuration file gets a warning'
 	matches "root's reload" '^reload: \{\}$' "$out"
@@ -147,10 +138,6 @@ control_socket() {
 	verdict "socket-impostor: ringctl does not talk to another user's socket"
 	stop 1
 }
-
-rewritten() { [[ $(on 2 nft list table ip copy) =~ packets\ ([0-9]+) ]] && ((BASH_REMATCH[1] >= 3)); }
-
-hears() { host_cmd "$1" show v 2>&1 | has_line "^v +$2 .* joins"; }	# HOST NODE
 
 network() {
 	local h
@@ -165,7 +152,7 @@ network() {
 	done
 	ringd_start 1 2
 	for h in 1 2; do
-		until_true 20 hears $h $((3 - h)) || bad "host $h: $(host_cmd $h show v | head -n 3)"
+		eventually 20 output_has "^v +$((3 - h)) .* joins" ctl $h host show v
 	done
 	stop 1 2
 	verdict 'fragments: the reports of a ring of 128 hosts arrive where IP fragments are dropped'
@@ -174,8 +161,8 @@ network() {
 	ringd_start 1 2
 	expect_ring '1 2'
 	on 2 nft 'table ip copy { chain out { type filter hook postrouting priority 0; udp dport 7700 counter ip saddr set 10.9.0.66; }; }'
-	until_true 30 rewritten || bad 'host 2 sends nothing'
-	matches 'address of host 2' ' 2 +10.9.0.2:7700 +in' "$(host_cmd 1 show v)"
+	eventually 30 output_has 'packets ([3-9]|[0-9]{2})' on 2 nft list table ip copy
+	matches 'address of host 2' ' 2 +10.9.0.2:7700 +in' "$(ctl 1 host show v)"
 	matches "the kernel's address" '^10.9.0.2:7700$' "$(of_peer 1 v 2 addr)"
 	stop 1 2
 	verdict 'source-address: datagrams from another address do not redirect a host'
@@ -183,7 +170,7 @@ network() {
 
 plan 12
 chmod 755 "$tmp"
-(umask 077; ringctl key >"$tmp/key")
+set_keys "$(ringctl key)"
 must hosts_start 2
 keyless
 key_files

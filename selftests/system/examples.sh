@@ -1,19 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck disable=SC2034,SC2154 # variables shared with netns.sh
 #
 # Tests of the programs in examples/, each on three hosts, while a link is cut and an instance is
 # killed. No message may be lost or duplicated. Build the programs first.
 #
 #	examples.sh [TEST…]	run all tests, or the named ones (without the "t_" prefix)
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-examples=$net_root/examples
-export LD_LIBRARY_PATH=$net_root/ulib PYTHONPATH=$net_root/ulib/python PYTHONDONTWRITEBYTECODE=1
+. "$(dirname "$0")/../lib/netns.sh"
+examples=$root/examples
+export LD_LIBRARY_PATH=$root/ulib PYTHONPATH=$root/ulib/python PYTHONDONTWRITEBYTECODE=1
 export PYTHONUNBUFFERED=1
-declare -A about=() fed=()	# fed: file descriptor of each member's stdin pipe
+declare -A fed=()	# fed: file descriptor of each member's stdin pipe
 
 ring() {
 	local fd
@@ -35,28 +32,26 @@ fed_member() {
 	member "$1" "$name" bash -c 'exec "$@" <"$0"' "$tmp/$name.in" "${@:3}"
 }
 
+expect_topic() { eventually 20 output_has " $2\$" on "$1" ringctl topic show r; }	# HOST TOPIC
 send_input() { printf '%s\n' "${@:2}" >&"${fed[$1]}"; }
 
 # cut_for SECONDS A B: cut the link until SECONDS after host A has detected the failure
 cut_for() {
 	cut_link "$2" "$3"
-	until_true 20 state_is "$2" r broken || bad "host $2 did not detect the cut link to host $3"
-	sleep "$1"
+	eventually 20 state_is "$2" r broken
+	nap "$1"
 	heal_link "$2" "$3"
 	succeeds on "$2" ringctl ring wait r timeout $((20 * slower))
 }
-
-# has_lines N NAME [PATTERN]
-has_lines() { [ "$(grep -cE -- "${3:-}" "$tmp/$2")" -ge "$1" ]; }
 
 about[hello]='hello and bare (no library) receive messages from each other across hosts'
 t_hello() {
 	ring
 	member 1 bare "$examples/bare" r
-	until_true 20 has_lines 1 bare '^hello$' || bad "bare did not receive its own message: $(cat "$tmp/bare")"
+	expect_output bare '^hello$' 20
 	member 2 hello stdbuf -oL "$examples/hello" r
 	until_true 20 has_lines 2 bare '^hello$' || bad "bare received nothing from hello: $(cat "$tmp/bare")"
-	until_true 20 has_lines 1 hello '^hello$' || bad "hello did not receive its own message: $(cat "$tmp/hello")"
+	expect_output hello '^hello$' 20
 	member 3 third "$examples/bare" r
 	until_true 20 has_lines 2 hello '^hello$' || bad "hello received nothing from bare: $(cat "$tmp/hello")"
 }
@@ -87,7 +82,7 @@ t_cache() {
 	for h in 1 2 3; do
 		fed_member $h cache$h "$examples/cache" r "$dir"
 	done
-	until_true 20 has_topic 1 cache.invalidate || bad 'the cache has not subscribed'
+	expect_topic 1 cache.invalidate
 	for key in a b c d e f g h; do
 		send_input cache1 "set $key 1"
 	done
@@ -104,11 +99,7 @@ t_cache() {
 	heal_link 2 3
 	succeeds on 1 ringctl ring wait r timeout $((20 * slower))
 	ask_all 2 cache2 cache3 cache4
-	rm -r "$dir"
 }
-
-# has_topic HOST TOPIC
-has_topic() { on "$1" ringctl topic show r | has_line " $2\$"; }
 
 # ask_all VALUE NAME…: wait until each cache returns VALUE for every key
 ask_all() {
@@ -137,7 +128,7 @@ t_chat() {
 		fed_member $h chat$h "$examples/chat" r "host$h"
 	done
 	for h in 1 2 3; do
-		until_true 20 has_topic $h chat.lobby || bad "chat did not subscribe on host $h"
+		expect_topic $h chat.lobby
 	done
 	for ((i = 1; i <= lines; i++)); do
 		for h in 1 2 3; do
@@ -147,11 +138,11 @@ t_chat() {
 		[ $i != 100 ] || kill_member KILL chat3
 	done 2>/dev/null
 	for h in 1 2; do
-		until_true 30 has_lines $lines chat$h "host$((3 - h)):" || bad "lines are missing on host $h"
+		eventually 30 has_lines $lines chat$h "host$((3 - h)):"
 		equal "lines of host $((3 - h)) on host $h" "$(seq $lines)" \
 			"$(sed -n "s/^host$((3 - h)): //p" "$tmp/chat$h")"
 	done
-	until_true 20 same_lines host3 || bad 'hosts 1 and 2 received different lines from host 3'
+	eventually 20 same_lines host3
 	i=$(grep -c '^host3:' "$tmp/chat1")
 	equal 'lines of host 3' "$(seq "$i")" "$(sed -n 's/^host3: //p' "$tmp/chat1")"
 }
@@ -160,26 +151,23 @@ same_lines() { [ "$(grep "^$1:" "$tmp/chat1")" = "$(grep "^$1:" "$tmp/chat2")" ]
 
 about[count]='asyncio: the word counts of all files are correct, despite a killed server and a cut link'
 t_count() {
-	local files
+	local files h
 	ring
-	files=("$net_root"/kmod/{,msg/,proxy/,netlink/}*.[ch])
+	files=("$root"/kmod/{,msg/,proxy/,netlink/}*.[ch])
 	member 2 count2 "$examples/count.py" r
 	member 3 count3 "$examples/count.py" r
 	for h in 2 3; do
 		until_true 60 members_are $h r 1 || bad "count.py did not attach on host $h: $(cat "$tmp/count$h")"
 	done
-	until_true 20 serves_on 1 2 || bad 'host 1 does not list both servers of "count"'
+	eventually 20 output_is 2 eval 'on 1 ringctl service show r | grep -cw count'
 	member 1 ask "$examples/count.py" r "${files[@]}"
 	until_true 60 has_lines 3 ask || bad "the client received no results: $(cat "$tmp/ask")"
 	kill_member KILL count2
 	cut_for 0.2 1 3
 	ended ask
 	equal words "$(wc -w "${files[@]}" | sed '$d' | awk '{ print $1, $2 }' | sort)" "$(sort "$tmp/ask")"
-	until_true 20 has_lines ${#files[@]} count3 || bad 'host 3 did not receive all results'
+	eventually 20 has_lines ${#files[@]} count3
 	equal 'results on host 3' "$(sort "$tmp/ask")" "$(sort "$tmp/count3")"
 }
 
-serves_on() { [ "$(on "$1" ringctl service show r | grep -c '\<count\>')" = "$2" ]; }
-
-[ $# != 0 ] || mapfile -t tests < <(tests_in "$0")
-run_tests '' "${tests[@]:-$@}"
+run_cases "$@"

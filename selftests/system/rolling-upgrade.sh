@@ -12,9 +12,7 @@
 # Each start of a guest's members has a number, which identifies their sender and output files.
 # shellcheck disable=SC2317 # the guests' functions are called by name
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/guests.sh
-. "$here/../lib/guests.sh"
+. "$(dirname "$0")/../lib/guests.sh"
 starts_max=8
 count=1000000		# messages per sender; never reached
 
@@ -81,8 +79,7 @@ reload() { install_conf && "$root/services/ringd/ringd" -r -d "$DMRING_RUN_DIR/s
 guest() {
 	local step command
 	old=$1 current_module=$2
-	DMRING_RUN_DIR=$(mktemp -d)
-	export DMRING_RUN_DIR
+	export DMRING_RUN_DIR=$tmp
 	install -m 600 "$VM_OUT/key" /run/key || exit
 	for ((step = 1; ; step++)); do
 		await "command$VM_ID.$step" 3000
@@ -117,25 +114,18 @@ tell_guest() {	# GUEST COMMAND…
 in_guest() {	# GUEST COMMAND…
 	tell_guest "$@"
 	must until_true 600 [ -e "$VM_OUT/done$1.${steps[$1]}" ]
-	[ "$(<"$VM_OUT/status$1")" = 0 ] || { vm_failed=yes; must false "guest $*: $(<"$VM_OUT/output$1")"; }
+	[ "$(<"$VM_OUT/status$1")" = 0 ] || must false "guest $*: $(<"$VM_OUT/output$1")"
 }
 
-configure() {	# OPTIONS…
-	local i
-	{
-		echo "ring guests scope network order total key /run/key slow block dead 6000 log 256K functions $*"
-		for i in 1 2 3; do
-			echo "peer guests node $i addr 10.77.0.$i:7700"
-		done
-	} >"$VM_OUT/dmring.conf"
-}
+configure() { guests_conf order total key /run/key slow block dead 6000 log 256K functions "$@"; }
 
 shows() {	# GUEST PATTERN
-	in_guest "$1" ringctl ring show guests
+	in_guest "$1" ringctl ring show "${ring:-guests}"
 	has_line "$2" < <(paste -sd' ' "$VM_OUT/output$1")
 }
 
-expect_shown() {	# PATTERN GUEST…
+# expect_shown PATTERN GUEST…: $ring selects another ring than "guests"
+expect_shown() {
 	local i
 	for i in "${@:2}"; do
 		until_true 120 shows "$i" "$1" || bad "guest $i does not show /$1/: $(<"$VM_OUT/output$i")"
@@ -145,18 +135,17 @@ expect_shown() {	# PATTERN GUEST…
 progress() { grep -c '^so far' "$VM_OUT/recv.${number[$1]}"; }	# GUEST
 has_advanced() { [ "$(progress "$1")" -ge $(($2 + 3)) ]; }
 
-expect_functions() {
+expect_control_ring() {	# GUEST…
 	local i
-	for i in 1 2 3; do
-		in_guest $i ringctl ring wait guests.run timeout 120
-		until_true 120 has_all_control_hosts $i || bad "guest $i: $(<"$VM_OUT/output$i")"
+	for i; do
+		in_guest "$i" ringctl ring wait guests.run timeout 120
+		ring=guests.run expect_shown 'state closed .* hosts 3 ' "$i"
 	done
-	in_guest 1 ringctl run guests wait timeout 240
 }
 
-has_all_control_hosts() {	# GUEST
-	in_guest "$1" ringctl ring show guests.run
-	has_line 'state closed .* hosts 3 ' < <(paste -sd' ' "$VM_OUT/output$1")
+expect_functions() {
+	expect_control_ring 1 2 3
+	in_guest 1 ringctl run guests wait timeout 240
 }
 
 expect_control_ports() {	# GUEST PORTS
@@ -170,7 +159,7 @@ expect_traffic() {
 	expect_shown 'state closed .* hosts 3 ' 1 2 3
 	expect_functions
 	for i in 1 2 3; do
-		until_true 120 has_advanced $i "$(progress $i)" || bad "guest $i receives nothing"
+		eventually 120 has_advanced $i "$(progress $i)"
 	done
 }
 
@@ -234,8 +223,7 @@ expect_shown 'state closed .* hosts 3 ' 1 2 3
 for i in 1 2 3; do
 	start_load $i
 done
-in_guest 1 ringctl ring wait guests.run timeout 120
-until_true 120 has_all_control_hosts 1 || bad "$(<"$VM_OUT/output1")"
+expect_control_ring 1
 in_guest 1 ringctl run guests job -- sleep 9999
 expect_traffic
 expect_control_ports 1 '8700 18700 8700'
@@ -274,7 +262,7 @@ view=$(of_guest 1 view)
 in_guest 3 start_ringd released
 for i in 1 2; do
 	until_true 120 told ringd.$i 'ignoring host 3: it cannot authenticate' || bad "$(<"$VM_OUT/ringd.$i")"
-	until_true 120 has_advanced $i "$(progress $i)" || bad "guest $i receives nothing"
+	eventually 120 has_advanced $i "$(progress $i)"
 done
 equal 'the view' "$view" "$(of_guest 1 view)"
 verdict 'a downgraded host is not admitted, and does not disturb the others'
@@ -301,7 +289,7 @@ for i in 1 2 3; do
 	in_guest $i stop_ringd
 	in_guest $i delete_rings
 	tell_guest $i end
-	vm_wait $i || bad "guest $i exits with $?: $(tail -n 5 "$(vm_output $i)")"
+	guest_exits $i
 done
 verdict 'the kernels log no warnings'
-finish || { vm_failed=yes; exit 1; }
+finish

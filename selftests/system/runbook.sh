@@ -12,14 +12,11 @@
 # Mocks replace ssh and systemctl. "show" commands are repeated for up to 30 s until they match.
 
 set -u
-cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
-# shellcheck source-path=SCRIPTDIR source=../lib/netns.sh
-. selftests/lib/netns.sh
-# shellcheck source-path=SCRIPTDIR source=manual.sh
-. selftests/system/manual.sh
+. "$(dirname "$0")/../lib/ringd.sh"
+. "$here/manual.sh"
+cd "$root" || exit
 page=Documentation/user/operations.rst
-bin=$(mktemp -d)	# the mocks
-trap 'cleanup; rm -rf "$bin"' EXIT
+bin=$tmp/.bin	# the mocks, which outlast the clean-up after each section
 
 # Installs the host names of the runbook, and the mocks
 prepare() {
@@ -27,6 +24,7 @@ prepare() {
 	for i in 1 2 3 4; do
 		echo "10.9.0.$i host-$i"
 	done >>/etc/hosts
+	mkdir "$bin"
 	cat >"$bin/ssh" <<-'EOT'
 		#!/bin/sh
 		host=$1
@@ -97,10 +95,7 @@ static_ring_of() {
 }
 
 # wait_for_view HOST HOSTS: waits until HOST's view consists of HOSTS
-wait_for_view() { until_true 60 has_hosts "$@"; }
-has_hosts() {
-	[ "$(on "$1" ringctl -j view show fleet | grep -oE '"node": ?[0-9]+' | grep -oE '[0-9]+' | paste -sd,)" = "$2" ]
-}
+wait_for_view() { until_true 60 attempt in_view "$1" "${2//,/ }" fleet; }
 
 # until_logged HOST PATTERN: waits for a line in the journal of HOST's ringd
 until_logged() { until_true 60 grep -q "$2" "$tmp/run$1/journal"; }
@@ -178,7 +173,7 @@ main() {
 		run_section < <(section_text "$page" - "$title")
 		[ -z "$test_bad" ] || sed 's/^/# /' "$tmp"/run*/journal
 		ringds_stop
-		everything_gone
+		teardown
 		verdict "$title"
 	done
 	finish

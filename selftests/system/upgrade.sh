@@ -14,9 +14,8 @@
 # Each host runs ringd, the keeper of "ringctl table up", an instance of a function, and a gateway.
 
 set -u
-cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
-# shellcheck source-path=SCRIPTDIR source=../lib/netns.sh
-. selftests/lib/netns.sh
+. "$(dirname "$0")/../lib/netns.sh"
+cd "$root" || exit
 old=$1
 declare -A bin=()	# the directory of each host's programs
 
@@ -57,12 +56,9 @@ boot() {	# RELEASE-OF-HOST-1 RELEASE-OF-HOST-2
 		until_true 120 ctl $h ring wait fleet timeout 5 >/dev/null 2>&1 || bad "host $h: $(<"$tmp/ringd$h")"
 		member $h keeper$h "${bin[$h]}/ringctl" table up "$tmp/h$h/conf"
 	done
-	until_true 120 has_two_keepers || bad "the keepers do not start: $(cat "$tmp"/keeper?)"
-	until_true 120 has_two_agents || bad "the agents do not start: $(cat "$tmp"/ringd?)"
+	eventually 120 output_has 'keepers 2' ctl 1 table show fleet timeout 5
+	eventually 120 output_has '\},\{' ctl 1 -j run fleet hosts
 }
-
-has_two_keepers() { [[ $(ctl 1 table show fleet timeout 5 2>&1) = *'keepers 2'* ]]; }
-has_two_agents() { [[ $(ctl 1 -j run fleet hosts 2>&1) = *'},{'* ]]; }
 
 # is_stored TEXT: in the table files of both hosts
 is_stored() {
@@ -82,8 +78,6 @@ has_stored_functions() {
 # The random IDs of the hosts and of the rings. A ringd that ignored its state file would draw new ones.
 identities() { grep -E '^(id|birth) ' "$tmp"/h[12]/state/fleet{,.run}.state; }
 
-is_empty() { [ -z "$(ip netns pids "h$1")" ]; }
-
 # stderr would only get the shell's notices of killed jobs.
 power_cut() {
 	local h
@@ -91,7 +85,7 @@ power_cut() {
 		unplug $h
 	done
 	for h in 1 2; do
-		until_true 60 kill_all $h || bad "processes of host $h survive"
+		eventually 60 kill_all $h
 	done
 	jobs_stop
 	hosts_stop
@@ -100,15 +94,13 @@ power_cut() {
 
 kill_all() {	# HOST; true when none is left
 	ip netns pids "h$1" | xargs -r kill -KILL 2>/dev/null
-	is_empty "$1"
+	[ -z "$(ip netns pids "h$1")" ]
 }
 
 # The definitions and revisions, as stored. A changed revision hash would restart every instance.
 definitions() {
 	ctl "$1" table list fleet.run prefix function/ && ctl "$1" table list fleet.run prefix revision/
 }
-
-answers() { [ "$(on "$1" curl -sS -m 30 "http://10.9.0.$1:7780/fleet/shop/" 2>&1)" = "$2" ]; }
 
 is_stable() { [ "$(definitions 1 | grep -c 'function/.*stable')" = 2 ]; }
 
@@ -121,7 +113,7 @@ check_files() {
 		equal "the table on host $h" "$entries" "$(ctl $h -j table list fleet)"
 		succeeds ctl $h run fleet wait timeout 300
 		equal "the functions on host $h" "$functions" "$(definitions $h)"
-		until_true 60 answers $h open || bad "the gateway of host $h does not reach the shop"
+		eventually 60 output_is open on $h curl -sS -m 30 "http://10.9.0.$h:7780/fleet/shop/"
 	done
 	equal 'the IDs in the state files' "$ids" "$(identities)"
 	last_view=$view
@@ -146,8 +138,8 @@ functions=$(definitions 1)
 last_view=$(of_ring 1 fleet view)
 ids=$(identities)
 equal 'the number of IDs' 8 "$(grep -cv ' 0$' <<<"$ids")"
-until_true 60 is_stored AP8= || bad 'the table is not stored'
-until_true 60 has_stored_functions || bad 'the functions are not stored'
+eventually 60 is_stored AP8=
+eventually 60 has_stored_functions
 verdict 'the released programs write their files'
 
 power_cut
@@ -158,7 +150,7 @@ equal 'the same definition from the current ringctl' "$(cut -d' ' -f2- <<<"$func
 functions=$(definitions 1)
 succeeds ctl 1 table put fleet newer upgraded
 entries=$(ctl 1 -j table list fleet)
-until_true 60 is_stored upgraded || bad 'the table is not stored'
+eventually 60 is_stored upgraded
 verdict 'the current programs read the configuration, state files, table and functions of the release'
 
 power_cut

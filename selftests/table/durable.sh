@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
 #
 # Tests of durability on the three hosts of hosts.sh. power-cuts.sh also loses unsynced data.
 
@@ -26,7 +26,7 @@ about[replaced]='an empty disk that starts first creates no table, and two of th
 t_replaced() {
 	three_hosts 3000
 	succeeds put_on 1 k precious
-	until_true 60 stored "$tmp/db1" precious
+	eventually 60 stored "$tmp/db1" precious
 	kill_member KILL keeper{1..3}
 	rm "$tmp"/db3*
 	keepers_start 3
@@ -49,7 +49,7 @@ about[created]='a table that a program creates before the keepers start gives wa
 t_created() {
 	three_hosts 3000
 	succeeds put_on 1 k precious
-	until_true 60 stored "$tmp/db1" precious
+	eventually 60 stored "$tmp/db1" precious
 	kill_member KILL keeper{1..3}
 	rm "$tmp"/db3*
 	member 3 holder ringctl table hold v
@@ -77,7 +77,7 @@ t_older() {
 	cp "$tmp/db2" "$tmp/backup2"
 	keepers_start 1 2
 	succeeds put_on 1 k new
-	until_true 60 stored "$tmp/db1" new
+	eventually 60 stored "$tmp/db1" new
 	kill_member KILL keeper1 keeper2 holder
 	keepers_start 3
 	waits 3 'keeper on host [12]'
@@ -129,7 +129,7 @@ power_cut_under_load() {
 	for h in 1 2 3; do
 		member $h count$h "$here/client" v count "host$h/"
 	done
-	until_true 120 has_acknowledged 300 || bad 'no commits'
+	eventually 120 has_acknowledged 300
 	kill_member STOP keeper{1..3}
 	kill_member KILL keeper{1..3} count{1..3}
 }

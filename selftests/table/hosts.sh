@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
 #
 # Tests of a table on three hosts
 #
@@ -8,13 +8,12 @@
 #   clients 0, 3       clients 1, 4       clients 2, 5
 
 keeper_on() { member "$1" "keeper$1" ringctl table keep v "$tmp/db$1" "${@:2}"; }	# HOST OPTION…
-has_ring() { on "$1" ringctl ring show v >/dev/null 2>&1; }
 
 boots() {	# HOST…
 	local h
 	ringd_start "$@"
 	for h; do
-		must until_true 60 has_ring "$h"
+		must until_true 60 attempt on "$h" ringctl ring show v
 		keeper_on "$h" "${keeper_options[@]}"
 	done
 }
@@ -33,10 +32,6 @@ three_keepers() {	# DEAD KEEPER-OPTION…
 		expect_output keeper$h 'kept in'
 	done
 }
-
-# Partition without dropping the carrier; after that, the bridge would need a second to forward again
-isolate() { ip -n sw link set "p$1" nomaster; }
-reconnect() { ip -n sw link set "p$1" master br0; }
 
 client_starts() {	# NUMBER
 	local h=$(($1 % 3 + 1))
@@ -133,5 +128,5 @@ t_cut() {
 	succeeds on 1 ringctl table put v k new
 	reconnect 3
 	expect_output watch 'has "k" "new"'
-	until_true 60 stored "$tmp/db3" new || bad 'host 3 does not catch up'
+	eventually 60 stored "$tmp/db3" new
 }

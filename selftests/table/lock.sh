@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2016,SC2034,SC2154 # inner shells; variables of run and lib/netns.sh
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154 # inner shells; variables of run and lib/ringd.sh
 #
 # Tests of "ringctl table lock", on one machine and on the three hosts of hosts.sh
 #
@@ -26,7 +26,6 @@ takes_over() {
 
 about[command]='lock passes on input, signals and the exit status, and ends what the command leaves behind'
 t_command() {
-	local as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
 	new_ring mode 0666
 	refused 7 '^in -j --$' locked -- sh -c 'read -r x; echo "$x $0 $1"; exit 7' -j -- <<<in
 	refused 127 'cannot run /missing' locked timeout 0 -- /missing
@@ -36,44 +35,40 @@ t_command() {
 	succeeds locked -- flock "$tmp/witness" setsid -f sleep 999
 	succeeds job_has_ended
 	refused 0 '^65534 sh$' "${as_nobody[@]}" ringctl table lock v L -- sh -c 'echo "$(id -u) $(cat /proc/$$/comm)"'
-	start first ringctl table lock v L -- sh -c 'trap "exit 9" TERM; echo "token $DMRING_FENCE"; sleep 999 & wait'
+	spawn first ringctl table lock v L -- sh -c 'trap "exit 9" TERM; echo "token $DMRING_FENCE"; sleep 999 & wait'
 	expect_output first token
 	matches 'the token' "\"version\":$(cut -d' ' -f2 "$tmp/first")," "$(table get L -j)"
 	refused 1 "held by \".* pid ${pid[first]}\"" locked timeout 0 -- true
 	refused 81 'held by' locked timeout 0 exitcodes -- true
 	kill_member TERM first
-	wait "${pid[first]}"
-	equal 'status after a signal' 9 $?
-	start broken ringctl table lock v L timeout 0 -- "${job[@]}"
+	exits 9 first
+	spawn broken ringctl table lock v L timeout 0 -- "${job[@]}"
 	expect_output broken token
 	succeeds table del L
-	wait "${pid[broken]}"
-	equal 'status after a loss' 137 $?
+	exits 137 broken
 	expect_output broken 'killed: the lock is lost'
 	succeeds job_has_ended
-	end_ring
 }
 
 about[killed]='whichever process of lock is killed, the job ends before the lock is released'
 t_killed() {
 	local token=0 owner since
 	new_ring
-	start job1 ringctl table lock v L unconfined -- "${job[@]}"
+	spawn job1 ringctl table lock v L unconfined -- "${job[@]}"
 	takes_over job1
-	start job2 ringctl table lock v L unconfined -- "${job[@]}"
+	spawn job2 ringctl table lock v L unconfined -- "${job[@]}"
 	kill -KILL "$(child_of "${pid[job1]}")"
 	takes_over job2
-	start job3 setsid ringctl table lock v L -- "${job[@]}"
+	spawn job3 setsid ringctl table lock v L -- "${job[@]}"
 	kill_member KILL job2
 	takes_over job3
-	start job4 ringctl table lock v L -- "${job[@]}"
+	spawn job4 ringctl table lock v L -- "${job[@]}"
 	kill -KILL -- "-${pid[job3]}"
 	takes_over job4
 	owner=$(child_of "${pid[job4]}") since=$(ms_now)
 	kill -KILL "$owner" "${pid[job4]}"
 	succeeds locked -- flock -n "$tmp/witness" true
 	(($(ms_now) - since >= 500)) || bad 'the lock of a dead owner was not fenced'
-	end_ring
 } 2>/dev/null
 
 # disturb NAME ROUND: what happens to ringctl while its host is cut off. Sets $stopped.

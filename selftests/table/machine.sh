@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
 #
 # Tests of ringctl table and the examples, on ring "v" of one machine
 
@@ -8,14 +8,8 @@ imports() { table import "${@:2}" <<<"$1"; }
 new_ring() { must ringctl ring add v order safe "$@"; }
 end_ring() { succeeds ringctl ring del v; }
 
-start() {	# NAME COMMAND…
-	: >"$tmp/$1"
-	"${@:2}" >"$tmp/$1" 2>&1 &
-	pid[$1]=$!
-}
-
 keeper() {	# FILE PATTERN [OPTION…]
-	start keeper ringctl table keep v "$1" "${@:3}"
+	spawn keeper ringctl table keep v "$1" "${@:3}"
 	expect_output keeper "$2"
 }
 
@@ -29,7 +23,7 @@ t_tool() {
 	end_ring
 	new_ring
 	refused 1 'nobody holds' table get motd
-	start watch ringctl table watch v prefix m count 3
+	spawn watch ringctl table watch v prefix m count 3
 	refused 0 'holding table v in the memory of process' table put other x
 	expect_output watch loaded
 	version=$(table put motd hello -j)
@@ -46,7 +40,6 @@ t_tool() {
 	refused 0 'entries 1 replicas 1 keepers 0' table show
 	refused 2 '1 to 1024 bytes' table put '' x
 	refused 1 'at most 131072' table put k - </dev/zero
-	end_ring
 }
 
 about[json]='export, import and edit: binary data, large files, syntax errors, conflicts'
@@ -75,14 +68,13 @@ t_json() {
 	TMPDIR=$tmp EDITOR='ringctl table put v p 2; sed -i s/1/9/' refused 1 'another client' table edit
 	succeeds grep -q 9.10 "$tmp"/ringctl-*.json
 	equal edited '{"n":"123456789012345678901234","p":"2","q":"1.10"}' "$(table export | tr -d ' \n')"
-	end_ring
 }
 
 # falls_behind RING-OPTION…
 falls_behind() {
 	new_ring log 64K "$@"
 	succeeds table put k old
-	start watch ringctl table watch v prefix k
+	spawn watch ringctl table watch v prefix k
 	expect_output watch 'has "k" "old"'
 	kill_member STOP watch
 	for _ in 1 2 3 4; do
@@ -105,10 +97,10 @@ t_behind() {
 about[kept]='a configured keeper survives a kill; with a full disk, puts fail and reads work'
 t_kept() {
 	local file=$tmp/disk/db
-	mkdir "$tmp/disk" && must mount -t tmpfs -o size=512k none "$tmp/disk"
+	small_disk "$tmp/disk" 512k
 	refused 1 'needs an ordered ring: add "order safe"' ringctl up - <<<$'ring v\ntable v keep /db'
 	printf 'ring v order safe\ntable v keep %s\n' "$file" >"$tmp/conf"
-	start up ringctl table up "$tmp/conf"
+	spawn up ringctl table up "$tmp/conf"
 	expect_output up 'table v: '
 	succeeds ringctl up "$tmp/conf"
 	expect_output up 'kept in'
@@ -117,22 +109,20 @@ t_kept() {
 	stops up
 	keeper "$file" 'kept in'
 	equal restored one "$(table get k)"
-	cat /dev/zero >"$tmp/disk/filler" 2>/dev/null
+	fill_disk "$tmp/disk"
 	refused 1 'outcome is unknown.*No space left' imports "{\"k\": \"two\", \"large\": \"$(printf '%50000s' '')\"}" replace
 	expect_output keeper 'cannot write .*No space left on device; retrying'
 	refused 1 'table v: too few keepers can write.*No space left' table put k never
 	equal 'with a full disk' one "$(table get k)"
 	rm "$tmp/disk/filler"
-	until_true 60 stored "$file" two || bad 'the keeper does not catch up'
+	eventually 60 stored "$file" two
 	kill_member KILL keeper
 	keeper "$file" 'kept in'
 	equal 'after a kill' '{"k":"two","large":""}' "$(table export | tr -d ' \n')"
 	stops keeper
-	umount "$tmp/disk"
-	end_ring
 }
 
-# configured TEXT COMMAND…: run COMMAND with a private /etc/dmring.conf; TEXT is a printf format
+# configured TEXT COMMAND…: in a subshell, runs COMMAND with a private /etc/dmring.conf; TEXT is a printf format
 configured() {
 	# shellcheck disable=SC2016 # for the inner shell
 	exec unshare -m sh -c 'mount -t tmpfs none /etc && printf "$0" >/etc/dmring.conf && exec "$@"' "$@"
@@ -140,55 +130,46 @@ configured() {
 
 about[health]='health reports a configured table without a replica, and one without its keeper'
 t_health() {
-	local text="ring v order safe\ntable v keep $tmp/db\n" report
+	local text="ring v order safe\ntable v keep $tmp/db\n"
 	new_ring
-	report=$(configured "$text" ringctl health v)
-	equal 'status without a replica' 2 $?
-	matches 'no replica' '^unavailable: v: table "v" is not loaded: it has no replica$' "$report"
+	refused 2 '^unavailable: v: table "v".*no replica' configured "$text" ringctl health v
 	keeper "$tmp/db" 'kept in'
-	start holder ringctl table hold v
+	spawn holder ringctl table hold v
 	expect_output holder holding
-	until_true 30 has_replicas 1 || bad "the keeper's replica: $(ringctl health v)"
-	report=$(configured "$text" ringctl health v) || bad "with a keeper: $report"
+	eventually 30 output_has '^  table: 1 replicas?$' ringctl health v
+	succeeds configured "$text" ringctl health v
 	stops keeper
-	report=$(configured "$text" ringctl health v)
-	equal 'status without the keeper' 2 $?
-	matches 'no keeper' ": v: no keeper stores table \"v\" in $tmp/db\$" "$report"
+	refused 2 ": v: no keeper stores table \"v\" in $tmp/db" configured "$text" ringctl health v
 	stops holder
-	end_ring
 }
-
-has_replicas() { ringctl health v | has_line "^  table: $1 replicas?\$"; }
 
 about[boot]='a program that starts first waits for the keeper, which restores even from a full disk'
 t_boot() {
 	local file=$tmp/full/db
-	mkdir "$tmp/full" && must mount -t tmpfs -o size=256k none "$tmp/full"
+	small_disk "$tmp/full" 256k
 	new_ring
-	start early configured '# table v keep /db\n\ntable vv keep /db\n' "$here/client" v create
+	spawn early configured '# table v keep /db\n\ntable vv keep /db\n' "$here/client" v create
 	expect_output early 'entries 0'
 	ended early
 	keeper "$file" 'kept in'
 	succeeds table put k old
 	stops keeper
-	cat /dev/zero >"$tmp/full/filler" 2>/dev/null
-	start early configured 'ring v order safe\r\n Table\tv keep /db' "$here/client" v create
+	fill_disk "$tmp/full"
+	spawn early configured 'ring v order safe\r\n Table\tv keep /db' "$here/client" v create
 	expect_output early 'waiting for the keeper'
 	keeper "$file" 'retrying|kept in'
 	expect_output early 'entries 1'
 	rm "$tmp/full/filler"
-	until_true 60 table put k new 2>/dev/null || bad "the keeper does not recover: $(<"$tmp/keeper")"
+	eventually 60 table put k new
 	succeeds stored "$file" new
 	stops keeper
-	umount "$tmp/full"
-	end_ring
 }
 
 # waits_for_keeper FILE: with FILE as dmring.conf, a program waits until "table up" starts the keeper
 waits_for_keeper() {
-	start early configured "$(od -An -vto1 "$1" | tr -d '\n' | sed 's/ /\\/g')" "$here/client" v create
+	spawn early configured "$(od -An -vto1 "$1" | tr -d '\n' | sed 's/ /\\/g')" "$here/client" v create
 	expect_output early 'waiting for the keeper'
-	start up ringctl table up "$1"
+	spawn up ringctl table up "$1"
 	expect_output up 'kept in'
 	ended early
 	stops up
@@ -204,13 +185,12 @@ t_conf() {
 	waits_for_keeper "$tmp/utf16.conf"
 	# The programs reject these files, so no keeper starts. The library must still not create the table.
 	for text in '\377\376#\0\0\334\n\0t\0a\0b\0l\0e\0 \0v\0' '\240table v keep /db' 'table \342\200\213v keep /db'; do
-		start early configured "$text" "$here/client" v create
+		spawn early configured "$text" "$here/client" v create
 		expect_output early 'waiting for the keeper'
 		kill_member KILL early
 	done
 	echo 'ring v order safe' >"$tmp/no-tables.conf"
 	succeeds timeout $((20 * slower)) ringctl table up "$tmp/no-tables.conf"
-	end_ring
 }
 
 about[torn]='a torn or changed file is never served, and no stored state is overwritten silently'
@@ -229,7 +209,7 @@ t_torn() {
 	refused 1 'is damaged, and no running keeper' table put k wrong timeout $((5 * slower))
 	stops keeper
 	keeper "$tmp/torn" 'is damaged' wait 0
-	start holder ringctl table hold v
+	spawn holder ringctl table hold v
 	expect_output holder holding
 	expect_output keeper 'now .*torn.damaged-1'
 	succeeds table put k other
@@ -241,13 +221,12 @@ t_torn() {
 	stops keeper
 	keeper "$tmp/db" 'now in .*db.superseded-1'
 	succeeds stored "$tmp/db.superseded-1" precious
-	end_ring
 }
 
 about[missed]='a file that missed a restore is renamed and kept, even after a second restore'
 t_missed() {
 	new_ring
-	start other ringctl table keep v "$tmp/newer"
+	spawn other ringctl table keep v "$tmp/newer"
 	keeper "$tmp/older" 'kept in'
 	expect_output other 'kept in'
 	succeeds table put k old
@@ -257,11 +236,10 @@ t_missed() {
 	keeper "$tmp/older" 'kept in'
 	stops keeper
 	keeper "$tmp/older" 'kept in'
-	start other ringctl table keep v "$tmp/newer"
+	spawn other ringctl table keep v "$tmp/newer"
 	expect_output other 'newer.superseded-1'
 	succeeds stored "$tmp/newer.superseded-1" precious
 	stops keeper other
-	end_ring
 }
 
 about[copied]='a copy of a running keeper'\''s file is complete, and a deleted file is written again'
@@ -281,7 +259,6 @@ t_copied() {
 	keeper "$tmp/db" 'kept in'
 	equal restored '{"k":"first","l":"second"}' "$(table export | tr -d ' \n')"
 	stops keeper
-	end_ring
 }
 
 # grows WHAT: a put gets a higher version than $last
@@ -320,7 +297,6 @@ t_versions() {
 	rm "$tmp"/db*
 	session 'every disk lost'
 	must date -s '-1 hour' >/dev/null
-	end_ring
 }
 
 # overflows: writes more than the log of 64 KiB holds
@@ -332,7 +308,7 @@ overflows() {
 
 # keeps_lock: the holder is stopped during other traffic, and then sees its lock in a new copy
 keeps_lock() {
-	start owner "$here/client" v lease lock
+	spawn owner "$here/client" v lease lock
 	expect_output owner held
 	kill_member STOP owner
 	overflows
@@ -353,30 +329,30 @@ t_stopped() {
 	keeper "$tmp/db" 'kept in'
 	keeps_lock
 	stops keeper
-	end_ring
 }
 
+bytes_sent() { value_of bytes "$(ringctl -j -s ring show v)"; }
 reads_keeper() { grep -q 'r--s.*memfd:dmring-table' "/proc/${pid[$1]}/maps"; }	# NAME
 
 about[shared]='processes read the keeper'\''s memory; their locks and watches outlast a change of the keeper'
 t_shared() {
 	local before
 	new_ring
-	start holder ringctl table hold v
+	spawn holder ringctl table hold v
 	expect_output holder holding
-	start owner "$here/client" v lease lock
-	start watch ringctl table watch v prefix k
+	spawn owner "$here/client" v lease lock
+	spawn watch ringctl table watch v prefix k
 	expect_output owner held
 	expect_output watch loaded
 	succeeds "$here/client" v fill 2000
 	keeper "$tmp/db" 'kept in'
 	succeeds table put k one
-	until_true 60 reads_keeper owner || bad 'a process that was there first keeps its own copy'
-	until_true 60 reads_keeper watch || bad 'a watcher keeps its own copy'
-	before=$(of_machine bytes)
+	eventually 60 reads_keeper owner
+	eventually 60 reads_keeper watch
+	before=$(bytes_sent)
 	equal get one "$(table get k)"
-	(($(of_machine bytes) - before < 2000)) || bad "a get has sent $(($(of_machine bytes) - before)) bytes"
-	start other ringctl table keep v "$tmp/second.db"
+	(($(bytes_sent) - before < 2000)) || bad "a get has sent $(($(bytes_sent) - before)) bytes"
+	spawn other ringctl table keep v "$tmp/second.db"
 	expect_output other 'kept in'
 	kill_member KILL keeper
 	succeeds table put k two
@@ -384,7 +360,6 @@ t_shared() {
 	matches 'the lock' '"lock" "" lease' "$(table list prefix lock)"
 	equal 'interruptions' '' "$(grep -h 'lost\|stale' "$tmp/owner" "$tmp/watch")"
 	stops other
-	end_ring
 }
 
 private_kib() { awk '$1 == "Anonymous:" { print $2 }' "/proc/${pid[$1]}/smaps_rollup"; }	# NAME
@@ -398,33 +373,29 @@ t_large() {
 	kill_member KILL keeper
 	keeper "$tmp/db" 'kept in'
 	refused 0 'entries 50000 ' table show
-	before=$(of_machine bytes)
+	before=$(bytes_sent)
 	for i in {1..10}; do
-		start "reader$i" ringctl table watch v prefix fill/49999
+		spawn "reader$i" ringctl table watch v prefix fill/49999
 	done
 	for i in {1..10}; do
 		expect_output "reader$i" 'has "fill/49999"'
 		(($(private_kib "reader$i") < 1024)) || bad "reader $i has $(private_kib "reader$i") KiB of its own"
 	done
-	(($(of_machine bytes) - before < 20000)) || bad "they have sent $(($(of_machine bytes) - before)) bytes"
-	end_ring
+	(($(bytes_sent) - before < 20000)) || bad "they have sent $(($(bytes_sent) - before)) bytes"
 }
-
-of_machine() { ringctl -j -s ring show v | grep -oE "\"$1\": ?[0-9]+" | tr -cd 0-9; }	# FIELD
 
 about[locks]='a lock is released when its owner is killed; the lock and ratelimit examples work'
 t_locks() {
 	local i
 	new_ring
-	succeeds "$net_root/bench/table-bench" lock v 10
-	equal lock 'has dies has dies has dies' "$("$net_root/examples/lock" v | cut -d' ' -f3 | paste -sd' ')"
+	succeeds "$root/bench/table-bench" lock v 10
+	equal lock 'has dies has dies has dies' "$("$root/examples/lock" v | cut -d' ' -f3 | paste -sd' ')"
 	succeeds table put held ''
 	for i in 1 2 3 4; do
-		seq 30 | "$net_root/examples/ratelimit" v 50 3600 >"$tmp/passed$i" &
+		seq 30 | "$root/examples/ratelimit" v 50 3600 >"$tmp/passed$i" &
 	done
 	wait
 	equal 'lines passed' 50 "$(cat "$tmp"/passed? | wc -l)"
-	end_ring
 }
 
 has_committed() { [ "$(stat -c %s "$2")" -ge "$1" ]; }	# COUNT FILE
@@ -436,13 +407,13 @@ run_with_fault() {
 	succeeds table put bank/0 1000
 	touch "$tmp/progress" "$tmp/progress4"
 	for n in 1 2 3; do
-		start history$n nice "$here/client" v run $n "$tmp/progress"
+		spawn history$n nice "$here/client" v run $n "$tmp/progress"
 	done
-	ARMED=$tmp/armed start history4 nice "$here/client-faulty" v run 4 "$tmp/progress4"
+	ARMED=$tmp/armed spawn history4 nice "$here/client-faulty" v run 4 "$tmp/progress4"
 	: >"$tmp/armed"
-	until_true 120 [ ! -e "$tmp/armed" ] || bad 'no conflict'
+	eventually 120 [ ! -e "$tmp/armed" ]
 	: >"$tmp/progress4"
-	until_true 120 has_committed 20 "$tmp/progress4" || bad 'no commits after it'
+	eventually 120 has_committed 20 "$tmp/progress4"
 	kill_member KILL history{1..4}
 	"$here/client" v final >"$tmp/history0"
 	out=$("$here/check-history" 1000 "$tmp"/history*)

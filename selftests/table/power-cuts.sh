@@ -16,21 +16,12 @@
 #
 #   power-cuts.sh [CUTS [SEED]]
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/guests.sh
-. "$here/../lib/guests.sh"
-# shellcheck source=../lib/nap.sh
-. "$here/../lib/nap.sh"
-
-has_ring() { ringctl ring show guests >/dev/null 2>&1; }
+. "$(dirname "$0")/../lib/guests.sh"
 
 guest() {	# BOOT
 	local id=$1.$VM_ID writer
 	must mount_disk
-	mkdir -p /mnt/ringd
-	DMRING_RUN_DIR=$(mktemp -d) "$root/services/ringd/ringd" -c "$VM_OUT/dmring.conf" -d /mnt/ringd \
-		2>"$VM_OUT/ringd.$id" &
-	must until_true 300 has_ring
+	guest_ringd /mnt/ringd "ringd.$id"
 	ringctl table keep guests /mnt/table 2>"$VM_OUT/keeper.$id" &
 	must until_true 600 told "keeper.$id" 'kept in'
 	must ringctl table list guests timeout 300 >"$VM_OUT/found.$id"
@@ -86,12 +77,7 @@ check() {	# BOOT
 plan "$cuts"
 note "seed $seed"
 must vm_net_start 3
-{
-	echo 'ring guests scope network insecure order safe quorum majority dead 5000'
-	for i in 1 2 3; do
-		echo "peer guests node $i addr 10.77.0.$i:7700"
-	done
-} >"$VM_OUT/dmring.conf"
+guests_conf insecure order safe quorum majority dead 5000
 for i in 1 2 3; do
 	must new_disk $i
 done

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
 #
 # A test of the Python package; its roles are in python-client.py
 #
@@ -8,11 +8,9 @@
 #                      successor          holder
 
 python_client() {	# HOST ROLE
-	member "$1" "$2" env LD_LIBRARY_PATH="$net_root/ulib" PYTHONPATH="$net_root/ulib/python" \
+	member "$1" "$2" env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" \
 		python3 -Bu "$here/python-client.py" "$2" "$tmp/stopped"
 }
-
-is_unlocked() { [[ $(on 2 ringctl table get v lock 2>&1) = *'no key'* ]]; }
 
 about[python]='Python: a cut-off holder stops before the next starts; failures have their exceptions; Ctrl-C ends a write'
 t_python() {
@@ -32,5 +30,6 @@ t_python() {
 	kill_member USR1 successor
 	ended successor
 	kill_member CONT keeper1
-	until_true 60 is_unlocked || bad "the successor's child keeps the lock"
+	# The successor's child must not keep the lock.
+	eventually 60 output_has 'no key' on 2 ringctl table get v lock
 }

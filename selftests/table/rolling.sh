@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck disable=SC2034 # variables for what is sourced
 #
 # A table's keepers are upgraded one at a time, while both releases write. KTAP. Run in a guest with
 # the module loaded: rolling.sh RELEASED-TREE
@@ -12,28 +11,23 @@
 #   restart       current     current     current       only a released program has the table
 #   downgrade     released    released    released
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=../ringd/cluster-rig.sh
-. "$here/../ringd/cluster-rig.sh"
+. "$(dirname "$0")/../lib/ringd.sh"
 order=safe
 
 released() { on "$1" "$tmp/released" table "$2" v "${@:3}"; }	# HOST VERB ARGUMENT…
 current() { on "$1" ringctl table "$2" v "${@:3}"; }
+writer_goes_on() { eventually 120 has_lines $(($(wc -l <"$tmp/writer") + 20)) writer; }
 has_keepers() { [ "$(current 3 show | grep -c '^keeper .* ok lag 0$')" = "$1" ]; }	# COUNT
-is_kept() { grep -q 'kept in' "$tmp/keeper$1"; }
-has_written() { [ "$(wc -l <"$tmp/$1")" -ge "$2" ]; }	# WRITER COUNT
 
 keeper_on() {	# HOST PROGRAM
-	until_true 60 on "$1" ringctl ring show v >/dev/null 2>&1
+	eventually 60 on "$1" ringctl ring show v
 	member "$1" "keeper$1" "$2" table keep v "$tmp/db$1"
 }
 
 expect_kept() {
 	local h
 	for h; do
-		until_true 120 is_kept "$h" || bad "keeper $h: $(<"$tmp/keeper$h")"
+		expect_output "keeper$h" 'kept in' 120
 	done
 }
 
@@ -44,7 +38,7 @@ both_write() {
 		version=$(released $h put "$1/$h" old -j) || bad "the released put on host $h fails"
 		echo "${version//[^0-9]/} \"$1/$h\"" >>"$tmp/acknowledged"
 	done
-	until_true 120 has_written writer $(($(wc -l <"$tmp/writer") + 20)) || bad "$(tail -n 3 "$tmp/writer")"
+	writer_goes_on
 	expect_all released 1
 	expect_all current 2
 }
@@ -82,7 +76,7 @@ done
 verdict 'keepers are upgraded one at a time under load, and keep their original files'
 
 kill_member KILL holder
-until_true 120 has_written writer $(($(wc -l <"$tmp/writer") + 20)) || bad "$(tail -n 3 "$tmp/writer")"
+writer_goes_on
 kill_member KILL keeper{1..3} writer
 keeper_on 1 ringctl
 keeper_on 2 ringctl
@@ -92,14 +86,14 @@ verdict 'two of the upgraded keepers restore every commit'
 
 succeeds current 1 put session x ttl 5000
 member 1 holder "$tmp/released" table hold v
-until_true 120 grep -q holding "$tmp/holder" || bad "$(<"$tmp/holder")"
+expect_output holder holding 120
 kill_member KILL keeper1 keeper2
 keeper_on 1 ringctl
-until_true 120 is_kept 1 || bad "$(<"$tmp/keeper1")"
+expect_kept 1
 refused 1 'too few keepers are running' current 1 put k alone timeout $((5 * slower))
 kill_member KILL keeper1
 for h in 1 2 3; do
-	member $h keeper$h ringctl table keep v "$tmp/db$h"
+	keeper_on $h ringctl
 done
 expect_kept 1 2 3
 for h in 1 2 3; do
@@ -116,7 +110,7 @@ for h in 3 2 1; do
 	rm "$tmp/db$h"
 	keeper_on $h "$tmp/released"
 	expect_kept $h
-	until_true 120 has_written writer $(($(wc -l <"$tmp/writer") + 20)) || bad "$(tail -n 3 "$tmp/writer")"
+	writer_goes_on
 done
 expect_all released 1
 verdict 'commits of the current library go on while the keepers are downgraded'

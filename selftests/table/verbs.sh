@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/netns.sh
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
 #
 # Tests of the verbs of "ringctl table" for prefixes, expiry, backups and keepers. They use ring "v"
 # of one machine, except for the last two, which use the three hosts of hosts.sh.
@@ -22,7 +22,6 @@ t_prefix() {
 	refused 0 'keys deleted.*: 1$' table import "$tmp/part" replace prefix ''
 	succeeds table del prefix '' all
 	expect_table all '{}'
-	end_ring
 }
 
 about[resume]='an entry expires, a watch resumes, and exit statuses name the kind of failure'
@@ -44,7 +43,6 @@ t_resume() {
 	refused 80 'no key' table get k exitcodes
 	refused 81 'does not exist' table put k v if present exitcodes
 	stops keeper
-	end_ring
 }
 
 about[backup]='restore brings back a backup with higher versions; a damaged file changes nothing'
@@ -70,7 +68,6 @@ t_backup() {
 	new_ring
 	succeeds table restore "$tmp/backup"
 	refused 0 '"key":"k","value":"old"\}.*"value":"x","ttl":[0-9]{4}\}' table list -j
-	end_ring
 }
 
 about[locked]='export, import and restore neither copy nor delete the lock of an HTTP client'
@@ -86,31 +83,28 @@ t_locked() {
 	succeeds imports '{}' replace
 	succeeds table restore "$tmp/backup"
 	refused 0 '^token=2 ' table get lock
-	end_ring
 }
 
-health_on() { DMRING_RUN_DIR=$tmp/state$1 on "$1" ringctl health v "${@:2}"; }
-shows() { on 1 ringctl table show v | has_line "$1"; }
-expect_shown() { until_true 60 shows "$1" || bad "no /$1/ in: $(on 1 ringctl table show v 2>&1)"; }
+expect_keepers() { eventually 60 output_has "$1" on 1 ringctl table show v; }	# PATTERN
 
 about[keepers]='show, health and the metrics report keepers that lag, are stopped or are waited for; forget'
 t_keepers() {
 	three_hosts 3000
-	expect_shown '^keeper node 3 state ok lag 0$'
+	expect_keepers '^keeper node 3 state ok lag 0$'
 	refused 1 'is running' on 1 ringctl table forget v node 3
 	kill_member STOP keeper3
 	succeeds on 1 ringctl table put v k v
-	refused 1 'keeper on host 3 is [0-9]+ versions behind' health_on 1
+	refused 1 'keeper on host 3 is [0-9]+ versions behind' ctl 1 health v
 	kill_member KILL keeper2 keeper3
-	expect_shown '^writes fail: too few keepers are running'
+	expect_keepers '^writes fail: too few keepers are running'
 	refused 1 'add "force"' on 1 ringctl table forget v node 3
-	refused 2 '^unavailable: v: writes to table "v" fail' health_on 1
-	refused 0 '^dmring_table_keeper_lag\{ring="v",node="3",host="host 3"\} [1-9]' health_on 1 --metrics
+	refused 2 '^unavailable: v: writes to table "v" fail' ctl 1 health v
+	refused 0 '^dmring_table_keeper_lag\{ring="v",node="3",host="host 3"\} [1-9]' ctl 1 health v --metrics
 	keeper_on 2
-	expect_shown '^keeper node 2 state ok'
-	refused 1 'ringctl table forget v node 3' health_on 1
+	expect_keepers '^keeper node 2 state ok'
+	refused 1 'ringctl table forget v node 3' ctl 1 health v
 	succeeds on 1 ringctl table forget v node 3
-	until_true 60 health_on 1 >/dev/null || bad "after forget: $(health_on 1)"
+	eventually 60 ctl 1 health v
 	kill_member KILL keeper1 keeper2
 	keeper_on 1
 	expect_output keeper1 'waiting for the keeper on host 2'
@@ -119,7 +113,7 @@ t_keepers() {
 	keeper_on 2
 	succeeds on 1 ringctl table put v k two
 	kill_member KILL keeper2
-	expect_shown '^writes fail'
+	expect_keepers '^writes fail'
 	succeeds on 1 ringctl table forget v node 2 force
 	succeeds on 1 ringctl table put v k alone
 }

@@ -21,13 +21,10 @@
 # Every log line that fails a run must belong to an expected report.
 
 set -u
-here=$(dirname "$(readlink -f "$0")")
 VM_KERNEL=${1:-debug}
-module=$(readlink -f "${PLANTED:-$here/../../build/$VM_KERNEL/selftests/vm/planted/planted.ko}")
-# shellcheck source=lib.sh
-. "$here/lib.sh"
-# shellcheck source=../lib/ktap.sh
-. "$here/../lib/ktap.sh"
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib/ktap.sh"
+module=$(readlink -f "${PLANTED:-$root/build/$VM_KERNEL/selftests/vm/planted/planted.ko}")
 VM_TIMEOUT=${VM_TIMEOUT:-400}
 unset VM_OUT VM_LOAD
 vm_init || exit
@@ -119,5 +116,4 @@ must [ -f "$module" ]
 "test_$VM_KERNEL"
 # The runs are expected to fail. Keep their files only if a test failed.
 vm_failed=
-[ "$test_failed" = 0 ] || vm_failed=yes
 finish
