@@ -6,22 +6,17 @@
 # Needs neither the module nor root.
 
 set -u
-top=$(readlink -f "${0%/*}/../..")
-# shellcheck source=../lib/ktap.sh
-. "$top/selftests/lib/ktap.sh"
-# shellcheck source=../../ctl/ringctl.bash
-. "$top/ctl/ringctl.bash"
-PATH=$top/ctl:$PATH
-dir=$(mktemp -d)
-trap 'rm -rf "$dir"' EXIT
+. "$(dirname "$0")/../lib/ktap.sh"
+. "$root/ctl/ringctl.bash"
+PATH=$root/ctl:$PATH
 # An empty directory, so that options with a file name offer nothing
-mkdir "$dir/empty"
-cd "$dir/empty" || exit
+mkdir "$tmp/empty"
+cd "$tmp/empty" || exit
 
 # Lines of "COMMAND:KEYWORD", and "COMMAND:" for each command, from the subsection headings of the
 # manual. For a heading with [OPTIONS], the keywords are the tags of the subsection.
 manual_keywords() {
-	sed 's/\\-/-/g' "$top"/Documentation/man/{ringctl,ringctl-table}.8 | awk '
+	sed 's/\\-/-/g' "$root"/Documentation/man/{ringctl,ringctl-table}.8 | awk '
 		function bold(text) {
 			while (match(text, /\\fB[a-z-]+/)) {
 				print command ":" substr(text, RSTART + 3, RLENGTH - 3)
@@ -79,19 +74,19 @@ all_offered() {
 
 plan 7
 
-manual_keywords > "$dir/manual"
-help_keywords > "$dir/help"
-matches "the manual's keywords" '^ring add:proxy-timeout$' "$(<"$dir/manual")"
-equal "keywords that differ (< manual, > help)" "" "$(diff "$dir/manual" "$dir/help")"
+manual_keywords > "$tmp/manual"
+help_keywords > "$tmp/help"
+matches "the manual's keywords" '^ring add:proxy-timeout$' "$(<"$tmp/manual")"
+equal "keywords that differ (< manual, > help)" "" "$(diff "$tmp/manual" "$tmp/help")"
 verdict "help has exactly the commands and keywords of the manual"
 
 while read -r object verb; do
 	matches "objects" "(^| )$object( |\$)" "$(offered "")"
 	[ -z "$verb" ] || matches "verbs of $object" "(^| )$verb( |\$)" "$(offered "$object" "")"
 	command=$object${verb:+ $verb}
-	equal "keywords of $command" "$(sed -n "s/^$command:\(.\)/\1/p" "$dir/manual" | sort)" \
+	equal "keywords of $command" "$(sed -n "s/^$command:\(.\)/\1/p" "$tmp/manual" | sort)" \
 		"$(all_offered "$object" ${verb:+"$verb"} | grep '[a-z]' | sort -u)"
-done < <(sed -n 's/:$//p' "$dir/manual")
+done < <(sed -n 's/:$//p' "$tmp/manual")
 refused 2 "--complete" ringctl ring --complete
 verdict "completion offers every object, verb and keyword of the manual"
 
@@ -107,13 +102,13 @@ equal "an unknown object" "" "$(offered rung "")"
 equal "a namespace" NETNS "$(ringctl --complete ring -n "")"
 verdict "completion depends on the position"
 
-touch "$dir/a b.conf"
-equal "up" "$dir/a b.conf" "$(offered up -n "$dir/a")"
-equal "table keep" "$dir/a b.conf" "$(offered table keep t "$dir/a")"
-equal "table export" "$dir/a b.conf" "$(offered table export t file "$dir/a")"
+touch "$tmp/a b.conf"
+equal "up" "$tmp/a b.conf" "$(offered up -n "$tmp/a")"
+equal "table keep" "$tmp/a b.conf" "$(offered table keep t "$tmp/a")"
+equal "table export" "$tmp/a b.conf" "$(offered table export t file "$tmp/a")"
 verdict "completion of file names"
 
-if [ -x "$top/services/functions/ringctl-run" ]; then
+if [ -x "$root/services/functions/ringctl-run" ]; then
 	matches "run help" 'ringctl run NAME rebalance' "$(ringctl run help)"
 	matches "logs -h" 'follow' "$(ringctl logs -h)"
 	equal "verbs of run" "rebalance" "$(offered run r reb)"
@@ -123,18 +118,18 @@ else
 	verdict "ringctl-run provides help and completion for run and logs # SKIP not built"
 fi
 
-mkdir "$dir/bin"
-cp "$top/ctl/ringctl" "$dir/bin"
-out=$(PATH=$dir/bin ringctl run help 2> "$dir/err") || bad "run help: status $?"
+mkdir "$tmp/bin"
+cp "$root/ctl/ringctl" "$tmp/bin"
+out=$(PATH=$tmp/bin ringctl run help 2> "$tmp/err") || bad "run help: status $?"
 matches "run help" '^  ringctl run NAME' "$out"
-matches "run help: stderr" 'ringctl-run' "$(<"$dir/err")"
-equal "completion" "" "$(PATH=$dir/bin offered run r "" 2>&1)"
+matches "run help: stderr" 'ringctl-run' "$(<"$tmp/err")"
+equal "completion" "" "$(PATH=$tmp/bin offered run r "" 2>&1)"
 verdict "help and completion without ringctl-run"
 
-if [ -x "$top/services/functions/ringctl-run" ]; then
-	install -D -t "$dir/services/bin" "$top/ctl/ringctl"
-	install -D -t "$dir/services/sbin" "$top/services/functions/ringctl-run"
-	matches "run help" 'ringctl run NAME rebalance' "$("$dir/services/bin/ringctl" run help 2>&1)"
+if [ -x "$root/services/functions/ringctl-run" ]; then
+	install -D -t "$tmp/services/bin" "$root/ctl/ringctl"
+	install -D -t "$tmp/services/sbin" "$root/services/functions/ringctl-run"
+	matches "run help" 'ringctl run NAME rebalance' "$("$tmp/services/bin/ringctl" run help 2>&1)"
 	verdict "ringctl finds ringctl-run under a prefix named like the source folder"
 else
 	verdict "ringctl finds ringctl-run under a prefix named like the source folder # SKIP not built"

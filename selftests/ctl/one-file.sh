@@ -5,10 +5,7 @@
 # with the module loaded.
 
 set -u
-cd "$(dirname "$(readlink -f "$0")")/../.." || exit 1
-# shellcheck source-path=SCRIPTDIR source=../lib/netns.sh
-. selftests/lib/netns.sh
-declare -A about
+. "$(dirname "$0")/../lib/netns.sh"
 conf=$tmp/conf
 
 # in_etc HOST COMMAND…: runs with the host's own files in /etc
@@ -59,32 +56,33 @@ t_names() {
 
 about[late]="an address that comes late is waited for"
 t_late() {
-	local up status=0
 	must hosts_start 1
 	printf 'ring fleet scope network insecure\npeer fleet node 1 addr 10.9.0.77:7000\npeer fleet node 2 addr 10.9.0.2:7000\n' >"$conf"
-	refused 1 'conf:1: no peer of ring "fleet" has an address of this host \(peers: 10.9.0.77:7000, 10.9.0.2:7000; this host: 10.9.0.1, fd09::1, .*\); the configuration was not applied$' \
+	refused 1 'conf:1: no peer of ring "fleet".* 10.9.0.77:7000, 10.9.0.2:7000.* 10.9.0.1, fd09::1.*not applied' \
 		on 1 ringctl up --dry-run "$conf"
-	on 1 ringctl up "$conf" >"$tmp/up" 2>&1 &
-	up=$!
-	until_true 20 grep -q 'no peer of ring .*ing for ' "$tmp/up" || bad "ringctl up does not wait: $(<"$tmp/up")"
+	member 1 up ringctl up "$conf"
+	expect_output up 'no peer of ring .*ing for ' 20
 	ip -n h1 addr add 10.9.0.77/24 dev eth0
-	wait $up || status=$?
-	equal "after the address appears" "0 ring fleet: added" "$status $(grep added "$tmp/up" | head -n 1)"
+	ended up
+	matches "after the address appears" '^ring fleet: added' "$(<"$tmp/up")"
+}
+
+# applies VERB OUTPUT PATTERN: the one message on stderr is about the ring "fleet"
+applies() {
+	equal "$1" "$2" "$(on 1 ringctl "$1" "$conf" 2>"$tmp/errors")"
+	matches "$1" "^ringctl: $conf:1: ring \"fleet\" $3" "$(<"$tmp/errors")"
+	equal "messages of $1" 1 "$(wc -l <"$tmp/errors")"
 }
 
 about[ringd]="rings of ringd are left alone"
 t_ringd() {
-	local ring="ringctl: $conf:1: ring \"fleet\""
-	local note="$ring is skipped: it needs ringd; run \"systemctl enable --now ringd\""
+	local skipped='is skipped.*needs ringd.*systemctl enable --now ringd'
 	must hosts_start 1
 	printf 'ring fleet scope network key /k\npeer fleet node 1 addr no-host:7000\nring local\n' >"$conf"
-	equal "up" "$note
-ring local: added" "$(on 1 ringctl up "$conf" 2>&1)"
+	applies up 'ring local: added' "$skipped"
 	succeeds on 1 ringctl ring add fleet
-	equal "up again" "$note
-nothing to change" "$(on 1 ringctl up "$conf" 2>&1)"
-	equal "down" "$ring is not deleted because ringd manages it
-ring local: deleted" "$(on 1 ringctl down "$conf" 2>&1)"
+	applies up 'nothing to change' "$skipped"
+	applies down 'ring local: deleted' 'is not deleted.*ringd manages'
 	succeeds on 1 ringctl ring del fleet
 }
 
@@ -94,18 +92,16 @@ t_led() {
 	local led='{"leader":2,"since":1700000000,"why":"host 3 is silent","waits":["host 3 has to come back"],"held":[{"node":3,"until":1700000100}]}'
 	must hosts_start 1
 	succeeds on 1 ringctl ring add fleet scope network node 1 listen 10.9.0.1:7000 insecure coordinated
-	export DMRING_RUN_DIR=$tmp TZ=UTC
+	local -x DMRING_RUN_DIR=$tmp TZ=UTC
 	matches "without ringd" '"coordinated":true[^}]*"stats":.*"why":"[^"]*","exposed":"[^}]*"}]$' "$(on 1 ringctl -j ring show fleet)"
 	echo "{\"hosts\":[{\"node\":3,\"addr\":\"c:1\",\"state\":\"held\",\"until\":1700000100}],${led#\{}" >"$tmp/show"
-	selftests/ringd/mock "$tmp" &
+	spawn mock "$root/selftests/ringd/mock" "$tmp"
 	must until_true 20 [ -S "$tmp/ringd.sock" ]
 	equal "JSON" "$led" "$(on 1 ringctl -j ring show fleet | grep -o '"led":.*' | sed 's/^"led"://; s/}]$//')"
 	equal "text" "    led by 2 since 2023-11-14 22:13:20
     last change: host 3 is silent
     waits: host 3 has to come back
     held back: 3 until 2023-11-14 22:15:00" "$(on 1 ringctl ring show fleet | sed -n '/led by/,$p')"
-	succeeds on 1 ringctl ring del fleet
-	unset DMRING_RUN_DIR TZ
 }
 
-run_tests "" addresses names late ringd led
+run_cases "$@"

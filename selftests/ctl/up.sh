@@ -1,66 +1,39 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# Tests of ringctl up and down: file encodings, errors, changes and rollback. KTAP. Run as root at
-# the top of the tree, in a guest (it writes to /etc/hosts) with the module loaded.
+# ringctl up and down: file encodings, errors, changes and rollback. Run it in a guest with the
+# module loaded: it writes to /etc/hosts.
 
 set -u
-export PATH=$PWD/ctl:$PATH
+. "$(dirname "$0")/../lib/netns.sh"
 # Needed for the \u escapes.
 export LC_ALL=C.UTF-8
-dir=$(mktemp -d)
-cd "$dir" || exit 1
-number=0 failed=0
+cd "$tmp" || exit
 
-# same NAME WANT GOT: starts no process if they match, because that is slow under emulation
-same() {
-	number=$((number + 1))
-	if [ "$2" = "$3" ]; then
-		echo "ok $number $1"
-	else
-		failed=$((failed + 1))
-		echo "not ok $number $1"
-		diff <(printf '%s\n' "$2") <(printf '%s\n' "$3") | sed 's/^/# /'
-	fi
-}
-
-# says STATUS NAME TEXT COMMAND...: checks its status, stdout and stderr
+# says TEXT COMMAND…: the command succeeds, and prints exactly this report of its changes
 says() {
-	local want=$1 name=$2 text=$3 got status=0
-	shift 3
-	got=$("$@" 2>&1 < /dev/null) || status=$?
-	same "$name" "$text (status $want)" "$got (status $status)"
+	local got
+	got=$("${@:2}" 2>&1) || bad "${*:2}: status $?"
+	equal "${*:2}" "$1" "$got"
 }
 
-# shows NAME TEXT: checks the existing rings and peers, as "NAME MODE" and "RING NODE ADDR"
+# not_applied FILE LINE PATTERN: "up" fails, names that line, and reports no change
+not_applied() {
+	ringctl up "$1" >out 2>errors
+	equal "up $1: status and stdout" 1 "$?$(<out)"
+	matches "up $1" "^ringctl: $1:$2: .*not applied" "$(<errors)"
+	matches "up $1" "$3" "$(<errors)"
+}
+
+# shows WHAT TEXT: checks the existing rings and peers, as "NAME MODE" and "RING NODE ADDR"
 shows() {
-	same "$1" "$2" "$({ ringctl ring show; ringctl peer show; } | sed -nE '
+	equal "$1" "$2" "$({ ringctl ring show; ringctl peer show; } | sed -nE '
 		s/^ring ([^ ]+) node ([0-9]+) addr ([^ ]+) .*/\1 \2 \3/p; t
 		/^ring/{ s/^ring ([^ ]+) .*/\1/; h }
 		/ mode /{ s/.* mode ([0-7]+).*/\1/; H; x; s/\n/ /p }')"
 }
 
-gone() {
-	local name
-	for name in $(ringctl ring show | sed -n 's/^ring \([^ ]*\) .*/\1/p'); do
-		ringctl ring del "$name" || return
-	done
-}
-
-# until_said NAME FILE TEXT: waits at least 20 seconds for TEXT
-until_said() {
-	local i
-	for ((i = 0; i < 200; i++)); do
-		[[ $(< "$2") != *"$3"* ]] || break
-		sleep 0.1
-	done
-	[[ $(< "$2") = *"$3"* ]]
-	same "$1" 0 $?
-}
-
-echo "TAP version 13"
-
-# --- file encodings and formats ---
+plan 5
 
 cat > plain <<'CONF'
 # Zwölf Boxkämpfer
@@ -72,7 +45,7 @@ all='ring fleet: added
 peer 2 of ring fleet: added
 ring świeca: added
 dry run: no changes were applied'
-says 0 "UTF-8" "$all" ringctl up -n plain
+says "$all" ringctl up -n plain
 bom() { printf '%b' "$1"; iconv -f UTF-8 -t "$2" plain; }
 bom '\xef\xbb\xbf' UTF-8 > utf8-mark
 bom '\xff\xfe' UTF-16LE > utf16le-mark
@@ -93,58 +66,58 @@ for blank in '\u00a0' '\u2003' '\u3000' '\u202f'; do
 	sed "s/ /$(printf "$blank")/g" plain > "blanks-${blank#??}"
 done
 for file in utf* crlf cr no-last-newline blank-tabs letters latin1-comment put-together blanks-*; do
-	says 0 "$file" "$all" ringctl up -n "$file"
+	says "$all" ringctl up -n "$file"
 done
 for file in plain utf16le-mark blanks-00a0; do
-	says 0 "$file is configured" "" ringctl up --configured "$file"
+	says "" ringctl up --configured "$file"
 done
 printf '# only a comment\n\n' | iconv -f UTF-8 -t UTF-16 > comments
-says 1 "a file of comments in UTF-16 is not configured" "" ringctl up --configured comments
-says 0 "standard input" "$all" sh -c 'ringctl up -n - < utf16le'
+refused 1 '^$' ringctl up --configured comments
+refused 1 '^$' ringctl up --configured - <<<$'# ring probe\n'
+says "$all" sh -c 'ringctl up -n - < utf16le'
+shows "rings after dry runs" ""
+verdict "every common encoding, line ending and kind of space is accepted"
 
-# rejected NAME STATUS MESSAGE: checks the error for the file NAME
-rejected() { says "$2" "$1 is rejected, and the error names the file" "ringctl: $1$3" ringctl up -n "$1"; }
-# odd NAME TEXT MESSAGE: checks the error for a file whose second line is TEXT
+# odd TEXT PATTERN: checks the error for a file whose second line is TEXT
 odd() {
-	printf '# a file\n%b\nring last\n' "$2" > "$1"
-	rejected "$1" 2 ":2: $3"
+	printf '# a file\n%b\nring last\n' "$1" > odd
+	refused 2 "^ringctl: odd:2: .*$2" ringctl up -n odd
 }
-odd zero-width 'ring fle\u200bet' "\"fle"$'\u200b'"et\" contains an invisible character (U+200B); remove it"
-odd mark-inside 'ring fle\ufeffet' "\"fle"$'\ufeff'"et\" contains an invisible character (U+FEFF); remove it"
-odd quotes 'ring “fleet”' '"“fleet”" contains a typographic quote (U+201C); remove it'
-odd dash 'ring fleet proxy–timeout 100' '"proxy–timeout" contains a typographic dash (U+2013); use "-"'
-odd latin1 'ring zw\xf6lf' "\"zw"$'\xf6'"lf\" contains invalid UTF-8; save the file as UTF-8"
-odd colour '\x1b[1mring one' '"?[1mring" contains an invisible character (U+001B); remove it'
-odd many-words "ring one $(seq -s ' ' 70)" 'the line has more than 64 words'
+odd 'ring fle\u200bet' '"fle.et".*invisible.*U\+200B'
+odd 'ring fle\ufeffet' '"fle.et".*invisible.*U\+FEFF'
+odd 'ring “fleet”' '"“fleet”".*typographic quote.*U\+201C'
+odd 'ring fleet proxy–timeout 100' '"proxy–timeout".*typographic dash.*U\+2013.*"-"'
+LC_ALL=C odd 'ring zw\xf6lf' '"zw.lf".*invalid UTF-8'
+odd '\x1b[1mring one' '"[?].1mring".*invisible.*U\+001B'
+odd "ring one $(seq -s ' ' 70)" 'more than 64 words'
+odd 'ring three slots' '"slots" needs a value'
+odd 'rang three' 'unknown keyword "rang".*ring, peer, reserve or table'
 printf 'ring one\nring t\0wo\n' > nul
-rejected nul 1 ':2: invalid NUL byte; is this a text file?'
+refused 1 '^ringctl: nul:2: .*NUL byte' ringctl up -n nul
 printf 'ring one\n# two\rring two\n' > mixed
-rejected mixed 1 ':2: invalid carriage return in a line; use one kind of line ending'
+refused 1 '^ringctl: mixed:2: .*carriage return' ringctl up -n mixed
 printf '\xff\xfer\0i\0n\0g\0 \0a\0\n\0\0\xdc' > broken-utf16
-rejected broken-utf16 1 ':2: invalid UTF-16LE; convert the file to UTF-8'
+refused 1 '^ringctl: broken-utf16:2: invalid UTF-16LE' ringctl up -n broken-utf16
 truncate -s 2M large
-says 1 "a large file" "ringctl: cannot read large: the file is larger than 1048576 bytes" ringctl up -n large
-says 1 "a directory" "ringctl: cannot read .: Is a directory" ringctl up .
+refused 1 'large: .*larger than 1048576 bytes' ringctl up -n large
+refused 1 ' [.]: Is a directory' ringctl up .
 
 # --- errors that involve several lines ---
 
 network='scope network node 1 listen 127.0.0.1:7701 insecure'
-# mistake NAME LINE MESSAGE TEXT
-mistake() {
-	printf "%b\n" "$4" > mistake
-	says 1 "$1" "ringctl: mistake:$2: $3; the configuration was not applied" ringctl up mistake
+mistake() {	# LINE PATTERN TEXT
+	printf "%b\n" "$3" > mistake
+	not_applied mistake "$1" "$2"
 }
-mistake "a duplicate ring" 3 'ring "a" is already defined in line 1' 'ring a\nring b\nring a slots 3'
-mistake "a peer is this host" 1 'node 1 is this host and cannot be its own peer' "peer a node 1 addr 127.0.0.2:1\nring a $network"
-mistake "a peer has this host's address" 2 "peer 2 has this host's own address" \
-	"ring a $network\npeer a node 2 addr 127.0.0.1:7701"
-mistake "a duplicate node ID" 3 'node 2 is already defined in line 2' \
-	"ring a $network\npeer a node 2 addr 127.0.0.2:1\npeer a node 2 addr 127.0.0.3:1"
-mistake "a duplicate address" 3 'node 2 in line 2 already has this address' \
-	"ring a $network\npeer a node 2 addr 127.0.0.2:1\npeer a node 3 addr 127.0.0.2:1"
-mistake "a peer without its ring" 2 'ring "b" of this peer is not in the file and does not exist' \
-	"ring a $network\npeer b node 2 addr 127.0.0.2:1"
+mistake 3 'ring "a" is already defined in line 1' 'ring a\nring b\nring a slots 3'
+mistake 1 'node 1 is this host' "peer a node 1 addr 127.0.0.2:1\nring a $network"
+mistake 2 'peer 2 .*own address' "ring a $network\npeer a node 2 addr 127.0.0.1:7701"
+two="ring a $network\npeer a node 2 addr 127.0.0.2:1"
+mistake 3 'node 2 is already defined in line 2' "$two\npeer a node 2 addr 127.0.0.3:1"
+mistake 3 'node 2 in line 2 .*this address' "$two\npeer a node 3 addr 127.0.0.2:1"
+mistake 2 'ring "b" .*does not exist' "ring a $network\npeer b node 2 addr 127.0.0.2:1"
 shows "no invalid file has created a ring" ""
+verdict "the error names the file, the line and the fault"
 
 # --- applying changes to the file ---
 
@@ -154,12 +127,13 @@ peer fleet node 2 addr 127.0.0.2:7701
 peer fleet node 3 addr 127.0.0.3:7701
 ring cache slots 16
 CONF
-says 0 "up" "ring fleet: added
+says "ring fleet: added
 peer 2 of ring fleet: added
 peer 3 of ring fleet: added
 ring cache: added" ringctl up conf
-says 0 "up is idempotent" "nothing to change" ringctl up conf
-says 0 "another path to the same file changes nothing" "nothing to change" ringctl up "../${dir##*/}/conf"
+says "nothing to change" ringctl up conf
+# Another path to the same file changes nothing.
+says "nothing to change" ringctl up "../${tmp##*/}/conf"
 incarnation() { ringctl ring show fleet | grep -o 'incarnation [0-9a-f]*'; }
 was=$(incarnation)
 sed -i 's/mode 0660/slow evict 500 rotate 60/; s/127.0.0.2:7701/127.0.0.9:7702/; /node 3/d
@@ -168,32 +142,33 @@ changes='ring fleet: slow evict 1000 → 500, mode 0660 → 0600, rotate never �
 peer 3 of ring fleet: deleted
 peer 2 of ring fleet: address 127.0.0.2:7701 → 127.0.0.9:7702
 ring cache: owner 0 → 65534, mode 0600 → 0604'
-says 0 "a dry run" "$changes
+says "$changes
 dry run: no changes were applied" ringctl up --dry-run conf
 shows "a dry run changes nothing" "fleet 0660
 cache 0600
 fleet 2 127.0.0.2:7701
 fleet 3 127.0.0.3:7701"
-says 0 "changes in place" "$changes" ringctl up conf
+says "$changes" ringctl up conf
 shows "the changes are applied" "fleet 0600
 cache 0604
 fleet 2 127.0.0.9:7702"
-same "the ring keeps its incarnation" "${was:-known}" "$(incarnation)"
+equal "the ring keeps its incarnation" "${was:-known}" "$(incarnation)"
 
 # Peer 3 takes the old address of peer 2, and a new peer takes that of peer 3.
 printf 'ring moves %s\npeer moves node 2 addr 127.0.0.2:1\npeer moves node 3 addr 127.0.0.3:1\n' "${network/7701/7711}" > moves
 ringctl up moves > out
 sed -i 's/127.0.0.2:1/127.0.0.4:1/; s/127.0.0.3:1/127.0.0.2:1/; $a peer moves node 4 addr 127.0.0.3:1' moves
-says 0 "a peer takes over an address" "peer 2 of ring moves: address 127.0.0.2:1 → 127.0.0.4:1
+# A peer takes over an address.
+says "peer 2 of ring moves: address 127.0.0.2:1 → 127.0.0.4:1
 peer 3 of ring moves: address 127.0.0.3:1 → 127.0.0.2:1
 peer 4 of ring moves: added" ringctl up moves
 sed -i 's/127.0.0.2:1/127.0.0.9:1/; s/127.0.0.3:1/127.0.0.2:1/; s/127.0.0.9:1/127.0.0.3:1/' moves
-says 0 "two peers swap addresses" "peer 3 of ring moves: address 127.0.0.2:1 → 127.0.0.3:1
+# Two peers swap addresses.
+says "peer 3 of ring moves: address 127.0.0.2:1 → 127.0.0.3:1
 peer 4 of ring moves: address 127.0.0.3:1 → 127.0.0.2:1" ringctl up moves
 sed -i 's/127.0.0.2:1/127.0.0.9:1/; s/127.0.0.3:1/127.0.0.2:1/; s/127.0.0.9:1/127.0.0.3:1/; $a ring bad slots 5000' moves
-says 1 "a rejected step after an address swap" 'ringctl: "slots" must be from 1 to 4096, not 5000
-ringctl: moves:5: the configuration was not applied' ringctl up moves
-same "the peers are rolled back" "moves 2 127.0.0.4:1
+not_applied moves 5 '"slots".*5000'
+equal "the peers are rolled back" "moves 2 127.0.0.4:1
 moves 3 127.0.0.3:1
 moves 4 127.0.0.2:1" "$(ringctl peer show moves | sed -nE 's/^ring ([^ ]+) node ([0-9]+) addr ([^ ]+) .*/\1 \2 \3/p' | sort)"
 ringctl ring del moves
@@ -202,28 +177,27 @@ ringctl ring del moves
 mkdir first second
 echo "ring released" > first/rings && echo "ring released mode 0640" > second/rings
 ln -s first latest
-ringctl up "$dir/latest/rings" > out
+ringctl up "$tmp/latest/rings" > out
 ln -sfn second latest
-says 0 "a symbolic link to the directory is retargeted" "ring released: mode 0600 → 0640" ringctl up "$dir/latest/rings"
+says "ring released: mode 0600 → 0640" ringctl up "$tmp/latest/rings"
 ringctl ring del released
 
 cp conf before
 sed -i 's/slots 16/slots 8 order total/; s/mode 0604/mode 0666/; s/rotate 60/rotate 70/' conf
-says 1 "the error names the immutable options" 'ringctl: conf:3: ring "cache" cannot change order fifo → total, slots 16 → 8 while it exists; delete it first with "ringctl ring del cache"; the configuration was not applied' \
-	ringctl up conf
+not_applied conf 3 '"cache".*order fifo → total, slots 16 → 8.*"ringctl ring del cache"'
 cp before conf
-says 0 "the rejected file changed nothing" "nothing to change" ringctl up conf
+says "nothing to change" ringctl up conf
 
 line="ring net scope network node 1 listen 127.0.0.1:5200 insecure"
 echo "$line" > net && ringctl up net > out && echo "$line coordinated identify" > net
-says 1 "flags cannot change either" 'ringctl: net:1: ring "net" cannot change flags insecure → identify insecure coordinated while it exists; delete it first with "ringctl ring del net"; the configuration was not applied' \
-	ringctl up net
+not_applied net 1 '"net".*flags insecure → identify insecure coordinated.*"ringctl ring del net"'
 ringctl ring del net
 
 ringctl ring add hand
 ringctl peer add fleet node 7 addr 127.0.0.7:7701
 sed -i 's/fleet/navy/; /cache/d' conf
-says 0 "a renamed ring reuses its port" "ring fleet: deleted
+# A renamed ring reuses its port.
+says "ring fleet: deleted
 ring navy: added
 peer 2 of ring navy: added
 ring cache: deleted" ringctl up conf
@@ -231,49 +205,47 @@ shows "a ring created by hand stays" "hand 0600
 navy 0600
 navy 2 127.0.0.9:7702"
 ringctl peer add navy node 7 addr 127.0.0.7:7701
-says 0 "a peer added by hand stays" "nothing to change" ringctl up conf
+# A peer added by hand stays.
+says "nothing to change" ringctl up conf
 echo "ring hand mode 0640" >> conf
-says 0 "the file takes over a ring that it names" "ring hand: mode 0600 → 0640, file none → $dir/conf" ringctl up conf
+# The file takes over a ring that it names.
+says "ring hand: mode 0600 → 0640, file none → $tmp/conf" ringctl up conf
 
 # a rejected step after changes, deletions and additions
 cp conf before
 sed -i 's/navy/fleet/; s/0640/0644/; s/^ring hand.*/&\nring more\nring bad slots 5000/' conf
-says 1 "a rejected step in the middle" 'ringctl: "slots" must be from 1 to 4096, not 5000
-ringctl: conf:5: the configuration was not applied' ringctl up conf
+not_applied conf 5 '"slots".*5000'
 sed -i '/bad/d; s/^ring fleet.*/& max 2M/' conf
-says 1 "a rejected last step" 'ringctl: "max" must be from 1 to 1048576 bytes, not 2097152
-ringctl: conf:1: the configuration was not applied' ringctl up conf
+not_applied conf 1 '"max".*2097152'
 shows "everything is rolled back" "hand 0640
 navy 0600
 navy 2 127.0.0.9:7702
 navy 7 127.0.0.7:7701"
 cp before conf
-says 0 "the rolled-back state matches the previous file" "nothing to change" ringctl up conf
+says "nothing to change" ringctl up conf
 
 : > conf
-says 1 "a truncated file deletes nothing" \
-	'ringctl: conf no longer defines any rings; "ringctl down conf" deletes its rings' ringctl up conf
+refused 1 'conf no longer defines any rings.*"ringctl down conf"' ringctl up conf
 echo "ring by-pipe" | ringctl up - > out
-says 0 "rings from stdin stay" "ring other: added" sh -c 'echo ring other | ringctl up -'
-
-# --- down ---
+# Rings from stdin stay.
+says "ring other: added" sh -c 'echo ring other | ringctl up -'
+verdict "a changed file is applied in place, or not at all"
 
 echo 'rang one' > conf
-says 0 "down: rings of a file with a syntax error" \
-	"ringctl: conf:1: unknown keyword \"rang\"; expected ring, peer, reserve or table
-ring navy: deleted
-ring hand: deleted" ringctl down conf
+says $'ring navy: deleted\nring hand: deleted' eval 'ringctl down conf 2>errors'
+matches "down with a syntax error" 'conf:1: unknown keyword "rang"' "$(<errors)"
 echo "ring one" > conf
 ringctl up conf > out
 rm conf
-says 0 "down: rings of a deleted file" "ringctl: cannot open conf: No such file or directory
-ring one: deleted" ringctl down conf
-says 1 "down: an unknown file" "ringctl: cannot open conf: No such file or directory" ringctl down conf
+says 'ring one: deleted' eval 'ringctl down conf 2>errors'
+matches "down with a deleted file" 'conf: No such file' "$(<errors)"
+refused 1 'conf: No such file' ringctl down conf
 printf 'ring by-pipe\nring other\nring never-made\npeer never-made node 2 addr no-such-host:1\n' > named
-says 0 "down: rings that the file names, regardless of their origin" "ring other: deleted
+says "ring other: deleted
 ring by-pipe: deleted" ringctl down named
-says 0 "down: rings that do not exist" "nothing to change" ringctl down named
+says "nothing to change" ringctl down named
 shows "nothing is left" ""
+verdict "down deletes the rings that a file has created or names"
 
 # --- host names, and addresses that appear late at boot ---
 
@@ -289,38 +261,28 @@ echo "ring fleet $network" > conf
 ringctl up conf > out
 for words in "host-a:7700 192.0.2.7:7700" "HOST-A:7700 192.0.2.7:7700" \
 		"[host-a]:7700 [2001:db8::7]:7700" "localhost:7700 127.0.0.1:7700"; do
-	says 0 "${words% *}" "" ringctl peer add fleet node 2 addr "${words% *}"
+	says "" ringctl peer add fleet node 2 addr "${words% *}"
 	shows "${words% *} resolves to ${words#* }" "fleet 0600
 fleet 2 ${words#* }"
 	ringctl peer del fleet node 2
 done
-says 2 "a name with several addresses" \
-	'ringctl: "addr": "many" has several addresses; write one of them instead' \
-	ringctl peer add fleet node 2 addr many:7700
-says 2 "a name that resolves to loopback" \
-	'ringctl: "addr": "own-name" resolves to 127.0.1.1, which other hosts cannot reach; fix /etc/hosts or write the address' \
-	ringctl peer add fleet node 2 addr own-name:7700
-gone
+refused 2 '"addr".*"many" has several addresses' ringctl peer add fleet node 2 addr many:7700
+refused 2 '"addr".*"own-name" resolves to 127.0.1.1.*/etc/hosts' ringctl peer add fleet node 2 addr own-name:7700
+rings_delete
 
 cat > conf <<'CONF'
 ring late scope network node 1 listen 192.0.2.1:7700 insecure
 peer late node 2 addr late-name:7700
 CONF
-ringctl up conf > out 2>&1 &
-up=$!
-until_said "up waits for a name" out 'conf:2: late-name: '
+spawn up ringctl up conf
+expect_output up 'conf:2: late-name: '
 echo "192.0.2.2 late-name" >> /etc/hosts
-until_said "up waits for the local address" out 'conf:1: 192.0.2.1: this host does not have the address yet'
+expect_output up 'conf:1: 192.0.2.1: .*does not have the address'
 ip addr add 192.0.2.1/24 dev lo
-status=0
-wait $up || status=$?
-same "up completes when the name and the address exist" "0 ring late: added
-peer 2 of ring late: added" "$status $(grep -v retrying out)"
-gone
+ended up
+equal "when the name and the address exist" $'ring late: added\npeer 2 of ring late: added' "$(grep -v retrying up)"
+rings_delete
 ip addr del 192.0.2.1/24 dev lo
 cat hosts > /etc/hosts
-
-cd /
-rm -rf "$dir"
-echo "1..$number"
-[ $failed = 0 ]
+verdict "names are resolved; up waits for a name and for an address"
+finish

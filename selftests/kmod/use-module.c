@@ -3,7 +3,7 @@
  * A typical workload for module-load.sh and ctl.sh: rings, members, messages, an eviction, and a
  * ring over two hosts.
  *
- *	use-module run NETNS-A NETNS-B    10.8.0.1 in A, 10.8.0.2 in B
+ *	use-module run NETNS-A NETNS-B    10.9.0.1 in A, 10.9.0.2 in B
  *	use-module leave NETNS-A NETNS-B  the same, but leaves the rings for the unload to delete
  *	use-module hold N                 holds N members until stdin ends
  *	use-module keep                   holds a member; after a line on stdin, only its mappings
@@ -24,7 +24,7 @@
 #define MESSAGES	200
 #define MEMBERS		10
 #define LEN		600
-#define NET		0x0a080000U	/* 10.8.0.0 */
+#define NET		0x0a090000U	/* 10.9.0.0 */
 #define PORT		7000
 
 static void must(int err, const char *what)

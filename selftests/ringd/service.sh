@@ -29,8 +29,8 @@ prepare() {
 	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >$units/off.target
 	ln -s /dev/null $units/network-online.target
 	install -D -t /usr/local/sbin services/ringd/ringd services/functions/ring{d-agent,d-guard,ctl-run}
-	install -D -t /usr/local/bin services/ringapp/ringapp ctl/ringctl
-	for unit in ctl/*.service.in services/*/*.service.in; do
+	install -D -t /usr/local/bin services/ringapp/ringapp ctl/ringctl services/tables/cli/ringctl-table
+	for unit in ctl/*.service.in services/{*,tables/cli}/*.service.in; do
 		sed 's|@BINDIR@|/usr/local/bin|; s|@SBINDIR@|/usr/local/sbin|' "$unit" >"$units/$(basename "$unit" .in)"
 	done
 	cp debian/dmring.conf /etc/

@@ -23,7 +23,7 @@ declare -A bin=()	# the directory of each host's programs
 install_programs() {
 	install -D -t "$tmp/released/bin" "$old"/{ctl/ringctl,ringd/ringd,ringapp/ringapp} \
 		"$old"/functions/{ringd-agent,ringd-guard,ringctl-run} &&
-		install -D -t "$tmp/current/bin" ctl/ringctl services/{ringd/ringd,ringapp/ringapp} \
+		install -D -t "$tmp/current/bin" ctl/ringctl services/{ringd/ringd,ringapp/ringapp,tables/cli/ringctl-table} \
 			services/functions/{ringd-agent,ringd-guard,ringctl-run} &&
 		install -t "$tmp" selftests/functions/worker
 }

@@ -1,0 +1,176 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154 # inner shells; variables of ctl.sh
+#
+# Cases of ctl.sh: call, serve, and send and recv with "service"
+
+# serve SERVICE COMMAND…: starts the server "server" on the ring "r"; $parallel is its option
+serve() {
+	start server serve r ${parallel:+parallel "$parallel"} service "$@"
+	expect_servers r "$1" 1
+}
+
+# start_callers SERVICE NAME…: each sends one request
+start_callers() {
+	local name
+	echo a >"$tmp/request"
+	for name in "${@:2}"; do
+		stdin=$tmp/request start "$name" call r service "$1" timeout 60
+	done
+}
+
+# invalid_service PATTERN NAME
+invalid_service() {
+	local verb
+	for verb in recv send call; do
+		reports 1 "service name.*$1" $verb r service "$2" <<<''
+	done
+	reports 1 "service name.*$1" serve r service "$2" cat
+}
+
+about[unserved]='invalid service names, requests that nobody serves, and a ring too small for requests'
+t_unserved() {
+	local name unserved='"none".*nobody serves'
+	new_ring
+	for name in $'a\tb' $'a\nb' $'a\x7fb'; do
+		invalid_service 'control character' "$name"
+	done
+	invalid_service 'too long.* 31 ' "$(printf %032d 0)"
+	invalid_service empty ''
+	answers 1 'a\nb\n' '' call r service none
+	errors_are last "line 1: .*$unserved" "line 2: .*$unserved"
+	reports 1 "line 1: .*$unserved" send r service none <<<a
+	reports 1 "line 1: .*$unserved" send r service none each <<<a
+	answers 0 '' '' call r service none
+	run 0 ring add small "${network[@]}" node 1 listen 127.0.0.1:5000 max 64
+	reports 1 '"max" of at least 128' serve small service s cat
+}
+
+about[call]='call prints one reply a line, up to the largest request; the service is shown while it is offered'
+t_call() {
+	local largest upper=(r service 'to upper')
+	new_ring
+	serve 'to upper' tr a-z A-Z
+	answers 0 'hello\nmore of it\n' 'HELLO\nMORE OF IT\n' call "${upper[@]}"
+	answers 0 'a\0b\n\n\377\376 last' 'A\0B\n\n\377\376 LAST\n' call "${upper[@]}" timeout 20
+	holds 'a == [{"ring": "r", "service": "to upper", "node": 0, "members": 1, "busy": 0}]' service show r
+	holds '[(s["ring"], s["service"]) for s in a] == [("r", "to upper")]' service show
+	refused 0 '^ring *service *node *members *busy$' ringctl service show r
+	holds "[(m['pid'], m['services'], m['calls'], m['held']) for m in a] ==
+		[(${pid[server]}, ['to upper'], 0, 0)]" member show r
+	refused 0 'services to upper' ringctl member show r
+	refused 0 'to upper' "${as_nobody[@]}" ringctl service show r
+	unprivileged holds '{m[k] for m in a for k in ("backlog", "sent", "dropped", "rejected", "calls")} == {None}' \
+		member show r
+	unprivileged run 1 call "${upper[@]}"
+	largest=$(head -c 61440 /dev/zero | tr '\0' x)
+	answers 0 "$largest" "${largest^^}\n" call "${upper[@]}"
+	answers 1 "${largest}x\nshort\n" 'SHORT\n' call "${upper[@]}"
+	errors_are last 'line 1 exceeds.*request.* 61440 bytes'
+	reports 1 'line 1 exceeds.*request.* 61440 bytes' send "${upper[@]}" <<<"${largest}x"$'\nshort'
+	reports 1 '"size" exceeds.*request.* 61440 bytes' send "${upper[@]}" count 1 size 61441
+	stops server
+	holds 'a == []' service show r
+}
+
+about[refusals]='serve refuses a request whose command fails, also after a part of its output'
+t_refusals() {
+	new_ring
+	serve odd sh -c 'read -r n; printf "said %s" "$n"; [ "$n" != kill ] || kill -KILL $$; exit $n'
+	answers 1 '0\n13\nkill\n0\n255\n' 'said 0\nsaid 0\n' call r service odd
+	errors_are last 'line 2: .*"odd" refused.*status 13$' 'line 3: .*"odd" refused.*signal 9' \
+		'line 5: .*"odd" refused.*status 255$'
+	stops server
+
+	serve lost ./no-such-command
+	answers 1 'a\n' '' call r service lost
+	errors_are last 'line 1: .*"lost" refused.*No such file'
+	stops server
+	errors_are server '"./no-such-command": No such file'
+
+	serve parts sh -c 'read -r n s; head -c "$n" /dev/zero | tr "\0" x; exit "$s"'
+	run 0 call r service parts <<<'1000000 0'
+	succeeds cmp "$tmp/last.out" <(head -c 1000000 /dev/zero | tr '\0' x; echo)
+	answers 1 '200000 5\n3 0\n' 'xxx\n' call r service parts
+	errors_are last 'line 1: .*"parts" refused.*status 5$'
+	stops server
+}
+
+about[parallel]='serve runs as many commands at a time as "parallel" says'
+t_parallel() {
+	# Each command blocks until the test has inspected the state, then runs a little longer.
+	local meet='echo + >> "$0"; until [ -e "$0.seen" ]; do sleep 0.1; done; sleep 0.5; echo - >> "$0"'
+	new_ring
+	parallel=2 serve meet sh -c "$meet" "$tmp/meet"
+	start_callers meet call{1..4}
+	eventually 60 has_lines 2 meet
+	eventually 60 output_has '"busy":4' ringctl -j service show r
+	holds 'sorted((m["calls"], m["held"]) for m in a) == [(0, 4)] + 4 * [(1, 0)]' member show r
+	: >"$tmp/meet.seen"
+	ended call{1..4}
+	succeeds awk '/[+]/ { n++ } /-/ { n-- } n > most { most = n } END { exit most != 2 || n }' "$tmp/meet"
+	stops server
+	: >"$tmp/meet"
+	parallel=1 serve meet sh -c "$meet" "$tmp/meet"
+	start_callers meet call{1..3}
+	ended call{1..3}
+	equal 'starts and ends' +-+-+- "$(tr -d '\n' <"$tmp/meet")"
+	stops server
+}
+
+about[interrupted]='a request in flight when its deadline passes, or its server is killed or terminated'
+t_interrupted() {
+	new_ring
+	serve stuck sh -c 'sleep 1000 & echo $! > "$0"; wait' "$tmp/pid"
+	answers 1 'a\n' '' call r service stuck timeout 5
+	errors_are last 'line 1: .*"stuck".*deadline.*may have been executed'
+	# The command's whole process group is killed.
+	eventually 60 has_exited "$(<"$tmp/pid")"
+	rm "$tmp/pid"
+	start_callers stuck call
+	eventually 60 [ -s "$tmp/pid" ]
+	kill_member KILL server
+	exits 1 call
+	errors_are call 'line 1: .*"stuck".*server left.*may have been executed'
+	kill -KILL "$(<"$tmp/pid")"
+
+	serve late sh -c 'echo > "$0"; sleep 1; echo in time' "$tmp/late"
+	start_callers late call
+	eventually 60 [ -s "$tmp/late" ]
+	stops server
+	ended call
+	printed call 'in time\n'
+}
+
+# start_workers OPTION…: two receivers of the service "work"
+start_workers() {
+	start first recv r service work timeout 60 "$@"
+	start second recv r service work timeout 60 "$@"
+	expect_servers r work 2
+}
+
+about[oneway]='one-way requests reach one server in turn, or each server, but no other member'
+t_oneway() {
+	new_ring
+	start first recv r service work count 100 timeout 60
+	expect_servers r work 1
+	run 0 send r service work < <(seq 99)
+	answers 0 'last\n' '\n' call r service work
+	ended first
+	printed first "$(seq 99)\nlast\n"
+	reports 1 'timed out.* 0 requests' recv r service work timeout 0.3
+
+	start_workers count 50 raw
+	run 0 send r service work count 100 size 10
+	ended first second
+	equal 'bytes of each server' '500 500' "$(stat -c %s "$tmp"/{first,second}.out | xargs)"
+
+	start_workers count 3
+	start recv recv r count 1 timeout 60
+	expect_members r 3
+	answers 0 'a\nb\nc\n' '' send r service work each
+	run 0 send r <<<all
+	ended first second recv
+	printed first 'a\nb\nc\n'
+	printed second 'a\nb\nc\n'
+	printed recv 'all\n'
+}
