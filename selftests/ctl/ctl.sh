@@ -25,7 +25,7 @@ unprivileged() {
 # start NAME ARGUMENT…: like "spawn" with ringctl, but $tmp/NAME has only stderr. The files $stdin
 # and $stdout default to /dev/null and $tmp/NAME.out.
 start() {
-	: >"$tmp/$1" >"$tmp/$1.out"
+	: 2>"$tmp/$1" >"$tmp/$1.out"
 	ringctl "${@:2}" <"${stdin:-/dev/null}" >"${stdout:-$tmp/$1.out}" 2>"$tmp/$1" &
 	pid[$1]=$!
 }

@@ -190,7 +190,7 @@ jobs_stop() {
 	local pids
 	pids=$(jobs -p)
 	# shellcheck disable=SC2086 # a list of words
-	{ [ -z "$pids" ] || kill -KILL $pids; wait; } 2>/dev/null
+	[ -z "$pids" ] || { kill -KILL $pids; wait $pids; } 2>/dev/null
 	pid=()
 }
 
@@ -255,6 +255,7 @@ run_cases() {
 		fi
 	done
 	plan ${#names[@]}
+	must [ ${#names[@]} -gt 0 ]
 	for name in "${names[@]}"; do
 		must [ -n "${about[$name]:-}" ]
 		begin=$SECONDS
