@@ -12,6 +12,7 @@
  * Covers: kmod/core/[a-z]*.c
  * Links: selftests/lib/links.c
  */
+#include "../lib/frames.h"
 #include "../lib/links.h"
 #include "../lib/random.h"
 #include "fuzz.h"
@@ -101,45 +102,11 @@ static u8 bit_of(const struct host *h)
  * Frames
  */
 
-/* Decodes a head and encodes it again. Returns the length, or 0 if the head is invalid. */
-static u32 recode(const u8 *head, const struct dmring_frame *f, u8 *to)
-{
-	static struct dmring_hello hello;
-	struct dmring_order_frame order;
-	struct dmring_auth_frame auth;
-	struct dmring_data data;
-	struct dmring_beat beat;
-	struct dmring_ack ack;
-	u64 ordered;
-	u16 count;
-
-	if (f->type == DMRING_FRAME_HELLO && !dmring_wire_get_hello(head, f->head, &hello, NULL))
-		return hello.version == DMRING_WIRE_VERSION ? dmring_wire_put_hello(to, &hello) : 0;
-	if (f->type == DMRING_FRAME_AUTH && !dmring_wire_get_auth(head, f->head, &auth, NULL))
-		return dmring_wire_put_auth(to, &auth);
-	if (f->type == DMRING_FRAME_DATA && !dmring_wire_get_data(head, f->head, &data, NULL))
-		return dmring_wire_put_data(to, &data);
-	if (f->type == DMRING_FRAME_ORDER && !dmring_wire_get_order(head, f->head, &order, NULL))
-		return dmring_wire_put_order(to, &order);
-	if (f->type == DMRING_FRAME_BEAT && !dmring_wire_get_beat(head, f->head, &beat, NULL))
-		return dmring_wire_put_beat(to, &beat);
-	if (f->type != DMRING_FRAME_ACK ||
-	    dmring_wire_get_acks(head, f->head, &ordered, &count, NULL))
-		return 0;
-	dmring_wire_put_acks(to, ordered, count);
-	for (u16 i = 0; i < count; i++) {
-		dmring_wire_get_ack(head, i, &ack);
-		dmring_wire_put_ack(to, i, &ack);
-	}
-	return DMRING_WIRE_ACKS + count * DMRING_WIRE_ACK;
-}
-
 /* Decoders read only the head, and ignore no bit of it: a valid frame has one encoding. */
 static void check_frame(const u8 *buf, u32 size)
 {
-	u8 again[DMRING_WIRE_HEAD_MAX], *head;
 	struct dmring_frame f;
-	u32 len;
+	u8 *head;
 
 	if (size < DMRING_WIRE_HDR || dmring_wire_frame(buf, &f, NULL))
 		return;
@@ -148,8 +115,7 @@ static void check_frame(const u8 *buf, u32 size)
 	if (size < f.head)
 		return;
 	head = fuzz_copy(buf, f.head);
-	len = recode(head, &f, again);
-	FUZZ_ASSERT(!len || (len == f.head && !memcmp(again, head, len)));
+	FUZZ_ASSERT(frame_has_one_encoding(head));
 	free(head);
 }
 
@@ -501,21 +467,8 @@ static void op_keys(struct host *unused, struct fuzz_input *in)
 
 static void op_step(struct host *h, struct fuzz_input *in)
 {
-	struct links *l = &h->links;
-
 	ring.steps++;
-	for (int i = 0; i < LINKS_PENDING; i++)
-		while (l->pend[i].conn && links_pull(l, &l->pend[i]))
-			;
-	while (l->in.conn && links_pull(l, &l->in))
-		;
-	while (l->out.conn && links_pull(l, &l->out))
-		;
-	links_tick(l);
-	while (l->in.conn && links_push(l, &l->in))
-		;
-	while (l->out.conn && links_push(l, &l->out))
-		;
+	links_run(&h->links, LINKS_ALL);
 }
 
 /* A freed record may be overwritten, so it must not be delivered later. */

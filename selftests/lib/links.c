@@ -65,14 +65,17 @@ void links_close(struct links *l, struct end *e)
 	e->auth.step = DMRING_AUTH_UNUSED;
 }
 
+static void close_pending(struct links *l)
+{
+	for (u32 i = 0; i < LINKS_PENDING; i++)
+		links_close(l, &l->pend[i]);
+}
+
 void links_close_all(struct links *l)
 {
-	u32 i;
-
 	links_close(l, &l->in);
 	links_close(l, &l->out);
-	for (i = 0; i < LINKS_PENDING; i++)
-		links_close(l, &l->pend[i]);
+	close_pending(l);
 }
 
 static void end_free(struct end *e)
@@ -153,7 +156,8 @@ void links_act(struct links *l, struct end *e, const struct dmring_act *act)
 		links_close(l, e);
 	if (act->what & DMRING_ACT_CONNECT)
 		l->ops->connect(l);
-	l->ops->acted(l);
+	if (l->ops->acted)
+		l->ops->acted(l);
 }
 
 /* Nonces only have to differ. Random numbers would change the schedule of each seed. */
@@ -188,16 +192,113 @@ void links_mac(u8 *out, const u8 *key, const u8 *data, u32 len)
 		dmring_put64(out + i, next_random(&state));
 }
 
-static void lost(struct links *l, struct end *e)
+void links_fail(struct links *l, struct end *e, int err)
 {
 	struct dmring_act act;
 
 	if (is_link(l, e)) {
-		dmring_core_down(l->core, dir_of(l, e), *l->now, random_u64(l), -ECONNRESET,
-				 &act);
+		dmring_core_down(l->core, dir_of(l, e), *l->now, random_u64(l), err, &act);
 		links_act(l, e, &act);
 	}
 	links_close(l, e);
+}
+
+/*
+ * Output
+ */
+
+/* Pack @count records, from @no on, into one frame. Their own frames provide the payloads. */
+static u32 put_burst(struct links *l, u64 no, u32 count, u8 *buf)
+{
+	static u8 single[DMRING_WIRE_DATA_MAX + DMRING_WIRE_BURST_MAX];
+	bool named = l->core->cfg.identify;
+	u32 i, head = named ? DMRING_WIRE_DATA_MAX : DMRING_WIRE_DATA;
+	struct dmring_data d;
+	u8 *p = buf + head;
+
+	for (i = 0; i < count; i++) {
+		u32 len = l->ops->record(l, no + i, single) - head;
+
+		p = dmring_wire_pack(p, len);
+		memcpy(p, single + head, len);
+		p += len;
+	}
+	dmring_wire_get_data(single, head, &d, NULL);
+	dmring_core_put_burst(l->core, no, p - buf - head, named ? &d.ident : NULL, buf);
+	return p - buf;
+}
+
+/* Encode a frame that starts with record e->tx_no, and leave its last record there. */
+static u32 put_records(struct links *l, struct end *e)
+{
+	u64 no = e->tx_no;
+	u32 count = dmring_core_packable(l->core, no);
+
+	if (count < 2)
+		return l->ops->record(l, no, e->tx);
+	e->tx_no += count - 1;
+	return put_burst(l, no, count, e->tx);
+}
+
+/* Encode the next frame; returns 0 if none is due. Acks and order sometimes precede data. */
+static u32 next_frame(struct links *l, struct end *e)
+{
+	enum dmring_dir dir = dir_of(l, e);
+	struct dmring_core *c = l->core;
+	u32 len = 0;
+
+	if (e->hello) {
+		e->hello = false;
+		return dmring_core_put_hello(c, e->tx);
+	}
+	if (dmring_core_beat_due(c, dir, *l->now))
+		return dmring_core_put_beat(c, dir, e->tx);
+	if (dir == DMRING_IN)
+		return 0;
+	if (one_in(l, 3) && e->follows)
+		len = dmring_core_acks(c, e->tx);
+	if (!len && one_in(l, 3))
+		len = dmring_core_put_order(c, e->tx);
+	if (!len && dmring_core_next(c, &e->tx_no)) {
+		e->tx_record = true;
+		return put_records(l, e);
+	}
+	if (!len)
+		len = dmring_core_put_order(c, e->tx);
+	if (!len && (e->follows || dmring_core_acks_alone(c, *l->now)))
+		len = dmring_core_acks(c, e->tx);
+	return len;
+}
+
+/* Write one frame, or as much of it as the connection accepts. */
+static bool push(struct links *l, struct end *e)
+{
+	int n;
+
+	make_tx(l, e);
+	if (e->tx_off == e->tx_len) {
+		e->tx_record = false;
+		e->tx_off = 0;
+		e->tx_len = next_frame(l, e);
+		e->follows = e->tx_len;
+	}
+	if (!e->tx_len)
+		return false;
+	n = l->ops->write(l, e, e->tx + e->tx_off, e->tx_len - e->tx_off);
+	if (n < 0) {
+		links_fail(l, e, -ECONNRESET);
+		return false;
+	}
+	e->tx_off += n;
+	if (e->tx_off < e->tx_len)
+		return n;
+	if (e->tx_record)
+		dmring_core_sent(l->core, e->tx_no);
+	e->tx_len = 0;
+	e->tx_off = 0;
+	if (is_link(l, e))
+		dmring_core_tx_done(l->core, dir_of(l, e), *l->now);
+	return true;
 }
 
 /*
@@ -287,7 +388,7 @@ bool links_pull(struct links *l, struct end *e)
 	int n = 0;
 
 	if (!is_link(l, e) && e->tx_len)
-		return links_push(l, e);
+		return push(l, e);
 	if (e->waits) {
 		got_hello(l, e);
 		return false;
@@ -295,7 +396,7 @@ bool links_pull(struct links *l, struct end *e)
 	if (e->got < want)
 		n = l->ops->read(l, e, at, want - e->got);
 	if (n < 0)
-		lost(l, e);
+		links_fail(l, e, -ECONNRESET);
 	if (n <= 0 && (!e->conn || e->got < want))
 		return false;
 	e->got += n;
@@ -314,104 +415,6 @@ bool links_pull(struct links *l, struct end *e)
 	else
 		got_frame(l, e);
 	return e->conn;
-}
-
-/*
- * Output
- */
-
-/* Pack @count records, from @no on, into one frame. Their own frames provide the payloads. */
-static u32 put_burst(struct links *l, u64 no, u32 count, u8 *buf)
-{
-	static u8 single[DMRING_WIRE_DATA_MAX + DMRING_WIRE_BURST_MAX];
-	bool named = l->core->cfg.identify;
-	u32 i, head = named ? DMRING_WIRE_DATA_MAX : DMRING_WIRE_DATA;
-	struct dmring_data d;
-	u8 *p = buf + head;
-
-	for (i = 0; i < count; i++) {
-		u32 len = l->ops->record(l, no + i, single) - head;
-
-		p = dmring_wire_pack(p, len);
-		memcpy(p, single + head, len);
-		p += len;
-	}
-	dmring_wire_get_data(single, head, &d, NULL);
-	dmring_core_put_burst(l->core, no, p - buf - head, named ? &d.ident : NULL, buf);
-	return p - buf;
-}
-
-/* Encode a frame that starts with record e->tx_no, and leave its last record there. */
-static u32 put_records(struct links *l, struct end *e)
-{
-	u64 no = e->tx_no;
-	u32 count = dmring_core_packable(l->core, no);
-
-	if (count < 2)
-		return l->ops->record(l, no, e->tx);
-	e->tx_no += count - 1;
-	return put_burst(l, no, count, e->tx);
-}
-
-/* Encode the next frame; returns 0 if none is due. Acks and order sometimes precede data. */
-static u32 next_frame(struct links *l, struct end *e)
-{
-	enum dmring_dir dir = dir_of(l, e);
-	struct dmring_core *c = l->core;
-	u32 len = 0;
-
-	if (e->hello) {
-		e->hello = false;
-		return dmring_core_put_hello(c, e->tx);
-	}
-	if (dmring_core_beat_due(c, dir, *l->now))
-		return dmring_core_put_beat(c, dir, e->tx);
-	if (dir == DMRING_IN)
-		return 0;
-	if (one_in(l, 3) && e->follows)
-		len = dmring_core_acks(c, e->tx);
-	if (!len && one_in(l, 3))
-		len = dmring_core_put_order(c, e->tx);
-	if (!len && dmring_core_next(c, &e->tx_no)) {
-		e->tx_record = true;
-		return put_records(l, e);
-	}
-	if (!len)
-		len = dmring_core_put_order(c, e->tx);
-	if (!len && (e->follows || dmring_core_acks_alone(c, *l->now)))
-		len = dmring_core_acks(c, e->tx);
-	return len;
-}
-
-/* Write one frame, or as much of it as the connection accepts. */
-bool links_push(struct links *l, struct end *e)
-{
-	int n;
-
-	make_tx(l, e);
-	if (e->tx_off == e->tx_len) {
-		e->tx_record = false;
-		e->tx_off = 0;
-		e->tx_len = next_frame(l, e);
-		e->follows = e->tx_len;
-	}
-	if (!e->tx_len)
-		return false;
-	n = l->ops->write(l, e, e->tx + e->tx_off, e->tx_len - e->tx_off);
-	if (n < 0) {
-		lost(l, e);
-		return false;
-	}
-	e->tx_off += n;
-	if (e->tx_off < e->tx_len)
-		return n;
-	if (e->tx_record)
-		dmring_core_sent(l->core, e->tx_no);
-	e->tx_len = 0;
-	e->tx_off = 0;
-	if (is_link(l, e))
-		dmring_core_tx_done(l->core, dir_of(l, e), *l->now);
-	return true;
 }
 
 /*
@@ -439,6 +442,24 @@ void links_tick(struct links *l)
 	l->lease_due = dmring_core_lease_tick(l->core, *l->now);
 }
 
+static void repeat(bool (*step)(struct links *l, struct end *e), struct links *l, struct end *e,
+		   u32 steps)
+{
+	while (steps-- && e->conn && step(l, e))
+		;
+}
+
+void links_run(struct links *l, u32 steps)
+{
+	for (u32 i = 0; i < LINKS_PENDING; i++)
+		repeat(links_pull, l, &l->pend[i], steps);
+	repeat(links_pull, l, &l->in, steps);
+	repeat(links_pull, l, &l->out, steps);
+	links_tick(l);
+	repeat(push, l, &l->in, steps);
+	repeat(push, l, &l->out, steps);
+}
+
 void links_follow(struct links *l)
 {
 	u32 i;
@@ -455,24 +476,20 @@ void links_follow(struct links *l)
 
 void links_set_dead(struct links *l, u32 ms)
 {
-	u32 i;
-
 	if (!dmring_core_set_dead(l->core, ms, false))
 		return;
-	lost(l, &l->out);
-	lost(l, &l->in);
-	for (i = 0; i < LINKS_PENDING; i++)
-		links_close(l, &l->pend[i]);
+	links_fail(l, &l->out, -ECONNRESET);
+	links_fail(l, &l->in, -ECONNRESET);
+	close_pending(l);
 }
 
 void links_set_auth(struct links *l, const struct dmring_auth_cfg *auth)
 {
-	u32 i, stale = dmring_core_set_auth(l->core, auth);
+	u32 stale = dmring_core_set_auth(l->core, auth);
 
 	if (stale & 1U << DMRING_OUT)
-		lost(l, &l->out);
+		links_fail(l, &l->out, -ECONNRESET);
 	if (stale & 1U << DMRING_IN)
-		lost(l, &l->in);
-	for (i = 0; i < LINKS_PENDING; i++)
-		links_close(l, &l->pend[i]);
+		links_fail(l, &l->in, -ECONNRESET);
+	close_pending(l);
 }

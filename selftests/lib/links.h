@@ -5,6 +5,7 @@
  *
  *	unit/ring.c	small pipes, and a checker that sees all hosts
  *	sim/host.c	links with delay, cuts and partitions, and view changes
+ *	fuzz/core.c	pipes in which frames are changed, dropped and invented
  */
 #ifndef _DMRING_SELFTESTS_LINKS_H
 #define _DMRING_SELFTESTS_LINKS_H
@@ -50,7 +51,7 @@ struct links_ops {
 	void (*close)(struct links *l, struct end *e);
 	/* Connect to the successor, or report the failure to the core. */
 	void (*connect)(struct links *l);
-	/* Called before and after the core's actions are performed. */
+	/* Called before and after the core's actions are performed. @acted may be NULL. */
 	void (*acts)(struct links *l, const struct dmring_act *act);
 	void (*acted)(struct links *l);
 	/* A record has arrived in e->rx and e->body. */
@@ -71,9 +72,15 @@ struct links {
 	struct end in, out, pend[LINKS_PENDING];
 };
 
-/* Read or write one step. Returns false if no further progress is possible now. */
+/* Read one step. Returns false if no further progress is possible now. */
 bool links_pull(struct links *l, struct end *e);
-bool links_push(struct links *l, struct end *e);
+
+/* One pass of the link thread: read, run the timers and write, at most @steps times for each end */
+#define LINKS_ALL	(~0U)
+void links_run(struct links *l, u32 steps);
+
+/* The connection of @e has failed or could not be opened. @err is a negative errno. */
+void links_fail(struct links *l, struct end *e, int err);
 
 /* The connection of l->out is established: start its handshake. */
 void links_connected(struct links *l, u64 now);

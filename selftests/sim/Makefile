@@ -33,7 +33,7 @@ mutants:
 check-scale: $(OUT)/scale-run
 	$(OUT)/scale-run -q
 
-$(OUT)/scale-run: $(CORE_OBJS) $(patsubst %.c,$(OUT)/%.o,$(wildcard scale*.c)) $(OUT)/links.o
+$(OUT)/scale-run: $(CORE_OBJS) $(patsubst %.c,$(OUT)/%.o,$(wildcard scale*.c))
 	$(CC) $(ALL_CFLAGS) -o $@ $^
 
 scale: $(OUT)/scale-run

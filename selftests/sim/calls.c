@@ -296,13 +296,11 @@ static bool relay(struct host *h)
 {
 	struct dmring_relay r;
 	struct load load;
-	u32 i;
 
 	while (dmring_mesh_next_relay(&h->direct.mesh, &r)) {
 		if (!ring_has_space(h, UNICAST_LEN))
 			return false;
-		for (i = 0; i < sizeof(load); i++)
-			((u8 *)&load)[i] = r.peer->ch.queue[(r.at + i) % r.peer->ch.size];
+		circle_get(r.peer->ch.queue, r.peer->ch.size, r.at, (u8 *)&load, sizeof(load));
 		put_unicast(h, &r.f.p, &load);
 		dmring_mesh_relayed(&h->direct.mesh, &r);
 	}

@@ -19,12 +19,8 @@ void net_open(struct world *w, struct end *from, struct end *to, u16 a, u16 b)
 	c->open[0] = true;
 	c->open[1] = true;
 	c->cut = false;
-	from->conn = c;
-	from->side = 0;
-	from->since = w->now;
-	to->conn = c;
-	to->side = 1;
-	to->since = w->now;
+	links_open(from, c, 0, w->now);
+	links_open(to, c, 1, w->now);
 }
 
 static struct host *other_host(struct world *w, const struct end *e)

@@ -23,40 +23,6 @@ static void text_init(void)
  * The log
  */
 
-static void log_write(struct host *h, u64 pos, const u8 *from, u32 len)
-{
-	u32 size = h->core.cfg.log, at = pos & (size - 1), n = min(len, size - at);
-
-	memcpy(h->log + at, from, n);
-	memcpy(h->log, from + n, len - n);
-}
-
-static void log_read(const struct host *h, u64 pos, u8 *to, u32 len)
-{
-	u32 size = h->core.cfg.log, at = pos & (size - 1), n = min(len, size - at);
-
-	memcpy(to, h->log + at, n);
-	memcpy(to + n, h->log, len - n);
-}
-
-/* Check that the next delivered message matches the common order. */
-static void check_order(struct host *h, u32 node, u64 seq)
-{
-	struct ring *r = h->ring;
-	const struct message *m;
-
-	if (h->given == r->line_len) {
-		if (r->line_len == r->line_size) {
-			r->line_size = 2 * r->line_size + 1024;
-			r->line = realloc(r->line, r->line_size * sizeof(*r->line));
-		}
-		r->line[r->line_len++] = (struct message){ .at = seq, .hosts = node };
-	}
-	m = &r->line[h->given++];
-	if (m->hosts != node || m->at != seq)
-		ring_fail(r, "order differs from the other hosts", h->no + 1, "");
-}
-
 static void delivered(struct host *h, u32 node, u64 seq)
 {
 	struct ring *r = h->ring;
@@ -77,22 +43,23 @@ static void delivered(struct host *h, u32 node, u64 seq)
 static void reader_take(struct host *h, u64 no)
 {
 	const struct dmring_entry *e = dmring_retain_entry(&h->core.retain, no);
-	const struct record *rec = &h->rec[no & h->core.retain.mask];
 	static u8 data[SIZE_MAX_MSG];
 	struct tag tag;
+	u32 len;
 
 	if (e->origin == DMRING_ORIGIN_EVENT)
 		return;
-	log_read(h, rec->pos + 16, data, rec->len);
+	len = mock_log_read(&h->log, no, data, sizeof(data));
 	memcpy(&tag, data, sizeof(tag));
 	if (tag.node != h->core.view.node[e->origin] || tag.seq != ++h->seen[e->origin])
 		return ring_fail(h->ring, "message lost, duplicated or out of order", h->no + 1,
 				 "");
-	if (tag.from > SIZE_MAX_MSG || rec->len != h->ring->o.size ||
-	    memcmp(data + sizeof(tag), text + tag.from, rec->len - sizeof(tag)))
+	if (tag.from > SIZE_MAX_MSG || len != h->ring->o.size ||
+	    memcmp(data + sizeof(tag), text + tag.from, len - sizeof(tag)))
 		return ring_fail(h->ring, "message corrupted", h->no + 1, "");
-	if (h->ring->o.order != DMRING_ORDER_FIFO)
-		check_order(h, tag.node, tag.seq);
+	if (h->ring->o.order != DMRING_ORDER_FIFO &&
+	    !common_order_agrees(&h->ring->order, h->given++, e->origin, tag.seq))
+		ring_fail(h->ring, "order differs from the other hosts", h->no + 1, "");
 	delivered(h, tag.node, tag.seq);
 }
 
@@ -102,29 +69,18 @@ static void log_index(struct host *h)
 	u64 no;
 
 	while (dmring_core_index(&h->core, &no)) {
-		h->index[dmring_core_index_pos(&h->core) & h->core.retain.mask] = no;
-		while (h->cursor != h->core.retain.order.index && !h->ring->failed)
-			reader_take(h, h->index[h->cursor++ & h->core.retain.mask]);
+		mock_log_index(&h->log, dmring_core_index_pos(&h->core), no);
+		while (!h->ring->failed && mock_log_next(&h->log, &no))
+			reader_take(h, no);
 	}
-	dmring_core_read(&h->core, h->cursor);
+	dmring_core_read(&h->core, h->log.cursor);
 	dmring_core_advance(&h->core, h->core.retain.mask + 1);
-}
-
-static void log_store(struct host *h, u64 no, const u8 *data, u32 len)
-{
-	struct record *rec = &h->rec[no & h->core.retain.mask];
-
-	log_write(h, h->tail + 16, data, len);
-	*rec = (struct record){ .pos = h->tail, .len = len };
-	h->tail += dmring_cost(len, 0);
-	no = dmring_core_first(&h->core);
-	if (h->tail - h->rec[no & h->core.retain.mask].pos > h->core.cfg.log)
-		ring_fail(h->ring, "the log overflows", h->no + 1, "");
 }
 
 static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
 {
-	log_store(h, no, data, len);
+	if (!mock_log_store(&h->log, no, data, len))
+		ring_fail(h->ring, "the log overflows", h->no + 1, "");
 	log_index(h);
 }
 
@@ -209,13 +165,11 @@ static void end_close(struct links *l, struct end *e)
 static void end_connect(struct links *l)
 {
 	struct host *h = host_of(l), *to = &h->ring->host[h->core.view.succ];
-	u32 i;
+	struct end *accepted = links_pending(&to->links);
 
-	for (i = 0; i < LINKS_PENDING && to->links.pend[i].conn; i++)
-		;
-	if (i == LINKS_PENDING)
+	if (!accepted)
 		return ring_fail(h->ring, "too many pending connections", h->no + 1, "");
-	net_open(h, &l->out, to, &to->links.pend[i], h->clock);
+	net_open(h, &l->out, to, accepted, h->clock);
 	links_connected(l, h->clock);
 }
 
@@ -247,12 +201,10 @@ static void record_received(struct links *l, struct end *e)
 
 static void burst_received(struct links *l, struct end *e, const struct dmring_burst *b)
 {
-	u64 no = dmring_core_next_no(l->core) - b->count;
 	struct host *h = host_of(l);
-	u32 i;
 
-	for (i = 0; i < b->count; i++)
-		log_store(h, no + i, e->body + b->msg[i].at, b->msg[i].len);
+	if (!mock_log_store_burst(&h->log, b, e->body))
+		ring_fail(h->ring, "the log overflows", h->no + 1, "");
 	h->clock += (b->count - 1) * FRAME_TIME;
 	log_index(h);
 }
@@ -264,13 +216,13 @@ static const struct links_ops links_ops = {
 };
 
 /* Frames for one socket call */
-struct batch {
+struct send_buffer {
 	u8 buf[GATHER_MAX];
 	u32 frame[GATHER_RECORDS + 4];
 	u32 len, frames;
 };
 
-static void add_frame(struct batch *b, u32 len, u64 *counter)
+static void add_frame(struct send_buffer *b, u32 len, u64 *counter)
 {
 	if (!len)
 		return;
@@ -279,33 +231,22 @@ static void add_frame(struct batch *b, u32 len, u64 *counter)
 	*counter += len;
 }
 
-static u32 put_record(struct host *h, u64 no, u8 *buf)
-{
-	const struct record *rec = &h->rec[no & h->core.retain.mask];
-	u32 head = dmring_core_data(&h->core, no, rec->len, NULL, buf);
-
-	log_read(h, rec->pos + 16, buf + head, rec->len);
-	return head + rec->len;
-}
-
 static u32 put_burst(struct host *h, u64 no, u32 count, u8 *buf)
 {
 	u8 *p = buf + DMRING_WIRE_DATA;
 	u32 i;
 
 	for (i = 0; i < count; i++) {
-		const struct record *rec = &h->rec[(no + i) & h->core.retain.mask];
+		u32 len = mock_log_read(&h->log, no + i, p + DMRING_WIRE_LEN, SIZE_MAX_MSG);
 
-		p = dmring_wire_pack(p, rec->len);
-		log_read(h, rec->pos + 16, p, rec->len);
-		p += rec->len;
+		p = dmring_wire_pack(p, len) + len;
 	}
 	dmring_core_put_burst(&h->core, no, p - buf - DMRING_WIRE_DATA, NULL, buf);
 	h->clock += (count - 1) * FRAME_TIME;
 	return p - buf;
 }
 
-static void add_records(struct host *h, struct batch *b)
+static void add_records(struct host *h, struct send_buffer *b)
 {
 	struct traffic *t = &h->ring->traffic;
 	u32 left = GATHER_RECORDS;
@@ -314,17 +255,17 @@ static void add_records(struct host *h, struct batch *b)
 	while (left && b->len < GATHER_BYTES && dmring_core_next(&h->core, &no)) {
 		u32 count = min(dmring_core_packable(&h->core, no) ?: 1, left);
 		u8 *at = b->buf + b->len;
+		u32 len = count > 1 ? put_burst(h, no, count, at) : mock_log_frame(&h->log, no, at);
 
 		left -= count;
-		add_frame(b, count > 1 ? put_burst(h, no, count, at) : put_record(h, no, at),
-			  &t->headers);
+		add_frame(b, len, &t->headers);
 		t->headers -= count * h->ring->o.size;
 		t->payload += count * h->ring->o.size;
 		dmring_core_sent(&h->core, no + count - 1);
 	}
 }
 
-static void gather(struct host *h, struct end *e, struct batch *b)
+static void gather(struct host *h, struct end *e, struct send_buffer *b)
 {
 	enum dmring_dir dir = e == &h->links.out ? DMRING_OUT : DMRING_IN;
 	struct traffic *t = &h->ring->traffic;
@@ -348,7 +289,7 @@ static void gather(struct host *h, struct end *e, struct batch *b)
 /* Send one batch. Returns true if more may be pending. */
 static bool send_batch(struct host *h, struct end *e)
 {
-	static struct batch b;
+	static struct send_buffer b;
 	u32 i, at = 0;
 
 	if (!e->conn || !net_has_space(e))
@@ -430,8 +371,6 @@ void host_boot(struct ring *r, u16 no)
 		.dead_ms = DMRING_DEFAULT_DEAD_MS, .adaptive_dead = true, .network = true,
 		.order = r->o.order,
 	};
-	u32 slots = cfg.log / DMRING_COST_MIN, nodes[DMRING_HOSTS_MAX];
-	u16 i;
 
 	text_init();
 	h->ring = r;
@@ -439,27 +378,14 @@ void host_boot(struct ring *r, u16 no)
 	h->links = (struct links){
 		.ops = &links_ops, .host = h, .core = &h->core, .now = &h->clock, .rnd = &r->rnd,
 	};
-	h->table = calloc(slots, sizeof(*h->table));
-	h->places = calloc(slots, sizeof(*h->places));
-	h->rec = calloc(slots, sizeof(*h->rec));
-	h->index = calloc(slots, sizeof(*h->index));
-	h->log = malloc(cfg.log);
 	h->clock = r->now;
-	h->tail = cfg.log;
-	for (i = 0; i < r->o.hosts; i++)
-		nodes[i] = i + 1;
-	if (dmring_core_init(&h->core, &cfg, h->table, h->places, slots, r->text) ||
-	    dmring_core_set_hosts(&h->core, nodes, r->o.hosts, r->now, r->text))
+	if (mock_log_init(&h->log, &h->core, &cfg, r->o.hosts, r->now, r->text))
 		r->failed = r->text;
 }
 
 void host_free(struct host *h)
 {
 	links_free(&h->links);
-	free(h->table);
-	free(h->places);
-	free(h->rec);
-	free(h->index);
-	free(h->log);
+	mock_log_free(&h->log);
 	free(h->msg);
 }

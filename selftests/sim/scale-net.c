@@ -14,13 +14,6 @@ static void pipe_free(struct pipe *p)
 	free(p->frame);
 }
 
-static void end_init(struct end *e, struct conn *c, u8 side, u64 now)
-{
-	e->conn = c;
-	e->side = side;
-	e->since = now;
-}
-
 void net_open(struct host *a, struct end *from, struct host *b, struct end *to, u64 now)
 {
 	struct conn *c = calloc(1, sizeof(*c));
@@ -31,8 +24,8 @@ void net_open(struct host *a, struct end *from, struct host *b, struct end *to, 
 	c->host[1] = b;
 	c->open[0] = true;
 	c->open[1] = true;
-	end_init(from, c, 0, now);
-	end_init(to, c, 1, now);
+	links_open(from, c, 0, now);
+	links_open(to, c, 1, now);
 }
 
 static struct host *other_host(const struct end *e)
@@ -61,24 +54,6 @@ bool net_has_space(const struct end *e)
 	       p->last - p->first + GATHER_RECORDS + 4 <= PIPE_FRAMES;
 }
 
-static void copy_in(struct pipe *p, const u8 *buf, u32 len)
-{
-	u32 at = p->tail & (PIPE_BYTES - 1), n = min(len, PIPE_BYTES - at);
-
-	memcpy(p->buf + at, buf, n);
-	memcpy(p->buf, buf + n, len - n);
-	p->tail += len;
-}
-
-static void copy_out(struct pipe *p, u8 *buf, u32 len)
-{
-	u32 at = p->head & (PIPE_BYTES - 1), n = min(len, PIPE_BYTES - at);
-
-	memcpy(buf, p->buf + at, n);
-	memcpy(buf + n, p->buf, len - n);
-	p->head += len;
-}
-
 void net_write(struct end *e, const u8 *buf, u32 len, u64 now)
 {
 	struct pipe *p = &e->conn->pipe[e->side];
@@ -86,7 +61,8 @@ void net_write(struct end *e, const u8 *buf, u32 len, u64 now)
 
 	p->idle_at = max(p->idle_at, now) + (len * 8 + LINK_BITS - 1) / LINK_BITS;
 	at = p->idle_at + LINK_DELAY;
-	copy_in(p, buf, len);
+	circle_put(p->buf, PIPE_BYTES, p->tail, buf, len);
+	p->tail += len;
 	p->frame[p->last++ & (PIPE_FRAMES - 1)] = (struct frame_info){ .at = at, .len = len };
 	host_wake(other_host(e), at);
 }
@@ -103,7 +79,8 @@ int net_read(struct end *e, u8 *buf, u32 len, u64 now, bool *whole)
 	if (f->at > now)
 		return 0;
 	n = min(len, f->len);
-	copy_out(p, buf, n);
+	circle_get(p->buf, PIPE_BYTES, p->head, buf, n);
+	p->head += n;
 	f->len -= n;
 	*whole = !f->len;
 	if (*whole)

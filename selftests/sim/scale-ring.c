@@ -117,8 +117,7 @@ static bool is_idle(const struct ring *r)
 	for (i = 0; i < r->o.hosts; i++) {
 		const struct host *h = &r->host[i];
 
-		if (h->core.retain.first != h->core.retain.next ||
-		    h->core.window.released != h->core.retain.origin[i].have_cost)
+		if (!core_is_idle(&h->core))
 			return false;
 		for (o = 0; o < r->o.hosts; o++)
 			if (h->seen[o] != r->host[o].msgs)
@@ -153,7 +152,7 @@ void ring_free(struct ring *r)
 	for (i = 0; i < r->o.hosts; i++)
 		host_free(&r->host[i]);
 	free(r->latency.ns);
-	free(r->line);
+	free(r->order.message);
 	free(r->host);
 	free(r);
 }

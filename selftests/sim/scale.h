@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include "core.h"
 #include "../lib/links.h"
+#include "../lib/mock-log.h"
 #include "../lib/random.h"
 
 #define NEVER		(~0ULL)
@@ -63,11 +64,6 @@ struct conn {
 	bool open[2];
 };
 
-struct record {
-	u64 pos;
-	u32 len;
-};
-
 /* A message from this host: when it was accepted, and how many hosts have delivered it */
 struct message {
 	u64 at;
@@ -78,13 +74,7 @@ struct host {
 	struct ring *ring;
 	u16 no;			/* node ID - 1 */
 	struct dmring_core core;
-	struct dmring_entry *table;
-	struct dmring_place *places;
-	struct record *rec;	/* by record number */
-	u64 *index;		/* record numbers */
-	u8 *log;
-	u64 tail;		/* of the log */
-	u64 cursor;		/* index position of its reader */
+	struct mock_log log;
 	u64 seen[DMRING_HOSTS_MAX];
 	u64 given;		/* messages delivered */
 	struct message *msg;	/* its own messages, by sequence number */
@@ -123,8 +113,7 @@ struct ring {
 	u64 steady_at;		/* when that message had reached all hosts */
 	u64 last_at;		/* when the last message had reached all hosts */
 	struct sample latency;	/* of the measured messages */
-	struct message *line;	/* the common order; @at holds the sequence number */
-	u64 line_len, line_size;
+	struct common_order order;
 	struct traffic traffic;
 	const char *failed;
 	char text[256];

@@ -72,8 +72,7 @@ static bool delivered(const struct world *w)
 
 		if (!w->host[i].up)
 			continue;
-		if (c->retain.first != c->retain.next ||
-		    c->window.released != c->retain.origin[c->view.self].have_cost)
+		if (!core_is_idle(c))
 			return false;
 		for (o = 0; o < c->view.count; o++)
 			if (c->retain.origin[o].have_seq !=
@@ -404,11 +403,11 @@ void world_free(struct world *w)
 {
 	u32 i;
 
-	for (i = 0; i < SIM_HOSTS; i++)
-		if (w->host[i].links.ops)
-			links_free(&w->host[i].links);
-	for (i = 0; i < SIM_HOSTS; i++)
+	for (i = 0; i < SIM_HOSTS; i++) {
+		links_free(&w->host[i].links);
+		mock_log_free(&w->host[i].log);
 		dmring_exchange_destroy(&w->host[i].calls.x);
+	}
 	net_free(w);
 	daemons_free(w);
 	for (i = 0; i < w->history.life_size; i++)

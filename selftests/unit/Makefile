@@ -3,7 +3,11 @@
 # Unit tests of the protocol core (kmod/core) in user space: "make check"
 
 NAME := unit
+SRCS := main.c $(filter-out main.c,$(sort $(wildcard *.c)))
 CFLAGS ?= -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
+DMRING_CACHE ?= /var/cache/dmring
+KSELFTEST ?= $(DMRING_CACHE)/linux-source-6.1/tools/testing/selftests
+MORE_CFLAGS := -D_GNU_SOURCE -isystem $(KSELFTEST)
 include ../lib/core.mk
 
 # Rounds of the random tests, in per cent; 40 are enough to kill every mutant.

@@ -6,7 +6,7 @@
 #ifndef _DMRING_UNIT_EXCHANGE_FIXTURE_H
 #define _DMRING_UNIT_EXCHANGE_FIXTURE_H
 
-#include "test.h"
+#include "unit.h"
 #include "rpc/exchange.h"
 
 #define HERE 1
@@ -29,7 +29,7 @@ extern struct exchange_ring {
 	u64 deadline;
 } ring;
 
-/* Reset the fixture. */
+/* Start again without calls, and check that the exchange has freed all its memory. */
 void reset(void);
 
 /* Start a call from CLIENT: unassigned, sent to host FAR, or assigned to SERVER. */

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The host under test and its neighbours; see host.h. */
 #include "host.h"
-#include "test.h"
 
-struct dmring_entry table[4][SLOTS];
-struct dmring_place places[2][SLOTS];
+struct dmring_entry table[2][SLOTS];
+static struct dmring_place places[2][SLOTS];
 struct dmring_core c, other;
 struct dmring_act act;
 struct dmring_frame f;
@@ -21,12 +20,19 @@ struct dmring_core_cfg config(u32 node)
 	};
 }
 
+void init(struct dmring_core *core, const struct dmring_core_cfg *cfg)
+{
+	bool ordered = dmring_core_wants_places(cfg->network, cfg->order);
+
+	CHECK(!dmring_core_init(core, cfg, table[core == &c], ordered ? places[core == &c] : NULL,
+				SLOTS, why));
+}
+
 void boot_cfg(struct dmring_core *core, const struct dmring_core_cfg *cfg, u16 hosts)
 {
 	static const u32 nodes[] = { 1, 2, 3, 4, 5, 6 };
 
-	CHECK(!dmring_core_init(core, cfg, table[core == &c], places[core == &c], SLOTS,
-				why));
+	init(core, cfg);
 	/* The first connection is then due at time 0. */
 	CHECK(!dmring_core_set_hosts(core, nodes, hosts, 0 - DMRING_SETTLE, why));
 }
@@ -38,14 +44,27 @@ void boot(struct dmring_core *core, u32 node)
 	boot_cfg(core, &cfg, 3);
 }
 
+struct dmring_hello hello_from(struct dmring_core *core)
+{
+	struct dmring_hello h;
+
+	CHECK(!dmring_wire_get_hello(buf, dmring_core_put_hello(core, buf), &h, why));
+	return h;
+}
+
+void s_restart(struct dmring_hello *h)
+{
+	h->inc = 77;
+	h->hosts[h->node - 1].inc = 77;
+}
+
 int greet(u32 node, void (*spoil)(struct dmring_hello *h))
 {
 	struct dmring_hello h;
 	u32 len;
 
 	boot(&other, node);
-	len = dmring_core_put_hello(&other, buf);
-	CHECK(!dmring_wire_get_hello(buf, len, &h, why));
+	h = hello_from(&other);
 	if (spoil)
 		spoil(&h);
 	len = dmring_wire_put_hello(buf, &h);
@@ -61,15 +80,62 @@ int greet(u32 node, void (*spoil)(struct dmring_hello *h))
 	return dmring_core_head(&c, DMRING_OUT, 0, 0, &f, buf, &rx, &act);
 }
 
+int receive_frame(struct dmring_core *core, enum dmring_dir dir, const u8 *frame)
+{
+	return dmring_core_frame(core, dir, 6 * MS, 0, frame, &f, &act) ?:
+	       dmring_core_head(core, dir, 6 * MS, 0, &f, frame, &rx, &act);
+}
+
+int beat_on(enum dmring_dir dir, struct dmring_beat b)
+{
+	dmring_wire_put_beat(buf, &b);
+	return receive_frame(&c, dir, buf);
+}
+
 void beat_in(u16 chain, bool final)
 {
-	struct dmring_beat b = {
-		.chain = chain, .final = final, .log = 65536, .rec = c.rec,
-	};
+	CHECK(!beat_on(DMRING_IN, (struct dmring_beat){ chain, final, 65536, c.rec }));
+}
 
-	dmring_wire_put_beat(buf, &b);
-	CHECK(!dmring_core_frame(&c, DMRING_IN, 6 * MS, 0, buf, &f, &act));
-	dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act);
+int order_in(struct dmring_order_frame runs)
+{
+	dmring_wire_put_order(buf, &runs);
+	return receive_frame(&c, DMRING_IN, buf);
+}
+
+int acks_in(u64 ordered, struct dmring_ack m)
+{
+	dmring_wire_put_acks(buf, ordered, 1);
+	dmring_wire_put_ack(buf, 0, &m);
+	return receive_frame(&c, DMRING_IN, buf);
+}
+
+int data_in(struct dmring_data d)
+{
+	dmring_wire_put_data(buf, &d);
+	return receive_frame(&c, DMRING_IN, buf);
+}
+
+u64 record_in(struct dmring_data d)
+{
+	CHECK(!data_in(d) && rx.what == DMRING_RX_DELIVER);
+	return dmring_core_deliver(&c, &rx);
+}
+
+struct dmring_data message(u32 node, u64 seq)
+{
+	return (struct dmring_data){
+		.node = node, .view = 1, .inc = 100 + node, .seq = seq, .len = 10,
+		.type = DMRING_REC_DATA,
+	};
+}
+
+void send_all(void)
+{
+	u64 no;
+
+	while (dmring_core_next(&c, &no))
+		dmring_core_sent(&c, no);
 }
 
 u64 index_all(void)
@@ -97,7 +163,5 @@ void join_newest(void)
 	boot(&c, 2);
 	CHECK(!greet(1, NULL) && !greet(3, NULL));
 	b.rec = c.rec;
-	dmring_wire_put_beat(buf, &b);
-	CHECK(!dmring_core_frame(&c, DMRING_IN, 6 * MS, 0, buf, &f, &act));
-	CHECK(!dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act) && c.gate);
+	CHECK(!beat_on(DMRING_IN, b) && c.gate);
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* An in-process ring of hosts with an invariant checker; see ring.h. */
-#include <stdio.h>
 #include "ring.h"
 
 static void fail(struct ring *r, const char *what, u32 node, const char *why)
@@ -18,26 +17,6 @@ static bool chance(struct ring *r, u32 one_in)
 }
 
 /*
- * Circular byte buffers
- */
-
-static void circle_put(u8 *circle, u32 size, u64 pos, const u8 *data, u32 len)
-{
-	u32 at = pos % size, n = min(len, size - at);
-
-	memcpy(circle + at, data, n);
-	memcpy(circle, data + n, len - n);
-}
-
-static void circle_get(const u8 *circle, u32 size, u64 pos, u8 *data, u32 len)
-{
-	u32 at = pos % size, n = min(len, size - at);
-
-	memcpy(data, circle + at, n);
-	memcpy(data + n, circle, len - n);
-}
-
-/*
  * Connections
  */
 
@@ -52,13 +31,6 @@ static void end_close(struct links *l, struct end *e)
 		free(c->pipe[1].buf);
 		free(c);
 	}
-}
-
-static void end_open(struct end *e, struct conn *c, u8 side, u64 now)
-{
-	e->conn = c;
-	e->side = side;
-	e->since = now;
 }
 
 static struct conn *conn_new(const struct ring *r)
@@ -143,18 +115,9 @@ static const u8 *content(u32 node, u64 seq)
 static void check_order(struct host *h, u16 origin, u64 seq)
 {
 	struct ring *r = h->ring;
-	const struct message *m;
 	u16 i;
 
-	if (h->given == r->line_len) {
-		if (r->line_len == r->line_size) {
-			r->line_size = 2 * r->line_size + 1024;
-			r->line = realloc(r->line, r->line_size * sizeof(*r->line));
-		}
-		r->line[r->line_len++] = (struct message){ origin, seq };
-	}
-	m = &r->line[h->given];
-	if (m->origin != origin || m->seq != seq)
+	if (!common_order_agrees(&r->order, h->given, origin, seq))
 		fail(r, "order differs from the other hosts", h->core.cfg.node, "");
 	for (i = 0; i < r->o.hosts && r->o.order == DMRING_ORDER_SAFE && !r->blind; i++)
 		if (r->host[i].core.retain.origin[origin].have_seq < seq ||
@@ -171,7 +134,7 @@ static void log_index(struct host *h)
 	while (dmring_core_index(&h->core, &no)) {
 		const struct dmring_entry *e = dmring_retain_entry(t, no);
 
-		h->index[dmring_core_index_pos(&h->core) & t->mask] = no;
+		mock_log_index(&h->log, dmring_core_index_pos(&h->core), no);
 		if (e->origin == DMRING_ORIGIN_EVENT || h->ring->o.order == DMRING_ORDER_FIFO)
 			continue;
 		check_order(h, e->origin, dmring_retain_seq(t, no));
@@ -181,29 +144,14 @@ static void log_index(struct host *h)
 
 static void log_put(struct host *h, u64 no, const u8 *data, u32 len)
 {
-	u32 size = h->core.cfg.log;
-
-	if (len)
-		circle_put(h->log, size, h->tail + 16, data, len);
-	h->rec[no & h->core.retain.mask] = (struct record){ .pos = h->tail, .len = len };
-	h->tail += ALIGN(16 + len, 16);
-	log_index(h);
-	no = dmring_core_first(&h->core);
-	if (h->tail - h->rec[no & h->core.retain.mask].pos > size)
+	if (!mock_log_store(&h->log, no, data, len))
 		fail(h->ring, "the log overflows", h->core.cfg.node, "");
+	log_index(h);
 }
 
-static void log_get(const struct host *h, u64 no, u8 *data)
+/* Read record @no, and check its sequence number and content. */
+static void reader_take(struct host *h, u64 no)
 {
-	const struct record *rec = &h->rec[no & h->core.retain.mask];
-
-	circle_get(h->log, h->core.cfg.log, rec->pos + 16, data, rec->len);
-}
-
-/* Read the record at @pos, and check its sequence number and content. */
-static void reader_take(struct host *h, u64 pos)
-{
-	u64 no = h->index[pos & h->core.retain.mask];
 	const struct dmring_entry *e = dmring_retain_entry(&h->core.retain, no);
 	static u8 data[DMRING_MSG_MAX];
 	u32 node;
@@ -215,8 +163,7 @@ static void reader_take(struct host *h, u64 pos)
 	seq = ++h->seen[e->origin];
 	if (dmring_retain_seq(&h->core.retain, no) != seq)
 		fail(h->ring, "message lost, duplicated or out of order", h->core.cfg.node, "");
-	log_get(h, no, data);
-	if (memcmp(data, content(node, seq), h->rec[no & h->core.retain.mask].len))
+	if (memcmp(data, content(node, seq), mock_log_read(&h->log, no, data, sizeof(data))))
 		fail(h->ring, "message corrupted", h->core.cfg.node, "");
 }
 
@@ -228,22 +175,14 @@ static void end_connect(struct links *l)
 {
 	struct host *h = host_of(l);
 	struct ring *r = h->ring;
-	struct links *to = &r->host[h->core.view.succ].links;
-	struct dmring_act act;
-	struct conn *c;
-	u32 i;
+	struct end *accepted = links_pending(&r->host[h->core.view.succ].links);
 
-	for (i = 0; i < LINKS_PENDING && to->pend[i].conn; i++)
-		;
-	if (i == LINKS_PENDING || chance(r, 20)) {
-		dmring_core_down(&h->core, DMRING_OUT, r->now, next_random(&r->rnd), -ECONNREFUSED,
-				 &act);
-		links_act(l, &l->out, &act);
+	if (!accepted || chance(r, 20)) {
+		links_fail(l, &l->out, -ECONNREFUSED);
 		return;
 	}
-	c = conn_new(r);
-	end_open(&l->out, c, 0, r->now);
-	end_open(&to->pend[i], c, 1, r->now);
+	links_open(&l->out, conn_new(r), 0, r->now);
+	links_open(accepted, l->out.conn, 1, r->now);
 	links_connected(l, r->now);
 }
 
@@ -282,15 +221,7 @@ static void burst_received(struct links *l, struct end *e, const struct dmring_b
 
 static u32 put_record(struct links *l, u64 no, u8 *buf)
 {
-	struct host *h = host_of(l);
-	const struct dmring_entry *en = dmring_retain_entry(&h->core.retain, no);
-	const struct record *rec = &h->rec[no & h->core.retain.mask];
-	struct dmring_ident id = { .pid = 1, .node = h->core.view.node[en->origin] };
-	u32 head;
-
-	head = dmring_core_data(&h->core, no, rec->len, h->core.cfg.identify ? &id : NULL, buf);
-	log_get(h, no, buf + head);
-	return head + rec->len;
+	return mock_log_frame(&host_of(l)->log, no, buf);
 }
 
 static const struct links_ops links_ops = {
@@ -298,26 +229,6 @@ static const struct links_ops links_ops = {
 	.connect = end_connect, .acts = check_act, .acted = acted, .came = record_received,
 	.unpacked = burst_received, .record = put_record,
 };
-
-static void host_thread(struct host *h)
-{
-	u32 i, n = 1 + rnd_below(&h->ring->rnd, 40);
-	struct links *l = &h->links;
-	u32 k;
-
-	for (i = 0; i < LINKS_PENDING; i++)
-		for (k = 0; k < 4 && l->pend[i].conn && links_pull(l, &l->pend[i]); k++)
-			;
-	for (i = 0; i < n && l->in.conn && links_pull(l, &l->in); i++)
-		;
-	for (i = 0; i < n && l->out.conn && links_pull(l, &l->out); i++)
-		;
-	links_tick(l);
-	for (i = 0; i < n && l->in.conn && links_push(l, &l->in); i++)
-		;
-	for (i = 0; i < n && l->out.conn && links_push(l, &l->out); i++)
-		;
-}
 
 /*
  * The pump of one host
@@ -346,11 +257,11 @@ static void host_send(struct host *h)
 
 static void host_read(struct host *h, u32 n)
 {
-	u64 end = h->core.retain.order.index;
+	u64 no;
 
-	while (n-- && h->cursor != end)
-		reader_take(h, h->cursor++);
-	dmring_core_read(&h->core, h->cursor);
+	while (n-- && mock_log_next(&h->log, &no))
+		reader_take(h, no);
+	dmring_core_read(&h->core, h->log.cursor);
 	dmring_core_advance(&h->core, 1 + rnd_below(&h->ring->rnd, 64));
 	h->slow |= dmring_core_slow(&h->core);
 }
@@ -407,13 +318,11 @@ static bool settled(const struct ring *r)
 	for (i = 0; i < r->o.hosts; i++) {
 		const struct host *h = &r->host[i];
 
-		if (!h->core.closed || h->core.retain.first != h->core.retain.next)
+		if (!h->core.closed || !core_is_idle(&h->core))
 			return false;
 		for (o = 0; o < r->o.hosts; o++)
 			if (h->seen[o] != r->host[o].sent)
 				return false;
-		if (h->core.window.released != h->core.retain.origin[i].have_cost)
-			return false;
 	}
 	return true;
 }
@@ -444,7 +353,7 @@ static void step(struct ring *r)
 			host_send(h);
 	}
 	if (r->now >= h->stalled)
-		host_thread(h);
+		links_run(&h->links, 1 + rnd_below(&r->rnd, 40));
 	if (r->now >= h->reader_stalled)
 		host_read(h, 1 + rnd_below(&r->rnd, 30));
 	else
@@ -480,39 +389,24 @@ const char *ring_settle(struct ring *r)
 static void host_boot(struct ring *r, u16 i)
 {
 	struct host *h = &r->host[i];
-	u32 nodes[DMRING_HOSTS_MAX];
 	struct dmring_core_cfg cfg = {
 		.name = "ring", .node = i + 1, .inc = next_random(&r->rnd) | 1, .log = r->o.log[i],
 		.max_msg = r->o.cfg_max, .dead_ms = 150, .identify = r->o.identify,
 		.network = true, .order = r->o.order, .newest = r->o.newest[i],
 	};
-	u32 slots = cfg.log / DMRING_COST_MIN;
-	u16 n;
 
 	h->ring = r;
 	h->links = (struct links){
 		.ops = &links_ops, .host = h, .core = &h->core, .now = &r->now, .rnd = &r->rnd,
 	};
-	h->table = calloc(slots, sizeof(*h->table));
-	h->places = calloc(slots, sizeof(*h->places));
-	h->rec = calloc(slots, sizeof(*h->rec));
-	h->index = calloc(slots, sizeof(*h->index));
-	h->log = malloc(cfg.log);
-	for (n = 0; n < r->o.hosts; n++)
-		nodes[n] = n + 1;
-	if (dmring_core_init(&h->core, &cfg, h->table, h->places, slots, r->text) ||
-	    dmring_core_set_hosts(&h->core, nodes, r->o.hosts, 0, r->text))
+	if (mock_log_init(&h->log, &h->core, &cfg, r->o.hosts, 0, r->text))
 		r->failed = r->text;
 }
 
 static void host_drop(struct host *h)
 {
 	links_free(&h->links);
-	free(h->table);
-	free(h->places);
-	free(h->rec);
-	free(h->index);
-	free(h->log);
+	mock_log_free(&h->log);
 	memset(h, 0, sizeof(*h));
 }
 
@@ -542,6 +436,6 @@ void ring_free(struct ring *r)
 
 	for (i = 0; i < r->o.hosts; i++)
 		host_drop(&r->host[i]);
-	free(r->line);
+	free(r->order.message);
 	free(r);
 }

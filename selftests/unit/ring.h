@@ -9,7 +9,8 @@
 #define _DMRING_UNIT_RING_H
 
 #include "../lib/links.h"
-#include "test.h"
+#include "../lib/mock-log.h"
+#include "unit.h"
 
 struct pipe {
 	u8 *buf;
@@ -24,22 +25,11 @@ struct conn {
 	bool cut;
 };
 
-struct record {
-	u64 pos;
-	u32 len;
-};
-
 struct host {
 	struct ring *ring;
 	struct dmring_core core;
-	struct dmring_entry *table;
-	struct dmring_place *places;
-	struct record *rec;	/* by record number */
-	u64 *index;		/* record numbers, by index position */
+	struct mock_log log;
 	u64 given;		/* messages in the index */
-	u8 *log;
-	u64 tail;		/* of the log, in bytes */
-	u64 cursor;		/* index position of the only reader */
 	u64 seen[DMRING_HOSTS_MAX];
 	u64 stalled, reader_stalled;	/* end times of the stalls */
 	u64 sent;		/* messages accepted here */
@@ -62,16 +52,9 @@ struct ring_opts {
 	u32 stalls;		/* likewise, stall a host or a reader */
 };
 
-/* Ring-wide identity of a message */
-struct message {
-	u16 origin;
-	u64 seq;
-};
-
 struct ring {
 	struct ring_opts o;
-	struct message *line;	/* the common order, as far as any host has delivered */
-	u64 line_len, line_size;
+	struct common_order order;
 	u64 rnd;
 	u64 now;
 	u64 cut_count, full;	/* links cut; sends blocked by the window */

@@ -1,32 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of when acks are sent and of the loans that they carry, on host 2 of three. */
 #include "host.h"
-#include "test.h"
 
 #define COST	1024U
 #define LEN	(COST - 16)
 
-static int ack_in(struct dmring_ack m)
-{
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	return dmring_core_frame(&c, DMRING_IN, 6 * MS, 0, buf, &f, &act) ?:
-	       dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act);
-}
-
+/* Receive the header of the next message of host @node. */
 static int head_in(u32 node)
 {
-	struct dmring_data d = {
-		.node = node, .view = 1, .inc = 100 + node, .len = LEN, .type = DMRING_REC_DATA,
-		.seq = c.retain.origin[node - 1].have_seq + 1,
-	};
+	struct dmring_data d = message(node, c.retain.origin[node - 1].have_seq + 1);
 
-	dmring_wire_put_data(buf, &d);
-	return dmring_core_frame(&c, DMRING_IN, 6 * MS, 0, buf, &f, &act) ?:
-	       dmring_core_head(&c, DMRING_IN, 6 * MS, 0, &f, buf, &rx, &act);
+	d.len = LEN;
+	return data_in(d);
 }
 
-static int data_in(u32 node)
+static int message_in(u32 node)
 {
 	int err = head_in(node);
 
@@ -38,10 +26,7 @@ static int data_in(u32 node)
 /* Send, read and free all that can be. */
 static void serve(void)
 {
-	u64 no;
-
-	while (dmring_core_next(&c, &no))
-		dmring_core_sent(&c, no);
+	send_all();
 	index_all();
 	dmring_core_read(&c, dmring_core_index_pos(&c) + 1);
 	dmring_core_advance(&c, SLOTS);
@@ -53,10 +38,9 @@ static void stream(u32 node, u32 cost, bool blocked)
 	const struct dmring_origin *o = &c.retain.origin[node - 1];
 
 	for (; cost >= COST; cost -= COST) {
-		CHECK(!data_in(node));
-		CHECK(!ack_in((struct dmring_ack){
-			.node = node, .stable = o->have_seq, .want = blocked ? o->have_cost : 0,
-		}));
+		CHECK(!message_in(node));
+		CHECK(!ack_in(.node = node, .stable = o->have_seq,
+			      .want = blocked ? o->have_cost : 0));
 		serve();
 	}
 }
@@ -98,14 +82,14 @@ static int loan_out(u32 node)
 	return -1;
 }
 
-static void lend_to_first(void)
+static void grant_to_first(void)
 {
 	join_newest();
 	stream(1, epoch(), true);
 	CHECK(loan_out(2) == 1 && c.window.limit == kept());
 }
 
-static void lends_when_idle(void)
+TEST(loan_an_idle_host_grants_one_to_a_blocked_host_since_version_6)
 {
 	join();
 	stream(1, 2 * epoch(), true);
@@ -113,20 +97,20 @@ static void lends_when_idle(void)
 	join_newest();
 	stream(1, 2 * epoch(), false);
 	CHECK(loan_out(2) == -1);
-	lend_to_first();
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .loan = 1 }));
+	grant_to_first();
+	CHECK(!ack_in(.node = 2, .loan = 1));
 	/* The borrower keeps the loan although its window no longer limits it. */
 	stream(1, 3 * epoch(), false);
 	CHECK(loan_out(2) == -1 && c.window.limit == kept());
 }
 
-static void follows_the_load(void)
+TEST(loan_moves_to_the_host_that_is_busy_now)
 {
-	lend_to_first();
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .loan = 1 }));
+	grant_to_first();
+	CHECK(!ack_in(.node = 2, .loan = 1));
 	stream(3, 2 * epoch(), true);
 	CHECK(loan_out(2) == 0 && c.window.limit == kept());
-	CHECK(!ack_in((struct dmring_ack){ .node = 2 }));
+	CHECK(!ack_in(.node = 2));
 	CHECK(loan_out(2) == 3 && c.window.limit == kept());
 }
 
@@ -142,77 +126,77 @@ static bool exceeds_kept(void)
 	return kick;
 }
 
-static void recalls(void)
+TEST(loan_a_message_that_does_not_fit_recalls_it)
 {
-	lend_to_first();
+	grant_to_first();
 	/* An echo of 0 would be taken for the return, so the recall waits for the loan's echo. */
 	CHECK(!exceeds_kept());
-	CHECK(!ack_in((struct dmring_ack){ .node = 2 }) && c.window.limit == kept());
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .loan = 1 }) && loan_out(2) == 0);
+	CHECK(!ack_in(.node = 2) && c.window.limit == kept());
+	CHECK(!ack_in(.node = 2, .loan = 1) && loan_out(2) == 0);
 
-	lend_to_first();
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .loan = 1 }));
+	grant_to_first();
+	CHECK(!ack_in(.node = 2, .loan = 1));
 	CHECK(exceeds_kept() && !c.window.want);
 	CHECK(loan_out(2) == 0 && loan_out(2) == -1);
 	dmring_ack_restart(&c.ack);
 	CHECK(loan_out(2) == 0 && loan_out(2) == -1);
 	serve();
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .stable = 1, .loan = 1 }));
+	CHECK(!ack_in(.node = 2, .stable = 1, .loan = 1));
 	stream(1, epoch(), true);
 	CHECK(c.window.limit == kept());
-	CHECK(!ack_in((struct dmring_ack){ .node = 2 }) && c.window.limit == c.sizes.window);
+	CHECK(!ack_in(.node = 2) && c.window.limit == c.sizes.window);
 }
 
-static void returns_when_drained(void)
+TEST(loan_is_returned_only_when_it_is_no_longer_used)
 {
 	u32 sent;
 
 	join_newest();
-	CHECK(!ack_in((struct dmring_ack){ .node = 1, .loan = 2 }) && loan_out(1) == 2);
-	CHECK(!ack_in((struct dmring_ack){ .node = 3, .loan = 1 }) && loan_out(3) == 1);
+	CHECK(!ack_in(.node = 1, .loan = 2) && loan_out(1) == 2);
+	CHECK(!ack_in(.node = 3, .loan = 1) && loan_out(3) == 1);
 	sent = fill_window();
 	CHECK(sent == (2 * c.sizes.window - kept()) / COST * COST);
-	CHECK(!ack_in((struct dmring_ack){ .node = 1 }) && loan_out(1) == -1);
+	CHECK(!ack_in(.node = 1) && loan_out(1) == -1);
 	CHECK(c.window.limit == c.sizes.window && c.window.want == sent - c.sizes.window);
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .stable = sent / COST }));
+	CHECK(!ack_in(.node = 2, .stable = sent / COST));
 	serve();
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .released = c.window.want - 1 }));
+	CHECK(!ack_in(.node = 2, .released = c.window.want - 1));
 	CHECK(loan_out(1) == -1);
-	CHECK(!ack_in((struct dmring_ack){ .node = 2, .released = c.window.want }));
+	CHECK(!ack_in(.node = 2, .released = c.window.want));
 	CHECK(loan_out(1) == 0);
 }
 
 /* After a recall, the borrower's want may overtake the data that it has sent on the loan. */
-static void want_overtakes(void)
+TEST(loan_the_borrowers_want_may_exceed_a_window)
 {
 	join_newest();
-	CHECK(!ack_in((struct dmring_ack){ .node = 1, .want = c.sizes.widest }));
-	CHECK(ack_in((struct dmring_ack){ .node = 1, .want = c.sizes.widest + 1 }) == -EPROTO);
+	CHECK(!ack_in(.node = 1, .want = c.sizes.widest));
+	CHECK(ack_in(.node = 1, .want = c.sizes.widest + 1) == -EPROTO);
 }
 
-static void false_loans(void)
+TEST(loan_false_ones_cannot_overflow_the_log)
 {
 	struct dmring_burst b;
 
 	join();
-	CHECK(ack_in((struct dmring_ack){ .node = 1, .loan = 2 }) && strstr(act.why, "loan"));
+	CHECK(ack_in(.node = 1, .loan = 2) && strstr(act.why, "loan"));
 	join_newest();
-	CHECK(ack_in((struct dmring_ack){ .node = 1, .loan = 9 }) && strstr(act.why, "loan"));
+	CHECK(ack_in(.node = 1, .loan = 9) && strstr(act.why, "loan"));
 	join_newest();
-	CHECK(ack_in((struct dmring_ack){ .node = 1, .loan = 1 }) == -EPROTO);
-	/* Hosts 1 and 3 use loans that nobody gave. The body of the last message is still to come. */
+	CHECK(ack_in(.node = 1, .loan = 1) == -EPROTO);
+	/* Hosts 1 and 3 use loans that nobody gave. The last message still lacks its body. */
 	join_newest();
 	while (c.retain.used + COST <= c.sizes.widest)
-		CHECK(!data_in(1));
+		CHECK(!message_in(1));
 	while (c.retain.used < c.sizes.widest + c.sizes.window)
-		CHECK(!data_in(3));
+		CHECK(!message_in(3));
 	CHECK(!head_in(3) && fill_window() < kept());
 	dmring_core_deliver(&c, &rx);
 	CHECK(c.retain.used <= c.sizes.total);
 	dmring_burst_init(&b, 1, ~0U);
 	dmring_core_limit_burst(&c, c.view.self, &b);
 	CHECK(!dmring_burst_add(&b, 0, LEN));
-	CHECK(data_in(3) == -EPROTO && strstr(act.why, "the sum of all windows"));
+	CHECK(message_in(3) == -EPROTO && strstr(act.why, "the sum of all windows"));
 }
 
 /*
@@ -234,14 +218,14 @@ static void leave_ack_pending(void)
 	join_newest();
 	c.out.beat = 1000 * MS;
 	c.in.beat = 1000 * MS;
-	CHECK(!data_in(1));
+	CHECK(!message_in(1));
 	flush();
-	CHECK(!ack_in((struct dmring_ack){ .node = 1, .stable = 1, .released = COST }));
+	CHECK(!ack_in(.node = 1, .stable = 1, .released = COST));
 	serve();
 	CHECK(dmring_core_acks_due(&c) && !dmring_core_acks_alone(&c, 6 * MS));
 }
 
-static void deferred(void)
+TEST(ack_is_deferred_for_a_limited_time_if_nobody_waits_for_it)
 {
 	u64 due = 6 * MS + DMRING_ACK_DELAY;
 
@@ -255,38 +239,26 @@ static void deferred(void)
 	CHECK(!dmring_core_prepare(&c, 2, 1, false, 7, why) && dmring_core_deadline(&c) > due);
 }
 
-static void awaited(void)
+TEST(ack_is_sent_at_once_if_somebody_waits_for_it)
 {
 	/* The successor's members wait until their messages are stable. */
 	leave_ack_pending();
-	CHECK(!data_in(3) && dmring_core_acks_alone(&c, 6 * MS));
+	CHECK(!message_in(3) && dmring_core_acks_alone(&c, 6 * MS));
 	leave_ack_pending();
-	CHECK(!ack_in((struct dmring_ack){ .node = 1, .loan = 3 }));
+	CHECK(!ack_in(.node = 1, .loan = 3));
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 	leave_ack_pending();
 	c.retain.order.stable++;
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 	/* An origin is blocked: its want is urgent, and so is any ack until it is satisfied. */
 	leave_ack_pending();
-	CHECK(!ack_in((struct dmring_ack){ .node = 3, .want = 1 }));
-	CHECK(dmring_core_acks_alone(&c, 6 * MS) && !data_in(1));
+	CHECK(!ack_in(.node = 3, .want = 1));
+	CHECK(dmring_core_acks_alone(&c, 6 * MS) && !message_in(1));
 	flush();
-	CHECK(!ack_in((struct dmring_ack){ .node = 1, .stable = 2 }));
+	CHECK(!ack_in(.node = 1, .stable = 2));
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 	leave_ack_pending();
 	while (c.retain.origin[0].have_cost < c.sizes.window / 4)
-		CHECK(!dmring_core_acks_alone(&c, 6 * MS) && !data_in(1));
+		CHECK(!dmring_core_acks_alone(&c, 6 * MS) && !message_in(1));
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 }
-
-const struct test ack_tests[] = {
-	{ "ack: is deferred for a limited time if nobody waits for it", deferred },
-	{ "ack: is sent at once if somebody waits for it", awaited },
-	{ "loan: an idle host grants one to a blocked host, since version 6", lends_when_idle },
-	{ "loan: moves to the host that is busy now", follows_the_load },
-	{ "loan: a message that does not fit recalls it", recalls },
-	{ "loan: is returned only when it is no longer used", returns_when_drained },
-	{ "loan: the borrower's want may exceed a window", want_overtakes },
-	{ "loan: false ones cannot overflow the log", false_loans },
-	{ NULL, NULL },
-};

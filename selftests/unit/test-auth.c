@@ -6,7 +6,6 @@
  */
 #include "../lib/links.h"
 #include "host.h"
-#include "test.h"
 
 static struct dmring_auth pending;	/* host 2's end of the connection */
 static struct dmring_auth_seed seed;	/* of host 1's end */
@@ -57,8 +56,7 @@ static int to_acceptor(const u8 *frame)
 
 static int to_connector(const u8 *frame)
 {
-	return dmring_core_frame(&other, DMRING_OUT, 0, 0, frame, &f, &act) ?:
-	       dmring_core_head(&other, DMRING_OUT, 0, 0, &f, frame, &rx, &act);
+	return receive_frame(&other, DMRING_OUT, frame);
 }
 
 static const u8 *hello_of(struct dmring_core *core)
@@ -83,7 +81,7 @@ static int handshake(void)
 	return (connect_with(true) == DMRING_ACT_AUTH ? exchange_proofs() : 0) ?: exchange_hellos();
 }
 
-static void steps(void)
+TEST(auth_three_steps_precede_hello)
 {
 	boot_both("a", "a");
 	CHECK(connect_with(true) == DMRING_ACT_AUTH);
@@ -94,7 +92,7 @@ static void steps(void)
 	CHECK(c.in.state == DMRING_SESSION_HANDSHAKE && other.out.state == DMRING_SESSION_STREAM);
 }
 
-static void keys(void)
+TEST(auth_keys_during_a_rotation_and_wrong_keys)
 {
 	static const struct {
 		const char *connector, *acceptor;
@@ -117,7 +115,7 @@ static void keys(void)
 }
 
 /* No prefix of the exchange is enough, on either end. */
-static void early_hello(void)
+TEST(auth_hello_before_the_last_proof_is_rejected)
 {
 	boot_both("a", "a");
 	connect_with(true);
@@ -130,7 +128,7 @@ static void early_hello(void)
 }
 
 /* A stranger learns nothing, and cannot touch the link or its status. */
-static void stranger(void)
+TEST(auth_a_stranger_does_not_affect_the_link)
 {
 	boot_both("", "a");
 	other.view.number = 7;
@@ -141,7 +139,7 @@ static void stranger(void)
 	CHECK(handshake() == -EKEYREJECTED && act.what == (DMRING_ACT_REFUSE | DMRING_ACT_CLOSE));
 }
 
-static void replay(void)
+TEST(auth_recorded_frames_are_rejected)
 {
 	u8 first[DMRING_WIRE_AUTH], second[DMRING_WIRE_AUTH], third[DMRING_WIRE_AUTH];
 
@@ -164,7 +162,7 @@ static void replay(void)
 }
 
 /* The acceptor's own proof does not answer its challenge. */
-static void reflection(void)
+TEST(auth_a_reflected_proof_is_rejected)
 {
 	boot_both("a", "a");
 	connect_with(true);
@@ -175,7 +173,7 @@ static void reflection(void)
 }
 
 /* The proofs cover the ring, the node IDs, the nonces and the endpoints. */
-static void bindings(void)
+TEST(auth_proofs_cover_ring_node_ids_nonces_and_endpoints)
 {
 	u32 at;
 
@@ -199,7 +197,7 @@ static void bindings(void)
 }
 
 /* Host 3 has the key, but says in its HELLO that it is host 1. */
-static void other_node(void)
+TEST(auth_hello_must_come_from_the_authenticated_host)
 {
 	boot_both("a", "a");
 	other.cfg.node = 3;
@@ -210,7 +208,7 @@ static void other_node(void)
 }
 
 /* A host that does not require it yet starts without AUTH, as version 5 expects. */
-static void on_demand(void)
+TEST(auth_an_optional_key_is_used_once_the_successor_requires_it)
 {
 	boot_both("", "a");
 	set_keys(&other, "a", false);
@@ -226,7 +224,7 @@ static void on_demand(void)
 	CHECK(connect_with(true) == DMRING_ACT_HELLO);
 }
 
-static void unrequested(void)
+TEST(auth_auth_in_reply_to_hello_is_a_protocol_error)
 {
 	u8 first[DMRING_WIRE_AUTH];
 
@@ -237,7 +235,7 @@ static void unrequested(void)
 	CHECK(connect_with(false) == DMRING_ACT_HELLO && to_connector(first) == -EPROTO);
 }
 
-static void changes(void)
+TEST(auth_a_change_of_keys_closes_the_links_that_no_longer_qualify)
 {
 	boot_both("", "");
 	CHECK(!set_keys(&c, "a", true) && !set_keys(&c, "a", false) && !handshake());
@@ -252,7 +250,7 @@ static void changes(void)
 	CHECK(dmring_auth_mode(&other.auth) == DMRING_AUTH_NONE);
 }
 
-static void malformed(void)
+TEST(auth_malformed_frames)
 {
 	struct dmring_auth_frame in = { .step = 1 }, out;
 
@@ -262,19 +260,3 @@ static void malformed(void)
 	CHECK(!dmring_wire_get_auth(buf, DMRING_WIRE_AUTH, &out, why) && out.node == 1);
 	CHECK(dmring_wire_get_auth(buf, DMRING_WIRE_AUTH - 1, &out, why) == -EPROTO);
 }
-
-const struct test auth_tests[] = {
-	{ "auth: three steps precede HELLO", steps },
-	{ "auth: keys during a rotation, and wrong keys", keys },
-	{ "auth: HELLO before the last proof is rejected", early_hello },
-	{ "auth: a stranger does not affect the link", stranger },
-	{ "auth: recorded frames are rejected", replay },
-	{ "auth: a reflected proof is rejected", reflection },
-	{ "auth: proofs cover ring, node IDs, nonces and endpoints", bindings },
-	{ "auth: HELLO must come from the authenticated host", other_node },
-	{ "auth: an optional key is used once the successor requires it", on_demand },
-	{ "auth: AUTH in reply to HELLO is a protocol error", unrequested },
-	{ "auth: a change of keys closes the links that no longer qualify", changes },
-	{ "auth: malformed frames", malformed },
-	{ }
-};

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of bursts: they must accept no more than single records do, and leave the same state. */
 #include "host.h"
-#include "test.h"
 
 #define FRAMES	80
 #define LEN_MAX	700
@@ -27,9 +26,7 @@ static void make_stream(u64 *seed, u32 len_max, bool identify)
 
 static bool receive_single(u32 at)
 {
-	if (dmring_core_frame(&c, DMRING_IN, 0, 0, stream + at, &f, &act) ||
-	    dmring_core_head(&c, DMRING_IN, 0, 0, &f, stream + at, &rx, &act) ||
-	    rx.what != DMRING_RX_DELIVER)
+	if (receive_frame(&c, DMRING_IN, stream + at) || rx.what != DMRING_RX_DELIVER)
 		return false;
 	dmring_core_deliver(&c, &rx);
 	return true;
@@ -71,7 +68,7 @@ static void same_as_singles(bool identify, u32 end)
 }
 
 /* Flip each header bit, with random truncation and full windows. */
-static void corrupted(void)
+TEST(burst_accepts_no_more_than_single_records_do)
 {
 	u32 i, end, taken = 0;
 	u64 seed = 9;
@@ -92,7 +89,7 @@ static void corrupted(void)
 	CHECK(taken > 15 * i);
 }
 
-static void valid_frames(void)
+TEST(burst_accepts_valid_frames_only_within_a_view)
 {
 	u64 seed = 3;
 
@@ -117,7 +114,7 @@ static bool may_send(u32 len)
 	return dmring_burst_add(&burst, 0, len);
 }
 
-static void own_window(void)
+TEST(burst_respects_the_senders_window)
 {
 	u64 seed = 4;
 	bool kick;
@@ -156,8 +153,7 @@ static struct dmring_data pack(u64 seq, u32 count, u16 len)
 
 static int unpack(void)
 {
-	return dmring_core_frame(&c, DMRING_IN, 0, 0, stream, &f, &act) ?:
-	       dmring_core_head(&c, DMRING_IN, 0, 0, &f, stream, &rx, &act) ?:
+	return receive_frame(&c, DMRING_IN, stream) ?:
 	       dmring_core_unpack(&c, 0, 0, &rx, stream + f.head, &burst, &act);
 }
 
@@ -170,7 +166,7 @@ static bool is_rejected(const char *text)
 	       dmring_core_next_no(&c) == next;
 }
 
-static void frame_accepted(void)
+TEST(burst_one_frame_carries_several_messages)
 {
 	join_newest();
 	pack(1, DMRING_BURST_MAX, 100);
@@ -187,7 +183,7 @@ static void frame_accepted(void)
 	CHECK(is_rejected("message 1 of a burst exceeds"));
 }
 
-static void frame_malformed(void)
+TEST(burst_a_malformed_frame_is_rejected_as_a_whole)
 {
 	struct dmring_data d[6];
 	u32 i;
@@ -210,7 +206,7 @@ static void frame_malformed(void)
 	CHECK(is_rejected("message 65 of a burst"));
 }
 
-static void frame_unexpected(void)
+TEST(burst_a_frame_needs_version_6_new_messages_and_a_window)
 {
 	u64 seq = 1;
 
@@ -240,7 +236,7 @@ static u64 add_own(u32 count, u16 flags, u32 len)
 	return first;
 }
 
-static void frame_limits(void)
+TEST(burst_only_short_messages_of_one_origin_share_a_frame)
 {
 	join();
 	CHECK(!dmring_core_packable(&c, add_own(2, 0, 0)));
@@ -254,14 +250,3 @@ static void frame_limits(void)
 	pack(1, 2, 0);
 	CHECK(!unpack() && dmring_core_packable(&c, dmring_core_next_no(&c) - 5) == 3);
 }
-
-const struct test burst_tests[] = {
-	{ "burst: accepts valid frames, only within a view", valid_frames },
-	{ "burst: accepts no more than single records do", corrupted },
-	{ "burst: respects the sender's window", own_window },
-	{ "burst: one frame carries several messages", frame_accepted },
-	{ "burst: a malformed frame is rejected as a whole", frame_malformed },
-	{ "burst: a frame needs version 6, new messages and a window", frame_unexpected },
-	{ "burst: only short messages of one origin share a frame", frame_limits },
-	{ NULL, NULL },
-};

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of the call table, the table of remote services and unicast validation. */
-#include "test.h"
+#include "unit.h"
 #include "rpc/calls.h"
 #include "rpc/offers.h"
 #include "unicast.h"
-#include "../lib/random.h"
 
 static bool no_memory;
 
@@ -29,14 +28,15 @@ static void fresh(void)
 	dmring_offers_init(&o, &mem);
 }
 
+FIXTURE_WITH(tables, fresh)
+
 /* A call number is valid only while its call exists, and cannot be guessed. */
-static void numbers(void)
+TEST_F(tables, calls_call_numbers_cannot_be_guessed_or_reused)
 {
 	struct dmring_call *a, *b;
 	u64 no;
 	int i;
 
-	fresh();
 	CHECK(!dmring_calls_find(&t, 0) && !dmring_calls_find(&t, 1));
 	a = dmring_calls_add(&t, 0);
 	b = dmring_calls_add(&t, ~0ULL);
@@ -61,7 +61,6 @@ static void add_many(void)
 {
 	u32 i;
 
-	fresh();
 	for (i = 0; i < MANY; i++)
 		many[i] = dmring_calls_add(&t, (u64)i << 24);
 }
@@ -75,7 +74,7 @@ static u32 count_each(void)
 	return count;
 }
 
-static void growth(void)
+TEST_F(tables, calls_the_table_grows)
 {
 	u32 i;
 
@@ -96,7 +95,7 @@ static void growth(void)
 }
 
 /* Empty chunks are freed, and their places are used again. */
-static void trimming(void)
+TEST_F(tables, calls_the_table_shrinks)
 {
 	u64 gone;
 	u32 i;
@@ -145,44 +144,42 @@ static void model_remove(struct model *m, u32 i)
 	memmove(m->at + i, m->at + i + 1, (m->count - i) * sizeof(m->at[0]));
 }
 
-static void lists(void)
+TEST_F(tables, calls_lists)
 {
 	struct dmring_call_list list[2] = { { 0 } };
 	struct model model[2] = { { .count = 0 } };
 	u64 seed = 5;
 	int round;
 
-	fresh();
 	for (round = 0; round < 20000; round++) {
-		u32 k = next_random(&seed) % 2, side = next_random(&seed) % 2 ? k : k;
-		struct model *m = &model[k];
+		u32 side = rnd_below(&seed, 2);
+		struct model *m = &model[side];
 
 		if (m->count < SOME && next_random(&seed) % 2) {
 			struct dmring_call *c = dmring_calls_add(&t, next_random(&seed));
 
-			dmring_calls_link(&list[k], c, side);
+			dmring_calls_link(&list[side], c, side);
 			m->at[m->count++] = c;
 		} else if (m->count) {
 			u32 i = next_random(&seed) % m->count;
 			struct dmring_call *c = m->at[i];
 
-			dmring_calls_unlink(&list[k], c, side);
+			dmring_calls_unlink(&list[side], c, side);
 			dmring_calls_del(&t, c);
 			model_remove(m, i);
 		}
-		same(&list[k], m, side);
+		same(&list[side], m, side);
 	}
 	CHECK(t.used == model[0].count + model[1].count);
 }
 
 /* One call in both lists at once */
-static void both_sides(void)
+TEST_F(tables, calls_both_sides_at_once)
 {
 	struct dmring_call_list client = { 0 }, server = { 0 };
 	struct dmring_call *c[3];
 	int i;
 
-	fresh();
 	for (i = 0; i < 3; i++) {
 		c[i] = dmring_calls_add(&t, i * 99999ULL << 24);
 		dmring_calls_link(&client, c[i], DMRING_CALL_CLIENT);
@@ -206,12 +203,11 @@ static u64 expire_all(u64 now)
 	return ended;
 }
 
-static void deadlines(void)
+TEST_F(tables, calls_deadlines)
 {
 	static const u64 at[] = { 500, 100, 0, 300, 100 };
 	u32 i;
 
-	fresh();
 	for (i = 0; i < ARRAY_SIZE(at); i++) {
 		struct dmring_call *c = dmring_calls_add(&t, (i + 1) * 7777ULL << 13);
 
@@ -227,7 +223,7 @@ static void deadlines(void)
 }
 
 /* Each call of a large table expires at its time. The scan reads only the chunks that are due. */
-static void many_deadlines(void)
+TEST_F(tables, calls_deadlines_of_a_large_table)
 {
 	u32 i, now, due[100] = { 0 };
 	u64 seed = 7;
@@ -273,11 +269,10 @@ static void announce(u32 node, const char *text, u32 members)
 	dmring_offers_set(&o, node, name, members, 0);
 }
 
-static void round_robin(void)
+TEST_F(tables, offers_round_robin)
 {
 	u32 i, seen[4] = { 0 };
 
-	fresh();
 	CHECK(!next_node("work"));
 	announce(1, "work", 2);
 	announce(2, "rest", 1);
@@ -307,11 +302,10 @@ static void announce_all(u32 node)
 	}
 }
 
-static void too_many_offers(void)
+TEST_F(tables, offers_too_many)
 {
 	char name[DMRING_NAME_SIZE];
 
-	fresh();
 	announce_all(1);
 	named(name, "one more");
 	CHECK(!dmring_offers_may(&o, 1, name) && dmring_offers_may(&o, 2, name));
@@ -328,13 +322,12 @@ static void too_many_offers(void)
 }
 
 /* Names that share a bucket take their turns independently. */
-static void many_offers(void)
+TEST_F(tables, offers_many_names_on_several_hosts)
 {
 	static const u32 kept[] = { 3, 1 };
 	char name[DMRING_NAME_SIZE];
 	u32 i, node, longest = 0;
 
-	fresh();
 	for (node = 1; node <= 3; node++)
 		announce_all(node);
 	for (i = 0; i < 4 * DMRING_OFFERS_MAX; i++) {
@@ -354,14 +347,13 @@ static void many_offers(void)
 }
 
 /* A dump returns each lasting offer once, oldest first, whatever else changes. */
-static void offers_dump(void)
+TEST_F(tables, offers_a_dump_during_changes)
 {
 	const struct dmring_host_offer *h;
 	char name[DMRING_NAME_SIZE];
 	u32 seen = 0;
 	u64 at;
 
-	fresh();
 	announce_all(1);
 	announce_all(2);
 	for (at = 0; (h = dmring_offers_from(&o, &at)); at++, seen++) {
@@ -408,7 +400,7 @@ static u32 tell_all(u16 version, u32 names)
 	return told;
 }
 
-static void old_host_joins(void)
+TEST_F(tables, offers_a_host_of_version_5_joins)
 {
 	memset(&ours, 0, sizeof(ours));
 	CHECK(tell_all(6, NAMES) == NAMES && !ours.a.exposed);
@@ -424,16 +416,6 @@ static void old_host_joins(void)
 
 static u8 wire[DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE];
 
-static struct dmring_unicast a_request(void)
-{
-	struct dmring_unicast p = {
-		.kind = DMRING_UNICAST_REQUEST, .dest = 2, .from = 1, .no = 77, .arg = 5,
-	};
-
-	named(p.name, "work");
-	return p;
-}
-
 static bool accepts(const struct dmring_unicast *p, u32 len)
 {
 	struct dmring_unicast q;
@@ -446,15 +428,19 @@ static bool accepts(const struct dmring_unicast *p, u32 len)
 	return true;
 }
 
-#define REJECTED(change, len) do {					\
-	struct dmring_unicast p = a_request();				\
-	change;								\
-	CHECK(!accepts(&p, len));						\
+#define REJECTED(valid, change, len) do {	\
+	struct dmring_unicast p = valid;	\
+	change;					\
+	CHECK(!accepts(&p, len));		\
 } while (0)
 
-static void requests(void)
+TEST(unicasts_requests)
 {
-	struct dmring_unicast p = a_request();
+	const struct dmring_unicast request = {
+		.kind = DMRING_UNICAST_REQUEST, .dest = 2, .from = 1, .no = 77, .arg = 5,
+		.name = "work",
+	};
+	struct dmring_unicast p = request;
 
 	CHECK(accepts(&p, 0) && accepts(&p, DMRING_DIRECT_MAX));
 	p.flags = DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_EACH;
@@ -462,29 +448,22 @@ static void requests(void)
 	p.no = 0;
 	p.member = 4097;
 	CHECK(accepts(&p, 10));
-	REJECTED(p.kind = 0, 0);
-	REJECTED(p.kind = DMRING_UNICAST_KINDS, 0);
-	REJECTED(p.flags = 8, 0);
-	REJECTED(p.flags = DMRING_REQUEST_EACH, 0);
-	REJECTED(p.dest = 0, 0);
-	REJECTED(p.no = 0, 0);
-	REJECTED(p.member = 1, 0);
-	REJECTED(p.error = 1, 0);
-	REJECTED(p.name[0] = 0, 0);
-	REJECTED(p.name[2] = '\n', 0);
-	REJECTED(p.name[20] = 'x', 0);
-	REJECTED(memset(p.name, 'x', sizeof(p.name)), 0);
-	REJECTED((void)p, DMRING_DIRECT_MAX + 1);
+	REJECTED(request, p.kind = 0, 0);
+	REJECTED(request, p.kind = DMRING_UNICAST_KINDS, 0);
+	REJECTED(request, p.flags = 8, 0);
+	REJECTED(request, p.flags = DMRING_REQUEST_EACH, 0);
+	REJECTED(request, p.dest = 0, 0);
+	REJECTED(request, p.no = 0, 0);
+	REJECTED(request, p.member = 1, 0);
+	REJECTED(request, p.error = 1, 0);
+	REJECTED(request, p.name[0] = 0, 0);
+	REJECTED(request, p.name[2] = '\n', 0);
+	REJECTED(request, p.name[20] = 'x', 0);
+	REJECTED(request, memset(p.name, 'x', sizeof(p.name)), 0);
+	REJECTED(request, (void)p, DMRING_DIRECT_MAX + 1);
 }
 
-#undef REJECTED
-#define REJECTED(make, change, len) do {					\
-	struct dmring_unicast p = make;					\
-	change;								\
-	CHECK(!accepts(&p, len));						\
-} while (0)
-
-static void replies(void)
+TEST(unicasts_replies)
 {
 	const struct dmring_unicast good = {
 		.kind = DMRING_UNICAST_REPLY, .dest = 1, .from = 2, .no = 77, .error = 4095,
@@ -500,7 +479,7 @@ static void replies(void)
 	REJECTED(good, (void)p, DMRING_DIRECT_MAX + 1);
 }
 
-static void announcements(void)
+TEST(unicasts_announcements)
 {
 	struct dmring_unicast offer = { .kind = DMRING_UNICAST_OFFER, .from = 1, .member = 3 };
 	const struct dmring_unicast status = {
@@ -535,7 +514,7 @@ static void announcements(void)
 }
 
 /* Random input of any length is either accepted or rejected with an error message. */
-static void any_bytes(void)
+TEST_SLOW(unicasts_random_input)
 {
 	struct dmring_unicast p;
 	u64 seed = 9;
@@ -556,23 +535,3 @@ static void any_bytes(void)
 		free(buf);
 	}
 }
-
-const struct test call_tests[] = {
-	{ "calls: call numbers cannot be guessed or reused", numbers },
-	{ "calls: the table grows", growth },
-	{ "calls: the table shrinks", trimming },
-	{ "calls: lists", lists },
-	{ "calls: both sides at once", both_sides },
-	{ "calls: deadlines", deadlines },
-	{ "calls: deadlines of a large table", many_deadlines },
-	{ "offers: round-robin", round_robin },
-	{ "offers: too many", too_many_offers },
-	{ "offers: many names on several hosts", many_offers },
-	{ "offers: a dump during changes", offers_dump },
-	{ "offers: a host of version 5 joins", old_host_joins },
-	{ "unicasts: requests", requests },
-	{ "unicasts: replies", replies },
-	{ "unicasts: announcements", announcements },
-	{ "unicasts: random input", any_bytes, .slow = true },
-	{ NULL, NULL },
-};

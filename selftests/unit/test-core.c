@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of one host: configuration, handshake and session timers. */
-#include <stdio.h>
 #include "core-internal.h"
 #include "host.h"
-#include "test.h"
 
 static int rejected_cfg(const struct dmring_core_cfg *cfg, u32 slots, const char *text)
 {
@@ -13,7 +11,7 @@ static int rejected_cfg(const struct dmring_core_cfg *cfg, u32 slots, const char
 	return err;
 }
 
-static void bad_config(void)
+TEST(core_bad_configuration)
 {
 	struct dmring_core_cfg cfg = config(2);
 
@@ -35,7 +33,7 @@ static void bad_config(void)
 	CHECK(rejected_cfg(&cfg, SLOTS, "\"dead\" timeout must be") == -ERANGE);
 }
 
-static void bad_hosts(void)
+TEST(core_bad_hosts)
 {
 	static const u32 nodes[] = { 1, 2, 3, 4, 5, 6, 7, 8 };
 	u32 i, many[64];
@@ -58,18 +56,17 @@ static void bad_hosts(void)
 	CHECK(dmring_core_set_hosts(&c, nodes, 3, 0, why) == -EBUSY && c.view.count == 2);
 	cfg = config(2);
 	cfg.network = false;
-	CHECK(!dmring_core_init(&c, &cfg, table[1], NULL, SLOTS, why));
+	init(&c, &cfg);
 	CHECK(dmring_core_set_hosts(&c, nodes, 2, 0, why) == -EINVAL);
 }
 
 /* Peers that are added one by one cause one connection, after the settle time. */
-static void peers_settle(void)
+TEST(core_connects_only_after_the_peer_list_has_settled)
 {
 	static const u32 nodes[] = { 1, 2, 3 };
 	struct dmring_core_cfg cfg = config(1);
-	struct dmring_act act;
 
-	CHECK(!dmring_core_init(&c, &cfg, table[1], NULL, SLOTS, why));
+	init(&c, &cfg);
 	CHECK(!dmring_core_set_hosts(&c, nodes, 2, 1000, why));
 	CHECK(dmring_core_deadline(&c) == 1000 + DMRING_SETTLE);
 	CHECK(!dmring_core_set_hosts(&c, nodes, 3, 3000, why));
@@ -79,14 +76,14 @@ static void peers_settle(void)
 	CHECK(act.what == DMRING_ACT_CONNECT && act.node == 2);
 }
 
-static void machine_scope(void)
+TEST(core_machine_scope)
 {
 	struct dmring_core_cfg cfg = config(0);
 	bool kick;
 	u32 n = 0;
 
 	cfg.network = false;
-	CHECK(!dmring_core_init(&c, &cfg, table[1], NULL, SLOTS, why));
+	init(&c, &cfg);
 	CHECK(dmring_core_max_msg(&c) > 30000 && dmring_core_deadline(&c) == ~0ULL);
 	while (!dmring_core_space(&c, 1000, &kick) && ++n)
 		dmring_core_add(&c, 1, 0, 1000);
@@ -100,7 +97,7 @@ static void machine_scope(void)
 		dmring_core_add_event(&c, 24);
 	CHECK(n == 32 && c.retain.used <= 65536);
 	cfg.max_msg = 60000;
-	CHECK(!dmring_core_init(&c, &cfg, table[1], NULL, SLOTS, why));
+	init(&c, &cfg);
 }
 
 static void s_name(struct dmring_hello *h) { strcpy(h->name, "other"); }
@@ -174,34 +171,25 @@ static void check_rejections(u32 node)
 	for (i = 0; i < ARRAY_SIZE(hellos); i++) {
 		boot(&c, 2);
 		CHECK(greet(node, hellos[i].spoil) == hellos[i].err && act.err == hellos[i].err);
-		if (!strstr(act.why, hellos[i].why)) {
-			printf("# %u: %s\n", i, act.why);
-			test_fail(__FILE__, __LINE__, "wrong error message");
-		}
+		CHECK(says(act.why, hellos[i].why));
 		CHECK((act.what & ~DMRING_ACT_REFUSED) == want);
 		CHECK(s->state < DMRING_SESSION_HANDSHAKE);
 		CHECK(!c.view.inc[node == 1 ? 0 : 2] && !c.chain.chain);
 	}
 }
 
-static void reject_pred(void)
+TEST(core_invalid_hello_from_the_predecessor)
 {
 	check_rejections(1);
 }
 
-static void reject_succ(void)
+TEST(core_invalid_hello_from_the_successor)
 {
 	check_rejections(3);
 }
 
-static void s_restart(struct dmring_hello *h)
-{
-	h->inc = 77;
-	h->hosts[h->node - 1].inc = 77;
-}
-
 /* A restarted neighbour is always rejected, retried slowly, and reported once. */
-static void restarted(void)
+TEST(core_a_restarted_neighbour)
 {
 	u32 n;
 
@@ -222,22 +210,15 @@ static void restarted(void)
 }
 
 /* The predecessor reconnects with the same incarnation, but has lost a message that it sent. */
-static void lost_messages(void)
+TEST(core_a_neighbour_that_lost_messages)
 {
-	struct dmring_data d = {
-		.node = 1, .view = 1, .inc = 101, .seq = 1, .len = 10, .type = DMRING_REC_DATA,
-	};
-
 	join();
-	dmring_wire_put_data(buf, &d);
-	CHECK(!dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act));
-	CHECK(!dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act));
-	dmring_core_deliver(&c, &rx);
+	record_in(message(1, 1));
 	CHECK(greet(1, NULL) == -EPROTO && c.in.state == DMRING_SESSION_STREAM);
 	CHECK(strstr(act.why, "host 1 has lost message 1 from host 1"));
 }
 
-static void refuse_received(void)
+TEST(core_refuse_from_the_successor)
 {
 	u32 len;
 
@@ -253,7 +234,7 @@ static void refuse_received(void)
 }
 
 /* A new connection from the predecessor replaces the old one. */
-static void replaced(void)
+TEST(core_a_new_connection_replaces_the_old_one)
 {
 	join();
 	CHECK(!greet(1, NULL) && act.what == (DMRING_ACT_REPLACE | DMRING_ACT_HELLO |
@@ -265,7 +246,7 @@ static void replaced(void)
 }
 
 /* Heartbeats are sent every third of the dead timeout. The link fails after the full timeout. */
-static void dead_timeout(void)
+TEST(core_heartbeats_and_dead_timeout)
 {
 	u64 beat = 150 * (MS / 3);
 
@@ -294,7 +275,7 @@ static void dead_timeout(void)
 }
 
 /* 20 ms, 40 ms, ... 1 s. Jitter removes at most half. */
-static void backoff(void)
+TEST(core_backoff)
 {
 	u64 now = 0, wait = 20 * MS, t;
 	u32 n;
@@ -314,7 +295,7 @@ static void backoff(void)
 }
 
 /* A peer that never answers, or never completes the handshake */
-static void handshake_timeout(void)
+TEST(core_handshake_timeout)
 {
 	boot(&c, 2);
 	CHECK(dmring_core_hello_timeout(&c) == 1000 * MS);
@@ -329,7 +310,7 @@ static void handshake_timeout(void)
 }
 
 /* Heartbeats propagate chain and sizes. Once open, the gate stays open. */
-static void chain(void)
+TEST(core_chain_sizes_and_gate)
 {
 	struct dmring_core_cfg cfg = config(2);
 	bool kick;
@@ -354,21 +335,3 @@ static void chain(void)
 	beat_in(0, true);
 	CHECK(act.what == (DMRING_ACT_UP | DMRING_ACT_SIZES) && !c.gate);
 }
-
-const struct test core_tests[] = {
-	{ "core: bad configuration", bad_config },
-	{ "core: bad hosts", bad_hosts },
-	{ "core: connects only after the peer list has settled", peers_settle },
-	{ "core: machine scope", machine_scope },
-	{ "core: invalid HELLO from the predecessor", reject_pred },
-	{ "core: invalid HELLO from the successor", reject_succ },
-	{ "core: a restarted neighbour", restarted },
-	{ "core: a neighbour that lost messages", lost_messages },
-	{ "core: REFUSE from the successor", refuse_received },
-	{ "core: a new connection replaces the old one", replaced },
-	{ "core: heartbeats and dead timeout", dead_timeout },
-	{ "core: backoff", backoff },
-	{ "core: handshake timeout", handshake_timeout },
-	{ "core: chain, sizes and gate", chain },
-	{ NULL, NULL },
-};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Exhaustive tests of the election rules for small groups. */
 #include "election.h"
-#include "test.h"
+#include "unit.h"
 
 #define KINDS	32U	/* variants of a member: five bits */
 
@@ -27,7 +27,7 @@ static u64 rank(const struct dmring_ballot *b)
 	       (u64)(4095 - b->since) << 16 | (1000 - b->id);
 }
 
-static void words(void)
+TEST(election_every_ballot_word)
 {
 	struct dmring_ballot b;
 	u32 bit, w;
@@ -45,7 +45,7 @@ static void words(void)
 	}
 }
 
-static void pairs(void)
+TEST(election_any_two_ballots)
 {
 	u32 i, k;
 
@@ -123,7 +123,7 @@ static void check_count(const struct dmring_ballot *b, const enum dmring_run_sta
 	}
 }
 
-static void groups(void)
+TEST_SLOW(election_every_group_of_up_to_four_in_any_order)
 {
 	const enum dmring_run_state state[4] = { };
 	u32 all, i;
@@ -139,7 +139,7 @@ static void groups(void)
 
 #define VARIANTS	(8U * 3)	/* willing, weight and time served, in each process state */
 
-static void task_states(void)
+TEST_SLOW(election_groups_of_up_to_four_in_every_process_state)
 {
 	u32 all, i, rest;
 
@@ -157,7 +157,7 @@ static void task_states(void)
 }
 
 /* A proxy that caused the election is not a candidate in it. */
-static void re_election(void)
+TEST(election_when_the_proxy_may_be_re_elected)
 {
 	CHECK(dmring_term_renewable(DMRING_TERM_ROTATED));
 	CHECK(dmring_term_renewable(DMRING_TERM_ELECTED));
@@ -177,7 +177,7 @@ static struct dmring_term_state current_term(void)
 	};
 }
 
-static void triggers(void)
+TEST(election_when_an_election_is_held)
 {
 	struct dmring_term_state o = current_term();
 	u64 next;
@@ -199,7 +199,7 @@ static void triggers(void)
 }
 
 /* Around both deadlines: the term never ends early, and the next check is on time. */
-static void limits(void)
+TEST(election_exact_deadlines)
 {
 	struct dmring_term_state o = current_term();
 	long long d;
@@ -226,14 +226,3 @@ static void limits(void)
 	o.rotate = DMRING_NEVER - 1;
 	CHECK(!dmring_term_check(&o, 5000 * MS, &next));
 }
-
-const struct test election_tests[] = {
-	{ "election: every ballot word", words },
-	{ "election: any two ballots", pairs },
-	{ "election: every group of up to four, in any order", groups, .slow = true },
-	{ "election: groups of up to four, in every process state", task_states, .slow = true },
-	{ "election: when the proxy may be re-elected", re_election },
-	{ "election: when an election is held", triggers },
-	{ "election: exact deadlines", limits },
-	{ NULL, NULL },
-};

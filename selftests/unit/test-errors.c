@@ -1,28 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of user-visible text: ring status, rejection messages and ring names. */
-#include <stdio.h>
 #include "core-internal.h"
 #include "host.h"
-#include "test.h"
 
 static bool shows(const char *text)
 {
 	char status[DMRING_RING_WHY];
 
 	dmring_core_why(&c, status);
-	if (text ? !!strstr(status, text) : !status[0])
-		return true;
-	printf("# got \"%s\", expected \"%s\"\n", status, text ? text : "");
-	return false;
+	return text ? says(status, text) : !status[0];
 }
 
 /* The status of host 2 of three while the ring forms and breaks */
-static void forming(void)
+TEST(errors_status_while_a_ring_forms_and_breaks)
 {
 	struct dmring_core_cfg cfg = config(2);
 	bool kick;
 
-	CHECK(!dmring_core_init(&c, &cfg, table[1], NULL, SLOTS, why));
+	init(&c, &cfg);
 	CHECK(shows("host 2 has no peers yet"));
 	boot(&c, 2);
 	CHECK(shows("connecting to host 3"));
@@ -46,14 +41,8 @@ static void forming(void)
 	CHECK(shows("with host 1: connection closed by the remote host; the window is full"));
 }
 
-static void s_restart(struct dmring_hello *h)
-{
-	h->inc = 77;
-	h->hosts[h->node - 1].inc = 77;
-}
-
 /* If both links are down, the rejected one is reported, because its message suggests a fix. */
-static void rejection_first(void)
+TEST(errors_a_rejection_takes_precedence)
 {
 	join();
 	dmring_core_down(&c, DMRING_OUT, 9 * MS, 0, -ECONNRESET, &act);
@@ -76,7 +65,7 @@ static int greet_version(u8 version)
 }
 
 /* Both hosts produce the same message, with the older host first. */
-static void versions(void)
+TEST(errors_incompatible_versions)
 {
 	CHECK(greet_version(4) == -EPROTONOSUPPORT && act.node == 1);
 	CHECK(strstr(act.why, "host 1 has version 4, host 2 has version 6"));
@@ -89,18 +78,15 @@ static void versions(void)
 static int connect_as_3(u64 now)
 {
 	struct dmring_hello h;
-	u32 len;
 
 	boot(&other, 3);
-	len = dmring_core_put_hello(&other, buf);
-	CHECK(!dmring_wire_get_hello(buf, len, &h, why));
+	h = hello_from(&other);
 	h.view = 7;
-	dmring_wire_put_hello(buf, &h);
-	return dmring_core_hello(&c, now, &no_auth, buf, len, &act);
+	return dmring_core_hello(&c, now, &no_auth, buf, dmring_wire_put_hello(buf, &h), &act);
 }
 
 /* A non-neighbour is reported at a limited rate and affects no link. */
-static void non_neighbour(void)
+TEST(errors_a_host_that_is_not_a_neighbour)
 {
 	join();
 	CHECK(connect_as_3(2000 * MS) == -ESTALE && act.what & DMRING_ACT_REFUSED && act.node == 3);
@@ -111,7 +97,7 @@ static void non_neighbour(void)
 }
 
 /* The handshake succeeds, but larger packets are dropped. */
-static void large_packets(void)
+TEST(errors_large_packets_are_dropped)
 {
 	u32 i;
 
@@ -133,7 +119,7 @@ static void large_packets(void)
 }
 
 /* The first heartbeat is lost with the data. The predecessor times out before the handshake. */
-static void large_packets_closed_in_handshake(void)
+TEST(errors_large_packets_are_dropped_in_the_handshake)
 {
 	u32 i;
 
@@ -147,7 +133,7 @@ static void large_packets_closed_in_handshake(void)
 }
 
 /* Only the first heartbeat of each connection arrives. */
-static void large_packets_silence(void)
+TEST(errors_large_packets_are_dropped_after_the_first_heartbeat)
 {
 	u32 i;
 
@@ -161,7 +147,7 @@ static void large_packets_silence(void)
 }
 
 /* Three connections in a row end within a second, but none of them has stalled at its start. */
-static void no_mtu_hint(void)
+TEST(errors_other_short_connections_do_not_point_to_the_mtu)
 {
 	static const struct { u32 ms; int err; } ends[] = {
 		{ 200, -ECONNABORTED }, { 50, -ECONNRESET }, { 1000, -ETIMEDOUT },
@@ -183,7 +169,7 @@ static void no_mtu_hint(void)
 	}
 }
 
-static void names(void)
+TEST(errors_ring_names)
 {
 	static const char *const good[] = {
 		"a", "fleet-1", "świeca", "ひかり", "a123456789b123456789c123456789d",
@@ -201,13 +187,13 @@ static void names(void)
 		CHECK(!dmring_name_check(good[i], why));
 	for (i = 0; i < ARRAY_SIZE(bad); i++)
 		if (!dmring_name_check(bad[i], why))
-			test_fail(__FILE__, __LINE__, bad[i]);
+			check_failed(__FILE__, __LINE__, bad[i]);
 	dmring_text_clean(text);
 	CHECK(!strcmp(text, "ring \xc5\x9bw, ?[31m??? end"));
 }
 
 /* Socket errors are described without numbers. */
-static void socket_errors(void)
+TEST(errors_socket_errors)
 {
 	int err;
 
@@ -215,17 +201,3 @@ static void socket_errors(void)
 		CHECK(!strpbrk(dmring_net_error(-err), "0123456789"));
 	CHECK(strstr(dmring_net_error(-EHOSTUNREACH), "no route"));
 }
-
-const struct test error_tests[] = {
-	{ "errors: status while a ring forms and breaks", forming },
-	{ "errors: a rejection takes precedence", rejection_first },
-	{ "errors: incompatible versions", versions },
-	{ "errors: a host that is not a neighbour", non_neighbour },
-	{ "errors: large packets are dropped", large_packets },
-	{ "errors: large packets are dropped in the handshake", large_packets_closed_in_handshake },
-	{ "errors: large packets are dropped after the first heartbeat", large_packets_silence },
-	{ "errors: other short connections do not point to the MTU", no_mtu_hint },
-	{ "errors: ring names", names },
-	{ "errors: socket errors", socket_errors },
-	{ NULL, NULL },
-};

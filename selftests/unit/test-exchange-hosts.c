@@ -2,6 +2,8 @@
 /* Tests of RPC between hosts: results, quotas, flow control, host selection and view changes. */
 #include "exchange-fixture.h"
 
+FIXTURE_WITH(exchange_hosts, reset)
+
 #define OTHERS	2U			/* hosts FAR and FAR + 1 */
 #define QUOTA	DMRING_EXCHANGE_QUOTA
 #define EXTRA	(DMRING_EXCHANGE_EXTRA / OTHERS)
@@ -35,32 +37,30 @@ static void offer(u32 from)
 }
 
 /* A remote client learns that its request was delivered, or why it failed. */
-static void remote_results(void)
+TEST_F(exchange_hosts, results_for_remote_clients)
 {
 	struct dmring_unicast p;
 	struct dmring_call *c;
 
-	reset();
 	arrives(DMRING_UNICAST_REQUEST, FAR, 77, DMRING_REQUEST_ONE_WAY, 0, 0);
 	c = dmring_exchange_due(&x, &p);
 	CHECK(c && p.no == 77 && !p.error && !p.flags && p.dest == FAR && p.from == HERE);
 	dmring_exchange_sent(&x, c, p.flags);
 	ring.serve = ESRCH;
-	arrives(DMRING_UNICAST_REQUEST, FAR, 78, 0, 0, 0);
+	request_of(FAR, 78);
 	c = dmring_exchange_due(&x, &p);
 	CHECK(c && p.no == 78 && p.error == ESRCH && p.flags == DMRING_REPLY_RING);
 	dmring_exchange_sent(&x, c, p.flags);
 	check_empty();
 }
 
-static void to_each(void)
+TEST_F(exchange_hosts, requests_to_each_server)
 {
 	struct dmring_unicast p = {
 		.kind = DMRING_UNICAST_REQUEST, .from = FAR, .member = NAME, .arg = 5,
 		.flags = DMRING_REQUEST_EACH | DMRING_REQUEST_ONE_WAY, .name = "x",
 	};
 
-	reset();
 	dmring_exchange_arrived(&x, &p, NULL, 1000, 1);
 	CHECK(ring.served == 1 && !dmring_exchange_due(&x, &p));
 	ring.serve = EAGAIN;
@@ -83,12 +83,11 @@ static void to_each(void)
 }
 
 /* All requests time out before they arrive. Each still has an entry when its reply comes. */
-static void early_timeout(void)
+TEST_F(exchange_hosts, timeout_before_the_request_arrives)
 {
 	static u64 no[QUOTA];
 	u32 i;
 
-	reset();
 	view.count = OTHERS + 1;
 	for (i = 0; i < QUOTA; i++)
 		no[i] = remote_call(0, 100)->no;
@@ -131,14 +130,13 @@ static void early_timeout(void)
 #define FAR_NO	(1ULL << 62 | 77)
 
 /* Reply parts are flow-controlled, except to an older host that returns no credit. */
-static void parts_sent(void)
+TEST_F(exchange_hosts, reply_parts_wait_for_credit)
 {
 	const u64 older = 1ULL << 63 | 5, paced = 5;
 	struct dmring_unicast p;
 	struct dmring_call *c;
 	u32 i;
 
-	reset();
 	request_of(FAR, older);
 	c = SERVER->calls[DMRING_CALL_SERVER].head;
 	for (i = 0; i < 10; i++) {
@@ -204,13 +202,12 @@ static u64 next_credit(void)
 	return p.arg;
 }
 
-static void parts_received(void)
+TEST_F(exchange_hosts, consumed_parts_return_credit)
 {
 	const u64 cost = PART + DMRING_EXCHANGE_PART;
 	struct dmring_call *c;
 	u64 no;
 
-	reset();
 	c = remote_call(0, 0);
 	no = c->no;
 	CHECK(dmring_call_no_is_paced(no));
@@ -253,11 +250,10 @@ static void parts_received(void)
 }
 
 /* When buffered parts are dropped, only their calls fail. */
-static void parts_lost(void)
+TEST_F(exchange_hosts, buffered_parts_are_dropped)
 {
 	struct dmring_call *delivered, *buffered;
 
-	reset();
 	delivered = remote_call(0, 0);
 	buffered = remote_call(0, 0);
 	part(delivered->no, FAR_NO);
@@ -273,11 +269,10 @@ static void parts_lost(void)
 }
 
 /* The first reply part does not fit. The entry remains until the last part arrives. */
-static void no_space_for_part(void)
+TEST_F(exchange_hosts, no_space_for_a_reply_part)
 {
 	u64 no;
 
-	reset();
 	no = remote_call(0, 0)->no;
 	ring.reply = -ENOBUFS;
 	replies(FAR, no, DMRING_REPLY_MORE, 0);
@@ -290,7 +285,7 @@ static void no_space_for_part(void)
 }
 
 /* Failure reports for requests to each server do not use the host's quota. */
-static void misses(void)
+TEST_F(exchange_hosts, requests_that_expect_no_reply)
 {
 	struct dmring_unicast p = {
 		.kind = DMRING_UNICAST_REQUEST, .from = FAR, .member = 5, .name = "x",
@@ -299,7 +294,6 @@ static void misses(void)
 	struct dmring_host_usage *use;
 	u32 i;
 
-	reset();
 	ring.serve = EAGAIN;
 	for (i = 0; i < 3; i++)
 		dmring_exchange_arrived(&x, &p, NULL, 1, i << 20);
@@ -319,13 +313,12 @@ static void misses(void)
 }
 
 /* A host that exceeds its quota does not affect another host. */
-static void flood(void)
+TEST_F(exchange_hosts, a_host_exceeds_its_quota)
 {
 	struct dmring_unicast p;
 	struct dmring_call *c;
 	u64 i;
 
-	reset();
 	view.count = OTHERS + 1;
 	for (i = 1; i <= QUOTA; i++)
 		request_of(FAR, i);
@@ -359,11 +352,10 @@ static void flood(void)
 }
 
 /* The size of the ring changes no quota, unless a host of version 5 is in it. */
-static void quota_by_version(void)
+TEST_F(exchange_hosts, quota_by_protocol_version)
 {
 	struct dmring_host_usage *use;
 
-	reset();
 	view.count = DMRING_HOSTS_MAX;
 	use = dmring_exchange_use(&x, FAR);
 	use->sent = QUOTA - 1;
@@ -378,12 +370,11 @@ static void quota_by_version(void)
 }
 
 /* After a successful reservation, a unicast needs no more memory. */
-static void no_memory(void)
+TEST_F(exchange_hosts, no_memory)
 {
 	const char name[DMRING_NAME_SIZE] = "x";
 	u32 i;
 
-	reset();
 	ring.no_memory = true;
 	CHECK(!dmring_exchange_reserve(&x) && !begin(0, 0) && !x.own && !x.begun);
 	for (i = 1; i <= 100; i++) {
@@ -400,13 +391,12 @@ static void no_memory(void)
 }
 
 /* Failure reports to all hosts together cannot fill the table. */
-static void extra_limit(void)
+TEST_F(exchange_hosts, global_limit_of_failure_reports)
 {
 	/* The sending host does not limit requests to each server. */
 	struct dmring_unicast p = { .kind = DMRING_UNICAST_REQUEST, .name = "x" };
 	u32 i;
 
-	reset();
 	ring.serve = EAGAIN;
 	for (;;) {
 		p.from = view.node[view.count - 1];
@@ -420,11 +410,10 @@ static void extra_limit(void)
 }
 
 /* Local calls are limited per remote host and in total. */
-static void own_share(void)
+TEST_F(exchange_hosts, limits_of_local_calls)
 {
 	u64 first, i;
 
-	reset();
 	view.count = OTHERS + 1;
 	first = remote_call(0, 0)->no;
 	for (i = 1; i < QUOTA; i++)
@@ -443,12 +432,11 @@ static void own_share(void)
 }
 
 /* A client that does not read holds local entries, but no remote quota. */
-static void no_space_for_results(void)
+TEST_F(exchange_hosts, no_space_for_many_results)
 {
 	static u64 no[QUOTA];
 	u32 i;
 
-	reset();
 	view.count = OTHERS + 1;
 	for (i = 0; i < QUOTA; i++)
 		no[i] = remote_call(0, 0)->no;
@@ -465,12 +453,11 @@ static void no_space_for_results(void)
 }
 
 /* The usage entries of idle hosts are reused. */
-static void many_hosts(void)
+TEST_F(exchange_hosts, usage_entries_are_reused)
 {
 	struct dmring_host_usage *use;
 	u32 i;
 
-	reset();
 	dmring_exchange_use(&x, 2)->open = 1;
 	for (i = 3; i < 3 + 10 * DMRING_HOSTS_MAX; i++) {
 		use = dmring_exchange_use(&x, i);
@@ -485,23 +472,20 @@ static void many_hosts(void)
 }
 
 /* Hosts are chosen round-robin, skipping those whose quota is used up. */
-static void host_selection(void)
+TEST_F(exchange_hosts, host_selection)
 {
 	const char name[DMRING_NAME_SIZE] = "x", other[DMRING_NAME_SIZE] = "y";
-	struct dmring_call *first = NULL;
+	struct dmring_call *first;
 	bool served = true;
 	u32 i;
 
-	reset();
 	view.count = OTHERS + 1;
 	CHECK(!dmring_exchange_choose(&x, name, NULL, &served) && !served);
 	offer(FAR + 1);
 	offer(FAR);
-	for (i = 0; i < QUOTA; i++) {
-		struct dmring_call *c = remote_call(0, 0);
-
-		first = first ?: c;
-	}
+	first = remote_call(0, 0);
+	for (i = 1; i < QUOTA; i++)
+		remote_call(0, 0);
 	for (i = 0; i < 3; i++)
 		CHECK(dmring_exchange_choose(&x, name, NULL, &served) == FAR + 1 && served);
 	dmring_exchange_use(&x, FAR + 1)->sent = QUOTA;
@@ -544,12 +528,11 @@ static bool is_about(u32 count, u32 expected)
 }
 
 /* A user gets three quarters of what the others leave of a host's quota, even without members. */
-static void user_shares(void)
+TEST_F(exchange_hosts, shares_of_users)
 {
 	struct dmring_caller first = { }, second = { };
 	char name;
 
-	reset();
 	for (name = 'a'; name <= 'z'; name++) {
 		announce(FAR, name, DMRING_SLOTS_MAX);
 		send_share(&first, name);
@@ -571,11 +554,10 @@ static void user_shares(void)
 }
 
 /* A service gets three quarters of what the others leave of a quota or of a user's share. */
-static void service_shares(void)
+TEST_F(exchange_hosts, shares_of_services)
 {
 	struct dmring_caller user = { };
 
-	reset();
 	announce(FAR, 'a', DMRING_SLOTS_MAX);
 	announce(FAR, 'b', DMRING_SLOTS_MAX);
 	CHECK(is_about(send_share(&user, 'a'), QUOTA * 9 / 16) && user.calls >= 16384);
@@ -597,11 +579,10 @@ static void service_shares(void)
 }
 
 /* A service on many hosts gets a quarter of what the others leave of this host's calls. */
-static void service_on_many_hosts(void)
+TEST_F(exchange_hosts, a_service_on_many_hosts)
 {
 	u32 node;
 
-	reset();
 	for (node = FAR; node < FAR + 16; node++) {
 		announce(node, 'a', DMRING_SLOTS_MAX);
 		announce(node, 'b', DMRING_SLOTS_MAX);
@@ -611,17 +592,16 @@ static void service_on_many_hosts(void)
 }
 
 /* Delivering a view ends the calls to and from the hosts that did not stay. */
-static void views(void)
+TEST_F(exchange_hosts, views)
 {
 	struct dmring_unicast p;
 	u64 no;
 
-	reset();
 	no = remote_call(0, 0)->no;
-	arrives(DMRING_UNICAST_REQUEST, FAR, 77, 0, 0, 0);
-	arrives(DMRING_UNICAST_REQUEST, FAR + 1, 78, 0, 0, 0);
+	request_of(FAR, 77);
+	request_of(FAR + 1, 78);
 	ring.serve = ESRCH;
-	arrives(DMRING_UNICAST_REQUEST, FAR + 1, 79, 0, 0, 0);
+	request_of(FAR + 1, 79);
 	offer(FAR);
 	offer(FAR + 1);
 	installs(FAR, true, FAR + 1, false, false);
@@ -637,9 +617,8 @@ static void views(void)
 }
 
 /* Two views are installed before the first is delivered. A host must stay in both. */
-static void views_at_once(void)
+TEST_F(exchange_hosts, two_undelivered_views)
 {
-	reset();
 	remote_call(0, 0);
 	installs(FAR, false, FAR + 1, true, false);
 	installs(FAR, true, FAR + 1, true, false);
@@ -650,28 +629,3 @@ static void views_at_once(void)
 	installs(FAR, true, FAR + 1, true, false);
 	CHECK(dmring_exchange_stays(&x, FAR));
 }
-
-const struct test exchange_host_tests[] = {
-	{ "exchange: results for remote clients", remote_results },
-	{ "exchange: requests to each server", to_each },
-	{ "exchange: requests that expect no reply", misses },
-	{ "exchange: a host exceeds its quota", flood },
-	{ "exchange: timeout before the request arrives", early_timeout },
-	{ "exchange: no space for a reply part", no_space_for_part },
-	{ "exchange: reply parts wait for credit", parts_sent },
-	{ "exchange: consumed parts return credit", parts_received },
-	{ "exchange: buffered parts are dropped", parts_lost },
-	{ "exchange: quota by protocol version", quota_by_version },
-	{ "exchange: no memory", no_memory },
-	{ "exchange: global limit of failure reports", extra_limit },
-	{ "exchange: limits of local calls", own_share },
-	{ "exchange: no space for many results", no_space_for_results },
-	{ "exchange: usage entries are reused", many_hosts },
-	{ "exchange: host selection", host_selection },
-	{ "exchange: shares of users", user_shares },
-	{ "exchange: shares of services", service_shares },
-	{ "exchange: a service on many hosts", service_on_many_hosts },
-	{ "exchange: views", views },
-	{ "exchange: two undelivered views", views_at_once },
-	{ NULL, NULL },
-};

@@ -5,13 +5,14 @@
  */
 #include "exchange-fixture.h"
 
+FIXTURE_WITH(exchange, reset)
+
 /* Only the assigned server may reply, and only once. */
-static void reply_source(void)
+TEST_F(exchange, only_the_server_may_reply)
 {
 	struct dmring_call *c;
 	u64 no;
 
-	reset();
 	no = remote_call(0, 0)->no;
 	replies(FAR + 1, no, 0, 0);
 	replies(FAR, no + 1, 0, 0);
@@ -31,11 +32,10 @@ static void reply_source(void)
 	check_empty();
 }
 
-static void reply_sizes(void)
+TEST_F(exchange, replies_whole_in_parts_and_too_large)
 {
 	u64 no;
 
-	reset();
 	no = remote_call(0, 0)->no;
 	replies(FAR, no, DMRING_REPLY_MORE, 0);
 	CHECK(ring.replies == 1 && x.calls.used == 1 && !x.replied);
@@ -71,11 +71,10 @@ static void server_dies(u32 flags, bool part)
 }
 
 /* A call is reassigned only if it is idempotent and no reply part was delivered. */
-static void reassignment(void)
+TEST_F(exchange, reassignment_to_another_server)
 {
 	struct dmring_call *c;
 
-	reset();
 	ring.moves = true;
 	server_dies(DMRING_REQUEST_IDEMPOTENT, false);
 	c = OTHER->calls[DMRING_CALL_SERVER].head;
@@ -94,11 +93,10 @@ static void reassignment(void)
 }
 
 /* The first server's pending reply does not carry over to the second server. */
-static void reassign_answered(void)
+TEST_F(exchange, reassignment_clears_a_pending_reply)
 {
 	struct dmring_call *c;
 
-	reset();
 	c = held(DMRING_REQUEST_IDEMPOTENT);
 	ring.moves = true;
 	dmring_exchange_left(&x, SERVER);
@@ -114,11 +112,10 @@ static void reassign_answered(void)
 }
 
 /* When the ring is deleted, members are freed before their calls, which must not refer to them. */
-static void server_is_dropped(void)
+TEST_F(exchange, a_server_is_dropped)
 {
 	struct dmring_call *a, *b;
 
-	reset();
 	a = held(DMRING_REQUEST_IDEMPOTENT);
 	b = held(0);
 	dmring_exchange_left(&x, SERVER);
@@ -133,12 +130,11 @@ static void server_is_dropped(void)
 }
 
 /* When a server leaves, answered calls end with their replies and the rest fail at once. */
-static void server_has_replied(void)
+TEST_F(exchange, a_server_replies_and_leaves)
 {
 	struct dmring_call *a, *b;
 	struct dmring_unicast p;
 
-	reset();
 	a = held(0);
 	b = held(0);
 	request_of(FAR, 77);
@@ -158,11 +154,10 @@ static void server_has_replied(void)
 }
 
 /* A call is marked as answered, but its reply never arrives. */
-static void reply_never_arrives(void)
+TEST_F(exchange, a_pending_reply_never_arrives)
 {
 	struct dmring_call *c;
 
-	reset();
 	c = held(0);
 	dmring_exchange_left(&x, SERVER);
 	dmring_exchange_answered(&x, c->no, SERVER);
@@ -173,12 +168,11 @@ static void reply_never_arrives(void)
 	check_empty();
 }
 
-static void client_leaves(void)
+TEST_F(exchange, a_client_leaves)
 {
 	struct dmring_call *c;
 	u64 no;
 
-	reset();
 	no = remote_call(0, 0)->no;
 	c = held(0);
 	dmring_exchange_left(&x, CLIENT);
@@ -204,11 +198,10 @@ static void client_leaves(void)
 }
 
 /* Local calls of departed clients occupy at most half of the local entries. */
-static void orphans(void)
+TEST_F(exchange, calls_of_departed_clients)
 {
 	u32 i;
 
-	reset();
 	for (i = 0; i < DMRING_EXCHANGE_OWN - 1; i++)
 		held(0);
 	remote_call(0, 0);
@@ -218,11 +211,10 @@ static void orphans(void)
 	CHECK(x.begun == x.own + x.failed);
 }
 
-static void no_space_for_result(void)
+TEST_F(exchange, no_space_for_a_result)
 {
 	u64 no;
 
-	reset();
 	ring.full = true;
 	no = remote_call(0, 500)->no;
 	dmring_exchange_expire(&x, 500, 9);
@@ -240,11 +232,10 @@ static void no_space_for_result(void)
 	check_empty();
 }
 
-static void deadlines(void)
+TEST_F(exchange, deadlines)
 {
 	struct dmring_unicast p;
 
-	reset();
 	arrives(DMRING_UNICAST_REQUEST, FAR, 77, 0, 0, 500);
 	CHECK(ring.deadline == 1500 && ring.looks == 1);
 	arrives(DMRING_UNICAST_REQUEST, FAR, 78, 0, 0, ~0ULL - 500);
@@ -261,18 +252,3 @@ static void deadlines(void)
 	dmring_exchange_expire(&x, 200, 1);
 	check_empty();
 }
-
-const struct test exchange_tests[] = {
-	{ "exchange: only the server may reply", reply_source },
-	{ "exchange: replies whole, in parts, and too large", reply_sizes },
-	{ "exchange: reassignment to another server", reassignment },
-	{ "exchange: reassignment clears a pending reply", reassign_answered },
-	{ "exchange: a server is dropped", server_is_dropped },
-	{ "exchange: a server replies and leaves", server_has_replied },
-	{ "exchange: a pending reply never arrives", reply_never_arrives },
-	{ "exchange: a client leaves", client_leaves },
-	{ "exchange: calls of departed clients", orphans },
-	{ "exchange: no space for a result", no_space_for_result },
-	{ "exchange: deadlines", deadlines },
-	{ NULL, NULL },
-};

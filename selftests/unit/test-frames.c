@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of received frames on one host: expected and unexpected, valid and corrupted. */
-#include <stdio.h>
 #include "core-internal.h"
 #include "host.h"
-#include "test.h"
 
 /* Each type of frame, in each state and direction */
-static void unexpected_frames(void)
+TEST(core_unexpected_frames)
 {
 	static const u8 legal[2][5] = {
 		[DMRING_OUT] = { 0, 0, 0, 0x86, 0x20 },
@@ -31,72 +29,61 @@ static void unexpected_frames(void)
 	CHECK(act.what == (DMRING_ACT_REFUSE | DMRING_ACT_CLOSE) && !c.in.err);
 }
 
-/* Receive a frame on an established link. @text: the expected error, or NULL. */
-static int frame_in(enum dmring_dir dir, const char *text)
+/* Check that the result @err of a received frame is a protocol error that closes the link. */
+static void check_closes(int err, const char *text)
 {
-	int err = dmring_core_frame(&c, dir, 7 * MS, 0, buf, &f, &act);
-
-	if (!err)
-		err = dmring_core_head(&c, dir, 7 * MS, 0, &f, buf, &rx, &act);
-	if (!text)
-		return err;
-	if (!err || !strstr(act.why, text))
-		printf("# expected '%s', got: %s\n", text, act.why);
-	CHECK(err == act.err && strstr(act.why, text));
+	CHECK(err && err == act.err && says(act.why, text) && act.reason == DMRING_AWAY_PROTOCOL);
 	CHECK(act.what == (DMRING_ACT_CLOSE | DMRING_ACT_DOWN | DMRING_ACT_BROKEN));
-	CHECK(act.reason == DMRING_AWAY_PROTOCOL);
-	return err;
 }
 
-static struct dmring_data a_message(void)
+static struct dmring_data unicast(u32 len, bool brief)
 {
-	return (struct dmring_data){ .node = 1, .view = 1, .inc = 101, .seq = 1, .len = 10,
-				     .type = DMRING_REC_DATA };
+	struct dmring_data d = message(1, 1);
+
+	d.type = DMRING_REC_UNICAST;
+	d.len = len;
+	d.brief = brief;
+	return d;
 }
 
 static void message_error(struct dmring_data d, const char *text)
 {
 	join();
-	dmring_wire_put_data(buf, &d);
-	frame_in(DMRING_IN, text);
+	check_closes(data_in(d), text);
 }
 
-static void bad_messages(void)
+TEST(core_bad_messages)
 {
 	struct dmring_data d;
 
-	d = a_message(); d.node = 9;
-	message_error(d, "host 9, which is not on the ring");
-	d = a_message(); d.node = 2; d.inc = 102;
-	message_error(d, "its own message");
-	d = a_message(); d.seq = 2;
-	message_error(d, "received message 2, expected 1");
-	d = a_message(); d.view = 2;
+	message_error(message(9, 1), "host 9, which is not on the ring");
+	message_error(message(2, 1), "its own message");
+	message_error(message(1, 2), "received message 2, expected 1");
+	d = message(1, 1); d.view = 2;
 	message_error(d, "DATA for view 2 received in view 1");
-	d = a_message(); d.inc = 5;
+	d = message(1, 1); d.inc = 5;
 	message_error(d, "host 1 was restarted");
-	d = a_message(); d.flags = DMRING_REC_IDENT; d.ident.node = 1;
+	d = message(1, 1); d.flags = DMRING_REC_IDENT; d.ident.node = 1;
 	message_error(d, "unexpected sender identity");
-	d = a_message(); d.len = dmring_core_max_msg(&c) + 1;
+	d = message(1, 1); d.len = dmring_core_max_msg(&c) + 1;
 	message_error(d, "message too large");
-	d = a_message(); d.type = DMRING_REC_EVENT;
+	d = message(1, 1); d.type = DMRING_REC_EVENT;
 	message_error(d, "event has an invalid length (10 bytes)");
-	d = a_message(); d.type = DMRING_REC_EVENT + 1;
+	d = message(1, 1); d.type = DMRING_REC_EVENT + 1;
 	message_error(d, "invalid length, type or flags");
 	join();
 	c.sizes.final = false;
-	d = a_message();
-	dmring_wire_put_data(buf, &d);
-	frame_in(DMRING_IN, "before all links of the ring were up");
+	d = message(1, 1);
+	check_closes(data_in(d), "before all links of the ring were up");
 	join();
 	dmring_wire_put_data(buf, &d);
-	frame_in(DMRING_OUT, "unexpected frame");
+	check_closes(receive_frame(&c, DMRING_OUT, buf), "unexpected frame");
 }
 
 /* Receive an event. @text: the expected protocol error, or NULL. */
 static void departure_in(struct dmring_ev ev, const char *text)
 {
-	struct dmring_data d = a_message();
+	struct dmring_data d = message(1, 1);
 	struct dmring_ev got = {};
 	u8 body[DMRING_WIRE_EV];
 	int err;
@@ -104,13 +91,11 @@ static void departure_in(struct dmring_ev ev, const char *text)
 	join();
 	d.type = DMRING_REC_EVENT;
 	d.len = dmring_wire_put_ev(body, &ev);
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(DMRING_IN, NULL) && rx.what == DMRING_RX_DELIVER);
+	CHECK(!data_in(d) && rx.what == DMRING_RX_DELIVER);
 	err = dmring_core_departure(&c, 7 * MS, 0, &rx, body, &got, &act);
 	CHECK(err == (text ? -EPROTO : 0));
 	if (text) {
-		CHECK(strstr(act.why, text) && act.reason == DMRING_AWAY_PROTOCOL);
-		CHECK(act.what == (DMRING_ACT_CLOSE | DMRING_ACT_DOWN | DMRING_ACT_BROKEN));
+		check_closes(err, text);
 		return;
 	}
 	CHECK(!act.what && !memcmp(&got, &ev, sizeof(ev)));
@@ -121,7 +106,7 @@ static void departure_in(struct dmring_ev ev, const char *text)
 	CHECK(d.type == DMRING_REC_EVENT && d.node == 1 && d.seq == 1);
 }
 
-static void departures(void)
+TEST(core_events_of_other_hosts)
 {
 	const struct dmring_ev left = {
 		.what = DMRING_EV_LEFT, .reason = DMRING_REASON_KILLED, .node = 1,
@@ -148,17 +133,13 @@ static void unicast_in(u32 dest, bool brief, u32 len, u32 on)
 	struct dmring_unicast p = {
 		.kind = DMRING_UNICAST_REQUEST, .dest = dest, .from = 1, .no = 7, .name = "work",
 	};
-	struct dmring_data d = a_message();
+	struct dmring_data d = unicast(len, brief);
 	u8 body[DMRING_WIRE_UNICAST];
 
 	join();
 	dmring_unicast_put(body, &p);
-	d.type = DMRING_REC_UNICAST;
-	d.len = len;
-	d.brief = brief;
-	dmring_wire_put_data(buf, &d);
+	CHECK(!data_in(d) && rx.what == DMRING_RX_DELIVER);
 	CHECK(dmring_get32(buf) == DMRING_WIRE_DATA + (brief ? DMRING_WIRE_UNICAST : len));
-	CHECK(!frame_in(DMRING_IN, NULL) && rx.what == DMRING_RX_DELIVER);
 	/* Its cost includes the payload on every host. */
 	CHECK(rx.cost == dmring_cost(len, 0) && !rx.arrives);
 	if (!on) {
@@ -181,7 +162,7 @@ static void unicast_in(u32 dest, bool brief, u32 len, u32 on)
 }
 
 /* Hosts 1 to 5, seen from host 3: which hosts has a unicast from @origin already passed? */
-static void paths(void)
+TEST(core_hosts_on_the_path_of_a_unicast)
 {
 	static const bool through[5][6] = {
 		{ false, true, true, false, false, false },
@@ -206,32 +187,27 @@ static void paths(void)
 }
 
 /* The buffer ends with the header, so the missing payload must not be read. */
-static void brief_status(void)
+TEST(core_a_status_without_its_text)
 {
 	const struct dmring_unicast p = { .kind = DMRING_UNICAST_STATUS, .from = 1 };
-	struct dmring_data d = a_message();
 	u8 *body = malloc(DMRING_WIRE_UNICAST);
 	struct dmring_unicast q;
 
 	join();
 	dmring_unicast_put(body, &p);
-	d.type = DMRING_REC_UNICAST;
-	d.len = DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE;
-	d.brief = true;
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(DMRING_IN, NULL));
+	CHECK(!data_in(unicast(DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE, true)));
 	CHECK(dmring_core_unicast(&c, 7 * MS, 0, &rx, body, &q, &act) == -EPROTO);
 	CHECK(strstr(act.why, "has no payload"));
 	free(body);
 }
 
-static void brief_unicasts(void)
+TEST(core_unicasts_past_their_destination)
 {
 	struct dmring_unicast p = {
 		.kind = DMRING_UNICAST_REQUEST, .from = 1, .member = 5, .name = "work",
 		.flags = DMRING_REQUEST_EACH | DMRING_REQUEST_ONE_WAY,
 	};
-	struct dmring_data d = a_message();
+	struct dmring_data d = unicast(1000, true);
 	u8 body[DMRING_WIRE_UNICAST];
 
 	/* Before its destination, and at it */
@@ -245,42 +221,32 @@ static void brief_unicasts(void)
 
 	/* A unicast for all hosts is never brief. */
 	join();
-	d.type = DMRING_REC_UNICAST;
-	d.len = 1000;
-	d.brief = true;
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(DMRING_IN, NULL));
+	CHECK(!data_in(d));
 	dmring_unicast_put(body, &p);
 	CHECK(dmring_core_unicast(&c, 7 * MS, 0, &rx, body, &p, &act) == -EPROTO);
 	CHECK(strstr(act.why, "has no payload"));
 
 	/* A unicast that arrives brief is forwarded brief. */
 	join();
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(DMRING_IN, NULL) && rx.data.brief && !rx.arrives);
+	CHECK(!data_in(d) && rx.data.brief && !rx.arrives);
 	CHECK(dmring_core_deliver(&c, &rx) == 0);
 	CHECK(dmring_core_body(&c, 0, 1000) == DMRING_WIRE_UNICAST);
 
 	/* Invalid frames */
-	d.len = DMRING_WIRE_UNICAST;
-	message_error(d, "invalid length, type or flags");
-	d.len = 1000;
+	message_error(unicast(DMRING_WIRE_UNICAST, true), "invalid length, type or flags");
+	message_error(unicast(dmring_core_max_msg(&c) + 1, true), "message too large");
+	message_error(unicast(~0U - 8, true), "message too large");
 	d.type = DMRING_REC_DATA;
 	message_error(d, "invalid length, type or flags");
-	d.type = DMRING_REC_UNICAST;
-	d.len = dmring_core_max_msg(&c) + 1;
-	message_error(d, "message too large");
-	d.len = ~0U - 8;
-	message_error(d, "message too large");
-	d.len = 1000;
+	d = unicast(1000, true);
 	join();
 	dmring_wire_put_data(buf, &d);
 	dmring_put32(buf, dmring_get32(buf) + 1);
-	frame_in(DMRING_IN, "invalid length, type or flags");
+	check_closes(receive_frame(&c, DMRING_IN, buf), "invalid length, type or flags");
 }
 
 /* A local departure event is sequenced and counts against the window, like a message. */
-static void own_departure(void)
+TEST(core_own_events_for_all_hosts)
 {
 	struct dmring_data d;
 	u64 no;
@@ -297,35 +263,30 @@ static void own_departure(void)
 	CHECK(!dmring_wire_get_data(buf, DMRING_WIRE_DATA, &d, why) && d.type == DMRING_REC_DATA);
 }
 
-static void good_messages(void)
+TEST(core_good_messages)
 {
-	struct dmring_data d = a_message();
+	struct dmring_data d = message(1, 1);
 
 	join();
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(DMRING_IN, NULL) && rx.what == DMRING_RX_DELIVER && rx.cost == 64);
+	CHECK(!data_in(d) && rx.what == DMRING_RX_DELIVER && rx.cost == 64);
 	CHECK(dmring_core_deliver(&c, &rx) == 0);
-	CHECK(!frame_in(DMRING_IN, NULL) && rx.what == DMRING_RX_DISCARD);
+	CHECK(!data_in(d) && rx.what == DMRING_RX_DISCARD);
 	d.view = 0;
 	d.seq = 9;
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(DMRING_IN, NULL) && rx.what == DMRING_RX_DISCARD);
+	CHECK(!data_in(d) && rx.what == DMRING_RX_DISCARD);
 	d = (struct dmring_data){ .node = 3, .view = 1, .inc = 103, .seq = 1, .type = 1 };
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(DMRING_IN, NULL) && dmring_core_deliver(&c, &rx) == 1);
+	CHECK(!data_in(d) && dmring_core_deliver(&c, &rx) == 1);
 	CHECK(c.retain.origin[0].have_seq == 1 && c.retain.origin[2].have_seq == 1);
 }
 
 static void beat_error(enum dmring_dir dir, struct dmring_beat b, const char *text)
 {
 	join();
-	dmring_wire_put_beat(buf, &b);
-	frame_in(dir, text);
+	check_closes(beat_on(dir, b), text);
 }
 
-static void bad_beats_and_acks(void)
+TEST(core_bad_heartbeats_and_acks)
 {
-	struct dmring_ack m = { .node = 1, .stable = 1 };
 	u32 rec;
 
 	join();
@@ -343,18 +304,13 @@ static void bad_beats_and_acks(void)
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 4 }, "protocol version 4");
 	beat_error(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "is not empty");
 	join();
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	frame_in(DMRING_IN, "ahead of that host's messages");
+	check_closes(ack_in(.node = 1, .stable = 1), "ahead of that host's messages");
 	join();
-	m = (struct dmring_ack){ .node = 9 };
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	frame_in(DMRING_IN, "host 9, which is not on the ring");
+	check_closes(ack_in(.node = 9), "host 9, which is not on the ring");
 }
 
 /* An invalid ack after a valid one: no entry of the frame is applied. */
-static void acks_atomic(void)
+TEST(core_an_ack_frame_is_applied_atomically)
 {
 	struct dmring_ack m = { .node = 1, .want = 5 };
 
@@ -363,16 +319,14 @@ static void acks_atomic(void)
 	dmring_wire_put_ack(buf, 0, &m);
 	m = (struct dmring_ack){ .node = 3, .stable = 5 };
 	dmring_wire_put_ack(buf, 1, &m);
-	frame_in(DMRING_IN, "ahead");
+	check_closes(receive_frame(&c, DMRING_IN, buf), "ahead");
 	CHECK(!c.ack.up[0].want);
 }
 
 /* The local window fills up, and "want" is sent round the ring. */
-static void own_window(void)
+TEST(core_own_window)
 {
-	struct dmring_ack m = { .node = 2 };
 	bool kick;
-	u64 no;
 	u32 n = 0;
 
 	join();
@@ -381,30 +335,24 @@ static void own_window(void)
 	CHECK(index_all() == n);
 	CHECK(n == c.sizes.window / 1024 && kick && c.window.want);
 	CHECK(dmring_core_space(&c, 1000, &kick) == -EAGAIN && !kick);
-	while (dmring_core_next(&c, &no))
-		dmring_core_sent(&c, no);
+	send_all();
 	CHECK(dmring_core_acks_due(&c) && dmring_core_acks(&c, buf));
-	m.stable = n;
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	CHECK(!frame_in(DMRING_IN, NULL) && act.what == DMRING_ACT_PUMP);
+	CHECK(!ack_in(.node = 2, .stable = n) && act.what == DMRING_ACT_PUMP);
 	CHECK(dmring_core_own_stable(&c) == n && dmring_core_slow(&c));
 	dmring_core_read(&c, 2);
 	CHECK(dmring_core_advance(&c, 99) == 2048 && !dmring_core_slow(&c));
-	m.released = 2048;
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	CHECK(!frame_in(DMRING_IN, NULL) && !dmring_core_space(&c, 1000, &kick));
+	CHECK(!ack_in(.node = 2, .stable = n, .released = 2048));
+	CHECK(!dmring_core_space(&c, 1000, &kick));
 }
 
 /* Corrupted frames on an established link are accepted or rejected, but never corrupt state. */
-static void garbage(void)
+TEST_SLOW(core_100000_corrupted_frames)
 {
 	u64 seed = 5;
 	u32 i, k, len, down = 0;
 
 	for (i = 0; i < 100000; i++) {
-		struct dmring_data d = a_message();
+		struct dmring_data d = message(1, 1);
 		struct dmring_ack m = { .node = 1 + i % 3 };
 		enum dmring_dir dir = rnd_below(&seed, 2);
 
@@ -432,19 +380,3 @@ static void garbage(void)
 	}
 	CHECK(down > 10000 && down < 99000);
 }
-
-const struct test frame_tests[] = {
-	{ "core: unexpected frames", unexpected_frames },
-	{ "core: bad messages", bad_messages },
-	{ "core: events of other hosts", departures },
-	{ "core: unicasts past their destination", brief_unicasts },
-	{ "core: hosts on the path of a unicast", paths },
-	{ "core: a status without its text", brief_status },
-	{ "core: own events for all hosts", own_departure },
-	{ "core: good messages", good_messages },
-	{ "core: bad heartbeats and acks", bad_beats_and_acks },
-	{ "core: an ACK frame is applied atomically", acks_atomic },
-	{ "core: own window", own_window },
-	{ "core: 100000 corrupted frames", garbage, .slow = true },
-	{ NULL, NULL },
-};

@@ -4,10 +4,8 @@
  * arrive after a fixed delay, intact and in order. A frame sent during an outage is lost and stalls
  * its connection, like TCP with a long retransmission timeout.
  */
-#include <stdlib.h>
 #include "../lib/links.h"
 #include "host.h"
-#include "test.h"
 
 #define FRAMES	256
 
@@ -38,10 +36,7 @@ static struct far {
 	u64 delay;
 	u64 cut_from, cut_to;
 	u64 pause_from, pause_to;	/* host 2 is paused in this interval */
-	struct dmring_core *core[2];
 	struct links links[2];
-	struct conn *coming;		/* to be accepted */
-	u8 coming_to;
 	u32 downs;
 	char why[DMRING_WHY_SIZE];	/* cause of the last link failure */
 } net;
@@ -120,14 +115,9 @@ static void far_acts(struct links *l, const struct dmring_act *act)
 	strcpy(net.why, act->why);
 }
 
-static void far_acted(struct links *l)
-{
-	(void)l;
-}
-
 static const struct links_ops far_ops = {
 	.read = far_read, .write = far_write, .close = far_close, .connect = far_connect,
-	.acts = far_acts, .acted = far_acted,
+	.acts = far_acts,
 };
 
 /* Complete a connection attempt on each side once the delay has passed. */
@@ -145,33 +135,14 @@ static void establish(struct links *from, struct links *to)
 		links_connected(from, net.now);
 }
 
-static void work(struct links *l)
-{
-	u32 i;
-
-	for (i = 0; i < LINKS_PENDING; i++)
-		while (l->pend[i].conn && links_pull(l, &l->pend[i]))
-			;
-	while (l->in.conn && links_pull(l, &l->in))
-		;
-	while (l->out.conn && links_pull(l, &l->out))
-		;
-	links_tick(l);
-	while (l->in.conn && links_push(l, &l->in))
-		;
-	while (l->out.conn && l->core->out.state >= DMRING_SESSION_HANDSHAKE &&
-	       links_push(l, &l->out))
-		;
-}
-
 static void pass_ms(u32 ms)
 {
 	for (; ms--; net.now += MS) {
 		establish(&net.links[0], &net.links[1]);
 		establish(&net.links[1], &net.links[0]);
-		work(&net.links[0]);
+		links_run(&net.links[0], LINKS_ALL);
 		if (net.now < net.pause_from || net.now >= net.pause_to)
-			work(&net.links[1]);
+			links_run(&net.links[1], LINKS_ALL);
 	}
 }
 
@@ -192,22 +163,19 @@ static u32 until_closed(u32 most)
 
 static void begin(u32 delay, bool adaptive_dead)
 {
-	struct dmring_core_cfg cfg = config(1);
 	u32 i;
 
 	memset(&net, 0, sizeof(net));
 	net.delay = delay * MS;
-	net.core[0] = &c;
-	net.core[1] = &other;
-	cfg.adaptive_dead = adaptive_dead;
-	boot_cfg(&c, &cfg, 2);
-	cfg = config(2);
-	cfg.adaptive_dead = adaptive_dead;
-	boot_cfg(&other, &cfg, 2);
-	for (i = 0; i < 2; i++)
+	for (i = 0; i < 2; i++) {
+		struct dmring_core_cfg cfg = config(i + 1);
+
+		cfg.adaptive_dead = adaptive_dead;
 		net.links[i] = (struct links){
-			.ops = &far_ops, .core = net.core[i], .now = &net.now, .rnd = &net.rnd,
+			.ops = &far_ops, .core = i ? &other : &c, .now = &net.now, .rnd = &net.rnd,
 		};
+		boot_cfg(net.links[i].core, &cfg, 2);
+	}
 }
 
 static void end(void)
@@ -217,7 +185,7 @@ static void end(void)
 }
 
 /* The ring closes and stays closed, with a fixed and with an adaptive timeout. */
-static void far_closes(void)
+TEST_SLOW(latency_distant_hosts_form_a_stable_ring)
 {
 	static const u32 delays[] = { 1, 10, 40, 80, 150, 300 };
 	u32 i;
@@ -232,7 +200,7 @@ static void far_closes(void)
 }
 
 /* A network outage of one second, at every phase of the heartbeat */
-static void far_cut(void)
+TEST_SLOW(latency_the_ring_recovers_soon_after_an_outage)
 {
 	u32 i, took;
 
@@ -257,7 +225,7 @@ static void set_dead(u32 ms)
 }
 
 /* A longer timeout applies to the open links. A shorter one reconnects them once. */
-static void dead_changes(void)
+TEST_SLOW(latency_the_timeout_of_a_running_ring_changes)
 {
 	begin(1, true);
 	until_closed(1000);
@@ -280,7 +248,7 @@ static void dead_changes(void)
 }
 
 /* Low latency: a permanent outage is detected within the minimum timeout. */
-static void near_failure(void)
+TEST_SLOW(latency_a_nearby_dead_host_is_detected_in_time)
 {
 	u64 from;
 
@@ -298,7 +266,7 @@ static void near_failure(void)
 }
 
 /* A host that pauses regularly times out only once. The timeout shrinks when the pauses stop. */
-static void near_pauses(void)
+TEST_SLOW(latency_the_timeout_adapts_to_pauses)
 {
 	u32 i;
 
@@ -318,12 +286,3 @@ static void near_pauses(void)
 	CHECK(dmring_session_timeout(&c.out) == 150 * MS);
 	end();
 }
-
-const struct test latency_tests[] = {
-	{ "latency: distant hosts form a stable ring", far_closes, .slow = true },
-	{ "latency: the ring recovers soon after an outage", far_cut, .slow = true },
-	{ "latency: a nearby dead host is detected in time", near_failure, .slow = true },
-	{ "latency: the timeout of a running ring changes", dead_changes, .slow = true },
-	{ "latency: the timeout adapts to pauses", near_pauses, .slow = true },
-	{ NULL, NULL },
-};

@@ -2,7 +2,6 @@
 /* Tests of the direct link between hosts 2 and 3. The simulator tests order and view changes. */
 #include "host.h"
 #include "direct-links/mesh-internal.h"
-#include "test.h"
 #include "../lib/links.h"
 
 #define QUEUE	1024U
@@ -54,6 +53,14 @@ static void append(struct side *s, const struct dmring_unicast *p, u32 len)
 {
 	CHECK(route(s, len) == DMRING_PATH_DIRECT);
 	dmring_mesh_append(&s->mesh, &s->sender, s->peer, p, NULL, len);
+}
+
+/* Host 2 queues a request with @len bytes of payload for host 3. */
+static void append_request(u32 len)
+{
+	struct dmring_unicast p = request_of(&a);
+
+	append(&a, &p, len);
 }
 
 static enum dmring_mesh_act tick(struct side *s, u64 now)
@@ -128,7 +135,7 @@ static void set_keys(struct side *s, const char *key)
 	strcpy((char *)s->core->auth.key[0], key);
 }
 
-static void authenticates(void)
+TEST(mesh_direct_link_needs_the_key_if_the_rings_links_do)
 {
 	start();
 	set_keys(&a, "key");
@@ -159,7 +166,7 @@ static int spoiled_open(u32 at)
 	return pass(&a, &b, &b.hs);
 }
 
-static void rejects_strangers(void)
+TEST(mesh_direct_link_joins_only_hosts_of_the_same_view)
 {
 	CHECK(spoiled_open(4) == -EPROTO);
 	CHECK(spoiled_open(8) == -ESTALE);	/* node ID */
@@ -171,7 +178,7 @@ static void rejects_strangers(void)
 	CHECK(!b.mesh.links);
 }
 
-static void both_connect(void)
+TEST(mesh_if_both_hosts_open_a_direct_link_one_connection_wins)
 {
 	struct dmring_handshake at_a = { .link = &at_a }, at_b = { .link = &at_b };
 
@@ -182,41 +189,37 @@ static void both_connect(void)
 	CHECK(pass(&a, &b, &at_b) == 1 && b.peer->link == &at_b);
 }
 
-static void version_5_has_no_links(void)
+TEST(mesh_ring_of_version_5_has_no_direct_links)
 {
 	start();
 	c.sizes.version = 5;
 	CHECK(route(&a, 0) == DMRING_PATH_RING && !a.mesh.peers);
 }
 
-static void numbers_wrap(void)
+TEST(mesh_channels_numbers_and_queue_wrap_around)
 {
-	struct dmring_unicast p;
 	int i, count = 0;
 
 	link_up();
-	p = request_of(&a);
 	a.peer->ch.tail.seq = ~0U - 5;
 	a.peer->ch.acked = a.peer->ch.tail;
 	b.peer->ch.have = a.peer->ch.tail.seq;
 	/* The queue wraps too. Without replies, only the window causes acknowledgements. */
 	for (i = 0; i < 100; i++) {
-		append(&a, &p, i);
+		append_request(i);
 		count += carry(&a, &b);
 		CHECK(!carry(&b, &a));
 	}
 	CHECK(count == 100 && b.peer->ch.have == 94);
 }
 
-static void full_queue_waits(void)
+TEST(mesh_channels_full_queue_blocks_the_sender)
 {
 	struct dmring_channel_output out;
-	struct dmring_unicast p;
 
 	link_up();
-	p = request_of(&a);
-	append(&a, &p, 400);
-	append(&a, &p, 400);
+	append_request(400);
+	append_request(400);
 	CHECK(route(&a, 400) == DMRING_PATH_WAIT);
 	/* Bytes that the socket has not copied yet stay, even if they are acknowledged. */
 	dmring_mesh_gather(&a.mesh, a.peer, &out);
@@ -229,16 +232,13 @@ static void full_queue_waits(void)
 /* Returns the receiver's answer to a record whose byte @at is changed. */
 static int spoiled_record(u32 at)
 {
-	struct dmring_unicast p;
-
 	link_up();
-	p = request_of(&a);
-	append(&a, &p, 0);
+	append_request(0);
 	a.queue[at] ^= 0x40;
 	return carry(&a, &b);
 }
 
-static void rejects_invalid_records(void)
+TEST(mesh_invalid_records_on_a_direct_link_are_rejected)
 {
 	CHECK(spoiled_record(DMRING_CHANNEL_HEAD + 24) == 1);		/* any deadline is valid */
 	CHECK(spoiled_record(5) == -EPROTO);
@@ -249,16 +249,14 @@ static void rejects_invalid_records(void)
 	CHECK(spoiled_record(DMRING_CHANNEL_HEAD + 8) == -EPROTO);	/* source */
 }
 
-static void stalled_link_falls_back(void)
+TEST(mesh_stalled_direct_link_is_replaced_by_the_ring_and_retried)
 {
-	struct dmring_unicast p;
 	struct dmring_relay r;
 	u64 dead;
 
 	link_up();
-	p = request_of(&a);
 	dead = c.cfg.dead_ms * MS;
-	append(&a, &p, 0);
+	append_request(0);
 	CHECK(!tick(&a, NOW) && !tick(&a, NOW + dead - 1) && !dmring_mesh_next_relay(&a.mesh, &r));
 	CHECK(tick(&a, NOW + dead) == DMRING_MESH_TIMED_OUT && !a.peer->link);
 	CHECK(dmring_mesh_next_relay(&a.mesh, &r) && route(&a, 0) == DMRING_PATH_RING);
@@ -281,17 +279,15 @@ static u64 pause_after_stall(u64 *now)
 	return pause;
 }
 
-static void stalling_path_is_avoided(void)
+TEST(mesh_each_stall_of_a_direct_link_lengthens_the_pause)
 {
-	struct dmring_unicast p;
 	u64 now = NOW, dead;
 	int i;
 
 	link_up();
-	p = request_of(&a);
 	dead = c.cfg.dead_ms * MS;
 	c.closed = true;
-	append(&a, &p, 0);
+	append_request(0);
 	CHECK(pause_after_stall(&now) == 2 * dead);
 	CHECK(pause_after_stall(&now) == 8 * dead);
 	for (i = 0; i < 5; i++)
@@ -301,7 +297,7 @@ static void stalling_path_is_avoided(void)
 	CHECK(pause_after_stall(&now) == 2 * dead);
 }
 
-static void avoided_peer_is_refused(void)
+TEST(mesh_after_a_stall_the_peers_own_link_is_refused_too)
 {
 	struct dmring_handshake at_a = { .link = &at_a };
 
@@ -323,7 +319,7 @@ static void on_ring(struct dmring_sender *s, const struct dmring_unicast *p)
 	dmring_mesh_on_ring(&a.mesh, s, p);
 }
 
-static void third_host_blocks_nothing(void)
+TEST(mesh_unicast_for_a_third_host_keeps_nothing_off_a_direct_link)
 {
 	struct dmring_unicast p, to_third;
 	struct dmring_relay r;
@@ -348,7 +344,7 @@ static enum dmring_path route_result(u16 error)
 	return dmring_mesh_route(&a.mesh, &a.mesh.own, &p, 0, &a.peer);
 }
 
-static void results_follow(void)
+TEST(mesh_direct_result_overtakes_neither_a_withdrawal_nor_a_reply_part)
 {
 	struct dmring_unicast part = { .kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE };
 
@@ -364,7 +360,7 @@ static void results_follow(void)
 	CHECK(route_result(ETIMEDOUT) != DMRING_PATH_DIRECT);
 }
 
-static void preempted_sender(void)
+TEST(mesh_no_direct_link_is_opened_while_a_member_still_sends_on_the_last)
 {
 	struct dmring_handshake at_a = { .link = &at_a };
 	struct dmring_channel_output out;
@@ -378,7 +374,7 @@ static void preempted_sender(void)
 	CHECK(tick(&a, NOW + 1000 * MS) == DMRING_MESH_CONNECT);
 }
 
-static void idle_link_is_closed(void)
+TEST(mesh_idle_direct_link_is_closed_and_its_queue_freed)
 {
 	link_up();
 	CHECK(!tick(&a, NOW + DMRING_MESH_IDLE_NS - 1) && a.mesh.links == 1);
@@ -405,7 +401,7 @@ static void relay(struct dmring_unicast *p, u32 max)
 	CHECK(!dmring_mesh_arrived(&b.mesh, &again) && !carry(&a, &b));
 }
 
-static void relays(void)
+TEST(mesh_channels_record_is_relayed_once_and_fails_if_it_no_longer_fits)
 {
 	struct dmring_unicast p;
 
@@ -426,22 +422,3 @@ static void relays(void)
 	relay(&p, 99);
 	CHECK(p.flags == (DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN) && p.error == EMSGSIZE);
 }
-
-const struct test mesh_tests[] = {
-	{ "a direct link needs the key if the ring's links do", authenticates },
-	{ "a direct link joins only hosts of the same view", rejects_strangers },
-	{ "if both hosts open a direct link, one connection wins", both_connect },
-	{ "a ring of version 5 has no direct links", version_5_has_no_links },
-	{ "a channel's numbers and queue wrap around", numbers_wrap },
-	{ "a channel's full queue blocks the sender", full_queue_waits },
-	{ "invalid records on a direct link are rejected", rejects_invalid_records },
-	{ "a stalled direct link is replaced by the ring, and retried", stalled_link_falls_back },
-	{ "each stall of a direct link lengthens the pause", stalling_path_is_avoided },
-	{ "after a stall, the peer's own link is refused too", avoided_peer_is_refused },
-	{ "a unicast for a third host keeps nothing off a direct link", third_host_blocks_nothing },
-	{ "a direct result overtakes neither a withdrawal nor a reply part", results_follow },
-	{ "no direct link is opened while a member still sends on the last", preempted_sender },
-	{ "an idle direct link is closed, and its queue freed", idle_link_is_closed },
-	{ "a channel's record is relayed once, and fails if it no longer fits", relays },
-	{ }
-};

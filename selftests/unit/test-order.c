@@ -3,10 +3,8 @@
  * Tests of total order on one host: validating and forwarding ORDER frames, delivery and retention.
  * The host is number 2 of three. Host 1 is the sequencer unless a test changes that.
  */
-#include <stdio.h>
 #include "core-internal.h"
 #include "host.h"
-#include "test.h"
 
 static struct dmring_core_cfg ordered(u32 node, u8 order)
 {
@@ -30,35 +28,6 @@ static void join_ordered(u8 order)
 	CHECK(c.gate && c.closed);
 }
 
-static int frame_in(const char *text)
-{
-	int err = dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act);
-
-	if (!err)
-		err = dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act);
-	CHECK(!err == !text && (!text || strstr(act.why, text)));
-	if (text && !strstr(act.why, text))
-		printf("# actual message: %s\n", act.why);
-	return err;
-}
-
-static void record_in(u32 node, u64 seq, u16 type, u32 len)
-{
-	struct dmring_data d = {
-		.node = node, .view = 1, .inc = 100 + node, .seq = seq, .len = len,
-		.type = type,
-	};
-
-	dmring_wire_put_data(buf, &d);
-	CHECK(!frame_in(NULL) && rx.what == DMRING_RX_DELIVER);
-	dmring_core_deliver(&c, &rx);
-}
-
-static void message_in(u32 node, u64 seq)
-{
-	record_in(node, seq, DMRING_REC_DATA, 10);
-}
-
 static struct dmring_order_frame order_of(u64 from, u32 node, u32 count)
 {
 	return (struct dmring_order_frame){
@@ -66,27 +35,10 @@ static struct dmring_order_frame order_of(u64 from, u32 node, u32 count)
 	};
 }
 
-static int order_in(struct dmring_order_frame runs, const char *text)
+/* Receive an ACK that says that all hosts know the order up to @position. */
+static int ordered_in(u64 position)
 {
-	dmring_wire_put_order(buf, &runs);
-	return frame_in(text);
-}
-
-static int ordered_in(u64 ordered, const char *text)
-{
-	struct dmring_ack m = { .node = 1 };
-
-	dmring_wire_put_acks(buf, ordered, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	return frame_in(text);
-}
-
-static void send_all(void)
-{
-	u64 no;
-
-	while (dmring_core_next(&c, &no))
-		dmring_core_sent(&c, no);
+	return acks_in(position, (struct dmring_ack){ .node = 1 });
 }
 
 /* Send all records and their order to the successor. */
@@ -111,96 +63,101 @@ static u64 next_msg(void)
 }
 
 /* Messages are delivered only once ordered, and in that order rather than arrival order. */
-static void delivered_in_order(void)
+TEST(order_delivered_in_order_not_on_arrival)
 {
 	struct dmring_order_frame runs = order_of(0, 1, 1);
 
 	join_ordered(DMRING_ORDER_TOTAL);
 	dmring_core_add(&c, 7, 0, 10);
-	message_in(1, 1);
-	message_in(3, 1);
+	record_in(message(1, 1));
+	record_in(message(3, 1));
 	dmring_core_add(&c, 7, 0, 10);
-	message_in(1, 2);
+	record_in(message(1, 2));
 	CHECK(!next_msg());
-	CHECK(!order_in(runs, NULL) && act.what == DMRING_ACT_PUMP);
+	CHECK(!order_in(runs) && act.what == DMRING_ACT_PUMP);
 	CHECK(next_msg() == 101 && !next_msg());
 	runs = (struct dmring_order_frame){
 		.view = 1, .inc = 101, .from = 1, .count = 3,
 		.run = { { 3, 1 }, { 1, 1 }, { 2, 2 } },
 	};
-	CHECK(!order_in(runs, NULL));
+	CHECK(!order_in(runs));
 	CHECK(next_msg() == 301 && next_msg() == 102 && next_msg() == 201);
 	CHECK(next_msg() == 202 && !next_msg());
 	CHECK(c.retain.order.index == 5);
 }
 
 /* Local events are delivered at once, between the messages. */
-static void events_at_once(void)
+TEST(order_local_events_at_once)
 {
 	u64 no;
 
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
+	record_in(message(1, 1));
 	dmring_core_add_event(&c, 24);
 	CHECK(dmring_core_index(&c, &no) && no == 1 && dmring_core_index_pos(&c) == 0);
 	dmring_core_read(&c, 1);
 	CHECK(!dmring_core_advance(&c, 9) && !dmring_core_slow(&c));
-	CHECK(!order_in(order_of(0, 1, 1), NULL) && next_msg() == 101);
+	CHECK(!order_in(order_of(0, 1, 1)) && next_msg() == 101);
 	CHECK(dmring_core_index_pos(&c) == 1);
 }
 
 /* ORDER and ACK frames that a correct predecessor never sends */
-static void bad_orders(void)
+TEST(order_invalid_frames)
 {
 	struct dmring_order_frame runs;
 
 	join_ordered(DMRING_ORDER_TOTAL);
-	order_in(order_of(1, 1, 1), "ORDER starts at position 1, expected 0");
+	CHECK(order_in(order_of(1, 1, 1)) &&
+	      says(act.why, "ORDER starts at position 1, expected 0"));
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	order_in(order_of(0, 1, 2), "ORDER for 2 messages from host 1, but only 1 are unordered");
+	record_in(message(1, 1));
+	CHECK(order_in(order_of(0, 1, 2)) &&
+	      says(act.why, "ORDER for 2 messages from host 1, but only 1 are unordered"));
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	message_in(3, 1);
+	record_in(message(1, 1));
+	record_in(message(3, 1));
 	runs = (struct dmring_order_frame){
 		.view = 1, .inc = 101, .count = 3, .run = { { 1, 1 }, { 3, 1 }, { 1, 1 } },
 	};
-	order_in(runs, "ORDER for 1 messages from host 1, but only 0 are unordered");
+	CHECK(order_in(runs) &&
+	      says(act.why, "ORDER for 1 messages from host 1, but only 0 are unordered"));
 	CHECK(!c.retain.order.have && c.retain.order.queue[0].count == 1);
 	join_ordered(DMRING_ORDER_TOTAL);
-	order_in(order_of(0, 9, 1), "ORDER for host 9, which is not on the ring");
+	CHECK(order_in(order_of(0, 9, 1)) &&
+	      says(act.why, "ORDER for host 9, which is not on the ring"));
 	join_ordered(DMRING_ORDER_TOTAL);
 	runs = order_of(0, 1, 1);
 	runs.view = 2;
-	order_in(runs, "ORDER for view 2 received in view 1");
+	CHECK(order_in(runs) && says(act.why, "ORDER for view 2 received in view 1"));
 	join_ordered(DMRING_ORDER_TOTAL);
 	runs.view = 0;
-	CHECK(!order_in(runs, NULL) && !act.what);
+	CHECK(!order_in(runs) && !act.what);
 	runs.view = 1;
 	runs.inc = 999;
-	order_in(runs, "host 1 was restarted");
+	CHECK(order_in(runs) && says(act.why, "host 1 was restarted"));
 	join();
-	order_in(order_of(0, 1, 1), "ORDER on a ring with \"order fifo\"");
+	CHECK(order_in(order_of(0, 1, 1)) && says(act.why, "ORDER on a ring with \"order fifo\""));
 	join_ordered(DMRING_ORDER_TOTAL);
-	ordered_in(1, "ACK is ahead of the known order");
+	CHECK(ordered_in(1) && says(act.why, "ACK is ahead of the known order"));
 	/* The position is known here, but was not sent, so the successor cannot know it. */
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	CHECK(!order_in(order_of(0, 1, 1), NULL));
-	ordered_in(1, "ACK is ahead of the known order");
+	record_in(message(1, 1));
+	CHECK(!order_in(order_of(0, 1, 1)));
+	CHECK(ordered_in(1) && says(act.why, "ACK is ahead of the known order"));
 	join_ordered(DMRING_ORDER_TOTAL);
-	order_in(order_of(0, 1, DMRING_ORDER_MESSAGES + 1), "too many messages (4097)");
+	CHECK(order_in(order_of(0, 1, DMRING_ORDER_MESSAGES + 1)) &&
+	      says(act.why, "too many messages (4097)"));
 }
 
 /* The sequencer delivers at once and rejects ORDER frames. */
-static void sequencer(void)
+TEST(order_the_sequencer)
 {
 	struct dmring_order_frame runs;
 
 	join_ordered(DMRING_ORDER_TOTAL);
 	c.retain.order.sequencer = c.view.self;
 	dmring_core_add(&c, 7, 0, 10);
-	message_in(1, 1);
+	record_in(message(1, 1));
 	CHECK(next_msg() == 201 && next_msg() == 101 && !next_msg());
 	CHECK(!dmring_core_put_order(&c, buf));		/* records not sent yet */
 	send_all();
@@ -208,27 +165,27 @@ static void sequencer(void)
 	CHECK(!dmring_wire_get_order(buf, DMRING_WIRE_ORDER + 2 * DMRING_WIRE_RUN, &runs, why));
 	CHECK(!runs.from && runs.inc == 102 && runs.run[0].node == 2 && runs.run[1].node == 1);
 	CHECK(!dmring_core_put_order(&c, buf));
-	ordered_in(3, "ACK is ahead of the known order");
+	CHECK(ordered_in(3) && says(act.why, "ACK is ahead of the known order"));
 	join_ordered(DMRING_ORDER_TOTAL);
 	c.retain.order.sequencer = c.view.self;
-	message_in(1, 1);
+	record_in(message(1, 1));
 	runs = order_of(0, 1, 1);
 	runs.inc = 102;
-	order_in(runs, "the sequencer received an ORDER");
+	CHECK(order_in(runs) && says(act.why, "the sequencer received an ORDER"));
 }
 
 /* The order follows its messages, in as many frames as needed. */
-static void forwarded_in_parts(void)
+TEST(order_forwarded_after_its_messages)
 {
 	struct dmring_order_frame runs;
 	u64 no, i;
 
 	join_ordered(DMRING_ORDER_TOTAL);
 	for (i = 1; i <= DMRING_ORDER_RUNS; i++) {
-		message_in(1, i);
+		record_in(message(1, i));
 		dmring_core_add(&c, 7, 0, 10);
-		CHECK(!order_in(order_of(2 * i - 2, 1, 1), NULL));
-		CHECK(!order_in(order_of(2 * i - 1, 2, 1), NULL));
+		CHECK(!order_in(order_of(2 * i - 2, 1, 1)));
+		CHECK(!order_in(order_of(2 * i - 1, 2, 1)));
 	}
 	CHECK(index_all() == 2 * DMRING_ORDER_RUNS && !dmring_core_put_order(&c, buf));
 	for (i = 0; i < 3; i++) {
@@ -244,7 +201,7 @@ static void forwarded_in_parts(void)
 }
 
 /* A frame covers at most DMRING_ORDER_MESSAGES messages, which bounds the lock hold time. */
-static void frame_limit(void)
+TEST(order_message_limit_per_frame)
 {
 	static struct dmring_entry many[8192];
 	static struct dmring_place their[8192];
@@ -268,58 +225,50 @@ static void frame_limit(void)
 }
 
 /* Known positions are skipped, even within a run. */
-static void duplicates(void)
+TEST(order_duplicate_positions)
 {
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	message_in(1, 2);
-	message_in(1, 3);
-	CHECK(!order_in(order_of(0, 1, 2), NULL) && c.retain.order.have == 2);
-	CHECK(!order_in(order_of(0, 1, 2), NULL) && c.retain.order.have == 2);
-	CHECK(!order_in(order_of(1, 1, 2), NULL) && c.retain.order.have == 3);
+	record_in(message(1, 1));
+	record_in(message(1, 2));
+	record_in(message(1, 3));
+	CHECK(!order_in(order_of(0, 1, 2)) && c.retain.order.have == 2);
+	CHECK(!order_in(order_of(0, 1, 2)) && c.retain.order.have == 2);
+	CHECK(!order_in(order_of(1, 1, 2)) && c.retain.order.have == 3);
 	CHECK(next_msg() == 101 && next_msg() == 102 && next_msg() == 103 && !next_msg());
 }
 
 /* With "safe", a message waits until all hosts know its position and therefore have it. */
-static void safe(void)
+TEST(order_safe)
 {
-	struct dmring_ack m = { .node = 1, .stable = 2 };
-
 	join_ordered(DMRING_ORDER_SAFE);
-	message_in(1, 1);
-	message_in(1, 2);
-	CHECK(!order_in(order_of(0, 1, 2), NULL) && !next_msg());
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	CHECK(!frame_in(NULL) && !next_msg());
+	record_in(message(1, 1));
+	record_in(message(1, 2));
+	CHECK(!order_in(order_of(0, 1, 2)) && !next_msg());
+	CHECK(!ack_in(.node = 1, .stable = 2) && !next_msg());
 	send_order();
-	ordered_in(1, NULL);
+	CHECK(!ordered_in(1));
 	CHECK(next_msg() == 101 && !next_msg());
-	ordered_in(2, NULL);
+	CHECK(!ordered_in(2));
 	CHECK(next_msg() == 102 && !next_msg());
 }
 
 /* A record is kept until every host knows its position. Only then can a reader pin it. */
-static void kept(void)
+TEST(order_records_are_kept_until_all_hosts_know_it)
 {
-	struct dmring_ack m = { .node = 1, .stable = 2 };
-
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	message_in(1, 2);
+	record_in(message(1, 1));
+	record_in(message(1, 2));
 	send_all();
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	CHECK(!frame_in(NULL));
+	CHECK(!ack_in(.node = 1, .stable = 2));
 	dmring_core_read(&c, ~0ULL);
 	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER && !dmring_core_advance(&c, 9));
-	CHECK(!order_in(order_of(0, 1, 2), NULL) && index_all() == 2);
+	CHECK(!order_in(order_of(0, 1, 2)) && index_all() == 2);
 	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER && !dmring_core_advance(&c, 9));
 	send_order();
-	ordered_in(1, NULL);
+	CHECK(!ordered_in(1));
 	CHECK(dmring_core_advance(&c, 9) == 64);
 	dmring_core_read(&c, 1);
-	ordered_in(2, NULL);
+	CHECK(!ordered_in(2));
 	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_READER && !dmring_core_advance(&c, 9));
 	dmring_core_read(&c, 2);
 	CHECK(dmring_core_advance(&c, 9) == 64);
@@ -327,36 +276,36 @@ static void kept(void)
 
 static void unicast_in(u32 node, u64 seq)
 {
-	record_in(node, seq, DMRING_REC_UNICAST, DMRING_WIRE_UNICAST);
+	struct dmring_data d = message(node, seq);
+
+	d.type = DMRING_REC_UNICAST;
+	d.len = DMRING_WIRE_UNICAST;
+	record_in(d);
 }
 
 /* A unicast has an order position but no index position: it waits for hosts, not readers. */
-static void unicasts(void)
+TEST(order_unicasts)
 {
-	struct dmring_ack m = { .node = 1, .stable = 3 };
-
 	join_ordered(DMRING_ORDER_TOTAL);
 	unicast_in(1, 1);
-	message_in(1, 2);
+	record_in(message(1, 2));
 	unicast_in(1, 3);
-	CHECK(!order_in(order_of(0, 1, 3), NULL));
+	CHECK(!order_in(order_of(0, 1, 3)));
 	CHECK(next_msg() == 101 && c.retain.order.index == 0);
 	CHECK(next_msg() == 102 && c.retain.order.index == 1);
 	CHECK(next_msg() == 103 && c.retain.order.index == 1 && !next_msg());
 	send_order();
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	CHECK(!frame_in(NULL));
+	CHECK(!ack_in(.node = 1, .stable = 3));
 	dmring_core_read(&c, 0);
 	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER && !dmring_core_advance(&c, 9));
-	ordered_in(1, NULL);
+	CHECK(!ordered_in(1));
 	CHECK(dmring_core_advance(&c, 9) == 80);
-	ordered_in(2, NULL);
+	CHECK(!ordered_in(2));
 	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_READER);
 	dmring_core_read(&c, 1);
 	CHECK(dmring_core_advance(&c, 9) == 64);
 	CHECK(dmring_retain_pin(&c.retain) == DMRING_PIN_ORDER);
-	ordered_in(3, NULL);
+	CHECK(!ordered_in(3));
 	CHECK(dmring_core_advance(&c, 9) == 80);
 }
 
@@ -378,12 +327,12 @@ static int resume(u64 from)
 	return greet(3, s_ordered);
 }
 
-static void resumed(void)
+TEST(order_resumed)
 {
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	message_in(1, 2);
-	CHECK(!order_in(order_of(0, 1, 2), NULL) && index_all() == 2);
+	record_in(message(1, 1));
+	record_in(message(1, 2));
+	CHECK(!order_in(order_of(0, 1, 2)) && index_all() == 2);
 	send_all();
 	CHECK(dmring_core_put_order(&c, buf) && c.retain.order.link == 2);
 	CHECK(!resume(1) && c.retain.order.link == 1);
@@ -393,7 +342,7 @@ static void resumed(void)
 	CHECK(resume(3) == -EPROTO && strstr(act.why, "reports order position 3, but was sent"));
 	CHECK(c.retain.origin[0].link_seq == 2 && c.retain.order.link == 2);
 	next_have = 2;
-	ordered_in(1, NULL);
+	CHECK(!ordered_in(1));
 	CHECK(resume(0) == -EPROTO && strstr(act.why, "lost the message order from position 0 on"));
 	/* Positions that the predecessor may report */
 	next_order = 1;
@@ -407,28 +356,28 @@ static void resumed(void)
 }
 
 /* Acks to the sequencer report the local position. Other acks forward the sequencer's. */
-static void acks(void)
+TEST(order_acks)
 {
 	u64 ordered;
 	u16 count;
 	u32 len;
 
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	message_in(1, 2);
+	record_in(message(1, 1));
+	record_in(message(1, 2));
 	send_all();
-	CHECK(!order_in(order_of(0, 1, 2), NULL) && dmring_core_put_order(&c, buf));
+	CHECK(!order_in(order_of(0, 1, 2)) && dmring_core_put_order(&c, buf));
 	len = dmring_core_acks(&c, buf);
 	CHECK(!len && !dmring_core_acks_due(&c));
-	ordered_in(1, NULL);
+	CHECK(!ordered_in(1));
 	CHECK(dmring_core_acks_due(&c));
 	len = dmring_core_acks(&c, buf);
 	CHECK(!dmring_wire_get_acks(buf, len, &ordered, &count, why) && ordered == 1 && !count);
 	CHECK(!dmring_core_acks_due(&c) && !dmring_core_acks(&c, buf));
 	CHECK(!resume(2) && dmring_core_acks_due(&c));
 	join_ordered(DMRING_ORDER_TOTAL);
-	message_in(1, 1);
-	CHECK(!order_in(order_of(0, 1, 1), NULL));
+	record_in(message(1, 1));
+	CHECK(!order_in(order_of(0, 1, 1)));
 	c.retain.order.sequencer = c.view.succ;		/* pretend that the successor is it */
 	len = dmring_core_acks(&c, buf);
 	CHECK(!dmring_wire_get_acks(buf, len, &ordered, &count, why) && ordered == 1);
@@ -439,7 +388,7 @@ static void acks(void)
 static void s_knows(struct dmring_hello *h) { h->ordered = 1; }
 
 /* Rings with order fifo or scope machine exchange no order. */
-static void no_order(void)
+TEST(order_none)
 {
 	struct dmring_core_cfg cfg = ordered(2, DMRING_ORDER_SAFE);
 
@@ -447,13 +396,13 @@ static void no_order(void)
 	CHECK(greet(1, s_knows) == -EPROTO &&
 	      strstr(act.why, "reports an order position, but the ring has \"order fifo\""));
 	cfg.network = false;
-	CHECK(!dmring_core_init(&c, &cfg, table[1], NULL, SLOTS, why));
+	init(&c, &cfg);
 	dmring_core_add(&c, 1, 0, 10);
 	CHECK(index_all() == 1);
 }
 
 /* Corrupted ORDER frames are applied completely or rejected, and never corrupt state. */
-static void garbage(void)
+TEST_SLOW(order_100000_corrupted_frames)
 {
 	u64 seed = 9;
 	u32 i, k, len, down = 0, taken = 0;
@@ -464,8 +413,8 @@ static void garbage(void)
 		if (i % 16 == 0 || c.in.state != DMRING_SESSION_STREAM) {
 			join_ordered(DMRING_ORDER_TOTAL);
 			for (k = 1; k <= 8; k++) {
-				message_in(1, k);
-				message_in(3, k);
+				record_in(message(1, k));
+				record_in(message(3, k));
 			}
 		}
 		runs = order_of(c.retain.order.have, 1 + 2 * rnd_below(&seed, 2), 1);
@@ -491,10 +440,7 @@ static void any_frame(u64 *seed, u64 *seq)
 	struct dmring_ack m = { .node = 1 + rnd_below(seed, 3) };
 	u32 k, len, node = 1 + 2 * rnd_below(seed, 2);
 	struct dmring_order_frame runs;
-	struct dmring_data d = {
-		.node = node, .view = 1, .inc = 100 + node, .seq = seq[node] + 1, .len = 10,
-		.type = DMRING_REC_DATA,
-	};
+	struct dmring_data d = message(node, seq[node] + 1);
 
 	switch (rnd_below(seed, 4)) {
 	case 0:
@@ -578,38 +524,18 @@ static void hostile(u8 order)
 		CHECK(o->stable <= o->link && o->link <= o->have && o->delivered <= o->have);
 		CHECK(o->have - o->stable <= c.retain.next - c.retain.first);
 		CHECK(c.retain.next - c.retain.first <= SLOTS && c.retain.sent <= c.retain.next);
-		if (test_failed)
+		if (kself_has_failed())
 			return;
 	}
 	CHECK(freed > 1000);
 }
 
-static void hostile_total(void)
+TEST_SLOW(order_total_with_a_faulty_predecessor)
 {
 	hostile(DMRING_ORDER_TOTAL);
 }
 
-static void hostile_safe(void)
+TEST_SLOW(order_safe_with_a_faulty_predecessor)
 {
 	hostile(DMRING_ORDER_SAFE);
 }
-
-const struct test order_tests[] = {
-	{ "order: delivered in order, not on arrival", delivered_in_order },
-	{ "order: local events at once", events_at_once },
-	{ "order: invalid frames", bad_orders },
-	{ "order: the sequencer", sequencer },
-	{ "order: forwarded after its messages", forwarded_in_parts },
-	{ "order: message limit per frame", frame_limit },
-	{ "order: duplicate positions", duplicates },
-	{ "order: safe", safe },
-	{ "order: records are kept until all hosts know it", kept },
-	{ "order: unicasts", unicasts },
-	{ "order: resumed", resumed },
-	{ "order: acks", acks },
-	{ "order: none", no_order },
-	{ "order: 100000 corrupted frames", garbage, .slow = true },
-	{ "order: total, with a faulty predecessor", hostile_total, .slow = true },
-	{ "order: safe, with a faulty predecessor", hostile_safe, .slow = true },
-	{ NULL, NULL },
-};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of the retention table and of acks on one host. */
-#include "test.h"
+#include "unit.h"
 
 #define SLOTS 1024
 #define WINDOW 16384
@@ -44,7 +44,7 @@ static void send_all(void)
 		dmring_retain_sent(&r, no);
 }
 
-static void pins(void)
+TEST(retain_what_pins_a_record)
 {
 	start(3);
 	r.read = 0;
@@ -62,7 +62,7 @@ static void pins(void)
 }
 
 /* The successor's records need no link. Local events need neither link nor stability. */
-static void exceptions(void)
+TEST(retain_what_needs_no_link_and_no_stability)
 {
 	u64 no;
 
@@ -79,7 +79,7 @@ static void exceptions(void)
 	CHECK(dmring_retain_next(&r, &no) && no == 3);
 }
 
-static void in_order_only(void)
+TEST(retain_freed_in_order_only)
 {
 	start(3);
 	add(&r, 1, 0, 0, 64);
@@ -91,7 +91,7 @@ static void in_order_only(void)
 	CHECK(dmring_retain_advance(&r, 1) == 64 && dmring_retain_advance(&r, 9) == 64);
 }
 
-static void machine_scope(void)
+TEST(retain_machine_scope)
 {
 	start(0);
 	r.order.alone = true;
@@ -103,7 +103,7 @@ static void machine_scope(void)
 	CHECK(dmring_retain_advance(&r, 9) == 64);
 }
 
-static void accepting(void)
+TEST(retain_received_records)
 {
 	u64 seq;
 
@@ -130,7 +130,7 @@ static void accepting(void)
 }
 
 /* Sequence numbers may exceed 32 bits. */
-static void long_streams(void)
+TEST(retain_sequences_beyond_32_bits)
 {
 	u64 no;
 
@@ -168,7 +168,7 @@ static u64 resume(u64 have0, u64 have1)
 	return no;
 }
 
-static void resuming(void)
+TEST(retain_resume)
 {
 	CHECK(resume(0, 0) == 0 && resume(0, 1) == 1 && resume(1, 1) == 4);
 	CHECK(resume(1, 2) == 5 && resume(2, 2) == 6);
@@ -192,7 +192,7 @@ static struct dmring_ack out(u16 o)
 }
 
 /* Outgoing acks: for the own stream, forwarded, and to the origin */
-static void acks_out(void)
+TEST(ack_outgoing_values)
 {
 	fill();
 	w.want = 5;
@@ -210,7 +210,7 @@ static void acks_out(void)
 	CHECK(out(0).stable == 1 && !out(0).released);
 }
 
-static void acks_only_changes(void)
+TEST(ack_only_changes_and_all_after_a_restart)
 {
 	u8 buf[DMRING_WIRE_ACKS_MAX];
 	u64 ordered;
@@ -238,7 +238,7 @@ static int check(u32 node, u64 stable, u64 released, u64 want)
 	return dmring_ack_check(&v, &r, &m, WINDOW, why);
 }
 
-static void acks_checked(void)
+TEST(ack_invalid_values_are_rejected)
 {
 	fill();
 	CHECK(!check(1, 2, 128, 128 + WINDOW) && check(1, 3, 0, 0) && check(1, 0, 129, 0));
@@ -251,7 +251,7 @@ static void acks_checked(void)
 	CHECK(!check(2, 1, 64, 0));
 }
 
-static void acks_applied(void)
+TEST(ack_values_are_applied_monotonically)
 {
 	struct dmring_ack m = { .node = 1, .stable = 2, .released = 128, .want = 200 };
 
@@ -269,18 +269,3 @@ static void acks_applied(void)
 	dmring_ack_apply(&a, &v, &r, &w, &m);
 	CHECK(r.origin[1].stable_seq == 2 && w.released == 64);
 }
-
-const struct test retain_tests[] = {
-	{ "retain: what pins a record", pins },
-	{ "retain: what needs no link and no stability", exceptions },
-	{ "retain: freed in order only", in_order_only },
-	{ "retain: machine scope", machine_scope },
-	{ "retain: received records", accepting },
-	{ "retain: sequences beyond 32 bits", long_streams },
-	{ "retain: resume", resuming },
-	{ "ack: outgoing values", acks_out },
-	{ "ack: only changes, and all after a restart", acks_only_changes },
-	{ "ack: invalid values are rejected", acks_checked },
-	{ "ack: values are applied monotonically", acks_applied },
-	{ NULL, NULL },
-};

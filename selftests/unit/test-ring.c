@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of whole rings: exactly-once, in-order delivery despite link cuts and stalls. */
-#include <stdio.h>
 #include "ring.h"
 
 /* Rounds of each random test */
@@ -21,12 +20,10 @@ static u64 total_sent(const struct ring *r)
 	return n;
 }
 
-static void check_ok(const char *wrong)
+static void check_ok(const char *violation)
 {
-	if (!wrong)
-		return;
-	printf("# %s\n", wrong);
-	test_fail(__FILE__, __LINE__, "the ring violated an invariant");
+	if (violation)
+		check_failed(__FILE__, __LINE__, violation);
 }
 
 /* Totals that show that the random tests exercised something */
@@ -50,9 +47,6 @@ static void report(void)
 {
 	printf("# %llu messages, %llu cuts, %llu full windows\n", messages, cuts, full);
 	CHECK(messages && full);
-	messages = 0;
-	cuts = 0;
-	full = 0;
 }
 
 static struct ring_opts options(u64 seed, u16 hosts)
@@ -65,11 +59,11 @@ static struct ring_opts options(u64 seed, u16 hosts)
 	return o;
 }
 
-static void quiet_ring(void)
+TEST_SLOW(ring_2_to_8_hosts_undisturbed)
 {
 	u16 n;
 
-	for (n = 2; n <= 8 && !test_failed; n++) {
+	for (n = 2; n <= 8 && !kself_has_failed(); n++) {
 		struct ring_opts o = options(n, n);
 
 		run(&o, 20000);
@@ -77,11 +71,11 @@ static void quiet_ring(void)
 	report();
 }
 
-static void cut_ring(void)
+TEST_SLOW(ring_links_cut_at_any_byte)
 {
 	u32 i;
 
-	for (i = 0; i < rounds(30) && !test_failed; i++) {
+	for (i = 0; i < rounds(30) && !kself_has_failed(); i++) {
 		struct ring_opts o = options(1000 + i, 2 + i % 7);
 
 		o.cuts = i % 2 ? 500 : 3000;
@@ -90,11 +84,11 @@ static void cut_ring(void)
 	report();
 }
 
-static void slow_ring(void)
+TEST_SLOW(ring_stalled_hosts_and_readers)
 {
 	u32 i;
 
-	for (i = 0; i < rounds(20) && !test_failed; i++) {
+	for (i = 0; i < rounds(20) && !kself_has_failed(); i++) {
 		struct ring_opts o = options(2000 + i, 2 + i % 7);
 
 		o.stalls = 200 + i * 50;
@@ -104,12 +98,12 @@ static void slow_ring(void)
 }
 
 /* Everything at once: sizes, logs, identity, narrow pipes. */
-static void mixed_ring(void)
+TEST_SLOW(ring_mixed_faults_and_sizes)
 {
 	u32 i;
 	u16 k;
 
-	for (i = 0; i < rounds(30) && !test_failed; i++) {
+	for (i = 0; i < rounds(30) && !kself_has_failed(); i++) {
 		struct ring_opts o = options(3000 + i, 2 + i % 7);
 		u64 s = i;
 
@@ -131,7 +125,7 @@ static void ordered_ring(u8 order)
 {
 	u32 i;
 
-	for (i = 0; i < rounds(40) && !test_failed; i++) {
+	for (i = 0; i < rounds(40) && !kself_has_failed(); i++) {
 		struct ring_opts o = options(3500 + i, 1 + i % 8);
 		u64 s = i;
 
@@ -147,17 +141,17 @@ static void ordered_ring(u8 order)
 	report();
 }
 
-static void total_ring(void)
+TEST_SLOW(ring_order_total_one_sequence_on_all_hosts)
 {
 	ordered_ring(DMRING_ORDER_TOTAL);
 }
 
-static void safe_ring(void)
+TEST_SLOW(ring_order_safe_delivered_only_when_all_hosts_have_it)
 {
 	ordered_ring(DMRING_ORDER_SAFE);
 }
 
-static void large_ring(void)
+TEST_SLOW(ring_128_hosts)
 {
 	struct ring_opts o = options(4000, DMRING_HOSTS_MAX);
 	u16 i;
@@ -167,7 +161,7 @@ static void large_ring(void)
 	o.max_msg = 200;
 	run(&o, 200000);
 	o.cuts = 2000;
-	if (!test_failed)
+	if (!kself_has_failed())
 		run(&o, 200000);
 	report();
 }
@@ -183,11 +177,11 @@ static u32 slow_hosts(const struct ring *r)
 }
 
 /* A reader that never reads stalls the ring. Only its host reports a slow reader. */
-static void stuck_reader(void)
+TEST_SLOW(ring_a_reader_that_never_reads)
 {
 	u16 n;
 
-	for (n = 2; n <= 8 && !test_failed; n++) {
+	for (n = 2; n <= 8 && !kself_has_failed(); n++) {
 		struct ring_opts o = options(5000 + n, n);
 		struct ring *r = ring_new(&o);
 		u64 sent;
@@ -204,7 +198,7 @@ static void stuck_reader(void)
 }
 
 /* No reader is reported as slow while a link is down, and the ring recovers afterwards. */
-static void stuck_link(void)
+TEST_SLOW(ring_a_stalled_host)
 {
 	struct ring_opts o = options(6000, 4);
 	struct ring *r = ring_new(&o);
@@ -219,7 +213,7 @@ static void stuck_link(void)
 }
 
 /* No message is sequenced before all hosts are connected. */
-static void gate(void)
+TEST_SLOW(ring_nothing_is_sent_before_the_ring_has_closed)
 {
 	struct ring_opts o = options(7000, 4);
 	struct ring *r = ring_new(&o);
@@ -237,13 +231,13 @@ static void gate(void)
 }
 
 /* Hosts agree on the newest common protocol version, also while links are cut. */
-static void versions(void)
+TEST_SLOW(ring_mixed_protocol_versions)
 {
 	u64 s = 1;
 	u32 i;
 	u16 k;
 
-	for (i = 0; i < 60 && !test_failed; i++) {
+	for (i = 0; i < 60 && !kself_has_failed(); i++) {
 		struct ring_opts o = options(9000 + i, 2 + i % 5);
 		u16 least = ~0;
 		struct ring *r;
@@ -272,7 +266,7 @@ static bool all_stale(const struct ring *r)
 }
 
 /* A restarted host is permanently rejected on both links, with an error message. */
-static void restart(void)
+TEST_SLOW(ring_a_restarted_host_is_rejected)
 {
 	struct ring_opts o = options(8000, 3);
 	struct ring *r = ring_new(&o);
@@ -294,19 +288,3 @@ static void restart(void)
 	CHECK(!r->host[1].sent);
 	ring_free(r);
 }
-
-const struct test ring_tests[] = {
-	{ "ring: 2 to 8 hosts, undisturbed", quiet_ring, .slow = true },
-	{ "ring: links cut at any byte", cut_ring, .slow = true },
-	{ "ring: stalled hosts and readers", slow_ring, .slow = true },
-	{ "ring: mixed faults and sizes", mixed_ring, .slow = true },
-	{ "ring: order total: one sequence on all hosts", total_ring, .slow = true },
-	{ "ring: order safe: delivered only when all hosts have it", safe_ring, .slow = true },
-	{ "ring: 128 hosts", large_ring, .slow = true },
-	{ "ring: a reader that never reads", stuck_reader, .slow = true },
-	{ "ring: a stalled host", stuck_link, .slow = true },
-	{ "ring: nothing is sent before the ring has closed", gate, .slow = true },
-	{ "ring: mixed protocol versions", versions, .slow = true },
-	{ "ring: a restarted host is rejected", restart, .slow = true },
-	{ NULL, NULL },
-};

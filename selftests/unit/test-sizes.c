@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of views, sizes and windows. */
-#include "test.h"
+#include "unit.h"
 
 static char why[DMRING_WHY_SIZE];
 
-static void view_order(void)
+TEST(view_hosts_in_ring_order)
 {
 	static const u32 nodes[] = { 9, 2, 7, 4, 7 };
 	struct dmring_view v;
@@ -20,7 +20,7 @@ static void view_order(void)
 	CHECK(v.succ == DMRING_VIEW_NONE && v.pred == DMRING_VIEW_NONE);
 }
 
-static void view_limits(void)
+TEST(view_limits)
 {
 	u32 nodes[DMRING_HOSTS_MAX + 1];
 	struct dmring_view v;
@@ -35,7 +35,7 @@ static void view_limits(void)
 	CHECK(dmring_view_set(&v, 1, 1, nodes, 8, why) == -EINVAL);
 }
 
-static void view_incarnations(void)
+TEST(view_incarnations)
 {
 	static const u32 nodes[] = { 1, 2, 3 };
 	struct dmring_view v;
@@ -48,11 +48,10 @@ static void view_incarnations(void)
 	CHECK(v.inc[2] == 8 && !dmring_view_check_inc(&v, 2, 8, why));
 	CHECK(!dmring_view_check_inc(&v, 2, 0, why));
 	CHECK(dmring_view_check_inc(&v, 2, 9, why) == -ESTALE);
-	CHECK(!strcmp(why, "host 3 was restarted (new incarnation); "
-		      "re-create the ring on all hosts or install a new view"));
+	CHECK(says(why, "host 3 was restarted") && says(why, "install a new view"));
 }
 
-static void costs(void)
+TEST(window_costs)
 {
 	u32 len;
 
@@ -67,7 +66,7 @@ static void costs(void)
 }
 
 /* For every log and number of hosts: all windows, a record and the events fit. */
-static void windows_fit(void)
+TEST(window_all_windows_fit_every_log)
 {
 	u64 log;
 	u16 n;
@@ -88,7 +87,7 @@ static void windows_fit(void)
 }
 
 /* The smallest log supports fewer hosts, so that their view record fits. */
-static void hosts_by_log(void)
+TEST(sizes_hosts_for_a_log)
 {
 	u64 log;
 
@@ -100,7 +99,7 @@ static void hosts_by_log(void)
 }
 
 /* If each host's sizes are valid, their minimum is valid too. */
-static void minimum_is_valid(void)
+TEST(window_the_minimum_of_valid_sizes_is_valid)
 {
 	u64 seed = 3;
 	u32 i, rec[2], log[2];
@@ -118,7 +117,7 @@ static void minimum_is_valid(void)
 	}
 }
 
-static void window_check(void)
+TEST(window_blocking_raises_want)
 {
 	struct dmring_window w = { .limit = 1000 };
 	bool raised = false;
@@ -131,15 +130,3 @@ static void window_check(void)
 	w.released = 24;
 	CHECK(!dmring_window_check(&w, 960, 64, &raised) && w.want == 24);
 }
-
-const struct test size_tests[] = {
-	{ "view: hosts in ring order", view_order },
-	{ "view: limits", view_limits },
-	{ "view: incarnations", view_incarnations },
-	{ "window: costs", costs },
-	{ "window: all windows fit every log", windows_fit },
-	{ "sizes: hosts for a log", hosts_by_log },
-	{ "window: the minimum of valid sizes is valid", minimum_is_valid },
-	{ "window: blocking raises want", window_check },
-	{ NULL, NULL },
-};

@@ -3,10 +3,8 @@
  * Tests of view changes on one host, number 2 of three: the steps, and the validation of input from
  * coordinators and neighbours. The simulator (../sim) tests complete view changes.
  */
-#include <stdio.h>
 #include "core-internal.h"
 #include "host.h"
-#include "test.h"
 
 #define INC 777ULL	/* the incarnation under which host 2 would join */
 
@@ -40,12 +38,32 @@ static struct dmring_view_record record(void)
 	return rec;
 }
 
-static int check_err(int err, int expected, const char *text)
+/* Only host 2 stays. It already has the whole cut. */
+static struct dmring_view_record record_alone(u64 base)
 {
-	CHECK(err == expected && (!text || strstr(why, text)));
-	if (err != expected || (text && !strstr(why, text)))
-		printf("# actual result %d: %s\n", err, why);
-	return err;
+	struct dmring_view_record rec = record();
+
+	rec.count = 1;
+	rec.host[0] = rec.host[1];
+	rec.sequencer = 2;
+	rec.cut[0].seq = 2;
+	rec.base = base;
+	return rec;
+}
+
+/* Host 2 joins view 9 as its only host. */
+static struct dmring_view_record record_joining(u32 attempt, u64 base)
+{
+	return (struct dmring_view_record){
+		.number = 9, .attempt = attempt, .prev = 8, .sequencer = 2, .quorum = true,
+		.base = base, .count = 1, .host = { { 2, false, INC } },
+	};
+}
+
+static void check_err(int err, int expected, const char *text)
+{
+	CHECK(err == expected);
+	CHECK(says(why, text));
 }
 
 static void prepared(u8 order)
@@ -54,7 +72,7 @@ static void prepared(u8 order)
 	CHECK(!dmring_core_prepare(&c, 2, 5, false, INC, why));
 }
 
-static void prepare(void)
+TEST(view_prepare_needs_the_next_number_and_a_higher_attempt)
 {
 	bool kick;
 	u64 no;
@@ -88,11 +106,10 @@ static u16 next_chain(void)
 	return b.chain;
 }
 
-static void stays_prepared(void)
+TEST(view_a_host_that_stays_prepared_breaks_the_chain)
 {
 	int i;
 
-	boot(&c, 2);
 	join();
 	for (i = 0; i < 10; i++)
 		CHECK(next_chain() == 3);
@@ -106,7 +123,7 @@ static void stays_prepared(void)
 		CHECK(next_chain() == 0);
 }
 
-static void prepare_to_join(void)
+TEST(view_a_joiner_keeps_its_incarnation_across_attempts)
 {
 	in_view_1(DMRING_ORDER_FIFO);
 	CHECK(!dmring_core_prepare(&c, 9, 1, true, INC, why) && c.change.next_inc == INC);
@@ -116,20 +133,17 @@ static void prepare_to_join(void)
 }
 
 /* A host of a coordinated ring, from creation to its first view */
-static void coordinated(void)
+TEST(view_a_coordinated_ring_starts_without_a_view)
 {
 	struct dmring_core_cfg cfg = config(2);
-	struct dmring_view_record rec = {
-		.number = 9, .attempt = 4, .prev = 8, .sequencer = 2, .quorum = true, .base = 1000,
-		.count = 1, .host = { { 2, false, INC } },
-	};
+	struct dmring_view_record rec = record_joining(4, 1000);
 	u32 peer = 1;
 	bool kick;
 	u64 no;
 
 	cfg.coordinated = true;
 	cfg.order = DMRING_ORDER_TOTAL;
-	CHECK(!dmring_core_init(&c, &cfg, table[1], places[1], SLOTS, why));
+	init(&c, &cfg);
 	CHECK(dmring_core_space(&c, 10, &kick) == -EAGAIN && !dmring_core_index(&c, &no));
 	CHECK(dmring_core_event_space(&c, 24) == -ENOSPC && !dmring_core_accepted(&c));
 	check_err(dmring_core_set_hosts(&c, &peer, 1, 0, why), -EBUSY, "hosts are set by views");
@@ -148,95 +162,64 @@ static void coordinated(void)
 	CHECK(!dmring_core_prepare(&c, 10, 1, false, INC, why));
 }
 
-static void machine_scope(void)
+TEST(view_none_in_machine_scope)
 {
 	struct dmring_core_cfg cfg = config(2);
 
 	cfg.network = false;
-	CHECK(!dmring_core_init(&c, &cfg, table[0], NULL, SLOTS, why));
+	init(&c, &cfg);
 	check_err(dmring_core_prepare(&c, 2, 1, false, INC, why), -EOPNOTSUPP, "scope machine");
 }
-
-/* Invalid view records */
-struct invalid {
-	void (*spoil)(struct dmring_view_record *rec);
-	int err;
-	const char *why;
-};
 
 static void add_host(struct dmring_view_record *rec, u32 node, bool stays, u64 inc)
 {
 	rec->host[rec->count++] = (struct dmring_next_host){ node, stays, inc };
 }
 
-#define SPOIL(name, what) static void name(struct dmring_view_record *rec) { what; }
-SPOIL(no_hosts, rec->count = 0)
-SPOIL(many_hosts, rec->count = DMRING_HOSTS_MAX + 1)
-SPOIL(many_cuts, rec->cuts = DMRING_HOSTS_MAX + 1)
-SPOIL(other_view, rec->number = 3)
-SPOIL(other_attempt, rec->attempt = 4)
-SPOIL(after_other, rec->prev = 7)
-SPOIL(doubled, rec->host[1] = rec->host[0])
-SPOIL(unsorted, add_host(rec, 1, true, 101))
-SPOIL(node_0, rec->host[0].node = 0)
-SPOIL(no_inc, rec->host[0].inc = 0)
-SPOIL(unknown, add_host(rec, 9, true, 109))
-SPOIL(no_sequencer, rec->sequencer = 3)
-SPOIL(not_us, rec->count = 1)
-SPOIL(we_join, rec->host[1].stays = false)
-SPOIL(not_our_inc, rec->host[1].inc = 5)
-SPOIL(restarted, rec->host[0].inc = 5)
-SPOIL(joins_as_it_was, add_host(rec, 3, false, 103))
-SPOIL(no_cut, rec->cuts = 2)
-SPOIL(other_cut, rec->cut[2].node = 4)
-SPOIL(cut_below, rec->cut[0].seq = 1)
-SPOIL(cut_beyond_all, rec->cut[0].seq = 1ULL << 40)
-SPOIL(cut_of_ours, rec->cut[1].seq = 2)
-SPOIL(position, rec->base = 5)
-SPOIL(ordered, rec->ordered = 1)
+/* The valid record is rejected after @change, and the host stays prepared. */
+#define REJECTED(damage, err, text) do {				\
+	struct dmring_view_record rec = record();			\
+	damage;								\
+	check_err(dmring_core_fill(&c, &rec, 0, why), err, text);	\
+	CHECK(c.change.phase == DMRING_PHASE_PREPARED);			\
+} while (0)
 
-static const struct invalid invalid[] = {
-	{ no_hosts, -EINVAL, "1 to 128 hosts" }, { many_hosts, -EINVAL, "1 to 128 hosts" },
-	{ many_cuts, -EINVAL, "1 to 128 hosts" }, { other_view, -ESTALE, "attempt 5 at view 2 is" },
-	{ other_attempt, -ESTALE, "not attempt 4 at view 2" },
-	{ after_other, -EINVAL, "follow the previous view" },
-	{ doubled, -EINVAL, "host 1 is listed twice" }, { unsorted, -EINVAL, "out of order" },
-	{ node_0, -EINVAL, "host 0 is listed" }, { no_inc, -EINVAL, "without an incarnation" },
-	{ unknown, -EINVAL, "host 9 cannot stay" },
-	{ no_sequencer, -EINVAL, "the sequencer, host 3" }, { not_us, -EINVAL, "host 2 is not in" },
-	{ we_join, -EINVAL, "was prepared to stay" },
-	{ not_our_inc, -ESTALE, "wrong incarnation for host 2" },
-	{ restarted, -ESTALE, "host 1 was restarted" },
-	{ joins_as_it_was, -EINVAL, "with its current incarnation" },
-	{ no_cut, -EINVAL, "has 2 cuts" },
-	{ other_cut, -EINVAL, "host 3 of view 1 has no cut" },
-	{ cut_below, -EINVAL, "this host has received 2" },
-	{ cut_beyond_all, -EINVAL, "this host has received 2" },
-	{ cut_of_ours, -EINVAL, "host 2 sent 1 messages, not 2" },
-	{ position, -EINVAL, "must begin at position 0" }, { ordered, -EINVAL, "from 0 to 0" },
-};
-
-static void bad_records(void)
+TEST(view_invalid_records)
 {
-	struct dmring_view_record rec;
-	u32 i;
+	struct dmring_view_record rec = record();
 
 	in_view_1(DMRING_ORDER_FIFO);
-	rec = record();
 	check_err(dmring_core_fill(&c, &rec, 0, why), -ESTALE, "no view is prepared");
 	prepared(DMRING_ORDER_FIFO);
-	for (i = 0; i < ARRAY_SIZE(invalid); i++) {
-		rec = record();
-		invalid[i].spoil(&rec);
-		check_err(dmring_core_fill(&c, &rec, 0, why), invalid[i].err, invalid[i].why);
-		CHECK(c.change.phase == DMRING_PHASE_PREPARED);
-	}
-	rec = record();
+	REJECTED(rec.count = 0, -EINVAL, "1 to 128 hosts");
+	REJECTED(rec.count = DMRING_HOSTS_MAX + 1, -EINVAL, "1 to 128 hosts");
+	REJECTED(rec.cuts = DMRING_HOSTS_MAX + 1, -EINVAL, "1 to 128 hosts");
+	REJECTED(rec.number = 3, -ESTALE, "attempt 5 at view 2 is");
+	REJECTED(rec.attempt = 4, -ESTALE, "not attempt 4 at view 2");
+	REJECTED(rec.prev = 7, -EINVAL, "follow the previous view");
+	REJECTED(rec.host[1] = rec.host[0], -EINVAL, "host 1 is listed twice");
+	REJECTED(add_host(&rec, 1, true, 101), -EINVAL, "out of order");
+	REJECTED(rec.host[0].node = 0, -EINVAL, "host 0 is listed");
+	REJECTED(rec.host[0].inc = 0, -EINVAL, "without an incarnation");
+	REJECTED(add_host(&rec, 9, true, 109), -EINVAL, "host 9 cannot stay");
+	REJECTED(rec.sequencer = 3, -EINVAL, "the sequencer, host 3");
+	REJECTED(rec.count = 1, -EINVAL, "host 2 is not in");
+	REJECTED(rec.host[1].stays = false, -EINVAL, "was prepared to stay");
+	REJECTED(rec.host[1].inc = 5, -ESTALE, "wrong incarnation for host 2");
+	REJECTED(rec.host[0].inc = 5, -ESTALE, "host 1 was restarted");
+	REJECTED(add_host(&rec, 3, false, 103), -EINVAL, "with its current incarnation");
+	REJECTED(rec.cuts = 2, -EINVAL, "has 2 cuts");
+	REJECTED(rec.cut[2].node = 4, -EINVAL, "host 3 of view 1 has no cut");
+	REJECTED(rec.cut[0].seq = 1, -EINVAL, "this host has received 2");
+	REJECTED(rec.cut[0].seq = 1ULL << 40, -EINVAL, "this host has received 2");
+	REJECTED(rec.cut[1].seq = 2, -EINVAL, "host 2 sent 1 messages, not 2");
+	REJECTED(rec.base = 5, -EINVAL, "must begin at position 0");
+	REJECTED(rec.ordered = 1, -EINVAL, "from 0 to 0");
 	CHECK(!dmring_core_fill(&c, &rec, 0, why));
 	check_err(dmring_core_fill(&c, &rec, 0, why), -EALREADY, "already has a view record");
 }
 
-static void bad_positions(void)
+TEST(view_invalid_order_positions)
 {
 	struct dmring_view_record rec = record();
 
@@ -250,7 +233,7 @@ static void bad_positions(void)
 	CHECK(!dmring_core_fill(&c, &rec, 0, why));
 }
 
-static void small_log(void)
+TEST(view_too_many_hosts_for_the_log)
 {
 	struct dmring_view_record rec = record();
 	u16 i;
@@ -277,54 +260,24 @@ static void small_log(void)
 /* The fill predecessor connects and sends its HELLO. */
 static int greet_fill(u32 view, u32 attempt)
 {
-	struct dmring_hello h;
-	u32 len;
+	struct dmring_hello h = hello_from(&c);
 
-	len = dmring_core_put_hello(&c, buf);
-	CHECK(!dmring_wire_get_hello(buf, len, &h, why));
 	h.node = 1;
 	h.inc = 101;
 	h.view = view;
 	h.attempt = attempt;
 	h.hosts[0].have = 3;
-	len = dmring_wire_put_hello(buf, &h);
-	return dmring_core_hello(&c, 0, &no_auth, buf, len, &act);
+	return dmring_core_hello(&c, 0, &no_auth, buf, dmring_wire_put_hello(buf, &h), &act);
 }
 
-static int data_in(u64 seq)
-{
-	struct dmring_data d = {
-		.node = 1, .view = 1, .inc = 101, .seq = seq, .len = 10, .type = DMRING_REC_DATA,
-	};
-	int err;
-
-	dmring_wire_put_data(buf, &d);
-	err = dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act);
-	return err ?: dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act);
-}
-
-static int acks_in(u64 stable)
-{
-	struct dmring_ack m = { .node = 1, .stable = stable };
-	int err;
-
-	dmring_wire_put_acks(buf, 0, 1);
-	dmring_wire_put_ack(buf, 0, &m);
-	err = dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act);
-	return err ?: dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act);
-}
-
+/* The fill predecessor completes its handshake with a heartbeat, and sends message @seq. */
 static int fill_in(u64 seq)
 {
-	struct dmring_beat b = { .log = 65536, .rec = c.rec };
-
-	dmring_wire_put_beat(buf, &b);
-	CHECK(!dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act));
-	CHECK(!dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act));
-	return data_in(seq);
+	beat_in(0, false);
+	return data_in(message(1, seq));
 }
 
-static void fill_and_install(void)
+TEST(view_fill_install_and_delivery)
 {
 	struct dmring_view_record rec = record();
 	u64 no;
@@ -355,23 +308,22 @@ static void fill_and_install(void)
 }
 
 /* In the fill phase the HELLO omits the newest version, because "have" is validated. */
-static void newest_version(void)
+TEST(view_no_newest_version_in_hello_during_a_fill)
 {
 	struct dmring_view_record rec = record();
 	struct dmring_hello h;
-	u32 len;
 
 	prepared(DMRING_ORDER_FIFO);
 	c.cfg.newest = 6;
-	len = dmring_core_put_hello(&c, buf);
-	CHECK(!dmring_wire_get_hello(buf, len, &h, why) && h.newest == 6 && h.hosts[1].have == 1);
+	h = hello_from(&c);
+	CHECK(h.newest == 6 && h.hosts[1].have == 1);
 	CHECK(!dmring_core_fill(&c, &rec, 0, why));
-	len = dmring_core_put_hello(&c, buf);
-	CHECK(!dmring_wire_get_hello(buf, len, &h, why) && !h.newest && h.hosts[1].have == 1);
+	h = hello_from(&c);
+	CHECK(!h.newest && h.hosts[1].have == 1);
 }
 
 /* Messages beyond the cut and acks are protocol errors during a fill. */
-static void bad_fill(void)
+TEST(view_invalid_frames_during_a_fill)
 {
 	struct dmring_view_record rec = record();
 
@@ -380,12 +332,12 @@ static void bad_fill(void)
 	CHECK(!dmring_core_fill(&c, &rec, 0, why) && !greet_fill(1, 5));
 	CHECK(fill_in(3) == -EPROTO && strstr(act.why, "beyond the cut"));
 	CHECK(!greet_fill(1, 5) && fill_in(2) == 0 && rx.what == DMRING_RX_DISCARD);
-	CHECK(acks_in(1) == -EPROTO);
+	CHECK(ack_in(.node = 1, .stable = 1) == -EPROTO);
 	CHECK(strstr(act.why, "ACK during a view change"));
 }
 
 /* A host remembers a completed record across prepares, until it receives another record. */
-static void remembered(void)
+TEST(view_a_host_remembers_a_completed_record)
 {
 	struct dmring_view_record rec = record();
 
@@ -402,16 +354,12 @@ static void remembered(void)
 }
 
 /* In a view of one host, records of the old view count against the window until read. */
-static void single_host(void)
+TEST(view_old_records_count_until_they_are_read)
 {
-	struct dmring_view_record rec = record();
+	struct dmring_view_record rec = record_alone(0);
 	bool kick;
 
 	prepared(DMRING_ORDER_FIFO);
-	rec.count = 1;
-	rec.host[0] = rec.host[1];
-	rec.sequencer = 2;
-	rec.cut[0].seq = 2;
 	dmring_core_read(&c, 0);
 	CHECK(!dmring_core_fill(&c, &rec, 0, why));
 	CHECK(!dmring_core_check_install(&c, 2, 5, why));
@@ -429,12 +377,9 @@ static void single_host(void)
 }
 
 /* A host that is prepared to join keeps its earlier promise until it receives a record. */
-static void leaves_view(void)
+TEST(view_a_promise_survives_a_prepare_to_join)
 {
-	struct dmring_view_record rec = {
-		.number = 9, .attempt = 2, .prev = 8, .sequencer = 2, .quorum = true, .count = 1,
-		.host = { { 2, false, INC } }, .base = 1,
-	};
+	struct dmring_view_record rec = record_joining(2, 1);
 	struct dmring_order_frame runs = { .count = 1, .run = { { 1, 2 } } };
 
 	in_view_1(DMRING_ORDER_TOTAL);
@@ -465,19 +410,11 @@ static void leaves_view(void)
 }
 
 /* An undelivered view record is dropped and freed with the other undelivered records. */
-static void drops_view_record(void)
+TEST(view_an_undelivered_view_record_is_freed)
 {
-	struct dmring_view_record alone = record(), rec = {
-		.number = 9, .attempt = 2, .prev = 8, .sequencer = 2, .quorum = true, .count = 1,
-		.host = { { 2, false, INC } }, .base = 1,
-	};
+	struct dmring_view_record alone = record_alone(4), rec = record_joining(2, 1);
 
 	prepared(DMRING_ORDER_TOTAL);
-	alone.count = 1;
-	alone.host[0] = alone.host[1];
-	alone.sequencer = 2;
-	alone.cut[0].seq = 2;
-	alone.base = 4;
 	CHECK(!dmring_core_fill(&c, &alone, 0, why) && dmring_core_complete(&c));
 	dmring_core_install(&c, 24, 0);
 	CHECK(c.view.number == 2);
@@ -491,14 +428,14 @@ static void drops_view_record(void)
 }
 
 /* A prepared host has reported its state, so it accepts no more messages or acks. */
-static void discards_input(void)
+TEST(view_a_prepared_host_discards_input)
 {
 	join();
-	CHECK(!data_in(1) && rx.what == DMRING_RX_DELIVER);
-	dmring_core_deliver(&c, &rx);
+	record_in(message(1, 1));
 	CHECK(!dmring_core_prepare(&c, 2, 1, false, INC, why));
-	CHECK(!data_in(2) && rx.what == DMRING_RX_DISCARD && c.retain.origin[0].have_seq == 1);
-	CHECK(!acks_in(1) && !c.retain.origin[0].stable_seq);
+	CHECK(!data_in(message(1, 2)) && rx.what == DMRING_RX_DISCARD);
+	CHECK(c.retain.origin[0].have_seq == 1);
+	CHECK(!ack_in(.node = 1, .stable = 1) && !c.retain.origin[0].stable_seq);
 	/* The links still detect failed neighbours. */
 	CHECK(c.in.state == DMRING_SESSION_STREAM && c.out.state == DMRING_SESSION_STREAM);
 	dmring_core_down(&c, DMRING_IN, 0, 0, -ECONNRESET, &act);
@@ -516,7 +453,6 @@ static int claim(u64 have, u64 ordered, u64 stable)
 {
 	struct dmring_view_record rec = record();
 	struct dmring_hello h;
-	u32 len;
 
 	prepared(DMRING_ORDER_TOTAL);
 	rec.base = 5;
@@ -526,18 +462,17 @@ static int claim(u64 have, u64 ordered, u64 stable)
 	dmring_core_tick(&c, DMRING_OUT, 0, 0, &act);
 	CHECK(act.what == DMRING_ACT_CONNECT);
 	dmring_core_connected(&c, 0, &no_auth.seed, &act);
-	len = dmring_core_put_hello(&c, buf);
-	CHECK(!dmring_wire_get_hello(buf, len, &h, why) && h.attempt == 5);
+	h = hello_from(&c);
+	CHECK(h.attempt == 5);
 	h.node = 1;
 	h.inc = 101;
 	h.hosts[0].have = have;
 	h.ordered = ordered;
 	dmring_wire_put_hello(buf, &h);
-	CHECK(!dmring_core_frame(&c, DMRING_OUT, 0, 0, buf, &f, &act));
-	return dmring_core_head(&c, DMRING_OUT, 0, 0, &f, buf, &rx, &act);
+	return receive_frame(&c, DMRING_OUT, buf);
 }
 
-static void bad_claims(void)
+TEST(view_invalid_hello_from_the_fill_successor)
 {
 	u64 no;
 
@@ -552,42 +487,31 @@ static void bad_claims(void)
 }
 
 /* During a fill, the order must not extend beyond the agreed position. */
-static void order_beyond(void)
+TEST(view_order_beyond_the_agreed_position)
 {
 	struct dmring_view_record rec = record();
 	struct dmring_order_frame runs = {
 		.view = 1, .inc = 101, .count = 1, .run = { { 1, 2 } },
 	};
-	struct dmring_beat b = { .log = 65536 };
 
 	prepared(DMRING_ORDER_TOTAL);
 	rec.base = 4;
 	rec.cut[0].seq = 2;
 	rec.ordered = 1;
 	CHECK(!dmring_core_fill(&c, &rec, 0, why) && !greet_fill(1, 5));
-	b.rec = c.rec;
-	dmring_wire_put_beat(buf, &b);
-	CHECK(!dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act));
-	CHECK(!dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act));
-	dmring_wire_put_order(buf, &runs);
-	CHECK(!dmring_core_frame(&c, DMRING_IN, 0, 0, buf, &f, &act));
-	CHECK(dmring_core_head(&c, DMRING_IN, 0, 0, &f, buf, &rx, &act) == -EPROTO);
+	beat_in(0, false);
+	CHECK(order_in(runs) == -EPROTO);
 	CHECK(strstr(act.why, "reaches position 2, beyond the cut at 1"));
 }
 
 /* Without quorum no message is accepted. "safe" delivers only what all hosts had ordered. */
-static void no_quorum(void)
+TEST(view_without_quorum)
 {
-	struct dmring_view_record rec = record();
+	struct dmring_view_record rec = record_alone(4);
 	bool kick;
 
 	prepared(DMRING_ORDER_SAFE);
 	rec.quorum = false;
-	rec.count = 1;
-	rec.host[0] = rec.host[1];
-	rec.sequencer = 2;
-	rec.cut[0].seq = 2;
-	rec.base = 4;
 	CHECK(!dmring_core_fill(&c, &rec, 0, why));
 	CHECK(!dmring_core_check_install(&c, 2, 5, why));
 	dmring_core_install(&c, 24, 0);
@@ -596,26 +520,3 @@ static void no_quorum(void)
 	dmring_core_read(&c, 1);
 	CHECK(dmring_core_advance(&c, 99) && c.retain.first == c.retain.next);
 }
-
-const struct test view_tests[] = {
-	{ "view: prepare needs the next number and a higher attempt", prepare },
-	{ "view: a host that stays prepared breaks the chain", stays_prepared },
-	{ "view: a joiner keeps its incarnation across attempts", prepare_to_join },
-	{ "view: a coordinated ring starts without a view", coordinated },
-	{ "view: none in machine scope", machine_scope },
-	{ "view: invalid records", bad_records },
-	{ "view: invalid order positions", bad_positions },
-	{ "view: too many hosts for the log", small_log },
-	{ "view: fill, install and delivery", fill_and_install },
-	{ "view: no newest version in HELLO during a fill", newest_version },
-	{ "view: invalid frames during a fill", bad_fill },
-	{ "view: a host remembers a completed record", remembered },
-	{ "view: old records count until they are read", single_host },
-	{ "view: a promise survives a prepare to join", leaves_view },
-	{ "view: an undelivered view record is freed", drops_view_record },
-	{ "view: a prepared host discards input", discards_input },
-	{ "view: invalid HELLO from the fill successor", bad_claims },
-	{ "view: ORDER beyond the agreed position", order_beyond },
-	{ "view: without quorum", no_quorum },
-	{ NULL, NULL },
-};

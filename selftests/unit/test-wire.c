@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of frame encoding: round trips, invalid fields and lengths, and random corruption. */
-#include <stdio.h>
-#include "test.h"
+#include "unit.h"
+#include "../lib/frames.h"
 
 static char why[DMRING_WHY_SIZE];
 
@@ -88,7 +88,7 @@ static u32 sample(u32 kind, u8 *buf)
 
 #define KINDS 7
 
-static void hello_round_trip(void)
+TEST(wire_hello_round_trip)
 {
 	u8 buf[DMRING_WIRE_HELLO_MAX];
 	struct dmring_hello in, out;
@@ -110,7 +110,7 @@ static void hello_round_trip(void)
 }
 
 /* The sender's newest version shares a field with its own sequence number. */
-static void versions_round_trip(void)
+TEST(wire_versions_in_hello)
 {
 	u8 buf[DMRING_WIRE_HELLO_MAX];
 	struct dmring_hello in = a_hello(3), out;
@@ -135,7 +135,7 @@ static void versions_round_trip(void)
 	CHECK(strstr(why, "invalid version range (5 to 5)"));
 }
 
-static void data_round_trip(void)
+TEST(wire_data_round_trip)
 {
 	u8 buf[DMRING_WIRE_DATA_MAX];
 	struct dmring_data out, in = {
@@ -157,7 +157,7 @@ static void data_round_trip(void)
 	CHECK(!out.len && !out.flags && !out.ident.pid);
 }
 
-static void acks_and_beats_round_trip(void)
+TEST(wire_ack_and_beat_round_trip)
 {
 	u8 buf[DMRING_WIRE_ACKS_MAX];
 	struct dmring_ack m, in = { .node = 9, .stable = 1ULL << 50, .released = 2, .want = 3 };
@@ -177,7 +177,7 @@ static void acks_and_beats_round_trip(void)
 	CHECK(b.chain == 128 && b.final && b.log == beat.log && b.rec == 64);
 }
 
-static void refusals_round_trip(void)
+TEST(wire_refuse_round_trip)
 {
 	u8 buf[DMRING_WIRE_REFUSE_MAX];
 	char text[DMRING_WHY_SIZE], long_text[300];
@@ -197,7 +197,7 @@ static void refusals_round_trip(void)
 }
 
 /* Every truncated frame is rejected without reading past its end. */
-static void truncation(void)
+TEST(wire_truncated_at_every_byte)
 {
 	u8 buf[4096];
 	u32 kind, len, n;
@@ -216,7 +216,7 @@ static void truncation(void)
 }
 
 /* Header lengths that are off by one, and extreme ones */
-static void wrong_length(void)
+TEST(wire_wrong_lengths)
 {
 	static const u32 lens[] = { 0, 1, 7, 8, 9, 0x7fffffff, 0x80000000, 0xffffffff };
 	u8 buf[4096];
@@ -274,7 +274,7 @@ static const struct patch patches[] = {
 	{ 6, 32, 0, "run 0" }, { 6, 36, 0, "run 0" }, { 6, 44, 0, "run 1" },
 };
 
-static void wrong_fields(void)
+TEST(wire_each_invalid_field_has_its_error_message)
 {
 	u8 buf[4096];
 	u32 i;
@@ -285,40 +285,11 @@ static void wrong_fields(void)
 
 		buf[p->at] = p->value;
 		why[0] = 0;
-		CHECK(decode(buf, len));
-		if (!strstr(why, p->why)) {
-			printf("# kind %u at %u: %s\n", p->kind, p->at, why);
-			test_fail(__FILE__, __LINE__, "wrong error message");
-		}
+		CHECK(decode(buf, len) && says(why, p->why));
 	}
 }
 
-/* An accepted frame must re-encode to the same bytes, so no invalid bit is ignored. */
-static bool re_encodes(const u8 *buf)
-{
-	static struct dmring_hello h;
-	struct dmring_frame f;
-	struct dmring_data d;
-	struct dmring_beat b;
-	struct dmring_order_frame runs;
-	u8 again[DMRING_WIRE_HEAD_MAX];
-	u32 n = 0;
-
-	dmring_wire_frame(buf, &f, why);
-	if (f.type == DMRING_FRAME_HELLO && !dmring_wire_get_hello(buf, f.head, &h, why)) {
-		n = dmring_wire_put_hello(again, &h);
-		dmring_put16(again + 12, h.version);
-	}
-	if (f.type == DMRING_FRAME_DATA && !dmring_wire_get_data(buf, f.head, &d, why))
-		n = dmring_wire_put_data(again, &d);
-	if (f.type == DMRING_FRAME_BEAT && !dmring_wire_get_beat(buf, f.head, &b, why))
-		n = dmring_wire_put_beat(again, &b);
-	if (f.type == DMRING_FRAME_ORDER && !dmring_wire_get_order(buf, f.head, &runs, why))
-		n = dmring_wire_put_order(again, &runs);
-	return !n || (n == f.head && !memcmp(buf, again, n));
-}
-
-static void garbage(void)
+TEST_SLOW(wire_300000_corrupted_frames)
 {
 	u8 buf[4096];
 	u64 seed = 1;
@@ -334,20 +305,7 @@ static void garbage(void)
 		if (decode(buf, len))
 			continue;
 		taken++;
-		CHECK(re_encodes(buf));
+		CHECK(frame_has_one_encoding(buf));
 	}
 	CHECK(taken > 1000 && taken < 250000);
 }
-
-const struct test wire_tests[] = {
-	{ "wire: HELLO round trip", hello_round_trip },
-	{ "wire: versions in HELLO", versions_round_trip },
-	{ "wire: DATA round trip", data_round_trip },
-	{ "wire: ACK and BEAT round trip", acks_and_beats_round_trip },
-	{ "wire: REFUSE round trip", refusals_round_trip },
-	{ "wire: truncated at every byte", truncation },
-	{ "wire: wrong lengths", wrong_length },
-	{ "wire: each invalid field has its error message", wrong_fields },
-	{ "wire: 300000 corrupted frames", garbage, .slow = true },
-	{ NULL, NULL },
-};
