@@ -17,7 +17,7 @@ struct transcript {
 	u8 ends[2][DMRING_ENDPOINT_SIZE];
 };
 
-/* The time does not depend on the contents. */
+/* Compare two secrets in constant time, so that the time reveals nothing about them. */
 static bool same_secret(const u8 *a, const u8 *b)
 {
 	u8 differs = 0;
@@ -44,19 +44,22 @@ bool dmring_auth_keeps_keys(const struct dmring_auth_cfg *cfg, const struct dmri
 	return true;
 }
 
-/* The proof for a->step. @own: this host sends it. */
+/*
+ * Compute the proof for step a->step. @own is true if this host sends that step. Only the acceptor
+ * sends the challenge, which tells whether this host is the connector or the acceptor.
+ */
 static void prove(const struct dmring_auth *a, const struct dmring_auth_host *host, bool own,
 		  const u8 *key, u8 *proof)
 {
 	struct transcript t = { .label = LABEL, .step = a->step, .bound = a->seed.bound };
-	bool accepts = own == (a->step == DMRING_AUTH_CHALLENGE);
+	bool acceptor = own == (a->step == DMRING_AUTH_CHALLENGE);
 
 	memcpy(t.ring, host->ring, strnlen(host->ring, sizeof(t.ring)));
-	dmring_put32(t.host[accepts].node, host->node);
-	memcpy(t.host[accepts].nonce, a->seed.nonce, DMRING_NONCE_SIZE);
-	dmring_put32(t.host[!accepts].node, a->peer);
-	memcpy(t.host[!accepts].nonce, a->peer_nonce, DMRING_NONCE_SIZE);
-	/* The connector knows nothing about the acceptor yet. */
+	dmring_put32(t.host[acceptor].node, host->node);
+	memcpy(t.host[acceptor].nonce, a->seed.nonce, DMRING_NONCE_SIZE);
+	dmring_put32(t.host[!acceptor].node, a->peer);
+	memcpy(t.host[!acceptor].nonce, a->peer_nonce, DMRING_NONCE_SIZE);
+	/* In the first step, the connector does not know the acceptor's node ID and nonce yet. */
 	if (a->step == DMRING_AUTH_REQUEST)
 		memset(&t.host[1], 0, sizeof(t.host[1]));
 	if (a->seed.bound)
@@ -93,7 +96,10 @@ static bool verify(const struct dmring_auth *a, const struct dmring_auth_host *h
 	return valid;
 }
 
-/* The first frame from the other end introduces it. Its last frame only repeats that. */
+/*
+ * Store the node ID and nonce from the first frame of the other end. The connector's second frame
+ * repeats them, and its proof is checked against the stored values.
+ */
 static void take_step(struct dmring_auth *a, const struct dmring_auth_frame *f)
 {
 	a->step = f->step;

@@ -32,7 +32,7 @@ struct dmring_auth_cfg {
 };
 
 /**
- * struct dmring_auth_seed - what the driver knows about a new connection
+ * struct dmring_auth_seed - what the caller knows about a new connection
  * @nonce: from a cryptographic random source
  * @ends: the connector's endpoint, then the acceptor's
  * @bound: connector only: no NAT is on the path, so the proofs can cover @ends. A process that
@@ -86,7 +86,10 @@ static inline enum dmring_auth_mode dmring_auth_mode(const struct dmring_auth_cf
 	return cfg->required ? DMRING_AUTH_REQUIRED : DMRING_AUTH_OPTIONAL;
 }
 
-/* May a connection whose exchange is @a speak for host @node? */
+/*
+ * Returns true if a connection may act as host @node. Either it has completed the exchange @a as
+ * that host, or it has not begun one and none is required.
+ */
 static inline bool dmring_auth_admits(const struct dmring_auth *a,
 				      const struct dmring_auth_cfg *cfg, u32 node)
 {
@@ -96,7 +99,7 @@ static inline bool dmring_auth_admits(const struct dmring_auth *a,
 /* Does @next accept every key of @cfg? */
 bool dmring_auth_keeps_keys(const struct dmring_auth_cfg *cfg, const struct dmring_auth_cfg *next);
 
-/* Connector: encode the first frame into a->frame. The host must have a key. */
+/* Start the exchange as the connector: encode the first frame into a->frame. This needs a key. */
 void dmring_auth_start(struct dmring_auth *a, const struct dmring_auth_host *host);
 
 /*

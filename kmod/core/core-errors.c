@@ -25,11 +25,14 @@ static bool describe_view(const struct dmring_core *c, char *why)
 /* Pick the failed link to report. Prefer a rejection, whose message suggests a fix. */
 static const struct dmring_session *failed_link(const struct dmring_core *c)
 {
-	bool out = c->out.state != DMRING_SESSION_STREAM, in = c->in.state != DMRING_SESSION_STREAM;
+	bool out_down = c->out.state != DMRING_SESSION_STREAM;
+	bool in_down = c->in.state != DMRING_SESSION_STREAM;
 
-	if (out && in)
-		return c->in.refused && !c->out.refused ? &c->in : &c->out;
-	return out ? &c->out : in ? &c->in : NULL;
+	if (in_down && c->in.refused && !c->out.refused)
+		return &c->in;
+	if (out_down)
+		return &c->out;
+	return in_down ? &c->in : NULL;
 }
 
 static void describe_link(const struct dmring_core *c, const struct dmring_session *s, char *why)
@@ -44,7 +47,10 @@ static void describe_link(const struct dmring_core *c, const struct dmring_sessi
 			   dmring_core_pred(c));
 }
 
-/* Both local links are up. The chain length locates the link that is down. */
+/*
+ * Both links of this host are up. Its heartbeat counts the consecutive links before this host that
+ * are up, so the link before those is the one that is down.
+ */
 static void describe_chain(const struct dmring_core *c, char *why)
 {
 	const struct dmring_view *v = &c->view;

@@ -6,9 +6,10 @@
  * delays it. The first host of the view starts the next lap when the last one has returned. Every
  * other host passes on the number that it hears. A host that has prepared a view does neither.
  *
- * When the next lap reaches a host, all hosts have therefore been running in this view at some time
- * after it passed on the last one. Every later view needs the promise of one of them. So that time
- * is *confirmed*: no host had installed a later view by then, however long the lap was delayed.
+ * Suppose that a host passes on lap N at time T, and later hears lap N + 1. All hosts have then
+ * been running in this view at some time after T. A later view can only be installed after one of
+ * them has prepared it. So T is *confirmed*: no host had installed a later view by T, however long
+ * the lap was delayed.
  *
  * The host has a quorum until one lease after that time. Times are nanoseconds of a clock that
  * keeps running during a suspend.
@@ -17,6 +18,7 @@
 
 #define LAP_VERSION	6	/* the first protocol version with laps */
 
+/* Lap numbers wrap around and skip 0, which means that there is no lap. */
 static u16 next_lap(u16 lap)
 {
 	return (u16)(lap + 1) ?: 1;
@@ -40,13 +42,20 @@ int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why)
 	return 0;
 }
 
-/* Far shorter than the lease, because other hosts may still have a shorter dead timeout */
+/*
+ * Returns the time between two laps. It is far shorter than this host's lease, because other hosts
+ * may still be configured with a shorter dead timeout, and so with a shorter lease.
+ */
 static u64 lap_interval(const struct dmring_core *c)
 {
 	return max(125U, c->cfg.dead_ms / 16) * DMRING_NS_PER_MS;
 }
 
-/* When the first host starts the next lap. The other hosts need two laps for a new lease. */
+/*
+ * Returns the time at which this host starts the next lap, or ~0 if it must not. Only the first
+ * host of the view starts laps. It starts the first two without a pause, because the other hosts
+ * need two consecutive laps for a lease.
+ */
 static u64 next_start(const struct dmring_core *c)
 {
 	const struct dmring_lease *l = &c->lease;
@@ -69,7 +78,10 @@ static void lead_laps(struct dmring_core *c, u64 now)
 	l->lap_at = now;
 }
 
-/* Laps are not consecutive if a host of a static ring was given new peers. */
+/*
+ * Take over a new lap from the successor. It confirms the previous lap only if its number is the
+ * next one. The numbers start again when a host of a static ring is given new peers.
+ */
 static void follow_laps(struct dmring_lease *l, u64 now)
 {
 	if (!l->heard || l->heard == l->lap)
@@ -105,7 +117,10 @@ static u64 expiry(const struct dmring_core *c)
 
 static void count_change(struct dmring_core *c, u64 now)
 {
-	c->lease.changes += dmring_quorum_is_lost(c->lease.changes) != (now >= expiry(c));
+	bool expired = now >= expiry(c);
+
+	if (expired != dmring_quorum_is_lost(c->lease.changes))
+		c->lease.changes++;
 }
 
 u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
@@ -114,15 +129,18 @@ u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
 	struct dmring_lease *l = &c->lease;
 	u64 confirmed;
 
-	/* The host was alone until now. */
+	/* A host without peers is always confirmed. If it has peers now, that ends at this time. */
 	if (l->confirmed == DMRING_CONFIRMED_ALWAYS)
 		l->confirmed = now;
 	confirmed = l->confirmed;
-	/* Members may have seen the lease expire, even if it is renewed at once. */
+	/* Count an expiry even if the lease is renewed below: members may already have seen it. */
 	count_change(c, now);
 	if (may_renew(c))
 		renew(c, now);
-	/* A longer dead timeout must not extend a lease that the other hosts are waiting out. */
+	/*
+	 * A longer dead timeout applies only from the next renewal on. The other hosts may be
+	 * waiting for the current lease to end.
+	 */
 	l->ms = l->confirmed != confirmed ? ms : min(l->ms, ms);
 	count_change(c, now);
 	return min(next_start(c), dmring_quorum_is_lost(l->changes) ? ~0ULL : expiry(c));

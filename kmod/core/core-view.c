@@ -11,10 +11,11 @@
  *
  * Each step validates its arguments before it changes any state.
  *
- * The cut is always obtainable. A message that one staying host has and another lacks is not
- * stable, so no host has freed it. It fits every log, because it was within its origin's window.
- * Hosts that install a record have the same cut and the same order, so they deliver the same
- * sequence. What any of them delivered earlier is a prefix of that sequence.
+ * Every staying host can get the whole cut. A message that one staying host has and another lacks
+ * was not acknowledged by all hosts, so no host has freed it. It fits into every log, because it
+ * was within its sender's window. Hosts that install a record have the same cut and the same order,
+ * so they deliver the same sequence. What any of them delivered earlier is a prefix of that
+ * sequence.
  */
 #include "core-internal.h"
 
@@ -77,7 +78,10 @@ int dmring_core_prepare(struct dmring_core *c, u32 number, u32 attempt, bool joi
 
 	if (err)
 		return err;
-	/* Close the links of a fill. Keep those of a view: they detect failed neighbours. */
+	/*
+	 * Close the temporary links of an earlier fill. The established links of a running view
+	 * stay open, because their heartbeats detect failed neighbours.
+	 */
 	if (c->change.phase == DMRING_PHASE_FILL) {
 		c->change.held = dmring_core_complete(c);
 		c->in.state = DMRING_SESSION_IDLE;
@@ -85,7 +89,10 @@ int dmring_core_prepare(struct dmring_core *c, u32 number, u32 attempt, bool joi
 	}
 	stop_session(&c->in);
 	stop_session(&c->out);
-	/* Keep the new incarnation across attempts at one view: they may reuse the record. */
+	/*
+	 * Repeated attempts to join the same view keep the same new incarnation, because a later
+	 * attempt may reuse the view record of an earlier one.
+	 */
 	if (c->change.phase == DMRING_PHASE_RUN || c->change.number != number || !c->change.joins)
 		c->change.next_inc = next_inc;
 	if (c->change.phase == DMRING_PHASE_RUN)
@@ -139,7 +146,10 @@ static int check_self(const struct dmring_core *c, const struct dmring_view_reco
 	return 0;
 }
 
-/* A cut must include all that this host has, and must fit the table. */
+/*
+ * The cut must include every message that this host has. What is missing must fit into the table of
+ * records, and this host's own messages must end exactly at the cut.
+ */
 static int check_cut(const struct dmring_core *c, const struct dmring_view_record *rec, char *why)
 {
 	const struct dmring_origin *o = c->retain.origin;
@@ -160,7 +170,10 @@ static int check_cut(const struct dmring_core *c, const struct dmring_view_recor
 	return 0;
 }
 
-/* Each message of the old view takes one position, and so does the view record. */
+/*
+ * Returns the position in the total order at which the next view begins. Each message of the old
+ * view takes one position, and so does the view record.
+ */
 static u64 next_base(const struct dmring_core *c, const struct dmring_view_record *rec)
 {
 	u64 base = c->view.base + 1;
@@ -204,12 +217,13 @@ static int check_record(const struct dmring_core *c, const struct dmring_view_re
 			char *why)
 {
 	int err = dmring_view_check_record(rec, why);
+	bool has_base = rec->base;
 
 	if (!err)
 		err = check_self(c, rec, why);
 	if (err)
 		return err;
-	if (c->change.joins && !rec->base != dmring_retain_is_fifo(&c->retain))
+	if (c->change.joins && has_base == dmring_retain_is_fifo(&c->retain))
 		return dmring_why(why, -EINVAL,
 				  "invalid base %llu: must be 0 with \"order fifo\", and non-zero otherwise",
 				  rec->base);
@@ -221,7 +235,10 @@ static int check_record(const struct dmring_core *c, const struct dmring_view_re
 	return err ?: check_positions(c, rec, why);
 }
 
-/* Index of the nearest staying host, searching in steps of @step; DMRING_VIEW_NONE if none */
+/*
+ * Returns the index of the nearest host that stays, or DMRING_VIEW_NONE. A @step of 1 searches in
+ * ring order, and a @step of the number of hosts minus 1 searches backwards.
+ */
 static u16 next_staying(const struct dmring_core *c, const struct dmring_view_record *rec,
 			u16 step)
 {
@@ -251,7 +268,7 @@ int dmring_core_fill(struct dmring_core *c, const struct dmring_view_record *rec
 		err = check_record(c, rec, why);
 	if (!err)
 		err = dmring_core_own_sizes(c, rec->count, &sizes, why);
-	/* The view event of a joining host also lists the hosts that leave. */
+	/* The view event also lists the hosts that leave, so the log must support that many too. */
 	if (!err)
 		err = dmring_core_check_hosts(c, rec->cuts, why);
 	if (err)
@@ -317,8 +334,9 @@ bool dmring_core_is_lossy(const struct dmring_core *c)
 }
 
 /*
- * The position up to which a joining host still delivers its old view. The undelivered records must
- * fit into the positions below the new view's base.
+ * Returns the order position up to which a joining host still delivers its old view. Those records
+ * are moved to the positions just below @base, where the new view begins. They must fit there, and
+ * dmring_order_drop() can move at most half of the table.
  */
 static u64 delivery_limit(const struct dmring_retain *r, u64 base)
 {

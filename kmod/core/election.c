@@ -4,7 +4,7 @@
 
 #define POLL_INTERVAL	(DMRING_BALLOT_LOOK_MS * DMRING_NS_PER_MS)
 
-/* @from + @span, saturating at DMRING_NEVER */
+/* Returns @from + @span, or DMRING_NEVER if that would overflow. */
 static u64 add_sat(u64 from, u64 span)
 {
 	return span > DMRING_NEVER - from ? DMRING_NEVER : from + span;
@@ -23,7 +23,7 @@ bool dmring_term_renewable(u8 why)
 	return why == DMRING_TERM_ROTATED || why == DMRING_TERM_ELECTED;
 }
 
-/* In these cases the proxy keeps its role until a running candidate exists. */
+/* A proxy that has stopped, resigned or served its time stays until a running candidate exists. */
 bool dmring_term_ends(u8 why, const struct dmring_votes *c)
 {
 	switch (why) {

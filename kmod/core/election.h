@@ -72,13 +72,14 @@ static inline bool dmring_ballot_beats(const struct dmring_ballot *a,
 }
 
 /*
- * Fast pre-check for large groups. Returns false if a ballot with this @word, @served and @since
- * cannot beat @top, which must be willing. True is inconclusive.
+ * A fast filter for large groups, which needs no decoded ballot. Returns false if a member with
+ * this ballot @word, @served and @since cannot beat @top, which must be willing. If it returns
+ * true, dmring_ballot_beats() must decide.
  */
 static inline bool dmring_ballot_may_beat(u64 word, u64 served, u64 since,
 					  const struct dmring_ballot *top)
 {
-	/* Valid words sort by weight, with all willing ones above the rest. */
+	/* As numbers, valid ballot words sort by weight, and all willing ones above all others. */
 	u64 best = top->weight | DMRING_BALLOT_WILLING;
 
 	if (word != best)
@@ -89,7 +90,7 @@ static inline bool dmring_ballot_may_beat(u64 word, u64 served, u64 since,
 }
 
 /**
- * struct dmring_votes - a tally of ballots
+ * struct dmring_votes - the best candidates of an election so far
  * @best: the best running and the best stopped candidate; unwilling until one is found
  *
  * Ballots may be added in any order. Inspecting a process is expensive, so first call
@@ -99,7 +100,7 @@ struct dmring_votes {
 	struct dmring_ballot best[2];
 };
 
-/* Could @b win, so that the state of its process matters? */
+/* Returns true if @b could still win. Only then must the state of its process be inspected. */
 static inline bool dmring_votes_wants(const struct dmring_votes *c, const struct dmring_ballot *b)
 {
 	return dmring_ballot_beats(b, &c->best[DMRING_RUNNING]);
@@ -112,7 +113,7 @@ static inline void dmring_votes_add(struct dmring_votes *c, const struct dmring_
 		c->best[state] = *b;
 }
 
-/* The winner, or NULL. A stopped candidate wins only if no running one exists. */
+/* Returns the winner, or NULL. A stopped candidate wins only if no running one exists. */
 const struct dmring_ballot *dmring_votes_winner(const struct dmring_votes *c);
 
 /* Is the current proxy a candidate in an election held for reason @why (DMRING_TERM_*)? */

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Delivery order. With "fifo", records are delivered on arrival. With "total" and "safe", one host
- * of the view, the sequencer, decides for all hosts. It announces its own arrival order round the
- * ring as runs of origin and count. Each host's messages stay in the order in which it sent them.
+ * of the view, the sequencer, decides for all hosts. It announces the order in which the messages
+ * arrived there. An ORDER frame lists runs: the next N messages of one origin, which is the host
+ * that sent them first. Each host's messages stay in the order in which it sent them.
  *
  *	 delivered          have
  *	   |  known, safe    |
  *	---+-----------------+---> order positions, from 0; they continue across views
  *	        ^ link: sent to the successor      (stable: known to every host)
  *
- * A record's position follows the record on every link. An ORDER frame for a missing record is
- * therefore a protocol error. When a view ends, its last messages may have no position; they are
- * then ordered by origin. Runs need no storage: they are generated from the table when they are
- * sent, also after a reconnect.
+ * On every link, a record is sent before its position. An ORDER frame for a record that has not
+ * arrived is therefore a protocol error. When a view ends, its last messages may have no position;
+ * they are then ordered by origin. Runs need no storage: they are generated from the table when
+ * they are sent, also after a reconnect.
  *
  * A delivered record takes the next index position. Index positions are local to a host, because
  * they include its local events.
@@ -28,11 +29,18 @@
 struct dmring_retain;
 struct dmring_view;
 
-/* One per table entry, unless the order is "fifo". Both fields are low halves of 64-bit numbers. */
+/*
+ * An entry of two arrays that share one table, which has as many entries as the retention table.
+ * Both members hold the low half of a 64-bit number. A ring with "order fifo" has no such table.
+ */
 struct dmring_place {
-	u32 at;		/* by record: next record in its queue; after delivery its */
-			/* index position, or for a unicast its order position */
-	u32 no;		/* by order position: the record */
+	/*
+	 * Indexed by record number. Until the record has a position, this is the next record in its
+	 * queue. After delivery it is its index position, or its order position if it has no other.
+	 */
+	u32 at;
+	/* Indexed by order position: the number of the record at that position */
+	u32 no;
 };
 
 /* Records of one origin that wait for a position, or local events that wait for delivery */
@@ -53,8 +61,9 @@ struct dmring_queue {
  * @stable: known to every host up to this position
  * @delivered: delivered up to this position
  * @dropped: once delivery reaches this position, older records without a position are dropped
- * @index: next index position; "fifo" uses only this field and @delivered, as a record number
- * @held: index position after the last record whose order every host knows
+ * @index: the next index position. "fifo" uses only this member and @delivered, which then counts
+ *         records.
+ * @held: every host knows the order of the delivered records below this index position
  * @held_to: order position up to which @held was computed
  * @queue: by origin index; the last queue holds local events
  */
@@ -74,38 +83,42 @@ struct dmring_ordering {
 	struct dmring_queue queue[DMRING_HOSTS_MAX + 1];
 };
 
-/* @table: as many entries as the retention table; NULL for "fifo" */
+/* @table must have as many entries as the retention table. It is NULL for "fifo". */
 void dmring_order_init(struct dmring_ordering *o, u8 kind, struct dmring_place *table);
 
 /*
  * Switch to a view in which no origin has a record yet. The ordered records of the old view are
- * delivered first. @sequencer and @alone: see struct dmring_ordering.
+ * delivered first. For @sequencer and @alone, see struct dmring_ordering.
  */
 void dmring_order_set_view(struct dmring_ordering *o, const struct dmring_view *v,
 			   u16 sequencer, bool alone);
 
 /*
- * End a view (not for "fifo"). dmring_order_close() orders the remaining records, identically on
- * all hosts that have the same records. It appends record @no, the view record, just before
- * position @base.
+ * End a view of a ring with a total order. dmring_order_close() gives the remaining records their
+ * positions, which are the same on all hosts that have the same records. It then gives the last
+ * position to record @no, which announces the next view.
  *
- * A host that cannot know what the other hosts agreed on calls dmring_order_drop() first. Nothing
- * from position @end on is then delivered. Records that still await delivery move to just below
- * @base. They must move by less than the table size, or else fill at most half of the table.
+ * A host that cannot know what the other hosts have agreed on calls dmring_order_drop() first.
+ * Nothing from position @end on is then delivered. The undelivered records before @end get the last
+ * positions before @base, where the next view begins. They must move by less than the table size,
+ * or else fill at most half of the table.
  */
 void dmring_order_close(struct dmring_retain *r, u64 no);
 void dmring_order_drop(struct dmring_retain *r, u64 end, u64 base);
 
-/* The position up to which records may be delivered now */
+/* Returns the position up to which records may be delivered now. */
 u64 dmring_order_deliverable(const struct dmring_ordering *o);
 
-/* Record @no was added. Not for "fifo", which has a fast path in retain.h. */
+/* Give the new record @no a position, or queue it until its position arrives. Not for "fifo". */
 void dmring_order_add(struct dmring_retain *r, u64 no);
 
 /* Store the next record to deliver in *@no; false if none is ready. Not for "fifo". */
 bool dmring_order_next(struct dmring_retain *r, u64 *no);
 
-/* Not for "fifo": a delivered record's index position, and whether every host knows its order. */
+/*
+ * Return the index position of the delivered record @no, and whether every host knows its position
+ * in the order. Not for "fifo".
+ */
 u64 dmring_order_index(const struct dmring_retain *r, u64 no);
 bool dmring_order_is_held(const struct dmring_retain *r, u64 no);
 
@@ -124,7 +137,7 @@ void dmring_order_sent(struct dmring_retain *r, const struct dmring_order_frame 
 int dmring_order_apply(struct dmring_retain *r, const struct dmring_view *v,
 		       const struct dmring_order_frame *f, char *why);
 
-/* Every host knows the order up to @stable, which must not exceed the locally known position. */
+/* Note that every host knows the order up to @stable, which is at most what this host knows. */
 void dmring_order_set_stable(struct dmring_retain *r, u64 stable);
 
 /*

@@ -38,7 +38,10 @@ u64 dmring_session_timeout(const struct dmring_session *s)
 	return s->adaptive ? max(s->dead, 2 * max(s->rtt, s->pause)) : s->dead;
 }
 
-/* A longer delay is not a round trip: a packet was lost, or the remote end was not running. */
+/*
+ * Ignore a delay above DMRING_PAUSE_MAX. It is no round-trip time: a packet was lost, or the remote
+ * end was not running.
+ */
 void dmring_session_note_rtt(struct dmring_session *s, u64 now)
 {
 	if (now - s->since <= DMRING_PAUSE_MAX)
@@ -57,13 +60,13 @@ void dmring_session_note_pause(struct dmring_session *s, u64 ns, u64 now)
 	s->pause_until = now + DMRING_PAUSE_MEMORY;
 }
 
-/* The shorter of the two dead timeouts applies. */
+/* The heartbeats must be frequent enough for the shorter of the two hosts' dead timeouts. */
 void dmring_session_set_beat(struct dmring_session *s, u32 own_ms, u32 peer_ms)
 {
 	s->beat = min(own_ms, peer_ms) * (DMRING_NS_PER_MS / DMRING_BEATS_PER_DEAD);
 }
 
-/* A random time between @wait / 2 and @wait, so that hosts do not reconnect in lockstep. */
+/* Returns a random time between @wait / 2 and @wait, so that hosts do not reconnect in lockstep. */
 static u64 jitter(u64 wait, u32 rnd)
 {
 	u64 half = wait / 2;
@@ -78,7 +81,7 @@ void dmring_session_down(struct dmring_session *s, u64 now, u32 rnd, int err)
 		dmring_session_enter(s, DMRING_SESSION_IDLE, now);
 		return;
 	}
-	/* These errors do not go away quickly. */
+	/* A restarted host or a protocol error does not go away quickly, so retry slowly. */
 	if (err == -ESTALE || err == -EPROTO)
 		s->backoff = DMRING_BACKOFF_MAX;
 	dmring_session_enter(s, DMRING_SESSION_WAIT, now);

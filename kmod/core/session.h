@@ -16,7 +16,10 @@
 #define DMRING_DEAD_MIN		10U	/* ms */
 #define DMRING_DEAD_MAX		60000U
 
-/* Adaptive dead timeout: the longest pause that counts, and how long a pause is remembered */
+/*
+ * The dead timeout is how long a link may be silent. An adaptive one grows after a pause of the
+ * peer. These are the longest pause that counts, and how long a pause is remembered.
+ */
 #define DMRING_PAUSE_MAX	(500 * DMRING_NS_PER_MS)
 #define DMRING_PAUSE_MEMORY	(300000 * DMRING_NS_PER_MS)
 
@@ -89,8 +92,9 @@ void dmring_session_set_dead(struct dmring_session *s, u32 dead_ms, bool adaptiv
 void dmring_session_enter(struct dmring_session *s, enum dmring_session_state state, u64 now);
 
 /*
- * The current dead timeout (ns). A lost packet costs a round trip, and a machine that stalled once
- * will stall again. An adaptive timeout is therefore at least twice the longer of the two.
+ * Returns the current dead timeout (ns). A lost packet costs a round trip, and a machine that
+ * stalled once will stall again. An adaptive timeout is therefore at least twice the longer of the
+ * two.
  */
 u64 dmring_session_timeout(const struct dmring_session *s);
 
@@ -114,16 +118,22 @@ static inline void dmring_session_note_rx(struct dmring_session *s, u64 now)
 /* Derive the heartbeat interval from the local dead timeout and the one in the peer's HELLO. */
 void dmring_session_set_beat(struct dmring_session *s, u32 own_ms, u32 peer_ms);
 
-/* The link failed with @err (-ESTALE and -EPROTO are retried slowly). @rnd: a random number. */
+/*
+ * Note that the link has failed with @err. OUT connects again after a back-off, which is longest
+ * for -ESTALE and -EPROTO. @rnd is a random number that varies the delay.
+ */
 void dmring_session_down(struct dmring_session *s, u64 now, u32 rnd, int err);
 
 /* Is a frame of @type valid in this state? Returns 0 or -EPROTO. */
 int dmring_session_check_type(const struct dmring_session *s, u8 type, char *why);
 
-/* The handshake timeout, counted from the start of the connection (ns). */
+/* Returns the handshake timeout, counted from the start of the connection (ns). */
 u64 dmring_session_hello_timeout(const struct dmring_session *s);
 
-/* Time of the next timeout or heartbeat; ~0 for none. @full: the socket cannot take a BEAT. */
+/*
+ * Returns the time of the next timeout or heartbeat, or ~0 if there is none. If @full is true, the
+ * socket cannot take a heartbeat, so only timeouts count.
+ */
 u64 dmring_session_deadline(const struct dmring_session *s, bool full);
 
 /*

@@ -2,6 +2,18 @@
 /* Ring name validation, text sanitising and socket error messages. */
 #include "text.h"
 
+/* Returns the length of the UTF-8 sequence that starts with @lead, or 0 if none starts with it. */
+static u32 sequence_length(u8 lead)
+{
+	if (lead < 0x80)
+		return 1;
+	if (lead < 0xc0 || lead >= 0xf8)
+		return 0;
+	if (lead < 0xe0)
+		return 2;
+	return lead < 0xf0 ? 3 : 4;
+}
+
 /*
  * Decode the character at @s into *@c. Returns its length in bytes, or 0 for invalid UTF-8. NUL is
  * never a continuation byte, so this does not read past the end of the string.
@@ -10,8 +22,7 @@ static u32 next_char(const char *s, u32 *c)
 {
 	static const u32 least[] = { 0, 0, 0x80, 0x800, 0x10000 };
 	u8 lead = *s;
-	u32 i, n = lead < 0x80 ? 1 : lead < 0xc0 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 :
-		   lead < 0xf8 ? 4 : 0;
+	u32 i, n = sequence_length(lead);
 
 	*c = n > 1 ? lead & (0x7f >> n) : lead;
 	for (i = 1; i < n; i++) {
@@ -24,7 +35,7 @@ static u32 next_char(const char *s, u32 *c)
 	return n;
 }
 
-/* White space, control characters and zero-width characters */
+/* Returns true for white space, control characters and zero-width characters. */
 static bool is_invisible(u32 c)
 {
 	static const u32 invisible[][2] = {

@@ -14,7 +14,7 @@ int dmring_name_check(const char *name, char *why);
 /* Replace invalid UTF-8 and invisible characters other than space with question marks. */
 void dmring_text_clean(char *text);
 
-/* Describe a socket error (negative errno) for an administrator. Never contains a number. */
+/* Describe a socket error (a negative errno) for an administrator, without any number. */
 const char *dmring_net_error(int err);
 
 #endif /* _DMRING_CORE_TEXT_H */

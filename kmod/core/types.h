@@ -54,7 +54,7 @@ static inline u64 div_u64(u64 n, u32 by)
 
 #define DMRING_NS_PER_MS	1000000ULL
 
-/* Unaligned little-endian accessors. Each compiles to one load or store on most machines. */
+/* Little-endian accessors for unaligned data. Most compilers make one load or store of each. */
 static inline void dmring_put16(u8 *p, u16 v)
 {
 	p[0] = v & 0xff;
@@ -88,7 +88,10 @@ static inline u64 dmring_get64(const u8 *p)
 	return dmring_get32(p) | ((u64)dmring_get32(p + 4) << 32);
 }
 
-/* Extend @low to the 64-bit number that is at most @end and less than 2^32 below it. */
+/*
+ * Restore a 64-bit counter of which only the low half, @low, was stored. The counter must be at
+ * most @end, and less than 2^32 below @end.
+ */
 static inline u64 dmring_widen(u64 end, u32 low)
 {
 	return end - (u32)((u32)end - low);

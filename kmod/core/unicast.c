@@ -2,6 +2,7 @@
 /* Encoding, decoding and validation of unicast headers. */
 #include "unicast.h"
 
+/* Returns true if @text has no control character, and is padded with NUL to @size bytes. */
 static bool is_text(const char *text, u32 size)
 {
 	u32 i, len = strnlen(text, size);
@@ -55,6 +56,10 @@ static void get_fields(const u8 *buf, struct dmring_unicast *p)
 	p->len = 0;
 }
 
+/*
+ * A request to one server has a destination and a call number. A request to each server has
+ * neither, and has the ID of the sending member instead.
+ */
 static bool request_ok(const struct dmring_unicast *p, u32 len)
 {
 	bool each = p->flags & DMRING_REQUEST_EACH;
@@ -70,6 +75,7 @@ static bool reply_ok(const struct dmring_unicast *p, u32 len)
 	if (p->flags & DMRING_REPLY_MORE &&
 	    (p->error || p->flags != DMRING_REPLY_MORE || p->member))
 		return false;
+	/* A reply has a call number, or else the member whose request to each server failed. */
 	return !p->name[0] && p->dest && !p->no == !!p->member &&
 	       p->error < 4096 && len <= DMRING_DIRECT_MAX &&
 	       !(p->flags & ~(DMRING_REPLY_MORE | DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN));

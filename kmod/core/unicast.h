@@ -5,8 +5,9 @@
  * as for any record, with two differences. The bytes are stored outside the log, where no member
  * can read them. And a unicast takes no index position, so it wakes no reader.
  *
- * Requests and replies take the ring only if they cannot take a direct link; see direct-links/.
- * Announcements and requests to each server use the same format with destination 0: all hosts.
+ * Requests and replies take the ring only if they cannot take a direct link; see
+ * direct-links/mesh.h. Announcements, and requests to each server of a service, have the
+ * destination 0, which means all hosts.
  *
  * Past its destination a unicast is "brief": only its header is forwarded. Every host accounts for
  * the record, but none needs the payload. Any host that may have to retransmit it to the
@@ -64,7 +65,7 @@ u32 dmring_unicast_put(u8 *buf, const struct dmring_unicast *p);
 /* Decode and validate. @len: the record's payload, header included. Returns 0 or -EPROTO. */
 int dmring_unicast_get(const u8 *buf, u32 len, struct dmring_unicast *p, char *why);
 
-/* The destination in an unvalidated header; 0 for all hosts */
+/* Returns the destination from a header that is not validated yet; 0 means all hosts. */
 static inline u32 dmring_unicast_dest(const u8 *buf)
 {
 	return dmring_get32(buf + 4);
@@ -73,9 +74,9 @@ static inline u32 dmring_unicast_dest(const u8 *buf)
 /* Decode a header that was validated earlier. */
 int dmring_unicast_get_head(const u8 *buf, struct dmring_unicast *p);
 
-/* A service name: DMRING_NAME_SIZE bytes, printable, padded with NUL, not empty */
+/* A valid service name is not empty, printable, and padded with NUL to DMRING_NAME_SIZE bytes. */
 bool dmring_service_name_ok(const char *name);
-/* A status text: DMRING_STATUS_SIZE bytes, printable, padded with NUL */
+/* A valid status text is printable, and padded with NUL to DMRING_STATUS_SIZE bytes. */
 bool dmring_status_text_ok(const char *text);
 
 #endif /* DMRING_CORE_UNICAST_H */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Views and view records. A view is the agreed list of hosts in ring order (ascending node ID),
- * with their incarnations. A view record describes the proposed next view.
+ * with their incarnations. An incarnation is a random number that changes when a host restarts or
+ * joins. A view record describes the proposed next view, and the cut: the last message of each host
+ * that still belongs to the old view.
  */
 #ifndef _DMRING_CORE_VIEW_H
 #define _DMRING_CORE_VIEW_H
@@ -19,7 +21,7 @@
 				 2 * (hosts) * sizeof(struct dmring_ev_host))
 #define DMRING_VIEW_EV_MAX	DMRING_VIEW_EV(DMRING_HOSTS_MAX)
 
-/* Log bytes required per host, so that the event share holds a view record and other events */
+/* A log needs this many bytes for each host, so that its share for events holds a view record. */
 #define DMRING_LOG_HOST		1024U
 
 /*
@@ -54,7 +56,7 @@ struct dmring_view {
 	u64 inc[DMRING_HOSTS_MAX];
 };
 
-/* A host of the next view. @stays: it continues from the previous view. */
+/* A host of the next view. It either continues from the old view (@stays), or joins. */
 struct dmring_next_host {
 	u32 node;
 	bool stays;
@@ -62,8 +64,8 @@ struct dmring_next_host {
 };
 
 /*
- * The end of one host's stream in the old view. @seq: its last message. @reason: DMRING_AWAY_* if
- * the host does not stay.
+ * The end of one host's messages in the old view. @seq is the number of its last message. If the
+ * host does not stay, @reason is a DMRING_AWAY_* value that says why.
  */
 struct dmring_cut {
 	u32 node;
@@ -80,9 +82,10 @@ struct dmring_cut {
  * @quorum: see struct dmring_view
  * @count: number of hosts
  * @cuts: number of streams in the old view; 0 for a host that joins
- * @ordered: highest order position of the old view that a staying host knows; the rest of the cut
- *	is unordered. With "safe" and no quorum: the position known to all hosts of the old view;
- *	the rest is not delivered.
+ * @ordered: the highest position of the old view's total order that any staying host knows. The
+ *           remaining messages of the cut have no position yet. With "order safe" and no quorum,
+ *           this is instead the position that all hosts of the old view know, and later messages
+ *           are not delivered.
  * @base: order position at which the new view begins
  * @host: sorted by node ID
  * @cut: sorted by node ID
@@ -101,13 +104,16 @@ struct dmring_view_record {
 	struct dmring_cut cut[DMRING_HOSTS_MAX];
 };
 
-/* Maximum number of hosts that a log of @log bytes supports */
+/* Returns the maximum number of hosts that a log of @log bytes supports. */
 static inline u16 dmring_view_hosts(u32 log)
 {
 	return min_t(u32, log / DMRING_LOG_HOST, DMRING_HOSTS_MAX);
 }
 
-/* @nodes may be unsorted and may include this host. Forgets the peers' incarnations. */
+/*
+ * Make @v the view of a static ring with this host (@self, @inc) and the hosts @nodes. @nodes may
+ * be unsorted and may include this host. The incarnations of the other hosts become unknown.
+ */
 int dmring_view_set(struct dmring_view *v, u32 self, u64 inc, const u32 *nodes,
 		    u16 count, char *why);
 
@@ -121,17 +127,17 @@ int dmring_view_check_record(const struct dmring_view_record *rec, char *why);
 int dmring_view_check_next(const struct dmring_view *v, const struct dmring_view_record *rec,
 			   char *why);
 
-/* Entry of @node in the record, or NULL. */
+/* Returns the entry of host @node in the record, or NULL. */
 const struct dmring_next_host *dmring_view_next_host(const struct dmring_view_record *rec,
 						     u32 node);
 
-/* Index of @node or DMRING_VIEW_NONE. */
+/* Returns the index of host @node in the view, or DMRING_VIEW_NONE. */
 u16 dmring_view_index(const struct dmring_view *v, u32 node);
 
 /* Returns -ESTALE if @inc contradicts the known incarnation of host @idx. @inc 0 always passes. */
 int dmring_view_check_inc(const struct dmring_view *v, u16 idx, u64 inc, char *why);
 
-/* Learn @inc of @idx if none was known; call dmring_view_check_inc() first. */
+/* Store the incarnation of host @idx if it was unknown. Call dmring_view_check_inc() first. */
 void dmring_view_learn(struct dmring_view *v, u16 idx, u64 inc);
 
 /* Returns -ENXIO if the host list in @h differs; the message names the first differing host. */

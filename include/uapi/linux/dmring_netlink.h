@@ -22,8 +22,8 @@
  *               UID, GID, MODE, FLAGS, MAX_MSG, DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE,
  *               LIKE_DEV }
  *   RING_SET    for an existing ring: DMRING_A_RING { NAME, SLOW, SLOW_MS, UID, GID, MODE,
- *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV }. With another of the
- *               last three, or a lower DEAD_MS, all links reconnect
+ *               DEAD_MS, ROTATE, PROXY_TIMEOUT, CONF, DEV, LIKE, LIKE_DEV }. If DEV, LIKE or
+ *               LIKE_DEV changes, or DEAD_MS is lowered, all links reconnect
  *   RING_DEL    DMRING_A_RING { NAME }
  *   RING_GET    DMRING_A_RING { NAME } or a dump; returns DMRING_A_RING { all of the above,
  *               STATE, MEMBERS, HOSTS, VIEW, INCARNATION, MEM_RING, MEM_MEMBER, WHY, AUTH,

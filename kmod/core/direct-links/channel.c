@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The queue and the frames of a channel; see channel.h. */
+/*
+ * A channel queues the requests and replies for one peer until they are acknowledged. They are sent
+ * as frames on the direct link, or are "relayed" round the ring if that link is down. See
+ * channel.h.
+ */
 #include "channel.h"
 
-/* Where a relayed reply has its record number. Version 5 checks only the name's first byte. */
+/*
+ * A relayed reply carries its record number at this offset of the unused service name. A host of
+ * protocol version 5 checks only that the first byte of that name is 0.
+ */
 #define REPLY_SEQ_AT	4
 
 /*
@@ -46,7 +53,7 @@ static u32 head_len(bool identify)
 	return DMRING_CHANNEL_HEAD_MAX - (identify ? 0 : DMRING_WIRE_IDENT);
 }
 
-/* Every frame acknowledges all that was received. */
+/* Encode the header of a frame. Every frame acknowledges all records that were received. */
 static void put_head(struct dmring_channel *ch, u8 *buf, u32 len, u8 type, u64 ordered)
 {
 	dmring_put32(buf, len);
@@ -77,7 +84,10 @@ static int decode_record(const u8 *buf, bool identify, struct dmring_channel_fra
 	if (identify)
 		dmring_wire_get_ident(buf + DMRING_CHANNEL_HEAD, &f->ident);
 	f->p.len = f->len - f->head;
-	/* Only a request to one server and its replies have a call number. */
+	/*
+	 * A direct link carries only requests to one server and replies, which all have a call
+	 * number. The sender's identity must belong to the host that sent the record.
+	 */
 	if (f->p.no && (!identify || f->ident.node == f->p.from))
 		return 0;
 	return dmring_why(why, -EPROTO, "protocol error: invalid record on a direct link");
@@ -188,7 +198,10 @@ int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channe
 	if (ahead > 1)
 		return dmring_why(why, -EPROTO, "protocol error: record %u follows record %u",
 				  f->seq, ch->have);
-	/* A sender blocks only when more than half of its queue is in use. */
+	/*
+	 * Acknowledge at once after a quarter of the queue size. The peer blocks only when more
+	 * than half of its queue is in use, so this comes early enough.
+	 */
 	ch->owed += f->len;
 	ch->ack_due |= ch->owed >= ch->size / 4;
 	ch->have += ahead == 1;
@@ -196,11 +209,12 @@ int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channe
 }
 
 /*
- * Relaying. A host of version 5 may join while records are queued, and must forward them. So the
- * marks use only fields that it does not check.
+ * Relaying. A host of protocol version 5 may join while records are queued, and must be able to
+ * forward them. So a relayed unicast carries its extra data only in fields that such a host does
+ * not check.
  */
 
-/* The time left of a request, rounded up to 32 bits of ms; 0 for no deadline */
+/* Returns the time @ns in ms, rounded up. 0 means no deadline, also if 32 bits are too few. */
 static u32 ms_left(u64 ns)
 {
 	u64 ms = div_u64(ns, DMRING_NS_PER_MS) + !!ns;
@@ -221,7 +235,7 @@ u64 dmring_channel_peek_relay(const struct dmring_channel *ch, bool identify, u3
 	else
 		dmring_put32((u8 *)p->name + REPLY_SEQ_AT, f->seq);
 	p->no |= DMRING_RELAYED;
-	/* The ring's maximum shrinks when hosts join. */
+	/* The ring's largest message shrinks when hosts join, so a record may no longer fit. */
 	if (p->len > max) {
 		p->no |= DMRING_RELAYED_CUT;
 		p->len = 0;
@@ -235,8 +249,11 @@ void dmring_channel_relayed(struct dmring_channel *ch, const struct dmring_chann
 	ch->relayed.seq = f->seq;
 }
 
-/* A request without its payload is rejected. A reply without its payload ends the call. */
-static void fail_cut(struct dmring_unicast *p)
+/*
+ * The payload was too large for the ring and was omitted. Turn a request into one that is rejected
+ * with EMSGSIZE, and a reply into a failure that ends the call.
+ */
+static void fail_truncated(struct dmring_unicast *p)
 {
 	p->error = EMSGSIZE;
 	if (p->kind == DMRING_UNICAST_REQUEST)
@@ -256,7 +273,7 @@ bool dmring_channel_receive_relay(struct dmring_channel *ch, struct dmring_unica
 	if (request)
 		p->arg = (u32)p->arg * DMRING_NS_PER_MS;
 	if (p->no & DMRING_RELAYED_CUT)
-		fail_cut(p);
+		fail_truncated(p);
 	p->no &= ~(DMRING_RELAYED | DMRING_RELAYED_CUT);
 	return true;
 }

@@ -97,7 +97,7 @@ static int auth_in(struct dmring_mesh *m, struct dmring_handshake *h, const u8 *
 	return 0;
 }
 
-/* Authentication comes first: the other errors reveal the ring's state. */
+/* Check the authentication first. The other errors would reveal the ring's state to a stranger. */
 static int check_open(const struct dmring_mesh *m, const struct dmring_handshake *h,
 		      const struct open_frame *o, char *why)
 {

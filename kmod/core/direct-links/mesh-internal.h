@@ -19,8 +19,9 @@ static inline void dmring_mesh_retry(const struct dmring_mesh *m)
 }
 
 /*
- * May links be opened? The version is final only when all hosts of the view have been linked in it.
- * A peer that reports the same view number and incarnation is therefore in the same view.
+ * Returns true if direct links may be opened. The protocol version is known only after all hosts of
+ * the view have connected in it. A peer that reports the same view number and incarnation is
+ * therefore in the same view.
  */
 static inline bool dmring_mesh_may_link(const struct dmring_mesh *m)
 {
@@ -37,7 +38,10 @@ bool dmring_mesh_is_settled(const struct dmring_mesh *m, u64 no);
 void dmring_mesh_up(struct dmring_mesh *m, struct dmring_mesh_peer *peer, void *link, u64 now,
 		    u32 dead_ms);
 
-/* No link is opened or accepted before this time. A ring that is not closed is no alternative. */
+/*
+ * Returns the time before which no direct link to @peer is opened or accepted, because the last one
+ * stalled. That pause does not apply while the ring is broken, because it is the only other path.
+ */
 static inline u64 dmring_mesh_avoid_until(const struct dmring_mesh *m,
 					  const struct dmring_mesh_peer *peer)
 {

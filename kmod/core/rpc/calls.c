@@ -120,7 +120,10 @@ struct dmring_call *dmring_calls_add(struct dmring_calls *t, u64 rnd)
 	if (!chunk->free)
 		t->partial = chunk->next;
 	c = &chunk->call[slot];
-	/* Bit 62 keeps the number non-zero for any random value. Relaying uses the next two. */
+	/*
+	 * Bit 62 keeps the number non-zero for any random value. Bits 60 and 61 stay clear, because
+	 * they mark the relayed records of direct links; see DMRING_RELAYED.
+	 */
 	rnd = (rnd & ((1ULL << 60) - 1) & ~INDEX_MASK) | 1ULL << 62;
 	*c = (struct dmring_call){
 		.no = rnd | (chunk->number * SLOTS + slot), .state = DMRING_CALL_OPEN,
@@ -161,6 +164,7 @@ struct dmring_call *dmring_calls_each(const struct dmring_calls *t, u32 *at)
 		struct dmring_call_chunk *chunk = chunk_at(t, *at / SLOTS);
 		u32 slot = *at % SLOTS, used = chunk ? (chunk->free ^ ALL_FREE) >> slot : 0;
 
+		/* Skip the rest of a chunk if none of its remaining entries is in use. */
 		*at += used ? 1 : SLOTS - slot;
 		if (used & 1)
 			return &chunk->call[slot];
@@ -206,8 +210,9 @@ void dmring_calls_unlink(struct dmring_call_list *list, struct dmring_call *c,
 }
 
 /*
- * Deadlines. The table, each group and each chunk have a lower bound of their deadlines. A call
- * that ends in time leaves the bounds too low; the scan that they cause corrects them.
+ * Deadlines. The table, each group and each chunk store a lower bound of the deadlines of their
+ * calls. When a call ends before its deadline, the bounds are left too low. That causes a needless
+ * scan later, which corrects them.
  */
 
 bool dmring_calls_set_deadline(struct dmring_calls *t, struct dmring_call *c, u64 deadline)
@@ -238,7 +243,7 @@ static u64 earliest_of(const u64 *times, u32 count)
 	return earliest;
 }
 
-/* An expired call of @chunk. If there is none, *@bound becomes accurate. */
+/* Returns an expired call of @chunk. If there is none, *@bound is set to the earliest deadline. */
 static struct dmring_call *expired_in_chunk(struct dmring_call_chunk *chunk, u64 now, u64 *bound)
 {
 	u64 earliest = NEVER;
@@ -255,7 +260,7 @@ static struct dmring_call *expired_in_chunk(struct dmring_call_chunk *chunk, u64
 	return NULL;
 }
 
-/* The same for group @g, from chunk number *@at on */
+/* Returns an expired call of group @g, from chunk *@at on. If there is none, updates its bound. */
 static struct dmring_call *expired_in_group(struct dmring_calls *t, u32 g, u64 now, u32 *at)
 {
 	struct dmring_call_group *group = t->group[g];

@@ -73,12 +73,12 @@ struct dmring_party {
  *          keeps its calls until its input space is drained.
  * @caller: the local user who is charged with the call, or NULL
  * @offer: remote server: the entry that counts the call, or NULL
- * @held: local server: the caller's counter of this call, or NULL
+ * @held: local server: a counter of the module that includes this call, or NULL
  * @flags: DMRING_REQUEST_*
  * @error: errno of the result, in ENDED and NOTIFY
  * @end: DMRING_REPLY_* of the result, in ENDED and NOTIFY
  * @state: enum dmring_call_state
- * @extra: a remote call beyond its host's share
+ * @extra: a remote call beyond its host's quota; the entry only serves to report the failure
  * @answered: the server replied before it left, and the reply is still to be forwarded
  * @owed: @ahead must be returned as credit to the server's host
  * @unpaced: the client's host has turned off flow control for reply parts
@@ -128,7 +128,7 @@ struct dmring_call_chunk {
 
 struct dmring_call_group {
 	struct dmring_call_chunk *chunk[DMRING_CALLS_GROUP];	/* NULL: not allocated */
-	u64 earliest[DMRING_CALLS_GROUP];	/* ns: no call of that chunk expires before */
+	u64 earliest[DMRING_CALLS_GROUP];	/* lower bound of the chunk's deadlines (ns) */
 };
 
 /**
@@ -137,7 +137,7 @@ struct dmring_call_group {
  * @partial: the chunks that have a free entry
  * @groups: number of groups; they are freed only with the table
  * @chunks: number of chunks
- * @vacant: all chunks with a lower number are allocated
+ * @vacant: the lowest chunk number that may be unallocated
  * @used: number of entries in use
  * @next_deadline: no call expires before this time (ns); ~0 for never
  * @notify: calls in DMRING_CALL_NOTIFY, linked through their server side
@@ -178,7 +178,10 @@ static inline bool dmring_calls_reserve(struct dmring_calls *t)
 struct dmring_call *dmring_calls_add(struct dmring_calls *t, u64 rnd);
 /* Free a call, which must not be in any list. */
 void dmring_calls_del(struct dmring_calls *t, struct dmring_call *c);
-/* Does the caller's host return credit for reply parts? Older hosts set the number's top bit. */
+/*
+ * Returns true if the client's host, which chose call number @no, returns credit for the reply
+ * parts that it has consumed. Older hosts do not, and their call numbers have the top bit set.
+ */
 static inline bool dmring_call_no_is_paced(u64 no)
 {
 	return !(no >> 63);
@@ -189,7 +192,7 @@ struct dmring_call *dmring_calls_find(const struct dmring_calls *t, u64 no);
 /* Iterate over all calls. Start with *@at 0; NULL at the end. Calls may be freed meanwhile. */
 struct dmring_call *dmring_calls_each(const struct dmring_calls *t, u32 *at);
 
-/* Append @c to a list, and remove it. */
+/* Append @c to a list, or remove it. @side selects the links that this list uses. */
 void dmring_calls_link(struct dmring_call_list *list, struct dmring_call *c,
 		       enum dmring_call_side side);
 void dmring_calls_unlink(struct dmring_call_list *list, struct dmring_call *c,

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* RPC between hosts: outgoing and incoming unicasts, flow control, and view changes. */
+/*
+ * RPC between hosts: outgoing and incoming unicasts, flow control, and view changes. A call is
+ * "ours" if its client is on this host. Each host has a quota of calls in flight to each other
+ * host. Credit tells the server's host how many bytes of a reply in parts the client has consumed.
+ */
 #include "exchange-internal.h"
 
 /*
@@ -49,8 +53,9 @@ void dmring_exchange_sent(struct dmring_exchange *x, struct dmring_call *c, u32 
 {
 	if (c->owed) {
 		dmring_exchange_cancel_credit(x, c);
-		/* Flow control needs to be turned off only once. */
-		c->ahead = c->ahead == DMRING_EXCHANGE_UNPACED ? c->ahead : 0;
+		/* The credit is sent. The value UNPACED stays, so that it is not sent again. */
+		if (c->ahead != DMRING_EXCHANGE_UNPACED)
+			c->ahead = 0;
 		return;
 	}
 	dequeue_result(x, c);
@@ -60,7 +65,8 @@ void dmring_exchange_sent(struct dmring_exchange *x, struct dmring_call *c, u32 
 }
 
 /*
- * Flow control for reply parts: their number is unlimited, but unread parts must be buffered
+ * Flow control for reply parts. A reply may have any number of parts, and the client's host must
+ * buffer those that the client has not read.
  */
 
 static u32 cost_of(u32 len)
@@ -76,11 +82,14 @@ bool dmring_exchange_may_part(const struct dmring_call *c, u32 len)
 
 void dmring_exchange_part_sent(struct dmring_call *c, u32 len)
 {
-	/* A part that has waited long enough is sent even without credit. */
+	/* The caller may send a part without credit after a long wait, so limit the count. */
 	c->ahead = min(c->ahead + cost_of(len), DMRING_EXCHANGE_AHEAD);
 }
 
-/* Is this a credit update? In a real reply part, arg is 0 or a call number, which is larger. */
+/*
+ * Returns true if @p carries credit. Credit has the format of a reply part, with the number of
+ * bytes in @p->arg. A real part has 0 or a call number there, which is larger than any credit.
+ */
 static bool is_credit(const struct dmring_unicast *p)
 {
 	return p->flags & DMRING_REPLY_MORE && p->arg && p->arg <= DMRING_EXCHANGE_UNPACED;
@@ -93,9 +102,9 @@ static void credit_arrived(struct dmring_exchange *x, struct dmring_call *c, u64
 	x->ops->retry(x->ring);
 }
 
-/* A reply part has arrived. It was delivered, or buffered if @kept. */
+/* Account for a reply part. It was delivered to the client, or is waiting if @buffered is true. */
 static void part_arrived(struct dmring_exchange *x, struct dmring_call *c,
-			 const struct dmring_unicast *p, bool kept)
+			 const struct dmring_unicast *p, bool buffered)
 {
 	if (!p->arg || c->ahead == DMRING_EXCHANGE_UNPACED)
 		return;
@@ -103,13 +112,16 @@ static void part_arrived(struct dmring_exchange *x, struct dmring_call *c,
 	c->ahead += cost_of(p->len);
 	if (c->state != DMRING_CALL_OPEN || !c->client)
 		dmring_exchange_unpace(x, c);
-	else if (kept)
+	else if (buffered)
 		dmring_exchange_set_buffered(c, true);
 	else if (c->ahead >= DMRING_EXCHANGE_AHEAD / 4)
 		dmring_exchange_queue_credit(x, c);
 }
 
-/* The parts buffered for @m are gone: either they were @taken, or their calls fail with ENOBUFS. */
+/*
+ * The buffered reply parts of client @m are gone. If it has @taken them, return the credit.
+ * Otherwise they were dropped, and their calls fail with ENOBUFS.
+ */
 static void settle_parts(struct dmring_exchange *x, struct dmring_party *m, bool taken)
 {
 	struct dmring_call *c;
@@ -139,7 +151,10 @@ void dmring_exchange_lost_parts(struct dmring_exchange *x, struct dmring_party *
  * From other hosts
  */
 
-/* Allocate an entry from @node's quota. *@extra: the entry only serves to report a failure. */
+/*
+ * Allocate an entry for a request of host @node. If the host has used up its quota, *@extra becomes
+ * true. Such an entry only serves to report a failure, and there is a separate limit for them.
+ */
 static struct dmring_call *remote_entry(struct dmring_exchange *x, u32 node, bool *extra, u64 rnd)
 {
 	struct dmring_host_usage *use = dmring_exchange_use(x, node);
@@ -164,7 +179,7 @@ static struct dmring_call *remote_entry(struct dmring_exchange *x, u32 node, boo
 static struct dmring_call *remote_call(struct dmring_exchange *x, const struct dmring_unicast *p,
 				       u64 rnd)
 {
-	/* The sending host does not track requests to each server, so they have no quota. */
+	/* The sending host does not count requests to each server, so they do not use its quota. */
 	bool extra = !p->dest;
 	struct dmring_call *c = remote_entry(x, p->from, &extra, rnd);
 
@@ -180,7 +195,7 @@ static struct dmring_call *remote_call(struct dmring_exchange *x, const struct d
 	return c;
 }
 
-/* A deadline that would overflow is treated as none. */
+/* Returns the time @left after @now, or 0 for no deadline. A sum that overflows counts as none. */
 static u64 deadline_of(u64 left, u64 now)
 {
 	return left && left <= ~0ULL - now ? now + left : 0;
@@ -190,28 +205,31 @@ static void request_arrived(struct dmring_exchange *x, const struct dmring_unica
 			    const void *load, u64 now, u64 rnd)
 {
 	u64 deadline = p->dest ? deadline_of(p->arg, now) : 0;
-	bool waits = p->dest && !(p->flags & DMRING_REQUEST_ONE_WAY);
-	struct dmring_call *c = waits ? remote_call(x, p, rnd) : NULL;
+	bool wants_reply = p->dest && !(p->flags & DMRING_REQUEST_ONE_WAY);
+	struct dmring_call *c = wants_reply ? remote_call(x, p, rnd) : NULL;
 	u32 err;
 
-	if (waits && !c)
+	if (wants_reply && !c)
 		return;
-	if (waits && c->extra)
+	if (wants_reply && c->extra)
 		err = EAGAIN;
 	else
 		err = x->ops->serve(x->ring, p, deadline, load, c);
-	if (waits && !err) {
+	if (wants_reply && !err) {
 		dmring_exchange_set_deadline(x, c, deadline);
 		return;
 	}
 	/* Report the outcome of a one-way request, and the failure of a request to each server. */
-	if (!waits && (p->dest || err))
+	if (!wants_reply && (p->dest || err))
 		c = remote_call(x, p, rnd);
 	if (c)
 		dmring_exchange_end(x, c, err, err ? DMRING_REPLY_RING : 0);
 }
 
-/* A reply to a call that has already ended locally. The final reply releases the entry. */
+/*
+ * Handle a reply to a call that has already ended on this host. The final reply has detached the
+ * call from the server's host (@c->node is 0), so the entry is no longer needed for that host.
+ */
 static void late_reply(struct dmring_exchange *x, struct dmring_call *c,
 		       const struct dmring_unicast *p)
 {
@@ -305,7 +323,10 @@ void dmring_exchange_new_view(struct dmring_exchange *x, const struct dmring_vie
 	for (i = 0; i < rec->count && !lossy; i++) {
 		u32 node = rec->host[i].node;
 
-		/* It must also have stayed in the previous view, if that is still undelivered. */
+		/*
+		 * The host must also have stayed in the previous view, if that is still
+		 * undelivered.
+		 */
 		if (rec->host[i].stays && (!x->view_due || dmring_exchange_stays(x, node)))
 			x->kept[n++] = node;
 	}

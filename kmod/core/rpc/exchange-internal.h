@@ -14,7 +14,7 @@ void dmring_exchange_finish(struct dmring_exchange *x, struct dmring_call *c);
 void dmring_exchange_detach(struct dmring_exchange *x, struct dmring_call *c);
 /* Add the call to its client's list of calls with buffered reply parts, or remove it. */
 void dmring_exchange_set_buffered(struct dmring_call *c, bool buffered);
-/* Queue or cancel a credit update for the server's host. */
+/* Queue or cancel the unicast that tells the server's host how much of a reply was consumed. */
 void dmring_exchange_queue_credit(struct dmring_exchange *x, struct dmring_call *c);
 void dmring_exchange_cancel_credit(struct dmring_exchange *x, struct dmring_call *c);
 /* No client waits for the remaining reply parts: turn off flow control on the server's host. */

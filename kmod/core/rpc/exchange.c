@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The life cycle of an RPC: start, assignment, result, member exit and timeout. */
+/*
+ * The life cycle of an RPC: start, assignment, result, member exit and timeout. A call is "ours" if
+ * its client is on this host. Each host has a quota of calls in flight to each other host. Credit
+ * tells the server's host how many bytes of a reply in parts the client has consumed.
+ */
 #include "exchange-internal.h"
 
 void dmring_exchange_init(struct dmring_exchange *x, const struct dmring_exchange_ops *ops,
@@ -144,7 +148,7 @@ static void free_call(struct dmring_exchange *x, struct dmring_call *c)
 	dmring_calls_del(&x->calls, c);
 }
 
-/* A request may be waiting for the table entry or for the server. */
+/* Free the call, and retry the blocked requests, which may wait for its entry or its server. */
 void dmring_exchange_finish(struct dmring_exchange *x, struct dmring_call *c)
 {
 	drop_server(c);
@@ -263,7 +267,7 @@ struct dmring_call *dmring_exchange_begin(struct dmring_exchange *x, struct dmri
 	return c;
 }
 
-/* The most calls in flight to one host */
+/* Returns how many calls may be in flight to one host. */
 static u32 quota_of(const struct dmring_exchange *x)
 {
 	if (x->ops->version(x->ring) >= DMRING_LIMITS_VERSION)
@@ -271,7 +275,7 @@ static u32 quota_of(const struct dmring_exchange *x)
 	return DMRING_EXCHANGE_QUOTA_V5 / dmring_exchange_others(x);
 }
 
-/* What is left of a host's quota. @use may be NULL. */
+/* Returns how many more calls may be sent to a host. @use is NULL if it has no counters. */
 static u32 quota_left(const struct dmring_exchange *x, const struct dmring_host_usage *use)
 {
 	u32 quota = quota_of(x);
@@ -286,9 +290,10 @@ bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node)
 }
 
 /*
- * A service gets its share of the host's quota. It also gets only a share of a limited user's
- * share, so that this user can still call other services. The user's calls to the service are not
- * counted as such; they are at most the user's, and at most the service's.
+ * Returns true if another call may go to the service and host of offer @h. One service must not use
+ * up the host's quota. Nor may it use up the share that the user @limited has of that quota, so
+ * that this user can still call other services. Calls are not counted for each pair of user and
+ * service, so the smaller of the two counts serves as an upper bound.
  */
 static bool has_share(struct dmring_exchange *x, const struct dmring_host_offer *h,
 		      const struct dmring_caller *limited)
@@ -296,7 +301,7 @@ static bool has_share(struct dmring_exchange *x, const struct dmring_host_offer 
 	const struct dmring_host_usage *use = dmring_exchange_use(x, h->node);
 	u32 left = quota_left(x, use), held;
 
-	/* What the servers cannot hold waits here. On their host it would fail. */
+	/* A request beyond what the servers can hold would fail on their host, so it waits here. */
 	if (!dmring_share_allows(h->sent, left) || h->sent / DMRING_CALLS_MAX >= h->members)
 		return false;
 	if (!limited)
@@ -397,7 +402,8 @@ void dmring_exchange_left(struct dmring_exchange *x, struct dmring_party *m)
 
 	/*
 	 * No client waits for these calls any more, but local or remote servers still hold them.
-	 * Cancel local ones before they fill the table.
+	 * Local calls are cancelled if more than half of the allowed calls are in flight, so that
+	 * departed clients cannot fill the table.
 	 */
 	while ((c = m->calls[DMRING_CALL_CLIENT].head)) {
 		drop_client(c);
@@ -417,7 +423,11 @@ static bool reassign(struct dmring_exchange *x, struct dmring_call *c)
 	return c->flags & DMRING_REQUEST_IDEMPOTENT && x->ops->reassign(x->ring, c);
 }
 
-/* Can the call fail at once? Reassigning an idempotent call needs a copy, so that is deferred. */
+/*
+ * Returns true if the call can fail as soon as its server leaves. It cannot if the server's reply
+ * is still to be processed. An idempotent call may get another server, but that copies the request,
+ * so it waits until the departed server's input is drained.
+ */
 static bool ends_early(const struct dmring_call *c)
 {
 	return !c->answered && !(c->flags & DMRING_REQUEST_IDEMPOTENT);

@@ -12,10 +12,11 @@
  *  - its host was lost in a view change (EHOSTDOWN),
  *  - its deadline passed (ETIMEDOUT), or
  *  - no server on the remote host could accept it.
- * A local client gets the result at once, or in its next turn if it lacks space. A remote host gets
- * a unicast when the window allows. An ended call is freed, but a call on a remote host only after
- * that host confirms the end. Every remote entry for our calls is thus counted here, so the remote
- * host always has an entry for a call that may be sent. Later replies are counted as stale.
+ * A local client gets the result at once, or later if its output space is full. A remote host gets
+ * a unicast when the window allows. An ended call is freed. If its server is on another host,
+ * however, it is freed only after that host confirms the end. This host thus counts every entry
+ * that its calls occupy there, so the other host always has an entry for a call that may be sent.
+ * Replies that arrive after the end are counted as stale.
  *
  * A reply may have any number of parts. The client's host must buffer unread parts, so the server's
  * host sends at most DMRING_EXCHANGE_AHEAD bytes beyond those reported as consumed.
@@ -45,7 +46,7 @@
 #define DMRING_EXCHANGE_PART	256U
 /* Window for the parts of one reply that are in flight or unconsumed (bytes) */
 #define DMRING_EXCHANGE_AHEAD	(2 * (DMRING_EXCHANGE_PART + DMRING_DIRECT_MAX))
-/* A credit larger than any real one: turns off flow control, because no client is waiting */
+/* This credit turns off flow control for a reply. It is sent when no client waits for the parts. */
 #define DMRING_EXCHANGE_UNPACED	(~0U)
 
 /**
@@ -83,9 +84,12 @@ struct dmring_exchange_ops {
 		     const void *load);
 	/* Report the result to a local client. Returns false if the client has no space. */
 	bool (*notify)(void *ring, const struct dmring_call *c, u32 error, u32 flags);
-	/* The client had no space: give it a turn when it has. */
+	/* The client had no space for a result. Call dmring_exchange_flush() after it has read. */
 	void (*wait_for_space)(void *ring, struct dmring_party *client);
-	/* A remote host could not deliver a request to each server. Such requests have no entry. */
+	/*
+	 * Report that a remote host could not deliver a request that was for each server. Such a
+	 * request has no entry in the call table.
+	 */
 	void (*missed)(void *ring, const struct dmring_unicast *p);
 	/* Retry waiting requests: a server, a table entry or remote quota may be available. */
 	void (*retry)(void *ring);
@@ -93,7 +97,7 @@ struct dmring_exchange_ops {
 	void (*arm_timer)(void *ring, u64 when);
 	/* A unicast for another host is pending; see dmring_exchange_due(). */
 	void (*due)(void *ring);
-	/* The protocol version that all hosts of the ring support */
+	/* Return the protocol version that all hosts of the ring support. */
 	u16 (*version)(void *ring);
 	/* See struct dmring_memory. */
 	void *(*alloc)(void *ring, size_t size);
@@ -112,7 +116,8 @@ struct dmring_exchange_ops {
  * @use: usage per remote host
  * @view_due: a view is installed, but its record is not yet delivered
  * @kept_count: number of entries in @kept
- * @kept: hosts that stayed through all undelivered views without losing messages
+ * @kept: the hosts that stayed, without losing messages, through all views that are not yet
+ *        delivered. Only their calls survive.
  * @begun: total calls started by local members
  * @replied: how many of those ended with a reply
  * @failed: how many of those ended without a reply
@@ -158,13 +163,13 @@ static inline bool dmring_exchange_reserve(struct dmring_exchange *x)
 	return dmring_calls_reserve(&x->calls) && dmring_offers_reserve(&x->offers);
 }
 
-/* Is that memory there already? */
+/* Returns true if dmring_exchange_reserve() would succeed without allocating. */
 static inline bool dmring_exchange_has_reserve(const struct dmring_exchange *x)
 {
 	return x->calls.partial && x->offers.spare;
 }
 
-/* Number of remote hosts; at least 1 */
+/* Returns the number of other hosts, but at least 1. */
 static inline u32 dmring_exchange_others(const struct dmring_exchange *x)
 {
 	return x->view->count > 2 ? x->view->count - 1 : 1;
@@ -197,8 +202,10 @@ static inline void dmring_call_charge(struct dmring_call *c, struct dmring_calle
 }
 
 /*
- * May a service that holds @held calls of local members get another? One service gets a quarter of
- * what the others leave of DMRING_EXCHANGE_OWN. That takes no counting while the table is small.
+ * One service may hold a quarter of the DMRING_EXCHANGE_OWN calls that other services do not hold.
+ * No service can reach that limit until the exchange is "crowded", so its calls need no counting
+ * before. dmring_exchange_service_fits() returns true if a service with @held calls may get
+ * another.
  */
 static inline bool dmring_exchange_is_crowded(const struct dmring_exchange *x)
 {
@@ -232,7 +239,7 @@ static inline void dmring_call_count_in(struct dmring_call *c, u32 *held)
 	++*held;
 }
 
-/* The counter @held is about to be freed, although @m may still hold calls that count there. */
+/* Detach the calls of server @m from the counter @held, which is about to be freed. */
 void dmring_exchange_uncount(struct dmring_party *m, const u32 *held);
 /* Look up call @no for a reply from @m. If @m does not hold it, count it stale and return NULL. */
 struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
@@ -263,7 +270,7 @@ void dmring_exchange_left(struct dmring_exchange *x, struct dmring_party *m);
 void dmring_exchange_answered(struct dmring_exchange *x, u64 no, const struct dmring_party *m);
 void dmring_exchange_unanswered(struct dmring_exchange *x, struct dmring_party *m);
 void dmring_exchange_drained(struct dmring_exchange *x, struct dmring_party *m);
-/* Replaces dmring_exchange_drained() when the ring is deleted: drop all references to @m. */
+/* Drop all references to @m. This replaces dmring_exchange_drained() if the ring is deleted. */
 void dmring_exchange_dropped(struct dmring_party *m);
 
 /*
@@ -273,7 +280,10 @@ void dmring_exchange_dropped(struct dmring_party *m);
 /* Build the unicast header for a reply or result of a remote call. */
 void dmring_exchange_reply_unicast(const struct dmring_exchange *x, const struct dmring_call *c,
 				   u32 error, u32 flags, struct dmring_unicast *p);
-/* May a reply part of @len bytes be sent now? The second function accounts for a sent part. */
+/*
+ * dmring_exchange_may_part() returns true if flow control allows a reply part of @len bytes now.
+ * Call dmring_exchange_part_sent() for each part that is sent.
+ */
 bool dmring_exchange_may_part(const struct dmring_call *c, u32 len);
 void dmring_exchange_part_sent(struct dmring_call *c, u32 len);
 /*

@@ -8,15 +8,16 @@
 #include "../types.h"
 
 /*
- * May a user who holds @held entries take one of the @free ones? A user gets three quarters of what
- * the other users leave, and the last entry only as the first.
+ * Returns true if a user who holds @held entries may take one of the @free ones. A user may hold
+ * less than three times as many as would then remain free. That is three quarters of the entries
+ * that the other users do not hold. Only a user who holds nothing may take the last entry.
  */
 static inline bool dmring_share_allows(u32 held, u32 free)
 {
 	return free && (!held || held < 3 * (free - 1));
 }
 
-/* How many more of the @free entries that rule allows */
+/* Returns how many more of the @free entries dmring_share_allows() would let the user take. */
 static inline u32 dmring_share_left(u32 held, u32 free)
 {
 	if (!dmring_share_allows(held, free))

@@ -32,7 +32,7 @@ static inline void *dmring_memory_get(struct dmring_memory *mem, size_t size)
 	return memset(p, 0, size);
 }
 
-/* @p may be NULL. */
+/* Free @p, which has @size bytes or is NULL. */
 static inline void dmring_memory_put(struct dmring_memory *mem, void *p, size_t size)
 {
 	if (!p)

@@ -29,7 +29,7 @@ static u32 bucket_of(const char *name)
 	return dmring_name_hash(name) % DMRING_OFFERS_BUCKETS;
 }
 
-static bool same(const char *a, const char *b)
+static bool same_name(const char *a, const char *b)
 {
 	return !memcmp(a, b, DMRING_NAME_SIZE);
 }
@@ -70,7 +70,10 @@ static void take_out(struct dmring_offers *o, struct dmring_host_offer *h,
 		h->prev[list]->next[list] = h->next[list];
 }
 
-/* Search backwards: the host that was chosen last is at the end. */
+/*
+ * Search the bucket backwards. The offer that was chosen last is at its end, and is most likely the
+ * one that is looked up.
+ */
 struct dmring_host_offer *dmring_offers_find(const struct dmring_offers *o, u32 node,
 					     const char *name)
 {
@@ -78,7 +81,7 @@ struct dmring_host_offer *dmring_offers_find(const struct dmring_offers *o, u32 
 
 	while (h) {
 		h = h->prev[DMRING_OFFER_BUCKET];
-		if (h->node == node && same(h->name, name))
+		if (h->node == node && same_name(h->name, name))
 			return h;
 		if (h == first)
 			break;
@@ -99,7 +102,7 @@ static void free_if_unused(struct dmring_offers *o, struct dmring_host_offer *h)
  * Announcements of other hosts
  */
 
-/* The counter of host @node, or a free one for it. NULL if there are too many hosts. */
+/* Returns the counter of host @node, or assigns it a free one. NULL means too many hosts. */
 static struct dmring_host_names *names_of(struct dmring_offers *o, u32 node)
 {
 	struct dmring_host_names *names, *unused = NULL;
@@ -141,7 +144,9 @@ static struct dmring_host_offer *add(struct dmring_offers *o, u32 node, const ch
 
 static void set_members(struct dmring_offers *o, struct dmring_host_offer *h, u32 members)
 {
-	if (!members != !h->members)
+	bool offered = members, was_offered = h->members;
+
+	if (offered != was_offered)
 		names_of(o, h->node)->count += members ? 1 : -1;
 	h->members = members;
 	free_if_unused(o, h);
@@ -152,8 +157,10 @@ void dmring_offers_set(struct dmring_offers *o, u32 node, const char *name, u32 
 {
 	struct dmring_host_offer *h = dmring_offers_find(o, node, name);
 
-	if (members)
-		h = dmring_offers_may(o, node, name) ? h ?: add(o, node, name) : NULL;
+	if (members && !dmring_offers_may(o, node, name))
+		h = NULL;
+	else if (members && !h)
+		h = add(o, node, name);
 	if (!h) {
 		o->lost += !!members;
 		return;
@@ -187,7 +194,7 @@ void dmring_offers_keep(struct dmring_offers *o, const u32 *kept, u32 count)
 
 static struct dmring_host_offer *first_from(struct dmring_host_offer *h, const char *name)
 {
-	while (h && !(h->members && same(h->name, name)))
+	while (h && !(h->members && same_name(h->name, name)))
 		h = h->next[DMRING_OFFER_BUCKET];
 	return h;
 }
@@ -220,7 +227,7 @@ u32 dmring_offers_sent(const struct dmring_offers *o, const char *name)
 	u32 sent = 0;
 
 	for (h = o->bucket[bucket_of(name)]; h; h = h->next[DMRING_OFFER_BUCKET])
-		sent += same(h->name, name) ? h->sent : 0;
+		sent += same_name(h->name, name) ? h->sent : 0;
 	return sent;
 }
 
@@ -233,7 +240,10 @@ static const struct dmring_host_offer *at_position(const struct dmring_offers *o
 	return h;
 }
 
-/* A dump continues at the offer that it got last, or just after it. That needs no search. */
+/*
+ * A dump usually continues at the offer that it got last, or just after it. The position of that
+ * offer includes its bucket, so it is found without a walk from the oldest offer.
+ */
 const struct dmring_host_offer *dmring_offers_from(const struct dmring_offers *o, u64 *at)
 {
 	const struct dmring_host_offer *h = at_position(o, *at - 1) ?: at_position(o, *at);
@@ -249,9 +259,10 @@ const struct dmring_host_offer *dmring_offers_from(const struct dmring_offers *o
 /*
  * Announcements of this host
  *
- * Once a host of version 5 knows DMRING_OFFERS_V5 names of this host, any announcement of another
- * name is a protocol error there, even a withdrawal. This host has more names if that one joined
- * later. Newer hosts still know all of them, so one place stays free for their withdrawals.
+ * Once a host of protocol version 5 knows DMRING_OFFERS_V5 names of this host, it treats the
+ * announcement of any other name as a protocol error, even a withdrawal. This host can have more
+ * names if the old host joined later. Newer hosts know all those names and must learn when one is
+ * withdrawn. So one of the old host's entries is then kept free, which lets a withdrawal pass.
  */
 
 bool dmring_offers_may_announce(const struct dmring_announcer *a, bool exposed, u32 members)

@@ -16,7 +16,7 @@
 
 /* The first protocol version with the present limits of services and requests */
 #define DMRING_LIMITS_VERSION	6
-/* An older host keeps this many names of each host, and this many of all hosts together. */
+/* A host of version 5 stores at most this many names for each host, and for all hosts together. */
 #define DMRING_OFFERS_V5	64U
 #define DMRING_OFFERS_V5_TOTAL	2048U
 
@@ -34,7 +34,7 @@ enum dmring_offer_list {
  * @prev: list links; the first one's is the last
  * @position: for dmring_offers_from(): a serial number, and the bucket in the low bits
  * @node: the host
- * @members: servers on that host; 0: withdrawn, and kept only until @sent is 0
+ * @members: servers on that host. With 0 the offer is withdrawn, and is kept only until @sent is 0.
  * @busy: requests being served at the time of the announcement
  * @sent: calls of this host that are in flight to it
  */
@@ -49,7 +49,7 @@ struct dmring_host_offer {
 	u32 sent;
 };
 
-/* The number of names that a host offers; free if that is 0 */
+/* The number of names that host @node offers. The entry is free if @count is 0. */
 struct dmring_host_names {
 	u32 node;
 	u32 count;
@@ -60,7 +60,7 @@ struct dmring_host_names {
  * @mem: the allocator (invariant)
  * @spare: the entry for the next new offer, or NULL
  * @oldest: the list of all entries
- * @serial: of the newest entry
+ * @serial: serial number of the newest entry
  * @lost: announcements dropped because of their host's limit, or for lack of memory
  * @host: names per host
  * @bucket: the entries, by dmring_name_hash()
@@ -75,7 +75,7 @@ struct dmring_offers {
 	struct dmring_host_offer *bucket[DMRING_OFFERS_BUCKETS];
 };
 
-/* A hash of a NUL-padded service name, with 16 bits */
+/* Returns a 16-bit hash of a service name that is padded with NUL. */
 static inline u32 dmring_name_hash(const char *name)
 {
 	const u64 golden = 0x9e3779b97f4a7c15ULL;
@@ -93,7 +93,7 @@ static inline u32 dmring_name_hash(const char *name)
 void dmring_offers_init(struct dmring_offers *o, struct dmring_memory *mem);
 void dmring_offers_destroy(struct dmring_offers *o);
 
-/* Make sure that the next announcement needs no memory. Returns false if there is none. */
+/* Allocate the memory for the next announcement in advance. Returns false if that fails. */
 static inline bool dmring_offers_reserve(struct dmring_offers *o)
 {
 	if (!o->spare)
@@ -111,14 +111,14 @@ void dmring_offers_keep(struct dmring_offers *o, const u32 *kept, u32 count);
 /* Iterate over the hosts that serve @name, in round-robin order. NULL at the end. */
 struct dmring_host_offer *dmring_offers_first(const struct dmring_offers *o, const char *name);
 struct dmring_host_offer *dmring_offers_next(const struct dmring_host_offer *h);
-/* @h was chosen: it becomes the last in that order. */
+/* Move @h to the end of the round-robin order, because it was chosen for a call. */
 void dmring_offers_chosen(struct dmring_offers *o, struct dmring_host_offer *h);
-/* The entry of host @node for @name, even if it is withdrawn; or NULL */
+/* Returns the entry of host @node for @name, even if it is withdrawn, or NULL. */
 struct dmring_host_offer *dmring_offers_find(const struct dmring_offers *o, u32 node,
 					     const char *name);
 /* A call that was counted in @h->sent has ended. This may free @h. */
 void dmring_offers_put(struct dmring_offers *o, struct dmring_host_offer *h);
-/* Calls in flight to service @name, on all hosts together */
+/* Returns the number of calls in flight to service @name, on all hosts together. */
 u32 dmring_offers_sent(const struct dmring_offers *o, const char *name);
 
 /*
@@ -140,8 +140,9 @@ struct dmring_announcer {
 };
 
 /*
- * May a service with @members servers be announced now? @exposed is its share of @a->exposed. Call
- * the second function when the announcement is sent; it returns the new @exposed.
+ * dmring_offers_may_announce() returns true if a service with @members servers may be announced
+ * now. @exposed says whether a host of version 5 may already know its name. Call
+ * dmring_offers_announced() when the announcement is sent; it returns the new value of @exposed.
  */
 bool dmring_offers_may_announce(const struct dmring_announcer *a, bool exposed, u32 members);
 bool dmring_offers_announced(struct dmring_announcer *a, bool exposed, u32 members);
