@@ -58,7 +58,7 @@ check-kernels:
 	selftests/system/kernels boot $(KERNEL)
 
 check-compat:
-	$(call prepare,check,programs)
+	$(call prepare,check-all,programs)
 	selftests/system/compat all
 
 check-install:

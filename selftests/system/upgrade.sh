@@ -17,12 +17,14 @@ set -u
 . "$(dirname "$0")/../lib/netns.sh"
 cd "$root" || exit
 old=$1
+# 488c9bd has the services at the top of its tree, and the first formats of all files.
+if [ -d "$old/services" ]; then old_services=$old/services old_formats=2; else old_services=$old old_formats=1; fi
 declare -A bin=()	# the directory of each host's programs
 
 # Copies in memory start much faster than files of the host.
 install_programs() {
-	install -D -t "$tmp/released/bin" "$old"/{ctl/ringctl,ringd/ringd,ringapp/ringapp} \
-		"$old"/functions/{ringd-agent,ringd-guard,ringctl-run} &&
+	install -D -t "$tmp/released/bin" "$old/ctl/ringctl" "$old_services"/{ringd/ringd,ringapp/ringapp} \
+		"$old_services"/functions/{ringd-agent,ringd-guard,ringctl-run} &&
 		install -D -t "$tmp/current/bin" ctl/ringctl services/{ringd/ringd,ringapp/ringapp,tables/cli/ringctl-table} \
 			services/functions/{ringd-agent,ringd-guard,ringctl-run} &&
 		install -t "$tmp" selftests/functions/worker
@@ -154,10 +156,12 @@ eventually 60 is_stored upgraded
 verdict 'the current programs read the configuration, state files, table and functions of the release'
 
 power_cut
-# Host 1 has seen both hosts upgraded, so it would reject the released one.
-sed -i 's/^ring fleet /&auth optional /' "$tmp/h1/conf"
-# The released keepers cannot read format 2. They get the tables from host 1.
-succeeds rm "$tmp"/h2/{table.db,state/fleet.run.db}
+if [ $old_formats = 1 ]; then
+	# Host 1 has seen both hosts upgraded, so it would reject the released one.
+	sed -i 's/^ring fleet /&auth optional /' "$tmp/h1/conf"
+	# The released keepers cannot read format 2. They get the tables from host 1.
+	succeeds rm "$tmp"/h2/{table.db,state/fleet.run.db}
+fi
 boot current released
 check_files
 verdict 'a released host reads the current state files, and works with a current host'
