@@ -84,11 +84,10 @@ on() {
 
 await_boot() { must on "$1" true; }
 
-has_exited() { ! is_running "$1"; }
 
 shut_down() {
 	must send "$1" "$2"
-	must until_true $hang has_exited "$1"
+	must until_true $hang fails is_running "$1"
 	wait "${qemu_pid[$1]}" || bad "the QEMU of host-$1 exits with $?"
 	echo "host-$1 off" >>"$vm_dir/addresses"
 }

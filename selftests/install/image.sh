@@ -191,6 +191,6 @@ fill_media() {
 }
 
 pack_media() {
-	cp selftests/install/guest-* "$work/media/" && rm -f "$work/media.img" &&
+	cp selftests/install/guest-* selftests/lib/{ktap,nap}.sh "$work/media/" && rm -f "$work/media.img" &&
 		mkfs.ext4 -q -d "$work/media" "$work/media.img" 1G
 }

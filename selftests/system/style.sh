@@ -7,27 +7,16 @@
 #   style.sh [c|scripts|javascript]    only one group. The checks of C take minutes, and those of
 #                                      JavaScript need the npm packages of "tools/setup check-all".
 set -u
-cd "$(dirname "$0")/../.." || exit 1
+. "$(dirname "$0")/../lib/ktap.sh"
+cd "$root" || exit
 
 cache=${DMRING_CACHE:-/var/cache/dmring}
 checkpatch=$cache/linux-source-6.1/scripts/checkpatch.pl
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-failed=0
-count=0
 
-# report NAME: passes if stdin is empty; otherwise shows it
+# report NAME: passes if stdin is empty; otherwise shows its start
 report() {
-	local out
-	out=$(cat)
-	count=$((count + 1))
-	if [ -z "$out" ]; then
-		echo "ok $count $1"
-	else
-		failed=$((failed + 1))
-		echo "not ok $count $1"
-		printf '%s\n' "$out" | head -n 40 | sed 's/^/# /'
-	fi
+	equal findings '' "$(sed -n 1,40p)"
+	verdict "$1"
 }
 
 # checkpatch does not know the syntax of trace headers. Version checks are the purpose of
@@ -42,8 +31,8 @@ run_checkpatch() {
 		git ls-files selftests/common
 	} | grep '\.[ch]$' | xargs "${c[@]}" -f
 	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'SSL(?:_CTX)?' \
-		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$work/types"
-	git ls-files "${mixed_case[@]}" | grep '\.[ch]$' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$work/types" -f
+		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$tmp/types"
+	git ls-files "${mixed_case[@]}" | grep '\.[ch]$' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$tmp/types" -f
 	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/util/trace.h
 	git ls-files 'kmod/compat/*.[ch]' |
 		xargs "${c[@]}" --ignore LINUX_VERSION_CODE,CONSTANT_COMPARISON -f
@@ -51,10 +40,10 @@ run_checkpatch() {
 
 # Builds a copy, because other tests are using the tree's own build.
 build_user() {
-	mkdir -p "$work/user"
-	git ls-files | cpio -pdm --quiet "$work/user"
-	CFLAGS=-O2 MAKEFLAGS='' make -s -C "$work/user" userspace 2>&1
-	CFLAGS=-O2 MAKEFLAGS='' make -s -C "$work/user/bench" 2>&1
+	mkdir -p "$tmp/user"
+	git ls-files | cpio -pdm --quiet "$tmp/user"
+	CFLAGS=-O2 MAKEFLAGS='' make -s -C "$tmp/user" userspace 2>&1
+	CFLAGS=-O2 MAKEFLAGS='' make -s -C "$tmp/user/bench" 2>&1
 }
 
 # scripts PATTERN: the files with this extension, or with such an interpreter in their first line
@@ -79,8 +68,8 @@ javascript() {
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 services/ringapp/web/*.js
 	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" examples/redis selftests/redis selftests/apps
 	# The example imports its packages from beside it.
-	cp examples/redis/*.mjs "$work" && ln -s "$cache/redis-clients/node_modules" "$work" &&
-		(cd "$work" && "$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module nodenext ./*.mjs)
+	cp examples/redis/*.mjs "$tmp" && ln -s "$cache/redis-clients/node_modules" "$tmp" &&
+		(cd "$tmp" && "$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module nodenext ./*.mjs)
 }
 
 shell() {
@@ -101,7 +90,7 @@ dialect() {
 		':!COPYING'
 }
 
-echo "KTAP version 1"
+plan
 if [ "${1:-c}" = c ]; then
 	report "checkpatch --strict is silent" < <(run_checkpatch 2>&1)
 	report "user space builds without a warning" < <(build_user)
@@ -119,5 +108,4 @@ fi
 if [ "${1:-javascript}" = javascript ]; then
 	report "JavaScript: types and style" < <(javascript 2>&1)
 fi
-echo "1..$count"
-[ "$failed" -eq 0 ]
+finish
