@@ -84,7 +84,6 @@ on() {
 
 await_boot() { must on "$1" true; }
 
-
 shut_down() {
 	must send "$1" "$2"
 	must until_true $hang fails is_running "$1"
