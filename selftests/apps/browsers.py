@@ -84,7 +84,7 @@ def test_django_admin(w):
 def start_two(w, service, host, *args):
     """Returns the sidecars by port, once clients without a cookie have reached both instances."""
     home = w.directory()
-    (home / "node_modules").symlink_to(CACHE / "web-apps/node_modules")
+    (home / "node_modules").symlink_to(CACHE / "npm/node_modules")
     script = shutil.copy(Path(__file__).with_name(f"{service}.mjs"), home)
     ports = [w.serve(os.environ.get("NODE", "node"), script, rig.HERE, "{port}", *args)
              for _ in range(2)]

@@ -17,7 +17,7 @@ from resp import CLOSED
 from ktap import equal, until
 
 HERE, EXAMPLES = Path(__file__).parent, ktap.ROOT / "examples/redis"
-PACKAGES = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"), "redis-clients/node_modules")
+PACKAGES = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"), "npm/node_modules")
 NODE = os.environ.get("NODE", "node")
 PYTHON = os.environ.get("PYTHON", sys.executable)
 # Unlike vm_cut, this leaves the way to the clients open.

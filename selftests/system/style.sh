@@ -63,12 +63,12 @@ python() {
 }
 
 javascript() {
-	local bin=$cache/lint/node_modules/.bin
-	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" services/ringapp/web
+	local bin=$cache/npm/node_modules/.bin
+	"$bin/eslint" -c "$cache/npm/eslint.config.mjs" services/ringapp/web
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 services/ringapp/web/*.js
-	"$bin/eslint" -c "$cache/lint/eslint.config.mjs" examples/redis selftests/redis selftests/apps
+	"$bin/eslint" -c "$cache/npm/eslint.config.mjs" examples/redis selftests/redis selftests/apps
 	# The example imports its packages from beside it.
-	cp examples/redis/*.mjs "$tmp" && ln -s "$cache/redis-clients/node_modules" "$tmp" &&
+	cp examples/redis/*.mjs "$tmp" && ln -s "$cache/npm/node_modules" "$tmp" &&
 		(cd "$tmp" && "$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module nodenext ./*.mjs)
 }
 
