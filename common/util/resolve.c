@@ -49,9 +49,9 @@ static void free_abandoned(void)
 	}
 }
 
-static int ask(struct resolve **to, const char *host)
+static int ask(struct resolve **to, const char *host, long wait_ns)
 {
-	const struct timespec at_once = { .tv_nsec = AT_ONCE_NS };
+	const struct timespec at_once = { .tv_nsec = wait_ns };
 	struct resolve *r = calloc(1, sizeof(*r) + strlen(host) + 1);
 	struct gaicb *list[1];
 	int err;
@@ -67,18 +67,19 @@ static int ask(struct resolve **to, const char *host)
 		free(r);
 		return err;
 	}
-	gai_suspend((const struct gaicb *const *)list, 1, &at_once);
+	if (wait_ns)
+		gai_suspend((const struct gaicb *const *)list, 1, &at_once);
 	*to = r;
 	return 0;
 }
 
-int resolve_host(struct resolve **r, const char *host, struct addrinfo **to)
+static int poll_lookup(struct resolve **r, const char *host, struct addrinfo **to, long wait_ns)
 {
 	int err = 0;
 
 	free_abandoned();
 	if (!*r)
-		err = ask(r, host);
+		err = ask(r, host, wait_ns);
 	if (!err)
 		err = gai_error(&(*r)->ask);
 	if (!*r || err == EAI_INPROGRESS)
@@ -87,6 +88,21 @@ int resolve_host(struct resolve **r, const char *host, struct addrinfo **to)
 	free(*r);
 	*r = NULL;
 	return err;
+}
+
+int resolve_host(struct resolve **r, const char *host, struct addrinfo **to)
+{
+	return poll_lookup(r, host, to, AT_ONCE_NS);
+}
+
+int resolve_host_nowait(struct resolve **r, const char *host, struct addrinfo **to)
+{
+	return poll_lookup(r, host, to, 0);
+}
+
+int resolve_host_blocking(const char *host, struct addrinfo **to)
+{
+	return getaddrinfo(host, NULL, &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, to);
 }
 
 void resolve_cancel(struct resolve **r)

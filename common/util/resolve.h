@@ -15,6 +15,12 @@ struct resolve;
  */
 int resolve_host(struct resolve **r, const char *host, struct addrinfo **to);
 
+/* Like resolve_host(), but the first call does not wait either. */
+int resolve_host_nowait(struct resolve **r, const char *host, struct addrinfo **to);
+
+/* Blocks until the lookup of @host has a result. */
+int resolve_host_blocking(const char *host, struct addrinfo **to);
+
 /* Abandons the lookup, if there is one. */
 void resolve_cancel(struct resolve **r);
 

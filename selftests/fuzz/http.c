@@ -106,6 +106,7 @@ static struct {
 	__u64 random;
 	__u64 parked;		/* the last call to a server that the input plays */
 	GQueue records;
+	GQueue finished_work;
 	int clients[CLIENTS];	/* descriptors; 0 if closed */
 	int app;		/* the application's newest connection */
 	GString *app_head;	/* what it has received there, until the head is complete */
@@ -505,18 +506,11 @@ int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t len, d
 	return 0;
 }
 
-/* Transactions run in this thread. */
-GThreadPool *__wrap_g_thread_pool_new(GFunc fn, void *arg, int max, gboolean own, GError **error)
+/* Transactions run in this thread, and settle() reports their results. */
+bool work_start(struct worker_pool *pool, struct work *work)
 {
-	static GThreadPool pool;
-
-	pool.func = fn;
-	return &pool;
-}
-
-gboolean __wrap_g_thread_pool_push(GThreadPool *pool, void *job, GError **error)
-{
-	pool->func(job, NULL);
+	work->run(work);
+	g_queue_push_tail(&mock.finished_work, work);
 	return true;
 }
 
@@ -673,12 +667,17 @@ static void invoke_pending(struct ev_loop *loop)
 static void settle(void)
 {
 	int rounds = ROUNDS;
+	struct work *work;
 
 	do {
 		mock.busy = fire_timer(0) || mock.records.length;
 		if (mock.records.length)
 			deliver(g_queue_pop_head(&mock.records));
 		ev_run(EV_DEFAULT, EVRUN_NOWAIT);
+		while ((work = g_queue_pop_head(&mock.finished_work))) {
+			work->done(work);
+			mock.busy = true;
+		}
 		read_sockets();
 	} while ((mock.busy || mock.records.length) && rounds--);
 }

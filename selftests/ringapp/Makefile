@@ -4,6 +4,7 @@ CFLAGS ?= -O2 -g
 PROGS := tiny-app tiny-client tiny-idle
 UNITS := unit/restarts unit/senders unit/wires
 TOP := ../..
+DMRING_CACHE ?= /var/cache/dmring
 RINGAPP := $(TOP)/services/ringapp
 LIBS := $(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 
@@ -11,11 +12,12 @@ all: $(PROGS) $(UNITS)
 
 unit/restarts: $(RINGAPP)/dashboard/restarts.c
 unit/senders: $(addprefix $(RINGAPP)/,messages/page-send.c messages/page-command.c status/counters.c)
-unit/wires: $(addprefix $(RINGAPP)/socket/,wire.c multisend.c splice.c tls.c)
+unit/wires: $(addprefix $(RINGAPP)/socket/,wire.c multisend.c splice.c tls.c) $(RINGAPP)/util/worker.c
 
 $(UNITS): %: %.c $(LIBS)
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \
 		-ffunction-sections -Wl,--gc-sections \
+		-isystem $(DMRING_CACHE)/linux-source-6.1/tools/testing/selftests \
 		-I$(TOP) -I$(RINGAPP) -I$(TOP)/ulib/include -I$(TOP)/include/uapi -o $@ \
 		$(filter %.c,$^) $(LIBS) \
 		$(shell pkg-config --cflags --libs glib-2.0 json-c libmnl liburcu-bp libssl libcrypto) -lev -lm

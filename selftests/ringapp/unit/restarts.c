@@ -3,7 +3,7 @@
 #include "common/ev/base.h"
 #include "dashboard/health.h"
 #include "protocol/ring.h"
-#include "../../lib/ktap.h"
+#include "../../lib/kself.h"
 
 static gint64 clock_s = 1000;
 
@@ -40,30 +40,22 @@ static unsigned int seconds_looping(unsigned int state, unsigned int restarts, u
 	return looping;
 }
 
-static void new_manager(void)
+TEST(restarts_between_snapshots_count)
 {
-	restarts_forget_others();
-}
-
-static void unseen_restarts(void)
-{
-	new_manager();
 	for (unsigned int restarts = 0; restarts < 3; restarts++)
 		CHECK(seconds_looping(OFFER_SERVING, restarts, 5) == 0);
 	CHECK(seconds_looping(OFFER_SERVING, 3, 100) == 15);
 }
 
-static void late_gateway(void)
+TEST(late_gateway_sees_the_loop)
 {
-	new_manager();
 	CHECK(!is_looping(OFFER_SERVING, 7));
 	CHECK(is_looping(OFFER_RESTARTING, 8));
 	CHECK(seconds_looping(OFFER_SERVING, 8, 100) == 14);
 }
 
-static void slow_start(void)
+TEST(start_time_is_no_recovery)
 {
-	new_manager();
 	for (unsigned int restarts = 0; restarts < 6; restarts++) {
 		CHECK(seconds_looping(OFFER_STARTING, restarts, 20) == (restarts < 3 ? 0 : 20));
 		CHECK(seconds_looping(OFFER_SERVING, restarts, 5) == (restarts < 3 ? 0 : 5));
@@ -71,9 +63,8 @@ static void slow_start(void)
 	CHECK(seconds_looping(OFFER_SERVING, 5, 100) == 9);
 }
 
-static void rare_crashes(void)
+TEST(rare_crashes_leave_no_verdict)
 {
-	new_manager();
 	for (unsigned int restarts = 0; restarts < 6; restarts++) {
 		CHECK(seconds_looping(OFFER_STARTING, restarts, 5) == 0);
 		CHECK(seconds_looping(OFFER_SERVING, restarts, 3600) == 0);
@@ -82,14 +73,4 @@ static void rare_crashes(void)
 	}
 }
 
-int main(void)
-{
-	static const struct ktap_test tests[] = {
-		{ "restarts between two snapshots count", unseen_restarts },
-		{ "a gateway that starts during a loop keeps its verdict", late_gateway },
-		{ "the time to start does not count as recovery", slow_start },
-		{ "rare crashes leave no lasting verdict", rare_crashes },
-	};
-
-	return ktap_run(tests, ARRAY_SIZE(tests));
-}
+TEST_HARNESS_MAIN

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "messages/page.h"
-#include "../../lib/ktap.h"
+#include "../../lib/kself.h"
 
 #define BITS	14
 
@@ -30,7 +30,7 @@ static clock_t time_senders(const char *zero, const char *one)
 	return clock() - began;
 }
 
-static void colliding_names(void)
+TEST(colliding_sender_names_cost_no_more)
 {
 	clock_t ordinary = time_senders("00", "17"), colliding = time_senders("aa", "b@");
 
@@ -39,11 +39,4 @@ static void colliding_names(void)
 	CHECK(colliding < 10 * ordinary);
 }
 
-int main(void)
-{
-	static const struct ktap_test tests[] = {
-		{ "colliding sender names cost no more than others", colliding_names },
-	};
-
-	return ktap_run(tests, ARRAY_SIZE(tests));
-}
+TEST_HARNESS_MAIN

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 
 #include "socket/wire.h"
-#include "../../lib/ktap.h"
+#include "../../lib/kself.h"
 #include "../../lib/random.h"
 
 #define LINKS		150	/* more than one batch holds */
@@ -44,14 +44,6 @@ static void open_links(void)
 		*l = (struct link){ .wire = wire_new(fds[0], false), .peer = fds[1] };
 		l->wire->batches = true;
 		wire_set_owner(l->wire, on_event, l, 1);
-	}
-}
-
-static void close_links(void)
-{
-	for (struct link *l = links; l < links + LINKS; l++) {
-		g_clear_pointer(&l->wire, wire_close);
-		close(l->peer);
 	}
 }
 
@@ -94,7 +86,7 @@ static bool turn(void)
 	return done;
 }
 
-static void order(void)
+TEST(writes_arrive_in_order_through_full_sockets)
 {
 	__u64 seed = 1;
 	int turns = 0;
@@ -112,10 +104,9 @@ static void order(void)
 	while (!turn() && turns < TURNS_MAX)
 		turns++;
 	CHECK(turns < TURNS_MAX);
-	close_links();
 }
 
-static void last_words(void)
+TEST(closing_sends_the_batched_write)
 {
 	char byte;
 
@@ -128,10 +119,9 @@ static void last_words(void)
 	take(&links[0]);
 	CHECK(links[0].received == 10 && !read(links[0].peer, &byte, 1));
 	CHECK(take(&links[1]));
-	close_links();
 }
 
-static void errors(void)
+TEST(error_reaches_only_its_owner)
 {
 	open_links();
 	for (int i = 0; i < LINKS; i++) {
@@ -143,7 +133,6 @@ static void errors(void)
 		CHECK(links[i].drained && links[i].wire->error == (i % 3 ? 0 : EPIPE));
 		CHECK(links[i].received == (i % 3 ? 10 : 0));
 	}
-	close_links();
 }
 
 static __u64 status_of(const char *thread, const char *field, int base)
@@ -155,31 +144,37 @@ static __u64 status_of(const char *thread, const char *field, int base)
 	return strtoull(strstr(text, field) + strlen(field), NULL, base);
 }
 
+static void send_full_batches(void)
+{
+	for (int i = 0; i < LINKS; i++)
+		put(&links[i], 1);
+	turn();
+}
+
+/* Returns true if the thread has gone to sleep five more times while full batches were sent. */
 static bool wakes_again(const char *thread)
 {
 	const char *sleeps = "\nvoluntary_ctxt_switches:";
 	__u64 goal = status_of(thread, sleeps, 10) + 5;
 	int turns;
 
-	open_links();
-	for (turns = 0; turns < TURNS_MAX && status_of(thread, sleeps, 10) < goal; turns++) {
-		for (int i = 0; i < LINKS; i++)
-			put(&links[i], 1);
-		turn();
-	}
-	close_links();
+	for (turns = 0; turns < TURNS_MAX && status_of(thread, sleeps, 10) < goal; turns++)
+		send_full_batches();
 	return turns < TURNS_MAX;
 }
 
-/* The tests above have sent full batches. */
-static void helpers(void)
+TEST(each_further_cpu_has_a_helper_without_signals)
 {
-	g_autoptr(GDir) threads = g_dir_open("/proc/self/task", 0, NULL);
+	g_autoptr(GDir) threads = NULL;
 	const char *thread;
 	bool is_helper;
 	cpu_set_t cpus;
 	int count = 0;
 
+	open_links();
+	for (int round = 0; round < ROUNDS; round++)
+		send_full_batches();
+	threads = g_dir_open("/proc/self/task", 0, NULL);
 	CHECK(!sched_getaffinity(0, sizeof(cpus), &cpus));
 	for (; (thread = g_dir_read_name(threads)); count++) {
 		is_helper = atoi(thread) != getpid();
@@ -189,14 +184,4 @@ static void helpers(void)
 	CHECK(count == MIN(CPU_COUNT(&cpus), 4));
 }
 
-int main(void)
-{
-	static const struct ktap_test tests[] = {
-		{ "small and large writes arrive in order, also through full sockets", order },
-		{ "closing a wire sends its batched write", last_words },
-		{ "an error reaches only the owner of its wire", errors },
-		{ "each further CPU has a helper, which wakes up and takes no signals", helpers },
-	};
-
-	return ktap_run(tests, ARRAY_SIZE(tests));
-}
+TEST_HARNESS_MAIN

@@ -15,6 +15,7 @@
 #include "forward/call.h"
 #include "protocol/ring.h"
 #include "status/status.h"
+#include "util/util.h"
 #include "dashboard.h"
 #include "health.h"
 
@@ -27,10 +28,9 @@ static struct facts facts;
 static double started;
 static struct ev_timer idle;
 
-/* The thread owns @err, @response and @why until it is joined. */
+/* While @busy is set, a worker thread owns the other members. */
 static struct {
-	GThread *thread;
-	struct ev_async done;
+	bool busy;
 	int err;
 	struct json_object *response;
 	char *why;
@@ -45,11 +45,9 @@ static GHashTable *answered;	/* the hosts that need not be asked */
  * ringd
  */
 
-static void *query_ringd(void *unused)
+static void query_ringd(struct work *work)
 {
 	ringd.err = ringd_request("show", ringapp_opts.ring, 0, &ringd.response, &ringd.why);
-	ev_async_send(EV_DEFAULT, &ringd.done);
-	return NULL;
 }
 
 static void forget_ringd(void)
@@ -58,9 +56,9 @@ static void forget_ringd(void)
 	g_clear_pointer(&facts.ringd_error, free);
 }
 
-static void on_ringd(struct ev_loop *loop, struct ev_async *w, int events)
+static void on_ringd(struct work *work)
 {
-	g_thread_join(g_steal_pointer(&ringd.thread));
+	ringd.busy = false;
 	forget_ringd();
 	if (ringd.err)
 		facts.ringd_error = ringd.why;
@@ -70,15 +68,16 @@ static void on_ringd(struct ev_loop *loop, struct ev_async *w, int events)
 
 static void ask_ringd(struct json_object *ring)
 {
-	g_autoptr(GError) error = NULL;
+	static struct worker_pool pool = { .name = "survey", .max_threads = 1 };
+	static struct work work = { query_ringd, on_ringd };
 
-	if (ringd.thread || !strcmp(field_text(ring, "state"), "up"))
+	if (ringd.busy || !strcmp(field_text(ring, "state"), "up"))
 		return;
-	ringd.thread = g_thread_try_new("survey", query_ringd, NULL, &error);
-	if (ringd.thread)
+	ringd.busy = work_start(&pool, &work);
+	if (ringd.busy)
 		return;
 	forget_ringd();
-	facts.ringd_error = strdup(error->message);
+	facts.ringd_error = strdup(NO_WORKER);
 }
 
 /*
@@ -203,8 +202,6 @@ void survey_start(struct member *witness)
 	facts.names = json_object_new_object();
 	call_init(&functions_call, on_functions);
 	call_init(&name_call, on_name);
-	ev_async_init(&ringd.done, on_ringd);
-	ev_async_start(EV_DEFAULT, &ringd.done);
 	status_set_review(review);
 	/* a host may run hundreds of managers */
 	if (ringapp_opts.private_gateway)

@@ -1,87 +1,67 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The application's address: the option "at" */
 #include <netdb.h>
-#include <signal.h>
 
+#include "common/util/resolve.h"
 #include "options/options.h"
 #include "upstream.h"
 
 #define REFRESH_S		60
 #define REFRESH_FAILED_S	1
+#define POLL_S			0.01
 
 struct target target_app;
 
-/* While @thread runs, it owns @result and @status. */
 static struct {
-	char port[8];
+	in_port_t port;
 	bool is_localhost;
-	GThread *thread;
-	struct addrinfo *result;
-	int status;
-	double done;
-	struct ev_async finished;
+	struct resolve *pending;	/* the lookup in progress, or NULL */
+	struct ev_timer poll;		/* checks whether @pending has a result */
+	double done;			/* the time of the last result, or 0 */
 } lookup;
 
-static void look_up(void)
-{
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
-
-	lookup.status = getaddrinfo(target_app.host, lookup.port, &hints, &lookup.result);
-}
-
-/* The old addresses stay if the name server fails. */
-static void take_result(void)
+/* If the lookup has failed, the addresses from the previous lookup stay in use. */
+static void take_result(int status, struct addrinfo *result)
 {
 	struct target *t = &target_app;
 	const struct addrinfo *a;
 
 	lookup.done = now();
-	t->error = lookup.status ? gai_strerror(lookup.status) : NULL;
+	t->error = status ? gai_strerror(status) : NULL;
 	if (t->error)
 		return;
 	t->count = 0;
-	for (a = lookup.result; a && t->count < TARGET_ADDRS; a = a->ai_next) {
-		t->addrs[t->count].len = MIN(a->ai_addrlen, sizeof(struct sockaddr_in6));
-		memcpy(&t->addrs[t->count], a->ai_addr, t->addrs[t->count].len);
-		t->count++;
-	}
-	freeaddrinfo(lookup.result);
+	for (a = result; a && t->count < TARGET_ADDRS; a = a->ai_next)
+		if (addr_from_sockaddr(&t->addrs[t->count], a->ai_addr))
+			addr_set_port(&t->addrs[t->count++], lookup.port);
+	freeaddrinfo(result);
 }
 
-static void *run_lookup(void *arg)
+static void on_poll(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	sigset_t all;
+	struct addrinfo *result = NULL;
+	int status = resolve_host_nowait(&lookup.pending, target_app.host, &result);
 
-	sigfillset(&all);
-	pthread_sigmask(SIG_BLOCK, &all, NULL);
-	look_up();
-	ev_async_send(arg, &lookup.finished);
-	return NULL;
-}
-
-static void on_finished(struct ev_loop *loop, struct ev_async *w, int events)
-{
-	g_thread_join(g_steal_pointer(&lookup.thread));
-	ev_async_stop(loop, w);
-	take_result();
+	if (status == EAI_INPROGRESS)
+		timer_set(w, POLL_S);
+	else
+		take_result(status, result);
 }
 
 void target_refresh(bool failed)
 {
-	if (lookup.is_localhost)
+	struct addrinfo *result = NULL;
+	int status;
+
+	if (lookup.is_localhost || lookup.pending)
 		return;
 	if (!lookup.done) {
-		look_up();
-		take_result();
+		status = resolve_host_blocking(target_app.host, &result);
+		take_result(status, result);
+	} else if (now() >= lookup.done + (failed ? REFRESH_FAILED_S : REFRESH_S) &&
+		   !g_hostname_is_ip_address(target_app.host)) {
+		on_poll(EV_DEFAULT, &lookup.poll, 0);
 	}
-	if (lookup.thread || now() < lookup.done + (failed ? REFRESH_FAILED_S : REFRESH_S) ||
-	    g_hostname_is_ip_address(target_app.host))
-		return;
-	ev_async_init(&lookup.finished, on_finished);
-	ev_async_start(EV_DEFAULT, &lookup.finished);
-	lookup.thread = g_thread_try_new("resolver", run_lookup, EV_DEFAULT, NULL);
-	if (!lookup.thread)
-		target_app.error = "cannot start a thread";
 }
 
 static bool is_valid(GUri *uri)
@@ -137,9 +117,11 @@ static void take_url(GUri *uri)
 		t->prefix[strlen(t->prefix) - 1] = '\0';
 	if (g_uri_get_userinfo(uri))
 		t->credentials = basic_credentials(g_uri_get_userinfo(uri));
-	port = port > 0 ? port : t->is_tls ? 443 : 80;
-	g_snprintf(lookup.port, sizeof(lookup.port), "%d", port);
-	take_localhost(htons(port));
+	if (port <= 0)
+		port = t->is_tls ? 443 : 80;
+	lookup.port = htons(port);
+	ev_init(&lookup.poll, on_poll);
+	take_localhost(lookup.port);
 }
 
 int target_setup(void)

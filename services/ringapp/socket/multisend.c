@@ -7,9 +7,10 @@
  * The caller takes jobs too, so it never waits for a helper to start.
  */
 #include <sched.h>
-#include <signal.h>
+#include <stdatomic.h>
 #include <sys/socket.h>
 
+#include "util/util.h"
 #include "wire.h"
 
 #define JOBS_PER_THREAD	3	/* fewer are not worth a wake-up */
@@ -17,12 +18,14 @@
 
 static struct {
 	GMutex lock;		/* protects the rest */
-	GCond work;		/* @waiting has become positive */
 	GCond done;		/* @running has become 0 */
 	struct send_job *next;
 	unsigned int waiting;
 	unsigned int running;
 } queue;
+
+/* This counts the helpers that have been called, but have not begun yet. */
+static atomic_uint called;
 
 static void run_job(struct send_job *job)
 {
@@ -32,8 +35,7 @@ static void run_job(struct send_job *job)
 	job->error = n < 0 ? errno : 0;
 }
 
-/* The caller holds the lock. */
-static void run_waiting_jobs(void)
+static void run_waiting_jobs_locked(void)
 {
 	struct send_job *job;
 
@@ -48,32 +50,14 @@ static void run_waiting_jobs(void)
 	}
 }
 
-static void *help(void *unused)
+static void help(struct work *work)
 {
+	called--;
 	g_mutex_lock(&queue.lock);
-	for (;;) {
-		run_waiting_jobs();
-		if (!queue.running)
-			g_cond_signal(&queue.done);
-		g_cond_wait(&queue.work, &queue.lock);
-	}
-	return NULL;
-}
-
-/* The helper inherits a full signal mask, because linger.h must interrupt the main thread. */
-static bool start_helper(void)
-{
-	g_autoptr(GError) error = NULL;
-	g_autoptr(GThread) thread = NULL;
-	sigset_t all, old;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_BLOCK, &all, &old);
-	thread = g_thread_try_new("sender", help, NULL, &error);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	if (!thread)
-		log_err("cannot start a sender thread: %s; continuing without it", error->message);
-	return thread;
+	run_waiting_jobs_locked();
+	if (!queue.running)
+		g_cond_signal(&queue.done);
+	g_mutex_unlock(&queue.lock);
 }
 
 /* A host with more CPUs than a cpu_set_t holds makes the call fail. */
@@ -86,21 +70,19 @@ static unsigned int helper_limit(void)
 	return MIN(CPU_COUNT(&cpus) - 1, HELPERS_MAX);
 }
 
-/* Helpers start on demand, so a quiet process has none. */
-static void wake_helpers(unsigned int wanted)
+/* Without a helper thread, the caller sends everything itself. */
+static void call_helpers(unsigned int wanted)
 {
-	static unsigned int started, limit = G_MAXUINT;
+	static struct worker_pool pool = { .name = "sender", .max_threads = G_MAXUINT };
+	static struct work helper = { .run = help };
 	unsigned int i;
 
-	if (limit == G_MAXUINT)
-		limit = helper_limit();
-	for (i = 0; i < MIN(wanted, limit); i++) {
-		if (i < started)
-			g_cond_signal(&queue.work);
-		else if (start_helper())
-			started++;
-		else
-			limit = started;
+	if (pool.max_threads == G_MAXUINT)
+		pool.max_threads = helper_limit();
+	for (i = called; i < MIN(wanted, pool.max_threads); i++) {
+		called++;
+		if (!work_start(&pool, &helper))
+			pool.max_threads = 0;
 	}
 }
 
@@ -110,10 +92,9 @@ void multisend_run(struct send_job *jobs, unsigned int count)
 	queue.next = jobs;
 	queue.waiting = count;
 	g_mutex_unlock(&queue.lock);
-	wake_helpers(MAX(count / JOBS_PER_THREAD, 1) - 1);
-
+	call_helpers(MAX(count / JOBS_PER_THREAD, 1) - 1);
 	g_mutex_lock(&queue.lock);
-	run_waiting_jobs();
+	run_waiting_jobs_locked();
 	while (queue.running)
 		g_cond_wait(&queue.done, &queue.lock);
 	g_mutex_unlock(&queue.lock);

@@ -12,6 +12,7 @@
 #include "common/ev/member.h"
 #include "common/proto/entries.h"
 #include "common/proto/table-json.h"
+#include "util/util.h"
 
 /* One transaction, or a DMRING_TABLE_EV_* without entries */
 struct change {
@@ -67,6 +68,7 @@ int replica_replay(struct replica *r, const GString *prefix, __u64 version, size
 
 /**
  * struct transaction - owned by a worker from transaction_start() until @done is called
+ * @work: runs the transaction in a worker thread
  * @replica: the table
  * @run: reads and writes, possibly several times; returns 0, TRANSACTION_DECLINED or -errno
  * @call: replaces @run with library calls that commit; runs once, and returns -errno on failure
@@ -79,6 +81,7 @@ int replica_replay(struct replica *r, const GString *prefix, __u64 version, size
  * @reason: the error message, which the caller frees; @run and @call may set it
  */
 struct transaction {
+	struct work work;
 	struct replica *replica;
 	int (*run)(struct transaction *t, struct dmring_txn *txn);
 	__s64 (*call)(struct transaction *t);

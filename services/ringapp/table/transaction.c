@@ -5,10 +5,9 @@
 
 #define WORKERS	64	/* of a pool; also its maximum number of commits in flight */
 
-static GThreadPool *pool;
-static GThreadPool *call_pool;	/* taking a lock may wait long, and must not delay renewals */
-static GAsyncQueue *finished;
-static struct ev_async wake;
+/* Taking a lock may wait long, and must not delay renewals. So transaction.call has its own pool. */
+static struct worker_pool commit_pool = { .name = "commit", .max_threads = WORKERS };
+static struct worker_pool call_pool = { .name = "table-call", .max_threads = WORKERS };
 
 int transaction_left_ms(const struct transaction *t)
 {
@@ -76,30 +75,18 @@ static int run_with_retries(struct transaction *t)
 	return -ETIMEDOUT;
 }
 
-static void work(void *arg, void *unused)
+static void run_in_worker(struct work *work)
 {
-	struct transaction *t = arg;
+	struct transaction *t = container_of(work, struct transaction, work);
 
 	t->result = run_with_retries(t);
-	g_async_queue_push(finished, t);
-	ev_async_send(EV_DEFAULT, &wake);
 }
 
-static void on_wake(struct ev_loop *loop, struct ev_async *w, int events)
+static void on_work_done(struct work *work)
 {
-	struct transaction *t;
+	struct transaction *t = container_of(work, struct transaction, work);
 
-	while ((t = g_async_queue_try_pop(finished)))
-		t->done(t);
-}
-
-static void start_pools(void)
-{
-	finished = g_async_queue_new();
-	ev_async_init(&wake, on_wake);
-	ev_async_start(EV_DEFAULT, &wake);
-	pool = g_thread_pool_new(work, NULL, WORKERS, false, NULL);
-	call_pool = g_thread_pool_new(work, NULL, WORKERS, false, NULL);
+	t->done(t);
 }
 
 void transaction_start(struct transaction *t)
@@ -109,12 +96,13 @@ void transaction_start(struct transaction *t)
 	t->result = save_error(t, replica_check_quorum(t->replica));
 	if (!t->result)
 		t->result = t->commits || t->syncs ? -ESTALE : attempt(t);
-	if (t->result != -ESTALE) {
-		t->done(t);
-		return;
+	if (t->result == -ESTALE) {
+		t->work = (struct work){ run_in_worker, on_work_done };
+		if (work_start(t->call ? &call_pool : &commit_pool, &t->work))
+			return;
+		t->result = -ENOMEM;
+		g_free(t->reason);
+		t->reason = g_strdup(NO_WORKER);
 	}
-	if (!pool)
-		start_pools();
-	if (!g_thread_pool_push(t->call ? call_pool : pool, t, NULL))
-		log_err("cannot start a worker thread; the transaction waits for a free one");
+	t->done(t);
 }

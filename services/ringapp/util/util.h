@@ -53,4 +53,29 @@ bool topic_map_remove(struct topic_map *map, struct topic_link *link);
 void topic_map_each(const struct topic_map *map, const char *topic, size_t len,
 		    void (*fn)(struct topic_link *link, void *arg), void *arg);
 
+/* worker.c: Threads for work that must not block the event loop */
+
+#define NO_WORKER	"cannot start a worker thread"
+
+/* A worker owns the structure that contains this, from work_start() until @done is called. */
+struct work {
+	void (*run)(struct work *work);		/* runs in a worker thread */
+	void (*done)(struct work *work);	/* runs afterwards in the event loop; may be NULL */
+};
+
+/* Work in one pool never waits for another pool. Set the first two members, and zero the rest. */
+struct worker_pool {
+	const char *name;		/* the name of its threads */
+	unsigned int max_threads;
+	GMutex lock;			/* protects the members below */
+	GCond queued;			/* signalled when @queue grows */
+	GQueue queue;			/* the work that no thread has taken yet */
+	unsigned int threads;
+	unsigned int idle;		/* the number of threads that wait for work */
+	bool failing;			/* the last attempt to start a thread has failed */
+};
+
+/* Queues @work from the main thread. Returns false if the pool cannot start even one thread. */
+bool work_start(struct worker_pool *pool, struct work *work);
+
 #endif /* RINGAPP_UTIL_UTIL_H */
