@@ -42,8 +42,7 @@
 #include "sidecar/sidecar.h"
 #include "sidecar/upstream.h"
 #include "status/stats.h"
-#include "status/status.h"
-#include "fuzz.h"
+#include "mock-ringapp.h"
 #include "mock-alarm.h"
 
 #define TOKEN		0x1	/* the gateway has the token "secret" */
@@ -361,27 +360,14 @@ int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const 
 	return 0;
 }
 
-/* The topic precedes the data. */
-const char *dmring_topic(const struct dmring_msg *m, size_t *len)
-{
-	*len = m->service;
-	return *len ? (const char *)m->data - *len : NULL;
-}
-
 int dmring_subscribe(struct dmring *r, const void *t, size_t len, unsigned int flags) { return 0; }
 int dmring_send(struct dmring *r, const void *data, size_t len) { return guarded(0); }
 int dmring_commit(struct dmring *r, size_t len) { return 0; }
-int dmring_submit(struct dmring *r) { return 0; }
-int dmring_intact(struct dmring *r) { return 0; }
 uint32_t dmring_max_msg(struct dmring *r) { return CALL_MAX; }
-int dmring_status_set(struct dmring *r, __u32 state, __u32 progress, const char *text) { return 0; }
 const char *dmring_why(void) { return "why"; }
-const char *dmring_strerror(int err) { return "error"; }
 const char *dmring_end_str(int err) { return "end"; }
 const char *dmring_reason_str(int reason) { return "reason"; }
-const char *member_strerror(int err) { return "error"; }
 size_t member_call_max(const struct member *m) { return CALL_MAX; }
-void member_auto_attach(struct member *m, const char *ring) { member_attach(m, ring); }
 void member_wait_writable(struct member *m) { abort(); }
 
 /*
@@ -524,7 +510,6 @@ int dmring_table_keepers(struct dmring_table *t, struct dmring_table_keeper *k, 
 }
 
 int64_t dmring_table_wait(struct dmring_table *t, uint64_t v, int ms) { return entry.version; }
-int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q) { return 0; }
 int dmring_table_open(struct dmring_table **t, const char *name, const struct dmring_table_opts *o,
 		      int timeout_ms) { return guarded(0); }
 int dmring_table_close(struct dmring_table *t) { return 0; }
@@ -546,11 +531,9 @@ static void respond_empty(struct request *req, unsigned int status)
 struct json_object *status_snapshot(unsigned int hidden) { return json_object_new_int(guarded(0)); }
 char **status_service_names(void) { return g_strsplit("ext", ",", guarded(0)); }
 bool status_has_application(const char *service) { return !strcmp(service, "app"); }
-void status_refresh(void) { }
 bool path_find(struct path *p, __u64 process) { return false; }
 int path_listen(const struct path *p, in_port_t *port) { abort(); }
 int path_connect(const struct path *p, in_port_t port) { abort(); }
-const struct ring_access *status_access(const char *ring) { return NULL; }
 void history_note_server(const char *service, bool http) { mock.served = true; }
 bool history_expects_server(const char *service) { return mock.served; }
 bool history_is_application(const char *service) { return false; }
@@ -558,14 +541,10 @@ void traffic_record(const char *service, unsigned int status, double seconds) { 
 bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path, "/dmring.js"); }
 void assets_respond(struct request *req, unsigned int status) { respond_empty(req, status); }
 void metrics_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }
-void peer_identify(struct peer_user *user, int fd, bool groups) { user->kind = PEER_REMOTE; }
-bool peer_is_in_group(const struct peer_user *user, gid_t gid) { return false; }
-void peer_forget(struct peer_user *user) { }
 void listen_close(struct listener *l) { abort(); }
 void health_failed(const char *reason) { }
 char *listener_check(int fd, double opened) { return NULL; }
 const char *ringapp_opts_at_socket(void) { return strchr(ringapp_opts.at, '/'); }
-bool monitor_is_privileged(void) { return true; }
 bool ringapp_opts_at_is_tcp(void) { return false; }
 void target_refresh(bool failed) { }
 bool directory_is_application(const char *service) { return !strcmp(service, "app"); }
@@ -688,13 +667,10 @@ static void settle(void)
 
 static GString *text(struct fuzz_input *in)
 {
-	size_t len;
-	char *bytes = fuzz_text(in, '|', &len);
-	GString *s = g_string_new_len(bytes, len);
+	GString *s = fuzz_string(in);
 
-	for (char *at = s->str; (at = memchr(at, '~', s->str + len - at));)
+	for (char *at = s->str; (at = memchr(at, '~', s->str + s->len - at));)
 		*at = '\0';
-	free(bytes);
 	return s;
 }
 
@@ -806,12 +782,10 @@ static void op_publish(struct fuzz_input *in)
 {
 	size_t len = fuzz_byte(in) % 16;
 	g_autoptr(GString) s = text(in);
+	struct dmring_msg msg = message_with_topic(s, MIN(len, s->len));
 
 	if (len <= s->len)
-		broadcast(&(struct dmring_msg){
-			.type = DMRING_REC_DATA, .data = s->str + len, .len = s->len - len,
-			.service = len,
-		});
+		broadcast(&msg);
 }
 
 /* Arguments: the number of the view, and its flags */

@@ -17,12 +17,10 @@
  */
 #include <unistd.h>
 
-#include "common/ev/member.h"
 #include "redis/channels.h"
 #include "redis/redis.h"
 #include "redis/resp.h"
-#include "status/status.h"
-#include "fuzz.h"
+#include "mock-ringapp.h"
 
 #define CLIENTS		3
 #define STEPS		64	/* operations for one input */
@@ -108,13 +106,6 @@ int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const 
 	return !topic_len || topic_len > DMRING_TOPIC_MAX ? -EINVAL : mock.full ? -EAGAIN : 0;
 }
 
-/* The topic precedes the data. */
-const char *dmring_topic(const struct dmring_msg *m, size_t *len)
-{
-	*len = m->service;
-	return *len ? (const char *)m->data - *len : NULL;
-}
-
 int dmring_status_each(struct dmring *r, int (*fn)(const struct dmring_member_status *s, void *arg),
 		       void *arg)
 {
@@ -129,38 +120,26 @@ int dmring_call_start(struct dmring *r, const char *service, const void *data, s
 	g_autoptr(GString) reply = g_string_new(NULL);
 
 	FUZZ_ASSERT(mock.authorized && r && !mock.asked && service[0] == '@');
-	FUZZ_ASSERT(!tally_answer(reply, CALL_MAX, data, len));
+	FUZZ_ASSERT(!census_query_answer(reply, CALL_MAX, data, len));
 	mock.asked = true;
 	return 0;
 }
 
 void member_reply(struct member *m, __u64 cap, const void *data, size_t len)
 {
-	struct tally t = { };
+	struct census_result t = { };
 
-	FUZZ_ASSERT(len <= CALL_MAX && tally_add(&t, data, len));
-	tally_clear(&t);
+	FUZZ_ASSERT(len <= CALL_MAX && census_result_add(&t, data, len));
+	census_result_clear(&t);
 }
 
-void member_auto_attach(struct member *m, const char *ring) { member_attach(m, ring); }
 void member_read(struct member *m) { }
 void member_refuse(struct member *m, __u64 cap, int error, const char *reason) { }
 void member_wait_writable(struct member *m) { m->writable.active = true; }
 size_t member_call_max(const struct member *m) { return CALL_MAX; }
-const char *member_strerror(int err) { return "error"; }
 int dmring_offer(struct dmring *r, const char *service, __u32 *handle) { return 0; }
-int dmring_status_set(struct dmring *r, __u32 state, __u32 progress, const char *text) { return 0; }
 uint32_t dmring_max_msg(struct dmring *r) { return 1000; }
-int dmring_submit(struct dmring *r) { return 0; }
-int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q) { return 0; }
-int dmring_intact(struct dmring *r) { return 0; }
-const char *dmring_strerror(int err) { return "error"; }
 const char *dmring_version(void) { return "0"; }
-void status_refresh(void) { }
-const struct ring_access *status_access(const char *ring) { return NULL; }
-void peer_identify(struct peer_user *user, int fd, bool groups) { user->kind = PEER_REMOTE; }
-bool peer_is_in_group(const struct peer_user *user, gid_t gid) { return false; }
-void peer_forget(struct peer_user *user) { }
 
 /*
  * Clients
@@ -227,21 +206,11 @@ static void close_peer(struct peer *p)
  * Operations
  */
 
-static GString *text(struct fuzz_input *in)
-{
-	size_t len;
-	char *bytes = fuzz_text(in, '|', &len);
-	GString *s = g_string_new_len(bytes, len);
-
-	free(bytes);
-	return s;
-}
-
 /* Arguments: the client, which connects if it is closed, and a text */
 static void op_send(struct fuzz_input *in)
 {
 	struct peer *p = &mock.peers[fuzz_byte(in) % CLIENTS];
-	g_autoptr(GString) s = text(in);
+	g_autoptr(GString) s = fuzz_string(in);
 
 	if (!p->fd)
 		connect_peer(p);
@@ -265,13 +234,10 @@ static void op_time_out(struct fuzz_input *in)
 static void op_message(struct fuzz_input *in)
 {
 	size_t len = fuzz_byte(in) % 16;
-	g_autoptr(GString) s = text(in);
+	g_autoptr(GString) s = fuzz_string(in);
 
 	if (len <= s->len)
-		give(mock.reader, (struct dmring_msg){
-			.type = DMRING_REC_DATA, .data = s->str + len, .len = s->len - len,
-			.service = len,
-		});
+		give(mock.reader, message_with_topic(s, len));
 }
 
 static void op_view(struct fuzz_input *in)
@@ -299,7 +265,7 @@ static void op_full(struct fuzz_input *in)
 
 static void give_call(__u16 type, int error, struct fuzz_input *in)
 {
-	g_autoptr(GString) s = text(in);
+	g_autoptr(GString) s = fuzz_string(in);
 	void *data = fuzz_copy(s->str, s->len);
 
 	give(mock.census, (struct dmring_msg){
@@ -327,7 +293,7 @@ static void op_reply(struct fuzz_input *in)
 /* Arguments: a pattern and a name. The ring must deliver every name that matches. */
 static void op_glob(struct fuzz_input *in)
 {
-	g_autoptr(GString) p = text(in), name = text(in);
+	g_autoptr(GString) p = fuzz_string(in), name = fuzz_string(in);
 	size_t len = MIN(p->len, DMRING_TOPIC_MAX), name_len = MIN(name->len, DMRING_TOPIC_MAX);
 	char *pattern = fuzz_copy(p->str, len);
 	size_t prefix = glob_prefix_len(pattern, len);
@@ -370,7 +336,7 @@ static GString *transcript(const GString *s, size_t piece)
 
 static void op_split(struct fuzz_input *in)
 {
-	g_autoptr(GString) s = g_string_truncate(text(in), 512);
+	g_autoptr(GString) s = g_string_truncate(fuzz_string(in), 512);
 	g_autoptr(GString) whole = transcript(s, s->len), split = transcript(s, 1);
 
 	FUZZ_ASSERT(g_string_equal(whole, split));

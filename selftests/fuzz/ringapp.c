@@ -201,11 +201,19 @@ static void op_attach(void)
 	FUZZ_ASSERT(may_fail || err == (is_served(args.name) ? 0 : -EPERM));
 }
 
+static bool privileged;		/* the monitor has privileges */
+
+static void use_monitor(bool with_privileges)
+{
+	privileged = with_privileges;
+	monitor_use(world.channel[0], world.exits[0], privileged);
+}
+
 static void op_open(void)
 {
 	close_result(world.delegate->open_conf());
 	close_result(monitor_connect());
-	if (!monitor_is_privileged())
+	if (!privileged)
 		return;
 	monitor_unlink(&ringapp_opts.http);
 	monitor_unlink(&ringapp_opts.redis);
@@ -227,14 +235,14 @@ static void op_start(void)
 /* Argument: 1 if the monitor has privileges */
 static void op_privileged(void)
 {
-	monitor_use(world.channel[0], world.exits[0], number() & 1);
+	use_monitor(number() & 1);
 }
 
 static void op_exit(void)
 {
 	mock.exited = true;
 	run_monitor();
-	monitor_use(world.channel[0], world.exits[0], monitor_is_privileged());
+	use_monitor(privileged);
 	if (mock.running)
 		ev_invoke(EV_DEFAULT, world.watcher, EV_READ);
 	FUZZ_ASSERT(!mock.running);
@@ -526,7 +534,7 @@ static void run_ops(struct fuzz_input *in)
 	int fds = __builtin_popcountll(open_fds()) - world.held;
 
 	world.now += 2;
-	monitor_use(world.channel[0], world.exits[0], true);
+	use_monitor(true);
 	for (int steps = STEPS; in->size && steps; steps--) {
 		void (*op)(void);
 
@@ -633,7 +641,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	log_set_hook(count_message);
 	find_events();
 	/* Without a command, this only sets the callback. */
-	monitor_use(world.channel[0], world.exits[0], true);
+	use_monitor(true);
 	FUZZ_ASSERT(monitor_start_program(on_program_exit) == -EPERM);
 	return 0;
 }

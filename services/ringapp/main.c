@@ -51,7 +51,7 @@ static void stop_gateway(void)
 	redis_stop();
 }
 
-/* Ends the streams on every poll, because a keep-alive connection may have opened a new one. */
+/* Returns the number of busy clients. It ends new event streams, which keep-alive allows. */
 static unsigned int gateway_busy(void)
 {
 	sse_end_all("the gateway is shutting down");
@@ -59,7 +59,10 @@ static unsigned int gateway_busy(void)
 	return httpd_busy() + ports_busy() + tunnel_drain() + hub_is_sending(&call_hub);
 }
 
-/* The gateway stops last, because the program may call other services while it shuts down. */
+/*
+ * Shutdown runs these steps in order, and waits in each until busy() returns 0. The gateway stops
+ * last, because the managed program may call other services while it shuts down.
+ */
 static const struct step {
 	void (*begin)(void);
 	unsigned int (*busy)(void);
@@ -82,7 +85,7 @@ static void begin_step(const struct step *step)
 {
 	shutdown_state.step = step;
 	shutdown_state.deadline = now() + ringapp_opts.grace;
-	/* "grace" may be longer than the unit's stop timeout */
+	/* Tell systemd to wait, because "grace" may be longer than the unit's stop timeout. */
 	sd_notify_send("EXTEND_TIMEOUT_USEC=%.0f", (ringapp_opts.grace + EXIT_MARGIN_S) * 1e6);
 	if (step->begin)
 		step->begin();
@@ -102,7 +105,7 @@ static void on_shutdown_poll(struct ev_loop *loop, struct ev_timer *w, int event
 	begin_step(shutdown_state.step + 1);
 }
 
-/* A repeated signal skips the rest of the current step. */
+/* The first signal starts the shutdown. Each further signal skips the rest of a step. */
 static void on_stop_signal(struct ev_loop *loop, struct ev_signal *w, int events)
 {
 	shutdown_state.deadline = 0;
@@ -112,7 +115,7 @@ static void on_stop_signal(struct ev_loop *loop, struct ev_signal *w, int events
 	sd_notify_send("STOPPING=1");
 	begin_step(steps);
 	ev_timer_init(&shutdown_state.poll, on_shutdown_poll, SHUTDOWN_POLL_S, SHUTDOWN_POLL_S);
-	/* poll only after reading the requests that arrived before the withdrawal */
+	/* Poll only after reading the requests that arrived before the service was withdrawn. */
 	ev_set_priority(&shutdown_state.poll, EV_MINPRI);
 	ev_timer_start(loop, &shutdown_state.poll);
 }
@@ -164,7 +167,7 @@ static void log_address(const struct listener *l, const char *scheme)
 	log_info("ring %s is at %s", ringapp_opts.ring, url);
 }
 
-/* The addresses may need privileges. They are dropped before the first client is accepted. */
+/* Opening the addresses may need privileges, which are dropped before a client is accepted. */
 static int start_gateways(void)
 {
 	bool has_clients = http.at->name || redis.at->name || ringapp_opts.forward_count;
@@ -195,7 +198,7 @@ static int run(void)
 
 	if (status)
 		return status;
-	/* otherwise a bulk transfer gives its buffers back to the kernel after each burst */
+	/* Without spare heap, malloc would return a bulk transfer's buffers after each burst. */
 	mallopt(M_TRIM_THRESHOLD, HEAP_SPARE);
 	program_raise_file_limit();
 	if (!ev_default_loop(EVBACKEND_EPOLL | EVFLAG_NOENV))
@@ -206,7 +209,7 @@ static int run(void)
 	host_serve();
 	if (is_sidecar())
 		manager_start();
-	/* ringapp inherits ringd's high priority, so that a failover is fast on a busy host */
+	/* Drop the high priority inherited from ringd. It only served to make a failover fast. */
 	if (ringapp_opts.supervised && !spawn_reset_priority())
 		return log_err("cannot reset the scheduling priority: %m");
 	sd_notify_send("READY=1");
@@ -222,7 +225,7 @@ static bool is_flag(const char *word, const char *letter, const char *name)
 
 int main(int argc, char **argv)
 {
-	/* keep lines intact when the program writes to the same stderr */
+	/* Keep log lines intact when the managed program writes to the same stderr. */
 	setvbuf(stderr, NULL, _IOLBF, 0);
 	if (is_flag(argv[1], "-h", "--help") || (argc == 2 && !strcmp(argv[1], "help"))) {
 		ringapp_opts_print_help();

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Routing of HTTP requests. Only the ring and service names in the path are percent-decoded. */
+/*
+ * Routing of HTTP requests. Only the ring and service names in the path are percent-decoded.
+ *
+ * A path is /RING/SERVICE/REST. A site is a host name that leads directly to one service. The token
+ * is the gateway's shared secret. A ticket is a signed token that allows only some topics and
+ * services. A foreign page is a web page of another origin.
+ */
 #include <dmring.h>
 
 #include "dashboard/dashboard.h"
@@ -12,7 +18,7 @@
 #include "table/table.h"
 #include "routes.h"
 
-/* Consumes "/NAME" from *@path. The caller frees it. NULL if malformed or it encodes a slash. */
+/* Consumes "/NAME", and returns NAME for g_free(), or NULL if it is malformed or has "%2F". */
 static char *take_name(const char **path)
 {
 	const char *name = *path + 1;
@@ -47,7 +53,7 @@ static bool permit(struct request *req, enum permission need)
 	return permission_check(req, ringapp_opts.ring, need);
 }
 
-/* The kernel answers any local user. Clients get the status only if the gateway may attach. */
+/* The kernel shows the status to any user, but a gateway shows it only if it may attach. */
 static void respond_status(struct request *req)
 {
 	int err = member_attach(&call_member, ringapp_opts.ring);
@@ -66,8 +72,9 @@ static void route_ring(struct request *req)
 {
 	bool posts = request_is(req, "POST");
 	bool streams = request_wants_events(req) && !request_param(req, "status");
+	enum permission to_read = streams ? MAY_JOIN : MAY_INSPECT;
 
-	if (!permit(req, posts ? MAY_SEND : streams ? MAY_JOIN : MAY_INSPECT))
+	if (!permit(req, posts ? MAY_SEND : to_read))
 		return;
 	if (posts)
 		post_open(req);
@@ -83,7 +90,7 @@ static void route_ring(struct request *req)
 			       TYPE_EVENTS, ringapp_opts.ring);
 }
 
-/* The relative links of a page need the slash. 308 keeps the method. */
+/* Redirects to the path with a final slash, which relative links need. 308 keeps the method. */
 static void add_slash(struct request *req)
 {
 	g_autofree char *location = g_strconcat(req->path, "/", strchrnul(req->target, '?'), NULL);
@@ -92,7 +99,10 @@ static void add_slash(struct request *req)
 	request_add_header(req, "Location", location);
 }
 
-/* Programs that do not follow redirects keep their plain servers, their POSTs and their streams. */
+/*
+ * Should "/RING/SERVICE" be redirected to "/RING/SERVICE/"? Only a plain GET or HEAD for an HTTP
+ * application is, because the programs that send other requests may not follow redirects.
+ */
 static bool lacks_slash(const struct request *req, const char *service, const char *path)
 {
 	return !*path && head_is_read_only(req->method) && !request_wants_events(req) &&
@@ -113,7 +123,7 @@ static void route_service(struct request *req, const char *service, const char *
 		forward_open(req, service, path);
 }
 
-/* The name from the command line, if the gateway serves the table of @ring; otherwise NULL */
+/* Returns the name from the command line if the gateway serves the table of @ring, or NULL. */
 static const char *find_table(const char *ring)
 {
 	char **table;
@@ -154,16 +164,14 @@ static void route_by_name(struct request *req, const struct route *r)
 		route_service(req, r->service, r->rest);
 }
 
-/*
- * Tickets have their own routes, so that a new route of the ring is closed to them.
- */
+/* Requests with a ticket have their own routes, so a new route is closed to them by default. */
 
 static void deny_ticket(struct request *req)
 {
 	request_fail(req, -EACCES, TICKET_DENIED "this request, only topics and services");
 }
 
-/* forward.c checks a page's command when its body has arrived. */
+/* A POST to a ringapp process is a page's command. forward.c checks it once its body is here. */
 static void route_ticket_call(struct request *req, const char *service, const char *path)
 {
 	struct topic_key name = { .name = service, .len = strlen(service) };
@@ -179,7 +187,7 @@ static void route_ticket_call(struct request *req, const char *service, const ch
 		forward_open(req, service, path);
 }
 
-/* post_open() and stream_open() check the topics. */
+/* post_open() and stream_open() check that the ticket allows the request's topics. */
 static void route_ticket(struct request *req, const struct route *r)
 {
 	bool for_topics = r->ours && r->is_root && !table_is_requested(req) &&
@@ -195,7 +203,7 @@ static void route_ticket(struct request *req, const struct route *r)
 		deny_ticket(req);
 }
 
-/* The dashboard page contains no secrets and prompts for the token. */
+/* A browser gets the dashboard page, which contains no secrets and prompts for the token. */
 static void reject_unauthorized(struct request *req, bool wants_page)
 {
 	if (wants_page)
@@ -210,7 +218,7 @@ static void reject_unauthorized(struct request *req, bool wants_page)
 	request_add_header(req, "WWW-Authenticate", "Bearer");
 }
 
-/* The dashboard, the static files, and the status in its two formats */
+/* Serves the dashboard's files, the status as JSON, and the metrics. */
 static void route_overview(struct request *req, bool root)
 {
 	if (!permit(req, MAY_INSPECT))
@@ -223,7 +231,7 @@ static void route_overview(struct request *req, bool root)
 		metrics_respond(req);
 }
 
-/* A browser sends no credentials in a preflight. */
+/* A browser sends no credentials in a CORS preflight, so one without a body may be let in. */
 static bool is_empty_preflight(const struct request *req)
 {
 	return access_is_preflight(req) && req->length <= 0 && req->length != LENGTH_UNKNOWN;
@@ -234,7 +242,7 @@ static bool is_admitted(struct request *req)
 	return access_is_authorized(req) || (req->app_policy && is_empty_preflight(req));
 }
 
-/* Is it a request of a foreign page for an application with the option "any-origin"? */
+/* Does a foreign page call an application that checks origins itself ("any-origin")? */
 static bool is_up_to_application(const struct request *req, const struct route *r)
 {
 	return r->ours && r->service && access_is_foreign(req) &&
@@ -262,7 +270,7 @@ static void route_by_path(struct request *req, const struct route *r, const char
 	}
 }
 
-/* A site is public, and its scripts must not run where a browser holds the token's cookie. */
+/* A site is public. It never sets the token's cookie, which the site's scripts could then use. */
 static void route_site(struct request *req, const char *service)
 {
 	req->on_site = true;
@@ -271,15 +279,20 @@ static void route_site(struct request *req, const char *service)
 	forward_open(req, service, req->path);
 }
 
-/* In released versions, such a host name reaches the ring's routes. */
+/*
+ * In released versions, a request to NAME.localhost reaches the routes of the ring. Such a request
+ * still does if it has one of their paths and NAME is not an HTTP application.
+ */
 static bool is_for_the_ring(struct request *req, const struct route *r, const char *service)
 {
-	return (find_table(r->ring) || !strcmp(req->path, "/metrics") ||
-		(req->path[1] ? assets_exist(req->path) : !!request_param(req, "status"))) &&
+	bool is_root = !req->path[1];
+	bool is_overview = is_root ? !!request_param(req, "status") : assets_exist(req->path);
+
+	return (find_table(r->ring) || !strcmp(req->path, "/metrics") || is_overview) &&
 	       !directory_is_application(service);
 }
 
-/* Nobody has chosen to publish this service, so the gateway's access control applies. */
+/* SERVICE.localhost is not a configured site, so the gateway's access control applies. */
 static void route_localhost(struct request *req, const char *service)
 {
 	req->on_site = true;

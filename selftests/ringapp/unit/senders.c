@@ -2,7 +2,7 @@
 /*
  * Hash flooding of the gateway's table of senders. No ring is needed, because batches may be empty.
  *
- *   names with one g_str_hash(), and ordinary names --> batch_send()
+ *   names with one g_str_hash(), and ordinary names --> page_send_messages()
  */
 #include <time.h>
 
@@ -24,7 +24,7 @@ static clock_t time_senders(const char *zero, const char *one)
 		for (int bit = 0; bit < BITS; bit++)
 			memcpy(name + 2 * bit, i >> bit & 1 ? one : zero, 2);
 		field_set_text(command, "sender", name);
-		batch_send(&m, 0, &(struct page_command){ command, "send", "", 0 });
+		page_send_messages(&m, 0, &(struct page_command){ command, "send", "", 0 });
 	}
 	json_object_put(command);
 	return clock() - began;

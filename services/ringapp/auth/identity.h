@@ -3,7 +3,6 @@
 #ifndef RINGAPP_AUTH_IDENTITY_H
 #define RINGAPP_AUTH_IDENTITY_H
 
-#include <stddef.h>
 #include <linux/inet_diag.h>
 #include <sys/types.h>
 
@@ -13,15 +12,15 @@
 /* peer.c: Identification of the local user behind a connection */
 
 enum peer_kind {
-	PEER_UNKNOWN,	/* possibly a local user: it has closed its socket, for example */
+	PEER_UNKNOWN,	/* not identified; perhaps a local user who has closed the socket */
 	PEER_REMOTE,	/* on another host, or in another network namespace */
 	PEER_LOCAL,
 };
 
-/* The client of one connection. Initialize it with zeros. */
+/* The identity of one connection's client. It consists of zeros before peer_identify(). */
 struct peer_user {
 	enum peer_kind kind;
-	uid_t uid;		/* with PEER_LOCAL */
+	uid_t uid;		/* valid only with PEER_LOCAL */
 	GArray *groups;		/* of gid_t; NULL if they are unknown */
 };
 
@@ -32,7 +31,7 @@ struct peer_user {
  */
 void peer_identify(struct peer_user *user, int fd, bool with_groups);
 
-/* @user->groups must be known. */
+/* Is the user a member of @gid? @user->groups must not be NULL. */
 bool peer_is_in_group(const struct peer_user *user, gid_t gid);
 
 void peer_forget(struct peer_user *user);
@@ -40,19 +39,16 @@ void peer_forget(struct peer_user *user);
 /* socket-owner.c: Identification of the local user that an outgoing connection has reached */
 
 /*
- * @fd is a connected TCP or Unix socket, opened at the time @opened. Returns 0, -EREMOTE if the
- * server is on another host or in another network namespace, or another negative errno.
+ * Finds the user whose server the TCP or Unix socket @fd has reached. @opened is a time before
+ * connect(). Returns 0, -EREMOTE for another host or network namespace, or a negative errno.
  */
 int socket_owner_of_peer(int fd, double opened, uid_t *uid);
 
-/*
- * sock-diag.c: Look-up of this host's TCP sockets. Functions that return int return 0 or a negative
- * errno.
- */
+/* sock-diag.c: Look-up of this host's TCP sockets. An int result is 0 or a negative errno. */
 
 #define LOOPBACK_IFINDEX	1
 
-/* getsockname() and getpeername(). An IPv4-mapped address becomes an IPv4 address. */
+/* These wrap getsockname() and getpeername(). An IPv4-mapped address becomes an IPv4 address. */
 int sock_diag_local_addr(int fd, struct addr *to);
 int sock_diag_peer_addr(int fd, struct addr *to);
 

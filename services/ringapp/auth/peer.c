@@ -9,7 +9,7 @@
 
 #define OVERFLOW_UID	65534
 
-/* In a user namespace, the kernel reports all unmapped users as one user. */
+/* In a user namespace, all unmapped users appear as OVERFLOW_UID, which then identifies nobody. */
 static bool may_be_unmapped(uid_t uid)
 {
 	g_autofree char *map = NULL;
@@ -63,7 +63,7 @@ static int find_socket(const struct addr *local, const struct addr *remote,
 	__u32 scope = remote->any.sa_family == AF_INET6 ? remote->v6.sin6_scope_id : 0;
 	int err = sock_diag_find(remote, local, scope ?: LOOPBACK_IFINDEX, found);
 
-	/* without such a connection, the kernel reports a listener on that port */
+	/* If there is no such connection, the kernel reports a listener on that port instead. */
 	if (err == -ENOENT || (!err && found->id.idiag_dport != addr_port(local)))
 		return -ESRCH;
 	return err;
@@ -78,10 +78,13 @@ static void identify_tcp(struct peer_user *user, int fd, const struct addr *loca
 	if (sock_diag_peer_addr(fd, &remote))
 		return;
 	err = find_socket(local, &remote, &found);
-	/* after a reset, the client's socket is gone, and another user may have its address */
+	/*
+	 * Check that the connection still exists. After a reset, another user may have reused the
+	 * client's address, and the lookup would have found that user's socket.
+	 */
 	if (sock_diag_peer_addr(fd, &remote))
 		return;
-	/* a closed socket has no inode, and shows root as its owner */
+	/* A closed socket has no inode. It shows root as its owner, which must not be believed. */
 	if (!err && found.idiag_inode)
 		set_user(user, found.idiag_uid);
 	else if (err == -ESRCH && !addr_is_loopback(&remote) && !addr_same_host(&remote, local))

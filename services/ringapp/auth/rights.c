@@ -36,13 +36,16 @@ bool rights_need_no_token(struct peer_user *user, int fd)
 	return user->kind == PEER_LOCAL && user->uid == ringapp_opts.uid;
 }
 
-/* The holder of a token has the gateway's permissions. */
+/* With a token, the ring's mode is not checked: whoever has the token acts as the gateway. */
 bool rights_are_checked(void)
 {
 	return ringapp_opts.check_clients && !ringapp_opts.token;
 }
 
-/* The client's bits of the mode, in the lowest digit. Root stands for CAP_NET_ADMIN. */
+/*
+ * Returns the ring's mode, shifted so that the lowest digit applies to @user. Root gets all rights,
+ * as CAP_NET_ADMIN does in the module. Unknown groups get what group and others share.
+ */
 static unsigned int bits_of(const struct peer_user *user, const struct ring_access *ring)
 {
 	if (!user->uid)
@@ -79,12 +82,13 @@ static int check_local(const struct peer_user *user, const char *name, enum perm
 {
 	const struct ring_access *ring = status_access(name);
 
-	/* without a ring, the metrics and the dashboard still describe the gateway */
-	if (ring ? is_allowed(user, ring, need) :
-		   !user->uid || (user->uid == ringapp_opts.uid && need == MAY_INSPECT))
+	/* Without a ring, the metrics and the dashboard still describe the gateway. */
+	if (!ring && (!user->uid || (user->uid == ringapp_opts.uid && need == MAY_INSPECT)))
 		return 0;
 	if (!ring)
 		return deny(reason, -ENOENT, "there is no ring \"%s\"", name);
+	if (is_allowed(user, ring, need))
+		return 0;
 	return deny(reason, -EACCES,
 		    "permission denied: user %u needs %s permission on ring \"%s\", which has owner %u, group %u and mode %04o",
 		    user->uid, needs[need], name, ring->owner, ring->group, ring->mode);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a client may do, whatever its protocol: the options "token" and "check-clients" */
+/* What a client may do, whatever its protocol. The token is the gateway's shared secret. */
 #ifndef RINGAPP_AUTH_RIGHTS_H
 #define RINGAPP_AUTH_RIGHTS_H
 
 #include "options/options.h"
 #include "identity.h"
 
-#define RIGHTS_RECHECK_S	1	/* how often to call rights_are_revoked() for a receiver */
+#define RIGHTS_RECHECK_S	1	/* seconds between checks of a long-lived client */
 
 /* What a client does on a ring */
 enum permission {
@@ -15,7 +15,7 @@ enum permission {
 	MAY_JOIN,	/* receive messages, offer services, or use the table */
 };
 
-/* Compares in constant time. The gateway must have a token. */
+/* Is @text the token? The comparison takes constant time. The gateway must have a token. */
 bool rights_is_token(const char *text, size_t len);
 
 /* May the client at the socket @fd do without the token? */
@@ -31,10 +31,10 @@ bool rights_are_checked(void);
 int rights_check(struct peer_user *user, int fd, const char *ring, enum permission need,
 		 char **reason);
 
-/* Has the ring changed, so that rights_check() would fail now? Call status_refresh() first. */
+/* Has the ring's owner, group or mode changed to exclude @user? Call status_refresh() first. */
 bool rights_are_revoked(const struct peer_user *user, const char *ring, enum permission need);
 
-/* Logs a warning if @at lets users in whom the ring's mode may exclude. */
+/* Logs a warning if @at admits users whom the ring's mode may exclude. */
 void rights_warn_if_wider(const struct endpoint *at);
 
 #endif /* RINGAPP_AUTH_RIGHTS_H */

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Look-up of this host's TCP sockets; see sock_diag(7) */
-#include <errno.h>
-#include <string.h>
-
 #include <linux/sock_diag.h>
 
 #include "common/netlink/socket.h"
@@ -70,6 +67,6 @@ int sock_diag_find(const struct addr *to, const struct addr *from, int device,
 	sock_diag_copy_ip(query.body.id.idiag_dst, from);
 	*found = (struct inet_diag_msg){ };
 	err = err ?: netlink_call(&link, &query.head, copy_socket, found);
-	/* an empty result would name root as the owner */
-	return err ?: found->idiag_family ? 0 : -EBADMSG;
+	/* Reject an empty result, because its user ID of 0 would name root as the owner. */
+	return !err && !found->idiag_family ? -EBADMSG : err;
 }

@@ -45,7 +45,7 @@ static int find_device(const struct addr *a)
 	return err ?: netlink_call(&link, nlh, on_route, &index) ?: index;
 }
 
-/* Returns the time since which @listener is known to exist. A cookie is never reused. */
+/* Returns when @listener was first seen. Its socket cookie is an ID that is never reused. */
 static double known_since(const struct inet_diag_msg *listener)
 {
 	static __u32 cookie[2];
@@ -59,10 +59,13 @@ static double known_since(const struct inet_diag_msg *listener)
 }
 
 /*
- * A listener that is older than the connection has received it. Otherwise a stranger may have
- * accepted the connection and then given up the port, so the connection's own owner counts. It has
- * none before accept(), which may wait for data (TCP_DEFER_ACCEPT). Such a connection is reset when
- * its listener closes, so it belongs to the listener that was found just before.
+ * Finds the user that has received the connection from @client to @server.
+ *
+ * A listener that is older than the connection must have received it. With a newer listener,
+ * another user may have accepted the connection and then given up the port. So the owner of the
+ * connection's server socket counts. That socket has no owner before accept(), which may wait for
+ * data (TCP_DEFER_ACCEPT). But an unaccepted connection is reset when its listener closes, so it
+ * belongs to the listener that was just found.
  */
 static int find_owner(const struct addr *server, const struct addr *client, double opened,
 		      uid_t *uid)

@@ -11,7 +11,7 @@
 #include "ticket.h"
 
 #define TEXT_MAX	8192
-#define LIFETIME_MAX_S	86400	/* an "exp" in milliseconds would never expire */
+#define LIFETIME_MAX_S	86400	/* catches an "exp" in milliseconds, which would never expire */
 
 static const struct {
 	const char *claim;
@@ -86,7 +86,7 @@ static bool is_valid(enum ticket_right right, const struct topic_key *key)
 	return key->len <= DMRING_TOPIC_MAX && (key->len || key->kind);
 }
 
-/* A prefix is an object, so that no name that a user chooses can become a wildcard. */
+/* A prefix is written as {"prefix": TEXT}, so that no user's topic name can act as a wildcard. */
 static bool add_grant(struct ticket *t, enum ticket_right right, struct json_object *item)
 {
 	struct topic_key key = {};
@@ -176,10 +176,10 @@ void ticket_free(struct ticket *t)
 
 static bool covers(const struct topic_key *grant, const struct topic_key *key)
 {
-	if (grant->kind == DMRING_PREFIX ? key->len < grant->len :
-					   key->kind || key->len != grant->len)
-		return false;
-	return !memcmp(key->name, grant->name, grant->len);
+	bool is_exact = !key->kind && key->len == grant->len;
+	bool is_within_prefix = grant->kind == DMRING_PREFIX && key->len >= grant->len;
+
+	return (is_exact || is_within_prefix) && !memcmp(key->name, grant->name, grant->len);
 }
 
 char *ticket_check(const struct ticket *t, enum ticket_right right, const struct topic_key *key)
@@ -216,7 +216,7 @@ static ev_tstamp next_call(struct ev_periodic *w, ev_tstamp time)
 	return time < expires ? expires : time + 1;
 }
 
-/* A periodic watcher follows the wall clock, also if that is set. */
+/* Unlike a timer, libev's periodic watcher follows the wall clock when that clock is set. */
 void ticket_watch(struct ticket *t, void (*fn)(struct ev_loop *loop, struct ev_periodic *w, int ev),
 		  void *data)
 {

@@ -17,8 +17,9 @@ enum ticket_right {
 
 struct ticket {
 	double expires;				/* seconds since 1970 */
-	GPtrArray *grants[TICKET_RIGHTS];	/* of struct topic_key; also for services */
-	struct ev_periodic expiry;		/* see ticket_watch() */
+	/* The allowed topics, prefixes or services, as struct topic_key. */
+	GPtrArray *grants[TICKET_RIGHTS];
+	struct ev_periodic expiry;		/* the timer of ticket_watch() */
 };
 
 /*
@@ -27,16 +28,16 @@ struct ticket {
  */
 struct ticket *ticket_verify(const char *text, double time, const char **error);
 
-/* @t may be NULL. */
+/* Frees @t, which may be NULL. */
 void ticket_free(struct ticket *t);
 
 /*
- * Returns NULL if @t allows that, or if @t is NULL. Otherwise returns an error message that the
+ * Returns NULL if @t is NULL or grants @right for @key. Otherwise returns an error message that the
  * caller frees. A prefix is allowed only if every topic with that prefix is.
  */
 char *ticket_check(const struct ticket *t, enum ticket_right right, const struct topic_key *key);
 
-/* The same for reading each of the @keys */
+/* Like ticket_check(), for reading each struct topic_key in @keys */
 char *ticket_check_subscriptions(const struct ticket *t, const GPtrArray *keys);
 
 /* Calls @fn when @t expires, and then every second, until @t is freed or watched again. */

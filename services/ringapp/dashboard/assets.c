@@ -4,7 +4,7 @@
 
 #define TYPE_SCRIPT	"text/javascript; charset=utf-8"
 
-/* The dashboard shows text from members. Even if that became markup, no script would run. */
+/* The dashboard shows text from members. If that text became markup, this policy blocks scripts. */
 #define POLICY		"default-src 'self'; img-src data:; frame-ancestors 'self'"
 
 #define EMBED(name, file)	\

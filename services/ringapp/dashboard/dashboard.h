@@ -19,17 +19,14 @@ void assets_respond(struct request *req, unsigned int status);
 
 void metrics_respond(struct request *req);
 
-/*
- * host-service.c: The service "@host-NODE", which reports this host's state to dashboards on other
- * hosts
- */
+/* host-service.c: The service "@host-NODE", which reports on this host to other hosts */
 
-/* Also starts the survey, if this process is an HTTP gateway. */
+/* Offers the service. In an HTTP gateway, it also calls survey_start(). */
 void host_serve(void);
 
 /* survey.c: The background queries behind "health" in "?status" */
 
-/* From now on, each status snapshot has "health". The timer rests while @witness is detached. */
-void survey_start(struct member *witness);
+/* Adds "health" to each later status snapshot. No timer runs while @host_member is detached. */
+void survey_start(struct member *host_member);
 
 #endif /* RINGAPP_DASHBOARD_DASHBOARD_H */

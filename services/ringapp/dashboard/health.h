@@ -9,12 +9,10 @@
 #include "common/ev/json-util.h"
 #include "common/health/rules.h"
 
-/*
- * verdict.c: The object "health" of "?status": the verdict on the ring, its hosts and its services
- */
+/* verdict.c: The verdict itself */
 
 /**
- * struct facts - what the kernel does not know
+ * struct facts - the input to the verdict that does not come from the kernel
  * @ringd: ringd's response to "show", or NULL
  * @ringd_error: why ringd has not responded; also NULL if it has not been asked yet
  * @functions: the reply of SERVICE_OF_FUNCTIONS, or NULL
@@ -27,7 +25,7 @@ struct facts {
 	struct json_object *names;
 };
 
-/* @all is a snapshot as a status_review_fn gets it. ringapp(1) describes the result. */
+/* Returns the object "health" for the snapshot @all. ringapp-http(7) describes the result. */
 struct json_object *verdict_of(struct json_object *all, const struct facts *facts);
 
 /* inventory.c: The services that the ring has or recently had, and their states */
@@ -45,7 +43,7 @@ void inventory_check(struct json_object *report, struct json_object *ring, struc
 
 /* restarts.c: The recent restarts of managed programs */
 
-/* Records @status, that of the manager of @name. Sets *@loop if the result is true. */
+/* Records the @status of the manager of @name. In a crash loop, sets *@loop and returns true. */
 bool restarts_are_looping(struct json_object *status, const char *name, struct crash_loop *loop);
 
 /* Forgets the managers that have not been recorded since the last call. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The service "@host-NODE". Only a host itself knows its name, its proxy and its links. */
+/* The service "@host-NODE", which reports a host's name, proxy and links to other hosts */
 #include <stdio.h>
 
 #include "protocol/ring.h"
@@ -26,7 +26,7 @@ static int on_request(struct member *m, const struct dmring_msg *msg)
 	return 0;
 }
 
-/* One user at a time has the name. The ringapps of other users wait until it is free. */
+/* Only one user at a time can offer a name. The ringapps of other users retry until it is free. */
 static int offer_name(void)
 {
 	int err = dmring_offer(member.r, name, NULL);

@@ -5,28 +5,32 @@
  * The kernel forgets the services of a dead host. This list keeps them while the host is dead, and
  * for some time after it has returned. A service that ends on a live host may have been stopped on
  * purpose, so that is a problem only if a site or a client still needs the service.
+ *
+ * A snapshot is the kernel's current status of the ring. A site is a host name that leads to a
+ * service. A manager is the ringapp that runs a service's program.
  */
 #include "common/health/names.h"
 #include "protocol/ring.h"
 #include "status/stats.h"
 #include "health.h"
 
-#define KEEP_S		600	/* an HTTP application without a server, or a host's lost service */
-#define KEEP_BRIEFLY_S	60	/* any other service without a server */
-#define ABSENCES_SURE	2	/* a host can fail between the queries of one snapshot */
-#define ABSENT_MAX	1024	/* pages can offer any number of names, one after the other */
-#define FAILING_ERRORS	3	/* in the last minute */
+#define KEEP_S		600	/* how long applications and lost services stay listed */
+#define KEEP_BRIEFLY_S	60	/* how long any other service without a server stays listed */
+/* One absence may come from a host that fails during a snapshot. */
+#define ABSENCES_CONFIRMED	2
+#define ABSENT_MAX	1024	/* limit of ended services; web pages can offer endless names */
+#define FAILING_ERRORS	3	/* a failing service has so many errors in the last minute */
 #define FAILING_PERCENT	5
 
 /**
- * struct place - a service on one host
+ * struct placement - a service on one host
  * @node: the host
- * @servers: in the current snapshot
- * @absences: the snapshots in which it had no server, but its host was up
+ * @servers: the number of servers in the current snapshot
+ * @absences: the number of snapshots in which it had no server, although its host was up
  * @lost: the host failed, and the service has not returned to it
  * @seen: when it last had a server, or when its host was last down
  */
-struct place {
+struct placement {
 	__u32 node;
 	unsigned int servers;
 	unsigned int absences;
@@ -37,11 +41,11 @@ struct place {
 /**
  * struct service - a name in the inventory
  * @name: the key in the inventory
- * @places: of struct place, sorted by node
+ * @places: of struct placement, sorted by node
  * @http: an HTTP application has offered it
  * @usual: the number of servers before a host was lost
  * @now: what the current snapshot says
- * @now.servers: on all hosts
+ * @now.servers: the number of servers on all hosts
  * @now.lost: a place that is lost, or NULL
  * @now.has_site: a site of this gateway leads to it
  * @now.looping: one of its programs is in a crash loop
@@ -54,7 +58,7 @@ struct service {
 	unsigned int usual;
 	struct {
 		unsigned int servers;
-		const struct place *lost;
+		const struct placement *lost;
 		bool has_site;
 		bool looping;
 		struct json_object *manager;
@@ -63,12 +67,12 @@ struct service {
 
 static GTree *services;
 
-static struct place *first_place(const struct service *s)
+static struct placement *first_place(const struct service *s)
 {
-	return s->places->len ? &g_array_index(s->places, struct place, 0) : NULL;
+	return s->places->len ? &g_array_index(s->places, struct placement, 0) : NULL;
 }
 
-static struct place *next_place(const struct service *s, const struct place *p)
+static struct placement *next_place(const struct service *s, const struct placement *p)
 {
 	size_t next = p - first_place(s) + 1;
 
@@ -92,21 +96,21 @@ static struct service *get_service(const char *name)
 		return s;
 	s = g_new0(struct service, 1);
 	s->name = g_strdup(name);
-	s->places = g_array_new(false, true, sizeof(struct place));
+	s->places = g_array_new(false, true, sizeof(struct placement));
 	g_tree_insert(services, s->name, s);
 	return s;
 }
 
-static struct place *get_place(struct service *s, __u32 node)
+static struct placement *get_place(struct service *s, __u32 node)
 {
 	unsigned int i = 0;
-	struct place *p;
+	struct placement *p;
 
 	for (p = first_place(s); p && p->node <= node; p = next_place(s, p), i++)
 		if (p->node == node)
 			return p;
-	g_array_insert_vals(s->places, i, &(struct place){ .node = node }, 1);
-	return &g_array_index(s->places, struct place, i);
+	g_array_insert_vals(s->places, i, &(struct placement){ .node = node }, 1);
+	return &g_array_index(s->places, struct placement, i);
 }
 
 static bool is_down(struct json_object *report, __u32 node)
@@ -127,7 +131,7 @@ static bool is_down(struct json_object *report, __u32 node)
 static gboolean reset(void *name, void *service, void *unused)
 {
 	struct service *s = service;
-	struct place *p;
+	struct placement *p;
 
 	memset(&s->now, 0, sizeof(s->now));
 	for (p = first_place(s); p; p = next_place(s, p))
@@ -139,7 +143,7 @@ static void take_offer(struct json_object *offer)
 {
 	g_autofree char *name = g_strdup(field_text(offer, "service"));
 	bool http = g_str_has_suffix(name, "/");
-	struct place *p;
+	struct placement *p;
 
 	if (http)
 		name[strlen(name) - 1] = '\0';
@@ -149,7 +153,7 @@ static void take_offer(struct json_object *offer)
 	if (http)
 		return;
 	p = get_place(get_service(name), field_number(offer, "node"));
-	*p = (struct place){
+	*p = (struct placement){
 		.node = p->node, .servers = field_number(offer, "members"), .seen = now(),
 	};
 }
@@ -188,22 +192,23 @@ static void take_snapshot(struct json_object *report, struct json_object *ring,
 }
 
 /*
- * A ring without ringd still lists the services of a host that cannot be reached. A service that
- * has ended while all links were up is not lost if its host fails later.
+ * Marks the places on failed hosts as lost, and removes expired places. This ignores the kernel's
+ * list, which on a ring without ringd still has the services of an unreachable host. A service that
+ * has ended while all links were up does not become lost if its host fails later.
  */
 static void age_places(struct service *s, struct json_object *report, struct json_object *ring)
 {
 	const char *state = field_text(ring, "state");
 	bool is_whole = !strcmp(state, "closed") || !strcmp(state, "up");
 	unsigned int i = s->places->len;
-	struct place *p;
+	struct placement *p;
 
 	while (i--) {
-		p = &g_array_index(s->places, struct place, i);
+		p = &g_array_index(s->places, struct placement, i);
 		if (!p->servers && !p->lost && is_whole && !is_down(report, p->node))
 			p->absences++;
-		if (is_down(report, p->node) && p->absences < ABSENCES_SURE)
-			*p = (struct place){ .node = p->node, .lost = true, .seen = now() };
+		if (is_down(report, p->node) && p->absences < ABSENCES_CONFIRMED)
+			*p = (struct placement){ .node = p->node, .lost = true, .seen = now() };
 		else if (now() > p->seen + (s->http || p->lost ? KEEP_S : KEEP_BRIEFLY_S))
 			g_array_remove_index(s->places, i);
 	}
@@ -213,8 +218,8 @@ static void age_places(struct service *s, struct json_object *report, struct jso
 	}
 }
 
-/* Servers that have started elsewhere replace those of a lost host. */
-static void settle(struct service *s)
+/* Forgets the places without servers once the service has its usual number of servers again. */
+static void drop_replaced_places(struct service *s)
 {
 	unsigned int i = s->places->len;
 
@@ -225,7 +230,7 @@ static void settle(struct service *s)
 		return;
 	s->usual = s->now.servers;
 	while (i--)
-		if (!g_array_index(s->places, struct place, i).servers)
+		if (!g_array_index(s->places, struct placement, i).servers)
 			g_array_remove_index(s->places, i);
 }
 
@@ -254,17 +259,17 @@ static const char *state_of(const struct service *s, struct json_object *report)
 	struct traffic_sum recent = traffic_recent(s->name);
 	bool needed = s->now.lost || s->now.has_site || is_failing(recent) ||
 		      has_problem(report, "function", s->name);
+	bool has_down_program = field_number(s->now.manager, "state") == OFFER_DOWN;
 
 	if (s->now.looping)
 		return "crash loop";
 	if (!s->now.servers && s->now.manager)
-		return field_number(s->now.manager, "state") == OFFER_DOWN ? "down" : "starting";
+		return has_down_program ? "down" : "starting";
 	if (!s->now.servers)
 		return needed ? "missing" : "gone";
 	if (is_failing(recent))
 		return "failing";
-	return s->now.lost || field_number(s->now.manager, "state") == OFFER_DOWN ? "reduced" :
-										    "serving";
+	return s->now.lost || has_down_program ? "reduced" : "serving";
 }
 
 static void report_absence(struct json_object *report, const struct subject *about,
@@ -287,7 +292,7 @@ static void report_absence(struct json_object *report, const struct subject *abo
 			       s->now.has_site ? "a site leads to it" : "clients call it");
 }
 
-/* The ring itself works, so none of these problems makes it unavailable. */
+/* Reports a service's problem as DEGRADED, never as UNAVAILABLE, because the ring itself works. */
 static void report_state(struct json_object *report, struct json_object *ring,
 			 const struct service *s, const char *state)
 {
@@ -306,7 +311,7 @@ static void report_state(struct json_object *report, struct json_object *ring,
 static struct json_object *list_nodes(const struct service *s, bool lost)
 {
 	struct json_object *list = json_object_new_array();
-	const struct place *p;
+	const struct placement *p;
 
 	for (p = first_place(s); p; p = next_place(s, p))
 		if (lost ? p->lost : p->servers)
@@ -332,7 +337,7 @@ static struct json_object *describe(const struct service *s, const char *state)
 	return row;
 }
 
-/* @absent counts the names that have ended on a live host, other than those of applications. */
+/* Does @s stay listed? *@absent counts the ended services that are not HTTP applications. */
 static bool is_kept(const struct service *s, unsigned int *absent)
 {
 	if (s->now.servers || s->now.lost || s->now.has_site || s->now.manager || s->now.looping)
@@ -356,7 +361,7 @@ void inventory_check(struct json_object *report, struct json_object *ring, struc
 	for (node = g_tree_node_first(services); node; node = g_tree_node_next(node)) {
 		s = g_tree_node_value(node);
 		age_places(s, report, ring);
-		settle(s);
+		drop_replaced_places(s);
 		if (!is_kept(s, &absent)) {
 			g_ptr_array_add(expired, s->name);
 			continue;

@@ -12,7 +12,10 @@
 #define SERVICE_REQUESTS	"ringapp_service_requests_total"
 #define SERVICE_LATENCY		"ringapp_service_latency_seconds"
 
-/* Ring metrics by JSON pointer. The kernel shows /stats only to the ring's owner and to root. */
+/*
+ * Each metric is found by a JSON pointer into the ring's status. Only its owner and root see
+ * /stats.
+ */
 static const struct {
 	const char *name;
 	const char *pointer;
@@ -42,13 +45,16 @@ static const struct {
 
 static void describe(GString *to, const char *name, const char *help)
 {
-	const char *type = g_str_has_suffix(name, "_total") ? "counter" :
-			   g_str_has_suffix(name, "_seconds") ? "histogram" : "gauge";
+	const char *type = g_str_has_suffix(name, "_total") ? "counter" : "gauge";
 
+	if (g_str_has_suffix(name, "_seconds"))
+		type = "histogram";
 	g_string_append_printf(to, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-/* Ring and service names contain no control characters. */
+/*
+ * Escapes only quotes and backslashes, because ring and service names have no control characters.
+ */
 static void label(GString *to, const char *name, const char *value)
 {
 	g_string_append_printf(to, "%s=\"", name);
@@ -60,7 +66,7 @@ static void label(GString *to, const char *name, const char *value)
 	g_string_append_c(to, '"');
 }
 
-/* Gateways may share a port. Without this label, their counters would form one series. */
+/* Gateways that share a port add the label "pid", so that their counters do not form one series. */
 static void label_process(GString *to, const char *metric)
 {
 	static pid_t pid;

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The recent restarts of managed programs
+ * Detection of crash loops of managed programs
  *
- * One status shows a crash loop only between two runs. A series of them also shows it during a run.
+ * A manager, the ringapp that runs a program, publishes a status with the number of restarts. One
+ * status shows a crash loop only between two runs. This file compares successive statuses, so that
+ * the loop also shows while the program runs.
  */
 #include "common/ev/base.h"
 #include "protocol/ring.h"
 #include "health.h"
 
-#define SERIES_S	60	/* restarts that are further apart are no series */
+#define SERIES_S	60	/* restarts that are further apart do not form a series */
 #define RECOVERED_S	15	/* a program that has served for this long has left its loop */
 
 _Static_assert(OFFER_RESTARTING == MANAGER_RESTARTING, "ringctl reads the same statuses");
 
 struct manager {
-	char key[sizeof("4294967295/4294967295")];	/* its node and member */
+	char key[sizeof("4294967295/4294967295")];	/* "NODE/MEMBER" */
 	struct crash_loop last;
 	__u64 series;		/* restarts in quick succession */
 	double first_seen;
@@ -24,7 +26,7 @@ struct manager {
 
 static GTree *previous, *current;
 
-/* Member numbers are reused, so the name and the count must fit too. */
+/* Finds or adds the manager's record. Member numbers are reused, so name and count must fit too. */
 static struct manager *recall(struct json_object *status, const char *name)
 {
 	struct manager *m = g_new0(struct manager, 1), *old;
@@ -43,13 +45,13 @@ static struct manager *recall(struct json_object *status, const char *name)
 	return m;
 }
 
-static void count_restarts(struct manager *m, __u64 restarts, bool evident)
+static void count_restarts(struct manager *m, __u64 restarts, bool shown_by_status)
 {
 	__u64 series = now() < m->restarted + SERIES_S ? m->series : 0;
 
 	series += restarts - m->last.restarts;
-	/* the series may have begun before the first status */
-	if (evident && now() < m->first_seen + SERIES_S)
+	/* The series may have begun before this gateway first saw the manager. */
+	if (shown_by_status && now() < m->first_seen + SERIES_S)
 		series = MAX(series, CRASH_LOOP_RESTARTS);
 	else if (restarts == m->last.restarts)
 		return;
@@ -62,16 +64,17 @@ static void count_restarts(struct manager *m, __u64 restarts, bool evident)
 bool restarts_are_looping(struct json_object *status, const char *name, struct crash_loop *loop)
 {
 	struct manager *m = recall(status, name);
-	bool evident = health_is_crash_loop(status, loop);
+	bool shown_by_status = health_is_crash_loop(status, loop);
 
-	count_restarts(m, field_number(status, "progress"), evident);
+	count_restarts(m, field_number(status, "progress"), shown_by_status);
 	if (field_number(status, "state") != OFFER_SERVING)
 		m->serving_since = now();
 	if (loop->reason[0])
 		strcpy(m->last.reason, loop->reason);
 	*loop = m->last;
-	return evident || (m->series >= CRASH_LOOP_RESTARTS && now() < m->restarted + SERIES_S &&
-			   now() < m->serving_since + RECOVERED_S);
+	return shown_by_status ||
+	       (m->series >= CRASH_LOOP_RESTARTS && now() < m->restarted + SERIES_S &&
+		now() < m->serving_since + RECOVERED_S);
 }
 
 void restarts_forget_others(void)

@@ -2,9 +2,10 @@
 /*
  * The background queries behind "health" in "?status"
  *
- * No client waits for ringd or for another host. A snapshot is judged by the previous answers, and
- * starts the next queries. Without clients a timer takes snapshots, because the services of a host
- * must be known before that host dies.
+ * A snapshot is the kernel's status of the ring. Its health also depends on answers from ringd,
+ * from the agents that run functions, and from other hosts. No client waits for these: a snapshot
+ * is judged by the previous answers, and starts the next queries. Without clients a timer takes
+ * snapshots, because the services of a host must be known before that host dies.
  */
 #include <stdlib.h>
 
@@ -22,7 +23,7 @@
 #define BUSY_PERIOD_S	0.5
 #define IDLE_PERIOD_S	5
 #define CALL_TIMEOUT_S	5
-#define OUTDATED_S	20	/* a manager's own gateway has no timer */
+#define OUTDATED_S	20	/* older answers are dropped; a private gateway has no timer */
 
 static struct facts facts;
 static double started;
@@ -39,7 +40,7 @@ static struct {
 static struct call functions_call, name_call;
 static bool functions_busy;
 static __u32 name_busy;		/* the host that is being asked, or 0 */
-static GHashTable *answered;	/* the hosts that need not be asked */
+static GHashTable *answered;	/* the hosts that have answered the query for their name */
 
 /*
  * ringd
@@ -123,7 +124,7 @@ static void set_name(__u32 node, const char *name)
 	json_object_object_add(facts.names, key, out_string(name, strnlen(name, HOST_NAME_MAX)));
 }
 
-/* An older ringapp reports no name. */
+/* Stores a host's name. An older ringapp answers without one, and is not asked again either. */
 static void on_name(struct call *c, const struct dmring_msg *msg)
 {
 	struct json_object *host = parse_reply(msg);
@@ -137,7 +138,7 @@ static void on_name(struct call *c, const struct dmring_msg *msg)
 	json_object_put(host);
 }
 
-/* A host that returns may be another machine, so it is asked again. */
+/* A host that has left is asked again when it returns, because it may be another machine. */
 static gboolean has_left(void *node, void *unused, void *all)
 {
 	struct json_object *host;
@@ -190,23 +191,23 @@ static void review(struct json_object *all)
 
 static void on_idle(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	const struct member *witness = w->data;
+	const struct member *host_member = w->data;
 
-	if (witness->r)
+	if (host_member->r)
 		json_object_put(status_snapshot(0));
 }
 
-void survey_start(struct member *witness)
+void survey_start(struct member *host_member)
 {
 	answered = g_hash_table_new(NULL, NULL);
 	facts.names = json_object_new_object();
 	call_init(&functions_call, on_functions);
 	call_init(&name_call, on_name);
 	status_set_review(review);
-	/* a host may run hundreds of managers */
+	/* A manager's private gateway needs no timer, and a host may run hundreds of managers. */
 	if (ringapp_opts.private_gateway)
 		return;
 	ev_timer_init(&idle, on_idle, 0, IDLE_PERIOD_S);
-	idle.data = witness;
+	idle.data = host_member;
 	ev_timer_start(EV_DEFAULT, &idle);
 }

@@ -2,8 +2,9 @@
 /*
  * The verdict on the ring, its hosts and its services
  *
- * The rules are those of "ringctl health". The facts are those that ringd tells every local user,
- * and that the agents tell every member. So the verdict needs no privileges and reveals none.
+ * The rules are those of "ringctl health". They use only what ringd tells every local user, and
+ * what the agents, which run the ring's functions, tell every member. So the verdict needs no
+ * privileges and reveals nothing privileged.
  */
 #include "common/health/names.h"
 #include "common/text/table-status.h"
@@ -12,7 +13,7 @@
 
 #define AGENTS_EXPECTED_S	600
 
-static const struct facts *facts;	/* during verdict_of() */
+static const struct facts *facts;	/* the argument of the running verdict_of() */
 
 static struct json_object *add_list(struct json_object *o, const char *name)
 {
@@ -44,7 +45,7 @@ static struct json_object *find_node(struct json_object *o, const char *list, __
  * Hosts
  */
 
-/* The name in dmring.conf has precedence, because "ringctl health" shows that one. */
+/* Gives each host without a name from dmring.conf the name that the host has reported itself. */
 static void add_names(struct json_object *o)
 {
 	char node[sizeof("18446744073709551615")];
@@ -68,7 +69,7 @@ static int recall_ringd(const char *ring, struct json_object **response, char **
 	return 0;
 }
 
-/* Without ringd, the kernel's peers are the hosts. */
+/* Without ringd's list of hosts, the hosts are the peers that the kernel knows. */
 static void add_kernel_hosts(struct json_object *ring, struct json_object *all)
 {
 	struct json_object *list = add_list(ring, "hosts"), *peer, *host;
@@ -95,7 +96,9 @@ static bool is_reachable(struct json_object *peer)
 		!is_link_down(peer, "out"));
 }
 
-/* ringd reports no problem for a host that is away, but is not expected back. */
+/*
+ * A host that is away is dead if ringd reports a problem for it. Otherwise it is not expected back.
+ */
 static const char *state_of_host(struct json_object *host, struct json_object *all)
 {
 	static const char *const words[][2] = {
@@ -147,7 +150,7 @@ static struct json_object *count_instances(struct json_object *reply)
 			report_set_text(f, "function", name);
 			g_tree_insert(by_name, (char *)name, f);
 		}
-		/* an instance that stops has been moved or removed, or is being replaced */
+		/* Skip a stopping instance: it has been moved or removed, or is being replaced. */
 		if (!field_number(in, "instance") || !strcmp(state, "stopping"))
 			continue;
 		field_set_number(f, "count", field_number(f, "count") + 1);
@@ -157,7 +160,7 @@ static struct json_object *count_instances(struct json_object *reply)
 	return list;
 }
 
-/* If all agents end, the ring looks like one without functions. */
+/* Without any agent, a ring seems to run no functions. So agents that were seen are remembered. */
 static bool expects_agents(struct json_object *all)
 {
 	static double until;
@@ -190,7 +193,9 @@ static void check_functions(struct json_object *report, struct json_object *ring
 	json_object_put(status);
 }
 
-/* Only a process that opens a table can tell whether writes succeed. */
+/*
+ * Marks tables as unchecked if any are in use. Only opening a table shows whether writes succeed.
+ */
 static void note_tables(struct json_object *report, struct json_object *all)
 {
 	struct json_object *status;

@@ -4,9 +4,9 @@
 
 #define BACKOFF_MIN_S	0.002
 #define BACKOFF_MAX_S	0.1
-#define DEADLINE_MARGIN_S	1	/* the ring enforces deadlines unless it is stalled */
+#define DEADLINE_MARGIN_S	1	/* the local timer is a fallback for a stalled ring */
 
-static GHashTable *in_flight;	/* by cookie */
+static GHashTable *in_flight;	/* the calls in flight, by their cookie */
 
 void call_stop(struct call *c)
 {
@@ -111,7 +111,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 
 void call_start(struct call *c)
 {
-	/* the second attempt reports the error */
+	/* c->reply must not run from here, so on_timer() tries again and reports the error. */
 	if (send_request(c))
 		invoke_soon(&c->timer);
 }

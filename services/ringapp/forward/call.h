@@ -16,7 +16,7 @@
  * @data: the request
  * @service: the destination
  * @deadline: on the clock of now()
- * @cookie: 0 while no request is in flight
+ * @cookie: identifies the request in flight; 0 if there is none
  * @backoff: the delay between attempts
  * @timer: fires for the next attempt or for the deadline
  */
@@ -33,7 +33,10 @@ struct call {
 extern struct member call_member;
 extern struct hub call_hub;
 
-/* Offers the gateway's own name, which a relay needs. Returns an error message or NULL. */
+/*
+ * Offers the gateway's own service name, which a sidecar must call back to open a byte stream
+ * (relay). Returns an error message or NULL.
+ */
 const char *call_prepare_relay(void);
 
 void call_init(struct call *c, void (*reply)(struct call *c, const struct dmring_msg *msg));
@@ -42,7 +45,7 @@ void call_free(struct call *c);
 /* Sends c->data to c->service. Retries while the ring or all servers are full. */
 void call_start(struct call *c);
 
-/* Like call_start(), after a back-off */
+/* Like call_start(), but first waits for the next back-off delay. */
 void call_retry(struct call *c);
 
 /* Discards any further reply to the request in flight. */
@@ -61,35 +64,40 @@ enum outcome {
 	OUTCOME_REJECTED,	/* the server rejected it or sent an invalid response */
 };
 
-/* @http is true if the request was a part. The server's errors are then those of upstream.h. */
+/*
+ * Classifies a failed call. With @http, the server is a sidecar, whose errnos have fixed meanings.
+ */
 enum outcome outcome_of(const struct dmring_msg *msg, bool http);
 
-/* The error message from the ring or the server. The caller frees it. */
+/* Returns the error message from the ring or the server, for g_free(). */
 char *outcome_message(const struct dmring_msg *msg);
 
-/* The status is 503 only if the request did not run. On a site, only the log has @reason. */
+/*
+ * Responds with the error. The status is 503 only if the request did not run. If the request was
+ * routed by its host name, @reason goes only to the log.
+ */
 void outcome_respond(struct request *req, const char *service, enum outcome how,
 		     const char *reason);
 
 /* cancel.c: Cancellation of a request whose server is not known yet */
 
-/* Tells all servers of the HTTP application @service, if that is possible without waiting. */
+/* Sends the cancellation to all servers of @service, if that is possible without waiting. */
 void cancel_everywhere(const char *service, __u64 exchange);
 
 /* load.c: The limits of each service in this gateway. They are checked before a request is sent. */
 
 struct load;
 
-/* One client's part of the load of a service. Zero it first. */
+/* Records that one client counts towards the limits of a service. Zero it first. */
 struct load_share {
-	struct load *load;	/* NULL unless it is counted */
+	struct load *load;	/* NULL while the client is not counted */
 	bool is_stream;
 };
 
-/* Counts the client and returns NULL, or else returns the limit that @service has reached. */
+/* Counts the client and returns NULL, or returns a message about the limit of @service. */
 const char *load_enter(struct load_share *s, const char *service, bool is_stream);
 
-/* A request has turned out to be a stream. It has run, so no limit applies. */
+/* Counts a running request as a stream. It has already started, so no limit can reject it. */
 void load_mark_stream(struct load_share *s);
 
 void load_leave(struct load_share *s);

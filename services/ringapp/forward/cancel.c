@@ -2,14 +2,15 @@
 /*
  * Cancellation of a request whose server is not known yet
  *
- * A request to each server travels round the ring, and waits for a host that has failed. It has its
- * own member, because that would delay the member's later requests.
+ * The cancellation goes to every server of the service. Such a request travels round the ring, and
+ * waits for any host that has failed. That would delay the sender's later requests, so
+ * cancellations have their own member.
  */
 #include "call.h"
 
 /*
- * The kernel drops a request that is still queued after TIMEOUT_MS. Until then, one for a hung
- * sidecar holds up the others, and SPACE must fit them.
+ * The kernel drops a cancellation that is still queued after TIMEOUT_MS. Until then, one for a hung
+ * sidecar holds up the later ones, and the member's SPACE must hold them all.
  */
 #define TIMEOUT_MS	10000
 #define SPACE		(64 << 10)
@@ -17,7 +18,7 @@
 static const struct member_ops ops = { .flags = MEMBER_CALLS, .space = SPACE };
 static struct member member = { .ops = &ops };
 
-/* If it fails, the server ends the request at its deadline. */
+/* Errors are ignored. Without the cancellation, the server ends the request at its deadline. */
 void cancel_everywhere(const char *service, __u64 exchange)
 {
 	g_autoptr(GString) part = g_string_new(NULL);

@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The calls of a forwarded request, and their failures. See forward-state.h. */
+/*
+ * The ring calls of a forwarded HTTP request, and their failures
+ *
+ * The first call goes to "SERVICE/", which HTTP applications offer. Each call carries one part of
+ * the request or response, and later calls go to the server that has replied. If there is no
+ * application, the gateway falls back to a plain call: it sends only the body to "SERVICE". A web
+ * page may offer that name too, and then also offers "/SERVICE". A probe calls that name first, to
+ * keep an application's requests from a page. state.h has the stages.
+ */
 #include "httpd/access.h"
 #include "status/stats.h"
 #include "status/status.h"
 #include "util/util.h"
 #include "state.h"
 
-#define RUNS_MAX	4	/* a request that crashes servers must not crash them all */
+#define RUNS_MAX	4	/* attempts; a request that crashes servers must not crash all */
 
 static void write_part(struct forward *f, struct part p)
 {
@@ -66,7 +74,7 @@ void forward_call_first(struct forward *f)
 
 void forward_call_next(struct forward *f)
 {
-	/* the gateway has rejected the rest of the upload, which must not look complete */
+	/* If the gateway has rejected the upload, cancel it, so that it does not look complete. */
 	if (f->req->response && f->head) {
 		forward_stop(f);
 		return;
@@ -78,7 +86,7 @@ void forward_call_next(struct forward *f)
 	call_start(&f->call);
 }
 
-/* If the cancellation is lost, the server times out a little later. */
+/* Ends the exchange, and tells the server. If that is lost, the server times out a little later. */
 void forward_stop(struct forward *f)
 {
 	if (f->stage == STAGE_FIRST && f->call.cookie)
@@ -94,7 +102,7 @@ void forward_stop(struct forward *f)
 	f->stage = STAGE_DONE;
 }
 
-/* Requests to ringapp's internal services, from pages and dashboards, are not counted. */
+/* Counts the request for the metrics, unless it went to one of ringapp's internal services. */
 void forward_count(const struct forward *f, unsigned int status)
 {
 	double seconds = now() - f->started;
@@ -145,7 +153,7 @@ static bool may_repeat(struct forward *f, const char *reason)
 	return true;
 }
 
-/* No HTTP server exists and the body exceeds one request: rejects it if a plain server exists. */
+/* The body is too large for a plain call. Responds with 413 if a plain server is the only kind. */
 static bool is_too_large(struct forward *f)
 {
 	g_auto(GStrv) names = status_service_names();
@@ -166,13 +174,13 @@ static void give_up(struct forward *f, enum outcome how, const char *reason)
 		forward_fail(f, how, reason);
 }
 
-/* A site, or a page of another origin, must not reach what does not expect the web. */
+/* Requests by host name or from another origin may reach only HTTP applications. */
 static bool may_fall_back(const struct forward *f)
 {
 	return !f->req->on_site && !f->req->app_policy && !f->upgrades;
 }
 
-/* The new server replaces the cookie. */
+/* The server in the client's cookie is gone. Any server may answer, and sets a new cookie. */
 static void leave_instance(struct forward *f)
 {
 	g_clear_pointer(&f->instance, g_free);
@@ -180,13 +188,13 @@ static void leave_instance(struct forward *f)
 	call_start(&f->call);
 }
 
-/* Everything sent so far is still buffered, so the request can be retried on another server. */
+/* Handles a failed first call. Its data is still buffered, so another server can be tried. */
 static void first_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
 {
 	enum outcome how = outcome_of(msg, f->stage == STAGE_FIRST);
-	bool nobody = how == OUTCOME_ABSENT && msg->error == -ESRCH;
+	bool no_server = how == OUTCOME_ABSENT && msg->error == -ESRCH;
 
-	if (nobody && f->stage == STAGE_FIRST && f->req->complete && may_fall_back(f)) {
+	if (no_server && f->stage == STAGE_FIRST && f->req->complete && may_fall_back(f)) {
 		if (f->has_target || history_is_application(f->req->service))
 			prepare_probe(f);
 		else
@@ -195,27 +203,31 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 			call_start(&f->call);
 		return;
 	}
-	if (!nobody)
+	if (!no_server)
 		history_note_server(f->req->service,
 				    f->stage == STAGE_FIRST && !(msg->flags & DMRING_REPLY_RING));
-	if (how == OUTCOME_ABSENT ? may_wait(f) : how == OUTCOME_DIED && may_repeat(f, reason)) {
+	if ((how == OUTCOME_ABSENT && may_wait(f)) ||
+	    (how == OUTCOME_DIED && may_repeat(f, reason))) {
 		prepare_first(f);
 		call_retry(&f->call);
-	} else if (!nobody || f->req->complete || !may_fall_back(f) || !is_too_large(f)) {
+	} else if (!no_server || f->req->complete || !may_fall_back(f) || !is_too_large(f)) {
 		give_up(f, how, reason);
 	}
 }
 
-/* A recent probe without a server shows that no page can offer the service yet. */
+/*
+ * A page offers "/SERVICE" PAGE_NOTICE_S before it offers "SERVICE". So if a recent probe has found
+ * no server, a plain call that is sent at once cannot reach a page.
+ */
 static void probe_ended(struct forward *f, const struct dmring_msg *msg)
 {
-	bool nobody = msg->error == -ESRCH && msg->flags & DMRING_REPLY_RING;
+	bool no_server = msg->error == -ESRCH && msg->flags & DMRING_REPLY_RING;
 
-	if (nobody && now() < f->probed + PAGE_NOTICE_S / 2) {
+	if (no_server && now() < f->probed + PAGE_NOTICE_S / 2) {
 		prepare_plain(f);
 		call_start(&f->call);
 		dmring_submit(call_member.r);
-	} else if (nobody ? now() < f->call.deadline : may_wait(f)) {
+	} else if ((no_server && now() < f->call.deadline) || (!no_server && may_wait(f))) {
 		prepare_first(f);
 		call_retry(&f->call);
 	} else {
@@ -226,13 +238,13 @@ static void probe_ended(struct forward *f, const struct dmring_msg *msg)
 
 static void later_failed(struct forward *f, const struct dmring_msg *msg, const char *reason)
 {
-	bool nobody = msg->error == -ESRCH && msg->flags & DMRING_REPLY_RING;
+	bool no_server = msg->error == -ESRCH && msg->flags & DMRING_REPLY_RING;
 
-	if (nobody && f->stage == STAGE_NEXT && now() < f->wait_until)
+	if (no_server && f->stage == STAGE_NEXT && now() < f->wait_until)
 		call_retry(&f->call);
 	else
 		forward_fail(f, msg->error == -ETIMEDOUT ? OUTCOME_TIMEOUT : OUTCOME_DIED,
-			     nobody ? dmring_end_str(EOWNERDEAD) : reason);
+			     no_server ? dmring_end_str(EOWNERDEAD) : reason);
 }
 
 void forward_call_failed(struct forward *f, const struct dmring_msg *msg)

@@ -8,10 +8,10 @@
 struct copy {
 	const struct request *req;
 	GString *to;
-	bool trusted;		/* the client may be a reverse proxy: keep its X-Forwarded-* */
+	bool trusted;		/* the client may be a reverse proxy, so its X-Forwarded-* stay */
 };
 
-/* CGI and its successors do not tell "-" from "_". */
+/* Does @name start with "X-Forwarded-"? "_" counts as "-", since CGI servers treat them alike. */
 static bool is_forwarded(const char *name)
 {
 	const char *at;
@@ -36,7 +36,7 @@ static bool is_ours(const struct copy *c, const struct message_field *f)
 
 static void copy_cookies(const struct copy *c, const struct message_field *f)
 {
-	g_autofree char *rest = cookie_remove(f->value, PASS_PREFIX);
+	g_autofree char *rest = cookie_remove(f->value, TOKEN_COOKIE_PREFIX);
 
 	if (*rest)
 		head_add(c->to, f->name, rest);
@@ -48,7 +48,7 @@ static void copy_field(const struct copy *c, const struct message_field *f)
 		head_add(c->to, f->name, c->req->host);
 	else if (message_is_hop(c->req->head, f) || is_ours(c, f))
 		return;
-	else if (message_field_is(f, "Cookie") && strstr(f->value, PASS_PREFIX))
+	else if (message_field_is(f, "Cookie") && strstr(f->value, TOKEN_COOKIE_PREFIX))
 		copy_cookies(c, f);
 	else
 		head_add(c->to, f->name, f->value);

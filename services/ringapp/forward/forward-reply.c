@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The response to a forwarded request. See forward-state.h. */
+/*
+ * The response to an HTTP request that is forwarded to a service
+ *
+ * A sidecar returns the response in parts, one for each call. A response that trickles continues on
+ * a relay, which is a byte stream. A plain server returns only a body. state.h has the stages.
+ */
 #include "status/stats.h"
 #include "forward.h"
 #include "state.h"
 
-#define PLAIN_MAX	(16 << 20)	/* unread bytes; a plain reply has no backpressure */
-#define ANNOUNCED_S	2		/* time for a server's own name to reach this host */
-#define SLOW_S		2		/* the server must hear of a slow upload this often */
+#define PLAIN_MAX	(16 << 20)	/* limit of unread bytes; a plain server cannot be slowed */
+#define ANNOUNCED_S	2	/* time for the server's "@NUMBER" name to reach this host */
+#define SLOW_S		2		/* interval of calls that keep a stalled upload alive */
 
 static GQueue event_streams;
 
@@ -113,7 +118,7 @@ static void on_relay_reset(struct relay *r, const char *reason)
 		     reason ?: "the application disconnected or stalled");
 }
 
-/* A gateway that may not offer a name goes on with calls. */
+/* Returns false if the gateway cannot offer the name that a relay needs. Calls then continue. */
 static bool start_relay(struct forward *f)
 {
 	static const struct relay_ops ops = {
@@ -129,9 +134,7 @@ static bool start_relay(struct forward *f)
 	return true;
 }
 
-/*
- * Parts
- */
+/* The parts of a sidecar's response */
 
 static void continue_exchange(struct forward *f, const struct part *p)
 {
@@ -197,9 +200,7 @@ void forward_take_reply(struct call *c, const struct dmring_msg *msg)
 		forward_fail(f, OUTCOME_REJECTED, problem);
 }
 
-/*
- * The client's side
- */
+/* Passing the response body to the client */
 
 static void consume(struct forward *f, size_t len)
 {

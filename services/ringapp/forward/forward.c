@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The client's side of a forwarded request. See forward-state.h. */
+/*
+ * The client's side of an HTTP request that is forwarded to a service. state.h has the stages.
+ *
+ * A ticket is a signed token with limited rights. It expires, which ends the request's stream.
+ */
 #include "httpd/access.h"
 #include "messages/page.h"
 #include "forward.h"
 #include "state.h"
 
 /*
- * A client that has closed its side may still wait for the response, as "nc" does. Only silence
- * tells it from one that has left.
+ * A client that has half-closed its connection may still wait for the response, as "nc" does. The
+ * gateway drops such a client only if there is nothing to send to it for this long.
  */
 #define HANGUP_S	2
 
-/* The only internal service that a ticket reaches is the process with its page. */
+/* With a ticket, a request to an internal name must be a web page's command that it allows. */
 static void start(struct forward *f)
 {
 	g_autofree char *denial = NULL;
@@ -67,7 +71,7 @@ static void on_upgraded(struct request *req, struct wire *wire)
 		    g_steal_pointer(&req->ticket));
 }
 
-/* A response of known length ends by itself. One that has not begun is checked again. */
+/* Ends a response of unknown length. If the response has not begun, this runs again in a second. */
 static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)
 {
 	struct forward *f = w->data;

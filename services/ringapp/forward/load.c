@@ -13,7 +13,7 @@ struct load {
 static GTree *loads;
 static unsigned int all_clients;
 
-/* As in the module, one service gets three quarters of what the others leave. */
+/* One service may use three quarters of the connections that the other services leave free. */
 static bool has_its_share(const struct load *l)
 {
 	__u64 others = MIN(all_clients - l->clients, ringapp_opts.connections);

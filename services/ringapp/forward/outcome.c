@@ -12,7 +12,10 @@ static enum outcome of_ring(const struct dmring_msg *msg)
 	return msg->error == -ESRCH ? OUTCOME_ABSENT : OUTCOME_UNSENT;
 }
 
-/* An HTTP server appeared between the call to "SERVICE/" and the fallback to the bare name. */
+/*
+ * A gateway calls "SERVICE/" first, and the bare name if nobody offers that. This error means that
+ * an HTTP application has appeared between the two calls.
+ */
 static bool speaks_http(const struct dmring_msg *msg)
 {
 	return msg->error == -EPROTOTYPE && msg->len == strlen(SPEAKS_HTTP) &&

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The option "forward". No data is sent before a server has connected, so any retry is safe. */
+/*
+ * The option "forward": each TCP connection to a port goes to one server of a service
+ *
+ * No data is sent before a sidecar has connected to its application, so every retry is safe.
+ */
 #include "socket/listen.h"
 #include "status/stats.h"
 #include "forward.h"
@@ -47,13 +51,13 @@ static void call_failed(struct opening *o, const struct dmring_msg *msg)
 {
 	g_autofree char *reason = outcome_message(msg);
 	enum outcome how = outcome_of(msg, true);
-	bool nobody = how == OUTCOME_ABSENT && msg->error == -ESRCH;
+	bool no_server = how == OUTCOME_ABSENT && msg->error == -ESRCH;
+	bool may_retry = how == OUTCOME_ABSENT || how == OUTCOME_DIED;
 
-	if (how == OUTCOME_ABSENT || how == OUTCOME_DIED)
+	if (may_retry)
 		o->wait_until = o->wait_until ?: now() + ringapp_opts.wait;
-	if ((how == OUTCOME_ABSENT || how == OUTCOME_DIED) &&
-	    now() < MIN(o->wait_until, o->call.deadline) &&
-	    (!nobody || history_expects_server(o->service)))
+	if (may_retry && now() < MIN(o->wait_until, o->call.deadline) &&
+	    (!no_server || history_expects_server(o->service)))
 		call_retry(&o->call);
 	else
 		fail(o, reason);
@@ -121,7 +125,7 @@ static void admit(struct acceptor *a, int fd, const struct addr *peer)
 	call_start(&o->call);
 }
 
-/* A port is exclusive: a second ringapp might forward it to another service. */
+/* No other ringapp may share such a port, because it might forward to another service. */
 int ports_open(void)
 {
 	unsigned int i;

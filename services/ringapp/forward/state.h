@@ -6,9 +6,11 @@
  *     '--more to send or to fetch--> NEXT, until the response is complete
  *                                      '--it trickles, or is a WebSocket--> RELAYED
  *
- * PROBE keeps the requests for an application away from a page that offers the same name.
- * The next part is requested once the client has consumed the previous one, so each end buffers
- * about two parts.
+ * FIRST calls an HTTP application, and NEXT continues that exchange. Each call carries one part of
+ * the request or response. The next part is requested once the client has consumed the previous
+ * one, so each end buffers about two parts. RELAYED continues on a byte stream, a relay. PLAIN
+ * sends only the body, to a server that does not speak HTTP. PROBE first makes sure that this
+ * server is not a web page, which must not get the requests for an application.
  */
 #ifndef RINGAPP_FORWARD_STATE_H
 #define RINGAPP_FORWARD_STATE_H
@@ -16,7 +18,7 @@
 #include "call.h"
 
 enum stage {
-	STAGE_IDLE,		/* it waits for the first part of the body */
+	STAGE_IDLE,		/* the first piece of the body has not arrived yet */
 	STAGE_FIRST,
 	STAGE_PROBE,
 	STAGE_PLAIN,
@@ -30,27 +32,27 @@ struct forward {
 	struct call call;
 	struct load_share share;
 	enum stage stage;
-	GString *head;		/* of the request; NULL once it cannot be retried */
-	char *instance;		/* from the client's cookie; NULL if it has none, or that is gone */
+	GString *head;		/* the request's encoded head; NULL once the response has begun */
+	char *instance;	/* the server in the client's "sticky" cookie, if it exists; or NULL */
 	bool upgrades;
 	bool has_target;	/* a path or a query follows the service's name */
 	size_t in_flight;	/* bytes of req->body in the call in flight */
 	bool awaits_body;	/* the next call waits for the client */
-	struct part peer;	/* the exchange; from STAGE_NEXT on, also its server */
+	struct part peer;	/* the exchange's ID and, from STAGE_NEXT on, its server */
 	double started;
 	double probed;		/* start of the last probe */
 	double wait_until;	/* end of the wait for a server; 0 until none is found */
 	unsigned int deaths;
 	char *died;		/* error message of the last server that died */
-	struct ev_timer slow;	/* while @awaits_body */
-	struct ev_timer hangup;	/* the client has closed its side, and gets nothing */
+	struct ev_timer slow;	/* keeps the exchange alive while the client's upload stalls */
+	struct ev_timer hangup;	/* drops a half-closed client that has been sent nothing */
 
 	GString *out;		/* the response body; NULL unless it is streamed */
 	bool paused;		/* the next call waits for space in @out */
 	bool broken;
 	struct relay relay;
 	size_t unrelayed;	/* bytes at the start of @out that did not come from @relay */
-	GList link;		/* its data is set if the response is an event stream */
+	GList link;		/* link.data is set if the response is an event stream */
 };
 
 /* forward-call.c: the calls, and their failures */
@@ -68,7 +70,7 @@ void forward_free_response(struct forward *f);
 
 /* forward-head.c: Rewriting of a client's request head for the application */
 
-/* @path is the part of req->path after the service name. The caller frees the result. */
+/* Returns the head to send, for the caller to free. @path follows the service name in req->path. */
 GString *forward_head(const struct request *req, const char *path);
 
 #endif /* RINGAPP_FORWARD_STATE_H */

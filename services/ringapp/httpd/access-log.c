@@ -9,7 +9,7 @@
 
 static struct {
 	int fd;
-	GString *lines;		/* NULL without a log */
+	GString *lines;		/* the lines not yet written; NULL if there is no log */
 	bool failing;
 	struct ev_prepare flush;
 } log_file;
@@ -63,7 +63,7 @@ static void add_escaped(GString *to, const char *text, size_t len)
 			g_string_append_printf(to, "\\x%02X", (unsigned char)*text);
 }
 
-/* The field ends before the first of the characters in @stop. */
+/* Appends @text in quotes, up to the first of the characters in @stop. */
 static void add_quoted(GString *to, const char *text, const char *stop)
 {
 	text = text && *text ? text : "-";
@@ -72,7 +72,7 @@ static void add_quoted(GString *to, const char *text, const char *stop)
 	g_string_append_c(to, '"');
 }
 
-/* A credential that this gateway has rejected may be valid elsewhere, or nearly so. */
+/* Omits the values of credentials. Even a rejected one may be valid elsewhere, or just mistyped. */
 static void add_query(GString *to, const char *query)
 {
 	const char *at, *end;

@@ -3,7 +3,8 @@
  * Access control: tokens and cross-origin checks
  *
  * Any site can make a browser send requests to a loopback address, so listening on loopback is not
- * sufficient protection.
+ * sufficient protection. The token is the gateway's shared secret. A request is foreign if it comes
+ * from a web page of another origin than the gateway's.
  */
 #include "access.h"
 
@@ -23,7 +24,7 @@ static const char *authority_of(const char *origin)
 	return mark ? mark + strlen("://") : NULL;
 }
 
-/* @site is an origin or the value of the Host header. */
+/* Does the option "origin" list @site, which is an origin or the value of the Host header? */
 static bool is_listed(const char *site)
 {
 	char **origin;
@@ -35,8 +36,9 @@ static bool is_listed(const char *site)
 }
 
 /*
- * A reverse proxy may hide the host name that the page used. A page of another site cannot set any
- * of these headers without a preflight, and that preflight is rejected.
+ * Does the page of @origin come from this gateway? A reverse proxy may hide the host name that the
+ * page used, so three other headers count too. A foreign page cannot set any of them without a CORS
+ * preflight, and that preflight is rejected.
  */
 static bool is_own_page(const struct request *req, const char *origin)
 {
@@ -53,7 +55,7 @@ bool access_is_foreign(const struct request *req)
 	return origin && !is_own_page(req, origin);
 }
 
-/* Links and images send no Origin header. */
+/* Links and images send no Origin header, so only Sec-Fetch-Site shows that they are foreign. */
 static bool is_foreign_link(const struct request *req)
 {
 	const char *site = request_header(req, "Sec-Fetch-Site");
@@ -61,15 +63,18 @@ static bool is_foreign_link(const struct request *req)
 	return same(site, "cross-site") || same(site, "same-site");
 }
 
-/* A private gateway also admits its own user without the token, and so that user's browser. */
+/*
+ * Does the request depend on the token? Having a token is not enough: a manager's private gateway
+ * admits its own user without one, and so also the foreign pages in that user's browser.
+ */
 static bool is_token_protected(const struct request *req)
 {
 	return ringapp_opts_is_locked() || req->has_token;
 }
 
 /*
- * DNS rebinding: a site resolves its own name to this host. The attack needs a public DNS name and
- * a browser. Browsers are recognised by Accept-Language, which a page cannot remove.
+ * Detects DNS rebinding, in which a site resolves its own name to this host. The attack needs a
+ * public DNS name and a browser. Only a browser must send Accept-Language: no page can remove it.
  */
 static bool may_be_rebound(const struct request *req, const char *host)
 {
@@ -117,7 +122,7 @@ static bool is_token_param(const char *param, const char *end)
 	return is_token(value);
 }
 
-/* An EventSource cannot set headers. The token is removed so that applications never log it. */
+/* Accepts ?token=, as an EventSource cannot set headers. Removes it, so no application logs it. */
 static bool take_from_query(struct request *req)
 {
 	char *at, *end;
@@ -146,13 +151,14 @@ static bool has_foreign_referer(const struct request *req)
 }
 
 /*
- * A page on another port or a sibling host also makes the browser send the cookie. Over plain HTTP,
- * its images send no Sec-Fetch-Site, and it can suppress the Referer.
+ * Accepts the token's cookie unless the request is foreign: a page on another port or a sibling
+ * host also makes the browser send that cookie. Over plain HTTP, such a page can hide its origin
+ * completely. A request without any sign of its origin is therefore marked @may_be_link.
  */
 static bool take_cookie(struct request *req)
 {
 	if (access_is_foreign(req) || is_foreign_link(req) || has_foreign_referer(req) ||
-	    !pass_is_sent(req))
+	    !token_cookie_is_sent(req))
 		return false;
 	req->may_be_link = !request_header(req, "Origin") && !request_header(req, "Referer") &&
 			   !request_header(req, "Sec-Fetch-Site") &&
@@ -220,7 +226,7 @@ bool access_check_link(struct request *req)
 void access_add_headers(struct request *req)
 {
 	if (req->sets_cookie)
-		pass_add_to_response(req);
+		token_cookie_set(req);
 	if (req->app_policy)
 		return;
 	if (ringapp_opts.origins)

@@ -20,22 +20,22 @@ void access_begin(struct request *req);
 bool access_is_foreign(const struct request *req);
 bool access_is_preflight(const struct request *req);
 
-/* Is it a browser with a page from another machine, at a gateway that only loopback protects? */
+/* Does a browser show a page from another machine, while only loopback protects the gateway? */
 bool access_is_from_the_web(const struct request *req);
 
-/* Returns false if it has responded: to a CORS preflight, or to reject a foreign origin. */
+/* Checks the origin. Returns false after it has rejected the request or answered a preflight. */
 bool access_check_site(struct request *req);
 
 /*
- * For routes where even a GET has side effects. Rejects the request and returns false if it comes
- * from a link or an image on another site. Such requests carry no Origin header.
+ * Call this for routes where even a GET has side effects. It rejects the request and returns false
+ * if that comes from a link or an image on another site, which sends no Origin header.
  */
 bool access_check_link(struct request *req);
 
-/* True if the request has the token or needs none */
+/* Does the request have the token, or need none? */
 bool access_is_authorized(struct request *req);
 
-/* Adds the token's cookie, and the CORS headers for a page of req->origin. */
+/* Adds the token's cookie to the response, and the CORS headers for a page of req->origin. */
 void access_add_headers(struct request *req);
 
 /* permission.c: The permissions of an HTTP client on a ring */
@@ -46,16 +46,19 @@ void access_add_headers(struct request *req);
  */
 bool permission_check(struct request *req, const char *ring, enum permission need);
 
-/* Has the ring changed, so that permission_check() would fail now? Call status_refresh() first. */
+/*
+ * Has the ring's mode changed so that permission_check() would fail? Call status_refresh() first.
+ */
 bool permission_is_revoked(const struct request *req);
 
-/* The flags, OUT_OWNER or OUT_ADMIN, of the status fields that the kernel hides from this user */
+/* Returns the flags, OUT_OWNER or OUT_ADMIN, of the status fields that this user may not see. */
 unsigned int permission_hidden_fields(struct request *req);
 
 /* ticket-request.c: The ticket of an HTTP request */
 
 #define TICKET_HEADER	"X-Dmring-Ticket"
-#define TICKET_PARAM	"dmring-ticket="	/* applications use "ticket" for single sign-on */
+/* Not "ticket", which applications use for logins. */
+#define TICKET_PARAM	"dmring-ticket="
 
 /* Removes all tickets from req->query. Returns the client's ticket for g_free(), or NULL. */
 char *ticket_take(struct request *req);
@@ -71,21 +74,18 @@ bool ticket_is_in_field(const char *name, const char *value);
 
 /* cookie.c: The Cookie header of a request */
 
-/* The value of the first cookie of that name, or NULL. The caller frees it. */
+/* Returns the value of the first cookie of that name, for g_free(), or NULL. */
 char *cookie_get(const struct request *req, const char *name);
 
-/* The value of a Cookie header without the cookies whose names start with @prefix. Free it. */
+/* Returns a copy of @header, for g_free(), without the cookies whose names start with @prefix. */
 char *cookie_remove(const char *header, const char *prefix);
 
-/*
- * token-cookie.c: The pass: a cookie that stands for the token, so that the assets and links of a
- * page work
- */
+/* token-cookie.c: A cookie that stands for the token, so that a page's images and links work */
 
-#define PASS_PREFIX	"dmring-pass-"
+#define TOKEN_COOKIE_PREFIX	"dmring-pass-"
 
-/* The gateway must have a token for both. */
-bool pass_is_sent(const struct request *req);
-void pass_add_to_response(struct request *req);
+/* These check and set the cookie. The gateway must have a token. */
+bool token_cookie_is_sent(const struct request *req);
+void token_cookie_set(struct request *req);
 
 #endif /* RINGAPP_HTTPD_ACCESS_H */

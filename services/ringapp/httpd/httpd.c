@@ -4,6 +4,8 @@
  *
  *   head --> body to the handler --> response --+--> next head
  *                                               '--> linger, close
+ *
+ * A wire is a buffered socket. A connection lingers by discarding input before it closes.
  */
 #include <arpa/inet.h>
 
@@ -12,7 +14,7 @@
 #include "status/stats.h"
 #include "httpd.h"
 
-#define QUIET_S		5	/* ends the lingering of a client that sends nothing */
+#define QUIET_S		5	/* a lingering connection closes after this much silence */
 #define FULL_RESPONSE	\
 	"HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n" \
 	"Content-Type: text/plain\r\n\r\n" \
@@ -32,9 +34,9 @@ struct client {
 	char ip[INET6_ADDRSTRLEN];
 	struct peer_user user;
 	struct request *request;	/* or NULL */
-	enum response_state response;	/* of @request */
-	size_t scanned;			/* bytes of the next head */
-	double linger_until;		/* 0 before the last response is sent */
+	enum response_state response;	/* the state of the response to @request */
+	size_t scanned;			/* bytes of the next head that were searched for its end */
+	double linger_until;		/* when lingering ends; 0 until lingering begins */
 	struct ev_timer idle;		/* active while the gateway waits for the client */
 };
 
@@ -64,7 +66,10 @@ static void forget(struct client *c)
 	g_free(c);
 }
 
-/* If only the end of the connection delimits the body, only a reset shows that it is truncated. */
+/*
+ * Closes the connection. If the response has neither a length nor chunks, a normal close would look
+ * like its end. The connection is then reset, to show that the response is truncated.
+ */
 static void drop(struct client *c)
 {
 	const struct request *req = c->request;
@@ -93,7 +98,7 @@ static void wait_for_client(struct client *c, double seconds)
 	ev_timer_again(EV_DEFAULT, &c->idle);
 }
 
-/* Closing a socket with unread input could destroy the response with a reset. */
+/* Discards input, because closing with unread input sends a reset that may destroy the response. */
 static size_t linger(struct wire *w, const char *data, size_t len)
 {
 	struct client *c = w->owner;
@@ -128,7 +133,7 @@ static struct request *new_request(struct client *c)
 	return req;
 }
 
-/* Anything else, such as TLS, may never send the empty line that ends a head. */
+/* Detects other protocols, such as TLS, which may never send the empty line that ends a head. */
 static bool may_be_http(const char *data, size_t len)
 {
 	return !len || g_ascii_isgraph(data[0]);
@@ -205,15 +210,19 @@ static bool needs_body(const struct client *c)
 {
 	const struct request *req = c->request;
 
-	return req->framing.state != BODY_DONE &&
-	       (req->response ? c->response == RESPONSE_SENT : !req->notified);
+	if (req->framing.state == BODY_DONE)
+		return false;
+	return req->response ? c->response == RESPONSE_SENT : !req->notified;
 }
 
-/* @is_left: unconsumed input is waiting. The time for a head does not restart with each byte. */
-static void wait_for_more(struct client *c, bool is_left)
+/*
+ * Drops a dead connection, or sets its idle timer. @has_input means that unconsumed input waits.
+ * The timer does not restart while a head arrives, so a client cannot trickle a head forever.
+ */
+static void wait_for_more(struct client *c, bool has_input)
 {
 	struct request *req = c->request;
-	bool needs_input = !req || (!is_left && needs_body(c));
+	bool needs_input = !req || (!has_input && needs_body(c));
 	bool blocked = c->response == RESPONSE_BLOCKED || wire_unsent(c->wire);
 
 	if (c->wire->error || (c->wire->eof && needs_input && !blocked) ||
@@ -249,7 +258,7 @@ static size_t run(struct wire *w, const char *data, size_t len)
 	return used;
 }
 
-/* Reading the request first keeps a reset from destroying the response. */
+/* Rejects a client with 503. Unread input would cause a reset, so the request is read first. */
 static void turn_away(int fd)
 {
 	static double logged;

@@ -16,21 +16,24 @@ void httpd_start(struct listener *l, void (*route)(struct request *req));
 void httpd_drain(void);
 bool httpd_is_draining(void);
 
-/* The number of requests in flight */
+/* Returns the number of requests in flight. */
 unsigned int httpd_busy(void);
 
 /* intake.c: Reading of a client's request */
 
 /*
- * Fills in @req from the head in @data, whose length is from message_measure(). @req has only the
- * fields of its connection. Rejects the request if the head is malformed.
+ * Fills in @req from the head in @data, whose length is from message_measure(). Before the call,
+ * @req has only the members that belong to its connection. A malformed head is rejected.
  */
 void intake_head(struct request *req, const char *data, size_t len);
 
 /* Like intake_head(), for a head that exceeds the limit. @data is its start. */
 void intake_oversized(struct request *req, const char *data, size_t len);
 
-/* Call after routing. Asks a waiting client for the body, or decides not to wait for it. */
+/*
+ * Call this after routing. It sends "100 Continue" to a client that waits for it, unless the
+ * request already has a response.
+ */
 void intake_begin_body(struct request *req);
 
 /* Passes the body to the handler, or discards it after a response. Returns the bytes consumed. */
@@ -42,13 +45,13 @@ void intake_free(struct request *req);
 /* response.c: Writing of the response to a client */
 
 enum response_state {
-	RESPONSE_WAITS,		/* for the handler */
-	RESPONSE_BLOCKED,	/* by the socket; the wire runs again */
+	RESPONSE_WAITS,		/* the handler has no more data yet */
+	RESPONSE_BLOCKED,	/* the socket is full; the connection gets an event later */
 	RESPONSE_SENT,
-	RESPONSE_BROKEN,	/* the client must not take it as complete */
+	RESPONSE_BROKEN,	/* the response is truncated, and must not look complete */
 };
 
-/* Sends what the socket takes. req->response must be set. */
+/* Sends as much of the response as the socket takes. req->response must be set. */
 enum response_state response_send(struct request *req);
 
 /* Frees the response of @req, if it has one. */
@@ -59,7 +62,7 @@ void response_free(struct request *req);
 /* Opens the file of "access-log", if there is one. Returns an exit status. */
 int access_log_open(void);
 
-/* Adds the line of a request that has ended. It is written before the loop sleeps. */
+/* Logs a request that has ended. The line is written before the event loop sleeps. */
 void access_log_add(const struct request *req);
 
 void access_log_flush(void);

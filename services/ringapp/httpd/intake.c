@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Reading of a client's request */
+/* Reading a client's HTTP request: its head (request line and headers), and then its body */
 #include "httpd.h"
 
 #define CONTINUE	"HTTP/1.1 100 Continue\r\n\r\n"
@@ -13,7 +13,7 @@ static void set_defaults(struct request *req)
 	req->limit = ringapp_opts.body;
 }
 
-/* Nothing after such a head can be trusted to be a request. */
+/* Also closes the connection, because the start of the next request is unknown after a bad head. */
 static void reject_head(struct request *req, unsigned int status, const char *text)
 {
 	req->path = req->path ?: g_strdup("");
@@ -21,7 +21,7 @@ static void reject_head(struct request *req, unsigned int status, const char *te
 	request_reject(req, status, "%s", text);
 }
 
-/* RFC 3986: a name, an IPv4 address or a bracketed one, and an optional port */
+/* Is @text a host name, an IPv4 address or an address in brackets, with an optional port? */
 static bool is_host(const char *text)
 {
 	const char *at = text;

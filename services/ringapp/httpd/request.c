@@ -47,7 +47,7 @@ const char *request_header(const struct request *req, const char *name)
 	return req->head ? message_get(req->head, name) : NULL;
 }
 
-/* An invalid escape stays as it is. */
+/* Decodes a name or value of the query. Text with an invalid percent escape stays undecoded. */
 static char *decode(const char *text, const char *end)
 {
 	char *raw = g_strdelimit(g_strndup(text, end - text), "+", ' ');
@@ -118,7 +118,7 @@ bool request_has_response_header(const struct request *req, const char *name)
 	return false;
 }
 
-/* Replaces a response that is not sent yet. */
+/* Starts the response. It replaces an earlier response that has not been sent yet. */
 static void respond(struct request *req, unsigned int status, const char *type, __s64 length)
 {
 	req->response = g_string_truncate(req->response ?: g_string_sized_new(255), 0);
@@ -145,7 +145,7 @@ void request_respond(struct request *req, unsigned int status, const char *type,
 void request_stream(struct request *req, unsigned int status, const char *type, __s64 length)
 {
 	respond(req, status, type, length);
-	/* otherwise nginx buffers a slow stream */
+	/* Without this header, nginx as a reverse proxy would buffer a slow stream. */
 	if (length < 0 && status != HTTP_SWITCHING_PROTOCOLS && status != HTTP_NOT_MODIFIED &&
 	    !request_is(req, "HEAD"))
 		request_add_header(req, "X-Accel-Buffering", "no");

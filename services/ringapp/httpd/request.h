@@ -22,14 +22,14 @@ struct ticket;
 
 /**
  * struct request_ops - the handler of a request; each callback may be NULL
- * @body: req->body is complete, or holds req->capacity bytes and more follow: see request_more().
- *        Not called once a response exists
+ * @body: req->body is complete, or it holds req->capacity bytes and more will follow after
+ *        request_more(). It is not called once a response exists
  * @read: supplies the body of request_stream(); returns a length, READ_*, or 0 to wait for
  *        request_wake()
  * @hangup: the client has closed its side of the connection. It may still read the response
  * @upgraded: takes over the connection after a response with status 101; @end follows
- * @end: the request is about to be freed, with or without a response. Never called from within the
- *       functions below
+ * @end: the request is about to be freed, with or without a response. No function of this header
+ *       calls it directly
  */
 struct request_ops {
 	void (*body)(struct request *req);
@@ -40,34 +40,34 @@ struct request_ops {
 };
 
 struct request {
-	struct wire *wire;	/* these four belong to the connection */
+	struct wire *wire;	/* this and the next three members belong to the connection */
 	struct peer_user *user;	/* see peer_identify() */
 	const struct addr *client;
 	const char *client_ip;
 	double began;
-	struct message *head;	/* NULL if it is malformed; the request then has a response */
+	struct message *head;	/* NULL if it is malformed; the request is then rejected */
 	const char *method;
-	const char *target;	/* as sent, without scheme and host */
+	const char *target;	/* the path and query as the client sent them */
 	char *host;		/* from the target, or else the Host header; NULL if absent */
-	char *path;		/* not decoded */
-	char *query;		/* not decoded; in the allocation of @path; NULL if absent */
+	char *path;		/* not percent-decoded */
+	char *query;	/* not percent-decoded; shares the memory of @path; NULL if absent */
 	GSList *params;		/* the results of request_param() */
-	__s64 length;		/* of the body, or LENGTH_* */
+	__s64 length;		/* the announced length of the body, or LENGTH_* */
 
 	const char *origin;	/* a foreign origin that may read the response */
 	bool bearer;		/* the Authorization header holds the gateway's token */
-	bool has_token;		/* in any form */
-	bool may_be_link;	/* it is only in the cookie, and the request hides its origin */
-	bool sets_cookie;	/* the token was in the URL */
-	struct ticket *ticket;	/* limits the client to its claims; or NULL */
-	bool on_site;		/* routed by host name: the client learns nothing about the ring */
-	bool app_policy;	/* the application decides about origins */
-	const char *ring;	/* on which the client needs a permission; or NULL */
+	bool has_token;		/* the gateway's token is in a header, the URL or the cookie */
+	bool may_be_link;	/* a link on another site may have sent the token's cookie */
+	bool sets_cookie;	/* the token was in the URL, so the response sets its cookie */
+	struct ticket *ticket;	/* the signed token that limits the client; or NULL */
+	bool on_site;		/* routed by host name, so errors reveal nothing about the ring */
+	bool app_policy;	/* the application, not the gateway, checks the origin */
+	const char *ring;	/* the ring on which the client needs @need; or NULL */
 	enum permission need;
-	char service[DMRING_NAME_SIZE];	/* to which it is forwarded; or empty */
+	char service[DMRING_NAME_SIZE];	/* the service that it is forwarded to; or empty */
 
 	const struct request_ops *ops;
-	void *state;		/* for @ops */
+	void *state;		/* the handler's own data */
 	__u64 limit;		/* maximum size of the whole body */
 	size_t capacity;
 	struct body framing;
@@ -76,16 +76,16 @@ struct request {
 	bool notified;		/* ops->body has been called for the data in @body */
 	bool hung_up;		/* ops->hangup has been called */
 
-	GString *response;	/* its header lines; NULL until there is a response */
+	GString *response;	/* the response's header lines; NULL until there is a response */
 	unsigned int status;
 	char *reason;		/* the reason phrase; NULL for the usual one */
-	GString *content;	/* the body; NULL if it is streamed */
+	GString *content;	/* the response's body; NULL if it is streamed */
 	__s64 content_length;	/* or LENGTH_UNKNOWN */
 	__u64 content_sent;
 	bool head_sent;
 	bool chunked;
 	bool closes;		/* the connection ends after the response */
-	bool suspended;		/* it waits for request_wake() */
+	bool suspended;		/* the connection sleeps until request_wake() */
 };
 
 /*
@@ -107,27 +107,27 @@ bool request_is(const struct request *req, const char *method);
 const char *request_header(const struct request *req, const char *name);
 const char *request_param(struct request *req, const char *name);
 
-/* All headers of that name, joined by commas, or NULL. The caller frees the result. */
+/* Returns all headers of that name, joined by commas, for g_free(); or NULL if there is none. */
 char *request_headers(const struct request *req, const char *name);
 
 bool request_wants_events(const struct request *req);
 int request_fd(const struct request *req);
 
-/* Responses. A @type also disables content sniffing and caching. */
+/* Responds with @data. A @type other than NULL also disables content sniffing and caching. */
 void request_respond(struct request *req, unsigned int status, const char *type, const void *data,
 		     size_t len);
-/* The body comes from ops->read. @length may be LENGTH_UNKNOWN. */
+/* Starts a response whose body comes from ops->read. @length may be LENGTH_UNKNOWN. */
 void request_stream(struct request *req, unsigned int status, const char *type, __s64 length);
-/* Frees @object. */
+/* Responds with the JSON text of @object, and frees @object. */
 void request_json(struct request *req, unsigned int status, struct json_object *object);
-/* Also logs the error, unless it is an ordinary result such as a missing key. */
+/* Responds with an error, and logs it unless it is an ordinary result such as a missing key. */
 __printf(3, 4) void request_reject(struct request *req, unsigned int status, const char *fmt, ...);
-/* The client gets only @summary, and the log only @detail. */
+/* Like request_reject(), but the client gets only @summary, and the log only @detail. */
 void request_reject_vaguely(struct request *req, unsigned int status, const char *summary,
 			    const char *detail);
 /* Responds with the HTTP status that matches the library error @err. */
 void request_fail(struct request *req, int err, const char *reason);
-/* Responds with 405. */
+/* Responds with 405 Method Not Allowed, and lists the allowed @methods. */
 void request_allow(struct request *req, const char *methods);
 
 /* Adds a header to the response that was just created. */

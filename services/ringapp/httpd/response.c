@@ -5,8 +5,8 @@
 #include "access.h"
 #include "httpd.h"
 
-#define DISCARD_MAX	(64 << 10)	/* unread bytes of a request that keep the connection */
-#define BLOCKS_MAX	4		/* for one client, before the others get their turn */
+#define DISCARD_MAX	(64 << 10)	/* with more unread request body, the connection closes */
+#define BLOCKS_MAX	4		/* blocks sent to one client before others get their turn */
 
 static const char *const reasons[] = {
 	[HTTP_SWITCHING_PROTOCOLS] = "Switching Protocols",
@@ -42,7 +42,7 @@ static const char *reason_of(const struct request *req)
 	return req->reason ?: usual ?: "";
 }
 
-/* ringapp never sets a locale, so the names are English. */
+/* Returns the value of the Date header. ringapp never sets a locale, so the names are English. */
 static const char *date(void)
 {
 	static char text[sizeof("Thu, 01 Jan 1970 00:00:00 GMT")];
@@ -80,13 +80,7 @@ static void choose_framing(struct request *req)
 
 static void add_framing(GString *to, const struct request *req)
 {
-	if (req->chunked) {
-		head_add_line(to, "Transfer-Encoding", "chunked");
-	} else if (req->content_length >= 0 && has_length(req)) {
-		g_string_append(to, "Content-Length: ");
-		head_add_number(to, req->content_length);
-		g_string_append(to, "\r\n");
-	}
+	head_add_framing(to, has_length(req) ? req->content_length : LENGTH_NONE, req->chunked);
 	if (req->status == HTTP_SWITCHING_PROTOCOLS)
 		g_string_append(to, "Connection: Upgrade\r\nUpgrade: websocket\r\n");
 	else if (req->closes || req->head->is_1_0)
@@ -119,7 +113,7 @@ static enum response_state add_end(GString *to, struct request *req, ssize_t how
 	return RESPONSE_SENT;
 }
 
-/* Returns RESPONSE_BLOCKED if more may follow at once. */
+/* Appends one block from the handler. Returns RESPONSE_BLOCKED if more may follow at once. */
 static enum response_state add_block(GString *to, struct request *req)
 {
 	static char block[WIRE_BLOCK];
@@ -153,7 +147,7 @@ static enum response_state add_body(GString *to, struct request *req)
 	return state;
 }
 
-/* A small body shares the head's packet. A large one is not copied into the shared buffer. */
+/* The first block of a body is sent together with the head. The rest is written without a copy. */
 static enum response_state send_some(struct request *req)
 {
 	enum response_state state;

@@ -7,8 +7,8 @@
 #include "access.h"
 #include "sse.h"
 
-#define COMMENT_S	15	/* keep-alive: reverse proxies time out after 30 s or more */
-#define RETRY_MIN_MS	250	/* jitter, so that a gateway's pages do not all reconnect at once */
+#define COMMENT_S	15	/* interval of keep-alive comments; proxies time out after 30 s */
+#define RETRY_MIN_MS	250	/* a random delay keeps clients from all reconnecting at once */
 #define RETRY_MAX_MS	1500
 
 static GQueue all;
@@ -173,7 +173,7 @@ bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops)
 		start_timers();
 	request_stream(req, HTTP_OK, TYPE_EVENTS, LENGTH_UNKNOWN);
 	req->closes = true;
-	/* No blank line: some browsers would treat it as an event that clears the last event ID. */
+	/* No blank line follows. Some browsers would take it as an event and clear the last ID. */
 	g_string_append_printf(sse_queue(s), ": dmring\nretry: %d\n",
 			       g_random_int_range(RETRY_MIN_MS, RETRY_MAX_MS));
 	return true;

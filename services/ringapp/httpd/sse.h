@@ -21,13 +21,13 @@ struct sse {
 	const struct sse_ops *ops;
 	struct request *req;
 	GList link;		/* in the list of all streams */
-	GBytes *text;		/* being sent, or NULL */
+	GBytes *text;		/* the event that is being sent, or NULL */
 	size_t sent;		/* bytes of @text already sent */
 	GString *queued;	/* sent before further events from @ops; or NULL */
 	bool closing;		/* close the stream after @queued */
 };
 
-/* @s must be zeroed. Returns false if @req was rejected. */
+/* Starts the response to @req as an event stream. @s must be zeroed. Returns false if rejected. */
 bool sse_open(struct sse *s, struct request *req, const struct sse_ops *ops);
 
 /* Appends an event as specified by the HTML standard. @type and @id may be NULL; @data is text. */
@@ -36,7 +36,7 @@ void sse_format(GString *to, const char *type, const char *id, const char *data,
 /* Can @data be sent unchanged as the data of an event? */
 bool sse_is_text(const char *data, size_t len);
 
-/* The buffer for events to this stream only. Valid until the caller returns to the loop. */
+/* Returns the buffer for this stream's own events, valid until the caller returns to the loop. */
 GString *sse_queue(struct sse *s);
 
 /* Queues one event for this stream. Frees @data. */

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The ticket of an HTTP request */
+/* The ticket of an HTTP request. A ticket is a JSON Web Token that grants limited rights. */
 #include "access.h"
 
-/* Returns the last ticket. An EventSource and a WebSocket cannot set headers. */
+/*
+ * Removes all tickets from the query, and returns the last. An EventSource and a WebSocket must
+ * send their ticket there, because they cannot set headers.
+ */
 static char *take_from_query(struct request *req)
 {
 	char *rest = req->query, *to = req->query, *param, *ticket = NULL;
@@ -37,7 +40,9 @@ char *ticket_take(struct request *req)
 	return g_strdup(in_header);
 }
 
-/* The challenge tells dmring.js that the gateway, not an application, has rejected the request. */
+/*
+ * WWW-Authenticate tells dmring.js that the gateway, not an application, has rejected the ticket.
+ */
 bool ticket_admit(struct request *req, const char *text)
 {
 	const char *error = "this gateway accepts no tickets: it has no \"ticket-key\"";

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The pass: a cookie that stands for the token
+ * A cookie that stands for the token, which is the gateway's shared secret
  *
- * A browser sends a cookie to all ports of its host. So its name differs between tokens, and its
- * value does not reveal the token, which may also be a Redis password.
+ * A browser sends a cookie to all ports of its host. So the cookie's name differs between tokens,
+ * and its value does not reveal the token, which may also be a Redis password.
  */
 #include <sodium.h>
 
@@ -14,7 +14,7 @@
 static struct {
 	char *name;
 	char *value;
-} pass;
+} derived;
 
 static char *derive(const char *purpose)
 {
@@ -26,30 +26,31 @@ static void set_up(void)
 {
 	g_autofree char *digits = NULL;
 
-	if (pass.name)
+	if (derived.name)
 		return;
 	digits = derive("name");
-	pass.name = g_strdup_printf(PASS_PREFIX "%.*s", NAME_DIGITS, digits);
-	pass.value = derive("value");
+	derived.name = g_strdup_printf(TOKEN_COOKIE_PREFIX "%.*s", NAME_DIGITS, digits);
+	derived.value = derive("value");
 }
 
-bool pass_is_sent(const struct request *req)
+bool token_cookie_is_sent(const struct request *req)
 {
 	g_autofree char *value = NULL;
 
 	set_up();
-	value = cookie_get(req, pass.name);
-	return value && strlen(value) == strlen(pass.value) &&
-	       !sodium_memcmp(value, pass.value, strlen(value));
+	value = cookie_get(req, derived.name);
+	return value && strlen(value) == strlen(derived.value) &&
+	       !sodium_memcmp(value, derived.value, strlen(value));
 }
 
-void pass_add_to_response(struct request *req)
+void token_cookie_set(struct request *req)
 {
 	const char *scheme = request_header(req, "X-Forwarded-Proto");
 	g_autofree char *cookie = NULL;
 
 	set_up();
-	cookie = g_strconcat(pass.name, "=", pass.value, "; Path=/; HttpOnly; SameSite=Strict",
+	cookie = g_strconcat(derived.name, "=", derived.value,
+			     "; Path=/; HttpOnly; SameSite=Strict",
 			     g_strcmp0(scheme, "https") ? "" : "; Secure", NULL);
 	request_add_header(req, "Set-Cookie", cookie);
 }

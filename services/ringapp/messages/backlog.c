@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Replay buffer of the ring's recent messages */
+/* The backlog: a buffer of the ring's recent messages, from which clients can resume */
 #include "feed.h"
 
 #define ENTRY_COST	192	/* approximate overhead per entry, in bytes */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Event IDs: positions in the ring's message stream */
 #include <stdio.h>
-#include <string.h>
 
 #include "feed.h"
 

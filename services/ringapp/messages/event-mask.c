@@ -2,9 +2,10 @@
 /*
  * Encryption of the checksums in event IDs
  *
- * An ID has the CRC of the latest message, whatever its topic. A CRC reveals a short message and
- * confirms a guess of a long one. Leaving it out would hide from a client that two hosts have
- * delivered different messages. So it is XORed with a keyed hash of its position.
+ * An event ID has the CRC of the latest message, whatever its topic. A client whose ticket allows
+ * only some topics must not see it: a CRC reveals a short message, and confirms a guess of a long
+ * one. Without the CRC, the client could not notice that two hosts have delivered different
+ * messages. So the CRC is XORed with a keyed hash of its position.
  */
 #include <sodium.h>
 
@@ -27,7 +28,7 @@ static const unsigned char *mask_key(void)
 	return key;
 }
 
-/* 0 means that the checksum is unknown. */
+/* A checksum of 0 means "unknown", and stays 0. */
 static __u32 mask(__u32 sum, const struct event_id *id, bool topics)
 {
 	__u64 position[] = {
@@ -47,7 +48,7 @@ struct event_id event_mask(struct event_id id)
 	return id;
 }
 
-/* Every entry has an ID, and it precedes the data. */
+/* The text is a server-sent event. It always has an "id:" line, which precedes the data. */
 GBytes *event_mask_entry(const struct backlog_entry *e)
 {
 	const char *text = g_bytes_get_data(e->text, NULL), *line = text, *rest;

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The member that reads for all clients. It never waits, so no client can stall the ring. */
+/*
+ * The feed: the one member that reads the ring for all HTTP clients
+ *
+ * The feed formats each message as a server-sent event, and appends it to the backlog, from which
+ * clients read. It never waits, so no client can stall the ring. An event's ID is its position: the
+ * ring's view, and the number of messages in that view, without and with a topic.
+ */
 #include <stdio.h>
 
 #include "httpd/sse.h"
@@ -9,7 +15,7 @@
 #include "feed.h"
 
 #define TRIM_S		5
-#define SUBSCRIBE_S	1	/* retry: a ring has no topics until its last host is upgraded */
+#define SUBSCRIBE_S	1	/* retry interval; topics fail while a host has an old version */
 
 struct feed feed_state;
 
@@ -31,7 +37,7 @@ static void on_changed(struct ev_loop *loop, struct ev_idle *w, int events)
 	feed_state.ops->changed();
 }
 
-/* EventSource ignores this field. */
+/* Adds the line "topic:" to the event. A browser's EventSource ignores this unknown field. */
 static void add_topic_field(GString *text, const struct backlog_entry *e)
 {
 	g_autofree char *coded = g_uri_escape_bytes((guint8 *)e->topic, e->topic_len, NULL);
@@ -39,7 +45,7 @@ static void add_topic_field(GString *text, const struct backlog_entry *e)
 	g_string_append_printf(text, "topic: %s\n", coded);
 }
 
-/* @data may point into the ring's log. The copy is valid only if the log was intact afterwards. */
+/* @data may point into the ring's log, so its copy counts only if it was not overwritten. */
 static int add(struct backlog_entry e, const char *type, const char *data, size_t len)
 {
 	g_autoptr(GString) text = g_string_sized_new(len + 2 * EVENT_ID_SIZE);
@@ -77,7 +83,7 @@ static void reset(void)
 	invoke_soon(&feed_state.changed);
 }
 
-/* A ring that is still forming has no epoch. */
+/* Asks for the view's epoch until it is known. A ring that is still forming has none. */
 static void learn_epoch(void)
 {
 	struct dmring_position p;
@@ -101,7 +107,7 @@ static bool learn_topics(void)
 	return true;
 }
 
-/* A client that resumes from before the feed's subscription must learn what it may have missed. */
+/* Adds a "missed" event where topics begin, for the clients that resume from before that point. */
 static int mark_subscription(void)
 {
 	return learn_topics() ? add_event(FOR_SUBSCRIBERS, "missed", "{\"count\":null}") : 0;
@@ -157,7 +163,7 @@ static int on_message(struct member *m, const struct dmring_msg *msg)
 
 	if (msg->type == DMRING_REC_DATA)
 		return add_message(msg);
-	/* the message count is lost, and only attaching again recovers it */
+	/* A gap loses the count of messages. This error makes the feed attach again. */
 	if (ev->what == DMRING_EV_GAP)
 		return -EOVERFLOW;
 	return ev->what == DMRING_EV_VIEW ? add_view(ev) : 0;
@@ -177,7 +183,7 @@ int feed_subscribe(void)
 	return subscribe() ?: mark_subscription();
 }
 
-/* A client that asks for a topic gets the error. */
+/* Retries the subscription silently. A client that asks for a topic is told about the error. */
 static void on_subscribe(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	if (feed_state.member.r && feed_subscribe())
@@ -222,7 +228,7 @@ void feed_init(const struct feed_ops *readers)
 	ev_init(&feed_state.subscribe, on_subscribe);
 	ev_init(&feed_state.trim, on_trim);
 	ev_init(&feed_state.changed, on_changed);
-	/* A public gateway needs a backlog for other gateways' clients; a private one does not. */
+	/* Attach now, as clients of other gateways may resume here. A private gateway has none. */
 	if (!ringapp_opts.private_gateway)
 		member_auto_attach(&feed_state.member, ringapp_opts.ring);
 }

@@ -18,9 +18,9 @@ void stream_open(struct request *req);
 /* topic-query.c: The parameters "topic" and "prefix" of a query string */
 
 /*
- * Returns a struct topic_key for each of them, in an array that the caller frees. Ignores other
- * parameters. Returns NULL, and a static message in *@error, if a value is invalid. @query may be
- * NULL. It ends at a NUL, or after @len bytes.
+ * Returns an array, which the caller frees, with a struct topic_key for each "topic" and "prefix".
+ * Returns NULL, and a static message in *@error, if a value is invalid. @query may be NULL. It ends
+ * at a NUL, or after @len bytes.
  */
 GPtrArray *topic_query_parse(const char *query, size_t len, const char **error);
 
@@ -29,10 +29,12 @@ GPtrArray *topic_query_parse(const char *query, size_t len, const char **error);
 #define FILTER_MAX	4096
 #define FILTER_FULL	"a stream may have " G_STRINGIFY(FILTER_MAX) " subscriptions; use prefixes"
 
-/* Initialize it with zeros. */
+/*
+ * The topics and prefixes that one event stream subscribes to. An empty filter consists of zeros.
+ */
 struct filter {
 	GTree *subscriptions;	/* NULL if there are none */
-	bool paused;		/* a page is still restoring its subscriptions */
+	bool paused;		/* deliver nothing yet: the client is restoring its subscriptions */
 };
 
 /*
@@ -45,7 +47,7 @@ void filter_remove(struct filter *f, const GPtrArray *keys);
 void filter_clear(struct filter *f);
 bool filter_matches(const struct filter *f, const char *topic, size_t len);
 
-/* Calls @fn at least once for each filter that matches. */
+/* Calls @fn at least once for the filter of each stream that subscribes to @topic. */
 void filter_each(const char *topic, size_t len, void (*fn)(struct filter *f));
 
 #endif /* RINGAPP_MESSAGES_MESSAGES_H */

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The format of a page's commands, and the ones that a ticket allows */
+/*
+ * The commands that a web page sends to its gateway: one line of JSON, followed by data
+ *
+ * A page may have a ticket, a signed token that limits it to reading and writing some topics.
+ */
 #include "common/proto/json-parse.h"
 #include "page.h"
 
@@ -46,7 +50,7 @@ bool page_command_is_batch(const struct page_command *c)
 	return !left;
 }
 
-/* The messages of "send" have the empty topic, which no ticket allows. */
+/* Checks the topic of each message. Those of "send" have none, which no ticket allows. */
 static char *check_batch(const struct page_command *c, const struct ticket *t)
 {
 	struct topic_key topic = { .name = c->data };
@@ -81,8 +85,9 @@ char *page_command_check(const struct page_command *c, const struct ticket *t)
 }
 
 /*
- * Sidecars and Redis gateways have names of the same form as a gateway with pages. None of their
- * requests starts like a JSON object, so they reject whatever passes this check.
+ * The caller cannot tell whether the destination holds a page, because sidecars and Redis gateways
+ * have service names of the same form. That is safe: a text that passes this check starts like a
+ * JSON object, and those processes reject such a request.
  */
 char *page_command_check_text(const char *text, size_t len, const struct ticket *t)
 {

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The services that a page offers
+ * The services that a web page offers
  *
- * A page must not receive the requests of an HTTP application, also while that application is
- * down. Documentation/internals/ringapp.rst describes how the calling gateway and this file ensure
- * that.
+ * A page must not receive the requests of an HTTP application, not even while the application is
+ * down. So this file rejects offers and requests for an application's name. A page also offers a
+ * notice, "/NAME", shortly before NAME, and withdraws it after NAME. A calling gateway that finds
+ * no notice thus knows that no page offers NAME.
  */
 #include "protocol/ring.h"
 #include "status/stats.h"
 #include "status/status.h"
 #include "page.h"
 
-/* For all pages; each name also has a notice. A host has 64 names in a ring of version 5. */
+/* All pages together may offer this many names. A host of protocol version 5 has only 64. */
 #define NAMES_MAX	16
 
 struct offer {
@@ -20,7 +21,7 @@ struct offer {
 	GList link;		/* in all->list */
 	bool offered;		/* false while only the notice is offered */
 	__u32 handle;
-	__u64 cap;		/* of the command that waits for @offered, or 0 */
+	__u64 cap;		/* the reply capability of the waiting "offer" command, or 0 */
 	struct ev_timer notice;
 };
 
@@ -73,7 +74,7 @@ static struct offer *find(const struct page_offers *all, const char *service)
 	return NULL;
 }
 
-/* Ends the command that waits for @o, if there is one. */
+/* Replies to the "offer" command that waits for @o, if there is one. */
 static void answer(struct offer *o, int err, const char *reason)
 {
 	if (o->all->commands->r && err)
@@ -92,7 +93,7 @@ static void free_offer(struct offer *o)
 	g_free(o);
 }
 
-/* A name that is too long for an application needs no notice. */
+/* Offers or withdraws the notice. A name that is too long for an application needs none. */
 static int set_notice(const struct offer *o, bool wanted)
 {
 	char name[DMRING_NAME_SIZE];
@@ -104,7 +105,7 @@ static int set_notice(const struct offer *o, bool wanted)
 			dmring_withdraw(o->all->page->r, name);
 }
 
-/* The notice goes last. */
+/* Withdraws the service before its notice, so that the service is never offered without it. */
 static int withdraw(struct offer *o)
 {
 	int err = o->offered ? dmring_withdraw(o->all->page->r, o->service) : 0;

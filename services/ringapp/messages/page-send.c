@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Batched sending of a page's messages, with deduplication of retries
+ * Sending the messages of a web page, which arrive in batches
  *
  * Both the browser and dmring.js retry a POST when a connection breaks. So each sender numbers its
- * messages, and the gateway remembers the next number that it expects.
+ * messages, and the gateway remembers the next number that it expects and skips duplicates.
  */
 #include <stdio.h>
 
 #include "status/stats.h"
 #include "page.h"
 
-#define REMEMBER_S	300	/* much longer than dmring.js retries */
+#define REMEMBER_S	300	/* a sender is remembered much longer than dmring.js retries */
 #define SENDERS_MAX	100000
 #define NAME_MAX_LEN	64
 
@@ -83,7 +83,7 @@ static int send_new(struct dmring *r, struct sender *s, const struct page_comman
  * The member that sent the messages also sends the reply, so the reply follows them in the ring's
  * order. This matters because the page's next messages may go through another host.
  */
-void batch_send(struct member *m, __u64 cap, const struct page_command *c)
+void page_send_messages(struct member *m, __u64 cap, const struct page_command *c)
 {
 	const char *name = field_text(c->args, "sender");
 	struct sender *s;

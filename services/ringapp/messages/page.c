@@ -2,9 +2,10 @@
 /*
  * Web pages as members
  *
- * A page's next HTTP request may reach any gateway. So its commands are ring requests to the
- * process that holds its stream: one line of JSON, followed by data. A page gets its own slot with
- * its first service or status. A page that only sends and receives needs no slot.
+ * A web page receives through an event stream from one gateway. Its next HTTP request may reach any
+ * gateway. So its commands are ring requests to the process that holds its stream: one line of
+ * JSON, followed by data. A page becomes a member with its own slot when it first offers a service
+ * or sets a status. A page that only sends and receives needs no slot.
  */
 #include <stdio.h>
 
@@ -14,7 +15,6 @@
 #include "page.h"
 
 #define UNREAD_MAX	(256 << 10)	/* bytes of unread requests per page */
-#define NUMBER_SIZE	24
 
 struct page {
 	__u64 id;		/* a secret known only to the page */
@@ -29,7 +29,7 @@ struct command {
 	__u64 cap;
 	struct page_command in;
 	const char *reason;	/* error message; NULL to use the library's */
-	char *denial;		/* allocated, if it is the @reason */
+	char *denial;		/* an allocated @reason, which must be freed; or NULL */
 };
 
 static GHashTable *pages;
@@ -38,9 +38,8 @@ static char own_name[DMRING_NAME_SIZE];
 /* IDs are strings because JavaScript numbers have only 53 bits. */
 static void set_id(struct json_object *o, const char *name, __u64 id)
 {
-	char text[NUMBER_SIZE];
+	g_autofree char *text = g_strdup_printf("%llx", id);
 
-	snprintf(text, sizeof(text), "%llx", id);
 	field_set_text(o, name, text);
 }
 
@@ -55,7 +54,7 @@ static void detach_page(struct page *p)
 	member_detach(&p->member);
 }
 
-/* Without this timeout, a frozen page would keep receiving its share of the requests. */
+/* Detaches a page that does not reply. A frozen page would keep getting its share of requests. */
 static void on_reply_timeout(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct page *p = container_of(w, struct page, reply_timer);
@@ -96,7 +95,7 @@ static void on_page_lost(struct member *m, const char *reason)
 	sse_end(container_of(m, struct page, member)->sse, reason);
 }
 
-/* A page is not the gateway's user, so it must not get that user's reserved names. */
+/* DMRING_UNRESERVED keeps a page from offering the names reserved for the gateway's user. */
 static const struct member_ops page_ops = {
 	.flags = MEMBER_CALLS | DMRING_UNWILLING | DMRING_UNRESERVED, .space = 64 << 10,
 	.message = on_request, .lost = on_page_lost,
@@ -207,17 +206,24 @@ static int run(struct command *c)
 	__u64 id = get_id(c->in.args, "page");
 	struct page *p = g_hash_table_lookup(pages, &id);
 	size_t i;
+	int err;
 
 	if (!p || p->sse->closing)
 		return fail(c, -ESTALE, "unknown page: its event stream has ended");
-	/* the command may have come with another ticket, which expires before the stream's */
+	/*
+	 * The other gateway has checked the command against the ticket (signed token) that came
+	 * with it. That ticket may expire first, so the stream's ticket must allow it too.
+	 */
 	c->denial = page_command_check(&c->in, p->sse->req->ticket);
 	if (c->denial)
 		return fail(c, -EACCES, c->denial);
 	ev_timer_stop(EV_DEFAULT, &p->reply_timer);
-	for (i = 0; i < G_N_ELEMENTS(verbs); i++)
-		if (!strcmp(verbs[i].name, c->in.op))
-			return (verbs[i].needs_slot ? attach_page(p, c) : 0) ?: verbs[i].run(p, c);
+	for (i = 0; i < G_N_ELEMENTS(verbs); i++) {
+		if (strcmp(verbs[i].name, c->in.op))
+			continue;
+		err = verbs[i].needs_slot ? attach_page(p, c) : 0;
+		return err ?: verbs[i].run(p, c);
+	}
 	return fail(c, -EINVAL, "unknown page command");
 }
 
@@ -242,7 +248,7 @@ static int on_command(struct member *m, const struct dmring_msg *msg)
 	if (error)
 		member_refuse(m, msg->ref, EINVAL, error);
 	else if (!strcmp(c.in.op, "send") || !strcmp(c.in.op, "publish"))
-		batch_send(m, msg->ref, &c.in);
+		page_send_messages(m, msg->ref, &c.in);
 	else
 		answer(m, &c);
 	json_object_put(c.in.args);

@@ -18,34 +18,34 @@
 struct page;
 
 /*
- * Sends the client its session details. The page's commands change the stream's @filter. On
- * failure, ends the stream and returns NULL.
+ * Sends the client the event "page", with its secret ID and this gateway's name. The page's
+ * commands change the stream's @filter. On failure, ends the stream and returns NULL.
  */
 struct page *page_open(struct sse *sse, struct filter *filter);
 
-/* Call when the page's stream has closed. */
+/* Frees the page. Call it when the page's event stream has closed. */
 void page_close(struct page *p);
 
 /* page-command.c: The format of a page's commands, and the ones that a ticket allows. No I/O. */
 
-/* One line of JSON, followed by data */
+/* A parsed command. Its text is one line of JSON, followed by data. */
 struct page_command {
-	struct json_object *args;	/* or NULL */
-	const char *op;			/* in @args; "" if absent */
-	const char *data;		/* in the text */
+	struct json_object *args;	/* the JSON line; NULL if it is invalid */
+	const char *op;			/* the member "op" of @args; "" if absent */
+	const char *data;		/* what follows the JSON line */
 	size_t len;
 };
 
 /* Returns a static error message or NULL. In both cases, the caller releases c->args. */
 const char *page_command_read(struct page_command *c, const char *text, size_t len);
 
-/* Is @c a valid "send" or "publish"? The lengths of its messages then match its data. */
+/* Is @c a valid batch of messages, "send" or "publish", whose lengths match its data? */
 bool page_command_is_batch(const struct page_command *c);
 
-/* Message @i of a batch: returns its length, including the topic of *@topic_len bytes. */
+/* Returns the length of message @i of a batch, including its topic of *@topic_len bytes. */
 size_t page_command_message(const struct page_command *c, size_t i, size_t *topic_len);
 
-/* The number of messages in a batch */
+/* Returns the number of messages in a batch. */
 size_t page_command_count(const struct page_command *c);
 
 /* Both return NULL if @t allows the command or is NULL; otherwise a message for g_free(). */
@@ -55,11 +55,11 @@ char *page_command_check_text(const char *text, size_t len, const struct ticket 
 /* page-send.c: Batched sending of a page's messages, with deduplication of retries */
 
 /* Executes the command "send" or "publish", and replies to @cap. */
-void batch_send(struct member *m, __u64 cap, const struct page_command *c);
+void page_send_messages(struct member *m, __u64 cap, const struct page_command *c);
 
 /* page-offer.c: The services that a page offers */
 
-/* Set the two members, and zero the rest. */
+/* The offers of one page. The caller sets @page and @commands, and zeroes @list. */
 struct page_offers {
 	struct member *page;	/* offers the services */
 	struct member *commands;	/* receives the page's commands */
@@ -75,7 +75,7 @@ int page_offer_add(struct page_offers *all, const char *service, __u64 cap, cons
 /* Returns 0, or -errno with dmring_why() set. */
 int page_offer_withdraw(struct page_offers *all, const char *service);
 
-/* Call after the page has detached. */
+/* Frees all offers. Call it after the page's member has detached. */
 void page_offer_clear(struct page_offers *all);
 
 /* Returns the service of a request for the page, or rejects the request and returns NULL. */

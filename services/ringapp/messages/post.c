@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* POST /RING. While the ring is full, requests wait in arrival order. */
+/* POST /RING sends its body as one message. While the ring is full, requests wait in order. */
 #include "common/ev/member.h"
 #include "auth/ticket.h"
 #include "status/stats.h"
@@ -8,7 +8,7 @@
 struct post {
 	struct request *req;
 	struct topic_key *topic;	/* or NULL */
-	GList link;			/* its data is set while the request waits */
+	GList link;			/* link.data is set while the request is in @waiting */
 	struct ev_timer deadline;
 };
 

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * GET /RING. Each client has a cursor in the backlog and reads at its own pace.
+ * GET /RING: the ring's messages as server-sent events
+ *
+ * One member, the feed, appends all messages to a backlog. Each client's stream has a cursor in the
+ * backlog and reads at its own pace. An event's ID is its position in the ring's messages. A client
+ * resumes from its last ID, and gets a "missed" event if that has left the backlog.
  *
  * A stream that has read everything is idle: its cursor is implicitly at the end. Only an entry
  * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
@@ -9,21 +13,21 @@
 #include "feed.h"
 #include "page.h"
 
-#define AHEAD_S	10	/* wait for this host to reach a view that a client has seen elsewhere */
+#define AHEAD_S	10	/* how long to wait for a position that a client saw on another host */
 
 struct stream {
 	struct sse sse;
-	GQueue *queue;		/* one of the three below */
+	GQueue *queue;		/* busy, idle_plain or idle_others */
 	GList link;
-	bool plain;		/* it takes the messages without a topic */
+	bool plain;		/* the stream takes the messages without a topic */
 	struct filter filter;
 	struct event_id at;	/* the position before @no, or the one to resume from */
-	struct event_id told;	/* the client's last event ID */
+	struct event_id last_sent;	/* the client's last event ID */
 	__u64 no;		/* the next backlog entry, unless @seeking or idle */
 	bool seeking;
 	struct ev_timer ahead;
 	struct page *page;	/* or NULL */
-	const char *end_reason;	/* reason to end after the remaining entries; or NULL */
+	const char *end_reason;	/* why the stream ends after its last entries; or NULL */
 };
 
 static GQueue busy, idle_plain, idle_others;
@@ -47,7 +51,7 @@ static void move_to(struct stream *s, __u64 no)
 	s->at = *backlog_before(&feed_state.backlog, no);
 }
 
-/* Converts between a position and the form in which the client knows it. */
+/* Encrypts or decrypts the checksums in @id, if the client has a ticket with limited rights. */
 static struct event_id translate(const struct stream *s, struct event_id id)
 {
 	return s->sse.req->ticket ? event_mask(id) : id;
@@ -57,11 +61,11 @@ static void write_position(struct stream *s, char id[EVENT_ID_SIZE])
 {
 	struct event_id shown = translate(s, s->at);
 
-	s->told = s->at;
+	s->last_sent = s->at;
 	event_id_write(id, &shown);
 }
 
-/* Lets the client resume from here, even if the connection breaks before the next message. */
+/* Sends an ID without a message, so that the client can resume from here if the stream breaks. */
 static void tell_position(struct stream *s)
 {
 	char id[EVENT_ID_SIZE];
@@ -71,8 +75,9 @@ static void tell_position(struct stream *s)
 }
 
 /*
- * Continues at the oldest entry if the whole backlog is known to be new to the client. Otherwise
- * continues at the current position, because no message may be delivered twice.
+ * Moves a stream whose position is not in the backlog, and reports the missed messages. It goes to
+ * the oldest entry if the whole backlog is known to be new to the client. Otherwise it goes to the
+ * end, because no message may be delivered twice.
  */
 static void skip(struct stream *s, bool all_is_new)
 {
@@ -93,7 +98,7 @@ static void skip(struct stream *s, bool all_is_new)
 	counters_all.missed++;
 }
 
-/* This host counts the same messages, so it will reach the client's position or a new view. */
+/* If the client's view is the current one, this host will reach its position or a new view. */
 static bool will_catch_up(const struct stream *s)
 {
 	return !s->end_reason && s->at.epoch && s->at.epoch == feed_state.at.epoch &&
@@ -139,17 +144,18 @@ static bool wants(const struct stream *s, const struct backlog_entry *e)
 }
 
 /*
- * This runs again after each keep-alive comment. A subscriber of a quiet topic then gets a recent
- * ID, because other topics push its last one out of the backlog.
+ * Makes a stream idle that has read everything. This runs again after each keep-alive comment. A
+ * subscriber of a quiet topic then gets a recent ID, before other topics push its last ID out of
+ * the backlog.
  */
-static void rest(struct stream *s)
+static void become_idle(struct stream *s)
 {
 	move_to(s, feed_state.backlog.next);
 	if (s->end_reason) {
 		sse_end(&s->sse, s->end_reason);
 		return;
 	}
-	if (has_topics(s) && event_id_distance(&s->told, &s->at))
+	if (has_topics(s) && event_id_distance(&s->last_sent, &s->at))
 		tell_position(s);
 	enqueue(s, s->plain ? &idle_plain : &idle_others);
 }
@@ -162,11 +168,11 @@ static GBytes *next_wanted(struct stream *s)
 		e = backlog_at(&feed_state.backlog, s->no++);
 		s->at = e->id;
 		if (wants(s, e)) {
-			s->told = s->at;
+			s->last_sent = s->at;
 			return s->sse.req->ticket ? event_mask_entry(e) : g_bytes_ref(e->text);
 		}
 	}
-	rest(s);
+	become_idle(s);
 	return NULL;
 }
 
@@ -197,7 +203,7 @@ static void closed(struct sse *sse)
 	g_free(s);
 }
 
-/* The header takes precedence, because a browser reconnects with the original URL. */
+/* Last-Event-ID overrides "after", because a browser reconnects with the original URL. */
 static void begin(struct stream *s, struct request *req)
 {
 	const char *last = request_header(req, "Last-Event-ID") ?: request_param(req, "after");
@@ -210,7 +216,7 @@ static void begin(struct stream *s, struct request *req)
 	} else {
 		s->at = event_id_read(&s->at, last) ? translate(s, s->at) : (struct event_id){};
 	}
-	s->told = s->at;
+	s->last_sent = s->at;
 }
 
 static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)

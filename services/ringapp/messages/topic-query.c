@@ -2,7 +2,7 @@
 /* The parameters "topic" and "prefix" of a query string. Their values may have any bytes. */
 #include "messages.h"
 
-/* As in a form, "+" stands for a space. Returns an error message or NULL. */
+/* Decodes @value, where "+" is a space, and adds it to @keys. Returns an error message or NULL. */
 static const char *add(GPtrArray *keys, char *value, unsigned int kind)
 {
 	g_autoptr(GBytes) name = NULL;

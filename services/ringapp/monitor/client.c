@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Requests to the monitor */
+/* Requests to the monitor, the child process that keeps the privileges that ringapp has dropped */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -11,20 +11,20 @@
 #include "monitor.h"
 
 static struct {
-	GMutex lock;		/* one request at a time on @channel */
+	GMutex lock;		/* allows one request at a time on @channel */
 	int channel;		/* invariant */
 	bool privileged;	/* invariant */
 	struct ev_io exits;
 	void (*exited)(int status);
 } monitor;
 
-/* Skips the exit handlers, because this may be a table's thread. */
+/* Exits without the exit handlers, because the caller may be a thread of the table library. */
 static _Noreturn void monitor_died(void)
 {
 	_exit(log_err("the monitor process has died; exiting"));
 }
 
-/* Sends @fd along unless it is negative. @result may be NULL if the reply has no descriptor. */
+/* Sends @msg, with @fd unless that is negative. A descriptor in the reply goes to *@result. */
 static int call(struct monitor_msg *msg, int fd, int *result)
 {
 	int unused;
@@ -84,12 +84,7 @@ void monitor_use(int channel, int exits, bool privileged)
 	ev_io_start(EV_DEFAULT, &monitor.exits);
 }
 
-bool monitor_is_privileged(void)
-{
-	return monitor.privileged;
-}
-
-/* Closes @fd. */
+/* Passes each netlink attribute in the file @fd to @fn, and closes @fd. */
 static int read_dump(int fd, nl_fn fn, void *arg)
 {
 	g_autoptr(GError) error = NULL;
@@ -100,7 +95,7 @@ static int read_dump(int fd, nl_fn fn, void *arg)
 	close(fd);
 	if (!file)
 		return log_err("cannot read the ring's status: %s", error->message);
-	/* an empty file has no mapping */
+	/* GLib returns NULL for an empty file, which cannot be mapped. */
 	data = g_mapped_file_get_contents(file) ?: "";
 	mnl_attr_for_each_payload(data, g_mapped_file_get_length(file))
 		fn(attr, arg);
@@ -136,6 +131,8 @@ void monitor_unlink(const struct endpoint *at)
 
 int monitor_connect(void)
 {
+	if (!monitor.privileged)
+		return serve_connect_application();
 	return call_for_fd(&(struct monitor_msg){ .op = MONITOR_CONNECT });
 }
 

@@ -6,7 +6,6 @@
 #ifndef RINGAPP_MONITOR_INTERNAL_H
 #define RINGAPP_MONITOR_INTERNAL_H
 
-#include <stdbool.h>
 #include <linux/dmring.h>
 
 #include "common/ev/base.h"
@@ -16,13 +15,13 @@
 /* A request never carries a path or a command. The monitor takes those from its own options. */
 enum monitor_op {
 	MONITOR_ATTACH,		/* attach the descriptor as @attach says */
-	MONITOR_DUMP,		/* @value: a DMRING_CMD_*_GET. Returns a file of attributes */
+	MONITOR_DUMP,		/* returns a file with the netlink dump of the command @value */
 	MONITOR_OPEN_CONF,	/* returns /etc/dmring.conf */
 	MONITOR_CONNECT,	/* returns a connection to the Unix socket of "at" */
 	MONITOR_UNLINK,		/* remove the Unix socket of "listen", or of "redis" if @value */
 	MONITOR_START,		/* start the program */
-	MONITOR_SIGNAL,		/* @value: a signal for the program */
-	MONITOR_RUNS_AS,	/* @value: a user ID. Succeeds if the program has such a process */
+	MONITOR_SIGNAL,		/* send the signal @value to the program */
+	MONITOR_RUNS_AS,	/* succeeds if a process of the program has the user ID @value */
 };
 
 /**
@@ -55,10 +54,10 @@ bool monitor_msg_receive(int channel, struct monitor_msg *msg, int *fd);
  */
 int serve_requests(int channel, int exits, const char *url);
 
-/*
- * program.c: The managed program, as a child of the monitor. Functions return 0 or a negative
- * errno.
- */
+/* Returns a non-blocking connection to the Unix socket of the option "at", or a negative errno. */
+int serve_connect_application(void);
+
+/* program.c: The managed program, the monitor's child. An int result is 0 or a negative errno. */
 
 /* Raises ringapp's limit of open files to the hard limit. The program keeps the original limit. */
 void program_raise_file_limit(void);
@@ -81,8 +80,8 @@ int program_runs_as(uid_t uid);
 int rings_attach(int fd, struct dmring_ioc_attach *args);
 
 /*
- * Runs the netlink dump @cmd for the ring @name, or for all if it is "". Returns a file with the
- * objects' attributes, or a negative errno.
+ * Runs the netlink dump @cmd for the ring @name, or for all served rings if @name is "". Returns a
+ * file with the objects' attributes, or a negative errno.
  */
 int rings_dump(int cmd, const char *name);
 

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Messages between ringapp and its monitor, on a SOCK_SEQPACKET socket */
-#include <errno.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "internal.h"
 
-/* The length is given without padding, which would have space for a second descriptor. */
+/* CMSG_SPACE() would add padding, into which the kernel could put a second descriptor. */
 #define CONTROL_LEN	CMSG_LEN(sizeof(int))
 
 union control {

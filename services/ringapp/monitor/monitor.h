@@ -5,7 +5,8 @@
  *	ringapp --- monitor --- program
  *
  * ringapp forks the monitor and gives up its privileges before it reads any input. The monitor
- * keeps them, and performs the few operations of base/monitor-msg.h.
+ * keeps them, and performs the few operations of enum monitor_op. The program is the command that
+ * ringapp manages.
  */
 #ifndef RINGAPP_MONITOR_MONITOR_H
 #define RINGAPP_MONITOR_MONITOR_H
@@ -15,10 +16,13 @@
 #include "common/netlink/genl.h"
 #include "options/options.h"
 
-/* Closes what a privileged caller left open, and opens 0 to 2 if closed. Returns an exit status. */
+/* Closes inherited descriptors if privileged, and opens 0 to 2. Returns an exit status. */
 int privsep_clean_descriptors(void);
 
-/* Call it before attaching or starting a thread. @url is the gateway's. Returns an exit status. */
+/*
+ * Forks the monitor if one is needed, and drops privileges. Call it before attaching or starting a
+ * thread. @url is the gateway's URL, for the program. Returns an exit status.
+ */
 int privsep_start(const char *url);
 
 /*
@@ -31,9 +35,6 @@ int privsep_start(const char *url);
 /* Starts using the monitor. @exits is a pipe with one wait status for each run of the program. */
 void monitor_use(int channel, int exits, bool privileged);
 
-/* Does the monitor have privileges that this process has given up? */
-bool monitor_is_privileged(void);
-
 /*
  * Like nl_dump() for @cmd and the objects of @ring, or of all rings if NULL. A privileged monitor
  * leaves out the rings that ringapp does not serve. Returns an exit status.
@@ -44,13 +45,13 @@ int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*rest
 /* Removes a gateway's Unix socket. */
 void monitor_unlink(const struct endpoint *at);
 
-/* Returns a non-blocking connection to the Unix socket of "at". Needs a monitor. */
+/* Returns a non-blocking connection to the Unix socket of the option "at". */
 int monitor_connect(void);
 
-/* The following need a command. @exited receives the wait status, in the event loop. */
+/* Starts the managed program. When it exits, the event loop passes its wait status to @exited. */
 int monitor_start_program(void (*exited)(int status));
 
-/* SIGKILL goes to the program's whole process group. */
+/* Signals the managed program. SIGKILL goes to the program's whole process group. */
 void monitor_signal_program(int signo);
 
 /* Is @uid the effective user of the program or of one of its descendants? */

@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Privilege separation: forking the monitor and dropping privileges */
+/*
+ * Privilege separation
+ *
+ * ringapp forks a child, the monitor, which keeps the privileges and starts the managed program.
+ * ringapp then drops its own privileges. "The agent" is ringd-agent, which may supervise ringapp.
+ */
 #include <fcntl.h>
 #include <grp.h>
 #include <signal.h>
@@ -16,8 +21,8 @@
 #include "monitor.h"
 
 /*
- * The user and group of a ringapp that root has started. Debian and systemd never allocate this ID.
- * "nobody" would not do: other programs run as nobody, and could send signals.
+ * A ringapp that root has started switches to this user and group, which Debian and systemd never
+ * allocate. "nobody" would not do, because other programs of that user could send signals.
  */
 #define UNPRIVILEGED_ID	65531
 
@@ -53,7 +58,7 @@ int privsep_clean_descriptors(void)
 	return fd < 0 || close(fd) ? log_err("cannot open /dev/null: %m") : STATUS_OK;
 }
 
-/* The monitor must not keep the gateway's socket, or the agent's. */
+/* The monitor closes the other descriptors, such as the sockets of the gateway and the agent. */
 static _Noreturn void run_monitor(int channel, int exits, const char *url)
 {
 	int fd, last = MAX(channel, exits);
@@ -66,7 +71,7 @@ static _Noreturn void run_monitor(int channel, int exits, const char *url)
 	_exit(serve_requests(channel, exits, url));
 }
 
-/* The monitor blocks all signals, so that one sent to both processes shuts down gracefully. */
+/* The monitor blocks all signals, so a signal to both processes still ends ringapp gracefully. */
 static int fork_monitor(const char *url, bool privileged)
 {
 	int channel[2], exits[2];
@@ -91,8 +96,9 @@ static int fork_monitor(const char *url, bool privileged)
 }
 
 /*
- * TIOCSTI on the controlling terminal would type into root's shell. The process stays in its group,
- * so Ctrl-C still works. A session leader shares its terminal with no shell.
+ * Gives up the controlling terminal, through which a compromised ringapp could type into root's
+ * shell (TIOCSTI). The process group stays, so Ctrl-C still works. A session leader keeps its
+ * terminal, because no shell shares it.
  */
 static bool leave_terminal(void)
 {
@@ -114,7 +120,7 @@ static int leave_root(void)
 	return STATUS_OK;
 }
 
-/* Emptying the bounding set needs CAP_SETPCAP. It is optional, because of no_new_privs. */
+/* Emptying the bounding set fails without CAP_SETPCAP. no_new_privs makes that harmless. */
 static int drop_privileges(void)
 {
 	struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = { };
@@ -132,7 +138,7 @@ static int drop_privileges(void)
 	return STATUS_OK;
 }
 
-/* Even without privileges a program needs the monitor, or it would inherit no_new_privs. */
+/* An unprivileged ringapp also forks a monitor for a program, which must not get no_new_privs. */
 int privsep_start(const char *url)
 {
 	bool privileged = is_privileged();
@@ -141,7 +147,7 @@ int privsep_start(const char *url)
 		return STATUS_FAILED;
 	if (privileged && drop_privileges())
 		return STATUS_FAILED;
-	/* other processes of this user must not get at the monitor's socket, or the agent's */
+	/* Other processes of this user must not take the monitor's or the agent's socket. */
 	if ((privileged || ringapp_opts.supervised) && prctl(PR_SET_DUMPABLE, 0))
 		return log_err("cannot forbid tracing: %m");
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The managed program, as a child of the monitor */
+/* The program that ringapp manages. It is a child of the monitor, ringapp's privileged helper. */
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -10,7 +10,7 @@
 #include "options/options.h"
 #include "internal.h"
 
-#define DEPTH_MAX	256	/* generations of descendants */
+#define DEPTH_MAX	256	/* generations of descendants that are searched */
 
 static struct rlimit files;
 static pid_t program;	/* 0 while it is not running */
@@ -69,7 +69,7 @@ bool program_reap(int *status)
 	while ((pid = waitpid(-1, &any_status, WNOHANG)) > 0) {
 		if (pid != program)
 			continue;
-		/* leftover worker processes would keep the port open */
+		/* Kill the program's remaining processes, which would keep its port open. */
 		program_signal(SIGKILL);
 		program = 0;
 		*status = any_status;
@@ -78,7 +78,7 @@ bool program_reap(int *status)
 	return exited;
 }
 
-/* The file starts with "PID (NAME) STATE PARENT". NAME may contain anything. 0 on failure. */
+/* Returns 0 on failure. The file starts with "PID (NAME) STATE PARENT", and NAME may have ")". */
 static pid_t parent_of(pid_t pid)
 {
 	g_autofree char *path = g_strdup_printf("/proc/%d/stat", pid);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The monitor's access to rings */
+/* What the monitor, ringapp's privileged helper, does on the rings of ringapp's command line */
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -23,7 +23,7 @@ static bool is_served(const char *name)
 	return !strcmp(name, ringapp_opts.ring) || (tables && g_strv_contains(tables, name));
 }
 
-/* Another driver might give the ioctl's number another meaning. */
+/* @fd comes from ringapp. On another device, the ioctl's number could mean something else. */
 static bool is_dmring_device(int fd)
 {
 	struct stat given, device;
@@ -32,7 +32,7 @@ static bool is_dmring_device(int fd)
 	       given.st_rdev == device.st_rdev;
 }
 
-/* Closes the descriptors of members that have left. */
+/* Closes those descriptors in @held whose members have left the ring. */
 static void prune(GArray *held)
 {
 	struct pollfd *all = (struct pollfd *)held->data;
@@ -48,7 +48,10 @@ static void prune(GArray *held)
 	}
 }
 
-/* Such a member shows the monitor's PID, and would leave if the monitor closed its descriptor. */
+/*
+ * Attaches @fd in the monitor's own name, so the member shows the monitor's PID. The member would
+ * leave if the monitor closed the descriptor, so the monitor keeps a copy.
+ */
 static int attach_as_monitor(int fd, struct dmring_ioc_attach *args)
 {
 	struct pollfd copy = { .fd = fcntl(fd, F_DUPFD_CLOEXEC, 0) };
@@ -68,7 +71,7 @@ int rings_attach(int fd, struct dmring_ioc_attach *args)
 		return -EPERM;
 	if (!ioctl(fd, DMRING_IOC_ATTACH_OPENER, args))
 		return 0;
-	/* an older module is still loaded, or the monitor lacks CAP_NET_ADMIN */
+	/* Fall back if an older module is still loaded, or if the monitor lacks CAP_NET_ADMIN. */
 	return errno == ENOTTY || errno == EPERM ? attach_as_monitor(fd, args) : -errno;
 }
 

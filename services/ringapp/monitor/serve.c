@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The monitor's main loop. It assumes that an attacker sends the requests. */
+/*
+ * The main loop of the monitor, the child process that keeps the privileges that ringapp has
+ * dropped. ringapp may be compromised, so the monitor assumes that an attacker sends the requests.
+ */
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -19,7 +22,7 @@ static int open_conf(void)
 	return fd < 0 ? -errno : fd;
 }
 
-static int connect_application(void)
+int serve_connect_application(void)
 {
 	struct sockaddr_un addr = { .sun_family = AF_UNIX };
 	const char *path = ringapp_opts_at_socket();
@@ -39,7 +42,7 @@ static int connect_application(void)
 	return err;
 }
 
-/* Only once: afterwards the path may belong to a successor. */
+/* Removes the socket file only once. Afterwards the path may belong to a new gateway. */
 static int unlink_gateway(bool redis)
 {
 	const struct endpoint *at = redis ? &ringapp_opts.redis : &ringapp_opts.http;
@@ -51,7 +54,7 @@ static int unlink_gateway(bool redis)
 	return unlink(at->name) ? -errno : 0;
 }
 
-/* Returns 0, a descriptor for the reply, or a negative errno. Descriptor 0 is always in use. */
+/* Returns 0, a descriptor for the reply, or a negative errno. A new descriptor is never 0. */
 static int execute(struct monitor_msg *msg, int fd, const char *url)
 {
 	msg->attach.name[sizeof(msg->attach.name) - 1] = '\0';
@@ -63,7 +66,7 @@ static int execute(struct monitor_msg *msg, int fd, const char *url)
 	case MONITOR_OPEN_CONF:
 		return open_conf();
 	case MONITOR_CONNECT:
-		return connect_application();
+		return serve_connect_application();
 	case MONITOR_UNLINK:
 		return unlink_gateway(msg->value);
 	case MONITOR_START:
@@ -117,13 +120,14 @@ static int watch_children(void)
 int serve_requests(int channel, int exits, const char *url)
 {
 	struct pollfd fds[] = { { channel, POLLIN, 0 }, { watch_children(), POLLIN, 0 } };
+	bool ringapp_runs = true;
 
 	if (fds[1].fd < 0)
 		return log_err("cannot watch the program's processes: %m");
-	while (TEMP_FAILURE_RETRY(poll(fds, G_N_ELEMENTS(fds), -1)) > 0)
-		if (fds[1].revents ? !report_exit(fds[1].fd, exits) : !serve_request(channel, url))
-			break;
-	/* survivors would send the token to whoever takes the gateway's port next */
+	while (ringapp_runs && TEMP_FAILURE_RETRY(poll(fds, G_N_ELEMENTS(fds), -1)) > 0)
+		ringapp_runs = fds[1].revents ? report_exit(fds[1].fd, exits) :
+						serve_request(channel, url);
+	/* A surviving program would send its token to whoever takes the gateway's port next. */
 	program_signal(SIGKILL);
 	return STATUS_OK;
 }

@@ -15,10 +15,10 @@
 #define LISTEN		"127.0.0.1:7780"
 #define HEADERS_MIN	4096
 #define HEADERS_MAX	65536
-#define BUFFER_MIN	(2 << 20)	/* above the largest message */
+#define BUFFER_MIN	(2 << 20)	/* a Redis client's buffer must hold the largest message */
 #define BUFFER_MAX	(1024 << 20)
 #define FORWARD_WORDS	4
-#define TICKET_KEY_MIN	32		/* for HS256; see RFC 7518, section 3.2 */
+#define TICKET_KEY_MIN	32		/* bytes, as RFC 7518, section 3.2, demands for HS256 */
 #define SECONDS_MAX	86400
 #define APP_TIMEOUT_S	60		/* as in nginx */
 #define HELP_WIDTH	21	/* columns for a keyword and its value */
@@ -227,11 +227,16 @@ static const struct arg_spec *find_key(const char *name)
 
 static int count_words(const struct arg_spec *d)
 {
-	return d->take == args_set_true ? 1 : d->take == take_forward ? FORWARD_WORDS : 2;
+	if (d->take == args_set_true)
+		return 1;
+	return d->take == take_forward ? FORWARD_WORDS : 2;
 }
 
-/* In released versions these words can name the ring. So they do if no suitable value follows. */
-static bool is_new_key(const char *word)
+/*
+ * These keywords are newer than the first release, whose users may have a ring of that name. So
+ * option_at() takes such a word as the ring's name if it is not used like an option.
+ */
+static bool may_name_ring(const char *word)
 {
 	static const char *const keys[] = {
 		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin",
@@ -242,12 +247,14 @@ static bool is_new_key(const char *word)
 	return g_strv_contains(keys, key);
 }
 
-static const struct arg_spec *key_at(const struct args *w, int i)
+static const struct arg_spec *option_at(const struct args *w, int i)
 {
 	const struct arg_spec *d = find_key(w->argv[i]);
 	bool has_value = i + 1 < w->argc && !find_key(w->argv[i + 1]);
 
-	return d && is_new_key(d->name) && !has_value && (!i || count_words(d) > 1) ? NULL : d;
+	if (d && may_name_ring(d->name) && !has_value && (!i || count_words(d) > 1))
+		return NULL;
+	return d;
 }
 
 /* Removes the ring name: the first argument that is neither a keyword nor a value. */
@@ -257,7 +264,7 @@ static void take_ring(struct args *w)
 	int i;
 
 	for (i = 0; i < w->argc; i += count_words(d)) {
-		d = key_at(w, i);
+		d = option_at(w, i);
 		if (!d)
 			break;
 		if (d->take == take_command || d->at == offsetof(struct ringapp_opts, ring))
@@ -303,14 +310,14 @@ static int set_token(const struct args *w)
 {
 	if (ringapp_opts.token_file)
 		return read_secret(w, "token", ringapp_opts.token_file, &ringapp_opts.token);
-	/* without a token, every local user could reach the ring through this gateway */
+	/* Without a random token, every local user could reach the ring through this gateway. */
 	if (ringapp_opts.supervised || ringapp_opts.ticket_file ||
 	    (ringapp_opts.private_gateway && !ringapp_opts.open))
 		ringapp_opts.token = g_strdup_printf("%016llx%016llx", random_id(), random_id());
 	return STATUS_OK;
 }
 
-/* Each holder of a ticket can try to guess the key offline. */
+/* The key that signs tickets must be long, because a ticket's holder can guess it offline. */
 static int read_ticket_key(const struct args *w)
 {
 	const char *path = ringapp_opts.ticket_file;
@@ -453,9 +460,10 @@ static int find_at_user(const struct args *w)
 
 static int check_offer(const struct args *w)
 {
-	size_t max = ringapp_opts.sticky ? SERVICE_STICKY_MAX :
-		     ringapp_opts.any_origin ? SERVICE_ANY_ORIGIN_MAX : SERVICE_HTTP_MAX;
+	size_t max = ringapp_opts.any_origin ? SERVICE_ANY_ORIGIN_MAX : SERVICE_HTTP_MAX;
 
+	if (ringapp_opts.sticky)
+		max = SERVICE_STICKY_MAX;
 	if (!ringapp_opts.service != !ringapp_opts.at)
 		return args_error(w, "\"offer SERVICE\" and \"at URL\" must be used together");
 	if (ringapp_opts.health && (!ringapp_opts.at || ringapp_opts.health[0] != '/' ||

@@ -7,15 +7,15 @@
 #include "common/ev/base.h"
 #include "common/util/sockaddr.h"
 
-/* Where a gateway listens */
+/* An address at which a gateway listens */
 struct endpoint {
-	const char *name;	/* ADDR:PORT or a path; NULL: no such gateway */
+	const char *name;	/* ADDR:PORT or a path; NULL if it is not configured */
 	struct addr addr;	/* its length is 0 for a Unix socket */
 };
 
 #define FORWARDS_MAX	256
 
-/* The option "forward" */
+/* One use of the option "forward": TCP connections to @at go to @service. */
 struct forward_opt {
 	struct endpoint at;
 	const char *service;
@@ -32,13 +32,13 @@ struct ringapp_opts {
 	bool open;
 	bool check_clients;
 	const char *token_file;
-	char *token;		/* from @token_file, or random if not everybody is admitted */
+	char *token;		/* the shared secret: from @token_file, random, or NULL */
 	const char *ticket_file;
-	char *ticket_key;	/* from @ticket_file */
+	char *ticket_key;	/* the key that signs tickets (JSON Web Tokens) */
 	char **origins;
 	char **tables;
 	GArray *sites;		/* of struct site */
-	bool sites_only;	/* others can reach @http without a token or "open" */
+	bool sites_only;	/* @http is public but unprotected, so it serves only @sites */
 	struct forward_opt forwards[FORWARDS_MAX];
 	unsigned int forward_count;
 	const char *access_log;
@@ -50,7 +50,7 @@ struct ringapp_opts {
 	__u32 members;
 	__u32 streams;
 	double timeout;
-	double app_timeout;	/* until an application's response starts */
+	double app_timeout;	/* the time for an application to start its response */
 	double wait;
 	double keep;
 
@@ -64,7 +64,7 @@ struct ringapp_opts {
 	bool any_origin;
 	char **command;
 	double start;
-	bool supervised;	/* by ringd-agent, see common/proto/sidecar-report.h */
+	bool supervised;	/* ringd-agent has started ringapp; see sidecar-report.h */
 
 	double idle;
 	double grace;
@@ -83,13 +83,13 @@ static inline bool ringapp_opts_is_locked(void)
 	return ringapp_opts.token_file || ringapp_opts.ticket_file;
 }
 
-/* The PATH of "at unix:PATH", or NULL */
+/* Returns the PATH of "at unix:PATH", or NULL for any other address. */
 const char *ringapp_opts_at_socket(void);
 
-/* Is it "at tcp://..."? */
+/* Is the application a plain TCP server ("at tcp://...")? */
 bool ringapp_opts_at_is_tcp(void);
 
-/* site.c: Sites: the routing of requests by their host name */
+/* site.c: Sites. A site maps the Host header of a request directly to a service. */
 
 struct site {
 	char *host;		/* in lower case: a name, "*.DOMAIN" or "*" */
@@ -99,10 +99,10 @@ struct site {
 /* The parser of the option "site". Its field is a GArray of struct site, or NULL. */
 int site_take(struct args *w, const struct arg_spec *d, void *to);
 
-/* The service of the most specific site for the Host header @host, which may be NULL; or NULL */
+/* Returns the service of the most specific site for the Host header @host, or NULL. */
 const char *site_find(const GArray *sites, const char *host);
 
-/* "shop" for "shop.localhost[:PORT]", or NULL. The caller frees it. */
+/* Returns "shop", for g_free(), if @host is "shop.localhost[:PORT]". Otherwise returns NULL. */
 char *site_of_localhost(const char *host);
 
 #endif /* RINGAPP_OPTIONS_OPTIONS_H */

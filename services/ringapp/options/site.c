@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Sites: the routing of requests by their host name */
+/* Sites. A site maps the Host header of a request directly to a service. */
 #include "protocol/ring.h"
 #include "options.h"
 
 #define LOCALHOST	".localhost"
 #define HOST_PATTERN	"^(\\*|(\\*\\.)?[a-z0-9_-]+(\\.[a-z0-9_-]+)*|\\[[0-9a-f:.]+\\])$"
 
-/* Without the port, and without the dot that may end a domain name */
+/* Returns the length of the name in a Host header, without the port and without a final dot. */
 static size_t name_length(const char *host)
 {
 	size_t len = host[0] == '[' ? strcspn(host, "]") + !!strchr(host, ']') : strcspn(host, ":");
@@ -21,7 +21,7 @@ static bool ends_with(const char *name, size_t len, const char *suffix)
 	return len >= n && !g_ascii_strncasecmp(name + len - n, suffix, n);
 }
 
-/* Returns 0 if it does not match, and more for a more specific pattern. */
+/* Returns 0 if @pattern does not match @name, and a higher rank for a more specific pattern. */
 static size_t rank(const char *pattern, const char *name, size_t len)
 {
 	if (pattern[0] == '*')
@@ -67,7 +67,7 @@ static bool is_given(const GArray *sites, const char *host)
 	return false;
 }
 
-/* Browsers send an international name in its ASCII form. */
+/* Stores an international host name in its ASCII form, because browsers send that form. */
 static int add(struct args *w, GArray *sites, const char *text, const char *mark)
 {
 	g_autofree char *given = g_strndup(text, mark - text - (mark > text && mark[-1] == '.'));

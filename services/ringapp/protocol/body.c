@@ -2,7 +2,7 @@
 /* The framing of HTTP/1.1 bodies (RFC 9112, sections 6 and 7) */
 #include "http.h"
 
-#define FRAMING_MAX	(32 << 10)	/* bytes of extensions or trailers in a row */
+#define FRAMING_MAX	(32 << 10)	/* limit for chunk extensions or trailers without data */
 
 void body_init(struct body *b, __s64 length, bool chunked)
 {
@@ -30,16 +30,15 @@ static enum body_state after_byte(struct body *b, char c)
 		return BODY_INVALID;
 	if (b->state != BODY_CHUNK_SIZE)
 		return b->state;
-	if (!g_ascii_isxdigit(c))
-		return b->column && (c == ';' || c == ' ' || c == '\t') ? BODY_CHUNK_EXTENSION :
-									  BODY_INVALID;
-	if (b->left > G_MAXINT64 / 16)
+	if (b->column && (c == ';' || c == ' ' || c == '\t'))
+		return BODY_CHUNK_EXTENSION;
+	if (!g_ascii_isxdigit(c) || b->left > G_MAXINT64 / 16)
 		return BODY_INVALID;
 	b->left = b->left * 16 + g_ascii_xdigit_value(c);
 	return BODY_CHUNK_SIZE;
 }
 
-/* A reverse proxy in front might not take LF alone as the end of a line. */
+/* Lines must end with CRLF. A reverse proxy might read LF alone differently from ringapp. */
 static void take_framing(struct body *b, char c)
 {
 	if (++b->framing > FRAMING_MAX || (c == '\n') != b->cr) {

@@ -31,6 +31,17 @@ void head_add_line(GString *to, const char *name, const char *value)
 	stpcpy(stpcpy(stpcpy(end, ": "), value), "\r\n");
 }
 
+void head_add_framing(GString *to, __s64 length, bool chunked)
+{
+	if (chunked) {
+		head_add_line(to, "Transfer-Encoding", "chunked");
+	} else if (length >= 0) {
+		g_string_append(to, "Content-Length: ");
+		head_add_number(to, length);
+		g_string_append(to, "\r\n");
+	}
+}
+
 void head_begin(GString *to, const char *verb, const char *target, __s64 length)
 {
 	add(to, verb);
@@ -117,7 +128,7 @@ bool head_is_target(const char *text)
 	return text[0] == '/' && head_is_value(text) && !strpbrk(text, " \t");
 }
 
-/* Each hop does its own body framing and handles Expect itself. */
+/* Each hop frames the body and handles Expect itself, so those fields are not forwarded either. */
 bool head_is_hop(const char *name)
 {
 	static const char *const hops[] = {

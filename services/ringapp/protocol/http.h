@@ -46,10 +46,10 @@ enum {
 
 /**
  * struct head - a validated head; points into the buffer that it was parsed from
- * @verb: method, or status
- * @target: path and query, or the reason phrase, which may be empty
- * @length: of the body (bytes), or LENGTH_*
- * @fields: name, value, name ...
+ * @verb: the method of a request, or the status of a response
+ * @target: the path and query of a request, or the reason phrase of a response
+ * @length: the length of the body in bytes, or LENGTH_*
+ * @fields: the header fields, as alternating names and values
  * @end: the end of @fields
  */
 struct head {
@@ -67,21 +67,24 @@ void head_add(GString *to, const char *name, const char *value);
 void head_add_number(GString *to, __s64 number);
 void head_add_line(GString *to, const char *name, const char *value);
 
+/* Appends the line with Transfer-Encoding if @chunked, or Content-Length if @length is known. */
+void head_add_framing(GString *to, __s64 length, bool chunked);
+
 /* Returns false if @data is malformed or contains anything that HTTP does not allow. */
 bool head_read(struct head *h, const char *data, size_t len);
 
 /* Consumes the next field of @h. Returns false at the end. */
 bool head_next(struct head *h, const char **name, const char **value);
 
-/* Methods and field names are tokens. */
+/* These check the characters of a method or field name, of a field value, and of a target. */
 bool head_is_token(const char *text);
 bool head_is_value(const char *text);
 bool head_is_target(const char *text);
 
-/* Is this always a hop-by-hop field? */
+/* Does a field of this name always apply to one connection only (hop-by-hop)? */
 bool head_is_hop(const char *name);
 
-/* GET or HEAD */
+/* Is @method GET or HEAD? */
 bool head_is_read_only(const char *method);
 
 /* Parses a Content-Length value. Returns LENGTH_UNKNOWN if it is invalid. */
@@ -95,16 +98,17 @@ struct message_field {
 	size_t name_len;
 };
 
-/* A head. It is one allocation with its strings; free it with g_free(). */
+/* A parsed head. It is one allocation with its strings; free it with g_free(). */
 struct message {
-	char *method;		/* of a request, like @target */
+	char *method;		/* only in a request, like @target */
 	char *target;
-	unsigned int status;	/* of a response, like @reason */
+	unsigned int status;	/* only in a response, like @reason */
 	char *reason;
-	bool is_1_0;		/* the version of HTTP */
+	bool is_1_0;		/* the version is HTTP/1.0 */
 	bool chunked;
 	__s64 length;		/* Content-Length; LENGTH_UNKNOWN if @chunked; else LENGTH_NONE */
-	char connection[160];	/* all Connection fields; short, because each field is looked up */
+	/* The values of all Connection fields. It is short, as each field is searched in it. */
+	char connection[160];
 	unsigned int count;
 	struct message_field fields[];
 };
@@ -116,8 +120,8 @@ struct message_error {
 };
 
 /*
- * Returns the length of the head at the start of @data, or 0 if it is incomplete. *@scanned must
- * be 0 for each new head; it keeps the cost linear.
+ * Returns the length of the head at the start of @data, or 0 if it is incomplete. *@scanned must be
+ * 0 for each new head. It records the progress, so that no byte is scanned twice.
  */
 size_t message_measure(const char *data, size_t len, size_t *scanned);
 
@@ -130,7 +134,7 @@ static inline bool message_field_is(const struct message_field *f, const char *n
 	return f->name_len == strlen(name) && !g_ascii_strcasecmp(f->name, name);
 }
 
-/* The first field of that name, or NULL */
+/* Returns the value of the first field of that name, or NULL. */
 const char *message_get(const struct message *m, const char *name);
 
 bool message_wants_websocket(const struct message *m);
@@ -159,9 +163,9 @@ enum body_state {
 
 struct body {
 	enum body_state state;
-	__u64 left;		/* bytes of the body, or of the chunk */
+	__u64 left;		/* bytes that remain of the body, or of the current chunk */
 	__u64 total;		/* bytes decoded so far */
-	unsigned int framing;	/* bytes since the last data */
+	unsigned int framing;	/* bytes of chunk framing since the last data */
 	unsigned int column;	/* bytes of the current line of framing */
 	bool cr;		/* the last byte of framing was CR */
 };

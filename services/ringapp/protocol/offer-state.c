@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The states of an application */
+/* The states of an application. Its manager publishes them as "SERVICE: STATE[: DETAIL]". */
 #include "ring.h"
 
 const char *const offer_state_names[] = {

@@ -2,7 +2,8 @@
 /*
  * Parsing of the heads of HTTP/1.1 requests and responses (RFC 9112)
  *
- * It rejects whatever two parsers might read differently. A line may end with LF alone.
+ * The parser rejects whatever two parsers might read differently, which prevents request smuggling.
+ * A line may end with LF alone.
  */
 #include "http.h"
 
@@ -32,7 +33,7 @@ static bool malformed(struct message_error *error, const char *text)
 	return fail(error, HTTP_BAD_REQUEST, text);
 }
 
-/* *@text becomes the message's copy of @data. */
+/* Allocates a message with space for a field in each line. *@text becomes its copy of @data. */
 static struct message *allocate(const char *data, size_t len, char **text)
 {
 	const char *at = data, *end = data + len;

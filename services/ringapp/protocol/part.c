@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Wire format of HTTP over the ring */
+/* The encoding of a part, which is one piece of an HTTP request or response on the ring */
 #include <assert.h>
 #include <endian.h>
 

@@ -9,49 +9,44 @@
 #ifndef RINGAPP_PROTOCOL_RING_H
 #define RINGAPP_PROTOCOL_RING_H
 
-#include <stdbool.h>
-
 #include "common/ev/base.h"
 #include "common/proto/service-names.h"
 
 /* service-name.c: Rules for service names, and ringapp's internal names */
 
-/* A page announces a name this long before it offers the name. */
+/* A page offers its notice this long before it offers the service itself. */
 #define PAGE_NOTICE_S	0.2
 
 #define STICKY_PREFIX	"dmring-instance-"
 
-/* May a user choose this name? A "/" or a leading "@" marks the internal names below. */
+/* May a user choose this name? A "/" or a leading "@" marks one of ringapp's internal names. */
 bool service_is_plain(const char *service);
 
-/* Is it also short enough for an HTTP application? */
+/* Is @service a name that a user may choose, and short enough for an HTTP application? */
 bool service_may_speak_http(const char *service);
 
-/* "shop/": the name under which the servers of "shop" accept HTTP */
+/* Writes "shop/", the name under which the servers of "shop" accept HTTP requests. */
 void service_of_http(char to[DMRING_NAME_SIZE], const char *service);
 
-/* "/shop": the notice that a page offers "shop". @service must be short enough for HTTP. */
+/* Writes "/shop", the notice that a page offers "shop". @service must be short enough for HTTP. */
 void service_of_page(char to[DMRING_NAME_SIZE], const char *service);
 
-/* "shop/@": the notice that "shop" has the option "any-origin" */
+/* Writes "shop/@", the notice that "shop" has the option "any-origin". */
 void service_of_any_origin(char to[DMRING_NAME_SIZE], const char *service);
 
-/* "shop/@" and the INSTANCE_DIGITS digits of @instance: one server with the option "sticky" */
+/* Writes "shop/@" and the digits of @instance. This names one server with the option "sticky". */
 void service_of_instance(char to[DMRING_NAME_SIZE], const char *service, const char *instance);
 
-/* The name of the cookie that holds those digits. The caller frees it. */
+/* Returns the name of the cookie that holds a client's instance digits, for g_free(). */
 char *service_sticky_cookie(const char *service);
 
-/* "@" and a random ID: the name that addresses one process */
+/* Writes "@" and @id in hexadecimal. This name addresses one ringapp process. */
 void service_of_process(char to[DMRING_NAME_SIZE], __u64 id);
 bool service_is_process(const char *service);
 
-/*
- * offer-state.c: The states of an application. Its manager publishes the status "SERVICE: STATE[:
- * DETAIL]".
- */
+/* offer-state.c: The status "SERVICE: STATE[: DETAIL]", which a manager publishes */
 
-/* The "state" in the member's status. The numbers are documented in ringapp(1). */
+/* The "state" in the manager's member status. ringapp-sidecar(7) documents the numbers. */
 enum offer_state {
 	OFFER_STARTING = 1,
 	OFFER_SERVING,
@@ -65,22 +60,25 @@ extern const char *const offer_state_names[];
 /* Is this the status of a manager of @service? */
 bool offer_state_describes(const char *service, unsigned int state, const char *text);
 
-/* The service or command of a manager's status, for g_free(). NULL for any other status. */
+/* Returns the service or command in a manager's status, for g_free(); NULL for other statuses. */
 char *offer_state_subject(unsigned int state, const char *text);
 
 /*
  * part.c: Wire format of HTTP over the ring
  *
- * An exchange is a series of calls whose requests and replies are parts. The protocol is described
- * in Documentation/internals/ringapp.rst.
+ * An exchange carries one HTTP request and its response, in a series of ring calls. The request and
+ * the reply of each call is a part. A relay is a byte stream that continues an exchange, and a
+ * trunk carries all relays between two ringapps. Documentation/internals/ringapp.rst has the
+ * protocol.
  */
 
 #define PART_HEADER	24	/* bytes before head and data */
 
 #define PART_MORE	0x1	/* more of the sender's body follows */
 #define PART_CANCEL	0x2	/* the client has disconnected */
-#define PART_RELAY	0x4	/* first request: upgrade, or connect. Reply: attach a relay */
-#define PART_TRUNK	0x8	/* it opens a trunk; see relay/trunk.c */
+/* In a request, asks for a WebSocket or TCP; in a reply, offers a relay. */
+#define PART_RELAY	0x4
+#define PART_TRUNK	0x8	/* the request opens a trunk; see relay/trunk.c */
 
 /*
  * The error text for a request to an application's name without the slash. It is part of the wire
@@ -93,7 +91,7 @@ char *offer_state_subject(unsigned int state, const char *text);
  * @flags: PART_*
  * @server: the process that handles the exchange, see service_of_process()
  * @exchange: ID of the exchange in that process; a proposal, or 0, in the first request
- * @head: see head.h; sent once in each direction
+ * @head: the encoded head, see protocol/http.h; it is sent once in each direction
  * @head_len: 0 if the part has no head
  * @data: the next piece of the body
  * @len: length of @data

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rules for service names, and ringapp's internal names */
 #include <stdio.h>
-#include <string.h>
-
-#include <glib.h>
 
 #include "ring.h"
 

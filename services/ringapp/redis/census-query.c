@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The queries with which gateways count each other's subscriptions. Any member can send them. */
+/*
+ * The queries with which Redis gateways count each other's subscriptions. Any member can send a
+ * query or a reply, so both are validated. channels.h describes their format.
+ */
 #include "channels.h"
 
 struct input {
@@ -25,13 +28,13 @@ static bool take_name(struct input *in, struct topic_key *key)
 	return key->name;
 }
 
-void tally_begin_query(GString *query, enum tally_op op, enum channel_kind kind)
+void census_query_begin(GString *query, enum census_op op, enum channel_kind kind)
 {
 	g_string_append_c(g_string_truncate(query, 0), op);
 	g_string_append_c(query, kind);
 }
 
-void tally_put_name(GString *query, const char *name, size_t len)
+void census_query_add_name(GString *query, const char *name, size_t len)
 {
 	g_string_append_c(query, len);
 	g_string_append_len(query, name, len);
@@ -41,10 +44,10 @@ static bool put_entry(GString *reply, size_t max, const struct channel *ch)
 {
 	guint32 count = GUINT32_TO_BE(ch->subscriptions.length);
 
-	if (reply->len + 1 + ch->key.len + TALLY_COUNT_SIZE > max)
+	if (reply->len + 1 + ch->key.len + CENSUS_COUNT_SIZE > max)
 		return false;
-	tally_put_name(reply, ch->key.name, ch->key.len);
-	g_string_append_len(reply, (const char *)&count, TALLY_COUNT_SIZE);
+	census_query_add_name(reply, ch->key.name, ch->key.len);
+	g_string_append_len(reply, (const char *)&count, CENSUS_COUNT_SIZE);
 	return true;
 }
 
@@ -77,22 +80,22 @@ static int answer_list(GString *reply, size_t max, struct input in, struct topic
 	return ch && reply->len == 1 ? -EMSGSIZE : 0;
 }
 
-int tally_answer(GString *reply, size_t max, const char *query, size_t len)
+int census_query_answer(GString *reply, size_t max, const char *query, size_t len)
 {
 	struct input in = { query, len };
 	const char *head = take(&in, 2);
 	struct topic_key key = { .kind = head ? (unsigned char)head[1] : CHANNEL_KINDS };
 
 	g_string_append_c(g_string_truncate(reply, 0), 0);
-	if (key.kind >= CHANNEL_KINDS || (head[0] != TALLY_COUNT && head[0] != TALLY_LIST))
+	if (key.kind >= CHANNEL_KINDS || (head[0] != CENSUS_COUNT && head[0] != CENSUS_LIST))
 		return -EINVAL;
-	return head[0] == TALLY_COUNT ? answer_count(reply, max, in, key) :
+	return head[0] == CENSUS_COUNT ? answer_count(reply, max, in, key) :
 					answer_list(reply, max, in, key);
 }
 
-static struct tally_entry *entry_of(struct tally *t, const struct topic_key *key)
+static struct census_entry *entry_of(struct census_result *t, const struct topic_key *key)
 {
-	struct tally_entry *e;
+	struct census_entry *e;
 
 	t->entries = t->entries ?: topic_tree_new(g_free);
 	e = g_tree_lookup(t->entries, key);
@@ -104,16 +107,16 @@ static struct tally_entry *entry_of(struct tally *t, const struct topic_key *key
 	return e;
 }
 
-bool tally_add(struct tally *t, const char *reply, size_t len)
+bool census_result_add(struct census_result *t, const char *reply, size_t len)
 {
 	struct input in = { reply, len };
 	const char *continues = take(&in, 1), *bytes;
 	struct topic_key key = { .kind = t->kind };
-	struct tally_entry *e = NULL;
+	struct census_entry *e = NULL;
 	guint32 count;
 
 	while (in.left) {
-		bytes = take_name(&in, &key) ? take(&in, TALLY_COUNT_SIZE) : NULL;
+		bytes = take_name(&in, &key) ? take(&in, CENSUS_COUNT_SIZE) : NULL;
 		if (!bytes)
 			return false;
 		memcpy(&count, bytes, sizeof(count));
@@ -124,7 +127,7 @@ bool tally_add(struct tally *t, const char *reply, size_t len)
 	return continues && (!*continues || e);
 }
 
-void tally_clear(struct tally *t)
+void census_result_clear(struct census_result *t)
 {
 	g_clear_pointer(&t->entries, g_tree_unref);
 	t->bytes = 0;

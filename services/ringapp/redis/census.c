@@ -2,8 +2,9 @@
 /*
  * Counting the subscriptions of all Redis gateways of the ring
  *
- * A gateway's status names the service on which it answers queries. A count asks the gateways one
- * after the other. So it includes every confirmed subscription, and subscribing sends nothing.
+ * Each gateway's member status names the service on which it answers queries. A count, or census,
+ * asks the gateways one after the other. So it includes every confirmed subscription, although
+ * subscribing sends nothing to other gateways.
  */
 #include "common/ev/member.h"
 #include "protocol/ring.h"
@@ -15,14 +16,14 @@ static struct member member;
 static char own_service[DMRING_NAME_SIZE];
 
 static struct {
-	census_fn *done;	/* NULL: no count runs */
-	enum tally_op op;
+	census_fn *done;	/* NULL while no count runs */
+	enum census_op op;
 	GPtrArray *names;
 	GPtrArray *gateways;	/* the services still to ask, the current one last */
 	unsigned int next;	/* the first of @names that the current gateway was not asked for */
 	double deadline;
-	struct tally tally;
-	struct ev_idle step;	/* never started: see invoke_soon() */
+	struct census_result result;
+	struct ev_idle step;	/* never started; invoke_soon() runs it */
 	char *error;		/* or NULL */
 } count;
 
@@ -35,7 +36,7 @@ static void next_gateway(void)
 {
 	g_ptr_array_set_size(count.gateways, count.gateways->len - 1);
 	count.next = 0;
-	count.tally.last = NULL;
+	count.result.last = NULL;
 }
 
 static void fail(const char *reason)
@@ -46,13 +47,13 @@ static void fail(const char *reason)
 
 static void add_reply(const char *data, size_t len)
 {
-	struct tally *t = &count.tally;
+	struct census_result *t = &count.result;
 
-	if (!tally_add(t, data, len))
+	if (!census_result_add(t, data, len))
 		fail("a gateway sent an invalid reply");
-	else if (count.op == TALLY_LIST && t->bytes > ringapp_opts.redis_buffer)
+	else if (count.op == CENSUS_LIST && t->bytes > ringapp_opts.redis_buffer)
 		fail("the list exceeds \"redis-buffer\"; use a pattern");
-	else if (count.op == TALLY_LIST ? !t->last : count.next == count.names->len)
+	else if (count.op == CENSUS_LIST ? !t->last : count.next == count.names->len)
 		next_gateway();
 }
 
@@ -64,28 +65,30 @@ static void put_names(GString *query, size_t max)
 
 	for (; count.next < count.names->len; count.next++) {
 		key = count.names->pdata[count.next];
-		if (reply_len + 1 + key->len + TALLY_COUNT_SIZE > max && query->len > 2)
+		if (reply_len + 1 + key->len + CENSUS_COUNT_SIZE > max && query->len > 2)
 			return;
-		reply_len += 1 + key->len + TALLY_COUNT_SIZE;
-		tally_put_name(query, key->name, key->len);
+		reply_len += 1 + key->len + CENSUS_COUNT_SIZE;
+		census_query_add_name(query, key->name, key->len);
 	}
 }
 
 static void make_query(GString *query, size_t max)
 {
-	const struct topic_key *pattern, *last = count.tally.last;
+	const struct topic_key *pattern, *last = count.result.last;
 
-	tally_begin_query(query, count.op, count.tally.kind);
-	if (count.op == TALLY_COUNT) {
+	census_query_begin(query, count.op, count.result.kind);
+	if (count.op == CENSUS_COUNT) {
 		put_names(query, max);
 		return;
 	}
 	pattern = count.names->pdata[0];
-	tally_put_name(query, pattern->name, pattern->len);
-	tally_put_name(query, last ? last->name : "", last ? last->len : 0);
+	census_query_add_name(query, pattern->name, pattern->len);
+	census_query_add_name(query, last ? last->name : "", last ? last->len : 0);
 }
 
-/* Returns true if a reply will follow. A request never reaches its own member. */
+/*
+ * Returns true if a reply will follow. This gateway answers directly, as no member can call itself.
+ */
 static bool ask(void)
 {
 	g_autoptr(GString) query = g_string_new(NULL), reply = g_string_new(NULL);
@@ -94,7 +97,7 @@ static bool ask(void)
 	int err;
 
 	make_query(query, max);
-	err = local ? tally_answer(reply, max, query->str, query->len) :
+	err = local ? census_query_answer(reply, max, query->str, query->len) :
 		      dmring_call_start(member.r, current_gateway(), query->str, query->len, 1, 0,
 					MAX(count.deadline - now(), 0.001) * 1000);
 	if (err)
@@ -107,14 +110,14 @@ static bool ask(void)
 static void finish(void)
 {
 	g_autofree char *error = g_steal_pointer(&count.error);
-	struct tally result = count.tally;
+	struct census_result result = count.result;
 	census_fn *done = count.done;
 
 	count.done = NULL;
 	g_ptr_array_unref(count.names);
 	g_ptr_array_unref(count.gateways);
 	done(&result, error);
-	tally_clear(&result);
+	census_result_clear(&result);
 }
 
 static void on_step(struct ev_loop *loop, struct ev_idle *w, int events)
@@ -127,7 +130,7 @@ static void on_step(struct ev_loop *loop, struct ev_idle *w, int events)
 	finish();
 }
 
-/* A gateway that has died has no subscribers. It may have answered in part. */
+/* Skips a gateway that has died, because it has no subscribers. Its earlier replies still count. */
 static void on_reply(const struct dmring_msg *msg)
 {
 	int err = msg->error;
@@ -144,7 +147,7 @@ static void on_reply(const struct dmring_msg *msg)
 static void on_query(const struct dmring_msg *msg)
 {
 	g_autoptr(GString) reply = g_string_new(NULL);
-	int err = tally_answer(reply, member_call_max(&member), msg->data, msg->len);
+	int err = census_query_answer(reply, member_call_max(&member), msg->data, msg->len);
 
 	if (err)
 		member_refuse(&member, msg->ref, err, "cannot answer this query for subscriptions");
@@ -194,7 +197,7 @@ const char *census_attach(void)
 	return member_attach(&member, ringapp_opts.ring) ? member.reason : NULL;
 }
 
-/* Another member's status must not direct queries to an application's service. */
+/* Any member can publish such a status, so only names of ringapp processes are accepted. */
 static int add_gateway(const struct dmring_member_status *s, void *arg)
 {
 	const char *service = s->text + strlen(STATUS);
@@ -205,7 +208,7 @@ static int add_gateway(const struct dmring_member_status *s, void *arg)
 	return 0;
 }
 
-void census_start(enum tally_op op, enum channel_kind kind, GPtrArray *names, census_fn *done)
+void census_start(enum census_op op, enum channel_kind kind, GPtrArray *names, census_fn *done)
 {
 	const char *error = census_attach();
 	int err;
@@ -216,7 +219,7 @@ void census_start(enum tally_op op, enum channel_kind kind, GPtrArray *names, ce
 	count.gateways = g_ptr_array_new_with_free_func(g_free);
 	count.next = 0;
 	count.deadline = now() + ringapp_opts.timeout;
-	count.tally = (struct tally){ .kind = kind };
+	count.result = (struct census_result){ .kind = kind };
 	g_ptr_array_add(count.gateways, g_strdup(own_service));
 	err = error ? 0 : dmring_status_each(member.r, add_gateway, NULL);
 	if (error || err < 0)

@@ -10,7 +10,7 @@
 #include "common/ev/member.h"
 #include "channels.h"
 
-#define CLIENT_MAX	262144	/* subscriptions of one client, and of all */
+#define CLIENT_MAX	262144	/* limits of subscriptions: for one client, and for all */
 #define TOTAL_MAX	1048576
 
 struct subscription {
@@ -38,7 +38,7 @@ static struct topic_key topic_of(const struct topic_key *key)
 	return (struct topic_key){ key->name, glob_prefix_len(key->name, key->len), DMRING_PREFIX };
 }
 
-/* If the member cannot unsubscribe, it has been detached, and on_lost() follows. */
+/* Unsubscribing fails only if the member has been detached, and on_lost() then cleans up. */
 static void free_channel(struct channel *ch)
 {
 	struct topic_key topic = topic_of(&ch->key);
@@ -90,7 +90,9 @@ int channels_add(struct client *c, const struct topic_key *key, const char **rea
 	if (find(c, key))
 		return -EEXIST;
 	*reason = exceeded_limit(c);
-	err = *reason ? -ENOSPC : ch ? 0 : new_channel(key, &ch, reason);
+	if (*reason)
+		return -ENOSPC;
+	err = ch ? 0 : new_channel(key, &ch, reason);
 	if (err)
 		return err;
 	s = g_new(struct subscription, 1);
@@ -149,7 +151,7 @@ const struct channel *channels_after(const struct topic_key *key)
 	return next_of_kind(channels, key);
 }
 
-/* The channel of @link, unless the rest of its pattern does not match */
+/* Returns the channel of @link, or NULL if it is a pattern that does not match the whole topic. */
 static const struct channel *matching(struct topic_link *link, const struct delivery *d)
 {
 	const struct channel *ch = container_of(link, struct channel, link);
@@ -174,7 +176,7 @@ unsigned int channels_count_receivers(const char *topic, size_t len)
 	return d.receivers;
 }
 
-/* The result is valid until the next call. */
+/* Returns the message in RESP, in a buffer that the next call reuses. */
 static GString *encode(const struct channel *ch, const struct delivery *d)
 {
 	static const char *const starts[] = {
@@ -192,7 +194,7 @@ static GString *encode(const struct channel *ch, const struct delivery *d)
 	return frame;
 }
 
-/* The copy from the log is valid only if the log was intact afterwards. */
+/* The message lies in the ring's log, so its copy is sent only if it was not overwritten. */
 static void deliver(struct topic_link *link, void *delivery)
 {
 	struct delivery *d = delivery;
@@ -209,7 +211,9 @@ static void deliver(struct topic_link *link, void *delivery)
 	}
 }
 
-/* They get the messages that are already in their buffers. */
+/*
+ * Disconnects the subscribers, or all clients. They still get the output that is already buffered.
+ */
 static void disconnect(bool publishers_too, const char *reason)
 {
 	unsigned int count = 0;
@@ -228,7 +232,10 @@ static void disconnect(bool publishers_too, const char *reason)
 			count, ringapp_opts.ring, reason);
 }
 
-/* Without a connection, libraries queue their messages. An error would reach the application. */
+/*
+ * Without a quorum, publishers are disconnected too. Their libraries then queue messages until they
+ * reconnect, whereas an error reply would reach the application.
+ */
 static int on_event(const struct dmring_ev *ev)
 {
 	if (ev->what == DMRING_EV_GAP)

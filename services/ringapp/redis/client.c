@@ -6,7 +6,7 @@
 
 #define WORDS_MAX	1048576
 
-/* Enough for HELLO with a token */
+/* These limits apply before authentication. They are just enough for HELLO with a token. */
 static const struct resp_limits before_auth = { .words = 16, .word = 4096, .command = 16384 };
 
 void client_reject(struct client *c, const char *code, const char *reason)
@@ -17,7 +17,7 @@ void client_reject(struct client *c, const char *code, const char *reason)
 	connection_end(&c->conn);
 }
 
-/* The check takes a system call, so its result holds for all commands that arrived together. */
+/* The check costs a system call, so its result is kept for all commands that arrived together. */
 bool client_permit(struct client *c, enum permission need)
 {
 	g_autofree char *reason = NULL;
@@ -62,7 +62,10 @@ struct client *client_first(struct client_queue *queue)
 	return c;
 }
 
-/* The connection stays open, because a library would send the same command on a new one. */
+/*
+ * An authenticated client stays connected, because its library would otherwise reconnect and send
+ * the same command again.
+ */
 static void reject_too_large(struct client *c)
 {
 	if (!c->authorized)
@@ -73,7 +76,10 @@ static void reject_too_large(struct client *c)
 			    DMRING_MSG_MAX, WORDS_MAX, ringapp_opts.redis_buffer);
 }
 
-/* One reply may exceed the limit, because even a fast client has had no time to read it. */
+/*
+ * The output limit is checked before a command runs. So one reply may exceed it, because even a
+ * fast client has had no time to read that reply.
+ */
 static bool has_room(struct client *c)
 {
 	return connection_has_room(&c->conn, c->authorized ? ringapp_opts.redis_buffer :
@@ -110,7 +116,7 @@ static bool step(struct client *c)
 	return true;
 }
 
-/* Input does not extend the time for authentication. An idle client has no deadline. */
+/* Times the wait for AUTH, which input does not extend, or for the rest of a command. */
 static void set_deadline(struct client *c)
 {
 	bool in_command = c->conn.in || c->parser.discarding;

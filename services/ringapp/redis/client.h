@@ -32,15 +32,15 @@ struct connection {
 	enum connection_state state;
 	int fd;
 	GList link;		/* in connections_all */
-	GList dirty;		/* its data is set while the connection waits for the next flush */
+	GList dirty;		/* dirty.data is set while the connection waits for a flush */
 	struct ev_io readable;
-	struct ev_idle turn;	/* never started: see on_readable() */
+	struct ev_idle turn;	/* reads in arrival order; only invoked, never started */
 	struct ev_io writable;	/* active while the socket is full */
 	struct ev_timer linger;
 	bool eof;
-	GString *in;		/* NULL if empty, like @out */
+	GString *in;		/* unconsumed input; NULL if empty, like @out */
 	GString *out;
-	size_t sent;		/* bytes of @out */
+	size_t sent;		/* bytes at the start of @out that are already sent */
 	size_t held;		/* bytes that count towards the limit of all connections */
 };
 
@@ -55,14 +55,17 @@ void connection_consume(struct connection *c, size_t len, bool read_more);
 /* Drops the connection if more than @limit bytes are unsent. Returns true if it is open. */
 bool connection_has_room(struct connection *c, size_t limit);
 
-/* The buffer to append to. It is sent before the loop sleeps. */
+/* Returns the buffer to append output to. The output is sent before the event loop sleeps. */
 GString *connection_output(struct connection *c);
 
-/* Once the output has a block, connection_send() must follow, or its memory is not counted. */
+/*
+ * If the output has reached a full block, the caller must call connection_send(). That sends it
+ * early, or counts it towards the memory limit.
+ */
 bool connection_has_block(const struct connection *c);
 void connection_send(struct connection *c);
 
-/* All of the above, for one message */
+/* Appends one message, and sends it early if necessary. Drops a client that is too slow. */
 void connection_write(struct connection *c, const char *data, size_t len);
 
 /* Closes the connection after its output. */
@@ -88,7 +91,7 @@ enum channel_kind {
 struct client;
 
 /**
- * struct client_ops - the commands
+ * struct client_ops - the callbacks that run a client's commands
  * @execute: appends the reply, or calls client_wait()
  * @done: the replies so far are about to be sent
  * @closed: the client is about to be freed
@@ -111,21 +114,21 @@ struct client {
 	__u64 id;
 	char *name;			/* or NULL */
 	bool resp3;
-	bool authorized;		/* it has sent the token, or needs none */
+	bool authorized;		/* the client has sent the gateway's token, or needs none */
 	struct peer_user user;
-	unsigned int permitted;		/* a bit for each permission checked for this input */
+	unsigned int permitted;	/* a bit for each permission granted for the current input */
 
 	struct resp_parser parser;
 	size_t used;			/* bytes of the input before the current command */
 	size_t command_len;
-	struct ev_timer deadline;	/* for the token, the rest of a command, or a wait */
+	struct ev_timer deadline;	/* limits the wait for AUTH, for input, or in @queue */
 
-	struct client_queue *queue;	/* where the current command waits; or NULL */
+	struct client_queue *queue;	/* the queue in which the current command waits; or NULL */
 	GList wait_link;
 	__u64 wait_id;			/* unique for each command that has waited */
 	bool blocked;			/* the last attempt called client_wait() */
 
-	GTree *subscriptions;		/* or NULL; see channels.c */
+	GTree *subscriptions;		/* the client's subscriptions, or NULL; see channels.c */
 	unsigned int counts[CHANNEL_KINDS];
 };
 
@@ -156,10 +159,13 @@ bool client_permit(struct client *c, enum permission need);
 /* The current command waits in @queue, for at most the option "timeout". */
 void client_wait(struct client *c, struct client_queue *queue);
 
-/* The client that has waited longest, or NULL */
+/* Returns the client that has waited longest, or NULL. */
 struct client *client_first(struct client_queue *queue);
 
-/* Both continue with the later commands: after another attempt, or after the caller's reply. */
+/*
+ * client_retry() runs the waiting command again. client_complete() skips it, because the caller has
+ * replied to it. Both then run the client's later commands.
+ */
 void client_retry(struct client *c);
 void client_complete(struct client *c);
 

@@ -13,7 +13,7 @@ enum command_flags {
 	RECEIVES = 1 << 3,	/* needs MAY_JOIN */
 };
 
-/* It has one of @run, @run_kind and @subcommands. */
+/* A command has exactly one of @run, @run_kind and @subcommands. */
 struct command {
 	const char *name;
 	size_t min_args;
@@ -66,7 +66,7 @@ static const struct command commands[] = {
 	{ }
 };
 
-/* Any web page can make a browser send a request here, and its body would run as commands. */
+/* Detects HTTP. Any web page can make a browser POST here, and the body would run as commands. */
 static bool is_http(struct resp_string name)
 {
 	return resp_is(name, "post") || resp_is(name, "host:");

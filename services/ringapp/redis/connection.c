@@ -11,8 +11,8 @@
 #include "client.h"
 
 #define BLOCK		(64 << 10)	/* bytes to read at once, and to collect before sending */
-#define TOTAL_BUFFERS	32		/* the limit of all connections, in "redis-buffer"s */
-#define LINGER_S	2		/* for the peer to close, after the last output */
+#define TOTAL_BUFFERS	32	/* all connections together may hold so many "redis-buffer"s */
+#define LINGER_S	2		/* time for the peer to close, after the last output */
 #define SPARES		64
 #define SPARE_MAX	(4 * BLOCK)
 
@@ -21,7 +21,7 @@ GQueue connections_all;
 static GQueue dirty;
 static __u64 total_held;
 
-/* An idle connection has no buffers. Reusing them avoids growing a new one for each burst. */
+/* Idle connections give their output buffers back here, so that no burst has to grow a new one. */
 static GString *spares[SPARES];
 static unsigned int spare_count;
 
@@ -41,7 +41,10 @@ static size_t unsent(const struct connection *c)
 	return c->out ? c->out->len - c->sent : 0;
 }
 
-/* On a Unix socket, reading or closing can wait for a socket that the client has attached. */
+/*
+ * A client on a Unix socket can pass a TCP socket with SO_LINGER. The kernel closes that socket in
+ * our recv() or close(), and sleeps for as long as the client likes. This limits that sleep.
+ */
 static void limit_linger(bool on)
 {
 	if (!ringapp_opts.redis.addr.len)
@@ -79,7 +82,7 @@ static void log_drop(const struct connection *c, const char *reason)
 		log_err("disconnected a Redis client: %s", reason);
 }
 
-/* The buffers stay until the flush, because a caller further up may be using them. */
+/* The connection is freed only at the next flush, because a caller may still use its buffers. */
 void connection_drop(struct connection *c, const char *reason)
 {
 	if (c->state == CONNECTION_DEAD)
@@ -110,7 +113,10 @@ static void drop_largest(void)
 			"slow clients have used up the gateway's buffers, and it held the most");
 }
 
-/* Output counts only while the socket is full, so a burst to many fast readers drops none. */
+/*
+ * Enforces the memory limit of all connections. Output counts only while the socket is full, so a
+ * burst of messages to many fast readers disconnects none of them.
+ */
 static void account(struct connection *c)
 {
 	size_t held = (c->in ? c->in->len : 0) + (ev_is_active(&c->writable) ? unsent(c) : 0);
@@ -123,7 +129,10 @@ static void account(struct connection *c)
 		drop_largest();
 }
 
-/* Closing a socket that has unread input could destroy the last reply with a reset. */
+/*
+ * An ending connection is only half-closed here. With unread input, close() would send a reset,
+ * which could destroy the last reply.
+ */
 static void all_sent(struct connection *c)
 {
 	release_output(c);
@@ -277,8 +286,8 @@ static void on_turn(struct ev_loop *loop, struct ev_idle *w, int events)
 
 /*
  * Programs subscribe on one connection and publish on another, without waiting in between. As in
- * Redis, that works only in arrival order. libev invokes pending watchers last to first, so queuing
- * them a second time restores that order.
+ * Redis, that works only if connections are read in arrival order. libev invokes pending watchers
+ * last to first, so this queues a second watcher for each, which reverses the order again.
  */
 static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
 {
@@ -305,7 +314,10 @@ void connection_open(struct connection *c, int fd, const struct connection_ops *
 	ev_io_init(&c->writable, on_writable, fd, EV_WRITE);
 	ev_init(&c->linger, on_linger);
 	ev_init(&c->turn, on_turn);
-	/* also delivers the messages that have arrived before a command can unsubscribe */
+	/*
+	 * With this low priority, waiting ring messages are delivered before a command
+	 * unsubscribes.
+	 */
 	ev_set_priority(&c->turn, -1);
 	ev_io_start(EV_DEFAULT, &c->readable);
 }

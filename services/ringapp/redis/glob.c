@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Redis's patterns. fnmatch(3) stops at a NUL byte, and reads "[!a]" and "[]" differently. */
-#include <string.h>
 #include <sys/param.h>
 
 #include "resp.h"
@@ -26,7 +25,7 @@ static bool member_matches(struct cursor *p, unsigned char c)
 	return c == *p->at++;
 }
 
-/* The end of the pattern also closes a set. */
+/* Consumes a set such as "a-z]". As in Redis, the end of the pattern also closes a set. */
 static bool set_matches(struct cursor *p, unsigned char c)
 {
 	bool negated = p->at < p->end && *p->at == '^', found = false;
@@ -49,7 +48,9 @@ static bool element_matches(struct cursor *p, unsigned char c)
 	return first == '?' || first == c;
 }
 
-/* After a mismatch, only the last "*" has to take one more byte. */
+/*
+ * After a mismatch, matching resumes at the last "*" with one more byte. No earlier "*" is retried.
+ */
 bool glob_matches(const char *pattern, size_t pattern_len, const char *name, size_t len)
 {
 	struct cursor p = { (const void *)pattern, (const void *)(pattern + pattern_len) };

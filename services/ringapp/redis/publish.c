@@ -5,17 +5,19 @@
 #include "channels.h"
 #include "redis.h"
 
-#define BATCH_MAX	(32 << 10)	/* bytes of the log */
-#define RECORD_COST	48		/* of a message, besides its channel and data */
+#define BATCH_MAX	(32 << 10)	/* so many bytes of messages are submitted together */
+#define RECORD_COST	48	/* bytes that a message needs besides its channel and data */
 
 static struct client_queue waiting = {
 	.timeout_error = "the ring is full, and the message was not published",
 };
 
-static struct client *turn;	/* may publish although others wait */
-static size_t unsubmitted;	/* bytes of the log */
+static struct client *turn;	/* the client that may publish although others wait */
+static size_t unsubmitted;	/* bytes published since the last dmring_submit() */
 
-/* A client that fills the ring again goes to the end of the queue. */
+/*
+ * Lets the waiting clients publish in turn. One that fills the ring again goes to the queue's end.
+ */
 static void resume(struct member *m)
 {
 	while (!ev_is_active(&m->writable) && (turn = client_first(&waiting)))
@@ -53,8 +55,8 @@ static void try_publish(struct client *c, struct resp_string channel, struct res
 }
 
 /*
- * The ring would accept the message, and might report its loss when no client can be told. One
- * check serves a whole batch.
+ * Has this host lost its quorum? The ring would still accept a message, and might report its loss
+ * when the client can no longer be told. Only the first message of each submission is checked.
  */
 static bool is_cut_off(void)
 {
@@ -77,7 +79,10 @@ void publish_run(struct client *c, struct resp_words args)
 		publish_submit(c);
 }
 
-/* Reading at once keeps the gateway from overrunning its own reader, which "slow drop" allows. */
+/*
+ * The gateway reads its own messages at once. With the ring policy "slow drop", it could otherwise
+ * publish so much that its own reader loses messages.
+ */
 void publish_submit(struct client *c)
 {
 	if (!unsubmitted)

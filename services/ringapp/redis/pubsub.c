@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The command PUBSUB. Clients take turns, which bounds the memory for results. A command runs
- * twice: it starts a count, and then it formats the result.
+ * The command PUBSUB, which counts the subscriptions of all gateways of the ring
+ *
+ * Clients take turns, which bounds the memory for results. Each command runs twice: the first run
+ * starts a count, and the second run formats the result.
  */
 #include "channels.h"
 #include "redis.h"
@@ -11,15 +13,15 @@ static struct client_queue waiting = {
 };
 
 static __u64 counting_for;	/* the wait_id of a command; 0 if no count runs */
-static const struct tally *result;	/* only while that command runs again, like @failure */
+static const struct census_result *result;	/* set only during the second run, like @failure */
 static const char *failure;
 
-/* The client may have left, or timed out. */
-static void on_counted(const struct tally *tally, const char *error)
+/* Runs the command again, unless its client has left or timed out. Then starts the next count. */
+static void on_counted(const struct census_result *counted, const char *error)
 {
 	struct client *c = client_first(&waiting);
 
-	result = tally;
+	result = counted;
 	failure = error;
 	if (c && c->wait_id == counting_for)
 		client_retry(c);
@@ -44,7 +46,7 @@ static bool take_turn(struct client *c)
 	return true;
 }
 
-/* Leaves out repeated names, and those that no channel can have. */
+/* Returns the names in @words, without duplicates and without those too long for a channel. */
 static GPtrArray *distinct(struct resp_words words)
 {
 	g_autoptr(GTree) seen = topic_tree_new(NULL);
@@ -89,12 +91,12 @@ void pubsub_list(struct client *c, struct resp_words args, enum channel_kind kin
 	else if (is_counted(c))
 		reply_list(client_out(c), kind);
 	else if (take_turn(c))
-		census_start(TALLY_LIST, kind, distinct(pattern), on_counted);
+		census_start(CENSUS_LIST, kind, distinct(pattern), on_counted);
 }
 
 static void reply_counts(GString *out, struct resp_words names, enum channel_kind kind)
 {
-	const struct tally_entry *e;
+	const struct census_entry *e;
 	struct resp_string name;
 	struct topic_key key;
 
@@ -115,5 +117,5 @@ void pubsub_count(struct client *c, struct resp_words names, enum channel_kind k
 	else if (is_counted(c))
 		reply_counts(client_out(c), names, kind);
 	else if (take_turn(c))
-		census_start(TALLY_COUNT, kind, distinct(names), on_counted);
+		census_start(CENSUS_COUNT, kind, distinct(names), on_counted);
 }

@@ -20,16 +20,13 @@ extern const struct client_ops commands_ops;
 
 /* publish.c: The command PUBLISH */
 
-/* @args: the channel and the message */
+/* Runs PUBLISH. @args are the channel and the message. */
 void publish_run(struct client *c, struct resp_words args);
 
 /* Hands the client's messages to the ring. Call it before their replies are sent. */
 void publish_submit(struct client *c);
 
-/*
- * subscribe.c: The commands SUBSCRIBE and UNSUBSCRIBE, and their variants for patterns and shard
- * channels
- */
+/* subscribe.c: SUBSCRIBE and UNSUBSCRIBE, with their variants for patterns and shard channels */
 
 /* Subscribes to all @names, or to none of them. */
 void subscribe_add(struct client *c, struct resp_words names, enum channel_kind kind);
@@ -39,16 +36,13 @@ void subscribe_remove(struct client *c, struct resp_words names, enum channel_ki
 
 /* pubsub.c: The command PUBSUB, with the subscriptions of the whole ring */
 
-/* CHANNELS and SHARDCHANNELS; @args may have a pattern. With CHANNEL_PATTERN: NUMPAT. */
+/* Runs CHANNELS or SHARDCHANNELS, with an optional pattern; or NUMPAT for CHANNEL_PATTERN. */
 void pubsub_list(struct client *c, struct resp_words args, enum channel_kind kind);
 
-/* NUMSUB and SHARDNUMSUB */
+/* Runs NUMSUB or SHARDNUMSUB. */
 void pubsub_count(struct client *c, struct resp_words names, enum channel_kind kind);
 
-/*
- * session.c: The commands that concern only the connection. The number of arguments has been
- * checked.
- */
+/* session.c: The commands about the connection. commands.c has counted their arguments. */
 
 void session_auth(struct client *c, struct resp_words args);
 void session_hello(struct client *c, struct resp_words args);

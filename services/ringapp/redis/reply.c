@@ -2,7 +2,7 @@
 /* Encoding of values in RESP */
 #include "resp.h"
 
-/* Every message has several headers, and printf() would take most of their time. */
+/* Formats the number by hand. Each message has several headers, and printf() is slow. */
 void reply_header(GString *to, enum reply_type type, __u64 number)
 {
 	char line[sizeof(":18446744073709551615\r\n")], *end = line + sizeof(line), *at = end;

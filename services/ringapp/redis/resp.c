@@ -150,7 +150,7 @@ static const char *read_word(GString *word, const char *at, const char *end)
 	return quote ? NULL : at;
 }
 
-/* Rewrites the line in the form of an array's elements. */
+/* Splits an inline command into words, and encodes them like the strings of an array command. */
 static enum resp_status split_line(const char *at, const char *end, struct resp_result *r)
 {
 	g_autoptr(GString) word = g_string_new(NULL);
@@ -205,7 +205,7 @@ struct resp_string resp_take(struct resp_words *words)
 
 	if (!words->left)
 		return word;
-	/* the header was checked, so its end stops the reading */
+	/* The parser has already validated this header, so no length limit is needed. */
 	word.data = words->at + read_header(words->at, G_MAXSIZE, '$', &len);
 	word.len = len;
 	words->at = word.data + len + 2;

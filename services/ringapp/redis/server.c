@@ -10,7 +10,9 @@
 static struct acceptor acceptor;
 static struct ev_timer recheck;
 
-/* A client that has already closed its socket will not see the error. */
+/*
+ * The user is unknown if the client has already closed its socket. Only the log can then tell why.
+ */
 static void turn_away(struct client *c)
 {
 	if (c->user.kind == PEER_UNKNOWN)
@@ -20,8 +22,8 @@ static void turn_away(struct client *c)
 }
 
 /*
- * Without its ring or a quorum, the gateway looks like a Redis server that is starting, so
- * libraries retry. A user without any permission must not occupy connections.
+ * Without its ring or a quorum, the gateway answers LOADING like a Redis server that is starting,
+ * so libraries retry. A user without any permission is disconnected, to free the connection.
  */
 static void admit(int fd)
 {

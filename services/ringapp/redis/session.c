@@ -3,7 +3,7 @@
 #include "channels.h"
 #include "redis.h"
 
-#define REDIS_VERSION	"7.0.0"	/* libraries choose their commands by it */
+#define REDIS_VERSION	"7.0.0"	/* client libraries choose their commands by this version */
 #define NAME_MAX_LEN	1024
 
 static void reply_ok(struct client *c)
@@ -11,7 +11,7 @@ static void reply_ok(struct client *c)
 	reply_status(client_out(c), "OK");
 }
 
-/* The token is the password of any user name. */
+/* The gateway's token, its shared secret, is the password for every user name. */
 static bool authenticate(struct client *c, struct resp_string password)
 {
 	if (ringapp_opts.token && !rights_is_token(password.data, password.len)) {
@@ -22,7 +22,7 @@ static bool authenticate(struct client *c, struct resp_string password)
 	return true;
 }
 
-/* A client that has a password is accepted by a gateway that needs none. */
+/* A gateway without a token accepts any password, so that clients need no change. */
 void session_auth(struct client *c, struct resp_words args)
 {
 	if (args.left == 2)
@@ -133,7 +133,9 @@ void session_ping(struct client *c, struct resp_words args)
 		reply_status(client_out(c), "PONG");
 }
 
-/* The fields that libraries and health checks read, whatever sections were requested */
+/*
+ * INFO returns the fields that libraries and health checks read, whatever sections are requested.
+ */
 void session_info(struct client *c, struct resp_words args)
 {
 	g_autofree char *text =

@@ -23,7 +23,7 @@ static unsigned int count_of(const struct client *c, enum channel_kind kind)
 				       c->counts[CHANNEL_EXACT] + c->counts[CHANNEL_PATTERN];
 }
 
-/* The count is still missing. A key without a name is sent as null. */
+/* Writes a confirmation up to its count of subscriptions. A key without a name is sent as null. */
 static void begin_confirmation(struct client *c, const struct topic_key *key, bool subscribed)
 {
 	GString *out = client_out(c);
@@ -64,7 +64,10 @@ static const char *add_all(struct client *c, struct resp_words names, enum chann
 	return NULL;
 }
 
-/* Libraries do not repeat a failed SUBSCRIBE, but they subscribe again on a new connection. */
+/*
+ * A failure closes the connection. Libraries repeat SUBSCRIBE after a reconnect, not after an
+ * error.
+ */
 static bool attach(struct client *c)
 {
 	const char *error = channels_attach() ?: census_attach();
@@ -89,7 +92,7 @@ void subscribe_add(struct client *c, struct resp_words names, enum channel_kind 
 		channels_remove(c, &g_array_index(added, struct topic_key, i));
 }
 
-/* @key may belong to the subscription. */
+/* Removing the subscription may free @key, so its kind is saved first. */
 static void remove_one(struct client *c, const struct topic_key *key)
 {
 	enum channel_kind kind = key->kind;

@@ -2,9 +2,12 @@
 /*
  * Bypasses: TCP connections that carry one direction of a relay during a bulk transfer
  *
- * A trunk copies each byte several times, and has a small window. A bypass copies nothing. The end
- * of a stream and all resets stay on the trunk, so a broken bypass never looks like a complete
- * stream. Documentation/internals/ringapp.rst has the protocol.
+ * A relay is one client's byte stream between two ringapps. It normally travels on their trunk, a
+ * channel over the ring that copies each byte several times and has a small window. A bypass copies
+ * nothing. The sender listens, offers its port in FRAME_BYPASS, and sends FRAME_SWITCH after a
+ * handshake. The receiver's FRAME_RESUME moves the data back to the trunk. The end of a stream and
+ * all resets stay on the trunk, so a broken bypass never looks like a complete stream.
+ * Documentation/internals/ringapp.rst has the protocol.
  */
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -16,10 +19,10 @@
 #include "relay.h"
 
 #define LARGE_READ	(16 << 10)
-#define BULK		(1024 << 10)	/* about when a bypass has paid for its set-up */
-#define BYPASSES_MAX	64		/* each can fill the buffers of two sockets */
+#define BULK		(1024 << 10)	/* after this many bytes, a bypass is worth its set-up */
+#define BYPASSES_MAX	64		/* limits memory: each bypass can fill two socket buffers */
 #define KEY_SIZE	16
-#define GREETING_SIZE	(16 << 10)	/* it fails on a path that drops large packets */
+#define GREETING_SIZE	(16 << 10)	/* so large that a path that drops large packets fails */
 #define TICK_S		1
 #define OPEN_S		10
 #define IDLE_MS		2000
@@ -30,7 +33,7 @@
 
 struct offer {
 	in_port_t port;
-	char greeting[KEY_SIZE];	/* the listener sends it, padded with zeros */
+	char greeting[KEY_SIZE];	/* the sender's key, which it sends padded with zeros */
 	char answer[KEY_SIZE];
 };
 
@@ -39,19 +42,19 @@ enum state {
 	READY,		/* a receiver has answered, and waits for FRAME_SWITCH */
 	CARRYING,
 	CLOSING,	/* a sender has sent FIN, and waits for FRAME_RESUME */
-	FAILING,	/* it has sent FRAME_BROKEN, and waits for FRAME_RESET */
+	FAILING,	/* this end has sent FRAME_BROKEN, and waits for FRAME_RESET */
 };
 
 struct bypass {
 	struct bypasses *all;
 	enum state state;
 	struct offer offer;
-	struct wire *wire;		/* NULL while it listens */
-	struct ev_io listener;		/* of a sender */
+	struct wire *wire;		/* the connection; NULL while a sender still listens */
+	struct ev_io listener;		/* only a sender listens */
 	struct ev_timer tick;
 	unsigned int stalled_ticks;
-	struct path path;		/* of a sender, like @outdated */
-	bool outdated;			/* the ring has left @path, perhaps for an encrypted one */
+	struct path path;		/* the addresses and device that a sender has used */
+	bool outdated;	/* the ring now uses another path, perhaps an encrypted one */
 };
 
 static unsigned int count;
@@ -73,7 +76,7 @@ static void stop_listening(struct bypass *b)
 	close(b->listener.fd);
 }
 
-/* A reset leaves no port in TIME_WAIT. */
+/* Closes the connection with a reset, which leaves no port in TIME_WAIT. */
 static void bypass_free(struct bypass **slot)
 {
 	struct bypass *b = g_steal_pointer(slot);
@@ -102,8 +105,9 @@ static void fail(struct bypasses *all, const char *error)
 }
 
 /*
- * Usually the other end has reset the relay, and its last data is still on the trunk. A reset by
- * this end would discard that data.
+ * Reports a failed bypass, and leaves the reset of the relay to the other end. Usually that end has
+ * reset the relay already, and its last data is still on the trunk. A reset by this end would
+ * discard that data.
  */
 static void report_broken(struct bypass *b)
 {
@@ -123,7 +127,7 @@ static const struct path *path_of(struct trunk *t)
  * The sender
  */
 
-/* Nothing is lost: the data still takes the trunk. */
+/* Abandons a bypass that has not carried data yet. The data stays on the trunk, so none is lost. */
 static void give_up(struct bypasses *all, const char *reason)
 {
 	struct trunk *t = all->relay->trunk;
@@ -145,7 +149,10 @@ static void finish_sending(struct bypass *b)
 	wire_shutdown(b->wire);
 }
 
-/* The receiver resets a finished bypass, and that may overtake its FRAME_RESUME. */
+/*
+ * An error counts only while CARRYING: the receiver resets a finished bypass, perhaps before its
+ * FRAME_RESUME arrives.
+ */
 static size_t run_sender(struct wire *w, const char *data, size_t len)
 {
 	struct bypass *b = w->owner;
@@ -181,7 +188,7 @@ static size_t take_answer(struct wire *w, const char *data, size_t len)
 	return 0;
 }
 
-/* A stranger who connects first only makes the attempt fail. */
+/* If someone else connects first, the handshake fails, and the data stays on the trunk. */
 static void on_acceptable(struct ev_loop *loop, struct ev_io *w, int events)
 {
 	struct bypass *b = container_of(w, struct bypass, listener);
@@ -200,7 +207,10 @@ static void on_acceptable(struct ev_loop *loop, struct ev_io *w, int events)
 	wire_write(b->wire, greeting, sizeof(greeting));
 }
 
-/* TCP_USER_TIMEOUT would also end a connection whose receiver only has a slow client. */
+/*
+ * Detects a stalled, idle or outdated bypass. A stall shows as unanswered retransmissions or
+ * probes. TCP_USER_TIMEOUT would also end a connection whose receiver only has a slow client.
+ */
 static void check_progress(struct bypass *b)
 {
 	const struct path *path = path_of(b->all->relay->trunk);
@@ -281,7 +291,7 @@ void bypass_run(struct bypasses *all, size_t sent)
 		make_offer(all);
 }
 
-/* Before the switch, FRAME_RESUME declines the offer. */
+/* FRAME_RESUME confirms the end of a bypass. Before FRAME_SWITCH, it declines the offer. */
 static void take_resume(struct bypasses *all)
 {
 	struct trunk *t = all->relay->trunk;
@@ -308,7 +318,7 @@ static size_t run_receiver(struct wire *w, const char *data, size_t len)
 	struct bypasses *all = b->all;
 
 	if (b->state == READY && w->error) {
-		/* the sender has withdrawn its offer */
+		/* An error before FRAME_SWITCH means that the sender has withdrawn its offer. */
 		bypass_free(&all->in);
 	} else if (b->state == CARRYING && w->error) {
 		report_broken(b);
@@ -319,7 +329,7 @@ static size_t run_receiver(struct wire *w, const char *data, size_t len)
 	return 0;
 }
 
-/* Another kind of server cannot send this, so an offer cannot point the receiver at one. */
+/* Only a ringapp sends this greeting, so a forged offer cannot connect us to another server. */
 static bool is_greeting(const struct bypass *b, const char *data, size_t len)
 {
 	return len == GREETING_SIZE && !sodium_memcmp(data, b->offer.greeting, KEY_SIZE) &&
@@ -341,7 +351,7 @@ static size_t take_greeting(struct wire *w, const char *data, size_t len)
 	return 0;
 }
 
-/* A sender that withdraws its offer before the connection exists has no way to say so. */
+/* Drops a bypass that was not greeted in time. Its sender may have silently withdrawn the offer. */
 static void on_unused(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct bypass *b = container_of(w, struct bypass, tick);
@@ -385,7 +395,7 @@ void bypass_take(struct bypasses *all, const struct frame *f)
 		bypass_free(&all->in);
 		take_offer(all, f->data);
 	} else {
-		/* FRAME_BROKEN, or a violation of the protocol */
+		/* The frame is FRAME_BROKEN, or it violates the protocol. */
 		fail(all, BROKEN);
 	}
 }

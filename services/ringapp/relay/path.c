@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The path to another process. All of it comes from the kernel, and nothing from that process. */
+/*
+ * The network path to another ringapp, for a direct TCP connection. It uses the addresses and the
+ * device of the ring's own links. All of them come from the kernel, and none from that ringapp.
+ */
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -13,7 +16,7 @@ struct search {
 	struct path *path;
 	char service[DMRING_NAME_SIZE];
 	bool offered;
-	__u32 node;		/* of @service */
+	__u32 node;		/* the host that offers @service */
 	bool shared;		/* that host is reached through the listener of the base ring */
 };
 
@@ -70,7 +73,7 @@ static void see_ring(const struct nlattr *nest, void *arg)
 		};
 }
 
-/* A dump that starts again only repeats what it has said. */
+/* A dump that restarts only repeats the same objects, so nothing has to be forgotten. */
 static void restart(void *arg)
 {
 }
@@ -98,7 +101,10 @@ static int close_failed(int fd)
 	return -1;
 }
 
-/* Without the device, data would leave unencrypted when the tunnel's route is missing. */
+/*
+ * Binds the socket to the ring's device, which may be an encrypted tunnel. Otherwise the data would
+ * leave unencrypted whenever the tunnel's route is missing.
+ */
 static int open_socket(const struct path *p, const struct addr *a)
 {
 	int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);

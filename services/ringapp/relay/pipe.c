@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Pipes: the copying of bytes between a socket and a relay */
+/*
+ * Pipes: the copying of bytes between a local socket (wire) and a relay
+ *
+ * A relay is a byte stream to another ringapp, with credit-based flow control. A bypass is a direct
+ * TCP connection that takes over the relay's data during a bulk transfer.
+ */
 #include <sys/socket.h>
 
 #include "relay.h"
@@ -51,7 +56,10 @@ static size_t send_input(struct pipe *p, const char *data, size_t len)
 	return n;
 }
 
-/* After a failed write, the socket may still hold the peer's last words, such as an error. */
+/*
+ * Handles each event of the socket. After a failed write, the pipe is reset only once reading has
+ * paused, because the socket may still hold the peer's last data, such as an error message.
+ */
 static size_t run(struct wire *w, const char *data, size_t len)
 {
 	struct pipe *p = w->owner;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Relays: byte streams on a trunk
+ * Relays: the byte streams of single clients between a gateway and a sidecar
  *
- * Each has its own window, so a receiver always takes what arrives. A slow client therefore does
- * not delay the others on its trunk.
+ * All relays between two ringapps share one channel, the trunk. Each relay has its own window of
+ * credit, so a receiver always takes what arrives, and a slow client does not delay the others.
  */
 #include "relay.h"
 
@@ -29,7 +29,7 @@ void relay_attach(struct relay *r, const struct relay_ops *ops, struct trunk *t,
 {
 	struct relay *twin = g_tree_lookup(t->relays, &id);
 
-	/* only a faulty sidecar gives an ID twice */
+	/* Reset an existing relay with this ID. Only a faulty sidecar uses an ID twice. */
 	if (twin) {
 		relay_close(twin);
 		twin->ops->reset(twin, "the other ringapp violated the protocol");
@@ -143,7 +143,7 @@ static bool take_frame(struct relay *r, const struct frame *f)
 	}
 }
 
-/* Frames may still arrive for a relay that this end has reset. */
+/* Ignores most frames for unknown relays, which may still arrive after this end's reset. */
 static bool on_frame(struct trunk *t, const struct frame *f)
 {
 	struct relay *r = g_tree_lookup(t->relays, &f->relay);
@@ -155,7 +155,7 @@ static bool on_frame(struct trunk *t, const struct frame *f)
 	return true;
 }
 
-/* A relay that fills the trunk again goes to the end of the queue. */
+/* Lets the blocked relays send in turn. One that fills the trunk again goes to the queue's end. */
 static void on_room(struct trunk *t)
 {
 	struct relay *r;

@@ -16,7 +16,8 @@ struct relay;
 
 /**
  * struct relay_ops - the owner of a relay. The callbacks may call the functions below, or free it.
- * @data: it must take all data, and call relay_consume() when it has passed some on
+ * @data: data has arrived. The owner must take all of it, and call relay_consume() once it has
+ *        passed some on
  * @changed: @got_end is now set, or relay_room() may have grown
  * @reset: the relay is broken, and is now detached. @reason is NULL if the other end has reset it
  * @bypass: a frame for bypass_take(). NULL if the owner has no bypasses
@@ -28,7 +29,7 @@ struct relay_ops {
 	void (*bypass)(struct relay *r, const struct frame *f);
 };
 
-/* Zero it first. It detaches by itself when both directions have ended. */
+/* One end of a relay. Zero it first. It detaches by itself when both directions have ended. */
 struct relay {
 	const struct relay_ops *ops;
 	struct trunk *trunk;	/* NULL while detached */
@@ -38,15 +39,15 @@ struct relay {
 	__u32 consumed;		/* bytes that are not yet returned as credit */
 	bool sent_end;
 	bool got_end;
-	GList blocked;		/* its data is set while it waits for the trunk */
+	GList blocked;	/* blocked.data is set while the relay waits for room in the trunk */
 };
 
 extern const struct trunk_ops relay_trunk_ops;
 
-/* Attaches @r to the exchange @id. In a gateway, this asks the sidecar to do the same. */
+/* Starts the relay that continues the request @id. A gateway tells the sidecar to do the same. */
 void relay_attach(struct relay *r, const struct relay_ops *ops, struct trunk *t, __u64 id);
 
-/* How many bytes may be sent now. If none, ops->changed follows. */
+/* Returns how many bytes may be sent now. After 0, ops->changed is called when there is room. */
 size_t relay_room(struct relay *r);
 void relay_send(struct relay *r, const char *data, size_t len);
 
@@ -67,13 +68,14 @@ void relay_close(struct relay *r);
 struct bypass;
 
 /**
- * struct bypasses - those of one relay. Set the first two fields, and zero the rest.
+ * struct bypasses - the bypasses of one relay. Set the first two members, and zero the rest.
  * @relay: carries the data before and after a bypass
- * @local: the source of @out and the sink of @in. It is woken when anything changes
- * @error: a static string, once data may be lost. The owner must then reset the relay
- * @out: or NULL, like @in
- * @in: for the other end's @out
- * @bulk: bytes of large reads since the last @out
+ * @local: the socket whose input goes to @out, and which gets the data of @in. It is woken when
+ *         anything changes
+ * @error: a static message if data may have been lost. The owner must then reset the relay
+ * @out: the bypass on which this end sends, or NULL
+ * @in: the bypass on which this end receives, or NULL
+ * @bulk: bytes of large reads since the last attempt to open @out
  */
 struct bypasses {
 	struct relay *relay;
@@ -84,31 +86,31 @@ struct bypasses {
 	size_t bulk;
 };
 
-/* Call it whenever @local has run and @sent bytes went to the relay. */
+/* Opens or ends all->out as needed. Call it after each event of @local, with the bytes relayed. */
 void bypass_run(struct bypasses *all, size_t sent);
 
-/* Must the owner keep its data and its end off the relay? */
+/* Is a bypass in use for sending? The owner must then send no data and no end on the relay. */
 bool bypass_is_carrying(const struct bypasses *all);
 
 /* Handles FRAME_BYPASS, FRAME_SWITCH, FRAME_RESUME and FRAME_BROKEN. */
 void bypass_take(struct bypasses *all, const struct frame *f);
 
-/* Discards the data in flight. */
+/* Closes both bypasses, and discards their data in flight. */
 void bypass_close_all(struct bypasses *all);
 
 /* pipe.c: Pipes: the copying of bytes between a socket and a relay */
 
-#define PIPE_DRAIN_S	2	/* at shutdown; nobody knows when a pipe would end by itself */
+#define PIPE_DRAIN_S	2	/* pipes may never end, so a shutdown resets them after this time */
 
 /**
- * struct pipe - zero it before pipe_start()
- * @relay: the other end
- * @wire: this end
+ * struct pipe - joins a socket to a relay; zero it before pipe_start()
+ * @relay: leads to the other ringapp
+ * @wire: the local socket
  * @bypasses: carry bulk data instead of @relay
- * @closed: both are closed, and the owner may free the pipe. @reason is for the log, or NULL
+ * @closed: called when both are closed; it may free the pipe. @reason is for the log, or NULL
  * @held: bytes from @relay that are not yet returned as credit
  * @check: looks for a reset while @wire is not being read
- * @shut: the end of @relay was passed on
+ * @shut: @relay has ended, and @wire has been half-closed
  */
 struct pipe {
 	struct relay relay;
@@ -120,7 +122,7 @@ struct pipe {
 	bool shut;
 };
 
-/* Takes over @w with its unconsumed input, and attaches to the exchange @id. */
+/* Takes over @w with its unconsumed input, and starts the relay for the request @id. */
 void pipe_start(struct pipe *p, struct wire *w, struct trunk *t, __u64 id,
 		void (*closed)(struct pipe *p, const char *reason));
 

@@ -2,9 +2,11 @@
 /*
  * Trunks: ordered, flow-controlled channels for frames between a gateway and a sidecar
  *
- * Each end makes one call without a deadline to the other's name, and receives through the parts of
- * the reply. Unlike requests, parts are never rejected by a full receiver. The call fails when the
- * other process or its host dies. Documentation/internals/ringapp.rst has the format.
+ * A trunk carries the frames of all relays, which are byte streams, between two ringapps. Its local
+ * end is a hub. Each end makes one ring call without a deadline to the other end, and receives
+ * through the parts of that call's reply. Unlike a request, a part is never rejected by a full
+ * receiver. The call fails when the other process or its host dies. A part starts with an
+ * acknowledgement. Documentation/internals/ringapp.rst has the format.
  */
 #include <endian.h>
 
@@ -12,17 +14,18 @@
 #include "util/util.h"
 #include "trunk.h"
 
-#define KEY_MARK	0x4000000000000000ULL	/* the cookies of other calls are small */
+/* Marks a trunk's key; other call cookies are small. */
+#define KEY_MARK	0x4000000000000000ULL
 #define KEY_MASK	(KEY_MARK - 1)
 #define ACK_SIZE	sizeof(__be32)
 #define WINDOW		(169 << 10)	/* the kernel buffers 181 KiB of replies for each call */
-#define PART_COST	256		/* its overhead for each part, at most */
-#define PART_MAX	(56 << 10)	/* three fit into the window */
+#define PART_COST	256		/* the kernel's overhead for each part, at most */
+#define PART_MAX	(56 << 10)	/* three parts fit into the window */
 #define QUEUE_MAX	(128 << 10)
-#define OPEN_S		10		/* for the name of the peer to reach this host */
-#define CHECK_S		5		/* also the interval of heartbeats */
+#define OPEN_S		10		/* how long the peer's name may take to reach this host */
+#define CHECK_S		5		/* the interval of liveness checks and of heartbeats */
 #define SILENT_MIN_S	15
-#define UNUSED_S	10		/* the sidecar waits longer, so that the gateway decides */
+#define UNUSED_S	10	/* a gateway closes an unused trunk before the sidecar does */
 #define UNUSED_SIDECAR_S	60
 #define NAME_MARGIN_S	5
 
@@ -66,7 +69,7 @@ bool trunk_is_full(const struct trunk *t)
 	return t->queued >= QUEUE_MAX;
 }
 
-/* Returns the last part, with room for a header and some of the data. */
+/* Returns a queued part with room for a frame header and some data, adding one if necessary. */
 static GString *part_for(struct trunk *t, size_t len, size_t max)
 {
 	GString *part = g_queue_peek_tail(&t->parts);
@@ -101,7 +104,7 @@ void trunk_send(struct trunk *t, struct frame f)
 	invoke_soon(&t->flush);
 }
 
-/* Each part acknowledges what has arrived. */
+/* Fills in the part's acknowledgement of what has arrived, and sends the part. */
 static int send_part(struct trunk *t, char *part, size_t len)
 {
 	__be32 ack = htobe32(t->received);
@@ -248,7 +251,7 @@ double trunk_timeout(void)
 	return MAX(ringapp_opts.timeout, SILENT_MIN_S);
 }
 
-/* A ring without ringd never excludes a dead host, so only the silence shows its death. */
+/* A ring without ringd never fails the call to a dead host, so missing heartbeats must show it. */
 static void on_check(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct trunk *t = container_of(w, struct trunk, check);
@@ -274,7 +277,7 @@ static struct trunk *trunk_new(struct hub *h, __u64 key, __u64 peer)
 	ev_timer_init(&t->check, on_check, CHECK_S, CHECK_S);
 	ev_timer_start(EV_DEFAULT, &t->check);
 	ev_init(&t->flush, on_flush);
-	/* the frames of a whole loop iteration share parts */
+	/* Flush late, so that the frames of a whole loop iteration share parts. */
 	ev_set_priority(&t->flush, EV_MINPRI + 1);
 	g_hash_table_insert(h->trunks, &t->key, t);
 	invoke_soon(&t->retry);
@@ -353,7 +356,7 @@ bool hub_is_sending(const struct hub *h)
 	return h->trunks && g_hash_table_find(h->trunks, is_sending, NULL);
 }
 
-/* A host has a limited number of names. */
+/* Withdraws the service name of a hub without trunks, because a host has a limit of names. */
 static void on_unused(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct hub *h = container_of(w, struct hub, unused);

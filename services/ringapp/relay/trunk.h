@@ -10,7 +10,6 @@
 #ifndef RINGAPP_RELAY_TRUNK_H
 #define RINGAPP_RELAY_TRUNK_H
 
-#include <string.h>
 #include <linux/types.h>
 #include <net/if.h>
 
@@ -21,14 +20,14 @@
 
 /* path.c: The addresses and the device that the ring's own links use to reach another process */
 
-/* The ports are 0. */
+/* The network path to another host. The ports of both addresses are 0. */
 struct path {
 	struct addr local;	/* may be the wildcard address */
 	struct addr remote;
-	char dev[IF_NAMESIZE];	/* "" for none */
+	char dev[IF_NAMESIZE];	/* the network device; "" for any */
 };
 
-/* Looks up the process with this ID; see service_of_process(). Returns false if it is unknown. */
+/* Finds the path to the ringapp whose service is "@" and @process. Returns false if unknown. */
 bool path_find(struct path *p, __u64 process);
 
 static inline bool path_same(const struct path *a, const struct path *b)
@@ -47,11 +46,11 @@ int path_connect(const struct path *p, in_port_t port);
 
 enum frame_type {
 	FRAME_ATTACH = 1,
-	FRAME_DATA,		/* its value is the length of the data that follows */
+	FRAME_DATA,		/* @value is the length of the data that follows */
 	FRAME_CREDIT,
 	FRAME_END,
 	FRAME_RESET,
-	FRAME_BYPASS,		/* it has data too; this and the rest are for bypass.c */
+	FRAME_BYPASS,		/* it has data like FRAME_DATA; bypass.c handles it and the rest */
 	FRAME_SWITCH,
 	FRAME_RESUME,
 	FRAME_BROKEN,
@@ -67,8 +66,8 @@ struct frame {
 struct trunk;
 
 /**
- * struct trunk_ops - the user of trunks
- * @frame: returns false if the frame violates the protocol, which ends the trunk
+ * struct trunk_ops - the callbacks through which trunks report to their user
+ * @frame: a frame has arrived; returns false if it violates the protocol, which ends the trunk
  * @room: trunk_is_full() is false again
  * @failed: the trunk is about to be freed
  */
@@ -79,13 +78,13 @@ struct trunk_ops {
 };
 
 /**
- * struct hub - a member's own name, and its trunks. Set the first three fields; zero the rest.
- * @member: it passes its records to hub_take(), and its loss to hub_reset()
- * @ops: for all trunks
- * @attach: of a sidecar: the gateway attaches to the exchange @id. NULL in a gateway
- * @id: of the name; 0 while it is not offered
- * @trunks: by key
- * @unused: withdraws the name
+ * struct hub - the trunks of one member. Set the first three members, and zero the rest.
+ * @member: its callbacks must pass each record to hub_take(), and a detachment to hub_reset()
+ * @ops: the callbacks of all trunks
+ * @attach: in a sidecar, starts the relay for the request @id; NULL in a gateway
+ * @id: the number in the hub's service name "@NUMBER"; 0 while that name is not offered
+ * @trunks: all trunks, by their key
+ * @unused: withdraws the service name when the hub has been without trunks for a while
  */
 struct hub {
 	struct member *member;
@@ -100,37 +99,37 @@ struct trunk {
 	struct hub *hub;
 	__u64 key;		/* a secret of both ends, and the cookie of each one's call */
 	__u64 peer;		/* the ID of the other hub */
-	__u64 cap;		/* of the peer's call; 0 until it arrives */
+	__u64 cap;		/* the capability to reply to the peer's call, or 0 */
 	double opened;
 	struct backoff backoff;
-	struct ev_timer retry;	/* of our call, or of sending */
+	struct ev_timer retry;	/* repeats this end's call, or a failed send */
 	struct ev_timer check;	/* ends a trunk that is silent, or that has no users */
 	unsigned int silent_checks;
 	bool owes_heartbeat;
-	struct ev_idle flush;	/* never started: see invoke_soon() */
+	struct ev_idle flush;	/* never started; invoke_soon() runs it */
 	bool calling;		/* our call is in flight */
 
-	GQueue parts;		/* of GString; not yet sent */
+	GQueue parts;		/* the replies (GString) that wait to be sent */
 	size_t queued;		/* bytes of @parts */
-	size_t in_flight;	/* cost of the parts that the peer has not acknowledged */
-	size_t received;	/* the same for our side */
+	size_t in_flight;	/* the cost of the sent parts that are not yet acknowledged */
+	size_t received;	/* the cost of the received parts that are not yet acknowledged */
 
-	GTree *relays;		/* these two are for @ops */
+	GTree *relays;		/* the attached relays; @ops manages this and @blocked */
 	GQueue blocked;
 	double used;		/* when the last relay ended */
 
-	struct path path;	/* these three are for bypass.c */
+	struct path path;	/* bypass.c manages this and the next two members */
 	double path_expires;
 	double bypass_after;
 };
 
-/* Seconds of silence after which the other ringapp counts as dead */
+/* Returns the seconds of silence after which the other ringapp counts as dead. */
 double trunk_timeout(void);
 
-/* Offers the hub's name for a while, and as long as it has trunks. Returns 0 or -errno. */
+/* Offers the hub's service name for a while, and as long as it has trunks. Returns 0 or -errno. */
 int hub_offer(struct hub *h);
 
-/* Returns true if the record belongs to a trunk. Pass requests only if they are for the name. */
+/* Handles the record and returns true if it belongs to a trunk. Pass only the hub's requests. */
 bool hub_take(struct hub *h, const struct dmring_msg *msg);
 
 /* Ends all trunks. Call it also after the member was detached. */
@@ -139,13 +138,13 @@ void hub_reset(struct hub *h, const char *reason);
 /* Does a trunk have unsent frames? */
 bool hub_is_sending(const struct hub *h);
 
-/* A gateway's trunk to the hub @peer. Call hub_offer() first. A failure is reported later. */
+/* Finds or opens a gateway's trunk to the hub @peer, after hub_offer(). Failures come later. */
 struct trunk *trunk_get(struct hub *h, __u64 peer);
 
 /* Queues the frame. It is sent before the loop sleeps, if the peer keeps up. */
 void trunk_send(struct trunk *t, struct frame f);
 
-/* Should senders of data wait? */
+/* Is so much queued that senders of data should wait for trunk_ops.room? */
 bool trunk_is_full(const struct trunk *t);
 
 #endif /* RINGAPP_RELAY_TRUNK_H */

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Confinement of requests to the path of "at"
+ * Confinement of requests to the path in the URL of the option "at"
  *
- * Servers disagree on how to decode and normalize a path. So a request is never rewritten. It is
- * rejected if any of those methods would find a ".." segment.
+ * The sidecar puts that path before each request's own path, which must not lead out of it. Servers
+ * disagree on how to decode and normalize a path. So a request is never rewritten. It is rejected
+ * if any of those methods would find a ".." segment.
  */
 #include "upstream.h"
 
@@ -36,7 +37,7 @@ static bool decode(char *path)
 			continue;
 		}
 		from += wide ? strlen("%uXXXX") : strlen("%XX");
-		/* NUL ends a name for some servers, as ";" does for others */
+		/* A NUL becomes ";", because some servers end a name at either character. */
 		if (wide && c)
 			to += g_unichar_to_utf8(c, to);
 		else
@@ -50,7 +51,7 @@ static bool decode(char *path)
 static gunichar next_char(const char **text)
 {
 	unsigned char first = *(*text)++;
-	int more = first >= 0xf0 ? 3 : first >= 0xe0 ? 2 : first >= 0xc0;
+	int more = (first >= 0xc0) + (first >= 0xe0) + (first >= 0xf0);
 	gunichar c = more ? first & (0x3f >> more) : first;
 
 	for (; more && (**text & 0xc0) == 0x80; more--)
@@ -58,7 +59,9 @@ static gunichar next_char(const char **text)
 	return more ? first : c;
 }
 
-/* What Unicode normalization (NFKC) makes of @c. It turns fullwidth dots into dots, for example. */
+/*
+ * Applies Unicode compatibility decomposition, which turns fullwidth dots into dots, for example.
+ */
 static size_t normalize(gunichar c, gunichar to[G_UNICHAR_MAX_DECOMPOSITION_LENGTH])
 {
 	return g_unichar_fully_decompose(c, true, to, G_UNICHAR_MAX_DECOMPOSITION_LENGTH);
@@ -105,7 +108,9 @@ static const char *check_target(const char *target)
 	return "the path is percent-encoded too many times";
 }
 
-/* CGI and its successors do not tell "-" from "_". */
+/*
+ * Rejects headers that can change the path. "_" counts as "-", since CGI servers treat them alike.
+ */
 static const char *check_field(const char *name, const char *value)
 {
 	g_autofree char *key = g_strdelimit(g_ascii_strdown(name, -1), "_", '-');

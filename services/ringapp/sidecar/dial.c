@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* New connections to the application */
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include "monitor/monitor.h"
 #include "options/options.h"
 #include "upstream.h"
 
 #define TYPE		(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)
-#define QUEUE_FULL_S	0.01	/* a Unix socket does not wait for space in the listen queue */
+#define QUEUE_FULL_S	0.01	/* retry delay if a Unix socket's listen queue is full */
 #define NEXT_ADDRESS_S	2
 
 static void close_socket(struct dial *d)
@@ -45,7 +44,7 @@ static void connect_failed(struct dial *d, int err)
 		timer_set(&d->timer, 0);
 		return;
 	}
-	/* its listen queue may be full; as the last address, it has no time limit */
+	/* Try the slow address again, now without a time limit. Its listen queue may be full. */
 	if (d->slow) {
 		d->tried = target_app.count - 1;
 		d->first = d->slow;
@@ -133,24 +132,11 @@ static int open_socket(const struct sockaddr *to, socklen_t len)
 
 	if (fd < 0)
 		return -errno;
-	if ((to->sa_family == AF_UNIX || !wire_tune(fd)) &&
-	    (!connect(fd, to, len) || errno == EINPROGRESS))
+	if (!wire_tune(fd) && (!connect(fd, to, len) || errno == EINPROGRESS))
 		return fd;
 	err = -errno;
 	close(fd);
 	return err;
-}
-
-/* Root's application may have a Unix socket that this process can no longer reach. */
-static int open_path(const char *path)
-{
-	struct sockaddr_un to = { .sun_family = AF_UNIX };
-
-	if (monitor_is_privileged())
-		return monitor_connect();
-	if (g_strlcpy(to.sun_path, path, sizeof(to.sun_path)) >= sizeof(to.sun_path))
-		return -ENAMETOOLONG;
-	return open_socket((struct sockaddr *)&to, sizeof(to));
 }
 
 static int open_address(const struct dial *d)
@@ -168,7 +154,7 @@ static void try_next(struct dial *d)
 	int fd;
 
 	d->opened = now();
-	fd = path ? open_path(path) : open_address(d);
+	fd = path ? monitor_connect() : open_address(d);
 	if (fd == -EAGAIN && path) {
 		timer_set(&d->timer, QUEUE_FULL_S);
 	} else if (fd < 0) {

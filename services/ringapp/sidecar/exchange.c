@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Server side of HTTP over the ring. Each call gets exactly one reply: see advance(). */
+/*
+ * The sidecar's side of HTTP over the ring
+ *
+ * An exchange is one request to the application (upstream), with its response. The gateway drives
+ * it by a series of ring calls, each with one part of the request or response. advance() gives each
+ * call exactly one reply. A response that trickles continues on a relay, a byte stream that needs
+ * no calls.
+ */
 #include "options/options.h"
 #include "relay/relay.h"
 #include "util/util.h"
@@ -13,38 +20,36 @@
 #define LINGER_S	0.02
 #define LINGER_SMALL_S	0.5
 #define POLL_S		5	/* a call without data gets an empty reply after this time */
-#define DEADLINE_MARGIN_S	0.1	/* the ring fails a call at its deadline */
+#define DEADLINE_MARGIN_S	0.1	/* lets the ring fail a call at its deadline first */
 
 struct exchange {
 	__u64 id;
 	struct upstream *up;
-	char *cookie;		/* the Set-Cookie header that makes the client stick; or NULL */
-	bool plain;		/* the client sent a plain request, not a part */
+	char *cookie;		/* the Set-Cookie header for the option "sticky"; or NULL */
+	bool plain;		/* the caller is not a gateway, and sent only a body */
 	bool call_pending;		/* a call is waiting for its reply */
-	__u64 cap;		/* of that call; 0 if it is one-way */
+	__u64 cap;		/* the capability to reply to that call; 0 if it is one-way */
 	bool head_sent;
-	double silent_since;	/* when calls began to wait for more of the response; or 0 */
-	struct ev_idle progress;	/* never started: see invoke_soon() */
+	double silent_since;	/* when the response began to stall; or 0 */
+	struct ev_idle progress;	/* never started; invoke_soon() runs it */
 	struct ev_timer due;	/* replies with the data received so far */
 	struct ev_timer expires;
 };
 
 static struct {
-	GTree *all;		/* by id */
+	GTree *all;		/* the exchanges, by their ID */
 	GString *reply;
 	struct member *member;
 	struct hub hub;
 	__u64 answered;
-	double draining_since;	/* or 0 */
+	double draining_since;	/* when the shutdown began; or 0 */
 } server;
 
 static void release(void *arg)
 {
 	struct exchange *x = arg;
 
-	if (x->up)
-		upstream_free(x->up);
-	g_free(x->up);
+	g_clear_pointer(&x->up, upstream_free);
 	g_free(x->cookie);
 	ev_idle_stop(EV_DEFAULT, &x->progress);
 	ev_timer_stop(EV_DEFAULT, &x->due);
@@ -103,7 +108,7 @@ static void add_head(struct exchange *x, struct part *p)
 	p->head_len = head->len;
 }
 
-/* A response that trickles would hold one of the ring's limited calls, so it offers a relay. */
+/* A slow response would occupy one of the ring's limited calls, so the reply offers a relay. */
 static unsigned int flags_of(const struct upstream *u, size_t len)
 {
 	if (u->done && !u->error && len == u->out->len)
@@ -157,7 +162,10 @@ static void linger(struct exchange *x)
 		timer_set(&x->due, small ? LINGER_SMALL_S : LINGER_S);
 }
 
-/* A gateway cannot respond before the upload ends, so the head is held back while possible. */
+/*
+ * Replies to the waiting call if there is something to say. A gateway cannot respond before the
+ * upload has ended, so the response head is held back for as long as possible.
+ */
 static void advance(struct exchange *x)
 {
 	const struct upstream *u = x->up;
@@ -220,7 +228,7 @@ static void take_call(struct exchange *x, const struct dmring_msg *msg, const st
 	advance(x);
 }
 
-/* A complete response, because a gateway would turn an error reply into a 502 */
+/* Replies with a complete 400 response, because a gateway would turn an error reply into a 502. */
 static void reply_bad_request(__u64 cap, const char *reason)
 {
 	g_autofree char *text = g_strdup_printf("service \"%s\" is confined to a path: %s\n",
@@ -235,7 +243,7 @@ static void reply_bad_request(__u64 cap, const char *reason)
 	member_reply(server.member, cap, server.reply->str, server.reply->len);
 }
 
-/* With the gateway's ID, the gateway can cancel the request before it knows the server. */
+/* Uses the ID that the gateway proposes, so that it can cancel before it has had any reply. */
 static struct exchange *exchange_new(const struct part *p, char *cookie)
 {
 	struct exchange *x = g_new(struct exchange, 1);
@@ -251,7 +259,7 @@ static struct exchange *exchange_new(const struct part *p, char *cookie)
 	return x;
 }
 
-/* Pages of other sites send a cookie only with SameSite=None, which requires HTTPS. */
+/* Adds SameSite to the cookie. Pages of other sites need SameSite=None, which requires HTTPS. */
 static char *complete_cookie(const char *cookie, struct head h)
 {
 	const char *name, *value;
@@ -262,7 +270,7 @@ static char *complete_cookie(const char *cookie, struct head h)
 	return g_strconcat(cookie, secure ? "; SameSite=None; Secure" : "; SameSite=Lax", NULL);
 }
 
-/* @h is NULL for a TCP connection. */
+/* Starts an exchange for the request head @h, or for a TCP connection if @h is NULL. */
 static void begin(const struct dmring_msg *msg, const struct head *h, const struct part *p,
 		  const char *cookie)
 {
@@ -336,7 +344,7 @@ static bool on_attach(struct trunk *t, __u64 id)
 
 	if (!x || !x->head_sent || x->call_pending)
 		return false;
-	outlet_start(g_steal_pointer(&x->up), t, id);
+	relayed_start(g_steal_pointer(&x->up), t, id);
 	end(x);
 	return true;
 }
@@ -357,7 +365,7 @@ void exchange_drop_all(void)
 
 unsigned int exchange_busy(void)
 {
-	return server.all ? g_tree_nnodes(server.all) + outlet_count() : 0;
+	return server.all ? g_tree_nnodes(server.all) + relayed_count() : 0;
 }
 
 static gboolean end_events(void *id, void *exchange, void *arg)
@@ -378,7 +386,7 @@ unsigned int exchange_drain(void)
 	server.draining_since = server.draining_since ?: now();
 	is_late = now() > server.draining_since + PIPE_DRAIN_S;
 	g_tree_foreach(server.all, end_events, NULL);
-	outlet_end_all(is_late);
+	relayed_end_all(is_late);
 	pool_clear();
 	return exchange_busy() + hub_is_sending(&server.hub);
 }

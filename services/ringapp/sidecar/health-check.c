@@ -3,34 +3,35 @@
 #include "options/options.h"
 #include "sidecar.h"
 
-#define DOWN_INTERVAL_MIN_S	0.005	/* between probes; grows up to the maximum */
+#define DOWN_INTERVAL_MIN_S	0.005	/* the interval while it is down grows from this minimum */
 #define DOWN_INTERVAL_MAX_S	0.25
-#define UP_INTERVAL_S		1	/* between probes while it is up */
+#define UP_INTERVAL_S		1	/* the interval between probes while it is up */
 #define PROBE_TIMEOUT_S		5
-#define FAILURES		3	/* consecutive; a closed port counts as down at once */
+/* Failures in a row mean down; a closed port does at once. */
+#define FAILURES		3
 
 static struct {
-	void (*changed)(const char *reason, bool stranger);	/* NULL while stopped */
+	void (*changed)(const char *reason, bool untrusted);	/* NULL while stopped */
 	bool up;
-	bool notified;				/* @changed knows that it is down */
-	bool stranger;				/* as last passed to @changed */
+	bool notified;	/* @changed has been told that the application is down */
+	bool untrusted;				/* as last passed to @changed */
 	unsigned int failures;
 	double interval;
 	struct upstream *probe;			/* or NULL */
-	struct ev_idle progress;		/* never started: see invoke_soon() */
-	struct ev_timer timer;			/* for the next probe, or its deadline */
+	struct ev_idle progress;		/* never started; invoke_soon() runs it */
+	struct ev_timer timer;	/* starts the next probe, or ends one that takes too long */
 } health;
 
-static void mark_down(const char *reason, bool stranger)
+static void mark_down(const char *reason, bool untrusted)
 {
 	if (health.up)
 		health.interval = 0;
 	health.up = false;
 	health.interval = CLAMP(health.interval * 1.3, DOWN_INTERVAL_MIN_S, DOWN_INTERVAL_MAX_S);
 	timer_set(&health.timer, health.interval);
-	if (!health.notified || stranger != health.stranger)
-		health.changed(reason, stranger);
-	health.stranger = stranger;
+	if (!health.notified || untrusted != health.untrusted)
+		health.changed(reason, untrusted);
+	health.untrusted = untrusted;
 	health.notified = true;
 }
 
@@ -39,7 +40,7 @@ static void mark_up(void)
 	health.failures = 0;
 	health.notified = false;
 	timer_set(&health.timer, UP_INTERVAL_S);
-	/* ringd-agent needs a successful probe before it considers a new revision stable */
+	/* Report each success to ringd-agent, which needs one to call a new revision stable. */
 	if (!health.up || (ringapp_opts.supervised && ringapp_opts.health))
 		health.changed(NULL, false);
 	health.up = true;
@@ -47,20 +48,18 @@ static void mark_up(void)
 
 static void stop_probe(void)
 {
-	if (health.probe)
-		upstream_free(health.probe);
-	g_clear_pointer(&health.probe, g_free);
+	g_clear_pointer(&health.probe, upstream_free);
 	ev_idle_stop(EV_DEFAULT, &health.progress);
 }
 
-/* Frees @reason. */
+/* Counts a failed probe, and frees @reason. */
 static void probe_failed(char *reason)
 {
-	bool closed = health.probe->error == ECONNREFUSED, stranger = health.probe->dial.rejected;
+	bool closed = health.probe->error == ECONNREFUSED, untrusted = health.probe->dial.rejected;
 
 	stop_probe();
 	if (!health.up || closed || ++health.failures == FAILURES)
-		mark_down(reason, stranger);
+		mark_down(reason, untrusted);
 	else
 		timer_set(&health.timer, UP_INTERVAL_S);
 	g_free(reason);
@@ -100,7 +99,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 	timer_set(w, PROBE_TIMEOUT_S);
 }
 
-void health_start(void (*changed)(const char *reason, bool stranger))
+void health_start(void (*changed)(const char *reason, bool untrusted))
 {
 	health.changed = changed;
 	ev_init(&health.progress, on_progress);

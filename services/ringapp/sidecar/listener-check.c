@@ -5,10 +5,10 @@
 #include "options/options.h"
 #include "upstream.h"
 
-/* The last other user that was found among the program's processes; 0 if none */
+/* The last user, other than the expected one, that the managed program ran as; 0 if none */
 static uid_t switched_to;
 
-/* Root can take any connection anyway. Its listener may be a port that a container publishes. */
+/* Root is trusted: it can take any connection anyway, and it owns the ports of containers. */
 static bool is_trusted(uid_t uid)
 {
 	if (!uid || uid == ringapp_opts.at_uid || uid == switched_to)

@@ -10,15 +10,17 @@
 
 #define BACKOFF_MIN_S		0.05
 #define BACKOFF_MAX_S		30
-#define BACKOFF_SERVED_S	1	/* maximum if the program had come up: it is useful then */
+/* The maximum after a run in which the program has served. */
+#define BACKOFF_SERVED_S	1
 #define STABLE_S		10	/* serving for this long resets the back-off */
-#define FIRST_PROBE_S		1	/* how long an early exit waits for its result */
+/* How long an early exit waits for the first health check. */
+#define FIRST_PROBE_S		1
 
 static struct {
 	bool running;
 	int status;		/* wait status of the last run */
 	bool probed;		/* the health check has a result for this run */
-	char *stranger;		/* that result, if it is that the listener is not trusted */
+	char *untrusted;	/* that result, if another user listens at the address; or NULL */
 	unsigned int restarts;
 	struct backoff backoff;
 	double serving_since;	/* 0 if the current run has not served */
@@ -54,30 +56,34 @@ static void mark_serving(void)
 	publish(OFFER_SERVING, NULL);
 }
 
-/* A closed port is normal while the program starts. Only a stranger is news then. */
-static void mark_not_serving(const char *reason, bool is_news)
+/*
+ * Publishes a failed health check. While the program starts, a closed port is normal, and only
+ * ringd-agent is told. The status then changes only if the result @concerns_trust, which means that
+ * another user has begun or ceased to listen at the program's address.
+ */
+static void mark_not_serving(const char *reason, bool concerns_trust)
 {
 	if (ringapp_opts.command && !ringapp_opts.supervised && !ev_is_active(&manager.hung))
 		timer_set(&manager.hung, ringapp_opts.start);
 	if (manager.serving_since || !ringapp_opts.command)
 		publish(OFFER_DOWN, reason);
-	else if (is_news)
+	else if (concerns_trust)
 		publish(OFFER_STARTING, reason);
 	else
 		offer_report("starting", reason);
 }
 
-static void on_health(const char *reason, bool stranger)
+static void on_health(const char *reason, bool untrusted)
 {
-	bool is_news = stranger || manager.stranger;
+	bool concerns_trust = untrusted || manager.untrusted;
 
 	manager.probed = true;
-	g_free(manager.stranger);
-	manager.stranger = stranger ? g_strdup(reason) : NULL;
+	g_free(manager.untrusted);
+	manager.untrusted = untrusted ? g_strdup(reason) : NULL;
 	if (ringapp_opts.command && !manager.running)
 		timer_set(&manager.ended, 0);
 	else if (reason)
-		mark_not_serving(reason, is_news);
+		mark_not_serving(reason, concerns_trust);
 	else
 		mark_serving();
 }
@@ -114,13 +120,16 @@ static void on_ended(struct ev_loop *loop, struct ev_timer *w, int events)
 	bool exited = WIFEXITED(manager.status);
 
 	health_stop();
-	reason = g_strdup_printf("%s%s%s %d", manager.stranger ?: "", manager.stranger ? "; " : "",
+	reason = g_strdup_printf("%s%s%s %d", manager.untrusted ?: "", manager.untrusted ? "; " : "",
 				 exited ? "exit status" : "killed by signal",
 				 exited ? WEXITSTATUS(manager.status) : WTERMSIG(manager.status));
 	restart_later(reason);
 }
 
-/* A program exits at once if its port is taken. The first probe tells whether that is the cause. */
+/*
+ * A program exits at once if another user has its port. So an exit waits for the first health
+ * check, whose result tells whether that was the cause.
+ */
 static void on_exited(int status)
 {
 	manager.running = false;
@@ -151,7 +160,7 @@ static void on_restart(struct ev_loop *loop, struct ev_timer *w, int events)
 	manager.serving_since = 0;
 	manager.answered = exchange_answered();
 	manager.probed = false;
-	g_clear_pointer(&manager.stranger, g_free);
+	g_clear_pointer(&manager.untrusted, g_free);
 	listener_reset();
 	manager.running = start_program();
 	if (!manager.running)

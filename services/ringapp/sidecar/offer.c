@@ -59,7 +59,9 @@ void offer_report(const char *state, const char *detail)
 		log_err("cannot report the state to ringd-agent: %m");
 }
 
-/* A service that cannot be offered is reported as down. @obstacle is the reason, or NULL. */
+/*
+ * Reports the state to ringd-agent. With an @obstacle to offering the service, that state is down.
+ */
 static void report(const char *obstacle)
 {
 	if (obstacle && ringapp_opts.service && offer.state == OFFER_SERVING)
@@ -72,7 +74,10 @@ static void on_retry(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	int err = offer.member.r ? publish(&offer.member) : 0;
 
-	report(!offer.member.r ? offer.member.reason : err ? member_strerror(err) : NULL);
+	if (offer.member.r)
+		report(err ? member_strerror(err) : NULL);
+	else
+		report(offer.member.reason);
 	if (err && err != offer.logged_err)
 		log_err("cannot publish the service or status on ring %s: %s; retrying",
 			ringapp_opts.ring, member_strerror(err));
@@ -96,7 +101,9 @@ static bool is_for(const struct name *n, const struct dmring_msg *msg)
 	return msg->type == DMRING_REC_REQUEST && n->text[0] && msg->service == n->handle;
 }
 
-/* The bare name is offered only for listings. Requests to it lack method and path, so they fail. */
+/*
+ * HTTP requests come to "SERVICE/". "SERVICE" is offered only for listings, and rejects requests.
+ */
 static int on_request(struct member *m, const struct dmring_msg *msg)
 {
 	if (is_for(&offer.http, msg))

@@ -3,11 +3,11 @@
 #include "upstream.h"
 
 #define IDLE_MAX	128
-#define SWEEP_S		0.1	/* an idle connection blocks a server that takes one at a time */
+#define SWEEP_S		0.1	/* short, because an idle connection blocks a serial server */
 
 static struct wire *idle[IDLE_MAX];	/* the most recently used one is last */
 static unsigned int count;
-static unsigned int unused;		/* how many have not been used since the last sweep */
+static unsigned int unused;	/* the first @unused entries are idle since the last sweep */
 static struct ev_timer sweep;
 
 static void close_at(unsigned int i)
@@ -26,7 +26,7 @@ static void on_sweep(struct ev_loop *loop, struct ev_timer *w, int events)
 		ev_timer_stop(loop, w);
 }
 
-/* Input can only be a second response to the last request. No other client may get it. */
+/* Closes an idle connection on any input. That is a stray response, which no client may get. */
 static size_t run(struct wire *w, const char *data, size_t len)
 {
 	unsigned int i = 0;

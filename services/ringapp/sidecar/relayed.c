@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The sidecar's end of relays: long responses, WebSockets and TCP connections */
+/*
+ * Requests that the sidecar continues on a relay, which is a byte stream to the gateway
+ *
+ * A stream relays the rest of a long response. A connection relays a WebSocket or a TCP connection
+ * in both directions. A bypass is a direct TCP connection that carries a relay's bulk data.
+ */
 #include "options/options.h"
 #include "relay/relay.h"
 #include "sidecar.h"
@@ -8,7 +13,7 @@ struct stream {
 	GList link;
 	struct relay relay;
 	struct upstream *up;
-	struct ev_idle progress;	/* never started: see invoke_soon() */
+	struct ev_idle progress;	/* never started; invoke_soon() runs it */
 	struct ev_timer stalled;
 };
 
@@ -19,16 +24,10 @@ struct connection {
 
 static GQueue streams, connections;
 
-static void free_upstream(struct upstream *u)
-{
-	upstream_free(u);
-	g_free(u);
-}
-
 static void close_stream(struct stream *s)
 {
 	relay_close(&s->relay);
-	free_upstream(s->up);
+	upstream_free(s->up);
 	ev_idle_stop(EV_DEFAULT, &s->progress);
 	ev_timer_stop(EV_DEFAULT, &s->stalled);
 	g_queue_unlink(&streams, &s->link);
@@ -76,7 +75,7 @@ static void on_reset(struct relay *r, const char *reason)
 	close_stream(container_of(r, struct stream, relay));
 }
 
-/* The request is over, so a gateway has nothing to send. */
+/* The request is complete, so data from the gateway violates the protocol and ends the stream. */
 static void on_data(struct relay *r, const char *data, size_t len)
 {
 	on_reset(r, NULL);
@@ -103,14 +102,14 @@ static void on_closed(struct pipe *p, const char *reason)
 {
 	struct connection *c = container_of(p, struct connection, pipe);
 
-	/* The gateway cannot tell this from a reset by the application. */
+	/* Log a failed bypass here, because the gateway sees only a reset by the application. */
 	if (p->bypasses.error)
 		log_err("reset a connection: %s", reason);
 	g_queue_unlink(&connections, &c->link);
 	g_free(c);
 }
 
-void outlet_start(struct upstream *u, struct trunk *t, __u64 id)
+void relayed_start(struct upstream *u, struct trunk *t, __u64 id)
 {
 	struct connection *c;
 
@@ -122,10 +121,10 @@ void outlet_start(struct upstream *u, struct trunk *t, __u64 id)
 	c->link.data = c;
 	g_queue_push_tail_link(&connections, &c->link);
 	pipe_start(&c->pipe, upstream_take_wire(u), t, id, on_closed);
-	free_upstream(u);
+	upstream_free(u);
 }
 
-void outlet_end_all(bool reset)
+void relayed_end_all(bool reset)
 {
 	struct stream *s;
 	GList *link;
@@ -142,7 +141,7 @@ void outlet_end_all(bool reset)
 		pipe_reset(&((struct connection *)connections.head->data)->pipe, NULL);
 }
 
-unsigned int outlet_count(void)
+unsigned int relayed_count(void)
 {
 	return streams.length + connections.length;
 }

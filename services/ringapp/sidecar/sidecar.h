@@ -13,10 +13,10 @@
 
 /* manager.c: Supervision of the managed program; its service is offered while it is healthy */
 
-/* Without a command, only monitors the application. */
+/* Starts the program and its health checks. Without a command, it only checks the application. */
 void manager_start(void);
 
-/* The first step of shutdown: withdraws the service and disables restarts. */
+/* Withdraws the service and disables restarts. This is the first step of a shutdown. */
 void manager_withdraw(void);
 
 /* Signals the program if it is running. SIGKILL goes to its whole process group. */
@@ -32,16 +32,16 @@ void offer_init(void);
 /* Publishes and logs the state. Only OFFER_SERVING offers the service. @detail may be NULL. */
 void offer_set(enum offer_state state, unsigned int restarts, const char *detail);
 
-/* Reports to ringd-agent if ringapp is supervised. offer_set() also does this. */
+/* Reports the state to ringd-agent, if that supervises ringapp. offer_set() also does this. */
 void offer_report(const char *state, const char *detail);
 
 /* health-check.c: Health checks of the application, by HTTP request or by connecting to its port */
 
 /*
- * The initial state is down. @changed receives NULL for up, or the reason for down. It is called
- * again when @stranger changes, which means that the listener has failed listener_check().
+ * The initial state is down. @changed receives NULL for up, or the reason for down. @untrusted
+ * means that another user listens at the address. A change of @untrusted also calls @changed.
  */
-void health_start(void (*changed)(const char *reason, bool stranger));
+void health_start(void (*changed)(const char *reason, bool untrusted));
 void health_stop(void);
 
 /* Marks the application as down after a request could not connect. */
@@ -54,7 +54,7 @@ void exchange_init(struct member *m);
 /* Handles a request that starts an exchange. @cookie is a Set-Cookie header to add, or NULL. */
 void exchange_take_first(const struct dmring_msg *msg, const char *cookie);
 
-/* Handles any other record of the member. */
+/* Handles a later call of an exchange, or a record that belongs to the relays. */
 void exchange_take_other(const struct dmring_msg *msg);
 
 /* Drops all exchanges after the member was detached. */
@@ -62,23 +62,25 @@ void exchange_drop_all(void);
 
 unsigned int exchange_busy(void);
 
-/* Call it repeatedly during the shutdown, until it returns 0. It ends what would never end. */
+/* Returns the work left. Poll it at shutdown: it ends event streams and, later, connections. */
 unsigned int exchange_drain(void);
 
-/* The number of responses from the application so far */
+/* Returns the number of responses from the application so far. */
 __u64 exchange_answered(void);
 
 /* relayed.c: The sidecar's end of relays: long responses, WebSockets and TCP connections */
 
 /*
- * Continues the exchange @id on @t. Takes over @u, which is switched or has sent its head, and
- * was allocated with g_malloc().
+ * Continues the exchange @id as a relay on @t, and takes over @u. @u has either switched protocols,
+ * or its response head has been sent to the gateway.
  */
-void outlet_start(struct upstream *u, struct trunk *t, __u64 id);
+void relayed_start(struct upstream *u, struct trunk *t, __u64 id);
 
-/* For the shutdown: ends the event streams, and with @reset also the connections. */
-void outlet_end_all(bool reset);
+/*
+ * Ends the event streams at shutdown. With @reset, it also resets WebSockets and TCP connections.
+ */
+void relayed_end_all(bool reset);
 
-unsigned int outlet_count(void);
+unsigned int relayed_count(void);
 
 #endif /* RINGAPP_SIDECAR_SIDECAR_H */

@@ -86,7 +86,9 @@ static char *basic_credentials(const char *userinfo)
 	return g_strconcat("Basic ", coded, NULL);
 }
 
-/* RFC 6761: these names mean both loopback addresses, whatever /etc/hosts says. */
+/*
+ * "localhost" and its subdomains mean both loopback addresses, whatever /etc/hosts says (RFC 6761).
+ */
 static void take_localhost(in_port_t port)
 {
 	g_autofree char *name = g_ascii_strdown(target_app.host, -1);

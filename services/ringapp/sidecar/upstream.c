@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* One HTTP request to the application */
+/*
+ * One HTTP request from the sidecar to its application
+ *
+ * The request uses a new connection (dial), or an idle keep-alive connection from the pool.
+ */
 #include <linux/dmring.h>
 
 #include "upstream.h"
@@ -102,9 +106,14 @@ static size_t take_head(struct upstream *u, const char *data, size_t len)
 
 static void on_dialed(struct dial *d, struct wire *w);
 
-/* The application may close an idle connection just as a request is sent. */
+/*
+ * Handles a closed connection. A pooled one may close just as a request is sent, so that is
+ * retried.
+ */
 static void take_eof(struct upstream *u)
 {
+	const char *missing = u->head ? "incomplete response body" : "incomplete response headers";
+
 	if (u->reused) {
 		u->reused = false;
 		g_clear_pointer(&u->wire, wire_close);
@@ -113,8 +122,7 @@ static void take_eof(struct upstream *u)
 		upstream_finish(u);
 	} else {
 		fail(u, ECONNRESET, "disconnected during the request",
-		     u->wire->error ? g_strerror(u->wire->error) :
-		     u->head ? "incomplete response body" : "incomplete response headers");
+		     u->wire->error ? g_strerror(u->wire->error) : missing);
 	}
 }
 
@@ -190,7 +198,10 @@ static void send_request(struct upstream *u, struct wire *w)
 		drop_request(u);
 }
 
-/* After a reused connection, the request may have run. It is then not "refused". */
+/*
+ * ECONNREFUSED tells the gateway that the request has not run. After an attempt on a pooled
+ * connection it may have run, so a failure to connect is then reported as ECONNRESET.
+ */
 static void on_dialed(struct dial *d, struct wire *w)
 {
 	struct upstream *u = container_of(d, struct upstream, dial);
@@ -223,18 +234,13 @@ static void add_fields(GString *to, struct head h)
 }
 
 /*
- * With "close", the server closes first, so the connection does not keep one of our ports. And a
- * server that ignores the body cannot take it as another request, with any path.
+ * A request that cannot be repeated has "Connection: close". The application then closes first, so
+ * no local port stays in TIME_WAIT. It also cannot read an ignored body as a further request, which
+ * could have any path.
  */
 static void add_framing(GString *to, const struct upstream *u, __s64 length)
 {
-	if (length == LENGTH_UNKNOWN) {
-		head_add_line(to, "Transfer-Encoding", "chunked");
-	} else if (length >= 0) {
-		g_string_append(to, "Content-Length: ");
-		head_add_number(to, length);
-		g_string_append(to, "\r\n");
-	}
+	head_add_framing(to, length, length == LENGTH_UNKNOWN);
 	if (u->upgrades)
 		g_string_append(to, "Connection: Upgrade\r\nUpgrade: websocket\r\n");
 	else if (!u->may_repeat)
@@ -255,7 +261,9 @@ static GString *format_head(const struct upstream *u, const struct head *h)
 	return g_string_append(to, "\r\n");
 }
 
-/* Any other request gets a new connection, so that a broken one never makes it run twice. */
+/*
+ * Only a request that is safe to repeat uses the pool, because a pooled connection may be broken.
+ */
 void upstream_start(struct upstream *u, const struct head *h, bool upgrade, void *progress)
 {
 	struct wire *w;
@@ -288,6 +296,7 @@ void upstream_free(struct upstream *u)
 	if (u->head)
 		g_string_free(u->head, true);
 	g_free(u->reason);
+	g_free(u);
 }
 
 static void send_body(struct upstream *u, const char *data, size_t len)

@@ -19,13 +19,13 @@
 struct target {
 	bool is_tls;
 	char *host;		/* without brackets */
-	char *authority;	/* for a request without a Host header */
+	char *authority;	/* the Host header for a request that has none */
 	char *prefix;		/* the path, without a trailing slash */
 	char *credentials;	/* the Authorization header for the URL's user; or NULL */
 	struct addr addrs[TARGET_ADDRS];
-	unsigned int count;	/* of @addrs; 0 for a Unix socket, or if @host is not resolved */
-	unsigned int preferred;	/* the last one that has worked */
-	const char *error;	/* of the last lookup; or NULL */
+	unsigned int count;	/* entries in @addrs; 0 for a Unix socket or an unresolved @host */
+	unsigned int preferred;	/* the index of the address that has last worked */
+	const char *error;	/* the error of the last name lookup; or NULL */
 };
 
 extern struct target target_app;
@@ -33,7 +33,9 @@ extern struct target target_app;
 /* Parses "at", and reads "at-ca". Returns an exit status. */
 int target_setup(void);
 
-/* Looks up the host name, if its addresses are old. Only the first lookup blocks. */
+/*
+ * Looks up the host name if its addresses are old, sooner if @failed. Only the first call blocks.
+ */
 void target_refresh(bool failed);
 
 /* dial.c: New connections to the application */
@@ -42,13 +44,13 @@ void target_refresh(bool failed);
  * struct dial - one attempt to connect; zero it first
  * @done: receives the connection, or NULL and @error. Never called from within dial_start()
  * @error: why it has failed; valid until dial_stop()
- * @rejected: @error is from listener_check()
+ * @rejected: listener_check() has found that another user listens at the address
  * @first: the address to start with
  * @tried: the number of addresses that have failed
- * @slow: 1 more than an address that has not answered in time; or 0
+ * @slow: 1 plus the index of an address that has not answered in time; or 0
  * @opened: a time before connect()
  * @connecting: @io has a socket
- * @tls: during the handshake; or NULL
+ * @tls: the TLS session during its handshake; or NULL
  * @io: waits for the socket
  * @timer: starts the attempt, or moves on to the next address
  */
@@ -66,16 +68,13 @@ struct dial {
 	struct ev_timer timer;
 };
 
-/* Nothing is sent to a listener that fails listener_check(). The caller limits the time. */
+/* Starts to connect. It fails if listener_check() fails. The caller must limit the time. */
 void dial_start(struct dial *d, void (*done)(struct dial *d, struct wire *w));
 
-/* May be called at any time, also from d->done. */
+/* Abandons the attempt, and frees d->error. It may be called at any time, also from d->done. */
 void dial_stop(struct dial *d);
 
-/*
- * listener-check.c: The check that a connection to "at" has reached the application, and not
- * another local user
- */
+/* listener-check.c: The check that no other local user listens at the application's address */
 
 /*
  * Call it for each new connection, before sending. @opened is a time before connect(). Returns NULL
@@ -88,52 +87,52 @@ void listener_reset(void);
 
 /* pool.c: Idle keep-alive connections to the application */
 
-/* The most recently used connection, or NULL. The caller sets its owner. */
+/* Takes the most recently used connection from the pool, or NULL. The caller sets its owner. */
 struct wire *pool_get(void);
 
 /* Takes ownership of @w, which has neither input nor output left. */
 void pool_put(struct wire *w);
 
-/* Closes them all, so that they do not delay the application's shutdown. */
+/* Closes all idle connections, so that they do not delay the application's shutdown. */
 void pool_clear(void);
 
 /* confine.c: Confinement of requests to the path of "at" */
 
-/* Returns why the request could leave a path that is put before its target, or NULL. */
+/* The path of "at" is put before each target. Returns how @h could escape that path, or NULL. */
 const char *confine_check(struct head h);
 
 /* upstream.c: One HTTP request to the application, with a small buffer in each direction */
 
-/* Zero it first. The caller reads only @dial, and the fields from @in_ended on. */
+/* Allocate it with g_new0(). The caller reads only @dial, and the members from @in_ended on. */
 struct upstream {
-	bool probes;		/* set it for a new connection that is not kept */
+	bool probes;	/* set by the caller of a health check, which needs a new connection */
 	void *progress;		/* the caller's watcher, for invoke_soon() after each change */
 	struct dial dial;
-	struct wire *wire;	/* NULL before it is connected, and after the response */
-	GString *unsent;	/* the request, until it is connected or, if @reused, answered */
-	bool may_repeat;	/* a second run does no harm */
-	bool reused;		/* the application may have closed @wire meanwhile */
-	bool has_sent;		/* the request went to such a connection */
+	struct wire *wire;	/* the connection; NULL before it exists and after the response */
+	GString *unsent;	/* the request, kept as long as it may have to be sent */
+	bool may_repeat;	/* the request is safe to send twice */
+	bool reused;		/* @wire is from the pool, so it may have been closed */
+	bool has_sent;		/* the request was sent on a pooled connection, and may have run */
 	bool is_head;
 	bool upgrades;
 	bool keeps_alive;
 	__s64 in_left;		/* bytes still expected by upstream_put(), or LENGTH_UNKNOWN */
-	size_t scanned;		/* bytes of the response head */
+	size_t scanned;		/* bytes of the response head that were searched for its end */
 	struct body framing;
 
 	bool in_ended;		/* the request body is complete */
 	unsigned int status;
-	GString *head;		/* of the response, see head.h; NULL until it is complete */
+	GString *head;		/* the response's encoded head; NULL until it is complete */
 	bool is_events;		/* the response is an event stream */
 	__s64 length;		/* as announced for the response body, or LENGTH_UNKNOWN */
 	GString *out;		/* response body that is not yet consumed */
-	bool switched;		/* @wire waits for upstream_take_wire() */
+	bool switched;		/* @wire is a WebSocket or TCP stream for upstream_take_wire() */
 	bool done;		/* @out holds the end of the response body */
 	int error;		/* 0, ECONNREFUSED (nothing was sent), ECONNRESET or EPROTO */
 	char *reason;		/* the message for @error */
 };
 
-/* With @upgrade, it asks for a WebSocket. Without @h, it only connects, and is then switched. */
+/* Sends the request @h; with @upgrade, for a WebSocket. If @h is NULL, it only connects. */
 void upstream_start(struct upstream *u, const struct head *h, bool upgrade, void *progress);
 void upstream_free(struct upstream *u);
 
@@ -146,13 +145,13 @@ bool upstream_wants_more(const struct upstream *u);
 /* Removes @len forwarded bytes from u->out. */
 void upstream_consume(struct upstream *u, size_t len);
 
-/* If true, no more data arrives until some is consumed. */
+/* Is u->out full? No more data then arrives until upstream_consume(). */
 bool upstream_is_full(const struct upstream *u);
 
 /* Closes the connection, and ends the response body with what has arrived. */
 void upstream_finish(struct upstream *u);
 
-/* Hands over the connection of a switched upstream. */
+/* Hands the connection to the caller. u->switched must be set. */
 struct wire *upstream_take_wire(struct upstream *u);
 
 #endif /* RINGAPP_SIDECAR_UPSTREAM_H */

@@ -29,7 +29,7 @@ static socklen_t set_name(struct sockaddr_un *at, const char *name)
 	return offsetof(struct sockaddr_un, sun_path) + 1 + strlen(at->sun_path + 1);
 }
 
-/* Any user can bind such a name, so check the owner. */
+/* Any user can bind an abstract name, so a claim counts only if this user owns its socket. */
 static bool is_of_this_user(const char *name)
 {
 	struct sockaddr_un at;
@@ -43,7 +43,7 @@ static bool is_of_this_user(const char *name)
 	return ours;
 }
 
-/* A claim of the port other than @ours; the caller frees it. NULL if none, or without /proc. */
+/* Returns another ring that claims the port, for g_free(). NULL if none does, or without /proc. */
 static char *other_ring(const char *prefix, const char *ours)
 {
 	g_autofree char *sockets = NULL;
@@ -60,7 +60,10 @@ static char *other_ring(const char *prefix, const char *ours)
 	return NULL;
 }
 
-/* When out of descriptors, stop accepting instead of spinning. The listen queue is long enough. */
+/*
+ * Other gateways connect only to learn the owner. After an error, such as a lack of descriptors,
+ * accepting stops instead of spinning. Their connections then wait in the long listen queue.
+ */
 static void on_connection(struct ev_loop *loop, struct ev_io *w, int events)
 {
 	int fd = accept4(w->fd, NULL, NULL, SOCK_CLOEXEC);
@@ -84,7 +87,9 @@ static bool announce(struct ev_io *claim, const char *prefix, const char *ours)
 	return true;
 }
 
-/* Publish first, then check: if two gateways start together, at least one sees the other. */
+/*
+ * Announces before it checks, so of two gateways that start together at least one sees the other.
+ */
 int claim_take(struct ev_io *claim, const struct endpoint *at, const char *url)
 {
 	bool redis = at == &ringapp_opts.redis;

@@ -59,7 +59,10 @@ static int bind_port(const struct listener *l)
 	       bind(l->fd, &l->at->addr.any, l->at->addr.len);
 }
 
-/* All claims of a port have the same URL, whatever their protocol. */
+/*
+ * Checks that no gateway of another ring shares the port. The claim's key is the HTTP form of the
+ * URL even for Redis, so that gateways of different protocols find each other too.
+ */
 static int claim_port(struct listener *l)
 {
 	g_autofree char *url = listen_url(l, "http");

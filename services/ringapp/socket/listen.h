@@ -5,7 +5,7 @@
 
 #include "options/options.h"
 
-/* Set @at and @exclusive, and zero the rest. */
+/* A listening socket. The caller sets @at and @exclusive, and zeroes the other members. */
 struct listener {
 	const struct endpoint *at;
 	bool exclusive;		/* other gateways of the ring may not share the port */
@@ -13,10 +13,10 @@ struct listener {
 	struct ev_io claim;
 };
 
-/* Listens, without blocking. Logs errors and returns an exit status. */
+/* Opens the non-blocking listening socket. Logs errors and returns an exit status. */
 int listen_open(struct listener *l);
 
-/* The URL for local programs, "SCHEME://ADDR:PORT" or "unix:PATH". The caller frees it. */
+/* Returns the URL for local programs, "SCHEME://ADDR:PORT" or "unix:PATH", for g_free(). */
 char *listen_url(const struct listener *l, const char *scheme);
 
 void listen_close(struct listener *l);
@@ -24,11 +24,11 @@ void listen_close(struct listener *l);
 /* accept.c: Accepting the clients of a listening socket */
 
 /**
- * struct acceptor - set the first two fields, and zero the rest
+ * struct acceptor - accepts clients; the caller sets the first two members, and zeroes the rest
  * @listener: from listen_open()
  * @admit: takes ownership of the non-blocking socket @fd. @peer is loopback for a Unix socket
  * @acceptable: watches @listener
- * @paused: runs after an error, such as a lack of descriptors
+ * @paused: resumes accepting after an error, such as a lack of descriptors
  */
 struct acceptor {
 	struct listener *listener;
@@ -39,15 +39,18 @@ struct acceptor {
 
 void acceptor_start(struct acceptor *a);
 
-/* Admits the clients in the listen queue, which would be reset, and closes the listener. */
+/* Closes the listener. It first admits the queued clients, because closing would reset them. */
 void acceptor_stop(struct acceptor *a);
 
 /* claim.c: Protection against gateways of different rings sharing a port */
 
-/* Claims the port of @url for this ring and @at's protocol. Logs errors; returns an exit status. */
+/*
+ * Announces that this ring uses the port of @url, and fails if a gateway of another ring or
+ * protocol uses it too. Logs errors and returns an exit status.
+ */
 int claim_take(struct ev_io *claim, const struct endpoint *at, const char *url);
 
-/* Call it also after a failure. It does nothing if @claim->fd is negative. */
+/* Withdraws the claim, also after claim_take() has failed. Does nothing if @claim->fd < 0. */
 void claim_drop(struct ev_io *claim);
 
 #endif /* RINGAPP_SOCKET_LISTEN_H */

@@ -13,12 +13,12 @@
 #include "util/util.h"
 #include "wire.h"
 
-#define JOBS_PER_THREAD	3	/* fewer are not worth a wake-up */
+#define JOBS_PER_THREAD	3	/* fewer jobs are not worth waking a thread */
 #define HELPERS_MAX	3
 
 static struct {
-	GMutex lock;		/* protects the rest */
-	GCond done;		/* @running has become 0 */
+	GMutex lock;		/* protects the other members */
+	GCond done;		/* signalled when @running has become 0 */
 	struct send_job *next;
 	unsigned int waiting;
 	unsigned int running;
@@ -60,7 +60,7 @@ static void help(struct work *work)
 	g_mutex_unlock(&queue.lock);
 }
 
-/* A host with more CPUs than a cpu_set_t holds makes the call fail. */
+/* Allows a helper for each CPU but one. The query fails if a cpu_set_t cannot hold all CPUs. */
 static unsigned int helper_limit(void)
 {
 	cpu_set_t cpus;

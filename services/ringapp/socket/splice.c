@@ -12,7 +12,7 @@
 static struct spliced *spares[SPARES];
 static unsigned int spare_count;
 
-/* A user's pipes have a quota. Above it, a pipe keeps its small size, which is only slower. */
+/* F_SETPIPE_SZ fails above the user's quota. The pipe then stays small, which is only slower. */
 static struct spliced *get_pipe(void)
 {
 	struct spliced s = {};
@@ -36,7 +36,10 @@ void splice_free(struct spliced *s)
 	g_free(s);
 }
 
-/* At a TCP urgent mark, splice() returns 0 or EAGAIN although more data follows. */
+/*
+ * At a TCP urgent mark, splice() returns 0 or EAGAIN although data follows. So only recv() can tell
+ * the caller that the stream has ended.
+ */
 struct spliced *splice_from(int fd)
 {
 	struct spliced *s = get_pipe();

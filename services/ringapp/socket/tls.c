@@ -25,7 +25,7 @@ int tls_setup(const char *ca_file)
 	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
 	SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS |
 				  SSL_MODE_ENABLE_PARTIAL_WRITE);
-	/* an intermediate CA, or the server's own certificate, is enough */
+	/* Trust any certificate of the file, also an intermediate CA or the server's own. */
 	X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
 	if (ca_file && !SSL_CTX_load_verify_file(context, ca_file))
 		return log_err("\"at-ca\": cannot read PEM certificates from %s: %s", ca_file,
@@ -74,12 +74,14 @@ int tls_handshake(struct ssl_st *tls, char **error)
 
 static ssize_t set_errno(int code)
 {
-	errno = code == SSL_ERROR_WANT_READ || code == SSL_ERROR_WANT_WRITE ? EAGAIN :
-		code == SSL_ERROR_SSL ? EPROTO : ECONNRESET;
+	if (code == SSL_ERROR_WANT_READ || code == SSL_ERROR_WANT_WRITE)
+		errno = EAGAIN;
+	else
+		errno = code == SSL_ERROR_SSL ? EPROTO : ECONNRESET;
 	return -1;
 }
 
-/* It reads one record. @size must hold the largest, or the rest would not wake the loop. */
+/* Reads one TLS record. @size must hold the largest, because poll() cannot see a buffered rest. */
 ssize_t tls_recv(struct ssl_st *tls, void *buf, size_t size)
 {
 	int n, code;
@@ -101,7 +103,7 @@ ssize_t tls_send(struct ssl_st *tls, const void *data, size_t len)
 	return n > 0 ? n : set_errno(SSL_get_error(tls, n));
 }
 
-/* If the socket is full, the peer sees only the end of the TCP stream. */
+/* If the socket is full, the TLS alert is lost, and the peer sees only the end of the stream. */
 void tls_shutdown(struct ssl_st *tls)
 {
 	SSL_shutdown(tls);

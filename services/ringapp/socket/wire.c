@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* A connected socket in the event loop */
+/*
+ * Wires: non-blocking sockets with buffers, in the event loop
+ *
+ * A wire's owner is the code that handles its events, through w->run. A wire with a sink passes its
+ * input to that other wire instead. The write batch collects the small writes that one callback
+ * makes to many wires, so that several threads can send them in parallel.
+ */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -7,16 +13,16 @@
 #include "common/util/linger.h"
 #include "wire.h"
 
-#define KEEPALIVE_S	300	/* as in Redis; it finds the idle peers whose host has died */
+#define KEEPALIVE_S	300	/* keepalive probes find idle peers whose host has died */
 #define BATCH_MAX	64
-#define BATCH_LEN_MAX	4096	/* a longer write is not worth the copy */
+#define BATCH_LEN_MAX	4096	/* batching copies the data, so longer writes are sent at once */
 
-/* The wires that are @in_batch */
+/* These wires have @in_batch set. */
 static struct {
 	struct wire *wires[BATCH_MAX];
 	unsigned int count;
-	struct ev_idle flush;	/* never started: see invoke_soon() */
-} batch;
+	struct ev_idle flush;	/* never started; invoke_soon() runs it */
+} write_batch;
 
 static void send_batch(void);
 
@@ -29,7 +35,10 @@ int wire_tune(int fd)
 	       setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
 }
 
-/* On a Unix socket, reading or closing can wait for a socket that the peer has attached. */
+/*
+ * A peer on a Unix socket can pass a TCP socket with SO_LINGER. The kernel closes that socket in
+ * our recv() or close(), and sleeps for as long as the peer likes. This limits that sleep.
+ */
 static void limit_linger(const struct wire *w, bool on)
 {
 	if (w->is_unix)
@@ -82,7 +91,7 @@ void wire_close(struct wire *w)
 		release(w);
 }
 
-/* If the option fails, the socket is already dead. */
+/* SO_LINGER with time 0 makes close() send RST. If setting it fails, the socket is already dead. */
 void wire_reset(struct wire *w)
 {
 	const struct linger abort = { .l_onoff = 1 };
@@ -103,10 +112,12 @@ static void keep_rest(struct wire *w, const char *data, size_t len, size_t used)
 
 static bool wants_input(const struct wire *w)
 {
-	return !w->eof && (w->sink ? !wire_unsent(w->sink) : !w->in || w->in->len < w->limit);
+	if (w->sink)
+		return !w->eof && !wire_unsent(w->sink);
+	return !w->eof && (!w->in || w->in->len < w->limit);
 }
 
-/* ev_io_stop() would cancel a wire_wake(). */
+/* Starts or stops reading. ev_io_stop() cancels a pending wire_wake(), which is then repeated. */
 static void watch_input(struct wire *w)
 {
 	bool woken = ev_is_pending(&w->readable);
@@ -120,7 +131,7 @@ static void watch_input(struct wire *w)
 		wire_wake(w);
 }
 
-/* New input is copied only if some is left over. */
+/* Passes new and buffered input to the sink or the owner, and buffers what is not consumed. */
 static void deliver(struct wire *w, const char *data, size_t len)
 {
 	size_t used;
@@ -178,7 +189,7 @@ static void send_spliced(struct wire *w)
 		ev_io_start(EV_DEFAULT, &w->writable);
 }
 
-/* Returns false if the input must be copied. */
+/* Moves input to the sink with splice(2). Returns false if the caller must read and copy it. */
 static bool splice_input(struct wire *w)
 {
 	struct wire *sink = w->sink;
@@ -201,8 +212,9 @@ static void on_readable(struct ev_loop *loop, struct ev_io *io, int events)
 {
 	struct wire *w = container_of(io, struct wire, readable);
 	static char block[WIRE_BLOCK];
+	bool must_copy = events & EV_READ && !splice_input(w);
 
-	deliver(w, block, events & EV_READ && !splice_input(w) ? receive(w, block) : 0);
+	deliver(w, block, must_copy ? receive(w, block) : 0);
 }
 
 void wire_fail(struct wire *w, int error)
@@ -241,20 +253,20 @@ static void consume_buffer(struct wire *w, size_t len)
 	w->sent = 0;
 }
 
-/* Owners learn of the progress later, so this is safe inside their callbacks. */
+/* Sends the write batch. No owner is called from here, so an owner's callback may call this. */
 static void send_batch(void)
 {
 	struct send_job jobs[BATCH_MAX];
 	unsigned int i;
 	struct wire *w;
 
-	for (i = 0; i < batch.count; i++) {
-		w = batch.wires[i];
+	for (i = 0; i < write_batch.count; i++) {
+		w = write_batch.wires[i];
 		jobs[i] = (struct send_job){ wire_fd(w), w->out->str, w->out->len, 0, 0 };
 	}
-	multisend_run(jobs, batch.count);
-	for (i = 0; i < batch.count; i++) {
-		w = batch.wires[i];
+	multisend_run(jobs, write_batch.count);
+	for (i = 0; i < write_batch.count; i++) {
+		w = write_batch.wires[i];
 		w->in_batch = false;
 		consume_buffer(w, jobs[i].sent);
 		if (jobs[i].error != EAGAIN)
@@ -263,7 +275,7 @@ static void send_batch(void)
 			ev_io_start(EV_DEFAULT, &w->writable);
 		invoke_soon(&w->writable);
 	}
-	batch.count = 0;
+	write_batch.count = 0;
 }
 
 static void on_flush(struct ev_loop *loop, struct ev_idle *w, int events)
@@ -279,20 +291,20 @@ static bool may_batch(const struct wire *w, size_t len)
 
 static void join_batch(struct wire *w)
 {
-	if (batch.count == BATCH_MAX)
+	if (write_batch.count == BATCH_MAX)
 		send_batch();
-	if (!ev_cb(&batch.flush))
-		ev_init(&batch.flush, on_flush);
-	batch.wires[batch.count++] = w;
+	if (!ev_cb(&write_batch.flush))
+		ev_init(&write_batch.flush, on_flush);
+	write_batch.wires[write_batch.count++] = w;
 	w->in_batch = true;
-	invoke_soon(&batch.flush);
+	invoke_soon(&write_batch.flush);
 }
 
 static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 {
 	struct wire *w = container_of(io, struct wire, writable);
 
-	/* only send_batch() may consume the output of a wire in the batch */
+	/* Only send_batch() may consume the output of a wire that is in the write batch. */
 	if (w->in_batch)
 		send_batch();
 	if (w->spliced)
@@ -315,7 +327,7 @@ static void write_now(struct wire *w, const char *data, size_t len)
 {
 	size_t done;
 
-	/* behind unsent output, all of @data would be copied */
+	/* Send the batched output first. Otherwise all of @data would have to be buffered. */
 	if (w->in_batch)
 		send_batch();
 	done = wire_unsent(w) ? 0 : transmit(w, data, len);
@@ -338,7 +350,7 @@ void wire_write(struct wire *w, const char *data, size_t len)
 	append(w, data, len);
 }
 
-/* If this fails, the connection was reset, and the next read reports that. */
+/* If shutdown() fails, the connection was reset, and the next read reports that. */
 void wire_shutdown(struct wire *w)
 {
 	if (w->tls && !w->error)

@@ -8,29 +8,28 @@
 #ifndef RINGAPP_SOCKET_WIRE_H
 #define RINGAPP_SOCKET_WIRE_H
 
-#include <stddef.h>
 #include <sys/types.h>
 
 #include "common/ev/base.h"
 
 /* splice.c: Moving data from one socket to another without copying it; see splice(2) */
 
-/* A pipe with @len bytes on their way */
+/* A kernel pipe that holds @len bytes on their way from one socket to another */
 struct spliced {
 	int fds[2];
 	size_t len;
 };
 
 /*
- * Takes what the non-blocking socket @fd has received. Returns NULL if it has taken nothing.
- * errno is then the socket's error, or 0 if the caller must use recv(), which also shows the end.
+ * Moves what the non-blocking socket @fd has received into a pipe. Returns NULL if nothing was
+ * moved. errno is then the socket's error, or 0 if the caller must try recv() instead.
  */
 struct spliced *splice_from(int fd);
 
 /* Sends as much as the non-blocking socket @fd takes. Returns 0 or an errno. */
 int splice_to(struct spliced *s, int fd);
 
-/* Discards what is left. */
+/* Frees the pipe, and discards the data that is left in it. */
 void splice_free(struct spliced *s);
 
 /* tls.c: TLS for connections to the application */
@@ -70,11 +69,10 @@ struct send_job {
  */
 void multisend_run(struct send_job *jobs, unsigned int count);
 
-/* wire.c: A connected socket in the event loop. It has buffers only while data waits. */
+/* wire.c: The wire itself */
 
-#define WIRE_BLOCK	57328	/* bytes to read at once; it fills one part of a trunk */
+#define WIRE_BLOCK	57328	/* bytes to read at once; they fill one reply on the ring */
 
-struct ssl_st;
 struct wire;
 
 /*
@@ -85,25 +83,25 @@ struct wire;
 typedef size_t wire_fn(struct wire *w, const char *data, size_t len);
 
 struct wire {
-	wire_fn *run;		/* this and the next three are for the owner to set */
+	wire_fn *run;		/* the owner sets this and the next three members */
 	void *owner;
 	size_t limit;		/* reading pauses while this much input is unconsumed */
 	unsigned int *count;	/* decremented when the socket is closed; or NULL */
 	struct ssl_st *tls;	/* or NULL */
-	bool batches;		/* see wire_write(); has no effect with @tls */
-	bool in_batch;		/* @out waits for the batch, and is all the unsent output */
+	bool batches;		/* small writes are batched, unless @tls; see wire_write() */
+	bool in_batch;		/* @out waits to be sent with the writes of other wires */
 	bool is_unix;
 	bool eof;		/* no more input will arrive */
 	bool running;
-	bool closed;		/* while @running */
+	bool closed;		/* wire_close() was called from @run, and must free the wire */
 	int error;		/* errno of a failed read or write; output is then discarded */
 	struct ev_io readable;
 	struct ev_io writable;	/* active while the socket is full */
-	GString *in;		/* NULL if empty, like @out */
+	GString *in;		/* unconsumed input; NULL if empty, like @out */
 	GString *out;
-	size_t sent;		/* bytes of @out */
+	size_t sent;		/* bytes at the start of @out that are already sent */
 	struct spliced *spliced;	/* output that precedes @out; or NULL */
-	struct wire *sink;	/* see wire_set_sink() */
+	struct wire *sink;	/* the wire that receives this wire's input; or NULL */
 	struct wire *source;	/* the wire whose sink this is */
 };
 
@@ -140,12 +138,12 @@ void wire_fail(struct wire *w, int error);
 /* Half-closes the connection. No output may be waiting. */
 void wire_shutdown(struct wire *w);
 
-/* Makes w->run run at once, in this iteration of the loop, or in the next one. */
+/* These call w->run at once, later in this iteration of the loop, or in the next iteration. */
 void wire_run(struct wire *w);
 void wire_wake(struct wire *w);
 void wire_yield(struct wire *w);
 
-/* A wire_fn that leaves all input to the next owner */
+/* This wire_fn consumes nothing, so all input stays for the next owner. */
 size_t wire_hold(struct wire *w, const char *data, size_t len);
 
 static inline size_t wire_unsent(const struct wire *w)

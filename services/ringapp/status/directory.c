@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* What the ring's services have declared about themselves */
+/* A short-lived cache of the ring's service names, which tell what kind each service is */
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/attr.h"
@@ -8,7 +8,7 @@
 #include "stats.h"
 #include "status.h"
 
-#define FOUND_S		1	/* the age at which a result is checked again */
+#define FOUND_S		1	/* the cache's lifetime for a name that it has */
 #define MISSING_S	0.1
 
 static GTree *names;

@@ -20,12 +20,13 @@ static struct service *find(const char *name)
 	return services ? g_tree_lookup(services, name) : NULL;
 }
 
-/* Applications are forgotten last, so that pages cannot displace them. */
+/* Finds the oldest entry. HTTP applications go last, so web pages cannot displace them. */
 static gboolean find_expendable(void *name, void *service, void *result)
 {
 	struct service *s = service, **best = result;
 
-	if (!*best || (s->http != (*best)->http ? !s->http : s->served < (*best)->served))
+	if (!*best || s->http < (*best)->http ||
+	    (s->http == (*best)->http && s->served < (*best)->served))
 		*best = s;
 	return false;
 }

@@ -3,7 +3,6 @@
 #ifndef RINGAPP_STATUS_STATS_H
 #define RINGAPP_STATUS_STATS_H
 
-#include <stdbool.h>
 #include <linux/dmring.h>
 
 #include "common/ev/base.h"
@@ -14,16 +13,16 @@
 #define WAIT_BUCKETS	8
 
 struct counters {
-	__u64 responses[HTTP_STATUS_END];	/* by HTTP status */
+	__u64 responses[HTTP_STATUS_END];	/* the number of responses for each HTTP status */
 	__u64 broken;			/* truncated responses */
 	__u64 retries;
 	__u64 posted;
 	__u64 messages;
 	__u64 bytes;
-	__u64 missed;			/* "missed" events sent */
-	__u64 streams;			/* currently open */
-	__u64 page_members;		/* currently attached */
-	__u64 waits[WAIT_BUCKETS];	/* response times, by counters_wait_bounds[] */
+	__u64 missed;			/* events that told a client about missed messages */
+	__u64 streams;			/* event streams that are open now */
+	__u64 page_members;		/* web pages that are attached as members now */
+	__u64 waits[WAIT_BUCKETS];	/* response times; see counters_wait_bounds[] */
 	__u64 waits_count;
 	double waits_sum;
 };
@@ -34,15 +33,15 @@ extern const double counters_wait_bounds[WAIT_BUCKETS];
 void counters_add_wait(double seconds);
 void counters_add_message(size_t len);
 
-/* Messages read in the last full second */
+/* Returns the number of messages that were read in the last full second. */
 __u64 counters_message_rate(void);
 
 /* history.c: What this gateway remembers about the services that it has called */
 
-/* Records that a server has taken a request. @http: it was an HTTP application. */
+/* Records that a server of @service has taken a request, and whether it is an HTTP application. */
 void history_note_server(const char *service, bool http);
 
-/* A service that had a server recently is probably restarting, so requests wait for it. */
+/* Did @service have a server recently? It is then probably restarting, so requests should wait. */
 bool history_expects_server(const char *service);
 
 /* Has an HTTP application ever served this name? */
@@ -51,11 +50,12 @@ bool history_is_application(const char *service);
 /* traffic.c: The requests that this gateway has forwarded to each service */
 
 #define TRAFFIC_BUCKETS		14
-#define TRAFFIC_CODES		24	/* distinct statuses of one service */
-#define TRAFFIC_CLASSES		6	/* a status divided by 100 is less */
-#define TRAFFIC_SLICES		6	/* of the last minute */
+/* Distinct HTTP statuses that are counted for one service. */
+#define TRAFFIC_CODES		24
+#define TRAFFIC_CLASSES		6	/* one for each first digit of a status, from 0 to 5 */
+#define TRAFFIC_SLICES		6	/* the last minute is counted in this many time slices */
 
-/* Stands for all names that have had no server. No service can have this name. */
+/* Requests to all names that never had a server count under this name, which no service has. */
 #define TRAFFIC_UNKNOWN		"@unknown"
 
 /* An error is a status of 500 or more. */
@@ -101,7 +101,7 @@ void traffic_record(const char *service, unsigned int status, double seconds);
 /* Iterates in the order of names. Start with NULL; the result is NULL at the end. */
 const struct traffic *traffic_next(const struct traffic *previous);
 
-/* The requests of the last minute */
+/* Returns the number of requests and errors of @service in the last minute. */
 struct traffic_sum traffic_recent(const char *service);
 
 #endif /* RINGAPP_STATUS_STATS_H */

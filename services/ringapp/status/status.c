@@ -12,18 +12,18 @@
 #include "status.h"
 
 #define EVENTS_KEPT	100
-#define ACCESS_AGE_S	1	/* also limits the effect of a failed query */
+#define ACCESS_AGE_S	1	/* cached permissions expire, even those from a failed query */
 
 static struct nl *subscription;
 static struct json_object *recent;
 static struct ev_io readable;
 static status_review_fn review;
 
-/* struct ring_access by name */
+/* This cache maps a ring's name to its struct ring_access. */
 static GTree *accesses;
 static double accesses_expire;
 
-/* Member events are left out because they are too frequent. */
+/* Keeps an event for snapshots, except the frequent member events. NULL means lost events. */
 static void record_event(const struct nlattr *nest, void *arg)
 {
 	struct json_object *event = out_object(fields_event, nest);
@@ -52,7 +52,7 @@ static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
 int status_init(void)
 {
 	recent = json_object_new_array();
-	/* a host may run hundreds of managers, and every event would wake them all */
+	/* A manager's private gateway takes no events. Each would wake hundreds of managers. */
 	if (ringapp_opts.private_gateway)
 		return STATUS_OK;
 	subscription = nl_open();
@@ -85,7 +85,7 @@ static struct json_object *dump(__u8 cmd, __u16 object, const struct out_field *
 
 #define DUMP(what, fields, ring)	dump(DMRING_CMD_##what##_GET, DMRING_A_##what, fields, ring)
 
-/* Clients must not see the other rings of this host. */
+/* Removes the objects of this host's other rings, which clients must not see. */
 static struct json_object *only_ours(struct json_object *list, const char *key)
 {
 	size_t i = json_object_array_length(list);
@@ -118,7 +118,7 @@ static bool is_in_view(struct json_object *view, __u64 node)
 	return !in;
 }
 
-/* Sets "service" for each host that runs a ringapp: the service that reports on that host. */
+/* Sets "service" in each host that runs a ringapp, to the service that reports on that host. */
 static void name_host_services(struct json_object *hosts, struct json_object *services)
 {
 	struct json_object *s, *host;
@@ -161,7 +161,7 @@ static struct json_object *hosts(struct json_object *ring, struct json_object *s
 	return list;
 }
 
-/* Sets "functions" if the ring runs functions: the service that reports on them. */
+/* If the ring runs functions, sets "functions" to the service that reports on them. */
 static void name_functions_service(struct json_object *all, struct json_object *services)
 {
 	struct json_object *s;
@@ -201,7 +201,7 @@ static struct json_object *gateway(void)
 	return o;
 }
 
-/* The kernel tells a privileged gateway more than it would tell the client. */
+/* Adds @list without its @hidden fields, which the kernel would not show to the client itself. */
 static void add_list(struct json_object *all, const char *name, struct json_object *list,
 		     const struct out_field *fields, unsigned int hidden)
 {
@@ -250,11 +250,6 @@ static void copy_link(struct json_object *to, struct json_object *peer, const ch
 		field_set_text(to, direction, field_text(peer, direction));
 }
 
-static struct json_object *own_name(void)
-{
-	return out_string(g_get_host_name(), strlen(g_get_host_name()));
-}
-
 struct json_object *status_of_host(void)
 {
 	struct json_object *rings = only_ours(DUMP(RING, fields_ring, NULL), "name");
@@ -264,7 +259,8 @@ struct json_object *status_of_host(void)
 	if (ring) {
 		host = json_object_new_object();
 		field_set_number(host, "node", field_number(ring, "node"));
-		json_object_object_add(host, "name", own_name());
+		json_object_object_add(host, "name",
+				       out_string(g_get_host_name(), strlen(g_get_host_name())));
 		field_set_number(host, "members", field_number(ring, "members"));
 		field_set_number(host, "proxy",
 				 field_number(field(ring, "proxy", json_type_object), "pid"));
@@ -300,37 +296,27 @@ char **status_service_names(void)
 	return names;
 }
 
-static bool is_offered(const char *name)
+/* Does @list have an entry that shows an HTTP application named @service? Frees @list. */
+static bool shows_application(struct json_object *list, const char *service)
 {
-	struct json_object *list = DUMP(SERVICE, fields_service, ringapp_opts.ring), *s;
+	char http_name[DMRING_NAME_SIZE];
+	struct json_object *o;
 	bool found = false;
 	size_t i;
 
-	for (i = 0; !found && (s = json_object_array_get_idx(list, i)); i++)
-		found = !strcmp(field_text(s, "service"), name);
-	json_object_put(list);
-	return found;
-}
-
-static bool is_managed(const char *service)
-{
-	struct json_object *list = DUMP(STATUS, fields_status, ringapp_opts.ring), *s;
-	bool found = false;
-	size_t i;
-
-	for (i = 0; !found && (s = json_object_array_get_idx(list, i)); i++)
-		found = offer_state_describes(service, field_number(s, "state"),
-					      field_text(s, "text"));
+	service_of_http(http_name, service);
+	for (i = 0; !found && (o = json_object_array_get_idx(list, i)); i++)
+		found = !strcmp(field_text(o, "service"), http_name) ||
+			offer_state_describes(service, field_number(o, "state"),
+					      field_text(o, "text"));
 	json_object_put(list);
 	return found;
 }
 
 bool status_has_application(const char *service)
 {
-	char name[DMRING_NAME_SIZE];
-
-	service_of_http(name, service);
-	return is_offered(name) || is_managed(service);
+	return shows_application(DUMP(SERVICE, fields_service, ringapp_opts.ring), service) ||
+	       shows_application(DUMP(STATUS, fields_status, ringapp_opts.ring), service);
 }
 
 static void add_access(struct json_object *ring)
@@ -344,7 +330,10 @@ static void add_access(struct json_object *ring)
 	g_tree_replace(accesses, a->name, a);
 }
 
-/* The kernel sends the event before it acknowledges a change, so no later request can miss it. */
+/*
+ * Reads pending events first, because an event about a ring expires the cache. The kernel sends
+ * that event before it acknowledges the change, so no later request sees the old permissions.
+ */
 void status_refresh(void)
 {
 	struct json_object *rings, *ring;

@@ -3,12 +3,11 @@
 #ifndef RINGAPP_STATUS_STATUS_H
 #define RINGAPP_STATUS_STATUS_H
 
-#include <stdbool.h>
 #include <linux/dmring.h>
 
 #include "common/ev/json-util.h"
 
-/* Who may attach to a ring */
+/* The permissions that decide who may attach to a ring */
 struct ring_access {
 	char name[DMRING_NAME_SIZE];
 	__u32 owner;
@@ -20,34 +19,31 @@ struct ring_access {
 int status_init(void);
 
 /*
- * The response to "?status", see ringapp(1). NULL if the ring does not exist. @hidden is as for
- * out_keep_public().
+ * Returns the response to "?status", see ringapp-http(7), or NULL if the ring does not exist.
+ * @hidden has the flags, OUT_OWNER and OUT_ADMIN, of the fields to leave out.
  */
 struct json_object *status_snapshot(unsigned int hidden);
 
-/* Sees each snapshot, and may add to it. Its "services" still include the internal names. */
+/* This hook may add to each snapshot. The list "services" still has ringapp's internal names. */
 typedef void (*status_review_fn)(struct json_object *snapshot);
 void status_set_review(status_review_fn fn);
 
-/* This host's name, proxy, member count and links. NULL if the ring does not exist. */
+/* Returns this host's name, proxy, member count and links, or NULL if the ring does not exist. */
 struct json_object *status_of_host(void);
 
-/* The sorted names of the services that clients can call. Free with g_strfreev(). */
+/* Returns the sorted names of the services that clients can call, for g_strfreev(). */
 char **status_service_names(void);
 
 /* Does an HTTP application offer @service, or does its manager wait for it to come up? */
 bool status_has_application(const char *service);
 
-/* Brings the results of status_access() up to date. Call it first. */
+/* Updates the cache that status_access() reads. Call it before status_access(). */
 void status_refresh(void);
 
-/* Valid until the next status_refresh(). NULL if @ring does not exist. */
+/* Returns the permissions of @ring, valid until status_refresh(), or NULL if it does not exist. */
 const struct ring_access *status_access(const char *ring);
 
-/*
- * directory.c: What the ring's services have declared about themselves. The answers may be a second
- * old.
- */
+/* directory.c: Which kind of service a name is. The answers may be a second old. */
 
 /* Is @service an HTTP application, or has it been one? */
 bool directory_is_application(const char *service);

@@ -29,7 +29,7 @@ const struct traffic *traffic_next(const struct traffic *previous)
 	return node ? g_tree_node_value(node) : NULL;
 }
 
-/* Applications are forgotten last, because a page can offer any number of names. */
+/* Finds the oldest entry. HTTP applications go last, as a web page can offer endless names. */
 static gboolean find_expendable(void *name, void *traffic, void *result)
 {
 	struct traffic *t = traffic, **best = result;
@@ -37,7 +37,7 @@ static gboolean find_expendable(void *name, void *traffic, void *result)
 
 	if (*best)
 		order = history_is_application(name) - history_is_application((*best)->service);
-	if (service_is_plain(name) && (order ? order < 0 : t->slice < (*best)->slice))
+	if (service_is_plain(name) && (order < 0 || (!order && t->slice < (*best)->slice)))
 		*best = t;
 	return false;
 }

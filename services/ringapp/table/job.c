@@ -8,7 +8,7 @@
 
 struct job;
 
-/* @run and @call are those of struct transaction. @answer is not called after an error. */
+/* @run and @call work as in struct transaction. @answer responds, unless they have failed. */
 struct job_kind {
 	int (*run)(struct transaction *t, struct dmring_txn *txn);
 	__s64 (*call)(struct transaction *t);
@@ -16,7 +16,7 @@ struct job_kind {
 	size_t body_max;
 };
 
-/* Holds copies of the request's data, because a worker thread reads them */
+/* One request. It has copies of the request's data, because a worker thread reads them. */
 struct job {
 	struct transaction t;
 	const struct job_kind *kind;
@@ -31,7 +31,7 @@ struct job {
 
 	unsigned int status;
 	__u64 etag;
-	__u64 ttl;		/* seconds, of an entry that was read; ms, of a lock */
+	__u64 ttl;		/* time to live: in seconds for an entry, in ms for a lock */
 	struct json_object *json;
 	size_t listed;
 };
@@ -122,7 +122,7 @@ static const char *etag_of(char to[NUMBER_SIZE], __u64 version)
 	return to;
 }
 
-/* Also accepts a bare version, and weak tags, because a compressing proxy weakens the ETag. */
+/* Does @tags name @version? Weak tags count, as compressing proxies create them; so do numbers. */
 static bool matches(const char *tags, __u64 version)
 {
 	char etag[NUMBER_SIZE];
@@ -142,7 +142,10 @@ static unsigned int status_for(const struct job *j, __u64 version)
 	return j->t.commits ? HTTP_NO_CONTENT : HTTP_OK;
 }
 
-/* An unconditional put depends only on the key's existence, so that overwrites do not conflict. */
+/*
+ * Reads the entry. A put without conditions only needs to know whether the key exists. It declares
+ * no more than that, so concurrent overwrites do not conflict.
+ */
 static int look_up(struct job *j, struct dmring_txn *txn, struct dmring_entry *e)
 {
 	const GString *key = j->query.key;
@@ -288,7 +291,7 @@ static void answer_del_prefix(struct job *j)
 	request_respond(j->req, HTTP_NO_CONTENT, NULL, "", 0);
 }
 
-/* An unset variable in a script must not empty the table. */
+/* An empty prefix is rejected, so that an unset variable in a script cannot empty the table. */
 void job_open_del_prefix(struct request *req, struct replica *r, const struct query *q)
 {
 	static const struct job_kind kind = { .call = del_prefix, .answer = answer_del_prefix };

@@ -6,7 +6,7 @@
 #include "replica.h"
 
 #define ENTRY_COST	512	/* approximate size of an entry's json-c objects, in bytes */
-#define LISTINGS	4	/* of the maximum size that may be in memory at once */
+#define LISTINGS	4	/* so many listings of the maximum size may exist at once */
 
 static struct json_object *entry_json(const struct dmring_entry *e)
 {

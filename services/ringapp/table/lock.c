@@ -2,9 +2,10 @@
 /*
  * Locks for HTTP clients
  *
- * A client's lock is an entry with a time to live, which the client renews through any gateway.
- * A lease would end with the gateway, while the client is still working. The client counts the time
- * from when it sent its request, so a delayed response cannot promise too much.
+ * A client's lock is a table entry with a time to live, which the client renews through any
+ * gateway. It is not a lease, an entry that ends with its writer, because the client may outlive
+ * the gateway. The client counts the time from when it sent its request, so a delayed response
+ * cannot promise too much.
  *
  * The gateway first takes the key as a lease, because that waits for a previous holder whose host
  * is cut off. The lease's version is the fencing token. It then replaces the lease with the entry.
@@ -16,16 +17,16 @@
 #include "table.h"
 
 #define BODY_MAX	1024
-#define TTL_MS		10000	/* by default */
-#define POLL_S		1.0	/* for clients that have left, and for failed clean-ups */
+#define TTL_MS		10000	/* a lock's time to live without the parameter "ttl" */
+#define POLL_S		1.0	/* interval to look for departed clients, and to retry undo() */
 
 /**
  * struct waiter - a request for a lock; a worker uses @key and all below it while @running is set
  * @link: in @waiters, once the body has arrived
  * @req: NULL after the response, or after the client has disconnected
- * @tried: the table has been asked; until then, the local replica may lag behind a release
- * @unsettled: the table may hold a lease or a lock of which the client does not know
- * @held_ms: as in lock_respond()
+ * @tried: take() has run. Until then the local replica is not trusted, as it may lag a release
+ * @needs_undo: the table may hold a lease or a lock that the client does not know about
+ * @held_ms: how long after its request the client holds the lock
  */
 struct waiter {
 	struct transaction t;
@@ -41,12 +42,15 @@ struct waiter {
 	GString *body;
 	__u64 ttl_ms;
 	double arrived;
-	bool unsettled;
+	bool needs_undo;
 	__u64 token;
 	__u64 held_ms;
 };
 
-/* Oldest first. Only the first waiter of a key acts, so a lease of the gateway on it is its own. */
+/*
+ * This queue has the oldest request first. Only the first waiter for a key acts. So if this gateway
+ * has a lease on the key, the lease belongs to that waiter.
+ */
 static GQueue waiters;
 
 __u64 lock_ttl_ms(const struct dmring_entry *e, __u64 token)
@@ -66,7 +70,7 @@ void lock_respond(struct request *req, __u64 token, __u64 held_ms)
 
 /* ---- in a worker ---- */
 
-/* Otherwise the table, and the lock with it, could end with this process. */
+/* A lock needs a keeper, which stores the table. Otherwise both could end with this process. */
 static int check_keepers(struct transaction *t)
 {
 	__s64 version = dmring_table_wait(t->replica->table, 0, transaction_left_ms(t));
@@ -97,12 +101,12 @@ static __s64 take(struct transaction *t)
 					  DMRING_TABLE_ABSENT, DMRING_TABLE_LEASE,
 					  transaction_left_ms(t));
 
-	w->unsettled = token > 0 || token == -EINPROGRESS;
+	w->needs_undo = token > 0 || token == -EINPROGRESS;
 	w->token = MAX(token, 0);
 	return token < 0 ? token : replace_lease(w);
 }
 
-/* Follows a sync, after which the outcomes of take() are final. */
+/* Removes the lease or lock that take() may have left. A sync has made take()'s writes final. */
 static int undo(struct transaction *t, struct dmring_txn *txn)
 {
 	struct waiter *w = container_of(t, struct waiter, t);
@@ -155,14 +159,14 @@ static void leave(struct waiter *w)
 	free_waiter(w);
 }
 
-/* Returns the request, which must then get its response. */
+/* Detaches the request from its waiter. The caller must then respond to it. */
 static struct request *take_request(struct waiter *w)
 {
 	w->req->state = NULL;
 	return g_steal_pointer(&w->req);
 }
 
-/* This also sees a close that the loop has not read yet. */
+/* Fails the request if its client has disconnected, even if the loop has not noticed that yet. */
 static void check_client(struct waiter *w)
 {
 	if (w->req && poll(&(struct pollfd){ request_fd(w->req), POLLRDHUP, 0 }, 1, 0) > 0)
@@ -177,7 +181,7 @@ static void on_taken(struct transaction *t)
 	w->tried = true;
 	check_client(w);
 	if (w->req && !t->result) {
-		w->unsettled = false;
+		w->needs_undo = false;
 		lock_respond(take_request(w), w->token, w->held_ms);
 	} else if (w->req && t->result != -EAGAIN) {
 		request_fail(take_request(w), t->result, t->reason);
@@ -190,21 +194,21 @@ static void on_undone(struct transaction *t)
 	struct waiter *w = container_of(t, struct waiter, t);
 
 	w->running = false;
-	w->unsettled = t->result < 0 && t->result != -ENOTCONN;
-	timer_set(&w->timer, w->unsettled ? POLL_S : 0);
+	w->needs_undo = t->result < 0 && t->result != -ENOTCONN;
+	timer_set(&w->timer, w->needs_undo ? POLL_S : 0);
 }
 
 static void start(struct waiter *w)
 {
 	w->running = true;
 	w->t.run = undo;
-	w->t.call = w->unsettled ? NULL : take;
-	w->t.done = w->unsettled ? on_undone : on_taken;
-	w->t.syncs = w->unsettled;
+	w->t.call = w->needs_undo ? NULL : take;
+	w->t.done = w->needs_undo ? on_undone : on_taken;
+	w->t.syncs = w->needs_undo;
 	transaction_start(&w->t);
 }
 
-/* An error also counts, because take() then reports it. */
+/* Should @w try to take the lock? After a read error it does too, and take() reports the error. */
 static bool may_be_free(const struct waiter *w)
 {
 	return first_for_key(w) == w &&
@@ -225,7 +229,7 @@ static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int events)
 	if (w->req && late && (w->tried || !may_be_free(w)))
 		request_reject(take_request(w), HTTP_CONFLICT,
 			       "the lock is held by somebody else");
-	if (w->unsettled || (w->req && may_be_free(w)))
+	if (w->needs_undo || (w->req && may_be_free(w)))
 		start(w);
 	else if (w->req)
 		timer_set(timer, MIN(w->deadline - now(), POLL_S));

@@ -6,7 +6,7 @@
 #include "table.h"
 
 #define BOM	"\xef\xbb\xbf"
-#define MARKS	10	/* maximum number of opening brackets and commas per operation */
+#define OPENERS_PER_OP	10	/* opening brackets and commas that one operation may have */
 
 struct op {
 	const char *verb;
@@ -28,7 +28,7 @@ static GString *decode(const char *text, size_t len)
 	return NULL;
 }
 
-/* NULL if @string is absent or invalid. A string that starts with the prefix @coded is base64. */
+/* Returns the bytes of @string, or NULL if it is invalid. The prefix @coded marks base64. */
 static GString *bytes_of(struct json_object *string, const char *coded)
 {
 	const char *text = json_object_get_string(string);
@@ -73,7 +73,7 @@ static bool meets_conditions(const struct op *op, const struct dmring_entry *e)
 {
 	if (op->lock && (!e->value || !lock_ttl_ms(e, json_object_get_uint64(op->lock))))
 		return false;
-	/* an entry written earlier in this list has no version yet, but is not absent */
+	/* An entry that this list has just written has version 0, but does not count as absent. */
 	return !op->version || (json_object_get_uint64(op->version) == e->version &&
 				(!e->value || e->version));
 }
@@ -133,7 +133,7 @@ int table_ops_run(struct transaction *t, struct dmring_txn *txn, struct json_obj
 	return result;
 }
 
-/* Checked before parsing, because json-c allocates hundreds of bytes for each "{}". */
+/* Limits the number of values before parsing, because json-c needs hundreds of bytes for each. */
 static bool has_few_values(const GString *text)
 {
 	size_t i, marks = 0;
@@ -144,7 +144,7 @@ static bool has_few_values(const GString *text)
 		marks += !quoted && strchr("[{,", text->str[i]);
 		i += text->str[i] == '\\';
 	}
-	return marks <= MARKS * TABLE_OPS_MAX;
+	return marks <= OPENERS_PER_OP * TABLE_OPS_MAX;
 }
 
 struct json_object *table_ops_parse(const GString *text, const char **error)

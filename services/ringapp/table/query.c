@@ -10,7 +10,7 @@
 #define ENCODED		"percent-encoded; write \"%\" as %25"
 #define FENCING_TOKEN	"the lock's fencing token"
 
-/* "+" is not a space. */
+/* Appends the percent-decoded @text to the key. Unlike in a form, "+" does not mean a space. */
 static bool take_key(struct query *q, const char *text)
 {
 	g_autoptr(GBytes) bytes = g_uri_unescape_bytes(text, -1, NULL, NULL);
@@ -26,7 +26,7 @@ static bool take_version(struct query *q, const char *text)
 	return (__s64)q->version >= 0;
 }
 
-/* Negative if @text is not a decimal number */
+/* Returns -1 if @text is not a decimal number. */
 static double seconds_of(const char *text)
 {
 	char *end;
@@ -58,7 +58,7 @@ static bool take_nothing(struct query *q, const char *text)
 	return !text[0];
 }
 
-/* Without @take, the value is ignored. */
+/* These are the known parameters. One without a @take function ignores its value. */
 static const struct param {
 	const char *name;
 	unsigned int bit;
@@ -108,7 +108,7 @@ static char *take_param(struct query *q, char *text)
 static char *take_target(struct query *q, const char *text)
 {
 	q->entry = text[0] == '/';
-	/* The habit of Consul's users would store a permanent entry under another key. */
+	/* Users of Consul write KEY?ttl=. Here that would name another key, which never expires. */
 	if (q->entry && strstr(text, "?ttl="))
 		return g_strdup("write \"&ttl=\"; in a key, write \"?\" as %3F");
 	if (q->entry)

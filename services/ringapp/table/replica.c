@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The gateway's table replicas */
+/*
+ * The gateway's replicas: local copies of tables, whose changes it passes to watchers in the loop
+ */
 #include "options/options.h"
 #include "replica.h"
 
-#define ENTRY_BYTES	64	/* besides the key and the value, in an event */
+#define ENTRY_BYTES	64	/* estimated size of an event without its key and value */
 
-static GHashTable *replicas;	/* by name; holds a reference until the ring is deleted */
+static GHashTable *replicas;	/* by name; each has a reference until its ring is deleted */
 
 static void free_change(void *arg)
 {
@@ -16,7 +18,7 @@ static void free_change(void *arg)
 	g_free(c);
 }
 
-/* Only a read that fails tells the cause. */
+/* Returns why the replica is stale. The event has no reason, but the error of a read has one. */
 static char *why_stale(struct dmring_table *t)
 {
 	return g_strdup(member_strerror(dmring_table_get(t, "-", 1, NULL, 0, NULL)));
@@ -38,7 +40,7 @@ static struct change *collect(struct change **pending, struct dmring_table *t,
 	return ev->more ? NULL : c;
 }
 
-/* Runs in the table's thread. */
+/* Runs in the table library's thread, and queues each complete change for the event loop. */
 static void on_event(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
 {
 	struct replica *r = arg;
@@ -50,7 +52,7 @@ static void on_event(struct dmring_table *t, const struct dmring_table_event *ev
 	ev_async_send(EV_DEFAULT, &r->changed);
 }
 
-/* Belongs to the watch callback until the watch is removed */
+/* The changes of a replay. on_replay() owns this structure until its watch is removed. */
 struct replay {
 	struct change *pending;
 	GQueue changes;
@@ -122,7 +124,7 @@ static void on_changed(struct ev_loop *loop, struct ev_async *w, int events)
 	replica_flush(container_of(w, struct replica, changed));
 }
 
-/* A stale handle does not tell a cut-off host from one that is still copying the table. */
+/* The table is stale on a cut-off host, but also during a copy. So a member asks for the quorum. */
 int replica_check_quorum(struct replica *r)
 {
 	static const struct member_ops ops = {
@@ -130,7 +132,7 @@ int replica_check_quorum(struct replica *r)
 	};
 
 	r->member.ops = &ops;
-	/* without the member, a request on a cut-off host fails only after its timeout */
+	/* Go on without the member. A request on a cut-off host then fails after its timeout. */
 	if (member_attach(&r->member, r->name))
 		return 0;
 	return dmring_quorum_get(r->member.r, NULL) == -ENOLINK ? -ENOLINK : 0;

@@ -14,56 +14,56 @@
 #include "common/proto/table-json.h"
 #include "util/util.h"
 
-/* One transaction, or a DMRING_TABLE_EV_* without entries */
+/* One change of a table: the entries of a transaction, or a DMRING_TABLE_EV_* without entries */
 struct change {
 	unsigned int what;
 	__u64 version;
 	struct entries entries;
-	char *why;		/* for DMRING_TABLE_EV_STALE */
+	char *why;		/* the error message of DMRING_TABLE_EV_STALE */
 };
 
 struct replica {
 	char *name;
 	struct dmring_table *table;	/* invariant; usable by any thread */
-	struct member member;	/* only tells whether the host has a quorum */
+	struct member member;	/* attached only to learn whether the host has a quorum */
 	GQueue watchers;
-	struct change *pending;	/* owned by the table's thread */
-	GAsyncQueue *changes;		/* from the table's thread to the loop */
+	struct change *pending;	/* the incomplete change; the table's thread owns it */
+	GAsyncQueue *changes;		/* carries changes from the table's thread to the loop */
 	struct ev_async changed;
 };
 
-/* Linked into replica.watchers by @link. @changed must not remove any watcher. */
+/* A receiver of changes, linked into replica.watchers. @changed must not remove any watcher. */
 struct replica_watcher {
 	GList link;
 	void (*changed)(struct replica_watcher *w, const struct change *c);
 };
 
 /*
- * Opens the table if necessary. The replica may still be stale. Without a reference, it is valid
- * until the caller returns to the loop. Returns 0, or -errno with dmring_why() set.
+ * Sets *@r, and opens the table if necessary. The replica may still be stale. Without
+ * replica_get(), it is valid until the caller returns to the loop. Returns 0, or -errno with
+ * dmring_why() set.
  */
 int replica_find(struct replica **r, const char *name);
 struct replica *replica_get(struct replica *r);
 void replica_put(struct replica *r);
 
-/* Returns 0, or -ENOLINK with dmring_why() set. */
+/* Returns -ENOLINK, with dmring_why() set, if this host has no quorum. Otherwise returns 0. */
 int replica_check_quorum(struct replica *r);
 
 /* Passes the changes that are waiting for the loop to the watchers. */
 void replica_flush(struct replica *r);
 
 /*
- * Passes the changes of @prefix after @version to @w alone. Watchers may get some of them again.
- * Passes none if it returns -E2BIG, because they exceed @max bytes, or another library error.
+ * Passes the changes of @prefix after @version to @w alone. @w may later get some of them again as
+ * a watcher. Passes none, and returns -E2BIG, if they exceed @max bytes. Other errors are the
+ * library's.
  */
 int replica_replay(struct replica *r, const GString *prefix, __u64 version, size_t max,
 		   struct replica_watcher *w);
 
-/*
- * transaction.c: Table transactions for clients. Anything that may block runs in a worker thread.
- */
+/* transaction.c: Transactions for clients. Whatever may block runs in a worker thread. */
 
-/* Result of transaction.run: a precondition is not met, so the transaction is aborted */
+/* transaction.run returns this if a precondition is not met. The transaction is then aborted. */
 #define TRANSACTION_DECLINED	1
 
 /**
@@ -102,13 +102,15 @@ int transaction_put(struct dmring_txn *txn, const GString *key, const GString *v
 
 /* listing.c: Table entries and snapshots as JSON. Any thread may call these functions. */
 
-/* The entry's remaining time in whole seconds, at least 1; or 0 if it does not expire */
+/* Returns the entry's remaining time in whole seconds, at least 1; or 0 if it does not expire. */
 __u64 listing_ttl(struct dmring_txn *txn, const struct dmring_entry *e);
 
-/* {"key", "value", "version"}, and "ttl" if it expires. The value is null for an absent entry. */
+/*
+ * Returns {"key", "value", "version"}, with "ttl" if it expires. An absent entry's value is null.
+ */
 struct json_object *listing_entry_json(struct dmring_txn *txn, const struct dmring_entry *e);
 
-/* The array of the @changes with @prefix; NULL if it exceeds the limit of one listing */
+/* Returns the @changes with @prefix as an array, or NULL if that exceeds the option "backlog". */
 struct json_object *listing_of_changes(const struct entries *changes, const GString *prefix);
 
 /*
@@ -119,14 +121,14 @@ int listing_create(size_t *held, struct json_object *to, struct dmring_txn *txn,
 		   const GString *prefix);
 void listing_done(size_t *held);
 
-/* The error message if @err comes from that limit; otherwise NULL */
+/* Returns the error message if @err means that listings exceed their memory limit, or NULL. */
 const char *listing_strerror(int err);
 
 /* ops.c: Execution of a JSON list of operations as one transaction */
 
-#define TABLE_OPS_MAX	256	/* each may return a value of the maximum size */
+#define TABLE_OPS_MAX	256	/* limits the response, as each may return a largest value */
 
-/* For transaction.run. Sets "results" in @to, and the index "failed" if a condition is not met. */
+/* Runs @ops in @txn. Sets "results" in @to, and the index "failed" if a condition is not met. */
 int table_ops_run(struct transaction *t, struct dmring_txn *txn, struct json_object *ops,
 		  struct json_object *to);
 

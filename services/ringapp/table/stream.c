@@ -22,7 +22,7 @@ struct table_stream {
 	size_t listed;
 };
 
-/* Frees @data. */
+/* Sends @data as an event with the stream's version, and frees @data. */
 static void send_version(struct table_stream *s, const char *type, struct json_object *data)
 {
 	g_autofree char *id = g_strdup_printf("%llu", s->version);
@@ -31,7 +31,7 @@ static void send_version(struct table_stream *s, const char *type, struct json_o
 	sse_send(&s->sse, type, id, data);
 }
 
-/* A snapshot follows as soon as the replica can be read. */
+/* Tells the client that it may miss changes. It gets a snapshot once the replica can be read. */
 static void send_gap(struct table_stream *s, const char *type, const char *why)
 {
 	struct json_object *data = json_object_new_object();
@@ -41,7 +41,7 @@ static void send_gap(struct table_stream *s, const char *type, const char *why)
 	s->version = 0;
 }
 
-/* Runs when the client has read everything else. Changes in the snapshot may still arrive later. */
+/* Sends a snapshot if one is due. This runs only when the client has read all earlier events. */
 static GBytes *send_all(struct sse *sse)
 {
 	struct table_stream *s = container_of(sse, struct table_stream, sse);
@@ -67,7 +67,9 @@ static GBytes *send_all(struct sse *sse)
 	return NULL;
 }
 
-/* Returns false if the client needs a snapshot instead, or next. */
+/*
+ * Sends one change. Returns false if it, or the unread output, is so large that a snapshot is due.
+ */
 static bool send_change(struct table_stream *s, const struct change *c)
 {
 	struct json_object *data, *list = listing_of_changes(&c->entries, s->prefix);
@@ -83,7 +85,7 @@ static bool send_change(struct table_stream *s, const struct change *c)
 	return !s->sse.queued || s->sse.queued->len <= UNREAD_MAX;
 }
 
-/* The loop reads a later version than the events show, so it skips those that a snapshot covers. */
+/* A snapshot may be ahead of the queued changes, so changes up to its version are skipped. */
 static void on_change(struct replica_watcher *w, const struct change *c)
 {
 	struct table_stream *s = container_of(w, struct table_stream, watcher);
@@ -128,7 +130,7 @@ static void free_stream(struct table_stream *s)
 	g_free(s);
 }
 
-/* An error is an event, because an EventSource does not reconnect after an error status. */
+/* An error is sent as an event, because an EventSource does not reconnect after an error status. */
 static void on_started(struct transaction *t)
 {
 	struct table_stream *s = container_of(t, struct table_stream, t);
@@ -137,7 +139,7 @@ static void on_started(struct transaction *t)
 		free_stream(s);
 		return;
 	}
-	/* skips the events of opening the table */
+	/* Discard the changes from opening the table, which on_change() ignores while starting. */
 	replica_flush(t->replica);
 	s->starting = false;
 	if (t->result)

@@ -5,7 +5,9 @@
 
 #define EVERYWHERE	(QUERY_TOKEN | QUERY_SYNC)
 
-/* The first route that matches is taken. It @needs one parameter, and @takes further ones. */
+/*
+ * The first route that matches is taken. @needs is its required parameter, and @takes are optional.
+ */
 static const struct route {
 	bool entry;
 	bool events;
@@ -39,7 +41,7 @@ static const struct route *find_route(const struct request *req, const struct qu
 	return NULL;
 }
 
-/* These headers would change the meaning of the request, so they cannot be ignored. */
+/* Returns an error message for a header that is unsupported here, but unsafe to ignore. */
 static const char *check_headers(const struct request *req, const struct query *q)
 {
 	bool writes = !head_is_read_only(req->method);

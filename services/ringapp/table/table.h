@@ -13,7 +13,7 @@ void table_serve(struct request *req, const char *ring);
 
 #define QUERY_TTL_RANGE	"a number of seconds, from 0.001 to 10 years"
 
-/* query.given */
+/* These bits of query.given tell which parameters are present. */
 #define QUERY_TOKEN	0x001
 #define QUERY_SYNC	0x002
 #define QUERY_PREFIX	0x004
@@ -26,8 +26,8 @@ void table_serve(struct request *req, const char *ring);
 
 /**
  * struct query - a parsed query; absent parameters are 0
- * @entry: it names a key
- * @given: its parameters
+ * @entry: the query names one key
+ * @given: the parameters that are present, as QUERY_* bits
  * @key: the key or the prefix; the caller frees it
  * @version: the value of "after", or the fencing token of "renew" and "unlock"
  * @ttl_ms: the value of "ttl"
@@ -42,13 +42,13 @@ struct query {
 	double wait;
 };
 
-/* @text may be NULL. */
+/* Does the query string @text, which may be NULL, address a table? */
 bool query_is_for_table(const char *text);
 
 /* Returns NULL, or an error message that the caller frees. Sets q->key in both cases. */
 char *query_parse(struct query *q, const char *text);
 
-/* The name of the first parameter in the set @params, which must not be empty */
+/* Returns the name of the first parameter in the set @params, which must not be empty. */
 const char *query_name(unsigned int params);
 
 /* Converts a time to live to milliseconds. Returns 0 if it is not in QUERY_TTL_RANGE. */
@@ -69,7 +69,9 @@ void job_open_del_prefix(struct request *req, struct replica *r, const struct qu
 /* Waits for the lock, and takes it. */
 void lock_open(struct request *req, struct replica *r, const struct query *q);
 
-/* The lock's time to live, if @token holds the lock @e; otherwise 0. Any thread may call this. */
+/*
+ * Returns the lock's time to live if the fencing @token holds it, or 0. Any thread may call this.
+ */
 __u64 lock_ttl_ms(const struct dmring_entry *e, __u64 token);
 
 /* Tells the client that it holds the lock until @held_ms after its request. */

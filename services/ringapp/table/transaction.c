@@ -3,7 +3,7 @@
 #include "options/options.h"
 #include "replica.h"
 
-#define WORKERS	64	/* of a pool; also its maximum number of commits in flight */
+#define WORKERS	64	/* threads of a pool, and so its limit of commits in flight */
 
 /* Taking a lock may wait long, and must not delay renewals. So transaction.call has its own pool. */
 static struct worker_pool commit_pool = { .name = "commit", .max_threads = WORKERS };
@@ -52,7 +52,10 @@ static int sync_replica(struct transaction *t)
 	return save_error(t, dmring_table_sync(t->replica->table, transaction_left_ms(t)));
 }
 
-/* The client may know a newer version from another gateway, so sync before failing a condition. */
+/*
+ * Retries after conflicts and while the replica is stale. A failed condition is also checked again
+ * after a sync, because the client may know a newer version from another gateway.
+ */
 static int run_with_retries(struct transaction *t)
 {
 	bool synced = false;

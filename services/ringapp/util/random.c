@@ -4,7 +4,7 @@
 
 #include "util.h"
 
-#define POOL	64	/* each refill is a system call, and each request needs an ID */
+#define POOL	64	/* IDs fetched at once, to save a system call for each request */
 
 __u64 random_id(void)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* An index from a message's topic to those who want it */
+/* An index from a message's topic to the subscriptions that match it */
 #include "util.h"
 
 struct topic_node {

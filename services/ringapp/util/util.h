@@ -15,34 +15,34 @@ __u32 crc32_update(__u32 crc, const void *data, size_t len);
 
 /* random.c: Random IDs */
 
-/* Unpredictable, and never 0. Only for the main thread of the main process. */
+/* Returns an unpredictable number other than 0. Only ringapp's main thread may call this. */
 __u64 random_id(void);
 
-/* topic-map.c: An index from a message's topic to those who want it. No I/O. */
+/* topic-map.c: An index from a message's topic to the subscriptions that match it */
 
-/* A binary name as the key of a tree. In a map, @kind is 0 or DMRING_PREFIX. */
+/* A topic or topic prefix as the key of a tree. In a topic_map, @kind is 0 or DMRING_PREFIX. */
 struct topic_key {
 	const char *name;
 	size_t len;
 	unsigned int kind;
 };
 
-/* One interest in a topic or a prefix, as part of its owner's structure */
+/* One subscription to a topic or a prefix. The subscriber embeds it in its own structure. */
 struct topic_link {
 	GList link;
 	struct topic_node *node;
 };
 
-/* Initialize it with zeros. */
+/* An empty map consists of zeros. */
 struct topic_map {
 	GTree *nodes;
 	unsigned int prefixes[DMRING_TOPIC_MAX + 1];	/* number of prefixes, by length */
 };
 
-/* A tree whose keys and values are structures from topic_key_alloc(), by kind and then by name */
+/* Returns a tree for structures from topic_key_alloc(), sorted by kind and then by name. */
 GTree *topic_tree_new(void (*free_value)(void *value));
 
-/* A zeroed structure of @size bytes that starts with a deep copy of @key. Free it with g_free(). */
+/* Returns a zeroed structure of @size bytes, for g_free(), that starts with a copy of @key. */
 void *topic_key_alloc(size_t size, const struct topic_key *key);
 
 /* Both return true if @link is, or was, the only one of its key. The key must be a valid topic. */
