@@ -152,6 +152,7 @@ def test_topics(w):
     publish(w.one, "news", "first")
     events.expect("first")
     events.close()
+    unmasked = w.one.events("/fleet?topic=room.12")
     w.one.post("1234")
     publish(w.one, "secret", "5678")
     b.ask("POST", "/fleet?topic=room.12", "mine", held(), 204)
@@ -161,6 +162,9 @@ def test_topics(w):
     assert f"-{zlib.crc32(b'1234'):x}-" not in replay.id, replay.id
     assert not replay.id.endswith(f"-{zlib.crc32(b'room.12mine'):x}"), replay.id
     replay.close()
+    unmasked.expect("mine")
+    assert unmasked.id.endswith(f"-{zlib.crc32(b'room.12mine'):x}"), unmasked.id
+    unmasked.close()
 
     # The encrypted checksum still tells a gateway that the client has seen another message.
     diverged = a.events(f"/fleet?topic=news&dmring-ticket={sign()}",

@@ -17,7 +17,8 @@
 #define VARIANT		sodium_base64_VARIANT_URLSAFE_NO_PADDING
 
 /* This pattern matches one lexical token of JSON (RFC 8259). Group 1 captures a number. */
-#define JSON_TOKEN	"\\G(?:[][{}:, \t\r\n]++|\"(?:[^\"\\\\\\x00-\\x1f]|\\\\.)*+\"|true|false|null|" \
+#define JSON_TOKEN	"\\G(?:[][{}:, \t\r\n]++|\"(?:[^\"\\\\\\x00-\\x1f]|\\\\.)*+\"|" \
+			"true|false|null|" \
 			"(-?(?:0|[1-9]\\d*+)(?:\\.\\d++)?(?:[eE][-+]?\\d++)?)(?![-\\d]))"
 
 bool jwt_is_well_formed(const char *text)
@@ -79,8 +80,8 @@ static bool has_only_json_tokens(const char *json)
 }
 
 /*
- * Parses the segment at @text, or returns NULL. As in released versions, the JSON text ends at a NUL
- * byte, and base64 bits that fill no byte are ignored. libsodium would reject such bits, so the
+ * Parses the segment at @text, or returns NULL. As in released versions, the JSON text ends at a
+ * NUL byte, and base64 bits that fill no byte are ignored. libsodium would reject such bits, so the
  * segment is extended with zero bits to whole groups of four characters.
  */
 static struct json_object *parse_segment(const char *text)

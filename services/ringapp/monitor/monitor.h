@@ -26,7 +26,7 @@ int privsep_clean_descriptors(void);
 int privsep_start(const char *url);
 
 /*
- * client.c: Requests to the monitor, the process that keeps the privileges with which ringapp was started
+ * client.c: Requests to the monitor
  *
  * A monitor exists if ringapp was privileged or has a command. All requests block and are
  * thread-safe. Functions that return int return a negative errno on failure, unless noted.

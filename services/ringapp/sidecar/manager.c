@@ -120,7 +120,8 @@ static void on_ended(struct ev_loop *loop, struct ev_timer *w, int events)
 	bool exited = WIFEXITED(manager.status);
 
 	health_stop();
-	reason = g_strdup_printf("%s%s%s %d", manager.untrusted ?: "", manager.untrusted ? "; " : "",
+	reason = g_strdup_printf("%s%s%s %d", manager.untrusted ?: "",
+				 manager.untrusted ? "; " : "",
 				 exited ? "exit status" : "killed by signal",
 				 exited ? WEXITSTATUS(manager.status) : WTERMSIG(manager.status));
 	restart_later(reason);

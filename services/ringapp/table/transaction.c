@@ -5,7 +5,7 @@
 
 #define WORKERS	64	/* threads of a pool, and so its limit of commits in flight */
 
-/* Taking a lock may wait long, and must not delay renewals. So transaction.call has its own pool. */
+/* transaction.call has its own pool: taking a lock may wait long, and must not delay renewals. */
 static struct worker_pool commit_pool = { .name = "commit", .max_threads = WORKERS };
 static struct worker_pool call_pool = { .name = "table-call", .max_threads = WORKERS };
 

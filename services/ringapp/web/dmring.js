@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Browser client that makes a web page a member of a ring, and takes locks. See ringapp(1).
+ * Browser client that makes a web page a member of a ring, and takes locks. See ringapp-js(7).
  *
  *   import { attach } from "/dmring.js";
  *   const ring = await attach("fleet");
