@@ -104,7 +104,7 @@ ring_two_begins() {
 	run 0 -n h1 peer add two node 2 addr 10.9.0.2:5000
 }
 
-about[peers]='invalid peers are rejected; "ring wait" ends when the ring closes; later peers need a view change'
+about[peers]='invalid peers are rejected; "ring wait" ends when the ring closes'
 t_peers() {
 	ring_two_begins
 	unprivileged reports 1 '"h1" needs CAP_SYS_ADMIN' -n h1 ring show
@@ -123,12 +123,9 @@ t_peers() {
 	run 0 -n h2 ring wait two timeout 30
 	holds '[(p["node"], p["addr"], p["out"], p["in"]) for p in a] == [(2, "10.9.0.2:5000", "up", "up")]' \
 		-n h1 peer show two
-	reports 0 'address was stored.*view change' -n h2 peer add two node 3 addr 10.9.0.3:5000
-	run 0 -n h2 peer del two node 3
-	reports 1 'cannot change' -n h2 peer del two node 1
 }
 
-about[proxy]='proxy show and elect, and view show, while messages go from host to host'
+about[proxy]='proxy show and elect, view show, and changes of peers, on a ring that carries messages'
 t_proxy() {
 	ring_two_begins
 	run 0 -n h2 peer add two node 1 addr 10.9.0.1:5000
@@ -153,6 +150,10 @@ t_proxy() {
 	refused 0 'ring two view 1 quorum phase run' ringctl -n h2 view show two
 	on 2 "${as_nobody[@]}" ringctl -j view show two >"$tmp/nobody.out"
 	output_holds nobody '[h["have"] for h in a[0]["hosts"]] == [None, None] and a[0]["ordered"] is None'
+	# Once a ring has carried messages, only a view change adds or removes a host.
+	reports 0 'address was stored.*view change' -n h2 peer add two node 3 addr 10.9.0.3:5000
+	run 0 -n h2 peer del two node 3
+	reports 1 'cannot change' -n h2 peer del two node 1
 }
 
 about[monitor]='monitor prints each event of a ring that closes, breaks, changes its view and is deleted'

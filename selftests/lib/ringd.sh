@@ -36,6 +36,7 @@ ringd_start() {
 }
 
 ringd_kill() { kill_member KILL "${@/#/ringd}"; }	# HOST…
+ringd_restart() { ringd_kill "$@"; ringd_start "$@"; }	# HOST…
 
 # ringd_form N OPTIONS…: starts N hosts with ringd, and waits until they form the ring
 ringd_form() {
@@ -92,6 +93,28 @@ expect_ring() {
 	done
 	for h in $1; do
 		equal "view of host $h" "$(of_ring "${1%% *}" v view)" "$(of_ring "$h" v view)"
+	done
+}
+
+# listen HOST…: attaches the only member of each host, which prints the messages to $tmp/heardHOST
+listen() {
+	local h
+	for h; do
+		member "$h" "heard$h" ringctl recv v
+		eventually 20 members_are "$h" v 1
+	done
+}
+
+# expect_delivery RING COUNT FROM TO…: COUNT messages from one host reach the others intact
+expect_delivery() {
+	local h receivers=("${@:4}")
+	for h in "${receivers[@]}"; do
+		receiver "$h" "recv$h" -s 1 -c "$2" -t 60 "$1"
+	done
+	sender "$3" send -s 0 -c "$2" -l 3000 -t 60 "$1"
+	ended send "${receivers[@]/#/recv}"
+	for h in "${receivers[@]}"; do
+		matches "$1 on host $h" " received $2 lost 0 " "$(result "recv$h")"
 	done
 }
 

@@ -37,10 +37,9 @@ t_secure() {
 	ringd_form "$n" keyed dead 1500
 	member 1 capture1 "$root/selftests/net/capture" eth0 "$text"
 	expect_output capture1 ready
-	member 2 heard ringctl recv v count 1 timeout 60
-	eventually 20 members_are 2 v 1
+	listen 2
 	succeeds on 1 ringctl send v <<<"$text"
-	expect_output heard "^$text\$"
+	expect_output heard2 "^$text\$"
 	expect_output capture1 udp
 	lacks 'traffic outside the tunnel' 'tcp|clear' "$(<"$tmp/capture1")"
 	dies_and_returns "$n"
@@ -69,38 +68,18 @@ t_clock() {
 	equal 'view of host 2' $((was + 1)) "$(of_ring 2 v view)"
 }
 
-# ms_for RING N COUNT: sets ms, the time for COUNT messages from host 1 to reach the other hosts
-ms_for() {
-	local h begin
-	for ((h = 2; h <= $2; h++)); do
-		receiver $h "$1$h" -s 1 -c "$3" -t 60 "$1"
-	done
-	begin=$(ms_now)
-	sender 1 "$1" -s 0 -c "$3" -m 1000 -l 1000 -t 60 "$1"
-	for ((h = 2; h <= $2; h++)); do
-		ended "$1$h"
-		matches "$1 on host $h" " received $3 lost 0 " "$(result "$1$h")"
-	done
-	ms=$(($(ms_now) - begin))
-	ended "$1"
-}
-
-about[cost]='the same messages through an encrypted and an insecure ring (RINGD_HOSTS=N hosts)'
-t_cost() {
-	local n=${RINGD_HOSTS:-3} ms encrypted_ms count
-	count=$((n * n * 625 / 4))
-	conf "$n" keyed
-	sed 's/^\(ring\|peer\) v/\1 w/; s/:7700/:7800/; s/key [^ ]*/insecure/' "$tmp/conf" >"$tmp/more"
-	cat "$tmp/more" >>"$tmp/conf"
-	must hosts_start "$n"
-	# shellcheck disable=SC2046 # numbers
-	ringd_start $(seq "$n")
-	expect_ring "$(seq -s' ' "$n")"
-	until_true 30 state_is 1 w closed || bad "ring w: $(on 1 ringctl ring show w)"
-	ms_for v "$n" $count
-	encrypted_ms=$ms
-	ms_for w "$n" $count
-	note "$count messages of 1000 bytes to $n hosts: encrypted $encrypted_ms ms, insecure $ms ms"
+about[mixed]='the same hosts have an encrypted and an insecure ring'
+t_mixed() {
+	local insecure
+	conf 3 keyed
+	insecure=$(sed 's/^\(ring\|peer\) v/\1 w/; s/:7700/:7800/; s/key [^ ]*/insecure/' "$tmp/conf")
+	echo "$insecure" >>"$tmp/conf"
+	must hosts_start 3
+	ringd_start 1 2 3
+	expect_ring '1 2 3'
+	is_closed 1 w
+	expect_delivery v 1400 1 2 3
+	expect_delivery w 1400 1 2 3
 }
 
 # key_step PATTERN KEY…: each host in turn reloads a key file with these keys, and logs PATTERN
@@ -253,7 +232,7 @@ each_restarts() {
 		ringd_kill $h
 		nap 0.$((RANDOM % 9))
 		ringd_start $h
-		expect_output ringd$h 'view'
+		expect_log $h view
 		# Let it hear the other hosts before the next one is killed.
 		nap 1
 	done
@@ -265,10 +244,7 @@ about[parts]='with "partition continue" both partitions continue, and merge when
 t_parts() {
 	local order=fifo h
 	ringd_form 3 partition continue
-	for h in 1 3; do
-		member $h "heard$h" ringctl recv v
-		eventually 20 members_are $h v 1
-	done
+	listen 1 3
 	unplug 3
 	expect_ring '1 2'
 	expect_ring 3
@@ -344,8 +320,7 @@ t_file() {
 	# A restarted ringd does not move a running ring into a tunnel either.
 	ringctl key >"$tmp/key"
 	sed "s|insecure|key $tmp/key|" "$tmp/good" >"$tmp/conf"
-	ringd_kill 2
-	ringd_start 2
+	ringd_restart 2
 	expect_log 2 'cannot change the tunnel of a running ring'
 	succeeds has_no_tunnel 2
 }
@@ -366,8 +341,7 @@ t_drain() {
 	expect_ring '1 2'
 	expect_states 2 '1:in 2:in 3:out'
 	expect_log 1 'view 3: hosts 1, 2$'
-	ringd_kill 3
-	ringd_start 3
+	ringd_restart 3
 	expect_ring '1 2 3'
 	refused 1 'cannot remove host 3: it is still running' ctl 1 host remove v node 3
 	refused 1 'no host 4' ctl 1 host remove v node 4
@@ -386,15 +360,14 @@ t_drain() {
 about[stable]='a drained host stays until the other hosts have its messages'
 t_stable() {
 	ringd_form 2 dead 60000
-	member 1 heard ringctl recv v count 1 timeout 60
-	eventually 20 members_are 1 v 1
+	listen 1
 	drop_input 1 'meta l4proto tcp'
 	member 2 last sh -c 'echo last words | ringctl send v'
 	eventually 20 output_has '"(seq|have)":[1-9]' on 2 ringctl -j view show v
 	refused 1 'timed out' ctl 2 host drain v timeout 1
 	heal_link 0 1
 	expect_ring 1
-	expect_output heard '^last words$'
+	expect_output heard1 '^last words$'
 }
 
 # ms_to_view: the time on host 1 from the first broken link to the next view
@@ -478,8 +451,7 @@ t_memory() {
 	sed '1s/ v / w /' "$tmp/old" >"$tmp/other"
 	restart_with_state 3 "$tmp/other" "v: $tmp/state3/v.state belongs to another ring, \"w\""
 	restart_with_state 3 "$tmp/old" 'host 3 has an outdated state file' 1
-	ringd_kill 2
-	ringd_start 2
+	ringd_restart 2
 	expect_ring '1 2 3'
 }
 

@@ -130,17 +130,14 @@ t_majority() {
 	power_off 3
 	expect_ring '1 2'
 	refused 1 'host 2 cannot leave: .*no majority' ctl 2 host drain v timeout 3
-	ringd_kill 2
-	ringd_start 2
+	ringd_restart 2
 	power_off 1
 	expect_log 2 'no quorum for view 3: waiting for host 1 3$'
 	power_on 3
 	expect_ring '2 3'
-	member 3 heard ringctl recv v count 1 timeout 60
-	eventually 20 members_are 3 v 1
+	listen 3
 	succeeds on 2 ringctl send v <<<'two of three'
-	ended heard
-	equal 'the message' 'two of three' "$(cat "$tmp/heard")"
+	expect_output heard3 '^two of three$'
 
 	# One host's file takes no vote away, but the operator can.
 	power_off 3

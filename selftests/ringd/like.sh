@@ -41,12 +41,6 @@ edit() {	# SED-SCRIPT HOST…: and reloads
 
 expect_closed() { expect_shown "$1" "state closed .* members [0-9]+ hosts $(($# - 1)) " "${@:2}"; }	# RING HOST…
 
-expect_delivery() {	# RING FROM TO
-	receiver "$3" recv -s 1 -c 50 -t 60 "$1"
-	sender "$2" send -s 0 -c 50 -l 3000 "$1"
-	ended send recv
-}
-
 use_keys() {	# KEY…
 	set_keys "$@"
 	reload 1 2 3
@@ -70,7 +64,7 @@ t_line() {
 	edit '3i ring c like v order safe' 3
 	expect_closed c 1 2 3
 	expect_shown c 'order safe .* dev dmr-v like v .*auth required' 3
-	expect_delivery c 1 3
+	expect_delivery c 50 1 3
 
 	edit 's/quorum majority/& functions/' 1 2 3
 	expect_closed v.run 1 2 3
@@ -82,7 +76,7 @@ t_line() {
 	use_keys "$new" "$old"
 	use_keys "$new"
 	expect_closed c 1 2 3
-	expect_delivery c 3 2
+	expect_delivery c 50 3 2
 
 	succeeds ctl 3 host drain v timeout 60
 	matches 'after the drain' '^c +3 .* out' "$(ctl 3 host show c)"
@@ -107,8 +101,7 @@ t_changes() {
 	edit '/node 3/d' 1 2
 	expect_closed c 1 2
 	eventually 60 output_is 1 eval 'on 1 wg show dmr-v peers | wc -l'
-	ringd_kill 3
-	conf_file=$tmp/conf3 ringd_start 3
+	conf_file=$tmp/conf3 ringd_restart 3
 	edit '2i peer v node 3 addr 10.9.0.3:7700' 1 2
 	expect_closed c 1 2 3
 
@@ -120,7 +113,7 @@ t_changes() {
 	expect_closed v 1 2 3
 	on 2 ss -K -t state established >/dev/null
 	expect_closed c 1 2 3
-	expect_delivery c 2 1
+	expect_delivery c 50 2 1
 
 	edit '/like/d' 3
 	eventually 60 fails on 3 ringctl ring show c
@@ -149,7 +142,7 @@ t_open() {
 	for r in $(seq -f c%g "$rings"); do
 		expect_closed "$r" 1 2
 	done
-	expect_delivery c2 1 2
+	expect_delivery c2 50 1 2
 
 	succeeds on 1 nft add rule inet filter input iifname lo accept
 	succeeds on 1 ringctl ring add other scope network insecure node 1 listen 0.0.0.0:7000

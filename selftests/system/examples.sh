@@ -122,7 +122,7 @@ knows_all() {
 
 about[chat]='chat: lines arrive once and in order; survivors agree on the lines of a killed member'
 t_chat() {
-	local h i lines=150
+	local h i count=150
 	ring
 	for h in 1 2 3; do
 		fed_member $h chat$h "$examples/chat" r "host$h"
@@ -130,7 +130,7 @@ t_chat() {
 	for h in 1 2 3; do
 		expect_topic $h chat.lobby
 	done
-	for ((i = 1; i <= lines; i++)); do
+	for ((i = 1; i <= count; i++)); do
 		for h in 1 2 3; do
 			send_input chat$h $i
 		done
@@ -138,8 +138,8 @@ t_chat() {
 		[ $i != 100 ] || kill_member KILL chat3
 	done 2>/dev/null
 	for h in 1 2; do
-		eventually 30 has_lines $lines chat$h "host$((3 - h)):"
-		equal "lines of host $((3 - h)) on host $h" "$(seq $lines)" \
+		eventually 30 has_lines $count chat$h "host$((3 - h)):"
+		equal "lines of host $((3 - h)) on host $h" "$(seq $count)" \
 			"$(sed -n "s/^host$((3 - h)): //p" "$tmp/chat$h")"
 	done
 	eventually 20 same_lines host3

@@ -15,6 +15,23 @@ section_text() {
 	awk -v rule="^$2+\$" -v title="$3" '$0 ~ rule { inside = last == title } { last = $0 } inside' "$1"
 }
 
+# run_session TEXT: calls "step PROMPT COMMAND EXPECTED" for each line "PROMPT# COMMAND". EXPECTED is
+# the text below that line, up to the next command or empty line.
+run_session() {
+	local line prompt='' command='' expected='' next
+	while IFS= read -r line; do
+		if [[ $command = *\\ ]]; then
+			command+=$'\n'$line
+		elif [[ $line =~ ^([a-z0-9-]*)#\ (.*)|^$ ]]; then
+			next=("${BASH_REMATCH[@]:1}")
+			[ -z "$command" ] || step "$prompt" "$command" "$expected"
+			prompt=${next[0]} command=${next[1]} expected=
+		else
+			expected+=${expected:+$'\n'}$line
+		fi
+	done <<<"$1"$'\n'
+}
+
 # output_matches OUTPUT EXPECTED: "..." in EXPECTED matches any text; nothing else is special
 output_matches() {
 	local pattern=$2 char

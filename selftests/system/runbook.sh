@@ -131,36 +131,16 @@ prints() {
 	[ $status = 0 ] && { [ -z "$3" ] || output_matches "$out" "$3"; }
 }
 
-# step HOST COMMAND EXPECTED
+# step HOST COMMAND EXPECTED: the host "test" is this script
 step() {
 	local again=
-	[ -n "$1" ] || return 0
+	[ "$1" != test ] || { eval "$2" || bad "$2"; return; }
 	[[ ! $2 =~ ^ringctl\ [a-z]+\ show ]] || again='until_true 30'
-	$again prints "$1" "$2" "$3" ||
-		bad "$1# $2: expected '$3', got '$(<"$tmp/output")'"
+	$again prints "$1" "$2" "$3" || bad "$1# $2: expected '$3', got '$(<"$tmp/output")'"
 }
 
-# Runs the section that is on stdin
-run_section() {
-	local line host='' command='' expected=''
-	local -a next
-	while IFS= read -r line; do
-		if [[ $line =~ ^\ +(host-[0-9]|admin)#\ (.*) ]]; then
-			next=("${BASH_REMATCH[@]:1}")
-			step "$host" "$command" "$expected"
-			host=${next[0]} command=${next[1]} expected=
-		elif [[ -n $host && $line =~ ^\ \ \ (.*) ]]; then
-			expected+=${expected:+$'\n'}${BASH_REMATCH[1]}
-		else
-			step "$host" "$command" "$expected"
-			host=
-			if [[ $line =~ ^\.\.\ run:\ (.*) ]]; then
-				eval "${BASH_REMATCH[1]}" || bad "${BASH_REMATCH[1]}"
-			fi
-		fi
-	done
-	step "$host" "$command" "$expected"
-}
+# session_of TITLE: the indented lines of the section, and its comments "run". Prose becomes empty lines.
+session_of() { section_text "$page" - "$1" | sed -E 's/^\.\. run: /test# /; t; s/^   //; t; s/.*//'; }
 
 main() {
 	local title
@@ -170,7 +150,7 @@ main() {
 	must [ ${#titles[@]} -gt 0 ]
 	prepare
 	for title in "${titles[@]}"; do
-		run_section < <(section_text "$page" - "$title")
+		run_session "$(session_of "$title")"
 		[ -z "$test_bad" ] || sed 's/^/# /' "$tmp"/run*/journal
 		ringds_stop
 		teardown

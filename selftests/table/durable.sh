@@ -52,8 +52,7 @@ t_created() {
 	eventually 60 stored "$tmp/db1" precious
 	kill_member KILL keeper{1..3}
 	rm "$tmp"/db3*
-	member 3 holder ringctl table hold v
-	expect_output holder holding
+	hold_on 3
 	succeeds put_on 3 k early
 	keepers_start 3
 	expect_output keeper3 'kept in'
@@ -67,8 +66,7 @@ about[older]='a keeper that stopped last, or whose file was put back, does not o
 t_older() {
 	three_hosts 3000
 	succeeds put_on 1 k old
-	member 1 holder ringctl table hold v
-	expect_output holder holding
+	hold_on 1
 	# It takes a replica of its own when its keeper stops.
 	stops keeper1
 	succeeds put_on 1 other ''
@@ -78,7 +76,7 @@ t_older() {
 	keepers_start 1 2
 	succeeds put_on 1 k new
 	eventually 60 stored "$tmp/db1" new
-	kill_member KILL keeper1 keeper2 holder
+	kill_member KILL keeper1 keeper2 holder1
 	keepers_start 3
 	waits 3 'keeper on host [12]'
 	cp "$tmp/backup2" "$tmp/db2"

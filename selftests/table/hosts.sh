@@ -9,6 +9,11 @@
 
 keeper_on() { member "$1" "keeper$1" ringctl table keep v "$tmp/db$1" "${@:2}"; }	# HOST OPTION…
 
+hold_on() {	# HOST
+	member "$1" "holder$1" ringctl table hold v
+	expect_output "holder$1" holding
+}
+
 boots() {	# HOST…
 	local h
 	ringd_start "$@"
@@ -39,7 +44,12 @@ client_starts() {	# NUMBER
 	member $h "${clients[$1]}" "$here/client" v run "$started" "$tmp/progress$h"
 }
 
-reboots() {	# HOST
+rehold_on() {	# HOST
+	member "$1" "holder$1" ringctl table hold v
+	expect_output "holder$1" holding
+}
+
+boots() {	# HOST
 	ip -n sw link del "p$1"
 	kill_member KILL "ringd$1" "keeper$1" "${clients[$1 - 1]}" "${clients[$1 + 2]}"
 	ip netns del "h$1"

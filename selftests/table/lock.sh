@@ -86,8 +86,7 @@ disturb() {
 
 # From its third departure on, ringd delays the return of a host, for up to 5 minutes.
 reset_flap_damping() {
-	ringd_kill 1 2 3
-	ringd_start 1 2 3
+	ringd_restart 1 2 3
 	expect_ring '1 2 3'
 }
 

@@ -13,6 +13,11 @@ keeper() {	# FILE PATTERN [OPTION…]
 	expect_output keeper "$2"
 }
 
+hold() {
+	spawn holder ringctl table hold v
+	expect_output holder holding
+}
+
 stored() { [[ $(table export file "$1" 2>&1) = *"$2"* ]]; }	# FILE TEXT
 
 about[tool]='put, get, del, list and watch without another replica; invalid commands are rejected'
@@ -134,8 +139,7 @@ t_health() {
 	new_ring
 	refused 2 '^unavailable: v: table "v".*no replica' configured "$text" ringctl health v
 	keeper "$tmp/db" 'kept in'
-	spawn holder ringctl table hold v
-	expect_output holder holding
+	hold
 	eventually 30 output_has '^  table: 1 replicas?$' ringctl health v
 	succeeds configured "$text" ringctl health v
 	stops keeper
@@ -209,8 +213,7 @@ t_torn() {
 	refused 1 'is damaged, and no running keeper' table put k wrong timeout $((5 * slower))
 	stops keeper
 	keeper "$tmp/torn" 'is damaged' wait 0
-	spawn holder ringctl table hold v
-	expect_output holder holding
+	hold
 	expect_output keeper 'now .*torn.damaged-1'
 	succeeds table put k other
 	stops keeper
@@ -338,8 +341,7 @@ about[shared]='processes read the keeper'\''s memory; their locks and watches ou
 t_shared() {
 	local before
 	new_ring
-	spawn holder ringctl table hold v
-	expect_output holder holding
+	hold
 	spawn owner "$here/client" v lease lock
 	spawn watch ringctl table watch v prefix k
 	expect_output owner held

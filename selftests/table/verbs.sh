@@ -121,12 +121,10 @@ t_keepers() {
 about[absent]='a write creates no table while a host that may hold it is absent'
 t_absent() {
 	ringd_form 3 dead $((600 * slower))
-	member 3 holder ringctl table hold v
-	expect_output holder holding
+	hold_on 3
 	isolate 3
 	expect_ring '1 2'
 	refused 82 'an absent host may have one' on 1 ringctl table put v k v exitcodes
-	member 1 other ringctl table hold v
-	expect_output other holding
+	hold_on 1
 	succeeds on 1 ringctl table put v k v
 }
