@@ -28,7 +28,7 @@ static int __init dmring_init(void)
 	err = dmring_devices_init();
 	if (err)
 		goto err_member;
-	err = dmring_group_init();
+	err = dmring_config_init();
 	if (err)
 		goto err_devices;
 	err = dmring_netlink_init();
@@ -43,7 +43,7 @@ static int __init dmring_init(void)
 err_netlink:
 	dmring_netlink_exit();
 err_group:
-	dmring_group_exit();
+	dmring_config_exit();
 	dmring_accounts_exit();
 err_devices:
 	dmring_devices_exit();
@@ -57,7 +57,7 @@ static void __exit dmring_exit(void)
 	dmring_chardev_exit();
 	dmring_netlink_exit();
 	/* waits for the grace periods after which members are freed */
-	dmring_group_exit();
+	dmring_config_exit();
 	dmring_accounts_exit();
 	dmring_devices_exit();
 	dmring_member_exit();

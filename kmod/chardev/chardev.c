@@ -361,7 +361,7 @@ static long ioc_offer(struct dmring_member *m, void __user *arg)
 	else
 		err = offer(m, &args, arg);
 	if (!err && dmring_names_displaces(m, args.service))
-		dmring_reservations_enforce(m->ring);
+		dmring_member_evict_forbidden(m->ring);
 	return copy_error(arg, &args, sizeof(args), err);
 }
 
@@ -387,9 +387,9 @@ static long ioc_status(struct dmring_member *m, void __user *arg)
 		return -EFAULT;
 	err = check_status(&args, args.why);
 	if (!err)
-		err = dmring_direct_fits(m->ring, args.why);
+		err = dmring_rpc_fits(m->ring, args.why);
 	if (!err)
-		err = dmring_direct_prepare(m->ring, &dmring_unicasts_ops);
+		err = dmring_rpc_prepare(m->ring, &dmring_unicasts_ops);
 	if (!err)
 		err = dmring_services_status(m, &args);
 	return copy_error(arg, &args, sizeof(args), err);

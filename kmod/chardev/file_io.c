@@ -222,7 +222,7 @@ static int big_put(struct dmring_member *m, struct dmring_big *big)
 }
 
 /* Was the input up to @tail accepted before the member left? Then it is delivered. */
-static bool in_time(struct dmring_member *m, u64 tail)
+static bool was_accepted(struct dmring_member *m, u64 tail)
 {
 	bool ok;
 
@@ -324,7 +324,7 @@ static int in_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 	tail += ALIGN(sizeof(rec) + len, DMRING_ALIGN);
 	/* accepted; pairs with dmring_member_in_tail() */
 	smp_store_release(&m->slot.user->in_tail, tail);
-	return dmring_pump_submit(m) && !in_time(m, tail) ? -ENOTCONN : 0;
+	return dmring_pump_submit(m) && !was_accepted(m, tail) ? -ENOTCONN : 0;
 }
 
 static int big_write(struct dmring_member *m, struct iov_iter *from, u32 len)

@@ -219,7 +219,7 @@ static int change_ring(struct dmring_ring *ring, const struct dmring_ring_config
 	dmring_options_change(&ring->cfg, cfg);
 	ring->slow.since = 0;
 	dmring_ring_unlock(ring);
-	dmring_thread_kick(ring, DMRING_WORK_ELECTION);
+	dmring_ring_kick(ring, DMRING_WORK_ELECTION);
 	/* the links follow at once */
 	if (GIVEN(cfg, DEV) || GIVEN(cfg, LIKE) || GIVEN(cfg, LIKE_DEV) || GIVEN(cfg, DEAD_MS))
 		return dmring_thread_config(ring, NULL, extack);
@@ -276,8 +276,8 @@ static void drop_leaving(struct dmring_ring *ring)
 	list_splice_init(&ring->lingering, &leaving);
 	ring->fill.active = false;
 	list_for_each_entry(m, &leaving, node) {
-		dmring_direct_forget(m);
-		if (ring->direct)
+		dmring_rpc_forget(m);
+		if (ring->rpc)
 			dmring_exchange_dropped(&m->party);
 		list_del_init(&m->stall_node);
 	}
@@ -565,7 +565,7 @@ static struct pernet_operations netns_ops = {
 	.size = sizeof(struct dmring_net),
 };
 
-int dmring_group_init(void)
+int dmring_config_init(void)
 {
 	int err = dmring_rings_init();
 
@@ -577,7 +577,7 @@ int dmring_group_init(void)
 	return err;
 }
 
-void dmring_group_exit(void)
+void dmring_config_exit(void)
 {
 	unregister_pernet_device(&netns_ops);
 	dmring_rings_exit();

@@ -393,7 +393,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	m->may_read_since = m->candidate->since;
 	m->quorum_changes = ring->quorum_changes;
 	m->cursor = ring->log.published;
-	m->start = ring->log.published_tally;
+	m->start = ring->log.published_counts;
 	m->slot.user->log_head = m->cursor;
 	m->slot.user->ballot = DMRING_WEIGHT_DEFAULT | (willing ? DMRING_BALLOT_WILLING : 0);
 	kern->log_base = m->cursor;
@@ -449,11 +449,11 @@ static void member_free_slot(struct dmring_member *m)
 
 static int prepare_calls(struct dmring_ring *ring, struct dmring_ioc_attach *args)
 {
-	int err = dmring_direct_fits(ring, args->why);
+	int err = dmring_rpc_fits(ring, args->why);
 
 	if (err)
 		return err;
-	err = dmring_direct_prepare(ring, &dmring_unicasts_ops);
+	err = dmring_rpc_prepare(ring, &dmring_unicasts_ops);
 	if (err)
 		strscpy(args->why, "cannot allocate the ring's request table: out of memory",
 			sizeof(args->why));
@@ -552,10 +552,10 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 		return err;
 	}
 	attach_results(m, args);
-	dmring_thread_kick(ring, DMRING_WORK_MEMBERS);
-	dmring_thread_kick(ring, DMRING_WORK_STATE);
+	dmring_ring_kick(ring, DMRING_WORK_MEMBERS);
+	dmring_ring_kick(ring, DMRING_WORK_STATE);
 	if (m->flags & DMRING_ATTACH_POLL)
-		dmring_thread_kick(ring, DMRING_WORK_POLL);
+		dmring_ring_kick(ring, DMRING_WORK_POLL);
 	return 0;
 }
 
@@ -613,9 +613,9 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	ring->stats.killed += reason == DMRING_REASON_KILLED;
 	ring->stats.evicted += reason_is_eviction(reason);
 	/* the thread wakes during the election; nothing else may ever drain the input of @m */
-	dmring_thread_kick(ring, DMRING_WORK_MEMBERS);
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
-	if (ring->direct)
+	dmring_ring_kick(ring, DMRING_WORK_MEMBERS);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
+	if (ring->rpc)
 		dmring_unicasts_left(ring, m);
 	dmring_election_left(ring, m);
 	trace_dmring_member_leave(ring->cfg.name, m->id, m->pid, reason,

@@ -198,7 +198,7 @@ size_t dmring_ring_bytes(const struct dmring_ring *ring)
 	       table_bytes(ring) +
 	       ring->cfg.slots * sizeof(*ring->table) + 3 * ring->cfg.slots / BITS_PER_BYTE +
 	       (ring->peers ? (DMRING_HOSTS_MAX - 1) * sizeof(*ring->peers) : 0) +
-	       READ_ONCE(ring->thread_bytes) + dmring_direct_bytes(ring) +
+	       READ_ONCE(ring->thread_bytes) + dmring_rpc_bytes(ring) +
 	       dmring_topics_bytes(ring);
 }
 
@@ -221,7 +221,7 @@ static void ring_free_work(struct work_struct *work)
 	if (ring->zap_wq)
 		destroy_workqueue(ring->zap_wq);
 	dmring_ring_free_spent(ring->spent);
-	dmring_direct_free(ring);
+	dmring_rpc_free(ring);
 	dmring_topics_free(ring);
 	dmring_user_free_all(ring);
 	dmring_log_free(&ring->log);
@@ -282,7 +282,7 @@ void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 		return;
 	}
 	ring->events.local[ring->events.local_tail++ % DMRING_EVENTS_MAX] = *ev;
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
 struct dmring_permission dmring_ring_permission(struct dmring_ring *ring)

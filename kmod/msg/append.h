@@ -38,11 +38,11 @@ void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *id
  * Move the records that must be relayed from the channels to the log. Returns 0 if none is left,
  * -EAGAIN if the log is full, or -EINPROGRESS if the batch is used up.
  */
-int dmring_append_relays(struct dmring_ring *ring, struct dmring_batch *batch);
+int dmring_append_relays(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 
 /* The same, after dmring_mesh_follow(). ring->mesh may be NULL. */
 static inline int dmring_append_follow(struct dmring_ring *ring, struct dmring_sender *sender,
-				       u32 dest, struct dmring_batch *batch)
+				       u32 dest, struct dmring_pump_batch *batch)
 {
 	if (!ring->mesh)
 		return 0;
@@ -56,7 +56,7 @@ static inline int dmring_append_follow(struct dmring_ring *ring, struct dmring_s
  * DMRING_TAKEN, DMRING_TAKEN_LATER, -EMSGSIZE, or an error of dmring_append_relays().
  */
 int dmring_append_unicast(struct dmring_ring *ring, struct dmring_member *m,
-			  struct dmring_outgoing *o, struct dmring_batch *batch);
+			  struct dmring_outgoing *o, struct dmring_pump_batch *batch);
 
 /*
  * The kernel's own events and unicasts. No record may be partly copied.
@@ -70,10 +70,10 @@ static inline bool dmring_append_own_due(const struct dmring_ring *ring)
 }
 
 /* Append the pending ones as far as space allows. */
-void dmring_append_own(struct dmring_ring *ring, struct dmring_batch *batch);
+void dmring_append_own(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 
 /* Queue the departure event of @m, whose accepted input is all in the log. */
-void dmring_append_departure(struct dmring_ring *ring, struct dmring_batch *batch,
+void dmring_append_departure(struct dmring_ring *ring, struct dmring_pump_batch *batch,
 			     struct dmring_member *m);
 
 #endif /* _DMRING_MSG_APPEND_H */

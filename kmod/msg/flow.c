@@ -10,7 +10,7 @@
 #define RECLAIM_TRIES	64		/* attempts to reclaim space for one message */
 
 /* 0, -EMSGSIZE or -EAGAIN */
-static int check_space(struct dmring_ring *ring, u32 len, struct dmring_batch *batch)
+static int check_space(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch)
 {
 	bool raised = false;
 	int err = dmring_core_space(&ring->core, len, &raised);
@@ -23,7 +23,7 @@ static int check_space(struct dmring_ring *ring, u32 len, struct dmring_batch *b
  * A successful search is charged to the batch at once, because each of many messages may need one.
  * A failed search is the last in its batch, and leaves the budget to records that need no space.
  */
-static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_batch *batch)
+static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch)
 {
 	int err = -EAGAIN;
 	u64 before = ring->out_bytes;
@@ -35,7 +35,7 @@ static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_batch 
 
 		if (!turns-- || ring->out_bytes - before > DMRING_BATCH_BYTES) {
 			/* leave the remaining work to the next batch */
-			dmring_thread_kick(ring, DMRING_WORK_PUMP);
+			dmring_ring_kick(ring, DMRING_WORK_PUMP);
 			break;
 		}
 		dmring_flow_reclaim(ring);
@@ -51,7 +51,7 @@ static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_batch 
 	return err;
 }
 
-int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_batch *batch)
+int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch)
 {
 	int err = batch->full ? -EAGAIN : check_space(ring, len, batch);
 

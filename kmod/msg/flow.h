@@ -12,7 +12,7 @@
 #define DMRING_READER_COST	16U		/* budget cost of checking one reader */
 
 /* State of one pump run, from lock to unlock */
-struct dmring_batch {
+struct dmring_pump_batch {
 	u32 left;		/* bytes it may still copy */
 	bool kick;		/* the link has acks to send */
 	bool streamed;		/* a streaming member has had a turn */
@@ -22,7 +22,7 @@ struct dmring_batch {
 	struct list_head done;	/* departed members that are fully drained */
 };
 
-static inline void dmring_batch_spend(struct dmring_batch *batch, u64 bytes)
+static inline void dmring_batch_spend(struct dmring_pump_batch *batch, u64 bytes)
 {
 	batch->left -= min_t(u64, batch->left, max_t(u64, bytes, DMRING_BATCH_MIN));
 }
@@ -40,7 +40,7 @@ void dmring_flow_release(struct dmring_ring *ring);
  * -EMSGSIZE if it can never fit, or -EAGAIN. After -EAGAIN, all later messages of the batch fail
  * too; otherwise small messages would starve a large one.
  */
-int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_batch *batch);
+int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch);
 
 /* Tell senders how far their messages are stable. Returns false if the budget ran out. */
 bool dmring_flow_report_stable(struct dmring_ring *ring);

@@ -122,7 +122,7 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 }
 
 /* The member's message in ring->fill is completely copied. */
-static void finish(struct dmring_ring *ring)
+static void finish_message(struct dmring_ring *ring)
 {
 	struct dmring_fill *fill = &ring->fill;
 
@@ -131,7 +131,7 @@ static void finish(struct dmring_ring *ring)
 	dmring_append_commit(ring);
 }
 
-void dmring_pump_copy(struct dmring_ring *ring, struct dmring_batch *batch)
+void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	struct dmring_fill *fill = &ring->fill;
 	u32 n = min(fill->len - fill->done, batch->left);
@@ -143,7 +143,7 @@ void dmring_pump_copy(struct dmring_ring *ring, struct dmring_batch *batch)
 	dmring_batch_spend(batch, n);
 	/* deliver.c commits the link's records, with its own accounting */
 	if (fill->done == fill->len && fill->m)
-		finish(ring);
+		finish_message(ring);
 }
 
 static void reject(struct dmring_member *m, const struct dmring_input *in, int err)
@@ -160,8 +160,8 @@ static void reject(struct dmring_member *m, const struct dmring_input *in, int e
 }
 
 /* @in is ring->fill.in. */
-static void start(struct dmring_ring *ring, struct dmring_member *m,
-		  const struct dmring_input *in)
+static void start_message(struct dmring_ring *ring, struct dmring_member *m,
+			  const struct dmring_input *in)
 {
 	struct dmring_ident ident = dmring_member_ident(m);
 
@@ -172,7 +172,7 @@ static void start(struct dmring_ring *ring, struct dmring_member *m,
 
 /* Send a unicast. Returns DMRING_TAKEN if it was sent or has ended, _LATER, or -errno. */
 static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dmring_outgoing *o,
-		    struct dmring_batch *batch)
+		    struct dmring_pump_batch *batch)
 {
 	int ret = dmring_append_unicast(ring, m, o, batch);
 
@@ -180,15 +180,15 @@ static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dm
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
 	if (ret == -EAGAIN && o->p.kind == DMRING_UNICAST_REQUEST)
 		/* its deadline may pass meanwhile */
-		dmring_direct_wait_until(m, o->req.deadline ?: U64_MAX);
+		dmring_rpc_wait_until(m, o->req.deadline ?: U64_MAX);
 	return ret;
 }
 
 /* Consume a request or reply. Returns 1 if done, -EAGAIN log full, or -EBUSY otherwise blocked. */
-static int take_direct(struct dmring_ring *ring, struct dmring_member *m,
-		       const struct dmring_input *in, struct dmring_batch *batch)
+static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
+		    const struct dmring_input *in, struct dmring_pump_batch *batch)
 {
-	struct dmring_outgoing *o = &ring->direct->out;
+	struct dmring_outgoing *o = &ring->rpc->out;
 	int ret = dmring_requests_take(ring, m, in->type, &in->src, in->len, o);
 
 	batch->urgent = true;
@@ -224,7 +224,7 @@ static noinline int check_topic(const struct dmring_ring *ring, const struct dmr
  * log is full, -EPROTO for invalid input, or -EBUSY if it is blocked and will be retried.
  */
 static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		    struct dmring_batch *batch)
+		    struct dmring_pump_batch *batch)
 {
 	struct dmring_input *in = &ring->fill.in;
 	int ret = dmring_input_next(m, tail, in);
@@ -236,7 +236,7 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		return 1;
 	}
 	if (!in->err && !dmring_is_message(in->type))
-		return take_direct(ring, m, in, batch);
+		return take_rpc(ring, m, in, batch);
 	if (needs_own_run(m, in->type) && !reserve_own_run(m))
 		return 0;
 	ret = in->err ?: dmring_append_follow(ring, &m->order, 0, batch) ?:
@@ -250,7 +250,7 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		dmring_batch_spend(batch, DMRING_BATCH_MIN);
 		return 1;
 	}
-	start(ring, m, in);
+	start_message(ring, m, in);
 	dmring_pump_copy(ring, batch);
 	return 1;
 }
@@ -259,7 +259,7 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
  * Consume the following messages in one burst, up to @quota and the free space. Returns how many.
  */
 static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-			       int quota, struct dmring_batch *batch)
+			       int quota, struct dmring_pump_batch *batch)
 {
 	struct dmring_ident ident = dmring_member_ident(m);
 	struct dmring_burst *b = &ring->burst;
@@ -285,14 +285,14 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 
 /* One step of the scan for replies that overtake a blocked request. Returns as take_one() does. */
 static int take_ahead(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		      struct dmring_batch *batch)
+		      struct dmring_pump_batch *batch)
 {
 	struct dmring_input *in = &ring->fill.in;
 
 	if (!dmring_input_ahead(m, tail, in))
 		return 0;
 	if (in->type == DMRING_REC_REPLY && !in->err)
-		return take_direct(ring, m, in, batch);
+		return take_rpc(ring, m, in, batch);
 	m->reply_at = in->next;
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	return 1;
@@ -307,7 +307,7 @@ static bool request_waits(struct dmring_ring *ring, struct dmring_member *m, u64
 
 /* Consume input of @m up to its quota. Returns 1 if there may be more, else as take_one() does. */
 static int take_some(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		     struct dmring_batch *batch)
+		     struct dmring_pump_batch *batch)
 {
 	int quota = SLOT_QUOTA, ret = 1, ahead = 1;
 
@@ -324,8 +324,8 @@ static int take_some(struct dmring_ring *ring, struct dmring_member *m, u64 tail
 }
 
 /* The doorbell may mean that the member has reached kick_at: reclaim what it pinned. */
-static void read_enough(struct dmring_ring *ring, struct dmring_member *m,
-			struct dmring_batch *batch)
+static void reclaim_if_requested(struct dmring_ring *ring, struct dmring_member *m,
+				 struct dmring_pump_batch *batch)
 {
 	u64 kick_at = m->slot.kern->kick_at;
 
@@ -356,13 +356,13 @@ static int stall(struct dmring_ring *ring, struct dmring_member *m)
  * One turn of a slot. -EAGAIN: it waits for space. Otherwise its bit is set again if input remains.
  */
 static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
-		     struct dmring_batch *batch)
+		     struct dmring_pump_batch *batch)
 {
 	u64 tail = dmring_member_in_tail(m);
 	int ret = -EPROTO;
 
-	read_enough(ring, m, batch);
-	if (ring->direct)
+	reclaim_if_requested(ring, m, batch);
+	if (ring->rpc)
 		dmring_replies_turn(ring, m);
 	if (tail != U64_MAX)
 		ret = take_some(ring, m, tail, batch);
@@ -378,7 +378,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 }
 
 /* Drain a departed member's input. -EAGAIN: it waits for space. 0: done, or done for now. */
-static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_batch *batch)
+static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_pump_batch *batch)
 {
 	int ret = take_some(ring, m, m->in_end, batch);
 
@@ -386,7 +386,7 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 		/* rotate to the next member; no bit records that input remains */
 		list_del_init(&m->stall_node);
 		list_move_tail(&m->node, &ring->leaving);
-		dmring_thread_kick(ring, DMRING_WORK_PUMP);
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
 		return 0;
 	}
 	if (ret == -EAGAIN || ret == -EBUSY)
@@ -397,7 +397,7 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	if (ret == -EBUSY)
 		return 0;
 	/* no more input, or only invalid input */
-	if (ring->direct)
+	if (ring->rpc)
 		dmring_unicasts_drained(ring, m);
 	dmring_append_departure(ring, batch, m);
 	list_move(&m->node, &batch->done);
@@ -418,7 +418,7 @@ static bool streams(struct dmring_member *m, u64 sent_before)
 
 /* Returns -EAGAIN if @m waits for space. */
 static int take_from(struct dmring_ring *ring, struct dmring_member *m,
-		     struct dmring_batch *batch)
+		     struct dmring_pump_batch *batch)
 {
 	u64 sent = m->sent;
 	int ret;
@@ -432,13 +432,13 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 	} else if (m->sent != sent || !batch->streamed) {
 		batch->urgent = true;
 	}
-	if (ring->direct)
-		dmring_direct_turn_over(m);
+	if (ring->rpc)
+		dmring_rpc_end_turn(m);
 	return ret;
 }
 
 /* Serve the longest-stalled member. Returns false if there is none or it is still stalled. */
-static bool take_stalled(struct dmring_ring *ring, struct dmring_batch *batch)
+static bool take_stalled(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	struct dmring_member *m = list_first_entry_or_null(&ring->stalled, struct dmring_member,
 							   stall_node);
@@ -446,7 +446,7 @@ static bool take_stalled(struct dmring_ring *ring, struct dmring_batch *batch)
 	return m && !batch->full && !take_from(ring, m, batch);
 }
 
-static bool take_leaving(struct dmring_ring *ring, struct dmring_batch *batch)
+static bool take_leaving(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	struct dmring_member *m = list_first_entry_or_null(&ring->leaving, struct dmring_member,
 							   node);
@@ -456,7 +456,7 @@ static bool take_leaving(struct dmring_ring *ring, struct dmring_batch *batch)
 	return m;
 }
 
-static bool take_active(struct dmring_ring *ring, struct dmring_batch *batch)
+static bool take_active(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	struct dmring_member *m;
 	int id = dmring_idset_next(&ring->active, ring->next_slot);
@@ -473,7 +473,7 @@ static bool take_active(struct dmring_ring *ring, struct dmring_batch *batch)
 }
 
 /* Departed members go first, but alternate with attached members. */
-static bool take_turns(struct dmring_ring *ring, struct dmring_batch *batch)
+static bool take_leaving_or_active(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	bool first = !ring->leaver_was_last;
 
@@ -488,7 +488,7 @@ static bool take_turns(struct dmring_ring *ring, struct dmring_batch *batch)
  * Deliver the records that an ORDER or ACK frame has released. Returns true if there may be more.
  * Delivery may free log space, which other hosts are waiting to hear about.
  */
-static bool index_backlog(struct dmring_ring *ring, struct dmring_batch *batch)
+static bool index_backlog(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	u64 before = ring->log.next, first = dmring_core_first(&ring->core);
 	u64 delivered = ring->core.retain.order.delivered;
@@ -502,7 +502,7 @@ static bool index_backlog(struct dmring_ring *ring, struct dmring_batch *batch)
 }
 
 /* Continue a partly copied record, or serve the next member. Returns false if there is no work. */
-static bool take_next(struct dmring_ring *ring, struct dmring_batch *batch)
+static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	if (ring->fill.active) {
 		dmring_pump_copy(ring, batch);
@@ -516,11 +516,11 @@ static bool take_next(struct dmring_ring *ring, struct dmring_batch *batch)
 		return true;
 	if (take_stalled(ring, batch))
 		return true;
-	return list_empty(&ring->leaving) ? take_active(ring, batch) : take_turns(ring, batch);
+	return list_empty(&ring->leaving) ? take_active(ring, batch) : take_leaving_or_active(ring, batch);
 }
 
 /* Charge the batch for all copies into output spaces, too. */
-static bool take_and_charge(struct dmring_ring *ring, struct dmring_batch *batch)
+static bool take_and_charge(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	u64 before = ring->out_bytes;
 	bool next = take_next(ring, batch);
@@ -530,12 +530,12 @@ static bool take_and_charge(struct dmring_ring *ring, struct dmring_batch *batch
 	return next;
 }
 
-static enum step run_batch(struct dmring_ring *ring, struct dmring_batch *batch)
+static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	bool more = index_backlog(ring, batch);
 	bool next = true;
 
-	dmring_direct_resume_departed(ring);
+	dmring_rpc_resume_departed(ring);
 	if (ring->mesh)
 		dmring_mesh_check_awaited(ring->mesh);
 	/* a smaller budget is not enough for one turn */
@@ -550,7 +550,7 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_batch *batch)
 	return batch->full ? STEP_FULL : STEP_IDLE;
 }
 
-static void put_done(struct dmring_batch *batch)
+static void put_done(struct dmring_pump_batch *batch)
 {
 	struct dmring_member *m, *next;
 
@@ -561,7 +561,7 @@ static void put_done(struct dmring_batch *batch)
 }
 
 /* Returns true if the thread is coalescing and will wake readers and send later; see thread.c. */
-static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_batch *batch)
+static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_pump_batch *batch)
 {
 	if (!batch->streamed)
 		return false;
@@ -585,15 +585,15 @@ static bool half_window_waits(struct dmring_ring *ring)
 static void send_direct(struct dmring_ring *ring, enum dmring_runner who)
 {
 	if (who == DMRING_BY_MEMBER && ring->user_ns != &init_user_ns)
-		dmring_thread_kick(ring, DMRING_WORK_MESH);
+		dmring_ring_kick(ring, DMRING_WORK_DIRECT);
 	else
-		dmring_links_send(ring);
+		dmring_direct_send_all(ring);
 }
 
 /* Run one batch, then wake readers and kick the thread. */
 static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 {
-	struct dmring_batch batch = {
+	struct dmring_pump_batch batch = {
 		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
 	};
 	enum step step;
@@ -613,7 +613,7 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	linked = dmring_ring_is_network(ring) && (dmring_core_next_no(&ring->core) != before ||
 						  dmring_core_first(&ring->core) != first);
 	batch.kick |= linked && half_window_waits(ring);
-	direct = dmring_links_have_output(ring);
+	direct = dmring_direct_has_output(ring);
 	spin_unlock(&ring->lock);
 
 	/* publish before checking for sleepers; pairs with dmring_idset_set() in dmring_arm() */
@@ -621,7 +621,7 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	if (!leave_to_thread(ring, &batch)) {
 		dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
 		if (linked || batch.kick)
-			dmring_thread_kick(ring, DMRING_WORK_SEND);
+			dmring_ring_kick(ring, DMRING_WORK_SEND);
 	}
 	if (direct)
 		send_direct(ring, who);
@@ -649,7 +649,7 @@ void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
 		if (step != STEP_MORE && !dmring_idset_any(&ring->active))
 			return;
 	}
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
 bool dmring_pump_leave(struct dmring_member *m, u8 reason)
@@ -670,7 +670,7 @@ int dmring_pump_submit(struct dmring_member *m)
 	dmring_pump(m->ring, DMRING_BY_MEMBER);
 	/* in polling mode, the doorbell restarts polling */
 	if (m->flags & DMRING_ATTACH_POLL && !dmring_poll_is_paused(m->ring))
-		dmring_thread_kick(m->ring, DMRING_WORK_POLL);
+		dmring_ring_kick(m->ring, DMRING_WORK_POLL);
 	return dmring_member_attached(m) ? 0 : -ENOTCONN;
 }
 
@@ -678,7 +678,7 @@ void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock)
 {
 	dmring_ring_lock(ring);
 	while (ring->fill.active) {
-		struct dmring_batch batch = { .left = DMRING_BATCH_BYTES };
+		struct dmring_pump_batch batch = { .left = DMRING_BATCH_BYTES };
 		struct dmring_big *spent;
 
 		dmring_pump_copy(ring, &batch);

@@ -7,7 +7,7 @@
 
 #include "ring/ring.h"
 
-struct dmring_batch;
+struct dmring_pump_batch;
 
 /* Members that a sender wakes itself; the thread wakes the others */
 #define DMRING_SENDER_WAKES	2
@@ -38,7 +38,7 @@ int dmring_pump_submit(struct dmring_member *m);
  * Copy more of the record in ring->fill, as far as @batch allows. A member's message is committed
  * when it is complete. ring->lock held.
  */
-void dmring_pump_copy(struct dmring_ring *ring, struct dmring_batch *batch);
+void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 
 /* Take ring->lock and finish any partly copied message. Thread only. */
 void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock);

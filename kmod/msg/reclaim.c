@@ -83,5 +83,5 @@ void dmring_flow_reclaim(struct dmring_ring *ring)
 	if (dmring_flow_report_stable(ring))
 		dmring_core_advance(&ring->core, FREE_BUDGET);
 	else
-		dmring_thread_kick(ring, DMRING_WORK_PUMP);
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }

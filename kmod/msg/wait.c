@@ -143,7 +143,7 @@ static void end_stream(struct dmring_member *m)
 {
 	WRITE_ONCE(m->streamed, false);
 	if (atomic_read(&m->ring->pace.coalesce) > 1)
-		dmring_thread_kick(m->ring, DMRING_WORK_WAKE);
+		dmring_ring_kick(m->ring, DMRING_WORK_WAKE);
 }
 
 int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout, bool spin)

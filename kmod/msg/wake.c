@@ -226,5 +226,5 @@ void dmring_wake(struct dmring_ring *ring, u32 max)
 	done = t ? wake_with_topics(ring, t, max) : wake_all(ring, &max);
 	rcu_read_unlock();
 	if (!done)
-		dmring_thread_kick(ring, DMRING_WORK_WAKE);
+		dmring_ring_kick(ring, DMRING_WORK_WAKE);
 }

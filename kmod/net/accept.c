@@ -10,7 +10,7 @@
 /* The next connection from the base ring or from the listener, or NULL */
 static struct dmring_conn *next_conn(struct dmring_neighbours *nb, u64 now)
 {
-	struct dmring_conn *conn = dmring_share_take(nb);
+	struct dmring_conn *conn = dmring_shared_listener_take(nb);
 
 	if (conn || !dmring_listener_keep(nb, now))
 		return conn;
@@ -110,7 +110,7 @@ static void hand_over(struct dmring_neighbours *nb, struct dmring_conn *conn)
 	memcpy(name, dmring_conn_peek(conn) + DMRING_WIRE_HDR, sizeof(name));
 	dmring_conn_consume(conn, DMRING_WIRE_HDR + sizeof(name));
 	dmring_pending_take(nb, conn);
-	if (!dmring_share_give(nb, conn, name))
+	if (!dmring_shared_listener_give(nb, conn, name))
 		dmring_conn_close(conn);
 }
 
@@ -132,7 +132,7 @@ static bool step_pending(struct dmring_neighbours *nb, struct dmring_conn *conn,
 	if (is_direct(conn)) {
 		dmring_conn_consume(conn, DMRING_WIRE_HDR);
 		dmring_pending_take(nb, conn);
-		dmring_mesh_accept(nb, conn);
+		dmring_direct_accept(nb, conn);
 		return false;
 	}
 	if (dmring_core_hello_hdr(&nb->ring->core, dmring_conn_peek(conn), &f, &nb->act)) {

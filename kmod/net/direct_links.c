@@ -66,7 +66,7 @@ static void end_link(struct dmring_neighbours *nb, struct dmring_direct_link *li
 		dmring_mesh_sent(nb->ring->mesh, peer);
 		dmring_ring_unlock(nb->ring);
 	}
-	dmring_mesh_close(nb, link, err);
+	dmring_direct_close(nb, link, err);
 }
 
 /* Receive and send. Returns 0 with the link released, or an error. */
@@ -74,10 +74,10 @@ static int transfer(struct dmring_direct_link *link)
 {
 	int err;
 
-	dmring_link_receive(link);
+	dmring_direct_receive(link);
 	dmring_ring_lock(link->ring);
 	if (!link->err)
-		dmring_link_send(link);
+		dmring_direct_send(link);
 	err = link->err ?: dmring_conn_has_ended(link->conn) ? -ECONNRESET : 0;
 	link->busy = err;
 	dmring_ring_unlock(link->ring);
@@ -94,7 +94,7 @@ static void serve_link(struct dmring_neighbours *nb, struct dmring_direct_link *
 	if (!is_current(link))
 		err = -ECONNABORTED;
 	else if (!link->up)
-		err = dmring_mesh_greet(nb, link);
+		err = dmring_direct_greet(nb, link);
 	if (!err && link->up)
 		err = transfer(link);
 	if (err)
@@ -111,7 +111,7 @@ static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
 
 	if (!queue)
 		return -ENOMEM;
-	dmring_mesh_count_bytes(ring, peer->ch.size);
+	dmring_direct_count_bytes(ring, peer->ch.size);
 	dmring_ring_lock(ring);
 	dmring_mesh_set_queue(ring->mesh, peer, queue);
 	dmring_ring_unlock(ring);
@@ -121,7 +121,7 @@ static int alloc_queue(struct dmring_ring *ring, struct dmring_mesh_peer *peer)
 static void free_queue(struct dmring_ring *ring, u8 *queue)
 {
 	if (queue)
-		dmring_mesh_count_bytes(ring, -(long)ring->mesh->queue_size);
+		dmring_direct_count_bytes(ring, -(long)ring->mesh->queue_size);
 	kvfree(queue);
 }
 
@@ -146,7 +146,7 @@ static bool tick(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
 	else if (act == DMRING_MESH_ALLOC)
 		err = alloc_queue(ring, peer);
 	else if (act == DMRING_MESH_CONNECT)
-		err = dmring_mesh_connect(nb, peer);
+		err = dmring_direct_connect(nb, peer);
 	if (err)
 		peer_down(nb, peer, err, "");
 	return act != DMRING_MESH_NOTHING;
@@ -181,7 +181,7 @@ static u64 next_pass(struct dmring_neighbours *nb)
 	return at;
 }
 
-u64 dmring_mesh_pass(struct dmring_neighbours *nb)
+u64 dmring_direct_pass(struct dmring_neighbours *nb)
 {
 	struct dmring_direct_link *link, *next;
 	u32 i, peers;
@@ -195,17 +195,17 @@ u64 dmring_mesh_pass(struct dmring_neighbours *nb)
 		while (tick(nb, &nb->ring->mesh->peer[i]))
 			;
 	if (peers)
-		dmring_links_send(nb->ring);
+		dmring_direct_send_all(nb->ring);
 	return next_pass(nb);
 }
 
-void dmring_mesh_exit(struct dmring_neighbours *nb)
+void dmring_direct_exit(struct dmring_neighbours *nb)
 {
 	struct dmring_direct_link *link, *next;
 	struct dmring_ring *ring = nb->ring;
 
 	list_for_each_entry_safe(link, next, &nb->links, node) {
 		wait_event(ring->thread_wq, take_link(link));
-		dmring_mesh_close(nb, link, 0);
+		dmring_direct_close(nb, link, 0);
 	}
 }

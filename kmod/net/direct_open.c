@@ -14,8 +14,8 @@
 
 static void wake_thread(struct dmring_waker *waker)
 {
-	dmring_thread_kick(container_of(waker, struct dmring_direct_link, waker)->ring,
-			   DMRING_WORK_MESH);
+	dmring_ring_kick(container_of(waker, struct dmring_direct_link, waker)->ring,
+			 DMRING_WORK_DIRECT);
 }
 
 static struct dmring_direct_link *new_link(struct dmring_neighbours *nb)
@@ -30,7 +30,7 @@ static struct dmring_direct_link *new_link(struct dmring_neighbours *nb)
 	return link;
 }
 
-void dmring_mesh_close(struct dmring_neighbours *nb, struct dmring_direct_link *link, int err)
+void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link *link, int err)
 {
 	list_del(&link->node);
 	if (err && !link->hs.peer && link->why[0]) {
@@ -42,12 +42,12 @@ void dmring_mesh_close(struct dmring_neighbours *nb, struct dmring_direct_link *
 		dmring_conn_close(link->conn);
 	}
 	if (link->frame)
-		dmring_mesh_count_bytes(nb->ring, -(long)DMRING_CHANNEL_FRAME_MAX);
+		dmring_direct_count_bytes(nb->ring, -(long)DMRING_CHANNEL_FRAME_MAX);
 	kvfree(link->frame);
 	kfree(link);
 }
 
-void dmring_mesh_abort(struct dmring_neighbours *nb)
+void dmring_direct_abort(struct dmring_neighbours *nb)
 {
 	struct dmring_direct_link *link;
 
@@ -59,7 +59,7 @@ void dmring_mesh_abort(struct dmring_neighbours *nb)
 	dmring_ring_unlock(nb->ring);
 }
 
-int dmring_mesh_connect(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
+int dmring_direct_connect(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer)
 {
 	const struct dmring_peer *to = dmring_peer_of(nb, peer->node);
 	struct dmring_direct_link *link = to ? new_link(nb) : NULL;
@@ -99,13 +99,13 @@ static void limit_handshakes(struct dmring_neighbours *nb)
 			worst = link;
 	}
 	if (count >= DMRING_PENDING_MAX + nb->peer_count)
-		dmring_mesh_close(nb, worst, 0);
+		dmring_direct_close(nb, worst, 0);
 }
 
-void dmring_mesh_accept(struct dmring_neighbours *nb, struct dmring_conn *conn)
+void dmring_direct_accept(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
-	/* only clients and servers need links; pairs with dmring_direct_prepare() */
-	struct dmring_direct_link *link = smp_load_acquire(&nb->ring->direct) ? new_link(nb) : NULL;
+	/* only clients and servers need links; pairs with dmring_rpc_prepare() */
+	struct dmring_direct_link *link = smp_load_acquire(&nb->ring->rpc) ? new_link(nb) : NULL;
 
 	if (!link) {
 		dmring_conn_close(conn);
@@ -116,7 +116,7 @@ void dmring_mesh_accept(struct dmring_neighbours *nb, struct dmring_conn *conn)
 	link->hs.auth.seed = conn->auth.seed;
 	dmring_conn_set_waker(conn, &link->waker);
 	list_add_tail(&link->node, &nb->links);
-	dmring_thread_kick(nb->ring, DMRING_WORK_MESH);
+	dmring_ring_kick(nb->ring, DMRING_WORK_DIRECT);
 }
 
 /*
@@ -177,8 +177,8 @@ static int start_receiving(struct dmring_direct_link *link)
 	link->frame = kvmalloc(DMRING_CHANNEL_FRAME_MAX, BUFFER_GFP);
 	if (!link->frame)
 		return -ENOMEM;
-	dmring_mesh_count_bytes(link->ring, DMRING_CHANNEL_FRAME_MAX);
-	dmring_conn_set_reader(link->conn, dmring_link_data_ready);
+	dmring_direct_count_bytes(link->ring, DMRING_CHANNEL_FRAME_MAX);
+	dmring_conn_set_reader(link->conn, dmring_direct_data_ready);
 	return 0;
 }
 
@@ -203,7 +203,7 @@ static int step(struct dmring_neighbours *nb, struct dmring_direct_link *link)
 	return send_step(link) ?: link->up ? start_receiving(link) : 1;
 }
 
-int dmring_mesh_greet(struct dmring_neighbours *nb, struct dmring_direct_link *link)
+int dmring_direct_greet(struct dmring_neighbours *nb, struct dmring_direct_link *link)
 {
 	int ret;
 

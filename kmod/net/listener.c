@@ -15,7 +15,7 @@ static void device_changed(struct dmring_device *device)
 {
 	struct dmring_neighbours *nb = container_of(device, struct dmring_neighbours, device);
 
-	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
+	dmring_ring_kick(nb->ring, DMRING_WORK_LINK);
 }
 
 static bool is_wanted(const struct dmring_neighbours *nb)

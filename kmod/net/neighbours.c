@@ -27,7 +27,7 @@ static void wake_thread(struct dmring_waker *waker)
 {
 	struct dmring_neighbours *nb = container_of(waker, struct dmring_neighbours, waker);
 
-	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
+	dmring_ring_kick(nb->ring, DMRING_WORK_LINK);
 }
 
 int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *ring)
@@ -36,7 +36,7 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 	nb->waker.wake = wake_thread;
 	INIT_LIST_HEAD(&nb->pending);
 	INIT_LIST_HEAD(&nb->links);
-	dmring_share_begin(nb);
+	dmring_shared_listener_begin(nb);
 	return dmring_listener_begin(nb);
 }
 
@@ -52,15 +52,15 @@ static void close_links(struct dmring_neighbours *nb)
 	nb->out_known = false;
 	nb->in_body = false;
 	dmring_pending_drop_all(nb);
-	dmring_mesh_abort(nb);
+	dmring_direct_abort(nb);
 }
 
 void dmring_neighbours_exit(struct dmring_neighbours *nb)
 {
 	close_links(nb);
-	dmring_mesh_exit(nb);
+	dmring_direct_exit(nb);
 	dmring_listener_end(nb);
-	dmring_share_end(nb);
+	dmring_shared_listener_end(nb);
 	memzero_explicit(nb->ring->core.auth.key, sizeof(nb->ring->core.auth.key));
 }
 
@@ -264,7 +264,7 @@ static void follow_move(struct dmring_neighbours *nb)
 	if (peer)
 		was = *peer;
 	if (memcmp(nb->peers, nb->ring->peers, nb->peer_count * sizeof(*nb->peers)))
-		dmring_mesh_abort(nb);
+		dmring_direct_abort(nb);
 	take_peers(nb);
 	peer = dmring_peer_of(nb, next);
 	if (peer &&
@@ -299,7 +299,7 @@ static void follow_keys(struct dmring_neighbours *nb, const struct dmring_auth_c
 	if (stale & BIT(DMRING_IN))
 		dmring_neighbours_down(nb, DMRING_IN, -EKEYEXPIRED);
 	dmring_pending_drop_all(nb);
-	dmring_mesh_abort(nb);
+	dmring_direct_abort(nb);
 }
 
 static void follow_dead(struct dmring_neighbours *nb)
@@ -316,7 +316,7 @@ static void follow_dead(struct dmring_neighbours *nb)
 	if (reconnect)
 		abort_links(nb);
 	else
-		dmring_mesh_abort(nb);
+		dmring_direct_abort(nb);
 }
 
 int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
@@ -330,9 +330,9 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 		follow_keys(nb, ring->new_auth);
 	if (strcmp(nb->device.name, ring->cfg.dev))
 		follow_device(nb, why);
-	if (dmring_share_is_stale(nb)) {
+	if (dmring_shared_listener_is_stale(nb)) {
 		abort_links(nb);
-		dmring_share_follow(nb);
+		dmring_shared_listener_follow(nb);
 	}
 	if (ring->core.cfg.dead_ms != ring->cfg.dead_ms)
 		follow_dead(nb);

@@ -13,7 +13,7 @@
 #define DMRING_SEND_BUF	(60U << 10)
 
 /**
- * struct dmring_share - a ring's use of another ring's listener; see share.c
+ * struct dmring_shared_listener - a ring's use of another ring's listener; see share.c
  * @node: in dmring_net.shares while the ring has a base
  * @base: name of the base ring, or ""
  * @device: the device that shared links are bound to, if any
@@ -22,7 +22,7 @@
  *
  * Protected by dmring_net.share_lock. Only the ring's thread changes @base and @device.
  */
-struct dmring_share {
+struct dmring_shared_listener {
 	struct list_head node;
 	char base[DMRING_NAME_SIZE];
 	struct dmring_device device;
@@ -33,7 +33,7 @@ struct dmring_share {
 struct dmring_neighbours {
 	struct dmring_ring *ring;	/* invariant */
 	struct dmring_waker waker;	/* invariant */
-	struct dmring_share share;
+	struct dmring_shared_listener share;
 
 	/* private to the thread */
 	u64 now;			/* ns, last clock reading in this pass */
@@ -169,21 +169,21 @@ void dmring_listener_check(struct dmring_neighbours *nb, u64 now);
  */
 
 /* Before the thread runs; and after it has ended, when no link is open any more */
-void dmring_share_begin(struct dmring_neighbours *nb);
-void dmring_share_end(struct dmring_neighbours *nb);
+void dmring_shared_listener_begin(struct dmring_neighbours *nb);
+void dmring_shared_listener_end(struct dmring_neighbours *nb);
 /* Does the configuration have another base ring, or another device for shared links? */
-bool dmring_share_is_stale(const struct dmring_neighbours *nb);
+bool dmring_shared_listener_is_stale(const struct dmring_neighbours *nb);
 /* Apply that configuration; no link is open. */
-void dmring_share_follow(struct dmring_neighbours *nb);
+void dmring_shared_listener_follow(struct dmring_neighbours *nb);
 /*
  * Hand @conn over to the ring @name, which has DMRING_NAME_SIZE bytes and may lack a NUL. Returns
  * false if no ring takes it; the caller must then close it.
  */
-bool dmring_share_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name);
+bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name);
 /* The next connection that was handed over, or NULL */
-struct dmring_conn *dmring_share_take(struct dmring_neighbours *nb);
+struct dmring_conn *dmring_shared_listener_take(struct dmring_neighbours *nb);
 /* The number of rings that have this one as their base */
-u32 dmring_share_count(struct dmring_neighbours *base);
+u32 dmring_shared_listener_count(struct dmring_neighbours *base);
 
 /*
  * neighbours_io.c: receiving and sending on the two links

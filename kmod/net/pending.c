@@ -79,7 +79,7 @@ static void evict_pending(struct dmring_neighbours *nb)
 
 void dmring_pending_add(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
 {
-	u32 limit = DMRING_PENDING_MAX * (1 + dmring_share_count(nb));
+	u32 limit = DMRING_PENDING_MAX * (1 + dmring_shared_listener_count(nb));
 
 	if ((nb->ring->cfg.flags & DMRING_RING_RESVPORT && !dmring_conn_is_reserved(conn)) ||
 	    dmring_conn_seed(conn, true, &conn->auth.seed)) {

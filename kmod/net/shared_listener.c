@@ -26,11 +26,11 @@ static void device_changed(struct dmring_device *device)
 {
 	struct dmring_neighbours *nb = container_of(device, struct dmring_neighbours, share.device);
 
-	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
+	dmring_ring_kick(nb->ring, DMRING_WORK_LINK);
 }
 
 /* dmring_net.share_lock held */
-static struct dmring_conn *dequeue(struct dmring_share *share)
+static struct dmring_conn *dequeue(struct dmring_shared_listener *share)
 {
 	struct dmring_conn *conn = list_first_entry(&share->queue, struct dmring_conn, node);
 
@@ -42,7 +42,7 @@ static struct dmring_conn *dequeue(struct dmring_share *share)
 static void set_base(struct dmring_neighbours *nb, const char *base, const char *device)
 {
 	struct dmring_net *dn = dmring_netns(nb->ring->net);
-	struct dmring_share *share = &nb->share;
+	struct dmring_shared_listener *share = &nb->share;
 
 	mutex_lock(&dn->share_lock);
 	while (share->queued)
@@ -55,20 +55,20 @@ static void set_base(struct dmring_neighbours *nb, const char *base, const char 
 	mutex_unlock(&dn->share_lock);
 }
 
-bool dmring_share_is_stale(const struct dmring_neighbours *nb)
+bool dmring_shared_listener_is_stale(const struct dmring_neighbours *nb)
 {
 	return strcmp(nb->share.base, nb->ring->cfg.like) ||
 	       strcmp(nb->share.device.name, device_of(&nb->ring->cfg));
 }
 
-void dmring_share_follow(struct dmring_neighbours *nb)
+void dmring_shared_listener_follow(struct dmring_neighbours *nb)
 {
 	set_base(nb, nb->ring->cfg.like, device_of(&nb->ring->cfg));
 }
 
-void dmring_share_begin(struct dmring_neighbours *nb)
+void dmring_shared_listener_begin(struct dmring_neighbours *nb)
 {
-	struct dmring_share *share = &nb->share;
+	struct dmring_shared_listener *share = &nb->share;
 
 	INIT_LIST_HEAD(&share->node);
 	INIT_LIST_HEAD(&share->queue);
@@ -76,10 +76,10 @@ void dmring_share_begin(struct dmring_neighbours *nb)
 	share->device.changed = device_changed;
 	share->device.any_kind = nb->ring->cfg.flags & DMRING_RING_INSECURE;
 	dmring_device_open(&share->device);
-	dmring_share_follow(nb);
+	dmring_shared_listener_follow(nb);
 }
 
-void dmring_share_end(struct dmring_neighbours *nb)
+void dmring_shared_listener_end(struct dmring_neighbours *nb)
 {
 	set_base(nb, "", "");
 	dmring_device_close(&nb->share.device);
@@ -94,18 +94,18 @@ static bool is_base_of(const struct dmring_neighbours *base, const struct dmring
 /* dmring_net.share_lock held */
 static bool enqueue(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
-	struct dmring_share *share = &nb->share;
+	struct dmring_shared_listener *share = &nb->share;
 
 	if (share->queued == QUEUE_MAX || dmring_conn_move(conn, &share->device, &nb->waker))
 		return false;
 	conn->handed_over = true;
 	list_add_tail(&conn->node, &share->queue);
 	WRITE_ONCE(share->queued, share->queued + 1);
-	dmring_thread_kick(nb->ring, DMRING_WORK_LINK);
+	dmring_ring_kick(nb->ring, DMRING_WORK_LINK);
 	return true;
 }
 
-bool dmring_share_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name)
+bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name)
 {
 	struct dmring_net *dn = dmring_netns(base->ring->net);
 	struct dmring_neighbours *nb;
@@ -122,7 +122,7 @@ bool dmring_share_give(struct dmring_neighbours *base, struct dmring_conn *conn,
 	return given;
 }
 
-struct dmring_conn *dmring_share_take(struct dmring_neighbours *nb)
+struct dmring_conn *dmring_shared_listener_take(struct dmring_neighbours *nb)
 {
 	struct dmring_net *dn;
 	struct dmring_conn *conn;
@@ -137,7 +137,7 @@ struct dmring_conn *dmring_share_take(struct dmring_neighbours *nb)
 	return conn;
 }
 
-u32 dmring_share_count(struct dmring_neighbours *base)
+u32 dmring_shared_listener_count(struct dmring_neighbours *base)
 {
 	struct dmring_net *dn = dmring_netns(base->ring->net);
 	struct dmring_neighbours *nb;

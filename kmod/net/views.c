@@ -81,7 +81,7 @@ static bool has_left(const struct dmring_view_record *rec, u32 node)
 }
 
 /* Build the view event for members, with its list of hosts. Returns its length. */
-static u32 describe(const struct dmring_change *ch, u8 *buf)
+static u32 build_view_event(const struct dmring_change *ch, u8 *buf)
 {
 	const struct dmring_view_record *rec = &ch->record;
 	struct dmring_ev *ev = (struct dmring_ev *)buf;
@@ -139,7 +139,7 @@ static bool is_majority(const struct dmring_view_record *rec)
  * one, that depends on the view in which the partitions merge. If a minority continues anyway, the
  * messages that the other side may have cut off stay in doubt.
  */
-static void settle(struct dmring_ring *ring, bool lost)
+static void settle_sent_messages(struct dmring_ring *ring, bool lost)
 {
 	bool doubtful = !is_majority(&ring->core.change.record);
 	struct dmring_member *m;
@@ -164,15 +164,15 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 	/* before the event: a member that has read it must find the new generation */
 	if (ring->core.change.joins)
 		WRITE_ONCE(ring->log.group->generation, ring->log.group->generation + 1);
-	if (ring->direct) {
-		dmring_exchange_new_view(&ring->direct->exchange, &ring->core.change.record,
+	if (ring->rpc) {
+		dmring_exchange_new_view(&ring->rpc->exchange, &ring->core.change.record,
 					 lost);
 		dmring_mesh_new_view(ring->mesh);
 	}
 	dmring_deliver_view(ring, event, len);
 	if (lost)
 		ring->lost_no = ring->view_no;
-	settle(ring, lost);
+	settle_sent_messages(ring, lost);
 	ring->stable_seen = 0;
 	ring->stable_next = ring->core.retain.base;
 	dmring_ring_show_view(ring);
@@ -184,7 +184,7 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
  */
 static int check_backlog(const struct dmring_ring *ring, char *why)
 {
-	if (!ring->direct || !ring->direct->exchange.view_due)
+	if (!ring->rpc || !ring->rpc->exchange.view_due)
 		return 0;
 	strscpy(why,
 		"cannot install the view yet: messages of earlier views await delivery on this host; ask again",
@@ -193,7 +193,7 @@ static int check_backlog(const struct dmring_ring *ring, char *why)
 }
 
 /* Notify listeners of the hosts that left and joined, as far as fits, and of the duration. */
-static void sd_notify_send(struct dmring_neighbours *nb, u32 number, u32 len)
+static void notify_view(struct dmring_neighbours *nb, u32 number, u32 len)
 {
 	const struct dmring_ev_host *h = (void *)nb->event + sizeof(struct dmring_ev);
 	char why[DMRING_WHY_SIZE];
@@ -220,7 +220,7 @@ static int install(struct dmring_neighbours *nb, const struct dmring_view_reques
 	if (!err)
 		err = check_backlog(ring, why);
 	if (!err) {
-		len = describe(&ring->core.change, event);
+		len = build_view_event(&ring->core.change, event);
 		err = reclaim_space(nb, len, why);
 	}
 	if (!err)
@@ -229,9 +229,9 @@ static int install(struct dmring_neighbours *nb, const struct dmring_view_reques
 	if (err)
 		return err;
 	dmring_neighbours_publish_sizes(ring);
-	sd_notify_send(nb, req->number, len);
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
-	dmring_thread_kick(ring, DMRING_WORK_WAKE);
+	notify_view(nb, req->number, len);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
+	dmring_ring_kick(ring, DMRING_WORK_WAKE);
 	return 0;
 }
 

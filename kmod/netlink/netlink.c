@@ -587,7 +587,7 @@ static int start_members(struct netlink_callback *cb)
 
 	while ((ring = dmring_ring_next(sock_net(cb->skb->sk), ring))) {
 		dmring_ring_lock(ring);
-		if (ring->direct && ring->direct->announcer.names > DMRING_OFFERS_V5)
+		if (ring->rpc && ring->rpc->announcer.names > DMRING_OFFERS_V5)
 			cb->min_dump_alloc = DMRING_MEMBER_REPLY_MAX;
 		dmring_ring_unlock(ring);
 	}

@@ -37,7 +37,7 @@ const struct nla_policy dmring_reservations_policy[ATTR(MAX) + 1] = {
  */
 
 /* Comparing all names with all reservations takes too long for one hold of the lock. */
-static void enforce_on(struct dmring_ring *ring, u32 id)
+static void evict_if_forbidden(struct dmring_ring *ring, u32 id)
 {
 	struct dmring_member *m;
 	u64 next = 0;
@@ -45,20 +45,20 @@ static void enforce_on(struct dmring_ring *ring, u32 id)
 	do {
 		dmring_ring_lock(ring);
 		m = dmring_member_at(ring, id);
-		if (m && dmring_names_trespasses(m, &next))
+		if (m && dmring_names_has_forbidden(m, &next))
 			dmring_member_leave_locked(m, DMRING_REASON_RESERVED);
 		dmring_ring_unlock(ring);
 		cond_resched();
 	} while (m && next);
 }
 
-void dmring_reservations_enforce(struct dmring_ring *ring)
+void dmring_member_evict_forbidden(struct dmring_ring *ring)
 {
 	u32 id;
 
 	for (id = 0; id < ring->cfg.slots; id++)
 		if (rcu_access_pointer(ring->table[id]))
-			enforce_on(ring, id);
+			evict_if_forbidden(ring, id);
 }
 
 /* Update the services up to serial number @last. Newer ones were added under the new rules. */
@@ -86,10 +86,10 @@ static struct dmring_reservations *install(struct dmring_ring *ring, u8 source,
 
 	dmring_ring_lock(ring);
 	swap(ring->reserved[source], all);
-	last = ring->direct ? ring->direct->serial : 0;
+	last = ring->rpc ? ring->rpc->serial : 0;
 	dmring_ring_unlock(ring);
 	mark_listed(ring, last);
-	dmring_reservations_enforce(ring);
+	dmring_member_evict_forbidden(ring);
 	return all;
 }
 

@@ -18,6 +18,6 @@ int dmring_reservations_set(struct genl_info *info, struct user_namespace *ns);
 int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 /* Evict the members that serve a name that they may no longer offer. May sleep. */
-void dmring_reservations_enforce(struct dmring_ring *ring);
+void dmring_member_evict_forbidden(struct dmring_ring *ring);
 
 #endif /* _DMRING_NETLINK_RESERVATIONS_H */

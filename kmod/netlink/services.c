@@ -32,7 +32,7 @@ static bool copy_local(struct dmring_ring *ring, u64 *at, struct service_snapsho
 	memcpy(snap->name, service->name, sizeof(snap->name));
 	snap->node = ring->cfg.node;
 	snap->members = service->members;
-	snap->busy = dmring_direct_busy(service);
+	snap->busy = dmring_rpc_busy(service);
 	return true;
 }
 
@@ -41,7 +41,7 @@ static bool copy_remote(struct dmring_ring *ring, u64 *at, struct service_snapsh
 	u64 position = *at < REMOTE_BASE ? 0 : *at - REMOTE_BASE;
 	const struct dmring_host_offer *h;
 
-	h = dmring_offers_from(&ring->direct->exchange.offers, &position);
+	h = dmring_offers_from(&ring->rpc->exchange.offers, &position);
 	if (!h)
 		return false;
 	*at = REMOTE_BASE + position;
@@ -58,8 +58,8 @@ static bool copy_service(struct dmring_ring *ring, u64 *at, struct service_snaps
 	bool there;
 
 	dmring_ring_lock(ring);
-	there = ring->direct && ((*at < REMOTE_BASE && copy_local(ring, at, snap)) ||
-				 copy_remote(ring, at, snap));
+	there = ring->rpc && ((*at < REMOTE_BASE && copy_local(ring, at, snap)) ||
+			      copy_remote(ring, at, snap));
 	dmring_ring_unlock(ring);
 	return there;
 }

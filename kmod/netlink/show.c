@@ -60,7 +60,7 @@ struct ring_snapshot {
 	struct dmring_stats stats;
 	u64 log_used;
 	u64 mem;
-	u64 mesh_mem;
+	u64 direct_mem;
 	u64 incarnation;
 	u64 term;
 	u64 term_since;
@@ -154,7 +154,7 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	snap->stats.duplicates += ring->core.retain.duplicates;
 	snap->log_used = ring->core.retain.used;
 	snap->mem = dmring_ring_bytes(ring);
-	snap->mesh_mem = READ_ONCE(ring->mesh_bytes);
+	snap->direct_mem = READ_ONCE(ring->mesh_bytes);
 	snap->incarnation = ring->core.cfg.inc;
 	snap->members = ring->count;
 	snap->hosts = ring->core.view.count;
@@ -167,8 +167,8 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	if (!snap->why[0])
 		dmring_flow_describe(ring, snap->why);
 	copy_role(ring, snap);
-	if (ring->direct)
-		copy_calls(&ring->direct->exchange, snap);
+	if (ring->rpc)
+		copy_calls(&ring->rpc->exchange, snap);
 	if (ring->mesh)
 		copy_mesh(ring->mesh, snap);
 }
@@ -306,7 +306,7 @@ static bool may_see_stats(const struct dmring_show *s, const struct ring_snapsho
 /* The buffers of direct links would show a server that a request came from another host. */
 static int put_state(const struct dmring_show *s, const struct ring_snapshot *snap)
 {
-	u64 mem = snap->mem + (may_see_stats(s, snap) ? snap->mesh_mem : 0);
+	u64 mem = snap->mem + (may_see_stats(s, snap) ? snap->direct_mem : 0);
 	struct sk_buff *skb = s->skb;
 	u64 member = DMRING_MEMBER_BYTES +
 		     dmring_slot_bytes(DMRING_IN_DEFAULT, DMRING_OUT_DEFAULT);
@@ -356,7 +356,7 @@ struct peer_snapshot {
 	char why[DMRING_WHY_SIZE];
 };
 
-static u8 link_state(const struct dmring_link_show *link)
+static u8 link_state(const struct dmring_link_status *link)
 {
 	static const u8 states[] = {
 		[DMRING_SESSION_IDLE] = DMRING_LINK_DOWN,
@@ -371,7 +371,7 @@ static u8 link_state(const struct dmring_link_show *link)
 }
 
 /* Returns the state of one link with the peer, and keeps its error message if that is the first. */
-static u8 copy_link(const struct dmring_link_show *link, bool ours, struct peer_snapshot *snap)
+static u8 copy_link(const struct dmring_link_status *link, bool ours, struct peer_snapshot *snap)
 {
 	u8 state = ours ? link_state(link) : DMRING_LINK_NONE;
 

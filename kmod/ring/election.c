@@ -51,11 +51,11 @@ static struct task_struct *live_thread(struct task_struct *leader)
 	return leader;
 }
 
-/* @runs, if not NULL, gets a number that stays the same while the process is stopped. */
-static enum dmring_run_state motion_of(const struct dmring_member *m, u64 *runs)
+/* @switches, if not NULL, gets a number that stays the same while the process is stopped. */
+static enum dmring_run_state run_state_of(const struct dmring_member *m, u64 *switches)
 {
 	struct task_struct *task;
-	enum dmring_run_state motion = DMRING_EXITING;
+	enum dmring_run_state state = DMRING_EXITING;
 
 	rcu_read_lock();
 	task = pid_task(m->process, PIDTYPE_TGID);
@@ -64,17 +64,17 @@ static enum dmring_run_state motion_of(const struct dmring_member *m, u64 *runs)
 
 		task = live_thread(task);
 		if (flags & SIGNAL_GROUP_EXIT)
-			motion = DMRING_EXITING;
+			state = DMRING_EXITING;
 		else if (flags & SIGNAL_STOP_STOPPED || cgroup_task_frozen(task) ||
 			 READ_ONCE(task->__state) & (TASK_FROZEN | __TASK_TRACED))
-			motion = DMRING_STOPPED;
+			state = DMRING_STOPPED;
 		else
-			motion = DMRING_RUNNING;
-		if (runs && motion == DMRING_STOPPED)
-			*runs = READ_ONCE(task->nvcsw) + READ_ONCE(task->nivcsw);
+			state = DMRING_RUNNING;
+		if (switches && state == DMRING_STOPPED)
+			*switches = READ_ONCE(task->nvcsw) + READ_ONCE(task->nivcsw);
 	}
 	rcu_read_unlock();
-	return motion;
+	return state;
 }
 
 static u64 served(const struct dmring_candidate *c, u64 now)
@@ -109,7 +109,7 @@ static void count_ballot(struct dmring_votes *count, const struct dmring_candida
 
 	dmring_ballot_read(word, &b);
 	if (dmring_votes_wants(count, &b))
-		dmring_votes_add(count, &b, motion_of(c->member, NULL));
+		dmring_votes_add(count, &b, run_state_of(c->member, NULL));
 }
 
 /*
@@ -180,7 +180,7 @@ static void notify_member(struct dmring_ring *ring, struct dmring_member *m, u8 
 		ring->stats.events_lost++;
 	dmring_member_mark(m, taken ? DMRING_MARK_OFFICE : 0, taken ? 0 : DMRING_MARK_OFFICE);
 	/* the thread wakes the member */
-	dmring_thread_kick(ring, DMRING_WORK_WAKE);
+	dmring_ring_kick(ring, DMRING_WORK_WAKE);
 }
 
 static void notify_group(struct dmring_ring *ring)
@@ -193,7 +193,7 @@ static void notify_group(struct dmring_ring *ring)
 	dmring_ring_event(ring, &ev);
 	trace_dmring_proxy(ring->cfg.name, ring->role.proxy ? ring->role.proxy->id : -1,
 			   ring->role.term, ring->role.why, ring->role.last);
-	dmring_thread_kick(ring, DMRING_WORK_STATE);
+	dmring_ring_kick(ring, DMRING_WORK_STATE);
 }
 
 /* Account the ending term to its proxy. */
@@ -255,7 +255,7 @@ void dmring_election_joined(struct dmring_ring *ring, struct dmring_member *m)
 	if (!has_proxy_role(ring))
 		return;
 	if (ring->count == 1)
-		dmring_thread_kick(ring, DMRING_WORK_ELECTION);
+		dmring_ring_kick(ring, DMRING_WORK_ELECTION);
 	if (!ring->role.proxy && is_willing(m))
 		begin_term(ring, m, DMRING_TERM_VACANT, now);
 }
@@ -283,7 +283,7 @@ void dmring_election_carried(struct dmring_ring *ring)
 }
 
 /* Hold an election for reason @why. Returns false if the proxy stays for lack of a successor. */
-static bool recount(struct dmring_ring *ring, u8 why, u64 now)
+static bool hold_election(struct dmring_ring *ring, u8 why, u64 now)
 {
 	struct dmring_member *old = ring->role.proxy, *m;
 	struct dmring_votes count = { };
@@ -303,14 +303,14 @@ static bool recount(struct dmring_ring *ring, u8 why, u64 now)
 /* Checks are far apart. If the process ran between two of them, its stopped time restarts. */
 static void track_stopped(struct dmring_ring *ring, u64 now)
 {
-	u64 runs = 0;
+	u64 switches = 0;
 
 	/* an exiting process may be slow to close its files (core dump, large memory) */
-	if (!ring->role.proxy || motion_of(ring->role.proxy, &runs) == DMRING_RUNNING)
+	if (!ring->role.proxy || run_state_of(ring->role.proxy, &switches) == DMRING_RUNNING)
 		ring->role.stopped = DMRING_NEVER;
-	else if (ring->role.stopped == DMRING_NEVER || ring->role.runs != runs)
+	else if (ring->role.stopped == DMRING_NEVER || ring->role.switches != switches)
 		ring->role.stopped = now;
-	ring->role.runs = runs;
+	ring->role.switches = switches;
 }
 
 static struct dmring_term_state role_of(struct dmring_ring *ring, u64 now)
@@ -341,7 +341,7 @@ u64 dmring_election_check(struct dmring_ring *ring)
 
 		why = dmring_term_check(&role, now, &next);
 		/* try again after another interval */
-		if (why && !recount(ring, why, now))
+		if (why && !hold_election(ring, why, now))
 			ring->role.rotate_from = now;
 	}
 	dmring_ring_unlock(ring);
@@ -361,23 +361,23 @@ static int no_proxy(const struct dmring_ring *ring, char *why)
 /*
  * A proxy can resign as often as it likes, and two members can pass the role back and forth. Each
  * handover counts up to thousands of ballots and notifies all members. So handovers are limited to
- * one per RECOUNT_MS, and @m waits. ring->lock is released during the wait.
+ * one per HANDOVER_MS, and @m waits. ring->lock is released during the wait.
  */
-#define RECOUNT_MS	10
+#define HANDOVER_MS	10
 
-static void throttle_recount(struct dmring_member *m)
+static void throttle_handover(struct dmring_member *m)
 	__must_hold(&m->ring->lock)
 {
 	struct dmring_ring *ring = m->ring;
 
 	while (ring->role.proxy == m && !fatal_signal_pending(current) &&
-	       ktime_get_ns() - ring->role.recount_at < RECOUNT_MS * NSEC_PER_MSEC) {
+	       ktime_get_ns() - ring->role.handover_at < HANDOVER_MS * NSEC_PER_MSEC) {
 		dmring_ring_unlock(ring);
-		schedule_timeout_killable(msecs_to_jiffies(RECOUNT_MS));
+		schedule_timeout_killable(msecs_to_jiffies(HANDOVER_MS));
 		dmring_ring_lock(ring);
 	}
 	if (ring->role.proxy == m)
-		ring->role.recount_at = ktime_get_ns();
+		ring->role.handover_at = ktime_get_ns();
 }
 
 int dmring_election_ballot(struct dmring_member *m, bool willing, u32 weight, char *why)
@@ -398,14 +398,14 @@ int dmring_election_ballot(struct dmring_member *m, bool willing, u32 weight, ch
 	WRITE_ONCE(m->slot.user->ballot, word);
 	dmring_ring_lock(ring);
 	if (!willing)
-		throttle_recount(m);
+		throttle_handover(m);
 	/* read after the wait, so that it is not before the start of the current term */
 	now = ktime_get_ns();
 	if (m->attached && willing && !ring->role.proxy && has_proxy_role(ring))
 		begin_term(ring, m, DMRING_TERM_VACANT, now);
 	/* another thread may have changed the ballot meanwhile */
 	else if (!willing && ring->role.proxy == m && !is_willing(m))
-		recount(ring, DMRING_TERM_UNWILLING, now);
+		hold_election(ring, DMRING_TERM_UNWILLING, now);
 	dmring_ring_unlock(ring);
 	return 0;
 }
@@ -418,7 +418,7 @@ static int resign_locked(struct dmring_member *m, char *why)
 		return dmring_why(why, -EPERM,
 				  "cannot resign: member %u is not the proxy of ring \"%s\"",
 				  m->id, ring->cfg.name);
-	if (!recount(ring, DMRING_TERM_RESIGNED, ktime_get_ns()))
+	if (!hold_election(ring, DMRING_TERM_RESIGNED, ktime_get_ns()))
 		return dmring_why(why, -EBUSY,
 				  "cannot resign: nobody else is willing and running; member %u stays the proxy of ring \"%s\"",
 				  m->id, ring->cfg.name);
@@ -433,7 +433,7 @@ int dmring_election_resign(struct dmring_member *m, char *why)
 	if (ring->cfg.scope != DMRING_SCOPE_NETWORK)
 		return no_proxy(ring, why);
 	dmring_ring_lock(ring);
-	throttle_recount(m);
+	throttle_handover(m);
 	err = resign_locked(m, why);
 	dmring_ring_unlock(ring);
 	return err;
@@ -447,7 +447,7 @@ static int check_chosen(const struct dmring_ring *ring, struct dmring_member *m,
 				  ring->cfg.name, id);
 	if (!is_willing(m))
 		return dmring_why(why, -EINVAL, "member %u is not willing to be the proxy", id);
-	if (motion_of(m, NULL) != DMRING_RUNNING)
+	if (run_state_of(m, NULL) != DMRING_RUNNING)
 		return dmring_why(why, -EBUSY,
 				  "cannot elect member %u: its process is stopped, frozen or exiting",
 				  id);
@@ -477,7 +477,7 @@ int dmring_election_elect(struct dmring_ring *ring, const u32 *id, char *why)
 	if (id)
 		err = elect_locked(ring, *id, why);
 	else if (has_proxy_role(ring))
-		recount(ring, DMRING_TERM_ELECTED, ktime_get_ns());
+		hold_election(ring, DMRING_TERM_ELECTED, ktime_get_ns());
 	if (!err && !ring->role.proxy)
 		err = dmring_why(why, -EBUSY,
 				 "no member of ring \"%s\" on this host is willing to be the proxy",

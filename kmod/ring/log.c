@@ -45,8 +45,8 @@ int dmring_log_alloc(struct dmring_log *log, u64 size)
 	log->index = (void *)(log->data + size + PAGE_SIZE);
 	/* position 0 is never used, so a page of zeros is not a valid record */
 	log->tail = size;
-	log->next_tally.view = DMRING_VIEW_STATIC;
-	log->published_tally = log->next_tally;
+	log->next_counts.view = DMRING_VIEW_STATIC;
+	log->published_counts = log->next_counts;
 	return 0;
 }
 
@@ -72,13 +72,13 @@ const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry)
 	return dmring_log_at(log, log->index[entry & (log->entries - 1)] / DMRING_ALIGN, false);
 }
 
-void dmring_log_tally_event(struct dmring_log *log, const struct dmring_rec *rec)
+void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec)
 {
 	struct dmring_ev ev;
 
 	read_log(log, dmring_log_payload(rec), &ev, sizeof(ev));
 	if (ev.what == DMRING_EV_VIEW)
-		log->next_tally = (struct dmring_tally){ .view = ev.arg };
+		log->next_counts = (struct dmring_index_counts){ .view = ev.arg };
 }
 
 void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b)
@@ -91,7 +91,7 @@ void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b
 		pos += b->msg[i].cost;
 	}
 	log->next = next;
-	log->next_tally.count += b->count;
+	log->next_counts.count += b->count;
 }
 
 void dmring_log_publish(struct dmring_log *log)
@@ -100,7 +100,7 @@ void dmring_log_publish(struct dmring_log *log)
 		return;
 	/* waiters read it without the lock, only to decide whether to sleep */
 	WRITE_ONCE(log->published, log->next);
-	log->published_tally = log->next_tally;
+	log->published_counts = log->next_counts;
 	/* pairs with the readers' load-acquire of index_tail */
 	smp_store_release(&log->group->index_tail, log->next);
 }

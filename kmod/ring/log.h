@@ -10,7 +10,7 @@
 #include "slot.h"
 
 /* Progress of the index, counted alike on every host: see struct dmring_position */
-struct dmring_tally {
+struct dmring_index_counts {
 	u32 view;
 	u64 count;
 	u64 topics;
@@ -28,8 +28,8 @@ struct dmring_log {
 	u64 tail;		/* bytes ever appended, from @size */
 	u64 published;		/* index entries readers may see */
 	u64 next;		/* index entries written */
-	struct dmring_tally published_tally;
-	struct dmring_tally next_tally;
+	struct dmring_index_counts published_counts;
+	struct dmring_index_counts next_counts;
 };
 
 int dmring_log_alloc(struct dmring_log *log, u64 size);
@@ -71,7 +71,7 @@ static inline bool dmring_is_message(u16 type)
 	return type == DMRING_REC_DATA || type == DMRING_REC_TOPIC;
 }
 
-void dmring_log_tally_event(struct dmring_log *log, const struct dmring_rec *rec);
+void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec);
 
 /* Add this record to the index. Readers see it after dmring_log_publish(). */
 static inline void dmring_log_enter(struct dmring_log *log, u32 at)
@@ -81,9 +81,9 @@ static inline void dmring_log_enter(struct dmring_log *log, u32 at)
 	WRITE_ONCE(log->index[log->next & (log->entries - 1)], rec->pos);
 	log->next++;
 	if (rec->type == DMRING_REC_DATA)
-		log->next_tally.count++;
+		log->next_counts.count++;
 	else
-		dmring_log_tally_event(log, rec);
+		dmring_log_count_event(log, rec);
 }
 
 /* The same for the messages of @b, which are the last records of the log */

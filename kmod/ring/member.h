@@ -12,7 +12,7 @@ struct file;
 /* Memory of a member besides its slot */
 #define DMRING_MEMBER_BYTES	(sizeof(struct dmring_member) + sizeof(struct dmring_candidate))
 
-/* The members' caches; exit after the last grace period of dmring_group_exit() */
+/* The members' caches; exit after the last grace period of dmring_config_exit() */
 int dmring_member_init(void);
 void dmring_member_exit(void);
 

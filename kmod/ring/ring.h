@@ -50,7 +50,7 @@
 
 struct net;
 struct netlink_ext_ack;
-struct dmring_direct;
+struct dmring_rpc;
 struct dmring_ntf_info;
 struct dmring_reservations;
 struct dmring_ring;
@@ -132,17 +132,17 @@ struct dmring_candidate {
  *
  * list			link		waits for			removed by
  * ring->stalled	stall_node	space in the log		the pump, oldest first
- * direct->timed	wait_node	the same, with a deadline	the pump or the thread
- * direct->table_waiters wait_node	a call table entry		a retry, the first few
+ * rpc->timed	wait_node	the same, with a deadline	the pump or the thread
+ * rpc->table_waiters wait_node	a call table entry		a retry, the first few
  * service->waiting[]	wait_node	a server with space		a retry, the first few
- * direct->waiting	wait_node	anything else, for a request	a retry
- * direct->replying	reply_node	space for its next reply	a retry
+ * rpc->waiting	wait_node	anything else, for a request	a retry
+ * rpc->replying	reply_node	space for its next reply	a retry
  * ring->leaving	node		its turn, after leaving		the pump, once drained
  * ring->lingering	node		any of these, after leaving	whatever ends that wait
  * events.joined	joined_node	netlink notification		the thread
  * events.departed	departed_node	the same, and unmapping		the thread
  *
- * A retry is dmring_direct_retry(). It runs when a call ends, a member reads or a service changes.
+ * A retry is dmring_rpc_retry(). It runs when a call ends, a member reads or a service changes.
  * The thread also retries waiting requests and replies every RETRY_INTERVAL.
  */
 struct dmring_member {
@@ -205,7 +205,7 @@ struct dmring_member {
 	u32 buffered_finals;		/* how many of them end a call */
 	u64 cursor;			/* read position in the index; waiters read it locklessly */
 	u64 floor;			/* never above @cursor; 0 unless it was skipped as idle */
-	struct dmring_tally start;	/* at its first index position; invariant */
+	struct dmring_index_counts start;	/* at its first index position; invariant */
 	u64 own_head;
 	u64 own_tail;			/* read without the lock by waiters */
 	u32 own_due;			/* own messages that await their index position */
@@ -228,7 +228,7 @@ struct dmring_member {
 	u64 wait_until;			/* ns; retry then at the latest */
 	struct list_head stall_node;	/* ring->stalled */
 	bool waits_turn;		/* waits for its earlier messages' delivery */
-	struct list_head reply_node;	/* direct->replying, if its next reply waits */
+	struct list_head reply_node;	/* rpc->replying, if its next reply waits */
 	u64 reply_until;		/* ns; retry that reply then at the latest */
 	u64 reply_at;			/* replies before this input position are consumed */
 	struct dmring_big *replies;	/* from DMRING_IOC_REPLY, oldest first */
@@ -312,7 +312,7 @@ enum dmring_work {
 	DMRING_WORK_STATE,		/* the proxy or the ring state changed: notify */
 	DMRING_WORK_ELECTION,		/* a ballot or an election timeout has changed */
 	DMRING_WORK_CALLS,		/* a request has an early deadline */
-	DMRING_WORK_MESH,		/* a direct link is needed, or needs the thread */
+	DMRING_WORK_DIRECT,		/* a direct link is needed, or needs the thread */
 };
 
 #define DMRING_EVENTS_MAX	64
@@ -356,7 +356,7 @@ struct dmring_pace {
 };
 
 /* The thread's published copy of a link's state; protected by ring->lock */
-struct dmring_link_show {
+struct dmring_link_status {
 	u8 state;			/* enum dmring_session_state */
 	bool refused;
 	char why[DMRING_WHY_SIZE];
@@ -449,8 +449,8 @@ struct dmring_ring {
 	spinlock_t lock ____cacheline_aligned_in_smp;
 	/* protected by lock */
 	bool dead;
-	struct dmring_link_show show_in;
-	struct dmring_link_show show_out;
+	struct dmring_link_status show_in;
+	struct dmring_link_status show_out;
 	char why[DMRING_RING_WHY];	/* why it is not closed or is stalled; set by the thread */
 	u32 quorum_changes;		/* the thread's published copy of core.lease.changes */
 	u32 count;			/* members attached */
@@ -485,7 +485,7 @@ struct dmring_ring {
 	struct dmring_stats stats;
 
 	u64 out_bytes;			/* bytes put in output spaces, plus equivalent work */
-	struct dmring_direct *direct;	/* requests and services; set once, on demand */
+	struct dmring_rpc *rpc;	/* requests and services; set once, on demand */
 	struct dmring_mesh *mesh;	/* set with @direct, if the scope is network */
 	struct dmring_topics *topics;	/* subscriptions; set once, on demand */
 	u64 views_shown;		/* updates of the group page; read without the lock */
@@ -544,8 +544,8 @@ void dmring_ring_notify(struct dmring_ring *ring, const struct dmring_ntf_info *
 __printf(2, 3) void dmring_ring_log(const struct dmring_ring *ring, const char *fmt, ...);
 
 /* Namespaces */
-int dmring_group_init(void);
-void dmring_group_exit(void);
+int dmring_config_init(void);
+void dmring_config_exit(void);
 
 /* Rings: configuration, called from netlink in process context */
 int dmring_ring_add(struct net *net, const struct dmring_ring_config *cfg,

@@ -152,12 +152,12 @@ static const char *find_obstacle(const struct dmring_member *m,
 	if (is_taken(m, service))
 		return "the name is in use by another user";
 	/* local servers are preferred, so @m would get all requests from this host */
-	if (is_process_name(name) && dmring_offers_first(&m->ring->direct->exchange.offers, name))
+	if (is_process_name(name) && dmring_offers_first(&m->ring->rpc->exchange.offers, name))
 		return "the name is in use on another host";
 	return NULL;
 }
 
-bool dmring_names_trespasses(const struct dmring_member *m, u64 *next)
+bool dmring_names_has_forbidden(const struct dmring_member *m, u64 *next)
 {
 	const struct dmring_offer *offer;
 	u32 left = CHECK_BATCH;
@@ -195,7 +195,7 @@ static bool is_held_by(const struct dmring_service *service, const struct dmring
 
 static bool has_old_host(struct dmring_ring *ring)
 {
-	return dmring_ring_is_network(ring) && dmring_direct_version(ring) < DMRING_LIMITS_VERSION;
+	return dmring_ring_is_network(ring) && dmring_rpc_version(ring) < DMRING_LIMITS_VERSION;
 }
 
 static u32 names_max(struct dmring_ring *ring)
@@ -212,23 +212,23 @@ static u32 count_free(struct dmring_ring *ring)
 	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++)
 		kept += ring->reserved[source] ? ring->reserved[source]->count : 0;
 	kept = min(kept * NAMES_PER_ENTRY, NAMES_KEPT_MAX);
-	list_for_each_entry(service, &ring->direct->services, node)
+	list_for_each_entry(service, &ring->rpc->services, node)
 		listed += service->listed;
-	used = ring->direct->announcer.names - listed + max(kept, listed);
+	used = ring->rpc->announcer.names - listed + max(kept, listed);
 	return names_max(ring) - min(used, names_max(ring));
 }
 
 /* Joining a service takes no entry, but keeps one in use after the other servers have left. */
 static bool has_share(const struct dmring_member *m, const struct dmring_service *wanted)
 {
-	const struct dmring_direct *d = m->ring->direct;
+	const struct dmring_rpc *rpc = m->ring->rpc;
 	u32 most = names_max(m->ring), held = 0;
 	const struct dmring_service *service;
 
 	/* in a large ring, a host of version 5 keeps fewer names of this one */
 	if (has_old_host(m->ring))
-		most = min(most, DMRING_OFFERS_V5_TOTAL / dmring_exchange_others(&d->exchange));
-	list_for_each_entry(service, &d->services, node)
+		most = min(most, DMRING_OFFERS_V5_TOTAL / dmring_exchange_others(&rpc->exchange));
+	list_for_each_entry(service, &rpc->services, node)
 		held += service != wanted && !service->listed && is_held_by(service, m->user);
 	return held < most && dmring_share_allows(held, most - held) &&
 	       (wanted || dmring_share_allows(held, count_free(m->ring)));
@@ -244,7 +244,7 @@ int dmring_names_admit(const struct dmring_member *m, const struct dmring_servic
 	if (obstacle)
 		return dmring_why(args->why, -EACCES, "permission denied: cannot offer \"%s\": %s",
 				  args->service, obstacle);
-	if (!service && ring->direct->announcer.names >= names_max(ring))
+	if (!service && ring->rpc->announcer.names >= names_max(ring))
 		return dmring_why(args->why, -ENOSPC,
 				  "cannot offer another service: this host has reached the limit of %u%s",
 				  names_max(ring), cause);

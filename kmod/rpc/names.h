@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The rules about who may offer which service name. ring->lock is held and ring->direct exists.
+ * The rules about who may offer which service name. ring->lock is held and ring->rpc exists.
  */
 #ifndef _DMRING_RPC_NAMES_H
 #define _DMRING_RPC_NAMES_H
@@ -29,7 +29,7 @@ int dmring_names_admit(const struct dmring_member *m, const struct dmring_servic
  * Does @m serve a name that it may no longer offer? Checks only some offers, from the serial number
  * *@next on. Start at 0, and repeat while *@next is not 0.
  */
-bool dmring_names_trespasses(const struct dmring_member *m, u64 *next);
+bool dmring_names_has_forbidden(const struct dmring_member *m, u64 *next);
 
 /* Is @name reserved as such, and not only by a prefix? */
 bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name);

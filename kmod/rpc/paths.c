@@ -40,9 +40,9 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 	if (!m)
 		return DMRING_PATH_RING;
 	if (o->p.kind == DMRING_UNICAST_REQUEST)
-		dmring_direct_wait_any(m, o->req.deadline ?: U64_MAX);
+		dmring_rpc_wait_any(m, o->req.deadline ?: U64_MAX);
 	else
-		dmring_direct_reply_waits(m, U64_MAX);
+		dmring_rpc_reply_waits(m, U64_MAX);
 	return path;
 }
 

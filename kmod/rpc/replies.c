@@ -56,7 +56,7 @@ void dmring_replies_want_space(struct dmring_ring *ring, struct dmring_member *m
 static void flush_buffered(struct dmring_ring *ring, struct dmring_member *m)
 {
 	if (dmring_out_flush(m))
-		dmring_exchange_consumed(&ring->direct->exchange, &m->party);
+		dmring_exchange_consumed(&ring->rpc->exchange, &m->party);
 	else
 		dmring_replies_want_space(ring, m);
 }
@@ -65,11 +65,11 @@ void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m)
 {
 	if (dmring_out_kick_reached(m)) {
 		dmring_replies_congested(m);
-		dmring_direct_retry(ring);
+		dmring_rpc_retry(ring);
 	}
 	if (m->buffered)
 		flush_buffered(ring, m);
-	dmring_exchange_flush(&ring->direct->exchange, &m->party);
+	dmring_exchange_flush(&ring->rpc->exchange, &m->party);
 }
 
 /*
@@ -132,8 +132,8 @@ static void schedule_expiry(struct dmring_ring *ring, const struct dmring_member
 {
 	u64 until = m->idle_since + dmring_slow_ns(ring);
 
-	ring->direct->buffered_until = min(ring->direct->buffered_until, until);
-	dmring_direct_schedule(ring, until);
+	ring->rpc->buffered_until = min(ring->rpc->buffered_until, until);
+	dmring_rpc_schedule(ring, until);
 }
 
 int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
@@ -157,7 +157,7 @@ void dmring_replies_expire(struct dmring_ring *ring, u64 now)
 {
 	struct dmring_member *m;
 
-	ring->direct->buffered_until = U64_MAX;
+	ring->rpc->buffered_until = U64_MAX;
 	list_for_each_entry(m, &ring->members, node) {
 		if (!m->buffered)
 			continue;
@@ -166,7 +166,7 @@ void dmring_replies_expire(struct dmring_ring *ring, u64 now)
 			continue;
 		}
 		dmring_out_shorten(m);
-		dmring_exchange_lost_parts(&ring->direct->exchange, &m->party);
+		dmring_exchange_lost_parts(&ring->rpc->exchange, &m->party);
 		flush_buffered(ring, m);
 	}
 }
@@ -217,7 +217,7 @@ static bool waits_for_credit(struct dmring_ring *ring, struct dmring_member *ser
 
 static int reply_later(struct dmring_member *m, u64 until)
 {
-	dmring_direct_reply_waits(m, until);
+	dmring_rpc_reply_waits(m, until);
 	return DMRING_TAKEN_LATER;
 }
 
@@ -233,7 +233,7 @@ static int reply_here(struct dmring_ring *ring, struct dmring_member *m, struct 
 		err = dmring_replies_deliver(client, c, reply->error, reply->flags, payload, 0);
 	if (err == -ENOBUFS && waits_for_client(ring, m, client, &until))
 		return reply_later(m, until);
-	return dmring_exchange_replied(&ring->direct->exchange, c, reply->flags, err);
+	return dmring_exchange_replied(&ring->rpc->exchange, c, reply->flags, err);
 }
 
 int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
@@ -254,10 +254,10 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 		return -EINVAL;
 	if (len - sizeof(reply) > DMRING_DIRECT_MAX)
 		return -EMSGSIZE;
-	c = dmring_exchange_held(&ring->direct->exchange, reply.cap, &m->party);
+	c = dmring_exchange_held(&ring->rpc->exchange, reply.cap, &m->party);
 	if (!c)
 		return -ESTALE;
-	if (!dmring_direct_is_its_turn(m)) {
+	if (!dmring_rpc_is_its_turn(m)) {
 		m->waits_turn = true;
 		return reply_later(m, U64_MAX);
 	}
@@ -271,7 +271,7 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 	if (reply.flags & DMRING_REPLY_MORE && waits_for_credit(ring, m, c, o->len, &until))
 		return reply_later(m, until);
 	o->call = c;
-	dmring_exchange_reply_unicast(&ring->direct->exchange, c, reply.error, reply.flags, &o->p);
+	dmring_exchange_reply_unicast(&ring->rpc->exchange, c, reply.error, reply.flags, &o->p);
 	return DMRING_TAKEN_OUT;
 }
 
@@ -280,16 +280,16 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
  */
 
 /* Mark the call as answered by this pending reply of @m. */
-static void answers(struct dmring_ring *ring, const struct dmring_member *m,
-		    struct dmring_source *src)
+static void mark_answered(struct dmring_ring *ring, const struct dmring_member *m,
+			  struct dmring_source *src)
 {
 	struct dmring_in_reply reply;
 
 	dmring_source_take(src, &reply, sizeof(reply));
-	dmring_exchange_answered(&ring->direct->exchange, reply.cap, &m->party);
+	dmring_exchange_answered(&ring->rpc->exchange, reply.cap, &m->party);
 }
 
-bool dmring_replies_answered(struct dmring_ring *ring, const struct dmring_member *m)
+bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_member *m)
 {
 	const struct dmring_big *big;
 	u32 most = DEPARTED_SCAN_MAX;
@@ -298,7 +298,7 @@ bool dmring_replies_answered(struct dmring_ring *ring, const struct dmring_membe
 	for (big = m->replies; big; big = big->next) {
 		struct dmring_source src = { .base = big->data, .mask = U64_MAX };
 
-		answers(ring, m, &src);
+		mark_answered(ring, m, &src);
 	}
 	for (; at != m->in_end && most; most--) {
 		struct dmring_source src = { m->slot.in, at, m->slot.in_size - 1 };
@@ -311,7 +311,7 @@ bool dmring_replies_answered(struct dmring_ring *ring, const struct dmring_membe
 		if (total > m->in_end - at)
 			return true;
 		if (rec.type == DMRING_REC_REPLY && rec.len >= sizeof(struct dmring_in_reply))
-			answers(ring, m, &src);
+			mark_answered(ring, m, &src);
 		at += total;
 	}
 	return at == m->in_end;

@@ -67,13 +67,13 @@ static bool accepts_after_kick(const struct dmring_offer *offer, u32 need, bool 
 }
 
 /* @probes counts the full servers tried; a thousand may come before one with space. */
-static struct dmring_offer *choose(struct dmring_service *service, const struct dmring_member *not,
+static struct dmring_offer *choose(struct dmring_service *service, const struct dmring_member *except,
 				   u32 need, bool one_way, int *err, u32 *probes)
 {
 	struct dmring_offer *offer;
 
 	list_for_each_entry(offer, &service->offers, node) {
-		if (offer->member == not)
+		if (offer->member == except)
 			continue;
 		if (!dmring_out_fits(offer->member, need)) {
 			*err = *err == ESRCH ? EMSGSIZE : *err;
@@ -87,7 +87,7 @@ static struct dmring_offer *choose(struct dmring_service *service, const struct 
 	if (*err != EAGAIN)
 		return NULL;
 	list_for_each_entry(offer, &service->offers, node) {
-		if (offer->member != not && dmring_out_fits(offer->member, need) &&
+		if (offer->member != except && dmring_out_fits(offer->member, need) &&
 		    accepts_after_kick(offer, need, one_way))
 			return offer;
 		++*probes;
@@ -97,7 +97,7 @@ static struct dmring_offer *choose(struct dmring_service *service, const struct 
 
 struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
 					    struct dmring_service *service,
-					    const struct dmring_member *not, u32 need,
+					    const struct dmring_member *except, u32 need,
 					    bool one_way, int *err)
 {
 	struct dmring_offer *offer;
@@ -106,16 +106,16 @@ struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
 	*err = ESRCH;
 	if (!service)
 		return NULL;
-	offer = choose(service, not, need, one_way, err, &probes);
+	offer = choose(service, except, need, one_way, err, &probes);
 	ring->out_bytes += probes * OFFER_COST;
-	ring->direct->probes += probes;
+	ring->rpc->probes += probes;
 	return offer;
 }
 
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 struct dmring_delivery *d, struct dmring_call *c)
 {
-	struct dmring_direct *direct = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_member *m = offer->member;
 	u64 at;
 
@@ -123,7 +123,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	d->req.deadline = dmring_deadline_by(d->deadline, m->clock_ahead);
 	d->req.cap = c ? c->no : 0;
 	at = dmring_out_put(m, &d->out);
-	direct->exchange.served++;
+	rpc->exchange.served++;
 	/* round robin */
 	list_move_tail(&offer->node, &offer->service->offers);
 	if (!c)
@@ -141,7 +141,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
  */
 static bool has_share(const struct dmring_ring *ring, const struct dmring_member *m)
 {
-	u32 own = ring->direct->exchange.own, quarter = DMRING_EXCHANGE_OWN / 4, share = 1;
+	u32 own = ring->rpc->exchange.own, quarter = DMRING_EXCHANGE_OWN / 4, share = 1;
 	u32 held = m->user->caller.calls, free = DMRING_EXCHANGE_OWN - own;
 
 	if (own < 2 * quarter || held < free)
@@ -161,7 +161,7 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
 	if (!has_share(ring, m))
 		return NULL;
 	/* a departed member receives no reply */
-	c = dmring_exchange_begin(&ring->direct->exchange, m->attached ? &m->party : NULL,
+	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->party : NULL,
 				  req->cookie, req->flags, req->deadline, dmring_call_random());
 	if (c)
 		dmring_call_charge(c, &m->user->caller);
@@ -174,7 +174,7 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
 
 static int later(struct dmring_member *m, u64 until)
 {
-	dmring_direct_wait_any(m, until);
+	dmring_rpc_wait_any(m, until);
 	return DMRING_TAKEN_LATER;
 }
 
@@ -194,8 +194,8 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 		dmring_replies_want_space(ring, m);
 		return DMRING_TAKEN_LATER;
 	}
-	ring->direct->exchange.begun++;
-	ring->direct->exchange.failed++;
+	ring->rpc->exchange.begun++;
+	ring->rpc->exchange.failed++;
 	return DMRING_TAKEN;
 }
 
@@ -220,7 +220,7 @@ static int all_full(struct dmring_ring *ring, struct dmring_member *m,
 
 	if (!until)
 		return dmring_requests_fail(ring, m, req, EAGAIN);
-	dmring_direct_wait_for(m, service, one_way ? DMRING_WAIT_ONE_WAY : DMRING_WAIT_CALL, until);
+	dmring_rpc_wait_for(m, service, one_way ? DMRING_WAIT_ONE_WAY : DMRING_WAIT_CALL, until);
 	return DMRING_TAKEN_LATER;
 }
 
@@ -231,7 +231,7 @@ int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
 
 	if (!until)
 		return dmring_requests_fail(ring, m, req, EAGAIN);
-	dmring_direct_wait(m, &ring->direct->table_waiters, until);
+	dmring_rpc_wait(m, &ring->rpc->table_waiters, until);
 	return DMRING_TAKEN_LATER;
 }
 
@@ -266,7 +266,7 @@ static bool choose_host(struct dmring_ring *ring, const struct dmring_member *m,
 {
 	struct dmring_caller *limited = dmring_user_is_limited(ring, m) ? &m->user->caller : NULL;
 	bool served;
-	u32 node = dmring_exchange_choose(&ring->direct->exchange, o->req.service, limited,
+	u32 node = dmring_exchange_choose(&ring->rpc->exchange, o->req.service, limited,
 					  &served);
 
 	if (!node) {
@@ -292,10 +292,10 @@ static int to_nobody(struct dmring_ring *ring, struct dmring_member *m,
 /* May a local service get another entry of the call table? */
 static bool service_has_share(const struct dmring_ring *ring, const struct dmring_service *service)
 {
-	const struct dmring_exchange *x = &ring->direct->exchange;
+	const struct dmring_exchange *x = &ring->rpc->exchange;
 
 	return !dmring_exchange_is_crowded(x) ||
-	       dmring_exchange_service_fits(x, dmring_direct_busy(service));
+	       dmring_exchange_service_fits(x, dmring_rpc_busy(service));
 }
 
 /* Send to one server. Returns an enum dmring_taken. */
@@ -347,7 +347,7 @@ static bool each_is_too_much(const struct dmring_service *service, u32 need)
 
 /* Put it before each member here; how many had no space large enough */
 u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
-			 const struct dmring_member *not, struct dmring_delivery *d)
+			 const struct dmring_member *except, struct dmring_delivery *d)
 {
 	u32 need = dmring_out_need(&d->out), left = service ? service->members : 0, missed = 0;
 	struct dmring_offer *offer, *next;
@@ -360,7 +360,7 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 	list_for_each_entry_safe(offer, next, &service->offers, node) {
 		if (!left--)
 			break;
-		if (offer->member == not)
+		if (offer->member == except)
 			continue;
 		if (dmring_out_fits(offer->member, need) && accepts(offer, need, true))
 			dmring_delivery_put(ring, offer, d, NULL);
@@ -383,7 +383,7 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 	ring->out_bytes += here ? service->members * OFFER_COST : 0;
 	if (!each_has_space(service, m, dmring_out_need(&d->out)))
 		return all_full(ring, m, service, &o->req);
-	if (dmring_offers_first(&ring->direct->exchange.offers, o->req.service)) {
+	if (dmring_offers_first(&ring->rpc->exchange.offers, o->req.service)) {
 		request_out(ring, o);
 		o->p.arg = o->req.cookie;
 		o->p.member = m->sender;
@@ -436,7 +436,7 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 	until = o->req.deadline ?: U64_MAX;
 	if (o->req.deadline && ktime_get_ns() >= o->req.deadline)
 		return dmring_requests_fail(ring, m, &o->req, ETIMEDOUT);
-	if (!dmring_direct_is_its_turn(m))
+	if (!dmring_rpc_is_its_turn(m))
 		return not_its_turn(m, until);
 	if (m->attached && is_over_limit(ring, m, &o->req))
 		return returns ? dmring_requests_fail(ring, m, &o->req, EAGAIN) : later(m, until);
@@ -459,13 +459,13 @@ int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 
 	if (type == DMRING_REC_REQUEST) {
 		ret = take_request(ring, m, src, len, o);
 		if (ret != DMRING_TAKEN_LATER)
-			dmring_direct_unblock(m);
+			dmring_rpc_unblock(m);
 		return ret;
 	}
 	ret = dmring_replies_take(ring, m, src, len, o);
 	if (ret != DMRING_TAKEN_LATER) {
 		m->reply_since = 0;
-		dmring_direct_unblock_reply(m);
+		dmring_rpc_unblock_reply(m);
 	}
 	return ret;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Requests, replies, services and statuses. Unless noted, ring->lock is held and ring->direct
+ * Requests, replies, services and statuses. Unless noted, ring->lock is held and ring->rpc
  * exists.
  */
 #ifndef _DMRING_RPC_REQUESTS_H
@@ -101,20 +101,20 @@ void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
 			  const struct dmring_ident *ident, const struct dmring_source *body,
 			  u32 len);
 /*
- * Choose the next server with space in round-robin order, other than @not. Otherwise returns NULL
+ * Choose the next server with space in round-robin order, other than @except. Otherwise returns NULL
  * with *@err: ESRCH no server, EMSGSIZE too large for all, or EAGAIN all are full. Full servers are
  * asked to ring.
  */
 struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
 					    struct dmring_service *service,
-					    const struct dmring_member *not, u32 need,
+					    const struct dmring_member *except, u32 need,
 					    bool one_way, int *err);
 /* Deliver to that server, which has space. @c: the call entry, or NULL */
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 struct dmring_delivery *d, struct dmring_call *c);
-/* Deliver to every local server but @not. Returns how many had no space. */
+/* Deliver to every local server but @except. Returns how many had no space. */
 u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
-			 const struct dmring_member *not, struct dmring_delivery *d);
+			 const struct dmring_member *except, struct dmring_delivery *d);
 
 /* The client, if it is a local member */
 static inline struct dmring_member *dmring_call_client(const struct dmring_call *c)
@@ -180,7 +180,7 @@ int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c,
 int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
 			  const struct dmring_call *c, u32 error, u32 flags,
 			  const struct dmring_payload *payload);
-/* Fail the buffered replies of idle members with ENOBUFS. Call after direct->buffered_until. */
+/* Fail the buffered replies of idle members with ENOBUFS. Call after rpc->buffered_until. */
 void dmring_replies_expire(struct dmring_ring *ring, u64 now);
 
 /*
@@ -196,13 +196,13 @@ void dmring_replies_want_space(struct dmring_ring *ring, struct dmring_member *m
  * @m has left: mark the calls with replies in its pending input as answered. Returns false if that
  * input is too long to scan now.
  */
-bool dmring_replies_answered(struct dmring_ring *ring, const struct dmring_member *m);
+bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_member *m);
 
 /*
  * unicasts.c: traffic between hosts, and the glue to the core's call rules
  */
 
-/* Callbacks of the call rules, for dmring_direct_prepare() */
+/* Callbacks of the call rules, for dmring_rpc_prepare() */
 extern const struct dmring_exchange_ops dmring_unicasts_ops;
 
 /*

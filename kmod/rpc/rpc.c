@@ -2,7 +2,7 @@
 /*
  * A ring's state for requests, services and statuses, and the wait lists of blocked members.
  *
- * Locking: ring->lock; ring->direct is set once under it.
+ * Locking: ring->lock; ring->rpc is set once under it.
  */
 #include <linux/ktime.h>
 #include <linux/sched/mm.h>
@@ -21,35 +21,35 @@
 #define TRIM_BUDGET	2048		/* chunks freed without releasing the lock */
 
 /* Unacknowledged bytes for one host: four of the largest records */
-#define MESH_QUEUE	(256U << 10)
+#define CHANNEL_BYTES	(256U << 10)
 
-static void schedule_mesh(void *ring)
+static void schedule_direct_links(void *ring)
 {
-	dmring_thread_kick(ring, DMRING_WORK_MESH);
+	dmring_ring_kick(ring, DMRING_WORK_DIRECT);
 }
 
-static void init(struct dmring_direct *d)
+static void init(struct dmring_rpc *rpc)
 {
-	INIT_LIST_HEAD(&d->services);
-	INIT_LIST_HEAD(&d->dirty_services);
-	INIT_LIST_HEAD(&d->withheld);
-	INIT_LIST_HEAD(&d->awaited);
-	INIT_LIST_HEAD(&d->waiting);
-	INIT_LIST_HEAD(&d->table_waiters);
-	INIT_LIST_HEAD(&d->timed);
-	INIT_LIST_HEAD(&d->replying);
-	INIT_LIST_HEAD(&d->dirty);
-	d->statuses = RB_ROOT;
-	d->waiting_until = U64_MAX;
-	d->buffered_until = U64_MAX;
-	d->busy_at = U64_MAX;
-	d->check_at = U64_MAX;
-	d->starved_until = U64_MAX;
-	d->trim_at = U64_MAX;
-	d->announcer.version = DMRING_WIRE_NEWEST;
+	INIT_LIST_HEAD(&rpc->services);
+	INIT_LIST_HEAD(&rpc->dirty_services);
+	INIT_LIST_HEAD(&rpc->withheld);
+	INIT_LIST_HEAD(&rpc->awaited);
+	INIT_LIST_HEAD(&rpc->waiting);
+	INIT_LIST_HEAD(&rpc->table_waiters);
+	INIT_LIST_HEAD(&rpc->timed);
+	INIT_LIST_HEAD(&rpc->replying);
+	INIT_LIST_HEAD(&rpc->dirty);
+	rpc->statuses = RB_ROOT;
+	rpc->waiting_until = U64_MAX;
+	rpc->buffered_until = U64_MAX;
+	rpc->busy_at = U64_MAX;
+	rpc->check_at = U64_MAX;
+	rpc->starved_until = U64_MAX;
+	rpc->trim_at = U64_MAX;
+	rpc->announcer.version = DMRING_WIRE_NEWEST;
 }
 
-int dmring_direct_fits(struct dmring_ring *ring, char *why)
+int dmring_rpc_fits(struct dmring_ring *ring, char *why)
 {
 	u32 least = DMRING_WIRE_UNICAST + DMRING_STATUS_SIZE;
 
@@ -60,117 +60,117 @@ int dmring_direct_fits(struct dmring_ring *ring, char *why)
 			  least);
 }
 
-int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
+int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops)
 {
 	bool network = dmring_ring_is_network(ring);
-	struct dmring_direct *d;
+	struct dmring_rpc *rpc;
 	u8 *unicasts = NULL;
 
 	/* pairs with the store-release below */
-	if (smp_load_acquire(&ring->direct))
+	if (smp_load_acquire(&ring->rpc))
 		return 0;
-	d = kvzalloc(struct_size(d, mesh, network), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	if (d && network)
+	rpc = kvzalloc(struct_size(rpc, mesh, network), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	if (rpc && network)
 		unicasts = __vmalloc(ring->log.size,
 				     GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN);
-	if (!d || (network && !unicasts)) {
-		kvfree(d);
+	if (!rpc || (network && !unicasts)) {
+		kvfree(rpc);
 		return -ENOMEM;
 	}
-	init(d);
-	dmring_exchange_init(&d->exchange, ops, ring, ring->cfg.node, &ring->core.view);
+	init(rpc);
+	dmring_exchange_init(&rpc->exchange, ops, ring, ring->cfg.node, &ring->core.view);
 	if (network)
-		dmring_mesh_init(d->mesh, &ring->core, &d->exchange, schedule_mesh, MESH_QUEUE);
+		dmring_mesh_init(rpc->mesh, &ring->core, &rpc->exchange, schedule_direct_links, CHANNEL_BYTES);
 	dmring_ring_lock(ring);
-	if (!ring->direct) {
-		ring->mesh = network ? d->mesh : NULL;
+	if (!ring->rpc) {
+		ring->mesh = network ? rpc->mesh : NULL;
 		ring->log.unicasts = unicasts;
 		/* all of it before the pointer; pairs with the load-acquire above */
-		smp_store_release(&ring->direct, d);
+		smp_store_release(&ring->rpc, rpc);
 		unicasts = NULL;
-		d = NULL;
+		rpc = NULL;
 	}
 	dmring_ring_unlock(ring);
-	kvfree(d);
+	kvfree(rpc);
 	vfree(unicasts);
 	return 0;
 }
 
 /* Called after the ring's last reference is gone. */
-void dmring_direct_free(struct dmring_ring *ring)
+void dmring_rpc_free(struct dmring_ring *ring)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_service *service, *next;
 	struct dmring_status *status, *tmp;
 	int source, i;
 
 	for (source = 0; source < ARRAY_SIZE(ring->reserved); source++)
 		kvfree(ring->reserved[source]);
-	if (!d)
+	if (!rpc)
 		return;
-	list_for_each_entry_safe(service, next, &d->services, node)
+	list_for_each_entry_safe(service, next, &rpc->services, node)
 		kfree(service);
-	rbtree_postorder_for_each_entry_safe(status, tmp, &d->statuses, node)
+	rbtree_postorder_for_each_entry_safe(status, tmp, &rpc->statuses, node)
 		kfree(status);
 	for (i = 0; ring->mesh && i < ring->mesh->peers; i++)
 		kvfree(ring->mesh->peer[i].ch.queue);
-	dmring_exchange_destroy(&d->exchange);
-	kvfree(d);
+	dmring_exchange_destroy(&rpc->exchange);
+	kvfree(rpc);
 }
 
-size_t dmring_direct_bytes(const struct dmring_ring *ring)
+size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 {
-	const struct dmring_direct *d = ring->direct;
+	const struct dmring_rpc *rpc = ring->rpc;
 
-	if (!d)
+	if (!rpc)
 		return 0;
-	return struct_size(d, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
-	       d->exchange.mem.bytes + d->announcer.names * sizeof(struct dmring_service) +
-	       d->status_count * sizeof(struct dmring_status);
+	return struct_size(rpc, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
+	       rpc->exchange.mem.bytes + rpc->announcer.names * sizeof(struct dmring_service) +
+	       rpc->status_count * sizeof(struct dmring_status);
 }
 
 /* The tables serve all members, so the ring's creator pays for them, as for the log. */
-void *dmring_direct_alloc(struct dmring_ring *ring, size_t size)
+void *dmring_rpc_alloc(struct dmring_ring *ring, size_t size)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 	struct mem_cgroup *old = set_active_memcg(ring->memcg);
 	void *p = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
 
 	set_active_memcg(old);
-	if (d->trim_at == U64_MAX && d->exchange.calls.chunks >= DMRING_CALLS_KEPT) {
-		d->trim_at = ktime_get_ns() + TRIM_NS;
-		dmring_direct_schedule(ring, d->trim_at);
+	if (rpc->trim_at == U64_MAX && rpc->exchange.calls.chunks >= DMRING_CALLS_KEPT) {
+		rpc->trim_at = ktime_get_ns() + TRIM_NS;
+		dmring_rpc_schedule(ring, rpc->trim_at);
 	}
 	return p;
 }
 
-void dmring_direct_starved(struct dmring_ring *ring)
+void dmring_rpc_out_of_memory(struct dmring_ring *ring)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 
-	if (d->starved_until != U64_MAX)
+	if (rpc->starved_until != U64_MAX)
 		return;
-	d->starved_until = ktime_get_ns() + STARVED_NS;
-	dmring_direct_schedule(ring, d->starved_until);
+	rpc->starved_until = ktime_get_ns() + STARVED_NS;
+	dmring_rpc_schedule(ring, rpc->starved_until);
 }
 
-u64 dmring_direct_check_memory(struct dmring_ring *ring, u64 now)
+u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 
 	/* the thread runs the pump after each check */
-	if (now >= d->starved_until) {
-		d->starved_until = U64_MAX;
+	if (now >= rpc->starved_until) {
+		rpc->starved_until = U64_MAX;
 		if (ring->mesh)
-			schedule_mesh(ring);
+			schedule_direct_links(ring);
 	}
-	if (now >= d->trim_at)
-		d->trim_at = dmring_calls_trim(&d->exchange.calls, TRIM_BUDGET) ? now + TRIM_NS :
+	if (now >= rpc->trim_at)
+		rpc->trim_at = dmring_calls_trim(&rpc->exchange.calls, TRIM_BUDGET) ? now + TRIM_NS :
 										  U64_MAX;
-	return min(d->starved_until, d->trim_at);
+	return min(rpc->starved_until, rpc->trim_at);
 }
 
-u32 dmring_direct_busy(const struct dmring_service *service)
+u32 dmring_rpc_busy(const struct dmring_service *service)
 {
 	const struct dmring_offer *offer;
 	u32 busy = 0;
@@ -180,19 +180,19 @@ u32 dmring_direct_busy(const struct dmring_service *service)
 	return busy;
 }
 
-void dmring_direct_schedule(struct dmring_ring *ring, u64 when)
+void dmring_rpc_schedule(struct dmring_ring *ring, u64 when)
 {
-	if (when >= ring->direct->check_at)
+	if (when >= ring->rpc->check_at)
 		return;
-	ring->direct->check_at = when;
-	dmring_thread_kick(ring, DMRING_WORK_CALLS);
+	ring->rpc->check_at = when;
+	dmring_ring_kick(ring, DMRING_WORK_CALLS);
 }
 
 /* Make the thread retry waiters no later than @when. */
 static void schedule_retry(struct dmring_ring *ring, u64 when)
 {
-	ring->direct->waiting_until = min(ring->direct->waiting_until, when);
-	dmring_direct_schedule(ring, when);
+	ring->rpc->waiting_until = min(ring->rpc->waiting_until, when);
+	dmring_rpc_schedule(ring, when);
 }
 
 static void set_until(struct dmring_member *m, u64 until)
@@ -208,13 +208,13 @@ static u64 next_retry(u64 now)
 
 static void wait_in(struct dmring_member *m, struct list_head *list, u64 until)
 {
-	dmring_direct_unblock(m);
+	dmring_rpc_unblock(m);
 	list_add_tail(&m->wait_node, list);
-	m->ring->direct->waiters++;
+	m->ring->rpc->waiters++;
 	set_until(m, until);
 }
 
-void dmring_direct_wait(struct dmring_member *m, struct list_head *in, u64 until)
+void dmring_rpc_wait(struct dmring_member *m, struct list_head *in, u64 until)
 {
 	until = min(until, next_retry(ktime_get_ns()));
 	/* a periodic retry keeps the member's place; one woken in vain goes to the end */
@@ -226,54 +226,54 @@ void dmring_direct_wait(struct dmring_member *m, struct list_head *in, u64 until
 	m->waits_in = in;
 }
 
-void dmring_direct_wait_for(struct dmring_member *m, struct dmring_service *service,
-			    enum dmring_wait_kind kind, u64 until)
+void dmring_rpc_wait_for(struct dmring_member *m, struct dmring_service *service,
+			 enum dmring_wait_kind kind, u64 until)
 {
 	if (list_empty(&service->awaited_node))
-		list_add_tail(&service->awaited_node, &m->ring->direct->awaited);
-	dmring_direct_wait(m, &service->waiting[kind], until);
+		list_add_tail(&service->awaited_node, &m->ring->rpc->awaited);
+	dmring_rpc_wait(m, &service->waiting[kind], until);
 }
 
-void dmring_direct_wait_any(struct dmring_member *m, u64 until)
+void dmring_rpc_wait_any(struct dmring_member *m, u64 until)
 {
-	wait_in(m, &m->ring->direct->waiting, min(until, next_retry(ktime_get_ns())));
+	wait_in(m, &m->ring->rpc->waiting, min(until, next_retry(ktime_get_ns())));
 }
 
-void dmring_direct_wait_until(struct dmring_member *m, u64 until)
+void dmring_rpc_wait_until(struct dmring_member *m, u64 until)
 {
-	wait_in(m, &m->ring->direct->timed, until);
+	wait_in(m, &m->ring->rpc->timed, until);
 }
 
-void dmring_direct_unblock(struct dmring_member *m)
+void dmring_rpc_unblock(struct dmring_member *m)
 {
 	if (list_empty(&m->wait_node))
 		return;
 	list_del_init(&m->wait_node);
 	m->waits_in = NULL;
-	m->ring->direct->waiters--;
+	m->ring->rpc->waiters--;
 }
 
-void dmring_direct_reply_waits(struct dmring_member *m, u64 until)
+void dmring_rpc_reply_waits(struct dmring_member *m, u64 until)
 {
-	dmring_direct_unblock_reply(m);
-	list_add_tail(&m->reply_node, &m->ring->direct->replying);
-	m->ring->direct->waiters++;
+	dmring_rpc_unblock_reply(m);
+	list_add_tail(&m->reply_node, &m->ring->rpc->replying);
+	m->ring->rpc->waiters++;
 	m->reply_until = min(until, next_retry(ktime_get_ns()));
 	schedule_retry(m->ring, m->reply_until);
 }
 
-void dmring_direct_unblock_reply(struct dmring_member *m)
+void dmring_rpc_unblock_reply(struct dmring_member *m)
 {
 	if (list_empty(&m->reply_node))
 		return;
 	list_del_init(&m->reply_node);
-	m->ring->direct->waiters--;
+	m->ring->rpc->waiters--;
 }
 
-void dmring_direct_forget(struct dmring_member *m)
+void dmring_rpc_forget(struct dmring_member *m)
 {
-	dmring_direct_unblock(m);
-	dmring_direct_unblock_reply(m);
+	dmring_rpc_unblock(m);
+	dmring_rpc_unblock_reply(m);
 }
 
 /* A departed member gets its turn on ring->leaving. */
@@ -286,26 +286,26 @@ static void give_turn(struct dmring_member *m)
 		dmring_idset_set(&ring->active, m->id);
 	} else {
 		list_move_tail(&m->node, &ring->leaving);
-		dmring_thread_kick(ring, DMRING_WORK_PUMP);
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
 	}
 }
 
 static void another_turn(struct dmring_member *m)
 {
 	m->woken_from = m->waits_in ?: m->woken_from;
-	dmring_direct_unblock(m);
+	dmring_rpc_unblock(m);
 	give_turn(m);
 }
 
-void dmring_direct_resume_departed(struct dmring_ring *ring)
+void dmring_rpc_resume_departed(struct dmring_ring *ring)
 {
 	struct dmring_member *m, *next;
 
 	/* without requests, lingering members wait for other things, and there may be many */
-	if (!ring->direct)
+	if (!ring->rpc)
 		return;
 	list_for_each_entry_safe(m, next, &ring->lingering, node)
-		if (m->waits_turn && dmring_direct_is_its_turn(m))
+		if (m->waits_turn && dmring_rpc_is_its_turn(m))
 			another_turn(m);
 }
 
@@ -328,14 +328,14 @@ static bool has_waiters(const struct dmring_service *service)
 }
 
 /* Retry the lists that are woken one by one: @only that list, or all if NULL. */
-static void retry_turns(struct dmring_direct *d, const struct list_head *only, u32 n)
+static void retry_turns(struct dmring_rpc *rpc, const struct list_head *only, u32 n)
 {
 	struct dmring_service *service, *next;
 	int kind;
 
-	if (!only || only == &d->table_waiters)
-		retry(&d->table_waiters, n);
-	list_for_each_entry_safe(service, next, &d->awaited, awaited_node) {
+	if (!only || only == &rpc->table_waiters)
+		retry(&rpc->table_waiters, n);
+	list_for_each_entry_safe(service, next, &rpc->awaited, awaited_node) {
 		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
 			if (!only || only == &service->waiting[kind])
 				retry(&service->waiting[kind], n);
@@ -344,7 +344,7 @@ static void retry_turns(struct dmring_direct *d, const struct list_head *only, u
 	}
 }
 
-void dmring_direct_turn_over(struct dmring_member *m)
+void dmring_rpc_end_turn(struct dmring_member *m)
 {
 	const struct list_head *in = m->woken_from;
 
@@ -354,10 +354,10 @@ void dmring_direct_turn_over(struct dmring_member *m)
 	m->woken_from = NULL;
 	/* the service may have been freed, so the list is only compared, not accessed */
 	if (in && in != m->waits_in)
-		retry_turns(m->ring->direct, in, 1);
+		retry_turns(m->ring->rpc, in, 1);
 }
 
-void dmring_direct_retry_service(struct dmring_service *service)
+void dmring_rpc_retry_service(struct dmring_service *service)
 {
 	int kind;
 
@@ -366,31 +366,31 @@ void dmring_direct_retry_service(struct dmring_service *service)
 }
 
 /* Retry the blocked replies that are due by @now. Returns the next due time of the others. */
-static u64 retry_replies(struct dmring_direct *d, u64 now)
+static u64 retry_replies(struct dmring_rpc *rpc, u64 now)
 {
 	struct dmring_member *m, *next;
 	u64 until = U64_MAX;
 
-	list_for_each_entry_safe(m, next, &d->replying, reply_node) {
+	list_for_each_entry_safe(m, next, &rpc->replying, reply_node) {
 		if (m->reply_until > now) {
 			until = min(until, m->reply_until);
 			continue;
 		}
-		dmring_direct_unblock_reply(m);
+		dmring_rpc_unblock_reply(m);
 		give_turn(m);
 	}
 	return until;
 }
 
-void dmring_direct_retry(struct dmring_ring *ring)
+void dmring_rpc_retry(struct dmring_ring *ring)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 
-	if (!d->waiters)
+	if (!rpc->waiters)
 		return;
-	retry_replies(d, U64_MAX);
-	retry(&d->waiting, U32_MAX);
-	retry_turns(d, NULL, WAKE_BATCH);
+	retry_replies(rpc, U64_MAX);
+	retry(&rpc->waiting, U32_MAX);
+	retry_turns(rpc, NULL, WAKE_BATCH);
 }
 
 /* Periodic retry. A member in a list that is woken one by one keeps its place. */
@@ -419,18 +419,18 @@ static u64 retry_late(struct list_head *list, u64 now)
 	return until;
 }
 
-void dmring_direct_retry_late(struct dmring_ring *ring, u64 now)
+void dmring_rpc_retry_late(struct dmring_ring *ring, u64 now)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_service *service;
 	u64 until;
 	int kind;
 
-	until = min3(retry_late(&d->waiting, now), retry_late(&d->table_waiters, now),
-		     retry_late(&d->timed, now));
-	until = min(until, retry_replies(d, now));
-	list_for_each_entry(service, &d->awaited, awaited_node)
+	until = min3(retry_late(&rpc->waiting, now), retry_late(&rpc->table_waiters, now),
+		     retry_late(&rpc->timed, now));
+	until = min(until, retry_replies(rpc, now));
+	list_for_each_entry(service, &rpc->awaited, awaited_node)
 		for (kind = 0; kind < DMRING_WAIT_KINDS; kind++)
 			until = min(until, retry_late(&service->waiting[kind], now));
-	d->waiting_until = until;
+	rpc->waiting_until = until;
 }

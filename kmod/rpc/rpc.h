@@ -25,20 +25,20 @@ enum dmring_wait_kind {
 
 /* A service that local members offer. Protected by ring->lock. */
 struct dmring_service {
-	struct list_head node;		/* direct->services */
-	struct hlist_node hash_node;	/* direct->by_name */
-	struct list_head dirty_node;	/* direct->dirty_services or withheld: to be announced */
-	struct list_head awaited_node;	/* direct->awaited */
+	struct list_head node;		/* rpc->services */
+	struct hlist_node hash_node;	/* rpc->by_name */
+	struct list_head dirty_node;	/* rpc->dirty_services or withheld: to be announced */
+	struct list_head awaited_node;	/* rpc->awaited */
 	struct list_head offers;	/* its servers, in round-robin order */
 	/* members whose next request finds all servers full, by kind of request */
 	struct list_head waiting[DMRING_WAIT_KINDS];
 	char name[DMRING_NAME_SIZE];
-	u64 serial;			/* rises along direct->services */
+	u64 serial;			/* rises along rpc->services */
 	u32 members;
 	u32 leaving;			/* departed servers that are not drained yet */
 	u32 busy_announced;		/* requests being served, as last announced */
 	bool exposed;			/* see struct dmring_announcer */
-	bool withheld;			/* it is in direct->withheld */
+	bool withheld;			/* it is in rpc->withheld */
 	bool listed;			/* see dmring_names_is_listed() */
 	kuid_t last_user;		/* of the server that was removed last */
 };
@@ -57,8 +57,8 @@ struct dmring_offer {
 
 /* The status of a local or remote member. Protected by ring->lock. */
 struct dmring_status {
-	struct rb_node node;		/* direct->statuses */
-	struct list_head dirty_node;	/* direct->dirty: not announced yet */
+	struct rb_node node;		/* rpc->statuses */
+	struct list_head dirty_node;	/* rpc->dirty: not announced yet */
 	u32 host;
 	u32 member;
 	u32 state;
@@ -79,7 +79,7 @@ struct dmring_outgoing {
 };
 
 /* Protected by ring->lock */
-struct dmring_direct {
+struct dmring_rpc {
 	struct dmring_outgoing out;	/* the unicast being taken from an input space */
 	struct list_head services;	/* oldest first */
 	u64 serial;			/* of the newest service or offer */
@@ -111,32 +111,32 @@ struct dmring_direct {
 };
 
 /*
- * dmring_direct_fits() checks that unicasts fit the ring's "max". It returns 0, or -EMSGSIZE with a
- * message in @why. dmring_direct_prepare() allocates ring->direct if needed. It may sleep, and
+ * dmring_rpc_fits() checks that unicasts fit the ring's "max". It returns 0, or -EMSGSIZE with a
+ * message in @why. dmring_rpc_prepare() allocates ring->rpc if needed. It may sleep, and
  * returns 0 or -ENOMEM.
  */
-int dmring_direct_fits(struct dmring_ring *ring, char *why);
-int dmring_direct_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
-void dmring_direct_free(struct dmring_ring *ring);
+int dmring_rpc_fits(struct dmring_ring *ring, char *why);
+int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_ops *ops);
+void dmring_rpc_free(struct dmring_ring *ring);
 /* Current memory use (bytes) */
-size_t dmring_direct_bytes(const struct dmring_ring *ring);
+size_t dmring_rpc_bytes(const struct dmring_ring *ring);
 
 /* The allocator of the tables. Any context. */
-void *dmring_direct_alloc(struct dmring_ring *ring, size_t size);
+void *dmring_rpc_alloc(struct dmring_ring *ring, size_t size);
 /* Give back unused memory, if that is due. Returns the next time for this function (ns). */
-u64 dmring_direct_check_memory(struct dmring_ring *ring, u64 now);
+u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now);
 /* Make the thread run the pump and read the direct links in a few milliseconds. */
-void dmring_direct_starved(struct dmring_ring *ring);
+void dmring_rpc_out_of_memory(struct dmring_ring *ring);
 
 /*
  * Is there memory for the next dmring_unicasts_arrived() under this hold of ring->lock? If not, the
  * unicast must wait, and the thread tries again in a few milliseconds. Any context.
  */
-static inline bool dmring_direct_can_receive(struct dmring_ring *ring)
+static inline bool dmring_rpc_can_receive(struct dmring_ring *ring)
 {
-	if (likely(dmring_exchange_reserve(&ring->direct->exchange)))
+	if (likely(dmring_exchange_reserve(&ring->rpc->exchange)))
 		return true;
-	dmring_direct_starved(ring);
+	dmring_rpc_out_of_memory(ring);
 	return false;
 }
 
@@ -144,18 +144,18 @@ static inline bool dmring_direct_can_receive(struct dmring_ring *ring)
  * The protocol version that decides the limits. While a view negotiates its version, nothing is
  * sent on the ring, and the previous version stays in force.
  */
-static inline u16 dmring_direct_version(struct dmring_ring *ring)
+static inline u16 dmring_rpc_version(struct dmring_ring *ring)
 {
 	if (ring->core.sizes.final)
-		ring->direct->announcer.version = dmring_core_version(&ring->core);
-	return ring->direct->announcer.version;
+		ring->rpc->announcer.version = dmring_core_version(&ring->core);
+	return ring->rpc->announcer.version;
 }
 
 /* Number of requests that the local servers are serving */
-u32 dmring_direct_busy(const struct dmring_service *service);
+u32 dmring_rpc_busy(const struct dmring_service *service);
 
 /* Make the thread check deadlines no later than @when (ns). */
-void dmring_direct_schedule(struct dmring_ring *ring, u64 when);
+void dmring_rpc_schedule(struct dmring_ring *ring, u64 when);
 
 /*
  * Block the next request @in a service's list or table_waiters, at most @until (ns). A change
@@ -163,36 +163,36 @@ void dmring_direct_schedule(struct dmring_ring *ring, u64 when);
  * thundering herd for the one entry that a finished request frees. Waiters may need different
  * things, so each also retries about seven times a second.
  */
-void dmring_direct_wait(struct dmring_member *m, struct list_head *in, u64 until);
+void dmring_rpc_wait(struct dmring_member *m, struct list_head *in, u64 until);
 /* The same, in the list of @service for requests of this @kind */
-void dmring_direct_wait_for(struct dmring_member *m, struct dmring_service *service,
-			    enum dmring_wait_kind kind, u64 until);
+void dmring_rpc_wait_for(struct dmring_member *m, struct dmring_service *service,
+			 enum dmring_wait_kind kind, u64 until);
 /* Block the next request until anything changes, at most @until. */
-void dmring_direct_wait_any(struct dmring_member *m, u64 until);
+void dmring_rpc_wait_any(struct dmring_member *m, u64 until);
 /* Block the next request until the log has space, at most @until. */
-void dmring_direct_wait_until(struct dmring_member *m, u64 until);
-void dmring_direct_unblock(struct dmring_member *m);
+void dmring_rpc_wait_until(struct dmring_member *m, u64 until);
+void dmring_rpc_unblock(struct dmring_member *m);
 /* Block the next reply until anything changes, at most @until (ns). */
-void dmring_direct_reply_waits(struct dmring_member *m, u64 until);
-void dmring_direct_unblock_reply(struct dmring_member *m);
+void dmring_rpc_reply_waits(struct dmring_member *m, u64 until);
+void dmring_rpc_unblock_reply(struct dmring_member *m);
 /* Remove the member from all wait lists. */
-void dmring_direct_forget(struct dmring_member *m);
+void dmring_rpc_forget(struct dmring_member *m);
 /* Something has changed: retry the waiters. */
-void dmring_direct_retry(struct dmring_ring *ring);
+void dmring_rpc_retry(struct dmring_ring *ring);
 /* @m has had its turn. If it was woken for that and does not wait there again, wake the next. */
-void dmring_direct_turn_over(struct dmring_member *m);
+void dmring_rpc_end_turn(struct dmring_member *m);
 /* Retry all members that wait for @service. */
-void dmring_direct_retry_service(struct dmring_service *service);
+void dmring_rpc_retry_service(struct dmring_service *service);
 /* Retry the waiters that are due. */
-void dmring_direct_retry_late(struct dmring_ring *ring, u64 now);
+void dmring_rpc_retry_late(struct dmring_ring *ring, u64 now);
 
 /* May the next record of @m be delivered? Only after its earlier messages were delivered. */
-static inline bool dmring_direct_is_its_turn(const struct dmring_member *m)
+static inline bool dmring_rpc_is_its_turn(const struct dmring_member *m)
 {
 	return !m->last_no || dmring_core_delivered(&m->ring->core, m->last_no - 1);
 }
 
 /* Resume the departed members whose earlier messages have now been delivered. */
-void dmring_direct_resume_departed(struct dmring_ring *ring);
+void dmring_rpc_resume_departed(struct dmring_ring *ring);
 
 #endif /* _DMRING_RPC_H */

@@ -21,16 +21,16 @@
  * Services
  */
 
-static struct hlist_head *bucket_of(struct dmring_direct *d, const char *name)
+static struct hlist_head *bucket_of(struct dmring_rpc *rpc, const char *name)
 {
-	return &d->by_name[dmring_name_hash(name) % DMRING_SERVICE_BUCKETS];
+	return &rpc->by_name[dmring_name_hash(name) % DMRING_SERVICE_BUCKETS];
 }
 
 struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char *name)
 {
 	struct dmring_service *service;
 
-	hlist_for_each_entry(service, bucket_of(ring->direct, name), hash_node)
+	hlist_for_each_entry(service, bucket_of(ring->rpc, name), hash_node)
 		if (!memcmp(service->name, name, DMRING_NAME_SIZE))
 			return service;
 	return NULL;
@@ -40,7 +40,7 @@ struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial
 {
 	struct dmring_service *service;
 
-	list_for_each_entry(service, &ring->direct->services, node)
+	list_for_each_entry(service, &ring->rpc->services, node)
 		if (service->serial >= serial)
 			return service;
 	return NULL;
@@ -62,9 +62,9 @@ static void service_changed(struct dmring_ring *ring, struct dmring_service *ser
 	if (!dmring_ring_is_network(ring))
 		return;
 	if (list_empty(&service->dirty_node) || service->withheld)
-		list_move_tail(&service->dirty_node, &ring->direct->dirty_services);
+		list_move_tail(&service->dirty_node, &ring->rpc->dirty_services);
 	service->withheld = false;
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
 static struct dmring_service *new_service(const char *name)
@@ -84,13 +84,13 @@ static struct dmring_service *new_service(const char *name)
 
 static void add_service(struct dmring_ring *ring, struct dmring_service *service)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 
 	service->listed = dmring_names_is_listed(ring, service->name);
-	service->serial = ++d->serial;
-	list_add_tail(&service->node, &d->services);
-	hlist_add_head(&service->hash_node, bucket_of(d, service->name));
-	d->announcer.names++;
+	service->serial = ++rpc->serial;
+	list_add_tail(&service->node, &rpc->services);
+	hlist_add_head(&service->hash_node, bucket_of(rpc, service->name));
+	rpc->announcer.names++;
 }
 
 /* A service without servers stays until that is announced and its departed servers are drained. */
@@ -103,12 +103,12 @@ static void put_service(struct dmring_ring *ring, struct dmring_service *service
 	list_del(&service->node);
 	hlist_del(&service->hash_node);
 	list_del(&service->awaited_node);
-	ring->direct->announcer.names--;
+	ring->rpc->announcer.names--;
 	kfree(service);
 	/* that may have made room for another name, or for all of them */
-	list_for_each_entry_safe(service, next, &ring->direct->withheld, dirty_node) {
+	list_for_each_entry_safe(service, next, &ring->rpc->withheld, dirty_node) {
 		service_changed(ring, service);
-		if (ring->direct->announcer.names > DMRING_OFFERS_V5)
+		if (ring->rpc->announcer.names > DMRING_OFFERS_V5)
 			break;
 	}
 }
@@ -121,7 +121,7 @@ static void remove_server(struct dmring_ring *ring, const struct dmring_offer *o
 	service->members--;
 	service->last_user = offer->member->user->uid;
 	if (!service->members)
-		dmring_direct_retry_service(service);
+		dmring_rpc_retry_service(service);
 	service_changed(ring, service);
 }
 
@@ -148,14 +148,14 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 	offer->service = s;
 	offer->member = m;
 	offer->flags = args->flags;
-	offer->serial = ++m->ring->direct->serial;
+	offer->serial = ++m->ring->rpc->serial;
 	offer->handle = m->next_offer++;
 	args->handle = offer->handle;
 	s->members++;
 	list_add_tail(&offer->node, &s->offers);
 	list_add_tail(&offer->member_node, &m->offers);
 	service_changed(m->ring, s);
-	dmring_direct_retry(m->ring);
+	dmring_rpc_retry(m->ring);
 	return 0;
 }
 
@@ -201,7 +201,7 @@ static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
 	} else if (offer) {
 		end_offer(m->ring, offer);
 		/* a request to all servers may have been waiting only for this one */
-		dmring_direct_retry(m->ring);
+		dmring_rpc_retry(m->ring);
 	} else {
 		err = dmring_why(args->why, -ENOENT, "this member does not serve \"%s\"",
 				 args->service);
@@ -252,9 +252,9 @@ static bool status_less(struct rb_node *a, const struct rb_node *b)
 }
 
 /* The first one with @key or a higher one; or NULL */
-static struct dmring_status *status_from(struct dmring_direct *d, u64 key)
+static struct dmring_status *status_from(struct dmring_rpc *rpc, u64 key)
 {
-	struct rb_node *node = d->statuses.rb_node, *found = NULL;
+	struct rb_node *node = rpc->statuses.rb_node, *found = NULL;
 
 	while (node) {
 		if (key_at(node) < key) {
@@ -267,9 +267,9 @@ static struct dmring_status *status_from(struct dmring_direct *d, u64 key)
 	return status_at(found);
 }
 
-static struct dmring_status *find_status(struct dmring_direct *d, u32 host, u32 member)
+static struct dmring_status *find_status(struct dmring_rpc *rpc, u32 host, u32 member)
 {
-	struct dmring_status *s = status_from(d, status_key(host, member));
+	struct dmring_status *s = status_from(rpc, status_key(host, member));
 
 	return s && s->host == host && s->member == member ? s : NULL;
 }
@@ -279,11 +279,11 @@ bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmr
 	const struct dmring_status *s;
 	bool found;
 
-	/* pairs with dmring_direct_prepare() */
-	if (!smp_load_acquire(&ring->direct))
+	/* pairs with dmring_rpc_prepare() */
+	if (!smp_load_acquire(&ring->rpc))
 		return false;
 	dmring_ring_lock(ring);
-	s = status_from(ring->direct, *next);
+	s = status_from(ring->rpc, *next);
 	found = s;
 	if (found) {
 		*now = *s;
@@ -296,36 +296,36 @@ bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmr
 static void drop_status(struct dmring_ring *ring, struct dmring_status *s)
 {
 	if (s->host != ring->cfg.node) {
-		ring->direct->status_count--;
-		dmring_exchange_use(&ring->direct->exchange, s->host)->statuses--;
+		ring->rpc->status_count--;
+		dmring_exchange_use(&ring->rpc->exchange, s->host)->statuses--;
 	}
-	rb_erase(&s->node, &ring->direct->statuses);
+	rb_erase(&s->node, &ring->rpc->statuses);
 	list_del_init(&s->dirty_node);
 	kfree(s);
 }
 
 /* How many statuses a host keeps of each other host */
-static u32 statuses_per_host(const struct dmring_direct *d)
+static u32 statuses_per_host(const struct dmring_rpc *rpc)
 {
-	return DMRING_STATUS_MAX / dmring_exchange_others(&d->exchange);
+	return DMRING_STATUS_MAX / dmring_exchange_others(&rpc->exchange);
 }
 
 /* A status beyond its user's share stays on this host. Other hosts then have room for all users. */
 static void admit_status(struct dmring_ring *ring, struct dmring_member *m)
 {
-	struct dmring_direct *d = ring->direct;
-	u32 most = statuses_per_host(d);
+	struct dmring_rpc *rpc = ring->rpc;
+	u32 most = statuses_per_host(rpc);
 
 	if (m->status->announced || !dmring_ring_is_network(ring))
 		return;
 	if (dmring_user_is_limited(ring, m) &&
-	    !dmring_share_allows(m->user->statuses, most - min(most, d->announced_count))) {
+	    !dmring_share_allows(m->user->statuses, most - min(most, rpc->announced_count))) {
 		ring->stats.events_lost++;
 		return;
 	}
 	m->status->announced = true;
 	m->user->statuses++;
-	d->announced_count++;
+	rpc->announced_count++;
 }
 
 static void status_changed(struct dmring_ring *ring, struct dmring_status *s)
@@ -333,8 +333,8 @@ static void status_changed(struct dmring_ring *ring, struct dmring_status *s)
 	if (!s->announced)
 		return;
 	if (list_empty(&s->dirty_node))
-		list_add_tail(&s->dirty_node, &ring->direct->dirty);
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+		list_add_tail(&s->dirty_node, &ring->rpc->dirty);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
 /* Announce the removal before any status of the next member with this ID. */
@@ -347,9 +347,9 @@ static void status_gone(struct dmring_ring *ring, struct dmring_member *m)
 	if (!announced)
 		return;
 	m->user->statuses--;
-	ring->direct->announced_count--;
-	ring->direct->gone_count += !__test_and_set_bit(m->id, ring->direct->gone);
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	ring->rpc->announced_count--;
+	ring->rpc->gone_count += !__test_and_set_bit(m->id, ring->rpc->gone);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
 int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args)
@@ -371,7 +371,7 @@ int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_stat
 			new = NULL;
 			m->status->host = ring->cfg.node;
 			m->status->member = m->id;
-			rb_add(&m->status->node, &ring->direct->statuses, status_less);
+			rb_add(&m->status->node, &ring->rpc->statuses, status_less);
 		}
 		m->status->state = args->state;
 		m->status->progress = args->progress;
@@ -425,12 +425,12 @@ void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
 }
 
 /* Add a remote member's first status. NULL: its host's quota is used up, or out of memory. */
-static struct dmring_status *new_status(struct dmring_direct *d, u32 node, u32 member)
+static struct dmring_status *new_status(struct dmring_rpc *rpc, u32 node, u32 member)
 {
-	struct dmring_host_usage *use = dmring_exchange_use(&d->exchange, node);
+	struct dmring_host_usage *use = dmring_exchange_use(&rpc->exchange, node);
 	struct dmring_status *s;
 
-	if (!use || use->statuses >= statuses_per_host(d))
+	if (!use || use->statuses >= statuses_per_host(rpc))
 		return NULL;
 	s = kzalloc(sizeof(*s), GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
 	if (!s)
@@ -438,8 +438,8 @@ static struct dmring_status *new_status(struct dmring_direct *d, u32 node, u32 m
 	s->host = node;
 	s->member = member;
 	INIT_LIST_HEAD(&s->dirty_node);
-	rb_add(&s->node, &d->statuses, status_less);
-	d->status_count++;
+	rb_add(&s->node, &rpc->statuses, status_less);
+	rpc->status_count++;
 	use->statuses++;
 	return s;
 }
@@ -447,15 +447,15 @@ static struct dmring_status *new_status(struct dmring_direct *d, u32 node, u32 m
 void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring_unicast *p,
 				   const char *text)
 {
-	struct dmring_direct *d = ring->direct;
-	struct dmring_status *s = find_status(d, p->from, p->member);
+	struct dmring_rpc *rpc = ring->rpc;
+	struct dmring_status *s = find_status(rpc, p->from, p->member);
 
 	if (p->flags & DMRING_STATUS_GONE) {
 		if (s)
 			drop_status(ring, s);
 		return;
 	}
-	s = s ?: new_status(d, p->from, p->member);
+	s = s ?: new_status(rpc, p->from, p->member);
 	if (!s) {
 		ring->stats.events_lost++;
 		return;
@@ -467,18 +467,18 @@ void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring
 
 void dmring_services_view(struct dmring_ring *ring)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_service *service;
 	struct dmring_status *s, *next;
 
-	for (s = status_at(rb_first(&d->statuses)); s; s = next) {
+	for (s = status_at(rb_first(&rpc->statuses)); s; s = next) {
 		next = status_at(rb_next(&s->node));
 		if (s->host == ring->cfg.node)
 			status_changed(ring, s);
-		else if (!dmring_exchange_stays(&d->exchange, s->host))
+		else if (!dmring_exchange_stays(&rpc->exchange, s->host))
 			drop_status(ring, s);
 	}
-	list_for_each_entry(service, &d->services, node)
+	list_for_each_entry(service, &rpc->services, node)
 		service_changed(ring, service);
 }
 
@@ -490,12 +490,12 @@ void dmring_services_view(struct dmring_ring *ring)
 
 void dmring_services_busy(struct dmring_ring *ring)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 
-	if (d->busy_at != U64_MAX || !dmring_ring_is_network(ring))
+	if (rpc->busy_at != U64_MAX || !dmring_ring_is_network(ring))
 		return;
-	d->busy_at = ktime_get_ns() + LOAD_INTERVAL_NS;
-	dmring_direct_schedule(ring, d->busy_at);
+	rpc->busy_at = ktime_get_ns() + LOAD_INTERVAL_NS;
+	dmring_rpc_schedule(ring, rpc->busy_at);
 }
 
 /* Announce only a change between idle and busy, or a large change of load. */
@@ -508,33 +508,33 @@ static bool is_significant(u32 busy, u32 announced)
 
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_service *service;
 	bool busy = false;
 
-	if (now < d->busy_at)
-		return d->busy_at;
-	list_for_each_entry(service, &d->services, node) {
-		u32 n = dmring_direct_busy(service);
+	if (now < rpc->busy_at)
+		return rpc->busy_at;
+	list_for_each_entry(service, &rpc->services, node) {
+		u32 n = dmring_rpc_busy(service);
 
 		busy |= n;
 		if (!service->withheld && is_significant(n, service->busy_announced))
 			service_changed(ring, service);
 	}
-	d->busy_at = busy ? now + LOAD_INTERVAL_NS : U64_MAX;
-	return d->busy_at;
+	rpc->busy_at = busy ? now + LOAD_INTERVAL_NS : U64_MAX;
+	return rpc->busy_at;
 }
 
 struct dmring_service *dmring_services_due(struct dmring_ring *ring)
 {
-	struct dmring_direct *d = ring->direct;
+	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_service *service, *next;
 
-	list_for_each_entry_safe(service, next, &d->dirty_services, dirty_node) {
-		dmring_direct_version(ring);
-		if (dmring_offers_may_announce(&d->announcer, service->exposed, service->members))
+	list_for_each_entry_safe(service, next, &rpc->dirty_services, dirty_node) {
+		dmring_rpc_version(ring);
+		if (dmring_offers_may_announce(&rpc->announcer, service->exposed, service->members))
 			return service;
-		list_move_tail(&service->dirty_node, &d->withheld);
+		list_move_tail(&service->dirty_node, &rpc->withheld);
 		service->withheld = true;
 		ring->stats.events_lost++;
 	}
@@ -544,7 +544,7 @@ struct dmring_service *dmring_services_due(struct dmring_ring *ring)
 void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy)
 {
 	list_del_init(&service->dirty_node);
-	service->exposed = dmring_offers_announced(&ring->direct->announcer, service->exposed,
+	service->exposed = dmring_offers_announced(&ring->rpc->announcer, service->exposed,
 						   service->members);
 	service->busy_announced = busy;
 	put_service(ring, service);
@@ -552,18 +552,18 @@ void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *
 
 int dmring_services_gone_due(struct dmring_ring *ring)
 {
-	if (!ring->direct->gone_count)
+	if (!ring->rpc->gone_count)
 		return -1;
-	return find_first_bit(ring->direct->gone, DMRING_SLOTS_MAX);
+	return find_first_bit(ring->rpc->gone, DMRING_SLOTS_MAX);
 }
 
 void dmring_services_gone_announced(struct dmring_ring *ring, u32 member)
 {
-	__clear_bit(member, ring->direct->gone);
-	ring->direct->gone_count--;
+	__clear_bit(member, ring->rpc->gone);
+	ring->rpc->gone_count--;
 }
 
 struct dmring_status *dmring_services_status_due(struct dmring_ring *ring)
 {
-	return list_first_entry_or_null(&ring->direct->dirty, struct dmring_status, dirty_node);
+	return list_first_entry_or_null(&ring->rpc->dirty, struct dmring_status, dirty_node);
 }

@@ -28,7 +28,7 @@
 static int request_sending(struct dmring_ring *ring, struct dmring_member *m,
 			   struct dmring_outgoing *o)
 {
-	struct dmring_exchange *x = &ring->direct->exchange;
+	struct dmring_exchange *x = &ring->rpc->exchange;
 	struct dmring_call *c;
 
 	if (!o->p.dest) {
@@ -58,7 +58,7 @@ int dmring_unicasts_sending(struct dmring_ring *ring, struct dmring_member *m,
 	case DMRING_UNICAST_REPLY:
 		if (o->p.flags & DMRING_REPLY_MORE && !dmring_call_is_ours(o->call))
 			dmring_exchange_part_sent(o->call, o->len);
-		dmring_exchange_sent(&ring->direct->exchange, o->call, o->p.flags);
+		dmring_exchange_sent(&ring->rpc->exchange, o->call, o->p.flags);
 		break;
 	case DMRING_UNICAST_OFFER:
 		dmring_services_announced(ring, o->service, o->p.arg);
@@ -78,7 +78,7 @@ static void offer_due(struct dmring_ring *ring, struct dmring_outgoing *o,
 	o->service = service;
 	o->p = (struct dmring_unicast){
 		.kind = DMRING_UNICAST_OFFER, .from = ring->cfg.node, .member = service->members,
-		.arg = dmring_direct_busy(service),
+		.arg = dmring_rpc_busy(service),
 	};
 	memcpy(o->p.name, service->name, sizeof(o->p.name));
 }
@@ -111,7 +111,7 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
 	int gone;
 
 	o->len = 0;
-	o->call = dmring_exchange_due(&ring->direct->exchange, &o->p);
+	o->call = dmring_exchange_due(&ring->rpc->exchange, &o->p);
 	if (o->call)
 		return true;
 	service = dmring_services_due(ring);
@@ -173,7 +173,7 @@ static bool reassign(void *of, struct dmring_call *c)
 	bool identified;
 	int err;
 
-	if (c->out_at < dmring_out_head(m) || ring->direct->probes >= REROUTE_PROBES)
+	if (c->out_at < dmring_out_head(m) || ring->rpc->probes >= REROUTE_PROBES)
 		return false;
 	dmring_source_take(&src, &rec, sizeof(rec));
 	identified = rec.flags & DMRING_REC_IDENT;
@@ -221,27 +221,27 @@ static void missed(void *of, const struct dmring_unicast *p)
 
 static void retry(void *ring)
 {
-	dmring_direct_retry(ring);
+	dmring_rpc_retry(ring);
 }
 
 static void arm_timer(void *ring, u64 when)
 {
-	dmring_direct_schedule(ring, when);
+	dmring_rpc_schedule(ring, when);
 }
 
 static void due(void *ring)
 {
-	dmring_thread_kick(ring, DMRING_WORK_PUMP);
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
 static u16 version(void *ring)
 {
-	return dmring_direct_version(ring);
+	return dmring_rpc_version(ring);
 }
 
 static void *alloc(void *ring, size_t size)
 {
-	return dmring_direct_alloc(ring, size);
+	return dmring_rpc_alloc(ring, size);
 }
 
 static void release(void *p)
@@ -282,7 +282,7 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 			     const struct dmring_ident *ident, const struct dmring_source *body)
 {
 	struct dmring_payload payload = { .ident = ident, .body = *body, .len = p->len };
-	struct dmring_exchange *x = &ring->direct->exchange;
+	struct dmring_exchange *x = &ring->rpc->exchange;
 
 	/* with many hosts most are for others: skip the clock and the random number */
 	if (!dmring_exchange_concerns(x, p))
@@ -298,53 +298,53 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 	bool held = m->party.calls[DMRING_CALL_SERVER].count;
 
 	dmring_services_left(ring, m);
-	dmring_direct_forget(m);
-	dmring_exchange_left(&ring->direct->exchange, &m->party);
+	dmring_rpc_forget(m);
+	dmring_exchange_left(&ring->rpc->exchange, &m->party);
 	dmring_out_drop(m);
 	/* draining may take long, so end the unanswered calls now */
-	if (held && dmring_replies_answered(ring, m))
-		dmring_exchange_unanswered(&ring->direct->exchange, &m->party);
+	if (held && dmring_replies_mark_pending(ring, m))
+		dmring_exchange_unanswered(&ring->rpc->exchange, &m->party);
 }
 
 void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
-	ring->direct->probes = 0;
-	dmring_exchange_drained(&ring->direct->exchange, &m->party);
+	ring->rpc->probes = 0;
+	dmring_exchange_drained(&ring->rpc->exchange, &m->party);
 	dmring_services_drained(ring, m);
-	dmring_direct_forget(m);
+	dmring_rpc_forget(m);
 }
 
 void dmring_unicasts_view(struct dmring_ring *ring)
 {
 	dmring_services_view(ring);
 	dmring_mesh_view(ring->mesh);
-	dmring_exchange_view(&ring->direct->exchange);
+	dmring_exchange_view(&ring->rpc->exchange);
 }
 
 u64 dmring_unicasts_expire(struct dmring_ring *ring)
 {
-	struct dmring_direct *d;
+	struct dmring_rpc *rpc;
 	struct dmring_calls *t;
 	u64 now, at;
 
-	/* pairs with dmring_direct_prepare() */
-	d = smp_load_acquire(&ring->direct);
-	if (!d)
+	/* pairs with dmring_rpc_prepare() */
+	rpc = smp_load_acquire(&ring->rpc);
+	if (!rpc)
 		return U64_MAX;
-	t = &d->exchange.calls;
+	t = &rpc->exchange.calls;
 	dmring_ring_lock(ring);
 	now = ktime_get_ns();
 	if (now >= t->next_deadline)
-		dmring_exchange_expire(&d->exchange, now, EXPIRE_BUDGET);
-	if (now >= d->waiting_until)
-		dmring_direct_retry_late(ring, now);
-	if (now >= d->buffered_until)
+		dmring_exchange_expire(&rpc->exchange, now, EXPIRE_BUDGET);
+	if (now >= rpc->waiting_until)
+		dmring_rpc_retry_late(ring, now);
+	if (now >= rpc->buffered_until)
 		dmring_replies_expire(ring, now);
-	at = min3(t->next_deadline, d->waiting_until, dmring_services_check_load(ring, now));
-	at = min3(at, d->buffered_until, dmring_direct_check_memory(ring, now));
+	at = min3(t->next_deadline, rpc->waiting_until, dmring_services_check_load(ring, now));
+	at = min3(at, rpc->buffered_until, dmring_rpc_check_memory(ring, now));
 	if (at != U64_MAX)
 		at = max(at, now + CHECK_INTERVAL_NS);
-	d->check_at = at;
+	rpc->check_at = at;
 	dmring_ring_unlock(ring);
 	return at;
 }

@@ -68,7 +68,7 @@ struct dmring_thread {
 	u64 slow_next;			/* ns; next poll of slow readers, 0 for none */
 	u64 election_next;		/* ns; next election check, DMRING_NEVER for none */
 	u64 calls_next;			/* ns; next check of requests, DMRING_NEVER for none */
-	u64 mesh_next;			/* ns; next pass over the direct links, or DMRING_NEVER */
+	u64 direct_next;			/* ns; next pass over the direct links, or DMRING_NEVER */
 	u64 busy_from;			/* ns; when it last woke or polled */
 	u64 coalesce_until;		/* ns; DMRING_NEVER unless coalescing */
 	u32 coalesce_backoff;		/* intervals to skip after a useless one */
@@ -413,7 +413,7 @@ static void do_config(struct dmring_thread *t)
 static bool thread_pass(struct dmring_thread *t)
 {
 	struct dmring_ring *ring = t->ring;
-	/* full barrier; pairs with dmring_thread_kick() */
+	/* full barrier; pairs with dmring_ring_kick() */
 	unsigned long work = xchg(&ring->work, 0);
 	bool more = false, coalescing = false;
 
@@ -423,8 +423,8 @@ static bool thread_pass(struct dmring_thread *t)
 		more = dmring_neighbours_receive(&t->nb);
 		dmring_flow_release(ring);
 		coalescing = !more && coalesce_continues(t, work);
-		if (work & BIT(DMRING_WORK_MESH) || t->nb.now >= t->mesh_next)
-			t->mesh_next = dmring_mesh_pass(&t->nb);
+		if (work & BIT(DMRING_WORK_DIRECT) || t->nb.now >= t->direct_next)
+			t->direct_next = dmring_direct_pass(&t->nb);
 		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->work))
 			work |= BIT(DMRING_WORK_PUMP);
 	}
@@ -444,7 +444,7 @@ static bool thread_pass(struct dmring_thread *t)
 	dmring_wake(ring, ring->cfg.slots);
 	/* netlink and page-table work can wait until the messages are sent */
 	if (work & BIT(DMRING_WORK_MEMBERS) && dmring_member_notify_pending(ring))
-		dmring_thread_kick(ring, DMRING_WORK_MEMBERS);
+		dmring_ring_kick(ring, DMRING_WORK_MEMBERS);
 	if (dmring_ring_is_network(ring))
 		check_election(t, work);
 	if (t->slow_next || senders_wait(ring))
@@ -464,7 +464,7 @@ static u64 thread_sleep(struct dmring_thread *t)
 	if (t->slow_next)
 		at = min(at, t->slow_next);
 	at = min3(at, t->election_next, t->calls_next);
-	at = min3(at, t->coalesce_until, t->mesh_next);
+	at = min3(at, t->coalesce_until, t->direct_next);
 	expires = at > KTIME_MAX ? KTIME_MAX : at;
 	prepare_to_wait(&ring->thread_wq, &wait, TASK_IDLE | TASK_FREEZABLE);
 	if (!READ_ONCE(ring->work) && !kthread_should_stop()) {
@@ -562,7 +562,7 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	t->ring = ring;
 	t->election_next = DMRING_NEVER;
 	t->calls_next = DMRING_NEVER;
-	t->mesh_next = DMRING_NEVER;
+	t->direct_next = DMRING_NEVER;
 	t->coalesce_until = DMRING_NEVER;
 	t->may_use_rt = !ring->quota.account && capable(CAP_SYS_NICE);
 	t->kcov = kcov_common_handle();
@@ -603,7 +603,7 @@ int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_requ
 	t->config_view = view;
 	t->config_why[0] = '\0';
 	reinit_completion(&t->config_done);
-	dmring_thread_kick(ring, DMRING_WORK_CONFIG);
+	dmring_ring_kick(ring, DMRING_WORK_CONFIG);
 	wait_for_completion(&t->config_done);
 	/* without an error, the message is a warning */
 	if (t->config_why[0])

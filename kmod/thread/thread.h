@@ -11,7 +11,7 @@
 #include "ring/ring.h"
 
 /* Any context. If the bit is already set, the thread has not handled it yet. */
-static inline void dmring_thread_kick(struct dmring_ring *ring, enum dmring_work what)
+static inline void dmring_ring_kick(struct dmring_ring *ring, enum dmring_work what)
 {
 	/* full barrier; pairs with the thread's xchg of ring->work */
 	if (!test_and_set_bit(what, &ring->work))
@@ -38,7 +38,7 @@ static inline void dmring_ring_unlock(struct dmring_ring *ring) __releases(&ring
 	/* lock released before ring->active is read; pairs with dmring_idset_set() */
 	smp_mb();
 	if (dmring_idset_any(&ring->active))
-		dmring_thread_kick(ring, DMRING_WORK_PUMP);
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
 /*

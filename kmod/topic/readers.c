@@ -106,7 +106,7 @@ void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 	u32 n, len = read_topic(&ring->log, rec, name);
 	bool any;
 
-	ring->log.next_tally.topics += !!len;
+	ring->log.next_counts.topics += !!len;
 	if (!len || !t)
 		return;
 	/* every unread entry has a record in the log, so this one is free */
@@ -178,7 +178,7 @@ void dmring_topics_left(struct dmring_member *m)
  * Slow subscribers; msg/slow.c has the policy.
  */
 
-struct dmring_subscriber *dmring_topics_culprit(const struct dmring_ring *ring)
+struct dmring_subscriber *dmring_topics_blocker(const struct dmring_ring *ring)
 {
 	const struct dmring_topics *t = ring->topics;
 

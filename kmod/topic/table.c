@@ -176,7 +176,7 @@ static void remove_cost(struct dmring_subscriber *s, u32 len)
  */
 
 /* @change: 1 or -1. ring->lock held. */
-static void count(const struct dmring_subscription *sub, int change)
+static void count_subscription(const struct dmring_subscription *sub, int change)
 {
 	struct dmring_member *m = sub->subscriber->member;
 	struct dmring_topics *t = m->ring->topics;
@@ -191,7 +191,7 @@ static void count(const struct dmring_subscription *sub, int change)
 	__assign_bit(topic->len, t->lengths, t->prefixes[topic->len]);
 }
 
-static int link(struct dmring_subscription *sub, char *why)
+static int link_subscription(struct dmring_subscription *sub, char *why)
 {
 	struct dmring_member *m = sub->subscriber->member;
 	int err = 0;
@@ -206,17 +206,17 @@ static int link(struct dmring_subscription *sub, char *why)
 	} else {
 		list_add_tail(&sub->topic_node, &sub->topic->subscriptions);
 		list_add_tail(&sub->member_node, &sub->subscriber->subscriptions);
-		count(sub, 1);
+		count_subscription(sub, 1);
 		if (!sub->subscriber->start.view)
-			sub->subscriber->start = m->ring->log.next_tally;
+			sub->subscriber->start = m->ring->log.next_counts;
 	}
 	dmring_ring_unlock(m->ring);
 	return err;
 }
 
 /* @topic: NULL if it does not exist yet */
-static int create(struct dmring_member *m, struct dmring_topic *topic,
-		  struct dmring_ioc_subscribe *args)
+static int create_subscription(struct dmring_member *m, struct dmring_topic *topic,
+			       struct dmring_ioc_subscribe *args)
 {
 	struct dmring_subscription *sub = kmalloc(sizeof(*sub), GFP_KERNEL_ACCOUNT);
 	struct dmring_topics *t = m->ring->topics;
@@ -230,7 +230,7 @@ static int create(struct dmring_member *m, struct dmring_topic *topic,
 	}
 	sub->topic = topic;
 	sub->subscriber = m->subscriber;
-	err = link(sub, args->why);
+	err = link_subscription(sub, args->why);
 	if (err) {
 		kfree(sub);
 		free_if_unused(t, topic);
@@ -238,27 +238,27 @@ static int create(struct dmring_member *m, struct dmring_topic *topic,
 	return err;
 }
 
-static int add(struct dmring_member *m, struct dmring_topic *topic,
-	       struct dmring_ioc_subscribe *args)
+static int add_subscription(struct dmring_member *m, struct dmring_topic *topic,
+			    struct dmring_ioc_subscribe *args)
 {
 	int err = add_cost(m->subscriber, args->len, args->why);
 
 	if (err)
 		return err;
-	err = create(m, topic, args);
+	err = create_subscription(m, topic, args);
 	if (err)
 		remove_cost(m->subscriber, args->len);
 	return err;
 }
 
-static void remove(struct dmring_subscription *sub)
+static void remove_subscription(struct dmring_subscription *sub)
 {
 	struct dmring_ring *ring = sub->subscriber->member->ring;
 
 	dmring_ring_lock(ring);
 	list_del(&sub->topic_node);
 	list_del(&sub->member_node);
-	count(sub, -1);
+	count_subscription(sub, -1);
 	dmring_ring_unlock(ring);
 	remove_cost(sub->subscriber, sub->topic->len);
 	free_if_unused(ring->topics, sub->topic);
@@ -290,14 +290,14 @@ int dmring_topics_subscribe(struct dmring_member *m, struct dmring_ioc_subscribe
 				   args->flags & DMRING_SUBSCRIBE_PREFIX);
 	sub = subscription_of(m, topic);
 	if (end && sub)
-		remove(sub);
+		remove_subscription(sub);
 	else if (end)
 		err = dmring_why(args->why, -ENOENT,
 				 "cannot unsubscribe: this member has no such subscription");
 	else if (sub)
 		err = dmring_why(args->why, -EEXIST, "this member has that subscription already");
 	else
-		err = add(m, topic, args);
+		err = add_subscription(m, topic, args);
 	mutex_unlock(&t->lock);
 	return err;
 }
@@ -313,8 +313,8 @@ void dmring_topics_forget(struct dmring_member *m)
 		mutex_lock(&m->ring->topics->lock);
 		more = !list_empty(&s->subscriptions);
 		if (more)
-			remove(list_first_entry(&s->subscriptions, struct dmring_subscription,
-						member_node));
+			remove_subscription(list_first_entry(&s->subscriptions, struct dmring_subscription,
+							     member_node));
 		mutex_unlock(&m->ring->topics->lock);
 		cond_resched();
 	}

@@ -32,7 +32,7 @@ struct dmring_subscriber {
 	size_t cost;			/* bytes; at most @credit */
 	struct list_head behind_node;	/* in topics->behind */
 	struct dmring_wanted wanted;
-	struct dmring_tally start;	/* at the first subscription; all zeros before it */
+	struct dmring_index_counts start;	/* at the first subscription; all zeros before it */
 };
 
 /* A topic or prefix with at least one subscription. Written under topics->lock. */
@@ -137,7 +137,7 @@ u64 dmring_topics_position(const struct dmring_member *m, u32 view);
 void dmring_topics_left(struct dmring_member *m);
 
 /* The subscriber that pins the oldest record, if one does */
-struct dmring_subscriber *dmring_topics_culprit(const struct dmring_ring *ring);
+struct dmring_subscriber *dmring_topics_blocker(const struct dmring_ring *ring);
 /* Ask @s to ring after part of its backlog. Returns true if it has read that. */
 bool dmring_topics_request_kick(struct dmring_subscriber *s);
 /* Does @s have an unread message below position @pos? */
