@@ -12,9 +12,9 @@
 #include <linux/module.h>
 
 #include "chardev/chardev.h"
+#include "config/config.h"
+#include "lifetime/lifetime.h"
 #include "netlink/netlink.h"
-#include "ring/member.h"
-#include "ring/ring.h"
 #include "socket/device.h"
 #include "util/account.h"
 

@@ -5,7 +5,7 @@
  * Every argument is copied in once and fully validated before it is used. Nonzero reserved fields
  * are rejected.
  *
- * Locking: member->lock around attach, member->map_lock around mmap. Leaving needs only ring->lock.
+ * Locking: member->lock around attach, member->map.lock around mmap. Leaving needs only ring->lock.
  */
 #include <linux/fdtable.h>
 #include <linux/file.h>
@@ -17,14 +17,10 @@
 #include <linux/uaccess.h>
 
 #include "chardev.h"
+#include "lifetime/lifetime.h"
 #include "msg/pump.h"
 #include "msg/wait.h"
-#include "netlink/reservations.h"
-#include "ring/election.h"
-#include "ring/member.h"
-#include "rpc/names.h"
 #include "rpc/requests.h"
-#include "thread/thread.h"
 #include "topic/topics.h"
 
 static int ring_open(struct inode *inode, struct file *file)
@@ -74,7 +70,7 @@ static int ring_flush(struct file *file, fl_owner_t id)
 {
 	struct dmring_member *m = file->private_data;
 
-	if (dmring_member_attached(m) && m->owner == id && !still_has(id, file))
+	if (dmring_member_attached(m) && m->proc.files == id && !still_has(id, file))
 		dmring_pump_leave(m, dmring_member_exit_reason());
 	return 0;
 }
@@ -267,7 +263,7 @@ static int check_subscriber(const struct dmring_member *m, struct dmring_ioc_sub
 
 	if (!dmring_member_reads(m))
 		return dmring_why(args->why, -EOPNOTSUPP, "a send-only member cannot subscribe");
-	if (!READ_ONCE(m->mapped))
+	if (!READ_ONCE(m->map.mapped))
 		return dmring_why(args->why, -EOPNOTSUPP,
 				  "a member that uses read(2) cannot subscribe; map its slot");
 	if (adds && READ_ONCE(m->ring->log.group->protocol) < DMRING_TOPIC_PROTOCOL)
@@ -340,7 +336,7 @@ static int offer(struct dmring_member *m, struct dmring_ioc_offer *args,
 {
 	int err = dmring_services_offer(m, args);
 
-	WRITE_ONCE(m->has_offered, true);
+	WRITE_ONCE(m->rpc.has_offered, true);
 	if (err || args->flags & DMRING_OFFER_END ||
 	    !copy_to_user(&arg->handle, &args->handle, sizeof(args->handle)))
 		return err;
@@ -430,7 +426,7 @@ static long ioc_statuses(struct dmring_member *m, void __user *arg)
 		return -EFAULT;
 	if (memchr_inv(args.reserved, 0, sizeof(args.reserved)))
 		err = dmring_why(args.why, -EINVAL, BAD_RESERVED);
-	else if (!m->may_read)
+	else if (!m->proc.may_read)
 		err = dmring_why(args.why, -EACCES,
 				 "permission denied: statuses need read permission on ring \"%s\"",
 				 m->ring->cfg.name);
@@ -447,8 +443,8 @@ static long ioc_position(struct dmring_member *m, void __user *arg)
 		return -EFAULT;
 	if (memchr_inv(args.reserved, 0, sizeof(args.reserved)))
 		return -EINVAL;
-	args.view = args.view ?: m->start.view;
-	args.count = args.view == m->start.view ? m->start.count : 0;
+	args.view = args.view ?: m->reader.start.view;
+	args.count = args.view == m->reader.start.view ? m->reader.start.count : 0;
 	dmring_ring_lock(m->ring);
 	args.epoch = dmring_ring_epoch(m->ring, args.view);
 	args.topics = dmring_topics_position(m, args.view);
@@ -498,7 +494,7 @@ static __poll_t ring_poll(struct file *file, poll_table *wait)
 {
 	struct dmring_member *m = file->private_data;
 
-	poll_wait(file, &m->wq, wait);
+	poll_wait(file, &m->wait.wq, wait);
 	if (!dmring_member_attached(m))
 		return EPOLLHUP | EPOLLERR;
 	if (poll_requested_events(wait) & (EPOLLIN | EPOLLRDNORM))
@@ -511,9 +507,9 @@ static int ring_mmap(struct file *file, struct vm_area_struct *vma)
 	struct dmring_member *m = file->private_data;
 	int err;
 
-	mutex_lock(&m->map_lock);
+	mutex_lock(&m->map.lock);
 	err = dmring_mmap(m, vma);
-	mutex_unlock(&m->map_lock);
+	mutex_unlock(&m->map.lock);
 	return err;
 }
 

@@ -20,9 +20,6 @@
 #include "chardev.h"
 #include "msg/pump.h"
 #include "msg/wait.h"
-#include "ring/member.h"
-#include "ring/spaces.h"
-#include "thread/thread.h"
 
 #define SCAN_BATCH	256	/* records skipped without releasing the lock */
 
@@ -50,13 +47,13 @@ static int examine(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 		return -ENOTCONN;
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
 		dmring_member_pass_own(m);
-	if (m->cursor >= m->ring->log.published)
+	if (m->reader.cursor >= m->ring->log.published)
 		return -EAGAIN;
-	*no = m->cursor;
+	*no = m->reader.cursor;
 	*rec = *dmring_log_rec(&m->ring->log, *no);
 	if (rec->type == DMRING_REC_DATA)
 		return 0;
-	WRITE_ONCE(m->cursor, m->cursor + 1);
+	WRITE_ONCE(m->reader.cursor, m->reader.cursor + 1);
 	return 1;
 }
 
@@ -81,9 +78,9 @@ static bool consume(struct dmring_member *m, u64 no)
 	bool ok;
 
 	dmring_ring_lock(m->ring);
-	ok = m->attached && m->cursor == no;
+	ok = m->attached && m->reader.cursor == no;
 	if (ok)
-		WRITE_ONCE(m->cursor, m->cursor + 1);
+		WRITE_ONCE(m->reader.cursor, m->reader.cursor + 1);
 	dmring_ring_unlock(m->ring);
 	return ok;
 }
@@ -127,7 +124,7 @@ static ssize_t read_one(struct dmring_member *m, struct iov_iter *to)
 /* Ring the doorbell at kick_at: a sender is waiting for the space. */
 static void kick_if_requested(struct dmring_member *m)
 {
-	if (READ_ONCE(m->slot.kern->kick_at) <= READ_ONCE(m->cursor))
+	if (READ_ONCE(m->slot.kern->kick_at) <= READ_ONCE(m->reader.cursor))
 		dmring_pump_submit(m);
 }
 
@@ -147,7 +144,7 @@ static ssize_t read_wait(struct dmring_member *m, struct iov_iter *to, bool nowa
 		if (err && err != -ENOTCONN)
 			return err == -EINTR ? -ERESTARTSYS : err;
 		/* mapped meanwhile: log_head now decides whether there is something to read */
-		if (READ_ONCE(m->mapped))
+		if (READ_ONCE(m->map.mapped))
 			return -EBUSY;
 	}
 }
@@ -157,7 +154,7 @@ static int check_file(const struct dmring_member *m)
 	/* pairs with the attach, which sets ring last */
 	if (!smp_load_acquire(&m->ring))
 		return -ENOTCONN;
-	return READ_ONCE(m->mapped) ? -EBUSY : 0;
+	return READ_ONCE(m->map.mapped) ? -EBUSY : 0;
 }
 
 ssize_t dmring_read_iter(struct kiocb *iocb, struct iov_iter *to)
@@ -205,12 +202,12 @@ static int big_put(struct dmring_member *m, struct dmring_big *big)
 	big->at = dmring_member_in_tail(m);
 	if (!m->attached)
 		err = -ENOTCONN;
-	else if (m->big)
+	else if (m->in.big)
 		err = -EAGAIN;
 	else if (big->at == U64_MAX)
 		err = -EPROTO;
 	else
-		WRITE_ONCE(m->big, big);
+		WRITE_ONCE(m->in.big, big);
 	dmring_ring_unlock(m->ring);
 	if (err) {
 		kvfree(big);
@@ -227,7 +224,7 @@ static bool was_accepted(struct dmring_member *m, u64 tail)
 	bool ok;
 
 	dmring_ring_lock(m->ring);
-	ok = m->attached || (s64)(m->in_end - tail) >= 0;
+	ok = m->attached || (s64)(m->in.end - tail) >= 0;
 	dmring_ring_unlock(m->ring);
 	return ok;
 }
@@ -242,7 +239,7 @@ int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 		return -EMSGSIZE;
 	if (!dmring_ring_has_quorum(m->ring))
 		return -ENOLINK;
-	if (READ_ONCE(m->big))
+	if (READ_ONCE(m->in.big))
 		return -EAGAIN;
 	big = big_alloc(head ? DMRING_REC_TOPIC : DMRING_REC_DATA, head + len);
 	if (!big)

@@ -11,7 +11,7 @@
  * Each file gets its own range of page offsets in the device's address space (vm_pgoff is
  * rewritten). One member's mappings can thus be zapped without touching another's.
  *
- * Locking: the fault handler holds the mmap lock and takes member->map_lock,
+ * Locking: the fault handler holds the mmap lock and takes member->map.lock,
  * so that a fault and a zap cannot cross.
  */
 #include <linux/fs.h>
@@ -21,9 +21,8 @@
 
 #include "chardev.h"
 #include "compat/compat.h"
+#include "lifetime/lifetime.h"
 #include "msg/pump.h"
-#include "ring/member.h"
-#include "ring/ring.h"
 #include "topic/topics.h"
 
 #define FAULT_AROUND	16	/* pages filled by one fault */
@@ -66,7 +65,7 @@ static bool find_area(const struct dmring_member *m, unsigned int nr, struct are
 
 static unsigned int area_nr(const struct dmring_member *m, const struct vm_area_struct *vma)
 {
-	return (vma->vm_pgoff - m->map_base) >> (DMRING_MAP_SHIFT - PAGE_SHIFT);
+	return (vma->vm_pgoff - m->map.base) >> (DMRING_MAP_SHIFT - PAGE_SHIFT);
 }
 
 static vm_fault_t map_fault(struct vm_fault *vmf)
@@ -81,7 +80,7 @@ static vm_fault_t map_fault(struct vm_fault *vmf)
 
 	if (!find_area(m, area_nr(m, vma), &a))
 		return VM_FAULT_SIGBUS;
-	mutex_lock(&m->map_lock);
+	mutex_lock(&m->map.lock);
 	for (i = 0; i < FAULT_AROUND && addr < vma->vm_end; i++, addr += PAGE_SIZE) {
 		unsigned long pfn = page_to_pfn(ZERO_PAGE(addr));
 
@@ -91,7 +90,7 @@ static vm_fault_t map_fault(struct vm_fault *vmf)
 		if (ret != VM_FAULT_NOPAGE)
 			break;
 	}
-	mutex_unlock(&m->map_lock);
+	mutex_unlock(&m->map.lock);
 	/* the faulting page came first; failures on later pages do not matter */
 	return i ? VM_FAULT_NOPAGE : ret;
 }
@@ -102,7 +101,7 @@ static void map_open(struct vm_area_struct *vma)
 	struct dmring_member *m = vma->vm_private_data;
 
 	if (area_nr(m, vma) == 0)
-		atomic_inc(&m->user_maps);
+		atomic_inc(&m->map.user_maps);
 }
 
 /* A member cannot work without its user page, so munmap, exec and exit end the membership. */
@@ -110,7 +109,7 @@ static void map_close(struct vm_area_struct *vma)
 {
 	struct dmring_member *m = vma->vm_private_data;
 
-	if (area_nr(m, vma) == 0 && atomic_dec_and_test(&m->user_maps))
+	if (area_nr(m, vma) == 0 && atomic_dec_and_test(&m->map.user_maps))
 		dmring_pump_leave(m, dmring_member_exit_reason());
 }
 
@@ -146,7 +145,7 @@ static int check_vma(const struct vm_area_struct *vma, const struct area *a)
 }
 
 /*
- * Called with m->map_lock held. -ENOTCONN when not attached; -ENXIO no such area;
+ * Called with m->map.lock held. -ENOTCONN when not attached; -ENXIO no such area;
  * -EINVAL not MAP_SHARED, or not the area's exact length and start; -EACCES a
  * protection it does not have; -EBUSY the user page is mapped already.
  */
@@ -165,18 +164,18 @@ int dmring_mmap(struct dmring_member *m, struct vm_area_struct *vma)
 	err = check_vma(vma, &a);
 	if (err)
 		return err;
-	if (nr == 0 && m->mapped)
+	if (nr == 0 && m->map.mapped)
 		return -EBUSY;
 	if (nr == 0) {
-		/* read(2) and write(2) check it without map_lock */
-		WRITE_ONCE(m->mapped, true);
-		atomic_set(&m->user_maps, 1);
+		/* read(2) and write(2) check it without map.lock */
+		WRITE_ONCE(m->map.mapped, true);
+		atomic_set(&m->map.user_maps, 1);
 	}
 
 	vm_flags_set(vma, VM_IO | VM_PFNMAP | VM_DONTEXPAND | VM_DONTCOPY | VM_DONTDUMP);
 	vm_flags_clear(vma, VM_MAYEXEC | (a.writable ? 0 : VM_MAYWRITE));
 	vma->vm_private_data = m;
-	vma->vm_pgoff += m->map_base;
+	vma->vm_pgoff += m->map.base;
 	vma->vm_ops = &map_ops;
 	return 0;
 }

@@ -7,7 +7,7 @@
 
 #include <net/netlink.h>
 
-#include "ring/ring.h"
+#include "ring/member.h"
 
 /* Policy of the DMRING_A_RING nest; read-only after dmring_options_init() */
 extern struct nla_policy dmring_options_policy[DMRING_A_RING_MAX + 1];
@@ -31,5 +31,29 @@ int dmring_options_check_change(const struct dmring_ring_config *cfg,
 				struct netlink_ext_ack *extack);
 /* Copy the changeable options that were given in @from to @cfg. */
 void dmring_options_change(struct dmring_ring_config *cfg, const struct dmring_ring_config *from);
+
+/*
+ * ring.c and peer.c. These functions may sleep. Those with @extack return 0, or -errno with a
+ * message there.
+ */
+
+/* Register with the network namespaces. The exit function deletes all rings. */
+int dmring_config_init(void);
+void dmring_config_exit(void);
+
+int dmring_ring_add(struct net *net, const struct dmring_ring_config *cfg,
+		    struct netlink_ext_ack *extack);
+int dmring_ring_set(struct net *net, const struct dmring_ring_config *cfg,
+		    struct netlink_ext_ack *extack);
+int dmring_ring_del(struct net *net, const char *name, struct netlink_ext_ack *extack);
+int dmring_peer_add(struct dmring_ring *ring, const struct dmring_peer *peer,
+		    struct netlink_ext_ack *extack);
+/* Change a peer's address; the link reconnects at once. */
+int dmring_peer_set(struct dmring_ring *ring, const struct dmring_peer *peer,
+		    struct netlink_ext_ack *extack);
+int dmring_peer_del(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack);
+/* Perform one step of a view change; scope network only. */
+int dmring_ring_view(struct dmring_ring *ring, const struct dmring_view_request *req,
+		     struct netlink_ext_ack *extack);
 
 #endif /* _DMRING_CONFIG_H */

@@ -8,14 +8,11 @@
  *
  * Locking: ring->conf around changes, see group.h.
  */
-#include <linux/in.h>
-#include <linux/in6.h>
 #include <linux/log2.h>
 #include <net/net_namespace.h>
 
 #include "config.h"
 #include "lifetime/lifetime.h"
-#include "ring/member.h"
 #include "rpc/rpc.h"
 #include "socket/device.h"
 #include "thread/thread.h"
@@ -247,24 +244,6 @@ int dmring_ring_set(struct net *net, const struct dmring_ring_config *cfg,
 	return err;
 }
 
-int dmring_member_evict(struct dmring_ring *ring, u32 id, struct netlink_ext_ack *extack)
-{
-	struct dmring_member *m = NULL;
-
-	dmring_ring_lock(ring);
-	if (id < ring->cfg.slots)
-		m = dmring_member_at(ring, id);
-	if (m)
-		dmring_member_leave_locked(m, DMRING_REASON_ADMIN);
-	dmring_ring_unlock(ring);
-	if (!m) {
-		dmring_extack(extack, "ring \"%s\" has no member %u on this host",
-			      ring->cfg.name, id);
-		return -ENOENT;
-	}
-	return 0;
-}
-
 /* Discard the undrained input of departed members. */
 static void drop_leaving(struct dmring_ring *ring)
 {
@@ -272,14 +251,14 @@ static void drop_leaving(struct dmring_ring *ring)
 	LIST_HEAD(leaving);
 
 	dmring_ring_lock(ring);
-	list_splice_init(&ring->leaving, &leaving);
-	list_splice_init(&ring->lingering, &leaving);
-	ring->fill.active = false;
+	list_splice_init(&ring->members.leaving, &leaving);
+	list_splice_init(&ring->members.lingering, &leaving);
+	ring->pump.fill.active = false;
 	list_for_each_entry(m, &leaving, node) {
 		dmring_rpc_forget(m);
 		if (ring->rpc)
-			dmring_exchange_dropped(&m->party);
-		list_del_init(&m->stall_node);
+			dmring_exchange_dropped(&m->rpc.party);
+		list_del_init(&m->send.stall_node);
 	}
 	spin_unlock(&ring->lock);
 	list_for_each_entry_safe(m, next, &leaving, node) {
@@ -294,7 +273,7 @@ static void ring_delete(struct dmring_ring *ring, u8 reason)
 
 	dmring_ring_lock(ring);
 	ring->dead = true;
-	list_for_each_entry_safe(m, next, &ring->members, node)
+	list_for_each_entry_safe(m, next, &ring->members.all, node)
 		dmring_member_leave_locked(m, reason);
 	spin_unlock(&ring->lock);
 	mutex_lock(&ring->conf);
@@ -306,7 +285,7 @@ static void ring_delete(struct dmring_ring *ring, u8 reason)
 		cond_resched();
 	/* ring del waits until members are unmapped; namespace exit must not wait for a process */
 	if (reason != DMRING_REASON_NETNS)
-		flush_workqueue(ring->zap_wq);
+		flush_workqueue(ring->members.zap_wq);
 	drop_leaving(ring);
 	if (reason != DMRING_REASON_NETNS)
 		ring_notify(ring, DMRING_NTF_RING_DEL);
@@ -333,160 +312,6 @@ int dmring_ring_del(struct net *net, const char *name, struct netlink_ext_ack *e
 	ring_delete(ring, DMRING_REASON_RINGDEL);
 	dmring_ring_put(ring);
 	return 0;
-}
-
-/*
- * Peers
- */
-
-static bool same_addr(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
-{
-	const struct sockaddr_in *a4 = (void *)a, *b4 = (void *)b;
-	const struct sockaddr_in6 *a6 = (void *)a, *b6 = (void *)b;
-
-	if (a->ss_family != b->ss_family)
-		return false;
-	if (a->ss_family == AF_INET)
-		return a4->sin_port == b4->sin_port && a4->sin_addr.s_addr == b4->sin_addr.s_addr;
-	return a6->sin6_port == b6->sin6_port && a6->sin6_scope_id == b6->sin6_scope_id &&
-	       !memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof(a6->sin6_addr));
-}
-
-/* @was: the entry that @peer replaces, or NULL */
-static int check_peer(struct dmring_ring *ring, const struct dmring_peer *peer,
-		      const struct dmring_peer *was, struct netlink_ext_ack *extack)
-{
-	u32 i, node = peer->node;
-
-	if (ring->cfg.scope != DMRING_SCOPE_NETWORK) {
-		dmring_extack(extack, "ring \"%s\" has scope machine: it has no peers",
-			      ring->cfg.name);
-		return -EOPNOTSUPP;
-	}
-	if (!node || node == ring->cfg.node) {
-		dmring_extack(extack, node ? "node %u is this host and cannot be its own peer" :
-			      "invalid node ID %u: node IDs start at 1", node);
-		return -EINVAL;
-	}
-	for (i = 0; i < ring->peer_count; i++) {
-		if (&ring->peers[i] == was)
-			continue;
-		if (ring->peers[i].node == node) {
-			dmring_extack(extack, "node %u is already a peer", node);
-			return -EEXIST;
-		}
-		if (same_addr(&ring->peers[i].addr, &peer->addr)) {
-			dmring_extack(extack,
-				      "node %u has that address already; each peer needs its own",
-				      ring->peers[i].node);
-			return -EADDRINUSE;
-		}
-	}
-	if (same_addr(&ring->cfg.listen, &peer->addr)) {
-		dmring_extack(extack, "a peer cannot use this host's own address");
-		return -EADDRINUSE;
-	}
-	if (!was && ring->peer_count == DMRING_HOSTS_MAX - 1) {
-		dmring_extack(extack, "cannot add a peer: a ring has at most %u hosts",
-			      DMRING_HOSTS_MAX);
-		return -EUSERS;
-	}
-	return 0;
-}
-
-int dmring_peer_add(struct dmring_ring *ring, const struct dmring_peer *peer,
-		    struct netlink_ext_ack *extack)
-{
-	int err;
-
-	mutex_lock(&ring->conf);
-	err = check_peer(ring, peer, NULL, extack);
-	if (!err) {
-		ring->peers[ring->peer_count++] = *peer;
-		err = dmring_thread_config(ring, NULL, extack);
-		if (err)
-			ring->peer_count--;
-	}
-	mutex_unlock(&ring->conf);
-	if (!err)
-		dmring_ring_notify(ring, &(struct dmring_ntf_info){
-			.what = DMRING_NTF_PEER_ADD, .node = peer->node });
-	return err;
-}
-
-static struct dmring_peer *find_peer(struct dmring_ring *ring, u32 node,
-				     struct netlink_ext_ack *extack)
-{
-	u32 i;
-
-	for (i = 0; i < ring->peer_count; i++)
-		if (ring->peers[i].node == node)
-			return &ring->peers[i];
-	dmring_extack(extack, "ring \"%s\" has no peer with node ID %u", ring->cfg.name, node);
-	return NULL;
-}
-
-static int peer_replace(struct dmring_ring *ring, const struct dmring_peer *peer,
-			struct netlink_ext_ack *extack)
-{
-	struct dmring_peer *at = find_peer(ring, peer->node, extack), was;
-	int err;
-
-	if (!at)
-		return -ENOENT;
-	err = check_peer(ring, peer, at, extack);
-	if (err)
-		return err;
-	was = *at;
-	*at = *peer;
-	if (same_addr(&was.addr, &peer->addr) && was.shared == peer->shared)
-		return 0;
-	err = dmring_thread_config(ring, NULL, extack);
-	if (err)
-		*at = was;
-	return err;
-}
-
-int dmring_peer_set(struct dmring_ring *ring, const struct dmring_peer *peer,
-		    struct netlink_ext_ack *extack)
-{
-	int err;
-
-	mutex_lock(&ring->conf);
-	err = peer_replace(ring, peer, extack);
-	mutex_unlock(&ring->conf);
-	if (!err)
-		dmring_ring_notify(ring, &(struct dmring_ntf_info){
-			.what = DMRING_NTF_PEER_SET, .node = peer->node });
-	return err;
-}
-
-static int peer_remove(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack)
-{
-	struct dmring_peer *at = find_peer(ring, node, extack), gone;
-	int err;
-
-	if (!at)
-		return -ENOENT;
-	gone = *at;
-	*at = ring->peers[--ring->peer_count];
-	err = dmring_thread_config(ring, NULL, extack);
-	if (err)
-		ring->peers[ring->peer_count++] = gone;
-	return err;
-}
-
-int dmring_peer_del(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack)
-{
-	int err;
-
-	mutex_lock(&ring->conf);
-	err = peer_remove(ring, node, extack);
-	mutex_unlock(&ring->conf);
-	if (!err)
-		dmring_ring_notify(ring, &(struct dmring_ntf_info){
-			.what = DMRING_NTF_PEER_DEL, .node = node });
-	return err;
 }
 
 /*

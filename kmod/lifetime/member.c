@@ -3,13 +3,10 @@
  * Member life cycle: opening, attaching and leaving.
  *
  * Removal has phases. Under ring->lock the member leaves the table, its ID is freed and its cursor
- * stops counting. It stays on ring->leaving until the pump has drained its accepted input. The
+ * stops counting. It stays on ring->members.leaving until the pump has drained its accepted input. The
  * ring's thread then notifies listeners and has the log unmapped (process context). Releasing the
  * file drops the last user. The memory is freed after a grace period, because wakers access members
  * under RCU.
- *
- * Memory ordering: each counter in user memory is read once with acquire into a local variable and
- * validated before use. This pairs with the user's store-release.
  */
 #include <linux/cred.h>
 #include <linux/fs.h>
@@ -26,11 +23,8 @@
 #include <linux/nsproxy.h>
 
 #include "lifetime.h"
-#include "ring/election.h"
-#include "ring/member.h"
 #include "ring/user.h"
 #include "rpc/requests.h"
-#include "thread/thread.h"
 #include "topic/topics.h"
 #include "util/report.h"
 #include "util/trace.h"
@@ -77,13 +71,13 @@ static s64 boottime_offset(void)
 /* Make the calling process the member's process. @m is not attached yet. */
 static void set_process(struct dmring_member *m)
 {
-	put_pid(m->process);
-	m->process = get_pid(task_tgid(current));
-	m->pid = task_tgid_nr(current);
-	m->owner = current->files;
-	m->clock_ahead = dmring_clock_ahead();
-	m->boottime_offset = boottime_offset();
-	get_task_comm(m->comm, current->group_leader);
+	put_pid(m->proc.tgid);
+	m->proc.tgid = get_pid(task_tgid(current));
+	m->proc.pid = task_tgid_nr(current);
+	m->proc.files = current->files;
+	m->proc.clock_ahead = dmring_clock_ahead();
+	m->proc.boottime_offset = boottime_offset();
+	get_task_comm(m->proc.comm, current->group_leader);
 }
 
 struct dmring_member *dmring_member_open(struct address_space *mapping)
@@ -99,23 +93,23 @@ struct dmring_member *dmring_member_open(struct address_space *mapping)
 		return ERR_PTR(id);
 	}
 	kref_init(&m->ref);
-	init_waitqueue_head(&m->wq);
+	init_waitqueue_head(&m->wait.wq);
 	mutex_init(&m->lock);
 	mutex_init(&m->read_lock);
-	mutex_init(&m->map_lock);
+	mutex_init(&m->map.lock);
 	INIT_LIST_HEAD(&m->node);
-	INIT_LIST_HEAD(&m->read_node);
-	INIT_LIST_HEAD(&m->poll_node);
+	INIT_LIST_HEAD(&m->reader.node);
+	INIT_LIST_HEAD(&m->send.poll_node);
 	INIT_LIST_HEAD(&m->joined_node);
 	INIT_LIST_HEAD(&m->departed_node);
-	INIT_LIST_HEAD(&m->offers);
-	INIT_LIST_HEAD(&m->wait_node);
-	INIT_LIST_HEAD(&m->reply_node);
-	m->replies_end = &m->replies;
-	m->buffered_tail = &m->buffered;
-	INIT_LIST_HEAD(&m->stall_node);
-	m->mapping = mapping;
-	m->map_base = (u64)id << MAP_ID_SHIFT;
+	INIT_LIST_HEAD(&m->rpc.offers);
+	INIT_LIST_HEAD(&m->rpc.wait_node);
+	INIT_LIST_HEAD(&m->rpc.reply_node);
+	m->in.replies_end = &m->in.replies;
+	m->out.buffered_tail = &m->out.buffered;
+	INIT_LIST_HEAD(&m->send.stall_node);
+	m->map.space = mapping;
+	m->map.base = (u64)id << MAP_ID_SHIFT;
 	set_process(m);
 	dmring_netns_add_file(m);
 	return m;
@@ -126,8 +120,8 @@ static void member_free_rcu(struct rcu_head *rcu)
 	struct dmring_member *m = container_of(rcu, struct dmring_member, rcu);
 
 	vfree(m->slot.mem);
-	if (m->candidate)
-		kmem_cache_free(candidate_cache, m->candidate);
+	if (m->election.candidate)
+		kmem_cache_free(candidate_cache, m->election.candidate);
 	kmem_cache_free(member_cache, m);
 }
 
@@ -138,13 +132,13 @@ static void member_free(struct kref *ref)
 	struct dmring_offer *offer, *next;
 
 	/* left over if the ring was deleted before the member was drained */
-	list_for_each_entry_safe(offer, next, &m->offers, member_node)
+	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node)
 		kfree(offer);
 	dmring_charge_put(&m->slot.charge);
 	dmring_topics_free_member(m);
-	kvfree(m->big);
-	dmring_ring_free_spent(m->replies);
-	put_pid(m->process);
+	kvfree(m->in.big);
+	dmring_ring_free_spent(m->in.replies);
+	put_pid(m->proc.tgid);
 	dmring_user_put(m->user);
 	if (m->ring)
 		dmring_ring_put(m->ring);
@@ -158,26 +152,26 @@ void dmring_member_put(struct dmring_member *m)
 
 void dmring_member_release(struct dmring_member *m)
 {
-	mutex_lock(&m->map_lock);
-	WRITE_ONCE(m->mapping, NULL);
-	mutex_unlock(&m->map_lock);
+	mutex_lock(&m->map.lock);
+	WRITE_ONCE(m->map.space, NULL);
+	mutex_unlock(&m->map.lock);
 	dmring_topics_forget(m);
 	/* the file is gone, so nothing polls or reads any more */
 	dmring_netns_del_file(m);
-	ida_free(&map_ids, m->map_base >> MAP_ID_SHIFT);
+	ida_free(&map_ids, m->map.base >> MAP_ID_SHIFT);
 	dmring_member_put(m);
 }
 
-/* Runs in a workqueue: a fault on the same file may hold map_lock while it waits for memory. */
+/* Runs in a workqueue: a fault on the same file may hold map.lock while it waits for memory. */
 static void zap(struct work_struct *work)
 {
-	struct dmring_member *m = container_of(work, struct dmring_member, zap_work);
-	loff_t from = (loff_t)(m->map_base << PAGE_SHIFT) + DMRING_MAP_LOG;
+	struct dmring_member *m = container_of(work, struct dmring_member, map.zap_work);
+	loff_t from = (loff_t)(m->map.base << PAGE_SHIFT) + DMRING_MAP_LOG;
 
-	mutex_lock(&m->map_lock);
-	if (m->mapping)
-		unmap_mapping_range(m->mapping, from, 4ULL << DMRING_MAP_SHIFT, 1);
-	mutex_unlock(&m->map_lock);
+	mutex_lock(&m->map.lock);
+	if (m->map.space)
+		unmap_mapping_range(m->map.space, from, 4ULL << DMRING_MAP_SHIFT, 1);
+	mutex_unlock(&m->map.lock);
 	dmring_topics_forget(m);
 	dmring_member_put(m);
 }
@@ -185,12 +179,12 @@ static void zap(struct work_struct *work)
 void dmring_member_zap(struct dmring_member *m)
 {
 	/* the file is gone, and all its mappings */
-	if (!READ_ONCE(m->mapping)) {
+	if (!READ_ONCE(m->map.space)) {
 		dmring_member_put(m);
 		return;
 	}
-	INIT_WORK(&m->zap_work, zap);
-	queue_work(m->ring->zap_wq, &m->zap_work);
+	INIT_WORK(&m->map.zap_work, zap);
+	queue_work(m->ring->members.zap_wq, &m->map.zap_work);
 }
 
 u8 dmring_member_exit_reason(void)
@@ -202,90 +196,6 @@ u8 dmring_member_exit_reason(void)
 	return DMRING_REASON_CLOSED;
 }
 
-u64 dmring_member_skip_own(const struct dmring_member *m, u64 head)
-{
-	const struct dmring_kernel_page *kern = m->slot.kern;
-	u64 tail = READ_ONCE(m->own_tail);
-	u64 least = tail > DMRING_OWN_RUNS ? tail - DMRING_OWN_RUNS : 0;
-	u64 i;
-
-	for (i = tail; i > least; i--) {
-		const struct dmring_run *run = &kern->own[(i - 1) % DMRING_OWN_RUNS];
-
-		if (READ_ONCE(run->first) + READ_ONCE(run->count) <= head)
-			break;
-	}
-	for (; i < tail; i++) {
-		const struct dmring_run *run = &kern->own[i % DMRING_OWN_RUNS];
-		u64 first = READ_ONCE(run->first);
-
-		if (head >= first && head - first < READ_ONCE(run->count))
-			head = first + READ_ONCE(run->count);
-	}
-	return head;
-}
-
-void dmring_member_pass_own(struct dmring_member *m)
-{
-	WRITE_ONCE(m->cursor, min(dmring_member_skip_own(m, m->cursor), m->ring->log.published));
-}
-
-/*
- * Without echo, a member's own messages count as read once they are next: it never sees them and
- * may have no reason to look. kick_at is compared with log_head by the member itself, so it stays
- * set until log_head reaches it.
- */
-u64 dmring_member_cursor(struct dmring_member *m)
-{
-	u64 head = dmring_member_log_head(m);
-
-	if (head > m->cursor)
-		WRITE_ONCE(m->cursor, head);
-	if (m->flags & DMRING_ATTACH_NO_ECHO)
-		dmring_member_pass_own(m);
-	if (m->slot.kern->kick_at <= head) {
-		WRITE_ONCE(m->slot.kern->kick_at, U64_MAX);
-		/*
-		 * the member may now miss the doorbell request, and its input may be waiting for it
-		 */
-		if (m->attached)
-			dmring_idset_set(&m->ring->active, m->id);
-	}
-	return m->cursor;
-}
-
-u64 dmring_member_log_head(const struct dmring_member *m)
-{
-	/* pairs with the reader's store-release: it is done with everything before head */
-	u64 head = smp_load_acquire(&m->slot.user->log_head);
-
-	if (!READ_ONCE(m->mapped))
-		return m->cursor;
-	return head <= m->ring->log.published ? head : 0;
-}
-
-bool dmring_member_request_kick(struct dmring_member *m, u64 target)
-{
-	struct dmring_kernel_page *kern = m->slot.kern;
-
-	/* keep an earlier request that is nearer */
-	WRITE_ONCE(kern->kick_at, min(target, kern->kick_at));
-	dmring_member_touch(m);
-	/* kick_at stored before its cursor is read; pairs with the reader's full barrier */
-	smp_mb();
-	return dmring_member_cursor(m) >= target || kern->kick_at == U64_MAX;
-}
-
-u64 dmring_member_in_tail(const struct dmring_member *m)
-{
-	/* pairs with the sender's store-release: everything before tail is complete */
-	u64 tail = smp_load_acquire(&m->slot.user->in_tail);
-
-	if (tail - READ_ONCE(m->in_head) > m->slot.in_size || tail % DMRING_ALIGN)
-		return U64_MAX;
-	return tail;
-}
-
 /* Record the caller's rights in @m, and check that they suffice for @args. */
 static int check_permission(struct dmring_ring *ring, struct dmring_member *m,
 			    struct dmring_ioc_attach *args, bool admin)
@@ -293,14 +203,14 @@ static int check_permission(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_permission perm = dmring_ring_permission(ring);
 	unsigned int may = dmring_permission_of(&perm, current_cred());
 
-	m->fsuid = current_fsuid();
-	m->admin = admin;
-	m->may_read = admin || may & MAY_READ;
+	m->proc.fsuid = current_fsuid();
+	m->proc.admin = admin;
+	m->proc.may_read = admin || may & MAY_READ;
 	if (!admin && !(may & MAY_WRITE))
 		return dmring_why(args->why, -EACCES,
 				  "permission denied: ring \"%s\" has mode %04o, so you may not attach to it",
 				  ring->cfg.name, perm.mode);
-	if (!m->may_read && !(args->flags & DMRING_ATTACH_SEND_ONLY))
+	if (!m->proc.may_read && !(args->flags & DMRING_ATTACH_SEND_ONLY))
 		return dmring_why(args->why, -EACCES,
 				  "permission denied: ring \"%s\" has mode %04o, so you may not attach to it, except to send",
 				  ring->cfg.name, perm.mode);
@@ -319,14 +229,6 @@ static const u64 *ballot_of(const struct dmring_slot *slot)
 	return page ? page + offset_in_page(ballot) : ballot;
 }
 
-s64 dmring_clock_ahead(void)
-{
-	struct timespec64 ahead = {};
-
-	timens_add_monotonic(&ahead);
-	return timespec64_to_ns(&ahead);
-}
-
 /* The ballot of members without read permission, whatever their user page says */
 static const u64 unwilling_ballot = DMRING_WEIGHT_DEFAULT;
 
@@ -336,11 +238,11 @@ static void member_init(struct dmring_member *m, const struct dmring_ioc_attach 
 	const struct cred *cred = current_cred();
 
 	m->flags = args->flags;
-	m->uid = from_kuid_munged(&init_user_ns, cred->uid);
-	m->gid = from_kgid_munged(&init_user_ns, cred->gid);
-	m->candidate->ballot = m->may_read ? ballot_of(&m->slot) : &unwilling_ballot;
-	m->candidate->member = m;
-	m->candidate->since = ktime_get_ns();
+	m->proc.uid = from_kuid_munged(&init_user_ns, cred->uid);
+	m->proc.gid = from_kgid_munged(&init_user_ns, cred->gid);
+	m->election.candidate->ballot = m->proc.may_read ? ballot_of(&m->slot) : &unwilling_ballot;
+	m->election.candidate->member = m;
+	m->election.candidate->since = ktime_get_ns();
 }
 
 /*
@@ -349,11 +251,11 @@ static void member_init(struct dmring_member *m, const struct dmring_ioc_attach 
  */
 static u32 free_id(const struct dmring_ring *ring)
 {
-	u32 id = find_first_zero_bit(ring->used, ring->cfg.slots);
+	u32 id = find_first_zero_bit(ring->members.used, ring->cfg.slots);
 	u32 i;
 
 	for (i = id; i < ring->cfg.slots;
-	     i = find_next_zero_bit(ring->used, ring->cfg.slots, i + 1))
+	     i = find_next_zero_bit(ring->members.used, ring->cfg.slots, i + 1))
 		if (!test_bit(i, ring->events.unlogged) && !test_bit(i, ring->events.unnotified))
 			return i;
 	return id;
@@ -362,7 +264,7 @@ static u32 free_id(const struct dmring_ring *ring)
 /* ring->lock held */
 static int check_room(const struct dmring_ring *ring, const struct dmring_member *m, char *why)
 {
-	u32 free = ring->cfg.slots - ring->count;
+	u32 free = ring->cfg.slots - ring->members.count;
 
 	if (ring->dead)
 		return dmring_why(why, -ENOENT, "cannot attach: the ring was deleted");
@@ -380,41 +282,41 @@ static int check_room(const struct dmring_ring *ring, const struct dmring_member
 static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_kernel_page *kern = m->slot.kern;
-	bool willing = m->may_read && !(m->flags & DMRING_ATTACH_UNWILLING);
+	bool willing = m->proc.may_read && !(m->flags & DMRING_ATTACH_UNWILLING);
 	u32 id = free_id(ring);
 
 	m->user->members++;
-	__set_bit(id, ring->used);
+	__set_bit(id, ring->members.used);
 	m->id = id;
 	/* 0 means no sender */
 	do {
-		m->sender = ++ring->next_sender * DMRING_SLOTS_MAX + id;
+		m->sender = ++ring->members.next_sender * DMRING_SLOTS_MAX + id;
 	} while (!m->sender);
-	m->may_read_since = m->candidate->since;
-	m->quorum_changes = ring->quorum_changes;
-	m->cursor = ring->log.published;
-	m->start = ring->log.published_counts;
-	m->slot.user->log_head = m->cursor;
+	m->reader.may_read_since = m->election.candidate->since;
+	m->quorum_changes = ring->links.quorum_changes;
+	m->reader.cursor = ring->log.published;
+	m->reader.start = ring->log.published_counts;
+	m->slot.user->log_head = m->reader.cursor;
 	m->slot.user->ballot = DMRING_WEIGHT_DEFAULT | (willing ? DMRING_BALLOT_WILLING : 0);
-	kern->log_base = m->cursor;
+	kern->log_base = m->reader.cursor;
 	kern->kick_at = U64_MAX;
 	kern->out_kick = U64_MAX;
 	kern->max_msg = dmring_core_max_msg(&ring->core);
-	kern->boottime_offset = m->boottime_offset;
+	kern->boottime_offset = m->proc.boottime_offset;
 	kern->state = DMRING_STATE_ATTACHED;
 	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP;
 	/* lookups in the table need m->ring; pairs with dmring_member_attached() */
 	smp_store_release(&m->ring, ring);
-	list_add_tail(&m->node, &ring->members);
-	list_add_tail(&m->candidate->node, &ring->candidates);
+	list_add_tail(&m->node, &ring->members.all);
+	list_add_tail(&m->election.candidate->node, &ring->role.candidates);
 	if (dmring_member_reads(m))
-		list_add(&m->read_node, &ring->reading);
+		list_add(&m->reader.node, &ring->members.reading);
 	if (m->flags & DMRING_ATTACH_POLL)
-		list_add_tail(&m->poll_node, &ring->polling);
+		list_add_tail(&m->send.poll_node, &ring->members.polling);
 	kref_get(&m->ref);
 	list_add_tail(&m->joined_node, &ring->events.joined);
-	ring->count++;
-	rcu_assign_pointer(ring->table[id], m);
+	ring->members.count++;
+	rcu_assign_pointer(ring->members.table[id], m);
 	/* last, so that wakers find a member that can wait; pairs with dmring_member_attached() */
 	smp_store_release(&m->attached, true);
 	dmring_election_joined(ring, m);
@@ -426,8 +328,8 @@ static int member_alloc_slot(struct dmring_member *m, struct dmring_ioc_attach *
 	int err = dmring_slot_alloc(&m->slot, args->in_size, args->out_size);
 
 	if (!err) {
-		m->candidate = kmem_cache_zalloc(candidate_cache, GFP_KERNEL_ACCOUNT);
-		if (m->candidate)
+		m->election.candidate = kmem_cache_zalloc(candidate_cache, GFP_KERNEL_ACCOUNT);
+		if (m->election.candidate)
 			return 0;
 		dmring_slot_free(&m->slot);
 		err = -ENOMEM;
@@ -442,8 +344,8 @@ static int member_alloc_slot(struct dmring_member *m, struct dmring_ioc_attach *
 
 static void member_free_slot(struct dmring_member *m)
 {
-	kmem_cache_free(candidate_cache, m->candidate);
-	m->candidate = NULL;
+	kmem_cache_free(candidate_cache, m->election.candidate);
+	m->election.candidate = NULL;
 	dmring_slot_free(&m->slot);
 }
 
@@ -562,16 +464,16 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 /* Remove @m from everything through which the pump, wakers and policies find it. */
 static void member_unlink(struct dmring_ring *ring, struct dmring_member *m)
 {
-	RCU_INIT_POINTER(ring->table[m->id], NULL);
+	RCU_INIT_POINTER(ring->members.table[m->id], NULL);
 	dmring_idset_clear(&ring->active, m->id);
-	dmring_idset_clear(&ring->armed, m->id);
-	__clear_bit(m->id, ring->used);
+	dmring_idset_clear(&ring->wake.armed, m->id);
+	__clear_bit(m->id, ring->members.used);
 	__set_bit(m->id, ring->events.unlogged);
 	__set_bit(m->id, ring->events.unnotified);
-	list_del_init(&m->candidate->node);
-	list_del_init(&m->read_node);
-	list_del_init(&m->poll_node);
-	ring->count--;
+	list_del_init(&m->election.candidate->node);
+	list_del_init(&m->reader.node);
+	list_del_init(&m->send.poll_node);
+	ring->members.count--;
 	m->user->members--;
 	if (ring->slow.reader == m)
 		ring->slow.reader = NULL;
@@ -599,13 +501,13 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	smp_store_release(&m->attached, false);
 	m->left_at = m->left_at ?: ktime_get_ns();
 	m->reason = reason;
-	m->in_end = dmring_member_in_tail(m);
-	if (m->in_end == U64_MAX || reason == DMRING_REASON_BADINPUT)
-		m->in_end = m->in_head;
+	m->in.end = dmring_member_in_tail(m);
+	if (m->in.end == U64_MAX || reason == DMRING_REASON_BADINPUT)
+		m->in.end = m->in.head;
 	member_unlink(ring, m);
 
 	kref_get(&m->ref);
-	list_move_tail(&m->node, &ring->leaving);
+	list_move_tail(&m->node, &ring->members.leaving);
 	kref_get(&m->ref);
 	list_add_tail(&m->departed_node, &ring->events.departed);
 
@@ -618,8 +520,8 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	if (ring->rpc)
 		dmring_unicasts_left(ring, m);
 	dmring_election_left(ring, m);
-	trace_dmring_member_leave(ring->cfg.name, m->id, m->pid, reason,
-				  m->left_at - m->candidate->since);
+	trace_dmring_member_leave(ring->cfg.name, m->id, m->proc.pid, reason,
+				  m->left_at - m->election.candidate->since);
 	return true;
 }
 
@@ -637,6 +539,49 @@ bool dmring_member_leave(struct dmring_member *m, u8 reason)
 	return left;
 }
 
+int dmring_member_evict(struct dmring_ring *ring, u32 id, struct netlink_ext_ack *extack)
+{
+	struct dmring_member *m = NULL;
+
+	dmring_ring_lock(ring);
+	if (id < ring->cfg.slots)
+		m = dmring_member_at(ring, id);
+	if (m)
+		dmring_member_leave_locked(m, DMRING_REASON_ADMIN);
+	dmring_ring_unlock(ring);
+	if (!m) {
+		dmring_extack(extack, "ring \"%s\" has no member %u on this host",
+			      ring->cfg.name, id);
+		return -ENOENT;
+	}
+	return 0;
+}
+
+/* Comparing all names with all reservations takes too long for one hold of the lock. */
+static void evict_if_forbidden(struct dmring_ring *ring, u32 id)
+{
+	struct dmring_member *m;
+	u64 next = 0;
+
+	do {
+		dmring_ring_lock(ring);
+		m = dmring_member_at(ring, id);
+		if (m && dmring_names_has_forbidden(m, &next))
+			dmring_member_leave_locked(m, DMRING_REASON_RESERVED);
+		dmring_ring_unlock(ring);
+		cond_resched();
+	} while (m && next);
+}
+
+void dmring_member_evict_forbidden(struct dmring_ring *ring)
+{
+	u32 id;
+
+	for (id = 0; id < ring->cfg.slots; id++)
+		if (rcu_access_pointer(ring->members.table[id]))
+			evict_if_forbidden(ring, id);
+}
+
 /*
  * Netlink notifications of joins and departures. The ring's thread sends them without locks held,
  * and has the log unmapped from departed members.
@@ -646,17 +591,17 @@ static void notify_join(struct dmring_ring *ring, struct dmring_member *m)
 {
 	dmring_ring_notify(ring, &(struct dmring_ntf_info){
 		.what = DMRING_NTF_MEMBER_JOIN, .has_member = true,
-		.member = m->id, .pid = m->pid });
+		.member = m->id, .pid = m->proc.pid });
 	dmring_member_put(m);
 }
 
 static void notify_leave(struct dmring_ring *ring, struct dmring_member *m)
 {
-	wake_up_interruptible_poll(&m->wq, EPOLLHUP | EPOLLERR | EPOLLIN | EPOLLPRI);
+	wake_up_interruptible_poll(&m->wait.wq, EPOLLHUP | EPOLLERR | EPOLLIN | EPOLLPRI);
 	dmring_ring_notify(ring, &(struct dmring_ntf_info){
 		.what = DMRING_NTF_MEMBER_LEAVE, .has_member = true,
-		.member = m->id, .pid = m->pid, .reason = m->reason,
-		.duration = m->left_at - m->candidate->since });
+		.member = m->id, .pid = m->proc.pid, .reason = m->reason,
+		.duration = m->left_at - m->election.candidate->since });
 	dmring_ring_lock(ring);
 	__clear_bit(m->id, ring->events.unnotified);
 	dmring_ring_unlock(ring);

@@ -14,14 +14,14 @@
  * if there may be more.
  */
 bool dmring_append_deliver(struct dmring_ring *ring, u32 budget);
-/* Deliver ring->burst, which was just appended for @m, or for the link (NULL). */
+/* Deliver ring->pump.burst, which was just appended for @m, or for the link (NULL). */
 void dmring_append_deliver_burst(struct dmring_ring *ring, const struct dmring_member *m);
 
-/* Append the messages of ring->burst from @src. No record may be partly copied. */
+/* Append the messages of ring->pump.burst from @src. No record may be partly copied. */
 void dmring_append_burst(struct dmring_ring *ring, const struct dmring_ident *ident,
 			 const struct dmring_source *src);
 
-/* Start a record: write its header and identity. The payload follows through ring->fill. */
+/* Start a record: write its header and identity. The payload follows through ring->pump.fill. */
 void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *ident, u16 type,
 			 u32 len);
 /* Count the completely copied record, add it to the log and deliver it if its turn has come. */
@@ -75,5 +75,30 @@ void dmring_append_own(struct dmring_ring *ring, struct dmring_pump_batch *batch
 /* Queue the departure event of @m, whose accepted input is all in the log. */
 void dmring_append_departure(struct dmring_ring *ring, struct dmring_pump_batch *batch,
 			     struct dmring_member *m);
+
+/*
+ * deliver.c: records from the predecessor, and view events. Only the ring's thread calls these.
+ */
+
+/* Append a validated record with rx->data.len bytes of @payload. Takes ring->lock. */
+void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
+
+/*
+ * Append the messages of ring->pump.burst, which the core has just added from @buf. The caller holds
+ * ring->lock, and has no record partly copied.
+ */
+void dmring_deliver_messages(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *buf);
+
+/*
+ * Append a burst of messages from the @len bytes at @buf, which follow that record. Returns the
+ * number of bytes consumed. Takes ring->lock.
+ */
+u32 dmring_deliver_burst(struct dmring_ring *ring, struct dmring_rx *rx, const u8 *buf, u32 len);
+
+/*
+ * Install the next view and append its event, @len bytes of @payload. The caller holds ring->lock,
+ * has checked that the event fits, and has no record partly copied.
+ */
+void dmring_deliver_view(struct dmring_ring *ring, const void *payload, u32 len);
 
 #endif /* _DMRING_MSG_APPEND_H */

@@ -5,7 +5,6 @@
  * Locking: ring->lock.
  */
 #include "flow.h"
-#include "thread/thread.h"
 
 #define RECLAIM_TRIES	64		/* attempts to reclaim space for one message */
 
@@ -26,14 +25,14 @@ static int check_space(struct dmring_ring *ring, u32 len, struct dmring_pump_bat
 static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch)
 {
 	int err = -EAGAIN;
-	u64 before = ring->out_bytes;
+	u64 before = ring->pump.cost;
 	int turns = RECLAIM_TRIES;
 
 	/* each iteration frees something, or a reader has moved */
 	while (err == -EAGAIN) {
 		u64 first = dmring_core_first(&ring->core);
 
-		if (!turns-- || ring->out_bytes - before > DMRING_BATCH_BYTES) {
+		if (!turns-- || ring->pump.cost - before > DMRING_BATCH_BYTES) {
 			/* leave the remaining work to the next batch */
 			dmring_ring_kick(ring, DMRING_WORK_PUMP);
 			break;
@@ -45,8 +44,8 @@ static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_pump_b
 			break;
 	}
 	if (!err) {
-		dmring_batch_spend(batch, ring->out_bytes - before);
-		ring->out_bytes = before;
+		dmring_batch_spend(batch, ring->pump.cost - before);
+		ring->pump.cost = before;
 	}
 	return err;
 }

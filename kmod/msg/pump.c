@@ -15,9 +15,9 @@
  *	trylock fails: return		any bits set? run again
  *
  * A record that finds no space waits, and so does its sender's later input. Such members queue on
- * ring->stalled. Other members continue with what needs no log space: local requests and replies.
+ * ring->pump.stalled. Other members continue with what needs no log space: local requests and replies.
  *
- * A batch copies at most DMRING_BATCH_BYTES. A longer message takes several batches (ring->fill).
+ * A batch copies at most DMRING_BATCH_BYTES. A longer message takes several batches (ring->pump.fill).
  * The next lock holder continues it, and nothing else enters the log meanwhile. So a process that
  * dies or is preempted leaves nothing half done.
  *
@@ -29,11 +29,9 @@
 
 #include "append.h"
 #include "flow.h"
+#include "lifetime/lifetime.h"
 #include "pump.h"
-#include "ring/member.h"
-#include "ring/spaces.h"
 #include "rpc/direct_link.h"
-#include "thread/thread.h"
 #include "topic/topics.h"
 #include "wait.h"
 
@@ -56,7 +54,7 @@ enum step {
 /* How many more own messages can be recorded, if each needs its own run */
 static int free_own_runs(const struct dmring_member *m)
 {
-	return DMRING_OWN_RUNS - (int)(m->own_tail - m->own_head + m->own_due);
+	return DMRING_OWN_RUNS - (int)(m->own.tail - m->own.head + m->own.due);
 }
 
 /* Drop the runs that @m has read. Is one free? *@end_of_first: end of the oldest remaining run. */
@@ -66,8 +64,8 @@ static bool has_free_run(struct dmring_member *m, u64 *end_of_first)
 	u64 head = max(dmring_member_log_head(m), kern->log_base);
 	u64 end = 0;
 
-	for (; m->own_head != m->own_tail; m->own_head++) {
-		const struct dmring_run *run = &kern->own[m->own_head % DMRING_OWN_RUNS];
+	for (; m->own.head != m->own.tail; m->own.head++) {
+		const struct dmring_run *run = &kern->own[m->own.head % DMRING_OWN_RUNS];
 
 		end = run->first + run->count;
 		if (end > head)
@@ -84,8 +82,8 @@ static bool reserve_own_run(struct dmring_member *m)
 
 	if (has_free_run(m, &end))
 		return true;
-	m->own_waits = m->own_due;
-	if (m->own_waits)
+	m->own.waits = m->own.due;
+	if (m->own.waits)
 		return false;
 	if (dmring_flow_skip(m, end))
 		return has_free_run(m, &end);
@@ -111,20 +109,20 @@ static u16 entry_flags(const struct dmring_member *m, u16 type)
 static void count_sent(struct dmring_member *m, const struct dmring_input *in, u32 count)
 {
 	if (needs_own_run(m, in->type))
-		m->own_due += count;
-	m->last_no = dmring_core_next_no(&m->ring->core);
-	m->sent += count;
-	WRITE_ONCE(m->slot.kern->sent, m->sent);
+		m->own.due += count;
+	m->send.last_no = dmring_core_next_no(&m->ring->core);
+	m->send.count += count;
+	WRITE_ONCE(m->slot.kern->sent, m->send.count);
 	/* on one machine, what is in the log is held everywhere */
 	if (!dmring_ring_is_network(m->ring))
-		WRITE_ONCE(m->slot.kern->stable, m->sent);
+		WRITE_ONCE(m->slot.kern->stable, m->send.count);
 	dmring_input_done(m, in);
 }
 
-/* The member's message in ring->fill is completely copied. */
+/* The member's message in ring->pump.fill is completely copied. */
 static void finish_message(struct dmring_ring *ring)
 {
-	struct dmring_fill *fill = &ring->fill;
+	struct dmring_fill *fill = &ring->pump.fill;
 
 	dmring_core_add(&ring->core, fill->m->sender, entry_flags(fill->m, fill->type), fill->len);
 	count_sent(fill->m, &fill->in, 1);
@@ -133,7 +131,7 @@ static void finish_message(struct dmring_ring *ring)
 
 void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	struct dmring_fill *fill = &ring->fill;
+	struct dmring_fill *fill = &ring->pump.fill;
 	u32 n = min(fill->len - fill->done, batch->left);
 
 	dmring_space_copy(dmring_log_space(&ring->log, fill->type == DMRING_REC_UNICAST),
@@ -152,22 +150,22 @@ static void reject(struct dmring_member *m, const struct dmring_input *in, int e
 		.what = DMRING_EV_REJECTED, .reason = -err, .arg = in->len,
 	};
 
-	m->rejected++;
-	WRITE_ONCE(m->slot.kern->rejected, m->rejected);
+	m->send.rejected++;
+	WRITE_ONCE(m->slot.kern->rejected, m->send.rejected);
 	m->ring->stats.rejected++;
 	dmring_out_event(m, &ev);
 	dmring_input_done(m, in);
 }
 
-/* @in is ring->fill.in. */
+/* @in is ring->pump.fill.in. */
 static void start_message(struct dmring_ring *ring, struct dmring_member *m,
 			  const struct dmring_input *in)
 {
 	struct dmring_ident ident = dmring_member_ident(m);
 
 	dmring_append_begin(ring, dmring_ring_ident(ring, &ident), in->type, in->len);
-	ring->fill.m = m;
-	ring->fill.src = in->src;
+	ring->pump.fill.m = m;
+	ring->pump.fill.src = in->src;
 }
 
 /* Send a unicast. Returns DMRING_TAKEN if it was sent or has ended, _LATER, or -errno. */
@@ -219,6 +217,13 @@ static noinline int check_topic(const struct dmring_ring *ring, const struct dmr
 	return dmring_core_version(&ring->core) < DMRING_TOPIC_PROTOCOL ? -EOPNOTSUPP : 0;
 }
 
+/* Is this a reply that has already overtaken a request? */
+static bool has_overtaken(const struct dmring_member *m, const struct dmring_input *in)
+{
+	return in->type == DMRING_REC_REPLY && !in->big && !in->err &&
+	       (s64)(m->in.reply_at - in->at) > 0;
+}
+
 /*
  * Consume one record of @m. Returns 1 if it was moved or begun, 0 if there is none, -EAGAIN if the
  * log is full, -EPROTO for invalid input, or -EBUSY if it is blocked and will be retried.
@@ -226,12 +231,12 @@ static noinline int check_topic(const struct dmring_ring *ring, const struct dmr
 static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		    struct dmring_pump_batch *batch)
 {
-	struct dmring_input *in = &ring->fill.in;
+	struct dmring_input *in = &ring->pump.fill.in;
 	int ret = dmring_input_next(m, tail, in);
 
 	if (ret <= 0)
 		return ret;
-	if (dmring_input_has_overtaken(m, in)) {
+	if (has_overtaken(m, in)) {
 		dmring_input_done(m, in);
 		return 1;
 	}
@@ -239,7 +244,7 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		return take_rpc(ring, m, in, batch);
 	if (needs_own_run(m, in->type) && !reserve_own_run(m))
 		return 0;
-	ret = in->err ?: dmring_append_follow(ring, &m->order, 0, batch) ?:
+	ret = in->err ?: dmring_append_follow(ring, &m->rpc.order, 0, batch) ?:
 	      dmring_flow_reserve(ring, in->len, batch);
 	if (ret == -EAGAIN || ret == -EINPROGRESS)
 		return ret == -EAGAIN ? ret : 1;
@@ -262,13 +267,13 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 			       int quota, struct dmring_pump_batch *batch)
 {
 	struct dmring_ident ident = dmring_member_ident(m);
-	struct dmring_burst *b = &ring->burst;
+	struct dmring_burst *b = &ring->pump.burst;
 	struct dmring_input all;
 
 	if (dmring_member_tracks_own(m))
 		quota = min(quota, free_own_runs(m));
 	/* after a rejected message, the burst would not follow the member's direct records */
-	if (quota <= 0 || batch->full || ring->fill.active || ring->fill.in.err)
+	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err)
 		return 0;
 	dmring_burst_init(b, quota, batch->left);
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
@@ -287,20 +292,20 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 static int take_ahead(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		      struct dmring_pump_batch *batch)
 {
-	struct dmring_input *in = &ring->fill.in;
+	struct dmring_input *in = &ring->pump.fill.in;
 
 	if (!dmring_input_ahead(m, tail, in))
 		return 0;
 	if (in->type == DMRING_REC_REPLY && !in->err)
 		return take_rpc(ring, m, in, batch);
-	m->reply_at = in->next;
+	m->in.reply_at = in->next;
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	return 1;
 }
 
 static bool request_waits(struct dmring_ring *ring, struct dmring_member *m, u64 tail)
 {
-	struct dmring_input *in = &ring->fill.in;
+	struct dmring_input *in = &ring->pump.fill.in;
 
 	return dmring_input_next(m, tail, in) > 0 && in->type == DMRING_REC_REQUEST;
 }
@@ -311,9 +316,9 @@ static int take_some(struct dmring_ring *ring, struct dmring_member *m, u64 tail
 {
 	int quota = SLOT_QUOTA, ret = 1, ahead = 1;
 
-	while (ret > 0 && quota-- && batch->left && !ring->fill.active) {
+	while (ret > 0 && quota-- && batch->left && !ring->pump.fill.active) {
 		ret = take_one(ring, m, tail, batch);
-		if (ret > 0 && m->in_head != tail && ring->fill.in.type == DMRING_REC_DATA)
+		if (ret > 0 && m->in.head != tail && ring->pump.fill.in.type == DMRING_REC_DATA)
 			quota -= take_burst(ring, m, tail, quota, batch);
 	}
 	if ((ret != -EAGAIN && ret != -EBUSY) || !request_waits(ring, m, tail))
@@ -339,7 +344,7 @@ static void reclaim_if_requested(struct dmring_ring *ring, struct dmring_member 
 /* Update the mark that shows free input space. */
 static void mark_space(struct dmring_member *m, u64 tail)
 {
-	bool space = tail - m->in_head <= m->slot.in_size / 4 * 3;
+	bool space = tail - m->in.head <= m->slot.in_size / 4 * 3;
 
 	dmring_member_mark(m, space ? DMRING_MARK_IN : 0, space ? 0 : DMRING_MARK_IN);
 }
@@ -347,8 +352,8 @@ static void mark_space(struct dmring_member *m, u64 tail)
 /* Queue @m to wait for log space, keeping its place if it is queued already. */
 static int stall(struct dmring_ring *ring, struct dmring_member *m)
 {
-	if (list_empty(&m->stall_node))
-		list_add_tail(&m->stall_node, &ring->stalled);
+	if (list_empty(&m->send.stall_node))
+		list_add_tail(&m->send.stall_node, &ring->pump.stalled);
 	return -EAGAIN;
 }
 
@@ -369,7 +374,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 	mark_space(m, tail);
 	if (ret == -EAGAIN)
 		return stall(ring, m);
-	list_del_init(&m->stall_node);
+	list_del_init(&m->send.stall_node);
 	if (ret == -EPROTO)
 		dmring_member_leave_locked(m, DMRING_REASON_BADINPUT);
 	else if (ret > 0)
@@ -380,20 +385,20 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 /* Drain a departed member's input. -EAGAIN: it waits for space. 0: done, or done for now. */
 static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_pump_batch *batch)
 {
-	int ret = take_some(ring, m, m->in_end, batch);
+	int ret = take_some(ring, m, m->in.end, batch);
 
 	if (ret > 0) {
 		/* rotate to the next member; no bit records that input remains */
-		list_del_init(&m->stall_node);
-		list_move_tail(&m->node, &ring->leaving);
+		list_del_init(&m->send.stall_node);
+		list_move_tail(&m->node, &ring->members.leaving);
 		dmring_ring_kick(ring, DMRING_WORK_PUMP);
 		return 0;
 	}
 	if (ret == -EAGAIN || ret == -EBUSY)
-		list_move_tail(&m->node, &ring->lingering);
+		list_move_tail(&m->node, &ring->members.lingering);
 	if (ret == -EAGAIN)
 		return stall(ring, m);
-	list_del_init(&m->stall_node);
+	list_del_init(&m->send.stall_node);
 	if (ret == -EBUSY)
 		return 0;
 	/* no more input, or only invalid input */
@@ -410,26 +415,26 @@ static bool streams(struct dmring_member *m, u64 sent_before)
 	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m) +
 		   READ_ONCE(m->slot.user->topic_head);
 
-	if (read != m->read_seen)
-		m->sent_then = sent_before;
-	m->read_seen = read;
-	return m->attached && m->sent != sent_before && m->sent - m->sent_then >= STREAM_MIN;
+	if (read != m->send.read_seen)
+		m->send.count_at_read = sent_before;
+	m->send.read_seen = read;
+	return m->attached && m->send.count != sent_before && m->send.count - m->send.count_at_read >= STREAM_MIN;
 }
 
 /* Returns -EAGAIN if @m waits for space. */
 static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_pump_batch *batch)
 {
-	u64 sent = m->sent;
+	u64 sent = m->send.count;
 	int ret;
 
 	/* every turn costs budget, so that idle doorbells cannot keep the batch running */
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
 	if (streams(m, sent)) {
-		WRITE_ONCE(m->streamed, true);
+		WRITE_ONCE(m->send.streamed, true);
 		batch->streamed = true;
-	} else if (m->sent != sent || !batch->streamed) {
+	} else if (m->send.count != sent || !batch->streamed) {
 		batch->urgent = true;
 	}
 	if (ring->rpc)
@@ -440,15 +445,15 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 /* Serve the longest-stalled member. Returns false if there is none or it is still stalled. */
 static bool take_stalled(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	struct dmring_member *m = list_first_entry_or_null(&ring->stalled, struct dmring_member,
-							   stall_node);
+	struct dmring_member *m = list_first_entry_or_null(&ring->pump.stalled, struct dmring_member,
+							   send.stall_node);
 
 	return m && !batch->full && !take_from(ring, m, batch);
 }
 
 static bool take_leaving(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	struct dmring_member *m = list_first_entry_or_null(&ring->leaving, struct dmring_member,
+	struct dmring_member *m = list_first_entry_or_null(&ring->members.leaving, struct dmring_member,
 							   node);
 
 	if (m)
@@ -459,7 +464,7 @@ static bool take_leaving(struct dmring_ring *ring, struct dmring_pump_batch *bat
 static bool take_active(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	struct dmring_member *m;
-	int id = dmring_idset_next(&ring->active, ring->next_slot);
+	int id = dmring_idset_next(&ring->active, ring->pump.next_slot);
 
 	if (id < 0)
 		return false;
@@ -468,20 +473,20 @@ static bool take_active(struct dmring_ring *ring, struct dmring_pump_batch *batc
 	m = dmring_member_at(ring, id);
 	if (m)
 		take_from(ring, m, batch);
-	ring->next_slot = id + 1;
+	ring->pump.next_slot = id + 1;
 	return true;
 }
 
 /* Departed members go first, but alternate with attached members. */
 static bool take_leaving_or_active(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	bool first = !ring->leaver_was_last;
+	bool first = !ring->pump.leaver_was_last;
 
-	ring->leaver_was_last = false;
+	ring->pump.leaver_was_last = false;
 	if (!first && take_active(ring, batch))
 		return true;
-	ring->leaver_was_last = take_leaving(ring, batch);
-	return ring->leaver_was_last || (first && take_active(ring, batch));
+	ring->pump.leaver_was_last = take_leaving(ring, batch);
+	return ring->pump.leaver_was_last || (first && take_active(ring, batch));
 }
 
 /*
@@ -504,10 +509,10 @@ static bool index_backlog(struct dmring_ring *ring, struct dmring_pump_batch *ba
 /* Continue a partly copied record, or serve the next member. Returns false if there is no work. */
 static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	if (ring->fill.active) {
+	if (ring->pump.fill.active) {
 		dmring_pump_copy(ring, batch);
 		/* the link's record is complete, and the thread commits it */
-		return !ring->fill.active || ring->fill.done < ring->fill.len;
+		return !ring->pump.fill.active || ring->pump.fill.done < ring->pump.fill.len;
 	}
 	if (dmring_append_own_due(ring))
 		dmring_append_own(ring, batch);
@@ -516,17 +521,17 @@ static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 		return true;
 	if (take_stalled(ring, batch))
 		return true;
-	return list_empty(&ring->leaving) ? take_active(ring, batch) : take_leaving_or_active(ring, batch);
+	return list_empty(&ring->members.leaving) ? take_active(ring, batch) : take_leaving_or_active(ring, batch);
 }
 
 /* Charge the batch for all copies into output spaces, too. */
 static bool take_and_charge(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	u64 before = ring->out_bytes;
+	u64 before = ring->pump.cost;
 	bool next = take_next(ring, batch);
 
-	if (ring->out_bytes != before)
-		dmring_batch_spend(batch, ring->out_bytes - before);
+	if (ring->pump.cost != before)
+		dmring_batch_spend(batch, ring->pump.cost - before);
 	return next;
 }
 
@@ -541,7 +546,7 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *b
 	/* a smaller budget is not enough for one turn */
 	while (next && batch->left > DMRING_BATCH_MIN)
 		next = take_and_charge(ring, batch);
-	WRITE_ONCE(ring->full, batch->full || !list_empty(&ring->stalled));
+	WRITE_ONCE(ring->pump.full, batch->full || !list_empty(&ring->pump.stalled));
 	ring->stats.full += batch->full;
 	dmring_log_publish(&ring->log);
 	dmring_flow_report_stable(ring);
@@ -575,9 +580,9 @@ static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_pump_b
 /* Send half a window while the other half fills. True only once: the link may be down or full. */
 static bool half_window_waits(struct dmring_ring *ring)
 {
-	if (ring->log.tail - ring->gathered < ring->core.window.limit / 2)
+	if (ring->log.tail - ring->pump.gathered < ring->core.window.limit / 2)
 		return false;
-	ring->gathered = ring->log.tail;
+	ring->pump.gathered = ring->log.tail;
 	return true;
 }
 
@@ -677,12 +682,12 @@ int dmring_pump_submit(struct dmring_member *m)
 void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock)
 {
 	dmring_ring_lock(ring);
-	while (ring->fill.active) {
+	while (ring->pump.fill.active) {
 		struct dmring_pump_batch batch = { .left = DMRING_BATCH_BYTES };
 		struct dmring_big *spent;
 
 		dmring_pump_copy(ring, &batch);
-		if (!ring->fill.active) {
+		if (!ring->pump.fill.active) {
 			dmring_log_publish(&ring->log);
 			break;
 		}

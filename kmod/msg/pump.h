@@ -5,7 +5,7 @@
 #ifndef _DMRING_MSG_PUMP_H
 #define _DMRING_MSG_PUMP_H
 
-#include "ring/ring.h"
+#include "ring/member.h"
 
 struct dmring_pump_batch;
 
@@ -35,7 +35,7 @@ bool dmring_pump_leave(struct dmring_member *m, u8 reason);
 int dmring_pump_submit(struct dmring_member *m);
 
 /*
- * Copy more of the record in ring->fill, as far as @batch allows. A member's message is committed
+ * Copy more of the record in ring->pump.fill, as far as @batch allows. A member's message is committed
  * when it is complete. ring->lock held.
  */
 void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch);

@@ -10,8 +10,6 @@
  * Locking: ring->lock.
  */
 #include "flow.h"
-#include "ring/member.h"
-#include "thread/thread.h"
 #include "topic/topics.h"
 
 #define FREE_BUDGET	4096		/* records freed at a time */
@@ -22,13 +20,13 @@ static void find_slowest(struct dmring_ring *ring)
 	struct dmring_member *m;
 
 	ring->slow.reader = NULL;
-	list_for_each_entry(m, &ring->reading, read_node) {
+	list_for_each_entry(m, &ring->members.reading, reader.node) {
 		u64 cursor;
 
-		if (m->floor >= least)
+		if (m->reader.floor >= least)
 			break;
 		cursor = dmring_member_cursor(m);
-		ring->out_bytes += DMRING_READER_COST;
+		ring->pump.cost += DMRING_READER_COST;
 		if (cursor < least) {
 			ring->slow.reader = m;
 			least = cursor;
@@ -43,7 +41,7 @@ static void credit_stable(struct dmring_ring *ring, u32 sender)
 	struct dmring_member *m = dmring_member_of(ring, sender);
 
 	if (m)
-		WRITE_ONCE(m->slot.kern->stable, ++m->stable);
+		WRITE_ONCE(m->slot.kern->stable, ++m->send.stable);
 }
 
 /* Must run before anything is freed, because it reads the records' table entries. */
@@ -53,23 +51,23 @@ bool dmring_flow_report_stable(struct dmring_ring *ring)
 	u64 stable = dmring_core_own_stable(&ring->core);
 	u32 budget = FREE_BUDGET;
 
-	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stable_seen == stable)
+	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stream.stable_seen == stable)
 		return true;
 	/* freed records were either reported already or came from other hosts */
-	ring->stable_next = max(ring->stable_next, r->first);
-	for (; ring->stable_next < r->next; ring->stable_next++) {
-		const struct dmring_entry *e = dmring_retain_entry(r, ring->stable_next);
+	ring->stream.stable_next = max(ring->stream.stable_next, r->first);
+	for (; ring->stream.stable_next < r->next; ring->stream.stable_next++) {
+		const struct dmring_entry *e = dmring_retain_entry(r, ring->stream.stable_next);
 
 		if (!budget--)
 			return false;
 		if (e->origin != r->self)
 			continue;
-		if (dmring_retain_seq(r, ring->stable_next) > stable)
+		if (dmring_retain_seq(r, ring->stream.stable_next) > stable)
 			break;
 		if (!(e->flags & DMRING_ENTRY_EVENT))
 			credit_stable(ring, e->sender);
 	}
-	ring->stable_seen = stable;
+	ring->stream.stable_seen = stable;
 	return true;
 }
 

@@ -9,8 +9,6 @@
 #include <linux/wait.h>
 
 #include "pump.h"
-#include "ring/member.h"
-#include "thread/thread.h"
 #include "wait.h"
 
 /*
@@ -23,7 +21,7 @@
 /* A wait ends when an event is ready. Another thread may also end a wait for reading. */
 static bool is_ready(struct dmring_member *m, __poll_t events)
 {
-	return dmring_ready(m, events) & events || (events & EPOLLIN && READ_ONCE(m->woken));
+	return dmring_ready(m, events) & events || (events & EPOLLIN && READ_ONCE(m->wait.woken));
 }
 
 /* Clear the marks that wrongly show data to read. */
@@ -66,7 +64,7 @@ static int sleep_for(struct dmring_member *m, __poll_t events, s64 timeout)
 	int err = 0;
 
 	for (;;) {
-		prepare_to_wait(&m->wq, &wait, TASK_INTERRUPTIBLE);
+		prepare_to_wait(&m->wait.wq, &wait, TASK_INTERRUPTIBLE);
 		dmring_arm(m, events);
 		if (is_ready(m, events))
 			break;
@@ -83,14 +81,14 @@ static int sleep_for(struct dmring_member *m, __poll_t events, s64 timeout)
 		if (is_ready(m, events))
 			break;
 	}
-	finish_wait(&m->wq, &wait);
+	finish_wait(&m->wait.wq, &wait);
 	return err;
 }
 
 /* Update the average wake-up latency. Ignore a shared CPU, where it includes run-queue time. */
 static void time_wake(struct dmring_member *m, u64 now)
 {
-	u32 at = READ_ONCE(m->woken_at), took = min_t(u32, (u32)now - at, SPIN_MAX_NS / 2);
+	u32 at = READ_ONCE(m->wait.woken_at), took = min_t(u32, (u32)now - at, SPIN_MAX_NS / 2);
 	struct dmring_pace *pace = &m->ring->pace;
 
 	if (at && single_task_running())
@@ -105,14 +103,14 @@ static int spin_or_sleep(struct dmring_member *m, __poll_t events, s64 timeout)
 	int err;
 
 	/* spinning must not overrun a short timeout */
-	if (!READ_ONCE(m->waits_long) && (timeout < 0 || timeout > 4 * spin) &&
+	if (!READ_ONCE(m->wait.was_long) && (timeout < 0 || timeout > 4 * spin) &&
 	    spin_for(m, events, start + spin))
 		return 0;
-	WRITE_ONCE(m->woken_at, 0);
+	WRITE_ONCE(m->wait.woken_at, 0);
 	err = sleep_for(m, events, timeout);
 	now = ktime_get_ns();
 	time_wake(m, now);
-	WRITE_ONCE(m->waits_long, now - start > 3 * spin);
+	WRITE_ONCE(m->wait.was_long, now - start > 3 * spin);
 	return err;
 }
 
@@ -133,7 +131,7 @@ static void note_cannot_read(struct dmring_member *m, s64 timeout)
 
 	if ((timeout >= 0 && timeout < limit) || !thread_group_empty(current))
 		return;
-	WRITE_ONCE(m->may_read_since, 0);
+	WRITE_ONCE(m->reader.may_read_since, 0);
 	/* its next message may be blocked only by its own unread records */
 	dmring_idset_set(&m->ring->active, m->id);
 }
@@ -141,7 +139,7 @@ static void note_cannot_read(struct dmring_member *m, s64 timeout)
 /* The member may be waiting for an answer to its stream, which coalescing must not delay. */
 static void end_stream(struct dmring_member *m)
 {
-	WRITE_ONCE(m->streamed, false);
+	WRITE_ONCE(m->send.streamed, false);
 	if (atomic_read(&m->ring->pace.coalesce) > 1)
 		dmring_ring_kick(m->ring, DMRING_WORK_WAKE);
 }
@@ -154,7 +152,7 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 
 	events |= EPOLLHUP;
 	if (events & EPOLLOUT)
-		WRITE_ONCE(m->space_wanted, space);
+		WRITE_ONCE(m->wait.space_wanted, space);
 	if (!(events & EPOLLIN))
 		note_cannot_read(m, timeout);
 	ready = is_ready(m, events);
@@ -162,7 +160,7 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 		dmring_pump(ring, DMRING_BY_MEMBER);
 		ready = is_ready(m, events);
 	}
-	if (events & EPOLLIN && READ_ONCE(m->streamed))
+	if (events & EPOLLIN && READ_ONCE(m->send.streamed))
 		end_stream(m);
 	if (!ready) {
 		if (!timeout)
@@ -174,15 +172,15 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 	}
 	/* a non-blocking caller keeps its request for space */
 	if (events & EPOLLOUT && (!err || timeout))
-		WRITE_ONCE(m->space_wanted, 0);
-	if (!err && events & EPOLLIN && READ_ONCE(m->woken))
-		xchg(&m->woken, false);
+		WRITE_ONCE(m->wait.space_wanted, 0);
+	if (!err && events & EPOLLIN && READ_ONCE(m->wait.woken))
+		xchg(&m->wait.woken, false);
 	return dmring_member_attached(m) ? err : -ENOTCONN;
 }
 
 void dmring_wait_end(struct dmring_member *m)
 {
 	/* before checking for sleepers; pairs with their prepare_to_wait() */
-	smp_store_mb(m->woken, true);
-	wake_up_interruptible(&m->wq);
+	smp_store_mb(m->wait.woken, true);
+	wake_up_interruptible(&m->wait.wq);
 }

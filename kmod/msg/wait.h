@@ -7,7 +7,7 @@
 
 #include <linux/poll.h>
 
-#include "ring/ring.h"
+#include "ring/member.h"
 
 /* poll(2), after poll_wait() on the member's queue */
 __poll_t dmring_poll(struct dmring_member *m);

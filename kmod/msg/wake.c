@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Waking members. A wake-up is the ring's most expensive operation. So a member is woken only if it
- * is armed (ring->armed) and ready.
+ * is armed (ring->wake.armed) and ready.
  *
  *	sleeper				pump
  *	set its bit in armed		store tail, out_tail, in_head
@@ -9,7 +9,7 @@
  *	check for data			check armed
  *	none: sleep			wake the ready members
  *
- * At least one side sees the other. Reading and writing are armed separately (member->armed) and
+ * At least one side sees the other. Reading and writing are armed separately (member->wait.armed) and
  * each fires once, so an event of one kind does not disarm the other. A poll arms too, and epoll
  * polls again whenever it reports an event. So does a send that found no space. Level- and
  * edge-triggered users therefore need nothing more. A member whose threshold (wake_at) is not
@@ -24,8 +24,6 @@
  */
 #include <linux/wait.h>
 
-#include "ring/member.h"
-#include "thread/thread.h"
 #include "topic/topics.h"
 #include "wait.h"
 
@@ -35,10 +33,10 @@
 static bool can_read(const struct dmring_member *m)
 {
 	u64 tail = READ_ONCE(m->ring->log.published);
-	u64 head = READ_ONCE(m->cursor);
+	u64 head = READ_ONCE(m->reader.cursor);
 	u64 at = 0;
 
-	if (READ_ONCE(m->mapped)) {
+	if (READ_ONCE(m->map.mapped)) {
 		head = READ_ONCE(m->slot.user->log_head);
 		at = READ_ONCE(m->slot.user->wake_at);
 	}
@@ -63,7 +61,7 @@ bool dmring_has_input_space(const struct dmring_member *m, u32 space)
 	u64 head = smp_load_acquire(&m->slot.kern->in_head);
 	u64 used = READ_ONCE(m->slot.user->in_tail) - head;
 
-	return !READ_ONCE(m->big) && (used > m->slot.in_size || m->slot.in_size - used >= space);
+	return !READ_ONCE(m->in.big) && (used > m->slot.in_size || m->slot.in_size - used >= space);
 }
 
 __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
@@ -74,12 +72,12 @@ __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 		return EPOLLHUP | EPOLLERR | EPOLLIN;
 	if (dmring_member_reads(m) && (can_read(m) || can_read_topic(m)))
 		mask |= EPOLLIN | EPOLLRDNORM;
-	if (READ_ONCE(m->slot.user->out_head) != READ_ONCE(m->out_tail) && READ_ONCE(m->mapped))
+	if (READ_ONCE(m->slot.user->out_head) != READ_ONCE(m->out.tail) && READ_ONCE(m->map.mapped))
 		mask |= EPOLLPRI | EPOLLIN | EPOLLRDNORM;
 	/* without a quorum a write fails at once, which also counts as ready */
 	if (events & EPOLLOUT &&
 	    (!dmring_ring_has_quorum(m->ring) ||
-	     dmring_has_input_space(m, READ_ONCE(m->space_wanted) ?: m->slot.in_size / 4)))
+	     dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?: m->slot.in_size / 4)))
 		mask |= EPOLLOUT | EPOLLWRNORM;
 	return mask;
 }
@@ -87,14 +85,14 @@ __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 void dmring_arm(struct dmring_member *m, __poll_t events)
 {
 	/* full barrier (idset_set); pairs with the pump's before dmring_wake() */
-	atomic_or((__force int)(events & KINDS), &m->armed);
-	dmring_idset_set(&m->ring->armed, m->id);
+	atomic_or((__force int)(events & KINDS), &m->wait.armed);
+	dmring_idset_set(&m->ring->wake.armed, m->id);
 }
 
 /* The ready events that @m has armed */
 static __always_inline __poll_t ready_for(struct dmring_member *m)
 {
-	__poll_t armed = (__force __poll_t)atomic_read(&m->armed);
+	__poll_t armed = (__force __poll_t)atomic_read(&m->wait.armed);
 	__poll_t mask = dmring_ready(m, armed);
 
 	if (mask & EPOLLHUP)
@@ -105,26 +103,26 @@ static __always_inline __poll_t ready_for(struct dmring_member *m)
 
 static __always_inline void wake_member(struct dmring_member *m, __poll_t mask)
 {
-	atomic_andnot((__force int)(mask & KINDS), &m->armed);
+	atomic_andnot((__force int)(mask & KINDS), &m->wait.armed);
 	if (mask & EPOLLIN)
 		dmring_member_mark(m, DMRING_MARK_LOG, 0);
-	if (!wq_has_sleeper(&m->wq))
+	if (!wq_has_sleeper(&m->wait.wq))
 		return;
 	if (num_online_cpus() > 1)
-		WRITE_ONCE(m->woken_at, ktime_get_ns());
+		WRITE_ONCE(m->wait.woken_at, ktime_get_ns());
 	/*
 	 * Wake without a mask. io_uring's multishot poll trusts a mask and does not poll again. It
 	 * would report data that was read meanwhile, and would not be armed for the next.
 	 */
-	wake_up_interruptible(&m->wq);
+	wake_up_interruptible(&m->wait.wq);
 	dmring_stat_add(&m->ring->stats.wakes, 1);
 }
 
 static bool is_armed(struct dmring_ring *ring, u32 id)
 {
-	struct dmring_member *m = rcu_dereference(ring->table[id]);
+	struct dmring_member *m = rcu_dereference(ring->members.table[id]);
 
-	return m && atomic_read(&m->armed);
+	return m && atomic_read(&m->wait.armed);
 }
 
 /*
@@ -138,22 +136,22 @@ static __always_inline bool disarm(struct dmring_ring *ring, u32 id)
 
 	if (is_armed(ring, id))
 		return false;
-	again = dmring_idset_clear(&ring->armed, id);
+	again = dmring_idset_clear(&ring->wake.armed, id);
 	/* cleared (full barrier) before armed is read; pairs with dmring_arm() */
 	if (!is_armed(ring, id))
 		return again;
-	dmring_idset_set(&ring->armed, id);
+	dmring_idset_set(&ring->wake.armed, id);
 	return true;
 }
 
 /* The armed members among @only in word @w; false when the limit was reached */
 static __always_inline bool wake_word(struct dmring_ring *ring, u32 w, unsigned long only, u32 *max)
 {
-	unsigned long bits = READ_ONCE(ring->armed.word[w]) & only;
+	unsigned long bits = READ_ONCE(ring->wake.armed.word[w]) & only;
 
 	while (bits) {
 		u32 id = w * BITS_PER_LONG + __ffs(bits);
-		struct dmring_member *m = rcu_dereference(ring->table[id]);
+		struct dmring_member *m = rcu_dereference(ring->members.table[id]);
 		__poll_t mask = m ? ready_for(m) : 0;
 
 		if (mask) {
@@ -164,7 +162,7 @@ static __always_inline bool wake_word(struct dmring_ring *ring, u32 w, unsigned 
 		}
 		bits &= bits - 1;
 		if ((mask || !m) && disarm(ring, id))
-			bits = READ_ONCE(ring->armed.word[w]);
+			bits = READ_ONCE(ring->wake.armed.word[w]);
 	}
 	return true;
 }
@@ -173,7 +171,7 @@ static __always_inline bool wake_all(struct dmring_ring *ring, u32 *max)
 {
 	u32 w;
 
-	for (w = 0; (w = dmring_idset_next_word(&ring->armed, w)) < DMRING_IDSET_WORDS; w++) {
+	for (w = 0; (w = dmring_idset_next_word(&ring->wake.armed, w)) < DMRING_IDSET_WORDS; w++) {
 		if (w * BITS_PER_LONG >= ring->cfg.slots)
 			break;
 		if (!wake_word(ring, w, ~0UL, max))
@@ -183,8 +181,9 @@ static __always_inline bool wake_all(struct dmring_ring *ring, u32 *max)
 }
 
 /* Bounded, because other tasks may keep touching members. */
-static bool wake_touched(struct dmring_ring *ring, struct dmring_idset *touched, u32 *max)
+static bool wake_touched(struct dmring_ring *ring, u32 *max)
 {
+	struct dmring_idset *touched = &ring->wake.touched;
 	u32 left = ring->cfg.slots;
 	int id = 0;
 
@@ -205,7 +204,7 @@ static bool wake_touched(struct dmring_ring *ring, struct dmring_idset *touched,
 static noinline bool wake_with_topics(struct dmring_ring *ring, struct dmring_topics *t, u32 max)
 {
 	/* pairs with dmring_ring_show_view() */
-	u64 state = smp_load_acquire(&ring->views_shown) + READ_ONCE(ring->log.published);
+	u64 state = smp_load_acquire(&ring->wake.views_shown) + READ_ONCE(ring->log.published);
 
 	if (state != READ_ONCE(t->scanned)) {
 		/* that state before the armed members; pairs with dmring_arm() */
@@ -214,7 +213,7 @@ static noinline bool wake_with_topics(struct dmring_ring *ring, struct dmring_to
 			return false;
 		WRITE_ONCE(t->scanned, state);
 	}
-	return wake_touched(ring, &t->touched, &max);
+	return wake_touched(ring, &max);
 }
 
 void dmring_wake(struct dmring_ring *ring, u32 max)

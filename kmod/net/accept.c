@@ -5,7 +5,6 @@
  * Locking: the thread only. The core is called with ring->lock held, as core.h documents.
  */
 #include "direct_links.h"
-#include "thread/thread.h"
 
 /* The next connection from the base ring or from the listener, or NULL */
 static struct dmring_conn *next_conn(struct dmring_neighbours *nb, u64 now)

@@ -10,7 +10,6 @@
 
 #include "core/text.h"
 #include "direct_links.h"
-#include "thread/thread.h"
 
 /* Is the link that of its peer, or still in the handshake of an acceptor? ring->lock held. */
 static bool is_current(const struct dmring_direct_link *link)
@@ -205,7 +204,7 @@ void dmring_direct_exit(struct dmring_neighbours *nb)
 	struct dmring_ring *ring = nb->ring;
 
 	list_for_each_entry_safe(link, next, &nb->links, node) {
-		wait_event(ring->thread_wq, take_link(link));
+		wait_event(ring->thread.wq, take_link(link));
 		dmring_direct_close(nb, link, 0);
 	}
 }

@@ -9,7 +9,7 @@
 /* A direct link has allocated @bytes of buffers, or freed them if negative. */
 static inline void dmring_direct_count_bytes(struct dmring_ring *ring, long bytes)
 {
-	WRITE_ONCE(ring->mesh_bytes, ring->mesh_bytes + bytes);
+	WRITE_ONCE(ring->links.direct_bytes, ring->links.direct_bytes + bytes);
 }
 
 /*

@@ -8,7 +8,6 @@
 #include <linux/slab.h>
 
 #include "direct_links.h"
-#include "thread/thread.h"
 
 #define BUFFER_GFP	(GFP_KERNEL_ACCOUNT | __GFP_NOWARN)
 

@@ -7,7 +7,6 @@
  */
 #include "core/text.h"
 #include "neighbours.h"
-#include "thread/thread.h"
 
 #define CHECK_NS	NSEC_PER_SEC	/* between retries, and checks of address and device */
 

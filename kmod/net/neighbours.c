@@ -19,8 +19,6 @@
 #include "direct_links.h"
 #include "msg/pump.h"
 #include "neighbours.h"
-#include "ring/member.h"
-#include "thread/thread.h"
 #include "util/report.h"
 
 static void wake_thread(struct dmring_waker *waker)
@@ -92,9 +90,9 @@ static void update_why_locked(struct dmring_neighbours *nb)
 	struct dmring_ring *ring = nb->ring;
 
 	if (nb->unreachable[0] && !ring->core.closed)
-		strscpy(ring->why, nb->unreachable, sizeof(ring->why));
+		strscpy(ring->links.why, nb->unreachable, sizeof(ring->links.why));
 	else
-		dmring_core_why(&ring->core, ring->why);
+		dmring_core_why(&ring->core, ring->links.why);
 }
 
 void dmring_neighbours_publish_sizes(struct dmring_ring *ring)
@@ -102,7 +100,7 @@ void dmring_neighbours_publish_sizes(struct dmring_ring *ring)
 	struct dmring_member *m;
 
 	dmring_ring_lock(ring);
-	list_for_each_entry(m, &ring->members, node)
+	list_for_each_entry(m, &ring->members.all, node)
 		WRITE_ONCE(m->slot.kern->max_msg, dmring_core_max_msg(&ring->core));
 	dmring_ring_show_view(ring);
 	dmring_ring_unlock(ring);
@@ -141,8 +139,8 @@ static void act_state(struct dmring_neighbours *nb, bool closed)
 		dmring_ring_log(ring, "closed, %u hosts (all links are up)", ring->core.view.count);
 		notify(nb, DMRING_EV_CLOSED, 0, DMRING_NTF_CLOSED, NULL);
 	} else {
-		dmring_ring_log(ring, "broken: %s", ring->why);
-		notify(nb, DMRING_EV_BROKEN, 0, DMRING_NTF_BROKEN, ring->why);
+		dmring_ring_log(ring, "broken: %s", ring->links.why);
+		notify(nb, DMRING_EV_BROKEN, 0, DMRING_NTF_BROKEN, ring->links.why);
 	}
 }
 
@@ -172,7 +170,7 @@ static void act_ring(struct dmring_neighbours *nb, u32 what)
 	if (what & (DMRING_ACT_CLOSED | DMRING_ACT_BROKEN))
 		act_state(nb, what & DMRING_ACT_CLOSED);
 	if (what & (DMRING_ACT_GATE | DMRING_ACT_PUMP))
-		set_bit(DMRING_WORK_PUMP, &ring->work);
+		set_bit(DMRING_WORK_PUMP, &ring->thread.work);
 }
 
 /* Publish the link states for netlink. */
@@ -181,12 +179,12 @@ static void show_links(struct dmring_neighbours *nb)
 	struct dmring_ring *ring = nb->ring;
 
 	dmring_ring_lock(ring);
-	ring->show_out.state = ring->core.out.state;
-	ring->show_out.refused = ring->core.out.refused;
-	memcpy(ring->show_out.why, ring->core.out.why, sizeof(ring->show_out.why));
-	ring->show_in.state = ring->core.in.state;
-	ring->show_in.refused = ring->core.in.refused;
-	memcpy(ring->show_in.why, ring->core.in.why, sizeof(ring->show_in.why));
+	ring->links.out.state = ring->core.out.state;
+	ring->links.out.refused = ring->core.out.refused;
+	memcpy(ring->links.out.why, ring->core.out.why, sizeof(ring->links.out.why));
+	ring->links.in.state = ring->core.in.state;
+	ring->links.in.refused = ring->core.in.refused;
+	memcpy(ring->links.in.why, ring->core.in.why, sizeof(ring->links.in.why));
 	update_why_locked(nb);
 	dmring_ring_unlock(ring);
 }
@@ -202,7 +200,7 @@ void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now)
 {
 	struct dmring_ring *ring = nb->ring;
 
-	if (is_healthy(&ring->core) && !ring->why[0])
+	if (is_healthy(&ring->core) && !ring->links.why[0])
 		return;
 	if (!ring->core.closed)
 		dmring_listener_check(nb, now);
@@ -213,8 +211,8 @@ void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now)
 
 static void take_peers(struct dmring_neighbours *nb)
 {
-	memcpy(nb->peers, nb->ring->peers, nb->ring->peer_count * sizeof(*nb->peers));
-	nb->peer_count = nb->ring->peer_count;
+	memcpy(nb->peers, nb->ring->links.peers, nb->ring->links.peer_count * sizeof(*nb->peers));
+	nb->peer_count = nb->ring->links.peer_count;
 }
 
 /*
@@ -248,10 +246,10 @@ static bool are_known(const struct dmring_neighbours *nb)
 {
 	u32 i;
 
-	for (i = 0; i < nb->ring->peer_count; i++)
-		if (!dmring_peer_of(nb, nb->ring->peers[i].node))
+	for (i = 0; i < nb->ring->links.peer_count; i++)
+		if (!dmring_peer_of(nb, nb->ring->links.peers[i].node))
 			return false;
-	return nb->ring->peer_count == nb->peer_count;
+	return nb->ring->links.peer_count == nb->peer_count;
 }
 
 /* Reconnect if the successor's address has changed. */
@@ -263,7 +261,7 @@ static void follow_move(struct dmring_neighbours *nb)
 
 	if (peer)
 		was = *peer;
-	if (memcmp(nb->peers, nb->ring->peers, nb->peer_count * sizeof(*nb->peers)))
+	if (memcmp(nb->peers, nb->ring->links.peers, nb->peer_count * sizeof(*nb->peers)))
 		dmring_direct_abort(nb);
 	take_peers(nb);
 	peer = dmring_peer_of(nb, next);
@@ -326,8 +324,8 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 	u32 i;
 	int err;
 
-	if (ring->new_auth)
-		follow_keys(nb, ring->new_auth);
+	if (ring->links.new_auth)
+		follow_keys(nb, ring->links.new_auth);
 	if (strcmp(nb->device.name, ring->cfg.dev))
 		follow_device(nb, why);
 	if (dmring_shared_listener_is_stale(nb)) {
@@ -340,11 +338,11 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 		follow_move(nb);
 		return 0;
 	}
-	for (i = 0; i < ring->peer_count; i++)
-		nodes[i] = ring->peers[i].node;
+	for (i = 0; i < ring->links.peer_count; i++)
+		nodes[i] = ring->links.peers[i].node;
 	/* a partly copied message belongs to the old set of hosts */
 	dmring_pump_lock_flushed(ring);
-	err = dmring_core_set_hosts(&ring->core, nodes, ring->peer_count, ktime_get_ns(), why);
+	err = dmring_core_set_hosts(&ring->core, nodes, ring->links.peer_count, ktime_get_ns(), why);
 	dmring_ring_unlock(ring);
 	if (err == -EBUSY)
 		return take_addresses(nb, why);

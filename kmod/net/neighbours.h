@@ -6,7 +6,7 @@
 #ifndef _DMRING_NET_NEIGHBOURS_H
 #define _DMRING_NET_NEIGHBOURS_H
 
-#include "ring/ring.h"
+#include "ring/member.h"
 #include "socket/conn.h"
 
 /* Output buffer of the link to the successor (bytes) */
@@ -55,7 +55,7 @@ struct dmring_neighbours {
 	u64 quorum_due;			/* ns; when dmring_quorum_update() is next due */
 	u64 quorum_retry;		/* ns; when to notify members again, or 0 */
 	struct dmring_rx rx;		/* record being received, if in_body */
-	u32 buffers;			/* bytes, as counted in ring->thread_bytes */
+	u32 buffers;			/* bytes, as counted in ring->thread.bytes */
 	bool in_body;
 	bool acks_only;			/* only ACKs were received in this pass */
 	struct dmring_act act;		/* scratch */

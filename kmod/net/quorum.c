@@ -10,9 +10,6 @@
 #include <linux/ktime.h>
 
 #include "neighbours.h"
-#include "ring/member.h"
-#include "ring/spaces.h"
-#include "thread/thread.h"
 #include "util/report.h"
 
 #define RETRY_NS	(50 * NSEC_PER_MSEC)	/* for members whose output space is full */
@@ -40,9 +37,9 @@ static void notify_members(struct dmring_neighbours *nb, u64 now)
 	bool done = true;
 
 	dmring_ring_lock(ring);
-	ring->quorum_changes = ring->core.lease.changes;
-	list_for_each_entry(m, &ring->members, node)
-		done &= notify_member(m, ring->quorum_changes);
+	ring->links.quorum_changes = ring->core.lease.changes;
+	list_for_each_entry(m, &ring->members.all, node)
+		done &= notify_member(m, ring->links.quorum_changes);
 	dmring_ring_unlock(ring);
 	nb->quorum_retry = done ? 0 : now + RETRY_NS;
 }
@@ -62,7 +59,7 @@ void dmring_quorum_update(struct dmring_neighbours *nb, u64 now)
 	struct dmring_ring *ring = nb->ring;
 	u64 boottime = ktime_mono_to_any(now, TK_OFFS_BOOT);
 	u64 due = dmring_core_lease_tick(&ring->core, boottime);
-	u32 reported = ring->quorum_changes, changes = ring->core.lease.changes;
+	u32 reported = ring->links.quorum_changes, changes = ring->core.lease.changes;
 
 	dmring_ring_show_lease(ring);
 	if (reported != changes || (nb->quorum_retry && now >= nb->quorum_retry))

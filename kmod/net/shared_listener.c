@@ -11,7 +11,6 @@
  */
 #include "lifetime/lifetime.h"
 #include "neighbours.h"
-#include "thread/thread.h"
 
 #define QUEUE_MAX	32
 

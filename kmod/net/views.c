@@ -11,14 +11,11 @@
  */
 #include <linux/ktime.h>
 
-#include "msg/deliver.h"
+#include "msg/append.h"
 #include "msg/flow.h"
 #include "msg/pump.h"
 #include "neighbours.h"
-#include "ring/member.h"
-#include "ring/spaces.h"
 #include "rpc/rpc.h"
-#include "thread/thread.h"
 #include "util/report.h"
 
 static int prepare(struct dmring_neighbours *nb, const struct dmring_view_request *req, char *why)
@@ -111,15 +108,15 @@ static u32 build_view_event(const struct dmring_change *ch, u8 *buf)
 static void report_lost(struct dmring_member *m)
 {
 	struct dmring_ev ev = {
-		.what = DMRING_EV_LOST, .arg = m->doubt ?: m->stable + 1, .arg2 = m->sent,
+		.what = DMRING_EV_LOST, .arg = m->send.doubt ?: m->send.stable + 1, .arg2 = m->send.count,
 	};
 
 	/* messages without a position in the order get none, or an uncounted one (append.c) */
-	m->own_due = 0;
-	if (m->own_waits)
+	m->own.due = 0;
+	if (m->own.waits)
 		dmring_idset_set(&m->ring->active, m->id);
-	m->own_waits = false;
-	m->doubt = 0;
+	m->own.waits = false;
+	m->send.doubt = 0;
 	if (ev.arg <= ev.arg2 && !dmring_out_event(m, &ev))
 		m->ring->stats.events_lost++;
 }
@@ -146,13 +143,13 @@ static void settle_sent_messages(struct dmring_ring *ring, bool lost)
 
 	if (!lost && !ring->core.view.quorum)
 		return;
-	list_for_each_entry(m, &ring->members, node) {
+	list_for_each_entry(m, &ring->members.all, node) {
 		if (lost)
 			report_lost(m);
-		else if (doubtful && !m->doubt && m->stable != m->sent)
-			m->doubt = m->stable + 1;
-		m->stable = m->sent;
-		WRITE_ONCE(m->slot.kern->stable, m->stable);
+		else if (doubtful && !m->send.doubt && m->send.stable != m->send.count)
+			m->send.doubt = m->send.stable + 1;
+		m->send.stable = m->send.count;
+		WRITE_ONCE(m->slot.kern->stable, m->send.stable);
 	}
 }
 
@@ -171,10 +168,10 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 	}
 	dmring_deliver_view(ring, event, len);
 	if (lost)
-		ring->lost_no = ring->view_no;
+		ring->stream.lost_no = ring->stream.view_no;
 	settle_sent_messages(ring, lost);
-	ring->stable_seen = 0;
-	ring->stable_next = ring->core.retain.base;
+	ring->stream.stable_seen = 0;
+	ring->stream.stable_next = ring->core.retain.base;
 	dmring_ring_show_view(ring);
 }
 

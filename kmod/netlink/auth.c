@@ -8,7 +8,6 @@
 #include <crypto/blake2s.h>
 
 #include "compat/compat.h"
-#include "lifetime/lifetime.h"
 #include "netlink.h"
 #include "thread/thread.h"
 #include "util/report.h"
@@ -51,9 +50,9 @@ static int apply(struct dmring_ring *ring, const struct dmring_auth_cfg *auth,
 		return -EOPNOTSUPP;
 	}
 	mutex_lock(&ring->conf);
-	ring->new_auth = auth;
+	ring->links.new_auth = auth;
 	err = dmring_thread_config(ring, NULL, extack);
-	ring->new_auth = NULL;
+	ring->links.new_auth = NULL;
 	mutex_unlock(&ring->conf);
 	return err;
 }

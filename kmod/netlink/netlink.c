@@ -19,11 +19,7 @@
 #include "config/config.h"
 #include "lifetime/lifetime.h"
 #include "netlink.h"
-#include "reservations.h"
-#include "ring/election.h"
-#include "ring/ring.h"
 #include "rpc/rpc.h"
-#include "thread/thread.h"
 #include "util/report.h"
 
 static struct genl_family dmring_family;

@@ -5,12 +5,9 @@
 #ifndef _DMRING_NETLINK_H
 #define _DMRING_NETLINK_H
 
-#include <linux/types.h>
-#include <linux/uidgid.h>
 #include <net/genetlink.h>
 
-struct dmring_ring;
-struct dmring_ring_config;
+#include "ring/member.h"
 
 int dmring_netlink_init(void);
 /* No command or event is running when this returns. */
@@ -119,5 +116,17 @@ int dmring_view_do(struct dmring_ring *ring, u8 step, const struct nlattr *nest,
 
 /* 0 or -EMSGSIZE. May sleep. */
 int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring);
+
+/*
+ * reservations.c: the reservations of service names
+ */
+
+extern const struct nla_policy dmring_reservations_policy[DMRING_A_RESERVATION_MAX + 1];
+
+/* RESERVATION_SET. User IDs are in @ns. Returns 0, or -errno with a message. */
+int dmring_reservations_set(struct genl_info *info, struct user_namespace *ns);
+
+/* Dump from number *@next. After -EMSGSIZE, resume at *@next. */
+int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 #endif /* _DMRING_NETLINK_H */

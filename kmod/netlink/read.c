@@ -15,7 +15,6 @@
 #include "core/text.h"
 #include "lifetime/lifetime.h"
 #include "netlink.h"
-#include "ring/ring.h"
 #include "util/report.h"
 
 int dmring_read_nest(const struct genl_info *info, u16 object, struct nlattr **tb, int max)

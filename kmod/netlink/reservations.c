@@ -11,11 +11,9 @@
 #include <linux/slab.h>
 #include <net/sock.h>
 
-#include "reservations.h"
-#include "ring/member.h"
-#include "rpc/names.h"
+#include "lifetime/lifetime.h"
+#include "netlink.h"
 #include "rpc/requests.h"
-#include "thread/thread.h"
 #include "util/report.h"
 
 #define ATTR(name)	DMRING_A_RESERVATION_##name
@@ -31,35 +29,6 @@ const struct nla_policy dmring_reservations_policy[ATTR(MAX) + 1] = {
 	[ATTR(NAME)] = { .type = NLA_NUL_STRING },
 	[ATTR(ENTRY)] = NLA_POLICY_NESTED(entry_policy),
 };
-
-/*
- * Enforcing
- */
-
-/* Comparing all names with all reservations takes too long for one hold of the lock. */
-static void evict_if_forbidden(struct dmring_ring *ring, u32 id)
-{
-	struct dmring_member *m;
-	u64 next = 0;
-
-	do {
-		dmring_ring_lock(ring);
-		m = dmring_member_at(ring, id);
-		if (m && dmring_names_has_forbidden(m, &next))
-			dmring_member_leave_locked(m, DMRING_REASON_RESERVED);
-		dmring_ring_unlock(ring);
-		cond_resched();
-	} while (m && next);
-}
-
-void dmring_member_evict_forbidden(struct dmring_ring *ring)
-{
-	u32 id;
-
-	for (id = 0; id < ring->cfg.slots; id++)
-		if (rcu_access_pointer(ring->table[id]))
-			evict_if_forbidden(ring, id);
-}
 
 /* Update the services up to serial number @last. Newer ones were added under the new rules. */
 static void mark_listed(struct dmring_ring *ring, u64 last)
@@ -92,10 +61,6 @@ static struct dmring_reservations *install(struct dmring_ring *ring, u8 source,
 	dmring_member_evict_forbidden(ring);
 	return all;
 }
-
-/*
- * Changing
- */
 
 /* A request, and the reservations that result from it */
 struct change {

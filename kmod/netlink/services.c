@@ -8,9 +8,7 @@
 #include <net/genetlink.h>
 
 #include "netlink.h"
-#include "ring/member.h"
 #include "rpc/requests.h"
-#include "thread/thread.h"
 
 /* A dump has the local services first, by serial number, then the remote ones by position. */
 #define REMOTE_BASE	BIT_ULL(62)

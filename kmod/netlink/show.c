@@ -14,10 +14,7 @@
 #include "lifetime/lifetime.h"
 #include "msg/flow.h"
 #include "netlink.h"
-#include "ring/election.h"
-#include "ring/member.h"
 #include "rpc/rpc.h"
-#include "thread/thread.h"
 #include "topic/topics.h"
 #include "util/report.h"
 
@@ -113,9 +110,9 @@ static void copy_role(const struct dmring_ring *ring, struct ring_snapshot *snap
 	if (!ring->role.proxy)
 		return;
 	snap->proxy = ring->role.proxy->id;
-	snap->proxy_pid = ring->role.proxy->pid;
+	snap->proxy_pid = ring->role.proxy->proc.pid;
 	snap->term_since = ring->role.since;
-	snap->terms = ring->role.proxy->terms;
+	snap->terms = ring->role.proxy->election.terms;
 	dmring_election_totals(ring->role.proxy, &snap->served, &snap->carried);
 }
 
@@ -154,16 +151,16 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 	snap->stats.duplicates += ring->core.retain.duplicates;
 	snap->log_used = ring->core.retain.used;
 	snap->mem = dmring_ring_bytes(ring);
-	snap->direct_mem = READ_ONCE(ring->mesh_bytes);
+	snap->direct_mem = READ_ONCE(ring->links.direct_bytes);
 	snap->incarnation = ring->core.cfg.inc;
-	snap->members = ring->count;
+	snap->members = ring->members.count;
 	snap->hosts = ring->core.view.count;
 	snap->view = ring->core.view.number;
 	snap->max_msg = dmring_core_max_msg(&ring->core);
 	snap->cfg = ring->cfg;
 	snap->state = ring_state(ring);
 	snap->auth = dmring_auth_mode(&ring->core.auth);
-	strscpy(snap->why, ring->why, sizeof(snap->why));
+	strscpy(snap->why, ring->links.why, sizeof(snap->why));
 	if (!snap->why[0])
 		dmring_flow_describe(ring, snap->why);
 	copy_role(ring, snap);
@@ -385,8 +382,8 @@ static void copy_links_locked(const struct dmring_ring *ring, struct peer_snapsh
 	const struct dmring_core *core = &ring->core;
 	u16 host = dmring_view_index(&core->view, snap->peer.node);
 
-	snap->out = copy_link(&ring->show_out, dmring_core_succ(core) == snap->peer.node, snap);
-	snap->in = copy_link(&ring->show_in, dmring_core_pred(core) == snap->peer.node, snap);
+	snap->out = copy_link(&ring->links.out, dmring_core_succ(core) == snap->peer.node, snap);
+	snap->in = copy_link(&ring->links.in, dmring_core_pred(core) == snap->peer.node, snap);
 	if (host == DMRING_VIEW_NONE)
 		return;
 	snap->incarnation = core->view.inc[host];
@@ -401,9 +398,9 @@ static const struct dmring_peer *next_peer(const struct dmring_ring *ring, u64 f
 	u32 i;
 
 	lockdep_assert_held(&ring->conf);
-	for (i = 0; i < ring->peer_count; i++)
-		if (ring->peers[i].node >= from && (!best || ring->peers[i].node < best->node))
-			best = &ring->peers[i];
+	for (i = 0; i < ring->links.peer_count; i++)
+		if (ring->links.peers[i].node >= from && (!best || ring->links.peers[i].node < best->node))
+			best = &ring->links.peers[i];
 	return best;
 }
 
@@ -497,26 +494,26 @@ static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m
 
 	snap->offers = 0;
 	snap->id = m->id;
-	snap->pid = m->pid;
-	snap->uid = m->uid;
+	snap->pid = m->proc.pid;
+	snap->uid = m->proc.uid;
 	snap->flags = m->flags;
-	snap->sent = m->sent;
-	snap->dropped = m->dropped;
-	snap->rejected = m->rejected;
+	snap->sent = m->send.count;
+	snap->dropped = m->reader.dropped;
+	snap->rejected = m->send.rejected;
 	snap->mem = DMRING_MEMBER_BYTES + m->slot.bytes;
-	snap->terms = m->terms;
+	snap->terms = m->election.terms;
 	dmring_election_totals(m, &snap->served, &snap->carried);
-	dmring_ballot_read(READ_ONCE(*m->candidate->ballot), &snap->ballot);
+	dmring_ballot_read(READ_ONCE(*m->election.candidate->ballot), &snap->ballot);
 	snap->backlog = dmring_member_reads(m) ?
 		       ring->log.published - dmring_member_cursor(m) : 0;
 	if (m->subscriber) {
 		snap->backlog += dmring_topics_backlog(m->subscriber);
 		snap->mem += dmring_topics_wanted_bytes(ring);
 	}
-	strscpy(snap->comm, m->comm, sizeof(snap->comm));
-	snap->calls = m->party.calls[DMRING_CALL_CLIENT].count;
-	snap->held = m->party.calls[DMRING_CALL_SERVER].count;
-	list_for_each_entry(offer, &m->offers, member_node)
+	strscpy(snap->comm, m->proc.comm, sizeof(snap->comm));
+	snap->calls = m->rpc.party.calls[DMRING_CALL_CLIENT].count;
+	snap->held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
+	list_for_each_entry(offer, &m->rpc.offers, member_node)
 		memcpy(snap->offer[snap->offers++], offer->service->name, DMRING_NAME_SIZE);
 }
 
@@ -524,7 +521,7 @@ static bool copy_member(struct dmring_ring *ring, u32 id, struct member_snapshot
 {
 	struct dmring_member *m;
 
-	if (!rcu_access_pointer(ring->table[id]))
+	if (!rcu_access_pointer(ring->members.table[id]))
 		return false;
 	dmring_ring_lock(ring);
 	m = dmring_member_at(ring, id);

@@ -8,9 +8,8 @@
  */
 #include <linux/slab.h>
 
+#include "config/config.h"
 #include "netlink.h"
-#include "ring/ring.h"
-#include "thread/thread.h"
 #include "util/report.h"
 
 #define VIEW(name)	DMRING_A_VIEW_##name
@@ -268,9 +267,9 @@ static int put_change(const struct dmring_show *s, const struct dmring_core *c)
 /* The counters of the view omit messages that are still in input spaces. */
 static int put_backlog(const struct dmring_show *s, const struct dmring_ring *ring)
 {
-	bool departed = !list_empty(&ring->leaving) || !list_empty(&ring->lingering);
+	bool departed = !list_empty(&ring->members.leaving) || !list_empty(&ring->members.lingering);
 
-	if (s->admin && ((!list_empty(&ring->stalled) && nla_put_flag(s->skb, VIEW(BLOCKED))) ||
+	if (s->admin && ((!list_empty(&ring->pump.stalled) && nla_put_flag(s->skb, VIEW(BLOCKED))) ||
 			 (departed && nla_put_flag(s->skb, VIEW(DEPARTED)))))
 		return -EMSGSIZE;
 	return 0;

@@ -18,10 +18,7 @@
 #include <linux/pid.h>
 #include <linux/sched/signal.h>
 
-#include "election.h"
 #include "member.h"
-#include "spaces.h"
-#include "thread/thread.h"
 #include "util/report.h"
 #include "util/trace.h"
 
@@ -58,7 +55,7 @@ static enum dmring_run_state run_state_of(const struct dmring_member *m, u64 *sw
 	enum dmring_run_state state = DMRING_EXITING;
 
 	rcu_read_lock();
-	task = pid_task(m->process, PIDTYPE_TGID);
+	task = pid_task(m->proc.tgid, PIDTYPE_TGID);
 	if (task) {
 		unsigned int flags = READ_ONCE(task->signal->flags);
 
@@ -86,7 +83,7 @@ static u64 served(const struct dmring_candidate *c, u64 now)
 
 static u64 read_ballot(const struct dmring_member *m)
 {
-	return READ_ONCE(*m->candidate->ballot);
+	return READ_ONCE(*m->election.candidate->ballot);
 }
 
 static bool is_willing(const struct dmring_member *m)
@@ -123,7 +120,7 @@ static void count_ballots(struct dmring_ring *ring, const struct dmring_member *
 	const struct dmring_ballot *top = &count->best[DMRING_RUNNING];
 	const struct dmring_candidate *c;
 
-	list_for_each_entry(c, &ring->candidates, node) {
+	list_for_each_entry(c, &ring->role.candidates, node) {
 		u64 word = READ_ONCE(*c->ballot);
 
 		if (top->willing && !dmring_ballot_may_beat(word, c->served, c->since, top))
@@ -159,8 +156,8 @@ void dmring_election_totals(const struct dmring_member *m, u64 *ns, struct dmrin
 {
 	struct dmring_load load = term_load(m->ring);
 
-	*ns = served(m->candidate, ktime_get_ns());
-	*carried = m->carried;
+	*ns = served(m->election.candidate, ktime_get_ns());
+	*carried = m->election.carried;
 	if (m->ring->role.proxy != m)
 		return;
 	carried->messages += load.messages;
@@ -207,9 +204,9 @@ static void end_term(struct dmring_ring *ring, u64 now)
 	ring->role.load.bytes += load.bytes;
 	if (!old)
 		return;
-	old->candidate->served += ring->role.last;
-	old->carried.messages += load.messages;
-	old->carried.bytes += load.bytes;
+	old->election.candidate->served += ring->role.last;
+	old->election.carried.messages += load.messages;
+	old->election.carried.bytes += load.bytes;
 }
 
 static bool was_taken_away(u8 why)
@@ -235,7 +232,7 @@ static void begin_term(struct dmring_ring *ring, struct dmring_member *m, u8 why
 		notify_member(ring, old, was_taken_away(why) ? DMRING_OFFICE_LOST :
 			      DMRING_OFFICE_HANDED_OVER);
 	if (m) {
-		m->terms++;
+		m->election.terms++;
 		notify_member(ring, m, old && old->attached ? DMRING_OFFICE_TOOK_OVER :
 			      DMRING_OFFICE_WON);
 	}
@@ -254,7 +251,7 @@ void dmring_election_joined(struct dmring_ring *ring, struct dmring_member *m)
 
 	if (!has_proxy_role(ring))
 		return;
-	if (ring->count == 1)
+	if (ring->members.count == 1)
 		dmring_ring_kick(ring, DMRING_WORK_ELECTION);
 	if (!ring->role.proxy && is_willing(m))
 		begin_term(ring, m, DMRING_TERM_VACANT, now);
@@ -336,7 +333,7 @@ u64 dmring_election_check(struct dmring_ring *ring)
 
 	dmring_ring_lock(ring);
 	now = ktime_get_ns();
-	if (has_proxy_role(ring) && ring->count) {
+	if (has_proxy_role(ring) && ring->members.count) {
 		struct dmring_term_state role = role_of(ring, now);
 
 		why = dmring_term_check(&role, now, &next);
@@ -391,7 +388,7 @@ int dmring_election_ballot(struct dmring_member *m, bool willing, u32 weight, ch
 	if (weight > DMRING_WEIGHT_MAX)
 		return dmring_why(why, -ERANGE, "the weight must be from 0 to %u, not %u",
 				  DMRING_WEIGHT_MAX, weight);
-	if (willing && !m->may_read)
+	if (willing && !m->proc.may_read)
 		return dmring_why(why, -EACCES,
 				  "permission denied: the proxy needs read permission on ring \"%s\"",
 				  ring->cfg.name);
@@ -503,7 +500,7 @@ static bool copy_role(struct dmring_ring *ring, struct dmring_ntf_info *info)
 	if (ring->role.proxy) {
 		info->has_member = true;
 		info->member = ring->role.proxy->id;
-		info->pid = ring->role.proxy->pid;
+		info->pid = ring->role.proxy->proc.pid;
 	}
 	dmring_ring_unlock(ring);
 	return changed;
@@ -524,7 +521,7 @@ struct pid *dmring_election_process(struct dmring_ring *ring)
 	struct pid *process;
 
 	dmring_ring_lock(ring);
-	process = ring->role.proxy ? get_pid(ring->role.proxy->process) : NULL;
+	process = ring->role.proxy ? get_pid(ring->role.proxy->proc.tgid) : NULL;
 	dmring_ring_unlock(ring);
 	return process;
 }

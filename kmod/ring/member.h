@@ -1,52 +1,101 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Member life cycle, from open to the last reference. See group.h for locks and lifetimes.
+ * A member: one open file of /dev/dmring, which can be attached to a ring once. ring.h has the lock
+ * order, and lifetime/member.c the life cycle.
+ *
+ * The open file holds a reference to the member. The ring holds references too: while the member
+ * has accepted input, and until netlink listeners were told of its join and of its departure.
+ * A mapping holds the file, so the mapped memory outlives the mapping. Members are looked up by ID
+ * under RCU, and are freed after a grace period.
+ *
+ * A member whose next record is blocked waits on one of these lists. Its input stays in its slot
+ * meanwhile. ring->lock protects all the lists.
+ *
+ * list				the member waits for		it is removed by
+ * ring->pump.stalled		space in the log		the pump, oldest first
+ * ring->rpc->timed		log space, with a deadline	the pump or the thread
+ * ring->rpc->table_waiters	an entry of the call table	a retry, if among the first
+ * service->waiting[]		a server that has space		a retry, if among the first
+ * ring->rpc->waiting		anything else, for a request	a retry
+ * ring->rpc->replying		space for its next reply	a retry
+ * ring->members.leaving	the pump, after it has left	the pump, once it is drained
+ * ring->members.lingering	any of these, after it has left	whatever ends that wait
+ *
+ * A retry is dmring_rpc_retry(). It runs when a call ends, a member reads or a service changes.
+ * The ring's thread also retries blocked requests and replies periodically.
  */
 #ifndef _DMRING_RING_MEMBER_H
 #define _DMRING_RING_MEMBER_H
 
 #include "ring.h"
+#include "rpc_state.h"
 
-struct file;
+/* m->proc: the process that the member belongs to. Invariant once the member is attached. */
+struct dmring_member_process {
+	struct pid *tgid;		/* referenced; elections check whether it is stopped */
+	const void *files;		/* its files_struct; only compared */
+	u32 pid;			/* in the initial PID namespace */
+	u32 uid;			/* in the initial user namespace, like @gid */
+	u32 gid;
+	kuid_t fsuid;			/* decides which reserved service names it may offer */
+	bool admin;			/* has CAP_NET_ADMIN over the ring */
+	bool may_read;			/* has read permission, even if the member is send-only */
+	s64 clock_ahead;		/* CLOCK_MONOTONIC offset of its time namespace (ns) */
+	s64 boottime_offset;		/* CLOCK_BOOTTIME offset of its time namespace (ns) */
+	char comm[16];
+};
 
-/* Memory of a member besides its slot */
-#define DMRING_MEMBER_BYTES	(sizeof(struct dmring_member) + sizeof(struct dmring_candidate))
+/* m->map: the mappings of the member's file, see chardev/mmap.c */
+struct dmring_member_map {
+	struct mutex lock;		/* serializes mmap(), page faults and revocation */
+	struct address_space *space;	/* NULL once the file is released; protected by lock */
+	struct work_struct zap_work;	/* revokes the mappings; queued once, with a reference */
+	u64 base;			/* first page offset of this file's mappings; invariant */
+	bool mapped;			/* the user page was mapped; set once, under lock */
+	atomic_t user_maps;		/* current mappings of the user page */
+};
 
-/* The members' caches; exit after the last grace period of dmring_config_exit() */
-int dmring_member_init(void);
-void dmring_member_exit(void);
+struct dmring_member {
+	struct kref ref;
+	struct rcu_head rcu;
 
-/* An unattached member bound to the caller's network namespace; ERR_PTR on failure. */
-struct dmring_member *dmring_member_open(struct address_space *mapping);
-/* The file is gone, and with it all its mappings; @m has left if it ever was attached. */
-void dmring_member_release(struct dmring_member *m);
-void dmring_member_put(struct dmring_member *m);
+	/* protected by dmring_mutex */
+	struct list_head net_node;	/* in dn->files */
+	struct dmring_net *dn;		/* its network namespace; NULL once that is gone */
 
-/*
- * Attach @m as @args specify; ABI, reserved fields and flags are already validated. Fills in the
- * results and, on failure, args->why. With @for_opener, the member belongs to the process that
- * opened the file instead of the caller. m->lock held.
- */
-int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener);
+	struct mutex lock;		/* allows one attach or write(2) at a time */
+	struct mutex read_lock;		/* allows one read(2) at a time */
+	struct dmring_member_map map;
 
-/*
- * End the membership. Returns false if it had already ended. Any context that may take a spinlock.
- * The thread drains the accepted input of @m later; dmring_pump_leave() does it at once.
- */
-bool dmring_member_leave(struct dmring_member *m, u8 reason);
-/* The same under ring->lock. */
-bool dmring_member_leave_locked(struct dmring_member *m, u8 reason);
-/* The DMRING_REASON_* for a member that the calling process closes */
-u8 dmring_member_exit_reason(void);
+	/* invariant once attached */
+	struct dmring_ring *ring;	/* NULL until then */
+	struct dmring_slot slot;
+	u32 id;
+	u32 sender;			/* tags its records in the core: @id plus a generation */
+	u32 flags;			/* DMRING_ATTACH_* */
+	struct dmring_user *user;	/* referenced; is charged for its use of the tables */
+	struct dmring_member_process proc;
 
-/* Asynchronously unmap the ring's areas, end the subscriptions and drop the caller's reference. */
-void dmring_member_zap(struct dmring_member *m);
+	/* protected by ring->lock */
+	struct list_head node;		/* in ring->members.all, later .leaving or .lingering */
+	struct list_head joined_node;	/* in ring->events.joined */
+	struct list_head departed_node;	/* in ring->events.departed */
+	bool attached;			/* waiters also read it without the lock */
+	u8 reason;			/* DMRING_REASON_*: why it has left */
+	u32 quorum_changes;		/* how many changes of the quorum it was told of */
+	u64 left_at;			/* when it began to leave (ns) */
+	struct dmring_subscriber *subscriber;	/* or NULL; set once, under map.lock too */
 
-/*
- * Process some of events.departed and events.joined: notify, zap and put. Returns true if there may
- * be more. Called by the thread, or after it has stopped.
- */
-bool dmring_member_notify_pending(struct dmring_ring *ring);
+	/* These structures say themselves what protects their members. */
+	struct dmring_input_space in;
+	struct dmring_output_space out;
+	struct dmring_member_send send;
+	struct dmring_own_runs own;
+	struct dmring_member_reader reader;
+	struct dmring_member_rpc rpc;
+	struct dmring_member_election election;
+	struct dmring_member_wait wait;
+};
 
 /*
  * The member's validated read position. A log_head outside the readable range is ignored.
@@ -89,9 +138,25 @@ static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clea
 /* @m has missed @count records. ring->lock held. */
 static inline void dmring_member_count_dropped(struct dmring_member *m, u64 count)
 {
-	m->dropped += count;
+	m->reader.dropped += count;
 	m->ring->stats.dropped += count;
-	WRITE_ONCE(m->slot.kern->dropped, m->dropped);
+	WRITE_ONCE(m->slot.kern->dropped, m->reader.dropped);
+}
+
+/*
+ * Note a change that may make @m ready, but no other member. On a ring with topics, the next
+ * wake-up then checks @m without scanning all sleeping members.
+ */
+static inline void dmring_member_touch(struct dmring_member *m)
+{
+	if (m->ring->topics)
+		dmring_idset_set(&m->ring->wake.touched, m->id);
+}
+
+/* Could a record of @need bytes ever fit in the member's output space? */
+static inline bool dmring_out_fits(const struct dmring_member *m, u32 need)
+{
+	return need <= m->slot.out_size;
 }
 
 /* Is @m attached? If so, its ring and slot may be used. */
@@ -105,14 +170,14 @@ static inline bool dmring_member_attached(const struct dmring_member *m)
 static inline struct dmring_ident dmring_member_ident(const struct dmring_member *m)
 {
 	return (struct dmring_ident){
-		.pid = m->pid, .uid = m->uid, .gid = m->gid, .node = m->ring->cfg.node,
+		.pid = m->proc.pid, .uid = m->proc.uid, .gid = m->proc.gid, .node = m->ring->cfg.node,
 	};
 }
 
 /* The member with this id, below ring->cfg.slots, or NULL. ring->lock held. */
 static inline struct dmring_member *dmring_member_at(struct dmring_ring *ring, u32 id)
 {
-	return rcu_dereference_protected(ring->table[id], lockdep_is_held(&ring->lock));
+	return rcu_dereference_protected(ring->members.table[id], lockdep_is_held(&ring->lock));
 }
 
 /*
@@ -141,8 +206,8 @@ static inline bool dmring_member_reads(const struct dmring_member *m)
 /* Mark the member as a reader: it has asked for messages. Any context. */
 static inline void dmring_member_set_reader(struct dmring_member *m)
 {
-	if (!READ_ONCE(m->is_reading))
-		WRITE_ONCE(m->is_reading, true);
+	if (!READ_ONCE(m->reader.is_reading))
+		WRITE_ONCE(m->reader.is_reading, true);
 }
 
 /*

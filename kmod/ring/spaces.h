@@ -5,7 +5,10 @@
 #ifndef _DMRING_RING_SPACES_H
 #define _DMRING_RING_SPACES_H
 
-#include "ring.h"
+#include "core/window.h"
+#include "slot.h"
+
+struct dmring_member;
 
 /*
  * Input: what the member has submitted and the pump has not consumed. That is its input space, one
@@ -15,6 +18,37 @@
  * the others, but overtakes a blocked request. Otherwise members that call each other would
  * deadlock, each with its replies stuck behind its requests.
  */
+
+/* A message too large for the input space, or a reply that was sent while that space was full */
+struct dmring_big {
+	struct dmring_big *next;	/* in m->in.replies or ring->pump.spent */
+	u64 at;				/* it is consumed when m->in.head reaches this position */
+	u32 len;
+	u16 type;			/* DMRING_REC_* */
+	u8 data[];
+};
+
+/* m->in. Written under ring->lock. @head and @big are also read without it. */
+struct dmring_input_space {
+	u64 head;			/* position of the first record that is not consumed */
+	u64 end;			/* once the member has left: end of its accepted input */
+	u64 reply_at;			/* the replies before this position are consumed */
+	struct dmring_big *big;		/* the pending large message, or NULL */
+	struct dmring_big *replies;	/* queue of replies from DMRING_IOC_REPLY, oldest first */
+	struct dmring_big **replies_end;	/* tail of that queue */
+	u32 reply_count;		/* length of that queue */
+};
+
+/* One input record. Its header was copied once, so the member cannot change these fields. */
+struct dmring_input {
+	struct dmring_source src;	/* the payload */
+	u32 len;
+	u16 type;
+	int err;			/* if not 0, the record is rejected with this error */
+	struct dmring_big *big;		/* its buffer, if it is not in the input space */
+	u64 at;				/* its position in the input space */
+	u64 next;			/* position of the following record */
+};
 
 /* Get the next record before @tail. Returns 1, 0 if there is none, or -EPROTO if it is invalid. */
 int dmring_input_next(struct dmring_member *m, u64 tail, struct dmring_input *in);
@@ -27,14 +61,6 @@ void dmring_input_burst(struct dmring_member *m, u64 tail, struct dmring_burst *
  */
 int dmring_input_ahead(struct dmring_member *m, u64 tail, struct dmring_input *in);
 
-/* Is this a reply that has already overtaken a request? */
-static inline bool dmring_input_has_overtaken(const struct dmring_member *m,
-					      const struct dmring_input *in)
-{
-	return in->type == DMRING_REC_REPLY && !in->big && !in->err &&
-	       (s64)(m->reply_at - in->at) > 0;
-}
-
 /* Mark the record as consumed. Its space is free once everything before it is consumed too. */
 void dmring_input_done(struct dmring_member *m, const struct dmring_input *in);
 
@@ -44,6 +70,16 @@ bool dmring_input_queue_reply(struct dmring_member *m, struct dmring_big *reply)
 /*
  * Output: records for this member alone
  */
+
+/* m->out. Written under ring->lock. Waiters also read @tail without it. */
+struct dmring_output_space {
+	u64 tail;			/* position of the next record to be written */
+	u64 head;			/* highest valid read position that the member reported */
+	struct dmring_buffered_reply *buffered;	/* replies that did not fit, oldest first */
+	struct dmring_buffered_reply **buffered_tail;	/* tail of that list */
+	u64 buffered_bytes;		/* what those replies count against the buffer limit */
+	u32 buffered_finals;		/* how many of those replies end a call */
+};
 
 /* A record: header, identity if @ident, @head, then @len bytes of @body */
 struct dmring_out {
@@ -64,10 +100,6 @@ struct dmring_out {
 u32 dmring_out_need(const struct dmring_out *out);
 /* Are @need bytes free now? Could they ever fit? */
 bool dmring_out_has_space(struct dmring_member *m, u32 need);
-static inline bool dmring_out_fits(const struct dmring_member *m, u32 need)
-{
-	return need <= m->slot.out_size;
-}
 
 /* Write a record, for which there must be space. Returns its position. */
 u64 dmring_out_put(struct dmring_member *m, const struct dmring_out *out);

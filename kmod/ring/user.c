@@ -11,7 +11,6 @@
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 
-#include "thread/thread.h"
 #include "user.h"
 
 /*

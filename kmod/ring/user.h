@@ -6,7 +6,7 @@
 #ifndef _DMRING_RING_USER_H
 #define _DMRING_RING_USER_H
 
-#include "ring.h"
+#include "member.h"
 
 /* Protected by ring->lock, unless noted */
 struct dmring_user {
@@ -33,7 +33,7 @@ void dmring_user_free_all(struct dmring_ring *ring);
 static inline bool dmring_user_is_limited(const struct dmring_ring *ring,
 					  const struct dmring_member *m)
 {
-	return !m->admin && (ring->cfg.mode & 0022 || !uid_eq(m->fsuid, ring->cfg.uid));
+	return !m->proc.admin && (ring->cfg.mode & 0022 || !uid_eq(m->proc.fsuid, ring->cfg.uid));
 }
 
 #endif /* _DMRING_RING_USER_H */

@@ -10,7 +10,7 @@
 #include <linux/cred.h>
 #include <linux/string.h>
 
-#include "names.h"
+#include "requests.h"
 #include "ring/user.h"
 
 #define PROCESS_DIGITS	16	/* of the random name of one ringapp process */
@@ -84,7 +84,7 @@ bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name)
 /* @flags: DMRING_OFFER_* */
 static bool is_reserved_for_others(const struct dmring_member *m, const char *name, u32 flags)
 {
-	struct match match = find_match(m->ring, name, m->fsuid);
+	struct match match = find_match(m->ring, name, m->proc.fsuid);
 
 	return match.rank != RANK_NONE && (!match.includes || flags & DMRING_OFFER_UNRESERVED);
 }
@@ -107,7 +107,7 @@ static bool is_process_name(const char *name)
 /* An unprivileged gateway looks like any other member, but it cannot keep the name from root. */
 bool dmring_names_displaces(const struct dmring_member *m, const char *name)
 {
-	return m->admin && is_host_name(name);
+	return m->proc.admin && is_host_name(name);
 }
 
 static bool names_this_host(const struct dmring_ring *ring, const char *name)
@@ -126,8 +126,8 @@ static bool is_taken(const struct dmring_member *m, const struct dmring_service 
 	if (!service || (!is_host_name(service->name) && !is_process_name(service->name)))
 		return false;
 	list_for_each_entry(offer, &service->offers, node)
-		if (!uid_eq(offer->member->fsuid, m->fsuid) &&
-		    (offer->member->admin || !dmring_names_displaces(m, service->name)))
+		if (!uid_eq(offer->member->proc.fsuid, m->proc.fsuid) &&
+		    (offer->member->proc.admin || !dmring_names_displaces(m, service->name)))
 			return true;
 	return false;
 }
@@ -139,13 +139,13 @@ static const char *find_obstacle(const struct dmring_member *m,
 {
 	const char *name = args->service;
 
-	if (!m->may_read)
+	if (!m->proc.may_read)
 		return "serving requests needs read permission on the ring";
 	if (is_reserved_for_others(m, name, args->flags))
 		return "the name is reserved for another user";
-	if (!strcmp(name, DMRING_SERVICE_FUNCTIONS) && !m->admin)
+	if (!strcmp(name, DMRING_SERVICE_FUNCTIONS) && !m->proc.admin)
 		return "the name is reserved for ringd-agent";
-	if (!strcmp(name, DMRING_SERVICE_SHUTDOWN) && !m->admin)
+	if (!strcmp(name, DMRING_SERVICE_SHUTDOWN) && !m->proc.admin)
 		return "the name is reserved for administrators";
 	if (is_host_name(name) && !names_this_host(m->ring, name))
 		return "the name is reserved for another host";
@@ -164,7 +164,7 @@ bool dmring_names_has_forbidden(const struct dmring_member *m, u64 *next)
 	u64 from = *next;
 
 	*next = 0;
-	list_for_each_entry(offer, &m->offers, member_node) {
+	list_for_each_entry(offer, &m->rpc.offers, member_node) {
 		if (offer->serial < from)
 			continue;
 		if (!left--) {

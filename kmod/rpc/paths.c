@@ -6,7 +6,6 @@
  */
 #include "direct_link.h"
 #include "requests.h"
-#include "ring/member.h"
 
 /*
  * A server may tell its client about a service that it has just offered. So its unicasts follow the
@@ -14,12 +13,12 @@
  */
 static bool follow_offer(struct dmring_ring *ring, struct dmring_member *m)
 {
-	if (!READ_ONCE(m->has_offered))
+	if (!READ_ONCE(m->rpc.has_offered))
 		return true;
 	if (dmring_services_due(ring))
 		return false;
-	WRITE_ONCE(m->has_offered, false);
-	m->order.message = max(m->order.message, ring->mesh->last_no);
+	WRITE_ONCE(m->rpc.has_offered, false);
+	m->rpc.order.message = max(m->rpc.order.message, ring->mesh->last_no);
 	return true;
 }
 
@@ -32,7 +31,7 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 	if (m && !follow_offer(ring, m))
 		return DMRING_PATH_RING;
 	if (m)
-		m->order.message = max(m->order.message, m->last_no);
+		m->rpc.order.message = max(m->rpc.order.message, m->send.last_no);
 	path = dmring_mesh_route(ring->mesh, dmring_path_sender(ring, m), &o->p, o->len, peer);
 	if (path != DMRING_PATH_WAIT)
 		return path;

@@ -11,8 +11,6 @@
 #include <linux/ktime.h>
 
 #include "requests.h"
-#include "ring/member.h"
-#include "ring/spaces.h"
 
 /* records scanned for a departed member's replies */
 #define DEPARTED_SCAN_MAX	512
@@ -56,7 +54,7 @@ void dmring_replies_want_space(struct dmring_ring *ring, struct dmring_member *m
 static void flush_buffered(struct dmring_ring *ring, struct dmring_member *m)
 {
 	if (dmring_out_flush(m))
-		dmring_exchange_consumed(&ring->rpc->exchange, &m->party);
+		dmring_exchange_consumed(&ring->rpc->exchange, &m->rpc.party);
 	else
 		dmring_replies_want_space(ring, m);
 }
@@ -67,9 +65,9 @@ void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m)
 		dmring_replies_congested(m);
 		dmring_rpc_retry(ring);
 	}
-	if (m->buffered)
+	if (m->out.buffered)
 		flush_buffered(ring, m);
-	dmring_exchange_flush(&ring->rpc->exchange, &m->party);
+	dmring_exchange_flush(&ring->rpc->exchange, &m->rpc.party);
 }
 
 /*
@@ -92,7 +90,7 @@ int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c,
 		return -EMSGSIZE;
 	need = min(need + spare, m->slot.out_size);
 	if (!dmring_out_has_space(m, need)) {
-		m->congested_need = need;
+		m->rpc.congested_need = need;
 		return -ENOBUFS;
 	}
 	dmring_out_put(m, &out);
@@ -108,12 +106,12 @@ static void note_full(struct dmring_member *m, u64 now)
 	bool is_new = !dmring_replies_congested(m);
 
 	if (is_new) {
-		m->congested_at = now;
-		m->congested_to = m->out_tail - (m->out_tail - head) / 2;
+		m->rpc.congested_at = now;
+		m->rpc.congested_to = m->out.tail - (m->out.tail - head) / 2;
 	}
-	if (is_new || at != m->idle_at) {
-		m->idle_since = now;
-		m->idle_at = at;
+	if (is_new || at != m->rpc.idle_at) {
+		m->rpc.idle_since = now;
+		m->rpc.idle_at = at;
 	}
 }
 
@@ -124,13 +122,13 @@ static void note_full(struct dmring_member *m, u64 now)
 static bool is_idle(const struct dmring_ring *ring, struct dmring_member *m, u64 now)
 {
 	note_full(m, now);
-	return now - m->idle_since >= dmring_slow_ns(ring);
+	return now - m->rpc.idle_since >= dmring_slow_ns(ring);
 }
 
 /* Schedule the expiry of the buffered replies, in case the member stays idle. */
 static void schedule_expiry(struct dmring_ring *ring, const struct dmring_member *m)
 {
-	u64 until = m->idle_since + dmring_slow_ns(ring);
+	u64 until = m->rpc.idle_since + dmring_slow_ns(ring);
 
 	ring->rpc->buffered_until = min(ring->rpc->buffered_until, until);
 	dmring_rpc_schedule(ring, until);
@@ -148,9 +146,9 @@ int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
 		return -ENOBUFS;
 	/* it may have read meanwhile */
 	flush_buffered(ring, m);
-	if (m->buffered)
+	if (m->out.buffered)
 		schedule_expiry(ring, m);
-	return !!m->buffered;
+	return !!m->out.buffered;
 }
 
 void dmring_replies_expire(struct dmring_ring *ring, u64 now)
@@ -158,15 +156,15 @@ void dmring_replies_expire(struct dmring_ring *ring, u64 now)
 	struct dmring_member *m;
 
 	ring->rpc->buffered_until = U64_MAX;
-	list_for_each_entry(m, &ring->members, node) {
-		if (!m->buffered)
+	list_for_each_entry(m, &ring->members.all, node) {
+		if (!m->out.buffered)
 			continue;
 		if (!is_idle(ring, m, now)) {
 			schedule_expiry(ring, m);
 			continue;
 		}
 		dmring_out_shorten(m);
-		dmring_exchange_lost_parts(&ring->rpc->exchange, &m->party);
+		dmring_exchange_lost_parts(&ring->rpc->exchange, &m->rpc.party);
 		flush_buffered(ring, m);
 	}
 }
@@ -175,13 +173,13 @@ bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m)
 {
 	u64 now;
 
-	if (!dmring_replies_congested(m) || dmring_out_has_space(m, m->congested_need))
+	if (!dmring_replies_congested(m) || dmring_out_has_space(m, m->rpc.congested_need))
 		return false;
 	/* it may just have read */
-	if (dmring_out_request_kick(m) && dmring_out_has_space(m, m->congested_need))
+	if (dmring_out_request_kick(m) && dmring_out_has_space(m, m->rpc.congested_need))
 		return false;
 	now = ktime_get_ns();
-	return m->buffered ? !is_idle(ring, m, now) : now - m->congested_at < dmring_slow_ns(ring);
+	return m->out.buffered ? !is_idle(ring, m, now) : now - m->rpc.congested_at < dmring_slow_ns(ring);
 }
 
 /*
@@ -195,8 +193,8 @@ static bool waits_for_client(struct dmring_ring *ring, struct dmring_member *ser
 
 	note_full(client, now);
 	/* the same limit applies if the client reads but other records take the space at once */
-	server->reply_since = server->reply_since ?: now;
-	*until = min(client->congested_at, server->reply_since) + dmring_slow_ns(ring);
+	server->rpc.reply_since = server->rpc.reply_since ?: now;
+	*until = min(client->rpc.congested_at, server->rpc.reply_since) + dmring_slow_ns(ring);
 	/* a departed server does not wait: that would delay its departure event */
 	return now < *until && server->attached;
 }
@@ -210,8 +208,8 @@ static bool waits_for_credit(struct dmring_ring *ring, struct dmring_member *ser
 	if (dmring_exchange_may_part(c, len))
 		return false;
 	now = ktime_get_ns();
-	server->reply_since = server->reply_since ?: now;
-	*until = server->reply_since + dmring_slow_ns(ring);
+	server->rpc.reply_since = server->rpc.reply_since ?: now;
+	*until = server->rpc.reply_since + dmring_slow_ns(ring);
 	return now < *until && server->attached;
 }
 
@@ -254,11 +252,11 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 		return -EINVAL;
 	if (len - sizeof(reply) > DMRING_DIRECT_MAX)
 		return -EMSGSIZE;
-	c = dmring_exchange_held(&ring->rpc->exchange, reply.cap, &m->party);
+	c = dmring_exchange_held(&ring->rpc->exchange, reply.cap, &m->rpc.party);
 	if (!c)
 		return -ESTALE;
 	if (!dmring_rpc_is_its_turn(m)) {
-		m->waits_turn = true;
+		m->rpc.waits_turn = true;
 		return reply_later(m, U64_MAX);
 	}
 	o->len = len - sizeof(reply);
@@ -286,21 +284,21 @@ static void mark_answered(struct dmring_ring *ring, const struct dmring_member *
 	struct dmring_in_reply reply;
 
 	dmring_source_take(src, &reply, sizeof(reply));
-	dmring_exchange_answered(&ring->rpc->exchange, reply.cap, &m->party);
+	dmring_exchange_answered(&ring->rpc->exchange, reply.cap, &m->rpc.party);
 }
 
 bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_member *m)
 {
 	const struct dmring_big *big;
 	u32 most = DEPARTED_SCAN_MAX;
-	u64 at = m->in_head;
+	u64 at = m->in.head;
 
-	for (big = m->replies; big; big = big->next) {
+	for (big = m->in.replies; big; big = big->next) {
 		struct dmring_source src = { .base = big->data, .mask = U64_MAX };
 
 		mark_answered(ring, m, &src);
 	}
-	for (; at != m->in_end && most; most--) {
+	for (; at != m->in.end && most; most--) {
 		struct dmring_source src = { m->slot.in, at, m->slot.in_size - 1 };
 		struct dmring_in_rec rec;
 		u64 total;
@@ -308,11 +306,11 @@ bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_m
 		dmring_source_take(&src, &rec, sizeof(rec));
 		total = ALIGN((u64)sizeof(rec) + rec.len, DMRING_ALIGN);
 		/* invalid input: the pump will stop here too */
-		if (total > m->in_end - at)
+		if (total > m->in.end - at)
 			return true;
 		if (rec.type == DMRING_REC_REPLY && rec.len >= sizeof(struct dmring_in_reply))
 			mark_answered(ring, m, &src);
 		at += total;
 	}
-	return at == m->in_end;
+	return at == m->in.end;
 }

@@ -16,10 +16,7 @@
 #include <linux/ktime.h>
 
 #include "requests.h"
-#include "ring/member.h"
-#include "ring/spaces.h"
 #include "ring/user.h"
-#include "thread/thread.h"
 
 /* most bytes copied for one request to all servers */
 #define EACH_BYTES	(2U << 20)
@@ -48,9 +45,9 @@ void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
 static bool may_hold(const struct dmring_offer *offer)
 {
 	const struct dmring_member *m = offer->member;
-	u32 free = DMRING_CALLS_MAX - m->party.calls[DMRING_CALL_SERVER].count;
+	u32 free = DMRING_CALLS_MAX - m->rpc.party.calls[DMRING_CALL_SERVER].count;
 
-	return list_is_singular(&m->offers) ? free : dmring_share_allows(offer->held, free);
+	return list_is_singular(&m->rpc.offers) ? free : dmring_share_allows(offer->held, free);
 }
 
 /* Blocked replies have priority, or requests would starve them. */
@@ -107,7 +104,7 @@ struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
 	if (!service)
 		return NULL;
 	offer = choose(service, except, need, one_way, err, &probes);
-	ring->out_bytes += probes * OFFER_COST;
+	ring->pump.cost += probes * OFFER_COST;
 	ring->rpc->probes += probes;
 	return offer;
 }
@@ -120,7 +117,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	u64 at;
 
 	d->req.service = offer->handle;
-	d->req.deadline = dmring_deadline_by(d->deadline, m->clock_ahead);
+	d->req.deadline = dmring_deadline_by(d->deadline, m->proc.clock_ahead);
 	d->req.cap = c ? c->no : 0;
 	at = dmring_out_put(m, &d->out);
 	rpc->exchange.served++;
@@ -128,7 +125,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	list_move_tail(&offer->node, &offer->service->offers);
 	if (!c)
 		return;
-	dmring_exchange_assign(c, &m->party, at);
+	dmring_exchange_assign(c, &m->rpc.party, at);
 	dmring_call_count_in(c, &offer->held);
 	dmring_services_busy(ring);
 }
@@ -149,8 +146,8 @@ static bool has_share(const struct dmring_ring *ring, const struct dmring_member
 	if (dmring_user_is_limited(ring, m) && !dmring_share_allows(held, free))
 		return false;
 	if (own < 3 * quarter)
-		share = max(quarter / max(ring->count, 1U), 1U);
-	return m->attached && m->party.calls[DMRING_CALL_CLIENT].count < share;
+		share = max(quarter / max(ring->members.count, 1U), 1U);
+	return m->attached && m->rpc.party.calls[DMRING_CALL_CLIENT].count < share;
 }
 
 struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_member *m,
@@ -161,7 +158,7 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
 	if (!has_share(ring, m))
 		return NULL;
 	/* a departed member receives no reply */
-	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->party : NULL,
+	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->rpc.party : NULL,
 				  req->cookie, req->flags, req->deadline, dmring_call_random());
 	if (c)
 		dmring_call_charge(c, &m->user->caller);
@@ -180,7 +177,7 @@ static int later(struct dmring_member *m, u64 until)
 
 static int not_its_turn(struct dmring_member *m, u64 until)
 {
-	m->waits_turn = true;
+	m->rpc.waits_turn = true;
 	return later(m, until);
 }
 
@@ -367,7 +364,7 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 		else
 			missed++;
 	}
-	ring->out_bytes += missed * OFFER_COST;
+	ring->pump.cost += missed * OFFER_COST;
 	return missed;
 }
 
@@ -380,7 +377,7 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 	if (each_is_too_much(service, dmring_out_need(&d->out)))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
 	/* checking each server costs budget too */
-	ring->out_bytes += here ? service->members * OFFER_COST : 0;
+	ring->pump.cost += here ? service->members * OFFER_COST : 0;
 	if (!each_has_space(service, m, dmring_out_need(&d->out)))
 		return all_full(ring, m, service, &o->req);
 	if (dmring_offers_first(&ring->rpc->exchange.offers, o->req.service)) {
@@ -403,8 +400,8 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 static bool is_over_limit(struct dmring_ring *ring, struct dmring_member *m,
 			  const struct dmring_in_request *req)
 {
-	return m->party.ended.count >= DMRING_CALLS_MAX ||
-	       (m->congested_at && !(req->flags & DMRING_REQUEST_ONE_WAY) &&
+	return m->rpc.party.ended.count >= DMRING_CALLS_MAX ||
+	       (m->rpc.congested_at && !(req->flags & DMRING_REQUEST_ONE_WAY) &&
 		dmring_replies_wait(ring, m));
 }
 
@@ -422,7 +419,7 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 		return -EINVAL;
 	o->body = *src;
 	dmring_source_take(&o->body, &o->req, sizeof(o->req));
-	o->req.deadline = dmring_deadline_by(o->req.deadline, -m->clock_ahead);
+	o->req.deadline = dmring_deadline_by(o->req.deadline, -m->proc.clock_ahead);
 	/* this flag is not passed on to the server */
 	returns = o->req.flags & DMRING_REQUEST_RETURN;
 	o->req.flags &= ~DMRING_REQUEST_RETURN;
@@ -464,7 +461,7 @@ int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 
 	}
 	ret = dmring_replies_take(ring, m, src, len, o);
 	if (ret != DMRING_TAKEN_LATER) {
-		m->reply_since = 0;
+		m->rpc.reply_since = 0;
 		dmring_rpc_unblock_reply(m);
 	}
 	return ret;

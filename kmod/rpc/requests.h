@@ -8,7 +8,6 @@
 
 #include <linux/random.h>
 
-#include "ring/spaces.h"
 #include "rpc.h"
 
 /*
@@ -119,7 +118,7 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 /* The client, if it is a local member */
 static inline struct dmring_member *dmring_call_client(const struct dmring_call *c)
 {
-	return c->client ? container_of(c->client, struct dmring_member, party) : NULL;
+	return c->client ? container_of(c->client, struct dmring_member, rpc.party) : NULL;
 }
 
 /*
@@ -152,9 +151,9 @@ void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m);
  */
 static inline bool dmring_replies_congested(struct dmring_member *m)
 {
-	if (m->congested_at && dmring_out_head(m) >= m->congested_to)
-		m->congested_at = 0;
-	return m->congested_at;
+	if (m->rpc.congested_at && dmring_out_head(m) >= m->rpc.congested_to)
+		m->rpc.congested_at = 0;
+	return m->rpc.congested_at;
 }
 
 /* Are replies still waiting for space? If so, the member is asked to ring when it reads. */
@@ -227,5 +226,39 @@ void dmring_unicasts_view(struct dmring_ring *ring);
 
 /* Handle expired deadlines. Returns the time of the next check (ns). Takes ring->lock. */
 u64 dmring_unicasts_expire(struct dmring_ring *ring);
+
+/*
+ * names.c: the rules about who may offer which service name
+ */
+
+struct dmring_reservation {
+	char name[DMRING_NAME_SIZE];	/* a prefix, if it ends with "*" */
+	kuid_t uid;
+};
+
+/* The reservations of one source. They are replaced as a whole, and never changed. */
+struct dmring_reservations {
+	u32 count;
+	struct dmring_reservation entry[];
+};
+
+/*
+ * May @m offer @args->service? @service is that service, or NULL if it is new on this host. Returns
+ * 0, or -EACCES or -ENOSPC with a message.
+ */
+int dmring_names_admit(const struct dmring_member *m, const struct dmring_service *service,
+		       struct dmring_ioc_offer *args);
+
+/*
+ * Does @m serve a name that it may no longer offer? Checks only some offers, from the serial number
+ * *@next on. Start at 0, and repeat while *@next is not 0.
+ */
+bool dmring_names_has_forbidden(const struct dmring_member *m, u64 *next);
+
+/* Is @name reserved as such, and not only by a prefix? */
+bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name);
+
+/* Does an offer of @name by @m take the name from other users? Any context. */
+bool dmring_names_displaces(const struct dmring_member *m, const char *name);
 
 #endif /* _DMRING_RPC_REQUESTS_H */

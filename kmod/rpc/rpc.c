@@ -10,7 +10,6 @@
 #include <linux/vmalloc.h>
 
 #include "rpc.h"
-#include "thread/thread.h"
 
 /* Members woken per list and retry: the freed resource may not suit the first one */
 #define WAKE_BATCH	4
@@ -197,7 +196,7 @@ static void schedule_retry(struct dmring_ring *ring, u64 when)
 
 static void set_until(struct dmring_member *m, u64 until)
 {
-	m->wait_until = until;
+	m->rpc.wait_until = until;
 	schedule_retry(m->ring, until);
 }
 
@@ -209,7 +208,7 @@ static u64 next_retry(u64 now)
 static void wait_in(struct dmring_member *m, struct list_head *list, u64 until)
 {
 	dmring_rpc_unblock(m);
-	list_add_tail(&m->wait_node, list);
+	list_add_tail(&m->rpc.wait_node, list);
 	m->ring->rpc->waiters++;
 	set_until(m, until);
 }
@@ -218,12 +217,12 @@ void dmring_rpc_wait(struct dmring_member *m, struct list_head *in, u64 until)
 {
 	until = min(until, next_retry(ktime_get_ns()));
 	/* a periodic retry keeps the member's place; one woken in vain goes to the end */
-	if (in == m->waits_in) {
+	if (in == m->rpc.waits_in) {
 		set_until(m, until);
 		return;
 	}
 	wait_in(m, in, until);
-	m->waits_in = in;
+	m->rpc.waits_in = in;
 }
 
 void dmring_rpc_wait_for(struct dmring_member *m, struct dmring_service *service,
@@ -246,27 +245,27 @@ void dmring_rpc_wait_until(struct dmring_member *m, u64 until)
 
 void dmring_rpc_unblock(struct dmring_member *m)
 {
-	if (list_empty(&m->wait_node))
+	if (list_empty(&m->rpc.wait_node))
 		return;
-	list_del_init(&m->wait_node);
-	m->waits_in = NULL;
+	list_del_init(&m->rpc.wait_node);
+	m->rpc.waits_in = NULL;
 	m->ring->rpc->waiters--;
 }
 
 void dmring_rpc_reply_waits(struct dmring_member *m, u64 until)
 {
 	dmring_rpc_unblock_reply(m);
-	list_add_tail(&m->reply_node, &m->ring->rpc->replying);
+	list_add_tail(&m->rpc.reply_node, &m->ring->rpc->replying);
 	m->ring->rpc->waiters++;
-	m->reply_until = min(until, next_retry(ktime_get_ns()));
-	schedule_retry(m->ring, m->reply_until);
+	m->rpc.reply_until = min(until, next_retry(ktime_get_ns()));
+	schedule_retry(m->ring, m->rpc.reply_until);
 }
 
 void dmring_rpc_unblock_reply(struct dmring_member *m)
 {
-	if (list_empty(&m->reply_node))
+	if (list_empty(&m->rpc.reply_node))
 		return;
-	list_del_init(&m->reply_node);
+	list_del_init(&m->rpc.reply_node);
 	m->ring->rpc->waiters--;
 }
 
@@ -276,23 +275,23 @@ void dmring_rpc_forget(struct dmring_member *m)
 	dmring_rpc_unblock_reply(m);
 }
 
-/* A departed member gets its turn on ring->leaving. */
+/* A departed member gets its turn on ring->members.leaving. */
 static void give_turn(struct dmring_member *m)
 {
 	struct dmring_ring *ring = m->ring;
 
-	m->waits_turn = false;
+	m->rpc.waits_turn = false;
 	if (m->attached) {
 		dmring_idset_set(&ring->active, m->id);
 	} else {
-		list_move_tail(&m->node, &ring->leaving);
+		list_move_tail(&m->node, &ring->members.leaving);
 		dmring_ring_kick(ring, DMRING_WORK_PUMP);
 	}
 }
 
 static void another_turn(struct dmring_member *m)
 {
-	m->woken_from = m->waits_in ?: m->woken_from;
+	m->rpc.woken_from = m->rpc.waits_in ?: m->rpc.woken_from;
 	dmring_rpc_unblock(m);
 	give_turn(m);
 }
@@ -304,8 +303,8 @@ void dmring_rpc_resume_departed(struct dmring_ring *ring)
 	/* without requests, lingering members wait for other things, and there may be many */
 	if (!ring->rpc)
 		return;
-	list_for_each_entry_safe(m, next, &ring->lingering, node)
-		if (m->waits_turn && dmring_rpc_is_its_turn(m))
+	list_for_each_entry_safe(m, next, &ring->members.lingering, node)
+		if (m->rpc.waits_turn && dmring_rpc_is_its_turn(m))
 			another_turn(m);
 }
 
@@ -314,7 +313,7 @@ static void retry(struct list_head *list, u32 n)
 {
 	struct dmring_member *m, *next;
 
-	list_for_each_entry_safe(m, next, list, wait_node) {
+	list_for_each_entry_safe(m, next, list, rpc.wait_node) {
 		if (!n--)
 			break;
 		another_turn(m);
@@ -346,14 +345,14 @@ static void retry_turns(struct dmring_rpc *rpc, const struct list_head *only, u3
 
 void dmring_rpc_end_turn(struct dmring_member *m)
 {
-	const struct list_head *in = m->woken_from;
+	const struct list_head *in = m->rpc.woken_from;
 
 	/* a member stalled for log space still claims what it was woken for */
-	if (!list_empty(&m->stall_node))
+	if (!list_empty(&m->send.stall_node))
 		return;
-	m->woken_from = NULL;
+	m->rpc.woken_from = NULL;
 	/* the service may have been freed, so the list is only compared, not accessed */
-	if (in && in != m->waits_in)
+	if (in && in != m->rpc.waits_in)
 		retry_turns(m->ring->rpc, in, 1);
 }
 
@@ -371,9 +370,9 @@ static u64 retry_replies(struct dmring_rpc *rpc, u64 now)
 	struct dmring_member *m, *next;
 	u64 until = U64_MAX;
 
-	list_for_each_entry_safe(m, next, &rpc->replying, reply_node) {
-		if (m->reply_until > now) {
-			until = min(until, m->reply_until);
+	list_for_each_entry_safe(m, next, &rpc->replying, rpc.reply_node) {
+		if (m->rpc.reply_until > now) {
+			until = min(until, m->rpc.reply_until);
 			continue;
 		}
 		dmring_rpc_unblock_reply(m);
@@ -396,11 +395,11 @@ void dmring_rpc_retry(struct dmring_ring *ring)
 /* Periodic retry. A member in a list that is woken one by one keeps its place. */
 static void retry_periodic(struct dmring_member *m, u64 now)
 {
-	if (!m->attached || !m->waits_in) {
+	if (!m->attached || !m->rpc.waits_in) {
 		another_turn(m);
 		return;
 	}
-	m->wait_until = next_retry(now);
+	m->rpc.wait_until = next_retry(now);
 	dmring_idset_set(&m->ring->active, m->id);
 }
 
@@ -410,11 +409,11 @@ static u64 retry_late(struct list_head *list, u64 now)
 	struct dmring_member *m, *next;
 	u64 until = U64_MAX;
 
-	list_for_each_entry_safe(m, next, list, wait_node) {
-		if (m->wait_until <= now)
+	list_for_each_entry_safe(m, next, list, rpc.wait_node) {
+		if (m->rpc.wait_until <= now)
 			retry_periodic(m, now);
-		if (!list_empty(&m->wait_node))
-			until = min(until, m->wait_until);
+		if (!list_empty(&m->rpc.wait_node))
+			until = min(until, m->rpc.wait_until);
 	}
 	return until;
 }

@@ -11,7 +11,7 @@
 
 #include <linux/rbtree.h>
 
-#include "ring/ring.h"
+#include "ring/member.h"
 
 #define DMRING_STATUS_MAX	4096	/* remote statuses; divided among the hosts */
 #define DMRING_SERVICE_BUCKETS	512U
@@ -46,10 +46,10 @@ struct dmring_service {
 /* One member's offer of one service. Protected by ring->lock. */
 struct dmring_offer {
 	struct list_head node;		/* service->offers */
-	struct list_head member_node;	/* member->offers */
+	struct list_head member_node;	/* member->rpc.offers */
 	struct dmring_service *service;
 	struct dmring_member *member;
-	u64 serial;			/* rises along member->offers */
+	u64 serial;			/* rises along member->rpc.offers */
 	u32 handle;
 	u32 flags;			/* DMRING_OFFER_* */
 	u32 held;			/* calls that the member holds for this service */
@@ -189,7 +189,7 @@ void dmring_rpc_retry_late(struct dmring_ring *ring, u64 now);
 /* May the next record of @m be delivered? Only after its earlier messages were delivered. */
 static inline bool dmring_rpc_is_its_turn(const struct dmring_member *m)
 {
-	return !m->last_no || dmring_core_delivered(&m->ring->core, m->last_no - 1);
+	return !m->send.last_no || dmring_core_delivered(&m->ring->core, m->send.last_no - 1);
 }
 
 /* Resume the departed members whose earlier messages have now been delivered. */

@@ -11,11 +11,8 @@
 #include <linux/ktime.h>
 #include <linux/slab.h>
 
-#include "names.h"
 #include "requests.h"
-#include "ring/member.h"
 #include "ring/user.h"
-#include "thread/thread.h"
 
 /*
  * Services
@@ -51,7 +48,7 @@ static struct dmring_offer *find_offer(struct dmring_member *m, const char *name
 	const struct dmring_service *service = dmring_services_find(m->ring, name);
 	struct dmring_offer *offer;
 
-	list_for_each_entry(offer, &m->offers, member_node)
+	list_for_each_entry(offer, &m->rpc.offers, member_node)
 		if (offer->service == service)
 			return offer;
 	return NULL;
@@ -149,11 +146,11 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 	offer->member = m;
 	offer->flags = args->flags;
 	offer->serial = ++m->ring->rpc->serial;
-	offer->handle = m->next_offer++;
+	offer->handle = m->rpc.next_offer++;
 	args->handle = offer->handle;
 	s->members++;
 	list_add_tail(&offer->node, &s->offers);
-	list_add_tail(&offer->member_node, &m->offers);
+	list_add_tail(&offer->member_node, &m->rpc.offers);
 	service_changed(m->ring, s);
 	dmring_rpc_retry(m->ring);
 	return 0;
@@ -182,7 +179,7 @@ static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
 
 	list_del(&offer->node);
 	list_del(&offer->member_node);
-	dmring_exchange_uncount(&offer->member->party, &offer->held);
+	dmring_exchange_uncount(&offer->member->rpc.party, &offer->held);
 	remove_server(ring, offer);
 	kfree(offer);
 	put_service(ring, service);
@@ -316,14 +313,14 @@ static void admit_status(struct dmring_ring *ring, struct dmring_member *m)
 	struct dmring_rpc *rpc = ring->rpc;
 	u32 most = statuses_per_host(rpc);
 
-	if (m->status->announced || !dmring_ring_is_network(ring))
+	if (m->rpc.status->announced || !dmring_ring_is_network(ring))
 		return;
 	if (dmring_user_is_limited(ring, m) &&
 	    !dmring_share_allows(m->user->statuses, most - min(most, rpc->announced_count))) {
 		ring->stats.events_lost++;
 		return;
 	}
-	m->status->announced = true;
+	m->rpc.status->announced = true;
 	m->user->statuses++;
 	rpc->announced_count++;
 }
@@ -340,10 +337,10 @@ static void status_changed(struct dmring_ring *ring, struct dmring_status *s)
 /* Announce the removal before any status of the next member with this ID. */
 static void status_gone(struct dmring_ring *ring, struct dmring_member *m)
 {
-	bool announced = m->status->announced;
+	bool announced = m->rpc.status->announced;
 
-	drop_status(ring, m->status);
-	m->status = NULL;
+	drop_status(ring, m->rpc.status);
+	m->rpc.status = NULL;
 	if (!announced)
 		return;
 	m->user->statuses--;
@@ -366,18 +363,18 @@ int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_stat
 	if (!m->attached) {
 		err = -ENOTCONN;
 	} else {
-		if (!m->status) {
-			m->status = new;
+		if (!m->rpc.status) {
+			m->rpc.status = new;
 			new = NULL;
-			m->status->host = ring->cfg.node;
-			m->status->member = m->id;
-			rb_add(&m->status->node, &ring->rpc->statuses, status_less);
+			m->rpc.status->host = ring->cfg.node;
+			m->rpc.status->member = m->id;
+			rb_add(&m->rpc.status->node, &ring->rpc->statuses, status_less);
 		}
-		m->status->state = args->state;
-		m->status->progress = args->progress;
-		memcpy(m->status->text, args->text, sizeof(args->text));
+		m->rpc.status->state = args->state;
+		m->rpc.status->progress = args->progress;
+		memcpy(m->rpc.status->text, args->text, sizeof(args->text));
 		admit_status(ring, m);
-		status_changed(ring, m->status);
+		status_changed(ring, m->rpc.status);
 	}
 	dmring_ring_unlock(ring);
 	kfree(new);
@@ -392,10 +389,10 @@ void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_offer *offer, *next;
 
-	if (m->status)
+	if (m->rpc.status)
 		status_gone(ring, m);
 	/* keep the offers: its unread requests may go to other servers of the service */
-	list_for_each_entry_safe(offer, next, &m->offers, member_node) {
+	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node) {
 		list_del_init(&offer->node);
 		offer->service->leaving++;
 		remove_server(ring, offer);
@@ -406,7 +403,7 @@ struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle)
 {
 	struct dmring_offer *offer;
 
-	list_for_each_entry(offer, &m->offers, member_node)
+	list_for_each_entry(offer, &m->rpc.offers, member_node)
 		if (offer->handle == handle)
 			return offer->service;
 	return NULL;
@@ -416,7 +413,7 @@ void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_offer *offer, *next;
 
-	list_for_each_entry_safe(offer, next, &m->offers, member_node) {
+	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node) {
 		list_del(&offer->member_node);
 		offer->service->leaving--;
 		put_service(ring, offer->service);

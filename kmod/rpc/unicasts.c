@@ -13,9 +13,6 @@
 #include <linux/slab.h>
 
 #include "requests.h"
-#include "ring/member.h"
-#include "ring/spaces.h"
-#include "thread/thread.h"
 
 #define EXPIRE_BUDGET	512			/* calls ended without releasing the lock */
 #define REROUTE_PROBES	65536			/* full servers tried per departed server */
@@ -163,7 +160,7 @@ static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const
 static bool reassign(void *of, struct dmring_call *c)
 {
 	struct dmring_ring *ring = of;
-	struct dmring_member *m = container_of(c->server, struct dmring_member, party);
+	struct dmring_member *m = container_of(c->server, struct dmring_member, rpc.party);
 	struct dmring_source src = { m->slot.out, c->out_at, m->slot.out_size - 1 };
 	struct dmring_ident ident;
 	struct dmring_request req;
@@ -180,7 +177,7 @@ static bool reassign(void *of, struct dmring_call *c)
 	if (identified)
 		dmring_source_take(&src, &ident, sizeof(ident));
 	dmring_source_take(&src, &req, sizeof(req));
-	dmring_delivery_init(&d, req.flags, dmring_deadline_by(req.deadline, -m->clock_ahead),
+	dmring_delivery_init(&d, req.flags, dmring_deadline_by(req.deadline, -m->proc.clock_ahead),
 			     identified ? &ident : NULL, &src, rec.len - sizeof(req));
 	offer = dmring_delivery_choose(ring, dmring_services_at(m, req.service),
 				       dmring_call_client(c), dmring_out_need(&d.out), false, &err);
@@ -204,7 +201,7 @@ static bool notify(void *ring, const struct dmring_call *c, u32 error, u32 flags
 
 static void wait_for_space(void *ring, struct dmring_party *client)
 {
-	dmring_replies_want_space(ring, container_of(client, struct dmring_member, party));
+	dmring_replies_want_space(ring, container_of(client, struct dmring_member, rpc.party));
 }
 
 static void missed(void *of, const struct dmring_unicast *p)
@@ -295,21 +292,21 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 
 void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 {
-	bool held = m->party.calls[DMRING_CALL_SERVER].count;
+	bool held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
 
 	dmring_services_left(ring, m);
 	dmring_rpc_forget(m);
-	dmring_exchange_left(&ring->rpc->exchange, &m->party);
+	dmring_exchange_left(&ring->rpc->exchange, &m->rpc.party);
 	dmring_out_drop(m);
 	/* draining may take long, so end the unanswered calls now */
 	if (held && dmring_replies_mark_pending(ring, m))
-		dmring_exchange_unanswered(&ring->rpc->exchange, &m->party);
+		dmring_exchange_unanswered(&ring->rpc->exchange, &m->rpc.party);
 }
 
 void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
 	ring->rpc->probes = 0;
-	dmring_exchange_drained(&ring->rpc->exchange, &m->party);
+	dmring_exchange_drained(&ring->rpc->exchange, &m->rpc.party);
 	dmring_services_drained(ring, m);
 	dmring_rpc_forget(m);
 }

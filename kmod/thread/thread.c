@@ -39,8 +39,6 @@
 #include "msg/wait.h"
 #include "net/direct_links.h"
 #include "net/neighbours.h"
-#include "ring/election.h"
-#include "ring/member.h"
 #include "rpc/requests.h"
 #include "thread.h"
 #include "util/report.h"
@@ -98,13 +96,13 @@ static bool poll_slots(struct dmring_ring *ring)
 	bool found = false;
 
 	dmring_ring_lock(ring);
-	list_for_each_entry(m, &ring->polling, poll_node) {
+	list_for_each_entry(m, &ring->members.polling, send.poll_node) {
 		u64 tail = READ_ONCE(m->slot.user->in_tail);
 
 		/* input that was seen before is waiting for space, not for the poll */
-		if (tail == m->poll_seen)
+		if (tail == m->send.poll_seen)
 			continue;
-		m->poll_seen = tail;
+		m->send.poll_seen = tail;
 		dmring_idset_set(&ring->active, m->id);
 		found = true;
 	}
@@ -117,7 +115,7 @@ static void poll_marks(struct dmring_ring *ring, u32 set, u32 clear)
 	struct dmring_member *m;
 
 	dmring_ring_lock(ring);
-	list_for_each_entry(m, &ring->polling, poll_node)
+	list_for_each_entry(m, &ring->members.polling, send.poll_node)
 		dmring_member_mark(m, set, clear);
 	dmring_ring_unlock(ring);
 	/* marks before in_tail is read; pairs with the sender's full barrier */
@@ -137,7 +135,7 @@ static void poll_pause(struct dmring_thread *t)
 
 static bool may_poll(struct dmring_thread *t)
 {
-	if (list_empty(&t->ring->polling) || dmring_poll_is_paused(t->ring))
+	if (list_empty(&t->ring->members.polling) || dmring_poll_is_paused(t->ring))
 		return false;
 	if (t->may_use_rt && num_online_cpus() > 1) {
 		if (single_task_running())
@@ -198,7 +196,7 @@ static void watch_slow(struct dmring_thread *t)
 		t->slow_next = now + DMRING_FLOW_POLL_NS;
 	dmring_pump(ring, DMRING_BY_THREAD);
 	/* the log may just have filled, and nothing else would report that */
-	if (READ_ONCE(ring->full))
+	if (READ_ONCE(ring->pump.full))
 		t->slow_next = t->slow_next ?: now + DMRING_FLOW_POLL_NS;
 }
 
@@ -207,7 +205,7 @@ static bool senders_wait(struct dmring_ring *ring)
 	bool waits;
 
 	dmring_ring_lock(ring);
-	waits = ring->full || dmring_core_slow(&ring->core);
+	waits = ring->pump.full || dmring_core_slow(&ring->core);
 	dmring_ring_unlock(ring);
 	return waits;
 }
@@ -338,7 +336,7 @@ static void throttle(struct dmring_thread *t)
 	t->cpu_charged = used;
 	if (!ktime_before(ktime_get(), until))
 		return;
-	/* not on ring->thread_wq, so that new work does not end the sleep */
+	/* not on ring->thread.wq, so that new work does not end the sleep */
 	set_current_state(TASK_IDLE | TASK_FREEZABLE);
 	if (!kthread_should_stop())
 		schedule_hrtimeout(&until, HRTIMER_MODE_ABS);
@@ -414,7 +412,7 @@ static bool thread_pass(struct dmring_thread *t)
 {
 	struct dmring_ring *ring = t->ring;
 	/* full barrier; pairs with dmring_ring_kick() */
-	unsigned long work = xchg(&ring->work, 0);
+	unsigned long work = xchg(&ring->thread.work, 0);
 	bool more = false, coalescing = false;
 
 	if (work & BIT(DMRING_WORK_CONFIG))
@@ -425,7 +423,7 @@ static bool thread_pass(struct dmring_thread *t)
 		coalescing = !more && coalesce_continues(t, work);
 		if (work & BIT(DMRING_WORK_DIRECT) || t->nb.now >= t->direct_next)
 			t->direct_next = dmring_direct_pass(&t->nb);
-		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->work))
+		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->thread.work))
 			work |= BIT(DMRING_WORK_PUMP);
 	}
 	if (!coalescing)
@@ -466,14 +464,14 @@ static u64 thread_sleep(struct dmring_thread *t)
 	at = min3(at, t->election_next, t->calls_next);
 	at = min3(at, t->coalesce_until, t->direct_next);
 	expires = at > KTIME_MAX ? KTIME_MAX : at;
-	prepare_to_wait(&ring->thread_wq, &wait, TASK_IDLE | TASK_FREEZABLE);
-	if (!READ_ONCE(ring->work) && !kthread_should_stop()) {
+	prepare_to_wait(&ring->thread.wq, &wait, TASK_IDLE | TASK_FREEZABLE);
+	if (!READ_ONCE(ring->thread.work) && !kthread_should_stop()) {
 		if (at == U64_MAX)
 			schedule();
 		else
 			schedule_hrtimeout(&expires, HRTIMER_MODE_ABS);
 	}
-	finish_wait(&ring->thread_wq, &wait);
+	finish_wait(&ring->thread.wq, &wait);
 	return at;
 }
 
@@ -517,7 +515,7 @@ static int thread_main(void *arg)
 		if (more)
 			continue;
 		raise_priority(t);
-		if (READ_ONCE(t->ring->work))
+		if (READ_ONCE(t->ring->thread.work))
 			continue;
 		coalesce_begin(t, t->rt_updated);
 		due = thread_sleep(t);
@@ -547,7 +545,7 @@ static void thread_free(struct dmring_thread *t)
 {
 	if (dmring_ring_is_network(t->ring))
 		dmring_neighbours_exit(&t->nb);
-	t->ring->thread = NULL;
+	t->ring->thread.private = NULL;
 	kvfree(t);
 }
 
@@ -567,11 +565,11 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	t->may_use_rt = !ring->quota.account && capable(CAP_SYS_NICE);
 	t->kcov = kcov_common_handle();
 	init_completion(&t->config_done);
-	ring->thread = t;
-	ring->thread_bytes = sizeof(*t);
+	ring->thread.private = t;
+	ring->thread.bytes = sizeof(*t);
 	dmring_ring_show_view(ring);
 	dmring_ring_show_lease(ring);
-	ring->quorum_changes = ring->core.lease.changes;
+	ring->links.quorum_changes = ring->core.lease.changes;
 	if (dmring_ring_is_network(ring))
 		err = open_listener(t, extack);
 	if (!err) {
@@ -586,14 +584,14 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 
 void dmring_thread_stop(struct dmring_ring *ring)
 {
-	kthread_stop(ring->thread->task);
-	thread_free(ring->thread);
+	kthread_stop(ring->thread.private->task);
+	thread_free(ring->thread.private);
 }
 
 int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_request *view,
 			 struct netlink_ext_ack *extack)
 {
-	struct dmring_thread *t = ring->thread;
+	struct dmring_thread *t = ring->thread.private;
 
 	/* deletion also holds ring->conf, so the thread is either running or gone for good */
 	if (!t) {

@@ -3,7 +3,7 @@
  * The memory of topics, allocated at the first subscription. The topic index serves all members, so
  * the ring's creator pays for it. A subscriber's bits are charged like its slot.
  *
- * Locking: member->map_lock around the creation of a subscriber. ring->topics and m->subscriber are
+ * Locking: member->map.lock around the creation of a subscriber. ring->topics and m->subscriber are
  * set once, under ring->lock.
  */
 #include <linux/mm.h>
@@ -12,7 +12,6 @@
 #include <linux/slab.h>
 #include <linux/vmalloc.h>
 
-#include "thread/thread.h"
 #include "topics.h"
 
 #define AREA_GFP	(GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN)
@@ -141,9 +140,9 @@ int dmring_topics_prepare(struct dmring_member *m, char *why)
 {
 	int err = 0;
 
-	mutex_lock(&m->map_lock);
+	mutex_lock(&m->map.lock);
 	if (!m->subscriber)
 		err = prepare_ring(m->ring) ?: prepare_member(m);
-	mutex_unlock(&m->map_lock);
+	mutex_unlock(&m->map.lock);
 	return err ? dmring_topics_no_memory(why, err) : 0;
 }

@@ -7,7 +7,6 @@
  * and before any later index entry or output record. topic_base is stored before the words and
  * records below it are reused.
  */
-#include "ring/member.h"
 #include "topics.h"
 
 #define VISIT_COST	16	/* batch budget for one lookup or subscriber (bytes) */
@@ -57,7 +56,7 @@ static bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 send
 	if (!m->attached || own & DMRING_ATTACH_NO_ECHO || s->wanted.tail > t->next)
 		return false;
 	is_behind(s);
-	m->ring->out_bytes += sizeof(u64) * dmring_wanted_add(&s->wanted, t->next, bits);
+	m->ring->pump.cost += sizeof(u64) * dmring_wanted_add(&s->wanted, t->next, bits);
 	show_base(s);
 	/* pairs with the reader's load-acquire of topic_tail */
 	smp_store_release(&m->slot.kern->topic_tail, s->wanted.tail);
@@ -74,7 +73,7 @@ static bool offer_all(struct dmring_ring *ring, const u8 *name, u32 len, bool pr
 	struct dmring_subscription *sub;
 	bool any = false;
 
-	ring->out_bytes += VISIT_COST * (1 + (topic ? topic->members : 0)) + len;
+	ring->pump.cost += VISIT_COST * (1 + (topic ? topic->members : 0)) + len;
 	if (topic)
 		list_for_each_entry(sub, &topic->subscriptions, topic_node)
 			any |= offer(ring->topics, sub->subscriber, sender);
@@ -142,7 +141,7 @@ static void find_slowest(struct dmring_topics *t)
 	t->slowest = NULL;
 	t->least = t->next;
 	list_for_each_entry_safe(s, next, &t->behind, behind_node) {
-		s->member->ring->out_bytes += VISIT_COST;
+		s->member->ring->pump.cost += VISIT_COST;
 		if (!is_behind(s)) {
 			list_del_init(&s->behind_node);
 		} else if (s->wanted.head < t->least) {
@@ -219,7 +218,7 @@ void dmring_topics_skip(struct dmring_subscriber *s, u64 pos)
 	struct dmring_kernel_page *kern = m->slot.kern;
 	u64 from = s->wanted.head, count = dmring_wanted_skip(&s->wanted, pos);
 
-	m->ring->out_bytes += (s->wanted.head - from) / DMRING_WANTED_PER_WORD * sizeof(u64);
+	m->ring->pump.cost += (s->wanted.head - from) / DMRING_WANTED_PER_WORD * sizeof(u64);
 	WRITE_ONCE(kern->topic_dropped, kern->topic_dropped + count);
 	dmring_member_count_dropped(m, count);
 	show_base(s);

@@ -11,9 +11,7 @@
 #include <linux/slab.h>
 
 #include "core/text.h"
-#include "ring/member.h"
 #include "ring/user.h"
-#include "thread/thread.h"
 #include "topics.h"
 
 struct topic_key {

@@ -11,7 +11,7 @@
  *	subscriber 1	  1   0   1			wants a
  *	subscriber 2	      1   0   1   1		wants b and c
  *
- * Locking: ring->lock, unless noted. topics->lock is taken outside it, and after member->map_lock.
+ * Locking: ring->lock, unless noted. topics->lock is taken outside it, and after member->map.lock.
  */
 #ifndef _DMRING_TOPIC_TOPICS_H
 #define _DMRING_TOPIC_TOPICS_H
@@ -19,7 +19,7 @@
 #include <linux/rhashtable-types.h>
 #include <linux/xarray.h>
 
-#include "ring/ring.h"
+#include "ring/member.h"
 #include "wanted.h"
 
 /* A member that has subscribed. It is freed with the member. */
@@ -74,7 +74,6 @@ struct dmring_topics {
 	struct dmring_subscriber *slowest;	/* the one at @least, or NULL */
 
 	/* lockless, see wake.c */
-	struct dmring_idset touched;	/* members that may have become ready */
 	u64 scanned;			/* the ring's state when all armed members were checked */
 };
 
@@ -83,13 +82,6 @@ static inline struct dmring_topics *dmring_topics_of(const struct dmring_ring *r
 {
 	/* pairs with prepare_ring() */
 	return smp_load_acquire(&ring->topics);
-}
-
-/* Something has changed that may make @m alone ready. */
-static inline void dmring_member_touch(struct dmring_member *m)
-{
-	if (m->ring->topics)
-		dmring_idset_set(&m->ring->topics->touched, m->id);
 }
 
 /*

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The read and write positions that a member reports in its user page.
+ *
+ * The member can change them at any time. So each position is read once, with acquire ordering,
+ * and is validated before use. That load pairs with the member's store-release.
+ */
+#include <linux/time_namespace.h>
+
+#include "member.h"
+
+u64 dmring_member_skip_own(const struct dmring_member *m, u64 head)
+{
+	const struct dmring_kernel_page *kern = m->slot.kern;
+	u64 tail = READ_ONCE(m->own.tail);
+	u64 least = tail > DMRING_OWN_RUNS ? tail - DMRING_OWN_RUNS : 0;
+	u64 i;
+
+	for (i = tail; i > least; i--) {
+		const struct dmring_run *run = &kern->own[(i - 1) % DMRING_OWN_RUNS];
+
+		if (READ_ONCE(run->first) + READ_ONCE(run->count) <= head)
+			break;
+	}
+	for (; i < tail; i++) {
+		const struct dmring_run *run = &kern->own[i % DMRING_OWN_RUNS];
+		u64 first = READ_ONCE(run->first);
+
+		if (head >= first && head - first < READ_ONCE(run->count))
+			head = first + READ_ONCE(run->count);
+	}
+	return head;
+}
+
+void dmring_member_pass_own(struct dmring_member *m)
+{
+	WRITE_ONCE(m->reader.cursor, min(dmring_member_skip_own(m, m->reader.cursor), m->ring->log.published));
+}
+
+/*
+ * Without echo, a member's own messages count as read once they are next: it never sees them and
+ * may have no reason to look. kick_at is compared with log_head by the member itself, so it stays
+ * set until log_head reaches it.
+ */
+u64 dmring_member_cursor(struct dmring_member *m)
+{
+	u64 head = dmring_member_log_head(m);
+
+	if (head > m->reader.cursor)
+		WRITE_ONCE(m->reader.cursor, head);
+	if (m->flags & DMRING_ATTACH_NO_ECHO)
+		dmring_member_pass_own(m);
+	if (m->slot.kern->kick_at <= head) {
+		WRITE_ONCE(m->slot.kern->kick_at, U64_MAX);
+		/*
+		 * the member may now miss the doorbell request, and its input may be waiting for it
+		 */
+		if (m->attached)
+			dmring_idset_set(&m->ring->active, m->id);
+	}
+	return m->reader.cursor;
+}
+
+u64 dmring_member_log_head(const struct dmring_member *m)
+{
+	/* pairs with the reader's store-release: it is done with everything before head */
+	u64 head = smp_load_acquire(&m->slot.user->log_head);
+
+	if (!READ_ONCE(m->map.mapped))
+		return m->reader.cursor;
+	return head <= m->ring->log.published ? head : 0;
+}
+
+bool dmring_member_request_kick(struct dmring_member *m, u64 target)
+{
+	struct dmring_kernel_page *kern = m->slot.kern;
+
+	/* keep an earlier request that is nearer */
+	WRITE_ONCE(kern->kick_at, min(target, kern->kick_at));
+	dmring_member_touch(m);
+	/* kick_at stored before its cursor is read; pairs with the reader's full barrier */
+	smp_mb();
+	return dmring_member_cursor(m) >= target || kern->kick_at == U64_MAX;
+}
+
+u64 dmring_member_in_tail(const struct dmring_member *m)
+{
+	/* pairs with the sender's store-release: everything before tail is complete */
+	u64 tail = smp_load_acquire(&m->slot.user->in_tail);
+
+	if (tail - READ_ONCE(m->in.head) > m->slot.in_size || tail % DMRING_ALIGN)
+		return U64_MAX;
+	return tail;
+}
+
+s64 dmring_clock_ahead(void)
+{
+	struct timespec64 ahead = {};
+
+	timens_add_monotonic(&ahead);
+	return timespec64_to_ns(&ahead);
+}

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * What a ring tells others: its group page, which all members map, the events for its members and
+ * for netlink listeners, and its lines in the kernel log.
+ */
+#define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
+
+#include <linux/random.h>
+#include <linux/siphash.h>
+#include <linux/slab.h>
+#include <net/net_namespace.h>
+
+#include "ring.h"
+#include "util/report.h"
+
+u64 dmring_new_incarnation(void)
+{
+	u64 inc;
+
+	do {
+		inc = get_random_u64();
+	} while (!inc);
+	return inc;
+}
+
+void dmring_ring_show_view(struct dmring_ring *ring)
+{
+	const struct dmring_view *v = &ring->core.view;
+	struct dmring_group_page *group = ring->log.group;
+
+	WRITE_ONCE(group->view, v->number);
+	WRITE_ONCE(group->hosts, v->count);
+	WRITE_ONCE(group->flags, v->quorum ? 0 : DMRING_GROUP_NO_QUORUM);
+	/* a new view keeps the last version until its hosts have agreed */
+	if (ring->core.sizes.final || !group->protocol)
+		WRITE_ONCE(group->protocol, ring->core.sizes.version);
+	/* after the flags; pairs with wake_with_topics() */
+	smp_store_release(&ring->wake.views_shown, ring->wake.views_shown + 1);
+}
+
+void dmring_ring_show_lease(struct dmring_ring *ring)
+{
+	struct dmring_group_page *group = ring->log.group;
+	const struct dmring_lease *lease = &ring->core.lease;
+
+	/* a store would take the cache line from every sender */
+	if (group->confirmed == lease->confirmed && group->lease_ms == lease->ms)
+		return;
+	WRITE_ONCE(group->lease_ms, lease->ms);
+	/* after the generation and members' states; pairs with dmring_member_quorum() in ulib */
+	smp_store_release(&group->confirmed, lease->confirmed);
+}
+
+/* Only administrators may see incarnations, so members get a digest. */
+static u32 digest(const u64 *inc, u16 count)
+{
+	siphash_key_t key = {};
+	u16 i;
+
+	for (i = 0; i < count; i++) {
+		if (!inc[i])
+			return 0;
+		key.key[i % ARRAY_SIZE(key.key)] += inc[i];
+	}
+	return (u32)siphash_1u32(count, &key) ?: 1;
+}
+
+u32 dmring_ring_epoch(const struct dmring_ring *ring, u32 view)
+{
+	const struct dmring_view *v = &ring->core.view;
+
+	if (ring->cfg.order == DMRING_ORDER_FIFO)
+		return digest(&v->inc[v->self], 1);
+	return view == v->number ? digest(v->inc, v->count) : 0;
+}
+
+void dmring_ring_free_spent(struct dmring_big *spent)
+{
+	while (spent) {
+		struct dmring_big *next = spent->next;
+
+		kvfree(spent);
+		spent = next;
+	}
+}
+
+void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
+{
+	u32 most = ev->what == DMRING_EV_PROXY ? DMRING_EVENTS_MAX / 2 : DMRING_EVENTS_MAX;
+
+	/* proxy events leave half of the queue to host and link events */
+	if (ring->events.local_tail - ring->events.local_head >= most) {
+		ring->stats.events_lost++;
+		return;
+	}
+	ring->events.local[ring->events.local_tail++ % DMRING_EVENTS_MAX] = *ev;
+	dmring_ring_kick(ring, DMRING_WORK_PUMP);
+}
+
+struct dmring_permission dmring_ring_permission(struct dmring_ring *ring)
+{
+	struct dmring_permission perm;
+
+	dmring_ring_lock(ring);
+	perm = (struct dmring_permission){ ring->cfg.uid, ring->cfg.gid, ring->cfg.mode };
+	dmring_ring_unlock(ring);
+	return perm;
+}
+
+static bool is_control(const struct dmring_ring *ring)
+{
+	const char *suffix = strrchr(ring->cfg.name, '.');
+
+	return suffix && !strcmp(suffix, DMRING_CONTROL_SUFFIX);
+}
+
+bool dmring_ring_is_hidden(struct dmring_ring *ring, struct sock *sk)
+{
+	struct dmring_permission perm;
+
+	if (!is_control(ring))
+		return false;
+	perm = dmring_ring_permission(ring);
+	return !dmring_socket_may_read(&perm, ring->net, sk);
+}
+
+void dmring_ring_notify(struct dmring_ring *ring, const struct dmring_ntf_info *info)
+{
+	dmring_notify(ring->net, ring->cfg.name, is_control(ring), info);
+}
+
+/* Any user could otherwise fill the log with text, and use up the rate limit of all networking. */
+void dmring_ring_log(const struct dmring_ring *ring, const char *fmt, ...)
+{
+	va_list args;
+	struct va_format text = { .fmt = fmt, .va = &args };
+
+	if (ring->net->user_ns != &init_user_ns)
+		return;
+	va_start(args, fmt);
+	net_info_ratelimited("ring %s: %pV\n", ring->cfg.name, &text);
+	va_end(args);
+}
+
+bool dmring_ring_has_address(const struct dmring_ring *ring, u32 node)
+{
+	u32 i;
+
+	for (i = 0; i < ring->links.peer_count; i++)
+		if (ring->links.peers[i].node == node)
+			return true;
+	return node == ring->cfg.node;
+}

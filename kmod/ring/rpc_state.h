@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * A member's state for requests and replies, which the code in rpc/ maintains. It is defined here
+ * because members embed it.
+ */
+#ifndef _DMRING_RING_RPC_STATE_H
+#define _DMRING_RING_RPC_STATE_H
+
+#include <linux/types.h>
+
+#include "core/direct-links/mesh.h"
+
+/* m->rpc. Protected by ring->lock, unless noted. Times are in ns. */
+struct dmring_member_rpc {
+	struct dmring_party party;	/* its calls, as client and as server */
+	struct dmring_sender order;	/* the earlier records that its next one must follow */
+	struct dmring_status *status;	/* the status that it has published, or NULL */
+
+	/* its services */
+	struct list_head offers;
+	u32 next_offer;			/* handle of the next service that it offers */
+	bool has_offered;		/* since its last unicast; set without the lock */
+
+	/* its next request or reply is blocked; member.h lists the wait lists */
+	bool waits_turn;		/* until its earlier broadcasts are delivered */
+	struct list_head wait_node;	/* in the wait list of the blocked request */
+	const struct list_head *waits_in;	/* that list, if it is woken one by one */
+	const struct list_head *woken_from;	/* the list that has just woken the member */
+	u64 wait_until;			/* when to retry the request at the latest */
+	struct list_head reply_node;	/* in ring->rpc->replying */
+	u64 reply_until;		/* when to retry the reply at the latest */
+	u64 reply_since;		/* since when the reply is blocked, or 0 */
+
+	/* it is a congested client: replies do not fit in its output space */
+	u64 congested_at;		/* since when, or 0 if it is not congested */
+	u64 congested_to;		/* the congestion ends when out_head gets here */
+	u32 congested_need;		/* bytes that the last reply needed */
+	u64 idle_since;			/* since when it has neither read nor sent */
+	u64 idle_at;			/* sum of its out_head and in_tail at that time */
+};
+
+#endif /* _DMRING_RING_RPC_STATE_H */
