@@ -155,6 +155,7 @@ int dmring_mmap(struct dmring_member *m, struct vm_area_struct *vma)
 	struct area a;
 	int err;
 
+	lockdep_assert_held(&m->map.lock);
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
 	if (!find_area(m, nr, &a))

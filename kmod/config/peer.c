@@ -30,6 +30,7 @@ static int check_peer(struct dmring_ring *ring, const struct dmring_peer *peer,
 {
 	u32 i, node = peer->node;
 
+	lockdep_assert_held(&ring->conf);
 	if (ring->cfg.scope != DMRING_SCOPE_NETWORK) {
 		dmring_extack(extack, "ring \"%s\" has scope machine: it has no peers",
 			      ring->cfg.name);

@@ -108,6 +108,7 @@ static int ring_publish(struct net *net, struct dmring_ring *ring, struct netlin
 	struct dmring_net *dn = dmring_netns(net);
 	struct dmring_ring *other;
 
+	lockdep_assert_held(&dmring_mutex);
 	list_for_each_entry(other, &dn->rings, net_node) {
 		if (!strcmp(other->cfg.name, ring->cfg.name)) {
 			dmring_extack(extack, "ring \"%s\" already exists", ring->cfg.name);
@@ -204,12 +205,12 @@ static int check_set(const struct dmring_ring *ring, const struct dmring_ring_co
 	return GIVEN(cfg, DEV) ? check_device(ring->net, &all, extack) : 0;
 }
 
-/* ring->conf held */
 static int change_ring(struct dmring_ring *ring, const struct dmring_ring_config *cfg,
 		       struct netlink_ext_ack *extack)
 {
 	int err = check_set(ring, cfg, extack);
 
+	lockdep_assert_held(&ring->conf);
 	if (err)
 		return err;
 	dmring_ring_lock(ring);

@@ -19,7 +19,7 @@ int dmring_rings_init(void);
 /* Call after all rings are deleted. Waits until they are freed, which waits for their zaps. */
 void dmring_rings_exit(void);
 
-/* Bytes of memory a ring takes, members not counted. ring->lock held. */
+/* Bytes of memory a ring takes, members not counted. */
 size_t dmring_ring_bytes(const struct dmring_ring *ring);
 
 /*
@@ -72,7 +72,7 @@ void dmring_member_put(struct dmring_member *m);
 /*
  * Attach @m as @args specify; ABI, reserved fields and flags are already validated. Fills in the
  * results and, on failure, args->why. With @for_opener, the member belongs to the process that
- * opened the file instead of the caller. m->lock held.
+ * opened the file instead of the caller.
  */
 int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener);
 

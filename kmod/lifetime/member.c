@@ -261,11 +261,11 @@ static u32 free_id(const struct dmring_ring *ring)
 	return id;
 }
 
-/* ring->lock held */
 static int check_room(const struct dmring_ring *ring, const struct dmring_member *m, char *why)
 {
 	u32 free = ring->cfg.slots - ring->members.count;
 
+	lockdep_assert_held(&ring->lock);
 	if (ring->dead)
 		return dmring_why(why, -ENOENT, "cannot attach: the ring was deleted");
 	if (!free)
@@ -285,6 +285,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	bool willing = m->proc.may_read && !(m->flags & DMRING_ATTACH_UNWILLING);
 	u32 id = free_id(ring);
 
+	lockdep_assert_held(&ring->lock);
 	m->user->members++;
 	__set_bit(id, ring->members.used);
 	m->id = id;
@@ -429,6 +430,7 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 	bool admin;
 	int err;
 
+	lockdep_assert_held(&m->lock);
 	/* only once, so that waiters and faults never confuse two memberships */
 	if (m->ring) {
 		strscpy(args->why, "this descriptor was attached before; open /dev/dmring again",
@@ -490,6 +492,7 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	struct dmring_ring *ring = m->ring;
 	struct dmring_kernel_page *kern = m->slot.kern;
 
+	lockdep_assert_held(&ring->lock);
 	if (!m->attached)
 		return false;
 	kern->reason = reason;

@@ -128,6 +128,7 @@ static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, 
 
 size_t dmring_ring_bytes(const struct dmring_ring *ring)
 {
+	lockdep_assert_held(&ring->lock);
 	return sizeof(*ring) + dmring_log_bytes(ring->log.size) +
 	       table_bytes(ring) +
 	       ring->cfg.slots * sizeof(*ring->members.table) + 3 * ring->cfg.slots / BITS_PER_BYTE +
@@ -246,6 +247,7 @@ static struct dmring_ring *find_ring(struct dmring_net *dn, const char *name)
 {
 	struct dmring_ring *ring;
 
+	lockdep_assert_held(&dmring_mutex);
 	list_for_each_entry(ring, &dn->rings, net_node)
 		if (!strcmp(ring->cfg.name, name))
 			return ring;

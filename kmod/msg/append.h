@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Appending records to the log and delivering them into the index. ring->lock held throughout. */
+/* Appending records to the log and delivering them into the index. */
 #ifndef _DMRING_MSG_APPEND_H
 #define _DMRING_MSG_APPEND_H
 

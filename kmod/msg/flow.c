@@ -54,6 +54,7 @@ int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_pump_ba
 {
 	int err = batch->full ? -EAGAIN : check_space(ring, len, batch);
 
+	lockdep_assert_held(&ring->lock);
 	if (err == -EAGAIN && !batch->full)
 		err = reclaim_space(ring, len, batch);
 	batch->full = err == -EAGAIN;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Flow control: log space and slow readers. ring->lock held unless noted.
+ * Flow control: log space and slow readers.
  */
 #ifndef _DMRING_MSG_FLOW_H
 #define _DMRING_MSG_FLOW_H
@@ -45,12 +45,12 @@ int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_pump_ba
 /* Tell senders how far their messages are stable. Returns false if the budget ran out. */
 bool dmring_flow_report_stable(struct dmring_ring *ring);
 
-/* The pump found the log full: make the thread poll the readers. No lock held. */
+/* The pump found the log full: make the thread poll the readers. */
 void dmring_flow_watch(struct dmring_ring *ring, enum dmring_runner who);
 
 /*
  * The thread's poll, every DMRING_FLOW_POLL_NS while the log is full or another host waits for
- * local readers. Returns true if polling must continue. No lock held.
+ * local readers. Returns true if polling must continue.
  */
 bool dmring_flow_poll(struct dmring_ring *ring, u64 now);
 
@@ -71,7 +71,7 @@ bool dmring_flow_request_kick(struct dmring_ring *ring);
 
 /*
  * The machine was paused for @ns: extend the timeouts of slow readers and of a stopped proxy by
- * that much. No lock held.
+ * that much.
  */
 void dmring_flow_extend_timeouts(struct dmring_ring *ring, u64 ns);
 

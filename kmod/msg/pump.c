@@ -134,6 +134,7 @@ void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 	struct dmring_fill *fill = &ring->pump.fill;
 	u32 n = min(fill->len - fill->done, batch->left);
 
+	lockdep_assert_held(&ring->lock);
 	dmring_space_copy(dmring_log_space(&ring->log, fill->type == DMRING_REC_UNICAST),
 			  ring->log.size,
 			  fill->pos + fill->head + fill->done, &fill->src, fill->done, n);

@@ -36,7 +36,7 @@ int dmring_pump_submit(struct dmring_member *m);
 
 /*
  * Copy more of the record in ring->pump.fill, as far as @batch allows. A member's message is committed
- * when it is complete. ring->lock held.
+ * when it is complete.
  */
 void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 

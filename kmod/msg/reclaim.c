@@ -51,6 +51,7 @@ bool dmring_flow_report_stable(struct dmring_ring *ring)
 	u64 stable = dmring_core_own_stable(&ring->core);
 	u32 budget = FREE_BUDGET;
 
+	lockdep_assert_held(&ring->lock);
 	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stream.stable_seen == stable)
 		return true;
 	/* freed records were either reported already or came from other hosts */
@@ -73,6 +74,7 @@ bool dmring_flow_report_stable(struct dmring_ring *ring)
 
 void dmring_flow_reclaim(struct dmring_ring *ring)
 {
+	lockdep_assert_held(&ring->lock);
 	/* search all readers only when the slowest one has moved */
 	if (!ring->slow.reader || dmring_member_cursor(ring->slow.reader) != ring->core.retain.read)
 		find_slowest(ring);

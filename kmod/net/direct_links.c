@@ -11,7 +11,7 @@
 #include "core/text.h"
 #include "direct_links.h"
 
-/* Is the link that of its peer, or still in the handshake of an acceptor? ring->lock held. */
+/* Is the link that of its peer, or still in the handshake of an acceptor? */
 static bool is_current(const struct dmring_direct_link *link)
 {
 	return !link->hs.peer || link->hs.peer->link == link;

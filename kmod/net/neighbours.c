@@ -89,6 +89,7 @@ static void update_why_locked(struct dmring_neighbours *nb)
 {
 	struct dmring_ring *ring = nb->ring;
 
+	lockdep_assert_held(&ring->lock);
 	if (nb->unreachable[0] && !ring->core.closed)
 		strscpy(ring->links.why, nb->unreachable, sizeof(ring->links.why));
 	else
@@ -324,6 +325,7 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 	u32 i;
 	int err;
 
+	lockdep_assert(mutex_is_locked(&nb->ring->conf));
 	if (ring->links.new_auth)
 		follow_keys(nb, ring->links.new_auth);
 	if (strcmp(nb->device.name, ring->cfg.dev))
@@ -377,6 +379,7 @@ void dmring_neighbours_follow(struct dmring_neighbours *nb)
 	const struct dmring_core *c = &nb->ring->core;
 	struct dmring_conn *conn;
 
+	lockdep_assert(mutex_is_locked(&nb->ring->conf));
 	take_peers(nb);
 	if (c->in.state == DMRING_SESSION_IDLE) {
 		conn = take_conn(nb, DMRING_IN);

@@ -28,11 +28,12 @@ static void device_changed(struct dmring_device *device)
 	dmring_ring_kick(nb->ring, DMRING_WORK_LINK);
 }
 
-/* dmring_net.share_lock held */
-static struct dmring_conn *dequeue(struct dmring_shared_listener *share)
+static struct dmring_conn *dequeue(struct dmring_neighbours *nb)
 {
+	struct dmring_shared_listener *share = &nb->share;
 	struct dmring_conn *conn = list_first_entry(&share->queue, struct dmring_conn, node);
 
+	lockdep_assert_held(&dmring_netns(nb->ring->net)->share_lock);
 	list_del(&conn->node);
 	WRITE_ONCE(share->queued, share->queued - 1);
 	return conn;
@@ -45,7 +46,7 @@ static void set_base(struct dmring_neighbours *nb, const char *base, const char 
 
 	mutex_lock(&dn->share_lock);
 	while (share->queued)
-		dmring_conn_close(dequeue(share));
+		dmring_conn_close(dequeue(nb));
 	list_del_init(&share->node);
 	strscpy(share->base, base, sizeof(share->base));
 	dmring_device_use(&share->device, device);
@@ -84,17 +85,17 @@ void dmring_shared_listener_end(struct dmring_neighbours *nb)
 	dmring_device_close(&nb->share.device);
 }
 
-/* dmring_net.share_lock held */
 static bool is_base_of(const struct dmring_neighbours *base, const struct dmring_neighbours *nb)
 {
+	lockdep_assert_held(&dmring_netns(nb->ring->net)->share_lock);
 	return !strcmp(nb->share.base, base->ring->cfg.name);
 }
 
-/* dmring_net.share_lock held */
 static bool enqueue(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
 	struct dmring_shared_listener *share = &nb->share;
 
+	lockdep_assert_held(&dmring_netns(nb->ring->net)->share_lock);
 	if (share->queued == QUEUE_MAX || dmring_conn_move(conn, &share->device, &nb->waker))
 		return false;
 	conn->handed_over = true;
@@ -131,7 +132,7 @@ struct dmring_conn *dmring_shared_listener_take(struct dmring_neighbours *nb)
 		return NULL;
 	dn = dmring_netns(nb->ring->net);
 	mutex_lock(&dn->share_lock);
-	conn = dequeue(&nb->share);
+	conn = dequeue(nb);
 	mutex_unlock(&dn->share_lock);
 	return conn;
 }

@@ -48,12 +48,13 @@ static int fill(struct dmring_neighbours *nb, const struct dmring_view_request *
 	return err;
 }
 
-/* Reclaim space for the view event. ring->lock held. */
+/* Reclaim space for the view event. */
 static int reclaim_space(struct dmring_neighbours *nb, u32 len, char *why)
 {
 	struct dmring_ring *ring = nb->ring;
 	u64 late = nb->stopped_at + ring->core.cfg.dead_ms * NSEC_PER_MSEC;
 
+	lockdep_assert_held(&ring->lock);
 	dmring_flow_reclaim(ring);
 	if (!dmring_core_view_space(&ring->core, len))
 		return 0;
@@ -158,6 +159,7 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 	struct dmring_ring *ring = nb->ring;
 	bool lost = dmring_core_is_lossy(&ring->core);
 
+	lockdep_assert_held(&ring->lock);
 	/* before the event: a member that has read it must find the new generation */
 	if (ring->core.change.joins)
 		WRITE_ONCE(ring->log.group->generation, ring->log.group->generation + 1);

@@ -147,6 +147,7 @@ static void copy_stats(const struct dmring_stats *stats, struct ring_snapshot *s
 
 static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *snap)
 {
+	lockdep_assert_held(&ring->lock);
 	copy_stats(&ring->stats, snap);
 	snap->stats.duplicates += ring->core.retain.duplicates;
 	snap->log_used = ring->core.retain.used;
@@ -382,6 +383,7 @@ static void copy_links_locked(const struct dmring_ring *ring, struct peer_snapsh
 	const struct dmring_core *core = &ring->core;
 	u16 host = dmring_view_index(&core->view, snap->peer.node);
 
+	lockdep_assert_held(&ring->lock);
 	snap->out = copy_link(&ring->links.out, dmring_core_succ(core) == snap->peer.node, snap);
 	snap->in = copy_link(&ring->links.in, dmring_core_pred(core) == snap->peer.node, snap);
 	if (host == DMRING_VIEW_NONE)
@@ -492,6 +494,7 @@ static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m
 {
 	struct dmring_offer *offer;
 
+	lockdep_assert_held(&ring->lock);
 	snap->offers = 0;
 	snap->id = m->id;
 	snap->pid = m->proc.pid;

@@ -156,6 +156,7 @@ void dmring_election_totals(const struct dmring_member *m, u64 *ns, struct dmrin
 {
 	struct dmring_load load = term_load(m->ring);
 
+	lockdep_assert_held(&m->ring->lock);
 	*ns = served(m->election.candidate, ktime_get_ns());
 	*carried = m->election.carried;
 	if (m->ring->role.proxy != m)
@@ -249,6 +250,7 @@ void dmring_election_joined(struct dmring_ring *ring, struct dmring_member *m)
 {
 	u64 now = ktime_get_ns();
 
+	lockdep_assert_held(&ring->lock);
 	if (!has_proxy_role(ring))
 		return;
 	if (ring->members.count == 1)
@@ -262,6 +264,7 @@ void dmring_election_left(struct dmring_ring *ring, struct dmring_member *m)
 	struct dmring_votes count = { };
 	u64 now = ktime_get_ns();
 
+	lockdep_assert_held(&ring->lock);
 	if (ring->cfg.scope != DMRING_SCOPE_NETWORK || ring->role.proxy != m)
 		return;
 	if (!ring->dead)
@@ -273,6 +276,7 @@ void dmring_election_left(struct dmring_ring *ring, struct dmring_member *m)
 
 void dmring_election_carried(struct dmring_ring *ring)
 {
+	lockdep_assert_held(&ring->lock);
 	ring->role.takeover_at = ktime_get_ns();
 	ring->role.takeover_ns = ring->role.takeover_at - ring->role.takeover_from;
 	WRITE_ONCE(ring->role.takeover_from, 0);
@@ -367,6 +371,7 @@ static void throttle_handover(struct dmring_member *m)
 {
 	struct dmring_ring *ring = m->ring;
 
+	lockdep_assert_held(&ring->lock);
 	while (ring->role.proxy == m && !fatal_signal_pending(current) &&
 	       ktime_get_ns() - ring->role.handover_at < HANDOVER_MS * NSEC_PER_MSEC) {
 		dmring_ring_unlock(ring);
@@ -411,6 +416,7 @@ static int resign_locked(struct dmring_member *m, char *why)
 {
 	struct dmring_ring *ring = m->ring;
 
+	lockdep_assert_held(&ring->lock);
 	if (ring->role.proxy != m)
 		return dmring_why(why, -EPERM,
 				  "cannot resign: member %u is not the proxy of ring \"%s\"",
@@ -456,6 +462,7 @@ static int elect_locked(struct dmring_ring *ring, u32 id, char *why)
 	struct dmring_member *m = NULL;
 	int err;
 
+	lockdep_assert_held(&ring->lock);
 	if (id < ring->cfg.slots)
 		m = dmring_member_at(ring, id);
 	err = check_chosen(ring, m, id, why);

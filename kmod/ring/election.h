@@ -59,13 +59,13 @@ struct dmring_proxy_role {
 	u64 takeover_at;		/* end of the last takeover */
 };
 
-/* A member has joined, or has been removed from the member list. ring->lock held. */
+/* A member has joined, or has been removed from the member list. */
 void dmring_election_joined(struct dmring_ring *ring, struct dmring_member *m);
 void dmring_election_left(struct dmring_ring *ring, struct dmring_member *m);
 
 /*
  * End the takeover measurement: the links have carried the first message under a new proxy. Call
- * only if ring->role.takeover_from is not 0. ring->lock held.
+ * only if ring->role.takeover_from is not 0.
  */
 void dmring_election_carried(struct dmring_ring *ring);
 
@@ -81,7 +81,7 @@ int dmring_election_resign(struct dmring_member *m, char *why);
 /* Make member *@id the proxy, or hold an election if @id is NULL. */
 int dmring_election_elect(struct dmring_ring *ring, const u32 *id, char *why);
 
-/* Time and traffic of @m as the proxy, including the current term. ring->lock held. */
+/* Time and traffic of @m as the proxy, including the current term. */
 void dmring_election_totals(const struct dmring_member *m, u64 *ns, struct dmring_load *carried);
 
 /* Notify listeners of a new term. Returns false if there is none. Ring's thread only. */

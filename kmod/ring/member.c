@@ -34,6 +34,7 @@ u64 dmring_member_skip_own(const struct dmring_member *m, u64 head)
 
 void dmring_member_pass_own(struct dmring_member *m)
 {
+	lockdep_assert_held(&m->ring->lock);
 	WRITE_ONCE(m->reader.cursor, min(dmring_member_skip_own(m, m->reader.cursor), m->ring->log.published));
 }
 
@@ -46,6 +47,7 @@ u64 dmring_member_cursor(struct dmring_member *m)
 {
 	u64 head = dmring_member_log_head(m);
 
+	lockdep_assert_held(&m->ring->lock);
 	if (head > m->reader.cursor)
 		WRITE_ONCE(m->reader.cursor, head);
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
@@ -66,6 +68,7 @@ u64 dmring_member_log_head(const struct dmring_member *m)
 	/* pairs with the reader's store-release: it is done with everything before head */
 	u64 head = smp_load_acquire(&m->slot.user->log_head);
 
+	lockdep_assert_held(&m->ring->lock);
 	if (!READ_ONCE(m->map.mapped))
 		return m->reader.cursor;
 	return head <= m->ring->log.published ? head : 0;
@@ -75,6 +78,7 @@ bool dmring_member_request_kick(struct dmring_member *m, u64 target)
 {
 	struct dmring_kernel_page *kern = m->slot.kern;
 
+	lockdep_assert_held(&m->ring->lock);
 	/* keep an earlier request that is nearer */
 	WRITE_ONCE(kern->kick_at, min(target, kern->kick_at));
 	dmring_member_touch(m);

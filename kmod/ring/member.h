@@ -99,11 +99,10 @@ struct dmring_member {
 
 /*
  * The member's validated read position. A log_head outside the readable range is ignored.
- * ring->lock held.
  */
 u64 dmring_member_cursor(struct dmring_member *m);
 
-/* The read position that the member reports, or 0 if that is invalid. ring->lock held. */
+/* The read position that the member reports, or 0 if that is invalid. */
 u64 dmring_member_log_head(const struct dmring_member *m);
 
 /*
@@ -112,11 +111,11 @@ u64 dmring_member_log_head(const struct dmring_member *m);
  * ring->lock the result is a hint.
  */
 u64 dmring_member_skip_own(const struct dmring_member *m, u64 head);
-/* Move the cursor of a member without echo past its own messages. ring->lock held. */
+/* Move the cursor of a member without echo past its own messages. */
 void dmring_member_pass_own(struct dmring_member *m);
 /*
  * Ask the member to ring the doorbell when it has read up to @target. Returns true if it has
- * already got there. ring->lock held.
+ * already got there.
  */
 bool dmring_member_request_kick(struct dmring_member *m, u64 target);
 /* End of the member's accepted input, or U64_MAX if in_tail is invalid */
@@ -135,9 +134,10 @@ static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clea
 		atomic_or(set, marks);
 }
 
-/* @m has missed @count records. ring->lock held. */
+/* @m has missed @count records. */
 static inline void dmring_member_count_dropped(struct dmring_member *m, u64 count)
 {
+	lockdep_assert_held(&m->ring->lock);
 	m->reader.dropped += count;
 	m->ring->stats.dropped += count;
 	WRITE_ONCE(m->slot.kern->dropped, m->reader.dropped);
@@ -174,21 +174,23 @@ static inline struct dmring_ident dmring_member_ident(const struct dmring_member
 	};
 }
 
-/* The member with this id, below ring->cfg.slots, or NULL. ring->lock held. */
+/* The member with this id, below ring->cfg.slots, or NULL. */
 static inline struct dmring_member *dmring_member_at(struct dmring_ring *ring, u32 id)
 {
+	lockdep_assert_held(&ring->lock);
 	return rcu_dereference_protected(ring->members.table[id], lockdep_is_held(&ring->lock));
 }
 
 /*
  * The local sender of a record, if it is still a member. @sender is untrusted: it may come from
- * another host. ring->lock held.
+ * another host.
  */
 static inline struct dmring_member *dmring_member_of(struct dmring_ring *ring, u32 sender)
 {
 	u32 id = sender % DMRING_SLOTS_MAX;
 	struct dmring_member *m = id < ring->cfg.slots ? dmring_member_at(ring, id) : NULL;
 
+	lockdep_assert_held(&ring->lock);
 	return m && m->sender == sender ? m : NULL;
 }
 

@@ -28,6 +28,7 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 	const struct dmring_view *v = &ring->core.view;
 	struct dmring_group_page *group = ring->log.group;
 
+	lockdep_assert_held(&ring->lock);
 	WRITE_ONCE(group->view, v->number);
 	WRITE_ONCE(group->hosts, v->count);
 	WRITE_ONCE(group->flags, v->quorum ? 0 : DMRING_GROUP_NO_QUORUM);
@@ -69,6 +70,7 @@ u32 dmring_ring_epoch(const struct dmring_ring *ring, u32 view)
 {
 	const struct dmring_view *v = &ring->core.view;
 
+	lockdep_assert_held(&ring->lock);
 	if (ring->cfg.order == DMRING_ORDER_FIFO)
 		return digest(&v->inc[v->self], 1);
 	return view == v->number ? digest(v->inc, v->count) : 0;
@@ -88,6 +90,7 @@ void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 {
 	u32 most = ev->what == DMRING_EV_PROXY ? DMRING_EVENTS_MAX / 2 : DMRING_EVENTS_MAX;
 
+	lockdep_assert_held(&ring->lock);
 	/* proxy events leave half of the queue to host and link events */
 	if (ring->events.local_tail - ring->events.local_head >= most) {
 		ring->stats.events_lost++;
@@ -126,6 +129,8 @@ bool dmring_ring_is_hidden(struct dmring_ring *ring, struct sock *sk)
 
 void dmring_ring_notify(struct dmring_ring *ring, const struct dmring_ntf_info *info)
 {
+	lockdep_assert_not_held(&ring->conf);
+	lockdep_assert_not_held(&ring->lock);
 	dmring_notify(ring->net, ring->cfg.name, is_control(ring), info);
 }
 
@@ -146,6 +151,7 @@ bool dmring_ring_has_address(const struct dmring_ring *ring, u32 node)
 {
 	u32 i;
 
+	lockdep_assert(mutex_is_locked(&ring->conf));
 	for (i = 0; i < ring->links.peer_count; i++)
 		if (ring->links.peers[i].node == node)
 			return true;

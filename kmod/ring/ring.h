@@ -237,7 +237,7 @@ void dmring_ring_show_view(struct dmring_ring *ring);
 /* Publish the quorum lease in the group page. The ring's thread. */
 void dmring_ring_show_lease(struct dmring_ring *ring);
 
-/* As in struct dmring_position. ring->lock held. */
+/* As in struct dmring_position. */
 u32 dmring_ring_epoch(const struct dmring_ring *ring, u32 view);
 
 static inline bool dmring_ring_is_network(const struct dmring_ring *ring)
@@ -264,7 +264,7 @@ static inline bool dmring_ring_has_quorum(const struct dmring_ring *ring)
 	return !(READ_ONCE(ring->log.group->flags) & DMRING_GROUP_NO_QUORUM);
 }
 
-/* Queue an event for the pump to append to the stream. ring->lock held. */
+/* Queue an event for the pump to append to the stream. */
 void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev);
 
 /* A consistent copy of the owner, group and mode. Takes ring->lock. */
@@ -282,11 +282,12 @@ bool dmring_ring_has_address(const struct dmring_ring *ring, u32 node);
 /* Free consumed large messages. Call without ring->lock: vfree() may sleep. */
 void dmring_ring_free_spent(struct dmring_big *spent);
 
-/* Take the list for dmring_ring_free_spent(). ring->lock held. */
+/* Take the list for dmring_ring_free_spent(). */
 static inline struct dmring_big *dmring_ring_take_spent(struct dmring_ring *ring)
 {
 	struct dmring_big *spent = ring->pump.spent;
 
+	lockdep_assert_held(&ring->lock);
 	ring->pump.spent = NULL;
 	return spent;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A member's input and output spaces. ring->lock held throughout.
+ * A member's input and output spaces.
  */
 #ifndef _DMRING_RING_SPACES_H
 #define _DMRING_RING_SPACES_H

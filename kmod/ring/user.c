@@ -38,6 +38,7 @@ static struct dmring_user *find_and_prune(struct dmring_ring *ring, kuid_t uid)
 {
 	struct dmring_user *user, *next, *found = NULL;
 
+	lockdep_assert_held(&ring->lock);
 	list_for_each_entry_safe(user, next, &ring->users, node) {
 		if (uid_eq(user->uid, uid)) {
 			found = user;

@@ -28,11 +28,12 @@ void dmring_user_free_all(struct dmring_ring *ring);
 
 /*
  * Is @m limited to its user's share? Administrators are not. Neither is the owner of a ring that
- * admits no other user. ring->lock held.
+ * admits no other user.
  */
 static inline bool dmring_user_is_limited(const struct dmring_ring *ring,
 					  const struct dmring_member *m)
 {
+	lockdep_assert_held(&ring->lock);
 	return !m->proc.admin && (ring->cfg.mode & 0022 || !uid_eq(m->proc.fsuid, ring->cfg.uid));
 }
 

@@ -78,6 +78,7 @@ static struct match find_match(const struct dmring_ring *ring, const char *name,
 
 bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name)
 {
+	lockdep_assert_held(&ring->lock);
 	return find_match(ring, name, INVALID_UID).rank >= RANK_ALIAS;
 }
 
@@ -163,6 +164,7 @@ bool dmring_names_has_forbidden(const struct dmring_member *m, u64 *next)
 	u32 left = CHECK_BATCH;
 	u64 from = *next;
 
+	lockdep_assert_held(&m->ring->lock);
 	*next = 0;
 	list_for_each_entry(offer, &m->rpc.offers, member_node) {
 		if (offer->serial < from)
@@ -241,6 +243,7 @@ int dmring_names_admit(const struct dmring_member *m, const struct dmring_servic
 	struct dmring_ring *ring = m->ring;
 	const char *cause = has_old_host(ring) ? OLD_HOST_CAUSE : "";
 
+	lockdep_assert_held(&ring->lock);
 	if (obstacle)
 		return dmring_why(args->why, -EACCES, "permission denied: cannot offer \"%s\": %s",
 				  args->service, obstacle);

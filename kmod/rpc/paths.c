@@ -28,6 +28,7 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 {
 	enum dmring_path path;
 
+	lockdep_assert_held(&ring->lock);
 	if (m && !follow_offer(ring, m))
 		return DMRING_PATH_RING;
 	if (m)
@@ -52,5 +53,6 @@ void dmring_path_direct(struct dmring_ring *ring, struct dmring_member *m,
 	u64 at = dmring_mesh_append(ring->mesh, dmring_path_sender(ring, m), peer, &o->p,
 				    dmring_ring_ident(ring, &ident), o->len);
 
+	lockdep_assert_held(&ring->lock);
 	dmring_space_copy(peer->ch.queue, peer->ch.size, at, &o->body, 0, o->len);
 }

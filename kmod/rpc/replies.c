@@ -30,6 +30,7 @@ bool dmring_replies_end(struct dmring_member *m, u64 cookie, bool one_way, u32 e
 		.arg2 = flags & DMRING_REPLY_UNKNOWN,
 	};
 
+	lockdep_assert_held(&m->ring->lock);
 	if (one_way)
 		return !error || dmring_out_event(m, &ev);
 	if (!dmring_out_has_space(m, dmring_out_need(&out)))
@@ -46,6 +47,7 @@ bool dmring_replies_end_call(struct dmring_member *m, const struct dmring_call *
 
 void dmring_replies_want_space(struct dmring_ring *ring, struct dmring_member *m)
 {
+	lockdep_assert_held(&ring->lock);
 	if (dmring_out_request_kick(m))
 		dmring_idset_set(&ring->active, m->id);
 }
@@ -61,6 +63,7 @@ static void flush_buffered(struct dmring_ring *ring, struct dmring_member *m)
 
 void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m)
 {
+	lockdep_assert_held(&ring->lock);
 	if (dmring_out_kick_reached(m)) {
 		dmring_replies_congested(m);
 		dmring_rpc_retry(ring);
@@ -141,6 +144,7 @@ int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_reply reply = { .cookie = c->cookie, .error = error, .flags = flags };
 	u64 now = ktime_get_ns();
 
+	lockdep_assert_held(&ring->lock);
 	if (is_idle(ring, m, now) ||
 	    !dmring_out_buffer(m, payload->ident, &reply, &payload->body, payload->len))
 		return -ENOBUFS;
@@ -155,6 +159,7 @@ void dmring_replies_expire(struct dmring_ring *ring, u64 now)
 {
 	struct dmring_member *m;
 
+	lockdep_assert_held(&ring->lock);
 	ring->rpc->buffered_until = U64_MAX;
 	list_for_each_entry(m, &ring->members.all, node) {
 		if (!m->out.buffered)
@@ -173,6 +178,7 @@ bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m)
 {
 	u64 now;
 
+	lockdep_assert_held(&ring->lock);
 	if (!dmring_replies_congested(m) || dmring_out_has_space(m, m->rpc.congested_need))
 		return false;
 	/* it may just have read */
@@ -243,6 +249,7 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_call *c;
 	u64 until;
 
+	lockdep_assert_held(&ring->lock);
 	if (len < sizeof(reply))
 		return -EINVAL;
 	o->body = *src;
@@ -293,6 +300,7 @@ bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_m
 	u32 most = DEPARTED_SCAN_MAX;
 	u64 at = m->in.head;
 
+	lockdep_assert_held(&ring->lock);
 	for (big = m->in.replies; big; big = big->next) {
 		struct dmring_source src = { .base = big->data, .mask = U64_MAX };
 

@@ -100,6 +100,7 @@ struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
 	struct dmring_offer *offer;
 	u32 probes = 0;
 
+	lockdep_assert_held(&ring->lock);
 	*err = ESRCH;
 	if (!service)
 		return NULL;
@@ -116,6 +117,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	struct dmring_member *m = offer->member;
 	u64 at;
 
+	lockdep_assert_held(&ring->lock);
 	d->req.service = offer->handle;
 	d->req.deadline = dmring_deadline_by(d->deadline, m->proc.clock_ahead);
 	d->req.cap = c ? c->no : 0;
@@ -155,6 +157,7 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
 {
 	struct dmring_call *c;
 
+	lockdep_assert_held(&ring->lock);
 	if (!has_share(ring, m))
 		return NULL;
 	/* a departed member receives no reply */
@@ -187,6 +190,7 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 {
 	bool one_way = req->flags & DMRING_REQUEST_ONE_WAY;
 
+	lockdep_assert_held(&ring->lock);
 	if (m->attached && !dmring_replies_end(m, req->cookie, one_way, error, DMRING_REPLY_RING)) {
 		dmring_replies_want_space(ring, m);
 		return DMRING_TAKEN_LATER;
@@ -226,6 +230,7 @@ int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
 {
 	u64 until = wait_limit(ring, m, req);
 
+	lockdep_assert_held(&ring->lock);
 	if (!until)
 		return dmring_requests_fail(ring, m, req, EAGAIN);
 	dmring_rpc_wait(m, &ring->rpc->table_waiters, until);
@@ -349,6 +354,7 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 	u32 need = dmring_out_need(&d->out), left = service ? service->members : 0, missed = 0;
 	struct dmring_offer *offer, *next;
 
+	lockdep_assert_held(&ring->lock);
 	if (!service)
 		return 0;
 	if (each_is_too_much(service, need))
@@ -452,6 +458,7 @@ int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 
 {
 	int ret;
 
+	lockdep_assert_held(&ring->lock);
 	o->len = 0;
 	if (type == DMRING_REC_REQUEST) {
 		ret = take_request(ring, m, src, len, o);

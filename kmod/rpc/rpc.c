@@ -121,6 +121,7 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 {
 	const struct dmring_rpc *rpc = ring->rpc;
 
+	lockdep_assert_held(&ring->lock);
 	if (!rpc)
 		return 0;
 	return struct_size(rpc, mesh, !!ring->mesh) + (ring->log.unicasts ? ring->log.size : 0) +
@@ -147,6 +148,7 @@ void dmring_rpc_out_of_memory(struct dmring_ring *ring)
 {
 	struct dmring_rpc *rpc = ring->rpc;
 
+	lockdep_assert_held(&ring->lock);
 	if (rpc->starved_until != U64_MAX)
 		return;
 	rpc->starved_until = ktime_get_ns() + STARVED_NS;
@@ -157,6 +159,7 @@ u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now)
 {
 	struct dmring_rpc *rpc = ring->rpc;
 
+	lockdep_assert_held(&ring->lock);
 	/* the thread runs the pump after each check */
 	if (now >= rpc->starved_until) {
 		rpc->starved_until = U64_MAX;
@@ -181,6 +184,7 @@ u32 dmring_rpc_busy(const struct dmring_service *service)
 
 void dmring_rpc_schedule(struct dmring_ring *ring, u64 when)
 {
+	lockdep_assert_held(&ring->lock);
 	if (when >= ring->rpc->check_at)
 		return;
 	ring->rpc->check_at = when;
@@ -207,6 +211,7 @@ static u64 next_retry(u64 now)
 
 static void wait_in(struct dmring_member *m, struct list_head *list, u64 until)
 {
+	lockdep_assert_held(&m->ring->lock);
 	dmring_rpc_unblock(m);
 	list_add_tail(&m->rpc.wait_node, list);
 	m->ring->rpc->waiters++;
@@ -245,6 +250,7 @@ void dmring_rpc_wait_until(struct dmring_member *m, u64 until)
 
 void dmring_rpc_unblock(struct dmring_member *m)
 {
+	lockdep_assert_held(&m->ring->lock);
 	if (list_empty(&m->rpc.wait_node))
 		return;
 	list_del_init(&m->rpc.wait_node);
@@ -254,6 +260,7 @@ void dmring_rpc_unblock(struct dmring_member *m)
 
 void dmring_rpc_reply_waits(struct dmring_member *m, u64 until)
 {
+	lockdep_assert_held(&m->ring->lock);
 	dmring_rpc_unblock_reply(m);
 	list_add_tail(&m->rpc.reply_node, &m->ring->rpc->replying);
 	m->ring->rpc->waiters++;
@@ -263,6 +270,7 @@ void dmring_rpc_reply_waits(struct dmring_member *m, u64 until)
 
 void dmring_rpc_unblock_reply(struct dmring_member *m)
 {
+	lockdep_assert_held(&m->ring->lock);
 	if (list_empty(&m->rpc.reply_node))
 		return;
 	list_del_init(&m->rpc.reply_node);
@@ -300,6 +308,7 @@ void dmring_rpc_resume_departed(struct dmring_ring *ring)
 {
 	struct dmring_member *m, *next;
 
+	lockdep_assert_held(&ring->lock);
 	/* without requests, lingering members wait for other things, and there may be many */
 	if (!ring->rpc)
 		return;
@@ -347,6 +356,7 @@ void dmring_rpc_end_turn(struct dmring_member *m)
 {
 	const struct list_head *in = m->rpc.woken_from;
 
+	lockdep_assert_held(&m->ring->lock);
 	/* a member stalled for log space still claims what it was woken for */
 	if (!list_empty(&m->send.stall_node))
 		return;
@@ -385,6 +395,7 @@ void dmring_rpc_retry(struct dmring_ring *ring)
 {
 	struct dmring_rpc *rpc = ring->rpc;
 
+	lockdep_assert_held(&ring->lock);
 	if (!rpc->waiters)
 		return;
 	retry_replies(rpc, U64_MAX);
@@ -425,6 +436,7 @@ void dmring_rpc_retry_late(struct dmring_ring *ring, u64 now)
 	u64 until;
 	int kind;
 
+	lockdep_assert_held(&ring->lock);
 	until = min3(retry_late(&rpc->waiting, now), retry_late(&rpc->table_waiters, now),
 		     retry_late(&rpc->timed, now));
 	until = min(until, retry_replies(rpc, now));

@@ -27,6 +27,7 @@ struct dmring_service *dmring_services_find(struct dmring_ring *ring, const char
 {
 	struct dmring_service *service;
 
+	lockdep_assert_held(&ring->lock);
 	hlist_for_each_entry(service, bucket_of(ring->rpc, name), hash_node)
 		if (!memcmp(service->name, name, DMRING_NAME_SIZE))
 			return service;
@@ -37,6 +38,7 @@ struct dmring_service *dmring_services_from(struct dmring_ring *ring, u64 serial
 {
 	struct dmring_service *service;
 
+	lockdep_assert_held(&ring->lock);
 	list_for_each_entry(service, &ring->rpc->services, node)
 		if (service->serial >= serial)
 			return service;
@@ -129,6 +131,7 @@ static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 	struct dmring_service *s = dmring_services_find(m->ring, args->service);
 	int err;
 
+	lockdep_assert_held(&m->ring->lock);
 	if (!m->attached)
 		return -ENOTCONN;
 	if (find_offer(m, args->service))
@@ -389,6 +392,7 @@ void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_offer *offer, *next;
 
+	lockdep_assert_held(&ring->lock);
 	if (m->rpc.status)
 		status_gone(ring, m);
 	/* keep the offers: its unread requests may go to other servers of the service */
@@ -403,6 +407,7 @@ struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle)
 {
 	struct dmring_offer *offer;
 
+	lockdep_assert_held(&m->ring->lock);
 	list_for_each_entry(offer, &m->rpc.offers, member_node)
 		if (offer->handle == handle)
 			return offer->service;
@@ -413,6 +418,7 @@ void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_offer *offer, *next;
 
+	lockdep_assert_held(&ring->lock);
 	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node) {
 		list_del(&offer->member_node);
 		offer->service->leaving--;
@@ -447,6 +453,7 @@ void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring
 	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_status *s = find_status(rpc, p->from, p->member);
 
+	lockdep_assert_held(&ring->lock);
 	if (p->flags & DMRING_STATUS_GONE) {
 		if (s)
 			drop_status(ring, s);
@@ -468,6 +475,7 @@ void dmring_services_view(struct dmring_ring *ring)
 	struct dmring_service *service;
 	struct dmring_status *s, *next;
 
+	lockdep_assert_held(&ring->lock);
 	for (s = status_at(rb_first(&rpc->statuses)); s; s = next) {
 		next = status_at(rb_next(&s->node));
 		if (s->host == ring->cfg.node)
@@ -489,6 +497,7 @@ void dmring_services_busy(struct dmring_ring *ring)
 {
 	struct dmring_rpc *rpc = ring->rpc;
 
+	lockdep_assert_held(&ring->lock);
 	if (rpc->busy_at != U64_MAX || !dmring_ring_is_network(ring))
 		return;
 	rpc->busy_at = ktime_get_ns() + LOAD_INTERVAL_NS;
@@ -509,6 +518,7 @@ u64 dmring_services_check_load(struct dmring_ring *ring, u64 now)
 	struct dmring_service *service;
 	bool busy = false;
 
+	lockdep_assert_held(&ring->lock);
 	if (now < rpc->busy_at)
 		return rpc->busy_at;
 	list_for_each_entry(service, &rpc->services, node) {
@@ -527,6 +537,7 @@ struct dmring_service *dmring_services_due(struct dmring_ring *ring)
 	struct dmring_rpc *rpc = ring->rpc;
 	struct dmring_service *service, *next;
 
+	lockdep_assert_held(&ring->lock);
 	list_for_each_entry_safe(service, next, &rpc->dirty_services, dirty_node) {
 		dmring_rpc_version(ring);
 		if (dmring_offers_may_announce(&rpc->announcer, service->exposed, service->members))
@@ -540,6 +551,7 @@ struct dmring_service *dmring_services_due(struct dmring_ring *ring)
 
 void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy)
 {
+	lockdep_assert_held(&ring->lock);
 	list_del_init(&service->dirty_node);
 	service->exposed = dmring_offers_announced(&ring->rpc->announcer, service->exposed,
 						   service->members);
@@ -549,6 +561,7 @@ void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *
 
 int dmring_services_gone_due(struct dmring_ring *ring)
 {
+	lockdep_assert_held(&ring->lock);
 	if (!ring->rpc->gone_count)
 		return -1;
 	return find_first_bit(ring->rpc->gone, DMRING_SLOTS_MAX);
@@ -556,11 +569,13 @@ int dmring_services_gone_due(struct dmring_ring *ring)
 
 void dmring_services_gone_announced(struct dmring_ring *ring, u32 member)
 {
+	lockdep_assert_held(&ring->lock);
 	__clear_bit(member, ring->rpc->gone);
 	ring->rpc->gone_count--;
 }
 
 struct dmring_status *dmring_services_status_due(struct dmring_ring *ring)
 {
+	lockdep_assert_held(&ring->lock);
 	return list_first_entry_or_null(&ring->rpc->dirty, struct dmring_status, dirty_node);
 }

@@ -49,6 +49,7 @@ static int request_sending(struct dmring_ring *ring, struct dmring_member *m,
 int dmring_unicasts_sending(struct dmring_ring *ring, struct dmring_member *m,
 			    struct dmring_outgoing *o)
 {
+	lockdep_assert_held(&ring->lock);
 	switch (o->p.kind) {
 	case DMRING_UNICAST_REQUEST:
 		return request_sending(ring, m, o);
@@ -107,6 +108,7 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
 	struct dmring_status *status;
 	int gone;
 
+	lockdep_assert_held(&ring->lock);
 	o->len = 0;
 	o->call = dmring_exchange_due(&ring->rpc->exchange, &o->p);
 	if (o->call)
@@ -281,6 +283,7 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 	struct dmring_payload payload = { .ident = ident, .body = *body, .len = p->len };
 	struct dmring_exchange *x = &ring->rpc->exchange;
 
+	lockdep_assert_held(&ring->lock);
 	/* with many hosts most are for others: skip the clock and the random number */
 	if (!dmring_exchange_concerns(x, p))
 		return;
@@ -294,6 +297,7 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 {
 	bool held = m->rpc.party.calls[DMRING_CALL_SERVER].count;
 
+	lockdep_assert_held(&ring->lock);
 	dmring_services_left(ring, m);
 	dmring_rpc_forget(m);
 	dmring_exchange_left(&ring->rpc->exchange, &m->rpc.party);
@@ -305,6 +309,7 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 
 void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 {
+	lockdep_assert_held(&ring->lock);
 	ring->rpc->probes = 0;
 	dmring_exchange_drained(&ring->rpc->exchange, &m->rpc.party);
 	dmring_services_drained(ring, m);
@@ -313,6 +318,7 @@ void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m)
 
 void dmring_unicasts_view(struct dmring_ring *ring)
 {
+	lockdep_assert_held(&ring->lock);
 	dmring_services_view(ring);
 	dmring_mesh_view(ring->mesh);
 	dmring_exchange_view(&ring->rpc->exchange);

@@ -121,12 +121,12 @@ static struct socket *make_socket(struct net *net, int family, struct dmring_wak
 	return sock;
 }
 
-/* device->lock held */
 static int bind_and_listen(struct dmring_listener *l, struct dmring_device *device,
 			   const struct sockaddr_storage *addr)
 {
 	int err = dmring_device_bind(device, &l->binding, l->sock->sk);
 
+	lockdep_assert_held(&device->lock);
 	if (err)
 		return err;
 	sock_set_reuseaddr(l->sock->sk);
@@ -265,13 +265,14 @@ struct dmring_conn *dmring_conn_open(struct dmring_device *device,
 	return conn;
 }
 
-/* Accept a connection and tie it to the listener's device. device->lock held. */
+/* Accept a connection and tie it to the listener's device. */
 static struct dmring_conn *take_next(struct dmring_listener *l, struct dmring_device *device)
 {
 	struct dmring_conn *conn;
 	struct socket *sock;
 	int err = kernel_accept(l->sock, &sock, O_NONBLOCK);
 
+	lockdep_assert_held(&device->lock);
 	if (err)
 		return ERR_PTR(err);
 	conn = conn_alloc(DMRING_CONN_SMALL);

@@ -53,12 +53,13 @@ int dmring_device_check(struct net *net, const char *name, bool any_kind, char *
 	return min(find(net, name, any_kind, why), 0);
 }
 
-/* Look up the device again and abort the sockets if it changed; true then. device->lock held. */
+/* Look up the device again and abort the sockets if it changed; true then. */
 static bool refresh(struct dmring_device *device)
 {
 	int index = 0;
 	struct dmring_binding *binding;
 
+	lockdep_assert_held(&device->lock);
 	if (device->name[0])
 		index = max(find(device->net, device->name, device->any_kind, NULL), 0);
 	if (index == device->index)
@@ -125,6 +126,7 @@ void dmring_device_use(struct dmring_device *device, const char *name)
 void dmring_device_adopt(struct dmring_device *device, struct dmring_binding *binding,
 			 struct sock *sk)
 {
+	lockdep_assert_held(&device->lock);
 	if (!device->name[0])
 		return;
 	binding->device = device;
@@ -137,6 +139,7 @@ int dmring_device_bind(struct dmring_device *device, struct dmring_binding *bind
 {
 	int err;
 
+	lockdep_assert_held(&device->lock);
 	if (!device->name[0])
 		return 0;
 	if (!device->index)
@@ -149,6 +152,7 @@ int dmring_device_bind(struct dmring_device *device, struct dmring_binding *bind
 
 bool dmring_device_has(const struct dmring_device *device, const struct sock *sk)
 {
+	lockdep_assert_held(&device->lock);
 	return !device->name[0] || READ_ONCE(sk->sk_bound_dev_if) == device->index;
 }
 

@@ -64,12 +64,12 @@ static inline bool dmring_device_is_ready(const struct dmring_device *device)
 	return !device->name[0] || READ_ONCE(device->index);
 }
 
-/* Bind the new socket @sk. Returns 0 or -ENODEV. @device->lock held. */
+/* Bind the new socket @sk. Returns 0 or -ENODEV. */
 int dmring_device_bind(struct dmring_device *device, struct dmring_binding *binding,
 		       struct sock *sk);
-/* Is @sk still bound to the device? True if none is configured. @device->lock held. */
+/* Is @sk still bound to the device? True if none is configured. */
 bool dmring_device_has(const struct dmring_device *device, const struct sock *sk);
-/* Track @sk, which a bound listener has accepted. @device->lock held. */
+/* Track @sk, which a bound listener has accepted. */
 void dmring_device_adopt(struct dmring_device *device, struct dmring_binding *binding,
 			 struct sock *sk);
 /* Stop tracking a socket before it is released. Takes the device's lock. */

@@ -567,9 +567,11 @@ int dmring_thread_start(struct dmring_ring *ring, struct netlink_ext_ack *extack
 	init_completion(&t->config_done);
 	ring->thread.private = t;
 	ring->thread.bytes = sizeof(*t);
+	dmring_ring_lock(ring);
 	dmring_ring_show_view(ring);
 	dmring_ring_show_lease(ring);
 	ring->links.quorum_changes = ring->core.lease.changes;
+	dmring_ring_unlock(ring);
 	if (dmring_ring_is_network(ring))
 		err = open_listener(t, extack);
 	if (!err) {
@@ -593,6 +595,7 @@ int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_requ
 {
 	struct dmring_thread *t = ring->thread.private;
 
+	lockdep_assert_held(&ring->conf);
 	/* deletion also holds ring->conf, so the thread is either running or gone for good */
 	if (!t) {
 		dmring_extack(extack, "ring \"%s\" is being deleted", ring->cfg.name);

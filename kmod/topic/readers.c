@@ -34,11 +34,13 @@ static bool is_behind(struct dmring_subscriber *s)
 
 bool dmring_topics_is_below(struct dmring_subscriber *s, u64 pos)
 {
+	lockdep_assert_held(&s->member->ring->lock);
 	return is_behind(s) && s->wanted.head < pos;
 }
 
 u64 dmring_topics_backlog(struct dmring_subscriber *s)
 {
+	lockdep_assert_held(&s->member->ring->lock);
 	return is_behind(s) ? dmring_wanted_count(&s->wanted, U64_MAX) : 0;
 }
 
@@ -105,6 +107,7 @@ void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 	u32 n, len = read_topic(&ring->log, rec, name);
 	bool any;
 
+	lockdep_assert_held(&ring->lock);
 	ring->log.next_counts.topics += !!len;
 	if (!len || !t)
 		return;
@@ -125,6 +128,7 @@ u64 dmring_topics_position(const struct dmring_member *m, u32 view)
 {
 	const struct dmring_subscriber *s = m->subscriber;
 
+	lockdep_assert_held(&m->ring->lock);
 	if (!s || view > s->start.view)
 		return 0;
 	return view == s->start.view ? s->start.topics : DMRING_POSITION_PAST;
@@ -156,6 +160,7 @@ void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget)
 	struct dmring_topics *t = ring->topics;
 	u64 mask = ring->log.entries - 1;
 
+	lockdep_assert_held(&ring->lock);
 	/* search all only when the slowest one has moved */
 	if (!t->slowest || !dmring_topics_is_below(t->slowest, t->least + 1))
 		find_slowest(t);
@@ -166,6 +171,7 @@ void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget)
 
 void dmring_topics_left(struct dmring_member *m)
 {
+	lockdep_assert_held(&m->ring->lock);
 	if (!m->subscriber)
 		return;
 	list_del_init(&m->subscriber->behind_node);
@@ -181,6 +187,7 @@ struct dmring_subscriber *dmring_topics_blocker(const struct dmring_ring *ring)
 {
 	const struct dmring_topics *t = ring->topics;
 
+	lockdep_assert_held(&ring->lock);
 	/* with a backlog of records to unpin, the oldest one has been read */
 	return dmring_retain_awaits_subscriber(&ring->core.retain) && t->unpinned == t->least ?
 	       t->slowest : NULL;
@@ -192,6 +199,7 @@ bool dmring_topics_request_kick(struct dmring_subscriber *s)
 	u64 at = min(dmring_topics_part(m->ring->topics, 4), s->wanted.tail);
 	u64 earlier = m->slot.kern->topic_kick;
 
+	lockdep_assert_held(&m->ring->lock);
 	/* keep an earlier request that is nearer */
 	if (earlier > s->wanted.head)
 		at = min(at, earlier);
@@ -206,6 +214,7 @@ bool dmring_topics_kick_reached(struct dmring_subscriber *s)
 {
 	struct dmring_kernel_page *kern = s->member->slot.kern;
 
+	lockdep_assert_held(&s->member->ring->lock);
 	if (kern->topic_kick == U64_MAX || dmring_topics_is_below(s, kern->topic_kick))
 		return false;
 	WRITE_ONCE(kern->topic_kick, U64_MAX);
@@ -218,6 +227,7 @@ void dmring_topics_skip(struct dmring_subscriber *s, u64 pos)
 	struct dmring_kernel_page *kern = m->slot.kern;
 	u64 from = s->wanted.head, count = dmring_wanted_skip(&s->wanted, pos);
 
+	lockdep_assert_held(&m->ring->lock);
 	m->ring->pump.cost += (s->wanted.head - from) / DMRING_WANTED_PER_WORD * sizeof(u64);
 	WRITE_ONCE(kern->topic_dropped, kern->topic_dropped + count);
 	dmring_member_count_dropped(m, count);

@@ -69,6 +69,7 @@ struct dmring_topic *dmring_topics_find(struct dmring_topics *t, const u8 *name,
 {
 	const struct topic_key key = { name, len, prefix };
 
+	lockdep_assert(rcu_read_lock_held() || lockdep_is_held(&t->lock));
 	return rhashtable_lookup_fast(&t->by_name, &key, params);
 }
 
@@ -173,13 +174,14 @@ static void remove_cost(struct dmring_subscriber *s, u32 len)
  * Subscriptions
  */
 
-/* @change: 1 or -1. ring->lock held. */
+/* @change: 1 or -1. */
 static void count_subscription(const struct dmring_subscription *sub, int change)
 {
 	struct dmring_member *m = sub->subscriber->member;
 	struct dmring_topics *t = m->ring->topics;
 	struct dmring_topic *topic = sub->topic;
 
+	lockdep_assert_held(&m->ring->lock);
 	m->user->subscriptions += change;
 	topic->members += change;
 	count_bytes(t, change * (long)sizeof(*sub));

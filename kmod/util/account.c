@@ -100,6 +100,7 @@ static struct dmring_account *account_list_locked(struct dmring_account *new)
 	unsigned long key = __kuid_val(new->uid) ^ (unsigned long)new->container;
 	struct dmring_account *account;
 
+	lockdep_assert_held(&accounts_lock);
 	hash_for_each_possible(accounts, account, node, key)
 		if (uid_eq(account->uid, new->uid) && account->container == new->container)
 			return account;
@@ -126,6 +127,7 @@ static struct dmring_account *account_get(struct user_namespace *ns, kuid_t uid)
 /* An account stays while it owes CPU time, or deleting all rings would cancel the debt. */
 static void free_if_unused_locked(struct dmring_account *account, s64 now)
 {
+	lockdep_assert_held(&accounts_lock);
 	if (account->users || atomic64_read(&account->cpu_paid_at) > now)
 		return;
 	hash_del(&account->node);
@@ -230,6 +232,7 @@ static int count_ring_locked(struct dmring_account *account, bool network,
 	int err = check_count(account->rings, READ_ONCE(userns_max_rings), "rings",
 			      "userns_max_rings", extack);
 
+	lockdep_assert_held(&accounts_lock);
 	if (!err && network)
 		err = check_count(account->network_rings, READ_ONCE(userns_max_network_rings),
 				  "network rings", "userns_max_network_rings", extack);
