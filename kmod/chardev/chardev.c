@@ -103,29 +103,20 @@ static long copy_error(void __user *arg, const void *args, size_t size, long err
 
 static int check_attach(struct dmring_ioc_attach *args)
 {
-	if (args->abi != DMRING_ABI) {
-		snprintf(args->why, sizeof(args->why),
-			 "ABI mismatch: this module speaks ABI %u, the program ABI %u; update the older one",
-			 DMRING_ABI, args->abi);
-		return -EPROTONOSUPPORT;
-	}
+	if (args->abi != DMRING_ABI)
+		return dmring_why(args->why, -EPROTONOSUPPORT,
+				  "ABI mismatch: this module speaks ABI %u, the program ABI %u; update the older one",
+				  DMRING_ABI, args->abi);
 	if (args->flags & ~DMRING_ATTACH_FLAGS ||
-	    memchr_inv(args->reserved, 0, sizeof(args->reserved))) {
-		strscpy(args->why, BAD_FLAGS, sizeof(args->why));
-		return -EINVAL;
-	}
+	    memchr_inv(args->reserved, 0, sizeof(args->reserved)))
+		return dmring_why(args->why, -EINVAL, BAD_FLAGS);
 	if (args->flags & DMRING_ATTACH_SEND_ONLY &&
-	    args->flags & (DMRING_ATTACH_NO_ECHO | DMRING_ATTACH_OWN)) {
-		strscpy(args->why,
-			"invalid flags: \"send only\" goes with neither \"no echo\" nor \"own\"",
-			sizeof(args->why));
-		return -EINVAL;
-	}
-	if (strnlen(args->name, sizeof(args->name)) == sizeof(args->name) || !args->name[0]) {
-		snprintf(args->why, sizeof(args->why),
-			 "invalid name: a ring's name has 1 to %d bytes", DMRING_NAME_SIZE - 1);
-		return -ENAMETOOLONG;
-	}
+	    args->flags & (DMRING_ATTACH_NO_ECHO | DMRING_ATTACH_OWN))
+		return dmring_why(args->why, -EINVAL,
+				  "invalid flags: \"send only\" goes with neither \"no echo\" nor \"own\"");
+	if (strnlen(args->name, sizeof(args->name)) == sizeof(args->name) || !args->name[0])
+		return dmring_why(args->why, -ENAMETOOLONG,
+				  "invalid name: a ring's name has 1 to %d bytes", DMRING_NAME_SIZE - 1);
 	return 0;
 }
 
@@ -197,7 +188,7 @@ static long ioc_enter(struct dmring_member *m, void __user *arg)
 		return -EFAULT;
 	if (args.flags & ~DMRING_ENTER_FLAGS || args.reserved[0] || args.reserved[1])
 		return -EINVAL;
-	if (args.flags & DMRING_ENTER_WRITE ? args.room > m->slot.in_size : args.room)
+	if (args.room > (args.flags & DMRING_ENTER_WRITE ? m->slot.in_size : 0))
 		return -EINVAL;
 	if (args.flags & DMRING_ENTER_WAKE) {
 		if (args.flags != DMRING_ENTER_WAKE)

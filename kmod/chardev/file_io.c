@@ -193,21 +193,31 @@ static struct dmring_big *big_alloc(u16 type, u32 len)
 	return big;
 }
 
-/* Queue a large message after everything up to in_tail. */
-static int big_put(struct dmring_member *m, struct dmring_big *big)
+static int big_put_locked(struct dmring_member *m, struct dmring_big *big)
 {
-	int err = 0;
+	bool is_reply = big->type == DMRING_REC_REPLY;
 
-	dmring_ring_lock(m->ring);
+	lockdep_assert_held(&m->ring->lock);
 	big->at = dmring_member_in_tail(m);
 	if (!m->attached)
-		err = -ENOTCONN;
-	else if (m->in.big)
-		err = -EAGAIN;
-	else if (big->at == U64_MAX)
-		err = -EPROTO;
-	else
-		WRITE_ONCE(m->in.big, big);
+		return -ENOTCONN;
+	if (!is_reply && m->in.big)
+		return -EAGAIN;
+	if (big->at == U64_MAX)
+		return -EPROTO;
+	if (is_reply)
+		return dmring_input_queue_reply(m, big) ? 0 : -EAGAIN;
+	WRITE_ONCE(m->in.big, big);
+	return 0;
+}
+
+/* Queue a large message or a reply behind the input up to in_tail. Frees @big on failure. */
+static int big_put(struct dmring_member *m, struct dmring_big *big)
+{
+	int err;
+
+	dmring_ring_lock(m->ring);
+	err = big_put_locked(m, big);
 	dmring_ring_unlock(m->ring);
 	if (err) {
 		kvfree(big);
@@ -255,29 +265,6 @@ int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 	return big_put(m, big);
 }
 
-/* Queue a reply after everything up to in_tail. It may overtake blocked requests. */
-static int reply_put(struct dmring_member *m, struct dmring_big *reply)
-{
-	int err = 0;
-
-	dmring_ring_lock(m->ring);
-	reply->at = dmring_member_in_tail(m);
-	if (!m->attached)
-		err = -ENOTCONN;
-	else if (reply->at == U64_MAX)
-		err = -EPROTO;
-	else if (!dmring_input_queue_reply(m, reply))
-		err = -EAGAIN;
-	dmring_ring_unlock(m->ring);
-	if (err) {
-		kvfree(reply);
-		return err;
-	}
-	/* accepted, even if the membership ends right now */
-	dmring_pump_submit(m);
-	return 0;
-}
-
 int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *args)
 {
 	const struct dmring_in_reply *head = &args->reply;
@@ -297,7 +284,7 @@ int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *ar
 		kvfree(reply);
 		return -EFAULT;
 	}
-	return reply_put(m, reply);
+	return big_put(m, reply);
 }
 
 /*
@@ -343,8 +330,10 @@ static int wait_space(struct dmring_member *m, u32 wanted, bool nowait)
 	for (;;) {
 		int err = dmring_wait(m, EPOLLOUT, wanted, nowait ? 0 : -1, false);
 
+		if (err == -ETIMEDOUT)
+			return -EAGAIN;
 		if (err)
-			return err == -ETIMEDOUT ? -EAGAIN : err == -EINTR ? -ERESTARTSYS : err;
+			return err == -EINTR ? -ERESTARTSYS : err;
 		if (!dmring_ring_has_quorum(m->ring))
 			return -ENOLINK;
 		/*

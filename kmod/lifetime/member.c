@@ -128,7 +128,6 @@ static void member_free_rcu(struct rcu_head *rcu)
 static void member_free(struct kref *ref)
 {
 	struct dmring_member *m = container_of(ref, struct dmring_member, ref);
-
 	struct dmring_offer *offer, *next;
 
 	/* left over if the ring was deleted before the member was drained */
@@ -432,24 +431,18 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 
 	lockdep_assert_held(&m->lock);
 	/* only once, so that waiters and faults never confuse two memberships */
-	if (m->ring) {
-		strscpy(args->why, "this descriptor was attached before; open /dev/dmring again",
-			sizeof(args->why));
-		return -EISCONN;
-	}
+	if (m->ring)
+		return dmring_why(args->why, -EISCONN,
+				  "this descriptor was attached before; open /dev/dmring again");
 	args->in_size = dmring_space_size(args->in_size ?: DMRING_IN_DEFAULT);
 	args->out_size = dmring_space_size(args->out_size ?: DMRING_OUT_DEFAULT);
-	if (!dmring_space_ok(args->in_size) || !dmring_space_ok(args->out_size)) {
-		snprintf(args->why, sizeof(args->why),
-			 "invalid size: input and output space are powers of two from %u to %u bytes",
-			 DMRING_SPACE_MIN, DMRING_SPACE_MAX);
-		return -EINVAL;
-	}
+	if (!dmring_space_ok(args->in_size) || !dmring_space_ok(args->out_size))
+		return dmring_why(args->why, -EINVAL,
+				  "invalid size: input and output space are powers of two from %u to %u bytes",
+				  DMRING_SPACE_MIN, DMRING_SPACE_MAX);
 	ring = dmring_netns_ring(m, args->name, &admin);
-	if (!ring) {
-		snprintf(args->why, sizeof(args->why), DMRING_NO_RING_FMT, args->name);
-		return -ENOENT;
-	}
+	if (!ring)
+		return dmring_why(args->why, -ENOENT, DMRING_NO_RING_FMT, args->name);
 	err = choose_process(m, for_opener, admin, args->why) ?: attach_to(ring, m, args, admin);
 	if (err) {
 		dmring_ring_put(ring);

@@ -109,8 +109,9 @@ static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, 
 	if (dmring_ring_is_network(ring))
 		ring->links.peers = kvcalloc(DMRING_HOSTS_MAX - 1, sizeof(*ring->links.peers),
 					     GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	if (!ring->entries || !ring->members.table || !ring->members.used || !ring->events.unlogged ||
-	    !ring->events.unnotified || (dmring_ring_is_network(ring) && !ring->links.peers)) {
+	if (!ring->entries || !ring->members.table || !ring->members.used ||
+	    !ring->events.unlogged || !ring->events.unnotified ||
+	    (dmring_ring_is_network(ring) && !ring->links.peers)) {
 		dmring_extack(extack, "cannot allocate the ring's tables: out of memory");
 		return -ENOMEM;
 	}
@@ -129,9 +130,9 @@ static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, 
 size_t dmring_ring_bytes(const struct dmring_ring *ring)
 {
 	lockdep_assert_held(&ring->lock);
-	return sizeof(*ring) + dmring_log_bytes(ring->log.size) +
-	       table_bytes(ring) +
-	       ring->cfg.slots * sizeof(*ring->members.table) + 3 * ring->cfg.slots / BITS_PER_BYTE +
+	return sizeof(*ring) + dmring_log_bytes(ring->log.size) + table_bytes(ring) +
+	       ring->cfg.slots * sizeof(*ring->members.table) +
+	       3 * ring->cfg.slots / BITS_PER_BYTE +
 	       (ring->links.peers ? (DMRING_HOSTS_MAX - 1) * sizeof(*ring->links.peers) : 0) +
 	       READ_ONCE(ring->thread.bytes) + dmring_rpc_bytes(ring) +
 	       dmring_topics_bytes(ring);

@@ -193,8 +193,10 @@ static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
 	batch->urgent = true;
 	if (ret == DMRING_TAKEN_OUT)
 		ret = send_out(ring, m, o, batch);
-	if (ret == -EAGAIN || ret == -EINPROGRESS)
-		return ret == -EAGAIN ? ret : 1;
+	if (ret == -EAGAIN)
+		return ret;
+	if (ret == -EINPROGRESS)
+		return 1;
 	if (ret == DMRING_TAKEN_LATER)
 		return -EBUSY;
 	dmring_batch_spend(batch, o->len);
@@ -247,8 +249,10 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		return 0;
 	ret = in->err ?: dmring_append_follow(ring, &m->rpc.order, 0, batch) ?:
 	      dmring_flow_reserve(ring, in->len, batch);
-	if (ret == -EAGAIN || ret == -EINPROGRESS)
-		return ret == -EAGAIN ? ret : 1;
+	if (ret == -EAGAIN)
+		return ret;
+	if (ret == -EINPROGRESS)
+		return 1;
 	if (!ret && in->type == DMRING_REC_TOPIC)
 		ret = check_topic(ring, in);
 	if (ret) {
@@ -419,7 +423,8 @@ static bool streams(struct dmring_member *m, u64 sent_before)
 	if (read != m->send.read_seen)
 		m->send.count_at_read = sent_before;
 	m->send.read_seen = read;
-	return m->attached && m->send.count != sent_before && m->send.count - m->send.count_at_read >= STREAM_MIN;
+	return m->attached && m->send.count != sent_before &&
+	       m->send.count - m->send.count_at_read >= STREAM_MIN;
 }
 
 /* Returns -EAGAIN if @m waits for space. */
@@ -446,16 +451,16 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 /* Serve the longest-stalled member. Returns false if there is none or it is still stalled. */
 static bool take_stalled(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	struct dmring_member *m = list_first_entry_or_null(&ring->pump.stalled, struct dmring_member,
-							   send.stall_node);
+	struct dmring_member *m = list_first_entry_or_null(&ring->pump.stalled,
+							   struct dmring_member, send.stall_node);
 
 	return m && !batch->full && !take_from(ring, m, batch);
 }
 
 static bool take_leaving(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
-	struct dmring_member *m = list_first_entry_or_null(&ring->members.leaving, struct dmring_member,
-							   node);
+	struct dmring_member *m = list_first_entry_or_null(&ring->members.leaving,
+							   struct dmring_member, node);
 
 	if (m)
 		take_from(ring, m, batch);
@@ -522,7 +527,9 @@ static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 		return true;
 	if (take_stalled(ring, batch))
 		return true;
-	return list_empty(&ring->members.leaving) ? take_active(ring, batch) : take_leaving_or_active(ring, batch);
+	if (list_empty(&ring->members.leaving))
+		return take_active(ring, batch);
+	return take_leaving_or_active(ring, batch);
 }
 
 /* Charge the batch for all copies into output spaces, too. */

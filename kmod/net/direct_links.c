@@ -77,7 +77,9 @@ static int transfer(struct dmring_direct_link *link)
 	dmring_ring_lock(link->ring);
 	if (!link->err)
 		dmring_direct_send(link);
-	err = link->err ?: dmring_conn_has_ended(link->conn) ? -ECONNRESET : 0;
+	err = link->err;
+	if (!err && dmring_conn_has_ended(link->conn))
+		err = -ECONNRESET;
 	link->busy = err;
 	dmring_ring_unlock(link->ring);
 	return err == -EPIPE ? -ECONNRESET : err;

@@ -165,7 +165,9 @@ static int read_frame(struct dmring_direct_link *link)
 	int len = fill(link->conn, DMRING_WIRE_HDR) ?:
 		  dmring_handshake_frame_len(dmring_conn_peek(link->conn), link->why);
 
-	return len < 0 ? len : fill(link->conn, len) ?: len;
+	if (len < 0)
+		return len;
+	return fill(link->conn, len) ?: len;
 }
 
 /* From now on, the socket's callback reads. */
@@ -199,7 +201,10 @@ static int step(struct dmring_neighbours *nb, struct dmring_direct_link *link)
 		return ret;
 	dmring_conn_consume(link->conn, len);
 	link->up = ret;
-	return send_step(link) ?: link->up ? start_receiving(link) : 1;
+	ret = send_step(link);
+	if (ret)
+		return ret;
+	return link->up ? start_receiving(link) : 1;
 }
 
 int dmring_direct_greet(struct dmring_neighbours *nb, struct dmring_direct_link *link)

@@ -344,7 +344,8 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 		nodes[i] = ring->links.peers[i].node;
 	/* a partly copied message belongs to the old set of hosts */
 	dmring_pump_lock_flushed(ring);
-	err = dmring_core_set_hosts(&ring->core, nodes, ring->links.peer_count, ktime_get_ns(), why);
+	err = dmring_core_set_hosts(&ring->core, nodes, ring->links.peer_count,
+				    ktime_get_ns(), why);
 	dmring_ring_unlock(ring);
 	if (err == -EBUSY)
 		return take_addresses(nb, why);

@@ -179,7 +179,8 @@ void dmring_shared_listener_follow(struct dmring_neighbours *nb);
  * Hand @conn over to the ring @name, which has DMRING_NAME_SIZE bytes and may lack a NUL. Returns
  * false if no ring takes it; the caller must then close it.
  */
-bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name);
+bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_conn *conn,
+				 const char *name);
 /* The next connection that was handed over, or NULL */
 struct dmring_conn *dmring_shared_listener_take(struct dmring_neighbours *nb);
 /* The number of rings that have this one as their base */

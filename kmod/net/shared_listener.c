@@ -105,7 +105,8 @@ static bool enqueue(struct dmring_neighbours *nb, struct dmring_conn *conn)
 	return true;
 }
 
-bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_conn *conn, const char *name)
+bool dmring_shared_listener_give(struct dmring_neighbours *base, struct dmring_conn *conn,
+				 const char *name)
 {
 	struct dmring_net *dn = dmring_netns(base->ring->net);
 	struct dmring_neighbours *nb;

@@ -109,7 +109,8 @@ static u32 build_view_event(const struct dmring_change *ch, u8 *buf)
 static void report_lost(struct dmring_member *m)
 {
 	struct dmring_ev ev = {
-		.what = DMRING_EV_LOST, .arg = m->send.doubt ?: m->send.stable + 1, .arg2 = m->send.count,
+		.what = DMRING_EV_LOST, .arg = m->send.doubt ?: m->send.stable + 1,
+		.arg2 = m->send.count,
 	};
 
 	/* messages without a position in the order get none, or an uncounted one (append.c) */

@@ -334,9 +334,11 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring)
 	if (err)
 		return err;
 	copy_ring(ring, &snap);
-	err = put_config(s, &snap) || put_network(s, &snap) || put_state(s, &snap) ||
-	      (dmring_ring_is_hidden(ring, s->sk) ? nla_put_flag(s->skb, DMRING_A_RING_HIDDEN) :
-						    put_details(s, &snap));
+	err = put_config(s, &snap) || put_network(s, &snap) || put_state(s, &snap);
+	if (!err && dmring_ring_is_hidden(ring, s->sk))
+		err = nla_put_flag(s->skb, DMRING_A_RING_HIDDEN);
+	else if (!err)
+		err = put_details(s, &snap);
 	return dmring_show_end(s, &m, err);
 }
 
@@ -401,7 +403,8 @@ static const struct dmring_peer *next_peer(const struct dmring_ring *ring, u64 f
 
 	lockdep_assert_held(&ring->conf);
 	for (i = 0; i < ring->links.peer_count; i++)
-		if (ring->links.peers[i].node >= from && (!best || ring->links.peers[i].node < best->node))
+		if (ring->links.peers[i].node >= from &&
+		    (!best || ring->links.peers[i].node < best->node))
 			best = &ring->links.peers[i];
 	return best;
 }

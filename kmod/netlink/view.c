@@ -267,9 +267,11 @@ static int put_change(const struct dmring_show *s, const struct dmring_core *c)
 /* The counters of the view omit messages that are still in input spaces. */
 static int put_backlog(const struct dmring_show *s, const struct dmring_ring *ring)
 {
-	bool departed = !list_empty(&ring->members.leaving) || !list_empty(&ring->members.lingering);
+	const struct dmring_members *members = &ring->members;
+	bool departed = !list_empty(&members->leaving) || !list_empty(&members->lingering);
+	bool blocked = !list_empty(&ring->pump.stalled);
 
-	if (s->admin && ((!list_empty(&ring->pump.stalled) && nla_put_flag(s->skb, VIEW(BLOCKED))) ||
+	if (s->admin && ((blocked && nla_put_flag(s->skb, VIEW(BLOCKED))) ||
 			 (departed && nla_put_flag(s->skb, VIEW(DEPARTED)))))
 		return -EMSGSIZE;
 	return 0;

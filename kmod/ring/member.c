@@ -35,7 +35,8 @@ u64 dmring_member_skip_own(const struct dmring_member *m, u64 head)
 void dmring_member_pass_own(struct dmring_member *m)
 {
 	lockdep_assert_held(&m->ring->lock);
-	WRITE_ONCE(m->reader.cursor, min(dmring_member_skip_own(m, m->reader.cursor), m->ring->log.published));
+	WRITE_ONCE(m->reader.cursor,
+		   min(dmring_member_skip_own(m, m->reader.cursor), m->ring->log.published));
 }
 
 /*

@@ -170,7 +170,8 @@ static inline bool dmring_member_attached(const struct dmring_member *m)
 static inline struct dmring_ident dmring_member_ident(const struct dmring_member *m)
 {
 	return (struct dmring_ident){
-		.pid = m->proc.pid, .uid = m->proc.uid, .gid = m->proc.gid, .node = m->ring->cfg.node,
+		.pid = m->proc.pid, .uid = m->proc.uid, .gid = m->proc.gid,
+		.node = m->ring->cfg.node,
 	};
 }
 

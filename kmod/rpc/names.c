@@ -38,8 +38,9 @@ static u32 rank_of(const char *reserved, const char *name)
 		/* reserving everything must not stop the gateways */
 		if (len == 1)
 			return name[0] == '@' ? RANK_NONE : len;
-		return !strncmp(name, reserved, len - 1) || !strncmp(bare, reserved, len - 1) ?
-		       len : RANK_NONE;
+		if (!strncmp(name, reserved, len - 1) || !strncmp(bare, reserved, len - 1))
+			return len;
+		return RANK_NONE;
 	}
 	if (!strcmp(name, reserved))
 		return RANK_EXACT;

@@ -185,7 +185,9 @@ bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m)
 	if (dmring_out_request_kick(m) && dmring_out_has_space(m, m->rpc.congested_need))
 		return false;
 	now = ktime_get_ns();
-	return m->out.buffered ? !is_idle(ring, m, now) : now - m->rpc.congested_at < dmring_slow_ns(ring);
+	if (m->out.buffered)
+		return !is_idle(ring, m, now);
+	return now - m->rpc.congested_at < dmring_slow_ns(ring);
 }
 
 /*

@@ -64,8 +64,9 @@ static bool accepts_after_kick(const struct dmring_offer *offer, u32 need, bool 
 }
 
 /* @probes counts the full servers tried; a thousand may come before one with space. */
-static struct dmring_offer *choose(struct dmring_service *service, const struct dmring_member *except,
-				   u32 need, bool one_way, int *err, u32 *probes)
+static struct dmring_offer *choose(struct dmring_service *service,
+				   const struct dmring_member *except, u32 need, bool one_way,
+				   int *err, u32 *probes)
 {
 	struct dmring_offer *offer;
 
@@ -172,7 +173,7 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
  * Out of an input space: requests
  */
 
-static int later(struct dmring_member *m, u64 until)
+static int request_later(struct dmring_member *m, u64 until)
 {
 	dmring_rpc_wait_any(m, until);
 	return DMRING_TAKEN_LATER;
@@ -181,7 +182,7 @@ static int later(struct dmring_member *m, u64 until)
 static int not_its_turn(struct dmring_member *m, u64 until)
 {
 	m->rpc.waits_turn = true;
-	return later(m, until);
+	return request_later(m, until);
 }
 
 /* Fail a request that has no call entry yet. */
@@ -281,7 +282,7 @@ static bool choose_host(struct dmring_ring *ring, const struct dmring_member *m,
 }
 
 /* No local or remote server can take the request, for reason @err. */
-static int to_nobody(struct dmring_ring *ring, struct dmring_member *m,
+static int no_server(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_service *service, const struct dmring_in_request *req, int err)
 {
 	if (err == EAGAIN)
@@ -314,7 +315,7 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 	if (!offer && choose_host(ring, m, o, &err))
 		return DMRING_TAKEN_OUT;
 	if (!offer)
-		return to_nobody(ring, m, service, &o->req, err);
+		return no_server(ring, m, service, &o->req, err);
 	if (!one_way) {
 		c = service_has_share(ring, service) ? dmring_call_new(ring, m, &o->req) : NULL;
 		if (!c)
@@ -378,12 +379,12 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 		   struct dmring_service *service, struct dmring_outgoing *o,
 		   struct dmring_delivery *d)
 {
-	bool here = service && service->members;
+	bool has_local = service && service->members;
 
 	if (each_is_too_much(service, dmring_out_need(&d->out)))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
 	/* checking each server costs budget too */
-	ring->pump.cost += here ? service->members * OFFER_COST : 0;
+	ring->pump.cost += has_local ? service->members * OFFER_COST : 0;
 	if (!each_has_space(service, m, dmring_out_need(&d->out)))
 		return all_full(ring, m, service, &o->req);
 	if (dmring_offers_first(&ring->rpc->exchange.offers, o->req.service)) {
@@ -392,7 +393,7 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 		o->p.member = m->sender;
 		return DMRING_TAKEN_OUT;
 	}
-	if (!here)
+	if (!has_local)
 		return dmring_requests_fail(ring, m, &o->req, ESRCH);
 	if (dmring_delivery_each(ring, service, m, d))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
@@ -417,7 +418,7 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 	struct dmring_ident ident = dmring_member_ident(m);
 	struct dmring_service *service;
 	struct dmring_delivery d;
-	bool returns;
+	bool fail_fast;
 	u64 until;
 	int err;
 
@@ -427,7 +428,7 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 	dmring_source_take(&o->body, &o->req, sizeof(o->req));
 	o->req.deadline = dmring_deadline_by(o->req.deadline, -m->proc.clock_ahead);
 	/* this flag is not passed on to the server */
-	returns = o->req.flags & DMRING_REQUEST_RETURN;
+	fail_fast = o->req.flags & DMRING_REQUEST_RETURN;
 	o->req.flags &= ~DMRING_REQUEST_RETURN;
 	err = check_request(&o->req, len);
 	if (err)
@@ -442,15 +443,16 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 	if (!dmring_rpc_is_its_turn(m))
 		return not_its_turn(m, until);
 	if (m->attached && is_over_limit(ring, m, &o->req))
-		return returns ? dmring_requests_fail(ring, m, &o->req, EAGAIN) : later(m, until);
+		return fail_fast ? dmring_requests_fail(ring, m, &o->req, EAGAIN) : request_later(m, until);
 	o->len = len - sizeof(o->req);
 	dmring_delivery_init(&d, o->req.flags, o->req.deadline,
 			     dmring_ring_ident(ring, &ident), &o->body, o->len);
 	if (o->req.flags & DMRING_REQUEST_EACH)
 		return to_each(ring, m, service, o, &d);
 	err = to_one(ring, m, service, o, &d);
-	return err == DMRING_TAKEN_LATER && returns ?
-	       dmring_requests_fail(ring, m, &o->req, EAGAIN) : err;
+	if (err == DMRING_TAKEN_LATER && fail_fast)
+		return dmring_requests_fail(ring, m, &o->req, EAGAIN);
+	return err;
 }
 
 int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 type,

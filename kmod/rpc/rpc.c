@@ -79,7 +79,8 @@ int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_op
 	init(rpc);
 	dmring_exchange_init(&rpc->exchange, ops, ring, ring->cfg.node, &ring->core.view);
 	if (network)
-		dmring_mesh_init(rpc->mesh, &ring->core, &rpc->exchange, schedule_direct_links, CHANNEL_BYTES);
+		dmring_mesh_init(rpc->mesh, &ring->core, &rpc->exchange, schedule_direct_links,
+				 CHANNEL_BYTES);
 	dmring_ring_lock(ring);
 	if (!ring->rpc) {
 		ring->mesh = network ? rpc->mesh : NULL;
@@ -166,9 +167,11 @@ u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now)
 		if (ring->mesh)
 			schedule_direct_links(ring);
 	}
-	if (now >= rpc->trim_at)
-		rpc->trim_at = dmring_calls_trim(&rpc->exchange.calls, TRIM_BUDGET) ? now + TRIM_NS :
-										  U64_MAX;
+	if (now >= rpc->trim_at) {
+		bool more = dmring_calls_trim(&rpc->exchange.calls, TRIM_BUDGET);
+
+		rpc->trim_at = more ? now + TRIM_NS : U64_MAX;
+	}
 	return min(rpc->starved_until, rpc->trim_at);
 }
 

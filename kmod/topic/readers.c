@@ -189,8 +189,9 @@ struct dmring_subscriber *dmring_topics_blocker(const struct dmring_ring *ring)
 
 	lockdep_assert_held(&ring->lock);
 	/* with a backlog of records to unpin, the oldest one has been read */
-	return dmring_retain_awaits_subscriber(&ring->core.retain) && t->unpinned == t->least ?
-	       t->slowest : NULL;
+	if (!dmring_retain_awaits_subscriber(&ring->core.retain) || t->unpinned != t->least)
+		return NULL;
+	return t->slowest;
 }
 
 bool dmring_topics_request_kick(struct dmring_subscriber *s)

@@ -313,7 +313,8 @@ void dmring_topics_forget(struct dmring_member *m)
 		mutex_lock(&m->ring->topics->lock);
 		more = !list_empty(&s->subscriptions);
 		if (more)
-			remove_subscription(list_first_entry(&s->subscriptions, struct dmring_subscription,
+			remove_subscription(list_first_entry(&s->subscriptions,
+							     struct dmring_subscription,
 							     member_node));
 		mutex_unlock(&m->ring->topics->lock);
 		cond_resched();
