@@ -1,12 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Module initialisation of dmring, the cluster message ring.
+ * Module initialization of dmring, the cluster message ring.
  *
- * Kbuild ranks the source files: includes and calls go to lower ranks only. kmod/core has the
- * sans-IO protocol, and kmod/compat the differences between kernel versions.
+ * The folders are layers. A file includes and calls only its own folder and those listed before it:
  *
- * Barriers and locks are documented where they are used. The barrier pairs are listed in
- * Documentation/internals/memory-ordering.rst, and the lock order in group.h.
+ *   core/	the protocol between hosts, without any I/O
+ *   compat/	differences between kernel versions
+ *   util/	ID sets, resource limits, permission checks, error messages and tracepoints
+ *   socket/	non-blocking TCP connections, and the network device that they are bound to
+ *   ring/	the structures of a ring and a member: slot, log, users and proxy election
+ *   topic/	subscriptions, and delivery to subscribers
+ *   rpc/	requests, replies, services and statuses; sending on direct links
+ *   lifetime/	allocating and freeing rings; attaching and detaching members
+ *   msg/	the message path: pump, flow control, waiting and waking
+ *   net/	links to the neighbours, direct links, quorum and view changes
+ *   thread/	the ring's kernel thread
+ *   config/	adding, changing and deleting rings and peers
+ *   chardev/	the interface of members, /dev/dmring
+ *   netlink/	the interface of administrators
+ *
+ * Barriers and locks are documented where they are used. ring/ring.h has the lock order, and
+ * Documentation/internals/memory-ordering.rst lists the barrier pairs.
  */
 #include <linux/dmring.h>
 #include <linux/module.h>
@@ -34,7 +48,7 @@ static int __init dmring_init(void)
 	err = dmring_netlink_init();
 	if (err)
 		goto err_group;
-	/* last: once a process can open the device, loading must not fail */
+	/* This comes last, because loading must not fail once a process can open the device. */
 	err = dmring_chardev_init();
 	if (err)
 		goto err_netlink;
@@ -56,7 +70,7 @@ static void __exit dmring_exit(void)
 {
 	dmring_chardev_exit();
 	dmring_netlink_exit();
-	/* waits for the grace periods after which members are freed */
+	/* This also waits for the RCU grace periods after which members are freed. */
 	dmring_config_exit();
 	dmring_accounts_exit();
 	dmring_devices_exit();

@@ -55,7 +55,7 @@ static int same_file(const void *want, struct file *file, unsigned int fd)
 /*
  * Does the process still have a descriptor for @file? Not if its file table is being destroyed:
  * kernels from 6.13 leave the descriptors in the table while they close them. Processes that share
- * the table (CLONE_FILES) count as the process that attached.
+ * one file table (CLONE_FILES) count as one process.
  */
 static bool still_has(struct files_struct *files, const struct file *file)
 {
@@ -83,8 +83,9 @@ static int ring_flush(struct file *file, fl_owner_t id)
 #define BAD_RESERVED	"invalid argument: reserved fields must be zero"
 
 /*
- * Copy in an argument, and clear its error message @why in both copies. A call that cannot write
- * its results thus fails before it has any effect.
+ * Copy an ioctl's argument from user space. @why points to the error message inside @args, which is
+ * cleared in both copies. Writing to user memory now makes a call with a read-only argument fail
+ * before it has any effect.
  */
 static int copy_argument(void *args, void __user *arg, size_t size, char *why)
 {
@@ -95,7 +96,10 @@ static int copy_argument(void *args, void __user *arg, size_t size, char *why)
 	return 0;
 }
 
-/* Only a call that has failed copies out here, so -EFAULT never hides a change. */
+/*
+ * Return @err, and copy the argument with its error message back if @err is not 0. A successful
+ * call copies nothing, so it cannot turn into -EFAULT after it has taken effect.
+ */
 static long copy_error(void __user *arg, const void *args, size_t size, long err)
 {
 	return err && copy_to_user(arg, args, size) ? -EFAULT : err;
@@ -128,7 +132,7 @@ static long attach(struct dmring_member *m, void __user *arg, bool for_opener)
 	if (copy_argument(&args, arg, sizeof(args), args.why))
 		return -EFAULT;
 	err = check_attach(&args);
-	/* a write(2) may hold it for long */
+	/* Wait interruptibly, because a blocked write(2) may keep this lock for long. */
 	if (!err && mutex_lock_interruptible(&m->lock))
 		err = -ERESTARTNOHAND;
 	if (!err) {
@@ -164,8 +168,9 @@ static long ioc_submit(struct dmring_member *m, void __user *arg)
 }
 
 /*
- * A stopped, traced or frozen task restarts the call with the same arguments (-ERESTARTNOHAND).
- * Only an absolute time then preserves the remaining timeout.
+ * The relative timeout of a wait (ns). With DMRING_ENTER_UNTIL, the caller gives an absolute time.
+ * That flag exists because a stopped, traced or frozen task restarts the call with the same
+ * arguments, so a relative timeout would start again.
  */
 static s64 timeout_of(const struct dmring_ioc_enter *args)
 {
@@ -275,7 +280,10 @@ static long ioc_subscribe(struct dmring_member *m, void __user *arg)
 	      dmring_topics_prepare(m, args.why);
 	if (!err && !(args.flags & DMRING_SUBSCRIBE_PREPARE))
 		err = dmring_topics_subscribe(m, &args);
-	/* its messages must not be skipped as those of a member that only sends */
+	/*
+	 * Count the member as a reader. Otherwise the slow-reader policy would take it for a member
+	 * that only sends, and would drop its messages.
+	 */
 	if (!err)
 		dmring_member_set_reader(m);
 	return copy_error(arg, &args, sizeof(args), err);
@@ -321,7 +329,10 @@ static long ioc_resign(struct dmring_member *m, void __user *arg)
 	return copy_error(arg, &args, sizeof(args), err);
 }
 
-/* An offer whose handle the caller does not get is withdrawn. */
+/*
+ * Offer or withdraw a service. If the handle of a new offer cannot be copied to the caller, the
+ * offer is withdrawn again.
+ */
 static int offer(struct dmring_member *m, struct dmring_ioc_offer *args,
 		 struct dmring_ioc_offer __user *arg)
 {
@@ -382,7 +393,7 @@ static long ioc_status(struct dmring_member *m, void __user *arg)
 	return copy_error(arg, &args, sizeof(args), err);
 }
 
-/* One at a time: nothing is copied out under the ring's lock */
+/* Copy the statuses to user space one by one, because that cannot be done under ring->lock. */
 static int copy_statuses(struct dmring_ring *ring, struct dmring_ioc_statuses *args)
 {
 	struct dmring_member_status __user *to = u64_to_user_ptr(args->statuses);
@@ -443,7 +454,9 @@ static long ioc_position(struct dmring_member *m, void __user *arg)
 	return copy_to_user(arg, &args, sizeof(args)) ? -EFAULT : 0;
 }
 
-/* Those marked @attached fail with -ENOTCONN without a membership. */
+/*
+ * The ioctls. Those with @attached set fail with -ENOTCONN if the file is not attached to a ring.
+ */
 static const struct {
 	unsigned int cmd;
 	bool attached;

@@ -28,16 +28,16 @@ ssize_t dmring_read_iter(struct kiocb *iocb, struct iov_iter *to);
 ssize_t dmring_write_iter(struct kiocb *iocb, struct iov_iter *from);
 
 /*
- * DMRING_IOC_PUBLISH, or DMRING_IOC_SEND if @topic_len is 0. Returns 0, -EMSGSIZE over the ring's
- * largest message, -EAGAIN one is already pending, -ENOLINK, -EFAULT, -ENOMEM, or -EPROTO in_tail
- * is invalid.
+ * Perform DMRING_IOC_PUBLISH, or DMRING_IOC_SEND if @topic_len is 0. Returns 0, -EMSGSIZE if the
+ * message is too large for the ring, -EAGAIN if another large message is pending, -ENOLINK without
+ * a quorum, -EPROTO if the member's in_tail is invalid, -ENOTCONN, -EFAULT or -ENOMEM.
  */
 int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 		    const void __user *data, u32 len);
 
 /*
- * DMRING_IOC_REPLY. Returns 0, -EOPNOTSUPP attached without DMRING_ATTACH_CALLS, -EMSGSIZE, -EAGAIN
- * too many are pending, -ENOLINK, -EFAULT, -ENOMEM, or -EPROTO in_tail is invalid.
+ * Perform DMRING_IOC_REPLY. Returns as dmring_send_big() does, with -EAGAIN if too many replies are
+ * pending, or -EOPNOTSUPP if the member was attached without DMRING_ATTACH_CALLS.
  */
 int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *args);
 

@@ -5,9 +5,9 @@
  * member.
  *
  * Payloads are copied from and to user memory without ring->lock. A read copies straight from the
- * log, where the member's cursor pins the record. If the member was skipped meanwhile, the copy is
- * discarded. A write copies into the member's input space, or into a separate buffer if the message
- * is too long.
+ * log, where the member's cursor pins the record. The slow-reader policy may skip the member past
+ * that record meanwhile, and the copy is then discarded. A write copies into the member's input
+ * space, or into a separate buffer if the message is too long.
  *
  * Locking: member->read_lock and member->lock, outside ring->lock.
  */
@@ -39,10 +39,13 @@ static bool is_nowait(const struct kiocb *iocb)
  * Reading
  */
 
-/* Examine one record. Returns 0 for a message, 1 if it was skipped, or -errno. */
+/*
+ * Look at the record at the cursor. Returns 0 for a message, 1 if it was another kind of record and
+ * the cursor has moved past it, or -errno.
+ */
 static int examine(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 {
-	/* a detached member's cursor pins nothing, so the record may be overwritten */
+	/* A detached member's cursor pins nothing, so the record may be overwritten. */
 	if (!m->attached)
 		return -ENOTCONN;
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
@@ -57,7 +60,10 @@ static int examine(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 	return 1;
 }
 
-/* The next message for read(), its position in *@no; -EAGAIN, -ENOTCONN. */
+/*
+ * Find the next message. Its header goes to @rec and its index position to *@no. Returns 0, -EAGAIN
+ * if there is none, or -ENOTCONN.
+ */
 static int find_next(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 {
 	int err, i;
@@ -121,7 +127,10 @@ static ssize_t read_one(struct dmring_member *m, struct iov_iter *to)
 	}
 }
 
-/* Ring the doorbell at kick_at: a sender is waiting for the space. */
+/*
+ * A sender that waits for log space sets kick_at. Once this reader has got there, run the pump, so
+ * that the sender can go on.
+ */
 static void kick_if_requested(struct dmring_member *m)
 {
 	if (READ_ONCE(m->slot.kern->kick_at) <= READ_ONCE(m->reader.cursor))
@@ -143,7 +152,10 @@ static ssize_t read_wait(struct dmring_member *m, struct iov_iter *to, bool nowa
 		err = dmring_wait(m, EPOLLIN, 0, -1, true);
 		if (err && err != -ENOTCONN)
 			return err == -EINTR ? -ERESTARTSYS : err;
-		/* mapped meanwhile: log_head now decides whether there is something to read */
+		/*
+		 * Another thread has mapped the slot. The log_head in the user page now decides
+		 * what is unread, so read(2) cannot be used any more.
+		 */
 		if (READ_ONCE(m->map.mapped))
 			return -EBUSY;
 	}
@@ -151,7 +163,7 @@ static ssize_t read_wait(struct dmring_member *m, struct iov_iter *to, bool nowa
 
 static int check_file(const struct dmring_member *m)
 {
-	/* pairs with the attach, which sets ring last */
+	/* Pairs with member_join(), which sets up the slot before it sets m->ring. */
 	if (!smp_load_acquire(&m->ring))
 		return -ENOTCONN;
 	return READ_ONCE(m->map.mapped) ? -EBUSY : 0;
@@ -223,12 +235,15 @@ static int big_put(struct dmring_member *m, struct dmring_big *big)
 		kvfree(big);
 		return err;
 	}
-	/* accepted, even if the membership ends right now */
+	/* The record is accepted now, so ignore an error: the member may leave at any time. */
 	dmring_pump_submit(m);
 	return 0;
 }
 
-/* Was the input up to @tail accepted before the member left? Then it is delivered. */
+/*
+ * The member may have left during a write. Returns true if its input up to @tail was accepted
+ * before that, and so will be delivered.
+ */
 static bool was_accepted(struct dmring_member *m, u64 tail)
 {
 	bool ok;
@@ -306,7 +321,7 @@ static int in_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 		return -EFAULT;
 	memcpy(m->slot.in + (tail & (size - 1)), &rec, sizeof(rec));
 	tail += ALIGN(sizeof(rec) + len, DMRING_ALIGN);
-	/* accepted; pairs with dmring_member_in_tail() */
+	/* This store accepts the message. It pairs with dmring_member_in_tail(). */
 	smp_store_release(&m->slot.user->in_tail, tail);
 	return dmring_pump_submit(m) && !was_accepted(m, tail) ? -ENOTCONN : 0;
 }
@@ -337,7 +352,8 @@ static int wait_space(struct dmring_member *m, u32 wanted, bool nowait)
 		if (!dmring_ring_has_quorum(m->ring))
 			return -ENOLINK;
 		/*
-		 * it may have woken for a lost quorum that is back, while the space is still full
+		 * The wait also ends when the quorum is lost. The quorum may be back by now while
+		 * the input space is still full, so check the space again.
 		 */
 		if (dmring_has_input_space(m, wanted))
 			return 0;
@@ -355,7 +371,7 @@ static ssize_t write_one(struct dmring_member *m, struct iov_iter *from, bool no
 	if (len > READ_ONCE(m->slot.kern->max_msg))
 		return -EMSGSIZE;
 	space = ALIGN(sizeof(struct dmring_in_rec) + len, DMRING_ALIGN);
-	/* a large message waits until the input space is empty */
+	/* A message that is larger than the input space waits until that space is empty. */
 	wanted = min(space, m->slot.in_size);
 	for (;;) {
 		err = wait_space(m, wanted, nowait);
@@ -367,7 +383,7 @@ static ssize_t write_one(struct dmring_member *m, struct iov_iter *from, bool no
 			err = big_write(m, from, len);
 		if (err != -EAGAIN || nowait)
 			return err ?: len;
-		/* another thread's large message came first */
+		/* Another thread has queued a large message first. Wait, and copy ours again. */
 		iov_iter_revert(from, len);
 		if (signal_pending(current))
 			return -ERESTARTSYS;

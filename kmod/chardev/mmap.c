@@ -9,7 +9,7 @@
  * inherited, so each mmap() yields at most one VMA.
  *
  * Each file gets its own range of page offsets in the device's address space (vm_pgoff is
- * rewritten). One member's mappings can thus be zapped without touching another's.
+ * rewritten). One member's mappings can thus be revoked ("zapped") without touching another's.
  *
  * Locking: the fault handler holds the mmap lock and takes member->map.lock,
  * so that a fault and a zap cannot cross.
@@ -32,8 +32,8 @@ struct area {
 	void *mem;
 	size_t bytes;
 	bool writable;
-	bool twice;
-	bool group;	/* revoked at eviction */
+	bool twice;	/* it is mapped twice in a row, so that records never wrap */
+	bool group;	/* it is revoked when the member leaves */
 };
 
 static bool find_area(const struct dmring_member *m, unsigned int nr, struct area *a)
@@ -41,7 +41,7 @@ static bool find_area(const struct dmring_member *m, unsigned int nr, struct are
 	const struct dmring_slot *s = &m->slot;
 	const struct dmring_log *l = &m->ring->log;
 	bool reads = !(m->flags & DMRING_ATTACH_SEND_ONLY);
-	/* pairs with prepare_member() */
+	/* Pairs with prepare_member(). */
 	const struct dmring_subscriber *sub = smp_load_acquire(&m->subscriber);
 	const struct area areas[] = {
 		{ s->user, PAGE_SIZE, .writable = true },
@@ -91,11 +91,14 @@ static vm_fault_t map_fault(struct vm_fault *vmf)
 			break;
 	}
 	mutex_unlock(&m->map.lock);
-	/* the faulting page came first; failures on later pages do not matter */
+	/* The first page was the one that faulted. A failure on a later page does not matter. */
 	return i ? VM_FAULT_NOPAGE : ret;
 }
 
-/* A rejected mremap() creates a second VMA for a moment. */
+/*
+ * Count the mappings of the user page (area 0). There is normally one, but mremap() creates a
+ * second for a moment before it is rejected. Closing that one must not end the membership.
+ */
 static void map_open(struct vm_area_struct *vma)
 {
 	struct dmring_member *m = vma->vm_private_data;
@@ -145,9 +148,9 @@ static int check_vma(const struct vm_area_struct *vma, const struct area *a)
 }
 
 /*
- * Called with m->map.lock held. -ENOTCONN when not attached; -ENXIO no such area;
- * -EINVAL not MAP_SHARED, or not the area's exact length and start; -EACCES a
- * protection it does not have; -EBUSY the user page is mapped already.
+ * Returns 0, -ENOTCONN if the member is not attached, -ENXIO if there is no such area, -EINVAL if
+ * the mapping is not MAP_SHARED or does not cover exactly the area, -EACCES if the area does not
+ * allow the protection, or -EBUSY if the user page was mapped before.
  */
 int dmring_mmap(struct dmring_member *m, struct vm_area_struct *vma)
 {
@@ -168,7 +171,7 @@ int dmring_mmap(struct dmring_member *m, struct vm_area_struct *vma)
 	if (nr == 0 && m->map.mapped)
 		return -EBUSY;
 	if (nr == 0) {
-		/* read(2) and write(2) check it without map.lock */
+		/* read(2) and write(2) test this flag without taking map.lock. */
 		WRITE_ONCE(m->map.mapped, true);
 		atomic_set(&m->map.user_maps, 1);
 	}

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Ring options: netlink policy, defaults and validation.
+ * The configuration of rings: their options, and adding, changing and deleting rings and peers.
  */
 #ifndef _DMRING_CONFIG_H
 #define _DMRING_CONFIG_H

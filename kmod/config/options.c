@@ -17,8 +17,8 @@
 #define SET		BIT(0)	/* RING_SET can change it */
 #define NETWORK		BIT(1)	/* requires scope network */
 #define NEVER		BIT(2)	/* also accepts DMRING_ROTATE_NEVER */
-#define OCTAL		BIT(3)	/* messages show it in octal */
-#define CUSTOM		BIT(4)	/* no fixed default; netlink/show.c writes the attribute */
+#define OCTAL		BIT(3)	/* error messages show its value in octal */
+#define CUSTOM		BIT(4)	/* has no fixed default; netlink/show.c writes its attribute */
 #define UNLISTED	BIT(5)	/* has no keyword of its own, so lists of options omit it */
 
 /**
@@ -55,7 +55,10 @@ struct ring_option {
 #define OPTION(id, member, keyword, how)					\
 	.attr = DMRING_A_RING_##id, FIELD(member), .name = (keyword), .traits = (how)
 
-/* Checked here and not by the policy, whose error message would not name the option */
+/*
+ * A numeric option with a range. check_range() enforces the range instead of the netlink policy,
+ * whose error message would not name the option.
+ */
 #define RANGE(low, high, suffix)							\
 	.policy.type = NLA_U32, .min = (low), .max = (high), .unit = (suffix)
 
@@ -72,9 +75,9 @@ static const struct ring_option options[] = {
 	  .policy.type = NLA_U64 },
 	{ OPTION(SLOTS, slots, "slots", 0), .def = DMRING_DEFAULT_SLOTS,
 	  RANGE(1, DMRING_SLOTS_MAX, "") },
-	/* its policy comes from ring_flags[] */
+	/* dmring_options_init() builds the policy of this one from ring_flags[]. */
 	{ OPTION(FLAGS, flags, "flags", 0) },
-	/* replies show the size that the hosts agreed on, which may be smaller */
+	/* Replies show the maximum that the hosts have agreed on, which may be smaller. */
 	{ OPTION(MAX_MSG, max_msg, "max", CUSTOM), RANGE(1, DMRING_MSG_MAX, " bytes") },
 	{ OPTION(DEAD_MS, dead_ms, "dead", SET | NETWORK), .def = DMRING_DEFAULT_DEAD_MS,
 	  RANGE(30, DMRING_DEAD_MAX, " ms") },
@@ -161,7 +164,9 @@ int dmring_options_read(struct nlattr **tb, struct dmring_ring_config *cfg,
 	int err;
 
 	for (o = options; o->attr; o++) {
-		/* netlink/read.c converts addresses, strings and IDs */
+		/*
+		 * Addresses, strings and user IDs are skipped here. netlink/read.c converts them.
+		 */
 		if (!tb[o->attr] || (o->traits & CUSTOM && !o->max))
 			continue;
 		err = o->max ? check_range(o, tb[o->attr], extack) : 0;
@@ -219,7 +224,7 @@ void dmring_options_set_defaults(struct dmring_ring_config *cfg)
 		cfg->gid = current_gid();
 }
 
-/* An empty string means "none". */
+/* Was the option given? A string option that is empty counts as not given. */
 static bool is_used(const struct ring_option *o, const struct dmring_ring_config *cfg)
 {
 	return dmring_given(cfg, o->attr) &&
@@ -281,7 +286,10 @@ int dmring_options_check_change(const struct dmring_ring_config *cfg,
 	return 0;
 }
 
-/* dmring_slow_ns() takes no lock, and memcpy() may store a number in pieces. */
+/*
+ * A 32-bit option is stored in one piece, which memcpy() does not promise. dmring_slow_ns() reads
+ * such an option without a lock.
+ */
 static void copy_option(void *to, const void *from, size_t size)
 {
 	if (size == sizeof(u32))

@@ -2,7 +2,7 @@
 /*
  * Adding, changing and removing the peers of a ring: the other hosts and their addresses.
  *
- * Locking: ring->conf is held during a change, including the wait for the ring's thread.
+ * Locking: each command takes ring->conf, and keeps it while the ring's thread applies the change.
  */
 #include <linux/in.h>
 #include <linux/in6.h>
@@ -24,7 +24,7 @@ static bool same_addr(const struct sockaddr_storage *a, const struct sockaddr_st
 	       !memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof(a6->sin6_addr));
 }
 
-/* @was: the entry that @peer replaces, or NULL */
+/* May @peer be added? @was is the existing entry that it replaces, or NULL. */
 static int check_peer(struct dmring_ring *ring, const struct dmring_peer *peer,
 		      const struct dmring_peer *was, struct netlink_ext_ack *extack)
 {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Creating, changing and deleting rings, peers and views. A ring is also deleted with its network
- * namespace.
+ * Adding, changing and deleting rings, and changing their views. A ring is also deleted with its
+ * network namespace.
  *
  * This file validates options in combination; options.c checks single values. Everything is
  * validated before anything is allocated.
  *
- * Locking: ring->conf around changes, see group.h.
+ * Locking: ring->conf around changes, see ring/ring.h.
  */
 #include <linux/log2.h>
 #include <net/net_namespace.h>
@@ -33,7 +33,7 @@ static void ring_notify(struct dmring_ring *ring, u8 what)
 
 /*
  * Links must be encrypted or explicitly insecure. A device that does not exist yet is accepted;
- * neighbours.c checks it when it appears.
+ * socket/device.c checks it when it appears.
  */
 static int check_device(struct net *net, const struct dmring_ring_config *cfg,
 			struct netlink_ext_ack *extack)
@@ -117,7 +117,7 @@ static int ring_publish(struct net *net, struct dmring_ring *ring, struct netlin
 	}
 	ring->serial = ++ring_serial;
 	list_add_tail(&ring->net_node, &dn->rings);
-	/* a reference for the caller: the list's may be dropped at once */
+	/* The list gets its own reference, because another task may delete the ring at once. */
 	kref_get(&ring->ref);
 	return 0;
 }
@@ -218,7 +218,7 @@ static int change_ring(struct dmring_ring *ring, const struct dmring_ring_config
 	ring->slow.since = 0;
 	dmring_ring_unlock(ring);
 	dmring_ring_kick(ring, DMRING_WORK_ELECTION);
-	/* the links follow at once */
+	/* These options affect the links, so the ring's thread must apply them now. */
 	if (GIVEN(cfg, DEV) || GIVEN(cfg, LIKE) || GIVEN(cfg, LIKE_DEV) || GIVEN(cfg, DEAD_MS))
 		return dmring_thread_config(ring, NULL, extack);
 	return 0;
@@ -280,11 +280,17 @@ static void ring_delete(struct dmring_ring *ring, u8 reason)
 	mutex_lock(&ring->conf);
 	dmring_thread_stop(ring);
 	mutex_unlock(&ring->conf);
-	/* not only when the ring is freed, so that the user can create another one at once */
+	/*
+	 * Release the quota now, and not when the ring is freed, so that the user can create
+	 * another ring at once.
+	 */
 	dmring_quota_put(&ring->quota);
 	while (dmring_member_notify_pending(ring))
 		cond_resched();
-	/* ring del waits until members are unmapped; namespace exit must not wait for a process */
+	/*
+	 * An administrator's deletion waits until the members' mappings are revoked. A process can
+	 * delay that, so the destruction of a namespace must not wait for it.
+	 */
 	if (reason != DMRING_REASON_NETNS)
 		flush_workqueue(ring->members.zap_wq);
 	drop_leaving(ring);

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Allocation of rings, and their network namespaces. group.h has the interface for netlink.
+ * The life cycles of rings and members. This layer is above topic/ and rpc/, because creating and
+ * freeing these objects involves both.
  */
 #ifndef _DMRING_LIFETIME_H
 #define _DMRING_LIFETIME_H
 
 #include "ring/member.h"
 
-/* Allocate an unpublished ring, or return ERR_PTR with a message in @extack. Process context. */
+/*
+ * Allocate a ring that is not listed in its namespace yet and has no thread. Returns an ERR_PTR
+ * with a message in @extack on failure. May sleep.
+ */
 struct dmring_ring *dmring_ring_new(struct net *net, const struct dmring_ring_config *cfg,
 				    const struct dmring_quota *quota,
 				    struct netlink_ext_ack *extack);
@@ -16,10 +20,10 @@ struct dmring_ring *dmring_ring_new(struct net *net, const struct dmring_ring_co
 void dmring_ring_put(struct dmring_ring *ring);
 
 int dmring_rings_init(void);
-/* Call after all rings are deleted. Waits until they are freed, which waits for their zaps. */
+/* Call this after all rings are deleted. It waits until they and their members are freed. */
 void dmring_rings_exit(void);
 
-/* Bytes of memory a ring takes, members not counted. */
+/* The memory of a ring, without that of its members (bytes) */
 size_t dmring_ring_bytes(const struct dmring_ring *ring);
 
 /*
@@ -31,8 +35,8 @@ extern struct mutex dmring_mutex;	/* lists of rings and of open files, of all na
 struct dmring_net {
 	struct list_head rings;		/* protected by dmring_mutex */
 	struct list_head files;		/* protected by dmring_mutex */
-	struct mutex share_lock;	/* see proxy/share.c */
-	struct list_head shares;	/* rings that have a base ring; protected by share_lock */
+	struct mutex share_lock;	/* see net/shared_listener.c */
+	struct list_head shares;	/* rings that share a listener; under share_lock */
 };
 
 extern unsigned int dmring_net_id;
@@ -47,9 +51,12 @@ void dmring_netns_del_file(struct dmring_member *m);
  */
 struct dmring_ring *dmring_netns_ring(struct dmring_member *m, const char *name, bool *admin);
 
-/* A reference to the ring of that name, or NULL; dmring_ring_put() may sleep. */
+/* The ring with this name, with a reference, or NULL. May sleep. */
 struct dmring_ring *dmring_ring_get(struct net *net, const char *name);
-/* The ring after @prev (NULL: the first) in @net with a reference; puts @prev. For dumps. */
+/*
+ * Iterate over the rings of @net. Returns the ring after @prev, or the first if @prev is NULL, with
+ * a reference. Drops the reference to @prev.
+ */
 struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev);
 
 /*
@@ -59,13 +66,13 @@ struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev);
 /* Memory of a member besides its slot */
 #define DMRING_MEMBER_BYTES	(sizeof(struct dmring_member) + sizeof(struct dmring_candidate))
 
-/* The members' caches; exit after the last grace period of dmring_config_exit() */
+/* Create and destroy the members' slab caches. Destroy them only after dmring_rings_exit(). */
 int dmring_member_init(void);
 void dmring_member_exit(void);
 
 /* An unattached member bound to the caller's network namespace; ERR_PTR on failure. */
 struct dmring_member *dmring_member_open(struct address_space *mapping);
-/* The file is gone, and with it all its mappings; @m has left if it ever was attached. */
+/* Release the file's reference. The file has no mappings any more, and @m is not attached. */
 void dmring_member_release(struct dmring_member *m);
 void dmring_member_put(struct dmring_member *m);
 
@@ -77,11 +84,11 @@ void dmring_member_put(struct dmring_member *m);
 int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener);
 
 /*
- * End the membership. Returns false if it had already ended. Any context that may take a spinlock.
- * The thread drains the accepted input of @m later; dmring_pump_leave() does it at once.
+ * End the membership. Returns false if it had ended already. Takes ring->lock. The ring's thread
+ * later moves the accepted input of @m to the log; dmring_pump_leave() does that at once.
  */
 bool dmring_member_leave(struct dmring_member *m, u8 reason);
-/* The same under ring->lock. */
+/* Like dmring_member_leave(), for a caller that has locked the ring */
 bool dmring_member_leave_locked(struct dmring_member *m, u8 reason);
 /* Evict member @id. Returns 0, or -ENOENT with a message in @extack. */
 int dmring_member_evict(struct dmring_ring *ring, u32 id, struct netlink_ext_ack *extack);
@@ -94,12 +101,15 @@ void dmring_member_evict_forbidden(struct dmring_ring *ring);
 /* The DMRING_REASON_* for a member that the calling process closes */
 u8 dmring_member_exit_reason(void);
 
-/* Asynchronously unmap the ring's areas, end the subscriptions and drop the caller's reference. */
+/*
+ * Revoke ("zap") the mappings of the log and the indexes from @m, which has left, and end its
+ * subscriptions. This happens in a workqueue, which takes over the caller's reference.
+ */
 void dmring_member_zap(struct dmring_member *m);
 
 /*
- * Process some of events.departed and events.joined: notify, zap and put. Returns true if there may
- * be more. Called by the thread, or after it has stopped.
+ * Report some of the pending joins and departures by netlink, and zap the departed members. Returns
+ * true if there may be more. The ring's thread calls this, or whoever has stopped that thread.
  */
 bool dmring_member_notify_pending(struct dmring_ring *ring);
 

@@ -2,11 +2,11 @@
 /*
  * Member life cycle: opening, attaching and leaving.
  *
- * Removal has phases. Under ring->lock the member leaves the table, its ID is freed and its cursor
- * stops counting. It stays on ring->members.leaving until the pump has drained its accepted input. The
- * ring's thread then notifies listeners and has the log unmapped (process context). Releasing the
- * file drops the last user. The memory is freed after a grace period, because wakers access members
- * under RCU.
+ * Leaving has phases. Under ring->lock the member is removed from the table, its ID is freed, and
+ * its read position stops pinning the log. It stays on ring->members.leaving until the pump has
+ * moved its accepted input to the log. The ring's thread notifies netlink listeners and has the
+ * member's mappings of the log revoked ("zapped"). The member is freed one RCU grace period after
+ * its last reference is gone, because wakers access members under RCU.
  */
 #include <linux/cred.h>
 #include <linux/fs.h>
@@ -29,11 +29,14 @@
 #include "util/report.h"
 #include "util/trace.h"
 
-/* Limits of one round of notifications. Listeners' filters run meanwhile and delay heartbeats. */
+/*
+ * One round of netlink notifications has these limits. The listeners' socket filters run in the
+ * ring's thread, which sends no heartbeats meanwhile.
+ */
 #define NOTIFY_MAX	16
 #define NOTIFY_NS	NSEC_PER_MSEC
 
-/* Dedicated caches, so that unloading the module warns of leaks */
+/* Members have slab caches of their own, so that unloading the module warns of any leak. */
 static struct kmem_cache *member_cache;
 static struct kmem_cache *candidate_cache;
 
@@ -55,7 +58,10 @@ void dmring_member_exit(void)
 	kmem_cache_destroy(member_cache);
 }
 
-/* Ranges of page offsets, see mmap.c; 2^27 of them fit a positive loff_t */
+/*
+ * Each open file gets its own range of page offsets in the device, so that its mappings can be
+ * revoked separately. 2^27 such ranges fit in a positive loff_t.
+ */
 static DEFINE_IDA(map_ids);
 #define MAP_ID_SHIFT	(DMRING_MAP_SHIFT + 4 - PAGE_SHIFT)
 #define MAP_ID_MAX	((1U << 27) - 1)
@@ -130,7 +136,7 @@ static void member_free(struct kref *ref)
 	struct dmring_member *m = container_of(ref, struct dmring_member, ref);
 	struct dmring_offer *offer, *next;
 
-	/* left over if the ring was deleted before the member was drained */
+	/* Offers are left over if the ring was deleted before the member's input was consumed. */
 	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node)
 		kfree(offer);
 	dmring_charge_put(&m->slot.charge);
@@ -155,7 +161,7 @@ void dmring_member_release(struct dmring_member *m)
 	WRITE_ONCE(m->map.space, NULL);
 	mutex_unlock(&m->map.lock);
 	dmring_topics_forget(m);
-	/* the file is gone, so nothing polls or reads any more */
+	/* The file is gone, so nothing can look up a ring or map memory through it any more. */
 	dmring_netns_del_file(m);
 	ida_free(&map_ids, m->map.base >> MAP_ID_SHIFT);
 	dmring_member_put(m);
@@ -177,7 +183,7 @@ static void zap(struct work_struct *work)
 
 void dmring_member_zap(struct dmring_member *m)
 {
-	/* the file is gone, and all its mappings */
+	/* If the file is released, there are no mappings to revoke. */
 	if (!READ_ONCE(m->map.space)) {
 		dmring_member_put(m);
 		return;
@@ -228,10 +234,13 @@ static const u64 *ballot_of(const struct dmring_slot *slot)
 	return page ? page + offset_in_page(ballot) : ballot;
 }
 
-/* The ballot of members without read permission, whatever their user page says */
+/*
+ * A member without read permission must never become the proxy. Elections read this ballot for it,
+ * which says "unwilling", instead of the one in its user page.
+ */
 static const u64 unwilling_ballot = DMRING_WEIGHT_DEFAULT;
 
-/* Initialise @m before it becomes visible. */
+/* Initialize @m before it becomes visible. */
 static void member_init(struct dmring_member *m, const struct dmring_ioc_attach *args)
 {
 	const struct cred *cred = current_cred();
@@ -245,8 +254,8 @@ static void member_init(struct dmring_member *m, const struct dmring_ioc_attach 
 }
 
 /*
- * Returns a free ID, which must exist. Avoid IDs whose departure is not reported yet: an
- * observer would attribute that departure to the new member.
+ * Returns a free ID; the caller has checked that there is one. An ID whose last departure is not
+ * reported yet is avoided, because an observer would attribute that departure to the new member.
  */
 static u32 free_id(const struct dmring_ring *ring)
 {
@@ -277,7 +286,7 @@ static int check_room(const struct dmring_ring *ring, const struct dmring_member
 	return 0;
 }
 
-/* ring->lock held, and check_room() has passed */
+/* Make @m a member of @ring. check_room() must have passed since the ring was locked. */
 static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_kernel_page *kern = m->slot.kern;
@@ -288,7 +297,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	m->user->members++;
 	__set_bit(id, ring->members.used);
 	m->id = id;
-	/* 0 means no sender */
+	/* The tag must not be 0, which stands for a record without a sender. */
 	do {
 		m->sender = ++ring->members.next_sender * DMRING_SLOTS_MAX + id;
 	} while (!m->sender);
@@ -305,7 +314,7 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	kern->boottime_offset = m->proc.boottime_offset;
 	kern->state = DMRING_STATE_ATTACHED;
 	kern->marks = DMRING_MARK_IN | DMRING_MARK_WAKEUP;
-	/* lookups in the table need m->ring; pairs with dmring_member_attached() */
+	/* Set this before others can find @m. Pairs with dmring_member_attached(). */
 	smp_store_release(&m->ring, ring);
 	list_add_tail(&m->node, &ring->members.all);
 	list_add_tail(&m->election.candidate->node, &ring->role.candidates);
@@ -317,7 +326,10 @@ static void member_join(struct dmring_ring *ring, struct dmring_member *m)
 	list_add_tail(&m->joined_node, &ring->events.joined);
 	ring->members.count++;
 	rcu_assign_pointer(ring->members.table[id], m);
-	/* last, so that wakers find a member that can wait; pairs with dmring_member_attached() */
+	/*
+	 * Set this last, when wakers can already find @m. The member may start to wait as soon as
+	 * it is set. Pairs with dmring_member_attached().
+	 */
 	smp_store_release(&m->attached, true);
 	dmring_election_joined(ring, m);
 }
@@ -362,7 +374,7 @@ static int prepare_calls(struct dmring_ring *ring, struct dmring_ioc_attach *arg
 	return err;
 }
 
-/* @m has its slot. */
+/* Look up the calling user's entry, and join if there is room. @m must have its slot. */
 static int join_as_user(struct dmring_ring *ring, struct dmring_member *m,
 			struct dmring_ioc_attach *args)
 {
@@ -403,14 +415,17 @@ static int attach_to(struct dmring_ring *ring, struct dmring_member *m,
 static void attach_results(const struct dmring_member *m, struct dmring_ioc_attach *args)
 {
 	args->id = m->id;
-	/* the member is visible, so a new view or a skip may change these two */
+	/* Other tasks may already change these two, for a new view or a slow reader. */
 	args->max_msg = READ_ONCE(m->slot.kern->max_msg);
 	args->start = READ_ONCE(m->slot.kern->log_base);
 	args->log_size = m->ring->log.size;
 	args->index_size = m->ring->log.entries;
 }
 
-/* The opener may have exited and its PID been reused, so only an administrator may name it. */
+/*
+ * Choose the process that @m belongs to: the caller, or with @for_opener the process that opened
+ * the file. The opener may have exited and its PID may be reused, so that needs an administrator.
+ */
 static int choose_process(struct dmring_member *m, bool for_opener, bool admin, char *why)
 {
 	if (!for_opener) {
@@ -430,7 +445,7 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 	int err;
 
 	lockdep_assert_held(&m->lock);
-	/* only once, so that waiters and faults never confuse two memberships */
+	/* A file attaches only once, so waiters and page faults never confuse two memberships. */
 	if (m->ring)
 		return dmring_why(args->why, -EISCONN,
 				  "this descriptor was attached before; open /dev/dmring again");
@@ -489,11 +504,11 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	if (!m->attached)
 		return false;
 	kern->reason = reason;
-	/* reason before state; pairs with the library's load-acquire of state */
+	/* Store the reason before the state. Pairs with the library's load-acquire of state. */
 	smp_store_release(&kern->state, DMRING_STATE_DETACHED);
 	dmring_member_mark(m, reason_is_eviction(reason) ? DMRING_MARK_EVICTED : 0,
 			   DMRING_MARK_IN | DMRING_MARK_OFFICE);
-	/* a caller that gets -ENOTCONN sees the reason; pairs with dmring_member_attached() */
+	/* A caller that gets -ENOTCONN must see the reason. Pairs with dmring_member_attached(). */
 	smp_store_release(&m->attached, false);
 	m->left_at = m->left_at ?: ktime_get_ns();
 	m->reason = reason;
@@ -510,7 +525,10 @@ bool dmring_member_leave_locked(struct dmring_member *m, u8 reason)
 	ring->stats.left++;
 	ring->stats.killed += reason == DMRING_REASON_KILLED;
 	ring->stats.evicted += reason_is_eviction(reason);
-	/* the thread wakes during the election; nothing else may ever drain the input of @m */
+	/*
+	 * Only the ring's thread is sure to move the remaining input of @m. Kick it now, so that it
+	 * wakes up while the election below is running.
+	 */
 	dmring_ring_kick(ring, DMRING_WORK_MEMBERS);
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 	if (ring->rpc)
@@ -553,7 +571,10 @@ int dmring_member_evict(struct dmring_ring *ring, u32 id, struct netlink_ext_ack
 	return 0;
 }
 
-/* Comparing all names with all reservations takes too long for one hold of the lock. */
+/*
+ * Comparing all names of a member with all reservations takes long, so the lock is released after
+ * each batch of names.
+ */
 static void evict_if_forbidden(struct dmring_ring *ring, u32 id)
 {
 	struct dmring_member *m;
@@ -579,8 +600,8 @@ void dmring_member_evict_forbidden(struct dmring_ring *ring)
 }
 
 /*
- * Netlink notifications of joins and departures. The ring's thread sends them without locks held,
- * and has the log unmapped from departed members.
+ * Netlink notifications of joins and departures. The ring's thread sends them, and has the log
+ * unmapped from departed members.
  */
 
 static void notify_join(struct dmring_ring *ring, struct dmring_member *m)
@@ -601,7 +622,7 @@ static void notify_leave(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_ring_lock(ring);
 	__clear_bit(m->id, ring->events.unnotified);
 	dmring_ring_unlock(ring);
-	/* a former member must not read the log */
+	/* A former member must not read the log. */
 	dmring_member_zap(m);
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Allocation, lookup and freeing of rings, and their lists per network namespace. netlink/config.c
- * creates, changes and deletes rings.
+ * Allocating, finding and freeing rings, and their lists in each network namespace. config/ring.c
+ * adds, changes and deletes rings.
  */
 #include <linux/ktime.h>
 #include <linux/memcontrol.h>
@@ -116,8 +116,9 @@ static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, 
 		return -ENOMEM;
 	}
 	/*
-	 * One per ring, so that a blocked zap does not delay other rings. Each blocked zap occupies
-	 * a kernel thread, so a ring in a user namespace runs one at a time.
+	 * This workqueue revokes the mappings of departed members, which can block on a page fault.
+	 * Each ring has its own, so that it does not delay other rings. Each blocked item occupies
+	 * a kernel thread, so a ring in a user namespace runs only one at a time.
 	 */
 	ring->members.zap_wq = alloc_workqueue("dmring_zap", WQ_UNBOUND, ring->quota.account ? 1 : 0);
 	if (!ring->members.zap_wq) {
@@ -143,7 +144,7 @@ static void ring_free_work(struct work_struct *work)
 {
 	struct dmring_ring *ring = container_of(to_rcu_work(work), struct dmring_ring, free_work);
 
-	/* the last reference may have been that of a zap */
+	/* An item of this workqueue may have dropped the last reference. Wait for it to end. */
 	if (ring->members.zap_wq)
 		destroy_workqueue(ring->members.zap_wq);
 	dmring_ring_free_spent(ring->pump.spent);
@@ -207,7 +208,7 @@ int dmring_rings_init(void)
 void dmring_rings_exit(void)
 {
 	wait_var_event(&rings, !atomic_read(&rings));
-	/* wait for members that are still being freed */
+	/* Wait for members that are still being freed. */
 	rcu_barrier();
 	destroy_workqueue(free_wq);
 }
@@ -264,7 +265,7 @@ struct dmring_ring *dmring_netns_ring(struct dmring_member *m, const char *name,
 		ring = find_ring(m->dn, name);
 	if (ring) {
 		kref_get(&ring->ref);
-		/* the ring's namespace is alive as long as it is listed */
+		/* The ring's namespace is alive as long as it is listed. */
 		*admin = ns_capable(ring->net->user_ns, CAP_NET_ADMIN);
 	}
 	mutex_unlock(&dmring_mutex);
@@ -290,7 +291,7 @@ struct dmring_ring *dmring_ring_next(struct net *net, struct dmring_ring *prev)
 	u64 after = prev ? prev->serial : 0;
 
 	mutex_lock(&dmring_mutex);
-	/* by serial, oldest first, so that a deleted @prev does not lose the position */
+	/* Search by serial number, because @prev may have been removed from the list. */
 	list_for_each_entry(ring, &dn->rings, net_node) {
 		if (ring->serial > after) {
 			found = ring;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Appending records to the log and delivering them into the index. */
+/*
+ * Appending records to the log, and delivering them: adding them to the index, which readers
+ * follow. Functions assert ring->lock, unless they take it themselves.
+ */
 #ifndef _DMRING_MSG_APPEND_H
 #define _DMRING_MSG_APPEND_H
 
@@ -14,7 +17,10 @@
  * if there may be more.
  */
 bool dmring_append_deliver(struct dmring_ring *ring, u32 budget);
-/* Deliver ring->pump.burst, which was just appended for @m, or for the link (NULL). */
+/*
+ * Deliver the messages of ring->pump.burst, which were just appended. @m is their sender, or NULL
+ * if they came from another host.
+ */
 void dmring_append_deliver_burst(struct dmring_ring *ring, const struct dmring_member *m);
 
 /* Append the messages of ring->pump.burst from @src. No record may be partly copied. */
@@ -27,7 +33,10 @@ void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *id
 /* Count the completely copied record, add it to the log and deliver it if its turn has come. */
 void dmring_append_commit(struct dmring_ring *ring);
 
-/* Fill the started record with only the unicast header at @head; its payload was not sent. */
+/*
+ * Complete a started unicast whose payload was not sent to this host, because it is for another
+ * one. Only its header, at @head, is stored.
+ */
 void dmring_append_brief(struct dmring_ring *ring, const u8 *head);
 
 /* Append a whole event. */
@@ -35,12 +44,17 @@ void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *id
 			 const void *payload, u32 len);
 
 /*
- * Move the records that must be relayed from the channels to the log. Returns 0 if none is left,
- * -EAGAIN if the log is full, or -EINPROGRESS if the batch is used up.
+ * Move to the log the unicasts that were queued for a direct link, but must now travel around the
+ * ring. Returns 0 if none is left, -EAGAIN if the log is full, or -EINPROGRESS if the batch's
+ * budget is used up.
  */
 int dmring_append_relays(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 
-/* The same, after dmring_mesh_follow(). ring->mesh may be NULL. */
+/*
+ * Call this before a record of @sender for host @dest (0 for all) enters the log. It first moves to
+ * the log those earlier unicasts on direct links that the record must not overtake. Returns as
+ * dmring_append_relays() does.
+ */
 static inline int dmring_append_follow(struct dmring_ring *ring, struct dmring_sender *sender,
 				       u32 dest, struct dmring_pump_batch *batch)
 {
@@ -52,8 +66,8 @@ static inline int dmring_append_follow(struct dmring_ring *ring, struct dmring_s
 }
 
 /*
- * Send a unicast of @m, or of the kernel (NULL), through a channel or the log. Returns
- * DMRING_TAKEN, DMRING_TAKEN_LATER, -EMSGSIZE, or an error of dmring_append_relays().
+ * Send a unicast on a direct link or through the log. @m is its sender, or NULL for the kernel.
+ * Returns DMRING_TAKEN, DMRING_TAKEN_LATER, -EMSGSIZE, or an error of dmring_append_relays().
  */
 int dmring_append_unicast(struct dmring_ring *ring, struct dmring_member *m,
 			  struct dmring_outgoing *o, struct dmring_pump_batch *batch);
@@ -62,14 +76,14 @@ int dmring_append_unicast(struct dmring_ring *ring, struct dmring_member *m,
  * The kernel's own events and unicasts. No record may be partly copied.
  */
 
-/* Might any be pending? */
+/* Might the kernel have events or unicasts of its own to append? */
 static inline bool dmring_append_own_due(const struct dmring_ring *ring)
 {
 	return ring->events.local_head != ring->events.local_tail ||
 	       ring->events.left_head != ring->events.left_tail || dmring_ring_is_network(ring);
 }
 
-/* Append the pending ones as far as space allows. */
+/* Append the kernel's pending events and unicasts, as far as there is space. */
 void dmring_append_own(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 
 /* Queue the departure event of @m, whose accepted input is all in the log. */
@@ -84,20 +98,21 @@ void dmring_append_departure(struct dmring_ring *ring, struct dmring_pump_batch 
 void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
 
 /*
- * Append the messages of ring->pump.burst, which the core has just added from @buf. The caller holds
- * ring->lock, and has no record partly copied.
+ * Append and deliver the messages of ring->pump.burst, which the core has just parsed from @buf. No
+ * record may be partly copied.
  */
 void dmring_deliver_messages(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *buf);
 
 /*
- * Append a burst of messages from the @len bytes at @buf, which follow that record. Returns the
- * number of bytes consumed. Takes ring->lock.
+ * Append as many whole messages as form one burst from the @len received bytes at @buf. @rx
+ * describes the record that came before them. Returns the number of bytes consumed. Takes
+ * ring->lock.
  */
 u32 dmring_deliver_burst(struct dmring_ring *ring, struct dmring_rx *rx, const u8 *buf, u32 len);
 
 /*
- * Install the next view and append its event, @len bytes of @payload. The caller holds ring->lock,
- * has checked that the event fits, and has no record partly copied.
+ * Install the next view and append its event, @len bytes of @payload. The event must fit, and no
+ * record may be partly copied.
  */
 void dmring_deliver_view(struct dmring_ring *ring, const void *payload, u32 len);
 

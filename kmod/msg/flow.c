@@ -8,7 +8,7 @@
 
 #define RECLAIM_TRIES	64		/* attempts to reclaim space for one message */
 
-/* 0, -EMSGSIZE or -EAGAIN */
+/* Does a message of @len bytes fit now? Returns 0, -EAGAIN, or -EMSGSIZE if it never will. */
 static int check_space(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch)
 {
 	bool raised = false;
@@ -19,8 +19,11 @@ static int check_space(struct dmring_ring *ring, u32 len, struct dmring_pump_bat
 }
 
 /*
- * A successful search is charged to the batch at once, because each of many messages may need one.
- * A failed search is the last in its batch, and leaves the budget to records that need no space.
+ * Free log space until a message of @len bytes fits. Returns as check_space() does.
+ *
+ * On success, the work is charged to the batch at once, because every further message may need as
+ * much. A failure is not charged here. It is the last attempt in its batch, and the budget is left
+ * for records that need no log space.
  */
 static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch)
 {
@@ -28,12 +31,12 @@ static int reclaim_space(struct dmring_ring *ring, u32 len, struct dmring_pump_b
 	u64 before = ring->pump.cost;
 	int turns = RECLAIM_TRIES;
 
-	/* each iteration frees something, or a reader has moved */
+	/* The loop goes on only while records are freed or a slow reader makes progress. */
 	while (err == -EAGAIN) {
 		u64 first = dmring_core_first(&ring->core);
 
 		if (!turns-- || ring->pump.cost - before > DMRING_BATCH_BYTES) {
-			/* leave the remaining work to the next batch */
+			/* Leave the remaining work to the next batch. */
 			dmring_ring_kick(ring, DMRING_WORK_PUMP);
 			break;
 		}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Flow control: log space and slow readers.
+ * Flow control: log space and slow readers. Functions assert ring->lock, unless they take it
+ * themselves or need no lock. A reader "rings" by calling DMRING_IOC_SUBMIT, the doorbell.
  */
 #ifndef _DMRING_MSG_FLOW_H
 #define _DMRING_MSG_FLOW_H
@@ -11,13 +12,13 @@
 #define DMRING_BATCH_MIN	256U		/* minimum budget cost of a message or a turn */
 #define DMRING_READER_COST	16U		/* budget cost of checking one reader */
 
-/* State of one pump run, from lock to unlock */
+/* One batch: the work that the pump does between locking and unlocking the ring */
 struct dmring_pump_batch {
 	u32 left;		/* bytes it may still copy */
-	bool kick;		/* the link has acks to send */
-	bool streamed;		/* a streaming member has had a turn */
-	bool urgent;		/* a member that is not streaming has had a turn */
-	/* a message found no space; later ones must not take what is left */
+	bool kick;		/* the ring's thread has acks to send */
+	bool streamed;		/* it served a member that sends a stream and reads nothing */
+	bool urgent;		/* it served another member, so wake-ups must not be deferred */
+	/* A message found no space. Later messages must not take the space that is left. */
 	bool full;
 	struct list_head done;	/* departed members that are fully drained */
 };
@@ -27,11 +28,11 @@ static inline void dmring_batch_spend(struct dmring_pump_batch *batch, u64 bytes
 	batch->left -= min_t(u64, batch->left, max_t(u64, bytes, DMRING_BATCH_MIN));
 }
 
-/* Read the relevant cursors and free what all readers have passed. */
+/* Find the slowest reader, and free the records that it has passed. */
 void dmring_flow_reclaim(struct dmring_ring *ring);
 /*
- * The same, before the thread sends acks. A reader that blocks an origin is asked to ring, or is
- * skipped if it never reads. Takes ring->lock.
+ * Reclaim space before the ring's thread sends its acks. If a local reader blocks a sender on
+ * another host, ask it to ring, or skip it if it never reads. Takes ring->lock.
  */
 void dmring_flow_release(struct dmring_ring *ring);
 
@@ -42,7 +43,10 @@ void dmring_flow_release(struct dmring_ring *ring);
  */
 int dmring_flow_reserve(struct dmring_ring *ring, u32 len, struct dmring_pump_batch *batch);
 
-/* Tell senders how far their messages are stable. Returns false if the budget ran out. */
+/*
+ * Tell local senders how many of their messages all hosts have received. Returns false if there is
+ * more to report than one call may handle.
+ */
 bool dmring_flow_report_stable(struct dmring_ring *ring);
 
 /* The pump found the log full: make the thread poll the readers. */
@@ -66,7 +70,10 @@ bool dmring_flow_poll(struct dmring_ring *ring, u64 now);
  */
 bool dmring_flow_apply_policy(struct dmring_ring *ring);
 
-/* Ask the slowest reader to ring after part of its backlog. Returns true if it has read that. */
+/*
+ * Ask the slowest reader to ring when it has read a quarter of its backlog. Returns true if it has
+ * read that much already.
+ */
 bool dmring_flow_request_kick(struct dmring_ring *ring);
 
 /*
@@ -77,12 +84,12 @@ void dmring_flow_extend_timeouts(struct dmring_ring *ring, u64 ns);
 
 /*
  * Evict the readers that have not read all records of past views. Members that never read, or are
- * busy with requests, are skipped instead. Returns false if some remain, because the queue of
- * departure events is limited.
+ * busy with requests, are skipped ahead instead. Returns false if some readers remain: the queue of
+ * departure events limits how many can be evicted at once.
  */
 bool dmring_flow_evict_past(struct dmring_ring *ring);
 
-/* Skip @m to index position @target if it only sends; otherwise return false. */
+/* If @m only sends and never reads, move it to index position @target and return true. */
 bool dmring_flow_skip(struct dmring_member *m, u64 target);
 
 /* If a reader blocks senders, name it in @why. */

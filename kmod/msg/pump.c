@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The pump: moving accepted input from members' slots into the log.
+ * The pump: moving accepted input from members' slots into the log. Members are served in
+ * round-robin order, and each gets a "turn" of up to SLOT_QUOTA records. A "batch" is all that is
+ * done between one lock and unlock.
  *
  * Any task that gets ring->lock runs the pump: a sender or a leaving member in its system call, a
  * waiter before it sleeps, or the ring's thread.
  *
  * A sender sets its bit in ring->active and tries the lock. If the lock is taken, the sender
- * returns, and the holder checks the set again after unlocking. The thread waits for the lock,
- * because it has already claimed its work bits.
+ * returns, and the holder checks the set again after unlocking. The ring's thread waits for the
+ * lock instead, because no bit in ring->active records the work that it was asked to do.
  *
  *	sender				holder
  *	set bit				unlock
@@ -15,11 +17,12 @@
  *	trylock fails: return		any bits set? run again
  *
  * A record that finds no space waits, and so does its sender's later input. Such members queue on
- * ring->pump.stalled. Other members continue with what needs no log space: local requests and replies.
+ * ring->pump.stalled. Other members continue with what needs no log space: local requests and
+ * replies.
  *
- * A batch copies at most DMRING_BATCH_BYTES. A longer message takes several batches (ring->pump.fill).
- * The next lock holder continues it, and nothing else enters the log meanwhile. So a process that
- * dies or is preempted leaves nothing half done.
+ * A batch copies at most DMRING_BATCH_BYTES. A longer message takes several batches
+ * (ring->pump.fill). The next lock holder continues it, and nothing else enters the log meanwhile.
+ * So a process that dies or is preempted leaves nothing half done.
  *
  * Headers in user memory are read once, validated and used from the copy. Only the payload is
  * copied unchecked. A process that changes it during the copy corrupts only its own message.
@@ -51,13 +54,19 @@ enum step {
  * Consuming a slot's input
  */
 
-/* How many more own messages can be recorded, if each needs its own run */
+/*
+ * A member that must recognize its own messages has a fixed array of runs: ranges of index
+ * positions. Returns how many more messages it may send if each needs a new run.
+ */
 static int free_own_runs(const struct dmring_member *m)
 {
 	return DMRING_OWN_RUNS - (int)(m->own.tail - m->own.head + m->own.due);
 }
 
-/* Drop the runs that @m has read. Is one free? *@end_of_first: end of the oldest remaining run. */
+/*
+ * Drop the runs that @m has read, and return true if one is free. *@end_of_first gets the index
+ * position after the oldest remaining run.
+ */
 static bool has_free_run(struct dmring_member *m, u64 *end_of_first)
 {
 	const struct dmring_kernel_page *kern = m->slot.kern;
@@ -75,7 +84,11 @@ static bool has_free_run(struct dmring_member *m, u64 *end_of_first)
 	return free_own_runs(m) > 0;
 }
 
-/* Without a free run, skip a member that never reads, or ask it to ring after the oldest run. */
+/*
+ * Make sure that a run is free for the next message of @m. If none is, a member that never reads is
+ * skipped past its oldest run. Any other member is asked to ring the doorbell when it has read that
+ * run. Returns false if the message must wait.
+ */
 static bool reserve_own_run(struct dmring_member *m)
 {
 	u64 end;
@@ -87,12 +100,15 @@ static bool reserve_own_run(struct dmring_member *m)
 		return false;
 	if (dmring_flow_skip(m, end))
 		return has_free_run(m, &end);
-	/* if it has got there meanwhile, this sets its bit for another turn */
+	/* If the member has read that far already, this gives it another turn. */
 	dmring_member_request_kick(m, end);
 	return false;
 }
 
-/* Own messages with a topic are marked in another way, see DMRING_WANTED_OWN. */
+/*
+ * Does a message of this type need a run? One with a topic does not, because it is not in the
+ * index. Its sender recognizes it by the bit DMRING_WANTED_OWN instead.
+ */
 static bool needs_own_run(const struct dmring_member *m, u16 type)
 {
 	return dmring_member_tracks_own(m) && type != DMRING_REC_TOPIC;
@@ -105,7 +121,7 @@ static u16 entry_flags(const struct dmring_member *m, u16 type)
 	return dmring_member_tracks_own(m) ? DMRING_ENTRY_NOTED : 0;
 }
 
-/* Account the last @count records of the log, which came from input @in of @m. */
+/* Count the last @count records of the log as sent by @m, and consume their input @in. */
 static void count_sent(struct dmring_member *m, const struct dmring_input *in, u32 count)
 {
 	if (needs_own_run(m, in->type))
@@ -113,13 +129,13 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 	m->send.last_no = dmring_core_next_no(&m->ring->core);
 	m->send.count += count;
 	WRITE_ONCE(m->slot.kern->sent, m->send.count);
-	/* on one machine, what is in the log is held everywhere */
+	/* With scope machine there are no other hosts, so a message in the log is stable. */
 	if (!dmring_ring_is_network(m->ring))
 		WRITE_ONCE(m->slot.kern->stable, m->send.count);
 	dmring_input_done(m, in);
 }
 
-/* The member's message in ring->pump.fill is completely copied. */
+/* Commit the member's message in ring->pump.fill, which is now completely copied. */
 static void finish_message(struct dmring_ring *ring)
 {
 	struct dmring_fill *fill = &ring->pump.fill;
@@ -140,7 +156,7 @@ void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 			  fill->pos + fill->head + fill->done, &fill->src, fill->done, n);
 	fill->done += n;
 	dmring_batch_spend(batch, n);
-	/* deliver.c commits the link's records, with its own accounting */
+	/* A record from another host has no member. deliver.c commits such a record itself. */
 	if (fill->done == fill->len && fill->m)
 		finish_message(ring);
 }
@@ -158,7 +174,7 @@ static void reject(struct dmring_member *m, const struct dmring_input *in, int e
 	dmring_input_done(m, in);
 }
 
-/* @in is ring->pump.fill.in. */
+/* Begin to copy the message @in of @m. @in must be ring->pump.fill.in, which outlives the batch. */
 static void start_message(struct dmring_ring *ring, struct dmring_member *m,
 			  const struct dmring_input *in)
 {
@@ -169,7 +185,10 @@ static void start_message(struct dmring_ring *ring, struct dmring_member *m,
 	ring->pump.fill.src = in->src;
 }
 
-/* Send a unicast. Returns DMRING_TAKEN if it was sent or has ended, _LATER, or -errno. */
+/*
+ * Send a request or reply to another host. Returns DMRING_TAKEN if it was sent or has failed for
+ * good, DMRING_TAKEN_LATER if it is blocked, or -errno.
+ */
 static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dmring_outgoing *o,
 		    struct dmring_pump_batch *batch)
 {
@@ -178,12 +197,15 @@ static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dm
 	if (ret == -EMSGSIZE && o->p.kind == DMRING_UNICAST_REQUEST)
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
 	if (ret == -EAGAIN && o->p.kind == DMRING_UNICAST_REQUEST)
-		/* its deadline may pass meanwhile */
+		/* The log is full. Retry at the request's deadline, to fail it in time. */
 		dmring_rpc_wait_until(m, o->req.deadline ?: U64_MAX);
 	return ret;
 }
 
-/* Consume a request or reply. Returns 1 if done, -EAGAIN log full, or -EBUSY otherwise blocked. */
+/*
+ * Consume a request or reply. Returns 1 if it is done or the batch's budget is used up, -EAGAIN if
+ * the log is full, or -EBUSY if something else blocks it.
+ */
 static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
 		    const struct dmring_input *in, struct dmring_pump_batch *batch)
 {
@@ -207,7 +229,10 @@ static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
 	return 1;
 }
 
-/* The protocol version is final here, because the ring has space for the message. */
+/*
+ * Check that a message's topic is valid, and that all hosts know topics. The hosts have agreed on a
+ * protocol version by now, because the ring grants no space before that.
+ */
 static noinline int check_topic(const struct dmring_ring *ring, const struct dmring_input *in)
 {
 	struct dmring_source src = in->src;
@@ -220,7 +245,7 @@ static noinline int check_topic(const struct dmring_ring *ring, const struct dmr
 	return dmring_core_version(&ring->core) < DMRING_TOPIC_PROTOCOL ? -EOPNOTSUPP : 0;
 }
 
-/* Is this a reply that has already overtaken a request? */
+/* Was this reply consumed already, when it overtook a blocked request? */
 static bool has_overtaken(const struct dmring_member *m, const struct dmring_input *in)
 {
 	return in->type == DMRING_REC_REPLY && !in->big && !in->err &&
@@ -266,7 +291,8 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 }
 
 /*
- * Consume the following messages in one burst, up to @quota and the free space. Returns how many.
+ * Consume the next broadcasts of @m together, as one burst. It takes at most @quota of them, and
+ * only as many as fit in the log. Returns their number.
  */
 static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 			       int quota, struct dmring_pump_batch *batch)
@@ -277,7 +303,10 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 
 	if (dmring_member_tracks_own(m))
 		quota = min(quota, free_own_runs(m));
-	/* after a rejected message, the burst would not follow the member's direct records */
+	/*
+	 * A burst relies on the message before it to have moved the member's earlier unicasts from
+	 * the direct links to the log. A rejected message has not done that.
+	 */
 	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err)
 		return 0;
 	dmring_burst_init(b, quota, batch->left);
@@ -293,7 +322,10 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	return b->count;
 }
 
-/* One step of the scan for replies that overtake a blocked request. Returns as take_one() does. */
+/*
+ * Look at the next record behind a blocked request, and consume it if it is a reply. Returns as
+ * take_one() does.
+ */
 static int take_ahead(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		      struct dmring_pump_batch *batch)
 {
@@ -333,7 +365,10 @@ static int take_some(struct dmring_ring *ring, struct dmring_member *m, u64 tail
 	return ahead > 0 || ahead == -EAGAIN ? ahead : ret;
 }
 
-/* The doorbell may mean that the member has reached kick_at: reclaim what it pinned. */
+/*
+ * A slow reader is asked to ring the doorbell when it has read up to a given position. If @m has
+ * got there, free the log space that it was pinning.
+ */
 static void reclaim_if_requested(struct dmring_ring *ring, struct dmring_member *m,
 				 struct dmring_pump_batch *batch)
 {
@@ -346,7 +381,7 @@ static void reclaim_if_requested(struct dmring_ring *ring, struct dmring_member 
 	batch->kick |= dmring_ring_is_network(ring);
 }
 
-/* Update the mark that shows free input space. */
+/* Set DMRING_MARK_IN if at least a quarter of the input space is free, and clear it otherwise. */
 static void mark_space(struct dmring_member *m, u64 tail)
 {
 	bool space = tail - m->in.head <= m->slot.in_size / 4 * 3;
@@ -363,7 +398,8 @@ static int stall(struct dmring_ring *ring, struct dmring_member *m)
 }
 
 /*
- * One turn of a slot. -EAGAIN: it waits for space. Otherwise its bit is set again if input remains.
+ * Give an attached member its turn. Returns -EAGAIN if it waits for log space. Otherwise its bit in
+ * ring->active is set again if it has more input.
  */
 static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_pump_batch *batch)
@@ -387,13 +423,19 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 	return 0;
 }
 
-/* Drain a departed member's input. -EAGAIN: it waits for space. 0: done, or done for now. */
+/*
+ * Give a turn to a member that has left. Returns -EAGAIN if it waits for log space, and otherwise
+ * 0. When all its input is consumed, its departure event is queued.
+ */
 static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_pump_batch *batch)
 {
 	int ret = take_some(ring, m, m->in.end, batch);
 
 	if (ret > 0) {
-		/* rotate to the next member; no bit records that input remains */
+		/*
+		 * Input remains. Serve the other departed members first. They have no bits in
+		 * ring->active, so ask the ring's thread to come back.
+		 */
 		list_del_init(&m->send.stall_node);
 		list_move_tail(&m->node, &ring->members.leaving);
 		dmring_ring_kick(ring, DMRING_WORK_PUMP);
@@ -406,7 +448,7 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	list_del_init(&m->send.stall_node);
 	if (ret == -EBUSY)
 		return 0;
-	/* no more input, or only invalid input */
+	/* No input is left, or only invalid input. */
 	if (ring->rpc)
 		dmring_unicasts_drained(ring, m);
 	dmring_append_departure(ring, batch, m);
@@ -414,7 +456,10 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	return 0;
 }
 
-/* A member that keeps sending without reading is streaming, and not waiting for an answer. */
+/*
+ * Is @m streaming: has it sent STREAM_MIN messages without reading? Such a member is not waiting
+ * for an answer, so waking its readers may be deferred.
+ */
 static bool streams(struct dmring_member *m, u64 sent_before)
 {
 	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m) +
@@ -427,14 +472,17 @@ static bool streams(struct dmring_member *m, u64 sent_before)
 	       m->send.count - m->send.count_at_read >= STREAM_MIN;
 }
 
-/* Returns -EAGAIN if @m waits for space. */
+/* Give @m one turn. Returns -EAGAIN if it waits for log space. */
 static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_pump_batch *batch)
 {
 	u64 sent = m->send.count;
 	int ret;
 
-	/* every turn costs budget, so that idle doorbells cannot keep the batch running */
+	/*
+	 * Even a turn without input costs budget, so that a member cannot keep the batch running by
+	 * ringing the doorbell again and again.
+	 */
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
 	if (streams(m, sent)) {
@@ -474,7 +522,7 @@ static bool take_active(struct dmring_ring *ring, struct dmring_pump_batch *batc
 
 	if (id < 0)
 		return false;
-	/* before in_tail is read: a later doorbell sets it again */
+	/* Clear the bit before reading in_tail. Input that comes later sets the bit again. */
 	dmring_idset_clear(&ring->active, id);
 	m = dmring_member_at(ring, id);
 	if (m)
@@ -483,7 +531,10 @@ static bool take_active(struct dmring_ring *ring, struct dmring_pump_batch *batc
 	return true;
 }
 
-/* Departed members go first, but alternate with attached members. */
+/*
+ * Alternate between departed and attached members, starting with a departed one. Returns false if
+ * neither kind has input.
+ */
 static bool take_leaving_or_active(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	bool first = !ring->pump.leaver_was_last;
@@ -517,12 +568,12 @@ static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	if (ring->pump.fill.active) {
 		dmring_pump_copy(ring, batch);
-		/* the link's record is complete, and the thread commits it */
+		/* Stop if a record from another host is complete. Only the thread can commit it. */
 		return !ring->pump.fill.active || ring->pump.fill.done < ring->pump.fill.len;
 	}
 	if (dmring_append_own_due(ring))
 		dmring_append_own(ring, batch);
-	/* unicasts may have used it up */
+	/* The kernel's own records may have used up the budget. */
 	if (batch->left <= DMRING_BATCH_MIN)
 		return true;
 	if (take_stalled(ring, batch))
@@ -532,7 +583,7 @@ static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 	return take_leaving_or_active(ring, batch);
 }
 
-/* Charge the batch for all copies into output spaces, too. */
+/* Like take_next(), and charge the batch for the work that was added to ring->pump.cost. */
 static bool take_and_charge(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	u64 before = ring->pump.cost;
@@ -551,7 +602,7 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *b
 	dmring_rpc_resume_departed(ring);
 	if (ring->mesh)
 		dmring_mesh_check_awaited(ring->mesh);
-	/* a smaller budget is not enough for one turn */
+	/* A turn costs DMRING_BATCH_MIN before it moves anything, so it needs more than that. */
 	while (next && batch->left > DMRING_BATCH_MIN)
 		next = take_and_charge(ring, batch);
 	WRITE_ONCE(ring->pump.full, batch->full || !list_empty(&ring->pump.stalled));
@@ -573,19 +624,26 @@ static void put_done(struct dmring_pump_batch *batch)
 	}
 }
 
-/* Returns true if the thread is coalescing and will wake readers and send later; see thread.c. */
+/*
+ * Can waking the readers and sending to the successor be left to the ring's thread? They can if the
+ * batch served only streaming members, and the thread is coalescing: collecting such work for a
+ * moment, to do it once. See thread/thread.c.
+ */
 static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_pump_batch *batch)
 {
 	if (!batch->streamed)
 		return false;
 	if (!READ_ONCE(ring->pace.streamed))
 		WRITE_ONCE(ring->pace.streamed, true);
-	/* full barrier if it succeeds; pairs with coalesce_end() */
+	/* A successful increment is a full barrier. It pairs with coalesce_end(). */
 	return !batch->urgent && !batch->full && !batch->kick &&
 	       atomic_inc_not_zero(&ring->pace.coalesce);
 }
 
-/* Send half a window while the other half fills. True only once: the link may be down or full. */
+/*
+ * Is half of this host's send window waiting to be sent? It should then leave while the other half
+ * fills. This is true only once for the same data, because the link may be down or full.
+ */
 static bool half_window_waits(struct dmring_ring *ring)
 {
 	if (ring->log.tail - ring->pump.gathered < ring->core.window.limit / 2)
@@ -594,7 +652,11 @@ static bool half_window_waits(struct dmring_ring *ring)
 	return true;
 }
 
-/* In a user namespace, a member could be throttled in a socket that others need under RTNL. */
+/*
+ * Send the output of the direct links. A member in a user namespace leaves that to the ring's
+ * thread. Its user could throttle it while it holds a socket's lock, and other tasks wait for that
+ * lock under RTNL.
+ */
 static void send_direct(struct dmring_ring *ring, enum dmring_runner who)
 {
 	if (who == DMRING_BY_MEMBER && ring->user_ns != &init_user_ns)
@@ -622,14 +684,14 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	first = dmring_core_first(&ring->core);
 	step = run_batch(ring, &batch);
 	spent = dmring_ring_take_spent(ring);
-	/* the link also reports freed space */
+	/* The successor must hear of new records, and also of freed ones, through acks. */
 	linked = dmring_ring_is_network(ring) && (dmring_core_next_no(&ring->core) != before ||
 						  dmring_core_first(&ring->core) != first);
 	batch.kick |= linked && half_window_waits(ring);
 	direct = dmring_direct_has_output(ring);
 	spin_unlock(&ring->lock);
 
-	/* publish before checking for sleepers; pairs with dmring_idset_set() in dmring_arm() */
+	/* Publish the records before looking for sleepers. Pairs with dmring_arm(). */
 	smp_mb();
 	if (!leave_to_thread(ring, &batch)) {
 		dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
@@ -652,7 +714,10 @@ void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
 		enum step before = step;
 
 		step = pump_once(ring, who);
-		/* the remaining work may have no bit set, so hand it to the thread */
+		/*
+		 * Our last batch left work that may have no bit in ring->active. The lock's new
+		 * holder could overlook it, so hand it to the ring's thread.
+		 */
 		if (step == STEP_BUSY && before == STEP_MORE)
 			break;
 		if (step == STEP_BUSY)
@@ -678,10 +743,10 @@ int dmring_pump_submit(struct dmring_member *m)
 {
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
-	/* full barrier: bit before trylock, see the top of this file */
+	/* This is a full barrier between setting the bit and trying the lock; see the top. */
 	dmring_idset_set(&m->ring->active, m->id);
 	dmring_pump(m->ring, DMRING_BY_MEMBER);
-	/* in polling mode, the doorbell restarts polling */
+	/* A member in polling mode rings only when the thread has stopped polling. Restart that. */
 	if (m->flags & DMRING_ATTACH_POLL && !dmring_poll_is_paused(m->ring))
 		dmring_ring_kick(m->ring, DMRING_WORK_POLL);
 	return dmring_member_attached(m) ? 0 : -ENOTCONN;

@@ -31,12 +31,15 @@ void dmring_pump(struct dmring_ring *ring, enum dmring_runner who);
  */
 bool dmring_pump_leave(struct dmring_member *m, u8 reason);
 
-/* The doorbell: @m has new input. 0 or -ENOTCONN. */
+/*
+ * The doorbell: @m has new input, or has read as far as it was asked to. Runs the pump. Returns 0
+ * or -ENOTCONN.
+ */
 int dmring_pump_submit(struct dmring_member *m);
 
 /*
- * Copy more of the record in ring->pump.fill, as far as @batch allows. A member's message is committed
- * when it is complete.
+ * Copy more of the record in ring->pump.fill, as far as @batch allows. A member's message is
+ * committed when it is complete.
  */
 void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch);
 

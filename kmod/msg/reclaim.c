@@ -3,8 +3,9 @@
  * Tracking readers, and freeing the log space that they have passed.
  *
  * Each member's cursor is read from its memory. The slowest reader is searched again only when it
- * has moved. Members that never read are at the end of the list, behind a floor at which the search
- * stops. Senders are told how far their messages are stable before anything is freed, while the
+ * has moved. The list of readers is sorted by m->reader.floor, a lower bound of the cursor. Members
+ * that never read get a high floor when they are skipped, so the search ends before it reaches
+ * them. Senders are told how far their messages are stable before anything is freed, while the
  * entries are still in the table.
  *
  * Locking: ring->lock.
@@ -35,7 +36,7 @@ static void find_slowest(struct dmring_ring *ring)
 	dmring_core_read(&ring->core, least);
 }
 
-/* Count one more message of this sender as held by every host. */
+/* Tell the local sender with this tag that one more of its messages has reached every host. */
 static void credit_stable(struct dmring_ring *ring, u32 sender)
 {
 	struct dmring_member *m = dmring_member_of(ring, sender);
@@ -44,7 +45,7 @@ static void credit_stable(struct dmring_ring *ring, u32 sender)
 		WRITE_ONCE(m->slot.kern->stable, ++m->send.stable);
 }
 
-/* Must run before anything is freed, because it reads the records' table entries. */
+/* This must run before records are freed, because it reads their table entries. */
 bool dmring_flow_report_stable(struct dmring_ring *ring)
 {
 	struct dmring_retain *r = &ring->core.retain;
@@ -54,7 +55,7 @@ bool dmring_flow_report_stable(struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stream.stable_seen == stable)
 		return true;
-	/* freed records were either reported already or came from other hosts */
+	/* Freed records were either reported already or came from other hosts. */
 	ring->stream.stable_next = max(ring->stream.stable_next, r->first);
 	for (; ring->stream.stable_next < r->next; ring->stream.stable_next++) {
 		const struct dmring_entry *e = dmring_retain_entry(r, ring->stream.stable_next);
@@ -75,7 +76,7 @@ bool dmring_flow_report_stable(struct dmring_ring *ring)
 void dmring_flow_reclaim(struct dmring_ring *ring)
 {
 	lockdep_assert_held(&ring->lock);
-	/* search all readers only when the slowest one has moved */
+	/* Search all readers only when the slowest one has moved. */
 	if (!ring->slow.reader || dmring_member_cursor(ring->slow.reader) != ring->core.retain.read)
 		find_slowest(ring);
 	if (ring->topics)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Blocking waits, poll(2) and epoll for members. wake.c has the other side.
+ * Blocking waits, poll(2) and epoll for members. To "arm" an event is to ask for one wake-up when
+ * it happens. wake.c does the waking.
  */
 #include <linux/hrtimer.h>
 #include <linux/ktime.h>
@@ -24,7 +25,10 @@ static bool is_ready(struct dmring_member *m, __poll_t events)
 	return dmring_ready(m, events) & events || (events & EPOLLIN && READ_ONCE(m->wait.woken));
 }
 
-/* Clear the marks that wrongly show data to read. */
+/*
+ * The marks in the kernel page tell the member that it has something to read. Clear those that
+ * @mask, its ready events, shows to be out of date.
+ */
 static void renew_marks(struct dmring_member *m, __poll_t mask)
 {
 	if (!(mask & EPOLLIN))
@@ -37,7 +41,10 @@ __poll_t dmring_poll(struct dmring_member *m)
 {
 	__poll_t space = dmring_ready(m, EPOLLOUT) & (EPOLLOUT | EPOLLWRNORM), mask;
 
-	/* arm EPOLLOUT only without space; space seen once is reported even if it has gone since */
+	/*
+	 * Arm EPOLLOUT only if there is no space. If there was space, report it even if it is gone
+	 * by now, because no wake-up would follow.
+	 */
 	dmring_arm(m, EPOLLIN | (space ? 0 : EPOLLOUT));
 	mask = dmring_ready(m, EPOLLOUT) | space;
 	renew_marks(m, mask);
@@ -85,7 +92,10 @@ static int sleep_for(struct dmring_member *m, __poll_t events, s64 timeout)
 	return err;
 }
 
-/* Update the average wake-up latency. Ignore a shared CPU, where it includes run-queue time. */
+/*
+ * Update the average wake-up latency. A sample is ignored if other tasks want this CPU, because it
+ * then includes time on the run queue.
+ */
 static void time_wake(struct dmring_member *m, u64 now)
 {
 	u32 at = READ_ONCE(m->wait.woken_at), took = min_t(u32, (u32)now - at, SPIN_MAX_NS / 2);
@@ -102,7 +112,7 @@ static int spin_or_sleep(struct dmring_member *m, __poll_t events, s64 timeout)
 	u64 start = ktime_get_ns(), now;
 	int err;
 
-	/* spinning must not overrun a short timeout */
+	/* Spinning must not overrun a short timeout. */
 	if (!READ_ONCE(m->wait.was_long) && (timeout < 0 || timeout > 4 * spin) &&
 	    spin_for(m, events, start + spin))
 		return 0;
@@ -122,8 +132,8 @@ static int try_later(struct dmring_member *m, __poll_t events)
 }
 
 /*
- * A single-threaded member that waits only for space cannot start reading before that wait ends.
- * Senders need not wait for it, see slow.c.
+ * A single-threaded member that blocks until it can send cannot read meanwhile. Note that, so that
+ * slow.c skips it at once if it has never read, instead of giving it time to start.
  */
 static void note_cannot_read(struct dmring_member *m, s64 timeout)
 {
@@ -132,11 +142,14 @@ static void note_cannot_read(struct dmring_member *m, s64 timeout)
 	if ((timeout >= 0 && timeout < limit) || !thread_group_empty(current))
 		return;
 	WRITE_ONCE(m->reader.may_read_since, 0);
-	/* its next message may be blocked only by its own unread records */
+	/* Its own unread records may be what fills the log, so make the pump check it again. */
 	dmring_idset_set(&m->ring->active, m->id);
 }
 
-/* The member may be waiting for an answer to its stream, which coalescing must not delay. */
+/*
+ * The member has sent a stream of messages and now waits to read, perhaps for an answer. If the
+ * ring's thread is deferring the wake-ups for that stream, make it do them now.
+ */
 static void end_stream(struct dmring_member *m)
 {
 	WRITE_ONCE(m->send.streamed, false);
@@ -170,7 +183,7 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 		else
 			err = sleep_for(m, events, timeout);
 	}
-	/* a non-blocking caller keeps its request for space */
+	/* A non-blocking caller that found no space keeps its request, for a later poll(). */
 	if (events & EPOLLOUT && (!err || timeout))
 		WRITE_ONCE(m->wait.space_wanted, 0);
 	if (!err && events & EPOLLIN && READ_ONCE(m->wait.woken))
@@ -180,7 +193,7 @@ int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout
 
 void dmring_wait_end(struct dmring_member *m)
 {
-	/* before checking for sleepers; pairs with their prepare_to_wait() */
+	/* Set the flag before looking for sleepers. Pairs with their prepare_to_wait(). */
 	smp_store_mb(m->wait.woken, true);
 	wake_up_interruptible(&m->wait.wq);
 }

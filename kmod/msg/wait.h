@@ -9,7 +9,7 @@
 
 #include "ring/member.h"
 
-/* poll(2), after poll_wait() on the member's queue */
+/* Return the ready events for poll(2), and request a wake-up. Call poll_wait() first. */
 __poll_t dmring_poll(struct dmring_member *m);
 
 /*
@@ -18,14 +18,14 @@ __poll_t dmring_poll(struct dmring_member *m);
  */
 int dmring_wait(struct dmring_member *m, __poll_t events, u32 space, s64 timeout, bool spin);
 
-/* End the current wait for reading, or else the next one. */
+/* End the member's current wait for reading. If it is not waiting, its next wait ends at once. */
 void dmring_wait_end(struct dmring_member *m);
 
 /*
  * wake.c: readiness and wake-ups
  */
 
-/* Are @space bytes of input space free (at most its size)? With m->lock held, that only grows. */
+/* Are @space bytes of the input space free, and is no large message pending? */
 bool dmring_has_input_space(const struct dmring_member *m, u32 space);
 
 /*

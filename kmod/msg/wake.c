@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Waking members. A wake-up is the ring's most expensive operation. So a member is woken only if it
- * is armed (ring->wake.armed) and ready.
+ * is ready and armed: it has asked for a wake-up, and has set its bit in ring->wake.armed.
  *
  *	sleeper				pump
  *	set its bit in armed		store tail, out_tail, in_head
@@ -9,11 +9,11 @@
  *	check for data			check armed
  *	none: sleep			wake the ready members
  *
- * At least one side sees the other. Reading and writing are armed separately (member->wait.armed) and
- * each fires once, so an event of one kind does not disarm the other. A poll arms too, and epoll
- * polls again whenever it reports an event. So does a send that found no space. Level- and
- * edge-triggered users therefore need nothing more. A member whose threshold (wake_at) is not
- * reached stays armed.
+ * At least one side sees the other's store. Reading and writing are armed separately
+ * (member->wait.armed) and each fires once, so an event of one kind does not disarm the other. A
+ * poll arms too, and epoll polls again whenever it reports an event. So does a send that found no
+ * space. Level- and edge-triggered users therefore need nothing more. A member whose threshold
+ * (wake_at) is not reached stays armed.
  *
  * A message with a topic concerns few members, so a ring with subscribers does not check all armed
  * members each time. It does that only after the group index or the group page has changed.
@@ -42,7 +42,10 @@ static bool can_read(const struct dmring_member *m)
 	}
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
 		head = dmring_member_skip_own(m, head);
-	/* ignore the threshold while a sender waits for the space that this reader pins */
+	/*
+	 * wake_at asks for no wake-up before that position. Ignore it while a sender waits for the
+	 * log space that this reader pins.
+	 */
 	return head < tail && (tail >= at || READ_ONCE(m->slot.kern->kick_at) != U64_MAX);
 }
 
@@ -57,7 +60,9 @@ static bool can_read_topic(const struct dmring_member *m)
 
 bool dmring_has_input_space(const struct dmring_member *m, u32 space)
 {
-	/* write(2) reuses the space only after the pump's copy; pairs with dmring_input_done() */
+	/*
+	 * write(2) may reuse the space only after the pump's copy. Pairs with dmring_input_done().
+	 */
 	u64 head = smp_load_acquire(&m->slot.kern->in_head);
 	u64 used = READ_ONCE(m->slot.user->in_tail) - head;
 
@@ -74,7 +79,7 @@ __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 		mask |= EPOLLIN | EPOLLRDNORM;
 	if (READ_ONCE(m->slot.user->out_head) != READ_ONCE(m->out.tail) && READ_ONCE(m->map.mapped))
 		mask |= EPOLLPRI | EPOLLIN | EPOLLRDNORM;
-	/* without a quorum a write fails at once, which also counts as ready */
+	/* Without a quorum a write fails at once, which also counts as ready. */
 	if (events & EPOLLOUT &&
 	    (!dmring_ring_has_quorum(m->ring) ||
 	     dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?: m->slot.in_size / 4)))
@@ -84,7 +89,7 @@ __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 
 void dmring_arm(struct dmring_member *m, __poll_t events)
 {
-	/* full barrier (idset_set); pairs with the pump's before dmring_wake() */
+	/* dmring_idset_set() is a full barrier. It pairs with the one before dmring_wake(). */
 	atomic_or((__force int)(events & KINDS), &m->wait.armed);
 	dmring_idset_set(&m->ring->wake.armed, m->id);
 }
@@ -111,8 +116,9 @@ static __always_inline void wake_member(struct dmring_member *m, __poll_t mask)
 	if (num_online_cpus() > 1)
 		WRITE_ONCE(m->wait.woken_at, ktime_get_ns());
 	/*
-	 * Wake without a mask. io_uring's multishot poll trusts a mask and does not poll again. It
-	 * would report data that was read meanwhile, and would not be armed for the next.
+	 * Wake without passing the event mask. The multishot poll of io_uring trusts a mask and
+	 * does not call poll() again. It would then report data that was read meanwhile, and the
+	 * member would not be armed for the next data.
 	 */
 	wake_up_interruptible(&m->wait.wq);
 	dmring_stat_add(&m->ring->stats.wakes, 1);
@@ -126,9 +132,10 @@ static bool is_armed(struct dmring_ring *ring, u32 id)
 }
 
 /*
- * Clear the bit if nothing is armed; a member that arms meanwhile sets it again. The ID may now
- * belong to another member than the one woken. Returns true if a member armed while the bit or its
- * summary was clear: a waker may have missed it, so the word must be scanned again.
+ * Clear the bit of @id in ring->wake.armed, unless that member still has an armed event. The ID may
+ * belong to a new member by now. Returns true if a member armed an event while the bit or its
+ * summary bit was clear. Another waker may have missed that member, so the caller must scan the
+ * word again.
  */
 static __always_inline bool disarm(struct dmring_ring *ring, u32 id)
 {
@@ -137,14 +144,17 @@ static __always_inline bool disarm(struct dmring_ring *ring, u32 id)
 	if (is_armed(ring, id))
 		return false;
 	again = dmring_idset_clear(&ring->wake.armed, id);
-	/* cleared (full barrier) before armed is read; pairs with dmring_arm() */
+	/* Clearing was a full barrier, so this check comes after it. Pairs with dmring_arm(). */
 	if (!is_armed(ring, id))
 		return again;
 	dmring_idset_set(&ring->wake.armed, id);
 	return true;
 }
 
-/* The armed members among @only in word @w; false when the limit was reached */
+/*
+ * Wake the members in word @w of ring->wake.armed that are ready and have a bit in @only. Each
+ * wake-up decrements *@max. Returns false if a ready member was left because that reached 0.
+ */
 static __always_inline bool wake_word(struct dmring_ring *ring, u32 w, unsigned long only, u32 *max)
 {
 	unsigned long bits = READ_ONCE(ring->wake.armed.word[w]) & only;
@@ -180,7 +190,10 @@ static __always_inline bool wake_all(struct dmring_ring *ring, u32 *max)
 	return true;
 }
 
-/* Bounded, because other tasks may keep touching members. */
+/*
+ * Wake the ready members among those that dmring_member_touch() has named. Returns false if some
+ * remain. The loop is bounded, because other tasks may keep adding members.
+ */
 static bool wake_touched(struct dmring_ring *ring, u32 *max)
 {
 	struct dmring_idset *touched = &ring->wake.touched;
@@ -190,7 +203,7 @@ static bool wake_touched(struct dmring_ring *ring, u32 *max)
 	while ((id = dmring_idset_next(touched, id)) >= 0) {
 		if (!left--)
 			return false;
-		/* full barrier; a later change sets it again */
+		/* This is a full barrier. A change after it sets the bit again. */
 		dmring_idset_clear(touched, id);
 		if (!wake_word(ring, BIT_WORD(id), BIT_MASK(id), max)) {
 			dmring_idset_set(touched, id);
@@ -200,14 +213,17 @@ static bool wake_touched(struct dmring_ring *ring, u32 *max)
 	return true;
 }
 
-/* A stale value in @scanned, from a concurrent waker, only causes another scan. */
+/*
+ * Check all armed members only if the index or the group page has changed since the last such scan.
+ * A concurrent waker may leave an older value in t->scanned, which only causes one more scan.
+ */
 static noinline bool wake_with_topics(struct dmring_ring *ring, struct dmring_topics *t, u32 max)
 {
-	/* pairs with dmring_ring_show_view() */
+	/* Pairs with dmring_ring_show_view(). */
 	u64 state = smp_load_acquire(&ring->wake.views_shown) + READ_ONCE(ring->log.published);
 
 	if (state != READ_ONCE(t->scanned)) {
-		/* that state before the armed members; pairs with dmring_arm() */
+		/* Read that state before the armed members. Pairs with dmring_arm(). */
 		smp_mb();
 		if (!wake_all(ring, &max))
 			return false;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The handshake of accepted connections, until one becomes the link from the predecessor
+ * The handshake of accepted connections. A connection is "pending" until its first bytes show what
+ * it is: the link from the predecessor (HELLO), a direct link, a probe, or a link of another ring
+ * that shares this listener. The ring that owns a shared listener is called the base ring.
  *
- * Locking: the thread only. The core is called with ring->lock held, as core.h documents.
+ * Locking: only the ring's thread runs this code. It takes ring->lock around calls into the core.
  */
 #include "direct_links.h"
 
@@ -17,7 +19,10 @@ static struct dmring_conn *next_conn(struct dmring_neighbours *nb, u64 now)
 	return IS_ERR(conn) ? NULL : conn;
 }
 
-/* Returns true if there may be more. Each connection is read before later ones can evict it. */
+/*
+ * Accept waiting connections. Returns true if there may be more. One call fills only half of the
+ * pending list, so each connection is read once before later ones can push it out.
+ */
 static bool accept_pending(struct dmring_neighbours *nb, u64 now)
 {
 	int i;
@@ -35,7 +40,10 @@ static bool accept_pending(struct dmring_neighbours *nb, u64 now)
 static void reject_pending(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
 {
 	dmring_pending_take(nb, conn);
-	/* dmring_neighbours_report() counts only rejections with a new cause */
+	/*
+	 * Count the rejection here, unless it has a new cause. dmring_neighbours_report() counts
+	 * those.
+	 */
 	if (!(nb->act.what & DMRING_ACT_REFUSED))
 		dmring_stat_add(&nb->ring->stats.refused, 1);
 	dmring_pending_end(nb, conn, now);
@@ -58,7 +66,7 @@ static bool authenticate(struct dmring_neighbours *nb, struct dmring_conn *conn,
 	dmring_conn_consume(conn, len);
 	if (nb->act.what & DMRING_ACT_AUTH)
 		dmring_put_auth(conn, &conn->auth);
-	/* the socket's buffer is empty, so this need not be retried */
+	/* Nothing was sent on this socket yet that could fill it, so a failure is final. */
 	err = dmring_conn_send(conn);
 	if (err)
 		dmring_pending_drop(nb, conn);
@@ -75,7 +83,10 @@ static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 le
 	err = dmring_core_hello(&ring->core, now, &conn->auth, dmring_conn_peek(conn), len,
 				&nb->act);
 	dmring_ring_unlock(ring);
-	/* the peer is early in a view change: retry in each pass until the deadline */
+	/*
+	 * The peer has already installed the next view. Keep the connection pending, and try its
+	 * HELLO again in each pass until its deadline.
+	 */
 	if (err == -EAGAIN)
 		return;
 	if (err) {
@@ -87,7 +98,10 @@ static void admit(struct dmring_neighbours *nb, struct dmring_conn *conn, u32 le
 	dmring_neighbours_set_in(nb, conn, now);
 }
 
-/* Only a connection's first bytes can name a ring, so no proof carries over to another ring. */
+/*
+ * Does the connection ask to be handed to another ring? It may do so only in its first bytes. So it
+ * cannot authenticate with the key of this ring and then move to another ring.
+ */
 static bool names_ring(const struct dmring_conn *conn)
 {
 	return !conn->auth.step && !conn->handed_over &&
@@ -135,7 +149,10 @@ static bool step_pending(struct dmring_neighbours *nb, struct dmring_conn *conn,
 		return false;
 	}
 	if (dmring_core_hello_hdr(&nb->ring->core, dmring_conn_peek(conn), &f, &nb->act)) {
-		/* an early host is not a protocol error: we may have no peers yet */
+		/*
+		 * A host that connects before this one has any peers is refused, but is not at
+		 * fault.
+		 */
 		if (nb->act.err == -EPROTO)
 			dmring_stat_add(&nb->ring->stats.link_errors, 1);
 		else
@@ -160,7 +177,7 @@ static void receive_pending(struct dmring_neighbours *nb, struct dmring_conn *co
 		dmring_pending_drop(nb, conn);
 		return;
 	}
-	/* bounded: at most two AUTH frames precede HELLO */
+	/* The loop is bounded, because at most two AUTH frames precede HELLO. */
 	while (step_pending(nb, conn, now))
 		;
 }

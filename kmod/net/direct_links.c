@@ -3,7 +3,8 @@
  * The thread's pass over the direct links. It performs the actions of core/direct-links/mesh.h,
  * and does the sending and receiving that members and socket callbacks have left.
  *
- * Locking: the thread only. ring->lock protects the mesh; see struct dmring_direct_link.
+ * Locking: only the ring's thread runs this code. ring->lock protects ring->mesh, the core's state
+ * of all direct links. A task may use a link's socket only while it has set link->busy.
  */
 #include <linux/ktime.h>
 #include <linux/slab.h>
@@ -11,7 +12,10 @@
 #include "core/text.h"
 #include "direct_links.h"
 
-/* Is the link that of its peer, or still in the handshake of an acceptor? */
+/*
+ * Is @link still wanted? It is if the core uses it for its peer, or if it was accepted and its peer
+ * is not known yet. Only the thread changes peer->link, so it needs no lock here.
+ */
 static bool is_current(const struct dmring_direct_link *link)
 {
 	return !link->hs.peer || link->hs.peer->link == link;
@@ -29,7 +33,10 @@ static bool take_link(struct dmring_direct_link *link)
 	return taken;
 }
 
-/* Log the first of a series of failures. Hosts may differ briefly in view and keys. */
+/*
+ * Log only the first of a series of failures. A different view (-ESTALE) or key (-EACCES) is not
+ * logged, because hosts differ in those for a moment during every change.
+ */
 static void report(struct dmring_neighbours *nb, const struct dmring_mesh_peer *peer,
 		   bool had_failed, int err, const char *why)
 {
@@ -51,7 +58,10 @@ static void peer_down(struct dmring_neighbours *nb, struct dmring_mesh_peer *pee
 	report(nb, peer, had_failed, err, why);
 }
 
-/* Close a link that the thread has taken. Only the thread changes peer->link and peer->failed. */
+/*
+ * Close a link that no other task is using, and tell the core. Only the thread changes peer->link
+ * and peer->failed, so it reads them without the lock.
+ */
 static void end_link(struct dmring_neighbours *nb, struct dmring_direct_link *link, int err)
 {
 	struct dmring_mesh_peer *peer = link->hs.peer;
@@ -68,7 +78,10 @@ static void end_link(struct dmring_neighbours *nb, struct dmring_direct_link *li
 	dmring_direct_close(nb, link, err);
 }
 
-/* Receive and send. Returns 0 with the link released, or an error. */
+/*
+ * Receive and send on a link that the thread has marked busy. Returns 0 and clears that mark, or
+ * returns an error and leaves the link busy, for the caller to close.
+ */
 static int transfer(struct dmring_direct_link *link)
 {
 	int err;
@@ -89,7 +102,7 @@ static void serve_link(struct dmring_neighbours *nb, struct dmring_direct_link *
 {
 	int err = 0;
 
-	/* nobody else uses a link before it is up */
+	/* Only a link that is up must be marked busy. No other task uses it before that. */
 	if (link->up && !take_link(link))
 		return;
 	if (!is_current(link))
@@ -163,7 +176,10 @@ static u32 count_peers(struct dmring_ring *ring)
 	return count;
 }
 
-/* Links that the timers have ended, and output that they have added, need another pass. */
+/*
+ * When is the next pass due (ns)? It is due at once if the timers have ended a link that is still
+ * open, or have added output.
+ */
 static u64 next_pass(struct dmring_neighbours *nb)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -191,7 +207,7 @@ u64 dmring_direct_pass(struct dmring_neighbours *nb)
 	list_for_each_entry_safe(link, next, &nb->links, node)
 		serve_link(nb, link);
 	peers = count_peers(nb->ring);
-	/* bounded: each action changes the state that has caused it */
+	/* The inner loop is bounded, because each action changes the state that caused it. */
 	for (i = 0; i < peers; i++)
 		while (tick(nb, &nb->ring->mesh->peer[i]))
 			;

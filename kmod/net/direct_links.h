@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The thread's work for direct links. Only the ring's thread calls these functions. */
+/*
+ * The work of the ring's thread for direct links, the connections that carry requests and replies
+ * straight from one host to another. Only that thread calls these functions.
+ */
 #ifndef _DMRING_NET_DIRECT_LINKS_H
 #define _DMRING_NET_DIRECT_LINKS_H
 
@@ -13,16 +16,19 @@ static inline void dmring_direct_count_bytes(struct dmring_ring *ring, long byte
 }
 
 /*
- * mesh.c: opening, serving and closing links
+ * direct_links.c: opening, serving and closing links
  */
 
-/* Serve all links and run their timers. Returns when the next pass is due (ns); U64_MAX never. */
+/* Serve all links and run their timers. Returns when the next call is due (ns), or U64_MAX. */
 u64 dmring_direct_pass(struct dmring_neighbours *nb);
-/* After the thread and dmring_direct_abort(): close all links. Waits for sending members. */
+/*
+ * Close all links. Call this after the thread has ended and after dmring_direct_abort(). It waits
+ * for members that are still sending on a link.
+ */
 void dmring_direct_exit(struct dmring_neighbours *nb);
 
 /*
- * mesh_open.c: connections before they are up
+ * direct_open.c: connections before they are up
  */
 
 /* End all links and handshakes. They are closed in the next pass. */
@@ -33,7 +39,10 @@ int dmring_direct_connect(struct dmring_neighbours *nb, struct dmring_mesh_peer 
 void dmring_direct_accept(struct dmring_neighbours *nb, struct dmring_conn *conn);
 /* Continue the handshake. Returns 0, or an error with a message in link->why, if there is one. */
 int dmring_direct_greet(struct dmring_neighbours *nb, struct dmring_direct_link *link);
-/* Close and free a link that is not busy. @err: if not 0, an acceptor sends it as the reason. */
+/*
+ * Close and free a link that is not busy. If this host rejects the link's handshake, @err and
+ * link->why are first sent to the other host.
+ */
 void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link *link, int err);
 
 #endif /* _DMRING_NET_DIRECT_LINKS_H */

@@ -3,7 +3,7 @@
  * The connections of direct links: creating them, their handshake, and freeing them. They use the
  * same listener, device and keys as the ring's links.
  *
- * Locking: the thread only. The core is called with ring->lock held.
+ * Locking: only the ring's thread runs this code. It takes ring->lock around calls into the core.
  */
 #include <linux/slab.h>
 
@@ -84,7 +84,10 @@ int dmring_direct_connect(struct dmring_neighbours *nb, struct dmring_mesh_peer 
 	return 0;
 }
 
-/* All hosts may connect at once. Beyond that, drop the oldest connection without a proof. */
+/*
+ * Make room for another accepted connection. The limit lets all peers connect at once. Beyond it,
+ * close the oldest connection that has not passed a step of authentication, or else the oldest.
+ */
 static void limit_handshakes(struct dmring_neighbours *nb)
 {
 	struct dmring_direct_link *link, *worst = NULL;
@@ -103,7 +106,10 @@ static void limit_handshakes(struct dmring_neighbours *nb)
 
 void dmring_direct_accept(struct dmring_neighbours *nb, struct dmring_conn *conn)
 {
-	/* only clients and servers need links; pairs with dmring_rpc_prepare() */
+	/*
+	 * Without ring->rpc, this host has no client or server, and needs no direct link. The load
+	 * pairs with dmring_rpc_prepare().
+	 */
 	struct dmring_direct_link *link = smp_load_acquire(&nb->ring->rpc) ? new_link(nb) : NULL;
 
 	if (!link) {
@@ -122,7 +128,7 @@ void dmring_direct_accept(struct dmring_neighbours *nb, struct dmring_conn *conn
  * The handshake
  */
 
-/* The socket's buffer is empty, so this need not be retried. */
+/* Send the next frame of the handshake. It always fits in the new socket, so a failure is final. */
 static int send_step(struct dmring_direct_link *link)
 {
 	memcpy(dmring_conn_tail(link->conn), link->hs.out, link->hs.out_len);
@@ -135,7 +141,9 @@ static int start_handshake(struct dmring_direct_link *link)
 	struct dmring_ring *ring = link->ring;
 	int err = dmring_conn_state(link->conn);
 
-	/* as for the ring's links: an insecure ring may cross a NAT */
+	/*
+	 * Authentication covers both addresses, except on an insecure ring, which may cross a NAT.
+	 */
 	link->hs.auth.seed.bound = !(ring->cfg.flags & DMRING_RING_INSECURE);
 	if (!err)
 		err = dmring_conn_seed(link->conn, false, &link->hs.auth.seed);
@@ -170,7 +178,7 @@ static int read_frame(struct dmring_direct_link *link)
 	return fill(link->conn, len) ?: len;
 }
 
-/* From now on, the socket's callback reads. */
+/* The handshake is complete. From now on, the socket's callback reads and delivers the input. */
 static int start_receiving(struct dmring_direct_link *link)
 {
 	if (dmring_conn_have(link->conn))
@@ -194,7 +202,10 @@ static int step(struct dmring_neighbours *nb, struct dmring_direct_link *link)
 	dmring_ring_lock(ring);
 	ret = dmring_mesh_handshake(ring->mesh, &link->hs, nb->now, dmring_conn_peek(link->conn),
 				    len, link->why);
-	/* members may send as soon as the lock is released, but OPEN must go first */
+	/*
+	 * Once the link is up, members may send on it as soon as the lock is released. Mark it
+	 * busy, because our OPEN frame must be sent first.
+	 */
 	link->busy = ret > 0;
 	dmring_ring_unlock(ring);
 	if (ret < 0)
@@ -211,12 +222,12 @@ int dmring_direct_greet(struct dmring_neighbours *nb, struct dmring_direct_link 
 {
 	int ret;
 
-	/* only the thread changes a peer's state */
+	/* Only this thread changes a peer's state, so reading it needs no lock. */
 	if (link->hs.peer && link->hs.peer->state == DMRING_MESH_CONNECTING)
 		return start_handshake(link);
 	if (!link->hs.peer && nb->now >= link->conn->deadline)
 		return -ETIMEDOUT;
-	/* bounded: at most two AUTH frames precede OPEN */
+	/* The loop is bounded, because at most two AUTH frames precede OPEN. */
 	do {
 		ret = step(nb, link);
 	} while (ret > 0);

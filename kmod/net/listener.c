@@ -8,7 +8,7 @@
 #include "core/text.h"
 #include "neighbours.h"
 
-#define CHECK_NS	NSEC_PER_SEC	/* between retries, and checks of address and device */
+#define CHECK_NS	NSEC_PER_SEC	/* interval of retries and of address checks */
 
 static void device_changed(struct dmring_device *device)
 {
@@ -52,7 +52,10 @@ bool dmring_listener_keep(struct dmring_neighbours *nb, u64 now)
 {
 	if (dmring_listens(&nb->listener))
 		return true;
-	/* the device has disappeared, and its connections were aborted */
+	/*
+	 * A socket that has stopped listening was aborted because its device disappeared. Update
+	 * the status message at once.
+	 */
 	if (nb->listener.sock)
 		nb->check_next = now;
 	dmring_unlisten(&nb->listener);

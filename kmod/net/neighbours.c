@@ -5,8 +5,8 @@
  * This host connects to its successor and sends data there. It accepts the connection of its
  * predecessor and receives data there.
  *
- * Locking: the thread only. What the core shares with the pump is called with
- * ring->lock held, as core.h documents for each function.
+ * Locking: only the ring's thread runs this code. It takes ring->lock around those calls into the
+ * core that need it; core.h names them. The ring is "closed" when all its links are up.
  */
 #include <linux/ktime.h>
 #include <linux/mm.h>
@@ -66,7 +66,7 @@ void dmring_neighbours_exit(struct dmring_neighbours *nb)
  * Performing the core's actions
  */
 
-/* @why: a message, or NULL */
+/* Send event @what to the members and event @ntf to netlink listeners. @why may be NULL. */
 static void notify(struct dmring_neighbours *nb, u8 what, u64 arg, u8 ntf, const char *why)
 {
 	struct dmring_ev ev = { .what = what, .node = nb->act.node, .arg = arg };
@@ -196,7 +196,10 @@ void dmring_neighbours_report(struct dmring_neighbours *nb)
 	show_links(nb);
 }
 
-/* The cause may be elsewhere on the ring, so the message can change while our links do not. */
+/*
+ * Refresh the ring's status message. The cause of a problem may be on another host, so the message
+ * can change even if this host's links do not.
+ */
 void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -217,9 +220,9 @@ static void take_peers(struct dmring_neighbours *nb)
 }
 
 /*
- * The hosts are fixed, because the ring has carried messages or has a view. Peers then only provide
- * addresses for future views, and those of current hosts must stay. On entry @why has the core's
- * message that the hosts are fixed.
+ * Accept a change of peers when the set of hosts is already fixed, because the ring has carried
+ * messages or has a view. New peers then only provide addresses for future views. Removing the peer
+ * of a current host fails with -EBUSY, and @why keeps the message that the core has written.
  */
 static int take_addresses(struct dmring_neighbours *nb, char *why)
 {
@@ -233,7 +236,7 @@ static int take_addresses(struct dmring_neighbours *nb, char *why)
 		if (!dmring_ring_has_address(nb->ring, c->change.record.host[i].node))
 			return -EBUSY;
 	take_peers(nb);
-	/* the creator of a coordinated ring needs no warning */
+	/* On a coordinated ring, hosts always join by a view change, so do not warn about that. */
 	why[0] = '\0';
 	if (!c->cfg.coordinated)
 		strscpy(why,
@@ -271,7 +274,7 @@ static void follow_move(struct dmring_neighbours *nb)
 		dmring_neighbours_down(nb, DMRING_OUT, -ECONNABORTED);
 }
 
-/* Data in flight is retransmitted on the next connections. */
+/* Close all connections. Data in flight is not lost: it is sent again after reconnecting. */
 static void abort_links(struct dmring_neighbours *nb)
 {
 	dmring_neighbours_down(nb, DMRING_OUT, -ECONNABORTED);
@@ -282,7 +285,7 @@ static void abort_links(struct dmring_neighbours *nb)
 static void follow_device(struct dmring_neighbours *nb, char *why)
 {
 	abort_links(nb);
-	/* a failure is only a warning, because it is retried */
+	/* If listening fails, it is retried later. So @why gets a warning, but no error results. */
 	dmring_listener_move(nb, nb->ring->cfg.dev, ktime_get_ns(), why);
 }
 
@@ -304,7 +307,10 @@ static void follow_keys(struct dmring_neighbours *nb, const struct dmring_auth_c
 static void follow_dead(struct dmring_neighbours *nb)
 {
 	const struct dmring_ring_config *cfg = &nb->ring->cfg;
-	/* A rollback to the default also restores the adaptive timeout. */
+	/*
+	 * A ring created without the option "dead" adapts that timeout to the network. It does so
+	 * again if the option is set back to its default.
+	 */
 	bool adaptive = !dmring_given(cfg, DMRING_A_RING_DEAD_MS) &&
 			cfg->dead_ms == DMRING_DEFAULT_DEAD_MS;
 	bool reconnect;
@@ -342,7 +348,7 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 	}
 	for (i = 0; i < ring->links.peer_count; i++)
 		nodes[i] = ring->links.peers[i].node;
-	/* a partly copied message belongs to the old set of hosts */
+	/* A partly copied message belongs to the old set of hosts, so finish it first. */
 	dmring_pump_lock_flushed(ring);
 	err = dmring_core_set_hosts(&ring->core, nodes, ring->links.peer_count,
 				    ktime_get_ns(), why);
@@ -351,7 +357,7 @@ int dmring_neighbours_config(struct dmring_neighbours *nb, char *why)
 		return take_addresses(nb, why);
 	if (err)
 		return err;
-	/* the core has restarted, so the open connections are stale */
+	/* The core has restarted, so the open connections are stale. */
 	close_links(nb);
 	take_peers(nb);
 	dmring_neighbours_publish_sizes(ring);

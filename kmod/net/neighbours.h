@@ -36,13 +36,13 @@ struct dmring_neighbours {
 	struct dmring_shared_listener share;
 
 	/* private to the thread */
-	u64 now;			/* ns, last clock reading in this pass */
+	u64 now;			/* the last clock reading in this pass (ns) */
 	u32 rnd;			/* a random number for this pass */
 	struct dmring_device device;	/* the device of the listener and its links, if any */
 	struct dmring_listener listener;
 	int listen_err;			/* why listening failed */
 	u64 listen_next;		/* ns; when to retry listening */
-	char unreachable[DMRING_WHY_SIZE];	/* why other hosts cannot reach this one */
+	char unreachable[DMRING_WHY_SIZE];	/* why no host can reach this one */
 	u64 check_next;			/* ns; when to check that again */
 	struct dmring_conn *out;
 	struct dmring_conn *in;
@@ -54,16 +54,16 @@ struct dmring_neighbours {
 	u64 stopped_at;			/* ns, start of the current view change */
 	u64 quorum_due;			/* ns; when dmring_quorum_update() is next due */
 	u64 quorum_retry;		/* ns; when to notify members again, or 0 */
-	struct dmring_rx rx;		/* record being received, if in_body */
-	u32 buffers;			/* bytes, as counted in ring->thread.bytes */
-	bool in_body;
+	struct dmring_rx rx;		/* the record being received, while @in_body */
+	u32 buffers;			/* size of the buffers, as counted in ring->thread.bytes */
+	bool in_body;			/* the payload of @rx has not fully arrived */
 	bool acks_only;			/* only ACKs were received in this pass */
 	struct dmring_act act;		/* scratch */
 	u8 event[DMRING_VIEW_EV_MAX] __aligned(8);	/* scratch */
-	struct dmring_frame frame;	/* being received, if in_known */
+	struct dmring_frame frame;	/* header from the predecessor, while @in_known */
 	bool in_known;
 	bool out_known;
-	struct dmring_frame out_frame;
+	struct dmring_frame out_frame;	/* header from the successor, while @out_known */
 };
 
 static inline const struct dmring_peer *
@@ -95,30 +95,33 @@ static inline void dmring_put_auth(struct dmring_conn *conn, const struct dmring
 
 /*
  * Called by the ring's creator, before the thread runs. Opens the listener, unless its device does
- * not exist yet.
+ * not exist yet. Returns 0 or -errno.
  */
 int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *ring);
-/* After the thread has ended. */
+/* Close all connections and the listener. Called after the thread has ended. */
 void dmring_neighbours_exit(struct dmring_neighbours *nb);
 
-/* When the next pass is due at the latest (ns, CLOCK_MONOTONIC); ~0 never. */
+/* The latest time for the thread's next pass (ns, CLOCK_MONOTONIC), or U64_MAX for none */
 u64 dmring_neighbours_deadline(struct dmring_neighbours *nb);
 
 /*
- * Apply the ring's peers, device and new keys, reconnecting links as needed. The task that waits
- * for this holds ring->conf. Returns 0, or an error with a message in @why.
+ * Apply the ring's peers, device and new keys, and reconnect links as needed. Returns 0, or an
+ * error with a message in @why.
  */
 int dmring_neighbours_config(struct dmring_neighbours *nb, char *why);
 
-/* After a view-change step: take over the peers and close the links that the core has dropped. */
+/*
+ * After a step of a view change, copy the ring's peers and close the links that the core has
+ * dropped.
+ */
 void dmring_neighbours_follow(struct dmring_neighbours *nb);
 
 /* Publish the maximum message size to members; it may have become known or smaller. */
 void dmring_neighbours_publish_sizes(struct dmring_ring *ring);
 
-/* Perform the actions in nb->act. */
+/* Perform the actions that the core has requested in nb->act, for the link in direction @dir. */
 void dmring_neighbours_act(struct dmring_neighbours *nb, enum dmring_dir dir, u64 now);
-/* Perform only those that concern the whole ring, and publish the link states. */
+/* Perform only the actions in nb->act that concern the whole ring, and publish the link states. */
 void dmring_neighbours_report(struct dmring_neighbours *nb);
 /* Make @conn, whose HELLO the core has accepted, the link from the predecessor. */
 void dmring_neighbours_set_in(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
@@ -128,7 +131,7 @@ void dmring_neighbours_down(struct dmring_neighbours *nb, enum dmring_dir dir, i
 void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now);
 
 /*
- * pending.c: connections that are not a link
+ * pending.c: connections that wait for their handshake, or are being rejected
  */
 
 #define DMRING_PENDING_MAX	8	/* for each ring that uses the listener */
@@ -137,7 +140,7 @@ void dmring_neighbours_update_why(struct dmring_neighbours *nb, u64 now);
 void dmring_pending_add(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now);
 /* Remove @conn from the list. The caller closes it or makes it the link. */
 void dmring_pending_take(struct dmring_neighbours *nb, struct dmring_conn *conn);
-/* Remove and close */
+/* Remove @conn from the list and close it. */
 void dmring_pending_drop(struct dmring_neighbours *nb, struct dmring_conn *conn);
 void dmring_pending_drop_all(struct dmring_neighbours *nb);
 /* Close @conn, which is not in the list, with a rejection if nb->act asks for one. */
@@ -154,26 +157,32 @@ bool dmring_neighbours_accept(struct dmring_neighbours *nb, u64 now);
  * listener.c: the listener and its device
  */
 
-/* Before the thread runs; and after it has ended, when no link is open any more */
+/*
+ * Call the first before the thread runs, and the second after it has ended and all links are
+ * closed.
+ */
 int dmring_listener_begin(struct dmring_neighbours *nb);
 void dmring_listener_end(struct dmring_neighbours *nb);
 /* Listen again if the device has come back. Returns true if the listener is up. */
 bool dmring_listener_keep(struct dmring_neighbours *nb, u64 now);
-/* Listen on device @name; no link is open. A missing device is not an error. */
+/* Move the listener to device @name. No link may be open. A missing device is not an error. */
 int dmring_listener_move(struct dmring_neighbours *nb, const char *name, u64 now, char *why);
 /* Periodically update nb->unreachable. */
 void dmring_listener_check(struct dmring_neighbours *nb, u64 now);
 
 /*
- * share.c: links through the listener of another ring
+ * shared_listener.c: links through the listener of another ring, the base ring
  */
 
-/* Before the thread runs; and after it has ended, when no link is open any more */
+/*
+ * Call the first before the thread runs, and the second after it has ended and all links are
+ * closed.
+ */
 void dmring_shared_listener_begin(struct dmring_neighbours *nb);
 void dmring_shared_listener_end(struct dmring_neighbours *nb);
 /* Does the configuration have another base ring, or another device for shared links? */
 bool dmring_shared_listener_is_stale(const struct dmring_neighbours *nb);
-/* Apply that configuration; no link is open. */
+/* Switch to the configured base ring and device. No link may be open. */
 void dmring_shared_listener_follow(struct dmring_neighbours *nb);
 /*
  * Hand @conn over to the ring @name, which has DMRING_NAME_SIZE bytes and may lack a NUL. Returns
@@ -190,17 +199,26 @@ u32 dmring_shared_listener_count(struct dmring_neighbours *base);
  * neighbours_io.c: receiving and sending on the two links
  */
 
-/* Accept, receive and tick; then send after the pump has run. True: there is more to do. */
+/*
+ * In each pass the thread first accepts, receives and runs the timers, then runs the pump, and then
+ * sends. Both functions return true if there is more to do at once.
+ */
 bool dmring_neighbours_receive(struct dmring_neighbours *nb);
 bool dmring_neighbours_send(struct dmring_neighbours *nb);
-/* Between the two: would deferring the send delay only this host's own stream? */
+/*
+ * May the thread defer sending in this pass? It may if only this host's own messages would wait,
+ * and no other host's data, acks or heartbeats. Call this after receiving.
+ */
 bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
 
 /*
  * quorum.c: the quorum lease
  */
 
-/* Call after receiving, and after each change of the ring. @now: CLOCK_MONOTONIC (ns) */
+/*
+ * Update the lease. Call this after receiving, and after each change of the configuration or view.
+ * @now is CLOCK_MONOTONIC (ns).
+ */
 void dmring_quorum_update(struct dmring_neighbours *nb, u64 now);
 
 /*

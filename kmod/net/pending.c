@@ -34,7 +34,7 @@ static void reject_conn(struct dmring_neighbours *nb, struct dmring_conn *conn, 
 {
 	u8 *buf;
 
-	/* the peer could not parse a rejection in the middle of a frame */
+	/* If a frame is half sent, the peer could not parse a rejection after it. Just close. */
 	if (dmring_conn_sending(conn)) {
 		dmring_conn_close(conn);
 		return;
@@ -57,7 +57,10 @@ void dmring_pending_end(struct dmring_neighbours *nb, struct dmring_conn *conn, 
 		dmring_conn_close(conn);
 }
 
-/* How likely it is that @conn comes from the predecessor */
+/*
+ * Score how likely @conn is to come from the predecessor. A passed step of authentication counts
+ * more than the right source address.
+ */
 static int credibility(const struct dmring_neighbours *nb, const struct dmring_conn *conn)
 {
 	const struct dmring_peer *pred = dmring_peer_of(nb, dmring_core_pred(&nb->ring->core));

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The quorum lease: runs the core's timer, publishes the lease, and reports when it ends
+ * The quorum lease: the time until which this host may assume that it has a quorum. This file runs
+ * the core's timer, publishes the lease, and reports when the quorum is lost or regained.
  *
- * Members compare the published time with their own clock. Their answer is therefore correct even
- * while this thread is late.
+ * Members compare the published time with their own clock. So they notice the end of the lease even
+ * if the ring's thread runs late.
  *
- * Locking: the thread only. Takes ring->lock to notify the members.
+ * Locking: only the ring's thread runs this code. It takes ring->lock to notify the members.
  */
 #include <linux/ktime.h>
 
@@ -14,7 +15,10 @@
 
 #define RETRY_NS	(50 * NSEC_PER_MSEC)	/* for members whose output space is full */
 
-/* Returns false if the output space is full. A member that is behind gets the last two changes. */
+/*
+ * Send @m the quorum events that it has not got yet. Losses and recoveries alternate, so a member
+ * that is far behind needs only the last one or two. Returns false if its output space is full.
+ */
 static bool notify_member(struct dmring_member *m, u32 changes)
 {
 	if (changes - m->quorum_changes > 2)

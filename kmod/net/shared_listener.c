@@ -128,7 +128,10 @@ struct dmring_conn *dmring_shared_listener_take(struct dmring_neighbours *nb)
 	struct dmring_net *dn;
 	struct dmring_conn *conn;
 
-	/* Only this thread lowers the count. A kick, and so another pass, follows each rise. */
+	/*
+	 * No lock is needed for this test. Only this thread lowers the count, and whoever raises it
+	 * wakes this thread afterwards.
+	 */
 	if (!READ_ONCE(nb->share.queued))
 		return NULL;
 	dn = dmring_netns(nb->ring->net);

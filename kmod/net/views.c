@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * View changes. kmod/core makes the decisions, and the ring's thread performs them here. A
- * coordinator requests each step by netlink and holds ring->conf while it waits.
+ * View changes. kmod/core makes the decisions, and the ring's thread performs them here. A view is
+ * the numbered list of the ring's hosts. A coordinator, such as ringd, requests each step of a
+ * change by netlink: prepare, fill and install.
  *
  * The event of a new view needs log space, and a reader must not block a view change. So at install
  * time, readers with unread records from before the ending view are evicted, once the "dead"
  * timeout has passed since the prepare step.
  *
- * Locking: the thread only; ring->lock as core.h documents.
+ * Locking: only the ring's thread runs this code. It takes ring->lock where core.h requires it.
  */
 #include <linux/ktime.h>
 
@@ -23,9 +24,12 @@ static int prepare(struct dmring_neighbours *nb, const struct dmring_view_reques
 	struct dmring_ring *ring = nb->ring;
 	int err;
 
-	/* a partly copied message was accepted, and belongs to the ending view */
+	/* A partly copied message belongs to the ending view, so finish it first. */
 	dmring_pump_lock_flushed(ring);
-	/* a coordinated ring begins prepared */
+	/*
+	 * Note when the view change began. A coordinated ring is created in the prepared phase, so
+	 * its first change has no start time yet.
+	 */
 	if (ring->core.change.phase == DMRING_PHASE_RUN || !nb->stopped_at)
 		nb->stopped_at = ktime_get_ns();
 	err = dmring_core_prepare(&ring->core, req->number, req->attempt, req->joins,
@@ -113,7 +117,10 @@ static void report_lost(struct dmring_member *m)
 		.arg2 = m->send.count,
 	};
 
-	/* messages without a position in the order get none, or an uncounted one (append.c) */
+	/*
+	 * The member's undelivered messages may be lost, so stop waiting for their index positions.
+	 * If one is still delivered, append.c knows not to count it again.
+	 */
 	m->own.due = 0;
 	if (m->own.waits)
 		dmring_idset_set(&m->ring->active, m->id);
@@ -123,7 +130,10 @@ static void report_lost(struct dmring_member *m)
 		m->ring->stats.events_lost++;
 }
 
-/* Does a majority of the ending view stay? Then the messages it holds are authoritative. */
+/*
+ * Does a majority of the ending view's hosts stay? Then the messages that those hosts hold are the
+ * ones that count.
+ */
 static bool is_majority(const struct dmring_view_record *rec)
 {
 	u16 i, stay = 0;
@@ -134,9 +144,13 @@ static bool is_majority(const struct dmring_view_record *rec)
 }
 
 /*
- * With a quorum, all hosts of the view now hold everything that local members have sent. Without
- * one, that depends on the view in which the partitions merge. If a minority continues anyway, the
- * messages that the other side may have cut off stay in doubt.
+ * Update what local members know about the fate of their messages, after a new view is installed.
+ * With @lost, they are told which messages may be lost.
+ *
+ * If the new view has a quorum, all its hosts now hold everything that local members have sent.
+ * Without a quorum, nothing is decided until the partitions merge. A minority can be given a quorum
+ * anyway. The other hosts may then have dropped the messages that were not stable, so m->send.doubt
+ * remembers the first of them.
  */
 static void settle_sent_messages(struct dmring_ring *ring, bool lost)
 {
@@ -161,7 +175,10 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 	bool lost = dmring_core_is_lossy(&ring->core);
 
 	lockdep_assert_held(&ring->lock);
-	/* before the event: a member that has read it must find the new generation */
+	/*
+	 * Raise the generation before appending the view event. A member that has read the event
+	 * must see the new generation.
+	 */
 	if (ring->core.change.joins)
 		WRITE_ONCE(ring->log.group->generation, ring->log.group->generation + 1);
 	if (ring->rpc) {
@@ -179,8 +196,8 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 }
 
 /*
- * Wait until the previous view's event is delivered. Otherwise the calls that it must end could not
- * be told from later ones.
+ * A view can be installed only after the previous view's event is delivered. That delivery ends the
+ * calls to the hosts that left, and could not tell those calls from the ones of a later view.
  */
 static int check_backlog(const struct dmring_ring *ring, char *why)
 {
@@ -192,7 +209,10 @@ static int check_backlog(const struct dmring_ring *ring, char *why)
 	return -EAGAIN;
 }
 
-/* Notify listeners of the hosts that left and joined, as far as fits, and of the duration. */
+/*
+ * Tell netlink listeners of the new view: how long the change took, and which hosts left and
+ * joined, as far as they fit in the text.
+ */
 static void notify_view(struct dmring_neighbours *nb, u32 number, u32 len)
 {
 	const struct dmring_ev_host *h = (void *)nb->event + sizeof(struct dmring_ev);

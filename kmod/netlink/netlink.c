@@ -2,7 +2,7 @@
 /*
  * The generic netlink family: command dispatch and dumps.
  *
- * The policies here and read.c validate single values; config.c validates their combination. show.c
+ * The policies here and read.c validate single values; config/ validates their combination. show.c
  * builds the replies. Every rejection has an error message.
  *
  * Locking: none of its own; commands run in parallel.
@@ -28,7 +28,9 @@ static struct genl_family dmring_family;
  * Policies
  */
 
-/* In every object's nest the ring's name and the object's id have these numbers. */
+/*
+ * These attribute numbers are the same in the nests of all objects, so one parser serves them all.
+ */
 #define ATTR_RING	1
 #define ATTR_ID		2
 static_assert(DMRING_A_RING_NAME == ATTR_RING && DMRING_A_PEER_RING == ATTR_RING &&
@@ -128,7 +130,10 @@ static int do_ring_del(struct sk_buff *skb, struct genl_info *info)
 	return err ? err : dmring_ring_del(genl_info_net(info), name, info->extack);
 }
 
-/* Run @fn on the command's ring. @id names the ID attribute in errors; NULL if it is optional. */
+/*
+ * Run @fn on the ring that the @object nest names. If the command needs an ID attribute, @id is its
+ * name for the error message. Otherwise @id is NULL.
+ */
 static int with_ring(struct genl_info *info, u16 object, const char *id,
 		     int (*fn)(struct dmring_ring *ring, struct nlattr **tb,
 			       struct netlink_ext_ack *extack))
@@ -289,7 +294,7 @@ static struct dmring_show reply_new(struct sk_buff *skb, struct genl_info *info,
 	};
 }
 
-/* @err: the result of building the reply */
+/* Send the reply, or free it if building it has failed with @err. */
 static int reply_send(struct dmring_show *s, struct genl_info *info, int err)
 {
 	if (!err)
@@ -368,7 +373,9 @@ static int view_show(struct sk_buff *skb, struct genl_info *info, bool prepare)
 
 	if (IS_ERR(ring))
 		return PTR_ERR(ring);
-	/* allocate first, so that a completed step can always be reported */
+	/*
+	 * Allocate the reply first, so that a step that has been performed can always be reported.
+	 */
 	s = reply_new(skb, info, DMRING_VIEW_REPLY_MAX);
 	err = s.skb ? check_visible(ring, s.sk, info->extack) : -ENOMEM;
 	if (!err && prepare)
@@ -384,7 +391,7 @@ static int do_view_get(struct sk_buff *skb, struct genl_info *info)
 	return view_show(skb, info, false);
 }
 
-/* The reply reports which messages this host holds. */
+/* Unlike the other steps, PREPARE has a reply. It reports which messages this host holds. */
 static int do_view_prepare(struct sk_buff *skb, struct genl_info *info)
 {
 	return view_show(skb, info, true);
@@ -420,7 +427,10 @@ struct dump {
 
 typedef int (*show_fn)(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
-/* The policy has been applied. A nest, if present, must name a ring. */
+/*
+ * Parse a dump request. If it has a nest, the dump is limited to the ring named there. Netlink has
+ * already checked the attributes against the policy.
+ */
 static int read_filter(struct netlink_callback *cb, struct net *net, struct dump *d,
 		       struct netlink_ext_ack *extack)
 {
@@ -574,8 +584,9 @@ static int dump_reservations(struct sk_buff *skb, struct netlink_callback *cb)
 }
 
 /*
- * The buffer must hold a whole member, with the names of its services. Programs with small buffers
- * keep working unless a ring has more names than earlier releases allowed.
+ * A member cannot be split across messages, and its service names can make it large. Ask for a
+ * large buffer only if a ring has more names than protocol version 5 allowed. Older programs, which
+ * read with small buffers, thus keep working on all other rings.
  */
 static int start_members(struct netlink_callback *cb)
 {

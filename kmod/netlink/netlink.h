@@ -10,7 +10,7 @@
 #include "ring/member.h"
 
 int dmring_netlink_init(void);
-/* No command or event is running when this returns. */
+/* Unregister the family. No command is running and no event is being sent when this returns. */
 void dmring_netlink_exit(void);
 
 /*
@@ -27,7 +27,7 @@ int dmring_read_name(const struct nlattr *attr, const char **to, struct netlink_
 struct dmring_ring *dmring_read_ring(struct net *net, const struct nlattr *attr,
 				     struct netlink_ext_ack *extack);
 
-/* IPv4 or IPv6 with a port, or -EINVAL */
+/* Parse an IPv4 or IPv6 address with a port. Returns 0 or -EINVAL. */
 int dmring_read_addr(const struct nlattr *attr, struct sockaddr_storage *to,
 		     struct netlink_ext_ack *extack);
 bool dmring_is_any_addr(const struct sockaddr_storage *addr);
@@ -76,7 +76,7 @@ int dmring_show_begin(const struct dmring_show *s, u8 cmd, u16 object,
 		      struct dmring_show_nest *m);
 int dmring_show_end(const struct dmring_show *s, struct dmring_show_nest *m, int err);
 
-/* Returns 0, or -EMSGSIZE with nothing appended. May sleep. */
+/* Append one ring. Returns 0, or -EMSGSIZE with nothing appended. May sleep. */
 int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring);
 
 /* Dump from node ID or member ID *@next. After -EMSGSIZE, resume at *@next. */
@@ -84,10 +84,10 @@ int dmring_show_peers(const struct dmring_show *s, struct dmring_ring *ring, u64
 int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 /*
- * direct/netlink_direct.c, topic/netlink_topics.c: replies about services, statuses and topics
+ * services.c and topics.c: replies about services, statuses and topics
  */
 
-/* Dump from number *@next. After -EMSGSIZE, resume at *@next. */
+/* Dump the objects from number *@next on. After -EMSGSIZE, *@next says where to resume. */
 int dmring_show_services(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 int dmring_show_statuses(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 int dmring_show_topics(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
@@ -114,7 +114,7 @@ int dmring_view_do(struct dmring_ring *ring, u8 step, const struct nlattr *nest,
 /* Maximum size of a view reply (bytes) */
 #define DMRING_VIEW_REPLY_MAX	(24 << 10)
 
-/* 0 or -EMSGSIZE. May sleep. */
+/* Append the ring's view and the state of its change. Returns 0 or -EMSGSIZE. May sleep. */
 int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring);
 
 /*
@@ -123,10 +123,10 @@ int dmring_show_view(const struct dmring_show *s, struct dmring_ring *ring);
 
 extern const struct nla_policy dmring_reservations_policy[DMRING_A_RESERVATION_MAX + 1];
 
-/* RESERVATION_SET. User IDs are in @ns. Returns 0, or -errno with a message. */
+/* Perform RESERVATION_SET. User IDs are in @ns. Returns 0, or -errno with a message. */
 int dmring_reservations_set(struct genl_info *info, struct user_namespace *ns);
 
-/* Dump from number *@next. After -EMSGSIZE, resume at *@next. */
+/* Dump the objects from number *@next on. After -EMSGSIZE, *@next says where to resume. */
 int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 #endif /* _DMRING_NETLINK_H */

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Changing and showing reservations, and evicting the members that lose a name. names.c has the
- * rules.
- *
- * Such a member is evicted, because every program notices that. It also ends the requests that the
- * member holds, so that it cannot answer in the name of the service.
+ * Changing and showing reservations, which set service names aside for certain users. Members that
+ * lose a name through a change are evicted. rpc/names.c has the rules.
  *
  * Locking: ring->reserved is written under ring->conf and ring->lock, and read under either.
  */
@@ -30,7 +27,10 @@ const struct nla_policy dmring_reservations_policy[ATTR(MAX) + 1] = {
 	[ATTR(ENTRY)] = NLA_POLICY_NESTED(entry_policy),
 };
 
-/* Update the services up to serial number @last. Newer ones were added under the new rules. */
+/*
+ * Recompute service->listed for the services up to serial number @last. Newer services were already
+ * added under the new reservations.
+ */
 static void mark_listed(struct dmring_ring *ring, u64 last)
 {
 	struct dmring_service *service;
@@ -47,7 +47,7 @@ static void mark_listed(struct dmring_ring *ring, u64 last)
 	}
 }
 
-/* Returns the previous reservations of @source. */
+/* Replace the reservations of @source with @all, and enforce them. Returns the previous ones. */
 static struct dmring_reservations *install(struct dmring_ring *ring, u8 source,
 					   struct dmring_reservations *all)
 {
@@ -142,7 +142,7 @@ static int merge(struct change *c, const struct dmring_reservations *old)
 	return -ENOENT;
 }
 
-/* Room for the largest possible result of the request */
+/* Allocate a list that is large enough for any result of the request. */
 static struct dmring_reservations *alloc_result(const struct change *c,
 						const struct dmring_reservations *old)
 {
@@ -220,7 +220,7 @@ static int put_entry(const struct dmring_show *s, const struct dmring_ring *ring
 	       nla_put_u32(s->skb, ATTR(UID), uid);
 }
 
-/* Each source has DMRING_RESERVATIONS_MAX numbers. */
+/* The dump position *@next is the source times DMRING_RESERVATIONS_MAX, plus the entry's index. */
 int dmring_reservations_show(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
 {
 	struct dmring_reservation entry;

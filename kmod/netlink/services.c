@@ -62,7 +62,7 @@ static bool copy_service(struct dmring_ring *ring, u64 *at, struct service_snaps
 	return there;
 }
 
-/* The load could identify a sender, so only administrators see it. */
+/* Only administrators see how busy a service is, because that could reveal who sent a request. */
 static int put_service(const struct dmring_show *s, const struct dmring_ring *ring,
 		       const struct service_snapshot *snap)
 {

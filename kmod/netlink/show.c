@@ -93,7 +93,7 @@ static u8 ring_state(const struct dmring_ring *ring)
 {
 	if (ring->cfg.scope == DMRING_SCOPE_MACHINE)
 		return DMRING_RING_UP;
-	/* a host that is alone in an installed view needs no links */
+	/* A host that is alone in an installed view needs no links. */
 	if (ring->core.closed ||
 	    (ring->core.gate && ring->core.view.count == 1 && ring->core.retain.order.alone))
 		return DMRING_RING_CLOSED;
@@ -301,7 +301,10 @@ static bool may_see_stats(const struct dmring_show *s, const struct ring_snapsho
 	return s->admin || uid_eq(s->uid, snap->cfg.uid);
 }
 
-/* The buffers of direct links would show a server that a request came from another host. */
+/*
+ * Only those who may see the statistics get the memory of the direct links. Its growth would show a
+ * server that a request came from another host.
+ */
 static int put_state(const struct dmring_show *s, const struct ring_snapshot *snap)
 {
 	u64 mem = snap->mem + (may_see_stats(s, snap) ? snap->direct_mem : 0);
@@ -317,7 +320,10 @@ static int put_state(const struct dmring_show *s, const struct ring_snapshot *sn
 	       nla_put_u64_64bit(skb, DMRING_A_RING_MEM_MEMBER, member, DMRING_A_RING_PAD);
 }
 
-/* What names members or hosts, or counts their messages */
+/*
+ * Append the details that a control ring hides from outsiders: everything that names members or
+ * hosts, or counts their messages.
+ */
 static int put_details(const struct dmring_show *s, const struct ring_snapshot *snap)
 {
 	return (snap->why[0] && nla_put_string(s->skb, DMRING_A_RING_WHY, snap->why)) ||
@@ -370,7 +376,10 @@ static u8 link_state(const struct dmring_link_status *link)
 	return state == DMRING_LINK_DOWN && link->refused ? DMRING_LINK_REFUSED : state;
 }
 
-/* Returns the state of one link with the peer, and keeps its error message if that is the first. */
+/*
+ * Returns the state of @link, or DMRING_LINK_NONE if it does not connect to this peer (@ours is
+ * false). If the link is not up, its error message goes to @snap, unless that has one already.
+ */
 static u8 copy_link(const struct dmring_link_status *link, bool ours, struct peer_snapshot *snap)
 {
 	u8 state = ours ? link_state(link) : DMRING_LINK_NONE;
@@ -568,8 +577,9 @@ static int put_calls(const struct dmring_show *s, const struct member_snapshot *
 }
 
 /*
- * These could identify a sender. Even the backlog could: a sender without echo has at once read the
- * message that other members still have pending.
+ * Only administrators see these counters, because they could reveal who sent a message. That holds
+ * even for the backlog: a sender with DMRING_ATTACH_NO_ECHO is the one member whose backlog its
+ * message does not raise.
  */
 static int put_counters(struct sk_buff *skb, const struct member_snapshot *snap)
 {
@@ -601,7 +611,7 @@ static int put_member(const struct dmring_show *s, const struct dmring_ring *rin
 
 int dmring_show_members(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
 {
-	/* too large for the stack, because of the service names */
+	/* The service names make the snapshot too large for the stack. */
 	struct member_snapshot *snap = kvmalloc(sizeof(*snap), GFP_KERNEL);
 	struct dmring_show_nest m;
 	int err = 0;

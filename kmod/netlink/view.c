@@ -227,7 +227,7 @@ static int put_view(const struct dmring_show *s, const struct dmring_core *c)
 	if (nla_put_u32(skb, VIEW(NUMBER), v->number) ||
 	    (v->quorum && nla_put_flag(skb, VIEW(QUORUM))))
 		return -EMSGSIZE;
-	/* message counters and incarnations are for administrators only */
+	/* Message counters and incarnations are for administrators only. */
 	if (s->admin && (PUT64(skb, VIEW(INCARNATION), c->cfg.inc) ||
 			 PUT64(skb, VIEW(BASE), v->base) ||
 			 PUT64(skb, VIEW(ORDERED), c->retain.order.alone ? 0 :
@@ -264,7 +264,10 @@ static int put_change(const struct dmring_show *s, const struct dmring_core *c)
 	return rec && s->admin ? put_record(skb, rec) : 0;
 }
 
-/* The counters of the view omit messages that are still in input spaces. */
+/*
+ * Report whether members still have messages in their input spaces, because the view's counters do
+ * not include those. Some wait for log space (BLOCKED), and some members have left (DEPARTED).
+ */
 static int put_backlog(const struct dmring_show *s, const struct dmring_ring *ring)
 {
 	const struct dmring_members *members = &ring->members;

@@ -48,7 +48,10 @@ static struct task_struct *live_thread(struct task_struct *leader)
 	return leader;
 }
 
-/* @switches, if not NULL, gets a number that stays the same while the process is stopped. */
+/*
+ * Is the member's process running, stopped or exiting? If it is stopped, *@switches gets its number
+ * of context switches, which shows later whether it ran in between. @switches may be NULL.
+ */
 static enum dmring_run_state run_state_of(const struct dmring_member *m, u64 *switches)
 {
 	struct task_struct *task;
@@ -94,7 +97,7 @@ static bool is_willing(const struct dmring_member *m)
 	return b.willing;
 }
 
-/* @word: the ballot, read once from the member's slot */
+/* Add candidate @c to the election. @word is its ballot, read once from its slot. */
 static void count_ballot(struct dmring_votes *count, const struct dmring_candidate *c, u64 word,
 			 u64 now)
 {
@@ -110,9 +113,10 @@ static void count_ballot(struct dmring_votes *count, const struct dmring_candida
 }
 
 /*
- * Count all ballots but that of @except into the empty @count. The ring is blocked meanwhile, so a
- * loser costs only a read of its ballot and its candidate entry. For the current proxy, c->served
- * is a lower bound of its time in the role.
+ * Count the ballots of all members but @except into @count, which must be empty. The ring is locked
+ * meanwhile, so a member that cannot win is dismissed by its ballot and candidate entry alone. That
+ * test is also safe for the current proxy: c->served omits the current term, which only makes the
+ * proxy look better.
  */
 static void count_ballots(struct dmring_ring *ring, const struct dmring_member *except, u64 now,
 			  struct dmring_votes *count)
@@ -173,11 +177,11 @@ static void notify_member(struct dmring_ring *ring, struct dmring_member *m, u8 
 		.arg2 = ring->role.term,
 	};
 
-	/* if the event is lost, the mark still shows the role */
+	/* If the event does not fit, the member still learns its role from DMRING_MARK_OFFICE. */
 	if (m->attached && !dmring_out_event(m, &ev))
 		ring->stats.events_lost++;
 	dmring_member_mark(m, taken ? DMRING_MARK_OFFICE : 0, taken ? 0 : DMRING_MARK_OFFICE);
-	/* the thread wakes the member */
+	/* Members cannot be woken under ring->lock, so leave that to the ring's thread. */
 	dmring_ring_kick(ring, DMRING_WORK_WAKE);
 }
 
@@ -194,7 +198,7 @@ static void notify_group(struct dmring_ring *ring)
 	dmring_ring_kick(ring, DMRING_WORK_STATE);
 }
 
-/* Account the ending term to its proxy. */
+/* Add the duration and the traffic of the ending term to the totals of its proxy. */
 static void end_term(struct dmring_ring *ring, u64 now)
 {
 	struct dmring_load load = term_load(ring);
@@ -245,7 +249,10 @@ static bool has_proxy_role(const struct dmring_ring *ring)
 	return dmring_ring_is_network(ring) && !ring->dead;
 }
 
-/* Only the new member can fill a vacant role. It never displaces the current proxy. */
+/*
+ * If there is no proxy, no older member is willing, so only @m needs to be considered. A new member
+ * never displaces the current proxy.
+ */
 void dmring_election_joined(struct dmring_ring *ring, struct dmring_member *m)
 {
 	u64 now = ktime_get_ns();
@@ -293,7 +300,7 @@ static bool hold_election(struct dmring_ring *ring, u8 why, u64 now)
 	if (!dmring_term_ends(why, &count))
 		return false;
 	m = winner_of(ring, &count);
-	/* the proxy is still the best candidate: its term continues */
+	/* The proxy is still the best candidate: its term continues. */
 	if (m == old)
 		ring->role.rotate_from = now;
 	else
@@ -301,12 +308,18 @@ static bool hold_election(struct dmring_ring *ring, u8 why, u64 now)
 	return true;
 }
 
-/* Checks are far apart. If the process ran between two of them, its stopped time restarts. */
+/*
+ * Track since when the proxy's process has been stopped. It is only sampled now and then. If its
+ * context switches show that it ran between two samples, the stopped time starts again.
+ */
 static void track_stopped(struct dmring_ring *ring, u64 now)
 {
 	u64 switches = 0;
 
-	/* an exiting process may be slow to close its files (core dump, large memory) */
+	/*
+	 * An exiting process counts as stopped, because a core dump or a large address space can
+	 * delay the closing of its files for long.
+	 */
 	if (!ring->role.proxy || run_state_of(ring->role.proxy, &switches) == DMRING_RUNNING)
 		ring->role.stopped = DMRING_NEVER;
 	else if (ring->role.stopped == DMRING_NEVER || ring->role.switches != switches)
@@ -341,7 +354,7 @@ u64 dmring_election_check(struct dmring_ring *ring)
 		struct dmring_term_state role = role_of(ring, now);
 
 		why = dmring_term_check(&role, now, &next);
-		/* try again after another interval */
+		/* If no member can take over, try again after another "rotate" interval. */
 		if (why && !hold_election(ring, why, now))
 			ring->role.rotate_from = now;
 	}
@@ -401,11 +414,11 @@ int dmring_election_ballot(struct dmring_member *m, bool willing, u32 weight, ch
 	dmring_ring_lock(ring);
 	if (!willing)
 		throttle_handover(m);
-	/* read after the wait, so that it is not before the start of the current term */
+	/* Read the clock after the wait, because a new term may have begun during it. */
 	now = ktime_get_ns();
 	if (m->attached && willing && !ring->role.proxy && has_proxy_role(ring))
 		begin_term(ring, m, DMRING_TERM_VACANT, now);
-	/* another thread may have changed the ballot meanwhile */
+	/* Read the ballot again, because another thread may have changed it during the wait. */
 	else if (!willing && ring->role.proxy == m && !is_willing(m))
 		hold_election(ring, DMRING_TERM_UNWILLING, now);
 	dmring_ring_unlock(ring);

@@ -59,7 +59,7 @@ struct dmring_proxy_role {
 	u64 takeover_at;		/* end of the last takeover */
 };
 
-/* A member has joined, or has been removed from the member list. */
+/* Call these when @m has joined the ring, and when it has been removed from the candidates. */
 void dmring_election_joined(struct dmring_ring *ring, struct dmring_member *m);
 void dmring_election_left(struct dmring_ring *ring, struct dmring_member *m);
 
@@ -81,10 +81,10 @@ int dmring_election_resign(struct dmring_member *m, char *why);
 /* Make member *@id the proxy, or hold an election if @id is NULL. */
 int dmring_election_elect(struct dmring_ring *ring, const u32 *id, char *why);
 
-/* Time and traffic of @m as the proxy, including the current term. */
+/* Get the total time (ns) and link traffic of @m as the proxy, including the current term. */
 void dmring_election_totals(const struct dmring_member *m, u64 *ns, struct dmring_load *carried);
 
-/* Notify listeners of a new term. Returns false if there is none. Ring's thread only. */
+/* Report a new term to netlink listeners. Returns false if there is none. Ring's thread only. */
 bool dmring_election_notify(struct dmring_ring *ring);
 
 /* The proxy's process with a reference, or NULL */

@@ -8,8 +8,8 @@
  * log, so it never fills before the log. Readers map the log twice in a row and see contiguous
  * records. The kernel splits its own copies at the end of the buffer.
  *
- * Locking: the ring's lock. Ordering: dmring_log_publish() releases the
- * records to readers, who load index_tail with acquire.
+ * Locking: ring->lock. Ordering: dmring_log_publish() releases the records to readers, who load
+ * index_tail with acquire.
  */
 #include <linux/log2.h>
 #include <linux/mm.h>
@@ -43,7 +43,7 @@ int dmring_log_alloc(struct dmring_log *log, u64 size)
 	log->entries = size / DMRING_COST_MIN;
 	log->group = (void *)(log->data + size);
 	log->index = (void *)(log->data + size + PAGE_SIZE);
-	/* position 0 is never used, so a page of zeros is not a valid record */
+	/* Positions start at @size and not at 0, so a header of zeros is never a valid record. */
 	log->tail = size;
 	log->next_counts.view = DMRING_VIEW_STATIC;
 	log->published_counts = log->next_counts;
@@ -98,9 +98,9 @@ void dmring_log_publish(struct dmring_log *log)
 {
 	if (log->published == log->next)
 		return;
-	/* waiters read it without the lock, only to decide whether to sleep */
+	/* Waiters read it without the lock, only to decide whether to sleep. */
 	WRITE_ONCE(log->published, log->next);
 	log->published_counts = log->next_counts;
-	/* pairs with the readers' load-acquire of index_tail */
+	/* Pairs with the readers' load-acquire of index_tail. */
 	smp_store_release(&log->group->index_tail, log->next);
 }

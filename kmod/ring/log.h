@@ -9,14 +9,20 @@
 #include "core/window.h"
 #include "slot.h"
 
-/* Progress of the index, counted alike on every host: see struct dmring_position */
+/*
+ * How many messages were delivered in a view. Every host counts them in the same way, so members on
+ * different hosts can compare their places; see struct dmring_position.
+ */
 struct dmring_index_counts {
 	u32 view;
 	u64 count;
 	u64 topics;
 };
 
-/* Positions are protected by the ring's lock, as is @unicasts, set once; the rest is invariant. */
+/*
+ * The positions and counts are protected by ring->lock. @unicasts is set once, under that lock. The
+ * rest is invariant.
+ */
 struct dmring_log {
 	struct dmring_charge charge;
 	u8 *data;
@@ -24,8 +30,8 @@ struct dmring_log {
 	u64 *index;
 	u64 entries;
 	struct dmring_group_page *group;
-	u8 *unicasts;		/* parallel to @data, never mapped; allocated on demand */
-	u64 tail;		/* bytes ever appended, from @size */
+	u8 *unicasts;		/* like @data, but for unicasts; never mapped; may be NULL */
+	u64 tail;		/* position of the next record; starts at @size */
 	u64 published;		/* index entries readers may see */
 	u64 next;		/* index entries written */
 	struct dmring_index_counts published_counts;
@@ -36,7 +42,10 @@ int dmring_log_alloc(struct dmring_log *log, u64 size);
 void dmring_log_free(struct dmring_log *log);
 size_t dmring_log_bytes(u64 size);
 
-/* The buffer that holds a record. Members cannot read the one for unicasts. */
+/*
+ * The buffer that holds a record. Unicasts (requests and replies between hosts) have a separate one
+ * with the same positions, because members must not be able to read them.
+ */
 static inline u8 *dmring_log_space(const struct dmring_log *log, bool unicast)
 {
 	return unicast ? log->unicasts : log->data;
@@ -45,7 +54,10 @@ static inline u8 *dmring_log_space(const struct dmring_log *log, bool unicast)
 /* The record that an index entry names */
 const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry);
 
-/* The record at position @at of the core's table. Records are aligned, so no header wraps. */
+/*
+ * The record at @at, a log position in units of DMRING_ALIGN as the core's table stores it. Records
+ * are aligned, so a header never wraps around the end of the buffer.
+ */
 static inline const struct dmring_rec *dmring_log_at(const struct dmring_log *log, u32 at,
 						     bool unicast)
 {
@@ -86,7 +98,7 @@ static inline void dmring_log_enter(struct dmring_log *log, u32 at)
 		dmring_log_count_event(log, rec);
 }
 
-/* The same for the messages of @b, which are the last records of the log */
+/* Add the messages of @b to the index. They must be the last records of the log. */
 void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b);
 void dmring_log_publish(struct dmring_log *log);
 

@@ -40,9 +40,12 @@ void dmring_member_pass_own(struct dmring_member *m)
 }
 
 /*
- * Without echo, a member's own messages count as read once they are next: it never sees them and
- * may have no reason to look. kick_at is compared with log_head by the member itself, so it stays
- * set until log_head reaches it.
+ * A member with DMRING_ATTACH_NO_ECHO never sees its own messages, and may have no reason to read
+ * at all. So its own messages count as read as soon as they are next.
+ *
+ * kick_at asks the member to ring the doorbell (DMRING_IOC_SUBMIT) when it has read that far. The
+ * member compares kick_at with its log_head, so the request stays until log_head, and not just the
+ * cursor, has reached it.
  */
 u64 dmring_member_cursor(struct dmring_member *m)
 {
@@ -56,7 +59,8 @@ u64 dmring_member_cursor(struct dmring_member *m)
 	if (m->slot.kern->kick_at <= head) {
 		WRITE_ONCE(m->slot.kern->kick_at, U64_MAX);
 		/*
-		 * the member may now miss the doorbell request, and its input may be waiting for it
+		 * The member may see the request already withdrawn, and not ring. Its input may
+		 * have been waiting for it to read this far, so make the pump look at it.
 		 */
 		if (m->attached)
 			dmring_idset_set(&m->ring->active, m->id);
@@ -66,7 +70,7 @@ u64 dmring_member_cursor(struct dmring_member *m)
 
 u64 dmring_member_log_head(const struct dmring_member *m)
 {
-	/* pairs with the reader's store-release: it is done with everything before head */
+	/* Pairs with the reader's store-release. It has finished with everything before head. */
 	u64 head = smp_load_acquire(&m->slot.user->log_head);
 
 	lockdep_assert_held(&m->ring->lock);
@@ -80,17 +84,17 @@ bool dmring_member_request_kick(struct dmring_member *m, u64 target)
 	struct dmring_kernel_page *kern = m->slot.kern;
 
 	lockdep_assert_held(&m->ring->lock);
-	/* keep an earlier request that is nearer */
+	/* If an earlier request has a nearer target, keep that one. */
 	WRITE_ONCE(kern->kick_at, min(target, kern->kick_at));
 	dmring_member_touch(m);
-	/* kick_at stored before its cursor is read; pairs with the reader's full barrier */
+	/* Store kick_at before reading the member's position. Pairs with the reader's barrier. */
 	smp_mb();
 	return dmring_member_cursor(m) >= target || kern->kick_at == U64_MAX;
 }
 
 u64 dmring_member_in_tail(const struct dmring_member *m)
 {
-	/* pairs with the sender's store-release: everything before tail is complete */
+	/* Pairs with the sender's store-release. All records before tail are complete. */
 	u64 tail = smp_load_acquire(&m->slot.user->in_tail);
 
 	if (tail - READ_ONCE(m->in.head) > m->slot.in_size || tail % DMRING_ALIGN)

@@ -98,7 +98,8 @@ struct dmring_member {
 };
 
 /*
- * The member's validated read position. A log_head outside the readable range is ignored.
+ * Update the member's read position in the index from the log_head that it reports, and return it.
+ * A log_head outside the readable range is ignored.
  */
 u64 dmring_member_cursor(struct dmring_member *m);
 
@@ -106,12 +107,11 @@ u64 dmring_member_cursor(struct dmring_member *m);
 u64 dmring_member_log_head(const struct dmring_member *m);
 
 /*
- * The position after the member's own messages at @head, for members without echo. Runs ascend and
- * most readers have read all but the newest, so the search starts there. Any context; without
- * ring->lock the result is a hint.
+ * If the member's own messages start at index position @head, return the position after them;
+ * otherwise return @head. Any context, but without ring->lock the result is only a hint.
  */
 u64 dmring_member_skip_own(const struct dmring_member *m, u64 head);
-/* Move the cursor of a member without echo past its own messages. */
+/* Move the cursor of a member with DMRING_ATTACH_NO_ECHO past its own messages. */
 void dmring_member_pass_own(struct dmring_member *m);
 /*
  * Ask the member to ring the doorbell when it has read up to @target. Returns true if it has
@@ -124,7 +124,10 @@ u64 dmring_member_in_tail(const struct dmring_member *m);
 /* Set or clear bits of the kernel page's marks. Any context. */
 static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clear)
 {
-	/* only the kernel writes marks, so it can be atomic; wakers set them without the lock */
+	/*
+	 * Only the kernel writes the marks, so atomics work although members map the page. They are
+	 * needed because wakers set marks without ring->lock.
+	 */
 	atomic_t *marks = (atomic_t *)&m->slot.kern->marks;
 	u32 now = atomic_read(marks);
 
@@ -134,7 +137,7 @@ static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clea
 		atomic_or(set, marks);
 }
 
-/* @m has missed @count records. */
+/* Count @count records that @m was made to skip, and tell the member. */
 static inline void dmring_member_count_dropped(struct dmring_member *m, u64 count)
 {
 	lockdep_assert_held(&m->ring->lock);
@@ -162,11 +165,11 @@ static inline bool dmring_out_fits(const struct dmring_member *m, u32 need)
 /* Is @m attached? If so, its ring and slot may be used. */
 static inline bool dmring_member_attached(const struct dmring_member *m)
 {
-	/* pairs with the attach, which sets attached last, and with the end of the membership */
+	/* Pairs with the store-releases in member_join() and dmring_member_leave_locked(). */
 	return smp_load_acquire(&m->ring) && smp_load_acquire(&m->attached);
 }
 
-/* The member's identity for "identify" */
+/* What receivers learn about this member on a ring with the option "identify" */
 static inline struct dmring_ident dmring_member_ident(const struct dmring_member *m)
 {
 	return (struct dmring_ident){
@@ -175,7 +178,7 @@ static inline struct dmring_ident dmring_member_ident(const struct dmring_member
 	};
 }
 
-/* The member with this id, below ring->cfg.slots, or NULL. */
+/* The member with this ID, or NULL. @id must be below ring->cfg.slots. */
 static inline struct dmring_member *dmring_member_at(struct dmring_ring *ring, u32 id)
 {
 	lockdep_assert_held(&ring->lock);
@@ -219,7 +222,10 @@ static inline void dmring_member_set_reader(struct dmring_member *m)
  */
 s64 dmring_clock_ahead(void);
 
-/* Convert @deadline (ns, 0 for none) to a clock that is @ahead. An expired one stays expired. */
+/*
+ * Convert @deadline (ns, 0 for none) to a clock that runs @ahead ns ahead. The result never becomes
+ * 0 and never wraps, so an expired deadline stays expired.
+ */
 static inline u64 dmring_deadline_by(u64 deadline, s64 ahead)
 {
 	u64 by = abs(ahead);
@@ -231,7 +237,7 @@ static inline u64 dmring_deadline_by(u64 deadline, s64 ahead)
 	return deadline < U64_MAX - by ? deadline + by : U64_MAX;
 }
 
-/* The identity of @m, or of the kernel (NULL) */
+/* The identity of sender @m. If @m is NULL, the sender is the kernel itself. */
 static inline struct dmring_ident dmring_sender_ident(const struct dmring_ring *ring,
 						      const struct dmring_member *m)
 {

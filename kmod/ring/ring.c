@@ -32,10 +32,10 @@ void dmring_ring_show_view(struct dmring_ring *ring)
 	WRITE_ONCE(group->view, v->number);
 	WRITE_ONCE(group->hosts, v->count);
 	WRITE_ONCE(group->flags, v->quorum ? 0 : DMRING_GROUP_NO_QUORUM);
-	/* a new view keeps the last version until its hosts have agreed */
+	/* Keep showing the previous protocol version until the new view has agreed on one. */
 	if (ring->core.sizes.final || !group->protocol)
 		WRITE_ONCE(group->protocol, ring->core.sizes.version);
-	/* after the flags; pairs with wake_with_topics() */
+	/* Publish the flags before the counter. Pairs with wake_with_topics(). */
 	smp_store_release(&ring->wake.views_shown, ring->wake.views_shown + 1);
 }
 
@@ -44,15 +44,21 @@ void dmring_ring_show_lease(struct dmring_ring *ring)
 	struct dmring_group_page *group = ring->log.group;
 	const struct dmring_lease *lease = &ring->core.lease;
 
-	/* a store would take the cache line from every sender */
+	/* Avoid a needless store, which would take this cache line away from every sender. */
 	if (group->confirmed == lease->confirmed && group->lease_ms == lease->ms)
 		return;
 	WRITE_ONCE(group->lease_ms, lease->ms);
-	/* after the generation and members' states; pairs with dmring_member_quorum() in ulib */
+	/*
+	 * A member that sees the new lease must also see the current generation and its own state.
+	 * Pairs with dmring_member_quorum() in the library.
+	 */
 	smp_store_release(&group->confirmed, lease->confirmed);
 }
 
-/* Only administrators may see incarnations, so members get a digest. */
+/*
+ * Hash the hosts' incarnations, the random numbers that change when a host restarts. Members get
+ * this hash, because only administrators may see the numbers. Returns 0 if one is unknown.
+ */
 static u32 digest(const u64 *inc, u16 count)
 {
 	siphash_key_t key = {};
@@ -91,7 +97,7 @@ void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 	u32 most = ev->what == DMRING_EV_PROXY ? DMRING_EVENTS_MAX / 2 : DMRING_EVENTS_MAX;
 
 	lockdep_assert_held(&ring->lock);
-	/* proxy events leave half of the queue to host and link events */
+	/* Members can cause proxy events at will, so keep half of the queue for other events. */
 	if (ring->events.local_tail - ring->events.local_head >= most) {
 		ring->stats.events_lost++;
 		return;
@@ -134,7 +140,10 @@ void dmring_ring_notify(struct dmring_ring *ring, const struct dmring_ntf_info *
 	dmring_notify(ring->net, ring->cfg.name, is_control(ring), info);
 }
 
-/* Any user could otherwise fill the log with text, and use up the rate limit of all networking. */
+/*
+ * Rings in user namespaces log nothing. Any user could otherwise fill the kernel log, and use up
+ * the rate limit that all networking code shares.
+ */
 void dmring_ring_log(const struct dmring_ring *ring, const char *fmt, ...)
 {
 	va_list args;

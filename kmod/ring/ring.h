@@ -44,7 +44,7 @@
 
 struct dmring_ntf_info;
 
-/* Requested configuration of a ring; dmring_ring_add() fills in the defaults */
+/* The options of a ring. dmring_ring_add() fills in the defaults. */
 struct dmring_ring_config {
 	char name[DMRING_NAME_SIZE];
 	u8 scope;
@@ -64,8 +64,8 @@ struct dmring_ring_config {
 	kgid_t gid;
 	struct sockaddr_storage listen;
 	char dev[IFNAMSIZ];	/* "" for none */
-	char like[DMRING_NAME_SIZE];	/* the base ring; "" for none */
-	char like_dev[IFNAMSIZ];	/* "" for @dev */
+	char like[DMRING_NAME_SIZE];	/* the ring whose listener it shares; "" for none */
+	char like_dev[IFNAMSIZ];	/* the device of those shared links; "" means @dev */
 	char conf_path[DMRING_CONF_SIZE];
 	u64 given;		/* bit per DMRING_A_RING_* that was given */
 };
@@ -91,7 +91,7 @@ struct dmring_members {
 
 #define DMRING_EVENTS_MAX	64
 
-/* DMRING_EV_LEFT, and the member's identity for "identify" */
+/* A DMRING_EV_LEFT event, with the member's identity for rings that have the option "identify" */
 struct dmring_departure {
 	struct dmring_ev ev;
 	struct dmring_ident ident;
@@ -99,15 +99,15 @@ struct dmring_departure {
 
 /* Pending events for members and netlink listeners; protected by ring->lock */
 struct dmring_events {
-	struct dmring_ev local[DMRING_EVENTS_MAX];	/* for this host's members */
+	struct dmring_ev local[DMRING_EVENTS_MAX];	/* queue for this host's members */
 	u32 local_head;
 	u32 local_tail;
-	/* for all hosts; need window space */
+	/* queue for all hosts; these events need window space, like messages */
 	struct dmring_departure left[DMRING_EVENTS_MAX];
 	u32 left_head;
 	u32 left_tail;
-	struct list_head joined;	/* for listeners: members that have attached */
-	struct list_head departed;	/* for listeners: members that have left */
+	struct list_head joined;	/* members whose join is not reported by netlink yet */
+	struct list_head departed;	/* members whose departure is not reported yet */
 	unsigned long *unlogged;	/* IDs whose departure is not in the log yet */
 	unsigned long *unnotified;	/* IDs whose departure was not notified yet */
 };
@@ -232,12 +232,15 @@ static inline bool dmring_poll_is_paused(const struct dmring_ring *ring)
 /* A random incarnation number for this host; never 0 */
 u64 dmring_new_incarnation(void);
 
-/* Publish the view in the group page. ring->lock held, or the ring is not shared yet. */
+/* Publish the view in the group page, which all members map. */
 void dmring_ring_show_view(struct dmring_ring *ring);
-/* Publish the quorum lease in the group page. The ring's thread. */
+/* Publish the quorum lease in the group page. Only the ring's thread calls this, once it runs. */
 void dmring_ring_show_lease(struct dmring_ring *ring);
 
-/* As in struct dmring_position. */
+/*
+ * The epoch of @view for struct dmring_position, or 0 if it is unknown. It differs between two
+ * lives of a ring that reach the same view number.
+ */
 u32 dmring_ring_epoch(const struct dmring_ring *ring, u32 view);
 
 static inline bool dmring_ring_is_network(const struct dmring_ring *ring)
@@ -251,38 +254,41 @@ static inline u64 dmring_slow_ns(const struct dmring_ring *ring)
 	return READ_ONCE(ring->cfg.slow_ms) * (u64)NSEC_PER_MSEC;
 }
 
-/* @ident if the ring has "identify", else NULL */
+/* Returns @ident if the ring tells receivers who sent a message ("identify"), and NULL if not. */
 static inline const struct dmring_ident *dmring_ring_ident(const struct dmring_ring *ring,
 							   const struct dmring_ident *ident)
 {
 	return ring->cfg.flags & DMRING_RING_IDENTIFY ? ident : NULL;
 }
 
-/* Are messages accepted? */
+/* Does this host have a quorum? Without one, it accepts no messages. */
 static inline bool dmring_ring_has_quorum(const struct dmring_ring *ring)
 {
 	return !(READ_ONCE(ring->log.group->flags) & DMRING_GROUP_NO_QUORUM);
 }
 
-/* Queue an event for the pump to append to the stream. */
+/* Queue an event for this host's members. The pump appends it to the log. */
 void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev);
 
 /* A consistent copy of the owner, group and mode. Takes ring->lock. */
 struct dmring_permission dmring_ring_permission(struct dmring_ring *ring);
 /* Must the ring's details be hidden from the netlink socket @sk? Takes ring->lock. */
 bool dmring_ring_is_hidden(struct dmring_ring *ring, struct sock *sk);
-/* Send an event to the netlink listeners. May sleep; no lock held. */
+/* Send an event to the netlink listeners. May sleep. */
 void dmring_ring_notify(struct dmring_ring *ring, const struct dmring_ntf_info *info);
-/* Write a line to the kernel log, unless the ring is in a user namespace. The ring's thread. */
+/* Write a rate-limited line to the kernel log, unless the ring is in a user namespace. */
 __printf(2, 3) void dmring_ring_log(const struct dmring_ring *ring, const char *fmt, ...);
 
-/* Is @node this host or a peer? ring->conf held, by the caller or by the thread's waiter. */
+/*
+ * Is @node this host or one of its peers? The thread calls this too, while the task that waits for
+ * it owns ring->conf.
+ */
 bool dmring_ring_has_address(const struct dmring_ring *ring, u32 node);
 
 /* Free consumed large messages. Call without ring->lock: vfree() may sleep. */
 void dmring_ring_free_spent(struct dmring_big *spent);
 
-/* Take the list for dmring_ring_free_spent(). */
+/* Take the list of consumed buffers, to pass it to dmring_ring_free_spent() after the unlock. */
 static inline struct dmring_big *dmring_ring_take_spent(struct dmring_ring *ring)
 {
 	struct dmring_big *spent = ring->pump.spent;

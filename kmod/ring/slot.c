@@ -38,7 +38,7 @@ bool dmring_space_ok(u32 size)
 	return is_power_of_2(size) && size >= DMRING_SPACE_MIN && size <= DMRING_SPACE_MAX;
 }
 
-/* An invalid size stays invalid, whatever the page size. */
+/* An invalid size is not rounded up, so that it is rejected whatever the page size is. */
 u32 dmring_space_size(u32 requested)
 {
 	return dmring_space_ok(requested) ? PAGE_ALIGN(requested) : requested;

@@ -16,7 +16,10 @@
 #define DMRING_IN_DEFAULT	(32U << 10)
 #define DMRING_OUT_DEFAULT	(4U << 10)
 
-/* Invariant from alloc to free; the pages have the writers that the uAPI names */
+/*
+ * The memory that a member shares with the kernel. This structure is invariant while the slot is
+ * allocated. <linux/dmring.h> says who writes each page.
+ */
 struct dmring_slot {
 	struct dmring_charge charge;
 	void *mem;
@@ -39,7 +42,7 @@ struct dmring_source {
 	u64 mask;
 };
 
-/* memcpy() without its start-up cost, which dominates for short messages */
+/* Like memcpy(), but faster for short messages, where the cost of the call dominates. */
 static __always_inline void dmring_copy(u8 *to, const u8 *from, size_t n)
 {
 	size_t at;
@@ -56,7 +59,10 @@ static __always_inline void dmring_copy(u8 *to, const u8 *from, size_t n)
 void dmring_space_copy_split(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done,
 			     u32 n);
 
-/* Copy @n bytes from @src, @done bytes in, to @pos of a space of @size bytes (a power of two). */
+/*
+ * Copy @n bytes, starting at offset @done of @src, to position @pos of the ring buffer @to. The
+ * size of that buffer, @size, is a power of two.
+ */
 static __always_inline void dmring_space_copy(u8 *to, u64 size, u64 pos,
 					      const struct dmring_source *src, u32 done, u32 n)
 {
@@ -77,12 +83,12 @@ static __always_inline void dmring_source_take(struct dmring_source *src, void *
 		dmring_copy(to, src->base + at, n);
 	else
 		dmring_space_copy_split(to, BIT_ULL(32), 0, src, 0, n);
-	/* keep the compiler from reading the source again after the check */
+	/* Keep the compiler from reading the source again after the check. */
 	barrier();
 	src->off += n;
 }
 
-/* Sizes were checked by dmring_space_ok(). */
+/* Both sizes must have passed dmring_space_ok(). Returns 0, -ENOBUFS or -ENOMEM. */
 int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size);
 void dmring_slot_free(struct dmring_slot *slot);
 bool dmring_space_ok(u32 size);

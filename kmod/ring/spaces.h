@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A member's input and output spaces.
+ * A member's input and output spaces: the two ring buffers of its slot. The pump (msg/pump.c)
+ * consumes the input. ring->lock protects the kernel's side of both.
  */
 #ifndef _DMRING_RING_SPACES_H
 #define _DMRING_RING_SPACES_H
@@ -52,19 +53,26 @@ struct dmring_input {
 
 /* Get the next record before @tail. Returns 1, 0 if there is none, or -EPROTO if it is invalid. */
 int dmring_input_next(struct dmring_member *m, u64 tail, struct dmring_input *in);
-/* Add the next messages to @b. If there are any, @all describes them as one input. */
+/*
+ * Add the next consecutive broadcasts to the burst @b. If there are any, @all describes them as one
+ * input record.
+ */
 void dmring_input_burst(struct dmring_member *m, u64 tail, struct dmring_burst *b,
 			struct dmring_input *all);
 /*
- * Scan past a blocked request: get the next record, which is a reply or is to be skipped. Returns
- * 1, or 0 if there is none or it is invalid.
+ * Look for replies behind a blocked request: get the next record that this scan has not seen. The
+ * caller consumes it if it is a reply, and skips it otherwise. Returns 1, or 0 if there is no
+ * record or it is invalid.
  */
 int dmring_input_ahead(struct dmring_member *m, u64 tail, struct dmring_input *in);
 
 /* Mark the record as consumed. Its space is free once everything before it is consumed too. */
 void dmring_input_done(struct dmring_member *m, const struct dmring_input *in);
 
-/* Queue a reply, header first, from DMRING_IOC_REPLY. Returns false if too many are queued. */
+/*
+ * Queue a reply from DMRING_IOC_REPLY. Its data starts with a struct dmring_in_reply. Returns false
+ * if too many are queued.
+ */
 bool dmring_input_queue_reply(struct dmring_member *m, struct dmring_big *reply);
 
 /*
@@ -81,10 +89,13 @@ struct dmring_output_space {
 	u32 buffered_finals;		/* how many of those replies end a call */
 };
 
-/* A record: header, identity if @ident, @head, then @len bytes of @body */
+/*
+ * A record to be written. It consists of a struct dmring_rec, @ident unless that is NULL, @head_len
+ * bytes of @head and @len bytes of @body.
+ */
 struct dmring_out {
 	u16 type;
-	bool urgent;		/* it does not wait for the messages before it */
+	bool urgent;		/* the member gets it before its unread broadcasts */
 	const struct dmring_ident *ident;
 	const void *head;
 	u32 head_len;
@@ -98,7 +109,7 @@ struct dmring_out {
 
 /* Size of the record (bytes) */
 u32 dmring_out_need(const struct dmring_out *out);
-/* Are @need bytes free now? Could they ever fit? */
+/* Are @need bytes free now? While replies are buffered, the space counts as full. */
 bool dmring_out_has_space(struct dmring_member *m, u32 need);
 
 /* Write a record, for which there must be space. Returns its position. */
@@ -116,16 +127,16 @@ void dmring_out_shorten(struct dmring_member *m);
 /* The member has left: free its buffered replies. */
 void dmring_out_drop(struct dmring_member *m);
 
-/* Write a private event. Returns false if the space is full or @m has left. */
+/* Write an event for @m alone. Returns false if the space is full or @m has left. */
 bool dmring_out_event(struct dmring_member *m, const struct dmring_ev *ev);
-/* The same for an event that overtakes the unread messages of the log */
+/* Like dmring_out_event(), but the member gets the event before its unread broadcasts. */
 bool dmring_out_urgent_event(struct dmring_member *m, const struct dmring_ev *ev);
 
 /* The member's read position; the last valid one if it reports an invalid one. */
 u64 dmring_out_head(struct dmring_member *m);
 /* Ask the member to ring the doorbell when it has read more. Returns true if it already has. */
 bool dmring_out_request_kick(struct dmring_member *m);
-/* Has the member reached out_kick? If so, the request is cleared. */
+/* Has the member read as far as dmring_out_request_kick() asked? If so, end that request. */
 bool dmring_out_kick_reached(struct dmring_member *m);
 
 #endif /* _DMRING_RING_SPACES_H */

@@ -14,8 +14,9 @@
 #include "user.h"
 
 /*
- * A user with subordinate IDs has thousands of user IDs, so a user namespace below the ring's
- * counts as its creator. The IDs in a namespace that root has created are different users.
+ * The user whose share a member counts against. A user with subordinate IDs has thousands of user
+ * IDs, and must not get a share for each. So everything in a user namespace below the ring's counts
+ * as the creator of that namespace. In a namespace that root has created, each ID is a user.
  */
 static kuid_t responsible_uid(const struct dmring_ring *ring, const struct cred *cred)
 {
@@ -30,7 +31,7 @@ static kuid_t responsible_uid(const struct dmring_ring *ring, const struct cred 
 
 static bool is_unused(const struct dmring_user *user)
 {
-	/* pairs with dmring_user_put() */
+	/* Pairs with dmring_user_put(): the last member has finished with the entry. */
 	return !atomic_read_acquire(&user->refs) && !user->caller.calls;
 }
 

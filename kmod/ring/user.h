@@ -13,22 +13,22 @@ struct dmring_user {
 	struct list_head node;		/* ring->users */
 	kuid_t uid;			/* invariant */
 	atomic_t refs;			/* members that point here; rises only under the lock */
-	u32 members;			/* attached */
-	u32 statuses;			/* announced to other hosts */
+	u32 members;			/* its attached members */
+	u32 statuses;			/* its statuses that are announced to other hosts */
 	u32 subscriptions;
 	struct dmring_caller caller;
 };
 
 /* The entry of the calling task's user, with a reference; NULL if out of memory. May sleep. */
 struct dmring_user *dmring_user_get(struct dmring_ring *ring);
-/* @user may be NULL. Its ring must still exist. Any context. */
+/* Drop a reference. @user may be NULL. Its ring must still exist. Any context. */
 void dmring_user_put(struct dmring_user *user);
-/* Called after the ring's last reference is gone. */
+/* Free all entries. Called after the ring's last reference is gone. */
 void dmring_user_free_all(struct dmring_ring *ring);
 
 /*
- * Is @m limited to its user's share? Administrators are not. Neither is the owner of a ring that
- * admits no other user.
+ * Is @m limited to its user's share of the ring's tables? Administrators are not. The ring's owner
+ * is not either, if the mode lets no other user attach.
  */
 static inline bool dmring_user_is_limited(const struct dmring_ring *ring,
 					  const struct dmring_member *m)

@@ -13,13 +13,17 @@
 #include "requests.h"
 #include "ring/user.h"
 
-#define PROCESS_DIGITS	16	/* of the random name of one ringapp process */
-#define NAMES_PER_ENTRY	2U	/* an HTTP application offers "shop" and "shop/" */
+#define PROCESS_DIGITS	16	/* hex digits in the random name of a ringapp process */
+#define NAMES_PER_ENTRY	2U	/* names for each reservation, as in "shop" and "shop/" */
 #define NAMES_KEPT_MAX	16U	/* most names that are kept free for reservations */
-#define CHECK_BATCH	64U	/* offers compared with all reservations in one hold of the lock */
+#define CHECK_BATCH	64U	/* offers that are checked without releasing the lock */
 #define OLD_HOST_CAUSE	" while a host of protocol version 5 is in the ring"
 
-/* How specifically a reservation covers a name. A prefix ranks by its length, below these. */
+/*
+ * The rank says how specifically a reservation covers a name. The highest rank decides. A
+ * reservation of "shop" covers "shop" exactly, "/shop" and "shop/" as aliases, and "shop/@..." as
+ * an instance. A prefix such as "sh*" has its length as its rank, which is below all of these.
+ */
 #define RANK_NONE	0U
 #define RANK_INSTANCE	DMRING_NAME_SIZE
 #define RANK_ALIAS	(RANK_INSTANCE + 1)
@@ -35,7 +39,7 @@ static u32 rank_of(const char *reserved, const char *name)
 	u32 len = strlen(reserved);
 
 	if (reserved[len - 1] == '*') {
-		/* reserving everything must not stop the gateways */
+		/* "*" omits names that start with "@", which every gateway needs to run. */
 		if (len == 1)
 			return name[0] == '@' ? RANK_NONE : len;
 		if (!strncmp(name, reserved, len - 1) || !strncmp(bare, reserved, len - 1))
@@ -83,7 +87,10 @@ bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name)
 	return find_match(ring, name, INVALID_UID).rank >= RANK_ALIAS;
 }
 
-/* @flags: DMRING_OFFER_* */
+/*
+ * Is @name reserved for users other than that of @m? With DMRING_OFFER_UNRESERVED in @flags, a
+ * reservation for the member's own user forbids the name too.
+ */
 static bool is_reserved_for_others(const struct dmring_member *m, const char *name, u32 flags)
 {
 	struct match match = find_match(m->ring, name, m->proc.fsuid);
@@ -106,7 +113,10 @@ static bool is_process_name(const char *name)
 	       !name[1 + PROCESS_DIGITS];
 }
 
-/* An unprivileged gateway looks like any other member, but it cannot keep the name from root. */
+/*
+ * The gateway of a host offers a name that contains the host's node ID. Any user may run that
+ * gateway, so any user may offer the name. But an administrator can always take it over.
+ */
 bool dmring_names_displaces(const struct dmring_member *m, const char *name)
 {
 	return m->proc.admin && is_host_name(name);
@@ -120,7 +130,10 @@ static bool names_this_host(const struct dmring_ring *ring, const char *name)
 	return ring->cfg.node && !strcmp(name, own);
 }
 
-/* Must @m leave @service, which may be NULL, to another user? */
+/*
+ * Is @service a protected name that another user holds, and that @m cannot take over? @service may
+ * be NULL.
+ */
 static bool is_taken(const struct dmring_member *m, const struct dmring_service *service)
 {
 	const struct dmring_offer *offer;
@@ -134,7 +147,7 @@ static bool is_taken(const struct dmring_member *m, const struct dmring_service 
 	return false;
 }
 
-/* Why @m may not offer the name, or NULL */
+/* The reason why @m may not offer the name, or NULL if it may */
 static const char *find_obstacle(const struct dmring_member *m,
 				 const struct dmring_service *service,
 				 const struct dmring_ioc_offer *args)
@@ -153,7 +166,7 @@ static const char *find_obstacle(const struct dmring_member *m,
 		return "the name is reserved for another host";
 	if (is_taken(m, service))
 		return "the name is in use by another user";
-	/* local servers are preferred, so @m would get all requests from this host */
+	/* Local servers are preferred, so @m would intercept all requests from this host. */
 	if (is_process_name(name) && dmring_offers_first(&m->ring->rpc->exchange.offers, name))
 		return "the name is in use on another host";
 	return NULL;
@@ -182,10 +195,13 @@ bool dmring_names_has_forbidden(const struct dmring_member *m, u64 *next)
 }
 
 /*
- * Shares
+ * Each user's share of the host's table of service names
  */
 
-/* A service without servers still takes an entry for a while. Its last server answers for that. */
+/*
+ * Does @service count against the share of @user? A service without servers still takes an entry
+ * for a while. It then counts against the user of its last server.
+ */
 static bool is_held_by(const struct dmring_service *service, const struct dmring_user *user)
 {
 	const struct dmring_offer *offer;
@@ -206,7 +222,7 @@ static u32 names_max(struct dmring_ring *ring)
 	return has_old_host(ring) ? DMRING_OFFERS_V5 : DMRING_OFFERS_MAX;
 }
 
-/* The free entries, without those that are kept for reserved names */
+/* The free entries of the table of names, not counting those kept free for reserved names */
 static u32 count_free(struct dmring_ring *ring)
 {
 	const struct dmring_service *service;
@@ -221,14 +237,21 @@ static u32 count_free(struct dmring_ring *ring)
 	return names_max(ring) - min(used, names_max(ring));
 }
 
-/* Joining a service takes no entry, but keeps one in use after the other servers have left. */
+/*
+ * Does the share of its user allow @m another name? @wanted is the service if it exists already, or
+ * NULL. Joining an existing service needs no free entry. It still counts against the share, because
+ * it keeps the entry in use after the other servers have left.
+ */
 static bool has_share(const struct dmring_member *m, const struct dmring_service *wanted)
 {
 	const struct dmring_rpc *rpc = m->ring->rpc;
 	u32 most = names_max(m->ring), held = 0;
 	const struct dmring_service *service;
 
-	/* in a large ring, a host of version 5 keeps fewer names of this one */
+	/*
+	 * A host of protocol version 5 divides a fixed table among all other hosts, so in a large
+	 * ring it stores fewer of our names.
+	 */
 	if (has_old_host(m->ring))
 		most = min(most, DMRING_OFFERS_V5_TOTAL / dmring_exchange_others(&rpc->exchange));
 	list_for_each_entry(service, &rpc->services, node)

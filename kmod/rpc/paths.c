@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The path of a unicast: a peer's channel, or the ring.
+ * Choosing the path of a unicast, which is a request, reply or announcement for another host. It
+ * either enters the queue (channel) of the direct link to that host, or travels around the ring.
  *
  * Locking: ring->lock.
  */
@@ -8,8 +9,9 @@
 #include "requests.h"
 
 /*
- * A server may tell its client about a service that it has just offered. So its unicasts follow the
- * announcement. Returns false while that is not in the ring yet.
+ * A server may tell its client about a service that it has just offered. The client's host must
+ * know the service by then, so the server's unicasts are ordered after the announcement. Returns
+ * false if the announcement has not entered the log yet.
  */
 static bool follow_offer(struct dmring_ring *ring, struct dmring_member *m)
 {
@@ -36,7 +38,10 @@ enum dmring_path dmring_path_choose(struct dmring_ring *ring, struct dmring_memb
 	path = dmring_mesh_route(ring->mesh, dmring_path_sender(ring, m), &o->p, o->len, peer);
 	if (path != DMRING_PATH_WAIT)
 		return path;
-	/* results for all hosts are in one list, which one host must not block */
+	/*
+	 * The kernel's own replies to all hosts share one queue. Send this one around the ring, so
+	 * that a full link to one host does not block the replies to the others.
+	 */
 	if (!m)
 		return DMRING_PATH_RING;
 	if (o->p.kind == DMRING_UNICAST_REQUEST)

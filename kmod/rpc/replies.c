@@ -12,7 +12,7 @@
 
 #include "requests.h"
 
-/* records scanned for a departed member's replies */
+/* At most this many input records of a departed member are searched for replies. */
 #define DEPARTED_SCAN_MAX	512
 
 /*
@@ -104,7 +104,7 @@ int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c,
 static void note_full(struct dmring_member *m, u64 now)
 {
 	u64 head = dmring_out_head(m);
-	/* a client that is still filling its input space will read next */
+	/* Sending counts as activity too: a client that is still sending will read afterwards. */
 	u64 at = head + READ_ONCE(m->slot.user->in_tail);
 	bool is_new = !dmring_replies_congested(m);
 
@@ -119,8 +119,8 @@ static void note_full(struct dmring_member *m, u64 now)
 }
 
 /*
- * Buffered replies block no one, so they wait as long as the client reads or sends at all. Has it
- * done neither for the slow-reader timeout?
+ * Has the client neither read nor sent for the slow-reader timeout? Buffered replies block no other
+ * member, so they are kept for as long as the client shows any activity.
  */
 static bool is_idle(const struct dmring_ring *ring, struct dmring_member *m, u64 now)
 {
@@ -148,7 +148,7 @@ int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
 	if (is_idle(ring, m, now) ||
 	    !dmring_out_buffer(m, payload->ident, &reply, &payload->body, payload->len))
 		return -ENOBUFS;
-	/* it may have read meanwhile */
+	/* The client may have made room since the reply failed to fit. */
 	flush_buffered(ring, m);
 	if (m->out.buffered)
 		schedule_expiry(ring, m);
@@ -181,7 +181,7 @@ bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m)
 	lockdep_assert_held(&ring->lock);
 	if (!dmring_replies_congested(m) || dmring_out_has_space(m, m->rpc.congested_need))
 		return false;
-	/* it may just have read */
+	/* Check again, in case the client read just before it was asked to ring the doorbell. */
 	if (dmring_out_request_kick(m) && dmring_out_has_space(m, m->rpc.congested_need))
 		return false;
 	now = ktime_get_ns();
@@ -191,8 +191,9 @@ bool dmring_replies_wait(struct dmring_ring *ring, struct dmring_member *m)
 }
 
 /*
- * The client's output space is full. Replies wait for at most one slow-reader timeout in total
- * until it reads again. Otherwise one client could block a server.
+ * The client's output space is full. Returns true if the server's reply should wait, and sets
+ * *@until to the end of that wait. All replies together wait for at most one slow-reader timeout
+ * while the client does not read. Otherwise one client could block a server for ever.
  */
 static bool waits_for_client(struct dmring_ring *ring, struct dmring_member *server,
 			     struct dmring_member *client, u64 *until)
@@ -200,14 +201,21 @@ static bool waits_for_client(struct dmring_ring *ring, struct dmring_member *ser
 	u64 now = ktime_get_ns();
 
 	note_full(client, now);
-	/* the same limit applies if the client reads but other records take the space at once */
+	/*
+	 * The wait of this one reply is limited too. The client may keep reading while other
+	 * records take the free space first.
+	 */
 	server->rpc.reply_since = server->rpc.reply_since ?: now;
 	*until = min(client->rpc.congested_at, server->rpc.reply_since) + dmring_slow_ns(ring);
-	/* a departed server does not wait: that would delay its departure event */
+	/* A server that has left does not wait, because that would delay its departure event. */
 	return now < *until && server->attached;
 }
 
-/* The same for a partial reply to another host, which must first acknowledge the earlier parts */
+/*
+ * Should a partial reply of @len bytes to another host wait? Only a limited amount may be sent
+ * before that host acknowledges the earlier parts. The wait ends at *@until, after one slow-reader
+ * timeout.
+ */
 static bool waits_for_credit(struct dmring_ring *ring, struct dmring_member *server,
 			     const struct dmring_call *c, u32 len, u64 *until)
 {
@@ -234,7 +242,7 @@ static int reply_here(struct dmring_ring *ring, struct dmring_member *m, struct 
 	int err = dmring_replies_deliver(client, c, reply->error, reply->flags, payload, 0);
 	u64 until;
 
-	/* the client may have read just before it was asked to ring */
+	/* Try again if the client read just before it was asked to ring the doorbell. */
 	if (err == -ENOBUFS && dmring_out_request_kick(client))
 		err = dmring_replies_deliver(client, c, reply->error, reply->flags, payload, 0);
 	if (err == -ENOBUFS && waits_for_client(ring, m, client, &until))
@@ -286,7 +294,7 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
  * Replies of a departed member
  */
 
-/* Mark the call as answered by this pending reply of @m. */
+/* @src is a reply in the unconsumed input of @m. Mark its call as answered. */
 static void mark_answered(struct dmring_ring *ring, const struct dmring_member *m,
 			  struct dmring_source *src)
 {
@@ -315,7 +323,7 @@ bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_m
 
 		dmring_source_take(&src, &rec, sizeof(rec));
 		total = ALIGN((u64)sizeof(rec) + rec.len, DMRING_ALIGN);
-		/* invalid input: the pump will stop here too */
+		/* The input is invalid from here on, so no later reply will ever be delivered. */
 		if (total > m->in.end - at)
 			return true;
 		if (rec.type == DMRING_REC_REPLY && rec.len >= sizeof(struct dmring_in_reply))

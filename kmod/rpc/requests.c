@@ -18,12 +18,12 @@
 #include "requests.h"
 #include "ring/user.h"
 
-/* most bytes copied for one request to all servers */
+/* A request to all servers may copy at most this many bytes in total. */
 #define EACH_BYTES	(2U << 20)
-#define OFFER_COST	64U			/* budget cost of checking one offer (bytes) */
+#define OFFER_COST	64U			/* cost of checking one offer, as bytes copied */
 
 /*
- * To a server
+ * Delivering a request to a local server
  */
 
 void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
@@ -41,7 +41,10 @@ void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
 	d->out.head = &d->req;
 }
 
-/* A member with several services gives each only a share of the calls that it can hold. */
+/*
+ * May the server take another call for this service? A member holds at most DMRING_CALLS_MAX calls.
+ * If it offers several services, each gets only a share, so that one cannot starve the others.
+ */
 static bool may_hold(const struct dmring_offer *offer)
 {
 	const struct dmring_member *m = offer->member;
@@ -50,20 +53,29 @@ static bool may_hold(const struct dmring_offer *offer)
 	return list_is_singular(&m->rpc.offers) ? free : dmring_share_allows(offer->held, free);
 }
 
-/* Blocked replies have priority, or requests would starve them. */
+/*
+ * Can the server take a request of @need bytes now? Not while replies to its own calls wait for its
+ * output space, because new requests would starve those replies.
+ */
 static bool accepts(const struct dmring_offer *offer, u32 need, bool one_way)
 {
 	return !dmring_replies_congested(offer->member) &&
 	       dmring_out_has_space(offer->member, need) && (one_way || may_hold(offer));
 }
 
-/* Ask a full server to ring, and check again: it may just have read. */
+/*
+ * Ask a full server to ring the doorbell when it has read. Then check it again, in case it read
+ * just before it saw that request.
+ */
 static bool accepts_after_kick(const struct dmring_offer *offer, u32 need, bool one_way)
 {
 	return dmring_out_request_kick(offer->member) && accepts(offer, need, one_way);
 }
 
-/* @probes counts the full servers tried; a thousand may come before one with space. */
+/*
+ * Find the first server of @service that accepts the request. *@probes counts the full servers that
+ * were tried, so that the caller can limit the work: there may be thousands.
+ */
 static struct dmring_offer *choose(struct dmring_service *service,
 				   const struct dmring_member *except, u32 need, bool one_way,
 				   int *err, u32 *probes)
@@ -124,7 +136,7 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	d->req.cap = c ? c->no : 0;
 	at = dmring_out_put(m, &d->out);
 	rpc->exchange.served++;
-	/* round robin */
+	/* The next request goes to the next server, in round-robin order. */
 	list_move_tail(&offer->node, &offer->service->offers);
 	if (!c)
 		return;
@@ -134,10 +146,13 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 }
 
 /*
- * Quota of the call table. Half of the entries are first come, first served. Beyond that, a user is
- * limited to its share. If the user holds more than is free, each of its members may have an equal
- * share of the third quarter, and one entry of the last. So a member hardly ever finds no entry.
- * Departed members of such a user get none.
+ * May @m have another entry of the call table?
+ *
+ * While the table is less than half full, or the user of @m holds fewer entries than are free, it
+ * may. Otherwise the user must be within its share, and the limit applies to each member. The third
+ * quarter of the table is divided equally among the members. In the last quarter, only a member
+ * without any entry gets one. So a member almost always finds at least one entry. A member that has
+ * left gets none under these limits.
  */
 static bool has_share(const struct dmring_ring *ring, const struct dmring_member *m)
 {
@@ -161,7 +176,7 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
 	lockdep_assert_held(&ring->lock);
 	if (!has_share(ring, m))
 		return NULL;
-	/* a departed member receives no reply */
+	/* A member that has left receives no reply, so its call has no client. */
 	c = dmring_exchange_begin(&ring->rpc->exchange, m->attached ? &m->rpc.party : NULL,
 				  req->cookie, req->flags, req->deadline, dmring_call_random());
 	if (c)
@@ -170,7 +185,7 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
 }
 
 /*
- * Out of an input space: requests
+ * Taking a request out of a client's input space
  */
 
 static int request_later(struct dmring_member *m, u64 until)
@@ -185,7 +200,6 @@ static int not_its_turn(struct dmring_member *m, u64 until)
 	return request_later(m, until);
 }
 
-/* Fail a request that has no call entry yet. */
 int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 			 const struct dmring_in_request *req, u32 error)
 {
@@ -201,7 +215,10 @@ int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 	return DMRING_TAKEN;
 }
 
-/* Until when may the request wait? 0: not at all. A departed member has the slow-reader timeout. */
+/*
+ * Until when may the request wait (ns)? Returns 0 if it must fail now. After its client has left, a
+ * request waits for at most the slow-reader timeout.
+ */
 static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
 		      const struct dmring_in_request *req)
 {
@@ -213,7 +230,7 @@ static u64 wait_limit(struct dmring_ring *ring, struct dmring_member *m,
 	return ktime_get_ns() < until ? until : 0;
 }
 
-/* All local servers are full. */
+/* All local servers are full. Make the request wait for one, or fail it if it may not wait. */
 static int all_full(struct dmring_ring *ring, struct dmring_member *m,
 		    struct dmring_service *service, const struct dmring_in_request *req)
 {
@@ -261,8 +278,9 @@ static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 }
 
 /*
- * Choose the next host in round-robin order. Returns false if there is none, as on a ring of scope
- * machine. *@err is then EBUSY if too many requests are in flight.
+ * Choose the next host that offers the service, in round-robin order. Returns false if there is
+ * none, as on a ring of scope machine. If there are such hosts, but each has too many of our
+ * requests in flight, *@err becomes EBUSY, unless it is EAGAIN.
  */
 static bool choose_host(struct dmring_ring *ring, const struct dmring_member *m,
 			struct dmring_outgoing *o, int *err)
@@ -342,13 +360,15 @@ static bool each_has_space(struct dmring_service *service, const struct dmring_m
 	return true;
 }
 
-/* All copies are made under one lock hold, so their total size is limited. */
+/*
+ * Would a copy for each server be too much work? All copies are made without releasing ring->lock,
+ * so their total size is limited.
+ */
 static bool each_is_too_much(const struct dmring_service *service, u32 need)
 {
 	return service && (u64)need * service->members > EACH_BYTES;
 }
 
-/* Put it before each member here; how many had no space large enough */
 u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *service,
 			 const struct dmring_member *except, struct dmring_delivery *d)
 {
@@ -360,7 +380,7 @@ u32 dmring_delivery_each(struct dmring_ring *ring, struct dmring_service *servic
 		return 0;
 	if (each_is_too_much(service, need))
 		return service->members;
-	/* each server moves to the end of the list on delivery */
+	/* Delivery moves a server to the end of the list, so stop after one round. */
 	list_for_each_entry_safe(offer, next, &service->offers, node) {
 		if (!left--)
 			break;
@@ -383,7 +403,7 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 
 	if (each_is_too_much(service, dmring_out_need(&d->out)))
 		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
-	/* checking each server costs budget too */
+	/* Charge the pump's budget for checking each server. */
 	ring->pump.cost += has_local ? service->members * OFFER_COST : 0;
 	if (!each_has_space(service, m, dmring_out_need(&d->out)))
 		return all_full(ring, m, service, &o->req);
@@ -401,8 +421,9 @@ static int to_each(struct dmring_ring *ring, struct dmring_member *m,
 }
 
 /*
- * A client whose replies are blocked must read before it sends more requests. Otherwise a client
- * that keeps sending would eventually lose replies, or fill the table with unread errors.
+ * Must @m read before it may send this request? It must if its replies or errors no longer fit in
+ * its output space. Otherwise a client that keeps sending would lose replies, or fill the call
+ * table with unread errors.
  */
 static bool is_over_limit(struct dmring_ring *ring, struct dmring_member *m,
 			  const struct dmring_in_request *req)
@@ -427,13 +448,13 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 	o->body = *src;
 	dmring_source_take(&o->body, &o->req, sizeof(o->req));
 	o->req.deadline = dmring_deadline_by(o->req.deadline, -m->proc.clock_ahead);
-	/* this flag is not passed on to the server */
+	/* DMRING_REQUEST_RETURN means to fail instead of waiting. The server does not see it. */
 	fail_fast = o->req.flags & DMRING_REQUEST_RETURN;
 	o->req.flags &= ~DMRING_REQUEST_RETURN;
 	err = check_request(&o->req, len);
 	if (err)
 		return err;
-	/* the name of a local service is known to be valid */
+	/* The name needs validating only if it is not that of a local service. */
 	service = dmring_services_find(ring, o->req.service);
 	if (!service && !dmring_service_name_ok(o->req.service))
 		return -EINVAL;
@@ -443,7 +464,8 @@ static int take_request(struct dmring_ring *ring, struct dmring_member *m,
 	if (!dmring_rpc_is_its_turn(m))
 		return not_its_turn(m, until);
 	if (m->attached && is_over_limit(ring, m, &o->req))
-		return fail_fast ? dmring_requests_fail(ring, m, &o->req, EAGAIN) : request_later(m, until);
+		return fail_fast ? dmring_requests_fail(ring, m, &o->req, EAGAIN) :
+				   request_later(m, until);
 	o->len = len - sizeof(o->req);
 	dmring_delivery_init(&d, o->req.flags, o->req.deadline,
 			     dmring_ring_ident(ring, &ident), &o->body, o->len);

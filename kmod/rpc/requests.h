@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Requests, replies, services and statuses. Unless noted, ring->lock is held and ring->rpc
- * exists.
+ * Requests, replies, services and statuses. ring->rpc must exist. Functions that may sleep take
+ * ring->lock themselves. Most others run under that lock, and assert it.
+ *
+ * A unicast is a request, reply or announcement that travels between hosts. To "ring" is to call
+ * DMRING_IOC_SUBMIT, the doorbell, which makes the pump look at a member again.
  */
 #ifndef _DMRING_RPC_REQUESTS_H
 #define _DMRING_RPC_REQUESTS_H
@@ -14,9 +17,9 @@
  * services.c: offers and statuses, both of local members and as announced by other hosts
  */
 
-/* For ioctls. Returns 0, or -errno with a message, as the uAPI documents. May sleep. */
+/* Perform DMRING_IOC_OFFER. Returns 0, or -errno with a message in args->why. May sleep. */
 int dmring_services_offer(struct dmring_member *m, struct dmring_ioc_offer *args);
-/* @args have been checked; 0, -ENOMEM or -ENOTCONN. May sleep. */
+/* Perform DMRING_IOC_STATUS with valid @args. Returns 0, -ENOMEM or -ENOTCONN. May sleep. */
 int dmring_services_status(struct dmring_member *m, const struct dmring_ioc_status *args);
 
 /*
@@ -36,7 +39,7 @@ struct dmring_service *dmring_services_at(struct dmring_member *m, u32 handle);
 void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m);
 void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m);
 
-/* The status of a member that another host announces */
+/* Store or remove the status of a remote member, as the announcement @p says. */
 void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring_unicast *p,
 				   const char *text);
 
@@ -47,16 +50,20 @@ void dmring_services_remote_status(struct dmring_ring *ring, const struct dmring
 void dmring_services_view(struct dmring_ring *ring);
 
 /*
- * A local server has received a request: schedule a load check. That check announces significant
- * changes of load, and returns the time of the next one (ns).
+ * dmring_services_busy() schedules a load check after a local server has received a request.
+ * dmring_services_check_load() announces significant changes of load to the other hosts, and
+ * returns the time of the next check (ns).
  */
 void dmring_services_busy(struct dmring_ring *ring);
 u64 dmring_services_check_load(struct dmring_ring *ring, u64 now);
 
-/* Announcements: get the next pending one, and mark it as sent. */
+/* Get the next service that must be announced, or NULL. Then mark it as announced. */
 struct dmring_service *dmring_services_due(struct dmring_ring *ring);
 void dmring_services_announced(struct dmring_ring *ring, struct dmring_service *service, u32 busy);
-/* A member whose status was removed, or -1. Removals are announced before updates. */
+/*
+ * The ID of a member whose status was removed but not announced yet, or -1. Removals are announced
+ * before updates.
+ */
 int dmring_services_gone_due(struct dmring_ring *ring);
 void dmring_services_gone_announced(struct dmring_ring *ring, u32 member);
 struct dmring_status *dmring_services_status_due(struct dmring_ring *ring);
@@ -78,10 +85,13 @@ enum dmring_taken {
 int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 type,
 			 const struct dmring_source *src, u32 len, struct dmring_outgoing *o);
 
-/* Too many requests are in flight: wait (DMRING_TAKEN_LATER), or fail the request. */
+/* Too many requests are in flight. Make this one wait, or fail it. Returns an enum dmring_taken. */
 int dmring_requests_too_many(struct dmring_ring *ring, struct dmring_member *m,
 			     const struct dmring_in_request *req);
-/* Fail a request that has no call entry: DMRING_TAKEN, or _LATER if the output space is full. */
+/*
+ * Fail a request that has no call entry. Returns DMRING_TAKEN, or DMRING_TAKEN_LATER if the error
+ * does not fit in the client's output space yet.
+ */
 int dmring_requests_fail(struct dmring_ring *ring, struct dmring_member *m,
 			 const struct dmring_in_request *req, u32 error);
 
@@ -100,15 +110,15 @@ void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
 			  const struct dmring_ident *ident, const struct dmring_source *body,
 			  u32 len);
 /*
- * Choose the next server with space in round-robin order, other than @except. Otherwise returns NULL
- * with *@err: ESRCH no server, EMSGSIZE too large for all, or EAGAIN all are full. Full servers are
- * asked to ring.
+ * Choose the next server that has space, in round-robin order, but never @except. If there is none,
+ * returns NULL and sets *@err: ESRCH if the service has no server, EMSGSIZE if the request is too
+ * large for all servers, or EAGAIN if all are full. Full servers are asked to ring.
  */
 struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
 					    struct dmring_service *service,
 					    const struct dmring_member *except, u32 need,
 					    bool one_way, int *err);
-/* Deliver to that server, which has space. @c: the call entry, or NULL */
+/* Deliver to the server of @offer, which has space. @c is NULL for a one-way request. */
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 struct dmring_delivery *d, struct dmring_call *c);
 /* Deliver to every local server but @except. Returns how many had no space. */
@@ -122,8 +132,9 @@ static inline struct dmring_member *dmring_call_client(const struct dmring_call 
 }
 
 /*
- * Randomness that makes a call's number differ from earlier ones. Only the call's holder can use
- * the number, so 32 bits are enough, at half the cost of 64.
+ * The random part of a call's number, which keeps a late reply from matching a later call in the
+ * same table entry. Only the call's server can use the number, so it need not be secret. 32 random
+ * bits are enough, and cost half as much as 64.
  */
 static inline u64 dmring_call_random(void)
 {
@@ -142,12 +153,12 @@ struct dmring_call *dmring_call_new(struct dmring_ring *ring, struct dmring_memb
 int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 			const struct dmring_source *src, u32 len, struct dmring_outgoing *o);
 
-/* On a turn of @m: deliver the replies and errors that did not fit before. */
+/* The pump is serving @m: deliver the replies and errors that did not fit earlier. */
 void dmring_replies_turn(struct dmring_ring *ring, struct dmring_member *m);
 
 /*
- * Congested: a reply did not fit in the output space, and the member has not yet read half of what
- * was there at that time.
+ * Is @m congested? That begins when a reply does not fit in its output space. It ends when the
+ * member has read half of what the space held at that time.
  */
 static inline bool dmring_replies_congested(struct dmring_member *m)
 {
@@ -174,7 +185,8 @@ struct dmring_payload {
 int dmring_replies_deliver(struct dmring_member *m, const struct dmring_call *c, u32 error,
 			   u32 flags, const struct dmring_payload *payload, u32 spare);
 /*
- * Buffer that reply. Returns 1, 0 if it fitted after all, or -ENOBUFS if @m is idle or over limit.
+ * Buffer a reply for which dmring_replies_deliver() had no space. Returns 1 if it is buffered, 0 if
+ * it fitted after all, or -ENOBUFS if @m has stopped reading or has reached its buffer limit.
  */
 int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
 			  const struct dmring_call *c, u32 error, u32 flags,
@@ -183,8 +195,9 @@ int dmring_replies_buffer(struct dmring_ring *ring, struct dmring_member *m,
 void dmring_replies_expire(struct dmring_ring *ring, u64 now);
 
 /*
- * Report the end of a request to @m. Returns false if its output space is full;
- * dmring_replies_want_space() then gives it a turn once it has read.
+ * Tell client @m that a request has ended without a reply from a server. Returns false if its
+ * output space is full. The caller then uses dmring_replies_want_space(), which makes the pump
+ * return to @m once it has read.
  */
 bool dmring_replies_end(struct dmring_member *m, u64 cookie, bool one_way, u32 error, u32 flags);
 bool dmring_replies_end_call(struct dmring_member *m, const struct dmring_call *c, u32 error,
@@ -205,23 +218,26 @@ bool dmring_replies_mark_pending(struct dmring_ring *ring, const struct dmring_m
 extern const struct dmring_exchange_ops dmring_unicasts_ops;
 
 /*
- * Account a unicast of @m, or of the kernel (NULL), that has log space. It is sent only if this
- * returns DMRING_TAKEN_OUT; see enum dmring_taken.
+ * Do the bookkeeping for a unicast of @m, or of the kernel if @m is NULL, once there is space for
+ * it. Returns an enum dmring_taken. The caller must send it only after DMRING_TAKEN_OUT.
  */
 int dmring_unicasts_sending(struct dmring_ring *ring, struct dmring_member *m,
 			    struct dmring_outgoing *o);
-/* The next unicast of the kernel's own, if there is one */
+/*
+ * Fill @o with the next unicast that the kernel itself must send: an error reply or an
+ * announcement. Returns false if there is none.
+ */
 bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o);
 
-/* A unicast has reached its position in the order; @body follows its header. */
+/* Handle a unicast whose turn in the delivery order has come. @body is its payload. */
 void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unicast *p,
 			     const struct dmring_ident *ident, const struct dmring_source *body);
 
-/* @m has left; later, all its accepted input has been consumed. */
+/* Call the first when @m has left, and the second when all its accepted input is consumed. */
 void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m);
 void dmring_unicasts_drained(struct dmring_ring *ring, struct dmring_member *m);
 
-/* A view was installed. */
+/* A new view was installed: update the services, the direct links and the open calls. */
 void dmring_unicasts_view(struct dmring_ring *ring);
 
 /* Handle expired deadlines. Returns the time of the next check (ns). Takes ring->lock. */
@@ -255,7 +271,7 @@ int dmring_names_admit(const struct dmring_member *m, const struct dmring_servic
  */
 bool dmring_names_has_forbidden(const struct dmring_member *m, u64 *next);
 
-/* Is @name reserved as such, and not only by a prefix? */
+/* Does a reservation name @name, exactly or as an alias? A reserved prefix does not count. */
 bool dmring_names_is_listed(const struct dmring_ring *ring, const char *name);
 
 /* Does an offer of @name by @m take the name from other users? Any context. */

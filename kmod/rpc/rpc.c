@@ -11,15 +11,15 @@
 
 #include "rpc.h"
 
-/* Members woken per list and retry: the freed resource may not suit the first one */
+/* A retry wakes this many members of each list, as what was freed may not suit the first one. */
 #define WAKE_BATCH	4
-/* All waiters also retry periodically, at the same time, in case of a missed wake-up (134 ms). */
+/* In case a wake-up was missed, all waiters also retry together at this interval (134 ms). */
 #define RETRY_INTERVAL	BIT_ULL(27)
 #define STARVED_NS	(4 * NSEC_PER_MSEC)
 #define TRIM_NS		NSEC_PER_SEC
 #define TRIM_BUDGET	2048		/* chunks freed without releasing the lock */
 
-/* Unacknowledged bytes for one host: four of the largest records */
+/* A direct link queues this many unacknowledged bytes, which is four of the largest records. */
 #define CHANNEL_BYTES	(256U << 10)
 
 static void schedule_direct_links(void *ring)
@@ -65,7 +65,7 @@ int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_op
 	struct dmring_rpc *rpc;
 	u8 *unicasts = NULL;
 
-	/* pairs with the store-release below */
+	/* Pairs with the store-release below. */
 	if (smp_load_acquire(&ring->rpc))
 		return 0;
 	rpc = kvzalloc(struct_size(rpc, mesh, network), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
@@ -85,7 +85,7 @@ int dmring_rpc_prepare(struct dmring_ring *ring, const struct dmring_exchange_op
 	if (!ring->rpc) {
 		ring->mesh = network ? rpc->mesh : NULL;
 		ring->log.unicasts = unicasts;
-		/* all of it before the pointer; pairs with the load-acquire above */
+		/* Initialize it before publishing it. Pairs with the load-acquire above. */
 		smp_store_release(&ring->rpc, rpc);
 		unicasts = NULL;
 		rpc = NULL;
@@ -161,7 +161,7 @@ u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now)
 	struct dmring_rpc *rpc = ring->rpc;
 
 	lockdep_assert_held(&ring->lock);
-	/* the thread runs the pump after each check */
+	/* Only the direct links need a kick. The ring's thread runs the pump after this anyway. */
 	if (now >= rpc->starved_until) {
 		rpc->starved_until = U64_MAX;
 		if (ring->mesh)
@@ -224,7 +224,10 @@ static void wait_in(struct dmring_member *m, struct list_head *list, u64 until)
 void dmring_rpc_wait(struct dmring_member *m, struct list_head *in, u64 until)
 {
 	until = min(until, next_retry(ktime_get_ns()));
-	/* a periodic retry keeps the member's place; one woken in vain goes to the end */
+	/*
+	 * After a periodic retry, @m is still in the list and keeps its place. A member that was
+	 * woken from the list but could not proceed goes to the end.
+	 */
 	if (in == m->rpc.waits_in) {
 		set_until(m, until);
 		return;
@@ -286,7 +289,10 @@ void dmring_rpc_forget(struct dmring_member *m)
 	dmring_rpc_unblock_reply(m);
 }
 
-/* A departed member gets its turn on ring->members.leaving. */
+/*
+ * Make the pump look at the input of @m again. A member that has left has no bit in ring->active,
+ * so it moves to the list of leaving members instead.
+ */
 static void give_turn(struct dmring_member *m)
 {
 	struct dmring_ring *ring = m->ring;
@@ -312,7 +318,9 @@ void dmring_rpc_resume_departed(struct dmring_ring *ring)
 	struct dmring_member *m, *next;
 
 	lockdep_assert_held(&ring->lock);
-	/* without requests, lingering members wait for other things, and there may be many */
+	/*
+	 * On a ring without requests, no member waits for this. Skip the list, which may be long.
+	 */
 	if (!ring->rpc)
 		return;
 	list_for_each_entry_safe(m, next, &ring->members.lingering, node)
@@ -338,7 +346,10 @@ static bool has_waiters(const struct dmring_service *service)
 	       !list_empty(&service->waiting[DMRING_WAIT_ONE_WAY]);
 }
 
-/* Retry the lists that are woken one by one: @only that list, or all if NULL. */
+/*
+ * Retry the first @n members of the wait list @only. If @only is NULL, do so for each list that is
+ * woken one by one: rpc->table_waiters and the lists of the services.
+ */
 static void retry_turns(struct dmring_rpc *rpc, const struct list_head *only, u32 n)
 {
 	struct dmring_service *service, *next;
@@ -360,11 +371,11 @@ void dmring_rpc_end_turn(struct dmring_member *m)
 	const struct list_head *in = m->rpc.woken_from;
 
 	lockdep_assert_held(&m->ring->lock);
-	/* a member stalled for log space still claims what it was woken for */
+	/* If @m now waits for log space, it still needs what it was woken for. Wake nobody else. */
 	if (!list_empty(&m->send.stall_node))
 		return;
 	m->rpc.woken_from = NULL;
-	/* the service may have been freed, so the list is only compared, not accessed */
+	/* The service that owned the list may be freed by now, so only compare the pointer. */
 	if (in && in != m->rpc.waits_in)
 		retry_turns(m->ring->rpc, in, 1);
 }
@@ -406,7 +417,7 @@ void dmring_rpc_retry(struct dmring_ring *ring)
 	retry_turns(rpc, NULL, WAKE_BATCH);
 }
 
-/* Periodic retry. A member in a list that is woken one by one keeps its place. */
+/* Let @m try its request again. In a list that is woken one by one, it keeps its place. */
 static void retry_periodic(struct dmring_member *m, u64 now)
 {
 	if (!m->attached || !m->rpc.waits_in) {

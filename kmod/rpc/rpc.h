@@ -4,7 +4,7 @@
  * attaches with DMRING_ATTACH_CALLS or sets a status, or when the first unicast arrives. It lives
  * as long as the ring.
  *
- * struct dmring_member documents the wait lists.
+ * ring/member.h describes the wait lists.
  */
 #ifndef _DMRING_RPC_H
 #define _DMRING_RPC_H
@@ -27,7 +27,7 @@ enum dmring_wait_kind {
 struct dmring_service {
 	struct list_head node;		/* rpc->services */
 	struct hlist_node hash_node;	/* rpc->by_name */
-	struct list_head dirty_node;	/* rpc->dirty_services or withheld: to be announced */
+	struct list_head dirty_node;	/* in rpc->dirty_services or rpc->withheld */
 	struct list_head awaited_node;	/* rpc->awaited */
 	struct list_head offers;	/* its servers, in round-robin order */
 	/* members whose next request finds all servers full, by kind of request */
@@ -37,10 +37,10 @@ struct dmring_service {
 	u32 members;
 	u32 leaving;			/* departed servers that are not drained yet */
 	u32 busy_announced;		/* requests being served, as last announced */
-	bool exposed;			/* see struct dmring_announcer */
+	bool exposed;			/* a host of protocol version 5 may know it */
 	bool withheld;			/* it is in rpc->withheld */
-	bool listed;			/* see dmring_names_is_listed() */
-	kuid_t last_user;		/* of the server that was removed last */
+	bool listed;			/* a reservation names it, not just a prefix */
+	kuid_t last_user;		/* the user of the server that was removed last */
 };
 
 /* One member's offer of one service. Protected by ring->lock. */
@@ -64,10 +64,13 @@ struct dmring_status {
 	u32 state;
 	u32 progress;
 	char text[DMRING_STATUS_SIZE];
-	bool announced;			/* local: other hosts learn of it */
+	bool announced;			/* it is local, and is announced to other hosts */
 };
 
-/* A unicast to be sent, and the object it concerns */
+/*
+ * A unicast to be sent: a request, a reply or an announcement to other hosts. Only the member that
+ * belongs to its kind is valid among the last four.
+ */
 struct dmring_outgoing {
 	struct dmring_unicast p;
 	struct dmring_source body;
@@ -85,13 +88,13 @@ struct dmring_rpc {
 	u64 serial;			/* of the newest service or offer */
 	struct dmring_announcer announcer;	/* also counts the services */
 	struct list_head dirty_services;	/* changed since their last announcement */
-	struct list_head withheld;	/* the same, but too many for a host of version 5 */
+	struct list_head withheld;	/* changed, but too many for a version 5 host */
 	struct list_head awaited;	/* services that may have waiters */
 	struct list_head waiting;	/* members whose request waits for something else */
-	struct list_head table_waiters;	/* for a call table entry, or another host's quota */
-	struct list_head timed;		/* for log space */
-	struct list_head replying;	/* members whose next reply waits; independent */
-	u32 waiters;			/* in all these lists and those of services */
+	struct list_head table_waiters;	/* members that wait for a call entry or a quota */
+	struct list_head timed;		/* members whose request waits for log space */
+	struct list_head replying;	/* members whose next reply is blocked */
+	u32 waiters;			/* members in these four lists and in those of services */
 	u32 probes;			/* full servers tried while re-routing requests */
 	u64 waiting_until;		/* ns: no waiter is due before this */
 	u64 buffered_until;		/* ns: no buffered reply expires before this */
@@ -107,7 +110,7 @@ struct dmring_rpc {
 	struct rb_root statuses;	/* by host and member */
 	struct hlist_head by_name[DMRING_SERVICE_BUCKETS];	/* the services */
 	struct dmring_exchange exchange;
-	struct dmring_mesh mesh[];	/* one with scope network: ring->mesh */
+	struct dmring_mesh mesh[];	/* one element with scope network, else none */
 };
 
 /*
@@ -121,16 +124,20 @@ void dmring_rpc_free(struct dmring_ring *ring);
 /* Current memory use (bytes) */
 size_t dmring_rpc_bytes(const struct dmring_ring *ring);
 
-/* The allocator of the tables. Any context. */
+/* Allocate memory for the call and offer tables without sleeping. Any context. */
 void *dmring_rpc_alloc(struct dmring_ring *ring, size_t size);
 /* Give back unused memory, if that is due. Returns the next time for this function (ns). */
 u64 dmring_rpc_check_memory(struct dmring_ring *ring, u64 now);
-/* Make the thread run the pump and read the direct links in a few milliseconds. */
+/*
+ * An allocation has failed. Make the ring's thread try again in a few milliseconds: it then runs
+ * the pump and reads the direct links.
+ */
 void dmring_rpc_out_of_memory(struct dmring_ring *ring);
 
 /*
- * Is there memory for the next dmring_unicasts_arrived() under this hold of ring->lock? If not, the
- * unicast must wait, and the thread tries again in a few milliseconds. Any context.
+ * Reserve the memory for one dmring_unicasts_arrived(), which must follow before ring->lock is
+ * released. Returns false if there is none. The unicast must then wait, and the ring's thread tries
+ * again in a few milliseconds.
  */
 static inline bool dmring_rpc_can_receive(struct dmring_ring *ring)
 {
@@ -158,13 +165,14 @@ u32 dmring_rpc_busy(const struct dmring_service *service);
 void dmring_rpc_schedule(struct dmring_ring *ring, u64 when);
 
 /*
- * Block the next request @in a service's list or table_waiters, at most @until (ns). A change
- * wakes the first few of each list, and each of those that proceeds wakes the next. This avoids a
- * thundering herd for the one entry that a finished request frees. Waiters may need different
- * things, so each also retries about seven times a second.
+ * Block the next request of @m, until time @until (ns) at the latest. @in is a service's wait list
+ * or rpc->table_waiters. A change wakes only the first few members of such a list, and each one
+ * that proceeds wakes the next. This avoids a thundering herd for the one entry that a finished
+ * request frees. Waiters may need different things, so each also retries about seven times a
+ * second.
  */
 void dmring_rpc_wait(struct dmring_member *m, struct list_head *in, u64 until);
-/* The same, in the list of @service for requests of this @kind */
+/* Like dmring_rpc_wait(), in the list that @service has for requests of this @kind */
 void dmring_rpc_wait_for(struct dmring_member *m, struct dmring_service *service,
 			 enum dmring_wait_kind kind, u64 until);
 /* Block the next request until anything changes, at most @until. */
@@ -179,14 +187,20 @@ void dmring_rpc_unblock_reply(struct dmring_member *m);
 void dmring_rpc_forget(struct dmring_member *m);
 /* Something has changed: retry the waiters. */
 void dmring_rpc_retry(struct dmring_ring *ring);
-/* @m has had its turn. If it was woken for that and does not wait there again, wake the next. */
+/*
+ * The pump has finished with @m for now. If a list had woken @m, and @m does not wait in that list
+ * again, wake the next member of the list.
+ */
 void dmring_rpc_end_turn(struct dmring_member *m);
 /* Retry all members that wait for @service. */
 void dmring_rpc_retry_service(struct dmring_service *service);
 /* Retry the waiters that are due. */
 void dmring_rpc_retry_late(struct dmring_ring *ring, u64 now);
 
-/* May the next record of @m be delivered? Only after its earlier messages were delivered. */
+/*
+ * May the next request or reply of @m be delivered? It must not overtake the member's earlier
+ * broadcasts, so those must have been delivered.
+ */
 static inline bool dmring_rpc_is_its_turn(const struct dmring_member *m)
 {
 	return !m->send.last_no || dmring_core_delivered(&m->ring->core, m->send.last_no - 1);

@@ -92,7 +92,10 @@ static void add_service(struct dmring_ring *ring, struct dmring_service *service
 	rpc->announcer.names++;
 }
 
-/* A service without servers stays until that is announced and its departed servers are drained. */
+/*
+ * Free @service if it is unused. A service without servers is kept until the other hosts were told
+ * so, and until the input of its departed servers is consumed.
+ */
 static void put_service(struct dmring_ring *ring, struct dmring_service *service)
 {
 	struct dmring_service *next;
@@ -104,7 +107,10 @@ static void put_service(struct dmring_ring *ring, struct dmring_service *service
 	list_del(&service->awaited_node);
 	ring->rpc->announcer.names--;
 	kfree(service);
-	/* that may have made room for another name, or for all of them */
+	/*
+	 * A host of protocol version 5 limits the names that we may announce. Try one withheld name
+	 * again, or all of them if they are within that limit now.
+	 */
 	list_for_each_entry_safe(service, next, &ring->rpc->withheld, dirty_node) {
 		service_changed(ring, service);
 		if (ring->rpc->announcer.names > DMRING_OFFERS_V5)
@@ -112,7 +118,10 @@ static void put_service(struct dmring_ring *ring, struct dmring_service *service
 	}
 }
 
-/* Remove one server. If it was the last, its waiters would wait in vain, so retry them. */
+/*
+ * Remove one server. After the last one, wake the waiting clients, so that their requests fail or
+ * go to another host.
+ */
 static void remove_server(struct dmring_ring *ring, const struct dmring_offer *offer)
 {
 	struct dmring_service *service = offer->service;
@@ -124,7 +133,10 @@ static void remove_server(struct dmring_ring *ring, const struct dmring_offer *o
 	service_changed(ring, service);
 }
 
-/* @service and @offer are newly allocated. *@service becomes NULL if it was used. */
+/*
+ * Add @offer, which the caller has allocated. If the service is new, this uses the preallocated
+ * *@service and sets that pointer to NULL.
+ */
 static int offer_locked(struct dmring_member *m, struct dmring_ioc_offer *args,
 			struct dmring_service **service, struct dmring_offer *offer)
 {
@@ -194,13 +206,13 @@ static int withdraw(struct dmring_member *m, struct dmring_ioc_offer *args)
 	int err = 0;
 
 	dmring_ring_lock(m->ring);
-	/* a departed member can no longer withdraw its offers */
+	/* A departed member can no longer withdraw its offers. */
 	offer = m->attached ? find_offer(m, args->service) : NULL;
 	if (!m->attached) {
 		err = -ENOTCONN;
 	} else if (offer) {
 		end_offer(m->ring, offer);
-		/* a request to all servers may have been waiting only for this one */
+		/* A request to all servers may have been waiting only for this one. */
 		dmring_rpc_retry(m->ring);
 	} else {
 		err = dmring_why(args->why, -ENOENT, "this member does not serve \"%s\"",
@@ -251,7 +263,7 @@ static bool status_less(struct rb_node *a, const struct rb_node *b)
 	return key_at(a) < key_at(b);
 }
 
-/* The first one with @key or a higher one; or NULL */
+/* The first status whose key is at least @key, or NULL */
 static struct dmring_status *status_from(struct dmring_rpc *rpc, u64 key)
 {
 	struct rb_node *node = rpc->statuses.rb_node, *found = NULL;
@@ -279,7 +291,7 @@ bool dmring_services_next_status(struct dmring_ring *ring, u64 *next, struct dmr
 	const struct dmring_status *s;
 	bool found;
 
-	/* pairs with dmring_rpc_prepare() */
+	/* Pairs with dmring_rpc_prepare(). */
 	if (!smp_load_acquire(&ring->rpc))
 		return false;
 	dmring_ring_lock(ring);
@@ -310,7 +322,10 @@ static u32 statuses_per_host(const struct dmring_rpc *rpc)
 	return DMRING_STATUS_MAX / dmring_exchange_others(&rpc->exchange);
 }
 
-/* A status beyond its user's share stays on this host. Other hosts then have room for all users. */
+/*
+ * Decide whether the status of @m is announced to other hosts. They store only a limited number for
+ * this host. So a status beyond its user's share stays local, which leaves room for other users.
+ */
 static void admit_status(struct dmring_ring *ring, struct dmring_member *m)
 {
 	struct dmring_rpc *rpc = ring->rpc;
@@ -337,7 +352,10 @@ static void status_changed(struct dmring_ring *ring, struct dmring_status *s)
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
-/* Announce the removal before any status of the next member with this ID. */
+/*
+ * Remove the status of @m. The removal is announced before any status of the next member that gets
+ * the same ID.
+ */
 static void status_gone(struct dmring_ring *ring, struct dmring_member *m)
 {
 	bool announced = m->rpc.status->announced;
@@ -395,7 +413,10 @@ void dmring_services_left(struct dmring_ring *ring, struct dmring_member *m)
 	lockdep_assert_held(&ring->lock);
 	if (m->rpc.status)
 		status_gone(ring, m);
-	/* keep the offers: its unread requests may go to other servers of the service */
+	/*
+	 * The offers stay on the member's own list until it is drained. They tell which service its
+	 * unread requests were for, so that those can go to other servers.
+	 */
 	list_for_each_entry_safe(offer, next, &m->rpc.offers, member_node) {
 		list_del_init(&offer->node);
 		offer->service->leaving++;
@@ -427,7 +448,10 @@ void dmring_services_drained(struct dmring_ring *ring, struct dmring_member *m)
 	}
 }
 
-/* Add a remote member's first status. NULL: its host's quota is used up, or out of memory. */
+/*
+ * Add the first status of a remote member. Returns NULL if its host has used up its quota, or if
+ * there is no memory.
+ */
 static struct dmring_status *new_status(struct dmring_rpc *rpc, u32 node, u32 member)
 {
 	struct dmring_host_usage *use = dmring_exchange_use(&rpc->exchange, node);

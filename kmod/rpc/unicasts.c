@@ -38,7 +38,7 @@ static int request_sending(struct dmring_ring *ring, struct dmring_member *m,
 		dmring_delivery_each(ring, dmring_services_find(ring, o->req.service), m, &d);
 		return DMRING_TAKEN_OUT;
 	}
-	/* its host was just chosen, so that host's quota allows one more */
+	/* choose_host() has just checked the quota for the destination host. */
 	c = dmring_call_new(ring, m, &o->req);
 	if (!c)
 		return dmring_requests_too_many(ring, m, &o->req);
@@ -130,7 +130,7 @@ bool dmring_unicasts_due(struct dmring_ring *ring, struct dmring_outgoing *o)
 }
 
 /*
- * Callbacks of the call rules
+ * The callbacks of struct dmring_exchange_ops, which core/rpc/exchange.h describes
  */
 
 static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const void *payload,
@@ -142,7 +142,7 @@ static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const
 	struct dmring_delivery d;
 	int err;
 
-	/* it was relayed without its payload */
+	/* The request arrived without its payload, and carries the error to fail it with. */
 	if (p->error)
 		return p->error;
 	dmring_delivery_init(&d, p->flags, deadline, with->ident, &with->body, with->len);
@@ -272,7 +272,7 @@ static void status_arrived(struct dmring_ring *ring, const struct dmring_unicast
 {
 	char text[DMRING_STATUS_SIZE] = "";
 
-	/* the removal of a status has no text */
+	/* The removal of a status has no text. */
 	dmring_source_take(&payload->body, text, min_t(u32, payload->len, sizeof(text)));
 	dmring_services_remote_status(ring, p, text);
 }
@@ -284,7 +284,10 @@ void dmring_unicasts_arrived(struct dmring_ring *ring, const struct dmring_unica
 	struct dmring_exchange *x = &ring->rpc->exchange;
 
 	lockdep_assert_held(&ring->lock);
-	/* with many hosts most are for others: skip the clock and the random number */
+	/*
+	 * In a large ring, most unicasts are for other hosts. Return before reading the clock and
+	 * drawing a random number.
+	 */
 	if (!dmring_exchange_concerns(x, p))
 		return;
 	if (p->kind == DMRING_UNICAST_STATUS)
@@ -302,7 +305,10 @@ void dmring_unicasts_left(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_rpc_forget(m);
 	dmring_exchange_left(&ring->rpc->exchange, &m->rpc.party);
 	dmring_out_drop(m);
-	/* draining may take long, so end the unanswered calls now */
+	/*
+	 * Consuming the remaining input of @m may take long. So the calls that have no reply in
+	 * that input end now.
+	 */
 	if (held && dmring_replies_mark_pending(ring, m))
 		dmring_exchange_unanswered(&ring->rpc->exchange, &m->rpc.party);
 }
@@ -330,7 +336,7 @@ u64 dmring_unicasts_expire(struct dmring_ring *ring)
 	struct dmring_calls *t;
 	u64 now, at;
 
-	/* pairs with dmring_rpc_prepare() */
+	/* Pairs with dmring_rpc_prepare(). */
 	rpc = smp_load_acquire(&ring->rpc);
 	if (!rpc)
 		return U64_MAX;

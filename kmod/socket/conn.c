@@ -7,8 +7,8 @@
  * timers running. Data that an abort cuts off is retransmitted when the link resumes.
  *
  * Locking: a connection has one user at a time. The socket callbacks run in softirq under
- * sk_callback_lock, and call the waker in sk_user_data. Accepted sockets inherit the
- * listener's callbacks and waker, as intended.
+ * sk_callback_lock, and call the waker in sk_user_data. An accepted socket starts with the
+ * listener's callbacks and waker, so its first input wakes the listener's owner.
  */
 #include <linux/in.h>
 #include <linux/in6.h>
@@ -24,8 +24,8 @@
 
 #include "conn.h"
 
-#define RING_PORTS	256	/* the highest privileged ports */
-#define DIRECT_PORTS	100	/* those below; connections to different hosts share them */
+#define RING_PORTS	256	/* ring links use the highest privileged ports */
+#define DIRECT_PORTS	100	/* direct links share this many ports below those */
 #define SOCK_BACKLOG	128	/* all rings that share a listener can connect at once */
 
 static void call_waker(struct sock *sk, bool input)
@@ -101,7 +101,7 @@ static int addr_len(const struct sockaddr_storage *addr)
 
 static void tune(struct socket *sock)
 {
-	/* no swapping or filesystem recursion is possible below a ring's thread or a member */
+	/* Memory reclaim never sends on these sockets, so their allocations may start I/O. */
 	sock->sk->sk_allocation = GFP_KERNEL;
 	tcp_sock_set_nodelay(sock->sk);
 }
@@ -111,7 +111,10 @@ static struct socket *make_socket(struct net *net, int family, struct dmring_wak
 	struct socket *sock;
 	int err = sock_create_kern(net, family, SOCK_STREAM, IPPROTO_TCP, &sock);
 
-	/* both mean a failed allocation here, and RING_ADD gives -ENOBUFS another meaning */
+	/*
+	 * Both errors mean that an allocation failed. The caller must not get -ENOBUFS, which
+	 * RING_ADD uses for the locked-memory limit.
+	 */
 	if (err == -ENFILE || err == -ENOBUFS)
 		err = -ENOMEM;
 	if (err)
@@ -130,10 +133,13 @@ static int bind_and_listen(struct dmring_listener *l, struct dmring_device *devi
 	if (err)
 		return err;
 	sock_set_reuseaddr(l->sock->sk);
-	/* at boot, a ring may be created before its address is configured */
+	/* At boot, a ring may be created before its address is configured. */
 	ip_sock_set_freebind(l->sock->sk);
 	err = kernel_bind(l->sock, (void *)addr, addr_len(addr));
-	/* bind() uses the interface of a link-local address, which may be another one */
+	/*
+	 * Binding to a link-local address moves the socket to the interface of that address, which
+	 * may differ from @device.
+	 */
 	if (!err && !dmring_device_has(device, l->sock->sk))
 		err = -EADDRNOTAVAIL;
 	return err ?: kernel_listen(l->sock, SOCK_BACKLOG);
@@ -177,7 +183,7 @@ static __be16 *port_of(struct sockaddr_storage *addr)
 	return &((struct sockaddr_in6 *)addr)->sin6_port;
 }
 
-/* Test by binding to the address with an ephemeral port. */
+/* An address is local if a socket can be bound to it. The test uses an ephemeral port. */
 bool dmring_addr_is_local(struct net *net, const struct sockaddr_storage *addr)
 {
 	struct sockaddr_storage any_port = *addr;
@@ -208,7 +214,10 @@ static void conn_free(struct dmring_conn *conn)
 	kvfree(conn);
 }
 
-/* Use a random port: the peer may still have the previous connection and ignore the SYN. */
+/*
+ * Bind to a privileged source port. The choice is random, because the peer may still have the
+ * previous connection from the same port, and would then ignore the SYN.
+ */
 static int bind_reserved(struct socket *sock, bool direct)
 {
 	struct sockaddr_storage any = { .ss_family = sock->sk->sk_family };
@@ -344,7 +353,7 @@ int dmring_conn_seed(struct dmring_conn *conn, bool accepted, struct dmring_auth
 	return 0;
 }
 
-/* The port is 0 if the connection ended before kernel_getpeername(). */
+/* The peer's port is 0, and is not privileged, if the connection ended before it was read. */
 bool dmring_conn_is_reserved(struct dmring_conn *conn)
 {
 	u16 port = ntohs(*port_of(&conn->peer));
@@ -454,7 +463,10 @@ int dmring_conn_send(struct dmring_conn *conn)
 
 		iov_iter_kvec(&msg.msg_iter, ITER_SOURCE, conn->vec, conn->vecs, conn->bytes);
 		iov_iter_advance(&msg.msg_iter, conn->sent);
-		/* not sock_sendmsg(): a security module would judge the member that sends */
+		/*
+		 * Bypass sock_sendmsg(). Its security hook would apply the policy of the current
+		 * task, which may be any member that happens to send for the whole ring.
+		 */
 		n = conn->sock->ops->sendmsg(conn->sock, &msg, msg_data_left(&msg));
 		if (n < 0)
 			return n;

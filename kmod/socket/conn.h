@@ -35,7 +35,10 @@ struct dmring_waker {
 	dmring_reader_fn *read;
 };
 
-/* The local port of a connection. Direct links leave the ring's privileged ports free. */
+/*
+ * The kind of source port: any, or a privileged one. Ring links and direct links have separate
+ * ranges of privileged ports, so direct links cannot use up those of the ring.
+ */
 enum dmring_port {
 	DMRING_PORT_ANY,
 	DMRING_PORT_RING,
@@ -50,8 +53,8 @@ struct dmring_conn {
 	struct sockaddr_storage peer;
 	u64 deadline;			/* ns; for the owner's use */
 	bool closing;			/* for the owner's use: close once the output is sent */
-	bool needs_name;		/* for the owner's use: a shared link, not yet named */
-	bool handed_over;		/* for the owner's use: it came from the base ring */
+	bool needs_name;		/* for the owner: the ring's name must be sent first */
+	bool handed_over;		/* for the owner: another ring's listener accepted it */
 	struct dmring_auth auth;	/* for the owner's use */
 
 	/* input: bytes start..end of buf are not consumed */
@@ -76,8 +79,8 @@ struct dmring_listener {
 };
 
 /*
- * Returns 0 or -errno. The listener and its connections are bound to @device, if it has a name, and
- * are aborted when it disappears.
+ * Listen on @addr. If @device has a name, the listener and its connections are bound to it, and are
+ * aborted when it disappears. Returns 0 or -errno.
  */
 int dmring_listen(struct dmring_listener *l, struct dmring_device *device,
 		  const struct sockaddr_storage *addr, struct dmring_waker *waker);
@@ -101,11 +104,11 @@ struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_
 int dmring_conn_move(struct dmring_conn *conn, struct dmring_device *device,
 		     struct dmring_waker *waker);
 /*
- * Fill @seed for an established connection. @accepted: it came from a listener. Returns 0, or
- * -ENOTCONN if the connection has ended.
+ * Fill @seed with a nonce and both addresses of the connection, for authentication. @accepted says
+ * that it came from a listener. Returns 0, or -ENOTCONN if the connection has ended.
  */
 int dmring_conn_seed(struct dmring_conn *conn, bool accepted, struct dmring_auth_seed *seed);
-/* Is the peer's port privileged, as with @port above? */
+/* Does the connection come from a privileged port, below 1024? */
 bool dmring_conn_is_reserved(struct dmring_conn *conn);
 void dmring_conn_set_waker(struct dmring_conn *conn, struct dmring_waker *waker);
 /* Set @read in the connection's waker, which no other connection may use. */
@@ -119,9 +122,9 @@ void dmring_conn_close(struct dmring_conn *conn);
 int dmring_conn_state(const struct dmring_conn *conn);
 
 /*
- * Read until @want contiguous bytes are unconsumed; the buffer grows as needed. Returns the bytes
- * read, -EAGAIN no input, -ENOBUFS already @want bytes, -ECONNRESET closed by the peer, or another
- * error.
+ * Read once, up to a total of @want unconsumed bytes. The buffer grows as needed. Returns the
+ * number of bytes read, -EAGAIN if there is no input, -ENOBUFS if @want bytes are already buffered,
+ * -ECONNRESET if the peer has closed, or another error.
  */
 int dmring_conn_fill(struct dmring_conn *conn, u32 want);
 
@@ -161,7 +164,7 @@ static inline void dmring_conn_add(struct dmring_conn *conn, const void *data, u
 	conn->bytes += len;
 }
 
-/* Where to write the bytes that dmring_conn_put() then adds */
+/* The free part of the output buffer. Write there, then add the bytes with dmring_conn_put(). */
 static inline u8 *dmring_conn_tail(struct dmring_conn *conn)
 {
 	return conn->out + conn->out_used;

@@ -21,7 +21,7 @@
 static LIST_HEAD(devices);	/* protected by devices_lock */
 static DEFINE_MUTEX(devices_lock);
 
-/* Compared as netif_is_vxlan() does; the kind of a device never changes. */
+/* The device's type, such as "wireguard". It never changes, so reading it needs no lock. */
 static const char *kind_of(const struct net_device *dev)
 {
 	return dev->rtnl_link_ops ? dev->rtnl_link_ops->kind : "none";
@@ -35,7 +35,7 @@ static int find(struct net *net, const char *name, bool any_kind, char *why)
 
 	rcu_read_lock();
 	dev = dev_get_by_name_rcu(net, name);
-	/* an alternative name may still find a device that has been removed */
+	/* Accept only the primary name. An alternative name may still find a removed device. */
 	if (!dev || strcmp(dev->name, name))
 		ret = dmring_why(why, -ENODEV, "network device \"%s\" does not exist", name);
 	else if (!any_kind && strcmp(kind_of(dev), DMRING_DEVICE_KIND))
@@ -53,7 +53,7 @@ int dmring_device_check(struct net *net, const char *name, bool any_kind, char *
 	return min(find(net, name, any_kind, why), 0);
 }
 
-/* Look up the device again and abort the sockets if it changed; true then. */
+/* Look the device up again. If it has changed, abort its sockets and return true. */
 static bool refresh(struct dmring_device *device)
 {
 	int index = 0;
@@ -81,7 +81,10 @@ static void refresh_and_notify(struct dmring_device *device)
 		device->changed(device);
 }
 
-/* Under RTNL. A device that is removed or moved to another namespace is no longer found. */
+/*
+ * This runs under RTNL. A device that is being removed, or moved to another namespace, can no
+ * longer be found by name at this point, so looking it up again aborts its sockets.
+ */
 static int netdev_event(struct notifier_block *nb, unsigned long event, void *info)
 {
 	struct net *net = dev_net(netdev_notifier_info_to_dev(info));

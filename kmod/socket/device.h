@@ -50,9 +50,9 @@ struct dmring_binding {
  */
 int dmring_device_check(struct net *net, const char *name, bool any_kind, char *why);
 
-/* Start calling @device->changed(). Sleeps. */
+/* Start watching the device: @device->changed() is called from now on. May sleep. */
 void dmring_device_open(struct dmring_device *device);
-/* Stop calling it. No socket may be bound. Sleeps. */
+/* Stop watching the device. No socket may be bound to it any more. May sleep. */
 void dmring_device_close(struct dmring_device *device);
 
 /* Switch to another device, or to none (""). No socket may be bound. */

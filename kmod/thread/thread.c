@@ -45,10 +45,13 @@
 
 #define POLL_IDLE_NS	NSEC_PER_MSEC
 #define POLL_PAUSE_MAX	(HZ / 8)
-#define PAUSE_MIN_NS	(50 * NSEC_PER_MSEC)	/* a wake-up this late means a pause */
+#define PAUSE_MIN_NS	(50 * NSEC_PER_MSEC)	/* waking this late means the machine was paused */
 #define NICE_WORST	5	/* highest nice value inherited from the proxy */
 
-/* Real-time priority for half of one CPU's time, and for at most 10 ms at once */
+/*
+ * The thread has real-time priority for at most half of one CPU's time. It earns budget while it
+ * runs, too, so a full budget of 5 ms lasts for 10 ms.
+ */
 #define RT_SHARE	2
 #define RT_BUDGET_MAX	((s64)5 * NSEC_PER_MSEC)
 
@@ -57,7 +60,10 @@
 #define COALESCE_MAX_NS	(2 * NSEC_PER_MSEC)
 #define COALESCE_SKIPS_MAX	255U
 
-/* Private to the thread, except config_*, which is handed over with a completion */
+/*
+ * Private to the thread. The exceptions are the config_* members, which dmring_thread_config() sets
+ * before it kicks the thread, and reads after config_done.
+ */
 struct dmring_thread {
 	struct dmring_ring *ring;
 	struct task_struct *task;
@@ -66,17 +72,17 @@ struct dmring_thread {
 	u64 slow_next;			/* ns; next poll of slow readers, 0 for none */
 	u64 election_next;		/* ns; next election check, DMRING_NEVER for none */
 	u64 calls_next;			/* ns; next check of requests, DMRING_NEVER for none */
-	u64 direct_next;			/* ns; next pass over the direct links, or DMRING_NEVER */
+	u64 direct_next;		/* ns; next pass over direct links, or DMRING_NEVER */
 	u64 busy_from;			/* ns; when it last woke or polled */
 	u64 coalesce_until;		/* ns; DMRING_NEVER unless coalescing */
-	u32 coalesce_backoff;		/* intervals to skip after a useless one */
+	u32 coalesce_backoff;		/* intervals to skip after one that saved no work */
 	u32 coalesce_skips;		/* intervals still to be skipped */
 	bool may_use_rt;		/* invariant: the creator may use real-time threads */
 	bool is_rt;			/* running at real-time priority */
 	s64 rt_budget;			/* ns; remaining real-time budget */
 	u64 rt_updated;			/* ns; when the budget was last updated */
 	u64 cpu_charged;		/* ns of CPU time that ring->quota has been charged */
-	/* the KCOV handle of the creator; its type depends on the kernel version */
+	/* The creator's KCOV handle. Its type depends on the kernel version. */
 	typeof(kcov_common_handle()) kcov;
 	struct completion config_done;
 	const struct dmring_view_request *config_view;	/* a view-change step, or NULL for peers */
@@ -89,7 +95,7 @@ struct dmring_thread {
  * Polling mode
  */
 
-/* Activate the slots of members in polling mode that have new input; true if there were any */
+/* Mark the members in polling mode that have new input as active. Returns true if there are any. */
 static bool poll_slots(struct dmring_ring *ring)
 {
 	struct dmring_member *m;
@@ -99,7 +105,7 @@ static bool poll_slots(struct dmring_ring *ring)
 	list_for_each_entry(m, &ring->members.polling, send.poll_node) {
 		u64 tail = READ_ONCE(m->slot.user->in_tail);
 
-		/* input that was seen before is waiting for space, not for the poll */
+		/* Input that an earlier poll has seen is blocked, and is retried by other means. */
 		if (tail == m->send.poll_seen)
 			continue;
 		m->send.poll_seen = tail;
@@ -118,11 +124,14 @@ static void poll_marks(struct dmring_ring *ring, u32 set, u32 clear)
 	list_for_each_entry(m, &ring->members.polling, send.poll_node)
 		dmring_member_mark(m, set, clear);
 	dmring_ring_unlock(ring);
-	/* marks before in_tail is read; pairs with the sender's full barrier */
+	/* Store the marks before reading in_tail. Pairs with the sender's full barrier. */
 	smp_mb();
 }
 
-/* Pause twice as long as last time, unless that was long ago. */
+/*
+ * Pause polling for twice as long as last time. If the last pause ended long ago, start again with
+ * the shortest one.
+ */
 static void poll_pause(struct dmring_thread *t)
 {
 	u64 now = get_jiffies_64();
@@ -140,7 +149,10 @@ static bool may_poll(struct dmring_thread *t)
 	if (t->may_use_rt && num_online_cpus() > 1) {
 		if (single_task_running())
 			return true;
-		/* at normal priority the thread wakes on an idle CPU, if there is one */
+		/*
+		 * Another task wants this CPU. Give up real-time priority, so that the scheduler
+		 * wakes the thread on an idle CPU next time, if there is one.
+		 */
 		t->rt_budget = min(t->rt_budget, 0LL);
 	}
 	poll_pause(t);
@@ -195,7 +207,7 @@ static void watch_slow(struct dmring_thread *t)
 	if (dmring_flow_poll(ring, now))
 		t->slow_next = now + DMRING_FLOW_POLL_NS;
 	dmring_pump(ring, DMRING_BY_THREAD);
-	/* the log may just have filled, and nothing else would report that */
+	/* That pump run may have filled the log. It does not kick this thread, so check here. */
 	if (READ_ONCE(ring->pump.full))
 		t->slow_next = t->slow_next ?: now + DMRING_FLOW_POLL_NS;
 }
@@ -219,7 +231,10 @@ static bool keep_housekeeping(struct cpumask *mask)
 {
 	int cpu;
 
-	/* the isolated set may change, and older kernels track the two kinds separately */
+	/*
+	 * The set of isolated CPUs may change, hence RCU. Older kernels keep the two kinds of
+	 * housekeeping CPUs in separate masks, so test both.
+	 */
 	rcu_read_lock();
 	for_each_cpu(cpu, mask)
 		if (!housekeeping_cpu(cpu, HK_TYPE_KTHREAD) ||
@@ -229,7 +244,10 @@ static bool keep_housekeeping(struct cpumask *mask)
 	return !cpumask_empty(mask);
 }
 
-/* The CPUs of the NUMA nodes on which @task may run; without @task, all housekeeping CPUs */
+/*
+ * Set @mask to the housekeeping CPUs of the NUMA nodes on which @task may run. If @task is NULL or
+ * there are none, set it to all housekeeping CPUs.
+ */
 static void nodes_of(const struct task_struct *task, struct cpumask *mask)
 {
 	int cpu;
@@ -245,9 +263,9 @@ static void nodes_of(const struct task_struct *task, struct cpumask *mask)
 }
 
 /*
- * Follow the proxy's placement and priority, within bounds. Stay near its CPUs, but do not bind to
- * a single one that may be busy. Never use a negative nice value, nor one so high that the proxy
- * could slow the ring.
+ * Adopt the CPU placement and the nice value of the proxy's process, within bounds. The thread
+ * stays on the proxy's NUMA nodes, but not on its exact CPUs, which may be busy. Its nice value is
+ * never negative, and never so high that the proxy could slow down the ring.
  */
 static void follow_proxy(struct dmring_ring *ring)
 {
@@ -259,7 +277,9 @@ static void follow_proxy(struct dmring_ring *ring)
 	set_user_nice(current, task ? clamp(task_nice(task), 0, NICE_WORST) : 0);
 	if (zalloc_cpumask_var(&mask, GFP_KERNEL)) {
 		nodes_of(task, mask);
-		/* only a hint: on failure, the thread stays where it is */
+		/*
+		 * The placement is only an optimization. On failure, the thread stays where it is.
+		 */
 		set_cpus_allowed_ptr(current, mask);
 		free_cpumask_var(mask);
 	}
@@ -285,7 +305,10 @@ static void check_election(struct dmring_thread *t, unsigned long work)
  * CAP_SYS_NICE, the thread always has normal priority.
  */
 
-/* @idle: the thread has slept since the last update */
+/*
+ * Add the real-time budget earned since the last update, and subtract what was used. @idle says
+ * that the thread slept during that time.
+ */
 static void update_rt_budget(struct dmring_thread *t, bool idle)
 {
 	u64 now = ktime_get_ns();
@@ -295,10 +318,13 @@ static void update_rt_budget(struct dmring_thread *t, bool idle)
 	t->rt_budget += div_u64(spent, RT_SHARE);
 	if (t->is_rt && !idle)
 		t->rt_budget -= spent;
-	/* polling never finishes, so it gets no budget */
+	/* Polling would use any amount of CPU time, so it never gets real-time priority. */
 	if (t->poll_until)
 		t->rt_budget = 0;
-	/* limit the debt, so that a long pause (of a guest, for example) is soon repaid */
+	/*
+	 * Limit the debt too. A virtual machine may be paused while the thread runs, and that time
+	 * must not take long to repay.
+	 */
 	t->rt_budget = clamp(t->rt_budget, -RT_BUDGET_MAX, RT_BUDGET_MAX);
 }
 
@@ -336,7 +362,7 @@ static void throttle(struct dmring_thread *t)
 	t->cpu_charged = used;
 	if (!ktime_before(ktime_get(), until))
 		return;
-	/* not on ring->thread.wq, so that new work does not end the sleep */
+	/* Do not sleep on ring->thread.wq, because new work must not end this sleep. */
 	set_current_state(TASK_IDLE | TASK_FREEZABLE);
 	if (!kthread_should_stop())
 		schedule_hrtimeout(&until, HRTIMER_MODE_ABS);
@@ -347,8 +373,9 @@ static void throttle(struct dmring_thread *t)
  * Coalescing, like interrupt moderation in a network card. A pass costs nearly the same for one
  * message as for a thousand. So for a short interval after a pass, streaming members wake neither
  * readers nor the thread. The interval ends early for other members, a full log, half a window of
- * data, link input, or a sender that starts to wait. Acks of the stream itself are processed
- * without ending it: answering each with the data queued since would keep all sends small.
+ * data, link input, or a sender that starts to wait. A streaming member is one that keeps sending
+ * without reading. Acks for its messages do not end the interval. If they did, each ack would
+ * trigger a send of the little data queued since the last one.
  */
 
 static void coalesce_begin(struct dmring_thread *t, u64 now)
@@ -372,8 +399,10 @@ static bool coalesce_continues(struct dmring_thread *t, unsigned long work)
 }
 
 /*
- * The deferred wake-ups and sends follow. A full interval that deferred only one batch was useless,
- * unless the sender may simply have had no CPU.
+ * Stop coalescing. The caller then does the deferred wake-ups and sends. An interval that ran to
+ * its end but deferred only one batch has saved nothing, so the next intervals are skipped. That
+ * does not apply if other tasks wanted this CPU, because the sender may just have been unable to
+ * run.
  */
 static void coalesce_end(struct dmring_thread *t, u64 now)
 {
@@ -381,7 +410,7 @@ static void coalesce_end(struct dmring_thread *t, u64 now)
 
 	if (t->coalesce_until == DMRING_NEVER)
 		return;
-	/* full barrier; pairs with leave_to_thread() */
+	/* The exchange is a full barrier. It pairs with leave_to_thread() in msg/pump.c. */
 	batches = atomic_xchg(&t->ring->pace.coalesce, 0) - 1;
 	if (batches > 1) {
 		t->coalesce_backoff = 0;
@@ -407,11 +436,11 @@ static void do_config(struct dmring_thread *t)
 	complete(&t->config_done);
 }
 
-/* Returns true if there is more to do at once */
+/* Do one round of all the thread's work. Returns true if there is more to do at once. */
 static bool thread_pass(struct dmring_thread *t)
 {
 	struct dmring_ring *ring = t->ring;
-	/* full barrier; pairs with dmring_ring_kick() */
+	/* The exchange is a full barrier. It pairs with dmring_ring_kick(). */
 	unsigned long work = xchg(&ring->thread.work, 0);
 	bool more = false, coalescing = false;
 
@@ -436,11 +465,11 @@ static bool thread_pass(struct dmring_thread *t)
 		dmring_pump(ring, DMRING_BY_THREAD);
 	if (dmring_ring_is_network(ring) && !coalescing)
 		more |= dmring_neighbours_send(&t->nb);
-	/* publish before checking for sleepers; pairs with dmring_idset_set() in dmring_arm() */
+	/* Publish new records before looking for sleepers. Pairs with dmring_arm(). */
 	smp_mb();
-	/* a member that keeps re-arming is served again in the next pass */
+	/* Limit the wake-ups, because members may keep asking for more. The next pass goes on. */
 	dmring_wake(ring, ring->cfg.slots);
-	/* netlink and page-table work can wait until the messages are sent */
+	/* Joins and departures are reported only now, so that they do not delay the messages. */
 	if (work & BIT(DMRING_WORK_MEMBERS) && dmring_member_notify_pending(ring))
 		dmring_ring_kick(ring, DMRING_WORK_MEMBERS);
 	if (dmring_ring_is_network(ring))
@@ -451,7 +480,7 @@ static bool thread_pass(struct dmring_thread *t)
 	return more;
 }
 
-/* Returns the time at which the thread was due to wake (ns). */
+/* Sleep until there is work or a timer is due. Returns the time of that timer (ns). */
 static u64 thread_sleep(struct dmring_thread *t)
 {
 	struct dmring_ring *ring = t->ring;
@@ -476,8 +505,8 @@ static u64 thread_sleep(struct dmring_thread *t)
 }
 
 /*
- * Detect a pause; @due is when the thread should have run (ns). If the machine was paused or
- * frozen, or had no CPU time even for this thread, members could not run either.
+ * Extend the timeouts if the thread runs much later than @due (ns). The machine was then paused,
+ * frozen or so overloaded that members could not run either, and they must not be evicted for that.
  */
 static void detect_pause(struct dmring_thread *t, u64 due)
 {
@@ -494,22 +523,28 @@ static int thread_main(void *arg)
 	struct dmring_thread *t = arg;
 	u64 due = U64_MAX;
 
-	/* charge the thread's allocations to the ring's creator, like the ring itself */
+	/* Charge the thread's allocations to the ring's creator, like the ring itself. */
 	set_active_memcg(t->ring->memcg);
-	/* otherwise it would send and receive messages that a hibernation image lacks */
+	/*
+	 * Freeze for hibernation. Otherwise the thread would go on exchanging messages after the
+	 * memory image was taken, and the resumed host would not know of them.
+	 */
 	set_freezable();
 	for (throttle(t); !kthread_freezable_should_stop(NULL); throttle(t)) {
 		bool more;
 
 		detect_pause(t, due);
 		due = ktime_get_ns();
-		/* lets a fuzzer that created the ring trace the pass; nothing without KCOV */
+		/* With KCOV, a fuzzer that created the ring gets the coverage of this pass. */
 		kcov_remote_start_common(t->kcov);
 		more = thread_pass(t);
 		kcov_remote_stop();
 		update_rt_budget(t, false);
 		lower_priority(t);
-		/* yield even if woken before sleeping; polling is ended first, in one pass */
+		/*
+		 * Let other tasks run, because new work may keep this thread from ever sleeping. If
+		 * it is polling, it first runs one more pass, which ends the polling.
+		 */
 		if (!t->poll_until || single_task_running())
 			cond_resched();
 		if (more)
@@ -520,7 +555,7 @@ static int thread_main(void *arg)
 		coalesce_begin(t, t->rt_updated);
 		due = thread_sleep(t);
 		update_rt_budget(t, true);
-		/* the wake-up latency counts as work */
+		/* The wake-up is part of the cost of a pass, which sets the coalescing interval. */
 		t->busy_from = t->rt_updated - READ_ONCE(t->ring->pace.wake_ns);
 	}
 	set_active_memcg(NULL);
@@ -596,7 +631,9 @@ int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_requ
 	struct dmring_thread *t = ring->thread.private;
 
 	lockdep_assert_held(&ring->conf);
-	/* deletion also holds ring->conf, so the thread is either running or gone for good */
+	/*
+	 * Deleting a ring stops its thread under ring->conf, so the thread cannot stop meanwhile.
+	 */
 	if (!t) {
 		dmring_extack(extack, "ring \"%s\" is being deleted", ring->cfg.name);
 		return -ENOENT;
@@ -606,7 +643,7 @@ int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_requ
 	reinit_completion(&t->config_done);
 	dmring_ring_kick(ring, DMRING_WORK_CONFIG);
 	wait_for_completion(&t->config_done);
-	/* without an error, the message is a warning */
+	/* Without an error, the message is a warning. */
 	if (t->config_why[0])
 		dmring_extack(extack, "%s", t->config_why);
 	return t->config_err;

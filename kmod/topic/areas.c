@@ -50,7 +50,7 @@ static struct dmring_topics *new_topics(const struct dmring_ring *ring)
 	return t;
 }
 
-/* All subscriptions are gone. */
+/* Free @t, which may be NULL. It must have no subscriptions left. */
 static void free_topics(struct dmring_topics *t)
 {
 	if (!t)
@@ -80,7 +80,7 @@ static int prepare_ring(struct dmring_ring *ring)
 		return -ENOMEM;
 	dmring_ring_lock(ring);
 	if (!ring->topics) {
-		/* all of it before the pointer; pairs with dmring_topics_of() */
+		/* Initialize @t before publishing it. Pairs with dmring_topics_of(). */
 		smp_store_release(&ring->topics, t);
 		t = NULL;
 	}
@@ -130,7 +130,7 @@ static int prepare_member(struct dmring_member *m)
 	INIT_LIST_HEAD(&s->behind_node);
 	dmring_ring_lock(m->ring);
 	WRITE_ONCE(m->slot.kern->topic_kick, U64_MAX);
-	/* pairs with the lockless readers in mmap.c and table.c */
+	/* Initialize @s first. Pairs with find_area() and dmring_topics_forget(). */
 	smp_store_release(&m->subscriber, s);
 	dmring_ring_unlock(m->ring);
 	return 0;

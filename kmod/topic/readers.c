@@ -9,7 +9,7 @@
  */
 #include "topics.h"
 
-#define VISIT_COST	16	/* batch budget for one lookup or subscriber (bytes) */
+#define VISIT_COST	16	/* cost of one lookup or subscriber for the pump, as bytes copied */
 
 static void show_base(struct dmring_subscriber *s)
 {
@@ -17,16 +17,19 @@ static void show_base(struct dmring_subscriber *s)
 
 	if (kern->topic_base == s->wanted.head)
 		return;
-	/* after topic_dropped; pairs with the reader's load-acquire of topic_base */
+	/* Store topic_dropped first. Pairs with the reader's load-acquire of topic_base. */
 	smp_store_release(&kern->topic_base, s->wanted.head);
-	/* before what is overwritten; pairs with the reader's check of a record */
+	/*
+	 * Store topic_base before the records below it are overwritten. Pairs with the barrier of a
+	 * reader that checks topic_base after it has read a record.
+	 */
 	smp_wmb();
 }
 
-/* Take over the member's read position. Returns true if it has unread messages. */
+/* Update @s from the read position that it reports. Returns true if it has unread messages. */
 static bool is_behind(struct dmring_subscriber *s)
 {
-	/* pairs with the reader's store-release: it is done with everything before that */
+	/* Pairs with the reader's store-release. It has finished with all before topic_head. */
 	dmring_wanted_pass(&s->wanted, smp_load_acquire(&s->member->slot.user->topic_head));
 	show_base(s);
 	return s->wanted.head != s->wanted.tail;
@@ -48,7 +51,11 @@ u64 dmring_topics_backlog(struct dmring_subscriber *s)
  * Delivery
  */
 
-/* Add the next position of the topic index for @s. @sender: as in the core's table. */
+/*
+ * Mark the next entry of the topic index as unread for @s. @sender is the tag (m->sender) of the
+ * message's sender. Returns false if @s does not get the message, or has already got it through
+ * another subscription.
+ */
 static bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 sender)
 {
 	struct dmring_member *m = s->member;
@@ -60,7 +67,7 @@ static bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 send
 	is_behind(s);
 	m->ring->pump.cost += sizeof(u64) * dmring_wanted_add(&s->wanted, t->next, bits);
 	show_base(s);
-	/* pairs with the reader's load-acquire of topic_tail */
+	/* Pairs with the reader's load-acquire of topic_tail. */
 	smp_store_release(&m->slot.kern->topic_tail, s->wanted.tail);
 	if (list_empty(&s->behind_node))
 		list_add_tail(&s->behind_node, &t->behind);
@@ -68,7 +75,7 @@ static bool offer(struct dmring_topics *t, struct dmring_subscriber *s, u32 send
 	return true;
 }
 
-/* Returns true if a subscriber of this topic or prefix gets the message. */
+/* Offer the message to each subscriber of this topic or prefix. Returns true if one gets it. */
 static bool offer_all(struct dmring_ring *ring, const u8 *name, u32 len, bool prefix, u32 sender)
 {
 	struct dmring_topic *topic = dmring_topics_find(ring->topics, name, len, prefix);
@@ -84,7 +91,8 @@ static bool offer_all(struct dmring_ring *ring, const u8 *name, u32 len, bool pr
 
 /*
  * Copy the record's topic to @name, and return its length. The sender may have changed the header
- * during the copy into the log. An invalid one gives 0, alike on all hosts.
+ * during the copy into the log. An invalid header gives length 0. All hosts have the same bytes, so
+ * all of them ignore that message.
  */
 static u32 read_topic(const struct dmring_log *log, const struct dmring_rec *rec, u8 *name)
 {
@@ -111,7 +119,10 @@ void dmring_topics_deliver(struct dmring_ring *ring, u64 no)
 	ring->log.next_counts.topics += !!len;
 	if (!len || !t)
 		return;
-	/* every unread entry has a record in the log, so this one is free */
+	/*
+	 * This entry is free. Each unread entry pins a record, and the index has room for as many
+	 * records as the log can hold.
+	 */
 	t->index[t->next & (ring->log.entries - 1)] = (struct dmring_topic_entry){
 		.pos = rec->pos, .after = ring->log.next, .kernel = no,
 	};
@@ -161,7 +172,7 @@ void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget)
 	u64 mask = ring->log.entries - 1;
 
 	lockdep_assert_held(&ring->lock);
-	/* search all only when the slowest one has moved */
+	/* Search all subscribers only if the slowest one has moved. */
 	if (!t->slowest || !dmring_topics_is_below(t->slowest, t->least + 1))
 		find_slowest(t);
 	for (; budget && t->unpinned < t->least; budget--, t->unpinned++)
@@ -188,7 +199,10 @@ struct dmring_subscriber *dmring_topics_blocker(const struct dmring_ring *ring)
 	const struct dmring_topics *t = ring->topics;
 
 	lockdep_assert_held(&ring->lock);
-	/* with a backlog of records to unpin, the oldest one has been read */
+	/*
+	 * If the reclaim has not caught up with the subscribers yet, the oldest record has been
+	 * read already, and no subscriber is to blame.
+	 */
 	if (!dmring_retain_awaits_subscriber(&ring->core.retain) || t->unpinned != t->least)
 		return NULL;
 	return t->slowest;
@@ -201,12 +215,12 @@ bool dmring_topics_request_kick(struct dmring_subscriber *s)
 	u64 earlier = m->slot.kern->topic_kick;
 
 	lockdep_assert_held(&m->ring->lock);
-	/* keep an earlier request that is nearer */
+	/* If an earlier request is still open and has a nearer target, keep that one. */
 	if (earlier > s->wanted.head)
 		at = min(at, earlier);
 	WRITE_ONCE(m->slot.kern->topic_kick, at);
 	dmring_member_touch(m);
-	/* topic_kick stored before its cursor is read; pairs with the reader's full barrier */
+	/* Store topic_kick before reading topic_head. Pairs with the reader's full barrier. */
 	smp_mb();
 	return !dmring_topics_is_below(s, at);
 }

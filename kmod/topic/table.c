@@ -126,13 +126,14 @@ static void free_if_unused(struct dmring_topics *t, struct dmring_topic *topic)
 }
 
 /*
- * Locked memory. A subscription costs its topic's length and a part of its structures. That bounds
- * a user's memory in all rings, and lets 100,000 short topics fit the usual limit of 8 MiB.
+ * Locked memory. Each subscription counts against its member's locked-memory limit, with the length
+ * of its topic plus COST_EACH bytes. That is less than it really uses, but it bounds a user's
+ * memory in all rings, and lets 100,000 short topics fit the usual limit of 8 MiB.
  */
 
 #define COST_EACH	32
 
-/* One page of it */
+/* The limit is charged in whole pages. This is one such page, which subscriptions then use up. */
 struct credit {
 	struct list_head node;
 	struct dmring_charge charge;
@@ -174,7 +175,7 @@ static void remove_cost(struct dmring_subscriber *s, u32 len)
  * Subscriptions
  */
 
-/* @change: 1 or -1. */
+/* Update all counters for a subscription that was added (@change is 1) or removed (-1). */
 static void count_subscription(const struct dmring_subscription *sub, int change)
 {
 	struct dmring_member *m = sub->subscriber->member;
@@ -214,7 +215,7 @@ static int link_subscription(struct dmring_subscription *sub, char *why)
 	return err;
 }
 
-/* @topic: NULL if it does not exist yet */
+/* Subscribe @m to @topic. If @topic is NULL, it does not exist yet and is created. */
 static int create_subscription(struct dmring_member *m, struct dmring_topic *topic,
 			       struct dmring_ioc_subscribe *args)
 {
@@ -302,10 +303,10 @@ int dmring_topics_subscribe(struct dmring_member *m, struct dmring_ioc_subscribe
 	return err;
 }
 
-/* One at a time, so that other members can subscribe meanwhile */
+/* The lock is released after each subscription, so other members can subscribe meanwhile. */
 void dmring_topics_forget(struct dmring_member *m)
 {
-	/* pairs with prepare_member() */
+	/* Pairs with prepare_member(). */
 	struct dmring_subscriber *s = smp_load_acquire(&m->subscriber);
 	bool more = s;
 

@@ -27,12 +27,12 @@ struct dmring_subscriber {
 	struct dmring_member *member;	/* invariant, like @charge */
 	struct dmring_charge charge;
 	struct list_head subscriptions;	/* protected by topics->lock, like the next three */
-	struct list_head credits;	/* locked memory for them, see table.c */
-	size_t credit;			/* bytes */
-	size_t cost;			/* bytes; at most @credit */
+	struct list_head credits;	/* pages of locked memory charged for them */
+	size_t credit;			/* bytes in those pages */
+	size_t cost;			/* bytes that the subscriptions use of @credit */
 	struct list_head behind_node;	/* in topics->behind */
 	struct dmring_wanted wanted;
-	struct dmring_index_counts start;	/* at the first subscription; all zeros before it */
+	struct dmring_index_counts start;	/* at its first subscription; zeros before that */
 };
 
 /* A topic or prefix with at least one subscription. Written under topics->lock. */
@@ -65,7 +65,7 @@ struct dmring_topics {
 
 	/* protected by ring->lock */
 	u32 prefixes[DMRING_TOPIC_MAX + 1];	/* subscriptions to prefixes, by length */
-	DECLARE_BITMAP(lengths, DMRING_TOPIC_MAX + 1);	/* where that is not 0 */
+	DECLARE_BITMAP(lengths, DMRING_TOPIC_MAX + 1);	/* the lengths that are in use */
 	u64 next;			/* entries written */
 	u64 least;			/* no subscriber has an unread position below this */
 	u64 unpinned;			/* the records before this position are not pinned */
@@ -73,33 +73,36 @@ struct dmring_topics {
 	struct list_head behind;	/* all subscribers with unread messages, and some without */
 	struct dmring_subscriber *slowest;	/* the one at @least, or NULL */
 
-	/* lockless, see wake.c */
+	/* lockless, see msg/wake.c */
 	u64 scanned;			/* the ring's state when all armed members were checked */
 };
 
 /* The ring's topics, or NULL if no member has subscribed yet. Any context. */
 static inline struct dmring_topics *dmring_topics_of(const struct dmring_ring *ring)
 {
-	/* pairs with prepare_ring() */
+	/* Pairs with prepare_ring(). */
 	return smp_load_acquire(&ring->topics);
 }
 
 /*
- * areas.c. These may sleep, and are called without ring->lock, unless noted.
+ * areas.c: the memory of topics
  */
 
-/* Make @m a subscriber. Returns 0, or -ENOMEM or -ENOBUFS with a message in @why. */
+/* Make @m a subscriber. Returns 0, or -ENOMEM or -ENOBUFS with a message in @why. May sleep. */
 int dmring_topics_prepare(struct dmring_member *m, char *why);
-/* Called after the last reference is gone. The first may be called in any task context. */
+/* Free the topic memory of a member or ring whose last reference is gone. Any task context. */
 void dmring_topics_free_member(struct dmring_member *m);
 void dmring_topics_free(struct dmring_ring *ring);
-/* Sizes of the two areas, and the ring's memory for topics. Any context. */
+/*
+ * The sizes of the topic index, of one subscriber's bits, and of all topic memory of the ring
+ * (bytes). Any context.
+ */
 size_t dmring_topics_index_bytes(const struct dmring_ring *ring);
 size_t dmring_topics_wanted_bytes(const struct dmring_ring *ring);
 size_t dmring_topics_bytes(const struct dmring_ring *ring);
 
 /*
- * table.c. The first three may sleep, and are called without ring->lock.
+ * table.c: the subscriptions. Creating the table, subscribing and forgetting may sleep.
  */
 
 int dmring_topics_init_table(struct dmring_topics *t);
@@ -109,28 +112,34 @@ int dmring_topics_subscribe(struct dmring_member *m, struct dmring_ioc_subscribe
 void dmring_topics_forget(struct dmring_member *m);
 /* Describe -ENOBUFS or -ENOMEM in @why, and return it. */
 int dmring_topics_no_memory(char *why, int err);
-/* The topic or prefix with this name, or NULL. RCU read lock or topics->lock held. */
+/* The topic or prefix with this name, or NULL */
 struct dmring_topic *dmring_topics_find(struct dmring_topics *t, const u8 *name, u32 len,
 					bool prefix);
 
 /*
- * readers.c
+ * readers.c: delivery, and the subscribers' read positions
  */
 
 /* Deliver record @no, a message with a topic. */
 void dmring_topics_deliver(struct dmring_ring *ring, u64 no);
-/* Read the relevant cursors, and unpin at most @budget records that all subscribers have passed. */
+/* Find the slowest subscriber, and unpin at most @budget records that it has passed. */
 void dmring_topics_reclaim(struct dmring_ring *ring, u32 budget);
-/* Has @s reached its topic_kick? If so, the request is cleared. */
+/* Has @s read as far as dmring_topics_request_kick() asked? If so, end that request. */
 bool dmring_topics_kick_reached(struct dmring_subscriber *s);
-/* @topics of struct dmring_position, for @m in @view */
+/*
+ * How many messages with a topic were delivered in @view before @m first subscribed. This is the
+ * field "topics" of struct dmring_position.
+ */
 u64 dmring_topics_position(const struct dmring_member *m, u32 view);
-/* @m is leaving, and pins nothing any more. */
+/* @m is leaving the ring, so its unread messages no longer pin any records. */
 void dmring_topics_left(struct dmring_member *m);
 
 /* The subscriber that pins the oldest record, if one does */
 struct dmring_subscriber *dmring_topics_blocker(const struct dmring_ring *ring);
-/* Ask @s to ring after part of its backlog. Returns true if it has read that. */
+/*
+ * Ask @s to ring the doorbell (DMRING_IOC_SUBMIT) when it has read a quarter of the backlog.
+ * Returns true if it has read that much already.
+ */
 bool dmring_topics_request_kick(struct dmring_subscriber *s);
 /* Does @s have an unread message below position @pos? */
 bool dmring_topics_is_below(struct dmring_subscriber *s, u64 pos);

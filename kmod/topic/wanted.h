@@ -3,8 +3,9 @@
  * The positions of the topic index that one subscriber has yet to read: the bits of
  * DMRING_MAP_WANTED, and the range in which they are valid.
  *
- * A word is cleared when the tail enters it. That never erases an unread position: messages cannot
- * use the log's event share, so the unread ones span at most all words but one.
+ * A word is cleared when the tail enters it. The words form a circular array, but this never erases
+ * an unread position. A part of the log is reserved for events, so unread messages can never fill
+ * all words.
  *
  * This file is sans-IO, and also runs in the simulator. The ring lock protects all state.
  * The subscriber reads the words without it.
@@ -58,7 +59,7 @@ static inline void dmring_wanted_pass(struct dmring_wanted *w, u64 pos)
 {
 	if (pos <= w->head || pos > w->tail)
 		return;
-	/* The position before the tail is always set. */
+	/* Move on to the next unread position. The one before the tail is always marked. */
 	while (pos < w->tail) {
 		u64 bits = *dmring_wanted_word(w, pos) >> DMRING_WANTED_SHIFT(pos);
 
@@ -84,7 +85,7 @@ static inline u64 dmring_wanted_count(const struct dmring_wanted *w, u64 end)
 	return count;
 }
 
-/* Drop them, and return their number. */
+/* Drop the unread positions below @end, and return their number. */
 static inline u64 dmring_wanted_skip(struct dmring_wanted *w, u64 end)
 {
 	u64 count = dmring_wanted_count(w, end);

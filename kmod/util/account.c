@@ -53,14 +53,14 @@ struct dmring_account {
 	kuid_t uid;
 	struct user_namespace *container;	/* referenced; a namespace of root, or NULL */
 
-	atomic64_t cpu_paid_at;			/* ns; when the CPU time used so far is earned */
+	atomic64_t cpu_paid_at;			/* when the budget covers the CPU time used (ns) */
 
 	/* protected by accounts_lock */
 	struct hlist_node node;
-	unsigned long users;			/* charges and quotas */
+	unsigned long users;			/* charges and quotas that point here */
 	unsigned int rings;
 	unsigned int network_rings;
-	unsigned long pages[BITS_PER_LONG];	/* by pool, see dmring_charge_get() */
+	unsigned long pages[BITS_PER_LONG];	/* locked pages in each pool */
 };
 
 static DEFINE_HASHTABLE(accounts, 6);		/* protected by accounts_lock */
@@ -70,10 +70,13 @@ static DEFINE_SPINLOCK(accounts_lock);
  * Accounts
  */
 
-/* An unlisted account for @uid in @ns, or NULL */
+/* Allocate the account of @uid in @ns, without adding it to the hash table. NULL on failure. */
 static struct dmring_account *account_new(struct user_namespace *ns, kuid_t uid)
 {
-	/* not charged to a cgroup: the user's other cgroups would keep that one alive */
+	/*
+	 * Charge no memory cgroup. The account would keep that cgroup alive for as long as the user
+	 * has rings or members in any other cgroup.
+	 */
 	struct dmring_account *account = kzalloc(sizeof(*account), GFP_KERNEL);
 	struct user_namespace *outermost = NULL;
 
@@ -94,7 +97,7 @@ static void account_free(struct dmring_account *account)
 	kfree(account);
 }
 
-/* The listed account of the same user as @new, which is @new itself if there was none */
+/* Find the account of the same user as @new in the hash table. If there is none, add @new. */
 static struct dmring_account *account_list_locked(struct dmring_account *new)
 {
 	unsigned long key = __kuid_val(new->uid) ^ (unsigned long)new->container;
@@ -124,7 +127,10 @@ static struct dmring_account *account_get(struct user_namespace *ns, kuid_t uid)
 	return account;
 }
 
-/* An account stays while it owes CPU time, or deleting all rings would cancel the debt. */
+/*
+ * An account is kept while it owes CPU time. Otherwise a user could cancel the debt by deleting all
+ * rings.
+ */
 static void free_if_unused_locked(struct dmring_account *account, s64 now)
 {
 	lockdep_assert_held(&accounts_lock);
@@ -279,7 +285,10 @@ void dmring_quota_put(struct dmring_quota *quota)
 	quota->account = NULL;
 }
 
-/* Each thread waits for the debt up to its own, so the threads of a user take turns. */
+/*
+ * A thread sleeps until the user's budget covers all CPU time charged so far, including its own.
+ * Time that other threads are charged later does not delay it, so the user's threads take turns.
+ */
 u64 dmring_quota_use_cpu(const struct dmring_quota *quota, u64 ns)
 {
 	s64 cost = div_u64(ns * 100, READ_ONCE(userns_cpu_percent));

@@ -18,9 +18,12 @@ struct dmring_charge {
 	unsigned int pool;
 };
 
-/* Charge the current user. Returns 0, -ENOBUFS or -ENOMEM. @charge must be zeroed. May sleep. */
+/*
+ * Count @bytes against the current user's locked-memory limit. @charge must be zeroed. Returns 0,
+ * -ENOBUFS if that exceeds the limit, or -ENOMEM. May sleep.
+ */
 int dmring_charge_get(struct dmring_charge *charge, size_t bytes);
-/* Does nothing if nothing is charged. Any task context. */
+/* Undo the charge, if there is one. Any task context. */
 void dmring_charge_put(struct dmring_charge *charge);
 
 /* A ring that counts against the limits of a user namespace; invariant between get and put */
@@ -35,12 +38,12 @@ struct dmring_quota {
  */
 int dmring_quota_get(struct dmring_quota *quota, struct user_namespace *ns, bool network,
 		     struct netlink_ext_ack *extack);
-/* Does nothing if nothing is counted. Any task context. */
+/* Stop counting the ring, if it is counted. Any task context. */
 void dmring_quota_put(struct dmring_quota *quota);
 /* Charge @ns of CPU time. Returns when the thread may run again (ns, CLOCK_MONOTONIC). */
 u64 dmring_quota_use_cpu(const struct dmring_quota *quota, u64 ns);
 
-/* Call after all charges and quotas are put. */
+/* Free the remaining accounts. Call this after all charges and quotas are put. */
 void dmring_accounts_exit(void);
 
 #endif /* _DMRING_UTIL_ACCOUNT_H */

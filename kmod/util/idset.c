@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Two-level bitmap of member IDs, see idset.h.
+ * A two-level bitmap of member IDs. set->word has a bit for each ID. The summary, set->sum, has a
+ * bit for each word that may be non-zero.
  *
- * A summary bit is set after its word's bit. It is cleared only after the word was seen empty, and
- * the word is then checked again. So a set bit is hidden by a clear summary only while a setter or
- * a clearer is running. A summary bit may stay set over an empty word, if the bit was taken before
- * its setter reached the summary. A search clears it; otherwise dmring_idset_any() would stay true.
+ * A summary bit is set after the bit in its word. It is cleared only after the word was seen empty,
+ * and the word is then checked again. So a clear summary bit hides an ID only while a task is in
+ * the middle of setting or clearing.
+ *
+ * A summary bit may stay set over an empty word, if another task cleared the ID before the setter
+ * reached the summary. A search clears such bits, or dmring_idset_any() would stay true.
  */
 #include "idset.h"
 
@@ -13,14 +16,17 @@ void dmring_idset_set(struct dmring_idset *set, u32 id)
 {
 	u32 w = id / BITS_PER_LONG;
 
-	/* the caller's stores before the bit; pairs with idset_clear */
+	/* Order the caller's stores before the bit. Pairs with dmring_idset_clear(). */
 	smp_mb__before_atomic();
 	set_bit(id % BITS_PER_LONG, &set->word[w]);
-	/* the word before its summary; pairs with the barrier in idset_clear */
+	/* Set the word's bit before reading the summary. Pairs with clear_sum(). */
 	smp_mb__after_atomic();
 	if (!test_bit(w, set->sum))
 		set_bit(w, set->sum);
-	/* the bit before what the caller reads next; pairs with the holder's full barrier */
+	/*
+	 * Set the bit before the caller's next load, such as a trylock. Pairs with the full barrier
+	 * that the other task has before it reads the set.
+	 */
 	smp_mb__after_atomic();
 }
 
@@ -30,7 +36,7 @@ static unsigned long clear_sum(struct dmring_idset *set, u32 w)
 	unsigned long bits;
 
 	clear_bit(w, set->sum);
-	/* pairs with the barriers in idset_set */
+	/* Clear the summary before reading the word again. Pairs with dmring_idset_set(). */
 	smp_mb__after_atomic();
 	bits = READ_ONCE(set->word[w]);
 	if (bits)
@@ -46,7 +52,7 @@ bool dmring_idset_clear(struct dmring_idset *set, u32 id)
 	clear_bit(id % BITS_PER_LONG, &set->word[w]);
 	if (!READ_ONCE(set->word[w]))
 		more = clear_sum(set, w);
-	/* the bit taken before the slot is read; pairs with the one in idset_set */
+	/* Clear the bit before the caller reads the data. Pairs with dmring_idset_set(). */
 	smp_mb__after_atomic();
 	return more;
 }

@@ -3,8 +3,9 @@
  * A set of member IDs. With two levels, finding the next of 4,096 IDs takes two word searches.
  *
  * Locking: set and clear work in any context. Ordering: dmring_idset_set() has a full barrier after
- * setting the bit, and dmring_idset_clear() has one after clearing it. So a task that sets after a
- * store and a task that clears before loading that data cannot miss each other.
+ * setting the bit, and dmring_idset_clear() has one after clearing it. A producer stores data and
+ * then sets the ID. A consumer clears the ID and then loads the data. Either the consumer sees the
+ * data, or the ID is set afterwards.
  */
 #ifndef _DMRING_UTIL_IDSET_H
 #define _DMRING_UTIL_IDSET_H
@@ -23,16 +24,16 @@ struct dmring_idset {
 
 void dmring_idset_set(struct dmring_idset *set, u32 id);
 /*
- * Returns true if IDs were added to the emptied word meanwhile. Other tasks may have seen its
- * summary clear and given up, so the caller must check the set again.
+ * Remove @id. Returns true if that emptied its word, but another task added an ID to the word at
+ * the same time. A search may have missed that ID, so the caller must check the set again.
  */
 bool dmring_idset_clear(struct dmring_idset *set, u32 id);
 /* The first set ID at or after @start, wrapping around; -1 if the set is empty. */
 int dmring_idset_next(struct dmring_idset *set, u32 start);
 
 /*
- * The first word at or after @w that may be non-zero, or DMRING_IDSET_WORDS. find_next_bit() will
- * not do: its plain loads may be repeated, and the summary changes at any time.
+ * The first word at or after @w that may be non-zero, or DMRING_IDSET_WORDS. find_next_bit() is not
+ * safe here, because the compiler may repeat its plain loads while other tasks change the summary.
  */
 static inline u32 dmring_idset_next_word(const struct dmring_idset *set, u32 w)
 {

@@ -23,8 +23,8 @@ struct dmring_permission {
 unsigned int dmring_permission_of(const struct dmring_permission *perm, const struct cred *cred);
 
 /*
- * Has the netlink socket @sk read permission on a ring in @net, or CAP_NET_ADMIN there? As for a
- * file, the credentials of the socket's opener count. Any task context.
+ * May the netlink socket @sk read a ring in @net? That needs read permission or CAP_NET_ADMIN. As
+ * for a file, the credentials of the process that opened the socket count. Any task context.
  */
 bool dmring_socket_may_read(const struct dmring_permission *perm, const struct net *net,
 			    struct sock *sk);

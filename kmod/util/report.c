@@ -14,10 +14,13 @@
 #include "trace.h"
 
 /*
- * Rings outlive the netlink family when the module is unloaded. This is an rwsem and not RCU,
- * because sending allocates and may sleep. Listening is unprivileged, and all listeners' filters
- * run in the caller's context. So the caller must hold no other lock, and members that join or
- * leave defer the notification to the ring's thread.
+ * This lock keeps the netlink family registered while an event is sent. Rings can still send events
+ * while the module is being unloaded. It is an rwsem and not RCU, because sending allocates and may
+ * sleep.
+ *
+ * Any user may listen, and the socket filters of all listeners run in the sender's context. So a
+ * sender must hold no lock of the ring, and members that join or leave let the ring's thread send
+ * their events.
  */
 static DECLARE_RWSEM(notify_sem);
 static const struct genl_family *notify_family;	/* protected by notify_sem */
@@ -82,7 +85,7 @@ void dmring_notify(struct net *net, const char *ring, bool hide,
 	up_read(&notify_sem);
 }
 
-/* The extack buffer has only 80 bytes from Linux 6.2, and older kernels have none. */
+/* The text needs a buffer of our own. The kernel's has only 80 bytes, and none before Linux 6.2. */
 void dmring_extack(struct netlink_ext_ack *extack, const char *fmt, ...)
 {
 	struct dmring_extack_buf *to = container_of(extack, struct dmring_extack_buf, extack);

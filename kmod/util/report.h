@@ -58,15 +58,24 @@ struct dmring_ntf_info {
 	const char *why;
 };
 
-/* The family's multicast groups. The public one is last: released clients may take the last. */
+/*
+ * The family's multicast groups. The public one must stay last, because released clients may
+ * subscribe to whichever group is last.
+ */
 enum dmring_event_group {
 	DMRING_GROUP_ADMIN,
 	DMRING_GROUP_PUBLIC,
 };
 
-/* Send events to the listeners of @family; NULL stops that. No event is in flight on return. */
+/*
+ * Send future events to the listeners of @family, or to nobody if it is NULL. Waits for events that
+ * are being sent.
+ */
 void dmring_notify_set(const struct genl_family *family);
-/* If @hide is set, unprivileged listeners get only @ring and the kind. May sleep; no lock held. */
+/*
+ * Send an event about @ring. If @hide is set, unprivileged listeners learn only the ring's name and
+ * the kind of event. May sleep.
+ */
 void dmring_notify(struct net *net, const char *ring, bool hide,
 		   const struct dmring_ntf_info *info);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Tracepoints of dmring; scalars only.
+ * The module's tracepoints. They take plain values, so they depend on none of its structures.
  */
 #undef TRACE_SYSTEM
 #define TRACE_SYSTEM dmring
