@@ -130,32 +130,6 @@ static int do_ring_del(struct sk_buff *skb, struct genl_info *info)
 	return err ? err : dmring_ring_del(genl_info_net(info), name, info->extack);
 }
 
-/*
- * Run @fn on the ring that the @object nest names. If the command needs an ID attribute, @id is its
- * name for the error message. Otherwise @id is NULL.
- */
-static int with_ring(struct genl_info *info, u16 object, const char *id,
-		     int (*fn)(struct dmring_ring *ring, struct nlattr **tb,
-			       struct netlink_ext_ack *extack))
-{
-	struct nlattr *tb[DMRING_A_MEMBER_MAX + 1];
-	struct dmring_ring *ring;
-	int err = dmring_read_nest(info, object, tb, DMRING_A_MEMBER_MAX);
-
-	if (err)
-		return err;
-	if (id && !tb[ATTR_ID]) {
-		dmring_extack(info->extack, "the %s is missing", id);
-		return -EINVAL;
-	}
-	ring = dmring_read_ring(genl_info_net(info), tb[ATTR_RING], info->extack);
-	if (IS_ERR(ring))
-		return PTR_ERR(ring);
-	err = fn(ring, tb, info->extack);
-	dmring_ring_put(ring);
-	return err;
-}
-
 /* PEER_ADD and PEER_SET need both node ID and address. */
 static int read_peer(struct nlattr **tb, struct dmring_peer *peer, struct netlink_ext_ack *extack)
 {
@@ -213,31 +187,6 @@ static int elect(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ex
 	return err;
 }
 
-static int do_peer_add(struct sk_buff *skb, struct genl_info *info)
-{
-	return with_ring(info, DMRING_A_PEER, "node ID", add_peer);
-}
-
-static int do_peer_set(struct sk_buff *skb, struct genl_info *info)
-{
-	return with_ring(info, DMRING_A_PEER, "node ID", set_peer);
-}
-
-static int do_peer_del(struct sk_buff *skb, struct genl_info *info)
-{
-	return with_ring(info, DMRING_A_PEER, "node ID", del_peer);
-}
-
-static int do_member_evict(struct sk_buff *skb, struct genl_info *info)
-{
-	return with_ring(info, DMRING_A_MEMBER, "member ID", evict);
-}
-
-static int do_proxy_elect(struct sk_buff *skb, struct genl_info *info)
-{
-	return with_ring(info, DMRING_A_MEMBER, NULL, elect);
-}
-
 static int publish_alert(struct dmring_ring *ring, struct nlattr **tb,
 			 struct netlink_ext_ack *extack)
 {
@@ -251,19 +200,52 @@ static int publish_alert(struct dmring_ring *ring, struct nlattr **tb,
 	return 0;
 }
 
-static int do_alert(struct sk_buff *skb, struct genl_info *info)
+/**
+ * struct ring_command - a command that only needs its ring and the attributes of one nest
+ * @object: that nest
+ * @fn: performs the command
+ * @id: if the nest must have an ID attribute, its name for the error message
+ */
+struct ring_command {
+	u16 object;
+	int (*fn)(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack);
+	const char *id;
+};
+
+static const struct ring_command ring_commands[DMRING_CMD_MAX + 1] = {
+	[DMRING_CMD_PEER_ADD] = { DMRING_A_PEER, add_peer, "node ID" },
+	[DMRING_CMD_PEER_SET] = { DMRING_A_PEER, set_peer, "node ID" },
+	[DMRING_CMD_PEER_DEL] = { DMRING_A_PEER, del_peer, "node ID" },
+	[DMRING_CMD_MEMBER_EVICT] = { DMRING_A_MEMBER, evict, "member ID" },
+	[DMRING_CMD_PROXY_ELECT] = { DMRING_A_MEMBER, elect },
+	[DMRING_CMD_ALERT] = { DMRING_A_EVENT, publish_alert },
+	[DMRING_CMD_AUTH_SET] = { DMRING_A_AUTH, dmring_auth_set },
+};
+
+static int do_on_ring(struct sk_buff *skb, struct genl_info *info)
 {
-	return with_ring(info, DMRING_A_EVENT, NULL, publish_alert);
+	const struct ring_command *cmd = &ring_commands[info->genlhdr->cmd];
+	struct nlattr *tb[DMRING_A_MEMBER_MAX + 1];
+	struct dmring_ring *ring;
+	int err = dmring_read_nest(info, cmd->object, tb, DMRING_A_MEMBER_MAX);
+
+	if (err)
+		return err;
+	if (cmd->id && !tb[ATTR_ID]) {
+		dmring_extack(info->extack, "the %s is missing", cmd->id);
+		return -EINVAL;
+	}
+	ring = dmring_read_ring(genl_info_net(info), tb[ATTR_RING], info->extack);
+	if (IS_ERR(ring))
+		return PTR_ERR(ring);
+	err = cmd->fn(ring, tb, info->extack);
+	dmring_ring_put(ring);
+	return err;
 }
 
 static int do_reservation_set(struct sk_buff *skb, struct genl_info *info)
 {
 	return dmring_reservations_set(info, sk_user_ns(NETLINK_CB(skb).sk));
-}
-
-static int do_auth_set(struct sk_buff *skb, struct genl_info *info)
-{
-	return with_ring(info, DMRING_A_AUTH, NULL, dmring_auth_set);
 }
 
 /*
@@ -407,13 +389,37 @@ static int do_view_install(struct sk_buff *skb, struct genl_info *info)
 	return view_step(info, DMRING_VIEW_INSTALL);
 }
 
+typedef int (*show_fn)(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
+
+static int show_ring(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
+{
+	return dmring_show_ring(s, ring);
+}
+
+/* Rings of scope machine have no views. */
+static int show_one_view(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
+{
+	return dmring_ring_is_network(ring) ? dmring_show_view(s, ring) : 0;
+}
+
+static const show_fn dumps[DMRING_CMD_MAX + 1] = {
+	[DMRING_CMD_RING_GET] = show_ring,
+	[DMRING_CMD_PEER_GET] = dmring_show_peers,
+	[DMRING_CMD_MEMBER_GET] = dmring_show_members,
+	[DMRING_CMD_VIEW_GET] = show_one_view,
+	[DMRING_CMD_SERVICE_GET] = dmring_show_services,
+	[DMRING_CMD_STATUS_GET] = dmring_show_statuses,
+	[DMRING_CMD_RESERVATION_GET] = dmring_reservations_show,
+	[DMRING_CMD_TOPIC_GET] = dmring_show_topics,
+};
+
 /**
  * struct dump - progress of a dump
  * @serial: the ring to continue with
  * @only: serial of the only ring requested, 0 for all
  * @next: number of the next object in that ring
  * @why: error message, or NULL; netlink reads it until done()
- * @begun: the request has been parsed
+ * @show: appends the objects of one ring; NULL until the request has been parsed
  * @details: the objects are details, which a control ring hides
  */
 struct dump {
@@ -421,11 +427,9 @@ struct dump {
 	u64 only;
 	u64 next;
 	const char *why;
-	bool begun;
+	show_fn show;
 	bool details;
 };
-
-typedef int (*show_fn)(const struct dmring_show *s, struct dmring_ring *ring, u64 *next);
 
 /*
  * Parse a dump request. If it has a nest, the dump is limited to the ring named there. Netlink has
@@ -461,7 +465,7 @@ static int dump_begin(struct netlink_callback *cb, struct net *net, struct dump 
 	const struct genlmsghdr *head = nlmsg_data(cb->nlh);
 	int err;
 
-	d->begun = true;
+	d->show = dumps[head->cmd];
 	d->details = head->cmd != DMRING_CMD_RING_GET;
 	err = read_filter(cb, net, d, &ack.extack);
 	if (err && cb->extack) {
@@ -478,8 +482,7 @@ static int dump_done(struct netlink_callback *cb)
 	return 0;
 }
 
-static int dump_ring(const struct dmring_show *s, struct dmring_ring *ring, struct dump *d,
-		     show_fn fn)
+static int dump_ring(const struct dmring_show *s, struct dmring_ring *ring, struct dump *d)
 {
 	int err;
 
@@ -490,7 +493,7 @@ static int dump_ring(const struct dmring_show *s, struct dmring_ring *ring, stru
 	if (ring->serial != d->serial)
 		d->next = 0;
 	d->serial = ring->serial;
-	err = fn(s, ring, &d->next);
+	err = d->show(s, ring, &d->next);
 	if (err)
 		return err;
 	d->serial++;
@@ -498,7 +501,7 @@ static int dump_ring(const struct dmring_show *s, struct dmring_ring *ring, stru
 	return 0;
 }
 
-static int dump(struct sk_buff *skb, struct netlink_callback *cb, show_fn fn)
+static int dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	struct dump *d = (struct dump *)cb->ctx;
 	struct net *net = sock_net(skb->sk);
@@ -516,12 +519,12 @@ static int dump(struct sk_buff *skb, struct netlink_callback *cb, show_fn fn)
 	int err = 0;
 
 	BUILD_BUG_ON(sizeof(*d) > sizeof(cb->ctx));
-	if (!d->begun)
+	if (!d->show)
 		err = dump_begin(cb, net, d);
 	if (err)
 		return err;
 	for (ring = dmring_ring_next(net, NULL); ring; ring = dmring_ring_next(net, ring)) {
-		err = dump_ring(&s, ring, d, fn);
+		err = dump_ring(&s, ring, d);
 		if (err) {
 			dmring_ring_put(ring);
 			return skb->len ? skb->len : err;
@@ -530,57 +533,11 @@ static int dump(struct sk_buff *skb, struct netlink_callback *cb, show_fn fn)
 	return skb->len;
 }
 
-static int show_ring(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
-{
-	return dmring_show_ring(s, ring);
-}
-
-static int dump_rings(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, show_ring);
-}
-
-static int dump_peers(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, dmring_show_peers);
-}
-
-/* Rings of scope machine have no views. */
-static int show_one_view(const struct dmring_show *s, struct dmring_ring *ring, u64 *next)
-{
-	return dmring_ring_is_network(ring) ? dmring_show_view(s, ring) : 0;
-}
-
 /* A view cannot be split across messages, so the buffer must hold a whole one. */
 static int start_views(struct netlink_callback *cb)
 {
 	cb->min_dump_alloc = DMRING_VIEW_REPLY_MAX;
 	return 0;
-}
-
-static int dump_views(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, show_one_view);
-}
-
-static int dump_services(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, dmring_show_services);
-}
-
-static int dump_statuses(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, dmring_show_statuses);
-}
-
-static int dump_topics(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, dmring_show_topics);
-}
-
-static int dump_reservations(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, dmring_reservations_show);
 }
 
 /*
@@ -601,11 +558,6 @@ static int start_members(struct netlink_callback *cb)
 	return 0;
 }
 
-static int dump_members(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	return dump(skb, cb, dmring_show_members);
-}
-
 /*
  * The family
  */
@@ -617,17 +569,17 @@ static const do_fn commands[DMRING_CMD_MAX + 1] = {
 	[DMRING_CMD_RING_SET] = do_ring_set,
 	[DMRING_CMD_RING_DEL] = do_ring_del,
 	[DMRING_CMD_RING_GET] = do_ring_get,
-	[DMRING_CMD_PEER_ADD] = do_peer_add,
-	[DMRING_CMD_PEER_SET] = do_peer_set,
-	[DMRING_CMD_PEER_DEL] = do_peer_del,
-	[DMRING_CMD_MEMBER_EVICT] = do_member_evict,
-	[DMRING_CMD_PROXY_ELECT] = do_proxy_elect,
+	[DMRING_CMD_PEER_ADD] = do_on_ring,
+	[DMRING_CMD_PEER_SET] = do_on_ring,
+	[DMRING_CMD_PEER_DEL] = do_on_ring,
+	[DMRING_CMD_MEMBER_EVICT] = do_on_ring,
+	[DMRING_CMD_PROXY_ELECT] = do_on_ring,
 	[DMRING_CMD_VIEW_GET] = do_view_get,
 	[DMRING_CMD_VIEW_PREPARE] = do_view_prepare,
 	[DMRING_CMD_VIEW_FILL] = do_view_fill,
 	[DMRING_CMD_VIEW_INSTALL] = do_view_install,
-	[DMRING_CMD_ALERT] = do_alert,
-	[DMRING_CMD_AUTH_SET] = do_auth_set,
+	[DMRING_CMD_ALERT] = do_on_ring,
+	[DMRING_CMD_AUTH_SET] = do_on_ring,
 	[DMRING_CMD_RESERVATION_SET] = do_reservation_set,
 };
 
@@ -653,36 +605,36 @@ static int do_command(struct sk_buff *skb, struct genl_info *info)
 	{ .cmd = DMRING_CMD_##command, .doit = do_command, .policy = (top),	\
 	  .maxattr = DMRING_A_MAX, .flags = GENL_UNS_ADMIN_PERM }
 
-#define SHOW(command, do_fn, dump_fn, top)					\
-	{ .cmd = DMRING_CMD_##command, .doit = (do_fn), .dumpit = (dump_fn),	\
+#define SHOW(command, do_fn, top)						\
+	{ .cmd = DMRING_CMD_##command, .doit = (do_fn), .dumpit = dump,		\
 	  .done = dump_done, .policy = (top), .maxattr = DMRING_A_MAX }
 
 static const struct genl_ops dmring_ops[] = {
 	DO(RING_ADD, ring_top),
 	DO(RING_SET, ring_top),
 	DO(RING_DEL, ring_name_top),
-	SHOW(RING_GET, do_command, dump_rings, ring_name_top),
+	SHOW(RING_GET, do_command, ring_name_top),
 	DO(PEER_ADD, peer_top),
 	DO(PEER_SET, peer_top),
 	DO(PEER_DEL, peer_id_top),
-	SHOW(PEER_GET, NULL, dump_peers, peer_name_top),
-	{ .cmd = DMRING_CMD_MEMBER_GET, .start = start_members, .dumpit = dump_members,
+	SHOW(PEER_GET, NULL, peer_name_top),
+	{ .cmd = DMRING_CMD_MEMBER_GET, .start = start_members, .dumpit = dump,
 	  .done = dump_done, .policy = member_name_top, .maxattr = DMRING_A_MAX },
 	DO(MEMBER_EVICT, member_id_top),
 	DO(PROXY_ELECT, member_id_top),
 	{ .cmd = DMRING_CMD_VIEW_GET, .doit = do_command, .start = start_views,
-	  .dumpit = dump_views, .done = dump_done, .policy = view_name_top,
+	  .dumpit = dump, .done = dump_done, .policy = view_name_top,
 	  .maxattr = DMRING_A_MAX },
 	DO(VIEW_PREPARE, view_top),
 	DO(VIEW_FILL, view_top),
 	DO(VIEW_INSTALL, view_top),
 	DO(ALERT, alert_top),
 	DO(AUTH_SET, auth_top),
-	SHOW(SERVICE_GET, NULL, dump_services, service_name_top),
-	SHOW(STATUS_GET, NULL, dump_statuses, status_name_top),
+	SHOW(SERVICE_GET, NULL, service_name_top),
+	SHOW(STATUS_GET, NULL, status_name_top),
 	DO(RESERVATION_SET, reservation_top),
-	SHOW(RESERVATION_GET, NULL, dump_reservations, reservation_name_top),
-	SHOW(TOPIC_GET, NULL, dump_topics, topic_name_top),
+	SHOW(RESERVATION_GET, NULL, reservation_name_top),
+	SHOW(TOPIC_GET, NULL, topic_name_top),
 };
 
 static const struct genl_multicast_group dmring_groups[] = {

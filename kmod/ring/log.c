@@ -58,15 +58,6 @@ void dmring_log_free(struct dmring_log *log)
 	dmring_charge_put(&log->charge);
 }
 
-static void read_log(const struct dmring_log *log, u64 pos, void *to, u32 n)
-{
-	u64 at = pos & (log->size - 1);
-	u32 first = min_t(u64, n, log->size - at);
-
-	memcpy(to, log->data + at, first);
-	memcpy(to + first, log->data, n - first);
-}
-
 const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry)
 {
 	return dmring_log_at(log, log->index[entry & (log->entries - 1)] / DMRING_ALIGN, false);
@@ -74,9 +65,10 @@ const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry)
 
 void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec)
 {
+	struct dmring_source src = { log->data, dmring_log_payload(rec), log->size - 1 };
 	struct dmring_ev ev;
 
-	read_log(log, dmring_log_payload(rec), &ev, sizeof(ev));
+	dmring_source_take(&src, &ev, sizeof(ev));
 	if (ev.what == DMRING_EV_VIEW)
 		log->next_counts = (struct dmring_index_counts){ .view = ev.arg };
 }
