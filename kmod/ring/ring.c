@@ -156,7 +156,7 @@ void dmring_ring_log(const struct dmring_ring *ring, const char *fmt, ...)
 	va_end(args);
 }
 
-bool dmring_ring_has_address(const struct dmring_ring *ring, u32 node)
+bool dmring_ring_has_address(struct dmring_ring *ring, u32 node)
 {
 	u32 i;
 

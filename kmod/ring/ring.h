@@ -283,7 +283,7 @@ __printf(2, 3) void dmring_ring_log(const struct dmring_ring *ring, const char *
  * Is @node this host or one of its peers? The thread calls this too, while the task that waits for
  * it owns ring->conf.
  */
-bool dmring_ring_has_address(const struct dmring_ring *ring, u32 node);
+bool dmring_ring_has_address(struct dmring_ring *ring, u32 node);
 
 /* Free consumed large messages. Call without ring->lock: vfree() may sleep. */
 void dmring_ring_free_spent(struct dmring_big *spent);
