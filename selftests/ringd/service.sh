@@ -171,7 +171,7 @@ keeps() {
 	echo "$fleet" >/etc/dmring.conf
 }
 
-stops() {
+survives_stop() {
 	succeeds inside systemctl stop ringd ringd-functions
 	equal "remaining instances" "" "$(instances 7002)"
 	succeeds ringctl ring wait fleet timeout 30
@@ -258,7 +258,7 @@ reloads
 verdict "a reload returns when it is applied, and fails on an invalid configuration"
 keeps
 verdict "the keepers follow each start, restart and reload of ringd and dmring"
-stops
+survives_stop
 verdict "rings survive a stop; an invalid configuration fails the unit"
 recovers
 verdict "ringd and its functions start when the module arrives last"
