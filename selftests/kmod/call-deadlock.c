@@ -5,8 +5,6 @@
  *
  *	0 --calls--> 1 --calls--> 2 --calls--> ... --calls--> 0
  */
-#include <pthread.h>
-
 #include "../lib/calls.h"
 
 #define SEATS_MAX	5
@@ -14,8 +12,6 @@
 
 struct seat {
 	pthread_t thread;
-	const char *ring;
-	int me;
 	int next;		/* the member that it calls */
 	uint32_t requests;
 	uint32_t ask;		/* bytes per request */
@@ -26,23 +22,8 @@ struct seat {
 	int error;
 };
 
-FIXTURE(cycle) {
-	const char *name;
-};
-
-FIXTURE_SETUP(cycle)
-{
-	/* do not evict a member that is briefly stalled on a busy machine */
-	const struct rig_conf conf = { .mode = 0666, .slow_ms = 60000 };
-
-	self->name = rig_name("circle");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
-}
-
-FIXTURE_TEARDOWN(cycle)
-{
-	EXPECT_EQ(0, rig_ring_del(self->name));
-}
+/* The long timeout keeps a member that is briefly stalled on a busy machine from being evicted. */
+#define add_patient_ring()	add_ring(.mode = 0666, .slow_ms = 60000)
 
 static void name_of(int seat, char *name)
 {
@@ -120,29 +101,23 @@ static void *sit(void *arg)
 	return NULL;
 }
 
-static void go_round(struct __test_metadata *_metadata, const char *ring, int seats,
-		     const struct seat *like)
+static void go_round(int seats, struct seat like)
 {
+	const char *ring = add_patient_ring();
 	struct seat seat[SEATS_MAX];
 	char name[DMRING_NAME_SIZE];
 	int i;
 
 	for (i = 0; i < seats; i++) {
-		struct dmring_opts o = {
-			.size = sizeof(o),
-			.flags = DMRING_CALLS | (like->say ? 0 : DMRING_SEND_ONLY),
-		};
-
-		seat[i] = *like;
-		seat[i].ring = ring;
-		seat[i].me = i;
+		seat[i] = like;
+		seat[i].requests = rig_knob("DMRING_CALLS", 1000);
 		seat[i].next = (i + 1) % seats;
-		ASSERT_EQ(0, dmring_attach(&seat[i].r, ring, &o)) TH_LOG("%s", dmring_why());
+		seat[i].r = join(ring, .flags = DMRING_CALLS | (like.say ? 0 : DMRING_SEND_ONLY));
 		name_of(i, name);
 		ASSERT_EQ(0, dmring_offer(seat[i].r, name, NULL));
 	}
 	for (i = 0; i < seats; i++)
-		ASSERT_EQ(0, pthread_create(&seat[i].thread, NULL, sit, &seat[i]));
+		seat[i].thread = start_thread(sit, &seat[i]);
 	for (i = 0; i < seats; i++)
 		ASSERT_EQ(0, pthread_join(seat[i].thread, NULL));
 	for (i = 0; i < seats; i++) {
@@ -152,71 +127,55 @@ static void go_round(struct __test_metadata *_metadata, const char *ring, int se
 		EXPECT_EQ(0, s->wrong);
 		EXPECT_EQ(s->requests, s->ended)
 			TH_LOG("seat %d: sent %u, served %u", i, s->asked, s->served);
-		EXPECT_EQ(0, dmring_detach(s->r));
 	}
 }
 
-static uint32_t requests(void)
+TEST(cycle_of_two)
 {
-	return rig_knob("DMRING_CALLS", 1000);
+	go_round(2, (struct seat){ .ask = 1000, .reply = 1000 });
 }
 
-TEST_F(cycle, of_two)
+TEST(cycle_of_three)
 {
-	const struct seat like = { .requests = requests(), .ask = 1000, .reply = 1000 };
-
-	go_round(_metadata, self->name, 2, &like);
+	go_round(3, (struct seat){ .ask = 1000, .reply = 1000 });
 }
 
-TEST_F(cycle, of_three)
+TEST(cycle_of_five)
 {
-	const struct seat like = { .requests = requests(), .ask = 1000, .reply = 1000 };
-
-	go_round(_metadata, self->name, 3, &like);
-}
-
-TEST_F(cycle, of_five)
-{
-	const struct seat like = { .requests = requests(), .ask = 1000, .reply = 1000 };
-
-	go_round(_metadata, self->name, 5, &like);
+	go_round(5, (struct seat){ .ask = 1000, .reply = 1000 });
 }
 
 /* The requests fit an output space, but their replies do not. */
-TEST_F(cycle, short_requests_long_replies)
+TEST(short_requests_long_replies)
 {
-	const struct seat like = { .requests = requests(), .ask = 4, .reply = 10000 };
-
-	go_round(_metadata, self->name, 2, &like);
+	go_round(2, (struct seat){ .ask = 4, .reply = 10000 });
 }
 
 /* Messages queue behind blocked requests, and replies behind those messages. */
-TEST_F(cycle, with_messages)
+TEST(with_messages)
 {
-	const struct seat like = { .requests = requests(), .ask = 1000, .reply = 1000, .say = 3 };
-
-	go_round(_metadata, self->name, 3, &like);
+	go_round(3, (struct seat){ .ask = 1000, .reply = 1000, .say = 3 });
 }
 
 /*
  * The parts of a reply keep their order, whichever path each takes, while the server's own requests
  * are blocked by a member that does not read.
  */
-TEST_F(cycle, partial_replies_overtake_requests)
+TEST(partial_replies_overtake_requests)
 {
 	const int parts = 60;
-	struct dmring *busy = join(self->name, 4096), *s = join(self->name, 0);
-	struct dmring *c = join(self->name, 1 << 20);
+	const char *name = add_patient_ring();
+	struct dmring *busy = join_calls(name, .out_size = 4096), *s = join_calls(name);
+	struct dmring *c = join_calls(name, .out_size = 1 << 20);
 	char text[3000] = "";
 	uint32_t i, waiting;
 	struct dmring_msg m;
 	uint64_t cap;
 
-	ASSERT_TRUE(busy && s && c) TH_LOG("%s", dmring_why());
 	ASSERT_EQ(0, dmring_offer(busy, "busy", NULL));
 	ASSERT_EQ(0, dmring_offer(s, "work", NULL));
 	ASSERT_EQ(0, ask(c, "q", 1, 0, -1));
-	cap = request(_metadata, s, "q");
+	cap = expect_request(s, "q");
 	/* one request is delivered, the others wait */
 	for (i = 0; i < 5; i++)
 		ASSERT_EQ(0, dmring_call_start(s, "busy", text, sizeof(text), i, 0, -1));
@@ -226,41 +185,38 @@ TEST_F(cycle, partial_replies_overtake_requests)
 	}
 	ASSERT_EQ(0, dmring_reply(s, cap, "end", 3));
 	for (i = 0; i < parts; i++) {
-		ASSERT_EQ(0, next(c, &m, WAIT_MS)) TH_LOG("part %u", i);
+		ASSERT_EQ(0, peek_wait(c, &m, WAIT_MS)) TH_LOG("part %u", i);
 		ASSERT_EQ(sizeof(text), m.len);
 		ASSERT_EQ(0, memcmp(m.data, &i, sizeof(i))) TH_LOG("part %u", i);
 		ASSERT_EQ(0, dmring_release(c));
 	}
-	ends(_metadata, c, 1, 0, "end");
+	expect_reply(c, 1, 0, "end");
 	/* they were blocked all along, and now continue */
-	EXPECT_EQ(1, rig_ring_stat(self->name, DMRING_A_STAT_CALLS_OPEN));
+	EXPECT_EQ(1, rig_ring_stat(name, DMRING_A_STAT_CALLS_OPEN));
 	for (waiting = 5, i = 0; i < waiting; i++) {
-		ASSERT_EQ(0, next(busy, &m, WAIT_MS)) TH_LOG("request %u", i);
+		ASSERT_EQ(0, peek_wait(busy, &m, WAIT_MS)) TH_LOG("request %u", i);
 		ASSERT_EQ(DMRING_REC_REQUEST, m.type);
 		cap = m.ref;
 		ASSERT_EQ(0, dmring_release(busy));
 		ASSERT_EQ(0, dmring_reply(busy, cap, "", 0));
-		ends(_metadata, s, i, 0, "");
+		expect_reply(s, i, 0, "");
 	}
-	leave(&busy);
-	leave(&s);
-	leave(&c);
 }
 
 /* A dead server's replies are delivered, including those that did not fit its input space. */
-TEST_F(cycle, last_replies)
+TEST(last_replies)
 {
-	struct dmring *busy = join(self->name, 4096), *s = join(self->name, 0);
-	struct dmring *c = join(self->name, 0);
+	const char *name = add_patient_ring();
+	struct dmring *busy = join_calls(name, .out_size = 4096), *s = join_calls(name);
+	struct dmring *c = join_calls(name);
 	static char text[3000];
 	uint64_t cap[20], i;
 
-	ASSERT_TRUE(busy && s && c) TH_LOG("%s", dmring_why());
 	ASSERT_EQ(0, dmring_offer(busy, "busy", NULL));
 	ASSERT_EQ(0, dmring_offer(s, "work", NULL));
 	for (i = 0; i < 20; i++) {
 		ASSERT_EQ(0, ask(c, "q", i, 0, -1));
-		cap[i] = request(_metadata, s, "q");
+		cap[i] = expect_request(s, "q");
 	}
 	while (!dmring_call_start(s, "busy", text, sizeof(text), 0, 0, -1))
 		;
@@ -268,9 +224,7 @@ TEST_F(cycle, last_replies)
 		ASSERT_EQ(0, dmring_reply(s, cap[i], "last", 4));
 	leave(&s);
 	for (i = 0; i < 20; i++)
-		ends(_metadata, c, i, 0, "last");
-	leave(&busy);
-	leave(&c);
+		expect_reply(c, i, 0, "last");
 }
 
 TEST_HARNESS_MAIN

@@ -23,6 +23,7 @@ FIXTURE(full) {
 };
 
 #define PIECE	3000
+#define PAST	2	/* a deadline that expires soon, in ms */
 
 static int send_piece(struct dmring *r, int no)
 {
@@ -43,17 +44,11 @@ static int send_next(FIXTURE_DATA(full) *self)
 
 FIXTURE_SETUP(full)
 {
-	const struct rig_conf conf = {
-		.mode = 0666, .slow = DMRING_SLOW_BLOCK, .log = 64 << 10,
-	};
-
-	self->name = rig_name("full");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
-	self->lazy = join(self->name, 0);
-	self->full = join(self->name, 0);
-	self->c = join(self->name, 0);
-	self->s = join(self->name, 8192);
-	ASSERT_TRUE(self->lazy && self->full && self->c && self->s) TH_LOG("%s", dmring_why());
+	self->name = add_ring(.mode = 0666, .slow = DMRING_SLOW_BLOCK, .log = 64 << 10);
+	self->lazy = join_calls(self->name);
+	self->full = join_calls(self->name);
+	self->c = join_calls(self->name);
+	self->s = join_calls(self->name, .out_size = 8192);
 	ASSERT_EQ(0, dmring_offer(self->s, "work", NULL));
 	/* the combined capacity of log and input space */
 	ASSERT_LE(0, rig_fill(self->name, send_next(self)));
@@ -62,14 +57,7 @@ FIXTURE_SETUP(full)
 	ASSERT_LT(0, rig_ring_stat(self->name, DMRING_A_STAT_FULL));
 }
 
-FIXTURE_TEARDOWN(full)
-{
-	leave(&self->lazy);
-	leave(&self->full);
-	leave(&self->c);
-	leave(&self->s);
-	EXPECT_EQ(0, rig_ring_del(self->name));
-}
+FIXTURE_WITHOUT_TEARDOWN(full)
 
 /* Read and discard everything that is pending. */
 static void skip(FIXTURE_DATA(full) *self, struct dmring *r)
@@ -93,7 +81,7 @@ static void skip(FIXTURE_DATA(full) *self, struct dmring *r)
 }
 
 /* @lazy receives all messages of @full, intact and in order, unhindered by the other members. */
-static void comes_whole(struct __test_metadata *_metadata, FIXTURE_DATA(full) *self)
+static void comes_whole(FIXTURE_DATA(full) *self)
 {
 	struct dmring_msg m;
 	int no, i;
@@ -102,7 +90,7 @@ static void comes_whole(struct __test_metadata *_metadata, FIXTURE_DATA(full) *s
 		skip(self, self->full);
 		skip(self, self->c);
 		skip(self, self->s);
-		ASSERT_EQ(0, next(self->lazy, &m, WAIT_MS)) TH_LOG("%d of %d", no, self->sent);
+		ASSERT_EQ(0, peek_wait(self->lazy, &m, WAIT_MS)) TH_LOG("%d of %d", no, self->sent);
 		ASSERT_EQ(PIECE, m.len);
 		ASSERT_EQ(0, memcmp(m.data, &no, sizeof(no)));
 		for (i = sizeof(no); i < PIECE; i++)
@@ -120,18 +108,18 @@ TEST_F(full, others_continue)
 	skip(self, self->c);
 	for (i = 0; i < 50; i++) {
 		ASSERT_EQ(0, ask(self->c, "hello", i, 0, WAIT_MS));
-		ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "hello"), "world", 5));
-		ends(_metadata, self->c, i, 0, "world");
+		serve_request(self->s, "hello", "world");
+		expect_reply(self->c, i, 0, "world");
 	}
 	/* a request that expires while no server takes it */
 	ASSERT_EQ(0, ask(self->c, "late", 50, 0, PAST));
-	ends(_metadata, self->c, 50, -ETIMEDOUT, "");
+	expect_reply(self->c, 50, -ETIMEDOUT, "");
 	/* a server that leaves */
 	ASSERT_EQ(0, ask(self->c, "gone", 51, 0, WAIT_MS));
 	ASSERT_TRUE(are_open(self->name, 1));
 	leave(&self->s);
-	ends(_metadata, self->c, 51, -EOWNERDEAD, "");
-	comes_whole(_metadata, self);
+	expect_reply(self->c, 51, -EOWNERDEAD, "");
+	comes_whole(self);
 }
 
 /* A call queued behind a blocked message must still honour its timeout. */
@@ -145,12 +133,12 @@ TEST_F(full, timeout_behind_a_blocked_message)
 	EXPECT_EQ(-ETIMEDOUT, dmring_call(self->full, "work", "x", 1, buf, sizeof(buf), 200));
 	EXPECT_LE(200, rig_ms() - begin);
 	EXPECT_GT(WAIT_MS, rig_ms() - begin);
-	comes_whole(_metadata, self);
+	comes_whole(self);
 	/* it has expired: no server gets it, and no ending is reported */
 	skip(self, self->s);
-	nothing(_metadata, self->s);
+	expect_nothing(self->s);
 	skip(self, self->full);
-	nothing(_metadata, self->full);
+	expect_nothing(self->full);
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_CALLS_OPEN));
 }
 
@@ -164,29 +152,29 @@ TEST_F(full, nothing_is_lost)
 	skip(self, self->c);
 	for (i = 0; i < 10; i++) {
 		ASSERT_EQ(0, ask(self->c, "hello", i, 0, WAIT_MS));
-		ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "hello"), "", 0));
-		ends(_metadata, self->c, i, 0, "");
+		serve_request(self->s, "hello", "");
+		expect_reply(self->c, i, 0, "");
 	}
 	/* a second member, with a request behind a blocked message */
 	ASSERT_EQ(0, send_piece(self->c, 99));
 	ASSERT_EQ(0, ask(self->c, "last", 0, DMRING_REQUEST_ONE_WAY, -1));
 	leave(&self->c);
-	nothing(_metadata, self->s);
+	expect_nothing(self->s);
 	self->requests = 0;
-	comes_whole(_metadata, self);
+	comes_whole(self);
 	ASSERT_TRUE(rig_within(WAIT_MS, (skip(self, self->s), self->requests)));
 	EXPECT_EQ(1, self->requests);
 	EXPECT_EQ(99, self->after);
 }
 
 /* Skip to the next request of @r and return its capability. */
-static uint64_t cap_of(struct __test_metadata *_metadata, struct dmring *r)
+static uint64_t cap_of(struct dmring *r)
 {
 	struct dmring_msg m;
 	uint64_t cap = 0;
 
 	while (!cap) {
-		ASSERT_EQ(0, next(r, &m, WAIT_MS));
+		ASSERT_EQ(0, peek_wait(r, &m, WAIT_MS));
 		cap = m.type == DMRING_REC_REQUEST ? m.ref : 0;
 		ASSERT_EQ(0, dmring_release(r));
 	}
@@ -201,8 +189,8 @@ TEST_F(full, a_server_leaves)
 	ASSERT_EQ(0, dmring_offer(self->full, "full", NULL));
 	ASSERT_EQ(0, dmring_call_start(self->c, "full", "a", 1, 1, 0, -1));
 	ASSERT_EQ(0, dmring_call_start(self->c, "full", "b", 1, 2, 0, -1));
-	cap = cap_of(_metadata, self->full);
-	cap_of(_metadata, self->full);
+	cap = cap_of(self->full);
+	cap_of(self->full);
 	ASSERT_EQ(0, dmring_reply(self->full, cap, "reply", 5));
 	skip(self, self->c);
 	leave(&self->full);
@@ -210,10 +198,10 @@ TEST_F(full, a_server_leaves)
 	ASSERT_TRUE(rig_within(WAIT_MS, (skip(self, self->c), self->replies)));
 	EXPECT_EQ(2, self->ref);
 	EXPECT_EQ(-EOWNERDEAD, self->error);
-	nothing(_metadata, self->c);
+	expect_nothing(self->c);
 	EXPECT_EQ(1, self->replies);
 	/* the answered one, whose reply is behind the blocked messages */
-	comes_whole(_metadata, self);
+	comes_whole(self);
 	ASSERT_TRUE(rig_within(WAIT_MS, (skip(self, self->c), self->replies > 1)));
 	EXPECT_EQ(2, self->replies);
 	EXPECT_EQ(1, self->ref);

@@ -5,8 +5,6 @@
  *
  *	c, d --- requests ---> s, and in some tests t
  */
-#include <poll.h>
-#include <pthread.h>
 #include <sched.h>
 #include <sys/epoll.h>
 
@@ -21,43 +19,17 @@
 #define SHARE	(HALF / 2 / MEMBERS)	/* of the next quarter */
 
 FIXTURE(waiting) {
-	const char *name;
-	struct dmring *c;
-	struct dmring *d;
-	struct dmring *s;
-	struct dmring *t;
+	CALL_MEMBERS;
 	struct dmring *client[CROWD];
 	struct dmring *server[SERVERS];
 };
 
 FIXTURE_SETUP(waiting)
 {
-	const struct rig_conf conf = { .mode = 0666 };
-
-	self->name = rig_name("wait");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
-	self->c = join(self->name, 0);
-	self->d = join(self->name, 0);
-	self->s = join(self->name, 8192);
-	self->t = join(self->name, 8192);
-	ASSERT_TRUE(self->c && self->d && self->s && self->t) TH_LOG("%s", dmring_why());
-	ASSERT_EQ(0, dmring_offer(self->s, "work", NULL)) TH_LOG("%s", dmring_why());
+	set_up_calls(self);
 }
 
-FIXTURE_TEARDOWN(waiting)
-{
-	int i;
-
-	for (i = 0; i < CROWD; i++)
-		leave(&self->client[i]);
-	for (i = 0; i < SERVERS; i++)
-		leave(&self->server[i]);
-	leave(&self->c);
-	leave(&self->d);
-	leave(&self->s);
-	leave(&self->t);
-	EXPECT_EQ(0, rig_ring_del(self->name));
-}
+FIXTURE_WITHOUT_TEARDOWN(waiting)
 
 /* Read all pending requests at once and return their number. */
 static int take_all(struct dmring *r)
@@ -80,15 +52,16 @@ TEST_F(waiting, call_limit_does_not_block_one_way)
 
 	for (i = 0; i < DMRING_CALLS_MAX; i++) {
 		ASSERT_EQ(0, ask(self->c, "held", i, 0, -1));
-		caps[i] = request(_metadata, self->s, "held");
+		caps[i] = expect_request(self->s, "held");
 	}
 	ASSERT_EQ(0, ask(self->t, "waits", 1, 0, -1));
 	memset(text, 'x', sizeof(text) - 1);
 	for (i = 0; i < n; i++)
 		ASSERT_EQ(0, ask(self->d, text, i, DMRING_REQUEST_ONE_WAY, -1));
-	nothing(_metadata, self->t);
+	expect_nothing(self->t);
 	while (seen < n) {
-		ASSERT_EQ(0, next(self->s, &m, WAIT_MS)) TH_LOG("%llu", (unsigned long long)seen);
+		ASSERT_EQ(0, peek_wait(self->s, &m, WAIT_MS))
+			TH_LOG("%llu", (unsigned long long)seen);
 		/* read everything, so that free space is signalled only once */
 		do {
 			EXPECT_EQ(sizeof(text) - 1, m.len);
@@ -96,15 +69,14 @@ TEST_F(waiting, call_limit_does_not_block_one_way)
 		} while (!dmring_peek(self->s, &m));
 		ASSERT_EQ(0, dmring_release(self->s));
 	}
-	nothing(_metadata, self->s);
+	expect_nothing(self->s);
 	ASSERT_EQ(0, dmring_reply(self->s, caps[0], "", 0));
-	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "waits"), "done", 4));
-	ends(_metadata, self->t, 1, 0, "done");
+	serve_request(self->s, "waits", "done");
+	expect_reply(self->t, 1, 0, "done");
 }
 
 /* Does a server take the request of c before it expires? */
-static bool is_taken(struct __test_metadata *_metadata, FIXTURE_DATA(waiting) *self,
-		     const char *text)
+static bool is_taken(FIXTURE_DATA(waiting) *self, const char *text)
 {
 	uint64_t served = rig_ring_stat(self->name, DMRING_A_STAT_SERVED);
 	struct dmring_ev ev = {};
@@ -132,14 +104,14 @@ TEST_F(waiting, waiters_need_different_servers)
 	ASSERT_EQ(0, dmring_offer(self->t, "work", NULL));
 	/* until three in a row expire: a single one may expire before it reaches the ring */
 	for (n = 0; n < 200 && late < 3; n++)
-		late = is_taken(_metadata, self, text) ? 0 : late + 1;
+		late = is_taken(self, text) ? 0 : late + 1;
 	ASSERT_EQ(3, late);
 	ASSERT_EQ(0, ask(self->s, text, 1000, DMRING_REQUEST_ONE_WAY, -1));
 	ASSERT_EQ(0, ask(self->d, text, 1001, DMRING_REQUEST_ONE_WAY, -1));
 	rig_sleep(100);
 	ASSERT_LT(5, take_all(self->s));
-	request(_metadata, self->s, text);
-	nothing(_metadata, self->s);
+	expect_request(self->s, text);
+	expect_nothing(self->s);
 }
 
 /* Total CPU time (jiffies) */
@@ -155,8 +127,7 @@ static unsigned long long busy(void)
 	return n == 7 ? user + nice + sys + irq + soft : 0;
 }
 
-static void hold(struct __test_metadata *_metadata, struct dmring *client, struct dmring *server,
-		 int n)
+static void hold(struct dmring *client, struct dmring *server, int n)
 {
 	char name[16];
 	int i;
@@ -169,21 +140,17 @@ static void hold(struct __test_metadata *_metadata, struct dmring *client, struc
 }
 
 /* Half of the table is taken, and @d has used up its share of the other half. */
-static void fill_table(struct __test_metadata *_metadata, FIXTURE_DATA(waiting) *self)
+static void fill_table(FIXTURE_DATA(waiting) *self)
 {
 	int i;
 
-	for (i = 0; i < SERVERS; i++) {
-		self->server[i] = join(self->name, 128 << 10);
-		ASSERT_NE(NULL, self->server[i]) TH_LOG("%s", dmring_why());
-	}
-	for (i = 0; i < CROWD; i++) {
-		self->client[i] = join(self->name, 0);
-		ASSERT_NE(NULL, self->client[i]) TH_LOG("%s", dmring_why());
-	}
+	for (i = 0; i < SERVERS; i++)
+		self->server[i] = join_calls(self->name, .out_size = 128 << 10);
+	for (i = 0; i < CROWD; i++)
+		self->client[i] = join_calls(self->name);
 	for (i = 0; i < FULL; i++)
-		hold(_metadata, self->client[i % CROWD], self->server[i], DMRING_CALLS_MAX);
-	hold(_metadata, self->d, self->server[FULL], SHARE);
+		hold(self->client[i % CROWD], self->server[i], DMRING_CALLS_MAX);
+	hold(self->d, self->server[FULL], SHARE);
 	ASSERT_TRUE(are_open(self->name, HALF + SHARE));
 }
 
@@ -193,22 +160,22 @@ TEST_F(waiting, each_client_has_a_quota)
 	struct dmring *other;
 	uint64_t i;
 
-	fill_table(_metadata, self);
+	fill_table(self);
 	other = self->server[FULL + 1];
 	ASSERT_EQ(0, dmring_call_start(self->d, "work", "d", 1, 5000, 0, -1));
-	nothing(_metadata, self->s);
+	expect_nothing(self->s);
 	ASSERT_EQ(0, dmring_offer(other, "else", NULL));
 	for (i = 0; i < SHARE; i++)
 		ASSERT_EQ(0, dmring_call_start(self->c, "else", "c", 1, i, 0, -1));
 	for (i = 0; i < SHARE; i++) {
-		ASSERT_EQ(0, dmring_reply(other, request(_metadata, other, "c"), "r", 1));
-		ends(_metadata, self->c, i, 0, "r");
+		serve_request(other, "c", "r");
+		expect_reply(self->c, i, 0, "r");
 	}
-	nothing(_metadata, self->s);
+	expect_nothing(self->s);
 	/* their requests that servers still hold no longer belong to any client */
 	for (i = 0; i < CROWD; i++)
 		leave(&self->client[i]);
-	request(_metadata, self->s, "d");
+	expect_request(self->s, "d");
 }
 
 /* A member that leaves with many unsent requests gets none of the second half of the table. */
@@ -216,15 +183,15 @@ TEST_F(waiting, departed_member_has_no_quota)
 {
 	int i;
 
-	fill_table(_metadata, self);
+	fill_table(self);
 	for (i = 0; i < 100; i++)
 		ASSERT_EQ(0, ask(self->d, "d", i, 0, -1));
 	leave(&self->d);
 	EXPECT_TRUE(are_open(self->name, HALF));
-	nothing(_metadata, self->s);
+	expect_nothing(self->s);
 	ASSERT_EQ(0, dmring_call_start(self->c, "work", "c", 1, 1, 0, WAIT_MS));
-	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "c"), "r", 1));
-	ends(_metadata, self->c, 1, 0, "r");
+	serve_request(self->s, "c", "r");
+	expect_reply(self->c, 1, 0, "r");
 }
 
 /* A client that keeps signalling that it has read, but has not, or refills the space at once */
@@ -259,7 +226,7 @@ static void write_raw(struct rig_member *m, const char *service, uint64_t cookie
 	m->in_tail += sizeof(rec) + sizeof(req);
 }
 
-static void ask_raw(struct __test_metadata *_metadata, struct rig_member *m, uint64_t cookie)
+static void ask_raw(struct rig_member *m, uint64_t cookie)
 {
 	write_raw(m, "work", cookie);
 	__atomic_store_n(&m->user->in_tail, m->in_tail, __ATOMIC_RELEASE);
@@ -276,14 +243,14 @@ TEST_F(waiting, for_one_that_pretends_to_read)
 	ASSERT_EQ(0, rig_attach(&p.m, self->name, DMRING_ATTACH_CALLS));
 	ASSERT_EQ(0, rig_map(&p.m));
 	for (i = 0; i < 2; i++)
-		ask_raw(_metadata, &p.m, i);
+		ask_raw(&p.m, i);
 	ASSERT_EQ(0, dmring_call_start(self->d, "work", "d", 1, 2, 0, -1));
-	ASSERT_EQ(0, pthread_create(&thread, NULL, pretend, &p));
+	thread = start_thread(pretend, &p);
 	for (i = 0; i < 2; i++)
-		ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, ""), text,
+		ASSERT_EQ(0, dmring_reply(self->s, expect_request(self->s, ""), text,
 					  sizeof(text)));
-	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "d"), "r", 1));
-	ends(_metadata, self->d, 2, 0, "r");
+	serve_request(self->s, "d", "r");
+	expect_reply(self->d, 2, 0, "r");
 	__atomic_store_n(&p.stop, true, __ATOMIC_RELEASE);
 	pthread_join(thread, NULL);
 	rig_leave(&p.m);
@@ -322,10 +289,10 @@ TEST_F(waiting, for_one_that_reads_and_fills)
 	ASSERT_EQ(0, rig_submit(&p.m));
 	ASSERT_EQ(0, dmring_call_start(self->d, "work", "d", 1, 1, 0, -1));
 	rig_sleep(100);
-	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, ""), text, sizeof(text)));
-	ASSERT_EQ(0, pthread_create(&thread, NULL, read_and_fill, &p));
-	ASSERT_EQ(0, dmring_reply(self->s, request(_metadata, self->s, "d"), "r", 1));
-	ends(_metadata, self->d, 1, 0, "r");
+	ASSERT_EQ(0, dmring_reply(self->s, expect_request(self->s, ""), text, sizeof(text)));
+	thread = start_thread(read_and_fill, &p);
+	serve_request(self->s, "d", "r");
+	expect_reply(self->d, 1, 0, "r");
 	/* it still has requests to send */
 	EXPECT_LT(rig_ring_stat(self->name, DMRING_A_STAT_CALLS), FILLS);
 	__atomic_store_n(&p.stop, true, __ATOMIC_RELEASE);
@@ -341,8 +308,8 @@ TEST_F(waiting, for_space_and_for_a_table_entry)
 	struct dmring_msg m;
 	int i;
 
-	fill_table(_metadata, self);
-	hold(_metadata, self->c, self->server[FULL + 1], SHARE);
+	fill_table(self);
+	hold(self->c, self->server[FULL + 1], SHARE);
 	memset(text, 'x', sizeof(text));
 	memset(big, 'y', sizeof(big));
 	/* less space than the large request needs */
@@ -362,16 +329,16 @@ TEST_F(waiting, for_space_and_for_a_table_entry)
 	EXPECT_GT(alone + 100, busy() - before);
 	EXPECT_EQ(12, take_all(self->s));
 	/* now there is space, but no table entry */
-	nothing(_metadata, self->s);
+	expect_nothing(self->s);
 	leave(&self->server[0]);
 	for (i = 0; i < 2; i++) {
-		ASSERT_EQ(0, next(self->s, &m, WAIT_MS));
+		ASSERT_EQ(0, peek_wait(self->s, &m, WAIT_MS));
 		ASSERT_EQ(DMRING_REC_REQUEST, m.type);
 		ASSERT_EQ(0, dmring_reply(self->s, m.ref, m.data, m.len));
 		ASSERT_EQ(0, dmring_release(self->s));
 	}
-	ends(_metadata, self->d, 2, 0, "s");
-	ASSERT_EQ(0, next(self->c, &m, WAIT_MS));
+	expect_reply(self->d, 2, 0, "s");
+	ASSERT_EQ(0, peek_wait(self->c, &m, WAIT_MS));
 	EXPECT_EQ(sizeof(big), m.len);
 	EXPECT_EQ(0, memcmp(m.data, big, sizeof(big)));
 	ASSERT_EQ(0, dmring_release(self->c));
@@ -441,7 +408,7 @@ static void read_on(struct scene *s, bool replies)
 }
 
 /* Send until no more space becomes free. Every wait that ends must have been right. */
-static void fill_up(struct __test_metadata *_metadata, struct scene *s, int way)
+static void fill_up(struct scene *s, int way)
 {
 	int err, n = 0, in_vain = 0;
 
@@ -463,7 +430,7 @@ static int wait_edge(int edge, int ms)
 	return TEMP_FAILURE_RETRY(epoll_wait(edge, &ev, 1, ms));
 }
 
-static void tells_of_room(struct __test_metadata *_metadata, struct scene *s, int way)
+static void tells_of_room(struct scene *s, int way)
 {
 	struct pollfd p = { .fd = dmring_fd(s->x), .events = POLLOUT };
 	struct epoll_event ev = { .events = EPOLLOUT | EPOLLET };
@@ -475,7 +442,7 @@ static void tells_of_room(struct __test_metadata *_metadata, struct scene *s, in
 	ASSERT_EQ(1, wait_edge(edge, WAIT_MS));
 	ASSERT_EQ(0, uring_open(&u));
 	u.events = POLLOUT;
-	fill_up(_metadata, s, way);
+	fill_up(s, way);
 	while (wait_edge(edge, 0))
 		;
 	ASSERT_EQ(-EAGAIN, ways[way].send(s));
@@ -494,28 +461,17 @@ static void tells_of_room(struct __test_metadata *_metadata, struct scene *s, in
 
 TEST(free_space_is_reported)
 {
-	const struct rig_conf conf = { .log = 64 << 10, .slow_ms = 60000 };
-	const char *name = rig_name("room"), *const service[] = { "y", NULL };
-	struct dmring_opts x = {
-		.size = sizeof(x), .flags = DMRING_CALLS | DMRING_SEND_ONLY, .in_size = 4096,
-	};
-	struct dmring_opts y = {
-		.size = sizeof(y), .flags = DMRING_CALLS, .out_size = 1 << 18, .services = service,
-	};
 	struct scene s;
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(ways); i++) {
-		ASSERT_EQ(0, rig_ring_add(name, &conf));
-		ASSERT_EQ(0, dmring_attach(&s.x, name, &x));
-		ASSERT_EQ(0, dmring_attach(&s.y, name, &y));
+	for (size_t i = 0; i < ARRAY_SIZE(ways); i++) {
+		const char *name = add_ring(.log = 64 << 10, .slow_ms = 60000);
+
+		s.x = join(name, .flags = DMRING_CALLS | DMRING_SEND_ONLY, .in_size = 4096);
+		s.y = join_calls(name, .out_size = 1 << 18, .services = SERVICES("y"));
 		ASSERT_EQ(0, dmring_offer(s.x, "x", NULL));
 		ASSERT_EQ(0, dmring_call_start(s.y, "x", "", 0, 1, 0, -1));
-		s.cap = request(_metadata, s.x, "");
-		tells_of_room(_metadata, &s, i);
-		ASSERT_EQ(0, dmring_detach(s.x));
-		ASSERT_EQ(0, dmring_detach(s.y));
-		ASSERT_EQ(0, rig_ring_del(name));
+		s.cap = expect_request(s.x, "");
+		tells_of_room(&s, i);
 	}
 }
 
@@ -528,7 +484,7 @@ TEST(free_space_is_reported)
 static int serve_one(struct dmring *r)
 {
 	struct dmring_msg m;
-	int err = next(r, &m, WAIT_MS);
+	int err = peek_wait(r, &m, WAIT_MS);
 	int left = m.left_ms;
 
 	if (!err)
@@ -539,10 +495,10 @@ static int serve_one(struct dmring *r)
 
 static int a_day_ahead(void *arg)
 {
-	struct dmring *r = join(arg, 0);
+	struct dmring *r;
 	char buf[1];
 
-	if (!r || dmring_offer(r, "far", NULL))
+	if (try_attach(&r, arg, .flags = DMRING_CALLS) || dmring_offer(r, "far", NULL))
 		return 1;
 	if (dmring_call(r, "work", "", 0, buf, 0, WAIT_MS))
 		return 2;
@@ -568,7 +524,8 @@ TEST_F(waiting, in_another_time_namespace)
 		SKIP(return, "this kernel has no time namespaces");
 	pid = rig_child(go_ahead, (void *)self->name);
 	EXPECT_EQ(0, serve_one(self->s));
-	EXPECT_EQ(0, dmring_call(self->c, "far", "", 0, buf, 0, WAIT_MS)) TH_LOG("%s", dmring_why());
+	EXPECT_EQ(0, dmring_call(self->c, "far", "", 0, buf, 0, WAIT_MS))
+		TH_LOG("%s", dmring_why());
 	EXPECT_EQ(0, rig_wait(pid));
 }
 

@@ -5,10 +5,7 @@
  *
  *	m: writes invalid values --> ring "counter" (slow block) --> w: watches
  */
-#include <pthread.h>
-
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 FIXTURE(counter) {
 	const char *name;
@@ -18,10 +15,7 @@ FIXTURE(counter) {
 
 FIXTURE_SETUP(counter)
 {
-	const struct rig_conf conf = { .log = 64 << 10, .slow = DMRING_SLOW_BLOCK };
-
-	self->name = rig_name("counter");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	self->name = add_ring(.log = 64 << 10, .slow = DMRING_SLOW_BLOCK);
 	ASSERT_EQ(0, rig_join(&self->m, self->name, 0));
 	ASSERT_EQ(0, rig_join(&self->w, self->name, 0));
 }
@@ -35,11 +29,10 @@ FIXTURE_TEARDOWN(counter)
 	EXPECT_EQ(0, rig_send(&self->w, "whole", 6));
 	EXPECT_EQ(6, rig_get_wait(&self->w, buf, sizeof(buf), RIG_WAIT_MS));
 	rig_leave(&self->w);
-	EXPECT_EQ(0, rig_ring_del(self->name));
 }
 
 /* The writer is evicted, both members are told, and its earlier messages have arrived. */
-static void thrown_out(struct __test_metadata *_metadata, FIXTURE_DATA(counter) *self)
+static void thrown_out(FIXTURE_DATA(counter) *self)
 {
 	struct dmring_ev ev = {};
 
@@ -69,13 +62,13 @@ TEST_F(counter, in_tail)
 		ASSERT_EQ(0, rig_send(&self->m, "good", 4));
 		ASSERT_EQ(4, rig_get_wait(&self->w, buf, sizeof(buf), RIG_WAIT_MS));
 		self->m.user->in_tail = self->m.in_tail + wrong[i];
-		thrown_out(_metadata, self);
+		thrown_out(self);
 	}
 	/* before what the kernel has consumed */
 	ASSERT_EQ(0, rig_send(&self->m, "good", 4));
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, self->m.kern->in_head == self->m.in_tail));
 	self->m.user->in_tail = 0;
-	thrown_out(_metadata, self);
+	thrown_out(self);
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_REJECTED));
 }
 
@@ -90,7 +83,7 @@ TEST_F(counter, record_beyond_in_tail)
 
 		memcpy(self->m.in, &rec, sizeof(rec));
 		self->m.user->in_tail = 32;
-		thrown_out(_metadata, self);
+		thrown_out(self);
 	}
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_MESSAGES));
 }
@@ -233,7 +226,7 @@ static void *flip(void *arg)
 }
 
 /* Run until the member is evicted or time is up. Counts messages of the right length. */
-static unsigned int send_and_flip(struct __test_metadata *_metadata, FIXTURE_DATA(counter) *self)
+static unsigned int send_and_flip(FIXTURE_DATA(counter) *self)
 {
 	struct flipper f = { .m = &self->m };
 	uint64_t end = rig_ms() + 5000;
@@ -243,7 +236,7 @@ static unsigned int send_and_flip(struct __test_metadata *_metadata, FIXTURE_DAT
 	char buf[240] = "";
 	int err;
 
-	ASSERT_EQ(0, pthread_create(&thread, NULL, flip, &f));
+	thread = start_thread(flip, &f);
 	while (rig_ms() < end) {
 		err = rig_send(&self->m, buf, sizeof(buf));
 		if (self->m.kern->state != DMRING_STATE_ATTACHED)
@@ -273,7 +266,7 @@ TEST_F(counter, length_that_changes)
 	unsigned int seen, tries = 20;
 
 	/* it may be evicted for the very first one */
-	while (!(seen = send_and_flip(_metadata, self)) && --tries) {
+	while (!(seen = send_and_flip(self)) && --tries) {
 		rig_leave(&self->m);
 		ASSERT_EQ(0, rig_join(&self->m, self->name, 0));
 	}

@@ -23,20 +23,17 @@
  * DMRING_CRASH_RACES=N		kills from another CPU, for each system call
  * DMRING_CRASH_WHOLE=1		single-step from the beginning of the call each time
  */
-#include <errno.h>
 #include <stdarg.h>
-#include <sys/ioctl.h>
-#include <sys/mman.h>
 #include <sys/syscall.h>
 
 #include "crash.h"
-#include "../lib/kself.h"
+#include "../lib/fixture.h"
 
 #define LOG		(64U << 10)
 #define FILL		16000U		/* length of the messages that fill the log */
 #define FILL_LOG	3U		/* this many fit the log */
 #define FILL_ALL	5U		/* this many fit log and witness's input space */
-#define WAIT_MS		20000		/* timeout for what should be immediate */
+#define LIMIT_MS	20000		/* timeout for what should be immediate */
 #define RACE_US		40		/* first race delay, then 4, 9, … times as long */
 #define TRIES		20		/* attempts to reach one point */
 #define TELL		5U		/* violations printed per call */
@@ -52,8 +49,7 @@ static struct {
 
 static void __attribute__((constructor)) total_map(void)
 {
-	total = mmap(NULL, sizeof(*total), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
-		     -1, 0);
+	total = rig_shared(sizeof(*total));
 }
 
 static uint32_t log_size(const struct crash_scene *s)
@@ -95,7 +91,7 @@ static int read_until(struct crash *c, uint32_t sender, uint64_t count)
 	int len = 0;
 
 	while (len >= 0 && c->t.sender[sender].next < count)
-		len = read_one(c, WAIT_MS);
+		len = read_one(c, LIMIT_MS);
 	return len < 0 ? len : 0;
 }
 
@@ -134,7 +130,7 @@ static void *publish(void *arg)
 
 	__atomic_store_n(&c->tid, syscall(SYS_gettid), __ATOMIC_RELEASE);
 	while (c->sent < c->publish)
-		if (witness_send(c, FILL, WAIT_MS))
+		if (witness_send(c, FILL, LIMIT_MS))
 			break;
 	return NULL;
 }
@@ -149,7 +145,7 @@ static int publish_start(struct crash *c)
 	if (pthread_create(&c->thread, NULL, publish, c))
 		return -ENOMEM;
 	read_until(c, CRASH_WITNESS, begin + FILL_LOG);
-	if (!rig_within(WAIT_MS, __atomic_load_n(&c->tid, __ATOMIC_ACQUIRE) &&
+	if (!rig_within(LIMIT_MS, __atomic_load_n(&c->tid, __ATOMIC_ACQUIRE) &&
 			__atomic_load_n(&c->sent, __ATOMIC_ACQUIRE) == begin + FILL_ALL &&
 			step_asleep(c->tid)))
 		return -ETIMEDOUT;
@@ -299,12 +295,10 @@ static void end_at(struct crash *c, const char *where, uint32_t k, uint64_t leas
 /* Delay for a time that differs from race to race (us). */
 static void spin(unsigned int us)
 {
-	struct timespec from, now;
+	uint64_t end = rig_ns() + us * 1000ULL;
 
-	clock_gettime(CLOCK_MONOTONIC, &from);
-	do {
-		clock_gettime(CLOCK_MONOTONIC, &now);
-	} while ((now.tv_sec - from.tv_sec) * 1000000 + (now.tv_nsec - from.tv_nsec) / 1000 < us);
+	while (rig_ns() < end)
+		;
 }
 
 enum inside { AT_ENTRY, AT_EXIT, ASLEEP, RACING };
@@ -324,7 +318,7 @@ static int kill_inside(struct crash *c, uint32_t k, enum inside how, unsigned in
 		err = step_free(&c->step);
 	if (err)
 		return err;
-	if (how == ASLEEP && !rig_within(WAIT_MS, step_asleep(c->step.pid)))
+	if (how == ASLEEP && !rig_within(LIMIT_MS, step_asleep(c->step.pid)))
 		return -ETIMEDOUT;
 	if (how == RACING)
 		spin(us);
@@ -444,9 +438,7 @@ FIXTURE_SETUP(crash)
 	struct crash *c = calloc(1, sizeof(*c));
 
 	ASSERT_NE(NULL, c);
-	c->name = rig_name("crash");
-	c->sh = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	ASSERT_NE(MAP_FAILED, c->sh);
+	c->sh = rig_shared(sizeof(*c->sh));
 	c->step.trace = calloc(1, sizeof(*c->step.trace));
 	ASSERT_NE(NULL, c->step.trace);
 	c->step.whole = rig_knob("DMRING_CRASH_WHOLE", 0);
@@ -456,13 +448,12 @@ FIXTURE_SETUP(crash)
 
 FIXTURE_TEARDOWN(crash)
 {
-	munmap(self->c->sh, 4096);
 	free(self->c->step.trace);
 	free(self->c);
 }
 
 /* The kernel's counters must match what the witness has seen. */
-static void check_ring(struct __test_metadata *_metadata, struct crash *c)
+static void check_ring(struct crash *c)
 {
 	EXPECT_EQ(DMRING_STATE_ATTACHED, c->w.kern->state);
 	EXPECT_EQ(1, rig_ring_get(c->name, DMRING_A_RING_MEMBERS));
@@ -499,7 +490,7 @@ static int kill_each(struct crash *c)
 	return err ? err : left_out;
 }
 
-static void kill_everywhere(struct __test_metadata *_metadata, struct crash *c)
+static void kill_everywhere(struct crash *c)
 {
 	uint64_t begin = rig_ms();
 	int err, left_out;
@@ -524,9 +515,8 @@ static bool can_be_stepped(const struct crash_scene *s)
 	return !s->awaited || rig_knob("DMRING_SLOWER", 1) == 1;
 }
 
-static void scene_test(struct __test_metadata *_metadata, struct crash *c, const char *name)
+static void scene_test(struct crash *c, const char *name)
 {
-	struct rig_conf conf = { .slots = 2, .slow = DMRING_SLOW_BLOCK };
 	const char *only = getenv("DMRING_CRASH_CALL");
 
 	if (only && strcmp(only, name))
@@ -535,22 +525,20 @@ static void scene_test(struct __test_metadata *_metadata, struct crash *c, const
 	ASSERT_NE(NULL, c->scene);
 	if (!can_be_stepped(c->scene))
 		SKIP(return, "single steps take too long on this kernel");
-	conf.log = log_size(c->scene);
-	ASSERT_EQ(0, rig_ring_add(c->name, &conf));
+	c->name = add_ring(.log = log_size(c->scene), .slots = 2, .slow = DMRING_SLOW_BLOCK);
 	ASSERT_EQ(0, rig_join(&c->w, c->name, 0));
 	traffic_init(&c->t, false);
-	kill_everywhere(_metadata, c);
-	check_ring(_metadata, c);
+	kill_everywhere(c);
+	check_ring(c);
 	traffic_free(&c->t);
 	rig_leave(&c->w);
-	EXPECT_EQ(0, rig_ring_del(c->name));
 }
 
 /* One test per call in crash-scenes.c */
 #define CRASH_TEST(name)						\
 	TEST_F_TIMEOUT(crash, name, 800)				\
 	{								\
-		scene_test(_metadata, self->c, #name);			\
+		scene_test(self->c, #name);			\
 	}
 
 CRASH_TEST(attach)
@@ -586,7 +574,6 @@ TEST_F(crash, all_calls)
 		nr = 1;
 	printf("# total: %u calls, %u kill points, %u more in system calls, %u violations\n",
 	       total->calls, total->points, total->inside, total->violations);
-	fflush(stdout);
 	EXPECT_EQ(nr, total->calls);
 	EXPECT_EQ(0, total->violations);
 }

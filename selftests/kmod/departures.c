@@ -3,9 +3,6 @@
  * Hundreds of departures under traffic: many at once, at any point of a send, and with a large
  * backlog of input.
  */
-#include <pthread.h>
-#include <signal.h>
-
 #include "member-exit-rig.h"
 
 #define CROWD	200	/* more than the departure queue holds */
@@ -84,8 +81,7 @@ TEST_F(member_exit, killed_in_a_large_message)
 		end = rig_ms() + 60 + 7 * round;
 		while (rig_ms() < end || self->sh->ready < 3)
 			read_big(self, buf);
-		EXPECT_EQ(0, kill(pid, SIGKILL));
-		EXPECT_EQ(128 + SIGKILL, rig_wait(pid));
+		EXPECT_EQ(128 + SIGKILL, rig_kill(pid, SIGKILL));
 		/* all its messages precede its departure event */
 		EXPECT_TRUE(rig_await(RIG_WAIT_MS, self->w.lefts > round, read_big(self, buf)));
 		EXPECT_EQ(round + 1, self->w.lefts);
@@ -132,8 +128,7 @@ TEST_F(member_exit, killed_at_any_instruction)
 		uint64_t end = rig_ms() + 10 + round % 40;
 
 		EXPECT_TRUE(read_until(10000, self->sh->ready > 0 && rig_ms() > end));
-		EXPECT_EQ(0, kill(pid, SIGKILL));
-		EXPECT_EQ(128 + SIGKILL, rig_wait(pid));
+		EXPECT_EQ(128 + SIGKILL, rig_kill(pid, SIGKILL));
 		/* all its messages precede its departure event */
 		EXPECT_TRUE(read_until(10000, self->w.lefts > round));
 		EXPECT_EQ(round + 1, self->w.lefts);
@@ -217,17 +212,16 @@ static void *leave_with_many(void *arg)
 /* Attached members get as many turns as departing ones. */
 TEST(departures_with_a_backlog)
 {
-	struct crowd c = { .name = rig_name("crowd") };
+	struct crowd c = { .name = add_ring() };
 	struct rig_member m = {};
 	pthread_t thread[3];
 	void *why;
 	uint64_t start, took, most = 0;
 	int i;
 
-	ASSERT_EQ(0, rig_ring_add(c.name, NULL));
 	ASSERT_EQ(0, rig_join(&m, c.name, DMRING_ATTACH_SEND_ONLY));
 	for (i = 0; i < 3; i++)
-		ASSERT_EQ(0, pthread_create(&thread[i], NULL, leave_with_many, &c));
+		thread[i] = start_thread(leave_with_many, &c);
 	EXPECT_TRUE(rig_within(20000, __atomic_load_n(&c.left, __ATOMIC_ACQUIRE) >= 3));
 	for (i = 0; i < 20; i++) {
 		start = rig_ms();
@@ -243,11 +237,10 @@ TEST(departures_with_a_backlog)
 	       (size_t)__atomic_load_n(&c.left, __ATOMIC_ACQUIRE));
 	__atomic_store_n(&c.stop, true, __ATOMIC_RELEASE);
 	for (i = 0; i < 3; i++) {
-		ASSERT_EQ(0, pthread_join(thread[i], &why));
+		why = join_thread(thread[i]);
 		EXPECT_EQ(NULL, why) TH_LOG("%s", (char *)why);
 	}
 	rig_leave(&m);
-	EXPECT_EQ(0, rig_ring_del(c.name));
 }
 
 TEST_HARNESS_MAIN

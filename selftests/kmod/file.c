@@ -7,18 +7,12 @@
  *	      any event loop, any language
  */
 #include <ctype.h>
-#include <poll.h>
-#include <pthread.h>
-#include <signal.h>
-#include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
-#include <sys/wait.h>
 #include <fcntl.h>
 #include <linux/userfaultfd.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 #include "../lib/traffic.h"
 #include "uring.h"
 
@@ -32,20 +26,12 @@ FIXTURE(file) {
 
 FIXTURE_SETUP(file)
 {
-	const struct rig_conf conf = { .log = LOG, .slow = DMRING_SLOW_BLOCK };
-
-	self->name = rig_name("file");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	self->name = add_ring(.log = LOG, .slow = DMRING_SLOW_BLOCK);
 	ASSERT_EQ(0, rig_attach(&self->f, self->name, DMRING_ATTACH_NO_ECHO));
 	ASSERT_EQ(0, rig_attach(&self->g, self->name, 0));
 }
 
-FIXTURE_TEARDOWN(file)
-{
-	close(self->f.fd);
-	close(self->g.fd);
-	EXPECT_EQ(0, rig_ring_del(self->name));
-}
+FIXTURE_WITHOUT_TEARDOWN(file)
 
 static void nonblocking(int fd)
 {
@@ -55,16 +41,12 @@ static void nonblocking(int fd)
 /* Returns the length or -errno. The attributes hide invalid arguments from the compiler. */
 static __attribute__((noipa)) int get(int fd, void *buf, size_t size)
 {
-	ssize_t len = read(fd, buf, size);
-
-	return len < 0 ? -errno : len;
+	return rig_result(read(fd, buf, size));
 }
 
 static __attribute__((noipa)) int put(int fd, const void *buf, size_t size)
 {
-	ssize_t len = write(fd, buf, size);
-
-	return len < 0 ? -errno : len;
+	return rig_result(write(fd, buf, size));
 }
 
 TEST_F(file, one_message_per_call)
@@ -173,7 +155,7 @@ TEST_F(file, read_waits)
 	pthread_t thread;
 	char buf[8];
 
-	ASSERT_EQ(0, pthread_create(&thread, NULL, write_later, &self->f.fd));
+	thread = start_thread(write_later, &self->f.fd);
 	EXPECT_EQ(4, get(self->g.fd, buf, sizeof(buf)));
 	EXPECT_GE(rig_ms() - begin, 150);
 	pthread_join(thread, NULL);
@@ -233,18 +215,12 @@ TEST_F(file, send_only_reads_nothing)
 	close(s.fd);
 }
 
-static void on_alarm(int sig)
-{
-	(void)sig;
-}
-
 TEST_F(file, interrupted)
 {
-	struct sigaction sa = { .sa_handler = on_alarm };
 	uint64_t begin = rig_ms();
 	char buf[8];
 
-	sigaction(SIGALRM, &sa, NULL);
+	rig_interrupt_on(SIGALRM);
 	/* repeatedly: the first signal may arrive before the call */
 	ualarm(100000, 100000);
 	EXPECT_EQ(-EINTR, get(self->g.fd, buf, sizeof(buf)));
@@ -348,10 +324,10 @@ TEST_F(file, mapped_while_writing)
 	p.fd = late_memory(&first.buf, first.len);
 	ASSERT_LE(0, p.fd);
 	/* a write too long for the input space holds the lock, and the other one waits for it */
-	ASSERT_EQ(0, pthread_create(&first.thread, NULL, do_write, &first));
+	first.thread = start_thread(do_write, &first);
 	ASSERT_EQ(1, poll(&p, 1, RIG_WAIT_MS));
 	ASSERT_EQ(POLLIN, p.revents);
-	ASSERT_EQ(0, pthread_create(&second.thread, NULL, do_write, &second));
+	second.thread = start_thread(do_write, &second);
 	ASSERT_TRUE(is_asleep(&second, SYS_write));
 	ASSERT_EQ(0, rig_map(&self->f));
 	__atomic_store_n(&self->f.user->in_tail, 2 * size - 4, __ATOMIC_SEQ_CST);
@@ -385,7 +361,7 @@ TEST_F(file, attaching_while_writing)
 
 	p.fd = late_memory(&first.buf, first.len);
 	ASSERT_LE(0, p.fd);
-	ASSERT_EQ(0, pthread_create(&first.thread, NULL, do_write, &first));
+	first.thread = start_thread(do_write, &first);
 	ASSERT_EQ(1, poll(&p, 1, RIG_WAIT_MS));
 	pid = rig_child(attach_once_more, &self->f.fd);
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, sleeps_in(pid, SYS_ioctl)));
@@ -409,7 +385,7 @@ TEST_F(file, mapped_while_reading)
 
 	ASSERT_EQ(2, put(self->f.fd, "hi", 2));
 	ASSERT_EQ(2, get(self->g.fd, buf, sizeof(buf)));
-	ASSERT_EQ(0, pthread_create(&reads.thread, NULL, do_read, &reads));
+	reads.thread = start_thread(do_read, &reads);
 	ASSERT_TRUE(is_asleep(&reads, SYS_read));
 	ASSERT_EQ(0, rig_map(&self->g));
 	__atomic_store_n(&self->g.user->log_head, 0, __ATOMIC_SEQ_CST);

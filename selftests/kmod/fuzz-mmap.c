@@ -10,15 +10,9 @@
  *
  * DMRING_SCRIBBLE_MS=N	minimum duration, default 20,000; longer until enough has happened
  */
-#include <pthread.h>
-#include <signal.h>
-#include <sys/ioctl.h>
-#include <sys/poll.h>
-
 #include "bystanders.h"
-#include "../lib/kself.h"
+#include "../lib/fixture.h"
 #include "../lib/random.h"
-#include "../lib/rig.h"
 
 /* The run may take minutes. */
 #undef TEST_TIMEOUT_DEFAULT
@@ -136,7 +130,6 @@ static void *call_at_random(void *arg)
 
 static int do_nothing(void *arg)
 {
-	(void)arg;
 	return 0;
 }
 
@@ -192,7 +185,6 @@ static void *tug_at_all(void *arg)
 /* Another thread's mprotect() can make a write fault briefly: retry it. */
 static void on_segv(int sig)
 {
-	(void)sig;
 	sched_yield();
 }
 
@@ -251,18 +243,14 @@ static bool enough(const struct bystanders *b)
 TEST(scribblers_and_bystanders)
 {
 	/* do not evict a bystander that is merely not scheduled */
-	const struct rig_conf conf = {
-		.log = LOG, .slow_ms = RIG_WAIT_MS, .flags = DMRING_RING_IDENTIFY,
-	};
-	const char *name = rig_name("scribble");
+	const char *name = add_ring(.log = LOG, .slow_ms = RIG_WAIT_MS,
+				    .flags = DMRING_RING_IDENTIFY);
 	unsigned long ms = rig_knob("DMRING_SCRIBBLE_MS", 20000);
 	struct bystanders *b;
 	pid_t pid[SCRIBBLERS];
 	unsigned int i;
 
-	joined = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	ASSERT_NE(MAP_FAILED, (void *)joined);
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
+	joined = rig_shared(sizeof(*joined));
 	b = bystanders_start(name);
 	ASSERT_NE(NULL, b);
 	for (i = 0; i < SCRIBBLERS; i++) {
@@ -283,7 +271,6 @@ TEST(scribblers_and_bystanders)
 	EXPECT_GT(*joined, JOINS);
 	EXPECT_GT(rig_ring_stat(name, DMRING_A_STAT_EVICTED), 1);
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, rig_ring_get(name, DMRING_A_RING_MEMBERS) == 0));
-	EXPECT_EQ(0, rig_ring_del(name));
 }
 
 TEST_HARNESS_MAIN

@@ -9,12 +9,9 @@
  *
  * DMRING_MEMBERS: use fewer members and slots, at least eight
  */
-#include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/resource.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 #include "../lib/traffic.h"
 
 #define LEN	1000
@@ -23,9 +20,8 @@ TEST(four_thousand_members)
 {
 	const int members = rig_knob("DMRING_MEMBERS", DMRING_SLOTS_MAX);
 	const struct rlimit files = { members + 64, members + 64 };
-	const struct rig_conf conf = { .slots = members };
 	struct rig_member *m = calloc(members, sizeof(*m)), one_more = {};
-	const char *name = rig_name("many");
+	const char *name = add_ring(.slots = members);
 	uint64_t begin, joined, passed;
 	struct traffic t;
 	char buf[LEN];
@@ -33,7 +29,6 @@ TEST(four_thousand_members)
 
 	ASSERT_NE(NULL, m);
 	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &files));
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
 	traffic_init(&t, false);
 	begin = rig_ms();
 	for (i = 0; i < members; i++) {
@@ -62,7 +57,6 @@ TEST(four_thousand_members)
 	for (i = 0; i < members; i++)
 		rig_leave(&m[i]);
 	EXPECT_TRUE(rig_within(20000, rig_ring_get(name, DMRING_A_RING_MEMBERS) == 0));
-	EXPECT_EQ(0, rig_ring_del(name));
 	TH_LOG("attach %zu ms, 8 messages to all %zu ms, leave %zu ms", (size_t)(joined - begin),
 	       (size_t)(passed - joined), (size_t)(rig_ms() - passed));
 	free(m);
@@ -78,7 +72,6 @@ static int sleeper(void *arg)
 	struct rig_member m = {};
 	char buf[8];
 
-	(void)arg;
 	if (rig_join(&m, ring_name, 0))
 		return 1;
 	return rig_get_wait(&m, buf, sizeof(buf), 60000) != 4;
@@ -90,8 +83,7 @@ TEST(three_hundred_sleepers)
 	pid_t pid[SLEEPERS];
 	int i;
 
-	ring_name = rig_name("many");
-	ASSERT_EQ(0, rig_ring_add(ring_name, NULL));
+	ring_name = add_ring();
 	ASSERT_EQ(0, rig_join(&m, ring_name, DMRING_ATTACH_SEND_ONLY));
 	for (i = 0; i < SLEEPERS; i++)
 		pid[i] = rig_child(sleeper, NULL);
@@ -102,7 +94,6 @@ TEST(three_hundred_sleepers)
 	for (i = 0; i < SLEEPERS; i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("sleeper %d", i);
 	rig_leave(&m);
-	EXPECT_EQ(0, rig_ring_del(ring_name));
 }
 
 TEST_HARNESS_MAIN

@@ -10,11 +10,8 @@
 #ifndef SELFTESTS_KMOD_MEMBER_EXIT_RIG_H
 #define SELFTESTS_KMOD_MEMBER_EXIT_RIG_H
 
-#include <sys/mman.h>
-#include <sys/wait.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 #include "../lib/traffic.h"
 
 #define LEN		300U
@@ -68,12 +65,8 @@ static int talk(void *arg)
 FIXTURE_SETUP(member_exit)
 {
 	/* A long timeout, so that no member is evicted just for being slow */
-	const struct rig_conf conf = { .log = 256 << 10, .slow_ms = 60000 };
-
-	self->name = rig_name("exit");
-	self->sh = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	ASSERT_NE(MAP_FAILED, self->sh);
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	self->name = add_ring(.log = 256 << 10, .slow_ms = 60000);
+	self->sh = rig_shared(sizeof(*self->sh));
 	ASSERT_EQ(0, rig_join(&self->w, self->name, 0));
 	traffic_init(&self->t, false);
 	self->talker = rig_child(talk, self);
@@ -119,7 +112,6 @@ FIXTURE_TEARDOWN(member_exit)
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, members(self) == 1));
 	traffic_free(&self->t);
 	rig_leave(&self->w);
-	EXPECT_EQ(0, rig_ring_del(self->name));
 }
 
 #endif /* SELFTESTS_KMOD_MEMBER_EXIT_RIG_H */

@@ -5,15 +5,11 @@
  * anything.
  */
 #include <fcntl.h>
-#include <pthread.h>
-#include <signal.h>
-#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
 #include "member-exit-rig.h"
 
@@ -71,7 +67,7 @@ static int begin_as_file(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 }
 
 /* Expect all its accepted messages, then its departure event, and a free slot. */
-static void has_left(struct __test_metadata *_metadata, FIXTURE_DATA(member_exit) *self, int reason)
+static void has_left(FIXTURE_DATA(member_exit) *self, int reason)
 {
 	EXPECT_TRUE(read_until(10000, self->t.sender[LEAVER].next >= ACCEPTED));
 	EXPECT_TRUE(read_until(10000, self->w.lefts));
@@ -98,7 +94,7 @@ static int by_exit(void *arg)
 TEST_F(member_exit, exit)
 {
 	EXPECT_EQ(0, rig_in_child(by_exit, self));
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
+	has_left(self, DMRING_REASON_CLOSED);
 }
 
 static int by_close(void *arg)
@@ -116,7 +112,7 @@ static int by_close(void *arg)
 TEST_F(member_exit, close)
 {
 	EXPECT_EQ(0, rig_in_child(by_close, self));
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
+	has_left(self, DMRING_REASON_CLOSED);
 }
 
 static int by_dup_close(void *arg)
@@ -134,7 +130,7 @@ static int by_dup_close(void *arg)
 TEST_F(member_exit, close_of_the_last_copy)
 {
 	EXPECT_EQ(0, rig_in_child(by_dup_close, self));
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
+	has_left(self, DMRING_REASON_CLOSED);
 }
 
 static int by_detach(void *arg)
@@ -148,7 +144,7 @@ static int by_detach(void *arg)
 TEST_F(member_exit, detach)
 {
 	EXPECT_EQ(0, rig_in_child(by_detach, self));
-	has_left(_metadata, self, DMRING_REASON_DETACHED);
+	has_left(self, DMRING_REASON_DETACHED);
 }
 
 static int by_munmap(void *arg)
@@ -164,14 +160,13 @@ static int by_munmap(void *arg)
 TEST_F(member_exit, munmap_of_the_user_page)
 {
 	EXPECT_EQ(0, rig_in_child(by_munmap, self));
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
+	has_left(self, DMRING_REASON_CLOSED);
 }
 
-static void end_child(struct __test_metadata *_metadata, pid_t pid)
+static void end_child(pid_t pid)
 {
 	EXPECT_TRUE(lives(pid));
-	EXPECT_EQ(0, kill(pid, SIGKILL));
-	EXPECT_EQ(128 + SIGKILL, rig_wait(pid));
+	EXPECT_EQ(128 + SIGKILL, rig_kill(pid, SIGKILL));
 }
 
 static int exec_sleep(void)
@@ -196,8 +191,8 @@ TEST_F(member_exit, exec)
 {
 	pid_t pid = rig_child(by_exec, self);
 
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
-	end_child(_metadata, pid);
+	has_left(self, DMRING_REASON_CLOSED);
+	end_child(pid);
 }
 
 static int by_close_on_exec(void *arg)
@@ -214,8 +209,8 @@ TEST_F(member_exit, close_on_exec)
 {
 	pid_t pid = rig_child(by_close_on_exec, self);
 
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
-	end_child(_metadata, pid);
+	has_left(self, DMRING_REASON_CLOSED);
+	end_child(pid);
 }
 
 static int until_killed(void *arg)
@@ -238,30 +233,28 @@ static int busy_until_killed(void *arg)
 		rig_enter(&m, DMRING_ENTER_READ | DMRING_ENTER_SPIN, 0, 1);
 }
 
-static void kill_it(struct __test_metadata *_metadata, FIXTURE_DATA(member_exit) *self,
-		    int (*fn)(void *arg), int sig)
+static void kill_it(FIXTURE_DATA(member_exit) *self, int (*fn)(void *arg), int sig)
 {
 	pid_t pid = rig_child(fn, self);
 
 	EXPECT_TRUE(read_until(10000, __atomic_load_n(&self->sh->ready, __ATOMIC_ACQUIRE)));
-	EXPECT_EQ(0, kill(pid, sig));
-	EXPECT_EQ(128 + sig, rig_wait(pid));
-	has_left(_metadata, self, DMRING_REASON_KILLED);
+	EXPECT_EQ(128 + sig, rig_kill(pid, sig));
+	has_left(self, DMRING_REASON_KILLED);
 }
 
 TEST_F(member_exit, sigkill)
 {
-	kill_it(_metadata, self, until_killed, SIGKILL);
+	kill_it(self, until_killed, SIGKILL);
 }
 
 TEST_F(member_exit, sigkill_in_a_call)
 {
-	kill_it(_metadata, self, busy_until_killed, SIGKILL);
+	kill_it(self, busy_until_killed, SIGKILL);
 }
 
 TEST_F(member_exit, sigsegv)
 {
-	kill_it(_metadata, self, until_killed, SIGSEGV);
+	kill_it(self, until_killed, SIGSEGV);
 }
 
 static int eat_until_killed(void *arg)
@@ -278,20 +271,6 @@ static int eat_until_killed(void *arg)
 #define CGROUP	"/tmp/life-cgroup"
 #define NONE	100	/* not supported on this system */
 
-static bool has_memory_cgroup(void)
-{
-	FILE *f = fopen(CGROUP "/cgroup.controllers", "r");
-	char line[256] = "";
-	bool has;
-
-	/* an unreadable file is an error, not a reason to skip */
-	if (!f)
-		return true;
-	has = fgets(line, sizeof(line), f) && strstr(line, "memory");
-	fclose(f);
-	return has;
-}
-
 static int limit_memory(pid_t pid)
 {
 	char number[16];
@@ -300,8 +279,8 @@ static int limit_memory(pid_t pid)
 	mkdir(CGROUP, 0700);
 	if (mount("none", CGROUP, "cgroup2", 0, NULL))
 		return errno == ENODEV ? NONE : 3;
-	if (!has_memory_cgroup())
-		return NONE;
+	if (!rig_file_has(CGROUP "/cgroup.controllers", "memory"))
+		return access(CGROUP "/cgroup.controllers", R_OK) ? 6 : NONE;
 	if (!rig_write_file(CGROUP "/cgroup.subtree_control", "+memory"))
 		return 4;
 	mkdir(CGROUP "/small", 0700);
@@ -325,7 +304,7 @@ TEST_F(member_exit, out_of_memory)
 	if (status == NONE)
 		SKIP(return, "this kernel has no memory cgroup");
 	EXPECT_EQ(128 + SIGKILL, status);
-	has_left(_metadata, self, DMRING_REASON_KILLED);
+	has_left(self, DMRING_REASON_KILLED);
 }
 
 /* A child that only inherits the descriptor does not keep the membership alive. */
@@ -355,24 +334,23 @@ static int by_exit_of_parent_as_file(void *arg)
 	return begin_as_file(arg, &m) || leave_to_child(arg);
 }
 
-static void left_to_child(struct __test_metadata *_metadata, FIXTURE_DATA(member_exit) *self,
-			  int (*fn)(void *arg))
+static void left_to_child(FIXTURE_DATA(member_exit) *self, int (*fn)(void *arg))
 {
 	/* adopt the grandchild */
 	ASSERT_EQ(0, prctl(PR_SET_CHILD_SUBREAPER, 1));
 	EXPECT_EQ(0, rig_in_child(fn, self));
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
-	end_child(_metadata, self->sh->child);
+	has_left(self, DMRING_REASON_CLOSED);
+	end_child(self->sh->child);
 }
 
 TEST_F(member_exit, fork_keeps_the_descriptor)
 {
-	left_to_child(_metadata, self, by_exit_of_parent);
+	left_to_child(self, by_exit_of_parent);
 }
 
 TEST_F(member_exit, fork_keeps_the_descriptor_without_maps)
 {
-	left_to_child(_metadata, self, by_exit_of_parent_as_file);
+	left_to_child(self, by_exit_of_parent_as_file);
 }
 
 static int share_table(void *arg)
@@ -404,8 +382,8 @@ TEST_F(member_exit, shared_descriptors)
 	EXPECT_EQ(0, rig_in_child(by_exit_of_one_that_shares, self));
 	EXPECT_EQ(3, members(self));
 	__atomic_store_n(&self->sh->go, 1, __ATOMIC_RELEASE);
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
-	end_child(_metadata, self->sh->child);
+	has_left(self, DMRING_REASON_CLOSED);
+	end_child(self->sh->child);
 }
 
 static int send_fd(int sock, int fd)
@@ -448,11 +426,10 @@ TEST_F(member_exit, descriptor_passed_to_another_process)
 	ASSERT_EQ(0, socketpair(AF_UNIX, SOCK_DGRAM, 0, sock));
 	self->sh->go = sock[1];
 	EXPECT_EQ(0, rig_in_child(pass_on, self));
-	has_left(_metadata, self, DMRING_REASON_CLOSED);
+	has_left(self, DMRING_REASON_CLOSED);
 	ASSERT_EQ(1, recvmsg(sock[0], &msg, 0));
 	memcpy(&fd, CMSG_DATA(CMSG_FIRSTHDR(&msg)), sizeof(fd));
-	EXPECT_EQ(-1, ioctl(fd, DMRING_IOC_SUBMIT));
-	EXPECT_EQ(ENOTCONN, errno);
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(fd, DMRING_IOC_SUBMIT, NULL));
 	close(fd);
 }
 
@@ -476,7 +453,7 @@ TEST_F(member_exit, thread_exit_keeps_it)
 	struct guest g = { .name = self->name };
 	pthread_t thread;
 
-	ASSERT_EQ(0, pthread_create(&thread, NULL, attach_in_thread, &g));
+	thread = start_thread(attach_in_thread, &g);
 	ASSERT_EQ(0, pthread_join(thread, NULL));
 	ASSERT_EQ(0, g.err);
 	rig_sleep(100);
@@ -505,7 +482,7 @@ TEST_F(member_exit, evicted_by_the_administrator)
 	EXPECT_EQ(0, rig_evict(self->name, self->sh->id));
 	EXPECT_EQ(-ENOENT, rig_evict(self->name, self->sh->id));
 	EXPECT_EQ(DMRING_REASON_ADMIN, rig_wait(pid));
-	has_left(_metadata, self, DMRING_REASON_ADMIN);
+	has_left(self, DMRING_REASON_ADMIN);
 }
 
 TEST_HARNESS_MAIN

@@ -31,8 +31,7 @@ FIXTURE_SETUP(old)
 	ASSERT_EQ(0, rig_ring_add(FAKE_RING, &conf));
 	ASSERT_EQ(0, system("ctl/ringctl ring set " FAKE_RING " dead 60000"));
 	ASSERT_EQ(0, rig_peer_add(FAKE_RING, FAKE_NODE, INADDR_LOOPBACK, FAKE_PORT));
-	self->r = join(FAKE_RING, 0);
-	ASSERT_NE(NULL, self->r);
+	self->r = join_calls(FAKE_RING);
 }
 
 FIXTURE_TEARDOWN(old)
@@ -49,7 +48,7 @@ static const char *name_of(int i)
 	return name;
 }
 
-static void old_host_joins(struct __test_metadata *_metadata, struct fake *f)
+static void old_host_joins(struct fake *f)
 {
 	ASSERT_EQ(0, fake_open(f));
 	ASSERT_TRUE(rig_within(WAIT_MS,
@@ -57,7 +56,7 @@ static void old_host_joins(struct __test_metadata *_metadata, struct fake *f)
 }
 
 /* The next record that the old host receives must announce service @i. */
-static void announced(struct __test_metadata *_metadata, struct fake *f, int i, u32 members)
+static void announced(struct fake *f, int i, u32 members)
 {
 	u8 buf[DMRING_WIRE_UNICAST];
 	struct dmring_unicast p;
@@ -71,14 +70,14 @@ static void announced(struct __test_metadata *_metadata, struct fake *f, int i, 
 
 TEST_F(old, further_offers_are_rejected)
 {
-	old_host_joins(_metadata, &self->f);
+	old_host_joins(&self->f);
 	for (int i = 0; i < OLD_NAMES; i++) {
 		ASSERT_EQ(0, dmring_offer(self->r, name_of(i), NULL));
-		announced(_metadata, &self->f, i, 1);
+		announced(&self->f, i, 1);
 	}
 	EXPECT_EQ(-ENOSPC, dmring_offer(self->r, "more", NULL));
-	EXPECT_TRUE(strstr(dmring_why(), "64 while a host of protocol version 5 is in the ring"))
-		TH_LOG("%s", dmring_why());
+	EXPECT_CONTAINS(dmring_why(), "protocol version 5");
+	EXPECT_CONTAINS(dmring_why(), "64");
 }
 
 TEST_F(old, earlier_offers_are_withheld)
@@ -87,17 +86,17 @@ TEST_F(old, earlier_offers_are_withheld)
 
 	for (int i = 0; i < 100; i++)
 		ASSERT_EQ(0, dmring_offer(self->r, name_of(i), NULL));
-	old_host_joins(_metadata, &self->f);
+	old_host_joins(&self->f);
 	for (int i = 0; i < OLD_NAMES - 1; i++)
-		announced(_metadata, &self->f, i, 1);
+		announced(&self->f, i, 1);
 	ASSERT_EQ(0, dmring_withdraw(self->r, name_of(99)));
-	announced(_metadata, &self->f, 99, 0);
+	announced(&self->f, 99, 0);
 	/* The next in line is withheld again, behind the others. */
 	ASSERT_EQ(0, dmring_send(self->r, "next", 4));
 	ASSERT_EQ(4, fake_receive(&self->f, buf, sizeof(buf)));
 	ASSERT_EQ(0, dmring_withdraw(self->r, name_of(0)));
-	announced(_metadata, &self->f, 0, 0);
-	announced(_metadata, &self->f, OLD_NAMES, 1);
+	announced(&self->f, 0, 0);
+	announced(&self->f, OLD_NAMES, 1);
 	ASSERT_EQ(0, dmring_send(self->r, "last", 4));
 	ASSERT_EQ(4, fake_receive(&self->f, buf, sizeof(buf)));
 }
@@ -110,7 +109,7 @@ TEST_F(old, requests_keep_the_old_quota)
 	u8 head[DMRING_WIRE_UNICAST], buf[FAKE_FRAME];
 	u32 len, share = OLD_QUOTA * 3 / 4;
 
-	old_host_joins(_metadata, &self->f);
+	old_host_joins(&self->f);
 	len = fake_data(&self->f, buf, FAKE_NODE, self->f.seq + 1, head,
 			dmring_unicast_put(head, &p));
 	dmring_put16(buf + 36, DMRING_REC_UNICAST);
@@ -119,7 +118,7 @@ TEST_F(old, requests_keep_the_old_quota)
 			       !system("ctl/ringctl service show " FAKE_RING " | grep -qw work")));
 	for (u32 i = 0; i <= share; i++)
 		ASSERT_EQ(0, ask(self->r, "", i, DMRING_REQUEST_RETURN, -1));
-	ends(_metadata, self->r, share, -EAGAIN, "");
+	expect_reply(self->r, share, -EAGAIN, "");
 	EXPECT_TRUE(are_open(FAKE_RING, share));
 }
 
@@ -130,13 +129,12 @@ TEST_F(old, topics_are_rejected)
 	u8 buf[8];
 
 	ASSERT_EQ(0, dmring_publish(self->r, "a", 1, "early", 5));
-	old_host_joins(_metadata, &self->f);
+	old_host_joins(&self->f);
 	ASSERT_TRUE(rig_within(WAIT_MS, !dmring_event(self->r, &ev) &&
 					ev.what == DMRING_EV_REJECTED));
 	EXPECT_EQ(EOPNOTSUPP, ev.reason);
 	EXPECT_TRUE(rig_within(WAIT_MS, dmring_subscribe(self->r, "a", 1, 0) == -EOPNOTSUPP));
-	EXPECT_EQ(-EOPNOTSUPP, dmring_publish(self->r, "a", 1, "late", 4));
-	EXPECT_TRUE(strstr(dmring_why(), "too old for topics")) TH_LOG("%s", dmring_why());
+	EXPECT_FAILS(-EOPNOTSUPP, dmring_publish(self->r, "a", 1, "late", 4), "too old for topics");
 	ASSERT_EQ(0, dmring_send(self->r, "end", 3));
 	EXPECT_EQ(3, fake_receive(&self->f, buf, sizeof(buf)));
 }

@@ -6,9 +6,7 @@
  */
 #include <arpa/inet.h>
 
-#include <dmring.h>
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 static const char *name;
 
@@ -16,33 +14,14 @@ FIXTURE(library) {
 	struct dmring *r[2];
 };
 
-static struct dmring *attach(const char *ring, uint32_t flags)
-{
-	struct dmring_opts opts = { .size = sizeof(opts), .flags = flags };
-	struct dmring *r;
-
-	return dmring_attach(&r, ring, &opts) ? NULL : r;
-}
-
 FIXTURE_SETUP(library)
 {
-	const struct rig_conf conf = { .node = 1, .addr = INADDR_LOOPBACK, .port = 7012 };
-	int i;
-
-	name = rig_name("library");
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
-	for (i = 0; i < 2; i++)
-		ASSERT_NE(NULL, self->r[i] = attach(name, i ? DMRING_WEIGH | DMRING_EVENTS : 0));
+	name = add_ring(.node = 1, .addr = INADDR_LOOPBACK, .port = 7012);
+	self->r[0] = join(name);
+	self->r[1] = join(name, .flags = DMRING_WEIGH | DMRING_EVENTS);
 }
 
-FIXTURE_TEARDOWN(library)
-{
-	int i;
-
-	for (i = 0; i < 2; i++)
-		EXPECT_EQ(0, dmring_detach(self->r[i]));
-	EXPECT_EQ(0, rig_ring_del(name));
-}
+FIXTURE_WITHOUT_TEARDOWN(library)
 
 static uint64_t weight(struct dmring *r)
 {
@@ -70,8 +49,7 @@ TEST_F(library, ballots)
 	struct dmring *r = self->r[0];
 
 	EXPECT_EQ(DMRING_WEIGHT_DEFAULT, weight(r));
-	EXPECT_EQ(-ERANGE, dmring_ballot(r, 1, DMRING_WEIGHT_MAX + 1));
-	EXPECT_STREQ("weight 1001 is out of range (0 to 1000)", dmring_why());
+	EXPECT_FAILS(-ERANGE, dmring_ballot(r, 1, DMRING_WEIGHT_MAX + 1), "0 to 1000");
 	EXPECT_EQ(DMRING_WEIGHT_DEFAULT, weight(r));
 	/* the first uses an ioctl, the others are plain stores */
 	EXPECT_EQ(0, dmring_ballot(r, 1, 500));
@@ -97,8 +75,7 @@ TEST_F(library, resigning)
 {
 	struct dmring_ev ev;
 
-	EXPECT_EQ(-EPERM, dmring_resign(self->r[1]));
-	EXPECT_NE(NULL, strstr(dmring_why(), "member 1 is not the proxy"));
+	EXPECT_FAILS(-EPERM, dmring_resign(self->r[1]), "member 1 is not the proxy");
 	EXPECT_EQ(1, dmring_in_office(self->r[0]));
 	EXPECT_EQ(0, dmring_resign(self->r[0]));
 	EXPECT_EQ(0, dmring_in_office(self->r[0]));
@@ -106,27 +83,20 @@ TEST_F(library, resigning)
 	ev = last_event(self->r[0]);
 	EXPECT_EQ(DMRING_OFFICE_HANDED_OVER, ev.arg);
 	EXPECT_EQ(2, ev.arg2);
-	EXPECT_STREQ("the proxy resigned", dmring_term_str(ev.reason));
+	EXPECT_CONTAINS(dmring_term_str(ev.reason), "resigned");
 	EXPECT_EQ(DMRING_OFFICE_TOOK_OVER, last_event(self->r[1]).arg);
 	EXPECT_EQ(0, dmring_ballot(self->r[0], 0, 0));
-	EXPECT_EQ(-EBUSY, dmring_resign(self->r[1]));
-	EXPECT_NE(NULL, strstr(dmring_why(), "nobody else is willing"));
+	EXPECT_FAILS(-EBUSY, dmring_resign(self->r[1]), "nobody else is willing");
 	EXPECT_EQ(1, dmring_in_office(self->r[1]));
 }
 
 TEST_F(library, ring_without_a_proxy)
 {
-	struct dmring *r;
+	struct dmring *r = join(add_ring());
 
-	ASSERT_EQ(0, rig_ring_add("none", NULL));
-	ASSERT_NE(NULL, r = attach("none", 0));
-	EXPECT_EQ(-EOPNOTSUPP, dmring_ballot(r, 1, 5));
-	EXPECT_NE(NULL, strstr(dmring_why(), "has scope machine"));
-	EXPECT_EQ(-EOPNOTSUPP, dmring_resign(r));
-	EXPECT_NE(NULL, strstr(dmring_why(), "has scope machine"));
+	EXPECT_FAILS(-EOPNOTSUPP, dmring_ballot(r, 1, 5), "has scope machine");
+	EXPECT_FAILS(-EOPNOTSUPP, dmring_resign(r), "has scope machine");
 	EXPECT_EQ(0, dmring_in_office(r));
-	EXPECT_EQ(0, dmring_detach(r));
-	EXPECT_EQ(0, rig_ring_del("none"));
 }
 
 /*
@@ -164,7 +134,6 @@ static void count_terms(struct dmring *r, const struct dmring_msg *m, void *arg)
 {
 	struct dmring_ev ev = {};
 
-	(void)r;
 	if (m && m->type == DMRING_REC_EVENT)
 		memcpy(&ev, m->data, sizeof(ev));
 	if (ev.what == DMRING_EV_PROXY)

@@ -7,14 +7,11 @@
  *	children: the members that are stopped, frozen and so on
  */
 #include <netinet/in.h>
-#include <pthread.h>
 #include <sched.h>
-#include <signal.h>
 #include <sys/mount.h>
 #include <sys/ptrace.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 #include "proxy-rig.h"
 #include "../lib/random.h"
@@ -37,7 +34,6 @@ static int bystander(void *arg)
 {
 	struct rig_member m = {};
 
-	(void)arg;
 	if (rig_join(&m, name, 0) || rig_ballot(&m, true, 900, NULL))
 		return 1;
 	shared->id = m.at.id;
@@ -50,23 +46,13 @@ static int bystander(void *arg)
 	return 0;
 }
 
-/* Map the memory that is shared with the children. */
-static void share(void)
-{
-	if (!shared)
-		shared = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
-			      -1, 0);
-	shared->go = 0;
-}
-
 static pid_t start_bystander(int (*fn)(void *arg))
 {
 	pid_t pid;
 
-	share();
+	shared = rig_shared(sizeof(*shared));
 	pid = rig_child(fn, NULL);
-	if (!rig_within(RIG_WAIT_MS, __atomic_load_n(&shared->go, __ATOMIC_ACQUIRE)))
-		return -1;
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, __atomic_load_n(&shared->go, __ATOMIC_ACQUIRE)));
 	return pid;
 }
 
@@ -76,23 +62,13 @@ static int end_bystander(pid_t pid)
 	return rig_wait(pid);
 }
 
-/* A signal has not taken effect yet when kill() returns. */
-static bool stop(pid_t pid)
-{
-	int status;
-
-	return !kill(pid, SIGSTOP) && waitpid(pid, &status, WUNTRACED) == pid &&
-	       WIFSTOPPED(status);
-}
-
 TEST_F(proxy, stopped_proxy_is_replaced_and_notified)
 {
 	pid_t pid = start_bystander(bystander);
 
-	ASSERT_LT(0, pid);
 	EXPECT_EQ(0, rig_elect(name, shared->id, NULL));
 	EXPECT_EQ(shared->id, proxy(self->m));
-	ASSERT_TRUE(stop(pid));
+	ASSERT_TRUE(rig_stop(pid));
 	EXPECT_TRUE(rig_within(50 * PROXY_MS, proxy(self->m) != shared->id));
 	EXPECT_EQ(1, proxy(self->m));
 	EXPECT_EQ(DMRING_TERM_STOPPED, rig_proxy_get(name, DMRING_A_PROXY_REASON));
@@ -119,7 +95,7 @@ static bool stop_for_moments(pid_t pid)
 
 	for (i = 0; i < 20; i++) {
 		begin = rig_ms();
-		if (!stop(pid) || !go_on(pid) || rig_ms() - begin >= PROXY_MS / 2)
+		if (!rig_stop(pid) || !go_on(pid) || rig_ms() - begin >= PROXY_MS / 2)
 			return false;
 		rig_sleep(PROXY_MS / 10);
 	}
@@ -133,7 +109,6 @@ TEST_F(proxy, briefly_stopped_proxy_stays)
 	uint64_t term = 0;
 	int i;
 
-	ASSERT_LT(0, pid);
 	for (i = 0; i < 50 && !short_ones; i++) {
 		ASSERT_EQ(0, rig_elect(name, shared->id, NULL));
 		term = rig_proxy_get(name, DMRING_A_PROXY_TERM);
@@ -150,14 +125,13 @@ TEST_F(proxy, stopped_member_wins_only_as_the_last_candidate)
 	pid_t pid = start_bystander(bystander);
 	int i;
 
-	ASSERT_LT(0, pid);
-	ASSERT_TRUE(stop(pid));
+	ASSERT_TRUE(rig_stop(pid));
 	EXPECT_EQ(-EBUSY, rig_elect(name, shared->id, self->why));
-	EXPECT_NE(NULL, strstr(self->why, "stopped"));
-	leave(&self->m[0]);
+	EXPECT_CONTAINS(self->why, "stopped");
+	depart(&self->m[0]);
 	EXPECT_EQ(1, proxy(self->m));
 	for (i = 1; i < MEMBERS; i++)
-		leave(&self->m[i]);
+		depart(&self->m[i]);
 	EXPECT_EQ(shared->id, proxy(self->m));
 	/* it keeps the role, because no better candidate exists */
 	rig_sleep(3 * PROXY_MS);
@@ -174,7 +148,6 @@ TEST_F(proxy, a_frozen_proxy_is_replaced)
 	char number[32];
 	pid_t pid = start_bystander(bystander);
 
-	ASSERT_LT(0, pid);
 	mkdir(group, 0700);
 	ASSERT_EQ(0, mount("none", group, "cgroup2", 0, NULL));
 	mkdir(inner, 0700);
@@ -197,12 +170,11 @@ TEST_F(proxy, no_handover_to_a_stopped_member)
 	pid_t pid = start_bystander(bystander);
 	int i;
 
-	ASSERT_LT(0, pid);
 	for (i = 1; i < MEMBERS; i++)
-		leave(&self->m[i]);
-	ASSERT_TRUE(stop(pid));
+		depart(&self->m[i]);
+	ASSERT_TRUE(rig_stop(pid));
 	EXPECT_EQ(-EBUSY, rig_resign(&self->m[0], self->why));
-	EXPECT_NE(NULL, strstr(self->why, "nobody else is willing and running"));
+	EXPECT_CONTAINS(self->why, "nobody else is willing and running");
 	EXPECT_EQ(0, set_rotate(1, NULL));
 	rig_sleep(2500);
 	EXPECT_EQ(0, proxy(self->m));
@@ -232,11 +204,10 @@ TEST_F(proxy, a_process_without_its_main_thread_is_like_any_other)
 {
 	pid_t pid = start_bystander(headless);
 
-	ASSERT_LT(0, pid);
 	EXPECT_EQ(0, rig_elect(name, shared->id, self->why)) TH_LOG("%s", self->why);
 	rig_sleep(3 * PROXY_MS);
 	EXPECT_EQ(shared->id, proxy(self->m));
-	ASSERT_TRUE(stop(pid));
+	ASSERT_TRUE(rig_stop(pid));
 	EXPECT_EQ(-EBUSY, rig_elect(name, shared->id, NULL));
 	EXPECT_TRUE(rig_within(50 * PROXY_MS, proxy(self->m) == 1));
 	EXPECT_EQ(DMRING_TERM_STOPPED, rig_proxy_get(name, DMRING_A_PROXY_REASON));
@@ -257,7 +228,6 @@ TEST_F(proxy, a_proxy_in_a_debugger_is_replaced)
 {
 	pid_t pid = start_bystander(bystander);
 
-	ASSERT_LT(0, pid);
 	EXPECT_EQ(0, rig_elect(name, shared->id, NULL));
 	ASSERT_EQ(0, ptrace(PTRACE_SEIZE, pid, NULL, NULL));
 	ASSERT_EQ(0, ptrace(PTRACE_INTERRUPT, pid, NULL, NULL));
@@ -275,7 +245,6 @@ TEST_F(proxy, a_proxy_that_is_slow_to_die_is_replaced)
 	pid_t pid = start_bystander(bystander);
 	int i;
 
-	ASSERT_LT(0, pid);
 	EXPECT_EQ(0, rig_elect(name, shared->id, NULL));
 	ASSERT_EQ(0, ptrace(PTRACE_SEIZE, pid, NULL, PTRACE_O_TRACEEXIT));
 	__atomic_store_n(&shared->go, 2, __ATOMIC_RELEASE);
@@ -299,7 +268,6 @@ static int scribbler(void *arg)
 	uint64_t state = getpid(), word;
 	struct rig_member m = {};
 
-	(void)arg;
 	if (rig_join(&m, name, 0))
 		return 1;
 	__atomic_add_fetch(&shared->go, 1, __ATOMIC_RELEASE);
@@ -320,7 +288,7 @@ TEST_F(proxy, election_races_with_ballot_writes)
 	pid_t pid[SCRIBBLERS];
 	int i, n;
 
-	share();
+	shared = rig_shared(sizeof(*shared));
 	for (i = 0; i < SCRIBBLERS; i++)
 		pid[i] = rig_child(scribbler, NULL);
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, __atomic_load_n(&shared->go, __ATOMIC_ACQUIRE) ==
@@ -335,8 +303,7 @@ TEST_F(proxy, election_races_with_ballot_writes)
 		terms = rig_proxy_get(name, DMRING_A_PROXY_TERM);
 	}
 	for (i = 0; i < SCRIBBLERS; i++) {
-		EXPECT_EQ(0, kill(pid[i], SIGKILL));
-		EXPECT_EQ(128 + SIGKILL, rig_wait(pid[i]));
+		EXPECT_EQ(128 + SIGKILL, rig_kill(pid[i], SIGKILL));
 	}
 	printf("# %d counts, %llu won by a scribbler, %llu terms\n", n, (unsigned long long)theirs,
 	       (unsigned long long)terms);
@@ -352,7 +319,6 @@ static int crowd(void *arg)
 	struct rig_member m[5] = {};
 	int i;
 
-	(void)arg;
 	for (i = 0; i < 5; i++)
 		if (rig_join(&m[i], name, 0) || rig_ballot(&m[i], true, 500 + i, NULL))
 			return 1;
@@ -364,14 +330,10 @@ static int crowd(void *arg)
 
 TEST_F(proxy, a_process_that_is_killed_is_followed_by_another_process)
 {
-	pid_t pid;
+	pid_t pid = start_bystander(crowd);
 
-	share();
-	pid = rig_child(crowd, NULL);
-	ASSERT_TRUE(rig_within(RIG_WAIT_MS, __atomic_load_n(&shared->go, __ATOMIC_ACQUIRE)));
 	EXPECT_EQ(0, rig_elect(name, shared->id, NULL));
-	kill(pid, SIGKILL);
-	EXPECT_EQ(128 + SIGKILL, rig_wait(pid));
+	EXPECT_EQ(128 + SIGKILL, rig_kill(pid, SIGKILL));
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS,
 			       rig_ring_get(name, DMRING_A_RING_MEMBERS) == MEMBERS));
 	EXPECT_EQ(1, proxy(self->m));
@@ -391,7 +353,7 @@ TEST_F(proxy, the_thread_takes_the_nice_value_within_bounds)
 
 	ASSERT_NE(0, thread);
 	/* each value differs from the previous one */
-	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
 		EXPECT_EQ(0, setpriority(PRIO_PROCESS, 0, cases[i].nice));
 		EXPECT_EQ(0, rig_elect(name, i + 1, NULL));
 		EXPECT_TRUE(rig_within(RIG_WAIT_MS, getpriority(PRIO_PROCESS, thread) ==
@@ -414,7 +376,7 @@ TEST_F(proxy, thread_is_real_time_within_its_budget)
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, sched_getscheduler(thread) == SCHED_FIFO));
 	/* none of these members reads */
 	for (i = 0; i < MEMBERS; i++)
-		leave(&self->m[i]);
+		depart(&self->m[i]);
 	ASSERT_EQ(0, rig_join(&poller, name, DMRING_ATTACH_POLL | DMRING_ATTACH_SEND_ONLY));
 	/* a busy machine may not run the thread at once */
 	end = rig_ms() + 20000;
@@ -483,9 +445,9 @@ TEST_F(proxy, thread_of_a_user_namespace_has_no_real_time_or_polling)
 {
 	int flags = CLONE_NEWNET, one = sysconf(_SC_NPROCESSORS_ONLN) == 1;
 
-	EXPECT_EQ(SCHED_FIFO + (one ? 0 : POLLS), rig_wait(rig_child(in_a_namespace, &flags)));
+	EXPECT_EQ(SCHED_FIFO + (one ? 0 : POLLS), rig_in_child(in_a_namespace, &flags));
 	flags |= CLONE_NEWUSER;
-	EXPECT_EQ(SCHED_OTHER, rig_wait(rig_child(in_a_namespace, &flags)));
+	EXPECT_EQ(SCHED_OTHER, rig_in_child(in_a_namespace, &flags));
 }
 
 TEST_HARNESS_MAIN

@@ -9,8 +9,7 @@
 
 #include <libmnl/libmnl.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #define LOOPBACK	0x7f000001
 #define MEMBERS		4
@@ -24,27 +23,19 @@ static const struct rig_conf plain = {
 
 FIXTURE(proxy) {
 	struct rig_member m[MEMBERS];
-	char why[DMRING_WHY_SIZE * 2];
+	char why[RIG_WHY_SIZE];
 };
 
 FIXTURE_SETUP(proxy)
 {
 	int i;
 
-	name = rig_name("proxy");
-	ASSERT_EQ(0, rig_ring_add(name, &plain));
+	name = add_ring_with(&plain);
 	for (i = 0; i < MEMBERS; i++)
 		ASSERT_EQ(0, rig_join(&self->m[i], name, 0));
 }
 
-FIXTURE_TEARDOWN(proxy)
-{
-	int i;
-
-	for (i = 0; i < MEMBERS; i++)
-		rig_leave(&self->m[i]);
-	rig_ring_del(name);
-}
+FIXTURE_WITHOUT_TEARDOWN(proxy)
 
 /* Returns the proxy's ID from netlink, or 1000 + i if the mark of member @m[i] disagrees. */
 static uint64_t proxy(struct rig_member *m)
@@ -76,13 +67,13 @@ static int set_rotate(uint32_t seconds, char *why)
 {
 	struct rig_req r;
 
-	rig_req_start(&r, DMRING_CMD_RING_SET, DMRING_A_RING);
-	mnl_attr_put_strz(r.nlh, DMRING_A_RING_NAME, name);
+	rig_req_start(&r, DMRING_CMD_RING_SET, DMRING_A_RING, name);
 	mnl_attr_put_u32(r.nlh, DMRING_A_RING_ROTATE, seconds);
 	return rig_req_send(&r, why);
 }
 
-static void leave(struct rig_member *m)
+/* proxy() skips a member that has left through this function. */
+static void depart(struct rig_member *m)
 {
 	rig_leave(m);
 	memset(m, 0, sizeof(*m));

@@ -5,8 +5,6 @@
  *
  *	this process: ring of scope network, one host -- members 0, 1, 2, ...
  */
-#include <pthread.h>
-#include <sys/ioctl.h>
 #include <sys/mount.h>
 
 #include "proxy-rig.h"
@@ -19,7 +17,7 @@ TEST_F(proxy, oldest_wins_a_tie_then_the_next)
 	EXPECT_EQ(DMRING_OFFICE_WON, last_office(&self->m[0], &ev));
 	EXPECT_EQ(1, ev.arg2);
 	EXPECT_EQ(DMRING_TERM_VACANT, ev.reason);
-	leave(&self->m[0]);
+	depart(&self->m[0]);
 	EXPECT_EQ(1, proxy(self->m));
 	EXPECT_EQ(DMRING_OFFICE_WON, last_office(&self->m[1], &ev));
 	EXPECT_EQ(2, ev.arg2);
@@ -33,9 +31,9 @@ TEST_F(proxy, highest_weight_at_election_time_wins)
 	self->m[3].user->ballot = DMRING_BALLOT_WILLING | 400;
 	EXPECT_EQ(0, proxy(self->m));
 	self->m[3].user->ballot = DMRING_BALLOT_WILLING | 299;
-	leave(&self->m[0]);
+	depart(&self->m[0]);
 	EXPECT_EQ(2, proxy(self->m));
-	leave(&self->m[2]);
+	depart(&self->m[2]);
 	EXPECT_EQ(3, proxy(self->m));
 }
 
@@ -51,11 +49,11 @@ TEST_F(proxy, invalid_ballot_is_unwilling)
 		self->m[1].user->ballot = words[i];
 		self->m[2].user->ballot = words[3 - i];
 		EXPECT_EQ(-EINVAL, rig_elect(name, 1, self->why));
-		EXPECT_STREQ("member 1 is not willing to be the proxy", self->why);
+		EXPECT_CONTAINS(self->why, "1 is not willing");
 	}
-	leave(&self->m[0]);
+	depart(&self->m[0]);
 	EXPECT_EQ(3, proxy(self->m));
-	leave(&self->m[3]);
+	depart(&self->m[3]);
 	EXPECT_EQ(NOBODY, proxy(self->m));
 	/* without an ioctl, at the next periodic check */
 	self->m[2].user->ballot = DMRING_BALLOT_WILLING;
@@ -94,7 +92,7 @@ TEST_F(proxy, willing_and_unwilling_by_call_are_seen_at_once)
 
 TEST_F(proxy, unwilling_member_can_become_willing)
 {
-	leave(&self->m[3]);
+	depart(&self->m[3]);
 	ASSERT_EQ(0, rig_join(&self->m[3], name, DMRING_ATTACH_UNWILLING));
 	EXPECT_EQ(-EINVAL, rig_elect(name, self->m[3].at.id, NULL));
 	EXPECT_EQ(0, rig_ballot(&self->m[3], true, DMRING_WEIGHT_MAX, NULL));
@@ -109,15 +107,12 @@ TEST_F(proxy, invalid_ballots_are_rejected_and_change_nothing)
 
 	EXPECT_EQ(DMRING_BALLOT_WILLING | DMRING_WEIGHT_DEFAULT, was);
 	EXPECT_EQ(-ERANGE, rig_ballot(&self->m[0], true, DMRING_WEIGHT_MAX + 1, self->why));
-	EXPECT_STREQ("the weight must be from 0 to 1000, not 1001", self->why);
-	EXPECT_EQ(-1, ioctl(self->m[0].fd, DMRING_IOC_BALLOT, &b));
-	EXPECT_EQ(EINVAL, errno);
-	EXPECT_NE(NULL, strstr(b.why, "unknown flags"));
+	EXPECT_CONTAINS(self->why, "0 to 1000");
+	EXPECT_EQ(-EINVAL, rig_ioctl(self->m[0].fd, DMRING_IOC_BALLOT, &b));
+	EXPECT_CONTAINS(b.why, "unknown flags");
 	b = (struct dmring_ioc_ballot){ .reserved = 1 };
-	EXPECT_EQ(-1, ioctl(self->m[0].fd, DMRING_IOC_BALLOT, &b));
-	EXPECT_EQ(EINVAL, errno);
-	EXPECT_EQ(-1, ioctl(self->m[0].fd, DMRING_IOC_BALLOT, NULL));
-	EXPECT_EQ(EFAULT, errno);
+	EXPECT_EQ(-EINVAL, rig_ioctl(self->m[0].fd, DMRING_IOC_BALLOT, &b));
+	EXPECT_EQ(-EFAULT, rig_ioctl(self->m[0].fd, DMRING_IOC_BALLOT, NULL));
 	EXPECT_EQ(was, self->m[0].user->ballot);
 	EXPECT_EQ(0, proxy(self->m));
 }
@@ -129,9 +124,8 @@ TEST_F(proxy, resigning)
 	int i;
 
 	EXPECT_EQ(-EPERM, rig_resign(&self->m[2], self->why));
-	EXPECT_NE(NULL, strstr(self->why, "member 2 is not the proxy"));
-	EXPECT_EQ(-1, ioctl(self->m[0].fd, DMRING_IOC_RESIGN, &bad));
-	EXPECT_EQ(EINVAL, errno);
+	EXPECT_CONTAINS(self->why, "member 2 is not the proxy");
+	EXPECT_EQ(-EINVAL, rig_ioctl(self->m[0].fd, DMRING_IOC_RESIGN, &bad));
 	EXPECT_EQ(0, proxy(self->m));
 	rig_sleep(20);
 	EXPECT_EQ(0, rig_resign(&self->m[0], self->why));
@@ -140,13 +134,13 @@ TEST_F(proxy, resigning)
 	EXPECT_EQ(DMRING_TERM_RESIGNED, ev.reason);
 	EXPECT_EQ(DMRING_OFFICE_TOOK_OVER, last_office(&self->m[1], &ev));
 	for (i = 2; i < MEMBERS; i++)
-		leave(&self->m[i]);
+		depart(&self->m[i]);
 	/* past service counts: it ranks after members that have served less */
 	EXPECT_EQ(0, rig_resign(&self->m[1], self->why));
 	EXPECT_EQ(0, proxy(self->m));
-	leave(&self->m[1]);
+	depart(&self->m[1]);
 	EXPECT_EQ(-EBUSY, rig_resign(&self->m[0], self->why));
-	EXPECT_NE(NULL, strstr(self->why, "nobody else is willing"));
+	EXPECT_CONTAINS(self->why, "nobody else is willing");
 	EXPECT_EQ(0, proxy(self->m));
 }
 
@@ -187,12 +181,12 @@ TEST_F(proxy, withdrawn_ballot_has_no_effect)
 	int i, willing = 0;
 
 	for (i = 1; i < MEMBERS; i++)
-		leave(&self->m[i]);
+		depart(&self->m[i]);
 	for (i = 0; i < 20; i++) {
 		EXPECT_EQ(0, rig_ballot(&self->m[0], true, 1, NULL));
 		/* from now on the next handover is throttled */
 		EXPECT_EQ(-EBUSY, rig_resign(&self->m[0], NULL));
-		ASSERT_EQ(0, pthread_create(&other, NULL, gives_up, &self->m[0]));
+		other = start_thread(gives_up, &self->m[0]);
 		rig_sleep(2);
 		EXPECT_EQ(0, rig_ballot(&self->m[0], true, 1, NULL));
 		pthread_join(other, NULL);
@@ -216,7 +210,7 @@ TEST_F(proxy, electing_by_id)
 	EXPECT_EQ(0, rig_elect(name, 2, NULL));
 	EXPECT_EQ(2, rig_proxy_get(name, DMRING_A_PROXY_TERM));
 	EXPECT_EQ(-ENOENT, rig_elect(name, 77, self->why));
-	EXPECT_NE(NULL, strstr(self->why, "has no member 77 on this host"));
+	EXPECT_CONTAINS(self->why, "has no member 77 on this host");
 	EXPECT_EQ(-ENOENT, rig_elect(name, 5000, NULL));
 	EXPECT_EQ(-ENOENT, rig_elect("nowhere", 0, self->why));
 	EXPECT_EQ(2, proxy(self->m));
@@ -255,35 +249,21 @@ TEST_F(proxy, each_term_is_reported_once_to_all)
 #define TRACING	"/sys/kernel/tracing/"
 #define TERMS	TRACING "events/dmring/dmring_proxy/enable"
 
-/* Does a line of the trace contain @text? */
-static bool file_has(const char *path, const char *text)
-{
-	FILE *f = fopen(path, "r");
-	char line[512];
-	bool found = false;
-
-	while (f && !found && fgets(line, sizeof(line), f))
-		found = strstr(line, text);
-	if (f)
-		fclose(f);
-	return found;
-}
-
 static bool is_traced(const char *text)
 {
-	return file_has(TRACING "trace", text);
+	return rig_file_has(TRACING "trace", text);
 }
 
 TEST_F(proxy, each_term_is_traced)
 {
-	if (!file_has("/proc/filesystems", "tracefs"))
+	if (!rig_file_has("/proc/filesystems", "tracefs"))
 		SKIP(return, "this kernel has no tracefs");
 	ASSERT_TRUE(!mount("tracefs", TRACING, "tracefs", 0, NULL) || errno == EBUSY);
 	/* recording process names would trace the scheduler: see net/call-departures.h */
 	ASSERT_TRUE(rig_write_file(TRACING "trace_options", "norecord-cmd"));
 	ASSERT_TRUE(rig_write_file(TERMS, "1"));
 	EXPECT_EQ(0, rig_elect(name, 2, NULL));
-	leave(&self->m[2]);
+	depart(&self->m[2]);
 	EXPECT_TRUE(rig_write_file(TERMS, "0"));
 	EXPECT_EQ(0, rig_elect(name, 3, NULL));
 	snprintf(self->why, sizeof(self->why), "dmring_proxy: ring=%s member=2 term=2 why=%d ",
@@ -298,17 +278,15 @@ TEST_F(proxy, each_term_is_traced)
 
 TEST_F(proxy, machine_scope_has_no_proxy)
 {
+	const char *machine = add_ring();
 	struct rig_member m = {};
 
-	ASSERT_EQ(0, rig_ring_add("no-office", NULL));
-	ASSERT_EQ(0, rig_join(&m, "no-office", 0));
+	ASSERT_EQ(0, rig_join(&m, machine, 0));
 	EXPECT_EQ(-EOPNOTSUPP, rig_ballot(&m, true, 5, self->why));
-	EXPECT_NE(NULL, strstr(self->why, "has scope machine"));
+	EXPECT_CONTAINS(self->why, "has scope machine");
 	EXPECT_EQ(-EOPNOTSUPP, rig_resign(&m, self->why));
-	EXPECT_EQ(-EOPNOTSUPP, rig_elect("no-office", 0, self->why));
-	EXPECT_NE(NULL, strstr(self->why, "has scope machine"));
-	rig_leave(&m);
-	EXPECT_EQ(0, rig_ring_del("no-office"));
+	EXPECT_EQ(-EOPNOTSUPP, rig_elect(machine, 0, self->why));
+	EXPECT_CONTAINS(self->why, "has scope machine");
 }
 
 TEST_F(proxy, rotation_of_zero_seconds_is_rejected)
@@ -317,7 +295,7 @@ TEST_F(proxy, rotation_of_zero_seconds_is_rejected)
 
 	for (i = 0; i < 2; i++) {
 		EXPECT_EQ(-ERANGE, set_rotate(i ? 86401 : 0, self->why));
-		EXPECT_NE(NULL, strstr(self->why, "\"rotate\" must be from 1 to 86400 s or never"));
+		EXPECT_CONTAINS(self->why, "1 to 86400");
 	}
 	EXPECT_EQ(DMRING_ROTATE_NEVER, rig_ring_get(name, DMRING_A_RING_ROTATE));
 }
@@ -340,7 +318,7 @@ TEST_F(proxy, lost_events_are_counted)
 	uint64_t term, id;
 	int n;
 
-	leave(m);
+	depart(m);
 	m->at.out_size = DMRING_SPACE_MIN;
 	ASSERT_EQ(0, rig_attach(m, name, 0));
 	ASSERT_EQ(0, rig_map(m));
@@ -386,16 +364,12 @@ static bool shares(struct rig_member *m, uint64_t *least, uint64_t *most)
 
 TEST_F(proxy, four_equal_members_share_the_time)
 {
-	const struct rig_conf conf = {
-		.node = 1, .addr = LOOPBACK, .port = 7011, .rotate_s = 1,
-	};
 	uint64_t least, most;
 	int i;
 
 	for (i = 0; i < MEMBERS; i++)
-		leave(&self->m[i]);
-	rig_ring_del(name);
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
+		depart(&self->m[i]);
+	name = add_ring(.node = 1, .addr = LOOPBACK, .port = 7011, .rotate_s = 1);
 	for (i = 0; i < MEMBERS; i++)
 		ASSERT_EQ(0, rig_join(&self->m[i], name, 0));
 	/* measure at the end of a round; within a round, one member is a term ahead */

@@ -14,20 +14,12 @@
  * DMRING_RACE_MS=N	minimum duration, default 20,000
  * DMRING_RACES=N	minimum number of joins and mappings (100), and a tenth as many forks
  */
-#include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <setjmp.h>
-#include <signal.h>
-#include <sys/ioctl.h>
-#include <sys/mman.h>
-#include <sys/poll.h>
-#include <unistd.h>
 
 #include "bystanders.h"
-#include "../lib/kself.h"
+#include "../lib/fixture.h"
 #include "../lib/random.h"
-#include "../lib/rig.h"
 
 /* The run may take minutes. */
 #undef TEST_TIMEOUT_DEFAULT
@@ -85,8 +77,6 @@ static void do_open(struct racer *r, struct seat *s, uint64_t *state)
 {
 	int fd = rig_open();
 
-	(void)r;
-	(void)state;
 	if (fd < 0)
 		return;
 	dup3(fd, s->fd, O_CLOEXEC);
@@ -117,7 +107,6 @@ static void do_map(struct racer *r, struct seat *s, uint64_t *state)
 	int nr = next_random(state) % RIG_AREAS;
 	int prot = PROT_READ | (nr == 0 || nr == 2 ? PROT_WRITE : 0);
 
-	(void)r;
 	if (mmap(window(s, nr), area_len(s, nr), prot, MAP_SHARED | MAP_FIXED, s->fd,
 		 rig_area_off(nr)) != MAP_FAILED)
 		add(&sum->mapped);
@@ -130,7 +119,6 @@ static void do_mprotect(struct racer *r, struct seat *s, uint64_t *state)
 	int nr = next_random(state) % RIG_AREAS;
 	size_t len = area_len(s, nr);
 
-	(void)r;
 	mprotect(window(s, nr), next_random(state) % 2 ? len : PAGE, prot[next_random(state) % 4]);
 }
 
@@ -163,7 +151,6 @@ static void do_munmap(struct racer *r, struct seat *s, uint64_t *state)
 	int nr = next_random(state) % RIG_AREAS;
 	size_t len = area_len(s, nr);
 
-	(void)r;
 	switch (next_random(state) % 3) {
 	case 0:
 		munmap(window(s, nr), len);
@@ -191,15 +178,12 @@ static int heir(void *arg)
 
 static void do_fork(struct racer *r, struct seat *s, uint64_t *state)
 {
-	(void)r;
-	(void)state;
 	rig_in_child(heir, s);
 	add(&sum->forked);
 }
 
 static void do_close(struct racer *r, struct seat *s, uint64_t *state)
 {
-	(void)r;
 	switch (next_random(state) % 3) {
 	case 0:
 		/* a duplicate stays open for a moment */
@@ -240,7 +224,6 @@ static void do_touch(struct racer *r, struct seat *s, uint64_t *state)
 	char buf[64] = "";
 	ssize_t len;
 
-	(void)r;
 	touching = true;
 	if (!sigsetjmp(back, 1))
 		touch(s, state);
@@ -385,18 +368,14 @@ static bool enough(const struct bystanders *b)
 TEST(racers_and_bystanders)
 {
 	/* do not evict a bystander that is merely not scheduled */
-	const struct rig_conf conf = {
-		.log = LOG, .slow_ms = RIG_WAIT_MS, .flags = DMRING_RING_IDENTIFY,
-	};
-	const char *name = rig_name("racers");
+	const char *name = add_ring(.log = LOG, .slow_ms = RIG_WAIT_MS,
+				    .flags = DMRING_RING_IDENTIFY);
 	unsigned long ms = rig_knob("DMRING_RACE_MS", 20000);
 	struct bystanders *b;
 	pid_t pid[RACERS];
 	unsigned int i;
 
-	sum = mmap(NULL, sizeof(*sum), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	ASSERT_NE(MAP_FAILED, (void *)sum);
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
+	sum = rig_shared(sizeof(*sum));
 	b = bystanders_start(name);
 	ASSERT_NE(NULL, b);
 	for (i = 0; i < RACERS; i++) {
@@ -421,7 +400,6 @@ TEST(racers_and_bystanders)
 	EXPECT_GT(sum->mapped, least());
 	EXPECT_GT(sum->forked, least() / 10);
 	EXPECT_EQ(0, rig_ring_get(name, DMRING_A_RING_MEMBERS));
-	EXPECT_EQ(0, rig_ring_del(name));
 }
 
 TEST_HARNESS_MAIN

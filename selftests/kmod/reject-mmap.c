@@ -7,11 +7,8 @@
  *	      moved, split or inherited
  */
 #include <fcntl.h>
-#include <signal.h>
-#include <sys/ioctl.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #ifndef MADV_POPULATE_WRITE
 #define MADV_POPULATE_WRITE 23
@@ -31,10 +28,7 @@ FIXTURE(map) {
 
 FIXTURE_SETUP(map)
 {
-	const struct rig_conf conf = { .log = 64 << 10 };
-
-	self->name = rig_name("map");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	self->name = add_ring(.log = 64 << 10);
 	ASSERT_EQ(0, rig_attach(&self->m, self->name, 0));
 }
 
@@ -49,7 +43,6 @@ FIXTURE_TEARDOWN(map)
 	EXPECT_EQ(0, rig_send(m, "whole", 6));
 	EXPECT_EQ(6, rig_get_wait(m, buf, sizeof(buf), RIG_WAIT_MS));
 	rig_leave(m);
-	EXPECT_EQ(0, rig_ring_del(self->name));
 }
 
 /* Returns 0 or -errno. A successful mapping is unmapped again. */
@@ -201,12 +194,11 @@ TEST_F(map, mprotect)
 		size_t len = rig_area_len(&self->m, nr);
 		void *map = self->m.map[nr];
 
-		EXPECT_EQ(-1, mprotect(map, len, PROT_READ | PROT_EXEC)) TH_LOG("%s", names[nr]);
-		EXPECT_EQ(EACCES, errno);
+		EXPECT_EQ(-EACCES, rig_result(mprotect(map, len, PROT_READ | PROT_EXEC)))
+			TH_LOG("%s", names[nr]);
 		if (!writable[nr]) {
-			EXPECT_EQ(-1, mprotect(map, len, PROT_READ | PROT_WRITE))
+			EXPECT_EQ(-EACCES, rig_result(mprotect(map, len, PROT_READ | PROT_WRITE)))
 				TH_LOG("%s", names[nr]);
-			EXPECT_EQ(EACCES, errno);
 		}
 		/* changing a part would split the mapping */
 		EXPECT_TRUE(len == PAGE || mprotect(map, PAGE, PROT_NONE)) TH_LOG("%s", names[nr]);
@@ -253,10 +245,10 @@ TEST_F(map, munmap_of_a_part)
 
 		if (len == PAGE)
 			continue;
-		EXPECT_EQ(-1, munmap(map, PAGE)) TH_LOG("%s, first page", names[nr]);
-		EXPECT_EQ(EINVAL, errno);
-		EXPECT_EQ(-1, munmap(map + len - PAGE, PAGE)) TH_LOG("%s, last page", names[nr]);
-		EXPECT_EQ(EINVAL, errno);
+		EXPECT_EQ(-EINVAL, rig_result(munmap(map, PAGE)))
+			TH_LOG("%s, first page", names[nr]);
+		EXPECT_EQ(-EINVAL, rig_result(munmap(map + len - PAGE, PAGE)))
+			TH_LOG("%s, last page", names[nr]);
 		/* another mapping over a part */
 		EXPECT_EQ(MAP_FAILED, mmap(map, PAGE, PROT_READ,
 					   MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0))
@@ -274,8 +266,8 @@ TEST_F(map, madvise)
 	for (nr = 0; nr < RIG_AREAS; nr++) {
 		size_t len = rig_area_len(&self->m, nr);
 
-		EXPECT_EQ(-1, madvise(self->m.map[nr], len, MADV_DOFORK)) TH_LOG("%s", names[nr]);
-		EXPECT_EQ(EINVAL, errno);
+		EXPECT_EQ(-EINVAL, rig_result(madvise(self->m.map[nr], len, MADV_DOFORK)))
+			TH_LOG("%s", names[nr]);
 		EXPECT_EQ(-1, madvise(self->m.map[nr], len, MADV_DODUMP)) TH_LOG("%s", names[nr]);
 		/* these only have to be harmless */
 		for (i = 1; i < ARRAY_SIZE(refused); i++)
@@ -367,10 +359,8 @@ TEST_F(map, file_mode_ends)
 	EXPECT_EQ(4, write(self->m.fd, "file", 4));
 	EXPECT_EQ(4, read(self->m.fd, buf, sizeof(buf)));
 	ASSERT_EQ(0, rig_map(&self->m));
-	EXPECT_EQ(-1, write(self->m.fd, "file", 4));
-	EXPECT_EQ(EBUSY, errno);
-	EXPECT_EQ(-1, read(self->m.fd, buf, sizeof(buf)));
-	EXPECT_EQ(EBUSY, errno);
+	EXPECT_EQ(-EBUSY, rig_result(write(self->m.fd, "file", 4)));
+	EXPECT_EQ(-EBUSY, rig_result(read(self->m.fd, buf, sizeof(buf))));
 	/* and continues from the same position */
 	self->m.in_tail = self->m.user->in_tail;
 	self->m.log_head = self->m.at.start + 1;

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Every error of every netlink attribute: errno, message, and that nothing was changed. ctl.sh
- * tests invalid ringctl arguments; this file tests raw requests.
+ * Every error of every netlink attribute: errno, message, and that nothing was changed. The
+ * requests are built by hand, so they include what ringctl would never send.
  *
  *	this process --(raw request)--> family "dmring"
- *	                                    rings: "nl-PID" (machine), "net-PID" (network, peer 2)
+ *	                                    rings: machine, and network with peer 2
  */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
 #include <libmnl/libmnl.h>
+#include <linux/genetlink.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #define PORT	7100
 #define PORT_2	7101
 
-static char machine[DMRING_NAME_SIZE], network[DMRING_NAME_SIZE];
+static const char *machine, *network;
 
 FIXTURE(netlink) {
 	struct rig_member m;
@@ -25,15 +25,8 @@ FIXTURE(netlink) {
 
 FIXTURE_SETUP(netlink)
 {
-	const struct rig_conf one = { .log = 64 << 10 };
-	const struct rig_conf two = {
-		.log = 64 << 10, .node = 1, .addr = INADDR_LOOPBACK, .port = PORT,
-	};
-
-	strcpy(machine, rig_name("nl"));
-	strcpy(network, rig_name("net"));
-	ASSERT_EQ(0, rig_ring_add(machine, &one));
-	ASSERT_EQ(0, rig_ring_add(network, &two));
+	machine = add_ring(.log = 64 << 10);
+	network = add_ring(.log = 64 << 10, .node = 1, .addr = INADDR_LOOPBACK, .port = PORT);
 	ASSERT_EQ(0, rig_peer_add(network, 2, INADDR_LOOPBACK, PORT_2));
 	ASSERT_EQ(0, rig_join(&self->m, machine, 0));
 }
@@ -48,9 +41,6 @@ FIXTURE_TEARDOWN(netlink)
 	EXPECT_EQ(2, rig_ring_get(network, DMRING_A_RING_HOSTS));
 	EXPECT_EQ(UINT64_MAX, rig_ring_get("new", DMRING_A_RING_MEMBERS));
 	EXPECT_EQ(DMRING_STATE_ATTACHED, self->m.kern->state);
-	rig_leave(&self->m);
-	EXPECT_EQ(0, rig_ring_del(machine));
-	EXPECT_EQ(0, rig_ring_del(network));
 }
 
 /* One attribute; its value is @number if @data is NULL */
@@ -86,15 +76,15 @@ static bool put_attr(struct rig_req *r, const struct attr *a)
 }
 
 /* @base: put before the case's own attributes */
-static void run_cases(struct __test_metadata *_metadata, uint8_t cmd, uint16_t object,
+static void run_cases(uint8_t cmd, uint16_t object,
 		      const struct attr *base, const struct nl_case *c)
 {
-	char why[2 * DMRING_WHY_SIZE];
+	char why[RIG_WHY_SIZE];
 	struct rig_req r;
 	size_t k;
 
 	for (; c->what; c++) {
-		rig_req_start(&r, cmd, object);
+		rig_req_start(&r, cmd, object, NULL);
 		for (k = 0; base && put_attr(&r, &base[k]); k++)
 			;
 		for (k = 0; k < ARRAY_SIZE(c->attr) && put_attr(&r, &c->attr[k]); k++)
@@ -105,7 +95,7 @@ static void run_cases(struct __test_metadata *_metadata, uint8_t cmd, uint16_t o
 }
 
 #define RUN(cmd, object, base, cases) \
-	run_cases(_metadata, DMRING_CMD_##cmd, DMRING_A_##object, base, cases)
+	run_cases(DMRING_CMD_##cmd, DMRING_A_##object, base, cases)
 
 #define R(a)	DMRING_A_RING_##a
 #define READ_ONLY	"attribute is read-only"
@@ -151,7 +141,7 @@ static const struct nl_case ring_add[] = {
 	{ "log too large", -EINVAL, "power of two", { U64(R(LOG_SIZE), DMRING_LOG_MAX * 2) } },
 	{ "log 2^63", -EINVAL, "power of two", { U64(R(LOG_SIZE), 1ULL << 63) } },
 	{ "log of 4 bytes", -EINVAL, NULL, { U32(R(LOG_SIZE), 65536) } },
-	{ "no slots", -ERANGE, "\"slots\" must be from 1 to 4096", { U32(R(SLOTS), 0) } },
+	{ "no slots", -ERANGE, "1 to 4096", { U32(R(SLOTS), 0) } },
 	{ "4097 slots", -ERANGE, "\"slots\" must be", { U32(R(SLOTS), DMRING_SLOTS_MAX + 1) } },
 	{ "all slots", -ERANGE, "\"slots\" must be", { U32(R(SLOTS), ~0U) } },
 	{ "slow 3", -ERANGE, NULL, { U8(R(SLOW), 3) } },
@@ -163,7 +153,7 @@ static const struct nl_case ring_add[] = {
 	  { U8(R(SLOW), DMRING_SLOW_DROP), U32(R(SLOW_MS), 100) } },
 	{ "no user", -EINVAL, "unknown in this user namespace", { U32(R(UID), ~0U) } },
 	{ "no group", -EINVAL, "unknown in this user namespace", { U32(R(GID), ~0U) } },
-	{ "mode 1000", -ERANGE, "\"mode\" must be from 0 to 777, not 1000", { U32(R(MODE), 01000) } },
+	{ "mode 1000", -ERANGE, "0 to 777", { U32(R(MODE), 01000) } },
 	{ "mode of all ones", -ERANGE, "\"mode\" must be", { U32(R(MODE), ~0U) } },
 	{ "unknown flag", -EINVAL, NULL, { U32(R(FLAGS), 1U << 31) } },
 	{ "all flags", -EINVAL, NULL, { U32(R(FLAGS), ~0U) } },
@@ -267,8 +257,7 @@ TEST_F(netlink, ring_that_exists)
 	RUN(RING_ADD, RING, name, cases);
 }
 
-#define FIXED(option)	"cannot change \"" option "\" of an existing ring: " \
-			"only dead, slow, rotate, proxy-timeout, owner, group, mode, dev can be set"
+#define FIXED(option)	"cannot change \"" option "\""
 
 static const struct nl_case ring_set[] = {
 	{ "scope", -EOPNOTSUPP, FIXED("scope"), { U8(R(SCOPE), 0) } },
@@ -302,8 +291,7 @@ static int set_file(const char *ring, const char *file)
 {
 	struct rig_req r;
 
-	rig_req_start(&r, DMRING_CMD_RING_SET, DMRING_A_RING);
-	mnl_attr_put_strz(r.nlh, R(NAME), ring);
+	rig_req_start(&r, DMRING_CMD_RING_SET, DMRING_A_RING, ring);
 	mnl_attr_put_strz(r.nlh, R(CONF), file);
 	return rig_req_send(&r, NULL);
 }
@@ -326,16 +314,14 @@ TEST_F(netlink, configuration_file_path)
 	EXPECT_EQ(0, set_file(network, ""));
 	EXPECT_EQ(UINT64_MAX, rig_ring_get(network, R(CONF)));
 
-	rig_req_start(&r, DMRING_CMD_PEER_ADD, DMRING_A_PEER);
-	mnl_attr_put_strz(r.nlh, DMRING_A_PEER_RING, network);
+	rig_req_start(&r, DMRING_CMD_PEER_ADD, DMRING_A_PEER, network);
 	mnl_attr_put_u32(r.nlh, DMRING_A_PEER_NODE, 3);
 	mnl_attr_put(r.nlh, DMRING_A_PEER_ADDR, sizeof(good), &good);
 	mnl_attr_put(r.nlh, DMRING_A_PEER_CONF, 0, NULL);
 	EXPECT_EQ(0, rig_req_send(&r, NULL));
 	EXPECT_EQ(0, rig_peer_get(network, 3, DMRING_A_PEER_CONF));
 	EXPECT_EQ(UINT64_MAX, rig_peer_get(network, 2, DMRING_A_PEER_CONF));
-	rig_req_start(&r, DMRING_CMD_PEER_DEL, DMRING_A_PEER);
-	mnl_attr_put_strz(r.nlh, DMRING_A_PEER_RING, network);
+	rig_req_start(&r, DMRING_CMD_PEER_DEL, DMRING_A_PEER, network);
 	mnl_attr_put_u32(r.nlh, DMRING_A_PEER_NODE, 3);
 	EXPECT_EQ(0, rig_req_send(&r, NULL));
 }
@@ -507,29 +493,69 @@ TEST_F(netlink, top_level)
 		{ DMRING_CMD_MAX + 1, DMRING_A_RING, -EOPNOTSUPP },
 		{ 255, DMRING_A_RING, -EOPNOTSUPP },
 	};
-	char why[2 * DMRING_WHY_SIZE];
+	char why[RIG_WHY_SIZE];
 	struct rig_req r;
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++) {
-		rig_req_start(&r, cases[i].cmd, cases[i].object);
-		if (cases[i].object)
-			mnl_attr_put_strz(r.nlh, 1, machine);
+		rig_req_start(&r, cases[i].cmd, cases[i].object, cases[i].object ? machine : NULL);
 		EXPECT_EQ(cases[i].err, rig_req_send(&r, why))
 			TH_LOG("command %u, object %u: \"%s\"", cases[i].cmd, cases[i].object, why);
 	}
 	/* an attribute that should be a nest */
-	rig_req_start(&r, DMRING_CMD_RING_DEL, 0);
+	rig_req_start(&r, DMRING_CMD_RING_DEL, 0, NULL);
 	mnl_attr_put_strz(r.nlh, DMRING_A_RING, machine);
 	EXPECT_EQ(-EINVAL, rig_req_send(&r, why));
 	/* two objects */
-	rig_req_start(&r, DMRING_CMD_RING_DEL, 0);
-	r.nest = mnl_attr_nest_start(r.nlh, DMRING_A_MEMBER);
-	mnl_attr_put_strz(r.nlh, 1, machine);
+	rig_req_start(&r, DMRING_CMD_RING_DEL, DMRING_A_MEMBER, machine);
 	mnl_attr_nest_end(r.nlh, r.nest);
 	r.nest = mnl_attr_nest_start(r.nlh, DMRING_A_RING);
 	mnl_attr_put_strz(r.nlh, 1, machine);
 	EXPECT_EQ(-EINVAL, rig_req_send(&r, why));
+}
+
+TEST_F(netlink, nonzero_reserved_field)
+{
+	struct rig_req r;
+
+	rig_req_start(&r, DMRING_CMD_RING_ADD, DMRING_A_RING, "new");
+	((struct genlmsghdr *)mnl_nlmsg_get_payload(r.nlh))->reserved = 1;
+	EXPECT_EQ(-EINVAL, rig_req_send(&r, NULL));
+}
+
+TEST_F(netlink, ring_del_takes_only_the_name)
+{
+	struct rig_req r;
+
+	rig_req_start(&r, DMRING_CMD_RING_DEL, DMRING_A_RING, machine);
+	mnl_attr_put_u8(r.nlh, R(SCOPE), DMRING_SCOPE_MACHINE);
+	EXPECT_EQ(-EINVAL, rig_req_send(&r, NULL));
+}
+
+/* Gets the objects of a ring. @extra is the type of one more attribute, or 0. */
+static int get_objects(uint8_t cmd, uint16_t object, uint16_t flags, uint16_t extra)
+{
+	struct rig_req r;
+
+	rig_req_start(&r, cmd, object, network);
+	r.nlh->nlmsg_flags |= flags;
+	if (extra)
+		mnl_attr_put_u32(r.nlh, extra, 1);
+	return rig_req_send(&r, NULL);
+}
+
+#define GET(object, flags, extra) \
+	get_objects(DMRING_CMD_##object##_GET, DMRING_A_##object, flags, extra)
+
+TEST_F(netlink, dumps)
+{
+	EXPECT_EQ(0, GET(MEMBER, NLM_F_DUMP, 0));
+	EXPECT_EQ(-EINVAL, GET(MEMBER, NLM_F_DUMP, 2));
+	EXPECT_EQ(-EINVAL, GET(SERVICE, NLM_F_DUMP, 3));
+	EXPECT_EQ(-EINVAL, GET(STATUS, NLM_F_DUMP, 3));
+	EXPECT_EQ(-EOPNOTSUPP, GET(PEER, 0, 0));
+	EXPECT_EQ(-EOPNOTSUPP, GET(SERVICE, 0, 0));
+	EXPECT_EQ(-EOPNOTSUPP, GET(STATUS, 0, 0));
 }
 
 /*
@@ -541,17 +567,19 @@ TEST_F(netlink, top_level)
 static int gets_own_message(void *arg)
 {
 	uint64_t end = rig_ms() + 3000;
-	char why[2 * DMRING_WHY_SIZE], want[64], name[DMRING_NAME_SIZE];
+	char why[RIG_WHY_SIZE], first[RIG_WHY_SIZE] = "", want[64], name[DMRING_NAME_SIZE];
 	struct rig_req r;
 	int n = *(int *)arg;
 
 	snprintf(name, sizeof(name), "%0*d", 2 + n % 29, n);
-	snprintf(want, sizeof(want), "there is no ring \"%s\" here", name);
+	snprintf(want, sizeof(want), "no ring \"%s\"", name);
 	while (rig_ms() < end) {
-		rig_req_start(&r, DMRING_CMD_RING_DEL, DMRING_A_RING);
-		mnl_attr_put_strz(r.nlh, R(NAME), name);
-		if (rig_req_send(&r, why) != -ENOENT || strcmp(why, want))
+		rig_req_start(&r, DMRING_CMD_RING_DEL, DMRING_A_RING, name);
+		if (rig_req_send(&r, why) != -ENOENT || !strstr(why, want))
 			return 1;
+		if (*first && strcmp(why, first))
+			return 2;
+		strcpy(first, why);
 	}
 	return 0;
 }

@@ -9,14 +9,11 @@
  */
 #include <grp.h>
 #include <sched.h>
-#include <sys/ioctl.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
 
 #include <libmnl/libmnl.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #define OWNER	1000
 #define GROUP	2000
@@ -31,16 +28,12 @@ FIXTURE(user) {
 
 FIXTURE_SETUP(user)
 {
-	const struct rig_conf conf = { .log = 64 << 10, .uid = OWNER, .gid = GROUP };
-
-	name = rig_name("user");
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
+	name = add_ring(.log = 64 << 10, .uid = OWNER, .gid = GROUP);
 }
 
 FIXTURE_TEARDOWN(user)
 {
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, rig_ring_get(name, DMRING_A_RING_MEMBERS) == 0));
-	EXPECT_EQ(0, rig_ring_del(name));
 }
 
 /* One attempt to attach */
@@ -78,9 +71,9 @@ static int attach_as(void *arg)
 		return 202;
 	rig_attach_args(&at, name, a->flags);
 	err = ioctl(fd, DMRING_IOC_ATTACH, &at) ? errno : 0;
-	if (err == EACCES && !strstr(at.why, "you may not attach to it"))
+	if (err == EACCES && !strstr(at.why, "may not attach"))
 		return 203;
-	if (err == ENOBUFS && !strstr(at.why, "over the locked-memory limit"))
+	if (err == ENOBUFS && !strstr(at.why, "locked-memory"))
 		return 204;
 	if (!err != !at.why[0])
 		return 205;
@@ -165,7 +158,7 @@ static int needs_membership(int fd)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(ioctls); i++)
-		if (!ioctl(fd, ioctls[i], arg) || errno != ENOTCONN)
+		if (rig_ioctl(fd, ioctls[i], arg) != -ENOTCONN)
 			return 10 + i;
 	for (i = 0; i < RIG_AREAS; i++)
 		if (mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, rig_area_off(i)) != MAP_FAILED ||
@@ -181,15 +174,14 @@ static int use_after_denial(void *arg)
 	struct dmring_ioc_attach at = {};
 	int fd = rig_open();
 
-	(void)arg;
 	if (rig_drop(OTHER))
 		return 1;
 	/* root opened the descriptor, but the caller's permission counts */
 	rig_attach_args(&at, name, 0);
-	if (!ioctl(fd, DMRING_IOC_ATTACH, &at) || errno != EACCES)
+	if (rig_ioctl(fd, DMRING_IOC_ATTACH, &at) != -EACCES)
 		return 2;
 	rig_attach_args(&at, name, 0);
-	if (!ioctl(fd, DMRING_IOC_ATTACH_OPENER, &at) || errno != EPERM)
+	if (rig_ioctl(fd, DMRING_IOC_ATTACH_OPENER, &at) != -EPERM)
 		return 3;
 	return needs_membership(fd);
 }
@@ -260,7 +252,6 @@ static int many_as_other(void *arg)
 	struct rig_member m[FIT] = {}, more = {};
 	unsigned int round, i;
 
-	(void)arg;
 	if (setrlimit(RLIMIT_MEMLOCK, &limit) || rig_drop(OTHER))
 		return 200;
 	for (round = 0; round < 20; round++) {
@@ -301,7 +292,7 @@ static int first_not_denied(void)
 	int cmd;
 
 	for (cmd = 1; cmd <= DMRING_CMD_MAX; cmd++) {
-		rig_req_start(&r, cmd, 0);
+		rig_req_start(&r, cmd, 0, NULL);
 		if (!is_unprivileged(cmd) && rig_req_send(&r, NULL) != -EPERM)
 			return cmd;
 	}
@@ -310,7 +301,6 @@ static int first_not_denied(void)
 
 static int netlink_as_other(void *arg)
 {
-	(void)arg;
 	if (rig_drop(OTHER))
 		return 200;
 	if (rig_ring_add("others", NULL) != -EPERM || rig_ring_del(name) != -EPERM)
@@ -326,7 +316,6 @@ TEST_F(user, netlink_needs_net_admin)
 /* A ring's owner is not its administrator. */
 static int netlink_as_owner(void *arg)
 {
-	(void)arg;
 	if (rig_drop(OWNER))
 		return 1;
 	if (rig_ring_mode(name, 0666, OWNER, GROUP) != -EPERM)
@@ -345,7 +334,6 @@ static int in_user_namespace(void *arg)
 	struct dmring_ioc_attach at = {};
 	int outer = rig_open();
 
-	(void)arg;
 	if (outer < 0 || rig_drop(OTHER))
 		return 1;
 	if (unshare(CLONE_NEWUSER))
@@ -354,14 +342,14 @@ static int in_user_namespace(void *arg)
 	if (rig_ring_del(name) != -EPERM || first_not_denied())
 		return 2;
 	rig_attach_args(&at, name, 0);
-	if (!ioctl(outer, DMRING_IOC_ATTACH, &at) || errno != EACCES)
+	if (rig_ioctl(outer, DMRING_IOC_ATTACH, &at) != -EACCES)
 		return 3;
 	if (unshare(CLONE_NEWNET))
 		return 4;
 	if (rig_ring_add("inner", NULL))
 		return 5;
 	/* a descriptor belongs to the namespace where it was opened */
-	if (!ioctl(outer, DMRING_IOC_ATTACH, &at) || errno != EACCES)
+	if (rig_ioctl(outer, DMRING_IOC_ATTACH, &at) != -EACCES)
 		return 6;
 	return rig_ring_del("inner");
 }

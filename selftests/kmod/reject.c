@@ -9,18 +9,12 @@
  *   +-- fd: the descriptor that makes the invalid calls
  */
 #include <fcntl.h>
-#include <sys/ioctl.h>
+#include <stddef.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #define LOG	(64U << 10)
 #define SLOTS	4
-
-static int ioc(int fd, unsigned long cmd, void *arg)
-{
-	return ioctl(fd, cmd, arg) < 0 ? -errno : 0;
-}
 
 FIXTURE(reject) {
 	const char *name;
@@ -30,10 +24,7 @@ FIXTURE(reject) {
 
 FIXTURE_SETUP(reject)
 {
-	const struct rig_conf conf = { .log = LOG, .slots = SLOTS };
-
-	self->name = rig_name("reject");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	self->name = add_ring(.log = LOG, .slots = SLOTS);
 	ASSERT_EQ(0, rig_join(&self->watcher, self->name, 0));
 	self->fd = rig_open();
 	ASSERT_GE(self->fd, 0);
@@ -51,81 +42,59 @@ FIXTURE_TEARDOWN(reject)
 	EXPECT_STREQ("still", buf);
 	EXPECT_EQ(-EAGAIN, rig_get(&self->watcher, buf, sizeof(buf)));
 	rig_leave(&self->watcher);
-	EXPECT_EQ(0, rig_ring_del(self->name));
 }
 
 /*
  * Attach
  */
 
+/* A valid attach, except for one field */
 struct attach_case {
 	const char *what;
 	int err;
 	const char *why;	/* a substring of the error message */
-	void (*spoil)(struct dmring_ioc_attach *at);
+	size_t offset, size;	/* of the field */
+	uint64_t number;	/* its value; assumes little endian */
+	const char *name;	/* its value if it is the ring's name */
 };
 
-static void wrong_abi(struct dmring_ioc_attach *at) { at->abi = DMRING_ABI + 1; }
-static void abi_zero(struct dmring_ioc_attach *at) { at->abi -= at->abi; }
-static void unknown_flag(struct dmring_ioc_attach *at) { at->flags = DMRING_ATTACH_FLAGS + 1; }
-static void top_flag(struct dmring_ioc_attach *at) { at->flags = 1U << 31; }
-static void reserved_0(struct dmring_ioc_attach *at) { at->reserved[0] = 1; }
-static void reserved_1(struct dmring_ioc_attach *at) { at->reserved[1] = 1; }
-static void reserved_2(struct dmring_ioc_attach *at) { at->reserved[2] = 1ULL << 63; }
-static void reserved_3(struct dmring_ioc_attach *at) { at->reserved[3] = 1; }
-static void no_name(struct dmring_ioc_attach *at) { memset(at->name, 0, sizeof(at->name)); }
-static void endless_name(struct dmring_ioc_attach *at) { memset(at->name, 'a', sizeof(at->name)); }
-static void unknown_ring(struct dmring_ioc_attach *at) { strcpy(at->name, "nobody"); }
-static void path_name(struct dmring_ioc_attach *at) { strcpy(at->name, "../etc/passwd"); }
-static void in_odd(struct dmring_ioc_attach *at) { at->in_size = 3 * 4096; }
-static void in_small(struct dmring_ioc_attach *at) { at->in_size = DMRING_SPACE_MIN / 2; }
-static void in_large(struct dmring_ioc_attach *at) { at->in_size = DMRING_SPACE_MAX * 2; }
-static void in_most(struct dmring_ioc_attach *at) { at->in_size = 1U << 31; }
-static void in_all(struct dmring_ioc_attach *at) { at->in_size = ~0U; }
-static void out_odd(struct dmring_ioc_attach *at) { at->out_size = 4097; }
-static void out_small(struct dmring_ioc_attach *at) { at->out_size = 1; }
-static void out_large(struct dmring_ioc_attach *at) { at->out_size = DMRING_SPACE_MAX * 2; }
-static void out_all(struct dmring_ioc_attach *at) { at->out_size = ~0U; }
+#define FIELD(field)	offsetof(struct dmring_ioc_attach, field), \
+			sizeof(((struct dmring_ioc_attach *)0)->field)
+#define SET(field, value)	FIELD(field), value, NULL
+#define NAME(text)		FIELD(name), 0, text
 
-static void no_echo_send_only(struct dmring_ioc_attach *at)
-{
-	at->flags = DMRING_ATTACH_NO_ECHO | DMRING_ATTACH_SEND_ONLY;
-}
-
-static void own_send_only(struct dmring_ioc_attach *at)
-{
-	at->flags = DMRING_ATTACH_OWN | DMRING_ATTACH_SEND_ONLY;
-}
-
-#define WHY_ABI		"this module speaks ABI 3, the program ABI"
-#define WHY_ZERO	"unknown flags, or reserved fields that are not zero"
-#define WHY_NAME	"a ring's name has 1 to 31 bytes"
-#define WHY_SPACE	"input and output space are powers of two from 4096 to 4194304"
+#define WHY_ABI		"ABI 3"
+#define WHY_FLAGS	"unknown flags"
+#define WHY_ZERO	"reserved"
+#define WHY_NAME	"1 to 31 bytes"
+#define WHY_SPACE	"4096 to 4194304"
 
 static const struct attach_case attach_cases[] = {
-	{ "ABI of a newer program", -EPROTONOSUPPORT, WHY_ABI, wrong_abi },
-	{ "ABI 0", -EPROTONOSUPPORT, WHY_ABI, abi_zero },
-	{ "unknown flag", -EINVAL, WHY_ZERO, unknown_flag },
-	{ "highest flag", -EINVAL, WHY_ZERO, top_flag },
-	{ "reserved[0]", -EINVAL, WHY_ZERO, reserved_0 },
-	{ "reserved[1]", -EINVAL, WHY_ZERO, reserved_1 },
-	{ "reserved[2]", -EINVAL, WHY_ZERO, reserved_2 },
-	{ "reserved[3]", -EINVAL, WHY_ZERO, reserved_3 },
-	{ "no echo and send only", -EINVAL, "goes with neither", no_echo_send_only },
-	{ "own and send only", -EINVAL, "goes with neither", own_send_only },
-	{ "empty name", -ENAMETOOLONG, WHY_NAME, no_name },
-	{ "unterminated name", -ENAMETOOLONG, WHY_NAME, endless_name },
-	{ "unknown ring", -ENOENT, "there is no ring \"nobody\" here", unknown_ring },
-	{ "a path", -ENOENT, "there is no ring", path_name },
-	{ "input space, no power of two", -EINVAL, WHY_SPACE, in_odd },
-	{ "input space too small", -EINVAL, WHY_SPACE, in_small },
-	{ "input space too large", -EINVAL, WHY_SPACE, in_large },
-	{ "input space of 2 GiB", -EINVAL, WHY_SPACE, in_most },
-	{ "input space of all ones", -EINVAL, WHY_SPACE, in_all },
-	{ "output space, no power of two", -EINVAL, WHY_SPACE, out_odd },
-	{ "output space too small", -EINVAL, WHY_SPACE, out_small },
-	{ "output space too large", -EINVAL, WHY_SPACE, out_large },
-	{ "output space of all ones", -EINVAL, WHY_SPACE, out_all },
+	{ "ABI of a newer program", -EPROTONOSUPPORT, WHY_ABI, SET(abi, DMRING_ABI + 1) },
+	{ "ABI 0", -EPROTONOSUPPORT, WHY_ABI, SET(abi, 0) },
+	{ "unknown flag", -EINVAL, WHY_FLAGS, SET(flags, DMRING_ATTACH_FLAGS + 1) },
+	{ "highest flag", -EINVAL, WHY_FLAGS, SET(flags, 1U << 31) },
+	{ "reserved[0]", -EINVAL, WHY_ZERO, SET(reserved[0], 1) },
+	{ "reserved[1]", -EINVAL, WHY_ZERO, SET(reserved[1], 1) },
+	{ "reserved[2]", -EINVAL, WHY_ZERO, SET(reserved[2], 1ULL << 63) },
+	{ "reserved[3]", -EINVAL, WHY_ZERO, SET(reserved[3], 1) },
+	{ "no echo and send only", -EINVAL, "neither",
+	  SET(flags, DMRING_ATTACH_NO_ECHO | DMRING_ATTACH_SEND_ONLY) },
+	{ "own and send only", -EINVAL, "neither",
+	  SET(flags, DMRING_ATTACH_OWN | DMRING_ATTACH_SEND_ONLY) },
+	{ "empty name", -ENAMETOOLONG, WHY_NAME, NAME("") },
+	{ "unterminated name", -ENAMETOOLONG, WHY_NAME, NAME("a123456789b123456789c123456789dd") },
+	{ "unknown ring", -ENOENT, "no ring \"nobody\"", NAME("nobody") },
+	{ "a path", -ENOENT, "no ring", NAME("../etc/passwd") },
+	{ "input space, no power of two", -EINVAL, WHY_SPACE, SET(in_size, 3 * 4096) },
+	{ "input space too small", -EINVAL, WHY_SPACE, SET(in_size, DMRING_SPACE_MIN / 2) },
+	{ "input space too large", -EINVAL, WHY_SPACE, SET(in_size, DMRING_SPACE_MAX * 2) },
+	{ "input space of 2 GiB", -EINVAL, WHY_SPACE, SET(in_size, 1U << 31) },
+	{ "input space of all ones", -EINVAL, WHY_SPACE, SET(in_size, ~0U) },
+	{ "output space, no power of two", -EINVAL, WHY_SPACE, SET(out_size, 4097) },
+	{ "output space too small", -EINVAL, WHY_SPACE, SET(out_size, 1) },
+	{ "output space too large", -EINVAL, WHY_SPACE, SET(out_size, DMRING_SPACE_MAX * 2) },
+	{ "output space of all ones", -EINVAL, WHY_SPACE, SET(out_size, ~0U) },
 };
 
 TEST_F(reject, attach_arguments)
@@ -136,10 +105,15 @@ TEST_F(reject, attach_arguments)
 	for (i = 0; i < ARRAY_SIZE(attach_cases); i++) {
 		const struct attach_case *c = &attach_cases[i];
 
+		memset(&at, 0, sizeof(at));
 		rig_attach_args(&at, self->name, 0);
-		c->spoil(&at);
+		if (c->name)
+			strncpy((char *)&at + c->offset, c->name, c->size);
+		else
+			memcpy((char *)&at + c->offset, &c->number, c->size);
 		memset(at.why, 'x', sizeof(at.why));
-		EXPECT_EQ(c->err, ioc(self->fd, DMRING_IOC_ATTACH, &at)) TH_LOG("%s", c->what);
+		EXPECT_EQ(c->err, rig_ioctl(self->fd, DMRING_IOC_ATTACH, &at))
+			TH_LOG("%s", c->what);
 		EXPECT_NE(NULL, memchr(at.why, 0, sizeof(at.why))) TH_LOG("%s", c->what);
 		EXPECT_NE(NULL, strstr(at.why, c->why)) TH_LOG("%s: \"%s\"", c->what, at.why);
 		EXPECT_EQ(1, rig_ring_get(self->name, DMRING_A_RING_MEMBERS));
@@ -147,7 +121,7 @@ TEST_F(reject, attach_arguments)
 	/* the descriptor can still attach afterwards */
 	memset(&at, 0, sizeof(at));
 	rig_attach_args(&at, self->name, 0);
-	EXPECT_EQ(0, ioc(self->fd, DMRING_IOC_ATTACH, &at));
+	EXPECT_EQ(0, rig_ioctl(self->fd, DMRING_IOC_ATTACH, &at));
 	EXPECT_STREQ("", at.why);
 	EXPECT_EQ(LOG, at.log_size);
 	EXPECT_EQ(LOG / DMRING_COST_MIN, at.index_size);
@@ -160,21 +134,21 @@ TEST_F(reject, attach_bad_pointer)
 	struct dmring_ioc_attach *edge;
 
 	ASSERT_NE(MAP_FAILED, at);
-	EXPECT_EQ(-EFAULT, ioc(self->fd, DMRING_IOC_ATTACH, NULL));
-	EXPECT_EQ(-EFAULT, ioc(self->fd, DMRING_IOC_ATTACH, (void *)-4096L));
-	EXPECT_EQ(-EFAULT, ioc(self->fd, DMRING_IOC_ATTACH, (void *)(1UL << 63)));
+	EXPECT_EQ(-EFAULT, rig_ioctl(self->fd, DMRING_IOC_ATTACH, NULL));
+	EXPECT_EQ(-EFAULT, rig_ioctl(self->fd, DMRING_IOC_ATTACH, (void *)-4096L));
+	EXPECT_EQ(-EFAULT, rig_ioctl(self->fd, DMRING_IOC_ATTACH, (void *)(1UL << 63)));
 	/* the second half of the argument is unmapped */
 	ASSERT_EQ(0, munmap((char *)at + PAGE, PAGE));
 	edge = (void *)((char *)at + PAGE - sizeof(*at) / 2);
-	EXPECT_EQ(-EFAULT, ioc(self->fd, DMRING_IOC_ATTACH, edge));
+	EXPECT_EQ(-EFAULT, rig_ioctl(self->fd, DMRING_IOC_ATTACH, edge));
 	EXPECT_EQ(1, rig_ring_get(self->name, DMRING_A_RING_MEMBERS));
 	/* an attach whose result cannot be written does not happen */
 	rig_attach_args(at, self->name, 0);
 	ASSERT_EQ(0, mprotect(at, 4096, PROT_READ));
-	EXPECT_EQ(-EFAULT, ioc(self->fd, DMRING_IOC_ATTACH, at));
+	EXPECT_EQ(-EFAULT, rig_ioctl(self->fd, DMRING_IOC_ATTACH, at));
 	EXPECT_EQ(1, rig_ring_get(self->name, DMRING_A_RING_MEMBERS));
 	ASSERT_EQ(0, mprotect(at, 4096, PROT_READ | PROT_WRITE));
-	EXPECT_EQ(0, ioc(self->fd, DMRING_IOC_ATTACH, at));
+	EXPECT_EQ(0, rig_ioctl(self->fd, DMRING_IOC_ATTACH, at));
 }
 
 static int ioc_read_only(int fd, unsigned long cmd, const void *arg)
@@ -183,22 +157,21 @@ static int ioc_read_only(int fd, unsigned long cmd, const void *arg)
 	int err;
 
 	memcpy(page, arg, _IOC_SIZE(cmd));
-	err = mprotect(page, 4096, PROT_READ) ? -errno : ioc(fd, cmd, page);
+	err = mprotect(page, 4096, PROT_READ) ? -errno : rig_ioctl(fd, cmd, page);
 	munmap(page, 4096);
 	return err;
 }
 
 TEST_F(reject, read_only_argument_changes_nothing)
 {
-	const struct rig_conf network = { .node = 1, .addr = 0x7f000001, .port = 7301 };
+	const char *network = add_ring(.node = 1, .addr = 0x7f000001, .port = 7301);
 	struct dmring_ioc_offer offer = { .service = "work" };
 	struct dmring_member_status found;
 	struct dmring_ioc_statuses all = { .statuses = (uintptr_t)&found, .count = 1 };
 	struct rig_member proxy, other;
 
-	ASSERT_EQ(0, rig_ring_add("read-only", &network));
-	ASSERT_EQ(0, rig_join(&proxy, "read-only", DMRING_ATTACH_CALLS));
-	ASSERT_EQ(0, rig_join(&other, "read-only", 0));
+	ASSERT_EQ(0, rig_join(&proxy, network, DMRING_ATTACH_CALLS));
+	ASSERT_EQ(0, rig_join(&other, network, 0));
 	EXPECT_EQ(-EFAULT, ioc_read_only(proxy.fd, DMRING_IOC_RESIGN,
 					 &(struct dmring_ioc_resign){}));
 	EXPECT_TRUE(rig_in_office(&proxy));
@@ -207,14 +180,13 @@ TEST_F(reject, read_only_argument_changes_nothing)
 	EXPECT_EQ(DMRING_BALLOT_WILLING | DMRING_WEIGHT_DEFAULT, other.user->ballot);
 	EXPECT_EQ(-EFAULT, ioc_read_only(other.fd, DMRING_IOC_STATUS,
 					 &(struct dmring_ioc_status){ .state = 1 }));
-	EXPECT_EQ(0, ioc(other.fd, DMRING_IOC_STATUSES, &all));
+	EXPECT_EQ(0, rig_ioctl(other.fd, DMRING_IOC_STATUSES, &all));
 	EXPECT_EQ(0, all.count);
 	EXPECT_EQ(-EFAULT, ioc_read_only(proxy.fd, DMRING_IOC_OFFER, &offer));
-	EXPECT_EQ(0, ioc(proxy.fd, DMRING_IOC_OFFER, &offer));
+	EXPECT_EQ(0, rig_ioctl(proxy.fd, DMRING_IOC_OFFER, &offer));
 	offer.flags = DMRING_OFFER_END;
 	EXPECT_EQ(-EFAULT, ioc_read_only(proxy.fd, DMRING_IOC_OFFER, &offer));
-	EXPECT_EQ(0, ioc(proxy.fd, DMRING_IOC_OFFER, &offer));
-	EXPECT_EQ(0, rig_ring_del("read-only"));
+	EXPECT_EQ(0, rig_ioctl(proxy.fd, DMRING_IOC_OFFER, &offer));
 }
 
 TEST_F(reject, attach_twice)
@@ -222,14 +194,14 @@ TEST_F(reject, attach_twice)
 	struct dmring_ioc_attach at = {}, again = {};
 
 	rig_attach_args(&at, self->name, 0);
-	ASSERT_EQ(0, ioc(self->fd, DMRING_IOC_ATTACH, &at));
+	ASSERT_EQ(0, rig_ioctl(self->fd, DMRING_IOC_ATTACH, &at));
 	rig_attach_args(&again, self->name, 0);
-	EXPECT_EQ(-EISCONN, ioc(self->fd, DMRING_IOC_ATTACH, &again));
-	EXPECT_NE(NULL, strstr(again.why, "this descriptor was attached before"));
+	EXPECT_EQ(-EISCONN, rig_ioctl(self->fd, DMRING_IOC_ATTACH, &again));
+	EXPECT_CONTAINS(again.why, "attached before");
 	EXPECT_EQ(2, rig_ring_get(self->name, DMRING_A_RING_MEMBERS));
 	/* nor after it has left */
-	ASSERT_EQ(0, ioc(self->fd, DMRING_IOC_DETACH, NULL));
-	EXPECT_EQ(-EISCONN, ioc(self->fd, DMRING_IOC_ATTACH, &again));
+	ASSERT_EQ(0, rig_ioctl(self->fd, DMRING_IOC_DETACH, NULL));
+	EXPECT_EQ(-EISCONN, rig_ioctl(self->fd, DMRING_IOC_ATTACH, &again));
 }
 
 TEST_F(reject, attach_all_slots_taken)
@@ -241,13 +213,13 @@ TEST_F(reject, attach_all_slots_taken)
 	for (i = 1; i < SLOTS; i++)
 		ASSERT_EQ(0, rig_attach(&m[i], self->name, 0));
 	rig_attach_args(&at, self->name, 0);
-	EXPECT_EQ(-EUSERS, ioc(self->fd, DMRING_IOC_ATTACH, &at));
-	EXPECT_NE(NULL, strstr(at.why, "all 4 slots of the ring are taken"));
+	EXPECT_EQ(-EUSERS, rig_ioctl(self->fd, DMRING_IOC_ATTACH, &at));
+	EXPECT_CONTAINS(at.why, "all 4 slots");
 	for (i = 2; i < SLOTS; i++)
 		rig_leave(&m[i]);
 	/* its ID is free at once */
 	rig_attach_args(&at, self->name, 0);
-	EXPECT_EQ(0, ioc(self->fd, DMRING_IOC_ATTACH, &at));
+	EXPECT_EQ(0, rig_ioctl(self->fd, DMRING_IOC_ATTACH, &at));
 	rig_leave(&m[1]);
 }
 
@@ -262,15 +234,13 @@ TEST_F(reject, before_attach)
 	struct dmring_ioc_send s = {};
 	char c;
 
-	EXPECT_EQ(-ENOTCONN, ioc(self->fd, DMRING_IOC_DETACH, NULL));
-	EXPECT_EQ(-ENOTCONN, ioc(self->fd, DMRING_IOC_SUBMIT, NULL));
-	EXPECT_EQ(-ENOTCONN, ioc(self->fd, DMRING_IOC_ENTER, &e));
-	EXPECT_EQ(-ENOTCONN, ioc(self->fd, DMRING_IOC_SEND, &s));
-	EXPECT_EQ(-ENOTCONN, ioc(self->fd, DMRING_IOC_REPLY, &p));
-	EXPECT_EQ(-1, read(self->fd, &c, 1));
-	EXPECT_EQ(ENOTCONN, errno);
-	EXPECT_EQ(-1, write(self->fd, &c, 1));
-	EXPECT_EQ(ENOTCONN, errno);
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_DETACH, NULL));
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_SUBMIT, NULL));
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_SEND, &s));
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(-ENOTCONN, rig_result(read(self->fd, &c, 1)));
+	EXPECT_EQ(-ENOTCONN, rig_result(write(self->fd, &c, 1)));
 }
 
 TEST_F(reject, unknown_ioctl)
@@ -281,18 +251,18 @@ TEST_F(reject, unknown_ioctl)
 	for (nr = 0; nr < 256; nr++) {
 		if (nr >= 1 && nr <= 5)
 			continue;
-		EXPECT_EQ(-ENOTTY, ioc(self->fd, _IO(DMRING_IOC_MAGIC, nr), &at));
+		EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, _IO(DMRING_IOC_MAGIC, nr), &at));
 	}
 	/* right number, but wrong size, direction or magic: a program of another ABI */
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, _IO(DMRING_IOC_MAGIC, 1), &at));
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, _IOWR(DMRING_IOC_MAGIC, 1, int), &at));
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, _IOR(DMRING_IOC_MAGIC, 1, struct dmring_ioc_attach), &at));
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, _IOW(DMRING_IOC_MAGIC, 4, int), &at));
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, _IOW(DMRING_IOC_MAGIC, 5, int), &at));
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, _IO(DMRING_IOC_MAGIC + 1, 3), &at));
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, TCGETS, &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, _IO(DMRING_IOC_MAGIC, 1), &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, _IOWR(DMRING_IOC_MAGIC, 1, int), &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, _IOR(DMRING_IOC_MAGIC, 1, typeof(at)), &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, _IOW(DMRING_IOC_MAGIC, 4, int), &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, _IOW(DMRING_IOC_MAGIC, 5, int), &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, _IO(DMRING_IOC_MAGIC + 1, 3), &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, TCGETS, &at));
 	/* the VFS handles this one for every file */
-	EXPECT_EQ(-ENOTTY, ioc(self->fd, FIONREAD, &at));
+	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, FIONREAD, &at));
 }
 
 TEST_F(reject, enter_arguments)
@@ -306,28 +276,28 @@ TEST_F(reject, enter_arguments)
 		if ((1U << i) & DMRING_ENTER_FLAGS)
 			continue;
 		e = (struct dmring_ioc_enter){ .flags = 1U << i };
-		EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_ENTER, &e)) TH_LOG("flag %d", i);
+		EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e)) TH_LOG("flag %d", i);
 	}
 	for (i = 0; i < 2; i++) {
 		e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_READ, };
 		e.reserved[i] = 1;
-		EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_ENTER, &e)) TH_LOG("reserved[%d]", i);
+		EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e)) TH_LOG("reserved[%d]", i);
 	}
 	e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_WRITE, .room = m.at.in_size + 1 };
-	EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
 	e.room = ~0U;
-	EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
 	/* room without DMRING_ENTER_WRITE */
 	e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_READ, .room = 1 };
-	EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_ENTER, &e));
-	EXPECT_EQ(-EFAULT, ioc(m.fd, DMRING_IOC_ENTER, NULL));
-	EXPECT_EQ(-EFAULT, ioc(m.fd, DMRING_IOC_ENTER, (void *)-1L));
+	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_ENTER, NULL));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_ENTER, (void *)-1L));
 
 	/* the limits themselves are valid, and a call without flags does not wait */
 	e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_WRITE, .room = m.at.in_size };
-	EXPECT_EQ(0, ioc(m.fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(0, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
 	e = (struct dmring_ioc_enter){ .timeout_ns = -1 };
-	EXPECT_EQ(0, ioc(m.fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(0, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
 	EXPECT_EQ(-ETIMEDOUT, rig_enter(&m, DMRING_ENTER_READ, 0, 0));
 	rig_leave(&m);
 }
@@ -340,7 +310,7 @@ TEST_F(reject, rejected_enter_submits_nothing)
 
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
 	ASSERT_EQ(0, rig_put(&m, "later", 6));
-	EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
 	EXPECT_EQ(0, m.kern->in_head);
 	/* the message was accepted anyway, and is sent with the next doorbell */
 	EXPECT_EQ(0, rig_submit(&m));
@@ -357,16 +327,16 @@ TEST_F(reject, send_arguments)
 
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
 	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = 8, .reserved = 1 };
-	EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_SEND, &s));
+	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s = (struct dmring_ioc_send){ .data = 0, .len = 8 };
-	EXPECT_EQ(-EFAULT, ioc(m.fd, DMRING_IOC_SEND, &s));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s = (struct dmring_ioc_send){ .data = -16ULL, .len = 8 };
-	EXPECT_EQ(-EFAULT, ioc(m.fd, DMRING_IOC_SEND, &s));
-	EXPECT_EQ(-EFAULT, ioc(m.fd, DMRING_IOC_SEND, NULL));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, NULL));
 	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = m.at.max_msg + 1 };
-	EXPECT_EQ(-EMSGSIZE, ioc(m.fd, DMRING_IOC_SEND, &s));
+	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s.len = ~0U;
-	EXPECT_EQ(-EMSGSIZE, ioc(m.fd, DMRING_IOC_SEND, &s));
+	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_MESSAGES));
 	/* half of the payload is unmapped */
 	big = mmap(NULL, 2 * PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -385,31 +355,31 @@ TEST_F(reject, reply_arguments)
 	char buf[64] = {};
 
 	ASSERT_EQ(0, rig_join(&plain, self->name, 0));
-	EXPECT_EQ(-EOPNOTSUPP, ioc(plain.fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(-EOPNOTSUPP, rig_ioctl(plain.fd, DMRING_IOC_REPLY, &p));
 	rig_leave(&plain);
 	ASSERT_EQ(0, rig_join(&m, self->name, DMRING_ATTACH_CALLS));
-	EXPECT_EQ(-EFAULT, ioc(m.fd, DMRING_IOC_REPLY, NULL));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_REPLY, NULL));
 	p.reserved = 1;
-	EXPECT_EQ(-EINVAL, ioc(m.fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	p.reserved = 0;
 	p.data = -16ULL;
 	p.len = 8;
-	EXPECT_EQ(-EFAULT, ioc(m.fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	p.data = (uintptr_t)buf;
 	p.len = DMRING_DIRECT_MAX + 1;
-	EXPECT_EQ(-EMSGSIZE, ioc(m.fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	p.len = ~0U;
-	EXPECT_EQ(-EMSGSIZE, ioc(m.fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	EXPECT_EQ(0, m.kern->rejected);
 	/* an invalid reply header is reported by an event, as for any reply */
 	p.len = sizeof(buf);
-	EXPECT_EQ(0, ioc(m.fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(0, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, !rig_private_event(&m, &ev)));
 	EXPECT_EQ(DMRING_EV_REJECTED, ev.what);
 	EXPECT_EQ(ESTALE, ev.reason);
 	EXPECT_EQ(sizeof(p.reply) + sizeof(buf), ev.arg);
 	p.reply.flags = ~0U;
-	EXPECT_EQ(0, ioc(m.fd, DMRING_IOC_REPLY, &p));
+	EXPECT_EQ(0, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, !rig_private_event(&m, &ev)));
 	EXPECT_EQ(EINVAL, ev.reason);
 	rig_leave(&m);
@@ -474,16 +444,16 @@ TEST_F(reject, input_record_fields)
 	rig_leave(&m);
 }
 
-static void expect_all_refused(struct __test_metadata *_metadata, struct rig_member *m)
+static void expect_all_refused(struct rig_member *m)
 {
 	struct dmring_ioc_enter e = { .flags = DMRING_ENTER_READ, .timeout_ns = -1 };
 	void *map;
 
-	EXPECT_EQ(-ENOTCONN, ioc(m->fd, DMRING_IOC_DETACH, NULL));
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(m->fd, DMRING_IOC_DETACH, NULL));
 	EXPECT_EQ(-ENOTCONN, rig_submit(m));
-	EXPECT_EQ(-ENOTCONN, ioc(m->fd, DMRING_IOC_ENTER, &e));
+	EXPECT_EQ(-ENOTCONN, rig_ioctl(m->fd, DMRING_IOC_ENTER, &e));
 	EXPECT_EQ(-ENOTCONN, rig_send_big(m, "x", 1));
-	EXPECT_EQ(-EISCONN, ioc(m->fd, DMRING_IOC_ATTACH, &m->at));
+	EXPECT_EQ(-EISCONN, rig_ioctl(m->fd, DMRING_IOC_ATTACH, &m->at));
 	map = mmap(NULL, 4096, PROT_READ, MAP_SHARED, m->fd, DMRING_MAP_KERNEL);
 	EXPECT_EQ(MAP_FAILED, map);
 	EXPECT_EQ(ENOTCONN, errno);
@@ -494,12 +464,12 @@ TEST_F(reject, all_after_detach)
 	struct rig_member m = {};
 
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
-	ASSERT_EQ(0, ioc(m.fd, DMRING_IOC_DETACH, NULL));
+	ASSERT_EQ(0, rig_ioctl(m.fd, DMRING_IOC_DETACH, NULL));
 	EXPECT_EQ(DMRING_STATE_DETACHED, m.kern->state);
 	EXPECT_EQ(DMRING_REASON_DETACHED, m.kern->reason);
 	EXPECT_EQ(0, m.kern->marks & (DMRING_MARK_IN | DMRING_MARK_EVICTED));
 	EXPECT_EQ(0, rig_put(&m, "not accepted", 13));
-	expect_all_refused(_metadata, &m);
+	expect_all_refused(&m);
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_MESSAGES));
 	rig_leave(&m);
 }
@@ -515,7 +485,7 @@ TEST_F(reject, all_after_eviction)
 	EXPECT_EQ(DMRING_REASON_ADMIN, m.kern->reason);
 	EXPECT_EQ(DMRING_MARK_EVICTED, m.kern->marks & (DMRING_MARK_IN | DMRING_MARK_EVICTED));
 	EXPECT_EQ(0, rig_put(&m, "not accepted", 13));
-	expect_all_refused(_metadata, &m);
+	expect_all_refused(&m);
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_MESSAGES));
 	/* the other members get an event */
 	EXPECT_EQ(0, rig_event(&self->watcher, &ev, RIG_WAIT_MS));
@@ -527,22 +497,17 @@ TEST_F(reject, all_after_eviction)
 
 TEST_F(reject, open_modes)
 {
-	EXPECT_EQ(-1, open("/dev/dmring", O_RDONLY));
-	EXPECT_EQ(EACCES, errno);
-	EXPECT_EQ(-1, open("/dev/dmring", O_WRONLY));
-	EXPECT_EQ(EACCES, errno);
+	EXPECT_EQ(-EACCES, rig_result(open("/dev/dmring", O_RDONLY)));
+	EXPECT_EQ(-EACCES, rig_result(open("/dev/dmring", O_WRONLY)));
 }
 
 TEST_F(reject, seek)
 {
 	char c = 0;
 
-	EXPECT_EQ(-1, lseek(self->fd, 0, SEEK_SET));
-	EXPECT_EQ(ESPIPE, errno);
-	EXPECT_EQ(-1, pread(self->fd, &c, 1, 0));
-	EXPECT_EQ(ESPIPE, errno);
-	EXPECT_EQ(-1, pwrite(self->fd, &c, 1, 0));
-	EXPECT_EQ(ESPIPE, errno);
+	EXPECT_EQ(-ESPIPE, rig_result(lseek(self->fd, 0, SEEK_SET)));
+	EXPECT_EQ(-ESPIPE, rig_result(pread(self->fd, &c, 1, 0)));
+	EXPECT_EQ(-ESPIPE, rig_result(pwrite(self->fd, &c, 1, 0)));
 }
 
 TEST_HARNESS_MAIN

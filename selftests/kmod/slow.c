@@ -11,12 +11,8 @@
  *	drop:  the victim misses messages, exactly counted; it never reads garbage
  */
 #include <sched.h>
-#include <signal.h>
-#include <sys/ioctl.h>
 
-#include <dmring.h>
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/calls.h"
 #include "../lib/traffic.h"
 
 #define LOG		(64U << 10)
@@ -59,24 +55,16 @@ FIXTURE_VARIANT_ADD(slow, drop) { .policy = DMRING_SLOW_DROP };
 
 FIXTURE_SETUP(slow)
 {
-	const struct rig_conf conf = {
-		.log = LOG, .slow = variant->policy,
-		.slow_ms = variant->policy == DMRING_SLOW_EVICT ? EVICT_MS : 0,
-	};
-
-	self->name = rig_name("slow");
-	self->sh = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	ASSERT_NE(MAP_FAILED, self->sh);
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
-	ASSERT_EQ(0, dmring_attach(&self->by, self->name, NULL)) TH_LOG("%s", dmring_why());
+	self->name = add_ring(.log = LOG, .slow = variant->policy,
+			      .slow_ms = variant->policy == DMRING_SLOW_EVICT ? EVICT_MS : 0);
+	self->sh = rig_shared(sizeof(*self->sh));
+	self->by = join(self->name);
 	traffic_init(&self->t, false);
 }
 
 FIXTURE_TEARDOWN(slow)
 {
 	traffic_free(&self->t);
-	EXPECT_EQ(0, dmring_detach(self->by));
-	EXPECT_EQ(0, rig_ring_del(self->name));
 }
 
 /* Send until told to stop; the count is in sh->sent. */
@@ -91,12 +79,11 @@ struct role {
 static int send_role(void *arg)
 {
 	const struct role *s = arg;
-	struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
 	struct dmring *r;
 	uint64_t n = 0;
 	char buf[LEN];
 
-	if (dmring_attach(&r, s->name, &opts))
+	if (try_attach(&r, s->name, .flags = DMRING_SEND_ONLY))
 		return 1;
 	while (n < s->most && !__atomic_load_n(&s->sh->stop, __ATOMIC_ACQUIRE)) {
 		size_t len = traffic_len(1, n, LEN);
@@ -124,14 +111,13 @@ static int read_role(void *arg)
 {
 	const struct role *v = arg;
 	struct shared *sh = v->sh;
-	struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_EVENTS };
 	struct dmring_msg m;
 	struct traffic t;
 	struct dmring *r;
 
 	traffic_init(&t, false);
 	/* a member stopped before its first read counts as send-only and blocks no one */
-	if (dmring_attach(&r, v->name, &opts) || dmring_peek(r, &m) != -EAGAIN)
+	if (try_attach(&r, v->name, .flags = DMRING_EVENTS) || dmring_peek(r, &m) != -EAGAIN)
 		return 1;
 	__atomic_store_n(&sh->seen, 1, __ATOMIC_RELEASE);	/* ready */
 	for (;;) {
@@ -201,7 +187,7 @@ static uint64_t sent(const struct shared *sh)
 	return __atomic_load_n(&sh->sent, __ATOMIC_ACQUIRE);
 }
 
-static void start(struct __test_metadata *_metadata, FIXTURE_DATA(slow) *self, struct role *r)
+static void start(FIXTURE_DATA(slow) *self, struct role *r)
 {
 	self->victim = rig_child(read_role, r);
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, __atomic_load_n(&r->sh->seen, __ATOMIC_ACQUIRE)));
@@ -214,7 +200,7 @@ static void start_sender(FIXTURE_DATA(slow) *self, struct role *r)
 }
 
 /* The bystander has everything: nothing lost, duplicated, reordered or damaged. */
-static void end_clean(struct __test_metadata *_metadata, FIXTURE_DATA(slow) *self)
+static void end_clean(FIXTURE_DATA(slow) *self)
 {
 	struct shared *sh = self->sh;
 
@@ -230,7 +216,7 @@ static void end_clean(struct __test_metadata *_metadata, FIXTURE_DATA(slow) *sel
  * The kernel counts all that it skips, including the one record that the victim holds and may have
  * read intact. So at each gap it has dropped as many as are missing, or one more.
  */
-static void counts_agree(struct __test_metadata *_metadata, const struct shared *sh)
+static void counts_agree(const struct shared *sh)
 {
 	EXPECT_GE(sh->dropped, sh->gap);
 	EXPECT_LE(sh->dropped, sh->gap + sh->gaps);
@@ -255,8 +241,7 @@ static bool comes_to_a_stop(FIXTURE_DATA(slow) *self)
 	return read_until(20000, in_vain(self->sh) >= was + 2);
 }
 
-static void stopped_under_block(struct __test_metadata *_metadata, FIXTURE_DATA(slow) *self,
-				struct shared *sh)
+static void stopped_under_block(FIXTURE_DATA(slow) *self, struct shared *sh)
 {
 	uint64_t stuck;
 
@@ -270,14 +255,13 @@ static void stopped_under_block(struct __test_metadata *_metadata, FIXTURE_DATA(
 	kill(self->victim, SIGCONT);
 	EXPECT_TRUE(read_until(20000, sent(sh) > stuck + 1000));
 	__atomic_store_n(&sh->stop, 1, __ATOMIC_RELEASE);
-	end_clean(_metadata, self);
+	end_clean(self);
 	EXPECT_EQ(0, rig_wait(self->victim));
 	EXPECT_EQ(sent(sh), sh->seen);
 	EXPECT_EQ(0, sh->gap + sh->damaged + sh->overflows);
 }
 
-static void stopped_under_evict(struct __test_metadata *_metadata, FIXTURE_DATA(slow) *self,
-				struct shared *sh)
+static void stopped_under_evict(FIXTURE_DATA(slow) *self, struct shared *sh)
 {
 	struct dmring_ev ev = {};
 	uint64_t full;
@@ -292,7 +276,7 @@ static void stopped_under_evict(struct __test_metadata *_metadata, FIXTURE_DATA(
 	EXPECT_EQ(DMRING_EV_LEFT, ev.what);
 	EXPECT_EQ(DMRING_REASON_SLOW, ev.reason);
 	__atomic_store_n(&sh->stop, 1, __ATOMIC_RELEASE);
-	end_clean(_metadata, self);
+	end_clean(self);
 	EXPECT_EQ(1, rig_ring_stat(self->name, DMRING_A_STAT_EVICTED));
 	/* the victim gets the reason, and has accepted no damaged message */
 	kill(self->victim, SIGCONT);
@@ -301,20 +285,19 @@ static void stopped_under_evict(struct __test_metadata *_metadata, FIXTURE_DATA(
 	EXPECT_EQ(0, sh->damaged);
 }
 
-static void stopped_under_drop(struct __test_metadata *_metadata, FIXTURE_DATA(slow) *self,
-			       struct shared *sh)
+static void stopped_under_drop(FIXTURE_DATA(slow) *self, struct shared *sh)
 {
 	/* the sender continues as if no reader had stopped */
 	EXPECT_TRUE(read_until(30000, sent(sh) > 3000));
 	kill(self->victim, SIGCONT);
 	EXPECT_TRUE(read_until(30000, sent(sh) > 6000));
 	__atomic_store_n(&sh->stop, 1, __ATOMIC_RELEASE);
-	end_clean(_metadata, self);
+	end_clean(self);
 	EXPECT_EQ(0, rig_wait(self->victim));
 	/* every message was either received or reported as missed, exactly once */
 	EXPECT_GT(sh->gap, 0);
 	EXPECT_EQ(sent(sh), sh->seen + sh->gap);
-	counts_agree(_metadata, sh);
+	counts_agree(sh);
 	EXPECT_EQ(0, sh->damaged + sh->reordered);
 	EXPECT_EQ(DMRING_REASON_NONE, sh->reason);
 	EXPECT_EQ(sh->dropped, rig_ring_stat(self->name, DMRING_A_STAT_DROPPED));
@@ -324,15 +307,15 @@ TEST_F(slow, stopped_reader)
 {
 	struct role r = { self->name, self->sh, UINT64_MAX, 0, ahead(variant) };
 
-	start(_metadata, self, &r);
+	start(self, &r);
 	ASSERT_EQ(0, kill(self->victim, SIGSTOP));
 	start_sender(self, &r);
 	if (variant->policy == DMRING_SLOW_BLOCK)
-		stopped_under_block(_metadata, self, self->sh);
+		stopped_under_block(self, self->sh);
 	else if (variant->policy == DMRING_SLOW_EVICT)
-		stopped_under_evict(_metadata, self, self->sh);
+		stopped_under_evict(self, self->sh);
 	else
-		stopped_under_drop(_metadata, self, self->sh);
+		stopped_under_drop(self, self->sh);
 }
 
 /* A working reader that is slower than the sender: never evicted, but overtaken under drop. */
@@ -341,15 +324,15 @@ TEST_F(slow, slower_reader)
 	struct role r = { self->name, self->sh, 6000, 16, ahead(variant) };
 	struct shared *sh = self->sh;
 
-	start(_metadata, self, &r);
+	start(self, &r);
 	start_sender(self, &r);
 	EXPECT_TRUE(read_until(100000, sent(sh) == r.most));
-	end_clean(_metadata, self);
+	end_clean(self);
 	EXPECT_EQ(0, rig_wait(self->victim));
 	EXPECT_EQ(r.most, sh->seen + sh->gap);
 	EXPECT_EQ(0, sh->damaged + sh->reordered);
 	EXPECT_EQ(DMRING_REASON_NONE, sh->reason);
-	counts_agree(_metadata, sh);
+	counts_agree(sh);
 	EXPECT_TRUE(variant->policy == DMRING_SLOW_DROP || !(sh->gap + sh->overflows));
 	TH_LOG("%zu read, %zu missed, %zu overtaken in place", (size_t)sh->seen, (size_t)sh->gap,
 	       (size_t)sh->overflows);
@@ -378,7 +361,7 @@ TEST_F(slow, many_stopped)
 	}
 	EXPECT_TRUE(read_until(30000, sent(self->sh) > 3000));
 	__atomic_store_n(&self->sh->stop, 1, __ATOMIC_RELEASE);
-	end_clean(_metadata, self);
+	end_clean(self);
 }
 
 /* A stalled ring never stalls another. */
@@ -386,12 +369,10 @@ TEST_F(slow, other_ring_continues)
 {
 	struct role r = { self->name, self->sh, UINT64_MAX, 0, ahead(variant) };
 	struct rig_member idle = {}, a = {};
-	char name[DMRING_NAME_SIZE], buf[LEN] = "";
+	char buf[LEN] = "";
 	int i;
 
-	snprintf(name, sizeof(name), "%s-2", self->name);
-	ASSERT_EQ(0, rig_ring_add(name, NULL));
-	ASSERT_EQ(0, rig_join(&a, name, 0));
+	ASSERT_EQ(0, rig_join(&a, add_ring(), 0));
 	ASSERT_EQ(0, rig_join(&idle, self->name, 0));
 	start_sender(self, &r);
 	EXPECT_TRUE(read_until(20000, variant->policy == DMRING_SLOW_DROP ? sent(self->sh) > 1000 :
@@ -401,10 +382,8 @@ TEST_F(slow, other_ring_continues)
 		ASSERT_EQ((int)LEN, rig_get_wait(&a, buf, sizeof(buf), RIG_WAIT_MS));
 	}
 	rig_leave(&idle);
-	rig_leave(&a);
-	EXPECT_EQ(0, rig_ring_del(name));
 	__atomic_store_n(&self->sh->stop, 1, __ATOMIC_RELEASE);
-	end_clean(_metadata, self);
+	end_clean(self);
 }
 
 /*
@@ -418,7 +397,7 @@ TEST_F(slow, member_that_only_sends)
 	struct dmring *s;
 	char buf[LEN];
 
-	ASSERT_EQ(0, dmring_attach(&s, self->name, NULL));
+	s = join(self->name);
 	for (n = 0; n < most; n++) {
 		size_t len = traffic_len(1, n, LEN);
 
@@ -434,7 +413,6 @@ TEST_F(slow, member_that_only_sends)
 		left++;
 	EXPECT_EQ(most, left + dmring_dropped(s));
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_EVICTED));
-	EXPECT_EQ(0, dmring_detach(s));
 }
 
 /*
@@ -443,14 +421,13 @@ TEST_F(slow, member_that_only_sends)
  */
 TEST_F(slow, member_that_only_sends_without_echo)
 {
-	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_NO_ECHO };
 	const uint64_t most = 4 * DMRING_OWN_RUNS;
 	struct dmring *s[2];
 	char buf[LEN];
 	uint64_t n;
 
 	for (n = 0; n < 2; n++)
-		ASSERT_EQ(0, dmring_attach(&s[n], self->name, &opts));
+		s[n] = join(self->name, .flags = DMRING_NO_ECHO);
 	for (n = 0; n < 2 * most; n++) {
 		size_t len = traffic_len(1 + n % 2, n / 2, LEN);
 
@@ -465,8 +442,6 @@ TEST_F(slow, member_that_only_sends_without_echo)
 	traffic_sent(&self->t, 1, most);
 	traffic_sent(&self->t, 2, most);
 	EXPECT_TRUE(traffic_clean(&self->t)) TH_LOG("%s", traffic_text(&self->t));
-	for (n = 0; n < 2; n++)
-		EXPECT_EQ(0, dmring_detach(s[n]));
 }
 
 /* The message that follows @sent others */
@@ -484,17 +459,14 @@ static int send_next(struct dmring *s, char *buf, uint64_t *sent)
 /* Members skipped as idle are checked less often. One that starts reading is waited for again. */
 TEST(one_of_many_idle_begins_to_read)
 {
-	const struct rig_conf conf = { .log = LOG, .slow = DMRING_SLOW_BLOCK };
-	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
-	const char *name = rig_name("idle");
+	const char *name = add_ring(.log = LOG, .slow = DMRING_SLOW_BLOCK);
 	struct dmring *idle[32], *late, *s;
 	uint64_t i, n, got = 0, missed;
 	char buf[LEN] = "";
 
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
-	ASSERT_EQ(0, dmring_attach(&s, name, &opts));
+	s = join(name, .flags = DMRING_SEND_ONLY);
 	for (i = 0; i < ARRAY_SIZE(idle); i++)
-		ASSERT_EQ(0, dmring_attach(&idle[i], name, NULL));
+		idle[i] = join(name);
 	for (i = 0; i < ARRAY_SIZE(idle); i++)
 		ASSERT_EQ(0, dmring_send(idle[i], buf, LEN));
 	for (n = i; n < 1000; n++)
@@ -511,18 +483,12 @@ TEST(one_of_many_idle_begins_to_read)
 		ASSERT_EQ((int)LEN, dmring_recv(late, buf, LEN));
 	EXPECT_EQ(n, missed + got);
 	EXPECT_EQ(missed, dmring_dropped(late));
-	for (i = 0; i < ARRAY_SIZE(idle); i++)
-		EXPECT_EQ(0, dmring_detach(idle[i]));
-	EXPECT_EQ(0, dmring_detach(s));
-	EXPECT_EQ(0, rig_ring_del(name));
 }
 
 /* A full input space is reported by errno, mark and poll, and accepts no partial message. */
 TEST(full_space)
 {
-	const struct rig_conf conf = { .log = LOG, .slow = DMRING_SLOW_BLOCK };
-	const char *name = rig_name("full");
-	struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
+	const char *name = add_ring(.log = LOG, .slow = DMRING_SLOW_BLOCK);
 	struct rig_member r = {};
 	struct dmring *s;
 	struct traffic t;
@@ -532,9 +498,8 @@ TEST(full_space)
 	int len;
 
 	traffic_init(&t, false);
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
 	ASSERT_EQ(0, rig_join(&r, name, 0));
-	ASSERT_EQ(0, dmring_attach(&s, name, &opts));
+	s = join(name, .flags = DMRING_SEND_ONLY);
 	EXPECT_GT(rig_fill(name, send_next(s, buf, &n)), (int)(LOG / LEN));
 	EXPECT_EQ(-EAGAIN, dmring_send(s, buf, LEN));
 	EXPECT_EQ(-EAGAIN, dmring_reserve(s, LEN, &space));
@@ -546,32 +511,19 @@ TEST(full_space)
 	traffic_sent(&t, 1, n);
 	EXPECT_TRUE(traffic_clean(&t)) TH_LOG("%s", traffic_text(&t));
 	EXPECT_EQ(0, dmring_send(s, buf, LEN));
-	EXPECT_EQ(0, dmring_detach(s));
 	rig_leave(&r);
-	EXPECT_EQ(0, rig_ring_del(name));
 	traffic_free(&t);
 }
 
 #define JOB_MS	200	/* longer than the steps in between take */
 
-static int attach_for_calls(struct dmring **r, const char *name, const char *service,
-			    unsigned int flags)
-{
-	const char *const services[] = { service, NULL };
-	struct dmring_opts opts = {
-		.size = sizeof(opts), .flags = DMRING_CALLS | flags, .services = services,
-	};
-
-	return dmring_attach(r, name, &opts);
-}
-
 /* It also gets messages: it reads the first, and the others arrive while it awaits its reply. */
-static int ask(void *name)
+static int ask_for_job(void *name)
 {
 	struct dmring *r;
 	char buf[LEN];
 
-	if (attach_for_calls(&r, name, NULL, 0) || dmring_send(r, "first", 5) ||
+	if (try_attach(&r, name, .flags = DMRING_CALLS) || dmring_send(r, "first", 5) ||
 	    dmring_wait(r, DMRING_WAIT_READ, 1, -1) || dmring_recv(r, buf, sizeof(buf)) != 5)
 		return 1;
 	if (dmring_call(r, "job", "do it", 5, buf, sizeof(buf), -1) != 4)
@@ -605,18 +557,14 @@ static int flood(struct dmring *s)
 /* A member that waits for a reply or serves a request misses messages, but is not evicted. */
 TEST(busy_member_is_not_evicted)
 {
-	const struct rig_conf conf = {
-		.log = LOG, .slow = DMRING_SLOW_EVICT, .slow_ms = JOB_MS,
-	};
-	const char *name = rig_name("busy");
+	const char *name = add_ring(.log = LOG, .slow = DMRING_SLOW_EVICT, .slow_ms = JOB_MS);
 	const struct dmring_msg *m;
 	struct dmring *s, *w;
 	pid_t client;
 
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
-	ASSERT_EQ(0, attach_for_calls(&s, name, NULL, DMRING_SEND_ONLY));
-	ASSERT_EQ(0, attach_for_calls(&w, name, "job", 0));
-	client = rig_child(ask, (void *)name);
+	s = join(name, .flags = DMRING_CALLS | DMRING_SEND_ONLY);
+	w = join_calls(name, .services = SERVICES("job"));
+	client = rig_child(ask_for_job, (void *)name);
 	m = next_request(w);
 	ASSERT_NE(NULL, m);
 	EXPECT_EQ(0, flood(s));
@@ -627,9 +575,6 @@ TEST(busy_member_is_not_evicted)
 	ASSERT_NE(NULL, next_request(w));
 	EXPECT_EQ(0, flood(s));
 	EXPECT_EQ(0, rig_ring_stat(name, DMRING_A_STAT_EVICTED));
-	EXPECT_EQ(0, dmring_detach(w));
-	EXPECT_EQ(0, dmring_detach(s));
-	EXPECT_EQ(0, rig_ring_del(name));
 }
 
 /* The request's payload is in the log, and is overwritten before the request can be sent. */
@@ -640,7 +585,7 @@ static int ask_with_message(void *name)
 	struct dmring *r;
 	size_t len;
 
-	if (attach_for_calls(&r, name, NULL, 0) || dmring_send(r, "first", 5) ||
+	if (try_attach(&r, name, .flags = DMRING_CALLS) || dmring_send(r, "first", 5) ||
 	    dmring_wait(r, DMRING_WAIT_READ, 1, -1) || dmring_peek(r, &m))
 		return 1;
 	for (len = sizeof(buf); len; len /= 4)
@@ -653,23 +598,17 @@ static int ask_with_message(void *name)
 
 TEST(request_payload_is_not_overwritten)
 {
-	const struct rig_conf conf = {
-		.log = LOG, .slow = DMRING_SLOW_EVICT, .slow_ms = JOB_MS,
-	};
-	const char *name = rig_name("held");
+	const char *name = add_ring(.log = LOG, .slow = DMRING_SLOW_EVICT, .slow_ms = JOB_MS);
 	const struct dmring_msg *m;
 	struct dmring *w;
 	pid_t client;
 
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
-	ASSERT_EQ(0, attach_for_calls(&w, name, "job", 0));
+	w = join_calls(name, .services = SERVICES("job"));
 	client = rig_child(ask_with_message, (void *)name);
 	m = next_request(w);
 	ASSERT_NE(NULL, m);
 	EXPECT_EQ(0, dmring_reply(w, m->ref, m->data, m->len));
 	EXPECT_EQ(0, rig_wait(client));
-	EXPECT_EQ(0, dmring_detach(w));
-	EXPECT_EQ(0, rig_ring_del(name));
 }
 
 /*
@@ -689,17 +628,13 @@ static bool stand_still(void)
 
 TEST(paused_machine_evicts_no_reader)
 {
-	const struct rig_conf conf = {
-		.log = LOG, .slow = DMRING_SLOW_EVICT, .slow_ms = LIMIT_MS,
-	};
-	const char *name = rig_name("still");
+	const char *name = add_ring(.log = LOG, .slow = DMRING_SLOW_EVICT, .slow_ms = LIMIT_MS);
 	struct rig_member s = {}, r = {};
 	char buf[2000] = "";
 	uint64_t begin;
 
 	if (access("/sys/power/pm_test", W_OK))
 		SKIP(return, "this kernel has no suspend test mode");
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
 	ASSERT_EQ(0, rig_join(&s, name, DMRING_ATTACH_SEND_ONLY));
 	ASSERT_EQ(0, rig_join(&r, name, 0));
 	begin = rig_ms();
@@ -714,7 +649,6 @@ TEST(paused_machine_evicts_no_reader)
 	EXPECT_EQ(0, rig_ring_stat(name, DMRING_A_STAT_EVICTED));
 	rig_leave(&s);
 	rig_leave(&r);
-	EXPECT_EQ(0, rig_ring_del(name));
 }
 
 TEST_HARNESS_MAIN

@@ -1,38 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Member statuses on a kernel ring: the tests shared with process scope, and arguments to
- * DMRING_IOC_STATUS and DMRING_IOC_STATUSES that the library never passes.
+ * Member statuses in the module: eviction, other users, and the arguments to DMRING_IOC_STATUS and
+ * DMRING_IOC_STATUSES that the library never passes. ../scopes/status.c has the other tests.
  */
-#include <stdlib.h>
-#include <sys/ioctl.h>
-#include <sys/mman.h>
-
-#include <dmring.h>
-#include "../lib/rig.h"
-
-#define SCOPE	DMRING_KERNEL
-
-static const char *make_ring(const char *what)
-{
-	const struct rig_conf conf = { .mode = 0666, .slots = 512 };
-	const char *name = rig_name(what);
-
-	return rig_ring_add(name, &conf) ? NULL : name;
-}
-
-static int end_ring(const char *name)
-{
-	return rig_ring_del(name);
-}
-
-#include "../lib/status-cases.h"
+#include "../lib/statuses.h"
 
 #define FEW	5
 
-static int ioc(int fd, unsigned long cmd, void *arg)
+FIXTURE(status) {
+	const char *name;
+	struct dmring *a;
+	struct dmring *b;
+	struct dmring *many[MANY];
+};
+
+FIXTURE_SETUP(status)
 {
-	return ioctl(fd, cmd, arg) < 0 ? -errno : 0;
+	self->name = add_ring(.mode = 0666, .slots = 512);
+	self->a = join(self->name, SMALL_MEMBER);
+	self->b = join(self->name, SMALL_MEMBER);
 }
+
+FIXTURE_WITHOUT_TEARDOWN(status)
 
 /* Set up @q to read up to @count entries into @s, starting at @next. */
 static int read_by_hand(int fd, struct dmring_ioc_statuses *q, void *s, uint64_t next,
@@ -44,7 +33,7 @@ static int read_by_hand(int fd, struct dmring_ioc_statuses *q, void *s, uint64_t
 		.count = count,
 		.why = "as it was",
 	};
-	return ioc(fd, DMRING_IOC_STATUSES, q);
+	return rig_ioctl(fd, DMRING_IOC_STATUSES, q);
 }
 
 /* The call must fail and leave next and count unchanged. */
@@ -66,7 +55,7 @@ TEST_F(status, raw_ioctl)
 	uint64_t next;
 
 	memset(untouched, 0x5a, sizeof(untouched));
-	crowd(_metadata, self->name, self->many, 0, FEW);
+	crowd(self->name, self->many, 0, FEW);
 	for (room = 1; room <= FEW + 2; room++) {
 		for (n = 0, next = 0; n < FEW; n += q.count, next = q.next) {
 			uint32_t want = FEW - n < room ? FEW - n : room;
@@ -101,8 +90,8 @@ TEST_F(status, any_iterator_value_is_valid)
 	uint64_t next;
 	uint32_t i, k;
 
-	crowd(_metadata, self->name, self->many, 0, FEW);
-	for (i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+	crowd(self->name, self->many, 0, FEW);
+	for (i = 0; i < ARRAY_SIZE(ends); i++) {
 		ASSERT_EQ(0, read_by_hand(dmring_fd(self->a), &q, s, ends[i], FEW));
 		EXPECT_EQ(0, q.count);
 		EXPECT_EQ(ends[i], q.next);
@@ -129,7 +118,7 @@ TEST_F(status, bad_addresses)
 	/* any address is valid if nothing is written */
 	ASSERT_EQ(0, read_by_hand(fd, &q, NULL, 0, FEW));
 	EXPECT_EQ(0, q.count);
-	crowd(_metadata, self->name, self->many, 0, FEW);
+	crowd(self->name, self->many, 0, FEW);
 	ASSERT_EQ(0, read_by_hand(fd, &q, NULL, 0, 0));
 	EXPECT_EQ(0, q.count);
 	EXPECT_EQ(0, q.next);
@@ -145,9 +134,9 @@ TEST_F(status, bad_addresses)
 	EXPECT_EQ(dmring_id(self->many[0]), last->member);
 	ASSERT_EQ(0, read_by_hand(fd, &q, last, 0, 1));
 	EXPECT_EQ(1, q.count);
-	EXPECT_EQ(-EFAULT, ioc(fd, DMRING_IOC_STATUSES, NULL));
-	EXPECT_EQ(-EFAULT, ioc(fd, DMRING_IOC_STATUSES, (void *)-1L));
-	EXPECT_EQ(-EFAULT, ioc(fd, DMRING_IOC_STATUSES, two + page - sizeof(q) / 2));
+	EXPECT_EQ(-EFAULT, rig_ioctl(fd, DMRING_IOC_STATUSES, NULL));
+	EXPECT_EQ(-EFAULT, rig_ioctl(fd, DMRING_IOC_STATUSES, (void *)-1L));
+	EXPECT_EQ(-EFAULT, rig_ioctl(fd, DMRING_IOC_STATUSES, two + page - sizeof(q) / 2));
 	munmap(two, 2 * page);
 }
 
@@ -156,7 +145,7 @@ TEST_F(status, oversized_count)
 	struct dmring_member_status s[FEW];
 	struct dmring_ioc_statuses q;
 
-	crowd(_metadata, self->name, self->many, 0, FEW);
+	crowd(self->name, self->many, 0, FEW);
 	ASSERT_EQ(0, read_by_hand(dmring_fd(self->a), &q, s, 0, ~0U));
 	EXPECT_EQ(FEW, q.count);
 }
@@ -173,24 +162,24 @@ TEST_F(status, reserved_fields)
 	for (i = 0; i < 3; i++) {
 		q = (struct dmring_ioc_statuses){ .statuses = (uintptr_t)&s, .count = 1 };
 		q.reserved[i] = 1U << (i * 15);
-		EXPECT_EQ(-EINVAL, ioc(fd, DMRING_IOC_STATUSES, &q));
-		EXPECT_NE(NULL, strstr(q.why, "reserved")) TH_LOG("%s", q.why);
+		EXPECT_EQ(-EINVAL, rig_ioctl(fd, DMRING_IOC_STATUSES, &q));
+		EXPECT_CONTAINS(q.why, "reserved");
 		EXPECT_EQ(0, q.next);
 		EXPECT_EQ(1, q.count);
 		EXPECT_EQ(77, s.state);
 	}
-	EXPECT_EQ(-EINVAL, ioc(fd, DMRING_IOC_STATUS, &set));
-	EXPECT_NE(NULL, strstr(set.why, "reserved")) TH_LOG("%s", set.why);
+	EXPECT_EQ(-EINVAL, rig_ioctl(fd, DMRING_IOC_STATUS, &set));
+	EXPECT_CONTAINS(set.why, "reserved");
 	set = (struct dmring_ioc_status){ .state = 9, .text = "a\0b" };
-	EXPECT_EQ(-EINVAL, ioc(fd, DMRING_IOC_STATUS, &set));
+	EXPECT_EQ(-EINVAL, rig_ioctl(fd, DMRING_IOC_STATUS, &set));
 	set = (struct dmring_ioc_status){ .state = 9, .text = "a\tb" };
-	EXPECT_EQ(-EINVAL, ioc(fd, DMRING_IOC_STATUS, &set));
+	EXPECT_EQ(-EINVAL, rig_ioctl(fd, DMRING_IOC_STATUS, &set));
 	memset(set.text, 'x', sizeof(set.text));
-	EXPECT_EQ(-ENAMETOOLONG, ioc(fd, DMRING_IOC_STATUS, &set));
+	EXPECT_EQ(-ENAMETOOLONG, rig_ioctl(fd, DMRING_IOC_STATUS, &set));
 	EXPECT_NE('\0', set.why[0]);
-	look(_metadata, self->b, &seen);
+	look(self->b, &seen);
 	EXPECT_EQ(1, seen.n);
-	shows(_metadata, &seen, self->a, 1, 2, "it stays");
+	shows(&seen, self->a, 1, 2, "it stays");
 }
 
 TEST_F(status, for_members_only)
@@ -205,70 +194,44 @@ TEST_F(status, for_members_only)
 	close(fd);
 	ASSERT_EQ(0, rig_evict(self->name, dmring_id(self->a)));
 	EXPECT_REFUSED(-ENOTCONN, dmring_fd(self->a), &s, 0, 1);
-	EXPECT_EQ(-ENOTCONN, dmring_status_each(self->a, note, &seen));
-	EXPECT_NE(NULL, strstr(dmring_why(), "evicted")) TH_LOG("%s", dmring_why());
+	EXPECT_FAILS(-ENOTCONN, dmring_status_each(self->a, note, &seen), "evicted");
 	EXPECT_EQ(-ENOTCONN, dmring_status_set(self->a, 1, 1, ""));
 	EXPECT_EQ(77, s.state);
 	EXPECT_EQ(0, seen.n);
-	look(_metadata, self->b, &seen);
+	look(self->b, &seen);
 	EXPECT_EQ(1, seen.n);
 }
 
-/* Delete the ring after the first batch. */
-static void delete_ring(void *name)
+static void delete_own_ring(void *name)
 {
-	rig_ring_del(name);
+	delete_ring(name);
 }
 
-TEST_F(status, ring_deleted_during_iteration)
+TEST_F(status, ring_deleted_after_the_first_batch)
 {
-	const struct rig_conf conf = { .slots = 512 };
-	const char *name = "deleted";
-	struct dmring *many[MANY] = {};
-	struct seen seen = { .at = BATCH, .then = delete_ring, .arg = (void *)name };
-	int i;
+	struct seen seen = { .at = BATCH, .then = delete_own_ring, .arg = (void *)self->name };
 
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
-	crowd(_metadata, name, many, 0, MANY);
-	EXPECT_EQ(-ENOTCONN, dmring_status_each(many[0], note, &seen));
+	crowd(self->name, self->many, 0, MANY);
+	EXPECT_EQ(-ENOTCONN, dmring_status_each(self->many[0], note, &seen));
 	EXPECT_EQ(BATCH, seen.n);
-	for (i = 0; i < MANY; i++)
-		leave(&many[i]);
 }
 
-/* Any member may read the statuses, but only those of its own ring. */
 static int as_nobody(void *arg)
 {
 	struct seen seen = {};
 	struct dmring *r;
 
-	if (rig_drop(65534))
+	if (rig_drop(65534) || try_attach(&r, arg, SMALL_MEMBER))
 		return 1;
-	r = join(arg);
-	if (!r || dmring_status_each(r, note, &seen) != 1)
+	if (dmring_status_each(r, note, &seen) != 1)
 		return 2;
 	return seen.s[0].state != 1 || strcmp(seen.s[0].text, "1");
 }
 
-TEST_F(status, only_of_the_own_ring)
+TEST_F(status, any_member_may_read_them)
 {
-	const struct rig_conf conf = { .mode = 0666 };
-	struct seen seen = {};
-	struct dmring *other;
-
-	ASSERT_EQ(0, rig_ring_add("other", &conf));
-	other = join("other");
-	ASSERT_NE(NULL, other);
 	ASSERT_EQ(0, set(self->a, 1));
-	look(_metadata, other, &seen);
-	EXPECT_EQ(0, seen.n);
-	ASSERT_EQ(0, set(other, 2));
-	look(_metadata, other, &seen);
-	EXPECT_EQ(1, seen.n);
-	EXPECT_EQ(2, seen.s[0].state);
 	EXPECT_EQ(0, rig_in_child(as_nobody, (void *)self->name));
-	leave(&other);
-	EXPECT_EQ(0, rig_ring_del("other"));
 }
 
 TEST_HARNESS_MAIN

@@ -3,10 +3,7 @@
  * Streams of messages. The pump takes them in bursts, and defers wake-ups while the ring's thread
  * is coalescing. Readers must see no difference.
  */
-#include <sys/mman.h>
-
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #define LOG	(256U << 10)
 #define READERS	6
@@ -21,18 +18,11 @@ FIXTURE(streams) {
 
 FIXTURE_SETUP(streams)
 {
-	const struct rig_conf conf = { .log = LOG, .slow = DMRING_SLOW_BLOCK, .max_msg = 240 };
-
-	self->name = rig_name("streams");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	self->name = add_ring(.log = LOG, .slow = DMRING_SLOW_BLOCK, .max_msg = 240);
 	ASSERT_EQ(0, rig_join(&self->s, self->name, DMRING_ATTACH_SEND_ONLY));
 }
 
-FIXTURE_TEARDOWN(streams)
-{
-	rig_leave(&self->s);
-	EXPECT_EQ(0, rig_ring_del(self->name));
-}
+FIXTURE_WITHOUT_TEARDOWN(streams)
 
 /* Wrap input space and log, with an invalid record at a different position each time. */
 TEST_F(streams, every_length_and_a_bad_record)
@@ -128,9 +118,7 @@ TEST_F(streams, the_last_message_wakes_all)
 	pid_t pid[READERS];
 	int i;
 
-	steps = mmap(NULL, sizeof(*steps), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
-		     -1, 0);
-	ASSERT_NE(MAP_FAILED, steps);
+	steps = rig_shared(sizeof(*steps));
 	for (i = 0; i < READERS; i++)
 		pid[i] = rig_child(reader, (void *)self->name);
 	for (i = 0; i <= ROUNDS * STREAM; i++) {

@@ -12,36 +12,20 @@
  *	     ^--- its member, held open by this process through a descriptor
  */
 #include <fcntl.h>
-#include <poll.h>
 #include <netinet/in.h>
 #include <sched.h>
-#include <sys/ioctl.h>
 #include <sys/syscall.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 static const char *name;
 static uint32_t *ready;
 
-FIXTURE(teardown) {
-	int unused;
-};
-
-FIXTURE_SETUP(teardown)
+/* On a busy machine, a member may not run for a second. It must not be evicted for that. */
+static void set_up(void)
 {
-	const struct rig_conf conf = { .log = 64 << 10, .slow_ms = 60000 };
-
-	name = rig_name("ends");
-	ready = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	ASSERT_NE(MAP_FAILED, ready);
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
-}
-
-FIXTURE_TEARDOWN(teardown)
-{
-	rig_ring_del(name);
-	munmap(ready, 4096);
+	name = add_ring(.log = 64 << 10, .slow_ms = 60000);
+	ready = rig_shared(sizeof(*ready));
 }
 
 static void say_ready(void)
@@ -87,7 +71,6 @@ static int asleep(void *arg)
 {
 	struct rig_member m = {};
 
-	(void)arg;
 	if (rig_join(&m, name, 0))
 		return 1;
 	say_ready();
@@ -101,7 +84,6 @@ static int polling(void *arg)
 	struct rig_member m = {};
 	struct pollfd p = { .events = POLLIN };
 
-	(void)arg;
 	if (rig_join(&m, name, 0))
 		return 1;
 	p.fd = m.fd;
@@ -117,7 +99,6 @@ static int reading(void *arg)
 	volatile uint64_t sum = 0;
 	size_t i;
 
-	(void)arg;
 	if (rig_join(&m, name, 0))
 		return 1;
 	say_ready();
@@ -134,7 +115,6 @@ static int sending(void *arg)
 	char buf[1000] = "";
 	int err;
 
-	(void)arg;
 	if (rig_join(&m, name, 0))
 		return 1;
 	say_ready();
@@ -155,7 +135,6 @@ static int as_a_file(void *arg)
 	struct rig_member m = {};
 	char buf[100] = "";
 
-	(void)arg;
 	if (rig_attach(&m, name, 0))
 		return 1;
 	say_ready();
@@ -167,41 +146,43 @@ static int as_a_file(void *arg)
 
 static int (* const roles[])(void *arg) = { asleep, polling, reading, as_a_file };
 
-TEST_F(teardown, ring_del_notifies_all_members)
+TEST(ring_del_notifies_all_members)
 {
 	pid_t pid[ARRAY_SIZE(roles)];
 	size_t i;
 
+	set_up();
 	for (i = 0; i < ARRAY_SIZE(roles); i++)
 		pid[i] = rig_child(roles[i], NULL);
 	ASSERT_TRUE(rig_within(20000, *ready == ARRAY_SIZE(roles)));
 	/* the sleeper is asleep, unless as_a_file's messages wake it: it then exits with 2 */
-	EXPECT_EQ(0, rig_ring_del(name));
+	delete_ring(name);
 	EXPECT_EQ(-ENOENT, rig_ring_del(name));
 	for (i = 2; i < ARRAY_SIZE(roles); i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("role %zu", i);
 }
 
-TEST_F(teardown, ring_del_wakes_sleepers)
+TEST(ring_del_wakes_sleepers)
 {
 	pid_t pid[2];
 	int i;
 
+	set_up();
 	for (i = 0; i < 2; i++)
 		pid[i] = rig_child(roles[i], NULL);
 	ASSERT_TRUE(rig_within(20000, *ready == 2));
 	rig_sleep(100);
-	EXPECT_EQ(0, rig_ring_del(name));
+	delete_ring(name);
 	for (i = 0; i < 2; i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("role %d", i);
 }
 
-TEST_F(teardown, ring_del_under_traffic)
+TEST(ring_del_under_traffic)
 {
-	/* on a busy machine a member may not run for a second */
 	const struct rig_conf conf = { .log = 64 << 10, .slow_ms = 60000 };
 	int round, i;
 
+	set_up();
 	for (round = 0; round < 20; round++) {
 		pid_t pid[3];
 
@@ -228,7 +209,6 @@ static int live_in_netns(void *arg)
 	struct rig_member m = {};
 	char buf[8];
 
-	(void)arg;
 	if (unshare(CLONE_NEWNET))
 		return 1;
 	/* the outer ring is not visible here */
@@ -258,16 +238,14 @@ static uint32_t next_number(const char *ring)
  * While other IDs are free, a departed member's ID is not reused until the departure is reported.
  * Otherwise an observer would attribute the departure to the new member.
  */
-TEST_F(teardown, id_is_reused_after_its_departure_is_reported)
+TEST(id_is_reused_after_its_departure_is_reported)
 {
-	const struct rig_conf conf = { .log = 64 << 10, .slow = DMRING_SLOW_BLOCK };
 	struct rig_member reader = {}, left = {}, next = {};
 	struct dmring_ev ev;
 	char buf[512] = "";
 	uint32_t id;
 
-	rig_ring_del(name);
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
+	name = add_ring(.log = 64 << 10, .slow = DMRING_SLOW_BLOCK);
 	ASSERT_EQ(0, rig_join(&reader, name, 0));
 	ASSERT_EQ(0, rig_join(&left, name, DMRING_ATTACH_SEND_ONLY));
 	id = left.at.id;
@@ -286,8 +264,9 @@ TEST_F(teardown, id_is_reused_after_its_departure_is_reported)
 	rig_leave(&reader);
 }
 
-TEST_F(teardown, namespaces_do_not_see_each_other)
+TEST(namespaces_do_not_see_each_other)
 {
+	set_up();
 	EXPECT_EQ(0, rig_in_child(live_in_netns, NULL));
 	EXPECT_EQ(UINT64_MAX, rig_ring_get("inner", DMRING_A_RING_MEMBERS));
 	EXPECT_EQ(0, rig_ring_get(name, DMRING_A_RING_MEMBERS));
@@ -325,11 +304,12 @@ static int outlive_netns(void *arg)
 	return rig_attach(&m, name, 0);
 }
 
-TEST_F(teardown, namespace_ends)
+TEST(namespace_ends)
 {
 	/* with a proxy, a listener and an unreachable peer */
 	struct rig_conf conf = { .node = 1, .addr = INADDR_ANY, .port = 7013 };
 
+	set_up();
 	EXPECT_EQ(0, rig_in_child(outlive_netns, NULL));
 	EXPECT_EQ(0, rig_in_child(outlive_netns, &conf));
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, rig_ring_get(name, DMRING_A_RING_MEMBERS) == 0));
@@ -342,7 +322,6 @@ static int open_before_the_end(void *arg)
 	struct dmring_ioc_attach at = {};
 	struct rig_member m = {};
 
-	(void)arg;
 	if (home < 0 || unshare(CLONE_NEWNET) || rig_ring_add("inner", NULL) ||
 	    rig_join(&m, "inner", 0))
 		return 1;
@@ -352,15 +331,16 @@ static int open_before_the_end(void *arg)
 	if (!rig_within(20000, m.kern->state == DMRING_STATE_DETACHED))
 		return 3;
 	rig_attach_args(&at, "inner", 0);
-	if (!ioctl(fd, DMRING_IOC_ATTACH, &at) || errno != ENOENT)
+	if (rig_ioctl(fd, DMRING_IOC_ATTACH, &at) != -ENOENT)
 		return 4;
 	/* it does not see the rings of its process's current namespace either */
 	rig_attach_args(&at, name, 0);
-	return !ioctl(fd, DMRING_IOC_ATTACH, &at) || errno != ENOENT;
+	return rig_ioctl(fd, DMRING_IOC_ATTACH, &at) != -ENOENT;
 }
 
-TEST_F(teardown, namespace_ends_before_attach)
+TEST(namespace_ends_before_attach)
 {
+	set_up();
 	EXPECT_EQ(0, rig_in_child(open_before_the_end, NULL));
 }
 
@@ -368,7 +348,6 @@ static int many_namespaces(void *arg)
 {
 	int i;
 
-	(void)arg;
 	for (i = 0; i < 20; i++) {
 		struct rig_member *m = calloc(1, sizeof(*m));
 
@@ -379,7 +358,7 @@ static int many_namespaces(void *arg)
 	return 0;
 }
 
-TEST_F(teardown, many_namespaces_end)
+TEST(many_namespaces_end)
 {
 	EXPECT_EQ(0, rig_in_child(many_namespaces, NULL));
 }

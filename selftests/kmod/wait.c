@@ -6,16 +6,11 @@
  *	sender (child) --> ring "wait" --> reader (this process), asleep
  *	       ^______________ shared counter _______________|
  */
-#include <poll.h>
-#include <signal.h>
 #include <sys/epoll.h>
-#include <sys/ioctl.h>
-#include <sys/wait.h>
 #include <time.h>
 
-#include <dmring.h>
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
+#include "../lib/random.h"
 
 #define LOG	(64U << 10)
 
@@ -27,20 +22,12 @@ FIXTURE(wait) {
 
 FIXTURE_SETUP(wait)
 {
-	const struct rig_conf conf = { .log = LOG, .slow = DMRING_SLOW_BLOCK };
-
-	self->name = rig_name("wait");
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
+	self->name = add_ring(.log = LOG, .slow = DMRING_SLOW_BLOCK);
 	ASSERT_EQ(0, rig_join(&self->s, self->name, DMRING_ATTACH_SEND_ONLY));
 	ASSERT_EQ(0, rig_join(&self->r, self->name, 0));
 }
 
-FIXTURE_TEARDOWN(wait)
-{
-	rig_leave(&self->s);
-	rig_leave(&self->r);
-	EXPECT_EQ(0, rig_ring_del(self->name));
-}
+FIXTURE_WITHOUT_TEARDOWN(wait)
 
 TEST_F(wait, timeouts)
 {
@@ -192,11 +179,6 @@ TEST_F(wait, threshold_never_reached)
 	r->user->wake_at = 0;
 }
 
-static void on_signal(int sig)
-{
-	(void)sig;
-}
-
 /* Send signals until the call returns: the first may arrive before the call. */
 static int enter_alarmed(struct rig_member *m, uint32_t flags, uint32_t room, int ms)
 {
@@ -210,11 +192,10 @@ static int enter_alarmed(struct rig_member *m, uint32_t flags, uint32_t room, in
 
 TEST_F(wait, signals)
 {
-	struct sigaction sa = { .sa_handler = on_signal };
 	uint64_t begin = rig_ms();
 	char buf[64] = "";
 
-	sigaction(SIGALRM, &sa, NULL);
+	rig_interrupt_on(SIGALRM);
 	EXPECT_EQ(-EINTR, enter_alarmed(&self->r, DMRING_ENTER_READ, 0, -1));
 	EXPECT_EQ(-EINTR, enter_alarmed(&self->r, DMRING_ENTER_READ | DMRING_ENTER_SPIN, 0, 60000));
 	/* also while waiting for space */
@@ -265,7 +246,6 @@ TEST_F(wait, stopped_and_continued)
 	struct waiter w = { self->name, 600, -ETIMEDOUT };
 	pid_t pid = rig_child(wait_for_it, &w);
 	uint64_t begin = rig_ms();
-	siginfo_t info;
 
 	EXPECT_EQ(0, stop_until_end(pid));
 	EXPECT_LT(rig_ms() - begin, 20000);
@@ -274,10 +254,7 @@ TEST_F(wait, stopped_and_continued)
 	/* the waiter, the sender and the reader; then the waiter sleeps */
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, rig_ring_get(self->name, DMRING_A_RING_MEMBERS) == 3));
 	rig_sleep(50);
-	ASSERT_EQ(0, kill(pid, SIGSTOP));
-	ASSERT_EQ(0, waitid(P_PID, pid, &info, WSTOPPED));
-	ASSERT_EQ(0, kill(pid, SIGCONT));
-	ASSERT_EQ(0, waitid(P_PID, pid, &info, WCONTINUED));
+	ASSERT_TRUE(rig_stop(pid) && rig_continue(pid));
 	rig_sleep(50);
 	ASSERT_EQ(0, rig_send(&self->s, "x", 1));
 	EXPECT_EQ(0, rig_wait(pid));
@@ -347,23 +324,11 @@ TEST_F(wait, poll_hangs_up)
  * one lost wake-up stalls both.
  */
 
-struct shared {
-	uint64_t read;
-	uint64_t stop;
-};
-
 struct pusher {
 	const char *name;
-	struct shared *sh;
+	uint64_t *read;		/* shared: the number of messages that the reader has */
 	uint64_t count;
-	uint32_t flags;
 };
-
-static uint64_t next_random(uint64_t *state)
-{
-	*state = *state * 6364136223846793005ULL + 1442695040888963407ULL;
-	return *state >> 33;
-}
 
 static int push(void *arg)
 {
@@ -371,7 +336,7 @@ static int push(void *arg)
 	struct rig_member s = {};
 	uint64_t sent = 0, state = 7;
 
-	if (rig_join(&s, p->name, DMRING_ATTACH_SEND_ONLY | p->flags))
+	if (rig_join(&s, p->name, DMRING_ATTACH_SEND_ONLY))
 		return 1;
 	while (sent < p->count) {
 		int n = 1 + next_random(&state) % 4, spin = next_random(&state) % 3000;
@@ -381,7 +346,7 @@ static int push(void *arg)
 			if (rig_put(&s, &sent, sizeof(sent)) || rig_submit(&s))
 				return 2;
 		end = rig_ms() + 20000;
-		while (__atomic_load_n(&p->sh->read, __ATOMIC_ACQUIRE) < sent)
+		while (__atomic_load_n(p->read, __ATOMIC_ACQUIRE) < sent)
 			if (rig_ms() > end)
 				return 3;
 		/* vary the delay, to catch the reader at every step of falling asleep */
@@ -391,46 +356,34 @@ static int push(void *arg)
 	return 0;
 }
 
-static struct shared *share(void)
-{
-	return mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-}
-
 /* A way for the reader to sleep. Returns 0 if there is data, or -errno. */
 typedef int (*sleep_fn)(struct rig_member *r, int epoll);
 
 static int sleep_enter(struct rig_member *r, int epoll)
 {
-	(void)epoll;
 	return rig_enter(r, DMRING_ENTER_READ, 0, 15000);
 }
 
 static int sleep_poll(struct rig_member *r, int epoll)
 {
-	struct pollfd p = { .fd = r->fd, .events = POLLIN };
-
-	(void)epoll;
-	return poll(&p, 1, 15000) == 1 ? 0 : -ETIMEDOUT;
+	return rig_readable(r->fd, 15000) ? 0 : -ETIMEDOUT;
 }
 
 static int sleep_epoll(struct rig_member *r, int epoll)
 {
 	struct epoll_event ev;
 
-	(void)r;
 	return epoll_wait(epoll, &ev, 1, 15000) == 1 ? 0 : -ETIMEDOUT;
 }
 
-static void no_lost_wakeup(struct __test_metadata *_metadata, FIXTURE_DATA(wait) *self,
-			   sleep_fn sleep, uint32_t trigger)
+static void no_lost_wakeup(FIXTURE_DATA(wait) *self, sleep_fn sleep, uint32_t trigger)
 {
-	struct pusher p = { self->name, share(), rig_knob("DMRING_WAKEUPS", 25000), 0 };
+	struct pusher p = { self->name, rig_shared(8), rig_knob("DMRING_WAKEUPS", 25000) };
 	struct epoll_event ev = { .events = EPOLLIN | trigger };
 	int epoll = epoll_create1(0);
 	uint64_t got = 0, n;
 	pid_t pid;
 
-	ASSERT_NE(MAP_FAILED, p.sh);
 	ASSERT_EQ(0, epoll_ctl(epoll, EPOLL_CTL_ADD, self->r.fd, &ev));
 	pid = rig_child(push, &p);
 	while (got < p.count) {
@@ -440,7 +393,7 @@ static void no_lost_wakeup(struct __test_metadata *_metadata, FIXTURE_DATA(wait)
 		/* an edge is reported once: read until nothing is left */
 		while (rig_get(&self->r, &n, sizeof(n)) == sizeof(n)) {
 			ASSERT_EQ(got, n);
-			__atomic_store_n(&p.sh->read, ++got, __ATOMIC_RELEASE);
+			__atomic_store_n(p.read, ++got, __ATOMIC_RELEASE);
 		}
 	}
 	EXPECT_EQ(0, rig_wait(pid));
@@ -449,22 +402,22 @@ static void no_lost_wakeup(struct __test_metadata *_metadata, FIXTURE_DATA(wait)
 
 TEST_F(wait, no_lost_wakeup_enter)
 {
-	no_lost_wakeup(_metadata, self, sleep_enter, 0);
+	no_lost_wakeup(self, sleep_enter, 0);
 }
 
 TEST_F(wait, no_lost_wakeup_poll)
 {
-	no_lost_wakeup(_metadata, self, sleep_poll, 0);
+	no_lost_wakeup(self, sleep_poll, 0);
 }
 
 TEST_F(wait, no_lost_wakeup_epoll_level)
 {
-	no_lost_wakeup(_metadata, self, sleep_epoll, 0);
+	no_lost_wakeup(self, sleep_epoll, 0);
 }
 
 TEST_F(wait, no_lost_wakeup_epoll_edge)
 {
-	no_lost_wakeup(_metadata, self, sleep_epoll, EPOLLET);
+	no_lost_wakeup(self, sleep_epoll, EPOLLET);
 }
 
 /* Edge-triggered, reading one message per edge while more arrive: none may get stuck. */
@@ -488,14 +441,13 @@ TEST_F(wait, edge_for_every_new_message)
 static int fill(void *arg)
 {
 	const struct pusher *p = arg;
-	struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
 	struct epoll_event ev = { .events = EPOLLOUT | EPOLLET };
 	int epoll = epoll_create1(0), err;
 	struct dmring *r;
 	uint64_t sent = 0;
 	char buf[700] = "";
 
-	if (dmring_attach(&r, p->name, &opts))
+	if (try_attach(&r, p->name, .flags = DMRING_SEND_ONLY))
 		return 1;
 	if (epoll_ctl(epoll, EPOLL_CTL_ADD, dmring_fd(r), &ev))
 		return 2;
@@ -513,7 +465,7 @@ static int fill(void *arg)
 
 TEST_F(wait, no_lost_space_epoll_edge)
 {
-	struct pusher p = { self->name, NULL, rig_knob("DMRING_WAKEUPS", 25000), 0 };
+	struct pusher p = { self->name, NULL, rig_knob("DMRING_WAKEUPS", 25000) };
 	pid_t pid = rig_child(fill, &p);
 	uint64_t got = 0, state = 3;
 	char buf[700];

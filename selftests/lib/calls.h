@@ -1,64 +1,61 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Helpers for the single-host RPC tests: members, and checks of what they receive */
+/* Helpers for the RPC tests on one host: clients, servers, and checks of what they receive */
 #ifndef SELFTESTS_LIB_CALLS_H
 #define SELFTESTS_LIB_CALLS_H
 
-#include <dmring.h>
-#include "kself.h"
-#include "rig.h"
+#include "fixture.h"
 
-#define WAIT_MS	RIG_WAIT_MS
-#define PAST	2		/* a deadline that expires soon, in ms */
+/* Joins as a member that can call and serve, with further fields of struct dmring_opts. */
+#define join_calls(ring, ...)	join(ring, .flags = DMRING_CALLS, __VA_ARGS__)
+/* The value of the field "services" */
+#define SERVICES(...)		((const char *const []){ __VA_ARGS__, NULL })
 
-static inline struct dmring *join(const char *name, uint32_t out)
+/* The clients @c and @d, and the servers @s and @t. At first, only @s offers "work". */
+#define CALL_MEMBERS	const char *name; struct dmring *c, *d, *s, *t
+
+/* Fills a fixture that has CALL_MEMBERS. The servers have a small output space in the module. */
+#define set_up_calls(self, ...) do {							\
+	(self)->name = add_ring(.mode = 0666, __VA_ARGS__);				\
+	(self)->c = join_calls((self)->name);						\
+	(self)->d = join_calls((self)->name);						\
+	(self)->s = join_calls((self)->name, .out_size = in_process_scope() ? 0 : 8192);	\
+	(self)->t = join_calls((self)->name, .out_size = in_process_scope() ? 0 : 8192);	\
+	ASSERT_EQ(0, dmring_offer((self)->s, "work", NULL)) TH_LOG("%s", dmring_why());	\
+} while (0)
+
+static inline int ask(struct dmring *c, const char *text, uint64_t cookie, unsigned int flags,
+		      int ms)
 {
-	struct dmring_opts o = { .size = sizeof(o), .flags = DMRING_CALLS, .out_size = out };
-	struct dmring *r = NULL;
-
-	return dmring_attach(&r, name, &o) ? NULL : r;
-}
-
-static inline void leave(struct dmring **r)
-{
-	if (*r)
-		dmring_detach(*r);
-	*r = NULL;
-}
-
-/* Peeks at the next record of any type, waiting up to @ms. Returns 0 or -errno. */
-static inline int next(struct dmring *r, struct dmring_msg *m, int ms)
-{
-	int ret;
-
-	rig_await(ms, (ret = dmring_peek(r, m)) != -EAGAIN,
-		  dmring_wait(r, DMRING_WAIT_READ, 1, 20));
-	return ret;
+	return dmring_call_start(c, "work", text, strlen(text), cookie, flags, ms);
 }
 
 /* Expects a request with this text as the next record. Returns its reply capability. */
-static inline uint64_t request(struct __test_metadata *_metadata, struct dmring *s,
-			       const char *text)
+static inline uint64_t expect_request(struct dmring *s, const char *text)
 {
 	struct dmring_msg m;
-	uint64_t cap;
 
-	ASSERT_EQ(0, next(s, &m, WAIT_MS)) TH_LOG("no request \"%s\"", text);
+	ASSERT_EQ(0, peek_wait(s, &m, DELIVERY_MS)) TH_LOG("no request \"%s\"", text);
 	ASSERT_EQ(DMRING_REC_REQUEST, m.type);
 	ASSERT_EQ(strlen(text), m.len);
 	ASSERT_EQ(0, memcmp(m.data, text, m.len));
-	cap = m.ref;
 	ASSERT_EQ(0, dmring_release(s));
-	return cap;
+	return m.ref;
 }
 
-/* Expects the completion of request @cookie as the next record that is not a broadcast. */
-static inline void ends(struct __test_metadata *_metadata, struct dmring *c, uint64_t cookie,
-			int error, const char *text)
+/* Expects the request @text at server @s, and replies with @reply. */
+static inline void serve_request(struct dmring *s, const char *text, const char *reply)
+{
+	ASSERT_EQ(0, dmring_reply(s, expect_request(s, text), reply, strlen(reply)));
+}
+
+/* Expects the reply to @cookie as the next record that is not a broadcast. Returns its flags. */
+static inline unsigned int expect_reply(struct dmring *c, uint64_t cookie, int error,
+					const char *text)
 {
 	struct dmring_msg m;
 
 	do {
-		ASSERT_EQ(0, next(c, &m, WAIT_MS))
+		ASSERT_EQ(0, peek_wait(c, &m, DELIVERY_MS))
 			TH_LOG("request %llu did not complete", (unsigned long long)cookie);
 	} while (m.type == DMRING_REC_DATA);
 	ASSERT_EQ(DMRING_REC_REPLY, m.type);
@@ -67,13 +64,36 @@ static inline void ends(struct __test_metadata *_metadata, struct dmring *c, uin
 	ASSERT_EQ(strlen(text), m.len);
 	EXPECT_EQ(0, memcmp(m.data, text, m.len));
 	ASSERT_EQ(0, dmring_release(c));
+	return m.flags;
 }
 
-static inline void nothing(struct __test_metadata *_metadata, struct dmring *r)
+static inline void expect_nothing(struct dmring *r)
 {
 	struct dmring_msg m;
 
-	EXPECT_EQ(-EAGAIN, next(r, &m, 50));
+	EXPECT_EQ(-EAGAIN, peek_wait(r, &m, in_process_scope() ? 0 : 50));
+}
+
+/* Expects an event of type @what with this reason, and returns it. */
+static inline struct dmring_ev expect_event(struct dmring *r, int what, int reason)
+{
+	struct dmring_ev ev = {};
+
+	ASSERT_TRUE(rig_within(DELIVERY_MS, !dmring_event(r, &ev)));
+	EXPECT_EQ(what, ev.what);
+	EXPECT_EQ(reason, ev.reason);
+	return ev;
+}
+
+/*
+ * Expects that a reply of @r, whose call has returned @result, is rejected as stale. In process
+ * scope the call itself fails. The module accepts the reply first, and then sends an event.
+ */
+static inline void expect_stale(struct dmring *r, int result)
+{
+	ASSERT_EQ(in_process_scope() ? -ESTALE : 0, result);
+	if (!in_process_scope())
+		expect_event(r, DMRING_EV_REJECTED, ESTALE);
 }
 
 /*
@@ -83,12 +103,6 @@ static inline void nothing(struct __test_metadata *_metadata, struct dmring *r)
 static inline bool are_open(const char *name, uint64_t n)
 {
 	return rig_within(WAIT_MS, rig_ring_stat(name, DMRING_A_STAT_CALLS_OPEN) == n);
-}
-
-static inline int ask(struct dmring *c, const char *text, uint64_t cookie, unsigned int flags,
-		      int ms)
-{
-	return dmring_call_start(c, "work", text, strlen(text), cookie, flags, ms);
 }
 
 #endif /* SELFTESTS_LIB_CALLS_H */

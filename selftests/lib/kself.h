@@ -7,7 +7,7 @@
  *
  * Each test runs in its own child process and process group. It starts with fresh global
  * variables, and its open files are closed when it ends. The tests of a program may be spread
- * over several files, of which one has TEST_HARNESS_MAIN.
+ * over several files, of which one has TEST_HARNESS_MAIN. A TEST() is named "FILE.NAME".
  */
 #ifndef SELFTESTS_LIB_KSELF_H
 #define SELFTESTS_LIB_KSELF_H
@@ -16,7 +16,13 @@
 #pragma weak _fixture_global
 #pragma weak __active_test
 #pragma weak __wait_for_test
-#pragma weak __run_test
+
+/* Each file needs its own copy of this function, because the counters of results are static. */
+struct __fixture_metadata;
+struct __fixture_variant_metadata;
+struct __test_metadata;
+static void __run_test(struct __fixture_metadata *f, struct __fixture_variant_metadata *variant,
+		       struct __test_metadata *t);
 
 #include <kselftest_harness.h>
 #include <signal.h>
@@ -30,15 +36,41 @@
 
 #define KSELF_MAX_REPORTS	10	/* failures of CHECK() that one test prints */
 
+/*
+ * The running test. It is global so that helper functions can use ASSERT_EQ() and its relatives.
+ * Only the test's main thread may use those macros. Other threads use CHECK().
+ */
+#pragma weak _metadata
+struct __test_metadata *_metadata;
+
 struct kself {
-	struct __test_metadata *test;	/* the test that is running */
 	void (*body)(struct __test_metadata *test, struct __fixture_variant_metadata *variant);
+	void (*cleanup)(void);		/* optional: runs after the test and its teardown */
 	unsigned int failed_checks;	/* atomic: any thread may call CHECK() */
 	struct __fixture_metadata slow;	/* the tests of TEST_SLOW() */
 };
 
 #pragma weak kself
 struct kself kself = { .slow.name = "slow" };
+
+/* The group of this file's TEST()s. It replaces the group "global" of the kernel's harness. */
+static struct __fixture_metadata kself_file;
+#define _fixture_global kself_file
+
+static void __attribute__((constructor)) kself_register_file(void)
+{
+	static char path[] = __BASE_FILE__;
+
+	*strrchr(path, '.') = '\0';
+	kself_file.name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+	__register_fixture(&kself_file);
+}
+
+#define FIXTURE_WITHOUT_TEARDOWN(name)	FIXTURE_TEARDOWN(name) { }
+
+/* Messages may be reworded, so tests compare only a key phrase. */
+#define EXPECT_CONTAINS(text, phrase) \
+	EXPECT_TRUE(strstr(text, phrase)) TH_LOG("the text is \"%s\"", text)
 
 /* Like TEST(), but runs after all other tests, so that DMRING_STOP ends most failing runs early. */
 #define TEST_SLOW(name)								\
@@ -61,8 +93,11 @@ void check_failed(const char *file, int line, const char *what)
 /* Returns true if the running test has failed so far. A long loop can then end early. */
 static inline bool kself_has_failed(void)
 {
-	return __atomic_load_n(&kself.failed_checks, __ATOMIC_RELAXED) || !kself.test->passed;
+	return __atomic_load_n(&kself.failed_checks, __ATOMIC_RELAXED) || !_metadata->passed;
 }
+
+/* A failed ASSERT returns to kself_child() instead of aborting, so that the cleanup runs. */
+#define __test_check_assert(test)
 
 /*
  * Runs a test in its child process. The kernel's harness would end the child with _exit(), which
@@ -73,6 +108,8 @@ static inline void kself_child(struct __test_metadata *test,
 {
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	kself.body(test, variant);
+	if (kself.cleanup)
+		kself.cleanup();
 	if (kself_has_failed())
 		exit(KSFT_FAIL);
 	if (!test->skip)
@@ -99,7 +136,7 @@ static inline void kself_run_test(struct __test_metadata *test,
 			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (test->results == MAP_FAILED)
 		ksft_exit_fail_msg("cannot map the test's results: %m\n");
-	kself.test = test;
+	_metadata = test;
 	kself.body = test->fn;
 	test->fn = kself_child;
 	__run_test(test->fixture, variant, test);

@@ -1,28 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Members that use the raw interface of uapi/linux/dmring.h, so that tests can do
- * what the library would prevent. Also helpers for time and child processes.
+ * what the library would prevent.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "rig.h"
-
-static int ioc(int fd, unsigned long cmd, const void *arg)
-{
-	return ioctl(fd, cmd, arg) < 0 ? -errno : 0;
-}
 
 int rig_open(void)
 {
@@ -53,7 +40,7 @@ int rig_attach(struct rig_member *m, const char *name, uint32_t flags)
 	m->fd = rig_open();
 	if (m->fd < 0)
 		return m->fd;
-	err = ioc(m->fd, DMRING_IOC_ATTACH, &at);
+	err = rig_ioctl(m->fd, DMRING_IOC_ATTACH, &at);
 	if (err)
 		close(m->fd);
 	m->at = at;
@@ -167,7 +154,7 @@ int rig_put(struct rig_member *m, const void *data, size_t len)
 
 int rig_submit(struct rig_member *m)
 {
-	return ioc(m->fd, DMRING_IOC_SUBMIT, NULL);
+	return rig_ioctl(m->fd, DMRING_IOC_SUBMIT, NULL);
 }
 
 int rig_send(struct rig_member *m, const void *data, size_t len)
@@ -181,7 +168,7 @@ int rig_send_big(struct rig_member *m, const void *data, size_t len)
 {
 	struct dmring_ioc_send send = { .data = (uintptr_t)data, .len = len };
 
-	return ioc(m->fd, DMRING_IOC_SEND, &send);
+	return rig_ioctl(m->fd, DMRING_IOC_SEND, &send);
 }
 
 int rig_enter(struct rig_member *m, uint32_t flags, uint32_t room, int ms)
@@ -190,7 +177,7 @@ int rig_enter(struct rig_member *m, uint32_t flags, uint32_t room, int ms)
 		.flags = flags, .room = room, .timeout_ns = ms < 0 ? -1 : ms * 1000000LL,
 	};
 
-	return ioc(m->fd, DMRING_IOC_ENTER, &e);
+	return rig_ioctl(m->fd, DMRING_IOC_ENTER, &e);
 }
 
 int rig_ballot(struct rig_member *m, bool willing, uint32_t weight, char *why)
@@ -198,7 +185,7 @@ int rig_ballot(struct rig_member *m, bool willing, uint32_t weight, char *why)
 	struct dmring_ioc_ballot b = {
 		.flags = willing ? DMRING_BALLOT_IS_WILLING : 0, .weight = weight,
 	};
-	int err = ioc(m->fd, DMRING_IOC_BALLOT, &b);
+	int err = rig_ioctl(m->fd, DMRING_IOC_BALLOT, &b);
 
 	if (why)
 		memcpy(why, b.why, sizeof(b.why));
@@ -208,7 +195,7 @@ int rig_ballot(struct rig_member *m, bool willing, uint32_t weight, char *why)
 int rig_resign(struct rig_member *m, char *why)
 {
 	struct dmring_ioc_resign r = {};
-	int err = ioc(m->fd, DMRING_IOC_RESIGN, &r);
+	int err = rig_ioctl(m->fd, DMRING_IOC_RESIGN, &r);
 
 	if (why)
 		memcpy(why, r.why, sizeof(r.why));
@@ -355,22 +342,6 @@ int rig_private_event(struct rig_member *m, struct dmring_ev *ev)
 	return 0;
 }
 
-uint64_t rig_ms(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec * 1000ULL + ts.tv_nsec / 1000000;
-}
-
-void rig_sleep(int ms)
-{
-	struct timespec ts = { .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L };
-
-	while (nanosleep(&ts, &ts) && errno == EINTR)
-		;
-}
-
 void rig_fill_begin(struct rig_fill *f, const char *ring)
 {
 	*f = (struct rig_fill){
@@ -392,76 +363,4 @@ bool rig_fill_on(struct rig_fill *f, int err)
 	if (f->sent >= 0 && rig_ms() >= f->end)
 		f->sent = -ETIMEDOUT;
 	return f->sent >= 0;
-}
-
-pid_t rig_child(int (*fn)(void *arg), void *arg)
-{
-	pid_t pid = fork();
-
-	if (pid)
-		return pid;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	_exit(fn(arg));
-}
-
-int rig_wait(pid_t pid)
-{
-	int status;
-
-	while (waitpid(pid, &status, 0) != pid)
-		if (errno != EINTR)
-			return -errno;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
-}
-
-int rig_in_child(int (*fn)(void *arg), void *arg)
-{
-	return rig_wait(rig_child(fn, arg));
-}
-
-int rig_drop(uint32_t id)
-{
-	if (setgroups(0, NULL) || setresgid(id, id, id) || setresuid(id, id, id))
-		return -errno;
-	return 0;
-}
-
-bool rig_write_file(const char *path, const char *text)
-{
-	int fd = open(path, O_WRONLY | O_CLOEXEC);
-	bool ok = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text);
-
-	if (fd >= 0)
-		close(fd);
-	return ok;
-}
-
-pid_t rig_thread_of(const char *ring)
-{
-	char want[64], path[64], comm[64];
-	DIR *proc = opendir("/proc");
-	struct dirent *d;
-	pid_t pid = 0;
-
-	snprintf(want, sizeof(want), "dmring/%s\n", ring);
-	while (proc && !pid && (d = readdir(proc))) {
-		FILE *f;
-
-		snprintf(path, sizeof(path), "/proc/%d/comm", atoi(d->d_name));
-		f = fopen(path, "r");
-		if (f && fgets(comm, sizeof(comm), f) && !strcmp(comm, want))
-			pid = atoi(d->d_name);
-		if (f)
-			fclose(f);
-	}
-	if (proc)
-		closedir(proc);
-	return pid;
-}
-
-unsigned long rig_knob(const char *name, unsigned long fallback)
-{
-	const char *value = getenv(name);
-
-	return value && *value ? strtoul(value, NULL, 0) : fallback;
 }

@@ -1,22 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Helpers for tests of the module: rings over netlink, members over the raw
- * interface of /dev/dmring, time and child processes
+ * Helpers for tests of the module: rings over netlink, and members over the raw interface of
+ * /dev/dmring. They need neither the library nor the test harness.
  *
  * Results: 0 or positive is success, a negative value is -errno.
  */
 #ifndef SELFTESTS_LIB_RIG_H
 #define SELFTESTS_LIB_RIG_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <sys/types.h>
-#include <unistd.h>
 #include <linux/dmring.h>
 #include <linux/dmring_netlink.h>
 
-#define PAGE	((size_t)sysconf(_SC_PAGESIZE))
+#include "rig-process.h"
 
 struct nlattr;
 struct nlmsghdr;
@@ -60,17 +55,34 @@ int rig_elect(const char *name, uint32_t id, char *why);
 /* Returns a ring name that is unique to this process: "<what>-<pid>". */
 const char *rig_name(const char *what);
 
+#define RIG_WHY_SIZE	(2 * DMRING_WHY_SIZE)
+
 /* A hand-built netlink request */
 struct rig_req {
 	char buf[4096];
 	struct nlmsghdr *nlh;
 	struct nlattr *nest;
+	/* Optional: receives each top-level attribute of the replies */
+	void (*on_reply)(const struct nlattr *attr, void *arg);
+	void *arg;
 };
 
-/* @object: the top-level nest, such as DMRING_A_RING, or 0 for none */
-void rig_req_start(struct rig_req *r, uint8_t cmd, uint16_t object);
-/* Sends the request. @why (DMRING_WHY_SIZE * 2 bytes, or NULL) receives the extack message. */
+/* @object is the top-level nest, such as DMRING_A_RING, or 0. @ring names the ring, or is NULL. */
+void rig_req_start(struct rig_req *r, uint8_t cmd, uint16_t object, const char *ring);
+/* Sends the request on a new socket. @why (RIG_WHY_SIZE bytes, or NULL) receives the error text. */
 int rig_req_send(struct rig_req *r, char *why);
+
+/* The steps of rig_req_send(), for a caller that keeps its sockets and makes the system calls */
+#define RIG_MORE	1
+int rig_netlink_open(void);
+const struct nlmsghdr *rig_req_finish(struct rig_req *r);
+/* Handles one received datagram. Returns RIG_MORE if more will follow, or the request's result. */
+int rig_req_receive(const struct rig_req *r, const void *buf, int len, char *why);
+
+/* Returns the value of a number of any size. A flag has the value 0. */
+uint64_t rig_attr_number(const struct nlattr *attr);
+/* Returns the attribute @type in @nest. Returns NULL if it is missing or @nest is NULL. */
+const struct nlattr *rig_attr_find(const struct nlattr *nest, uint16_t type);
 
 /* Returns a socket subscribed to all rings' events, with a buffer of @size bytes, or -errno. */
 int rig_listen(int size);
@@ -147,33 +159,6 @@ int rig_event(struct rig_member *m, struct dmring_ev *ev, int ms);
 /* Gets the next private event in the output space. -EAGAIN: none. */
 int rig_private_event(struct rig_member *m, struct dmring_ev *ev);
 
-/* ---- time and processes ---- */
-
-#define RIG_WAIT_MS	10000	/* timeout for immediate effects, enough for any machine */
-
-uint64_t rig_ms(void);
-void rig_sleep(int ms);
-/* The PID of the ring's thread, 0 for none */
-pid_t rig_thread_of(const char *ring);
-/*
- * Waits up to @ms for @cond, and runs @meanwhile between checks. The last check happens after
- * the deadline, so a process that was not scheduled in time does not fail falsely.
- */
-#define rig_await(ms, cond, meanwhile) ({				\
-	uint64_t __end = rig_ms() + (ms);				\
-	bool __is, __late;						\
-	for (;;) {							\
-		__late = rig_ms() >= __end;				\
-		__is = !!(cond);					\
-		if (__is || __late)					\
-			break;						\
-		meanwhile;						\
-	}								\
-	__is;								\
-})
-/* The same, checking every 2 ms */
-#define rig_within(ms, cond) rig_await(ms, cond, rig_sleep(2))
-
 /*
  * Repeats @send until both the log of @ring and the sender's input space are full. No reader may
  * release records meanwhile. Returns the number of successful sends, or -errno. -EAGAIN alone
@@ -198,18 +183,5 @@ struct rig_fill {
 void rig_fill_begin(struct rig_fill *f, const char *ring);
 /* Records @err, the result of one send. Returns false when the loop must stop. */
 bool rig_fill_on(struct rig_fill *f, int err);
-
-/* Runs @fn in a child process. Its return value is the exit status. */
-pid_t rig_child(int (*fn)(void *arg), void *arg);
-/* Waits for the child. Returns its exit status, or 128 + signal. */
-int rig_wait(pid_t pid);
-/* rig_child() followed by rig_wait() */
-int rig_in_child(int (*fn)(void *arg), void *arg);
-/* Permanently switches to user and group @id, without capabilities or supplementary groups. */
-int rig_drop(uint32_t id);
-/* Writes all of @text to an existing file. */
-bool rig_write_file(const char *path, const char *text);
-/* Reads a number from the environment, for example to make a run longer. */
-unsigned long rig_knob(const char *name, unsigned long fallback);
 
 #endif /* SELFTESTS_LIB_RIG_H */

@@ -17,22 +17,21 @@
 #define LINK_IDLE_MS	15000	/* an unused direct link closes after 10 s and two of its ticks */
 
 /* A member with space for DMRING_CALLS_MAX unread requests */
-static struct dmring *roomy(struct __test_metadata *_metadata, uid_t uid, const char *service)
+static struct dmring *roomy(uid_t uid, const char *service)
 {
 	const struct dmring_opts opts = {
-		.size = sizeof(opts), .flags = DMRING_CALLS | DMRING_SEND_ONLY,
-		.out_size = 128 << 10,
+		.flags = DMRING_CALLS | DMRING_SEND_ONLY, .out_size = 128 << 10,
 	};
 	struct dmring *r;
 
-	ASSERT_EQ(0, attach_with(&r, uid, "r", &opts)) TH_LOG("%s", dmring_why());
+	ASSERT_EQ(0, attach_with(&r, uid, "r", opts)) TH_LOG("%s", dmring_why());
 	if (service)
 		ASSERT_EQ(0, dmring_offer(r, service, NULL)) TH_LOG("%s", dmring_why());
 	return r;
 }
 
 /* Starts @count calls. Each has its cookie as its payload. */
-static void start_calls(struct __test_metadata *_metadata, struct dmring *r, const char *service,
+static void start_calls(struct dmring *r, const char *service,
 			uint32_t count, unsigned int flags, int timeout_ms)
 {
 	int err;
@@ -47,23 +46,21 @@ static void start_calls(struct __test_metadata *_metadata, struct dmring *r, con
 }
 
 /* Offers "hold" on host 2, and returns on host 1 when that knows the service. */
-static void start_servers(struct __test_metadata *_metadata, FIXTURE_DATA(hosts) *self,
-			  struct dmring **server)
+static void start_servers(FIXTURE_DATA(hosts) *self, struct dmring **server)
 {
 	struct dmring *last;
 
 	on(2);
 	for (int i = 0; i < HOARDERS; i++)
-		server[i] = roomy(_metadata, ALICE, "hold");
+		server[i] = roomy(ALICE, "hold");
 	/* A host announces in order, so host 1 then knows all these servers. */
-	last = roomy(_metadata, ALICE, "last");
+	last = roomy(ALICE, "last");
 	on(1);
-	await_service(_metadata, last, "last");
+	await_service(last, "last");
 }
 
 /* Echoes the requests that @server has, and checks their replies. Returns their number. */
-static uint32_t echo_all(struct __test_metadata *_metadata, struct dmring *server,
-			 struct dmring *client, bool *ended)
+static uint32_t echo_all(struct dmring *server, struct dmring *client, bool *ended)
 {
 	struct dmring_msg m;
 	uint32_t count;
@@ -71,7 +68,7 @@ static uint32_t echo_all(struct __test_metadata *_metadata, struct dmring *serve
 	for (count = 0; !dmring_peek(server, &m); count++)
 		ASSERT_EQ(0, dmring_reply(server, m.ref, m.data, m.len));
 	for (uint32_t i = 0; i < count; i++) {
-		ASSERT_EQ(0, next(client, &m, WAIT_MS));
+		ASSERT_EQ(0, peek_wait(client, &m, WAIT_MS));
 		ASSERT_EQ(0, m.error);
 		ASSERT_TRUE(m.ref < IN_FLIGHT && m.ref == *(uint32_t *)m.data && !ended[m.ref]);
 		ended[m.ref] = true;
@@ -91,17 +88,17 @@ TEST_F(hosts, many_requests_in_flight)
 	struct dmring *server[HOARDERS], *client;
 	uint64_t idle, replies = 0;
 
-	start_servers(_metadata, self, server);
-	client = roomy(_metadata, BOB, NULL);
+	start_servers(self, server);
+	client = roomy(BOB, NULL);
 	idle = memory();
-	start_calls(_metadata, client, "hold", IN_FLIGHT, 0, -1);
+	start_calls(client, "hold", IN_FLIGHT, 0, -1);
 	ASSERT_TRUE(are_open("r", IN_FLIGHT));
 	EXPECT_GT(memory(), idle + IN_FLIGHT * 64);
 	on(2);
 	ASSERT_TRUE(are_open("r", IN_FLIGHT));
 	on(1);
 	for (int i = 0; i < HOARDERS; i++)
-		replies += echo_all(_metadata, server[i], client, ended);
+		replies += echo_all(server[i], client, ended);
 	EXPECT_EQ(IN_FLIGHT, replies);
 	EXPECT_TRUE(are_open("r", 0));
 	/* @idle may predate the direct link, which keeps its buffers until it is idle itself. */
@@ -115,7 +112,7 @@ TEST_F(hosts, queued_requests_fill_the_servers)
 	struct dmring *server[HOARDERS], *client;
 	const struct dmring_msg *m;
 
-	start_servers(_metadata, self, server);
+	start_servers(self, server);
 	client = member(BOB, "r");
 	for (int i = 0; i < IN_FLIGHT / 4; i++)
 		ASSERT_EQ(0, dmring_call_queue(client, "hold", "", 0, i, 0, -1));
@@ -130,7 +127,7 @@ TEST_F(hosts, many_requests_expire)
 	struct dmring *server[HOARDERS], *client;
 	struct dmring_msg m;
 
-	start_servers(_metadata, self, server);
+	start_servers(self, server);
 	client = member(BOB, "r");
 	for (int i = 0; i < IN_FLIGHT; i++)
 		ASSERT_EQ(0, dmring_call_queue(client, "hold", "", 0, i, 0, 1 + i % 500));
@@ -153,19 +150,19 @@ TEST_F(hosts, hoarding_service_starves_no_other)
 	struct dmring_msg m;
 
 	on(2);
-	server = roomy(_metadata, ALICE, "work");
-	start_servers(_metadata, self, hoarder);
-	gateway = roomy(_metadata, BOB, NULL);
-	start_calls(_metadata, gateway, "hold", SERVICE_SHARE + 100, DMRING_REQUEST_RETURN, -1);
+	server = roomy(ALICE, "work");
+	start_servers(self, hoarder);
+	gateway = roomy(BOB, NULL);
+	start_calls(gateway, "hold", SERVICE_SHARE + 100, DMRING_REQUEST_RETURN, -1);
 	do {
-		ASSERT_EQ(0, next(gateway, &m, WAIT_MS));
+		ASSERT_EQ(0, peek_wait(gateway, &m, WAIT_MS));
 		ASSERT_EQ(-EAGAIN, m.error);
 		ASSERT_LE(SERVICE_SHARE - 4, m.ref);
 	} while (m.ref != SERVICE_SHARE + 99);
 	ASSERT_EQ(0, dmring_release(gateway));
 	EXPECT_LE(open_calls("r"), SERVICE_SHARE);
-	expect_served(_metadata, gateway, server, "work");
-	expect_served(_metadata, member(BOB, "r"), server, "work");
+	expect_served(gateway, server, "work");
+	expect_served(member(BOB, "r"), server, "work");
 }
 
 TEST_F(hosts, requests_wait_for_a_full_remote_server)
@@ -173,18 +170,18 @@ TEST_F(hosts, requests_wait_for_a_full_remote_server)
 	struct dmring *server, *client;
 
 	on(2);
-	server = roomy(_metadata, ALICE, "hold");
+	server = roomy(ALICE, "hold");
 	on(1);
-	await_service(_metadata, server, "hold");
-	client = roomy(_metadata, BOB, NULL);
-	start_calls(_metadata, client, "hold", DMRING_CALLS_MAX + 50, 0, -1);
+	await_service(server, "hold");
+	client = roomy(BOB, NULL);
+	start_calls(client, "hold", DMRING_CALLS_MAX + 50, 0, -1);
 	ASSERT_TRUE(are_open("r", DMRING_CALLS_MAX));
 	for (uint32_t i = 0; i < DMRING_CALLS_MAX + 50; i++) {
 		struct dmring_msg m;
 
-		ASSERT_EQ(0, next(server, &m, WAIT_MS));
+		ASSERT_EQ(0, peek_wait(server, &m, WAIT_MS));
 		ASSERT_EQ(0, dmring_reply(server, m.ref, "", 0) ?: dmring_release(server));
-		ASSERT_EQ(0, next(client, &m, WAIT_MS));
+		ASSERT_EQ(0, peek_wait(client, &m, WAIT_MS));
 		ASSERT_EQ(0, m.error);
 		ASSERT_EQ(i, m.ref);
 		ASSERT_EQ(0, dmring_release(client));
@@ -198,18 +195,18 @@ TEST_F(hosts, hoarding_service_leaves_room_in_its_member)
 	struct dmring_msg m;
 
 	on(1);
-	server = roomy(_metadata, ALICE, "hold");
+	server = roomy(ALICE, "hold");
 	ASSERT_EQ(0, dmring_offer(server, "work", NULL));
-	gateway = roomy(_metadata, BOB, NULL);
-	start_calls(_metadata, gateway, "hold", share + 1, DMRING_REQUEST_RETURN, -1);
-	ends(_metadata, gateway, share, -EAGAIN, "");
+	gateway = roomy(BOB, NULL);
+	start_calls(gateway, "hold", share + 1, DMRING_REQUEST_RETURN, -1);
+	expect_reply(gateway, share, -EAGAIN, "");
 	for (uint32_t i = 0; i < share; i++)
-		ASSERT_EQ(0, next(server, &m, WAIT_MS) ?: dmring_release(server));
+		ASSERT_EQ(0, peek_wait(server, &m, WAIT_MS) ?: dmring_release(server));
 	/* The calls outlive the offer that counts them. */
-	expect_served(_metadata, gateway, server, "work");
+	expect_served(gateway, server, "work");
 	ASSERT_EQ(0, dmring_withdraw(server, "hold"));
 	EXPECT_EQ(0, dmring_reply(server, m.ref, "", 0));
-	ends(_metadata, gateway, share - 1, 0, "");
+	expect_reply(gateway, share - 1, 0, "");
 }
 
 /* The calls keep their quota after their client has left, so they must count for its user. */
@@ -222,19 +219,19 @@ TEST_F(hosts, one_user_cannot_take_the_quota)
 	on(2);
 	for (i = 0; i < STUCK; i++) {
 		snprintf(name, sizeof(name), "stuck%d", i);
-		roomy(_metadata, ALICE, name);
+		roomy(ALICE, name);
 	}
-	server = roomy(_metadata, BOB, "work");
+	server = roomy(BOB, "work");
 	on(1);
-	await_service(_metadata, server, "work");
+	await_service(server, "work");
 	for (i = 0; i < STUCK; i++) {
-		r = roomy(_metadata, ALICE, NULL);
+		r = roomy(ALICE, NULL);
 		snprintf(name, sizeof(name), "stuck%d", i);
-		start_calls(_metadata, r, name, 800, DMRING_REQUEST_RETURN, -1);
+		start_calls(r, name, 800, DMRING_REQUEST_RETURN, -1);
 		leave(&r);
 	}
 	ASSERT_TRUE(rig_within(WAIT_MS, open_calls("r") >= QUOTA * 3 / 4 - 256));
-	expect_served(_metadata, member(CAROL, "r"), server, "work");
+	expect_served(member(CAROL, "r"), server, "work");
 	EXPECT_GE(QUOTA * 3 / 4, open_calls("r"));
 }
 
@@ -267,12 +264,12 @@ TEST_F(hosts, many_services)
 	on(1);
 	client = member(ROOT, "r");
 	EXPECT_EQ(1024, offer_many(client, "a-name-of-the-longest-kind-"));
-	EXPECT_TRUE(strstr(dmring_why(), "limit of 1024")) TH_LOG("%s", dmring_why());
+	EXPECT_CONTAINS(dmring_why(), "limit of 1024");
 	EXPECT_LT(800, names_in("member"));
 	ASSERT_TRUE(rig_within(WAIT_MS, names_in("service") == 2048));
 	for (int i = 0; i < 1024; i++) {
 		snprintf(name, sizeof(name), "far-%d", i);
-		expect_served(_metadata, client, server, name);
+		expect_served(client, server, name);
 	}
 	leave(&server);
 	EXPECT_TRUE(rig_within(WAIT_MS, names_in("service") == 1024));
@@ -285,50 +282,50 @@ TEST_F(hosts, local_service_takes_a_quarter)
 
 	on(1);
 	for (int i = 0; i < TABLE / 4 / DMRING_CALLS_MAX + 1; i++)
-		roomy(_metadata, ALICE, "hold");
-	server = roomy(_metadata, ALICE, "work");
-	gateway = roomy(_metadata, BOB, NULL);
-	start_calls(_metadata, gateway, "hold", TABLE / 4 + 1, DMRING_REQUEST_RETURN, -1);
-	ends(_metadata, gateway, TABLE / 4, -EAGAIN, "");
-	expect_served(_metadata, gateway, server, "work");
+		roomy(ALICE, "hold");
+	server = roomy(ALICE, "work");
+	gateway = roomy(BOB, NULL);
+	start_calls(gateway, "hold", TABLE / 4 + 1, DMRING_REQUEST_RETURN, -1);
+	expect_reply(gateway, TABLE / 4, -EAGAIN, "");
+	expect_served(gateway, server, "work");
 }
 
-#define SERVICES	200
+#define NAMES	200
 
 /* A new member of @uid makes @count calls, to all services in turn. */
-static void call_around(struct __test_metadata *_metadata, uid_t uid, int count)
+static void call_around(uid_t uid, int count)
 {
 	struct dmring *r = member(uid, "r");
 	static unsigned int turn;
 	char name[16];
 
 	while (count--) {
-		snprintf(name, sizeof(name), "s%u", turn++ % SERVICES);
-		start_calls(_metadata, r, name, 1, 0, -1);
+		snprintf(name, sizeof(name), "s%u", turn++ % NAMES);
+		start_calls(r, name, 1, 0, -1);
 	}
 }
 
 /* Without a limit, members with one call each would take the last quarter of the table. */
 TEST_F(hosts, one_user_cannot_take_the_table)
 {
-	int members = SERVICES + 1, left = TABLE / 4, share;
+	int members = NAMES + 1, left = TABLE / 4, share;
 	char name[16];
 
 	on(1);
-	for (int i = 0; i < SERVICES; i++) {
+	for (int i = 0; i < NAMES; i++) {
 		snprintf(name, sizeof(name), "s%d", i);
-		roomy(_metadata, ROOT, name);
+		roomy(ROOT, name);
 	}
-	call_around(_metadata, ALICE, TABLE / 2);
+	call_around(ALICE, TABLE / 2);
 	for (; left; left -= share) {
 		share = TABLE / 4 / ++members;
 		share = share < left ? share : left;
-		call_around(_metadata, ALICE, share);
+		call_around(ALICE, share);
 	}
 	for (int i = 0; i < 64; i++)
-		call_around(_metadata, ALICE, 1);
+		call_around(ALICE, 1);
 	ASSERT_TRUE(are_open("r", TABLE / 4 * 3));
-	call_around(_metadata, CAROL, 128);
+	call_around(CAROL, 128);
 	EXPECT_TRUE(are_open("r", TABLE / 4 * 3 + 128));
 }
 
@@ -351,15 +348,15 @@ TEST_F(hosts, requests_wait_for_memory)
 
 	if (access(FAILSLAB, F_OK))
 		SKIP(return, "this kernel has no fault injection");
-	start_servers(_metadata, self, server);
-	client = roomy(_metadata, BOB, NULL);
+	start_servers(self, server);
+	client = roomy(BOB, NULL);
 	ASSERT_TRUE(fail_allocations("10"));
-	start_calls(_metadata, client, "hold", 2000, 0, -1);
+	start_calls(client, "hold", 2000, 0, -1);
 	on(2);
 	EXPECT_TRUE(are_open("r", 2000));
 	ASSERT_TRUE(fail_allocations("0"));
 	for (int i = 0; i < HOARDERS; i++)
-		replies += echo_all(_metadata, server[i], client, ended);
+		replies += echo_all(server[i], client, ended);
 	EXPECT_EQ(2000, replies);
 }
 

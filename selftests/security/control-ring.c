@@ -8,14 +8,11 @@
  */
 #include <linux/genetlink.h>
 #include <netinet/in.h>
-#include <poll.h>
 #include <sched.h>
 
 #include <libmnl/libmnl.h>
 
-#include <dmring.h>
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/calls.h"
 
 #define PUBLIC		"fleet"
 #define CONTROL		"fleet.run"
@@ -24,7 +21,7 @@
 #define AS_ROOT		""
 #define AS_GROUP	"setpriv --reuid 3000 --regid 3000 --groups 1,2000,5000"
 #define AS_OTHER	"setpriv --reuid 4000 --regid 4000 --clear-groups"
-#define HIDDEN		"you may not see the details of control ring \"" CONTROL "\""
+#define HIDDEN		"details of control ring \"" CONTROL "\""
 
 static char output[16384];	/* stdout and stderr of the last ringctl */
 
@@ -40,34 +37,30 @@ static int run_ctl(const char *as, const char *verb, const char *ring)
 	return WEXITSTATUS(pclose(f));
 }
 
-static struct dmring *populate(const char *name, uint16_t port)
+static void populate(const char *name, uint16_t port)
 {
 	const struct rig_conf conf = { .node = 1, .port = port, .gid = GROUP };
-	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_CALLS };
 	struct dmring *r;
 
-	if (rig_ring_add(name, &conf) || rig_peer_add(name, 2, INADDR_LOOPBACK, 9) ||
-	    dmring_attach(&r, name, &opts))
-		return NULL;
-	return dmring_offer(r, "work", NULL) || dmring_status_set(r, 1, 0, "busy") ? NULL : r;
+	ASSERT_EQ(0, rig_ring_add(name, &conf));
+	ASSERT_EQ(0, rig_peer_add(name, 2, INADDR_LOOPBACK, 9));
+	r = join_calls(name, .services = SERVICES("work"));
+	ASSERT_EQ(0, dmring_status_set(r, 1, 0, "busy"));
 }
 
 FIXTURE(control) {
-	struct dmring *member[2];
+	int unused;
 };
 
 FIXTURE_SETUP(control)
 {
 	ASSERT_EQ(0, unshare(CLONE_NEWNET));
-	self->member[0] = populate(PUBLIC, 7001);
-	self->member[1] = populate(CONTROL, 7002);
-	ASSERT_TRUE(self->member[0] && self->member[1]);
+	populate(PUBLIC, 7001);
+	populate(CONTROL, 7002);
 }
 
 FIXTURE_TEARDOWN(control)
 {
-	dmring_detach(self->member[0]);
-	dmring_detach(self->member[1]);
 	EXPECT_EQ(0, rig_ring_del(PUBLIC));
 	EXPECT_EQ(0, rig_ring_del(CONTROL));
 }
@@ -84,7 +77,7 @@ static bool lists(const char *ring)
 	return strstr(output, field);
 }
 
-TEST_F_TIMEOUT(control, queries_are_denied, 120)
+TEST_F(control, queries_are_denied)
 {
 	size_t i;
 
@@ -94,7 +87,7 @@ TEST_F_TIMEOUT(control, queries_are_denied, 120)
 	}
 }
 
-TEST_F_TIMEOUT(control, lists_omit_it_and_say_so, 120)
+TEST_F(control, lists_omit_it_and_say_so)
 {
 	size_t i;
 
@@ -105,7 +98,7 @@ TEST_F_TIMEOUT(control, lists_omit_it_and_say_so, 120)
 	}
 }
 
-TEST_F_TIMEOUT(control, ring_show_hides_the_proxy, 120)
+TEST_F(control, ring_show_hides_the_proxy)
 {
 	char pid[32];
 
@@ -117,7 +110,7 @@ TEST_F_TIMEOUT(control, ring_show_hides_the_proxy, 120)
 	EXPECT_FALSE(strstr(output, pid) || strstr(output, "\"why\":\"")) TH_LOG("%s", output);
 }
 
-TEST_F_TIMEOUT(control, needs_read_permission, 120)
+TEST_F(control, needs_read_permission)
 {
 	ASSERT_EQ(0, rig_ring_mode(CONTROL, 0620, 0, GROUP));
 	EXPECT_EQ(1, run_ctl(AS_GROUP, "status", CONTROL));
@@ -127,7 +120,7 @@ TEST_F_TIMEOUT(control, needs_read_permission, 120)
 	/* CAP_NET_ADMIN counts only in the user namespace that owns the network namespace */
 	EXPECT_EQ(0, run_ctl(AS_ROOT, "status", CONTROL));
 	EXPECT_EQ(1, run_ctl(AS_OTHER " unshare -Ur", "status", CONTROL));
-	EXPECT_TRUE(strstr(output, HIDDEN)) TH_LOG("%s", output);
+	EXPECT_CONTAINS(output, HIDDEN);
 }
 
 /*
@@ -138,8 +131,7 @@ static int alert(const char *ring, const char *text)
 {
 	struct rig_req r;
 
-	rig_req_start(&r, DMRING_CMD_ALERT, DMRING_A_EVENT);
-	mnl_attr_put_strz(r.nlh, DMRING_A_EVENT_RING, ring);
+	rig_req_start(&r, DMRING_CMD_ALERT, DMRING_A_EVENT, ring);
 	mnl_attr_put_strz(r.nlh, DMRING_A_EVENT_WHY, text);
 	return rig_req_send(&r, NULL);
 }
@@ -201,10 +193,9 @@ TEST_F(control, full_events_need_net_admin)
 	EXPECT_EQ(0, rig_in_child(join_admin_group, NULL));
 }
 
-TEST_F_TIMEOUT(control, monitor_of_root_has_details, 120)
+TEST_F(control, monitor_of_root_has_details)
 {
 	FILE *f = popen("echo $$; exec ctl/ringctl monitor " CONTROL, "r");
-	struct pollfd lines = { .fd = fileno(f), .events = POLLIN };
 	pid_t pid;
 
 	setbuf(f, NULL);
@@ -212,13 +203,13 @@ TEST_F_TIMEOUT(control, monitor_of_root_has_details, 120)
 	pid = atoi(output);
 	/* repeat the alert until the monitor has subscribed */
 	EXPECT_TRUE(rig_within(6 * RIG_WAIT_MS, !alert(CONTROL, "secret") &&
-			       poll(&lines, 1, 50) > 0 && fgets(output, sizeof(output), f) &&
+			       rig_readable(fileno(f), 50) && fgets(output, sizeof(output), f) &&
 			       strstr(output, "secret")));
 	kill(pid, SIGTERM);
 	pclose(f);
 }
 
-TEST_F_TIMEOUT(control, monitor_says_what_it_misses, 120)
+TEST_F(control, monitor_says_what_it_misses)
 {
 	FILE *f = popen("echo $$; exec " AS_OTHER " timeout 100 ctl/ringctl monitor 2>&1", "r");
 	pid_t pid;

@@ -39,20 +39,17 @@ FIXTURE_SETUP(hosts)
 			       rig_ring_get("r", DMRING_A_RING_STATE) == DMRING_RING_CLOSED));
 }
 
-FIXTURE_TEARDOWN(hosts)
-{
-}
+FIXTURE_WITHOUT_TEARDOWN(hosts)
 
 /* Waits until this host knows of @service, which @server offers on the other host. */
-static void await_service(struct __test_metadata *_metadata, struct dmring *server,
-			  const char *service)
+static void await_service(struct dmring *server, const char *service)
 {
 	struct dmring *r = member(ROOT, "r");
 	struct dmring_msg m;
 
 	ASSERT_TRUE(rig_within(WAIT_MS, !dmring_call_start(r, service, "", 0, 1,
 							   DMRING_REQUEST_ONE_WAY, -1) &&
-				       !next(server, &m, 100)));
+				       !peek_wait(server, &m, 100)));
 	leave(&r);
 	ASSERT_TRUE(rig_within(WAIT_MS, !open_calls("r")));
 	while (!dmring_peek(server, &m))

@@ -7,16 +7,13 @@
 #include <sys/socket.h>
 
 #include <libmnl/libmnl.h>
-#include <linux/genetlink.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #define OWNER	1000
 #define MARK	"secret!!"
 
 static const char *name;
-static uint16_t family;
 
 FIXTURE(keys) {
 	int unused;
@@ -24,36 +21,27 @@ FIXTURE(keys) {
 
 FIXTURE_SETUP(keys)
 {
-	const struct rig_conf conf = { .uid = OWNER, .node = 1, .port = 7000 };
-
-	name = rig_name("keys");
-	ASSERT_EQ(0, rig_ring_add(name, &conf));
+	name = add_ring(.uid = OWNER, .node = 1, .port = 7000);
 	ASSERT_EQ(0, rig_peer_add(name, 2, 0x7f000002, 7001));
 }
 
-FIXTURE_TEARDOWN(keys)
-{
-	EXPECT_EQ(0, rig_ring_del(name));
-}
+FIXTURE_WITHOUT_TEARDOWN(keys)
 
 /* @len: bytes of keys, or -1 for no attribute */
 static int set_keys(const char *ring, int len, bool required)
 {
 	char keys[3 * DMRING_KEY_SIZE];
 	struct rig_req r;
-	int i, err;
+	int i;
 
 	for (i = 0; i < len; i++)
 		keys[i] = MARK[i % strlen(MARK)];
-	rig_req_start(&r, DMRING_CMD_AUTH_SET, DMRING_A_AUTH);
-	mnl_attr_put_strz(r.nlh, DMRING_A_AUTH_RING, ring);
+	rig_req_start(&r, DMRING_CMD_AUTH_SET, DMRING_A_AUTH, ring);
 	if (len >= 0)
 		mnl_attr_put(r.nlh, DMRING_A_AUTH_KEYS, len, keys);
 	if (required)
 		mnl_attr_put(r.nlh, DMRING_A_AUTH_REQUIRED, 0, "");
-	err = rig_req_send(&r, NULL);
-	family = r.nlh->nlmsg_type;
-	return err;
+	return rig_req_send(&r, NULL);
 }
 
 static int mode(void)
@@ -82,9 +70,7 @@ TEST_F(keys, invalid)
 		EXPECT_EQ(-EINVAL, set_keys(name, lengths[i], true));
 	EXPECT_EQ(DMRING_AUTH_OPTIONAL, mode());
 	EXPECT_EQ(-ENOENT, set_keys("missing", DMRING_KEY_SIZE, true));
-	ASSERT_EQ(0, rig_ring_add("machine", NULL));
-	EXPECT_EQ(-EOPNOTSUPP, set_keys("machine", DMRING_KEY_SIZE, true));
-	EXPECT_EQ(0, rig_ring_del("machine"));
+	EXPECT_EQ(-EOPNOTSUPP, set_keys(add_ring(), DMRING_KEY_SIZE, true));
 }
 
 static int remove_keys_as_owner(void *ring)
@@ -111,21 +97,33 @@ static int count_containing(int fd, const char *text)
 	return count;
 }
 
-/* Requests a dump with every command. Returns how many replies contain @text. */
+struct search {
+	const char *text;
+	int count;
+};
+
+static void search_object(const struct nlattr *object, void *arg)
+{
+	struct search *s = arg;
+
+	s->count += !!memmem(object, object->nla_len, s->text, strlen(s->text));
+}
+
+/* Requests a dump with every command. Returns how many objects or error messages contain @text. */
 static int search_dumps(const char *text)
 {
-	int cmd, count = 0, fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC);
+	struct search s = { .text = text };
+	char why[RIG_WHY_SIZE];
 	struct rig_req r;
 
-	for (cmd = 0; cmd <= DMRING_CMD_MAX; cmd++) {
-		rig_req_start(&r, cmd, 0);
-		r.nlh->nlmsg_type = family;
-		r.nlh->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-		send(fd, r.nlh, r.nlh->nlmsg_len, 0);
-		count += count_containing(fd, text);
+	for (int cmd = 0; cmd <= DMRING_CMD_MAX; cmd++) {
+		rig_req_start(&r, cmd, 0, NULL);
+		r.nlh->nlmsg_flags |= NLM_F_DUMP;
+		r.on_reply = search_object;
+		r.arg = &s;
+		s.count += rig_req_send(&r, why) && strstr(why, text);
 	}
-	close(fd);
-	return count;
+	return s.count;
 }
 
 TEST_F(keys, cannot_be_read_back)

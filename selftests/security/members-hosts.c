@@ -15,10 +15,10 @@ TEST_F(hosts, process_name_is_for_one_host)
 	gateway = member(ALICE, "r");
 	ASSERT_EQ(0, dmring_offer(gateway, "@0123456789abcdef", NULL));
 	on(1);
-	await_service(_metadata, gateway, "@0123456789abcdef");
+	await_service(gateway, "@0123456789abcdef");
 	EXPECT_EQ(-EACCES, dmring_offer(member(BOB, "r"), "@0123456789abcdef", NULL));
-	EXPECT_TRUE(strstr(dmring_why(), "in use on another host")) TH_LOG("%s", dmring_why());
-	expect_served(_metadata, member(CAROL, "r"), gateway, "@0123456789abcdef");
+	EXPECT_CONTAINS(dmring_why(), "in use on another host");
+	expect_served(member(CAROL, "r"), gateway, "@0123456789abcdef");
 }
 
 TEST_F(hosts, evicted_stranger_gets_no_remote_requests)
@@ -32,7 +32,7 @@ TEST_F(hosts, evicted_stranger_gets_no_remote_requests)
 	bob = member(BOB, "r");
 	ASSERT_EQ(0, dmring_offer(bob, "shop", NULL));
 	on(1);
-	await_service(_metadata, bob, "shop");
+	await_service(bob, "shop");
 	client = member(CAROL, "r");
 	on(2);
 	ASSERT_EQ(0, reserve("r", "shop", ALICE));

@@ -6,17 +6,13 @@
  *	root, alice, bob, carol --- members ---> one ring on one host
  */
 #include <sched.h>
-#include <signal.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 
 #include "users.h"
 
 #define LOOPBACK	0x7f000001
 
 /* Each test has its own network namespace, which takes the ring with it. */
-static void add_ring(struct __test_metadata *_metadata, struct rig_conf conf)
+static void add_ring_r(struct rig_conf conf)
 {
 	conf.gid = NO_GROUP;
 	conf.port = conf.node ? 7000 : 0;
@@ -24,11 +20,8 @@ static void add_ring(struct __test_metadata *_metadata, struct rig_conf conf)
 	ASSERT_EQ(0, rig_ring_add("r", &conf));
 }
 
-#define ring(...)	add_ring(_metadata, (struct rig_conf){ __VA_ARGS__ })
-#define denied(call, text) do {						\
-	EXPECT_EQ(-EACCES, call);					\
-	EXPECT_TRUE(strstr(dmring_why(), text)) TH_LOG("%s", dmring_why()); \
-} while (0)
+#define ring(...)	add_ring_r((struct rig_conf){ __VA_ARGS__ })
+#define denied(call, phrase)	EXPECT_FAILS(-EACCES, call, phrase)
 
 /*
  * Write permission alone. Root uses the descriptors, so these also show that a descriptor keeps the
@@ -45,8 +38,8 @@ TEST(write_only_cannot_offer)
 	EXPECT_EQ(0, dmring_offer(alice, "shop/", NULL));
 	denied(dmring_offer(bob, "shop/", NULL), "needs read permission");
 	denied(dmring_offer(bob, "other", NULL), "needs read permission");
-	expect_served(_metadata, bob, alice, "shop/");
-	expect_served(_metadata, bob, alice, "shop/");
+	expect_served(bob, alice, "shop/");
+	expect_served(bob, alice, "shop/");
 }
 
 TEST(write_only_cannot_read_messages)
@@ -112,7 +105,6 @@ TEST(write_only_cannot_be_proxy)
 TEST(write_only_cannot_answer_for_a_server)
 {
 	struct dmring *server, *client, *bob;
-	struct dmring_msg m;
 	uint64_t cap;
 
 	ring(.mode = 0662);
@@ -121,12 +113,11 @@ TEST(write_only_cannot_answer_for_a_server)
 	bob = member(BOB, "r");
 	ASSERT_EQ(0, dmring_offer(server, "shop", NULL));
 	ASSERT_EQ(0, dmring_call_start(client, "shop", "ask", 3, 1, 0, -1));
-	cap = request(_metadata, server, "ask");
+	cap = expect_request(server, "ask");
 	ASSERT_EQ(0, dmring_reply(bob, cap, "forged", 6));
 	ASSERT_TRUE(rig_within(WAIT_MS, rig_ring_stat("r", DMRING_A_STAT_STALE) == 1));
 	ASSERT_EQ(0, dmring_reply(server, cap, "real", 4));
-	ASSERT_EQ(0, next(client, &m, WAIT_MS));
-	EXPECT_TRUE(m.len == 4 && !memcmp(m.data, "real", 4));
+	expect_reply(client, 1, 0, "real");
 }
 
 /*
@@ -156,7 +147,7 @@ TEST(reserved_name_is_for_its_user)
 	EXPECT_EQ(0, dmring_offer(page, "chat", NULL));
 	ASSERT_EQ(0, reserve("r", "chat", ALICE));
 	EXPECT_EQ(DMRING_REASON_RESERVED, dmring_reason(page));
-	expect_served(_metadata, bob, alice, "shop/");
+	expect_served(bob, alice, "shop/");
 }
 
 TEST(most_specific_reservation_applies)
@@ -182,7 +173,6 @@ TEST(most_specific_reservation_applies)
 TEST(reservation_evicts_a_stranger)
 {
 	struct dmring *alice, *bob, *client;
-	struct dmring_msg m;
 
 	ring(.mode = 0666);
 	alice = member(ALICE, "r");
@@ -190,15 +180,13 @@ TEST(reservation_evicts_a_stranger)
 	client = member(CAROL, "r");
 	ASSERT_EQ(0, dmring_offer(bob, "shop/", NULL));
 	ASSERT_EQ(0, dmring_call_start(client, "shop/", "held", 4, 1, 0, -1));
-	request(_metadata, bob, "held");
+	expect_request(bob, "held");
 	ASSERT_EQ(0, dmring_offer(alice, "shop/", NULL));
 	ASSERT_EQ(0, reserve("r", "shop", ALICE));
 	EXPECT_EQ(DMRING_REASON_RESERVED, dmring_reason(bob));
-	ASSERT_EQ(0, next(client, &m, WAIT_MS));
-	EXPECT_EQ(-EOWNERDEAD, m.error);
-	ASSERT_EQ(0, dmring_release(client));
-	expect_served(_metadata, client, alice, "shop/");
-	expect_served(_metadata, client, alice, "shop/");
+	expect_reply(client, 1, -EOWNERDEAD, "");
+	expect_served(client, alice, "shop/");
+	expect_served(client, alice, "shop/");
 }
 
 TEST(invalid_reservations_change_nothing)
@@ -263,7 +251,7 @@ TEST(names_of_ringapp_are_protected)
 	EXPECT_EQ(0, dmring_offer(root, "@functions", NULL));
 	EXPECT_EQ(0, dmring_offer(root, "@host-1", NULL));
 	EXPECT_EQ(DMRING_REASON_RESERVED, dmring_reason(alice));
-	expect_served(_metadata, bob, root, "@host-1");
+	expect_served(bob, root, "@host-1");
 }
 
 /*
@@ -277,8 +265,7 @@ TEST(one_user_cannot_take_all_names)
 	ring(.mode = 0666, .uid = ALICE);
 	alice = member(ALICE, "r");
 	EXPECT_EQ(768, offer_many(alice, "a"));
-	EXPECT_EQ(-ENOSPC, dmring_offer(member(ALICE, "r"), "more", NULL));
-	EXPECT_TRUE(strstr(dmring_why(), "its share")) TH_LOG("%s", dmring_why());
+	EXPECT_FAILS(-ENOSPC, dmring_offer(member(ALICE, "r"), "more", NULL), "its share");
 	EXPECT_EQ(0, dmring_offer(member(ALICE, "r"), "a0", NULL));
 	EXPECT_EQ(192, offer_many(member(BOB, "r"), "b"));
 	EXPECT_EQ(-ENOSPC, dmring_offer(alice, "b0", NULL));
@@ -367,8 +354,7 @@ TEST(one_user_cannot_take_all_slots)
 	ring(.mode = 0662, .slots = 16);
 	first = member(ALICE, "r");
 	EXPECT_EQ(11, attach_many(ALICE));
-	EXPECT_EQ(-EUSERS, attach_as(&r, ALICE, "r", 0));
-	EXPECT_TRUE(strstr(dmring_why(), "its share")) TH_LOG("%s", dmring_why());
+	EXPECT_FAILS(-EUSERS, attach_as(&r, ALICE, "r", 0), "its share");
 	leave(&first);
 	EXPECT_EQ(1, attach_many(ALICE));
 	EXPECT_EQ(3, attach_many(BOB));
@@ -389,7 +375,6 @@ TEST(owner_of_a_private_ring_has_everything)
 /* Runs @fn as root of a user namespace that alice creates. It has two subordinate user IDs. */
 static int in_namespace_of_alice(int (*fn)(void))
 {
-	char path[64];
 	pid_t pid = fork();
 
 	if (!pid) {
@@ -398,21 +383,15 @@ static int in_namespace_of_alice(int (*fn)(void))
 		raise(SIGSTOP);
 		_exit(setuid(0) ? 101 : fn());
 	}
-	waitpid(pid, NULL, WUNTRACED);
-	snprintf(path, sizeof(path), "/proc/%d/uid_map", pid);
-	rig_write_file(path, "0 100000 2");
-	snprintf(path, sizeof(path), "/proc/%d/gid_map", pid);
-	rig_write_file(path, "0 1001 1");
-	kill(pid, SIGCONT);
-	return rig_wait(pid);
+	ASSERT_TRUE(rig_map_ids(pid, "0 100000 2", "0 1001 1"));
+	return rig_kill(pid, SIGCONT);
 }
 
 static struct dmring *attach_inside(uid_t uid)
 {
-	const struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_CALLS };
 	struct dmring *r = NULL;
 
-	if (seteuid(uid) || dmring_attach(&r, "r", &opts) || seteuid(0))
+	if (seteuid(uid) || try_attach(&r, "r", .flags = DMRING_CALLS) || seteuid(0))
 		_exit(102);
 	return r;
 }

@@ -9,21 +9,18 @@
  *	                 +-- network namespaces, each with rings
  *	                 +-- 1 --> nested user namespace --> network namespace
  */
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <sched.h>
-#include <sys/ioctl.h>
 #include <sys/klog.h>
 #include <sys/resource.h>
 #include <time.h>
 
 #include <libmnl/libmnl.h>
 
-#include "../lib/kself.h"
-#include "../lib/rig.h"
+#include "../lib/fixture.h"
 
 #define PARAMETERS	"/sys/module/dmring/parameters/"
 #define DEFAULT_RINGS	64
@@ -65,13 +62,10 @@ static bool set_parameter(const char *name, unsigned int value)
 
 static bool map_ids(pid_t child, uid_t uid)
 {
-	char uids[64], gids[64], map[64];
+	char map[64];
 
-	snprintf(uids, sizeof(uids), "/proc/%d/uid_map", child);
-	snprintf(gids, sizeof(gids), "/proc/%d/gid_map", child);
 	snprintf(map, sizeof(map), "0 %u 1\n%u %u 1\n", uid, SUBORDINATE, uid + 10000000);
-	return waitpid(child, NULL, WUNTRACED) == child && rig_write_file(uids, map) &&
-	       rig_write_file(gids, map) && !kill(child, SIGCONT);
+	return rig_map_ids(child, map, map) && !kill(child, SIGCONT);
 }
 
 /* Run @fn as @uid, after unshare(@flags). Returns 0, or the line of a failed REQUIRE(). */
@@ -108,21 +102,17 @@ FIXTURE(limits) {
 FIXTURE_SETUP(limits)
 {
 	user = 100000 + 2 * getpid();
-	outer = rig_name("outer");
+	outer = add_ring_with(&small);
 	ASSERT_EQ(0, pipe(results));
-	ASSERT_EQ(0, rig_ring_add(outer, &small));
 }
 
 FIXTURE_TEARDOWN(limits)
 {
-	while (child_count--) {
-		kill(children[child_count], SIGKILL);
-		rig_wait(children[child_count]);
-	}
+	while (child_count--)
+		rig_kill(children[child_count], SIGKILL);
 	set_parameter("userns_max_rings", DEFAULT_RINGS);
 	set_parameter("userns_max_network_rings", DEFAULT_RINGS);
 	set_parameter("userns_cpu_percent", DEFAULT_PERCENT);
-	EXPECT_EQ(0, rig_ring_del(outer));
 }
 
 /*
@@ -148,11 +138,10 @@ static int add_network(const char *name, uint16_t port)
 static bool is_rejected(uint8_t scope, int err, const char *parameter)
 {
 	const struct sockaddr_in any = { .sin_family = AF_INET, .sin_port = htons(7999) };
-	char why[2 * DMRING_WHY_SIZE];
+	char why[RIG_WHY_SIZE];
 	struct rig_req r;
 
-	rig_req_start(&r, DMRING_CMD_RING_ADD, DMRING_A_RING);
-	mnl_attr_put_strz(r.nlh, DMRING_A_RING_NAME, "more");
+	rig_req_start(&r, DMRING_CMD_RING_ADD, DMRING_A_RING, "more");
 	mnl_attr_put_u8(r.nlh, DMRING_A_RING_SCOPE, scope);
 	if (scope == DMRING_SCOPE_NETWORK) {
 		mnl_attr_put_u32(r.nlh, DMRING_A_RING_NODE, 1);
@@ -248,8 +237,7 @@ static void add_network_forbidden(void)
 
 	REQUIRE(is_rejected(DMRING_SCOPE_NETWORK, -EPERM, "userns_max_network_rings is 0"));
 	add_one();
-	rig_req_start(&r, DMRING_CMD_RING_SET, DMRING_A_RING);
-	mnl_attr_put_strz(r.nlh, DMRING_A_RING_NAME, "one");
+	rig_req_start(&r, DMRING_CMD_RING_SET, DMRING_A_RING, "one");
 	mnl_attr_put_u8(r.nlh, DMRING_A_RING_SCOPE, DMRING_SCOPE_NETWORK);
 	REQUIRE(rig_req_send(&r, NULL) == -EOPNOTSUPP);
 }
@@ -282,25 +270,14 @@ static const unsigned int percent = 10;	/* far below what the load would take */
 /* The CPU time of the threads of all rings with this name */
 static uint64_t threads_ms(const char *name)
 {
-	char path[300], comm[32], wanted[32];
-	DIR *proc = opendir("/proc");
 	struct timespec used;
-	struct dirent *e;
+	pid_t pids[BUSY_RINGS];
 	uint64_t ms = 0;
 	clockid_t clock;
-	FILE *f;
 
-	snprintf(wanted, sizeof(wanted), "dmring/%s\n", name);
-	while ((e = readdir(proc))) {
-		snprintf(path, sizeof(path), "/proc/%s/comm", e->d_name);
-		f = fopen(path, "r");
-		if (f && fgets(comm, sizeof(comm), f) && !strcmp(comm, wanted) &&
-		    !clock_getcpuclockid(atoi(e->d_name), &clock) && !clock_gettime(clock, &used))
+	for (size_t i = rig_threads_of(name, pids, BUSY_RINGS); i--;)
+		if (!clock_getcpuclockid(pids[i], &clock) && !clock_gettime(clock, &used))
 			ms += used.tv_sec * 1000 + used.tv_nsec / 1000000;
-		if (f)
-			fclose(f);
-	}
-	closedir(proc);
 	return ms;
 }
 
@@ -359,7 +336,7 @@ static void keep_threads_busy(void)
 	REQUIRE(used <= elapsed * percent / 100 + SLACK_MS);
 }
 
-TEST_F_TIMEOUT(limits, cpu_time_is_bounded, 120)
+TEST_F(limits, cpu_time_is_bounded)
 {
 	EXPECT_FALSE(set_parameter("userns_cpu_percent", 0));
 	EXPECT_TRUE(set_parameter("userns_cpu_percent", percent));

@@ -18,7 +18,7 @@
 
 /* The process has the user's credentials only during the attach. Returns 0 or -errno. */
 static inline int attach_with(struct dmring **r, uid_t uid, const char *ring,
-			      const struct dmring_opts *opts)
+			      struct dmring_opts opts)
 {
 	struct rlimit limit;
 	int err;
@@ -29,26 +29,28 @@ static inline int attach_with(struct dmring **r, uid_t uid, const char *ring,
 	    setrlimit(RLIMIT_MEMLOCK, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }) ||
 	    seteuid(uid))
 		return -errno;
-	err = dmring_attach(r, ring, opts);
+	err = try_attach_with(r, ring, opts);
 	return seteuid(ROOT) ? -errno : err;
 }
 
 static inline int attach_as(struct dmring **r, uid_t uid, const char *ring, uint32_t flags)
 {
 	const struct dmring_opts opts = {
-		.size = sizeof(opts), .flags = DMRING_CALLS | DMRING_SEND_ONLY | flags,
+		.flags = DMRING_CALLS | DMRING_SEND_ONLY | flags,
 		.in_size = 16 << 10, .out_size = 64 << 10,
 	};
 
-	return attach_with(r, uid, ring, &opts);
+	return attach_with(r, uid, ring, opts);
 }
 
 /* The member lives until the test's process ends. */
-#define member(uid, ring) ({							\
-	struct dmring *__r = NULL;						\
-	ASSERT_EQ(0, attach_as(&__r, uid, ring, 0)) TH_LOG("%s", dmring_why());	\
-	__r;									\
-})
+static inline struct dmring *member(uid_t uid, const char *ring)
+{
+	struct dmring *r;
+
+	ASSERT_EQ(0, attach_as(&r, uid, ring, 0)) TH_LOG("%s", dmring_why());
+	return r;
+}
 
 /* Offers "PREFIX0", "PREFIX1" and so on until that fails. Returns how many it offered. */
 static inline int offer_many(struct dmring *r, const char *prefix)
@@ -69,8 +71,7 @@ static inline uint64_t open_calls(const char *ring)
 
 static inline void begin_reservations(struct rig_req *req, const char *ring)
 {
-	rig_req_start(req, DMRING_CMD_RESERVATION_SET, DMRING_A_RESERVATION);
-	mnl_attr_put_strz(req->nlh, RESERVATION(RING), ring);
+	rig_req_start(req, DMRING_CMD_RESERVATION_SET, DMRING_A_RESERVATION, ring);
 	mnl_attr_put_u8(req->nlh, RESERVATION(SOURCE), DMRING_RESERVED_BY_HAND);
 }
 
@@ -94,19 +95,11 @@ static inline int reserve(const char *ring, const char *name, uid_t uid)
 }
 
 /* Expects that a call of @client reaches @server, and that the reply comes back. */
-static inline void expect_served(struct __test_metadata *_metadata, struct dmring *client,
-				 struct dmring *server, const char *service)
+static inline void expect_served(struct dmring *client, struct dmring *server, const char *service)
 {
-	struct dmring_msg m;
-
 	ASSERT_EQ(0, dmring_call_start(client, service, "ping", 4, 7, 0, -1));
-	ASSERT_EQ(0, dmring_reply(server, request(_metadata, server, "ping"), "pong", 4));
-	ASSERT_EQ(0, next(client, &m, WAIT_MS));
-	ASSERT_EQ(DMRING_REC_REPLY, m.type);
-	ASSERT_EQ(0, m.error);
-	ASSERT_EQ(4, m.len);
-	EXPECT_EQ(0, memcmp(m.data, "pong", 4));
-	ASSERT_EQ(0, dmring_release(client));
+	serve_request(server, "ping", "pong");
+	expect_reply(client, 7, 0, "pong");
 }
 
 #endif /* SELFTESTS_SECURITY_USERS_H */

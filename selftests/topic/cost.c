@@ -6,11 +6,9 @@
  *	pub --> ring --> sub, a thread that sleeps between messages
  *	             \-> other members, each asleep and with a topic of its own
  */
-#include <pthread.h>
 #include <sys/resource.h>
-#include <time.h>
 
-#include "topics.h"
+#include "../lib/topics.h"
 
 #define MESSAGES	20000
 #define MEMBERS		1000
@@ -45,12 +43,12 @@ static void *read_all(void *arg)
 	return NULL;
 }
 
-static void start(struct __test_metadata *_metadata, const char *name, struct reader *reader,
-		  uint32_t topic)
+/* The member stays attached, because its thread may still run when the test ends. */
+static void start(const char *name, struct reader *reader, uint32_t topic)
 {
 	pthread_attr_t attr;
 
-	reader->r = attach_to(name, 0);
+	ASSERT_EQ(0, try_attach(&reader->r, name));
 	ASSERT_EQ(0, dmring_subscribe(reader->r, &topic, sizeof(topic), 0));
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, 256 << 10);
@@ -60,30 +58,20 @@ static void start(struct __test_metadata *_metadata, const char *name, struct re
 FIXTURE_SETUP(cost)
 {
 	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 2 * MEMBERS, 2 * MEMBERS }));
-	self->name = rig_name("cost");
-	ASSERT_EQ(0, rig_ring_add(self->name, &(struct rig_conf){ .slow = DMRING_SLOW_BLOCK }));
-	self->pub = attach_to(self->name, DMRING_SEND_ONLY | DMRING_BATCH);
-	start(_metadata, self->name, &self->sub, 0);
+	self->name = add_ring(.slow = DMRING_SLOW_BLOCK);
+	self->pub = join(self->name, .flags = DMRING_SEND_ONLY | DMRING_BATCH);
+	start(self->name, &self->sub, 0);
 }
 
 FIXTURE_TEARDOWN(cost)
 {
-	EXPECT_EQ(0, rig_ring_del(self->name));
-	EXPECT_EQ(0, pthread_join(self->sub.thread, NULL));
+	delete_ring(self->name);
+	join_thread(self->sub.thread);
 }
 
-static uint64_t now_ns(void)
+static uint64_t measure_once(FIXTURE_DATA(cost) *self, unsigned int batch)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return t.tv_sec * 1000000000ULL + t.tv_nsec;
-}
-
-static uint64_t measure_once(struct __test_metadata *_metadata, FIXTURE_DATA(cost) *self,
-			     unsigned int batch)
-{
-	uint64_t sent = dmring_sent(self->pub), begin = now_ns();
+	uint64_t sent = dmring_sent(self->pub), begin = rig_ns();
 	const char data[64] = "";
 	uint32_t topic = 0;
 
@@ -97,36 +85,35 @@ static uint64_t measure_once(struct __test_metadata *_metadata, FIXTURE_DATA(cos
 		while (__atomic_load_n(&self->sub.count, __ATOMIC_ACQUIRE) != sent + i)
 			sched_yield();
 	}
-	return (now_ns() - begin) / MESSAGES;
+	return (rig_ns() - begin) / MESSAGES;
 }
 
 /* Instructions per message. The first run lets new members go to sleep. */
-static uint64_t measure(struct __test_metadata *_metadata, FIXTURE_DATA(cost) *self,
-			unsigned int batch)
+static uint64_t measure(FIXTURE_DATA(cost) *self, unsigned int batch)
 {
-	measure_once(_metadata, self, batch);
-	return measure_once(_metadata, self, batch);
+	measure_once(self, batch);
+	return measure_once(self, batch);
 }
 
 TEST_F(cost, other_members)
 {
 	static struct reader other[MEMBERS - 1];
-	uint64_t alone = measure(_metadata, self, variant->batch), crowded;
+	uint64_t alone = measure(self, variant->batch), crowded;
 
 	for (uint32_t i = 1; i < MEMBERS; i++)
-		start(_metadata, self->name, &other[i - 1], i);
-	crowded = measure(_metadata, self, variant->batch);
+		start(self->name, &other[i - 1], i);
+	crowded = measure(self, variant->batch);
 	TH_LOG("%lu alone, %lu with %u members", (long)alone, (long)crowded, MEMBERS);
 	EXPECT_LE(2 * crowded, 3 * alone);
 }
 
 TEST_F(cost, other_subscriptions)
 {
-	uint64_t alone = measure(_metadata, self, variant->batch), crowded;
+	uint64_t alone = measure(self, variant->batch), crowded;
 
 	for (uint32_t i = 1; i < SUBSCRIPTIONS; i++)
 		ASSERT_EQ(0, dmring_subscribe(self->sub.r, &i, sizeof(i), i % 2 * DMRING_PREFIX));
-	crowded = measure(_metadata, self, variant->batch);
+	crowded = measure(self, variant->batch);
 	TH_LOG("%lu alone, %lu with %u subscriptions", (long)alone, (long)crowded, SUBSCRIPTIONS);
 	EXPECT_LE(2 * crowded, 3 * alone);
 }

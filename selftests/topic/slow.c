@@ -5,10 +5,7 @@
  *	pub --> ring with the smallest log --> sub wants "a"
  *	                                   \-> idle wants "other", and never reads
  */
-#include <poll.h>
-#include <pthread.h>
-
-#include "topics.h"
+#include "../lib/topics.h"
 
 #define LOG_RECORDS	((uint32_t)DMRING_LOG_MIN / DMRING_COST_MIN)
 #define COUNT		(5 * LOG_RECORDS)
@@ -22,28 +19,23 @@ FIXTURE(slow) {
 
 FIXTURE_SETUP(slow)
 {
-	self->name = rig_name("slow");
+	/* Each test creates its ring with start(), because the tests differ in their policy. */
 }
 
 FIXTURE_TEARDOWN(slow)
 {
 	EXPECT_EQ(DMRING_STATE_ATTACHED, dmring_state(self->idle));
 	EXPECT_EQ(0, dmring_dropped(self->idle));
-	EXPECT_EQ(0, rig_ring_del(self->name));
+	delete_ring(self->name);
 }
 
-static void start(struct __test_metadata *_metadata, FIXTURE_DATA(slow) *self, uint32_t policy,
-		  uint32_t flags)
+static void start(FIXTURE_DATA(slow) *self, uint32_t policy, uint32_t flags)
 {
-	const struct rig_conf conf = {
-		.log = DMRING_LOG_MIN, .slow = policy,
-		.slow_ms = policy == DMRING_SLOW_EVICT ? 100 : 0,
-	};
-
-	ASSERT_EQ(0, rig_ring_add(self->name, &conf));
-	self->pub = attach_to(self->name, DMRING_SEND_ONLY | DMRING_CALLS);
-	self->sub = attach_to(self->name, flags);
-	self->idle = attach_to(self->name, 0);
+	self->name = add_ring(.log = DMRING_LOG_MIN, .slow = policy,
+			      .slow_ms = policy == DMRING_SLOW_EVICT ? 100 : 0);
+	self->pub = join(self->name, .flags = DMRING_SEND_ONLY | DMRING_CALLS);
+	self->sub = join(self->name, .flags = flags);
+	self->idle = join(self->name);
 	ASSERT_EQ(0, subscribe(self->sub, "a", 0));
 	ASSERT_EQ(0, subscribe(self->idle, "other", 0));
 }
@@ -57,50 +49,41 @@ static void *count_up(void *pub)
 	return has_sent(pub, COUNT) ? NULL : pub;
 }
 
-static bool is_readable(struct dmring *r, int ms)
-{
-	return poll(&(struct pollfd){ .fd = dmring_fd(r), .events = POLLIN }, 1, ms) == 1;
-}
-
 static void *sleep_in_poll(void *r)
 {
-	return is_readable(r, 6 * WAIT_MS) ? NULL : r;
+	return rig_readable(dmring_fd(r), 6 * WAIT_MS) ? NULL : r;
 }
 
 TEST_F(slow, others_are_not_woken_and_hold_nothing)
 {
 	pthread_t sleeper;
-	void *failed;
 
-	start(_metadata, self, DMRING_SLOW_BLOCK, 0);
+	start(self, DMRING_SLOW_BLOCK, 0);
 	ASSERT_EQ(0, unsubscribe(self->sub, "a", 0));
-	ASSERT_EQ(0, pthread_create(&sleeper, NULL, sleep_in_poll, self->idle));
+	sleeper = start_thread(sleep_in_poll, self->idle);
 	for (uint32_t i = 0; i < COUNT; i++)
 		ASSERT_EQ(0, publish(self->pub, "a", "x"));
 	ASSERT_TRUE(has_sent(self->pub, COUNT));
 	EXPECT_EQ(EBUSY, pthread_tryjoin_np(sleeper, NULL));
 	ASSERT_EQ(0, publish(self->pub, "other", "x"));
-	ASSERT_EQ(0, pthread_join(sleeper, &failed));
-	EXPECT_EQ(NULL, failed);
+	EXPECT_EQ(NULL, join_thread(sleeper));
 	EXPECT_STREQ("other:x", arrived(self->idle));
-	EXPECT_FALSE(is_readable(self->idle, 0));
+	EXPECT_FALSE(rig_readable(dmring_fd(self->idle), 0));
 }
 
 TEST_F(slow, block_loses_nothing)
 {
 	const struct dmring_msg *m;
 	pthread_t publisher;
-	void *failed;
 
-	start(_metadata, self, DMRING_SLOW_BLOCK, 0);
-	ASSERT_EQ(0, pthread_create(&publisher, NULL, count_up, self->pub));
+	start(self, DMRING_SLOW_BLOCK, 0);
+	publisher = start_thread(count_up, self->pub);
 	ASSERT_TRUE(rig_within(WAIT_MS, rig_ring_stat(self->name, DMRING_A_STAT_FULL)));
 	for (uint32_t i = 0; i < COUNT; i++) {
 		ASSERT_EQ(0, dmring_next(self->sub, &m, WAIT_MS));
 		ASSERT_EQ(i, *(const uint32_t *)m->data);
 	}
-	ASSERT_EQ(0, pthread_join(publisher, &failed));
-	EXPECT_EQ(NULL, failed);
+	EXPECT_EQ(NULL, join_thread(publisher));
 }
 
 /* Its bits are reused many times between its two messages. */
@@ -108,7 +91,7 @@ TEST_F(slow, rare_messages_are_found)
 {
 	const struct dmring_msg *m;
 
-	start(_metadata, self, DMRING_SLOW_BLOCK, 0);
+	start(self, DMRING_SLOW_BLOCK, 0);
 	for (uint32_t gap = 1; gap < 3 * LOG_RECORDS; gap = 2 * gap + 1) {
 		ASSERT_EQ(0, publish(self->pub, "other", "1"));
 		for (uint32_t i = 0; i < gap; i++) {
@@ -118,7 +101,7 @@ TEST_F(slow, rare_messages_are_found)
 			ASSERT_EQ(0, dmring_next(self->sub, &m, WAIT_MS));
 		}
 		ASSERT_EQ(0, publish(self->pub, "other", "2"));
-		ASSERT_TRUE(rig_within(WAIT_MS, is_readable(self->idle, 0)));
+		ASSERT_TRUE(rig_within(WAIT_MS, rig_readable(dmring_fd(self->idle), 0)));
 		ASSERT_EQ(0, publish(self->pub, "a", "x"));
 		ASSERT_EQ(0, dmring_next(self->sub, &m, WAIT_MS));
 		ASSERT_STREQ(gap > LOG_RECORDS / 2 ? "other:2" : "other:1 other:2",
@@ -128,7 +111,7 @@ TEST_F(slow, rare_messages_are_found)
 
 TEST_F(slow, only_the_subscriber_is_evicted)
 {
-	start(_metadata, self, DMRING_SLOW_EVICT, 0);
+	start(self, DMRING_SLOW_EVICT, 0);
 	/* Fill the log only once: the idle member does not read the departure event either. */
 	for (uint32_t i = 0; i < LOG_RECORDS; i++)
 		ASSERT_EQ(0, publish(self->pub, "a", "x"));
@@ -142,7 +125,7 @@ TEST_F(slow, drop_reports_the_gap)
 	const struct dmring_msg *m;
 	uint32_t expected;
 
-	start(_metadata, self, DMRING_SLOW_DROP, DMRING_EVENTS);
+	start(self, DMRING_SLOW_DROP, DMRING_EVENTS);
 	ASSERT_EQ(NULL, count_up(self->pub));
 	ASSERT_EQ(0, dmring_next(self->sub, &m, 0));
 	ASSERT_EQ(DMRING_EV_GAP, ((const struct dmring_ev *)m->data)->what);
@@ -152,7 +135,7 @@ TEST_F(slow, drop_reports_the_gap)
 	while (!dmring_next(self->sub, &m, 0))
 		ASSERT_EQ(expected++, *(const uint32_t *)m->data);
 	EXPECT_EQ(COUNT, expected);
-	EXPECT_FALSE(is_readable(self->sub, 0));
+	EXPECT_FALSE(rig_readable(dmring_fd(self->sub), 0));
 }
 
 TEST_F(slow, an_overwritten_message_is_reported)
@@ -160,10 +143,10 @@ TEST_F(slow, an_overwritten_message_is_reported)
 	struct dmring *first;
 	struct dmring_msg m;
 
-	start(_metadata, self, DMRING_SLOW_DROP, 0);
-	first = attach_to(self->name, DMRING_SEND_ONLY);
+	start(self, DMRING_SLOW_DROP, 0);
+	first = join(self->name, .flags = DMRING_SEND_ONLY);
 	ASSERT_EQ(0, publish(first, "a", "held"));
-	ASSERT_EQ(0, next(self->sub, &m, WAIT_MS));
+	ASSERT_EQ(0, peek_wait(self->sub, &m, WAIT_MS));
 	EXPECT_EQ(0, dmring_intact(self->sub));
 	/* The held message does not end a wait. */
 	EXPECT_EQ(-ETIMEDOUT, dmring_wait(self->sub, DMRING_WAIT_READ, 1, 1));
@@ -177,7 +160,7 @@ TEST_F(slow, an_overwritten_message_is_reported)
 /* The kernel passes its own messages, so its cursor lags by more than the whole index. */
 TEST_F(slow, order_holds_after_many_own_messages)
 {
-	start(_metadata, self, DMRING_SLOW_BLOCK, DMRING_NO_ECHO);
+	start(self, DMRING_SLOW_BLOCK, DMRING_NO_ECHO);
 	leave(&self->idle);
 	ASSERT_EQ(0, dmring_wait(self->sub, DMRING_WAIT_READ, 1, WAIT_MS));
 	EXPECT_STREQ("", arrived(self->sub));
@@ -188,7 +171,7 @@ TEST_F(slow, order_holds_after_many_own_messages)
 	ASSERT_EQ(0, publish(self->pub, "a", "2"));
 	ASSERT_TRUE(has_sent(self->pub, 2));
 	EXPECT_STREQ(":1 a:2", arrived(self->sub));
-	self->idle = attach_to(self->name, 0);
+	self->idle = join(self->name);
 }
 
 static void *answer(void *server)
@@ -204,10 +187,10 @@ TEST_F(slow, unread_messages_do_not_disturb_a_call)
 	pthread_t server;
 	char reply[4];
 
-	start(_metadata, self, DMRING_SLOW_BLOCK, DMRING_CALLS);
+	start(self, DMRING_SLOW_BLOCK, DMRING_CALLS);
 	ASSERT_EQ(0, dmring_offer(self->pub, "work", NULL));
 	ASSERT_EQ(0, publish(self->pub, "a", "1"));
-	ASSERT_EQ(0, pthread_create(&server, NULL, answer, self->pub));
+	server = start_thread(answer, self->pub);
 	EXPECT_EQ(3, dmring_call(self->sub, "work", "", 0, reply, sizeof(reply), WAIT_MS));
 	ASSERT_EQ(0, pthread_join(server, NULL));
 	EXPECT_STREQ("a:1", arrived(self->sub));

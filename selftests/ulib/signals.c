@@ -5,19 +5,12 @@
  *
  *	main thread: uses the library --> then blocks SIGTERM --> kill(SIGTERM) --> sigwait()
  */
-#define _GNU_SOURCE
 #include <glob.h>
-#include <signal.h>
-#include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <dmring.h>
 #include <dmring_table.h>
-#include "../lib/ktap.h"
-#include "join.h"
+#include "../lib/fixture.h"
 
-#define WAIT_MS	60000
+uint32_t test_scope = DMRING_PROCESS;
 
 /*
  * The signals that the thread with this /proc status file blocks, a bit for each. A new thread
@@ -30,7 +23,7 @@ static unsigned long long blocked_by(const char *path)
 	int tid = 0, ms;
 	FILE *f;
 
-	for (ms = 0; ms < WAIT_MS && state != 'S' && tid != getpid(); ms++) {
+	for (ms = 0; ms < 6 * WAIT_MS && state != 'S' && tid != getpid(); ms++) {
 		usleep(1000);
 		f = fopen(path, "r");
 		while (f && fgets(line, sizeof(line), f))
@@ -59,6 +52,16 @@ static unsigned long long blocked_by_all(size_t *threads)
 	return mask;
 }
 
+/* The test may have inherited blocked signals. */
+static void __attribute__((constructor)) unblock_all(void)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+}
+
+/* The test must have started at least @least threads. */
 static void check_threads(size_t least)
 {
 	const char *self = "/proc/thread-self/status";
@@ -76,74 +79,31 @@ static void check_threads(size_t least)
 	CHECK(!sigwait(&all, &got) && got == SIGTERM);
 }
 
-/* @use must start at least @least threads. */
-static void in_new_process(void (*use)(void), size_t least)
+TEST(liburcu_helper_takes_no_signals)
 {
-	pid_t child = fork();
-	int status = -1;
-	sigset_t none;
-
-	if (!child) {
-		sigemptyset(&none);
-		sigprocmask(SIG_SETMASK, &none, NULL);
-		use();
-		check_threads(least);
-		_exit(ktap_failed_here);
-	}
-	CHECK(waitpid(child, &status, 0) == child && !status);
-}
-
-static void attach(void)
-{
-	CHECK(join("r", 0, 0));
+	join("r");
+	check_threads(1);
 }
 
 static void ignore(struct dmring *r, const struct dmring_msg *m, void *arg)
 {
-	(void)r;
-	(void)m;
-	(void)arg;
 }
 
-static void dispatch(void)
+TEST(dispatch_thread_takes_no_signals)
 {
-	struct dmring *r = join("r", 0, 0);
-
-	CHECK(r && !dmring_dispatch_start(r, ignore, NULL));
+	CHECK(!dmring_dispatch_start(join("r"), ignore, NULL));
+	check_threads(2);
 }
 
-static void open_table(void)
+TEST(threads_of_a_table_take_no_signals)
 {
 	struct dmring_table_opts o = {
 		.size = sizeof(o), .flags = DMRING_TABLE_CREATE, .scope = DMRING_PROCESS,
 	};
 	struct dmring_table *t;
 
-	CHECK(!dmring_table_open(&t, "t", &o, WAIT_MS));
+	CHECK(!dmring_table_open(&t, "t", &o, 6 * WAIT_MS));
+	check_threads(2);
 }
 
-static void test_attach(void)
-{
-	in_new_process(attach, 1);
-}
-
-static void test_dispatch(void)
-{
-	in_new_process(dispatch, 2);
-}
-
-static void test_table(void)
-{
-	in_new_process(open_table, 2);
-}
-
-int main(void)
-{
-	static const struct ktap_test tests[] = {
-		{ "liburcu's helper of an in-process ring takes no signals", test_attach },
-		{ "the dispatch thread takes no signals", test_dispatch },
-		{ "the threads of a table take no signals", test_table },
-	};
-
-	return ktap_run(tests, ARRAY_SIZE(tests));
-}
+TEST_HARNESS_MAIN

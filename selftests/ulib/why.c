@@ -3,12 +3,7 @@
  * Test that dmring_why() describes only the last call. A call that succeeds, or fails without a
  * message, clears the previous message.
  */
-#include <errno.h>
-#include <string.h>
-
-#include <dmring.h>
-#include "../lib/ktap.h"
-#include "join.h"
+#include "../lib/calls.h"
 
 static struct dmring *r;	/* serves "s", has one pending request, and reads */
 static struct dmring *full;	/* serves "full"; its queue holds one request */
@@ -21,23 +16,18 @@ static struct dmring_ev ev;
 
 static void handle(struct dmring *on, const struct dmring_msg *what, void *arg)
 {
-	(void)on;
-	(void)what;
-	(void)arg;
 }
 
 static int show(const struct dmring_member_status *s, void *arg)
 {
-	(void)s;
-	(void)arg;
 	return 0;
 }
 
 static int attach(void)
 {
-	struct dmring *other = join("why", 0, 0);
+	struct dmring *other;
 
-	return other ? dmring_detach(other) : -1;
+	return try_attach(&other, "why") ?: dmring_detach(other);
 }
 
 static int call(const char *service)
@@ -79,8 +69,7 @@ static int call(const char *service)
 	X(call("full"), -EAGAIN, "")							\
 	X(dmring_call_queue(r, "full", "x", 1, 2, 0, -1), 0, "")			\
 	X(dmring_call(r, "full", "x", 1, buf, 1, 0), -ETIMEDOUT, "buffer space")	\
-	X(dmring_call(r, "none", "x", 1, buf, 1, -1), -ESRCH,				\
-	  "nobody serves this service")							\
+	X(dmring_call(r, "none", "x", 1, buf, 1, -1), -ESRCH, "nobody serves")		\
 	X(dmring_reply(r, cap, "x", 1), 0, "")						\
 	X(dmring_reply(r, cap, "x", 1), -ESTALE, "no such request")			\
 	X(dmring_reply_wait(r, 0, "x", 1, 0), -EINVAL, "capability 0")			\
@@ -97,38 +86,22 @@ static int call(const char *service)
 	X(dmring_detach(r), 0, "")
 
 /* Make each call after a failure that has left a message */
-#define TRY(call, result, expected) do {							\
-	ssize_t ret;									\
-											\
+#define TRY(call, result, phrase) do {							\
 	CHECK(dmring_attach(NULL, "", NULL) == -EINVAL && *dmring_why());		\
-	ret = call;									\
-	if (ret != (result) || (*(expected) ? !strstr(dmring_why(), expected) : *dmring_why()))	\
-		printf("# %s: %zd \"%s\"\n", #call, ret, dmring_why());		\
-	CHECK(ret == (result));								\
-	CHECK(*(expected) ? !!strstr(dmring_why(), expected) : !*dmring_why());		\
+	EXPECT_FAILS(result, call, phrase);						\
+	EXPECT_EQ(!*(phrase), !*dmring_why()) TH_LOG("%s: %s", #call, dmring_why());	\
 } while (0);
 
-static void test_table(void)
+TEST(describes_only_the_last_call)
 {
-	struct dmring *client = join("why", DMRING_CALLS | DMRING_SEND_ONLY, 0);
+	struct dmring *client = join("why", .flags = DMRING_CALLS | DMRING_SEND_ONLY);
 
-	r = join("why", DMRING_CALLS, 0);
-	full = join("why", DMRING_CALLS | DMRING_SEND_ONLY, 1);
+	ASSERT_EQ(0, try_attach(&r, "why", .flags = DMRING_CALLS));
+	full = join("why", .flags = DMRING_CALLS | DMRING_SEND_ONLY, .queue_len = 1);
 	CHECK(!dmring_offer(r, "s", NULL) && !dmring_offer(full, "full", NULL));
 	CHECK(!dmring_call_start(client, "s", "x", 1, 1, 0, -1));
 	CHECK(!dmring_next(r, &m, 0));
 	cap = m->ref;
 	CHECK(!dmring_release(r));
 	TABLE(TRY)
-	dmring_detach(full);
-	dmring_detach(client);
-}
-
-int main(void)
-{
-	static const struct ktap_test tests[] = {
-		{ "dmring_why() describes only the last call", test_table },
-	};
-
-	return ktap_run(tests, ARRAY_SIZE(tests));
 }

@@ -6,7 +6,7 @@
 #include <type_traits>
 
 #include <dmring.hpp>
-#include "../lib/ktap.h"
+#include "../lib/check.h"
 
 static std::size_t allocated;
 
@@ -45,7 +45,7 @@ static int fails(dmr::ring &r, const char *service, const char *text)
 	return 0;
 }
 
-static void test_messages()
+extern "C" void cxx_messages()
 {
 	dmr::ring a("messages", opts(0)), b = std::move(a), c("messages", opts(DMRING_SEND_ONLY));
 	std::size_t before = allocated;
@@ -62,7 +62,7 @@ static void test_messages()
 	CHECK(allocated == before);
 }
 
-static void test_topics()
+extern "C" void cxx_topics()
 {
 	dmring_opts one_message = opts(0);
 
@@ -89,7 +89,7 @@ static void test_topics()
 	}
 }
 
-static void test_requests()
+extern "C" void cxx_requests()
 {
 	const char *const services[] = { "twice", nullptr };
 	dmr::ring server("requests", opts(DMRING_CALLS, services));
@@ -120,7 +120,7 @@ static void test_requests()
 	thread.join();
 }
 
-static void test_errors()
+extern "C" void cxx_errors()
 {
 	try {
 		dmr::ring r("a/b", opts(0));
@@ -129,16 +129,4 @@ static void test_errors()
 		CHECK(e.code() == std::errc::invalid_argument);
 		CHECK(std::string_view(e.what()).find("slash") != std::string_view::npos);
 	}
-}
-
-int main()
-{
-	static const ktap_test tests[] = {
-		{ "C++: messages need no allocation", test_messages },
-		{ "C++: topics", test_topics },
-		{ "C++: requests, and wake() stops the server", test_requests },
-		{ "C++: errors are thrown with their message", test_errors },
-	};
-
-	return ktap_run(tests, ARRAY_SIZE(tests));
 }

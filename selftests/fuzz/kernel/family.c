@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Netlink transport, and the policy dump. Unlike lib/rig-netlink.c it keeps its sockets: opening
- * one costs more than most commands, and its allocations are not the module's.
+ * Netlink requests with injected failures, and the policy dump. The sockets are kept: opening one
+ * costs more than most commands, and its allocations are not the module's.
  */
 #include <err.h>
 #include <stdlib.h>
@@ -15,48 +15,30 @@
 #include "hosts.h"
 
 #define POLICIES	64
-#define ATTR_RING	1	/* in every object */
-#define MORE		1
 
 static struct attribute policies[POLICIES][FAMILY_ATTRS];
 static struct command commands[FAMILY_COMMANDS];
 static int sockets[HOSTS][USERS];	/* 0 for none */
 static uint16_t family_id;
 
-struct transfer {
-	bool injected;
-	family_reply_fn fn;
-	void *arg;
-};
-
-uint64_t family_number(const struct nlattr *attr)
-{
-	size_t len = mnl_attr_get_payload_len(attr);
-	uint64_t value = 0;
-
-	memcpy(&value, mnl_attr_get_payload(attr), len < sizeof(value) ? len : sizeof(value));
-	return len ? value : 1;
-}
-
 uint64_t family_find(const struct nlattr *nest, uint16_t type)
 {
-	const struct nlattr *attr;
+	const struct nlattr *attr = rig_attr_find(nest, type);
 
-	mnl_attr_for_each_nested(attr, nest)
-		if (mnl_attr_get_type(attr) == type)
-			return family_number(attr);
-	return 0;
+	if (!attr)
+		return 0;
+	return mnl_attr_get_payload_len(attr) ? rig_attr_number(attr) : 1;
 }
 
 static int *socket_of(unsigned int host)
 {
-	int *fd = &sockets[host][hosts_user()], one = 1;
+	int *fd = &sockets[host][hosts_user()];
 
 	if (*fd)
 		return fd;
 	hosts_enter(host);
-	*fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_GENERIC);
-	if (*fd < 0 || setsockopt(*fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one)))
+	*fd = rig_netlink_open();
+	if (*fd < 0)
 		err(EXIT_FAILURE, "cannot open a netlink socket");
 	return fd;
 }
@@ -76,77 +58,53 @@ void family_close(unsigned int host)
 		close_socket(&sockets[host][user]);
 }
 
-/* Returns MORE, or the result of the request. */
-static int handle_messages(const struct nlmsghdr *nlh, int len, const struct transfer *t)
-{
-	const struct nlattr *attr;
-
-	for (; mnl_nlmsg_ok(nlh, len); nlh = mnl_nlmsg_next(nlh, &len)) {
-		if (nlh->nlmsg_type == NLMSG_ERROR || nlh->nlmsg_type == NLMSG_DONE)
-			return *(const int *)mnl_nlmsg_get_payload(nlh);
-		mnl_attr_for_each(attr, nlh, GENL_HDRLEN)
-			if (t->fn)
-				t->fn(attr, t->arg);
-	}
-	return MORE;
-}
-
-static long result_of(long ret)
-{
-	return ret < 0 ? -errno : ret;
-}
-
-#define CALL(t, ...)	((t).injected ? INJECTED(__VA_ARGS__) : result_of(__VA_ARGS__))
+#define CALL(injected, ...)	((injected) ? INJECTED(__VA_ARGS__) : rig_result(__VA_ARGS__))
 
 /*
  * The kernel answers within the system call, so a reply that is missing now never comes. Only a
  * dump runs the module's code in recv().
  */
-static int transact(struct nlmsghdr *nlh, unsigned int host, struct transfer t)
+static int transact(struct rig_req *r, unsigned int host, bool injected)
 {
+	const struct nlmsghdr *nlh = rig_req_finish(r);
 	static char reply[32768];
-	int *fd = socket_of(host), ret = MORE;
-	long len = CALL(t, send(*fd, nlh, nlh->nlmsg_len, 0));
+	int *fd = socket_of(host), ret = RIG_MORE;
+	long len = CALL(injected, send(*fd, nlh, nlh->nlmsg_len, 0));
 
 	/* Netlink's word for a failed allocation of the request */
 	if (len < 0)
 		ret = len == -ENOBUFS ? -ENOMEM : len;
-	t.injected &= !!(nlh->nlmsg_flags & NLM_F_DUMP);
-	while (ret == MORE) {
-		len = CALL(t, recv(*fd, reply, sizeof(reply), MSG_DONTWAIT));
-		ret = len < 0 ? -ECOMM : handle_messages((struct nlmsghdr *)reply, len, &t);
+	injected &= !!(nlh->nlmsg_flags & NLM_F_DUMP);
+	while (ret == RIG_MORE) {
+		len = CALL(injected, recv(*fd, reply, sizeof(reply), MSG_DONTWAIT));
+		ret = len < 0 ? -ECOMM : rig_req_receive(r, reply, len, NULL);
 	}
 	/* After an error, the socket may still have a part of the reply or a running dump. */
-	if (len < 0 || (ret && t.injected))
+	if (len < 0 || (ret && injected))
 		close_socket(fd);
 	return ret;
 }
 
 void family_request(struct rig_req *r, unsigned int cmd, bool dump, const char *ring)
 {
-	rig_req_start(r, cmd, ring ? family_command(cmd)->object : 0);
+	rig_req_start(r, cmd, ring ? family_command(cmd)->object : 0, ring);
 	r->nlh->nlmsg_type = family_id;
 	if (dump)
 		r->nlh->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-	if (ring)
-		mnl_attr_put_strz(r->nlh, ATTR_RING, ring);
-}
-
-static struct nlmsghdr *finish(struct rig_req *r)
-{
-	if (r->nest)
-		mnl_attr_nest_end(r->nlh, r->nest);
-	return r->nlh;
 }
 
 int family_send(struct rig_req *r, unsigned int host, family_reply_fn fn, void *arg)
 {
-	return transact(finish(r), host, (struct transfer){ false, fn, arg });
+	r->on_reply = fn;
+	r->arg = arg;
+	return transact(r, host, false);
 }
 
 int family_send_injected(struct rig_req *r, unsigned int host, family_reply_fn fn, void *arg)
 {
-	return transact(finish(r), host, (struct transfer){ true, fn, arg });
+	r->on_reply = fn;
+	r->arg = arg;
+	return transact(r, host, true);
 }
 
 /*
@@ -162,7 +120,7 @@ static unsigned int bounded(unsigned int index, unsigned int limit)
 
 static void read_limit(struct attribute *to, const struct nlattr *attr)
 {
-	uint64_t value = family_number(attr);
+	uint64_t value = rig_attr_number(attr);
 
 	switch (mnl_attr_get_type(attr)) {
 	case NL_POLICY_TYPE_ATTR_TYPE:
@@ -201,14 +159,14 @@ static void read_command(const struct nlattr *op)
 	mnl_attr_for_each_nested(attr, op) {
 		c->does |= mnl_attr_get_type(attr) == CTRL_ATTR_POLICY_DO;
 		c->dumps |= mnl_attr_get_type(attr) == CTRL_ATTR_POLICY_DUMP;
-		c->attrs = policies[bounded(family_number(attr), POLICIES)];
+		c->attrs = policies[bounded(rig_attr_number(attr), POLICIES)];
 	}
 }
 
 static void read_family(const struct nlattr *attr, void *unused)
 {
 	if (mnl_attr_get_type(attr) == CTRL_ATTR_FAMILY_ID)
-		family_id = family_number(attr);
+		family_id = rig_attr_number(attr);
 	else if (mnl_attr_get_type(attr) == CTRL_ATTR_OP_POLICY)
 		read_command(mnl_attr_get_payload(attr));
 	else if (mnl_attr_get_type(attr) == CTRL_ATTR_POLICY && mnl_attr_get_payload_len(attr))

@@ -44,8 +44,6 @@ int family_send_injected(struct rig_req *r, unsigned int host, family_reply_fn f
 /* Closes the sockets that are kept for @host. */
 void family_close(unsigned int host);
 
-/* The value of a number of any size */
-uint64_t family_number(const struct nlattr *attr);
 /* The value of attribute @type in @nest; 0 if it is missing, and 1 for a flag */
 uint64_t family_find(const struct nlattr *nest, uint16_t type);
 

@@ -13,7 +13,6 @@
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <linux/capability.h>
 
@@ -143,30 +142,17 @@ static int unshare_and_stop(void *unused)
 	return rig_drop(USER_OWNER) || unshare(CLONE_NEWUSER | CLONE_NEWNET) || raise(SIGSTOP);
 }
 
-static void map_ids(pid_t pid, const char *file)
-{
-	char path[64], map[32];
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", pid, file);
-	snprintf(map, sizeof(map), "0 %d 2", USER_OWNER);
-	if (!rig_write_file(path, map))
-		err(EXIT_FAILURE, "cannot write %s", path);
-}
-
 static void create_host_of_user(void)
 {
 	pid_t pid = rig_child(unshare_and_stop, NULL);
-	int status;
+	char map[32];
 
-	MUST(waitpid(pid, &status, WUNTRACED));
-	if (!WIFSTOPPED(status))
+	snprintf(map, sizeof(map), "0 %d 2", USER_OWNER);
+	if (!rig_map_ids(pid, map, map))
 		errx(EXIT_FAILURE, "cannot create a user namespace as user %d", USER_OWNER);
-	map_ids(pid, "uid_map");
-	map_ids(pid, "gid_map");
 	userns = open_namespace(pid, "user");
 	netns[HOST_OF_USER] = open_namespace(pid, "net");
-	kill(pid, SIGKILL);
-	rig_wait(pid);
+	rig_kill(pid, SIGKILL);
 }
 
 /* The bridge has its own namespace, whose descriptor stays open. */

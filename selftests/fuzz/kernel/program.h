@@ -18,7 +18,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#ifndef ARRAY_SIZE
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
+#endif
 #define BIT(n)		(1U << (n))
 
 #define PROGRAM_STEPS	48

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <kselftest.h>
 
 #include "fault.h"
 #include "run.h"
@@ -29,7 +30,6 @@ static char *read_file(const char *path)
 int main(int argc, char **argv)
 {
 	bool as_fuzzer = argc == 3 && !strcmp(argv[1], "--as-fuzzer"), ok;
-	unsigned int number = 0, failed = 0;
 	static struct program p;
 	const char *text;
 
@@ -39,7 +39,7 @@ int main(int argc, char **argv)
 	run_init(!as_fuzzer);
 	if (as_fuzzer && fault_init())
 		fault_target(getpid());
-	printf("KTAP version 1\n");
+	ksft_print_header();
 	while (*text) {
 		if (program_parse(&p, &text, run_types))
 			return EXIT_FAILURE;
@@ -47,9 +47,8 @@ int main(int argc, char **argv)
 			continue;
 		ok = run_program(&p);
 		run_reset();
-		printf("%sok %u %s\n", ok ? "" : "not ", ++number, p.name);
-		failed += !ok;
+		ksft_test_result(ok, "%s\n", p.name);
 	}
-	printf("1..%u\n", number);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+	ksft_set_plan(ksft_test_num());
+	return ksft_get_fail_cnt() ? EXIT_FAILURE : EXIT_SUCCESS;
 }

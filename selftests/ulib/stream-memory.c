@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "ulib/stream.h"
-#include "../lib/ktap.h"
+#include "../lib/kself.h"
 
 #define LOG_SIZE	65536U
 #define INDEX_SIZE	1024U
@@ -50,7 +50,6 @@ static void *map_twice(size_t size)
 int dmring_slot_open(struct dmring_slot *s, const char *name,
 		     const struct dmring_opts *o)
 {
-	(void)name;
 	memset(s, 0, sizeof(*s));
 	slot = s;
 	s->fd = -1;
@@ -81,13 +80,11 @@ int dmring_slot_open(struct dmring_slot *s, const char *name,
 /* This slot has no topic areas. */
 int dmring_slot_map_topics(struct dmring_slot *s)
 {
-	(void)s;
 	return -EOPNOTSUPP;
 }
 
 void dmring_slot_close(struct dmring_slot *s, bool forked)
 {
-	(void)forked;
 	munmap(s->user, 2 * 4096);
 	munmap(kp, 2 * 4096);
 	munmap(gp, 2 * 4096);
@@ -209,7 +206,7 @@ static long long next(struct dmring *r)
 	return ret < 0 ? ret : (long long)n;
 }
 
-static void test_read(void)
+TEST(messages_are_read)
 {
 	struct dmring *r = join(0);
 	struct dmring_msg m;
@@ -230,7 +227,7 @@ static void test_read(void)
 	dmring_detach(r);
 }
 
-static void test_own(void)
+TEST(own_messages_are_skipped)
 {
 	struct dmring *r = join(DMRING_NO_ECHO);
 	int i, round;
@@ -270,7 +267,7 @@ static void check_own(struct dmring *r, __u64 n)
 }
 
 /* Own messages are marked, even if their run grows while it is read, or is read twice. */
-static void test_own_marked(void)
+TEST(own_messages_are_marked)
 {
 	struct dmring *r = join(DMRING_OWN);
 	int i;
@@ -292,7 +289,7 @@ static void test_own_marked(void)
 	dmring_detach(r);
 }
 
-static void test_events(void)
+TEST(skipped_events_are_queued)
 {
 	struct dmring *r = join(0);
 	struct dmring_ev ev;
@@ -323,7 +320,7 @@ static void test_events(void)
 	dmring_detach(r);
 }
 
-static void test_events_in_order(void)
+TEST(events_and_private_records_keep_their_order)
 {
 	struct dmring *r = join(DMRING_EVENTS);
 	struct dmring_ev ev = { .what = DMRING_EV_OFFICE };
@@ -359,7 +356,7 @@ static int next_event(struct dmring *r)
 	return ret ?: m->type == DMRING_REC_EVENT ? ((const struct dmring_ev *)m->data)->what : 0;
 }
 
-static void test_urgent_event_overtakes(void)
+TEST(a_quorum_event_overtakes_a_backlog)
 {
 	const struct dmring_ev ev = { .what = DMRING_EV_NO_QUORUM };
 	struct dmring *r = join(DMRING_EVENTS);
@@ -375,7 +372,7 @@ static void test_urgent_event_overtakes(void)
 }
 
 /* The member wants events, but makes only blocking calls for a long time. */
-static void test_urgent_event_frees_replies(void)
+TEST(an_unread_quorum_event_blocks_no_replies)
 {
 	const struct dmring_ev ev = { .what = DMRING_EV_NO_QUORUM };
 	struct dmring *r = join(DMRING_EVENTS | DMRING_CALLS);
@@ -395,7 +392,7 @@ static void test_urgent_event_frees_replies(void)
 	dmring_detach(r);
 }
 
-static void test_gap(void)
+TEST(gap)
 {
 	struct dmring *r = join(0), *e;
 	struct dmring_msg m;
@@ -423,7 +420,7 @@ static void test_gap(void)
 	dmring_detach(e);
 }
 
-static void test_overwritten_while_held(void)
+TEST(overwritten_while_held)
 {
 	struct dmring *r = join(0);
 	struct dmring_msg m;
@@ -445,7 +442,7 @@ static void test_overwritten_while_held(void)
 	dmring_detach(r);
 }
 
-static void test_detached(void)
+TEST(detached_and_unmapped)
 {
 	struct dmring *r = join(0);
 	struct dmring_msg m;
@@ -474,7 +471,7 @@ static void test_detached(void)
 }
 
 /* Random data in every area must cause neither a crash nor an endless loop. */
-static void test_random_data(void)
+TEST(random_data_in_the_mapped_areas)
 {
 	struct dmring *r = join(DMRING_NO_ECHO);
 	struct dmring_msg m;
@@ -504,7 +501,7 @@ static void test_random_data(void)
 	dmring_detach(r);
 }
 
-static void test_send(void)
+TEST(input_space)
 {
 	struct dmring *r = join(0);
 	struct dmring_in_rec *rec;
@@ -546,7 +543,6 @@ static void *pump_all(void *arg)
 	__u64 n[16];
 	__u64 i, k;
 
-	(void)arg;
 	for (i = 0; i < STREAM; i++) {
 		for (k = 0; k < 16; k++)
 			n[k] = i;
@@ -609,7 +605,7 @@ static void read_some(struct dmring *r, struct stats *st)
 	st->next = at;
 }
 
-static void test_overrun(void)
+TEST(a_pump_that_overruns_its_reader)
 {
 	struct dmring *r = join(DMRING_EVENTS);
 	struct stats st = { 0 };
@@ -628,23 +624,4 @@ static void test_overrun(void)
 	dmring_detach(r);
 }
 
-static const struct ktap_test tests[] = {
-	{ "read", test_read },
-	{ "own messages are skipped", test_own },
-	{ "own messages are marked", test_own_marked },
-	{ "skipped events are queued", test_events },
-	{ "events and private records keep their order", test_events_in_order },
-	{ "a quorum event overtakes a backlog", test_urgent_event_overtakes },
-	{ "an unread quorum event blocks no replies", test_urgent_event_frees_replies },
-	{ "gap", test_gap },
-	{ "overwritten while held", test_overwritten_while_held },
-	{ "detached and unmapped", test_detached },
-	{ "random data in the mapped areas", test_random_data },
-	{ "input space", test_send },
-	{ "a pump that overruns its reader", test_overrun },
-};
-
-int main(void)
-{
-	return ktap_run(tests, ARRAY_SIZE(tests));
-}
+TEST_HARNESS_MAIN

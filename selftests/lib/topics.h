@@ -1,16 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Helpers for the tests of topics. A test's ring and members live until its process ends. */
-#ifndef SELFTESTS_TOPIC_TOPICS_H
-#define SELFTESTS_TOPIC_TOPICS_H
+/* Helpers for the tests of topics */
+#ifndef SELFTESTS_LIB_TOPICS_H
+#define SELFTESTS_LIB_TOPICS_H
 
-#include "../lib/calls.h"
-
-#define attach_to(name, attach_flags) ({						\
-	struct dmring_opts __o = { .size = sizeof(__o), .flags = (attach_flags) };	\
-	struct dmring *__r;								\
-	ASSERT_EQ(0, dmring_attach(&__r, name, &__o)) TH_LOG("%s", dmring_why());	\
-	__r;										\
-})
+#include "calls.h"
 
 static inline int subscribe(struct dmring *r, const char *topic, unsigned int flags)
 {
@@ -24,7 +17,7 @@ static inline int unsubscribe(struct dmring *r, const char *topic, unsigned int 
 
 static inline int publish(struct dmring *r, const char *topic, const char *text)
 {
-	return dmring_publish_wait(r, topic, strlen(topic), text, strlen(text), WAIT_MS);
+	return dmring_publish_wait(r, topic, strlen(topic), text, strlen(text), DELIVERY_MS);
 }
 
 /*
@@ -33,7 +26,7 @@ static inline int publish(struct dmring *r, const char *topic, const char *text)
  */
 static inline const char *arrived(struct dmring *r)
 {
-	static char text[1024];
+	static __thread char text[1024];
 	const struct dmring_msg *m;
 	const char *topic;
 	size_t at = 0, len;
@@ -41,6 +34,7 @@ static inline const char *arrived(struct dmring *r)
 	text[0] = '\0';
 	while (at < sizeof(text) && !dmring_next(r, &m, 0)) {
 		topic = dmring_topic(m, &len);
+		CHECK(!topic == !len && m->type != DMRING_REC_EVENT && m->type != DMRING_REC_REPLY);
 		at += snprintf(text + at, sizeof(text) - at, "%s%.*s%c%.*s%s", at ? " " : "",
 			       (int)len, topic ?: "", m->type == DMRING_REC_DATA ? ':' : '?',
 			       (int)m->len, (const char *)m->data, m->own ? "*" : "");
@@ -51,7 +45,19 @@ static inline const char *arrived(struct dmring *r)
 /* Waits until the ring has taken @count messages of @r. */
 static inline bool has_sent(struct dmring *r, uint64_t count)
 {
-	return rig_within(WAIT_MS, dmring_sent(r) == count);
+	return rig_within(DELIVERY_MS, dmring_sent(r) == count);
 }
 
-#endif /* SELFTESTS_TOPIC_TOPICS_H */
+/* Publishes "1" to the first topic, "2" to the second and so on, and waits for their delivery. */
+#define publish_each(r, ...) publish_list(r, (const char *[]){ __VA_ARGS__, NULL })
+
+static inline void publish_list(struct dmring *r, const char **topics)
+{
+	uint64_t sent = dmring_sent(r), i;
+
+	for (i = 0; topics[i]; i++)
+		ASSERT_EQ(0, publish(r, topics[i], (char []){ '1' + i, 0 }));
+	ASSERT_TRUE(has_sent(r, sent + i));
+}
+
+#endif /* SELFTESTS_LIB_TOPICS_H */

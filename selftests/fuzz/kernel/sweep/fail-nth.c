@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <kselftest.h>
 
 #include "cases.h"
 #include "fault.h"
@@ -259,14 +260,6 @@ static bool is_complete(void)
 	return !missing && known && program_symbol("IOC_", DMRING_IOC_ATTACH);
 }
 
-static unsigned int tests, failed;
-
-static void report(bool ok, const char *name)
-{
-	printf("%sok %u %s\n", ok ? "" : "not ", ++tests, name);
-	failed += !ok;
-}
-
 int main(int argc, char **argv)
 {
 	bool dry_run = argc > 1 && !strcmp(argv[1], "--dry-run");
@@ -278,11 +271,12 @@ int main(int argc, char **argv)
 	if (!dry_run && !fault_init())
 		errx(EXIT_FAILURE, "this kernel has no fault injection; use the debug kernel");
 	fault_target(dry_run ? 0 : getpid());
-	printf("KTAP version 1\n");
-	report(is_complete(), "every ioctl and netlink command has a case");
+	ksft_print_header();
+	ksft_test_result(is_complete(), "every ioctl and netlink command has a case\n");
 	for (c = sweep_cases; c->name; c++)
 		if (strstr(c->name, word))
-			report(run_case(c, dry_run, &injected), c->name);
-	printf("# %u failures injected in all\n1..%u\n", injected, tests);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+			ksft_test_result(run_case(c, dry_run, &injected), "%s\n", c->name);
+	ksft_print_msg("%u failures injected in all\n", injected);
+	ksft_set_plan(ksft_test_num());
+	return ksft_get_fail_cnt() ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -1,50 +1,18 @@
-/* SPDX-License-Identifier: GPL-2.0-only */
+// SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests of member statuses, shared by all scopes. The including file first defines SCOPE,
- * make_ring() and end_ring().
+ * Member statuses in both scopes
  *
  *	a, b, many[] --- set ---> ring's statuses ---> a, b, or any of them
  */
-#ifndef SELFTESTS_LIB_STATUS_CASES_H
-#define SELFTESTS_LIB_STATUS_CASES_H
+#include "../lib/statuses.h"
+#include "scopes.h"
 
-#include <pthread.h>
-#include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-#include <dmring.h>
-#include "kself.h"
-#include "rig.h"
-
-#define BATCH	64	/* the library's batch size */
-#define MANY	200
 #define WALKS	500
 #define SETTERS	3
 #define JOINERS	2
 #define READERS	2
 
 #define LONGEST	"012345678901234567890123456789012345678901234567890123456789012"
-
-static struct dmring *join(const char *name)
-{
-	struct dmring_opts o = {
-		.size = sizeof(o),
-		.flags = DMRING_SEND_ONLY,
-		.scope = SCOPE,
-		.in_size = 4096,
-	};
-	struct dmring *r = NULL;
-
-	return dmring_attach(&r, name, &o) ? NULL : r;
-}
-
-static void leave(struct dmring **r)
-{
-	if (*r)
-		dmring_detach(*r);
-	*r = NULL;
-}
 
 FIXTURE(status) {
 	const char *name;
@@ -53,127 +21,31 @@ FIXTURE(status) {
 	struct dmring *many[MANY];
 };
 
+FIXTURE_SCOPES(status);
+
 FIXTURE_SETUP(status)
 {
-	self->name = make_ring("status");
-	ASSERT_NE(NULL, self->name);
-	memset(self->many, 0, sizeof(self->many));
-	self->a = join(self->name);
-	self->b = join(self->name);
-	ASSERT_TRUE(self->a && self->b) TH_LOG("%s", dmring_why());
+	test_scope = variant->scope;
+	self->name = add_ring(.slots = 512);
+	self->a = join(self->name, SMALL_MEMBER);
+	self->b = join(self->name, SMALL_MEMBER);
 }
 
-FIXTURE_TEARDOWN(status)
-{
-	int i;
+FIXTURE_WITHOUT_TEARDOWN(status)
 
-	leave(&self->a);
-	leave(&self->b);
-	for (i = 0; i < MANY; i++)
-		leave(&self->many[i]);
-	EXPECT_EQ(0, end_ring(self->name));
-}
-
-/* The statuses from one iteration, and an optional action during it */
-struct seen {
-	int n;
-	struct dmring_member_status s[2 * MANY];
-	int at;		/* call @then and return @result at the nth status; 0 for never */
-	int result;
-	void (*then)(void *arg);
-	void *arg;
-};
-
-static int note(const struct dmring_member_status *s, void *arg)
-{
-	struct seen *seen = arg;
-
-	if (seen->n == 2 * MANY)
-		return -E2BIG;
-	seen->s[seen->n++] = *s;
-	if (seen->n != seen->at)
-		return 0;
-	if (seen->then)
-		seen->then(seen->arg);
-	return seen->result;
-}
-
-/* Collects all statuses that @r sees and checks their order. The caller checks their content. */
-static void look(struct __test_metadata *_metadata, struct dmring *r, struct seen *seen)
-{
-	int i, ret;
-
-	seen->n = 0;
-	ret = dmring_status_each(r, note, seen);
-	ASSERT_EQ(seen->n, ret) TH_LOG("%s", dmring_why());
-	for (i = 0; i < seen->n; i++) {
-		EXPECT_EQ(0, seen->s[i].node);
-		if (i)
-			EXPECT_LT(seen->s[i - 1].member, seen->s[i].member);
-	}
-}
-
-/* Returns how often member @id was listed, and its status in *@s. */
-static int times(const struct seen *seen, uint32_t id, struct dmring_member_status *s)
-{
-	int i, n = 0;
-
-	for (i = 0; i < seen->n; i++) {
-		if (seen->s[i].member == id) {
-			*s = seen->s[i];
-			n++;
-		}
-	}
-	return n;
-}
-
-/* Expects the status of @m exactly once, and compares every byte. */
-static void shows(struct __test_metadata *_metadata, const struct seen *seen,
-		  struct dmring *m, uint32_t state, uint32_t progress, const char *text)
-{
-	char whole[DMRING_STATUS_SIZE] = "";
-	struct dmring_member_status s = {};
-
-	strncpy(whole, text, sizeof(whole) - 1);
-	ASSERT_EQ(1, times(seen, dmring_id(m), &s)) TH_LOG("member %u", dmring_id(m));
-	EXPECT_EQ(state, s.state);
-	EXPECT_EQ(progress, s.progress);
-	EXPECT_EQ(0, memcmp(whole, s.text, sizeof(whole))) TH_LOG("%.64s", s.text);
-}
-
-static int set(struct dmring *r, uint32_t state)
+static void shows_set(const struct seen *seen, struct dmring *m, uint32_t state)
 {
 	char text[16];
 
 	snprintf(text, sizeof(text), "%u", state);
-	return dmring_status_set(r, state, 3 * state, text);
-}
-
-static void shows_set(struct __test_metadata *_metadata, const struct seen *seen, struct dmring *m,
-		      uint32_t state)
-{
-	char text[16];
-
-	snprintf(text, sizeof(text), "%u", state);
-	shows(_metadata, seen, m, state, 3 * state, text);
-}
-
-/* Attaches @many[@from] to @many[@to - 1]. Each sets its index as its status. */
-static void crowd(struct __test_metadata *_metadata, const char *name, struct dmring **many,
-		  int from, int to)
-{
-	for (; from < to; from++) {
-		many[from] = join(name);
-		ASSERT_NE(NULL, many[from]) TH_LOG("%s", dmring_why());
-		ASSERT_EQ(0, set(many[from], from)) TH_LOG("%s", dmring_why());
-	}
+	shows(seen, m, state, 3 * state, text);
 }
 
 TEST_F(status, initially_empty)
 {
 	struct seen seen = {};
 
-	look(_metadata, self->a, &seen);
+	look(self->a, &seen);
 	EXPECT_EQ(0, seen.n);
 }
 
@@ -182,19 +54,19 @@ TEST_F(status, set_and_replaced)
 	struct seen seen = {};
 
 	ASSERT_EQ(0, dmring_status_set(self->a, 1, 50, "half"));
-	look(_metadata, self->b, &seen);
+	look(self->b, &seen);
 	EXPECT_EQ(1, seen.n);
-	shows(_metadata, &seen, self->a, 1, 50, "half");
+	shows(&seen, self->a, 1, 50, "half");
 	/* A reader also sees its own status. */
 	ASSERT_EQ(0, dmring_status_set(self->b, ~0U, 0, "b"));
 	ASSERT_EQ(0, dmring_status_set(self->a, 0, ~0U, "a"));
-	look(_metadata, self->b, &seen);
+	look(self->b, &seen);
 	EXPECT_EQ(2, seen.n);
-	shows(_metadata, &seen, self->a, 0, ~0U, "a");
-	shows(_metadata, &seen, self->b, ~0U, 0, "b");
-	look(_metadata, self->a, &seen);
+	shows(&seen, self->a, 0, ~0U, "a");
+	shows(&seen, self->b, ~0U, 0, "b");
+	look(self->a, &seen);
 	EXPECT_EQ(2, seen.n);
-	shows(_metadata, &seen, self->b, ~0U, 0, "b");
+	shows(&seen, self->b, ~0U, 0, "b");
 }
 
 TEST_F(status, texts)
@@ -204,11 +76,11 @@ TEST_F(status, texts)
 	size_t i;
 
 	ASSERT_EQ(DMRING_STATUS_SIZE - 1, strlen(LONGEST));
-	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+	for (i = 0; i < ARRAY_SIZE(texts); i++) {
 		ASSERT_EQ(0, dmring_status_set(self->a, i, i, texts[i])) TH_LOG("%s", texts[i]);
-		look(_metadata, self->b, &seen);
+		look(self->b, &seen);
 		EXPECT_EQ(1, seen.n);
-		shows(_metadata, &seen, self->a, i, i, texts[i]);
+		shows(&seen, self->a, i, i, texts[i]);
 	}
 }
 
@@ -220,17 +92,15 @@ TEST_F(status, invalid_arguments)
 	EXPECT_EQ(-EINVAL, dmring_status_set(NULL, 3, 4, ""));
 	EXPECT_EQ(-EINVAL, dmring_status_set(self->a, 3, 4, NULL));
 	EXPECT_EQ(-EINVAL, dmring_status_set(self->a, 3, 4, "a\nb"));
-	EXPECT_EQ(-EINVAL, dmring_status_set(self->a, 3, 4, "\x7f"));
-	EXPECT_NE(NULL, strstr(dmring_why(), "control character"));
-	EXPECT_EQ(-ENAMETOOLONG, dmring_status_set(self->a, 3, 4, LONGEST "3"));
-	EXPECT_NE(NULL, strstr(dmring_why(), "63 bytes"));
+	EXPECT_FAILS(-EINVAL, dmring_status_set(self->a, 3, 4, "\x7f"), "control character");
+	EXPECT_FAILS(-ENAMETOOLONG, dmring_status_set(self->a, 3, 4, LONGEST "3"), "63 bytes");
 	EXPECT_EQ(-EINVAL, dmring_status_each(NULL, note, &seen));
 	EXPECT_EQ(-EINVAL, dmring_status_each(self->a, NULL, &seen));
 	EXPECT_NE('\0', dmring_why()[0]);
 	EXPECT_EQ(0, seen.n);
-	look(_metadata, self->b, &seen);
+	look(self->b, &seen);
 	EXPECT_EQ(1, seen.n);
-	shows(_metadata, &seen, self->a, 1, 2, "it stays");
+	shows(&seen, self->a, 1, 2, "it stays");
 }
 
 TEST_F(status, removed_on_detach)
@@ -240,16 +110,15 @@ TEST_F(status, removed_on_detach)
 	ASSERT_EQ(0, set(self->a, 1));
 	ASSERT_EQ(0, set(self->b, 2));
 	leave(&self->a);
-	look(_metadata, self->b, &seen);
+	look(self->b, &seen);
 	EXPECT_EQ(1, seen.n);
-	shows_set(_metadata, &seen, self->b, 2);
+	shows_set(&seen, self->b, 2);
 	/* A new member has no status, even if it reuses the ID. */
-	self->a = join(self->name);
-	ASSERT_NE(NULL, self->a);
-	look(_metadata, self->a, &seen);
+	self->a = join(self->name, SMALL_MEMBER);
+	look(self->a, &seen);
 	EXPECT_EQ(1, seen.n);
 	leave(&self->b);
-	look(_metadata, self->a, &seen);
+	look(self->a, &seen);
 	EXPECT_EQ(0, seen.n);
 }
 
@@ -260,13 +129,13 @@ TEST_F(status, batches)
 	struct seen seen = {};
 	int i, k, n = 0;
 
-	for (i = 0; i < (int)(sizeof(sizes) / sizeof(sizes[0])); i++) {
-		crowd(_metadata, self->name, self->many, n, sizes[i]);
+	for (i = 0; i < (int)ARRAY_SIZE(sizes); i++) {
+		crowd(self->name, self->many, n, sizes[i]);
 		n = sizes[i];
-		look(_metadata, self->a, &seen);
+		look(self->a, &seen);
 		EXPECT_EQ(n, seen.n);
 		for (k = 0; k < n; k++)
-			shows_set(_metadata, &seen, self->many[k], k);
+			shows_set(&seen, self->many[k], k);
 	}
 }
 
@@ -276,16 +145,14 @@ TEST_F(status, set_in_any_order)
 	struct seen seen = {};
 	int i;
 
-	for (i = 0; i < MANY; i++) {
-		self->many[i] = join(self->name);
-		ASSERT_NE(NULL, self->many[i]) TH_LOG("%s", dmring_why());
-	}
+	for (i = 0; i < MANY; i++)
+		self->many[i] = join(self->name, SMALL_MEMBER);
 	for (i = 0; i < MANY; i++)
 		ASSERT_EQ(0, set(self->many[i * 77 % MANY], i * 77 % MANY));
-	look(_metadata, self->a, &seen);
+	look(self->a, &seen);
 	EXPECT_EQ(MANY, seen.n);
 	for (i = 0; i < MANY; i++)
-		shows_set(_metadata, &seen, self->many[i], i);
+		shows_set(&seen, self->many[i], i);
 }
 
 TEST_F(status, callback_stops_iteration)
@@ -294,8 +161,8 @@ TEST_F(status, callback_stops_iteration)
 	struct seen seen = {};
 	int i;
 
-	crowd(_metadata, self->name, self->many, 0, MANY);
-	for (i = 0; i < (int)(sizeof(at) / sizeof(at[0])); i++) {
+	crowd(self->name, self->many, 0, MANY);
+	for (i = 0; i < (int)ARRAY_SIZE(at); i++) {
 		seen.at = at[i];
 		seen.n = 0;
 		seen.result = 7;
@@ -309,7 +176,6 @@ TEST_F(status, callback_stops_iteration)
 }
 
 struct mutator {
-	struct __test_metadata *_metadata;
 	struct dmring *reader;
 	struct dmring **many;
 	const char *name;
@@ -320,7 +186,6 @@ struct mutator {
 static void mutate(void *arg)
 {
 	struct mutator *w = arg;
-	struct __test_metadata *_metadata = w->_metadata;
 	struct seen seen = {};
 	int i;
 
@@ -329,58 +194,55 @@ static void mutate(void *arg)
 		leave(&w->many[BATCH - 1 - i]);
 		leave(&w->many[100 + i]);
 	}
-	crowd(_metadata, w->name, w->many, 0, 5);
-	crowd(_metadata, w->name, w->many, 100, 105);
+	crowd(w->name, w->many, 0, 5);
+	crowd(w->name, w->many, 100, 105);
 	EXPECT_EQ(0, set(w->many[BATCH + 20], 1000));
 	EXPECT_EQ(0, set(w->many[20], 1000));
 	/* The callback may start a nested iteration. */
-	look(_metadata, w->reader, &seen);
+	look(w->reader, &seen);
 	w->shown = seen.n;
 }
 
 TEST_F(status, callback_changes_members)
 {
-	struct mutator w = {
-		._metadata = _metadata,
-		.reader = self->a,
-		.many = self->many,
-		.name = self->name,
-	};
+	struct mutator w = { .reader = self->a, .many = self->many, .name = self->name };
 	struct seen seen = { .at = BATCH, .then = mutate, .arg = &w };
 	int i;
 
-	crowd(_metadata, self->name, self->many, 0, MANY);
-	look(_metadata, self->a, &seen);
+	crowd(self->name, self->many, 0, MANY);
+	look(self->a, &seen);
 	EXPECT_EQ(MANY - 20, w.shown);
 	for (i = 0; i < MANY; i++) {
 		/* Skip members that left or are new. */
 		if (!self->many[i] || i < 5 || (i >= 100 && i < 105))
 			continue;
-		shows_set(_metadata, &seen, self->many[i], i == BATCH + 20 ? 1000 : i);
+		shows_set(&seen, self->many[i], i == BATCH + 20 ? 1000 : i);
 	}
 	/* A member that left before the iteration reached it is not listed. */
 	for (i = 0; i < seen.n; i++)
 		EXPECT_FALSE(seen.s[i].state >= 105 && seen.s[i].state < 110);
 	/* Do not repeat the changes: the IDs of further new members would depend on timing. */
 	seen.at = 0;
-	look(_metadata, self->b, &seen);
+	look(self->b, &seen);
 	EXPECT_EQ(MANY - 20, seen.n);
-	shows_set(_metadata, &seen, self->many[20], 1000);
+	shows_set(&seen, self->many[20], 1000);
 }
 
 /* A child's new members see their ring's statuses. In process scope, that is a separate ring. */
-static int child(const char *name, struct dmring *parents)
+static int child(void *arg)
 {
+	FIXTURE_DATA(status) *self = arg;
+	struct dmring *parents = self->a;
 	struct seen seen = {};
 	struct dmring *r;
 
 	if (dmring_status_set(parents, 5, 5, "child") != -ENOTCONN ||
 	    dmring_status_each(parents, note, &seen) != -ENOTCONN || seen.n)
 		return 1;
-	r = join(name);
-	if (!r || dmring_status_each(r, note, &seen) != (SCOPE == DMRING_PROCESS ? 0 : 1))
+	if (try_attach(&r, self->name, SMALL_MEMBER) ||
+	    dmring_status_each(r, note, &seen) != (in_process_scope() ? 0 : 1))
 		return 2;
-	if (set(r, 6) || dmring_status_each(r, note, &seen) != (SCOPE == DMRING_PROCESS ? 1 : 2))
+	if (set(r, 6) || dmring_status_each(r, note, &seen) != (in_process_scope() ? 1 : 2))
 		return 3;
 	return dmring_detach(r) || dmring_detach(parents) ? 4 : 0;
 }
@@ -388,18 +250,34 @@ static int child(const char *name, struct dmring *parents)
 TEST_F(status, in_a_child)
 {
 	struct seen seen = {};
-	int status;
-	pid_t pid;
 
 	ASSERT_EQ(0, set(self->a, 1));
-	pid = fork();
-	if (!pid)
-		_exit(child(self->name, self->a));
-	ASSERT_EQ(pid, waitpid(pid, &status, 0));
-	EXPECT_EQ(0, status) TH_LOG("the child's status is %#x", status);
-	look(_metadata, self->b, &seen);
+	EXPECT_EQ(0, rig_in_child(child, self));
+	look(self->b, &seen);
 	EXPECT_EQ(1, seen.n);
-	shows_set(_metadata, &seen, self->a, 1);
+	shows_set(&seen, self->a, 1);
+}
+
+/* Statuses do not leak between rings, or into a recreated ring of process scope. */
+TEST_F(status, belongs_to_one_ring)
+{
+	const char *name = add_ring();
+	struct dmring *other = join(name, SMALL_MEMBER);
+	struct seen seen = {};
+
+	ASSERT_EQ(0, set(self->a, 1));
+	look(other, &seen);
+	EXPECT_EQ(0, seen.n);
+	ASSERT_EQ(0, set(other, 2));
+	look(other, &seen);
+	EXPECT_EQ(1, seen.n);
+	shows_set(&seen, other, 2);
+	leave(&other);
+	look(join(name, SMALL_MEMBER), &seen);
+	EXPECT_EQ(0, seen.n);
+	look(self->b, &seen);
+	EXPECT_EQ(1, seen.n);
+	shows_set(&seen, self->a, 1);
 }
 
 /* Threads that concurrently set statuses, attach and detach, and read */
@@ -429,10 +307,10 @@ static void *join_and_leave(void *arg)
 	struct worker *w = arg;
 
 	for (w->done = 0; !__atomic_load_n(w->stop, __ATOMIC_ACQUIRE); w->done++) {
-		struct dmring *r = join(w->name);
+		struct dmring *r;
 
-		w->errors += !r || set(r, w->done);
-		leave(&r);
+		w->errors += try_attach(&r, w->name, SMALL_MEMBER) || set(r, w->done) ||
+			     dmring_detach(r);
 	}
 	return NULL;
 }
@@ -483,7 +361,7 @@ TEST_F(status, threads)
 	bool stop = false;
 	int i;
 
-	crowd(_metadata, self->name, self->many, 0, MANY);
+	crowd(self->name, self->many, 0, MANY);
 	/* Free a low ID. The kernel gives it to new members, which then sort before the others. */
 	leave(&self->b);
 	for (i = 0; i < SETTERS + JOINERS + READERS; i++) {
@@ -494,9 +372,7 @@ TEST_F(status, threads)
 		w[i].many = self->many;
 		w[i].stop = &stop;
 		w[i].r = i < SETTERS ? self->many[i * BATCH] : self->a;
-		ASSERT_EQ(0, pthread_create(&w[i].thread, NULL,
-					    what[(i >= SETTERS) + (i >= SETTERS + JOINERS)],
-					    &w[i]));
+		w[i].thread = start_thread(what[(i >= SETTERS) + (i >= SETTERS + JOINERS)], &w[i]);
 	}
 	for (i = SETTERS + JOINERS; i < SETTERS + JOINERS + READERS; i++)
 		ASSERT_EQ(0, pthread_join(w[i].thread, NULL));
@@ -508,5 +384,3 @@ TEST_F(status, threads)
 		EXPECT_EQ(0, w[i].errors) TH_LOG("worker %d", i);
 	}
 }
-
-#endif /* SELFTESTS_LIB_STATUS_CASES_H */

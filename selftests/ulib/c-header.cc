@@ -3,16 +3,15 @@
 #include <cstring>
 
 #include <dmring.h>
-#include "../lib/ktap.h"
+#include "../lib/check.h"
 
 static void handler(struct dmring *r, const struct dmring_msg *m, void *arg)
 {
-	(void)r;
 	if (m && m->len == 3)
 		__atomic_store_n(static_cast<int *>(arg), 1, __ATOMIC_RELEASE);
 }
 
-static void test_cplusplus()
+extern "C" void cxx_c_header()
 {
 	dmring_opts opts = {};
 	dmring *r = nullptr;
@@ -29,11 +28,4 @@ static void test_cplusplus()
 	CHECK(seen == 1);
 	CHECK(dmring_detach(r) == 0);
 	CHECK(std::strlen(dmring_version()) > 0);
-}
-
-int main()
-{
-	static const ktap_test tests[] = { { "use from C++", test_cplusplus } };
-
-	return ktap_run(tests, 1);
 }

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/* Runs the tests of c-header.cc and wrapper.cc. The harness itself does not compile as C++. */
+#include "../lib/kself.h"
+
+#define CXX_TEST(function, name)	\
+	void function(void);		\
+	TEST(name) { function(); }
+
+CXX_TEST(cxx_c_header, the_c_header_works)
+CXX_TEST(cxx_messages, messages_need_no_allocation)
+CXX_TEST(cxx_topics, topics)
+CXX_TEST(cxx_requests, requests_and_wake)
+CXX_TEST(cxx_errors, errors_are_thrown_with_their_message)
+
+TEST_HARNESS_MAIN
