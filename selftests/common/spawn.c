@@ -1,32 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Unit tests of common/util/spawn.c and backoff.h. Prints KTAP; needs no kernel module. */
-#include <errno.h>
+/* Unit tests of common/util/spawn.c and backoff.h. They need no kernel module. */
 #include <fcntl.h>
-#include <signal.h>
 #include <stddef.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 
 #include "common/util/spawn.h"
-
-#define ARRAY_SIZE(a)	(sizeof(a) / sizeof(*(a)))
+#include "../lib/kself.h"
 
 #define SHELL(script)	((char *[]){ "sh", "-c", script, NULL })
-#define CHECK(condition) do {						\
-	if (!(condition)) {						\
-		printf("# line %d: %s\n", __LINE__, #condition);	\
-		failed = true;						\
-	}								\
-} while (0)
-
-static bool failed;
 
 /* Runs a program to completion and compares what it wrote to stdout and stderr. */
 static bool prints(struct spawn_opts opts, const char *expected)
@@ -48,7 +32,7 @@ static bool prints(struct spawn_opts opts, const char *expected)
 	return !strcmp(output, expected);
 }
 
-static void backoff_doubles_up_to_max(void)
+TEST(backoff_doubles_up_to_max)
 {
 	struct backoff b = { .min = 0.25, .max = 1.5 };
 
@@ -62,7 +46,7 @@ static void backoff_doubles_up_to_max(void)
 	CHECK(backoff_next(&b) == 0.25);
 }
 
-static void errors_are_returned(void)
+static void check_errors(void)
 {
 	struct spawn_opts missing = { .argv = (char *[]){ "/dev/null/none", NULL } };
 	struct spawn_opts bad_dir = { .argv = SHELL(":"), .dir = "/proc/none" };
@@ -72,7 +56,12 @@ static void errors_are_returned(void)
 	CHECK(wait(NULL) == -1 && errno == ECHILD);
 }
 
-static void options_are_applied(void)
+TEST(errors_are_returned)
+{
+	check_errors();
+}
+
+TEST(options_are_applied)
 {
 	struct spawn_opts opts = {
 		.argv = SHELL("read _ _ _ _ _ sid _ </proc/$$/stat; echo $A $(pwd) $((sid - $$));"
@@ -84,7 +73,7 @@ static void options_are_applied(void)
 	CHECK(prints(opts, "b /proc 0\n50\n"));
 }
 
-static void only_requested_descriptors_are_inherited(void)
+TEST(only_requested_descriptors_are_inherited)
 {
 	int zero = open("/dev/zero", O_RDONLY | O_CLOEXEC), leaked = fcntl(zero, F_DUPFD, 9);
 	struct spawn_opts opts = { .argv = SHELL("cd /proc/$$/fd; readlink 0 3 4 9; :") };
@@ -97,7 +86,7 @@ static void only_requested_descriptors_are_inherited(void)
 	close(zero);
 }
 
-static void signals_are_inherited_or_reset(void)
+TEST(signals_are_inherited_or_reset)
 {
 	struct spawn_opts opts = {
 		.argv = (char *[]){ "grep", "-cE", "^Sig(Blk|Ign).*[13579bdf]$|^Name",
@@ -114,7 +103,7 @@ static void signals_are_inherited_or_reset(void)
 	CHECK(prints(opts, "1\n"));
 }
 
-static void child_dies_with_parent(void)
+TEST(child_dies_with_parent)
 {
 	struct spawn_opts opts = {
 		.argv = (char *[]){ "sleep", "20", NULL }, .death_signal = SIGKILL,
@@ -143,7 +132,7 @@ static void run_once(struct spawn_child *child, double run_time)
 	CHECK(!spawn_child_reap(child, &status));
 }
 
-static void restarts_back_off(void)
+TEST(restarts_back_off)
 {
 	struct spawn_child child = { .backoff = { .min = 100, .max = 1000 } };
 
@@ -156,8 +145,8 @@ static void restarts_back_off(void)
 	CHECK(!spawn_child_delay(&child) && backoff_peek(&child.backoff) == 100);
 }
 
-/* Linux 6.1 rejects vfork() after unshare(CLONE_NEWTIME). The filter is permanent: run it last. */
-static void works_without_vfork(void)
+/* Linux 6.1 rejects vfork() after unshare(CLONE_NEWTIME). */
+TEST(works_without_vfork)
 {
 #ifdef SYS_vfork
 	struct sock_filter reject_vfork[] = {
@@ -171,36 +160,7 @@ static void works_without_vfork(void)
 	CHECK(!prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){ 4, reject_vfork }));
 #endif
 	CHECK(prints((struct spawn_opts){ .argv = (char *[]){ "echo", "a", NULL } }, "a\n"));
-	errors_are_returned();
+	check_errors();
 }
 
-#define TEST(function)	{ #function, function }
-
-static const struct {
-	const char *name;
-	void (*run)(void);
-} tests[] = {
-	TEST(backoff_doubles_up_to_max),
-	TEST(errors_are_returned),
-	TEST(options_are_applied),
-	TEST(only_requested_descriptors_are_inherited),
-	TEST(signals_are_inherited_or_reset),
-	TEST(child_dies_with_parent),
-	TEST(restarts_back_off),
-	TEST(works_without_vfork),
-};
-
-int main(void)
-{
-	size_t i, count = ARRAY_SIZE(tests);
-	int status = 0;
-
-	printf("KTAP version 1\n1..%zu\n", count);
-	for (i = 0; i < count; i++) {
-		failed = false;
-		tests[i].run();
-		printf("%s %zu %s\n", failed ? "not ok" : "ok", i + 1, tests[i].name);
-		status |= failed;
-	}
-	return status;
-}
+TEST_HARNESS_MAIN

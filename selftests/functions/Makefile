@@ -1,24 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-only
+#
+# The tests of the supervisor's logic, and the worker that the tests in guests run as a function
 
-TOP := ../..
-PACKAGES := glib-2.0 json-c libmnl liburcu-bp
-CFLAGS ?= -O2 -g
-override CFLAGS += -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -pthread
+PROGS := logic
+OTHER_FILES := worker
+LIBRARIES := services/functions/libfunctions.a services/tables/lib/libdmring-table.a \
+	common/libdmcommon-ev.a common/libdmcommon.a
+include ../lib/programs.mk
+override CPPFLAGS += -I$(TOP)/services/functions $(shell $(PKG_CONFIG) --cflags glib-2.0 json-c)
+override LDLIBS += $(shell $(PKG_CONFIG) --libs glib-2.0 json-c) -lev -lm
 
-all: logic worker
+all: worker
+logic: addresses.o format.o mock.o offers.o relocate.o
 
-logic: logic.c addresses.c format.c mock.c offers.c relocate.c \
-	addresses.h format.h mock.h offers.h relocate.h \
-	$(TOP)/services/functions/libfunctions.a $(TOP)/common/libdmcommon-ev.a \
-	$(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
-	$(CC) $(CFLAGS) -I$(TOP) -I$(TOP)/services/functions -I$(TOP)/ulib/include \
-		-I$(TOP)/include/uapi -o $@ $(filter-out %.h,$^) \
-		$(shell pkg-config --cflags --libs $(PACKAGES)) -lev -lm
-
-worker: worker.c
-	$(CC) $(CFLAGS) -static -o $@ $<
-
-clean:
-	$(RM) logic worker
-
-.PHONY: all clean
+worker: worker.o
+	$(QUIET_LD)$(CC) -pthread $(CFLAGS) $(LDFLAGS) -static -o $@ $<

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of the rules for floating addresses. address.py tests them on a network. */
-#include "addresses.h"
 #include "mock.h"
 
-static void notation(void)
+TEST(notation)
 {
 	static const char *const invalid[][2] = {
 		{ "", "not an IP" }, { "host/24", "not an IP" }, { "192.0.2/24", "not an IP" },
@@ -26,8 +25,8 @@ static void notation(void)
 	for (i = 0; i < G_N_ELEMENTS(invalid); i++)
 		assert_contains(prefix_parse(&p, invalid[i][0]), invalid[i][1]);
 	for (i = 0; i < G_N_ELEMENTS(valid); i++) {
-		g_assert_null(prefix_parse(&p, valid[i][0]));
-		g_assert_cmpstr(p.text, ==, valid[i][1]);
+		ASSERT_NULL(prefix_parse(&p, valid[i][0]));
+		ASSERT_STREQ(valid[i][1], p.text);
 	}
 }
 
@@ -36,15 +35,15 @@ static void check_file(const char *text, const char *part)
 {
 	g_autofree char *error = NULL;
 
-	g_assert_null(mock_write_file("a.conf", text));
+	ASSERT_NULL(mock_write_file("a.conf", text));
 	error = conf_dir_check(&mock.conf, &mock.model);
 	if (part)
 		assert_contains(error, part);
 	else
-		g_assert_cmpstr(error, ==, NULL);
+		ASSERT_NULL(error) TH_LOG("%s", error);
 }
 
-static void conflicts(void)
+TEST(conflicts)
 {
 	struct batch *b;
 
@@ -73,29 +72,29 @@ static void conflicts(void)
 }
 
 /* Agents of 488c9bd exit if the format is not 1. They must never see an address. */
-static void format_follows_addresses(void)
+TEST(format_follows_addresses)
 {
 	struct batch stale;
 
 	mock_reset(1);
-	assert_equal(mock_update_format(), 1);
+	ASSERT_EQ(mock_update_format(), 1);
 	mock_define("a address 192.0.2.9/24 -- x");
-	assert_equal(model_entry(&mock.model, KEY_FORMAT)->format.version, 2);
+	ASSERT_EQ(model_entry(&mock.model, KEY_FORMAT)->format.version, 2);
 	mock_settle();
 	mock_define("a -- x");
-	assert_equal(mock_update_format(), 2);
+	ASSERT_EQ(mock_update_format(), 2);
 	mock_settle();
 
 	stale = *mock_begin();
 	batch_update_format(&stale);
 	mock_define("b address 192.0.2.9/24 -- x");
-	assert_equal(dmring_table_commit(stale.txn, -1), -EAGAIN);
+	ASSERT_EQ(dmring_table_commit(stale.txn, -1), -EAGAIN);
 	mock_define("b -- x");
 	mock_settle();
-	assert_equal(mock_update_format(), 1);
+	ASSERT_EQ(mock_update_format(), 1);
 }
 
-static void no_rollback_for_several_instances(void)
+TEST(no_rollback_for_several_instances)
 {
 	mock_reset(1);
 	mock_define("a address 192.0.2.9/24 -- x");
@@ -105,13 +104,5 @@ static void no_rollback_for_several_instances(void)
 	assert_contains(mock_alert("a"), "rolled back");
 	mock_define("a count 2 version 1 -- x");
 	mock_settle();
-	g_assert_cmpstr(model_function(&mock.model, "a")->halted, ==, "");
-}
-
-void addresses_add_tests(void)
-{
-	g_test_add_func("/addresses/notation", notation);
-	g_test_add_func("/addresses/conflicts", conflicts);
-	g_test_add_func("/addresses/format-follows-addresses", format_follows_addresses);
-	g_test_add_func("/addresses/no-rollback-for-several", no_rollback_for_several_instances);
+	ASSERT_STREQ("", model_function(&mock.model, "a")->halted);
 }

@@ -2,7 +2,6 @@
 /* Tests that the stored table, including its hashes, is byte-compatible with commit 488c9bd */
 #include <stdlib.h>
 
-#include "format.h"
 #include "mock.h"
 
 static GQueue changes;	/* lines in the syntax of the transcript, not yet compared */
@@ -45,7 +44,7 @@ static void run_step(char *args)
 		key = next_word(&args);
 		mock_put(key, args);
 	} else if (!strcmp(step, "file")) {
-		g_assert_null(mock_write_file("a.conf", args));
+		ASSERT_NULL(mock_write_file("a.conf", args));
 		mock_set_host(1, true);
 		mock_set_host(2, true);
 	} else {
@@ -58,16 +57,16 @@ static void expect_change(const char *expected)
 {
 	g_autofree char *change = g_queue_pop_head(&changes);
 
-	g_assert_cmpstr(change, ==, expected);
+	ASSERT_STREQ(expected ?: "(no change)", change ?: "(no change)");
 }
 
-static void transcript(void)
+TEST(transcript)
 {
-	const char *path = g_test_get_filename(G_TEST_DIST, "format-1.txt", NULL);
+	const char *path = "format-1.txt";
 	g_autofree char *text = NULL;
 	char *rest, *line;
 
-	g_assert_true(g_file_get_contents(path, &text, NULL, NULL));
+	ASSERT_TRUE(g_file_get_contents(path, &text, NULL, NULL));
 	mock_reset(2);
 	mock.model.changed = record_change;
 	for (rest = text; (line = strsep(&rest, "\n"));) {
@@ -87,11 +86,11 @@ static void assert_encoding(const struct record_field *fields, const void *recor
 {
 	struct json_object *json = record_encode(fields, record);
 
-	g_assert_cmpstr(json_text(json), ==, expected);
+	ASSERT_STREQ(expected, json_text(json));
 	json_object_put(json);
 }
 
-static void status_entries(void)
+TEST(status_entries)
 {
 	struct instance_status status = { .state = STATE_WAITING, .revision = "ab", .since = 17 };
 
@@ -105,7 +104,7 @@ static void status_entries(void)
 			"{\"state\":\"failed\",\"revision\":\"ab\",\"since\":17,\"restarts\":4,\"steady\":false,\"detail\":\"d\",\"failures\":3,\"failure\":\"f\"}");
 }
 
-static void other_entries(void)
+TEST(other_entries)
 {
 	const struct host_info host = { .name = "h", .files = "a", .fence = 9, .files_error = "e" };
 	const struct lock_info lock = { .node = 1, .session = 7, .lease = 2300 };
@@ -117,11 +116,4 @@ static void other_entries(void)
 	assert_encoding(schema_lock, &lock, "{\"node\":1,\"session\":7,\"lease\":2300}");
 	assert_encoding(schema_format, &format, "{\"version\":1}");
 	assert_encoding(schema_alert, &alert, "{\"text\":\"t\",\"command\":\"\"}");
-}
-
-void format_add_tests(void)
-{
-	g_test_add_func("/format/transcript", transcript);
-	g_test_add_func("/format/status-entries", status_entries);
-	g_test_add_func("/format/other-entries", other_entries);
 }

@@ -5,11 +5,7 @@
 #include "agent/lock.h"
 #include "cli/drain.h"
 #include "cli/verbs.h"
-#include "addresses.h"
-#include "format.h"
 #include "mock.h"
-#include "offers.h"
-#include "relocate.h"
 
 #define load(node)	count_entries(KEY_INSTANCE, node)
 
@@ -32,10 +28,10 @@ static void assert_balanced(unsigned int total, double slack)
 	unsigned int i;
 
 	for (i = 0; i < l->host_count; i++) {
-		g_assert_cmpfloat_with_epsilon(l->hosts[i].load, mean, MAX(mean / 10, slack));
+		ASSERT_TRUE(ABS(l->hosts[i].load - mean) < MAX(mean / 10, slack));
 		total -= l->hosts[i].load;
 	}
-	assert_equal(total, 0);
+	ASSERT_EQ(total, 0);
 	layout_free(l);
 }
 
@@ -48,21 +44,21 @@ static void lose_and_regain(unsigned int hosts, unsigned int total, unsigned int
 		count = g_random_int_range(1, MIN(left, largest) + 1);
 		mock_define("f%u count %u -- x", left, count);
 	}
-	assert_equal(mock_settle(), 0);
+	ASSERT_EQ(mock_settle(), 0);
 	assert_balanced(total, 1);
 	share = load(lost);
 	mock_set_host(lost, false);
-	assert_equal(mock_settle(), share);
+	ASSERT_EQ(mock_settle(), share);
 	assert_balanced(total, 2);
 	mock_set_host(lost, true);
-	assert_equal(mock_settle(), 0);
+	ASSERT_EQ(mock_settle(), 0);
 	mock_put(KEY_REBALANCE, "{}");
-	g_assert_cmpuint(mock_settle(), <=, 2 * share + 2);
-	g_assert_null(model_entry(&mock.model, KEY_REBALANCE));
+	ASSERT_LE(mock_settle(), 2 * share + 2);
+	ASSERT_NULL(model_entry(&mock.model, KEY_REBALANCE));
 	assert_balanced(total, 1);
 }
 
-static void placement(void)
+TEST(placement)
 {
 	int i;
 
@@ -74,49 +70,49 @@ static void placement(void)
 	lose_and_regain(128, 10000, 1000);
 }
 
-static void too_few_hosts(void)
+TEST(too_few_hosts)
 {
 	mock_reset(3);
 	mock_define("a count 5 hosts 1,2,4 at http://localhost:1 -- x");
 	mock_define("b count 2 at http://localhost:1 -- x");
 	mock_define("c count 6 at http://localhost:{port} -- x");
 	mock_settle();
-	assert_equal(load(0), 9);
-	assert_equal(count_entries(KEY_INSTANCE "b/", 3), 1);
-	assert_equal(count_entries(KEY_ALERT, 0), 0);
+	ASSERT_EQ(load(0), 9);
+	ASSERT_EQ(count_entries(KEY_INSTANCE "b/", 3), 1);
+	ASSERT_EQ(count_entries(KEY_ALERT, 0), 0);
 	mock.time += GRACE_PERIOD_S;
 	mock_settle();
 	assert_contains(mock_alert("a"), "no host available for 3 of 5");
 	mock_put(KEY_FUNCTION "a", NULL);
 	mock_settle();
-	assert_equal(load(0), 8);
-	assert_equal(count_entries(KEY_ALERT, 0) + count_entries(KEY_REVISION "a/", 0), 0);
+	ASSERT_EQ(load(0), 8);
+	ASSERT_EQ(count_entries(KEY_ALERT, 0) + count_entries(KEY_REVISION "a/", 0), 0);
 }
 
-static void agent_restart(void)
+TEST(agent_restart)
 {
 	mock_reset(3);
 	memcpy(mock.view, (__u32[]){ 1, 2, 3, 0 }, 4 * sizeof(*mock.view));
 	mock_define("a count 6 -- x");
 	mock_settle();
 	mock_set_host(3, false);
-	assert_equal(mock_settle(), 0);
+	ASSERT_EQ(mock_settle(), 0);
 	mock.time += GRACE_PERIOD_S;
-	assert_equal(mock_settle(), 2);
+	ASSERT_EQ(mock_settle(), 2);
 }
 
 static void assert_replaces_singly(int steps)
 {
 	while (steps--) {
-		assert_equal(mock_supervise(), 1);
+		ASSERT_EQ(mock_supervise(), 1);
 		supervisor_reset(&mock.supervisor);
-		assert_equal(mock_supervise(), 0);
+		ASSERT_EQ(mock_supervise(), 0);
 		mock_report();
 	}
-	assert_equal(mock_supervise(), 0);
+	ASSERT_EQ(mock_supervise(), 0);
 }
 
-static void rolling_update(void)
+TEST(rolling_update)
 {
 	mock_reset(4);
 	mock_define("a count 4 dir / user u -- x");
@@ -125,21 +121,21 @@ static void rolling_update(void)
 	assert_replaces_singly(0);
 	mock_define("a count 4 -- y");
 	assert_replaces_singly(4);
-	assert_equal(count_entries(KEY_REVISION, 0), 1);
+	ASSERT_EQ(count_entries(KEY_REVISION, 0), 1);
 	mock_define("a count 4 version 3 -- y");
 	assert_replaces_singly(3 + 3);
 	assert_contains(mock_alert("a"), "update rolled back: instance 3 on host 3: bad");
 	mock_define("a count 4 -- y");
 	assert_replaces_singly(0);
-	assert_equal(count_entries(KEY_ALERT, 0), 0);
+	ASSERT_EQ(count_entries(KEY_ALERT, 0), 0);
 	mock_define("a count 4 hosts 1,2 -- y");
 	assert_replaces_singly(2);
 	mock_put(KEY_DRAIN "2", "{}");
 	assert_replaces_singly(2);
-	assert_equal(load(1), 4);
+	ASSERT_EQ(load(1), 4);
 }
 
-static void stopped_stays_stopped(void)
+TEST(stopped_stays_stopped)
 {
 	struct batch *b;
 
@@ -152,48 +148,48 @@ static void stopped_stays_stopped(void)
 	mock_settle();
 	mock_define("a version 1 -- y");
 	mock_settle();
-	g_assert_cmpstr(mock_alert("a"), ==, "instance 1 on host 1: bad");
-	assert_equal(count_entries(KEY_REVISION, 0), 1);
+	ASSERT_STREQ("instance 1 on host 1: bad", mock_alert("a"));
+	ASSERT_EQ(count_entries(KEY_REVISION, 0), 1);
 }
 
-static void update_without_free_address(void)
+TEST(update_without_free_address)
 {
 	mock_reset(3);
 	mock_define("a count 3 at http://localhost:1 -- x");
 	mock_define("b count 3 at http://localhost:2 -- x");
 	mock_settle();
 	mock_define("a count 3 at http://localhost:2 -- x");
-	assert_equal(mock_settle(), 0);
-	assert_equal(load(0), 6);
+	ASSERT_EQ(mock_settle(), 0);
+	ASSERT_EQ(load(0), 6);
 	assert_contains(mock_alert("a"), "update rolled back: the \"at\" address is in use");
 }
 
-static void moves_to_bad_host_stop(void)
+TEST(moves_to_bad_host_stop)
 {
 	mock_reset(3);
 	mock_define("a count 6 hosts 1,2 version 3 -- x");
 	mock_settle();
 	mock_define("a count 6 hosts 3 version 3 -- x");
-	assert_equal(mock_settle(), 1);
+	ASSERT_EQ(mock_settle(), 1);
 	mock_define("a count 6 version 3 -- x");
 	mock_put(KEY_REBALANCE, "{}");
-	assert_equal(mock_settle(), 1);
-	assert_equal(load(3), 0);
-	g_assert_null(model_entry(&mock.model, KEY_REBALANCE));
+	ASSERT_EQ(mock_settle(), 1);
+	ASSERT_EQ(load(3), 0);
+	ASSERT_NULL(model_entry(&mock.model, KEY_REBALANCE));
 }
 
-static void host_dies_during_update(void)
+TEST(host_dies_during_update)
 {
 	mock_reset(2);
 	mock_define("a count 2 -- x");
 	mock_settle();
 	mock_define("a count 2 -- y");
-	assert_equal(mock_supervise(), 1);
+	ASSERT_EQ(mock_supervise(), 1);
 	mock_set_host(2, false);
-	assert_equal(mock_supervise(), 1);
+	ASSERT_EQ(mock_supervise(), 1);
 	assert_contains(model_entry(&mock.model, KEY_INSTANCE "a/2")->placement.revision,
 			model_function(&mock.model, "a")->stable);
-	assert_equal(mock_settle(), 1);
+	ASSERT_EQ(mock_settle(), 1);
 }
 
 /* Makes the requested revision the stable one, without a step of the supervisor. */
@@ -219,13 +215,13 @@ static void assert_drain(const char *definition, bool blocked)
 	mock_put(KEY_DRAIN "1", "{}");
 	prove("a");
 	l = layout_new(&mock.model, NULL);
-	assert_equal(drain_is_blocked(l, model_entry(&mock.model, KEY_STATE "1/a/1")), blocked);
+	ASSERT_EQ(drain_is_blocked(l, model_entry(&mock.model, KEY_STATE "1/a/1")), blocked);
 	layout_free(l);
 	mock_settle();
-	assert_equal(load(1), blocked);
+	ASSERT_EQ(load(1), blocked);
 }
 
-static void drain_agrees_with_supervisor(void)
+TEST(drain_agrees_with_supervisor)
 {
 	assert_drain("a count 2 hosts 1,2 version 2 -- x", true);
 	assert_drain("a count 2 version 2 -- x", false);
@@ -235,20 +231,20 @@ static void drain_agrees_with_supervisor(void)
 	assert_drain("a -- x", false);
 }
 
-static void shutdown_of_most_hosts_moves_nothing(void)
+TEST(shutdown_of_most_hosts_moves_nothing)
 {
 	mock_reset(1);
-	g_assert_true(drain_is_futile(&mock.model, 1, 1));
+	ASSERT_TRUE(drain_is_futile(&mock.model, 1, 1));
 	mock_reset(2);
-	g_assert_false(drain_is_futile(&mock.model, 1, 2));
+	ASSERT_FALSE(drain_is_futile(&mock.model, 1, 2));
 	mock_reset(5);
 	mock_put(KEY_DRAIN "2", "{}");
-	g_assert_false(drain_is_futile(&mock.model, 1, 5));
+	ASSERT_FALSE(drain_is_futile(&mock.model, 1, 5));
 	mock_set_host(3, false);
-	g_assert_true(drain_is_futile(&mock.model, 1, 5));
+	ASSERT_TRUE(drain_is_futile(&mock.model, 1, 5));
 }
 
-static void superseded_supervisor(void)
+TEST(superseded_supervisor)
 {
 	struct batch late;
 
@@ -258,7 +254,7 @@ static void superseded_supervisor(void)
 	late = *mock_begin();
 	supervisor_step(&mock.supervisor, &late, mock.view, &mock.conf, mock.time);
 	mock_set_host(1, true);
-	assert_equal(dmring_table_commit(late.txn, -1), -EAGAIN);
+	ASSERT_EQ(dmring_table_commit(late.txn, -1), -EAGAIN);
 }
 
 static bool acquires(const struct lock_holder *h, double time)
@@ -274,24 +270,24 @@ static bool acquires(const struct lock_holder *h, double time)
 }
 
 /* The old holder's lease applies, even if its clock is 10 % slow and the new one's is 10 % fast. */
-static void fence(void)
+TEST(fence)
 {
 	struct lock_holder old = { .node = 1, .lease = 100, .wanted = 100 };
 	struct lock_holder new = { .node = 2, .lease = 2, .wanted = 2, .session = 7 };
 
 	mock_reset(2);
 	old.session = model_entry(&mock.model, KEY_HOST "1")->owner;
-	g_assert_false(acquires(&old, 100));
+	ASSERT_FALSE(acquires(&old, 100));
 	mock_put(KEY_STATE "2/a/3", "{'state':'stopping'}");
-	g_assert_false(acquires(&old, 200));
+	ASSERT_FALSE(acquires(&old, 200));
 	mock_put(KEY_STATE "2/a/3", NULL);
-	g_assert_true(acquires(&old, 200));
-	g_assert_false(acquires(&new, 900));
+	ASSERT_TRUE(acquires(&old, 200));
+	ASSERT_FALSE(acquires(&new, 900));
 	mock_set_host(1, false);
-	g_assert_false(acquires(&new, 1000));
-	g_assert_false(acquires(&new, 1000 + old.lease / 0.9 * 1.1));
-	g_assert_true(acquires(&new, 1000 + lock_fence_time(old.lease)));
-	assert_equal(lock_token(&old, &mock.model, "a"), 0);
+	ASSERT_FALSE(acquires(&new, 1000));
+	ASSERT_FALSE(acquires(&new, 1000 + old.lease / 0.9 * 1.1));
+	ASSERT_TRUE(acquires(&new, 1000 + lock_fence_time(old.lease)));
+	ASSERT_EQ(lock_token(&old, &mock.model, "a"), 0);
 }
 
 static bool always(const char *function)
@@ -311,28 +307,28 @@ static __u64 lease_after_pass(struct lock_holder *h, double wanted, double time)
 }
 
 /* Other hosts fence by the lease in the lock, so the holder must never rely on a longer one. */
-static void lease_changes(void)
+TEST(lease_changes)
 {
 	struct lock_holder h = { .node = 1, .lease = 5, .wanted = 5 };
 	__u64 token;
 
 	mock_reset(2);
 	h.session = model_entry(&mock.model, KEY_HOST "1")->owner;
-	g_assert_true(acquires(&h, 100));
+	ASSERT_TRUE(acquires(&h, 100));
 	token = lock_token(&h, &mock.model, "a");
-	assert_equal(lease_after_pass(&h, 20, 101), 20);
-	assert_equal((int)h.lease, 5);
-	assert_equal(lease_after_pass(&h, 20, 102), 20);
-	assert_equal((int)h.lease, 20);
+	ASSERT_EQ(lease_after_pass(&h, 20, 101), 20);
+	ASSERT_EQ((int)h.lease, 5);
+	ASSERT_EQ(lease_after_pass(&h, 20, 102), 20);
+	ASSERT_EQ((int)h.lease, 20);
 
-	assert_equal(lease_after_pass(&h, 3, 200), 20);
-	assert_equal((int)h.lease, 3);
-	assert_equal(lease_after_pass(&h, 3, 219), 20);
-	assert_equal(lease_after_pass(&h, 3, 221), 3);
-	assert_equal(lock_token(&h, &mock.model, "a"), token);
+	ASSERT_EQ(lease_after_pass(&h, 3, 200), 20);
+	ASSERT_EQ((int)h.lease, 3);
+	ASSERT_EQ(lease_after_pass(&h, 3, 219), 20);
+	ASSERT_EQ(lease_after_pass(&h, 3, 221), 3);
+	ASSERT_EQ(lock_token(&h, &mock.model, "a"), token);
 }
 
-static void invalid_files(void)
+TEST(invalid_files)
 {
 	static const char *const cases[][2] = {
 		{ "a -- x", "must start with" },
@@ -355,38 +351,37 @@ static void invalid_files(void)
 	mock_write_file("a.conf", NULL);
 }
 
-static void files_must_match(void)
+TEST(files_must_match)
 {
 	static const char from_windows[] =
 		"\ufeff# it's\r\nRUN\u00a0r a \\\r\n Count 2 -- x \"y z\" # it's";
 
 	mock_reset(2);
-	g_assert_null(mock_write_file("a.conf",
-				      "run r a count 2 -- x 'y z'\nrun other b -- x"));
-	g_assert_null(mock_write_file("B.CONF", from_windows));
+	ASSERT_NULL(mock_write_file("a.conf", "run r a count 2 -- x 'y z'\nrun other b -- x"));
+	ASSERT_NULL(mock_write_file("B.CONF", from_windows));
 	mock_set_host(1, true);
 	mock_settle();
 	mock.time += GRACE_PERIOD_S;
 	mock_settle();
 	assert_contains(mock_alert(ALERT_CONF_DIR), "hosts 1 and 2 have different files");
-	assert_equal(load(0), 0);
+	ASSERT_EQ(load(0), 0);
 	mock_set_host(2, true);
 	mock_settle();
-	assert_equal(load(0), 2);
+	ASSERT_EQ(load(0), 2);
 	mock_define("a count 3 -- x 'y z'");
 	assert_contains(mock_write_file("B.CONF", "run r a -- x"), "defined differently");
 	mock_settle();
-	assert_equal(load(0), 3);
+	ASSERT_EQ(load(0), 3);
 	mock_write_file("a.conf", NULL);
 	mock_write_file("B.CONF", NULL);
 	mock_set_host(1, true);
 	mock_set_host(2, true);
 	mock_settle();
-	assert_equal(load(0) + count_entries(KEY_ALERT, 0), 0);
+	ASSERT_EQ(load(0) + count_entries(KEY_ALERT, 0), 0);
 }
 
 /* "ringctl run RING VERB" could never define a function with the name of a verb. */
-static void verbs_are_reserved(void)
+TEST(verbs_are_reserved)
 {
 	const struct verb *v;
 	char line[64];
@@ -400,27 +395,11 @@ static void verbs_are_reserved(void)
 
 int main(int argc, char **argv)
 {
-	g_test_init(&argc, &argv, NULL);
+	g_autofree char *program_dir = g_path_get_dirname(argv[0]);
+
+	/* format.c reads its transcript from this directory. */
+	if (chdir(program_dir))
+		return EXIT_FAILURE;
 	mock.dir = g_dir_make_tmp(NULL, NULL);
-	g_test_add_func("/placement", placement);
-	g_test_add_func("/too-few-hosts", too_few_hosts);
-	g_test_add_func("/agent-restart", agent_restart);
-	g_test_add_func("/rolling-update", rolling_update);
-	g_test_add_func("/stopped-stays-stopped", stopped_stays_stopped);
-	g_test_add_func("/update-without-free-address", update_without_free_address);
-	g_test_add_func("/moves-to-bad-host-stop", moves_to_bad_host_stop);
-	g_test_add_func("/host-dies-during-update", host_dies_during_update);
-	g_test_add_func("/drain-agrees-with-supervisor", drain_agrees_with_supervisor);
-	g_test_add_func("/shutdown-of-most-hosts", shutdown_of_most_hosts_moves_nothing);
-	g_test_add_func("/superseded-supervisor", superseded_supervisor);
-	g_test_add_func("/fence", fence);
-	g_test_add_func("/lease-changes", lease_changes);
-	g_test_add_func("/invalid-files", invalid_files);
-	g_test_add_func("/files-must-match", files_must_match);
-	g_test_add_func("/verbs-are-reserved", verbs_are_reserved);
-	addresses_add_tests();
-	format_add_tests();
-	offers_add_tests();
-	relocate_add_tests();
-	return g_test_run() || remove(mock.dir);
+	return test_harness_run(argc, argv) || remove(mock.dir);
 }

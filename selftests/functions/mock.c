@@ -18,14 +18,14 @@ struct batch *mock_begin(void)
 {
 	static struct batch b;
 
-	assert_equal(batch_begin(&b, &mock.model), 0);
+	ASSERT_EQ(batch_begin(&b, &mock.model), 0);
 	return &b;
 }
 
 bool mock_commit(struct batch *b)
 {
-	g_assert_cmpint(dmring_table_commit(b->txn, -1), >, 0);
-	assert_equal(model_update(&mock.model), 0);
+	ASSERT_GT(dmring_table_commit(b->txn, -1), 0);
+	ASSERT_EQ(model_update(&mock.model), 0);
 	return b->bytes;
 }
 
@@ -61,7 +61,7 @@ void mock_reset(unsigned int hosts)
 		g_tree_unref(m->entries);
 	}
 	*m = (struct model){ .changed = count_move };
-	assert_equal(dmring_table_open(&m->table, "t", &o, -1), 0);
+	ASSERT_EQ(dmring_table_open(&m->table, "t", &o, -1), 0);
 	supervisor_reset(&mock.supervisor);
 	conf_dir_read(&mock.conf, mock.dir, "r");
 	mock.view[0] = 0;
@@ -81,11 +81,11 @@ void mock_define(const char *fmt, ...)
 	va_start(args, fmt);
 	line = g_strdup_vprintf(fmt, args);
 	va_end(args);
-	g_assert_true(g_shell_parse_argv(line, &w.argc, &argv, NULL));
+	ASSERT_TRUE(g_shell_parse_argv(line, &w.argc, &argv, NULL));
 	w.argv = argv;
 	d = definition_parse(&w);
 	g_strfreev(argv);
-	g_assert_nonnull(d);
+	ASSERT_TRUE(d);
 	definition_store(d, b);
 	definition_free(d);
 	mock_commit(b);
@@ -105,11 +105,12 @@ const char *mock_write_file(const char *name, const char *text)
 	g_autofree char *path = g_build_filename(mock.dir, name, NULL);
 
 	/* Without the flag, some versions of GLib do not truncate the file. */
-	if (text)
-		g_assert_true(g_file_set_contents_full(path, text, -1,
-						       G_FILE_SET_CONTENTS_CONSISTENT, 0600, NULL));
-	else
-		assert_equal(remove(path), 0);
+	if (text) {
+		ASSERT_TRUE(g_file_set_contents_full(path, text, -1,
+						     G_FILE_SET_CONTENTS_CONSISTENT, 0600, NULL));
+	} else {
+		ASSERT_EQ(remove(path), 0);
+	}
 	conf_dir_read(&mock.conf, mock.dir, "r");
 	return mock.conf.error;
 }
@@ -128,7 +129,7 @@ unsigned int mock_supervise(void)
 
 	moves = 0;
 	do {
-		g_assert_true(steps_left--);
+		ASSERT_TRUE(steps_left--);
 		b = mock_begin();
 		supervisor_step(&mock.supervisor, b, mock.view, &mock.conf, mock.time);
 	} while (mock_commit(b));
@@ -140,7 +141,7 @@ static void report_instance(const struct instance *in, struct batch *b)
 	const struct revision *r = model_revision(b->model, in->function->name, in->revision);
 	struct instance_status status = { .state = STATE_RUNNING, .steady = true };
 
-	g_assert_nonnull(r);
+	ASSERT_TRUE(r);
 	if (strtoul(r->version, NULL, 10) == in->host->node)
 		status = (struct instance_status){
 			.state = STATE_FAILED, .failures = BROKEN_FAILURES, .failure = "bad",

@@ -4,8 +4,7 @@
 #define SELFTESTS_FUNCTIONS_MOCK_H
 
 #include "scheduler/supervisor.h"
-
-#define assert_equal(a, b)	g_assert_cmpint(a, ==, b)
+#include "../lib/kself.h"
 
 /**
  * struct mock - the state of the fixture
@@ -26,8 +25,8 @@ extern struct mock mock;
 
 static inline void assert_contains(const char *text, const char *part)
 {
-	if (!text || !strstr(text, part))
-		g_assert_cmpstr(text, ==, part);
+	ASSERT_TRUE(text && strstr(text, part))
+		TH_LOG("expected \"%s\" in \"%s\"", part, text ?: "(no text)");
 }
 
 /* Starts over with an empty table and agents on hosts 1 to @hosts. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of the rules for "at tcp://", "sticky" and "any-origin". suite.py runs such functions. */
 #include "mock.h"
-#include "offers.h"
 
 #define NAME_21	"abcdefghijklmnopqrstu"
 #define NAME_29	NAME_21 "vwxyz012"
@@ -19,7 +18,7 @@ static const char *write_definition(const char *name, const char *options)
 	return mock_write_file("a.conf", line);
 }
 
-static void syntax(void)
+TEST(syntax)
 {
 	static const char *const invalid[][3] = {
 		{ "a", "at tcp://db", "needs a URL" },
@@ -37,13 +36,13 @@ static void syntax(void)
 
 	for (i = 0; i < G_N_ELEMENTS(invalid); i++)
 		assert_contains(write_definition(invalid[i][0], invalid[i][1]), invalid[i][2]);
-	g_assert_null(write_definition(NAME_21, "at unix:/s health / sticky any-origin"));
-	g_assert_null(write_definition(NAME_29, "at unix:/s any-origin"));
-	g_assert_null(write_definition(NAME_29 "x", "at tcp://127.0.0.1:5432"));
+	ASSERT_NULL(write_definition(NAME_21, "at unix:/s health / sticky any-origin"));
+	ASSERT_NULL(write_definition(NAME_29, "at unix:/s any-origin"));
+	ASSERT_NULL(write_definition(NAME_29 "x", "at tcp://127.0.0.1:5432"));
 	mock_write_file("a.conf", NULL);
 }
 
-static void rejected_beside_old_agents(void)
+TEST(rejected_beside_old_agents)
 {
 	char *error;
 	size_t i;
@@ -52,15 +51,15 @@ static void rejected_beside_old_agents(void)
 	mock_put(KEY_HOST "1", "{\"format\":3}");
 	for (i = 0; i < G_N_ELEMENTS(new_options); i++) {
 		mock_put(KEY_HOST "2", i ? "{\"name\":\"b\"}" : "{\"name\":\"b\",\"format\":2}");
-		g_assert_null(write_definition("a", "at http://127.0.0.1:1 health /"));
-		g_assert_null(conf_dir_check(&mock.conf, &mock.model));
-		g_assert_null(write_definition("a", new_options[i][0]));
+		ASSERT_NULL(write_definition("a", "at http://127.0.0.1:1 health /"));
+		ASSERT_NULL(conf_dir_check(&mock.conf, &mock.model));
+		ASSERT_NULL(write_definition("a", new_options[i][0]));
 		error = conf_dir_check(&mock.conf, &mock.model);
 		assert_contains(error, new_options[i][1]);
 		assert_contains(error, "host 2 (b) is too old");
 		g_free(error);
 		mock_put(KEY_HOST "2", "{\"format\":3}");
-		g_assert_null(conf_dir_check(&mock.conf, &mock.model));
+		ASSERT_NULL(conf_dir_check(&mock.conf, &mock.model));
 	}
 	mock_write_file("a.conf", NULL);
 }
@@ -71,42 +70,34 @@ static __u64 format(void)
 }
 
 /* An older agent that was down during the definition must exit when it returns. */
-static void format_follows_options(void)
+TEST(format_follows_options)
 {
 	size_t i;
 
 	mock_reset(1);
 	for (i = 0; i < G_N_ELEMENTS(new_options); i++) {
 		mock_define("a %s -- x", new_options[i][0]);
-		assert_equal(format(), 3);
+		ASSERT_EQ(format(), 3);
 		mock_settle();
 		mock_define("a at unix:/s -- x");
-		assert_equal(mock_update_format(), 3);
+		ASSERT_EQ(mock_update_format(), 3);
 		mock_settle();
-		assert_equal(mock_update_format(), 1);
+		ASSERT_EQ(mock_update_format(), 1);
 	}
 }
 
-static void address_does_not_lower_format(void)
+TEST(address_does_not_lower_format)
 {
 	struct batch *b;
 
 	mock_reset(1);
-	g_assert_null(mock_write_file("a.conf", "run r a at unix:/s sticky -- x\n"
+	ASSERT_NULL(mock_write_file("a.conf", "run r a at unix:/s sticky -- x\n"
 				      "run r b address 192.0.2.9/24 -- x"));
 	b = mock_begin();
 	conf_dir_apply(&mock.conf, b);
 	mock_commit(b);
-	assert_equal(format(), 3);
+	ASSERT_EQ(format(), 3);
 	mock_define("c address 192.0.2.8/24 -- x");
-	assert_equal(format(), 3);
+	ASSERT_EQ(format(), 3);
 	mock_write_file("a.conf", NULL);
-}
-
-void offers_add_tests(void)
-{
-	g_test_add_func("/offers/syntax", syntax);
-	g_test_add_func("/offers/rejected-beside-old-agents", rejected_beside_old_agents);
-	g_test_add_func("/offers/format-follows-options", format_follows_options);
-	g_test_add_func("/offers/address-does-not-lower-format", address_does_not_lower_format);
 }

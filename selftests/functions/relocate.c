@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of moving instances away from hosts on which they keep failing */
 #include "mock.h"
-#include "relocate.h"
 
 #define MOVED	"; it was moved to another host"
 
@@ -30,7 +29,7 @@ static unsigned int fail_until_moved(void)
 	unsigned int failures = 0;
 
 	do {
-		g_assert_cmpuint(failures, <, 100);
+		ASSERT_LT(failures, 100);
 		report(STATE_FAILED, ++failures);
 		supervisor_reset(&mock.supervisor);
 	} while (!mock_supervise());
@@ -45,25 +44,25 @@ static void start(unsigned int hosts, const char *definition)
 	mock_settle();
 }
 
-static void moves_and_names_host(void)
+TEST(moves_and_names_host)
 {
 	start(3, "a -- x");
 	mock_put(KEY_HOST "1", "{'name':'web-1'}");
-	assert_equal(fail_until_moved(), BROKEN_FAILURES);
-	assert_equal(mock_settle(), 0);
-	assert_equal(host_of(1), 2);
-	g_assert_cmpstr(mock_alert("a"), ==, "instance 1 on host 1 (web-1): bad" MOVED);
+	ASSERT_EQ(fail_until_moved(), BROKEN_FAILURES);
+	ASSERT_EQ(mock_settle(), 0);
+	ASSERT_EQ(host_of(1), 2);
+	ASSERT_STREQ("instance 1 on host 1 (web-1): bad" MOVED, mock_alert("a"));
 	mock_set_host(2, false);
 	mock_settle();
-	assert_equal(host_of(1), 3);
+	ASSERT_EQ(host_of(1), 3);
 	assert_contains(mock_alert("a"), "host 1 (web-1)");
 	mock_set_host(3, false);
 	mock_settle();
-	assert_equal(host_of(1), 1);
-	g_assert_cmpstr(mock_alert("a"), ==, "");
+	ASSERT_EQ(host_of(1), 1);
+	ASSERT_STREQ("", mock_alert("a"));
 }
 
-static void backs_off(void)
+TEST(backs_off)
 {
 	static const unsigned int moves[][2] = {
 		{ 3, 2 }, { 4, 3 }, { 5, 4 }, { 15, 1 }, { 15, 2 }, { 15, 3 }, { 15, 4 }, { 15, 1 },
@@ -72,28 +71,28 @@ static void backs_off(void)
 
 	start(4, "a -- x");
 	for (i = 0; i < G_N_ELEMENTS(moves); i++) {
-		assert_equal(fail_until_moved(), moves[i][0]);
-		assert_equal(host_of(1), moves[i][1]);
+		ASSERT_EQ(fail_until_moved(), moves[i][0]);
+		ASSERT_EQ(host_of(1), moves[i][1]);
 	}
 }
 
 /* The other instances are steady on all hosts, so the hosts look healthy. */
-static void one_bad_instance_backs_off(void)
+TEST(one_bad_instance_backs_off)
 {
 	start(2, "a count 4 -- x");
-	assert_equal(fail_until_moved(), BROKEN_FAILURES);
-	assert_equal(fail_until_moved(), 15);
-	assert_equal(fail_until_moved(), 15);
+	ASSERT_EQ(fail_until_moved(), BROKEN_FAILURES);
+	ASSERT_EQ(fail_until_moved(), 15);
+	ASSERT_EQ(fail_until_moved(), 15);
 }
 
 static void assert_stays(const char *state)
 {
 	report(state, 50);
-	assert_equal(mock_supervise(), 0);
-	g_assert_cmpstr(mock_alert("a"), ==, "instance 1 on host 1: bad");
+	ASSERT_EQ(mock_supervise(), 0);
+	ASSERT_STREQ("instance 1 on host 1: bad", mock_alert("a"));
 }
 
-static void stays_without_better_host(void)
+TEST(stays_without_better_host)
 {
 	start(2, "a hosts 1 -- x");
 	assert_stays(STATE_FAILED);
@@ -106,7 +105,7 @@ static void stays_without_better_host(void)
 }
 
 /* Host 2 is failing, too. */
-static void avoids_failing_host(void)
+TEST(avoids_failing_host)
 {
 	mock_reset(2);
 	mock_define("a count 2 version 2 -- x");
@@ -115,39 +114,39 @@ static void avoids_failing_host(void)
 	assert_stays(STATE_FAILED);
 }
 
-static void update_rolls_back_instead(void)
+TEST(update_rolls_back_instead)
 {
 	start(2, "a -- x");
 	mock_define("a version 1 -- y");
-	assert_equal(mock_settle(), 2);
-	assert_equal(host_of(1), 1);
+	ASSERT_EQ(mock_settle(), 2);
+	ASSERT_EQ(host_of(1), 1);
 	assert_contains(mock_alert("a"), "update rolled back");
-	assert_equal(fail_until_moved(), BROKEN_FAILURES);
+	ASSERT_EQ(fail_until_moved(), BROKEN_FAILURES);
 	mock_define("a -- z");
 	mock_settle();
-	assert_equal(host_of(1), 2);
-	g_assert_cmpstr(mock_alert("a"), ==, "");
+	ASSERT_EQ(host_of(1), 2);
+	ASSERT_STREQ("", mock_alert("a"));
 }
 
-static void rebalance_tries_again_once(void)
+TEST(rebalance_tries_again_once)
 {
 	start(2, "a count 2 -- x");
 	fail_until_moved();
 	mock_put(KEY_REBALANCE, "{}");
 	mock_settle();
-	assert_equal(host_of(1) + host_of(2), 1 + 2);
-	g_assert_cmpstr(mock_alert("a"), ==, "");
+	ASSERT_EQ(host_of(1) + host_of(2), 1 + 2);
+	ASSERT_STREQ("", mock_alert("a"));
 
 	start(2, "a count 4 version 1 -- x");
 	mock_put(KEY_REBALANCE, "{}");
 	mock_settle();
-	g_assert_null(model_entry(&mock.model, KEY_REBALANCE));
-	assert_equal(host_of(1) + host_of(2) + host_of(3) + host_of(4), 4 * 2);
+	ASSERT_NULL(model_entry(&mock.model, KEY_REBALANCE));
+	ASSERT_EQ(host_of(1) + host_of(2) + host_of(3) + host_of(4), 4 * 2);
 	assert_contains(mock_alert("a"), "on host 1: bad" MOVED);
 }
 
 /* An agent of 488c9bd reads "node" and "revision", and ignores other fields. */
-static void only_adds_fields(void)
+TEST(only_adds_fields)
 {
 	g_autofree char *expected = NULL;
 
@@ -156,18 +155,5 @@ static void only_adds_fields(void)
 	expected = g_strconcat("{\"node\":2,\"revision\":\"",
 			       model_function(&mock.model, "a")->revision,
 			       "\",\"failed\":[1],\"failure\":\"bad\"}", NULL);
-	g_assert_cmpstr(json_text(model_entry(&mock.model, KEY_INSTANCE "a/1")->value), ==,
-			expected);
-}
-
-void relocate_add_tests(void)
-{
-	g_test_add_func("/relocate/moves-and-names-host", moves_and_names_host);
-	g_test_add_func("/relocate/backs-off", backs_off);
-	g_test_add_func("/relocate/one-bad-instance-backs-off", one_bad_instance_backs_off);
-	g_test_add_func("/relocate/stays-without-better-host", stays_without_better_host);
-	g_test_add_func("/relocate/avoids-failing-host", avoids_failing_host);
-	g_test_add_func("/relocate/update-rolls-back-instead", update_rolls_back_instead);
-	g_test_add_func("/relocate/rebalance-tries-again-once", rebalance_tries_again_once);
-	g_test_add_func("/relocate/only-adds-fields", only_adds_fields);
+	ASSERT_STREQ(expected, json_text(model_entry(&mock.model, KEY_INSTANCE "a/1")->value));
 }

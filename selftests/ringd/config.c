@@ -3,14 +3,11 @@
  * Tests of parsing dmring.conf and of identifying this host in it. The local addresses and the
  * name servers are mocks.
  */
-#include <errno.h>
 #include <ifaddrs.h>
 #include <netdb.h>
 #include <stdarg.h>
 #include <stdbool.h>
-#include <string.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 #include <arpa/inet.h>
 
@@ -22,7 +19,7 @@
 #include "common/netlink/attr.h"
 #include "common/util/resolve.h"
 #include "common/util/textfile.h"
-#include "../lib/ktap.h"
+#include "../lib/kself.h"
 
 #define MANY	8
 
@@ -72,12 +69,10 @@ int getifaddrs(struct ifaddrs **to)
 
 void freeifaddrs(struct ifaddrs *list)
 {
-	(void)list;
 }
 
 void freeaddrinfo(struct addrinfo *list)
 {
-	(void)list;
 }
 
 int resolve_host(struct resolve **r, const char *host, struct addrinfo **to)
@@ -204,7 +199,7 @@ static void machine(const char *a, const char *b)
 #define PEERS	"peer r node 1 addr 10.0.0.1:7700\npeer r node 2 addr [fd00::2]:7701\n" \
 		"peer r node 3 addr 10.0.0.3:7702\n"
 
-static void by_address(void)
+TEST(a_host_identifies_itself_by_its_address)
 {
 	machine("10.0.0.3", "");
 	finds(RING "\n" PEERS, "r: self 3 10.0.0.3 7702 peer 1 10.0.0.1 7700 peer 2 fd00::2 7701");
@@ -218,7 +213,7 @@ static void by_address(void)
 	      "r: self 4 10.0.0.4 1 peer 1 10.0.0.1 7700 peer 2 fd00::2 7701 peer 3 10.0.0.3 7702");
 }
 
-static void by_name(void)
+TEST(a_host_identifies_itself_by_a_name_that_resolves_to_127_0_1_1)
 {
 	static const char file[] = RING "\npeer r node 1 addr host-a:7700\n"
 				   "peer r node 2 addr host-b:7701\n";
@@ -239,7 +234,7 @@ static void by_name(void)
 	finds(file, "r: self 1 :: 7700 peer 2 fd00::2 7701");
 }
 
-static void nobody(void)
+TEST(an_unlisted_host_is_reported)
 {
 	machine("10.0.0.9", "fd00::9");
 	finds(RING "\n" PEERS,
@@ -253,7 +248,7 @@ static void nobody(void)
 	      "r: self 4 1: node 4 has no address; add \"listen ADDR:PORT\" to this line, or add the line \"peer r node 4 addr ADDR:PORT\" peer 1 10.0.0.9 7700");
 }
 
-static void two(void)
+TEST(a_host_with_the_addresses_of_two_peers_is_reported)
 {
 	machine("10.0.0.1", "fd00::2");
 	finds(RING "\n" PEERS,
@@ -262,7 +257,7 @@ static void two(void)
 }
 
 /* Names and addresses that appear later are picked up. */
-static void later(void)
+TEST(late_names_and_addresses_are_picked_up)
 {
 	struct conf f = { 0 };
 
@@ -292,7 +287,7 @@ static void later(void)
 	conf_free(&f);
 }
 
-static void joining(void)
+TEST(hosts_that_join)
 {
 	machine("10.0.0.1", "");
 	names[0].name = "host-a";
@@ -322,7 +317,7 @@ static void joining(void)
 	      "r: self 1 10.0.0.1 7700 peer 2 fd00::2 7701 peer 3 10.0.0.3 7702");
 }
 
-static void options(void)
+TEST(the_options_of_ringd_are_parsed)
 {
 	struct conf f = { 0 };
 	const struct conf_ring *ring;
@@ -356,7 +351,7 @@ static __u32 option(const struct conf_ring *ring, __u16 type)
 	return attr ? mnl_attr_get_u32(attr) : 0;
 }
 
-static void inheritance(void)
+TEST(a_ring_inherits_from_the_ring_that_it_is_like)
 {
 	struct conf f = { 0 };
 	struct conf_ring all;
@@ -396,7 +391,7 @@ static void read_file(const char *lines, char *said, size_t size)
 	close(old);
 }
 
-static void rejected(void)
+TEST(invalid_lines_are_rejected)
 {
 	static const struct {
 		const char *lines;
@@ -465,7 +460,7 @@ static void rejected(void)
 }
 
 /* libdmring looks for "table" lines even in a file that the programs reject. */
-static void invalid_text(void)
+TEST(invalid_text_hides_no_table_line)
 {
 	static char bytes[] = "# a\rring \0r\ntable\xc2\xa0t keep /db\n";
 	FILE *file = fmemopen(bytes, sizeof(bytes) - 1, "r");
@@ -483,7 +478,7 @@ static void invalid_text(void)
 }
 
 /* Under the sanitizers: any bytes decode to words without separators. */
-static void random_text(void)
+TEST(random_bytes_are_decoded_safely)
 {
 	static const char alphabet[] = "\0\0\xff\xfe\xef\xbb\xbf\xc2\x85\xa0\xd8\xdc\r\n #ab";
 	char bytes[200], *argv[TEXT_WORDS + 1], *rest;
@@ -509,25 +504,12 @@ static void random_text(void)
 	CHECK(words > 20000);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-	static const struct ktap_test tests[] = {
-		{ "a host identifies itself by its address", by_address },
-		{ "a host identifies itself by a name that resolves to 127.0.1.1", by_name },
-		{ "an unlisted host is reported", nobody },
-		{ "a host with the addresses of two peers is reported", two },
-		{ "late names and addresses are picked up", later },
-		{ "hosts that join", joining },
-		{ "the options of ringd are parsed", options },
-		{ "a ring inherits from the ring that it is like", inheritance },
-		{ "invalid lines are rejected", rejected },
-		{ "invalid text hides no table line", invalid_text },
-		{ "random bytes are decoded safely", random_text },
-	};
 	int fd = mkstemp(path), status;
 
 	close(fd);
-	status = ktap_run(tests, ARRAY_SIZE(tests));
+	status = test_harness_run(argc, argv);
 	unlink(path);
 	return status;
 }

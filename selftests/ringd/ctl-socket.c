@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* ringd's control socket, with a coordinator on a mocked kernel */
-#include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <json-c/json.h>
 
 #include "common/proto/ringd-client.h"
 #include "common/util/errmsg.h"
-#include "../lib/ktap.h"
 #include "idle.h"
 #include "services/ringd/core/roster.h"
 #include "services/ringd/ctl-socket.h"
+#include "../lib/kself.h"
 
 static struct kernel_view view = {
 	.view = { .number = 4, .quorum = true, .count = 2, .node = { 1, 2 }, .inc = { 11, 12 } },
@@ -24,37 +19,26 @@ static struct kernel_view view = {
 
 static int get_view(void *host, struct kernel_view *k)
 {
-	(void)host;
 	*k = view;
 	return 0;
 }
 
 static void line(void *host, const char *text)
 {
-	(void)host;
-	(void)text;
 }
 
 /* The coordinator may try to lead. No host responds. */
 static int prepare(void *host, u32 number, u32 attempt, bool joins)
 {
-	(void)host;
-	(void)number;
-	(void)attempt;
-	(void)joins;
 	return -ESTALE;
 }
 
 static void ignore_request(void *host, u32 node, const struct step_request *a)
 {
-	(void)host;
-	(void)node;
-	(void)a;
 }
 
 static u32 random_u32(void *host)
 {
-	(void)host;
 	return 4;
 }
 
@@ -130,14 +114,14 @@ static void begin(void)
 	status_update(&ring.status, ring.c, ring.name);
 }
 
-static void t_show(void)
+TEST(show_lists_the_hosts_and_the_last_change)
 {
 	expect("{\"do\":\"show\",\"ring\":\"v\"}\n", "{\"node\":1,\"addr\":\"\",\"state\":\"in\"}");
 	expect("{\"do\":\"show\",\"ring\":\"v\"}\n", "\"why\":\"excluded host 2 (");
 	expect("{\"do\":\"show\",\"ring\":\"v\"}\n", "; admitted host 3\"");
 }
 
-static void t_reject(void)
+TEST(invalid_requests_get_an_error_message)
 {
 	char text[2 * CTL_REQUEST_SIZE];
 
@@ -155,21 +139,21 @@ static void t_reject(void)
 	CHECK(!*exchange(text));
 }
 
-static void t_drain(void)
+TEST(drain_starts_draining_this_host)
 {
 	CHECK(!drain_waits(&ring.drain, ring.c));
 	expect("{\"do\":\"drain\",\"ring\":\"v\"}\n", "{}");
 	CHECK(drain_waits(&ring.drain, ring.c));
 }
 
-static void t_reload(void)
+TEST(a_reload_is_answered_when_it_has_finished)
 {
 	expect("{\"do\":\"reload\",\"ring\":\"\"}\n", "{}");
 	reload_error = "conf:7: invalid";
 	expect("{\"do\":\"reload\",\"ring\":\"\"}\n", "{\"error\":\"conf:7: invalid\"}");
 }
 
-static void t_status(void)
+TEST(the_status_line_for_systemd)
 {
 	char line[ERRMSG_SIZE];
 
@@ -177,15 +161,7 @@ static void t_status(void)
 	CHECK(!strncmp(line, "v: 2 hosts, leader 1", 20));
 }
 
-static const struct ktap_test tests[] = {
-	{ "show lists the hosts and the last change", t_show },
-	{ "invalid requests get an error message", t_reject },
-	{ "the status line for systemd", t_status },
-	{ "a reload is answered when it has finished", t_reload },
-	{ "drain starts draining this host", t_drain },
-};
-
-int main(void)
+int main(int argc, char **argv)
 {
 	char dir[] = "/tmp/ringd-socket.XXXXXX", errbuf[ERRMSG_SIZE];
 	int status;
@@ -196,7 +172,7 @@ int main(void)
 	begin();
 	if (!mkdtemp(dir) || ctl_socket_open(&ctl_socket, &registry, dir, errbuf))
 		return EXIT_FAILURE;
-	status = ktap_run(tests, ARRAY_SIZE(tests));
+	status = test_harness_run(argc, argv);
 	ctl_socket_close(&ctl_socket);
 	rmdir(dir);
 	close(shared.loop);

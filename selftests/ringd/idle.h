@@ -7,24 +7,15 @@
 
 static int idle_store(void *host, const struct persistent_state *m)
 {
-	(void)host;
-	(void)m;
 	return 0;
 }
 
 static void idle_report(void *host, u32 node, const struct report *r, bool want_reply)
 {
-	(void)host;
-	(void)node;
-	(void)r;
-	(void)want_reply;
 }
 
 static inline void idle_probe(void *host, u32 node, u64 timeout)
 {
-	(void)host;
-	(void)node;
-	(void)timeout;
 }
 
 #endif /* SELFTESTS_RINGD_IDLE_H */

@@ -3,19 +3,16 @@
  * Hosts that join over real UDP sockets on the loopback device: node ID collisions, replayed
  * datagrams, unknown keys and a full ring. The kernels are mocked.
  */
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "common/conf/config.h"
 #include "common/util/errmsg.h"
 #include "common/util/log.h"
-#include "../lib/ktap.h"
 #include "idle.h"
 #include "services/ringd/ring/join.h"
 #include "services/ringd/ring/prune.h"
 #include "services/ringd/ring/start.h"
 #include "util/log-capture.h"
+#include "../lib/kself.h"
 
 #define OLD	2000	/* the node ID that two hosts choose */
 
@@ -106,7 +103,7 @@ static bool knows(int i, u32 node, int other)
 	return host && addr_same(&host->contact.at, &hosts[other].at);
 }
 
-static void same_id(void)
+TEST(on_a_node_id_collision_the_host_outside_the_ring_gives_way)
 {
 	start(A, 1, 5);
 	start(FIRST, OLD, 0);
@@ -134,7 +131,7 @@ static void same_id_alone(u64 first, u64 second)
 	settle();
 }
 
-static void announced(void)
+TEST(collisions_are_also_resolved_after_announcements)
 {
 	same_id_alone(5, 0);
 	CHECK(hosts[SECOND].id_conflict && !hosts[FIRST].id_conflict);
@@ -152,7 +149,7 @@ static void announced(void)
 }
 
 /* Record a host's datagrams, and replay them when the host is gone. */
-static void replayed(void)
+TEST(replayed_datagrams_change_nothing)
 {
 	u8 recorded[2][512];
 	ssize_t len[2];
@@ -177,14 +174,12 @@ static void replayed(void)
 
 int __wrap_kernel_ring_get(struct kernel *k, const char *ring, struct kernel_ring *r)
 {
-	(void)k;
-	(void)ring;
 	*r = (struct kernel_ring){ .dead_ms = 2500 };
 	return 0;
 }
 
 /* The configuration gives a host an address that another socket uses. */
-static void cannot_move(void)
+TEST(a_failed_address_change_keeps_the_old_socket_and_discovery)
 {
 	struct conf_ring conf = { .open = true, .announce = true };
 	struct daemon daemon = { .loop = loop_open() };
@@ -219,7 +214,7 @@ static bool logged_once(const char *part)
 	return once;
 }
 
-static void same_node(void)
+TEST(two_hosts_configured_with_one_node_id_are_logged)
 {
 	int i;
 
@@ -243,7 +238,7 @@ static void same_node(void)
 	stop();
 }
 
-static void other_key(void)
+TEST(a_joining_host_with_an_unknown_key_is_logged)
 {
 	struct keyring other = { .own = 0 };
 	char errbuf[ERRMSG_SIZE];
@@ -269,7 +264,7 @@ int __wrap_kernel_peer_do(struct kernel *k, u8 cmd, const char *ring, u32 node,
 	return 0;
 }
 
-static void roster_overflow(void)
+TEST(a_full_ring_logs_the_rejection_and_forgets_missing_hosts)
 {
 	struct secure secure = { .stale = false };
 	struct daemon daemon = { .dir.fd = -1 };
@@ -301,7 +296,7 @@ static void roster_overflow(void)
 }
 
 /* Host 3 after "join a,b,c" was changed to "join b,c,d" */
-static void relisted(void)
+TEST(reordering_the_join_list_changes_no_address)
 {
 	struct conf_host d = { .node = 3 }, b = { .node = 1, .next = &d };
 	struct conf_ring conf = { .joins = &b, .self.node = 2, .positional = true };
@@ -326,18 +321,8 @@ static void relisted(void)
 	stop();
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-	static const struct ktap_test tests[] = {
-		{ "on a node ID collision, the host outside the ring gives way", same_id },
-		{ "collisions are also resolved after announcements", announced },
-		{ "replayed datagrams change nothing", replayed },
-		{ "a failed address change keeps the old socket and discovery", cannot_move },
-		{ "two hosts configured with one node ID are logged", same_node },
-		{ "a joining host with an unknown key is logged", other_key },
-		{ "a full ring logs the rejection, and forgets missing hosts", roster_overflow },
-		{ "reordering the join list changes no address", relisted },
-	};
 	char errbuf[ERRMSG_SIZE];
 
 	tap = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
@@ -345,5 +330,5 @@ int main(void)
 	if (keyring_read(&keys, "v", NULL, errbuf) < 0 || bind(tap, &tap_at.any, tap_at.len))
 		return EXIT_FAILURE;
 	find_port(tap, &tap_at);
-	return ktap_run(tests, ARRAY_SIZE(tests));
+	return test_harness_run(argc, argv);
 }

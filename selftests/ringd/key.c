@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Key file formats, the stability of the key derivation, key rotation and datagram encryption */
-#include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <sodium.h>
 
 #include "common/util/errmsg.h"
-#include "../lib/ktap.h"
-#include "../lib/random.h"
 #include "services/ringd/net/keyring.h"
+#include "../lib/kself.h"
+#include "../lib/random.h"
 
 /* KEY is the bytes 0 to 31. OTHER and THIRD differ in the last byte, and SHORT lacks it. */
 #define SECRET		"AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh"
@@ -51,7 +48,7 @@ static void expect_error(int error, const char *expected)
 
 #define TEXT(text)	text, sizeof(text) - 1
 
-static void files_as_saved(void)
+TEST(key_files_with_comments_quotes_and_any_line_ending)
 {
 	static const struct {
 		const char *text;
@@ -81,7 +78,7 @@ static void files_as_saved(void)
 }
 
 /* Both byte orders, with and without a byte order mark */
-static void files_in_utf16(void)
+TEST(key_files_in_utf_16)
 {
 	static const char text[] = "\xff" KEY "\r\n";
 	char wide[2 * sizeof(text)];
@@ -101,7 +98,7 @@ static void files_in_utf16(void)
 	}
 }
 
-static void files_rejected(void)
+TEST(key_files_without_a_key_or_with_too_many_are_rejected)
 {
 	static const struct {
 		const char *text;
@@ -131,7 +128,7 @@ static void files_rejected(void)
 }
 
 /* Paths that are missing, are not regular files, or are readable by all users */
-static void paths_rejected(void)
+TEST(missing_special_and_world_readable_key_files_are_rejected)
 {
 	save(TEXT(KEY), 0644);
 	expect_error(-EPERM, "chmod o=");
@@ -175,7 +172,7 @@ static void expect_unsafe(const char *setup, const char *name, const char *hint)
 	CHECK(!"rejected as unsafe");
 }
 
-static void writable_paths(void)
+TEST(key_files_that_other_users_can_change_or_replace_are_rejected)
 {
 	expect_unsafe("chmod 660 key", "key", "its group; run \"chmod go-w %s/t/key\"");
 	expect_unsafe("chmod 666 key", "key", "\"chmod g-w,o= %s/t/key\"");
@@ -188,7 +185,7 @@ static void writable_paths(void)
 	CHECK(read_after("ln -s l l", "l") == -ELOOP);
 }
 
-static void safe_paths(void)
+TEST(key_files_in_sticky_directories_and_behind_safe_links_are_read)
 {
 	CHECK(!read_after("chmod 440 key && chmod 755 .", "key"));
 	CHECK(!read_after("chmod 1777 .", "key"));
@@ -198,7 +195,7 @@ static void safe_paths(void)
 			  "key"));
 }
 
-static void new_keys(void)
+TEST(new_keys_are_random_and_can_be_read)
 {
 	char one[KEY_TEXT_SIZE], two[KEY_TEXT_SIZE];
 	__u8 bytes[KEY_SIZE];
@@ -238,7 +235,7 @@ static struct ring_key ring_key(const char *ring, bool has_secret)
 }
 
 /* The expected values come from Python's hashlib.blake2b and OpenSSL's X25519. */
-static void same_keys(void)
+TEST(the_key_derivation_is_stable)
 {
 	struct ring_key k = ring_key("fleet", true);
 	struct in6_addr addr;
@@ -263,7 +260,7 @@ static void same_keys(void)
 	CHECK(sodium_is_zero((__u8 *)&k, sizeof(k)));
 }
 
-static void names(void)
+TEST(ring_name_limits)
 {
 	struct ring_key k;
 
@@ -272,7 +269,7 @@ static void names(void)
 	CHECK(!key_open(&k, "0123456789abcdef0123456789abcde", NULL, errbuf));
 }
 
-static void round_trip(void)
+TEST(datagrams_are_encrypted_and_decrypted)
 {
 	struct ring_key k = ring_key("fleet", true), other = ring_key("fleet", false);
 	char buf[64] = "hello", again[64] = "hello";
@@ -288,7 +285,7 @@ static void round_trip(void)
 }
 
 /* A datagram that an earlier version encrypted */
-static void earlier_version(void)
+TEST(a_datagram_of_an_earlier_version_is_decrypted)
 {
 	struct ring_key k = ring_key("fleet", true);
 	static const char hex[] =
@@ -317,7 +314,7 @@ static size_t damage(__u8 *buf, size_t len, uint64_t *seed)
 	}
 }
 
-static void damaged(void)
+TEST(damaged_datagrams_are_rejected)
 {
 	struct ring_key k = ring_key("fleet", true);
 	__u8 text[1400], whole[1500], buf[1500];
@@ -348,7 +345,7 @@ static int encrypted_by(const char *text, __u8 *buf)
 }
 
 /* Each step of a key rotation: which key a host sends with, and which keys it accepts */
-static void rotation(void)
+TEST(key_rotation_step_by_step)
 {
 	static const struct {
 		const char *file;
@@ -386,30 +383,14 @@ static void rotation(void)
 	CHECK(sodium_is_zero((__u8 *)&k, sizeof(k)));
 }
 
-static const struct ktap_test tests[] = {
-	{ "key files with comments, quotes and any line ending", files_as_saved },
-	{ "key files in UTF-16", files_in_utf16 },
-	{ "key files without a key, or with too many, are rejected", files_rejected },
-	{ "missing, special and world-readable key files are rejected", paths_rejected },
-	{ "key files that other users can change or replace are rejected", writable_paths },
-	{ "key files in sticky directories and behind safe links are read", safe_paths },
-	{ "new keys are random and can be read", new_keys },
-	{ "the key derivation is stable", same_keys },
-	{ "key rotation, step by step", rotation },
-	{ "ring name limits", names },
-	{ "datagrams are encrypted and decrypted", round_trip },
-	{ "a datagram of an earlier version is decrypted", earlier_version },
-	{ "damaged datagrams are rejected", damaged },
-};
-
-int main(void)
+int main(int argc, char **argv)
 {
 	int status;
 
 	if (sodium_init() < 0 || !mkdtemp(dir))
 		return EXIT_FAILURE;
 	snprintf(path, sizeof(path), "%s/key", dir);
-	status = ktap_run(tests, ARRAY_SIZE(tests));
+	status = test_harness_run(argc, argv);
 	unlink(path);
 	rmdir(dir);
 	return status;

@@ -3,15 +3,14 @@
  * The plans of host 2's coordinator in cases that the simulator lacks or rarely reaches. The
  * kernel, the clock and the other hosts are mocked.
  */
-#include <stdlib.h>
 
-#include "../lib/ktap.h"
 #include "idle.h"
 #include "services/ringd/core/message.h"
 #include "services/ringd/core/quorum.h"
 #include "services/ringd/core/record.h"
 #include "services/ringd/core/roster.h"
 #include "services/ringd/core/rules.h"
+#include "../lib/kself.h"
 
 static const struct persistent_state of_two = {
 	.id = 7, .cluster_id = 5, .node = 2,
@@ -27,7 +26,6 @@ static u32 requested;	/* a bit for each node ID that was sent a request */
 
 static int get_view(void *host, struct kernel_view *k)
 {
-	(void)host;
 	*k = (struct kernel_view){
 		.view = of_two.view, .inc = 12, .fresh = rebooted, .closed = closed,
 	};
@@ -36,18 +34,12 @@ static int get_view(void *host, struct kernel_view *k)
 
 static int prepare(void *host, u32 number, u32 attempt, bool joins)
 {
-	(void)host;
-	(void)number;
-	(void)attempt;
-	(void)joins;
 	requested |= 1 << 2;
 	return 0;
 }
 
 static void request(void *host, u32 node, const struct step_request *req)
 {
-	(void)host;
-	(void)req;
 	requested |= 1 << node;
 }
 
@@ -59,7 +51,6 @@ static void probe(void *host, u32 node, u64 timeout)
 
 static void log_line(void *host, const char *line)
 {
-	(void)host;
 	printf("# %s\n", line);
 }
 
@@ -92,7 +83,7 @@ static enum plan_action plan(void)
 	return c->plan.action;
 }
 
-static void remove_needs_missing(void)
+TEST(a_voter_can_be_removed_only_once_it_is_missing)
 {
 	start(&of_two, false);
 	CHECK(coordinator_remove(c, 1) == -EBUSY && coordinator_remove(c, 2) == -EBUSY);
@@ -103,7 +94,7 @@ static void remove_needs_missing(void)
 	CHECK(!coordinator_remove(c, 1) && plan() == PLAN_CHANGE);
 }
 
-static void last_is_lost(void)
+TEST(the_last_remaining_host_of_a_view_can_be_removed)
 {
 	struct dmring_view_record rec;
 	struct persistent_state m = of_two;
@@ -119,7 +110,7 @@ static void last_is_lost(void)
 	CHECK(record_build(c, &c->plan, 3, &rec) && rec.count == 1 && rec.host[0].node == 2);
 }
 
-static void drained(void)
+TEST(a_drained_host_is_not_silent_no_view_is_tried_if_all_are_drained)
 {
 	const struct report r = {
 		.node = 1, .cluster_id = 5, .live = true, .leaves = true, .view = of_two.view,
@@ -135,7 +126,7 @@ static void drained(void)
 	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "all hosts are leaving"));
 }
 
-static void non_reporting(void)
+TEST(a_running_host_that_sends_no_report_blocks_the_first_view)
 {
 	const struct persistent_state m = {
 		.id = 7, .node = 2,
@@ -157,7 +148,7 @@ static void non_reporting(void)
 }
 
 /* Host 1 has accepted view 4, and has missed its install step. */
-static void deaf_laggard(void)
+TEST(a_host_that_cannot_hear_the_leader_is_not_waited_for)
 {
 	struct report r = {
 		.node = 1, .cluster_id = 5, .live = true, .inc = 11, .view = of_two.view,
@@ -175,7 +166,7 @@ static void deaf_laggard(void)
 }
 
 /* The record of view 7 has replaced whatever this host had accepted for view 5. */
-static void lost_vote(void)
+TEST(a_host_that_has_accepted_a_later_view_has_no_vote_after_a_reboot)
 {
 	struct persistent_state m = of_two;
 
@@ -189,7 +180,7 @@ static void lost_vote(void)
 }
 
 /* Protocol version 5 reports no configured voters. */
-static void old_version(void)
+TEST(version_5_delays_quorum_majority_and_is_ignored_afterwards)
 {
 	struct report r = { .node = 1, .cluster_id = 5, .live = true, .view = of_two.view };
 	const struct step_request req = { .step = REQ_PREPARE, .cluster_id = 5,
@@ -214,7 +205,7 @@ static void old_version(void)
 }
 
 /* Host 3 has passed all probes. Its ringd then answers no request. */
-static void frozen_joiner(void)
+TEST(a_joining_host_is_prepared_before_the_running_hosts)
 {
 	struct report member = { .node = 1, .cluster_id = 5, .live = true, .closed = true,
 				 .inc = 11, .view = of_two.view };
@@ -242,7 +233,7 @@ static void frozen_joiner(void)
 }
 
 /* Host 1 is silent. The other hosts count it, so its removal must not outlast the outage. */
-static void remove_voter(void)
+TEST(a_voter_is_removed_only_while_the_ring_lacks_a_quorum)
 {
 	struct persistent_state m = of_two;
 
@@ -258,7 +249,7 @@ static void remove_voter(void)
 }
 
 /* Host 1 is the only voter, and is drained. */
-static void no_say(void)
+TEST(a_host_without_a_vote_does_not_change_the_rule_for_drained_voters)
 {
 	struct report r = { .node = 1, .cluster_id = 5, .live = true, .leaves = true, .inc = 11,
 			    .view = of_two.view, .voters = { 1, { 1 } } };
@@ -292,7 +283,7 @@ static void answer_slowly(void)
 			     c->now + min(probe_timeout, slow));
 }
 
-static void slow_path(void)
+TEST(probes_keep_passing_on_a_slow_path)
 {
 	int n;
 
@@ -304,7 +295,7 @@ static void slow_path(void)
 	}
 }
 
-static void largest_report(void)
+TEST(a_report_of_128_hosts_fits_into_a_message)
 {
 	static struct report r = { .node = 1, .live = true, .wants = 7, .view.number = 4,
 				   .accepted = { .number = 5, .attempt = 1, .prev = 4,
@@ -327,7 +318,7 @@ static void largest_report(void)
 }
 
 /* ringd was stopped for an hour while a probe was in flight. */
-static void stopped_during_probe(void)
+TEST(a_stopped_ringd_does_not_take_a_path_for_slow)
 {
 	struct report joiner = { .node = 3, .view = { .number = 1 } };
 
@@ -341,7 +332,7 @@ static void stopped_during_probe(void)
 }
 
 /* Host 1 would win this tie with dynamic quorum. */
-static void half_of_the_voters(void)
+TEST(half_of_the_voters_are_no_majority)
 {
 	struct report other = { .node = 1, .cluster_id = 5, .wants = 7, .view = of_two.view };
 	static struct plan p = {
@@ -358,7 +349,7 @@ static void half_of_the_voters(void)
 }
 
 /* With order fifo, the base is always 0. */
-static void different_cuts(void)
+TEST(records_with_the_same_hosts_and_different_cuts_differ)
 {
 	static struct dmring_view_record a = {
 		.number = 5, .count = 1, .host = { { .node = 2, .inc = 12, .stays = true } },
@@ -372,29 +363,12 @@ static void different_cuts(void)
 	CHECK(!report_same_record(&a, &b));
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-	static const struct ktap_test tests[] = {
-		{ "a voter can be removed only once it is missing", remove_needs_missing },
-		{ "the last remaining host of a view can be removed", last_is_lost },
-		{ "a drained host is not silent; no view is tried if all are drained", drained },
-		{ "a running host that sends no report blocks the first view", non_reporting },
-		{ "a host that cannot hear the leader is not waited for", deaf_laggard },
-		{ "a host that has accepted a later view has no vote after a reboot", lost_vote },
-		{ "version 5 delays quorum majority, and is ignored afterwards", old_version },
-		{ "a joining host is prepared before the running hosts", frozen_joiner },
-		{ "a voter is removed only while the ring lacks a quorum", remove_voter },
-		{ "a host without a vote does not change the rule for drained voters", no_say },
-		{ "probes keep passing on a slow path", slow_path },
-		{ "a stopped ringd does not take a path for slow", stopped_during_probe },
-		{ "half of the voters are no majority", half_of_the_voters },
-		{ "records with the same hosts and different cuts differ", different_cuts },
-		{ "a report of 128 hosts fits into a message", largest_report },
-	};
 	int status;
 
 	c = malloc(coordinator_size(DMRING_HOSTS_MAX));
-	status = ktap_run(tests, ARRAY_SIZE(tests));
+	status = test_harness_run(argc, argv);
 	free(c);
 	return status;
 }

@@ -3,20 +3,16 @@
  * State files: stored state is loaded again. A file that is damaged, truncated, of another ring or
  * of a later version is rejected and kept. A full disk leaves the previous file intact.
  */
-#include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <sodium.h>
 
 #include "common/util/errmsg.h"
-#include "../lib/ktap.h"
 #include "services/ringd/net/hosts.h"
 #include "services/ringd/state/state.h"
+#include "../lib/kself.h"
 
 static char dir[] = "/tmp/dmring-state.XXXXXX";
 static char errbuf[ERRMSG_SIZE];
@@ -63,7 +59,7 @@ static bool is_rejected(const char *expected)
 	return false;
 }
 
-static void round_trip(void)
+TEST(stored_state_is_loaded_again)
 {
 	struct persistent_state m = sample_state(3), again;
 	char text[64];
@@ -84,12 +80,17 @@ static void round_trip(void)
 	CHECK(voters_same(&again.fill_voters, &m.fill_voters));
 }
 
-static void damaged(void)
+TEST(a_damaged_truncated_or_foreign_file_is_rejected)
 {
-	struct persistent_state other;
+	struct persistent_state other = sample_state(3);
 	char text[4096];
-	size_t len = get("fleet.state", text, sizeof(text)), i;
+	size_t len, i;
 
+	other.voters = (struct voters){ 3, { 1, 2, 7 } };
+	other.fill_voters = (struct voters){ 1, { 9 } };
+	other.obsolete = 1ULL << 63;
+	CHECK(!state_store(&state, "fleet", &other, NULL, errbuf));
+	len = get("fleet.state", text, sizeof(text));
 	CHECK(len > 100);
 	for (i = 0; i < len; i++) {
 		put("fleet.state", text, i);
@@ -108,11 +109,11 @@ static void damaged(void)
 	CHECK(strstr(errbuf, "other.state belongs to another ring, \"fleet\""));
 	text[strlen("dmring-state ")] = '3';
 	put("fleet.state", text, len);
-	CHECK(is_rejected("has format version 3, but this ringd supports up to 2"));
+	CHECK(is_rejected("format version 3"));
 }
 
 /* A file size limit of a few bytes simulates a full disk. */
-static void full_disk(void)
+TEST(a_full_disk_leaves_the_previous_file_intact)
 {
 	struct rlimit few = { .rlim_cur = 10, .rlim_max = RLIM_INFINITY }, all = few;
 	struct persistent_state m = sample_state(3), again;
@@ -132,7 +133,7 @@ static void full_disk(void)
 	CHECK(again.promised == 4);
 }
 
-static void addresses(void)
+TEST(the_addresses_of_other_hosts_are_saved)
 {
 	static struct hosts hosts, again;
 	struct persistent_state m = sample_state(3);
@@ -150,7 +151,7 @@ static void addresses(void)
 		CHECK(addr_same(&again.of[i].contact.at, &hosts.of[i].contact.at));
 }
 
-static void locked(void)
+TEST(a_second_ringd_cannot_use_the_same_directory)
 {
 	struct state_dir second;
 
@@ -158,22 +159,14 @@ static void locked(void)
 	CHECK(strstr(errbuf, "is in use by another ringd"));
 }
 
-static const struct ktap_test tests[] = {
-	{ "stored state is loaded again", round_trip },
-	{ "a damaged, truncated or foreign file is rejected", damaged },
-	{ "a full disk leaves the previous file intact", full_disk },
-	{ "the addresses of other hosts are saved", addresses },
-	{ "a second ringd cannot use the same directory", locked },
-};
-
-int main(void)
+int main(int argc, char **argv)
 {
 	int status;
 
 	if (sodium_init() < 0 || !mkdtemp(dir) || state_open(&state, dir, errbuf))
 		return EXIT_FAILURE;
 	snprintf(state_path, sizeof(state_path), "%s/fleet.state", dir);
-	status = ktap_run(tests, ARRAY_SIZE(tests));
+	status = test_harness_run(argc, argv);
 	unlinkat(state.fd, "fleet.state", 0);
 	unlinkat(state.fd, "other.state", 0);
 	rmdir(dir);

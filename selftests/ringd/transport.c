@@ -4,17 +4,13 @@
  *
  *   host 2 ---> tap ---> the test sends each datagram on, from an address of its choice ---> host 1
  */
-#include <errno.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include <sodium.h>
 
 #include "common/util/errmsg.h"
-#include "../lib/ktap.h"
 #include "services/ringd/net/segment.h"
 #include "services/ringd/net/transport.h"
+#include "../lib/kself.h"
 
 #define OLD_HEADER	56
 #define PAYLOAD_MAX	1232	/* of UDP in an IPv6 packet of 1280 bytes */
@@ -146,7 +142,7 @@ static void let_time_pass(void)
  * Addresses
  */
 
-static void copied(void)
+TEST(datagrams_that_are_sent_on_from_another_address_do_not_move_a_host)
 {
 	int i;
 
@@ -157,7 +153,7 @@ static void copied(void)
 	}
 }
 
-static void moves(void)
+TEST(a_host_that_moves_is_followed_at_once_and_a_replay_does_not_move_it_back)
 {
 	struct addr at = address(INADDR_LOOPBACK + 1);
 	static struct datagram before;
@@ -172,7 +168,7 @@ static void moves(void)
 	transport_close(&old);
 }
 
-static void copy_comes_first(void)
+TEST(the_original_corrects_an_address_that_its_copy_has_set)
 {
 	const struct datagram *d;
 
@@ -183,7 +179,7 @@ static void copy_comes_first(void)
 	CHECK(!deliver(d, &two.t) && is_at(&two.t));
 }
 
-static void wildcard(void)
+TEST(a_host_on_a_wildcard_address_is_followed_at_once)
 {
 	struct addr at = address(INADDR_LOOPBACK);
 
@@ -194,7 +190,7 @@ static void wildcard(void)
 	CHECK(addr_same(&one.other.at, &at));
 }
 
-static void old_host(void)
+TEST(a_host_of_the_previous_version_is_followed_when_its_old_address_is_silent)
 {
 	const struct datagram *d;
 	unsigned long restarts;
@@ -219,7 +215,7 @@ static void old_host(void)
 }
 
 /* Host 1 was told the private address of host 2, but has never heard from there. */
-static void behind_nat(void)
+TEST(a_host_behind_nat_is_followed_when_its_old_address_is_silent)
 {
 	begin_session(INADDR_LOOPBACK);
 	one.other.roaming.confirmed = 0;
@@ -232,7 +228,7 @@ static void behind_nat(void)
  * Segments
  */
 
-static void each_length(void)
+TEST(messages_of_each_length_arrive_in_small_packets_in_any_order)
 {
 	static struct datagram d[16];
 	int len, i, n;
@@ -250,7 +246,7 @@ static void each_length(void)
 	}
 }
 
-static void lost_and_replayed(void)
+TEST(segments_of_different_messages_do_not_mix_and_cannot_be_replayed)
 {
 	static struct datagram first[2], second[2];
 
@@ -262,7 +258,7 @@ static void lost_and_replayed(void)
 	CHECK(!deliver(&second[0], &two.t) && !deliver(&second[1], &two.t));
 }
 
-static void interleaved(void)
+TEST(all_hosts_send_segments_at_the_same_time)
 {
 	struct reassembly *r = calloc(1, sizeof(*r));
 	u8 segment[SEGMENT_MAX];
@@ -282,7 +278,7 @@ static void interleaved(void)
 	free(r);
 }
 
-static void first_message_is_long(void)
+TEST(a_session_starts_with_small_packets)
 {
 	static struct datagram d;
 
@@ -293,7 +289,7 @@ static void first_message_is_long(void)
 	CHECK(send_directly(TRANSPORT_MAX) == TRANSPORT_MAX);
 }
 
-static void long_to_old_host(void)
+TEST(a_host_of_the_previous_version_gets_no_segments)
 {
 	static struct datagram d;
 
@@ -307,7 +303,7 @@ static void long_to_old_host(void)
 	CHECK(d.len == d.data[1] * 4 + 7000 && !memcmp(d.data + d.data[1] * 4, message, 7000));
 }
 
-static void longest_report(void)
+TEST(the_longest_report_fits_into_a_message_of_the_base_ring)
 {
 	static struct report r = {
 		.live = true, .misses = DMRING_HOSTS_MAX, .probes = DMRING_HOSTS_MAX,
@@ -326,22 +322,7 @@ static void longest_report(void)
 	CHECK(len > 8192 && len + SHARE_HEADER <= TRANSPORT_MAX);
 }
 
-static const struct ktap_test tests[] = {
-	{ "datagrams that are sent on from another address do not move a host", copied },
-	{ "a host that moves is followed at once, and a replay does not move it back", moves },
-	{ "the original corrects an address that its copy has set", copy_comes_first },
-	{ "a host on a wildcard address is followed at once", wildcard },
-	{ "a host of the previous version is followed when its old address is silent", old_host },
-	{ "so is a host behind NAT", behind_nat },
-	{ "messages of each length arrive in small packets, in any order", each_length },
-	{ "segments of different messages do not mix, and cannot be replayed", lost_and_replayed },
-	{ "127 hosts send segments at the same time", interleaved },
-	{ "a session starts with small packets", first_message_is_long },
-	{ "a host of the previous version gets no segments", long_to_old_host },
-	{ "the longest report fits into a message of the base ring", longest_report },
-};
-
-int main(void)
+int main(int argc, char **argv)
 {
 	if (keyring_read(&keys, "v", NULL, errbuf) < 0)
 		return EXIT_FAILURE;
@@ -351,5 +332,5 @@ int main(void)
 	two.t.fd = -1;
 	open_at(&tap, INADDR_LOOPBACK);
 	open_at(&stranger, INADDR_LOOPBACK);
-	return ktap_run(tests, ARRAY_SIZE(tests));
+	return test_harness_run(argc, argv);
 }

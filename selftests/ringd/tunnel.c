@@ -8,23 +8,20 @@
  * A session is unchanged if the time of its last handshake is unchanged.
  */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
 #include <sched.h>
-#include <string.h>
-#include <sys/wait.h>
 #include <time.h>
-#include <unistd.h>
 
 #include <linux/genetlink.h>
 #include <linux/time_types.h>
 #include <linux/wireguard.h>
 
 #include "common/util/errmsg.h"
-#include "../lib/ktap.h"
 #include "services/ringd/net/tunnel.h"
 #include "services/ringd/net/wireguard.h"
+#include "../lib/kself.h"
+#include "../lib/rig-process.h"
 
 #define HOSTS		2
 #define PORT		17700
@@ -51,15 +48,6 @@ static void go_to(int host)
 	if (setns(ns[host], CLONE_NEWNET))
 		exit(EXIT_FAILURE);
 }
-
-/* Waits until @is_so holds, and fails on timeout. */
-#define WAIT(is_so) do {							\
-	int tries_;								\
-										\
-	for (tries_ = 0; !(is_so) && tries_ < 20 * LIMIT_S; tries_++)		\
-		usleep(50000);							\
-	CHECK(is_so);								\
-} while (0)
 
 static struct tunnel_peer peer_at(__u32 node, const char *at, __u16 port)
 {
@@ -246,16 +234,13 @@ static bool passes(const struct conn *c)
 	       write(c->to, out, 1) == 1 && recv(c->from, in, 1, 0) == 1;
 }
 
-static double ms_since(const struct timespec *from)
+static double ms_since(uint64_t from)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (now.tv_sec - from->tv_sec) * 1e3 + (now.tv_nsec - from->tv_nsec) / 1e6;
+	return (rig_ns() - from) / 1e6;
 }
 
 /* Must run first, because later tests load the module. Other suites may have loaded it too. */
-static void without_module(void)
+TEST(a_kernel_without_wireguard)
 {
 	CHECK(shell("! grep -q '^wireguard ' /proc/modules || rmmod wireguard"));
 	CHECK(shell("echo /bin/false >/proc/sys/kernel/modprobe"));
@@ -263,7 +248,7 @@ static void without_module(void)
 	CHECK(shell("echo /sbin/modprobe >/proc/sys/kernel/modprobe"));
 }
 
-static void connects(void)
+TEST(two_hosts_connect)
 {
 	struct conn c;
 
@@ -277,7 +262,7 @@ static void connects(void)
 }
 
 /* A session survives changes to other peers, and a restart of the daemon. */
-static void session_stays(void)
+TEST(a_session_survives_peer_changes_and_a_daemon_restart)
 {
 	struct tunnel_peer three[] = {
 		peer_at(3, "10.8.0.3", PORT), peer_at(1, "10.8.0.1", PORT),
@@ -302,7 +287,7 @@ static void session_stays(void)
 }
 
 /* Host 1 learns the right endpoint for host 2. An update must not restore the wrong one. */
-static void keeps_roamed_endpoint(void)
+TEST(a_roamed_endpoint_is_kept)
 {
 	struct tunnel_peer wrong = peer_at(2, "10.8.0.99", PORT);
 	in_addr_t right = inet_addr("10.8.0.2");
@@ -321,7 +306,7 @@ static void keeps_roamed_endpoint(void)
 	end();
 }
 
-static void follows_endpoint(void)
+TEST(a_new_endpoint_is_applied_within_the_session)
 {
 	struct tunnel_peer other = peer_at(2, "10.8.0.22", PORT);
 	struct seen before, now;
@@ -342,7 +327,7 @@ static void follows_endpoint(void)
 }
 
 /* A removed host is unreachable, and its packets take no other route. */
-static void removes_peer(void)
+TEST(a_removed_host_is_unreachable)
 {
 	struct sockaddr_in6 to = inside(2);
 	int fd;
@@ -386,7 +371,7 @@ static void send_one(int from, int to)
 }
 
 /* Host 2 returns with its clock an hour behind. A second handshake shows the first was ignored. */
-static void clock_behind(void)
+TEST(a_host_returns_with_its_clock_set_back)
 {
 	struct sockaddr_in6 to = inside(1);
 	struct seen before, now;
@@ -404,7 +389,7 @@ static void clock_behind(void)
 	fd = new_socket(2);
 	fcntl(fd, F_SETFL, O_NONBLOCK);
 	connect(fd, (struct sockaddr *)&to, sizeof(to));
-	WAIT(see(2, 1).sent >= 2 * INITIATION);
+	CHECK(rig_await(1000 * LIMIT_S, see(2, 1).sent >= 2 * INITIATION, rig_sleep(50)));
 	now = see(1, 2);
 	CHECK(is_same_session(&before, &now));
 	CHECK(!tunnel_renew_peer(&tunnels[1], 2, errbuf));
@@ -417,7 +402,7 @@ static void clock_behind(void)
 }
 
 /* Changes by an administrator or another program are reverted. */
-static void reverts_changes(void)
+TEST(outside_changes_to_the_device_are_reverted)
 {
 	struct wg_peer undecryptable_from = { .public = { 9 } }, odd = { 0 };
 	struct conn c;
@@ -439,7 +424,7 @@ static void reverts_changes(void)
 }
 
 /* A foreign private key: the key or node ID changed, or the setup was interrupted. */
-static void other_key(void)
+TEST(a_device_with_a_foreign_key_is_recreated)
 {
 	struct tunnel_conf conf = { .keys = &keys, .node = 7, .port = htons(PORT) };
 	__u32 before;
@@ -469,26 +454,24 @@ static void apply_keys(int host, int others_key)
 /* In ringd's order: first the host that switches keys, then the host that learns of it */
 static void use_new_key(struct keyring *of, int host, const struct conn *c)
 {
-	struct timespec from;
+	uint64_t from = rig_ns();
 
-	clock_gettime(CLOCK_MONOTONIC, &from);
 	of[host].own = 1;
 	apply_keys(host, of[3 - host].own);
 	apply_keys(3 - host, 1);
 	CHECK(passes(c));
 	printf("# host %d switched to the new key: data passed after %.1f ms\n", host,
-	       ms_since(&from));
-	CHECK(ms_since(&from) < 2000);
+	       ms_since(from));
+	CHECK(ms_since(from) < 2000);
 }
 
 /* Both hosts switch at once and both send, so their handshakes can cross. */
 static void go_back(struct keyring *of, const struct conn *c)
 {
-	struct timespec from;
+	uint64_t from = rig_ns();
 	int host;
 	char in;
 
-	clock_gettime(CLOCK_MONOTONIC, &from);
 	for (host = 1; host <= HOSTS; host++) {
 		of[host].own = 0;
 		apply_keys(host, 0);
@@ -500,11 +483,11 @@ static void go_back(struct keyring *of, const struct conn *c)
 		CHECK(tunnels[host].changed && !tunnel_settle(&tunnels[host], errbuf));
 	}
 	CHECK(recv(c->from, &in, 1, 0) == 1 && recv(c->to, &in, 1, 0) == 1 && passes(c));
-	printf("# both switched back: data passed after %.1f ms\n", ms_since(&from));
-	CHECK(ms_since(&from) < 2000);
+	printf("# both switched back: data passed after %.1f ms\n", ms_since(from));
+	CHECK(ms_since(from) < 2000);
 }
 
-static void new_key(void)
+TEST(key_rotation_keeps_a_connection_open)
 {
 	static const __u8 secret[KEY_SIZE] = { 7 };
 	struct keyring of[HOSTS + 1];
@@ -535,7 +518,7 @@ static void new_key(void)
 	end();
 }
 
-static void names(void)
+TEST(device_names)
 {
 	static const struct {
 		const char *ring, *device;
@@ -563,7 +546,7 @@ static void names(void)
 }
 
 /* IPv6 is disabled for new devices, a common setting. */
-static void without_ipv6(void)
+TEST(a_host_with_ipv6_disabled)
 {
 	struct conn c;
 
@@ -578,21 +561,15 @@ static void without_ipv6(void)
 	CHECK(shell("echo 0 >/proc/sys/net/ipv6/conf/default/disable_ipv6"));
 }
 
-/* Runs in an unprivileged child process. Returns its wait status. */
-static int open_without_rights(const struct tunnel_conf *conf)
+static int open_without_rights(void *conf)
 {
 	struct tunnel t;
-	int status;
 
-	if (!fork()) {
-		if (setuid(65534))
-			_exit(2);
-		_exit(tunnel_open(&t, conf, errbuf) != -EPERM || !strstr(errbuf, "CAP_NET_ADMIN"));
-	}
-	return wait(&status) > 0 ? status : -1;
+	return rig_drop(65534) || tunnel_open(&t, conf, errbuf) != -EPERM ||
+	       !strstr(errbuf, "CAP_NET_ADMIN");
 }
 
-static void setup_errors(void)
+TEST(setup_errors_name_their_cause)
 {
 	struct tunnel_conf conf = { .keys = &keys, .node = 1, .port = htons(PORT) };
 	struct sockaddr_in at = { .sin_family = AF_INET, .sin_port = htons(PORT) };
@@ -608,12 +585,12 @@ static void setup_errors(void)
 	CHECK(open_tunnel(1) == -EADDRINUSE && strstr(errbuf, "UDP port 17700 is in use"));
 	CHECK(!if_nametoindex("dmr-fleet"));
 	close(fd);
-	CHECK(!open_without_rights(&conf));
+	CHECK(!rig_in_child(open_without_rights, &conf));
 	conf.keys = &open_ring;
 	CHECK(tunnel_open(&tunnels[1], &conf, errbuf) == -ENOKEY && strstr(errbuf, "no key"));
 }
 
-static void device_deleted(void)
+TEST(a_deleted_device_is_detected_and_recreated)
 {
 	begin();
 	CHECK(shell("ip -n h1 link del dmr-fleet"));
@@ -626,15 +603,14 @@ static void device_deleted(void)
 
 static void set_many(const char *what, const struct tunnel_peer *peers, int count)
 {
-	struct timespec from;
+	uint64_t from = rig_ns();
 
-	clock_gettime(CLOCK_MONOTONIC, &from);
 	CHECK(!tunnel_set_peers(&tunnels[1], peers, count, errbuf));
-	printf("# %s: %.1f ms\n", what, ms_since(&from));
+	printf("# %s: %.1f ms\n", what, ms_since(from));
 	CHECK(see(1, 2).count == count);
 }
 
-static void many_peers(void)
+TEST(a_hundred_peers)
 {
 	struct tunnel_peer peers[MANY];
 	struct seen before, now;
@@ -665,7 +641,7 @@ static void count_whole(const struct wg_peer *peer, void *arg)
 }
 
 /* Each IPv6 endpoint moves the end of a dump message by 12 bytes, until it is inside a peer. */
-static void split_peer(void)
+TEST(a_peer_that_is_split_over_two_dump_messages_is_read_as_one)
 {
 	static struct tunnel_peer peers[2 * DMRING_HOSTS_MAX];
 	static struct wg w;
@@ -688,25 +664,6 @@ static void split_peer(void)
 	end();
 }
 
-static const struct ktap_test tests[] = {
-	{ "a kernel without WireGuard", without_module },
-	{ "two hosts connect", connects },
-	{ "a session survives peer changes and a daemon restart", session_stays },
-	{ "a roamed endpoint is kept", keeps_roamed_endpoint },
-	{ "a new endpoint is applied within the session", follows_endpoint },
-	{ "a removed host is unreachable", removes_peer },
-	{ "a host returns with its clock set back", clock_behind },
-	{ "outside changes to the device are reverted", reverts_changes },
-	{ "a device with a foreign key is recreated", other_key },
-	{ "key rotation keeps a connection open", new_key },
-	{ "device names", names },
-	{ "a host with IPv6 disabled", without_ipv6 },
-	{ "setup errors name their cause", setup_errors },
-	{ "a deleted device is detected and recreated", device_deleted },
-	{ "100 peers", many_peers },
-	{ "a peer that is split over two dump messages is read as one", split_peer },
-};
-
 static bool set_up(void)
 {
 	static const __u8 secret[KEY_SIZE] = { 1, 2, 3 };
@@ -725,7 +682,7 @@ static bool set_up(void)
 	return ns[1] >= 0 && ns[2] >= 0;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-	return set_up() ? ktap_run(tests, ARRAY_SIZE(tests)) : EXIT_FAILURE;
+	return set_up() ? test_harness_run(argc, argv) : EXIT_FAILURE;
 }

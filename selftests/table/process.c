@@ -7,10 +7,8 @@
  *   ...      --'
  */
 #include <semaphore.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include "rig.h"
+#include "tables.h"
 
 #define THREADS		8
 
@@ -60,12 +58,14 @@ static void block_replica(struct dmring_table *t, const struct dmring_table_even
 
 static void pause_replica(struct dmring_table *t)
 {
+	sem_init(&paused, 0, 0);
+	sem_init(&resume, 0, 0);
 	CHECK(dmring_table_watch(t, S("pause"), block_replica, NULL) > 0);
 	CHECK(dmring_table_put(t, S("pause"), S(""), 0) == -EINPROGRESS);
 	sem_wait(&paused);
 }
 
-static void versions(void)
+TEST(versions_and_conditional_writes)
 {
 	struct dmring_table *a = join(CREATE);
 	int64_t first = put(a, "k", "hello");
@@ -86,7 +86,7 @@ static void versions(void)
 	CHECK(try_open(&a, 0, NULL) == -ESRCH && !a && strstr(dmring_why(), "nobody holds"));
 }
 
-static void limits(void)
+TEST(sizes_at_and_over_the_limits_binary_keys)
 {
 	static char big[DMRING_TABLE_VALUE_MAX + 1] = "\0\xff", back[sizeof(big)];
 	struct dmring_table *a = join(CREATE), *b;
@@ -175,12 +175,12 @@ static void model_step(struct dmring_table *t, struct model *m)
 	CHECK((dmring_table_commit(reader, LONG) == -EAGAIN) == conflict);
 }
 
-static void against_model(void)
+TEST(reads_listings_conflicts_and_diffs_agree_with_a_model)
 {
 	struct dmring_table *t = join(CREATE);
 	struct model m = { 0 };
 
-	for (int i = 0; i < 3000 && !ktap_failed_here; i++)
+	for (int i = 0; i < 3000 && !kself_has_failed(); i++)
 		model_step(t, &m);
 	leave(t, NULL);
 }
@@ -200,14 +200,15 @@ static int64_t count_up(struct dmring_table *t)
 
 static void *open_and_count(void *unused)
 {
-	struct dmring_table *t = join(CREATE);
+	struct dmring_table *t;
 
+	CHECK(!try_open(&t, CREATE, NULL));
 	while (count_up(t) == -EAGAIN)
 		;
 	return t;
 }
 
-static void creators_race(void)
+TEST(eight_concurrent_creators_get_the_same_table)
 {
 	void *tables[THREADS];
 
@@ -228,7 +229,7 @@ static void *count_often(void *t)
 	return NULL;
 }
 
-static void shared_handle(void)
+TEST(threads_commit_on_one_handle)
 {
 	struct dmring_table *t = join(CREATE);
 
@@ -255,7 +256,7 @@ static void *read_both_ends(void *t)
 {
 	uint64_t first, last;
 
-	while (!load_relaxed(&stop) && !load_relaxed(&ktap_failed_here)) {
+	while (!load_relaxed(&stop) && !kself_has_failed()) {
 		CHECK(!dmring_table_get(t, "", 1, NULL, 0, &first));
 		CHECK(!dmring_table_get(t, S("\xff\xff\xff\xff\xff"), NULL, 0, &last));
 		CHECK(last >= first);
@@ -264,13 +265,12 @@ static void *read_both_ends(void *t)
 	return NULL;
 }
 
-static void never_half(void)
+TEST(a_reader_never_sees_half_of_a_transaction)
 {
 	struct dmring_table *t = join(CREATE);
 	pthread_t reader;
 
 	write_many(t, 15000);
-	stop = false;
 	CHECK(!pthread_create(&reader, NULL, read_both_ends, t));
 	for (int i = 0; i < 40; i++)
 		write_many(t, 5000);
@@ -294,13 +294,12 @@ static int also_in(const struct dmring_entry *e, void *t)
 	       version != e->version;
 }
 
-static void join_under_load(void)
+TEST(a_copy_made_under_load_is_exact)
 {
 	struct dmring_table *a = join(CREATE), *b;
 	pthread_t writer;
 
 	write_many(a, 50000);
-	stop = false;
 	CHECK(!pthread_create(&writer, NULL, keep_counting, a));
 	b = join(0);
 	store_relaxed(&stop, true);
@@ -310,7 +309,7 @@ static void join_under_load(void)
 	leave(a, b);
 }
 
-static void leases(void)
+TEST(leases_end_with_their_handle)
 {
 	struct dmring_table *a = join(CREATE), *b;
 	int64_t token = lock(a, "one");
@@ -329,7 +328,7 @@ static int is_live(const struct dmring_member_status *s, void *arg)
 	return s->state ? 0 : -EAGAIN;
 }
 
-static void unreported_death(void)
+TEST(leases_end_even_if_their_owners_departure_is_not_reported)
 {
 	struct dmt_op op = { .code = DMT_OP_LEASE, .key = { S("dead") } };
 	struct dmring_table *t = join(CREATE);
@@ -385,13 +384,13 @@ static void watch_with(__u32 flags)
 	leave(a, b);
 }
 
-static void watches(void)
+TEST(watches_see_changes_a_stale_replica_and_its_new_copy)
 {
 	watch_with(0);
 	watch_with(DMRING_TABLE_STALE_OK);
 }
 
-static void last_replica_stale(void)
+TEST(the_last_replica_survives_becoming_stale)
 {
 	struct dmring_table *t = join(CREATE);
 
@@ -401,7 +400,7 @@ static void last_replica_stale(void)
 	leave(t, NULL);
 }
 
-static void late_bootstrap(void)
+TEST(a_bootstrap_message_from_a_finished_round_is_ignored)
 {
 	struct dmring_table *t = join(CREATE);
 
@@ -410,7 +409,7 @@ static void late_bootstrap(void)
 	leave(t, NULL);
 }
 
-static void stopped_replica(void)
+TEST(no_empty_table_is_created_while_a_replica_is_stopped)
 {
 	struct dmring_table *a = join(CREATE), *b;
 
@@ -423,7 +422,7 @@ static void stopped_replica(void)
 	leave(a, b);
 }
 
-static void stopped_donor(void)
+TEST(a_stopped_donor_is_skipped)
 {
 	struct dmring_table *a = join(CREATE), *b = join(0), *c;
 
@@ -469,7 +468,7 @@ static __u64 commits_begun(struct dmring_table *t)
 }
 
 /* Stall the replica with its lock. A blocking watch would prevent batching. */
-static void batches(void)
+TEST(batched_transactions_have_their_own_outcomes_and_versions)
 {
 	struct dmring_table *t = join(CREATE);
 	int64_t first = put(t, "k", "0");
@@ -502,7 +501,7 @@ static __u64 inverse(__u64 odd)
 }
 
 /* The second stripe cancels the change to the first, so XXH64 is the same for almost all seeds. */
-static void hash_flood(void)
+TEST(crafted_keys_do_not_collide)
 {
 	const __u64 prime1 = 0x9e3779b185ebca87, step = inverse(0xc2b2ae3d27d4eb4f);
 	struct dmt_header header;
@@ -520,7 +519,7 @@ static void hash_flood(void)
 	CHECK(same < 2);
 }
 
-static void key_order(void)
+TEST(keys_are_ordered_as_unsigned_bytes)
 {
 	unsigned char a[20], b[20];
 
@@ -535,7 +534,7 @@ static void key_order(void)
 	}
 }
 
-static void foreign_messages(void)
+TEST(foreign_and_truncated_messages_are_counted_and_skipped)
 {
 	struct dmt_op op = { .code = DMT_OP_PUT, .key = { S("k") }, .value = { S("v") } };
 	struct dmring_table *t = join(CREATE);
@@ -579,7 +578,7 @@ static struct dmring_table *keeper(const char *value, __u64 version, __u32 other
 	return t;
 }
 
-static void restore(void)
+TEST(the_newest_stored_state_is_restored_never_over_a_live_table)
 {
 	struct dmring_table *early = join(CREATE), *a = keeper("new", 1ULL << 52, 2, -1), *b;
 
@@ -593,7 +592,7 @@ static void restore(void)
 	leave(a, early);
 }
 
-static void busy_keeper(void)
+TEST(a_keeper_that_batches_transactions_gets_the_last_one)
 {
 	struct dmring_table *a = keeper("old", 10, 0, 0), *b;
 
@@ -608,7 +607,7 @@ static void busy_keeper(void)
 	leave(a, b);
 }
 
-static void forked(void)
+TEST(a_child_can_only_close_its_parents_handle)
 {
 	struct dmring_table *t = join(CREATE);
 	struct dmring_txn *txn;
@@ -626,33 +625,4 @@ static void forked(void)
 	leave(t, NULL);
 }
 
-int main(void)
-{
-	static const struct ktap_test tests[] = {
-		{ "versions and conditional writes", versions },
-		{ "sizes at and over the limits, binary keys", limits },
-		{ "reads, listings, conflicts and diffs agree with a model", against_model },
-		{ "eight concurrent creators get the same table", creators_race },
-		{ "threads commit on one handle", shared_handle },
-		{ "a reader never sees half of a transaction", never_half },
-		{ "a copy made under load is exact", join_under_load },
-		{ "leases end with their handle", leases },
-		{ "leases end even if their owner's departure is not reported", unreported_death },
-		{ "watches see changes, a stale replica and its new copy", watches },
-		{ "the last replica survives becoming stale", last_replica_stale },
-		{ "a bootstrap message from a finished round is ignored", late_bootstrap },
-		{ "no empty table is created while a replica is stopped", stopped_replica },
-		{ "a stopped donor is skipped", stopped_donor },
-		{ "batched transactions have their own outcomes and versions", batches },
-		{ "crafted keys do not collide", hash_flood },
-		{ "keys are ordered as unsigned bytes", key_order },
-		{ "foreign and truncated messages are counted and skipped", foreign_messages },
-		{ "the newest stored state is restored, never over a live table", restore },
-		{ "a keeper that batches transactions gets the last one", busy_keeper },
-		{ "a child can only close its parent's handle", forked },
-	};
-
-	sem_init(&paused, 0, 0);
-	sem_init(&resume, 0, 0);
-	return ktap_run(tests, ARRAY_SIZE(tests));
-}
+TEST_HARNESS_MAIN

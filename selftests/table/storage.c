@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "rig.h"
+#include "tables.h"
 
 static char dir[] = "/tmp/dmring-table.XXXXXX", file[64], other[64];
 
@@ -21,10 +21,7 @@ static struct dmring_table *keep(void)
 	};
 	struct dmring_table *t;
 
-	if (dmring_table_open(&t, "t", &o, LONG)) {
-		printf("Bail out! %s\n", dmring_why());
-		exit(1);
-	}
+	ASSERT_EQ(0, dmring_table_open(&t, "t", &o, LONG)) TH_LOG("%s", dmring_why());
 	return t;
 }
 
@@ -79,7 +76,7 @@ static int64_t ttl_of(struct dmring_table *t, const char *key)
 	return ms;
 }
 
-static void expiry(void)
+TEST(an_entry_expires_on_time_also_after_its_writer_has_left)
 {
 	struct dmring_table *a = join(CREATE), *b;
 	__u64 before = now_ns();
@@ -96,7 +93,7 @@ static void expiry(void)
 	leave(b, NULL);
 }
 
-static void many_expire(void)
+TEST(many_entries_expire_together)
 {
 	struct dmring_table *t = join(CREATE);
 	struct dmring_txn *txn = begin(t);
@@ -108,7 +105,7 @@ static void many_expire(void)
 	leave(t, NULL);
 }
 
-static void prefixes(void)
+TEST(a_prefix_is_deleted_in_one_transaction)
 {
 	struct dmring_table *t = join(CREATE);
 	char text[200] = "";
@@ -136,7 +133,7 @@ static void churn(struct dmring_table *t, int megabytes)
 	CHECK(dmring_table_del(t, S("~"), LONG) > 0);
 }
 
-static void resuming(void)
+TEST(a_watch_resumes_from_a_version_or_says_that_it_cannot)
 {
 	struct dmring_table *t = join(CREATE);
 	int64_t first = put(t, "k", "1"), last;
@@ -166,7 +163,7 @@ static long resident_mib(void)
 	return pages * getpagesize() >> 20;
 }
 
-static void old_snapshot(void)
+TEST(an_old_snapshot_stays_valid_memory_and_file_stay_small)
 {
 	struct dmring_table *keeper = keep(), *client = join(0);
 	struct dmring_txn *old;
@@ -188,7 +185,7 @@ static void old_snapshot(void)
 	remove_files();
 }
 
-static void read_only(void)
+TEST(a_client_cannot_change_the_keepers_memory)
 {
 	struct dmring_table *keeper = keep(), *client = join(0);
 	int fd = dmt_state_arena(&keeper->session.replica->state)->fd;
@@ -224,7 +221,7 @@ static bool has_all(struct dmring_table *t, int count)
 	return true;
 }
 
-static void larger_than_arena(void)
+TEST(a_table_of_40_mb_is_copied_stored_and_restored)
 {
 	struct dmring_table *a = join(CREATE), *keeper;
 
@@ -239,7 +236,7 @@ static void larger_than_arena(void)
 	remove_files();
 }
 
-static void restart(void)
+TEST(a_client_waits_for_its_only_keeper_and_loses_its_lock)
 {
 	struct dmring_table *keeper = keep(), *client = join(0);
 	char text[200] = "";
@@ -277,7 +274,7 @@ static int64_t take_lock(struct dmring_table *t, int64_t promised)
 	return until;
 }
 
-static void promised_time(void)
+TEST(no_lock_passes_on_within_the_time_that_its_holder_was_promised)
 {
 	struct dmt_msg new_session = { .type = DMT_JOIN, .session = 7, .join.flags = DMT_NO_COPY };
 	struct dmring_table *keeper = keep(), *first = join(0), *second = join(0);
@@ -312,7 +309,7 @@ static size_t read_file(char *data, size_t size)
 }
 
 /* The header of the older file vouches for less, as after a power failure. */
-static void torn(void)
+TEST(a_cut_or_changed_file_is_rejected_and_a_torn_last_commit_is_dropped)
 {
 	static char old[8192], new[8192];
 	struct dmring_table *t = keep();
@@ -352,7 +349,7 @@ static void torn(void)
 }
 
 /* The file grows in advance, so these copies have its size. */
-static void overwritten(void)
+TEST(a_file_that_is_overwritten_with_an_older_copy_is_written_again)
 {
 	static char old[65536];
 	struct dmring_table *t = keep();
@@ -374,7 +371,7 @@ static void overwritten(void)
 	remove_files();
 }
 
-static void backup(void)
+TEST(a_backup_is_one_snapshot_and_versions_grow_after_it_is_put_back)
 {
 	struct dmring_table *t = keep();
 	struct dmring_txn *txn;
@@ -396,28 +393,14 @@ static void backup(void)
 	remove_files();
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
-	static const struct ktap_test tests[] = {
-		{ "an entry expires on time, also after its writer has left", expiry },
-		{ "20,000 entries expire together", many_expire },
-		{ "a prefix is deleted in one transaction", prefixes },
-		{ "a watch resumes from a version, or says that it cannot", resuming },
-		{ "an old snapshot stays valid; memory and file stay small", old_snapshot },
-		{ "a client cannot change the keeper's memory", read_only },
-		{ "a table of 40 MB is copied, stored and restored", larger_than_arena },
-		{ "a client waits for its only keeper, and loses its lock", restart },
-		{ "no lock passes on within the time that its holder was promised", promised_time },
-		{ "a cut or changed file is rejected, and a torn last commit is dropped", torn },
-		{ "a file that is overwritten with an older copy is written again", overwritten },
-		{ "a backup is one snapshot, and versions grow after it is put back", backup },
-	};
 	int status;
 
 	if (!mkdtemp(dir))
 		return 1;
 	sprintf(file, "%s/db", dir);
 	sprintf(other, "%s/other", dir);
-	status = ktap_run(tests, ARRAY_SIZE(tests));
+	status = test_harness_run(argc, argv);
 	return rmdir(dir) ?: status;
 }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* Helpers for tests of the table "t" in process scope */
-#include <unistd.h>
+#ifndef SELFTESTS_TABLE_TABLES_H
+#define SELFTESTS_TABLE_TABLES_H
 
 #include "table.h"
-#include "../lib/ktap.h"
+#include "../lib/kself.h"
+#include "../lib/rig-process.h"
 
 #define S(text)		(text), strlen(text)
 #define LONG		60000	/* ms, for events that must happen */
@@ -11,13 +13,7 @@
 #define CREATE		DMRING_TABLE_CREATE
 #define NOWAIT		DMRING_TABLE_NOWAIT
 
-#define EVENTUALLY(cond) do {				\
-	__u64 end = dmt_deadline(LONG);			\
-							\
-	while (!(cond) && left_ms(end))			\
-		usleep(1000);				\
-	CHECK(cond);					\
-} while (0)
+#define EVENTUALLY(cond)	CHECK(rig_within(LONG, cond))
 
 static inline int try_open(struct dmring_table **t, __u32 flags,
 			   const struct dmring_table_kept *kept)
@@ -33,10 +29,7 @@ static inline struct dmring_table *join(__u32 flags)
 {
 	struct dmring_table *t;
 
-	if (try_open(&t, flags, NULL)) {
-		printf("Bail out! %s\n", dmring_why());
-		exit(1);
-	}
+	ASSERT_EQ(0, try_open(&t, flags, NULL)) TH_LOG("%s", dmring_why());
 	return t;
 }
 
@@ -89,3 +82,5 @@ static inline bool holds(struct dmring_table *t, const char *wanted)
 	return dmring_table_sync(t, LONG) > 0 && !dmring_table_each(t, NULL, 0, print, text) &&
 	       !strcmp(text, wanted);
 }
+
+#endif /* SELFTESTS_TABLE_TABLES_H */
