@@ -21,7 +21,7 @@ enum peer_kind {
 struct peer_user {
 	enum peer_kind kind;
 	uid_t uid;		/* valid only with PEER_LOCAL */
-	GArray *groups;		/* of gid_t; NULL if they are unknown */
+	GArray *groups;		/* the user's groups (gid_t); NULL if they are unknown */
 };
 
 /*

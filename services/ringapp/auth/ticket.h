@@ -16,7 +16,7 @@ enum ticket_right {
 };
 
 struct ticket {
-	double expires;				/* seconds since 1970 */
+	double expires;				/* the expiry time, in seconds since 1970 */
 	/* The allowed topics, prefixes or services, as struct topic_key. */
 	GPtrArray *grants[TICKET_RIGHTS];
 	struct ev_periodic expiry;		/* the timer of ticket_watch() */

@@ -42,9 +42,7 @@ static bool functions_busy;
 static __u32 name_busy;		/* the host that is being asked, or 0 */
 static GHashTable *answered;	/* the hosts that have answered the query for their name */
 
-/*
- * ringd
- */
+/* Asking ringd */
 
 static void query_ringd(struct work *work)
 {
@@ -81,9 +79,7 @@ static void ask_ringd(struct json_object *ring)
 	facts.ringd_error = strdup(NO_WORKER);
 }
 
-/*
- * The agents, and the ringapps of the other hosts
- */
+/* Asking the agents, and the ringapps of the other hosts */
 
 static struct json_object *parse_reply(const struct dmring_msg *msg)
 {

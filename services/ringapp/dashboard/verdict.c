@@ -131,9 +131,7 @@ static void list_hosts(struct json_object *report, struct json_object *ring,
 	}
 }
 
-/*
- * Functions. The agents' public reply lists instances, and the rules need their counts.
- */
+/* The state of functions. The agents' reply lists instances, but the rules need their counts. */
 
 static struct json_object *count_instances(struct json_object *reply)
 {

@@ -15,7 +15,7 @@
 
 static GQueue event_streams;
 
-/* @length is the announced body length. HEAD and 304 announce a body without sending it. */
+/* Starts the response. @length is the announced length; HEAD and 304 send no body despite it. */
 static void respond(struct forward *f, unsigned int status, const char *type, __s64 length,
 		    const struct part *p)
 {

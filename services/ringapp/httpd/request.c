@@ -166,7 +166,7 @@ void request_json(struct request *req, unsigned int status, struct json_object *
 	json_object_put(object);
 }
 
-/* The query is left out, because it may have secrets. */
+/* The log line leaves out the query, because the query may contain secrets. */
 void request_log_failure(const struct request *req, const char *text)
 {
 	g_autofree char *line = NULL;

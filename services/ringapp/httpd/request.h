@@ -41,7 +41,7 @@ struct request_ops {
 
 struct request {
 	struct wire *wire;	/* this and the next three members belong to the connection */
-	struct peer_user *user;	/* see peer_identify() */
+	struct peer_user *user;	/* the local user behind the connection, once identified */
 	const struct addr *client;
 	const char *client_ip;
 	double began;
@@ -51,7 +51,7 @@ struct request {
 	char *host;		/* from the target, or else the Host header; NULL if absent */
 	char *path;		/* not percent-decoded */
 	char *query;	/* not percent-decoded; shares the memory of @path; NULL if absent */
-	GSList *params;		/* the results of request_param() */
+	GSList *params;		/* the strings that request_param() has returned */
 	__s64 length;		/* the announced length of the body, or LENGTH_* */
 
 	const char *origin;	/* a foreign origin that may read the response */
@@ -80,7 +80,7 @@ struct request {
 	unsigned int status;
 	char *reason;		/* the reason phrase; NULL for the usual one */
 	GString *content;	/* the response's body; NULL if it is streamed */
-	__s64 content_length;	/* or LENGTH_UNKNOWN */
+	__s64 content_length;	/* of the response's body; or LENGTH_UNKNOWN */
 	__u64 content_sent;
 	bool head_sent;
 	bool chunked;

@@ -80,8 +80,9 @@ static int send_new(struct dmring *r, struct sender *s, const struct page_comman
 }
 
 /*
- * The member that sent the messages also sends the reply, so the reply follows them in the ring's
- * order. This matters because the page's next messages may go through another host.
+ * The member that sends the messages also sends the reply, so the reply follows them in the ring's
+ * order. The page waits for that reply. Its next messages therefore come later, even if they go
+ * through another host.
  */
 void page_send_messages(struct member *m, __u64 cap, const struct page_command *c)
 {

@@ -151,7 +151,7 @@ static int do_refuse(struct page *p, struct command *c)
 	return dmring_refuse_why(p->member.r, get_id(c->in.args, "request"), EIO, reason);
 }
 
-/* The data is a query string. Waking the stream sends the page an event ID to resume from. */
+/* The command's data is a query string. Waking the stream sends the page an ID to resume from. */
 static int do_subscribe(struct page *p, struct command *c)
 {
 	g_autoptr(GPtrArray) keys = topic_query_parse(c->in.data, c->in.len, &c->reason);

@@ -20,7 +20,7 @@
 #define FORWARD_WORDS	4
 #define TICKET_KEY_MIN	32		/* bytes, as RFC 7518, section 3.2, demands for HS256 */
 #define SECONDS_MAX	86400
-#define APP_TIMEOUT_S	60		/* as in nginx */
+#define APP_TIMEOUT_S	60		/* the default for an application's response, as in nginx */
 #define HELP_WIDTH	21	/* columns for a keyword and its value */
 
 struct ringapp_opts ringapp_opts;
@@ -491,7 +491,7 @@ static int check_limits(const struct args *w)
 	return STATUS_OK;
 }
 
-/* Whoever can write to a control ring can run commands as root on every host. */
+/* The control ring of functions is never served: its writers can run commands as root anywhere. */
 static int check_not_control(const struct args *w, const char *ring)
 {
 	if (!g_str_has_suffix(ring, CONTROL_SUFFIX))

@@ -28,7 +28,7 @@ struct ringapp_opts {
 
 	struct endpoint http;
 	struct endpoint redis;
-	bool private_gateway;	/* @http is an ephemeral port, only for @command */
+	bool private_gateway;	/* @http is a free loopback port, meant only for @command */
 	bool open;
 	bool check_clients;
 	const char *token_file;
@@ -37,7 +37,7 @@ struct ringapp_opts {
 	char *ticket_key;	/* the key that signs tickets (JSON Web Tokens) */
 	char **origins;
 	char **tables;
-	GArray *sites;		/* of struct site */
+	GArray *sites;		/* an array of struct site; or NULL */
 	bool sites_only;	/* @http is public but unprotected, so it serves only @sites */
 	struct forward_opt forwards[FORWARDS_MAX];
 	unsigned int forward_count;
@@ -57,7 +57,7 @@ struct ringapp_opts {
 	const char *service;
 	const char *at;
 	const char *at_user;
-	uid_t at_uid;		/* of @at_user, or else @uid */
+	uid_t at_uid;		/* the ID of @at_user, or else @uid */
 	const char *at_ca;
 	const char *health;
 	bool sticky;
@@ -72,7 +72,7 @@ struct ringapp_opts {
 
 extern struct ringapp_opts ringapp_opts;
 
-/* Logs errors and returns an exit status. */
+/* Fills in ringapp_opts. Logs errors and returns an exit status. */
 int ringapp_opts_parse(int argc, char **argv);
 
 void ringapp_opts_print_help(void);

@@ -106,7 +106,7 @@ struct part {
 	size_t len;
 };
 
-/* Replaces the contents of @to. */
+/* Encodes @p, and replaces the contents of @to with the result. */
 void part_write(GString *to, const struct part *p);
 
 /*

@@ -10,7 +10,7 @@
 #include "protocol/ring.h"
 #include "channels.h"
 
-#define STATUS		"Redis gateway "	/* followed by its service */
+#define STATUS		"Redis gateway "	/* the status text; the service name follows */
 
 static struct member member;
 static char own_service[DMRING_NAME_SIZE];

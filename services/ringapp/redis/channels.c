@@ -14,7 +14,7 @@
 #define TOTAL_MAX	1048576
 
 struct subscription {
-	GList link;		/* its data is the client */
+	GList link;		/* in channel.subscriptions; link.data is the client */
 	struct channel *channel;
 };
 

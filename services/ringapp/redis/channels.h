@@ -14,7 +14,7 @@
 
 /* A channel or pattern that has a subscriber in this gateway */
 struct channel {
-	struct topic_key key;	/* its kind is an enum channel_kind */
+	struct topic_key key;	/* key.kind is an enum channel_kind */
 	struct topic_link link;
 	GQueue subscriptions;
 };

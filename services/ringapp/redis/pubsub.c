@@ -12,7 +12,7 @@ static struct client_queue waiting = {
 	.timeout_error = "cannot count the ring's subscriptions: a gateway does not answer",
 };
 
-static __u64 counting_for;	/* the wait_id of a command; 0 if no count runs */
+static __u64 counting_for;	/* the wait_id of the command being counted, or 0 */
 static const struct census_result *result;	/* set only during the second run, like @failure */
 static const char *failure;
 

@@ -17,7 +17,7 @@ struct search {
 	char service[DMRING_NAME_SIZE];
 	bool offered;
 	__u32 node;		/* the host that offers @service */
-	bool shared;		/* that host is reached through the listener of the base ring */
+	bool shared;		/* this ring uses the listener and device of another ring */
 };
 
 static struct addr address(const struct nlattr *nest, __u16 type)

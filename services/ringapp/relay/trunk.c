@@ -6,7 +6,7 @@
  * end is a hub. Each end makes one ring call without a deadline to the other end, and receives
  * through the parts of that call's reply. Unlike a request, a part is never rejected by a full
  * receiver. The call fails when the other process or its host dies. A part starts with an
- * acknowledgement. Documentation/internals/ringapp.rst has the format.
+ * acknowledgment. Documentation/internals/ringapp.rst has the format.
  */
 #include <endian.h>
 
@@ -104,7 +104,7 @@ void trunk_send(struct trunk *t, struct frame f)
 	invoke_soon(&t->flush);
 }
 
-/* Fills in the part's acknowledgement of what has arrived, and sends the part. */
+/* Fills in the part's acknowledgment of what has arrived, and sends the part. */
 static int send_part(struct trunk *t, char *part, size_t len)
 {
 	__be32 ack = htobe32(t->received);

@@ -22,7 +22,7 @@
 
 /* The network path to another host. The ports of both addresses are 0. */
 struct path {
-	struct addr local;	/* may be the wildcard address */
+	struct addr local;	/* this host's address; may be the wildcard address */
 	struct addr remote;
 	char dev[IF_NAMESIZE];	/* the network device; "" for any */
 };
@@ -97,7 +97,7 @@ struct hub {
 
 struct trunk {
 	struct hub *hub;
-	__u64 key;		/* a secret of both ends, and the cookie of each one's call */
+	__u64 key;		/* a secret ID; both ends use it as their call's cookie */
 	__u64 peer;		/* the ID of the other hub */
 	__u64 cap;		/* the capability to reply to the peer's call, or 0 */
 	double opened;

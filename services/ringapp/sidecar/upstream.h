@@ -18,7 +18,7 @@
 /* Invariant after target_setup(), except for the addresses of a host name */
 struct target {
 	bool is_tls;
-	char *host;		/* without brackets */
+	char *host;		/* a name or an IP address, without brackets */
 	char *authority;	/* the Host header for a request that has none */
 	char *prefix;		/* the path, without a trailing slash */
 	char *credentials;	/* the Authorization header for the URL's user; or NULL */

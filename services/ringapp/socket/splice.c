@@ -6,7 +6,8 @@
 #include "wire.h"
 
 #define PIPE_SIZE	(256 << 10)
-#define SPLICE_MAX	(1024 << 10)	/* a slot of a pipe can refer to more than one page */
+/* Above PIPE_SIZE, as a pipe's slot can hold several pages. */
+#define SPLICE_MAX	(1024 << 10)
 #define SPARES		4
 
 static struct spliced *spares[SPARES];

@@ -86,7 +86,8 @@ struct wire {
 	wire_fn *run;		/* the owner sets this and the next three members */
 	void *owner;
 	size_t limit;		/* reading pauses while this much input is unconsumed */
-	unsigned int *count;	/* decremented when the socket is closed; or NULL */
+	/* The owner's count of open sockets, decremented on close; or NULL. */
+	unsigned int *count;
 	struct ssl_st *tls;	/* or NULL */
 	bool batches;		/* small writes are batched, unless @tls; see wire_write() */
 	bool in_batch;		/* @out waits to be sent with the writes of other wires */

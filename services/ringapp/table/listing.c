@@ -18,7 +18,7 @@ static struct json_object *entry_json(const struct dmring_entry *e)
 	return o;
 }
 
-/* Rounds down, because the library's result may be a second too long. */
+/* Rounds down to seconds, because dmring_txn_ttl() may report up to a second too much. */
 __u64 listing_ttl(struct dmring_txn *txn, const struct dmring_entry *e)
 {
 	__s64 ms = dmring_txn_ttl(txn, e->key, e->key_len);

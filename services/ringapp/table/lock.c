@@ -68,7 +68,7 @@ void lock_respond(struct request *req, __u64 token, __u64 held_ms)
 	request_respond(req, HTTP_OK, TYPE_JSON, text, strlen(text));
 }
 
-/* ---- in a worker ---- */
+/* ---- These functions run in a worker thread. ---- */
 
 /* A lock needs a keeper, which stores the table. Otherwise both could end with this process. */
 static int check_keepers(struct transaction *t)
@@ -122,7 +122,7 @@ static int undo(struct transaction *t, struct dmring_txn *txn)
 	return dmring_txn_del(txn, e.key, e.key_len);
 }
 
-/* ---- in the loop ---- */
+/* ---- These functions run in the event loop. ---- */
 
 static struct waiter *first_for_key(const struct waiter *like)
 {

@@ -14,7 +14,7 @@
 struct table_stream {
 	struct sse sse;
 	struct replica_watcher watcher;
-	struct transaction t;	/* waits until the replica can be read */
+	struct transaction t;	/* a first transaction, which waits for a readable replica */
 	bool starting;		/* @t is running */
 	bool closed;
 	GString *prefix;
@@ -160,7 +160,7 @@ static void closed(struct sse *sse)
 		free_stream(s);
 }
 
-/* The client's version may come from a gateway that is ahead of this one. */
+/* Has this replica not reached @version yet? The client may know it from another gateway. */
 static bool is_behind(struct replica *r, __u64 version)
 {
 	struct dmring_table_info info;

@@ -36,7 +36,8 @@ struct topic_link {
 /* An empty map consists of zeros. */
 struct topic_map {
 	GTree *nodes;
-	unsigned int prefixes[DMRING_TOPIC_MAX + 1];	/* number of prefixes, by length */
+	/* How many prefixes of each length the map has. */
+	unsigned int prefixes[DMRING_TOPIC_MAX + 1];
 };
 
 /* Returns a tree for structures from topic_key_alloc(), sorted by kind and then by name. */
@@ -45,7 +46,7 @@ GTree *topic_tree_new(void (*free_value)(void *value));
 /* Returns a zeroed structure of @size bytes, for g_free(), that starts with a copy of @key. */
 void *topic_key_alloc(size_t size, const struct topic_key *key);
 
-/* Both return true if @link is, or was, the only one of its key. The key must be a valid topic. */
+/* These add or remove @link, and return true if it is the only link of its key, a valid topic. */
 bool topic_map_add(struct topic_map *map, struct topic_link *link, const struct topic_key *key);
 bool topic_map_remove(struct topic_map *map, struct topic_link *link);
 
