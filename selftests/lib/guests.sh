@@ -11,7 +11,7 @@
 [ "${1:-}" = --guest ] || . "${BASH_SOURCE[0]%/*}/../vm/lib.sh"
 # shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
-flood=$root/selftests/net/fixtures/flood
+workload=$root/selftests/net/workload/workload
 export PATH=$root/ctl:$PATH
 
 #

@@ -16,9 +16,8 @@
 
 # shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
-net_root=$root
 fixtures=$root/selftests/net/fixtures
-flood=$fixtures/flood
+workload=$root/selftests/net/workload/workload
 hosts=0			# number of hosts
 export PATH=$root/ctl:$PATH
 
@@ -124,9 +123,6 @@ teardown() {
 	until_true 30 unused || bad "the module is still in use: $(</sys/module/dmring/refcnt)"
 }
 
-everything_gone() { teardown; }
-run_tests() { variant=$1 run_cases "${@:2}"; }
-
 # --- rings ---
 
 # ring_up RING N OPTIONS…: creates the ring on hosts 1..N, and waits until it is closed
@@ -209,7 +205,7 @@ member() {
 	spawn "$2" "${cmd[@]}"
 }
 
-# go_on NAME PASSED ALL: ends the senders' throttling ("flood send -u US -g $tmp/NAME").
+# go_on NAME PASSED ALL: ends the senders' throttling ("workload send -u US -g $tmp/NAME").
 # Fails if all messages have already passed.
 go_on() {
 	note "$2 of $3 messages had passed"
@@ -221,14 +217,14 @@ go_on() {
 receiver() {
 	local host=$1 name=$2
 	shift 2
-	member "$host" "$name" "$flood" recv "$@"
+	member "$host" "$name" "$workload" recv "$@"
 	until_true 30 grep -q attached "$tmp/$name" || bad "$name did not attach: $(cat "$tmp/$name")"
 }
 
 sender() {	# HOST NAME OPTIONS… RING
 	local host=$1 name=$2
 	shift 2
-	member "$host" "$name" "$flood" send "$@"
+	member "$host" "$name" "$workload" send "$@"
 }
 
 # subscribed PID: tests whether PID has joined a generic netlink (16) multicast group in its netns

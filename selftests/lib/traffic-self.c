@@ -164,11 +164,51 @@ TEST_F(checker, torn)
 
 		memcpy(both, self->buf, n);
 		memcpy(both + n, other + n, LEN_MAX - n);
+		/* A tear changes nothing if both messages have the same bytes on one side of it. */
+		if (!memcmp(both, self->buf, LEN_MAX) || !memcmp(both, other, LEN_MAX))
+			continue;
 		traffic_see(&self->t, both, LEN_MAX);
 	}
-	/* A tear is undetectable if both messages have the same bytes on one side of it. */
-	EXPECT_GE(self->t.damaged, LEN_MAX - 3);
-	EXPECT_EQ(0, self->t.got + self->t.damaged - (LEN_MAX - 1));
+	EXPECT_GE(self->t.damaged, LEN_MAX - TRAFFIC_MIN);
+	EXPECT_EQ(0, self->t.got);
+}
+
+static uint32_t ten_messages(uint32_t sender)
+{
+	return sender ? 0 : 10;
+}
+
+TEST_F(checker, never_sent)
+{
+	self->t.sent_at_most = ten_messages;
+	feed(&self->t, 0, 11);
+	traffic_see(&self->t, self->buf, make(self->buf, TRAFFIC_SENDERS, 0));
+	EXPECT_EQ(10, self->t.got);
+	EXPECT_EQ(13, self->t.foreign);
+	EXPECT_FALSE(traffic_clean(&self->t));
+}
+
+static bool is_even(struct traffic_id id)
+{
+	return id.number % 2 == 0;
+}
+
+TEST_F(checker, only_expected_messages_are_lost)
+{
+	self->t.expects = is_even;
+	feed(&self->t, 0, 1);
+	feed(&self->t, 2, 3);
+	EXPECT_TRUE(traffic_clean(&self->t));
+	feed(&self->t, 6, MESSAGES - 2);
+	end(&self->t);
+	EXPECT_EQ(4, self->t.lost);
+}
+
+TEST(digest_depends_on_the_order)
+{
+	struct traffic_id a = { 0, 0 }, b = { 1, 0 };
+
+	EXPECT_NE(traffic_digest(traffic_digest(0, a), b), traffic_digest(traffic_digest(0, b), a));
 }
 
 TEST_F(checker, joins_late)

@@ -7,8 +7,7 @@
 answer_of() {
 	calls_ring "${@:2}"
 	server "$1" serve serve r look
-	known r look "$1:1"
-	part 3 "look$1" look r "$tmp/areas$1"
+	part 3 "look$1" look r look "$tmp/areas$1"
 	ended "look$1"
 	kill_member KILL serve
 	must ring_down r 3
@@ -18,12 +17,11 @@ answer_of() {
 # from HOST, and what netlink reports
 message_of() {
 	calls_ring "${@:2}"
-	server 3 "look$1" see r "$tmp/areas$1"
-	known r look 3:1
+	server 3 "look$1" see r look "$tmp/areas$1"
 	part "$1" tell tell r look
-	until_true 30 said "look$1" ' areas$' || bad "nothing arrived from host $1: $(cat "$tmp/look$1")"
+	expect_output "look$1" ' areas$'
 	[ "${2:-}" = identify ] || netlink_tells "$1"
-	end_of tell "look$1"
+	stops tell "look$1"
 	must ring_down r 3
 }
 
@@ -34,8 +32,7 @@ netlink_tells() {
 	local show='for what in "ring show" "member show" "service show" "peer show" "proxy show" "view show" status
 		do ringctl -j -s $what r || echo "$what: status $?"
 		done'
-	on 3 setpriv --reuid=65534 --regid=65534 --clear-groups --bounding-set=-all --inh-caps=-all sh -c "$show" \
-		>"$tmp/netlink$1"
+	on 3 "${as_nobody[@]}" --bounding-set=-all sh -c "$show" >"$tmp/netlink$1"
 	on 3 ringctl -j -s peer show r >"$tmp/admin$1"
 	sed -E -i 's/"(incarnation|pid|since_ms|served_ms)": ?"?[0-9a-f]+"?/"\1":0/g' "$tmp/netlink$1" "$tmp/admin$1"
 }
@@ -54,9 +51,7 @@ both_seen() {
 }
 
 # alike NAME: tests whether the files NAME1 and NAME2 are identical
-alike() {
-	cmp -s "$tmp/${1}1" "$tmp/${1}2"
-}
+alike() { cmp -s "$tmp/${1}1" "$tmp/${1}2"; }
 
 # hides FUNCTION: checks that the source host is hidden by default, and visible with identify
 hides() {
@@ -82,24 +77,27 @@ netlink_hides() {
 	local what
 	alike netlink || bad "netlink reveals the host: $(diff "$tmp/netlink1" "$tmp/netlink2")"
 	for what in name comm members addr stable term quorum; do
-		said netlink1 "\"$what\":" || bad "netlink does not report $what"
+		matches 'netlink output' "\"$what\":" "$(<"$tmp/netlink1")"
 	done
 	note "$(wc -c <"$tmp/netlink1") bytes of netlink output"
 	alike admin && bad 'the privileged netlink output does not differ either'
 }
 
+# as_user HOST NAME VERB ARGS…: like "part", as user 100HOST and group 200HOST
+as_user() { member "$1" "$2" setpriv --reuid="100$1" --regid="200$1" --clear-groups "$workload" "${@:3}"; }
+
+identity() { echo "from node $1 uid 100$1 gid 200$1 pid ${pid[$2]}"; }	# HOST NAME
+
 about[identify]='with identify, both sides learn the process, user, group and host of the other'
 t_identify() {
+	local h
 	calls_start identify
-	member 3 serve setpriv --reuid=1003 --regid=2003 --clear-groups "$here/fixtures/call-member" serve r work
-	until_true 30 said serve '^serving' || bad "the server did not start: $(cat "$tmp/serve")"
+	as_user 3 serve serve r work
 	known r work 3:1
-	member 1 ask1 setpriv --reuid=1001 --regid=2001 --clear-groups "$here/fixtures/call-member" ask r work 3 1
-	ended ask1
-	member 2 ask2 setpriv --reuid=1002 --regid=2002 --clear-groups "$here/fixtures/call-member" ask r work 3 1
-	ended ask2
-	equal 'client identities' "from node 1 uid 1001 gid 2001 pid ${pid[ask1]} from node 2 uid 1002 gid 2002 pid ${pid[ask2]}" \
-		"$(grep from "$tmp/serve" | xargs)"
-	equal 'server identity on host 1' "from node 3 uid 1003 gid 2003 pid ${pid[serve]}" "$(grep from "$tmp/ask1")"
-	equal 'server identity on host 2' "from node 3 uid 1003 gid 2003 pid ${pid[serve]}" "$(grep from "$tmp/ask2")"
+	for h in 1 2; do
+		as_user $h ask$h ask -c 3 r work
+		ends_with ask$h 3 replied
+		equal "server identity on host $h" "$(identity 3 serve)" "$(grep from "$tmp/ask$h")"
+	done
+	equal 'client identities' "$(identity 1 ask1; identity 2 ask2)" "$(grep from "$tmp/serve")"
 }

@@ -3,8 +3,6 @@
 #
 # Tests of member status between hosts, and of its latency. Sourced by call-tests.sh.
 
-count_is() { [ "$(count "$1" "$2" "$3")" = "$4" ]; }
-
 # count HOST RING PATTERN: counts the members whose JSON in "ringctl status" matches
 count() {
 	local n=0 member
@@ -51,7 +49,7 @@ look_for() {
 	local none=0 at end=$(($(ms_now) + 20000 * slower))
 	while [ "$(ms_now)" -lt $end ]; do
 		at=$(ms_now)
-		! count_is "$1" "${ring:-r}" "$2" "$3" || { echo "$none $at"; return; }
+		[ "$(count "$1" "${ring:-r}" "$2")" != "$3" ] || { echo "$none $at"; return; }
 		none=$at
 	done
 }
@@ -62,12 +60,12 @@ crowd() {
 	local fd
 	mkfifo "$tmp/in$1"
 	: >"$tmp/crowd$1"
-	in_host "$1" "$here/fixtures/call-member" status "${ring:-r}" "$2" "$3"
+	in_host "$1" "$workload" status -c "$2" -s "$3" "${ring:-r}"
 	"${cmd[@]}" <"$tmp/in$1" >"$tmp/crowd$1" 2>&1 &
 	pid[crowd$1]=$!
 	exec {fd}>"$tmp/in$1"
 	to[$1]=$fd
-	until_true 60 said "crowd$1" '^set' || bad "host $1: $(cat "$tmp/crowd$1")"
+	expect_output "crowd$1" '^set'
 }
 
 # change LINE HOST…: applies a status change on each host; sets $since to the time of the last one
@@ -78,7 +76,7 @@ change() {
 	done
 	since=0
 	for h in "${@:2}"; do
-		until_true 20 said "crowd$h" "^$1 at " || bad "host $h did not apply the change"
+		expect_output "crowd$h" "^$1 at "
 		at=$(sed -n "s/^$1 at //p" "$tmp/crowd$h")
 		[ "${at:-0}" -le "$since" ] || since=$at
 	done
@@ -91,7 +89,7 @@ crowd_ends() {	# HOST
 
 about[status]='the status of 200 members reaches three hosts within a second, and is removed when they leave'
 t_status() {
-	local h last
+	local h last missed
 	calls_start
 	since=$(ms_now)
 	crowd 1 67 1000
@@ -103,7 +101,7 @@ t_status() {
 	shown '"progress":9,"text":"member [0-9]+ again"' 200
 	for h in 1 2 3; do
 		equal "outdated statuses on host $h" 0 "$(count $h r '"progress":[0-8],')"
-		on $h "$here/fixtures/call-member" statuses r >"$tmp/read$h" || bad "a program on host $h cannot read the statuses"
+		on $h "$workload" statuses r >"$tmp/read$h" || bad "a program on host $h cannot read the statuses"
 		equal "statuses read by a program on host $h" 200 "$(grep -cE '^[123] [0-9]+ [123]0[0-9]{2} [1-9][0-9]* member [123]0[0-9]{2} again$' "$tmp/read$h")"
 		equal "statuses shown by ringctl on host $h" "$(<"$tmp/read$h")" \
 			"$(on $h ringctl status r | awk 'NR > 1 { $1 = ""; print substr($0, 2) }')"
@@ -122,27 +120,26 @@ t_status() {
 
 about[board]='a watcher of 201 members sees a remote status change within a second'
 t_board() {
-	local h n took best=
+	local h n took best=999999
 	calls_start
 	for h in 1 2 3; do
 		crowd $h 67 ${h}000
 	done
 	member 1 watch ringctl status r watch
-	until_true 30 shows 201 'member [0-9]+$' || bad "$(grep -cE 'member [0-9]+$' "$tmp/watch") members are shown"
+	eventually 30 shows 201 'member [0-9]+$'
 	# Best of three, because a guest may stall. The file's mtime is the time of its last table.
 	for n in 7 8 9; do
 		change "one $n" 3
-		until_true 20 shows 1 " $n +member 3000 again$" || bad "change $n is not shown"
+		eventually 20 shows 1 " $n +member 3000 again$"
 		took=$(($(date -r "$tmp/watch" +%s%3N) - since))
 		note "shown after $took ms"
-		[ $took -ge "${best:-$took}" ] || best=$took
-		best=${best:-$took}
+		best=$((took < best ? took : best))
 	done
 	[ "$best" -lt $((1000 * slower)) ] || bad "the fastest change was shown after $best ms"
 	for h in 1 2 3; do
 		crowd_ends $h
 	done
-	end_of watch
+	stops watch
 }
 
 # shows N PATTERN: tests whether at least N lines of the last table match

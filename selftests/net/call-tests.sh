@@ -15,62 +15,62 @@
 # CALLS_PARTS   parts per reply (40)
 # CALLS_ROUND   requests per member in the circular test (1,000)
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=views.sh
+. "$(dirname "$0")/../lib/netns.sh"
 . "$here/views.sh"
-about=()
-# shellcheck source=call-hides.sh
 . "$here/call-hides.sh"
-# shellcheck source=call-status.sh
 . "$here/call-status.sh"
-# shellcheck source=call-direct.sh
 . "$here/call-direct.sh"
 
 order=${1:-fifo}
-shift
 seed=${DMRING_SEED:-$RANDOM$RANDOM}
 requests=${DMRING_CALLS:-8000}
 mixed=$((requests < 3000 ? requests : 3000))	# messages of each sender
 note "order $order, seed $seed"
+
+# The long "dead" timeout keeps the links up when a guest stalls.
+calls_ring() { must ring_up r 3 order "$order" mode 0666 dead 10000 "$@"; }
 
 calls_start() {	# OPTIONS…: creates the ring "r" on three hosts
 	must hosts_start 3
 	calls_ring "$@"
 }
 
-# The long "dead" timeout keeps the links up when a guest stalls.
-calls_ring() { must ring_up r 3 order "$order" mode 0666 dead 10000 "$@"; }
+# part HOST NAME VERB ARGS…: runs the workload program on HOST, in the background
+part() { member "$1" "$2" "$workload" "${@:3}"; }
 
-# part HOST NAME ARGS…: runs "call-member ARGS" on HOST, in the background
-part() { member "$1" "$2" "$here/fixtures/call-member" "${@:3}"; }
-
-# said NAME PATTERN: tests whether a line of NAME's output matches. Polled, so it starts no process.
-said() {
-	local line
-	while IFS= read -r line; do
-		[[ ! $line =~ $2 ]] || return 0
-	done <"$tmp/$1"
-	return 1
-}
-
-# server HOST NAME VERB RING SERVICE: starts a server and waits until it is ready
+# server HOST NAME VERB RING SERVICE ARGS…: starts the only server of SERVICE, and waits until
+# the hosts know it
 server() {
 	part "$@"
-	until_true 30 said "$2" '^serving' || bad "server $2 did not start: $(cat "$tmp/$2")"
+	expect_output "$2" '^serving'
+	known "$4" "$5" "$1:1"
+}
+
+# ask HOST NAME RING SERVICE COUNT OPTIONS…: starts a client that makes COUNT calls
+ask() { part "$1" "$2" ask -s "$1" -c "$5" "${@:6}" "$3" "$4"; }
+
+# ask_all HOST NAME RING SERVICE COUNT OPTIONS…: the client makes all its small calls at once
+ask_all() { ask "$@" -f "$5" -l 8 -t $((600 * slower)); }
+
+# ends_with NAME COUNT RESULT: all calls of the client end with RESULT: "replied" or an errno
+ends_with() {
+	ended "$1"
+	matches "$1" "^asked $2 $3 $2 open 0 " "$(result "$1")"
+}
+
+# calls_succeed HOST RING SERVICE COUNT OPTIONS…
+calls_succeed() {
+	ask "$1" ask "${@:2}"
+	ends_with ask "$4" replied
 }
 
 # known RING SERVICE NODE:MEMBERS…: waits until each host in $hosts_known lists these servers
 known() {
 	local h
 	for h in ${hosts_known:-1 2 3}; do
-		until_true 20 knows "$h" "$@" ||
-			bad "servers of $2 on host $h: $(who_serves "$h" "$1" "$2"), expected ${*:3}"
+		eventually 20 output_is "${*:3}" who_serves "$h" "$1" "$2"
 	done
 }
-
-knows() { [ "$(who_serves "$1" "$2" "$3")" = "${*:4}" ]; }
 
 who_serves() {	# HOST RING SERVICE
 	local name node members
@@ -81,47 +81,30 @@ who_serves() {	# HOST RING SERVICE
 	echo "${of[*]}"
 }
 
-nothing_open() {	# RING HOSTS…
+# nothing_open RING [HOSTS]: waits until no call is open on these hosts, by default on hosts 1 to 3
+nothing_open() {
 	local h
-	for h in "${@:2}"; do
-		until_true 10 equals 0 "$h" "$1" calls_open ||
-			bad "host $h: $(of_ring "$h" "$1" calls_open) calls are open"
+	for h in ${2:-1 2 3}; do
+		expect_field "$h" "$1" calls_open 0
 	done
-}
-
-equals() { [ "$(of_ring "$2" "$3" "$4")" = "$1" ]; }
-
-# end_of NAME…: sends SIGTERM and expects exit status 0
-end_of() {
-	kill_member TERM "$@"
-	ended "$@"
 }
 
 about[calls]='two hosts call a server on a third: each gets its own replies, and the counters match'
 t_calls() {
-	local h n=300 field sum
 	calls_start
 	server 3 serve serve r work
-	known r work 3:1
-	part 1 ask1 ask r work $n 1
-	part 2 ask2 ask r work $((2 * n)) 2
-	ended ask1 ask2
-	equal 'host 1' "asked $n answered $n wrong 0" "$(result ask1)"
-	equal 'host 2' "asked $((2 * n)) answered $((2 * n)) wrong 0" "$(result ask2)"
-	nothing_open r 1 2 3
-	for field in calls calls_replied calls_failed served stale; do
-		sum=
-		for h in 1 2 3; do
-			sum+=" $(of_ring $h r $field)"
-		done
-		case $field in
-		calls | calls_replied) equal $field " $n $((2 * n)) 0" "$sum" ;;
-		served) equal $field " 0 0 $((3 * n))" "$sum" ;;
-		*) equal $field ' 0 0 0' "$sum" ;;
-		esac
-	done
-	end_of serve
-	equal server "served $((3 * n)) damaged 0" "$(result serve)"
+	ask 1 ask1 r work 300
+	ask 2 ask2 r work 600
+	ends_with ask1 300 replied
+	ends_with ask2 600 replied
+	nothing_open r
+	equal calls '300 600 0' "$(of_hosts r calls)"
+	equal replies '300 600 0' "$(of_hosts r calls_replied)"
+	equal served '0 0 900' "$(of_hosts r served)"
+	none_counted r calls_failed
+	none_counted r stale
+	stops serve
+	equal server 'served 900 damaged 0' "$(result serve)"
 	known r work ''
 }
 
@@ -137,93 +120,84 @@ t_tool() {
 	for h in 1 2 3; do
 		echo job | on $h ringctl send r service upper each || bad "host $h cannot send"
 	done
-	until_true 20 equals 33 3 r served || bad "host 3 has served $(of_ring 3 r served) of 33"
-	end_of serve
+	expect_field 3 r served 33
+	stops serve
 	known r upper ''
 	refused 1 'nobody serves' on 1 ringctl call r service upper timeout 5 <<<x
 }
 
 about[full]='a call to a full remote service is retried until it succeeds or times out'
 t_full() {
-	local before size
+	local size
 	calls_start slow block
 	member 3 serve ringctl serve r service upper tr a-z A-Z
 	known r upper 3:1
 	kill_member STOP serve
 	# Fill the queue with large requests, then the remaining space with small ones.
 	for size in 1000 1; do
-		until_true 10 finds_full 2 $size || bad "host 3 accepted all requests: $(cat "$tmp/fill")"
+		eventually 10 finds_full 2 $size
 	done
 	refused 1 'full|no reply before the deadline' on 1 ringctl call r service upper timeout 2 <<<x
 	# With an unread reply pending, the rejections of all retries would accumulate after it.
-	part 1 behind call r upper $((60 * slower)) nobody
-	wait "${pid[behind]}"
-	unset 'pid[behind]'
-	matches 'call after an unread reply' '^EAGAIN: .*full' "$(cat "$tmp/behind")"
-	before=$(of_ring 1 r calls)
-	part 1 call call r upper $((60 * slower))
-	until_true 60 asked_more_than 1 $((before + 200)) || bad "host 1 made only $(($(of_ring 1 r calls) - before)) calls"
-	before=$(of_ring 1 r calls)
+	part 1 behind call -O 0 r upper nobody
+	exits 1 behind
+	matches 'call after an unread reply' '^EAGAIN: .*full' "$(<"$tmp/behind")"
+	part 1 call call -O 0 r upper
+	expect_more 1 r calls 200
 	member 1 ask sh -c "echo line | ringctl call r service upper timeout $((60 * slower))"
-	until_true 60 asked_more_than 1 $((before + 5)) || bad "host 1 made only $(($(of_ring 1 r calls) - before)) calls"
+	expect_more 1 r calls 5
 	kill_member CONT serve
 	ended ask call
 	equal reply LINE "$(cat "$tmp/ask")"
 	matches 'reply to dmring_call()' '^answer LINE' "$(cat "$tmp/call")"
-	nothing_open r 1 2 3
+	nothing_open r
 }
 
 # finds_full HOST SIZE: sends 300 requests from HOST, and tests whether the service is reported as
 # full. The sender may exit before the report arrives.
-finds_full() {
-	! on "$1" ringctl send r service upper count 300 size "$2" >"$tmp/fill" 2>&1 && grep -q full "$tmp/fill"
+finds_full() { output_has '^ringctl: .*full' on "$1" ringctl send r service upper count 300 size "$2"; }
+
+# storm SEED OPTIONS…: runs the stress test that kills servers; see workload/call-storm.c
+storm() {
+	timeout $((${CALLS_LIMIT:-$((300 + requests / 200))} * slower)) \
+		"$workload" call-storm -t $((20 * slower)) -r "$@" r storm >"$tmp/storm" 2>&1
 }
-
-asked_more_than() { [ "$(of_ring "$1" r calls)" -gt "$2" ]; }
-
-storm() { "$here/fixtures/call-storm" -r "$seed" "$@" r >"$tmp/storm" 2>&1; }
 
 # storm_finds KIND PATTERN: checks that an injected fault is detected. Retries, because the fault
 # is lost if its server is killed at that moment.
 storm_finds() {
 	local try
 	for try in 1 2 3; do
-		storm -n 1000 -k 400 -r $((seed + try)) -t $((60 * slower)) -p "$1" || break
+		storm $((seed + try)) -c 125 -n 400 -t $((10 * slower)) --plant "$1" || break
 		note "try $try: $1 was not detected"
 	done
-	matches "injected fault: $1" "$2" "$(cat "$tmp/storm")"
+	matches "injected fault: $1" "$2" "$(<"$tmp/storm")"
 }
 
 about[plants]='the stress test detects lost, duplicate, corrupt and premature completions'
 t_plants() {
 	calls_start
-	storm_finds damaged 'client 0: the answer to another question'
-	storm_finds doubled 'client 0: ended twice'
-	storm_finds early 'client 0: its server lives'
+	storm_finds damaged 'client 0: .*wrong reply'
+	storm_finds doubled 'client 0: .*ended twice'
+	storm_finds early 'client 0: .*its server lives'
 	storm_finds lost ' open 1 '
 }
 
-died_with_its_server() { [[ $(result storm) =~ \ dead\ [1-9] ]]; }
-
-# stormy OPTIONS…: runs the stress test that kills servers; see call-storm.c. A short run kills
-# more often. Retries if all servers were idle when they were killed.
+# stormy OPTIONS…: a short run kills more often. Retries if all servers were idle at their death.
 stormy() {
-	local h try
+	local try
 	calls_start
 	for try in 0 1 2; do
-		storm -r $((seed + try)) -n "$requests" -k $((requests < 8000 ? 20 : 100)) -w "${CALLS_PACE:-0}" \
-			-t $((${CALLS_LIMIT:-$((300 + requests / 200))} * slower)) "$@" || bad 'the stress test failed; see its output below'
-		sed 's/^/# /' "$tmp/storm"
-		matches storm "begun $((requests / 8 * 8)) .* wrong 0 open 0 twice 0" "$(result storm)"
-		! died_with_its_server || break
+		storm $((seed + try)) -c $((requests / 8)) -n $((requests < 8000 ? 20 : 100)) \
+			-R "${CALLS_PACE:-0}" "$@" || bad "the stress test failed with status $?"
+		note "$(<"$tmp/storm")"
+		matches storm "^asked $((requests / 8 * 8)) .* open 0 .* faults 0" "$(result storm)"
+		[[ $(result storm) != *EOWNERDEAD* ]] || break
 	done
-	died_with_its_server || bad 'no request failed because of a killed server: the test is inconclusive'
-	nothing_open r 1 2 3
+	matches 'requests that failed because of a killed server' EOWNERDEAD "$(result storm)"
+	nothing_open r
 	known r storm ''
-	for h in 1 2 3; do
-		note "host $h: $(on $h ringctl -s ring show r | tail -n 1 | grep -o 'calls .*')"
-		equal "protocol errors on host $h" 0 "$(of_ring $h r link_errors)"
-	done
+	none_counted r link_errors
 }
 
 about[storm]='servers are killed on all hosts: each request ends once, and fails only if its server dies'
@@ -237,203 +211,155 @@ t_far() {
 
 about[mix]='all members see broadcasts, requests and calls from three senders in one order'
 t_mix() {
-	local own=()
-	[ "$order" = fifo ] || own=(-o)
+	local options=(-r "$seed")
+	[ "$order" = fifo ] || options+=(-S)
 	calls_start slow block
-	"$here/fixtures/call-mix" -n 300 -r "$seed" -p r >"$tmp/plant" 2>&1 && bad 'an injected reordering was not detected'
-	matches 'injected fault' 'out of order: of 0' "$(cat "$tmp/plant")"
-	"$here/fixtures/call-mix" -n "$mixed" -r "$seed" "${own[@]}" -t $((200 * slower)) r >"$tmp/mix" 2>&1 || bad "status $?"
-	sed 's/^/# /' "$tmp/mix"
-	nothing_open r 1 2 3
+	refused 1 'lost 0 doubled 0 reordered 1 ' "$workload" mix -c 300 --plant reordered "${options[@]}" r mix
+	known r mix ''
+	succeeds "$workload" mix -c "$mixed" "${options[@]}" r mix
+	nothing_open r
 }
 
 about[comes]='a joining host learns all services and statuses, and its requests are served'
 t_comes() {
-	local ring=v hosts_known last
-	must hosts_start 3
-	must ring_up v 3 order "$order" slow block dead 1500 log 256K
+	local ring=v hosts_known last missed
+	view_ring 3 log 256K
 	server 3 serve serve v work
-	known v work 3:1
 	crowd 2 20 2000
 	since=$(ms_now)
-	hosts_known='1 2 3' shown member 20
-	must host_start 4
-	hosts=4
-	known_to 4 1 2 3
-	host_comes 4 1 2 3
+	shown member 20
+	fourth_host_comes
 	view v 1,2,3 join 4
 	since=$(ms_now)
 	hosts_known=4 shown '"node":2,.*"member' 20
-	hosts_known='1 2 3 4' known v work 3:1
-	part 4 ask ask v work 50 4
-	ended ask
-	equal 'host 4' 'asked 50 answered 50 wrong 0' "$(result ask)"
+	hosts_known='1 2 3 4'
+	known v work 3:1
+	calls_succeed 4 v work 50
 	change 'all 3' 2
-	hosts_known='1 2 3 4' shown '"progress":3,' 20
+	shown '"progress":3,' 20
 	server 4 serve4 serve v new
-	hosts_known='1 2 3 4' known v new 4:1
-	part 1 ask1 ask v new 50 1
-	ended ask1
-	nothing_open v 1 2 3 4
+	calls_succeed 1 v new 50
+	nothing_open v '1 2 3 4'
 }
 
-# ends_with NAME N ERROR: checks that NAME's N requests ended with ERROR. Sets $first and $last to
-# the times of the first and last completion.
-ends_with() {
-	local line
-	until_true 10 said "$1" '^ended' || bad "$1 is still waiting"
-	line=$(result "$1")
-	matches "$1" "^ended $2 $3 $2 at " "$line"
-	read -r first last < <(sed -nE 's/.* at ([0-9]+) ([0-9]+)$/\1 \2/p' <<<"$line")
+# busy_is HOST SERVICE LEAST MOST: tests how many requests are being served, as seen by HOST
+busy_is() {
+	output_has . value_of busy "$(on "$1" ringctl -j service show v | tr '}' '\n' | grep "\"$2\"")" &&
+		((output >= $3 && output <= $4))
 }
 
-held() { grep -c '^held' "$tmp/$1"; }
-holds() { [ "$(held "$1")" = "$2" ]; }
-
-busy() {	# HOST RING SERVICE: requests being served, as seen by HOST
-	on "$1" ringctl -j service show "$2" | tr '}' '\n' | grep "\"$3\"" | sed -nE 's/.*"busy": ?([0-9]+).*/\1/p'
-}
-
-busy_is() {	# HOST RING SERVICE LEAST MOST
-	local n
-	n=$(busy "$1" "$2" "$3")
-	[ "${n:-0}" -ge "$4" ] && [ "${n:-0}" -le "$5" ]
-}
+# still_waiting NAME…: no client has printed its summary yet
+still_waiting() { lacks "clients $*" '^asked' "$(cd "$tmp" && cat "$@")"; }
 
 about[dies]='only requests to a failed host end with EHOSTDOWN, when the next view is installed'
 t_dies() {
-	local h begin end first last
-	must hosts_start 3
-	must ring_up v 3 order "$order" slow block dead 1500 log 256K
+	local h begin end first last hosts_known
+	view_ring 3 log 256K
 	server 3 dying hold v there
 	server 2 living hold v here
-	known v there 3:1
-	known v here 2:1
-	part 1 wait1 wait v there 20
-	part 2 wait2 wait v there 20
-	part 1 keeps wait v here 5
-	part 3 gone wait v here 5
-	until_true 20 holds dying 40 || bad "host 3 holds $(held dying) of 40"
-	until_true 20 holds living 10 || bad "host 2 holds $(held living) of 10"
+	ask_all 1 wait1 v there 20
+	ask_all 2 wait2 v there 20
+	ask_all 1 keeps v here 5
+	ask_all 3 gone v here 5
+	expect_output dying '^held 40$'
+	expect_output living '^held 10$'
 	# The counts are approximate, because not every change is announced.
-	until_true 20 busy_is 1 v there 28 40 || bad "host 1 reports that host 3 has $(busy 1 v there) active requests"
-	until_true 20 busy_is 3 v here 6 10 || bad "host 3 reports that host 2 has $(busy 3 v here) active requests"
-	ip netns pids h3 >"$tmp/pids"
-	ip netns del h3
-	ip -n sw link del p3
-	{ xargs -r kill -KILL <"$tmp/pids"; wait "${pid[dying]}" "${pid[gone]}"; } 2>/dev/null
-	unset 'pid[dying]' 'pid[gone]'
+	eventually 20 busy_is 1 there 28 40
+	eventually 20 busy_is 3 here 6 10
+	host_dies 3
+	hosts_known='1 2'
 	sleep 1
-	for h in 1 2; do
-		said wait$h '^ended' && bad "host $h: requests ended before the view change: $(result wait$h)"
-	done
+	still_waiting wait1 wait2
 	begin=$(ms_now)
 	view --reason broken v 1,2
 	end=$(ms_now)
 	for h in 1 2; do
+		expect_output wait$h '^asked' 10
 		ends_with wait$h 20 EHOSTDOWN
-		note "host $h: requests ended $((first - begin)) to $((last - begin)) ms after the start of the view change, which took $((end - begin)) ms"
-		[ "${first:-0}" -ge "$begin" ] || bad "host $h: a request ended before the view change"
-		[ "${last:-0}" -le $((end + 5000 * slower)) ] || bad "host $h: a request ended too late"
+		read -r first last < <(result wait$h | sed 's/.* at //')
+		((first >= begin && last <= end + 5000 * slower)) ||
+			bad "host $h: requests ended from $first to $last, but the view changed from $begin to $end"
 	done
-	hosts_known='1 2' known v there ''
-	said keeps '^ended' && bad "requests to a surviving host ended: $(result keeps)"
-	kill_member TERM living
+	known v there ''
+	still_waiting keeps
+	stops living
 	ends_with keeps 5 replied
-	ended living keeps wait1 wait2
-	nothing_open v 1 2
+	nothing_open v '1 2'
 	server 2 idle serve v idle
-	hosts_known='1 2' known v idle 2:1
-	part 1 ask ask v idle 100 1
-	ended ask
-	until_true 20 busy_is 1 v idle 0 0 || bad "host 1 reports that host 2 has $(busy 1 v idle) active requests"
+	calls_succeed 1 v idle 100
+	eventually 20 busy_is 1 idle 0 0
 	equal 'failed on host 1' 20 "$(of_ring 1 v calls_failed)"
 	refused 1 'nobody serves' on 1 ringctl call v service there timeout 5 <<<x
 }
 
 about[parts]='requests across a partition end on each side with its own view change'
 t_parts() {
-	local first last
-	must hosts_start 3
-	must ring_up v 3 order "$order" slow block dead 1500 log 256K
+	view_ring 3 log 256K
 	server 1 one hold v first
 	server 3 three hold v third
-	known v first 1:1
-	known v third 3:1
-	part 1 out wait v third 10
-	part 3 in wait v first 10
-	until_true 20 holds one 10 || bad "host 1 holds $(held one) of 10"
-	until_true 20 holds three 10 || bad "host 3 holds $(held three) of 10"
+	ask_all 1 out v third 10
+	ask_all 3 in v first 10
+	expect_output one '^held 10$'
+	expect_output three '^held 10$'
 	cut_link 1 3
 	cut_link 2 3
-	until_true 20 state_is 1 v broken || bad "the ring is $(of_ring 1 v state)"
-	until_true 20 state_is 3 v broken || bad "the ring is $(of_ring 3 v state) for host 3"
+	expect_field 1 v state broken
+	expect_field 3 v state broken
 	view --reason silent v 1,2
+	expect_output out '^asked' 10
 	ends_with out 10 EHOSTDOWN
-	said in '^ended' && bad 'requests on host 3 ended before its view change'
+	still_waiting in
 	view --reason silent v 3
+	expect_output in '^asked' 10
 	ends_with in 10 EHOSTDOWN
 	heal_link 1 3
 	heal_link 2 3
 	view v 1,2 join 3
 	# The replies to the old requests are discarded. New requests succeed.
-	end_of one three
+	stops one three
 	server 3 again serve v again
-	known v again 3:1
-	part 1 ask ask v again 50 1
-	ended ask
-	nothing_open v 1 2 3
+	calls_succeed 1 v again 50
+	nothing_open v
 }
 
-asks() {	# BYTES
-	head -c "$1" /dev/zero | tr '\0' x
-}
+# echo_bytes HOST BYTES: calls the service "same" with a request of that length
+echo_bytes() { head -c "$2" /dev/zero | tr '\0' x | on "$1" ringctl call r service same timeout 20; }
 
 about[large]='an oversized request fails once with an error message, and the ring continues'
 t_large() {
-	local h most
-	must hosts_start 3
-	must ring_up r 3 order "$order" mode 0666 dead 2000 max 2000
+	local most
+	ring_start r 3 order "$order" mode 0666 dead 2000 max 2000
 	member 3 serve ringctl serve r service same cat
 	known r same 3:1
-	most=$(($(on 1 ringctl -j ring show r | grep -oE '"max_msg": ?[0-9]+' | grep -oE '[0-9]+$') - 64))
-	equal 'largest request' $most "$(asks $most | on 1 ringctl call r service same timeout 20 | tr -d '\n' | wc -c)"
-	for h in 1 2; do
-		asks $((most + 1)) | on $h ringctl call r service same timeout 20 >"$tmp/large" 2>&1 &&
-			bad "host $h sent an oversized request"
-		note "host $h: $(head -n 1 "$tmp/large")"
-	done
-	equal 'largest request after the failures' $most "$(asks $most | on 2 ringctl call r service same timeout 20 | tr -d '\n' | wc -c)"
-	nothing_open r 1 2 3
-	for h in 1 2 3; do
-		equal "protocol errors on host $h" 0 "$(of_ring $h r link_errors)"
-	done
+	most=$(($(of_ring 1 r max_msg) - 64))
+	matches 'largest request' "^x{$most}\$" "$(echo_bytes 1 $most)"
+	refused 1 . echo_bytes 1 $((most + 1))
+	refused 1 . echo_bytes 2 $((most + 1))
+	matches 'largest request after the failures' "^x{$most}\$" "$(echo_bytes 2 $most)"
+	nothing_open r
+	none_counted r link_errors
 	equal 'failed on host 1' 1 "$(of_ring 1 r calls_failed)"
-	kill_member TERM serve
 }
 
 about[long]='multipart replies have no length limit; a stalled client gets an error and blocks nobody'
 t_long() {
 	local parts=${CALLS_PARTS:-40} calls=${CALLS_LONG:-1}
 	calls_start
-	server 3 parts parts r long "$parts"
-	known r long 3:1
+	server 3 parts serve r long -k "$parts"
 	part 2 lazy lazy r long
-	until_true 10 said lazy '^asked' || bad "$(cat "$tmp/lazy")"
-	part 1 ask1 long r long "$parts" "$calls"
-	part 2 ask2 long r long "$parts" "$calls"
+	expect_output lazy '^asked'
+	part 1 ask1 long -s 1 -k "$parts" -c "$calls" r long
+	part 2 ask2 long -s 2 -k "$parts" -c "$calls" r long
 	ended ask1 ask2
-	equal 'host 1' "right $calls" "$(result ask1)"
-	equal 'host 2' "right $calls" "$(result ask2)"
-	end_of lazy parts
+	stops lazy parts
 	equal 'stalled client' 'ended ENOBUFS' "$(result lazy)"
 	# A single-part reply does not fit after an unread one. The call fails, even with no timeout.
 	member 3 big ringctl serve r service big head -c 50000 /dev/zero
 	known r big 3:1
-	part 1 stuck call r big -1 big
-	until_true $((20 * slower)) said stuck '^ENOBUFS: ' || bad "no ENOBUFS for a reply that does not fit: $(cat "$tmp/stuck")"
+	part 1 stuck call -O 0 -t -1 r big big
+	expect_output stuck '^ENOBUFS: '
 	kill_member TERM big
-	nothing_open r 1 2 3
+	nothing_open r
 }
 
 about[round]='members on three hosts call each other in a cycle, and all get replies'
@@ -441,109 +367,83 @@ t_round() {
 	local n=${CALLS_ROUND:-1000} h
 	calls_start
 	for h in 1 2 3; do
-		part $h round$h round r seat$h seat$((h % 3 + 1)) "$n"
+		part $h round$h round -s $h -c "$n" -m 1000 -l 1000 r seat$h seat$((h % 3 + 1))
 	done
 	for h in 1 2 3; do
-		until_true $((20 + n / 200)) said round$h "^answered $n wrong 0" || bad "host $h: $(tail -n 3 "$tmp/round$h")"
-		note "host $h: $(result round$h)"
+		expect_output round$h "^replied $n " $((20 + n / 200))
 	done
-	end_of round1 round2 round3
-	nothing_open r 1 2 3
+	stops round1 round2 round3
+	nothing_open r
 }
 
 about[slow]='a client that keeps reading or sending gets all replies, however slow it is'
 t_slow() {
 	calls_start slow evict 1000
 	server 3 serve serve r short
-	known r short 3:1
+	server 3 parts serve r long -k 3
 	# The client needs two seconds to read half of a full queue.
-	part 1 slow slow r short 80 150 4096
-	ended slow
-	equal 'short replies' 'ended 80 failed 0' "$(result slow)"
+	calls_succeed 1 r short 80 -f 80 -U 150000 -O 4096
 	# The replies do not fit for three seconds, while the client sends more requests.
-	part 1 late late r short 80 50 4096
-	ended late
-	equal 'replies to a client that keeps sending' 'ended 80 failed 0' "$(result late)"
-	end_of serve
+	calls_succeed 1 r short 80 -f 80 -u 50000 -O 4096
 	# Far more replies than fit, each with more parts than the server may send ahead.
-	server 3 serve parts r long 3
-	known r long 3:1
-	part 1 slow slow r long 30 20 0
-	ended slow
-	equal 'long replies' 'ended 30 failed 0' "$(result slow)"
-	end_of serve
-	nothing_open r 1 2 3
+	calls_succeed 1 r long 30 -f 30 -U 20000 -O 0 -k 3
+	stops serve parts
+	nothing_open r
 }
 
 about[quits]='the pending remote requests of a departing client fail without affecting others'
 t_quits() {
-	local h
 	calls_start slow block
 	server 3 hold hold r far
 	server 3 serve serve r work
-	known r far 3:1
-	known r work 3:1
 	# The server holds 1,024 requests, so 1,000 of the second client's have to wait.
-	part 1 fill wait r far 1000
-	until_true 60 equals 1000 1 r calls || bad "fill: $(cat "$tmp/fill")"
-	part 1 quits wait r far 1024
-	until_true 60 said quits '^begun' || bad "$(cat "$tmp/quits")"
-	until_true 60 equals 1024 3 r calls_open || bad "$(of_ring 3 r calls_open) calls are open"
+	ask_all 1 fill r far 1000
+	expect_field 1 r calls 1000
+	ask_all 1 quits r far 1024 -v
+	expect_output quits '^begun'
+	expect_field 3 r calls_open 1024
 	equal 'calls before the departure' 1024 "$(of_ring 1 r calls)"
 	kill_member KILL quits
 	# The remaining requests may wait for as long as the slow-reader timeout.
-	until_true 60 equals 2024 1 r calls || bad "only $(of_ring 1 r calls) of 2024 calls have started"
-	part 2 ask ask r work 100 2
-	ended ask
-	equal 'host 2' 'asked 100 answered 100 wrong 0' "$(result ask)"
-	end_of hold
-	ended fill
-	matches fill 'ended 1000 replied 1000' "$(result fill)"
-	nothing_open r 1 2 3
-	for h in 1 2 3; do
-		equal "protocol errors on host $h" 0 "$(of_ring $h r link_errors)"
-	done
-	end_of serve
+	expect_field 1 r calls 2024
+	calls_succeed 2 r work 100
+	stops hold
+	ends_with fill 1000 replied
+	nothing_open r
+	none_counted r link_errors
+	stops serve
 }
 
 about[each]='a request to each reaches every member once; an unserved request is returned'
 t_each() {
-	local h i
+	local name h
 	calls_start
-	for h in 1 2 3; do
-		for i in a b; do
-			member $h each$h$i ringctl recv r service every count 60 timeout $((60 * slower))
-		done
+	for name in {a,b}{1,2,3}; do
+		member "${name#?}" "$name" ringctl recv r service every count 60 timeout $((60 * slower))
 	done
 	known r every 1:2 2:2 3:2
 	for h in 1 2 3; do
 		seq -f "of $h: %g" 20 >"$tmp/jobs$h"
-		in_host $h ringctl send r service every each
-		"${cmd[@]}" <"$tmp/jobs$h" || bad "host $h cannot send"
+		on $h ringctl send r service every each <"$tmp/jobs$h" || bad "host $h cannot send"
 	done
-	for h in 1 2 3; do
-		for i in a b; do
-			ended each$h$i
-			equal "receiver $h$i" "$(cat "$tmp"/jobs[123] | sort)" "$(sort "$tmp/each$h$i")"
-			equal "receiver $h$i, order of the requests from host 1" "$(cat "$tmp/jobs1")" "$(grep 'of 1' "$tmp/each$h$i")"
-		done
+	for name in {a,b}{1,2,3}; do
+		ended "$name"
+		equal "receiver $name" "$(sort "$tmp"/jobs[123])" "$(sort "$tmp/$name")"
+		equal "order of the requests from host 1 at $name" "$(<"$tmp/jobs1")" "$(grep 'of 1' "$tmp/$name")"
 	done
 	known r every ''
 	# Send no more requests than the library can queue events for.
-	part 1 job job r nobody 20
-	ended job
-	equal 'requests without a server' 'sent 20 back 20 twice 0 reason ESRCH' "$(result job)"
+	equal 'requests without a server' 'undelivered 20 ESRCH' "$(on 1 "$workload" job -c 20 r nobody)"
 	server 3 serve serve r work
-	known r work 3:1
-	part 2 job job r work 30
-	ended job
-	equal 'requests with a server' 'sent 30 back 0 twice 0 reason none' "$(result job)"
-	# The server expects another request format, so it counts these requests as damaged.
+	equal 'requests with a server' 'undelivered 0 none' "$(on 2 "$workload" job -c 30 r work)"
+	# The server must detect a request that is not in the workload's format.
+	refused 1 . on 2 ringctl call r service work timeout $((30 * slower)) <<<x
 	kill_member TERM serve
-	wait "${pid[serve]}"
-	equal 'server' 'served 30 damaged 30' "$(result serve)"
+	exits 1 serve
+	equal server 'served 31 damaged 1' "$(result serve)"
 }
 
-# shellcheck disable=SC2046 # names of tests
-[ $# != 0 ] || set -- $(tests_in "$0" "$here"/call-{hides,status,direct}.sh)
-run_tests ", order $order" "$@"
+variant=", order $order"
+shift
+[ $# != 0 ] || set -- call-{tests,hides,status,direct}.sh
+run_cases "$@"

@@ -13,18 +13,15 @@
 #
 #   hostile.sh [FUZZ_SECONDS [SEED]]
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=../lib/memory.sh
+. "$(dirname "$0")/../lib/netns.sh"
 . "$here/../lib/memory.sh"
+. "$here/load.sh"
 crowd=$fixtures/crowd
 seconds=${1:-15} seed=${2:-$RANDOM}
 messages=800	# per host; throttled until the last cut
 
 stat_2() { of_ring 2 host "$1"; }
-sockets() { on 2 ss -Htan 'sport = :7000' | wc -l; }
-few_sockets() { [ "$(sockets)" -le 3 ]; }
+few_sockets() { output_has '' on 2 ss -Htan 'sport = :7000' && [ "$(wc -l <<<"$output")" -le 3 ]; }
 
 memory_is_back() {
 	free_now=$(free_kb)
@@ -36,13 +33,9 @@ among() {
 	local i start took before
 	rm -f "$tmp/host.go"
 	before=$(of_ring 1 host messages)
-	for i in 1 2; do
-		receiver $i "recv$i" -s 2 -c "$messages" -t $((30 * slower)) host
-	done
-	member 3 "crowd" "$crowd" "$@"
-	for i in 1 2; do
-		sender $i "send$i" -s $((i - 1)) -c "$messages" -l 512 -u $((80000 * slower)) -g "$tmp/host" host
-	done
+	receivers '1 2' -s 2 -c $messages host
+	member 3 crowd "$crowd" "$@"
+	senders '1 2' -c $messages -l 512 -u $((80000 * slower)) -g "$tmp/host" host
 	for i in 1 2 3; do
 		sleep 1
 		reset_link 1 2
@@ -54,12 +47,10 @@ among() {
 		note "reconnected after $took ms"
 	done
 	go_on host $(($(of_ring 1 host messages) - before)) $((2 * messages))
-	ended send1 send2 recv1 recv2 crowd
-	for i in 1 2; do
-		matches "host $i" "received $((2 * messages)) lost 0 doubled 0 reordered 0 damaged 0 foreign 0 dropped 0 " "$(result "recv$i")"
-	done
+	traffic_ends 2 $messages
+	ended crowd
 	note "$(result crowd)"
-	until_true 15 few_sockets || bad "$(sockets) sockets are left: $(on 2 ss -Htan 'sport = :7000' | head -n 3)"
+	eventually 15 few_sockets
 }
 
 plan 6
@@ -97,7 +88,7 @@ verdict 'slow connections from the address of the real neighbour'
 # Tolerate the memory that one message body may leave allocated.
 [ "$(stat_2 mem_ring)" -le $((mem + 8192)) ] || bad "the ring grew from $mem to $(stat_2 mem_ring) bytes"
 is_closed 2 host
-everything_gone
+teardown
 # On a busy machine, the kernel is slow to free namespaces and connections.
 until_true 60 memory_is_back || bad "free memory fell from $free to $free_now kB"
 note "free memory: $free kB before, $free_now kB after"

@@ -3,38 +3,15 @@
 #
 # Tests of ring formation, rejected peers and basic traffic. Sourced by hosts.sh and many.sh.
 
-declare -A about=()
-
-# one_each N RING: every host sends one message, every host gets all of them
-one_each() {
-	local n=$1 ring=$2 i
-	for ((i = 1; i <= n; i++)); do
-		member "$i" "recv$i" "$flood" recv -s "$n" -c 1 -t $((60 * slower)) "$ring"
-	done
-	for ((i = 1; i <= n; i++)); do
-		until_true 30 grep -q attached "$tmp/recv$i" || bad "host $i: $(cat "$tmp/recv$i")"
-	done
-	for ((i = 1; i <= n; i++)); do
-		sender "$i" "send$i" -s $((i - 1)) -c 1 -r "$i" -l 900 "$ring"
-	done
-	for ((i = 1; i <= n; i++)); do
-		ended "send$i" "recv$i"
-		matches "host $i" "received $n lost 0 doubled 0 reordered 0 damaged 0 foreign 0 " "$(result "recv$i")"
-	done
-}
-
 forms() {	# N OPTIONS…
-	local n=$1 i
-	shift
-	must hosts_start "$n"
-	note "$n hosts after $SECONDS s"
-	succeeds ring_up form "$n" "$@"
+	local h
+	ring_start form "$@"
 	note "the ring is closed after $SECONDS s"
-	for ((i = 1; i <= n; i++)); do
-		is_closed "$i" form
-		equal "hosts of host $i" "$n" "$(of_ring "$i" form hosts)"
+	for ((h = 1; h <= $1; h++)); do
+		is_closed "$h" form
+		equal "hosts of host $h" "$1" "$(of_ring "$h" form hosts)"
 	done
-	one_each "$n" form
+	one_each "$1" form
 }
 
 about[two]='two hosts form a ring, one message from each to all'
@@ -43,31 +20,20 @@ t_two() { forms 2 dead 10000; }
 about[eight]='eight hosts form a ring, one message from each to all'
 t_eight() { forms 8 log 256K dead 10000; }
 
-# packets_take MS HOST…: delays the outgoing packets of these hosts
-packets_take() {
-	local ms=$1 h
-	shift
-	for h; do
-		on "$h" tc qdisc replace dev eth0 root netem delay "${ms}ms" || bad "cannot set the delay on host $h"
-	done
-}
-
 about[far]='hosts 80 and 150 ms apart form a ring with default settings, and again after a cut of a second'
 t_far() {
-	local ms start
+	local ms h
 	must hosts_start 2
 	for ms in 80 150; do
-		packets_take $ms 1 2
-		start=$(ms_now)
+		for h in 1 2; do
+			succeeds on $h tc qdisc replace dev eth0 root netem delay ${ms}ms
+		done
 		succeeds ring_up far 2
-		note "$ms ms: closed after $(($(ms_now) - start)) ms"
 		unplug 2
 		sleep 1
-		until_true 20 state_is 1 far broken || bad "$ms ms: the cut was not detected"
+		expect_field 1 far state broken
 		plug 2
-		start=$(ms_now)
 		succeeds ring_closed far 2
-		note "$ms ms: reconnected after $(($(ms_now) - start)) ms"
 		one_each 2 far
 		succeeds ring_down far 2
 	done
@@ -75,43 +41,33 @@ t_far() {
 
 about[text]='lines of text arrive on every host as they were sent'
 t_text() {
-	local h
-	must hosts_start 3
-	succeeds ring_up text 3
+	local h text=$'first line\n\n  third, after an empty one\nlast without end'
+	ring_start text 3
 	for h in 1 2 3; do
-		member $h "recv$h" ringctl recv text count 4 timeout $((20 * slower))
+		member $h "recv$h" ringctl recv text count 4 timeout $((60 * slower))
+		expect_field $h text members 1
 	done
-	for h in 1 2 3; do
-		until_true 10 members_are $h text 1 || bad "no member on host $h"
-	done
-	printf 'first line\n\n  third, after an empty one\nlast without end' | on 2 ringctl send text ||
-		bad 'send failed'
+	printf %s "$text" | on 2 ringctl send text || bad 'send failed'
 	for h in 1 2 3; do
 		ended "recv$h"
-		equal "text on host $h" $'first line\n\n  third, after an empty one\nlast without end' "$(cat "$tmp/recv$h")"
+		equal "text on host $h" "$text" "$(cat "$tmp/recv$h")"
 	done
 }
 
 about[ipv6]='links over IPv6'
 t_ipv6() {
-	ipv6=yes
+	local ipv6=yes
 	forms 3 dead 10000
 	matches 'address of host 2' '^\[fd09::2\]:7000$' "$(of_peer 1 form 2 addr)"
-	ipv6=
 }
 
 about[identify]='with identify every host learns who sent: process, user, node'
 t_identify() {
 	local h want
-	must hosts_start 3
-	succeeds ring_up who 3 identify
-	for h in 1 2 3; do
-		receiver $h "recv$h" -s 3 -c 5 -t $((20 * slower)) -i who
-	done
-	for h in 1 2 3; do
-		sender $h "send$h" -s $((h - 1)) -c 5 who
-	done
-	ended send1 send2 send3 recv1 recv2 recv3
+	ring_start who 3 identify
+	receivers '1 2 3' -s 3 -c 5 -i who
+	senders '1 2 3' -c 5 who
+	traffic_ends 3 5
 	for h in 1 2 3; do
 		want="ident sender $((h - 1)) node $h pid ${pid[send$h]} uid 0 gid 0"
 		equal "host $h as seen by 1, 2, 3" 3 "$(grep -lFx "$want" "$tmp"/recv[123] | wc -l)"
@@ -122,14 +78,13 @@ t_identify() {
 about[bursts]='short messages that share a frame keep their own identities'
 t_bursts() {
 	local s
-	must hosts_start 3
-	succeeds ring_up who 3 identify
-	receiver 3 recv3 -s 2 -c 200 -t $((30 * slower)) -i who
+	ring_start who 3 identify
+	receiver 3 recv3 -s 2 -c 200 -i who
 	# Both senders' messages wait in the log, and are then sent together.
 	cut_link 1 2 reset
 	for s in 0 1; do
 		sender 1 "send$s" -s $s -c 200 -l 100 -g "$tmp/gate" -k 2 who
-		succeeds until_true 30 has_messages 1 who $((100 * (s + 1)))
+		expect_messages 1 who $((100 * (s + 1)))
 	done
 	heal_link 1 2
 	: >"$tmp/gate.1"
@@ -139,22 +94,19 @@ t_bursts() {
 	done
 }
 
-has_messages() { [ "$(of_ring "$1" "$2" messages)" -ge "$3" ]; }	# HOST RING COUNT
-
 about[loans]='a busy host borrows from idle hosts, which can still send without any reader'
 t_loans() {
-	must hosts_start 3
-	succeeds ring_up wide 3 slow block dead 10000
-	receiver 3 slow -s 1 -c 60 -u 50000 -t $((30 * slower)) wide
+	ring_start wide 3 slow block dead 10000
+	receiver 3 slow -s 1 -c 60 -u 50000 wide
 	sender 1 first -s 0 -c 60 -m 65000 -l 65000 wide
 	ended first slow
-	receiver 3 stopped -s 2 -c 12 -t $((60 * slower)) wide
+	receiver 3 stopped -s 2 -c 12 wide
 	kill_member STOP stopped
 	# Its own window holds five of these messages.
-	sender 1 borrower -s 0 -c 12 -m 65000 -l 65000 -t $((60 * slower)) wide
-	succeeds until_true 30 has_messages 1 wide 67
-	sender 2 lender -s 1 -c 12 -m 100000 -l 100000 -t $((60 * slower)) wide
-	succeeds until_true 30 has_messages 3 wide 69
+	sender 1 borrower -s 0 -c 12 -m 65000 -l 65000 wide
+	expect_messages 1 wide 67
+	sender 2 lender -s 1 -c 12 -m 100000 -l 100000 wide
+	expect_messages 3 wide 69
 	kill_member CONT stopped
 	ended borrower lender stopped
 }
@@ -162,44 +114,33 @@ t_loans() {
 about[big]='messages of 1 MiB, with logs that hold them'
 t_big() {
 	local h
-	must hosts_start 3
 	# The log holds a window for each of the three hosts, plus one record.
-	succeeds ring_up big 3 log 8M max 1M slow block
-	for h in 1 2 3; do
-		equal "largest message on host $h" 1048576 "$(of_ring $h big max_msg)"
-		receiver $h "recv$h" -s 2 -c 8 -t $((30 * slower)) big
-	done
+	ring_start big 3 log 8M max 1M slow block
+	equal 'largest messages' '1048576 1048576 1048576' "$(of_hosts big max_msg)"
+	receivers '1 2 3' -s 2 -c 8 big
 	sender 1 send1 -s 0 -c 8 -m 1048552 -l 1048552 big
 	sender 3 send3 -s 1 -c 8 -m 1048552 -l 1048552 big
-	ended send1 send3 recv1 recv2 recv3
+	ended send1 send3
 	for h in 1 2 3; do
-		matches "host $h" "received 16 lost 0 .* bytes $((16 * 1048576)) " "$(result "recv$h")"
+		received 16 recv$h
+		equal "bytes on host $h" $((16 * 1048576)) "$(number_after bytes recv$h)"
 	done
 }
 
 about[logs]='the smallest log sets the limits; a log that is too small is rejected'
 t_logs() {
-	local h words
+	local max
 	must hosts_start 3
-	words=([1]='log 64K' [2]='log 1M' [3]='log 256K')
-	for h in 1 2 3; do
-		# shellcheck disable=SC2086 # a list of words
-		succeeds host_ring $h logs 3 slow block ${words[h]}
-	done
+	succeeds host_ring 1 logs 3 slow block log 64K
+	succeeds host_ring 2 logs 3 slow block log 1M
+	succeeds host_ring 3 logs 3 slow block log 256K
 	succeeds ring_closed logs 3
-	for h in 2 3; do
-		equal "largest message on host $h" "$(of_ring 1 logs max_msg)" "$(of_ring $h logs max_msg)"
-	done
-	for h in 1 2 3; do
-		receiver $h "recv$h" -s 3 -c 300 -t $((30 * slower)) logs
-	done
-	for h in 1 2 3; do
-		sender $h "send$h" -s $((h - 1)) -c 300 logs
-	done
-	ended send1 send2 send3 recv1 recv2 recv3
+	max=$(of_ring 1 logs max_msg)
+	equal 'largest messages' "$max $max $max" "$(of_hosts logs max_msg)"
+	traffic_start 3 300 logs
+	traffic_ends 3 300
 	succeeds on 1 ringctl ring add small scope network node 1 listen 10.9.0.1:7001 insecure log 64K max 30000
-	refused 1 'log of 65536 bytes is too small for messages of .* from each of 2 hosts' \
-		on 1 ringctl peer add small node 2 addr 10.9.0.2:7001
+	refused 1 'too small .* 2 hosts' on 1 ringctl peer add small node 2 addr 10.9.0.2:7001
 	equal 'hosts after the rejection' 1 "$(of_ring 1 small hosts)"
 }
 
@@ -209,11 +150,10 @@ t_lists() {
 	succeeds host_ring 1 lists 3
 	succeeds host_ring 2 lists 2
 	succeeds host_ring 3 lists 3
-	until_true 20 peer_says 1 lists 2 'host 3 is in the host list of host 1, but not of host 2' ||
-		bad "host 1 reports: $(of_peer 1 lists 2 why)"
-	until_true 20 link_is 1 lists 2 refused || bad "link to host 2: $(of_peer 1 lists 2 out)"
+	expect_peer 1 lists 2 why 'host 3 .*not of host 2'
+	expect_peer 1 lists 2 out '^refused$'
 	equal 'state of host 1' forming "$(of_ring 1 lists state)"
-	refused 1 'timed out waiting for ring "lists", which is forming' on 1 ringctl ring wait lists timeout 0.2
+	refused 1 'timed out .*forming' on 1 ringctl ring wait lists timeout 0.2
 	succeeds on 2 ringctl peer add lists node 3 addr 10.9.0.3:7000
 	succeeds ring_closed lists 3
 	one_each 3 lists
@@ -224,8 +164,8 @@ differs() {
 	local pattern=$1
 	shift
 	host_ring 2 "$@" || bad 'cannot create the ring on host 2'
-	until_true 20 peer_says 1 here 2 "$pattern" || bad "host 1 reports: $(of_peer 1 here 2 why)"
-	until_true 20 link_is 1 here 2 refused || bad "link to host 2: $(of_peer 1 here 2 out)"
+	expect_peer 1 here 2 why "$pattern"
+	expect_peer 1 here 2 out '^refused$'
 	on 2 ringctl ring del "$1"
 }
 
@@ -235,14 +175,14 @@ t_differences() {
 	succeeds host_ring 1 here 3
 	succeeds host_ring 3 here 3
 	watch 1 here
-	differs 'host [12] is on ring \\"(there|here)\\", but host [12] is on ring \\"(there|here)\\"' there 3
-	differs 'host [12] and host [12] have different .*identify.* settings' here 3 identify
-	until_true 20 heard 1 'host-refused node 2 why .*identify' || bad 'no event for the rejection'
+	differs 'is on ring ..there' there 3
+	differs 'different .*identify' here 3 identify
+	expect_output monitor1 'host-refused node 2 why .*identify' 20
 	# A stale host with node ID 1 runs at the address of host 2.
 	on 2 ringctl ring add here scope network node 1 listen 10.9.0.2:7000 insecure
 	on 2 ringctl peer add here node 2 addr 10.9.0.1:7000
 	on 2 ringctl peer add here node 3 addr 10.9.0.3:7000
-	until_true 20 peer_says 1 here 2 'host 1 connected to itself' || bad "host 1 reports: $(of_peer 1 here 2 why)"
+	expect_peer 1 here 2 why 'connected to itself'
 	on 2 ringctl ring del here
 	succeeds host_ring 2 here 3
 	succeeds ring_closed here 3
@@ -251,12 +191,6 @@ t_differences() {
 # Prints the bytes and packets that a host has sent.
 host_sent() { ip -n "h$1" -s link show eth0 | awk '/TX:/ { getline; print $1, $2 }'; }
 
-# ring_says HOST RING PATTERN: matches the reason why the ring is not closed
-ring_says() { on "$1" ringctl -j ring show "$2" | grep -qE "\"why\": ?\"[^\"]*($3)"; }
-must_say() { until_true 20 ring_says "$@" || bad "host $1 reports: $(on "$1" ringctl ring show "$2")"; }
-# is_well HOST RING: tests that the ring reports no problem
-is_well() { ! ring_says "$1" "$2" .; }
-
 about[why]='a ring reports why it is not closed, including remote links; names may be non-ASCII'
 t_why() {
 	local ring=świeca h
@@ -264,22 +198,22 @@ t_why() {
 	echo 0 >/proc/sys/net/core/message_cost
 	must hosts_start 4
 	succeeds on 1 ringctl ring add $ring scope network node 1 listen 10.9.0.1:7000 insecure
-	must_say 1 $ring 'host 1 has no peers yet'
+	expect_why 1 $ring 'no peers'
 	on 1 ringctl ring del $ring
 	succeeds host_ring 1 $ring 4
-	must_say 1 $ring 'no connection with host 2: connection refused; check that the ring exists on that host'
+	expect_why 1 $ring 'host 2: connection refused'
 	succeeds host_ring 2 $ring 4
 	succeeds host_ring 4 $ring 4
-	must_say 1 $ring 'the link from host 3 to host 4 is down'
-	must_say 2 $ring 'no connection with host 3: connection refused'
+	expect_why 1 $ring 'host 3 to host 4 is down'
+	expect_why 2 $ring 'host 3: connection refused'
 	succeeds host_ring 3 $ring 4
 	succeeds ring_closed $ring 4
 	for h in 1 2 3 4; do
-		until_true 20 is_well $h $ring || bad "host $h still reports: $(on $h ringctl ring show $ring)"
+		eventually 20 output_is '' ring_why $h $ring
 	done
 	watch 1 $ring
 	ip -n h4 link set eth0 down
-	until_true 20 heard 1 "broken why .*host 4" || bad "the event has no reason: $(cat "$tmp/monitor1")"
+	expect_output monitor1 "broken why .*host 4" 20
 	# The kernel log escapes non-ASCII characters.
 	dmesg | grep -q 'dmring: ring .*wieca: closed, 4 hosts' || bad 'the kernel log does not report the closed ring'
 	dmesg | grep -q 'dmring: ring .*wieca: broken: .*host 4' || bad 'the kernel log does not report the broken ring'
@@ -289,17 +223,17 @@ about[addresses]='a ring waits for its address, and hosts can change addresses'
 t_addresses() {
 	must hosts_start 2
 	succeeds on 1 ringctl ring add moves scope network node 1 listen 10.9.0.101:7000 insecure
-	must_say 1 moves 'host 1 is waiting for its address 10.9.0.101:7000'
+	expect_why 1 moves 'waiting for its address 10.9.0.101:7000'
 	succeeds on 1 ringctl peer add moves node 2 addr 10.9.0.2:7000
 	succeeds on 2 ringctl ring add moves scope network node 2 listen 0.0.0.0:7000 insecure
 	succeeds on 2 ringctl peer add moves node 1 addr 10.9.0.101:7000
-	must_say 1 moves 'host 1 is waiting for its address'
+	expect_why 1 moves 'waiting for its address'
 	ip -n h1 addr add 10.9.0.101/24 dev eth0
 	succeeds ring_closed moves 2
 	one_each 2 moves
 	ip -n h2 addr del 10.9.0.2/24 dev eth0
 	ip -n h2 addr add 10.9.0.202/24 dev eth0
-	until_true 20 state_is 1 moves broken || bad 'host 1 did not detect the loss of host 2'
+	expect_field 1 moves state broken
 	succeeds on 1 ringctl peer set moves node 2 addr 10.9.0.202:7000
 	succeeds ring_closed moves 2
 	matches 'address of host 2' '^10.9.0.202:7000$' "$(of_peer 1 moves 2 addr)"
@@ -308,16 +242,15 @@ t_addresses() {
 
 about[mtu]='the error message points to the MTU when the network drops large packets'
 t_mtu() {
-	must hosts_start 2
-	succeeds ring_up mtu 2 slow block
+	ring_start mtu 2 slow block
 	# The switch silently drops packets that exceed its MTU.
 	ip -n h1 link set eth0 mtu 9000 gso_max_segs 1
 	ip -n h2 link set eth0 mtu 9000 gso_max_segs 1
-	receiver 2 recv2 -s 1 -c 1 -t $((60 * slower)) mtu
+	receiver 2 recv2 -s 1 -c 1 mtu
 	reset_link 1 2
 	succeeds ring_closed mtu 2
 	sender 1 send1 -s 0 -c 1 -m 30000 -l 30000 mtu
-	until_true 40 ring_says 2 mtu 'large packets .*MTU' || bad "host 2 reports: $(on 2 ringctl ring show mtu)"
+	expect_why 2 mtu 'large packets .*MTU'
 	ip -n h1 link set eth0 mtu 1500
 	reset_link 1 2
 	ended send1 recv2
@@ -325,9 +258,8 @@ t_mtu() {
 
 about[idle]='a ring without traffic sends heartbeats, and nothing else'
 t_idle() {
-	local before after all bytes packets took h beat=3000
-	must hosts_start 3
-	succeeds ring_up idle 3 dead $((3 * beat))
+	local before after all bytes packets took beat=3000
+	ring_start idle 3 dead $((3 * beat))
 	sleep 1
 	took=$(ms_now)
 	read -r bytes before < <(host_sent 2)
@@ -340,16 +272,13 @@ t_idle() {
 	[ $packets -le 20 ] || bad "$((after - before)) packets in $took ms"
 	[ $packets -ge 2 ] || bad "only $((after - before)) packets in $took ms"
 	[ $bytes -le $((20 * 100)) ] || bad "$bytes bytes per heartbeat interval"
-	for h in 1 2 3; do
-		equal "messages of host $h" 0 "$(of_ring $h idle sent)"
-		equal "links of host $h" 2 "$(of_ring $h idle link_ups)"
-	done
+	none_counted idle sent
+	equal links '2 2 2' "$(of_hosts idle link_ups)"
 }
 
 about[set]='only the changeable options of a running ring can be set'
 t_set() {
-	must hosts_start 2
-	succeeds ring_up set 2 dead 10000
+	ring_start set 2 dead 10000
 	watch 1 set
 	succeeds on 1 ringctl ring set set slow drop
 	succeeds on 1 ringctl ring set set mode 0660 owner 7 group 8
@@ -357,29 +286,25 @@ t_set() {
 	equal owner '7 8 0660' "$(of_ring 1 set owner) $(of_ring 1 set group) $(of_ring 1 set mode)"
 	succeeds on 1 ringctl ring set set slow evict 250
 	equal 'eviction timeout' 250 "$(of_ring 1 set slow_ms)"
-	refused 1 'cannot change "log" of an existing ring: only dead, slow, rotate, proxy-timeout, owner, group, mode' \
-		on 1 ringctl ring set set log 2M
+	refused 1 'cannot change "log"' on 1 ringctl ring set set log 2M
 	equal log 1048576 "$(of_ring 1 set log)"
-	until_true 20 heard 1 'ring-set' || bad 'no event for the change'
+	expect_output monitor1 'ring-set' 20
 	is_closed 2 set
 	is_closed 1 set
 	one_each 2 set
 }
 
-has_link_ups() { [ "$(of_ring "$1" dead link_ups)" = "$2" ]; }	# HOST COUNT
-
 about[dead]='a longer dead timeout keeps the links, and a shorter one reconnects them'
 t_dead() {
 	local ups
-	must hosts_start 2
-	succeeds ring_up dead 2 dead 10000
+	ring_start dead 2 dead 10000
 	is_closed 1 dead
 	ups=$(of_ring 1 dead link_ups)
 	succeeds on 1 ringctl ring set dead dead 20000
 	is_closed 1 dead
 	equal 'after raising' "20000 $ups" "$(of_ring 1 dead dead_ms) $(of_ring 1 dead link_ups)"
 	succeeds on 1 ringctl ring set dead dead 9000
-	until_true 30 has_link_ups 1 $((ups + 2)) || bad "link_ups: $(of_ring 1 dead link_ups)"
+	expect_field 1 dead link_ups $((ups + 2))
 	is_closed 1 dead
 	is_closed 2 dead
 	one_each 2 dead

@@ -5,62 +5,49 @@
 
 about[relay]='a host without members forwards all messages'
 t_relay() {
-	must hosts_start 3
-	succeeds ring_up relay 3 slow block
-	receiver 1 recv1 -s 2 -c 500 -t $((30 * slower)) relay
-	receiver 3 recv3 -s 2 -c 500 -t $((30 * slower)) relay
+	ring_start relay 3 slow block
+	receivers '1 3' -s 2 -c 500 relay
 	sender 1 send1 -s 0 -c 500 relay
 	sender 3 send3 -s 1 -c 500 relay
 	equal 'members on host 2' 0 "$(of_ring 2 relay members)"
 	ended send1 send3 recv1 recv3
 	# After a brief link failure, some messages may not have been forwarded yet.
-	until_true 20 messages_at 2 relay 1000
-	until_true 10 kept_nothing 2 relay
-	equal 'messages on host 2' 1000 "$(of_ring 2 relay messages)"
-	equal 'log usage on host 2' 0 "$(of_ring 2 relay log_used)"
+	expect_field 2 relay messages 1000
+	expect_field 2 relay log_used 0
 }
-
-# kept_nothing HOST RING: tests whether the log is empty: HOST knows that all hosts have everything
-kept_nothing() { [ "$(of_ring "$1" "$2" log_used)" = 0 ]; }
-
-# Prints the process ID of the proxy, or "null".
-proxy_pid() { of_ring "$1" "$2" pid; }
-proxy_is() { [ "$(proxy_pid "$1" "$2")" = "$3" ]; }
 
 about[proxy]='the proxy is killed under load: another takes over, all hosts are notified, nothing is lost'
 t_proxy() {
 	local term
-	must hosts_start 3
 	# A slow host must not be reported as dead.
-	succeeds ring_up proxy 3 dead 10000 slow block
+	ring_start proxy 3 dead 10000 slow block
 	watch 2 proxy
-	receiver 2 never -s 2 -c 3000 -t $((30 * slower)) -w proxy
-	receiver 2 first -s 2 -c 3000 -t $((30 * slower)) proxy
-	receiver 2 second -s 2 -c 3000 -t $((30 * slower)) proxy
-	receiver 2 later -s 2 -c 3000 -t $((30 * slower)) proxy
-	receiver 3 far -s 2 -c 3000 -t $((30 * slower)) -e proxy
-	equal 'first proxy' "${pid[first]}" "$(proxy_pid 2 proxy)"
+	receiver 2 never -s 2 -c 3000 -w proxy
+	receiver 2 first -s 2 -c 3000 proxy
+	receiver 2 second -s 2 -c 3000 proxy
+	receiver 2 later -s 2 -c 3000 proxy
+	receiver 3 far -s 2 -c 3000 -e proxy
+	equal 'first proxy' "${pid[first]}" "$(of_ring 2 proxy pid)"
 	term=$(of_ring 2 proxy term)
 	# The senders are throttled until the last proxy is killed.
 	sender 1 send1 -s 0 -c 3000 -l 512 -u $((40000 * slower)) -g "$tmp/proxy" proxy
 	sender 3 send3 -s 1 -c 3000 -l 512 -u $((40000 * slower)) -g "$tmp/proxy" proxy
-	in_flight 2 proxy 100
+	expect_messages 2 proxy 100
 	kill_member KILL first
-	until_true 10 proxy_is 2 proxy "${pid[second]}" || bad "proxy is $(proxy_pid 2 proxy), not ${pid[second]}"
+	expect_field 2 proxy pid "${pid[second]}"
 	matches 'proxy show' "\"pid\": ?${pid[second]}\\b" "$(on 2 ringctl -j proxy show proxy)"
 	equal term $((term + 1)) "$(of_ring 2 proxy term)"
-	until_true 10 heard 2 "proxy member [0-9]+ pid ${pid[second]} term_reason left term $((term + 1)) duration_ms [0-9]+" || bad 'no event for the new proxy'
-	until_true 10 heard 2 "member-leave .*pid ${pid[first]} reason killed" || bad 'no event for the killed member'
-	in_flight 2 proxy 200
+	expect_output monitor2 "proxy member [0-9]+ pid ${pid[second]} term_reason left term $((term + 1)) duration_ms [0-9]+" 10
+	expect_output monitor2 "member-leave .*pid ${pid[first]} reason killed" 10
+	expect_messages 2 proxy 200
 	kill_member KILL second
-	until_true 10 proxy_is 2 proxy "${pid[later]}" || bad "proxy is $(proxy_pid 2 proxy), not ${pid[later]}"
+	expect_field 2 proxy pid "${pid[later]}"
 	# Kill the last candidate. The kernel thread continues without a proxy.
 	kill_member KILL later
-	until_true 10 proxy_is 2 proxy null || bad "proxy is $(proxy_pid 2 proxy), but no candidate is left"
+	expect_field 2 proxy pid null
 	go_on proxy "$(of_ring 1 proxy messages)" 6000
-	ended send1 send3 never far
-	matches 'the non-candidate' 'received 6000 lost 0 doubled 0 reordered 0 ' "$(result never)"
-	matches 'host 3' 'received 6000 lost 0 doubled 0 reordered 0 ' "$(result far)"
+	ended send1 send3
+	received 6000 never far
 	# Reason 3 is "killed". The remote host sees each of the three departures once.
 	equal 'killed members reported on host 3' 3 "$(grep -cE 'event left node 2 arg [0-9]+ reason 3$' "$tmp/far")"
 	equal 'link_ups of host 2' 2 "$(of_ring 2 proxy link_ups)"
@@ -79,16 +66,16 @@ all_carried() { echo $(($(of_ring "$1" "$2" "sent${3:-}") + $(of_ring "$1" "$2" 
 about[booked]='link traffic is accounted to the proxy of the current term'
 t_booked() {
 	local first second before
-	must hosts_start 3
-	succeeds ring_up booked 3 dead 10000
+	ring_start booked 3 dead 10000
 	# These two receivers keep running, because they wait for a third sender that never starts.
-	receiver 2 first -s 3 -c 300 -t $((60 * slower)) booked
-	receiver 2 second -s 3 -c 300 -t $((60 * slower)) booked
-	receiver 3 far -s 2 -c 300 -t $((30 * slower)) booked
+	receiver 2 first -s 3 -c 300 booked
+	receiver 2 second -s 3 -c 300 booked
+	receiver 3 far -s 2 -c 300 booked
 	first=$(of_ring 2 booked member)
 	sender 1 send1 -s 0 -c 300 -l 512 booked
 	ended send1
-	until_true 20 kept_nothing 1 booked
+	# The log is empty once host 1 knows that all hosts have everything.
+	expect_field 1 booked log_used 0
 	before=$(all_carried 2 booked)
 	[ "$before" -ge 600 ] || bad "300 messages were received and forwarded, but only $before transfers were counted"
 	equal 'messages accounted to the first proxy' "$before" "$(booked_to 2 booked carried "$first")"
@@ -96,40 +83,36 @@ t_booked() {
 		"$(booked_to 2 booked carried_bytes "$first")"
 	# The election picks the second member, which has not been the proxy yet.
 	succeeds on 2 ringctl proxy elect booked
-	equal proxy "${pid[second]}" "$(proxy_pid 2 booked)"
+	equal proxy "${pid[second]}" "$(of_ring 2 booked pid)"
 	equal 'messages of the first proxy after the election' "$before" "$(booked_to 2 booked carried "$first")"
 	second=$(of_ring 2 booked member)
 	equal 'messages accounted to the second proxy' 0 "$(booked_to 2 booked carried "$second")"
 	sender 1 send1b -s 1 -c 300 -l 512 booked
 	ended send1b far
-	until_true 20 kept_nothing 1 booked
+	expect_field 1 booked log_used 0
 	[ "$(all_carried 2 booked)" -ge $((before + 600)) ] || bad "only $(all_carried 2 booked) transfers were counted in total"
 	equal 'messages accounted to the second proxy' $(($(all_carried 2 booked) - before)) \
 		"$(booked_to 2 booked carried "$second")"
 	equal 'messages accounted to the first proxy' "$before" "$(booked_to 2 booked carried "$first")"
-	equal 'all bytes' "$(all_carried 2 booked _bytes)" \
-		"$(booked_to 2 booked carried_bytes)"
-	kill_member KILL first second
+	equal 'all bytes' "$(all_carried 2 booked _bytes)" "$(booked_to 2 booked carried_bytes)"
 }
 
 about[block]='slow block: stopped readers block the senders, links stay up, and traffic resumes'
 t_block() {
 	local h accepted
-	must hosts_start 3
-	succeeds ring_up block 3 log 128K slow block dead 10000
+	ring_start block 3 log 128K slow block dead 10000
 	for h in 1 2 3; do
 		watch $h block
-		receiver $h "recv$h" -s 3 -c 1000 -t $((60 * slower)) -p block
 	done
-	receiver 2 recv2b -s 3 -c 1000 -t $((60 * slower)) -p block
+	receivers '1 2 3' -s 3 -c 1000 -p block
+	receiver 2 recv2b -s 3 -c 1000 -p block
 	kill_member STOP recv2 recv2b
-	sender 1 send1 -s 0 -c 1000 -t $((60 * slower)) block
-	sender 3 send3 -s 1 -c 1000 -t $((60 * slower)) block
+	sender 1 send1 -s 0 -c 1000 block
+	sender 3 send3 -s 1 -c 1000 block
 	# A sender with a short timeout reports that the log is full.
 	sender 1 hasty -s 2 -c 1000 -m 2000 -t $((3 * slower)) block
-	wait "${pid[hasty]}"
-	equal 'status of the sender that timed out' 3 $?
-	accepted=$(sed -nE 's/.*accepted ([0-9]+) .*/\1/p' "$tmp/hasty")
+	exits 3 hasty
+	accepted=$(number_after accepted hasty)
 	h=$(of_ring 1 block messages)
 	sleep 1
 	equal 'messages while the senders are blocked' "$h" "$(of_ring 1 block messages)"
@@ -142,38 +125,36 @@ t_block() {
 	ended send1 send3
 	# Stop the receivers, which would wait for more messages from the sender that timed out.
 	for h in 1 2 3; do
-		until_true 60 messages_at $h block $((2000 + accepted))
+		expect_messages $h block $((2000 + accepted))
 	done
 	kill_member TERM recv1 recv2 recv2b recv3 2>/dev/null
-	ended recv1 recv2 recv2b recv3
 	for h in recv1 recv2 recv2b recv3; do
 		# Its accepted messages arrive too, although the sender has left.
-		matches $h "received $((2000 + accepted)) lost 0 doubled 0 reordered 0 damaged 0 foreign 0 dropped 0 .* next 1000,1000,$accepted\$" "$(result $h)"
+		received $((2000 + accepted)) $h
+		equal "positions of $h" "1000,1000,$accepted" "$(number_after next $h)"
 	done
 }
 
 about[evict]='slow evict: a remote slow reader blocks the senders until it is evicted'
 t_evict() {
 	local h
-	must hosts_start 3
-	succeeds ring_up evict 3 log 128K slow evict 3000 dead 10000
+	ring_start evict 3 log 128K slow evict 3000 dead 10000
 	watch 2 evict
-	receiver 1 recv1 -s 1 -c 1500 -t $((30 * slower)) -e evict
-	receiver 2 good -s 1 -c 1500 -t $((30 * slower)) -e evict
-	receiver 2 slow -s 1 -c 1500 -t $((30 * slower)) evict
+	receiver 1 recv1 -s 1 -c 1500 -e evict
+	receiver 2 good -s 1 -c 1500 -e evict
+	receiver 2 slow -s 1 -c 1500 evict
 	kill_member STOP slow
 	sender 1 send1 -s 0 -c 1500 evict
-	ended send1 recv1 good
-	matches 'the fast reader' 'received 1500 lost 0 doubled 0 reordered 0 ' "$(result good)"
-	matches 'on host 1' 'received 1500 lost 0 doubled 0 reordered 0 ' "$(result recv1)"
-	until_true 20 heard 2 "member-leave .*pid ${pid[slow]} reason slow" || bad 'no event for the eviction'
+	ended send1
+	received 1500 recv1 good
+	expect_output monitor2 "member-leave .*pid ${pid[slow]} reason slow" 20
 	# Reason 4 is "slow".
 	for h in good recv1; do
 		equal "eviction events at $h" 1 "$(grep -cE 'event left node 2 arg [0-9]+ reason 4$' "$tmp/$h")"
 	done
-	equal evicted '0 1' "$(of_ring 1 evict evicted) $(of_ring 2 evict evicted)"
+	equal evicted '0 1 0' "$(of_hosts evict evicted)"
 	kill_member CONT slow
-	wait "${pid[slow]}" && bad 'the evicted reader did not fail'
+	exits 1 slow
 	matches 'the slow reader' 'doubled 0 reordered 0 damaged 0 .*: held the log full' "$(result slow)"
 }
 
@@ -183,9 +164,8 @@ t_evict() {
 missed_some() {	# NAME ALL
 	local out got dropped told gaps batch=32
 	out=$(result "$1")
-	got=$(sed -nE 's/.*received ([0-9]+) .*/\1/p' <<<"$out")
-	missed=$(sed -nE 's/.* lost ([0-9]+) doubled 0 reordered 0 damaged 0 .*/\1/p' <<<"$out")
-	dropped=$(sed -nE 's/.*dropped ([0-9]+) .*/\1/p' <<<"$out")
+	got=$(number_after received "$1") missed=$(number_after lost "$1") dropped=$(number_after dropped "$1")
+	matches "$1" ' doubled 0 reordered 0 damaged 0 foreign 0 ' "$out"
 	equal "received and lost by $1" "$2" $((${got:-0} + ${missed:-0}))
 	read -r told gaps < <(awk '/^event gap node 0 arg / { n += $6; i++ } END { print n + 0, i + 0 }' "$tmp/$1")
 	((told - missed >= 0 && told - missed <= 20)) || bad "$1 got gap events for $told records: $out"
@@ -195,11 +175,10 @@ missed_some() {	# NAME ALL
 
 about[drop]='slow drop: a remote slow reader misses messages, learns how many, and blocks nobody'
 t_drop() {
-	local h name missed
-	must hosts_start 3
-	succeeds ring_up drop 3 log 128K slow drop dead 2000
-	receiver 1 recv1 -s 1 -c 1500 -t $((30 * slower)) drop
-	receiver 2 good -s 1 -c 1500 -t $((30 * slower)) drop
+	local name missed
+	ring_start drop 3 log 128K slow drop dead 2000
+	receiver 1 recv1 -s 1 -c 1500 drop
+	receiver 2 good -s 1 -c 1500 drop
 	receiver 2 slow -s 1 -c 1500 -t $((6 * slower)) drop
 	kill_member STOP slow
 	# Send at a rate that the running readers can sustain.
@@ -219,13 +198,12 @@ t_drop() {
 about[unload]='the module can be unloaded and reloaded'
 t_unload() {
 	local before
-	must hosts_start 2
-	succeeds ring_up unload 2
+	ring_start unload 2
 	one_each 2 unload
 	# Rings hold no reference to the module, so it unloads while they exist.
 	before=$(lsmod | grep -c '^dmring ')
 	succeeds rmmod dmring
 	equal 'loaded before and after' '1 0' "$before $(lsmod | grep -c '^dmring ')"
-	succeeds insmod "${DMRING_MODULE:-$net_root/kmod/dmring.ko}"
+	succeeds insmod "${DMRING_MODULE:-$root/kmod/dmring.ko}"
 	equal 'rings of host 1' '' "$(on 1 ringctl ring show)"
 }

@@ -7,25 +7,17 @@
 #   hosts.sh [TEST…]     runs all tests, or the named ones (without "t_"); "form", "away",
 #                        "members" and "device" select the tests of one file
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=hosts-form.sh
+. "$(dirname "$0")/../lib/netns.sh"
+. "$here/load.sh"
 . "$here/hosts-form.sh"
-# shellcheck source=hosts-away.sh
 . "$here/hosts-away.sh"
-# shellcheck source=hosts-members.sh
 . "$here/hosts-members.sh"
-# shellcheck source=hosts-device.sh
 . "$here/hosts-device.sh"
 
 [ $# != 0 ] || set -- form away members device
-tests=()
+cases=()
 for name; do
-	if [ -e "$here/hosts-$name.sh" ]; then
-		mapfile -t -O ${#tests[@]} tests < <(tests_in "$here/hosts-$name.sh")
-	else
-		tests+=("$name")
-	fi
+	[ ! -e "$here/hosts-$name.sh" ] || name=hosts-$name.sh
+	cases+=("$name")
 done
-run_tests '' "${tests[@]}"
+run_cases "${cases[@]}"

@@ -4,21 +4,19 @@
 # Self-test of the history checker, fixtures/judge. It must accept a valid history of three
 # hosts, one of which fails, and reject each faulty variant.
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/ktap.sh
-. "$here/../lib/ktap.sh"
-tmp=$(mktemp -d)
-trap 'rm -rf "$tmp"' EXIT
+. "$(dirname "$0")/../lib/ktap.sh"
 
 # The messages of view 1 (host 3 delivered one fewer) and of view 2
 first='0 of 0|0 of 2|0 of 1|1 of 0|1 of 2|1 of 1|2 of 0'
 second='3 of 0|2 of 1|3 of 1|4 of 0'
 
+messages() { tr '|' '\n' <<<"$1" | sed 's/^/message /'; }
+
 receiver() { # HOST, messages of view 1, of view 2
-	sed -E 's/([^|]+)\|?/message \1\n/g' <<<"$2" | head -n -1
+	messages "$2"
 	echo 'before 2: received 7 sequence 0 next 0,0,0'
 	echo 'view 2 hosts 1 2 -3:1'
-	sed -E 's/([^|]+)\|?/message \1\n/g' <<<"$3" | head -n -1
+	messages "$3"
 	echo 'recv v: received 11 lost 0 doubled 0'
 } >"$tmp/recv$1"
 
@@ -29,20 +27,16 @@ sound() {
 	T
 	receiver 1 "$first" "$second"
 	receiver 2 "$first" "$second"
-	sed -E 's/([^|]+)\|?/message \1\n/g' <<<"${first%|*}" | head -n -1 >"$tmp/recv3"
+	messages "${first%|*}" >"$tmp/recv3"
 }
 
 judge() { "$here/fixtures/judge" "$1" "$tmp/book" "1=$tmp/recv1" "2=$tmp/recv2" "3=$tmp/recv3" 2>&1; }
 
 # wrong ORDER PATTERN SED-SCRIPT FILE: corrupts FILE, and checks that the checker reports PATTERN
 wrong() {
-	local said status
 	sound
 	sed -i "$3" "$tmp/$4"
-	said=$(judge "$1")
-	status=$?
-	equal status 1 $status
-	matches 'checker output' "$2" "$said"
+	refused 1 "$2" judge "$1"
 	verdict "order $1: $2"
 }
 
@@ -69,14 +63,11 @@ wrong safe 'another sequence|lost' '/^message 0 of 2/d' recv3
 # An empty history cannot be checked.
 sound
 : >"$tmp/recv2"
-said=$(judge fifo)
-equal status 2 $?
-matches 'checker output' 'recv2' "$said"
+refused 2 recv2 judge fifo
 verdict 'a receiver without output'
 sound
 sed -i '/^message/d' "$tmp"/recv?
-said=$(judge fifo)
-equal status 2 $?
+refused 2 'no message' judge fifo
 verdict 'receivers without messages'
 
 # Two partitions have the same view number. In one of them, the only event is a member's departure.
@@ -90,8 +81,6 @@ verdict 'a departure without a quorum'
 sound
 sed -i '/^message 3 of 0/d;/^message 4 of 0/d' "$tmp/recv1" "$tmp/recv2"
 sed -i '/^message 3 of 1/a message 4 of 0' "$tmp/recv1" "$tmp/recv2"
-said=$(judge fifo)
-equal status 1 $?
-matches 'checker output' 'between views: of host 1 message 4 is the first of view 2, due was 3' "$said"
+refused 1 'between views: of host 1 message 4 .* due was 3' judge fifo
 verdict 'a message lost between two views'
 finish

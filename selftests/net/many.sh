@@ -6,18 +6,13 @@
 #
 #   many.sh [HOSTS]      (default 64, half the maximum; the guest needs 2 GiB)
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=hosts-form.sh
+. "$(dirname "$0")/../lib/netns.sh"
+. "$here/load.sh"
 . "$here/hosts-form.sh"
-
 count=${1:-64}
-plan 2
-must [ -x "$flood" ]
-# Use a long "dead" timeout: the heartbeats of 64 hosts share a few CPUs.
-forms "$count" log 512K dead 10000
-verdict "$count hosts form a ring, one message from each to all"
-everything_gone
-verdict 'all resources are released'
-finish
+
+about[many]="$count hosts form a ring, one message from each to all; all resources are released"
+# The "dead" timeout is long, because the heartbeats of 64 hosts share a few CPUs.
+t_many() { forms "$count" log 512K dead 10000; }
+
+run_cases many

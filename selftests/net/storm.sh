@@ -14,69 +14,54 @@
 #
 #   storm.sh [KILLS [SEED]]     KILLS defaults to DMRING_KILLS, or 600
 #
-# See fixtures/storm.c. The checker is first tested with one injected fault of each kind.
+# See workload/storm.c. The checker is first tested with one injected fault of each kind.
 # The ring uses "slow block", so no reader is evicted. Each reader must see every message,
 # even if a busy guest does not schedule it for a second.
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=../lib/memory.sh
+. "$(dirname "$0")/../lib/netns.sh"
 . "$here/../lib/memory.sh"
-storm=$fixtures/storm
+. "$here/load.sh"
 kills=${1:-${DMRING_KILLS:-600}}
 seed=${2:-${DMRING_SEED:-$RANDOM$RANDOM}}
 plan 12
 
-up() {
-	# Under emulation, a live host may be silent for a long time.
-	ring_up storm 3 log 1M slow block dead 1000 rotate 1
-}
+# Under emulation, a live host may be silent for a long time.
+up() { ring_up storm 3 log 1M slow block dead 1000 rotate 1; }
 
-# planted KIND COUNTS: the stress test must fail, and count the injected fault
+# planted KIND COUNTS [PHRASE]: the stress test must fail, and count only the injected fault
 planted() {
-	local status
-	"$storm" -k 20 -r "$seed" -t 20 -p "$1" storm >"$tmp/planted"
-	status=$?
-	[ $status = 1 ] || bad "status $status, expected 1"
-	matches "$1" "$2" "$(tail -n 2 "$tmp/planted")"
-	[ -z "$test_bad" ] || sed 's/^/# /' "$tmp/planted"
+	spawn planted "$workload" storm -c 20 -r "$seed" -t 20 --plant "$1" storm
+	exits 1 planted
+	matches "$1" "$2" "$(result planted)"
+	matches "$1" "${3:-.}" "$(<"$tmp/planted")"
 	verdict "the stress test detects an injected fault: $1"
 }
 
-module_goes() { rmmod dmring 2>"$tmp/rmmod"; }
-
 note "seed $seed, $kills kills"
-must [ -x "$storm" ]
 must hosts_start 3
 must up
 verdict "three hosts form a ring"
-planted lost 'lost [1-9][0-9]* doubled 0 reordered 0 damaged 0 ghosts 0 terms 0 broken 0'
-planted doubled 'lost 0 doubled 1 reordered 0 damaged 0 ghosts 0 terms 0 broken 0'
-planted reordered 'lost 0 doubled 0 reordered 1 damaged 0 ghosts 0 terms 0 broken 0'
-planted damaged 'lost [1-9][0-9]* doubled 0 reordered 0 damaged 1 ghosts 0 terms 0 broken 0'
-planted tail 'lost 6 doubled 0 reordered 0 damaged 0 ghosts 0 terms 0 broken 0'
-planted proxies 'lost 0 doubled 0 reordered 0 damaged 0 ghosts 0 terms [1-9][0-9]* broken 0'
-planted office 'lost 0 doubled 0 reordered 0 damaged 0 ghosts 0 terms [1-9][0-9]* broken 0'
+planted lost 'lost 1 doubled 0 reordered 0 damaged 0 foreign 0 faults 0'
+planted doubled 'lost 0 doubled 1 reordered 0 damaged 0 foreign 0 faults 0'
+planted reordered 'lost 0 doubled 0 reordered 1 damaged 0 foreign 0 faults 0'
+planted damaged 'lost 1 doubled 0 reordered 0 damaged 1 foreign 0 faults 0'
+planted tail 'lost 6 doubled 0 reordered 0 damaged 0 foreign 0 faults 0'
+planted proxies 'lost 0 doubled 0 reordered 0 damaged 0 foreign 0 faults [1-9]' 'are both proxy'
+planted office 'lost 0 doubled 0 reordered 0 damaged 0 foreign 0 faults [1-9]' 'claim to be proxy'
 
 must ring_down storm 3
 before=$(measure)
 caches >"$tmp/before"
 must up
-"$storm" -k "$kills" -r "$seed" storm | tee "$tmp/storm" | grep --line-buffered '^#'
-status=${PIPESTATUS[0]}
-[ "$status" = 0 ] || bad "status $status, seed $seed"
-matches storm "kills $kills .* lost 0 doubled 0 reordered 0 damaged 0 ghosts 0 terms 0 broken 0" \
-	"$(result storm)"
-proxies=$(sed -nE 's/.* proxies ([0-9]+) .*/\1/p' <<<"$(result storm)")
+"$workload" storm -c "$kills" -r "$seed" storm | tee "$tmp/storm" | sed -u 's/^/# /'
+equal status 0 "${PIPESTATUS[0]}"
+matches storm "kills $kills .* lost 0 doubled 0 reordered 0 damaged 0 foreign 0 faults 0" "$(result storm)"
+proxies=$(number_after proxies storm)
 # On average, a third of the killed members are proxies.
 [ "${proxies:-0}" -ge $((kills / 5)) ] || bad "only ${proxies:-none} of $kills killed members were proxies"
 verdict "$kills kills: nothing is lost, duplicated, reordered or corrupted; one proxy per term"
-for h in 1 2 3; do
-	note "host $h: $(on $h ringctl -s ring show storm | tail -n 1)"
-	equal "protocol errors on host $h" 0 "$(of_ring $h storm link_errors)"
-	equal "evicted on host $h" 0 "$(of_ring $h storm evicted)"
-done
+none_counted storm link_errors
+none_counted storm evicted
 verdict "no protocol errors and no evictions"
 
 must ring_down storm 3
@@ -86,7 +71,7 @@ caches >"$tmp/after"
 note "caches that grew: $(caches_grown "$tmp/before" "$tmp/after")"
 verdict "no memory or threads are leaked"
 hosts_stop
-until_true 10 unused || bad "the module is still in use"
-until_true 10 module_goes || bad "$(cat "$tmp/rmmod")"
+eventually 10 unused
+eventually 10 rmmod dmring
 verdict "the module unloads"
 finish

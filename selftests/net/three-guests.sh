@@ -15,9 +15,7 @@
 # DMRING_MODULE=FILE     selects another module
 # DMRING_OLD=DIRECTORY   guest 1 uses the module, ringctl and fixtures of that older tree
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/guests.sh
-. "$here/../lib/guests.sh"
+. "$(dirname "$0")/../lib/guests.sh"
 
 #
 # In a guest
@@ -28,13 +26,13 @@ one_flood() {
 	local step=$1 count=$2 patience=$3 r
 	shift 3
 	for r in a b; do
-		{ "$flood" recv -e -s 3 -c "$count" -t "$patience" "$@" guests; echo "status $?"; } \
+		{ "$workload" recv -e -s 3 -c "$count" -t "$patience" "$@" guests; echo "status $?"; } \
 			>"$VM_OUT/$step.$VM_ID$r" 2>&1 &
 	done
 	until_true 60 attached 2 || echo "guest $VM_ID: the receivers do not attach"
 	said "$step.ready$VM_ID"
 	await "$step.go"
-	{ "$flood" send -s $((VM_ID - 1)) -c "$count" -r "$VM_ID" -t "$patience" \
+	{ "$workload" send -s $((VM_ID - 1)) -c "$count" -r "$VM_ID" -t "$patience" \
 			-u $((40000 * slower)) -g "$VM_OUT/$step.fast" guests
 		echo "status $?"; } \
 		>"$VM_OUT/$step.$VM_ID" 2>&1
@@ -67,20 +65,29 @@ VM_TIMEOUT=${VM_TIMEOUT:-900}
 messages=${1:-9000}
 each=$((messages / 3))
 
-plan 4
-must [ -x "$flood" -a -e "$VM_LOAD" ]
-must vm_net_start 3
-start() {	# GUEST [SCRIPT]
-	must vm_start "$1" "${2:-$here/three-guests.sh}" --guest $each
+# received STEP GUEST COUNT: both receivers of GUEST exit with status 0 and COUNT intact messages
+received() {
+	local file
+	until_true 300 [ -e "$VM_OUT/$1.done$2" ] || bad "host $2 did not finish"
+	for file in "$VM_OUT/$1.$2"[ab]; do
+		matches "$file" "received $3 lost 0 doubled 0 reordered 0 damaged 0 foreign 0 dropped 0 " "$(<"$file")"
+		equal "$file" 'status 0' "$(tail -n 1 "$file")"
+	done
 }
+
+plan 4
+must [ -x "$workload" -a -e "$VM_LOAD" ]
+must vm_net_start 3
 if [ -n "${DMRING_OLD:-}" ]; then
-	# This script's name in the releases
-	VM_LOAD=$DMRING_OLD/kmod/dmring.ko start 1 "$DMRING_OLD/selftests/net-guests.sh"
+	# The first two releases have this script under another name.
+	script=$DMRING_OLD/selftests/net/three-guests.sh
+	[ -e "$script" ] || script=$DMRING_OLD/selftests/net-guests.sh
+	VM_LOAD=$DMRING_OLD/kmod/dmring.ko must vm_start 1 "$script" --guest $each
 else
-	start 1
+	must vm_start 1 "$here/three-guests.sh" --guest $each
 fi
-start 2
-start 3
+must vm_start 2 "$here/three-guests.sh" --guest $each
+must vm_start 3 "$here/three-guests.sh" --guest $each
 must until_true 300 all_said cut.ready
 for i in 1 2 3; do
 	guest_is_closed $i
@@ -97,12 +104,8 @@ sleep 1
 note "$(of_guest 1 messages) messages on host 1 during the cut"
 must vm_heal 2 3
 for i in 1 2 3; do
-	until_true 300 [ -e "$VM_OUT/cut.done$i" ] || bad "host $i did not finish"
+	received cut $i $((3 * each))
 	matches "sender $i" "accepted $each " "$(cat "$VM_OUT/cut.$i")"
-	for r in a b; do
-		matches "receiver $i$r" "received $((3 * each)) lost 0 doubled 0 reordered 0 damaged 0 foreign 0 dropped 0 .* next $each,$each,$each\$" "$(grep received "$VM_OUT/cut.$i$r")"
-		matches "receiver $i$r" '^status 0$' "$(tail -n 1 "$VM_OUT/cut.$i$r")"
-	done
 done
 until_true 20 told cut.2a 'event host back node 3' || bad 'host 2 was not notified that host 3 is back'
 note "$(grep received "$VM_OUT/cut.3b")"
@@ -116,22 +119,14 @@ until_true 120 carried 1 $((base + 500)) || bad "no messages are delivered"
 vm_kill 3
 for i in 1 2; do
 	until_true 60 told kill.${i}a 'event host away node 3' || bad "host $i was not notified that host 3 is away"
-	until_true 120 [ -e "$VM_OUT/kill.done$i" ] || bad "host $i did not finish"
-	matches "sender $i" '^status 3$' "$(tail -n 1 "$VM_OUT/kill.$i")"
-	for r in a b; do
-		matches "receiver $i$r" ' lost 0 doubled 0 reordered 0 damaged 0 foreign 0 dropped 0 ' "$(grep received "$VM_OUT/kill.$i$r")"
-		matches "receiver $i$r" '^status 0$' "$(tail -n 1 "$VM_OUT/kill.$i$r")"
-	done
-	note "host $i: $(grep received "$VM_OUT/kill.${i}a")"
-done
-# Both receivers on a host must get the same messages. Different hosts may differ.
-for i in 1 2; do
+	received kill $i '[0-9]+'
+	equal "sender $i" 'status 3' "$(tail -n 1 "$VM_OUT/kill.$i")"
+	# Both receivers on a host must get the same messages. Different hosts may differ.
 	equal "receivers of host $i" "$(sed -n 's/.* next //p' "$VM_OUT/kill.${i}a")" "$(sed -n 's/.* next //p' "$VM_OUT/kill.${i}b")"
 done
 verdict 'guest 3 is killed: the other guests are notified and wait'
 
-for i in 1 2; do
-	vm_wait $i || bad "guest $i exited with status $?: $(tail -n 5 "$(vm_output $i)")"
-done
+guest_exits 1
+guest_exits 2
 verdict 'the surviving kernels log no warnings'
 finish

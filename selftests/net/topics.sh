@@ -9,42 +9,27 @@
 #
 #	h1 --> h2 --> h3 --> h1		each has a publisher, and subscribers with two sets of topics
 
-here=$(dirname "$(readlink -f "$0")")
-# shellcheck source=../lib/netns.sh
-. "$here/../lib/netns.sh"
-# shellcheck source=views.sh
+. "$(dirname "$0")/../lib/netns.sh"
 . "$here/views.sh"
 order=${1:-fifo}
 kills=${2:-10}
 
-is_ready() { has_line '^ready' <"$tmp/$1"; }
-
-start() {	# HOST NAME ARGS…
-	member "$1" "$2" "$fixtures/topic-member" "$3" v "${@:4}"
-	until_true 60 is_ready "$2" || bad "$2: $(cat "$tmp/$2")"
+start() {	# HOST NAME VERB ARGS…
+	member "$1" "$2" "$workload" "$3" v "${@:4}"
+	expect_output "$2" '^ready'
 }
 
-flows() {
-	local before
-	before=$(of_ring 1 v messages)
-	until_true 60 carried 1 $((before + 500)) || bad "no messages are delivered: $(tail -n 1 "$tmp"/{odd,even}?)"
-}
+flows() { expect_more 1 v messages 500; }
 
 kill_some() {
 	local i
 	for ((i = 0; i < kills; i++)); do
-		start $((i % 3 + 1)) victim subscribe $((RANDOM % 256)) 9
-		start $((RANDOM % 3 + 1)) source publish $((10 + i)) "$tmp/stop"
+		start $((i % 3 + 1)) victim subscribe -T $((RANDOM % 256)) -s 9
+		start $((RANDOM % 3 + 1)) source publish -s $((10 + i)) "$tmp/stop"
 		flows
 		kill -0 "${pid[victim]}" || bad "a subscriber has failed: $(result victim)"
 		kill_member KILL victim source
 	done
-}
-
-lose_host() {
-	unplug 3
-	view --reason broken v 1,2
-	kill_member KILL odd3 even3 pub3
 }
 
 # With order fifo, only the number of messages is the same on both hosts.
@@ -60,19 +45,20 @@ agree() {	# NAME
 about[storm]='subscribers get exactly their topics through kills, a reset and a view change'
 t_storm() {
 	local h
-	must hosts_start 3
-	must ring_up v 3 order "$order" slow block dead 60000 log 256K
+	ring_start v 3 order "$order" slow block dead 60000 log 256K
 	for h in 1 2 3; do
-		start $h odd$h subscribe 0xaa 2
-		start $h even$h subscribe 0x14 2
+		start $h odd$h subscribe -T 0xaa -s 2
+		start $h even$h subscribe -T 0x14 -s 2
 	done
 	for h in 1 2 3; do
-		start $h pub$h publish $h "$tmp/stop"
+		start $h pub$h publish -s $h "$tmp/stop"
 	done
 	kill_some
 	reset_link 1 2
 	flows
-	lose_host
+	unplug 3
+	view --reason broken v 1,2
+	kill_member KILL odd3 even3 pub3
 	flows
 	: >"$tmp/stop"
 	ended pub1 pub2
@@ -80,4 +66,5 @@ t_storm() {
 	agree even
 }
 
-run_tests ", order $order" storm
+variant=", order $order"
+run_cases storm

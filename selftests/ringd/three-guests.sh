@@ -47,13 +47,13 @@ guest() {
 	local boot_id=$1 late=() receiver sender
 	[ "$boot_id" -le 3 ] || late=(-j)
 	guest_ringd "$VM_OUT/disk$VM_ID" "ringd.$VM_ID"
-	"$flood" recv -e -p "${late[@]}" -s "$2" -c $count -n 100 -t 900 guests \
+	"$workload" recv -e -p "${late[@]}" -s "$2" -c $count -n 100 -t 900 guests \
 		>"$VM_OUT/recv.$boot_id" 2>&1 &
 	receiver=$!
 	until_true 300 ring_of_three || echo "guest $VM_ID: not in a ring of three"
 	said "up$boot_id"
 	await go 600
-	"$flood" send -s $((boot_id - 1)) -c $count -r "$boot_id" -m 1000 -l 3000 -u $interval -b 50 -t 300 \
+	"$workload" send -s $((boot_id - 1)) -c $count -r "$boot_id" -m 1000 -l 3000 -u $interval -b 50 -t 300 \
 		guests >"$VM_OUT/send.$boot_id" 2>&1 &
 	sender=$!
 	await stop 3600
@@ -251,7 +251,7 @@ receivers_had_all() {
 }
 
 plan 5
-must [ -x "$flood" -a -e "$VM_LOAD" -a -x "$root/services/ringd/ringd" ]
+must [ -x "$workload" -a -e "$VM_LOAD" -a -x "$root/services/ringd/ringd" ]
 note "seed $seed"
 must vm_net_start 3
 guests_conf order total insecure slow block dead $dead log 128K

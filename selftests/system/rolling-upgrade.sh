@@ -36,9 +36,9 @@ stop_ringd() { kill -TERM "$daemon" && wait "$daemon"; }
 
 start_members() {	# NUMBER
 	number=$1
-	"$flood" recv -e -p -j -s $starts_max -c $count -n 100 -t 900 guests >"$VM_OUT/recv.$number" 2>&1 &
+	"$workload" recv -e -p -j -s $starts_max -c $count -n 100 -t 900 guests >"$VM_OUT/recv.$number" 2>&1 &
 	receiver=$!
-	"$flood" send -s $((number - 1)) -c $count -r "$number" -l 2000 -u 4000 -t 300 guests \
+	"$workload" send -s $((number - 1)) -c $count -r "$number" -l 2000 -u 4000 -t 300 guests \
 		>"$VM_OUT/send.$number" 2>&1 &
 	sender=$!
 }
@@ -209,7 +209,7 @@ nothing_is_lost() {
 }
 
 plan 7
-must [ -x "$flood" -a -e "$VM_LOAD" -a -x "$old/ringd/ringd" ]
+must [ -x "$workload" -a -e "$VM_LOAD" -a -x "$old/ringd/ringd" ]
 must vm_net_start 3
 (umask 077; ringctl key >"$VM_OUT/key")
 configure
