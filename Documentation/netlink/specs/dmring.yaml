@@ -1132,6 +1132,8 @@ operations:
         reply: &view
           attributes: [ view ]
       dump:
+        request:
+          attributes: [ view ]
         reply: *view
     -
       name: view-prepare
