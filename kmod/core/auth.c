@@ -121,8 +121,7 @@ int dmring_auth_receive(struct dmring_auth *a, const struct dmring_auth_host *ho
 	if (err)
 		return err;
 	if (f.step != a->step + 1 || f.step > DMRING_AUTH_DONE)
-		return dmring_why(why, -EPROTO, "protocol error: unexpected authentication step %u",
-				  f.step);
+		return dmring_eproto(why, "unexpected authentication step %u", f.step);
 	if (!host->cfg->keys)
 		return dmring_why(why, -ENOKEY,
 				  "host %u cannot authenticate links: it has no key; check its ringd",

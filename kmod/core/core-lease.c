@@ -37,7 +37,7 @@ static bool lacks_laps(const struct dmring_core *c)
 int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why)
 {
 	if (lap && (lacks_laps(c) || c->cfg.newest < LAP_VERSION))
-		return dmring_why(why, -EPROTO, "protocol error: heartbeat has an unexpected lap");
+		return dmring_eproto(why, "heartbeat has an unexpected lap");
 	c->lease.heard = lap;
 	return 0;
 }

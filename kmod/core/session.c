@@ -108,7 +108,7 @@ int dmring_session_check_type(const struct dmring_session *s, u8 type, char *why
 {
 	if (type < DMRING_FRAME_TYPES && legal[s->dir][s->state] & (1U << type))
 		return 0;
-	return dmring_why(why, -EPROTO, "protocol error: unexpected frame of type %u", type);
+	return dmring_eproto(why, "unexpected frame of type %u", type);
 }
 
 u64 dmring_session_hello_timeout(const struct dmring_session *s)

@@ -111,4 +111,7 @@ static inline int dmring_why(char *why, int err, const char *fmt, ...)
 	return err;
 }
 
+/* Format the error message for a peer that has violated the protocol. Returns -EPROTO. */
+#define dmring_eproto(why, fmt, ...) dmring_why(why, -EPROTO, "protocol error: " fmt, ##__VA_ARGS__)
+
 #endif /* _DMRING_CORE_TYPES_H */

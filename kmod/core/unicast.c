@@ -107,8 +107,7 @@ int dmring_unicast_get(const u8 *buf, u32 len, struct dmring_unicast *p, char *w
 	bool ok = false;
 
 	if (len < DMRING_WIRE_UNICAST)
-		return dmring_why(why, -EPROTO, "protocol error: unicast too short (%u bytes)",
-				  len);
+		return dmring_eproto(why, "unicast too short (%u bytes)", len);
 	get_fields(buf, p);
 	len -= DMRING_WIRE_UNICAST;
 	if (p->kind == DMRING_UNICAST_REQUEST)
@@ -120,7 +119,6 @@ int dmring_unicast_get(const u8 *buf, u32 len, struct dmring_unicast *p, char *w
 	else if (p->kind == DMRING_UNICAST_STATUS)
 		ok = status_ok(p, buf + DMRING_WIRE_UNICAST, len);
 	if (!ok)
-		return dmring_why(why, -EPROTO, "protocol error: invalid unicast of kind %u",
-				  p->kind);
+		return dmring_eproto(why, "invalid unicast of kind %u", p->kind);
 	return 0;
 }

@@ -3,7 +3,6 @@
 # Unit tests of the protocol core (kmod/core) in user space: "make check"
 
 NAME := unit
-SRCS := main.c $(filter-out main.c,$(sort $(wildcard *.c)))
 CFLAGS ?= -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
 DMRING_CACHE ?= /var/cache/dmring
 KSELFTEST ?= $(DMRING_CACHE)/linux-source-6.1/tools/testing/selftests

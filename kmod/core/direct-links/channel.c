@@ -70,8 +70,7 @@ int dmring_channel_frame_len(const u8 *buf, char *why)
 
 	if (len >= DMRING_CHANNEL_HEAD && len <= DMRING_CHANNEL_FRAME_MAX)
 		return len;
-	return dmring_why(why, -EPROTO, "protocol error: frame has an invalid length (%u bytes)",
-			  len);
+	return dmring_eproto(why, "frame has an invalid length (%u bytes)", len);
 }
 
 static int decode_record(const u8 *buf, bool identify, struct dmring_channel_frame *f, char *why)
@@ -90,7 +89,7 @@ static int decode_record(const u8 *buf, bool identify, struct dmring_channel_fra
 	 */
 	if (f->p.no && (!identify || f->ident.node == f->p.from))
 		return 0;
-	return dmring_why(why, -EPROTO, "protocol error: invalid record on a direct link");
+	return dmring_eproto(why, "invalid record on a direct link");
 }
 
 int dmring_channel_decode(const u8 *buf, u32 len, bool identify, struct dmring_channel_frame *f,
@@ -108,8 +107,7 @@ int dmring_channel_decode(const u8 *buf, u32 len, bool identify, struct dmring_c
 		return decode_record(buf, identify, f, why);
 	if (type == DMRING_CHANNEL_ACK && len == f->head && !f->seq)
 		return 0;
-	return dmring_why(why, -EPROTO, "protocol error: invalid frame of type %u (%u bytes)",
-			  f->type, len);
+	return dmring_eproto(why, "invalid frame of type %u (%u bytes)", f->type, len);
 }
 
 /*
@@ -140,8 +138,7 @@ int dmring_channel_ack(struct dmring_channel *ch, u32 seq, char *why)
 	if (count <= 0)
 		return 0;
 	if ((u32)count > ch->tail.seq - ch->acked.seq)
-		return dmring_why(why, -EPROTO,
-				  "protocol error: ACK for record %u, which was never sent", seq);
+		return dmring_eproto(why, "ACK for record %u, which was never sent", seq);
 	if (seq == ch->tail.seq)
 		ch->acked = ch->tail;
 	for (; ch->acked.seq != seq; ch->acked.seq++)
@@ -196,8 +193,7 @@ int dmring_channel_receive(struct dmring_channel *ch, const struct dmring_channe
 	if (f->type == DMRING_CHANNEL_ACK)
 		return 0;
 	if (ahead > 1)
-		return dmring_why(why, -EPROTO, "protocol error: record %u follows record %u",
-				  f->seq, ch->have);
+		return dmring_eproto(why, "record %u follows record %u", f->seq, ch->have);
 	/*
 	 * Acknowledge at once after a quarter of the queue size. The peer blocks only when more
 	 * than half of its queue is in use, so this comes early enough.

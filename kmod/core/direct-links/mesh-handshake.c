@@ -76,8 +76,7 @@ int dmring_handshake_frame_len(const u8 *buf, char *why)
 
 	if (len > DMRING_WIRE_HDR && len <= DMRING_HANDSHAKE_MAX)
 		return len;
-	return dmring_why(why, -EPROTO, "protocol error: frame has an invalid length (%u bytes)",
-			  len);
+	return dmring_eproto(why, "frame has an invalid length (%u bytes)", len);
 }
 
 static int auth_in(struct dmring_mesh *m, struct dmring_handshake *h, const u8 *buf, u32 len,
@@ -87,7 +86,7 @@ static int auth_in(struct dmring_mesh *m, struct dmring_handshake *h, const u8 *
 	int ret;
 
 	if (h->peer && !h->auth.step)
-		return dmring_why(why, -EPROTO, "protocol error: AUTH in reply to OPEN");
+		return dmring_eproto(why, "AUTH in reply to OPEN");
 	ret = dmring_auth_receive(&h->auth, &host, buf, len, why);
 	if (ret <= 0)
 		return ret;
@@ -112,7 +111,7 @@ static int check_open(const struct dmring_mesh *m, const struct dmring_handshake
 	    (h->peer && o->node != h->peer->node))
 		return dmring_why(why, -ENXIO, "the address belongs to another ring or host");
 	if (!o->inc || !dmring_dead_ok(o->dead_ms) || o->node == c->cfg.node)
-		return dmring_why(why, -EPROTO, "protocol error: invalid OPEN");
+		return dmring_eproto(why, "invalid OPEN");
 	if (!dmring_mesh_may_link(m) || o->view != c->view.number || index == DMRING_VIEW_NONE)
 		return dmring_why(why, -ESTALE, "host %u and host %u are not in the same view yet",
 				  o->node, c->cfg.node);
@@ -169,6 +168,5 @@ int dmring_mesh_handshake(struct dmring_mesh *m, struct dmring_handshake *h, u64
 		return open_in(m, h, now, buf, why);
 	if (type == DMRING_FRAME_REFUSE && h->peer)
 		return dmring_wire_get_refuse(buf, len, &err, why, why) ?: err;
-	return dmring_why(why, -EPROTO, "protocol error: unexpected frame of type %u (%u bytes)",
-			  buf[4], len);
+	return dmring_eproto(why, "unexpected frame of type %u (%u bytes)", buf[4], len);
 }
