@@ -134,7 +134,7 @@ static void check_floor(struct dmt_file *f)
 /* Appending all entries again changes nothing, whatever follows the file's last commit. */
 static void commit(struct dmt_file *f, const struct dmt_state *s, bool rewrite)
 {
-	const struct dmt_step *step = dmt_journal_head(&s->store.journal);
+	const struct dmt_revision *step = dmt_journal_head(&s->store.journal);
 	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(step) };
 
 	FUZZ_ASSERT(!dmt_file_begin(f, rewrite) && !dmt_file_add(f, &all));

@@ -6,7 +6,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "services/tables/lib/keeper/floor.h"
+#include "services/tables/lib/keeper/file.h"
 #include "mock-files.h"
 
 #define TABLE_NAME	"t"
@@ -101,7 +101,7 @@ static void add_record(struct dmt_buf *b, struct fuzz_input *in)
 		dmt_write(b, fuzz_byte(in), 1);
 		add_versions(b, in, 1);
 	} else {
-		add_versions(b, in, type == DMT_REC_STEP ? 2 : type == DMT_REC_EXPIRY);
+		add_versions(b, in, type == DMT_REC_REVISION ? 2 : type == DMT_REC_EXPIRY);
 	}
 }
 

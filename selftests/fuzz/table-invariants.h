@@ -45,7 +45,7 @@ static __u64 check_tree(const struct dmt_node *n, const struct dmt_entry **last)
 	return bytes;
 }
 
-static void check_snapshot(const struct dmt_step *step)
+static void check_snapshot(const struct dmt_revision *step)
 {
 	const struct dmt_node *root = dmt_root(step);
 	const struct dmt_entry *last = NULL;
@@ -67,7 +67,7 @@ static int check_lookup(const struct dmt_entry *e, void *arena)
 /* The steps never go back, and lead through the published one to the head. */
 static void check_steps(struct dmt_arena *a)
 {
-	const struct dmt_step *next, *step = dmt_get(&a->header->first);
+	const struct dmt_revision *next, *step = dmt_get(&a->header->first);
 	bool published = step == dmt_published(a);
 
 	for (; (next = dmt_get(&step->next)); step = next) {
@@ -105,7 +105,7 @@ static void check_members(const struct dmt_state *s)
 /* ASan does not see into an arena. Calls can return the version as an int64_t. */
 static void check_state(const struct dmt_state *s)
 {
-	const struct dmt_step *head = dmt_journal_head(&s->store.journal);
+	const struct dmt_revision *head = dmt_journal_head(&s->store.journal);
 	struct dmt_arena *arena = dmt_state_arena(s);
 
 	FUZZ_ASSERT(dmt_journal_used(&s->store.journal) <= arena->size);
@@ -122,7 +122,7 @@ static void check_state(const struct dmt_state *s)
 
 struct original {
 	const struct dmt_node *loaded;
-	enum dmt_dialect dialect;
+	enum dmt_stream_kind dialect;
 	__u32 count;
 };
 
@@ -140,8 +140,8 @@ static int check_loaded(const struct dmt_entry *e, void *arg)
 	return 0;
 }
 
-static void check_same(const struct dmt_step *step, const struct dmt_step *loaded,
-		       enum dmt_dialect dialect)
+static void check_same(const struct dmt_revision *step, const struct dmt_revision *loaded,
+		       enum dmt_stream_kind dialect)
 {
 	struct original o = { dmt_root(loaded), dialect };
 
@@ -159,7 +159,7 @@ static void check_same_voters(const struct dmt_voters *v, const struct dmt_voter
 }
 
 /* The file at TABLE_PATH has @step and @voters. */
-static void check_file(const struct dmt_step *step, const struct dmt_voters *voters)
+static void check_file(const struct dmt_revision *step, const struct dmt_voters *voters)
 {
 	struct dmt_state s;
 	struct dmt_file f;

@@ -68,7 +68,7 @@ static struct dmt_replica *live_replica(void)
 
 int __real_clock_gettime(clockid_t clock, struct timespec *now);
 int __real_pthread_join(pthread_t id, void **result);
-void __real_dmt_share_open(struct dmt_share *sh, bool wanted);
+void __real_dmt_share_open(struct dmt_server *sh, bool wanted);
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 {
@@ -124,7 +124,7 @@ struct call_rcu_data *__wrap_urcu_bp_create_call_rcu_data(unsigned long flags, i
 }
 
 /* No sockets, and so no random name for one */
-void __wrap_dmt_share_open(struct dmt_share *sh, bool wanted)
+void __wrap_dmt_share_open(struct dmt_server *sh, bool wanted)
 {
 	__u64 random = mock.random;
 
@@ -177,11 +177,11 @@ static void check_encoding(struct dmt_bytes bytes)
 }
 
 /* A joiner would get the same table, and would show the same part of it. */
-static void check_copy(const struct dmt_state *s, enum dmt_dialect dialect)
+static void check_copy(const struct dmt_state *s, enum dmt_stream_kind dialect)
 {
 	struct dmt_encoder enc = { .dialect = dialect };
 	struct dmt_state copy;
-	struct dmt_intake intake = { .loader = { .state = &copy, .dialect = dialect } };
+	struct dmt_receiver intake = { .loader = { .state = &copy, .dialect = dialect } };
 	struct dmt_buf b = { 0 };
 
 	dmt_state_init(&copy);
@@ -189,7 +189,7 @@ static void check_copy(const struct dmt_state *s, enum dmt_dialect dialect)
 	dmt_encode_state(&b, s, &enc);
 	FUZZ_ASSERT(dmt_encode(&enc, &b, SIZE_MAX));
 	dmt_write(&b, DMT_REC_END, 1);
-	FUZZ_ASSERT(dmt_intake_add(&intake, (struct dmt_reader){ b.data, b.len }) == 1);
+	FUZZ_ASSERT(dmt_receiver_add(&intake, (struct dmt_reader){ b.data, b.len }) == 1);
 	check_state(&copy);
 	check_same(enc.last, dmt_journal_head(&copy.store.journal), dialect);
 	FUZZ_ASSERT(copy.replicas == s->replicas && copy.legacy == s->legacy);
@@ -338,7 +338,7 @@ static int add_piece(struct dmt_buf *b, struct fuzz_input *in, enum dmt_type typ
 	const struct dmt_attempt *a = &mock.table->session.replica->attempt;
 
 	dmt_write_head(b, type, 'd', a->round);
-	dmt_write(b, a->intake.offset, 8);
+	dmt_write(b, a->receiver.offset, 8);
 	add_records(b, in);
 	return DMRING_REC_DATA;
 }
@@ -419,7 +419,7 @@ static int op_disk(struct dmt_buf *b, struct fuzz_input *in)
 	mock.disk_thread(d);
 	d->stop = false;
 	if (d->stored.store && d->file.synced.length && !dmt_file_is_lost(&d->file))
-		check_file(d->stored.snapshot.step, &d->stored.voters);
+		check_file(d->stored.snapshot.rev, &d->stored.voters);
 	return -ETIMEDOUT;
 }
 

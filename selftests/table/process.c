@@ -32,7 +32,7 @@ static void inject(struct dmring_table *t, struct dmt_buf *msg)
 
 static void make_stale(struct dmring_table *t)
 {
-	CHECK(!dmt_link_say(&t->link, DMT_GONE, 1, info(t).session));
+	CHECK(!dmt_link_send_head(&t->link, DMT_GONE, 1, info(t).session));
 }
 
 static void in_threads(void *(*fn)(void *), void *arg, void **results)
@@ -404,7 +404,7 @@ TEST(a_bootstrap_message_from_a_finished_round_is_ignored)
 {
 	struct dmring_table *t = join(CREATE);
 
-	CHECK(lock(t, "k") > 0 && !dmt_link_say(&t->link, DMT_FOUND, 7, 7));
+	CHECK(lock(t, "k") > 0 && !dmt_link_send_head(&t->link, DMT_FOUND, 7, 7));
 	CHECK(holds(t, "k=l ") && info(t).copies == 1);
 	leave(t, NULL);
 }
@@ -476,18 +476,18 @@ TEST(batched_transactions_have_their_own_outcomes_and_versions)
 	uint64_t version;
 
 	pthread_mutex_lock(&t->watch_lock);
-	for (int i = 0; i < DMT_BATCH; i++) {
+	for (int i = 0; i < DMT_RECEIVE_MAX; i++) {
 		CHECK(dmring_table_del(t, S("k"), 0) == -EINPROGRESS);
 		CHECK(dmring_table_del(t, S("absent"), 0) == -EINPROGRESS);
 		post(t, "k", "won", DMRING_TABLE_ABSENT);
 		post(t, "k", "lost", DMRING_TABLE_ABSENT);
 	}
 	CHECK(!pthread_create(&contenders, NULL, contend_in_threads, t));
-	EVENTUALLY(commits_begun(t) == 1 + 4 * DMT_BATCH + THREADS);
+	EVENTUALLY(commits_begun(t) == 1 + 4 * DMT_RECEIVE_MAX + THREADS);
 	pthread_mutex_unlock(&t->watch_lock);
 	pthread_join(contenders, NULL);
 	CHECK(dmring_table_get(t, S("k"), NULL, 0, &version) == 3);
-	CHECK(version == (uint64_t)first + 2 * DMT_BATCH && holds(t, "k=won lock=l "));
+	CHECK(version == (uint64_t)first + 2 * DMT_RECEIVE_MAX && holds(t, "k=won lock=l "));
 	leave(t, NULL);
 }
 

@@ -280,13 +280,13 @@ TEST(no_lock_passes_on_within_the_time_that_its_holder_was_promised)
 	struct dmring_table *keeper = keep(), *first = join(0), *second = join(0);
 	int64_t until = take_lock(first, 0);
 
-	CHECK(!dmt_link_introduce(&first->link, &new_session, NULL));
+	CHECK(!dmt_link_send_join(&first->link, &new_session, NULL));
 	until = take_lock(second, until);
 	leave(keeper, NULL);
 	keeper = keep();
 	take_lock(keeper, until);
-	CHECK(dmt_status_lessee(&keeper->link) && dmring_table_del(keeper, S("lock"), LONG) > 0);
-	EVENTUALLY(!dmt_status_lessee(&keeper->link) && !dmt_status_lessee(&second->link));
+	CHECK(dmt_status_lease_session(&keeper->link) && dmring_table_del(keeper, S("lock"), LONG) > 0);
+	EVENTUALLY(!dmt_status_lease_session(&keeper->link) && !dmt_status_lease_session(&second->link));
 	leave(first, second);
 	leave(keeper, NULL);
 	remove_files();

@@ -11,7 +11,7 @@ CFLAGS ?= -O2 -g
 ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP -D_GNU_SOURCE \
 	      -ffunction-sections -I$(RULES) -I$(TABLE)/rules -I../../../ulib/include \
 	      -I../../../include/uapi $(CFLAGS)
-OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c) voters.c recovery.c duty.c bytes.c base.c)
+OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c) voters.c recovery.c disk-actions.c bytes.c base.c)
 
 all: $(OUT)/sim
 

@@ -27,15 +27,15 @@ static struct dmt_bid file(int host, __u64 began, __u64 version, unsigned int vo
 	return b;
 }
 
-static enum dmt_ruling elect(const struct dmt_bid *bid, size_t count, __u64 now)
+static enum dmt_recovery_action elect(const struct dmt_bid *bid, size_t count, __u64 now)
 {
 	const struct dmt_bid *bids[] = { bid, bid + (count > 1), bid + count - 1 };
 	struct dmt_ballot ballot = { bids, count, 3, 3, true };
-	struct dmt_verdict verdict = dmt_recovery_decide(&ballot);
+	struct dmt_decision decision = dmt_recovery_decide(&ballot);
 
-	if (verdict.ruling >= DMT_CREATE)
-		dmt_recovery_found(&ballot, &verdict, now, &founded);
-	return verdict.ruling;
+	if (decision.action >= DMT_CREATE)
+		dmt_recovery_found(&ballot, &decision, now, &founded);
+	return decision.action;
 }
 
 /* Host 2 may have stored the promised epoch, without a commit that hosts 0 and 1 wrote late. */

@@ -179,36 +179,36 @@ static bool is_cache(const struct image *best)
 	return !best || best->voters.flags & DMT_NOSYNC;
 }
 
-static void check_ruling(struct epoch *e, enum dmt_ruling ruling, const struct member *winner,
+static void check_ruling(struct epoch *e, enum dmt_recovery_action action, const struct member *winner,
 			 __u32 flags)
 {
-	const struct image *best = ruling == DMT_CREATE ? NULL : &winner->fallback;
+	const struct image *best = action == DMT_CREATE ? NULL : &winner->fallback;
 	bool stored = best && (winner->disk || dmt_voters_count(&best->voters, DMT_VOTES));
 
 	e->table = stored ? table_of(best) : w.epochs;
 	e->base = best ? best->commit : 0;
-	e->lossless = ruling == DMT_RESTORE && winner->disk && !(best->voters.flags & DMT_NOSYNC);
+	e->lossless = action == DMT_RESTORE && winner->disk && !(best->voters.flags & DMT_NOSYNC);
 	w.skips += !e->lossless;
-	w.totals.restores += ruling == DMT_RESTORE;
-	if (ruling != DMT_RESTORE && flags & DMT_IMPATIENT) {
+	w.totals.restores += action == DMT_RESTORE;
+	if (action != DMT_RESTORE && flags & DMT_IMPATIENT) {
 		w.epoch[e->table].forced = true;
 		w.totals.forced++;
-	} else if (ruling != DMT_RESTORE && (stored || !best)) {
+	} else if (action != DMT_RESTORE && (stored || !best)) {
 		w.totals.salvages += stored;
 		if (!w.forked && !is_cache(best))
 			check_nothing_is_newer(best);
 	}
 	for_each_host(h)
 		w.deceived |= w.forked && w.member[h].round == w.round && !has_paid(&w.member[h]);
-	if (w.forked || (stored && ruling == DMT_SALVAGE))
+	if (w.forked || (stored && action == DMT_SALVAGE))
 		accept_loss();
-	else if (ruling == DMT_RESTORE)
+	else if (action == DMT_RESTORE)
 		check_quorum(best);
 }
 
-void check_election(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict)
+void check_election(const struct dmt_ballot *ballot, const struct dmt_decision *decision)
 {
-	const struct member *winner = &w.member[verdict->winner->session];
+	const struct member *winner = &w.member[decision->winner->session];
 	struct epoch *e = &w.epoch[w.epochs];
 	__u64 known = 0;
 	__u32 flags = 0;
@@ -221,11 +221,11 @@ void check_election(const struct dmt_ballot *ballot, const struct dmt_verdict *v
 		known = MAX(known, MAX(b->version, b->floor));
 		flags |= b->flags;
 	}
-	trace("ruling %d for member %d: epoch %d begins at %llu", verdict->ruling,
+	trace("action %d for member %d: epoch %d begins at %llu", decision->action,
 	      number_of(winner), w.epochs, e->began);
 	if (w.forked)
 		end_fork();
-	check_ruling(e, verdict->ruling, winner, flags);
+	check_ruling(e, decision->action, winner, flags);
 	e->era = w.era;
 	e->skips = w.skips;
 	e->reach = MAX(w.now - w.behind[winner->host], known + (e->lossless ? 1 : SALVAGE_GAP));

@@ -55,18 +55,18 @@ static int perform(struct disk *d)
 {
 	const struct image *taken = &w.step[d->taken].state;
 
-	if (d->duty != DMT_REST && d->full && (d->duty == DMT_STORE || !d->floor.version))
+	if (d->action != DMT_REST && d->full && (d->action == DMT_STORE || !d->floor.version))
 		return -ENOSPC;
-	if (d->duty == DMT_STORE)
+	if (d->action == DMT_STORE)
 		store(d, taken);
-	else if (d->duty == DMT_PROMISE)
+	else if (d->action == DMT_PROMISE)
 		d->floor = dmt_floor_promised(d->floor, &d->file.voters, d->file.version,
 					      taken->voters.began);
-	else if (d->duty != DMT_REST)
+	else if (d->action != DMT_REST)
 		d->floor = dmt_floor_raised(d->floor, &d->file.voters, d->file.version);
-	if (d->duty == DMT_PROMISE || d->duty == DMT_SETTLE)
+	if (d->action == DMT_PROMISE || d->action == DMT_SETTLE)
 		d->synced = d->floor;
-	d->touched &= d->duty != DMT_SETTLE;
+	d->touched &= d->action != DMT_SETTLE;
 	return 0;
 }
 
@@ -122,14 +122,14 @@ bool disk_run(struct member *m, bool settle)
 		return false;
 	if (d->taken) {
 		error = perform(d);
-		if (error || d->duty > DMT_STORE) {
+		if (error || d->action > DMT_STORE) {
 			report(m, error);
 			return false;
 		}
 	} else {
 		take(m, settle);
 	}
-	d->duty = dmt_next_duty(&d->floor, &w.step[d->taken].state.voters, d->behind, d->settle);
+	d->action = dmt_next_action(&d->floor, &w.step[d->taken].state.voters, d->behind, d->settle);
 	return true;
 }
 

@@ -105,18 +105,18 @@ static void join(struct member *m)
 	ring_join(m);
 }
 
-static void found(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict)
+static void found(const struct dmt_ballot *ballot, const struct dmt_decision *decision)
 {
-	struct member *m = &w.member[verdict->winner->session];
+	struct member *m = &w.member[decision->winner->session];
 	struct dmt_voters voters;
 
 	if (++w.epochs == EPOCHS)
 		fail("the elections do not end");
 	ring_end_table();
-	dmt_recovery_found(ballot, verdict, w.now - w.behind[m->host], &voters);
+	dmt_recovery_found(ballot, decision, w.now - w.behind[m->host], &voters);
 	w.epoch[w.epochs] = (struct epoch){ .began = voters.began };
-	check_election(ballot, verdict);
-	ring_found(m, &voters, verdict->ruling);
+	check_election(ballot, decision);
+	ring_found(m, &voters, decision->action);
 }
 
 /* Only a keeper of a durable table goes ahead without the members that have not bid. */
@@ -124,7 +124,7 @@ static void elect(struct member *m, bool settled)
 {
 	const struct dmt_bid *bids[MEMBERS];
 	struct dmt_ballot ballot = { bids, 0, w.hosts, __builtin_popcount(w.view), settled };
-	struct dmt_verdict verdict;
+	struct dmt_decision decision;
 	bool complete = true;
 
 	introduce(m);
@@ -137,9 +137,9 @@ static void elect(struct member *m, bool settled)
 	}
 	if (!complete && !(settled && m->disk && dmt_is_durable(&m->bid)))
 		return;
-	verdict = dmt_recovery_decide(&ballot);
-	if (verdict.ruling >= DMT_CREATE && verdict.winner == &m->bid)
-		found(&ballot, &verdict);
+	decision = dmt_recovery_decide(&ballot);
+	if (decision.action >= DMT_CREATE && decision.winner == &m->bid)
+		found(&ballot, &decision);
 }
 
 static bool has_donor(void)

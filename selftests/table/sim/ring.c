@@ -103,14 +103,14 @@ void ring_join(struct member *m)
 	w.round++;
 }
 
-void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_ruling ruling)
+void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_recovery_action action)
 {
 	struct image *s = begin_step();
 	struct step *old = &w.step[w.steps];
 
 	/* The first step is the restored state, with its old version. */
 	image_clear(&old->state);
-	if (ruling != DMT_CREATE)
+	if (action != DMT_CREATE)
 		image_copy(&old->state, &m->fallback);
 	old->published = w.steps;
 	old->durable = 0;
@@ -121,7 +121,7 @@ void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_ruli
 	w.epoch[w.epochs].founded = s;
 	/* Voters that the election appoints bring their options along. */
 	for_each_host(h) {
-		if (w.member[h].round == w.round && ruling != DMT_RESTORE)
+		if (w.member[h].round == w.round && action != DMT_RESTORE)
 			note_option(s, &w.member[h]);
 	}
 	end_step("found", number_of(m));

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The simulator of a table's keepers. It links the library's voters.c, recovery.c and duty.c.
+ * The simulator of a table's keepers. It links the files in the library's folder rules/.
  *
  *     host 0            host 1      ...   host 4
  *     keeper  replica   keeper            keeper        members.c: join, elect, follow
@@ -17,7 +17,6 @@
 #include <setjmp.h>
 #include <stdio.h>
 
-#include "duty.h"
 #include "recovery.h"
 
 #define HOSTS		5
@@ -106,7 +105,7 @@ struct debt {
  * @flags: of the running keeper, like all the following
  * @stored: the copy of the table that the file continues
  * @taken: the step that the thread is working on, of the copy @copy; 0 while it is idle
- * @duty: the write that is in progress
+ * @action: the write that is in progress
  */
 struct disk {
 	struct image file;
@@ -126,7 +125,7 @@ struct disk {
 	int copy;
 	bool behind;
 	bool settle;
-	enum dmt_duty duty;
+	enum dmt_disk_action action;
 	struct report last;
 	struct report sent[REPORTS];
 	int in_flight;
@@ -249,7 +248,7 @@ static inline void image_clear(struct image *i)
 }
 
 /* ring.c: each call is a message or an event at the end of the order */
-void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_ruling ruling);
+void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_recovery_action action);
 void ring_join(struct member *m);
 void ring_leave(struct member *m);
 void ring_end_table(void);
@@ -275,7 +274,7 @@ void disk_interrupt(struct member *m);
 void disk_lose_power(struct disk *d);
 
 /* check.c */
-void check_election(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict);
+void check_election(const struct dmt_ballot *ballot, const struct dmt_decision *decision);
 void check_reader(const struct step *step);
 void check_joiner(const struct member *m);
 void check_store(const struct image *taken);

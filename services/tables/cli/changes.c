@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* ringctl table: lists of changes, and committing them */
+/* Lists of changes for "ringctl table": computing them, and committing them */
 #include <errno.h>
 #include <string.h>
 #include <sys/param.h>
@@ -93,7 +93,9 @@ __s64 changes_commit(const struct table_cmd *c, const struct dmring_entry *chang
 	return dmring_table_commit(txn, table_timeout_ms(c));
 }
 
-/* "Unavailable" would promise that nothing has changed. */
+/*
+ * After a partial commit, exit with "outcome unknown": "unavailable" promises that nothing changed.
+ */
 static int report_stop(const struct table_cmd *c, int ret, size_t done, size_t count)
 {
 	int status = table_failed(c, ret);
@@ -104,7 +106,7 @@ static int report_stop(const struct table_cmd *c, int ret, size_t done, size_t c
 	return table_status(c, TABLE_OUTCOME_UNKNOWN);
 }
 
-/* The number of changes from @first on whose keys and values alone fit into @size; at least 1 */
+/* Returns how many changes from @first on fit into @size by their keys and values; at least 1. */
 static size_t count_fitting(const struct entries *changes, size_t first, size_t size)
 {
 	const struct dmring_entry *e;
@@ -119,7 +121,7 @@ static size_t count_fitting(const struct entries *changes, size_t first, size_t 
 	return i - first;
 }
 
-/* The ring's largest message is found by trial. */
+/* The ring's message limit is not known here, so halve the size whenever a part is too large. */
 int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes)
 {
 	size_t i, done = 0, parts = 0, size = DMRING_MSG_MAX;

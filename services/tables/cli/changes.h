@@ -4,13 +4,15 @@
  *
  * A change is a struct dmring_entry. A NULL value means deletion, and the version is the condition.
  */
-#ifndef CTL_TABLE_CHANGES_H
-#define CTL_TABLE_CHANGES_H
+#ifndef TABLES_CLI_CHANGES_H
+#define TABLES_CLI_CHANGES_H
 
 #include "common/proto/entries.h"
 #include "verbs.h"
 
-/* A change is never a lease, so this field holds its time to live in ms, or 0. */
+/*
+ * A change is never a lease, so the field for a lease's owner holds its time to live in ms, or 0.
+ */
 #define CHANGE_TTL(e)	((e)->owner)
 
 enum changes_view {
@@ -27,10 +29,12 @@ int changes_read(const struct table_cmd *c, enum changes_view view, struct entri
  */
 size_t changes_find(const struct entries *old, const struct entries *new, struct entries *changes);
 
-/* One transaction, with the results of dmring_table_commit() */
+/* Commits the changes in one transaction. The results are those of dmring_table_commit(). */
 __s64 changes_commit(const struct table_cmd *c, const struct dmring_entry *change, size_t count);
 
-/* Unconditionally, in one transaction if they fit into one message. Returns the exit status. */
+/*
+ * Commits without conditions, in as few transactions as the ring allows. Returns the exit status.
+ */
 int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes);
 
-#endif /* CTL_TABLE_CHANGES_H */
+#endif /* TABLES_CLI_CHANGES_H */

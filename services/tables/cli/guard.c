@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* ringctl table lock: the guard, which runs the command until a deadline */
+/*
+ * The guard of "ringctl table lock": a process that runs the command, and dies at the lock's
+ * deadline
+ *
+ * The lock's owner sends each new deadline over a socket. A kernel timer kills the guard when the
+ * deadline passes, and the command dies with the guard.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -44,7 +50,7 @@ static bool enter_user_namespace(void)
 	       write_text("/proc/self/gid_map", groups);
 }
 
-/* Users without that privilege depend on the scheduler's fairness. */
+/* A late guard delays the kill, so try real-time priority. It is no error to lack the privilege. */
 static void try_realtime(void)
 {
 	fence_set_realtime();
@@ -56,7 +62,7 @@ static bool confine(void)
 	       (errno == EPERM && enter_user_namespace() && fence_start_init(try_realtime));
 }
 
-/* Returns the exit status if it fails. */
+/* Returns only if the command cannot be executed, with the exit status that a shell would use. */
 static int exec_command(const struct guard_opts *opts)
 {
 	if (!opts->unconfined && !fence_mount_proc())
@@ -92,8 +98,9 @@ static int supervise(pid_t command, int deadlines, int signals, timer_t timer)
 }
 
 /*
- * Only the command stays in the caller's process group, which may own the terminal. A new group is
- * not enough: the guard's death could then orphan the caller's group, which would get SIGHUP.
+ * Only the command stays in the caller's process group, which may own the terminal. The guard
+ * starts a new session. With only a new group, its death could orphan the caller's group and cause
+ * SIGHUP.
  */
 int guard_run(const struct guard_opts *opts, int fd)
 {

@@ -2,16 +2,17 @@
 /*
  * ringctl table lock: running a command under a lock
  *
- *	ringctl -- owner -- guard -+- init		\ a PID namespace
- *				   '- command		/
+ *      ringctl -- owner -- guard -+- init       \ a PID namespace
+ *                                 '- command    /
  *
  * The owner has the table's handle, and sends the guard the time until which the lock is safe. The
  * kernel enforces that deadline. The owner and the guard leave ringctl's session, so job control
  * and signals to the process group neither stop the renewal nor skip the clean-up.
  *
  * The command has to end before the lock is free. If ringctl is killed, the owner kills the command
- * and then unlocks. If the owner is killed, the command dies a moment after the handle, so
- * DMRING_TABLE_GUARDED makes the next holder wait for the fence time.
+ * and then unlocks. If the owner is killed, the command dies a moment after the handle. So the
+ * owner uses DMRING_TABLE_GUARDED, which makes the next holder wait until the command must have
+ * stopped.
  */
 #include <errno.h>
 #include <limits.h>
@@ -26,7 +27,6 @@
 #include "common/proto/table-lock.h"
 #include "common/util/spawn.h"
 #include "guard.h"
-#include "reaper.h"
 #include "verbs.h"
 
 #define TOKEN_ENV	"DMRING_FENCE"
@@ -37,13 +37,13 @@
 /**
  * struct lock - one run of the command; the owner has its own copy
  * @cmd: the arguments, and the owner's handle
- * @wait_ms: for other holders; -1 for no limit
- * @parent: ringctl's first process
- * @alone: no other host can take the lock over, so a pause need not kill the command
- * @opts: of the guard
+ * @wait_ms: how long to wait for other holders; -1 for no limit
+ * @parent: the PID of ringctl, the process that the user has started
+ * @alone: the ring has no other host that could take the lock over, so there is no deadline
+ * @opts: what the guard runs
  * @token: the fencing token
- * @guard: its process
- * @socket: for its deadlines
+ * @guard: the guard's PID
+ * @socket: the socket on which the guard gets its deadlines
  * @until: the last deadline that was sent
  */
 struct lock {
@@ -98,11 +98,13 @@ static int acquire(struct lock *l)
 	l->token = ret;
 	if (ret == -EAGAIN)
 		return report_holder(c);
-	/* Whatever became of the attempt, closing the handle undoes it. */
-	return ret < 0 ? table_failed(c, ret == -EINPROGRESS ? -ETIMEDOUT : ret) : STATUS_OK;
+	/* An unknown outcome counts as a timeout, because closing the handle releases the lock. */
+	if (ret == -EINPROGRESS)
+		ret = -ETIMEDOUT;
+	return ret < 0 ? table_failed(c, ret) : STATUS_OK;
 }
 
-/* Returns false if the lock is lost. A guard that does not read keeps its earlier deadline. */
+/* Sends the guard a new deadline, if its socket has space. Returns false if the lock is lost. */
 static bool renew(struct lock *l)
 {
 	const struct table_cmd *c = l->cmd;
@@ -168,7 +170,7 @@ static int supervise(struct lock *l)
 	return -1;
 }
 
-/* The message comes last, because writing it may block. */
+/* Kill the command before logging why, because writing the message may block. */
 static int run_command(struct lock *l)
 {
 	sigset_t all;
@@ -190,7 +192,9 @@ static int run_command(struct lock *l)
 	return STATUS_KILLED;
 }
 
-/* Closing releases the lock too, but the next holder then waits for the fence time. */
+/*
+ * Delete the key explicitly. Closing would release the lock too, but would delay the next holder.
+ */
 static int unlock(const struct lock *l, int status)
 {
 	const struct table_cmd *c = l->cmd;
@@ -201,7 +205,7 @@ static int unlock(const struct lock *l, int status)
 	return status;
 }
 
-/* Its name lets it survive "killall ringctl", and clean up. */
+/* The owner renames itself, so that it survives "killall ringctl" and can still clean up. */
 static int run_owner(struct lock *l)
 {
 	int status;
@@ -271,7 +275,7 @@ static int run(struct lock *l)
 	if (owner < 0)
 		return log_err("cannot start the process that holds the lock: %m");
 	status = forward_signals(l, owner, &interrupted);
-	/* A shell ends its script only if the program has died of SIGINT. */
+	/* Die of SIGINT ourselves, because only then does a calling shell abort its script. */
 	if (interrupted && status == 128 + SIGINT) {
 		sigprocmask(SIG_SETMASK, &l->opts.mask, NULL);
 		raise(SIGINT);
@@ -280,8 +284,9 @@ static int run(struct lock *l)
 }
 
 /*
- * The table is created here, so that its background holder is not taken for a part of the command.
- * The handle is closed again, because only a process without threads can be forked safely.
+ * Opening the table may start a background replica. Do that before reaper_start(), so that the
+ * replica is not killed with the command. Then close the handle: forking is safe only without
+ * threads.
  */
 int table_lock(struct table_cmd *c)
 {

@@ -12,7 +12,6 @@
 #include "common/cli/args.h"
 #include "common/cli/dispatch.h"
 #include "common/util/stdout.h"
-#include "state.h"
 #include "verbs.h"
 
 static const struct object objects[] = {

@@ -107,7 +107,9 @@ static void *give_notice(void *notice)
 	return NULL;
 }
 
-/* Opening in slices instead would restart the copy of a large table. */
+/*
+ * A thread logs the notice. Opening with short timeouts instead would restart a large table's copy.
+ */
 static int open_once(struct table_cmd *c, __u32 flags, int timeout_ms)
 {
 	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = flags };
@@ -176,7 +178,7 @@ int table_find_hosts(const struct table_cmd *c, struct table_hosts *hosts)
 	return status;
 }
 
-/* A new table would replace the one that an absent host brings back. */
+/* Create no table while a host is absent: the new table would replace the one on that host. */
 static int check_all_present(const struct table_cmd *c)
 {
 	struct table_hosts hosts;
@@ -189,13 +191,19 @@ static int check_all_present(const struct table_cmd *c)
 	return table_status(c, TABLE_UNAVAILABLE);
 }
 
+static int create_table(struct table_cmd *c, bool needs_all_hosts)
+{
+	int status = needs_all_hosts ? check_all_present(c) : STATUS_OK;
+
+	return status ?: table_open(c, DMRING_TABLE_CREATE);
+}
+
 static int open_or_create(struct table_cmd *c, bool needs_all_hosts)
 {
 	int ret = try_open(c, 0, false);
 
 	if (ret == -ESRCH && !should_be_kept(c->name))
-		return (needs_all_hosts ? check_all_present(c) : STATUS_OK) ?:
-		       table_open(c, DMRING_TABLE_CREATE);
+		return create_table(c, needs_all_hosts);
 	if (ret == -ESRCH && c->patient)
 		ret = try_open(c, 0, true);
 	if (ret != -ESRCH)
@@ -237,7 +245,10 @@ static int listen_as_holder(const char *name)
 	return -1;
 }
 
-/* Exits immediately, so that a new ring of the same name does not appear to have a holder. */
+/*
+ * Stop when the ring is deleted, so that a new ring of the same name does not seem to have a
+ * holder.
+ */
 static void end_with_table(struct dmring_table *t, const struct dmring_table_event *ev, void *arg)
 {
 	(void)t;
@@ -272,7 +283,9 @@ int table_hold(struct table_cmd *c)
 	other = fd < 0 ? find_holder(c->name) : -1;
 	printf(HOLDING " table %s in the memory of process %d\n", c->name,
 	       other < 0 ? getpid() : other);
-	return output_commit() ?: other < 0 ? hold_until_stopped(c, fd) : STATUS_OK;
+	if (other >= 0)
+		return output_commit();
+	return output_commit() ?: hold_until_stopped(c, fd);
 }
 
 /* The holder's first line of output reports either success or an error. */

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * ringctl table keep: the keeper, a persistent replica, and the migration of files of format 1
+ * ringctl table keep: the keeper, a replica that stores the table in a file
+ *
+ * A file of format 1 (SQLite) is loaded here, and the library then replaces it with one of format
+ * 2.
  */
 #include <errno.h>
 #include <limits.h>
@@ -35,7 +38,7 @@ static bool is_same_file(const char *a, const char *b)
 	return !stat(a, &x) && !stat(b, &y) && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
-/* A link takes no space, and stays when the library replaces the file with one of format 2. */
+/* Preserves the SQLite file as a hard link, which needs no space and survives the replacement. */
 static int preserve_original(const struct table_cmd *c)
 {
 	char path[PATH_MAX], original[PATH_MAX + 32];
@@ -59,7 +62,9 @@ static int preserve_original(const struct table_cmd *c)
 	return STATUS_OK;
 }
 
-/* Closing merges the -wal file into the original, unless the disk is full. */
+/*
+ * Opens and closes the SQLite file. Closing merges its -wal file into it, unless the disk is full.
+ */
 static int check_original(const struct table_cmd *c, struct table_file *f, __u32 *flags)
 {
 	int ret = table_file_open(f, true);
@@ -75,7 +80,7 @@ static int check_original(const struct table_cmd *c, struct table_file *f, __u32
 	return STATUS_OK;
 }
 
-/* The library takes the file's lock itself. */
+/* Leaves the SQLite file open for reading, but unlocked, because the library locks it itself. */
 static int prepare_migration(const struct table_cmd *c, struct table_file *f,
 			     struct dmring_table_opts *opts)
 {
@@ -89,7 +94,7 @@ static int prepare_migration(const struct table_cmd *c, struct table_file *f,
 	return STATUS_OK;
 }
 
-/* Each process that reads the keeper's memory takes a descriptor. */
+/* The keeper needs one descriptor for each local process that has the table open. */
 static void allow_many_clients(void)
 {
 	struct rlimit files;

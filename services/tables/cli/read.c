@@ -19,7 +19,7 @@
 #include "common/util/stdout.h"
 #include "verbs.h"
 
-#define CHECK_MS	1000	/* of a watch, for a lost quorum */
+#define CHECK_MS	1000	/* how often a watch checks whether the quorum is lost */
 
 /* Owned by the watch callback while it is registered. @left is the number of changes to print. */
 struct watcher {
@@ -216,14 +216,16 @@ static void print_event(struct dmring_table *t, const struct dmring_table_event 
 		print_line("stale", ev->version, NULL);
 	} else if (ev->entry.key) {
 		print_line(ev->entry.value ? "put" : "del", ev->version, &ev->entry);
-		/* A watch can be resumed only after a whole transaction. */
+		/*
+		 * With "from", finish the transaction: a watch can resume only after a whole one.
+		 */
 		w->left -= w->left > 1 || !ev->more || !w->cmd->from;
 	}
 	if (output_flush() || !w->left || ev->what == DMRING_TABLE_EV_ENDED)
 		kill(getpid(), SIGTERM);
 }
 
-/* Returns false after a signal. A stale watch says why it waits, once for each reason. */
+/* Waits for @ms, and returns false after a signal. Logs each new reason why the table is stale. */
 static bool keep_waiting(const struct table_cmd *c, int ms)
 {
 	static char reason[256];
@@ -239,7 +241,10 @@ static bool keep_waiting(const struct table_cmd *c, int ms)
 	return true;
 }
 
-/* Returns the watch's ID, 0 after a signal, or -errno. Another host may have shown c->from. */
+/*
+ * Returns the watch's ID, 0 after a signal, or -errno. The version c->from may have been read on
+ * another host, which can be ahead of this one.
+ */
 static int start_watch(const struct table_cmd *c, struct watcher *w)
 {
 	__s64 ret;

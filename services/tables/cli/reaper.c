@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "common/util/log.h"
-#include "reaper.h"
+#include "guard.h"
 
 #define CHILDREN	"/proc/thread-self/children"
 #define BATCH		1024
@@ -60,7 +60,10 @@ int reaper_start(void)
 	return STATUS_OK;
 }
 
-/* Waiting for one given child could deadlock: an init ends only after its namespace is reaped. */
+/*
+ * Wait for any child, not a given one: a PID namespace's init ends only after the others are
+ * reaped.
+ */
 void reaper_kill_all(void)
 {
 	pid_t pids[BATCH];

@@ -4,7 +4,6 @@
 
 #include "common/netlink/format.h"
 #include "common/util/stdout.h"
-#include "state.h"
 #include "verbs.h"
 
 static void print_keeper(struct json_object *k)
@@ -59,7 +58,9 @@ static int examine(struct table_cmd *c, struct json_object *state)
 	return ret ? table_failed(c, ret) : STATUS_OK;
 }
 
-/* Keepers may wait for ever, so the reason is shown early. */
+/*
+ * A table that waits for a keeper may do so for ever, so shorten the timeout and show the reason.
+ */
 int table_show(struct table_cmd *c)
 {
 	struct json_object *state = json_object_new_object();

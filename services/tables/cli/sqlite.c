@@ -75,12 +75,14 @@ static void read_entry(struct sqlite3_stmt *row, struct dmring_entry *e)
 	e->owner = 0;
 }
 
-/* Leaves the first row in f->rows */
+/* Runs a query that must have a result. f->rows is then on the first row. */
 static int query(struct table_file *f, const char *sql)
 {
 	int ret = prepare(f, &f->rows, sql) ?: check(f, sqlite3_step(f->rows));
 
-	return ret > 0 ? 0 : ret ?: fail(f, -EBADMSG, "a row is missing");
+	if (ret < 0)
+		return ret;
+	return ret ? 0 : fail(f, -EBADMSG, "a row is missing");
 }
 
 static int next_entry(struct dmring_entry *e, void *file)
@@ -133,7 +135,7 @@ static int check_pages(struct table_file *f)
 	return ret || !strcmp(first_column(f), "ok") ? ret : fail(f, -EBADMSG, "a page is corrupt");
 }
 
-/* Leaves f->rows before the first entry */
+/* Verifies the checksum of all entries, and rewinds f->rows for next_entry(). */
 static int check_entries(struct table_file *f)
 {
 	int ret = prepare(f, &f->rows, "SELECT key, value, version FROM entry ORDER BY key");
@@ -221,8 +223,10 @@ int table_file_open(struct table_file *f, bool write)
 
 	f->lock = -1;
 	f->stored = none;
-	ret = (write ? lock_file(f) : 0) ?:
-	      connect_db(f, write ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY) ?: load(f);
+	if (write)
+		ret = lock_file(f) ?: connect_db(f, SQLITE_OPEN_READWRITE) ?: load(f);
+	else
+		ret = connect_db(f, SQLITE_OPEN_READONLY) ?: load(f);
 	if (write && f->db && ret == -EIO)
 		ret = load_exclusively(f);
 	if (ret)

@@ -5,8 +5,8 @@
  *
  * Functions return 0, or a negative errno with a message in @why. -EBADMSG means a damaged file.
  */
-#ifndef CTL_TABLE_SQLITE_H
-#define CTL_TABLE_SQLITE_H
+#ifndef TABLES_CLI_SQLITE_H
+#define TABLES_CLI_SQLITE_H
 
 #include <stdbool.h>
 
@@ -36,8 +36,8 @@ struct table_file {
 
 bool table_file_is_sqlite(const char *path);
 
-/* A writer locks the file, and merges its -wal file when it closes. Close it after errors too. */
+/* With @write, the file is locked. Call table_file_close() even after a failure. */
 int table_file_open(struct table_file *f, bool write);
 void table_file_close(struct table_file *f);
 
-#endif /* CTL_TABLE_SQLITE_H */
+#endif /* TABLES_CLI_SQLITE_H */

@@ -7,7 +7,7 @@
 #include "common/util/log.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
-#include "state.h"
+#include "verbs.h"
 
 #define CATCH_UP_NS	3000000000LL	/* a keeper that takes longer is behind */
 #define OPEN_MS		10000
@@ -27,7 +27,7 @@ struct sample {
 	struct dmring_table_keeper keeper[DMRING_HOSTS_MAX];
 };
 
-/* Under load every keeper has some lag. It matters only if the keeper does not advance. */
+/* Under load, every keeper lags. It is behind only if it lacks the version of the first sample. */
 static bool is_behind(const struct sample *s, const struct dmring_table_keeper *k)
 {
 	const __u32 reports = DMRING_KEEPER_RUNNING | DMRING_KEEPER_STORED;
@@ -88,7 +88,10 @@ static void describe(const struct sample *s, struct json_object *state)
 	field_set_number(state, "keepers", s->info.keepers);
 	json_object_object_add(state, "keeper_states", json_object_new_array());
 	for (k = s->keeper; k < s->keeper + s->count; k++) {
-		/* It has been forgotten, or has never counted. */
+		/*
+		 * Skip a stopped keeper that has no vote: it was forgotten, or never stored the
+		 * table.
+		 */
 		if (!(k->flags & (DMRING_KEEPER_RUNNING | DMRING_KEEPER_COUNTS)))
 			continue;
 		keeper = add_keeper(state, k->node, state_of(s, k));
@@ -106,7 +109,10 @@ static void set_error(struct json_object *state)
 	field_set_text(state, "error", dmring_why());
 }
 
-/* The replica count is sure to include this handle only after a round trip. */
+/*
+ * Sync first: only then is this handle certain to be in the replica count, which describe()
+ * corrects.
+ */
 int table_state_read(struct dmring_table *t, int timeout_ms, struct json_object *state)
 {
 	__s64 ret = dmring_table_sync(t, timeout_ms), deadline = stop_deadline(CATCH_UP_NS);

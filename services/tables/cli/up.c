@@ -133,8 +133,9 @@ static int load(struct keepers *all, const char *path)
 }
 
 /*
- * stdin cannot be read again. A service stays even without tables. Otherwise each reload would be a
- * start, which systemd rate-limits, and a reload during the exit would be lost.
+ * A reload is skipped if the file was stdin. Under systemd, keep running even without tables.
+ * Otherwise each reload would be a start, which is rate-limited, and a reload during the exit would
+ * be lost.
  */
 static void supervise(struct keepers *all, const char *path, const sigset_t *hangup)
 {

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * ringctl table: verbs and argument parsing
- */
+/* ringctl table: the verbs, and the parsing of their arguments */
 #include <string.h>
 
 #include "common/cli/args.h"
@@ -169,7 +167,10 @@ static bool next_is(const struct args *w, const char *word)
 	return w->argc && !strcmp(w->argv[0], word);
 }
 
-/* "prefix" is also a valid key or file name. It is one if nothing follows, or an option of @d. */
+/*
+ * "prefix" may also be a key or a file name. It is taken as one if it is the last word, or if a
+ * complete option of @d follows it.
+ */
 static bool is_prefix_form(const struct args *w, const struct arg_spec *d)
 {
 	if (w->argc < 2 || !next_is(w, "prefix"))
@@ -191,7 +192,9 @@ static int del(struct args *w)
 	return parse_key(w, &c) ?: run(w, del_options, &c, table_del);
 }
 
-/* A first "--" may also protect a key that looks like a flag. */
+/*
+ * A "--" before the key protects a key that looks like a flag. The command follows the next "--".
+ */
 static int lock(struct args *w)
 {
 	struct table_cmd c;

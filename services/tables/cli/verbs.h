@@ -2,12 +2,14 @@
 /*
  * Verbs of "ringctl table". Functions log their errors and return the exit status.
  */
-#ifndef CTL_TABLE_VERBS_H
-#define CTL_TABLE_VERBS_H
+#ifndef TABLES_CLI_VERBS_H
+#define TABLES_CLI_VERBS_H
 
 #include <dmring_table.h>
 
 #include "common/cli/verb.h"
+#include "common/health/table-census.h"
+#include "common/proto/json-field.h"
 
 #define TABLE_TIMEOUT_NS	30000000000LL
 
@@ -67,7 +69,7 @@ struct table_cmd {
 	struct dmring_table *table;
 };
 
-/* @network: the ring's scope. @incomplete: a configured host is not in the view */
+/* @network: the ring has scope network. @incomplete: a configured host is not in the view. */
 struct table_hosts {
 	bool network;
 	bool incomplete;
@@ -92,6 +94,18 @@ int table_hold(struct table_cmd *c);
 
 /* stored.c: checks the keeper's file or backup c->file, of any format, then calls @fn for it */
 int table_read_stored(const struct table_cmd *c, dmring_stored_fn *fn, void *arg, __u64 *version);
+
+/* How long a handle needs to find out what a table that is not loaded waits for */
+#define TABLE_EXPLAIN_MS	4000
+
+/* state.c: adds the members of "ringctl -j table show" to @state. Fails with dmring_why(). */
+int table_state_read(struct dmring_table *t, int timeout_ms, struct json_object *state);
+
+/* For a table that cannot be read: adds dmring_why(), and the keepers that are running. */
+void table_state_set_unavailable(struct json_object *state, const struct table_census *census);
+
+/* Implements TABLE_STATE_COMMAND for table @name. Returns the exit status. */
+int table_state_print(const char *name);
 
 /* read.c */
 int table_get(struct table_cmd *c);
@@ -125,4 +139,4 @@ int table_keep(struct table_cmd *c);
 /* up.c: runs the keepers of the file @path until it is stopped or none is left. */
 int table_up(const char *path);
 
-#endif /* CTL_TABLE_VERBS_H */
+#endif /* TABLES_CLI_VERBS_H */

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * ringctl table put, del and forget
- */
+/* ringctl table put, del and forget */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,13 +7,18 @@
 #include "common/util/stdout.h"
 #include "changes.h"
 
+static const char *describe_failed_condition(__u64 version)
+{
+	if (version == DMRING_TABLE_ABSENT)
+		return "exists";
+	return version == DMRING_TABLE_PRESENT ? "does not exist" : "does not have that version";
+}
+
 static int report_result(const struct table_cmd *c, __s64 ret)
 {
 	if (ret == -EAGAIN && c->key) {
 		log_err("table %s is unchanged: key \"%s\" %s", c->name, c->key,
-			c->version == DMRING_TABLE_ABSENT ? "exists" :
-			c->version == DMRING_TABLE_PRESENT ? "does not exist" :
-			"does not have that version");
+			describe_failed_condition(c->version));
 		return table_status(c, TABLE_CONFLICT);
 	}
 	if (ret < 0)
@@ -85,7 +88,10 @@ int table_del_prefix(struct table_cmd *c)
 	return ret == -EOPNOTSUPP ? del_one_by_one(c) : report_result(c, ret);
 }
 
-/* The absent keepers could restore the table among themselves, without the later commits. */
+/*
+ * Forgetting keepers without a majority is dangerous: if the absent ones return, they could restore
+ * the table among themselves, and lose the later commits. So it needs the option "force".
+ */
 static int require_majority(const struct table_cmd *c)
 {
 	if (c->force || dmring_table_writable(c->table) != -EHOSTDOWN)

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: backups, which have the format of a keeper's file
- */
+/* Writing and reading backups, which have the same format as a keeper's file */
 #include <unistd.h>
 
 #include "table.h"
 
-static int write_snapshot(struct dmt_file *f, const struct dmt_step *step)
+static int write_snapshot(struct dmt_file *f, const struct dmt_revision *rev)
 {
-	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(step) };
-	struct dmt_voters nobody = { .began = dmt_origin(step)->began, .flags = DMT_CONFIRMED };
+	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(rev) };
+	struct dmt_voters nobody = { .began = dmt_origin(rev)->began, .flags = DMT_CONFIRMED };
 
 	return dmt_file_begin(f, true) ?: dmt_file_add(f, &all) ?:
-	       dmt_file_end(f, step, &nobody, NULL);
+	       dmt_file_end(f, rev, &nobody, NULL);
 }
 
 int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
@@ -25,7 +23,7 @@ int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
 		return ret;
 	is_new = access(path, F_OK);
 	ret = dmt_file_open(&f, path, txn->table->link.name, true) ?:
-	      write_snapshot(&f, txn->snap.step);
+	      write_snapshot(&f, txn->snap.rev);
 	if (ret && is_new && *f.path)
 		unlink(f.path);
 	dmt_file_close(&f);
@@ -60,7 +58,10 @@ int64_t dmring_table_read_file(const char *path, const char *name, dmring_stored
 	ret = dmt_file_open(&f, path, name, false) ?: dmt_file_load(&f, &s);
 	if (!ret && !dmt_state_arena(&s))
 		ret = dmt_file_fail(&f, -EBADMSG, "it is empty");
-	/* The header of a copy may not vouch for the last commits yet. */
+	/*
+	 * Unlike a keeper, reject a torn last block: here it means that the file was copied only in
+	 * part.
+	 */
 	if (!ret && f.cut)
 		ret = dmt_file_fail(&f, -EBADMSG, "it is incomplete");
 	if (ret)

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: commits in flight
+ * Commits in flight: sending a transaction, and waiting for its outcome
  *
- * A commit's outcome appears in the arena when the transaction is applied. The call returns when
- * that place in the order is published, which means that it is durable.
+ * The outcome appears in the arena when a replica applies the transaction. The commit returns when
+ * that revision is published, which means that it is durable. A stall is a state in which no
+ * revision can become durable. A fence blocks a lock whose last holder was cut off and may still be
+ * running.
  *
- * Committers sleep on bits of the handle's futex words, by their numbers, so that one system call
- * wakes up to 32. Woken one by one, each would take the CPU from the table's thread in turn.
+ * Each committing thread sleeps on one bit of one of the handle's futexes, chosen by the commit's
+ * number. One system call thus wakes up to 32 threads. If they were woken one by one, each would
+ * preempt the table's thread in turn.
  *
- * Memory ordering: the table's thread stores the result, then changes the word, both with release;
- * await() loads the word, then the result, both with acquire.
+ * Memory ordering: the table's thread stores the result and then changes the futex, both with
+ * release semantics. await() loads the futex and then the result, both with acquire semantics.
  */
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -18,16 +21,16 @@
 
 #include "table.h"
 
-#define BELL_BITS	32
+#define FUTEX_BITS	32
 
 /**
- * struct dmt_commit - on the stack of the thread that commits; protected by the table's lock
- * @barrier: it has no operations, and no earlier outcome of this handle is unknown
- * @about_voters: its outcome does not depend on the entries
- * @queued: the ring has accepted its message
- * @version: of the table after it, or 0 before it is applied
- * @error: its outcome
- * @result: 0 until there is one; then its thread may go on without the lock
+ * struct dmt_commit - a commit in flight, on its thread's stack; protected by the table's lock
+ * @barrier: the transaction is empty, and no earlier commit of this handle has an unknown outcome
+ * @about_voters: the transaction only removes a keeper, so the entries do not affect its outcome
+ * @queued: the ring has accepted the transaction's message
+ * @version: the table's version after the transaction; 0 until the transaction is applied
+ * @error: the transaction's outcome, 0 or -errno
+ * @result: the return value, or 0 until it is known; the thread reads it without the lock
  */
 struct dmt_commit {
 	struct cds_list_head list;
@@ -40,24 +43,25 @@ struct dmt_commit {
 	__s64 result;
 };
 
-static unsigned int bell_of(const struct dmt_commit *c)
+static unsigned int futex_of(const struct dmt_commit *c)
 {
-	return c->number / BELL_BITS % DMT_COMMIT_BELLS;
+	return c->number / FUTEX_BITS % DMT_COMMIT_FUTEXES;
 }
 
 static __u32 bit_of(const struct dmt_commit *c)
 {
-	return 1U << c->number % BELL_BITS;
+	return 1U << c->number % FUTEX_BITS;
 }
 
 static void await(struct dmring_table *t, const struct dmt_commit *c, __u64 deadline)
 {
 	struct __kernel_old_timespec at = { deadline / 1000000000, deadline % 1000000000 };
-	__u32 *bell = &t->bell[bell_of(c)], seen;
+	__u32 *futex = &t->futex[futex_of(c)], seen;
 
-	for (seen = load_acquire(bell); !load_acquire(&c->result); seen = load_acquire(bell)) {
-		if (syscall(SYS_futex, bell, FUTEX_WAIT_BITSET_PRIVATE, seen, deadline ? &at : NULL,
-			    NULL, bit_of(c)) && errno != EINTR && errno != EAGAIN)
+	for (seen = load_acquire(futex); !load_acquire(&c->result); seen = load_acquire(futex)) {
+		if (syscall(SYS_futex, futex, FUTEX_WAIT_BITSET_PRIVATE, seen,
+			    deadline ? &at : NULL, NULL,
+			    bit_of(c)) && errno != EINTR && errno != EAGAIN)
 			return;
 	}
 }
@@ -79,7 +83,10 @@ static bool enlist(struct dmring_table *t, struct dmt_commit *c, __u64 session)
 	return c->number;
 }
 
-/* Waiting for room inside the ring would hold its sending side, which the table's thread needs. */
+/*
+ * Polls while the ring is full. A blocking send would hold the link, which the table's thread
+ * needs.
+ */
 static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 session,
 		   __u64 deadline)
 {
@@ -87,20 +94,22 @@ static int send_by(struct dmring_table *t, const struct dmt_buf *msg, __u64 sess
 	int ret;
 
 	while ((ret = dmt_link_queue(&t->link, msg)) == -EAGAIN) {
-		if (!dmt_nap(&ns, deadline))
+		if (!dmt_back_off(&ns, deadline))
 			return dmring_fail(-ETIMEDOUT,
 					   "the transaction was not sent: timed out while the ring was full");
 		if (!in_session(t, session))
 			return -ESTALE;
 	}
-	/* An eviction may have come after the message was taken; the end of the session tells. */
+	/*
+	 * The ring may have taken the message before detaching us, so wait as if it had been sent.
+	 */
 	return ret == -ENOTCONN ? 0 : ret;
 }
 
 /*
- * Group commit. While an earlier commit is on its way, the table's thread is going to wake, and
- * then flushes all that have gathered: one system call and one packet instead of many. Likewise
- * while it hands out outcomes, which is when most commits begin.
+ * Group commit. If an earlier commit is in flight, the table's thread will wake up for its outcome.
+ * That thread then flushes all queued messages with one system call and one packet. The same holds
+ * while it is handing out outcomes (flush_due), which is when most commits begin.
  */
 static void flush_if_first(struct dmring_table *t, struct dmt_commit *c)
 {
@@ -115,8 +124,12 @@ static void flush_if_first(struct dmring_table *t, struct dmt_commit *c)
 		dmt_link_flush(&t->link);
 }
 
-/* @unsent: why it was not sent, or 0. A later commit that is durable settles an unknown outcome. */
-static int64_t conclude(struct dmring_table *t, struct dmt_commit *c, int unsent)
+/*
+ * Unlists @c and returns its result. @unsent is the error that kept it from being sent, or 0.
+ * t->unsure remembers a commit whose outcome is unknown, until a later commit has a definite
+ * result.
+ */
+static int64_t take_result(struct dmring_table *t, struct dmt_commit *c, int unsent)
 {
 	__s64 result = load_acquire(&c->result);
 
@@ -131,7 +144,7 @@ static int64_t conclude(struct dmring_table *t, struct dmt_commit *c, int unsent
 	return unsent ?: result;
 }
 
-/* -ESTALE: it was not sent, because @session is over or disconnected */
+/* Sends @req and waits for its result. -ESTALE: nothing was sent, as @session is not connected. */
 static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req, __u64 session,
 			  __u64 deadline)
 {
@@ -146,14 +159,17 @@ static int64_t round_trip(struct dmring_table *t, const struct dmt_request *req,
 	if (!enlist(t, &c, session))
 		return -ESTALE;
 	dmt_write_head(msg, DMT_TXN, session, c.number);
-	/* after enlist(), or review_leases() could undo it */
-	ret = (req->leases ? dmt_status_set_lessee(&t->link, session) : 0) ?:
+	/*
+	 * Announce the lease after enlist(): review_leases() withdraws it while no commit is
+	 * listed.
+	 */
+	ret = (req->leases ? dmt_status_set_leases(&t->link, session) : 0) ?:
 	      send_by(t, msg, session, deadline);
 	if (!ret) {
 		flush_if_first(t, &c);
 		await(t, &c, deadline);
 	}
-	return conclude(t, &c, ret);
+	return take_result(t, &c, ret);
 }
 
 static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
@@ -162,16 +178,18 @@ static bool wait_stable(struct dmring_table *t, __u64 session, __u64 deadline)
 	long ns = 0;
 
 	while (dmring_stable(t->link.ring) < sent) {
-		if (!in_session(t, session) || !dmt_nap(&ns, deadline))
+		if (!in_session(t, session) || !dmt_back_off(&ns, deadline))
 			return false;
 	}
 	return true;
 }
 
 /*
- * With order total the others may not know the order of what was delivered here. It leaves with
- * the next message at the latest, so they do when the one after that is stable. But rejoining also
- * counts all messages as stable: a last round trip shows that the session has lasted.
+ * On a ring of order total, a message can be delivered here before the other hosts know its
+ * position in the order. This function waits until they do, by sending empty transactions. The
+ * position travels with the next message at the latest, so all hosts know it once the message after
+ * that has reached them all (is stable). But rejoining a ring also marks all messages as stable, so
+ * a last round trip proves that the session has survived.
  */
 static bool confirm(struct dmring_table *t, __u64 session, __u64 deadline)
 {
@@ -198,7 +216,7 @@ static bool is_fenced(const struct dmt_arena *arena, const struct dmt_buf *locks
 	return false;
 }
 
-/* Why @req cannot succeed now, as -errno and @why; or 0 */
+/* Returns 0, or -errno and a message in @why if a stall or a fence blocks @req at the moment. */
 static int find_obstacle(struct dmring_table *t, const struct dmt_request *req, bool sent,
 			 char why[DMT_WHY_SIZE])
 {
@@ -214,7 +232,7 @@ static int find_obstacle(struct dmring_table *t, const struct dmt_request *req, 
 	return ret;
 }
 
-/* Missing keepers may be restarting, but a failing disk needs an operator. */
+/* Waits until nothing blocks @req. A disk error (-EROFS) fails at once, as it needs an operator. */
 static int wait_until_clear(struct dmring_table *t, const struct dmt_request *req, bool sent,
 			    __u64 deadline, __u64 *session)
 {
@@ -226,13 +244,16 @@ static int wait_until_clear(struct dmring_table *t, const struct dmt_request *re
 		ret = find_obstacle(t, req, sent, why);
 		if (!ret)
 			return 0;
-		if (ret == -EROFS || !dmt_nap(&ns, deadline))
+		if (ret == -EROFS || !dmt_back_off(&ns, deadline))
 			return dmring_fail(ret == -EROFS ? ret : -ETIMEDOUT, "%s", why);
 	}
 	return ret;
 }
 
-/* The lock may have been released between the check and the transaction. */
+/*
+ * Checks the fence again after taking a lock. The old holder may have been cut off between the
+ * first check and the transaction. Returns false if the time runs out or the session ends first.
+ */
 static bool outlasts_fence(struct dmring_table *t, const struct dmt_request *req, __u64 session,
 			   __u64 deadline)
 {
@@ -279,7 +300,10 @@ int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 
 		ret = wait_until_clear(t, req, false, deadline, &session);
 		if (ret)
 			return ret;
-		/* What an earlier session has read may not be part of this table's history. */
+		/*
+		 * The transaction has read in an earlier session, perhaps from a history that was
+		 * lost.
+		 */
 		if (req->session && req->session != session)
 			return -EAGAIN;
 		ret = attempt(t, req, session, deadline);
@@ -289,28 +313,28 @@ int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 
 
 /* ---- the table's thread ---- */
 
-/* @c may be gone as soon as it has its result. */
-static void finish_locked(struct dmt_commit *c, int64_t result, __u32 due[DMT_COMMIT_BELLS])
+/* @c is on its thread's stack, so it must not be touched after its result is stored. */
+static void finish_locked(struct dmt_commit *c, int64_t result, __u32 due[DMT_COMMIT_FUTEXES])
 {
-	due[bell_of(c)] |= bit_of(c);
+	due[futex_of(c)] |= bit_of(c);
 	cds_list_del_init(&c->list);
 	store_release(&c->result, result);
 }
 
-/* Without the lock, which the woken would want for their next commits */
-static void ring_bells(struct dmring_table *t, const __u32 due[DMT_COMMIT_BELLS])
+/* Wake the threads after unlocking, because each takes the lock at once for its next commit. */
+static void wake_committers(struct dmring_table *t, const __u32 due[DMT_COMMIT_FUTEXES])
 {
-	__u32 *bell;
+	__u32 *futex;
 
-	for (bell = t->bell; bell < t->bell + DMT_COMMIT_BELLS; bell++, due++) {
+	for (futex = t->futex; futex < t->futex + DMT_COMMIT_FUTEXES; futex++, due++) {
 		if (!*due)
 			continue;
-		store_release(bell, *bell + 1);
-		syscall(SYS_futex, bell, FUTEX_WAKE_BITSET_PRIVATE, INT_MAX, NULL, NULL, *due);
+		store_release(futex, *futex + 1);
+		syscall(SYS_futex, futex, FUTEX_WAKE_BITSET_PRIVATE, INT_MAX, NULL, NULL, *due);
 	}
 }
 
-/* NULL if its thread has given up */
+/* Returns the commit with @number, or NULL if its thread has timed out and left. */
 static struct dmt_commit *find_locked(struct dmring_table *t, __u64 number)
 {
 	struct dmt_commit *c;
@@ -322,10 +346,13 @@ static struct dmt_commit *find_locked(struct dmring_table *t, __u64 number)
 	return NULL;
 }
 
-/* A commit that is listed after the head was loaded gets a later step. */
+/*
+ * Copies the outcomes in all new revisions to their commits. Without commits in flight, the
+ * revisions up to the head can be skipped: any later commit has its outcome in a later revision.
+ */
 void dmt_collect_outcomes(struct dmring_table *t)
 {
-	const struct dmt_step *head = dmt_load(&t->arena->header->head);
+	const struct dmt_revision *head = dmt_load(&t->arena->header->head);
 	struct dmt_session *s = &t->session;
 	struct dmt_commit *c;
 
@@ -347,7 +374,11 @@ void dmt_collect_outcomes(struct dmring_table *t)
 	pthread_mutex_unlock(&t->lock);
 }
 
-/* During a stall, all that was acknowledged is published. A barrier needs no more. */
+/*
+ * Returns the result of @c, or 0 if it must still wait. @shown is the published version. During a
+ * stall, every acknowledged commit is already published, so a barrier can return that version at
+ * once.
+ */
 static int64_t result_of(const struct dmt_commit *c, __u64 shown, int stall)
 {
 	if (!c->version)
@@ -361,16 +392,17 @@ static int64_t result_of(const struct dmt_commit *c, __u64 shown, int stall)
 
 static void finish_all(struct dmring_table *t, bool abandon)
 {
-	__u32 due[DMT_COMMIT_BELLS] = { 0 };
+	__u32 due[DMT_COMMIT_FUTEXES] = { 0 };
 	struct dmt_commit *c, *next;
 	bool any = false;
 
 	pthread_mutex_lock(&t->lock);
 	cds_list_for_each_entry_safe(c, next, &t->commits, list) {
-		__s64 result = abandon ? -EINPROGRESS :
-			       result_of(c, t->session.shown->version,
-					 load_relaxed(&t->arena->header->status.stall));
+		__s64 result = -EINPROGRESS;
 
+		if (!abandon)
+			result = result_of(c, t->session.shown->version,
+					   load_relaxed(&t->arena->header->status.stall));
 		if (result)
 			finish_locked(c, result, due);
 		any |= !!result;
@@ -378,7 +410,7 @@ static void finish_all(struct dmring_table *t, bool abandon)
 	t->flush_due |= any;
 	pthread_mutex_unlock(&t->lock);
 	if (any)
-		ring_bells(t, due);
+		wake_committers(t, due);
 }
 
 void dmt_finish_commits(struct dmring_table *t)

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: passing on what the arena shows to readers, watches, waiters and commits
+ * Passing the arena's new revisions on to a handle's readers, watches, waiters and commits
  *
- * Used only by the table's thread. Watches come first, so a commit returns after its own events.
+ * Only the table's thread calls these functions. It runs the watches before it completes commits,
+ * so a commit returns only after the watches of its handle have seen its changes.
  */
 #include <stdio.h>
 
 #include "table.h"
 
-void dmt_tell_why(struct dmring_table *t, const char *why)
+void dmt_set_why(struct dmring_table *t, const char *why)
 {
 	if (!strcmp(t->why, why))
 		return;
@@ -31,7 +32,7 @@ static void wake_waiters(struct dmring_table *t)
 
 void dmt_follow(struct dmring_table *t)
 {
-	const struct dmt_step *before = t->session.shown;
+	const struct dmt_revision *before = t->session.shown;
 
 	dmt_collect_outcomes(t);
 	if (before != dmt_published(t->arena)) {
@@ -50,7 +51,7 @@ static void replace_arena(struct dmring_table *t, struct dmt_arena *arena, bool 
 	dmt_set_readable(t, arena);
 	pthread_mutex_lock(&t->lock);
 	t->arena = dmt_arena_get(arena);
-	/* after the arena; pairs with dmring_table_begin() */
+	/* Publish the session after its arena; pairs with dmring_table_begin(). */
 	store_release(&t->live, t->session.id);
 	t->ring_generation = t->session.generation;
 	t->connected = true;
@@ -64,7 +65,7 @@ void dmt_follow_into(struct dmring_table *t, struct dmt_arena *arena, __u64 seq,
 	struct dmt_session *s = &t->session;
 
 	if (arena->header->complete_from > seq) {
-		dmt_tell_why(t, "this process has fallen behind the table");
+		dmt_set_why(t, "this process has fallen behind the table");
 		dmt_abandon_commits(t);
 	}
 	pthread_mutex_lock(&t->watch_lock);
@@ -87,7 +88,7 @@ void dmt_disconnect(struct dmring_table *t)
 	dmt_abandon_commits(t);
 }
 
-void dmt_turn_stale(struct dmring_table *t, int error)
+void dmt_make_stale(struct dmring_table *t, int error)
 {
 	bool news = error || t->live;
 

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: the keepers, as programs see and manage them
- */
+/* The public functions that list a table's keepers, check their health, and remove one */
 #include <sys/param.h>
 
 #include "table.h"
@@ -21,7 +19,7 @@ static struct dmring_table_keeper describe(const struct dmt_voter *k, __u64 mark
 
 int dmring_table_keepers(struct dmring_table *t, struct dmring_table_keeper *keepers, size_t max)
 {
-	const struct dmt_step *head;
+	const struct dmt_revision *head;
 	struct dmt_voters voters;
 	struct dmt_snapshot snap;
 	int ret = dmt_usable(t) ?: dmt_snapshot_take(t, &snap);

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: locks, which are leases on keys that did not exist
- */
+/* Locks. A lock is a lease on a key that did not exist, so it ends with its holder's session. */
 #include <sys/param.h>
 
 #include "table.h"
 
-#define COMMIT_MS	30000	/* also for a caller that does not wait for other holders */
+/* the least time that the commit gets, even with a shorter timeout */
+#define COMMIT_MS	30000
 
 static int64_t try_lock(struct dmring_table *t, struct dmt_bytes key, struct dmt_bytes value,
 			__u64 deadline)
@@ -17,7 +16,7 @@ static int64_t try_lock(struct dmring_table *t, struct dmt_bytes key, struct dmt
 	if (ret != -ENOENT)
 		return ret >= 0 || ret == -ESTALE ? -EAGAIN : ret;
 	while (dmring_table_writable(t) == -EHOSTDOWN) {
-		if (!dmt_nap(&ns, deadline))
+		if (!dmt_back_off(&ns, deadline))
 			return -ETIMEDOUT;
 	}
 	return dmring_table_put_if(t, key.data, key.len, value.data, value.len, DMRING_TABLE_ABSENT,
@@ -25,7 +24,7 @@ static int64_t try_lock(struct dmring_table *t, struct dmt_bytes key, struct dmt
 				   deadline ? MAX(left_ms(deadline), COMMIT_MS) : -1);
 }
 
-/* An attempt whose session has ended holds nothing, whatever became of it. */
+/* An unknown outcome is retried if the session has ended, because any lease has ended with it. */
 int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_len,
 			  const void *value, size_t len, int timeout_ms)
 {
@@ -54,7 +53,7 @@ static int check_owner(struct dmring_table *t, struct dmt_bytes key, __u64 token
 
 	if (!session || dmt_snapshot_take(t, &snap))
 		return dmring_fail(-ENOLCK, "the lock is lost: this handle's session has ended");
-	e = dmt_tree_find(dmt_root(snap.step), key);
+	e = dmt_tree_find(dmt_root(snap.rev), key);
 	owns = e && e->version == token && e->owner == session;
 	dmt_arena_put(snap.arena);
 	return owns ? 0 : dmring_fail(-ENOLCK, "the lock is lost: its key was deleted or replaced");
@@ -72,7 +71,7 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 		return ret;
 	if (ret)
 		return dmring_fail(-ENOLCK, "the lock is lost: %s",
-				   ret == -ENOLINK ? dmring_end_str(ENOLINK) : "the ring was deleted");
+				   ret == -ENOLINK ? dmring_end_str(ret) : "the ring was deleted");
 	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
 		info.session = 0;
 	return check_owner(t, DMT_BYTES(key, key_len), token, info.session) ?:

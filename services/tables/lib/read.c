@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: reads outside of transactions, and snapshots
+ * Reads outside of transactions, and snapshots
  *
- * A reader loads the handle's arena under RCU, so a get takes no lock and no reference.
+ * A reader loads the handle's arena under RCU, so dmring_table_get() takes no lock or reference.
  */
 #define _LGPL_SOURCE
 #include <stdlib.h>
@@ -32,7 +32,9 @@ int dmt_may_wait(const struct dmring_table *t)
 	return ret;
 }
 
-/* Only its address is used, for ThreadSanitizer. */
+/*
+ * ThreadSanitizer needs an address to which it can attach the ordering of readers and reclaimers.
+ */
 static char readers;
 
 static inline void read_unlock(void)
@@ -78,7 +80,10 @@ static bool use_own_helper(void)
 	return found;
 }
 
-/* The thread must not wait for a reader, which may be preempted, or be from before a fork. */
+/*
+ * Drops the reference to @arena after an RCU grace period. The table's thread should not wait for
+ * that: a reader may be preempted, or may belong to a thread that fork() has left behind.
+ */
 static void retire(struct dmt_arena *arena)
 {
 	struct retired *old = use_own_helper() ? malloc(sizeof(*old)) : NULL;
@@ -107,11 +112,11 @@ void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena)
 		dmt_arena_put(old);
 }
 
-static inline const struct dmt_step *callback_step(const struct dmring_table *t)
+static inline const struct dmt_revision *callback_revision(const struct dmring_table *t)
 {
-	const struct dmt_step *step = load_relaxed(&t->calling);
+	const struct dmt_revision *rev = load_relaxed(&t->calling);
 
-	return step && dmt_in_callback == t ? step : NULL;
+	return rev && dmt_in_callback == t ? rev : NULL;
 }
 
 static int unreadable(struct dmring_table *t)
@@ -128,7 +133,7 @@ static int unreadable(struct dmring_table *t)
 static void take(const struct dmring_table *t, struct dmt_arena *arena, struct dmt_snapshot *snap)
 {
 	snap->arena = dmt_arena_get(arena);
-	snap->step = arena ? callback_step(t) ?: dmt_published(arena) : NULL;
+	snap->rev = arena ? callback_revision(t) ?: dmt_published(arena) : NULL;
 }
 
 int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap)
@@ -163,15 +168,15 @@ ssize_t dmring_table_get(struct dmring_table *t, const void *key, size_t key_len
 	ssize_t ret = dmt_usable(t) ?: dmt_check_key(key_len);
 	struct dmt_bytes wanted = { key, key_len };
 	const struct dmt_arena *arena;
-	const struct dmt_step *step;
+	const struct dmt_revision *rev;
 
 	if (ret)
 		return ret;
 	urcu_bp_read_lock();
 	arena = load_acquire(&t->readable);
-	step = callback_step(t);
+	rev = callback_revision(t);
 	if (arena)
-		ret = copy_out(step ? dmt_tree_find(dmt_root(step), wanted) :
+		ret = copy_out(rev ? dmt_tree_find(dmt_root(rev), wanted) :
 				      dmt_index_find(arena->header, wanted), buf, size, version);
 	read_unlock();
 	return arena ? ret : unreadable(t);
@@ -199,7 +204,7 @@ int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_
 
 	if (ret)
 		return ret;
-	ret = dmt_tree_each(dmt_root(snap.step), DMT_BYTES(prefix, prefix_len), show, &walk);
+	ret = dmt_tree_each(dmt_root(snap.rev), DMT_BYTES(prefix, prefix_len), show, &walk);
 	dmt_arena_put(snap.arena);
 	return ret;
 }
@@ -208,9 +213,9 @@ static void describe_table(struct dmt_snapshot snap, struct dmring_table_info *i
 {
 	const struct dmt_status *status = &snap.arena->header->status;
 
-	info->version = snap.step->version;
-	info->entries = dmt_tree_count(dmt_root(snap.step));
-	info->keepers = dmt_origin(snap.step)->keepers;
+	info->version = snap.rev->version;
+	info->entries = dmt_tree_count(dmt_root(snap.rev));
+	info->keepers = dmt_origin(snap.rev)->keepers;
 	info->skipped = load_relaxed(&status->skipped);
 	info->replicas = load_relaxed(&status->replicas);
 }
@@ -224,7 +229,9 @@ int dmring_table_stat(struct dmring_table *t, struct dmring_table_info *info, si
 
 	if (ret)
 		return ret;
-	/* The session is read second, so it had not ended at the confirmed time. */
+	/*
+	 * Read the quorum before the session: a session that is live later was live at that time.
+	 */
 	dmring_quorum_get(t->link.ring, &quorum);
 	dmring_why_clear();
 	pthread_mutex_lock(&t->lock);

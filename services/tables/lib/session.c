@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: a handle's session, and the choice of the arena that it reads
+ * A handle's session, and the choice of its source: the writer of the arena that the handle reads
  *
- * The handle reads its host's keeper whenever that has the table, and runs a private replica
- * otherwise. The session outlasts a change between the two, so a keeper's restart costs no lock.
- * It ends when the host has no quorum, because the other hosts may then give its locks away.
+ * The source is the keeper of this host whenever that has the table, and a private replica
+ * otherwise. The session owns the handle's leases. It survives a change of the source, so a restart
+ * of the keeper loses no lock. It ends when the host has no quorum, because the other hosts may
+ * then give its locks away. The handle is stale until its next session has joined the table.
  */
 #include <sys/param.h>
 
 #include "table.h"
 
 #define IDLE_MS		1000
-#define POLL_MS		50	/* no event tells that a status has changed */
-#define LOOK_MS		5000	/* for a keeper, while the private replica is live */
-#define SHUN_MS		30000	/* a keeper that did not answer; also the wait for its copy */
-#define LAG_MAX_MS	15000	/* without a source, until the handle is stale */
-#define RESTART_MAX_MS	5000	/* for the keeper to return, before a large table is copied */
+#define POLL_MS		50	/* statuses are polled, because a change raises no event */
+#define SEARCH_MS	5000	/* between searches for a keeper, while a private replica works */
+#define AVOID_MS	30000	/* avoid a silent keeper, or wait for its copy, this long */
+#define LAG_MAX_MS	15000	/* a handle without a source becomes stale after this time */
+#define RESTART_MAX_MS	5000	/* the longest wait for a keeper to restart; see below */
 #define ENTRIES_PER_MS	10
 
 static bool has_passed(__u64 since, __u64 ms)
@@ -28,8 +29,8 @@ void dmt_session_end(struct dmring_table *t, int error, const char *why)
 	struct dmt_session *s = &t->session;
 	struct dmring_quorum quorum = { 0 };
 
-	dmt_tell_why(t, why);
-	dmt_turn_stale(t, error);
+	dmt_set_why(t, why);
+	dmt_make_stale(t, error);
 	dmt_client_close(&s->client);
 	if (error)
 		return;
@@ -38,7 +39,7 @@ void dmt_session_end(struct dmring_table *t, int error, const char *why)
 	s->id = dmt_random();
 	s->source = 0;
 	s->lost_at = 0;
-	s->look_at = 0;
+	s->search_at = 0;
 	if (s->replica)
 		dmt_replica_set_session(s->replica, s->id);
 }
@@ -49,12 +50,12 @@ static void lose_source(struct dmring_table *t, const char *why)
 
 	if (s->source) {
 		dmt_follow(t);
-		dmt_tell_why(t, why);
+		dmt_set_why(t, why);
 		dmt_disconnect(t);
 		s->lost_at = now_ns();
 	}
 	s->source = 0;
-	s->look_at = 0;
+	s->search_at = 0;
 }
 
 /* ---- the ring ---- */
@@ -72,15 +73,17 @@ static void check_member(struct dmring_table *t)
 		dmt_session_end(t, ret, dmring_reason_str(dmring_reason(t->link.ring)));
 }
 
-/* A ring whose hosts cannot tell counts as having a quorum. */
+/* If the ring cannot report its quorum (-EOPNOTSUPP), the host is assumed to have one for ever. */
 static void check_quorum(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
 	struct dmring_quorum quorum = { .generation = s->generation };
 	int ret = t->link.network ? dmring_quorum_get(t->link.ring, &quorum) : -EOPNOTSUPP;
 
-	s->lease_end = ret == -EOPNOTSUPP ? ~0ULL : ret ? 0 :
-		       quorum.confirmed_ns + quorum.lease_ms * 1000000ULL;
+	if (!ret)
+		s->lease_end = quorum.confirmed_ns + quorum.lease_ms * 1000000ULL;
+	else
+		s->lease_end = ret == -EOPNOTSUPP ? ~0ULL : 0;
 	if (quorum.generation != s->generation)
 		dmt_session_end(t, 0, "this host has only just joined the ring");
 	else if (ret == -ENOLINK && t->live)
@@ -89,7 +92,7 @@ static void check_quorum(struct dmring_table *t)
 
 /* ---- finding a source ---- */
 
-/* @keeper: that of this host, or all zero. @loaded: any replica has the table. */
+/* @keeper is the status of this host's keeper, or all zero. @loaded: some replica has the table. */
 struct survey {
 	__u32 node;
 	struct dmt_presence keeper;
@@ -118,7 +121,9 @@ static int announce_client(struct dmring_table *t)
 		.session = t->session.id, .role = DMT_ROLE_CLIENT });
 }
 
-/* A private replica that is in use goes on until the keeper has taken over. */
+/*
+ * If the private replica is the current source, it keeps running until the keeper has taken over.
+ */
 static int connect_to(struct dmring_table *t, const struct dmt_presence *keeper)
 {
 	struct dmt_session *s = &t->session;
@@ -126,10 +131,11 @@ static int connect_to(struct dmring_table *t, const struct dmt_presence *keeper)
 
 	if (!s->source)
 		drop_replica(s);
-	ret = (s->replica ? 0 : announce_client(t)) ?:
-	      dmt_client_connect(&s->client, &t->link, keeper->socket, s->id);
+	ret = s->replica ? 0 : announce_client(t);
+	if (!ret)
+		ret = dmt_client_connect(&s->client, &t->link, keeper->socket, s->id);
 	if (ret && ret != -EAGAIN)
-		s->shun_until = dmt_deadline(LOOK_MS);
+		s->avoid_until = dmt_deadline(SEARCH_MS);
 	return ret;
 }
 
@@ -142,7 +148,7 @@ static void start_replica(struct dmring_table *t)
 	opts.flags |= t->arena ? DMRING_TABLE_NOWAIT : 0;
 	ret = dmt_replica_create(&s->replica, &t->link, &opts);
 	if (ret) {
-		dmt_tell_why(t, dmring_why());
+		dmt_set_why(t, dmring_why());
 		drop_replica(s);
 		if (!t->arena && !(t->opts.flags & DMRING_TABLE_NOWAIT))
 			dmt_session_end(t, ret, t->why);
@@ -152,7 +158,10 @@ static void start_replica(struct dmring_table *t)
 	dmt_replica_fall_back_on(s->replica, t->arena);
 }
 
-/* All clients of a keeper would otherwise copy the table whenever it restarts. */
+/*
+ * After losing the keeper, wait for its restart before starting a private replica. Otherwise every
+ * client would copy the table at each restart. The wait grows with the size of the table.
+ */
 static bool expects_restart(const struct dmring_table *t)
 {
 	__u32 entries = t->arena ? dmt_tree_count(dmt_root(dmt_published(t->arena))) : 0;
@@ -161,20 +170,23 @@ static bool expects_restart(const struct dmring_table *t)
 	       !has_passed(t->session.lost_at, MIN(entries / ENTRIES_PER_MS, RESTART_MAX_MS));
 }
 
-/* The keeper is getting a copy, which this handle can then read. */
+/* While this host's keeper is getting a copy, delay the replica's JOIN: one copy serves both. */
 static void defer_copy(struct dmt_session *s, const struct survey *survey)
 {
 	bool defers = survey->keeper.session && !survey->keeper.loaded && survey->loaded;
 
-	s->deferring_since = defers ? s->deferring_since ?: now_ns() : 0;
-	if (defers && s->replica->phase != DMT_LIVE && !has_passed(s->deferring_since, SHUN_MS))
+	if (!defers)
+		s->deferring_since = 0;
+	else if (!s->deferring_since)
+		s->deferring_since = now_ns();
+	if (defers && s->replica->phase != DMT_LIVE && !has_passed(s->deferring_since, AVOID_MS))
 		s->replica->join_at = dmt_deadline(4 * POLL_MS);
 }
 
-/* The keeper may not accept this handle, so a copy that has begun is not given up for it. */
+/* Do not abandon a copy that is already arriving, because the keeper may yet reject this handle. */
 static bool may_connect(const struct dmt_session *s)
 {
-	return now_ns() >= s->shun_until &&
+	return now_ns() >= s->avoid_until &&
 	       (s->source || !s->replica || s->replica->phase == DMT_SEEKING);
 }
 
@@ -183,9 +195,9 @@ static void find_source(struct dmring_table *t)
 	struct survey survey = { .node = t->link.node };
 	struct dmt_session *s = &t->session;
 
-	if (t->keeps || s->client.fd >= 0 || now_ns() < s->look_at)
+	if (t->keeps || s->client.fd >= 0 || now_ns() < s->search_at)
 		return;
-	s->look_at = dmt_deadline(s->source ? LOOK_MS : POLL_MS);
+	s->search_at = dmt_deadline(s->source ? SEARCH_MS : POLL_MS);
 	if (dmt_status_survey(&t->link, survey_one, &survey))
 		return;
 	if (survey.keeper.loaded && may_connect(s)) {
@@ -217,12 +229,12 @@ int dmt_session_prepare(struct dmring_table *t)
 	return MIN((MAX(s->lease_end, now) - now) / 1000000 + 1, IDLE_MS);
 }
 
-/* ---- using it ---- */
+/* ---- using a source ---- */
 
 /**
- * struct source - an arena that the session is listed in
- * @version: of the table when it was listed
- * @seq: the first step that may have one of its outcomes
+ * struct source - an arena whose writer has applied this session's JOIN
+ * @version: the table's version at that JOIN
+ * @seq: the first revision that may have the outcome of one of the session's commits
  */
 struct source {
 	struct dmt_arena *arena;
@@ -231,26 +243,29 @@ struct source {
 	__u64 seq;
 };
 
-static bool continues(const struct dmring_table *t, const struct dmt_step *step)
+static bool continues(const struct dmring_table *t, const struct dmt_revision *rev)
 {
-	return t->live && dmt_origin(dmt_published(t->arena))->began == dmt_origin(step)->began;
+	return t->live && dmt_origin(dmt_published(t->arena))->began == dmt_origin(rev)->began;
 }
 
-/* Reads must see all earlier commits, and never go back. */
+/*
+ * Returns true if the handle may switch to @src. The source must have published everything up to
+ * the JOIN, so that reads see all earlier commits. It must not be behind the current arena either.
+ */
 static bool is_ready(struct dmring_table *t, const struct source *src)
 {
 	const struct dmt_status *status = &src->arena->header->status;
-	const struct dmt_step *step = dmt_published(src->arena);
+	const struct dmt_revision *rev = dmt_published(src->arena);
 	char why[DMT_WHY_SIZE] = "waiting for the keepers to store the table";
 	int stall = dmt_describe_stall(src->arena, why);
 
 	if (!t->session.lease_end)
 		return false;
 	if (load_relaxed(&status->voters.flags) & DMT_READABLE &&
-	    (step->version >= src->version || stall == -EROFS || stall == -EHOSTDOWN) &&
-	    (!continues(t, step) || step->version >= dmt_published(t->arena)->version))
+	    (rev->version >= src->version || stall == -EROFS || stall == -EHOSTDOWN) &&
+	    (!continues(t, rev) || rev->version >= dmt_published(t->arena)->version))
 		return true;
-	dmt_tell_why(t, why);
+	dmt_set_why(t, why);
 	return false;
 }
 
@@ -264,33 +279,40 @@ static bool owns_lease(struct dmt_session *s, const struct dmt_arena *arena)
 	return dmt_tree_each_lease(dmt_root(dmt_load(&arena->header->head)), is_own, &s->id);
 }
 
-/* A restore waits for every process whose status shows leases, even if it is stopped. */
+/*
+ * Removes "leases" from the handle's status once the session owns none. A restore of the table
+ * waits for every process with that status, even for a stopped one.
+ */
 static void review_leases(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
 
-	if (!s->source || now_ns() < s->review_at || !dmt_status_lessee(&t->link))
+	if (!s->source || now_ns() < s->review_at || !dmt_status_lease_session(&t->link))
 		return;
 	s->review_at = dmt_deadline(IDLE_MS);
 	pthread_mutex_lock(&t->lock);
 	if (cds_list_empty(&t->commits) && !t->unsure && !owns_lease(s, t->arena))
-		dmt_status_set_lessee(&t->link, 0);
+		dmt_status_set_leases(&t->link, 0);
 	pthread_mutex_unlock(&t->lock);
 }
 
-/* A session that has ended is listed again by its JOIN, but without its leases. */
+/*
+ * Switches to @src. The replicas may have removed the session while it had no source. Its JOIN then
+ * lists it again, but without its leases. In that case end the session, so the program learns of
+ * it.
+ */
 static void adopt(struct dmring_table *t, const struct source *src)
 {
 	struct dmt_session *s = &t->session;
 
-	if (t->live && !s->source && dmt_status_lessee(&t->link) == s->id &&
+	if (t->live && !s->source && dmt_status_lease_session(&t->link) == s->id &&
 	    !owns_lease(s, src->arena) && owns_lease(s, t->arena)) {
 		dmt_session_end(t, 0, "the other replicas declared this handle dead");
 		return;
 	}
 	s->source = src->id;
 	s->lost_at = 0;
-	s->look_at = dmt_deadline(LOOK_MS);
+	s->search_at = dmt_deadline(SEARCH_MS);
 	dmt_follow_into(t, src->arena, src->seq, continues(t, dmt_published(src->arena)));
 }
 
@@ -315,13 +337,14 @@ static void check_replica(struct dmring_table *t)
 	r->broken = DMT_INTACT;
 	if (broken)
 		lose_source(t, r->why);
-	if (broken == DMT_LOST || r->error || (broken && dmt_status_lessee(&t->link) != s->id))
+	if (broken == DMT_LOST || r->error ||
+	    (broken && dmt_status_lease_session(&t->link) != s->id))
 		dmt_session_end(t, r->error, r->why);
 	else if (r->listed)
 		use(t, &(struct source){
 			dmt_state_arena(&r->state), r->state.store.id, r->listed, ~0ULL });
 	else
-		dmt_tell_why(t, r->why);
+		dmt_set_why(t, r->why);
 }
 
 static void lose_keeper(struct dmring_table *t, int error)
@@ -333,13 +356,16 @@ static void lose_keeper(struct dmring_table *t, int error)
 	else
 		s->replica->ready_due = true;
 	if (error != -ESTALE && (error != -ECONNRESET || !s->client.arena))
-		s->shun_until = dmt_deadline(error == -ECONNRESET ? LOOK_MS : SHUN_MS);
+		s->avoid_until = dmt_deadline(error == -ECONNRESET ? SEARCH_MS : AVOID_MS);
 	dmt_client_close(&s->client);
 	if (error == -ESTALE)
 		dmt_session_end(t, 0, "the keeper of this host has ended this handle's session");
 }
 
-/* The private replica has the outcomes up to the JOIN, and the keeper has the later ones. */
+/*
+ * The keeper has only the outcomes of commits after the client's JOIN. So switch to the keeper only
+ * when the private replica has reached that JOIN, and has supplied all earlier outcomes.
+ */
 static void check_keeper(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
@@ -351,7 +377,7 @@ static void check_keeper(struct dmring_table *t)
 		return;
 	}
 	if (!c->arena && !s->source && dmt_link_is_stable(&t->link))
-		dmt_tell_why(t, "the keeper of this host does not answer; is it stopped?");
+		dmt_set_why(t, "the keeper of this host does not answer; is it stopped?");
 	if (!c->arena || (s->replica && s->source && s->replica->own_round != c->round))
 		return;
 	use(t, &(struct source){ c->arena, c->round, c->joined.version, c->joined.seq + 1 });
@@ -372,5 +398,5 @@ void dmt_session_update(struct dmring_table *t)
 		check_keeper(t);
 	review_leases(t);
 	if (!s->lease_end && !t->error)
-		dmt_tell_why(t, dmring_end_str(ENOLINK));
+		dmt_set_why(t, dmring_end_str(ENOLINK));
 }

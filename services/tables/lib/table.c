@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: opening and closing
- */
+/* Opening and closing a table handle */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -13,7 +11,9 @@
 #define FLAGS		(DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT | DMRING_TABLE_STALE_OK | \
 			 DMRING_TABLE_UNFENCED | DMRING_TABLE_GUARDED | KEEPER_FLAGS)
 
-/* A caller newer than this library may set only what this one knows. */
+/*
+ * A program built with a newer header may pass a larger structure, if the unknown fields are zero.
+ */
 static int read_opts(struct dmring_table_opts *to, const struct dmring_table_opts *o)
 {
 	size_t i;
@@ -57,7 +57,7 @@ static struct dmring_table *create(const struct dmring_table_opts *o)
 	return t;
 }
 
-/* Cleaning up makes calls that would replace the message. */
+/* Calls @undo and returns @error. It preserves the error message, which @undo would overwrite. */
 static int keep_why(int error, int (*undo)(struct dmring_table *t), struct dmring_table *t)
 {
 	char why[DMT_WHY_SIZE];
@@ -78,7 +78,7 @@ static int release(struct dmring_table *t)
 	return ret;
 }
 
-/* The thread has ended, or never ran */
+/* Frees @t. Its thread has ended or was never started. */
 static int destroy(struct dmring_table *t)
 {
 	int ret = t->session.replica ? dmt_replica_destroy(t->session.replica) : 0;
@@ -88,9 +88,11 @@ static int destroy(struct dmring_table *t)
 
 static int start(struct dmring_table *t, const char *name, const struct dmring_table_opts *o)
 {
-	return dmt_link_open(&t->link, name, o) ?:
-	       (t->keeps ? dmt_replica_create(&t->session.replica, &t->link, o) : 0) ?:
-	       dmt_thread_start(t);
+	int ret = dmt_link_open(&t->link, name, o);
+
+	if (!ret && t->keeps)
+		ret = dmt_replica_create(&t->session.replica, &t->link, o);
+	return ret ?: dmt_thread_start(t);
 }
 
 int dmring_table_open(struct dmring_table **t, const char *name,
@@ -104,9 +106,11 @@ int dmring_table_open(struct dmring_table **t, const char *name,
 		return dmring_fail(-EINVAL, "the pointer for the new handle is NULL");
 	*t = NULL;
 	ret = read_opts(&o, opts);
-	new = ret ? NULL : create(&o);
+	if (ret)
+		return ret;
+	new = create(&o);
 	if (!new)
-		return ret ?: dmring_fail(-ENOMEM, "cannot open the table: out of memory");
+		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
 	ret = start(new, name, &o);
 	if (ret)
 		return keep_why(ret, destroy, new);
@@ -121,7 +125,9 @@ int dmring_table_close(struct dmring_table *t)
 {
 	int ret = dmt_may_wait(t);
 
-	/* In a child the replica may be half changed, so its memory is left alone. */
+	/*
+	 * After fork(), only detach. The parent's thread may have been in the middle of an update.
+	 */
 	if (ret == -ENOTCONN)
 		return dmt_link_close(&t->link);
 	if (ret)

@@ -1,50 +1,53 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: the handle. Documentation/internals/table-protocol.rst describes the protocol.
+ * A table handle. Documentation/internals/table-protocol.rst describes the protocol.
  *
- * A handle reads an arena and has a session on the ring. The arena is written by the keeper of its
- * host, or else by a private replica that the handle's thread runs.
+ * A handle reads an arena: memory that holds the table as a list of revisions. The arena is written
+ * by the keeper of this host, or else by a private replica that the handle's thread runs. A handle
+ * also has a session, which owns its leases. It is stale while it has none, as without a quorum.
  *
  * Layers; calls only go to lower numbers. Names that these files share start with dmt_.
  *
- *   0 base/      buffers                     rules/     voting and restoring, sans-IO
+ *   0 base/      buffers, clocks             rules/     voting and restoring, sans-IO
  *   1 store/     arenas, trees, compaction   ring/      messages and statuses
  *   2 state/     the state machine, and its stream of records
  *   3 keeper/    the file and its thread; sharing the arena
  *   4 replica/   joining, electing, applying, publishing
  *   5 read       snapshots for readers       wait                      blocking calls
  *   6 commit     commits in flight           watch                     watch callbacks
- *   7 session    the choice of an arena
+ *   7 session    the choice of an arena      follow                    passing on revisions
  *   8 thread     the event loop              txn                       transactions
  *   9 table      open and close              lock, backup, keepers     built on transactions
  *
  * Lock order: watch_lock, lock, link.lock.
  */
-#ifndef LIBDMRING_TABLE_TABLE_H
-#define LIBDMRING_TABLE_TABLE_H
+#ifndef DMT_TABLE_H
+#define DMT_TABLE_H
 
 #include "replica/replica.h"
 
 #define DMT_UNKNOWN_TEXT	"the outcome is unknown: "
-#define DMT_NO_SESSION		1	/* of a stale snapshot; real ones are random */
-#define DMT_COMMIT_BELLS	32	/* of more than 1,024 waiting commits, some wake in vain */
+/* marks a stale handle's transaction; real IDs are random */
+#define DMT_NO_SESSION		1
+/* 32 bits each; beyond 1,024 commits, some wake spuriously */
+#define DMT_COMMIT_FUTEXES	32
 
 /**
- * struct dmt_session - what belongs to the table's thread; times are in ns
- * @id: new each time the handle becomes stale
- * @generation: of the ring, when the session began
- * @replica: the handle's own, or NULL
+ * struct dmt_session - the fields that only the table's thread uses; times are in ns
+ * @id: the session's random ID; a new one is drawn each time the handle becomes stale
+ * @generation: the ring's generation (struct dmring_quorum) when the session began
+ * @replica: the handle's own replica, or NULL
  * @client: the connection to the keeper of this host
- * @source: identifies the store or connection that the handle's arena is from; 0 for none
- * @seen: the last step in that arena whose outcome has been looked at
- * @shown: the last one that the watches have had
- * @lost_at: since when the session has had no source, or 0
- * @look_at: when to look for a keeper next
- * @shun_until: the keeper has failed to answer, and is left alone until then
- * @deferring_since: since when the replica leaves the copy to the keeper, or 0
+ * @source: identifies the replica or keeper connection that writes the handle's arena; 0 for none
+ * @seen: the last revision in that arena that has been searched for outcomes of commits
+ * @shown: the last revision that has been reported to the watches
+ * @lost_at: when the session lost its source; 0 while it has one
+ * @search_at: when to search the statuses for a keeper next
+ * @avoid_until: the keeper has failed to answer, so do not connect to it before this time
+ * @deferring_since: since when the replica has waited for this host's keeper to get a copy, or 0
  * @lease_end: when the host's quorum ends unless it is renewed, by CLOCK_BOOTTIME; 0 if it has none
  * @review_at: when to check next whether the session still owns a lease
- * @listen_until: every new step wakes the thread until then
+ * @listen_until: until this time, every new revision wakes the thread
  */
 struct dmt_session {
 	__u64 id;
@@ -52,11 +55,11 @@ struct dmt_session {
 	struct dmt_replica *replica;
 	struct dmt_client client;
 	__u64 source;
-	const struct dmt_step *seen;
-	const struct dmt_step *shown;
+	const struct dmt_revision *seen;
+	const struct dmt_revision *shown;
 	__u64 lost_at;
-	__u64 look_at;
-	__u64 shun_until;
+	__u64 search_at;
+	__u64 avoid_until;
 	__u64 deferring_since;
 	__u64 lease_end;
 	__u64 review_at;
@@ -65,34 +68,35 @@ struct dmt_session {
 
 /**
  * struct dmring_table - a handle
- * @readable: @arena while reads are allowed, else NULL; a reference; RCU
- * @calling: the step that a watch callback reads, or NULL; set under @watch_lock, and atomic
- * @in_opener: true, but false in a child process; invariant, like all down to @link
- * @opts: without its pointers
+ * @readable: @arena while reads are allowed, otherwise NULL; holds a reference; protected by RCU
+ * @calling: the revision that a running watch callback reads, or NULL; atomic, set under
+ *           @watch_lock
+ * @in_opener: points to true, or to false after fork(); the fields down to @link are invariant
+ * @opts: the caller's options; only the flags are kept
  * @keeps: the handle stores the table, and so always has its own replica
- * @close_by: when the thread has to end (ns), 0 while the handle is open; atomic
- * @sleeping: the bell of @arena that the thread sleeps on, plus 1; otherwise 0; atomic
- * @kicked: the thread must not sleep before it has looked at the handle again; atomic
- * @bell: futex words on which commits wait; atomic, and written by the table's thread alone
- * @lock: protects all down to @why
- * @changed: broadcast when any of them or the table's version changes
- * @arena: the last one that the handle has read, or NULL; a reference
- * @live: the session, or 0 while the handle is stale; also read without the lock
- * @connected: commits can learn their outcomes
- * @ring_generation: of the ring, when @live began
- * @copies: as in struct dmring_table_info
- * @waiters: threads that wait for the table's version to change
- * @commits: struct dmt_commit that wait for their outcome
- * @last_commit: number of the latest
- * @unsure: commits whose outcome is unknown, up to this number
+ * @close_by: the deadline for the thread to end (ns), or 0 while the handle is open; atomic
+ * @sleeping: 1 plus the index of the arena's futex on which the thread sleeps, or 0; atomic
+ * @kicked: the thread must check the handle again before it sleeps; atomic
+ * @futex: the words on which commits wait; atomic, and written only by the table's thread
+ * @lock: protects the fields down to @why
+ * @changed: broadcast when one of those fields or the table's version changes
+ * @arena: the last arena that the handle has read, or NULL; holds a reference
+ * @live: the session's ID, or 0 while the handle is stale; also read without the lock
+ * @connected: somebody is writing @arena, so commits can learn their outcomes
+ * @ring_generation: the ring's generation when the session @live began
+ * @copies: how often the handle has loaded the table
+ * @waiters: the number of threads that wait for the table's version to change
+ * @commits: the list of struct dmt_commit that wait for their outcome
+ * @last_commit: the number of the latest commit
+ * @unsure: the number of the latest commit whose outcome is still unknown, or 0
  * @flush_due: the table's thread will call dmt_flush_commits() before it sleeps
  * @error: why the handle has ended, or 0
- * @why: it is not live
+ * @why: the error message that explains why the handle is stale or has ended
  * @watch_lock: protects @watches and @last_watch. @arena, @live and @error change under both locks.
  */
 struct dmring_table {
 	struct dmt_arena *readable;
-	const struct dmt_step *calling;
+	const struct dmt_revision *calling;
 	bool *in_opener;
 	struct dmring_table_opts opts;
 	bool keeps;
@@ -101,7 +105,7 @@ struct dmring_table {
 	__u64 close_by;
 	unsigned int sleeping;
 	bool kicked;
-	__u32 bell[DMT_COMMIT_BELLS];
+	__u32 futex[DMT_COMMIT_FUTEXES];
 
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
@@ -126,13 +130,13 @@ struct dmring_table {
 };
 
 /**
- * struct dmring_txn - belongs to the thread that uses it
- * @snap: what it reads; none in a transaction of one write
- * @session: in which that was taken
- * @msg: a head, and the conditions so far
- * @writes: struct dmt_write, by key, for tsearch(3)
- * @all_writes: a list of those, and of the ones that they have replaced
- * @error: of the first write or condition that has failed
+ * struct dmring_txn - a transaction; belongs to the thread that uses it
+ * @snap: the snapshot that it reads; empty in a transaction that only writes one key
+ * @session: the handle's session when @snap was taken
+ * @msg: the message so far: a header, and the conditions
+ * @writes: the latest struct dmt_write for each key, as a tree for tsearch(3)
+ * @all_writes: a list of all writes, including replaced ones, for freeing them
+ * @error: the error of the first write or condition that has failed
  */
 struct dmring_txn {
 	struct dmring_table *table;
@@ -146,10 +150,10 @@ struct dmring_txn {
 
 /**
  * struct dmt_request - a transaction that is ready to be sent
- * @session: the only one in which it may commit; 0 for any
- * @writes: it needs the keepers
- * @leases: it takes a lease
- * @locks: array of the fence bits (unsigned int) of the locks that it takes
+ * @session: the only session in which the transaction may commit; 0 for any
+ * @writes: the transaction changes entries, so it needs the keepers
+ * @leases: the transaction takes a lease
+ * @locks: an array with dmt_fence_bit() of each lock that the transaction takes
  */
 struct dmt_request {
 	struct dmt_buf *msg;
@@ -159,7 +163,7 @@ struct dmt_request {
 	struct dmt_buf locks;
 };
 
-/* A call begins: 0, or -errno and a message */
+/* Starts a public function: clears the error message, and checks that this process may use @t. */
 static inline int dmt_usable(const struct dmring_table *t)
 {
 	dmring_why_clear();
@@ -184,65 +188,74 @@ static inline int dmt_check_key(size_t len)
 	return len ? dmt_check_prefix(len) : dmring_fail(-EINVAL, "the key is empty");
 }
 
-/* read.c: the table whose watch callback this thread is in */
+/* read.c: the table whose watch callback this thread is running, or NULL */
 extern __thread const struct dmring_table *dmt_in_callback __attribute((visibility("hidden")));
-/* dmt_usable(), and not in a callback */
+/* Like dmt_usable(), for blocking functions: it also fails in a watch callback of @t. */
 int dmt_may_wait(const struct dmring_table *t);
-/* What this thread would read now. 0, or -errno and a message; @snap is set either way. */
+/* Takes a reference to the snapshot that this thread reads now. If it fails, *@snap is empty. */
 int dmt_snapshot_take(struct dmring_table *t, struct dmt_snapshot *snap);
-/* The same for a stale handle too; none if it has never had the table */
+/*
+ * Like dmt_snapshot_take(), but works on a stale handle. *@snap is empty if it never had a table.
+ */
 void dmt_snapshot_last(struct dmring_table *t, struct dmt_snapshot *snap);
-/* The table's thread. @arena may be NULL. */
+/* Only for the table's thread: directs readers to @arena. With NULL, reads fail. */
 void dmt_set_readable(struct dmring_table *t, struct dmt_arena *arena);
 
-/* wait.c: make the table's thread look at the handle again */
+/* wait.c: wakes the table's thread, so that it notices new watches, waiters or a close. */
 void dmt_kick(struct dmring_table *t);
-/* Exponential back-off from *@ns, which begins as 0. False when the time is up. */
-bool dmt_nap(long *ns, __u64 deadline);
-/* Wait until commits can be sent. 0 and *@session, or -errno and a message */
+/* Sleeps with exponential back-off; *@ns starts as 0. Returns false if @deadline has passed. */
+bool dmt_back_off(long *ns, __u64 deadline);
+/* Waits until commits can be sent, and sets *@session. A failure sets the error message. */
 int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session);
-/* As dmring_table_wait() */
+/* Implements dmring_table_wait(), with a deadline in place of the timeout. */
 int64_t dmt_wait_version(struct dmring_table *t, __u64 version, __u64 deadline);
-/* Why no commit can become durable, as -errno and @why; or 0 */
+/* Returns 0 if commits can become durable. Otherwise returns -errno, and explains it in @why. */
 int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE]);
 
-/* commit.c: results as in dmring_table_commit() */
+/* commit.c: sends @req and waits for it. The results are those of dmring_table_commit(). */
 int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);
-/* The table's thread: find the outcomes up to the head, then finish what readers can see */
+/* For the table's thread: collect the outcomes in the arena, then complete the durable commits. */
 void dmt_collect_outcomes(struct dmring_table *t);
 void dmt_finish_commits(struct dmring_table *t);
-/* Their outcomes will not be known. */
+/* Ends all commits in flight with -EINPROGRESS, because their outcomes will never be known. */
 void dmt_abandon_commits(struct dmring_table *t);
-/* Send the commits that have gathered */
+/* Sends the transactions that committing threads have queued for a group commit. */
 void dmt_flush_commits(struct dmring_table *t);
 
-/* watch.c, under watch_lock: report the steps up to the published one; and the handle's state */
+/* watch.c, with watch_lock held: report the newly published changes, or the handle's state. */
 void dmt_watches_follow(struct dmring_table *t);
 void dmt_watches_report(struct dmring_table *t);
 void dmt_watches_free(struct dmring_table *t);
 
-/* follow.c, the table's thread. Bring watches, waiters and commits up to date with the arena */
+/*
+ * follow.c, for the table's thread: brings watches, waiters and commits up to date with the arena.
+ */
 void dmt_follow(struct dmring_table *t);
-/* Go on in @arena, which has all outcomes from step @seq on. @continues: the same history */
+/*
+ * Switches the handle to @arena. The outcomes that are still awaited are in revision @seq or later.
+ * @continues: the arena continues the same history, so the watches need no LOADED event.
+ */
 void dmt_follow_into(struct dmring_table *t, struct dmt_arena *arena, __u64 seq, bool continues);
-/* The arena is no longer written. Reads go on, and commits wait. */
+/* Call this when nobody writes the arena any more. Reads continue, and new commits wait. */
 void dmt_disconnect(struct dmring_table *t);
-/* The session has ended; with an @error, the handle too */
-void dmt_turn_stale(struct dmring_table *t, int error);
-void dmt_tell_why(struct dmring_table *t, const char *why);
+/* Makes the handle stale after its session has ended. With an @error, the handle ends for good. */
+void dmt_make_stale(struct dmring_table *t, int error);
+void dmt_set_why(struct dmring_table *t, const char *why);
 
-/* session.c, the table's thread. Begin a new session; with an @error, end the handle. */
+/* session.c, for the table's thread: starts a new session, or ends the handle with @error. */
 void dmt_session_end(struct dmring_table *t, int error, const char *why);
-/* Check the ring, and connect to a keeper or start a replica. Returns how long to sleep (ms). */
+/* Checks the ring, and connects to a keeper or starts a replica. Returns how long to sleep (ms). */
 int dmt_session_prepare(struct dmring_table *t);
-/* Take in what the keeper or the replica has done */
+/* Checks the quorum, and passes the progress of the keeper or the replica on to the handle. */
 void dmt_session_update(struct dmring_table *t);
 
 /* thread.c */
 int dmt_thread_start(struct dmring_table *t);
 void dmt_thread_stop(struct dmring_table *t);
 
-/* txn.c: a transaction of this one operation, with the results of dmring_table_commit() */
+/*
+ * txn.c: commits a transaction that has only @op. The results are those of dmring_table_commit().
+ */
 int64_t dmt_commit_op(struct dmring_table *t, const struct dmt_op *op, int timeout_ms);
 
-#endif /* LIBDMRING_TABLE_TABLE_H */
+#endif /* DMT_TABLE_H */

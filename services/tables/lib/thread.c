@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: the handle's thread
+ * The thread of a table handle
+ *
+ * The thread either runs the handle's own replica, or follows the arena of the host's keeper as a
+ * client. A client sleeps on a futex in that arena. Futex 0 changes with every commit to the table.
+ * The futex of the handle's session changes only for the outcomes of its own commits.
  */
 #include <poll.h>
 #include <sys/param.h>
@@ -9,9 +13,11 @@
 #include "table.h"
 
 #define RETRY_MS	10
-#define LINGER_MS	5000	/* at close, for copies and commits under way */
-#define NOTICE_MS	50	/* for a keeper's clients to stop committing */
-#define LISTEN_MS	1000	/* after the last waiter, which is likely to wait again */
+#define LINGER_MS	5000	/* the longest wait at close for copies and commits in flight */
+/* a closing keeper gives its clients this long to stop committing */
+#define NOTICE_MS	50
+/* stay on futex 0 after the last waiter, which may soon wait again */
+#define LISTEN_MS	1000
 
 static bool wants_changes(struct dmring_table *t)
 {
@@ -27,36 +33,43 @@ static bool wants_changes(struct dmring_table *t)
 	return wanted || now_ns() < t->session.listen_until;
 }
 
-/* An idle handle sleeps on its session's bell, so other processes' commits cost it nothing. */
-static unsigned int choose_bell(struct dmring_table *t)
+/*
+ * Without watches or waiters, use the session's futex: commits of other processes then cost
+ * nothing.
+ */
+static unsigned int choose_futex(struct dmring_table *t)
 {
 	store_relaxed(&t->kicked, false);
 	full_fence();
-	return wants_changes(t) || load_relaxed(&t->close_by) ? 0 : dmt_bell_of(t->session.id);
+	return wants_changes(t) || load_relaxed(&t->close_by) ? 0 : dmt_futex_of(t->session.id);
 }
 
-/* Whatever happens after the bell is read changes it, or has been taken in by the update. */
-static void sleep_on_bell(struct dmring_table *t, int timeout_ms)
+/*
+ * The futex is read before dmt_session_update(), so no wake-up is lost. The update handles
+ * everything that happened before the read. Anything later changes the futex, so the wait returns
+ * at once.
+ */
+static void sleep_on_futex(struct dmring_table *t, int timeout_ms)
 {
 	struct dmt_arena *arena = dmt_arena_get(t->arena);
-	unsigned int bell = choose_bell(t);
-	/* before what it announces; pairs with dmt_arena_ring() */
-	__u32 seen = load_acquire(&arena->header->bell[bell]);
+	unsigned int futex = choose_futex(t);
+	/* Load the futex before the news that it announces; pairs with dmt_arena_notify(). */
+	__u32 seen = load_acquire(&arena->header->futex[futex]);
 
 	dmt_session_update(t);
 	dmt_flush_commits(t);
-	store_relaxed(&t->sleeping, bell + 1);
-	/* pairs with dmt_kick() */
+	store_relaxed(&t->sleeping, futex + 1);
+	/* Store sleeping before loading kicked; pairs with the fence in dmt_kick(). */
 	full_fence();
 	if (!load_relaxed(&t->kicked) && t->session.source && arena == t->arena &&
 	    !load_relaxed(&t->close_by))
-		dmt_arena_wait(arena, bell, seen,
+		dmt_arena_wait(arena, futex, seen,
 			       MIN(timeout_ms, left_ms(t->session.client.check_at)));
 	store_relaxed(&t->sleeping, 0);
 	dmt_arena_put(arena);
 }
 
-/* The keeper's first notice arrives on the socket. The wait for its arena to be ready is rare. */
+/* Waits for the keeper's first arena on the socket. If that arena is not usable yet, polls it. */
 static void await_source(const struct dmt_client *c, int timeout_ms)
 {
 	struct pollfd socket = { .fd = c->fd, .events = POLLIN };
@@ -64,7 +77,7 @@ static void await_source(const struct dmt_client *c, int timeout_ms)
 	poll(&socket, 1, c->arena ? 1 : timeout_ms);
 }
 
-static void take_turn(struct dmring_table *t)
+static void run_once(struct dmring_table *t)
 {
 	struct dmt_session *s = &t->session;
 	int timeout_ms = dmt_session_prepare(t);
@@ -74,7 +87,7 @@ static void take_turn(struct dmring_table *t)
 	if (load_relaxed(&t->close_by))
 		timeout_ms = MIN(timeout_ms, RETRY_MS);
 	if (s->source && !s->replica) {
-		sleep_on_bell(t, timeout_ms);
+		sleep_on_futex(t, timeout_ms);
 		return;
 	}
 	if (s->replica)
@@ -95,11 +108,14 @@ static bool may_leave(struct dmring_table *t)
 	if (!left || !r)
 		return true;
 	r->leaving = true;
-	return dmt_replica_may_leave(r) && (!r->share.count || left < LINGER_MS - NOTICE_MS);
+	return dmt_replica_may_leave(r) && (!r->server.count || left < LINGER_MS - NOTICE_MS);
 }
 
-/* Process scope has no DMRING_EV_LEFT. A failed handle stays a member until it is closed. */
-static void resign(struct dmring_table *t, bool failed)
+/*
+ * Ends the session with GONE where the replicas get no DMRING_EV_LEFT for it. Process scope has no
+ * such event, and a failed handle stays on the ring until the program closes it.
+ */
+static void announce_departure(struct dmring_table *t, bool failed)
 {
 	__u64 session = t->session.id, deadline = dmt_deadline(LINGER_MS);
 	long ns = 0;
@@ -108,8 +124,8 @@ static void resign(struct dmring_table *t, bool failed)
 		dmring_status_set(t->link.ring, 0, 0, DMT_STATUS_FAILED);
 	if (!failed && t->link.scope != DMRING_PROCESS)
 		return;
-	while (dmt_link_say(&t->link, DMT_GONE, session, session) == -EAGAIN &&
-	       dmt_nap(&ns, deadline))
+	while (dmt_link_send_head(&t->link, DMT_GONE, session, session) == -EAGAIN &&
+	       dmt_back_off(&ns, deadline))
 		;
 }
 
@@ -120,14 +136,14 @@ static void *run(void *table)
 	bool failed;
 
 	while (!t->error && !may_leave(t))
-		take_turn(t);
+		run_once(t);
 	failed = t->error;
 	if (!failed)
 		dmt_session_end(t, -ENOTCONN, "the table is closed");
 	if (s->replica)
-		dmt_share_drop_all(&s->replica->share, false);
+		dmt_server_drop_all(&s->replica->server, false);
 	dmt_link_detach_reader(&t->link);
-	resign(t, failed);
+	announce_departure(t, failed);
 	return NULL;
 }
 
@@ -139,7 +155,7 @@ int dmt_thread_start(struct dmring_table *t)
 
 void dmt_thread_stop(struct dmring_table *t)
 {
-	/* after the last read; pairs with dmt_set_readable() */
+	/* Store this after the caller's last read of the table; pairs with dmt_set_readable(). */
 	store_release(&t->close_by, dmt_deadline(LINGER_MS));
 	dmt_link_wake(&t->link);
 	dmt_kick(t);

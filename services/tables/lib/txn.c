@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: transactions, with optimistic concurrency control
+ * Transactions, with optimistic concurrency control
  *
- * Reads come from a snapshot and are noted as conditions; writes are collected. Both go out as one
- * message, and take effect at its place in the ring's order if the conditions hold there.
+ * Reads come from a snapshot, and are recorded as conditions. Writes are collected. The commit
+ * sends both in one message. The writes take effect if the conditions still hold when the ring
+ * delivers it.
  */
 #include <search.h>
 #include <stdio.h>
@@ -11,14 +12,14 @@
 
 #include "table.h"
 
-/* @op points into @entry. */
+/* A pending write. The key and the value of @op point into @entry. */
 struct dmt_write {
 	struct dmt_op op;
 	struct dmt_write *next;
 	struct dmt_entry entry;
 };
 
-/* A walk over the snapshot with an array of writes laid over it; @next is not shown yet. */
+/* An iteration that merges the snapshot with the sorted array @writes. @next indexes that array. */
 struct merge {
 	struct dmt_bytes prefix;
 	struct dmt_buf writes;
@@ -38,7 +39,7 @@ static void init(struct dmring_txn *txn, struct dmring_table *t)
 	dmt_write_head(&txn->msg, DMT_TXN, 0, 0);
 }
 
-static void leave_alone(void *write)
+static void free_nothing(void *write)
 {
 	(void)write;
 }
@@ -47,12 +48,12 @@ static void release(struct dmring_txn *txn)
 {
 	struct dmt_write *write;
 
-	tdestroy(txn->writes, leave_alone);
+	tdestroy(txn->writes, free_nothing);
 	while ((write = txn->all_writes)) {
 		txn->all_writes = write->next;
 		free(write);
 	}
-	/* A child may have closed the arena's descriptor, and opened another file. */
+	/* After fork(), keep the arena: its descriptor's number may now belong to another file. */
 	if (txn->snap.arena && *txn->table->in_opener)
 		dmt_arena_put(txn->snap.arena);
 	dmt_buf_free(&txn->msg);
@@ -66,7 +67,7 @@ int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn)
 	if (!*txn)
 		return ret ?: dmring_fail(-ENOMEM, "cannot begin a transaction: out of memory");
 	init(*txn, t);
-	/* before the snapshot, which is then of this session or of a later one */
+	/* Load the session first, so the snapshot is never older; pairs with replace_arena(). */
 	(*txn)->session = load_acquire(&t->live) ?: DMT_NO_SESSION;
 	ret = dmt_snapshot_take(t, &(*txn)->snap);
 	if (ret) {
@@ -87,19 +88,19 @@ void dmring_table_abort(struct dmring_txn *txn)
 
 uint64_t dmring_txn_version(const struct dmring_txn *txn)
 {
-	return txn->snap.step->version;
+	return txn->snap.rev->version;
 }
 
 const struct dmring_table_origin *dmring_txn_origin(const struct dmring_txn *txn)
 {
-	return dmt_origin(txn->snap.step);
+	return dmt_origin(txn->snap.rev);
 }
 
 int dmring_txn_diff(const struct dmring_txn *from, const struct dmring_txn *to,
 		    dmring_entry_fn *fn, void *arg)
 {
-	return usable(to) ?: dmt_tree_diff(from ? dmt_root(from->snap.step) : NULL,
-					   dmt_root(to->snap.step), fn, arg);
+	return usable(to) ?: dmt_tree_diff(from ? dmt_root(from->snap.rev) : NULL,
+					   dmt_root(to->snap.rev), fn, arg);
 }
 
 static int compare_writes(const void *a, const void *b)
@@ -120,7 +121,7 @@ static int find(struct dmring_txn *txn, struct dmt_bytes key, const struct dmt_e
 		*e = &(*write)->entry;
 		return (*write)->op.code == DMT_OP_DEL ? -ENOENT : 0;
 	}
-	*e = dmt_tree_find(dmt_root(txn->snap.step), key);
+	*e = dmt_tree_find(dmt_root(txn->snap.rev), key);
 	op.number = *e ? (*e)->version : DMRING_TABLE_ABSENT;
 	dmt_write_op(&txn->msg, &op);
 	return *e ? 0 : -ENOENT;
@@ -137,7 +138,11 @@ int dmring_txn_get(struct dmring_txn *txn, const void *key, size_t key_len,
 	return ret;
 }
 
-/* The writer may be in another time namespace, so its heartbeat serves as the clock. */
+/*
+ * Expiries are on the clock of the arena's writer, which may be in another time namespace. So the
+ * writer's heartbeat serves as the current time. An uncommitted write (version 0) stores the time
+ * left.
+ */
 int64_t dmring_txn_ttl(struct dmring_txn *txn, const void *key, size_t key_len)
 {
 	const struct dmt_entry *e;
@@ -157,7 +162,10 @@ static int show(const struct merge *m, const struct dmt_entry *e)
 	return m->fn(&shown, m->arg);
 }
 
-/* Show the writes up to @e, and @e unless one of them replaces it; with NULL all that are left */
+/*
+ * Reports the pending writes that sort before @e, and then @e or the write that replaces it. If @e
+ * is NULL, it reports all remaining writes.
+ */
 static int merge_up_to(const struct dmt_entry *e, void *merge)
 {
 	struct merge *m = merge;
@@ -193,7 +201,7 @@ static void select_write(const void *node, VISIT visit, void *merge)
 
 static void expect_range(struct dmring_txn *txn, struct dmt_bytes prefix)
 {
-	struct dmt_summary seen = dmt_tree_summary(dmt_root(txn->snap.step), prefix);
+	struct dmt_summary seen = dmt_tree_summary(dmt_root(txn->snap.rev), prefix);
 	struct dmt_op op = {
 		.code = DMT_OP_RANGE, .key = prefix, .number = seen.newest, .count = seen.count,
 	};
@@ -211,16 +219,18 @@ int dmring_txn_each(struct dmring_txn *txn, const void *prefix, size_t prefix_le
 		return ret;
 	expect_range(txn, m.prefix);
 	twalk_r(txn->writes, select_write, &m);
-	ret = m.writes.failed ? dmring_fail(-ENOMEM, "cannot list the keys: out of memory") :
-	      dmt_tree_each(dmt_root(txn->snap.step), m.prefix, merge_up_to, &m) ?:
-	      merge_up_to(NULL, &m);
+	if (m.writes.failed)
+		ret = dmring_fail(-ENOMEM, "cannot list the keys: out of memory");
+	else
+		ret = dmt_tree_each(dmt_root(txn->snap.rev), m.prefix, merge_up_to, &m) ?:
+		      merge_up_to(NULL, &m);
 	dmt_buf_free(&m.writes);
 	return ret;
 }
 
 /* ---- writing ---- */
 
-/* A caller that overlooks a failure must not commit the rest. */
+/* Records the first error, so that the commit fails even if the caller has ignored that error. */
 static int remember(struct dmring_txn *txn, int ret)
 {
 	if (txn && !txn->error)
@@ -304,7 +314,7 @@ int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t key_len)
 
 /* ---- committing ---- */
 
-/* @fenced: its leases are locks */
+/* @fenced: the transaction's leases are locks, so it must wait for earlier holders to stop. */
 struct encoding {
 	struct dmt_request request;
 	bool fenced;
@@ -326,7 +336,7 @@ static void encode_write(const void *node, VISIT visit, void *encoding)
 	dmt_buf_add(&enc->request.locks, &bit, sizeof(bit));
 }
 
-/* A lease that is taken under a condition counts as a lock. */
+/* A lease counts as a lock if its transaction has a condition, such as that the key is absent. */
 static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 {
 	struct encoding enc = {
@@ -431,7 +441,7 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
 	return dmt_check_prefix(prefix_len) ?: dmt_commit_op(t, &op, timeout_ms);
 }
 
-/* An empty transaction, which may be repeated whatever became of it */
+/* Commits an empty transaction. That has no effect, so it is repeated after an unknown outcome. */
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms)
 {
 	__u64 deadline = dmt_deadline(timeout_ms);
@@ -443,7 +453,7 @@ int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms)
 	init(&txn, t);
 	do {
 		ret = commit(&txn, deadline);
-	} while (ret == -EINPROGRESS && dmt_nap(&ns, deadline));
+	} while (ret == -EINPROGRESS && dmt_back_off(&ns, deadline));
 	release(&txn);
 	if (ret != -EINPROGRESS)
 		return ret;

@@ -1,48 +1,47 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: waiting for the handle's state, and waking its thread
- */
+/* Waiting for a handle to change, waking the handle's thread, and explaining stalled commits */
 #include <stdio.h>
 
 #include "table.h"
 
-#define NAP_MIN_NS	100000
-#define NAP_MAX_NS	20000000
+#define BACKOFF_MIN_NS	100000
+#define BACKOFF_MAX_NS	20000000
 
-bool dmt_nap(long *ns, __u64 deadline)
+bool dmt_back_off(long *ns, __u64 deadline)
 {
-	struct timespec time = { .tv_nsec = *ns ?: NAP_MIN_NS };
+	struct timespec time = { .tv_nsec = *ns ?: BACKOFF_MIN_NS };
 
 	if (!left_ms(deadline))
 		return false;
 	nanosleep(&time, NULL);
-	*ns = time.tv_nsec * 2 < NAP_MAX_NS ? time.tv_nsec * 2 : time.tv_nsec;
+	*ns = time.tv_nsec * 2 < BACKOFF_MAX_NS ? time.tv_nsec * 2 : time.tv_nsec;
 	return true;
 }
 
 /*
- * The keeper's bells are read-only here, so a wake-up just before the thread sleeps is lost. It is
- * therefore repeated until the thread has noticed. The fences pair with that in sleep_on_bell().
+ * The table's thread may sleep on a futex in the keeper's arena, which this process cannot write. A
+ * wake-up just before the thread sleeps is therefore lost, so repeat it until the thread has
+ * cleared t->kicked. The fence pairs with those in choose_futex() and sleep_on_futex().
  */
 void dmt_kick(struct dmring_table *t)
 {
 	__u64 deadline = dmt_deadline(1000);
 	struct dmt_snapshot snap;
-	unsigned int bell;
+	unsigned int futex;
 	long ns = 0;
 
 	store_relaxed(&t->kicked, true);
 	full_fence();
-	while ((bell = load_relaxed(&t->sleeping)) && load_relaxed(&t->kicked)) {
+	while ((futex = load_relaxed(&t->sleeping)) && load_relaxed(&t->kicked)) {
 		dmt_snapshot_last(t, &snap);
-		dmt_arena_wake(snap.arena, bell - 1);
+		dmt_arena_wake(snap.arena, futex - 1);
 		dmt_arena_put(snap.arena);
-		if (!dmt_nap(&ns, deadline))
+		if (!dmt_back_off(&ns, deadline))
 			break;
 	}
 }
 
-/* False when the time is up */
+/* Waits for a change of the handle. Returns false if @deadline has passed. */
 static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 {
 	struct timespec at = {
@@ -66,7 +65,7 @@ int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session)
 	return ret;
 }
 
-/* The table's version if the handle is live and that is not @version; otherwise 0 */
+/* Returns the table's version if the handle is live and that differs from @version; otherwise 0. */
 static __u64 news_locked(const struct dmring_table *t, __u64 version)
 {
 	__u64 now = t->live ? dmt_published(t->arena)->version : version;
@@ -74,7 +73,10 @@ static __u64 news_locked(const struct dmring_table *t, __u64 version)
 	return now == version ? 0 : now;
 }
 
-/* A thread that sleeps on its session's bell would not notice the change. */
+/*
+ * Only futex 0 of the arena signals every new version, so kick the table's thread unless it is
+ * there.
+ */
 static void begin_waiting_locked(struct dmring_table *t)
 {
 	t->waiters++;
@@ -128,9 +130,12 @@ int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE])
 
 	if (!stall)
 		return 0;
-	snprintf(why, DMT_WHY_SIZE, stall == -ESHUTDOWN ? "the keeper of this host is stopping" :
-		 stall == -EHOSTDOWN ? "no keeper is running; start the one in " DMT_CONF :
-		 "the keepers have fallen behind; check their disks");
+	if (stall == -ESHUTDOWN)
+		strcpy(why, "the keeper of this host is stopping");
+	else if (stall == -EHOSTDOWN)
+		strcpy(why, "no keeper is running; start the one in " DMT_CONF);
+	else
+		strcpy(why, "the keepers have fallen behind; check their disks");
 	dmt_arena_voters(arena, &voters);
 	describe_voters(&voters, stall, why);
 	return stall;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: watch callbacks
+ * Watch callbacks
  *
- * A watch follows the published steps of the arena. It remembers its place as a version, so it can
- * go on in any arena whose steps reach back that far.
+ * A watch follows the published revisions in the handle's arena. It remembers its position as a
+ * version, so it can continue in any other arena whose revisions reach back that far.
  */
 #include <stdlib.h>
 
 #include "table.h"
 
-/* watch_lock protects @list and @version, up to which it has had all changes. */
+/* The watch has reported all changes up to @version. watch_lock protects @version and @list. */
 struct watch {
 	struct cds_list_head list;
 	__u64 version;
@@ -20,13 +20,13 @@ struct watch {
 	char prefix[];
 };
 
-static void call(struct dmring_table *t, const struct watch *w, const struct dmt_step *step,
+static void call(struct dmring_table *t, const struct watch *w, const struct dmt_revision *rev,
 		 const struct dmring_table_event *ev)
 {
 	const struct dmring_table *outer = dmt_in_callback;
 
 	dmt_in_callback = t;
-	store_relaxed(&t->calling, step);
+	store_relaxed(&t->calling, rev);
 	w->fn(t, ev, w->arg);
 	store_relaxed(&t->calling, NULL);
 	dmt_in_callback = outer;
@@ -34,37 +34,37 @@ static void call(struct dmring_table *t, const struct watch *w, const struct dmt
 
 static void report_state(struct dmring_table *t, struct watch *w)
 {
-	const struct dmt_step *step = t->arena ? dmt_published(t->arena) : NULL;
-	struct dmring_table_event ev = { .version = step ? step->version : 0 };
+	const struct dmt_revision *rev = t->arena ? dmt_published(t->arena) : NULL;
+	struct dmring_table_event ev = { .version = rev ? rev->version : 0 };
 
 	if (t->error)
 		ev.what = DMRING_TABLE_EV_ENDED;
 	else
 		ev.what = t->live ? DMRING_TABLE_EV_LOADED : DMRING_TABLE_EV_STALE;
 	w->version = ev.version;
-	call(t, w, step, &ev);
+	call(t, w, rev, &ev);
 }
 
-/* Each event is held back until it is known whether another one follows. */
-static void report_changes(struct dmring_table *t, struct watch *w, const struct dmt_step *step)
+/* Each event is delivered only when the next match is found, so that the last can have more = 0. */
+static void report_changes(struct dmring_table *t, struct watch *w, const struct dmt_revision *rev)
 {
-	struct dmring_table_event ev = { .version = step->version, .more = 1 };
+	struct dmring_table_event ev = { .version = rev->version, .more = 1 };
 	const struct dmt_change *change;
 
-	if (step->version <= w->version)
+	if (rev->version <= w->version)
 		return;
-	w->version = step->version;
-	for (change = step->change; change < step->change + step->count; change++) {
+	w->version = rev->version;
+	for (change = rev->change; change < rev->change + rev->count; change++) {
 		if (!dmt_has_prefix(dmt_get(&change->entry), DMT_BYTES(w->prefix, w->prefix_len)))
 			continue;
 		if (ev.what)
-			call(t, w, step, &ev);
+			call(t, w, rev, &ev);
 		ev.what = change->deleted ? DMRING_TABLE_EV_DEL : DMRING_TABLE_EV_PUT;
 		ev.entry = dmt_entry_show(dmt_get(&change->entry), change->deleted);
 	}
 	ev.more = 0;
 	if (ev.what)
-		call(t, w, step, &ev);
+		call(t, w, rev, &ev);
 }
 
 void dmt_watches_report(struct dmring_table *t)
@@ -77,47 +77,50 @@ void dmt_watches_report(struct dmring_table *t)
 
 void dmt_watches_follow(struct dmring_table *t)
 {
-	const struct dmt_step *published = dmt_published(t->arena), **step = &t->session.shown;
+	const struct dmt_revision *published = dmt_published(t->arena), **rev = &t->session.shown;
 	struct watch *w;
 
 	cds_list_for_each_entry(w, &t->watches, list) {
-		if (w->version < (*step)->version)
+		if (w->version < (*rev)->version)
 			report_state(t, w);
 	}
-	while (*step != published && !cds_list_empty(&t->watches)) {
-		*step = dmt_load(&(*step)->next);
+	while (*rev != published && !cds_list_empty(&t->watches)) {
+		*rev = dmt_load(&(*rev)->next);
 		cds_list_for_each_entry(w, &t->watches, list)
-			report_changes(t, w, *step);
+			report_changes(t, w, *rev);
 	}
-	*step = published;
+	*rev = published;
 }
 
-/* A restore drops the leases without a trace, so no history reaches into an earlier epoch. */
+/*
+ * Reports the changes after w->version. A watch cannot resume from before the table's last restore
+ * (origin.began), because a restore drops all leases without reporting them as changes.
+ */
 static int replay(struct dmring_table *t, struct watch *w)
 {
-	const struct dmt_step *step, *last;
+	const struct dmt_revision *rev, *last;
 
 	if (!t->live)
 		return dmring_fail(t->error ?: -ESTALE,
 				   "cannot resume the watch: this handle is stale");
-	step = dmt_load(&t->arena->header->first);
+	rev = dmt_load(&t->arena->header->first);
 	last = dmt_published(t->arena);
 	if (w->version > last->version)
 		return dmring_fail(-ERANGE,
 				   "cannot resume the watch: the table has not reached version %llu",
 				   (unsigned long long)w->version);
-	if (w->version < step->version || w->version < dmt_origin(last)->began)
+	if (w->version < rev->version || w->version < dmt_origin(last)->began)
 		return dmring_fail(-ERANGE,
 				   "cannot resume the watch: the changes after version %llu are no longer known",
 				   (unsigned long long)w->version);
-	while (step != last) {
-		step = dmt_load(&step->next);
-		report_changes(t, w, step);
+	while (rev != last) {
+		rev = dmt_load(&rev->next);
+		report_changes(t, w, rev);
 	}
 	return 0;
 }
 
-/* Takes ownership of @w */
+/* Takes ownership of @w. Returns the watch's ID, or -errno. */
 static int add_watch(struct dmring_table *t, struct watch *w)
 {
 	int ret = 0;
@@ -165,7 +168,7 @@ int dmring_table_watch(struct dmring_table *t, const void *prefix, size_t prefix
 	return dmring_table_watch_from(t, prefix, prefix_len, 0, fn, arg);
 }
 
-/* Returns whether there was any */
+/* Removes the watches with IDs from @first to @last. Returns false if there was none. */
 static bool remove_watches(struct dmring_table *t, int first, int last)
 {
 	struct watch *w, *next;

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: buffers for encoding and decoding
- */
+/* Buffers for encoding and decoding little-endian data */
 #include <endian.h>
 #include <stdlib.h>
 
@@ -20,7 +18,7 @@ static void grow(struct dmt_buf *b, size_t need)
 	b->size = size;
 }
 
-/* Inline, like those for numbers: with a constant width they become single loads and stores. */
+/* These functions are inline so that a constant width compiles to a single load or store. */
 inline void dmt_buf_add(struct dmt_buf *b, const void *data, size_t len)
 {
 	if (b->size - b->len < len)

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: a handle's side of reading its keeper's arena
+ * The client that maps the arena of its host's keeper, instead of keeping a replica
+ *
+ * The client connects to the keeper's socket, and sends JOIN on the ring. The keeper then sends a
+ * notice with a descriptor for each new arena (the shared memory that holds the table).
  */
 #include <unistd.h>
 
-#include "share.h"
+#include "server.h"
 
-#define PATIENCE_MS	5000	/* then the keeper counts as stopped */
-#define CHECK_MS	500	/* a keeper that is killed rings no bell */
+#define TIMEOUT_MS	5000	/* a keeper that shows no life for this long counts as stopped */
+#define CHECK_MS	500	/* poll the socket, because a killed keeper wakes nobody */
 
-/* An arena is used without checks, so its writer must be able to control this process anyway. */
+/*
+ * An arena is read without validation, so trust only users who could control this process anyway.
+ */
 static bool is_trusted(int fd)
 {
 	struct ucred peer;
@@ -27,10 +32,10 @@ static int introduce(struct dmt_client *c, struct dmt_link *l, __u64 socket, __u
 	};
 	struct sockaddr_un at;
 
-	if (connect(c->fd, &at, dmt_share_address(&at, socket)) || !is_trusted(c->fd) ||
+	if (connect(c->fd, &at, dmt_server_address(&at, socket)) || !is_trusted(c->fd) ||
 	    send(c->fd, &c->round, sizeof(c->round), MSG_NOSIGNAL) < 0)
 		return -ECONNREFUSED;
-	return dmt_link_introduce(l, &join, NULL) ? -EAGAIN : 0;
+	return dmt_link_send_join(l, &join, NULL) ? -EAGAIN : 0;
 }
 
 int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id, __u64 session)
@@ -39,7 +44,7 @@ int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id
 
 	*c = (struct dmt_client){
 		.fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
-		.round = dmt_random(), .deadline = dmt_deadline(PATIENCE_MS),
+		.round = dmt_random(), .deadline = dmt_deadline(TIMEOUT_MS),
 	};
 	ret = c->fd < 0 ? -errno : introduce(c, l, socket_id, session);
 	if (ret)
@@ -55,7 +60,7 @@ void dmt_client_close(struct dmt_client *c)
 	*c = (struct dmt_client){ .fd = -1 };
 }
 
-/* Returns the descriptor that came with it, -ESTALE if there is none, or another error */
+/* Returns the arena's descriptor, or -errno. A notice without one ends the session: -ESTALE. */
 static int receive_notice(int socket, struct dmt_notice *notice)
 {
 	struct iovec data = { notice, sizeof(*notice) };
@@ -96,7 +101,10 @@ static int take_notice(struct dmt_client *c)
 	return 0;
 }
 
-/* Until the JOIN has reached all hosts, the keeper is not to blame. */
+/*
+ * Returns true if the keeper's timeout should restart: its heartbeat has advanced, or it cannot
+ * have answered yet because the ring is still passing on the JOIN.
+ */
 static bool shows_life(struct dmt_client *c, struct dmt_link *l)
 {
 	__u64 before = c->heartbeat;
@@ -109,7 +117,7 @@ static bool shows_life(struct dmt_client *c, struct dmt_link *l)
 
 int dmt_client_check(struct dmt_client *c, struct dmt_link *l)
 {
-	/* before the socket is read; pairs with announce_notices() */
+	/* Load the count before reading the socket; pairs with announce_notices(). */
 	__u32 notices = c->arena ? load_acquire(&c->arena->header->notices) : 0;
 	int ret;
 
@@ -117,10 +125,13 @@ int dmt_client_check(struct dmt_client *c, struct dmt_link *l)
 		return 0;
 	c->notices = notices;
 	ret = take_notice(c);
-	/* The next notice may have come before this arena's count was known. */
+	/*
+	 * After a notice, check again at once: the count in a new arena does not cover earlier
+	 * notices.
+	 */
 	c->check_at = dmt_deadline(ret ? CHECK_MS : 0);
 	if (shows_life(c, l))
-		c->deadline = dmt_deadline(PATIENCE_MS);
+		c->deadline = dmt_deadline(TIMEOUT_MS);
 	if (ret && ret != -EAGAIN)
 		return ret;
 	return left_ms(c->deadline) ? 0 : -ETIMEDOUT;

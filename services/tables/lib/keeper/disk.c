@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: a keeper's disk thread
+ * A keeper's disk thread, which stores the states that the replica offers
+ *
+ * After each write, the thread reports the stored position to all replicas in a STORED message.
+ * When no replica has the table, the keeper's bid describes the file, so that the table can be
+ * restored.
  */
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "disk.h"
 
-#define SETTLE_MS	1000	/* also between attempts after an error */
+#define SETTLE_MS	1000	/* between syncs of the header and floor, and between retries */
 #define RESEND_MS	10
-#define NOSYNC_MS	50	/* between two writes that nobody waits for */
+#define NOSYNC_MS	50	/* the pause after a failed write, and after each nosync write */
 
 static int read_kept(struct dmt_loader *l, const struct dmring_table_kept *kept)
 {
@@ -39,13 +43,13 @@ int dmt_load_kept(struct dmt_state *s, const struct dmring_table_kept *kept)
 
 /* ---- the thread ---- */
 
-static bool holds_taken(const struct dmt_disk *d)
+static bool has_stored_epoch(const struct dmt_disk *d)
 {
 	return d->stored.store == d->taken.store &&
 	       d->stored.voters.began == d->taken.voters.began;
 }
 
-/* Sent under the lock, so that nothing is reported after dmt_disk_withdraw(). */
+/* Sends STORED with the lock held, so that no report can follow dmt_disk_withdraw(). */
 static int report_locked(struct dmt_disk *d)
 {
 	struct dmt_buf msg = { 0 };
@@ -54,7 +58,7 @@ static int report_locked(struct dmt_disk *d)
 	if (!d->session || d->offer.store != d->taken.store)
 		return 0;
 	dmt_write_head(&msg, DMT_STORED, d->session,
-		       holds_taken(d) ? d->stored.snapshot.step->mark : 0);
+		       has_stored_epoch(d) ? d->stored.snapshot.rev->mark : 0);
 	dmt_write(&msg, d->taken.voters.began, 8);
 	dmt_write(&msg, -d->error, 2);
 	ret = dmt_link_send(d->link, &msg);
@@ -69,12 +73,12 @@ static void log_result(struct dmt_disk *d, bool changed)
 
 	if (d->error)
 		dmt_disk_log(d, "cannot write %s: %s; retrying", d->file.path, d->file.why);
-	else if (holds_taken(d) && self && self->flags & DMT_VOTES && !d->taken.voters.joint_at &&
-		 (changed || strncmp(d->logged, "kept", 4)))
+	else if (has_stored_epoch(d) && self && self->flags & DMT_VOTES &&
+		 !d->taken.voters.joint_at && (changed || strncmp(d->logged, "kept", 4)))
 		dmt_disk_log(d, "kept in %s", d->file.path);
 }
 
-/* Returns whether a report is due although none was asked for */
+/* Stores the taken offer. Returns true if the write error has changed, which must be reported. */
 static bool work(struct dmt_disk *d, bool settle)
 {
 	int before = d->error;
@@ -97,7 +101,7 @@ static void pause_locked(struct dmt_disk *d, __u64 deadline)
 		sleep_locked(d, deadline);
 }
 
-static void take_turn_locked(struct dmt_disk *d)
+static void run_once_locked(struct dmt_disk *d)
 {
 	bool report = d->due, settle = d->stop || !left_ms(d->settle_at);
 
@@ -124,13 +128,13 @@ static void *run(void *disk)
 
 	pthread_mutex_lock(&d->lock);
 	while (!d->stop) {
-		take_turn_locked(d);
-		if (d->error || (d->taken.voters.flags & DMT_NOSYNC && holds_taken(d)))
+		run_once_locked(d);
+		if (d->error || (d->taken.voters.flags & DMT_NOSYNC && has_stored_epoch(d)))
 			pause_locked(d, dmt_deadline(NOSYNC_MS));
 		while ((!d->due || d->in_flight) && !d->stop && left_ms(d->settle_at))
 			sleep_locked(d, d->settle_at);
 	}
-	take_turn_locked(d);
+	run_once_locked(d);
 	pthread_mutex_unlock(&d->lock);
 	return NULL;
 }
@@ -152,7 +156,10 @@ static int load_file(struct dmt_disk *d, struct dmt_state *s, const char *path)
 {
 	int ret = dmt_file_load(&d->file, s);
 
-	/* The bid must outlast a power cut, even if the last keeper was killed before its sync. */
+	/*
+	 * The previous keeper may have died before its sync, and this one will bid the file's
+	 * state.
+	 */
 	if (!ret && d->file.synced.length && fdatasync(d->file.synced.fd))
 		ret = dmt_file_fail(&d->file, -errno, NULL);
 	if (ret != -EBADMSG)
@@ -233,12 +240,12 @@ int dmt_disk_close(struct dmt_disk *d)
 
 void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session)
 {
-	const struct dmt_step *head = dmt_journal_head(&s->store.journal);
+	const struct dmt_revision *head = dmt_journal_head(&s->store.journal);
 	struct dmt_offer *offer = &d->offer;
 	bool due;
 
 	pthread_mutex_lock(&d->lock);
-	due = offer->store != s->store.id || offer->snapshot.step->mark != head->mark ||
+	due = offer->store != s->store.id || offer->snapshot.rev->mark != head->mark ||
 	      offer->voters.flags != s->voters.flags || d->session != session ||
 	      offer->snapshot.arena != dmt_state_arena(s);
 	dmt_snapshot_set(&offer->snapshot, dmt_state_arena(s), head);
@@ -271,18 +278,18 @@ void dmt_disk_bid(struct dmt_disk *d, struct dmt_bid *bid, struct dmt_snapshot *
 {
 	pthread_mutex_lock(&d->lock);
 	dmt_disk_describe_locked(d, bid);
-	dmt_snapshot_set(snapshot, d->stored.snapshot.arena, d->stored.snapshot.step);
+	dmt_snapshot_set(snapshot, d->stored.snapshot.arena, d->stored.snapshot.rev);
 	pthread_mutex_unlock(&d->lock);
 }
 
 void dmt_disk_resume(struct dmt_disk *d, struct dmt_snapshot snapshot, const struct dmt_state *s)
 {
 	struct dmt_arena *arena = dmt_state_arena(s);
-	const struct dmt_step *first = dmt_get(&arena->header->first);
+	const struct dmt_revision *first = dmt_get(&arena->header->first);
 
 	pthread_mutex_lock(&d->lock);
-	if (!d->busy && snapshot.step && d->stored.snapshot.step == snapshot.step &&
-	    first->seq == snapshot.step->seq && d->file.synced.length) {
+	if (!d->busy && snapshot.rev && d->stored.snapshot.rev == snapshot.rev &&
+	    first->seq == snapshot.rev->seq && d->file.synced.length) {
 		dmt_snapshot_set(&d->stored.snapshot, arena, first);
 		d->stored.store = s->store.id;
 		d->offer.store = 0;

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: a keeper's disk thread
+ * A keeper's disk thread
  *
- * It stores all that the replica has offered since the last write in one commit, and reports that
- * on the ring. A slow disk therefore delays neither the ring nor the host's readers. It writes
- * again when that report has been delivered, so a busy ring gets fewer reports, of larger groups.
+ * The replica offers each new state of the table to this thread. The thread stores all changes
+ * since its last write in one commit, and reports that on the ring. A slow disk therefore delays
+ * neither the ring nor the host's readers. The thread writes again only when its report has been
+ * delivered, so a busy ring gets fewer reports, each for more transactions.
  */
-#ifndef LIBDMRING_TABLE_KEEPER_DISK_H
-#define LIBDMRING_TABLE_KEEPER_DISK_H
+#ifndef DMT_KEEPER_DISK_H
+#define DMT_KEEPER_DISK_H
 
 #include "../ring/link.h"
-#include "floor.h"
+#include "file.h"
 
-/* A state of a table. @store: the ID of the store that it is in, or 0 */
+/* A state of the table. @store is the ID of the struct dmt_store that holds @snapshot, or 0. */
 struct dmt_offer {
 	struct dmt_snapshot snapshot;
 	__u64 store;
@@ -21,21 +22,22 @@ struct dmt_offer {
 
 /**
  * struct dmt_disk - a keeper's file and its thread
- * @link: invariant, like all down to @thread
- * @lock: protects all down to @flags. The thread reads @stored and @floor without it.
+ * @link: invariant, as are the fields down to @thread
+ * @lock: protects the fields down to @flags. Only the disk thread changes @floor; it reads @stored
+ *        and @floor without the lock
  * @offer: the replica's latest state
- * @session: in which to report; 0 while the replica is not live
- * @due: @offer needs to be stored, or a report to be sent
- * @in_flight: the last report has not been delivered
- * @busy: the thread is working
- * @stored: what the file has
- * @flags: DMT_DAMAGED and DMT_OUTDATED
- * @file: belongs to the thread, like all the following
- * @taken: the offer that it is working on
- * @rewrite_at: the length (bytes) at which the file is compacted
+ * @session: the session in whose name to report; 0 while the replica does not have the table
+ * @due: @offer has not been stored, or a report has not been sent
+ * @in_flight: the ring has not delivered the last report yet
+ * @busy: the disk thread is writing, without the lock
+ * @stored: the state that the file holds
+ * @flags: DMT_DAMAGED or DMT_OUTDATED, if that describes the file
+ * @file: this and all further fields belong to the disk thread
+ * @taken: the disk thread's copy of @offer, which it is storing
+ * @rewrite_at: the length (bytes) at which the file is compacted by writing a new one
  * @floor_unsynced: the floor has been written since its last sync
- * @error: of the last attempt to write, or 0
- * @settle_at: when to bring the header and the floor up to date (ns)
+ * @error: the result of the last attempt to write
+ * @settle_at: when to sync the file's header and the floor file next (ns)
  */
 struct dmt_disk {
 	struct dmt_link *link;
@@ -64,30 +66,37 @@ struct dmt_disk {
 	char logged[PATH_MAX + 2 * DMT_WHY_SIZE];
 };
 
-/* Load what a program has stored by itself into the empty @s. 0, or -errno and a message */
+/*
+ * Loads @kept, which the program stores itself, into the empty @s. Failures set the error message.
+ */
 int dmt_load_kept(struct dmt_state *s, const struct dmring_table_kept *kept);
 
-/* Load o->file, or o->kept in its place, and start the thread. 0, or -errno and a message */
+/* Loads o->file, or o->kept in its place, and starts the thread. Failures set the error message. */
 int dmt_disk_open(struct dmt_disk **d, struct dmt_link *link, const struct dmring_table_opts *o);
-/* Store the last offer and free @d. -errno and a message if the file lacks it */
+/* Stores the last offer and frees @d. Returns -errno with an error message if that write fails. */
 int dmt_disk_close(struct dmt_disk *d);
 
-/* The replica's thread. Offer the live state @s, and report in @session */
+/*
+ * For the replica's thread, as are the next four: offers @s, to be reported in the name of
+ * @session.
+ */
 void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session);
-/* A report of this keeper has been delivered. The next offer may be written. */
+/* The ring has delivered this keeper's report, so the disk thread may write the next offer. */
 void dmt_disk_reported(struct dmt_disk *d);
-/* End the reports. A later bid includes all that was reported. */
+/* Stops the reports. After this call, dmt_disk_bid() covers everything that was reported. */
 void dmt_disk_withdraw(struct dmt_disk *d);
-/* What the file has. Sets all of @bid except the session and the node. */
+/*
+ * Describes the file for a restore: sets *@snapshot, and all of @bid except the session and node.
+ */
 void dmt_disk_bid(struct dmt_disk *d, struct dmt_bid *bid, struct dmt_snapshot *snapshot);
-/* @s was founded with @snapshot. If the file still has that, it need not be rewritten. */
+/* @s was restored from @snapshot. If the file holds that snapshot, the thread can append to it. */
 void dmt_disk_resume(struct dmt_disk *d, struct dmt_snapshot snapshot, const struct dmt_state *s);
 
-/* save.c, for the thread */
+/* save.c, for the disk thread */
 void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...) __attribute((format(printf, 2, 3)));
 void dmt_offer_copy(struct dmt_offer *to, const struct dmt_offer *from);
 void dmt_disk_describe_locked(const struct dmt_disk *d, struct dmt_bid *bid);
-/* Store as much of d->taken as may be stored. @settle: also what only speeds up a restore */
+/* Stores d->taken if the rules allow that yet. @settle: also sync the header and the floor file. */
 int dmt_disk_save(struct dmt_disk *d, bool settle);
 
-#endif /* LIBDMRING_TABLE_KEEPER_DISK_H */
+#endif /* DMT_KEEPER_DISK_H */

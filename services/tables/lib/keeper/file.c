@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: writing a keeper's file
+ * Writing a keeper's table file: a header, followed by blocks with chained checksums
  *
  * A commit appends blocks and takes one fdatasync(). A rewrite goes to a new file, which replaces
  * the old one when it is complete.
@@ -36,7 +36,7 @@ static bool is_at(int fd, const char *path, struct stat *st)
 	       st->st_ino == named.st_ino;
 }
 
-/* The other keeper may have replaced the file just now. */
+/* Check the path after locking: another keeper's rewrite may just have replaced the opened file. */
 static int lock(struct dmt_file *f, int fd, const char *path)
 {
 	struct stat st;
@@ -67,7 +67,7 @@ static int cut_tail(struct dmt_file *f)
 
 void dmt_file_close(struct dmt_file *f)
 {
-	/* Zeros that stay do no harm. */
+	/* Drop the preallocated zeros. A failure is harmless, because readers ignore them. */
 	if (f->size > f->synced.length)
 		cut_tail(f);
 	if (f->synced.fd >= 0)
@@ -79,7 +79,7 @@ void dmt_file_close(struct dmt_file *f)
 	dmt_buf_free(&f->block);
 }
 
-/* An older copy of the file can have the same size. */
+/* Compare the last block's checksum, because an older copy of the file can have the same size. */
 static bool has_last_block(const struct dmt_extent *e)
 {
 	__u64 sum;
@@ -111,7 +111,10 @@ static const char *new_path(const struct dmt_file *f, char path[PATH_MAX + sizeo
 	return path;
 }
 
-/* After a failed sync, the kernel may have dropped the pages. The next commit writes them again. */
+/*
+ * Abandons the commit or rewrite. A failed sync cannot simply be repeated, because the kernel may
+ * have dropped the dirty pages. So the next commit truncates the file and writes the blocks again.
+ */
 static int cancel(struct dmt_file *f, int error)
 {
 	char path[PATH_MAX + sizeof(NEW_SUFFIX)];
@@ -256,8 +259,8 @@ static int end_rewrite(struct dmt_file *f, const char *aside)
 }
 
 /*
- * A sync that makes the file longer also writes the file system's journal, which takes three times
- * as long. So the file grows in advance. Space from fallocate() would need the journal too.
+ * Preallocates space by writing zeros. A sync that extends the file also writes the file system's
+ * journal, and takes three times as long. Space from fallocate() would need the journal, too.
  */
 static void reserve(struct dmt_file *f)
 {
@@ -269,12 +272,12 @@ static void reserve(struct dmt_file *f)
 	free(zeros);
 }
 
-int dmt_file_end(struct dmt_file *f, const struct dmt_step *step, const struct dmt_voters *voters,
-		 const char *aside)
+int dmt_file_end(struct dmt_file *f, const struct dmt_revision *rev,
+		 const struct dmt_voters *voters, const char *aside)
 {
 	int ret;
 
-	dmt_encode_origin(&f->block, step);
+	dmt_encode_origin(&f->block, rev);
 	dmt_encode_voters(&f->block, voters);
 	ret = write_block(f, DMT_BLOCK_COMMITS);
 	if (is_rewriting(f))
@@ -294,7 +297,9 @@ int dmt_file_settle(struct dmt_file *f)
 
 	if (f->in_header == f->synced.length)
 		return 0;
-	ret = write_header(f, &f->synced) ?: fdatasync(f->synced.fd) ? -errno : 0;
+	ret = write_header(f, &f->synced);
+	if (!ret && fdatasync(f->synced.fd))
+		ret = -errno;
 	if (ret)
 		return dmt_file_fail(f, ret, NULL);
 	f->in_header = f->synced.length;

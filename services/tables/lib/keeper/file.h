@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: a keeper's file, a snapshot followed by a log of commits. The format is in
+ * A keeper's table file: a snapshot followed by a log of commits. The format is in
  * Documentation/internals/table-protocol.rst.
  *
  * One thread at a time may use a file. Functions return 0, or -errno with a message in @why.
  */
-#ifndef LIBDMRING_TABLE_KEEPER_FILE_H
-#define LIBDMRING_TABLE_KEEPER_FILE_H
+#ifndef DMT_KEEPER_FILE_H
+#define DMT_KEEPER_FILE_H
 
 #include <limits.h>
 
@@ -19,9 +19,9 @@
 #define DMT_BLOCK_COMMITS 0x1U
 
 /**
- * struct dmt_extent - a file up to the end of a block
- * @last: where that block begins
- * @sum: its checksum, which covers the earlier ones too
+ * struct dmt_extent - the part of a file from its start to the end of a block
+ * @last: the offset of that last block
+ * @sum: the checksum of that block, which also covers all earlier blocks
  */
 struct dmt_extent {
 	int fd;
@@ -32,15 +32,15 @@ struct dmt_extent {
 
 /**
  * struct dmt_file - an open file
- * @name: of the table
- * @synced: up to the last commit
- * @size: of the file, which has only zeros after that, unless @tail is set
- * @tail: there may be other bytes after the last commit
- * @cut: when it was loaded, it ended in the middle of a block
- * @in_header: the length that the header vouches for
- * @open: what is being written; the descriptor is another one during a rewrite
- * @floor_fd: of the floor, from its last synced write; or -1
- * @block: the block that is being filled, with its head
+ * @name: the name of the table
+ * @synced: the part up to the end of the last complete commit
+ * @size: the size of the file. Only zeros follow @synced, unless @tail is set
+ * @tail: bytes of an unfinished commit may follow @synced
+ * @cut: the file ended in the middle of a block when it was loaded
+ * @in_header: the length that the header records; a shorter file is damaged
+ * @open: the part written so far, with the current commit; in a rewrite, it is of the new file
+ * @floor_fd: the descriptor of the floor file, or -1
+ * @block: the block that is being filled, including its header
  */
 struct dmt_file {
 	char path[PATH_MAX];
@@ -56,27 +56,36 @@ struct dmt_file {
 	char why[128];
 };
 
-/* A writer creates a missing file, and locks it. dmt_file_close() is due after a failure, too. */
+/* With @write, creates a missing file and locks it. Call dmt_file_close() even after a failure. */
 int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool write);
 void dmt_file_close(struct dmt_file *f);
-/* Sets the message; NULL selects the text of @error */
+/* Sets f->why to @why, or to the description of @error if @why is NULL. Returns @error. */
 int dmt_file_fail(struct dmt_file *f, int error, const char *why);
-/* The checksum of the block at @head, after a block with the checksum @before */
+/* Returns the checksum of the block at @head. @before is the checksum of the previous block. */
 __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before);
-/* Was it deleted, replaced, cut or overwritten by somebody else? */
+/* Returns true if somebody else has deleted, replaced, truncated or overwritten the file. */
 bool dmt_file_is_lost(const struct dmt_file *f);
 
-/* A commit is one call of begin, any number of add, and one of end. A failure cancels it. */
+/*
+ * To commit, call dmt_file_begin(), dmt_file_add() as needed, and dmt_file_end(). Errors cancel it.
+ */
 int dmt_file_begin(struct dmt_file *f, bool rewrite);
 int dmt_file_add(struct dmt_file *f, struct dmt_encoder *enc);
 /* A rewrite renames the old file to @aside, unless that is NULL. */
-int dmt_file_end(struct dmt_file *f, const struct dmt_step *step, const struct dmt_voters *voters,
-		 const char *aside);
-/* Record the length in the header, so that a shorter file counts as damaged */
+int dmt_file_end(struct dmt_file *f, const struct dmt_revision *rev,
+		 const struct dmt_voters *voters, const char *aside);
+/* Records the current length in the header, so that a shorter file is recognized as damaged. */
 int dmt_file_settle(struct dmt_file *f);
 int dmt_sync_directory(const char *path);
 
-/* read.c: an empty file leaves @s empty. -EBADMSG: it is damaged; -EINVAL: it is something else. */
+/* read.c: an empty file leaves @s empty. -EBADMSG: damaged; -EINVAL: not a file of this table */
 int dmt_file_load(struct dmt_file *f, struct dmt_state *s);
 
-#endif /* LIBDMRING_TABLE_KEEPER_FILE_H */
+#define DMT_FLOOR_SUFFIX	".floor"
+
+/* floor.c: the floor file beside @f, which reveals a lost or outdated table file */
+int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor);
+/* Without @sync, the new floor survives a crash of the keeper, but perhaps not a power failure. */
+int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync);
+
+#endif /* DMT_KEEPER_FILE_H */

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: the floor, a small file beside a keeper's file
+ * The floor file, a small file beside a keeper's table file
+ *
+ * The floor records how far the table file has got, and the latest epoch (restore of the table)
+ * that the keeper has promised to accept. It survives when the table file is deleted or put back
+ * from a backup. The keeper then knows that it has lost data, and which versions were already used.
+ * The floor is overwritten in place, which works even on a full disk.
  */
 #include <endian.h>
 #include <fcntl.h>
@@ -9,9 +14,9 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "floor.h"
+#include "file.h"
 
-/* Little-endian */
+/* The contents of the floor file. The numbers are little-endian. */
 struct image {
 	char magic[16];
 	__u64 version;
@@ -50,7 +55,9 @@ int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor)
 		*floor = (struct dmt_floor){
 			le64toh(image.version), le64toh(image.began), le64toh(image.mark),
 		};
-	/* A keeper that was killed may have written a promise, which this one will report. */
+	/*
+	 * The previous keeper may have died before its sync, and this one will vouch for the floor.
+	 */
 	ret = floor->version && fdatasync(fd) ? dmt_file_fail(f, -errno, NULL) : 0;
 	close(fd);
 	return ret;
@@ -66,13 +73,16 @@ static int write_image(int fd, const struct dmt_floor *floor)
 
 	image.sum = sum_of(&image);
 	len = pwrite(fd, &image, sizeof(image), 0);
-	return len == sizeof(image) ? 0 : len < 0 ? -errno : -ENOSPC;
+	if (len < 0)
+		return -errno;
+	return len == sizeof(image) ? 0 : -ENOSPC;
 }
 
-/* The file is opened again, because somebody may have deleted it. */
+/* Reopen the floor file for each synced write, because somebody may have deleted it. */
 static int write_and_sync(struct dmt_file *f, const struct dmt_floor *floor)
 {
 	bool is_new;
+	int ret;
 
 	if (f->floor_fd >= 0)
 		close(f->floor_fd);
@@ -80,8 +90,12 @@ static int write_and_sync(struct dmt_file *f, const struct dmt_floor *floor)
 	if (f->floor_fd < 0)
 		return -errno;
 	is_new = !lseek(f->floor_fd, 0, SEEK_END);
-	return write_image(f->floor_fd, floor) ?: fdatasync(f->floor_fd) ? -errno :
-	       is_new ? dmt_sync_directory(f->path) : 0;
+	ret = write_image(f->floor_fd, floor);
+	if (ret)
+		return ret;
+	if (fdatasync(f->floor_fd))
+		return -errno;
+	return is_new ? dmt_sync_directory(f->path) : 0;
 }
 
 int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: reading a keeper's file
+ * Reading a keeper's table file
  *
- * A power failure can tear the last commit, which was never reported. So a first pass finds the
- * last complete one, and a second pass loads up to there.
+ * A power failure can tear the last commit, which was then never acknowledged. So a first pass
+ * finds the end of the last complete commit, and a second pass loads the records up to there.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,9 @@
 #define BUFFER_SIZE	(4 * BLOCK_MAX)
 #define HEADER_USED	(sizeof(DMT_FILE_MAGIC) + DMRING_NAME_SIZE + 16)
 
-/* @data holds @len bytes of the file from offset @from on. @at is after the last block. */
+/*
+ * A buffered reader. @data caches @len bytes from offset @from. @at covers the valid blocks so far.
+ */
 struct scan {
 	struct dmt_extent at;
 	__u8 *data;
@@ -27,7 +29,7 @@ struct scan {
 	bool cut;	/* the file ends within the next block */
 };
 
-/* The next @len bytes, or NULL */
+/* Returns the @len bytes that follow s->at, or NULL if the file is too short or unreadable. */
 static const __u8 *peek(struct scan *s, size_t len)
 {
 	ssize_t n;
@@ -41,7 +43,7 @@ static const __u8 *peek(struct scan *s, size_t len)
 	return s->at.length + len <= s->from + s->len ? s->data + (s->at.length - s->from) : NULL;
 }
 
-/* Is the end of the file, which peek() has just reached, more than the zeros of a reserve? */
+/* peek() has hit the end of the file. Returns true if the rest is more than preallocated zeros. */
 static bool has_rest(const struct scan *s)
 {
 	size_t i = 0;
@@ -51,7 +53,7 @@ static bool has_rest(const struct scan *s)
 	return i < s->len;
 }
 
-/* Returns the block's flags, or -1 if there is no valid one */
+/* Returns 1 if the next block ends a commit, 0 for another valid block, and otherwise -1. */
 static int next_block(struct scan *s, struct dmt_reader *records)
 {
 	struct dmt_reader head = { .at = peek(s, DMT_BLOCK_HEAD) };
@@ -145,9 +147,12 @@ static int load_blocks(struct dmt_file *f, struct scan *s, struct dmt_state *sta
 
 	s->at.length = DMT_FILE_HEADER;
 	s->at.sum = 0;
-	while (!ret && (records.left || s->at.length < f->synced.length))
-		ret = records.left ? dmt_load_record(&loader, &records) :
-		      next_block(s, &records) < 0;
+	while (!ret && (records.left || s->at.length < f->synced.length)) {
+		if (records.left)
+			ret = dmt_load_record(&loader, &records);
+		else if (next_block(s, &records) < 0)
+			ret = -EBADMSG;
+	}
 	ret = ret ?: dmt_load_end(&loader);
 	if (ret == -ENOMEM)
 		return dmt_file_fail(f, ret, NULL);

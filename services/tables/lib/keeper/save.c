@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: what a keeper writes, and in which order
+ * The writes of a keeper's disk thread to its table file and its floor file
+ *
+ * d->taken is the state to store, and d->stored is the state that the table file holds. If the
+ * revisions between the two are still in memory, they are appended. Otherwise the file is
+ * rewritten. The floor file records how far the table file has got, so that a lost or old file is
+ * noticed.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,7 +14,7 @@
 
 #include "disk.h"
 
-#define LOG_MIN	(4 << 20)	/* bytes */
+#define LOG_MIN	(4 << 20)	/* bytes that are appended before a rewrite, at least */
 
 void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...)
 {
@@ -26,18 +31,18 @@ void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...)
 
 void dmt_offer_copy(struct dmt_offer *to, const struct dmt_offer *from)
 {
-	dmt_snapshot_set(&to->snapshot, from->snapshot.arena, from->snapshot.step);
+	dmt_snapshot_set(&to->snapshot, from->snapshot.arena, from->snapshot.rev);
 	to->store = from->store;
 	memcpy(&to->voters, &from->voters, dmt_voters_size(&from->voters));
 }
 
 void dmt_disk_describe_locked(const struct dmt_disk *d, struct dmt_bid *bid)
 {
-	const struct dmt_step *step = d->stored.snapshot.step;
+	const struct dmt_revision *rev = d->stored.snapshot.rev;
 
 	bid->flags = DMT_KEEPS | DMT_DISK | d->flags;
-	bid->id = step ? dmt_origin(step)->id : 0;
-	bid->version = step ? step->version : 0;
+	bid->id = rev ? dmt_origin(rev)->id : 0;
+	bid->version = rev ? rev->version : 0;
 	bid->floor = d->floor.version;
 	bid->voters = d->stored.voters;
 }
@@ -55,9 +60,9 @@ static int set_floor(struct dmt_disk *d, struct dmt_floor floor, bool sync)
 
 static int promise(struct dmt_disk *d)
 {
-	const struct dmt_step *step = d->stored.snapshot.step;
+	const struct dmt_revision *rev = d->stored.snapshot.rev;
 	struct dmt_floor floor = dmt_floor_promised(d->floor, &d->stored.voters,
-						    step ? step->version : 0,
+						    rev ? rev->version : 0,
 						    d->taken.voters.began);
 
 	return set_floor(d, floor, true);
@@ -66,37 +71,40 @@ static int promise(struct dmt_disk *d)
 static int raise_floor(struct dmt_disk *d, bool sync)
 {
 	struct dmt_floor floor = dmt_floor_raised(d->floor, &d->stored.voters,
-						  d->stored.snapshot.step->version);
+						  d->stored.snapshot.rev->version);
 
 	if (!memcmp(&floor, &d->floor, sizeof(floor)) && !(sync && d->floor_unsynced))
 		return 0;
 	return set_floor(d, floor, sync);
 }
 
-/* The last step in @arena up to @seq, or NULL if its steps begin later */
-static const struct dmt_step *seek(const struct dmt_arena *arena, __u64 seq)
+/* Returns the last revision in @arena up to @seq, or NULL if the arena has only later ones. */
+static const struct dmt_revision *seek(const struct dmt_arena *arena, __u64 seq)
 {
-	const struct dmt_step *next, *step = dmt_load(&arena->header->first);
+	const struct dmt_revision *next, *rev = dmt_load(&arena->header->first);
 
-	if (step->seq > seq)
+	if (rev->seq > seq)
 		return NULL;
-	while ((next = dmt_load(&step->next)) && next->seq <= seq)
-		step = next;
-	return step;
+	while ((next = dmt_load(&rev->next)) && next->seq <= seq)
+		rev = next;
+	return rev;
 }
 
-/* The steps from the file's to the offered one, in up to two arenas. False if some are missing. */
-static bool find_steps(const struct dmt_disk *d, struct dmt_encoder part[2])
+/*
+ * Sets @part to the revisions after d->stored up to d->taken. After a compaction they span two
+ * arenas. Returns false if some of them are no longer in memory.
+ */
+static bool find_revisions(const struct dmt_disk *d, struct dmt_encoder part[2])
 {
 	const struct dmt_snapshot *from = &d->stored.snapshot, *to = &d->taken.snapshot;
 
 	if (d->stored.store != d->taken.store)
 		return false;
-	part[0] = (struct dmt_encoder){ .dialect = DMT_FOR_FILE, .step = from->step };
-	part[0].last = from->arena == to->arena ? from->step : dmt_load(&from->arena->header->head);
-	part[1] = (struct dmt_encoder){ .dialect = DMT_FOR_FILE, .last = to->step };
-	part[1].step = from->arena == to->arena ? from->step : seek(to->arena, part[0].last->seq);
-	return part[1].step;
+	part[0] = (struct dmt_encoder){ .dialect = DMT_FOR_FILE, .rev = from->rev };
+	part[0].last = from->arena == to->arena ? from->rev : dmt_load(&from->arena->header->head);
+	part[1] = (struct dmt_encoder){ .dialect = DMT_FOR_FILE, .last = to->rev };
+	part[1].rev = from->arena == to->arena ? from->rev : seek(to->arena, part[0].last->seq);
+	return part[1].rev;
 }
 
 static int append(struct dmt_disk *d, struct dmt_encoder part[2])
@@ -104,28 +112,28 @@ static int append(struct dmt_disk *d, struct dmt_encoder part[2])
 	struct dmt_file *f = &d->file;
 
 	return dmt_file_begin(f, false) ?: dmt_file_add(f, &part[0]) ?: dmt_file_add(f, &part[1]) ?:
-	       dmt_file_end(f, d->taken.snapshot.step, &d->taken.voters, NULL);
+	       dmt_file_end(f, d->taken.snapshot.rev, &d->taken.voters, NULL);
 }
 
-/* Why the old file must be preserved, or NULL */
+/* Returns the suffix under which a rewrite must preserve the old file, or NULL to discard it. */
 static const char *find_suffix(const struct dmt_disk *d)
 {
-	const struct dmt_step *step = d->taken.snapshot.step;
+	const struct dmt_revision *rev = d->taken.snapshot.rev;
 	struct dmt_bid stored;
 
 	if (d->flags & DMT_DAMAGED)
 		return "damaged";
 	dmt_disk_describe_locked(d, &stored);
 	if (d->stored.store != d->taken.store &&
-	    dmt_is_superseded(&stored, dmt_origin(step)->id, step->version, &d->taken.voters))
+	    dmt_is_superseded(&stored, dmt_origin(rev)->id, rev->version, &d->taken.voters))
 		return "superseded";
 	return NULL;
 }
 
 static int rewrite(struct dmt_disk *d)
 {
-	const struct dmt_step *step = d->taken.snapshot.step;
-	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(step) };
+	const struct dmt_revision *rev = d->taken.snapshot.rev;
+	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(rev) };
 	const char *suffix = find_suffix(d);
 	struct dmt_file *f = &d->file;
 	char aside[PATH_MAX + 32];
@@ -136,7 +144,7 @@ static int rewrite(struct dmt_disk *d)
 		snprintf(aside, sizeof(aside), "%s.%s-%u", f->path, suffix ?: "", ++n);
 	} while (suffix && !access(aside, F_OK));
 	ret = dmt_file_begin(f, true) ?: dmt_file_add(f, &all) ?:
-	      dmt_file_end(f, step, &d->taken.voters, suffix ? aside : NULL);
+	      dmt_file_end(f, rev, &d->taken.voters, suffix ? aside : NULL);
 	if (!ret && d->flags & DMT_DAMAGED)
 		dmt_disk_log(d, "the damaged file is now %s", aside);
 	else if (!ret && suffix)
@@ -145,7 +153,7 @@ static int rewrite(struct dmt_disk *d)
 	return ret;
 }
 
-/* Commits wait if a majority rewrites at once, so each keeper picks another length. */
+/* Commits stall while a majority of the keepers rewrites, so each keeper picks a random length. */
 static void plan_rewrite(struct dmt_disk *d)
 {
 	__u64 log = MAX(d->file.synced.length, LOG_MIN);
@@ -153,22 +161,25 @@ static void plan_rewrite(struct dmt_disk *d)
 	d->rewrite_at = d->file.synced.length + log + dmt_random() % log;
 }
 
-/* A file that is only too long can wait for its rewrite, if the disk has no room for two. */
+/* A rewrite that only compacts the file may fail, as on a nearly full disk. Then append instead. */
 static int write_taken(struct dmt_disk *d)
 {
 	struct dmt_file *f = &d->file;
 	struct dmt_encoder part[2];
-	bool continues = find_steps(d, part), is_long = d->rewrite_at < f->synced.length;
+	bool continues = find_revisions(d, part), is_long = d->rewrite_at < f->synced.length;
 	__u64 length = f->synced.length;
 	int ret = -EAGAIN;
 
 	if (!continues || (is_long && d->rewrite_at))
 		ret = rewrite(d);
-	if (ret && f->synced.length != length)
+	if (ret && f->synced.length != length) {
+		/* The file was replaced, but its directory was not synced. Rewrite it again. */
 		d->rewrite_at = 1;
-	else if (!continues || is_long)
+		return ret;
+	}
+	if (!continues || is_long)
 		plan_rewrite(d);
-	return ret && continues && f->synced.length == length ? append(d, part) : ret;
+	return ret && continues ? append(d, part) : ret;
 }
 
 static void set_stored(struct dmt_disk *d, const struct dmt_offer *offer)
@@ -183,7 +194,7 @@ static void set_stored(struct dmt_disk *d, const struct dmt_offer *offer)
 	pthread_mutex_unlock(&d->lock);
 }
 
-/* Has this disk had the table before a restore that could not prove that it lost nothing? */
+/* Returns true if this keeper had stored the table before a restore that may have lost commits. */
 static bool follows_salvage(const struct dmt_disk *d)
 {
 	const struct dmt_voters *v = &d->taken.voters;
@@ -192,7 +203,7 @@ static bool follows_salvage(const struct dmt_disk *d)
 	       !(v->flags & DMT_NOSYNC);
 }
 
-/* Makes the next write a rewrite if somebody has deleted or changed the file */
+/* If somebody has deleted or changed the file, makes the next write a rewrite and returns true. */
 static bool notice_loss(struct dmt_disk *d)
 {
 	if (!dmt_file_is_lost(&d->file))
@@ -202,7 +213,10 @@ static bool notice_loss(struct dmt_disk *d)
 	return true;
 }
 
-/* The new commit would hide an earlier change, and the report must not count a deleted file. */
+/*
+ * Check the file before writing, because the new commit would hide that somebody has changed it.
+ * Check it again afterwards, because a commit to a deleted file must not be reported as stored.
+ */
 static int store(struct dmt_disk *d)
 {
 	int ret;
@@ -216,27 +230,30 @@ static int store(struct dmt_disk *d)
 		return ret;
 	if (follows_salvage(d))
 		dmt_disk_log(d, "the table restarted without a majority of intact files; %s",
-			     dmt_origin(d->taken.snapshot.step)->resumed ?
+			     dmt_origin(d->taken.snapshot.rev)->resumed ?
 			     "it may lack acknowledged commits" : "it is empty");
 	set_stored(d, &d->taken);
 	return 0;
 }
 
-/* What the other keepers have reported is stored too: it reveals a disk that comes back old. */
+/*
+ * With @settle, the file is also written if only the voters' progress has changed. A restore uses
+ * that record to notice when another keeper comes back with an old disk.
+ */
 static bool needs_writing(const struct dmt_disk *d, bool settle)
 {
 	const struct dmt_offer *from = &d->stored, *to = &d->taken;
 
-	if (from->store != to->store || from->snapshot.step->mark != to->snapshot.step->mark ||
+	if (from->store != to->store || from->snapshot.rev->mark != to->snapshot.rev->mark ||
 	    from->snapshot.arena != to->snapshot.arena || d->error)
 		return true;
 	return settle && (memcmp(&from->voters, &to->voters, dmt_voters_size(&to->voters)) ||
 			  dmt_file_is_lost(&d->file));
 }
 
-static int perform(struct dmt_disk *d, enum dmt_duty duty)
+static int perform(struct dmt_disk *d, enum dmt_disk_action action)
 {
-	switch (duty) {
+	switch (action) {
 	case DMT_PROMISE:
 		return promise(d);
 	case DMT_STORE:
@@ -253,13 +270,13 @@ static int perform(struct dmt_disk *d, enum dmt_duty duty)
 int dmt_disk_save(struct dmt_disk *d, bool settle)
 {
 	bool behind = needs_writing(d, settle);
-	enum dmt_duty duty;
+	enum dmt_disk_action action;
 	int ret;
 
 	do {
-		duty = dmt_next_duty(&d->floor, &d->taken.voters, behind, settle);
-		ret = perform(d, duty);
-		behind &= duty != DMT_STORE;
-	} while (!ret && duty <= DMT_STORE);
+		action = dmt_next_action(&d->floor, &d->taken.voters, behind, settle);
+		ret = perform(d, action);
+		behind &= action != DMT_STORE;
+	} while (!ret && action <= DMT_STORE);
 	return ret;
 }

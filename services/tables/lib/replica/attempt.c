@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: starting over, when a replica has lost the table or an attempt to get it fails
- */
+/* Starting over, when a replica has lost the table or an attempt to get a copy has failed */
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/param.h>
 
 #include "replica.h"
 
-#define ANSWER_MS	250	/* for the first piece; doubles with each attempt */
-#define PIECE_MS	1000	/* for each further one, likewise */
+#define ANSWER_MS	250	/* timeout for a copy's first piece; doubles with each attempt */
+#define PIECE_MS	1000	/* timeout for each further piece; doubles in the same way */
 #define DOUBLINGS	4U
 
 void dmt_replica_explain(struct dmt_replica *r, const char *fmt, ...)
@@ -23,7 +21,7 @@ void dmt_replica_explain(struct dmt_replica *r, const char *fmt, ...)
 
 void dmt_attempt_clear(struct dmt_attempt *a)
 {
-	dmt_buf_free(&a->intake.rest);
+	dmt_buf_free(&a->receiver.rest);
 	dmt_buf_free(&a->backlog);
 	memset(a, 0, sizeof(*a));
 }
@@ -35,7 +33,7 @@ void dmt_attempt_extend(struct dmt_replica *r)
 	r->attempt.deadline = dmt_deadline(ms << MIN(r->attempts, DOUBLINGS));
 }
 
-void dmt_attempt_again(struct dmt_replica *r)
+void dmt_attempt_restart(struct dmt_replica *r)
 {
 	dmt_attempt_clear(&r->attempt);
 	dmt_donor_cancel(&r->donor, 0);
@@ -63,9 +61,9 @@ void dmt_replica_fall_back_on(struct dmt_replica *r, struct dmt_arena *arena)
 	if (!(voters.flags & DMT_READABLE))
 		return;
 	dmt_snapshot_set(&r->fallback, arena, dmt_published(arena));
-	r->bid.id = dmt_origin(r->fallback.step)->id;
-	r->bid.version = r->fallback.step->version;
-	r->bid.floor = ((const struct dmt_step *)dmt_load(&arena->header->head))->version;
+	r->bid.id = dmt_origin(r->fallback.rev)->id;
+	r->bid.version = r->fallback.rev->version;
+	r->bid.floor = ((const struct dmt_revision *)dmt_load(&arena->header->head))->version;
 	r->bid.voters = voters;
 	r->flags |= DMT_CREATES;
 }
@@ -78,8 +76,8 @@ void dmt_replica_reset(struct dmt_replica *r, enum dmt_break how, int error, con
 		dmt_disk_withdraw(r->disk);
 	if (why)
 		dmt_replica_explain(r, "%s", why);
-	dmt_share_drop_all(&r->share, how == DMT_LOST && !error);
-	dmt_attempt_again(r);
+	dmt_server_drop_all(&r->server, how == DMT_LOST && !error);
+	dmt_attempt_restart(r);
 	dmt_round_open(&r->round, 0);
 	r->broken = MAX(r->broken, how);
 	r->error = error;

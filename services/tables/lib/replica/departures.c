@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: detection of unreported departures
+ * Detection of sessions whose members have left the ring without an event
  *
- * The kernel drops DMRING_EV_LEFT when many members leave while the ring is full or between two
- * views, and their leases would stay for ever. A status always goes with its member, so replicas
- * compare the two now and then. Statuses of other hosts may be late, or over their quota: a session
- * is ended only if it is missing in two audits, and has not answered a probe between them.
+ * The kernel drops DMRING_EV_LEFT if many members leave while the ring is full or between two
+ * views. The leases of those sessions would then never end. But a member's status always disappears
+ * with the member, so replicas periodically audit the sessions against the statuses. The statuses
+ * of other hosts may be late, or dropped by a quota. So a session is ended only if its status is
+ * missing in two audits, and it has not answered a PROBE between them.
  */
 #include "replica.h"
 
 #define AUDIT_MS	1000
-#define SLOWEST		10	/* times as long */
+#define PERIODS_MAX	10	/* the longest period between audits, in units of AUDIT_MS */
 
 static void mark_present(const struct dmt_presence *p, void *state)
 {
@@ -20,29 +21,32 @@ static void mark_present(const struct dmt_presence *p, void *state)
 		m->present = true;
 }
 
-/* One auditor is enough, but the oldest members may be the dead ones. */
+/*
+ * One auditor would suffice, but it may be dead itself. So all replicas audit, and each does so
+ * less often the more older replicas there are.
+ */
 static int period_ms(const struct dmt_replica *r)
 {
 	struct dmt_member *m;
 	int place = 1;
 
 	cds_list_for_each_entry(m, &r->state.members, list) {
-		if (m->session == r->session || place == SLOWEST)
+		if (m->session == r->session || place == PERIODS_MAX)
 			break;
 		place += !m->suspected && !(m->flags & DMT_CLIENT);
 	}
 	return place * AUDIT_MS;
 }
 
-static int judge(struct dmt_replica *r)
+static int probe_missing(struct dmt_replica *r)
 {
 	struct dmt_member *m;
 	int ret = 0;
 
 	cds_list_for_each_entry(m, &r->state.members, list) {
 		if (!ret && !m->present) {
-			ret = dmt_link_say(r->link, m->suspected ? DMT_GONE : DMT_PROBE,
-					   r->session, m->session);
+			ret = dmt_link_send_head(r->link, m->suspected ? DMT_GONE : DMT_PROBE,
+						 r->session, m->session);
 			r->probes += !ret && !m->suspected;
 		}
 		m->suspected = !ret && !m->present;
@@ -58,18 +62,22 @@ int dmt_audit(struct dmt_replica *r)
 	if (now_ns() < r->audit_at)
 		return 0;
 	if (r->audit_at && !r->probes)
-		ret = dmt_status_survey(r->link, mark_present, &r->state) ?: judge(r);
+		ret = dmt_status_survey(r->link, mark_present, &r->state) ?: probe_missing(r);
 	r->audit_at = dmt_deadline(period_ms(r));
 	return ret;
 }
 
-/* The time for an answer counts from the delivery. */
+/* Handles a delivered PROBE. The prober's period restarts, so the session has time to answer. */
 void dmt_audit_probed(struct dmt_replica *r, const struct dmt_msg *probe)
 {
 	r->ready_due |= probe->ref == r->session;
-	/* A client does not read the ring. If this answer cannot be sent, its leases are fenced. */
-	if (dmt_share_is_connected(&r->share, probe->ref))
-		dmt_link_say(r->link, DMT_READY, probe->ref, 1);
+	/*
+	 * A keeper answers for its connected clients, which do not read the ring. If sending fails,
+	 * the client's session ends, which is safe: nobody gets its locks until it has had time to
+	 * stop.
+	 */
+	if (dmt_server_is_connected(&r->server, probe->ref))
+		dmt_link_send_head(r->link, DMT_READY, probe->ref, 1);
 	if (probe->session == r->session && r->probes) {
 		r->probes--;
 		r->audit_at = 0;

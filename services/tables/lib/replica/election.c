@@ -1,29 +1,32 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: asking for a copy, and electing a founder if no replica is live
+ * Asking for a copy of the table, and electing a member to start the table if no replica is live
  *
- * Silence proves nothing: a replica may be stopped. So a table is founded only after every member
- * whose status shows it open has said, in the current round, that it has no live replica. The best
- * bidder then sends FOUND, which counts if the round is still open when that is delivered.
+ * A timeout cannot prove that no replica exists, because its process may be stopped. So the
+ * election waits for a BID from every member whose status shows that it has the table open. A BID
+ * says that its sender has no live replica, and describes the state that it could restore
+ * (r->fallback). The best bidder then sends FOUND. That counts only if no JOIN has opened a new
+ * round in the meantime.
  *
- * A durable table does not depend on that, because its disks have all acknowledged commits. Only
- * members that have to be told first are then waited for: holders of leases, and older libraries.
+ * A durable table has all acknowledged commits on its keepers' disks. After a grace period, its
+ * election therefore waits only for holders of leases and for members with older libraries.
  */
 #include <stdlib.h>
 
 #include "replica.h"
 
-/* Hosts repeat their members' statuses at the beginning of a view, and nothing marks the end. */
+/* After a view change, hosts resend their statuses, with no end marker. Wait this long for them. */
 #define SETTLE_MS	250
-#define GRACE_MS	2000	/* for members that the election does not need */
+/* how long a durable table waits for members that it does not need */
+#define GRACE_MS	2000
 
 /**
- * struct census - what statuses and bids say
- * @lenient: members that the election does not need are ignored
- * @leases: a member has had leases until now
- * @loaded: a member that has a live replica; session 0 for none
- * @silent: likewise one that has not bid
- * @bids: array of pointers to the bids of the members that are still there
+ * struct census - the members that have the table open, by their statuses and bids
+ * @lenient: the grace period is over, so only indispensable members are awaited
+ * @leases: some member's status shows that it owns leases or has just lost them
+ * @loaded: an awaited member that has a live replica; its session is 0 if there is none
+ * @silent: an awaited member that has not bid; its session is 0 if there is none
+ * @bids: an array of pointers to the bids of the members that are still on the ring
  */
 struct census {
 	const struct dmt_replica *replica;
@@ -34,7 +37,7 @@ struct census {
 	struct dmt_buf bids;
 };
 
-static bool has_sought(const struct dmt_replica *r, int ms)
+static bool has_waited(const struct dmt_replica *r, int ms)
 {
 	return ms >= 0 && r->seeking_since && now_ns() - r->seeking_since >= ms * 1000000ULL;
 }
@@ -83,13 +86,15 @@ bool dmt_round_has_local_keeper(const struct dmt_replica *r)
 	return false;
 }
 
-/* ---- introducing itself ---- */
+/* ---- sending JOIN and BID ---- */
 
 static int count_view(const struct dmt_link *l)
 {
 	struct dmt_ring_info info = { .hosts = 1 };
 
-	return (l->network ? dmt_ring_info(l->name, &info) : 0) ?: (int)info.hosts;
+	if (!l->network)
+		return 1;
+	return dmt_ring_info(l->name, &info) ?: (int)info.hosts;
 }
 
 /* Hosts that are down count too, because they may have the table on disk. */
@@ -100,7 +105,7 @@ static int count_hosts(const struct dmt_link *l)
 	return peers < 0 ? peers : peers + 1;
 }
 
-/* Brings r->bid and r->fallback up to date. @m: gets the rank and the flags */
+/* Updates r->bid and r->fallback, and fills in the sender's description in the JOIN or BID @m. */
 static void describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
 {
 	if (r->disk)
@@ -114,11 +119,11 @@ static void describe(struct dmt_replica *r, struct dmt_msg *m, int hosts)
 	m->join.flags = r->flags | r->bid.flags;
 	if (r->link->awaits_keeper || r->bid.flags & DMT_DAMAGED)
 		m->join.flags &= ~DMT_CREATES;
-	if (r->flags & DMT_KEEPS && has_sought(r, r->patience_ms))
+	if (r->flags & DMT_KEEPS && has_waited(r, r->patience_ms))
 		m->join.flags |= DMT_IMPATIENT;
 }
 
-/* @keeper: one of this library is running */
+/* Ignoring older libraries: @modern is set if a replica has the table, @keeper if a keeper runs. */
 struct donors {
 	bool modern;
 	bool keeper;
@@ -132,7 +137,7 @@ static void find_donors(const struct dmt_presence *p, void *arg)
 	found->keeper |= p->role == DMT_ROLE_KEEPER;
 }
 
-/* A keeper goes first, because its file has the voters. */
+/* A copy from an older library lacks the voters. Leave it to a keeper, whose file has them. */
 bool dmt_needs_legacy_copy(const struct dmt_replica *r)
 {
 	struct donors found = { 0 };
@@ -152,14 +157,14 @@ static int send_join(struct dmt_replica *r)
 	describe(r, &m, hosts);
 	m.join.flags |= live ? DMT_NO_COPY | DMT_SERVES : DMT_COPYING;
 	m.join.rank = live ? 0 : m.join.rank;
-	ret = dmt_link_introduce(r->link, &m, r->disk ? &r->bid : NULL);
+	ret = dmt_link_send_join(r->link, &m, r->disk ? &r->bid : NULL);
 	if (live)
 		dmt_snapshot_set(&r->fallback, NULL, NULL);
 	r->attempt.round = ret ? 0 : m.ref;
 	return ret;
 }
 
-/* The bid is repeated when it changes, so the last one delivered describes r->fallback. */
+/* Sends a BID whenever the bid has changed, so the last one delivered describes r->fallback. */
 static int send_bid(struct dmt_replica *r, int hosts)
 {
 	struct dmt_msg m = { .type = DMT_BID, .ref = r->round.id };
@@ -170,7 +175,7 @@ static int send_bid(struct dmt_replica *r, int hosts)
 	dmt_write_join(&now, &m.join);
 	dmt_write_bid(&now, &r->bid);
 	if (now.failed || now.len != sent->len || memcmp(now.data, sent->data, now.len)) {
-		ret = dmt_link_introduce(r->link, &m, &r->bid);
+		ret = dmt_link_send_join(r->link, &m, &r->bid);
 		r->round.unseen += !ret;
 	}
 	dmt_buf_free(sent);
@@ -181,7 +186,10 @@ static int send_bid(struct dmt_replica *r, int hosts)
 
 /* ---- deciding ---- */
 
-/* All see the statuses in one order, and so agree among equal bids. */
+/*
+ * Bids are collected in the order of the statuses. All members see that order, so they break ties
+ * alike.
+ */
 static void count_member(const struct dmt_presence *p, void *arg)
 {
 	struct census *c = arg;
@@ -199,20 +207,20 @@ static void count_member(const struct dmt_presence *p, void *arg)
 		c->silent = *p;
 }
 
-static int explain_verdict(struct dmt_replica *r, const struct dmt_verdict *v)
+static int explain_decision(struct dmt_replica *r, const struct dmt_decision *v)
 {
-	if (v->ruling == DMT_AWAIT_KEEPER) {
+	if (v->action == DMT_AWAIT_KEEPER) {
 		dmt_replica_explain(r,
 				    "waiting for the keeper on host %u, which may have a newer state",
 				    v->node);
-	} else if (v->ruling == DMT_AWAIT_DISK) {
+	} else if (v->action == DMT_AWAIT_DISK) {
 		dmt_replica_explain(r,
 				    "the file on host %u is missing, damaged or old, and too few are intact; put it back, or accept the loss with the keeper's option \"wait\"",
 				    v->node);
-	} else if (v->ruling == DMT_AWAIT_HOSTS) {
+	} else if (v->action == DMT_AWAIT_HOSTS) {
 		dmt_replica_explain(r,
 				    "waiting for a keeper on every host, because any may have the table on disk; to start with fewer, use the keeper's option \"wait\"");
-	} else if (v->ruling == DMT_AWAIT_REPAIR) {
+	} else if (v->action == DMT_AWAIT_REPAIR) {
 		dmt_replica_explain(r,
 				    "the file on host %u is damaged, and no running keeper has another; put a backup in its place, or move it away",
 				    v->node);
@@ -227,58 +235,64 @@ static int explain_verdict(struct dmt_replica *r, const struct dmt_verdict *v)
 	return 0;
 }
 
-/* All have bid */
+/* Called when all awaited members have bid. Sends FOUND if this member has won. */
 static int decide(struct dmt_replica *r, const struct census *c, int hosts)
 {
 	int ret = count_view(r->link);
 	struct dmt_ballot ballot = {
 		(void *)c->bids.data, c->bids.len / sizeof(*ballot.bid), hosts, ret,
-		has_sought(r, GRACE_MS),
+		has_waited(r, GRACE_MS),
 	};
-	struct dmt_verdict verdict = dmt_recovery_decide(&ballot);
+	struct dmt_decision decision = dmt_recovery_decide(&ballot);
 
 	if (ret < 0)
 		return ret;
-	if (verdict.ruling < DMT_CREATE)
-		return explain_verdict(r, &verdict);
-	if (verdict.winner->session != r->session) {
+	if (decision.action < DMT_CREATE)
+		return explain_decision(r, &decision);
+	if (decision.winner->session != r->session) {
 		dmt_replica_explain(r, "host %u will restore the table when all keepers are back",
-				    verdict.winner->node);
+				    decision.winner->node);
 		return 0;
 	}
-	dmt_recovery_found(&ballot, &verdict, clock_ns(CLOCK_REALTIME) / 1000, &r->round.voters);
-	ret = dmt_link_say(r->link, DMT_FOUND, r->session, r->round.id);
+	dmt_recovery_found(&ballot, &decision, clock_ns(CLOCK_REALTIME) / 1000, &r->round.voters);
+	ret = dmt_link_send_head(r->link, DMT_FOUND, r->session, r->round.id);
 	r->round.claimed = !ret;
 	r->round.fences = c->leases || ballot.in_view < ballot.hosts;
-	r->round.restores = verdict.ruling != DMT_CREATE;
+	r->round.restores = decision.action != DMT_CREATE;
 	return ret;
 }
 
-/* A new epoch has no leases, so their holder must have given them up before it bids. */
-static int take_part(struct dmt_replica *r, const struct census *c, bool stable)
+/*
+ * Bids, and decides once all bids are in. A restored table has no leases, so a holder of leases
+ * ends its session instead of bidding. @stable: all hosts have received this member's messages.
+ */
+static int bid_and_decide(struct dmt_replica *r, const struct census *c, bool stable)
 {
-	int hosts;
+	int hosts, ret;
 
-	/* Another JOIN would find no donor either, and only disturb the round. */
+	/* No replica can give a copy, so another JOIN would only restart the election. */
 	dmt_attempt_extend(r);
-	if (r->round.claimed || (r->link->network && !has_sought(r, SETTLE_MS)))
+	if (r->round.claimed || (r->link->network && !has_waited(r, SETTLE_MS)))
 		return 0;
-	if (dmt_status_lessee(r->link) == r->session) {
+	if (dmt_status_lease_session(r->link) == r->session) {
 		dmt_replica_explain(r, "no replica of the table is left");
 		r->broken = DMT_LOST;
 		return 0;
 	}
 	hosts = count_hosts(r->link);
-	return hosts < 0 ? hosts : send_bid(r, hosts) ?:
-	       c->silent.session || c->bids.failed || r->round.unseen || !stable ? 0 :
-	       decide(r, c, hosts);
+	if (hosts < 0)
+		return hosts;
+	ret = send_bid(r, hosts);
+	if (ret || c->silent.session || c->bids.failed || r->round.unseen || !stable)
+		return ret;
+	return decide(r, c, hosts);
 }
 
 static int elect(struct dmt_replica *r)
 {
 	struct census c = {
 		.replica = r,
-		.lenient = r->disk && dmt_is_durable(&r->bid) && has_sought(r, GRACE_MS),
+		.lenient = r->disk && dmt_is_durable(&r->bid) && has_waited(r, GRACE_MS),
 	};
 	bool stable = dmt_link_is_stable(r->link);
 	int ret = dmt_status_survey(r->link, count_member, &c);
@@ -289,12 +303,12 @@ static int elect(struct dmt_replica *r)
 				    "member %u on host %u has the table open but has not answered",
 				    awaited->member, awaited->node);
 	if (!ret && !c.loaded.session)
-		ret = take_part(r, &c, stable);
+		ret = bid_and_decide(r, &c, stable);
 	dmt_buf_free(&c.bids);
 	return ret;
 }
 
-int dmt_join_step(struct dmt_replica *r)
+int dmt_join_advance(struct dmt_replica *r)
 {
 	int ret = 0;
 
@@ -302,7 +316,9 @@ int dmt_join_step(struct dmt_replica *r)
 		ret = elect(r);
 	if (!left_ms(r->attempt.deadline) || r->round.bids.failed) {
 		dmt_round_open(&r->round, 0);
-		dmt_attempt_again(r);
+		dmt_attempt_restart(r);
 	}
-	return ret || r->attempt.round || now_ns() < r->join_at ? ret : send_join(r);
+	if (ret || r->attempt.round || now_ns() < r->join_at)
+		return ret;
+	return send_join(r);
 }

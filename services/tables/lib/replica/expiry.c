@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: what ends with time: entries with a time to live, and fences
+ * Timers of a replica: the expiry of entries, and the end of a fence
  *
- * Each replica counts a time to live on its own clock. One of them then deletes the entry by an
- * ordinary conditional transaction, so it expires at the same place in the order everywhere.
+ * Each replica counts a time to live on its own clock. One of them then deletes the entry with an
+ * ordinary conditional transaction, so the entry expires at the same point in the order everywhere.
+ * A fence blocks the locks of a vanished holder until that holder has had time to stop.
  */
 #include <sys/param.h>
 
 #include "replica.h"
 
-#define TURN_MS		1000	/* for the replica ahead of this one */
+#define TURN_MS		1000	/* the time that each older replica gets to delete an entry */
 #define TURNS_MAX	10
-#define BATCH_BYTES	16000U
+#define TXN_BYTES_MAX	16000U
 
-/* How long this replica leaves an expired entry to the older ones (ms) */
+/* Returns how long (ms) this replica leaves the deletion of an expired entry to older replicas. */
 static __u64 delay_ms(const struct dmt_replica *r)
 {
 	unsigned int turns = 0;
@@ -27,7 +28,7 @@ static __u64 delay_ms(const struct dmt_replica *r)
 	return turns * TURN_MS;
 }
 
-struct batch {
+struct expiry_txn {
 	struct dmt_buf msg;
 	size_t max;
 };
@@ -35,7 +36,7 @@ struct batch {
 static int add_deletion(const struct dmt_entry *e, void *arg)
 {
 	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = dmt_key(e), .number = e->version };
-	struct batch *b = arg;
+	struct expiry_txn *b = arg;
 	size_t before = b->msg.len;
 
 	dmt_write_op(&b->msg, &op);
@@ -49,7 +50,7 @@ static int add_deletion(const struct dmt_entry *e, void *arg)
 
 static int delete_expired(struct dmt_replica *r, __u64 now)
 {
-	struct batch b = { .max = MIN(BATCH_BYTES, dmring_max_msg(r->link->ring)) };
+	struct expiry_txn b = { .max = MIN(TXN_BYTES_MAX, dmring_max_msg(r->link->ring)) };
 	int ret;
 
 	dmt_write_head(&b.msg, DMT_TXN, r->session, 0);
@@ -72,7 +73,7 @@ int dmt_expire(struct dmt_replica *r)
 	return due > now ? (int)MIN(due - now, INT_MAX) : delete_expired(r, now);
 }
 
-static void show_fence(struct dmt_state *s)
+static void publish_fence(struct dmt_state *s)
 {
 	dmt_copy_words(dmt_state_arena(s)->header->status.fence, s->fence, sizeof(s->fence));
 }
@@ -86,11 +87,11 @@ void dmt_fence_update(struct dmt_replica *r)
 		dmring_quorum_get(r->link->ring, &quorum);
 		r->fence_until = boottime_ns() + DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL;
 		s->fence_raised = false;
-		show_fence(s);
+		publish_fence(s);
 	}
 	if (r->fence_until && boottime_ns() >= r->fence_until) {
 		r->fence_until = 0;
 		memset(s->fence, 0, sizeof(s->fence));
-		show_fence(s);
+		publish_fence(s);
 	}
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: one turn of a replica: sending, reading the ring, and publishing
+ * One iteration of a replica's loop: sending, reading the ring, and publishing to readers
  *
- * It never waits for room to send, because the room may depend on its own reading: what cannot be
- * sent stays due, and is tried again.
+ * The replica never waits for space to send, because that space may depend on its own reading. A
+ * message that cannot be sent stays pending, and the next iteration tries again. A stall is a state
+ * in which commits cannot become durable. Clients are local processes that map a keeper's arena.
  */
 #include <poll.h>
 #include <stdlib.h>
@@ -12,8 +13,8 @@
 #include "replica.h"
 
 #define RETRY_MS	10
-#define POLL_MS		50	/* no event tells that a status has changed */
-#define PENDING_MAX	65536	/* steps that wait for the disks */
+#define POLL_MS		50	/* statuses are polled, because a change raises no event */
+#define PENDING_MAX	65536	/* revisions that may wait for the disks before commits stall */
 
 static int load_kept(struct dmt_replica *r, const struct dmring_table_kept *kept)
 {
@@ -37,7 +38,10 @@ static void configure(struct dmt_replica *r, const struct dmring_table_opts *o)
 		   (o->flags & DMRING_TABLE_NOSYNC ? DMT_UNSYNCED : 0);
 	r->waits = o->flags & DMRING_TABLE_NOWAIT;
 	r->needs_keeper = r->link->scope != DMRING_PROCESS && dmt_conf_keeps(r->link->name);
-	r->patience_ms = o->file ? o->wait_ms ?: -1 : o->kept ? o->kept->wait_ms : -1;
+	if (o->file)
+		r->patience_ms = o->wait_ms ?: -1;
+	else
+		r->patience_ms = o->kept ? o->kept->wait_ms : -1;
 	dmt_replica_explain(r, "the ring is not delivering messages; see \"ringctl ring show\"");
 }
 
@@ -45,7 +49,7 @@ int dmt_replica_create(struct dmt_replica **replica, struct dmt_link *link,
 		       const struct dmring_table_opts *o)
 {
 	struct dmt_replica *r = calloc(1, sizeof(*r));
-	int ret;
+	int ret = 0;
 
 	if (!r)
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
@@ -53,8 +57,11 @@ int dmt_replica_create(struct dmt_replica **replica, struct dmt_link *link,
 	configure(r, o);
 	dmt_state_init(&r->state);
 	CDS_INIT_LIST_HEAD(&r->donor.copies);
-	dmt_share_open(&r->share, o->file);
-	ret = o->file ? dmt_disk_open(&r->disk, link, o) : o->kept ? load_kept(r, o->kept) : 0;
+	dmt_server_open(&r->server, o->file);
+	if (o->file)
+		ret = dmt_disk_open(&r->disk, link, o);
+	else if (o->kept)
+		ret = load_kept(r, o->kept);
 	*replica = r;
 	return ret ?: dmt_link_attach_reader(link);
 }
@@ -63,9 +70,9 @@ int dmt_replica_destroy(struct dmt_replica *r)
 {
 	struct dmt_disk *disk = r->disk;
 
-	dmt_share_close(&r->share);
+	dmt_server_close(&r->server);
 	dmt_link_detach_reader(r->link);
-	dmt_attempt_again(r);
+	dmt_attempt_restart(r);
 	dmt_round_open(&r->round, 0);
 	dmt_arena_put(r->fallback.arena);
 	dmt_buf_free(&r->scratch);
@@ -82,7 +89,7 @@ void dmt_replica_set_session(struct dmt_replica *r, __u64 session)
 	r->donor.in_flight = 0;
 	dmt_donor_cancel(&r->donor, 0);
 	if (r->phase != DMT_LIVE)
-		dmt_attempt_again(r);
+		dmt_attempt_restart(r);
 	dmt_attempt_clear(&r->attempt);
 	dmt_round_open(&r->round, 0);
 	r->attempts = 0;
@@ -109,7 +116,9 @@ static void reattach(struct dmt_replica *r)
 	}
 }
 
-/* The log may be overwritten under a slow reader, so only a copy that proved whole is used. */
+/*
+ * The kernel may overwrite a slow reader's message. So copy it, and then check that it was intact.
+ */
 static int receive_one(struct dmt_replica *r, int timeout_ms)
 {
 	struct dmt_buf *copy = &r->scratch;
@@ -123,16 +132,18 @@ static int receive_one(struct dmt_replica *r, int timeout_ms)
 	ret = copy->failed ? -ENOMEM : dmring_intact(r->link->reader);
 	if (!ret)
 		dmt_replica_deliver(r, m->type, DMT_BYTES(copy->data, copy->len));
-	/* DMRING_EV_GAP comes next */
+	/* An overwritten message is no error here: the next record is a DMRING_EV_GAP. */
 	return ret == -EOVERFLOW ? 0 : ret;
 }
 
-/* The handle deals with a break before the replica goes on. */
+/*
+ * Stops at a break in the sequence (r->broken), which the handle must see before further messages.
+ */
 static void receive(struct dmt_replica *r, int timeout_ms)
 {
 	int i, ret = 0;
 
-	for (i = 0; i < DMT_BATCH && !ret && !r->broken; i++)
+	for (i = 0; i < DMT_RECEIVE_MAX && !ret && !r->broken; i++)
 		ret = receive_one(r, i ? 0 : timeout_ms);
 	if (ret == -ENOTCONN)
 		reattach(r);
@@ -147,24 +158,32 @@ static int find_stall(const struct dmt_replica *r)
 	const struct dmt_state *s = &r->state;
 	__u64 pending = dmt_journal_head(&s->store.journal)->seq -
 			dmt_published(dmt_state_arena(s))->seq;
+	int stall = dmt_voters_stall(&s->voters);
 
 	if (r->needs_keeper && !s->voters.count)
 		return -EHOSTDOWN;
-	return dmt_voters_stall(&s->voters) ?: r->leaving ? -ESHUTDOWN :
-	       pending > PENDING_MAX ? -ENOBUFS : 0;
+	if (stall)
+		return stall;
+	if (r->leaving)
+		return -ESHUTDOWN;
+	return pending > PENDING_MAX ? -ENOBUFS : 0;
 }
 
-/* During a stall, clients also need the outcomes that are not durable; see result_of(). */
-static void show_status(struct dmt_replica *r)
+/*
+ * Copies the replica's status into the arena. During a stall nothing new is published, yet some
+ * commits end as soon as they are applied; see result_of(). So each new outcome then wakes all
+ * clients.
+ */
+static void publish_status(struct dmt_replica *r)
 {
 	struct dmt_state *s = &r->state;
 	struct dmt_status *status = &dmt_state_arena(s)->header->status;
 	int stall = find_stall(r);
 
-	if (stall != status->stall || (stall && s->stepped) ||
+	if (stall != status->stall || (stall && s->has_new_outcome) ||
 	    s->voters.flags != status->voters.flags)
-		s->store.bells = ~0ULL;
-	s->stepped = false;
+		s->store.futexes = ~0ULL;
+	s->has_new_outcome = false;
 	dmt_copy_words(&status->voters, &s->voters, dmt_voters_size(&s->voters));
 	store_relaxed(&status->heartbeat, boottime_ns() / 1000000);
 	store_relaxed(&status->skipped, r->skipped);
@@ -172,7 +191,10 @@ static void show_status(struct dmt_replica *r)
 	store_relaxed(&status->stall, stall);
 }
 
-/* The fence comes first: a reader that sees a lock released must also see that. */
+/*
+ * Update the fence before publishing. It blocks the locks of a holder that may still be running, so
+ * a reader that sees such a lock released must also see the fence.
+ */
 static void publish(struct dmt_replica *r)
 {
 	struct dmt_state *s = &r->state;
@@ -181,19 +203,19 @@ static void publish(struct dmt_replica *r)
 		dmt_disk_offer(r->disk, s, r->listed ? r->session : 0);
 	dmt_fence_update(r);
 	dmt_store_publish(&s->store, dmt_voters_visible(&s->voters));
-	show_status(r);
-	if (r->share.count)
-		dmt_arena_ring(dmt_state_arena(s), s->store.bells);
-	s->store.bells = 0;
-	dmt_share_update(&r->share, s);
+	publish_status(r);
+	if (r->server.count)
+		dmt_arena_notify(dmt_state_arena(s), s->store.futexes);
+	s->store.futexes = 0;
+	dmt_server_update(&r->server, s);
 }
 
 /* ---- sending ---- */
 
-/* Returns how long it may sleep (ms), or an error */
+/* Sends the pending messages of a live replica. Returns how long it may sleep (ms), or -errno. */
 static int serve(struct dmt_replica *r)
 {
-	int ret = r->ready_due ? dmt_link_say(r->link, DMT_READY, r->session, 0) : 0;
+	int ret = r->ready_due ? dmt_link_send_head(r->link, DMT_READY, r->session, 0) : 0;
 	__u64 now = r->fence_until ? boottime_ns() : 0;
 
 	r->ready_due = ret;
@@ -201,34 +223,45 @@ static int serve(struct dmt_replica *r)
 	      dmt_expire(r);
 	if (ret >= 0 && r->fence_until)
 		ret = MIN((__u64)ret, (MAX(r->fence_until, now) - now) / 1000000 + 1);
-	return r->share.due ? MIN(ret, POLL_MS) : ret;
+	return r->server.due ? MIN(ret, POLL_MS) : ret;
 }
 
-/* After the status, which keeps later joiners from taking an older library's copy too */
+/*
+ * Sends READY for a tentative copy, which came from an older library. The caller has already set
+ * the status to "loaded", so that later joiners do not take such a copy too. Returns like serve().
+ */
 static int claim_copy(struct dmt_replica *r)
 {
 	struct dmt_attempt *a = &r->attempt;
-	int ret = a->tentative && !a->claimed ? dmt_link_say(r->link, DMT_READY, r->session, 0) : 0;
+	int ret = 0;
 
+	if (a->tentative && !a->claimed)
+		ret = dmt_link_send_head(r->link, DMT_READY, r->session, 0);
 	a->claimed = a->tentative && !ret;
-	return ret ?: a->claimed && a->replayed == a->backlog.len ? POLL_MS : 0;
+	if (ret)
+		return ret;
+	return a->claimed && a->replayed == a->backlog.len ? POLL_MS : 0;
 }
 
 static int send_due(struct dmt_replica *r)
 {
 	struct dmt_presence self = {
-		.session = r->session, .socket = r->share.id,
+		.session = r->session, .socket = r->server.id,
 		.loaded = r->phase == DMT_LIVE || r->attempt.tentative,
 		.role = r->disk ? DMT_ROLE_KEEPER : DMT_ROLE_REPLICA,
 	};
 	int ret = dmt_status_announce(r->link, self);
 
-	if (ret || r->phase == DMT_REPLAYING)
-		return ret ?: claim_copy(r);
-	return r->listed ? serve(r) : dmt_join_step(r) ?: POLL_MS;
+	if (ret)
+		return ret;
+	if (r->phase == DMT_REPLAYING)
+		return claim_copy(r);
+	if (r->listed)
+		return serve(r);
+	return dmt_join_advance(r) ?: POLL_MS;
 }
 
-/* Returns how long it may sleep (ms) */
+/* Sends pending messages, and compacts or indexes. Returns how long the replica may sleep (ms). */
 static int work(struct dmt_replica *r)
 {
 	int ret = send_due(r), busy = 0;
@@ -246,7 +279,11 @@ static int work(struct dmt_replica *r)
 	}
 	if (busy < 0)
 		dmt_replica_reset(r, DMT_LOST, busy, "out of memory for the replica");
-	return busy ? 0 : ret == -EAGAIN ? RETRY_MS : ret < 0 ? POLL_MS : ret;
+	if (busy)
+		return 0;
+	if (ret == -EAGAIN)
+		return RETRY_MS;
+	return ret < 0 ? POLL_MS : ret;
 }
 
 void dmt_replica_run(struct dmt_replica *r, int timeout_ms)
@@ -254,12 +291,15 @@ void dmt_replica_run(struct dmt_replica *r, int timeout_ms)
 	int sleep_ms = work(r);
 
 	receive(r, MIN(timeout_ms, sleep_ms));
-	dmt_replica_replay(r, 8 * DMT_BATCH);
+	dmt_replica_replay(r, 8 * DMT_RECEIVE_MAX);
 	if (r->phase == DMT_LIVE)
 		publish(r);
 }
 
-/* A joiner that has asked this replica may have no other source. Clients await their outcomes. */
+/*
+ * Stay until all copies are sent, because a joiner may have no other source. A keeper with clients
+ * also stays until their commits are durable, unless commits are stalled.
+ */
 bool dmt_replica_may_leave(const struct dmt_replica *r)
 {
 	const struct dmt_arena *arena = dmt_state_arena(&r->state);
@@ -267,6 +307,6 @@ bool dmt_replica_may_leave(const struct dmt_replica *r)
 	if (r->phase != DMT_LIVE)
 		return true;
 	return r->donor.copies.next == &r->donor.copies &&
-	       (!r->share.count || dmt_voters_stall(&r->state.voters) ||
+	       (!r->server.count || dmt_voters_stall(&r->state.voters) ||
 		dmt_published(arena) == dmt_journal_head(&r->state.store.journal));
 }

@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: a replica's handling of messages and events
+ * A replica's handling of the ring's messages and events
+ *
+ * A live replica applies them to its state at once. A joiner has sent JOIN, and a donor sends it a
+ * copy of the table as of that JOIN. The joiner queues what is delivered meanwhile in a backlog,
+ * replays it after the copy, and sends READY. If no replica is live, the members send BIDs, and the
+ * winner starts the table with FOUND. A keeper is a replica that stores the table in a file. Voters
+ * are the keepers that commits wait for.
  */
 #include "replica.h"
 
-/* A joiner gives up when its backlog exceeds this and four times what it has copied (bytes). */
+/*
+ * A joiner starts over when its backlog exceeds this size plus four times the bytes copied so far.
+ */
 #define BACKLOG_MAX	0x4000000
-#define KEEPER_FIRST_MS	200	/* for the statuses to show that the keeper is getting the table */
+#define KEEPER_FIRST_MS	200	/* delays a JOIN, so that this host's keeper gets the copy first */
 
 static void out_of_memory(struct dmt_replica *r)
 {
@@ -15,8 +23,10 @@ static void out_of_memory(struct dmt_replica *r)
 
 static void go_live(struct dmt_replica *r)
 {
-	/* ahead of any commit if there is room, so that the committer is counted as a replica */
-	r->ready_due = dmt_link_say(r->link, DMT_READY, r->session, 0);
+	/*
+	 * Send READY before any commit of this handle, so that it already counts as a replica then.
+	 */
+	r->ready_due = dmt_link_send_head(r->link, DMT_READY, r->session, 0);
 	dmt_attempt_clear(&r->attempt);
 	dmt_snapshot_set(&r->fallback, NULL, NULL);
 	r->bid = (struct dmt_bid){ 0 };
@@ -24,10 +34,12 @@ static void go_live(struct dmt_replica *r)
 	r->listed = r->state.version;
 }
 
-/* ---- the state machine's input, at once or from the backlog ---- */
+/* ---- input of the state machine, applied at once or from the backlog ---- */
 
-/* @ret: what the state machine has said */
-static void conclude(struct dmt_replica *r, int ret)
+/*
+ * Handles the state machine's result @ret, and notices if this replica's own session was removed.
+ */
+static void check_result(struct dmt_replica *r, int ret)
 {
 	const char *why = "the other replicas declared this handle dead";
 
@@ -44,14 +56,16 @@ static void conclude(struct dmt_replica *r, int ret)
 	}
 }
 
-/* Does the sender look for the outcome in this replica's arena? */
+/*
+ * Returns true if the sender of the transaction @m looks for its outcome in this replica's arena.
+ */
 static bool is_awaited_here(const struct dmt_replica *r, const struct dmt_msg *m)
 {
 	const struct dmt_member *sender;
 
 	if (!m->ref || m->session == r->session)
 		return m->ref;
-	sender = r->share.count ? dmt_state_member(&r->state, m->session) : NULL;
+	sender = r->server.count ? dmt_state_member(&r->state, m->session) : NULL;
 	return sender && sender->node == r->link->node;
 }
 
@@ -62,14 +76,14 @@ static void apply_txn(struct dmt_replica *r, const struct dmt_msg *m)
 		out_of_memory(r);
 }
 
-static void welcome(struct dmt_replica *r, const struct dmt_msg *m)
+static void admit_joiner(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	if (m->session == r->session && r->phase == DMT_LIVE && m->ref == r->attempt.round) {
 		r->listed = r->state.version;
 		r->attempt.round = 0;
 	}
-	if (r->share.id && m->join.flags & DMT_CLIENT && m->join.node == r->link->node)
-		dmt_share_admit(&r->share, &r->state, m);
+	if (r->server.id && m->join.flags & DMT_CLIENT && m->join.node == r->link->node)
+		dmt_server_admit(&r->server, &r->state, m);
 }
 
 static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
@@ -86,15 +100,16 @@ static void apply_join(struct dmt_replica *r, const struct dmt_msg *m)
 	dmt_donor_cancel(&r->donor, m->session);
 	ret = dmt_state_join(&r->state, m->session, &m->join, &bid);
 	if (!ret)
-		welcome(r, m);
+		admit_joiner(r, m);
 	if (!ret && dmt_state_donor(&r->state, &m->join) == r->session)
 		ret = dmt_donor_start(&r->donor, &r->state, m);
-	conclude(r, ret);
+	check_result(r, ret);
 }
 
 /*
- * Each replica that takes an older library's copy derives voters of its own. The first to send
- * READY keeps them, and the others ask again, for a copy from that one.
+ * A copy from an older library lacks the voters, so each joiner derives its own, and they may
+ * differ. The joiner whose READY is delivered first keeps its copy. Every other one discards its
+ * tentative copy, and asks again to get the copy of that first joiner.
  */
 static void apply_ready(struct dmt_replica *r, const struct dmt_msg *m)
 {
@@ -104,7 +119,7 @@ static void apply_ready(struct dmt_replica *r, const struct dmt_msg *m)
 	if (m->session == r->session)
 		r->attempt.tentative = false;
 	else if (r->attempt.tentative && sender && sender->flags & DMT_MODERN)
-		dmt_attempt_again(r);
+		dmt_attempt_restart(r);
 }
 
 static void apply_stored(struct dmt_replica *r, const struct dmt_msg *m)
@@ -122,7 +137,7 @@ static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 	else if (m->type == DMT_JOIN)
 		apply_join(r, m);
 	else if (m->type == DMT_GONE)
-		conclude(r, dmt_state_gone(&r->state, m));
+		check_result(r, dmt_state_gone(&r->state, m));
 	else if (m->type == DMT_READY)
 		apply_ready(r, m);
 	else
@@ -136,9 +151,9 @@ static void apply_event(struct dmt_replica *r, struct dmt_bytes bytes)
 	memcpy(&ev, bytes.data, sizeof(ev));
 	bytes = DMT_BYTES(bytes.data + sizeof(ev), bytes.len - sizeof(ev));
 	if (ev.what == DMRING_EV_LEFT)
-		conclude(r, dmt_state_left(&r->state, ev.node, ev.arg));
+		check_result(r, dmt_state_left(&r->state, ev.node, ev.arg));
 	else
-		conclude(r, dmt_state_view(&r->state, bytes));
+		check_result(r, dmt_state_view(&r->state, bytes));
 }
 
 static void postpone(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes)
@@ -151,9 +166,9 @@ static void postpone(struct dmt_replica *r, unsigned int type, struct dmt_bytes 
 	dmt_write_bytes(&a->backlog, bytes, 4);
 	if (a->backlog.failed) {
 		out_of_memory(r);
-	} else if (a->backlog.len > BACKLOG_MAX + 4 * a->intake.offset) {
+	} else if (a->backlog.len > BACKLOG_MAX + 4 * a->receiver.offset) {
 		dmt_replica_explain(r, "the table changes faster than it can be copied");
-		dmt_attempt_again(r);
+		dmt_attempt_restart(r);
 	}
 }
 
@@ -186,24 +201,28 @@ void dmt_replica_replay(struct dmt_replica *r, unsigned int count)
 	}
 }
 
-/* ---- what is never postponed ---- */
+/* ---- messages that are handled at once, even while a copy is arriving ---- */
 
-/* An older library may answer too, but its copy lacks the voters and the times to live. */
+/*
+ * Returns true if @m is a piece of the copy that this joiner uses. The first piece selects the
+ * donor. A DMT_COPY from an older library lacks the voters and the times to live, so it is a last
+ * resort.
+ */
 static bool is_awaited(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	struct dmt_attempt *a = &r->attempt;
 
 	if (r->phase > DMT_LOADING || !a->placed || m->ref != a->round)
 		return false;
-	if (!a->intake.donor && (m->type == DMT_STREAM || a->takes_legacy)) {
-		a->intake.donor = m->session;
-		a->intake.loader = (struct dmt_loader){
-			.state = &r->state, .shared = r->share.id,
-			.known = r->fallback.step ? dmt_root(r->fallback.step) : NULL,
+	if (!a->receiver.donor && (m->type == DMT_STREAM || a->takes_legacy)) {
+		a->receiver.donor = m->session;
+		a->receiver.loader = (struct dmt_loader){
+			.state = &r->state, .shared = r->server.id,
+			.known = r->fallback.rev ? dmt_root(r->fallback.rev) : NULL,
 			.dialect = m->type == DMT_STREAM ? DMT_FOR_REPLICA : DMT_FOR_LEGACY,
 		};
 	}
-	return a->intake.donor == m->session;
+	return a->receiver.donor == m->session;
 }
 
 static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
@@ -215,7 +234,7 @@ static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
 		r->donor.in_flight--;
 	if (!is_awaited(r, m))
 		return;
-	ret = dmt_intake_add(&r->attempt.intake, m->body);
+	ret = dmt_receiver_add(&r->attempt.receiver, m->body);
 	r->phase = ret > 0 ? DMT_REPLAYING : DMT_LOADING;
 	dmt_attempt_extend(r);
 	dmt_replica_explain(r, "the table is still being copied");
@@ -225,10 +244,10 @@ static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
 	if (ret == -ENOMEM)
 		out_of_memory(r);
 	else if (ret < 0)
-		dmt_attempt_again(r);
+		dmt_attempt_restart(r);
 }
 
-static void found(struct dmt_replica *r)
+static void start_table(struct dmt_replica *r)
 {
 	struct dmt_snapshot old = r->round.restores ? r->fallback : (struct dmt_snapshot){ 0 };
 	struct dmt_join self = {
@@ -236,7 +255,7 @@ static void found(struct dmt_replica *r)
 		.flags = r->flags | r->bid.flags | r->link->flags | DMT_SERVES,
 	};
 
-	if (dmt_state_found(&r->state, old, &r->round.voters, r->share.id) ||
+	if (dmt_state_found(&r->state, old, &r->round.voters, r->server.id) ||
 	    dmt_state_join(&r->state, r->session, &self, &r->bid)) {
 		out_of_memory(r);
 		return;
@@ -258,9 +277,9 @@ static void take_found(struct dmt_replica *r, const struct dmt_msg *m)
 	if (r->phase != DMT_SEEKING)
 		dmt_replica_reset(r, DMT_LOST, 0, "another member has recreated the table");
 	else if (r->attempt.placed && own)
-		found(r);
+		start_table(r);
 	else if (r->attempt.placed)
-		dmt_attempt_again(r);
+		dmt_attempt_restart(r);
 }
 
 static void take_vote(struct dmt_replica *r, const struct dmt_msg *m)
@@ -273,7 +292,7 @@ static void take_vote(struct dmt_replica *r, const struct dmt_msg *m)
 		take_found(r, m);
 }
 
-/* Returns whether it is the one after which this member's copy begins */
+/* Returns true if @m is this joiner's own current JOIN. Its backlog starts after that message. */
 static bool take_join(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	dmt_round_open(&r->round, m->ref);

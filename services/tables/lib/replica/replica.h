@@ -1,46 +1,71 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: a replica, which applies the ring's messages to an arena
+ * A replica, which applies the ring's messages to a table in an arena. Only the table's thread uses
+ * it.
  *
- *   SEEKING --first piece--> COPYING --last piece--> REPLAYING --backlog applied--> LIVE
+ *   SEEKING --first piece--> LOADING --last piece--> REPLAYING --backlog applied--> LIVE
  *      '--------------------------------its own FOUND--------------------------------^
  *
- * Whatever breaks the sequence of messages leads back to SEEKING. A keeper's replica and a private
- * one differ only in having a disk and clients. Used only by the table's thread.
+ * A joiner sends JOIN, and a live replica (the donor) sends it a copy in pieces. If no replica is
+ * live, the members send BIDs, and the winner starts the table with FOUND. Any break in the
+ * sequence of messages leads back to SEEKING. A keeper's replica also has a disk and serves local
+ * clients.
  */
-#ifndef LIBDMRING_TABLE_REPLICA_REPLICA_H
-#define LIBDMRING_TABLE_REPLICA_REPLICA_H
+#ifndef DMT_REPLICA_REPLICA_H
+#define DMT_REPLICA_REPLICA_H
 
 #include "../keeper/disk.h"
-#include "../keeper/share.h"
-#include "transfer.h"
+#include "../keeper/server.h"
 
-#define DMT_BATCH	64	/* messages between two looks at what is due */
+#define DMT_RECEIVE_MAX	64	/* messages that are read before the replica sends and publishes */
 
 enum dmt_phase {
-	DMT_SEEKING,	/* has no copy, and none has begun to arrive */
+	DMT_SEEKING,	/* has no table, and no piece of a copy has arrived */
 	DMT_LOADING,
 	DMT_REPLAYING,	/* applies what was delivered during the copy */
 	DMT_LIVE,
 };
 
-/* What a break in the sequence means for the session */
+/* What a break in the sequence of messages means for the handle's session */
 enum dmt_break {
 	DMT_INTACT,
-	DMT_GAP,	/* it may have lasted */
-	DMT_LOST,	/* it has ended, or must end */
+	DMT_GAP,	/* messages were missed, but the session may still exist */
+	DMT_LOST,	/* the session has ended, or the handle must end it */
 };
 
 /**
- * struct dmt_attempt - one JOIN; begins as zeros
- * @round: of the JOIN, 0 until that is sent
- * @placed: the JOIN has been delivered: the copy is of that place in the order
- * @takes_legacy: an older library's copy will do
- * @tentative: it has such a copy, and its READY has not been delivered
- * @claimed: that READY is sent
- * @deadline: for the next piece (ns)
- * @backlog: what was delivered since the JOIN
- * @replayed: bytes of @backlog that are applied
+ * struct dmt_donor - the copies that a replica is sending
+ * @copies: a round-robin queue; each copy sends one piece in its turn
+ * @in_flight: the number of pieces that were sent and have not been delivered yet
+ */
+struct dmt_donor {
+	struct cds_list_head copies;
+	unsigned int in_flight;
+};
+
+/**
+ * struct dmt_receiver - a copy that is being received
+ * @donor: the session that sends the copy, or 0 before the first piece
+ * @rest: the start of a record whose end is in a later piece
+ * @offset: the number of bytes received
+ */
+struct dmt_receiver {
+	struct dmt_loader loader;
+	__u64 donor;
+	struct dmt_buf rest;
+	__u64 offset;
+};
+
+/**
+ * struct dmt_attempt - one attempt to get a copy of the table; starts as all zeros
+ * @round: the random number in the JOIN; 0 until the JOIN is sent
+ * @placed: the JOIN has been delivered; the copy shows the table at that point
+ * @takes_legacy: a copy from an older library is acceptable
+ * @tentative: such a copy is loaded, but counts only if our READY is delivered first
+ * @claimed: that READY has been sent
+ * @deadline: the next piece must arrive by this time (ns)
+ * @backlog: the messages and events that were delivered after the JOIN
+ * @replayed: the number of bytes of @backlog that have been applied
  */
 struct dmt_attempt {
 	__u64 round;
@@ -49,20 +74,20 @@ struct dmt_attempt {
 	bool tentative;
 	bool claimed;
 	__u64 deadline;
-	struct dmt_intake intake;
+	struct dmt_receiver receiver;
 	struct dmt_buf backlog;
 	size_t replayed;
 };
 
 /**
- * struct dmt_round - the election of a founder that the latest JOIN has opened
- * @id: 0 once a copy, a founder or a view has closed it
- * @bids: array of struct dmt_bid, one for each session
+ * struct dmt_round - the election of a member that starts the table; each JOIN opens a new round
+ * @id: the number in that JOIN; 0 once a copy, a FOUND or a view change has closed the round
+ * @bids: an array of struct dmt_bid, with the latest bid of each session
  * @sent: the BID that this member has sent last, or empty
- * @unseen: its BIDs that have not been delivered
- * @claimed: it has sent FOUND, to begin with @voters
- * @restores: and with the entries of its fallback
- * @fences: while the holder of a lock may still be at work
+ * @unseen: the number of this member's BIDs that have not been delivered yet
+ * @claimed: this member has sent FOUND, and will start the table with @voters
+ * @restores: it will start with the entries of dmt_replica.fallback, instead of an empty table
+ * @fences: it will block all locks for a while, because an old holder may still be working
  */
 struct dmt_round {
 	__u64 id;
@@ -76,31 +101,31 @@ struct dmt_round {
 };
 
 /**
- * struct dmt_replica - times are in ns
+ * struct dmt_replica - the state of a replica; times are in ns
  * @flags: DMT_CREATES, DMT_KEEPS and DMT_UNSYNCED
- * @needs_keeper: DMT_CONF names a keeper, so commits wait while there is none
- * @waits: a handle that does not find the table keeps looking
- * @patience_ms: of a keeper, for the other keepers; negative for no limit
- * @disk: of a keeper with a file; otherwise NULL
- * @session: its handle's
+ * @needs_keeper: DMT_CONF names a keeper for this table, so commits wait while none is known
+ * @waits: if no table exists, keep looking instead of failing with -ESRCH
+ * @patience_ms: how long a keeper waits for the other keepers; negative for no limit
+ * @disk: the disk thread of a keeper with a file; otherwise NULL
+ * @session: the current session of the handle that runs this replica
  * @join_at: no JOIN is sent before this time
  * @leaving: the handle is being closed
- * @listed: once the state lists @session, the table's version at that time; otherwise 0
+ * @listed: the table's version when @session was added to the state; 0 while it is not listed
  * @error: why the replica has ended, or 0
- * @broken: since the handle has last cleared it
- * @own_round: of the session's latest JOIN that was delivered
- * @why: it is not live
- * @fallback: the best state that it has while it is not live
+ * @broken: the worst break since the handle last reset this field
+ * @own_round: the number in the latest JOIN of @session that was delivered
+ * @why: the error message that explains why the replica is not live
+ * @fallback: the state that this member could restore while it is not live
  * @bid: describes @fallback
- * @attempts: that have failed in this session
+ * @attempts: the number of failed attempts to get a copy in this session
  * @seeking_since: when the first JOIN was delivered in this session and view, or 0
- * @ready_due: READY is to be sent
- * @audit_at: time of the next audit
- * @probes: of the audit that are on their way
- * @expiring: a transaction that deletes expired entries is on its way
- * @fence_until: by CLOCK_BOOTTIME; 0 while no key is fenced
- * @skipped: foreign messages
- * @scratch: the message in hand
+ * @ready_due: a READY message still has to be sent
+ * @audit_at: when to look next for sessions whose members have vanished
+ * @probes: the number of PROBE messages that were sent and have not been delivered
+ * @expiring: our transaction that deletes expired entries has not been delivered yet
+ * @fence_until: when blocked locks become available, by CLOCK_BOOTTIME; 0 if none is blocked
+ * @skipped: the number of messages on the ring that were not table messages
+ * @scratch: a private copy of the message that is being applied
  */
 struct dmt_replica {
 	struct dmt_link *link;
@@ -109,7 +134,7 @@ struct dmt_replica {
 	bool waits;
 	int patience_ms;
 	struct dmt_disk *disk;
-	struct dmt_share share;
+	struct dmt_server server;
 
 	__u64 session;
 	__u64 join_at;
@@ -139,53 +164,70 @@ struct dmt_replica {
 	struct dmt_buf scratch;
 };
 
-/* loop.c. 0, or -errno and a message. @o: the handle's options */
+/* loop.c: @o are the handle's options. Returns 0, or -errno and sets the error message. */
 int dmt_replica_create(struct dmt_replica **r, struct dmt_link *link,
 		       const struct dmring_table_opts *o);
-/* -errno and a message if a keeper's file lacks the latest changes */
+/* Returns -errno with an error message if a keeper's file lacks the latest changes. */
 int dmt_replica_destroy(struct dmt_replica *r);
-/* The old session has ended. A live replica stays live. */
+/* Switches to a new @session after the old one has ended. A live replica keeps its table. */
 void dmt_replica_set_session(struct dmt_replica *r, __u64 session);
-/* Send what is due, wait up to @timeout_ms for messages, apply them, and publish the result */
+/*
+ * Sends pending messages, waits up to @timeout_ms for input, applies it, and publishes the result.
+ */
 void dmt_replica_run(struct dmt_replica *r, int timeout_ms);
-/* While @leaving: does nobody depend on it any more? */
+/* Returns true if the replica can be closed, because no joiner or client is waiting for it. */
 bool dmt_replica_may_leave(const struct dmt_replica *r);
 
-/* replica.c. @type: DMRING_REC_* */
+/* replica.c: handles one record from the ring. @type is DMRING_REC_DATA or DMRING_REC_EVENT. */
 void dmt_replica_deliver(struct dmt_replica *r, unsigned int type, struct dmt_bytes bytes);
-/* Apply up to @count records of the backlog */
+/* Applies up to @count records of the backlog, and goes live after the last one. */
 void dmt_replica_replay(struct dmt_replica *r, unsigned int count);
 
 /* attempt.c */
 void dmt_replica_explain(struct dmt_replica *r, const char *fmt, ...)
 	__attribute((format(printf, 2, 3)));
-/* Restore from the published state of @arena, if that is readable and there is no disk */
+/* Makes the published state of @arena the fallback. A keeper with a file bids that file instead. */
 void dmt_replica_fall_back_on(struct dmt_replica *r, struct dmt_arena *arena);
-/* The sequence of messages is broken. With an @error, the replica ends. @why may be NULL. */
+/* Drops the table and returns to SEEKING. With an @error, the replica ends. @why may be NULL. */
 void dmt_replica_reset(struct dmt_replica *r, enum dmt_break how, int error, const char *why);
 void dmt_attempt_clear(struct dmt_attempt *a);
-/* The JOIN or a piece has come: wait for more */
+/* Restarts the timeout of the current attempt, after its JOIN or a piece has been delivered. */
 void dmt_attempt_extend(struct dmt_replica *r);
-void dmt_attempt_again(struct dmt_replica *r);
-/* 0 closes the round */
+void dmt_attempt_restart(struct dmt_replica *r);
+/* Forgets all bids, and opens the round @id. An @id of 0 leaves no round open. */
 void dmt_round_open(struct dmt_round *round, __u64 id);
 
 /* election.c */
 void dmt_round_add_bid(struct dmt_replica *r, const struct dmt_msg *m);
 /* Has a keeper of this host bid in the round? */
 bool dmt_round_has_local_keeper(const struct dmt_replica *r);
-/* Will no replica of this library have the table, unless this one takes an older one's copy? */
+/* Returns true if only older libraries have the table, and this member should take their copy. */
 bool dmt_needs_legacy_copy(const struct dmt_replica *r);
-/* While it is not listed: send what is due. -ESRCH there is no table; errors of the link */
-int dmt_join_step(struct dmt_replica *r);
+/* Sends the next JOIN, BID or FOUND while the session is not listed. -ESRCH: no table exists. */
+int dmt_join_advance(struct dmt_replica *r);
 
-/* departures.c: while live, at least once a second; errors of the link */
+/* transfer.c: starts a copy of the current state @s for the sender of @join. May return -ENOMEM. */
+int dmt_donor_start(struct dmt_donor *d, const struct dmt_state *s, const struct dmt_msg *join);
+/* Cancels the copy for the session @joiner, or all copies if @joiner is 0. */
+void dmt_donor_cancel(struct dmt_donor *d, __u64 joiner);
+/*
+ * Sends pieces until the limit of pieces in flight is reached. Returns errors of dmt_link_send().
+ */
+int dmt_donor_send(struct dmt_donor *d, const struct dmt_state *s, struct dmt_link *l,
+		   __u64 session);
+
+/* Loads the body of a COPY or STREAM. Returns 1 if the copy is complete, 0, -EBADMSG or -ENOMEM. */
+int dmt_receiver_add(struct dmt_receiver *in, struct dmt_reader piece);
+
+/* departures.c: a live replica calls this at least once a second. Returns errors of sending. */
 int dmt_audit(struct dmt_replica *r);
 void dmt_audit_probed(struct dmt_replica *r, const struct dmt_msg *probe);
 
-/* expiry.c: while live. Returns the time until it is due again (ms), or an error of the link */
+/*
+ * expiry.c: deletes expired entries. Returns the time until the next call is due (ms), or -errno.
+ */
 int dmt_expire(struct dmt_replica *r);
-/* Start and end the wait for holders that were cut off */
+/* Starts and ends the period in which the locks of a vanished holder cannot be taken. */
 void dmt_fence_update(struct dmt_replica *r);
 
-#endif /* LIBDMRING_TABLE_REPLICA_REPLICA_H */
+#endif /* DMT_REPLICA_REPLICA_H */

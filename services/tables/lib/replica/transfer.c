@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: state transfer
+ * State transfer: a live replica (the donor) sends a copy of the table to a joining one
  *
- * A copy is a stream of records, cut into pieces anywhere, so that an entry need not fit a message:
- * those get smaller as a ring gains hosts. The donor encodes it piece by piece from a snapshot.
+ * A copy is a stream of records, which is cut into pieces at any byte. An entry thus need not fit
+ * into one message, whose maximum size shrinks as a ring gains hosts. The donor encodes each piece
+ * from a snapshot just before sending it.
  */
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "transfer.h"
+#include "replica.h"
 
-#define PIECE_SIZE	16000U		/* two fit the input space */
+#define PIECE_SIZE	16000U		/* bytes; two pieces fit into the default input space */
 #define PIECE_HEAD	(DMT_HEAD_SIZE + 8)
-#define WINDOW		8		/* pieces; commits wait behind no more than these */
+#define WINDOW		8		/* pieces in flight; a commit queues behind at most these */
 
 /**
- * struct copy - one that is being given
- * @arena: which @encoder reads; a reference
- * @encoded: and not sent yet
- * @offset: bytes sent
- * @complete: DMT_REC_END is encoded
+ * struct copy - a copy that this replica is sending
+ * @arena: the arena that @encoder reads; holds a reference
+ * @encoded: the bytes that are encoded but not sent yet
+ * @offset: the number of bytes sent
+ * @complete: the last record, DMT_REC_END, has been encoded
  */
 struct copy {
 	struct cds_list_head list;
@@ -96,7 +97,7 @@ int dmt_donor_send(struct dmt_donor *d, const struct dmt_state *s, struct dmt_li
 		struct copy *c = cds_list_first_entry(&d->copies, struct copy, list);
 		int ret;
 
-		/* A joiner whose copy fails here asks the next donor. */
+		/* It is safe to drop a copy: its joiner times out, and asks the next donor. */
 		if (c->encoded.failed || !dmt_state_member(s, c->joiner)) {
 			free_copy(c);
 			continue;
@@ -113,7 +114,7 @@ int dmt_donor_send(struct dmt_donor *d, const struct dmt_state *s, struct dmt_li
 	return 0;
 }
 
-int dmt_intake_add(struct dmt_intake *in, struct dmt_reader piece)
+int dmt_receiver_add(struct dmt_receiver *in, struct dmt_reader piece)
 {
 	struct dmt_reader r;
 	size_t left;

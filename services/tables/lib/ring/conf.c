@@ -2,9 +2,10 @@
 /*
  * Lookup of a table's keeper in dmring.conf
  *
- * Until that keeper has started, nothing on the ring shows that the table exists. A missed keeper
- * lets a program create an empty table in place of the stored one. So the lookup also accepts files
- * that the programs reject: it ignores other lines, invalid text and stray non-ASCII characters.
+ * Until the keeper has started, nothing on the ring shows that the table exists. If this lookup
+ * missed the keeper, a program could create an empty table in place of the stored one. So the
+ * lookup also accepts files that ringctl rejects: it ignores other lines, invalid text and
+ * non-ASCII characters.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: a handle's membership of its ring
- */
+/* The connection of a table handle to its ring: attaching, and sending the table's messages */
 #include <stdlib.h>
 #include <linux/dmring_netlink.h>
 
 #include "link.h"
 
-/* Process scope keeps each sender's order only; one sender at a time makes that a total order. */
+/*
+ * A table needs a total order, but a ring of process scope orders only the messages of each sender.
+ * Letting one thread of the process send at a time makes the order total.
+ */
 static pthread_mutex_t process_order = PTHREAD_MUTEX_INITIALIZER;
 
 static int attach(const struct dmt_link *l, struct dmring **ring, __u32 flags)
@@ -124,7 +125,7 @@ int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg)
 	return ret == -EMSGSIZE ? dmt_link_send(l, msg) : ret;
 }
 
-/* It fails only when the member is detached, which the table's thread finds out by reading. */
+/* Submitting fails only if the member is detached. The table's thread detects that by itself. */
 void dmt_link_flush(struct dmt_link *l)
 {
 	if (!l->network)
@@ -142,7 +143,7 @@ static int send_and_free(struct dmt_link *l, struct dmt_buf *msg)
 	return ret;
 }
 
-int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref)
+int dmt_link_send_head(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref)
 {
 	struct dmt_buf msg = { 0 };
 
@@ -150,7 +151,7 @@ int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 re
 	return send_and_free(l, &msg);
 }
 
-int dmt_link_introduce(struct dmt_link *l, const struct dmt_msg *m, const struct dmt_bid *bid)
+int dmt_link_send_join(struct dmt_link *l, const struct dmt_msg *m, const struct dmt_bid *bid)
 {
 	struct dmt_join join = m->join;
 	struct dmt_buf msg = { 0 };
@@ -170,7 +171,7 @@ bool dmt_link_is_stable(struct dmt_link *l)
 	return !l->network || dmring_stable(l->ring) == dmring_sent(l->ring);
 }
 
-/* If this fails, the thread still looks up within a second. */
+/* A failed wake-up is harmless, because the table's thread never sleeps longer than a second. */
 void dmt_link_wake(struct dmt_link *l)
 {
 	pthread_mutex_lock(&l->lock);

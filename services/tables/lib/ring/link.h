@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: a handle's membership of its ring
+ * The connection of a table handle to its ring
  *
- * The session belongs to a member that only sends, and so is never evicted as a slow reader. A
- * replica reads the ring through a second member.
+ * A handle attaches up to two members. The first only sends, and so is never evicted as a slow
+ * reader. It carries the handle's session, which owns the handle's leases. If the handle runs a
+ * replica of the table, the second member reads the ring for that replica. The first member also
+ * publishes a status, which tells the other handles that this one has the table open.
  */
-#ifndef LIBDMRING_TABLE_RING_LINK_H
-#define LIBDMRING_TABLE_RING_LINK_H
+#ifndef DMT_RING_LINK_H
+#define DMT_RING_LINK_H
 
 #include <pthread.h>
 
@@ -15,7 +17,7 @@
 #define DMT_CONF	"/etc/dmring.conf"
 #define DMT_WHY_SIZE	256
 
-/* What the kernel says about a ring. @hosts: in its view */
+/* What the kernel reports about a ring. @hosts is the number of hosts in the current view. */
 struct dmt_ring_info {
 	__u32 node;
 	__u32 hosts;
@@ -24,17 +26,17 @@ struct dmt_ring_info {
 };
 
 enum dmt_role {
-	DMT_ROLE_LEGACY,	/* a handle of a library without DMT_MODERN */
+	DMT_ROLE_LEGACY,	/* a handle of an older library, whose status has no role */
 	DMT_ROLE_CLIENT,
 	DMT_ROLE_REPLICA,
 	DMT_ROLE_KEEPER,
 };
 
 /**
- * struct dmt_presence - a member of the ring that has the table open, by its status
- * @socket: names a keeper's socket, or is 0
- * @loaded: it has a live replica
- * @leases: it may own leases, or has lost some and has not had the table since
+ * struct dmt_presence - the parsed status of a handle that has the table open
+ * @socket: the ID in the name of a keeper's socket; 0 for other roles
+ * @loaded: the handle has a replica with the current table
+ * @leases: the handle may own leases, or may not have noticed yet that it lost them
  */
 struct dmt_presence {
 	__u64 session;
@@ -48,22 +50,22 @@ struct dmt_presence {
 
 /**
  * struct dmt_link - invariant after dmt_link_open(), except for what @lock protects
- * @lock: protects the sending side of @ring, @status, @lessee, and changes of @reader
- * @ring: the session's member; the table's thread is its receiving side
- * @reader: the replica's member, or NULL; belongs to the table's thread
- * @status: what the member's status shows
- * @lessee: the session for which @status shows leases, or 0
- * @flags: what every introduction has: DMT_MODERN, and perhaps DMT_GUARDED
- * @network: it has other hosts, or may have
- * @tentative: what is delivered here may yet be lost with this host (order total)
- * @awaits_keeper: it was to create the table, but leaves that to the keeper in DMT_CONF
+ * @lock: protects the sending side of @ring, @status, @lease_session, and changes of @reader
+ * @ring: the member that carries the session; only the table's thread receives from it
+ * @reader: the member that the replica reads, or NULL; belongs to the table's thread
+ * @status: the status that @ring has published last
+ * @lease_session: the session for which @status shows leases, or 0
+ * @flags: the flags that every JOIN and BID gets: DMT_MODERN, and perhaps DMT_GUARDED
+ * @network: the ring has scope network
+ * @tentative: the ring has order total, so a delivered message may still be lost with this host
+ * @awaits_keeper: the caller asked to create the table, but DMT_CONF names a keeper that will
  */
 struct dmt_link {
 	pthread_mutex_t lock;
 	struct dmring *ring;
 	struct dmring *reader;
 	struct dmt_presence status;
-	__u64 lessee;
+	__u64 lease_session;
 	char *name;
 	char *device;
 	__u32 scope;
@@ -74,43 +76,43 @@ struct dmt_link {
 	bool awaits_keeper;
 };
 
-/* conf.c: false also if the file cannot be read */
+/* conf.c: returns true if DMT_CONF is readable and configures a keeper for table @name. */
 bool dmt_conf_keeps(const char *name);
 
-/* netlink.c: 0, or -errno and a message */
+/* netlink.c: returns 0, or -errno and sets the error message. */
 int dmt_ring_info(const char *name, struct dmt_ring_info *info);
-/* The number of other hosts that the ring has addresses of, or -errno */
+/* Returns the number of other hosts that are configured for the ring, or -errno. */
 int dmt_ring_peers(const char *name);
 
-/* dmt_link_close() is due after a failure, too. */
+/* Call dmt_link_close() even if dmt_link_open() fails. */
 int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_table_opts *o);
 int dmt_link_close(struct dmt_link *l);
 
-/* Any thread. Results of dmring_send(), which never waits */
+/* Any thread may send. These functions never block, and return the results of dmring_send(). */
 int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg);
-/* The same, but between hosts the message may wait for dmt_link_flush() */
+/* Like dmt_link_send(), but on a network ring the message may stay until dmt_link_flush(). */
 int dmt_link_queue(struct dmt_link *l, const struct dmt_buf *msg);
 void dmt_link_flush(struct dmt_link *l);
-/* A message that has only a head */
-int dmt_link_say(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref);
-/* A JOIN or BID. The link fills in the node and the member. @bid may be NULL. */
-int dmt_link_introduce(struct dmt_link *l, const struct dmt_msg *m, const struct dmt_bid *bid);
+/* Sends a message without a body. */
+int dmt_link_send_head(struct dmt_link *l, enum dmt_type type, __u64 session, __u64 ref);
+/* Sends @m, a JOIN or BID, with this link's node ID, member ID and flags. @bid may be NULL. */
+int dmt_link_send_join(struct dmt_link *l, const struct dmt_msg *m, const struct dmt_bid *bid);
 /* Has every host received all that this member has sent? */
 bool dmt_link_is_stable(struct dmt_link *l);
-/* Interrupt the reader's wait, if there is a reader */
+/* Wakes the table's thread if it is waiting for a message from @reader. */
 void dmt_link_wake(struct dmt_link *l);
 
-/* The table's thread. Attach the reader, in place of one that was evicted; and detach it */
+/* Only for the table's thread. Attaching again replaces a reader that was evicted. */
 int dmt_link_attach_reader(struct dmt_link *l);
 void dmt_link_detach_reader(struct dmt_link *l);
 
-/* status.c, any thread. Publish session, role, socket and @loaded, unless they are current. */
+/* status.c, for any thread: publishes @p as the status if its session, role or @loaded is new. */
 int dmt_status_announce(struct dmt_link *l, struct dmt_presence p);
-/* Publish that @session may own leases, before it takes one. 0: no session does. */
-int dmt_status_set_lessee(struct dmt_link *l, __u64 session);
-__u64 dmt_status_lessee(struct dmt_link *l);
-/* Calls @fn for all that have announced themselves; 0 or -errno */
+/* Publishes that @session may own leases. Call it before taking a lease. 0 withdraws that. */
+int dmt_status_set_leases(struct dmt_link *l, __u64 session);
+__u64 dmt_status_lease_session(struct dmt_link *l);
+/* Calls @fn for each handle on the ring that has published a status. Returns 0 or -errno. */
 int dmt_status_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *p, void *arg),
 		      void *arg);
 
-#endif /* LIBDMRING_TABLE_RING_LINK_H */
+#endif /* DMT_RING_LINK_H */

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: netlink queries about a ring
- */
+/* Netlink queries about a table's ring: its order, its scope and its hosts */
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 #include <linux/genetlink.h>
@@ -26,7 +24,7 @@ static void begin(union packet *p, __u16 family, __u8 command)
 	genl->version = DMRING_GENL_VERSION;
 }
 
-/* Send @p, and call @fn for the attributes of the answer */
+/* Sends the request @p, and calls @fn for each attribute of the reply, which overwrites @p. */
 static int ask(struct mnl_socket *nl, union packet *p, mnl_attr_cb_t fn, void *arg)
 {
 	ssize_t len = mnl_socket_sendto(nl, p, p->head.nlmsg_len);
@@ -67,7 +65,7 @@ static int take_ring(const struct nlattr *attr, void *info)
 	return mnl_attr_parse_nested(attr, take_field, info);
 }
 
-/* Begins @p as @command, with the ring's name in the attribute @name_attr of a @nest */
+/* Builds the request @command in @p. The ring's @name goes into @name_attr, nested in @nest. */
 static int begin_for_ring(struct mnl_socket *nl, union packet *p, __u8 command, __u16 nest,
 			  __u16 name_attr, const char *name)
 {

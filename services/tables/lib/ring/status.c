@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: the statuses by which handles know of each other
+ * The member statuses through which the handles of a table know of each other
+ *
+ * A status reads "table session ID ROLE [SOCKET] [leases]". Its state is 1 if the replica is
+ * loaded.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -44,7 +47,7 @@ int dmt_status_announce(struct dmt_link *l, struct dmt_presence p)
 	return ret;
 }
 
-int dmt_status_set_lessee(struct dmt_link *l, __u64 session)
+int dmt_status_set_leases(struct dmt_link *l, __u64 session)
 {
 	struct dmt_presence p;
 	int ret = 0;
@@ -52,26 +55,26 @@ int dmt_status_set_lessee(struct dmt_link *l, __u64 session)
 	pthread_mutex_lock(&l->lock);
 	p = l->status;
 	p.leases = session;
-	/* If the session has ended, its transaction is rejected anyway. */
+	/* An ended session needs no status: the replicas reject its attempt to take a lease. */
 	if (!session || session == p.session) {
 		ret = p.leases == l->status.leases ? 0 : publish_locked(l, p);
-		l->lessee = ret ? l->lessee : session;
+		l->lease_session = ret ? l->lease_session : session;
 	}
 	pthread_mutex_unlock(&l->lock);
 	return ret;
 }
 
-__u64 dmt_status_lessee(struct dmt_link *l)
+__u64 dmt_status_lease_session(struct dmt_link *l)
 {
 	__u64 session;
 
 	pthread_mutex_lock(&l->lock);
-	session = l->lessee;
+	session = l->lease_session;
 	pthread_mutex_unlock(&l->lock);
 	return session;
 }
 
-/* Advances *@text if it starts with @word */
+/* If *@text starts with @word, advances *@text past that word and returns true. */
 static bool skip(const char **text, const char *word)
 {
 	if (strncmp(*text, word, strlen(word)))

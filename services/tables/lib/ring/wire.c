@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: the message format
- */
+/* Encoding and parsing of the messages that the replicas of a table exchange */
 #include "wire.h"
 
-#define MAGIC	0x62746d89	/* "\x89mtb": no text begins like that */
+#define MAGIC	0x62746d89	/* "\x89mtb" is not valid UTF-8, so no text message matches */
 
 void dmt_write_head(struct dmt_buf *b, enum dmt_type type, __u64 session, __u64 ref)
 {
@@ -62,11 +60,11 @@ void dmt_read_bid(const struct dmt_msg *m, struct dmt_bid *bid)
 	bid->flags = m->join.flags;
 }
 
-/* What an operation has after its key */
+/* The fields that follow the key in each kind of operation */
 #define NUMBER	0x1
 #define COUNT	0x2
 #define VALUE	0x4
-#define ANY_KEY	0x8	/* it is a prefix, or unused */
+#define ANY_KEY	0x8	/* not a field: the key is a prefix or unused, so it may be empty */
 
 static const __u8 fields[] = {
 	[DMT_OP_EXPECT] = NUMBER,

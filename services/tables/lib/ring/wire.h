@@ -1,49 +1,56 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libdmring: tables: the message format, see Documentation/internals/table-protocol.rst */
-#ifndef LIBDMRING_TABLE_RING_WIRE_H
-#define LIBDMRING_TABLE_RING_WIRE_H
+/*
+ * The messages that the replicas of a table exchange; see
+ * Documentation/internals/table-protocol.rst
+ *
+ * Each message has a type, its sender's session and a number "ref". A new member sends JOIN to ask
+ * for a copy of the table. Each JOIN also opens a round, in which the members without a table can
+ * elect one of them to restore it.
+ */
+#ifndef DMT_RING_WIRE_H
+#define DMT_RING_WIRE_H
 
 #include "../rules/recovery.h"
 
 #define DMT_FORMAT	1
 #define DMT_HEAD_SIZE	24
-/* No table gets this far. Calls return versions as int64_t, so a copy or file must stay below. */
+/* Calls return versions as int64_t, so a copy or a file with a higher version is rejected. */
 #define DMT_VERSION_MAX	0x4000000000000000ULL
 
-/* Libraries without DMT_MODERN skip the types after PROBE. */
+/* Older libraries (without DMT_MODERN) ignore the types after DMT_PROBE. */
 enum dmt_type {
-	DMT_TXN = 1,	/* ref: the sender's number for it; operations */
-	DMT_JOIN,	/* ref: the round that it opens; struct dmt_join */
-	DMT_COPY,	/* ref: the joiner's round; an offset, and a piece of the table */
-	DMT_READY,	/* the sender can give copies; with a ref, it is only alive */
-	DMT_GONE,	/* ref: a session that has ended */
-	DMT_BID,	/* ref: a round; struct dmt_join */
-	DMT_FOUND,	/* ref: the round that the sender has won */
-	DMT_PROBE,	/* ref: a session that is to show by READY that it lives */
-	DMT_STREAM,	/* as COPY, with all kinds of records */
-	DMT_STORED,	/* ref: a keeper's mark; the epoch, and an errno */
+	DMT_TXN = 1,	/* a transaction; ref is the sender's number for it */
+	DMT_JOIN,	/* ref is a new, random round; a struct dmt_join follows */
+	DMT_COPY,	/* an offset and a piece of the table, for the joiner of round ref */
+	DMT_READY,	/* the sender can give copies; a non-zero ref only proves it alive */
+	DMT_GONE,	/* the session ref has ended */
+	DMT_BID,	/* the state that the sender could restore in round ref */
+	DMT_FOUND,	/* the sender has won round ref, and starts the table */
+	DMT_PROBE,	/* the session ref must answer with READY if it is alive */
+	DMT_STREAM,	/* like COPY, but with the records that older libraries lack */
+	DMT_STORED,	/* a keeper has stored up to position ref; an epoch and errno follow */
 };
 
-/* Libraries without DMT_MODERN skip a transaction that has an operation after DEL. */
+/* Older libraries ignore a whole transaction if it has an operation after DMT_OP_DEL. */
 enum dmt_opcode {
-	DMT_OP_EXPECT = 1,	/* key, version */
-	DMT_OP_RANGE,		/* prefix, and its summary in number and count */
+	DMT_OP_EXPECT = 1,	/* a condition: the key has the version in @number */
+	DMT_OP_RANGE,		/* a condition: the prefix has this newest version and count */
 	DMT_OP_PUT,		/* key, value */
 	DMT_OP_LEASE,		/* key, value */
 	DMT_OP_DEL,		/* key */
 	DMT_OP_EXPIRING,	/* key, time to live (ms), value */
 	DMT_OP_DEL_PREFIX,	/* prefix */
-	DMT_OP_ADVANCE,		/* a version to reach */
-	DMT_OP_FORGET,		/* a keeper's node ID; the only operation of its transaction */
+	DMT_OP_ADVANCE,		/* raises the table's version to at least @number */
+	DMT_OP_FORGET,		/* removes the keeper on node @count; must be the only operation */
 };
 
 /**
- * struct dmt_join - a member introduces itself
- * @rank: version of the state that it could restore, 0 for none
- * @node: its host
- * @member: its id there
- * @flags: DMT_CREATES and the others
- * @attempt: how often it has asked for a copy in vain
+ * struct dmt_join - the sender's description of itself in a JOIN or BID
+ * @rank: the version of the state that the sender could restore, or 0 for none
+ * @node: the node ID of its host
+ * @member: its member ID on that host
+ * @flags: DMT_CREATES and the other session flags of recovery.h
+ * @attempt: the number of its earlier JOINs that brought no copy
  */
 struct dmt_join {
 	__u64 rank;
@@ -53,7 +60,7 @@ struct dmt_join {
 	__u32 attempt;
 };
 
-/* A parsed message; @join is of JOIN and BID, @body what follows */
+/* A parsed message. @join is set only for JOIN and BID. @body holds the remaining bytes. */
 struct dmt_msg {
 	enum dmt_type type;
 	__u64 session;
@@ -70,18 +77,24 @@ struct dmt_op {
 	__u32 count;
 };
 
-/* Begins a message, or replaces the head of one */
+/* Writes the header. If @b already holds a message, only its header is overwritten. */
 void dmt_write_head(struct dmt_buf *b, enum dmt_type type, __u64 session, __u64 ref);
 void dmt_write_join(struct dmt_buf *b, const struct dmt_join *join);
-/* What a JOIN or BID has after that */
+/* Appends @bid, which follows the struct dmt_join in a BID and in a keeper's JOIN. */
 void dmt_write_bid(struct dmt_buf *b, const struct dmt_bid *bid);
-/* For a message without it, @bid is derived from m->join. */
+/* If the message carries no bid, as those of older libraries, @bid is derived from m->join. */
 void dmt_read_bid(const struct dmt_msg *m, struct dmt_bid *bid);
 void dmt_write_op(struct dmt_buf *b, const struct dmt_op *op);
-/* False at the end, and at a malformed one, which sets r->bad */
+/*
+ * Returns false after the last operation. A malformed operation also returns false, and sets
+ * r->bad.
+ */
 bool dmt_read_op(struct dmt_reader *r, struct dmt_op *op);
 
-/* Checks all of it. -EBADMSG not a table's; -EPROTONOSUPPORT another format: m->session is set */
+/*
+ * Parses and validates a whole message. Returns -EBADMSG if it is not a valid table message, and
+ * -EPROTONOSUPPORT if it has another format version. In the latter case, m->session is set.
+ */
 int dmt_parse(struct dmt_bytes bytes, struct dmt_msg *m);
 
-#endif /* LIBDMRING_TABLE_RING_WIRE_H */
+#endif /* DMT_RING_WIRE_H */

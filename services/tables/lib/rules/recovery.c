@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: which state to restore when no replica is live, and when that is safe
+ * The choice of the state to restore when no replica has the table, and when that is safe (sans-IO)
  *
- * An acknowledged commit is on a majority of the voters' disks. The newest of enough *intact* disks
- * therefore has it. A disk is intact if nothing indicates that it has lost what it once reported.
+ * Each member sends a bid that describes the state it could restore. The bid of a keeper describes
+ * its file. Voters are the keepers that count towards the majority, and an acknowledged commit is
+ * on the disks of a majority of them. The newest of enough intact disks therefore has that commit.
+ * A disk is intact if nothing indicates that it has lost what it once reported.
+ *
+ * A restore begins a new epoch, which is named by its first version (voters.began). A keeper
+ * promises an epoch by recording it as its floor. A salvage is a restore that may lose acknowledged
+ * commits. A cache is a table whose keepers all have the option nosync.
  */
 #include "recovery.h"
 
-/* Versions that a salvage skips, because lost commits may have had them */
+/* A salvage skips this many versions, because the lost commits may have used them. */
 #define SALVAGE_GAP	0x100000ULL
-#define BLIND_GAP	0x40000000ULL	/* if the clock is no help */
-#define SCATTER		0x10000		/* two salvages of one state must begin different epochs */
-#define CLOCK_SLACK	0x1000000ULL	/* views let versions run a little ahead of the clock */
+#define BLIND_GAP	0x40000000ULL	/* the same, if the clock is behind the versions */
+#define SCATTER		0x10000		/* varies the gap, so two salvages begin different epochs */
+#define CLOCK_SLACK	0x1000000ULL	/* versions may be this far ahead of the clock (µs) */
 
 static const struct dmt_bid *bid_at(const struct dmt_ballot *ballot, size_t i)
 {
@@ -20,7 +26,9 @@ static const struct dmt_bid *bid_at(const struct dmt_ballot *ballot, size_t i)
 
 #define for_each_bid(b, ballot)	for (size_t i_ = 0; ((b) = bid_at(ballot, i_)); i_++)
 
-/* The ID comes with the first commit, which a restore may discard. */
+/*
+ * Prefer the first epoch: a table gets its ID with its first commit, which a restore may discard.
+ */
 bool dmt_is_same_table(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters)
 {
 	if (b->voters.born && voters->born)
@@ -28,7 +36,10 @@ bool dmt_is_same_table(const struct dmt_bid *b, __u64 id, const struct dmt_voter
 	return id && b->id == id;
 }
 
-/* The last version of @old's epoch that the table has inherited, if that epoch has ended */
+/*
+ * @old is from an epoch that has ended. Returns the last version of that epoch which is part of the
+ * history of the live table @v, or 0 if none is known to be.
+ */
 static __u64 inherited(const struct dmt_voters *v, const struct dmt_voters *old)
 {
 	const struct dmt_gap *gap = v->gap, *last = v->gap + DMT_GAPS - 1;
@@ -52,7 +63,7 @@ bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 		return false;
 	if (!dmt_is_same_table(stored, id, voters))
 		return true;
-	/* A restore by the majority discards only commits that were in flight. */
+	/* Without a salvage since then, only the commits that were durable in the file matter. */
 	if (old->salvaged == voters->salvaged && dmt_is_durable(stored))
 		acknowledged = old->durable > old->changes ? old->durable - old->changes : 0;
 	return acknowledged > (old->began == voters->began ? version : inherited(voters, old));
@@ -63,10 +74,13 @@ bool dmt_is_durable(const struct dmt_bid *b)
 	return !(b->voters.flags & DMT_NOSYNC) && dmt_voters_count(&b->voters, DMT_VOTES);
 }
 
-/* A program that starts before the keepers creates the table anew. The stored one has to win. */
-enum standing { UNWRITTEN, IN_MEMORY, STORED, CONFIRMED };
+/*
+ * Ranks different tables on one ring. A program that starts before the keepers creates a new, empty
+ * table, and the table in the keepers' files must win against that one.
+ */
+enum rank { UNWRITTEN, IN_MEMORY, STORED, CONFIRMED };
 
-static enum standing standing_of(__u64 id, const struct dmt_voters *v)
+static enum rank rank_of(__u64 id, const struct dmt_voters *v)
 {
 	if (!id && !(v->flags & DMT_WRITTEN))
 		return UNWRITTEN;
@@ -75,10 +89,13 @@ static enum standing standing_of(__u64 id, const struct dmt_voters *v)
 	return dmt_voters_count(v, DMT_VOTES) ? STORED : IN_MEMORY;
 }
 
-/* A table with fewer keepers than hosts is never confirmed. Of two such, the older wins. */
+/*
+ * A table is confirmed only with a keeper on each host. Of two that are only stored, the older
+ * wins.
+ */
 static bool outranks(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters)
 {
-	enum standing own = standing_of(b->id, &b->voters), other = standing_of(id, voters);
+	enum rank own = rank_of(b->id, &b->voters), other = rank_of(id, voters);
 
 	return own != other ? own > other : own == STORED && b->voters.born < voters->born;
 }
@@ -90,7 +107,10 @@ bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voter
 	       (!id || (b->flags & DMT_DISK && !legacy));
 }
 
-/* The epoch comes first: an old epoch may go on for long on a disk that never had a majority. */
+/*
+ * Compare epochs before versions: a disk without a majority may have reached a high version in an
+ * old epoch, with commits that were never acknowledged.
+ */
 static bool is_newer(const struct dmt_bid *a, const struct dmt_bid *b)
 {
 	if (a->voters.began != b->voters.began)
@@ -102,7 +122,7 @@ static bool is_newer(const struct dmt_bid *a, const struct dmt_bid *b)
 	return a->flags & DMT_DISK && !(b->flags & DMT_DISK);
 }
 
-/* Among the states of the table that @best has */
+/* Returns the newest bid that has one of @flags and is of the same table as @best. */
 static const struct dmt_bid *newest_like(const struct dmt_ballot *ballot, __u32 flags,
 					 const struct dmt_bid *best)
 {
@@ -141,7 +161,10 @@ static const struct dmt_bid *first_with(const struct dmt_ballot *ballot, __u32 f
 	return NULL;
 }
 
-/* An older library restores its state if that has the highest version, whatever this one does. */
+/*
+ * A member with an older library (no DMT_MODERN) restores its own state whenever that has the
+ * highest version. That cannot be prevented, so this library must pick the same winner.
+ */
 static const struct dmt_bid *find_best(const struct dmt_ballot *ballot)
 {
 	const struct dmt_bid *b, *best = newest_with(ballot, DMT_DISK);
@@ -168,7 +191,7 @@ static const struct dmt_bid *keeper_on(const struct dmt_ballot *ballot, __u32 no
 	return best;
 }
 
-/* Does another bid remember that @k has promised or reported more than it has now? */
+/* Returns true if some bid recalls that keeper @k has promised or stored more than it now has. */
 static bool has_regressed(const struct dmt_ballot *ballot, const struct dmt_bid *k)
 {
 	const struct dmt_voter *seen;
@@ -188,18 +211,22 @@ static bool has_regressed(const struct dmt_ballot *ballot, const struct dmt_bid 
 	return false;
 }
 
-/* A backup has no voters, and so cannot stand in for a keeper's own file. */
+/* A file that lists no voters is a backup, and does not prove what the keeper had stored. */
 static bool is_intact(const struct dmt_ballot *ballot, const struct dmt_bid *k)
 {
 	return (k->flags & (DMT_DISK | DMT_OUTDATED)) == DMT_DISK && k->voters.count &&
 	       !has_regressed(ballot, k);
 }
 
-/*
- * The voters of one set, by what their bids show. @absent and @lost are examples.
- * @with_best: have the best state and have promised no later epoch, which might lack that state
+/**
+ * struct voter_counts - the voters of one set, counted by what their bids show
+ * @present: voters that have bid
+ * @with_file: voters whose file is of the same table as the best bid
+ * @with_best: voters that have the best state, and have promised no later epoch that may lack it
+ * @absent: the node ID of one voter that has not bid, for the error message
+ * @lost: the node ID of one voter that has bid without an intact file
  */
-struct tally {
+struct voter_counts {
 	unsigned int all;
 	unsigned int present;
 	unsigned int with_file;
@@ -209,7 +236,7 @@ struct tally {
 	__u32 lost;
 };
 
-static void count_voter(struct tally *t, const struct dmt_ballot *ballot,
+static void count_voter(struct voter_counts *t, const struct dmt_ballot *ballot,
 			const struct dmt_bid *best, __u32 node)
 {
 	const struct dmt_bid *k = keeper_on(ballot, node);
@@ -226,11 +253,11 @@ static void count_voter(struct tally *t, const struct dmt_ballot *ballot,
 		*(k ? &t->lost : &t->absent) = node;
 }
 
-static struct tally tally(const struct dmt_ballot *ballot, const struct dmt_bid *best,
-			  unsigned int flags)
+static struct voter_counts count_voters(const struct dmt_ballot *ballot, const struct dmt_bid *best,
+					unsigned int flags)
 {
 	const struct dmt_voter *k;
-	struct tally t = { 0 };
+	struct voter_counts t = { 0 };
 
 	dmt_for_each_voter(k, &best->voters) {
 		if ((k->flags & flags) == flags)
@@ -239,18 +266,18 @@ static struct tally tally(const struct dmt_ballot *ballot, const struct dmt_bid 
 	return t;
 }
 
-/* The intact disks overlap every majority, and the keepers can form one. */
-static bool is_quorum(const struct tally *t)
+/* Every possible majority must include an intact disk, and a majority must be running. */
+static bool is_quorum(const struct voter_counts *t)
 {
 	return !t->all ||
 	       (t->intact + dmt_majority(t->all) > t->all && t->present >= dmt_majority(t->all));
 }
 
-static struct dmt_verdict await(const struct tally *t)
+static struct dmt_decision wait_for_voter(const struct voter_counts *t)
 {
 	if (t->present < t->all)
-		return (struct dmt_verdict){ .ruling = DMT_AWAIT_KEEPER, .node = t->absent };
-	return (struct dmt_verdict){ .ruling = DMT_AWAIT_DISK, .node = t->lost };
+		return (struct dmt_decision){ .action = DMT_AWAIT_KEEPER, .node = t->absent };
+	return (struct dmt_decision){ .action = DMT_AWAIT_DISK, .node = t->lost };
 }
 
 static unsigned int count_keepers(const struct dmt_ballot *ballot, __u32 without)
@@ -275,68 +302,72 @@ static bool is_cache(const struct dmt_ballot *ballot)
 }
 
 /*
- * An old file lists old voters, so only all hosts together show that there is no newer one. For a
- * cache, the hosts of the view will do if they include the keepers that ran last.
+ * An old file lists an old set of voters, so only bids from all hosts prove that no newer file
+ * exists. For a cache, the reachable hosts suffice if they include the keepers that were running
+ * last.
  */
 static bool may_salvage(const struct dmt_ballot *ballot, const struct dmt_bid *best)
 {
-	struct tally now = tally(ballot, best, DMT_VOTES), before = tally(ballot, best, DMT_VOTED);
-	struct tally last = tally(ballot, best, DMT_PRESENT);
+	struct voter_counts now = count_voters(ballot, best, DMT_VOTES);
+	struct voter_counts before = count_voters(ballot, best, DMT_VOTED);
+	struct voter_counts last = count_voters(ballot, best, DMT_PRESENT);
 	unsigned int keepers = count_keepers(ballot, 0);
 
 	if (!dmt_is_durable(best))
 		return keepers >= ballot->hosts ||
 		       (is_cache(ballot) && keepers >= ballot->in_view && last.present == last.all);
-	/* Every disk has gone back, so an operator has restored them. */
+	/* If every voter has an outdated file, an operator has put those files back on purpose. */
 	return keepers >= ballot->hosts && !now.intact && now.with_file == now.all &&
 	       before.with_file == before.all;
 }
 
-static struct dmt_verdict judge_majority(const struct dmt_ballot *ballot,
-					 const struct dmt_bid *best)
+static struct dmt_decision decide_by_majority(const struct dmt_ballot *ballot,
+					      const struct dmt_bid *best)
 {
-	struct tally now = tally(ballot, best, DMT_VOTES), before = tally(ballot, best, DMT_VOTED);
+	struct voter_counts now = count_voters(ballot, best, DMT_VOTES);
+	struct voter_counts before = count_voters(ballot, best, DMT_VOTED);
 
 	if (is_quorum(&now) && is_quorum(&before) && (ballot->settled || now.present == now.all))
-		return (struct dmt_verdict){ .ruling = DMT_RESTORE };
+		return (struct dmt_decision){ .action = DMT_RESTORE };
 	if (may_salvage(ballot, best))
-		return (struct dmt_verdict){ .ruling = DMT_SALVAGE };
-	return await(is_quorum(&now) && now.present == now.all ? &before : &now);
+		return (struct dmt_decision){ .action = DMT_SALVAGE };
+	return wait_for_voter(is_quorum(&now) && now.present == now.all ? &before : &now);
 }
 
-static struct dmt_verdict judge(const struct dmt_ballot *ballot, const struct dmt_bid *best)
+static struct dmt_decision decide(const struct dmt_ballot *ballot, const struct dmt_bid *best)
 {
-	struct tally silent = tally(ballot, best, DMT_PRESENT | DMT_SILENT);
+	struct voter_counts silent = count_voters(ballot, best, DMT_PRESENT | DMT_SILENT);
 
-	/* Commits have not waited for these keepers, so any of them may have the newest state. */
+	/* Commits never waited for keepers that do not report, so any of them may be the newest. */
 	if (silent.present < silent.all)
-		return await(&silent);
+		return wait_for_voter(&silent);
 	if (dmt_voters_count(&best->voters, DMT_VOTES))
-		return judge_majority(ballot, best);
-	/* A backup lists no keepers. */
+		return decide_by_majority(ballot, best);
+	/* A backup does not say which hosts had keepers, so wait for a keeper on every host. */
 	if (best->flags & DMT_DISK && !best->voters.count &&
 	    count_keepers(ballot, 0) < ballot->hosts)
-		return (struct dmt_verdict){ .ruling = DMT_AWAIT_HOSTS };
-	return (struct dmt_verdict){ .ruling = DMT_SALVAGE };
+		return (struct dmt_decision){ .action = DMT_AWAIT_HOSTS };
+	return (struct dmt_decision){ .action = DMT_SALVAGE };
 }
 
 /*
- * An empty disk proves nothing: it may be a replacement. All hosts together do.
- * A cache does not wait for hosts that are down, but is then not confirmed.
+ * Decides whether to create an empty table. One empty disk does not prove that no table exists,
+ * because that disk may be a replacement. Empty disks on all hosts do. A cache does not wait for
+ * the hosts that are down, and is then created without DMT_CONFIRMED.
  */
-static struct dmt_verdict judge_creation(const struct dmt_ballot *ballot)
+static struct dmt_decision decide_creation(const struct dmt_ballot *ballot)
 {
-	struct dmt_verdict verdict = { .winner = first_with(ballot, DMT_CREATES) };
+	struct dmt_decision decision = { .winner = first_with(ballot, DMT_CREATES) };
 	unsigned int hosts = is_cache(ballot) ? ballot->in_view : ballot->hosts;
 	const struct dmt_bid *damaged = first_with(ballot, DMT_DAMAGED);
 
-	verdict.node = damaged ? damaged->node : 0;
+	decision.node = damaged ? damaged->node : 0;
 	if (first_with(ballot, DMT_DISK) && (hosts > 1 || damaged) &&
 	    count_keepers(ballot, DMT_DAMAGED) < hosts && !first_with(ballot, DMT_IMPATIENT))
-		verdict.ruling = damaged ? DMT_AWAIT_REPAIR : DMT_AWAIT_HOSTS;
-	else if (verdict.winner)
-		verdict.ruling = DMT_CREATE;
-	return verdict;
+		decision.action = damaged ? DMT_AWAIT_REPAIR : DMT_AWAIT_HOSTS;
+	else if (decision.winner)
+		decision.action = DMT_CREATE;
+	return decision;
 }
 
 static bool is_any_written(const struct dmt_ballot *ballot)
@@ -350,25 +381,26 @@ static bool is_any_written(const struct dmt_ballot *ballot)
 	return false;
 }
 
-struct dmt_verdict dmt_recovery_decide(const struct dmt_ballot *ballot)
+struct dmt_decision dmt_recovery_decide(const struct dmt_ballot *ballot)
 {
 	const struct dmt_bid *best = find_best(ballot);
-	struct dmt_verdict verdict;
+	struct dmt_decision decision;
 
 	if (!best)
-		return judge_creation(ballot);
-	verdict = judge(ballot, best);
-	if (!is_any_written(ballot) && (verdict.ruling != DMT_RESTORE || !(best->flags & DMT_DISK)))
-		return judge_creation(ballot);
-	if (verdict.ruling < DMT_CREATE && first_with(ballot, DMT_IMPATIENT))
-		verdict.ruling = DMT_SALVAGE;
-	if (verdict.ruling == DMT_SALVAGE && best->flags & DMT_MODERN)
+		return decide_creation(ballot);
+	decision = decide(ballot, best);
+	if (!is_any_written(ballot) &&
+	    (decision.action != DMT_RESTORE || !(best->flags & DMT_DISK)))
+		return decide_creation(ballot);
+	if (decision.action < DMT_CREATE && first_with(ballot, DMT_IMPATIENT))
+		decision.action = DMT_SALVAGE;
+	if (decision.action == DMT_SALVAGE && best->flags & DMT_MODERN)
 		best = newest_like(ballot, DMT_MODERN, best);
-	verdict.winner = best;
-	return verdict;
+	decision.winner = best;
+	return decision;
 }
 
-/* Versions follow the clock where they can, so that they grow even if every disk is lost. */
+/* A new epoch begins at the time in µs or later, so versions grow even if every disk is lost. */
 static __u64 first_version(const struct dmt_ballot *ballot, bool lossless, __u64 now)
 {
 	const struct dmt_bid *b;
@@ -387,10 +419,10 @@ static __u64 first_version(const struct dmt_ballot *ballot, bool lossless, __u64
 	return now > floor ? now : floor;
 }
 
-/* Will every later restore have @best, even if this epoch never reaches a disk? */
+/* Returns true if every later restore includes @best, even if the new epoch reaches no disk. */
 static bool is_chosen(const struct dmt_ballot *ballot, const struct dmt_bid *best)
 {
-	struct tally now = tally(ballot, best, DMT_VOTES);
+	struct voter_counts now = count_voters(ballot, best, DMT_VOTES);
 
 	return best->voters.durable >= dmt_mark(&best->voters, best->version) ||
 	       (now.with_best >= dmt_majority(now.all) && !best->voters.joint_at);
@@ -423,8 +455,8 @@ static void appoint_voters(const struct dmt_ballot *ballot, struct dmt_voters *v
 }
 
 /*
- * Keepers may have stored the table after a replica without voters was cut off. What that replica
- * restores therefore counts as a new table, which gives way to theirs.
+ * A replica without voters may have been cut off before keepers stored the table. The state that it
+ * restores therefore does not inherit the table's identity (born), and loses against their files.
  */
 static void inherit(struct dmt_voters *v, const struct dmt_bid *best)
 {
@@ -439,9 +471,12 @@ static void inherit(struct dmt_voters *v, const struct dmt_bid *best)
 	v->gap[1].began = old->began;
 }
 
-/* An older file may be why the table has won. With a lower standing it would give way at once. */
-static void inherit_standing(struct dmt_voters *v, const struct dmt_ballot *ballot,
-			     const struct dmt_bid *best)
+/*
+ * The table may have won by the rank of an older bid than @best, so the new epoch gets the flags of
+ * all its bids. With a lower rank, it would at once lose against a table that it has just beaten.
+ */
+static void inherit_rank(struct dmt_voters *v, const struct dmt_ballot *ballot,
+			 const struct dmt_bid *best)
 {
 	const struct dmt_bid *b;
 
@@ -452,11 +487,11 @@ static void inherit_standing(struct dmt_voters *v, const struct dmt_ballot *ball
 	}
 }
 
-void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict,
+void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_decision *decision,
 			__u64 now, struct dmt_voters *v)
 {
-	const struct dmt_bid *best = verdict->winner;
-	bool lossless = verdict->ruling == DMT_RESTORE && best->flags & DMT_DISK &&
+	const struct dmt_bid *best = decision->winner;
+	bool lossless = decision->action == DMT_RESTORE && best->flags & DMT_DISK &&
 			dmt_is_durable(best);
 	__u64 began = first_version(ballot, lossless, now);
 
@@ -464,16 +499,16 @@ void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_verdic
 		.born = began, .began = began, .nosync_at = began, .hosts = ballot->hosts,
 		.gap[0].began = began,
 	};
-	if (verdict->ruling != DMT_CREATE) {
+	if (decision->action != DMT_CREATE) {
 		inherit(v, best);
-		inherit_standing(v, ballot, best);
+		inherit_rank(v, ballot, best);
 	}
 	if (!lossless)
 		v->salvaged = began;
-	/* The table can then be read even if the disks are full. */
-	if (lossless ? is_chosen(ballot, best) : verdict->ruling != DMT_CREATE)
+	/* With DMT_AGREED, readers need not wait until the new epoch is stored on full disks. */
+	if (lossless ? is_chosen(ballot, best) : decision->action != DMT_CREATE)
 		v->flags |= DMT_AGREED;
-	if (verdict->ruling == DMT_RESTORE)
+	if (decision->action == DMT_RESTORE)
 		keep_voters(&best->voters, v);
 	else
 		appoint_voters(ballot, v);

@@ -1,34 +1,38 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: which state to restore when no replica is live, and when that is safe
+ * The rules for restoring a table, and for the writes of a keeper that make a restore safe
+ * (sans-IO)
  *
- * Sans-IO. Documentation/internals/table-protocol.rst has the argument.
+ * When no replica has the table, each member sends a bid, and the winner begins a new epoch. A
+ * keeper is a member that stores the table. Beside its table file it has a floor file, which
+ * reveals when the table file is lost or old. Documentation/internals/table-protocol.rst explains
+ * why this is safe.
  */
-#ifndef LIBDMRING_TABLE_RULES_RECOVERY_H
-#define LIBDMRING_TABLE_RULES_RECOVERY_H
+#ifndef DMT_RULES_RECOVERY_H
+#define DMT_RULES_RECOVERY_H
 
 #include "voters.h"
 
-/* Flags of a session, as it introduces itself. Older libraries know the first four. */
+/* Flags of a session in its JOIN and BID messages. Older libraries know only the first four. */
 #define DMT_CREATES	0x1U	/* may begin an empty table */
 #define DMT_KEEPS	0x2U	/* stores the table */
 #define DMT_IMPATIENT	0x4U	/* no longer waits for other keepers */
-#define DMT_SERVES	0x8U	/* has sent READY */
-#define DMT_MODERN	0x10U	/* knows all of the following, and the later messages */
-#define DMT_NO_COPY	0x20U	/* has a replica, or reads that of its host's keeper */
+#define DMT_SERVES	0x8U	/* has the table, and has announced that with READY */
+#define DMT_MODERN	0x10U	/* its library knows the flags below, STREAM and STORED */
+#define DMT_NO_COPY	0x20U	/* needs no copy: it has a replica, or reads its keeper's */
 #define DMT_CLIENT	0x40U	/* has no replica of its own */
-#define DMT_DISK	0x80U	/* a keeper that reports what it has stored; the bid is its file */
+#define DMT_DISK	0x80U	/* a keeper that reports what it stores; it bids its file */
 #define DMT_UNSYNCED	0x100U	/* a keeper with the option nosync */
 #define DMT_DAMAGED	0x200U	/* its file is unreadable */
 #define DMT_OUTDATED	0x400U	/* its file may be older than one that it had before */
 #define DMT_COPYING	0x800U	/* waits for a copy */
-#define DMT_GUARDED	0x1000U	/* its locks are fenced however it ends */
+#define DMT_GUARDED	0x1000U	/* when it ends, even by a crash, its locks stay blocked a while */
 
 /**
  * struct dmt_bid - the state that a member could restore
  * @id: the table's ID; 0 if it has never been written
  * @version: 0 if the member has no state
- * @floor: the highest version that its disk has seen or promised
+ * @floor: the highest version or epoch that the member's disk has ever recorded
  */
 struct dmt_bid {
 	__u64 session;
@@ -41,10 +45,10 @@ struct dmt_bid {
 };
 
 /**
- * struct dmt_ballot - the bids of one round
+ * struct dmt_ballot - the bids of one round of the election
  * @hosts: the number of hosts of the ring, including those that are down
- * @in_view: how many of them are in the view
- * @settled: keepers that start at about the same time have had time to bid
+ * @in_view: the number of hosts that are reachable now
+ * @settled: the grace period is over, in which keepers that start together can all bid
  */
 struct dmt_ballot {
 	const struct dmt_bid *const *bid;
@@ -54,38 +58,76 @@ struct dmt_ballot {
 	bool settled;
 };
 
-enum dmt_ruling {
-	DMT_NO_TABLE,		/* nobody has a state, or may create one */
+enum dmt_recovery_action {
+	DMT_NO_TABLE,		/* no member has a state, and none may create a table */
 	DMT_AWAIT_KEEPER,	/* the keeper on @node may have a newer state */
 	DMT_AWAIT_DISK,		/* the keeper on @node has lost its file; too few are intact */
 	DMT_AWAIT_HOSTS,	/* a host without a running keeper may have the table */
-	DMT_AWAIT_REPAIR,	/* so may the damaged file on @node, and no other file has it */
+	DMT_AWAIT_REPAIR,	/* only the damaged file on @node may have the table */
 	DMT_CREATE,
-	DMT_RESTORE,		/* by a majority; with every commit that has waited for the disks */
-	DMT_SALVAGE,		/* restore the newest state that is known */
+	DMT_RESTORE,		/* a majority of intact disks has every acknowledged commit */
+	DMT_SALVAGE,		/* restore the newest known state; commits may be lost */
 };
 
-/* @winner founds the table if @ruling is at least DMT_CREATE. */
-struct dmt_verdict {
-	enum dmt_ruling ruling;
+/* If @action is DMT_CREATE or later in the enum, the bidder @winner starts the table. */
+struct dmt_decision {
+	enum dmt_recovery_action action;
 	__u32 node;
 	const struct dmt_bid *winner;
 };
 
-/* Did commits wait for the disks? */
+/* Returns true if, in the state of @b, commits were acknowledged only once they were on disk. */
 bool dmt_is_durable(const struct dmt_bid *b);
-/* Are the two states of one table? */
+/* Returns true if @b is a state of the table that has @id and @voters. */
 bool dmt_is_same_table(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters);
-/* May the file @stored have acknowledged commits that the live table lacks? */
+/* Returns true if the file @stored may have acknowledged commits that the live table lacks. */
 bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 		       const struct dmt_voters *voters);
-/* Must the live table end, because @b has the real one? @legacy: older libraries hold it */
+/*
+ * Returns true if the live table (@id, @voters) must be dropped, because the joining member @b has
+ * a different table of higher rank, such as a stored one. @legacy: older libraries hold the live
+ * table.
+ */
 bool dmt_must_give_way(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters,
 		       bool legacy);
 /* All members get the same winner from the same bids in the same order. */
-struct dmt_verdict dmt_recovery_decide(const struct dmt_ballot *ballot);
-/* The voters with which the winner begins a new epoch. @now: CLOCK_REALTIME (µs) */
-void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_verdict *verdict,
+struct dmt_decision dmt_recovery_decide(const struct dmt_ballot *ballot);
+/* Computes the voters @v with which the winner begins the new epoch. @now is Unix time in µs. */
+void dmt_recovery_found(const struct dmt_ballot *ballot, const struct dmt_decision *decision,
 			__u64 now, struct dmt_voters *v);
 
-#endif /* LIBDMRING_TABLE_RULES_RECOVERY_H */
+/* ---- disk-actions.c ---- */
+
+/**
+ * struct dmt_floor - the contents of a keeper's floor file; all zero if that is missing or damaged
+ * @version: the highest version that was stored, or the latest epoch that was promised
+ * @began: the keeper's table file has reached at least this epoch; 0 if that is unknown
+ * @mark: the table file has reached at least this position (dmt_mark()) in that epoch
+ */
+struct dmt_floor {
+	__u64 version;
+	__u64 began;
+	__u64 mark;
+};
+
+/* A keeper repeats these actions until one of the last three, or a failure. Then it reports. */
+enum dmt_disk_action {
+	DMT_PROMISE,	/* write and sync dmt_floor_promised() */
+	DMT_STORE,	/* write and sync the offered state */
+	DMT_SETTLE,	/* write and sync dmt_floor_raised() */
+	DMT_RAISE,	/* write dmt_floor_raised() without a sync */
+	DMT_REST,
+};
+
+/* @behind: the table file lacks the replica's latest state. @settle: the floor is due a sync. */
+enum dmt_disk_action dmt_next_action(const struct dmt_floor *floor,
+				     const struct dmt_voters *offered, bool behind, bool settle);
+/* Below, @stored and @version describe the table file. They are zero if that file has no state. */
+struct dmt_floor dmt_floor_promised(struct dmt_floor floor, const struct dmt_voters *stored,
+				    __u64 version, __u64 epoch);
+struct dmt_floor dmt_floor_raised(struct dmt_floor floor, const struct dmt_voters *stored,
+				  __u64 version);
+/* Returns true unless @floor proves that the table file is the keeper's latest one. */
+bool dmt_is_outdated(const struct dmt_floor *floor, const struct dmt_voters *stored, __u64 version);
+
+#endif /* DMT_RULES_RECOVERY_H */

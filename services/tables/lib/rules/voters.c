@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: which keepers count, and what a majority of them has on disk
+ * The voters of a table, and what a majority of them has on disk (sans-IO)
  *
- * The voters change by joint consensus, as in Raft: until a change is durable, everything needs a
- * majority of the previous set and one of the new set.
+ * A keeper stores the table in a file, and a voter is a keeper that counts towards the majority.
+ * Keepers report their progress as marks, which are positions in the table's history. An epoch
+ * lasts from one restore of the table to the next.
+ *
+ * The voters change by joint consensus, as in Raft. Until a change is durable, every decision needs
+ * a majority of the previous set (DMT_VOTED) and a majority of the new set (DMT_VOTES).
  */
 #include "voters.h"
 
@@ -31,7 +35,10 @@ unsigned int dmt_voters_count(const struct dmt_voters *v, unsigned int flags)
 	return n;
 }
 
-/* Does a majority of @set pass the test? @healthy: it must have no error. */
+/*
+ * Returns true if a majority of the voters in @set has all @flags and has stored @mark. With
+ * @healthy, a voter whose last write has failed does not count.
+ */
 static bool set_agrees(const struct dmt_voters *v, unsigned int set, unsigned int flags,
 		       __u64 mark, bool healthy)
 {
@@ -53,7 +60,10 @@ static bool quorum_agrees(const struct dmt_voters *v, unsigned int flags, __u64 
 	       set_agrees(v, DMT_VOTED, flags, mark, healthy);
 }
 
-/* A restore must find DMT_NOSYNC on the disks if any commit has not waited for them. */
+/*
+ * Commits skip the disks only once the flag DMT_NOSYNC itself is durable. A later restore can then
+ * tell from the files that acknowledged commits may be missing.
+ */
 static bool waits_for_disks(const struct dmt_voters *v)
 {
 	return dmt_voters_count(v, DMT_VOTES) &&
@@ -64,7 +74,9 @@ __u64 dmt_voters_visible(const struct dmt_voters *v)
 {
 	if (!waits_for_disks(v))
 		return ~0ULL;
-	return v->durable ?: v->flags & DMT_READABLE ? v->began : 0;
+	if (v->durable)
+		return v->durable;
+	return v->flags & DMT_READABLE ? v->began : 0;
 }
 
 int dmt_voters_stall(const struct dmt_voters *v)
@@ -98,7 +110,7 @@ void dmt_voters_add(struct dmt_voters *v, __u32 node, unsigned int flags)
 		v->voter[v->count++] = (struct dmt_voter){ .node = node, .flags = flags };
 }
 
-/* A keeper that does not count is only listed while it is present. */
+/* Clears @flags in all keepers, and drops the keepers that were neither voters nor running. */
 static void clear_flags(struct dmt_voters *v, unsigned int flags)
 {
 	struct dmt_voter *k, *to = v->voter;
@@ -124,7 +136,10 @@ static void confirm_if_complete(struct dmt_voters *v)
 		v->flags |= DMT_CONFIRMED;
 }
 
-/* Absent voters count, so that the last keeper to run cannot end the table's durability. */
+/*
+ * The table is nosync only if all voters have that option, including the absent ones. Otherwise one
+ * nosync keeper could turn off durability just by being the last one that runs.
+ */
 static void update_nosync(struct dmt_voters *v, __u64 version)
 {
 	unsigned int count = dmt_voters_count(v, DMT_VOTES);
@@ -155,7 +170,11 @@ void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_vot
 	update_nosync(v, version);
 }
 
-/* The table has no voters. Either it never had any, or only older libraries held it for a while. */
+/*
+ * Called when a keeper joins a table without voters. Either the table is new, or it was held only
+ * by older libraries, which do not pass voters on. In that case the keeper's file (@stored) has
+ * them.
+ */
 static void take_first_voters(struct dmt_voters *v, __u64 version, __u32 node,
 			      const struct dmt_voters *stored)
 {
@@ -171,7 +190,7 @@ void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter
 {
 	struct dmt_voter *k;
 
-	/* This drops what it has reported in an earlier session, unless it counts. */
+	/* Drop absent non-voters, so that a returning one does not keep its old reports. */
 	clear_flags(v, 0);
 	v->hosts = hosts ?: 1;
 	if (!dmt_voters_count(v, DMT_VOTES))
@@ -220,7 +239,7 @@ static void advance(struct dmt_voters *v)
 		end_change(v);
 }
 
-/* A keeper counts once it has stored the table, so that commits do not wait for its copy. */
+/* A keeper becomes a voter only after it has stored the table, so no commit waits for its copy. */
 static void promote(struct dmt_voters *v, __u64 version)
 {
 	struct dmt_voter *k;
@@ -248,7 +267,10 @@ void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 	promote(v, version);
 }
 
-/* No majority can agree. The operator vouches that this disk does not return. */
+/*
+ * Removes voter @k without a majority's consent. The operator promises that its file is never used
+ * again. Commits that only @k had stored may be lost, which @salvaged records.
+ */
 static void force_out(struct dmt_voters *v, __u64 version, struct dmt_voter *k)
 {
 	k->flags &= ~COUNTS;
@@ -264,7 +286,7 @@ void dmt_voters_downgrade(struct dmt_voters *v, __u64 version, __u32 node)
 
 	if (!k)
 		return;
-	/* or promote() would make it count again */
+	/* With a stored mark, promote() would make this keeper a voter again. */
 	k->stored = 0;
 	if (k->flags & COUNTS)
 		force_out(v, version, k);

@@ -1,35 +1,38 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: which keepers count, and what a majority of them has on disk
+ * The voters of a table, and what a majority of them has on disk (sans-IO)
  *
- * Sans-IO. This is part of the replicated state: all replicas make the same calls in one order.
+ * A *keeper* stores the table in a file. A *voter* is a keeper that counts towards the majority.
+ * The voters are part of the replicated state: all replicas make the same calls in the same order.
  *
- * A *mark* is a position in the table's history: its version plus the number of changes of the
- * voters. Those changes cannot take a version, because replicas of older libraries do not see them.
- * An *epoch* lasts from one restore to the next, and is named by its first version.
+ * A *mark* is a position in the table's history: the version plus the number of changes of the
+ * voters. Such a change cannot raise the version, because replicas of older libraries do not see
+ * it. An *epoch* lasts from one restore of the table to the next, and is named by its first
+ * version.
  */
-#ifndef LIBDMRING_TABLE_RULES_VOTERS_H
-#define LIBDMRING_TABLE_RULES_VOTERS_H
+#ifndef DMT_RULES_VOTERS_H
+#define DMT_RULES_VOTERS_H
 
 #include "../base/bytes.h"
 
 #define DMT_GAPS	8
 
 /* dmt_voter.flags */
-#define DMT_VOTES	0x1U	/* a member of the current set */
-#define DMT_VOTED	0x2U	/* a member of the previous set, while a change is not durable */
-#define DMT_PRESENT	0x4U	/* its keeper has a session */
-#define DMT_PROMISED	0x8U	/* has stored that this epoch exists */
+#define DMT_VOTES	0x1U	/* is in the current set of voters */
+#define DMT_VOTED	0x2U	/* is in the previous set, while the change is not durable */
+#define DMT_PRESENT	0x4U	/* is running, and has joined the table */
+#define DMT_PROMISED	0x8U	/* has recorded on its disk that this epoch exists */
 #define DMT_SILENT	0x10U	/* stores the table without reporting it, as older keepers do */
 #define DMT_ASYNC	0x20U	/* had the option nosync when it last joined */
 
 /* dmt_voters.flags */
 #define DMT_NOSYNC	0x1U	/* all voters have DMT_ASYNC: commits need not wait for disks */
-#define DMT_ESTABLISHED	0x2U	/* a majority has promised, so keepers may store this epoch */
-#define DMT_READABLE	0x4U	/* the published step will not be rolled back */
+#define DMT_ESTABLISHED	0x2U	/* a majority has DMT_PROMISED, so keepers may store the epoch */
+#define DMT_READABLE	0x4U	/* the state that readers see will not be rolled back */
 #define DMT_CONFIRMED	0x8U	/* no host had another table on disk when this one began */
-#define DMT_AGREED	0x10U	/* readable as soon as it is established */
-#define DMT_WRITTEN	0x20U	/* a restore has seen a commit, and may have discarded it */
+#define DMT_AGREED	0x10U	/* DMT_READABLE will be set together with DMT_ESTABLISHED */
+/* the table has had a commit, though a restore may have discarded it */
+#define DMT_WRITTEN	0x20U
 
 /**
  * struct dmt_voter - the keeper of one host
@@ -43,7 +46,7 @@ struct dmt_voter {
 	__u64 stored;
 };
 
-/* A restore has skipped the versions between these two. */
+/* A restore took the state of version @resumed, and continued at version @began. */
 struct dmt_gap {
 	__u64 resumed;
 	__u64 began;
@@ -51,15 +54,16 @@ struct dmt_gap {
 
 /**
  * struct dmt_voters - the keepers of a table
- * @born: the table's first epoch, which identifies it; 0 if a backup or an older library lost that
+ * @born: the table's first epoch, which identifies the table. It is 0 if the table has passed
+ *        through a backup or an older library, which do not keep it
  * @began: the current epoch
- * @salvaged: the version at which acknowledged commits may last have been left behind
- * @changes: of the voters and of DMT_NOSYNC, in this epoch
- * @joint_at: the mark of the change that is not durable yet, or 0
- * @nosync_at: the mark at which DMT_NOSYNC was set; it takes effect when that is durable
+ * @salvaged: the version at which acknowledged commits may last have been lost
+ * @changes: how often the set of voters or DMT_NOSYNC has changed in this epoch
+ * @joint_at: the mark of a change of the voters that is not durable yet, or 0
+ * @nosync_at: the mark at which DMT_NOSYNC was set; the flag applies once that mark is durable
  * @durable: a majority has stored this mark
- * @hosts: of the ring, as the last keeper to join saw it
- * @gap: newest first; unused ones are zero
+ * @hosts: the number of hosts of the ring, as seen by the last keeper that joined
+ * @gap: the most recent restores, newest first; unused elements are zero
  */
 struct dmt_voters {
 	__u64 born;
@@ -83,7 +87,7 @@ static inline struct dmt_voter *dmt_voter_at(const struct dmt_voters *v, size_t 
 
 #define dmt_for_each_voter(k, v)	for (size_t i_ = 0; ((k) = dmt_voter_at(v, i_)); i_++)
 
-/* The bytes that are in use */
+/* Returns the size of @v without the unused elements of its array of voters. */
 static inline size_t dmt_voters_size(const struct dmt_voters *v)
 {
 	return offsetof(struct dmt_voters, voter) + v->count * sizeof(*v->voter);
@@ -100,37 +104,40 @@ static inline unsigned int dmt_majority(unsigned int count)
 }
 
 const struct dmt_voter *dmt_voters_find(const struct dmt_voters *v, __u32 node);
-/* The number of keepers that have all of @flags */
+/* Returns the number of keepers that have all of @flags. */
 unsigned int dmt_voters_count(const struct dmt_voters *v, unsigned int flags);
-/* Readers may see the table up to this mark. */
+/* Returns the mark up to which readers may see the table. */
 __u64 dmt_voters_visible(const struct dmt_voters *v);
-/* Why no commit can become durable now: -EROFS disks fail, -EHOSTDOWN keepers are missing; or 0 */
+/* Returns 0 if commits can become durable. -EROFS: disks fail; -EHOSTDOWN: keepers are missing. */
 int dmt_voters_stall(const struct dmt_voters *v);
 
-/* For a table from a library that has no voters */
+/* Initializes @v for a table that comes from an older library, which has no voters. */
 void dmt_voters_from_origin(struct dmt_voters *v, const struct dmring_table_origin *origin);
-/* Such a table, at @version, gets the voters back that it had in the @known state. */
+/* Gives such a table, which is at @version, the voters that it had in the earlier state @known. */
 void dmt_voters_recall(struct dmt_voters *v, __u64 version, const struct dmt_voters *known);
-/* Add @flags to the keeper on @node, which is added if there is room */
+/* Sets @flags in the keeper on @node. An unknown keeper is added to the list if there is room. */
 void dmt_voters_add(struct dmt_voters *v, __u32 node, unsigned int flags);
-/* All keepers count as absent, until they are added again. */
+/* Marks all keepers as absent. The caller then adds DMT_PRESENT to those that are running. */
 void dmt_voters_clear_presence(struct dmt_voters *v);
 /*
- * @keeper joins while the table has @version. Its flags are DMT_ASYNC or 0.
- * @stored: the voters in its file if that is of this table, or NULL
+ * Records that @keeper has joined the table at @version. The keeper's flags are DMT_ASYNC or 0.
+ * @stored are the voters in the keeper's file, or NULL if that file is not of this table.
  */
 void dmt_voters_join(struct dmt_voters *v, __u64 version, const struct dmt_voter *keeper,
 		     const struct dmt_voters *stored, unsigned int hosts);
-/* A keeper reports on the epoch @began, while the table has @version. A mark of 0 is a promise. */
+/*
+ * Applies a keeper's @report on the epoch @began, while the table is at @version. A report with the
+ * mark 0 says only that the keeper has recorded that the epoch exists.
+ */
 void dmt_voters_stored(struct dmt_voters *v, __u64 version, __u64 began,
 		       const struct dmt_voter *report);
-/* The keeper on @node runs an older library, which never reports. It no longer counts. */
+/* Removes the vote of the keeper on @node, which now runs an older library that never reports. */
 void dmt_voters_downgrade(struct dmt_voters *v, __u64 version, __u32 node);
-/* Remove a voter for good. -ENOENT; -EBUSY: it is present, or the last one */
+/* Removes a voter permanently. -ENOENT; -EBUSY: it is running or the last one; -EAGAIN */
 int dmt_voters_forget(struct dmt_voters *v, __u64 version, __u32 node);
 
 void dmt_voters_write(struct dmt_buf *b, const struct dmt_voters *v);
-/* False if it is malformed or cut off; the latter sets r->bad */
+/* Returns false if the data are malformed or truncated. Truncated data also set r->bad. */
 bool dmt_voters_read(struct dmt_reader *r, struct dmt_voters *v);
 
-#endif /* LIBDMRING_TABLE_RULES_VOTERS_H */
+#endif /* DMT_RULES_VOTERS_H */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: applying a transaction to the state
+ * Applying a transaction to the replicated state: check all its conditions, then do all its writes
  */
 #include "state.h"
 
@@ -13,7 +13,10 @@ static bool key_holds(const struct dmt_state *s, const struct dmt_op *op)
 	return op->number == e->version || op->number == DMRING_TABLE_PRESENT;
 }
 
-/* A put raises the newest version, and deletions alone lower the count: no tombstones needed. */
+/*
+ * Checks that no key with the prefix has changed. A put raises the newest version in the range, and
+ * deletions without a put lower the count. So deleted keys need no tombstones.
+ */
 static bool range_holds(const struct dmt_state *s, const struct dmt_op *op)
 {
 	struct dmt_summary now = dmt_tree_summary(dmt_state_root(s), op->key);
@@ -21,7 +24,7 @@ static bool range_holds(const struct dmt_state *s, const struct dmt_op *op)
 	return now.newest == op->number && now.count == op->count;
 }
 
-/* Returns the number of operations, or why the transaction has no effect */
+/* Returns the number of operations, or -errno if the transaction must be rejected. */
 static int check(const struct dmt_state *s, struct dmt_reader ops)
 {
 	struct dmt_op op;

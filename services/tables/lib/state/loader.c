@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: building a state from a stream of records, which is not trusted
- */
+/* Building a replica's state from an untrusted stream of records: a copy or a file */
 #include "stream.h"
 
-#define PUT_MIN	8	/* bytes in a message */
+#define PUT_MIN	8	/* the fewest bytes that a put takes in a transaction's message */
 
 static int begin_store(struct dmt_loader *l)
 {
@@ -14,7 +12,7 @@ static int begin_store(struct dmt_loader *l)
 	       dmt_store_create(store, (struct dmt_snapshot){ 0 }, l->shared);
 }
 
-static int close_step(struct dmt_loader *l)
+static int close_revision(struct dmt_loader *l)
 {
 	struct dmt_state *s = l->state;
 
@@ -29,7 +27,10 @@ static int close_step(struct dmt_loader *l)
 	return dmt_store_reserve(&s->store, 0, 0);
 }
 
-/* The table's size is unknown, so a step may have to go on in a larger arena. */
+/*
+ * The table's size is not known in advance. If the arena is full, close the open revision, because
+ * only closed revisions can move to a larger arena.
+ */
 static int make_room(struct dmt_loader *l, size_t bytes)
 {
 	struct dmt_store *store = &l->state->store;
@@ -38,7 +39,7 @@ static int make_room(struct dmt_loader *l, size_t bytes)
 		return -ENOMEM;
 	if (dmt_store_has_room(store, 1, bytes))
 		return 0;
-	return close_step(l) ?: dmt_store_reserve(store, 1, bytes);
+	return close_revision(l) ?: dmt_store_reserve(store, 1, bytes);
 }
 
 static __u64 known_expiry(const struct dmt_loader *l, const struct dmring_entry *e)
@@ -82,7 +83,8 @@ static int read_expiry(struct dmt_loader *l, struct dmt_reader *r)
 
 	if (r->bad)
 		return -EAGAIN;
-	l->expires = expires < 1 ? 1 : (__u64)expires < DMT_NEVER ? expires : 1;
+	/* A time that is out of range becomes 1, so the entry has already expired. */
+	l->expires = expires > 0 && (__u64)expires < DMT_NEVER ? expires : 1;
 	return 0;
 }
 
@@ -98,7 +100,7 @@ static int read_delete(struct dmt_loader *l, struct dmt_reader *r)
 	return 0;
 }
 
-/* A file has one with each commit. */
+/* A copy has exactly one origin record. A file has one for each commit, and the last one counts. */
 static int read_origin(struct dmt_loader *l, struct dmt_reader *r)
 {
 	struct dmring_table_origin origin = { 0 };
@@ -140,7 +142,7 @@ static int read_member(struct dmt_loader *l, struct dmt_reader *r)
 	return dmt_state_add_member(l->state, session, &join);
 }
 
-/* May the open step be followed by one with these numbers? Watches rely on their order. */
+/* Checks that a revision with these numbers may follow the open one. Watches rely on that order. */
 static bool may_precede(const struct dmt_loader *l, __u64 version, __u64 mark)
 {
 	const struct dmt_node *root = dmt_state_arena(l->state) ? dmt_state_root(l->state) : NULL;
@@ -148,7 +150,7 @@ static bool may_precede(const struct dmt_loader *l, __u64 version, __u64 mark)
 	return version >= l->version && mark >= l->mark && (!root || root->newest <= l->version);
 }
 
-static int read_step(struct dmt_loader *l, struct dmt_reader *r)
+static int read_revision(struct dmt_loader *l, struct dmt_reader *r)
 {
 	bool first = !l->state->store.journal.arena;
 	__u64 version = dmt_read(r, 8);
@@ -159,9 +161,12 @@ static int read_step(struct dmt_loader *l, struct dmt_reader *r)
 	if (l->dialect != DMT_FOR_REPLICA || version > l->state->version ||
 	    !may_precede(l, version, mark))
 		return -EBADMSG;
-	if (first ? begin_store(l) : close_step(l))
+	if (first ? begin_store(l) : close_revision(l))
 		return -ENOMEM;
-	/* Watches may get this step, so it must not be split. It came from one message. */
+	/*
+	 * Watches report a revision as one transaction, so make_room() must not split it. Reserve
+	 * the space for the largest transaction that fits into a message.
+	 */
 	if (!first && dmt_store_reserve(&l->state->store, DMRING_MSG_MAX / PUT_MIN, DMRING_MSG_MAX))
 		return -ENOMEM;
 	l->version = version;
@@ -173,7 +178,9 @@ static int read_step(struct dmt_loader *l, struct dmt_reader *r)
 static int read_voters(struct dmt_loader *l, struct dmt_reader *r)
 {
 	l->has_voters = dmt_voters_read(r, &l->state->voters);
-	return l->has_voters ? 0 : r->bad ? -EAGAIN : -EBADMSG;
+	if (l->has_voters)
+		return 0;
+	return r->bad ? -EAGAIN : -EBADMSG;
 }
 
 static int read_fence_word(struct dmt_loader *l, struct dmt_reader *r)
@@ -195,7 +202,7 @@ static int find_owner(const struct dmt_entry *e, void *state)
 	return 0;
 }
 
-/* A stream without steps is one step. */
+/* Closes the last revision. A stream without revision records becomes a single revision. */
 int dmt_load_end(struct dmt_loader *l)
 {
 	struct dmt_state *s = l->state;
@@ -211,7 +218,7 @@ int dmt_load_end(struct dmt_loader *l)
 	l->mark = dmt_mark(&s->voters, s->version);
 	if (l->dialect != DMT_FOR_REPLICA)
 		l->published = l->mark;
-	if (close_step(l))
+	if (close_revision(l))
 		return -ENOMEM;
 	root = dmt_state_root(s);
 	if (!l->has_origin || (root && root->newest > s->version))
@@ -222,7 +229,9 @@ int dmt_load_end(struct dmt_loader *l)
 static int read_end(struct dmt_loader *l, struct dmt_reader *r)
 {
 	(void)r;
-	return l->dialect == DMT_FOR_FILE ? -EBADMSG : dmt_load_end(l) ?: 1;
+	if (l->dialect == DMT_FOR_FILE)
+		return -EBADMSG;
+	return dmt_load_end(l) ?: 1;
 }
 
 int dmt_load_record(struct dmt_loader *l, struct dmt_reader *r)
@@ -234,7 +243,7 @@ int dmt_load_record(struct dmt_loader *l, struct dmt_reader *r)
 		[DMT_REC_END] = read_end,
 		[DMT_REC_EXPIRY] = read_expiry,
 		[DMT_REC_DELETE] = read_delete,
-		[DMT_REC_STEP] = read_step,
+		[DMT_REC_REVISION] = read_revision,
 		[DMT_REC_VOTERS] = read_voters,
 		[DMT_REC_FENCE] = read_fence_word,
 	};

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: the sessions in the state, their leases, and the keepers among them
+ * The sessions in the replicated state: joining, leaving, their leases, and the keepers among them
+ *
+ * Each handle of the table has one session. A keeper stores the table and votes on durability. A
+ * donor sends a copy of the table to a joining session. Fencing a lease blocks its key for a while
+ * after the session has ended, so that a holder that is cut off has time to stop.
  */
 #include <stdlib.h>
 
 #include "state.h"
 
-/* Versions that are left out, because a host that the view drops may have seen other contents */
+/* A view change skips this many versions, because a dropped host may have seen them in use. */
 #define VIEW_GAP	0x100000ULL
 #define HOLDS		(DMT_SERVES | DMT_CLIENT)
 
@@ -42,7 +46,7 @@ int dmt_state_add_member(struct dmt_state *s, __u64 session, const struct dmt_jo
 
 /* ---- keepers ---- */
 
-/* A host has one vote. A second keeper on it only has a spare copy. */
+/* A host has one vote, which belongs to its oldest keeper. The reports of others are ignored. */
 static const struct dmt_member *first_keeper_on(const struct dmt_state *s, __u32 node)
 {
 	struct dmt_member *m;
@@ -82,7 +86,10 @@ static void add_to_origin(struct dmring_table_origin *origin, __u32 node)
 		origin->keeper[origin->keepers++] = node;
 }
 
-/* A new version, so that the keeper that stayed longest has the newest file */
+/*
+ * Records the hosts that have keepers now. This takes a new version, so that of several files with
+ * the same entries, the file of the keeper that stopped last is the newest.
+ */
 static void list_keepers(struct dmt_state *s)
 {
 	struct dmt_member *m;
@@ -113,7 +120,7 @@ int dmt_state_stored(struct dmt_state *s, const struct dmt_msg *m)
 
 /* ---- leaving ---- */
 
-/* @fenced: the session's process may still be running, and may not know */
+/* @fenced: the session's process may still run, unaware that it is losing its leases. */
 struct ending {
 	struct dmt_state *state;
 	__u64 session;
@@ -137,7 +144,7 @@ static int end_lease(const struct dmt_entry *e, void *arg)
 	return 0;
 }
 
-/* The tree is frozen when the walk begins, so the deletions do not disturb it. */
+/* Deleting during the walk is safe: the deletions copy the nodes instead of changing them. */
 static int end_leases(struct dmt_state *s, const struct dmt_member *m, bool fenced)
 {
 	struct ending end = { s, m->session, fenced };
@@ -238,7 +245,11 @@ int dmt_state_recall_voters(struct dmt_state *s, const struct dmt_bid *known)
 	return dmt_state_seal(s, NULL);
 }
 
-/* A session joins again, and keeps its leases, when it changes where it reads the table. */
+/*
+ * A listed session joins again when it switches between its own replica and its host's keeper. It
+ * keeps its leases then. A new session first ends any earlier session of the same ring member,
+ * which is left over from before that handle became stale.
+ */
 int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *join,
 		   const struct dmt_bid *bid)
 {
@@ -247,7 +258,6 @@ int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *jo
 
 	if (m)
 		set_flags(s, m, (m->flags & ~changing) | (join->flags & changing));
-	/* A member has one session: this also ends that of a handle which has become stale. */
 	else if (end_session_of(s, join->node, join->member, true) ||
 		 dmt_state_add_member(s, session, join))
 		return -ENOMEM;
@@ -280,9 +290,12 @@ bool dmt_member_is_donor(const struct dmt_member *m)
 	return (m->flags & (HOLDS | DMT_MODERN | DMT_COPYING)) == (DMT_SERVES | DMT_MODERN);
 }
 
-/* The oldest is the likeliest to stay; if it does not answer, the others take turns. */
-static const struct dmt_member *take_turn(const struct dmt_state *s, __u32 attempt,
-					  bool (*may)(const struct dmt_member *m))
+/*
+ * Picks a donor among the sessions for which @may is true. The first attempt gets the oldest, which
+ * is the likeliest to stay. Each further attempt gets the next one, in a cycle.
+ */
+static const struct dmt_member *pick_donor(const struct dmt_state *s, __u32 attempt,
+					   bool (*may)(const struct dmt_member *m))
 {
 	unsigned int count = 0;
 	struct dmt_member *m;
@@ -297,14 +310,17 @@ static const struct dmt_member *take_turn(const struct dmt_state *s, __u32 attem
 	return NULL;
 }
 
-/* An older library answers whenever it is its turn among all that serve. */
+/*
+ * An older library counts all sessions with DMT_SERVES as donors, and answers whenever it is next
+ * among those. If it does so for an older joiner, no second copy is needed.
+ */
 __u64 dmt_state_donor(const struct dmt_state *s, const struct dmt_join *join)
 {
-	const struct dmt_member *m = take_turn(s, join->attempt, serves);
+	const struct dmt_member *m = pick_donor(s, join->attempt, serves);
 
 	if (join->flags & DMT_NO_COPY)
 		return 0;
 	if (join->flags & DMT_MODERN || !m || m->flags & DMT_MODERN)
-		m = take_turn(s, join->attempt, dmt_member_is_donor);
+		m = pick_donor(s, join->attempt, dmt_member_is_donor);
 	return m ? m->session : 0;
 }

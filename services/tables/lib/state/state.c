@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: the replicated state machine
+ * The replicated state machine of a table
  *
- * Every replica feeds it the same messages and events in the same order, and has to arrive at the
- * same entries and versions, even if its library is older. So no result here, in apply.c or in
- * sessions.c depends on a clock, a local limit, the shape of a tree or the voters.
+ * Every replica gets the same messages and events in the same order. All must arrive at the same
+ * entries and versions, even those with an older library. So neither may depend on a clock, a local
+ * limit, the shape of a tree or the voters, which older libraries lack. That also holds for apply.c
+ * and sessions.c.
  */
 #include <stdlib.h>
 #define XXH_INLINE_ALL
@@ -45,7 +46,7 @@ int dmt_state_seal(struct dmt_state *s, const struct dmt_outcome *outcome)
 	if (s->origin_changed)
 		dmt_journal_set_origin(j, &s->origin);
 	s->origin_changed = false;
-	s->stepped |= !!outcome;
+	s->has_new_outcome |= !!outcome;
 	return dmt_store_append(&s->store, s->version, mark, outcome);
 }
 
@@ -73,8 +74,8 @@ int dmt_state_found(struct dmt_state *s, struct dmt_snapshot old, const struct d
 	s->voters = *voters;
 	s->version = voters->began;
 	s->origin.began = voters->began;
-	s->origin.id = old.arena ? dmt_origin(old.step)->id : 0;
-	s->origin.resumed = s->origin.id ? old.step->version : 0;
+	s->origin.id = old.arena ? dmt_origin(old.rev)->id : 0;
+	s->origin.resumed = s->origin.id ? old.rev->version : 0;
 	s->origin_changed = true;
 	dmt_tree_each_lease(dmt_state_root(s), delete_entry, &s->store.journal);
 	return dmt_state_seal(s, NULL);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: encoding a table as a stream of records
- */
+/* Encoding a table as a stream of records, for a copy to another replica or for a file */
 #include "stream.h"
 
-/* A copy carries the time that is left, plus a bias that keeps it positive. */
-__u64 dmt_clock_shift(enum dmt_dialect dialect)
+/*
+ * A file stores expiries in Unix time. A copy has the time left, plus a bias to keep it positive.
+ */
+__u64 dmt_clock_shift(enum dmt_stream_kind dialect)
 {
 	__u64 zero = dialect == DMT_FOR_FILE ? clock_ns(CLOCK_REALTIME) / 1000000 :
 					       DMRING_TABLE_TTL_MAX;
@@ -19,7 +19,7 @@ static void encode_delete(struct dmt_buf *b, const struct dmt_entry *e)
 	dmt_write_bytes(b, dmt_key(e), 2);
 }
 
-static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e, enum dmt_dialect dialect)
+static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e, enum dmt_stream_kind dialect)
 {
 	if (e->expires && dialect != DMT_FOR_LEGACY) {
 		dmt_write(b, DMT_REC_EXPIRY, 1);
@@ -32,11 +32,11 @@ static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e, enum dmt_
 	dmt_write_bytes(b, dmt_value(e), 4);
 }
 
-static void encode_step(struct dmt_buf *b, const struct dmt_step *step)
+static void encode_revision(struct dmt_buf *b, const struct dmt_revision *rev)
 {
-	dmt_write(b, DMT_REC_STEP, 1);
-	dmt_write(b, step->version, 8);
-	dmt_write(b, step->mark, 8);
+	dmt_write(b, DMT_REC_REVISION, 1);
+	dmt_write(b, rev->version, 8);
+	dmt_write(b, rev->mark, 8);
 }
 
 static bool is_left_out(const struct dmt_encoder *enc, const struct dmt_entry *e)
@@ -62,7 +62,7 @@ static int encode_until_full(const struct dmt_entry *e, void *arg)
 
 static void encode_change(struct dmt_encoder *enc, struct dmt_buf *b)
 {
-	const struct dmt_change *change = &enc->step->change[enc->step->count - enc->left--];
+	const struct dmt_change *change = &enc->rev->change[enc->rev->count - enc->left--];
 	const struct dmt_entry *e = dmt_get(&change->entry);
 
 	if (change->deleted || is_left_out(enc, e))
@@ -71,14 +71,14 @@ static void encode_change(struct dmt_encoder *enc, struct dmt_buf *b)
 		encode_entry(b, e, enc->dialect);
 }
 
-static void begin_step(struct dmt_encoder *enc, struct dmt_buf *b)
+static void begin_revision(struct dmt_encoder *enc, struct dmt_buf *b)
 {
-	__u64 mark = enc->step->mark;
+	__u64 mark = enc->rev->mark;
 
-	enc->step = dmt_load(&enc->step->next);
-	enc->left = enc->step->count;
-	if (enc->dialect == DMT_FOR_REPLICA && enc->step->mark != mark)
-		encode_step(b, enc->step);
+	enc->rev = dmt_load(&enc->rev->next);
+	enc->left = enc->rev->count;
+	if (enc->dialect == DMT_FOR_REPLICA && enc->rev->mark != mark)
+		encode_revision(b, enc->rev);
 }
 
 bool dmt_encode(struct dmt_encoder *enc, struct dmt_buf *b, size_t len)
@@ -90,24 +90,24 @@ bool dmt_encode(struct dmt_encoder *enc, struct dmt_buf *b, size_t len)
 				encode_until_full, &piece))
 		return false;
 	enc->root = NULL;
-	while (enc->left || enc->step != enc->last) {
+	while (enc->left || enc->rev != enc->last) {
 		if (b->len >= len)
 			return false;
 		if (enc->left)
 			encode_change(enc, b);
 		else
-			begin_step(enc, b);
+			begin_revision(enc, b);
 	}
 	return true;
 }
 
-void dmt_encode_origin(struct dmt_buf *b, const struct dmt_step *step)
+void dmt_encode_origin(struct dmt_buf *b, const struct dmt_revision *rev)
 {
-	const struct dmring_table_origin *origin = dmt_origin(step);
+	const struct dmring_table_origin *origin = dmt_origin(rev);
 	__u32 i;
 
 	dmt_write(b, DMT_REC_ORIGIN, 1);
-	dmt_write(b, step->version, 8);
+	dmt_write(b, rev->version, 8);
 	dmt_write(b, origin->id, 8);
 	dmt_write(b, origin->began, 8);
 	dmt_write(b, origin->resumed, 8);
@@ -148,17 +148,20 @@ static void encode_fence(struct dmt_buf *b, const struct dmt_state *s)
 	}
 }
 
-/* The joiner gets the durable table and the later steps apart, to show only the former. */
+/*
+ * A copy has the durable snapshot first, and then each later revision. The joiner can thus hide
+ * from its readers what is not durable yet. An older library gets only the latest snapshot.
+ */
 void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_encoder *enc)
 {
 	enc->last = dmt_journal_head(&s->store.journal);
-	enc->step = enc->dialect == DMT_FOR_LEGACY ? enc->last : dmt_published(dmt_state_arena(s));
-	enc->root = dmt_root(enc->step);
+	enc->rev = enc->dialect == DMT_FOR_LEGACY ? enc->last : dmt_published(dmt_state_arena(s));
+	enc->root = dmt_root(enc->rev);
 	dmt_encode_origin(b, enc->last);
 	encode_members(b, s);
 	if (enc->dialect == DMT_FOR_LEGACY)
 		return;
 	dmt_encode_voters(b, &s->voters);
 	encode_fence(b, s);
-	encode_step(b, enc->step);
+	encode_revision(b, enc->rev);
 }

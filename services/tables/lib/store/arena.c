@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: mappings of arenas, and their futexes
- */
+/* Mapping of arenas, the memory regions that hold a table, and the futexes in their headers */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -16,7 +14,7 @@
 #include "arena.h"
 
 #define ARENA_MAX	MIN((__u64)INT32_MAX * DMT_ALIGN, SIZE_MAX / 2)
-/* Readers get the writer's descriptor, but can neither write nor truncate through it. */
+/* Readers get the writer's descriptor. The seals keep them from writing or resizing the arena. */
 #define SEALS		(F_SEAL_FUTURE_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL)
 
 static struct dmt_arena *map(size_t size, int protection, int fd)
@@ -90,11 +88,11 @@ void dmt_arena_put(struct dmt_arena *a)
 }
 
 void dmt_snapshot_set(struct dmt_snapshot *snap, struct dmt_arena *arena,
-		      const struct dmt_step *step)
+		      const struct dmt_revision *rev)
 {
 	dmt_arena_get(arena);
 	dmt_arena_put(snap->arena);
-	*snap = (struct dmt_snapshot){ arena, step };
+	*snap = (struct dmt_snapshot){ arena, rev };
 }
 
 union word {
@@ -115,25 +113,25 @@ void dmt_arena_voters(const struct dmt_arena *a, struct dmt_voters *voters)
 	dmt_copy_words(voters, &a->header->status.voters, sizeof(*voters));
 }
 
-void dmt_arena_wake(const struct dmt_arena *a, unsigned int bell)
+void dmt_arena_wake(const struct dmt_arena *a, unsigned int futex)
 {
-	syscall(SYS_futex, &a->header->bell[bell], FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
+	syscall(SYS_futex, &a->header->futex[futex], FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
 
-void dmt_arena_ring(struct dmt_arena *a, __u64 bells)
+void dmt_arena_notify(struct dmt_arena *a, __u64 futexes)
 {
-	for (; bells; bells &= bells - 1) {
-		unsigned int bell = __builtin_ctzll(bells);
+	for (; futexes; futexes &= futexes - 1) {
+		unsigned int futex = __builtin_ctzll(futexes);
 
-		/* after what it announces; pairs with sleep_on_bell() */
-		store_release(&a->header->bell[bell], a->header->bell[bell] + 1);
-		dmt_arena_wake(a, bell);
+		/* Publish the news before the futex changes; pairs with sleep_on_futex(). */
+		store_release(&a->header->futex[futex], a->header->futex[futex] + 1);
+		dmt_arena_wake(a, futex);
 	}
 }
 
-void dmt_arena_wait(const struct dmt_arena *a, unsigned int bell, __u32 seen, int timeout_ms)
+void dmt_arena_wait(const struct dmt_arena *a, unsigned int futex, __u32 seen, int timeout_ms)
 {
 	struct __kernel_old_timespec time = { timeout_ms / 1000, timeout_ms % 1000 * 1000000 };
 
-	syscall(SYS_futex, &a->header->bell[bell], FUTEX_WAIT, seen, &time, NULL, 0);
+	syscall(SYS_futex, &a->header->futex[futex], FUTEX_WAIT, seen, &time, NULL, 0);
 }

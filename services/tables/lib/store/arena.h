@@ -1,27 +1,33 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: tables: the arena, an append-only memory region that holds a table
+ * The arena, an append-only memory region that holds a table as a list of revisions
  *
- * One replica writes it. Any number of threads and processes read it without writing anything, so
- * a reader that stops or dies cannot block the writer. Nothing in an arena is freed. The writer
- * compacts the table into a new arena, and the kernel frees the old one with its last mapping.
+ * One replica writes the arena. Any number of threads and processes read it without writing
+ * anything, so a reader that stops or dies cannot block the writer. Nothing in an arena is freed.
+ * The writer compacts the table into a new arena, and the kernel frees the old one with its last
+ * mapping.
  *
- * Memory ordering: the writer stores pointers in the header, dmt_step.next and the index slots with
- * release, after their targets are complete. Readers use dmt_load().
+ * Memory ordering: the writer stores the pointers in the header, dmt_revision.next and the index
+ * slots with release semantics, after their targets are complete. Readers use dmt_load().
  */
-#ifndef LIBDMRING_TABLE_STORE_ARENA_H
-#define LIBDMRING_TABLE_STORE_ARENA_H
+#ifndef DMT_STORE_ARENA_H
+#define DMT_STORE_ARENA_H
 
 #include "../rules/voters.h"
 
-/* Changes with any structure in an arena. A reader with another layout keeps a private replica. */
+/*
+ * Increase this when a structure in the arena changes. Readers reject an arena of another layout.
+ */
 #define DMT_LAYOUT	1
 #define DMT_ALIGN	8
 #define DMT_SECRET_SIZE	136
-#define DMT_BELLS	64
+#define DMT_FUTEXES	64
 #define DMT_FENCE_WORDS	64
 
-/* A self-relative pointer in units of DMT_ALIGN, valid in every mapping. It cannot be copied. */
+/*
+ * An offset from this field's own address, in units of DMT_ALIGN, so it is valid in every mapping.
+ * Assignment would change its target: use dmt_get() and dmt_set().
+ */
 struct dmt_ptr {
 	__s32 delta;
 };
@@ -29,8 +35,8 @@ struct dmt_ptr {
 /**
  * struct dmt_entry - a key and its value; invariant
  * @owner: the session that holds the lease, or 0
- * @expires: by the writer's CLOCK_BOOTTIME (ms), or 0
- * @hash: of the key; its place in the index and its priority in the tree
+ * @expires: when the entry expires, by the writer's CLOCK_BOOTTIME (ms); 0 for never
+ * @hash: the key's hash, which gives its slot in the index and its priority in the tree
  * @data: key, NUL, value, NUL
  */
 struct dmt_entry {
@@ -56,14 +62,14 @@ struct dmt_outcome {
 };
 
 /**
- * struct dmt_step - a snapshot of the table, and what led to it; invariant except for @next
- * @seq: counts the steps of one replica, across its arenas
- * @mark: the position that keepers report; see voters.h
- * @bytes: memory that the entries take
- * @origin: a struct dmring_table_origin
- * @count: of @change
+ * struct dmt_revision - a snapshot, and the changes since the previous one; only @next changes
+ * @seq: numbers the revisions of one replica, and continues in its next arena
+ * @mark: the position in the table's history, as keepers report it; see voters.h
+ * @bytes: the memory that the snapshot's entries take
+ * @origin: points to a struct dmring_table_origin
+ * @count: the number of elements in @change
  */
-struct dmt_step {
+struct dmt_revision {
 	__u64 seq;
 	__u64 version;
 	__u64 mark;
@@ -77,12 +83,13 @@ struct dmt_step {
 };
 
 /**
- * struct dmt_status - the writer's state; each word is atomic, but they may disagree
+ * struct dmt_status - the writer's state; each word is atomic, but not the structure as a whole
  * @heartbeat: the writer's CLOCK_BOOTTIME (ms); updated at least once a second
- * @skipped: foreign messages on the ring
- * @replicas: handles that hold the table
- * @stall: as dmt_voters_stall(), or -ENOBUFS if too many steps wait for the disks
- * @fence: a Bloom filter of keys whose last holder may not know that it lost the lock
+ * @skipped: the number of messages on the ring that were not table messages
+ * @replicas: the number of handles that hold the table
+ * @stall: 0, or why commits cannot become durable: an error of dmt_voters_stall(), -ESHUTDOWN while
+ *         the writer is closing, or -ENOBUFS if too many revisions wait for the disks
+ * @fence: a Bloom filter of the locks whose last holder may not know yet that it has lost them
  */
 struct dmt_status {
 	__u64 heartbeat;
@@ -94,15 +101,16 @@ struct dmt_status {
 };
 
 /**
- * struct dmt_header - the start of an arena; the steps form a list from @first to @head
- * @index: a struct dmt_index that agrees with @published, or NULL
- * @published: the last step that is durable, and so may be read
- * @complete_from: no step is missing from this sequence number on
- * @secret: key of the hash function; invariant
- * @root: the tree that the writer is changing; private to it
- * @tombstone: target of deleted index slots; no key matches its zeros
+ * struct dmt_header - the start of an arena; the revisions form a list from @first to @head
+ * @index: a struct dmt_index of the entries of @published, or NULL while there is none
+ * @published: the last revision that is durable, and so may be read
+ * @complete_from: compaction has dropped no revision from this sequence number on
+ * @secret: the key of the hash function; invariant
+ * @root: the tree that the writer is changing; readers must not use it
+ * @tombstone: deleted index slots point here; it looks like an entry with an empty key
  * @notices: counts the messages that the writer has sent to its readers' sockets
- * @bell: futex words. The first changes with every step, the others as dmt_bell_of() says
+ * @futex: readers sleep on these words. Word 0 changes with every published revision. Each other
+ *         word changes when a commit of one of its sessions ends; see dmt_futex_of()
  */
 struct dmt_header {
 	struct dmt_ptr index;
@@ -114,13 +122,13 @@ struct dmt_header {
 	struct dmt_ptr root;
 	__u32 notices;
 	__u64 tombstone[5];
-	__u32 bell[DMT_BELLS];
+	__u32 futex[DMT_FUTEXES];
 	struct dmt_status status;
 };
 
 /**
  * struct dmt_arena - a mapping of an arena; invariant except for @refs, which is atomic
- * @fd: of a writer's arena that other processes may map; otherwise -1
+ * @fd: the memfd, if this process writes the arena and others may map it; otherwise -1
  */
 struct dmt_arena {
 	struct dmt_header *header;
@@ -129,10 +137,10 @@ struct dmt_arena {
 	int fd;
 };
 
-/* Holds a reference to @arena. All zero for none. */
+/* A revision, with a reference that keeps its @arena mapped. Both are NULL if there is none. */
 struct dmt_snapshot {
 	struct dmt_arena *arena;
-	const struct dmt_step *step;
+	const struct dmt_revision *rev;
 };
 
 static inline void *dmt_resolve(const struct dmt_ptr *p, __s32 delta)
@@ -165,43 +173,43 @@ static inline void dmt_store(struct dmt_ptr *p, const void *to)
 	store_release(&p->delta, dmt_distance(p, to));
 }
 
-static inline const struct dmt_step *dmt_published(const struct dmt_arena *a)
+static inline const struct dmt_revision *dmt_published(const struct dmt_arena *a)
 {
 	return dmt_load(&a->header->published);
 }
 
-static inline const struct dmring_table_origin *dmt_origin(const struct dmt_step *step)
+static inline const struct dmring_table_origin *dmt_origin(const struct dmt_revision *rev)
 {
-	return dmt_get(&step->origin);
+	return dmt_get(&rev->origin);
 }
 
-/* The bell that rings for the outcomes of @session */
-static inline unsigned int dmt_bell_of(__u64 session)
+/* Returns the index of the futex that changes when a commit of @session has its outcome. */
+static inline unsigned int dmt_futex_of(__u64 session)
 {
-	return 1 + session % (DMT_BELLS - 1);
+	return 1 + session % (DMT_FUTEXES - 1);
 }
 
-/* With one reference, or NULL. @shared: try to make it mappable by other processes. */
+/* Returns an arena with one reference, or NULL. @shared: try to let other processes map it. */
 struct dmt_arena *dmt_arena_create(__u64 size, bool shared);
 /* Maps another process's arena read-only, with one reference, or returns NULL. Closes @fd. */
 struct dmt_arena *dmt_arena_map(int fd);
-/* Any thread. Both accept NULL. */
+/* Take and drop a reference, in any thread. Both accept NULL. */
 struct dmt_arena *dmt_arena_get(struct dmt_arena *a);
 void dmt_arena_put(struct dmt_arena *a);
 
-/* Replaces *@snap; @arena may be NULL */
+/* Takes a reference to @arena, which may be NULL, and drops the one that *@snap held. */
 void dmt_snapshot_set(struct dmt_snapshot *snap, struct dmt_arena *arena,
-		      const struct dmt_step *step);
+		      const struct dmt_revision *rev);
 
-/* Copy @size bytes to or from a struct dmt_status, word by word */
+/* Copies @size bytes to or from a struct dmt_status, with one atomic access for each word. */
 void dmt_copy_words(void *to, const void *from, size_t size);
 void dmt_arena_voters(const struct dmt_arena *a, struct dmt_voters *voters);
 
-/* The writer: change the bells in the bit set @bells, and wake their waiters */
-void dmt_arena_ring(struct dmt_arena *a, __u64 bells);
-/* Wake the waiters of @bell without changing it */
-void dmt_arena_wake(const struct dmt_arena *a, unsigned int bell);
-/* Sleep while @bell has the value @seen */
-void dmt_arena_wait(const struct dmt_arena *a, unsigned int bell, __u32 seen, int timeout_ms);
+/* Only for the writer: increments each futex in the bit set @futexes, and wakes its waiters. */
+void dmt_arena_notify(struct dmt_arena *a, __u64 futexes);
+/* Wakes the waiters of @futex without changing it, so that a read-only mapping suffices. */
+void dmt_arena_wake(const struct dmt_arena *a, unsigned int futex);
+/* Sleeps until a wake-up or the timeout, unless @futex no longer has the value @seen. */
+void dmt_arena_wait(const struct dmt_arena *a, unsigned int futex, __u32 seen, int timeout_ms);
 
-#endif /* LIBDMRING_TABLE_STORE_ARENA_H */
+#endif /* DMT_STORE_ARENA_H */

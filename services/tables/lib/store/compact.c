@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: copying a table into a new arena
+ * Compaction: copying a table into a new arena, which leaves the garbage behind
  *
- * A snapshot is copied node by node, and the later steps are then repeated. Both happen in slices,
- * while the old arena is in use.
+ * The tree of one snapshot is copied node by node, and the later revisions are then replayed on the
+ * copy. Both happen in slices, while the old arena stays in use.
  */
-#include "compact.h"
+#include "store.h"
 
-#define INDEX_BYTES	20	/* for each entry, at most */
+#define INDEX_BYTES	20	/* the most that one entry takes in the hash index */
 #define SPACE_MIN	(16 << 20)
 
 struct subtree {
@@ -15,10 +15,10 @@ struct subtree {
 	struct dmt_ptr *to;
 };
 
-__u64 dmt_live_size(const struct dmt_step *step)
+__u64 dmt_live_size(const struct dmt_revision *rev)
 {
-	return step->bytes +
-	       (__u64)dmt_tree_count(dmt_root(step)) * (sizeof(struct dmt_node) + INDEX_BYTES);
+	return rev->bytes +
+	       (__u64)dmt_tree_count(dmt_root(rev)) * (sizeof(struct dmt_node) + INDEX_BYTES);
 }
 
 static void push(struct dmt_compaction *c, const struct dmt_node *from, struct dmt_ptr *to)
@@ -32,13 +32,13 @@ static void push(struct dmt_compaction *c, const struct dmt_node *from, struct d
 int dmt_compaction_begin(struct dmt_compaction *c, struct dmt_snapshot from, __u64 extra,
 			 bool shared)
 {
-	if (dmt_journal_create(&c->to, dmt_live_size(from.step) + extra + SPACE_MIN, shared,
+	if (dmt_journal_create(&c->to, dmt_live_size(from.rev) + extra + SPACE_MIN, shared,
 			       from.arena->header->secret))
 		return -ENOMEM;
-	c->step = from.step;
-	c->to.bytes = from.step->bytes;
-	dmt_journal_set_origin(&c->to, dmt_origin(from.step));
-	push(c, dmt_root(from.step), &c->to.arena->header->root);
+	c->rev = from.rev;
+	c->to.bytes = from.rev->bytes;
+	dmt_journal_set_origin(&c->to, dmt_origin(from.rev));
+	push(c, dmt_root(from.rev), &c->to.arena->header->root);
 	return 0;
 }
 
@@ -66,14 +66,16 @@ int dmt_compaction_copy(struct dmt_compaction *c, size_t nodes)
 		return -ENOMEM;
 	if (c->nodes.len)
 		return 0;
-	return dmt_journal_head(&c->to) ? 1 : dmt_journal_append(&c->to, c->step) ?: 1;
+	if (dmt_journal_head(&c->to))
+		return 1;
+	return dmt_journal_append(&c->to, c->rev) ?: 1;
 }
 
-static void repeat_changes(struct dmt_journal *to, const struct dmt_step *step)
+static void replay_changes(struct dmt_journal *to, const struct dmt_revision *rev)
 {
 	const struct dmt_change *change;
 
-	for (change = step->change; change < step->change + step->count; change++) {
+	for (change = rev->change; change < rev->change + rev->count; change++) {
 		const struct dmt_entry *e = dmt_get(&change->entry);
 
 		if (change->deleted)
@@ -83,31 +85,34 @@ static void repeat_changes(struct dmt_journal *to, const struct dmt_step *step)
 	}
 }
 
-static int repeat(struct dmt_compaction *c, const struct dmt_step *step)
+static int replay(struct dmt_compaction *c, const struct dmt_revision *rev)
 {
-	/* The trees have the same shape, so the step takes no more space than it did. */
-	size_t size = (__u8 *)(step->change + step->count) - (__u8 *)c->step;
+	/*
+	 * Both trees have the same shape, so the revision needs no more space than in the old
+	 * arena.
+	 */
+	size_t size = (__u8 *)(rev->change + rev->count) - (__u8 *)c->rev;
 
 	if (size > dmt_journal_free_space(&c->to))
 		return -ENOSPC;
-	if (step < c->recent && !step->count && step->mark == c->step->mark)
+	if (rev < c->recent && !rev->count && rev->mark == c->rev->mark)
 		return 0;
-	if (dmt_origin(step) != dmt_origin(c->step))
-		dmt_journal_set_origin(&c->to, dmt_origin(step));
-	repeat_changes(&c->to, step);
-	return dmt_journal_append(&c->to, step);
+	if (dmt_origin(rev) != dmt_origin(c->rev))
+		dmt_journal_set_origin(&c->to, dmt_origin(rev));
+	replay_changes(&c->to, rev);
+	return dmt_journal_append(&c->to, rev);
 }
 
-int dmt_compaction_replay(struct dmt_compaction *c, size_t steps)
+int dmt_compaction_replay(struct dmt_compaction *c, size_t revs)
 {
-	const struct dmt_step *next;
+	const struct dmt_revision *next;
 	int ret = 0;
 
-	while (!ret && (next = dmt_get(&c->step->next))) {
-		if (!steps--)
+	while (!ret && (next = dmt_get(&c->rev->next))) {
+		if (!revs--)
 			return 0;
-		ret = repeat(c, next);
-		c->step = next;
+		ret = replay(c, next);
+		c->rev = next;
 	}
 	return ret ?: 1;
 }

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: the hash index, which makes single reads cheap
+ * The hash index, which finds a key faster than the search tree does
  *
- * The index is changed in place. The writer therefore hides it before it publishes a step, until
- * the two agree; meanwhile readers search the tree. A reader that was already in the index finds
- * the old or a newer entry, and each was current during its call. Nobody waits.
+ * Unlike the tree, the index is changed in place. So the writer hides the index before it publishes
+ * a revision, and shows it again once it is up to date. Meanwhile, readers search the tree. A
+ * reader that is already in the index finds the old entry or a newer one. Either was current at
+ * some time during its call, so nobody has to wait.
  *
- * A new index is filled in slices, because a thread that left the ring unread would be evicted.
+ * A new index is filled in slices, because the writer is evicted if it leaves the ring unread.
  */
-#include "index.h"
+#include "store.h"
 
 #define FILL_SLICE	4096	/* entries */
 #define SLOTS_MIN	64
 
-/* The entry, or NULL; *@at is where the search has ended */
+/* Returns the entry with @key, or NULL. *@at is the slot at which the search has ended. */
 static inline const struct dmt_entry *probe(const struct dmt_index *index, struct dmt_bytes key,
 					    __u32 hash, size_t *at)
 {
@@ -65,7 +66,7 @@ static bool is_occupied(const struct dmt_ptr *slot)
 	return e && e->key_len;
 }
 
-/* Tombstones are reused, or a busy lock would leave a trail of them. */
+/* Reuse the slots of deleted entries. Otherwise each cycle of a busy lock would use up a slot. */
 static void add_absent(struct dmt_index *index, const struct dmt_entry *e)
 {
 	size_t at = e->hash & index->mask;
@@ -77,7 +78,7 @@ static void add_absent(struct dmt_index *index, const struct dmt_entry *e)
 	dmt_store(&index->slot[at], e);
 }
 
-/* A change may have added it already. */
+/* Adds @e unless dmt_index_apply() has already done so. Returns 1 at the end of a slice. */
 static int fill_one(const struct dmt_entry *e, void *arg)
 {
 	struct dmt_index *index = arg;
@@ -114,15 +115,15 @@ static void apply_change(struct dmt_index *index, const struct dmt_header *h,
 }
 
 bool dmt_index_apply(struct dmt_index *index, const struct dmt_header *h,
-		     const struct dmt_step *step)
+		     const struct dmt_revision *rev)
 {
-	/* the tombstones so far, all entries, and at worst a tombstone for each change */
-	__u64 slots = index->used - index->count + dmt_tree_count(dmt_root(step)) + step->count;
+	/* The worst case: all existing tombstones, all entries, and a tombstone for each change. */
+	__u64 slots = index->used - index->count + dmt_tree_count(dmt_root(rev)) + rev->count;
 	__u32 i;
 
 	if (slots > index->mask / 2)
 		return false;
-	for (i = 0; i < step->count; i++)
-		apply_change(index, h, &step->change[i]);
+	for (i = 0; i < rev->count; i++)
+		apply_change(index, h, &rev->change[i]);
 	return true;
 }

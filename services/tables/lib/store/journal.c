@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * libdmring: tables: appending steps to one arena
- */
+/* The journal, which collects changes to the table and appends them to an arena as one revision */
 #include <stdlib.h>
 
-#include "journal.h"
+#include "store.h"
 
 struct change {
 	const struct dmt_entry *entry;
@@ -40,7 +38,8 @@ __u64 dmt_journal_need(const struct dmt_journal *j, size_t puts, size_t bytes)
 	__u64 changes = j->changes.len / sizeof(struct change) + nodes + puts;
 
 	return bytes + puts * dmt_entry_size(DMT_ALIGN, 0) + nodes * sizeof(struct dmt_node) +
-	       changes * sizeof(struct dmt_change) + sizeof(struct dmt_step) + sizeof(*j->origin);
+	       changes * sizeof(struct dmt_change) + sizeof(struct dmt_revision) +
+	       sizeof(*j->origin);
 }
 
 static size_t size_of(const struct dmt_entry *e)
@@ -80,39 +79,39 @@ void dmt_journal_set_origin(struct dmt_journal *j, const struct dmring_table_ori
 	j->origin = memcpy(dmt_alloc(&j->heap, sizeof(*origin)), origin, sizeof(*origin));
 }
 
-static void link_step(struct dmt_header *h, struct dmt_step *step)
+static void link_revision(struct dmt_header *h, struct dmt_revision *rev)
 {
-	struct dmt_step *last = dmt_get(&h->head);
+	struct dmt_revision *last = dmt_get(&h->head);
 
 	if (last) {
-		dmt_store(&last->next, step);
+		dmt_store(&last->next, rev);
 	} else {
-		dmt_store(&h->first, step);
-		dmt_store(&h->published, step);
+		dmt_store(&h->first, rev);
+		dmt_store(&h->published, rev);
 	}
-	dmt_store(&h->head, step);
+	dmt_store(&h->head, rev);
 }
 
-int dmt_journal_append(struct dmt_journal *j, const struct dmt_step *like)
+int dmt_journal_append(struct dmt_journal *j, const struct dmt_revision *like)
 {
 	const struct change *changes = (void *)j->changes.data;
 	size_t i, count = j->changes.len / sizeof(*changes);
-	struct dmt_step *step;
+	struct dmt_revision *rev;
 
 	if (j->changes.failed)
 		return -ENOMEM;
-	step = dmt_alloc(&j->heap, sizeof(*step) + count * sizeof(*step->change));
-	*step = (struct dmt_step){
+	rev = dmt_alloc(&j->heap, sizeof(*rev) + count * sizeof(*rev->change));
+	*rev = (struct dmt_revision){
 		.seq = like->seq, .version = like->version, .mark = like->mark,
 		.outcome = like->outcome, .bytes = j->bytes, .count = count,
 	};
-	dmt_set(&step->root, dmt_journal_root(j));
-	dmt_set(&step->origin, j->origin);
+	dmt_set(&rev->root, dmt_journal_root(j));
+	dmt_set(&rev->origin, j->origin);
 	for (i = 0; i < count; i++) {
-		dmt_set(&step->change[i].entry, changes[i].entry);
-		step->change[i].deleted = changes[i].deleted;
+		dmt_set(&rev->change[i].entry, changes[i].entry);
+		rev->change[i].deleted = changes[i].deleted;
 	}
-	link_step(j->arena->header, step);
+	link_revision(j->arena->header, rev);
 	j->heap.frozen = j->heap.next;
 	j->changes.len = 0;
 	if (j->changes.size > DMRING_MSG_MAX)

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: a replica's memory
+ * A replica's memory: publishing revisions to readers, and compacting the append-only arena
  *
- * Compaction starts when the garbage could be as large as the table, so its cost for each change is
- * constant. It keeps the recent steps, from which watches resume.
+ * Compaction starts when the garbage could be as large as the table, so its amortized cost for each
+ * change is constant. It keeps the most recent revisions, so that watches can resume from them.
  */
 #include "store.h"
 
 #define GARBAGE_MIN	(4 << 20)	/* bytes */
-#define HISTORY		0x100000	/* bytes */
+#define HISTORY		0x100000	/* bytes of recent revisions that compaction keeps */
 #define EMPTY_SIZE	(16 << 20)	/* bytes of address space */
 #define SLICE_NODES	16384
-#define SLICE_STEPS	512
+#define SLICE_REVS	512
 
 int dmt_store_create(struct dmt_store *s, struct dmt_snapshot from, bool shared)
 {
@@ -20,7 +20,7 @@ int dmt_store_create(struct dmt_store *s, struct dmt_snapshot from, bool shared)
 	*s = (struct dmt_store){ .id = dmt_random(), .shared = shared };
 	if (!from.arena)
 		return dmt_journal_create(&s->journal, EMPTY_SIZE, shared, NULL);
-	if (dmt_compaction_begin(c, from, 2 * dmt_live_size(from.step), shared) ||
+	if (dmt_compaction_begin(c, from, 2 * dmt_live_size(from.rev), shared) ||
 	    dmt_compaction_copy(c, SIZE_MAX) < 0)
 		return -ENOMEM;
 	s->journal = c->to;
@@ -39,21 +39,21 @@ void dmt_store_free(struct dmt_store *s)
 
 /* ---- compacting ---- */
 
-static const struct dmt_step *oldest_recent(const struct dmt_journal *j)
+static const struct dmt_revision *oldest_recent(const struct dmt_journal *j)
 {
-	const struct dmt_step *step = dmt_get(&j->arena->header->first);
+	const struct dmt_revision *rev = dmt_get(&j->arena->header->first);
 
-	while (step->next.delta && j->heap.next - (__u8 *)step > HISTORY)
-		step = dmt_get(&step->next);
-	return step;
+	while (rev->next.delta && j->heap.next - (__u8 *)rev > HISTORY)
+		rev = dmt_get(&rev->next);
+	return rev;
 }
 
 static int begin_compaction(struct dmt_store *s, __u64 need)
 {
 	const struct dmt_journal *j = &s->journal;
-	const struct dmt_step *recent = oldest_recent(j), *published = dmt_published(j->arena);
+	const struct dmt_revision *recent = oldest_recent(j), *published = dmt_published(j->arena);
 	struct dmt_snapshot from = { j->arena, recent < published ? recent : published };
-	__u64 later = j->heap.next - (__u8 *)from.step;
+	__u64 later = j->heap.next - (__u8 *)from.rev;
 
 	dmt_compaction_free(&s->compaction);
 	s->compaction.recent = recent;
@@ -62,13 +62,13 @@ static int begin_compaction(struct dmt_store *s, __u64 need)
 				    s->shared);
 }
 
-/* The old arena stays as it is, and its readers move when they are told. */
+/* Switches to the new arena. The old one stays valid for readers that have not moved yet. */
 static void end_compaction(struct dmt_store *s)
 {
 	struct dmt_compaction *c = &s->compaction;
 	struct dmt_header *to = c->to.arena->header;
 	const struct dmt_header *from = s->journal.arena->header;
-	__u64 mark = dmt_published(s->journal.arena)->mark, bells = s->bells;
+	__u64 mark = dmt_published(s->journal.arena)->mark, futexes = s->futexes;
 	struct dmt_journal old = s->journal;
 
 	to->status = from->status;
@@ -79,16 +79,16 @@ static void end_compaction(struct dmt_store *s)
 	c->to = old;
 	dmt_compaction_free(c);
 	dmt_store_publish(s, mark);
-	s->bells = bells;
+	s->futexes = futexes;
 }
 
-/* Returns 1 if it has ended */
-static int compact(struct dmt_store *s, size_t nodes, size_t steps)
+/* Does one slice of the compaction. Returns 1 if it is finished, 0 if not, or -errno. */
+static int compact(struct dmt_store *s, size_t nodes, size_t revs)
 {
 	int ret = dmt_compaction_copy(&s->compaction, nodes);
 
 	if (ret > 0)
-		ret = dmt_compaction_replay(&s->compaction, steps);
+		ret = dmt_compaction_replay(&s->compaction, revs);
 	if (ret > 0)
 		end_compaction(s);
 	return ret;
@@ -122,8 +122,8 @@ int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes)
 int dmt_store_append(struct dmt_store *s, __u64 version, __u64 mark,
 		     const struct dmt_outcome *outcome)
 {
-	const struct dmt_step *head = dmt_journal_head(&s->journal);
-	struct dmt_step like = {
+	const struct dmt_revision *head = dmt_journal_head(&s->journal);
+	struct dmt_revision like = {
 		.seq = head ? head->seq + 1 : 1, .version = version, .mark = mark,
 	};
 
@@ -132,38 +132,41 @@ int dmt_store_append(struct dmt_store *s, __u64 version, __u64 mark,
 	return dmt_journal_append(&s->journal, &like);
 }
 
-static const struct dmt_step *last_up_to(const struct dmt_step *step, __u64 mark)
+static const struct dmt_revision *last_up_to(const struct dmt_revision *rev, __u64 mark)
 {
-	const struct dmt_step *next;
+	const struct dmt_revision *next;
 
-	while ((next = dmt_get(&step->next)) && next->mark <= mark)
-		step = next;
-	return step;
+	while ((next = dmt_get(&rev->next)) && next->mark <= mark)
+		rev = next;
+	return rev;
 }
 
 void dmt_store_publish(struct dmt_store *s, __u64 mark)
 {
 	struct dmt_header *h = s->journal.arena->header;
-	const struct dmt_step *step = dmt_get(&h->published), *last = last_up_to(step, mark);
+	const struct dmt_revision *rev = dmt_get(&h->published), *last = last_up_to(rev, mark);
 	bool indexed = h->index.delta;
 
-	if (step == last)
+	if (rev == last)
 		return;
 	dmt_store(&h->index, NULL);
 	dmt_store(&h->published, last);
-	s->bells |= 1;
-	while (step != last) {
-		step = dmt_get(&step->next);
-		if (s->index && !dmt_index_apply(s->index, h, step))
+	s->futexes |= 1;
+	while (rev != last) {
+		rev = dmt_get(&rev->next);
+		if (s->index && !dmt_index_apply(s->index, h, rev))
 			s->index = NULL;
-		if (step->outcome.session)
-			s->bells |= 1ULL << dmt_bell_of(step->outcome.session);
+		if (rev->outcome.session)
+			s->futexes |= 1ULL << dmt_futex_of(rev->outcome.session);
 	}
 	if (indexed)
 		dmt_store(&h->index, s->index);
 }
 
-/* Returns whether more is due. If there is no room, compaction makes it. */
+/*
+ * Fills one slice of the hash index, and returns true if more slices remain. If the arena has no
+ * room for an index, there is none until the next compaction.
+ */
 static bool build_index(struct dmt_store *s)
 {
 	struct dmt_header *h = s->journal.arena->header;
@@ -190,8 +193,10 @@ int dmt_store_work(struct dmt_store *s)
 	if (!s->compaction.to.arena && is_compaction_due(s))
 		ret = begin_compaction(s, 0);
 	if (!ret && s->compaction.to.arena)
-		ret = compact(s, SLICE_NODES, SLICE_STEPS);
+		ret = compact(s, SLICE_NODES, SLICE_REVS);
 	if (ret == -ENOSPC)
 		ret = begin_compaction(s, 0);
-	return ret < 0 ? ret : build_index(s) || s->compaction.to.arena;
+	if (ret < 0)
+		return ret;
+	return build_index(s) || s->compaction.to.arena;
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: persistent search trees in an arena
+ * Persistent search trees in an arena
  *
- * A treap with path copying, so a snapshot is a pointer. Priorities are a hash with a random
- * secret, so the depth, and with it the recursion here, is logarithmic for any keys.
+ * The tree is a treap with path copying: a change copies the frozen nodes on its path, so a
+ * snapshot is just a root pointer. A node's priority is the hash of its key under a random secret.
+ * So the depth of the tree, which bounds the recursion in this file, is logarithmic for any set of
+ * keys.
  */
 #include <endian.h>
 #define XXH_INLINE_ALL
@@ -11,7 +13,7 @@
 
 #include "tree.h"
 
-/* A seed would not do: any number of keys can be made to collide in XXH64 for almost all seeds. */
+/* Use a secret instead of a seed: an attacker can choose keys that collide for almost all seeds. */
 __u32 dmt_hash(const struct dmt_header *h, struct dmt_bytes key)
 {
 	return XXH3_64bits_withSecret(key.data, key.len, h->secret, sizeof(h->secret));
@@ -43,7 +45,9 @@ static __u64 word_at(const __u8 *bytes)
 	return be64toh(word);
 }
 
-/* Keys are short, and compared at each level of a tree: calling memcmp() would be most of it. */
+/*
+ * Keys are short and are compared at each level of the tree, so a call of memcmp() would dominate.
+ */
 inline int dmt_compare(struct dmt_bytes a, struct dmt_bytes b)
 {
 	size_t at, len = a.len < b.len ? a.len : b.len;
@@ -58,7 +62,9 @@ inline int dmt_compare(struct dmt_bytes a, struct dmt_bytes b)
 	return (a.len > b.len) - (a.len < b.len);
 }
 
-/* Is @e before, among or after the keys that begin with @prefix? */
+/*
+ * Returns 0 if the key of @e begins with @prefix. Otherwise the sign tells on which side it sorts.
+ */
 static int compare_prefix(const struct dmt_entry *e, struct dmt_bytes prefix)
 {
 	return dmt_compare(DMT_BYTES(e->data, e->key_len < prefix.len ? e->key_len : prefix.len),
@@ -112,8 +118,10 @@ static inline void recount(struct dmt_node *n)
 	n->leased = leased;
 }
 
-/* The node at @at, or a copy of it that may change. The caller recounts it. */
-static inline struct dmt_node *thaw(struct dmt_heap *h, struct dmt_ptr *at)
+/*
+ * Returns the node at @at, after copying it if it is frozen. The caller must call recount() on it.
+ */
+static inline struct dmt_node *make_writable(struct dmt_heap *h, struct dmt_ptr *at)
 {
 	struct dmt_node *old = dmt_get(at), *n;
 
@@ -127,7 +135,7 @@ static inline struct dmt_node *thaw(struct dmt_heap *h, struct dmt_ptr *at)
 	return n;
 }
 
-/* The child on @side takes its parent's place, and is returned. Neither is frozen. */
+/* Lifts the child on @side above its parent *@at, and returns that child. Neither may be frozen. */
 static struct dmt_node *rotate(struct dmt_ptr *at, bool side)
 {
 	struct dmt_node *parent = dmt_get(at), *top = child(parent, side);
@@ -158,7 +166,7 @@ const struct dmt_entry *dmt_tree_insert(struct dmt_heap *h, struct dmt_ptr *root
 		add_leaf(h, root, e);
 		return NULL;
 	}
-	n = thaw(h, root);
+	n = make_writable(h, root);
 	order = dmt_compare(dmt_key(e), dmt_key(entry_of(n)));
 	old = order ? dmt_tree_insert(h, &n->child[order > 0], e) : entry_of(n);
 	if (!order)
@@ -171,7 +179,7 @@ const struct dmt_entry *dmt_tree_insert(struct dmt_heap *h, struct dmt_ptr *root
 	return old;
 }
 
-/* Rotate a thawed node down until one child can take its place */
+/* Removes the node *@at, which is not frozen. It is rotated down until it has at most one child. */
 static void remove_node(struct dmt_heap *h, struct dmt_ptr *at)
 {
 	struct dmt_node *n = dmt_get(at);
@@ -182,7 +190,7 @@ static void remove_node(struct dmt_heap *h, struct dmt_ptr *at)
 		return;
 	}
 	side = entry_of(child(n, 1))->hash > entry_of(child(n, 0))->hash;
-	thaw(h, &n->child[side]);
+	make_writable(h, &n->child[side]);
 	n = rotate(at, side);
 	remove_node(h, &n->child[!side]);
 	recount(n);
@@ -197,7 +205,7 @@ const struct dmt_entry *dmt_tree_remove(struct dmt_heap *h, struct dmt_ptr *root
 
 	if (!root->delta)
 		return NULL;
-	n = thaw(h, root);
+	n = make_writable(h, root);
 	order = dmt_compare(key, dmt_key(entry_of(n)));
 	if (!order) {
 		remove_node(h, root);
@@ -236,9 +244,12 @@ const struct dmt_entry *dmt_tree_after(const struct dmt_node *n, struct dmt_byte
 	return found;
 }
 
-/* Follow the edge of the range on @side; what lies inward of a match matches as a whole. */
-static void add_flank(struct dmt_summary *s, const struct dmt_node *n, struct dmt_bytes prefix,
-		      bool side)
+/*
+ * Adds the entries under @n that have @prefix, by walking along the range's boundary on @side. If a
+ * node has the prefix, so has its whole subtree that faces the inside of the range.
+ */
+static void add_boundary(struct dmt_summary *s, const struct dmt_node *n, struct dmt_bytes prefix,
+			 bool side)
 {
 	while (n) {
 		const struct dmt_node *inner = child(n, !side);
@@ -263,8 +274,8 @@ struct dmt_summary dmt_tree_summary(const struct dmt_node *n, struct dmt_bytes p
 		n = child(n, order < 0);
 	if (n) {
 		add(&s, entry_of(n)->version, 1);
-		add_flank(&s, child(n, 0), prefix, 0);
-		add_flank(&s, child(n, 1), prefix, 1);
+		add_boundary(&s, child(n, 0), prefix, 0);
+		add_boundary(&s, child(n, 1), prefix, 1);
 	}
 	return s;
 }
@@ -294,23 +305,29 @@ int dmt_tree_each_after(const struct dmt_node *n, struct dmt_bytes key, dmt_entr
 
 int dmt_tree_each_lease(const struct dmt_node *n, dmt_entry_fn *fn, void *arg)
 {
+	int ret;
+
 	if (!n || !n->leased)
 		return 0;
-	return dmt_tree_each_lease(child(n, 0), fn, arg) ?:
-	       (entry_of(n)->owner ? fn(entry_of(n), arg) : 0) ?:
-	       dmt_tree_each_lease(child(n, 1), fn, arg);
+	ret = dmt_tree_each_lease(child(n, 0), fn, arg);
+	if (!ret && entry_of(n)->owner)
+		ret = fn(entry_of(n), arg);
+	return ret ?: dmt_tree_each_lease(child(n, 1), fn, arg);
 }
 
 int dmt_tree_each_expired(const struct dmt_node *n, __u64 now, dmt_entry_fn *fn, void *arg)
 {
+	int ret;
+
 	if (!n || n->soonest > now)
 		return 0;
-	return dmt_tree_each_expired(child(n, 0), now, fn, arg) ?:
-	       ((entry_of(n)->expires ?: DMT_NEVER) <= now ? fn(entry_of(n), arg) : 0) ?:
-	       dmt_tree_each_expired(child(n, 1), now, fn, arg);
+	ret = dmt_tree_each_expired(child(n, 0), now, fn, arg);
+	if (!ret && (entry_of(n)->expires ?: DMT_NEVER) <= now)
+		ret = fn(entry_of(n), arg);
+	return ret ?: dmt_tree_each_expired(child(n, 1), now, fn, arg);
 }
 
-/* The keys strictly between two entries of two trees; a NULL bound is open */
+/* A comparison of two trees for the keys strictly between @low and @high. NULL is no bound. */
 struct diff {
 	const struct dmt_node *from, *to;
 	const struct dmt_entry *low, *high;
@@ -342,7 +359,10 @@ static int diff_key(const struct diff *d, struct dmt_bytes key)
 	return d->fn(&shown, d->arg);
 }
 
-/* Splitting at the higher priority keeps both trees in step, so shared subtrees meet. */
+/*
+ * Splits the range at the root with the higher priority. Both trees are then split in the same
+ * places, so a subtree that they share is reached in both at once and is skipped.
+ */
 static int diff_range(struct diff d)
 {
 	const struct dmt_entry *pivot;

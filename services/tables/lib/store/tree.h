@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libdmring: tables: persistent search trees in an arena */
-#ifndef LIBDMRING_TABLE_STORE_TREE_H
-#define LIBDMRING_TABLE_STORE_TREE_H
+/* Persistent search trees in an arena: a change copies nodes, so each old root stays a snapshot */
+#ifndef DMT_STORE_TREE_H
+#define DMT_STORE_TREE_H
 
 #include "arena.h"
 
 #define DMT_NEVER	((1ULL << 63) - 1)
 
-/* Identifies the contents of a range of keys: any change alters one of the two. */
+/* The highest version and the number of the entries in a range. Any change alters one of them. */
 struct dmt_summary {
 	__u64 newest;
 	__u32 count;
 };
 
 /**
- * struct dmt_node - a tree; NULL is the empty one. Invariant once it belongs to a step.
- * @count: entries in this subtree
- * @newest: their highest version
- * @soonest: their earliest expiry, or DMT_NEVER
- * @leased: one of them is a lease
+ * struct dmt_node - a tree; NULL is the empty tree. A node is invariant once a revision has it.
+ * @count: the number of entries in this subtree
+ * @newest: the highest version among those entries
+ * @soonest: the earliest expiry among those entries, or DMT_NEVER
+ * @leased: at least one of those entries is a lease
  */
 struct dmt_node {
 	struct dmt_ptr child[2];
@@ -30,8 +30,8 @@ struct dmt_node {
 };
 
 /**
- * struct dmt_heap - the free space of an arena. Callers make sure that it is enough.
- * @frozen: nodes below this address belong to a step, and are copied before they change
+ * struct dmt_heap - a bump allocator in an arena; callers make sure that there is enough space
+ * @frozen: nodes below this address belong to a revision, so they are copied instead of changed
  */
 struct dmt_heap {
 	__u8 *next;
@@ -43,7 +43,7 @@ static inline size_t dmt_aligned(size_t size)
 	return (size + DMT_ALIGN - 1) & ~(size_t)(DMT_ALIGN - 1);
 }
 
-/* The memory is zeroed. */
+/* Returns zeroed memory, because an arena starts as zeros and is never reused. */
 static inline void *dmt_alloc(struct dmt_heap *h, size_t size)
 {
 	h->next += dmt_aligned(size);
@@ -65,9 +65,9 @@ static inline struct dmt_bytes dmt_value(const struct dmt_entry *e)
 	return DMT_BYTES(e->data + e->key_len + 1, e->len);
 }
 
-static inline const struct dmt_node *dmt_root(const struct dmt_step *step)
+static inline const struct dmt_node *dmt_root(const struct dmt_revision *rev)
 {
-	return dmt_get(&step->root);
+	return dmt_get(&rev->root);
 }
 
 static inline __u32 dmt_tree_count(const struct dmt_node *n)
@@ -79,7 +79,7 @@ typedef int dmt_entry_fn(const struct dmt_entry *e, void *arg);
 
 __u32 dmt_hash(const struct dmt_header *h, struct dmt_bytes key);
 
-/* Sets the key and the value of @e, which has dmt_entry_size() zeroed bytes */
+/* Sets the key and the value of @e, which must point to dmt_entry_size() zeroed bytes. */
 void dmt_entry_fill(struct dmt_entry *e, struct dmt_bytes key, struct dmt_bytes value);
 struct dmring_entry dmt_entry_show(const struct dmt_entry *e, bool deleted);
 int dmt_compare(struct dmt_bytes a, struct dmt_bytes b);
@@ -92,11 +92,11 @@ const struct dmt_entry *dmt_tree_remove(struct dmt_heap *h, struct dmt_ptr *root
 					struct dmt_bytes key);
 
 const struct dmt_entry *dmt_tree_find(const struct dmt_node *n, struct dmt_bytes key);
-/* The first entry with a greater key, or NULL */
+/* Returns the first entry whose key is greater than @key, or NULL. */
 const struct dmt_entry *dmt_tree_after(const struct dmt_node *n, struct dmt_bytes key);
 struct dmt_summary dmt_tree_summary(const struct dmt_node *n, struct dmt_bytes prefix);
 
-/* These go in key order, until @fn returns anything but 0, and return that. */
+/* These call @fn in key order. They stop at its first non-zero result, and return that result. */
 int dmt_tree_each(const struct dmt_node *n, struct dmt_bytes prefix, dmt_entry_fn *fn, void *arg);
 int dmt_tree_each_after(const struct dmt_node *n, struct dmt_bytes key, dmt_entry_fn *fn,
 			void *arg);
@@ -105,4 +105,4 @@ int dmt_tree_each_expired(const struct dmt_node *n, __u64 now, dmt_entry_fn *fn,
 int dmt_tree_diff(const struct dmt_node *from, const struct dmt_node *to, dmring_entry_fn *fn,
 		  void *arg);
 
-#endif /* LIBDMRING_TABLE_STORE_TREE_H */
+#endif /* DMT_STORE_TREE_H */

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: tables: what a keeper has to write next, and what its floor proves
+ * The order in which a keeper writes its table file and its floor file (sans-IO)
  *
- * No state of an epoch is stored before a majority has promised the epoch. Every later restore
- * hears of one of those disks, and so begins a higher epoch, whatever the clock says.
+ * An epoch lasts from one restore of the table to the next, and is named by its first version. The
+ * floor file records the latest epoch that the keeper has promised, and how far the table file got.
+ * No state of an epoch is stored before a majority of the keepers has promised that epoch. Every
+ * later restore sees one of those floors, and so begins a higher epoch, whatever the clock says.
  */
-#include "duty.h"
+#include "recovery.h"
 
-enum dmt_duty dmt_next_duty(const struct dmt_floor *floor, const struct dmt_voters *offered,
-			    bool behind, bool settle)
+enum dmt_disk_action dmt_next_action(const struct dmt_floor *floor,
+				     const struct dmt_voters *offered, bool behind, bool settle)
 {
 	if (floor->version < offered->began)
 		return DMT_PROMISE;
@@ -20,8 +22,9 @@ enum dmt_duty dmt_next_duty(const struct dmt_floor *floor, const struct dmt_vote
 }
 
 /*
- * Readers of the new epoch may rely on all that the file has, so the floor records it. But a new
- * floor does not vouch for a file that was there before it.
+ * Readers in the new epoch may rely on everything in the table file, so the floor is raised to that
+ * file's state. An outdated table file, or one that had no floor, must stay recognizable as
+ * unreliable, so it does not raise the floor.
  */
 struct dmt_floor dmt_floor_promised(struct dmt_floor floor, const struct dmt_voters *stored,
 				    __u64 version, __u64 epoch)

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * Passing a keeper's arena (the table in shared memory) to the other processes of its host
+ *
+ * A client connects to the keeper's abstract socket and sends a random number. It then sends JOIN
+ * with that number on the ring, which proves that it may read the table. When the ring delivers the
+ * JOIN, the keeper sends the arena's descriptor to the client. The keeper never waits for a client.
+ */
+#ifndef DMT_KEEPER_SERVER_H
+#define DMT_KEEPER_SERVER_H
+
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "../state/state.h"
+#include "../ring/link.h"
+
+/**
+ * struct dmt_notice - a message to a client. It carries an arena, or else ends the session.
+ * @version: the table's version when the client's JOIN was delivered
+ * @seq: the sequence number of the last revision at that time
+ */
+struct dmt_notice {
+	__u64 layout;
+	__u64 version;
+	__u64 seq;
+};
+
+/**
+ * struct dmt_server - the keeper's side; only the replica's thread uses it
+ * @id: the random part of the socket's name; 0 if there is no socket
+ * @clients: the connections, oldest first
+ * @count: the number of @clients
+ * @arena: the last arena that was offered to the clients; holds a reference
+ * @departures: the value of dmt_state.departures when the clients' sessions were last checked
+ * @due: some client has not been sent @arena yet
+ */
+struct dmt_server {
+	int listener;
+	__u64 id;
+	struct cds_list_head clients;
+	unsigned int count;
+	struct dmt_arena *arena;
+	__u64 departures;
+	bool due;
+};
+
+socklen_t dmt_server_address(struct sockaddr_un *at, __u64 id);
+
+/* Creates the socket if @wanted. Without a socket, each process keeps a replica of its own. */
+void dmt_server_open(struct dmt_server *srv, bool wanted);
+void dmt_server_close(struct dmt_server *srv);
+/* Admits the local client that has sent @join. Call it after applying @join to @s. */
+void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s,
+		      const struct dmt_msg *join);
+/* Sends a new arena to the clients, and disconnects those whose sessions have ended. */
+void dmt_server_update(struct dmt_server *srv, const struct dmt_state *s);
+/* Disconnects all clients. With @ended, it also tells them that their sessions have ended. */
+void dmt_server_drop_all(struct dmt_server *srv, bool ended);
+bool dmt_server_is_connected(const struct dmt_server *srv, __u64 session);
+
+/**
+ * struct dmt_client - a handle's side; only the table's thread uses it
+ * @fd: the socket, or -1 while the client is not connected
+ * @round: the random number in the client's JOIN, which identifies this connection
+ * @arena: the latest arena, or NULL before the first notice; holds a reference
+ * @joined: the keeper's notice, which says where in the table's history the client joined
+ * @notices: the count of notices in the arena's header when the socket was last read
+ * @heartbeat: the keeper's heartbeat in the arena's header at that time
+ * @deadline: the keeper must send its first notice, or its next heartbeat, by this time (ns)
+ * @check_at: when to read the socket at the latest (ns)
+ */
+struct dmt_client {
+	int fd;
+	__u64 round;
+	struct dmt_arena *arena;
+	struct dmt_notice joined;
+	__u32 notices;
+	__u64 heartbeat;
+	__u64 deadline;
+	__u64 check_at;
+};
+
+/* client.c: connects and sends JOIN. Retry after -EAGAIN; after other errors, avoid this keeper. */
+int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket, __u64 session);
+void dmt_client_close(struct dmt_client *c);
+/*
+ * Reads the next notice. -ESTALE: the session has ended. -ECONNRESET: the keeper has disconnected.
+ */
+int dmt_client_check(struct dmt_client *c, struct dmt_link *l);
+
+#endif /* DMT_KEEPER_SERVER_H */
