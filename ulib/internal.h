@@ -297,6 +297,15 @@ int dmring_kernel_attach(struct dmring **r, const char *name,
 int dmring_process_attach(struct dmring **r, const char *name,
 			  const struct dmring_opts *o);
 
+/* compat/table-forwarders.c: @target is the function @name of libdmring-table, or NULL; atomic */
+struct forwarder {
+	const char *name;
+	void *target;
+};
+
+/* The linker collects all forwarders in one section, and defines the bounds of that section. */
+extern struct forwarder __start_forwarders[], __stop_forwarders[];
+
 /* ballot.c */
 struct dmring_member;
 int dmring_member_ballot(struct dmring *r, bool willing, unsigned int weight);

@@ -16,15 +16,6 @@
 #define TABLE_LIBRARY	"libdmring-table.so.1"
 #define TABLE_VERSION	"DMRING_TABLE_1.2"
 
-/* @target is the function @name in libdmring-table, or NULL until that is loaded; atomic. */
-struct forwarder {
-	const char *name;
-	void *target;
-};
-
-/* The linker collects all forwarders in one section, and defines the bounds of that section. */
-extern struct forwarder __start_forwarders[], __stop_forwarders[];
-
 /* Look in libdmring's own directory first: a program's run path does not apply to this dlopen(). */
 static void *open_table_library(void)
 {
@@ -77,71 +68,100 @@ static int clear_handle(struct dmring_table **t)
 	return -ELIBACC;
 }
 
-FORWARD_OR(clear_handle(t), int, dmring_table_open, (struct dmring_table **t, const char *name,
-	   const struct dmring_table_opts *opts, int timeout_ms), (t, name, opts, timeout_ms))
+FORWARD_OR(clear_handle(t), int, dmring_table_open,
+	   (struct dmring_table **t, const char *name, const struct dmring_table_opts *opts,
+	    int timeout_ms),
+	   (t, name, opts, timeout_ms))
 FORWARD_OR(0, uint64_t, dmring_txn_version, (const struct dmring_txn *txn), (txn))
 FORWARD_OR((void)0, void, dmring_table_abort, (struct dmring_txn *txn), (txn))
 FORWARD_OR(NULL, const struct dmring_table_origin *, dmring_txn_origin,
 	   (const struct dmring_txn *txn), (txn))
 FORWARD(int, dmring_table_close, (struct dmring_table *t), (t))
-FORWARD(ssize_t, dmring_table_get, (struct dmring_table *t, const void *key, size_t key_len,
-	void *buf, size_t size, uint64_t *version), (t, key, key_len, buf, size, version))
-FORWARD(int, dmring_table_each, (struct dmring_table *t, const void *prefix, size_t prefix_len,
-	dmring_entry_fn *fn, void *arg), (t, prefix, prefix_len, fn, arg))
+FORWARD(ssize_t, dmring_table_get,
+	(struct dmring_table *t, const void *key, size_t key_len, void *buf,
+	 size_t size, uint64_t *version),
+	(t, key, key_len, buf, size, version))
+FORWARD(int, dmring_table_each,
+	(struct dmring_table *t, const void *prefix, size_t prefix_len, dmring_entry_fn fn,
+	 void *arg),
+	(t, prefix, prefix_len, fn, arg))
 FORWARD(int64_t, dmring_table_sync, (struct dmring_table *t, int timeout_ms), (t, timeout_ms))
 FORWARD(int64_t, dmring_table_wait, (struct dmring_table *t, uint64_t version, int timeout_ms),
 	(t, version, timeout_ms))
 FORWARD(int, dmring_table_begin, (struct dmring_table *t, struct dmring_txn **txn), (t, txn))
-FORWARD(int, dmring_txn_get, (struct dmring_txn *txn, const void *key, size_t key_len,
-	struct dmring_entry *e), (txn, key, key_len, e))
-FORWARD(int, dmring_txn_each, (struct dmring_txn *txn, const void *prefix, size_t prefix_len,
-	dmring_entry_fn *fn, void *arg), (txn, prefix, prefix_len, fn, arg))
+FORWARD(int, dmring_txn_get,
+	(struct dmring_txn *txn, const void *key, size_t key_len, struct dmring_entry *e),
+	(txn, key, key_len, e))
+FORWARD(int, dmring_txn_each,
+	(struct dmring_txn *txn, const void *prefix, size_t prefix_len, dmring_entry_fn fn,
+	 void *arg),
+	(txn, prefix, prefix_len, fn, arg))
 FORWARD(int64_t, dmring_txn_ttl, (struct dmring_txn *txn, const void *key, size_t key_len),
 	(txn, key, key_len))
-FORWARD(int, dmring_txn_expect, (struct dmring_txn *txn, const void *key, size_t key_len,
-	uint64_t version), (txn, key, key_len, version))
-FORWARD(int, dmring_txn_put, (struct dmring_txn *txn, const void *key, size_t key_len,
-	const void *value, size_t len, unsigned int flags), (txn, key, key_len, value, len, flags))
+FORWARD(int, dmring_txn_expect,
+	(struct dmring_txn *txn, const void *key, size_t key_len, uint64_t version),
+	(txn, key, key_len, version))
+FORWARD(int, dmring_txn_put,
+	(struct dmring_txn *txn, const void *key, size_t key_len, const void *value, size_t len,
+	 unsigned int flags),
+	(txn, key, key_len, value, len, flags))
 FORWARD(int, dmring_txn_del, (struct dmring_txn *txn, const void *key, size_t key_len),
 	(txn, key, key_len))
-FORWARD(int, dmring_txn_put_ttl, (struct dmring_txn *txn, const void *key, size_t key_len,
-	const void *value, size_t len, uint64_t ttl_ms), (txn, key, key_len, value, len, ttl_ms))
+FORWARD(int, dmring_txn_put_ttl,
+	(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
+	 size_t len, uint64_t ttl_ms),
+	(txn, key, key_len, value, len, ttl_ms))
 FORWARD(int64_t, dmring_table_commit, (struct dmring_txn *txn, int timeout_ms), (txn, timeout_ms))
-FORWARD(int64_t, dmring_table_put, (struct dmring_table *t, const void *key, size_t key_len,
-	const void *value, size_t len, int timeout_ms), (t, key, key_len, value, len, timeout_ms))
-FORWARD(int64_t, dmring_table_put_if, (struct dmring_table *t, const void *key, size_t key_len,
-	const void *value, size_t len, uint64_t version, unsigned int flags, int timeout_ms),
+FORWARD(int64_t, dmring_table_put,
+	(struct dmring_table *t, const void *key, size_t key_len, const void *value, size_t len,
+	 int timeout_ms),
+	(t, key, key_len, value, len, timeout_ms))
+FORWARD(int64_t, dmring_table_put_if,
+	(struct dmring_table *t, const void *key, size_t key_len, const void *value,
+	 size_t len, uint64_t version, unsigned int flags, int timeout_ms),
 	(t, key, key_len, value, len, version, flags, timeout_ms))
-FORWARD(int64_t, dmring_table_del, (struct dmring_table *t, const void *key, size_t key_len,
-	int timeout_ms), (t, key, key_len, timeout_ms))
-FORWARD(int64_t, dmring_table_del_if, (struct dmring_table *t, const void *key, size_t key_len,
-	uint64_t version, int timeout_ms), (t, key, key_len, version, timeout_ms))
-FORWARD(int64_t, dmring_table_put_ttl, (struct dmring_table *t, const void *key, size_t key_len,
-	const void *value, size_t len, uint64_t version, uint64_t ttl_ms, int timeout_ms),
+FORWARD(int64_t, dmring_table_del,
+	(struct dmring_table *t, const void *key, size_t key_len, int timeout_ms),
+	(t, key, key_len, timeout_ms))
+FORWARD(int64_t, dmring_table_del_if,
+	(struct dmring_table *t, const void *key, size_t key_len, uint64_t version, int timeout_ms),
+	(t, key, key_len, version, timeout_ms))
+FORWARD(int64_t, dmring_table_put_ttl,
+	(struct dmring_table *t, const void *key, size_t key_len, const void *value,
+	 size_t len, uint64_t version, uint64_t ttl_ms, int timeout_ms),
 	(t, key, key_len, value, len, version, ttl_ms, timeout_ms))
-FORWARD(int64_t, dmring_table_del_prefix, (struct dmring_table *t, const void *prefix,
-	size_t prefix_len, int timeout_ms), (t, prefix, prefix_len, timeout_ms))
-FORWARD(int64_t, dmring_table_lock, (struct dmring_table *t, const void *key, size_t key_len,
-	const void *value, size_t len, int timeout_ms), (t, key, key_len, value, len, timeout_ms))
-FORWARD(int64_t, dmring_table_lock_until, (struct dmring_table *t, const void *key, size_t key_len,
-	uint64_t token), (t, key, key_len, token))
-FORWARD(int, dmring_table_watch, (struct dmring_table *t, const void *prefix, size_t prefix_len,
-	dmring_watch_fn *fn, void *arg), (t, prefix, prefix_len, fn, arg))
-FORWARD(int, dmring_table_watch_from, (struct dmring_table *t, const void *prefix,
-	size_t prefix_len, uint64_t version, dmring_watch_fn *fn, void *arg),
+FORWARD(int64_t, dmring_table_del_prefix,
+	(struct dmring_table *t, const void *prefix, size_t prefix_len, int timeout_ms),
+	(t, prefix, prefix_len, timeout_ms))
+FORWARD(int64_t, dmring_table_lock,
+	(struct dmring_table *t, const void *key, size_t key_len, const void *value, size_t len,
+	 int timeout_ms),
+	(t, key, key_len, value, len, timeout_ms))
+FORWARD(int64_t, dmring_table_lock_until,
+	(struct dmring_table *t, const void *key, size_t key_len, uint64_t token),
+	(t, key, key_len, token))
+FORWARD(int, dmring_table_watch,
+	(struct dmring_table *t, const void *prefix, size_t prefix_len, dmring_watch_fn fn,
+	 void *arg),
+	(t, prefix, prefix_len, fn, arg))
+FORWARD(int, dmring_table_watch_from,
+	(struct dmring_table *t, const void *prefix, size_t prefix_len, uint64_t version,
+	 dmring_watch_fn fn, void *arg),
 	(t, prefix, prefix_len, version, fn, arg))
 FORWARD(int, dmring_table_unwatch, (struct dmring_table *t, int watch), (t, watch))
-FORWARD(int, dmring_table_stat, (struct dmring_table *t, struct dmring_table_info *info,
-	size_t size), (t, info, size))
-FORWARD(int, dmring_table_keepers, (struct dmring_table *t, struct dmring_table_keeper *keepers,
-	size_t max), (t, keepers, max))
+FORWARD(int, dmring_table_stat,
+	(struct dmring_table *t, struct dmring_table_info *info, size_t size), (t, info, size))
+FORWARD(int, dmring_table_keepers,
+	(struct dmring_table *t, struct dmring_table_keeper *keepers, size_t max),
+	(t, keepers, max))
 FORWARD(int, dmring_table_writable, (struct dmring_table *t), (t))
 FORWARD(int, dmring_table_forget, (struct dmring_table *t, uint32_t node, int timeout_ms),
 	(t, node, timeout_ms))
 FORWARD(int, dmring_txn_backup, (const struct dmring_txn *txn, const char *path), (txn, path))
-FORWARD(int64_t, dmring_table_read_file, (const char *path, const char *name, dmring_stored_fn *fn,
-	void *arg), (path, name, fn, arg))
+FORWARD(int64_t, dmring_table_read_file,
+	(const char *path, const char *name, dmring_stored_fn fn, void *arg), (path, name, fn, arg))
 FORWARD(int64_t, dmring_table_advance, (struct dmring_table *t, uint64_t version, int timeout_ms),
 	(t, version, timeout_ms))
-FORWARD(int, dmring_txn_diff, (const struct dmring_txn *from, const struct dmring_txn *to,
-	dmring_entry_fn *fn, void *arg), (from, to, fn, arg))
+FORWARD(int, dmring_txn_diff,
+	(const struct dmring_txn *from, const struct dmring_txn *to, dmring_entry_fn fn, void *arg),
+	(from, to, fn, arg))
