@@ -6,14 +6,32 @@ Table. aio.Ring and aio.Table are for asyncio.
 Payloads and topics are bytes; a str topic is encoded as UTF-8. Timeouts are in seconds, and None
 waits forever. Failures raise OSError with the library's error message; timeouts raise TimeoutError.
 """
-from dmring.errors import (ConditionFailed, HistoryLost, LockLost, NoSuchKey, OutcomeUnknown,
-                           TableError, Unavailable)
-from dmring.lock import Lock
+from importlib import import_module
+from typing import TYPE_CHECKING
+
 from dmring.ring import Event, Kind, Message, Ring
-from dmring.table import ABSENT, PRESENT, Table
-from dmring.transaction import Entry, Transaction
-from dmring.watch import Change, Watch
 
 __all__ = ["ABSENT", "PRESENT", "Change", "ConditionFailed", "Entry", "Event", "HistoryLost",
            "Kind", "Lock", "LockLost", "Message", "NoSuchKey", "OutcomeUnknown", "Ring", "Table",
            "TableError", "Transaction", "Unavailable", "Watch"]
+_TABLE_MODULES = ("errors", "lock", "table", "transaction", "watch", "hold", "resource", "workers")
+
+if TYPE_CHECKING:
+    from dmring.errors import (ConditionFailed, HistoryLost, LockLost, NoSuchKey, OutcomeUnknown,
+                               TableError, Unavailable)
+    from dmring.lock import Lock
+    from dmring.table import ABSENT, PRESENT, Table
+    from dmring.transaction import Entry, Transaction
+    from dmring.watch import Change, Watch
+else:
+    def __getattr__(name: str) -> object:
+        """Import the table modules when one of their names is first used"""
+        if name not in (*__all__, *_TABLE_MODULES):
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        for module in _TABLE_MODULES:
+            found = vars(import_module(f"dmring.{module}"))
+            globals().update({key: found[key] for key in __all__ if key in found})
+        return globals()[name]
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})

@@ -11,14 +11,23 @@ import itertools
 import logging
 import os
 from collections import deque
-from typing import Any, AsyncIterator, Awaitable, Callable, Iterable, Optional, Union
+from importlib import import_module
+from typing import TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Iterable, Optional, Union
 
 from dmring._lib import ffi, lib
-from dmring.aio_table import Lock, Table, Watch
 from dmring.ring import (Data, Kind, Member, Message, Topic, check, failure, milliseconds,
                          sized_buffer)
 
 __all__ = ["Handler", "Lock", "Ring", "Table", "Watch"]
+
+if TYPE_CHECKING:
+    from dmring.aio_table import Lock, Table, Watch
+else:
+    def __getattr__(name: str) -> object:
+        """Import the table classes when one of them is first used"""
+        if name not in __all__:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module("dmring.aio_table"), name)
 
 Handler = Callable[[bytes], Awaitable[bytes]]
 LOG = logging.getLogger("dmring")

@@ -8,7 +8,7 @@ import threading
 import weakref
 from typing import Any, Callable, Optional
 
-from dmring._lib import ffi, lib
+from dmring._lib import ffi
 
 _tables: weakref.WeakSet[Resource] = weakref.WeakSet()
 
@@ -95,11 +95,8 @@ class Resource:
 
 
 def _after_fork() -> None:
-    lib.urcu_bp_after_fork_child()
     for table in list(_tables):
         table.leave_to_parent()
 
 
-# Without liburcu's hooks, a child could wait forever for a reader that was not forked.
-os.register_at_fork(before=lib.urcu_bp_before_fork, after_in_parent=lib.urcu_bp_after_fork_parent,
-                    after_in_child=_after_fork)
+os.register_at_fork(after_in_child=_after_fork)

@@ -15,6 +15,10 @@ Topic = Union[str, Data]
 Self = TypeVar("Self", bound="Member")
 NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
 
+# Without liburcu's hooks, a child could wait forever for a reader that was not forked.
+os.register_at_fork(before=lib.urcu_bp_before_fork, after_in_parent=lib.urcu_bp_after_fork_parent,
+                    after_in_child=lib.urcu_bp_after_fork_child)
+
 
 class Kind(enum.IntEnum):
     """The type of a message"""
