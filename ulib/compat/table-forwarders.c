@@ -13,19 +13,20 @@
 
 #include "../internal.h"
 
+#define OWN_LIBRARY	"libdmring.so.1"
 #define TABLE_LIBRARY	"libdmring-table.so.1"
 #define TABLE_VERSION	"DMRING_TABLE_1.2"
 
 /* Look in libdmring's own directory first: a program's run path does not apply to this dlopen(). */
 static void *open_table_library(void)
 {
+	void *self = dlopen(OWN_LIBRARY, RTLD_LAZY | RTLD_NOLOAD), *library = NULL;
 	char path[PATH_MAX + sizeof("/" TABLE_LIBRARY)];
-	void *self, *library = NULL;
-	Dl_info info;
 
-	if (dladdr1(__start_forwarders, &info, &self, RTLD_DL_LINKMAP) &&
-	    !dlinfo(self, RTLD_DI_ORIGIN, path))
+	if (self && !dlinfo(self, RTLD_DI_ORIGIN, path))
 		library = dlopen(strcat(path, "/" TABLE_LIBRARY), RTLD_NOW);
+	if (self)
+		dlclose(self);
 	return library ?: dlopen(TABLE_LIBRARY, RTLD_NOW);
 }
 
