@@ -463,14 +463,6 @@ static int (*const ops[FUZZ_OPS])(struct dmt_buf *b, struct fuzz_input *in) = {
  * The ring
  */
 
-static __u64 generation;
-__u64 *dmring_fork_page = &generation;
-
-__u64 dmring_fork_generation(void)
-{
-	return generation;
-}
-
 /* The ring is deleted when the input ends. */
 int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
 {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A replica, which applies the ring's messages to a table in an arena. Only the table's thread uses
- * it.
+ * A replica, which applies the ring's messages to an arena. Only the table's thread uses it.
  *
  *   SEEKING --first piece--> LOADING --last piece--> REPLAYING --backlog applied--> LIVE
  *      '--------------------------------its own FOUND--------------------------------^
