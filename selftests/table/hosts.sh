@@ -44,12 +44,7 @@ client_starts() {	# NUMBER
 	member $h "${clients[$1]}" "$here/client" v run "$started" "$tmp/progress$h"
 }
 
-rehold_on() {	# HOST
-	member "$1" "holder$1" ringctl table hold v
-	expect_output "holder$1" holding
-}
-
-boots() {	# HOST
+reboots() {	# HOST
 	ip -n sw link del "p$1"
 	kill_member KILL "ringd$1" "keeper$1" "${clients[$1 - 1]}" "${clients[$1 + 2]}"
 	ip netns del "h$1"
