@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2034,SC2154 # variables of ctl.sh
+# shellcheck shell=bash disable=SC2034,SC2086,SC2154 # commands are split into arguments; variables of ctl.sh
 #
 # Cases of ctl.sh: invalid command lines, and requests that the kernel rejects
 
@@ -24,11 +24,9 @@ t_syntax() {
 	usage 'unknown option "more"' send r service -j more
 	usage 'unexpected.*"look"' status r look
 	for command in 'ring del r' 'ring show r' 'service show r' 'status r watch'; do
-		# shellcheck disable=SC2086 # split into arguments
 		usage 'unexpected.*"more"' $command more
 	done
 	for command in 'ring add' call serve; do
-		# shellcheck disable=SC2086 # split into arguments
 		usage 'ring name is missing' $command
 	done
 	usage 'configuration file is missing' up
@@ -38,7 +36,6 @@ t_syntax() {
 	usage '"a/b" is not a valid name' --netns a/b ring show
 	usage '"[.][.]" is not a valid name' -n .. ring show
 	for command in '-n nowhere ring show' 'ring show r -n nowhere' 'up --netns nowhere -n x'; do
-		# shellcheck disable=SC2086 # split into arguments
 		reports 1 'namespace "nowhere" does not exist' $command
 	done
 }
@@ -169,7 +166,6 @@ t_kernel() {
 	add_fails '"max".* 1 to 1048576 bytes, not 1048577' r max 1048577
 	add_fails 'log of 65536 bytes is too small' r log 64K max 1M
 	for option in 'node 1' 'listen 127.0.0.1:5000' 'dead 200' insecure coordinated 'rotate 5'; do
-		# shellcheck disable=SC2086 # split into arguments
 		add_fails "\"${option% *}\".*scope network" r $option
 	done
 	add_fails '"dead".* 30 to 60000 ms, not 5' r "${network[@]}" dead 5
@@ -189,7 +185,6 @@ t_missing() {
 		{status,recv,send}' r' 'status r watch' {recv,send,call}' r service s' 'serve r service s cat' \
 		'peer add r node 2 addr 10.0.0.1:1' 'member evict r 1' 'view prepare r number 2 attempt 1' \
 		'proxy elect r member 3'; do
-		# shellcheck disable=SC2086 # split into arguments
 		reports 1 'no ring "r".*network namespace' $command
 	done
 	holds 'a == []' service show

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2034,SC2154 # variables of ctl.sh
+# shellcheck shell=bash disable=SC2034,SC2086,SC2154 # commands are split into arguments; variables of ctl.sh
 #
 # Cases of ctl.sh: the commands that configure and show rings, peers, proxies and views
 
@@ -69,7 +69,6 @@ t_permissions() {
 	unprivileged holds 'set(a[0]["stats"].values()) == {None} and a[0]["members"] == 0' ring show
 	for command in 'ring add q' 'ring set r mode 0666' 'ring del r' 'member evict r 0' \
 		'peer add r node 2 addr 10.0.0.1:1' 'peer del r node 2' 'proxy elect r'; do
-		# shellcheck disable=SC2086 # split into arguments
 		unprivileged reports 1 'not permitted.*CAP_NET_ADMIN' $command
 	done
 	unprivileged run 1 recv r timeout 0.2
@@ -170,7 +169,6 @@ t_monitor() {
 	value '"hosts " + ",".join("%d:%s:stays" % (h["node"], h["incarnation"]) for h in a[0]["hosts"][:1]) +
 		" cut " + ",".join("%d:%d" % (h["node"], h["have"]) for h in a[0]["hosts"])' \
 		-n h1 view prepare two number 2 attempt 1
-	# shellcheck disable=SC2086 # split into arguments
 	reports 0 '1 of 2 hosts.*split brain' -n h1 view fill two number 2 attempt 1 prev 1 $answer quorum
 	run 0 -n h1 view install two number 2 attempt 1
 	run 0 -n h1 ring del two

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# shellcheck shell=bash disable=SC2016,SC2034,SC2154 # inner shells; variables of ctl.sh
+# shellcheck shell=bash disable=SC2016,SC2034,SC2086,SC2154 # commands are split into arguments; inner shells; variables of ctl.sh
 #
 # Cases of ctl.sh: full disks, readers that exit, closed descriptors, orphaned children and notices
 
@@ -9,7 +9,6 @@ t_full() {
 	new_ring
 	for command in help -V 'ring show' '-j ring show r' '-jp member show' 'service show' 'proxy show' \
 		status 'status r watch'; do
-		# shellcheck disable=SC2086 # split into arguments
 		stdout=/dev/full reports 1 "$full" $command
 	done
 	stdout=/dev/full start monitor monitor r
@@ -54,7 +53,6 @@ t_readers() {
 	mkfifo "$tmp/open"
 	for command in 'recv r' 'recv r count 2' 'recv r service x' monitor 'monitor r' 'status r watch' \
 		'-j status watch' 'call r service x'; do
-		# shellcheck disable=SC2086 # split into arguments
 		into_pipe true $command <>"$tmp/open"
 	done
 	into_pipe 'grep -q .' status r watch
@@ -127,7 +125,6 @@ t_notices() {
 	refused 0 '^ *why .' ringctl ring show f
 	echo x >"$tmp/line"
 	for command in 'ring wait f' 'send f' 'recv f' 'call f service x' 'serve f service y cat'; do
-		# shellcheck disable=SC2086 # split into arguments
 		stdin=$tmp/line start waiter $command
 		expect_output waiter "$forming"
 		kill_member TERM waiter 2>/dev/null	# it may have exited already
