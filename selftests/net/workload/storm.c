@@ -163,9 +163,11 @@ static int find_proxy(unsigned int host)
 	enter_host(host);
 	term = rig_proxy_get(opt.ring, DMRING_A_PROXY_TERM);
 	member = rig_proxy_get(opt.ring, DMRING_A_PROXY_MEMBER);
+	if (member == UINT64_MAX)
+		return -1;
 	pid = rig_proxy_get(opt.ring, DMRING_A_PROXY_PID);
 	/* The three answers belong together only if the term has not changed meanwhile. */
-	if (member == UINT64_MAX || term != rig_proxy_get(opt.ring, DMRING_A_PROXY_TERM))
+	if (term != rig_proxy_get(opt.ring, DMRING_A_PROXY_TERM))
 		return -1;
 	storm_proxy_reported(host, term, member);
 	if (planted("proxies"))
@@ -219,7 +221,7 @@ static void check_progress(void)
 	for (int slot = 0; slot < SURVIVORS; slot++)
 		if (now > shared_load(&board->slot[slot].heard_ms) + opt.seconds * 1000ULL)
 			fault("survivor %d received nothing for %u s", slot, opt.seconds);
-	if (!rig_within(opt.seconds * 1000, reap() <= UNREAPED_MAX))
+	if (!rig_await(opt.seconds * 1000, reap() <= UNREAPED_MAX, usleep(200)))
 		fault("%u killed processes did not exit", unreaped);
 }
 
