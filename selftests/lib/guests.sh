@@ -25,6 +25,12 @@ await() {	# FILE [SECONDS]
 
 attached() { [ "$(value_of members "$(ringctl -j ring show guests)")" = "$1" ]; }
 
+# barrier NAME: returns when all three guests have reached it
+barrier() {
+	said "$1.at$VM_ID"
+	await "$1.at1" && await "$1.at2" && await "$1.at3"
+}
+
 # guest_ring OPTIONS…: creates the ring and its peers in this guest
 guest_ring() {
 	local i
@@ -67,6 +73,22 @@ guests_conf() {
 	echo "ring guests scope network $*"
 	printf 'peer guests node %d addr 10.77.0.%d:7700\n' 1 1 2 2 3 3
 } >"$VM_OUT/dmring.conf"
+
+# guests_start ARGUMENT…: boots the three guests, which run this script with --guest and ARGUMENT…
+guests_start() {
+	local i
+	for i in 1 2 3; do
+		must vm_start $i "$here/${0##*/}" --guest "$@"
+	done
+}
+
+# guests_succeed: waits for the three guests; fails with the output of the first one that fails
+guests_succeed() {
+	local i
+	for i in 1 2 3; do
+		vm_wait $i || { tail "$(vm_output $i)"; return 1; }
+	done
+}
 
 # guest_exits GUEST: waits for the guest's command, and checks its status and the kernel's log
 guest_exits() { vm_wait "$1" || bad "guest $1 exits with $?: $(tail -n 5 "$(vm_output "$1")")"; }

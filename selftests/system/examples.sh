@@ -153,7 +153,7 @@ about[count]='asyncio: the word counts of all files are correct, despite a kille
 t_count() {
 	local files h
 	ring
-	files=("$root"/kmod/{,msg/,proxy/,netlink/}*.[ch])
+	files=("$root"/kmod/{msg,netlink,ring,rpc,thread}/*.[ch])
 	member 2 count2 "$examples/count.py" r
 	member 3 count3 "$examples/count.py" r
 	for h in 2 3; do

@@ -213,9 +213,7 @@ must [ -x "$workload" -a -e "$VM_LOAD" -a -x "$old/ringd/ringd" ]
 must vm_net_start 3
 (umask 077; ringctl key >"$VM_OUT/key")
 configure
-for i in 1 2 3; do
-	must vm_start $i "$here/rolling-upgrade.sh" --guest "$old" "$current_module"
-done
+guests_start "$old" "$current_module"
 for i in 1 2 3; do
 	in_guest $i start_ringd released
 done

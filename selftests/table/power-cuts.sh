@@ -42,10 +42,7 @@ cuts=${1:-2} seed=${2:-$((SRANDOM % 30000 + 1))}
 RANDOM=$seed VM_TIMEOUT=1800
 
 boot() {	# NUMBER
-	local i
-	for i in 1 2 3; do
-		must vm_start $i "$here/power-cuts.sh" --guest "$1"
-	done
+	guests_start "$1"
 	until_true 900 all_said "up$1." && return
 	tail -n 5 "$VM_OUT"/{ringd,keeper}."$1".? | sed 's/^/# /'
 	must false
