@@ -159,8 +159,6 @@ TEST_F(basic, large_messages_keep_their_order)
 	}
 	traffic_sent(&t, 1, n);
 	EXPECT_TRUE(traffic_clean(&t)) TH_LOG("%s", traffic_text(&t));
-	traffic_free(&t);
-	free(buf);
 }
 
 /*
@@ -398,7 +396,6 @@ TEST(polling_without_doorbell)
 		TH_LOG("%u doorbells, %u messages without", bells, quiet);
 		EXPECT_LT(0, quiet);
 	}
-	rig_leave(&m);
 }
 
 TEST_HARNESS_MAIN

@@ -4,7 +4,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <dmring.h>
@@ -129,12 +128,9 @@ static int check_role(void *arg)
 
 struct bystanders *bystanders_start(const char *name)
 {
-	struct bystanders *b = mmap(NULL, sizeof(*b), PROT_READ | PROT_WRITE,
-				    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	struct bystanders *b = rig_shared(sizeof(*b));
 	uint32_t i;
 
-	if (b == MAP_FAILED)
-		return NULL;
 	snprintf(b->name, sizeof(b->name), "%s", name);
 	/* Start the checkers before the senders, so that they receive every message. */
 	for (i = 0; i < BYSTANDERS_CHECKERS; i++)

@@ -253,7 +253,6 @@ TEST_F(waiting, for_one_that_pretends_to_read)
 	expect_reply(self->d, 2, 0, "r");
 	__atomic_store_n(&p.stop, true, __ATOMIC_RELEASE);
 	pthread_join(thread, NULL);
-	rig_leave(&p.m);
 }
 
 #define FILLS	8000	/* requests that fail at once */
@@ -297,7 +296,6 @@ TEST_F(waiting, for_one_that_reads_and_fills)
 	EXPECT_LT(rig_ring_stat(self->name, DMRING_A_STAT_CALLS), FILLS);
 	__atomic_store_n(&p.stop, true, __ATOMIC_RELEASE);
 	pthread_join(thread, NULL);
-	rig_leave(&p.m);
 }
 
 /* One client waits for space and another for a table entry. Meanwhile the CPUs must be idle. */

@@ -18,7 +18,7 @@
  * A recording of the call tells which messages were accepted: in_tail at each instruction, and the
  * result of DMRING_IOC_SEND.
  *
- * DMRING_CRASH_CALL=NAME	only this call
+ * crash-points NAME		only the calls whose name contains NAME
  * DMRING_CRASH_STEP=N		every Nth point, plus all system calls and stores of in_tail
  * DMRING_CRASH_RACES=N		kills from another CPU, for each system call
  * DMRING_CRASH_WHOLE=1		single-step from the beginning of the call each time
@@ -517,10 +517,6 @@ static bool can_be_stepped(const struct crash_scene *s)
 
 static void scene_test(struct crash *c, const char *name)
 {
-	const char *only = getenv("DMRING_CRASH_CALL");
-
-	if (only && strcmp(only, name))
-		SKIP(return, "only %s", only);
 	c->scene = crash_scene_named(name);
 	ASSERT_NE(NULL, c->scene);
 	if (!can_be_stepped(c->scene))
@@ -570,8 +566,6 @@ TEST_F(crash, all_calls)
 
 	for (i = 0; crash_scene(i); i++)
 		nr += can_be_stepped(crash_scene(i));
-	if (getenv("DMRING_CRASH_CALL"))
-		nr = 1;
 	printf("# total: %u calls, %u kill points, %u more in system calls, %u violations\n",
 	       total->calls, total->points, total->inside, total->violations);
 	EXPECT_EQ(nr, total->calls);

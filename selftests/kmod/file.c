@@ -138,8 +138,6 @@ TEST_F(file, sizes)
 	EXPECT_EQ((int)max, put(self->f.fd, out, max));
 	EXPECT_EQ((int)max, get(self->g.fd, in, max));
 	EXPECT_EQ(-EMSGSIZE, put(self->f.fd, out, max + 1));
-	free(out);
-	free(in);
 }
 
 static void *write_later(void *arg)
@@ -184,7 +182,6 @@ TEST_F(file, write_waits)
 	EXPECT_EQ(1, poll(&p, 1, RIG_WAIT_MS));
 	EXPECT_EQ(POLLOUT, p.revents & POLLOUT);
 	EXPECT_EQ(4096, put(self->f.fd, buf, sizeof(buf)));
-	close(slow.fd);
 }
 
 TEST_F(file, poll_in)
@@ -212,7 +209,6 @@ TEST_F(file, send_only_reads_nothing)
 	EXPECT_EQ(2, put(s.fd, "hi", 2));
 	EXPECT_EQ(-EBADF, get(s.fd, buf, sizeof(buf)));
 	EXPECT_EQ(2, get(self->g.fd, buf, sizeof(buf)));
-	close(s.fd);
 }
 
 TEST_F(file, interrupted)
@@ -338,8 +334,6 @@ TEST_F(file, mapped_while_writing)
 	EXPECT_EQ(-EPROTO, first.ret);
 	EXPECT_EQ(-EPROTO, second.ret);
 	EXPECT_EQ(0, memcmp(self->f.out, nothing, sizeof(nothing)));
-	close(p.fd);
-	munmap(first.buf, first.len);
 }
 
 static int attach_once_more(void *arg)
@@ -373,8 +367,6 @@ TEST_F(file, attaching_while_writing)
 	ASSERT_EQ(0, ioctl(p.fd, UFFDIO_ZEROPAGE, &all));
 	pthread_join(first.thread, NULL);
 	EXPECT_EQ(first.len, first.ret);
-	close(p.fd);
-	munmap(first.buf, first.len);
 }
 
 /* A log_head that wrongly claims unread data must not make read() spin. */
@@ -417,8 +409,6 @@ TEST_F(file, nothing_to_read_once_detached)
 		ASSERT_EQ(3000 - n % 64, put(self->f.fd, evil, 3000 - n % 64));
 		ASSERT_EQ(-ENOTCONN, get(self->g.fd, buf, size)) TH_LOG("after %d", n);
 	}
-	free(buf);
-	free(evil);
 }
 
 /* The read comes first, so that it has to wait. */
@@ -447,7 +437,6 @@ TEST_F(file, io_uring)
 	ASSERT_EQ(1, uring_put(&u, IORING_OP_READ, self->g.fd, in, sizeof(in)));
 	ASSERT_EQ(0, rig_evict(self->name, self->g.at.id));
 	EXPECT_EQ(-ENOTCONN, uring_get(&u, &op));
-	close(u.fd);
 }
 
 /* A multishot poll reports every message; an unread one may be reported twice. */
@@ -474,7 +463,6 @@ TEST_F(file, io_uring_multishot_poll)
 		ASSERT_EQ(POLLIN, uring_get(&u, &op));
 		ASSERT_EQ(1, get(self->g.fd, in, sizeof(in)));
 	}
-	close(u.fd);
 }
 
 struct stream {

@@ -59,7 +59,6 @@ TEST(four_thousand_members)
 	EXPECT_TRUE(rig_within(20000, rig_ring_get(name, DMRING_A_RING_MEMBERS) == 0));
 	TH_LOG("attach %zu ms, 8 messages to all %zu ms, leave %zu ms", (size_t)(joined - begin),
 	       (size_t)(passed - joined), (size_t)(rig_ms() - passed));
-	free(m);
 }
 
 /* One message wakes hundreds of sleeping members. */
@@ -93,7 +92,6 @@ TEST(three_hundred_sleepers)
 	ASSERT_EQ(0, rig_send(&m, "wake", 4));
 	for (i = 0; i < SLEEPERS; i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("sleeper %d", i);
-	rig_leave(&m);
 }
 
 TEST_HARNESS_MAIN

@@ -84,83 +84,69 @@ static void has_left(FIXTURE_DATA(member_exit) *self, int reason)
 	traffic_sent(&self->t, LEAVER, ACCEPTED);
 }
 
-static int by_exit(void *arg)
+/* A way to leave. It runs in the leaver, and returns the leaver's exit status. */
+typedef int (*leave_fn)(FIXTURE_DATA(member_exit) *self, struct rig_member *m);
+
+struct leaver {
+	FIXTURE_DATA(member_exit) *self;
+	leave_fn begin;		/* begin_leaving() or begin_as_file() */
+	leave_fn end;
+};
+
+static int run_leaver(void *arg)
 {
+	const struct leaver *l = arg;
 	struct rig_member m = {};
 
-	return begin_leaving(arg, &m);
+	return l->begin(l->self, &m) ?: l->end(l->self, &m);
 }
 
-TEST_F(member_exit, exit)
+#define start_leaver(begin, end)	rig_child(run_leaver, &(struct leaver){ self, begin, end })
+
+/* Defines a test whose body runs in a leaver with mappings, and returns 0 for success. */
+#define TEST_LEAVING(name, reason)							\
+	static int by_##name(FIXTURE_DATA(member_exit) *self, struct rig_member *m);	\
+	TEST_F(member_exit, name)							\
+	{										\
+		EXPECT_EQ(0, rig_wait(start_leaver(begin_leaving, by_##name)));		\
+		has_left(self, reason);							\
+	}										\
+	static int by_##name(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
+
+TEST_LEAVING(exit, DMRING_REASON_CLOSED)
 {
-	EXPECT_EQ(0, rig_in_child(by_exit, self));
-	has_left(self, DMRING_REASON_CLOSED);
+	return 0;
 }
 
-static int by_close(void *arg)
+TEST_LEAVING(close, DMRING_REASON_CLOSED)
 {
-	struct rig_member m = {};
-	int err = begin_leaving(arg, &m);
-
 	/* the mappings stay */
-	close(m.fd);
-	while (!err && m.kern->state != DMRING_STATE_DETACHED)
+	close(m->fd);
+	while (m->kern->state != DMRING_STATE_DETACHED)
 		;
-	return err || m.kern->reason != DMRING_REASON_CLOSED;
+	return m->kern->reason != DMRING_REASON_CLOSED;
 }
 
-TEST_F(member_exit, close)
+TEST_LEAVING(close_of_the_last_copy, DMRING_REASON_CLOSED)
 {
-	EXPECT_EQ(0, rig_in_child(by_close, self));
-	has_left(self, DMRING_REASON_CLOSED);
-}
+	int copy = dup(m->fd);
 
-static int by_dup_close(void *arg)
-{
-	struct rig_member m = {};
-	int err = begin_leaving(arg, &m), copy = dup(m.fd);
-
-	close(m.fd);
-	if (err || m.kern->state != DMRING_STATE_ATTACHED)
+	close(m->fd);
+	if (m->kern->state != DMRING_STATE_ATTACHED)
 		return 1;
 	close(copy);
-	return m.kern->state != DMRING_STATE_DETACHED;
+	return m->kern->state != DMRING_STATE_DETACHED;
 }
 
-TEST_F(member_exit, close_of_the_last_copy)
+TEST_LEAVING(detach, DMRING_REASON_DETACHED)
 {
-	EXPECT_EQ(0, rig_in_child(by_dup_close, self));
-	has_left(self, DMRING_REASON_CLOSED);
+	return ioctl(m->fd, DMRING_IOC_DETACH) || m->kern->reason != DMRING_REASON_DETACHED;
 }
 
-static int by_detach(void *arg)
+TEST_LEAVING(munmap_of_the_user_page, DMRING_REASON_CLOSED)
 {
-	struct rig_member m = {};
-	int err = begin_leaving(arg, &m);
-
-	return err || ioctl(m.fd, DMRING_IOC_DETACH) || m.kern->reason != DMRING_REASON_DETACHED;
-}
-
-TEST_F(member_exit, detach)
-{
-	EXPECT_EQ(0, rig_in_child(by_detach, self));
-	has_left(self, DMRING_REASON_DETACHED);
-}
-
-static int by_munmap(void *arg)
-{
-	struct rig_member m = {};
-	int err = begin_leaving(arg, &m);
-
-	munmap(m.map[0], 4096);
-	return err || m.kern->state != DMRING_STATE_DETACHED ||
-	       m.kern->reason != DMRING_REASON_CLOSED;
-}
-
-TEST_F(member_exit, munmap_of_the_user_page)
-{
-	EXPECT_EQ(0, rig_in_child(by_munmap, self));
-	has_left(self, DMRING_REASON_CLOSED);
+	munmap(m->map[0], 4096);
+	return m->kern->state != DMRING_STATE_DETACHED || m->kern->reason != DMRING_REASON_CLOSED;
 }
 
 static void end_child(pid_t pid)
@@ -175,67 +161,49 @@ static int exec_sleep(void)
 	return 9;
 }
 
-static int by_exec(void *arg)
+static int by_exec(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	struct rig_member m = {};
-	int err = begin_leaving(arg, &m);
-
-	if (err)
-		return err;
 	/* the descriptor survives the exec, the mappings do not */
-	fcntl(m.fd, F_SETFD, 0);
+	fcntl(m->fd, F_SETFD, 0);
 	return exec_sleep();
 }
 
 TEST_F(member_exit, exec)
 {
-	pid_t pid = rig_child(by_exec, self);
+	pid_t pid = start_leaver(begin_leaving, by_exec);
 
 	has_left(self, DMRING_REASON_CLOSED);
 	end_child(pid);
 }
 
-static int by_close_on_exec(void *arg)
+static int by_close_on_exec(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	struct rig_member m = {};
-	int err = begin_as_file(arg, &m);
-
-	if (err || !(fcntl(m.fd, F_GETFD) & FD_CLOEXEC))
-		return 1;
-	return exec_sleep();
+	return fcntl(m->fd, F_GETFD) & FD_CLOEXEC ? exec_sleep() : 1;
 }
 
 TEST_F(member_exit, close_on_exec)
 {
-	pid_t pid = rig_child(by_close_on_exec, self);
+	pid_t pid = start_leaver(begin_as_file, by_close_on_exec);
 
 	has_left(self, DMRING_REASON_CLOSED);
 	end_child(pid);
 }
 
-static int until_killed(void *arg)
+static _Noreturn int until_killed(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	struct rig_member m = {};
-
-	if (begin_leaving(arg, &m))
-		return 1;
 	for (;;)
 		pause();
 }
 
-static int busy_until_killed(void *arg)
+static _Noreturn int busy_until_killed(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	struct rig_member m = {};
-
-	if (begin_leaving(arg, &m))
-		return 1;
 	for (;;)
-		rig_enter(&m, DMRING_ENTER_READ | DMRING_ENTER_SPIN, 0, 1);
+		rig_enter(m, DMRING_ENTER_READ | DMRING_ENTER_SPIN, 0, 1);
 }
 
-static void kill_it(FIXTURE_DATA(member_exit) *self, int (*fn)(void *arg), int sig)
+static void kill_it(FIXTURE_DATA(member_exit) *self, leave_fn end, int sig)
 {
-	pid_t pid = rig_child(fn, self);
+	pid_t pid = start_leaver(begin_leaving, end);
 
 	EXPECT_TRUE(read_until(10000, __atomic_load_n(&self->sh->ready, __ATOMIC_ACQUIRE)));
 	EXPECT_EQ(128 + sig, rig_kill(pid, sig));
@@ -257,13 +225,10 @@ TEST_F(member_exit, sigsegv)
 	kill_it(self, until_killed, SIGSEGV);
 }
 
-static int eat_until_killed(void *arg)
+static _Noreturn int eat_until_killed(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	struct rig_member m = {};
 	size_t len = 64 << 20;
 
-	if (begin_leaving(arg, &m))
-		return 1;
 	for (;;)
 		memset(malloc(len), 1, len);
 }
@@ -288,17 +253,14 @@ static int limit_memory(pid_t pid)
 	       rig_write_file(CGROUP "/small/cgroup.procs", number) ? 0 : 5;
 }
 
-static int limited(void *arg)
+static int begin_limited(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	int err = limit_memory(getpid());
-
-	return err ? err : eat_until_killed(arg);
+	return limit_memory(getpid()) ?: begin_leaving(self, m);
 }
 
 TEST_F(member_exit, out_of_memory)
 {
-	pid_t pid = rig_child(limited, self);
-	int status = rig_wait(pid);
+	int status = rig_wait(start_leaver(begin_limited, eat_until_killed));
 
 	umount2(CGROUP, MNT_DETACH);
 	if (status == NONE)
@@ -308,7 +270,7 @@ TEST_F(member_exit, out_of_memory)
 }
 
 /* A child that only inherits the descriptor does not keep the membership alive. */
-static int leave_to_child(FIXTURE_DATA(member_exit) *self)
+static int leave_to_child(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
 	pid_t pid = fork();
 
@@ -320,42 +282,27 @@ static int leave_to_child(FIXTURE_DATA(member_exit) *self)
 	return pid < 0;
 }
 
-static int by_exit_of_parent(void *arg)
-{
-	struct rig_member m = {};
-
-	return begin_leaving(arg, &m) || leave_to_child(arg);
-}
-
-static int by_exit_of_parent_as_file(void *arg)
-{
-	struct rig_member m = {};
-
-	return begin_as_file(arg, &m) || leave_to_child(arg);
-}
-
-static void left_to_child(FIXTURE_DATA(member_exit) *self, int (*fn)(void *arg))
+static void left_to_child(FIXTURE_DATA(member_exit) *self, leave_fn begin)
 {
 	/* adopt the grandchild */
 	ASSERT_EQ(0, prctl(PR_SET_CHILD_SUBREAPER, 1));
-	EXPECT_EQ(0, rig_in_child(fn, self));
+	EXPECT_EQ(0, rig_wait(start_leaver(begin, leave_to_child)));
 	has_left(self, DMRING_REASON_CLOSED);
 	end_child(self->sh->child);
 }
 
 TEST_F(member_exit, fork_keeps_the_descriptor)
 {
-	left_to_child(self, by_exit_of_parent);
+	left_to_child(self, begin_leaving);
 }
 
 TEST_F(member_exit, fork_keeps_the_descriptor_without_maps)
 {
-	left_to_child(self, by_exit_of_parent_as_file);
+	left_to_child(self, begin_as_file);
 }
 
-static int share_table(void *arg)
+static int share_table(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	FIXTURE_DATA(member_exit) *self = arg;
 	int waits;
 
 	/* shares the file table without being a thread, and outlives the attacher */
@@ -365,21 +312,14 @@ static int share_table(void *arg)
 			rig_sleep(1);
 		_exit(0);
 	}
-	return waits < 0 || leave_to_child(arg);
-}
-
-static int by_exit_of_one_that_shares(void *arg)
-{
-	struct rig_member m = {};
-
-	return begin_as_file(arg, &m) || share_table(arg);
+	return waits < 0 || leave_to_child(self, m);
 }
 
 /* The file table counts, not its creator: the membership lasts until its last user exits. */
 TEST_F(member_exit, shared_descriptors)
 {
 	ASSERT_EQ(0, prctl(PR_SET_CHILD_SUBREAPER, 1));
-	EXPECT_EQ(0, rig_in_child(by_exit_of_one_that_shares, self));
+	EXPECT_EQ(0, rig_wait(start_leaver(begin_as_file, share_table)));
 	EXPECT_EQ(3, members(self));
 	__atomic_store_n(&self->sh->go, 1, __ATOMIC_RELEASE);
 	has_left(self, DMRING_REASON_CLOSED);
@@ -401,16 +341,13 @@ static int send_fd(int sock, int fd)
 	return sendmsg(sock, &msg, 0) != 1;
 }
 
-static int pass_on(void *arg)
+static int pass_on(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	FIXTURE_DATA(member_exit) *self = arg;
-	struct rig_member m = {};
-	int err = begin_leaving(self, &m);
+	int err = send_fd(self->sh->go, m->fd);
 
-	err = err ? err : send_fd(self->sh->go, m.fd);
-	close(m.fd);
+	close(m->fd);
 	/* in flight or not, this process no longer has the descriptor */
-	while (!err && m.kern->state != DMRING_STATE_DETACHED)
+	while (!err && m->kern->state != DMRING_STATE_DETACHED)
 		rig_sleep(1);
 	return err;
 }
@@ -425,7 +362,7 @@ TEST_F(member_exit, descriptor_passed_to_another_process)
 
 	ASSERT_EQ(0, socketpair(AF_UNIX, SOCK_DGRAM, 0, sock));
 	self->sh->go = sock[1];
-	EXPECT_EQ(0, rig_in_child(pass_on, self));
+	EXPECT_EQ(0, rig_wait(start_leaver(begin_leaving, pass_on)));
 	has_left(self, DMRING_REASON_CLOSED);
 	ASSERT_EQ(1, recvmsg(sock[0], &msg, 0));
 	memcpy(&fd, CMSG_DATA(CMSG_FIRSTHDR(&msg)), sizeof(fd));
@@ -462,21 +399,15 @@ TEST_F(member_exit, thread_exit_keeps_it)
 	rig_leave(&g.m);
 }
 
-static int wait_for_end(void *arg)
+static int wait_for_end(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 {
-	FIXTURE_DATA(member_exit) *self = arg;
-	struct rig_member m = {};
-	int err = begin_leaving(self, &m);
-
 	/* asleep during the eviction */
-	if (!err && rig_enter(&m, DMRING_ENTER_READ, 0, 20000) != -ENOTCONN)
-		return 20;
-	return err ? err : (int)m.kern->reason;
+	return rig_enter(m, DMRING_ENTER_READ, 0, 20000) == -ENOTCONN ? (int)m->kern->reason : 20;
 }
 
 TEST_F(member_exit, evicted_by_the_administrator)
 {
-	pid_t pid = rig_child(wait_for_end, self);
+	pid_t pid = start_leaver(begin_leaving, wait_for_end);
 
 	EXPECT_TRUE(read_until(10000, __atomic_load_n(&self->sh->ready, __ATOMIC_ACQUIRE)));
 	EXPECT_EQ(0, rig_evict(self->name, self->sh->id));

@@ -157,7 +157,6 @@ TEST_F(map, before_attach)
 	for (nr = 0; nr < RIG_AREAS; nr++)
 		EXPECT_EQ(-ENOTCONN, try_map(&m, rig_area_off(nr), rig_area_len(&m, nr), PROT_READ,
 					     MAP_SHARED)) TH_LOG("%s", names[nr]);
-	close(m.fd);
 }
 
 TEST_F(map, user_page_once)
@@ -182,7 +181,6 @@ TEST_F(map, send_only)
 		EXPECT_EQ(-ENXIO, try_map(&m, rig_area_off(nr), rig_area_len(&m, nr), PROT_READ,
 					  MAP_SHARED)) TH_LOG("%s", names[nr]);
 	EXPECT_EQ(0, rig_map(&m));
-	rig_leave(&m);
 }
 
 TEST_F(map, mprotect)

@@ -511,8 +511,6 @@ TEST(full_space)
 	traffic_sent(&t, 1, n);
 	EXPECT_TRUE(traffic_clean(&t)) TH_LOG("%s", traffic_text(&t));
 	EXPECT_EQ(0, dmring_send(s, buf, LEN));
-	rig_leave(&r);
-	traffic_free(&t);
 }
 
 #define JOB_MS	200	/* longer than the steps in between take */
@@ -647,8 +645,6 @@ TEST(paused_machine_evicts_no_reader)
 		;
 	EXPECT_EQ(DMRING_STATE_ATTACHED, r.kern->state);
 	EXPECT_EQ(0, rig_ring_stat(name, DMRING_A_STAT_EVICTED));
-	rig_leave(&s);
-	rig_leave(&r);
 }
 
 TEST_HARNESS_MAIN

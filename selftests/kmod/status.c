@@ -137,7 +137,6 @@ TEST_F(status, bad_addresses)
 	EXPECT_EQ(-EFAULT, rig_ioctl(fd, DMRING_IOC_STATUSES, NULL));
 	EXPECT_EQ(-EFAULT, rig_ioctl(fd, DMRING_IOC_STATUSES, (void *)-1L));
 	EXPECT_EQ(-EFAULT, rig_ioctl(fd, DMRING_IOC_STATUSES, two + page - sizeof(q) / 2));
-	munmap(two, 2 * page);
 }
 
 TEST_F(status, oversized_count)

@@ -55,7 +55,6 @@ TEST_F(streams, every_length_and_a_bad_record)
 	}
 	EXPECT_EQ(ROUNDS, self->s.kern->rejected);
 	EXPECT_EQ(ROUNDS * LEN_MAX, self->s.kern->sent);
-	rig_leave(&r);
 }
 
 /* Own messages count as read once they are next, although log_head stays before them. */
@@ -83,7 +82,6 @@ TEST_F(streams, a_reader_that_pauses_before_its_own_lets_the_thread_sleep)
 	looks = rig_ring_stat(self->name, DMRING_A_STAT_FULL) - looks;
 	/* polling would wake it every 10 ms */
 	EXPECT_GT((rig_ms() - begin) / 2, looks);
-	rig_leave(&r);
 }
 
 /* Shared: the number of attached readers, and of messages read */

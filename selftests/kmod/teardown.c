@@ -260,8 +260,6 @@ TEST(id_is_reused_after_its_departure_is_reported)
 	EXPECT_EQ(id, ev.arg);
 	/* it is the lowest free ID; netlink listeners are notified a little later */
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, next_number(name) == id));
-	rig_leave(&next);
-	rig_leave(&reader);
 }
 
 TEST(namespaces_do_not_see_each_other)

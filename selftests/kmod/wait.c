@@ -78,26 +78,37 @@ TEST_F(wait, submit_and_wait)
 	EXPECT_EQ(3, rig_get_wait(m, buf, sizeof(buf), RIG_WAIT_MS));
 }
 
-/* A waiter's input is sent even without a doorbell, because it runs the pump before sleeping. */
-static int send_later(void *arg)
-{
-	struct rig_member s = {};
+struct burst {
+	const char *name;
+	int count;
+	int pause_ms;
+};
 
-	if (rig_join(&s, arg, DMRING_ATTACH_SEND_ONLY))
+static int send_burst(void *arg)
+{
+	const struct burst *b = arg;
+	struct rig_member s = {};
+	int i;
+
+	if (rig_join(&s, b->name, DMRING_ATTACH_SEND_ONLY))
 		return 1;
-	rig_sleep(200);
-	return rig_send(&s, "later", 5);
+	for (i = 0; i < b->count; i++) {
+		rig_sleep(b->pause_ms);
+		if (rig_send(&s, &i, sizeof(i)))
+			return 2;
+	}
+	return 0;
 }
 
 TEST_F(wait, sleeps_until_a_message_arrives)
 {
 	uint64_t begin = rig_ms();
 	char buf[8];
-	pid_t pid = rig_child(send_later, (void *)self->name);
+	pid_t pid = rig_child(send_burst, &(struct burst){ self->name, 1, 200 });
 
 	EXPECT_EQ(0, rig_enter(&self->r, DMRING_ENTER_READ, 0, -1));
 	EXPECT_GE(rig_ms() - begin, 150);
-	EXPECT_EQ(5, rig_get(&self->r, buf, sizeof(buf)));
+	EXPECT_EQ(4, rig_get(&self->r, buf, sizeof(buf)));
 	EXPECT_EQ(0, rig_wait(pid));
 }
 
@@ -123,28 +134,6 @@ TEST_F(wait, threshold)
 		EXPECT_LE(rig_ring_stat(self->name, DMRING_A_STAT_WAKES), wakes + 1);
 	}
 	r->user->wake_at = 0;
-}
-
-struct burst {
-	const char *name;
-	int count;
-	int pause_ms;
-};
-
-static int send_burst(void *arg)
-{
-	const struct burst *b = arg;
-	struct rig_member s = {};
-	int i;
-
-	if (rig_join(&s, b->name, DMRING_ATTACH_SEND_ONLY))
-		return 1;
-	for (i = 0; i < b->count; i++) {
-		rig_sleep(b->pause_ms);
-		if (rig_send(&s, &i, sizeof(i)))
-			return 2;
-	}
-	return 0;
 }
 
 TEST_F(wait, threshold_while_asleep)
@@ -434,7 +423,6 @@ TEST_F(wait, edge_for_every_new_message)
 		ASSERT_EQ(4, rig_get(&self->r, buf, sizeof(buf)));
 		ASSERT_EQ(0, epoll_wait(epoll, &ev, 1, 0));
 	}
-	close(epoll);
 }
 
 /* Edge-triggered EPOLLOUT: a sender fills the input space and sleeps until some is free. */

@@ -89,9 +89,7 @@ static void expect(const char *request, const char *part)
 {
 	const char *response = exchange(request);
 
-	if (!strstr(response, part))
-		printf("# expected %s in %s\n", part, response);
-	CHECK(strstr(response, part));
+	EXPECT_CONTAINS(response, part);
 }
 
 static void begin(void)

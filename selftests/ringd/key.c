@@ -40,10 +40,9 @@ static void expect_error(int error, const char *expected)
 
 	errbuf[0] = '\0';
 	rc = key_file_read(&f, path, errbuf);
-	if (rc != error || !strstr(errbuf, expected) || !strstr(errbuf, path)) {
-		printf("# \"%s\" expected, got %d: %s\n", expected, rc, errbuf);
-		CHECK(!"rejected as expected");
-	}
+	EXPECT_EQ(error, rc);
+	EXPECT_CONTAINS(errbuf, expected);
+	EXPECT_CONTAINS(errbuf, path);
 }
 
 #define TEXT(text)	text, sizeof(text) - 1
@@ -166,10 +165,8 @@ static void expect_unsafe(const char *setup, const char *name, const char *hint)
 	char expected[256];
 
 	snprintf(expected, sizeof(expected), hint, dir);
-	if (read_after(setup, name) == -EPERM && strstr(errbuf, expected))
-		return;
-	printf("# after \"%s\": expected %s, got: %s\n", setup, expected, errbuf);
-	CHECK(!"rejected as unsafe");
+	EXPECT_EQ(-EPERM, read_after(setup, name)) TH_LOG("after \"%s\"", setup);
+	EXPECT_CONTAINS(errbuf, expected);
 }
 
 TEST(key_files_that_other_users_can_change_or_replace_are_rejected)

@@ -3,7 +3,6 @@
  * The plans of host 2's coordinator in cases that the simulator lacks or rarely reaches. The
  * kernel, the clock and the other hosts are mocked.
  */
-
 #include "idle.h"
 #include "services/ringd/core/message.h"
 #include "services/ringd/core/quorum.h"
@@ -45,7 +44,6 @@ static void request(void *host, u32 node, const struct step_request *req)
 
 static void probe(void *host, u32 node, u64 timeout)
 {
-	idle_probe(host, node, timeout);
 	probe_timeout = timeout;
 }
 
@@ -110,7 +108,7 @@ TEST(the_last_remaining_host_of_a_view_can_be_removed)
 	CHECK(record_build(c, &c->plan, 3, &rec) && rec.count == 1 && rec.host[0].node == 2);
 }
 
-TEST(a_drained_host_is_not_silent_no_view_is_tried_if_all_are_drained)
+TEST(a_drained_host_is_not_silent_and_no_view_is_tried_if_all_are_drained)
 {
 	const struct report r = {
 		.node = 1, .cluster_id = 5, .live = true, .leaves = true, .view = of_two.view,
@@ -365,10 +363,6 @@ TEST(records_with_the_same_hosts_and_different_cuts_differ)
 
 int main(int argc, char **argv)
 {
-	int status;
-
 	c = malloc(coordinator_size(DMRING_HOSTS_MAX));
-	status = test_harness_run(argc, argv);
-	free(c);
-	return status;
+	return test_harness_run(argc, argv);
 }

@@ -182,7 +182,6 @@ TEST(an_old_snapshot_stays_valid_memory_and_file_stay_small)
 	dmring_table_abort(old);
 	CHECK(holds(client, "k=new ") && info(client).copies == 1 && file_has(file, "k=new "));
 	leave(client, keeper);
-	remove_files();
 }
 
 TEST(a_client_cannot_change_the_keepers_memory)
@@ -195,7 +194,6 @@ TEST(a_client_cannot_change_the_keepers_memory)
 	CHECK(mmap(NULL, 4096, PROT_WRITE, MAP_SHARED, fd, 0) == MAP_FAILED);
 	CHECK(write(fd, "", 1) < 0 && ftruncate(fd, 0));
 	leave(client, keeper);
-	remove_files();
 }
 
 static void fill(struct dmring_table *t, int count)
@@ -233,7 +231,6 @@ TEST(a_table_of_40_mb_is_copied_stored_and_restored)
 	keeper = keep();
 	CHECK(has_all(keeper, 40000) && info(keeper).entries == 40001);
 	leave(keeper, NULL);
-	remove_files();
 }
 
 TEST(a_client_waits_for_its_only_keeper_and_loses_its_lock)
@@ -260,7 +257,6 @@ TEST(a_client_waits_for_its_only_keeper_and_loses_its_lock)
 	put(client, "k", "2");
 	CHECK(!strcmp(text, "loaded stale loaded k=2 ") && ttl_of(client, "session") > 0);
 	leave(client, keeper);
-	remove_files();
 }
 
 /* Returns the time until which @t may rely on the lock */
@@ -289,7 +285,6 @@ TEST(no_lock_passes_on_within_the_time_that_its_holder_was_promised)
 	EVENTUALLY(!dmt_status_lease_session(&keeper->link) && !dmt_status_lease_session(&second->link));
 	leave(first, second);
 	leave(keeper, NULL);
-	remove_files();
 }
 
 static void write_other(const char *data, size_t len)
@@ -345,7 +340,6 @@ TEST(a_cut_or_changed_file_is_rejected_and_a_torn_last_commit_is_dropped)
 	CHECK(!truncate(other, new_len - 1) && !rename(other, file));
 	leave(keep(), NULL);
 	CHECK(file_has(file, "a=1 ") || file_has(file, "a=1 b=2 "));
-	remove_files();
 }
 
 /* The file grows in advance, so these copies have its size. */
@@ -368,7 +362,6 @@ TEST(a_file_that_is_overwritten_with_an_older_copy_is_written_again)
 		CHECK(file_has(file, "a=1 k=kept "));
 	}
 	leave(t, NULL);
-	remove_files();
 }
 
 TEST(a_backup_is_one_snapshot_and_versions_grow_after_it_is_put_back)
@@ -390,7 +383,6 @@ TEST(a_backup_is_one_snapshot_and_versions_grow_after_it_is_put_back)
 	CHECK(dmring_table_advance(t, 1ULL << 52, LONG) == 1LL << 52);
 	CHECK(put(t, "k", "") > 1LL << 52);
 	leave(t, NULL);
-	remove_files();
 }
 
 int main(int argc, char **argv)
@@ -401,6 +393,7 @@ int main(int argc, char **argv)
 		return 1;
 	sprintf(file, "%s/db", dir);
 	sprintf(other, "%s/other", dir);
+	kself.cleanup = remove_files;
 	status = test_harness_run(argc, argv);
 	return rmdir(dir) ?: status;
 }

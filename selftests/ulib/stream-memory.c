@@ -9,15 +9,10 @@
  * pump as linux/dmring.h specifies, with the policy "slow drop". It needs no module. The tests in
  * ../kmod check that the module follows the same rules.
  */
-#include <errno.h>
-#include <pthread.h>
 #include <sched.h>
-#include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "ulib/stream.h"
-#include "../lib/kself.h"
+#include "../lib/fixture.h"
 
 #define LOG_SIZE	65536U
 #define INDEX_SIZE	1024U
@@ -188,15 +183,6 @@ static void put_out(__u16 type, const void *data, size_t len, __u64 follows)
 
 /* ---- tests ---- */
 
-static struct dmring *join(__u32 flags)
-{
-	struct dmring_opts o = { .size = sizeof(o), .flags = flags };
-	struct dmring *r = NULL;
-
-	CHECK(dmring_attach(&r, "memory", &o) == 0);
-	return r;
-}
-
 /* The next number, or -errno */
 static long long next(struct dmring *r)
 {
@@ -208,7 +194,7 @@ static long long next(struct dmring *r)
 
 TEST(messages_are_read)
 {
-	struct dmring *r = join(0);
+	struct dmring *r = join("memory");
 	struct dmring_msg m;
 	char c;
 	int i;
@@ -224,12 +210,11 @@ TEST(messages_are_read)
 	CHECK(dmring_release(r) == 0 && slot->user->log_head == 3);
 	CHECK(dmring_wait(r, DMRING_WAIT_READ, 2, 0) == 0);
 	CHECK(next(r) == 3 && next(r) == 4 && next(r) == -EAGAIN);
-	dmring_detach(r);
 }
 
 TEST(own_messages_are_skipped)
 {
-	struct dmring *r = join(DMRING_NO_ECHO);
+	struct dmring *r = join("memory", .flags = DMRING_NO_ECHO);
 	int i, round;
 
 	put_own(0);
@@ -249,7 +234,6 @@ TEST(own_messages_are_skipped)
 		CHECK(next(r) == -EAGAIN);
 		CHECK(slot->user->log_head == gp->index_tail);
 	}
-	dmring_detach(r);
 }
 
 /* Check the own flag of @n messages. The payload is the expected flag. */
@@ -269,7 +253,7 @@ static void check_own(struct dmring *r, __u64 n)
 /* Own messages are marked, even if their run grows while it is read, or is read twice. */
 TEST(own_messages_are_marked)
 {
-	struct dmring *r = join(DMRING_OWN);
+	struct dmring *r = join("memory", .flags = DMRING_OWN);
 	int i;
 
 	put_own(1);
@@ -286,12 +270,11 @@ TEST(own_messages_are_marked)
 	}
 	check_own(r, 117);
 	CHECK(!dmring_release(r) && next(r) == -EAGAIN);
-	dmring_detach(r);
 }
 
 TEST(skipped_events_are_queued)
 {
-	struct dmring *r = join(0);
+	struct dmring *r = join("memory");
 	struct dmring_ev ev;
 	int i;
 
@@ -317,12 +300,11 @@ TEST(skipped_events_are_queued)
 	for (i = 0; dmring_event(r, &ev) == 0; i++)
 		;
 	CHECK(i == 32);
-	dmring_detach(r);
 }
 
 TEST(events_and_private_records_keep_their_order)
 {
-	struct dmring *r = join(DMRING_EVENTS);
+	struct dmring *r = join("memory", .flags = DMRING_EVENTS);
 	struct dmring_ev ev = { .what = DMRING_EV_OFFICE };
 	struct dmring_msg m;
 
@@ -345,7 +327,6 @@ TEST(events_and_private_records_keep_their_order)
 	put_number(3);
 	CHECK(dmring_peek(r, &m) == 0 && m.type == DMRING_REC_DATA);
 	CHECK(dmring_peek(r, &m) == 0 && m.type == DMRING_REC_EVENT);
-	dmring_detach(r);
 }
 
 static int next_event(struct dmring *r)
@@ -359,7 +340,7 @@ static int next_event(struct dmring *r)
 TEST(a_quorum_event_overtakes_a_backlog)
 {
 	const struct dmring_ev ev = { .what = DMRING_EV_NO_QUORUM };
-	struct dmring *r = join(DMRING_EVENTS);
+	struct dmring *r = join("memory", .flags = DMRING_EVENTS);
 	int i;
 
 	for (i = 0; i < 10; i++)
@@ -368,14 +349,13 @@ TEST(a_quorum_event_overtakes_a_backlog)
 	put_out(DMRING_REC_EVENT, &ev, sizeof(ev), 0);
 	CHECK(next_event(r) == DMRING_EV_NO_QUORUM);
 	CHECK(next_event(r) == 0);
-	dmring_detach(r);
 }
 
 /* The member wants events, but makes only blocking calls for a long time. */
 TEST(an_unread_quorum_event_blocks_no_replies)
 {
 	const struct dmring_ev ev = { .what = DMRING_EV_NO_QUORUM };
-	struct dmring *r = join(DMRING_EVENTS | DMRING_CALLS);
+	struct dmring *r = join("memory", .flags = DMRING_EVENTS | DMRING_CALLS);
 	__u64 i;
 
 	put_out(DMRING_REC_EVENT, &ev, sizeof(ev), 0);
@@ -389,12 +369,11 @@ TEST(an_unread_quorum_event_blocks_no_replies)
 	}
 	CHECK(slot->user->out_head == kp->out_tail && dmring_until(r) == 0);
 	CHECK(next_event(r) == DMRING_EV_NO_QUORUM && dmring_until(r) < 0);
-	dmring_detach(r);
 }
 
 TEST(gap)
 {
-	struct dmring *r = join(0), *e;
+	struct dmring *r = join("memory"), *e;
 	struct dmring_msg m;
 	struct dmring_ev ev;
 	__u64 i, first;
@@ -407,9 +386,9 @@ TEST(gap)
 	for (i = first; i < 3000; i++)
 		CHECK(next(r) == (long long)i);
 	CHECK(next(r) == -EAGAIN);
-	dmring_detach(r);
+	leave(&r);
 
-	e = join(DMRING_EVENTS);
+	e = join("memory", .flags = DMRING_EVENTS);
 	for (i = 0; i < 3000; i++)
 		put_number(i);
 	CHECK(dmring_peek(e, &m) == 0 && m.type == DMRING_REC_EVENT);
@@ -417,12 +396,11 @@ TEST(gap)
 	CHECK(ev.what == DMRING_EV_GAP && ev.arg == kp->log_base);
 	CHECK(dmring_peek(e, &m) == 0 && m.pos == kp->log_base);
 	CHECK(dmring_release(e) == 0);
-	dmring_detach(e);
 }
 
 TEST(overwritten_while_held)
 {
-	struct dmring *r = join(0);
+	struct dmring *r = join("memory");
 	struct dmring_msg m;
 	__u64 i;
 
@@ -439,12 +417,11 @@ TEST(overwritten_while_held)
 	/* the intact part of the batch is delivered again, without a second gap error */
 	for (i = kp->log_base; i < 1100; i++)
 		CHECK(next(r) == (long long)i);
-	dmring_detach(r);
 }
 
 TEST(detached_and_unmapped)
 {
-	struct dmring *r = join(0);
+	struct dmring *r = join("memory");
 	struct dmring_msg m;
 	void *buf;
 
@@ -467,13 +444,12 @@ TEST(detached_and_unmapped)
 	memset(index_area, 0, INDEX_SIZE * 8);
 	CHECK(next(r) == -ENOTCONN);
 	CHECK(dmring_state(r) == DMRING_STATE_DETACHED);
-	dmring_detach(r);
 }
 
 /* Random data in every area must cause neither a crash nor an endless loop. */
 TEST(random_data_in_the_mapped_areas)
 {
-	struct dmring *r = join(DMRING_NO_ECHO);
+	struct dmring *r = join("memory", .flags = DMRING_NO_ECHO);
 	struct dmring_msg m;
 	struct dmring_ev ev;
 	unsigned int i, k;
@@ -498,12 +474,11 @@ TEST(random_data_in_the_mapped_areas)
 			dmring_release(r);
 		dmring_wait(r, DMRING_WAIT_READ, 1, 0);
 	}
-	dmring_detach(r);
 }
 
 TEST(input_space)
 {
-	struct dmring *r = join(0);
+	struct dmring *r = join("memory");
 	struct dmring_in_rec *rec;
 	__u64 at = 0, n;
 	void *buf;
@@ -531,7 +506,6 @@ TEST(input_space)
 		CHECK(at == slot->user->in_tail);
 		store_release(&kp->in_head, at);
 	}
-	dmring_detach(r);
 }
 
 /* ---- a pump that does not wait for its reader ---- */
@@ -607,7 +581,7 @@ static void read_some(struct dmring *r, struct stats *st)
 
 TEST(a_pump_that_overruns_its_reader)
 {
-	struct dmring *r = join(DMRING_EVENTS);
+	struct dmring *r = join("memory", .flags = DMRING_EVENTS);
 	struct stats st = { 0 };
 	pthread_t pump;
 
@@ -621,7 +595,6 @@ TEST(a_pump_that_overruns_its_reader)
 	CHECK(st.bad == 0);
 	CHECK(st.got + st.skipped == STREAM);
 	CHECK(st.got > 0 && st.discarded > 0);
-	dmring_detach(r);
 }
 
 TEST_HARNESS_MAIN
