@@ -10,8 +10,9 @@
 #pragma weak test_scope
 uint32_t test_scope = DMRING_KERNEL;
 
-/* Only the test's main thread uses these. The name of a deleted ring is empty. */
+/* Only the test's main thread uses these. */
 static char rings[RINGS_MAX][DMRING_NAME_SIZE];
+static bool is_deleted[RINGS_MAX];
 static struct dmring *members[MEMBERS_MAX];
 static unsigned int ring_count, member_count;
 
@@ -21,7 +22,7 @@ static void clean_up(void)
 	while (member_count && !kself_has_failed())
 		EXPECT_EQ(0, dmring_detach(members[--member_count]));
 	while (ring_count--)
-		if (rings[ring_count][0])
+		if (!is_deleted[ring_count])
 			delete_ring(rings[ring_count]);
 	/* The library frees memory after a grace period. The leak check must come after that. */
 	if (in_process_scope() && !kself_has_failed())
@@ -43,8 +44,7 @@ void delete_ring(const char *name)
 {
 	EXPECT_EQ(0, in_process_scope() ? 0 : rig_ring_del(name));
 	for (unsigned int i = 0; i < RINGS_MAX; i++)
-		if (name == rings[i])
-			rings[i][0] = '\0';
+		is_deleted[i] |= name == rings[i];
 }
 
 int try_attach_with(struct dmring **r, const char *ring, struct dmring_opts opts)
