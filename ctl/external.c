@@ -6,13 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/cli/help.h"
+#include "common/cli/verb.h"
 #include "common/health/table-census.h"
 #include "common/util/alloc.h"
 #include "common/util/spawn.h"
-#include "health/capture.h"
-#include "external.h"
-#include "objects.h"
+#include "health/health.h"
+#include "ringctl.h"
 
 #define WORDS_MAX	4
 

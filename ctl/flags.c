@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "common/cli/args.h"
-#include "flags.h"
-#include "objects.h"
+#include "ringctl.h"
 
 static const struct flag {
 	char letter;

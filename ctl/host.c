@@ -7,9 +7,7 @@
 #include "common/client/host-drain.h"
 #include "common/netlink/format.h"
 #include "common/proto/ringd-client.h"
-#include "common/proto/ringd-status.h"
-#include "objects.h"
-#include "external.h"
+#include "ringctl.h"
 
 static int log_and_free(char *error)
 {

@@ -9,14 +9,9 @@
 #include <dmring.h>
 
 #include "common/cli/args.h"
-#include "common/cli/complete.h"
-#include "common/cli/dispatch.h"
-#include "common/cli/help.h"
+#include "common/cli/verb.h"
 #include "common/util/stdout.h"
-#include "external.h"
-#include "flags.h"
-#include "netns.h"
-#include "objects.h"
+#include "ringctl.h"
 
 static int show_help(void)
 {

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/util/log.h"
-#include "netns.h"
+#include "ringctl.h"
 
 #define NETNS_DIR "/run/netns"	/* see ip-netns(8) */
 

@@ -2,7 +2,7 @@
 /*
  * The table of ringctl's objects
  */
-#include "objects.h"
+#include "ringctl.h"
 
 static const char *const up_flags[] = { "-n", "--dry-run", "--configured", NULL };
 static const char *const health_flags[] = { "--metrics", NULL };

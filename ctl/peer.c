@@ -11,7 +11,6 @@
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 
 #define PEER(name)	DMRING_A_PEER_##name
 

@@ -11,11 +11,11 @@
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
 #include "common/proto/functions.h"
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "common/proto/ringd-ports.h"
 #include "common/util/stdout.h"
-#include "objects.h"
+#include "ringctl.h"
 
 static const struct out_field columns[] = {
 	{ .name = "ring" }, { .name = "protocol" }, { .name = "port" }, { .name = "interface" },

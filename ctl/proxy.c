@@ -12,7 +12,6 @@
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 
 static const struct out_field show_fields[] = {
 	OUT("ring", out_str, DMRING_A_RING_NAME),

@@ -16,14 +16,12 @@
 #include "common/cli/retry.h"
 #include "common/cli/verb.h"
 #include "common/client/stall-notice.h"
-#include "common/netlink/enum-names.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/netlink/ring-list.h"
 #include "common/netlink/ring-options.h"
 #include "common/netlink/socket.h"
-#include "common/proto/ringd-status.h"
+#include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
 
 #define REREAD_MS	1000	/* polling interval, in case an event is lost */

@@ -12,7 +12,6 @@
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/netlink/reservations.h"
 
 static int service_show(struct args *w)

@@ -21,12 +21,10 @@
 #include "common/client/host-drain.h"
 #include "common/client/shutdown.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
-#include "objects.h"
-#include "external.h"
+#include "ringctl.h"
 
 #define POLL_MS		250
 #define LISTEN_NS	5000000000LL	/* hosts that are shut down together do not start at once */

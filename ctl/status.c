@@ -15,7 +15,6 @@
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
 

@@ -19,7 +19,6 @@
 #include "common/netlink/attr.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/util/stdout.h"
 #include "msg/topic-text.h"
 

@@ -17,10 +17,8 @@
 
 #include "common/cli/args.h"
 #include "common/cli/verb.h"
-#include "common/netlink/enum-names.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 
 #define LIST_MAX	(2 * DMRING_HOSTS_MAX)	/* the kernel enforces the real limit */
 #define ITEM_SIZE	36			/* bytes of attributes per host */

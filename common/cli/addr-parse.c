@@ -18,7 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/util/ifaddr.h"
+#include "common/util/sockaddr.h"
 #include "common/util/log.h"
 #include "common/util/resolve.h"
 #include "common/util/signals.h"

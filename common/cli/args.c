@@ -10,7 +10,6 @@
 
 #include <libmnl/libmnl.h>
 
-#include "common/util/invalid-char.h"
 #include "common/util/utf8.h"
 #include "addr-parse.h"
 #include "args.h"

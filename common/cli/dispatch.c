@@ -4,9 +4,7 @@
 
 #include "common/util/stdout.h"
 #include "args.h"
-#include "complete.h"
-#include "dispatch.h"
-#include "help.h"
+#include "verb.h"
 
 /* The verb of an external object returns only if its program cannot be started. */
 static int show_help(const struct object *o)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "args.h"
-#include "help.h"
+#include "verb.h"
 
 #define WIDTH	80
 #define INDENT	"     "		/* of continuation lines */

@@ -2,7 +2,7 @@
 /*
  * Tables of objects and verbs, and dispatch of "OBJECT VERB OPERANDS OPTIONS"
  *
- * Help (help.h) and shell completion (complete.h) are generated from the same tables. Functions
+ * Help (help.c) and shell completion (complete.c) are generated from the same tables. Functions
  * that return int return an enum exit_status.
  */
 #ifndef COMMON_CLI_VERB_H
@@ -76,5 +76,34 @@ const struct arg_spec *verb_options(const struct verb *v);
 
 /* Removes the verb from the arguments that follow the object, and runs it. */
 int verb_run(const struct object *o, struct args *w);
+
+/*
+ * complete.c: Shell completion, generated from the tables of verbs and options
+ *
+ * The output has one candidate per line. A lower-case line is a keyword. An upper-case line is a
+ * placeholder from the syntax; ctl/ringctl.bash expands those that it knows, such as NAME or FILE.
+ */
+
+#define COMPLETE_FLAG	"--complete"
+
+/* Prints the candidates for the argument that follows @w, the arguments typed after the object. */
+void complete_object(const struct object *o, struct args *w);
+
+/*
+ * dispatch.c: Entry point from a command line to a verb, to help or to completion
+ */
+
+/*
+ * Handles "OBJECT ARGUMENTS", "OBJECT help" and "OBJECT --complete ARGUMENTS" for one of @objects.
+ * The global flags must be in cli_flags already. Returns an enum exit_status.
+ */
+int dispatch_object(const struct object *objects, struct args *w);
+
+/*
+ * help.c: Help text, generated from the tables of verbs and options
+ */
+
+/* Prints the synopsis of each verb of @o to stdout. */
+void help_object(const struct object *o);
 
 #endif /* COMMON_CLI_VERB_H */

@@ -8,9 +8,8 @@
 
 #include "common/cli/retry.h"
 #include "common/proto/functions.h"
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
-#include "common/proto/ringd-status.h"
 #include "common/util/signals.h"
 #include "host-drain.h"
 

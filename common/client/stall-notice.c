@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "common/netlink/enum-names.h"
+#include "common/netlink/format.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"

@@ -15,6 +15,7 @@
 #define COMMON_CONF_CONFIG_H
 
 #include <stdbool.h>
+
 #include <linux/types.h>
 
 #include "common/netlink/reservations.h"
@@ -63,7 +64,7 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @nest: DMRING_A_RING for DMRING_CMD_RING_ADD, without the attributes that depend on the host and
  *        the tunnel: _NODE, _LISTEN, _DEV. NULL if the file has only peers of a ring that was
  *        created by hand, which is for "ringctl up".
- * @like: name of the base ring, or NULL. The file then gives no hosts; see like.h.
+ * @like: name of the base ring, or NULL. The file then gives no hosts; see like.c.
  * @base: that ring
  * @like_dev: set by ringd: the tunnel device of the base ring, if this ring has another
  * @key: path of the key file, or NULL
@@ -197,5 +198,37 @@ void conf_add_host(struct conf_host **list, __u32 node, const char *text, unsign
 
 /* Unlinks and frees the host at @at. */
 void conf_del_host(struct conf_host **at);
+
+/*
+ * parse.c: Parser of dmring.conf. config.h has the result and the usual entry point.
+ */
+
+struct conf;
+
+/*
+ * Collects the ring names, node IDs and tables in the file at @path ("-": stdin). Errors are logged
+ * and change the result from STATUS_OK, but @f still gets everything that could be parsed.
+ */
+int conf_read_names(const char *path, struct conf *f);
+
+/* Does the file have nothing but comments? False, with a message, if it cannot be read. */
+bool conf_is_empty(const char *path);
+
+/*
+ * like.c: "ring NAME like BASE": a ring that takes its hosts, key, quorum and ports from a base
+ * ring
+ */
+
+struct conf;
+struct conf_ring;
+
+/*
+ * For the parser, when it has read all lines: sets @ring->base, and adds the inherited options to
+ * @ring->nest. Logs errors and returns an enum exit_status.
+ */
+int conf_like_link(const struct conf *f, struct conf_ring *ring);
+
+/* The whole configuration of @ring, with the addresses resolved so far. It borrows all pointers. */
+struct conf_ring conf_like_expand(const struct conf_ring *ring);
 
 #endif /* COMMON_CONF_CONFIG_H */

@@ -12,13 +12,11 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "parse.h"
 #include "config.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/textfile.h"
-#include "desired.h"
+#include "plan.h"
 
 #define RING(name)	DMRING_A_RING_##name
 #define PEER(name)	DMRING_A_PEER_##name

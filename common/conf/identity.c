@@ -13,7 +13,7 @@
 
 #include "common/cli/addr-parse.h"
 #include "config.h"
-#include "common/util/ifaddr.h"
+#include "common/util/sockaddr.h"
 #include "common/util/textfile.h"
 #include "common/cli/args.h"
 

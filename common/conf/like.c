@@ -9,7 +9,6 @@
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
 #include "config.h"
-#include "like.h"
 
 #define RING(name)	DMRING_A_RING_##name
 #define INHERITED_FLAGS	(DMRING_RING_INSECURE | DMRING_RING_RESVPORT)

@@ -14,13 +14,10 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/addr-parse.h"
-#include "parse.h"
 #include "config.h"
-#include "like.h"
-#include "common/util/invalid-char.h"
+#include "common/util/utf8.h"
 #include "common/proto/functions.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/netlink/ring-options.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/textfile.h"

@@ -23,7 +23,6 @@
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-options.h"
 #include "plan.h"
-#include "common/netlink/request.h"
 #include "common/netlink/ring-list.h"
 
 #define RING(name)	DMRING_A_RING_##name

@@ -3,7 +3,7 @@
 #ifndef COMMON_EV_JSON_UTIL_H
 #define COMMON_EV_JSON_UTIL_H
 
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 #include "base.h"
 
 #define JSON_HASH_SIZE	13	/* hex digits and the NUL */

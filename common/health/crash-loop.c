@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Crash loops of managed programs, as the statuses of their managers show them */
-#include "names.h"
-#include "rules.h"
+#include "health.h"
 
 #define RESTARTING	": restarting: "
 #define NEXT_START	"; next start"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The health of agents and functions */
-#include "names.h"
-#include "rules.h"
+#include "health.h"
 
 static bool has_agent(struct json_object *status, __u64 node)
 {

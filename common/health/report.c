@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/netlink/format.h"
-#include "report.h"
+#include "health.h"
 
 static const char *const health_names[] = { "healthy", "degraded", "unavailable" };
 

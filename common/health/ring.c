@@ -4,10 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/netlink/enum-names.h"
-#include "common/proto/ringd-status.h"
-#include "names.h"
-#include "rules.h"
+#include "common/netlink/format.h"
+#include "common/proto/ringd-client.h"
+#include "health.h"
 
 static bool has_state(struct json_object *ring, enum dmring_ring_state state)
 {

@@ -6,8 +6,7 @@
 #include <linux/netlink.h>
 
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 #include "common/text/table-status.h"
 #include "table-census.h"
 

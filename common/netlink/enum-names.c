@@ -7,7 +7,7 @@
 #include <linux/dmring.h>
 #include <linux/dmring_netlink.h>
 
-#include "enum-names.h"
+#include "format.h"
 
 const char *const names_scope[] = {
 	[DMRING_SCOPE_MACHINE] = "machine",

@@ -13,8 +13,7 @@
 #include <linux/dmring.h>
 #include <linux/dmring_netlink.h>
 
-#include "enum-names.h"
-#include "fields.h"
+#include "format.h"
 #include "ring-options.h"
 
 #define RING(name)	DMRING_A_RING_##name

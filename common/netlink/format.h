@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+
 #include <linux/types.h>
 
 struct json_object;
@@ -113,5 +114,37 @@ int out_end(struct out *out);
 
 /* Prints one object on its own line and frees it. Returns an enum exit_status. */
 int out_line(const struct out_field *fields, struct json_object *object);
+
+/*
+ * enum-names.c: Keywords for the values of the kernel's enumerations: indexed by value, NULL-
+ * terminated
+ */
+
+extern const char *const names_scope[];
+extern const char *const names_order[];
+extern const char *const names_slow[];
+extern const char *const names_state[];
+extern const char *const names_auth[];
+extern const char *const names_link[];
+extern const char *const names_phase[];
+extern const char *const names_away[];
+extern const char *const names_ntf[];
+extern const char *const names_reason[];
+extern const char *const names_reserved_by[];
+extern const char *const names_term[];
+
+/*
+ * fields.c: Output fields of the kernel's objects, shared by ringctl, ringapp and ringd-agent
+ */
+
+extern const struct out_field fields_proxy[];	/* the nest DMRING_A_RING_PROXY */
+extern const struct out_field fields_ring[];
+extern const struct out_field fields_peer[];
+extern const struct out_field fields_member[];
+extern const struct out_field fields_view[];
+extern const struct out_field fields_reservation[];
+extern const struct out_field fields_service[];
+extern const struct out_field fields_status[];
+extern const struct out_field fields_event[];
 
 #endif /* COMMON_NETLINK_FORMAT_H */

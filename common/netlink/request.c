@@ -16,7 +16,6 @@
 #include "attr.h"
 #include "format.h"
 #include "genl.h"
-#include "request.h"
 
 static_assert(DMRING_A_RING_NAME == REQUEST_ATTR_RING);
 static_assert(DMRING_A_PEER_RING == REQUEST_ATTR_RING);

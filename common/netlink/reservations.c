@@ -6,9 +6,8 @@
 #include <libmnl/libmnl.h>
 
 #include "common/util/alloc.h"
-#include "common/util/invalid-char.h"
+#include "common/util/utf8.h"
 #include "genl.h"
-#include "request.h"
 #include "reservations.h"
 
 #define ATTR(name)	DMRING_A_RESERVATION_##name

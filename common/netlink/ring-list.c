@@ -14,7 +14,6 @@
 
 #include "common/util/log.h"
 #include "genl.h"
-#include "request.h"
 #include "ring-list.h"
 
 /*

@@ -11,9 +11,8 @@
 #include <linux/dmring_netlink.h>
 
 #include "attr.h"
-#include "enum-names.h"
+#include "format.h"
 #include "genl.h"
-#include "request.h"
 #include "ring-options.h"
 
 #define RING(name)	DMRING_A_RING_##name

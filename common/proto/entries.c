@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "common/util/alloc.h"
-#include "entries.h"
+#include "table-json.h"
 
 void entries_add(struct entries *list, const struct dmring_entry *e)
 {

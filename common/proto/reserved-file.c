@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "reserved-file.h"
+#include "functions.h"
 
 #define PATH_FORMAT	"%s/%s.reserved"
 #define LINE_FORMAT	"%31[A-Za-z0-9_-] %u\n"

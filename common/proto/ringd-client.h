@@ -49,7 +49,10 @@
 
 #include <errno.h>
 #include <stdbool.h>
+
 #include <linux/types.h>
+
+#include "common/netlink/format.h"
 
 struct json_object;
 
@@ -82,5 +85,22 @@ static inline bool ringd_is_missing(int error)
 
 /* Whether ringd's socket accepts connections. A ringd that is slow to respond counts as running. */
 bool ringd_is_running(void);
+
+/*
+ * ringd-status.c: Conversion of ringd's status response for output
+ */
+
+/* Fields of the member "led" from ringd_status_add(): the leader and the state of view changes */
+extern const struct out_field ringd_status_fields[];
+
+/* Adds ringd's status as the member "led" to an object of "ring show", if ringd is available. */
+void ringd_status_add(struct json_object *ring);
+
+/* Returns a new list of the hosts in a "show" response, and the fields of each. */
+extern const struct out_field ringd_status_host_fields[];
+struct json_object *ringd_status_hosts(struct json_object *response);
+
+/* Returns a new list of messages about what the next view change waits for. */
+struct json_object *ringd_status_waits(struct json_object *response);
 
 #endif /* COMMON_PROTO_RINGD_CLIENT_H */

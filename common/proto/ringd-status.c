@@ -12,7 +12,6 @@
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "ringd-client.h"
-#include "ringd-status.h"
 
 /* A member of the response and its converter. A NULL result omits the member. */
 struct converter {

@@ -12,7 +12,32 @@
 
 #include <dmring_table.h>
 
-#include "entries.h"
+/*
+ * entries.c: A growing array of table entries that owns their keys and values
+ */
+
+/* Initialize with zeros. @partial: they are from an export of one prefix */
+struct entries {
+	struct dmring_entry *at;
+	size_t count;
+	bool partial;
+};
+
+/* Appends a copy of @e, whose value may be NULL. Exits the process if out of memory. */
+void entries_add(struct entries *list, const struct dmring_entry *e);
+
+/* Sorts by key. Returns an entry whose key occurs twice, or NULL. */
+const struct dmring_entry *entries_sort(struct entries *list);
+
+/* Returns the entry with the key of @e in a sorted list, or NULL. */
+const struct dmring_entry *entries_find(const struct entries *list, const struct dmring_entry *e);
+
+void entries_free(struct entries *list);
+
+/*
+ * table-json.c: Import and export of a table as a JSON document: one object with one member per
+ * entry
+ */
 
 #define TABLE_BINARY		"base64"
 #define TABLE_BINARY_KEY	TABLE_BINARY ":"

@@ -5,7 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "errmsg.h"
+#include "log.h"
 
 int errmsg_set(char *why, int error, const char *fmt, ...)
 {

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "log.h"
-#include "ifaddr.h"
 #include "sockaddr.h"
 
 void ifaddr_free(struct ifaddr_list *h)

@@ -10,7 +10,7 @@
 
 #include <libmnl/libmnl.h>
 
-#include "invalid-char.h"
+#include "utf8.h"
 
 /* U+200C and U+200D are allowed: some scripts need them inside a word. */
 static const struct range {

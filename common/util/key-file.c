@@ -16,7 +16,7 @@
 #include <sodium.h>
 
 #include "key-file.h"
-#include "errmsg.h"
+#include "log.h"
 #include "trusted-path.h"
 
 #define FILE_MAX	4096	/* bytes: keys and comments */

@@ -8,8 +8,10 @@
 #ifndef COMMON_UTIL_LOG_H
 #define COMMON_UTIL_LOG_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
+
 #include <linux/types.h>
 
 #ifndef __printf
@@ -40,5 +42,14 @@ __printf(2, 3) int log_ring(const char *ring, const char *fmt, ...);
  * if @hook returns false. Not thread-safe: no other thread may log during this call.
  */
 void log_set_hook(bool (*hook)(const char *line));
+
+/*
+ * errmsg.c: Error messages in a buffer, for callers that decide where they go
+ */
+
+#define ERRMSG_SIZE	(PATH_MAX + 256)	/* bytes: a path and its error */
+
+/* Writes a message into @why, which has ERRMSG_SIZE bytes. Returns @error. */
+__printf(3, 4) int errmsg_set(char *why, int error, const char *fmt, ...);
 
 #endif /* COMMON_UTIL_LOG_H */

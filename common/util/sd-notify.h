@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "errmsg.h"
+#include "log.h"
 
 /* Does systemd expect notifications from this process? */
 bool sd_notify_is_service(void);

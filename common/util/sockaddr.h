@@ -49,4 +49,32 @@ bool addr_is_any(const struct addr *a);
 /* Formats @at as in dmring.conf, or as "" if it is unset. Returns @text. */
 const char *addr_text(const struct addr *at, char text[ADDR_TEXT_SIZE]);
 
+/*
+ * ifaddr.c: The local addresses in this network namespace
+ */
+
+/* The names of the devices that have the floating addresses of functions start with this. */
+#define IFADDR_FLOATING_DEVICE	"dmip"
+
+struct addr;
+struct ifaddrs;
+
+/* Initialize with zeros. */
+struct ifaddr_list {
+	struct ifaddrs *list;
+};
+
+/* Replaces @h with the current addresses. The list is empty if there is no memory. */
+void ifaddr_read(struct ifaddr_list *h);
+void ifaddr_free(struct ifaddr_list *h);
+
+/* Reads the IP address of @i. Returns false for a floating one: it does not identify this host. */
+bool ifaddr_get(const struct ifaddrs *i, struct addr *to);
+
+/* Is @addr local? The port is ignored. */
+bool ifaddr_has(const struct ifaddr_list *h, const struct addr *addr);
+
+/* Returns "10.0.0.1, 2001:db8::1" or "none", for free(). Loopback addresses are omitted. */
+char *ifaddr_text(const struct ifaddr_list *h);
+
 #endif /* COMMON_UTIL_SOCKADDR_H */

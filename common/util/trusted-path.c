@@ -9,7 +9,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "errmsg.h"
+#include "log.h"
 #include "trusted-path.h"
 
 #define LINKS_MAX	40	/* as in the kernel */

@@ -25,4 +25,14 @@ static inline char *make_printable(char *text)
 	return text;
 }
 
+/*
+ * invalid-char.c: Detection of invisible and typographic characters in names and numbers
+ */
+
+/*
+ * Describes the first invisible character, typographic space, quote or dash, or invalid UTF-8 in
+ * @word, for a message. Returns NULL if there is none. The text is valid until the next call.
+ */
+const char *invalid_char_find(const char *word);
+
 #endif /* COMMON_UTIL_UTF8_H */

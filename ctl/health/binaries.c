@@ -8,8 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "capture.h"
-#include "checks.h"
+#include "health.h"
 
 #define DELETED		" (deleted)"	/* see proc(5) */
 #define FUNCTIONS_UNIT	"ringd-functions.service"

@@ -10,7 +10,7 @@
 
 #include "common/util/alloc.h"
 #include "common/util/spawn.h"
-#include "capture.h"
+#include "health.h"
 
 #define ERROR_SIZE	256
 

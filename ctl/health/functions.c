@@ -3,12 +3,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/health/names.h"
-#include "common/health/rules.h"
+#include "common/health/health.h"
 #include "common/proto/json-parse.h"
 #include "common/util/spawn.h"
-#include "capture.h"
-#include "checks.h"
+#include "health.h"
 
 static void check_ring(struct json_object *report, struct json_object *ring,
 		       struct json_object *control)

@@ -10,8 +10,7 @@
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
 #include "common/util/stdout.h"
-#include "checks.h"
-#include "print.h"
+#include "health.h"
 
 static char last_error[1024];
 

@@ -4,14 +4,12 @@
 #include <linux/netlink.h>
 
 #include "common/conf/config.h"
-#include "common/health/names.h"
-#include "common/health/rules.h"
-#include "common/netlink/fields.h"
+#include "common/health/health.h"
+#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/proto/functions.h"
 #include "common/proto/ringd-client.h"
-#include "checks.h"
+#include "health.h"
 
 static bool is_selected(const char *name, const char *only)
 {

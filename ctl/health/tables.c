@@ -5,12 +5,11 @@
 #include <sys/stat.h>
 
 #include "common/conf/config.h"
-#include "common/health/names.h"
+#include "common/health/health.h"
 #include "common/health/table-census.h"
 #include "common/proto/json-parse.h"
 #include "common/util/spawn.h"
-#include "capture.h"
-#include "checks.h"
+#include "health.h"
 
 #define SEE_KEEPER	"see \"systemctl status dmring-tables\""
 

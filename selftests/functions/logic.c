@@ -2,9 +2,8 @@
 /* Tests of the supervisor, the locks and functions.d, with mock agents and a mock clock */
 #include <stdio.h>
 
-#include "agent/lock.h"
-#include "cli/drain.h"
-#include "cli/verbs.h"
+#include "agent/agent.h"
+#include "cli/cli.h"
 #include "mock.h"
 
 #define load(node)	count_entries(KEY_INSTANCE, node)

@@ -3,7 +3,7 @@
 #ifndef SELFTESTS_FUNCTIONS_MOCK_H
 #define SELFTESTS_FUNCTIONS_MOCK_H
 
-#include "scheduler/supervisor.h"
+#include "scheduler/scheduler.h"
 #include "../lib/kself.h"
 
 /**

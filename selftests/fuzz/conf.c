@@ -15,9 +15,8 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/conf/config.h"
-#include "common/conf/parse.h"
 #include "common/netlink/attr.h"
-#include "common/proto/reserved-file.h"
+#include "common/proto/functions.h"
 #include "services/tables/lib/ring/link.h"
 #include "fuzz.h"
 #include "mock-names.h"

@@ -22,14 +22,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/proto/entries.h"
+#include "common/proto/table-json.h"
 #include "common/proto/json-parse.h"
 #include "common/util/spawn.h"
 #include "agent/agent.h"
-#include "agent/logbuf.h"
-#include "agent/process.h"
-#include "model/rows.h"
-#include "scheduler/supervisor.h"
+#include "model/operations.h"
+#include "scheduler/scheduler.h"
 #include "fuzz.h"
 
 #define STEPS		3

@@ -10,7 +10,7 @@
 #include <arpa/inet.h>
 #include <sys/param.h>
 
-#include "address/neighbour.h"
+#include "address/address.h"
 #include "fuzz.h"
 
 static struct {

@@ -25,7 +25,7 @@
 
 #include "common/netlink/attr.h"
 #include "common/netlink/format.h"
-#include "common/netlink/request.h"
+#include "common/netlink/genl.h"
 #include "common/proto/json-parse.h"
 #include "auth/identity.h"
 #include "dashboard/health.h"

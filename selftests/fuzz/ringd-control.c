@@ -28,9 +28,8 @@
 
 #include "common/cli/verb.h"
 #include "common/proto/ringd-client.h"
-#include "common/proto/ringd-status.h"
-#include "common/util/errmsg.h"
-#include "core/roster.h"
+#include "common/util/log.h"
+#include "core/coordinator.h"
 #include "ctl-socket.h"
 #include "fuzz.h"
 

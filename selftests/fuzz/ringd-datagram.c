@@ -15,12 +15,10 @@
  */
 #include <errno.h>
 
-#include "core/roster.h"
+#include "core/coordinator.h"
 #include "net/segment.h"
-#include "ring/diagnose.h"
 #include "ring/ring.h"
-#include "ring/share.h"
-#include "state/state-text.h"
+#include "state/state.h"
 #include "fuzz.h"
 
 enum {

@@ -20,10 +20,9 @@
 #include <linux/rtnetlink.h>
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "common/netlink/rtnl.h"
 #include "net/wireguard.h"
-#include "state/state-text.h"
 #include "state/state.h"
 #include "fuzz.h"
 

@@ -15,7 +15,6 @@
 
 #include "common/util/log.h"
 #include "common/conf/config.h"
-#include "common/conf/like.h"
 #include "common/netlink/attr.h"
 #include "common/util/resolve.h"
 #include "common/util/textfile.h"

@@ -6,9 +6,9 @@
 #include <json-c/json.h>
 
 #include "common/proto/ringd-client.h"
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "idle.h"
-#include "services/ringd/core/roster.h"
+#include "services/ringd/core/coordinator.h"
 #include "services/ringd/ctl-socket.h"
 #include "../lib/kself.h"
 

@@ -5,12 +5,9 @@
  */
 
 #include "common/conf/config.h"
-#include "common/util/errmsg.h"
 #include "common/util/log.h"
 #include "idle.h"
-#include "services/ringd/ring/join.h"
-#include "services/ringd/ring/prune.h"
-#include "services/ringd/ring/start.h"
+#include "services/ringd/ring/ring.h"
 #include "util/log-capture.h"
 #include "../lib/kself.h"
 

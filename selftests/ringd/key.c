@@ -6,8 +6,8 @@
 
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
-#include "services/ringd/net/keyring.h"
+#include "common/util/log.h"
+#include "services/ringd/net/key.h"
 #include "../lib/kself.h"
 #include "../lib/random.h"
 

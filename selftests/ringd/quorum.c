@@ -5,10 +5,8 @@
  */
 #include "idle.h"
 #include "services/ringd/core/message.h"
-#include "services/ringd/core/quorum.h"
-#include "services/ringd/core/record.h"
-#include "services/ringd/core/roster.h"
-#include "services/ringd/core/rules.h"
+#include "services/ringd/core/internal.h"
+#include "services/ringd/core/coordinator.h"
 #include "../lib/kself.h"
 
 static const struct persistent_state of_two = {

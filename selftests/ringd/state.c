@@ -9,7 +9,7 @@
 
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "services/ringd/net/hosts.h"
 #include "services/ringd/state/state.h"
 #include "../lib/kself.h"

@@ -7,7 +7,7 @@
 
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "services/ringd/net/segment.h"
 #include "services/ringd/net/transport.h"
 #include "../lib/kself.h"

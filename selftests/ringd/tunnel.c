@@ -17,7 +17,7 @@
 #include <linux/time_types.h>
 #include <linux/wireguard.h>
 
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "services/ringd/net/tunnel.h"
 #include "services/ringd/net/wireguard.h"
 #include "../lib/kself.h"

@@ -3,9 +3,8 @@
  * ringd's coordinators in the simulator, one on each host. They read the simulated kernel and
  * exchange datagrams that can be lost, reordered and delayed. Their disk usually survives a crash.
  */
-#include "auth-policy.h"
+#include "coordinator.h"
 #include "message.h"
-#include "roster.h"
 #include "sim.h"
 
 struct datagram {

@@ -28,9 +28,9 @@
 #include <unistd.h>
 
 #include "common/fence/fence.h"
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "common/util/spawn.h"
-#include "address/holder.h"
+#include "address/address.h"
 #include "guard.h"
 
 /* The agent keeps the first cause, so this one shows only if the holder could not report. */

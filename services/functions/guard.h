@@ -15,7 +15,7 @@
 #ifndef FUNCTIONS_GUARD_H
 #define FUNCTIONS_GUARD_H
 
-#include "common/proto/sidecar-report.h"
+#include "common/proto/functions.h"
 
 #define GUARD_ENV	"+"
 #define GUARD_ADDRESS	"--address="

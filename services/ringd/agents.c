@@ -13,8 +13,7 @@
 #include "common/util/log.h"
 #include "common/util/sd-notify.h"
 #include "common/util/spawn.h"
-#include "agents.h"
-#include "config-file.h"
+#include "registry.h"
 #include "util/loop.h"
 
 #define SECOND			1000000000ULL

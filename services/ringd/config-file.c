@@ -4,9 +4,9 @@
 #include <stdio.h>
 
 #include "common/proto/functions.h"
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "common/util/trusted-path.h"
-#include "config-file.h"
+#include "registry.h"
 
 /* The file keeps its owner when that of its directory is corrected. */
 static int check_database(const char *state_dir, const char *ring, char *why)

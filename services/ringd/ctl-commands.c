@@ -10,12 +10,9 @@
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
-#include "core/failure-detector.h"
-#include "core/roster.h"
-#include "ctl-commands.h"
-#include "ring/diagnose.h"
-#include "ring/link-auth.h"
-#include "ring/share.h"
+#include "core/coordinator.h"
+#include "ctl-socket.h"
+#include "ring/ring.h"
 
 #define NS_PER_S		1000000000LL
 #define DRAIN_WAIT_REASON	"waiting for the other hosts to receive this host's messages"

@@ -11,9 +11,8 @@
 #include <json-c/json.h>
 
 #include "common/proto/ringd-client.h"
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "common/util/linger.h"
-#include "ctl-commands.h"
 #include "ctl-socket.h"
 
 #define ACCEPT_TIME	DMRING_NS_PER_MS	/* then other events are served */

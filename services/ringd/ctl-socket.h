@@ -80,4 +80,19 @@ void ctl_socket_close(struct ctl_socket *s);
 /* Responds to the clients that wait for a reload. @error: the error message, or NULL */
 void ctl_socket_reloaded(struct ctl_socket *s, const char *error);
 
+/*
+ * ctl-commands.c: Commands of the control socket: show, drain, remove and reload
+ */
+
+struct json_object;
+
+/*
+ * Runs a JSON request, and returns the response, which the caller frees. @trusted: the client may
+ * make changes. Returns NULL for a reload: use ctl_commands_reload_response() when it is done.
+ */
+struct json_object *ctl_commands_run(struct registry *reg, const char *request, bool trusted);
+
+/* @error: the error message, or NULL on success */
+struct json_object *ctl_commands_reload_response(const char *error);
+
 #endif /* RINGD_CTL_SOCKET_H */

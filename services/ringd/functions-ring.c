@@ -6,11 +6,10 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/functions.h"
 #include "common/proto/ringd-ports.h"
-#include "functions-ring.h"
+#include "registry.h"
 
 #define RING(name)	DMRING_A_RING_##name
 #define LOG_SIZE	(4 << 20)	/* with 128 hosts a message still has over 24 KiB */

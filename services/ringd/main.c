@@ -35,9 +35,8 @@
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
 #include "common/util/sd-notify.h"
-#include "agents.h"
-#include "ctl-socket.h"
 #include "registry.h"
+#include "ctl-socket.h"
 #include "state/state.h"
 #include "util/log-capture.h"
 

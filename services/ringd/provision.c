@@ -5,12 +5,10 @@
 
 #include <linux/genetlink.h>
 
-#include "common/conf/desired.h"
 #include "common/conf/plan.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
-#include "common/proto/reserved-file.h"
-#include "common/util/errmsg.h"
+#include "common/proto/functions.h"
 #include "common/util/log.h"
 #include "net/tunnel.h"
 #include "provision.h"

@@ -4,15 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/conf/like.h"
+#include "common/conf/config.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/functions.h"
-#include "common/util/errmsg.h"
 #include "common/util/log.h"
-#include "config-file.h"
-#include "functions-ring.h"
 #include "registry.h"
-#include "ring/start.h"
+#include "ring/ring.h"
 #include "state/state.h"
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)

@@ -3,6 +3,9 @@
 #ifndef RINGD_REGISTRY_H
 #define RINGD_REGISTRY_H
 
+#include <signal.h>
+
+#include "common/conf/config.h"
 #include "provision.h"
 #include "ring/ring.h"
 
@@ -75,5 +78,54 @@ void registry_format_status(const struct registry *reg, char *line);
 
 /* Frees the registry. The rings stay in the kernel. */
 void registry_close(struct registry *reg);
+
+/*
+ * agents.c: Supervision of one ringd-agent for each ring with functions. The agent is a separate
+ * process,
+ * because other hosts declare a busy ringd dead.
+ */
+
+/**
+ * struct agents - the supervised agents
+ * @conf: the configuration file
+ * @dir: the state directory
+ * @first: list of agents; NULL once none is configured and none is running
+ */
+struct agents {
+	const char *conf;
+	const char *dir;
+	struct agent *first;
+};
+
+/* Sets the desired agents from @f; NULL means none. Stops other agents, and reloads the rest. */
+void agents_want(struct agents *all, const struct conf *f);
+
+/* Reaps and starts agents. Call it after SIGCHLD, and by the time that it returns (ns). */
+__u64 agents_run(struct agents *all);
+
+/* The main loop of "ringd -F". @signals must be blocked. Returns the exit status. */
+int agents_main(struct agents *all, const sigset_t *signals);
+
+/*
+ * config-file.c: Reading the configuration file, with a check of who can change it
+ */
+
+/*
+ * Like conf_read(). Also checks whether another user can change the file or @state_dir. That is an
+ * error if a ring has functions, because both then decide what runs as root. Else it is a warning.
+ */
+int config_file_read(const char *path, const char *state_dir, struct conf *f);
+
+/*
+ * functions-ring.c: The root-only control ring of a ring with functions; see also ring/share.c
+ */
+
+/*
+ * Derives the configuration of the control ring from @conf, with the addresses resolved so far.
+ * @control borrows @name and the strings of @conf until functions_ring_free().
+ */
+void functions_ring_derive(struct conf_ring *control, const char *name,
+			   const struct conf_ring *conf);
+void functions_ring_free(struct conf_ring *control);
 
 #endif /* RINGD_REGISTRY_H */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "neighbour.h"
+#include "address.h"
 
 static struct sockaddr_ll on_uplink(const struct neighbour *n)
 {

@@ -11,9 +11,9 @@
 
 #include "common/netlink/rtnl.h"
 #include "common/netlink/socket.h"
-#include "common/util/errmsg.h"
-#include "common/util/ifaddr.h"
-#include "device.h"
+#include "common/util/log.h"
+#include "common/util/sockaddr.h"
+#include "address.h"
 
 #include <linux/if_tun.h>
 

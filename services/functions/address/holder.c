@@ -6,8 +6,8 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#include "common/util/errmsg.h"
-#include "holder.h"
+#include "common/util/log.h"
+#include "address.h"
 
 #define CHECK_S		1
 #define ANNOUNCEMENTS	5	/* one after each check */

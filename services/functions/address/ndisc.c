@@ -3,7 +3,7 @@
 #include <netinet/icmp6.h>
 #include <string.h>
 
-#include "neighbour.h"
+#include "address.h"
 
 #define ON_LINK_HOPS	255	/* proves that no router has forwarded the packet */
 

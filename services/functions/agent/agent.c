@@ -5,10 +5,9 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "common/netlink/fields.h"
+#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
-#include "common/util/ifaddr.h"
+#include "common/util/sockaddr.h"
 #include "agent.h"
 
 #define ADDRESSES_MAX	32	/* limits the size of this host's table entry */

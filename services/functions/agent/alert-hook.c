@@ -4,10 +4,8 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "common/util/spawn.h"
 #include "agent.h"
-#include "alert-hook.h"
 
 #define HOOK_TIMEOUT_S	"60"
 

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cgroup.h"
+#include "agent.h"
 
 /* A @value of 0 means no limit. */
 struct limit {

@@ -5,7 +5,6 @@
 #include "common/util/spawn.h"
 #include "guard.h"
 #include "agent.h"
-#include "command.h"
 
 #define PATH_DEFAULT	"/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 

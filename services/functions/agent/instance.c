@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* State machine of one instance on this host, across its restarts */
 #include "agent.h"
-#include "instance.h"
-#include "logbuf.h"
 
 #define BACKOFF_MIN_S	0.1
 #define BACKOFF_MAX_S	30

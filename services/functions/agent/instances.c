@@ -2,11 +2,8 @@
 /* Reconciliation of this host's instances with the table */
 #include <stdlib.h>
 
-#include "model/addresses.h"
+#include "model/operations.h"
 #include "agent.h"
-#include "instance.h"
-#include "instances.h"
-#include "reserve.h"
 
 #define STARTS_PER_PASS	8	/* limited so that leases are renewed in time */
 

@@ -5,7 +5,7 @@
 
 #include <glib.h>
 
-#include "journal.h"
+#include "agent.h"
 
 #define QUEUE_MAX	16384	/* lines */
 

@@ -4,7 +4,6 @@
 
 #include "common/util/spawn.h"
 #include "agent.h"
-#include "keeper.h"
 
 #define RESTART_DELAY_S	5
 

@@ -2,7 +2,7 @@
 /* Leased locks for singletons */
 #include <math.h>
 
-#include "lock.h"
+#include "agent.h"
 
 static __u64 token_of(const struct entry *e)
 {

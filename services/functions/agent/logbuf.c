@@ -3,8 +3,6 @@
 #include <unistd.h>
 
 #include "agent.h"
-#include "journal.h"
-#include "logbuf.h"
 
 #define BUFFER_BYTES	(256 << 10)	/* per function */
 #define LINE_BYTES	2048		/* longer lines are split */

@@ -13,12 +13,6 @@
 #include "common/ev/member.h"
 #include "common/proto/functions.h"
 #include "agent.h"
-#include "alert-hook.h"
-#include "journal.h"
-#include "keeper.h"
-#include "logbuf.h"
-#include "reconcile.h"
-#include "serve.h"
 
 #define CONF_DIR	"dmring/functions.d"	/* relative to the directory of CONF */
 #define EXIT_SYNC_S	2	/* time limit for recording that all instances have stopped */

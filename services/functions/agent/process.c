@@ -8,9 +8,6 @@
 
 #include "common/util/spawn.h"
 #include "agent.h"
-#include "cgroup.h"
-#include "logbuf.h"
-#include "process.h"
 
 #define POLL_S		0.01
 #define PORT_FIRST	20000

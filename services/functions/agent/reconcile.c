@@ -3,12 +3,8 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "scheduler/supervisor.h"
+#include "scheduler/scheduler.h"
 #include "agent.h"
-#include "instances.h"
-#include "keeper.h"
-#include "reconcile.h"
-#include "writer.h"
 
 #define TICK_S		1
 #define RENEW_S		0.25

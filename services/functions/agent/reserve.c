@@ -8,10 +8,8 @@
 #include <pwd.h>
 
 #include "common/netlink/genl.h"
-#include "common/proto/reserved-file.h"
+#include "common/proto/functions.h"
 #include "agent.h"
-#include "instance.h"
-#include "reserve.h"
 
 #define REPEAT_S	5	/* the ring may have been created again */
 

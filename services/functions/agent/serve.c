@@ -2,12 +2,9 @@
 /* The agent's RPC services */
 #include "common/ev/member.h"
 #include "common/proto/json-parse.h"
-#include "common/proto/service-names.h"
-#include "model/log-rpc.h"
-#include "model/rows.h"
+#include "common/proto/functions.h"
+#include "model/operations.h"
 #include "agent.h"
-#include "logbuf.h"
-#include "serve.h"
 
 #define REPLY_OVERHEAD	128	/* bytes of a status reply without rows */
 #define CACHE_S		0.25

@@ -2,7 +2,6 @@
 /* Asynchronous commits */
 #include "common/ev/member.h"
 #include "agent.h"
-#include "writer.h"
 
 #define RETRY_US	500000
 

@@ -4,8 +4,8 @@
 
 #include "common/ev/member.h"
 #include "common/util/signals.h"
-#include "scheduler/relocate.h"
-#include "drain.h"
+#include "scheduler/scheduler.h"
+#include "cli.h"
 
 #define NOTICE_DELAY_NS	2000000000LL	/* then the remaining instances are listed, once */
 #define POLL_MS		250

@@ -9,8 +9,8 @@
 #include "common/proto/json-parse.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
-#include "model/log-rpc.h"
-#include "logs.h"
+#include "model/operations.h"
+#include "cli.h"
 
 #define REPLY_TIMEOUT_MS	10000
 #define FOLLOW_INTERVAL_MS	250

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/util/stdout.h"
-#include "verbs.h"
+#include "cli.h"
 
 int main(int argc, char **argv)
 {

@@ -5,7 +5,7 @@
 #include "common/ev/member.h"
 #include "common/proto/functions.h"
 #include "common/util/signals.h"
-#include "session.h"
+#include "cli.h"
 
 #define COMMIT_ATTEMPTS	100
 

@@ -3,8 +3,8 @@
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "common/util/stdout.h"
-#include "model/rows.h"
-#include "show.h"
+#include "model/operations.h"
+#include "cli.h"
 
 #define COLUMN(word)	{ .name = (word) }
 

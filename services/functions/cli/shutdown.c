@@ -5,8 +5,7 @@
 #include "common/client/shutdown.h"
 #include "common/proto/functions.h"
 #include "common/util/signals.h"
-#include "drain.h"
-#include "shutdown.h"
+#include "cli.h"
 
 /* A ring without a quorum must not delay the shutdown for the whole timeout. */
 #define OPEN_TIMEOUT_NS	10000000000LL

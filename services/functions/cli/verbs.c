@@ -4,17 +4,12 @@
  *
  * The name of a new "run" verb must also be added to reserved_names in model/definition.c.
  */
-#include "common/cli/dispatch.h"
+#include "common/cli/verb.h"
 #include "common/client/host-drain.h"
 #include "common/client/shutdown.h"
 #include "common/util/signals.h"
-#include "model/addresses.h"
-#include "drain.h"
-#include "logs.h"
-#include "show.h"
-#include "shutdown.h"
-#include "verbs.h"
-#include "wait.h"
+#include "model/operations.h"
+#include "cli.h"
 
 #define SHUTDOWN_TIMEOUT_NS	60000000000LL
 #define HEALTH_TIMEOUT_NS	5000000000LL	/* monitoring plugins usually get 10 s */

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Waiting for functions to reach their desired state */
 #include "common/util/signals.h"
-#include "model/alerts.h"
-#include "model/rows.h"
-#include "scheduler/relocate.h"
-#include "wait.h"
+#include "model/operations.h"
+#include "scheduler/scheduler.h"
+#include "cli.h"
 
 #define STATUS_PENDING	-1	/* in addition to enum exit_status */
 #define POLL_US		50000

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Detection of floating addresses that are taken, or that a host cannot support */
-#include "addresses.h"
+#include "operations.h"
 
 bool addresses_conflict(const struct revision *a, const struct revision *b)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Detection of lasting faults, which are stored as alerts in the table */
-#include "alerts.h"
+#include "operations.h"
 
 struct pending_fault {
 	char name[DMRING_NAME_SIZE];

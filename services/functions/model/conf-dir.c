@@ -3,12 +3,11 @@
 #include <dirent.h>
 #include <stdlib.h>
 
-#include "common/util/errmsg.h"
-#include "common/util/invalid-char.h"
+#include "common/util/log.h"
+#include "common/util/utf8.h"
 #include "common/util/textfile.h"
 #include "common/util/trusted-path.h"
-#include "addresses.h"
-#include "conf-dir.h"
+#include "operations.h"
 
 struct reader {
 	struct conf_dir *conf;

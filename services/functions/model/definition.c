@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Parsing and storing of a function's definition */
-#include "common/proto/service-names.h"
-#include "common/util/invalid-char.h"
-#include "definition.h"
+#include "common/proto/functions.h"
+#include "common/util/utf8.h"
+#include "operations.h"
 
 #define NAME_CHARS	G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "_"
 #define TEXT_MAX	1024		/* bytes */

@@ -2,7 +2,7 @@
 /* Status rows for "ringctl run" and the dashboard */
 #include <stdio.h>
 
-#include "rows.h"
+#include "operations.h"
 
 static struct json_object *add_row(struct json_object *rows, const char *function)
 {

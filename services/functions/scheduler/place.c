@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Host selection and rebalancing */
-#include "place.h"
+#include "scheduler.h"
 
 /* Whether @a is a better host for @f than @b, not counting @ignored instances of @f on @b */
 static bool is_better(const struct layout *l, const struct function *f, const struct host *a,

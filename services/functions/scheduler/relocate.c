@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Moving instances away from hosts on which they keep failing */
-#include "place.h"
-#include "relocate.h"
+#include "scheduler.h"
 
 /* About 13 s. The limit also covers a supervisor of 488c9bd, which never moves the instance. */
 #define IMMINENT_FAILURES	8

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rolling updates and rollback */
-#include "place.h"
-#include "rollout.h"
+#include "scheduler.h"
 
 /* The stable revision becomes the target again, so the normal steps perform the rollback. */
 static void roll_back(const struct function *f, struct batch *b, const char *reason)

@@ -2,10 +2,7 @@
 /* The supervisor: placement, rolling updates, garbage collection and alerts for all hosts */
 #include <stdlib.h>
 
-#include "place.h"
-#include "relocate.h"
-#include "rollout.h"
-#include "supervisor.h"
+#include "scheduler.h"
 
 static double absent_since(const struct supervisor *s, __u32 node, double time)
 {

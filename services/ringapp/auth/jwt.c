@@ -8,7 +8,6 @@
 #include <math.h>
 #include <sodium.h>
 
-#include "common/proto/json-field.h"
 #include "common/proto/json-parse.h"
 #include "ticket.h"
 

@@ -5,7 +5,7 @@
  * jwt.c verifies the signature, and this file checks the claims. A grant is one entry of the claim
  * "read", "write" or "call": a topic, a topic prefix or a service name.
  */
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 #include "options/options.h"
 #include "protocol/ring.h"
 #include "ticket.h"

@@ -7,7 +7,7 @@
 #define RINGAPP_DASHBOARD_HEALTH_H
 
 #include "common/ev/json-util.h"
-#include "common/health/rules.h"
+#include "common/health/health.h"
 
 /* verdict.c: The verdict itself */
 

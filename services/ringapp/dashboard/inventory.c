@@ -9,7 +9,7 @@
  * A snapshot is the kernel's current status of the ring. A site is a host name that leads to a
  * service. A manager is the ringapp that runs a service's program.
  */
-#include "common/health/names.h"
+#include "common/health/health.h"
 #include "protocol/ring.h"
 #include "status/stats.h"
 #include "health.h"

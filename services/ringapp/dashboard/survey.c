@@ -9,7 +9,7 @@
  */
 #include <stdlib.h>
 
-#include "common/health/report.h"
+#include "common/health/health.h"
 #include "common/netlink/format.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"

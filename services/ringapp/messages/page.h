@@ -10,7 +10,7 @@
 #define RINGAPP_MESSAGES_PAGE_H
 
 #include "common/ev/member.h"
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 #include "auth/ticket.h"
 #include "httpd/sse.h"
 #include "messages.h"

@@ -6,7 +6,7 @@
 #include <dmring.h>
 #include <libmnl/libmnl.h>
 
-#include "common/netlink/request.h"
+#include "common/netlink/genl.h"
 #include "internal.h"
 #include "monitor.h"
 

@@ -15,7 +15,7 @@
 
 #include <linux/capability.h>
 
-#include "common/proto/sidecar-report.h"
+#include "common/proto/functions.h"
 #include "common/util/sd-notify.h"
 #include "internal.h"
 #include "monitor.h"

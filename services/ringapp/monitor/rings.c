@@ -12,7 +12,6 @@
 
 #include "common/netlink/attr.h"
 #include "common/netlink/genl.h"
-#include "common/netlink/request.h"
 #include "options/options.h"
 #include "internal.h"
 

@@ -64,7 +64,7 @@ struct ringapp_opts {
 	bool any_origin;
 	char **command;
 	double start;
-	bool supervised;	/* ringd-agent has started ringapp; see sidecar-report.h */
+	bool supervised;	/* ringd-agent has started ringapp; see proto/functions.h */
 
 	double idle;
 	double grace;

@@ -10,7 +10,7 @@
 #define RINGAPP_PROTOCOL_RING_H
 
 #include "common/ev/base.h"
-#include "common/proto/service-names.h"
+#include "common/proto/functions.h"
 
 /* service-name.c: Rules for service names, and ringapp's internal names */
 

@@ -2,7 +2,7 @@
 /* The ring member that offers the application's service and publishes its status */
 #include <stdio.h>
 
-#include "common/proto/sidecar-report.h"
+#include "common/proto/functions.h"
 #include "options/options.h"
 #include "util/util.h"
 #include "sidecar.h"

@@ -3,7 +3,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "common/netlink/fields.h"
+#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "monitor/monitor.h"
 #include "options/options.h"

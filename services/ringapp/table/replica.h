@@ -10,7 +10,6 @@
 
 #include "common/ev/json-util.h"
 #include "common/ev/member.h"
-#include "common/proto/entries.h"
 #include "common/proto/table-json.h"
 #include "util/util.h"
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The decision when a ring's links must be authenticated */
-#include "auth-policy.h"
-#include "describe.h"
-#include "roster.h"
+#include "coordinator.h"
 
 enum auth_policy auth_policy_get(const struct coordinator *c)
 {

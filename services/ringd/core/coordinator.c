@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The coordinator's timers and incoming messages */
-#include "auth-policy.h"
-#include "describe.h"
-#include "failure-detector.h"
-#include "gossip.h"
-#include "leader.h"
-#include "probe.h"
-#include "quorum.h"
-#include "roster.h"
+#include "coordinator.h"
+#include "internal.h"
 
 #define MS		DMRING_NS_PER_MS
 #define LAG_STEP	(50 * MS)

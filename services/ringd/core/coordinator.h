@@ -300,4 +300,105 @@ void coordinator_leave(struct coordinator *c);
  */
 int coordinator_remove(struct coordinator *c, u32 node);
 
+/*
+ * describe.c: The coordinator's log messages
+ */
+
+/* Appends to @text, and truncates what does not fit. */
+__printf(2, 3) void describe_append(char text[COORDINATOR_TEXT_SIZE], const char *fmt, ...);
+
+/* Logs the start of a view change and its cause. Retries are not logged. */
+void describe_attempt(const struct coordinator *c);
+
+/* Logs that the first attempt failed because the host at index @i did not complete a step. */
+void describe_failure(const struct coordinator *c, u16 i);
+
+/* Logs that host @node has an outdated state file. */
+void describe_rollback(const struct coordinator *c, u32 node);
+
+/* Logs that host @node is ignored because it cannot authenticate its links. */
+void describe_rejection(const struct coordinator *c, u32 node);
+
+/*
+ * roster.c: The roster: the hosts that a coordinator knows, sorted by node ID
+ */
+
+/* The index of host @node, or @c->count if it is unknown */
+u16 roster_index(const struct coordinator *c, u32 node);
+
+/* Adds a host if it is new; it then gets reports. Returns its index, or -EUSERS if full. */
+int roster_add(struct coordinator *c, u32 node);
+
+/* Adds the hosts of all three lists. An unknown voter could not be waited for, or removed. */
+void roster_add_voters(struct coordinator *c, const struct dmring_view *view,
+		       const struct voters *voters, const struct dmring_view_record *next);
+
+/* True unless the host at index @i is missing and counts for no quorum */
+bool roster_needs(const struct coordinator *c, u16 i);
+
+/* Forgets the host at index @i, which must not be needed. If it returns, it is a new host. */
+void roster_forget(struct coordinator *c, u16 i);
+
+/*
+ * failure-detector.c: Failure detection and flap damping. Hosts are given by roster index.
+ */
+
+/* The report interval for host @i (ns). For this host: the shortest interval to any host. */
+u64 detector_interval(const struct coordinator *c, u16 i);
+
+/* Declares hosts missing that have been silent for too long. A report clears that state. */
+void detector_run(struct coordinator *c);
+
+/* Call when a missing host is heard again. */
+void detector_recovered(struct coordinator *c, struct known_host *k);
+
+/* Is any host suspected, but not yet declared missing? */
+bool detector_has_suspects(const struct coordinator *c);
+
+enum reachability { HOST_REACHABLE, HOST_UNCERTAIN, HOST_MISSING };
+
+/* The reachability of host @i */
+enum reachability detector_state(const struct coordinator *c, u16 i);
+
+/* Host @i is reachable, and has reported. */
+bool detector_is_reachable(const struct coordinator *c, u16 i);
+
+/* Lists the missing hosts in this host's report @r. Returns true if the list changed. */
+bool detector_list_missing(const struct coordinator *c, struct report *r);
+
+/* Counts a departure for each host of @old that is not in @view. */
+void detector_count_departures(struct coordinator *c, const struct dmring_view *old,
+			       const struct dmring_view *view);
+
+/* This host sends @k a prepare request; or @k has followed the request of any leader. */
+void detector_asked(struct coordinator *c, struct known_host *k);
+void detector_answered(struct known_host *k);
+
+/* Has @k ignored these requests for so long that it counts as unreachable? */
+bool detector_is_deaf(const struct coordinator *c, const struct known_host *k);
+
+/*
+ * auth-policy.c: The decision when a ring's links must be authenticated
+ *
+ * Hosts of protocol version 5 cannot authenticate links. A host therefore accepts unauthenticated
+ * links until every host has reported that it needs none. From then on it requires authentication,
+ * and stores that in its state file. Reports are encrypted, so only a host with the key can
+ * influence the decision.
+ */
+
+/* The current policy of this host. The caller configures the kernel accordingly. */
+enum auth_policy auth_policy_get(const struct coordinator *c);
+
+/* Decides, and stores a changed decision. Call after planning. */
+void auth_policy_run(struct coordinator *c);
+
+/*
+ * Notes the policy in a report from host @k. Returns false if this host would reject its links. Its
+ * reports and requests must then be ignored: a view with both hosts could not carry messages.
+ */
+bool auth_policy_admits(struct coordinator *c, struct known_host *k, enum auth_policy policy);
+
+/* The node ID of a host that keeps this one from requiring authentication, or 0 */
+u32 auth_policy_waits_for(const struct coordinator *c);
+
 #endif /* RINGD_CORE_COORDINATOR_H */

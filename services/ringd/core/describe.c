@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The coordinator's log messages */
-#include "describe.h"
-#include "failure-detector.h"
+#include "coordinator.h"
 
 void describe_append(char text[COORDINATOR_TEXT_SIZE], const char *fmt, ...)
 {

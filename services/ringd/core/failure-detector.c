@@ -7,7 +7,7 @@
  * kernels of both its neighbours have lost their links to it, soon if one has, and otherwise after
  * enough time for its daemon to restart.
  */
-#include "failure-detector.h"
+#include "coordinator.h"
 
 #define MS		DMRING_NS_PER_MS
 #define DAMP_RESET	8		/* departures expire after this many damping delays */

@@ -5,8 +5,8 @@
  * Sending every change to every host at once would flood a large ring just when it must agree.
  * Only the leader gets changes at once. The other hosts get them at most once per round.
  */
-#include "failure-detector.h"
-#include "gossip.h"
+#include "coordinator.h"
+#include "internal.h"
 
 #define SEARCH_INTERVAL_MAX	(30000 * DMRING_NS_PER_MS)
 

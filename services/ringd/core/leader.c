@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Leading a view change through its three steps */
-#include "describe.h"
-#include "failure-detector.h"
-#include "leader.h"
-#include "record.h"
-#include "roster.h"
-#include "rules.h"
+#include "coordinator.h"
+#include "internal.h"
 
 #define MS		DMRING_NS_PER_MS
 #define STEP_TIMEOUT	(500 * MS)	/* minimum time that a leader waits for a step */

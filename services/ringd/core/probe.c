@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Scheduling of link tests */
-#include "failure-detector.h"
-#include "probe.h"
-#include "roster.h"
+#include "coordinator.h"
+#include "internal.h"
 
 #define MS		DMRING_NS_PER_MS
 #define TIMEOUT_MIN	(250 * MS)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Who votes on the next view, and whether the votes are enough */
-#include "describe.h"
-#include "quorum.h"
-#include "roster.h"
+#include "coordinator.h"
+#include "internal.h"
 
 /* A count over a list of hosts. Hosts that the administrator removed do not count. */
 struct tally {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The view record */
-#include "quorum.h"
-#include "record.h"
-#include "roster.h"
+#include "internal.h"
+#include "coordinator.h"
 
 /* Positions to skip when no host knows how many were used */
 #define LOST_SPAN	0x10000000000ULL

@@ -48,7 +48,7 @@ struct kernel_view {
 	u32 down[2];
 };
 
-/* How a host treats unauthenticated links; see auth-policy.h. The values are sent in reports. */
+/* How a host treats unauthenticated links; see coordinator.h. The values are sent in reports. */
 enum auth_policy {
 	AUTH_UNABLE,		/* it has no key, or only protocol version 5 */
 	AUTH_OPTIONAL,		/* the administrator keeps accepting them */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The roster: the hosts that a coordinator knows */
-#include "roster.h"
+#include "coordinator.h"
 
 /* The index of the first host whose node ID is at least @node */
 static u16 lower_bound(const struct coordinator *c, u32 node)

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rules for choosing the next view */
-#include "describe.h"
-#include "failure-detector.h"
-#include "mesh.h"
-#include "quorum.h"
-#include "record.h"
-#include "rules.h"
+#include "coordinator.h"
+#include "internal.h"
 
 static const struct report *report_of(const struct coordinator *c, u16 i)
 {

@@ -24,7 +24,7 @@
  * @promised: the highest attempt promised for the view after @view
  * @accepted: the record that this host accepted last; number 0 for none
  * @next_cluster_id: cluster ID of @accepted
- * @auth_required: this host rejects unauthenticated links; see auth-policy.h
+ * @auth_required: this host rejects unauthenticated links; see coordinator.h
  * @voters: those of @view
  * @next_voters: those of @accepted
  * @fill_voters: those of the record that the kernel is filling

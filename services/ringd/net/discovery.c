@@ -17,7 +17,6 @@
 
 #include "common/conf/config.h"
 #include "common/proto/ringd-ports.h"
-#include "common/util/errmsg.h"
 #include "common/util/log.h"
 #include "core/report.h"
 #include "discovery.h"

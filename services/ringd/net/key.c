@@ -9,7 +9,7 @@
 
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "key.h"
 
 #define NO_NODE		0	/* owner of the keys that all hosts share */

@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-#include "keyring.h"
+#include "key.h"
 
 /* The index of @secret, or -1 */
 static int find(const struct keyring *k, const __u8 secret[KEY_SIZE])

@@ -7,7 +7,6 @@
 #include "common/conf/config.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/ringd-ports.h"
-#include "common/util/errmsg.h"
 #include "common/util/log.h"
 #include "secure.h"
 #include "util/loop.h"

@@ -9,7 +9,7 @@
 
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "segment.h"
 #include "transport.h"
 #include "util/loop.h"

@@ -12,7 +12,7 @@
 #include <net/if.h>
 
 #include "common/util/sockaddr.h"
-#include "keyring.h"
+#include "key.h"
 #include "roaming.h"
 
 #define TRANSPORT_BATCH	256	/* datagrams to read before other events are served */
@@ -31,7 +31,7 @@
  * @id: ID of its state file if its node ID is random, else 0
  * @key: index of the key that it sends with, once it has been heard
  * @reassembles: its ringd understands segments, see segment.h
- * @shares: it lets other rings use the ports of this one, see ring/share.h
+ * @shares: it lets other rings use the ports of this one, see ring/share.c
  * @restarts: counts its new sessions and addresses; messages that were sent before each are lost
  */
 struct contact {

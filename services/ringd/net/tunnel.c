@@ -13,7 +13,7 @@
 
 #include "common/netlink/rtnl.h"
 #include "common/proto/ringd-ports.h"
-#include "common/util/errmsg.h"
+#include "common/util/log.h"
 #include "tunnel.h"
 #include "wireguard.h"
 

@@ -14,7 +14,7 @@
 #include <linux/types.h>
 
 #include "common/util/sockaddr.h"
-#include "keyring.h"
+#include "key.h"
 
 #define TUNNEL_MTU	1280	/* the IPv6 minimum, which fits through most networks */
 

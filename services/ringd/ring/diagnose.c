@@ -3,9 +3,8 @@
 #include "common/proto/ringd-ports.h"
 #include "common/util/log.h"
 #include "core/message.h"
-#include "core/roster.h"
-#include "diagnose.h"
-#include "share.h"
+#include "core/coordinator.h"
+#include "ring.h"
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)
 #define SIGN_LIFETIME	(35 * SECOND)	/* a host of a large ring may send only every 30 s */

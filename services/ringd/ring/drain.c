@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Draining: a host leaves its ring only after the other hosts have received its messages */
-#include "core/roster.h"
+#include "core/coordinator.h"
 #include "drain.h"
 
 /* Members that never stop sending must not keep the host on the ring. */

@@ -6,8 +6,8 @@
 
 #include "common/util/log.h"
 #include "core/message.h"
-#include "core/roster.h"
-#include "join.h"
+#include "core/coordinator.h"
+#include "ring.h"
 
 /*
  * MESSAGE_HOSTS: version (1), kind (1), number of hosts (2), and for each host: node ID (4),

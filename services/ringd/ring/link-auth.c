@@ -6,11 +6,9 @@
 #include <sodium.h>
 
 #include "common/conf/config.h"
-#include "common/util/errmsg.h"
 #include "common/util/log.h"
-#include "core/auth-policy.h"
-#include "core/describe.h"
-#include "link-auth.h"
+#include "core/coordinator.h"
+#include "ring.h"
 
 static_assert(KEY_SIZE == DMRING_KEY_SIZE && KEYS_MAX == DMRING_KEYS_MAX, "keys must fit");
 

@@ -4,7 +4,6 @@
 #define RINGD_RING_MANAGED_RING_H
 
 #include "core/coordinator.h"
-#include "core/roster.h"
 #include "drain.h"
 #include "kernel/kernel.h"
 #include "net/discovery.h"
@@ -44,7 +43,7 @@ enum error_kind {
  * struct managed_ring - a managed ring. Times are in ns.
  * @name: ring name
  * @daemon: the shared resources
- * @base: the ring whose hosts and ports it uses, or NULL; see share.h
+ * @base: the ring whose hosts and ports it uses, or NULL; see share.c
  * @followers: list of the rings that have this one as their base
  * @next_follower: next in the list of @base
  * @is_like: it has "like", and so no ports of its own

@@ -2,9 +2,8 @@
 /* Removal of hosts that the configuration file does not list */
 #include <errno.h>
 
-#include "core/roster.h"
-#include "prune.h"
-#include "share.h"
+#include "core/coordinator.h"
+#include "ring.h"
 
 /* Longer than the maximum flap damping, because a forgotten host loses its damping state */
 #define FORGET_AFTER	(600000 * DMRING_NS_PER_MS)

@@ -6,16 +6,10 @@
 
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
 #include "common/util/log.h"
 #include "core/message.h"
-#include "core/roster.h"
-#include "diagnose.h"
-#include "join.h"
-#include "link-auth.h"
-#include "prune.h"
+#include "core/coordinator.h"
 #include "ring.h"
-#include "share.h"
 #include "state/state.h"
 
 #define RETRY_INTERVAL	(1000 * DMRING_NS_PER_MS)

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Event handling for a managed ring */
+/* The operations on a managed ring */
 #ifndef RINGD_RING_RING_H
 #define RINGD_RING_RING_H
 
 #include "managed-ring.h"
+
+/*
+ * ring.c: Event handling for a managed ring
+ */
 
 /* Callbacks of the coordinator. Their argument is a struct managed_ring. */
 extern const struct coordinator_ops ring_coordinator_ops;
@@ -37,5 +41,165 @@ bool ring_has_left(const struct managed_ring *mr);
 
 /* The address of a host, which may be this one. Its length is 0 if it is unknown. */
 const struct addr *ring_host_addr(const struct managed_ring *mr, u32 node);
+
+/*
+ * diagnose.c: What is wrong with a ring and its hosts, and what to do about it
+ */
+
+/**
+ * struct problem - a message for the operator
+ * @node: the host that it is about, or 0 for the ring
+ * @unavailable: the ring cannot deliver this host's messages
+ * @cause: what is wrong
+ * @hint: the next step
+ */
+struct problem {
+	u32 node;
+	bool unavailable;
+	char cause[2 * COORDINATOR_TEXT_SIZE];
+	char hint[COORDINATOR_TEXT_SIZE];
+};
+
+/* Calls @fn for each problem: at most one for the ring, and one for each host. */
+void diagnose_ring(const struct managed_ring *mr, void (*fn)(const struct problem *p, void *arg),
+		   void *arg);
+
+/* Logs each lasting failure of this host's probes once. */
+void diagnose_log_links(struct managed_ring *mr);
+
+/* The configured name of host @node, or "" */
+const char *diagnose_host_name(const struct managed_ring *mr, u32 node);
+
+/* A host that cannot vote sends no reports. It tells the other hosts why, once a second. */
+void diagnose_send_fault(struct managed_ring *mr);
+void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len);
+
+/*
+ * join.c: Admission of hosts that the configuration file does not list
+ *
+ * A new host contacts the listed hosts. Each host sends the addresses of all other hosts to every
+ * host that starts a session with it, so the new host can contact them too.
+ */
+
+/* A random node ID for an unlisted host. Collisions are unlikely, but possible. */
+u32 join_random_id(void);
+
+/* Sends the table of hosts to a host that has started a session. */
+void join_send_hosts(struct managed_ring *mr, const struct host *host);
+
+/* Notifies a host that its node ID is in use. */
+void join_reject_id(void *arg, const struct contact *c);
+
+/* Handles MESSAGE_HOSTS and MESSAGE_ID_CONFLICT, and ignores any other message. */
+void join_handle_message(struct managed_ring *mr, const u8 *buf, size_t len);
+
+/* Adds an unknown host. Returns NULL if the ring is full or does not accept unlisted hosts. */
+struct host *join_add_host(struct managed_ring *mr, u32 node);
+
+/*
+ * link-auth.c: Passing a ring's link keys, and the coordinator's authentication policy, to the
+ * kernel
+ */
+
+struct conf_ring;
+
+/*
+ * Sets the coordinator's policy from @conf, after the keys were loaded. Returns 0, or
+ * -EPROTONOSUPPORT with a message in @errbuf if the module is too old for that policy.
+ */
+int link_auth_configure(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf);
+
+/*
+ * Updates the kernel after link_auth_configure(), or if the policy has changed. Returns 0, or a
+ * negative errno with a message in kernel_error().
+ */
+int link_auth_sync(struct managed_ring *mr);
+
+/* Writes why the ring's links are not all authenticated, or "" if they are. */
+void link_auth_describe(const struct managed_ring *mr, char text[COORDINATOR_TEXT_SIZE]);
+
+/*
+ * prune.c: Removal of hosts that the configuration file does not list
+ */
+
+/*
+ * Unless the ring accepts unlisted hosts, drains those that respond and removes those that do not.
+ * Forgets unlisted hosts that have been missing for long, or sooner if the roster is full.
+ */
+void prune_hosts(struct managed_ring *mr);
+
+/*
+ * share.c: Followers: rings that use the hosts, the UDP socket, the tunnel and the listener of a
+ * base ring
+ *
+ * A ring with "like" has nothing else. A control ring also has ports of its own, for hosts that
+ * cannot share. Each pair of hosts uses one of the two paths. A follower has its own coordinator
+ * and state file, so the choice of path has no effect on votes.
+ */
+
+/* @base must not be stopped before share_detach(). */
+void share_attach(struct managed_ring *mr, struct managed_ring *base);
+void share_detach(struct managed_ring *mr);
+
+/* Takes over the hosts, the addresses and the drain of the base ring, if there is one. */
+void share_follow(struct managed_ring *mr);
+
+/*
+ * May this host take part in forming the ring? A follower that lists no hosts would otherwise form
+ * in every partition. It waits for its base, and a ring with "like" for a majority of that.
+ */
+bool share_may_form(struct managed_ring *mr);
+
+/* The ring whose ports lead to @host: @mr or its base. NULL stands for this host. */
+const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host);
+
+/* The device of the links to @host, or "" */
+const char *share_link_dev(const struct managed_ring *mr, const struct host *host);
+
+/* Sends a message of any managed ring. */
+void share_send(struct managed_ring *mr, const struct host *host, const u8 *buf, size_t len);
+
+/* If this is a MESSAGE_SHARED: the follower that must handle what follows its header, or NULL */
+struct managed_ring *share_find_receiver(struct managed_ring *base, const u8 *buf, size_t len);
+
+/* Does a follower still have host @node? */
+bool share_needs_host(const struct managed_ring *base, u32 node);
+
+/* Can all hosts share this ring's ports? A silent host counts as old if old hosts are admitted. */
+bool share_is_universal(const struct managed_ring *base);
+
+/*
+ * start.c: Starting, reconfiguring and stopping a managed ring
+ */
+
+struct conf_ring;
+
+/*
+ * Loads this host's state for the ring, including its node ID, which the configuration may leave
+ * open. Creates the state file for a new host. Returns 0, or a negative errno with a
+ * message in @errbuf.
+ */
+int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
+		    struct persistent_state *ps, char *errbuf);
+
+/*
+ * Starts managing a ring that exists in the kernel. Takes ownership of @secure, also on failure.
+ * @base: see share.c, or NULL. Returns NULL with a message in @errbuf on failure.
+ */
+struct managed_ring *ring_start(struct daemon *daemon, const struct conf_ring *conf,
+				const struct persistent_state *ps, struct secure *secure,
+				struct managed_ring *base, char *errbuf);
+
+/*
+ * Applies a changed configuration, or newly resolved addresses. Returns 0, or a negative errno with
+ * a message in @errbuf; the caller must then retry.
+ */
+int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char *errbuf);
+
+/* Drains this host. Call it repeatedly until it returns true: the host has left, or timed out. */
+bool ring_leave(struct managed_ring *mr);
+
+/* Stops managing a ring without followers. The kernel's ring remains; no host is notified. */
+void ring_stop(struct managed_ring *mr);
 
 #endif /* RINGD_RING_RING_H */

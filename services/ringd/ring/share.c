@@ -3,8 +3,7 @@
 #include <string.h>
 
 #include "core/message.h"
-#include "join.h"
-#include "share.h"
+#include "ring.h"
 
 /*
  * MESSAGE_SHARED: version (1), kind (1), node ID of the sender (4), the follower's name padded with

@@ -7,13 +7,9 @@
 #include <sodium.h>
 
 #include "common/conf/config.h"
-#include "common/util/errmsg.h"
 #include "common/util/log.h"
-#include "core/roster.h"
-#include "join.h"
-#include "link-auth.h"
-#include "share.h"
-#include "start.h"
+#include "core/coordinator.h"
+#include "ring.h"
 #include "state/state.h"
 
 /* Hosts that are powered on together come up one by one. */

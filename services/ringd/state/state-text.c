@@ -8,8 +8,8 @@
 #include <netdb.h>
 #include <stdlib.h>
 
-#include "common/util/errmsg.h"
-#include "state-text.h"
+#include "common/util/log.h"
+#include "state.h"
 
 #define NUMBERS		8	/* maximum per line */
 #define ADDR_SIZE	64	/* an IPv6 address with a device name */

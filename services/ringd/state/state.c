@@ -15,8 +15,7 @@
 
 #include <sodium.h>
 
-#include "common/util/errmsg.h"
-#include "state-text.h"
+#include "common/util/log.h"
 #include "state.h"
 
 #define VERSION		2

@@ -8,6 +8,7 @@
 #define RINGD_STATE_STATE_H
 
 #include "core/votes.h"
+#include "net/hosts.h"
 
 struct hosts;
 
@@ -40,5 +41,17 @@ int state_store(const struct state_dir *dir, const char *ring, const struct pers
 
 /* Deletes the state file. The host then joins as a new host. */
 void state_forget(const struct state_dir *dir, const char *ring);
+
+/*
+ * state-text.c: Formatting and parsing of the body of a state file
+ */
+
+#define STATE_TEXT_MAX	49152	/* bytes; enough for 128 hosts */
+
+/* Writes @ps, and @h unless NULL, into @text of STATE_TEXT_MAX bytes; returns the length. */
+size_t state_text_put(char *text, const struct persistent_state *ps, const struct hosts *h);
+
+/* Parses the NUL-terminated @text, and modifies it. Returns 0, or -EINVAL if it is invalid. */
+int state_text_get(char *text, struct persistent_state *ps, struct hosts *h);
 
 #endif /* RINGD_STATE_STATE_H */

@@ -7,7 +7,7 @@
 #ifndef TABLES_CLI_CHANGES_H
 #define TABLES_CLI_CHANGES_H
 
-#include "common/proto/entries.h"
+#include "common/proto/table-json.h"
 #include "verbs.h"
 
 /*

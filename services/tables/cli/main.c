@@ -10,7 +10,7 @@
 #include <sys/prctl.h>
 
 #include "common/cli/args.h"
-#include "common/cli/dispatch.h"
+#include "common/cli/verb.h"
 #include "common/util/stdout.h"
 #include "verbs.h"
 

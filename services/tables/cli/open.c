@@ -27,7 +27,6 @@
 #include "common/cli/retry.h"
 #include "common/client/attach.h"
 #include "common/conf/config.h"
-#include "common/conf/parse.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/signals.h"
 #include "common/util/spawn.h"

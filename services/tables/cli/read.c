@@ -12,7 +12,7 @@
 #include <json-c/json.h>
 
 #include "common/netlink/format.h"
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 #include "common/proto/table-json.h"
 #include "common/proto/table-lock.h"
 #include "common/util/signals.h"

@@ -9,7 +9,7 @@
 
 #include "common/cli/verb.h"
 #include "common/health/table-census.h"
-#include "common/proto/json-field.h"
+#include "common/proto/json-parse.h"
 
 #define TABLE_TIMEOUT_NS	30000000000LL
 

@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The checks of "ringctl health". Each adds its findings to @report. */
-#ifndef CTL_HEALTH_CHECKS_H
-#define CTL_HEALTH_CHECKS_H
+/* The parts of "ringctl health" */
+#ifndef CTL_HEALTH_HEALTH_H
+#define CTL_HEALTH_HEALTH_H
 
-#include "common/health/report.h"
+#include <stdbool.h>
+
+#include "common/health/health.h"
+
+/*
+ * The checks of "ringctl health". Each adds its findings to @report.
+ */
 
 struct conf;
 
@@ -25,4 +31,24 @@ void check_functions(struct json_object *report);
 /* Running programs and the loaded module, against those that are installed */
 void check_binaries(struct json_object *report);
 
-#endif /* CTL_HEALTH_CHECKS_H */
+/*
+ * capture.c: Reading the output of another program
+ */
+
+/*
+ * Runs @argv, and returns its stdout and stderr for free(), without a final newline. If it cannot
+ * be started, that is the text. *@ok: it has exited with status 0.
+ */
+char *capture_output(char *const *argv, bool *ok);
+
+/*
+ * print.c: The output formats of "ringctl health", other than JSON
+ */
+
+/* The first line is a summary, as monitoring plugins print it. */
+void print_text(struct json_object *report);
+
+/* The Prometheus text format */
+void print_metrics(struct json_object *report);
+
+#endif /* CTL_HEALTH_HEALTH_H */

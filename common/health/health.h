@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The report of "ringctl health", and the rules that fill it */
+#ifndef COMMON_HEALTH_HEALTH_H
+#define COMMON_HEALTH_HEALTH_H
+
+#include <stdio.h>
+#include <string.h>
+
+#include <linux/dmring.h>
+
+#include "common/proto/functions.h"
+#include "common/proto/json-parse.h"
+#include "common/util/log.h"
+
+/*
+ * report.c: The result of "ringctl health": one JSON object, which ringctl(8) describes. The checks
+ * add to
+ * it, and all output formats are printed from it.
+ */
+
+/* Also the exit status */
+enum health { HEALTHY, DEGRADED, UNAVAILABLE };
+
+/**
+ * struct subject - what a problem is about
+ * @ring: its ring in the report, or NULL for this machine
+ * @kind: "ring", "host", "table", "keeper", "agent", "function", "service", "program", "module"
+ *        or "file"
+ * @name: its name
+ */
+struct subject {
+	struct json_object *ring;
+	const char *kind;
+	const char *name;
+};
+
+struct json_object *report_new(void);
+
+/* Returns the entry of that ring, or NULL. */
+struct json_object *report_find_ring(struct json_object *report, const char *name);
+
+/* Adds the entry of a healthy ring. */
+struct json_object *report_add_ring(struct json_object *report, const char *name);
+
+/* Adds a problem, and lowers the health of its ring and of the report. @cause is a format. */
+__printf(5, 6) void report_problem(struct json_object *report, const struct subject *s,
+				   enum health level, const char *hint, const char *cause, ...);
+
+/* Lowers the health of a ring, which may be NULL, to @health. */
+void report_lower(struct json_object *o, enum health health);
+
+/* Notes that @what could not be checked without root. */
+void report_unchecked(struct json_object *report, const char *what);
+
+/* The health of a report, of a ring or of a problem */
+enum health report_health(struct json_object *o);
+
+/* Sets a member to text from another host or user, without its control characters. */
+void report_set_text(struct json_object *o, const char *name, const char *text);
+
+#define report_for_each(item, o, list) \
+	for (size_t _i = 0; ((item) = field_item(o, list, _i)); _i++)
+
+/*
+ * Names of hosts and rings in the report
+ */
+
+#define NAME_OF_HOST_SIZE	80
+
+/* Writes "host-c" or "host 3" to @to, and returns @to. */
+static inline const char *name_of_host(struct json_object *ring, __u32 node,
+				       char to[NAME_OF_HOST_SIZE])
+{
+	struct json_object *host;
+
+	snprintf(to, NAME_OF_HOST_SIZE, "host %u", node);
+	report_for_each(host, ring, "hosts")
+		if (field_number(host, "node") == node && *field_text(host, "name"))
+			snprintf(to, NAME_OF_HOST_SIZE, "%s", field_text(host, "name"));
+	return to;
+}
+
+static inline bool name_is_control(const char *ring)
+{
+	const char *suffix = strrchr(ring, CONTROL_SUFFIX[0]);
+
+	return suffix && !strcmp(suffix, CONTROL_SUFFIX);
+}
+
+/*
+ * The rules that "ringctl health" and ringapp's dashboard share. They make no queries: the caller
+ * has the facts. Each adds its findings to @report, in which @ring is an entry.
+ */
+
+#define SEE_RINGD	"see \"systemctl status ringd\" and \"journalctl -u ringd\""
+#define SEE_AGENT	"see \"systemctl status ringd-functions\""
+
+#define CRASH_LOOP_RESTARTS	3
+
+/* The state of a manager that waits to start its program again; see ringapp(1) */
+#define MANAGER_RESTARTING	4
+
+/* Like ringd_request() for "show". -EINPROGRESS: the response has not arrived yet. */
+typedef int (*health_ringd_fn)(const char *ring, struct json_object **response, char **why);
+
+/* Adds the entry of a ring, and returns it. @shown is as in "ringctl -j ring show". */
+struct json_object *health_check_ring(struct json_object *report, struct json_object *shown,
+				      health_ringd_fn show);
+
+/* Each host that is in @control needs an agent. @status is as in "ringctl-run -j health". */
+void health_check_agents(struct json_object *report, struct json_object *ring,
+			 struct json_object *control, struct json_object *status);
+void health_check_functions(struct json_object *report, struct json_object *ring,
+			    struct json_object *status);
+
+/**
+ * struct crash_loop - a program that its manager keeps restarting
+ * @name: its service, or else its command
+ * @node: its host
+ * @restarts: since the manager started
+ * @reason: why it last ended, or ""
+ */
+struct crash_loop {
+	char name[DMRING_STATUS_SIZE];
+	__u32 node;
+	__u64 restarts;
+	char reason[DMRING_STATUS_SIZE];
+};
+
+/*
+ * Does @status, an element of "ringctl -j status", show a crash loop? Sets *@loop whenever it is
+ * the status of a manager that waits for a restart, and clears *@loop otherwise.
+ */
+bool health_is_crash_loop(struct json_object *status, struct crash_loop *loop);
+void health_add_crash_loop(struct json_object *report, struct json_object *ring,
+			   const struct crash_loop *loop);
+
+#endif /* COMMON_HEALTH_HEALTH_H */

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The parts of ringctl */
+#ifndef CTL_RINGCTL_H
+#define CTL_RINGCTL_H
+
+#include <stdio.h>
+
+#include "common/cli/args.h"
+#include "common/cli/verb.h"
+
+/*
+ * objects.c: The table of ringctl's objects, and the verbs of each
+ */
+
+extern const struct verb ring_verbs[];
+extern const struct verb peer_verbs[];
+extern const struct verb member_verbs[];
+extern const struct verb proxy_verbs[];
+extern const struct verb view_verbs[];
+extern const struct verb topic_verbs[];
+extern const struct verb service_verbs[];
+extern const struct verb status_verbs[];
+extern const struct verb monitor_verbs[];
+extern const struct verb send_verbs[];
+extern const struct verb recv_verbs[];
+extern const struct verb call_verbs[];
+extern const struct verb serve_verbs[];
+extern const struct verb up_verbs[];
+extern const struct verb up_down_verbs[];
+extern const struct verb host_verbs[];
+extern const struct verb health_verbs[];
+extern const struct verb ports_verbs[];
+extern const struct verb table_verbs[];
+extern const struct verb run_verbs[];
+extern const struct verb logs_verbs[];
+extern const struct verb shutdown_verbs[];
+extern const struct verb key_verbs[];
+
+/* Ends with a NULL name */
+extern const struct object objects_all[];
+
+/*
+ * external.c: Delegation of commands to the programs of the optional layers
+ */
+
+/*
+ * Replaces this process with ringctl-run, for "OBJECT [VERB] ARGUMENTS". @verb may be NULL.
+ * Returns STATUS_FAILED if the program cannot be started.
+ */
+int run_exec(char *object, char *verb, const struct args *args);
+
+/* Prints the help of ringctl-table, or a summary of @table if that program is missing. */
+void table_help(const struct object *table);
+
+/*
+ * flags.c: Global flags, which may appear anywhere on the command line
+ */
+
+struct object;
+struct args;
+
+/*
+ * Moves the flags from @w into ctl. Returns an enum exit_status. These stay in @w: unknown flags
+ * after the object, option values, the object's own flags, the command of "serve", and everything
+ * after "--".
+ */
+int flags_take(struct args *w);
+
+void flags_help(FILE *to);
+
+/* Prints the long flags that are valid with @o, which may be NULL, one per line. */
+void flags_complete(const struct object *o);
+
+/*
+ * netns.c: ringctl --netns: entering a named network namespace
+ */
+
+/* Returns an enum exit_status. */
+int netns_enter(const char *name);
+
+#endif /* CTL_RINGCTL_H */

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Holding a floating address on this host */
+#ifndef FUNCTIONS_ADDRESS_ADDRESS_H
+#define FUNCTIONS_ADDRESS_ADDRESS_H
+
+#include <net/ethernet.h>
+#include <net/if.h>
+
+#include "prefix.h"
+
+/*
+ * device.c: The two network devices of a floating address: the one that has it, and the one to its
+ * subnet
+ */
+
+/**
+ * struct uplink - the Ethernet device that leads to the subnet of a floating address
+ * @name: "" if no such device is up
+ * @running: it has a carrier
+ */
+struct uplink {
+	char name[IFNAMSIZ];
+	int index;
+	unsigned char mac[ETH_ALEN];
+	bool running;
+};
+
+/**
+ * struct device_survey - this host's devices, as far as they concern a floating address
+ * @owner: a device that has the address, or ""
+ */
+struct device_survey {
+	struct uplink uplink;
+	char owner[IFNAMSIZ];
+};
+
+/* These return 0, or a negative errno with a message in @why, which has ERRMSG_SIZE bytes. */
+int device_survey(struct device_survey *s, const struct prefix *p, char *why);
+
+/* Creates a device that has the address. The kernel deletes both when this process exits. */
+int device_create(const struct prefix *p, char *why);
+
+/*
+ * ARP and IPv6 neighbour discovery for a floating address, which is not on its uplink
+ */
+
+/* @fd: the non-blocking socket from neighbour_ops.open */
+struct neighbour {
+	struct addr addr;
+	struct uplink uplink;
+	int fd;
+};
+
+/**
+ * struct neighbour_ops - one of the two protocols. Each function returns -1 and sets errno on error
+ * @open: sets @n->fd
+ * @announce: tells the whole subnet that the address is at the uplink's MAC address
+ * @answer: reads one packet, and replies if it asks for the address
+ *
+ * A reply that cannot be sent is not an error: the neighbour asks again.
+ */
+struct neighbour_ops {
+	int (*open)(struct neighbour *n);
+	int (*announce)(const struct neighbour *n);
+	int (*answer)(const struct neighbour *n);
+};
+
+extern const struct neighbour_ops neighbour_arp, neighbour_ndisc;
+
+/*
+ * holder.c: The work of the process that holds a floating address
+ *
+ * The address exists exactly as long as this process, so whatever fences the program also fences
+ * the address. No code has to run to remove it. See Documentation/internals/functions.rst.
+ */
+
+/**
+ * struct holder - initialize with zeros
+ * @announcements: how many are still to be sent
+ * @outage: for how many consecutive checks the address or its uplink has been unusable
+ */
+struct holder {
+	struct prefix prefix;
+	const struct neighbour_ops *ops;
+	struct neighbour neighbour;
+	unsigned int announcements;
+	unsigned int outage;
+};
+
+/* These return a negative errno with a message in @why, which has ERRMSG_SIZE bytes. */
+
+/* Adds the address @text to this host. Returns 0 when a program can bind to it. */
+int holder_start(struct holder *h, const char *text, char *why);
+
+/* Announces the address and answers for it. Returns only when it has become unreachable. */
+int holder_run(struct holder *h, char *why);
+
+#endif /* FUNCTIONS_ADDRESS_ADDRESS_H */

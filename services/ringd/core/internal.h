@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The parts of the coordinator that only its own files use */
+#ifndef RINGD_CORE_INTERNAL_H
+#define RINGD_CORE_INTERNAL_H
+
+#include "coordinator.h"
+
+/*
+ * gossip.c: Scheduling of this host's reports
+ */
+
+/* Call when this host's report has changed. */
+void gossip_changed(struct coordinator *c);
+
+/* Sends the report to host @node, which has asked for it. */
+void gossip_reply(struct coordinator *c, u32 node);
+
+/* Sends the reports that are due. Returns when the next one is due (ns). */
+u64 gossip_run(struct coordinator *c);
+
+/*
+ * leader.c: Leading a view change through its three steps
+ */
+
+/*
+ * Advances this host's attempt. Without one, updates @c->plan, and starts an attempt in turn.
+ * Returns false if the plan has become outdated, so that another call is due at once.
+ */
+bool leader_run(struct coordinator *c);
+
+/* When to call leader_run() again (ns), or NEVER */
+u64 leader_due(const struct coordinator *c);
+
+/*
+ * mesh.c: Which hosts can share a view. Hosts are given by roster index, and @role has an enum role
+ * for
+ * each. All participants must exchange reports. The members of the view also need working links.
+ */
+
+/**
+ * struct mesh - the connectivity that the hosts have reported
+ * @count: number of hosts
+ * @path: MESH_* flags of the direction from the first host to the second
+ * @failures: for each host, the number of failing probes from it or to it
+ */
+struct mesh {
+	u16 count;
+	u8 path[DMRING_HOSTS_MAX][DMRING_HOSTS_MAX];
+	u16 failures[DMRING_HOSTS_MAX];
+};
+
+/* @p: a plan that has the last view */
+void mesh_build(struct mesh *m, const struct coordinator *c, const struct plan *p);
+
+/* Only reports matter from now on, because the hosts are already bound to a record. */
+void mesh_ignore_links(struct mesh *m);
+
+/* Drops the worst-connected hosts until the rest can share a view. Prefers those in @first. */
+void mesh_drop_unreachable(const struct mesh *m, u8 *role, const bool *first);
+
+/*
+ * The same, but searches for a solution that drops at most @spare of the hosts in @counts. Returns
+ * false and leaves @role unchanged if it finds none.
+ */
+bool mesh_search(const struct mesh *m, u8 *role, const bool *counts, u16 spare);
+
+/* Drops the joining hosts whose links have not been shown to work. Returns true if any were. */
+bool mesh_drop_unproven(const struct mesh *m, u8 *role);
+
+/*
+ * probe.c: Scheduling of link tests
+ *
+ * Reports travel as UDP datagrams, and the kernel's links are TCP connections, possibly inside a
+ * tunnel. A firewall or a small MTU can break one and not the other. A host is therefore admitted
+ * only after it and each host of the view have probed each other. Hosts of the view probe each
+ * other only after a link has gone down.
+ */
+
+/* Starts the probes that are due. Returns when to call it again (ns). */
+u64 probe_run(struct coordinator *c);
+
+/* The probe of the host at index @i has ended. */
+void probe_done(struct coordinator *c, u16 i, enum probe_result result);
+
+/* Lists the results in this host's report @r. Returns true if the list changed. */
+bool probe_list(const struct coordinator *c, struct report *r);
+
+/* Do the reports have the same results? */
+bool probe_same(const struct report *a, const struct report *b);
+
+/*
+ * quorum.c: Who votes on the next view, and whether the votes are enough
+ *
+ * dynamic:	The hosts of the last view vote. In an even split, the half with the lowest node ID
+ *		decides. The voters shrink with the view.
+ * majority:	The configured hosts vote, also those outside the view, and each view contains a
+ *		majority of them.
+ *
+ * Each view has its own list of voters, which its predecessor's voters have chosen. So the list and
+ * the rule change safely, like any other part of a view.
+ */
+
+/* Does the reporting host have a vote on the successor of @p->base? */
+bool quorum_has_vote(const struct plan *p, const struct report *r);
+
+/* By how many votes the participants of @p exceed the quorum; negative if they fall short */
+int quorum_spare_votes(const struct coordinator *c, const struct plan *p);
+
+/* Sets @p->next_voters, given the roles. */
+void quorum_choose_voters(const struct coordinator *c, struct plan *p);
+
+/* May the participants of @p install its view? */
+bool quorum_is_reached(const struct coordinator *c, const struct plan *p);
+
+/* The administrator has removed all hosts of @rec. */
+bool quorum_is_orphan(const struct coordinator *c, const struct dmring_view_record *rec);
+
+/* The value of report.wants for this host */
+u64 quorum_wanted(const struct coordinator *c);
+
+/* Names the missing voters in @p->wait_reason. */
+void quorum_describe_missing(const struct coordinator *c, struct plan *p);
+
+/*
+ * record.c: The view record
+ *
+ * Each voter first promises an attempt and then accepts the record. A record with an odd attempt is
+ * new, and every host that it lists must accept it. It therefore cannot have been installed if a
+ * listed host promises a higher attempt without having accepted it. A record that may have been
+ * installed is the only possible one. The reachable hosts propose it again with an even attempt.
+ */
+
+/* The report whose accepted record some host may have installed, or NULL */
+const struct report *record_find_undecided(const struct coordinator *c, const struct plan *p);
+
+/*
+ * Builds the record after all participants of @p have promised @attempt. Returns false if their
+ * latest reports require a different record.
+ */
+bool record_build(const struct coordinator *c, const struct plan *p, u32 attempt,
+		  struct dmring_view_record *rec);
+
+/*
+ * rules.c: Rules for choosing the next view; see "Rules for coordinators" in protocol.rst
+ */
+
+/* Computes the next action from the reports of the reachable hosts. */
+void rules_plan(const struct coordinator *c, struct plan *p);
+
+/* This host must store the last view of @p before it can vote or join. */
+bool rules_must_learn(const struct coordinator *c, const struct plan *p);
+
+/*
+ * May the host at index @i lead @p? A host outside the last view would exclude the hosts that it
+ * cannot reach.
+ */
+bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i);
+
+/* @p lets host @i join because of an outdated report: the host is in the last view. */
+bool rules_role_outdated(const struct coordinator *c, const struct plan *p, u16 i);
+
+/* The reporting host only votes for the record of @p, although the record lists it. */
+bool rules_abstains(const struct plan *p, const struct report *r);
+
+#endif /* RINGD_CORE_INTERNAL_H */
