@@ -10,7 +10,7 @@ include ../tools/rules.mk
 
 override CFLAGS += -std=gnu11
 
-dmring-bench: $(filter src/%,$(OBJS)) $(LIBCOMMON) $(LIBDMRING)
+dmring-bench: $(filter src/%,$(OBJS)) $(TOP)/services/ringd/libringd.a $(LIBCOMMON) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
 pubsub-bench: $(filter pubsub/%,$(OBJS))
 
@@ -19,6 +19,10 @@ dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends repor
 		$(LIBDMRING)
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
 		-lzmq -lnng -liceoryx_binding_c -lcpg -lcorosync_common -lhiredis -lnats
+
+src/coordinator.o: override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core
+$(TOP)/services/ringd/libringd.a:
+	$(MAKE) -C $(@D) $(@F)
 
 peers/%.o: override CFLAGS += -Wno-unused-parameter
 peers/iceoryx.o: override CPPFLAGS += $(addprefix -isystem ,$(wildcard /usr/include/iceoryx/v*))
