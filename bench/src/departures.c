@@ -37,7 +37,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -47,18 +46,17 @@
 #include <json-c/json.h>
 #include <urcu/arch.h>
 
-#include "bench.h"
 #include "flush.h"
+#include "members.h"
 #include "report.h"
 
 #define PROCESSES	16	/* that hold the candidates */
 #define PAYLOAD		64	/* bytes of a message */
-#define WAIT_MS		20000
 #define PACE_NS		5000000	/* between two messages of the talker */
 #define SETTLE_US	50000	/* until busy members run and ringctl has exited */
 
 struct shared {
-	__u32 ready;		/* number of ready processes */
+	__u64 ready;		/* number of ready processes */
 	__u32 go;		/* the victim may leave */
 	__u32 victim;		/* its member ID + 1, once it is the proxy */
 	__u32 busy;		/* the candidates use CPU time */
@@ -70,39 +68,9 @@ struct shared {
 static struct shared *sh;
 static int bell;		/* wakes the sleeper */
 
-static __u64 get(const __u64 *at)
-{
-	return __atomic_load_n(at, __ATOMIC_ACQUIRE);
-}
-
-static void put(__u64 *at, __u64 value)
-{
-	__atomic_store_n(at, value, __ATOMIC_RELEASE);
-}
-
-static bool wait_for(const __u32 *at, __u32 value)
-{
-	__u64 end = bench_now() + WAIT_MS * 1000000ULL;
-
-	while (__atomic_load_n(at, __ATOMIC_ACQUIRE) != value && bench_now() < end)
-		usleep(200);
-	return __atomic_load_n(at, __ATOMIC_ACQUIRE) == value;
-}
-
 static void say_ready(void)
 {
 	__atomic_add_fetch(&sh->ready, 1, __ATOMIC_RELEASE);
-}
-
-static struct dmring *join(__u32 flags)
-{
-	struct dmring_opts o = { .size = sizeof(o), .flags = flags };
-	struct dmring *r;
-	int err = dmring_attach(&r, bench_opts.ring, &o);
-
-	if (err)
-		exit(!!bench_fail(-err, "%s", dmring_why()));
-	return r;
 }
 
 /*
@@ -135,11 +103,9 @@ static void watch(int host)
 	struct dmring_msg m;
 	struct dmring *r;
 
-	if (host && bench_enter("bench-b"))
-		exit(1);
 	/* do not preempt the ring's thread */
 	set_realtime(sched_get_priority_min(SCHED_FIFO));
-	r = join(DMRING_EVENTS | DMRING_UNWILLING);
+	r = bench_attach(host ? "bench-b" : NULL, DMRING_EVENTS | DMRING_UNWILLING);
 	say_ready();
 	for (;;) {
 		dmring_wait(r, DMRING_WAIT_READ, 1, -1);
@@ -151,7 +117,7 @@ static void watch(int host)
 
 static void talk(int unused)
 {
-	struct dmring *r = join(DMRING_SEND_ONLY | DMRING_UNWILLING);
+	struct dmring *r = bench_attach(NULL, DMRING_SEND_ONLY | DMRING_UNWILLING);
 	const struct timespec pace = { .tv_nsec = PACE_NS };
 	char text[PAYLOAD] = "";
 
@@ -172,7 +138,7 @@ static void run_candidates(int nr)
 			    ((unsigned int)nr < bench_opts.members % PROCESSES);
 
 	for (i = 0; i < n; i++)
-		join(DMRING_SEND_ONLY);
+		bench_attach(NULL, DMRING_SEND_ONLY);
 	say_ready();
 	while (!bench_opts.busy)
 		pause();
@@ -200,7 +166,7 @@ static void sleep_on(int unused)
 
 static void victim(int detaches)
 {
-	struct dmring *r = join(DMRING_SEND_ONLY);
+	struct dmring *r = bench_attach(NULL, DMRING_SEND_ONLY);
 	void *p;
 
 	if (dmring_ballot(r, 1, DMRING_WEIGHT_MAX))
@@ -216,17 +182,6 @@ static void victim(int detaches)
 		usleep(100);
 	put(&sh->left, bench_now());
 	dmring_detach(r);
-	exit(0);
-}
-
-static pid_t start(void (*fn)(int arg), int arg)
-{
-	pid_t pid = fork();
-
-	if (pid)
-		return pid;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	fn(arg);
 	exit(0);
 }
 
@@ -277,36 +232,18 @@ static const __u64 limits[KINDS] = {
 	[FLUSH_TAKEOVER] = 1000 * US,
 };
 
-static void sample(int kind, __u64 ns)
-{
-	samples[kind].ns[samples[kind].n++] = ns;
-}
-
-static bool both_heard(void)
-{
-	__u64 end = bench_now() + WAIT_MS * 1000000ULL;
-
-	while ((!get(&sh->heard[0]) || !get(&sh->heard[1])) && bench_now() < end)
-		usleep(500);
-	return get(&sh->heard[0]) && get(&sh->heard[1]);
-}
-
 /* Measure one wake-up on this machine. */
 static int wake_sleeper(void)
 {
-	__u64 end, from, n = 1;
+	__u64 from, n = 1;
 
 	put(&sh->woken, 0);
 	from = bench_now();
-	end = from + WAIT_MS * 1000000ULL;
 	if (write(bell, &n, sizeof(n)) != sizeof(n))
 		return bench_fail(errno, "cannot wake the baseline process");
-	while (!get(&sh->woken)) {
-		if (bench_now() > end)
-			return bench_fail(0, "the baseline process did not wake up");
-		usleep(200);
-	}
-	sample(WAKE, get(&sh->woken) - from);
+	if (!bench_await_any(&sh->woken))
+		return bench_fail(0, "the baseline process did not wake up");
+	bench_sample(&samples[WAKE], get(&sh->woken) - from);
 	return 0;
 }
 
@@ -318,17 +255,17 @@ static int sample_killed(pid_t pid, __u64 carried)
 
 	if (err)
 		return err;
-	sample(FLUSH_TAKEOVER, carried > flush ? carried - flush : 0);
-	sample(KILL_TAKEOVER, carried - get(&sh->left));
-	sample(KILL_LOCAL, get(&sh->heard[0]) - get(&sh->left));
-	sample(KILL_REMOTE, get(&sh->heard[1]) - get(&sh->left));
+	bench_sample(&samples[FLUSH_TAKEOVER], carried > flush ? carried - flush : 0);
+	bench_sample(&samples[KILL_TAKEOVER], carried - get(&sh->left));
+	bench_sample(&samples[KILL_LOCAL], get(&sh->heard[0]) - get(&sh->left));
+	bench_sample(&samples[KILL_REMOTE], get(&sh->heard[1]) - get(&sh->left));
 	return 0;
 }
 
 static int follow(pid_t pid, bool killed)
 {
-	__u64 end = bench_now() + WAIT_MS * 1000000ULL, ns, at;
-	bool heard = both_heard();
+	__u64 end = bench_now() + BENCH_PATIENCE_NS, ns, at;
+	bool heard = bench_await_any(&sh->heard[0]) && bench_await_any(&sh->heard[1]);
 
 	__atomic_store_n(&sh->busy, 0, __ATOMIC_RELEASE);
 	if (!heard)
@@ -340,16 +277,16 @@ static int follow(pid_t pid, bool killed)
 	if (at < get(&sh->left))
 		return bench_fail(0, "no message was forwarded after a departure");
 	waitpid(pid, NULL, 0);
-	sample(TAKEOVER, ns);
+	bench_sample(&samples[TAKEOVER], ns);
 	/* it left at - ns */
-	sample(LOCAL, get(&sh->heard[0]) - (at - ns));
-	sample(REMOTE, get(&sh->heard[1]) - (at - ns));
+	bench_sample(&samples[LOCAL], get(&sh->heard[0]) - (at - ns));
+	bench_sample(&samples[REMOTE], get(&sh->heard[1]) - (at - ns));
 	return killed ? sample_killed(pid, at) : 0;
 }
 
 static int depart(bool killed)
 {
-	__u32 ready = sh->ready;
+	__u64 ready = sh->ready;
 	char command[128];
 	int err;
 	pid_t pid;
@@ -360,9 +297,9 @@ static int depart(bool killed)
 	put(&sh->heard[1], 0);
 	if (bench_flush_forget())
 		return -EPROTO;
-	pid = start(victim, !killed);
+	pid = bench_start(victim, !killed);
 	snprintf(command, sizeof(command), "ctl/ringctl proxy elect %s", bench_opts.ring);
-	if (!wait_for(&sh->ready, ready + 1) || system(command))
+	if (!bench_await(&sh->ready, ready + 1) || system(command))
 		return bench_fail(0, "cannot make the victim the proxy");
 	while (!__atomic_load_n(&sh->victim, __ATOMIC_ACQUIRE))
 		usleep(200);
@@ -421,26 +358,21 @@ int bench_departures(void)
 	unsigned int i;
 	int err = 0;
 
-	sh = mmap(NULL, sizeof(*sh), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (sh == MAP_FAILED)
-		return !!bench_fail(errno, "memory");
+	sh = bench_share(sizeof(*sh));
+	if (!sh || bench_samples_alloc(samples, KINDS, bench_opts.departures))
+		return 1;
 	bell = eventfd(0, EFD_CLOEXEC);
 	if (bell < 0)
 		return !!bench_fail(errno, "eventfd");
-	for (i = 0; i < KINDS; i++) {
-		samples[i].ns = calloc(bench_opts.departures, sizeof(*samples[i].ns));
-		if (!samples[i].ns)
-			return !!bench_fail(ENOMEM, "memory");
-	}
 	if (bench_enter("bench-a"))
 		return 1;
-	start(watch, 0);
-	start(watch, 1);
-	start(talk, 0);
-	start(sleep_on, 0);
+	bench_start(watch, 0);
+	bench_start(watch, 1);
+	bench_start(talk, 0);
+	bench_start(sleep_on, 0);
 	for (i = 0; i < PROCESSES; i++)
-		start(run_candidates, i);
-	if (!wait_for(&sh->ready, PROCESSES + 4))
+		bench_start(run_candidates, i);
+	if (!bench_await(&sh->ready, PROCESSES + 4))
 		return !!bench_fail(0, "not all processes became ready");
 	if (bench_flush_start())
 		return 1;

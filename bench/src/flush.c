@@ -47,7 +47,7 @@ int bench_flush_start(void)
 		err = put(INSTANCE "trace_clock", 0, "mono");
 	/*
 	 * Do not record process names or filter by PID (set_event_pid): both make the kernel
-	 * trace its scheduler. See selftests/net/fixtures/call-departures.h.
+	 * trace its scheduler. See selftests/net/workload/departures.c.
 	 */
 	if (!err)
 		err = put(INSTANCE "trace_options", 0, "norecord-cmd");

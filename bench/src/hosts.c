@@ -13,13 +13,12 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "bench.h"
+#include "ends.h"
 #include "report.h"
 
 #define HOSTS_MAX	8
@@ -133,14 +132,6 @@ static int host_main(struct host *h, const char *netns, const char *ring, struct
 	return ret;
 }
 
-static double now_ns(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec * 1e9 + ts.tv_nsec;
-}
-
 /* Returns 0 if all processes exited successfully. */
 static int reap(const pid_t *pid, int hosts)
 {
@@ -174,32 +165,27 @@ static double run_once(char **netns, int hosts, const char *ring, struct start *
 	while (started && __atomic_load_n(&s->ready, __ATOMIC_SEQ_CST) < h.hosts &&
 	       !waitpid(-1, NULL, WNOHANG))
 		usleep(1000);
-	start = now_ns();
+	start = bench_now();
 	__atomic_store_n(&s->go, 1, __ATOMIC_SEQ_CST);
 	if (reap(pid, hosts))
 		return -1;
-	return (now_ns() - start) / (h.hosts * h.count);
-}
-
-static int by_size(const void *a, const void *b)
-{
-	return *(const double *)a < *(const double *)b ? -1 : 1;
+	return (bench_now() - start) / (h.hosts * h.count);
 }
 
 /* Returns the median, or a negative value. */
 static double measure(char **netns, int hosts, const char *ring, struct start *s)
 {
 	unsigned int i, n = bench_opts.repeat > 9 ? 9 : bench_opts.repeat;
-	double t[9];
+	double t[9], median;
 
 	for (i = 0; i < n; i++) {
 		t[i] = run_once(netns, hosts, ring, s);
 		if (t[i] < 0)
 			return -1;
 	}
-	qsort(t, n, sizeof(*t), by_size);
-	printf("%-16s %8.0f  (%.0f to %.0f)", ring, t[n / 2], t[0], t[n - 1]);
-	return t[n / 2];
+	median = bench_median(t, n);
+	printf("%-16s %8.0f  (%.0f to %.0f)", ring, median, t[0], t[n - 1]);
+	return median;
 }
 
 int bench_hosts(void)
@@ -216,9 +202,9 @@ int bench_hosts(void)
 	rings = bench_list(strdupa(bench_opts.ring), ring, RINGS_MAX);
 	if (hosts < 0 || rings < 0)
 		return 1;
-	s = mmap(NULL, sizeof(*s), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (s == MAP_FAILED)
-		return !!bench_fail(errno, "memory");
+	s = bench_share(sizeof(*s));
+	if (!s)
+		return 1;
 	printf("%s per message, %d hosts, each to all\n",
 	       bench_opts.icount ? "instructions" : "nanoseconds", hosts);
 	for (i = 0; i < rings; i++) {

@@ -16,7 +16,7 @@
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "bench.h"
+#include "members.h"
 #include "report.h"
 
 #define SETTLE_SECONDS	2	/* after the last message */
@@ -119,20 +119,13 @@ static int read_usage(int pid, struct usage *u)
 	return err ? bench_fail(-err, "cannot read /proc/%d", pid) : 0;
 }
 
-/* Start a member that reads what is available and then waits forever. */
-static pid_t start_sleeper(void)
+/* A member that reads what is available, and then waits for ever */
+static void read_all(int flags)
 {
-	pid_t pid = fork();
+	struct dmring *r = bench_attach(NULL, flags);
 	struct dmring_msg m;
-	struct dmring *r;
 
-	if (pid)
-		return pid;
-	if (dmring_attach(&r, bench_opts.ring, NULL))
-		_exit(1);
-	for (;;) {
-		if (dmring_wait(r, DMRING_WAIT_READ, 1, -1))
-			_exit(1);
+	while (!dmring_wait(r, DMRING_WAIT_READ, 1, -1)) {
 		while (!dmring_peek(r, &m))
 			;
 		dmring_release(r);
@@ -141,9 +134,8 @@ static pid_t start_sleeper(void)
 
 static int say_something(void)
 {
-	struct dmring *r;
-	int err = dmring_attach(&r, bench_opts.ring, NULL);
-	int i;
+	struct dmring *r = bench_attach(NULL, 0);
+	int i, err = 0;
 
 	for (i = 0; !err && i < 100; i++)
 		err = dmring_send_wait(r, &i, sizeof(i), 1000);
@@ -194,11 +186,7 @@ int bench_idle(void)
 		bench_fail(ESRCH, "cannot find the thread of ring %s", bench_opts.ring);
 		return 1;
 	}
-	sleeper = start_sleeper();
-	if (sleeper < 0) {
-		bench_fail(errno, "fork");
-		return 1;
-	}
+	sleeper = bench_start(read_all, 0);
 	sleep(1);
 	if (!say_something())
 		status = watch(thread);

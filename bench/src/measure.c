@@ -50,13 +50,6 @@ static int find_count(struct bench_case *c)
 	return err;
 }
 
-static int compare(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 static int measure(struct bench_case *c, struct bench_result *r)
 {
 	unsigned int n = bench_opts.repeat > REPEAT_MAX ? REPEAT_MAX : bench_opts.repeat;
@@ -68,9 +61,8 @@ static int measure(struct bench_case *c, struct bench_result *r)
 		err = bench_run(c, &times[i]);
 	if (err)
 		return err;
-	qsort(times, n, sizeof(times[0]), compare);
 	r->c = *c;
-	r->median = times[n / 2];
+	r->median = bench_median(times, n);
 	r->spread = (times[n - 1] - times[0]) / r->median;
 	return 0;
 }

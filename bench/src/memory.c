@@ -13,7 +13,7 @@
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "bench.h"
+#include "members.h"
 #include "report.h"
 
 #define SPARE_FILES	64
@@ -56,20 +56,6 @@ static int allow_files(unsigned int n)
 	return setrlimit(RLIMIT_NOFILE, &l) ? bench_fail(errno, "cannot set RLIMIT_NOFILE") : 0;
 }
 
-static int attach_all(unsigned int n)
-{
-	struct dmring *r;
-	unsigned int i;
-	int err;
-
-	for (i = 0; i < n; i++) {
-		err = dmring_attach(&r, bench_opts.ring, NULL);
-		if (err)
-			return bench_fail(-err, "member %u: %s", i, dmring_why());
-	}
-	return 0;
-}
-
 static int report(const long *before, const long *after)
 {
 	struct json_object *o = json_object_new_object();
@@ -89,10 +75,12 @@ static int report(const long *before, const long *after)
 int bench_memory(void)
 {
 	long before[ARRAY_SIZE(fields)], after[ARRAY_SIZE(fields)];
+	unsigned int i;
 
-	if (allow_files(bench_opts.members + SPARE_FILES) || read_meminfo(before) ||
-	    attach_all(bench_opts.members))
+	if (allow_files(bench_opts.members + SPARE_FILES) || read_meminfo(before))
 		return 1;
+	for (i = 0; i < bench_opts.members; i++)
+		bench_attach(NULL, 0);
 	sleep(1);
 	return read_meminfo(after) ? 1 : report(before, after);
 }

@@ -12,20 +12,15 @@
  *
  * Each sample is the longest request of such a period. A request that fails ends the run.
  */
-#include <errno.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "bench.h"
+#include "members.h"
 #include "report.h"
 
 #define SERVICE		"outage"
@@ -52,43 +47,21 @@ static struct bench_samples samples[KINDS] = {
 	[FAILING] = { "longest request, a host fails" },
 };
 
-static int attach(struct dmring **r, const char *netns, __u32 flags)
-{
-	const struct dmring_opts opts = { .size = sizeof(opts), .flags = flags };
-	int err = bench_enter(netns);
+static char *netns[DMRING_HOSTS_MAX];
 
-	if (err)
-		return err;
-	err = dmring_attach(r, bench_opts.ring, &opts);
-	return err ? bench_fail(-err, "%s: %s", netns, dmring_why()) : 0;
-}
-
-static int serve(const char *netns)
+static void serve(int host)
 {
+	struct dmring *r = bench_attach(netns[host], DMRING_CALLS | DMRING_SEND_ONLY);
+	int err = dmring_offer(r, SERVICE, NULL);
 	struct dmring_msg m;
-	struct dmring *r;
-	int err = attach(&r, netns, DMRING_CALLS | DMRING_SEND_ONLY);
 
-	if (err)
-		return err;
-	err = dmring_offer(r, SERVICE, NULL);
 	while (!err) {
 		err = dmring_wait(r, DMRING_WAIT_READ, 1, -1);
 		while (!err && !dmring_peek(r, &m))
 			err = dmring_reply(r, m.ref, m.data, m.len);
 		err = err ?: dmring_release(r);
 	}
-	return bench_fail(-err, "server: %s", dmring_why());
-}
-
-static int start_server(const char *netns)
-{
-	pid_t pid = fork();
-
-	if (pid)
-		return pid < 0 ? bench_fail(errno, "fork") : 0;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	exit(!!serve(netns));
+	bench_fail(-err, "server: %s", dmring_why());
 }
 
 static int take_events(struct client *c)
@@ -150,7 +123,7 @@ static int end_period(struct client *c, struct bench_samples *s)
 
 	while (!err && bench_now() < end)
 		err = ask(c);
-	s->ns[s->n++] = c->longest;
+	bench_sample(s, c->longest);
 	c->longest = 0;
 	return err;
 }
@@ -184,38 +157,20 @@ static int report(void)
 	return bench_write_json(bench_opts.json, all);
 }
 
-static int prepare(struct client *c, char **netns)
-{
-	int i, err;
-
-	for (i = 0; i < KINDS; i++) {
-		samples[i].ns = calloc(bench_opts.departures, sizeof(*samples[i].ns));
-		if (!samples[i].ns)
-			return bench_fail(ENOMEM, "samples");
-	}
-	err = start_server(netns[1]) ?:
-	      attach(&c->caller, netns[0], DMRING_CALLS | DMRING_SEND_ONLY) ?:
-	      attach(&c->watcher, netns[0], DMRING_EVENTS) ?:
-	      bench_enter(bench_opts.bridge);
-	if (err)
-		return err;
-	c->bridge = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (c->bridge < 0)
-		return bench_fail(errno, "socket");
-	alarm(PATIENCE_SECONDS);
-	err = bench_probe(c->caller, SERVICE);
-	return err ? bench_fail(-err, "first request: %s", dmring_why()) : 0;
-}
-
 int bench_outage(void)
 {
-	char *netns[DMRING_HOSTS_MAX];
 	struct client c = {};
+	int err;
 
-	if (!bench_opts.netns || !bench_opts.bridge)
-		return !!bench_fail(EINVAL, "\"outage\" needs -H and -S: network namespaces");
-	c.hosts = bench_list(strdupa(bench_opts.netns), netns, DMRING_HOSTS_MAX);
-	if (c.hosts < 3)
-		return !!bench_fail(EINVAL, "\"outage\" needs three hosts");
-	return prepare(&c, netns) || rounds(&c) || report();
+	c.hosts = bench_bridged_hosts(netns, DMRING_HOSTS_MAX, &c.bridge);
+	if (c.hosts < 0 || bench_samples_alloc(samples, KINDS, bench_opts.departures))
+		return 1;
+	bench_start(serve, 1);
+	c.caller = bench_attach(netns[0], DMRING_CALLS | DMRING_SEND_ONLY);
+	c.watcher = bench_attach(netns[0], DMRING_EVENTS);
+	alarm(PATIENCE_SECONDS);
+	err = bench_probe(c.caller, SERVICE);
+	if (err)
+		return !!bench_fail(-err, "first request: %s", dmring_why());
+	return rounds(&c) || report();
 }

@@ -2,6 +2,7 @@
 /* Output of results as tables and JSON */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -189,6 +190,29 @@ int bench_write_json(const char *path, struct json_object *obj)
 		err = bench_fail(EIO, "%s: %s", path, json_util_get_last_err());
 	json_object_put(obj);
 	return err;
+}
+
+int bench_samples_alloc(struct bench_samples *sets, int count, size_t most)
+{
+	while (count--) {
+		sets[count].ns = calloc(most, sizeof(*sets->ns));
+		if (!sets[count].ns)
+			return bench_fail(ENOMEM, "samples");
+	}
+	return 0;
+}
+
+static int by_time(const void *a, const void *b)
+{
+	double x = *(const double *)a, y = *(const double *)b;
+
+	return (x > y) - (x < y);
+}
+
+double bench_median(double *times, unsigned int n)
+{
+	qsort(times, n, sizeof(*times), by_time);
+	return times[n / 2];
 }
 
 static int by_size(const void *a, const void *b)

@@ -44,12 +44,23 @@ struct bench_samples {
 	unsigned int n;
 };
 
+/* Allocate space for @most samples in each of @count sets. Returns 0 or -errno. */
+int bench_samples_alloc(struct bench_samples *sets, int count, size_t most);
+
+static inline void bench_sample(struct bench_samples *s, __u64 ns)
+{
+	s->ns[s->n++] = ns;
+}
+
 /* Sort the samples and return the @p-th percentile (ns), or 0 if there are none. */
 __u64 bench_percentile(struct bench_samples *s, unsigned int p);
 
 /* The same in two steps, with a resolution of 0.1 % */
 void bench_sort(struct bench_samples *s);
 __u64 bench_permille(const struct bench_samples *s, unsigned int p);
+
+/* Sort @n times and return the median. */
+double bench_median(double *times, unsigned int n);
 
 struct json_object;
 /* Name, start event and percentiles. The caller owns the object. */

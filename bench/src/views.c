@@ -19,23 +19,17 @@
  * The receivers check that no message from a remaining host is lost.
  */
 #include <errno.h>
-#include <sched.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "bench.h"
 #include "coordinator.h"
+#include "members.h"
 #include "report.h"
 
 #define HOSTS_MAX	64
@@ -44,13 +38,12 @@
 #define PAUSE_US	125
 #define SETTLE_US	200000		/* until messages flow */
 #define REACH_US	1500000		/* until a host is reachable; ARP takes a second */
-#define PATIENCE_NS	20000000000ULL
 
 /* Written by the host's receiver, except for the first value of @closed */
 struct seen {
-	__u32 ready;
-	__u32 closed;		/* all links of the current view are up */
-	__u32 view;		/* the latest view in which a message arrived */
+	__u64 ready;
+	__u64 closed;		/* all links of the current view are up */
+	__u64 view;		/* the latest view in which a message arrived */
 	__u64 missed;		/* when a neighbour was reported as down, or 0 */
 	__u64 pause;		/* longest gap during the change to that view */
 	__u64 before;		/* longest gap since the previous change */
@@ -59,31 +52,8 @@ struct seen {
 
 static struct seen *seen;
 static __u64 *changing;		/* start of the change in progress, or 0; shared */
+static char *netns[HOSTS_MAX];
 static int hosts;
-
-static __u64 get(const __u64 *at)
-{
-	return __atomic_load_n(at, __ATOMIC_ACQUIRE);
-}
-
-static void put(__u64 *at, __u64 value)
-{
-	__atomic_store_n(at, value, __ATOMIC_RELEASE);
-}
-
-static void set_flag(__u32 *at, __u32 value)
-{
-	__atomic_store_n(at, value, __ATOMIC_RELEASE);
-}
-
-static bool wait_for_value(const __u32 *at, __u32 value)
-{
-	__u64 end = bench_now() + PATIENCE_NS;
-
-	while (__atomic_load_n(at, __ATOMIC_ACQUIRE) != value && bench_now() < end)
-		usleep(500);
-	return __atomic_load_n(at, __ATOMIC_ACQUIRE) == value;
-}
 
 /*
  * Members
@@ -98,19 +68,6 @@ struct receiver {
 	__u64 next[HOSTS_MAX];	/* next sequence number from each host */
 };
 
-static struct dmring *join(const char *netns, __u32 flags)
-{
-	struct dmring_opts o = { .size = sizeof(o), .flags = flags };
-	struct dmring *r;
-	int err = bench_enter(netns);
-
-	if (!err)
-		err = dmring_attach(&r, bench_opts.ring, &o);
-	if (err)
-		exit(!!bench_fail(-err, "%s", dmring_why()));
-	return r;
-}
-
 static void take_event(struct receiver *c, const struct dmring_msg *m)
 {
 	struct dmring_ev ev;
@@ -121,9 +78,9 @@ static void take_event(struct receiver *c, const struct dmring_msg *m)
 	else if (ev.what == DMRING_EV_VIEW)
 		c->next_view = ev.arg;
 	if (ev.what == DMRING_EV_VIEW || ev.what == DMRING_EV_BROKEN)
-		set_flag(&c->s->closed, 0);
+		put(&c->s->closed, 0);
 	else if (ev.what == DMRING_EV_CLOSED)
-		set_flag(&c->s->closed, 1);
+		put(&c->s->closed, 1);
 }
 
 static void take_message(struct receiver *c, const struct dmring_msg *m)
@@ -144,19 +101,19 @@ static void take_message(struct receiver *c, const struct dmring_msg *m)
 		return;
 	put(&c->s->pause, c->longest[true]);
 	put(&c->s->before, c->longest[false]);
-	set_flag(&c->s->view, c->next_view);
+	put(&c->s->view, c->next_view);
 	c->next_view = 0;
 	c->changed = from;
 	memset(c->longest, 0, sizeof(c->longest));
 }
 
-static void receive(const char *netns, int host)
+static void receive(int host)
 {
-	struct dmring *r = join(netns, DMRING_EVENTS);
+	struct dmring *r = bench_attach(netns[host], DMRING_EVENTS);
 	struct receiver c = { .s = &seen[host] };
 	struct dmring_msg m;
 
-	set_flag(&c.s->ready, 1);
+	put(&c.s->ready, 1);
 	while (!dmring_wait(r, DMRING_WAIT_READ, 1, -1)) {
 		while (!dmring_peek(r, &m)) {
 			if (m.type == DMRING_REC_EVENT)
@@ -168,9 +125,9 @@ static void receive(const char *netns, int host)
 	}
 }
 
-static void talk(const char *netns, int host)
+static void talk(int host)
 {
-	struct dmring *r = join(netns, DMRING_SEND_ONLY | DMRING_UNWILLING);
+	struct dmring *r = bench_attach(netns[host], DMRING_SEND_ONLY | DMRING_UNWILLING);
 	const struct timespec pace = { .tv_nsec = hosts * hosts * PAUSE_US * 1000 };
 	__u64 data[SIZE / sizeof(__u64)] = { host };
 
@@ -178,15 +135,6 @@ static void talk(const char *netns, int host)
 		data[1]++;
 		nanosleep(&pace, NULL);
 	}
-}
-
-static void start(void (*fn)(const char *netns, int host), const char *netns, int host)
-{
-	if (fork())
-		return;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	fn(netns, host);
-	exit(1);
 }
 
 /*
@@ -212,20 +160,6 @@ static struct bench_samples samples[KINDS] = {
 	[COMES + OWN] = { "  coordinator's own time" },
 };
 
-static void sample(int kind, __u64 ns)
-{
-	samples[kind].ns[samples[kind].n++] = ns;
-}
-
-static bool wait_for(const __u64 *at)
-{
-	__u64 end = bench_now() + PATIENCE_NS;
-
-	while (!get(at) && bench_now() < end)
-		usleep(500);
-	return get(at);
-}
-
 /* Disconnect the last host. Its neighbours are host N - 1 and host 1. */
 static int silence(int sock)
 {
@@ -238,11 +172,11 @@ static int silence(int sock)
 	err = bench_set_port(sock, hosts, false);
 	if (err)
 		return err;
-	if (!wait_for(&seen[0].missed) || !wait_for(&seen[hosts - 2].missed))
+	if (!bench_await_any(&seen[0].missed) || !bench_await_any(&seen[hosts - 2].missed))
 		return bench_fail(0, "no neighbour detected the loss of host %d", hosts);
-	sample(MISSED, get(&seen[0].missed) - from);
+	bench_sample(&samples[MISSED], get(&seen[0].missed) - from);
 	if (hosts > 2)
-		sample(MISSED, get(&seen[hosts - 2].missed) - from);
+		bench_sample(&samples[MISSED], get(&seen[hosts - 2].missed) - from);
 	return 0;
 }
 
@@ -253,12 +187,12 @@ static int wait_resumed(int kind, __u32 view, __u64 own)
 	int i;
 
 	for (i = 0; i < hosts - 1; i++) {
-		if (!wait_for_value(&seen[i].view, view))
+		if (!bench_await(&seen[i].view, view))
 			return bench_fail(0, "host %d did not resume in view %u", i + 1, view);
 		pause = get(&seen[i].pause);
-		sample(kind + PAUSE, pause);
-		sample(kind + APART, pause > own ? pause - own : 0);
-		sample(kind + BEFORE, get(&seen[i].before));
+		bench_sample(&samples[kind + PAUSE], pause);
+		bench_sample(&samples[kind + APART], pause > own ? pause - own : 0);
+		bench_sample(&samples[kind + BEFORE], get(&seen[i].before));
 		if (get(&seen[i].faults))
 			return bench_fail(0, "messages are missing on host %d", i + 1);
 	}
@@ -278,8 +212,8 @@ static int change(struct coordinator *c, int kind, __u32 view, bool comes)
 	put(changing, 0);
 	if (err)
 		return err;
-	sample(kind + ALL, t.end - t.begin);
-	sample(kind + OWN, t.own);
+	bench_sample(&samples[kind + ALL], t.end - t.begin);
+	bench_sample(&samples[kind + OWN], t.own);
 	return 0;
 }
 
@@ -288,7 +222,7 @@ static int whole(void)
 	int i;
 
 	for (i = 0; i < hosts; i++)
-		if (!wait_for_value(&seen[i].closed, 1))
+		if (!bench_await(&seen[i].closed, 1))
 			return bench_fail(0, "host %d did not see the ring close", i + 1);
 	return 0;
 }
@@ -333,66 +267,37 @@ static int report(void)
 	return bench_write_json(bench_opts.json, all);
 }
 
-static int members_start(char **netns)
+static int members_start(void)
 {
 	int i;
 
 	for (i = 0; i < hosts; i++)
-		start(receive, netns[i], i);
+		bench_start(receive, i);
 	for (i = 0; i < hosts; i++) {
-		if (!wait_for_value(&seen[i].ready, 1))
+		if (!bench_await(&seen[i].ready, 1))
 			return bench_fail(0, "the receiver in %s did not attach", netns[i]);
 		/* the ring is already closed; the receiver only sees later changes */
-		set_flag(&seen[i].closed, 1);
+		put(&seen[i].closed, 1);
 	}
 	for (i = 0; i < hosts; i++)
-		start(talk, netns[i], i);
-	return 0;
-}
-
-static int memory(void)
-{
-	int i;
-
-	seen = mmap(NULL, HOSTS_MAX * sizeof(*seen) + sizeof(*changing), PROT_READ | PROT_WRITE,
-		    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (seen == MAP_FAILED)
-		return bench_fail(errno, "memory");
-	changing = (__u64 *)(seen + HOSTS_MAX);
-	for (i = 0; i < KINDS; i++) {
-		samples[i].ns = calloc(bench_opts.departures * hosts, sizeof(*samples[i].ns));
-		if (!samples[i].ns)
-			return bench_fail(ENOMEM, "memory");
-	}
+		bench_start(talk, i);
 	return 0;
 }
 
 int bench_views(void)
 {
 	struct coordinator *c;
-	char *netns[HOSTS_MAX];
-	int sock, err;
+	int sock;
 
-	if (!bench_opts.netns || !bench_opts.bridge)
-		return !!bench_fail(EINVAL, "\"views\" needs -H and -S: network namespaces");
-	hosts = bench_list(strdupa(bench_opts.netns), netns, HOSTS_MAX);
-	if (hosts < 3)
-		return !!bench_fail(EINVAL, "\"views\" needs three hosts");
-	err = memory();
-	if (!err)
-		err = members_start(netns);
-	if (!err)
-		err = bench_enter(bench_opts.bridge);
-	if (err)
+	hosts = bench_bridged_hosts(netns, HOSTS_MAX, &sock);
+	seen = bench_share(HOSTS_MAX * sizeof(*seen));
+	changing = bench_share(sizeof(*changing));
+	if (hosts < 0 || !seen || !changing ||
+	    bench_samples_alloc(samples, KINDS, bench_opts.departures * hosts) || members_start())
 		return 1;
-	sock = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (sock < 0)
-		return !!bench_fail(errno, "socket");
 	c = coordinator_new(netns, hosts, bench_opts.ring);
-	err = c ? rounds(c, sock) : -ENOMEM;
-	if (!err)
-		err = report();
-	if (c && !err)
-		coordinator_end(c);
-	return !!err;
+	if (!c || rounds(c, sock) || report())
+		return 1;
+	coordinator_end(c);
+	return 0;
 }

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Background processes for the benchmarks that time an event. They are members of the ring, and
+ * report what they observe through shared memory (bench_share()).
+ */
+#ifndef BENCH_MEMBERS_H
+#define BENCH_MEMBERS_H
+
+#include <sys/types.h>
+
+#include "ends.h"
+
+#define BENCH_PATIENCE_NS	20000000000ULL
+
+static inline __u64 get(const __u64 *at)
+{
+	return __atomic_load_n(at, __ATOMIC_ACQUIRE);
+}
+
+/* The release pairs with the acquire in get(). */
+static inline void put(__u64 *at, __u64 value)
+{
+	__atomic_store_n(at, value, __ATOMIC_RELEASE);
+}
+
+/* Run @fn in a new process, which ends with this one. Exits if it cannot be created. */
+pid_t bench_start(void (*fn)(int arg), int arg);
+
+/* Enter @netns, unless it is NULL, and attach to the ring of bench_opts. Exits on failure. */
+struct dmring *bench_attach(const char *netns, __u32 flags);
+
+/* Poll until *@at is @value, or until it is not 0. They return false after BENCH_PATIENCE_NS. */
+bool bench_await(const __u64 *at, __u64 value);
+bool bench_await_any(const __u64 *at);
+
+/*
+ * Split the option -H into at least three namespaces, and enter the namespace of their bridge.
+ * *@sock is then a socket for bench_set_port(). Returns the number of hosts, or -errno.
+ */
+int bench_bridged_hosts(char **netns, int most, int *sock);
+
+#endif /* BENCH_MEMBERS_H */
