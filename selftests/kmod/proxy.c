@@ -259,7 +259,7 @@ TEST_F(proxy, each_term_is_traced)
 	if (!rig_file_has("/proc/filesystems", "tracefs"))
 		SKIP(return, "this kernel has no tracefs");
 	ASSERT_TRUE(!mount("tracefs", TRACING, "tracefs", 0, NULL) || errno == EBUSY);
-	/* recording process names would trace the scheduler: see net/call-departures.h */
+	/* recording process names would trace the scheduler: see net/workload/departures.c */
 	ASSERT_TRUE(rig_write_file(TRACING "trace_options", "norecord-cmd"));
 	ASSERT_TRUE(rig_write_file(TERMS, "1"));
 	EXPECT_EQ(0, rig_elect(name, 2, NULL));

@@ -198,7 +198,7 @@ def attach_args(ring):
 
 
 def test_monitor_rejects_other_requests():
-    """Sends what a compromised ringapp might; see base/monitor-msg.h."""
+    """Sends what a compromised ringapp might; see monitor/internal.h."""
     attach, dump, _, connect, unlink, start, kill = range(7)
     sh("ringctl ring add other")
     manager = Process("ringapp r -- sleep 999")
