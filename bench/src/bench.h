@@ -27,7 +27,6 @@
 
 #define BENCH_RECEIVERS_MAX	64
 #define BENCH_SIZE_MAX		65536
-#define BENCH_SIZE_MIN		16	/* two sequence numbers */
 #define BENCH_SENDER		(-1)	/* bench_end.who of a sender */
 
 enum bench_shape {

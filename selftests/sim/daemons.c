@@ -303,11 +303,6 @@ void daemon_start(struct world *w, u16 no)
 	d->run_at = w->now;
 }
 
-void daemon_stop(struct world *w, u16 no)
-{
-	w->daemons->of[no].up = false;
-}
-
 void daemon_reload(struct world *w, u16 no)
 {
 	struct daemon *d = &w->daemons->of[no];
