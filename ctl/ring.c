@@ -15,7 +15,7 @@
 #include "common/cli/args.h"
 #include "common/cli/retry.h"
 #include "common/cli/verb.h"
-#include "common/client/stall-notice.h"
+#include "common/client/attach.h"
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"

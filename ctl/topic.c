@@ -20,7 +20,7 @@
 #include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/util/stdout.h"
-#include "msg/topic-text.h"
+#include "msg/msg.h"
 
 #define FIRST_ROWS	64
 

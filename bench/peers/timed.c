@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "../src/ends.h"
-#include "timed.h"
+#include "cell.h"
 
 #define TIMEOUT_SECONDS	60	/* seconds of delay until a round counts as hung */
 #define GROWTH		8	/* maximum factor between two rounds */

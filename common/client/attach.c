@@ -15,7 +15,6 @@
 #include "common/util/log.h"
 #include "common/util/signals.h"
 #include "attach.h"
-#include "stall-notice.h"
 
 #define OUT_SIZE	(256U << 10)	/* output space: holds several maximum-size requests */
 

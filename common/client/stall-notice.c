@@ -9,7 +9,7 @@
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"
-#include "stall-notice.h"
+#include "attach.h"
 
 #define DELAY_NS	2000000000LL
 

@@ -16,10 +16,9 @@
 #include "common/cli/args.h"
 #include "common/cli/verb.h"
 #include "common/client/attach.h"
-#include "common/client/stall-notice.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
-#include "lines.h"
+#include "msg.h"
 
 #define TIMEOUT_NS	10000000000LL	/* default */
 #define RETRY_NS	5000000		/* delay before a retry */

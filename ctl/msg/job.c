@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "common/util/log.h"
-#include "job.h"
+#include "msg.h"
 
 static void close_fd(int *fd)
 {

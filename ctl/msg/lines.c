@@ -13,11 +13,11 @@
 
 #include <dmring.h>
 
-#include "common/client/stall-notice.h"
+#include "common/client/attach.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
-#include "lines.h"
+#include "msg.h"
 
 #define CHUNK		(64U << 10)
 #define BUF_SIZE	(DMRING_MSG_MAX + CHUNK)

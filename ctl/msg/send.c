@@ -14,10 +14,8 @@
 #include "common/cli/args.h"
 #include "common/cli/verb.h"
 #include "common/client/attach.h"
-#include "common/client/stall-notice.h"
 #include "common/util/signals.h"
-#include "lines.h"
-#include "topic-text.h"
+#include "msg.h"
 
 #define DOORBELL	64	/* generated messages per dmring_submit() */
 #define NOT_GIVEN	UINT64_MAX

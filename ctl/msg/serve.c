@@ -23,9 +23,8 @@
 #include "common/cli/args.h"
 #include "common/cli/verb.h"
 #include "common/client/attach.h"
-#include "common/client/stall-notice.h"
 #include "common/util/signals.h"
-#include "job.h"
+#include "msg.h"
 
 #define NS_PER_MS	1000000LL
 #define GRACE_NS	(2000 * NS_PER_MS)	/* grace period for commands without a deadline */

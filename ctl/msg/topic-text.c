@@ -7,7 +7,7 @@
 
 #include "common/cli/args.h"
 #include "common/util/utf8.h"
-#include "topic-text.h"
+#include "msg.h"
 
 int topic_check(const struct args *w, const char *topic, bool prefix)
 {

@@ -34,7 +34,7 @@
 #include "common/util/trusted-path.h"
 #include "common/util/utf8.h"
 #include "ctl/ringctl.h"
-#include "ctl/msg/lines.h"
+#include "ctl/msg/msg.h"
 #include "services/tables/lib/ring/link.h"
 #include "fuzz.h"
 #include "mock-names.h"

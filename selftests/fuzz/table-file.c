@@ -16,7 +16,7 @@
  */
 #include <sqlite3.h>
 
-#include "services/tables/cli/sqlite.h"
+#include "services/tables/cli/verbs.h"
 #include "services/tables/lib/keeper/disk.h"
 #include "table-invariants.h"
 

@@ -11,7 +11,7 @@
 #include <linux/genetlink.h>
 
 #include "family.h"
-#include "fault.h"
+#include "run.h"
 #include "hosts.h"
 
 #define POLICIES	64

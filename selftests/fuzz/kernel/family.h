@@ -39,7 +39,7 @@ const struct command *family_command(unsigned int cmd);
 void family_request(struct rig_req *r, unsigned int cmd, bool dump, const char *ring);
 /* Sends as the current user. Returns 0 or -errno; -ECOMM if the reply was lost. */
 int family_send(struct rig_req *r, unsigned int host, family_reply_fn fn, void *arg);
-/* The same under the plan of fault.h */
+/* The same under the plan of fault.c */
 int family_send_injected(struct rig_req *r, unsigned int host, family_reply_fn fn, void *arg);
 /* Closes the sockets that are kept for @host. */
 void family_close(unsigned int host);

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "selftests/lib/rig.h"
-#include "fault.h"
+#include "run.h"
 #include "program.h"
 
 #define KNOB(file)	"/sys/kernel/debug/" file

@@ -17,9 +17,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fault.h"
-#include "kcov.h"
-#include "mutate.h"
 #include "run.h"
 #include "steps.h"
 

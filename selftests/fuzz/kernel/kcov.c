@@ -19,7 +19,7 @@
 #include <linux/kcov.h>
 
 #include "selftests/lib/rig.h"
-#include "kcov.h"
+#include "run.h"
 
 #define TRACE_WORDS	(1UL << 19)
 #define COUNTERS	(1U << 15)	/* several times the module's basic blocks */

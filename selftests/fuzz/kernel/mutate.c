@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "selftests/lib/random.h"
-#include "mutate.h"
 #include "run.h"
 #include "steps.h"
 

@@ -12,7 +12,6 @@
 #include <unistd.h>
 #include <kselftest.h>
 
-#include "fault.h"
 #include "run.h"
 
 static char *read_file(const char *path)

@@ -7,7 +7,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fault.h"
 #include "run.h"
 #include "steps.h"
 

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /* The interpreter of programs. It must run as root, in a guest with the module loaded. */
-#ifndef FUZZ_KERNEL_RUN_H
-#define FUZZ_KERNEL_RUN_H
+#ifndef SELFTESTS_FUZZ_KERNEL_RUN_H
+#define SELFTESTS_FUZZ_KERNEL_RUN_H
 
+#include <errno.h>
 #include <stdbool.h>
+#include <stdio.h>
+#include <sys/types.h>
 
 #include "program.h"
 
@@ -18,4 +21,53 @@ bool run_program(const struct program *p);
 /* Removes all that programs have created. */
 void run_reset(void);
 
-#endif /* FUZZ_KERNEL_RUN_H */
+/*
+ * fault.c: Fault injection into allocations and user copies, through /proc/PID/fail-nth
+ */
+
+/* Enables injection into all kinds of allocations until exit. False if the kernel has none. */
+bool fault_init(void);
+/* Selects the task whose operations fail. 0 selects none, and plans then have no effect. */
+void fault_target(pid_t pid);
+
+/*
+ * Plans that the @nth operation inside INJECTED() fails, counted over all calls; 0 for none.
+ * With @twice the next slab allocation fails too, which defeats the fallback of kvmalloc().
+ */
+void fault_plan(unsigned int nth, bool twice);
+/* Ends the plan. Returns true if the failure happened. */
+bool fault_finish(void);
+
+/* The plan applies between these calls. They nest. */
+void fault_begin(void);
+void fault_end(void);
+
+/* Makes a system call under the plan. Returns its result or -errno. */
+#define INJECTED(call) ({				\
+	long __ret;					\
+							\
+	fault_begin();					\
+	__ret = (long)(call);				\
+	__ret = __ret == -1 ? -errno : __ret;		\
+	fault_end();					\
+	__ret;						\
+})
+
+/*
+ * kcov.c: The module's coverage from KCOV, as counters for libFuzzer
+ */
+
+/* Starts tracing. It forks, and returns only in the child. New addresses are appended to @log. */
+void kcov_start(FILE *log);
+/* Passes everything that was traced since the last call to libFuzzer. */
+void kcov_collect(void);
+
+/*
+ * mutate.c: Random changes of programs. They need the netlink policy, so call run_init() first.
+ */
+
+void mutate_program(struct program *p, uint64_t seed);
+/* Inserts a part of @other into @p. */
+void mutate_splice(struct program *p, const struct program *other, uint64_t seed);
+
+#endif /* SELFTESTS_FUZZ_KERNEL_RUN_H */

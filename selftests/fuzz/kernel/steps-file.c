@@ -10,7 +10,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "fault.h"
+#include "run.h"
 #include "steps.h"
 
 #define BAD_ADDRESS	((void *)4096)

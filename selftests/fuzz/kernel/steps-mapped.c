@@ -6,7 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "fault.h"
+#include "run.h"
 #include "steps.h"
 
 #define AREA(name)	((int)(DMRING_MAP_##name >> DMRING_MAP_SHIFT))

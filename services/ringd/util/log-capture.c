@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "common/util/log.h"
-#include "log-capture.h"
+#include "util.h"
 
 static FILE *copy;
 static char *text;

@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "common/proto/table-lock.h"
-#include "changes.h"
+#include "verbs.h"
 
 struct reading {
 	enum changes_view view;

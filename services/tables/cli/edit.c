@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/proto/table-json.h"
-#include "changes.h"
+#include "verbs.h"
 
 #define SUFFIX	".json"
 

@@ -19,7 +19,7 @@
 #include "common/fence/fence.h"
 #include "common/util/log.h"
 #include "common/util/spawn.h"
-#include "guard.h"
+#include "verbs.h"
 
 #define HINT	"; run as root, or use the option \"unconfined\""
 

@@ -8,7 +8,7 @@
 #include "common/proto/table-lock.h"
 #include "common/util/stdout.h"
 #include "common/util/textfile.h"
-#include "changes.h"
+#include "verbs.h"
 
 static void keep_prefix(const struct table_cmd *c, struct entries *list)
 {

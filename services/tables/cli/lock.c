@@ -26,7 +26,6 @@
 
 #include "common/proto/table-lock.h"
 #include "common/util/spawn.h"
-#include "guard.h"
 #include "verbs.h"
 
 #define TOKEN_ENV	"DMRING_FENCE"

@@ -17,7 +17,6 @@
 
 #include "common/client/attach.h"
 #include "common/util/signals.h"
-#include "sqlite.h"
 #include "verbs.h"
 
 #define LAST_SYNC_MS	2000

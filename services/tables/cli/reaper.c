@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "common/util/log.h"
-#include "guard.h"
+#include "verbs.h"
 
 #define CHILDREN	"/proc/thread-self/children"
 #define BATCH		1024

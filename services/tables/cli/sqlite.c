@@ -17,7 +17,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "sqlite.h"
+#include "verbs.h"
 
 #define APPLICATION	"1684894818"	/* "dmtb" */
 #define FORMAT		"1"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl table: reading a keeper's file or a backup, of any format */
-#include "sqlite.h"
 #include "verbs.h"
 
 static int read_sqlite(const struct table_cmd *c, dmring_stored_fn *fn, void *arg, __u64 *version)

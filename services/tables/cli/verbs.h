@@ -5,11 +5,15 @@
 #ifndef TABLES_CLI_VERBS_H
 #define TABLES_CLI_VERBS_H
 
+#include <signal.h>
+#include <stdbool.h>
+
 #include <dmring_table.h>
 
 #include "common/cli/verb.h"
 #include "common/health/table-census.h"
 #include "common/proto/json-parse.h"
+#include "common/proto/table-json.h"
 
 #define TABLE_TIMEOUT_NS	30000000000LL
 
@@ -138,5 +142,108 @@ int table_keep(struct table_cmd *c);
 
 /* up.c: runs the keepers of the file @path until it is stopped or none is left. */
 int table_up(const char *path);
+
+/*
+ * changes.c: ringctl table: lists of changes, and committing them
+ *
+ * A change is a struct dmring_entry. A NULL value means deletion, and the version is the condition.
+ */
+
+/*
+ * A change is never a lease, so the field for a lease's owner holds its time to live in ms, or 0.
+ */
+#define CHANGE_TTL(e)	((e)->owner)
+
+enum changes_view {
+	CHANGES_VALUES,		/* the entries with their CHANGE_TTL(), except locks */
+	CHANGES_DELETIONS,	/* a deletion of each entry */
+};
+
+/* Appends the entries with c->prefix to @list, in key order. Returns the exit status. */
+int changes_read(const struct table_cmd *c, enum changes_view view, struct entries *list);
+
+/*
+ * Appends what turns @old into @new, which are sorted, to @changes. Each change is conditional on
+ * the key's version in @old. Returns the number of deletions.
+ */
+size_t changes_find(const struct entries *old, const struct entries *new, struct entries *changes);
+
+/* Commits the changes in one transaction. The results are those of dmring_table_commit(). */
+__s64 changes_commit(const struct table_cmd *c, const struct dmring_entry *change, size_t count);
+
+/*
+ * Commits without conditions, in as few transactions as the ring allows. Returns the exit status.
+ */
+int changes_commit_in_parts(const struct table_cmd *c, struct entries *changes);
+
+/*
+ * guard.c: Process control for "ringctl table lock": the guard that enforces the deadline, and the
+ * reaper
+ */
+
+/**
+ * struct guard_opts - what a guard runs
+ * @command: the command and its arguments
+ * @unconfined: use no PID namespace; the guard's death then kills only the command itself
+ * @mask: the command's signal mask
+ * @signals: the signals that the caller has blocked; all but SIGCHLD are forwarded to the command
+ */
+struct guard_opts {
+	char **command;
+	bool unconfined;
+	sigset_t mask;
+	sigset_t signals;
+};
+
+/*
+ * Runs the guard in a new child process. It reads deadlines from the socket @fd, the first one
+ * before it starts the command. Each is a __u64 as in fence_set_deadline(). Returns the exit
+ * status.
+ */
+int guard_run(const struct guard_opts *opts, int fd);
+
+/* The exit status that a shell reports for the result @status of waitpid() */
+int guard_exit_status(int status);
+
+/* Makes this process adopt orphaned descendants. Returns an enum exit_status. */
+int reaper_start(void);
+
+/* Kills all descendants, except children from before reaper_start(), and waits until they end. */
+void reaper_kill_all(void);
+
+/*
+ * sqlite.c: Reading a keeper's file of format 1, an SQLite database;
+ * see Documentation/internals/table-protocol.rst
+ *
+ * Functions return 0, or a negative errno with a message in @why. -EBADMSG means a damaged file.
+ */
+
+/**
+ * struct table_file - a database; the caller sets @path and @name and zeroes the rest
+ * @path: path of the file
+ * @name: name of the table
+ * @stored: the file's contents; right after opening, its next() reads the entries
+ * @lock: descriptor that holds a writer's exclusive lock, or -1
+ * @db: the SQLite connection
+ * @rows: statement that reads the entries
+ * @sum: sum of the checksums of all stored entries
+ * @why: the last error message
+ */
+struct table_file {
+	const char *path;
+	const char *name;
+	struct dmring_table_kept stored;
+	int lock;
+	struct sqlite3 *db;
+	struct sqlite3_stmt *rows;
+	__u64 sum;
+	char why[256];
+};
+
+bool table_file_is_sqlite(const char *path);
+
+/* With @write, the file is locked. Call table_file_close() even after a failure. */
+int table_file_open(struct table_file *f, bool write);
+void table_file_close(struct table_file *f);
 
 #endif /* TABLES_CLI_VERBS_H */

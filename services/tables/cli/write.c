@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/util/stdout.h"
-#include "changes.h"
+#include "verbs.h"
 
 static const char *describe_failed_condition(__u64 version)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Every operation of the module, in each state in which it allocates or copies differently */
-#include "cases.h"
+#include "sweep.h"
 
 #define NETWORK		"ring scope=1;"
 #define PEER		NETWORK "netlink cmd=PEER_ADD @PEER_NODE=2 @PEER_ADDR=1;"

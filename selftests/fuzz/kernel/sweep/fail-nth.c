@@ -19,10 +19,8 @@
 #include <unistd.h>
 #include <kselftest.h>
 
-#include "cases.h"
-#include "fault.h"
+#include "sweep.h"
 #include "run.h"
-#include "snapshot.h"
 #include "steps.h"
 
 #define NTH_MAX		5000

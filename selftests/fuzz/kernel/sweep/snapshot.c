@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "snapshot.h"
+#include "sweep.h"
 #include "steps.h"
 
 #define OF(object, attr)	{ DMRING_A_##object, DMRING_A_##object##_##attr, 0 }

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The cases of the fail-nth sweep */
-#ifndef FUZZ_KERNEL_CASES_H
-#define FUZZ_KERNEL_CASES_H
+/* The parts of the test of failure paths */
+#ifndef SELFTESTS_FUZZ_KERNEL_SWEEP_SWEEP_H
+#define SELFTESTS_FUZZ_KERNEL_SWEEP_SWEEP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/*
+ * cases.c: The cases of the fail-nth sweep
+ */
 
 #define CASE_REPEATS	(1U << 0)	/* all attempts share one set-up, which is faster */
 #define CASE_KVMALLOC	(1U << 1)	/* also try two failures in a row; see fault_plan() */
@@ -30,4 +37,26 @@ struct sweep_case {
 
 extern const struct sweep_case sweep_cases[];	/* ends with a NULL name */
 
-#endif /* FUZZ_KERNEL_CASES_H */
+/*
+ * snapshot.c: The state of a host's rings, from all netlink dumps
+ */
+
+#define SNAPSHOT_VALUES	4096
+
+/* It omits the attributes that change by themselves, such as durations and link states. */
+struct snapshot {
+	unsigned int count;
+	struct snapshot_value {
+		uint16_t object;
+		uint16_t attr;
+		uint16_t inner;		/* in a nest, or 0 */
+		uint64_t value;		/* a number, or a hash of anything longer */
+	} values[SNAPSHOT_VALUES];
+};
+
+void snapshot_take(struct snapshot *s, unsigned int host);
+void snapshot_ignore_member_memory(struct snapshot *s);
+/* Returns a description of the first difference, valid until the next call; or NULL. */
+const char *snapshot_compare(const struct snapshot *before, const struct snapshot *after);
+
+#endif /* SELFTESTS_FUZZ_KERNEL_SWEEP_SWEEP_H */

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The event loop of ringd's only thread */
-#ifndef RINGD_UTIL_LOOP_H
-#define RINGD_UTIL_LOOP_H
+/* Utilities of ringd */
+#ifndef RINGD_UTIL_UTIL_H
+#define RINGD_UTIL_UTIL_H
 
 #include <linux/types.h>
+
+/*
+ * loop.c: The event loop of ringd's only thread
+ */
 
 /**
  * struct watch - a callback for a descriptor
@@ -28,4 +32,14 @@ void loop_unwatch(int loop, int fd);
 /* Waits until a descriptor is readable or until @until (ns), and runs the callbacks. */
 void loop_wait(int loop, __u64 until);
 
-#endif /* RINGD_UTIL_LOOP_H */
+/*
+ * log-capture.c: A copy of the log messages, for the client that has asked for a reload
+ */
+
+/* Keeps a copy of each message until log_capture_end(). */
+void log_capture_begin(void);
+
+/* Returns the messages for free(), or NULL if they could not be kept. */
+char *log_capture_end(void);
+
+#endif /* RINGD_UTIL_UTIL_H */
