@@ -196,6 +196,7 @@ static void agree(struct coordinator *c)
 	for (i = 0; i < c->hosts; i++)
 		if (c->host[i].asked)
 			add_host(&c->next, &c->host[i], i + 1);
+	c->next.sequencer = c->next.host[0].node;
 	if (first_of(c)->order == DMRING_ORDER_FIFO)
 		return;
 	c->next.base = first_of(c)->state.view.base + 1;
