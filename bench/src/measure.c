@@ -131,8 +131,5 @@ int bench_measure(void)
 	for (i = 0; !err && i < ARRAY_SIZE(receivers); i++)
 		if (!bench_opts.receivers || (int)bench_opts.receivers == receivers[i])
 			err = each_size(BENCH_STREAM, receivers[i]);
-	if (err)
-		return 1;
-	bench_report_targets(results, n_results);
-	return bench_report_json(results, n_results) ? 1 : 0;
+	return err || bench_report_json(results, n_results);
 }

@@ -12,27 +12,6 @@
 
 #define SPREAD_MAX	0.01	/* with icount, a larger spread is marked */
 
-/* A limit on the ratio of instructions to those of seqpacket in shape @base */
-struct target {
-	const char *what;
-	const char *transport;
-	enum bench_shape shape;
-	enum bench_shape base;
-	int receivers;
-	double limit;
-};
-
-#define TARGET_SIZE	64
-
-static const struct target targets[] = {
-	{ "1:1 stream in batches", "dmring", BENCH_STREAM, BENCH_STREAM, 1, 1.0 / 5 },
-	{ "1:8 fan-out", "dmring", BENCH_STREAM, BENCH_STREAM, 8, 1.0 / 15 },
-	{ "blocking round trip", "dmring", BENCH_ROUNDTRIP, BENCH_ROUNDTRIP, 1, 1.0 },
-	{ "blocking round trip", "dmring-send", BENCH_ROUNDTRIP, BENCH_ROUNDTRIP, 1, 1.0 },
-	{ "call and reply", "dmring-call", BENCH_ROUNDTRIP, BENCH_ROUNDTRIP, 1, 0.9 },
-	{ "one of 64 requests", "dmring-call", BENCH_REQUESTS, BENCH_ROUNDTRIP, 1, 0.25 },
-};
-
 static const char *const shapes[] = {
 	[BENCH_ROUNDTRIP] = "round trip",
 	[BENCH_STREAM] = "stream",
@@ -86,40 +65,6 @@ void bench_report_line(const struct bench_result *r, const struct bench_result *
 	fflush(stdout);
 }
 
-/* The ratio that @t limits, or a negative value when it was not measured */
-static double ratio(const struct bench_result *all, int n, const struct target *t)
-{
-	struct bench_case c = {
-		.shape = t->shape, .receivers = t->receivers, .size = TARGET_SIZE,
-	};
-	const struct bench_result *r = bench_same(all, n, &c, t->transport), *base;
-
-	c.shape = t->base;
-	base = bench_same(all, n, &c, "seqpacket");
-	return r && base ? r->median / base->median : -1;
-}
-
-static void print_target(const struct target *t, double got)
-{
-	if (got < 0)
-		return;
-	printf("%-22s %d B  %-12s %.4f of seqpacket's %s, at most %.4f: %s\n", t->what,
-	       TARGET_SIZE, t->transport, got, shapes[t->base], t->limit,
-	       got <= t->limit ? "PASS" : "FAIL");
-}
-
-void bench_report_targets(const struct bench_result *all, int n)
-{
-	size_t i;
-
-	if (!bench_opts.icount)
-		return;
-	printf("\n");
-	for (i = 0; i < ARRAY_SIZE(targets); i++)
-		print_target(&targets[i], ratio(all, n, &targets[i]));
-	fflush(stdout);
-}
-
 static struct json_object *result_json(const struct bench_result *r,
 				       const struct bench_result *base)
 {
@@ -140,30 +85,6 @@ static struct json_object *result_json(const struct bench_result *r,
 	return o;
 }
 
-static struct json_object *targets_json(const struct bench_result *all, int n)
-{
-	struct json_object *list = json_object_new_array(), *o;
-	double got;
-	size_t i;
-
-	for (i = 0; bench_opts.icount && i < ARRAY_SIZE(targets); i++) {
-		got = ratio(all, n, &targets[i]);
-		if (got < 0)
-			continue;
-		o = json_object_new_object();
-		json_object_object_add(o, "what", json_object_new_string(targets[i].what));
-		json_object_object_add(o, "transport",
-				       json_object_new_string(targets[i].transport));
-		json_object_object_add(o, "base", json_object_new_string(shapes[targets[i].base]));
-		json_object_object_add(o, "size", json_object_new_int(TARGET_SIZE));
-		json_object_object_add(o, "ratio", json_object_new_double(got));
-		json_object_object_add(o, "limit", json_object_new_double(targets[i].limit));
-		json_object_object_add(o, "pass", json_object_new_boolean(got <= targets[i].limit));
-		json_object_array_add(list, o);
-	}
-	return list;
-}
-
 int bench_report_json(const struct bench_result *all, int n)
 {
 	struct json_object *top = json_object_new_object();
@@ -178,7 +99,6 @@ int bench_report_json(const struct bench_result *all, int n)
 		json_object_array_add(list, result_json(&all[i], bench_same(all, n, &all[i].c,
 									    "seqpacket")));
 	json_object_object_add(top, "results", list);
-	json_object_object_add(top, "targets", targets_json(all, n));
 	return bench_write_json(bench_opts.json, top);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Output: a table during the run, the ratios at the end, and JSON
+ * Output: a table during the run, and JSON at the end
  */
 #ifndef BENCH_REPORT_H
 #define BENCH_REPORT_H
@@ -22,7 +22,6 @@ struct bench_result {
 void bench_report_head(void);
 /* @base: the same case on seqpacket, NULL when not measured */
 void bench_report_line(const struct bench_result *r, const struct bench_result *base);
-void bench_report_targets(const struct bench_result *all, int n);
 
 const struct bench_result *bench_same(const struct bench_result *all, int n,
 				      const struct bench_case *c, const char *transport);
