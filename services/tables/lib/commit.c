@@ -13,6 +13,7 @@
  *
  * Memory ordering: the table's thread stores the result and then changes the futex, both with
  * release semantics. await() loads the futex and then the result, both with acquire semantics.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <sys/syscall.h>
 #include <unistd.h>

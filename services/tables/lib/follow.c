@@ -4,6 +4,7 @@
  *
  * Only the table's thread calls these functions. It runs the watches before it completes commits,
  * so a commit returns only after the watches of its handle have seen its changes.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <stdio.h>
 

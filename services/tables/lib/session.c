@@ -6,6 +6,7 @@
  * otherwise. The session owns the handle's leases. It survives a change of the source, so a restart
  * of the keeper loses no lock. It ends when the host has no quorum, because the other hosts may
  * then give its locks away. The handle is stale until its next session has joined the table.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <sys/param.h>
 

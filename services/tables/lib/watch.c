@@ -4,6 +4,7 @@
  *
  * A watch follows the published revisions in the handle's arena. It remembers its position as a
  * version, so it can continue in any other arena whose revisions reach back that far.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <stdlib.h>
 

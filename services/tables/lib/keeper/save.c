@@ -6,6 +6,7 @@
  * revisions between the two are still in memory, they are appended. Otherwise the file is
  * rewritten. The floor file records how far the table file has got, so that a lost or old file is
  * noticed.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <stdarg.h>
 #include <stdio.h>

@@ -5,6 +5,7 @@
  * A client connects to the keeper's abstract socket and sends a random number. It then sends JOIN
  * with that number on the ring, which proves that it may read the table. When the ring delivers the
  * JOIN, the keeper sends the arena's descriptor to the client. The keeper never waits for a client.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #ifndef DMT_KEEPER_SERVER_H
 #define DMT_KEEPER_SERVER_H

@@ -5,6 +5,7 @@
  * The replica never waits for space to send, because that space may depend on its own reading. A
  * message that cannot be sent stays pending, and the next iteration tries again. A stall is a state
  * in which commits cannot become durable. Clients are local processes that map a keeper's arena.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include <poll.h>
 #include <stdlib.h>

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Building a replica's state from an untrusted stream of records: a copy or a file */
+/*
+ * Building a replica's state from an untrusted stream of records: a copy or a file
+ *
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
+ */
 #include "stream.h"
 
 #define PUT_MIN	8	/* the fewest bytes that a put takes in a transaction's message */

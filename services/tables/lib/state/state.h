@@ -4,6 +4,7 @@
  *
  * Each handle of the table has a session, which owns its leases. A keeper is a handle that stores
  * the table. A donor is a replica that sends a copy of the table to a handle that joins.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #ifndef DMT_STATE_STATE_H
 #define DMT_STATE_STATE_H

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Encoding a table as a stream of records, for a copy to another replica or for a file */
+/*
+ * Encoding a table as a stream of records, for a copy to another replica or for a file
+ *
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
+ */
 #include "stream.h"
 
 /*

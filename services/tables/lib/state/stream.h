@@ -2,6 +2,8 @@
 /*
  * A table as a stream of records, for copies between replicas and for files. The format is in
  * Documentation/internals/table-protocol.rst.
+ *
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #ifndef DMT_STATE_STREAM_H
 #define DMT_STATE_STREAM_H

@@ -4,6 +4,7 @@
  *
  * The tree of one snapshot is copied node by node, and the later revisions are then replayed on the
  * copy. Both happen in slices, while the old arena stays in use.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include "store.h"
 

@@ -8,6 +8,7 @@
  * some time during its call, so nobody has to wait.
  *
  * A new index is filled in slices, because the writer is evicted if it leaves the ring unread.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include "store.h"
 

@@ -4,6 +4,7 @@
  *
  * Compaction starts when the garbage could be as large as the table, so its amortized cost for each
  * change is constant. It keeps the most recent revisions, so that watches can resume from them.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #include "store.h"
 

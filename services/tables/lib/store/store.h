@@ -3,6 +3,7 @@
  * A replica's memory: the journal that writes its arena, the hash index, and compaction
  *
  * Only the replica's thread uses a store. After -ENOMEM, a store or a journal can only be freed.
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #ifndef DMT_STORE_STORE_H
 #define DMT_STORE_STORE_H

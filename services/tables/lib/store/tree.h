@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Persistent search trees in an arena: a change copies nodes, so each old root stays a snapshot */
+/*
+ * Persistent search trees in an arena: a change copies nodes, so each old root stays a snapshot
+ *
+ * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
+ */
 #ifndef DMT_STORE_TREE_H
 #define DMT_STORE_TREE_H
 
