@@ -197,6 +197,7 @@ static u64 expire_all(u64 now)
 	u32 at = 0;
 
 	while ((c = dmring_calls_expired(&t, now, &at))) {
+		CHECK(c->state == DMRING_CALL_OPEN);
 		ended += c->cookie;
 		dmring_calls_del(&t, c);
 	}
