@@ -46,12 +46,9 @@ int dmring_ring_add(struct net *net, const struct dmring_ring_config *cfg,
 int dmring_ring_set(struct net *net, const struct dmring_ring_config *cfg,
 		    struct netlink_ext_ack *extack);
 int dmring_ring_del(struct net *net, const char *name, struct netlink_ext_ack *extack);
-int dmring_peer_add(struct dmring_ring *ring, const struct dmring_peer *peer,
-		    struct netlink_ext_ack *extack);
-/* Change a peer's address; the link reconnects at once. */
-int dmring_peer_set(struct dmring_ring *ring, const struct dmring_peer *peer,
-		    struct netlink_ext_ack *extack);
-int dmring_peer_del(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack);
+/* Add, change or delete @peer. @what is the matching event: DMRING_NTF_PEER_ADD, _SET or _DEL. */
+int dmring_peer_change(struct dmring_ring *ring, u8 what, const struct dmring_peer *peer,
+		       struct netlink_ext_ack *extack);
 /* Perform one step of a view change; scope network only. */
 int dmring_ring_view(struct dmring_ring *ring, const struct dmring_view_request *req,
 		     struct netlink_ext_ack *extack);

@@ -67,23 +67,17 @@ static int check_peer(struct dmring_ring *ring, const struct dmring_peer *peer,
 	return 0;
 }
 
-int dmring_peer_add(struct dmring_ring *ring, const struct dmring_peer *peer,
-		    struct netlink_ext_ack *extack)
+static int peer_append(struct dmring_ring *ring, const struct dmring_peer *peer,
+		       struct netlink_ext_ack *extack)
 {
-	int err;
+	int err = check_peer(ring, peer, NULL, extack);
 
-	mutex_lock(&ring->conf);
-	err = check_peer(ring, peer, NULL, extack);
-	if (!err) {
-		ring->links.peers[ring->links.peer_count++] = *peer;
-		err = dmring_thread_config(ring, NULL, extack);
-		if (err)
-			ring->links.peer_count--;
-	}
-	mutex_unlock(&ring->conf);
-	if (!err)
-		dmring_ring_notify(ring, &(struct dmring_ntf_info){
-			.what = DMRING_NTF_PEER_ADD, .node = peer->node });
+	if (err)
+		return err;
+	ring->links.peers[ring->links.peer_count++] = *peer;
+	err = dmring_thread_config(ring, NULL, extack);
+	if (err)
+		ring->links.peer_count--;
 	return err;
 }
 
@@ -120,20 +114,6 @@ static int peer_replace(struct dmring_ring *ring, const struct dmring_peer *peer
 	return err;
 }
 
-int dmring_peer_set(struct dmring_ring *ring, const struct dmring_peer *peer,
-		    struct netlink_ext_ack *extack)
-{
-	int err;
-
-	mutex_lock(&ring->conf);
-	err = peer_replace(ring, peer, extack);
-	mutex_unlock(&ring->conf);
-	if (!err)
-		dmring_ring_notify(ring, &(struct dmring_ntf_info){
-			.what = DMRING_NTF_PEER_SET, .node = peer->node });
-	return err;
-}
-
 static int peer_remove(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack)
 {
 	struct dmring_peer *at = find_peer(ring, node, extack), gone;
@@ -149,15 +129,21 @@ static int peer_remove(struct dmring_ring *ring, u32 node, struct netlink_ext_ac
 	return err;
 }
 
-int dmring_peer_del(struct dmring_ring *ring, u32 node, struct netlink_ext_ack *extack)
+int dmring_peer_change(struct dmring_ring *ring, u8 what, const struct dmring_peer *peer,
+		       struct netlink_ext_ack *extack)
 {
+	struct dmring_ntf_info info = { .what = what, .node = peer->node };
 	int err;
 
 	mutex_lock(&ring->conf);
-	err = peer_remove(ring, node, extack);
+	if (what == DMRING_NTF_PEER_ADD)
+		err = peer_append(ring, peer, extack);
+	else if (what == DMRING_NTF_PEER_SET)
+		err = peer_replace(ring, peer, extack);
+	else
+		err = peer_remove(ring, peer->node, extack);
 	mutex_unlock(&ring->conf);
 	if (!err)
-		dmring_ring_notify(ring, &(struct dmring_ntf_info){
-			.what = DMRING_NTF_PEER_DEL, .node = node });
+		dmring_ring_notify(ring, &info);
 	return err;
 }

@@ -102,14 +102,8 @@ void dmring_member_evict_forbidden(struct dmring_ring *ring);
 u8 dmring_member_exit_reason(void);
 
 /*
- * Revoke ("zap") the mappings of the log and the indexes from @m, which has left, and end its
- * subscriptions. This happens in a workqueue, which takes over the caller's reference.
- */
-void dmring_member_zap(struct dmring_member *m);
-
-/*
- * Report some of the pending joins and departures by netlink, and zap the departed members. Returns
- * true if there may be more. The ring's thread calls this, or whoever has stopped that thread.
+ * Report some of the pending joins and departures by netlink, and revoke the departed members'
+ * mappings. Returns true if there may be more. The ring's thread calls this, or whoever stopped it.
  */
 bool dmring_member_notify_pending(struct dmring_ring *ring);
 

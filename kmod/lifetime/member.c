@@ -181,7 +181,8 @@ static void zap(struct work_struct *work)
 	dmring_member_put(m);
 }
 
-void dmring_member_zap(struct dmring_member *m)
+/* Revoke the mappings of @m, which has left, and end its subscriptions. Consumes a reference. */
+static void queue_zap(struct dmring_member *m)
 {
 	/* If the file is released, there are no mappings to revoke. */
 	if (!READ_ONCE(m->map.space)) {
@@ -623,7 +624,7 @@ static void notify_leave(struct dmring_ring *ring, struct dmring_member *m)
 	__clear_bit(m->id, ring->events.unnotified);
 	dmring_ring_unlock(ring);
 	/* A former member must not read the log. */
-	dmring_member_zap(m);
+	queue_zap(m);
 }
 
 /*

@@ -6,7 +6,7 @@
  *
  * Locking: only the ring's thread runs this code. It takes ring->lock around calls into the core.
  */
-#include "direct_links.h"
+#include "neighbours.h"
 
 /* The next connection from the base ring or from the listener, or NULL */
 static struct dmring_conn *next_conn(struct dmring_neighbours *nb, u64 now)

@@ -10,7 +10,7 @@
 #include <linux/slab.h>
 
 #include "core/text.h"
-#include "direct_links.h"
+#include "neighbours.h"
 
 /*
  * Is @link still wanted? It is if the core uses it for its peer, or if it was accepted and its peer

@@ -7,7 +7,7 @@
  */
 #include <linux/slab.h>
 
-#include "direct_links.h"
+#include "neighbours.h"
 
 #define BUFFER_GFP	(GFP_KERNEL_ACCOUNT | __GFP_NOWARN)
 

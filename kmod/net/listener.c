@@ -3,7 +3,7 @@
  * The listener, its address and its device. A ring may exist before both address and device, and
  * may outlive them.
  *
- * Locking: the thread only, except as link.h and device.h document.
+ * Locking: only the ring's thread runs this code, except for the callback device_changed().
  */
 #include "core/text.h"
 #include "neighbours.h"

@@ -16,7 +16,6 @@
 #include <net/net_namespace.h>
 
 #include "core/text.h"
-#include "direct_links.h"
 #include "msg/pump.h"
 #include "neighbours.h"
 #include "util/report.h"

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A host's two links: to its successor and from its predecessor. Only the ring's thread calls these
- * functions, unless noted.
+ * A host's connections: the links to its successor and from its predecessor, and the direct links
+ * that carry requests to any host. Only the ring's thread calls these functions, unless noted.
  */
 #ifndef _DMRING_NET_NEIGHBOURS_H
 #define _DMRING_NET_NEIGHBOURS_H
 
-#include "ring/member.h"
-#include "socket/conn.h"
+#include "rpc/direct_link.h"
 
 /* Output buffer of the link to the successor (bytes) */
 #define DMRING_SEND_BUF	(60U << 10)
 
 /**
- * struct dmring_shared_listener - a ring's use of another ring's listener; see share.c
+ * struct dmring_shared_listener - a ring's use of another ring's listener
  * @node: in dmring_net.shares while the ring has a base
  * @base: name of the base ring, or ""
  * @device: the device that shared links are bound to, if any
@@ -210,6 +209,42 @@ bool dmring_neighbours_send(struct dmring_neighbours *nb);
  * and no other host's data, acks or heartbeats. Call this after receiving.
  */
 bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
+
+/*
+ * direct_links.c: opening, serving and closing direct links
+ */
+
+/* A direct link has allocated @bytes of buffers, or freed them if negative. */
+static inline void dmring_direct_count_bytes(struct dmring_ring *ring, long bytes)
+{
+	WRITE_ONCE(ring->links.direct_bytes, ring->links.direct_bytes + bytes);
+}
+
+/* Serve all links and run their timers. Returns when the next call is due (ns), or U64_MAX. */
+u64 dmring_direct_pass(struct dmring_neighbours *nb);
+/*
+ * Close all links. Call this after the thread has ended and after dmring_direct_abort(). It waits
+ * for members that are still sending on a link.
+ */
+void dmring_direct_exit(struct dmring_neighbours *nb);
+
+/*
+ * direct_open.c: direct links before they are up
+ */
+
+/* End all links and handshakes. They are closed in the next pass. */
+void dmring_direct_abort(struct dmring_neighbours *nb);
+/* Connect to @peer, or return an error. */
+int dmring_direct_connect(struct dmring_neighbours *nb, struct dmring_mesh_peer *peer);
+/* Take over an accepted connection that has sent DMRING_WIRE_DIRECT, or close it. */
+void dmring_direct_accept(struct dmring_neighbours *nb, struct dmring_conn *conn);
+/* Continue the handshake. Returns 0, or an error with a message in link->why, if there is one. */
+int dmring_direct_greet(struct dmring_neighbours *nb, struct dmring_direct_link *link);
+/*
+ * Close and free a link that is not busy. If this host rejects the link's handshake, @err and
+ * link->why are first sent to the other host.
+ */
+void dmring_direct_close(struct dmring_neighbours *nb, struct dmring_direct_link *link, int err);
 
 /*
  * quorum.c: the quorum lease

@@ -5,7 +5,7 @@
  * They are few and time out quickly. When there are too many, those that have shown the key or come
  * from the predecessor's address are dropped last.
  *
- * Locking: the thread only.
+ * Locking: only the ring's thread runs this code.
  */
 #include "neighbours.h"
 

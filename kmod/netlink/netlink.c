@@ -156,19 +156,23 @@ static int add_peer(struct dmring_ring *ring, struct nlattr **tb, struct netlink
 {
 	struct dmring_peer peer;
 
-	return read_peer(tb, &peer, extack) ?: dmring_peer_add(ring, &peer, extack);
+	return read_peer(tb, &peer, extack) ?:
+	       dmring_peer_change(ring, DMRING_NTF_PEER_ADD, &peer, extack);
 }
 
 static int set_peer(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack)
 {
 	struct dmring_peer peer;
 
-	return read_peer(tb, &peer, extack) ?: dmring_peer_set(ring, &peer, extack);
+	return read_peer(tb, &peer, extack) ?:
+	       dmring_peer_change(ring, DMRING_NTF_PEER_SET, &peer, extack);
 }
 
 static int del_peer(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack)
 {
-	return dmring_peer_del(ring, nla_get_u32(tb[ATTR_ID]), extack);
+	struct dmring_peer peer = { .node = nla_get_u32(tb[ATTR_ID]) };
+
+	return dmring_peer_change(ring, DMRING_NTF_PEER_DEL, &peer, extack);
 }
 
 static int evict(struct dmring_ring *ring, struct nlattr **tb, struct netlink_ext_ack *extack)

@@ -54,8 +54,7 @@ static int put_addr(struct sk_buff *skb, u16 attr, const struct sockaddr_storage
 
 struct ring_snapshot {
 	struct dmring_ring_config cfg;
-	struct dmring_stats stats;
-	u64 log_used;
+	u64 stat[DMRING_A_STAT_MAX + 1];
 	u64 mem;
 	u64 direct_mem;
 	u64 incarnation;
@@ -72,16 +71,6 @@ struct ring_snapshot {
 	u64 takeover_ns;
 	u64 takeover_at;
 	struct dmring_load carried;
-	u64 begun;
-	u64 replied;
-	u64 failed;
-	u64 open;
-	u64 served_calls;
-	u64 stale;
-	u64 direct_links;
-	u64 direct_sent;
-	u64 direct_relayed;
-	u64 direct_failures;
 	u8 term_why;
 	u8 state;
 	u8 auth;
@@ -116,41 +105,54 @@ static void copy_role(const struct dmring_ring *ring, struct ring_snapshot *snap
 	dmring_election_totals(ring->role.proxy, &snap->served, &snap->carried);
 }
 
-static void copy_mesh(const struct dmring_mesh *mesh, struct ring_snapshot *snap)
+static void copy_stats(const struct dmring_ring *ring, u64 *stat)
 {
-	snap->direct_links = mesh->links;
-	snap->direct_sent = mesh->sent;
-	snap->direct_relayed = mesh->relayed;
-	snap->direct_failures = mesh->failures;
+	const struct dmring_stats *from = &ring->stats;
+
+	stat[DMRING_A_STAT_MESSAGES] = READ_ONCE(from->messages);
+	stat[DMRING_A_STAT_BYTES] = READ_ONCE(from->bytes);
+	stat[DMRING_A_STAT_FULL] = READ_ONCE(from->full);
+	stat[DMRING_A_STAT_DROPPED] = READ_ONCE(from->dropped);
+	stat[DMRING_A_STAT_EVICTED] = READ_ONCE(from->evicted);
+	stat[DMRING_A_STAT_LEFT] = READ_ONCE(from->left);
+	stat[DMRING_A_STAT_KILLED] = READ_ONCE(from->killed);
+	stat[DMRING_A_STAT_REJECTED] = READ_ONCE(from->rejected);
+	stat[DMRING_A_STAT_WAKES] = READ_ONCE(from->wakes);
+	stat[DMRING_A_STAT_SENT] = READ_ONCE(from->sent);
+	stat[DMRING_A_STAT_SENT_BYTES] = READ_ONCE(from->sent_bytes);
+	stat[DMRING_A_STAT_RECEIVED] = READ_ONCE(from->received);
+	stat[DMRING_A_STAT_RECEIVED_BYTES] = READ_ONCE(from->received_bytes);
+	stat[DMRING_A_STAT_DUPLICATES] = READ_ONCE(from->duplicates) + ring->core.retain.duplicates;
+	stat[DMRING_A_STAT_LINK_UPS] = READ_ONCE(from->link_ups);
+	stat[DMRING_A_STAT_LINK_ERRORS] = READ_ONCE(from->link_errors);
+	stat[DMRING_A_STAT_REFUSED] = READ_ONCE(from->refused);
+	stat[DMRING_A_STAT_EVENTS_LOST] = READ_ONCE(from->events_lost);
+	stat[DMRING_A_STAT_LOG_USED] = ring->core.retain.used;
 }
 
-static void copy_calls(const struct dmring_exchange *x, struct ring_snapshot *snap)
+static void copy_calls(const struct dmring_exchange *x, u64 *stat)
 {
-	snap->begun = x->begun;
-	snap->replied = x->replied;
-	snap->failed = x->failed;
-	snap->open = x->calls.used;
-	snap->served_calls = x->served;
-	snap->stale = x->stale;
-	snap->stats.events_lost += x->dropped;
+	stat[DMRING_A_STAT_CALLS] = x->begun;
+	stat[DMRING_A_STAT_CALLS_REPLIED] = x->replied;
+	stat[DMRING_A_STAT_CALLS_FAILED] = x->failed;
+	stat[DMRING_A_STAT_CALLS_OPEN] = x->calls.used;
+	stat[DMRING_A_STAT_SERVED] = x->served;
+	stat[DMRING_A_STAT_STALE] = x->stale;
+	stat[DMRING_A_STAT_EVENTS_LOST] += x->dropped;
 }
 
-static void copy_stats(const struct dmring_stats *stats, struct ring_snapshot *snap)
+static void copy_direct_links(const struct dmring_mesh *mesh, u64 *stat)
 {
-	const u64 *from = (const u64 *)stats;
-	u64 *to = (u64 *)&snap->stats;
-	size_t i;
-
-	for (i = 0; i < sizeof(*stats) / sizeof(u64); i++)
-		to[i] = READ_ONCE(from[i]);
+	stat[DMRING_A_STAT_DIRECT_LINKS] = mesh->links;
+	stat[DMRING_A_STAT_DIRECT_SENT] = mesh->sent;
+	stat[DMRING_A_STAT_DIRECT_RELAYED] = mesh->relayed;
+	stat[DMRING_A_STAT_DIRECT_FAILURES] = mesh->failures;
 }
 
 static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *snap)
 {
 	lockdep_assert_held(&ring->lock);
-	copy_stats(&ring->stats, snap);
-	snap->stats.duplicates += ring->core.retain.duplicates;
-	snap->log_used = ring->core.retain.used;
+	copy_stats(ring, snap->stat);
 	snap->mem = dmring_ring_bytes(ring);
 	snap->direct_mem = READ_ONCE(ring->links.direct_bytes);
 	snap->incarnation = ring->core.cfg.inc;
@@ -166,9 +168,9 @@ static void copy_ring_locked(struct dmring_ring *ring, struct ring_snapshot *sna
 		dmring_flow_describe(ring, snap->why);
 	copy_role(ring, snap);
 	if (ring->rpc)
-		copy_calls(&ring->rpc->exchange, snap);
+		copy_calls(&ring->rpc->exchange, snap->stat);
 	if (ring->mesh)
-		copy_mesh(ring->mesh, snap);
+		copy_direct_links(ring->mesh, snap->stat);
 }
 
 static void copy_ring(struct dmring_ring *ring, struct ring_snapshot *snap)
@@ -178,52 +180,14 @@ static void copy_ring(struct dmring_ring *ring, struct ring_snapshot *snap)
 	dmring_ring_unlock(ring);
 }
 
-static const struct ring_stat {
-	u16 attr;
-	u16 at;
-} ring_stats[] = {
-#define STAT(a, f) { DMRING_A_STAT_##a, offsetof(struct ring_snapshot, f) }
-	STAT(MESSAGES, stats.messages),
-	STAT(BYTES, stats.bytes),
-	STAT(LOG_USED, log_used),
-	STAT(FULL, stats.full),
-	STAT(DROPPED, stats.dropped),
-	STAT(EVICTED, stats.evicted),
-	STAT(LEFT, stats.left),
-	STAT(KILLED, stats.killed),
-	STAT(REJECTED, stats.rejected),
-	STAT(WAKES, stats.wakes),
-	STAT(SENT, stats.sent),
-	STAT(SENT_BYTES, stats.sent_bytes),
-	STAT(RECEIVED, stats.received),
-	STAT(RECEIVED_BYTES, stats.received_bytes),
-	STAT(DUPLICATES, stats.duplicates),
-	STAT(LINK_UPS, stats.link_ups),
-	STAT(LINK_ERRORS, stats.link_errors),
-	STAT(REFUSED, stats.refused),
-	STAT(EVENTS_LOST, stats.events_lost),
-	STAT(CALLS, begun),
-	STAT(CALLS_REPLIED, replied),
-	STAT(CALLS_FAILED, failed),
-	STAT(CALLS_OPEN, open),
-	STAT(SERVED, served_calls),
-	STAT(STALE, stale),
-	STAT(DIRECT_LINKS, direct_links),
-	STAT(DIRECT_SENT, direct_sent),
-	STAT(DIRECT_RELAYED, direct_relayed),
-	STAT(DIRECT_FAILURES, direct_failures),
-#undef STAT
-};
-
 static int put_stats(struct sk_buff *skb, const struct ring_snapshot *snap)
 {
 	struct nlattr *nest = nla_nest_start(skb, DMRING_A_RING_STATS);
 	int i, err = nest ? 0 : -EMSGSIZE;
 
-	for (i = 0; !err && i < ARRAY_SIZE(ring_stats); i++)
-		err = nla_put_u64_64bit(skb, ring_stats[i].attr,
-					*(const u64 *)((const u8 *)snap + ring_stats[i].at),
-					DMRING_A_STAT_PAD);
+	for (i = 1; !err && i <= DMRING_A_STAT_MAX; i++)
+		if (i != DMRING_A_STAT_PAD)
+			err = nla_put_u64_64bit(skb, i, snap->stat[i], DMRING_A_STAT_PAD);
 	if (!err)
 		nla_nest_end(skb, nest);
 	return err;

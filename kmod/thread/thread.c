@@ -37,7 +37,6 @@
 #include "msg/flow.h"
 #include "msg/pump.h"
 #include "msg/wait.h"
-#include "net/direct_links.h"
 #include "net/neighbours.h"
 #include "rpc/requests.h"
 #include "thread.h"
