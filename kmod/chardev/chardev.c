@@ -120,7 +120,8 @@ static int check_attach(struct dmring_ioc_attach *args)
 				  "invalid flags: \"send only\" goes with neither \"no echo\" nor \"own\"");
 	if (strnlen(args->name, sizeof(args->name)) == sizeof(args->name) || !args->name[0])
 		return dmring_why(args->why, -ENAMETOOLONG,
-				  "invalid name: a ring's name has 1 to %d bytes", DMRING_NAME_SIZE - 1);
+				  "invalid name: a ring's name has 1 to %d bytes",
+				  DMRING_NAME_SIZE - 1);
 	return 0;
 }
 

@@ -120,7 +120,8 @@ static int ring_alloc(struct dmring_ring *ring, struct netlink_ext_ack *extack, 
 	 * Each ring has its own, so that it does not delay other rings. Each blocked item occupies
 	 * a kernel thread, so a ring in a user namespace runs only one at a time.
 	 */
-	ring->members.zap_wq = alloc_workqueue("dmring_zap", WQ_UNBOUND, ring->quota.account ? 1 : 0);
+	ring->members.zap_wq = alloc_workqueue("dmring_zap", WQ_UNBOUND,
+					       ring->quota.account ? 1 : 0);
 	if (!ring->members.zap_wq) {
 		dmring_extack(extack, "cannot allocate the ring's workqueue: out of memory");
 		return -ENOMEM;
