@@ -38,6 +38,17 @@ run_checkpatch() {
 		xargs "${c[@]}" --ignore LINUX_VERSION_CODE,CONSTANT_COMPARISON -f
 }
 
+# Tests use the types and attributes of the C library, which has none of the kernel's macros.
+# checkpatch also misreads the macros of the kselftest harness, and strings in arrays.
+check_tests() {
+	local ignored=PREFER_KERNEL_TYPES,PREFER_DEFINED_ATTRIBUTE_MACRO,BIT_MACRO,VOLATILE
+	ignored+=,MACRO_ARG_REUSE,MULTISTATEMENT_MACRO_USE_DO_WHILE,SPACING,EMBEDDED_FUNCTION_NAME
+	ignored+=,STATIC_CONST_CHAR_ARRAY,STRING_FRAGMENTS,UNNECESSARY_PARENTHESES
+	git ls-files 'selftests/net/workload/*.[ch]' 'selftests/scopes/*.[ch]' 'selftests/ulib/process-*.c' \
+		'selftests/lib/'{check,fixture,frames,mock-log,rig-process,statuses}'.[ch]' |
+		xargs "$checkpatch" --no-tree --strict --terse --no-summary --ignore $ignored -f
+}
+
 # Builds a copy, because other tests are using the tree's own build.
 build_user() {
 	mkdir -p "$tmp/user"
@@ -93,6 +104,7 @@ dialect() {
 plan
 if [ "${1:-c}" = c ]; then
 	report "checkpatch --strict is silent" < <(run_checkpatch 2>&1)
+	report "checkpatch --strict is silent on the tests" < <(check_tests 2>&1)
 	report "user space builds without a warning" < <(build_user)
 fi
 if [ "${1:-scripts}" = scripts ]; then

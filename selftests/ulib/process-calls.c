@@ -333,8 +333,9 @@ static void *churn(void *arg)
 
 	while (!__atomic_load_n(w->stop, __ATOMIC_ACQUIRE)) {
 		struct dmring *r;
+		int err = try_attach(&r, RING, .flags = DMRING_CALLS);
 
-		if (try_attach(&r, RING, .flags = DMRING_CALLS) || dmring_offer(r, "work", NULL) ||
+		if (err || dmring_offer(r, "work", NULL) ||
 		    dmring_dispatch_start(r, reply_to_all, NULL))
 			w->odd++;
 		usleep(500);

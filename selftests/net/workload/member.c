@@ -41,7 +41,7 @@ bool next_message(struct dmring *r, struct dmring_msg *m, int ms)
 
 void release(struct dmring *r)
 {
-	check(dmring_release(r), "release a message");
+	check(dmring_release(r), "free a message");
 }
 
 void await_sigterm(struct dmring *r)

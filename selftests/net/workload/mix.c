@@ -216,8 +216,7 @@ static bool servers_are_known(void)
 	char command[200];
 
 	snprintf(command, sizeof(command),
-		 "for h in 1 2 3; do ringctl -n h$h service show %s; done |"
-		 "awk '$2 == \"%s\" { n += $4 } END { exit n != %d }'",
+		 "for h in 1 2 3; do ringctl -n h$h service show %s; done | awk '$2 == \"%s\" { n += $4 } END { exit n != %d }'",
 		 opt.ring, opt.name, HOSTS * SERVERS);
 	return !system(command);
 }

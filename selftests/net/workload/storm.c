@@ -84,8 +84,7 @@ static void print_state(void)
 	char command[256];
 
 	snprintf(command, sizeof(command),
-		 "for h in 1 2 3; do for o in ring peer member; do "
-		 "ringctl -n h$h -s $o show %s; done; done",
+		 "for h in 1 2 3; do for o in ring peer member; do ringctl -n h$h -s $o show %s; done; done",
 		 opt.ring);
 	if (system(command))
 		puts("cannot show the rings");
