@@ -19,37 +19,43 @@
 
 #define ERROR_FD	(SPAWN_EXTRA_FD + 1)	/* in a child, until exec */
 
-/* Returns the installation prefix or the top of the source tree, as a part of @program. */
-static char *find_prefix(char *program)
+/* Returns the installation prefix or the top of the source tree, as a part of @dir. */
+static char *find_prefix(char *dir)
 {
-	char *dir = dirname(program);
 	bool installed = !fnmatch("*/bin", dir, 0) || !fnmatch("*/sbin", dir, 0);
 
 	dir = dirname(dir);
 	return installed || fnmatch("*/services", dir, 0) ? dir : dirname(dir);
 }
 
+/* Is @base/@dir/@name a program? A world-writable @base, such as /tmp, is not trusted. */
+static bool has_program(const char *base, const char *dir, const char *name, char path[PATH_MAX])
+{
+	struct stat st;
+
+	return !stat(base, &st) && !(st.st_mode & 0002) &&
+	       snprintf(path, PATH_MAX, "%s/%s%s", base, dir, name) < PATH_MAX &&
+	       !access(path, X_OK);
+}
+
 char *spawn_find_program(char *name, char path[PATH_MAX])
 {
 	static const char *const dirs[] = {
-		"sbin", "bin", "ctl", "services/functions", "services/ringapp",
-		"services/tables/cli", NULL
+		"sbin/", "bin/", "ctl/", "services/functions/", "services/ringapp/",
+		"services/tables/cli/", NULL
 	};
-	char self[PATH_MAX] = "", *prefix;
+	char self[PATH_MAX] = "", *base;
 	const char *const *dir;
-	struct stat st;
 
 	if (readlink("/proc/self/exe", self, sizeof(self) - 1) < 0)
 		return name;
-	prefix = find_prefix(self);
-	/* Do not trust a world-writable directory such as /tmp. */
-	if (stat(prefix, &st) || st.st_mode & 0002)
-		return name;
-	for (dir = dirs; *dir; dir++) {
-		snprintf(path, PATH_MAX, "%s/%s/%s", prefix, *dir, name);
-		if (!access(path, X_OK))
+	base = dirname(self);
+	if (has_program(base, "", name, path))
+		return path;
+	base = find_prefix(base);
+	for (dir = dirs; *dir; dir++)
+		if (has_program(base, *dir, name, path))
 			return path;
-	}
 	return name;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reading the output of another program */
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -28,13 +29,18 @@ static char *read_all(int fd)
 char *capture_output(char *const *argv, bool *ok)
 {
 	struct spawn_opts opts = { .argv = argv, .output_fd = memfd_create("out", MFD_CLOEXEC) };
-	pid_t pid = opts.output_fd < 0 ? -1 : spawn_program(&opts);
-	int status = 1, err = errno;
+	int status = 1;
 	char *text;
+	pid_t pid;
 
+	/* If the parent has left SIGCHLD ignored, the kernel would discard the exit status. */
+	signal(SIGCHLD, SIG_DFL);
+	pid = opts.output_fd < 0 ? -1 : spawn_program(&opts);
 	if (pid > 0 && waitpid(pid, &status, 0) == pid) {
 		text = read_all(opts.output_fd);
 	} else {
+		int err = errno;
+
 		text = must_alloc(ERROR_SIZE);
 		snprintf(text, ERROR_SIZE, "cannot run %.128s: %s", argv[0], strerror(err));
 	}

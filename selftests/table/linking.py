@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Tests that tables are an optional layer, and that every released way to link them still works.
 
-    program --> libdmring.so.1 --dlopen() at the first table call--> libdmring-table.so.1 --> libmnl
+    program --> libdmring.so.1 --dlopen() if it uses tables--> libdmring-table.so.1 --> libmnl
     ringctl --exec--> ringctl-table --> SQLite
 
 They use the build tree, a prefix with the table layer, and a prefix with only the core. The
@@ -25,8 +25,10 @@ TABLE_PARTS = ("services/tables/lib", "services/tables/cli")
 LIBRARY_DIRS = (ROOT / "ulib", FULL / "lib")
 
 # Each program prints the files that it has mapped.
-PROGRAM = """#include <stdio.h>
+PROGRAM = """#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <unistd.h>
 #include <dmring_table.h>
 int main(void)
@@ -49,6 +51,10 @@ SOURCES = {
     "tables": """ret = dmring_table_open(&t, "t", &opts, -1) ?:
         dmring_table_put_ttl(t, "k", 1, "v", 1, DMRING_TABLE_ABSENT, 999999, -1) <= 0 ||
         dmring_table_get(t, "k", 1, &value, 1, NULL) != 1 || value != 'v';""",
+    # With no descriptor to spare, as in a sandbox, no library can be loaded any more.
+    "confined": """ret = setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, 3 });
+        opts.size = 1;
+        return ret || dmring_table_open(&t, "t", &opts, 0) != -EINVAL;""",
 }
 # The symbol versions that a released library gave to these programs
 RELEASED = {
@@ -122,6 +128,10 @@ def test_released_binary_uses_tables() -> None:
         has(sh(f"cd {lib.parent} && LD_LIBRARY_PATH={lib.name} {program}"), "libdmring-table.so")
 
 
+def test_released_binary_confines_itself_before_its_first_call() -> None:
+    sh(f"LD_LIBRARY_PATH={FULL}/lib {link_released('confined')}")
+
+
 def test_released_link_commands() -> None:
     for lib in LIBRARY_DIRS:
         for flags in (f"-L{lib} -ldmring", f"{lib}/libdmring.so"):
@@ -160,9 +170,10 @@ def test_core_alone_says_what_to_install() -> None:
 
 
 def test_ringctl_delegates_tables() -> None:
-    for ringctl in (ROOT / "ctl/ringctl", FULL / "bin/ringctl"):
+    sh(f"install -D -t {TMP}/copies/here {FULL}/bin/ringctl {FULL}/bin/ringctl-table")
+    for ringctl in (ROOT / "ctl/ringctl", FULL / "bin/ringctl", TMP / "copies/here/ringctl"):
         equal(re.findall(r"sqlite|\bdmt_|dmring_txn_", sh(f"nm {ringctl}; ldd {ringctl}")), [])
-        has(sh(f"PATH= {ringctl} help"), "ringctl table restore NAME FILE")
+        has(sh(f"env --ignore-signal=CHLD PATH= {ringctl} help"), "ringctl table restore NAME FILE")
         has(sh(f"PATH= {ringctl} -j table get t", 2), "ringctl: the key is missing")
 
 

@@ -2,13 +2,15 @@
 /*
  * libdmring: forwarders to the table functions, which are in libdmring-table
  *
- * Released programs expect these functions in libdmring.so.1, and link with -ldmring alone. The
- * first call loads libdmring-table, so a program that only sends messages never loads it.
+ * Released programs expect these functions in libdmring.so.1, and link with -ldmring alone. A
+ * program that imports them loads libdmring-table when it starts. Other callers, such as Python,
+ * load it with their first call. A program that only sends messages never loads it.
  * A linker script in place of libdmring.so would not do: programs also pass that name to dlopen().
  */
 #include <dlfcn.h>
 #include <errno.h>
 #include <limits.h>
+#include <link.h>
 #include <dmring_table.h>
 
 #include "../internal.h"
@@ -47,6 +49,35 @@ static void *load(struct forwarder *wanted)
 		dmring_fail(-ELIBACC, "cannot use tables: %s; install libdmring-table",
 			    dlerror() ?: "a function is missing");
 	return target;
+}
+
+/* Does the main program import a table function? Its dynamic string table has their names. */
+static bool program_uses_tables(void)
+{
+	static const char prefix[] = "dmring_table_";
+	struct link_map *program = _r_debug.r_map;
+	uintptr_t names = 0, size = 0;
+	typeof(program->l_ld) entry;
+
+	for (entry = program ? program->l_ld : NULL; entry && entry->d_tag != DT_NULL; entry++)
+		if (entry->d_tag == DT_STRTAB)
+			names = entry->d_un.d_ptr;
+		else if (entry->d_tag == DT_STRSZ)
+			size = entry->d_un.d_val;
+	/* The dynamic linker does not relocate this address on every architecture. */
+	if (names && names < program->l_addr)
+		names += program->l_addr;
+	return names && memmem((void *)names, size, prefix, strlen(prefix));
+}
+
+/*
+ * A program may enter a chroot or a sandbox before its first table call, and could not load the
+ * library then. If loading fails here, that call tries again and reports the error.
+ */
+static void __attribute((constructor)) load_early(void)
+{
+	if (program_uses_tables() && !load(__start_forwarders))
+		dmring_why_clear();
 }
 
 /* Define the function @fn. It returns @failure if libdmring-table cannot be loaded. */

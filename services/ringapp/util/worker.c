@@ -2,8 +2,9 @@
 /*
  * Worker threads, which run the work that must not block the event loop
  *
- * ringapp starts threads only here. A pool starts a thread when work arrives and no thread is idle,
- * and an idle thread soon ends. So a quiet process has no workers.
+ * ringapp starts its own threads only here. Name lookups run in glibc's threads instead, through
+ * common/util/resolve.c. A pool starts a thread when work arrives and no thread is idle, and an
+ * idle thread soon ends. So a quiet process has no workers.
  */
 #include <signal.h>
 

@@ -29,6 +29,9 @@ else:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         return getattr(import_module("dmring.aio_table"), name)
 
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})
+
 Handler = Callable[[bytes], Awaitable[bytes]]
 LOG = logging.getLogger("dmring")
 INBOX_MAX = 1000    # messages buffered for "async for"; further ones stay in the ring
