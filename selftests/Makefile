@@ -102,7 +102,6 @@ demo:
 
 demo-web:
 	$(call prepare,web)
-	$(MAKE) -C selftests/ringapp
 	$(MAKE) -C examples chat
 	selftests/ringapp/run 3 demo build/demo-web
 
@@ -177,7 +176,7 @@ bench:
 
 bench-web:
 	$(call prepare,web)
-	$(MAKE) -C selftests/ringapp
+	$(MAKE) -C selftests/ringapp tiny-app tiny-idle
 	$(loaded) --mem 2048 --env DMRING_CACHE --env IDLE --env CONNECTIONS -- bench/web $(ARGS)
 
 bench-redis:
