@@ -8,7 +8,7 @@
 
 export LC_ALL=C
 root=$(readlink -f "${BASH_SOURCE[0]%/*}/../..")	# the top of the tree
-here=${here:-$(dirname "$(readlink -f "$0")")}		# the directory of the script
+here=$(dirname "$(readlink -f "$0")")			# the directory of the script
 tmp=$(mktemp -d) || exit				# emptied after each case, deleted at exit
 slower=${DMRING_SLOWER:-1}				# multiplies timeouts on slow machines
 as_nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=-all)

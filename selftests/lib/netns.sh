@@ -181,13 +181,6 @@ of_peer() {
 # members_are HOST RING N
 members_are() { [ "$(of_ring "$1" "$2" members)" = "$3" ]; }
 
-# peer_says HOST RING NODE PATTERN: matches the peer's "why" field
-peer_says() { of_peer "$1" "$2" "$3" why | has_line "$4"; }
-
-# link_is HOST RING NODE STATE: tests the link from HOST to NODE. A rejected link keeps
-# reconnecting, and is not "refused" during an attempt.
-link_is() { [ "$(of_peer "$1" "$2" "$3" out)" = "$4" ]; }
-
 # state_is HOST RING STATE
 state_is() { [ "$(of_ring "$1" "$2" state)" = "$3" ]; }
 
