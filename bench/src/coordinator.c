@@ -57,14 +57,14 @@ static int try_step(struct host *h)
 
 	switch (h->c->step) {
 	case STEP_LOOK:
-		return kernel_view_get(k, ring, &h->state);
+		return kernel_view_read(k, ring, &h->state);
 	case STEP_PREPARE:
 		return kernel_view_prepare(k, ring, next->number, next->attempt, h->joins) ?:
-		       kernel_view_get(k, ring, &h->state);
+		       kernel_view_read(k, ring, &h->state);
 	case STEP_FILL:
 		return kernel_view_fill(k, ring, next);
 	case STEP_COMPLETE:
-		return kernel_view_get(k, ring, &h->state) ?: h->state.complete ? 0 : -EAGAIN;
+		return kernel_view_read(k, ring, &h->state) ?: h->state.complete ? 0 : -EAGAIN;
 	case STEP_INSTALL:
 		return kernel_view_install(k, ring, next->number, next->attempt);
 	case STEP_END:

@@ -109,6 +109,8 @@ int kernel_peers(struct kernel *k, const char *ring,
  * Views: see struct votes_ops
  */
 
+/* One request only. It omits what kernel_view_get() derives from the ring and its links. */
+int kernel_view_read(struct kernel *k, const char *ring, struct kernel_view *v);
 int kernel_view_get(struct kernel *k, const char *ring, struct kernel_view *v);
 int kernel_view_prepare(struct kernel *k, const char *ring, u32 number, u32 attempt, bool joins);
 int kernel_view_fill(struct kernel *k, const char *ring, const struct dmring_view_record *rec);

@@ -189,17 +189,20 @@ static void note_links(const struct kernel_peer *peer, void *view)
 		v->down[1] = peer->node;
 }
 
-int kernel_view_get(struct kernel *k, const char *ring, struct kernel_view *v)
+int kernel_view_read(struct kernel *k, const char *ring, struct kernel_view *v)
 {
 	char buf[KERNEL_REQUEST_SIZE];
-	struct kernel_ring r;
-	int err = kernel_ring_get(k, ring, &r);
+	struct nlattr *nest = kernel_begin(k, buf, DMRING_CMD_VIEW_GET, DMRING_A_VIEW, ring);
 
-	if (err)
-		return err;
 	memset(v, 0, sizeof(*v));
-	err = kernel_request(k, buf, kernel_begin(k, buf, DMRING_CMD_VIEW_GET, DMRING_A_VIEW, ring),
-			     view_cb, v);
+	return kernel_request(k, buf, nest, view_cb, v);
+}
+
+int kernel_view_get(struct kernel *k, const char *ring, struct kernel_view *v)
+{
+	struct kernel_ring r;
+	int err = kernel_ring_get(k, ring, &r) ?: kernel_view_read(k, ring, v);
+
 	if (err)
 		return err;
 	v->view.self = dmring_view_index(&v->view, r.node);
