@@ -68,7 +68,7 @@ static struct dmt_replica *live_replica(void)
 
 int __real_clock_gettime(clockid_t clock, struct timespec *now);
 int __real_pthread_join(pthread_t id, void **result);
-void __real_dmt_share_open(struct dmt_server *sh, bool wanted);
+void __real_dmt_server_open(struct dmt_server *sh, bool wanted);
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *now)
 {
@@ -84,7 +84,7 @@ int __wrap_poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 	return 0;
 }
 
-bool __wrap_dmt_nap(long *ns, __u64 deadline)
+bool __wrap_dmt_back_off(long *ns, __u64 deadline)
 {
 	return false;
 }
@@ -124,11 +124,11 @@ struct call_rcu_data *__wrap_urcu_bp_create_call_rcu_data(unsigned long flags, i
 }
 
 /* No sockets, and so no random name for one */
-void __wrap_dmt_share_open(struct dmt_server *sh, bool wanted)
+void __wrap_dmt_server_open(struct dmt_server *sh, bool wanted)
 {
 	__u64 random = mock.random;
 
-	__real_dmt_share_open(sh, false);
+	__real_dmt_server_open(sh, false);
 	mock.random = random;
 }
 
