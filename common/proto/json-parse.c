@@ -170,20 +170,51 @@ static char *decode_pairs(const char *at, const char *end)
 	return text;
 }
 
-static struct json_object *build(struct json_input *in, const char *begin)
+static enum json_tokener_error run_tokener(const char *text, int flags, struct json_object **value)
 {
 	struct json_tokener *tokener = json_tokener_new();
-	struct json_object *value;
-	char *text;
+	size_t size = strlen(text) + 1;
+	enum json_tokener_error error;
 
-	if (!tokener || in->at - begin >= INT_MAX)
+	if (!tokener || size > INT_MAX)
 		exit(log_err("cannot parse JSON: out of memory"));
-	text = decode_pairs(begin, in->at);
-	json_tokener_set_flags(tokener, JSON_TOKENER_STRICT);
-	value = json_tokener_parse_ex(tokener, text, strlen(text) + 1);
-	if (json_tokener_get_error(tokener))
-		fail(in, json_tokener_error_desc(json_tokener_get_error(tokener)));
+	json_tokener_set_flags(tokener, flags);
+	*value = json_tokener_parse_ex(tokener, text, size);
+	error = json_tokener_get_error(tokener);
 	json_tokener_free(tokener);
+	return error;
+}
+
+/*
+ * In strict mode, json-c 0.18 rejects strings with bytes other than printable ASCII. So a copy with
+ * spaces in their place is checked strictly, and the text itself is then parsed in lenient mode.
+ */
+static enum json_tokener_error parse_non_ascii(const char *text, struct json_object **value)
+{
+	char *copy = must_alloc(strlen(text) + 1), *to = copy;
+	enum json_tokener_error error;
+	const char *at;
+
+	for (at = text; *at; at++)
+		*to++ = isascii(*at) && *at >= ' ' ? *at : ' ';
+	*to = '\0';
+	error = run_tokener(copy, JSON_TOKENER_STRICT, value);
+	json_object_put(*value);
+	*value = NULL;
+	free(copy);
+	return error ?: run_tokener(text, 0, value);
+}
+
+static struct json_object *build(struct json_input *in, const char *begin)
+{
+	char *text = decode_pairs(begin, in->at);
+	struct json_object *value;
+	enum json_tokener_error error = run_tokener(text, JSON_TOKENER_STRICT, &value);
+
+	if (error == json_tokener_error_parse_string)
+		error = parse_non_ascii(text, &value);
+	if (error)
+		fail(in, json_tokener_error_desc(error));
 	free(text);
 	return value;
 }
