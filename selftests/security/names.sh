@@ -91,13 +91,13 @@ ringctl ring del marker
 ringctl ring del r
 verdict "up: a new ring admits users only after its reservations"
 
-spawn ringd ringd -c "$tmp/conf" -d "$tmp/state"
+spawn journal ringd -c "$tmp/conf" -d "$tmp/state"
 eventually 30 output_is "shop 33 file" reserved
 printf '%s\n' 'ring r mode 0666' 'reserve r cart user 33' >conf
-kill_member HUP ringd
+kill_member HUP journal
 eventually 30 output_is "cart 33 file" reserved
 denied "reserved for another user" cart/
-stops ringd
+stops journal
 ringctl ring del r
 verdict "ringd: applies reservations at start and on reload"
 
