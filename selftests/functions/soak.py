@@ -34,6 +34,7 @@ class Host(rig.Guest):
         self.run(f"""set -e; mkdir -p /run/bin /run/dmring; date -s '{self.node * 3} days ago'
             cp services/tables/cli/ringctl-table /run/bin
             cp ctl/ringctl services/ringd/ringd services/ringapp/ringapp /run/bin
+            cp services/tables/cli/ringctl-table /run/bin
             cp services/functions/ringctl-run services/functions/ringd-[ag]* /run/bin
             cp selftests/functions/worker /run/bin; selftests/functions/preload /run/bin/ringapp
             ln -sf /run/table.db {OUT}/disk{self.node}/fleet.run.db

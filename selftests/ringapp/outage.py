@@ -26,6 +26,7 @@ RUN_DIR = "env DMRING_RUN_DIR=/run/dmring"
 def start_ringd(guest):
     guest.run("""set -e; mkdir -p /run/bin /run/dmring /run/state
         cp ctl/ringctl services/ringd/ringd services/ringapp/ringapp /run/bin
+        cp services/tables/cli/ringctl-table /run/bin
         cp services/functions/ringctl-run services/functions/ringd-[ag]* /run/bin""")
     return guest.start(f"{RUN_DIR} /run/bin/ringd -c {OUT}/conf -d /run/state")
 
