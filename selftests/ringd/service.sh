@@ -42,10 +42,11 @@ prepare() {
 	must ip link set test up
 }
 
+# systemd empties /tmp when it starts, so it gets its own.
 start_systemd() {
 	# shellcheck disable=SC2016 # the inner shell's variable
 	container=other unshare --pid --fork --kill-child --mount-proc --cgroup --propagation private sh -c '
-		umount /sys/fs/cgroup && mount -t cgroup2 cgroup2 /sys/fs/cgroup &&
+		umount /sys/fs/cgroup && mount -t cgroup2 cgroup2 /sys/fs/cgroup && mount -t tmpfs tmpfs /tmp &&
 		exec /lib/systemd/systemd --system --unit=test.target --log-target=console --show-status=no
 	' </dev/null >$log 2>&1 &
 	outside=$!
