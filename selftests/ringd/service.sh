@@ -28,7 +28,7 @@ prepare() {
 	# A shutdown that stops all services, but not systemd itself
 	printf '[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n' >$units/off.target
 	ln -s /dev/null $units/network-online.target
-	install -D -t /usr/local/sbin services/ringd/ringd services/functions/ring{d-agent,d-guard,ctl-run}
+	install -D -t /usr/local/sbin services/ringd/ringd services/functions/ring{d-agent,d-guard,ctl-run} debian/build-for-kernel
 	install -D -t /usr/local/bin services/ringapp/ringapp ctl/ringctl services/tables/cli/ringctl-table
 	for unit in ctl/*.service.in services/{*,tables/cli}/*.service.in; do
 		sed 's|@BINDIR@|/usr/local/bin|; s|@SBINDIR@|/usr/local/sbin|' "$unit" >"$units/$(basename "$unit" .in)"
@@ -188,7 +188,7 @@ recovers() {
 	succeeds inside systemctl stop ringd-functions
 	mkdir -p "/lib/modules/$(uname -r)/build/include"
 	install /bin/true /usr/sbin/dkms
-	succeeds inside sh "$PWD/debian/build-for-kernel" "$(uname -r)"
+	succeeds inside sh /usr/local/sbin/build-for-kernel "$(uname -r)"
 	until_true 120 two_run 7002 || bad "ringd is $(of_unit ActiveState): $(ringctl run fleet show 2>&1)"
 }
 
