@@ -8,7 +8,7 @@
 #include "common/util/log.h"
 #include "idle.h"
 #include "services/ringd/ring/ring.h"
-#include "util/util.h"
+#include "util/loop.h"
 #include "../lib/kself.h"
 
 #define OLD	2000	/* the node ID that two hosts choose */

@@ -14,7 +14,7 @@
 #include "common/util/sd-notify.h"
 #include "common/util/spawn.h"
 #include "registry.h"
-#include "util/util.h"
+#include "util/loop.h"
 
 #define SECOND			1000000000ULL
 #define IDLE			(3600 * SECOND)

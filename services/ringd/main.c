@@ -38,7 +38,7 @@
 #include "registry.h"
 #include "ctl-socket.h"
 #include "state/state.h"
-#include "util/util.h"
+#include "util/loop.h"
 
 #define DIR	RINGD_STATE_DIR
 #define RUN_DIR	"/run/dmring"

@@ -11,7 +11,7 @@
 #include <net/if.h>
 
 #include "common/util/sockaddr.h"
-#include "util/util.h"
+#include "util/loop.h"
 
 struct conf_ring;
 struct transport;

@@ -9,7 +9,7 @@
 #include <sodium.h>
 
 #include "prober.h"
-#include "util/util.h"
+#include "util/loop.h"
 
 #define LATE		(100 * DMRING_NS_PER_MS)
 #define RESERVED_PORTS	256	/* the range that the kernel's links use, just below 1024 */

@@ -9,7 +9,7 @@
 #include "common/proto/ringd-ports.h"
 #include "common/util/log.h"
 #include "secure.h"
-#include "util/util.h"
+#include "util/loop.h"
 
 #define SETTLE_TIME	(100 * DMRING_NS_PER_MS)	/* to complete a handshake */
 #define REKEY_TIME	(7000 * DMRING_NS_PER_MS)	/* WireGuard retries after 5 s */

@@ -12,7 +12,7 @@
 #include "common/util/log.h"
 #include "segment.h"
 #include "transport.h"
-#include "util/util.h"
+#include "util/loop.h"
 
 #define VERSION		1
 #define HEADER_SIZE	76	/* bytes */

@@ -13,13 +13,13 @@
 #include "net/transport.h"
 #include "state/state.h"
 #include "status.h"
-#include "util/util.h"
+#include "util/loop.h"
 
 /**
  * struct daemon - resources that all rings share
  * @kernel: netlink sockets
  * @dir: the state directory
- * @loop: the event loop, see util/util.h
+ * @loop: the event loop, see util/loop.h
  */
 struct daemon {
 	struct kernel kernel;

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "common/util/log.h"
-#include "util.h"
+#include "loop.h"
 
 static FILE *copy;
 static char *text;

@@ -4,7 +4,7 @@
 #include <sys/epoll.h>
 #include <time.h>
 
-#include "util.h"
+#include "loop.h"
 
 #define NS_PER_S	1000000000ULL
 #define EVENTS		16

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Utilities of ringd */
-#ifndef RINGD_UTIL_UTIL_H
-#define RINGD_UTIL_UTIL_H
+/* The event loop of ringd and the capture of its log */
+#ifndef RINGD_UTIL_LOOP_H
+#define RINGD_UTIL_LOOP_H
 
 #include <linux/types.h>
 
@@ -42,4 +42,4 @@ void log_capture_begin(void);
 /* Returns the messages for free(), or NULL if they could not be kept. */
 char *log_capture_end(void);
 
-#endif /* RINGD_UTIL_UTIL_H */
+#endif /* RINGD_UTIL_LOOP_H */
