@@ -10,9 +10,10 @@
 # the Makefile beside the list where their copy is. That Makefile builds into OUT, where COMMAND
 # runs. Each other line is "FILE|SED EXPRESSION|DESCRIPTION".
 #
-# A mutant is "found" if COMMAND fails, or reaches 90 s of CPU time or 4 GB of memory. It has
-# "survived" if COMMAND passes: a test is missing. It is "stale" if its expression changes nothing
-# or the result does not build: the list must follow a change of the sources. Both are failures.
+# A mutant is "found" if COMMAND fails, uses 4 GB of memory, or uses 20 s more than twice the CPU
+# time that it needs without a mutant. It has "survived" if COMMAND passes: a test is missing. It is
+# "stale" if its expression changes nothing or the result does not build: the list must follow a
+# change of the sources. Both are failures.
 #
 # EACH=N tries every Nth mutant, a different subset for each commit.
 
@@ -55,8 +56,19 @@ build() {
 }
 
 passes() {
-	(cd "$tmp" && ulimit -t 90 -v 4000000 && exec "$@") >"$tmp/log" 2>&1
+	(cd "$tmp" && ulimit -t "$cpu_limit" -v 4000000 && exec "$@") >"$tmp/log" 2>&1
 } 2>/dev/null
+
+# calibrate COMMAND…: runs it without a mutant, and sets cpu_limit from this machine's speed. A fixed
+# limit would count every mutant as found on a slow machine.
+calibrate() {
+	local TIMEFORMAT='%0U %0S' user system
+
+	cpu_limit=unlimited
+	{ time passes "$@"; } 2>"$tmp/time" || return
+	read -r user system <"$tmp/time"
+	cpu_limit=$((2 * (user + system) + 20))
+}
 
 # try COMMAND…: tests the current mutant, and sets result
 try() {
@@ -83,7 +95,7 @@ test_list() {
 	mkdir "$tmp/sources"
 	(cd "../$sources" && find . -name '*.[ch]' -exec cp -p --parents -t "$tmp/sources" {} +) || exit 1
 	# A failure with a mutant proves something only if the same command passes without one.
-	if ! build || ! passes "$@"; then
+	if ! build || ! calibrate "$@"; then
 		tail -n 20 "$tmp/log" | sed 's/^/# /'
 		echo "Bail out! $* fails without a mutant"
 		return 1
