@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands of the optional layers, for which ringctl executes ringctl-run or ringctl-table */
 #include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/cli/verb.h"
-#include "common/health/table-census.h"
 #include "common/util/alloc.h"
 #include "common/util/spawn.h"
 #include "health/health.h"

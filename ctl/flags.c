@@ -6,7 +6,6 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "common/cli/args.h"
 #include "ringctl.h"
 
 static const struct flag {

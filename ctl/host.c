@@ -4,8 +4,7 @@
 
 #include <json-c/json.h>
 
-#include "common/client/host-drain.h"
-#include "common/netlink/format.h"
+#include "common/client/shutdown.h"
 #include "common/proto/ringd-client.h"
 #include "ringctl.h"
 

@@ -9,7 +9,6 @@
 #include <sodium.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/util/key-file.h"
 #include "common/util/stdout.h"
 

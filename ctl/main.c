@@ -3,13 +3,10 @@
  * ringctl: entry point, top-level help and top-level completion
  */
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <dmring.h>
 
-#include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/util/stdout.h"
 #include "ringctl.h"
 

@@ -2,14 +2,10 @@
 /*
  * ringctl member: showing and evicting the members on this host
  */
-#include <stdbool.h>
-
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 
 static int member_show(struct args *w)

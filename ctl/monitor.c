@@ -4,17 +4,12 @@
  */
 #include <limits.h>
 #include <poll.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"

@@ -2,14 +2,10 @@
 /*
  * ringctl peer: the addresses of a ring's other hosts
  */
-#include <stdbool.h>
-
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 
 #define PEER(name)	DMRING_A_PEER_##name

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl ports: what the firewall of each host must pass, according to a configuration file */
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/cli/addr-parse.h"
-#include "common/cli/args.h"
 #include "common/conf/config.h"
-#include "common/netlink/format.h"
 #include "common/proto/functions.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
-#include "common/proto/ringd-ports.h"
 #include "common/util/stdout.h"
 #include "ringctl.h"
 

@@ -2,15 +2,9 @@
 /*
  * ringctl proxy: showing and electing this host's proxy
  */
-#include <stdbool.h>
-#include <stddef.h>
-
-#include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 
 static const struct out_field show_fields[] = {

@@ -2,21 +2,15 @@
 /*
  * ringctl ring: creating, changing, deleting and showing rings, and waiting for them
  */
-#include <errno.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 
 #include <json-c/json.h>
-#include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "common/cli/args.h"
-#include "common/cli/retry.h"
 #include "common/cli/verb.h"
 #include "common/client/attach.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
 #include "common/netlink/ring-options.h"

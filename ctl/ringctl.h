@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 
 /*
  * objects.c: The table of ringctl's objects, and the verbs of each

@@ -2,15 +2,11 @@
 /*
  * ringctl service: listing the services that members offer, and reserving their names
  */
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include <libmnl/libmnl.h>
-#include <linux/dmring_netlink.h>
 
-#include "common/cli/args.h"
 #include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/reservations.h"
 

@@ -18,7 +18,6 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/client/attach.h"
-#include "common/client/host-drain.h"
 #include "common/client/shutdown.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"

@@ -2,7 +2,6 @@
 /*
  * ringctl status: the status that members publish with dmring_status_set()
  */
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,8 +11,6 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"

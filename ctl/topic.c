@@ -5,7 +5,6 @@
  * A ring can have millions of topics. A struct out would take over 1 KiB for each of them, so this
  * file keeps its own rows.
  */
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,9 +14,7 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/netlink/attr.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/util/stdout.h"
 #include "msg/msg.h"

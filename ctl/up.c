@@ -2,20 +2,15 @@
 /*
  * ringctl up and down: applying a configuration file, with rollback on failure
  */
-#include <errno.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "common/cli/addr-parse.h"
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/conf/plan.h"
 #include "common/conf/config.h"
 #include "common/netlink/genl.h"
@@ -23,7 +18,7 @@
 #include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 
 #define BOOT_WAIT_NS	30000000000LL	/* for names, addresses and interfaces to appear */
 #define RINGD_ENABLED	"/etc/systemd/system/multi-user.target.wants/ringd.service"

@@ -4,7 +4,6 @@
  */
 #include <ctype.h>
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +15,6 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 
 #define LIST_MAX	(2 * DMRING_HOSTS_MAX)	/* the kernel enforces the real limit */

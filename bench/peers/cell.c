@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Parsing, running and reporting of one case on one transport */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -10,8 +9,7 @@
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "cell.h"
-#include "../src/ends.h"
+#include "peer.h"
 
 #define BATCH		64
 #define IN_FLIGHT_MAX	1024

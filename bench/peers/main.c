@@ -12,7 +12,6 @@
 
 #include <json-c/json.h>
 
-#include "cell.h"
 #include "peer.h"
 
 #define CELLS_MAX	1024

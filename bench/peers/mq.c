@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <mqueue.h>
-#include <stdio.h>
 
 #include <linux/dmring.h>
 

@@ -18,8 +18,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "../src/ends.h"
-#include "cell.h"
+#include "peer.h"
 
 #define TIMEOUT_SECONDS	60	/* seconds of delay until a round counts as hung */
 #define GROWTH		8	/* maximum factor between two rounds */

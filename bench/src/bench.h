@@ -17,6 +17,7 @@
 #ifndef BENCH_H
 #define BENCH_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -44,7 +45,7 @@ struct dmring;
  * @shape: the traffic pattern
  * @senders: number of senders; each sends to all receivers
  * @receivers: number of receivers
- * @hosts: the processes are spread over several hosts, see ends.h
+ * @hosts: the processes are spread over several hosts, see bench_host()
  * @size: message size (bytes)
  * @batch: messages between two flushes, or requests in flight
  * @count: number of timed messages
@@ -146,7 +147,7 @@ extern const struct bench_transport *const bench_transports[];
  * @shape: the only shape to measure, -1 for all
  * @repeat: number of runs of each case
  * @scale: length of each case, in percent of the default
- * @remote: for "measure": the processes are on different hosts, see ends.h
+ * @remote: for "measure": the processes are on different hosts, see bench_host()
  * @json: output file, or NULL
  * @members: number of members, for "memory" and "departures"
  * @departures: number of departures of a member, or of a host ("views", "outage")
@@ -213,5 +214,115 @@ int bench_fail(int err, const char *format, ...)
 	__printf(2, 3);
 
 __u64 bench_now(void);	/* CLOCK_MONOTONIC, ns */
+
+/*
+ * The processes of a run and their placement on the hosts that bench/guest creates:
+ *
+ *	host 1          host 2          host 3
+ *	sender 0        sender 1        sender 2
+ *	receiver 2      receiver 1      receiver 0
+ *
+ * So 1:2 is a broadcast to the other hosts, and 2:1 comes from the other hosts. A round trip
+ * goes from host 1 to host 2, in a ring of any size.
+ */
+
+#define BENCH_ENDS_MAX	4096
+#define BENCH_HOSTS	3
+#define BENCH_NETNS	"bench-%d"
+#define BENCH_ADDRESS	"10.9.1.%d"
+
+static inline int bench_ends(const struct bench_case *c)
+{
+	return c->receivers + c->senders;
+}
+
+static inline int bench_host(const struct bench_case *c, int nr)
+{
+	if (c->shape != BENCH_STREAM)
+		return nr < c->receivers ? 2 : 1;
+	if (nr < c->receivers)
+		return BENCH_HOSTS - nr % BENCH_HOSTS;
+	return 1 + (nr - c->receivers) % BENCH_HOSTS;
+}
+
+/* Move this process to @host, counted from 1. Returns 0 or -errno. */
+int bench_enter_host(int host);
+
+/* The main function of an end's process. Returns 0 or -errno. */
+typedef int (*bench_role)(struct bench_end *e, void *arg);
+
+/* Run a process for each end, until all exit or one fails. Returns 0 or -errno. */
+int bench_processes(const struct bench_case *c, bench_role role, void *arg);
+
+/* Zeroed shared memory, freed with munmap(). On failure, prints an error and returns NULL. */
+void *bench_share(size_t size);
+
+/* A barrier for all ends. It is never destroyed, because that would wait for killed processes. */
+void bench_barrier_init(pthread_barrier_t *barrier, const struct bench_case *c);
+
+/*
+ * Output: a table during the run, and JSON at the end
+ */
+
+/**
+ * struct bench_result - result of a case
+ * @c: the case
+ * @median: time per message (ns or instructions)
+ * @spread: (largest - smallest) / median of the repetitions
+ */
+struct bench_result {
+	struct bench_case c;
+	double median;
+	double spread;
+};
+
+void bench_report_head(void);
+/* @base: the same case on seqpacket, NULL when not measured */
+void bench_report_line(const struct bench_result *r, const struct bench_result *base);
+
+const struct bench_result *bench_same(const struct bench_result *all, int n,
+				      const struct bench_case *c, const char *transport);
+
+/* 0 or -errno */
+int bench_report_json(const struct bench_result *all, int n);
+
+/**
+ * struct bench_samples - samples of one interval
+ * @name: what is measured
+ * @from: the event that starts the interval, or NULL if @name implies it
+ * @ns: the samples
+ * @n: number of samples
+ */
+struct bench_samples {
+	const char *name;
+	const char *from;
+	__u64 *ns;
+	unsigned int n;
+};
+
+/* Allocate space for @most samples in each of @count sets. Returns 0 or -errno. */
+int bench_samples_alloc(struct bench_samples *sets, int count, size_t most);
+
+static inline void bench_sample(struct bench_samples *s, __u64 ns)
+{
+	s->ns[s->n++] = ns;
+}
+
+/* Sort the samples and return the @p-th percentile (ns), or 0 if there are none. */
+__u64 bench_percentile(struct bench_samples *s, unsigned int p);
+
+/* The same in two steps, with a resolution of 0.1 % */
+void bench_sort(struct bench_samples *s);
+__u64 bench_permille(const struct bench_samples *s, unsigned int p);
+
+/* Sort @n times and return the median. */
+double bench_median(double *times, unsigned int n);
+
+struct json_object;
+/* Name, start event and percentiles. The caller owns the object. */
+struct json_object *bench_samples_json(struct bench_samples *s);
+
+/* Write @obj to @path, unless that is NULL, and release @obj. Returns 0 or -errno. */
+int bench_write_json(const char *path, struct json_object *obj);
 
 #endif /* BENCH_H */

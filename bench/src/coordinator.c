@@ -6,13 +6,11 @@
  * Locking: only the barriers. Between steps, the coordinator owns all shared state.
  */
 #include <errno.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "bench.h"
-#include "coordinator.h"
+#include "members.h"
 #include "kernel/kernel.h"
 
 #define STEP_TIMEOUT_NS	20000000000ULL	/* for one step */

@@ -46,9 +46,7 @@
 #include <json-c/json.h>
 #include <urcu/arch.h>
 
-#include "flush.h"
 #include "members.h"
-#include "report.h"
 
 #define PROCESSES	16	/* that hold the candidates */
 #define PAYLOAD		64	/* bytes of a message */

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "ends.h"
+#include "bench.h"
 
 void *bench_share(size_t size)
 {

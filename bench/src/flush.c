@@ -13,15 +13,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bench.h"
-#include "flush.h"
+#include "members.h"
 
 #define TRACING		"/sys/kernel/tracing/"
 #define INSTANCE	TRACING "instances/dmring-bench/"
 #define GROUP		"dmring_bench"
 #define EVENT		"flush"
 
-static int put(const char *path, int flags, const char *text)
+static int store(const char *path, int flags, const char *text)
 {
 	int fd = open(path, O_WRONLY | flags), err = 0;
 	ssize_t len = strlen(text);
@@ -41,33 +40,33 @@ int bench_flush_start(void)
 	if (mkdir(INSTANCE, 0700) && errno != EEXIST)
 		return bench_fail(errno, INSTANCE);
 	/* defining it again yields the same probe */
-	err = put(TRACING "kprobe_events", O_APPEND, "p:" GROUP "/" EVENT " dmring:ring_flush");
+	err = store(TRACING "kprobe_events", O_APPEND, "p:" GROUP "/" EVENT " dmring:ring_flush");
 	/* the clock that the ring and this program use */
 	if (!err)
-		err = put(INSTANCE "trace_clock", 0, "mono");
+		err = store(INSTANCE "trace_clock", 0, "mono");
 	/*
 	 * Do not record process names or filter by PID (set_event_pid): both make the kernel
 	 * trace its scheduler. See selftests/net/workload/departures.c.
 	 */
 	if (!err)
-		err = put(INSTANCE "trace_options", 0, "norecord-cmd");
+		err = store(INSTANCE "trace_options", 0, "norecord-cmd");
 	if (!err)
-		err = put(INSTANCE "events/" GROUP "/" EVENT "/enable", 0, "1");
+		err = store(INSTANCE "events/" GROUP "/" EVENT "/enable", 0, "1");
 	return err;
 }
 
 int bench_flush_stop(void)
 {
-	int err = put(INSTANCE "events/" GROUP "/" EVENT "/enable", 0, "0");
+	int err = store(INSTANCE "events/" GROUP "/" EVENT "/enable", 0, "0");
 
 	if (rmdir(INSTANCE))
 		err = bench_fail(errno, INSTANCE);
-	return put(TRACING "kprobe_events", O_APPEND, "-:" GROUP "/" EVENT) ?: err;
+	return store(TRACING "kprobe_events", O_APPEND, "-:" GROUP "/" EVENT) ?: err;
 }
 
 int bench_flush_forget(void)
 {
-	return put(INSTANCE "trace", O_TRUNC, "");
+	return store(INSTANCE "trace", O_TRUNC, "");
 }
 
 /* "  COMMAND-PID  [CPU] FLAGS SECONDS.MICROSECONDS: flush: (…)"; 0 for another line or process */

@@ -18,8 +18,7 @@
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "ends.h"
-#include "report.h"
+#include "bench.h"
 
 #define HOSTS_MAX	8
 #define RINGS_MAX	8

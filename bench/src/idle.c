@@ -17,7 +17,6 @@
 #include <json-c/json.h>
 
 #include "members.h"
-#include "report.h"
 
 #define SETTLE_SECONDS	2	/* after the last message */
 

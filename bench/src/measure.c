@@ -4,13 +4,10 @@
  * compared are measured close together in time.
  */
 #include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "bench.h"
-#include "report.h"
 
 #define BATCH		64
 #define REPEAT_MAX	100

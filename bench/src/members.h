@@ -8,7 +8,7 @@
 
 #include <sys/types.h>
 
-#include "ends.h"
+#include "bench.h"
 
 #define BENCH_PATIENCE_NS	20000000000ULL
 
@@ -38,5 +38,46 @@ bool bench_await_any(const __u64 *at);
  * *@sock is then a socket for bench_set_port(). Returns the number of hosts, or -errno.
  */
 int bench_bridged_hosts(char **netns, int most, int *sock);
+
+/*
+ * Timestamps of the .flush call on a member's file. Needs root, kprobes, and tracefs at its default
+ * mount point. All functions return 0, or print an error to stderr and return -errno.
+ */
+
+int bench_flush_start(void);
+int bench_flush_stop(void);
+/* Discard the trace recorded so far. */
+int bench_flush_forget(void);
+/* @ns: CLOCK_MONOTONIC, with microsecond resolution. @pid must have exited. */
+int bench_flush_of(pid_t pid, __u64 *ns);
+
+/*
+ * View coordinator for benchmarks. It has a thread and a netlink socket in each network namespace,
+ * so that a step reaches all hosts at the same time. Host i has node ID i + 1. No other program
+ * may change the ring's views.
+ */
+
+struct coordinator;
+
+/**
+ * struct coordinator_times - timing of a view change (ns)
+ * @begin: when the first request was sent
+ * @end: when the last reply arrived
+ * @own: coordinator overhead from the prepare step on: the time between the last reply of each
+ *       step and the first request of the next
+ */
+struct coordinator_times {
+	__u64 begin;
+	__u64 end;
+	__u64 own;
+};
+
+/* On failure, prints an error and returns NULL. */
+struct coordinator *coordinator_new(char **netns, int hosts, const char *ring);
+
+/* Install the next view; bit i of @stay and @join is host i. Prints errors; returns 0 or -errno. */
+int coordinator_change(struct coordinator *c, __u64 stay, __u64 join, struct coordinator_times *t);
+
+void coordinator_end(struct coordinator *c);
 
 #endif /* BENCH_MEMBERS_H */

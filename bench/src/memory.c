@@ -10,11 +10,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include <dmring.h>
 #include <json-c/json.h>
 
 #include "members.h"
-#include "report.h"
 
 #define SPARE_FILES	64
 

@@ -21,7 +21,6 @@
 #include <json-c/json.h>
 
 #include "members.h"
-#include "report.h"
 
 #define SERVICE		"outage"
 #define SIZE		64		/* bytes of a request */

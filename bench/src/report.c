@@ -8,7 +8,7 @@
 
 #include <json-c/json.h>
 
-#include "report.h"
+#include "bench.h"
 
 #define SPREAD_MAX	0.01	/* with icount, a larger spread is marked */
 

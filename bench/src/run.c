@@ -6,13 +6,12 @@
  * There are two barriers: after all ends are open, and after the warm-up messages have arrived.
  */
 #include <errno.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "ends.h"
+#include "bench.h"
 
 #define TIMEOUT_SECONDS	600	/* seconds until a run counts as hung */
 

@@ -28,9 +28,7 @@
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "coordinator.h"
 #include "members.h"
-#include "report.h"
 
 #define HOSTS_MAX	64
 #define SIZE		64		/* bytes of a message */

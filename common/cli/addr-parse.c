@@ -10,7 +10,6 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,11 +17,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/util/sockaddr.h"
 #include "common/util/log.h"
-#include "common/util/resolve.h"
 #include "common/util/signals.h"
-#include "addr-parse.h"
 #include "args.h"
 
 #define RETRY_MS	500

@@ -13,7 +13,6 @@
 
 #include <libmnl/libmnl.h>
 
-#include "addr-parse.h"
 #include "args.h"
 
 /* Bytes. A request has a fixed size; the kernel checks the exact limit of each attribute. */

@@ -8,10 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <libmnl/libmnl.h>
-
 #include "common/util/utf8.h"
-#include "addr-parse.h"
 #include "args.h"
 
 /* Replaces control characters: the message quotes input, which a terminal could interpret. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "args.h"
-#include "verb.h"
 
 /* Prints the first word of each alternative in the @len bytes of @syntax, such as "N|never". */
 static void print_choices(const char *syntax, size_t len)

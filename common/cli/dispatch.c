@@ -4,7 +4,6 @@
 
 #include "common/util/stdout.h"
 #include "args.h"
-#include "verb.h"
 
 /* The verb of an external object returns only if its program cannot be started. */
 static int show_help(const struct object *o)

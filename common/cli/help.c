@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "args.h"
-#include "verb.h"
 
 #define WIDTH	80
 #define INDENT	"     "		/* of continuation lines */

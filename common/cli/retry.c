@@ -4,7 +4,7 @@
 
 #include "common/util/log.h"
 #include "common/util/signals.h"
-#include "retry.h"
+#include "args.h"
 
 #define PAUSE_MS	250
 #define EXCHANGE_MIN_MS	1000

@@ -2,15 +2,12 @@
 /*
  * Attaching to a ring, waiting and error reporting for command-line clients
  */
-#include <errno.h>
 #include <poll.h>
-#include <stdbool.h>
-#include <stdlib.h>
 
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "common/cli/retry.h"
+#include "common/cli/args.h"
 #include "common/netlink/format.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"

@@ -4,14 +4,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include <json-c/json.h>
-
-#include "common/cli/retry.h"
 #include "common/proto/functions.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
-#include "host-drain.h"
+#include "shutdown.h"
 
 #define POLL_MS		200
 #define NOTICE_DELAY_NS	2000000000LL	/* then the reasons for the delay are logged, once */

@@ -8,7 +8,6 @@
 
 #include "common/netlink/ring-list.h"
 #include "common/proto/ringd-client.h"
-#include "host-drain.h"
 #include "shutdown.h"
 
 const struct arg_spec shutdown_options[] = {

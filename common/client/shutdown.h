@@ -1,11 +1,50 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the steps of "ringctl shutdown" share: the rings to leave, and the option "timeout" */
+/* The removal of a host from its rings: "ringctl host drain" and "ringctl shutdown" */
 #ifndef COMMON_CLIENT_SHUTDOWN_H
 #define COMMON_CLIENT_SHUTDOWN_H
 
 #include <linux/dmring.h>
 
 #include "common/cli/args.h"
+
+/* "ringctl host drain": orderly removal of a host from a ring, through ringd */
+
+struct json_object;
+
+/**
+ * struct host_drain - one drain command
+ * @args: its unparsed arguments, "NAME [OPTIONS]"
+ * @ring: NAME
+ * @node: node ID of the host; 0 for this host, until ringd has reported its ID
+ * @timeout: in nanoseconds; negative for none
+ * @deadline: stop_deadline() of @timeout
+ * @found_ringd: a request has reached ringd
+ */
+struct host_drain {
+	struct args args;
+	const char *ring;
+	__u32 node;
+	__s64 timeout;
+	__s64 deadline;
+	bool found_ringd;
+};
+
+extern const struct arg_spec host_drain_options[];
+
+/*
+ * Parses "NAME [OPTIONS]", drains the host, and waits until it has left. If the host runs
+ * functions, @move_instances is called first, and its failure cancels the drain. Both return an
+ * enum exit_status.
+ */
+int host_drain_run(struct args *w, int (*move_instances)(const struct host_drain *d));
+
+/* Only the last step: asks ringd for the drain, and waits until the host has left d->ring. */
+int host_drain_leave(struct host_drain *d);
+
+/* Counts the hosts in the view of ringd's response to "show": only @node, or all if it is 0. */
+unsigned int host_drain_count_in_view(struct json_object *response, __u32 node);
+
+/* What the steps of "ringctl shutdown" share: the rings to leave, and the option "timeout" */
 
 /* @node: this host's ID on the ring. An empty @name ends an array. */
 struct shutdown_ring {

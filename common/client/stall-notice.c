@@ -2,7 +2,6 @@
 /*
  * A notice on stderr that explains why a command is waiting for a ring
  */
-#include <limits.h>
 #include <stdio.h>
 
 #include "common/netlink/format.h"

@@ -9,13 +9,10 @@
 #include <string.h>
 
 #include <libmnl/libmnl.h>
-#include <linux/dmring.h>
 #include <linux/dmring_netlink.h>
 
-#include "common/util/log.h"
 #include "config.h"
-#include "common/util/resolve.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 #include "common/netlink/ring-list.h"
 
 bool conf_is_managed(const struct conf_ring *ring)

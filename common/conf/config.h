@@ -14,10 +14,6 @@
 #ifndef COMMON_CONF_CONFIG_H
 #define COMMON_CONF_CONFIG_H
 
-#include <stdbool.h>
-
-#include <linux/types.h>
-
 #include "common/netlink/reservations.h"
 #include "common/util/log.h"
 #include "common/util/sockaddr.h"
@@ -203,8 +199,6 @@ void conf_del_host(struct conf_host **at);
  * parse.c: Parser of dmring.conf. config.h has the result and the usual entry point.
  */
 
-struct conf;
-
 /*
  * Collects the ring names, node IDs and tables in the file at @path ("-": stdin). Errors are logged
  * and change the result from STATUS_OK, but @f still gets everything that could be parsed.
@@ -218,9 +212,6 @@ bool conf_is_empty(const char *path);
  * like.c: "ring NAME like BASE": a ring that takes its hosts, key, quorum and ports from a base
  * ring
  */
-
-struct conf;
-struct conf_ring;
 
 /*
  * For the parser, when it has read all lines: sets @ring->base, and adds the inherited options to

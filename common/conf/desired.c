@@ -4,7 +4,6 @@
  */
 #include <errno.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +14,7 @@
 #include "config.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 #include "plan.h"
 
 #define RING(name)	DMRING_A_RING_##name

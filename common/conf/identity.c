@@ -11,10 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/cli/addr-parse.h"
 #include "config.h"
-#include "common/util/sockaddr.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 #include "common/cli/args.h"
 
 #define LIST_SIZE	256	/* bytes of a list of hosts in a message */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* What a ring with "like" inherits from its base ring, and which rings can be a base */
 #include <stdlib.h>
-#include <string.h>
 
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>

@@ -2,26 +2,20 @@
 /*
  * Parser of the "ring", "peer", "reserve" and "table" lines of dmring.conf
  */
-#include <stdbool.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <libmnl/libmnl.h>
-#include <linux/dmring.h>
 #include <linux/genetlink.h>
-#include <linux/dmring_netlink.h>
 
-#include "common/cli/addr-parse.h"
 #include "config.h"
 #include "common/util/utf8.h"
 #include "common/proto/functions.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-options.h"
 #include "common/netlink/ring-list.h"
-#include "common/util/textfile.h"
-#include "common/cli/args.h"
+#include "common/util/files.h"
 
 struct parser {
 	struct conf *conf;

@@ -8,7 +8,6 @@
  */
 #include <netinet/in.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,8 +17,6 @@
 #include <linux/dmring_netlink.h>
 
 #include "config.h"
-#include "common/util/log.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-options.h"
 #include "plan.h"

@@ -58,7 +58,6 @@ void plan_free(struct plan *p);
 #define ORIGIN_RINGD	"ringd:"	/* prefix of the file name if ringd has created the ring */
 
 struct conf_ring;
-struct rings;
 
 /*
  * Writes the name under which the kernel records the file at @path into @from (ORIGIN_SIZE bytes).

@@ -10,13 +10,13 @@
 #define COMMON_EV_BASE_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 
 #include <ev.h>
 #include <glib.h>
 
+#include "common/proto/json-parse.h"
 #include "common/util/log.h"
 #include "common/util/utf8.h"
 
@@ -76,5 +76,24 @@ static inline void invoke_soon(void *watcher)
 {
 	ev_feed_event(EV_DEFAULT, watcher, EV_CUSTOM);
 }
+
+/* Helpers for json-c: serialization and hashing */
+
+#define JSON_HASH_SIZE	13	/* hex digits and the NUL */
+
+/* Compact JSON text, valid while @value is unchanged */
+const char *json_text(struct json_object *value);
+
+/* A deep copy of @object, or an empty object if @object is NULL */
+struct json_object *json_copy(struct json_object *object);
+
+/* Writes the start of the SHA-256 of json_text(@value) to @to. Returns @to. */
+char *json_hash(struct json_object *value, char to[JSON_HASH_SIZE]);
+
+/*
+ * Subtracts the size of @item from *@space (bytes), and appends @item if space remains.
+ * Consumes the reference to @item.
+ */
+void json_append_if_fits(struct json_object *array, struct json_object *item, ssize_t *space);
 
 #endif /* COMMON_EV_BASE_H */

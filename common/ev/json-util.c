@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Serialization, copying and hashing of JSON values */
-#include "json-util.h"
+#include "base.h"
 
 const char *json_text(struct json_object *value)
 {

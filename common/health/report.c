@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The result of "ringctl health" */
 #include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "common/netlink/format.h"
 #include "health.h"

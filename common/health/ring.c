@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The health of a ring, its hosts and its links */
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "common/netlink/format.h"
 #include "common/proto/ringd-client.h"
 #include "health.h"
 

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Counting the replicas of a table by the statuses that they publish on their ring */
-#include <string.h>
-
 #include <linux/dmring_netlink.h>
 #include <linux/netlink.h>
 
 #include "common/netlink/genl.h"
-#include "common/proto/json-parse.h"
 #include "common/text/table-status.h"
-#include "table-census.h"
+#include "health.h"
 
 static void count_replica(const struct nlattr *nest, void *arg)
 {

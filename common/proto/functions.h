@@ -6,7 +6,6 @@
 #include <stdio.h>
 
 #include <linux/dmring.h>
-#include <linux/dmring_netlink.h>
 
 #include "common/netlink/reservations.h"
 

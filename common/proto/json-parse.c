@@ -9,11 +9,8 @@
  */
 #include <ctype.h>
 #include <limits.h>
-#include <stdbool.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include <json-c/json.h>
 #include <json-c/json_visit.h>
 
 #include "common/util/alloc.h"

@@ -2,7 +2,6 @@
 /*
  * Client of ringd's control socket
  */
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,10 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <json-c/json.h>
-
 #include "common/util/log.h"
-#include "common/util/trusted-path.h"
+#include "common/util/files.h"
 #include "json-parse.h"
 #include "ringd-client.h"
 

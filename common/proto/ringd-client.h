@@ -48,9 +48,8 @@
 #define COMMON_PROTO_RINGD_CLIENT_H
 
 #include <errno.h>
-#include <stdbool.h>
-
-#include <linux/types.h>
+#include <netinet/in.h>
+#include <stdint.h>
 
 #include "common/netlink/format.h"
 
@@ -102,5 +101,29 @@ struct json_object *ringd_status_hosts(struct json_object *response);
 
 /* Returns a new list of messages about what the next view change waits for. */
 struct json_object *ringd_status_waits(struct json_object *response);
+
+/* The ports that ringd derives from a host's port. All ports are in network byte order. */
+
+#define RINGD_TUNNEL_PREFIX	"dmr-"	/* of the names of WireGuard devices */
+#define RINGD_ANNOUNCE_PORT	61770	/* in host byte order */
+
+static inline in_port_t ringd_shift_port(in_port_t port, int step)
+{
+	int from = ntohs(port);
+
+	return htons(from + step > UINT16_MAX ? from - step : from + step);
+}
+
+/* The UDP port of the WireGuard device */
+static inline in_port_t ringd_tunnel_port(in_port_t port)
+{
+	return ringd_shift_port(port, 10000);
+}
+
+/* The port of the control ring for functions */
+static inline in_port_t ringd_control_port(in_port_t port)
+{
+	return ringd_shift_port(port, 1000);
+}
 
 #endif /* COMMON_PROTO_RINGD_CLIENT_H */

@@ -2,7 +2,6 @@
 /*
  * Conversion of ringd's status response for output. Texts are sanitized: other hosts supply some.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -10,7 +9,6 @@
 #include <json-c/json.h>
 
 #include "common/cli/verb.h"
-#include "common/netlink/format.h"
 #include "ringd-client.h"
 
 /* A member of the response and its converter. A NULL result omits the member. */

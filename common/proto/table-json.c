@@ -5,16 +5,13 @@
  * Keys and values are parsed one at a time. A json-c object could not hold keys with a NUL, or
  * numbers exactly as written.
  */
-#include <stdlib.h>
 #include <string.h>
 
-#include <json-c/json.h>
 #include <sodium/utils.h>
 
 #include "common/netlink/format.h"
 #include "common/util/alloc.h"
-#include "common/util/log.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 #include "json-parse.h"
 #include "table-json.h"
 

@@ -64,4 +64,21 @@ void table_json_end(const struct table_writer *w);
 /* Reads the document at @path ("-" for stdin) into a sorted list. Returns an enum exit_status. */
 int table_json_read(const char *path, struct entries *list);
 
+/* The lock of an HTTP client: an entry with a time to live, whose value has this format */
+
+#define TABLE_LOCK_FORMAT	"token=%llu ttl_ms=%llu "	/* followed by the request's body */
+
+static inline bool table_lock_parse(const struct dmring_entry *e, __u64 *token, __u64 *ttl_ms)
+{
+	return sscanf(e->value, TABLE_LOCK_FORMAT, token, ttl_ms) == 2;
+}
+
+/* Is @e, which expires in @left_ms or never, a lease or such a lock? Those are not data. */
+static inline bool table_is_lock(const struct dmring_entry *e, __u64 left_ms)
+{
+	__u64 token, ttl_ms;
+
+	return e->owner || (left_ms && table_lock_parse(e, &token, &ttl_ms));
+}
+
 #endif /* COMMON_PROTO_TABLE_JSON_H */

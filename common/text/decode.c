@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "decode.h"
-#include "split.h"
 
 #define UTF8_GROWTH	2	/* at most, from UTF-16 */
 

@@ -2,7 +2,7 @@
 /* Splitting of a configuration file into lines and words */
 #include <string.h>
 
-#include "split.h"
+#include "decode.h"
 
 static const char *const spaces[] = {
 	"\u00a0", "\u1680", "\u2000", "\u2001", "\u2002", "\u2003", "\u2004", "\u2005", "\u2006",

@@ -7,17 +7,15 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
+#include "files.h"
 #include "key-file.h"
 #include "log.h"
-#include "trusted-path.h"
 
 #define FILE_MAX	4096	/* bytes: keys and comments */
 #define SEPARATORS	" \t\r\n\v\f\"'"

@@ -52,4 +52,18 @@ void log_set_hook(bool (*hook)(const char *line));
 /* Writes a message into @why, which has ERRMSG_SIZE bytes. Returns @error. */
 __printf(3, 4) int errmsg_set(char *why, int error, const char *fmt, ...);
 
+/* Status notifications to systemd */
+
+/* Does systemd expect notifications from this process? */
+bool sd_notify_is_service(void);
+
+/* Connects now, for a process that is about to drop its privileges. Optional otherwise. */
+void sd_notify_connect(void);
+
+/* Sends lines as in sd_notify(3), such as "READY=1". Does nothing outside a systemd service. */
+__printf(1, 2) void sd_notify_send(const char *fmt, ...);
+
+/* The value of "MONOTONIC_USEC=", which systemd 253 and later require with "RELOADING=1" */
+unsigned long long sd_notify_now(void);
+
 #endif /* COMMON_UTIL_LOG_H */

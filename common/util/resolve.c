@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "resolve.h"
+#include "sockaddr.h"
 
 #define AT_ONCE_NS	100000000L
 

@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "sd-notify.h"
+#include "log.h"
 
 static int connected = -1;	/* by sd_notify_connect() */
 

@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <stddef.h>
 #include <sys/signalfd.h>
 #include <time.h>
 #include <unistd.h>

@@ -56,7 +56,6 @@ const char *addr_text(const struct addr *at, char text[ADDR_TEXT_SIZE]);
 /* The names of the devices that have the floating addresses of functions start with this. */
 #define IFADDR_FLOATING_DEVICE	"dmip"
 
-struct addr;
 struct ifaddrs;
 
 /* Initialize with zeros. */
@@ -76,5 +75,28 @@ bool ifaddr_has(const struct ifaddr_list *h, const struct addr *addr);
 
 /* Returns "10.0.0.1, 2001:db8::1" or "none", for free(). Loopback addresses are omitted. */
 char *ifaddr_text(const struct ifaddr_list *h);
+
+/*
+ * Non-blocking resolution of host names. Not thread-safe.
+ */
+
+struct addrinfo;
+struct resolve;
+
+/*
+ * Like getaddrinfo() for @host. The first call, with *@r NULL, starts the lookup and waits for at
+ * most 0.1 s, because most answers come at once. Each call returns the result or EAI_INPROGRESS.
+ * *@r is NULL again when the result has been returned.
+ */
+int resolve_host(struct resolve **r, const char *host, struct addrinfo **to);
+
+/* Like resolve_host(), but the first call does not wait either. */
+int resolve_host_nowait(struct resolve **r, const char *host, struct addrinfo **to);
+
+/* Blocks until the lookup of @host has a result. */
+int resolve_host_blocking(const char *host, struct addrinfo **to);
+
+/* Abandons the lookup, if there is one. */
+void resolve_cancel(struct resolve **r);
 
 #endif /* COMMON_UTIL_SOCKADDR_H */

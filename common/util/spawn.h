@@ -5,10 +5,43 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/types.h>
 
-#include "backoff.h"
+/* Exponential back-off between attempts */
+
+/**
+ * struct backoff - a delay that doubles with each consecutive failure; times are seconds
+ * @min: the first delay
+ * @max: the longest delay; equal to @min for a fixed delay
+ * @delay: the last result of backoff_next(); 0 initially and after backoff_reset()
+ */
+struct backoff {
+	double min;
+	double max;
+	double delay;
+};
+
+/* Returns the next delay without counting a failure. */
+static inline double backoff_peek(const struct backoff *b)
+{
+	return MIN(MAX(2 * b->delay, b->min), b->max);
+}
+
+/* Counts a failure and returns the delay before the next attempt. */
+static inline double backoff_next(struct backoff *b)
+{
+	b->delay = backoff_peek(b);
+	return b->delay;
+}
+
+static inline void backoff_reset(struct backoff *b)
+{
+	b->delay = 0;
+}
+
+/* Child processes */
 
 #define SPAWN_EXTRA_FD	3
 #define SPAWN_NOFILE	1024	/* the usual soft limit of open files, which suits select(2) */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "log.h"
-#include "textfile.h"
+#include "files.h"
 
 const char *text_name(const char *path)
 {

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "log.h"
-#include "trusted-path.h"
+#include "files.h"
 
 #define LINKS_MAX	40	/* as in the kernel */
 #define UNSAFE		"%s %s is not safe: "

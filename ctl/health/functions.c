@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/health/health.h"
 #include "common/proto/json-parse.h"
 #include "common/util/spawn.h"
 #include "health.h"

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
 #include "common/util/stdout.h"

@@ -3,8 +3,6 @@
 #ifndef CTL_HEALTH_HEALTH_H
 #define CTL_HEALTH_HEALTH_H
 
-#include <stdbool.h>
-
 #include "common/health/health.h"
 
 /*

@@ -2,8 +2,6 @@
 /* The output formats of "ringctl health", other than JSON */
 #include <stdarg.h>
 
-#include "common/health/health.h"
-#include "common/health/table-census.h"
 #include "health.h"
 
 #define HOSTS_LISTED	8	/* a larger ring lists only the hosts that are not "in" */

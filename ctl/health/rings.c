@@ -4,8 +4,6 @@
 #include <linux/netlink.h>
 
 #include "common/conf/config.h"
-#include "common/health/health.h"
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/proto/functions.h"
 #include "common/proto/ringd-client.h"

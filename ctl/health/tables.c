@@ -5,8 +5,6 @@
 #include <sys/stat.h>
 
 #include "common/conf/config.h"
-#include "common/health/health.h"
-#include "common/health/table-census.h"
 #include "common/proto/json-parse.h"
 #include "common/util/spawn.h"
 #include "health.h"

@@ -2,9 +2,7 @@
 /*
  * ringctl call: sequential RPC; each request finishes before the next one is sent
  */
-#include <errno.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +12,6 @@
 #include <dmring.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/client/attach.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"

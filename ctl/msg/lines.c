@@ -2,16 +2,10 @@
 /*
  * Line reader for stdin: reads in chunks and passes lines on without copying
  */
-#include <errno.h>
-#include <limits.h>
 #include <poll.h>
-#include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <dmring.h>
 
 #include "common/client/attach.h"
 #include "common/util/log.h"

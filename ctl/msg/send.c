@@ -2,8 +2,6 @@
 /*
  * ringctl send: broadcasts, messages with a topic, and one-way requests to a service
  */
-#include <errno.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +10,6 @@
 #include <dmring.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/client/attach.h"
 #include "common/util/signals.h"
 #include "msg.h"

@@ -6,11 +6,9 @@
  * request only when it may start another command. The other requests stay in the output space,
  * where the ring counts them.
  */
-#include <errno.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +19,6 @@
 #include <dmring.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/client/attach.h"
 #include "common/util/signals.h"
 #include "msg.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Unit tests of common/util/spawn.c and backoff.h. They need no kernel module. */
+/* Unit tests of common/util/spawn.c and its back-off. They need no kernel module. */
 #include <fcntl.h>
 #include <stddef.h>
 #include <sys/syscall.h>

@@ -14,7 +14,6 @@
  */
 #include <arpa/inet.h>
 #include <ctype.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>
@@ -23,20 +22,15 @@
 
 #include <linux/dmring_netlink.h>
 
-#include "common/cli/addr-parse.h"
-#include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
-#include "common/util/sockaddr.h"
 #include "common/util/signals.h"
-#include "common/util/trusted-path.h"
+#include "common/util/files.h"
 #include "common/util/utf8.h"
 #include "ctl/ringctl.h"
 #include "ctl/msg/msg.h"
 #include "services/tables/lib/ring/link.h"
-#include "fuzz.h"
 #include "mock-names.h"
 #include "mock-netlink.h"
 

@@ -12,8 +12,6 @@
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 
-#include <linux/dmring_netlink.h>
-
 #include "common/conf/config.h"
 #include "common/netlink/attr.h"
 #include "common/proto/functions.h"

@@ -24,9 +24,7 @@
 
 #include "common/proto/table-json.h"
 #include "common/proto/json-parse.h"
-#include "common/util/spawn.h"
 #include "agent/agent.h"
-#include "model/operations.h"
 #include "scheduler/scheduler.h"
 #include "fuzz.h"
 

@@ -32,16 +32,13 @@
 
 #include <dmring_table.h>
 
-#include "forward/call.h"
+#include "forward/forward.h"
 #include "httpd/httpd.h"
 #include "messages/messages.h"
 #include "options/options.h"
-#include "protocol/http.h"
 #include "protocol/ring.h"
 #include "services/ringapp/routes.h"
 #include "sidecar/sidecar.h"
-#include "sidecar/upstream.h"
-#include "status/stats.h"
 #include "mock-ringapp.h"
 #include "mock-alarm.h"
 
@@ -99,7 +96,7 @@ static struct {
 	bool authorized;	/* the gateway has no token, or the input may contain it */
 	bool may_be_public;	/* the input may name the site, or have a preflight */
 	bool busy;		/* something has happened in this round */
-	bool served;		/* see history.h */
+	bool served;		/* see status/history.c */
 	bool leased;		/* the gateway may have a lease, which it must end */
 	int commit_error;	/* of the next commit */
 	__u64 random;

@@ -9,8 +9,6 @@
  * Links: common/proto/entries.c common/netlink/format.c common/cli/verb.c common/cli/args.c
  * Links: common/util/[a-z]*.c common/text/[a-z]*.c
  */
-#include <json-c/json.h>
-
 #include "common/proto/json-parse.h"
 #include "common/proto/table-json.h"
 #include "common/util/utf8.h"

@@ -4,7 +4,7 @@
 #define SELFTESTS_FUZZ_MOCK_RINGAPP_H
 
 #include "common/ev/member.h"
-#include "auth/identity.h"
+#include "auth/auth.h"
 #include "status/status.h"
 #include "fuzz.h"
 

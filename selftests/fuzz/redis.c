@@ -17,7 +17,6 @@
  */
 #include <unistd.h>
 
-#include "redis/channels.h"
 #include "redis/redis.h"
 #include "redis/resp.h"
 #include "mock-ringapp.h"

@@ -24,19 +24,13 @@
 #include <arpa/inet.h>
 
 #include "common/netlink/attr.h"
-#include "common/netlink/format.h"
-#include "common/netlink/genl.h"
 #include "common/proto/json-parse.h"
-#include "auth/identity.h"
-#include "dashboard/health.h"
-#include "monitor/internal.h"
+#include "auth/auth.h"
+#include "dashboard/dashboard.h"
 #include "monitor/monitor.h"
-#include "options/options.h"
 #include "protocol/ring.h"
 #include "socket/listen.h"
-#include "status/stats.h"
 #include "status/status.h"
-#include "fuzz.h"
 #include "mock-netlink.h"
 #include "ringapp-system.h"
 

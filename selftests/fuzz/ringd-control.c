@@ -18,7 +18,6 @@
  * Links: common/text/[a-z]*.c
  */
 #include <ctype.h>
-#include <errno.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -28,7 +27,6 @@
 
 #include "common/cli/verb.h"
 #include "common/proto/ringd-client.h"
-#include "common/util/log.h"
 #include "core/coordinator.h"
 #include "ctl-socket.h"
 #include "fuzz.h"

@@ -16,7 +16,7 @@
 #include <errno.h>
 
 #include "core/coordinator.h"
-#include "net/segment.h"
+#include "net/transport.h"
 #include "ring/ring.h"
 #include "state/state.h"
 #include "fuzz.h"

@@ -22,7 +22,7 @@
 
 #include "common/util/log.h"
 #include "common/netlink/rtnl.h"
-#include "net/wireguard.h"
+#include "net/tunnel.h"
 #include "state/state.h"
 #include "fuzz.h"
 

@@ -11,7 +11,6 @@
  * Links: common/text/[a-z]*.c
  */
 #include "messages/messages.h"
-#include "messages/page.h"
 #include "options/options.h"
 #include "fuzz.h"
 

@@ -7,7 +7,6 @@
  *	      any event loop, any language
  */
 #include <ctype.h>
-#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <fcntl.h>
 #include <linux/userfaultfd.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Single-stepping of a function call in a child process; see step.h.
+ * Single-stepping of a function call in a child process; see crash.h.
  *
  * Stepping from the start to instruction k in every run would be quadratic, and each step
  * costs two context switches. So a breakpoint first takes the child close to k. It is set
@@ -17,14 +17,12 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
-#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/user.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../lib/rig.h"
-#include "step.h"
+#include "crash.h"
 
 #define CHECK_EVERY	8	/* polls between two checks whether the child is asleep */
 

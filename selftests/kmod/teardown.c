@@ -14,7 +14,6 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <sched.h>
-#include <sys/syscall.h>
 
 #include "../lib/fixture.h"
 

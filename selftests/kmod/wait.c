@@ -7,7 +7,6 @@
  *	       ^______________ shared counter _______________|
  */
 #include <sys/epoll.h>
-#include <time.h>
 
 #include "../lib/fixture.h"
 #include "../lib/random.h"

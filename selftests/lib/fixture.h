@@ -61,4 +61,15 @@ void *join_thread(pthread_t thread);
 		EXPECT_EQ(value, rig_ring_stat(ring, DMRING_A_STAT_##stat)); \
 } while (0)
 
+/* The variants of a fixture whose tests run in both scopes */
+
+/* The fixture's set-up must first copy variant->scope to test_scope. */
+#define FIXTURE_SCOPES(name)							\
+	FIXTURE_VARIANT(name) {							\
+		uint32_t scope;							\
+		uint32_t ring_flags;						\
+	};									\
+	FIXTURE_VARIANT_ADD(name, process) { .scope = DMRING_PROCESS };		\
+	FIXTURE_VARIANT_ADD(name, machine) { .scope = DMRING_KERNEL }
+
 #endif /* SELFTESTS_LIB_FIXTURE_H */

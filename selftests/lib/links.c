@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* User-space link driver for the protocol core; see links.h. */
 #include <stdlib.h>
-#include <string.h>
 #include "links.h"
 #include "random.h"
 

@@ -6,18 +6,15 @@
 #include <ifaddrs.h>
 #include <netdb.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <sys/mman.h>
 
 #include <arpa/inet.h>
 
 #include <libmnl/libmnl.h>
 
-#include "common/util/log.h"
 #include "common/conf/config.h"
 #include "common/netlink/attr.h"
-#include "common/util/resolve.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 #include "../lib/kself.h"
 
 #define MANY	8

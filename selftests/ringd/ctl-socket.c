@@ -5,10 +5,8 @@
 
 #include <json-c/json.h>
 
-#include "common/proto/ringd-client.h"
 #include "common/util/log.h"
 #include "idle.h"
-#include "services/ringd/core/coordinator.h"
 #include "services/ringd/ctl-socket.h"
 #include "../lib/kself.h"
 

@@ -3,9 +3,7 @@
  * Hosts that join over real UDP sockets on the loopback device: node ID collisions, replayed
  * datagrams, unknown keys and a full ring. The kernels are mocked.
  */
-
 #include "common/conf/config.h"
-#include "common/util/log.h"
 #include "idle.h"
 #include "services/ringd/ring/ring.h"
 #include "util/loop.h"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Key file formats, the stability of the key derivation, key rotation and datagram encryption */
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include <sodium.h>

@@ -4,9 +4,8 @@
  * kernel, the clock and the other hosts are mocked.
  */
 #include "idle.h"
-#include "services/ringd/core/message.h"
+#include "services/ringd/core/report.h"
 #include "services/ringd/core/internal.h"
-#include "services/ringd/core/coordinator.h"
 #include "../lib/kself.h"
 
 static const struct persistent_state of_two = {

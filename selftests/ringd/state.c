@@ -10,7 +10,6 @@
 #include <sodium.h>
 
 #include "common/util/log.h"
-#include "services/ringd/net/hosts.h"
 #include "services/ringd/state/state.h"
 #include "../lib/kself.h"
 

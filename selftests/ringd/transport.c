@@ -8,7 +8,6 @@
 #include <sodium.h>
 
 #include "common/util/log.h"
-#include "services/ringd/net/segment.h"
 #include "services/ringd/net/transport.h"
 #include "../lib/kself.h"
 

@@ -9,7 +9,6 @@
  */
 #include <arpa/inet.h>
 #include <fcntl.h>
-#include <net/if.h>
 #include <sched.h>
 #include <time.h>
 
@@ -19,7 +18,6 @@
 
 #include "common/util/log.h"
 #include "services/ringd/net/tunnel.h"
-#include "services/ringd/net/wireguard.h"
 #include "../lib/kself.h"
 #include "../lib/rig-process.h"
 

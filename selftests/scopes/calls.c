@@ -6,7 +6,6 @@
  *	     <---- reply ----      <---
  */
 #include "../lib/calls.h"
-#include "scopes.h"
 
 FIXTURE(calls) {
 	CALL_MEMBERS;

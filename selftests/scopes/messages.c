@@ -6,7 +6,7 @@
  *	b ---+-- ring --+---> b
  *	c --/            \--> c
  */
-#include "scopes.h"
+#include "../lib/fixture.h"
 
 FIXTURE(messages) {
 	const char *name;

@@ -5,7 +5,6 @@
  *	a, b, many[] --- set ---> ring's statuses ---> a, b, or any of them
  */
 #include "../lib/statuses.h"
-#include "scopes.h"
 
 #define WALKS	500
 #define SETTERS	3

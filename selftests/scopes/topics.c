@@ -5,7 +5,7 @@
  *	pub --> ring --> sub, and further members with other subscriptions or none
  */
 #include "../lib/topics.h"
-#include "scopes.h"
+#include "../lib/fixture.h"
 
 FIXTURE(topics) {
 	const char *name;

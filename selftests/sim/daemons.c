@@ -4,7 +4,7 @@
  * exchange datagrams that can be lost, reordered and delayed. Their disk usually survives a crash.
  */
 #include "coordinator.h"
-#include "message.h"
+#include "report.h"
 #include "sim.h"
 
 struct datagram {

@@ -13,7 +13,6 @@
 #define _DMRING_SCALE_H
 
 #include <stdlib.h>
-#include "core.h"
 #include "../lib/links.h"
 #include "../lib/mock-log.h"
 #include "../lib/random.h"

@@ -16,14 +16,10 @@
  *   sum N                         the total of the bank's accounts in one snapshot
  */
 #include <err.h>
-#include <errno.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
-#include <dmring_table.h>
 
 #include "base/base.h"
 

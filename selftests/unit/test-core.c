@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of one host: configuration, handshake and session timers. */
-#include "core-internal.h"
 #include "host.h"
 
 static int rejected_cfg(const struct dmring_core_cfg *cfg, u32 slots, const char *text)

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests of received frames on one host: expected and unexpected, valid and corrupted. */
-#include "core-internal.h"
 #include "host.h"
 
 /* Each type of frame, in each state and direction */

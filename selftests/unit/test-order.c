@@ -3,7 +3,6 @@
  * Tests of total order on one host: validating and forwarding ORDER frames, delivery and retention.
  * The host is number 2 of three. Host 1 is the sequencer unless a test changes that.
  */
-#include "core-internal.h"
 #include "host.h"
 
 static struct dmring_core_cfg ordered(u32 node, u8 order)

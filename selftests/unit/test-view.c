@@ -3,7 +3,6 @@
  * Tests of view changes on one host, number 2 of three: the steps, and the validation of input from
  * coordinators and neighbours. The simulator (../sim) tests complete view changes.
  */
-#include "core-internal.h"
 #include "host.h"
 
 #define INC 777ULL	/* the incarnation under which host 2 would join */

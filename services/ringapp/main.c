@@ -1,23 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Start-up and graceful shutdown of ringapp, the gateway and sidecar */
 #include <malloc.h>
-#include <signal.h>
 #include <stdio.h>
 
 #include "common/util/linger.h"
-#include "common/util/sd-notify.h"
+#include "common/util/log.h"
 #include "common/util/spawn.h"
 #include "dashboard/dashboard.h"
-#include "forward/call.h"
 #include "forward/forward.h"
 #include "httpd/httpd.h"
-#include "httpd/sse.h"
 #include "messages/messages.h"
 #include "monitor/internal.h"
 #include "monitor/monitor.h"
 #include "redis/redis.h"
 #include "sidecar/sidecar.h"
-#include "sidecar/upstream.h"
 #include "status/status.h"
 #include "routes.h"
 

@@ -6,12 +6,9 @@
  * is the gateway's shared secret. A ticket is a signed token that allows only some topics and
  * services. A foreign page is a web page of another origin.
  */
-#include <dmring.h>
-
 #include "dashboard/dashboard.h"
-#include "forward/call.h"
 #include "forward/forward.h"
-#include "httpd/access.h"
+#include "httpd/httpd.h"
 #include "messages/messages.h"
 #include "protocol/ring.h"
 #include "status/status.h"

@@ -3,15 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include <linux/dmring.h>
-
 #include "common/netlink/ring-list.h"
 #include "common/util/log.h"
-#include "common/util/sd-notify.h"
 #include "common/util/spawn.h"
 #include "registry.h"
 #include "util/loop.h"

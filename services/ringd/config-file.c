@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reading the configuration file, with a check of who can change it */
 #include <errno.h>
-#include <stdio.h>
 
 #include "common/proto/functions.h"
 #include "common/util/log.h"
-#include "common/util/trusted-path.h"
+#include "common/util/files.h"
 #include "registry.h"
 
 /* The file keeps its owner when that of its directory is corrected. */

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Commands of the control socket: show, drain, remove and reload */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-
-#include <json-c/json.h>
 
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"

@@ -7,8 +7,7 @@
 
 #include "common/netlink/genl.h"
 #include "common/netlink/ring-list.h"
-#include "common/proto/functions.h"
-#include "common/proto/ringd-ports.h"
+#include "common/proto/ringd-client.h"
 #include "registry.h"
 
 #define RING(name)	DMRING_A_RING_##name

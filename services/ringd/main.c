@@ -18,9 +18,7 @@
  *
  * ringd has one thread, so its data needs no locks.
  */
-#include <errno.h>
 #include <getopt.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,11 +29,8 @@
 #include <json-c/json.h>
 #include <sodium.h>
 
-#include "common/conf/config.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
-#include "common/util/sd-notify.h"
-#include "registry.h"
 #include "ctl-socket.h"
 #include "state/state.h"
 #include "util/loop.h"

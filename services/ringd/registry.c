@@ -4,12 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/conf/config.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/functions.h"
 #include "common/util/log.h"
 #include "registry.h"
-#include "ring/ring.h"
 #include "state/state.h"
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)

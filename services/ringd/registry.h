@@ -5,7 +5,6 @@
 
 #include <signal.h>
 
-#include "common/conf/config.h"
 #include "provision.h"
 #include "ring/ring.h"
 

@@ -10,9 +10,7 @@
 #include <unistd.h>
 #include <linux/genetlink.h>
 
-#include "family.h"
-#include "run.h"
-#include "hosts.h"
+#include "steps.h"
 
 #define POLICIES	64
 

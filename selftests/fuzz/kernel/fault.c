@@ -5,14 +5,11 @@
  */
 #include <err.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "selftests/lib/rig.h"
 #include "run.h"
-#include "program.h"
 
 #define KNOB(file)	"/sys/kernel/debug/" file
 

@@ -9,15 +9,12 @@
  *	addresses	every basic block that was reached
  */
 #include <err.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <regex.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "run.h"
 #include "steps.h"
 
 static struct program program, other;

@@ -7,7 +7,6 @@
 #include <net/if.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -17,7 +16,7 @@
 #include <linux/capability.h>
 
 #include "selftests/lib/rig.h"
-#include "hosts.h"
+#include "run.h"
 
 #define LOCKED_MAX	(16 << 20)
 #define DEVICE_INDEX	100

@@ -3,10 +3,7 @@
  * The mutator. An emulated guest runs only a few programs a second, so most changes must be valid.
  * Values come from short lists, from the netlink policy, and from other steps of the program.
  */
-#include <string.h>
-
 #include "selftests/lib/random.h"
-#include "run.h"
 #include "steps.h"
 
 #define ONE_OF(...) ({						\

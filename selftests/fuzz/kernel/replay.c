@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Runs the programs of a file, on any kernel. Prints KTAP. hosts.h draws the set-up.
+ * Runs the programs of a file, on any kernel. Prints KTAP. run.h draws the set-up.
  *
  *   replay FILE               as tests: each step must succeed, or fail as its "error" says
  *   replay --as-fuzzer FILE   as the fuzzer ran them, for a finding or a journal
  */
 #include <err.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

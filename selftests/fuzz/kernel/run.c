@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* The table of steps, and the interpreter with its child processes */
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/wait.h>

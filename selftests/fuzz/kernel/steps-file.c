@@ -10,7 +10,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "run.h"
 #include "steps.h"
 
 #define BAD_ADDRESS	((void *)4096)

@@ -6,7 +6,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "run.h"
 #include "steps.h"
 
 #define AREA(name)	((int)(DMRING_MAP_##name >> DMRING_MAP_SHIFT))

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* When a gateway reports a crash loop. The clock is a mock, so a test can cover hours. */
-#include "common/ev/base.h"
-#include "dashboard/health.h"
+#include "dashboard/dashboard.h"
 #include "protocol/ring.h"
 #include "../../lib/kself.h"
 

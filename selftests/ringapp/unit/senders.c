@@ -6,7 +6,7 @@
  */
 #include <time.h>
 
-#include "messages/page.h"
+#include "messages/messages.h"
 #include "../../lib/kself.h"
 
 #define BITS	14

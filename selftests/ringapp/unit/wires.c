@@ -5,7 +5,6 @@
  *   wire_write() --> batch --> multisend_run() ==socket pairs==> the test
  */
 #include <sched.h>
-#include <signal.h>
 #include <sys/socket.h>
 
 #include "socket/wire.h"

@@ -12,7 +12,6 @@
 #include "common/netlink/rtnl.h"
 #include "common/netlink/socket.h"
 #include "common/util/log.h"
-#include "common/util/sockaddr.h"
 #include "address.h"
 
 #include <linux/if_tun.h>

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "prefix.h"
+#include "address.h"
 
 static bool bit(const struct addr *a, unsigned int n)
 {

@@ -5,7 +5,6 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "common/netlink/format.h"
 #include "common/netlink/genl.h"
 #include "common/util/sockaddr.h"
 #include "agent.h"

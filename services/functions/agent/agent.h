@@ -5,10 +5,8 @@
 
 #include <glib.h>
 
-#include "common/util/backoff.h"
+#include "common/util/spawn.h"
 #include "guard.h"
-#include "model/batch.h"
-#include "model/model.h"
 #include "model/operations.h"
 #include "model/schema.h"
 

@@ -4,7 +4,6 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/genl.h"
-#include "common/util/spawn.h"
 #include "agent.h"
 
 #define HOOK_TIMEOUT_S	"60"

@@ -2,8 +2,6 @@
 /* The guard's command line and environment for a revision */
 #include <stdlib.h>
 
-#include "common/util/spawn.h"
-#include "guard.h"
 #include "agent.h"
 
 #define PATH_DEFAULT	"/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

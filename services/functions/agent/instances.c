@@ -2,7 +2,6 @@
 /* Reconciliation of this host's instances with the table */
 #include <stdlib.h>
 
-#include "model/operations.h"
 #include "agent.h"
 
 #define STARTS_PER_PASS	8	/* limited so that leases are renewed in time */

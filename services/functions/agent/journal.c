@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include <glib.h>
-
 #include "agent.h"
 
 #define QUEUE_MAX	16384	/* lines */

@@ -2,7 +2,6 @@
 /* Supervision of the table's persistent replica on this host */
 #include <sys/wait.h>
 
-#include "common/util/spawn.h"
 #include "agent.h"
 
 #define RESTART_DELAY_S	5

@@ -5,7 +5,6 @@
  * ringd starts it as "ringd-agent RING CONF DIR". See Documentation/internals/functions.rst.
  */
 #include <fcntl.h>
-#include <stdio.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>

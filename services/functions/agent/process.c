@@ -6,7 +6,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/util/spawn.h"
 #include "agent.h"
 
 #define POLL_S		0.01

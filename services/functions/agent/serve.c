@@ -3,7 +3,6 @@
 #include "common/ev/member.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/functions.h"
-#include "model/operations.h"
 #include "agent.h"
 
 #define REPLY_OVERHEAD	128	/* bytes of a status reply without rows */

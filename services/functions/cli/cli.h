@@ -3,10 +3,7 @@
 #ifndef FUNCTIONS_CLI_CLI_H
 #define FUNCTIONS_CLI_CLI_H
 
-#include <linux/types.h>
-
 #include "common/cli/args.h"
-#include "model/batch.h"
 #include "model/layout.h"
 
 /*

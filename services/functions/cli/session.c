@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Access to the table of functions for one ringctl-run command */
-#include "common/cli/retry.h"
 #include "common/client/attach.h"
 #include "common/ev/member.h"
 #include "common/proto/functions.h"

@@ -5,7 +5,6 @@
  * The name of a new "run" verb must also be added to reserved_names in model/definition.c.
  */
 #include "common/cli/verb.h"
-#include "common/client/host-drain.h"
 #include "common/client/shutdown.h"
 #include "common/util/signals.h"
 #include "model/operations.h"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Waiting for functions to reach their desired state */
 #include "common/util/signals.h"
-#include "model/operations.h"
 #include "scheduler/scheduler.h"
 #include "cli.h"
 

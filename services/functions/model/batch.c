@@ -2,7 +2,7 @@
 /* Batches of table writes, each limited to one message */
 #include <stdio.h>
 
-#include "batch.h"
+#include "model.h"
 
 #define BATCH_FULL	14000	/* bytes; the last write may exceed this by REVISION_MAX */
 #define WRITE_OVERHEAD	20	/* bytes for a write and its condition, without the key */

@@ -5,8 +5,7 @@
 
 #include "common/util/log.h"
 #include "common/util/utf8.h"
-#include "common/util/textfile.h"
-#include "common/util/trusted-path.h"
+#include "common/util/files.h"
 #include "operations.h"
 
 struct reader {

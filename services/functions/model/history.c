@@ -2,7 +2,7 @@
 /* The hosts that an instance was moved away from because it kept failing there */
 #include <linux/dmring.h>
 
-#include "history.h"
+#include "layout.h"
 
 unsigned int history_length(const struct history *h)
 {

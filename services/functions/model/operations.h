@@ -4,7 +4,6 @@
 #define FUNCTIONS_MODEL_OPERATIONS_H
 
 #include "common/cli/args.h"
-#include "batch.h"
 #include "layout.h"
 
 /*

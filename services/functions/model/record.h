@@ -9,7 +9,7 @@
 #ifndef FUNCTIONS_MODEL_RECORD_H
 #define FUNCTIONS_MODEL_RECORD_H
 
-#include "common/ev/json-util.h"
+#include "common/ev/base.h"
 
 /* How a user writes a field's value on a command line or in functions.d */
 enum record_syntax {

@@ -8,7 +8,7 @@
 #ifndef FUNCTIONS_MODEL_SCHEMA_H
 #define FUNCTIONS_MODEL_SCHEMA_H
 
-#include "address/prefix.h"
+#include "address/address.h"
 #include "record.h"
 
 /* Versions of the table's format. The table has the lowest one that its contents allow. */
@@ -101,7 +101,7 @@ struct revision {
 
 /**
  * struct placement - the host and the revision that the supervisor has assigned to an instance
- * @failed: array of the node IDs on which this revision kept failing, oldest first; see history.h
+ * @failed: array of the node IDs on which this revision kept failing, oldest first; see layout.h
  * @failure: cause of the last failure on the last of them
  */
 struct placement {

@@ -3,8 +3,6 @@
 #ifndef FUNCTIONS_SCHEDULER_SCHEDULER_H
 #define FUNCTIONS_SCHEDULER_SCHEDULER_H
 
-#include "model/batch.h"
-#include "model/layout.h"
 #include "model/operations.h"
 
 /*

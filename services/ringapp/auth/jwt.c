@@ -9,7 +9,7 @@
 #include <sodium.h>
 
 #include "common/proto/json-parse.h"
-#include "ticket.h"
+#include "auth.h"
 
 #define SEGMENTS	3
 #define BASE64URL	G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_"

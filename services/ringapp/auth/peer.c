@@ -5,7 +5,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "identity.h"
+#include "auth.h"
 
 #define OVERFLOW_UID	65534
 

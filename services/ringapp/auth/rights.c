@@ -10,7 +10,7 @@
 #include <sodium.h>
 
 #include "status/status.h"
-#include "rights.h"
+#include "auth.h"
 
 #define READ	4
 #define WRITE	2

@@ -3,7 +3,7 @@
 #include <linux/sock_diag.h>
 
 #include "common/netlink/socket.h"
-#include "identity.h"
+#include "auth.h"
 
 static int get_addr(int (*get)(int fd, __SOCKADDR_ARG addr, socklen_t *len), int fd,
 		    struct addr *to)

@@ -3,7 +3,7 @@
 #include <linux/rtnetlink.h>
 
 #include "common/netlink/socket.h"
-#include "identity.h"
+#include "auth.h"
 
 #define REQUEST_SIZE	256
 

@@ -6,9 +6,8 @@
  * "read", "write" or "call": a topic, a topic prefix or a service name.
  */
 #include "common/proto/json-parse.h"
-#include "options/options.h"
 #include "protocol/ring.h"
-#include "ticket.h"
+#include "auth.h"
 
 #define TEXT_MAX	8192
 #define LIFETIME_MAX_S	86400	/* catches an "exp" in milliseconds, which would never expire */

@@ -4,6 +4,7 @@
 #define RINGAPP_DASHBOARD_DASHBOARD_H
 
 #include "common/ev/member.h"
+#include "common/health/health.h"
 #include "httpd/request.h"
 
 /* assets.c: The files of web/, embedded in the executable */
@@ -28,5 +29,50 @@ void host_serve(void);
 
 /* Adds "health" to each later status snapshot. No timer runs while @host_member is detached. */
 void survey_start(struct member *host_member);
+
+/*
+ * The object "health" in the response to "?status". It holds the verdict on the ring, its hosts and
+ * its services. A snapshot is the JSON object with the kernel's status of the ring.
+ */
+
+/* verdict.c: The verdict itself */
+
+/**
+ * struct facts - the input to the verdict that does not come from the kernel
+ * @ringd: ringd's response to "show", or NULL
+ * @ringd_error: why ringd has not responded; also NULL if it has not been asked yet
+ * @functions: the reply of SERVICE_OF_FUNCTIONS, or NULL
+ * @names: the names that hosts have reported, by node ID
+ */
+struct facts {
+	struct json_object *ringd;
+	char *ringd_error;
+	struct json_object *functions;
+	struct json_object *names;
+};
+
+/* Returns the object "health" for the snapshot @all. ringapp-http(7) describes the result. */
+struct json_object *verdict_of(struct json_object *all, const struct facts *facts);
+
+/* inventory.c: The services that the ring has or recently had, and their states */
+
+/* States of the report's "hosts" */
+#define HOST_UP			"up"
+#define HOST_DEAD		"dead"
+#define HOST_UNREACHABLE	"unreachable"
+
+/*
+ * Remembers the services of the snapshot @all. Adds the list "services" and their problems to
+ * @report, which has the list "hosts" and the entry @ring.
+ */
+void inventory_check(struct json_object *report, struct json_object *ring, struct json_object *all);
+
+/* restarts.c: The recent restarts of managed programs */
+
+/* Records the @status of the manager of @name. In a crash loop, sets *@loop and returns true. */
+bool restarts_are_looping(struct json_object *status, const char *name, struct crash_loop *loop);
+
+/* Forgets the managers that have not been recorded since the last call. */
+void restarts_forget_others(void);
 
 #endif /* RINGAPP_DASHBOARD_DASHBOARD_H */

@@ -2,7 +2,6 @@
 /* The service "@host-NODE", which reports a host's name, proxy and links to other hosts */
 #include <stdio.h>
 
-#include "protocol/ring.h"
 #include "status/status.h"
 #include "dashboard.h"
 

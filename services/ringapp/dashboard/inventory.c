@@ -9,10 +9,9 @@
  * A snapshot is the kernel's current status of the ring. A site is a host name that leads to a
  * service. A manager is the ringapp that runs a service's program.
  */
-#include "common/health/health.h"
 #include "protocol/ring.h"
-#include "status/stats.h"
-#include "health.h"
+#include "status/status.h"
+#include "dashboard.h"
 
 #define KEEP_S		600	/* how long applications and lost services stay listed */
 #define KEEP_BRIEFLY_S	60	/* how long any other service without a server stays listed */

@@ -2,9 +2,8 @@
 /* GET /metrics, in the Prometheus text format */
 #include <unistd.h>
 
-#include "httpd/access.h"
+#include "httpd/httpd.h"
 #include "messages/feed.h"
-#include "status/stats.h"
 #include "status/status.h"
 #include "dashboard.h"
 

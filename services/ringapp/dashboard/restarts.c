@@ -6,9 +6,8 @@
  * status shows a crash loop only between two runs. This file compares successive statuses, so that
  * the loop also shows while the program runs.
  */
-#include "common/ev/base.h"
 #include "protocol/ring.h"
-#include "health.h"
+#include "dashboard.h"
 
 #define SERIES_S	60	/* restarts that are further apart do not form a series */
 #define RECOVERED_S	15	/* a program that has served for this long has left its loop */

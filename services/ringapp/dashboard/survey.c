@@ -9,16 +9,12 @@
  */
 #include <stdlib.h>
 
-#include "common/health/health.h"
-#include "common/netlink/format.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
-#include "forward/call.h"
-#include "protocol/ring.h"
+#include "forward/forward.h"
 #include "status/status.h"
 #include "util/util.h"
 #include "dashboard.h"
-#include "health.h"
 
 #define BUSY_PERIOD_S	0.5
 #define IDLE_PERIOD_S	5

@@ -6,10 +6,8 @@
  * what the agents, which run the ring's functions, tell every member. So the verdict needs no
  * privileges and reveals nothing privileged.
  */
-#include "common/health/health.h"
 #include "common/text/table-status.h"
-#include "protocol/ring.h"
-#include "health.h"
+#include "dashboard.h"
 
 #define AGENTS_EXPECTED_S	600
 

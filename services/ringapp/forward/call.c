@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The gateway's asynchronous RPC calls */
-#include "call.h"
+#include "forward.h"
 
 #define BACKOFF_MIN_S	0.002
 #define BACKOFF_MAX_S	0.1

@@ -6,7 +6,7 @@
  * waits for any host that has failed. That would delay the sender's later requests, so
  * cancellations have their own member.
  */
-#include "call.h"
+#include "forward.h"
 
 /*
  * The kernel drops a cancellation that is still queued after TIMEOUT_MS. Until then, one for a hung

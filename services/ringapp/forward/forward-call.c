@@ -8,8 +8,7 @@
  * page may offer that name too, and then also offers "/SERVICE". A probe calls that name first, to
  * keep an application's requests from a page. state.h has the stages.
  */
-#include "httpd/access.h"
-#include "status/stats.h"
+#include "httpd/httpd.h"
 #include "status/status.h"
 #include "util/util.h"
 #include "state.h"

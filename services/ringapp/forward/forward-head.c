@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rewriting of a client's request head for the application */
-#include "httpd/access.h"
+#include "httpd/httpd.h"
 #include "state.h"
 
 #define FORWARDED	"X-Forwarded-"

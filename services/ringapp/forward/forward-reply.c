@@ -5,8 +5,7 @@
  * A sidecar returns the response in parts, one for each call. A response that trickles continues on
  * a relay, which is a byte stream. A plain server returns only a body. state.h has the stages.
  */
-#include "status/stats.h"
-#include "forward.h"
+#include "status/status.h"
 #include "state.h"
 
 #define PLAIN_MAX	(16 << 20)	/* limit of unread bytes; a plain server cannot be slowed */

@@ -4,8 +4,8 @@
  *
  * A ticket is a signed token with limited rights. It expires, which ends the request's stream.
  */
-#include "httpd/access.h"
-#include "messages/page.h"
+#include "httpd/httpd.h"
+#include "messages/messages.h"
 #include "forward.h"
 #include "state.h"
 

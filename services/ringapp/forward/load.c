@@ -2,7 +2,7 @@
 /* The limits of each service in this gateway */
 #include <linux/dmring.h>
 
-#include "call.h"
+#include "forward.h"
 
 struct load {
 	char service[DMRING_NAME_SIZE];

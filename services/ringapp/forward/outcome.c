@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Classification of failed calls */
 #include "status/status.h"
-#include "call.h"
+#include "forward.h"
 
 static enum outcome of_ring(const struct dmring_msg *msg)
 {

@@ -5,7 +5,7 @@
  * No data is sent before a sidecar has connected to its application, so every retry is safe.
  */
 #include "socket/listen.h"
-#include "status/stats.h"
+#include "status/status.h"
 #include "forward.h"
 
 struct port {

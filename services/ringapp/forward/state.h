@@ -15,7 +15,7 @@
 #ifndef RINGAPP_FORWARD_STATE_H
 #define RINGAPP_FORWARD_STATE_H
 
-#include "call.h"
+#include "forward.h"
 
 enum stage {
 	STAGE_IDLE,		/* the first piece of the body has not arrived yet */

@@ -4,7 +4,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "access.h"
 #include "httpd.h"
 
 static struct {

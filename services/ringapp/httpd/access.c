@@ -6,7 +6,7 @@
  * sufficient protection. The token is the gateway's shared secret. A request is foreign if it comes
  * from a web page of another origin than the gateway's.
  */
-#include "access.h"
+#include "httpd.h"
 
 #define BEARER		"Bearer "
 #define LOCAL_ORIGIN	"^https?://(([^/:]+\\.)?localhost|127(\\.\\d+){3}|\\[::1\\])(:\\d+)?$"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The Cookie header of a request */
-#include "access.h"
+#include "httpd.h"
 
 static char *find(const char *at, const char *name)
 {

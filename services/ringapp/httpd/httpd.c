@@ -10,8 +10,7 @@
 #include <arpa/inet.h>
 
 #include "common/util/linger.h"
-#include "auth/ticket.h"
-#include "status/stats.h"
+#include "status/status.h"
 #include "httpd.h"
 
 #define QUIET_S		5	/* a lingering connection closes after this much silence */

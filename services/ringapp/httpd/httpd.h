@@ -67,4 +67,88 @@ void access_log_add(const struct request *req);
 
 void access_log_flush(void);
 
+/*
+ * Access control for HTTP requests
+ *
+ * The token is the gateway's shared secret, and grants everything. A ticket is a signed JSON Web
+ * Token that grants only some topics and services.
+ */
+
+#define TOKEN_HEADER	"X-Dmring-Token"
+
+/* Sets req->origin and req->has_token, and removes the token from req->query. Call it first. */
+void access_begin(struct request *req);
+
+/* Does the request come from a page of another origin? */
+bool access_is_foreign(const struct request *req);
+bool access_is_preflight(const struct request *req);
+
+/* Does a browser show a page from another machine, while only loopback protects the gateway? */
+bool access_is_from_the_web(const struct request *req);
+
+/* Checks the origin. Returns false after it has rejected the request or answered a preflight. */
+bool access_check_site(struct request *req);
+
+/*
+ * Call this for routes where even a GET has side effects. It rejects the request and returns false
+ * if that comes from a link or an image on another site, which sends no Origin header.
+ */
+bool access_check_link(struct request *req);
+
+/* Does the request have the token, or need none? */
+bool access_is_authorized(struct request *req);
+
+/* Adds the token's cookie to the response, and the CORS headers for a page of req->origin. */
+void access_add_headers(struct request *req);
+
+/* permission.c: The permissions of an HTTP client on a ring */
+
+/*
+ * Rejects the request and returns false unless the client may do that on @ring, which must stay
+ * valid. Call it only for requests that have the token, if one is needed.
+ */
+bool permission_check(struct request *req, const char *ring, enum permission need);
+
+/*
+ * Has the ring's mode changed so that permission_check() would fail? Call status_refresh() first.
+ */
+bool permission_is_revoked(const struct request *req);
+
+/* Returns the flags, OUT_OWNER or OUT_ADMIN, of the status fields that this user may not see. */
+unsigned int permission_hidden_fields(struct request *req);
+
+/* ticket-request.c: The ticket of an HTTP request */
+
+#define TICKET_HEADER	"X-Dmring-Ticket"
+/* Not "ticket", which applications use for logins. */
+#define TICKET_PARAM	"dmring-ticket="
+
+/* Removes all tickets from req->query. Returns the client's ticket for g_free(), or NULL. */
+char *ticket_take(struct request *req);
+
+/*
+ * Sets req->ticket, which replaces all other credentials of the request. Rejects the request and
+ * returns false if @text is not a valid ticket.
+ */
+bool ticket_admit(struct request *req, const char *text);
+
+/* Does this header field reveal a ticket? */
+bool ticket_is_in_field(const char *name, const char *value);
+
+/* cookie.c: The Cookie header of a request */
+
+/* Returns the value of the first cookie of that name, for g_free(), or NULL. */
+char *cookie_get(const struct request *req, const char *name);
+
+/* Returns a copy of @header, for g_free(), without the cookies whose names start with @prefix. */
+char *cookie_remove(const char *header, const char *prefix);
+
+/* token-cookie.c: A cookie that stands for the token, so that a page's images and links work */
+
+#define TOKEN_COOKIE_PREFIX	"dmring-pass-"
+
+/* These check and set the cookie. The gateway must have a token. */
+bool token_cookie_is_sent(const struct request *req);
+void token_cookie_set(struct request *req);
+
 #endif /* RINGAPP_HTTPD_HTTPD_H */

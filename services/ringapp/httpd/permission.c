@@ -2,7 +2,7 @@
 /* The permissions of an HTTP client on a ring */
 #include "common/netlink/format.h"
 #include "status/status.h"
-#include "access.h"
+#include "httpd.h"
 
 bool permission_check(struct request *req, const char *ring, enum permission need)
 {

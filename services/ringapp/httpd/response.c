@@ -2,7 +2,6 @@
 /* Writing of the response to a client */
 #include <time.h>
 
-#include "access.h"
 #include "httpd.h"
 
 #define DISCARD_MAX	(64 << 10)	/* with more unread request body, the connection closes */

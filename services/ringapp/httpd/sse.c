@@ -2,10 +2,8 @@
 /* Server-sent event (SSE) responses */
 #include <json-c/json.h>
 
-#include "status/stats.h"
 #include "status/status.h"
-#include "access.h"
-#include "sse.h"
+#include "httpd.h"
 
 #define COMMENT_S	15	/* interval of keep-alive comments; proxies time out after 30 s */
 #define RETRY_MIN_MS	250	/* a random delay keeps clients from all reconnecting at once */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The ticket of an HTTP request. A ticket is a JSON Web Token that grants limited rights. */
-#include "access.h"
+#include "httpd.h"
 
 /*
  * Removes all tickets from the query, and returns the last. An EventSource and a WebSocket must

@@ -7,7 +7,7 @@
  */
 #include <sodium.h>
 
-#include "access.h"
+#include "httpd.h"
 
 #define NAME_DIGITS	8
 

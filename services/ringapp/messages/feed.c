@@ -8,9 +8,9 @@
  */
 #include <stdio.h>
 
-#include "httpd/sse.h"
+#include "httpd/request.h"
 #include "options/options.h"
-#include "status/stats.h"
+#include "status/status.h"
 #include "util/util.h"
 #include "feed.h"
 

@@ -11,7 +11,6 @@
 
 #include <linux/types.h>
 
-#include "common/ev/base.h"
 #include "common/ev/member.h"
 
 /* event-id.c: Event IDs: positions in the ring's message stream */

@@ -4,8 +4,7 @@
  *
  * A page may have a ticket, a signed token that limits it to reading and writing some topics.
  */
-#include "common/proto/json-parse.h"
-#include "page.h"
+#include "messages.h"
 
 const char *page_command_read(struct page_command *c, const char *text, size_t len)
 {

@@ -8,9 +8,8 @@
  * no notice thus knows that no page offers NAME.
  */
 #include "protocol/ring.h"
-#include "status/stats.h"
 #include "status/status.h"
-#include "page.h"
+#include "messages.h"
 
 /* All pages together may offer this many names. A host of protocol version 5 has only 64. */
 #define NAMES_MAX	16

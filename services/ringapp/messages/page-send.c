@@ -7,8 +7,8 @@
  */
 #include <stdio.h>
 
-#include "status/stats.h"
-#include "page.h"
+#include "status/status.h"
+#include "messages.h"
 
 #define REMEMBER_S	300	/* a sender is remembered much longer than dmring.js retries */
 #define SENDERS_MAX	100000

@@ -10,9 +10,9 @@
 #include <stdio.h>
 
 #include "protocol/ring.h"
-#include "status/stats.h"
+#include "status/status.h"
 #include "feed.h"
-#include "page.h"
+#include "messages.h"
 
 #define UNREAD_MAX	(256 << 10)	/* bytes of unread requests per page */
 

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* POST /RING sends its body as one message. While the ring is full, requests wait in order. */
-#include "common/ev/member.h"
-#include "auth/ticket.h"
-#include "status/stats.h"
+#include "status/status.h"
 #include "messages.h"
 
 struct post {

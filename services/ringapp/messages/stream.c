@@ -9,9 +9,9 @@
  * A stream that has read everything is idle: its cursor is implicitly at the end. Only an entry
  * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
  */
-#include "status/stats.h"
+#include "status/status.h"
 #include "feed.h"
-#include "page.h"
+#include "messages.h"
 
 #define AHEAD_S	10	/* how long to wait for a position that a client saw on another host */
 

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Requests to the monitor, the child process that keeps the privileges that ringapp has dropped */
-#include <stdlib.h>
 #include <unistd.h>
 
 #include <dmring.h>
 #include <libmnl/libmnl.h>
 
-#include "common/netlink/genl.h"
 #include "internal.h"
 #include "monitor.h"
 

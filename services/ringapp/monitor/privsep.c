@@ -16,7 +16,7 @@
 #include <linux/capability.h>
 
 #include "common/proto/functions.h"
-#include "common/util/sd-notify.h"
+#include "common/util/log.h"
 #include "internal.h"
 #include "monitor.h"
 

@@ -5,9 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/cli/addr-parse.h"
-#include "common/proto/functions.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 #include "protocol/ring.h"
 #include "util/util.h"
 #include "options.h"

@@ -5,7 +5,6 @@
 
 #include "common/cli/args.h"
 #include "common/ev/base.h"
-#include "common/util/sockaddr.h"
 
 /* An address at which a gateway listens */
 struct endpoint {

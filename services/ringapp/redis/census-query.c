@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The queries with which Redis gateways count each other's subscriptions. Any member can send a
- * query or a reply, so both are validated. channels.h describes their format.
+ * query or a reply, so both are validated. redis.h describes their format.
  */
-#include "channels.h"
+#include "redis.h"
 
 struct input {
 	const char *at;

@@ -8,7 +8,7 @@
  */
 #include "common/ev/member.h"
 #include "protocol/ring.h"
-#include "channels.h"
+#include "redis.h"
 
 #define STATUS		"Redis gateway "	/* the status text; the service name follows */
 

@@ -8,7 +8,7 @@
  * protocol cannot report a missed message, so subscribers are disconnected if they may miss one.
  */
 #include "common/ev/member.h"
-#include "channels.h"
+#include "redis.h"
 
 #define CLIENT_MAX	262144	/* limits of subscriptions: for one client, and for all */
 #define TOTAL_MAX	1048576

@@ -3,7 +3,7 @@
 #ifndef RINGAPP_REDIS_CLIENT_H
 #define RINGAPP_REDIS_CLIENT_H
 
-#include "auth/rights.h"
+#include "auth/auth.h"
 #include "resp.h"
 
 /* connection.c: A non-blocking connection with buffers of limited size */

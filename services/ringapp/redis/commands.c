@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The table of Redis commands, and the checks that precede each of them */
-#include "channels.h"
 #include "redis.h"
 
 #define MANY		G_MAXSIZE

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The command PUBLISH. While the ring is full, clients wait in arrival order. */
 #include "common/ev/member.h"
-#include "status/stats.h"
-#include "channels.h"
+#include "status/status.h"
 #include "redis.h"
 
 #define BATCH_MAX	(32 << 10)	/* so many bytes of messages are submitted together */

@@ -5,7 +5,6 @@
  * Clients take turns, which bounds the memory for results. Each command runs twice: the first run
  * starts a count, and the second run formats the result.
  */
-#include "channels.h"
 #include "redis.h"
 
 static struct client_queue waiting = {

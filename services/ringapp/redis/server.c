@@ -2,7 +2,6 @@
 /* The gateway for Redis clients: accepting them, and withdrawing their access */
 #include "common/util/linger.h"
 #include "status/status.h"
-#include "channels.h"
 #include "redis.h"
 
 #define ERR_FULL	"-ERR max number of clients reached: see the option \"connections\"\r\n"

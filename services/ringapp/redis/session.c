@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands that concern only the connection. Libraries compare the codes of their errors. */
-#include "channels.h"
 #include "redis.h"
 
 #define REDIS_VERSION	"7.0.0"	/* client libraries choose their commands by this version */

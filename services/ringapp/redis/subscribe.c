@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands SUBSCRIBE and UNSUBSCRIBE. Each name gets its own confirmation. */
-#include "channels.h"
 #include "redis.h"
 
 static const char *const verbs[CHANNEL_KINDS][2] = {

@@ -15,7 +15,6 @@
 
 #include <sodium.h>
 
-#include "options/options.h"
 #include "relay.h"
 
 #define LARGE_READ	(16 << 10)

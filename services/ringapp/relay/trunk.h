@@ -14,7 +14,7 @@
 #include <net/if.h>
 
 #include "common/ev/member.h"
-#include "common/util/backoff.h"
+#include "common/util/spawn.h"
 #include "common/util/sockaddr.h"
 #include "protocol/ring.h"
 

@@ -3,7 +3,6 @@
 #include <sys/socket.h>
 
 #include "monitor/monitor.h"
-#include "options/options.h"
 #include "upstream.h"
 
 #define TYPE		(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)

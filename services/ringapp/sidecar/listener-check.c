@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The check that a connection to "at" has reached the application, and not another local user */
-#include "auth/identity.h"
+#include "auth/auth.h"
 #include "monitor/monitor.h"
-#include "options/options.h"
 #include "upstream.h"
 
 /* The last user, other than the expected one, that the managed program ran as; 0 if none */

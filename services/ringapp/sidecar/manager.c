@@ -5,7 +5,6 @@
 #include <sys/wait.h>
 
 #include "monitor/monitor.h"
-#include "options/options.h"
 #include "sidecar.h"
 
 #define BACKOFF_MIN_S		0.05

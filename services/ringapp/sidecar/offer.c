@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The ring member that offers the application's service and publishes its status */
-#include <stdio.h>
-
 #include "common/proto/functions.h"
 #include "options/options.h"
 #include "util/util.h"

@@ -2,7 +2,6 @@
 /* The application's address: the option "at" */
 #include <netdb.h>
 
-#include "common/util/resolve.h"
 #include "options/options.h"
 #include "upstream.h"
 

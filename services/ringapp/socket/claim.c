@@ -10,7 +10,6 @@
  *   dmring/port/HASH OF THE URL/RANDOM/RING (Redis)
  */
 #include <sys/un.h>
-#include <unistd.h>
 
 #include "common/util/linger.h"
 #include "util/util.h"

@@ -3,7 +3,6 @@
 #include <netdb.h>
 #include <sys/stat.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include "common/util/linger.h"
 #include "monitor/monitor.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Counters for /metrics and the dashboard */
-#include "stats.h"
+#include "status.h"
 
 struct counters counters_all;
 const double counters_wait_bounds[WAIT_BUCKETS] = { 0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 30 };

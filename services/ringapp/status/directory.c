@@ -5,7 +5,6 @@
 #include "common/netlink/attr.h"
 #include "monitor/monitor.h"
 #include "protocol/ring.h"
-#include "stats.h"
 #include "status.h"
 
 #define FOUND_S		1	/* the cache's lifetime for a name that it has */

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* What this gateway remembers about the services that it has called */
-#include <linux/dmring.h>
-
-#include "stats.h"
+#include "status.h"
 
 #define RECENT_S	60
 #define SERVICES_MAX	4096

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Status snapshots of the ring, read over netlink */
 #include <libmnl/libmnl.h>
-#include <linux/dmring_netlink.h>
 
-#include "common/netlink/format.h"
-#include "common/netlink/genl.h"
 #include "monitor/monitor.h"
-#include "options/options.h"
 #include "protocol/ring.h"
-#include "stats.h"
 #include "status.h"
 
 #define EVENTS_KEPT	100

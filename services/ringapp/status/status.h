@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the kernel reports about the ring, its services and its permissions */
+/* What the kernel reports about the ring, and what this gateway has observed */
 #ifndef RINGAPP_STATUS_STATUS_H
 #define RINGAPP_STATUS_STATUS_H
 
 #include <linux/dmring.h>
 
-#include "common/ev/json-util.h"
+#include "common/ev/base.h"
+
+/* What the kernel reports about the ring, its services and its permissions */
 
 /* The permissions that decide who may attach to a ring */
 struct ring_access {
@@ -50,5 +52,104 @@ bool directory_is_application(const char *service);
 
 /* Does a server of @service have the option "any-origin"? */
 bool directory_allows_any_origin(const char *service);
+
+/* What this gateway has counted and observed while it served its clients */
+
+/* counters.c: Counters for /metrics and the dashboard */
+
+#define HTTP_STATUS_END	600
+#define WAIT_BUCKETS	8
+
+struct counters {
+	__u64 responses[HTTP_STATUS_END];	/* the number of responses for each HTTP status */
+	__u64 broken;			/* truncated responses */
+	__u64 retries;
+	__u64 posted;
+	__u64 messages;
+	__u64 bytes;
+	__u64 missed;			/* events that told a client about missed messages */
+	__u64 streams;			/* event streams that are open now */
+	__u64 page_members;		/* web pages that are attached as members now */
+	__u64 waits[WAIT_BUCKETS];	/* response times; see counters_wait_bounds[] */
+	__u64 waits_count;
+	double waits_sum;
+};
+
+extern struct counters counters_all;
+extern const double counters_wait_bounds[WAIT_BUCKETS];
+
+void counters_add_wait(double seconds);
+void counters_add_message(size_t len);
+
+/* Returns the number of messages that were read in the last full second. */
+__u64 counters_message_rate(void);
+
+/* history.c: What this gateway remembers about the services that it has called */
+
+/* Records that a server of @service has taken a request, and whether it is an HTTP application. */
+void history_note_server(const char *service, bool http);
+
+/* Did @service have a server recently? It is then probably restarting, so requests should wait. */
+bool history_expects_server(const char *service);
+
+/* Has an HTTP application ever served this name? */
+bool history_is_application(const char *service);
+
+/* traffic.c: The requests that this gateway has forwarded to each service */
+
+#define TRAFFIC_BUCKETS		14
+/* Distinct HTTP statuses that are counted for one service. */
+#define TRAFFIC_CODES		24
+#define TRAFFIC_CLASSES		6	/* one for each first digit of a status, from 0 to 5 */
+#define TRAFFIC_SLICES		6	/* the last minute is counted in this many time slices */
+
+/* Requests to all names that never had a server count under this name, which no service has. */
+#define TRAFFIC_UNKNOWN		"@unknown"
+
+/* An error is a status of 500 or more. */
+struct traffic_sum {
+	__u64 requests;
+	__u64 errors;
+};
+
+/**
+ * struct traffic - the counters of one service
+ * @service: its name
+ * @codes: requests by status, in the order of first use; an unused element has the count 0
+ * @classes: requests whose status found no space in @codes, by its first digit
+ * @buckets: requests by latency, not cumulative; see traffic_bounds[]
+ * @count: all requests
+ * @seconds: the sum of their latencies
+ * @slice: the number of the time slice with the last request
+ * @slices: recent requests, by that number modulo TRAFFIC_SLICES
+ */
+struct traffic {
+	char service[DMRING_NAME_SIZE];
+	struct {
+		unsigned int status;
+		__u64 count;
+	} codes[TRAFFIC_CODES];
+	__u64 classes[TRAFFIC_CLASSES];
+	__u64 buckets[TRAFFIC_BUCKETS];
+	__u64 count;
+	double seconds;
+	__u64 slice;
+	struct traffic_sum slices[TRAFFIC_SLICES];
+};
+
+/* The upper bounds of the buckets, in seconds */
+extern const double traffic_bounds[TRAFFIC_BUCKETS];
+
+/*
+ * Counts a request. @status is 499 if the client has left before the response. If a server has
+ * answered, call history_note_server() first. Requests to internal names are ignored.
+ */
+void traffic_record(const char *service, unsigned int status, double seconds);
+
+/* Iterates in the order of names. Start with NULL; the result is NULL at the end. */
+const struct traffic *traffic_next(const struct traffic *previous);
+
+/* Returns the number of requests and errors of @service in the last minute. */
+struct traffic_sum traffic_recent(const char *service);
 
 #endif /* RINGAPP_STATUS_STATUS_H */

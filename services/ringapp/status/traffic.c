@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The requests that this gateway has forwarded to each service */
 #include "protocol/ring.h"
-#include "stats.h"
+#include "status.h"
 
 #define SERVICES_MAX	1024
 #define SLICE_S		10

@@ -12,7 +12,7 @@
  */
 #include <poll.h>
 
-#include "common/proto/table-lock.h"
+#include "common/proto/table-json.h"
 #include "httpd/httpd.h"
 #include "table.h"
 

@@ -6,9 +6,6 @@
 #ifndef RINGAPP_TABLE_REPLICA_H
 #define RINGAPP_TABLE_REPLICA_H
 
-#include <dmring_table.h>
-
-#include "common/ev/json-util.h"
 #include "common/ev/member.h"
 #include "common/proto/table-json.h"
 #include "util/util.h"

@@ -6,7 +6,6 @@
  * are versions. A client that reconnects gets the changes after its version, or else a new
  * snapshot, so it cannot miss a change.
  */
-#include "httpd/sse.h"
 #include "table.h"
 
 #define UNREAD_MAX	(1024 * 1024)	/* bytes of unread changes per client */

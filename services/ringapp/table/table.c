@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Routing of /RING/?table and /RING/?table/KEY */
-#include "httpd/access.h"
+#include "httpd/httpd.h"
 #include "table.h"
 
 #define EVERYWHERE	(QUERY_TOKEN | QUERY_SYNC)

@@ -5,7 +5,6 @@
  * Sending every change to every host at once would flood a large ring just when it must agree.
  * Only the leader gets changes at once. The other hosts get them at most once per round.
  */
-#include "coordinator.h"
 #include "internal.h"
 
 #define SEARCH_INTERVAL_MAX	(30000 * DMRING_NS_PER_MS)

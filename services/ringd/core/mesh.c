@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Which hosts can share a view */
 #include "internal.h"
-#include "coordinator.h"
 
 #define MESH_SILENT	1	/* reports do not arrive */
 #define MESH_BROKEN	2	/* probes keep failing */

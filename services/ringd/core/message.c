@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Encoding and decoding of reports and requests */
-#include "message.h"
+#include "report.h"
 
 /* The same functions encode and decode, so the two directions cannot diverge. */
 struct codec {

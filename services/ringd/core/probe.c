@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Scheduling of link tests */
-#include "coordinator.h"
 #include "internal.h"
 
 #define MS		DMRING_NS_PER_MS

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Who votes on the next view, and whether the votes are enough */
-#include "coordinator.h"
 #include "internal.h"
 
 /* A count over a list of hosts. Hosts that the administrator removed do not count. */

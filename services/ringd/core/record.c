@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The view record */
 #include "internal.h"
-#include "coordinator.h"
 
 /* Positions to skip when no host knows how many were used */
 #define LOST_SPAN	0x10000000000ULL

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Rules for choosing the next view */
-#include "coordinator.h"
 #include "internal.h"
 
 static const struct report *report_of(const struct coordinator *c, u16 i)

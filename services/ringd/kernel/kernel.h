@@ -9,7 +9,7 @@
 
 #include <net/if.h>
 
-#include "common/cli/addr-parse.h"
+#include "common/cli/args.h"
 #include "common/netlink/socket.h"
 #include "core/report.h"
 

@@ -7,7 +7,6 @@
  * which other hosts cannot use. The multicast TTL of 1 keeps datagrams on the link anyway. Ports
  * from 49152 up are never assigned (RFC 6335), and Linux uses ephemeral ports up to 60999.
  */
-#include <errno.h>
 #include <ifaddrs.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -16,9 +15,7 @@
 #include <arpa/inet.h>
 
 #include "common/conf/config.h"
-#include "common/proto/ringd-ports.h"
-#include "common/util/log.h"
-#include "core/report.h"
+#include "common/proto/ringd-client.h"
 #include "discovery.h"
 #include "transport.h"
 

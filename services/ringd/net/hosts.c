@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Addresses of the other hosts of a ring */
-#include <errno.h>
-
 #include "common/conf/config.h"
-#include "common/proto/ringd-ports.h"
+#include "common/proto/ringd-client.h"
 #include "hosts.h"
 
 /* The index of the first host whose node ID is at least @node */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The decision whether a host has moved to the source address of its datagram */
-#include "roaming.h"
+#include "transport.h"
 
 void roaming_put_addr(u8 to[ORIGIN_BYTES], const struct addr *at)
 {

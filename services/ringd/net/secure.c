@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The keys of a ring, and the WireGuard tunnel for its links */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/conf/config.h"
 #include "common/netlink/ring-list.h"
-#include "common/proto/ringd-ports.h"
-#include "common/util/log.h"
+#include "common/proto/ringd-client.h"
 #include "secure.h"
 #include "util/loop.h"
 

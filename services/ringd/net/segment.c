@@ -2,7 +2,7 @@
 /* Segmentation and reassembly of long messages */
 #include <assert.h>
 
-#include "segment.h"
+#include "transport.h"
 
 /*
  * MESSAGE_SEGMENT: version (1), kind (1), length of the whole message (2), index (1), zero (3), and

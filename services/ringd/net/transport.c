@@ -10,7 +10,6 @@
 #include <sodium.h>
 
 #include "common/util/log.h"
-#include "segment.h"
 #include "transport.h"
 #include "util/loop.h"
 

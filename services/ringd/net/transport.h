@@ -12,8 +12,110 @@
 #include <net/if.h>
 
 #include "common/util/sockaddr.h"
+#include "core/report.h"
 #include "key.h"
-#include "roaming.h"
+
+/*
+ * Segmentation and reassembly of long messages, without I/O
+ *
+ * Many networks drop IP fragments, so a message that does not fit into a small packet is sent in
+ * several datagrams. They can arrive in any order. If one is lost, the message is lost.
+ */
+
+#define SEGMENT_MAX	1088	/* bytes of a segment, and of a message that needs none */
+
+/**
+ * struct partial - a message that is being reassembled
+ * @session: the sender's session, or 0 if this entry is free
+ * @count: the sequence number that all its segments have
+ * @len: length of the whole message
+ * @has: bit mask of the segments that have arrived
+ * @data: the message
+ */
+struct partial {
+	u64 session;
+	u64 count;
+	u16 len;
+	u16 has;
+	u8 data[MESSAGE_MAX];
+};
+
+/**
+ * struct reassembly - at most one partial message for each sender; initially all zeros
+ * @next: the entry to reuse when none is free
+ * @of: the messages
+ */
+struct reassembly {
+	unsigned int next;
+	struct partial of[DMRING_HOSTS_MAX];
+};
+
+/*
+ * Writes segment @index of a message into @buf of SEGMENT_MAX bytes. Returns its length, or 0 after
+ * the last segment.
+ */
+size_t segment_put(u8 *buf, const u8 *message, size_t len, unsigned int index);
+
+bool segment_is(const u8 *buf, size_t len);
+
+/*
+ * Adds an authenticated segment from @session, which is not 0. Another @count than that of the
+ * sender's partial message replaces that message. If the message is now complete, copies it to
+ * @message (MESSAGE_MAX bytes) and returns its length. Otherwise returns 0.
+ */
+size_t segment_add(struct reassembly *r, u64 session, u64 count, const u8 *buf, size_t len,
+		   u8 *message);
+
+/*
+ * The decision whether a host has moved to the source address of its datagram, without I/O
+ *
+ * Anybody who captures a datagram can send it from another address. Each datagram therefore has its
+ * source address in the authenticated header, and a source that matches is followed at once.
+ *
+ * No source matches behind NAT, and old versions send no address. Such a host is followed only when
+ * its datagrams have come from one new address for ROAMING_DELAY, and none from the current one.
+ */
+
+#define ROAMING_DELAY	(1000 * DMRING_NS_PER_MS)
+#define ORIGIN_BYTES	18	/* IPv6 or IPv4-mapped address, and port; in network byte order */
+
+/**
+ * struct origin - where an authenticated datagram comes from
+ * @source: the source address of its packet
+ * @claimed: the source address in its header; all zeros if there is none
+ * @count: its sequence number
+ */
+struct origin {
+	struct addr source;
+	u8 claimed[ORIGIN_BYTES];
+	u64 count;
+};
+
+/**
+ * struct roaming - what is known about a host's address; all zeros when a session starts
+ * @confirmed: sequence number of the last datagram that had a matching source
+ * @candidate: an address that the host may have moved to, or unset
+ * @since: when the first datagram came from there (ns)
+ * @count: sequence number of that datagram
+ */
+struct roaming {
+	u64 confirmed;
+	struct addr candidate;
+	u64 since;
+	u64 count;
+};
+
+/* Writes @at in the format of @claimed. */
+void roaming_put_addr(u8 to[ORIGIN_BYTES], const struct addr *at);
+
+/*
+ * Has the host at @at moved to @o->source? Call it for each datagram of the host's session, also
+ * for a duplicate: the original may arrive after its copy. @fresh: it is no duplicate or replay.
+ */
+bool roaming_has_moved(struct roaming *r, const struct addr *at, const struct origin *o, bool fresh,
+		       u64 now);
+
+/* The transport */
 
 #define TRANSPORT_BATCH	256	/* datagrams to read before other events are served */
 #define TRANSPORT_MAX	9216	/* maximum message size in bytes */
@@ -22,7 +124,7 @@
  * struct contact - transport state for another host; all but @node and @at start as zero
  * @node: node ID
  * @at: address, updated from its datagrams; at.len is 0 while unknown
- * @roaming: see roaming.h
+ * @roaming: see struct roaming
  * @session: current session of its ringd, 0 if it has not been heard
  * @count: last sequence number received in @session
  * @prev_session: the previous session
@@ -30,7 +132,7 @@
  * @echo: the value that this host must echo to it
  * @id: ID of its state file if its node ID is random, else 0
  * @key: index of the key that it sends with, once it has been heard
- * @reassembles: its ringd understands segments, see segment.h
+ * @reassembles: its ringd understands segments, see above
  * @shares: it lets other rings use the ports of this one, see ring/share.c
  * @restarts: counts its new sessions and addresses; messages that were sent before each are lost
  */

@@ -3,7 +3,6 @@
  * The WireGuard tunnel of a ring. Each update reads the kernel's state and compares it with the
  * desired state. A restart of ringd and manual changes therefore need no special handling.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +11,9 @@
 #include <sodium.h>
 
 #include "common/netlink/rtnl.h"
-#include "common/proto/ringd-ports.h"
+#include "common/proto/ringd-client.h"
 #include "common/util/log.h"
 #include "tunnel.h"
-#include "wireguard.h"
 
 #define KIND		"wireguard"
 #define PREFIX		RINGD_TUNNEL_PREFIX

@@ -9,7 +9,7 @@
 #include <linux/time_types.h>
 #include <linux/wireguard.h>
 
-#include "wireguard.h"
+#include "tunnel.h"
 
 #define REQUEST_SIZE	256	/* bytes of a request without peers */
 #define PEER_SIZE	256	/* maximum bytes for one peer */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* What is wrong with a ring and its hosts, and what to do about it */
-#include "common/proto/ringd-ports.h"
+#include "common/proto/ringd-client.h"
 #include "common/util/log.h"
-#include "core/message.h"
+#include "core/report.h"
 #include "core/coordinator.h"
 #include "ring.h"
 

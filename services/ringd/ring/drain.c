@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Draining: a host leaves its ring only after the other hosts have received its messages */
-#include "core/coordinator.h"
-#include "drain.h"
+#include "managed-ring.h"
 
 /* Members that never stop sending must not keep the host on the ring. */
 #define SEND_GRACE	(5000 * DMRING_NS_PER_MS)

@@ -5,7 +5,7 @@
 #include <sodium.h>
 
 #include "common/util/log.h"
-#include "core/message.h"
+#include "core/report.h"
 #include "core/coordinator.h"
 #include "ring.h"
 

@@ -6,7 +6,6 @@
 #include <sodium.h>
 
 #include "common/conf/config.h"
-#include "common/util/log.h"
 #include "core/coordinator.h"
 #include "ring.h"
 

@@ -4,16 +4,72 @@
 #define RINGD_RING_MANAGED_RING_H
 
 #include "core/coordinator.h"
-#include "drain.h"
-#include "kernel/kernel.h"
 #include "net/discovery.h"
-#include "net/hosts.h"
 #include "net/prober.h"
 #include "net/secure.h"
 #include "net/transport.h"
 #include "state/state.h"
-#include "status.h"
-#include "util/loop.h"
+
+/* Draining: a host leaves its ring only after the other hosts have received its messages */
+
+/**
+ * struct drain - progress of a drain; initially all zeros
+ * @since: when the host was asked to leave (ns), else 0
+ * @polled_at: when drain_is_done() was last called (ns)
+ * @sending: for how long members have been able to send during the drain (ns)
+ * @view: number of the view that @sent refers to
+ * @sent: how many of this host's messages the other hosts must have
+ * @more: at the last call, further messages had to enter the log
+ */
+struct drain {
+	u64 since;
+	u64 polled_at;
+	u64 sending;
+	u32 view;
+	u64 sent;
+	bool more;
+};
+
+/* Starts the drain. Further calls have no effect. */
+void drain_begin(struct drain *d, u64 now);
+
+/* The drain has started, but the coordinator has not announced the departure yet. */
+bool drain_waits(const struct drain *d, const struct coordinator *c);
+
+/* May the host leave now? Call while drain_waits(), after @c has polled the kernel. */
+bool drain_is_done(struct drain *d, const struct coordinator *c);
+
+/* View-change status and logging */
+
+/**
+ * struct ring_status - the last observed state of a ring; initially all zeros
+ * @view: the last view
+ * @change: which hosts joined and left with @view, and why; may be empty
+ * @leader: node ID of the host that leads the next view change, 0 for none
+ * @leader_at: when @leader last changed (ns)
+ * @wait_reason: what the next view waits for
+ * @since: when @wait_reason last changed (ns)
+ * @logged: @wait_reason has been logged
+ */
+struct ring_status {
+	struct dmring_view view;
+	char change[COORDINATOR_TEXT_SIZE];
+	u32 leader;
+	u64 leader_at;
+	char wait_reason[COORDINATOR_TEXT_SIZE];
+	u64 since;
+	bool logged;
+};
+
+#define STATUS_LINE_SIZE	(COORDINATOR_TEXT_SIZE + 64)
+
+/* Writes "3 hosts, leader 1; WAIT REASON" into @line of STATUS_LINE_SIZE bytes. */
+void status_format(const struct ring_status *s, const struct coordinator *c, char *line);
+
+/* Updates @s from the coordinator, and logs the changes. */
+void status_update(struct ring_status *s, const struct coordinator *c, const char *ring);
+
+/* The ring */
 
 /**
  * struct daemon - resources that all rings share
@@ -65,14 +121,14 @@ enum error_kind {
  * @discovery: see discovery.h
  * @due: when ring_run() is next due
  * @deleted: the kernel no longer has the ring
- * @drain: see drain.h
+ * @drain: see struct drain
  * @last_error: the last result of each enum error_kind, so that an error is logged once
  * @fault: the last error that kept this host from voting
  * @fault_sent_at: when the other hosts were last told about it
  * @log_key_at: rate limit: no host with an unknown key is logged before this time
  * @log_duplicate_at: the same for a duplicate node ID
  * @log_unlisted_at: the same for an unlisted host
- * @status: see status.h
+ * @status: see struct ring_status
  * @c: the coordinator
  */
 struct managed_ring {

@@ -172,8 +172,6 @@ bool share_is_universal(const struct managed_ring *base);
  * start.c: Starting, reconfiguring and stopping a managed ring
  */
 
-struct conf_ring;
-
 /*
  * Loads this host's state for the ring, including its node ID, which the configuration may leave
  * open. Creates the state file for a new host. Returns 0, or a negative errno with a

@@ -2,7 +2,7 @@
 /* Rings that use the hosts and ports of a base ring */
 #include <string.h>
 
-#include "core/message.h"
+#include "core/report.h"
 #include "ring.h"
 
 /*

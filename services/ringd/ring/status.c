@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* View-change status and logging */
 #include "common/util/log.h"
-#include "core/coordinator.h"
-#include "status.h"
+#include "managed-ring.h"
 
 #define LOG_AFTER	(2000 * DMRING_NS_PER_MS)	/* shorter waits are not logged */
 

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "common/proto/table-lock.h"
 #include "verbs.h"
 
 struct reading {

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/proto/table-json.h"
 #include "verbs.h"
 
 #define SUFFIX	".json"

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl table import, backup and restore */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/proto/table-json.h"
-#include "common/proto/table-lock.h"
 #include "common/util/stdout.h"
-#include "common/util/textfile.h"
+#include "common/util/files.h"
 #include "verbs.h"
 
 static void keep_prefix(const struct table_cmd *c, struct entries *list)

@@ -15,8 +15,6 @@
  * stopped.
  */
 #include <errno.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -24,7 +22,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/proto/table-lock.h"
 #include "common/util/spawn.h"
 #include "verbs.h"
 

@@ -5,12 +5,10 @@
  *
  * ringctl parses the global flags, and executes this program as "ringctl [-j|-jp] table ARGUMENTS".
  */
-#include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
 
 #include "common/cli/args.h"
-#include "common/cli/verb.h"
 #include "common/util/stdout.h"
 #include "verbs.h"
 

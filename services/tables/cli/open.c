@@ -7,13 +7,10 @@
  * listens on an abstract socket. That name disappears with the process and, like the ring, belongs
  * to the network namespace.
  */
-#include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -24,7 +21,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
-#include "common/cli/retry.h"
+#include "common/cli/args.h"
 #include "common/client/attach.h"
 #include "common/conf/config.h"
 #include "common/netlink/ring-list.h"

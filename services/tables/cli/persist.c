@@ -5,7 +5,6 @@
  * A file of format 1 (SQLite) is loaded here, and the library then replaces it with one of format
  * 2.
  */
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,16 +5,12 @@
  * Opening the table is a barrier, so these commands see all earlier commits.
  */
 #include <errno.h>
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <json-c/json.h>
 
 #include "common/netlink/format.h"
-#include "common/proto/json-parse.h"
-#include "common/proto/table-json.h"
-#include "common/proto/table-lock.h"
 #include "common/util/signals.h"
 #include "common/util/stdout.h"
 #include "verbs.h"

@@ -5,7 +5,6 @@
  * A subreaper inherits the children of each descendant that dies. So when it has no child left, it
  * has no descendant. A child's PID cannot be reused before it is reaped.
  */
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>

@@ -6,15 +6,12 @@
  * is restarted with back-off, because its ring may not exist yet or may have been re-created.
  * SIGHUP reads the file again. Keepers whose line has not changed keep running.
  */
-#include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/conf/config.h"
 #include "common/util/alloc.h"
-#include "common/util/sd-notify.h"
 #include "common/util/signals.h"
 #include "common/util/spawn.h"
 #include "verbs.h"

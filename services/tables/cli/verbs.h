@@ -6,13 +6,9 @@
 #define TABLES_CLI_VERBS_H
 
 #include <signal.h>
-#include <stdbool.h>
-
-#include <dmring_table.h>
 
 #include "common/cli/verb.h"
-#include "common/health/table-census.h"
-#include "common/proto/json-parse.h"
+#include "common/health/health.h"
 #include "common/proto/table-json.h"
 
 #define TABLE_TIMEOUT_NS	30000000000LL

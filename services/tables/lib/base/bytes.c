@@ -3,7 +3,7 @@
 #include <endian.h>
 #include <stdlib.h>
 
-#include "bytes.h"
+#include "base.h"
 
 static void grow(struct dmt_buf *b, size_t need)
 {

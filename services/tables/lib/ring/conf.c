@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "common/text/decode.h"
-#include "common/text/split.h"
 #include "link.h"
 
 #define CONF_MAX	(64 * TEXT_MAX)

@@ -13,7 +13,7 @@
 #ifndef DMT_RULES_VOTERS_H
 #define DMT_RULES_VOTERS_H
 
-#include "../base/bytes.h"
+#include "../base/base.h"
 
 #define DMT_GAPS	8
 
