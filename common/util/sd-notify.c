@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "log.h"
+#include "nanoseconds.h"
 
 static int connected = -1;	/* by sd_notify_connect() */
 
@@ -64,8 +64,5 @@ void sd_notify_send(const char *fmt, ...)
 
 unsigned long long sd_notify_now(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec * 1000000ULL + now.tv_nsec / 1000;
+	return ns_now(CLOCK_MONOTONIC) / 1000;
 }

@@ -8,13 +8,10 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/signalfd.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "nanoseconds.h"
 #include "signals.h"
-
-#define NS_PER_MS	1000000LL
-#define NS_PER_S	1000000000LL
 
 static int signal_fd = -1;
 static int output_fd = -1;	/* once it is watched */
@@ -55,17 +52,9 @@ void stop_consume(void)
 		signal_fd = -1;	/* cannot happen; avoids a signal that is pending for ever */
 }
 
-static __s64 now(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec * NS_PER_S + ts.tv_nsec;
-}
-
 __s64 stop_deadline(__s64 timeout)
 {
-	return timeout < 0 ? -1 : now() + timeout;
+	return timeout < 0 ? -1 : ns_now(CLOCK_MONOTONIC) + timeout;
 }
 
 int stop_ms_left(__s64 deadline)
@@ -74,7 +63,7 @@ int stop_ms_left(__s64 deadline)
 
 	if (deadline < 0)
 		return INT_MAX;
-	ms = (deadline - now() + NS_PER_MS - 1) / NS_PER_MS;
+	ms = (deadline - ns_now(CLOCK_MONOTONIC) + NS_PER_MS - 1) / NS_PER_MS;
 	if (ms <= 0)
 		return 0;
 	return ms < INT_MAX ? (int)ms : INT_MAX;

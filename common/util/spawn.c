@@ -12,9 +12,9 @@
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "nanoseconds.h"
 #include "spawn.h"
 
 #define ERROR_FD	(SPAWN_EXTRA_FD + 1)	/* in a child, until exec */
@@ -247,10 +247,7 @@ pid_t spawn_program(const struct spawn_opts *opts)
 
 static double monotonic_seconds(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec + ts.tv_nsec / 1e9;
+	return ns_now(CLOCK_MONOTONIC) / 1e9;
 }
 
 void spawn_child_started(struct spawn_child *child, pid_t pid)

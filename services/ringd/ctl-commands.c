@@ -2,16 +2,15 @@
 /* Commands of the control socket: show, drain, remove and reload */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
+#include "common/util/nanoseconds.h"
 #include "core/coordinator.h"
 #include "ctl-socket.h"
 #include "ring/ring.h"
 
-#define NS_PER_S		1000000000LL
 #define DRAIN_WAIT_REASON	"waiting for the other hosts to receive this host's messages"
 #define NEEDED \
 	"host %u cannot leave: the other hosts that are in the ring are no majority"

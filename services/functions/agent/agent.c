@@ -6,6 +6,7 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/genl.h"
+#include "common/util/nanoseconds.h"
 #include "common/util/sockaddr.h"
 #include "agent.h"
 
@@ -20,10 +21,7 @@ void agent_wake(void)
 
 double agent_boottime(void)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return t.tv_sec + t.tv_nsec / 1e9;
+	return ns_now(CLOCK_BOOTTIME) / 1e9;
 }
 
 static bool could_float(const struct addr *a)

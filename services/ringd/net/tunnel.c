@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <sodium.h>
 
 #include "common/netlink/rtnl.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
+#include "common/util/nanoseconds.h"
 #include "tunnel.h"
 
 #define KIND		"wireguard"
@@ -342,10 +342,7 @@ static void note_peer(const struct wg_peer *has, void *arg)
 
 static __u64 now(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return now.tv_sec * 1000000000ULL + now.tv_nsec;
+	return ns_now(CLOCK_REALTIME);
 }
 
 static void compare_peer(struct tunnel *t, struct wg *w, const struct tunnel_host *h)

@@ -2,19 +2,15 @@
 /* The event loop, on epoll */
 #include <errno.h>
 #include <sys/epoll.h>
-#include <time.h>
 
+#include "common/util/nanoseconds.h"
 #include "loop.h"
 
-#define NS_PER_S	1000000000ULL
-#define EVENTS		16
+#define EVENTS	16
 
 __u64 loop_now(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return now.tv_sec * NS_PER_S + now.tv_nsec;
+	return ns_now(CLOCK_BOOTTIME);
 }
 
 int loop_open(void)
