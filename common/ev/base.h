@@ -71,6 +71,16 @@ static inline void timer_set(struct ev_timer *t, double after)
 	ev_timer_start(EV_DEFAULT, t);
 }
 
+/* Calls @fn from the event loop for each signal @signo. Call this once per signal. */
+static inline void signal_watch(int signo,
+				void (*fn)(struct ev_loop *loop, struct ev_signal *w, int events))
+{
+	static struct ev_signal watchers[NSIG];
+
+	ev_signal_init(&watchers[signo], fn, signo);
+	ev_signal_start(EV_DEFAULT, &watchers[signo]);
+}
+
 /* Invokes a watcher after the current callback returns. Stopping the watcher cancels the call. */
 static inline void invoke_soon(void *watcher)
 {

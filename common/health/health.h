@@ -11,8 +11,7 @@
 
 /*
  * report.c: The result of "ringctl health": one JSON object, which ringctl(8) describes. The checks
- * add to
- * it, and all output formats are printed from it.
+ * add to it, and all output formats are printed from it.
  */
 
 /* Also the exit status */
@@ -43,6 +42,8 @@ struct json_object *report_add_ring(struct json_object *report, const char *name
 __printf(5, 6) void report_problem(struct json_object *report, const struct subject *s,
 				   enum health level, const char *hint, const char *cause, ...);
 
+bool report_has_problem(struct json_object *report, const char *kind, const char *name);
+
 /* Lowers the health of a ring, which may be NULL, to @health. */
 void report_lower(struct json_object *o, enum health health);
 
@@ -54,6 +55,9 @@ enum health report_health(struct json_object *o);
 
 /* Sets a member to text from another host or user, without its control characters. */
 void report_set_text(struct json_object *o, const char *name, const char *text);
+
+/* Appends an empty object to the array @list, and returns it. */
+struct json_object *report_append(struct json_object *list);
 
 #define report_for_each(item, o, list) \
 	for (size_t _i = 0; ((item) = field_item(o, list, _i)); _i++)

@@ -12,11 +12,11 @@ static void add_list(struct json_object *o, const char *name)
 	json_object_object_add(o, name, json_object_new_array());
 }
 
-static struct json_object *append(struct json_object *o, const char *list)
+struct json_object *report_append(struct json_object *list)
 {
 	struct json_object *item = json_object_new_object();
 
-	json_object_array_add(field(o, list, json_type_array), item);
+	json_object_array_add(list, item);
 	return item;
 }
 
@@ -63,7 +63,7 @@ struct json_object *report_find_ring(struct json_object *report, const char *nam
 
 struct json_object *report_add_ring(struct json_object *report, const char *name)
 {
-	struct json_object *ring = append(report, "rings");
+	struct json_object *ring = report_append(field(report, "rings", json_type_array));
 
 	report_set_text(ring, "name", name);
 	report_lower(ring, HEALTHY);
@@ -73,7 +73,7 @@ struct json_object *report_add_ring(struct json_object *report, const char *name
 void report_problem(struct json_object *report, const struct subject *s, enum health level,
 		    const char *hint, const char *cause, ...)
 {
-	struct json_object *problem = append(report, "problems");
+	struct json_object *problem = report_append(field(report, "problems", json_type_array));
 	char text[1024];
 	va_list args;
 
@@ -88,6 +88,16 @@ void report_problem(struct json_object *report, const struct subject *s, enum he
 	report_set_text(problem, "name", s->name);
 	report_set_text(problem, "cause", text);
 	report_set_text(problem, "hint", hint);
+}
+
+bool report_has_problem(struct json_object *report, const char *kind, const char *name)
+{
+	struct json_object *p;
+
+	report_for_each(p, report, "problems")
+		if (!strcmp(field_text(p, "kind"), kind) && !strcmp(field_text(p, "name"), name))
+			break;
+	return p;
 }
 
 void report_unchecked(struct json_object *report, const char *what)

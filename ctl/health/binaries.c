@@ -67,17 +67,6 @@ static const char *find_unit(const char *pid, char line[LINE_SIZE])
 	return strrchr(line, '/') ? strrchr(line, '/') + 1 : NULL;
 }
 
-static bool is_reported(struct json_object *report, const char *name)
-{
-	struct json_object *p;
-
-	report_for_each(p, report, "problems")
-		if (!strcmp(field_text(p, "kind"), "program") &&
-		    !strcmp(field_text(p, "name"), name))
-			break;
-	return p;
-}
-
 static void check_process(struct json_object *report, const char *pid)
 {
 	const char *program = outdated_program(pid), *unit;
@@ -92,7 +81,7 @@ static void check_process(struct json_object *report, const char *pid)
 		strcpy(hint, RESTART_FUNCTIONS);
 	else if (unit)
 		snprintf(hint, sizeof(hint), "run \"systemctl restart %s\"", unit);
-	if (!is_reported(report, s.name))
+	if (!report_has_problem(report, s.kind, s.name))
 		report_problem(report, &s, DEGRADED, hint, "%s%s runs an outdated %s",
 			       unit ? "" : "process ", s.name, program);
 }

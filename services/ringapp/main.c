@@ -121,26 +121,18 @@ static void on_other_signal(struct ev_loop *loop, struct ev_signal *w, int event
 	manager_signal(w->signum);
 }
 
-static void catch(int signo, void (*fn)(struct ev_loop *loop, struct ev_signal *w, int events))
-{
-	static struct ev_signal watchers[NSIG];
-
-	ev_signal_init(&watchers[signo], fn, signo);
-	ev_signal_start(EV_DEFAULT, &watchers[signo]);
-}
-
 static void catch_signals(void)
 {
 	signal(SIGPIPE, SIG_IGN);
 	linger_init();
-	catch(SIGTERM, on_stop_signal);
-	catch(SIGINT, on_stop_signal);
-	catch(SIGQUIT, on_stop_signal);
+	signal_watch(SIGTERM, on_stop_signal);
+	signal_watch(SIGINT, on_stop_signal);
+	signal_watch(SIGQUIT, on_stop_signal);
 	if (!ringapp_opts.command)
 		return;
-	catch(SIGHUP, on_other_signal);
-	catch(SIGUSR1, on_other_signal);
-	catch(SIGUSR2, on_other_signal);
+	signal_watch(SIGHUP, on_other_signal);
+	signal_watch(SIGUSR1, on_other_signal);
+	signal_watch(SIGUSR2, on_other_signal);
 }
 
 static struct listener http = { .at = &ringapp_opts.http }, redis = { .at = &ringapp_opts.redis };

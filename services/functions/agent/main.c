@@ -86,14 +86,6 @@ static void on_change(const char *key, const struct entry *old, const struct ent
 		logbuf_delete(key + strlen(KEY_FUNCTION));
 }
 
-static void catch_signal(int signo)
-{
-	static struct ev_signal watchers[NSIG];
-
-	ev_signal_init(&watchers[signo], on_signal, signo);
-	ev_signal_start(EV_DEFAULT, &watchers[signo]);
-}
-
 /* SIGTERM keeps its default action for now, because no instance runs yet. */
 static int set_up_process(void)
 {
@@ -109,7 +101,7 @@ static int set_up_process(void)
 	ev_async_start(EV_DEFAULT, &agent_ctx.wake);
 	ev_init(&timer, on_timer);
 	signal(SIGPIPE, SIG_IGN);
-	catch_signal(SIGHUP);
+	signal_watch(SIGHUP, on_signal);
 	sigemptyset(&none);
 	return sigprocmask(SIG_SETMASK, &none, NULL);
 }
@@ -182,8 +174,8 @@ int main(int argc, char **argv)
 	if (set_up_process() || lock_out_other_agents(agent_ctx.dir) || open_table() ||
 	    read_ring_settings())
 		return STATUS_FAILED;
-	catch_signal(SIGTERM);
-	catch_signal(SIGINT);
+	signal_watch(SIGTERM, on_signal);
+	signal_watch(SIGINT, on_signal);
 	reload();
 	keeper_start(agent_ctx.dir);
 	serve_start();

@@ -237,16 +237,6 @@ static void drop_replaced_places(struct service *s)
  * Judging a service
  */
 
-static bool has_problem(struct json_object *report, const char *kind, const char *name)
-{
-	struct json_object *p;
-
-	report_for_each(p, report, "problems")
-		if (!strcmp(field_text(p, "kind"), kind) && !strcmp(field_text(p, "name"), name))
-			break;
-	return p;
-}
-
 static bool is_failing(struct traffic_sum recent)
 {
 	return recent.errors >= FAILING_ERRORS &&
@@ -257,7 +247,7 @@ static const char *state_of(const struct service *s, struct json_object *report)
 {
 	struct traffic_sum recent = traffic_recent(s->name);
 	bool needed = s->now.lost || s->now.has_site || is_failing(recent) ||
-		      has_problem(report, "function", s->name);
+		      report_has_problem(report, "function", s->name);
 	bool has_down_program = field_number(s->now.manager, "state") == OFFER_DOWN;
 
 	if (s->now.looping)
@@ -285,7 +275,7 @@ static void report_absence(struct json_object *report, const struct subject *abo
 		report_problem(report, about, DEGRADED, "start it there again, or on another host",
 			       "service \"%s\" is missing: it was lost with %s", s->name,
 			       name_of_host(about->ring, s->now.lost->node, host));
-	else if (!has_problem(report, "function", s->name))
+	else if (!report_has_problem(report, "function", s->name))
 		report_problem(report, about, DEGRADED, "start it on any host",
 			       "service \"%s\" is missing: %s, but no member offers it", s->name,
 			       s->now.has_site ? "a site leads to it" : "clients call it");

@@ -21,14 +21,6 @@ static struct json_object *add_list(struct json_object *o, const char *name)
 	return list;
 }
 
-static struct json_object *append(struct json_object *list)
-{
-	struct json_object *item = json_object_new_object();
-
-	json_object_array_add(list, item);
-	return item;
-}
-
 static struct json_object *find_node(struct json_object *o, const char *list, __u64 node)
 {
 	struct json_object *item;
@@ -73,7 +65,7 @@ static void add_kernel_hosts(struct json_object *ring, struct json_object *all)
 	struct json_object *list = add_list(ring, "hosts"), *peer, *host;
 
 	report_for_each(peer, all, "hosts") {
-		host = append(list);
+		host = report_append(list);
 		field_set_number(host, "node", field_number(peer, "node"));
 		field_set_text(host, "state", "in");
 	}
@@ -122,7 +114,7 @@ static void list_hosts(struct json_object *report, struct json_object *ring,
 	char name[NAME_OF_HOST_SIZE];
 
 	report_for_each(host, ring, "hosts") {
-		row = append(list);
+		row = report_append(list);
 		field_set_number(row, "node", field_number(host, "node"));
 		report_set_text(row, "name", name_of_host(ring, field_number(host, "node"), name));
 		field_set_text(row, "state", state_of_host(host, all));
@@ -142,7 +134,7 @@ static struct json_object *count_instances(struct json_object *reply)
 		state = field_text(in, "state");
 		f = g_tree_lookup(by_name, name);
 		if (!f) {
-			f = append(list);
+			f = report_append(list);
 			report_set_text(f, "function", name);
 			g_tree_insert(by_name, (char *)name, f);
 		}
@@ -174,7 +166,7 @@ static void check_functions(struct json_object *report, struct json_object *ring
 
 	report_for_each(service, all, "services")
 		if (!strcmp(field_text(service, "service"), SERVICE_OF_FUNCTIONS))
-			field_set_number(append(agents), "host", field_number(service, "node"));
+			field_set_number(report_append(agents), "host", field_number(service, "node"));
 	if (report_health(ring) != UNAVAILABLE)
 		health_check_agents(report, ring, ring, status);
 	if (!facts->functions || field_number(facts->functions, "omitted")) {

@@ -5,6 +5,11 @@
 
 #include "coordinator.h"
 
+static inline const struct report *report_of(const struct coordinator *c, u16 i)
+{
+	return &c->known[i].r;
+}
+
 /*
  * gossip.c: Scheduling of this host's reports
  */

@@ -5,11 +5,6 @@
 /* Positions to skip when no host knows how many were used */
 #define LOST_SPAN	0x10000000000ULL
 
-static const struct report *report_of(const struct coordinator *c, u16 i)
-{
-	return &c->known[i].r;
-}
-
 /*
  * Records of earlier attempts
  */

@@ -2,11 +2,6 @@
 /* Rules for choosing the next view */
 #include "internal.h"
 
-static const struct report *report_of(const struct coordinator *c, u16 i)
-{
-	return &c->known[i].r;
-}
-
 /*
  * The ring and its last view
  */
