@@ -340,15 +340,6 @@ TEST_F(basic, stream_polled)
 #define POLLED_MS	30000	/* time limit for the first of them */
 #define POLLED_REST_MS	2000	/* and for the rest */
 
-static int pin(pid_t pid, int cpu)
-{
-	cpu_set_t set;
-
-	CPU_ZERO(&set);
-	CPU_SET(cpu, &set);
-	return sched_setaffinity(pid, sizeof(set), &set);
-}
-
 /* Busy-wait for the next message; otherwise the thread would go to sleep too. */
 static bool watch_for(struct rig_member *m, unsigned int want)
 {
@@ -374,8 +365,8 @@ TEST(polling_without_doorbell)
 	if (sysconf(_SC_NPROCESSORS_ONLN) < 2)
 		SKIP(return, "the thread polls on two CPUs or more");
 	ASSERT_EQ(0, rig_join(&m, name, DMRING_ATTACH_POLL));
-	ASSERT_EQ(0, pin(0, 0));
-	ASSERT_EQ(0, pin(rig_thread_of(name) ?: -1, 1));
+	ASSERT_EQ(0, rig_pin(0, 0));
+	ASSERT_EQ(0, rig_pin(rig_thread_of(name) ?: -1, 1));
 	for (round = 0; round < 3; round++) {
 		/* when idle, the thread sets the mark and sleeps */
 		EXPECT_TRUE(rig_within(WAIT_MS, m.kern->marks & DMRING_MARK_WAKEUP));

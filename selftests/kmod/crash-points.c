@@ -512,7 +512,7 @@ static void kill_everywhere(struct crash *c)
  */
 static bool can_be_stepped(const struct crash_scene *s)
 {
-	return !s->awaited || rig_knob("DMRING_SLOWER", 1) == 1;
+	return !s->awaited || slower() == 1;
 }
 
 static void scene_test(struct crash *c, const char *name)

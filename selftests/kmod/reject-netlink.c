@@ -363,21 +363,13 @@ TEST_F(netlink, unknown_ring)
 #define PEER(n, a)	{ U32(P(NODE), n), ADDR(P(ADDR), a) }
 #define PEER_AND(n, a, more)	{ U32(P(NODE), n), ADDR(P(ADDR), a), more }
 
-static struct sockaddr_in local(uint16_t port)
-{
-	return (struct sockaddr_in){
-		.sin_family = AF_INET, .sin_port = htons(port),
-		.sin_addr.s_addr = htonl(INADDR_LOOPBACK),
-	};
-}
-
 TEST_F(netlink, peers)
 {
 	const struct attr ring[] = { { P(RING), strlen(network) + 1, 0, network }, END };
 	const struct attr wrong[] = { { P(RING), strlen(machine) + 1, 0, machine }, END };
-	const struct sockaddr_in own = local(PORT);
-	const struct sockaddr_in theirs = local(PORT_2);
-	const struct sockaddr_in free = local(7999);
+	const struct sockaddr_in own = rig_addr(INADDR_LOOPBACK, PORT);
+	const struct sockaddr_in theirs = rig_addr(INADDR_LOOPBACK, PORT_2);
+	const struct sockaddr_in free = rig_addr(INADDR_LOOPBACK, 7999);
 	const struct nl_case add[] = {
 		{ "no node", -EINVAL, "missing", { ADDR(P(ADDR), free) } },
 		{ "no address", -EINVAL, "", { U32(P(NODE), 3) } },

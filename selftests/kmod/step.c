@@ -11,7 +11,6 @@
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -161,20 +160,11 @@ static int resume(struct step *s, int request, bool *slept)
  * Tracer and child share one CPU: a switch on one CPU is twenty times cheaper than
  * a switch between two emulated CPUs.
  */
-static void to_cpu(pid_t pid, int cpu)
-{
-	cpu_set_t set;
-
-	CPU_ZERO(&set);
-	CPU_SET(cpu, &set);
-	sched_setaffinity(pid, sizeof(set), &set);
-}
-
 int step_start(struct step *s, void (*fn)(void *arg), void *arg)
 {
 	int err;
 
-	to_cpu(0, 0);
+	rig_pin(0, 0);
 	s->pid = fork();
 	if (s->pid < 0)
 		return -errno;
@@ -371,7 +361,7 @@ int step_syscall(struct step *s)
 
 int step_free(struct step *s)
 {
-	to_cpu(s->pid, sysconf(_SC_NPROCESSORS_ONLN) - 1);
+	rig_pin(s->pid, sysconf(_SC_NPROCESSORS_ONLN) - 1);
 	return ptrace(PTRACE_CONT, s->pid, NULL, NULL) ? -errno : 0;
 }
 

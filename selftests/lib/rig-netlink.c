@@ -180,13 +180,18 @@ int rig_listen(int size)
 	return fd;
 }
 
-static void put_addr(struct rig_req *r, uint16_t attr, uint32_t ip, uint16_t port)
+struct sockaddr_in rig_addr(uint32_t ip, uint16_t port)
 {
-	struct sockaddr_in addr = {
+	return (struct sockaddr_in){
 		.sin_family = AF_INET,
 		.sin_port = htons(port),
 		.sin_addr.s_addr = htonl(ip),
 	};
+}
+
+static void put_addr(struct rig_req *r, uint16_t attr, uint32_t ip, uint16_t port)
+{
+	struct sockaddr_in addr = rig_addr(ip, port);
 
 	mnl_attr_put(r->nlh, attr, sizeof(addr), &addr);
 }

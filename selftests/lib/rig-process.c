@@ -4,6 +4,7 @@
 #include <err.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -89,6 +90,15 @@ static void do_nothing(int sig)
 	(void)sig;
 }
 
+int rig_pin(pid_t pid, int cpu)
+{
+	cpu_set_t set;
+
+	CPU_ZERO(&set);
+	CPU_SET(cpu, &set);
+	return sched_setaffinity(pid, sizeof(set), &set);
+}
+
 void rig_interrupt_on(int sig)
 {
 	sigaction(sig, &(struct sigaction){ .sa_handler = do_nothing }, NULL);
@@ -172,4 +182,9 @@ unsigned long rig_knob(const char *name, unsigned long fallback)
 	const char *value = getenv(name);
 
 	return value && *value ? strtoul(value, NULL, 0) : fallback;
+}
+
+unsigned int slower(void)
+{
+	return rig_knob("DMRING_SLOWER", 1);
 }

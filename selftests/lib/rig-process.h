@@ -66,6 +66,8 @@ int rig_kill(pid_t pid, int sig);
 /* These send SIGSTOP or SIGCONT to a child, and wait until the signal has taken effect. */
 bool rig_stop(pid_t pid);
 bool rig_continue(pid_t pid);
+/* Restricts @pid, or the caller for 0, to one CPU. Returns 0 or -1. */
+int rig_pin(pid_t pid, int cpu);
 /* From now on, @sig only interrupts system calls. */
 void rig_interrupt_on(int sig);
 /* Returns zeroed memory that later children share. Ends the process if there is none. */
@@ -86,5 +88,7 @@ size_t rig_threads_of(const char *ring, pid_t *pids, size_t most);
 pid_t rig_thread_of(const char *ring);
 /* Reads a number from the environment, for example to make a run longer. */
 unsigned long rig_knob(const char *name, unsigned long fallback);
+/* The factor for timeouts on a slow machine, as in ktap.sh */
+unsigned int slower(void);
 
 #endif /* SELFTESTS_LIB_RIG_PROCESS_H */

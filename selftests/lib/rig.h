@@ -79,6 +79,9 @@ const struct nlmsghdr *rig_req_finish(struct rig_req *r);
 /* Handles one received datagram. Returns RIG_MORE if more will follow, or the request's result. */
 int rig_req_receive(const struct rig_req *r, const void *buf, int len, char *why);
 
+/* @ip and @port are in host byte order. */
+struct sockaddr_in rig_addr(uint32_t ip, uint16_t port);
+
 /* Returns the value of a number of any size. A flag has the value 0. */
 uint64_t rig_attr_number(const struct nlattr *attr);
 /* Returns the attribute @type in @nest. Returns NULL if it is missing or @nest is NULL. */

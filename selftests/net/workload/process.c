@@ -59,11 +59,6 @@ int check(int ret, const char *what)
 	return ret;
 }
 
-unsigned int slower(void)
-{
-	return rig_knob("DMRING_SLOWER", 1);
-}
-
 uint64_t unix_ms(void)
 {
 	struct timespec ts;

@@ -76,8 +76,6 @@ uint32_t faults(void);
 #define fail(...) do { fault(__VA_ARGS__); exit(1); } while (0)
 /* Ends the process with a fault if @ret, the result of a library function, is an error. */
 int check(int ret, const char *what);
-/* The factor for timeouts on a slow machine, as in lib/ktap.sh */
-unsigned int slower(void);
 uint64_t unix_ms(void);
 uint32_t random_below(uint32_t limit);
 void enter_host(unsigned int host);
