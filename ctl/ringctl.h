@@ -55,9 +55,6 @@ void table_help(const struct object *table);
  * flags.c: Global flags, which may appear anywhere on the command line
  */
 
-struct object;
-struct args;
-
 /*
  * Moves the flags from @w into ctl. Returns an enum exit_status. These stay in @w: unknown flags
  * after the object, option values, the object's own flags, the command of "serve", and everything

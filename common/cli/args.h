@@ -164,9 +164,7 @@ int retry_exchange_ms(__s64 deadline, int otherwise);
  * Parsing and resolution of ADDR:PORT values
  */
 
-struct ifaddr_list;
 struct resolve;
-struct args;
 
 /*
  * Parses @text, the value of the option @key: "ADDR:PORT", "[ADDR]:PORT", "[ADDR%INTERFACE]:PORT",

@@ -13,8 +13,6 @@
 #define JSON_ALLOW_BYTES	0x2	/* strings keep invalid UTF-8, as in file names */
 #define JSON_ALLOW_DUPLICATES	0x4	/* of members with the same name, the last one counts */
 
-struct json_object;
-
 /**
  * struct json_input - text to parse
  * @at: the next byte

@@ -16,9 +16,7 @@
 #define READ_END	(-1)
 #define READ_BROKEN	(-2)
 
-struct json_object;
 struct request;
-struct ticket;
 
 /**
  * struct request_ops - the handler of a request; each callback may be NULL

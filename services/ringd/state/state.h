@@ -10,8 +10,6 @@
 #include "core/votes.h"
 #include "net/hosts.h"
 
-struct hosts;
-
 /**
  * struct state_dir - the open state directory
  * @fd: the directory, locked against a second ringd while it is open
