@@ -35,6 +35,9 @@ struct json_object *report_new(void);
 /* Returns the entry of that ring, or NULL. */
 struct json_object *report_find_ring(struct json_object *report, const char *name);
 
+/* Returns the element of the array @list in @o that has this "node", or NULL. */
+struct json_object *report_find_node(struct json_object *o, const char *list, __u64 node);
+
 /* Adds the entry of a healthy ring. */
 struct json_object *report_add_ring(struct json_object *report, const char *name);
 
@@ -56,7 +59,8 @@ enum health report_health(struct json_object *o);
 /* Sets a member to text from another host or user, without its control characters. */
 void report_set_text(struct json_object *o, const char *name, const char *text);
 
-/* Appends an empty object to the array @list, and returns it. */
+/* These add an empty array to @o, or an empty object to @list, and return it. */
+struct json_object *report_add_list(struct json_object *o, const char *name);
 struct json_object *report_append(struct json_object *list);
 
 #define report_for_each(item, o, list) \

@@ -7,9 +7,12 @@
 
 static const char *const health_names[] = { "healthy", "degraded", "unavailable" };
 
-static void add_list(struct json_object *o, const char *name)
+struct json_object *report_add_list(struct json_object *o, const char *name)
 {
-	json_object_object_add(o, name, json_object_new_array());
+	struct json_object *list = json_object_new_array();
+
+	json_object_object_add(o, name, list);
+	return list;
 }
 
 struct json_object *report_append(struct json_object *list)
@@ -45,9 +48,9 @@ struct json_object *report_new(void)
 	struct json_object *report = json_object_new_object();
 
 	report_lower(report, HEALTHY);
-	add_list(report, "rings");
-	add_list(report, "problems");
-	add_list(report, "unchecked");
+	report_add_list(report, "rings");
+	report_add_list(report, "problems");
+	report_add_list(report, "unchecked");
 	return report;
 }
 
@@ -59,6 +62,16 @@ struct json_object *report_find_ring(struct json_object *report, const char *nam
 		if (!strcmp(field_text(ring, "name"), name))
 			break;
 	return ring;
+}
+
+struct json_object *report_find_node(struct json_object *o, const char *list, __u64 node)
+{
+	struct json_object *item;
+
+	report_for_each(item, o, list)
+		if (field_number(item, "node") == node)
+			break;
+	return item;
 }
 
 struct json_object *report_add_ring(struct json_object *report, const char *name)

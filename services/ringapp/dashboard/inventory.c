@@ -114,11 +114,8 @@ static struct placement *get_place(struct service *s, __u32 node)
 
 static bool is_down(struct json_object *report, __u32 node)
 {
-	struct json_object *host;
+	struct json_object *host = report_find_node(report, "hosts", node);
 
-	report_for_each(host, report, "hosts")
-		if (field_number(host, "node") == node)
-			break;
 	return !strcmp(field_text(host, "state"), HOST_DEAD) ||
 	       !strcmp(field_text(host, "state"), HOST_UNREACHABLE);
 }

@@ -133,11 +133,8 @@ static void on_name(struct call *c, const struct dmring_msg *msg)
 /* A host that has left is asked again when it returns, because it may be another machine. */
 static gboolean has_left(void *node, void *unused, void *all)
 {
-	struct json_object *host;
+	struct json_object *host = report_find_node(all, "hosts", GPOINTER_TO_UINT(node));
 
-	report_for_each(host, all, "hosts")
-		if (field_number(host, "node") == GPOINTER_TO_UINT(node))
-			break;
 	return !*field_text(host, "service");
 }
 

@@ -13,24 +13,6 @@
 
 static const struct facts *facts;	/* the argument of the running verdict_of() */
 
-static struct json_object *add_list(struct json_object *o, const char *name)
-{
-	struct json_object *list = json_object_new_array();
-
-	json_object_object_add(o, name, list);
-	return list;
-}
-
-static struct json_object *find_node(struct json_object *o, const char *list, __u64 node)
-{
-	struct json_object *item;
-
-	report_for_each(item, o, list)
-		if (field_number(item, "node") == node)
-			break;
-	return item;
-}
-
 /*
  * Hosts
  */
@@ -62,7 +44,7 @@ static int recall_ringd(const char *ring, struct json_object **response, char **
 /* Without ringd's list of hosts, the hosts are the peers that the kernel knows. */
 static void add_kernel_hosts(struct json_object *ring, struct json_object *all)
 {
-	struct json_object *list = add_list(ring, "hosts"), *peer, *host;
+	struct json_object *list = report_add_list(ring, "hosts"), *peer, *host;
 
 	report_for_each(peer, all, "hosts") {
 		host = report_append(list);
@@ -100,17 +82,17 @@ static const char *state_of_host(struct json_object *host, struct json_object *a
 	size_t i;
 
 	if (!strcmp(state, "away"))
-		return find_node(facts->ringd, "problems", node) ? HOST_DEAD : "absent";
+		return report_find_node(facts->ringd, "problems", node) ? HOST_DEAD : "absent";
 	for (i = 0; i < G_N_ELEMENTS(words); i++)
 		if (!strcmp(state, words[i][0]))
 			return words[i][1];
-	return is_reachable(find_node(all, "hosts", node)) ? HOST_UP : HOST_UNREACHABLE;
+	return is_reachable(report_find_node(all, "hosts", node)) ? HOST_UP : HOST_UNREACHABLE;
 }
 
 static void list_hosts(struct json_object *report, struct json_object *ring,
 		       struct json_object *all)
 {
-	struct json_object *list = add_list(report, "hosts"), *host, *row;
+	struct json_object *list = report_add_list(report, "hosts"), *host, *row;
 	char name[NAME_OF_HOST_SIZE];
 
 	report_for_each(host, ring, "hosts") {
@@ -162,11 +144,12 @@ static void check_functions(struct json_object *report, struct json_object *ring
 			    struct json_object *all)
 {
 	struct json_object *status = json_object_new_object(), *service;
-	struct json_object *agents = add_list(status, "agents");
+	struct json_object *agents = report_add_list(status, "agents");
 
 	report_for_each(service, all, "services")
 		if (!strcmp(field_text(service, "service"), SERVICE_OF_FUNCTIONS))
-			field_set_number(report_append(agents), "host", field_number(service, "node"));
+			field_set_number(report_append(agents), "host",
+					 field_number(service, "node"));
 	if (report_health(ring) != UNAVAILABLE)
 		health_check_agents(report, ring, ring, status);
 	if (!facts->functions || field_number(facts->functions, "omitted")) {
