@@ -124,10 +124,6 @@ static void read_limit(struct attribute *to, const struct nlattr *attr)
 	case NL_POLICY_TYPE_ATTR_TYPE:
 		to->type = value;
 		break;
-	case NL_POLICY_TYPE_ATTR_MIN_VALUE_U:
-	case NL_POLICY_TYPE_ATTR_MIN_LENGTH:
-		to->min = value;
-		break;
 	case NL_POLICY_TYPE_ATTR_MAX_VALUE_U:
 	case NL_POLICY_TYPE_ATTR_MAX_LENGTH:
 	case NL_POLICY_TYPE_ATTR_MASK:

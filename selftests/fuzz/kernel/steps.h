@@ -16,10 +16,9 @@
 #define FAMILY_COMMANDS	64
 #define FAMILY_ATTRS	64
 
-/* An entry of a policy. @min and @max bound a number or a length. */
+/* An entry of a policy. @max bounds a number or a length. */
 struct attribute {
 	uint32_t type;			/* NL_ATTR_TYPE_*; 0 if the kernel rejects it */
-	uint64_t min;
 	uint64_t max;
 	const struct attribute *nested;	/* FAMILY_ATTRS entries, or NULL */
 };
