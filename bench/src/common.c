@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/util/nanoseconds.h"
 #include "bench.h"
 
 int bench_fail(int err, const char *format, ...)
@@ -84,8 +84,5 @@ int bench_finish(int status)
 
 __u64 bench_now(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec * 1000000000ULL + ts.tv_nsec;
+	return ns_now(CLOCK_MONOTONIC);
 }

@@ -7,8 +7,9 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <dmring_table.h>
+
+#include "common/util/nanoseconds.h"
 
 #define KEY_LEN		16
 #define VALUE_LEN	64
@@ -28,10 +29,7 @@ static inline struct key key_of(unsigned int n)
 
 static inline double clock_ns(clockid_t clock)
 {
-	struct timespec ts;
-
-	clock_gettime(clock, &ts);
-	return ts.tv_sec * 1e9 + ts.tv_nsec;
+	return ns_now(clock);
 }
 
 static inline double now(void)

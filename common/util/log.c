@@ -51,3 +51,17 @@ int log_ring(const char *ring, const char *fmt, ...)
 	errno = saved_errno;
 	return STATUS_FAILED;
 }
+
+/*
+ * Error messages in a buffer
+ */
+
+int errmsg_set(char *why, int error, const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(why, ERRMSG_SIZE, fmt, args);
+	va_end(args);
+	return error;
+}

@@ -44,7 +44,7 @@ __printf(2, 3) int log_ring(const char *ring, const char *fmt, ...);
 void log_set_hook(bool (*hook)(const char *line));
 
 /*
- * errmsg.c: Error messages in a buffer, for callers that decide where they go
+ * Error messages in a buffer, for callers that decide where they go
  */
 
 #define ERRMSG_SIZE	(PATH_MAX + 256)	/* bytes: a path and its error */
@@ -62,8 +62,5 @@ void sd_notify_connect(void);
 
 /* Sends lines as in sd_notify(3), such as "READY=1". Does nothing outside a systemd service. */
 __printf(1, 2) void sd_notify_send(const char *fmt, ...);
-
-/* The value of "MONOTONIC_USEC=", which systemd 253 and later require with "RELOADING=1" */
-unsigned long long sd_notify_now(void);
 
 #endif /* COMMON_UTIL_LOG_H */

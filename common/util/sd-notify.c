@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "log.h"
-#include "nanoseconds.h"
 
 static int connected = -1;	/* by sd_notify_connect() */
 
@@ -60,9 +59,4 @@ void sd_notify_send(const char *fmt, ...)
 	send(fd, text, strlen(text), MSG_NOSIGNAL);
 	if (fd != connected)
 		close(fd);
-}
-
-unsigned long long sd_notify_now(void)
-{
-	return ns_now(CLOCK_MONOTONIC) / 1000;
 }

@@ -6,7 +6,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "services/tables/lib/keeper/file.h"
+#include "services/tables/lib/keeper/disk.h"
 #include "mock-files.h"
 
 #define TABLE_NAME	"t"

@@ -31,6 +31,7 @@
 
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
+#include "common/util/nanoseconds.h"
 #include "ctl-socket.h"
 #include "state/state.h"
 #include "util/loop.h"
@@ -90,7 +91,8 @@ static void begin_reload(struct ringd *d)
 {
 	d->reload_requested = false;
 	d->ctl_socket.reload_requested = false;
-	sd_notify_send("RELOADING=1\nMONOTONIC_USEC=%llu", sd_notify_now());
+	/* systemd 253 and later require the time with "RELOADING=1". */
+	sd_notify_send("RELOADING=1\nMONOTONIC_USEC=%lld", ns_now(CLOCK_MONOTONIC) / 1000);
 	log_info("reloading %s", d->registry.path);
 	log_capture_begin();
 	d->failed = registry_load(&d->registry);

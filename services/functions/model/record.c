@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Conversion between C structures and JSON objects */
-#include "record.h"
+#include "schema.h"
 
 #define MEMBER(type, record, f)	G_STRUCT_MEMBER(type, record, (f)->offset)
 #define SOURCE(record)		G_STRUCT_MEMBER(struct json_object *, record, 0)

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "httpd/httpd.h"
-#include "messages/feed.h"
+#include "messages/messages.h"
 #include "status/status.h"
 #include "dashboard.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The backlog: a buffer of the ring's recent messages, from which clients can resume */
-#include "feed.h"
+#include "messages.h"
 
 #define ENTRY_COST	192	/* approximate overhead per entry, in bytes */
 

@@ -2,7 +2,7 @@
 /* Event IDs: positions in the ring's message stream */
 #include <stdio.h>
 
-#include "feed.h"
+#include "messages.h"
 
 void event_id_write(char to[EVENT_ID_SIZE], const struct event_id *id)
 {

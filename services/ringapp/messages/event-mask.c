@@ -10,7 +10,7 @@
 #include <sodium.h>
 
 #include "options/options.h"
-#include "feed.h"
+#include "messages.h"
 
 #define ID_FIELD	"id: "
 #define CONTEXT		"ringapp event IDs"

@@ -8,11 +8,9 @@
  */
 #include <stdio.h>
 
-#include "httpd/request.h"
 #include "options/options.h"
 #include "status/status.h"
-#include "util/util.h"
-#include "feed.h"
+#include "messages.h"
 
 #define TRIM_S		5
 #define SUBSCRIBE_S	1	/* retry interval; topics fail while a host has an old version */

@@ -11,7 +11,6 @@
 
 #include "protocol/ring.h"
 #include "status/status.h"
-#include "feed.h"
 #include "messages.h"
 
 #define UNREAD_MAX	(256 << 10)	/* bytes of unread requests per page */

@@ -10,7 +10,6 @@
  * that it wants makes it busy again, so a message costs nothing for the streams of other topics.
  */
 #include "status/status.h"
-#include "feed.h"
 #include "messages.h"
 
 #define AHEAD_S	10	/* how long to wait for a position that a client saw on another host */

@@ -6,7 +6,7 @@
  * disagree on how to decode and normalize a path. So a request is never rewritten. It is rejected
  * if any of those methods would find a ".." segment.
  */
-#include "upstream.h"
+#include "sidecar.h"
 
 #define DECODINGS_MAX	4	/* a chain of proxies and frameworks may decode once each */
 

@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 
 #include "monitor/monitor.h"
-#include "upstream.h"
+#include "sidecar.h"
 
 #define TYPE		(SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC)
 #define QUEUE_FULL_S	0.01	/* retry delay if a Unix socket's listen queue is full */

@@ -2,7 +2,7 @@
 /* The check that a connection to "at" has reached the application, and not another local user */
 #include "auth/auth.h"
 #include "monitor/monitor.h"
-#include "upstream.h"
+#include "sidecar.h"
 
 /* The last user, other than the expected one, that the managed program ran as; 0 if none */
 static uid_t switched_to;

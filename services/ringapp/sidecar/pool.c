@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Idle keep-alive connections to the application */
-#include "upstream.h"
+#include "sidecar.h"
 
 #define IDLE_MAX	128
 #define SWEEP_S		0.1	/* short, because an idle connection blocks a serial server */

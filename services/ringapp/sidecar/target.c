@@ -3,7 +3,7 @@
 #include <netdb.h>
 
 #include "options/options.h"
-#include "upstream.h"
+#include "sidecar.h"
 
 #define REFRESH_S		60
 #define REFRESH_FAILED_S	1

@@ -6,7 +6,7 @@
  */
 #include <linux/dmring.h>
 
-#include "upstream.h"
+#include "sidecar.h"
 
 #define HEAD_MAX	DMRING_DIRECT_MAX
 

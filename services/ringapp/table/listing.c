@@ -3,7 +3,7 @@
 #include <stdatomic.h>
 
 #include "options/options.h"
-#include "replica.h"
+#include "table.h"
 
 #define ENTRY_COST	512	/* approximate size of an entry's json-c objects, in bytes */
 #define LISTINGS	4	/* so many listings of the maximum size may exist at once */

@@ -12,7 +12,6 @@
  */
 #include <poll.h>
 
-#include "common/proto/table-json.h"
 #include "httpd/httpd.h"
 #include "table.h"
 

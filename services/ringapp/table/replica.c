@@ -2,7 +2,7 @@
 /*
  * The gateway's replicas: local copies of tables, whose changes it passes to watchers in the loop
  */
-#include "replica.h"
+#include "table.h"
 
 #define ENTRY_BYTES	64	/* estimated size of an event without its key and value */
 

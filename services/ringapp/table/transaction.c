@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Table transactions for clients, retried after conflicts until their deadline */
 #include "options/options.h"
-#include "replica.h"
+#include "table.h"
 
 #define WORKERS	64	/* threads of a pool, and so its limit of commits in flight */
 

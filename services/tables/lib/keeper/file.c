@@ -17,7 +17,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "file.h"
+#include "disk.h"
 
 #define NEW_SUFFIX	".new"
 #define RESERVE_MAX	0x100000	/* bytes */

@@ -14,7 +14,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "file.h"
+#include "disk.h"
 
 /* The contents of the floor file. The numbers are little-endian. */
 struct image {

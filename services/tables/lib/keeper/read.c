@@ -11,7 +11,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "file.h"
+#include "disk.h"
 
 #define BLOCK_MAX	(DMT_BLOCK_SIZE + DMT_RECORD_MAX)
 #define BUFFER_SIZE	(4 * BLOCK_MAX)

@@ -4,7 +4,7 @@
  *
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
-#include "stream.h"
+#include "state.h"
 
 #define PUT_MIN	8	/* the fewest bytes that a put takes in a transaction's message */
 

@@ -4,7 +4,7 @@
  *
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
-#include "stream.h"
+#include "state.h"
 
 /*
  * A file stores expiries in Unix time. A copy has the time left, plus a bias to keep it positive.
