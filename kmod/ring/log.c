@@ -15,6 +15,7 @@
 #include <linux/mm.h>
 #include <linux/vmalloc.h>
 
+#include "compat/area.h"
 #include "core/view.h"
 #include "log.h"
 
@@ -47,7 +48,11 @@ int dmring_log_alloc(struct dmring_log *log, u64 size)
 	log->tail = size;
 	log->next_counts.view = DMRING_VIEW_STATIC;
 	log->published_counts = log->next_counts;
-	return 0;
+	err = dmring_area_declare(log->data, size) ?: dmring_area_declare(log->group, PAGE_SIZE) ?:
+	      dmring_area_declare(log->index, log->entries * sizeof(u64));
+	if (err)
+		dmring_log_free(log);
+	return err;
 }
 
 void dmring_log_free(struct dmring_log *log)

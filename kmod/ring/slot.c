@@ -14,6 +14,7 @@
 #include <linux/mm.h>
 #include <linux/vmalloc.h>
 
+#include "compat/area.h"
 #include "slot.h"
 
 void dmring_space_copy_split(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done,
@@ -72,7 +73,12 @@ int dmring_slot_alloc(struct dmring_slot *slot, u32 in_size, u32 out_size)
 	slot->kern = slot->mem + PAGE_SIZE;
 	slot->in = slot->mem + 2 * PAGE_SIZE;
 	slot->out = slot->in + in_size;
-	return 0;
+	err = dmring_area_declare(slot->user, PAGE_SIZE) ?:
+	      dmring_area_declare(slot->kern, PAGE_SIZE) ?:
+	      dmring_area_declare(slot->in, in_size) ?: dmring_area_declare(slot->out, out_size);
+	if (err)
+		dmring_slot_free(slot);
+	return err;
 }
 
 void dmring_slot_free(struct dmring_slot *slot)

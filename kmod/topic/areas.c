@@ -12,6 +12,7 @@
 #include <linux/slab.h>
 #include <linux/vmalloc.h>
 
+#include "compat/area.h"
 #include "topics.h"
 
 #define AREA_GFP	(GFP_KERNEL_ACCOUNT | __GFP_ZERO | __GFP_NOWARN)
@@ -40,7 +41,8 @@ static struct dmring_topics *new_topics(const struct dmring_ring *ring)
 	if (!t)
 		return NULL;
 	t->index = __vmalloc(dmring_topics_index_bytes(ring), AREA_GFP);
-	if (!t->index || dmring_topics_init_table(t)) {
+	if (!t->index || dmring_area_declare(t->index, dmring_topics_index_bytes(ring)) ||
+	    dmring_topics_init_table(t)) {
 		vfree(t->index);
 		kfree(t);
 		return NULL;
@@ -112,7 +114,7 @@ static int alloc_wanted(struct dmring_subscriber *s, const struct dmring_ring *r
 		return err;
 	s->wanted.size = ring->log.entries;
 	s->wanted.word = __vmalloc(bytes, AREA_GFP);
-	return s->wanted.word ? 0 : -ENOMEM;
+	return s->wanted.word ? dmring_area_declare(s->wanted.word, bytes) : -ENOMEM;
 }
 
 static int prepare_member(struct dmring_member *m)
