@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include <json-c/json.h>
+#include <dmring.h>
 #include <linux/dmring_netlink.h>
 
 #include "common/cli/verb.h"
@@ -20,7 +21,7 @@
 
 #define REREAD_MS	1000	/* polling interval, in case an event is lost */
 #define STATUS_DELETED	-1	/* in addition to enum exit_status */
-#define NO_MODULE	"the dmring module is not loaded; run \"modprobe dmring\""
+#define NO_HOST		"the dmring-host of DMRING_HOST is not running"
 #define NO_RING \
 	"the ring does not exist in this network namespace; check its name, and whether ringd runs"
 #define EXPOSED \
@@ -110,12 +111,12 @@ static int wait_event(struct nl *events, __s64 deadline)
 static const char *find_missing(const char *name)
 {
 	struct netlink_family family = { 0 };
-	const char *missing = NO_MODULE;
+	const char *missing = dmring_host() ? NO_HOST : NETLINK_NO_MODULE;
 	struct netlink link = { 0 };
 	char buf[NL_REQUEST_SIZE];
 	int err;
 
-	err = netlink_open(&link, NETLINK_GENERIC) ?:
+	err = netlink_open_dmring(&link) ?:
 	      netlink_find_family(&link, DMRING_GENL_NAME, NULL, &family);
 	if (!err) {
 		missing = NO_RING;

@@ -38,7 +38,9 @@ inline int dmring_may_receive(struct dmring *r)
 
 int dmring_fd(struct dmring *r)
 {
-	return r ? r->fd : -EINVAL;
+	if (!r)
+		return -EINVAL;
+	return r->ops->poll_fd && !dmring_forked(r->generation) ? r->ops->poll_fd(r) : r->fd;
 }
 
 /* ---- sending ---- */

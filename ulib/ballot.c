@@ -10,7 +10,6 @@
  * ordering is enough.
  */
 #include <string.h>
-#include <sys/ioctl.h>
 #include <time.h>
 
 #include "stream.h"
@@ -46,7 +45,7 @@ static int ioctl_ballot(struct dmring_member *k, bool willing, unsigned int weig
 		.weight = weight,
 	};
 
-	if (ioctl(k->s.fd, DMRING_IOC_BALLOT, &b))
+	if (dmring_slot_ioctl(&k->s, DMRING_IOC_BALLOT, &b))
 		return dmring_ioctl_error(k, b.why);
 	store_relaxed(&k->ballot_known, true);
 	return 0;
@@ -71,7 +70,9 @@ int dmring_member_resign(struct dmring *r)
 	struct dmring_member *k = dmring_member(r);
 	struct dmring_ioc_resign arg = {};
 
-	return ioctl(k->s.fd, DMRING_IOC_RESIGN, &arg) ? dmring_ioctl_error(k, arg.why) : 0;
+	if (dmring_slot_ioctl(&k->s, DMRING_IOC_RESIGN, &arg))
+		return dmring_ioctl_error(k, arg.why);
+	return 0;
 }
 
 int dmring_member_in_office(struct dmring *r)

@@ -101,7 +101,7 @@ static ssize_t handle_batch(struct dmring_dispatch *d)
 static void sleep_until_ready(struct dmring_dispatch *d)
 {
 	struct pollfd fds[] = {
-		{ .fd = d->r->fd, .events = POLLIN },
+		{ .fd = dmring_fd(d->r), .events = POLLIN },
 		{ .fd = d->wake, .events = POLLIN },
 	};
 

@@ -64,6 +64,8 @@ static const char *lookup(const char *const *texts, size_t n, int i, const char 
 
 const char *dmring_reason_str(int reason)
 {
+	if (reason == DMRING_REASON_NETNS && dmring_host())
+		return "dmring-host has ended";
 	return lookup(reasons, ARRAY_SIZE(reasons), reason, "unknown reason");
 }
 

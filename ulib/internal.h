@@ -5,6 +5,7 @@
  * Layers; calls only go to lower numbers:
  *
  *   0 error       error messages and descriptions of codes; clock.h
+ *     host/       the system calls of /dev/dmring, as requests to dmring-host
  *   1 mapping     a slot of /dev/dmring: open, attach, map, unmap
  *   2 stream      receiving from a kernel ring: log, index, output space
  *     ballot      proxy election
@@ -12,6 +13,7 @@
  *     subscribe   subscriptions on a kernel ring
  *     request     services, status and replies on a kernel ring
  *   3 ring        struct dmring_ops for kernel rings
+ *     host-ring   what dmring-host adds to those
  *     process/    struct dmring_ops for in-process rings
  *   4 api         public messaging functions, common to both scopes
  *   5 call        public functions for requests, replies and status
@@ -35,7 +37,10 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <dmring.h>
+
+#include "host/host.h"
 
 #define load_relaxed(p)		__atomic_load_n(p, __ATOMIC_RELAXED)
 #define load_acquire(p)		__atomic_load_n(p, __ATOMIC_ACQUIRE)
@@ -144,6 +149,7 @@ struct dmring {
  * struct dmring_ops - the operations of a scope
  * @free: leave the ring and free the handle. With @forked (in a child), touch nothing shared. Fails
  *        only with -ENOMEM, and then has no effect
+ * @poll_fd: return the descriptor for poll(2), or -errno. NULL if that is struct dmring's @fd
  * @reserve: reserve space and set *buf; -EAGAIN, -EMSGSIZE, -ENOTCONN
  * @commit: accept the open reservation
  * @discard: cancel the open reservation
@@ -176,6 +182,7 @@ struct dmring {
  */
 struct dmring_ops {
 	int (*free)(struct dmring *r, bool forked);
+	int (*poll_fd)(struct dmring *r);
 	int (*reserve)(struct dmring *r, size_t len, void **buf);
 	int (*commit)(struct dmring *r, size_t len);
 	void (*discard)(struct dmring *r);
@@ -257,12 +264,14 @@ static inline void why_clear(void)
 
 /**
  * struct dmring_slot - a slot and its areas (see linux/dmring.h)
+ * @host: NULL unless the slot belongs to dmring-host. @fd is then its connection
  * @log: NULL for a send-only member, as is @index
  * @topics: NULL before the first subscription; set once, by any thread
  * @wanted: the same, after @topics (release)
  */
 struct dmring_slot {
 	int fd;
+	struct dmring_host_file *host;
 	struct dmring_user_page *user;
 	const struct dmring_kernel_page *kernel;
 	const struct dmring_group_page *group;
@@ -275,10 +284,17 @@ struct dmring_slot {
 	struct dmring_ioc_attach a;	/* as returned by the kernel */
 };
 
+/* Like ioctl(2), on either kind of slot */
+static inline int dmring_slot_ioctl(const struct dmring_slot *s, unsigned long cmd, const void *arg)
+{
+	return s->host ? dmring_host_ioctl(s->host, cmd, (void *)arg) : ioctl(s->fd, cmd, arg);
+}
+
 /* delegate.c: the argument of dmring_delegate_set() */
 extern const struct dmring_delegate *dmring_delegation;
 
 /* mapping.c */
+#define DEFAULT_DEVICE	"/dev/dmring"
 int dmring_slot_open(struct dmring_slot *s, const char *name,
 		     const struct dmring_opts *o);
 int dmring_slot_map_topics(struct dmring_slot *s);
@@ -296,6 +312,11 @@ int dmring_kernel_attach(struct dmring **r, const char *name,
 			 const struct dmring_opts *o);
 int dmring_process_attach(struct dmring **r, const char *name,
 			  const struct dmring_opts *o);
+
+extern const struct dmring_ops dmring_kernel_ops;
+
+/* host-ring.c: add what a new handle of dmring_kernel_attach() needs if it uses dmring-host */
+void dmring_adapt_to_host(struct dmring *r);
 
 /* compat/table-forwarders.c: @target is the function @name of libdmring-table, or NULL; atomic */
 struct forwarder {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: opening, attaching and mapping a slot of /dev/dmring
+ * libdmring: opening, attaching and mapping a slot of /dev/dmring or of dmring-host
  *
  * Threads: one thread opens or closes a slot; any may map the areas of topics. Otherwise only
  * the fork generation page is shared. It is written under fork_lock and read without a lock.
@@ -11,7 +11,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -20,7 +19,6 @@
 /* The areas are at offsets above 4 GiB, so the Makefile sets _FILE_OFFSET_BITS=64. */
 static_assert(sizeof(off_t) == 8, "mmap() takes offsets of 64 bits");
 
-#define DEFAULT_DEVICE	"/dev/dmring"
 #define CALLS_OUT_SIZE	(64U << 10)	/* default output space with DMRING_CALLS */
 
 /*
@@ -74,10 +72,32 @@ static int open_device(struct dmring_slot *s, const char *device)
 		hint = "; allow the device for this service or container (DeviceAllow=)";
 	if (errno == ENOENT || errno == ENXIO)
 		return dmring_fail(-errno,
-				   "cannot open %s: the module is not loaded (modprobe dmring), or the device is hidden from this service or container (PrivateDevices=yes)",
+				   "cannot open %s: the module is not loaded, or is hidden from this service (PrivateDevices=yes); run \"modprobe dmring\", or without root \"dmring-host run -- COMMAND\"",
 				   device);
 	return dmring_fail(-errno, "cannot open %s: %s%s", device,
 			   dmring_strerror(errno), hint);
+}
+
+/* The daemon is used only if the environment names it, never because the device is missing. */
+static int open_slot(struct dmring_slot *s, const char *device)
+{
+	int ret;
+
+	if (device || !dmring_host())
+		return open_device(s, device ?: DEFAULT_DEVICE);
+	ret = dmring_host_open(&s->host);
+	if (!ret)
+		s->fd = s->host->fd;
+	return ret;
+}
+
+static int attach(struct dmring_slot *s)
+{
+	if (!dmring_delegation)
+		return dmring_slot_ioctl(s, DMRING_IOC_ATTACH, &s->a) ? -errno : 0;
+	if (s->host)
+		return dmring_host_delegate(s->host, dmring_delegation->attach, &s->a);
+	return dmring_delegation->attach(s->fd, &s->a);
 }
 
 static int ioctl_attach(struct dmring_slot *s, const char *name,
@@ -97,10 +117,7 @@ static int ioctl_attach(struct dmring_slot *s, const char *name,
 	if (!a->out_size && o->flags & DMRING_CALLS)
 		a->out_size = CALLS_OUT_SIZE;
 	strcpy(a->name, name);
-	if (dmring_delegation)
-		err = dmring_delegation->attach(s->fd, a);
-	else
-		err = ioctl(s->fd, DMRING_IOC_ATTACH, a) ? -errno : 0;
+	err = attach(s);
 	if (!err)
 		return 0;
 	a->why[sizeof(a->why) - 1] = '\0';
@@ -108,14 +125,15 @@ static int ioctl_attach(struct dmring_slot *s, const char *name,
 		return dmring_fail(err, "cannot attach to ring \"%s\": %s", name,
 				   dmring_strerror(err));
 	return dmring_fail(err, "%s%s", a->why,
-			   err == -ENOENT ? "; each network namespace has its own rings" : "");
+			   err == -ENOENT && !s->host ? "; each network namespace has its own rings" : "");
 }
 
 static void *map_area(struct dmring_slot *s, const char *what, __u64 offset,
 		      size_t len, bool write)
 {
-	void *p = mmap(NULL, len, write ? PROT_READ | PROT_WRITE : PROT_READ,
-		       MAP_SHARED, s->fd, offset);
+	int prot = write ? PROT_READ | PROT_WRITE : PROT_READ;
+	void *p = s->host ? dmring_host_mmap(s->host, offset, len, prot) :
+			    mmap(NULL, len, prot, MAP_SHARED, s->fd, offset);
 	int err = errno;
 
 	if (p != MAP_FAILED)
@@ -183,7 +201,7 @@ int dmring_slot_open(struct dmring_slot *s, const char *name,
 	int ret;
 
 	memset(s, 0, sizeof(*s));
-	ret = open_device(s, o->device ? o->device : DEFAULT_DEVICE);
+	ret = open_slot(s, o->device);
 	if (ret)
 		return ret;
 	ret = ioctl_attach(s, name, o);
@@ -243,7 +261,7 @@ void dmring_slot_close(struct dmring_slot *s, bool forked)
 	size_t page = sysconf(_SC_PAGESIZE);
 
 	if (!forked) {
-		ioctl(s->fd, DMRING_IOC_DETACH);
+		dmring_slot_ioctl(s, DMRING_IOC_DETACH, NULL);
 		unmap(s->wanted, wanted_size(s));
 		unmap(s->topics, topics_size(s));
 		unmap(s->index, 8 * s->a.index_size);
@@ -254,5 +272,8 @@ void dmring_slot_close(struct dmring_slot *s, bool forked)
 		unmap(s->kernel, page);
 		unmap(s->user, page);
 	}
-	close(s->fd);
+	if (s->host)
+		dmring_host_close(s->host);
+	else
+		close(s->fd);
 }

@@ -11,7 +11,6 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
 #include "stream.h"
 
@@ -24,11 +23,11 @@ int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *
 	if (!end && r->flags & DMRING_UNRESERVED)
 		o.flags = DMRING_OFFER_UNRESERVED;
 	memcpy(o.service, service, strlen(service));
-	ret = ioctl(k->s.fd, DMRING_IOC_OFFER, &o);
+	ret = dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o);
 	/* The module of an earlier release rejects the flag, and has no reservations. */
 	if (ret && errno == EINVAL && o.flags == DMRING_OFFER_UNRESERVED) {
 		o.flags = 0;
-		ret = ioctl(k->s.fd, DMRING_IOC_OFFER, &o);
+		ret = dmring_slot_ioctl(&k->s, DMRING_IOC_OFFER, &o);
 	}
 	if (ret)
 		return dmring_ioctl_error(k, o.why);
@@ -46,7 +45,7 @@ int dmring_member_reply(struct dmring *r, const struct dmring_in_reply *p, const
 		.len = len,
 	};
 
-	if (!ioctl(k->s.fd, DMRING_IOC_REPLY, &q))
+	if (!dmring_slot_ioctl(&k->s, DMRING_IOC_REPLY, &q))
 		return 0;
 	/* An older module lacks this ioctl, so the reply has to wait for input space. */
 	if (errno == ENOTTY)
@@ -63,7 +62,9 @@ int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const ch
 	};
 
 	memcpy(s.text, text, strlen(text));
-	return ioctl(k->s.fd, DMRING_IOC_STATUS, &s) ? dmring_ioctl_error(k, s.why) : 0;
+	if (dmring_slot_ioctl(&k->s, DMRING_IOC_STATUS, &s))
+		return dmring_ioctl_error(k, s.why);
+	return 0;
 }
 
 int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
@@ -76,7 +77,7 @@ int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_s
 		.count = max,
 	};
 
-	if (ioctl(k->s.fd, DMRING_IOC_STATUSES, &q))
+	if (dmring_slot_ioctl(&k->s, DMRING_IOC_STATUSES, &q))
 		return dmring_ioctl_error(k, q.why);
 	*next = q.next;
 	return q.count;

@@ -28,7 +28,6 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
 #include "record.h"
 #include "stream.h"
@@ -203,7 +202,7 @@ static void publish(struct dmring_member *k)
 	if ((log && k->cur.log >= load_relaxed(&k->s.kernel->kick_at)) ||
 	    (topic && k->cur.topic >= load_relaxed(&k->s.kernel->topic_kick)) ||
 	    (out && k->cur.out >= load_relaxed(&k->s.kernel->out_kick)))
-		ioctl(k->s.fd, DMRING_IOC_SUBMIT);
+		dmring_slot_ioctl(&k->s, DMRING_IOC_SUBMIT, NULL);
 }
 
 /* The kernel counts held messages when it skips a member, but the program has got them. */

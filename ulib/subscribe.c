@@ -7,7 +7,6 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
 #include "stream.h"
 
@@ -31,7 +30,9 @@ static int ioctl_subscribe(struct dmring_member *k, const void *topic, size_t le
 
 	if (len)
 		memcpy(s.topic, topic, len);
-	return ioctl(k->s.fd, DMRING_IOC_SUBSCRIBE, &s) ? dmring_ioctl_error(k, s.why) : 0;
+	if (dmring_slot_ioctl(&k->s, DMRING_IOC_SUBSCRIBE, &s))
+		return dmring_ioctl_error(k, s.why);
+	return 0;
 }
 
 int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)

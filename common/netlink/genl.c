@@ -89,7 +89,8 @@ int nl_try(struct nl *nl, struct nlmsghdr *nlh, nl_fn fn, void *arg)
 static int log_error(const struct nl *nl, int error)
 {
 	const char *why = nl->link.why;
-	bool no_ring = error == -ENOENT && !strncmp(why, NO_RING, strlen(NO_RING));
+	bool no_ring = error == -ENOENT && !nl->link.is_host &&
+		       !strncmp(why, NO_RING, strlen(NO_RING));
 
 	return log_err("%s%s", why[0] ? why : errno_text(-error),
 		       no_ring ? "; each network namespace has its own rings" : "");
@@ -108,13 +109,13 @@ int nl_call(struct nl *nl, struct nlmsghdr *nlh, nl_fn fn, void *arg)
 
 static int connect_socket(struct nl *nl)
 {
-	int error = netlink_open(&nl->link, NETLINK_GENERIC);
+	int error = netlink_open_dmring(&nl->link);
 
 	if (error)
-		return log_err("cannot open a netlink socket: %s", strerror(-error));
+		return log_error(nl, error);
 	error = netlink_find_family(&nl->link, DMRING_GENL_NAME, DMRING_GENL_EVENTS, &nl->family);
 	if (error == -ENOENT)
-		return log_err("the dmring module is not loaded; run \"modprobe dmring\"");
+		return log_err(NETLINK_NO_MODULE);
 	return error ? log_error(nl, error) : STATUS_OK;
 }
 
@@ -173,12 +174,6 @@ int nl_dump(struct nlmsghdr *nlh, nl_fn fn, void (*restart)(void *arg), void *ar
 	return error ? STATUS_FAILED : STATUS_OK;
 }
 
-static bool join_group(struct nl *nl, __u32 group)
-{
-	return group &&
-	       !mnl_socket_setsockopt(nl->link.sock, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group));
-}
-
 int nl_subscribe(struct nl *nl)
 {
 	struct netlink_family admin = { 0 };
@@ -191,8 +186,10 @@ int nl_subscribe(struct nl *nl)
 	if (setsockopt(nl_fd(nl), SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size)))
 		setsockopt(nl_fd(nl), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
 	/* The first group needs CAP_NET_ADMIN, and older modules lack it. */
-	if (!join_group(nl, admin.group) && !join_group(nl, nl->family.group))
-		return log_err("cannot subscribe to the kernel's events: %s", strerror(errno));
+	if (!admin.group || netlink_join(&nl->link, admin.group))
+		error = netlink_join(&nl->link, nl->family.group);
+	if (error)
+		return log_err("cannot subscribe to the kernel's events: %s", strerror(-error));
 	return STATUS_OK;
 }
 
@@ -203,14 +200,15 @@ int nl_events(struct nl *nl, nl_fn fn, void *arg)
 	ssize_t len;
 
 	for (;;) {
-		len = recv(nl_fd(nl), buf, sizeof(buf), MSG_DONTWAIT);
+		len = netlink_read_events(&nl->link, buf, sizeof(buf));
 		if (len > 0)
 			mnl_cb_run(buf, len, 0, 0, message_cb, &t);
-		else if (len < 0 && errno == ENOBUFS)
+		else if (len == -ENOBUFS)
 			fn(NULL, arg);
-		else if (len < 0 && errno == EAGAIN)
+		else if (len == -EAGAIN)
 			return STATUS_OK;
-		else if (len < 0 && errno != EINTR)
-			return log_err("cannot read the kernel's events: %s", strerror(errno));
+		else
+			return log_err("cannot read the kernel's events: %s",
+				       len == -EPIPE ? NETLINK_HOST_ENDED : strerror(-len));
 	}
 }

@@ -5,10 +5,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include <dmring.h>
 #include <linux/genetlink.h>
 
 #include "socket.h"
+#include "ulib/host/protocol.h"
 
 #define REPLY_SIZE	65536	/* a dump message is at most 32 KiB */
 #define REQUEST_SIZE	256
@@ -24,6 +27,28 @@ int netlink_open(struct netlink *n, int bus)
 	mnl_socket_setsockopt(n->sock, NETLINK_EXT_ACK, &on, sizeof(on));
 	mnl_socket_setsockopt(n->sock, NETLINK_CAP_ACK, &on, sizeof(on));
 	return 0;
+}
+
+int netlink_open_dmring(struct netlink *n)
+{
+	int fd, err;
+
+	n->is_host = dmring_host();
+	if (!n->is_host) {
+		err = netlink_open(n, NETLINK_GENERIC);
+		if (err)
+			snprintf(n->why, sizeof(n->why), "cannot open a netlink socket: %s",
+				 strerror(-err));
+		return err;
+	}
+	fd = dmring_netlink_open();
+	n->sock = fd < 0 ? NULL : mnl_socket_fdopen(fd);
+	if (n->sock)
+		return 0;
+	snprintf(n->why, sizeof(n->why), "%s", fd < 0 ? dmring_why() : "out of memory");
+	if (fd >= 0)
+		close(fd);
+	return fd < 0 ? fd : -ENOMEM;
 }
 
 void netlink_close(struct netlink *n)
@@ -108,6 +133,35 @@ static int message_cb(const struct nlmsghdr *nlh, void *data)
 	return t->cb ? t->cb(nlh, t->data) : MNL_CB_OK;
 }
 
+/* Returns the length or -errno for the result @len of a call on a socket to dmring-host. */
+static ssize_t host_result(struct netlink *n, ssize_t len)
+{
+	if (len > 0 || (len < 0 && errno != EPIPE && errno != ECONNRESET))
+		return len < 0 ? -errno : len;
+	snprintf(n->why, sizeof(n->why), NETLINK_HOST_ENDED);
+	return -EPIPE;
+}
+
+static ssize_t send_request(struct netlink *n, const struct nlmsghdr *nlh)
+{
+	if (n->is_host)
+		return host_result(n, send(mnl_socket_get_fd(n->sock), nlh, nlh->nlmsg_len,
+					   MSG_NOSIGNAL));
+	return mnl_socket_sendto(n->sock, nlh, nlh->nlmsg_len) < 0 ? -errno : 0;
+}
+
+/* The kernel has replied when the request returns. A signal could interrupt the daemon's reply. */
+static ssize_t receive_reply(struct netlink *n, void *buf, size_t size)
+{
+	ssize_t len;
+
+	if (n->is_host)
+		return host_result(n, TEMP_FAILURE_RETRY(recv(mnl_socket_get_fd(n->sock), buf, size,
+							      0)));
+	len = mnl_socket_recvfrom(n->sock, buf, size);
+	return len < 0 ? -errno : len;
+}
+
 int netlink_call(struct netlink *n, struct nlmsghdr *nlh, mnl_cb_t cb, void *data)
 {
 	unsigned int port = mnl_socket_get_portid(n->sock);
@@ -118,16 +172,44 @@ int netlink_call(struct netlink *n, struct nlmsghdr *nlh, mnl_cb_t cb, void *dat
 
 	nlh->nlmsg_seq = ++n->seq;
 	n->why[0] = '\0';
-	if (mnl_socket_sendto(n->sock, nlh, nlh->nlmsg_len) < 0)
-		return -errno;
+	len = send_request(n, nlh);
+	if (len < 0)
+		return len;
 	do {
-		len = mnl_socket_recvfrom(n->sock, buf, sizeof(buf));
+		len = receive_reply(n, buf, sizeof(buf));
 		if (len < 0)
-			return -errno;
+			return len;
 		rc = mnl_cb_run2(buf, len, n->seq, port, message_cb, &t, control_cbs,
 				 MNL_ARRAY_SIZE(control_cbs));
 	} while (rc > MNL_CB_STOP);
 	return rc < 0 ? -errno : 0;
+}
+
+int netlink_join(struct netlink *n, __u32 group)
+{
+	struct {
+		struct nlmsghdr head;
+		__u32 group;
+	} request = {
+		.head.nlmsg_len = sizeof(request), .head.nlmsg_type = DMRING_HOST_NLMSG_JOIN,
+		.head.nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK, .group = group,
+	};
+
+	if (n->is_host)
+		return netlink_call(n, &request.head, NULL, NULL);
+	return mnl_socket_setsockopt(n->sock, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group)) ?
+	       -errno : 0;
+}
+
+ssize_t netlink_read_events(struct netlink *n, void *buf, size_t size)
+{
+	ssize_t len = TEMP_FAILURE_RETRY(recv(mnl_socket_get_fd(n->sock), buf, size, MSG_DONTWAIT));
+
+	if (!n->is_host)
+		return len < 0 ? -errno : len ?: -EAGAIN;
+	if (len >= NLMSG_HDRLEN && ((struct nlmsghdr *)buf)->nlmsg_type == NLMSG_OVERRUN)
+		return -ENOBUFS;
+	return host_result(n, len);
 }
 
 /* Context of a family lookup */

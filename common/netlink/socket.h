@@ -5,17 +5,25 @@
 #ifndef COMMON_NETLINK_SOCKET_H
 #define COMMON_NETLINK_SOCKET_H
 
+#include <stdbool.h>
+
 #include <libmnl/libmnl.h>
 #include <linux/types.h>
+
+#define NETLINK_NO_MODULE \
+	"the dmring module is not loaded; run \"modprobe dmring\", or without root \"dmring-host run -- COMMAND\""
+#define NETLINK_HOST_ENDED	"dmring-host has ended"
 
 /**
  * struct netlink - a netlink connection; initialize with zeros
  * @sock: NULL while closed
+ * @is_host: @sock is a Unix socket to dmring-host, which carries netlink messages
  * @seq: sequence number of the last request
  * @why: the kernel's extack error or warning for the last request, or ""
  */
 struct netlink {
 	struct mnl_socket *sock;
+	bool is_host;
 	__u32 seq;
 	char why[256];
 };
@@ -34,7 +42,18 @@ struct netlink_family {
 
 /* Connects to @bus, such as NETLINK_GENERIC, in the current network namespace. */
 int netlink_open(struct netlink *n, int bus);
+/* Connects to the module or to dmring-host, as libdmring does. On failure @n->why says why. */
+int netlink_open_dmring(struct netlink *n);
 void netlink_close(struct netlink *n);
+
+/* Subscribes to a multicast group. */
+int netlink_join(struct netlink *n, __u32 group);
+
+/*
+ * Reads a packet of notifications without waiting. Returns its length, -EAGAIN, -ENOBUFS if some
+ * were lost, or -EPIPE if dmring-host has ended.
+ */
+ssize_t netlink_read_events(struct netlink *n, void *buf, size_t size);
 
 /* Sends a request and passes each reply message to @cb, which may be NULL. */
 int netlink_call(struct netlink *n, struct nlmsghdr *nlh, mnl_cb_t cb, void *data);

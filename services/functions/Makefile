@@ -14,7 +14,7 @@ LIBS := libfunctions.a $(LIBCOMMON_EV) $(LIBCOMMON) $(LIBDMRING)
 
 ringd-agent: agent/main.o $(LIBS)
 ringctl-run: cli/main.o $(LIBS)
-ringd-guard: guard.o libfunctions.a $(LIBCOMMON)
+ringd-guard: guard.o libfunctions.a $(LIBCOMMON) $(LIBCORE)
 
 # The tests link this archive, too.
 libfunctions.a: $(filter-out %/main.o guard.o,$(OBJS))

@@ -37,6 +37,7 @@
 #include "util/loop.h"
 
 #define DIR	RINGD_STATE_DIR
+#define EXIT_HOST_ENDED	3	/* unlike 1 and 2, it lets systemd restart ringd */
 #define RUN_DIR	"/run/dmring"
 #define RELOAD_TIMEOUT	(3000 * DMRING_NS_PER_MS)	/* for resolving names in a reload */
 #define READY_TIMEOUT	(30000 * DMRING_NS_PER_MS)	/* then READY=1 is sent anyway */
@@ -75,7 +76,11 @@ static void kernel_ready(void *arg)
 {
 	struct ringd *d = arg;
 
-	kernel_events(&d->daemon.kernel, handle_event, d);
+	/* The rings are gone. To the other hosts, this must look like the failure of the host. */
+	if (kernel_events(&d->daemon.kernel, handle_event, d) == -EPIPE) {
+		log_err(NETLINK_HOST_ENDED);
+		exit(EXIT_HOST_ENDED);
+	}
 }
 
 static void want_agents(struct ringd *d)
@@ -223,7 +228,7 @@ static int set_up(struct ringd *d, const char *conf, const char *dir)
 	}
 	err = kernel_open(&d->daemon.kernel);
 	if (err) {
-		log_err("the dmring kernel module is not loaded; run \"modprobe dmring\"");
+		log_err("%s", kernel_error(&d->daemon.kernel, err));
 		return err;
 	}
 	d->daemon.loop = loop_open();

@@ -68,7 +68,7 @@ struct dmring_txn;
  * @size: sizeof(struct dmring_table_opts); lets later versions add fields
  * @flags: DMRING_TABLE_CREATE and the other flags above
  * @scope: DMRING_KERNEL or DMRING_PROCESS
- * @device: path of the device; NULL selects /dev/dmring
+ * @device: path of the device; NULL selects dmring_host() if there is one, else /dev/dmring
  * @kept: the stored state of a program that persists the table; otherwise NULL. With @file, it
  *        is loaded in place of that file, which the keeper then overwrites
  * @file: makes the handle a keeper, which stores the table at this path; otherwise NULL

@@ -2,11 +2,10 @@
 /* What the monitor, ringapp's privileged helper, does on the rings of ringapp's command line */
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include <dmring.h>
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 
@@ -20,15 +19,6 @@ static bool is_served(const char *name)
 	const char *const *tables = (const char *const *)ringapp_opts.tables;
 
 	return !strcmp(name, ringapp_opts.ring) || (tables && g_strv_contains(tables, name));
-}
-
-/* @fd comes from ringapp. On another device, the ioctl's number could mean something else. */
-static bool is_dmring_device(int fd)
-{
-	struct stat given, device;
-
-	return !fstat(fd, &given) && !stat("/dev/dmring", &device) && S_ISCHR(given.st_mode) &&
-	       given.st_rdev == device.st_rdev;
 }
 
 /* Closes those descriptors in @held whose members have left the ring. */
@@ -61,17 +51,17 @@ static int attach_as_monitor(int fd, struct dmring_ioc_attach *args)
 	held = held ?: g_array_new(false, false, sizeof(copy));
 	prune(held);
 	g_array_append_val(held, copy);
-	return ioctl(fd, DMRING_IOC_ATTACH, args) ? -errno : 0;
+	return dmring_delegate_attach(fd, args, false);
 }
 
 int rings_attach(int fd, struct dmring_ioc_attach *args)
 {
-	if (!is_served(args->name) || !is_dmring_device(fd))
+	int err = is_served(args->name) ? dmring_delegate_attach(fd, args, true) : -EBADF;
+
+	if (err == -EBADF)
 		return -EPERM;
-	if (!ioctl(fd, DMRING_IOC_ATTACH_OPENER, args))
-		return 0;
 	/* Fall back if an older module is still loaded, or if the monitor lacks CAP_NET_ADMIN. */
-	return errno == ENOTTY || errno == EPERM ? attach_as_monitor(fd, args) : -errno;
+	return err == -ENOTTY || err == -EPERM ? attach_as_monitor(fd, args) : err;
 }
 
 static void restart_dump(void *objects)

@@ -16,19 +16,16 @@ int kernel_open(struct kernel *k)
 {
 	int size = EVENT_BUFFER, err;
 
-	err = netlink_open(&k->request, NETLINK_GENERIC);
-	if (!err)
-		err = netlink_open(&k->events, NETLINK_GENERIC);
-	if (!err)
-		err = netlink_find_family(&k->request, DMRING_GENL_NAME, DMRING_GENL_EVENTS,
-					  &k->family);
+	err = netlink_open_dmring(&k->request) ?: netlink_open_dmring(&k->events);
+	if (err)
+		return err;
+	err = netlink_find_family(&k->request, DMRING_GENL_NAME, DMRING_GENL_EVENTS, &k->family);
+	if (err == -ENOENT)
+		strcpy(k->request.why, NETLINK_NO_MODULE);
 	if (err)
 		return err;
 	setsockopt(kernel_fd(k), SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
-	if (mnl_socket_setsockopt(k->events.sock, NETLINK_ADD_MEMBERSHIP, &k->family.group,
-				  sizeof(k->family.group)) < 0)
-		return -errno;
-	return 0;
+	return netlink_join(&k->events, k->family.group);
 }
 
 void kernel_close(struct kernel *k)
@@ -59,20 +56,20 @@ static int event_cb(const struct nlmsghdr *nlh, void *data)
 	return MNL_CB_OK;
 }
 
-void kernel_events(struct kernel *k, void (*fn)(const char *ring, void *arg), void *arg)
+int kernel_events(struct kernel *k, void (*fn)(const char *ring, void *arg), void *arg)
 {
 	struct listener l = { .fn = fn, .arg = arg };
 	char buf[EVENT_SIZE];
 	ssize_t len;
 
 	for (;;) {
-		len = recv(kernel_fd(k), buf, sizeof(buf), MSG_DONTWAIT);
+		len = netlink_read_events(&k->events, buf, sizeof(buf));
 		if (len > 0)
 			mnl_cb_run(buf, len, 0, 0, event_cb, &l);
-		else if (len < 0 && errno == ENOBUFS)
+		else if (len == -ENOBUFS)
 			fn(NULL, arg);
-		else if (len == 0 || errno != EINTR)
-			return;
+		else
+			return len == -EAGAIN ? 0 : len;
 	}
 }
 

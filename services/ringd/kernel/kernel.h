@@ -75,8 +75,11 @@ void kernel_close(struct kernel *k);
 /* A descriptor that is readable when events are queued */
 int kernel_fd(const struct kernel *k);
 
-/* Calls @fn with the ring name of each queued event, or with NULL if events were lost. */
-void kernel_events(struct kernel *k, void (*fn)(const char *ring, void *arg), void *arg);
+/*
+ * Calls @fn with the ring name of each queued event, or with NULL if events were lost. Returns 0,
+ * or -EPIPE if dmring-host has ended.
+ */
+int kernel_events(struct kernel *k, void (*fn)(const char *ring, void *arg), void *arg);
 
 /* Starts a request about @ring in @buf of KERNEL_REQUEST_SIZE bytes. Returns the open nest. */
 struct nlattr *kernel_begin(const struct kernel *k, void *buf, u8 cmd, u16 object,

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* Netlink queries about a table's ring: its order, its scope and its hosts */
+#include <unistd.h>
+
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
 #include <linux/genetlink.h>
@@ -24,13 +26,24 @@ static void begin(union packet *p, __u16 family, __u8 command)
 	genl->version = DMRING_GENL_VERSION;
 }
 
-/* Sends the request @p, and calls @fn for each attribute of the reply, which overwrites @p. */
-static int ask(struct mnl_socket *nl, union packet *p, mnl_attr_cb_t fn, void *arg)
+/* Returns the length of the next packet, or -1. The socket ends only if dmring-host does. */
+static ssize_t receive(int nl, union packet *p)
 {
-	ssize_t len = mnl_socket_sendto(nl, p, p->head.nlmsg_len);
+	ssize_t len = TEMP_FAILURE_RETRY(recv(nl, p, sizeof(*p), MSG_TRUNC));
+
+	if (len && len <= (ssize_t)sizeof(*p))
+		return len;
+	errno = len ? ENOSPC : EPIPE;
+	return -1;
+}
+
+/* Sends the request @p, and calls @fn for each attribute of the reply, which overwrites @p. */
+static int ask(int nl, union packet *p, mnl_attr_cb_t fn, void *arg)
+{
+	ssize_t len = send(nl, p, p->head.nlmsg_len, MSG_NOSIGNAL);
 
 	if (len >= 0)
-		len = mnl_socket_recvfrom(nl, p, sizeof(*p));
+		len = receive(nl, p);
 	if (len < 0 || mnl_cb_run(p, len, 0, 0, NULL, NULL) < 0)
 		return -errno;
 	return mnl_attr_parse(&p->head, GENL_HDRLEN, fn, arg) < 0 ? -EPROTO : 0;
@@ -66,7 +79,7 @@ static int take_ring(const struct nlattr *attr, void *info)
 }
 
 /* Builds the request @command in @p. The ring's @name goes into @name_attr, nested in @nest. */
-static int begin_for_ring(struct mnl_socket *nl, union packet *p, __u8 command, __u16 nest,
+static int begin_for_ring(int nl, union packet *p, __u8 command, __u16 nest,
 			  __u16 name_attr, const char *name)
 {
 	struct nlattr *attr;
@@ -83,7 +96,7 @@ static int begin_for_ring(struct mnl_socket *nl, union packet *p, __u8 command, 
 	return ret;
 }
 
-static int get_ring(struct mnl_socket *nl, const char *name, void *info)
+static int get_ring(int nl, const char *name, void *info)
 {
 	union packet p;
 
@@ -98,7 +111,7 @@ static int count_message(const struct nlmsghdr *head, void *count)
 	return MNL_CB_OK;
 }
 
-static int count_peers(struct mnl_socket *nl, const char *name, void *count)
+static int count_peers(int nl, const char *name, void *count)
 {
 	union packet p;
 	int ret = begin_for_ring(nl, &p, DMRING_CMD_PEER_GET, DMRING_A_PEER, DMRING_A_PEER_RING,
@@ -107,20 +120,20 @@ static int count_peers(struct mnl_socket *nl, const char *name, void *count)
 	if (ret)
 		return ret;
 	p.head.nlmsg_flags |= NLM_F_DUMP;
-	ret = mnl_socket_sendto(nl, &p, p.head.nlmsg_len);
-	while (ret > 0 && (ret = mnl_socket_recvfrom(nl, &p, sizeof(p))) > 0)
+	ret = send(nl, &p, p.head.nlmsg_len, MSG_NOSIGNAL);
+	while (ret > 0 && (ret = receive(nl, &p)) > 0)
 		ret = mnl_cb_run(&p, ret, 0, 0, count_message, count);
 	return ret < 0 ? -errno : 0;
 }
 
-static int with_socket(int (*fn)(struct mnl_socket *nl, const char *name, void *arg),
-		       const char *name, void *arg)
+static int with_socket(int (*fn)(int nl, const char *name, void *arg), const char *name, void *arg)
 {
-	struct mnl_socket *nl = mnl_socket_open2(NETLINK_GENERIC, SOCK_CLOEXEC);
-	int ret = nl ? fn(nl, name, arg) : -errno;
+	int nl = dmring_netlink_open(), ret;
 
-	if (nl)
-		mnl_socket_close(nl);
+	if (nl < 0)
+		return nl;
+	ret = fn(nl, name, arg);
+	close(nl);
 	if (ret)
 		dmring_fail(ret, "cannot query ring \"%s\" over AF_NETLINK: %s", name,
 			    dmring_strerror(ret));

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: choosing between the module and dmring-host, and connecting to the latter
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <linux/netlink.h>
+
+#include "../internal.h"
+
+const char *dmring_host(void)
+{
+	const char *name = secure_getenv("DMRING_HOST");
+
+	return name && *name ? name : NULL;
+}
+
+socklen_t dmring_host_address(const char *name, struct sockaddr_un *address)
+{
+	size_t len = strlen(name);
+
+	*address = (struct sockaddr_un){ .sun_family = AF_UNIX };
+	if (len >= sizeof(address->sun_path))
+		return 0;
+	memcpy(address->sun_path, name, len);
+	if (name[0] == '@')
+		address->sun_path[0] = '\0';
+	return offsetof(struct sockaddr_un, sun_path) + len;
+}
+
+/* Read a small file into the zeroed @text. It stays empty if the file cannot be read. */
+static void read_text(const char *path, char *text, size_t size)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	if (read(fd, text, size - 1) < 0)
+		text[0] = '\0';
+	close(fd);
+}
+
+struct dmring_host_clocks dmring_host_clocks(void)
+{
+	long long s[2], ns[2];
+	char text[128] = "";
+
+	read_text("/proc/self/timens_offsets", text, sizeof(text));
+	if (sscanf(text, "monotonic %lld %lld boottime %lld %lld", s, ns, s + 1, ns + 1) != 4)
+		return (struct dmring_host_clocks){ };
+	return (struct dmring_host_clocks){ s[0] * 1000000000 + ns[0], s[1] * 1000000000 + ns[1] };
+}
+
+/* The daemon rejects a user before it reads, so its reply can follow EPIPE or ECONNRESET. */
+static int say_hello(int fd, enum dmring_host_kind kind)
+{
+	struct dmring_host_hello hello = {
+		.version = DMRING_HOST_VERSION, .kind = kind, .clocks = dmring_host_clocks(),
+	};
+	struct dmring_host_packet reply;
+	ssize_t len;
+
+	read_text("/proc/self/comm", hello.name, sizeof(hello.name));
+	hello.name[strcspn(hello.name, "\n")] = '\0';
+	if (send(fd, &hello, sizeof(hello), MSG_NOSIGNAL) < 0 && errno != EPIPE)
+		return -errno;
+	do {
+		len = recv(fd, &reply, sizeof(reply), 0);
+	} while (len < 0 && (errno == EINTR || errno == ECONNRESET));
+	if (len == sizeof(reply))
+		return reply.result;
+	return len < 0 ? -errno : -ECONNREFUSED;
+}
+
+/* A daemon that is not running gives -ENOENT, as a module that is not loaded does. */
+static int connect_error(const char *name, int err)
+{
+	const char *why = dmring_strerror(err);
+
+	if (err == -ENOENT || err == -ECONNREFUSED) {
+		err = -ENOENT;
+		why = "it is not running; start it, or unset DMRING_HOST to use the kernel module";
+	} else if (err == -EUSERS) {
+		why = "this user has too many connections to it";
+	} else if (err == -EPROTONOSUPPORT) {
+		why = "it has another version than this program; update the older one";
+	}
+	return dmring_fail(err, "cannot connect to dmring-host at %s: %s", name, why);
+}
+
+int dmring_host_connect(enum dmring_host_kind kind)
+{
+	const char *name = dmring_host();
+	struct sockaddr_un address;
+	socklen_t len = dmring_host_address(name, &address);
+	int fd, err;
+
+	fd = len ? socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0) : -1;
+	if (fd < 0)
+		return connect_error(name, len ? -errno : -ENAMETOOLONG);
+	err = TEMP_FAILURE_RETRY(connect(fd, (struct sockaddr *)&address, len)) ? -errno :
+	      say_hello(fd, kind);
+	if (!err)
+		return fd;
+	close(fd);
+	return connect_error(name, err);
+}
+
+int dmring_netlink_open(void)
+{
+	int fd;
+
+	why_clear();
+	if (dmring_host())
+		return dmring_host_connect(DMRING_HOST_NETLINK);
+	fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_GENERIC);
+	if (fd < 0)
+		return dmring_fail(-errno, "cannot open an AF_NETLINK socket: %s",
+				   dmring_strerror(errno));
+	return fd;
+}

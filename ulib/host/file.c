@@ -1,0 +1,444 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: an open /dev/dmring of dmring-host
+ *
+ * Short calls take turns on the file's connection. A wait has a connection of its own, a channel,
+ * so that other threads can go on. Doorbells have no reply and take no lock.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/single_threaded.h>
+#include <unistd.h>
+
+#include "../internal.h"
+
+#define STATUSES_PER_CALL	(DMRING_HOST_DATA_MAX / sizeof(struct dmring_member_status))
+#define PLUG_SIZE		2048	/* bytes that make a watch unwritable; see host/server/watch.c */
+
+/* Run a function without cancellation points: ioctl(2) has none, and a lock may be held. */
+#define uncancellable(call) ({						\
+	typeof(call) _result;						\
+	int _state;							\
+									\
+	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &_state);	\
+	_result = (call);						\
+	pthread_setcancelstate(_state, &_state);			\
+	_result;							\
+})
+
+/* One request and its reply. @arg and @out follow the packet in the reply. */
+struct call {
+	struct dmring_host_packet p;
+	struct iovec arg;
+	struct iovec out;
+	int passed;	/* the descriptor that came with the reply, or -1 */
+};
+
+/*
+ * The daemon has ended, and the kernel page is read-only. Replace it with a copy that says
+ * "detached". Other threads see one page or the other. Returns -ENOTCONN.
+ */
+static int host_ended(struct dmring_host_file *f)
+{
+	size_t len = sysconf(_SC_PAGESIZE);
+	struct dmring_kernel_page *copy;
+
+	if (!f->kernel || load_acquire(&f->kernel->state) != DMRING_STATE_ATTACHED)
+		return -ENOTCONN;
+	copy = mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (copy == MAP_FAILED)
+		return -ENOTCONN;
+	*copy = *f->kernel;
+	copy->marks = DMRING_MARK_EVICTED | DMRING_MARK_WAKEUP;
+	copy->state = DMRING_STATE_DETACHED;
+	copy->reason = DMRING_REASON_NETNS;
+	if (madvise(copy, len, MADV_DONTFORK) ||
+	    mremap(copy, len, len, MREMAP_MAYMOVE | MREMAP_FIXED, f->kernel) == MAP_FAILED)
+		munmap(copy, len);
+	return -ENOTCONN;
+}
+
+static int socket_error(struct dmring_host_file *f)
+{
+	return errno == EPIPE || errno == ECONNRESET ? host_ended(f) : -errno;
+}
+
+static int send_packet(struct dmring_host_file *f, int fd, struct dmring_host_packet *p,
+		       struct iovec payload, int flags)
+{
+	struct iovec vec[] = { { p, sizeof(*p) }, payload };
+	struct msghdr msg = { .msg_iov = vec, .msg_iovlen = ARRAY_SIZE(vec) };
+
+	return TEMP_FAILURE_RETRY(sendmsg(fd, &msg, flags | MSG_NOSIGNAL)) < 0 ? socket_error(f) : 0;
+}
+
+static int send_op(struct dmring_host_file *f, enum dmring_host_op op, int flags)
+{
+	struct dmring_host_packet p = { .op = op };
+
+	return uncancellable(send_packet(f, f->fd, &p, (struct iovec){ }, flags));
+}
+
+static int receive_reply(struct dmring_host_file *f, int fd, struct call *c, int flags)
+{
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	struct iovec vec[] = { { &c->p, sizeof(c->p) }, c->arg, c->out };
+	struct msghdr msg = {
+		.msg_iov = vec, .msg_iovlen = ARRAY_SIZE(vec),
+		.msg_control = control, .msg_controllen = sizeof(control),
+	};
+	ssize_t len = TEMP_FAILURE_RETRY(recvmsg(fd, &msg, flags | MSG_CMSG_CLOEXEC));
+
+	c->passed = -1;
+	if (len <= 0)
+		return len ? socket_error(f) : host_ended(f);
+	if (msg.msg_controllen)
+		memcpy(&c->passed, CMSG_DATA((struct cmsghdr *)control), sizeof(int));
+	return msg.msg_flags & MSG_CTRUNC ? -EMFILE : c->p.result;
+}
+
+/* The module rejects a buffer above the limit before it reads it. */
+static int send_buffer(struct dmring_host_file *f, const struct dmring_host_packet *of)
+{
+	struct dmring_host_packet p = { .op = DMRING_HOST_DATA, .len = of->len };
+	int err = 0;
+
+	if (of->op != DMRING_HOST_IOCTL || of->flags & DMRING_HOST_WRITABLE || p.len > DMRING_MSG_MAX)
+		return 0;
+	for (; !err && p.address < p.len; p.address += DMRING_HOST_DATA_MAX) {
+		struct iovec part = { (void *)(uintptr_t)(of->buffer + p.address), p.len - p.address };
+
+		if (part.iov_len > DMRING_HOST_DATA_MAX)
+			part.iov_len = DMRING_HOST_DATA_MAX;
+		err = send_packet(f, f->fd, &p, part, 0);
+	}
+	return err;
+}
+
+static int call_locked(struct dmring_host_file *f, struct call *c)
+{
+	return uncancellable(send_buffer(f, &c->p) ?: send_packet(f, f->fd, &c->p, c->arg, 0) ?:
+			     receive_reply(f, f->fd, c, 0));
+}
+
+static int call(struct dmring_host_file *f, struct call *c)
+{
+	int err;
+
+	pthread_mutex_lock(&f->lock);
+	err = call_locked(f, c);
+	pthread_mutex_unlock(&f->lock);
+	return err;
+}
+
+/*
+ * Descriptors for poll(2)
+ */
+
+static int set_errno(int result)
+{
+	if (result < 0)
+		errno = -result;
+	return result < 0 ? -1 : result;
+}
+
+int dmring_host_edge_fd(struct dmring_host_file *f)
+{
+	struct call c = { .p.op = DMRING_HOST_WATCH, .p.flags = DMRING_HOST_EDGE };
+
+	return set_errno(call(f, &c) ?: c.passed);
+}
+
+/* If the daemon has ended, the connection shows POLLHUP just as a watch would. */
+int dmring_host_poll_fd(struct dmring_host_file *f)
+{
+	struct call c = { .p.op = DMRING_HOST_WATCH };
+	int err = 0;
+
+	if (load_acquire(&f->watch) >= 0)
+		return f->watch;
+	pthread_mutex_lock(&f->lock);
+	if (f->watch < 0) {
+		err = call_locked(f, &c);
+		store_release(&f->watch, err ? -1 : c.passed);
+	}
+	pthread_mutex_unlock(&f->lock);
+	if (err == -ENOTCONN)
+		return f->fd;
+	return err ?: f->watch;
+}
+
+bool dmring_host_drain(struct dmring_host_file *f, int fd)
+{
+	bool found = false;
+	char bytes[512];
+	ssize_t len;
+
+	/* A read stops before an urgent byte, so a short read does not mean that all is read. */
+	while ((len = uncancellable(recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT))) > 0)
+		found = true;
+	if (!len || errno == ECONNRESET)
+		host_ended(f);
+	return found;
+}
+
+void dmring_host_check(struct dmring_host_file *f)
+{
+	struct pollfd connection = { .fd = f->fd };
+
+	if (uncancellable(poll(&connection, 1, 0)) > 0)
+		host_ended(f);
+}
+
+void dmring_host_rearm(struct dmring_host_file *f)
+{
+	int watch = load_acquire(&f->watch);
+
+	if (watch < 0)
+		dmring_host_check(f);
+	else if (dmring_host_drain(f, watch))
+		send_op(f, DMRING_HOST_REARM, 0);
+}
+
+void dmring_host_repoll(struct dmring_host_file *f)
+{
+	int watch = load_acquire(&f->watch);
+
+	if (watch < 0)
+		return;
+	dmring_host_drain(f, watch);
+	send_op(f, DMRING_HOST_REARM, 0);
+}
+
+/* The input space is full: take POLLOUT from the watch until the daemon reads these bytes. */
+static void plug_watch(struct dmring_host_file *f)
+{
+	static const char plug[PLUG_SIZE];
+	int watch = load_acquire(&f->watch);
+
+	if (watch >= 0 && uncancellable(send(watch, plug, sizeof(plug), MSG_NOSIGNAL)) > 0)
+		send_op(f, DMRING_HOST_REARM, 0);
+}
+
+/*
+ * ioctls
+ */
+
+/* Closing the channel ends the wait in the daemon. poll(2) is interrupted as the ioctl would be. */
+static int wait_on_channel(struct dmring_host_file *f, struct call *c, int *idle)
+{
+	struct pollfd reply = { .fd = __atomic_exchange_n(idle, -1, __ATOMIC_ACQUIRE), .events = POLLIN };
+	struct call open = { .p.op = DMRING_HOST_CHANNEL };
+	int err;
+
+	if (reply.fd < 0)
+		reply.fd = call(f, &open) ?: open.passed;
+	if (reply.fd < 0)
+		return reply.fd;
+	err = send_packet(f, reply.fd, &c->p, c->arg, 0);
+	if (!err && poll(&reply, 1, -1) < 0)
+		err = -errno;
+	if (!err) {
+		err = receive_reply(f, reply.fd, c, 0);
+		reply.fd = __atomic_exchange_n(idle, reply.fd, __ATOMIC_ACQ_REL);
+	}
+	if (reply.fd >= 0)
+		close(reply.fd);
+	return err;
+}
+
+static int enter(struct dmring_host_file *f, struct call *c, const struct dmring_ioc_enter *e)
+{
+	bool reads = e->flags & DMRING_ENTER_READ;
+	int err;
+
+	if (e->flags == DMRING_ENTER_WAKE && !e->room)
+		return send_op(f, DMRING_HOST_WAKE, 0);
+	if (__libc_single_threaded)
+		c->p.flags |= DMRING_HOST_ONLY_THREAD;
+	if (e->timeout_ns)
+		err = uncancellable(wait_on_channel(f, c, &f->channel[reads && !__libc_single_threaded]));
+	else
+		err = call(f, c);
+	if (err == -ETIMEDOUT && e->flags & DMRING_ENTER_WRITE)
+		plug_watch(f);
+	return err;
+}
+
+static struct call ioctl_call(unsigned long cmd, void *arg)
+{
+	return (struct call){
+		.p = { .op = DMRING_HOST_IOCTL, .cmd = cmd, .address = (uintptr_t)arg },
+		.arg = { arg, _IOC_SIZE(cmd) },
+	};
+}
+
+static int call_with_buffer(struct dmring_host_file *f, struct call *c, __u64 buffer, __u64 len)
+{
+	c->p.buffer = buffer;
+	c->p.len = len;
+	return call(f, c);
+}
+
+/* A reply holds a limited number of statuses, and fewer than were asked for would mean the end. */
+static int read_statuses(struct dmring_host_file *f, struct dmring_ioc_statuses *all)
+{
+	struct dmring_ioc_statuses part = *all;
+	__u32 found = 0;
+	int err;
+
+	do {
+		struct call c = ioctl_call(DMRING_IOC_STATUSES, &part);
+
+		part.statuses = all->statuses + found * sizeof(struct dmring_member_status);
+		part.count = all->count - found < STATUSES_PER_CALL ? all->count - found :
+								      STATUSES_PER_CALL;
+		c.p.flags = DMRING_HOST_WRITABLE;
+		c.out = (struct iovec){ (void *)(uintptr_t)part.statuses,
+					part.count * sizeof(struct dmring_member_status) };
+		err = call_with_buffer(f, &c, part.statuses, c.out.iov_len);
+		found += part.count;
+	} while (!err && part.count == STATUSES_PER_CALL && found < all->count);
+	memcpy(all->why, part.why, sizeof(all->why));
+	all->next = err ? all->next : part.next;
+	all->count = err ? all->count : found;
+	return err;
+}
+
+static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg)
+{
+	const struct dmring_ioc_publish *publish = arg;
+	const struct dmring_ioc_reply *reply = arg;
+	const struct dmring_ioc_send *big = arg;
+	struct call c = ioctl_call(cmd, arg);
+	int err;
+
+	switch (cmd) {
+	case DMRING_IOC_SUBMIT:
+		err = send_op(f, DMRING_HOST_SUBMIT, MSG_DONTWAIT);
+		if (f->kernel && load_acquire(&f->kernel->state) != DMRING_STATE_ATTACHED)
+			return -ENOTCONN;
+		return err == -EAGAIN ? 0 : err;
+	case DMRING_IOC_ENTER:
+		return enter(f, &c, arg);
+	case DMRING_IOC_SEND:
+		return call_with_buffer(f, &c, big->data, big->len);
+	case DMRING_IOC_PUBLISH:
+		return call_with_buffer(f, &c, publish->data, publish->len);
+	case DMRING_IOC_REPLY:
+		return call_with_buffer(f, &c, reply->data, reply->len);
+	case DMRING_IOC_STATUSES:
+		return read_statuses(f, arg);
+	default:
+		return call(f, &c);
+	}
+}
+
+int dmring_host_ioctl(struct dmring_host_file *f, unsigned long cmd, void *arg)
+{
+	return set_errno(ioctl_result(f, cmd, arg));
+}
+
+/*
+ * Mappings
+ */
+
+/* Fill @len bytes with the @size bytes of @fd, as often as they fit. */
+static void *map_repeated(int fd, size_t size, size_t len, int prot)
+{
+	char *start = mmap(NULL, len, prot, MAP_SHARED, fd, 0);
+
+	if (start == MAP_FAILED)
+		return start;
+	if ((len <= size ||
+	     mmap(start + size, len - size, prot, MAP_SHARED | MAP_FIXED, fd, 0) != MAP_FAILED) &&
+	    !madvise(start, len, MADV_DONTFORK) && !madvise(start, len, MADV_DONTDUMP))
+		return start;
+	munmap(start, len);
+	return MAP_FAILED;
+}
+
+void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int prot)
+{
+	struct call c = { .p = { .op = DMRING_HOST_MMAP, .address = offset, .len = len } };
+	void *start;
+
+	c.p.flags = prot & PROT_WRITE ? DMRING_HOST_WRITABLE : 0;
+	if (set_errno(call(f, &c)))
+		return MAP_FAILED;
+	start = map_repeated(c.passed, c.p.len, len, prot);
+	uncancellable(close(c.passed));
+	if (start != MAP_FAILED && offset == DMRING_MAP_KERNEL)
+		f->kernel = start;
+	return start;
+}
+
+/*
+ * Opening and closing
+ */
+
+int dmring_host_open(struct dmring_host_file **to)
+{
+	int fd = uncancellable(dmring_host_connect(DMRING_HOST_FILE));
+
+	if (fd < 0)
+		return fd;
+	*to = malloc(sizeof(**to));
+	if (!*to) {
+		close(fd);
+		return dmring_fail(-ENOMEM, "cannot attach: out of memory");
+	}
+	**to = (struct dmring_host_file){
+		.fd = fd, .lock = PTHREAD_MUTEX_INITIALIZER, .channel = { -1, -1 }, .watch = -1,
+	};
+	return 0;
+}
+
+void dmring_host_close(struct dmring_host_file *f)
+{
+	const int fds[] = { f->channel[0], f->channel[1], f->watch, f->fd };
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(fds); i++)
+		if (fds[i] >= 0)
+			close(fds[i]);
+	free(f);
+}
+
+/*
+ * The daemon takes credentials from a connection, so the privileged process attaches through one of
+ * its own. It names the file by a token. That waits unread in the descriptor that it is given.
+ */
+int dmring_host_delegate(struct dmring_host_file *f, int (*attach)(int, struct dmring_ioc_attach *),
+			 struct dmring_ioc_attach *args)
+{
+	struct call c = { .p.op = DMRING_HOST_TOKEN };
+	int err = send_packet(f, f->fd, &c.p, c.arg, 0) ?: receive_reply(f, f->fd, &c, MSG_PEEK);
+
+	if (err)
+		return err;
+	err = attach(f->fd, args);
+	return receive_reply(f, f->fd, &c, 0) ?: err;
+}
+
+int dmring_host_attach_other(int fd, unsigned long cmd, struct dmring_ioc_attach *args)
+{
+	struct call c = ioctl_call(cmd, args);
+	struct dmring_host_packet unread;
+	struct dmring_host_file *own;
+	int err;
+
+	if (recv(fd, &unread, sizeof(unread), MSG_PEEK | MSG_DONTWAIT) != sizeof(unread))
+		return -EBADF;
+	memcpy(c.p.token, unread.token, sizeof(c.p.token));
+	c.p.flags = DMRING_HOST_BY_TOKEN;
+	err = dmring_host_open(&own);
+	if (err)
+		return err;
+	err = call(own, &c);
+	dmring_host_close(own);
+	return err;
+}
