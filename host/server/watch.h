@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* A socket that shows the poll events of an open file to its client */
+#ifndef HOST_SERVER_WATCH_H
+#define HOST_SERVER_WATCH_H
+
+#include "shim/file.h"
+#include "shim/work.h"
+
+/**
+ * struct watch - the daemon's end of that socket; all zeros while it is closed
+ * @file: NULL while it is closed
+ * @account: pays for the socket
+ * @is_edge: it has the meaning of DMRING_HOST_EDGE
+ * @shown: the events for which the socket holds a byte
+ * @may_be_plugged: the client may have written to the socket
+ * @entry: in the file's wait queue
+ * @update: polls the file again after a wake-up
+ */
+struct watch {
+	struct file *file;
+	struct mem_cgroup *account;
+	int fd;
+	bool is_edge;
+	__poll_t shown;
+	bool may_be_plugged;
+	struct wait_queue_entry entry;
+	struct work_struct update;
+};
+
+/* Opens or replaces @watch. Returns the client's end, which the caller closes, or -errno. */
+int watch_open(struct watch *watch, struct file *file, bool is_edge);
+
+/* These two do nothing to a watch that is closed. */
+void watch_rearm(struct watch *watch);
+void watch_close(struct watch *watch);
+
+#endif /* HOST_SERVER_WATCH_H */

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Limits for each user.
+ *
+ * A user may hold a fixed amount of memory, and as many descriptors as remain free for other users.
+ * An eighth of the descriptors is reserved for administrators, and another eighth for the daemon's
+ * links.
+ */
+#include <sys/resource.h>
+
+#include "account.h"
+#include "text.h"
+
+#define DEFAULT_MAP_COUNT	65530	/* vm.max_map_count */
+#define MAPS_PER_DESCRIPTOR	2	/* a connection's task has a stack and a guard page */
+
+static LIST_HEAD(accounts);
+static size_t bytes_max;	/* for each user */
+static size_t descriptors_max;	/* of the process */
+static size_t descriptors;	/* charged to all accounts */
+
+static size_t max_map_count(void)
+{
+	FILE *file = fopen("/proc/sys/vm/max_map_count", "re");
+	size_t count;
+
+	if (!file || fscanf(file, "%zu", &count) != 1)
+		count = DEFAULT_MAP_COUNT;
+	if (file)
+		fclose(file);
+	return count;
+}
+
+void accounts_init(size_t bytes_per_user)
+{
+	struct rlimit files, raised;
+
+	getrlimit(RLIMIT_NOFILE, &files);
+	raised = (struct rlimit){ .rlim_cur = files.rlim_max, .rlim_max = files.rlim_max };
+	if (!setrlimit(RLIMIT_NOFILE, &raised))
+		files = raised;
+	descriptors_max = min_t(u64, files.rlim_cur, max_map_count() / MAPS_PER_DESCRIPTOR);
+	bytes_max = bytes_per_user;
+}
+
+struct mem_cgroup *account_of_user(u32 uid, bool is_admin)
+{
+	struct mem_cgroup *account;
+
+	list_for_each_entry(account, &accounts, node)
+		if (account->uid == uid)
+			return account_hold(account);
+	account = malloc(sizeof(*account));
+	if (!account)
+		return NULL;
+	*account = (struct mem_cgroup){ .uid = uid, .is_admin = is_admin, .refs = 1 };
+	list_add_tail(&account->node, &accounts);
+	return account;
+}
+
+struct mem_cgroup *account_hold(struct mem_cgroup *account)
+{
+	if (account)
+		account->refs++;
+	return account;
+}
+
+void mem_cgroup_put(struct mem_cgroup *account)
+{
+	if (!account || --account->refs)
+		return;
+	list_del(&account->node);
+	free(account);
+}
+
+bool account_charge_bytes(struct mem_cgroup *account, size_t bytes)
+{
+	if (!account)
+		return true;
+	if (!account->is_admin && bytes > bytes_max - account->bytes) {
+		net_info_ratelimited("user %u has reached the limit of %zu bytes; raise it with --user-memory",
+				     account->uid, bytes_max);
+		return false;
+	}
+	account_hold(account)->bytes += bytes;
+	return true;
+}
+
+void account_return_bytes(struct mem_cgroup *account, size_t bytes)
+{
+	if (account)
+		account->bytes -= bytes;
+	mem_cgroup_put(account);
+}
+
+static bool may_have_descriptor(const struct mem_cgroup *account)
+{
+	size_t eighth = descriptors_max / 8;
+
+	if (account->is_admin)
+		return descriptors < 7 * eighth;
+	return descriptors + account->descriptors < 6 * eighth;
+}
+
+bool account_charge_descriptor(struct mem_cgroup *account)
+{
+	if (!account)
+		return true;
+	if (!may_have_descriptor(account)) {
+		net_info_ratelimited("user %u has its share of the %zu descriptors; raise the daemon's limit (ulimit -n)",
+				     account->uid, descriptors_max);
+		return false;
+	}
+	descriptors++;
+	account_hold(account)->descriptors++;
+	return true;
+}
+
+void account_return_descriptor(struct mem_cgroup *account)
+{
+	if (!account)
+		return;
+	descriptors--;
+	account->descriptors--;
+	mem_cgroup_put(account);
+}

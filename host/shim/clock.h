@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/* Clocks. "Kernel time" is the time of the daemon's own time namespace. */
+#ifndef HOST_SHIM_CLOCK_H
+#define HOST_SHIM_CLOCK_H
+
+#include <time.h>
+
+#include "base.h"
+
+typedef s64 ktime_t;
+
+#define NSEC_PER_USEC	1000L
+#define NSEC_PER_MSEC	1000000L
+#define NSEC_PER_SEC	1000000000LL
+#define KTIME_MAX	S64_MAX
+#define HZ		1000
+
+static inline ktime_t clock_read(clockid_t clock)
+{
+	struct timespec now;
+
+	clock_gettime(clock, &now);
+	return now.tv_sec * NSEC_PER_SEC + now.tv_nsec;
+}
+
+#define ktime_get()		clock_read(CLOCK_MONOTONIC)
+#define ktime_get_ns()		((u64)ktime_get())
+#define ktime_before(a, b)	((a) < (b))
+#define ktime_add_safe(a, b)	((ktime_t)min_t(u64, (u64)(a) + (b), KTIME_MAX))
+#define get_jiffies_64()	(ktime_get_ns() / NSEC_PER_MSEC)
+#define msecs_to_jiffies(ms)	(ms)
+#define time_before64(a, b)	((s64)((a) - (b)) < 0)
+
+enum tk_offsets { TK_OFFS_BOOT };
+
+/*
+ * Converts to CLOCK_BOOTTIME. That clock is read first, so a delay between the two readings makes
+ * the result too early. A quorum lease then ends too early, which is safe.
+ */
+static inline ktime_t ktime_mono_to_any(ktime_t time, enum tk_offsets offset)
+{
+	ktime_t boottime = clock_read(CLOCK_BOOTTIME);
+
+	return time + boottime - ktime_get();
+}
+
+#endif /* HOST_SHIM_CLOCK_H */

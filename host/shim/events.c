@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Waiting for descriptors, with epoll and one timerfd.
+ *
+ * A client can send a descriptor with any packet. The kernel then closes it on the daemon's behalf,
+ * and closing a socket with SO_LINGER blocks until a signal arrives. So the daemon gets SIGALRM at
+ * short intervals. The signal is blocked during the sleep, so an idle daemon does not wake up.
+ */
+#include <signal.h>
+#include <sys/time.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include "events.h"
+
+#define BATCH		256	/* events per call */
+#define TICK_US		5000
+
+static int epoll_fd;
+static sigset_t sleep_mask;
+static struct event_source timer;
+static ktime_t timer_at = KTIME_MAX;	/* when the timerfd expires */
+
+static void on_timer(struct event_source *source, u32 events)
+{
+	timer_at = KTIME_MAX;
+}
+
+static void on_tick(int signal)
+{
+}
+
+static int start_ticks(void)
+{
+	struct itimerval ticks = { .it_interval.tv_usec = TICK_US, .it_value.tv_usec = TICK_US };
+	struct sigaction action = { .sa_handler = on_tick, .sa_flags = SA_RESTART };
+	sigset_t alarm;
+
+	sigemptyset(&alarm);
+	sigaddset(&alarm, SIGALRM);
+	if (sigaction(SIGALRM, &action, NULL) || sigprocmask(SIG_UNBLOCK, &alarm, &sleep_mask))
+		return -1;
+	sigaddset(&sleep_mask, SIGALRM);
+	return setitimer(ITIMER_REAL, &ticks, NULL);
+}
+
+int events_init(void)
+{
+	epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	timer.fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+	timer.fn = on_timer;
+	if (epoll_fd < 0 || timer.fd < 0 || event_watch(&timer, EPOLLIN | EPOLLET) || start_ticks())
+		return log_err("cannot set up the event loop: %m");
+	return STATUS_OK;
+}
+
+int event_watch(struct event_source *source, u32 events)
+{
+	struct epoll_event event = { .events = events, .data.ptr = source };
+	int operation = source->events ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
+
+	if (events == source->events)
+		return 0;
+	if (epoll_ctl(epoll_fd, events ? operation : EPOLL_CTL_DEL, source->fd, &event))
+		return -errno;
+	source->events = events;
+	return 0;
+}
+
+void event_close(struct event_source *source)
+{
+	event_watch(source, 0);
+	if (source->fd >= 0)
+		close(source->fd);
+	source->fd = -1;
+}
+
+/* A timer that expires too early is left alone. Most deadlines are cancelled before they come. */
+static void wake_by(ktime_t deadline)
+{
+	struct itimerspec at = { .it_value = { deadline / NSEC_PER_SEC, deadline % NSEC_PER_SEC } };
+
+	if (deadline >= timer_at)
+		return;
+	if (timerfd_settime(timer.fd, TFD_TIMER_ABSTIME, &at, NULL))
+		panic("cannot set the timer: %m");
+	timer_at = deadline;
+}
+
+void events_dispatch(ktime_t deadline)
+{
+	struct epoll_event ready[BATCH];
+	int i, count;
+
+	if (deadline)
+		wake_by(deadline);
+	/* After SIGSTOP the call is interrupted. Input must be seen before the timeouts expire. */
+	do {
+		count = epoll_pwait(epoll_fd, ready, BATCH, deadline ? -1 : 0, &sleep_mask);
+	} while (count < 0 && errno == EINTR);
+	if (count < 0)
+		panic("cannot wait for events: %m");
+	for (i = 0; i < count; i++) {
+		struct event_source *source = ready[i].data.ptr;
+
+		source->fn(source, ready[i].events);
+	}
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The processes of clients. A pidfd shows that a process has exited, and /proc shows whether it is
+ * stopped. Where the daemon has neither, the process counts as running until its connection ends.
+ */
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "process.h"
+#include "text.h"
+
+#define PROC_FILE_SIZE	4096
+
+/* Fields of /proc/PID/stat, numbered as in proc(5), and a bit of the flags */
+#define STAT_STATE	3
+#define STAT_FLAGS	9
+#define STAT_EXIT_CODE	52
+#define STAT_IS_EXITING	0x4
+
+/* The headers of Debian 12 lack these. The option is from Linux 6.5, the exit code from 6.15. */
+#ifndef SO_PEERPIDFD
+#define SO_PEERPIDFD	77
+#endif
+
+struct process_info {
+	u64 mask;
+	u64 cgroup;
+	u32 ids[11];
+	s32 exit_code;
+};
+
+#define PROCESS_GET_INFO	_IOWR(0xff, 11, struct process_info)	/* PIDFD_GET_INFO */
+#define PROCESS_INFO_EXIT	BIT(3)
+
+/* The socket option also works for a process that has no ID in the daemon's PID namespace. */
+static int open_pidfd(int fd, int nr)
+{
+	socklen_t len = sizeof(int);
+	int pidfd;
+
+	if (!getsockopt(fd, SOL_SOCKET, SO_PEERPIDFD, &pidfd, &len))
+		return pidfd;
+	return nr ? syscall(SYS_pidfd_open, nr, 0) : -1;
+}
+
+struct pid *pid_of_peer(int fd, int nr, struct mem_cgroup *account)
+{
+	struct pid *pid = calloc(1, sizeof(*pid));
+
+	if (!pid || !account_charge_descriptor(account)) {
+		free(pid);
+		return NULL;
+	}
+	pid->refs = 1;
+	pid->account = account;
+	pid->nr = nr;
+	pid->pidfd = open_pidfd(fd, nr);
+	pid->leader.signal = &pid->signal;
+	return pid;
+}
+
+struct pid *get_pid(struct pid *pid)
+{
+	if (pid)
+		pid->refs++;
+	return pid;
+}
+
+void put_pid(struct pid *pid)
+{
+	if (!pid)
+		return;
+	order_release(pid);
+	if (--pid->refs)
+		return;
+	order_acquire(pid);
+	if (pid->pidfd >= 0)
+		close(pid->pidfd);
+	account_return_descriptor(pid->account);
+	free(pid);
+}
+
+void task_join(struct pid *pid)
+{
+	current->tgid = pid;
+	current->group_leader = &pid->leader;
+	current->files = &pid->files;
+}
+
+/* Reads /proc/PID/@name into @text. It is empty if the file cannot be read. */
+static void read_proc(const struct pid *pid, const char *name, char text[PROC_FILE_SIZE])
+{
+	ssize_t len = -1;
+	int fd;
+
+	snprintf(text, PROC_FILE_SIZE, "/proc/%d/%s", pid->nr, name);
+	fd = open(text, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0) {
+		len = read(fd, text, PROC_FILE_SIZE - 1);
+		close(fd);
+	}
+	text[max_t(ssize_t, len, 0)] = '\0';
+}
+
+/* The name before the state may contain anything, so counting starts at its closing bracket. */
+static unsigned long stat_field(const char *stat, int field)
+{
+	const char *at = strrchr(stat, ')');
+
+	for (; at && field >= STAT_STATE; field--)
+		at = strchr(at + 1, ' ');
+	return at ? strtoul(at, NULL, 10) : 0;
+}
+
+/* The exit code is in /proc until the parent has reaped the process, and in the pidfd afterwards. */
+void task_check_exit(void)
+{
+	struct process_info info = { .mask = PROCESS_INFO_EXIT };
+	struct pid *pid = current->tgid;
+	char stat[PROC_FILE_SIZE];
+
+	read_proc(pid, "stat", stat);
+	if (!ioctl(pid->pidfd, PROCESS_GET_INFO, &info) && info.mask & PROCESS_INFO_EXIT)
+		current->exit_code = info.exit_code;
+	else if (stat_field(stat, STAT_FLAGS) & STAT_IS_EXITING)
+		current->exit_code = stat_field(stat, STAT_EXIT_CODE);
+	else
+		return;
+	current->flags |= PF_EXITING;
+}
+
+/* Returns what follows @key in the text of /proc/PID/status, or "". */
+static const char *status_value(const char *status, const char *key)
+{
+	const char *at = strstr(status, key);
+
+	return at ? at + strlen(key) : "";
+}
+
+struct task_struct *pid_task(struct pid *pid, enum pid_type type)
+{
+	struct pollfd exited = { .fd = pid->pidfd, .events = POLLIN };
+	char status[PROC_FILE_SIZE], state;
+
+	if (poll(&exited, 1, 0) > 0)
+		return NULL;
+	read_proc(pid, "status", status);
+	state = *status_value(status, "\nState:\t");
+	pid->signal.flags = state == 'T' || state == 't' ? SIGNAL_STOP_STOPPED : 0;
+	pid->leader.nvcsw = atol(status_value(status, "\nvoluntary_ctxt_switches:"));
+	pid->leader.nivcsw = atol(status_value(status, "\nnonvoluntary_ctxt_switches:"));
+	return &pid->leader;
+}

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Kernel TCP sockets on ordinary ones. Edge-triggered events call a socket's callbacks.
+ *
+ * The module polls all its sockets in each pass, which is cheap in the kernel. So each socket
+ * remembers whether it may have input, and a poll needs no system call.
+ */
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "memory.h"
+#include "sock.h"
+
+#define READ_SIZE	65536	/* bytes that read_sock() offers at a time */
+#define SOCKET_FLAGS	(SOCK_NONBLOCK | SOCK_CLOEXEC)
+#define ALL_EVENTS	(EPOLLIN | EPOLLOUT | EPOLLRDHUP)
+
+struct tcp_socket {
+	struct socket socket;
+	struct sock sk;
+};
+
+static LIST_HEAD(sockets);
+static bool is_cut;
+
+static int fd_of(const struct socket *sock)
+{
+	return sock->sk->source.fd;
+}
+
+bool sock_has_input(const struct sock *sk)
+{
+	return sk->has_input && !is_cut;
+}
+
+/* Notes the @result of reading @wanted bytes. After a short read, new input causes a new event. */
+static int note_read(struct sock *sk, long result, size_t wanted)
+{
+	if (!sk->has_ended && (result == -EAGAIN || (result > 0 && (size_t)result < wanted)))
+		sk->has_input = false;
+	return result;
+}
+
+/*
+ * Events
+ */
+
+/* Reading the error clears it in the kernel. The read functions report sk_err instead. */
+static void update_state(struct sock *sk)
+{
+	struct tcp_info info = { .tcpi_state = TCP_CLOSE };
+	int err = 0;
+
+	getsockopt(sk->source.fd, SOL_SOCKET, SO_ERROR, &err, &(socklen_t){ sizeof(err) });
+	getsockopt(sk->source.fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof(info) });
+	sk->sk_err = sk->sk_err ?: err;
+	sk->sk_state = info.tcpi_state;
+}
+
+static void on_event(struct event_source *source, u32 events)
+{
+	struct sock *sk = container_of(source, struct sock, source);
+	bool ends = events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP);
+
+	if (is_cut)
+		return;
+	lock_sock(sk);
+	sk->has_ended |= ends;
+	sk->has_input |= ends || events & EPOLLIN;
+	if (ends || sk->sk_state == TCP_SYN_SENT) {
+		update_state(sk);
+		sk->sk_state_change(sk);
+	}
+	if (events & EPOLLIN)
+		sk->sk_data_ready(sk);
+	if (events & EPOLLOUT && test_bit(SOCK_NOSPACE, &sk->sk_socket->flags))
+		sk->sk_write_space(sk);
+	release_sock(sk);
+}
+
+static int watch(struct sock *sk, int state)
+{
+	sk->sk_state = state;
+	order_release(&sk->lock);
+	return event_watch(&sk->source, ALL_EVENTS | EPOLLET);
+}
+
+void sockets_set_cut(bool cut)
+{
+	struct sock *sk;
+
+	is_cut = cut;
+	/* Events were ignored during the cut. Registering a socket again reports its state. */
+	list_for_each_entry(sk, &sockets, node) {
+		if (cut || !sk->source.events)
+			continue;
+		event_watch(&sk->source, 0);
+		if (event_watch(&sk->source, ALL_EVENTS | EPOLLET))
+			tcp_abort(sk, ENOMEM);
+	}
+}
+
+/*
+ * Sending and receiving
+ */
+
+static __poll_t tcp_poll(struct file *file, struct socket *sock, poll_table *table)
+{
+	return sock_has_input(sock->sk) ? EPOLLIN : 0;
+}
+
+/* Fills @to with what remains of @iter, which must not be empty. Returns the number of vectors. */
+static size_t remaining(const struct iov_iter *iter, struct iovec *to)
+{
+	size_t i, count = 0, skip = iter->done;
+
+	for (i = 0; i < iter->vecs && count < UIO_MAXIOV; i++) {
+		const struct kvec *vec = &iter->vec[i];
+
+		if (skip < vec->iov_len)
+			to[count++] = (struct iovec){ vec->iov_base + skip, vec->iov_len - skip };
+		skip -= min(skip, vec->iov_len);
+	}
+	return count;
+}
+
+static int tcp_sendmsg(struct socket *sock, struct kernel_msghdr *msg, size_t len)
+{
+	struct iovec vec[UIO_MAXIOV];
+	struct msghdr header = { .msg_iov = vec, .msg_iovlen = remaining(&msg->msg_iter, vec) };
+	int result = is_cut ? -EAGAIN : syscall_result(sendmsg(fd_of(sock), &header, MSG_NOSIGNAL));
+
+	if (result == -EAGAIN)
+		set_bit(SOCK_NOSPACE, &sock->flags);
+	return result == -EPIPE && sock->sk->sk_err ? -sock->sk->sk_err : result;
+}
+
+int kernel_recvmsg(struct socket *sock, struct kernel_msghdr *msg, struct kvec *vec, size_t vecs,
+		   size_t len, int flags)
+{
+	long result = syscall_result(recv(fd_of(sock), vec->iov_base, len, 0));
+
+	return note_read(sock->sk, result ?: -sock->sk->sk_err, len);
+}
+
+/* What @actor does not consume stays in the socket. */
+static int tcp_read_sock(struct sock *sk, read_descriptor_t *desc, sk_read_actor_t actor)
+{
+	u8 data[READ_SIZE];
+	struct sk_buff skb = { .data = data };
+	int len, used;
+
+	do {
+		len = syscall_result(recv(sk->source.fd, data, sizeof(data), MSG_PEEK));
+		used = len > 0 ? actor(desc, &skb, 0, len) : 0;
+		/* With MSG_TRUNC, TCP discards the bytes instead of copying them again. */
+		if (used > 0 && recv(sk->source.fd, data, used, MSG_TRUNC) != used)
+			tcp_abort(sk, EIO);
+	} while (used == sizeof(data));
+	if (len < 0 || used == len)
+		note_read(sk, len, sizeof(data));
+	return 0;
+}
+
+static const struct proto_ops tcp_ops = {
+	.poll = tcp_poll,
+	.sendmsg = tcp_sendmsg,
+	.read_sock = tcp_read_sock,
+};
+
+/*
+ * Opening and closing
+ */
+
+/* Takes over @fd, which is the result of socket() or accept(). */
+static int adopt(int fd, int family, struct socket **sock)
+{
+	struct tcp_socket *new;
+
+	if (fd < 0)
+		return -errno;
+	new = kzalloc(sizeof(*new), GFP_KERNEL_ACCOUNT);
+	if (!new) {
+		close(fd);
+		return -ENOMEM;
+	}
+	new->socket = (struct socket){ .sk = &new->sk, .ops = &tcp_ops };
+	new->sk.source = (struct event_source){ .fd = fd, .fn = on_event };
+	new->sk.sk_family = family;
+	new->sk.sk_state = TCP_CLOSE;
+	new->sk.sk_socket = &new->socket;
+	list_add(&new->sk.node, &sockets);
+	*sock = &new->socket;
+	return 0;
+}
+
+int sock_create_kern(struct net *net, int family, int type, int protocol, struct socket **sock)
+{
+	return adopt(socket(family, type | SOCKET_FLAGS, protocol), family, sock);
+}
+
+void sock_release(struct socket *sock)
+{
+	order_acquire(&sock->sk->lock);
+	list_del(&sock->sk->node);
+	event_close(&sock->sk->source);
+	kfree(container_of(sock, struct tcp_socket, socket));
+}
+
+int kernel_bind(struct socket *sock, void *address, int len)
+{
+	return syscall_result(bind(fd_of(sock), address, len));
+}
+
+int kernel_listen(struct socket *sock, int backlog)
+{
+	return syscall_result(listen(fd_of(sock), backlog)) ?: watch(sock->sk, TCP_LISTEN);
+}
+
+int kernel_connect(struct socket *sock, void *address, int len, int flags)
+{
+	int err = is_cut ? -EHOSTUNREACH : syscall_result(connect(fd_of(sock), address, len));
+
+	return err && err != -EINPROGRESS ? err : watch(sock->sk, TCP_SYN_SENT);
+}
+
+int kernel_accept(struct socket *listener, struct socket **sock, int flags)
+{
+	struct sock *from = listener->sk, *sk;
+	int err = adopt(accept4(fd_of(listener), NULL, NULL, SOCKET_FLAGS), from->sk_family, sock);
+
+	if (err)
+		return note_read(from, err, 0);
+	sk = (*sock)->sk;
+	sk->sk_bound_dev_if = from->sk_bound_dev_if;
+	sk->sk_user_data = from->sk_user_data;
+	sk->sk_data_ready = from->sk_data_ready;
+	sk->sk_state_change = from->sk_state_change;
+	sk->sk_write_space = from->sk_write_space;
+	sk->has_input = true;
+	err = watch(sk, TCP_ESTABLISHED);
+	if (err)
+		sock_release(*sock);
+	return err;
+}
+
+/* Connecting to AF_UNSPEC resets a connection, and makes a listener stop listening. */
+void tcp_abort(struct sock *sk, int err)
+{
+	struct sockaddr nowhere = { .sa_family = AF_UNSPEC };
+
+	sk->sk_err = err;
+	sk->sk_state = TCP_CLOSE;
+	sk->has_ended = true;
+	sk->has_input = true;
+	if (connect(sk->source.fd, &nowhere, sizeof(nowhere)))
+		shutdown(sk->source.fd, SHUT_RDWR);
+}
+
+/*
+ * Addresses and options
+ */
+
+int kernel_getsockname(struct socket *sock, struct sockaddr *address)
+{
+	socklen_t len = sizeof(struct sockaddr_storage);
+
+	return getsockname(fd_of(sock), address, &len) ? -errno : (int)len;
+}
+
+int kernel_getpeername(struct socket *sock, struct sockaddr *address)
+{
+	socklen_t len = sizeof(struct sockaddr_storage);
+
+	return getpeername(fd_of(sock), address, &len) ? -errno : (int)len;
+}
+
+int sock_set_int(struct sock *sk, int level, int option, int value)
+{
+	return syscall_result(setsockopt(sk->source.fd, level, option, &value, sizeof(value)));
+}
+
+int sock_bindtoindex(struct sock *sk, int ifindex, bool lock)
+{
+	sk->sk_bound_dev_if = ifindex;
+	return sock_set_int(sk, SOL_SOCKET, SO_BINDTOIFINDEX, ifindex);
+}
+
+void sock_no_linger(struct sock *sk)
+{
+	struct linger none = { .l_onoff = 1 };
+
+	setsockopt(sk->source.fd, SOL_SOCKET, SO_LINGER, &none, sizeof(none));
+}
