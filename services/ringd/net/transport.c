@@ -189,6 +189,14 @@ static size_t get_header(const u8 *buf, size_t len, struct header *h)
 	return h->session ? size : 0;
 }
 
+/* "dmring-host cut" disconnects a host of a development cluster by creating a file. */
+static bool is_cut_off(void)
+{
+	const char *flag = getenv("RINGD_CUT_FILE");
+
+	return flag && !access(flag, F_OK);
+}
+
 /*
  * Sending
  */
@@ -222,7 +230,7 @@ static void send_datagram(const struct transport *t, const struct header *h, con
 	if (len)
 		memcpy(buf + HEADER_SIZE, data, len);
 	total = key_encrypt(keyring_own(t->keys), buf, HEADER_SIZE + len, sizeof(buf));
-	if (total > 0)
+	if (total > 0 && !is_cut_off())
 		sendto(t->fd, buf, total, 0, &to->any, to->len);
 }
 
@@ -448,7 +456,9 @@ static ssize_t receive(int fd, u8 *buf, size_t size, struct addr *from)
 
 	from->len = sizeof(from->v6);
 	len = recvfrom(fd, buf, size, 0, &from->any, &from->len);
-	return len >= 0 ? len : errno == EAGAIN ? -EAGAIN : 0;
+	if (len < 0)
+		return errno == EAGAIN ? -EAGAIN : 0;
+	return is_cut_off() ? 0 : len;
 }
 
 int transport_receive(struct transport *t, void *data)
