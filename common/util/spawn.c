@@ -42,7 +42,7 @@ char *spawn_find_program(char *name, char path[PATH_MAX])
 {
 	static const char *const dirs[] = {
 		"sbin/", "bin/", "ctl/", "services/functions/", "services/ringapp/",
-		"services/tables/cli/", NULL
+		"services/ringd/", "services/tables/cli/", NULL
 	};
 	char self[PATH_MAX] = "", *base;
 	const char *const *dir;
