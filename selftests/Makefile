@@ -40,6 +40,9 @@ programs: for-guests
 test-programs:
 	for dir in $(PROGRAM_DIRS); do $(MAKE) $(J) -C $$dir; done
 
+daemon-address daemon-thread: daemon-%:
+	$(MAKE) $(J) -C ../host SANITIZE=$*
+
 check:
 	$(call prepare,check)
 	selftests/run-all --tier quick
@@ -222,6 +225,6 @@ help:
 	T
 
 .PHONY: for-guests for-demo programs test-programs kmod-debug check check-all check-rest check-kernels check-compat check-install \
-	check-fresh kmod-kcsan check-kcsan check-arm64 \
+	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-web bench-redis bench-tables clean help

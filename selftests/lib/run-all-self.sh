@@ -7,7 +7,7 @@
 #   canned output + exit status --> run-all --> its last line, its exit status
 
 set -u
-unset KEEP JOBS KERNEL
+unset KEEP JOBS KERNEL PLATFORM
 . "$(dirname "$0")/ktap.sh"
 cd "$root" || exit
 export SUITES=$tmp/table
@@ -26,14 +26,14 @@ counts() {
 	read -r passed failed skipped <<<"$3"
 	printf %s "${4:+$4|}" | tr '|' '\n' >"$tmp/canned"
 	write_suite "cat $tmp/canned; exit $2"
-	echo "canned | quick | $kind | | $tmp/suite" >"$SUITES"
+	echo "canned | quick $kind 1 | | | $tmp/suite" >"$SUITES"
 	spawn out selftests/run-all
 	exits $((failed > 0)) out
 	equal 'the sum' "$passed passed, $failed failed, $skipped skipped" "$(result out)"
 	verdict "$1"
 }
 
-plan 32
+plan 38
 
 cut_off='ok 1 long in 9 s # SKIP cut off after 9 s: the time is up'
 counts 'all tests pass' 0 '2 0 0' 'KTAP version 1|1..2|ok 1 one|ok 2 two'
@@ -68,7 +68,7 @@ verdict 'in-turn skips a suite that would miss the deadline'
 ends_all() {
 	rm -f "$tmp/pid"
 	write_suite "sleep 1000 & echo \$! >$tmp/pid; wait"
-	echo "long | quick | $kind | | $tmp/suite" >"$SUITES"
+	echo "long | quick $kind 1 | | | $tmp/suite" >"$SUITES"
 	spawn out selftests/run-all
 	must until_true 30 [ -s "$tmp/pid" ]
 	kill_member TERM out
@@ -94,27 +94,27 @@ for i in $(seq 100); do
 done
 echo "not ok 1 $1"'
 cat >"$SUITES" <<T
-first | quick | host | | $tmp/suite first last
-beside | quick | side | | $tmp/suite side side
-last | quick | host | | $tmp/suite last last
+first | quick host 1 | | | $tmp/suite first last
+beside | quick side 1 | | | $tmp/suite side side
+last | quick host 1 | | | $tmp/suite last last
 T
 JOBS=1 succeeds selftests/run-all
 verdict 'after the side suites, their lane runs the last suite in parallel with the first'
 
-for kind in 'host | --cpus 1' 'side |'; do
+for kind in 'quick host 1 | | --cpus 1' 'quick side 1 | |'; do
 	rm -f "$tmp"/suite.*
-	printf '%s | quick | %s | %s\n' left "$kind" "$tmp/suite left right" right "$kind" "$tmp/suite right left" >"$SUITES"
+	printf '%s | %s | %s\n' left "$kind" "$tmp/suite left right" right "$kind" "$tmp/suite right left" >"$SUITES"
 	OMP_NUM_THREADS=2 succeeds selftests/run-all
 	verdict "with two CPUs, two suites run at a time: $kind"
 done
 
-echo "lazy | quick | guest | | $tmp/suite" >"$SUITES"
+echo "lazy | quick guest 1 | | | $tmp/suite | soon" >"$SUITES"
 KERNEL=debug refused 2 'lazy has no duration' selftests/run-all
 verdict 'a missing duration for the debug kernel is an error'
 
 write_suite "echo \$1 >>$tmp/ran; echo 1..1; echo ok 1 \$1"
 for i in 1 2 3 4 5; do
-	echo "n$i | quick | host | | | 1 $tmp/suite n$i"
+	echo "n$i | quick host 1 | | | | 1 $tmp/suite n$i"
 done >"$SUITES"
 for i in 1 2 3; do
 	KERNEL=debug SHARE=$i/3 succeeds selftests/run-all
@@ -123,7 +123,7 @@ done
 equal 'suites of all shares' 'n1 n2 n3 n4 n5' "$(sort "$tmp/ran" | xargs)"
 verdict 'on the debug kernel, each suite is in exactly one share'
 
-printf '%s | %s | host | | %s\n' a quick "$tmp/suite a" b full "$tmp/suite b" >"$SUITES"
+printf '%s | %s host 1 | | | %s\n' a quick "$tmp/suite a" b full "$tmp/suite b" >"$SUITES"
 : >"$tmp/ran"
 for tier in quick full ''; do
 	JOBS=1 succeeds selftests/run-all ${tier:+--tier "$tier"}
@@ -135,7 +135,51 @@ verdict 'each suite is in exactly one tier'
 SHARE=3 refused 2 'SHARE is K/N' selftests/run-all
 verdict 'an invalid SHARE is an error'
 
-echo "typo | quik | host | | $tmp/suite" >"$SUITES"
+echo "typo | quik host 1 | | | $tmp/suite" >"$SUITES"
 refused 2 'typo has the tier "quik"' selftests/run-all --tier full
 verdict 'a misspelt tier is an error'
+
+for columns in 'quick host |' '| quick'; do
+	echo "vague | $columns | | $tmp/suite" >"$SUITES"
+	refused 2 'vague has no duration' selftests/run-all
+done
+verdict 'a missing duration is an error'
+
+printf '%s | full host %s | | | %s\n' a 1 "$tmp/suite a" b 5000 "$tmp/suite b" c 1 "$tmp/suite c" >"$SUITES"
+: >"$tmp/ran"
+for i in 0 2; do
+	ROTATE=$i UNTIL=$(($(date +%s) + 4000)) JOBS=1 refused 0 '^2 passed, 0 failed, 1 skipped$' selftests/run-all
+done
+equal 'suites of both runs' acca "$(tr -d '\n' <"$tmp/ran")"
+verdict 'with a deadline the order rotates, and a suite that would miss it does not start'
+
+write_suite "trap 'echo not ok 2 terminated; exit 1' TERM; echo 1..3; echo ok 1 one; sleep 1000 & wait"
+echo "long | full host 0 | | | $tmp/suite" >"$SUITES"
+UNTIL=$(($(date +%s) + 10)) refused 0 '^1 passed, 0 failed, 1 skipped$' selftests/run-all
+verdict 'a suite that still runs at the deadline is cut off, and counts as skipped'
+
+# Prints the suites of a run. The deadline has passed, so none starts.
+selected() { UNTIL=1 ROTATE=0 selftests/run-all "$@" | sed -n 's/^ok [0-9]* \([^:]*\):.*/\1/p' | xargs; }
+cat >"$SUITES" <<T
+both | full host 1 | quick 1 asan | | true
+daemon | | full 1 tsan | | true
+neither | quick side 1 | | | true
+T
+equal quick 'neither both@host' "$(selected --tier quick)"
+equal full 'both both@asan daemon@host daemon@tsan' "$(selected --tier full)"
+equal module both "$(PLATFORM=module selected)"
+equal host 'both@host daemon@host' "$(PLATFORM=host selected)"
+equal asan both@asan "$(PLATFORM=asan selected)"
+equal 'asan, by name' daemon@asan "$(PLATFORM=asan selected daemon)"
+PLATFORM=kernel refused 2 'PLATFORM is' selftests/run-all
+verdict 'tier and PLATFORM select the platforms of a suite'
+
+echo 'native | | quick 1 | | printenv DMRING_HOST' >"$SUITES"
+refused 1 '# @dmring$' selftests/run-all
+verdict 'a suite on dmring-host runs through selftests/native/run'
+
+write_suite 'echo "unshare: Operation not permitted" >&2; exit 1'
+mv "$tmp/suite" "$tmp/unshare"
+PATH=$tmp:$PATH refused 1 'not ok 1 .* need user namespaces' selftests/run-all
+verdict 'without user namespaces, a suite on dmring-host fails and says why'
 finish
