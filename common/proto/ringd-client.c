@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/netlink/host.h"
 #include "common/util/log.h"
 #include "common/util/files.h"
 #include "json-parse.h"
@@ -52,8 +52,9 @@ static int connect_either(int fd, struct sockaddr_un *at, char **why)
 	if (!connect(fd, (void *)at, sizeof(*at)))
 		return 0;
 	if (ringd_is_missing(-errno))
-		return fail(why, -errno, "ringd is not running on this host (%s); run \"%s\"",
-			    at->sun_path, "systemctl start ringd");
+		return fail(why, -errno, "ringd is not running on this host (%s); %s", at->sun_path,
+			    host_is_private() ? "start it, and set DMRING_RUN_DIR" :
+						"run \"systemctl start ringd\"");
 	return fail(why, -errno, "cannot connect to ringd at %s: %s", at->sun_path,
 		    strerror(errno));
 }
@@ -89,13 +90,6 @@ static int connect_socket(int ms, char **why)
 	return error ?: fd;
 }
 
-__u64 ringd_netns(void)
-{
-	struct stat st;
-
-	return stat("/proc/self/ns/net", &st) ? 0 : st.st_ino;
-}
-
 static int send_request(int fd, const char *what, const char *ring, __u32 node)
 {
 	struct json_object *request = json_object_new_object();
@@ -105,7 +99,7 @@ static int send_request(int fd, const char *what, const char *ring, __u32 node)
 
 	json_object_object_add(request, "do", json_object_new_string(what));
 	json_object_object_add(request, "ring", json_object_new_string(ring));
-	json_object_object_add(request, "netns", json_object_new_int64(ringd_netns()));
+	json_object_object_add(request, "netns", json_object_new_int64(host_id()));
 	if (node)
 		json_object_object_add(request, "node", json_object_new_int64(node));
 	text = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);

@@ -4,11 +4,12 @@
  *
  * The Unix socket is ringd.sock in /run/dmring or $DMRING_RUN_DIR. A connection carries one request
  * and one response, each a JSON object on one line. Times are seconds since 1970. A failure is
- * {"error":"MESSAGE"}. Each request also has "netns", the client's ringd_netns(). ringd rejects
- * requests from another network namespace, where the same name means a different ring.
+ * {"error":"MESSAGE"}. Each request also has "netns", the client's host_id(). ringd rejects requests
+ * for another network namespace or dmring-host, where the same name means a different ring.
  *
- * Only root can connect to root.sock in the same directory, which has the same protocol. Other
- * users may only "show" rings that are not control rings; otherwise the failure has "denied":true.
+ * Only root and ringd's own user can connect to root.sock in the same directory, which has the same
+ * protocol. Other users may only "show" rings that are not control rings; otherwise the failure has
+ * "denied":true.
  * ringd closes a connection without a response if its user has too many.
  *
  *	{"do":"show","ring":NAME}
@@ -40,6 +41,8 @@
  *		Permanently removes a host that is away, so that no quorum counts it. Response: {}.
  *		"drain" and "remove" also apply to the control ring and to the rings that are like
  *		this one. The response has the names of the latter in the list "likes", if any.
+ *	{"do":"failures","ring":""}
+ *		"rings"		an object: for each ring that ringd has failed to create, the cause
  *	{"do":"reload","ring":""}
  *		Reloads the configuration file. The response, {}, follows the reload. If the reload
  *		had errors, "error" has the text that was logged.
@@ -60,9 +63,6 @@ struct json_object;
 #define RINGD_SOCKET		"ringd.sock"
 #define RINGD_ROOT_SOCKET	"root.sock"
 #define RINGD_TIMEOUT_MS	5000
-
-/* The inode number of this process's network namespace */
-__u64 ringd_netns(void);
 
 /*
  * Sends the request @what about @ring and, unless it is 0, the host @node. Returns 0 and sets

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/netlink/host.h"
 #include "common/proto/json-parse.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
@@ -23,7 +24,7 @@
 	"cannot remove host %u: the ring has a quorum; delete its \"peer\" line, and reload"
 #define CONTROL_HIDDEN	"permission denied: only root may see the hosts of control ring \"%s\""
 #define OTHER_NETNS \
-	"ringd runs in a different network namespace; set DMRING_RUN_DIR to select another ringd"
+	"ringd runs in a different network namespace, or with another DMRING_HOST; set DMRING_RUN_DIR to select another ringd"
 
 __printf(1, 2) static struct json_object *error_response(const char *fmt, ...)
 {
@@ -215,6 +216,22 @@ static struct json_object *remove_host(struct managed_ring *mr, u32 node)
 	return json_object_new_object();
 }
 
+/*
+ * failures
+ */
+
+static struct json_object *list_failures(const struct registry *reg)
+{
+	struct json_object *response = json_object_new_object(), *rings = json_object_new_object();
+	const struct registry_entry *e;
+
+	for (e = reg->first; e; e = e->next)
+		if (e->wanted && !e->managed && e->error[0])
+			json_object_object_add(rings, e->name, json_object_new_string(e->error));
+	json_object_object_add(response, "rings", rings);
+	return response;
+}
+
 static const struct command {
 	const char *name;
 	bool changes;
@@ -224,6 +241,7 @@ static const struct command {
 	{ "drain", true, drain },
 	{ "remove", true, remove_host },
 	{ "reload", true, NULL },
+	{ "failures", true, NULL },	/* changes nothing, but the causes name files */
 	{ }
 };
 
@@ -282,12 +300,12 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 		return error_response("invalid request: unknown command, or no ring name");
 	if (node < 0 || node > UINT32_MAX)
 		return error_response("invalid request: the node ID is out of range");
-	if (netns && (__u64)json_object_get_int64(netns) != ringd_netns())
+	if (netns && (__u64)json_object_get_int64(netns) != host_id())
 		return error_response(OTHER_NETNS);
 	if (cmd->changes && !trusted)
 		return denied(error_response("permission denied: \"%s\" requires root", what));
 	if (!cmd->run)
-		return NULL;
+		return strcmp(what, "reload") ? list_failures(reg) : NULL;
 	e = registry_find(reg, ring);
 	if (!e || !e->managed)
 		return error_response("ring \"%s\" is not managed by ringd on this host", ring);

@@ -6,8 +6,11 @@
 #include <linux/dmring_netlink.h>
 
 #include "common/netlink/genl.h"
+#include "common/netlink/host.h"
 #include "common/netlink/ring-list.h"
 #include "common/proto/ringd-client.h"
+#include "common/util/log.h"
+#include "net/prober.h"
 #include "registry.h"
 
 #define RING(name)	DMRING_A_RING_##name
@@ -21,6 +24,22 @@ static void inherit(void *buf, const struct conf_ring *conf, __u16 type)
 		mnl_attr_put(buf, type, mnl_attr_get_payload_len(attr), mnl_attr_get_payload(attr));
 }
 
+/*
+ * Reserved ports keep other users from opening links. An ordinary user's dmring-host cannot bind
+ * them. The key must then do that alone, unless the ring has none and is "insecure".
+ */
+static bool has_reserved_ports(void)
+{
+	static int allowed = -1;
+
+	if (allowed < 0) {
+		allowed = !host_socket() || prober_may_bind_reserved();
+		if (!allowed)
+			log_info("control rings do not use \"resvport\": ringd cannot bind ports below 1024");
+	}
+	return allowed;
+}
+
 static struct nlattr *options(const char *name, const struct conf_ring *conf)
 {
 	char buf[NL_REQUEST_SIZE];
@@ -28,8 +47,8 @@ static struct nlattr *options(const char *name, const struct conf_ring *conf)
 
 	inherit(buf, conf, RING(SCOPE));
 	inherit(buf, conf, RING(DEAD_MS));
-	mnl_attr_put_u32((void *)buf, RING(FLAGS),
-			 DMRING_RING_RESVPORT | attr_ring_flags(conf->nest));
+	mnl_attr_put_u32((void *)buf, RING(FLAGS), attr_ring_flags(conf->nest) |
+			 (has_reserved_ports() ? DMRING_RING_RESVPORT : 0));
 	mnl_attr_put_u8((void *)buf, RING(ORDER), DMRING_ORDER_SAFE);
 	mnl_attr_put_u32((void *)buf, RING(MODE), 0600);
 	mnl_attr_put_u64((void *)buf, RING(LOG_SIZE), LOG_SIZE);
@@ -61,6 +80,8 @@ void functions_ring_derive(struct conf_ring *control, const char *name,
 	*control = *conf;
 	control->name = name;
 	control->nest = options(name, conf);
+	if (conf->key && !has_reserved_ports())
+		control->auth = CONF_AUTH_REQUIRED;
 	control->continues = false;
 	control->reserved = (struct reservations){ 0 };
 	control->like = conf->name;

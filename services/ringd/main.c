@@ -29,6 +29,7 @@
 #include <json-c/json.h>
 #include <sodium.h>
 
+#include "common/netlink/host.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
 #include "common/util/nanoseconds.h"
@@ -223,12 +224,14 @@ static int set_up(struct ringd *d, const char *conf, const char *dir)
 	}
 	err = state_open(&d->daemon.dir, dir, errbuf);
 	if (err) {
-		log_err("%s", errbuf);
+		log_err("%s%s", errbuf, strcmp(dir, DIR) ? "" : "; choose another with -d");
 		return err;
 	}
 	err = kernel_open(&d->daemon.kernel);
 	if (err) {
 		log_err("%s", kernel_error(&d->daemon.kernel, err));
+		if (host_socket() && (err == -ENOENT || err == -EPIPE))
+			exit(EXIT_HOST_ENDED);
 		return err;
 	}
 	d->daemon.loop = loop_open();
@@ -298,6 +301,7 @@ int main(int argc, char **argv)
 	}
 	if (mode == 'r')
 		return request_reload(dir);
+	host_resolve_path();
 	raise_priority();
 	d.agents = (struct agents){ .conf = conf, .dir = dir };
 	d.rings_only = mode == 'R';

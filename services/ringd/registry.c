@@ -147,12 +147,14 @@ static bool create(struct registry *reg, struct registry_entry *e, const struct 
 {
 	char errbuf[ERRMSG_SIZE] = "";
 
+	e->error[0] = '\0';
 	if (!conf_is_network(conf))
 		return !provision_ring(&reg->provision, conf);
 	if (manage(reg, e, conf, errbuf))
 		return true;
 	if (errbuf[0])
 		log_ring(conf->name, "%s", errbuf);
+	strcpy(e->error, errbuf);
 	return false;
 }
 

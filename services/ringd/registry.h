@@ -18,6 +18,7 @@
  * @managed: its membership state; NULL for a local ring, or until the ring is created
  * @retry_at: when to retry after a failure (ns)
  * @backoff: the current back-off delay (ns)
+ * @error: why the last attempt to create the ring has failed, or ""
  */
 struct registry_entry {
 	struct registry_entry *next;
@@ -28,6 +29,7 @@ struct registry_entry {
 	struct managed_ring *managed;
 	u64 retry_at;
 	u64 backoff;
+	char error[ERRMSG_SIZE];
 };
 
 /**
@@ -116,7 +118,7 @@ int agents_main(struct agents *all, const sigset_t *signals);
 int config_file_read(const char *path, const char *state_dir, struct conf *f);
 
 /*
- * functions-ring.c: The root-only control ring of a ring with functions; see also ring/share.c
+ * functions-ring.c: The private control ring of a ring with functions; see also ring/share.c
  */
 
 /*

@@ -64,6 +64,17 @@ static int bind_reserved(int fd, const struct addr *to)
 	return -errno;
 }
 
+bool prober_may_bind_reserved(void)
+{
+	const struct addr to = { .len = sizeof(struct sockaddr_in), .any.sa_family = AF_INET };
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	bool denied = fd >= 0 && bind_reserved(fd, &to) == -EACCES;
+
+	if (fd >= 0)
+		close(fd);
+	return !denied;
+}
+
 static int watch(const struct prober *p, const struct probe_socket *s, int op, u32 events)
 {
 	struct epoll_event event = { .events = events, .data.u32 = s->node };

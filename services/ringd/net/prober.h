@@ -51,6 +51,9 @@ struct prober {
 	struct probe_socket of[DMRING_HOSTS_MAX];
 };
 
+/* May this process use ports below 1024? */
+bool prober_may_bind_reserved(void);
+
 /* Returns 0 or a negative errno. Call prober_close() after a failure, too. */
 int prober_open(struct prober *p);
 void prober_close(struct prober *p);

@@ -49,15 +49,17 @@ struct tunnel_host {
 	__u8 public[KEY_SIZE];
 };
 
+#define OR_INSECURE	", or add \"insecure\" on all hosts to authenticate without encryption"
+
 /* Explanations for errors whose strerror() text is not enough */
 static const struct hint {
 	int error;
 	const char *text;
 } hints[] = {
-	{ -EPERM, "ringd needs CAP_NET_ADMIN in this network namespace" },
+	{ -EPERM, "ringd needs CAP_NET_ADMIN in this network namespace; grant it" OR_INSECURE },
 	{ -ENODEV, "the device was deleted" },
-	{ -ENOENT, "WireGuard is not available; run \"modprobe wireguard\"" },
-	{ -EOPNOTSUPP, "WireGuard is not available; run \"modprobe wireguard\"" },
+	{ -ENOENT, "WireGuard is not available; run \"modprobe wireguard\"" OR_INSECURE },
+	{ -EOPNOTSUPP, "WireGuard is not available; run \"modprobe wireguard\"" OR_INSECURE },
 	{ -EAFNOSUPPORT, "the tunnel needs IPv6; was the kernel booted with ipv6.disable=1?" },
 	{ -EACCES, "the tunnel needs IPv6; check the disable_ipv6 sysctl of the device" },
 	{ }
