@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/netlink/host.h"
 #include "common/util/log.h"
 #include "ringctl.h"
 
@@ -36,6 +37,10 @@ int netns_enter(const char *name)
 		log_err("\"%s\" is not a valid name for a network namespace", name);
 		return STATUS_USAGE;
 	}
+	/* Only an abstract name leads to another daemon in each namespace. */
+	if (host_socket() && *host_socket() != '@')
+		return log_err("cannot use --netns: DMRING_HOST selects %s in every network namespace; change or unset it",
+			       host_socket());
 	err = enter(path);
 	switch (err) {
 	case 0:

@@ -95,6 +95,8 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 	field_set_text(s.ring, "state", field_text(shown, "state"));
 	if (*field_text(shown, "like"))
 		field_set_text(s.ring, "like", field_text(shown, "like"));
+	if (field_flag(shown, "insecure"))
+		json_object_object_add(s.ring, "insecure", json_object_new_boolean(true));
 	field_set_number(s.ring, "node", field_number(shown, "node"));
 	field_set_number(s.ring, "members", field_number(shown, "members"));
 	field_set_number(s.ring, "view", field_number(shown, "view"));

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/netlink/host.h"
 #include "health.h"
 
 #define DELETED		" (deleted)"	/* see proc(5) */
@@ -37,7 +38,8 @@ static bool read_line(const char *path, const char *prefix, char to[LINE_SIZE])
 static const char *outdated_program(const char *pid)
 {
 	static const char *const programs[] = {
-		"ringd", "ringd-agent", "ringd-guard", "ringapp", "ringctl", "ringctl-table", NULL
+		"ringd", "ringd-agent", "ringd-guard", "ringapp", "ringctl", "ringctl-table",
+		"dmring-host", NULL
 	};
 	char path[PATH_MAX], exe[PATH_MAX] = "", *name;
 	const char *const *p;
@@ -80,7 +82,8 @@ static void check_process(struct json_object *report, const char *pid)
 	if (unit && !strcmp(unit, FUNCTIONS_UNIT))
 		strcpy(hint, RESTART_FUNCTIONS);
 	else if (unit)
-		snprintf(hint, sizeof(hint), "run \"systemctl restart %s\"", unit);
+		snprintf(hint, sizeof(hint), "%srun \"systemctl restart %s\"",
+			 strcmp(program, "dmring-host") ? "" : "drain this host, then ", unit);
 	if (!report_has_problem(report, s.kind, s.name))
 		report_problem(report, &s, DEGRADED, hint, "%s%s runs an outdated %s",
 			       unit ? "" : "process ", s.name, program);
@@ -112,7 +115,8 @@ void check_binaries(struct json_object *report)
 			check_process(report, entry->d_name);
 	if (proc)
 		closedir(proc);
-	if (!proc || geteuid())
+	if (!proc || (geteuid() && !host_is_private()))
 		report_unchecked(report, "programs of other users");
-	check_module(report);
+	if (!host_socket())
+		check_module(report);
 }

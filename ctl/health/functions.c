@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* "ringctl health": agents, functions and alerts. ringctl-run reads their table. */
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "common/netlink/host.h"
 #include "common/proto/json-parse.h"
 #include "common/util/spawn.h"
 #include "health.h"
@@ -35,7 +35,7 @@ void check_functions(struct json_object *report)
 
 	report_for_each(ring, report, "rings") {
 		control = report_find_ring(report, control_name(field_text(ring, "name"), name));
-		if (control && geteuid())
+		if (control && !host_is_admin())
 			report_unchecked(report, "functions");
 		else if (field(control, "hosts", json_type_array) &&
 			 report_health(control) != UNAVAILABLE)

@@ -8,6 +8,7 @@
 #include "common/cli/args.h"
 #include "common/conf/config.h"
 #include "common/netlink/format.h"
+#include "common/netlink/host.h"
 #include "common/util/stdout.h"
 #include "health.h"
 
@@ -19,12 +20,13 @@ static bool keep_error(const char *line)
 	return false;
 }
 
-/* The rings of another namespace, or of a ringd with its own directory, have another file. */
+/* Another namespace, a ringd with its own directory and a private host have another file. */
 static void read_conf(struct json_object *report, struct conf *conf)
 {
 	const struct subject s = { .kind = "file", .name = CONF_DEFAULT };
 
-	if (cli_flags.netns || getenv("DMRING_RUN_DIR") || access(CONF_DEFAULT, F_OK))
+	if (cli_flags.netns || getenv("DMRING_RUN_DIR") || access(CONF_DEFAULT, F_OK) ||
+	    host_is_private())
 		return;
 	if (access(CONF_DEFAULT, R_OK)) {
 		report_unchecked(report, CONF_DEFAULT);
@@ -41,6 +43,9 @@ static struct json_object *examine(const char *only)
 	struct json_object *report = report_new();
 	struct conf conf = { 0 };
 
+	field_set_text(report, "platform", host_socket() ? "dmring-host" : "module");
+	if (host_socket())
+		report_set_text(report, "socket", host_socket());
 	log_set_hook(keep_error);
 	read_conf(report, &conf);
 	check_rings(report, &conf, only);

@@ -91,6 +91,8 @@ static void print_ring(struct json_object *ring)
 	if (*field_text(ring, "quorum"))
 		printf(", view %llu, quorum %s", field_number(ring, "view"),
 		       field_text(ring, "quorum"));
+	if (field_flag(ring, "insecure"))
+		fputs(", not encrypted", stdout);
 	putchar('\n');
 	if (length(ring, "hosts"))
 		print_hosts(ring);
@@ -117,6 +119,10 @@ void print_text(struct json_object *report)
 
 	printf("%s: %zu ring%s, %zu problem%s\n", summaries[report_health(report)], rings,
 	       plural(rings), problems, plural(problems));
+	if (*field_text(report, "socket"))
+		printf("platform: dmring-host at %s\n", field_text(report, "socket"));
+	else
+		puts("platform: kernel module");
 	report_for_each(item, report, "rings")
 		print_ring(item);
 	report_for_each(item, report, "problems")

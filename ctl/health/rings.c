@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* "ringctl health": rings, hosts, links and managed programs */
+#include <stdlib.h>
 #include <string.h>
 #include <linux/netlink.h>
 
 #include "common/conf/config.h"
 #include "common/netlink/genl.h"
+#include "common/netlink/host.h"
 #include "common/proto/functions.h"
 #include "common/proto/ringd-client.h"
 #include "health.h"
@@ -41,6 +43,40 @@ static void check_configured(struct json_object *report, const struct conf_ring 
 		check_exists(report, control_name(ring->name, control), SEE_RINGD);
 }
 
+/* ringd tells only its own user and root, and older versions tell nobody. */
+static void check_failures(struct json_object *report, const char *only)
+{
+	struct json_object *response, *rings;
+	char *why;
+
+	if (ringd_request("failures", "", 0, &response, &why)) {
+		free(why);
+		return;
+	}
+	rings = field(response, "rings", json_type_object);
+	if (rings) {
+		json_object_object_foreach(rings, name, cause)
+			if (is_selected(name, only))
+				check_exists(report, name, json_object_get_string(cause) ?: "");
+	}
+	json_object_put(response);
+}
+
+static void report_no_host(struct json_object *report)
+{
+	const struct subject module = { .kind = "module", .name = "dmring" };
+	const struct subject daemon = { .kind = "program", .name = "dmring-host" };
+
+	if (host_socket())
+		report_problem(report, &daemon, UNAVAILABLE,
+			       "start it, or unset DMRING_HOST to use the kernel module",
+			       "cannot read the rings from dmring-host");
+	else
+		report_problem(report, &module, UNAVAILABLE,
+			       "run \"modprobe dmring\", or set DMRING_HOST to use dmring-host",
+			       "cannot read the rings from the kernel");
+}
+
 /* Base rings come first, so that the problems of the other rings can be compared with theirs. */
 static void check_all(struct json_object *report, struct json_object *list, const char *only)
 {
@@ -61,18 +97,17 @@ static void check_all(struct json_object *report, struct json_object *list, cons
 
 void check_rings(struct json_object *report, const struct conf *conf, const char *only)
 {
-	const struct subject module = { .kind = "module", .name = "dmring" };
 	struct out out = { .fields = fields_ring };
 	const struct conf_ring *ring;
 	char buf[NL_REQUEST_SIZE];
 
 	request_get(buf, DMRING_CMD_RING_GET, 0, DMRING_A_RING, NULL);
 	if (nl_dump((void *)buf, out_add, out_restart, &out))
-		report_problem(report, &module, UNAVAILABLE, "run \"modprobe dmring\"",
-			       "cannot read the rings from the kernel");
+		report_no_host(report);
 	else
 		check_all(report, out.list, only);
 	json_object_put(out.list);
+	check_failures(report, only);
 	for (ring = conf->first; ring; ring = ring->next)
 		if (ring->nest && is_selected(ring->name, only))
 			check_configured(report, ring);
