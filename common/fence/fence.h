@@ -28,6 +28,9 @@ bool fence_set_deadline(timer_t timer, __u64 ns);
 /* Exiting needs CPU time. The program must not be able to starve the guard or init of it. */
 bool fence_set_realtime(void);
 
+/* Lets an ordinary user call the next two functions. The caller keeps its user and group IDs. */
+bool fence_enter_user_namespace(void);
+
 /* The caller's later children run in a new PID namespace. Its init first calls @prepare, if any. */
 bool fence_start_init(void (*prepare)(void));
 

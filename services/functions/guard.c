@@ -70,7 +70,9 @@ static void set_limits(const char *files, const char *cgroup)
 
 	if (*cgroup)
 		write_zero(cgroup);
-	write_zero("/proc/self/oom_score_adj");
+	/* Only root's agent is protected from the OOM killer. */
+	if (!geteuid())
+		write_zero("/proc/self/oom_score_adj");
 	getrlimit(RLIMIT_NOFILE, &limit);
 	limit.rlim_cur = *files ? strtoul(files, NULL, 10) : SPAWN_NOFILE;
 	if (*files)
@@ -79,17 +81,31 @@ static void set_limits(const char *files, const char *cgroup)
 		fail("cannot set the open-file limit to %llu: %m", (__u64)limit.rlim_cur);
 }
 
-static void set_user(const char *user)
+/* The default is the agent's user, who needs no account. */
+static const struct passwd *find_user(const char *user)
 {
-	const struct passwd *pw = getpwnam(*user ? user : "root");
-	char *end, **env = environ;
+	static const struct passwd unnamed = { .pw_name = "", .pw_dir = "/" };
+	const struct passwd *pw;
+	char *end;
 	uid_t id = strtoul(user, &end, 10);
 
-	pw = pw ?: *end ? NULL : getpwuid(id);
+	if (!*user)
+		return getpwuid(geteuid()) ?: &unnamed;
+	pw = getpwnam(user);
+	return pw ?: *end ? NULL : getpwuid(id);
+}
+
+static void set_user(const char *user)
+{
+	const struct passwd *pw = find_user(user);
+	char **env = environ;
+
 	if (!pw)
 		fail("no such user: %s", user);
-	if (*user && (initgroups(pw->pw_name, pw->pw_gid) || setgid(pw->pw_gid) ||
-		      setuid(pw->pw_uid)))
+	if (*user && geteuid() && pw->pw_uid != geteuid())
+		fail("cannot switch to user %s: ringd does not run as root", user);
+	if (*user && !geteuid() &&
+	    (initgroups(pw->pw_name, pw->pw_gid) || setgid(pw->pw_gid) || setuid(pw->pw_uid)))
 		fail("cannot switch to user %s: %m", user);
 	if (clearenv() || setenv("HOME", pw->pw_dir, 1) || setenv("USER", pw->pw_name, 1))
 		fail("cannot set the environment: %m");
@@ -235,6 +251,8 @@ int main(int argc, char **argv)
 	if (fenced)
 		set_realtime();
 	holder = address ? start_holder(address, timer) : 0;
+	if (geteuid() && !fence_enter_user_namespace())
+		fail("cannot create a user namespace: %m; allow that, or run ringd as root");
 	if (!fence_start_init(fenced ? set_realtime : NULL))
 		fail("cannot create a PID namespace: %m");
 	manager = fork();

@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <stdio.h>
 
+#include "common/netlink/host.h"
 #include "common/util/linger.h"
 #include "common/util/log.h"
 #include "common/util/spawn.h"
@@ -221,5 +222,7 @@ int main(int argc, char **argv)
 	}
 	if (is_flag(argv[1], "-V", "--version"))
 		return printf("ringapp %s\n", dmring_version()) < 0 || fflush(stdout);
+	host_resolve_path();
+	ringapp_opts.is_admin = host_is_admin();
 	return ringapp_opts_parse(argc - 1, argv + 1) ?: privsep_clean_descriptors() ?: run();
 }

@@ -83,6 +83,8 @@ char **command_env(const struct launch *l)
 
 	add(to, GUARD_ENV "PATH=%s", getenv("PATH") ?: PATH_DEFAULT);
 	add(to, GUARD_ENV "LANG=%s", getenv("LANG") ?: "C.UTF-8");
+	if (getenv("DMRING_HOST"))
+		add(to, GUARD_ENV "DMRING_HOST=%s", getenv("DMRING_HOST"));
 	add(to, GUARD_ENV "DMRING_FUNCTION=%s", l->function);
 	add(to, GUARD_ENV "DMRING_INSTANCE=%u", l->number);
 	add(to, GUARD_ENV "DMRING_NODE=%u", agent_ctx.holder.node);

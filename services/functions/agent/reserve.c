@@ -6,6 +6,7 @@
  * kernel keeps the reservations while the agent restarts.
  */
 #include <pwd.h>
+#include <unistd.h>
 
 #include "common/netlink/genl.h"
 #include "common/proto/functions.h"
@@ -22,7 +23,7 @@ static struct {
 	int logged_err;
 } names;
 
-/* A user that this host does not know runs nothing here, so the name is kept for root. */
+/* A user that this host does not know runs nothing here, so the agent's user keeps the name. */
 static uid_t find_uid(const char *user)
 {
 	const struct passwd *pw = *user ? getpwnam(user) : NULL;
@@ -30,7 +31,7 @@ static uid_t find_uid(const char *user)
 
 	if (!pw && g_ascii_string_to_unsigned(user, 10, 0, G_MAXUINT32 - 1, &id, NULL))
 		pw = getpwuid(id);
-	return pw ? pw->pw_uid : 0;
+	return pw ? pw->pw_uid : geteuid();
 }
 
 static void want(const char *function, const struct revision *revision)

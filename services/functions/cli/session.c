@@ -28,7 +28,7 @@ int session_error(const struct session *s, int err)
 			       "add \"functions\" to the ring in dmring.conf, and run ringd");
 	if (err == -EACCES)
 		return log_err("permission denied: %s of ring \"%s\"",
-			       "only root can access the functions", s->ring);
+			       "only root and ringd's user can access the functions", s->ring);
 	if (err == -ETIMEDOUT)
 		return log_err("no agent of ring \"%s\" responded: %s; see \"%s %s\" and \"%s\"",
 			       s->ring, member_strerror(err), "ringctl ring show", s->control,

@@ -84,6 +84,9 @@ bool rights_need_no_token(struct peer_user *user, int fd);
 /* Does the ring's mode decide who may use this gateway? */
 bool rights_are_checked(void);
 
+/* Is the local @user root, or the user who runs both dmring-host and this gateway? */
+bool rights_is_admin(const struct peer_user *user);
+
 /*
  * Returns 0 if the client may do that on @ring. Otherwise returns -EACCES or -ENOENT, and a message
  * in *@reason that the caller frees. Call it only for clients that have the token, if they need it.

@@ -42,13 +42,18 @@ bool rights_are_checked(void)
 	return ringapp_opts.check_clients && !ringapp_opts.token;
 }
 
+bool rights_is_admin(const struct peer_user *user)
+{
+	return !user->uid || (ringapp_opts.is_admin && user->uid == ringapp_opts.uid);
+}
+
 /*
- * Returns the ring's mode, shifted so that the lowest digit applies to @user. Root gets all rights,
- * as CAP_NET_ADMIN does in the module. Unknown groups get what group and others share.
+ * Returns the ring's mode, shifted so that the lowest digit applies to @user. An administrator gets
+ * all rights, as in the module. Unknown groups get what group and others share.
  */
 static unsigned int bits_of(const struct peer_user *user, const struct ring_access *ring)
 {
-	if (!user->uid)
+	if (rights_is_admin(user))
 		return READ | WRITE;
 	if (user->uid == ring->owner)
 		return ring->mode >> 6;
@@ -83,7 +88,8 @@ static int check_local(const struct peer_user *user, const char *name, enum perm
 	const struct ring_access *ring = status_access(name);
 
 	/* Without a ring, the metrics and the dashboard still describe the gateway. */
-	if (!ring && (!user->uid || (user->uid == ringapp_opts.uid && need == MAY_INSPECT)))
+	if (!ring && (rights_is_admin(user) ||
+		      (user->uid == ringapp_opts.uid && need == MAY_INSPECT)))
 		return 0;
 	if (!ring)
 		return deny(reason, -ENOENT, "there is no ring \"%s\"", name);

@@ -30,7 +30,7 @@ unsigned int permission_hidden_fields(struct request *req)
 	peer_identify(req->user, request_fd(req), rights_are_checked());
 	if (req->user->kind != PEER_LOCAL)
 		return OUT_OWNER | OUT_ADMIN;
-	if (!req->user->uid)
+	if (rights_is_admin(req->user))
 		return 0;
 	status_refresh();
 	ring = status_access(ringapp_opts.ring);

@@ -24,6 +24,7 @@ struct forward_opt {
 struct ringapp_opts {
 	const char *ring;
 	uid_t uid;		/* the user who started ringapp */
+	bool is_admin;		/* that user is root, or runs dmring-host */
 
 	struct endpoint http;
 	struct endpoint redis;

@@ -8,12 +8,19 @@
  *
  *   dmring/port/HASH OF THE URL/RANDOM/RING		an HTTP gateway
  *   dmring/port/HASH OF THE URL/RANDOM/RING (Redis)
+ *
+ * Rings of the same name on two instances of dmring-host differ. With DMRING_HOST, RANDOM therefore
+ * has the prefix "host-HASH OF DMRING_HOST/".
  */
 #include <sys/un.h>
+
+#include <dmring.h>
 
 #include "common/util/linger.h"
 #include "util/util.h"
 #include "listen.h"
+
+#define HOST	"host-"
 
 static int new_socket(void)
 {
@@ -42,6 +49,21 @@ static bool is_of_this_user(const char *name)
 	return ours;
 }
 
+/* Returns what precedes RANDOM in the claims of this host, for g_free(). */
+static char *host_part(void)
+{
+	const char *host = dmring_host();
+
+	return host ? g_strdup_printf(HOST "%08x/", g_str_hash(host)) : g_strdup("");
+}
+
+static bool is_of_this_host(const char *after_prefix)
+{
+	g_autofree char *host = host_part();
+
+	return *host ? g_str_has_prefix(after_prefix, host) : !g_str_has_prefix(after_prefix, HOST);
+}
+
 /* Returns another ring that claims the port, for g_free(). NULL if none does, or without /proc. */
 static char *other_ring(const char *prefix, const char *ours)
 {
@@ -55,6 +77,8 @@ static char *other_ring(const char *prefix, const char *ours)
 		ring = name ? strrchr(name, '/') + 1 : NULL;
 		if (ring && strcmp(ring, ours) && is_of_this_user(name))
 			return g_strdup(ring);
+		if (ring && !is_of_this_host(name + strlen(prefix)) && is_of_this_user(name))
+			return g_strconcat(ring, " with another DMRING_HOST", NULL);
 	}
 	return NULL;
 }
@@ -75,7 +99,8 @@ static void on_connection(struct ev_loop *loop, struct ev_io *w, int events)
 
 static bool announce(struct ev_io *claim, const char *prefix, const char *ours)
 {
-	g_autofree char *name = g_strdup_printf("%s%016llx/%s", prefix, random_id(), ours);
+	g_autofree char *host = host_part();
+	g_autofree char *name = g_strdup_printf("%s%s%016llx/%s", prefix, host, random_id(), ours);
 	struct sockaddr_un at;
 	socklen_t len = set_name(&at, name);
 

@@ -7,11 +7,7 @@
  * deadline passes, and the command dies with the guard.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
-#include <sched.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -28,28 +24,6 @@ int guard_exit_status(int status)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-static bool write_text(const char *path, const char *text)
-{
-	int fd = open(path, O_WRONLY | O_CLOEXEC);
-	bool done = fd >= 0 && write(fd, text, strlen(text)) > 0;
-
-	if (fd >= 0)
-		close(fd);
-	return done;
-}
-
-/* The caller keeps its user and group IDs. */
-static bool enter_user_namespace(void)
-{
-	char users[32], groups[32];
-
-	snprintf(users, sizeof(users), "%u %u 1", geteuid(), geteuid());
-	snprintf(groups, sizeof(groups), "%u %u 1", getegid(), getegid());
-	return !unshare(CLONE_NEWUSER) && write_text("/proc/self/uid_map", users) &&
-	       write_text("/proc/self/setgroups", "deny") &&
-	       write_text("/proc/self/gid_map", groups);
-}
-
 /* A late guard delays the kill, so try real-time priority. It is no error to lack the privilege. */
 static void try_realtime(void)
 {
@@ -59,7 +33,7 @@ static void try_realtime(void)
 static bool confine(void)
 {
 	return fence_start_init(try_realtime) ||
-	       (errno == EPERM && enter_user_namespace() && fence_start_init(try_realtime));
+	       (errno == EPERM && fence_enter_user_namespace() && fence_start_init(try_realtime));
 }
 
 /* Returns only if the command cannot be executed, with the exit status that a shell would use. */

@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 
 #include "common/cli/args.h"
+#include "common/netlink/host.h"
 #include "common/util/stdout.h"
 #include "verbs.h"
 
@@ -34,6 +35,7 @@ int main(int argc, char **argv)
 
 	/* Process lists and "ringctl member show" name the command that the user has typed. */
 	prctl(PR_SET_NAME, "ringctl");
+	host_resolve_path();
 	signal(SIGPIPE, SIG_IGN);
 	return output_open() ? STATUS_FAILED : output_close(run(&w));
 }

@@ -5,7 +5,8 @@
  * A table is lost when its last replica exits, and ringctl exits immediately. A command that writes
  * to a table without a keeper therefore starts a holder first, one per host and user. A holder
  * listens on an abstract socket. That name disappears with the process and, like the ring, belongs
- * to the network namespace.
+ * to the network namespace. Several instances of dmring-host can share a namespace, so the name then
+ * includes the host's ID.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -24,6 +25,7 @@
 #include "common/cli/args.h"
 #include "common/client/attach.h"
 #include "common/conf/config.h"
+#include "common/netlink/host.h"
 #include "common/netlink/ring-list.h"
 #include "common/util/signals.h"
 #include "common/util/spawn.h"
@@ -211,8 +213,13 @@ static int open_or_create(struct table_cmd *c, bool needs_all_hosts)
 
 static int holder_socket(const char *name, struct sockaddr_un *at)
 {
+	char host[32] = "";
+
+	if (dmring_host())
+		snprintf(host, sizeof(host), "/%llx", host_id());
 	*at = (struct sockaddr_un){ .sun_family = AF_UNIX };
-	snprintf(at->sun_path + 1, sizeof(at->sun_path) - 1, "dmring/hold/%u/%s", geteuid(), name);
+	snprintf(at->sun_path + 1, sizeof(at->sun_path) - 1, "dmring/hold/%u/%s%s", geteuid(), name,
+		 host);
 	return socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 
