@@ -127,11 +127,12 @@ static long attach_by_token(const struct request *r, struct user_memory *memory)
 	return -EBADF;
 }
 
-/* The reply has the argument if the ioctl may change it, and then the buffer that it fills. */
+/* The reply has the argument if the ioctl may change it, and then what it wrote to the buffer. */
 static long do_ioctl(struct caller *caller, struct request *r)
 {
 	struct user_memory memory = { .argument = { r->p.address, r->payload, r->len } };
 	bool fills = r->p.flags & DMRING_HOST_WRITABLE;
+	long result;
 
 	if (r->len != _IOC_SIZE(r->p.cmd) || r->len > DMRING_HOST_ARG_MAX)
 		return -ENOTTY;
@@ -143,12 +144,12 @@ static long do_ioctl(struct caller *caller, struct request *r)
 	if (fills) {
 		memory.data.copy = memset(r->payload + r->len, 0, r->p.len);
 		memory.data.len = r->p.len;
-		r->len += r->p.len;
 	}
 	current->is_only_thread = r->p.flags & DMRING_HOST_ONLY_THREAD;
-	if (r->p.flags & DMRING_HOST_BY_TOKEN)
-		return attach_by_token(r, &memory);
-	return call_ioctl(caller->open, r->p.cmd, &memory);
+	result = r->p.flags & DMRING_HOST_BY_TOKEN ? attach_by_token(r, &memory) :
+						     call_ioctl(caller->open, r->p.cmd, &memory);
+	r->len += fills ? memory.filled : 0;
+	return result;
 }
 
 /* The module decides whether the area may be mapped, and whether it may ever be written. */

@@ -22,6 +22,16 @@ static void *find(const void __user *user, size_t len)
 	return find_in(&memory->argument, user, len) ?: find_in(&memory->data, user, len);
 }
 
+static void *find_to_write(const void __user *user, size_t len)
+{
+	struct user_memory *memory = current->user_memory;
+	void *copy = find(user, len);
+
+	if (copy && copy == find_in(&memory->data, user, len))
+		memory->filled = max_t(size_t, memory->filled, copy + len - memory->data.copy);
+	return copy;
+}
+
 unsigned long copy_from_user(void *to, const void __user *from, unsigned long len)
 {
 	const void *copy = find(from, len);
@@ -34,7 +44,7 @@ unsigned long copy_from_user(void *to, const void __user *from, unsigned long le
 
 unsigned long copy_to_user(void __user *to, const void *from, unsigned long len)
 {
-	void *copy = find(to, len);
+	void *copy = find_to_write(to, len);
 
 	if (!copy)
 		return len;
@@ -44,7 +54,7 @@ unsigned long copy_to_user(void __user *to, const void *from, unsigned long len)
 
 unsigned long clear_user(void __user *to, unsigned long len)
 {
-	void *copy = find(to, len);
+	void *copy = find_to_write(to, len);
 
 	if (!copy)
 		return len;

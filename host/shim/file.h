@@ -23,6 +23,7 @@ struct user_range {
 struct user_memory {
 	struct user_range argument;
 	struct user_range data;		/* the buffer to which the argument points */
+	size_t filled;			/* the call has written to @data up to this offset */
 };
 
 #define u64_to_user_ptr(address)	((void __user *)(uintptr_t)(address))
