@@ -61,8 +61,8 @@ TEST_F(basic, position)
 	ASSERT_EQ(0, dmring_position_get(c, 2, &late));
 	EXPECT_EQ(0, late.count);
 	late.reserved[1] = 1;
-	EXPECT_EQ(-EINVAL, rig_ioctl(dmring_fd(c), DMRING_IOC_POSITION, &late));
-	EXPECT_EQ(-EFAULT, rig_ioctl(dmring_fd(c), DMRING_IOC_POSITION, NULL));
+	EXPECT_EQ(-EINVAL, rig_ioctl(rig_file_of(c), DMRING_IOC_POSITION, &late));
+	EXPECT_EQ(-EFAULT, rig_ioctl(rig_file_of(c), DMRING_IOC_POSITION, NULL));
 }
 
 /* A slow reader gets one gap event and continues with the remaining messages. */

@@ -420,7 +420,7 @@ TEST_F(calls, the_client_is_stopped)
 	int i;
 
 	for (i = 0; i < 5; i++) {
-		rig_sleep(20);
+		ASSERT_TRUE(rig_within(WAIT_MS, rig_is_waiting(pid)));
 		ASSERT_TRUE(rig_stop(pid) && rig_continue(pid));
 	}
 	ASSERT_EQ(0, dmring_reply(self->s, cap, "done", 4));

@@ -52,9 +52,8 @@ static int send_big_until_killed(void *arg)
 		return 1;
 	for (n = 0;; n++) {
 		traffic_make(buf, len, LEAVER, n);
-		while (write(m.fd, buf, len) < 0)
-			if (errno != EAGAIN)
-				return 2;
+		if (rig_write(&m, buf, len))
+			return 2;
 		__atomic_store_n(&self->sh->ready, n + 1, __ATOMIC_RELEASE);
 	}
 }
@@ -168,7 +167,7 @@ TEST_F(member_exit, close_and_attach_ten_thousand_times)
 		ASSERT_EQ(0, i % 10 ? rig_attach(&m, self->name, i % 2) :
 				      rig_join(&m, self->name, 0));
 		traffic_make(buf, sizeof(buf), LEAVER + i % LEAVERS, i / LEAVERS);
-		ASSERT_EQ(0, i % 10 ? write(m.fd, buf, sizeof(buf)) != sizeof(buf) :
+		ASSERT_EQ(0, i % 10 ? rig_write(&m, buf, sizeof(buf)) :
 				      rig_put(&m, buf, sizeof(buf)));
 		rig_leave(&m);
 		read_all(self);

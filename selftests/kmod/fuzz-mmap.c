@@ -103,7 +103,6 @@ static void *call_at_random(void *arg)
 	uint64_t state = v->seed + 3;
 
 	while (!over(v)) {
-		struct pollfd p = { .fd = v->m.fd, .events = POLLIN | POLLOUT | POLLPRI };
 		char buf[64] = "";
 
 		switch (next_random(&state) % 6) {
@@ -115,7 +114,7 @@ static void *call_at_random(void *arg)
 				  next_random(&state) % v->m.at.in_size, 1);
 			break;
 		case 2:
-			poll(&p, 1, next_random(&state) % 3);
+			rig_poll(v->m.fd, POLLIN | POLLOUT | POLLPRI, next_random(&state) % 3);
 			break;
 		case 3:
 			rig_send_big(&v->m, buf, next_random(&state) % 64);
@@ -168,6 +167,9 @@ static void *tug_at_all(void *arg)
 	while (!over(v)) {
 		unsigned int how = next_random(&state) % 7;
 
+		/* dmring-host has no read(2) or write(2), and lets a member move its mappings. */
+		if (dmring_host() && (how == 2 || how == 3 || how == 5))
+			continue;
 		tug(v, next_random(&state) % RIG_AREAS, how);
 		if (how == 4)
 			close(dup(v->m.fd));
@@ -207,7 +209,7 @@ static void scribble_once(const struct role *role, struct victim *v, uint64_t *s
 		rig_sleep(1);
 	/* sometimes detach under the running threads; close and unmap only after they end */
 	if (next_random(state) % 4 == 0)
-		ioctl(v->m.fd, DMRING_IOC_DETACH);
+		rig_ioctl(v->m.fd, DMRING_IOC_DETACH, NULL);
 	__atomic_store_n(&v->over, true, __ATOMIC_RELEASE);
 	for (i = 0; i < ARRAY_SIZE(scribbles); i++)
 		pthread_join(thread[i], NULL);

@@ -88,7 +88,8 @@ TEST(three_hundred_sleepers)
 		pid[i] = rig_child(sleeper, NULL);
 	ASSERT_TRUE(rig_within(60000, rig_ring_get(ring_name, DMRING_A_RING_MEMBERS) ==
 			       SLEEPERS + 1));
-	rig_sleep(500);
+	for (i = 0; i < SLEEPERS; i++)
+		ASSERT_TRUE(rig_within(60000, rig_is_waiting(pid[i])));
 	ASSERT_EQ(0, rig_send(&m, "wake", 4));
 	for (i = 0; i < SLEEPERS; i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("sleeper %d", i);

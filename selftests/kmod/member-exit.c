@@ -59,7 +59,7 @@ static int begin_as_file(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 		size_t len = traffic_len(LEAVER, n, LEN);
 
 		traffic_make(buf, len, LEAVER, n);
-		if (write(m->fd, buf, len) != (ssize_t)len)
+		if (rig_write(m, buf, len))
 			return 2;
 	}
 	say_ready(self, m);
@@ -135,12 +135,13 @@ TEST_LEAVING(close_of_the_last_copy, DMRING_REASON_CLOSED)
 	if (m->kern->state != DMRING_STATE_ATTACHED)
 		return 1;
 	close(copy);
-	return m->kern->state != DMRING_STATE_DETACHED;
+	return !rig_within(rig_departure_ms(), m->kern->state == DMRING_STATE_DETACHED);
 }
 
 TEST_LEAVING(detach, DMRING_REASON_DETACHED)
 {
-	return ioctl(m->fd, DMRING_IOC_DETACH) || m->kern->reason != DMRING_REASON_DETACHED;
+	return rig_ioctl(m->fd, DMRING_IOC_DETACH, NULL) ||
+	       m->kern->reason != DMRING_REASON_DETACHED;
 }
 
 TEST_LEAVING(munmap_of_the_user_page, DMRING_REASON_CLOSED)

@@ -5,7 +5,6 @@
  *	node 1: this program, as that host <--- loopback ---> node 2: the module, with one member
  */
 #include <arpa/inet.h>
-#include <sched.h>
 
 /* The core and the library each have a function of this name. */
 #define dmring_why core_why
@@ -25,7 +24,7 @@ FIXTURE_SETUP(old)
 {
 	const struct rig_conf conf = { .node = FAKE_HOST, .port = FAKE_HOST_PORT, .log = FAKE_LOG };
 
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, rig_new_network());
 	ASSERT_EQ(0, system("ip link set lo up"));
 	ASSERT_EQ(0, fake_listen(&self->f));
 	ASSERT_EQ(0, rig_ring_add(FAKE_RING, &conf));

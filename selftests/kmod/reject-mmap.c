@@ -48,7 +48,8 @@ FIXTURE_TEARDOWN(map)
 /* Returns 0 or -errno. A successful mapping is unmapped again. */
 static int try_map(struct rig_member *m, uint64_t off, size_t len, int prot, int flags)
 {
-	void *map = mmap(NULL, len, prot, flags, m->fd, off);
+	void *map = flags == MAP_SHARED ? rig_mmap(m->fd, off, len, prot) :
+					  mmap(NULL, len, prot, flags, m->fd, off);
 
 	if (map == MAP_FAILED)
 		return -errno;
@@ -84,12 +85,23 @@ TEST_F(map, protections)
 		size_t len = rig_area_len(&self->m, nr);
 		uint64_t off = rig_area_off(nr);
 
-		if (!writable[nr]) {
-			EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_WRITE, MAP_SHARED))
-				TH_LOG("%s", names[nr]);
-			EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_READ | PROT_WRITE,
-						   MAP_SHARED)) TH_LOG("%s", names[nr]);
-		}
+		if (writable[nr])
+			continue;
+		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_WRITE, MAP_SHARED))
+			TH_LOG("%s", names[nr]);
+		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_READ | PROT_WRITE, MAP_SHARED))
+			TH_LOG("%s", names[nr]);
+	}
+}
+
+TEST_F(map, never_executable)
+{
+	int nr;
+
+	for (nr = 0; nr < RIG_AREAS; nr++) {
+		size_t len = rig_area_len(&self->m, nr);
+		uint64_t off = rig_area_off(nr);
+
 		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_EXEC, MAP_SHARED))
 			TH_LOG("%s", names[nr]);
 		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, prot_of(nr) | PROT_EXEC,
@@ -183,6 +195,16 @@ TEST_F(map, send_only)
 	EXPECT_EQ(0, rig_map(&m));
 }
 
+TEST_F(map, read_only_stays_so)
+{
+	ASSERT_EQ(0, rig_map(&self->m));
+	for (int nr = 0; nr < RIG_AREAS; nr++) {
+		EXPECT_EQ(writable[nr] ? 0 : -EACCES,
+			  rig_result(mprotect(self->m.map[nr], rig_area_len(&self->m, nr),
+					      PROT_READ | PROT_WRITE))) TH_LOG("%s", names[nr]);
+	}
+}
+
 TEST_F(map, mprotect)
 {
 	int nr;
@@ -194,10 +216,6 @@ TEST_F(map, mprotect)
 
 		EXPECT_EQ(-EACCES, rig_result(mprotect(map, len, PROT_READ | PROT_EXEC)))
 			TH_LOG("%s", names[nr]);
-		if (!writable[nr]) {
-			EXPECT_EQ(-EACCES, rig_result(mprotect(map, len, PROT_READ | PROT_WRITE)))
-				TH_LOG("%s", names[nr]);
-		}
 		/* changing a part would split the mapping */
 		EXPECT_TRUE(len == PAGE || mprotect(map, PAGE, PROT_NONE)) TH_LOG("%s", names[nr]);
 		/* reducing permissions and restoring them is allowed */

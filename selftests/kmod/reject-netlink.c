@@ -591,21 +591,23 @@ TEST_F(netlink, concurrent_errors_keep_their_messages)
 TEST_F(netlink, listener_overrun)
 {
 	const struct rig_conf conf = { .log = 64 << 10 };
+	/* The daemon's buffer for a listener has a fixed size of up to 1 MiB. */
+	const int rounds = dmring_host() ? 1000 : 50;
 	int fd = rig_listen(1), i, heard = 0;
-	char buf[8192];
+	uint32_t buf[2048];
 	ssize_t len;
 
 	ASSERT_LE(0, fd);
-	for (i = 0; i < 50; i++) {
+	for (i = 0; i < rounds; i++) {
 		ASSERT_EQ(0, rig_ring_add("new", &conf));
 		ASSERT_EQ(0, rig_ring_del("new"));
 	}
-	while ((len = recv(fd, buf, sizeof(buf), MSG_DONTWAIT)) > 0)
+	while ((len = rig_read_events(fd, buf, sizeof(buf))) > 0)
 		heard++;
-	EXPECT_EQ(ENOBUFS, errno);
-	EXPECT_LT(heard, 100);
+	EXPECT_EQ(-ENOBUFS, len);
+	EXPECT_LT(heard, 2 * rounds);
 	/* and receives later events again */
-	while (recv(fd, buf, sizeof(buf), MSG_DONTWAIT) > 0)
+	while (rig_read_events(fd, buf, sizeof(buf)) > 0)
 		;
 	ASSERT_EQ(0, rig_ring_add("new", &conf));
 	EXPECT_LT(0, recv(fd, buf, sizeof(buf), 0));

@@ -70,7 +70,7 @@ static int attach_as(void *arg)
 	if (fd < 0)
 		return 202;
 	rig_attach_args(&at, name, a->flags);
-	err = ioctl(fd, DMRING_IOC_ATTACH, &at) ? errno : 0;
+	err = -rig_ioctl(fd, DMRING_IOC_ATTACH, &at);
 	if (err == EACCES && !strstr(at.why, "may not attach"))
 		return 203;
 	if (err == ENOBUFS && !strstr(at.why, "locked-memory"))
@@ -161,22 +161,24 @@ static int needs_membership(int fd)
 		if (rig_ioctl(fd, ioctls[i], arg) != -ENOTCONN)
 			return 10 + i;
 	for (i = 0; i < RIG_AREAS; i++)
-		if (mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, rig_area_off(i)) != MAP_FAILED ||
-		    errno != ENOTCONN)
+		if (rig_mmap(fd, rig_area_off(i), 4096, PROT_READ) != MAP_FAILED || errno != ENOTCONN)
 			return 30 + i;
+	if (dmring_host())
+		return 0;
 	if (write(fd, arg, 1) >= 0 || errno != ENOTCONN)
 		return 40;
 	return read(fd, arg, sizeof(arg)) >= 0 || errno != ENOTCONN ? 41 : 0;
 }
 
+/* @arg is a descriptor that root has opened, or NULL. */
 static int use_after_denial(void *arg)
 {
 	struct dmring_ioc_attach at = {};
-	int fd = rig_open();
+	int fd;
 
 	if (rig_drop(OTHER))
 		return 1;
-	/* root opened the descriptor, but the caller's permission counts */
+	fd = arg ? *(int *)arg : rig_open();
 	rig_attach_args(&at, name, 0);
 	if (rig_ioctl(fd, DMRING_IOC_ATTACH, &at) != -EACCES)
 		return 2;
@@ -191,6 +193,11 @@ TEST_F(user, nothing_works_after_a_denied_attach)
 	EXPECT_EQ(0, rig_in_child(use_after_denial, NULL));
 }
 
+TEST_F(user, permission_of_the_caller_counts)
+{
+	EXPECT_EQ(0, rig_in_child(use_after_denial, &(int){ rig_open() }));
+}
+
 static bool sees_secret(const struct rig_member *m)
 {
 	return memmem(m->log, m->at.log_size, "secret", 6);
@@ -198,13 +205,18 @@ static bool sees_secret(const struct rig_member *m)
 
 TEST_F(user, nothing_works_after_eviction)
 {
-	struct rig_member m = {}, unmapped = {};
+	struct rig_member unmapped = {};
 
 	ASSERT_EQ(0, rig_attach(&unmapped, name, 0));
 	ASSERT_EQ(0, rig_evict(name, unmapped.at.id));
 	EXPECT_EQ(0, needs_membership(unmapped.fd));
-	close(unmapped.fd);
-	/* what was mapped before is revoked */
+	rig_close(unmapped.fd);
+}
+
+TEST_F(user, eviction_revokes_the_log)
+{
+	struct rig_member m = {};
+
 	ASSERT_EQ(0, rig_join(&m, name, 0));
 	ASSERT_EQ(0, rig_send(&m, "secret", 6));
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, sees_secret(&m)));

@@ -35,7 +35,7 @@ FIXTURE_TEARDOWN(reject)
 {
 	char buf[16] = "";
 
-	close(self->fd);
+	rig_close(self->fd);
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, rig_ring_get(self->name, DMRING_A_RING_MEMBERS) == 1));
 	EXPECT_EQ(0, rig_send(&self->watcher, "still", 6));
 	EXPECT_EQ(6, rig_get_wait(&self->watcher, buf, sizeof(buf), RIG_WAIT_MS));
@@ -232,13 +232,18 @@ TEST_F(reject, before_attach)
 	struct dmring_ioc_enter e = {};
 	struct dmring_ioc_reply p = {};
 	struct dmring_ioc_send s = {};
-	char c;
 
 	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_DETACH, NULL));
 	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_SUBMIT, NULL));
 	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_ENTER, &e));
 	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_SEND, &s));
 	EXPECT_EQ(-ENOTCONN, rig_ioctl(self->fd, DMRING_IOC_REPLY, &p));
+}
+
+TEST_F(reject, read_and_write_before_attach)
+{
+	char c = 0;
+
 	EXPECT_EQ(-ENOTCONN, rig_result(read(self->fd, &c, 1)));
 	EXPECT_EQ(-ENOTCONN, rig_result(write(self->fd, &c, 1)));
 }
@@ -263,6 +268,18 @@ TEST_F(reject, unknown_ioctl)
 	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, TCGETS, &at));
 	/* the VFS handles this one for every file */
 	EXPECT_EQ(-ENOTTY, rig_ioctl(self->fd, FIONREAD, &at));
+}
+
+TEST_F(reject, argument_bad_pointer)
+{
+	struct rig_member m = {};
+
+	ASSERT_EQ(0, rig_join(&m, self->name, DMRING_ATTACH_CALLS));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_ENTER, NULL));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_ENTER, (void *)-1L));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, NULL));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_REPLY, NULL));
+	rig_leave(&m);
 }
 
 TEST_F(reject, enter_arguments)
@@ -290,8 +307,6 @@ TEST_F(reject, enter_arguments)
 	/* room without DMRING_ENTER_WRITE */
 	e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_READ, .room = 1 };
 	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_ENTER, &e));
-	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_ENTER, NULL));
-	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_ENTER, (void *)-1L));
 
 	/* the limits themselves are valid, and a call without flags does not wait */
 	e = (struct dmring_ioc_enter){ .flags = DMRING_ENTER_WRITE, .room = m.at.in_size };
@@ -320,9 +335,9 @@ TEST_F(reject, rejected_enter_submits_nothing)
 
 TEST_F(reject, send_arguments)
 {
+	static char buf[LOG];
 	struct dmring_ioc_send s = {};
 	struct rig_member m = {};
-	char buf[64] = {};
 	char *big;
 
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
@@ -332,7 +347,6 @@ TEST_F(reject, send_arguments)
 	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s = (struct dmring_ioc_send){ .data = -16ULL, .len = 8 };
 	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
-	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, NULL));
 	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = m.at.max_msg + 1 };
 	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s.len = ~0U;
@@ -349,6 +363,7 @@ TEST_F(reject, send_arguments)
 
 TEST_F(reject, reply_arguments)
 {
+	static char too_long[DMRING_DIRECT_MAX + 1];
 	struct dmring_ioc_reply p = { .reply.cap = 7 };
 	struct rig_member m = {}, plain = {};
 	struct dmring_ev ev = {};
@@ -358,20 +373,20 @@ TEST_F(reject, reply_arguments)
 	EXPECT_EQ(-EOPNOTSUPP, rig_ioctl(plain.fd, DMRING_IOC_REPLY, &p));
 	rig_leave(&plain);
 	ASSERT_EQ(0, rig_join(&m, self->name, DMRING_ATTACH_CALLS));
-	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_REPLY, NULL));
 	p.reserved = 1;
 	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	p.reserved = 0;
 	p.data = -16ULL;
 	p.len = 8;
 	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
-	p.data = (uintptr_t)buf;
-	p.len = DMRING_DIRECT_MAX + 1;
+	p.data = (uintptr_t)too_long;
+	p.len = sizeof(too_long);
 	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	p.len = ~0U;
 	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	EXPECT_EQ(0, m.kern->rejected);
 	/* an invalid reply header is reported by an event, as for any reply */
+	p.data = (uintptr_t)buf;
 	p.len = sizeof(buf);
 	EXPECT_EQ(0, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, !rig_private_event(&m, &ev)));
@@ -454,7 +469,7 @@ static void expect_all_refused(struct rig_member *m)
 	EXPECT_EQ(-ENOTCONN, rig_ioctl(m->fd, DMRING_IOC_ENTER, &e));
 	EXPECT_EQ(-ENOTCONN, rig_send_big(m, "x", 1));
 	EXPECT_EQ(-EISCONN, rig_ioctl(m->fd, DMRING_IOC_ATTACH, &m->at));
-	map = mmap(NULL, 4096, PROT_READ, MAP_SHARED, m->fd, DMRING_MAP_KERNEL);
+	map = rig_mmap(m->fd, DMRING_MAP_KERNEL, 4096, PROT_READ);
 	EXPECT_EQ(MAP_FAILED, map);
 	EXPECT_EQ(ENOTCONN, errno);
 }

@@ -11,6 +11,7 @@
  *	drop:  the victim misses messages, exactly counted; it never reads garbage
  */
 #include <sched.h>
+#include <sys/socket.h>
 
 #include "../lib/calls.h"
 #include "../lib/traffic.h"
@@ -616,6 +617,18 @@ TEST(request_payload_is_not_overwritten)
 #define STILL_S		"4"
 #define LIMIT_MS	3000
 
+/* All of dmring-host is one process, so SIGSTOP pauses it. */
+static bool stop_daemon(int fd)
+{
+	struct ucred daemon;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &daemon, &(socklen_t){ sizeof(daemon) }) ||
+	    daemon.pid <= 0 || kill(daemon.pid, SIGSTOP))
+		return false;
+	rig_sleep(1000 * atoi(STILL_S));
+	return !kill(daemon.pid, SIGCONT);
+}
+
 static bool stand_still(void)
 {
 	return rig_write_file("/sys/module/suspend/parameters/pm_test_delay", STILL_S) &&
@@ -631,7 +644,7 @@ TEST(paused_machine_evicts_no_reader)
 	char buf[2000] = "";
 	uint64_t begin;
 
-	if (access("/sys/power/pm_test", W_OK))
+	if (!dmring_host() && access("/sys/power/pm_test", W_OK))
 		SKIP(return, "this kernel has no suspend test mode");
 	ASSERT_EQ(0, rig_join(&s, name, DMRING_ATTACH_SEND_ONLY));
 	ASSERT_EQ(0, rig_join(&r, name, 0));
@@ -639,7 +652,7 @@ TEST(paused_machine_evicts_no_reader)
 	ASSERT_LT(0, rig_fill(name, rig_send(&s, buf, sizeof(buf))));
 	/* a guest that was busy during boot may have a miscalibrated clock */
 	do {
-		ASSERT_TRUE(stand_still());
+		ASSERT_TRUE(dmring_host() ? stop_daemon(r.fd) : stand_still());
 	} while (rig_ms() - begin <= LIMIT_MS);
 	while (rig_get_wait(&r, buf, sizeof(buf), 200) >= 0)
 		;

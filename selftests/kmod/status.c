@@ -61,7 +61,7 @@ TEST_F(status, raw_ioctl)
 			uint32_t want = FEW - n < room ? FEW - n : room;
 
 			memset(s, 0x5a, sizeof(s));
-			ASSERT_EQ(0, read_by_hand(dmring_fd(self->a), &q, s, next, room));
+			ASSERT_EQ(0, read_by_hand(rig_file_of(self->a), &q, s, next, room));
 			ASSERT_EQ(want, q.count) TH_LOG("%u at %u", room, n);
 			EXPECT_EQ('\0', q.why[0]);
 			for (i = 0; i < want; i++) {
@@ -75,7 +75,7 @@ TEST_F(status, raw_ioctl)
 		}
 		/* the end stays the end */
 		for (i = 0; i < 2; i++) {
-			ASSERT_EQ(0, read_by_hand(dmring_fd(self->a), &q, s, next, room));
+			ASSERT_EQ(0, read_by_hand(rig_file_of(self->a), &q, s, next, room));
 			EXPECT_EQ(0, q.count);
 			EXPECT_EQ(next, q.next);
 		}
@@ -92,14 +92,14 @@ TEST_F(status, any_iterator_value_is_valid)
 
 	crowd(self->name, self->many, 0, FEW);
 	for (i = 0; i < ARRAY_SIZE(ends); i++) {
-		ASSERT_EQ(0, read_by_hand(dmring_fd(self->a), &q, s, ends[i], FEW));
+		ASSERT_EQ(0, read_by_hand(rig_file_of(self->a), &q, s, ends[i], FEW));
 		EXPECT_EQ(0, q.count);
 		EXPECT_EQ(ends[i], q.next);
 	}
 	for (i = 0; i < 1000; i++) {
 		next = (uint64_t)rand() << 40 ^ (uint64_t)rand() << 20 ^ rand();
 		next >>= rand() % 64;
-		ASSERT_EQ(0, read_by_hand(dmring_fd(self->a), &q, s, next, FEW));
+		ASSERT_EQ(0, read_by_hand(rig_file_of(self->a), &q, s, next, FEW));
 		ASSERT_GE(FEW, q.count);
 		for (k = 1; k < q.count; k++)
 			EXPECT_LT(s[k - 1].member, s[k].member);
@@ -112,7 +112,7 @@ TEST_F(status, bad_addresses)
 	char *two = mmap(NULL, 2 * page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	struct dmring_member_status *last = (void *)(two + page - sizeof(*last));
 	struct dmring_ioc_statuses q;
-	int fd = dmring_fd(self->a);
+	int fd = rig_file_of(self->a);
 
 	ASSERT_NE(MAP_FAILED, (void *)two);
 	/* any address is valid if nothing is written */
@@ -145,7 +145,7 @@ TEST_F(status, oversized_count)
 	struct dmring_ioc_statuses q;
 
 	crowd(self->name, self->many, 0, FEW);
-	ASSERT_EQ(0, read_by_hand(dmring_fd(self->a), &q, s, 0, ~0U));
+	ASSERT_EQ(0, read_by_hand(rig_file_of(self->a), &q, s, 0, ~0U));
 	EXPECT_EQ(FEW, q.count);
 }
 
@@ -155,7 +155,7 @@ TEST_F(status, reserved_fields)
 	struct dmring_member_status s = { .state = 77 };
 	struct dmring_ioc_statuses q;
 	struct seen seen = {};
-	int fd = dmring_fd(self->a), i;
+	int fd = rig_file_of(self->a), i;
 
 	ASSERT_EQ(0, dmring_status_set(self->a, 1, 2, "it stays"));
 	for (i = 0; i < 3; i++) {
@@ -190,9 +190,9 @@ TEST_F(status, for_members_only)
 	ASSERT_LE(0, fd);
 	ASSERT_EQ(0, set(self->b, 1));
 	EXPECT_REFUSED(-ENOTCONN, fd, &s, 0, 1);
-	close(fd);
+	rig_close(fd);
 	ASSERT_EQ(0, rig_evict(self->name, dmring_id(self->a)));
-	EXPECT_REFUSED(-ENOTCONN, dmring_fd(self->a), &s, 0, 1);
+	EXPECT_REFUSED(-ENOTCONN, rig_file_of(self->a), &s, 0, 1);
 	EXPECT_FAILS(-ENOTCONN, dmring_status_each(self->a, note, &seen), "evicted");
 	EXPECT_EQ(-ENOTCONN, dmring_status_set(self->a, 1, 1, ""));
 	EXPECT_EQ(77, s.state);

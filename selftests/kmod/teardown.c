@@ -58,7 +58,8 @@ static int told(struct rig_member *m)
 		return 12;
 	if (!(m->kern->marks & DMRING_MARK_EVICTED))
 		return 11;
-	if (!rig_within(RIG_WAIT_MS, all_zero(m)))
+	/* dmring-host cannot revoke a mapping */
+	if (!dmring_host() && !rig_within(RIG_WAIT_MS, all_zero(m)))
 		return 13;
 	/* the member's own slot stays */
 	memset(m->in, 1, 2 * m->at.in_size);
@@ -81,13 +82,13 @@ static int asleep(void *arg)
 static int polling(void *arg)
 {
 	struct rig_member m = {};
-	struct pollfd p = { .events = POLLIN };
+	int events;
 
 	if (rig_join(&m, name, 0))
 		return 1;
-	p.fd = m.fd;
 	say_ready();
-	if (poll(&p, 1, 20000) != 1 || !(p.revents & POLLHUP))
+	events = rig_poll(m.fd, POLLIN, 20000);
+	if (events < 0 || !(events & POLLHUP))
 		return 2;
 	return told(&m);
 }
@@ -147,17 +148,19 @@ static int (* const roles[])(void *arg) = { asleep, polling, reading, as_a_file 
 
 TEST(ring_del_notifies_all_members)
 {
+	/* The last role needs the device. */
+	const size_t count = ARRAY_SIZE(roles) - !!dmring_host();
 	pid_t pid[ARRAY_SIZE(roles)];
 	size_t i;
 
 	set_up();
-	for (i = 0; i < ARRAY_SIZE(roles); i++)
+	for (i = 0; i < count; i++)
 		pid[i] = rig_child(roles[i], NULL);
-	ASSERT_TRUE(rig_within(20000, *ready == ARRAY_SIZE(roles)));
+	ASSERT_TRUE(rig_within(20000, *ready == count));
 	/* the sleeper is asleep, unless as_a_file's messages wake it: it then exits with 2 */
 	delete_ring(name);
 	EXPECT_EQ(-ENOENT, rig_ring_del(name));
-	for (i = 2; i < ARRAY_SIZE(roles); i++)
+	for (i = 2; i < count; i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("role %zu", i);
 }
 
@@ -170,7 +173,7 @@ TEST(ring_del_wakes_sleepers)
 	for (i = 0; i < 2; i++)
 		pid[i] = rig_child(roles[i], NULL);
 	ASSERT_TRUE(rig_within(20000, *ready == 2));
-	rig_sleep(100);
+	ASSERT_TRUE(rig_within(20000, rig_is_waiting(pid[0]) && rig_is_waiting(pid[1])));
 	delete_ring(name);
 	for (i = 0; i < 2; i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("role %d", i);

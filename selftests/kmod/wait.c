@@ -241,9 +241,9 @@ TEST_F(wait, stopped_and_continued)
 	pid = rig_child(wait_for_it, &w);
 	/* the waiter, the sender and the reader; then the waiter sleeps */
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, rig_ring_get(self->name, DMRING_A_RING_MEMBERS) == 3));
-	rig_sleep(50);
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, rig_is_waiting(pid)));
 	ASSERT_TRUE(rig_stop(pid) && rig_continue(pid));
-	rig_sleep(50);
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, rig_is_waiting(pid)));
 	ASSERT_EQ(0, rig_send(&self->s, "x", 1));
 	EXPECT_EQ(0, rig_wait(pid));
 }
@@ -267,44 +267,41 @@ TEST_F(wait, input_space)
 
 TEST_F(wait, poll_is_level_triggered)
 {
-	struct pollfd p = { .fd = self->r.fd, .events = POLLIN };
 	char buf[8];
 	int i;
 
-	EXPECT_EQ(0, poll(&p, 1, 20));
+	EXPECT_EQ(0, rig_poll(self->r.fd, POLLIN, 20));
 	ASSERT_EQ(0, rig_send(&self->s, "a", 1));
 	ASSERT_EQ(0, rig_send(&self->s, "b", 1));
 	for (i = 0; i < 3; i++)
-		EXPECT_EQ(1, poll(&p, 1, RIG_WAIT_MS));
+		EXPECT_EQ(POLLIN, rig_poll(self->r.fd, POLLIN, RIG_WAIT_MS));
 	/* both have arrived, so the next poll() result is not caused by the second one's arrival */
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, self->r.group->index_tail >= self->r.log_head + 2));
 	EXPECT_EQ(1, rig_get(&self->r, buf, sizeof(buf)));
-	EXPECT_EQ(1, poll(&p, 1, 0));
+	EXPECT_EQ(POLLIN, rig_poll(self->r.fd, POLLIN, 0));
 	EXPECT_EQ(1, rig_get(&self->r, buf, sizeof(buf)));
-	EXPECT_EQ(0, poll(&p, 1, 20));
+	EXPECT_EQ(0, rig_poll(self->r.fd, POLLIN, 20));
 }
 
 TEST_F(wait, poll_out)
 {
-	struct pollfd p = { .fd = self->s.fd, .events = POLLOUT };
 	char buf[4000] = "";
 
-	EXPECT_EQ(1, poll(&p, 1, 0));
+	EXPECT_EQ(POLLOUT, rig_poll(self->s.fd, POLLOUT, 0));
 	EXPECT_GT(rig_fill(self->name, rig_send(&self->s, buf, sizeof(buf))), 0);
-	EXPECT_EQ(0, poll(&p, 1, 50));
+	EXPECT_EQ(0, rig_poll(self->s.fd, POLLOUT, 50));
 	while (rig_get_wait(&self->r, buf, sizeof(buf), 500) >= 0)
 		;
-	EXPECT_EQ(1, poll(&p, 1, RIG_WAIT_MS));
-	EXPECT_EQ(POLLOUT, p.revents);
+	EXPECT_EQ(POLLOUT, rig_poll(self->s.fd, POLLOUT, RIG_WAIT_MS));
 }
 
 TEST_F(wait, poll_hangs_up)
 {
-	struct pollfd p = { .fd = self->r.fd, .events = POLLIN };
+	/* A socket that was shut down shows no error. */
+	const int ended = dmring_host() ? POLLHUP : POLLHUP | POLLERR;
 
-	ASSERT_EQ(0, ioctl(self->r.fd, DMRING_IOC_DETACH));
-	EXPECT_EQ(1, poll(&p, 1, RIG_WAIT_MS));
-	EXPECT_EQ(POLLHUP | POLLERR, p.revents & (POLLHUP | POLLERR));
+	ASSERT_EQ(0, rig_ioctl(self->r.fd, DMRING_IOC_DETACH, NULL));
+	EXPECT_EQ(ended, rig_poll(self->r.fd, POLLIN, RIG_WAIT_MS) & (POLLHUP | POLLERR));
 }
 
 /*
@@ -354,13 +351,15 @@ static int sleep_enter(struct rig_member *r, int epoll)
 
 static int sleep_poll(struct rig_member *r, int epoll)
 {
-	return rig_readable(r->fd, 15000) ? 0 : -ETIMEDOUT;
+	return rig_poll(r->fd, POLLIN, 15000) > 0 ? 0 : -ETIMEDOUT;
 }
 
 static int sleep_epoll(struct rig_member *r, int epoll)
 {
 	struct epoll_event ev;
 
+	if (rig_poll_fd(r->fd, POLLIN) < 0)
+		return -EBADF;
 	return epoll_wait(epoll, &ev, 1, 15000) == 1 ? 0 : -ETIMEDOUT;
 }
 
@@ -372,7 +371,7 @@ static void no_lost_wakeup(FIXTURE_DATA(wait) *self, sleep_fn sleep, uint32_t tr
 	uint64_t got = 0, n;
 	pid_t pid;
 
-	ASSERT_EQ(0, epoll_ctl(epoll, EPOLL_CTL_ADD, self->r.fd, &ev));
+	ASSERT_EQ(0, epoll_ctl(epoll, EPOLL_CTL_ADD, rig_poll_fd(self->r.fd, POLLIN), &ev));
 	pid = rig_child(push, &p);
 	while (got < p.count) {
 		int err = sleep(&self->r, epoll);
@@ -415,11 +414,12 @@ TEST_F(wait, edge_for_every_new_message)
 	int epoll = epoll_create1(0), i;
 	char buf[8];
 
-	ASSERT_EQ(0, epoll_ctl(epoll, EPOLL_CTL_ADD, self->r.fd, &ev));
+	ASSERT_EQ(0, epoll_ctl(epoll, EPOLL_CTL_ADD, rig_poll_fd(self->r.fd, POLLIN), &ev));
 	for (i = 0; i < 100; i++) {
 		ASSERT_EQ(0, rig_send(&self->s, &i, sizeof(i)));
 		ASSERT_EQ(1, epoll_wait(epoll, &ev, 1, RIG_WAIT_MS)) TH_LOG("message %d", i);
 		ASSERT_EQ(4, rig_get(&self->r, buf, sizeof(buf)));
+		ASSERT_LE(0, rig_poll_fd(self->r.fd, POLLIN));
 		ASSERT_EQ(0, epoll_wait(epoll, &ev, 1, 0));
 	}
 }

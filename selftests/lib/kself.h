@@ -4,6 +4,7 @@
  *
  *	PROGRAM [WORD...]	runs the tests whose name contains one of the words, or all tests
  *	DMRING_STOP=1		ends the run at the first failure
+ *	DMRING_HOST=SOCKET	tests dmring-host, and skips the tests in selftests/host/excused
  *
  * Each test runs in its own child process and process group. It starts with fresh global
  * variables, and its open files are closed when it ends. The tests of a program may be spread
@@ -29,6 +30,7 @@ static void __run_test(struct __fixture_metadata *f, struct __fixture_variant_me
 #include <sys/prctl.h>
 
 #include "check.h"
+#include "excused.h"
 
 /* This only catches hangs. An emulated guest on a busy machine can be very slow. */
 #undef TEST_TIMEOUT_DEFAULT
@@ -116,14 +118,10 @@ static inline void kself_child(struct __test_metadata *test,
 		exit(KSFT_PASS);
 }
 
-static inline bool kself_selects(char **words, const struct __test_metadata *test,
-				 const struct __fixture_variant_metadata *variant)
+static inline bool kself_selects(char **words, const char *name)
 {
 	bool selected = !*words;
-	char name[256];
 
-	snprintf(name, sizeof(name), "%s%s%s.%s", test->fixture->name, *variant->name ? "." : "",
-		 variant->name, test->name);
 	for (; *words; words++)
 		selected |= !!strstr(name, *words);
 	return selected;
@@ -146,8 +144,28 @@ static inline void kself_run_test(struct __test_metadata *test,
 		ksft_exit_fail();
 }
 
+/* Returns true if @words select the test. If @run is true, also runs or skips it. */
+static inline bool kself_visit_test(char **words, struct excuses *excuses, bool run,
+				    struct __test_metadata *test,
+				    struct __fixture_variant_metadata *variant)
+{
+	const char *label;
+	char name[256];
+
+	snprintf(name, sizeof(name), "%s%s%s.%s", test->fixture->name, *variant->name ? "." : "",
+		 variant->name, test->name);
+	label = excuses_find(excuses, name);
+	if (!kself_selects(words, name))
+		return false;
+	if (run && label)
+		ksft_test_result_skip("%s needs the module: %s\n", name, label);
+	else if (run)
+		kself_run_test(test, variant);
+	return true;
+}
+
 /* Counts the tests that @words select. If @run is true, also runs them. */
-static inline unsigned int kself_visit(char **words, bool run)
+static inline unsigned int kself_visit(char **words, struct excuses *excuses, bool run)
 {
 	struct __fixture_variant_metadata no_variant = { .name = "" }, *variant;
 	struct __fixture_metadata *fixture;
@@ -156,13 +174,8 @@ static inline unsigned int kself_visit(char **words, bool run)
 
 	for (fixture = __fixture_list; fixture; fixture = fixture->next) {
 		for (variant = fixture->variant ?: &no_variant; variant; variant = variant->next) {
-			for (test = fixture->tests; test; test = test->next) {
-				if (!kself_selects(words, test, variant))
-					continue;
-				count++;
-				if (run)
-					kself_run_test(test, variant);
-			}
+			for (test = fixture->tests; test; test = test->next)
+				count += kself_visit_test(words, excuses, run, test, variant);
 		}
 	}
 	return count;
@@ -170,17 +183,22 @@ static inline unsigned int kself_visit(char **words, bool run)
 
 static inline int kself_main(int argc, char **argv)
 {
+	const char *host = getenv("DMRING_HOST");
 	char **words = argv + (argc > 0);
+	struct excuses excuses = {};
 	unsigned int count;
 
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	__register_fixture(&kself.slow);
-	count = kself_visit(words, false);
 	ksft_print_header();
+	if (host && *host)
+		excuses_read(&excuses);
+	count = kself_visit(words, &excuses, false);
+	excuses_check_matched(&excuses);
 	if (!count)
 		ksft_exit_fail_msg("no test has such a word in its name\n");
 	ksft_set_plan(count);
-	kself_visit(words, true);
+	kself_visit(words, &excuses, true);
 	ksft_print_cnts();
 	return ksft_get_fail_cnt() ? KSFT_FAIL : KSFT_PASS;
 }

@@ -4,19 +4,12 @@
  * what the library would prevent.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <dmring.h>
 #include "rig.h"
-
-int rig_open(void)
-{
-	int fd = open("/dev/dmring", O_RDWR | O_CLOEXEC);
-
-	return fd < 0 ? -errno : fd;
-}
 
 void rig_attach_args(struct dmring_ioc_attach *at, const char *name, uint32_t flags)
 {
@@ -42,7 +35,7 @@ int rig_attach(struct rig_member *m, const char *name, uint32_t flags)
 		return m->fd;
 	err = rig_ioctl(m->fd, DMRING_IOC_ATTACH, &at);
 	if (err)
-		close(m->fd);
+		rig_close(m->fd);
 	m->at = at;
 	m->log_head = at.start;
 	return err;
@@ -73,8 +66,7 @@ int rig_map(struct rig_member *m)
 
 		if (nr > 4 && m->at.flags & DMRING_ATTACH_SEND_ONLY)
 			break;
-		m->map[nr] = mmap(NULL, rig_area_len(m, nr), prot, MAP_SHARED, m->fd,
-				  rig_area_off(nr));
+		m->map[nr] = rig_mmap(m->fd, rig_area_off(nr), rig_area_len(m, nr), prot);
 		if (m->map[nr] == MAP_FAILED) {
 			m->map[nr] = NULL;
 			return -errno;
@@ -118,7 +110,7 @@ void rig_unmap(struct rig_member *m)
 void rig_leave(struct rig_member *m)
 {
 	rig_unmap(m);
-	close(m->fd);
+	rig_close(m->fd);
 	m->fd = -1;
 }
 
@@ -169,6 +161,20 @@ int rig_send_big(struct rig_member *m, const void *data, size_t len)
 	struct dmring_ioc_send send = { .data = (uintptr_t)data, .len = len };
 
 	return rig_ioctl(m->fd, DMRING_IOC_SEND, &send);
+}
+
+int rig_write(struct rig_member *m, const void *data, size_t len)
+{
+	int err;
+
+	if (!dmring_host())
+		return write(m->fd, data, len) == (ssize_t)len ? 0 : -errno;
+	while ((err = rig_send_big(m, data, len)) == -EAGAIN) {
+		err = rig_enter(m, DMRING_ENTER_WRITE, m->at.in_size, -1);
+		if (err)
+			break;
+	}
+	return err;
 }
 
 int rig_enter(struct rig_member *m, uint32_t flags, uint32_t room, int ms)

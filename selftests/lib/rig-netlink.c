@@ -5,7 +5,9 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <sched.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -13,7 +15,9 @@
 #include <libmnl/libmnl.h>
 #include <linux/genetlink.h>
 
+#include <dmring.h>
 #include "rig.h"
+#include "ulib/host/protocol.h"
 
 #define ATTR_RING	1	/* the attribute that names the ring, in every kind of object */
 
@@ -40,9 +44,9 @@ const struct nlattr *rig_attr_find(const struct nlattr *nest, uint16_t type)
 
 int rig_netlink_open(void)
 {
-	int fd = rig_result(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_GENERIC)), one = 1;
+	int fd = dmring_netlink_open(), one = 1;
 
-	if (fd >= 0)
+	if (fd >= 0 && !dmring_host())
 		setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
 	return fd;
 }
@@ -108,16 +112,17 @@ static int transact(int fd, struct rig_req *r, char *why)
 	uint64_t buf[4096];
 
 	while (ret == RIG_MORE) {
-		ssize_t len = recv(fd, buf, sizeof(buf), 0);
+		ssize_t len = rig_result(TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), 0))) ?: -EPIPE;
 
-		ret = len < 0 ? -errno : rig_req_receive(r, buf, len, why);
+		ret = len < 0 ? len : rig_req_receive(r, buf, len, why);
 	}
 	return ret;
 }
 
 struct family {
 	uint16_t id;
-	uint32_t group;		/* the last multicast group, which is the public one */
+	const char *group_name;	/* the multicast group to look up, or NULL */
+	uint32_t group;
 };
 
 static void read_family(const struct nlattr *attr, void *arg)
@@ -127,10 +132,14 @@ static void read_family(const struct nlattr *attr, void *arg)
 
 	if (mnl_attr_get_type(attr) == CTRL_ATTR_FAMILY_ID)
 		family->id = mnl_attr_get_u16(attr);
-	if (mnl_attr_get_type(attr) != CTRL_ATTR_MCAST_GROUPS)
+	if (mnl_attr_get_type(attr) != CTRL_ATTR_MCAST_GROUPS || !family->group_name)
 		return;
-	mnl_attr_for_each_nested(group, attr)
-		family->group = mnl_attr_get_u32(rig_attr_find(group, CTRL_ATTR_MCAST_GRP_ID));
+	mnl_attr_for_each_nested(group, attr) {
+		const char *name = mnl_attr_get_str(rig_attr_find(group, CTRL_ATTR_MCAST_GRP_NAME));
+
+		if (!strcmp(name, family->group_name))
+			family->group = rig_attr_number(rig_attr_find(group, CTRL_ATTR_MCAST_GRP_ID));
+	}
 }
 
 /* Returns a new socket or -errno. The family's IDs change whenever the module is loaded. */
@@ -167,17 +176,57 @@ int rig_req_send(struct rig_req *r, char *why)
 	return err;
 }
 
-int rig_listen(int size)
+int rig_group(const char *name)
 {
-	struct family family = {};
+	struct family family = { .group_name = name };
 	int fd = open_family(&family);
 
 	if (fd < 0)
 		return fd;
-	if (setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) ||
-	    setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &family.group, sizeof(uint32_t)))
+	close(fd);
+	return family.group ? (int)family.group : -ENOENT;
+}
+
+int rig_listen_to(int fd, uint32_t group)
+{
+	struct rig_req r = {};
+
+	if (!dmring_host())
+		return rig_result(setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group,
+					     sizeof(group)));
+	r.nlh = mnl_nlmsg_put_header(r.buf);
+	r.nlh->nlmsg_type = DMRING_HOST_NLMSG_JOIN;
+	r.nlh->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
+	memcpy(mnl_nlmsg_put_extra_header(r.nlh, sizeof(group)), &group, sizeof(group));
+	return transact(fd, &r, NULL);
+}
+
+int rig_listen(int size)
+{
+	struct family family = { .group_name = DMRING_GENL_EVENTS };
+	int fd = open_family(&family);
+
+	if (fd < 0)
+		return fd;
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)))
 		return -errno;
-	return fd;
+	return rig_listen_to(fd, family.group) ?: fd;
+}
+
+ssize_t rig_read_events(int fd, void *buf, size_t size)
+{
+	ssize_t len = rig_result(recv(fd, buf, size, MSG_DONTWAIT));
+	const struct nlmsghdr *nlh = buf;
+
+	return len >= NLMSG_HDRLEN && nlh->nlmsg_type == NLMSG_OVERRUN ? -ENOBUFS : len;
+}
+
+/* The daemon's socket is abstract, so it belongs to the namespace. */
+int rig_new_network(void)
+{
+	if (unshare(CLONE_NEWNET))
+		return -errno;
+	return dmring_host() && system("selftests/native/daemon") ? -ECHILD : 0;
 }
 
 struct sockaddr_in rig_addr(uint32_t ip, uint16_t port)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Clocks, child processes, users and files for tests; see rig-process.h */
+#include <ctype.h>
 #include <dirent.h>
 #include <err.h>
 #include <fcntl.h>
@@ -10,6 +11,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 
@@ -83,6 +85,45 @@ bool rig_continue(pid_t pid)
 	siginfo_t info;
 
 	return !kill(pid, SIGCONT) && !waitid(P_PID, pid, &info, WCONTINUED);
+}
+
+/* Avoids stdio: the children of kmod/crash-points inherit the heap, and their paths depend on it. */
+static void read_proc(pid_t tid, const char *name, char *text, size_t size)
+{
+	ssize_t len = 0;
+	int fd;
+
+	snprintf(text, size, "/proc/%d/%s", tid, name);
+	fd = open(text, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0) {
+		len = read(fd, text, size - 1);
+		close(fd);
+	}
+	text[len > 0 ? len : 0] = '\0';
+}
+
+static bool is_waiting_call(long nr)
+{
+#ifdef SYS_poll
+	if (nr == SYS_poll)
+		return true;
+#endif
+	/* After SIGCONT, poll(2) continues as restart_syscall(2). */
+	return nr == SYS_ioctl || nr == SYS_ppoll || nr == SYS_restart_syscall;
+}
+
+/* The state comes last, so a thread that has meanwhile stopped for its tracer does not count. */
+bool rig_is_waiting(pid_t tid)
+{
+	const char *state;
+	char text[256];
+
+	read_proc(tid, "syscall", text, sizeof(text));
+	if (!isdigit(*text) || !is_waiting_call(atol(text)))
+		return false;
+	read_proc(tid, "stat", text, sizeof(text));
+	state = strrchr(text, ')');
+	return state && !strncmp(state, ") S", 3);
 }
 
 static void do_nothing(int sig)

@@ -19,11 +19,6 @@ static inline long rig_result(long ret)
 	return ret < 0 ? -errno : ret;
 }
 
-static inline int rig_ioctl(int fd, unsigned long cmd, const void *arg)
-{
-	return rig_result(ioctl(fd, cmd, arg));
-}
-
 /* Waits up to @ms until @fd is readable or has an error. */
 static inline bool rig_readable(int fd, int ms)
 {
@@ -66,6 +61,8 @@ int rig_kill(pid_t pid, int sig);
 /* These send SIGSTOP or SIGCONT to a child, and wait until the signal has taken effect. */
 bool rig_stop(pid_t pid);
 bool rig_continue(pid_t pid);
+/* Returns true if thread @tid sleeps in ioctl(2) or poll(2), as a member does that waits. */
+bool rig_is_waiting(pid_t tid);
 /* Restricts @pid, or the caller for 0, to one CPU. Returns 0 or -1. */
 int rig_pin(pid_t pid, int cpu);
 /* From now on, @sig only interrupts system calls. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Helpers for tests of the module: rings over netlink, and members over the raw interface of
- * /dev/dmring. They need neither the library nor the test harness.
+ * /dev/dmring. They do not need the test harness. If DMRING_HOST is set, they use dmring-host.
  *
  * Results: 0 or positive is success, a negative value is -errno.
  */
@@ -13,6 +13,7 @@
 
 #include "rig-process.h"
 
+struct dmring;
 struct nlattr;
 struct nlmsghdr;
 
@@ -89,6 +90,35 @@ const struct nlattr *rig_attr_find(const struct nlattr *nest, uint16_t type);
 
 /* Returns a socket subscribed to all rings' events, with a buffer of @size bytes, or -errno. */
 int rig_listen(int size);
+/* Subscribes such a socket to another multicast group. */
+int rig_listen_to(int fd, uint32_t group);
+/* Returns the ID of the multicast group with this name, or -errno. */
+int rig_group(const char *name);
+/* Reads a datagram of events without waiting. Returns its length, -EAGAIN or -ENOBUFS. */
+ssize_t rig_read_events(int fd, void *buf, size_t size);
+
+/* Moves the caller to a new network namespace, with a daemon of its own if DMRING_HOST is set. */
+int rig_new_network(void);
+
+/* The time from close(2) or the end of a process until its members have left */
+#define rig_departure_ms()	(dmring_host() ? RIG_WAIT_MS : 0)
+
+/* ---- the device; rig-device.c ---- */
+
+int rig_open(void);
+/* Returns the descriptor of a member of the library, for the functions below. */
+int rig_file_of(struct dmring *r);
+/* The member has left when this returns. Only the process that has opened @fd may call it. */
+void rig_close(int fd);
+int rig_ioctl(int fd, unsigned long cmd, const void *arg);
+/* Maps an area as shared memory. Returns MAP_FAILED and sets errno, as mmap(2) does. */
+void *rig_mmap(int fd, uint64_t offset, size_t len, int prot);
+/* Waits until the doorbells that the library has rung on @fd have been handled. */
+int rig_sync(int fd);
+/* Returns a descriptor that shows the present @events of @fd. Call it again before each wait. */
+int rig_poll_fd(int fd, short events);
+/* Waits up to @ms for @events, and returns poll(2)'s revents. */
+int rig_poll(int fd, short events, int ms);
 
 /* ---- members ---- */
 
@@ -112,7 +142,6 @@ struct rig_member {
 	struct dmring_ev left;		/* the last of those events */
 };
 
-int rig_open(void);
 void rig_attach_args(struct dmring_ioc_attach *at, const char *name, uint32_t flags);
 /* Opens the device and attaches with the sizes in m->at. Does not map anything. */
 int rig_attach(struct rig_member *m, const char *name, uint32_t flags);
@@ -133,6 +162,8 @@ int rig_put_rec(struct rig_member *m, const struct dmring_in_rec *rec, const voi
 int rig_submit(struct rig_member *m);
 int rig_send(struct rig_member *m, const void *data, size_t len);
 int rig_send_big(struct rig_member *m, const void *data, size_t len);
+/* Sends without mappings, and waits for space: write(2), or DMRING_IOC_SEND on dmring-host. */
+int rig_write(struct rig_member *m, const void *data, size_t len);
 int rig_enter(struct rig_member *m, uint32_t flags, uint32_t room, int ms);
 
 /* The ballot and resign ioctls. @why (DMRING_WHY_SIZE bytes, or NULL) receives the error text. */

@@ -8,7 +8,6 @@
  */
 #include <linux/genetlink.h>
 #include <netinet/in.h>
-#include <sched.h>
 
 #include <libmnl/libmnl.h>
 
@@ -54,7 +53,7 @@ FIXTURE(control) {
 
 FIXTURE_SETUP(control)
 {
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, rig_new_network());
 	populate(PUBLIC, 7001);
 	populate(CONTROL, 7002);
 }
@@ -172,19 +171,12 @@ TEST_F(control, public_events_have_no_details)
 	EXPECT_EQ(HAS(RING) | HAS(WHAT) | HAS(WHY), next_alert(fd, PUBLIC));
 }
 
-/* Returns 0 or errno. The groups of a family have consecutive IDs, and the public one is last. */
+/* Returns 0 or errno. */
 static int join_admin_group(void *uid)
 {
-	uint32_t joined[32] = {}, group = 0;
-	socklen_t len = sizeof(joined);
 	int fd = uid && rig_drop(*(uid_t *)uid) ? -1 : rig_listen(1);
 
-	if (getsockopt(fd, SOL_NETLINK, NETLINK_LIST_MEMBERSHIPS, joined, &len))
-		return errno;
-	while (group < 8 * sizeof(joined) && !(joined[group / 32] & 1U << group % 32))
-		group++;
-	return setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group)) ?
-	       errno : 0;
+	return -rig_listen_to(fd, rig_group(DMRING_GENL_ADMIN_EVENTS));
 }
 
 TEST_F(control, full_events_need_net_admin)

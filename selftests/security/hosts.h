@@ -23,7 +23,7 @@ FIXTURE_SETUP(hosts)
 	char command[256];
 
 	for (conf.node = 1; conf.node <= 2; conf.node++) {
-		ASSERT_EQ(0, unshare(CLONE_NEWNET));
+		ASSERT_EQ(0, rig_new_network());
 		self->net[conf.node] = open("/proc/self/ns/net", O_RDONLY);
 		ASSERT_EQ(0, rig_ring_add("r", &conf));
 		ASSERT_EQ(0, rig_peer_add("r", 3 - conf.node, NETWORK + 3 - conf.node, PORT));

@@ -16,7 +16,7 @@ static void add_ring_r(struct rig_conf conf)
 {
 	conf.gid = NO_GROUP;
 	conf.port = conf.node ? 7000 : 0;
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, rig_new_network());
 	ASSERT_EQ(0, rig_ring_add("r", &conf));
 }
 
@@ -53,11 +53,12 @@ TEST(write_only_cannot_read_messages)
 	EXPECT_EQ(-EACCES, rig_attach(&m, "r", 0));
 	ASSERT_EQ(0, rig_attach(&m, "r", DMRING_ATTACH_SEND_ONLY));
 	ASSERT_EQ(0, seteuid(ROOT));
-	ASSERT_EQ(4, write(m.fd, "sent", 4));
+	ASSERT_EQ(0, rig_write(&m, "sent", 4));
 	EXPECT_EQ(4, rig_get_wait(&reader, text, sizeof(text), WAIT_MS));
-	EXPECT_TRUE(read(m.fd, text, sizeof(text)) < 0 && errno == EBADF);
-	EXPECT_TRUE(mmap(NULL, 2 * m.at.log_size, PROT_READ, MAP_SHARED, m.fd,
-			 DMRING_MAP_LOG) == MAP_FAILED && errno == ENXIO);
+	if (!dmring_host())
+		EXPECT_EQ(-EBADF, rig_result(read(m.fd, text, sizeof(text))));
+	EXPECT_TRUE(rig_mmap(m.fd, DMRING_MAP_LOG, 2 * m.at.log_size, PROT_READ) == MAP_FAILED &&
+		    errno == ENXIO);
 }
 
 TEST(read_only_cannot_attach)
@@ -383,7 +384,7 @@ static int in_namespace_of_alice(int (*fn)(void))
 		raise(SIGSTOP);
 		_exit(setuid(0) ? 101 : fn());
 	}
-	ASSERT_TRUE(rig_map_ids(pid, "0 100000 2", "0 1001 1"));
+	ASSERT_TRUE(rig_map_ids(pid, "0 60000 2", "0 1001 1"));
 	return rig_kill(pid, SIGCONT);
 }
 

@@ -126,15 +126,17 @@ TEST_F(topics, areas_are_read_only_and_end_with_the_membership)
 
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
 	len = m.at.index_size * sizeof(struct dmring_topic_entry);
-	EXPECT_EQ(MAP_FAILED, mmap(NULL, len, PROT_READ, MAP_SHARED, m.fd, DMRING_MAP_TOPICS));
+	EXPECT_EQ(MAP_FAILED, rig_mmap(m.fd, DMRING_MAP_TOPICS, len, PROT_READ));
 	ASSERT_EQ(0, subscribe_raw(m, .len = 1, .topic = "a"));
-	EXPECT_EQ(MAP_FAILED, mmap(NULL, len, PROT_WRITE, MAP_SHARED, m.fd, DMRING_MAP_TOPICS));
-	entry = mmap(NULL, len, PROT_READ, MAP_SHARED, m.fd, DMRING_MAP_TOPICS);
+	EXPECT_EQ(MAP_FAILED, rig_mmap(m.fd, DMRING_MAP_TOPICS, len, PROT_WRITE));
+	entry = rig_mmap(m.fd, DMRING_MAP_TOPICS, len, PROT_READ);
 	ASSERT_NE(MAP_FAILED, entry);
 	publish_each(self->pub, "a");
 	EXPECT_NE(0, *entry);
 	ASSERT_EQ(0, rig_evict(self->name, m.at.id));
-	EXPECT_TRUE(rig_within(WAIT_MS, !*entry));
+	/* dmring-host cannot revoke a mapping. */
+	if (!dmring_host())
+		EXPECT_TRUE(rig_within(WAIT_MS, !*entry));
 }
 
 static uint64_t memory(const char *name)
