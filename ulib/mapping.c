@@ -124,8 +124,9 @@ static int ioctl_attach(struct dmring_slot *s, const char *name,
 	if (!a->why[0])
 		return dmring_fail(err, "cannot attach to ring \"%s\": %s", name,
 				   dmring_strerror(err));
-	return dmring_fail(err, "%s%s", a->why,
-			   err == -ENOENT && !s->host ? "; each network namespace has its own rings" : "");
+	if (err == -ENOENT && !s->host)
+		return dmring_fail(err, "%s; each network namespace has its own rings", a->why);
+	return dmring_fail(err, "%s", a->why);
 }
 
 static void *map_area(struct dmring_slot *s, const char *what, __u64 offset,

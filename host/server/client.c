@@ -19,18 +19,6 @@ struct exit_watch {
 	struct connection *connection;
 };
 
-static u32 read_number(const char *path, const char *format, u32 otherwise)
-{
-	FILE *file = fopen(path, "re");
-	u32 number;
-
-	if (!file || fscanf(file, format, &number) != 1)
-		number = otherwise;
-	if (file)
-		fclose(file);
-	return number;
-}
-
 /* In a user namespace, all users without an ID there have the overflow ID. It proves nothing. */
 static bool is_ambiguous(uid_t uid)
 {

@@ -79,8 +79,8 @@ static bool has_unread(const struct connection *c)
 }
 
 /*
- * The kernel limits the descriptors that one user has in flight, and here that user is the daemon's.
- * So a connection may have only one, and it stays charged to its client until that one is read.
+ * The kernel limits the descriptors that a sender's user has in flight, and the daemon is the
+ * sender. So a connection may have only one, and stays charged to its client until that is read.
  */
 void connection_reply(struct connection *c, const void *packet, size_t len, int fd)
 {
@@ -89,7 +89,8 @@ void connection_reply(struct connection *c, const void *packet, size_t len, int 
 
 	if (fd >= 0) {
 		*(struct cmsghdr *)control = (struct cmsghdr){
-			.cmsg_len = CMSG_LEN(sizeof(fd)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS,
+			.cmsg_len = CMSG_LEN(sizeof(fd)),
+			.cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS,
 		};
 		memcpy(CMSG_DATA((struct cmsghdr *)control), &fd, sizeof(fd));
 		msg.msg_control = control;
@@ -97,7 +98,8 @@ void connection_reply(struct connection *c, const void *packet, size_t len, int 
 		c->has_passed = true;
 	}
 	c->may_have_more = false;
-	if ((fd >= 0 && has_unread(c)) || sendmsg(c->source.fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
+	if ((fd >= 0 && has_unread(c)) ||
+	    sendmsg(c->source.fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
 		connection_end(c);
 }
 
@@ -156,4 +158,5 @@ void connections_end_all(void)
 	list_for_each_entry(c, &connections, node)
 		connection_end(c);
 	wait_var_event(&connections, list_empty(&connections));
+	is_stopping = false;
 }

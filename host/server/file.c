@@ -155,15 +155,17 @@ static long do_ioctl(struct caller *caller, struct request *r)
 /* The module decides whether the area may be mapped, and whether it may ever be written. */
 static long do_mmap(struct open_file *open, struct request *r)
 {
+	unsigned long write = r->p.flags & DMRING_HOST_WRITABLE ? VM_WRITE : 0;
 	struct vm_area_struct vma = {
 		.vm_end = PAGE_ALIGN(r->p.len), .vm_pgoff = r->p.address >> PAGE_SHIFT,
-		.vm_flags = VM_SHARED | VM_MAYWRITE | (r->p.flags & DMRING_HOST_WRITABLE ? VM_WRITE : 0),
+		.vm_flags = VM_SHARED | VM_MAYWRITE | write,
 	};
+	struct vm_fault first_page = { .vma = &vma };
 	int err = offset_in_page(r->p.address) ? -EINVAL : device_fops->mmap(&open->file, &vma);
 
 	if (err)
 		return err;
-	if (vma.vm_ops->fault(&(struct vm_fault){ .vma = &vma }) != VM_FAULT_NOPAGE)
+	if (vma.vm_ops->fault(&first_page) != VM_FAULT_NOPAGE)
 		return -ENXIO;
 	r->fd = area_export((void *)(vma.first_pfn << PAGE_SHIFT), vma.vm_flags & VM_MAYWRITE,
 			    &r->p.len);

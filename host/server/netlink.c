@@ -30,7 +30,6 @@ static bool set_option(int fd, int option, int value)
 
 static void send_packet(struct netlink_client *client, const void *packet, size_t len)
 {
-	static const struct nlmsghdr lost = { .nlmsg_len = sizeof(lost), .nlmsg_type = NLMSG_OVERRUN };
 	struct netlink_connection *n = container_of(client, struct netlink_connection, client);
 	int fd = n->connection->source.fd;
 
@@ -38,7 +37,8 @@ static void send_packet(struct netlink_client *client, const void *packet, size_
 		n->is_overrun = false;
 	} else if (!n->is_overrun) {
 		n->is_overrun = true;
-		if (!set_option(fd, SO_SNDBUF, n->buffer_size) || !try_send(fd, &lost, sizeof(lost)) ||
+		if (!set_option(fd, SO_SNDBUF, n->buffer_size) ||
+		    !try_send(fd, &netlink_overrun, sizeof(netlink_overrun)) ||
 		    !set_option(fd, SO_SNDBUF, n->buffer_size - BUFFER_RESERVE))
 			connection_end(n->connection);
 	}
@@ -77,7 +77,8 @@ void netlink_serve(struct connection *connection)
 	reply.result = prepare_socket(connection->source.fd, &n.buffer_size);
 	connection_reply(connection, &reply, sizeof(reply), -1);
 	netlink_client_open(&n.client);
-	while (!reply.result && (len = connection_receive(connection, packet, sizeof(packet), &peer))) {
+	while (!reply.result &&
+	       (len = connection_receive(connection, packet, sizeof(packet), &peer))) {
 		sender.uid.val = peer.uid;
 		sender.is_admin = client_is_admin(peer.uid);
 		netlink_client_receive(&n.client, &sender, packet, len);

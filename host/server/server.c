@@ -97,8 +97,8 @@ static int open_listener(const char *name)
 	err = err ?: syscall_result(listen(listener.fd, SOMAXCONN));
 	err = err ?: event_watch(&listener, EPOLLIN | EPOLLET);
 	if (err == -EADDRINUSE)
-		return log_err("cannot listen on %s: another dmring-host is running, or another file has that name",
-			       name);
+		return log_err("cannot listen on %s: %s", name,
+			       "another dmring-host is running, or another file has that name");
 	return err ? log_err("cannot listen on %s: %s", name, strerror(-err)) : STATUS_OK;
 }
 

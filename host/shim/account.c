@@ -19,27 +19,16 @@ static size_t bytes_max;	/* for each user */
 static size_t descriptors_max;	/* of the process */
 static size_t descriptors;	/* charged to all accounts */
 
-static size_t max_map_count(void)
-{
-	FILE *file = fopen("/proc/sys/vm/max_map_count", "re");
-	size_t count;
-
-	if (!file || fscanf(file, "%zu", &count) != 1)
-		count = DEFAULT_MAP_COUNT;
-	if (file)
-		fclose(file);
-	return count;
-}
-
 void accounts_init(size_t bytes_per_user)
 {
+	u32 maps = read_number("/proc/sys/vm/max_map_count", "%u", DEFAULT_MAP_COUNT);
 	struct rlimit files, raised;
 
 	getrlimit(RLIMIT_NOFILE, &files);
 	raised = (struct rlimit){ .rlim_cur = files.rlim_max, .rlim_max = files.rlim_max };
 	if (!setrlimit(RLIMIT_NOFILE, &raised))
 		files = raised;
-	descriptors_max = min_t(u64, files.rlim_cur, max_map_count() / MAPS_PER_DESCRIPTOR);
+	descriptors_max = min_t(u64, files.rlim_cur, maps / MAPS_PER_DESCRIPTOR);
 	bytes_max = bytes_per_user;
 }
 

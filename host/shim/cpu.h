@@ -22,7 +22,7 @@ typedef struct cpumask *cpumask_var_t;
 #define zalloc_cpumask_var(mask, gfp)		(*(mask) = NULL)
 #define free_cpumask_var(mask)			((void)0)
 #define set_cpus_allowed_ptr(task, mask)	((void)0)
-#define for_each_cpu(cpu, mask)			for ((cpu) = 0; (cpu) < 0; )
+#define for_each_cpu(cpu, mask)			for ((cpu) = 0; (cpu) < 0; (cpu)++)
 #define for_each_cpu_and(cpu, mask, other)	for_each_cpu(cpu, mask)
 #define housekeeping_cpu(cpu, type)		true
 #define cpumask_clear(mask)			((void)0)

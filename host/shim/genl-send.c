@@ -6,6 +6,7 @@
 #define HEADERS		(NLMSG_HDRLEN + GENL_HDRLEN)
 #define ACK_SIZE	512	/* bytes; a longer error message is left out */
 
+const struct nlmsghdr netlink_overrun = { .nlmsg_len = NLMSG_HDRLEN, .nlmsg_type = NLMSG_OVERRUN };
 static LIST_HEAD(listeners);
 
 struct sk_buff *genlmsg_new(size_t payload, unsigned int gfp)
@@ -30,7 +31,7 @@ void *genlmsg_begin(struct sk_buff *skb, u16 type, u32 seq, int flags, u8 cmd, u
 	if (!nlh)
 		return NULL;
 	*nlh = (struct nlmsghdr){ .nlmsg_type = type, .nlmsg_flags = flags, .nlmsg_seq = seq };
-	*(struct genlmsghdr *)nlmsg_data(nlh) = (struct genlmsghdr){ .cmd = cmd, .version = version };
+	*(struct genlmsghdr *)nlmsg_data(nlh) = (struct genlmsghdr){ cmd, version };
 	return (void *)nlh + HEADERS;
 }
 
@@ -129,14 +130,13 @@ bool netlink_has_listeners(unsigned int group)
 
 void netlink_multicast(struct sk_buff *skb, unsigned int group)
 {
-	static const struct nlmsghdr lost = { .nlmsg_len = sizeof(lost), .nlmsg_type = NLMSG_OVERRUN };
 	struct netlink_client *client;
 
 	list_for_each_entry(client, &listeners, node) {
 		if (client->groups & BIT(group) && skb)
 			client->send(client, skb->data, skb->len);
 		else if (client->groups & BIT(group))
-			client->send(client, &lost, sizeof(lost));
+			client->send(client, &netlink_overrun, sizeof(netlink_overrun));
 	}
 	nlmsg_free(skb);
 }

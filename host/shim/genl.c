@@ -6,7 +6,9 @@
 
 #define ATTRS_MAX	32	/* the highest attribute type that a command may have */
 #define GROUP_ID_FIRST	1	/* group N of the family has this ID plus N */
-#define WAS_ANSWERED	(-EINTR)	/* as in the kernel: no acknowledgement follows */
+#define WAS_ANSWERED	(-EINTR)	/* as in the kernel: no acknowledgment follows */
+#define NOT_ADMIN \
+	"permission denied: only root and the user who runs dmring-host may change its rings"
 
 static const struct genl_family *family;
 
@@ -26,7 +28,8 @@ static struct netlink_client *client_of(const struct sk_buff *request)
 /* As in the kernel, both who opened the socket and who sent the request need the capability. */
 bool netlink_ns_capable(const struct sk_buff *skb, struct user_namespace *ns, enum capability cap)
 {
-	return file_ns_capable(&client_of(skb)->file, ns, cap) && cred_capable(skb->sender, ns, cap);
+	return file_ns_capable(&client_of(skb)->file, ns, cap) &&
+	       cred_capable(skb->sender, ns, cap);
 }
 
 static bool is_admin(const struct sk_buff *request)
@@ -97,7 +100,7 @@ static int join_group(struct sk_buff *request)
 	group = *(const u32 *)nlmsg_data(nlh) - GROUP_ID_FIRST;
 	if (group >= (u32)family->n_mcgrps)
 		return -EINVAL;
-	if (family->mcgrps[group].flags && !is_admin(request))
+	if (family->mcgrps[group].flags & GENL_MCAST_CAP_NET_ADMIN && !is_admin(request))
 		return -EPERM;
 	netlink_join_group(client_of(request), group);
 	return 0;
@@ -127,7 +130,7 @@ static int dump_packet(const struct genl_ops *op, struct netlink_callback *cb)
 
 static int dump(const struct genl_ops *op, struct sk_buff *request, struct netlink_ext_ack *extack)
 {
-	struct netlink_callback cb = { .skb = request, .nlh = nlmsg_hdr(request), .extack = extack };
+	struct netlink_callback cb = { request, nlmsg_hdr(request), extack };
 	struct netlink_client *client = client_of(request);
 	int result = op->start ? op->start(&cb) : 0;
 
@@ -174,7 +177,7 @@ static int call_family(const struct genl_family *in, struct sk_buff *request,
 	if (!op || (is_dump ? !op->dumpit : !op->doit))
 		return -EOPNOTSUPP;
 	if (op->flags & GENL_UNS_ADMIN_PERM && !is_admin(request)) {
-		extack->_msg = "permission denied: only root and the user who runs dmring-host may change its rings";
+		extack->_msg = NOT_ADMIN;
 		return -EPERM;
 	}
 	return nla_parse(attrs, op->maxattr, nlmsg_data(nlh) + GENL_HDRLEN,
@@ -208,7 +211,8 @@ void netlink_client_receive(struct netlink_client *client, const struct cred *se
 
 	for (; NLMSG_OK(nlh, left) && !signal_pending(current); nlh = NLMSG_NEXT(nlh, left)) {
 		struct sk_buff request = {
-			.data = (u8 *)nlh, .len = nlh->nlmsg_len, .sk = &client->sk, .sender = sender,
+			.data = (u8 *)nlh, .len = nlh->nlmsg_len, .sk = &client->sk,
+			.sender = sender,
 		};
 		struct netlink_ext_ack extack = { };
 		int err = dispatch(&request, &extack);

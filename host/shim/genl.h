@@ -60,9 +60,11 @@ struct genl_ops {
 	int (*done)(struct netlink_callback *cb);
 };
 
+#define GENL_MCAST_CAP_NET_ADMIN	BIT(0)
+
 struct genl_multicast_group {
 	char name[GENL_NAMSIZ];
-	int flags;	/* any flag reserves the group for administrators */
+	int flags;
 };
 
 struct genl_family {
@@ -113,11 +115,14 @@ void genlmsg_cancel(struct sk_buff *skb, void *payload);
 int netlink_unicast(struct sock *sk, struct sk_buff *skb);
 #define genlmsg_reply(skb, info)	netlink_unicast((info)->sk, skb)
 
-/* An acknowledgement never repeats the request's payload, and always has the extended part. */
+/* An acknowledgment never repeats the request's payload, and always has the extended part. */
 void netlink_ack(struct sk_buff *request, const struct nlmsghdr *nlh, int err,
 		 const struct netlink_ext_ack *extack);
 /* Ends a dump with NLMSG_DONE. */
 void netlink_done(struct sk_buff *request, int err, const struct netlink_ext_ack *extack);
+
+/* It tells a client that messages were lost. */
+extern const struct nlmsghdr netlink_overrun;
 
 void netlink_join_group(struct netlink_client *client, unsigned int group);
 bool netlink_has_listeners(unsigned int group);

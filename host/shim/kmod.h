@@ -3,10 +3,10 @@
  * The part of the kernel's API that kmod/ uses, implemented for a process. The compiler includes
  * this file before each source of kmod/. The kernel's own header names resolve to empty files.
  *
- * The shim is a kernel with one CPU and without preemption. Tasks are coroutines of one thread. They
- * switch only where kernel code may sleep. Event callbacks run between tasks, as softirqs do.
+ * The shim is a kernel with one CPU and without preemption. Tasks are coroutines of one thread.
+ * They switch only where kernel code may sleep. Event callbacks run between tasks, as softirqs do.
  *
- * A function with a kernel name behaves as the kernel documents it, unless a comment says otherwise.
+ * A function with a kernel name behaves as the kernel documents it, unless a comment differs.
  */
 #ifndef HOST_SHIM_KMOD_H
 #define HOST_SHIM_KMOD_H

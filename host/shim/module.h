@@ -5,12 +5,11 @@
 
 #include "base.h"
 
-/* kmod/ is written for the newest kernel, so kmod/compat/ must add nothing. */
-#define KERNEL_VERSION(a, b, c)	((a) << 16 | (b) << 8 | (c))
-#define LINUX_VERSION_CODE	KERNEL_VERSION(255, 0, 0)
+/* kmod/ is written for the newest kernel, as the shim is, so kmod/compat/compat.h is skipped. */
+#define _DMRING_COMPAT_H
 
 /* spin_trylock() is exact here, which is what kmod/ wants to know from CONFIG_SMP. */
-#define IS_ENABLED(option)	(option)
+#define IS_ENABLED(CONFIG_X)	(CONFIG_X)
 #define CONFIG_SMP		1
 
 #define KBUILD_MODNAME		"dmring"

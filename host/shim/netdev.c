@@ -2,8 +2,8 @@
 /*
  * The network namespace and its devices, through rtnetlink.
  *
- * The module learns of a removed device later than it would in the kernel. Its sockets stay bound to
- * the old interface index meanwhile, so they do not fall back to another route.
+ * The module learns of a removed device later than it would in the kernel. Its sockets stay bound
+ * to the old interface index meanwhile, so they do not fall back to another route.
  */
 #include <linux/rtnetlink.h>
 
@@ -58,7 +58,8 @@ struct net_device *dev_get_by_name_rcu(struct net *net, const char *name)
 	order_acquire(&device);
 	err = rtnl_find(&queries, name, &found);
 	if (err && err != -ENODEV)
-		net_info_ratelimited("cannot look up network device \"%s\": %s", name, strerror(-err));
+		net_info_ratelimited("cannot look up network device \"%s\": %s", name,
+				     strerror(-err));
 	strscpy(device.name, name, sizeof(device.name));
 	device.ifindex = found.index;
 	device.rtnl_link_ops = found.kind[0] ? &ops : NULL;

@@ -30,7 +30,7 @@ static int check_value(const struct nlattr *attr, u64 value, const struct nla_po
 		       struct netlink_ext_ack *extack)
 {
 	if (policy->has_range && (value < policy->min || value > policy->max))
-		return reject(extack, attr, -ERANGE, "an attribute's value or size is out of range");
+		return reject(extack, attr, -ERANGE, "an attribute is out of range");
 	if (policy->mask && value & ~policy->mask)
 		return reject(extack, attr, -EINVAL, "an attribute has a reserved bit set");
 	return 0;
@@ -89,8 +89,8 @@ static int check(const struct nlattr *attr, int max_type, const struct nla_polic
 	if (!policies)
 		return 0;
 	policy = &policies[nla_type(attr)];
-	if (!!(attr->nla_type & NLA_F_NESTED) != (policy->type == NLA_NESTED))
-		return reject(extack, attr, -EINVAL, "NLA_F_NESTED must be set on nests, and only there");
+	if (attr->nla_type & NLA_F_NESTED && policy->type != NLA_NESTED)
+		return reject(extack, attr, -EINVAL, "NLA_F_NESTED is set, but not on a nest");
 	return check_content(attr, policy, extack);
 }
 

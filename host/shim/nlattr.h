@@ -71,7 +71,7 @@ struct nlattr *nla_find_nested(const struct nlattr *nest, int type);
 int nla_memcpy(void *to, const struct nlattr *attr, int size);
 ssize_t nla_strscpy(char *to, const struct nlattr *attr, size_t size);
 
-#define NLA_GET(type, attr)	({ type _value; nla_memcpy(&_value, attr, sizeof(_value)); _value; })
+#define NLA_GET(type, attr)	({ type _got; nla_memcpy(&_got, attr, sizeof(_got)); _got; })
 #define nla_get_u8(attr)	NLA_GET(u8, attr)
 #define nla_get_u16(attr)	NLA_GET(u16, attr)
 #define nla_get_u32(attr)	NLA_GET(u32, attr)

@@ -116,7 +116,7 @@ static unsigned long stat_field(const char *stat, int field)
 	return at ? strtoul(at, NULL, 10) : 0;
 }
 
-/* The exit code is in /proc until the parent has reaped the process, and in the pidfd afterwards. */
+/* The exit code is in /proc until the parent has reaped the process, and then in the pidfd. */
 void task_check_exit(void)
 {
 	struct process_info info = { .mask = PROCESS_INFO_EXIT };

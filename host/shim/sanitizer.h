@@ -10,6 +10,15 @@
 #ifndef HOST_SHIM_SANITIZER_H
 #define HOST_SHIM_SANITIZER_H
 
+/* gcc and clang announce AddressSanitizer in different ways. */
+#if defined(__SANITIZE_ADDRESS__)
+#define HOST_ASAN
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define HOST_ASAN
+#endif
+#endif
+
 #ifdef HOST_TSAN
 #include <sanitizer/tsan_interface.h>
 

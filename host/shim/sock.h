@@ -115,7 +115,8 @@ struct skb_seq_state {
 
 #define skb_prepare_seq_read(skb, from, to, state) \
 	(*(state) = (struct skb_seq_state){ (skb)->data + (from), (to) - (from) })
-#define skb_seq_read(used, block, state)	(*(block) = (state)->data + (used), (state)->len - (used))
+#define skb_seq_read(used, block, state) \
+	(*(block) = (state)->data + (used), (state)->len - (used))
 #define skb_abort_seq_read(state)		((void)0)
 
 #define IPV6_ADDR_LINKLOCAL		1

@@ -50,7 +50,8 @@ void *rhashtable_lookup_fast(struct rhashtable *table, const void *key,
 
 	order_acquire(table);
 	hlist_for_each_entry(head, bucket_of(table, hash), node)
-		if (head->hash == hash && !params.obj_cmpfn(&arg, (void *)head - params.head_offset))
+		if (head->hash == hash &&
+		    !params.obj_cmpfn(&arg, (void *)head - params.head_offset))
 			return (void *)head - params.head_offset;
 	return NULL;
 }

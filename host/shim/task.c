@@ -151,7 +151,8 @@ struct task_struct *kthread_start(int (*fn)(void *arg), void *arg)
 
 	if (!task)
 		return ERR_PTR(-ENOMEM);
-	*task = (struct task_struct){ .fn = fn, .arg = arg, .cred = &own_cred, .deadline = KTIME_MAX };
+	*task = (struct task_struct){ .fn = fn, .arg = arg, .cred = &own_cred };
+	task->deadline = KTIME_MAX;
 	if (context_create(&task->context, task_main)) {
 		free(task);
 		return ERR_PTR(-ENOMEM);

@@ -188,3 +188,15 @@ void *memchr_inv(const void *start, int byte, size_t len)
 			return (void *)at;
 	return NULL;
 }
+
+u32 read_number(const char *path, const char *format, u32 otherwise)
+{
+	FILE *file = fopen(path, "re");
+	u32 number;
+
+	if (!file || fscanf(file, format, &number) != 1)
+		number = otherwise;
+	if (file)
+		fclose(file);
+	return number;
+}

@@ -19,8 +19,11 @@ int kernel_vsnprintf(char *to, size_t size, const char *fmt, va_list args);
 __printf(3, 4) int kernel_snprintf(char *to, size_t size, const char *fmt, ...);
 __printf(3, 4) int scnprintf(char *to, size_t size, const char *fmt, ...);
 
-/* Logs at most 10 lines in 5 s, as the kernel does. Clients and other hosts can cause these lines. */
+/* Logs at most 10 lines in 5 s, as the kernel does. Clients and other hosts cause these lines. */
 __printf(1, 2) void net_info_ratelimited(const char *fmt, ...);
+
+/* Returns the number that the scanf(3) @format finds in a file, or else @otherwise. */
+u32 read_number(const char *path, const char *format, u32 otherwise);
 
 ssize_t strscpy(char *to, const char *from, size_t size);
 void *memchr_inv(const void *start, int byte, size_t len);

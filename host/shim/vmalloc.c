@@ -2,8 +2,8 @@
 /*
  * Large blocks of memory, and the areas in them that members map.
  *
- * A descriptor gives access to a whole memfd. So each area has a memfd of its own, and a member gets
- * only those that it may map. Seals keep a member from resizing an area, which would crash the
+ * A descriptor gives access to a whole memfd. So each area has a memfd of its own, and a member
+ * gets only those that it may map. Seals keep a member from resizing an area, which would crash the
  * daemon, and from writing to a read-only one.
  */
 #include <fcntl.h>
@@ -137,9 +137,9 @@ int area_declare(void *start, size_t bytes)
 /* F_SEAL_FUTURE_WRITE leaves the daemon's own mapping writable. */
 static int seal(struct area *area, bool writable)
 {
-	int seals = F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL | (writable ? 0 : F_SEAL_FUTURE_WRITE);
+	int seals = F_SEAL_SHRINK | F_SEAL_GROW | (writable ? 0 : F_SEAL_FUTURE_WRITE);
 
-	if (!area->is_sealed && fcntl(area->fd, F_ADD_SEALS, seals))
+	if (!area->is_sealed && fcntl(area->fd, F_ADD_SEALS, seals | F_SEAL_SEAL))
 		return -errno;
 	area->is_sealed = true;
 	return 0;

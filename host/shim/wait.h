@@ -48,8 +48,8 @@ struct completion {
 	wait_queue_head_t waiters;
 };
 
-#define init_completion(completion)	(*(completion) = (typeof(*(completion))){ })
-#define reinit_completion(completion)	((completion)->done = false)
+#define init_completion(what)		(*(what) = (struct completion){ })
+#define reinit_completion(what)		((what)->done = false)
 void complete(struct completion *completion);
 void wait_for_completion(struct completion *completion);
 

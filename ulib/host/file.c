@@ -16,7 +16,7 @@
 #include "../internal.h"
 
 #define STATUSES_PER_CALL	(DMRING_HOST_DATA_MAX / sizeof(struct dmring_member_status))
-#define PLUG_SIZE		2048	/* bytes that make a watch unwritable; see host/server/watch.c */
+#define PLUG_SIZE		2048	/* bytes that fill a watch; see host/server/watch.c */
 
 /* Run a function without cancellation points: ioctl(2) has none, and a lock may be held. */
 #define uncancellable(call) ({						\
@@ -72,7 +72,9 @@ static int send_packet(struct dmring_host_file *f, int fd, struct dmring_host_pa
 	struct iovec vec[] = { { p, sizeof(*p) }, payload };
 	struct msghdr msg = { .msg_iov = vec, .msg_iovlen = ARRAY_SIZE(vec) };
 
-	return TEMP_FAILURE_RETRY(sendmsg(fd, &msg, flags | MSG_NOSIGNAL)) < 0 ? socket_error(f) : 0;
+	if (TEMP_FAILURE_RETRY(sendmsg(fd, &msg, flags | MSG_NOSIGNAL)) < 0)
+		return socket_error(f);
+	return 0;
 }
 
 static int send_op(struct dmring_host_file *f, enum dmring_host_op op, int flags)
@@ -84,7 +86,7 @@ static int send_op(struct dmring_host_file *f, enum dmring_host_op op, int flags
 
 static int receive_reply(struct dmring_host_file *f, int fd, struct call *c, int flags)
 {
-	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	char control[CMSG_SPACE(sizeof(int))] __attribute((aligned(sizeof(long))));
 	struct iovec vec[] = { { &c->p, sizeof(c->p) }, c->arg, c->out };
 	struct msghdr msg = {
 		.msg_iov = vec, .msg_iovlen = ARRAY_SIZE(vec),
@@ -106,10 +108,11 @@ static int send_buffer(struct dmring_host_file *f, const struct dmring_host_pack
 	struct dmring_host_packet p = { .op = DMRING_HOST_DATA, .len = of->len };
 	int err = 0;
 
-	if (of->op != DMRING_HOST_IOCTL || of->flags & DMRING_HOST_WRITABLE || p.len > DMRING_MSG_MAX)
+	if (of->op != DMRING_HOST_IOCTL || of->flags & DMRING_HOST_WRITABLE ||
+	    p.len > DMRING_MSG_MAX)
 		return 0;
 	for (; !err && p.address < p.len; p.address += DMRING_HOST_DATA_MAX) {
-		struct iovec part = { (void *)(uintptr_t)(of->buffer + p.address), p.len - p.address };
+		struct iovec part = { (char *)(uintptr_t)of->buffer + p.address, p.len - p.address };
 
 		if (part.iov_len > DMRING_HOST_DATA_MAX)
 			part.iov_len = DMRING_HOST_DATA_MAX;
@@ -230,7 +233,7 @@ static void plug_watch(struct dmring_host_file *f)
 /* Closing the channel ends the wait in the daemon. poll(2) is interrupted as the ioctl would be. */
 static int wait_on_channel(struct dmring_host_file *f, struct call *c, int *idle)
 {
-	struct pollfd reply = { .fd = __atomic_exchange_n(idle, -1, __ATOMIC_ACQUIRE), .events = POLLIN };
+	struct pollfd reply = { __atomic_exchange_n(idle, -1, __ATOMIC_ACQUIRE), POLLIN, 0 };
 	struct call open = { .p.op = DMRING_HOST_CHANNEL };
 	int err;
 
@@ -252,17 +255,14 @@ static int wait_on_channel(struct dmring_host_file *f, struct call *c, int *idle
 
 static int enter(struct dmring_host_file *f, struct call *c, const struct dmring_ioc_enter *e)
 {
-	bool reads = e->flags & DMRING_ENTER_READ;
+	int *idle = &f->channel[e->flags & DMRING_ENTER_READ && !__libc_single_threaded];
 	int err;
 
 	if (e->flags == DMRING_ENTER_WAKE && !e->room)
 		return send_op(f, DMRING_HOST_WAKE, 0);
 	if (__libc_single_threaded)
 		c->p.flags |= DMRING_HOST_ONLY_THREAD;
-	if (e->timeout_ns)
-		err = uncancellable(wait_on_channel(f, c, &f->channel[reads && !__libc_single_threaded]));
-	else
-		err = call(f, c);
+	err = e->timeout_ns ? uncancellable(wait_on_channel(f, c, idle)) : call(f, c);
 	if (err == -ETIMEDOUT && e->flags & DMRING_ENTER_WRITE)
 		plug_watch(f);
 	return err;

@@ -30,7 +30,7 @@ struct dmring_host_clocks {
 	__s64 boottime;
 };
 
-/* The daemon takes the credentials from the socket. These members concern only the client itself. */
+/* The daemon takes the credentials from the socket. These concern only the client itself. */
 struct dmring_host_hello {
 	__u32 version;
 	__u32 kind;
@@ -50,17 +50,17 @@ enum dmring_host_op {
 
 	/* The reply to these is the packet itself, with @result. */
 	DMRING_HOST_IOCTL,	/* @cmd; its argument follows, and is at @address in the client */
-	DMRING_HOST_MMAP,	/* @len bytes at offset @address. Reply: a memfd, its size in @len */
+	DMRING_HOST_MMAP,	/* @len bytes at offset @address; reply: a memfd of @len */
 	DMRING_HOST_CHANNEL,	/* reply: another connection to this file, for calls that block */
 	DMRING_HOST_WATCH,	/* reply: a stream socket that shows the file's poll events */
-	DMRING_HOST_TOKEN,	/* reply: @token, with which another connection can attach this file */
+	DMRING_HOST_TOKEN,	/* reply: @token, with which another process can attach it */
 };
 
 /* dmring_host_packet.flags */
-#define DMRING_HOST_WRITABLE	(1U << 0)	/* MMAP; or IOCTL fills the buffer, in the reply */
-#define DMRING_HOST_ONLY_THREAD	(1U << 1)	/* the client's process has one thread */
-#define DMRING_HOST_BY_TOKEN	(1U << 2)	/* IOCTL: it is for the file with @token */
-#define DMRING_HOST_EDGE	(1U << 3)	/* WATCH: a byte for each wake-up with EPOLLPRI */
+#define DMRING_HOST_WRITABLE	0x1	/* MMAP; or IOCTL fills the buffer, in the reply */
+#define DMRING_HOST_ONLY_THREAD	0x2	/* the client's process has one thread */
+#define DMRING_HOST_BY_TOKEN	0x4	/* IOCTL: it is for the file with @token */
+#define DMRING_HOST_EDGE	0x8	/* WATCH: a byte for each wake-up with EPOLLPRI */
 
 /* @buffer and @len describe the buffer to which an ioctl's argument points. */
 struct dmring_host_packet {
