@@ -29,6 +29,16 @@ service = $(if $(filter services/%,$1),-Iservices/$(word 2,$(subst /, ,$1)))
 
 all: $(TARGETS)
 
+# The target "host" needs the whole module, compiled for the shim.
+TOP := .
+SHIM_INCLUDE := $(OUT)/shim/include
+include host/kmod.mk
+$(OUT)/host/fuzzer: $(dmring-y:%=$(OUT)/shim/%)
+$(OUT)/obj/host/%.o $(OUT)/obj/$(HERE)/host.o: CFLAGS += $(SHIM_CFLAGS) -Ihost
+$(OUT)/shim/%.o: kmod/%.c | $(EMPTY_HEADERS)
+	@mkdir -p $(@D)
+	$(CC) $(CFLAGS) $(SHIM_CFLAGS) $(KMOD_CFLAGS) $(filter-out -Ikmod/core,$(CPPFLAGS)) -c -o $@ $<
+
 $(TARGETS): %: $(OUT)/%/fuzzer
 
 # The archive lets the linker pick what it needs. A function __wrap_F of the target replaces F.
@@ -45,7 +55,7 @@ $(OUT)/obj/%.o: %.c
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(call service,$*) $(CPPFLAGS) -c -o $@ $<
 
--include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
+-include $(shell find $(OUT)/obj $(OUT)/shim -name '*.d' 2>/dev/null)
 
 .SECONDARY:
 .PHONY: all $(TARGETS)

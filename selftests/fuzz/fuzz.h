@@ -21,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -36,6 +37,15 @@ static inline __attribute__((noreturn)) void fuzz_fail(const char *file, int lin
 }
 
 #define FUZZ_ASSERT(condition) ((condition) ? (void)0 : fuzz_fail(__FILE__, __LINE__, #condition))
+
+/* A target uses the mock module, and never connects to dmring-host, unless it links these itself. */
+#pragma weak dmring_host
+#pragma weak dmring_host_attach_other
+#pragma weak dmring_netlink_open
+struct dmring_ioc_attach;
+const char *dmring_host(void) { return NULL; }
+int dmring_host_attach_other(int fd, unsigned long cmd, struct dmring_ioc_attach *args) { abort(); }
+int dmring_netlink_open(void) { return dup(STDERR_FILENO); }
 
 /* The unread part of an input. After its end, numbers are 0 and strings are empty. */
 struct fuzz_input {

@@ -113,9 +113,17 @@ ssize_t __wrap_mnl_socket_sendto(const struct mnl_socket *nl, const void *reques
 	return len;
 }
 
-/* Events. "o" is an overflow, and ";" ends those that are ready. */
+/* The table library has a plain socket. */
+ssize_t __wrap_send(int fd, const void *request, size_t len, int flags)
+{
+	return __wrap_mnl_socket_sendto((void *)&buses[NETLINK_GENERIC], request, len);
+}
+
+/* Its replies, or events. "o" is an overflow, and ";" ends those that are ready. */
 ssize_t __wrap_recv(int fd, void *buf, size_t size, int flags)
 {
+	if (!(flags & MSG_DONTWAIT))
+		return __wrap_mnl_socket_recvfrom(NULL, buf, size);
 	source = &replies;
 	if (replies.size && replies.data[0] != 'o' && replies.data[0] != ';')
 		return __wrap_mnl_socket_recvfrom(NULL, buf, size);
