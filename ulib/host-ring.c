@@ -95,6 +95,13 @@ static int host_state(struct dmring *r)
 	return dmring_kernel_ops.state(r);
 }
 
+/* A program may ask as soon as it sees POLLHUP. */
+static int host_reason(struct dmring *r)
+{
+	dmring_host_check(host_of(r));
+	return dmring_kernel_ops.reason(r);
+}
+
 static int host_in_office(struct dmring *r)
 {
 	dmring_host_check(host_of(r));
@@ -120,6 +127,7 @@ static void make_ops(void)
 	host_ops.wait = host_wait;
 	host_ops.wait_reply = host_wait_reply;
 	host_ops.state = host_state;
+	host_ops.reason = host_reason;
 	host_ops.in_office = host_in_office;
 	host_ops.quorum = host_quorum;
 }

@@ -273,6 +273,9 @@ void dmring_slot_close(struct dmring_slot *s, bool forked)
 		unmap(s->kernel, page);
 		unmap(s->user, page);
 	}
+	/* A delegate may hold a copy of the connection, and waits for POLLHUP to close it. */
+	if (s->host && !forked)
+		shutdown(s->host->fd, SHUT_RDWR);
 	if (s->host)
 		dmring_host_close(s->host);
 	else
