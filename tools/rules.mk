@@ -8,7 +8,8 @@
 #   UNINSTALLED   programs that are built, but not installed
 #   PAGES         its manual pages, in Documentation/man
 #
-# Every .c file in the folder and its subfolders is in $(OBJS). Every *.service.in is a unit.
+# Every .c file in the folder and its subfolders is in $(OBJS). Every *.service.in is a unit,
+# and every *.sysusers declares the user of one.
 
 TOP := $(patsubst %/tools/rules.mk,%,$(lastword $(MAKEFILE_LIST)))
 include $(TOP)/tools/quiet.mk
@@ -18,6 +19,7 @@ BINDIR ?= $(PREFIX)/bin
 SBINDIR ?= $(PREFIX)/sbin
 MANDIR ?= $(PREFIX)/share/man
 UNITDIR ?= $(PREFIX)/lib/systemd/system
+SYSUSERSDIR ?= $(PREFIX)/lib/sysusers.d
 PKG_CONFIG ?= pkg-config
 
 # libdmring is linked statically, so that the tools also run where it is not installed.
@@ -40,7 +42,9 @@ EV_CFLAGS := -Wno-unused-parameter -fno-strict-aliasing
 OBJS += $(patsubst %.c,%.o,$(sort $(wildcard *.c */*.c)))
 PROGRAMS := $(BIN) $(SBIN) $(UNINSTALLED)
 UNITS := $(basename $(wildcard *.service.in))
+SYSUSERS := $(basename $(wildcard *.sysusers))
 INSTALLED += $(BIN:%=$(BINDIR)/%) $(SBIN:%=$(SBINDIR)/%) $(UNITS:%=$(UNITDIR)/%) \
+	$(SYSUSERS:%=$(SYSUSERSDIR)/%.conf) \
 	$(foreach page,$(PAGES),$(MANDIR)/man$(subst .,,$(suffix $(page)))/$(page))
 
 all: $(PROGRAMS)
@@ -63,6 +67,7 @@ $(LIBDMRING) $(LIBCOMMON) $(LIBCOMMON_EV):
 install: all
 	$(foreach p,$(BIN),install -D -m 755 $p $(DESTDIR)$(BINDIR)/$p &&) :
 	$(foreach p,$(SBIN),install -D -m 755 $p $(DESTDIR)$(SBINDIR)/$p &&) :
+	$(foreach u,$(SYSUSERS),install -D -m 644 $u.sysusers $(DESTDIR)$(SYSUSERSDIR)/$u.conf &&) :
 	for page in $(PAGES); do install -D -m 644 $(TOP)/Documentation/man/$$page \
 		$(DESTDIR)$(MANDIR)/man$${page##*.}/$$page || exit; done
 	install -d $(DESTDIR)$(UNITDIR)
