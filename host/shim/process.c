@@ -3,6 +3,7 @@
  * The processes of clients. A pidfd shows that a process has exited, and /proc shows whether it is
  * stopped. Where the daemon has neither, the process counts as running until its connection ends.
  */
+#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -14,6 +15,7 @@
 #include "text.h"
 
 #define PROC_FILE_SIZE	4096
+#define ENTRIES_MAX	18	/* of /proc/PID/task that are inspected */
 
 /* Fields of /proc/PID/stat, numbered as in proc(5), and a bit of the flags */
 #define STAT_STATE	3
@@ -141,16 +143,53 @@ static const char *status_value(const char *status, const char *key)
 	return at ? at + strlen(key) : "";
 }
 
+/* An exiting thread first loses its address space, and with it this line of its status. */
+static bool is_exiting(const char *status)
+{
+	return strstr(status, "\nThreads:") && !strstr(status, "\nVmSize:");
+}
+
+/* The first thread may exit before the others. Replaces its @status with that of a live one. */
+static void read_live_thread(const struct pid *pid, char status[PROC_FILE_SIZE])
+{
+	char name[32], other[PROC_FILE_SIZE];
+	struct dirent *entry;
+	DIR *threads;
+	int i;
+
+	snprintf(name, sizeof(name), "/proc/%d/task", pid->nr);
+	threads = opendir(name);
+	if (!threads)
+		return;
+	for (i = 0; i < ENTRIES_MAX && is_exiting(status) && (entry = readdir(threads)); i++) {
+		snprintf(name, sizeof(name), "task/%d/status", atoi(entry->d_name));
+		read_proc(pid, name, other);
+		if (*other)
+			strscpy(status, other, PROC_FILE_SIZE);
+	}
+	closedir(threads);
+}
+
+static unsigned int signal_flags(const char *status)
+{
+	char state = *status_value(status, "\nState:\t");
+
+	if (is_exiting(status) || *status_value(status, "\nCoreDumping:\t") == '1')
+		return SIGNAL_GROUP_EXIT;
+	return state == 'T' || state == 't' ? SIGNAL_STOP_STOPPED : 0;
+}
+
 struct task_struct *pid_task(struct pid *pid, enum pid_type type)
 {
 	struct pollfd exited = { .fd = pid->pidfd, .events = POLLIN };
-	char status[PROC_FILE_SIZE], state;
+	char status[PROC_FILE_SIZE];
 
 	if (poll(&exited, 1, 0) > 0)
 		return NULL;
 	read_proc(pid, "status", status);
-	state = *status_value(status, "\nState:\t");
-	pid->signal.flags = state == 'T' || state == 't' ? SIGNAL_STOP_STOPPED : 0;
+	if (is_exiting(status))
+		read_live_thread(pid, status);
+	pid->signal.flags = signal_flags(status);
 	pid->leader.nvcsw = atol(status_value(status, "\nvoluntary_ctxt_switches:"));
 	pid->leader.nivcsw = atol(status_value(status, "\nnonvoluntary_ctxt_switches:"));
 	return &pid->leader;
