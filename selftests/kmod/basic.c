@@ -80,6 +80,7 @@ static void read_on_after_a_gap(const char *name, uint32_t flags)
 		if (!i)
 			ASSERT_EQ(0, dmring_next(r, &m, WAIT_MS));
 	}
+	ASSERT_TRUE(rig_within(WAIT_MS, dmring_sent(s) == 500));
 	ret = dmring_next(r, &m, 0);
 	if (flags & DMRING_EVENTS) {
 		ASSERT_EQ(0, ret);

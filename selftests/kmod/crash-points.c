@@ -11,7 +11,7 @@
  * also killed at its entry, asleep in it, at its exit, and from another CPU in between. After each
  * death:
  *
- *	- the slot is free and can be taken at once
+ *	- the slot is free and can be taken at once; on dmring-host, when that has seen the death
  *	- the witness gets exactly the accepted messages, intact, in order and once
  *	- the cursor is gone: the log can wrap more than once, despite "slow block"
  *
@@ -23,6 +23,7 @@
  * DMRING_CRASH_RACES=N		kills from another CPU, for each system call
  * DMRING_CRASH_WHOLE=1		single-step from the beginning of the call each time
  */
+#include <sched.h>
 #include <stdarg.h>
 #include <sys/syscall.h>
 
@@ -36,6 +37,7 @@
 #define LIMIT_MS	20000		/* timeout for what should be immediate */
 #define RACE_US		40		/* first race delay, then 4, 9, … times as long */
 #define TRIES		20		/* attempts to reach one point */
+#define NUMBERS_MAX	(1U << 22)	/* more than the messages of one sender */
 #define TELL		5U		/* violations printed per call */
 #define ENOUGH		15U		/* violations after which a call is abandoned */
 
@@ -147,7 +149,7 @@ static int publish_start(struct crash *c)
 	read_until(c, CRASH_WITNESS, begin + FILL_LOG);
 	if (!rig_within(LIMIT_MS, __atomic_load_n(&c->tid, __ATOMIC_ACQUIRE) &&
 			__atomic_load_n(&c->sent, __ATOMIC_ACQUIRE) == begin + FILL_ALL &&
-			step_asleep(c->tid)))
+			rig_is_waiting(c->tid)))
 		return -ETIMEDOUT;
 	return 0;
 }
@@ -172,12 +174,14 @@ static void fill_log(struct crash *c)
 static void check_slot(struct crash *c, const char *where, uint32_t k)
 {
 	struct rig_member m = { .at = { .in_size = CRASH_IN_SIZE } };
-	int err = rig_attach(&m, c->name, DMRING_ATTACH_SEND_ONLY);
+	int err;
 
+	rig_await(rig_departure_ms(),
+		  (err = rig_attach(&m, c->name, DMRING_ATTACH_SEND_ONLY)) != -EUSERS, sched_yield());
 	if (err)
 		violation(c, "%s %u: its slot is not free: %s", where, k, strerror(-err));
 	else
-		close(m.fd);
+		rig_close(m.fd);
 }
 
 /* Report each violation only once. */
@@ -212,17 +216,31 @@ static void check_messages(struct crash *c, const char *where, uint32_t k, uint6
 	forget(&c->t);
 }
 
-/* The child's messages accepted between the start of the call and instruction @k */
-static uint64_t accepted_at(const struct crash *c, uint32_t k)
+/*
+ * The child's messages accepted between the start of the call and instruction @k. @request is the
+ * system call with which a DMRING_IOC_SEND to dmring-host counts.
+ */
+static uint64_t count_accepted(const struct crash *c, uint32_t k, uint64_t request)
 {
 	const struct step_at *at = c->step.trace->at;
 	uint64_t n = at[k].word != at[0].word;
 	uint32_t i;
 
 	for (i = 0; i < k; i++)
-		n += at[i].syscall && at[i].nr == SYS_ioctl && at[i].arg == DMRING_IOC_SEND &&
-		     !at[i].ret;
+		n += at[i].cmd == DMRING_IOC_SEND && at[i].ret >= 0 &&
+		     (at[i].nr == SYS_ioctl || at[i].nr == request);
 	return n;
+}
+
+static uint64_t least_at(const struct crash *c, uint32_t k)
+{
+	return count_accepted(c, k, SYS_recvmsg);
+}
+
+/* Between its request and the reply, dmring-host may or may not accept a message. */
+static uint64_t most_at(const struct crash *c, uint32_t k)
+{
+	return count_accepted(c, k, SYS_sendmsg);
 }
 
 /*
@@ -277,7 +295,7 @@ static int start_at(struct crash *c, uint32_t k)
 		c->again++;
 		step_kill(&c->step);
 		check_messages(c, "another way to", k, c->sh->accepted,
-			       c->sh->accepted + accepted_at(c, c->step.trace->count));
+			       c->sh->accepted + most_at(c, c->step.trace->count));
 	}
 	return err;
 }
@@ -307,7 +325,7 @@ enum inside { AT_ENTRY, AT_EXIT, ASLEEP, RACING };
 static int kill_inside(struct crash *c, uint32_t k, enum inside how, unsigned int us)
 {
 	static const char * const where[] = { "entry of", "exit of", "asleep in", "racing with" };
-	const uint64_t before = accepted_at(c, k), after = accepted_at(c, k + 1);
+	const uint32_t reached = k + (how == AT_EXIT);
 	int err = start_at(c, k);
 
 	if (!err)
@@ -318,13 +336,12 @@ static int kill_inside(struct crash *c, uint32_t k, enum inside how, unsigned in
 		err = step_free(&c->step);
 	if (err)
 		return err;
-	if (how == ASLEEP && !rig_within(LIMIT_MS, step_asleep(c->step.pid)))
+	if (how == ASLEEP && !rig_within(LIMIT_MS, rig_is_waiting(c->step.pid)))
 		return -ETIMEDOUT;
 	if (how == RACING)
 		spin(us);
-	end_at(c, where[how], k, how == AT_EXIT ? after : before,
-	       how == RACING ? accepted_at(c, c->step.trace->count) : how == AT_EXIT ? after :
-	       before);
+	end_at(c, where[how], k, least_at(c, reached),
+	       most_at(c, how == RACING ? c->step.trace->count : reached));
 	c->inside++;
 	return 0;
 }
@@ -345,12 +362,11 @@ static int kill_in_syscall(struct crash *c, uint32_t k)
 
 static int kill_at(struct crash *c, uint32_t k)
 {
-	uint64_t n = accepted_at(c, k);
 	int err = start_at(c, k);
 
 	if (err)
 		return err;
-	end_at(c, "after instruction", k, n, n);
+	end_at(c, "after instruction", k, least_at(c, k), most_at(c, k));
 	c->points++;
 	return c->step.trace->at[k].syscall ? kill_in_syscall(c, k) : 0;
 }
@@ -393,7 +409,7 @@ static int record(struct crash *c)
 			err = step_record(&c->step, c->sh->in_tail);
 		if (err)
 			return err;
-		n = accepted_at(c, t->count);
+		n = least_at(c, t->count);
 		end_at(c, "after all", t->count, n, n);
 		if (as_meant(c))
 			return 0;
@@ -515,6 +531,14 @@ static bool can_be_stepped(const struct crash_scene *s)
 	return !s->awaited || slower() == 1;
 }
 
+/* A bitmap that grew would change the heap of later children, and with it the path of an attach. */
+static void reserve_bitmap(struct traffic_sender *sender)
+{
+	sender->seen_bits = NUMBERS_MAX;
+	sender->seen = calloc(NUMBERS_MAX / 8, 1);
+	ASSERT_NE(NULL, sender->seen);
+}
+
 static void scene_test(struct crash *c, const char *name)
 {
 	c->scene = crash_scene_named(name);
@@ -524,6 +548,8 @@ static void scene_test(struct crash *c, const char *name)
 	c->name = add_ring(.log = log_size(c->scene), .slots = 2, .slow = DMRING_SLOW_BLOCK);
 	ASSERT_EQ(0, rig_join(&c->w, c->name, 0));
 	traffic_init(&c->t, false);
+	reserve_bitmap(&c->t.sender[CRASH_WITNESS]);
+	reserve_bitmap(&c->t.sender[CRASH_CHILD]);
 	kill_everywhere(c);
 	check_ring(c);
 	traffic_free(&c->t);

@@ -34,7 +34,8 @@ static int send_one(struct crash *c, size_t len)
 	int err = dmring_send(c->r, make(c, len), len);
 
 	c->sh->accepted += !err;
-	return err;
+	/* The path of the call must not depend on how far dmring-host has got. */
+	return err ?: rig_sync(rig_file_of(c->r));
 }
 
 static int commit_one(struct crash *c, size_t len)

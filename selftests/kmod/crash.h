@@ -26,7 +26,7 @@
  * differs from the recording.
  */
 
-#define STEP_MAX	8192U	/* maximum number of instructions in a call */
+#define STEP_MAX	16384U	/* maximum number of instructions in a call */
 
 /* State before an instruction */
 struct step_at {
@@ -37,8 +37,8 @@ struct step_at {
 	uint32_t via;		/* step at which to set the breakpoint to get here */
 	bool syscall;		/* the instruction is a system call */
 	bool sleeps;		/* the system call sleeps */
-	uint64_t nr;		/* system call number, second argument and result */
-	uint64_t arg;
+	uint64_t nr;		/* system call number */
+	uint32_t cmd;		/* the ioctl that it makes, requests of dmring-host, or completes */
 	int64_t ret;
 };
 
@@ -76,8 +76,6 @@ int step_go(struct step *s, uint32_t k, const void *word);
 int step_syscall(struct step *s);
 /* Resumes the child, on another CPU if possible, without waiting for it. */
 int step_free(struct step *s);
-/* Returns true if the process is asleep in a system call. */
-bool step_asleep(pid_t pid);
 /* Sends SIGKILL and waits for the child to exit. */
 int step_kill(struct step *s);
 

@@ -113,6 +113,12 @@ static int run_leaver(void *arg)
 	}										\
 	static int by_##name(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 
+static bool is_detached(const struct rig_member *m)
+{
+	return rig_within(rig_departure_ms(), __atomic_load_n(&m->kern->state, __ATOMIC_ACQUIRE) ==
+			  DMRING_STATE_DETACHED);
+}
+
 TEST_LEAVING(exit, DMRING_REASON_CLOSED)
 {
 	return 0;
@@ -122,9 +128,7 @@ TEST_LEAVING(close, DMRING_REASON_CLOSED)
 {
 	/* the mappings stay */
 	close(m->fd);
-	while (m->kern->state != DMRING_STATE_DETACHED)
-		;
-	return m->kern->reason != DMRING_REASON_CLOSED;
+	return !is_detached(m) || m->kern->reason != DMRING_REASON_CLOSED;
 }
 
 TEST_LEAVING(close_of_the_last_copy, DMRING_REASON_CLOSED)
@@ -135,7 +139,7 @@ TEST_LEAVING(close_of_the_last_copy, DMRING_REASON_CLOSED)
 	if (m->kern->state != DMRING_STATE_ATTACHED)
 		return 1;
 	close(copy);
-	return !rig_within(rig_departure_ms(), m->kern->state == DMRING_STATE_DETACHED);
+	return !is_detached(m);
 }
 
 TEST_LEAVING(detach, DMRING_REASON_DETACHED)
@@ -348,9 +352,7 @@ static int pass_on(FIXTURE_DATA(member_exit) *self, struct rig_member *m)
 
 	close(m->fd);
 	/* in flight or not, this process no longer has the descriptor */
-	while (!err && m->kern->state != DMRING_STATE_DETACHED)
-		rig_sleep(1);
-	return err;
+	return err || !is_detached(m);
 }
 
 TEST_F(member_exit, descriptor_passed_to_another_process)
@@ -375,12 +377,14 @@ struct guest {
 	const char *name;
 	struct rig_member m;
 	int err;
+	pid_t tid;
 };
 
 static void *attach_in_thread(void *arg)
 {
 	struct guest *g = arg;
 
+	g->tid = gettid();
 	g->err = rig_join(&g->m, g->name, 0);
 	return NULL;
 }
@@ -394,7 +398,8 @@ TEST_F(member_exit, thread_exit_keeps_it)
 	thread = start_thread(attach_in_thread, &g);
 	ASSERT_EQ(0, pthread_join(thread, NULL));
 	ASSERT_EQ(0, g.err);
-	rig_sleep(100);
+	/* pthread_join() returns before the thread has released its files. */
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, tgkill(getpid(), g.tid, 0)));
 	EXPECT_EQ(DMRING_STATE_ATTACHED, g.m.kern->state);
 	EXPECT_EQ(0, rig_submit(&g.m));
 	rig_leave(&g.m);

@@ -103,12 +103,27 @@ TEST_F(library, ring_without_a_proxy)
  * DMRING_WEIGH
  */
 
+/* The part of a CPU that the last spin() got, as a weight. Other programs may take most of it. */
+static uint64_t load;
+
 static void spin(int ms)
 {
-	uint64_t end = rig_ms() + ms;
+	uint64_t begin = rig_ms();
+	clock_t used = clock();
 
-	while (rig_ms() < end)
+	while (rig_ms() < begin + ms)
 		;
+	load = (clock() - used) * 1000 / CLOCKS_PER_SEC * DMRING_WEIGHT_MAX / (rig_ms() - begin);
+}
+
+static bool is_busy(struct dmring *r)
+{
+	return load >= DMRING_WEIGHT_MAX / 20 && weight(r) <= DMRING_WEIGHT_MAX - load / 2;
+}
+
+static bool is_idle(struct dmring *r)
+{
+	return weight(r) >= DMRING_WEIGHT_MAX - load / 5;
 }
 
 /* The weight depends on the time since the last update. */
@@ -120,11 +135,11 @@ TEST_F(library, weight_follows_load_while_waiting)
 	struct dmring *r = self->r[1];
 
 	EXPECT_EQ(0, dmring_ballot(r, 1, DMRING_WEIGHT_MAX));
-	EXPECT_TRUE(weight_becomes(weight(r) <= 500, ({
+	EXPECT_TRUE(weight_becomes(is_busy(r), ({
 		spin(150);
 		dmring_wait(r, DMRING_WAIT_READ, 1, 0);
 	})));
-	EXPECT_TRUE(weight_becomes(weight(r) >= 800, dmring_wait(r, DMRING_WAIT_READ, 2, 300)));
+	EXPECT_TRUE(weight_becomes(is_idle(r), dmring_wait(r, DMRING_WAIT_READ, 2, 300)));
 	/* the other member's weight is unchanged */
 	EXPECT_EQ(DMRING_WEIGHT_DEFAULT, weight(self->r[0]));
 	EXPECT_EQ(1, willing(r));
@@ -153,11 +168,11 @@ TEST_F(library, weight_follows_load_while_dispatching)
 
 	EXPECT_EQ(0, dmring_ballot(r, 1, DMRING_WEIGHT_MAX));
 	ASSERT_EQ(0, dmring_dispatch_start(r, count_terms, &term));
-	EXPECT_TRUE(weight_becomes(weight(r) <= 500, ({
+	EXPECT_TRUE(weight_becomes(is_busy(r), ({
 		spin(150);
 		EXPECT_EQ(0, change_office(self->r));
 	})));
-	EXPECT_TRUE(weight_becomes(weight(r) >= 800, ({
+	EXPECT_TRUE(weight_becomes(is_idle(r), ({
 		rig_sleep(300);
 		EXPECT_EQ(0, change_office(self->r));
 	})));

@@ -252,10 +252,10 @@ TEST_F(proxy, a_proxy_that_is_slow_to_die_is_replaced)
 	EXPECT_EQ(MEMBERS + 1, rig_ring_get(name, DMRING_A_RING_MEMBERS));
 	EXPECT_TRUE(rig_within(50 * PROXY_MS, proxy(self->m) == 1));
 	EXPECT_EQ(DMRING_TERM_STOPPED, rig_proxy_get(name, DMRING_A_PROXY_REASON));
-	/* it is not a candidate, even if there is no other */
+	/* it is not a candidate, even if there is no other; dmring-host sees only a ptrace stop */
 	for (i = 0; i < MEMBERS; i++)
 		EXPECT_EQ(0, rig_ballot(&self->m[i], false, 0, NULL));
-	EXPECT_EQ(NOBODY, proxy(self->m));
+	EXPECT_EQ(dmring_host() ? shared->id : NOBODY, proxy(self->m));
 	ASSERT_EQ(0, ptrace(PTRACE_CONT, pid, NULL, NULL));
 	EXPECT_EQ(0, rig_wait(pid));
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS,
@@ -309,6 +309,8 @@ TEST_F(proxy, election_races_with_ballot_writes)
 	       (unsigned long long)terms);
 	EXPECT_LT(0, theirs);
 	EXPECT_LT(10, terms);
+	EXPECT_TRUE(rig_within(rig_departure_ms(),
+			       rig_ring_get(name, DMRING_A_RING_MEMBERS) == MEMBERS));
 	EXPECT_GT(MEMBERS, proxy(self->m));
 	EXPECT_EQ(SCRIBBLERS, rig_ring_stat(name, DMRING_A_STAT_KILLED));
 }

@@ -437,6 +437,7 @@ TEST_F(slow, member_that_only_sends_without_echo)
 			usleep(1100000);
 		traffic_make(buf, len, 1 + n % 2, n / 2);
 		ASSERT_EQ(0, dmring_send_wait(s[n % 2], buf, len, -1));
+		settle(s[n % 2]);
 		read_all(self);
 	}
 	EXPECT_TRUE(read_until(RIG_WAIT_MS, self->t.got == 2 * most));

@@ -10,18 +10,19 @@
  */
 #include <elf.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/user.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "crash.h"
+#include "ulib/host/protocol.h"
 
 #define CHECK_EVERY	8	/* polls between two checks whether the child is asleep */
 
@@ -108,25 +109,6 @@ static int skip_trap(pid_t pid)
 	return err ? err : regs_set(pid, &regs);
 }
 
-/* Avoids stdio: the next child inherits the heap, and its code path depends on the heap state. */
-bool step_asleep(pid_t pid)
-{
-	char path[40], line[256];
-	const char *state;
-	ssize_t len = 0;
-	int fd;
-
-	snprintf(path, sizeof(path), "/proc/%d/stat", pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0) {
-		len = read(fd, line, sizeof(line) - 1);
-		close(fd);
-	}
-	line[len > 0 ? len : 0] = '\0';
-	state = strrchr(line, ')');
-	return state && state[1] && state[2] == 'S';
-}
-
 /* Waits until the child stops, and wakes it if it sleeps. @slept may be NULL. */
 static int wait_stop(struct step *s, bool *slept)
 {
@@ -141,7 +123,7 @@ static int wait_stop(struct step *s, bool *slept)
 		if (pid < 0 && errno != EINTR)
 			return -errno;
 		sched_yield();
-		if (tries % CHECK_EVERY || !step_asleep(s->pid))
+		if (tries % CHECK_EVERY || !rig_is_waiting(s->pid))
 			continue;
 		if (slept)
 			*slept = true;
@@ -224,6 +206,25 @@ static void choose_breakpoint(struct step_trace *t, uint32_t k)
 	at->via = 2 * last->times < k - at->from ? k - 1 : at->from;
 }
 
+static uint64_t peek(pid_t pid, uint64_t address)
+{
+	return ptrace(PTRACE_PEEKDATA, pid, address, NULL);
+}
+
+/* A packet for dmring-host is the first part of a message. Its reply replaces it. */
+static uint32_t command_of(pid_t pid, uint64_t nr, uint64_t arg)
+{
+	uint64_t parts, packet;
+
+	if (nr == SYS_ioctl)
+		return arg;
+	if (nr != SYS_sendmsg && nr != SYS_recvmsg)
+		return 0;
+	parts = peek(pid, arg + offsetof(struct msghdr, msg_iov));
+	packet = peek(pid, parts + offsetof(struct iovec, iov_base));
+	return peek(pid, packet + offsetof(struct dmring_host_packet, cmd));
+}
+
 static int record_at(struct step *s, struct step_at *at, const void *word)
 {
 	struct user_regs_struct regs;
@@ -233,9 +234,9 @@ static int record_at(struct step *s, struct step_at *at, const void *word)
 		return err;
 	at->pc = regs.REG_PC;
 	at->nr = regs.REG_NR;
-	at->arg = regs.REG_ARG1;
 	at->syscall = (ptrace(PTRACE_PEEKTEXT, s->pid, at->pc, NULL) & SYSCALL_MASK) ==
 		      SYSCALL_INSN;
+	at->cmd = at->syscall ? command_of(s->pid, at->nr, regs.REG_ARG1) : 0;
 	if (at != s->trace->at && at[-1].syscall)
 		at[-1].ret = regs.REG_RESULT;
 	return word ? load(s, word, &at->word) : 0;

@@ -309,6 +309,12 @@ TEST_F(wait, poll_hangs_up)
  * one lost wake-up stalls both.
  */
 
+/* On dmring-host, each takes several round trips. */
+static uint64_t wakeups(void)
+{
+	return rig_knob("DMRING_WAKEUPS", dmring_host() ? 3000 : 25000);
+}
+
 struct pusher {
 	const char *name;
 	uint64_t *read;		/* shared: the number of messages that the reader has */
@@ -365,7 +371,7 @@ static int sleep_epoll(struct rig_member *r, int epoll)
 
 static void no_lost_wakeup(FIXTURE_DATA(wait) *self, sleep_fn sleep, uint32_t trigger)
 {
-	struct pusher p = { self->name, rig_shared(8), rig_knob("DMRING_WAKEUPS", 25000) };
+	struct pusher p = { self->name, rig_shared(8), wakeups() };
 	struct epoll_event ev = { .events = EPOLLIN | trigger };
 	int epoll = epoll_create1(0);
 	uint64_t got = 0, n;
@@ -405,6 +411,29 @@ TEST_F(wait, no_lost_wakeup_epoll_level)
 TEST_F(wait, no_lost_wakeup_epoll_edge)
 {
 	no_lost_wakeup(self, sleep_epoll, EPOLLET);
+}
+
+/* On dmring-host, the library clears the descriptor while the daemon sets it. */
+TEST_F(wait, no_lost_wakeup_library)
+{
+	struct pusher p = { self->name, rig_shared(8), wakeups() };
+	struct epoll_event ev = { .events = EPOLLIN | EPOLLET };
+	struct dmring *r = join(self->name);
+	int epoll = epoll_create1(0);
+	uint64_t got = 0, n;
+	pid_t pid;
+
+	rig_leave(&self->r);
+	ASSERT_EQ(0, epoll_ctl(epoll, EPOLL_CTL_ADD, dmring_fd(r), &ev));
+	pid = rig_child(push, &p);
+	while (got < p.count) {
+		ASSERT_EQ(1, epoll_wait(epoll, &ev, 1, 15000)) TH_LOG("after %zu", (size_t)got);
+		while (dmring_recv(r, &n, sizeof(n)) == sizeof(n)) {
+			ASSERT_EQ(got, n);
+			__atomic_store_n(p.read, ++got, __ATOMIC_RELEASE);
+		}
+	}
+	EXPECT_EQ(0, rig_wait(pid));
 }
 
 /* Edge-triggered, reading one message per edge while more arrive: none may get stuck. */
@@ -452,7 +481,7 @@ static int fill(void *arg)
 
 TEST_F(wait, no_lost_space_epoll_edge)
 {
-	struct pusher p = { self->name, NULL, rig_knob("DMRING_WAKEUPS", 25000) };
+	struct pusher p = { self->name, NULL, wakeups() };
 	pid_t pid = rig_child(fill, &p);
 	uint64_t got = 0, state = 3;
 	char buf[700];

@@ -74,6 +74,12 @@ void leave(struct dmring **r)
 	*r = NULL;
 }
 
+void settle(struct dmring *r)
+{
+	if (!in_process_scope())
+		CHECK(!rig_sync(rig_file_of(r)));
+}
+
 int peek_wait(struct dmring *r, struct dmring_msg *m, int ms)
 {
 	int ret;

@@ -40,6 +40,9 @@ void leave(struct dmring **r);
 #define try_attach(r, ring, ...) try_attach_with(r, ring, (struct dmring_opts){ __VA_ARGS__ })
 int try_attach_with(struct dmring **r, const char *ring, struct dmring_opts opts);
 
+/* Waits until dmring-host has handled the doorbells of @r. The module does that in the call. */
+void settle(struct dmring *r);
+
 /* Peeks at the next record of any type, waiting up to @ms. Returns 0 or -errno. */
 int peek_wait(struct dmring *r, struct dmring_msg *m, int ms);
 /* Receives the next message, waiting up to DELIVERY_MS. Returns its length or -errno. */
