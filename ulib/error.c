@@ -2,11 +2,12 @@
 /*
  * libdmring: error messages, and descriptions of numeric codes
  *
- * The error message is thread-local. Everything else here is constant.
+ * The error message is thread-local. Everything else here is constant, or from the environment.
  */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "internal.h"
@@ -60,6 +61,13 @@ static const char *const reasons[] = {
 static const char *lookup(const char *const *texts, size_t n, int i, const char *unknown)
 {
 	return i >= 0 && (size_t)i < n && texts[i] ? texts[i] : unknown;
+}
+
+const char *dmring_host(void)
+{
+	const char *name = secure_getenv("DMRING_HOST");
+
+	return name && *name ? name : NULL;
 }
 
 const char *dmring_reason_str(int reason)

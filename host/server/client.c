@@ -11,29 +11,11 @@
 #include "shim/process.h"
 #include "shim/text.h"
 
-#define DEFAULT_OVERFLOW_UID	65534
-
 /* The end of the client's process, which need not close the socket: a child may hold a copy. */
 struct exit_watch {
 	struct event_source source;
 	struct connection *connection;
 };
-
-/* In a user namespace, all users without an ID there have the overflow ID. It proves nothing. */
-static bool is_ambiguous(uid_t uid)
-{
-	return uid == read_number("/proc/sys/kernel/overflowuid", "%u", DEFAULT_OVERFLOW_UID) &&
-	       read_number("/proc/self/uid_map", "%*u %*u %u", 0) != U32_MAX;
-}
-
-bool client_is_admin(uid_t uid)
-{
-	static int trusts_own_id = -1;
-
-	if (trusts_own_id < 0)
-		trusts_own_id = !is_ambiguous(geteuid());
-	return !uid || (trusts_own_id && uid == geteuid());
-}
 
 static int compare_ids(const void *a, const void *b)
 {
@@ -158,7 +140,7 @@ void client_accept(int fd)
 	struct ucred peer;
 
 	if (get_peer(fd, &peer))
-		account = account_of_user(peer.uid, client_is_admin(peer.uid));
+		account = account_of_user(peer.uid, user_is_admin(peer.uid));
 	if (!account || !connection_start(fd, account, serve_client, NULL)) {
 		reject(fd, -EUSERS);
 		close(fd);

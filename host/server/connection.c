@@ -9,7 +9,9 @@
 #include <linux/sockios.h>
 
 #include "connection.h"
+#include "shim/text.h"
 
+#define DEFAULT_OVERFLOW_UID	65534
 #define LINGER_POLL_MS	200
 
 static LIST_HEAD(connections);
@@ -159,4 +161,20 @@ void connections_end_all(void)
 		connection_end(c);
 	wait_var_event(&connections, list_empty(&connections));
 	is_stopping = false;
+}
+
+/* In a user namespace, all users without an ID there have the overflow ID. It proves nothing. */
+static bool is_ambiguous(uid_t uid)
+{
+	return uid == read_number("/proc/sys/kernel/overflowuid", "%u", DEFAULT_OVERFLOW_UID) &&
+	       read_number("/proc/self/uid_map", "%*u %*u %u", 0) != U32_MAX;
+}
+
+bool user_is_admin(uid_t uid)
+{
+	static int trusts_own_id = -1;
+
+	if (trusts_own_id < 0)
+		trusts_own_id = !is_ambiguous(geteuid());
+	return !uid || (trusts_own_id && uid == geteuid());
 }

@@ -56,10 +56,11 @@ size_t connection_receive(struct connection *connection, void *packet, size_t si
 /* Sends a packet, with @fd unless that is negative. A client that does not read is disconnected. */
 void connection_reply(struct connection *connection, const void *packet, size_t len, int fd);
 
+/* Does the user with this ID have the rights of CAP_NET_ADMIN here? */
+bool user_is_admin(uid_t uid);
+
 /* client.c: serves a connection that was just accepted. It takes over @fd. */
 void client_accept(int fd);
-/* Does the user with this ID have the rights of CAP_NET_ADMIN here? */
-bool client_is_admin(uid_t uid);
 
 /* file.c and netlink.c: they answer the hello, and serve the connection until it ends. */
 void file_serve(struct connection *connection);

@@ -80,7 +80,7 @@ void netlink_serve(struct connection *connection)
 	while (!reply.result &&
 	       (len = connection_receive(connection, packet, sizeof(packet), &peer))) {
 		sender.uid.val = peer.uid;
-		sender.is_admin = client_is_admin(peer.uid);
+		sender.is_admin = user_is_admin(peer.uid);
 		netlink_client_receive(&n.client, &sender, packet, len);
 	}
 	netlink_client_close(&n.client);

@@ -1,23 +1,15 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * libdmring: choosing between the module and dmring-host, and connecting to the latter
+ * libdmring: connecting to dmring-host
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include <linux/netlink.h>
 
 #include "../internal.h"
-
-const char *dmring_host(void)
-{
-	const char *name = secure_getenv("DMRING_HOST");
-
-	return name && *name ? name : NULL;
-}
 
 socklen_t dmring_host_address(const char *name, struct sockaddr_un *address)
 {
