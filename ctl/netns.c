@@ -39,8 +39,8 @@ int netns_enter(const char *name)
 	}
 	/* Only an abstract name leads to another daemon in each namespace. */
 	if (host_socket() && *host_socket() != '@')
-		return log_err("cannot use --netns: DMRING_HOST selects %s in every network namespace; change or unset it",
-			       host_socket());
+		return log_err("cannot use --netns: DMRING_HOST selects %s in every namespace; %s",
+			       host_socket(), "change or unset it");
 	err = enter(path);
 	switch (err) {
 	case 0:

@@ -5,8 +5,8 @@
  * A table is lost when its last replica exits, and ringctl exits immediately. A command that writes
  * to a table without a keeper therefore starts a holder first, one per host and user. A holder
  * listens on an abstract socket. That name disappears with the process and, like the ring, belongs
- * to the network namespace. Several instances of dmring-host can share a namespace, so the name then
- * includes the host's ID.
+ * to the network namespace. Several instances of dmring-host can share a namespace, so the name
+ * then includes the host's ID.
  */
 #include <fcntl.h>
 #include <poll.h>
