@@ -20,20 +20,24 @@ report() {
 }
 
 # checkpatch does not know the syntax of trace headers. Version checks are the purpose of
-# kmod/compat. GLib, xxHash and the benchmarks' peers have names in mixed case.
+# kmod/compat. GLib, xxHash and the benchmarks' peers have names in mixed case. The shim
+# imitates the kernel's typedefs, macros and barriers.
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
 	local mixed_case=(services/ringapp services/functions common/ev bench/peers services/tables/lib/store/tree.c
 		services/tables/lib/keeper/file.c)
 
 	{
-		git ls-files -- . ':!selftests' ':!kmod/util/trace.h' ':!kmod/compat' "${mixed_case[@]/#/:!}"
+		git ls-files -- . ':!selftests' ':!kmod/util/trace.h' ':!kmod/compat' ':!host/shim/*.[ch]' \
+			"${mixed_case[@]/#/:!}"
 		git ls-files selftests/common
 	} | grep '\.[ch]$' | xargs "${c[@]}" -f
 	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'SSL(?:_CTX)?' \
 		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$tmp/types"
 	git ls-files "${mixed_case[@]}" | grep '\.[ch]$' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$tmp/types" -f
 	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/util/trace.h
+	git ls-files 'host/shim/*.[ch]' | xargs "${c[@]}" -f \
+		--ignore NEW_TYPEDEFS,MEMORY_BARRIER,MACRO_ARG_REUSE,MACRO_ARG_PRECEDENCE,COMPLEX_MACRO,CAMELCASE
 	git ls-files 'kmod/compat/*.[ch]' |
 		xargs "${c[@]}" --ignore LINUX_VERSION_CODE,CONSTANT_COMPARISON -f
 }
