@@ -2,78 +2,56 @@
 /*
  * Private hosts for development and tests: "dmring-host run" and "dmring-host cluster"
  *
- *	dmring-host ---+--- COMMAND
- *	               +--- supervisor, in its own session ---+--- daemon and ringd of host 1
- *	                                                      +--- daemon and ringd of host 2
- *
- * The terminal's signals do not reach the supervisor, so the hosts outlive a COMMAND that handles
- * Ctrl-C. The supervisor cleans up when the first process ends, even by SIGKILL.
- *
- * Unless noted, functions that return int log their errors and return an enum exit_status.
+ * They live in a temporary directory, with a folder for each host. Hosts are numbered from 1, and
+ * host 0 stands for the directory itself. Functions that return int log their errors and return an
+ * enum exit_status.
  */
 #ifndef HOST_CLI_CLI_H
 #define HOST_CLI_CLI_H
 
-#include <stdbool.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "common/cli/args.h"
+#include "common/util/signals.h"
+#include "common/util/spawn.h"
+#include "server/server.h"
 
-#define HOSTS_MAX	32
 #define PATH_SIZE	108	/* bytes, as in the name of a socket */
 
-/*
- * directory.c: The temporary directory. It has the supervisor's socket, bin/, and a folder for each
- * host. Hosts are numbered from 1; host 0 stands for the directory itself.
- */
-
-struct path {
-	char text[PATH_SIZE];
-};
-
-int directory_create(void);
-int directory_remove(void);
-
-/* Adopts the directory of the host that this process's environment selects. */
+/* directory.c. The result of host_file() is valid until the end of the enclosing block. */
+#define host_file(host, name)	directory_path((char [PATH_SIZE]) { }, host, name)
+char *directory_path(char *path, unsigned int host, const char *name);
+int directory_create(unsigned int hosts);
+void directory_destroy(void);
 int directory_find(void);
-
-/* The path of the file @name of a host. It is valid until the end of the calling statement. */
-#define host_file(host, name)	(directory_path(host, name).text)
-struct path directory_path(unsigned int host, const char *name);
-
-/* Makes the programs that this process starts use @host. */
 int select_host(unsigned int host);
 
-/* supervisor.c */
+/* host.c */
+int host_start(unsigned int host, int death_signal);
+int host_control(const char *action, unsigned int host);
+void host_end(unsigned int host);
+int host_show_log(unsigned int host);
 
-/* Starts @count hosts in the directory. Returns when their daemons listen. */
-int supervisor_start(unsigned int count, bool with_ringd);
-
-/* Ends the hosts, if there are any, and removes the directory. */
-void supervisor_stop(void);
-
-/* Asks the supervisor to "kill", "start", "cut" or "heal" a host, and waits until it has. */
-int supervisor_request(const char *action, unsigned int host);
-
-/* run.c */
-
-/* Consumes "[-c FILE] [--]", which leaves COMMAND in @w. */
-int parse_command(struct args *w, const char **file);
-
-/* Replaces this process. Exits with 126 or 127 on failure, as a shell does. */
-__attribute((noreturn)) void exec_command(char *const *argv);
-
-/* Runs a program to its end. The program reports its own errors. */
+/* run.c and cluster.c */
+int exec_command(char *const *argv);
 int run_tool(char *const *argv);
-
-/* Runs @argv and stops the supervisor. Returns the command's status, or dies of its signal. */
-int run_and_stop(char *const *argv);
-
-/* The commands */
+int run_and_destroy(char *const *argv);
 int command_run(struct args *w);
 int command_cluster(struct args *w);
-int command_on(struct args *w);
+int command_for_host(const char *name, struct args *w);
 
-/* Returns -ENOENT, without a message, if supervisor_request() does not know @action. */
-int command_control(const char *action, struct args *w);
+/* Consumes the next argument if it is @word. */
+static inline bool accept_word(struct args *w, const char *word)
+{
+	return w->argc && !strcmp(w->argv[0], word) && args_next(w);
+}
 
 #endif /* HOST_CLI_CLI_H */
