@@ -100,8 +100,12 @@ kmod-debug kmod-kcsan: kmod-%:
 	$(MAKE) $(DEBUG_KBUILD) M=$(DEBUG_BUILD)/selftests/vm/planted modules
 
 demo:
+	$(TOP)/examples/demo/build $(TOP)/build/demo
+	cd $(TOP); DEMO_BUILD=$(TOP)/build/demo examples/demo/demo
+
+demo-kernel:
 	$(call prepare,demo,for-demo)
-	examples/demo/demo
+	examples/demo/demo --kernel
 
 demo-web:
 	$(call prepare,web)
@@ -197,7 +201,8 @@ help:
 	@cat <<'T'
 
 	These targets install the packages that they need, which takes root once:
-	  make demo            a file through a ring of three guests; one guest dies and returns (INPUT=FILE)
+	  make demo            a file through a ring of three dmring-hosts; one dies and returns (INPUT=FILE)
+	  make demo-kernel     the same on the module, in three guests
 	  make demo-web        three guests, nginx, applications and a browser; screenshots in build/demo-web
 	  make vm              a shell in a guest with the module loaded
 	  make check           tests of every component; needs only packages of Debian 12
@@ -226,5 +231,5 @@ help:
 
 .PHONY: for-guests for-demo programs test-programs kmod-debug check check-all check-rest check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
-	check-debug demo demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
+	check-debug demo demo-kernel demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-web bench-redis bench-tables clean help

@@ -6,13 +6,13 @@
 #   what, count, bytes, sum     description, number of lines, size and SHA-256 of the input
 #   log                         the log size that its longest line needs
 #
-# It also creates VM_OUT/expected (each receiver's output) and VM_OUT/parts/ (the sender's input).
+# It also creates $out/expected (each receiver's output) and $out/parts/ (the sender's input).
 
 size_of() { stat -L -c %s "$1"; }
 lines_of() { wc -l <"$1"; }
 
-# Find a text file larger than 1 MiB. The build needs perl and the kernel headers, so their files
-# are likely to exist. The choice is the same on every run.
+# Find a text file larger than 1 MiB. The build tools need perl, so its files are likely to
+# exist. The choice is the same on every run.
 usable() { [ -f "$1" ] && [ -r "$1" ] && [ "$(size_of "$1")" -gt 1048576 ] && grep -Iq . "$1"; }
 find_input() {
 	local f
@@ -30,7 +30,7 @@ find_input() {
 
 collect_input() {
 	local f
-	input=$VM_OUT/collection
+	input=$out/collection
 	find /usr/share/common-licenses /usr/share/doc /usr/share/perl* /etc/mime.types -xdev -type f \
 		-readable -size -200k ! -name '*.gz' 2>/dev/null | sort | while read -r f; do
 		if grep -Iq . "$f"; then cat "$f"; fi
@@ -52,17 +52,17 @@ choose_input() {
 
 # Repeat a short input, so that the kill can happen mid-transfer. The last copy is unmodified.
 repeat_input() {
-	local once=$VM_OUT/once lines copies=1
-	cp "$VM_OUT/sent" "$once"
+	local once=$out/once lines copies=1
+	cp "$out/sent" "$once"
 	[ "$(tail -c 1 "$once" | wc -l)" = 1 ] || echo >>"$once"
 	lines=$(lines_of "$once") count=$lines
-	cp "$once" "$VM_OUT/expected"
-	while [ "$count" -lt 10 ] || { [ "$count" -lt 1000 ] && [ "$(size_of "$VM_OUT/expected")" -lt 1048576 ]; }; do
-		cat "$once" >>"$VM_OUT/expected"
+	cp "$once" "$out/expected"
+	while [ "$count" -lt 10 ] || { [ "$count" -lt 1000 ] && [ "$(size_of "$out/expected")" -lt 1048576 ]; }; do
+		cat "$once" >>"$out/expected"
 		copies=$((copies + 1)) count=$((count + lines))
 	done
-	head -c "-$(size_of "$once")" "$VM_OUT/expected" | cat - "$VM_OUT/sent" >"$VM_OUT/all"
-	mv "$VM_OUT/all" "$VM_OUT/sent"
+	head -c "-$(size_of "$once")" "$out/expected" | cat - "$out/sent" >"$out/all"
+	mv "$out/all" "$out/sent"
 	rm "$once"
 	[ $copies = 1 ] || what="$what, repeated $copies times"
 }
@@ -71,20 +71,20 @@ input_prepare() {
 	local longest
 	what=
 	choose_input
-	cat <"$input" >"$VM_OUT/sent" || die "cannot read $input"
-	[ -s "$VM_OUT/sent" ] || die "$input is empty; specify a file with at least one line"
+	cat <"$input" >"$out/sent" || die "cannot read $input"
+	[ -s "$out/sent" ] || die "$input is empty; specify a file with at least one line"
 	# wc -L counts columns, so first map every byte to a one-column character.
-	longest=$(tr -c '\n' x <"$VM_OUT/sent" | wc -L)
+	longest=$(tr -c '\n' x <"$out/sent" | wc -L)
 	[ "$longest" -le 1048576 ] || die "$input has a line of $longest bytes; the maximum message size is 1048576 bytes"
 	# With three hosts, each window is a quarter of the log and must hold the longest message.
 	log=1M
 	[ "$longest" -le 200000 ] || log=8M
 	what=${what:-$input}
 	repeat_input
-	bytes=$(size_of "$VM_OUT/expected")
-	sum=$(sha256sum <"$VM_OUT/expected")
+	bytes=$(size_of "$out/expected")
+	sum=$(sha256sum <"$out/expected")
 	sum=${sum%% *}
-	mkdir "$VM_OUT/parts"
-	split -a 3 -l $(((count + 599) / 600)) "$VM_OUT/sent" "$VM_OUT/parts/"
-	rm "$VM_OUT/sent"
+	mkdir "$out/parts"
+	split -a 3 -l $(((count + 599) / 600)) "$out/sent" "$out/parts/"
+	rm "$out/sent"
 }
