@@ -1,0 +1,207 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck disable=SC2016 # scripts for other shells
+# shellcheck disable=SC2317 # functions that the harness calls
+#
+# The commands of dmring-host, and the README's examples without root. Runs under
+# selftests/native/run, whose process and network namespaces hold nothing else.
+#
+#   commands.sh [CASE…]
+
+set -u
+# Drop the privileges that a developer lacks, if the namespace has a user other than root.
+if [ $EUID = 0 ] && setpriv --reuid=1000 true 2>/dev/null; then
+	exec setpriv --reuid=1000 --regid=1000 --clear-groups --inh-caps=-all "$0" "$@"
+fi
+. "$(dirname "$0")/../lib/ktap.sh"
+host=$root/host/dmring-host
+ringctl=$root/ctl/ringctl
+export TMPDIR=$tmp
+unset DMRING_HOST DMRING_RUN_DIR
+
+is_clean() {
+	! compgen -G "$tmp/dmring-*" && ! pgrep -a -u $EUID -r R,S,D,T -f -- "$tmp/dmring-|^($host|dmring-host) "
+}
+
+# start_cluster NAME COUNT INPUT: sets "select" to the line that selects its host 1
+start_cluster() {
+	spawn "$1" sh -c 'exec "$0" cluster "$1" <"$2"' "$host" "$2" "$3"
+	expect_output "$1" 'ends the cluster' 120
+	select=$(grep '^export .* # host 1$' "$tmp/$1")
+}
+
+# there COMMAND…: runs COMMAND as another shell would, after the line in "select"
+there() { (eval "$select" && "$@"); }
+host_is() { output_has "^fleet +$1 +[0-9.:]+ +$2 " there "$ringctl" host show fleet; }
+on() { there "$host" on "$1" "$ringctl" "${@:2}"; }
+
+about[usage]='errors of the command line are named, and start nothing'
+t_usage() {
+	refused 0 'cluster N' "$host" --help
+	refused 0 '^dmring-host [0-9]+\.' "$host" --version
+	refused 2 'command is missing' "$host"
+	refused 2 'unknown command "walk"' "$host" walk
+	refused 2 '"-x"' "$host" run -x true
+	refused 2 'needs a file' "$host" run -c
+	refused 2 'number of hosts' "$host" cluster 0
+	refused 2 'number of hosts' "$host" cluster 3x
+	refused 2 '"true"' "$host" cluster 3 true
+	refused 2 'DMRING_HOST' "$host" serve
+	refused 2 'user-memory' "$host" serve --user-memory much "$tmp/socket"
+	refused 1 'no host of a running' "$host" kill 1
+	succeeds is_clean
+}
+
+about[serve]='serve listens on DMRING_HOST, tells systemd, and removes its socket'
+t_serve() {
+	spawn systemd python3 -uc 'import socket, sys
+s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+s.bind(sys.argv[1])
+print("bound")
+print(s.recv(99).decode())' "$tmp/notify"
+	expect_output systemd bound
+	spawn daemon env DMRING_HOST="$tmp/socket" NOTIFY_SOCKET="$tmp/notify" "$host" serve --user-memory 64M
+	expect_output systemd '^READY=1$'
+	succeeds env DMRING_HOST="$tmp/socket" "$ringctl" ring add a
+	refused 1 'another dmring-host' "$host" serve "$tmp/socket"
+	stops daemon
+	succeeds [ ! -e "$tmp/socket" ]
+}
+
+about[run]='run gives the command a private host, its input and its status'
+t_run() {
+	refused 0 '^ring a ' "$host" run -- sh -c 'ringctl ring add a && ringctl ring show'
+	equal 'rings of an inner run' '' "$("$host" run sh -c 'ringctl ring add a; dmring-host run ringctl ring show')"
+	refused 0 '^700$' "$host" run sh -c 'stat -c %a "$DMRING_RUN_DIR/.."'
+	refused 7 '^from stdin$' env SHELL=/bin/sh "$host" run <<<'echo from stdin; exit 7'
+	refused 127 'cannot execute' "$host" run "$tmp/missing"
+	refused 0 '^-11$' python3 -c 'import subprocess, sys; print(subprocess.call(sys.argv[1:]))' \
+		"$host" run sh -c 'ulimit -c 0; kill -SEGV $$'
+	succeeds is_clean
+}
+
+about[config]='run -c creates the rings first, and a bad file stops it'
+t_config() {
+	echo 'ring jobs order total' >"$tmp/conf"
+	refused 0 '^ring jobs .*order total' "$host" run -c "$tmp/conf" ringctl ring show
+	echo 'ring jobs order none' >"$tmp/conf"
+	refused 1 'conf:1' "$host" run -c "$tmp/conf" touch "$tmp/ran"
+	succeeds [ ! -e "$tmp/ran" ]
+	succeeds is_clean
+}
+
+about[tmpdir]='a TMPDIR that is long, unsafe or has a space does no harm'
+t_tmpdir() {
+	local name
+	for name in "$(printf %0120d 0)" 'a b' shared; do
+		mkdir "$tmp/$name"
+		[ "$name" != shared ] || chmod 777 "$tmp/$name"
+		refused 0 '^/tmp/dmring-' env TMPDIR="$tmp/$name" "$host" cluster 1 -- printenv DMRING_HOST
+	done
+}
+
+about[signals]='the command gets SIGTERM and Ctrl-C, and still has its host then'
+t_signals() {
+	local script='trap "ringctl ring add a && exit 5" TERM; echo ready; while :; do sleep 0.1; done'
+	spawn job "$host" run sh -c "$script"
+	expect_output job ready
+	kill_member TERM job
+	exits 5 job
+	refused 5 '' timeout 60 python3 -c 'import os, pty, signal, sys
+pid, terminal = pty.fork()
+if not pid:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    os.execv(sys.argv[1], sys.argv[1:])
+os.read(terminal, 99)
+os.write(terminal, b"\3")
+print(status := os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+sys.exit(status)' "$host" run sh -c "${script/TERM/INT}"
+	succeeds is_clean
+}
+
+about[killed]='SIGKILL for the whole process group leaves no process and no file'
+t_killed() {
+	spawn job setsid "$host" cluster 2 -- \
+		sh -c 'dmring-host kill 2 && dmring-host start 2 && echo ready && exec sleep 600'
+	expect_output job ready 120
+	succeeds fails is_clean
+	{ kill -KILL -- "-${pid[job]}"; wait "${pid[job]}"; } 2>/dev/null
+	eventually 60 is_clean
+	lacks output failed "$(<"$tmp/job")"
+}
+
+about[failover]='a cut or killed host loses its quorum, and returns with the writes that it missed'
+t_failover() {
+	local action
+	start_cluster cluster 3 /dev/null
+	refused 0 'auth required' on 2 ring show fleet
+	spawn keeper on 1 table hold config
+	expect_output keeper holding
+	for action in 'cut heal' 'kill start'; do
+		succeeds there "$host" "${action% *}" 3
+		eventually 60 host_is 3 away
+		eventually 60 output_has '^UNAVAILABLE|not running' on 3 health
+		eventually 60 on 2 table put config last "$action"
+		succeeds there "$host" "${action#* }" 3
+		eventually 120 output_is "$action" on 3 table get config last
+	done
+	refused 1 'already running' there "$host" start 3
+	refused 1 'cannot use host 4' there "$host" cut 4
+	stops cluster
+	succeeds is_clean
+}
+
+about[prompt]='two clusters run at once, and one obeys its prompt'
+t_prompt() {
+	local input other
+	start_cluster other 3 /dev/null
+	other=$select
+	mkfifo "$tmp/input"
+	exec {input}<>"$tmp/input"
+	start_cluster cluster 3 "$tmp/input"
+	printf '%s\n' '' walk 'kill 2' 'cut 2' >&"$input"
+	expect_output cluster 'unknown command "walk"'
+	expect_output cluster 'cannot cut host 2: it is not running'
+	eventually 60 host_is 2 away
+	select=$other eventually 60 host_is 2 in
+	echo 'start 2' >&"$input"
+	eventually 120 host_is 2 in
+	echo quit >&"$input"
+	ended cluster
+	stops other
+	exec {input}>&-
+	succeeds is_clean
+}
+
+# readme START: prints the README's first command that begins with START, in a block or in the text
+readme() {
+	grep -oP "(^|^    |\`)\\K\\Q$1\\E[^\`#]*" "$root/README.md" | head -n 1 | grep . || echo false
+}
+typed() { there env PATH="$path" sh -c "exec 2>&1; $(readme "$1")"; }
+
+# repeated SENDER RECEIVER: a receiver gets only what is sent after it has attached
+repeated() { typed "$1" && grep -qx hello "$tmp/$2"; }
+
+about[readme]="the README's examples work under run"
+t_readme() {
+	local path
+	spawn shell "$host" run sh -c 'echo "$PATH"; echo export $(env | grep ^DMRING_); exec sleep 600'
+	expect_output shell ^export
+	{ read -r path; read -r select; } <"$tmp/shell"
+	succeeds typed 'ringctl ring add fleet'
+	succeeds typed 'ringctl ring add hello'
+	spawn receiver typed 'ringctl recv hello'
+	eventually 60 repeated 'echo hello | ringctl send' receiver
+	spawn service typed 'ringctl serve'
+	eventually 60 output_is HELLO typed 'echo hello | ringctl call'
+	succeeds typed 'ringctl table put'
+	refused 0 '^hello$' typed 'ringctl table get'
+	spawn gateway typed 'ringapp fleet'
+	eventually 60 output_has 'HELLO$' typed 'curl -d hello http://127.0.0.1:7780/fleet/upper'
+	spawn listener there "$ringctl" recv fleet
+	eventually 60 repeated 'curl -d hello' listener
+	spawn subscriber typed 'redis-cli subscribe'
+	eventually 60 repeated 'redis-cli publish' subscriber
+}
+
+run_cases "$@"
