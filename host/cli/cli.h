@@ -29,7 +29,7 @@
 /* directory.c. The result of host_file() is valid until the end of the enclosing block. */
 #define host_file(host, name)	directory_path((char [PATH_SIZE]) { }, host, name)
 char *directory_path(char *path, unsigned int host, const char *name);
-int directory_create(unsigned int hosts);
+int directory_create(unsigned int hosts, void (*end_host)(unsigned int host));
 void directory_destroy(void);
 int directory_find(void);
 int select_host(unsigned int host);

@@ -59,8 +59,9 @@ static int write_config(unsigned int host, const char *path, const char *key)
 
 	if (!file || fchmod(fileno(file), 0600))
 		return log_err("cannot create %s: %m", path);
-	fprintf(file, "ring fleet scope network order safe quorum majority dead 3000 node %u ", host);
-	fprintf(file, "insecure key %s auth required\nring config like fleet order safe\n", key);
+	fprintf(file, "ring fleet scope network order safe quorum majority dead 3000 ");
+	fprintf(file, "node %u insecure key %s auth required\n", host, key);
+	fprintf(file, "ring config like fleet order safe\n");
 	for (peer = 1; peer <= count; peer++)
 		fprintf(file, "peer fleet node %u addr 127.0.0.1:%u\n", peer, ports[peer]);
 	return fclose(file) ? log_err("cannot write %s: %m", path) : STATUS_OK;
@@ -151,7 +152,8 @@ int command_cluster(struct args *w)
 	int status = parse_number(w, "a number of hosts", &count) ?:
 		     accept_word(w, "--") ? STATUS_OK : args_end(w);
 
-	status = status ?: directory_create(count) ?: start_hosts(host_file(0, "/cluster.key"));
+	status = status ?: directory_create(count, host_end) ?:
+		 start_hosts(host_file(0, "/cluster.key"));
 	if (!status && w->argc)
 		return run_and_destroy(w->argv);
 	if (!status)

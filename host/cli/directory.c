@@ -32,13 +32,13 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
 }
 
 /* It waits for the end of its parent in a session of its own, which Ctrl-C does not reach. */
-static int clean_up(unsigned int hosts, const sigset_t *end)
+static int clean_up(unsigned int hosts, void (*end_host)(unsigned int host), const sigset_t *end)
 {
 	setsid();
 	signal(SIGPIPE, SIG_IGN);
 	sigwait(end, &(int){ 0 });
 	while (hosts)
-		host_end(hosts--);
+		end_host(hosts--);
 	if (nftw(directory, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT))
 		return log_err("cannot remove %s: %m", directory);
 	return STATUS_OK;
@@ -61,7 +61,7 @@ static int link_programs(void)
 }
 
 /* The directory and its hosts last until directory_destroy(), or until this process is killed. */
-int directory_create(unsigned int hosts)
+int directory_create(unsigned int hosts, void (*end_host)(unsigned int host))
 {
 	const char *base = is_usable(getenv("TMPDIR")) ? getenv("TMPDIR") : "/tmp";
 	sigset_t end, before;
@@ -73,7 +73,7 @@ int directory_create(unsigned int hosts)
 	sigprocmask(SIG_BLOCK, &end, &before);
 	cleaner = mkdtemp(directory) ? spawn_fork(SIGTERM) : -1;
 	if (!cleaner)
-		_exit(clean_up(hosts, &end));
+		_exit(clean_up(hosts, end_host, &end));
 	sigprocmask(SIG_SETMASK, &before, NULL);
 	while (cleaner > 0 && hosts && !mkdir(host_file(hosts, ""), 0700))
 		hosts--;

@@ -69,7 +69,7 @@ int command_run(struct args *w)
 		return STATUS_USAGE;
 	if (!accept_word(w, "--") && w->argc && w->argv[0][0] == '-')
 		return args_end(w);
-	status = directory_create(1) ?: host_start(1, SIGTERM) ?: select_host(1);
+	status = directory_create(1, host_end) ?: host_start(1, SIGTERM) ?: select_host(1);
 	if (!status && file)
 		status = run_tool((char *[]){ "ringctl", "up", (char *)file, NULL });
 	if (!status)
