@@ -237,6 +237,7 @@ TEST_F(basic, identity)
 	struct dmring_msg m;
 	pid_t pid;
 
+	require_users();
 	ASSERT_EQ(0, rig_ring_mode(self->name, 0666, 0, 0));
 	pid = rig_child(child_sends, (void *)self->name);
 	ASSERT_EQ(0, rig_wait(pid));

@@ -7,6 +7,7 @@
  */
 #include <sched.h>
 #include <sys/epoll.h>
+#include <time.h>
 
 #include "../lib/calls.h"
 #include "uring.h"
@@ -55,6 +56,7 @@ TEST_F(waiting, call_limit_does_not_block_one_way)
 		caps[i] = expect_request(self->s, "held");
 	}
 	ASSERT_EQ(0, ask(self->t, "waits", 1, 0, -1));
+	settle(self->t);
 	memset(text, 'x', sizeof(text) - 1);
 	for (i = 0; i < n; i++)
 		ASSERT_EQ(0, ask(self->d, text, i, DMRING_REQUEST_ONE_WAY, -1));
@@ -107,7 +109,9 @@ TEST_F(waiting, waiters_need_different_servers)
 		late = is_taken(self, text) ? 0 : late + 1;
 	ASSERT_EQ(3, late);
 	ASSERT_EQ(0, ask(self->s, text, 1000, DMRING_REQUEST_ONE_WAY, -1));
+	settle(self->s);
 	ASSERT_EQ(0, ask(self->d, text, 1001, DMRING_REQUEST_ONE_WAY, -1));
+	settle(self->d);
 	rig_sleep(100);
 	ASSERT_LT(5, take_all(self->s));
 	expect_request(self->s, text);
@@ -115,7 +119,7 @@ TEST_F(waiting, waiters_need_different_servers)
 }
 
 /* Total CPU time (jiffies) */
-static unsigned long long busy(void)
+static unsigned long long machine_busy(void)
 {
 	unsigned long long user, nice, sys, idle, io, irq, soft;
 	FILE *f = fopen("/proc/stat", "r");
@@ -125,6 +129,19 @@ static unsigned long long busy(void)
 	if (f)
 		fclose(f);
 	return n == 7 ? user + nice + sys + irq + soft : 0;
+}
+
+/* dmring-host shares its machine with other programs, so only its own time counts. */
+static unsigned long long busy(struct dmring *r)
+{
+	pid_t daemon = rig_daemon_of(rig_file_of(r));
+	struct timespec used;
+	clockid_t clock;
+
+	if (!daemon)
+		return machine_busy();
+	ASSERT_EQ(0, clock_getcpuclockid(daemon, &clock) ?: clock_gettime(clock, &used));
+	return used.tv_sec * 100 + used.tv_nsec / 10000000;
 }
 
 static void hold(struct dmring *client, struct dmring *server, int n)
@@ -287,7 +304,7 @@ TEST_F(waiting, for_one_that_reads_and_fills)
 	__atomic_store_n(&p.m.user->in_tail, p.m.in_tail, __ATOMIC_RELEASE);
 	ASSERT_EQ(0, rig_submit(&p.m));
 	ASSERT_EQ(0, dmring_call_start(self->d, "work", "d", 1, 1, 0, -1));
-	rig_sleep(100);
+	ASSERT_TRUE(are_open(self->name, 2));
 	ASSERT_EQ(0, dmring_reply(self->s, expect_request(self->s, ""), text, sizeof(text)));
 	thread = start_thread(read_and_fill, &p);
 	serve_request(self->s, "d", "r");
@@ -314,17 +331,17 @@ TEST_F(waiting, for_space_and_for_a_table_entry)
 	for (i = 0; i < 12; i++)
 		ASSERT_EQ(0, dmring_call_start(self->t, "work", text, sizeof(text), i,
 					       DMRING_REQUEST_ONE_WAY, -1));
-	before = busy();
+	before = busy(self->s);
 	rig_sleep(2000);
-	alone = busy() - before;
+	alone = busy(self->s) - before;
 	ASSERT_EQ(0, dmring_call_start(self->c, "work", big, sizeof(big), 1, 0, -1));
 	rig_sleep(100);
 	ASSERT_EQ(0, dmring_call_start(self->d, "work", "s", 1, 2, 0, -1));
 	rig_sleep(100);
-	before = busy();
+	before = busy(self->s);
 	rig_sleep(2000);
 	/* one busy CPU would use about 200 */
-	EXPECT_GT(alone + 100, busy() - before);
+	EXPECT_GT(alone + 100, busy(self->s) - before);
 	EXPECT_EQ(12, take_all(self->s));
 	/* now there is space, but no table entry */
 	expect_nothing(self->s);

@@ -140,6 +140,7 @@ TEST_F(calls, full_servers_are_skipped)
 	memset(text, 'x', sizeof(text) - 1);
 	for (i = 0; i < 14; i++)
 		ASSERT_EQ(0, ask(self->c, text, i, 0, WAIT_MS));
+	settle(self->c);
 	ASSERT_EQ(0, dmring_offer(self->t, "work", NULL));
 	/* s has space for at most one; all further requests go to t */
 	for (; i < 24; i++)

@@ -177,7 +177,8 @@ static void check_slot(struct crash *c, const char *where, uint32_t k)
 	int err;
 
 	rig_await(rig_departure_ms(),
-		  (err = rig_attach(&m, c->name, DMRING_ATTACH_SEND_ONLY)) != -EUSERS, sched_yield());
+		  (err = rig_attach(&m, c->name, DMRING_ATTACH_SEND_ONLY)) != -EUSERS,
+		  sched_yield());
 	if (err)
 		violation(c, "%s %u: its slot is not free: %s", where, k, strerror(-err));
 	else

@@ -30,8 +30,8 @@ TEST_F(member_exit, many_at_once)
 	EXPECT_EQ(0, kill(pid, SIGKILL));
 	/* the process dies slowly, and the events need log space until then */
 	EXPECT_TRUE(read_until(20000, !lives(pid)));
-	EXPECT_EQ(128 + SIGKILL, rig_wait(pid));
 	EXPECT_TRUE(read_until(20000, self->w.lefts >= CROWD));
+	EXPECT_EQ(128 + SIGKILL, rig_wait(pid));
 	EXPECT_EQ(CROWD, self->w.lefts);
 	EXPECT_EQ(DMRING_REASON_KILLED, self->w.left.reason);
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_EVENTS_LOST));

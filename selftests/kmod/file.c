@@ -139,22 +139,37 @@ TEST_F(file, sizes)
 	EXPECT_EQ(-EMSGSIZE, put(self->f.fd, out, max + 1));
 }
 
+/* Does thread @tid sleep in this system call? */
+static bool sleeps_in(pid_t tid, int nr)
+{
+	char path[40], line[64] = "";
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/syscall", tid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	/* "running" has no system call number */
+	if (read(fd, line, sizeof(line) - 1) < 0 || !isdigit(line[0]))
+		line[0] = '\0';
+	close(fd);
+	return line[0] && atoi(line) == nr;
+}
+
 static void *write_later(void *arg)
 {
-	rig_sleep(200);
+	CHECK(rig_within(RIG_WAIT_MS, sleeps_in(getpid(), SYS_read)));
 	put(*(int *)arg, "late", 4);
 	return NULL;
 }
 
 TEST_F(file, read_waits)
 {
-	uint64_t begin = rig_ms();
 	pthread_t thread;
 	char buf[8];
 
 	thread = start_thread(write_later, &self->f.fd);
 	EXPECT_EQ(4, get(self->g.fd, buf, sizeof(buf)));
-	EXPECT_GE(rig_ms() - begin, 150);
 	pthread_join(thread, NULL);
 }
 
@@ -229,8 +244,9 @@ TEST_F(file, detached_while_waiting)
 	pid_t pid = fork();
 
 	if (!pid) {
-		rig_sleep(200);
-		_exit(rig_evict(self->name, self->g.at.id));
+		bool has_slept = rig_within(RIG_WAIT_MS, sleeps_in(getppid(), SYS_read));
+
+		_exit(rig_evict(self->name, self->g.at.id) || !has_slept);
 	}
 	EXPECT_EQ(-ENOTCONN, get(self->g.fd, buf, sizeof(buf)));
 	EXPECT_EQ(0, rig_wait(pid));
@@ -266,23 +282,6 @@ static void *do_write(void *arg)
 	__atomic_store_n(&c->tid, gettid(), __ATOMIC_RELEASE);
 	c->ret = put(c->fd, c->buf, c->len);
 	return NULL;
-}
-
-/* Does thread @tid sleep in this system call? */
-static bool sleeps_in(pid_t tid, int nr)
-{
-	char path[40], line[64] = "";
-	int fd;
-
-	snprintf(path, sizeof(path), "/proc/%d/syscall", tid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	/* "running" has no system call number */
-	if (read(fd, line, sizeof(line) - 1) < 0 || !isdigit(line[0]))
-		line[0] = '\0';
-	close(fd);
-	return line[0] && atoi(line) == nr;
 }
 
 static bool is_asleep(const struct call *c, int nr)

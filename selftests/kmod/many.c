@@ -16,9 +16,19 @@
 
 #define LEN	1000
 
+/* dmring-host has this process's limit, and spends six descriptors on each member. */
+static int most_members(void)
+{
+	struct rlimit files;
+
+	ASSERT_EQ(0, getrlimit(RLIMIT_NOFILE, &files));
+	return dmring_host() && files.rlim_max / 8 < DMRING_SLOTS_MAX ? files.rlim_max / 8 :
+									DMRING_SLOTS_MAX;
+}
+
 TEST(four_thousand_members)
 {
-	const int members = rig_knob("DMRING_MEMBERS", DMRING_SLOTS_MAX);
+	const int members = rig_knob("DMRING_MEMBERS", most_members());
 	const struct rlimit files = { members + 64, members + 64 };
 	struct rig_member *m = calloc(members, sizeof(*m)), one_more = {};
 	const char *name = add_ring(.slots = members);

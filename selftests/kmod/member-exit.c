@@ -211,7 +211,7 @@ static void kill_it(FIXTURE_DATA(member_exit) *self, leave_fn end, int sig)
 	pid_t pid = start_leaver(begin_leaving, end);
 
 	EXPECT_TRUE(read_until(10000, __atomic_load_n(&self->sh->ready, __ATOMIC_ACQUIRE)));
-	EXPECT_EQ(128 + sig, rig_kill(pid, sig));
+	EXPECT_EQ(128 + sig, rig_kill_member(pid, sig));
 	has_left(self, DMRING_REASON_KILLED);
 }
 

@@ -302,9 +302,8 @@ TEST_F(proxy, election_races_with_ballot_writes)
 		theirs += who >= MEMBERS;
 		terms = rig_proxy_get(name, DMRING_A_PROXY_TERM);
 	}
-	for (i = 0; i < SCRIBBLERS; i++) {
-		EXPECT_EQ(128 + SIGKILL, rig_kill(pid[i], SIGKILL));
-	}
+	for (i = 0; i < SCRIBBLERS; i++)
+		EXPECT_EQ(128 + SIGKILL, rig_kill_member(pid[i], SIGKILL));
 	printf("# %d counts, %llu won by a scribbler, %llu terms\n", n, (unsigned long long)theirs,
 	       (unsigned long long)terms);
 	EXPECT_LT(0, theirs);

@@ -28,6 +28,7 @@ FIXTURE(user) {
 
 FIXTURE_SETUP(user)
 {
+	require_users();
 	name = add_ring(.log = 64 << 10, .uid = OWNER, .gid = GROUP);
 }
 
@@ -161,7 +162,8 @@ static int needs_membership(int fd)
 		if (rig_ioctl(fd, ioctls[i], arg) != -ENOTCONN)
 			return 10 + i;
 	for (i = 0; i < RIG_AREAS; i++)
-		if (rig_mmap(fd, rig_area_off(i), 4096, PROT_READ) != MAP_FAILED || errno != ENOTCONN)
+		if (rig_mmap(fd, rig_area_off(i), 4096, PROT_READ) != MAP_FAILED ||
+		    errno != ENOTCONN)
 			return 30 + i;
 	if (dmring_host())
 		return 0;

@@ -11,7 +11,6 @@
  *	drop:  the victim misses messages, exactly counted; it never reads garbage
  */
 #include <sched.h>
-#include <sys/socket.h>
 
 #include "../lib/calls.h"
 #include "../lib/traffic.h"
@@ -404,6 +403,7 @@ TEST_F(slow, member_that_only_sends)
 
 		traffic_make(buf, len, 1, n);
 		ASSERT_EQ(0, dmring_send_wait(s, buf, len, -1));
+		settle(s);
 		read_all(self);
 	}
 	EXPECT_TRUE(read_until(RIG_WAIT_MS, self->t.got == most));
@@ -619,15 +619,12 @@ TEST(request_payload_is_not_overwritten)
 #define LIMIT_MS	3000
 
 /* All of dmring-host is one process, so SIGSTOP pauses it. */
-static bool stop_daemon(int fd)
+static bool stop_daemon(pid_t daemon)
 {
-	struct ucred daemon;
-
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &daemon, &(socklen_t){ sizeof(daemon) }) ||
-	    daemon.pid <= 0 || kill(daemon.pid, SIGSTOP))
+	if (daemon <= 0 || kill(daemon, SIGSTOP))
 		return false;
 	rig_sleep(1000 * atoi(STILL_S));
-	return !kill(daemon.pid, SIGCONT);
+	return !kill(daemon, SIGCONT);
 }
 
 static bool stand_still(void)
@@ -653,7 +650,7 @@ TEST(paused_machine_evicts_no_reader)
 	ASSERT_LT(0, rig_fill(name, rig_send(&s, buf, sizeof(buf))));
 	/* a guest that was busy during boot may have a miscalibrated clock */
 	do {
-		ASSERT_TRUE(dmring_host() ? stop_daemon(r.fd) : stand_still());
+		ASSERT_TRUE(dmring_host() ? stop_daemon(rig_daemon_of(r.fd)) : stand_still());
 	} while (rig_ms() - begin <= LIMIT_MS);
 	while (rig_get_wait(&r, buf, sizeof(buf), 200) >= 0)
 		;

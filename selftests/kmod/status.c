@@ -229,6 +229,7 @@ static int as_nobody(void *arg)
 
 TEST_F(status, any_member_may_read_them)
 {
+	require_users();
 	ASSERT_EQ(0, set(self->a, 1));
 	EXPECT_EQ(0, rig_in_child(as_nobody, (void *)self->name));
 }

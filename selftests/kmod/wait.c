@@ -99,14 +99,19 @@ static int send_burst(void *arg)
 	return 0;
 }
 
+static int send_to_sleeper(void *name)
+{
+	bool has_slept = rig_within(RIG_WAIT_MS, rig_is_waiting(getppid()));
+
+	return send_burst(&(struct burst){ name, 1, 0 }) || !has_slept;
+}
+
 TEST_F(wait, sleeps_until_a_message_arrives)
 {
-	uint64_t begin = rig_ms();
+	pid_t pid = rig_child(send_to_sleeper, (void *)self->name);
 	char buf[8];
-	pid_t pid = rig_child(send_burst, &(struct burst){ self->name, 1, 200 });
 
 	EXPECT_EQ(0, rig_enter(&self->r, DMRING_ENTER_READ, 0, -1));
-	EXPECT_GE(rig_ms() - begin, 150);
 	EXPECT_EQ(4, rig_get(&self->r, buf, sizeof(buf)));
 	EXPECT_EQ(0, rig_wait(pid));
 }

@@ -110,7 +110,8 @@ static inline void excuses_check_matched(const struct excuses *all)
 {
 	for (const struct excuse *e = all->entry; e < all->entry + all->count; e++)
 		if (!e->has_matched)
-			ksft_exit_fail_msg("host/excused: %s has no test %s\n", e->program, e->test);
+			ksft_exit_fail_msg("host/excused: %s has no test %s\n", e->program,
+					   e->test);
 }
 
 #endif /* SELFTESTS_LIB_EXCUSED_H */

@@ -98,6 +98,16 @@ ssize_t recv_wait(struct dmring *r, void *buf, size_t size)
 	return len;
 }
 
+/* The kernel's harness lets only a test's body skip it. 255 is its exit status for that. */
+void require_users(void)
+{
+	if (!rig_file_has("/proc/self/uid_map", " 1\n"))
+		return;
+	if (kself.cleanup)
+		kself.cleanup();
+	SKIP(_exit(255), "this user namespace has only one user");
+}
+
 pthread_t start_thread(void *(*fn)(void *arg), void *arg)
 {
 	pthread_t thread;

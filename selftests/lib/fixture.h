@@ -48,6 +48,9 @@ int peek_wait(struct dmring *r, struct dmring_msg *m, int ms);
 /* Receives the next message, waiting up to DELIVERY_MS. Returns its length or -errno. */
 ssize_t recv_wait(struct dmring *r, void *buf, size_t size);
 
+/* Skips the test in a user namespace with only one ID, as an ordinary user's native run has. */
+void require_users(void);
+
 /* These fail the test if the thread cannot be started or joined. */
 pthread_t start_thread(void *(*fn)(void *arg), void *arg);
 void *join_thread(pthread_t thread);

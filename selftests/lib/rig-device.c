@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/wait.h>
 
 #include "rig.h"
 #include "ulib/stream.h"
@@ -51,12 +52,13 @@ int rig_file_of(struct dmring *r)
 void rig_close(int fd)
 {
 	struct dmring_host_file *f = host_file(fd);
+	struct pollfd ended = { .fd = fd };
 
 	if (!f) {
 		close(fd);
 		return;
 	}
-	if (shutdown(fd, SHUT_WR) || TEMP_FAILURE_RETRY(poll(&(struct pollfd){ .fd = fd }, 1, -1)) < 0)
+	if (shutdown(fd, SHUT_WR) || TEMP_FAILURE_RETRY(poll(&ended, 1, -1)) < 0)
 		err(EXIT_FAILURE, "cannot close a connection to dmring-host");
 	files[fd] = NULL;
 	dmring_host_close(f);
@@ -122,4 +124,32 @@ int rig_poll(int fd, short events, int ms)
 	if (p.fd < 0)
 		return p.fd;
 	return poll(&p, 1, ms) < 0 ? -errno : p.revents;
+}
+
+pid_t rig_daemon_of(int fd)
+{
+	struct ucred peer = {};
+
+	if (host_file(fd) &&
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }))
+		err(EXIT_FAILURE, "cannot identify dmring-host");
+	return peer.pid;
+}
+
+/*
+ * Before Linux 6.15, the daemon can read an exit status only until the process is reaped. It
+ * handles the end of the process before it answers a later connection.
+ */
+int rig_kill_member(pid_t pid, int sig)
+{
+	siginfo_t info;
+	int fd;
+
+	if (kill(pid, sig) || waitid(P_PID, pid, &info, WEXITED | WNOWAIT))
+		return -errno;
+	fd = rig_open();
+	if (fd < 0)
+		return fd;
+	rig_close(fd);
+	return rig_wait(pid);
 }

@@ -112,9 +112,9 @@ static int transact(int fd, struct rig_req *r, char *why)
 	uint64_t buf[4096];
 
 	while (ret == RIG_MORE) {
-		ssize_t len = rig_result(TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), 0))) ?: -EPIPE;
+		ssize_t len = rig_result(TEMP_FAILURE_RETRY(recv(fd, buf, sizeof(buf), 0)));
 
-		ret = len < 0 ? len : rig_req_receive(r, buf, len, why);
+		ret = len <= 0 ? len ?: -EPIPE : rig_req_receive(r, buf, len, why);
 	}
 	return ret;
 }
@@ -135,10 +135,11 @@ static void read_family(const struct nlattr *attr, void *arg)
 	if (mnl_attr_get_type(attr) != CTRL_ATTR_MCAST_GROUPS || !family->group_name)
 		return;
 	mnl_attr_for_each_nested(group, attr) {
-		const char *name = mnl_attr_get_str(rig_attr_find(group, CTRL_ATTR_MCAST_GRP_NAME));
+		const struct nlattr *name = rig_attr_find(group, CTRL_ATTR_MCAST_GRP_NAME);
+		const struct nlattr *id = rig_attr_find(group, CTRL_ATTR_MCAST_GRP_ID);
 
-		if (!strcmp(name, family->group_name))
-			family->group = rig_attr_number(rig_attr_find(group, CTRL_ATTR_MCAST_GRP_ID));
+		if (!strcmp(mnl_attr_get_str(name), family->group_name))
+			family->group = mnl_attr_get_u32(id);
 	}
 }
 

@@ -87,7 +87,7 @@ bool rig_continue(pid_t pid)
 	return !kill(pid, SIGCONT) && !waitid(P_PID, pid, &info, WCONTINUED);
 }
 
-/* Avoids stdio: the children of kmod/crash-points inherit the heap, and their paths depend on it. */
+/* Avoids stdio: the paths of the children in kmod/crash-points depend on the inherited heap. */
 static void read_proc(pid_t tid, const char *name, char *text, size_t size)
 {
 	ssize_t len = 0;

@@ -119,6 +119,10 @@ int rig_sync(int fd);
 int rig_poll_fd(int fd, short events);
 /* Waits up to @ms for @events, and returns poll(2)'s revents. */
 int rig_poll(int fd, short events, int ms);
+/* Returns the process ID of the daemon that serves @fd, or 0 for the module. */
+pid_t rig_daemon_of(int fd);
+/* Like rig_kill(), for a member whose departure must have the reason "killed" */
+int rig_kill_member(pid_t pid, int sig);
 
 /* ---- members ---- */
 

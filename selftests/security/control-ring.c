@@ -53,6 +53,7 @@ FIXTURE(control) {
 
 FIXTURE_SETUP(control)
 {
+	require_users();
 	ASSERT_EQ(0, rig_new_network());
 	populate(PUBLIC, 7001);
 	populate(CONTROL, 7002);

@@ -22,6 +22,7 @@ FIXTURE_SETUP(hosts)
 	struct rig_conf conf = { .mode = 0666, .gid = NO_GROUP, .port = PORT };
 	char command[256];
 
+	require_users();
 	for (conf.node = 1; conf.node <= 2; conf.node++) {
 		ASSERT_EQ(0, rig_new_network());
 		self->net[conf.node] = open("/proc/self/ns/net", O_RDONLY);

@@ -80,6 +80,7 @@ static int remove_keys_as_owner(void *ring)
 
 TEST_F(keys, owner_is_denied)
 {
+	require_users();
 	ASSERT_EQ(0, set_keys(name, DMRING_KEY_SIZE, true));
 	EXPECT_EQ(EPERM, rig_in_child(remove_keys_as_owner, (void *)name));
 	EXPECT_EQ(DMRING_AUTH_REQUIRED, mode());

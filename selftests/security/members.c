@@ -16,6 +16,7 @@ static void add_ring_r(struct rig_conf conf)
 {
 	conf.gid = NO_GROUP;
 	conf.port = conf.node ? 7000 : 0;
+	require_users();
 	ASSERT_EQ(0, rig_new_network());
 	ASSERT_EQ(0, rig_ring_add("r", &conf));
 }
