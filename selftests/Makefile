@@ -205,9 +205,9 @@ help:
 	  make demo-kernel     the same on the module, in three guests
 	  make demo-web        three guests, nginx, applications and a browser; screenshots in build/demo-web
 	  make vm              a shell in a guest with the module loaded
-	  make check           tests of every component; needs only packages of Debian 12
-	  make check-all       all tests; check-rest runs only those that check leaves out
-	  make check-debug     the guests' tests on a kernel with KASAN, lockdep and kmemleak
+	  make check           every component: the upper layers on dmring-host, the module in one guest
+	  make check-all       all tests on both platforms, and under ASan and TSan; check-rest omits check
+	  make check-debug     the module's tests on a kernel with KASAN, lockdep and kmemleak
 	  make check-kcsan     the concurrency tests on a kernel with KCSAN, the data race detector
 	  make check-arm64     a cross build, and short tests in arm64 guests
 	  make check-kernels   the module on Linux 6.1, 6.12 and the newest kernel (KERNEL=: on one)

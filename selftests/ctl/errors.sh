@@ -180,12 +180,13 @@ t_kernel() {
 
 about[missing]='every command names a ring that does not exist, with status 1'
 t_missing() {
-	local command
+	local command place='network namespace'
+	! on_daemon || place=
 	for command in 'ring '{del,show,wait,set}' r' {peer,member,proxy,view,topic,service}' show r' \
 		{status,recv,send}' r' 'status r watch' {recv,send,call}' r service s' 'serve r service s cat' \
 		'peer add r node 2 addr 10.0.0.1:1' 'member evict r 1' 'view prepare r number 2 attempt 1' \
 		'proxy elect r member 3'; do
-		reports 1 'no ring "r".*network namespace' $command
+		reports 1 "no ring \"r\".*$place" $command
 	done
 	holds 'a == []' service show
 	holds 'a == []' status

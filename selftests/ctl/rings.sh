@@ -63,22 +63,20 @@ t_dump() {
 
 about[permissions]='without CAP_NET_ADMIN, a user changes nothing, and sees no counters and no incarnation'
 t_permissions() {
-	local command
+	local command denied='not permitted.*CAP_NET_ADMIN'
+	needs_users || return
+	! on_daemon || denied='permission denied.*root and the user who runs dmring-host'
 	run 0 ring add r
 	unprivileged run 0 ring show
 	unprivileged holds 'set(a[0]["stats"].values()) == {None} and a[0]["members"] == 0' ring show
 	for command in 'ring add q' 'ring set r mode 0666' 'ring del r' 'member evict r 0' \
 		'peer add r node 2 addr 10.0.0.1:1' 'peer del r node 2' 'proxy elect r'; do
-		unprivileged reports 1 'not permitted.*CAP_NET_ADMIN' $command
+		unprivileged reports 1 "$denied" $command
 	done
 	unprivileged run 1 recv r timeout 0.2
 	lacks 'recv with mode 0600' 'timed out' "$(<"$tmp/last")"
 	run 0 ring set r mode 0666
 	unprivileged reports 1 'timed out.* 0 messages' recv r timeout 0.2
-	equal 'rings of another namespace' '[]' "$(unshare -n ringctl -j ring show)"
-	# The capability in a user namespace is enough. The ring is deleted with that namespace.
-	succeeds "${as_nobody[@]}" unshare -Urn ringctl ring add q
-	holds '[r["name"] for r in a] == ["r"]' ring show
 
 	# The incarnation would allow another host to impersonate this one.
 	run 0 ring add n "${network[@]}" node 1 listen 127.0.0.1:5000
@@ -90,6 +88,16 @@ t_permissions() {
 		matches "$command show" '"n"' "$(<"$tmp/last.out")"
 		lacks "$command show" "$answer|incarnation\": ?\"" "$(<"$tmp/last.out")"
 	done
+}
+
+about[namespaces]='each network namespace has its own rings, and a user namespace its own administrator'
+t_namespaces() {
+	needs_guest 'the module' || return
+	run 0 ring add r
+	equal 'rings of another namespace' '[]' "$(unshare -n ringctl -j ring show)"
+	# The ring is deleted with that namespace.
+	succeeds "${as_nobody[@]}" unshare -Urn ringctl ring add q
+	holds '[r["name"] for r in a] == ["r"]' ring show
 }
 
 # Creates the ring "two" on hosts 1 and 2. Host 2 does not know host 1 yet.
@@ -106,7 +114,7 @@ ring_two_begins() {
 about[peers]='invalid peers are rejected; "ring wait" ends when the ring closes'
 t_peers() {
 	ring_two_begins
-	unprivileged reports 1 '"h1" needs CAP_SYS_ADMIN' -n h1 ring show
+	! has_users || unprivileged reports 1 '"h1" needs CAP_SYS_ADMIN' -n h1 ring show
 	reports 1 'node 1 is this host' -n h1 peer add two node 1 addr 10.9.0.3:5000
 	reports 1 'own address' -n h1 peer add two node 3 addr 10.9.0.1:5000
 	reports 1 'node IDs start at 1' -n h1 peer add two node 0 addr 10.9.0.3:5000
@@ -147,8 +155,10 @@ t_proxy() {
 		[h["node"] for h in a[0]["hosts"]] == [1, 2] and a[0]["hosts"][0]["have"] > 0 and
 		a[0]["prepared"] is None' -n h2 view show
 	refused 0 'ring two view 1 quorum phase run' ringctl -n h2 view show two
-	on 2 "${as_nobody[@]}" ringctl -j view show two >"$tmp/nobody.out"
-	output_holds nobody '[h["have"] for h in a[0]["hosts"]] == [None, None] and a[0]["ordered"] is None'
+	if has_users; then
+		on 2 "${as_nobody[@]}" ringctl -j view show two >"$tmp/nobody.out"
+		output_holds nobody '[h["have"] for h in a[0]["hosts"]] == [None, None] and a[0]["ordered"] is None'
+	fi
 	# Once a ring has carried messages, only a view change adds or removes a host.
 	reports 0 'address was stored.*view change' -n h2 peer add two node 3 addr 10.9.0.3:5000
 	run 0 -n h2 peer del two node 3

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The option "timeout" of ringctl's commands. Run it in a guest, with the module not loaded.
+# The option "timeout" of ringctl's commands. Run it without the module and without a daemon.
 #
 #   commands with a timeout start first --> then the module, the rings, the tables and ringd appear
 #
@@ -11,6 +11,12 @@ set -u
 . "$(dirname "$0")/../lib/netns.sh"
 export DMRING_RUN_DIR=$tmp
 long=$((200 * slower))
+if on_daemon; then
+	absent='dmring-host.* is not running' remedy=DMRING_HOST load=("$root/selftests/native/daemon")
+else
+	absent='module is not loaded' remedy='modprobe dmring'
+	load=(insmod "${DMRING_MODULE:-$root/kmod/dmring.ko}")
+fi
 
 # start NAME ARGUMENT…: runs ringctl in the background, with a long timeout
 start() { spawn "$1" ringctl "${@:2}" timeout $long; }
@@ -42,10 +48,10 @@ start call call q service s
 start reader table show t
 start run run f wait job
 start drainer host drain d
-waits 'still waiting: .*module is not loaded' ring recv call reader run
-refused 1 'module is not loaded' ringctl ring wait r
-refused 1 'module is not loaded.*modprobe dmring' ringctl ring show
-must insmod "${DMRING_MODULE:-$root/kmod/dmring.ko}"
+waits "still waiting: .*$absent" ring recv call reader run
+refused 1 "$absent" ringctl ring wait r
+refused 1 "$absent.*$remedy" ringctl ring show
+must "${load[@]}"
 expires 'timed out.*"r".*does not exist' ring wait r
 succeeds ringctl up - <<<$'ring r\nring q\nring t order safe\nring f.run order safe'
 eventually 20 output_has '"members":[1-9]' ringctl -j ring show r
@@ -91,5 +97,5 @@ expires 'cannot move the instances of host 1' host drain d
 teardown
 verdict 'host drain waits for ringd and for the table as long as it was told'
 
-must rmmod dmring
+on_daemon || must rmmod dmring
 finish

@@ -249,6 +249,7 @@ verdict "down deletes the rings that a file has created or names"
 
 # --- host names, and addresses that appear late at boot ---
 
+unlock_hosts_file
 cp /etc/hosts hosts
 cat >> /etc/hosts <<'HOSTS'
 192.0.2.7 Host-A

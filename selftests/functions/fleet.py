@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Fixture: hosts with ringd and functions, as network namespaces of one guest"""
+"""Fixture: hosts with ringd and functions, as network namespaces"""
 
 import json
 import os
@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 import ktap
-from ktap import ROOT, sh
+from ktap import ON_DAEMON, ROOT, sh
 
 TMP = Path("/run/functions")
 PROGRAMS = ("ctl/ringctl services/tables/cli/ringctl-table "
@@ -37,6 +37,8 @@ class Host:
             ip link add p{node} up master br0 type veth peer name eth0 netns h{node}
             printf 'link set lo up\naddr add 10.9.0.{node}/24 dev eth0\nlink set eth0 up\n' |
             ip -n h{node} -batch -""")
+        if ON_DAEMON:
+            sh(f"nsenter --net=/run/netns/h{node} {ROOT}/selftests/native/daemon")
 
     def start(self, command, name):
         with open(self.dir / name, "a") as log:
@@ -101,9 +103,13 @@ def install():
 
 def create(count, options):
     install()
-    sh(f"""umask 077; ringctl key >{TMP}/key; modprobe tun
-        ip link add br0 up type bridge; ip addr add 10.9.0.254/24 dev br0
-        sysctl net.core.netdev_max_backlog=100000 net.ipv4.neigh.default.gc_thresh3=8192""")
+    sh(f"""umask 077; ringctl key >{TMP}/key
+        ip link add br0 up type bridge; ip addr add 10.9.0.254/24 dev br0""")
+    if not ON_DAEMON:
+        sh("""modprobe tun
+            sysctl net.core.netdev_max_backlog=100000 net.ipv4.neigh.default.gc_thresh3=8192""")
+    elif "insecure" not in options:
+        options += " insecure"  # The machine's own kernel may lack WireGuard.
     nodes = range(1, count + 1)
     conf = f"ring fleet scope network functions group www-data mode 0660 {options}\n" + \
         "".join(f"peer fleet node {node} addr 10.9.0.{node}:7700\n" for node in nodes)

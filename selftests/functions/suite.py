@@ -14,10 +14,11 @@ import rig
 import worklog
 from fleet import TMP, WORKER, pids, until
 from load import Load
-from ktap import equal, has, sh
+from ktap import equal, has, needs_guest, sh, skip_all_without_users
 
 QUICK = "steady 0.2 grace 0.3"
 SHOP = "shop count 3 steady 0.5 at http://127.0.0.1:8000 health /up env PORT=8000"
+skip_all_without_users()
 hosts = one, two, three = fleet.create(3, f"key {TMP}/key dead 1500")
 
 
@@ -57,7 +58,8 @@ def test_help_and_completion():
 def test_control_links_are_for_root():
     """A silent unprivileged connection stays open on the application ring only."""
     for ring, status in (("fleet", 142), ("fleet.run", 1)):
-        address, port = json.loads(two.ctl(f"-j ring show {ring}"))[0]["listen"][1:].split("]:")
+        address, port = json.loads(two.ctl(f"-j ring show {ring}"))[0]["listen"].rsplit(":", 1)
+        address = address.strip("[]")
         sh(f"nsenter --net=/run/netns/h1 bash -c 'read -t 3 </dev/tcp/{address}/{port}'", status)
 
 
@@ -104,6 +106,7 @@ def test_options_of_offers():
 
 
 def test_environment_limits_and_logs():
+    needs_guest("cgroups")
     two.ctl("ring add notes order safe mode 0666")
     one.run(f"""talk count 2 hosts 2,3 user www-data dir /tmp env 'A=x y' env B=2 files 77 {QUICK} \
         table notes memory 64M cpu 90 tasks 50 \
@@ -213,6 +216,7 @@ def test_failing_singleton_moves():
 
 def test_children_inherit_no_preference():
     """Neither an alert command nor an instance gets what the agent has for itself."""
+    needs_guest("real-time priority")
     agent = one.agent()
     sh(f"choom -p {agent} -n -900 && chrt -r -p 1 {agent}")
     (TMP / "report").write_text(f"""#!/bin/sh
@@ -232,6 +236,7 @@ def test_children_inherit_no_preference():
 
 
 def test_memory_limit_forbids_swap():
+    needs_guest("cgroups")
     one.run(f"small hosts 1 count 2 memory 64M {QUICK} -- sleep 7004")
     one.wait()
     swap = sh("cat /sys/fs/cgroup/fleet-1-small.1/memory.swap.max")
@@ -287,6 +292,7 @@ def test_at_most_one_in_a_partition():
     def owners():
         return [host.node for host in hosts if "10.9.0.9/" in sh(f"ip -n h{host.node} address")]
 
+    needs_guest("/dev/net/tun")
     log = TMP / "single.log"
     one.run(f"single address 10.9.0.9/24 {QUICK} {WORKER}")
     one.wait()

@@ -6,6 +6,7 @@ with sys.exit(run(select(...))). Words on its command line select the tests whos
 """
 
 import contextlib
+import os
 import re
 import subprocess
 import sys
@@ -18,9 +19,41 @@ from typing import ContextManager, TypeVar
 
 ROOT = Path(__file__).resolve().parents[2]
 TIMEOUT = 120  # seconds; detects hangs, not slowness
+ON_DAEMON = bool(os.environ.get("DMRING_HOST"))  # selftests/native/run has started the script
 
 Test = Callable[..., object]
 Result = TypeVar("Result")
+
+
+class Skip(Exception):
+    """Ends a test that cannot run here. The argument is the reason."""
+
+
+def needs_guest(what: str) -> None:
+    """Skips the test on dmring-host. `what` is what only a guest is sure to have."""
+    if ON_DAEMON:
+        raise Skip(f"it needs {what}, and runs in a guest")
+
+
+def has_users() -> bool:
+    """Only real root can give a user namespace more than one ID."""
+    return Path("/proc/self/uid_map").read_text("ascii").split()[2] != "1"
+
+
+def needs_users() -> None:
+    if not has_users():
+        needs_guest("a second user")
+
+
+def unlock_etc(*names: str) -> None:
+    """The root of a user namespace cannot write to the machine's files in /etc."""
+    for name in names if ON_DAEMON else ():
+        sh(f"cp /etc/{name} /run/{name} && mount --bind /run/{name} /etc/{name}")
+
+
+def skip_all_without_users() -> None:
+    if not has_users():
+        sys.exit(run({Path(sys.argv[0]).stem: needs_users}))
 
 
 def equal(got: object, wanted: object) -> None:
@@ -84,14 +117,16 @@ def run(tests: Mapping[str, Test], *args: object,
     failed = not tests
     print(f"KTAP version 1\n1..{len(tests)}", flush=True)
     for number, (name, test) in enumerate(tests.items(), 1):
-        began, result = time.monotonic(), "ok"
+        began, result, skip = time.monotonic(), "ok", ""
         try:
             with around():
                 test(*args)
+        except Skip as reason:
+            skip = f" # SKIP {reason}"
         except Exception:
             note("\n".join(line[:1500] for line in traceback.format_exc().splitlines()))
             failed, result = True, "not ok"
-        print(f"{result} {number} {name} ({time.monotonic() - began:.1f} s)", flush=True)
+        print(f"{result} {number} {name} ({time.monotonic() - began:.1f} s){skip}", flush=True)
     return int(failed)
 
 

@@ -17,7 +17,7 @@ as_nobody=(setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=-all)
 
 # --- results ---
 
-test_no=0 test_failed=0 test_bad='' test_plan=''
+test_no=0 test_failed=0 test_bad='' test_skip='' test_plan=''
 
 # plan [COUNT]: without COUNT, "finish" prints the plan
 plan() {
@@ -48,8 +48,9 @@ must() {
 verdict() {
 	test_no=$((test_no + 1))
 	[ -z "$test_bad" ] || test_failed=$((test_failed + 1))
-	printf '%sok %d %s\n' "${test_bad:+not }" $test_no "$1"
-	test_bad=
+	[ -z "$test_bad" ] || test_skip=
+	printf '%sok %d %s\n' "${test_bad:+not }" $test_no "$1${test_skip:+ # SKIP $test_skip}"
+	test_bad='' test_skip=''
 }
 
 # finish: prints the totals and returns the exit status
@@ -61,6 +62,36 @@ finish() {
 	fi
 	note "$((test_no - test_failed)) passed, $test_failed failed, ${SECONDS} s"
 	[ "$test_failed" = 0 ]
+}
+
+# --- platforms ---
+
+# on_daemon: tests whether selftests/native/run has started the script, instead of a guest
+on_daemon() { [ -n "${DMRING_HOST:-}" ]; }
+
+# needs_guest WHAT: on dmring-host it marks the test as skipped, and fails. WHAT is what only a
+# guest is sure to have.
+needs_guest() {
+	on_daemon || return 0
+	test_skip="it needs $1, and runs in a guest"
+	return 1
+}
+
+# has_users: only real root can give a user namespace more than one ID
+has_users() { ! on_daemon || "${as_nobody[@]}" true 2>/dev/null; }
+needs_users() { has_users || needs_guest 'a second user'; }
+
+# skip_all: ends a script that has printed no plan yet, after a "needs_" function has failed
+skip_all() {
+	plan 1
+	verdict "${0##*/}"
+	exit 0
+}
+
+# unlock_hosts_file: the root of a user namespace cannot write to the machine's /etc/hosts
+unlock_hosts_file() {
+	on_daemon || return 0
+	cp /etc/hosts /run/hosts && must mount --bind /run/hosts /etc/hosts
 }
 
 # --- checks. Each PATTERN is an extended regular expression that one line must match. ---

@@ -10,7 +10,7 @@ vmalloc_noise=512
 slab_noise=96
 free_noise=8192	# for the total free memory
 # KASAN quarantines up to 1/32 of memory after it is freed; kmemleak finds leaks on that kernel.
-if grep -qw kasan_report /proc/kallsyms; then
+if grep -qsw kasan_report /proc/kallsyms; then
 	slab_noise=2048
 	free_noise=$((free_noise + $(awk '/^MemTotal:/ { print int($2 / 32) }' /proc/meminfo)))
 fi

@@ -2,7 +2,8 @@
 # shellcheck shell=bash disable=SC2034 # variables for the scripts that source this file
 #
 # Helpers that model hosts as network namespaces. Sourced by bash scripts that run as root,
-# in the repository, in a guest with the module loaded.
+# in the repository: in a guest with the module loaded, or through selftests/native/run. There, each
+# host has its own dmring-host.
 #
 #    h1            h2            h3            hN        each a namespace
 #   eth0          eth0          eth0          eth0       10.9.0.i/24, fd09::i/64
@@ -19,6 +20,7 @@
 fixtures=$root/selftests/net/fixtures
 workload=$root/selftests/net/workload/workload
 hosts=0			# number of hosts
+declare -A daemon_of=()	# the process ID of each host's dmring-host
 export PATH=$root/ctl:$PATH
 
 # --- hosts ---
@@ -58,7 +60,29 @@ hosts_start() {	# hosts_start N
 		done
 	} | ip -n sw -batch - || return
 	for ((i = 1; i <= hosts; i++)); do
-		host_address $i || return
+		host_address $i && daemon_start $i || return
+	done
+}
+
+# daemon_start HOST: the namespace must be new. A daemon in its deleted predecessor ends.
+daemon_start() {
+	on_daemon || return 0
+	daemon_stop "$1"
+	on "$1" "$root/selftests/native/daemon" && daemon_of[$1]=$(ip netns pids "h$1")
+}
+
+# daemon_stop HOST…: a daemon must not have ended by itself, and must end now
+daemon_stop() {
+	local h
+	for h; do
+		[ -n "${daemon_of[$h]:-}" ] || continue
+		! has_exited "${daemon_of[$h]}" || bad "the dmring-host of host $h has died"
+		kill -TERM "${daemon_of[$h]}"
+	done
+	for h; do
+		[ -z "${daemon_of[$h]:-}" ] || until_true 60 has_exited "${daemon_of[$h]}" ||
+			bad "the dmring-host of host $h does not end"
+		unset "daemon_of[$h]"
 	done
 }
 
@@ -78,12 +102,14 @@ host_address() {
 
 # host_start HOST: restarts a failed host
 host_start() {
-	ip netns add "h$1" && host_wire "$1" | ip -n sw -batch - && host_address "$1"
+	ip netns add "h$1" && host_wire "$1" | ip -n sw -batch - && host_address "$1" &&
+		daemon_start "$1"
 }
 
 hosts_stop() {
 	local i
 	[ $hosts != 0 ] || return 0
+	daemon_stop "${!daemon_of[@]}"
 	{
 		echo "netns del sw"
 		for ((i = 1; i <= hosts; i++)); do
@@ -101,6 +127,7 @@ host_dies() {
 	ip -n sw link del "p$1"	# it may have been deleted with the namespace
 	# shellcheck disable=SC2086 # a list of words
 	[ -z "$pids" ] || kill -KILL $pids
+	unset "daemon_of[$1]"
 	for name in "${!pid[@]}"; do
 		! has_line "^${pid[$name]}\$" <<<"$pids" || { wait "${pid[$name]}"; unset "pid[$name]"; }
 	done
@@ -114,13 +141,22 @@ rings_delete() {
 	done < <(ringctl ring show)
 }
 
-unused() { [ "$(</sys/module/dmring/refcnt)" = 0 ]; }
+# users: prints the number of references to the module, or of connections (state 03) to the daemon
+users() {
+	if on_daemon; then
+		grep -c " 03 .* $DMRING_HOST\$" /proc/net/unix
+	else
+		echo "$(</sys/module/dmring/refcnt)"
+	fi
+}
+
+unused() { [ "$(users)" = 0 ]; }
 
 # teardown: cleans up after a case, and checks that the module is unused
 teardown() {
 	rings_delete
 	cleanup
-	until_true 30 unused || bad "the module is still in use: $(</sys/module/dmring/refcnt)"
+	until_true 30 unused || bad "the module is still in use: $(users)"
 }
 
 # --- rings ---
@@ -223,10 +259,19 @@ sender() {	# HOST NAME OPTIONS… RING
 # subscribed PID: tests whether PID has joined a generic netlink (16) multicast group in its netns
 subscribed() {
 	local protocol port groups
+	! on_daemon || { is_polling "$1"; return; }
 	while read -r _ protocol port groups _; do
 		[ "$protocol $port" != "16 $1" ] || [ $((16#$groups)) = 0 ] || return 0
 	done 2>/dev/null <"/proc/$1/net/netlink"
 	return 1
+}
+
+# is_polling PID: tests whether PID sleeps in poll() or ppoll(). The daemon's groups are not visible
+# from outside, but ringctl polls only after it has joined one.
+is_polling() {
+	local number
+	{ read -r number _ <"/proc/$1/syscall"; } 2>/dev/null &&
+		[[ $HOSTTYPE,$number =~ ^(x86_64,(7|271)|aarch64,73)$ ]]
 }
 
 # watch HOST [RING]: starts "ringctl monitor", and waits until it subscribes; output: $tmp/monitorHOST

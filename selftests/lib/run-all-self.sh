@@ -165,8 +165,8 @@ both | full host 1 | quick 1 asan | | true
 daemon | | full 1 tsan | | true
 neither | quick side 1 | | | true
 T
-equal quick 'neither both@host' "$(selected --tier quick)"
-equal full 'both both@asan daemon@host daemon@tsan' "$(selected --tier full)"
+equal quick 'both@host neither' "$(selected --tier quick)"
+equal full 'both@asan daemon@tsan daemon@host both' "$(selected --tier full)"
 equal module both "$(PLATFORM=module selected)"
 equal host 'both@host daemon@host' "$(PLATFORM=host selected)"
 equal asan both@asan "$(PLATFORM=asan selected)"

@@ -67,10 +67,10 @@ hides() {
 }
 
 about[replies]='a reply does not reveal its host, except with identify'
-t_replies() { hides answer_of; }
+t_replies() { needs_guest "the device's mappings" && hides answer_of; }
 
 about[seen]='messages, requests and netlink do not reveal the sending host, except with identify'
-t_seen() { hides message_of netlink_hides; }
+t_seen() { needs_guest "the device's mappings" && hides message_of netlink_hides; }
 
 # netlink_hides: only privileged output may differ by host. That difference validates the test.
 netlink_hides() {

@@ -268,7 +268,9 @@ t_dies() {
 	eventually 20 busy_is 3 here 6 10
 	host_dies 3
 	hosts_known='1 2'
-	sleep 1
+	for h in 1 2; do
+		eventually 60 state_is $h v broken
+	done
 	still_waiting wait1 wait2
 	begin=$(ms_now)
 	view --reason broken v 1,2

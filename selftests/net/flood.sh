@@ -68,13 +68,14 @@ cut_links() {
 		was=$(sum_of link_ups)
 		case $((done_cuts % 4)) in
 		0) reset_link $a $b; open_gate ;;
-		1) cut_link $a $b; open_gate; sleep 1.$((RANDOM % 5 + 1)); misses $a $b; heal_link $a $b ;;
-		2) cut_link $a $b reset; open_gate; sleep 0.$((RANDOM % 3 + 1)); misses $a $b; heal_link $a $b ;;
-		3) unplug $a; open_gate; sleep 1.$((RANDOM % 5 + 1)); misses $a $b; plug $a ;;
+		1) cut_link $a $b; open_gate; misses $a $b; heal_link $a $b ;;
+		2) cut_link $a $b reset; open_gate; misses $a $b; heal_link $a $b ;;
+		3) unplug $a; open_gate; misses $a $b; plug $a ;;
 		esac
 		done_cuts=$((done_cuts + 1))
 		# Both ends of the link count the reconnection.
 		eventually 30 came_up $((was + 2))
+		succeeds ring_closed flood 3 60
 	done
 }
 

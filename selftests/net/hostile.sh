@@ -37,10 +37,9 @@ among() {
 	member 3 crowd "$crowd" "$@"
 	senders '1 2' -c $messages -l 512 -u $((80000 * slower)) -g "$tmp/host" host
 	for i in 1 2 3; do
-		sleep 1
-		reset_link 1 2
+		expect_more 1 host messages 20
 		start=$(ms_now)
-		sleep 0.1
+		reconnects host 1 2
 		succeeds ring_closed host 2
 		took=$(($(ms_now) - start))
 		[ $took -le $((20000 * slower)) ] || bad "the ring took $took ms to reconnect"
@@ -63,7 +62,7 @@ ip link set lo up
 verdict 'a neighbour violates the protocol'
 
 # Measure before the hosts and rings exist; they are deleted before the second measurement.
-free=$(free_kb)
+on_daemon || free=$(free_kb)
 must hosts_start 3
 must ring_up host 2 dead 400 log 256K slow block
 mem=$(stat_2 mem_ring) errors=$(stat_2 link_errors)
@@ -90,7 +89,10 @@ verdict 'slow connections from the address of the real neighbour'
 is_closed 2 host
 teardown
 # On a busy machine, the kernel is slow to free namespaces and connections.
-until_true 60 memory_is_back || bad "free memory fell from $free to $free_now kB"
-note "free memory: $free kB before, $free_now kB after"
+# On dmring-host, AddressSanitizer finds the leaks.
+if ! on_daemon; then
+	until_true 60 memory_is_back || bad "free memory fell from $free to $free_now kB"
+	note "free memory: $free kB before, $free_now kB after"
+fi
 verdict 'memory and sockets are released'
 finish

@@ -6,10 +6,9 @@
 # cut_and_heal A B: blocks the packets from A to B, until B has detected that
 cut_and_heal() {
 	cut_one_way "$1" "$2"
-	sleep 0.6
 	expect_field "$2" cuts state broken
 	heal_link "$1" "$2"
-	succeeds ring_closed cuts 1
+	succeeds ring_closed cuts 3
 }
 
 about[directions]='each link is cut in each direction under load: nothing is lost or duplicated'
@@ -25,8 +24,8 @@ t_directions() {
 		# Cut the direction of the data, then that of the acknowledgements.
 		cut_and_heal $a $b
 		cut_and_heal $b $a
-		reset_link $a $b
-		sleep 0.1
+		reconnects cuts $a $b
+		succeeds ring_closed cuts 3
 	done
 	go_on cuts "$(of_ring 1 cuts messages)" 6000
 	traffic_ends 3 2000
@@ -42,7 +41,6 @@ t_silence() {
 		watch $h silent
 		receiver $h "recv$h" -s 1 -c 1 -t $((180 * slower)) -e silent
 	done
-	sleep 0.5
 	start=$(ms_now)
 	unplug 2
 	expect_output monitor3 'host-away node 2' 60
@@ -72,9 +70,9 @@ t_long_cut() {
 	traffic_start 3 2000 long -l 512 -u 500
 	expect_messages 1 long 100
 	unplug 2
-	sleep 5
-	equal 'state of host 1' broken "$(of_ring 1 long state)"
-	equal 'state of host 2' broken "$(of_ring 2 long state)"
+	expect_field 1 long state broken
+	expect_field 2 long state broken
+	nap 5	# the length of the fault
 	plug 2
 	succeeds ring_closed long 3
 	traffic_ends 3 2000

@@ -23,6 +23,7 @@ t_eight() { forms 8 log 256K dead 10000; }
 about[far]='hosts 80 and 150 ms apart form a ring with default settings, and again after a cut of a second'
 t_far() {
 	local ms h
+	needs_guest netem || return
 	must hosts_start 2
 	for ms in 80 150; do
 		for h in 1 2; do
@@ -191,11 +192,13 @@ t_differences() {
 # Prints the bytes and packets that a host has sent.
 host_sent() { ip -n "h$1" -s link show eth0 | awk '/TX:/ { getline; print $1, $2 }'; }
 
+module_log() { if on_daemon; then cat /run/native/logs/*; else dmesg | grep 'dmring: '; fi; }
+
 about[why]='a ring reports why it is not closed, including remote links; names may be non-ASCII'
 t_why() {
 	local ring=świeca h
 	# Disable rate limiting, so that the kernel log has every message.
-	echo 0 >/proc/sys/net/core/message_cost
+	on_daemon || echo 0 >/proc/sys/net/core/message_cost
 	must hosts_start 4
 	succeeds on 1 ringctl ring add $ring scope network node 1 listen 10.9.0.1:7000 insecure
 	expect_why 1 $ring 'no peers'
@@ -215,8 +218,8 @@ t_why() {
 	ip -n h4 link set eth0 down
 	expect_output monitor1 "broken why .*host 4" 20
 	# The kernel log escapes non-ASCII characters.
-	dmesg | grep -q 'dmring: ring .*wieca: closed, 4 hosts' || bad 'the kernel log does not report the closed ring'
-	dmesg | grep -q 'dmring: ring .*wieca: broken: .*host 4' || bad 'the kernel log does not report the broken ring'
+	eventually 20 output_has 'ring .*wieca: closed, 4 hosts' module_log
+	eventually 20 output_has 'ring .*wieca: broken: .*host 4' module_log
 }
 
 about[addresses]='a ring waits for its address, and hosts can change addresses'

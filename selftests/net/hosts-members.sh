@@ -198,6 +198,7 @@ t_drop() {
 about[unload]='the module can be unloaded and reloaded'
 t_unload() {
 	local before
+	needs_guest 'the module' || return
 	ring_start unload 2
 	one_each 2 unload
 	# Rings hold no reference to the module, so it unloads while they exist.

@@ -82,6 +82,14 @@ expect_messages() { expect_at_least "$1" "$2" messages "$3"; }
 # expect_more HOST RING FIELD NUMBER: waits until a counter has grown by NUMBER
 expect_more() { expect_at_least "$1" "$2" "$3" $(($(of_ring "$1" "$2" "$3") + $4)); }
 
+# reconnects RING A B: resets the links between A and B, and waits until A has a new one
+reconnects() {
+	local ups
+	ups=$(of_ring "$2" "$1" link_ups)
+	reset_link "$2" "$3"
+	expect_at_least "$2" "$1" link_ups $((ups + 1))
+}
+
 # expect_peer HOST RING NODE FIELD PATTERN: waits for a field of "peer show"
 expect_peer() { eventually 20 output_has "$5" of_peer "$1" "$2" "$3" "$4"; }
 

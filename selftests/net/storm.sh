@@ -50,8 +50,7 @@ planted proxies 'lost 0 doubled 0 reordered 0 damaged 0 foreign 0 faults [1-9]' 
 planted office 'lost 0 doubled 0 reordered 0 damaged 0 foreign 0 faults [1-9]' 'claim to be proxy'
 
 must ring_down storm 3
-before=$(measure)
-caches >"$tmp/before"
+on_daemon || { before=$(measure); caches >"$tmp/before"; }
 must up
 "$workload" storm -c "$kills" -r "$seed" storm | tee "$tmp/storm" | sed -u 's/^/# /'
 equal status 0 "${PIPESTATUS[0]}"
@@ -65,13 +64,15 @@ none_counted storm evicted
 verdict "no protocol errors and no evictions"
 
 must ring_down storm 3
-comes_back "$before" >"$tmp/memory" || bad "memory or threads were leaked"
-cat "$tmp/memory"
-caches >"$tmp/after"
-note "caches that grew: $(caches_grown "$tmp/before" "$tmp/after")"
+if needs_guest "the kernel's memory statistics"; then
+	comes_back "$before" >"$tmp/memory" || bad "memory or threads were leaked"
+	cat "$tmp/memory"
+	caches >"$tmp/after"
+	note "caches that grew: $(caches_grown "$tmp/before" "$tmp/after")"
+fi
 verdict "no memory or threads are leaked"
 hosts_stop
 eventually 10 unused
-eventually 10 rmmod dmring
+on_daemon || eventually 10 rmmod dmring
 verdict "the module unloads"
 finish

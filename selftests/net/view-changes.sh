@@ -96,6 +96,7 @@ rain() { succeeds tc -n "h$1" qdisc add dev eth0 root netem delay 4ms 3ms reorde
 about[weather]='delay, reordering, loss and duplication: a host fails, rejoins and is cut off one way'
 t_weather() {
 	local h was
+	needs_guest netem || return
 	views_start 3
 	for h in 1 2 3; do
 		rain $h

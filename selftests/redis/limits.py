@@ -6,7 +6,7 @@ import socket
 
 import rig
 from resp import CLOSED, encode
-from ktap import equal, until
+from ktap import equal, needs_guest, until
 
 
 def local(w, name, ring_words, words=""):
@@ -73,6 +73,7 @@ def test_too_many_subscriptions(w):
 
 
 def test_locked_memory_limits_subscriptions(w):
+    needs_guest("the module's limit on locked memory")
     w.guests[0].run("ringctl ring add frugal mode 0666; cp $(which ringapp) /run")
     process = w.guests[0].start(
         "prlimit --memlock=524288 setpriv --reuid 4001 --regid 4001 --clear-groups"
@@ -135,6 +136,7 @@ def test_replies_do_not_pile_up_before_auth(w):
 
 
 def test_gateway_does_not_overrun_itself(w):
+    needs_guest("a synchronous doorbell")
     server = local(w, "lossy", "slow drop log 64K")
     subscriber, messages = server.subscriber("c"), [b"%d" % n for n in range(20000)]
     reader = rig.later(lambda: [subscriber.read()[-1] for _ in messages])

@@ -72,8 +72,8 @@ def test_permission_on_the_ring(w):
 def test_check_clients_leaves_other_hosts_to_open(w):
     gateway = w.guests[0].gateway("fleet check-clients open")
     gateway.post("from another host")
-    assert "permission denied: user 65534" in w.guests[0].run(
-        f"setpriv --reuid 65534 --regid 65534 --clear-groups curl -sd local {gateway.url}/fleet")
+    assert "permission denied: user 4001" in w.guests[0].run(
+        f"setpriv --reuid 4001 --regid 4001 --clear-groups curl -sd local {gateway.url}/fleet")
     gateway.process.stop()
 
 

@@ -14,7 +14,7 @@ import ktap
 import rig
 from mock import Application, blocks, digest
 from relays import Server, abort, is_reset, read_all, websocket
-from ktap import TIMEOUT, equal, until
+from ktap import TIMEOUT, equal, needs_guest, until
 from rig import HERE
 from syntax import https_application
 
@@ -201,6 +201,7 @@ def test_firewall_and_stranger(w):
 
 def test_stays_in_the_tunnel(w):
     conf, port = rig.OUT / "sealed.conf", next(rig.numbers)
+    needs_guest("WireGuard")
     conf.write_text("ring sealed scope network key /run/sealed.key dead 30000\n" +
                     "".join(f"peer sealed node {g.node} addr {g.addr}:{port}\n" for g in w.guests))
     rig.together(lambda g: g.run(f"umask 077; echo {'A' * 42}E= >/run/sealed.key"), w.guests)

@@ -174,8 +174,11 @@ def test_status_and_metrics(w):
 
 def test_idle_pages(w):
     count = 10000 if w.full else 300
-    resource.setrlimit(resource.RLIMIT_NOFILE, (count + 700, count + 700))
-    gateway = w.guests[0].gateway(before="prlimit --nofile=20000")
+    files = count + 700
+    # In a user namespace, a hard limit cannot be raised again.
+    hard = max(files, resource.getrlimit(resource.RLIMIT_NOFILE)[1])
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, hard))
+    gateway = w.guests[0].gateway(before=f"prlimit --nofile={files + count}")
     before = gateway.process.memory("RssAnon")
     streams = sum(rig.together(
         lambda _: [gateway.events("/fleet?page") for _ in range(count // 50)], range(50)), [])

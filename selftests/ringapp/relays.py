@@ -151,7 +151,7 @@ def test_forward_needs_a_tcp_service_and_permission(w):
     guest, port = w.guests[0], next(rig.numbers)
     process = guest.start(f"ringapp fleet check-clients forward 127.0.0.1:{port} to shop")
     process.prints("is at tcp")
-    for user, reason in ((0, '"forward" needs "at tcp://"'), (65534, "permission denied: user")):
+    for user, reason in ((0, '"forward" needs "at tcp://"'), (4001, "permission denied: user")):
         guest.run(f"setpriv --reuid {user} --regid {user} --clear-groups "
                   f"curl -s http://127.0.0.1:{port}/raw-access || true")
         process.prints(reason)

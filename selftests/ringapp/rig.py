@@ -13,9 +13,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import resp
-from ktap import ROOT, TIMEOUT, equal, until
+from ktap import ON_DAEMON, ROOT, TIMEOUT, equal, until
 
-OUT = Path(os.environ["VM_OUT"])
+OUT = Path(os.environ.get("VM_OUT", "/tmp"))
 HERE = "10.77.0.254"
 numbers = itertools.count(8100)
 
@@ -42,10 +42,15 @@ class Guest:
         self.node = node
         self.addr = f"10.77.0.{node}"
 
+    def command(self, script):
+        place = Path(os.environ["VM_DIR"], str(self.node))
+        if ON_DAEMON:
+            return ["nsenter", "--target", place.read_text().strip(), "--net", "--mount",
+                    "bash", "-c", f"exec </dev/null 2>&1; cd {ROOT}; {script}"]
+        return [ROOT / "selftests/vm/exec", place, "900", "eval", f"cd $VM_CWD; {script}"]
+
     def run(self, script, status=0):
-        done = subprocess.run(
-            [ROOT / "selftests/vm/exec", f"{os.environ['VM_DIR']}/{self.node}", "900",
-             "eval", f"cd $VM_CWD; {script}"], stdout=subprocess.PIPE, errors="replace")
+        done = subprocess.run(self.command(script), stdout=subprocess.PIPE, errors="replace")
         assert done.returncode == status, f"{script}: status {done.returncode}: {done.stdout}"
         return done.stdout
 

@@ -34,6 +34,7 @@ t_dies() {
 about[secure]='links of a ring with a key are encrypted; a host dies and returns (RINGD_HOSTS=N hosts)'
 t_secure() {
 	local n=${RINGD_HOSTS:-3} was new text='the treasure lies under the old oak'
+	needs_guest WireGuard || return
 	ringd_form "$n" keyed dead 1500
 	member 1 capture1 "$root/selftests/net/capture" eth0 "$text"
 	expect_output capture1 ready
@@ -58,6 +59,7 @@ t_secure() {
 about[clock]='a host needed for quorum reboots with its clock set back; the hosts use different ports'
 t_clock() {
 	local port_step=1 was
+	needs_guest 'a clock of its own' || return
 	ringd_form 2 keyed dead 1500
 	was=$(of_ring 2 v view)
 	power_off 1
@@ -71,6 +73,7 @@ t_clock() {
 about[mixed]='the same hosts have an encrypted and an insecure ring'
 t_mixed() {
 	local insecure
+	needs_guest WireGuard || return
 	conf 3 keyed
 	insecure=$(sed 's/^\(ring\|peer\) v/\1 w/; s/:7700/:7800/; s/key [^ ]*/insecure/' "$tmp/conf")
 	echo "$insecure" >>"$tmp/conf"
@@ -146,8 +149,8 @@ about[joins]='unlisted hosts join; a third of all hosts die at once and return (
 t_joins() {
 	local n=${RINGD_HOSTS:-6} h gone begin
 	# Traffic is all-to-all, and all hosts of this guest share one neighbour table
-	# and one packet backlog.
-	echo 16384 | tee /proc/sys/net/ipv4/neigh/default/gc_thresh{3,2,1} \
+	# and one packet backlog. A user namespace cannot enlarge them, and six hosts fit.
+	on_daemon || echo 16384 | tee /proc/sys/net/ipv4/neigh/default/gc_thresh{3,2,1} \
 		/proc/sys/net/core/netdev_max_backlog >/dev/null
 	must hosts_start "$n"
 	echo "ring v scope network order $order insecure dead 1500 join 10.9.0.1,10.9.0.2,10.9.0.3" \
@@ -205,6 +208,8 @@ copy_node_id() {
 
 about[announce]='unlisted hosts discover each other, also late, except for one with another key'
 t_announce() {
+	# Host 2 returns with a new node ID. Only in a tunnel does that give it a new address.
+	needs_guest WireGuard || return
 	must hosts_start 4
 	(umask 077; ringctl key >"$tmp/key4")
 	conf 0 keyed announce dead 1500
@@ -234,7 +239,7 @@ each_restarts() {
 		ringd_start $h
 		expect_log $h view
 		# Let it hear the other hosts before the next one is killed.
-		nap 1
+		expect_states $h '1:in 2:in 3:in'
 	done
 	expect_ring '1 2 3'
 	equal 'view of host 1' "$was" "$(of_ring 1 v view)"
@@ -458,6 +463,7 @@ t_memory() {
 about[moves]='a reload changes the address of a host without a view change; the host is then removed'
 t_moves() {
 	local was
+	needs_guest WireGuard || return
 	ringd_form 3 keyed dead 1500
 	was=$(of_ring 1 v view)
 	# A different prefix length, so that this address survives deleting the other one

@@ -48,6 +48,7 @@ start_singleton() {
 about[joiner]='a joining host with a firewall, a small MTU, a full disk, a wrong key or a frozen ringd changes nothing'
 t_joiner() {
 	local votes singleton
+	needs_guest WireGuard || return
 	must hosts_start 3
 	conf 3 keyed dead 1500 quorum majority functions
 	ringd_start 1 2
@@ -226,6 +227,7 @@ name_hosts() {	# NETWORK
 about[names]='all hosts get new addresses, and find each other by name without a reload'
 t_names() {
 	local h
+	needs_guest WireGuard || return
 	set_keys "$(ringctl key)"
 	cp /etc/hosts "$tmp/hosts"
 	name_hosts 10.9.0

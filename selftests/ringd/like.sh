@@ -11,6 +11,8 @@
 . "$(dirname "$0")/../lib/ringd.sh"
 
 order=fifo
+device=' dev dmr-v'
+! on_daemon || device=
 
 # Each host has a file of its own, which starts as a copy of $tmp/conf.
 # The rules track no connections: two hosts that send to each other would open a UDP port.
@@ -63,7 +65,7 @@ t_line() {
 	expect_closed c 1 2
 	edit '3i ring c like v order safe' 3
 	expect_closed c 1 2 3
-	expect_shown c 'order safe .* dev dmr-v like v .*auth required' 3
+	expect_shown c "order safe .*$device like v .*auth required" 3
 	expect_delivery c 50 1 3
 
 	edit 's/quorum majority/& functions/' 1 2 3
@@ -100,7 +102,7 @@ t_changes() {
 
 	edit '/node 3/d' 1 2
 	expect_closed c 1 2
-	eventually 60 output_is 1 eval 'on 1 wg show dmr-v peers | wc -l'
+	on_daemon || eventually 60 output_is 1 eval 'on 1 wg show dmr-v peers | wc -l'
 	conf_file=$tmp/conf3 ringd_restart 3
 	edit '2i peer v node 3 addr 10.9.0.3:7700' 1 2
 	expect_closed c 1 2 3

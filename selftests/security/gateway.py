@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-only
-"""gateway.py [FILTER...]: what local users and pages can do through ringapp. Runs as root in a
-guest that has the module loaded.
+"""gateway.py [FILTER...]: what local users and pages can do through ringapp. Runs as root.
 
     owner, member, stranger --TCP or Unix--> gateway (root) ==+== ring ==+== manager --> application
     page <--------------------- events ----- gateway =========+          '== ringctl serve
@@ -476,6 +475,7 @@ def set_up():
     TMP.chmod(0o755)
     shutil.copy(ROOT / "services/ringapp/ringapp", TMP)
     subprocess.run("ip link set lo up; ip addr add 192.0.2.1/32 dev lo", shell=True, check=True)
+    ktap.unlock_etc("passwd", "group")
     with open("/etc/passwd", "a") as passwd, open("/etc/group", "a") as group:
         for uid, gid, _ in (OWNER, PRIMARY, MEMBER, STRANGER):
             print(f"user{uid}:x:{uid}:{gid}::/:/bin/false", file=passwd)
@@ -492,6 +492,7 @@ def killing_processes():
             processes.pop().wait()
 
 
+ktap.skip_all_without_users()
 set_up()
 failed = ktap.run(ktap.select(), around=killing_processes)
 for left in json.loads(ringctl("-j ring show")):

@@ -21,6 +21,7 @@ host_user() { ringctl -j member show r | grep -oE '"uid":[0-9]+[^}]*"@host-1"' |
 # denied PATTERN SERVICE: nobody cannot offer it
 denied() { refused 1 "$1" "${as_nobody[@]}" ringctl recv r service "$2" timeout 1; }
 
+needs_users || skip_all
 plan 7
 
 must ringctl ring add r mode 0662
@@ -41,7 +42,7 @@ denied '"shop".*reserved for another user' shop
 succeeds ringctl service reserve r shop user www-data
 equal "JSON" '[{"ring":"r","service":"shop","user":33,"source":"ringctl"}]' \
 	"$("${as_nobody[@]}" ringctl -j service reserved)"
-refused 1 CAP_NET_ADMIN "${as_nobody[@]}" ringctl service release r shop
+refused 1 'CAP_NET_ADMIN|only root and the user who runs dmring-host' "${as_nobody[@]}" ringctl service release r shop
 succeeds ringctl service release r shop
 refused 1 '"shop" is not reserved' ringctl service release r shop
 ringctl ring del r

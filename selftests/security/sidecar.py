@@ -163,6 +163,7 @@ def test_terminal_and_descriptors_are_given_up():
 
 def test_root_of_a_user_namespace():
     """There is no other user to switch to."""
+    ktap.needs_guest("the module's rings in a new namespace")
     (TMP / "inside").write_text("ringctl ring add r && exec ringapp r -- sleep 999")
     process = Process("unshare -Urn sh inside", WWW)
     process.prints("serving")
@@ -199,6 +200,7 @@ def attach_args(ring):
 
 def test_monitor_rejects_other_requests():
     """Sends what a compromised ringapp might; see monitor/internal.h."""
+    ktap.needs_guest("the device")
     attach, dump, _, connect, unlink, start, kill = range(7)
     sh("ringctl ring add other")
     manager = Process("ringapp r -- sleep 999")
@@ -229,6 +231,7 @@ def test_monitor_rejects_other_requests():
 
 
 def test_attaching_for_the_opener_is_privileged():
+    ktap.needs_guest("the device")
     attach_opener = 0xc0f0da0d
     with open("/dev/dmring", "r+b", buffering=0) as device:
         os.seteuid(WWW)
@@ -375,7 +378,7 @@ def set_up():
     os.environ["PATH"] = f"{TMP}/bin:/usr/sbin:/usr/bin"
     sh(f"""set -e; {ROOT}/selftests/functions/preload {TMP}/bin/ringapp
         ringctl ring add r group www-data mode 0660
-        printf '%s\n' 'link set lo up' 'link add test up type dummy' \
+        printf '%s\n' 'link set lo up' 'link add test up type bridge' \
             'addr add 10.1.0.1/24 dev test' 'addr add 10.1.0.2/24 dev test' \
             'addr add fd00::1/64 dev test nodad' | ip -batch -""")
     Process("ringapp r listen 127.0.0.1:7780 open wait 0.1").prints("is at")
@@ -402,6 +405,7 @@ def isolated():
         stop_all(keep=1)
 
 
+ktap.skip_all_without_users()
 gateway = set_up()
 failed = ktap.run(ktap.select(), around=isolated)
 stop_all(keep=0)

@@ -46,6 +46,7 @@ cut_for() {
 
 about[hello]='hello and bare (no library) receive messages from each other across hosts'
 t_hello() {
+	needs_guest 'the device' || return
 	ring
 	member 1 bare "$examples/bare" r
 	expect_output bare '^hello$' 20

@@ -21,6 +21,7 @@ bin=$tmp/.bin	# the mocks, which outlast the clean-up after each section
 # Installs the host names of the runbook, and the mocks
 prepare() {
 	local i
+	unlock_hosts_file
 	for i in 1 2 3 4; do
 		echo "10.9.0.$i host-$i"
 	done >>/etc/hosts
@@ -143,14 +144,17 @@ step() {
 session_of() { section_text "$page" - "$1" | sed -E 's/^\.\. run: /test# /; t; s/^   //; t; s/.*//'; }
 
 main() {
-	local title
+	local title session
 	local -a titles
 	mapfile -t titles < <(section_titles "$page" - '^   (host-[0-9]|admin)# ')
 	plan ${#titles[@]}
 	must [ ${#titles[@]} -gt 0 ]
 	prepare
 	for title in "${titles[@]}"; do
-		run_session "$(session_of "$title")"
+		session=$(session_of "$title")
+		if [[ $session != *keyed_ring_of* ]] || needs_guest WireGuard; then
+			run_session "$session"
+		fi
 		[ -z "$test_bad" ] || sed 's/^/# /' "$tmp"/run*/journal
 		ringds_stop
 		teardown

@@ -283,6 +283,7 @@ session() {
 about[versions]='versions grow after a backup is put back, after the clock is set back, and in a new table'
 t_versions() {
 	local last=0
+	needs_guest 'a clock of its own' || return
 	new_ring
 	session created
 	session restarted
