@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash disable=SC2154 # variables of "run"
 #
-# The hosts of "run" as network and mount namespaces, each with its own dmring-host, /run and
+# The hosts of "run" as namespaces, each with its own dmring-host, name, network, /run and
 # /var/lib. The file $vm_dir/HOST has the daemon's process ID, by which rig.py enters the host.
 
 vm_dir=/run/native/hosts
@@ -18,7 +18,8 @@ in_network() { "$@"; }
 boot() {
 	ip netns add "h$1" &&
 		ip link add "p$1" up master br1 type veth peer name eth0 netns "h$1" || return
-	nsenter --net="/run/netns/h$1" unshare --mount sh -e <<-EOT || return
+	nsenter --net="/run/netns/h$1" unshare --mount --uts sh -e <<-EOT || return
+		hostname vm$1
 		printf '%s\n' 'link set lo up' 'addr add 10.77.0.$1/24 dev eth0' 'link set eth0 up' |
 			ip -batch -
 		mount -t tmpfs -o mode=755 lib /var/lib

@@ -45,7 +45,7 @@ class Guest:
     def command(self, script):
         place = Path(os.environ["VM_DIR"], str(self.node))
         if ON_DAEMON:
-            return ["nsenter", "--target", place.read_text().strip(), "--net", "--mount",
+            return ["nsenter", "--target", place.read_text().strip(), "--net", "--mount", "--uts",
                     "bash", "-c", f"exec </dev/null 2>&1; cd {ROOT}; {script}"]
         return [ROOT / "selftests/vm/exec", place, "900", "eval", f"cd $VM_CWD; {script}"]
 

@@ -50,4 +50,5 @@ def test_graceful_shutdown(w):
 
 modules = [messages, topics, services, syntax, sites, relays, access, manager, locks, tables, pages,
            tickets, metrics, dashboard]
+ktap.skip_all_without_users()
 sys.exit(ktap.run(ktap.select(*modules) | ktap.find(), set_up()))
