@@ -5,7 +5,7 @@
  * The Unix socket is ringd.sock in /run/dmring or $DMRING_RUN_DIR. A connection carries one request
  * and one response, each a JSON object on one line. Times are seconds since 1970. A failure is
  * {"error":"MESSAGE"}. Each request also has "netns", the client's host_id(). ringd rejects
- * requests for another network namespace or dmring-host, where the same name means a different ring.
+ * requests for another network namespace or dmring-host, where a name means a different ring.
  *
  * Only root and ringd's own user can connect to root.sock in the same directory, which has the same
  * protocol. Other users may only "show" rings that are not control rings; otherwise the failure has
