@@ -112,7 +112,8 @@ static int send_buffer(struct dmring_host_file *f, const struct dmring_host_pack
 	    p.len > DMRING_MSG_MAX)
 		return 0;
 	for (; !err && p.address < p.len; p.address += DMRING_HOST_DATA_MAX) {
-		struct iovec part = { (char *)(uintptr_t)of->buffer + p.address, p.len - p.address };
+		struct iovec part = { (char *)(uintptr_t)(of->buffer + p.address),
+				      p.len - p.address };
 
 		if (part.iov_len > DMRING_HOST_DATA_MAX)
 			part.iov_len = DMRING_HOST_DATA_MAX;
@@ -188,11 +189,12 @@ bool dmring_host_drain(struct dmring_host_file *f, int fd)
 	return found;
 }
 
+/* The sockets of a dying daemon are closed one by one, and the caller may have seen either. */
 void dmring_host_check(struct dmring_host_file *f)
 {
-	struct pollfd connection = { .fd = f->fd };
+	struct pollfd sockets[] = { { .fd = f->fd }, { .fd = load_acquire(&f->watch) } };
 
-	if (uncancellable(poll(&connection, 1, 0)) > 0)
+	if (uncancellable(poll(sockets, ARRAY_SIZE(sockets), 0)) > 0)
 		host_ended(f);
 }
 
