@@ -64,6 +64,15 @@ together() {
 	done
 }
 
+# same_sequence HOST…: checks that the ended receivers delivered the last view's messages in one order
+same_sequence() {
+	local h digests=''
+	for h; do
+		digests+="$(result "recv$h" | grep -oE ' view sequence [0-9a-f]+')"$'\n'
+	done
+	matches 'the sequences' "^ *$# +view sequence" "$(printf %s "$digests" | uniq -c)"
+}
+
 # all_of HOST…: checks that each of these hosts received every message from all of them, intact
 all_of() {
 	local h s nexts

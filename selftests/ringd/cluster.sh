@@ -114,8 +114,8 @@ t_rekey() {
 	all_of 1 2 3
 	for h in 1 2 3; do
 		equal "view of host $h" "$was" "$(of_ring $h v view)"
-		equal "sequence on host $h" "$(sequence 1)" "$(sequence $h)"
 	done
+	same_sequence 1 2 3
 	power_off 3
 	set_keys "$old"
 	power_on 3
@@ -123,7 +123,6 @@ t_rekey() {
 	expect_log 3 'waiting for host'
 	expect_ring '1 2'
 }
-sequence() { result "recv$1" | sed -nE 's/.* turns [0-9]+ sequence ([0-9a-f]+) .*/\1/p'; }
 
 # await_ring_of N BEGIN: waits until host 1 has a closed ring of N hosts, which implies that all
 # are in the same view. Notes the time since BEGIN.
