@@ -105,7 +105,7 @@ void __wrap_ev_io_stop(struct ev_loop *loop, struct ev_io *w) { w->active = fals
 gint64 __wrap_g_get_monotonic_time(void) { return world.now * 1e6; }
 pid_t __wrap_getpid(void) { return mock.active ? MONITOR_PID : __real_getpid(); }
 void __wrap__exit(int status) { fuzz_fail(__FILE__, __LINE__, "the monitor is alive"); }
-void dmring_delegate_set(const struct dmring_delegate *delegate) { world.delegate = delegate; }
+void __wrap_dmring_delegate_set(const struct dmring_delegate *delegate) { world.delegate = delegate; }
 
 /* The name of a token file is its text, with "_" for a space and "/" for a line feed. */
 char *__wrap_text_read(const char *path)
