@@ -19,7 +19,7 @@ network=(scope network insecure)
 # unprivileged HELPER ARGUMENT…: the helper runs ringctl as nobody
 unprivileged() {
 	local wrapper=("${as_nobody[@]}")
-	"$@"
+	! needs_users || "$@"
 }
 
 # start NAME ARGUMENT…: like "spawn" with ringctl, but $tmp/NAME has only stderr. The files $stdin

@@ -114,7 +114,7 @@ ring_two_begins() {
 about[peers]='invalid peers are rejected; "ring wait" ends when the ring closes'
 t_peers() {
 	ring_two_begins
-	! has_users || unprivileged reports 1 '"h1" needs CAP_SYS_ADMIN' -n h1 ring show
+	unprivileged reports 1 '"h1" needs CAP_SYS_ADMIN' -n h1 ring show
 	reports 1 'node 1 is this host' -n h1 peer add two node 1 addr 10.9.0.3:5000
 	reports 1 'own address' -n h1 peer add two node 3 addr 10.9.0.1:5000
 	reports 1 'node IDs start at 1' -n h1 peer add two node 0 addr 10.9.0.3:5000
@@ -155,7 +155,7 @@ t_proxy() {
 		[h["node"] for h in a[0]["hosts"]] == [1, 2] and a[0]["hosts"][0]["have"] > 0 and
 		a[0]["prepared"] is None' -n h2 view show
 	refused 0 'ring two view 1 quorum phase run' ringctl -n h2 view show two
-	if has_users; then
+	if needs_users; then
 		on 2 "${as_nobody[@]}" ringctl -j view show two >"$tmp/nobody.out"
 		output_holds nobody '[h["have"] for h in a[0]["hosts"]] == [None, None] and a[0]["ordered"] is None'
 	fi

@@ -77,9 +77,9 @@ needs_guest() {
 	return 1
 }
 
-# has_users: only real root can give a user namespace more than one ID
-has_users() { ! on_daemon || "${as_nobody[@]}" true 2>/dev/null; }
-needs_users() { has_users || needs_guest 'a second user'; }
+# needs_users: the same if there is no other user. Only real root can give a user namespace more
+# than one ID.
+needs_users() { ! on_daemon || "${as_nobody[@]}" true 2>/dev/null || needs_guest 'a second user'; }
 
 # skip_all: ends a script that has printed no plan yet, after a "needs_" function has failed
 skip_all() {

@@ -21,6 +21,7 @@ public_memory() { value_of mem_ring "$(on 3 "${as_nobody[@]}" ringctl -j ring sh
 about[direct]='requests need no other host, also after their idle link was closed'
 t_direct() {
 	local sent busy public
+	needs_users || return
 	direct_start dead 60000 identify
 	until_true 20 calls_directly || bad 'no direct link'
 	sent=$(of_ring 3 v direct_sent)

@@ -91,6 +91,7 @@ identity() { echo "from node $1 uid 100$1 gid 200$1 pid ${pid[$2]}"; }	# HOST NA
 about[identify]='with identify, both sides learn the process, user, group and host of the other'
 t_identify() {
 	local h
+	needs_users || return
 	calls_start identify
 	as_user 3 serve serve r work
 	known r work 3:1

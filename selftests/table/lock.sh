@@ -34,7 +34,7 @@ t_command() {
 	refused 2 'command is missing' locked --
 	succeeds locked -- flock "$tmp/witness" setsid -f sleep 999
 	succeeds job_has_ended
-	refused 0 '^65534 sh$' "${as_nobody[@]}" ringctl table lock v L -- sh -c 'echo "$(id -u) $(cat /proc/$$/comm)"'
+	! needs_users || refused 0 '^65534 sh$' "${as_nobody[@]}" ringctl table lock v L -- sh -c 'echo "$(id -u) $(cat /proc/$$/comm)"'
 	spawn first ringctl table lock v L -- sh -c 'trap "exit 9" TERM; echo "token $DMRING_FENCE"; sleep 999 & wait'
 	expect_output first token
 	matches 'the token' "\"version\":$(cut -d' ' -f2 "$tmp/first")," "$(table get L -j)"
