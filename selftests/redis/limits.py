@@ -136,7 +136,6 @@ def test_replies_do_not_pile_up_before_auth(w):
 
 
 def test_gateway_does_not_overrun_itself(w):
-    needs_guest("a synchronous doorbell")
     server = local(w, "lossy", "slow drop log 64K")
     subscriber, messages = server.subscriber("c"), [b"%d" % n for n in range(20000)]
     reader = rig.later(lambda: [subscriber.read()[-1] for _ in messages])

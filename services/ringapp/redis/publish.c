@@ -80,14 +80,17 @@ void publish_run(struct client *c, struct resp_words args)
 
 /*
  * The gateway reads its own messages at once. With the ring policy "slow drop", it could otherwise
- * publish so much that its own reader loses messages.
+ * publish so much that its own reader loses messages. dmring-host does not answer a doorbell, but
+ * it answers the next request only after it has taken the messages.
  */
 void publish_submit(struct client *c)
 {
+	struct dmring_position unused;
+
 	if (!unsubmitted)
 		return;
 	unsubmitted = 0;
-	if (dmring_submit(sender.r))
+	if (dmring_submit(sender.r) || (dmring_host() && dmring_position_get(sender.r, 0, &unused)))
 		connection_drop(&c->conn, "the gateway was detached during PUBLISH");
 	channels_read();
 }
