@@ -10,7 +10,7 @@
  * Covers: services/tables/lib/ring/netlink.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
  * Links: ctl/topic.c ctl/msg/topic-text.c
- * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c ulib/error.c
+ * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c
  */
 #include <arpa/inet.h>
 #include <ctype.h>

@@ -7,7 +7,7 @@
  * Covers: common/text/[a-z]*.c common/conf/config.c common/conf/parse.c common/conf/identity.c
  * Covers: services/tables/lib/ring/conf.c common/proto/reserved-file.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/[a-z]*.c
- * Links: ulib/delegate.c ulib/error.c
+ * Links: ulib/delegate.c
  */
 #include <arpa/inet.h>
 #include <ifaddrs.h>

@@ -12,7 +12,6 @@
  * Covers: services/ringd/ctl-socket.c services/ringd/ctl-commands.c
  * Covers: common/proto/ringd-client.c common/proto/ringd-status.c
  * Links: services/ringd/core/[a-z]*.c services/ringd/net/[a-z]*.c services/ringd/ring/[a-z]*.c
- * Links: ulib/error.c
  * Links: services/ringd/kernel/[a-z]*.c services/ringd/state/[a-z]*.c services/ringd/util/loop.c
  * Links: kmod/core/view.c common/proto/json-parse.c
  * Links: common/cli/[a-z]*.c common/netlink/[a-z]*.c common/util/[a-z]*.c common/conf/config.c

@@ -7,7 +7,7 @@
  *
  * Covers: services/ringd/state/state.c services/ringd/state/state-text.c common/util/key-file.c
  * Covers: services/ringd/kernel/[a-z]*.c services/ringd/net/wireguard.c common/netlink/rtnl.c
- * Links: common/cli/[a-z]*.c ulib/error.c
+ * Links: common/cli/[a-z]*.c
  * Links: services/ringd/net/hosts.c kmod/core/view.c common/netlink/socket.c common/util/[a-z]*.c
  */
 #include <errno.h>

@@ -11,7 +11,7 @@
  * Covers: services/tables/cli/sqlite.c
  * Links: services/tables/lib/[a-z]*.c services/tables/lib/keeper/[a-z]*.c
  * Links: services/tables/lib/replica/[a-z]*.c services/tables/lib/ring/[a-z]*.c
- * Links: services/tables/lib/store/[a-z]*.c ulib/error.c services/tables/lib/base/[a-z]*.c
+ * Links: services/tables/lib/store/[a-z]*.c services/tables/lib/base/[a-z]*.c
  * Links: services/tables/lib/rules/[a-z]*.c services/tables/lib/state/[a-z]*.c
  */
 #include <sqlite3.h>
