@@ -51,10 +51,14 @@ check-all:
 	$(call prepare,check-all)
 	selftests/run-all
 
-# The tests that "check-all" adds to "check"
+# The tests that "check-all" adds to "check" and "check-style"
 check-rest:
 	$(call prepare,check-all)
 	selftests/run-all --tier full
+
+check-style:
+	$(call prepare,check-all)
+	selftests/run-all --tier style
 
 check-kernels:
 	$(call prepare,check-all,programs)
@@ -206,7 +210,8 @@ help:
 	  make demo-web        three guests, nginx, applications and a browser; screenshots in build/demo-web
 	  make vm              a shell in a guest with the module loaded
 	  make check           every component: the upper layers on dmring-host, the module in one guest
-	  make check-all       all tests on both platforms, and under ASan and TSan; check-rest omits check
+	  make check-all       all tests on both platforms, and under ASan and TSan
+	  make check-style     the linters, the type checkers and the manual
 	  make check-debug     the module's tests on a kernel with KASAN, lockdep and kmemleak
 	  make check-kcsan     the concurrency tests on a kernel with KCSAN, the data race detector
 	  make check-arm64     a cross build, and short tests in arm64 guests
@@ -229,7 +234,7 @@ help:
 	  make bench-tables    table reads and locks, and commits against etcd
 	T
 
-.PHONY: for-guests for-demo programs test-programs kmod-debug check check-all check-rest check-kernels check-compat check-install \
+.PHONY: for-guests for-demo programs test-programs kmod-debug check check-all check-rest check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-kernel demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-web bench-redis bench-tables clean help
