@@ -372,6 +372,9 @@ static void finish(void)
 	FUZZ_ASSERT(!connections_all.length && !g_tree_nnodes(mock.topics));
 }
 
+/* The gateway calls this only on dmring-host. */
+int dmring_position_get(struct dmring *r, __u32 view, struct dmring_position *p) { abort(); }
+
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
 	mock.topics = topic_tree_new(g_free);
