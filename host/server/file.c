@@ -178,6 +178,7 @@ static long do_channel(struct open_file *open, struct request *r)
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
 		return -errno;
+	reject_descriptors(pair[0]);
 	if (!connection_start(pair[0], current->mm, serve_channel, open)) {
 		close(pair[0]);
 		close(pair[1]);

@@ -75,6 +75,7 @@ static int bind_listener(const struct sockaddr_un *address, socklen_t len)
 	mode_t mask = umask(0111);
 	int err;
 
+	reject_descriptors(listener.fd);	/* accepted sockets inherit this */
 	if (is_stale(address, len))
 		unlink(address->sun_path);
 	err = syscall_result(bind(listener.fd, (const struct sockaddr *)address, len));

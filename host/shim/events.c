@@ -2,11 +2,13 @@
 /*
  * Waiting for descriptors, with epoll and one timerfd.
  *
- * A client can send a descriptor with any packet. The kernel then closes it on the daemon's behalf,
- * and closing a socket with SO_LINGER blocks until a signal arrives. So the daemon gets SIGALRM at
- * short intervals. The signal is blocked during the sleep, so an idle daemon does not wake up.
+ * Before Linux 6.16, a client can send a descriptor with any packet. The kernel then closes it on
+ * the daemon's behalf, and closing a socket with SO_LINGER blocks until a signal arrives. So the
+ * daemon gets SIGALRM at short intervals. The signal is blocked during the sleep, so an idle daemon
+ * does not wake up.
  */
 #include <signal.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -15,6 +17,10 @@
 
 #define BATCH		256	/* events per call */
 #define TICK_US		5000
+
+#ifndef SO_PASSRIGHTS
+#define SO_PASSRIGHTS	83
+#endif
 
 static int epoll_fd;
 static sigset_t sleep_mask;
@@ -73,6 +79,11 @@ void event_close(struct event_source *source)
 	if (source->fd >= 0)
 		close(source->fd);
 	source->fd = -1;
+}
+
+void reject_descriptors(int fd)
+{
+	setsockopt(fd, SOL_SOCKET, SO_PASSRIGHTS, &(int){ 0 }, sizeof(int));
 }
 
 /* A timer that expires too early is left alone. Most deadlines are cancelled before they come. */

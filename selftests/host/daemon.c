@@ -21,6 +21,7 @@
 #define MEMBERS		1000
 #define ATTACHES	10000
 #define ROUND_TRIPS	300
+#define PASSRIGHTS	83	/* SO_PASSRIGHTS, from Linux 6.16 */
 #define STRANGER	1001	/* user IDs */
 #define NEIGHBOUR	1002
 
@@ -514,15 +515,18 @@ TEST_F(host, a_lingering_socket_in_a_packet_holds_up_nobody)
 	};
 	int fd = dmring_host_connect(DMRING_HOST_FILE);
 	char path[32];
+	bool is_old;
+	long sent;
 
 	/* The daemon must get the last reference. */
 	snprintf(path, sizeof(path), "/proc/%d/status", daemon_pid);
 	kill(daemon_pid, SIGSTOP);
 	ASSERT_TRUE(rig_within(WAIT_MS, rig_file_has(path, "(stopped)")));
-	ASSERT_EQ(sizeof(doorbell), sendmsg(fd, &msg, 0));
+	sent = rig_result(sendmsg(fd, &msg, 0));
 	close(control.fd);
 	kill(daemon_pid, SIGCONT);
-	ASSERT_TRUE(rig_readable(fd, WAIT_MS));
+	is_old = getsockopt(fd, SOL_SOCKET, PASSRIGHTS, &(int){ 0 }, &(socklen_t){ sizeof(int) });
+	ASSERT_TRUE(is_old ? sent > 0 && rig_readable(fd, WAIT_MS) : sent == -EPERM);
 	expect_service();
 }
 
