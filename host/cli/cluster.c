@@ -120,6 +120,8 @@ static bool execute_line(char *line)
 		w.argc++;
 	if (name && !strcmp(name, "on"))
 		log_err("\"on\" works only in a shell");
+	else if (name && !strcmp(name, "help"))
+		puts("kill N, start N, cut N, heal N, quit");
 	else if (name && strcmp(name, "quit"))
 		command_for_host(name, &w);
 	return !name || strcmp(name, "quit");

@@ -95,16 +95,18 @@ int directory_find(void)
 
 	snprintf(directory, sizeof(directory), "%.*s", end ? (int)(end - folder) : 0, folder);
 	if (!end || access(host_file(0, "/cluster.key"), F_OK))
-		return log_err("DMRING_RUN_DIR names no host of a running \"dmring-host cluster\"");
+		return log_err("DMRING_RUN_DIR names no host of a running cluster; %s",
+			       "use an export line that \"dmring-host cluster\" has printed");
 	return STATUS_OK;
 }
 
 /* Makes the programs that this process starts use @host. */
 int select_host(unsigned int host)
 {
-	if (access(host_file(host, ""), F_OK) ||
-	    setenv("DMRING_HOST", host_file(host, "/host.sock"), true) ||
+	if (access(host_file(host, ""), F_OK))
+		return log_err("cannot use host %u: the cluster has no such host", host);
+	if (setenv("DMRING_HOST", host_file(host, "/host.sock"), true) ||
 	    setenv("DMRING_RUN_DIR", host_file(host, ""), true))
-		return log_err("cannot use host %u: %s: %m", host, host_file(host, ""));
+		return log_err("cannot use host %u: %m", host);
 	return STATUS_OK;
 }
