@@ -523,7 +523,8 @@ TEST_F(host, a_lingering_socket_in_a_packet_holds_up_nobody)
 	kill(daemon_pid, SIGSTOP);
 	ASSERT_TRUE(rig_within(WAIT_MS, rig_file_has(path, "(stopped)")));
 	sent = rig_result(sendmsg(fd, &msg, 0));
-	close(control.fd);
+	if (sent > 0)	/* otherwise this process would be the one that lingers */
+		close(control.fd);
 	kill(daemon_pid, SIGCONT);
 	is_old = getsockopt(fd, SOL_SOCKET, PASSRIGHTS, &(int){ 0 }, &(socklen_t){ sizeof(int) });
 	ASSERT_TRUE(is_old ? sent > 0 && rig_readable(fd, WAIT_MS) : sent == -EPERM);
