@@ -56,8 +56,21 @@ int __wrap_socket(int family, int type, int protocol)
 	return family == AF_NETLINK ? __real_socket(family, type, protocol) : -1;
 }
 
-int __wrap_sigaction(int number, const struct sigaction *new, struct sigaction *old) { return 0; }
-int __wrap_setitimer(int which, const struct itimerval *new, struct itimerval *old) { return 0; }
+int __real_sigaction(int number, const struct sigaction *new, struct sigaction *old);
+int __real_setitimer(int which, const struct itimerval *new, struct itimerval *old);
+
+/* libFuzzer calls these two as well, after LLVMFuzzerInitialize(). */
+static bool is_initialized;
+
+int __wrap_sigaction(int number, const struct sigaction *new, struct sigaction *old)
+{
+	return is_initialized ? __real_sigaction(number, new, old) : 0;
+}
+
+int __wrap_setitimer(int which, const struct itimerval *new, struct itimerval *old)
+{
+	return is_initialized ? __real_setitimer(which, new, old) : 0;
+}
 
 static bool check_log(const char *line)
 {
@@ -265,6 +278,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	FUZZ_ASSERT(!crypto_init() && !events_init());
 	accounts_init(USER_MEMORY);
 	log_set_hook(check_log);
+	is_initialized = true;
 	return 0;
 }
 
