@@ -11,7 +11,8 @@
 #include <linux/types.h>
 
 #define NETLINK_NO_MODULE \
-	"the dmring module is not loaded; run \"modprobe dmring\", or without root \"dmring-host run -- COMMAND\""
+	"the dmring module is not loaded; run \"modprobe dmring\", " \
+	"or without root \"dmring-host run -- COMMAND\""
 #define NETLINK_HOST_ENDED	"dmring-host has ended"
 
 /**

@@ -3,9 +3,8 @@
 #ifndef HOST_SHIM_CLOCK_H
 #define HOST_SHIM_CLOCK_H
 
-#include <time.h>
-
 #include "base.h"
+#include "common/util/nanoseconds.h"
 
 typedef s64 ktime_t;
 
@@ -15,15 +14,7 @@ typedef s64 ktime_t;
 #define KTIME_MAX	S64_MAX
 #define HZ		1000
 
-static inline ktime_t clock_read(clockid_t clock)
-{
-	struct timespec now;
-
-	clock_gettime(clock, &now);
-	return now.tv_sec * NSEC_PER_SEC + now.tv_nsec;
-}
-
-#define ktime_get()		clock_read(CLOCK_MONOTONIC)
+#define ktime_get()		ns_now(CLOCK_MONOTONIC)
 #define ktime_get_ns()		((u64)ktime_get())
 #define ktime_before(a, b)	((a) < (b))
 #define ktime_add_safe(a, b)	((ktime_t)min_t(u64, (u64)(a) + (b), KTIME_MAX))
@@ -39,7 +30,7 @@ enum tk_offsets { TK_OFFS_BOOT };
  */
 static inline ktime_t ktime_mono_to_any(ktime_t time, enum tk_offsets offset)
 {
-	ktime_t boottime = clock_read(CLOCK_BOOTTIME);
+	ktime_t boottime = ns_now(CLOCK_BOOTTIME);
 
 	return time + boottime - ktime_get();
 }

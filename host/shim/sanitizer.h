@@ -26,7 +26,7 @@
 #define order_release(object)	__tsan_release((void *)(object))
 #define order_acquire(object)	__tsan_acquire((void *)(object))
 
-/* ThreadSanitizer knows neither barriers nor dependencies, so marked accesses stand in for them. */
+/* ThreadSanitizer ignores barriers and dependencies, so marked accesses acquire and release. */
 #define MARKED_LOAD		__ATOMIC_ACQUIRE
 #define MARKED_STORE		__ATOMIC_RELEASE
 #define MARKED_UPDATE		__ATOMIC_ACQ_REL

@@ -38,7 +38,7 @@ static inline __attribute__((noreturn)) void fuzz_fail(const char *file, int lin
 
 #define FUZZ_ASSERT(condition) ((condition) ? (void)0 : fuzz_fail(__FILE__, __LINE__, #condition))
 
-/* A target uses the mock module, and never connects to dmring-host, unless it links these itself. */
+/* A target never connects to dmring-host, unless it links the real functions itself. */
 #pragma weak dmring_host
 #pragma weak dmring_host_attach_other
 #pragma weak dmring_netlink_open
