@@ -31,17 +31,39 @@ static int remove_entry(const char *path, const struct stat *st, int type, struc
 	return remove(path);
 }
 
-/* It waits for the end of its parent in a session of its own, which Ctrl-C does not reach. */
-static int clean_up(unsigned int hosts, void (*end_host)(unsigned int host), const sigset_t *end)
+/* Waits for SIGTERM, which the parent sends or which the parent's death causes. */
+static int clean_up(unsigned int hosts, void (*end_host)(unsigned int host))
 {
-	setsid();
-	signal(SIGPIPE, SIG_IGN);
-	sigwait(end, &(int){ 0 });
+	sigset_t end;
+
+	sigemptyset(&end);
+	sigaddset(&end, SIGTERM);
+	sigwait(&end, &(int){ 0 });
 	while (hosts)
 		end_host(hosts--);
 	if (nftw(directory, remove_entry, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT))
 		return log_err("cannot remove %s: %m", directory);
 	return STATUS_OK;
+}
+
+/*
+ * Ctrl-C and other signals for our process group must not end the cleaner. It may not run for a
+ * long time, so it cannot protect itself: it inherits blocked signals, and we move it out.
+ */
+static pid_t start_cleaner(unsigned int hosts, void (*end_host)(unsigned int host))
+{
+	sigset_t all, before;
+	pid_t pid;
+
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, &before);
+	pid = mkdtemp(directory) ? spawn_fork(SIGTERM) : -1;
+	if (!pid)
+		_exit(clean_up(hosts, end_host));
+	if (pid > 0)
+		setpgid(pid, pid);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	return pid;
 }
 
 /* The programs' own directories would hide others in PATH, such as that of a Python venv. */
@@ -64,17 +86,10 @@ static int link_programs(void)
 int directory_create(unsigned int hosts, void (*end_host)(unsigned int host))
 {
 	const char *base = is_usable(getenv("TMPDIR")) ? getenv("TMPDIR") : "/tmp";
-	sigset_t end, before;
 
 	snprintf(directory, sizeof(directory), "%s" TEMPLATE, base);
 	signal(SIGCHLD, SIG_DFL);
-	sigemptyset(&end);
-	sigaddset(&end, SIGTERM);
-	sigprocmask(SIG_BLOCK, &end, &before);
-	cleaner = mkdtemp(directory) ? spawn_fork(SIGTERM) : -1;
-	if (!cleaner)
-		_exit(clean_up(hosts, end_host, &end));
-	sigprocmask(SIG_SETMASK, &before, NULL);
+	cleaner = start_cleaner(hosts, end_host);
 	while (cleaner > 0 && hosts && !mkdir(host_file(hosts, ""), 0700))
 		hosts--;
 	return hosts ? log_err("cannot create a directory in %s: %m", base) : link_programs();
