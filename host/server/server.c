@@ -154,7 +154,8 @@ static int server_main(void *options)
 
 int server_run(const struct server_options *options)
 {
-	int status = catch_signals(options->can_be_cut) ?: crypto_init() ?: events_init();
+	int status = catch_signals(options->can_be_cut) ?: text_init() ?: crypto_init() ?:
+		     events_init();
 
 	if (status)
 		return status;

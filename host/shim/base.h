@@ -41,7 +41,6 @@ typedef __s64 s64;
 #define ____cacheline_aligned_in_smp	__aligned(64)
 #define __maybe_unused			__attribute((unused))
 #define noinline			__attribute((__noinline__))
-#define fallthrough			__attribute((__fallthrough__))
 #define likely(x)			__builtin_expect(!!(x), 1)
 #define unlikely(x)			__builtin_expect(!!(x), 0)
 

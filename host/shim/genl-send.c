@@ -19,11 +19,6 @@ struct sk_buff *genlmsg_new(size_t payload, unsigned int gfp)
 	return skb;
 }
 
-void nlmsg_free(struct sk_buff *skb)
-{
-	kfree(skb);
-}
-
 void *genlmsg_begin(struct sk_buff *skb, u16 type, u32 seq, int flags, u8 cmd, u8 version)
 {
 	struct nlmsghdr *nlh = skb_append(skb, HEADERS);

@@ -101,7 +101,7 @@ bool netlink_ns_capable(const struct sk_buff *skb, struct user_namespace *ns, en
  */
 
 struct sk_buff *genlmsg_new(size_t payload, unsigned int gfp);
-void nlmsg_free(struct sk_buff *skb);
+#define nlmsg_free(skb)	kfree(skb)
 /* Appends the headers of a generic netlink message of any @type. Returns its payload, or NULL. */
 void *genlmsg_begin(struct sk_buff *skb, u16 type, u32 seq, int flags, u8 cmd, u8 version);
 void genlmsg_end(struct sk_buff *skb, void *payload);

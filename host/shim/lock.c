@@ -51,7 +51,7 @@ bool mutex_trylock(struct mutex *lock)
 	return true;
 }
 
-static int lock_in_state(struct mutex *lock, unsigned int state)
+int mutex_lock_in_state(struct mutex *lock, unsigned int state)
 {
 	DEFINE_WAIT(entry);
 
@@ -64,16 +64,6 @@ static int lock_in_state(struct mutex *lock, unsigned int state)
 		finish_wait(&lock->waiters, &entry);
 	}
 	return 0;
-}
-
-int mutex_lock_interruptible(struct mutex *lock)
-{
-	return lock_in_state(lock, TASK_INTERRUPTIBLE);
-}
-
-void mutex_lock(struct mutex *lock)
-{
-	lock_in_state(lock, TASK_IDLE);
 }
 
 void mutex_unlock(struct mutex *lock)

@@ -36,8 +36,9 @@ struct mutex {
 #define DEFINE_MUTEX(name)	struct mutex name
 #define mutex_init(lock)	(*(lock) = (struct mutex){ })
 bool mutex_trylock(struct mutex *lock);
-int mutex_lock_interruptible(struct mutex *lock);
-void mutex_lock(struct mutex *lock);
+int mutex_lock_in_state(struct mutex *lock, unsigned int state);
+#define mutex_lock_interruptible(lock)	mutex_lock_in_state(lock, TASK_INTERRUPTIBLE)
+#define mutex_lock(lock)		((void)mutex_lock_in_state(lock, TASK_IDLE))
 void mutex_unlock(struct mutex *lock);
 
 /* Readers exclude each other too. */

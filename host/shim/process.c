@@ -4,7 +4,6 @@
  * stopped. Where the daemon has neither, the process counts as running until its connection ends.
  */
 #include <dirent.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -13,6 +12,7 @@
 
 #include "process.h"
 #include "text.h"
+#include "ulib/host/protocol.h"
 
 #define PROC_FILE_SIZE	4096
 #define ENTRIES_MAX	18	/* of /proc/PID/task that are inspected */
@@ -96,16 +96,10 @@ void task_join(struct pid *pid)
 /* Reads /proc/PID/@name into @text. It is empty if the file cannot be read. */
 static void read_proc(const struct pid *pid, const char *name, char text[PROC_FILE_SIZE])
 {
-	ssize_t len = -1;
-	int fd;
+	char path[64];
 
-	snprintf(text, PROC_FILE_SIZE, "/proc/%d/%s", pid->nr, name);
-	fd = open(text, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0) {
-		len = read(fd, text, PROC_FILE_SIZE - 1);
-		close(fd);
-	}
-	text[max_t(ssize_t, len, 0)] = '\0';
+	snprintf(path, sizeof(path), "/proc/%d/%s", pid->nr, name);
+	dmring_host_read_file(path, text, PROC_FILE_SIZE);
 }
 
 /* The name before the state may contain anything, so counting starts at its closing bracket. */

@@ -1,122 +1,58 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Strings, formatted output and the log */
-#include <arpa/inet.h>
+#include <printf.h>
 
 #include "clock.h"
+#include "common/util/sockaddr.h"
 #include "text.h"
+#include "ulib/host/protocol.h"
 
 #define LOG_BURST	10
 #define LOG_INTERVAL_NS	(5 * NSEC_PER_SEC)
-#define SPEC_SIZE	16	/* bytes of the longest conversion, such as "%-08.*llx" */
+#define LINE_SIZE	512
+#define USE_DEFAULT	(-2)	/* makes glibc print a conversion as if we had no handler */
 
-/* Output in progress. As with snprintf(), @len also counts what did not fit. */
-struct output {
-	char *text;
-	size_t size;
-	size_t len;
-};
-
-static void format(struct output *out, const char *fmt, va_list *args);
-
-/* Appends with the C library's formats. */
-static void put(struct output *out, const char *fmt, ...)
+/* Prints "%+p" as a struct sockaddr_storage, and "%#p" as a struct va_format. */
+static int print_pointer(FILE *out, const struct printf_info *info, const void *const *args)
 {
-	size_t at = min(out->len, out->size);
-	va_list args;
+	const void *pointer = *(const void *const *)args[0];
+	const struct va_format *nested = pointer;
+	struct addr address = { .len = sizeof(address.v6) };
+	char text[LINE_SIZE];
 
-	va_start(args, fmt);
-	out->len += vsnprintf(at < out->size ? out->text + at : NULL, out->size - at, fmt, args);
-	va_end(args);
-}
-
-static void put_address(struct output *out, const struct sockaddr *address)
-{
-	const struct sockaddr_in6 *v6 = (const void *)address;
-	const struct sockaddr_in *v4 = (const void *)address;
-	char text[INET6_ADDRSTRLEN];
-
-	if (address->sa_family == AF_INET)
-		put(out, "%s:%u", inet_ntop(AF_INET, &v4->sin_addr, text, sizeof(text)),
-		    ntohs(v4->sin_port));
-	else if (address->sa_family == AF_INET6)
-		put(out, "[%s]:%u", inet_ntop(AF_INET6, &v6->sin6_addr, text, sizeof(text)),
-		    ntohs(v6->sin6_port));
+	if (info->alt)
+		kernel_vsnprintf(text, sizeof(text), nested->fmt, *nested->va);
+	else if (info->showsign)
+		addr_text(memcpy(&address, pointer, address.len), text);
 	else
-		put(out, "(einval)");
+		return USE_DEFAULT;
+	return fprintf(out, "%s", text);
 }
 
-static void put_nested(struct output *out, const struct va_format *nested)
+static int takes_pointer(const struct printf_info *info, size_t count, int *types, int *sizes)
 {
-	va_list args;
-
-	va_copy(args, *nested->va);
-	format(out, nested->fmt, &args);
-	va_end(args);
+	if (count)
+		types[0] = PA_POINTER;
+	return 1;
 }
 
-/* Appends the standard conversion @spec, which ends with @type and has at most one '*'. */
-static void put_standard(struct output *out, const char *spec, char type, va_list *args)
+int text_init(void)
 {
-	bool has_star = strchr(spec, '*');
-	int star = has_star ? va_arg(*args, int) : 0;
-
-#define PUT(arg_type)	(has_star ? put(out, spec, star, va_arg(*args, arg_type)) : \
-				    put(out, spec, va_arg(*args, arg_type)))
-	if (type == '%')
-		put(out, "%%");
-	else if (type == 's' || type == 'p')
-		PUT(const void *);
-	else if (strstr(spec, "ll"))
-		PUT(long long);
-	else if (strpbrk(spec, "lzt"))
-		PUT(long);
-	else
-		PUT(int);
+	if (register_printf_specifier('p', print_pointer, takes_pointer))
+		return log_err("cannot start: out of memory");
+	return STATUS_OK;
 }
 
-/* Appends the conversion at the start of @fmt, and returns its length. */
-static size_t put_conversion(struct output *out, const char *fmt, va_list *args)
-{
-	size_t len = 2 + strspn(fmt + 1, "0123456789-+ #.*hlzt");
-	char spec[SPEC_SIZE];
-
-	if (str_has_prefix(fmt, "%pISpc")) {
-		put_address(out, va_arg(*args, const struct sockaddr *));
-		return strlen("%pISpc");
-	}
-	if (str_has_prefix(fmt, "%pV")) {
-		put_nested(out, va_arg(*args, const struct va_format *));
-		return strlen("%pV");
-	}
-	if (len >= sizeof(spec) || !fmt[len - 1] || !strchr("%cdiopsuxX", fmt[len - 1]))
-		panic("unsupported format \"%s\"", fmt);
-	strscpy(spec, fmt, len + 1);
-	put_standard(out, spec, fmt[len - 1], args);
-	return len;
-}
-
-static void format(struct output *out, const char *fmt, va_list *args)
-{
-	for (;;) {
-		int literal = strcspn(fmt, "%");
-
-		put(out, "%.*s", literal, fmt);
-		fmt += literal;
-		if (!*fmt)
-			return;
-		fmt += put_conversion(out, fmt, args);
-	}
-}
-
+/* Replaces the kernel's conversions with those of print_pointer(), padded to the same length. */
 int kernel_vsnprintf(char *to, size_t size, const char *fmt, va_list args)
 {
-	struct output out = { .text = to, .size = size };
-	va_list copy;
+	char *at, *translated = strdupa(fmt);
 
-	va_copy(copy, args);
-	format(&out, fmt, &copy);
-	va_end(copy);
-	return out.len;
+	while ((at = strstr(translated, "%pISpc")))
+		memcpy(at, "%++++p", strlen("%pISpc"));
+	while ((at = strstr(translated, "%pV")))
+		memcpy(at, "%#p", strlen("%pV"));
+	return vsnprintf(to, size, translated, args);
 }
 
 int kernel_snprintf(char *to, size_t size, const char *fmt, ...)
@@ -157,7 +93,7 @@ static bool may_log(void)
 
 void net_info_ratelimited(const char *fmt, ...)
 {
-	char line[512];
+	char line[LINE_SIZE];
 	va_list args;
 
 	if (!may_log())
@@ -191,12 +127,9 @@ void *memchr_inv(const void *start, int byte, size_t len)
 
 u32 read_number(const char *path, const char *format, u32 otherwise)
 {
-	FILE *file = fopen(path, "re");
+	char text[LINE_SIZE];
 	u32 number;
 
-	if (!file || fscanf(file, format, &number) != 1)
-		number = otherwise;
-	if (file)
-		fclose(file);
-	return number;
+	dmring_host_read_file(path, text, sizeof(text));
+	return sscanf(text, format, &number) == 1 ? number : otherwise;
 }

@@ -14,7 +14,10 @@ struct va_format {
 	va_list *va;
 };
 
-/* These know the kernel's "%pISpc" (a socket address) and "%pV", but no floating point. */
+/* Call this first. Returns STATUS_OK, or logs an error. */
+int text_init(void);
+
+/* These also know the kernel's "%pISpc" (a socket address) and "%pV". */
 int kernel_vsnprintf(char *to, size_t size, const char *fmt, va_list args);
 __printf(3, 4) int kernel_snprintf(char *to, size_t size, const char *fmt, ...);
 __printf(3, 4) int scnprintf(char *to, size_t size, const char *fmt, ...);

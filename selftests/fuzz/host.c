@@ -24,6 +24,7 @@
 #include "host/shim/genl.h"
 #include "host/shim/memory.h"
 #include "host/shim/module.h"
+#include "host/shim/text.h"
 #include "host/shim/work.h"
 #include "fuzz.h"
 
@@ -275,7 +276,7 @@ static int run_input(void *in)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
-	FUZZ_ASSERT(!crypto_init() && !events_init());
+	FUZZ_ASSERT(!text_init() && !crypto_init() && !events_init());
 	accounts_init(USER_MEMORY);
 	log_set_hook(check_log);
 	is_initialized = true;

@@ -24,24 +24,22 @@ socklen_t dmring_host_address(const char *name, struct sockaddr_un *address)
 	return offsetof(struct sockaddr_un, sun_path) + len;
 }
 
-/* Read a small file into the zeroed @text. It stays empty if the file cannot be read. */
-static void read_text(const char *path, char *text, size_t size)
+void dmring_host_read_file(const char *path, char *text, size_t size)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t len = fd < 0 ? 0 : read(fd, text, size - 1);
 
-	if (fd < 0)
-		return;
-	if (read(fd, text, size - 1) < 0)
-		text[0] = '\0';
-	close(fd);
+	text[len < 0 ? 0 : len] = '\0';
+	if (fd >= 0)
+		close(fd);
 }
 
 struct dmring_host_clocks dmring_host_clocks(void)
 {
 	long long s[2], ns[2];
-	char text[128] = "";
+	char text[128];
 
-	read_text("/proc/self/timens_offsets", text, sizeof(text));
+	dmring_host_read_file("/proc/self/timens_offsets", text, sizeof(text));
 	if (sscanf(text, "monotonic %lld %lld boottime %lld %lld", s, ns, s + 1, ns + 1) != 4)
 		return (struct dmring_host_clocks){ };
 	return (struct dmring_host_clocks){ s[0] * 1000000000 + ns[0], s[1] * 1000000000 + ns[1] };
@@ -56,7 +54,7 @@ static int say_hello(int fd, enum dmring_host_kind kind)
 	struct dmring_host_packet reply;
 	ssize_t len;
 
-	read_text("/proc/self/comm", hello.name, sizeof(hello.name));
+	dmring_host_read_file("/proc/self/comm", hello.name, sizeof(hello.name));
 	hello.name[strcspn(hello.name, "\n")] = '\0';
 	if (send(fd, &hello, sizeof(hello), MSG_NOSIGNAL) < 0 && errno != EPIPE)
 		return -errno;
