@@ -21,24 +21,36 @@ PROGRAM_DIRS := kmod host security topic scopes fuzz/kernel net/fixtures net/wor
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:
 .SHELLFLAGS := -ec
-# $(call prepare,SETUP[,TARGET]): a new make sees the kernel headers that the set-up has installed
-prepare = +cd $(TOP); tools/setup $1; $(MAKE) -C selftests $(or $2,for-guests)
+# $(call prepare,SETUP[,TARGET]): installs the packages of SETUP, and builds TARGET. Only root can
+# install. Other users are told at once what root has to run.
+prepare = +cd $(TOP); tools/setup $(if $(filter 0,$(shell id -u)),userspace,$1); \
+	$(MAKE) $(J) -C selftests prepared SETUP=$1 BUILD=$(or $2,for-guests)
 guest = selftests/vm/run --name $@ --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL))
 loaded = $(guest) --load kmod/dmring.ko
+
+# User space needs few packages, so it is built while the others are being installed. The second
+# make sees the new kernel headers.
+prepared: userspace set-up
+	$(MAKE) $(BUILD)
+
+userspace:
+	$(MAKE) -C $(TOP) userspace
+
+set-up:
+	$(TOP)/tools/setup $(SETUP)
 
 for-guests:
 	$(MAKE) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
 	$(MAKE) $(J) -C ../bench
 
-for-demo:
-	echo 'demo: building the module and the programs'
-	$(MAKE) $(if $(filter 1,$(V)),,-s) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
-
 programs: for-guests
 	$(MAKE) test-programs
 
-test-programs:
-	for dir in $(PROGRAM_DIRS); do $(MAKE) $(J) -C $$dir; done
+test-programs: userspace
+	$(MAKE) $(J) $(PROGRAM_DIRS:%=programs-in-%)
+
+$(PROGRAM_DIRS:%=programs-in-%): programs-in-%:
+	$(MAKE) -C $*
 
 daemon-address daemon-thread: daemon-%:
 	$(MAKE) $(J) -C ../host SANITIZE=$*
@@ -108,7 +120,9 @@ demo:
 	cd $(TOP); DEMO_BUILD=$(TOP)/build/demo examples/demo/demo
 
 demo-kernel:
-	$(call prepare,demo,for-demo)
+	+cd $(TOP); tools/setup demo
+	echo 'demo: building the module and the programs'
+	$(MAKE) $(if $(filter 1,$(V)),,-s) -C selftests for-guests
 	examples/demo/demo --kernel
 
 demo-web:
@@ -234,7 +248,7 @@ help:
 	  make bench-tables    table reads and locks, and commits against etcd
 	T
 
-.PHONY: for-guests for-demo programs test-programs kmod-debug check check-all check-rest check-style check-kernels check-compat check-install \
+.PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-rest check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-kernel demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-web bench-redis bench-tables clean help

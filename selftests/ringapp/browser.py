@@ -7,12 +7,26 @@ import os
 import shutil
 from urllib.parse import urljoin
 
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
+WANTED = os.environ.get("BROWSER_TESTS")  # "only", "none", or unset for all tests
+
+
+def in_browser(test):
+    """Marks a test that opens a page."""
+    test.needs_browser = True
+    return test
+
+
+def is_wanted(test):
+    return WANTED != ("none" if hasattr(test, "needs_browser") else "only")
 
 
 @functools.cache
 def driver():
+    assert WANTED != "none", "this test opens a page; mark it with @in_browser"
+    # "make check" installs neither Selenium nor Chromium.
+    from selenium import webdriver
+    from selenium.webdriver.chrome.service import Service
+
     for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
         del os.environ[name]
     options = webdriver.ChromeOptions()

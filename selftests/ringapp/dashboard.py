@@ -4,7 +4,7 @@
 import json
 
 import rig
-from browser import Page
+from browser import Page, in_browser
 from metrics import answer_with
 from ktap import equal, until
 
@@ -29,6 +29,7 @@ def links(page):
     return dict(page.run("return [...document.links].map(a => [a.textContent, a.href])"))
 
 
+@in_browser
 def test_services(w):
     """Has its own ring, so that what other tests have left behind is not in the verdict."""
     one, two = w.guests
@@ -82,6 +83,7 @@ def test_services(w):
     one.run("ringctl ring del board")
 
 
+@in_browser
 def test_sites(w):
     """A wildcard has no name to link to."""
     gateway = w.guests[0].gateway("fleet open site '*.example.com=shop' site shop.example.org=shop "
@@ -93,6 +95,7 @@ def test_sites(w):
     gateway.process.stop()
 
 
+@in_browser
 def test_links_work_after_login(w):
     w.guests[0].run("umask 077; echo s3cret+/ >/run/board-token")
     gateway = w.guests[0].gateway("fleet token /run/board-token")

@@ -9,7 +9,7 @@ import json
 import time
 
 import rig
-from browser import Page
+from browser import Page, in_browser
 from ktap import equal, until
 
 JOBS = "/jobs/?table"
@@ -100,6 +100,7 @@ def test_a_lock_outlives_its_gateway(w):
     ask(other, f"kept&renew={kept}")
 
 
+@in_browser
 def test_a_page_stops_before_the_next_holder(w):
     _, a, b = set_up(w.guests[0])
     page = Page(a.url + "/metrics")

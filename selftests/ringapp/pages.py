@@ -8,7 +8,7 @@ import json
 import ktap
 import rig
 from balancer import Balancer
-from browser import Page
+from browser import Page, in_browser
 from ktap import equal, until
 
 
@@ -33,6 +33,7 @@ def nginx(guest):
     return rig.Client(guest.addr, 80, process)
 
 
+@in_browser
 def test_a_page_is_a_member(w):
     balancer = Balancer([w.one, w.two])
     server, client = member(balancer.url), member(w.one.url)
@@ -68,6 +69,7 @@ def test_a_page_is_a_member(w):
     client.close()
 
 
+@in_browser
 def test_cached_pages_hold_no_connection(w):
     """A browser has six connections for a site, and keeps six pages in its cache."""
     gateway = w.guests[1].gateway()
@@ -80,6 +82,7 @@ def test_cached_pages_hold_no_connection(w):
     gateway.process.stop()
 
 
+@in_browser
 def test_back_forward_cache(w):
     """A cached page gives up its service, and gets the messages that it missed when it returns."""
     gateway, holder = w.guests[1].gateway(), member(w.one.url)
@@ -111,6 +114,7 @@ def test_back_forward_cache(w):
     gateway.process.stop()
 
 
+@in_browser
 def test_cached_page_stops_waiting_for_a_lock(w):
     page = Page(w.one.url + "/metrics")
     page.run("""
@@ -138,6 +142,7 @@ SENT = [("blob", "image/png"), ("text", "text/plain;charset=UTF-8"), ("file", No
         ("bytes", None), ('{"n":[1]}', "application/json"), ("frame", None), ("stream", None)]
 
 
+@in_browser
 def test_messages_of_every_body_type(w):
     page = member(w.one.url)
     results = page.run(BODIES + """
@@ -156,6 +161,7 @@ def test_messages_of_every_body_type(w):
     page.close()
 
 
+@in_browser
 def test_calls_of_every_body_type(w):
     page = member(w.one.url)
     *echoes, own, empty = map(json.loads, page.run(BODIES + """
@@ -199,6 +205,7 @@ def test_frozen_page_loses_its_services(w):
     gateway.process.stop()
 
 
+@in_browser
 def test_behind_nginx(w):
     gateway, front = w.guests[0].start("ringapp fleet check-clients"), nginx(w.guests[0])
     gateway.prints("is at")
@@ -211,6 +218,7 @@ def test_behind_nginx(w):
     rig.together(rig.Process.stop, [gateway, front.process])
 
 
+@in_browser
 def test_forced_reconnects(w):
     """All connections are cut each time a gateway acknowledges a page's messages."""
     rounds, each = (50, 667) if w.full else (5, 200)

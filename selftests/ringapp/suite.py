@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """run 2 suite [FILTER...]: the ringapp tests whose names contain one of the filters.
-FULL=1 selects sizes that take minutes.
+FULL=1 selects sizes that take minutes. BROWSER_TESTS=only or none selects by the use of Chromium.
 
     clients, Chromium --> gateway "one" (guest 1) == ring "fleet" == gateway "two" (guest 2)
                                                                      ringapp "shop" --> mock.py
@@ -11,6 +11,7 @@ import sys
 from types import SimpleNamespace
 
 import access
+import browser
 import dashboard
 import ktap
 import locks
@@ -51,4 +52,5 @@ def test_graceful_shutdown(w):
 modules = [messages, topics, services, syntax, sites, relays, access, manager, locks, tables, pages,
            tickets, metrics, dashboard]
 ktap.skip_all_without_users()
-sys.exit(ktap.run(ktap.select(*modules) | ktap.find(), set_up()))
+tests = {name: test for name, test in ktap.select(*modules).items() if browser.is_wanted(test)}
+sys.exit(ktap.run(tests | ktap.find(), set_up()))

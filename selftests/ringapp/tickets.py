@@ -20,7 +20,7 @@ import jwt
 import ktap
 import rig
 from balancer import Balancer
-from browser import Page
+from browser import Page, in_browser
 from ktap import equal, until
 
 KEY = "the/key+of/the/tickets+in/these/tests="
@@ -280,6 +280,7 @@ def holder(w, *tickets):
     return page
 
 
+@in_browser
 def test_a_page_reports_denials(w):
     page = holder(w, sign(-60), sign())
     page.run("await ring.subscribe('room.', text => got.push(text), { prefix: true })")
@@ -302,6 +303,7 @@ def test_a_page_reports_denials(w):
     page.close()
 
 
+@in_browser
 def test_a_page_renews_its_ticket_without_loss(w):
     page = holder(w, sign())
     page.run("""for (const topic of ["news", "room.1", "room.2"])
@@ -332,6 +334,7 @@ def test_a_page_renews_its_ticket_without_loss(w):
     page.close()
 
 
+@in_browser
 def test_a_fixed_ticket_detaches_the_page(w):
     page = holder(w, sign())
 

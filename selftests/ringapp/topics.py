@@ -5,7 +5,7 @@ import json
 
 import rig
 from balancer import Balancer
-from browser import Page
+from browser import Page, in_browser
 from pages import member
 from ktap import equal, until
 
@@ -189,6 +189,7 @@ def test_paused_page_misses_nothing(w):
     again.expect("5")
 
 
+@in_browser
 def test_chat_with_redis_and_ringctl(w):
     """A page, a Redis client and ringctl share the topic of a room."""
     shop = w.guests[0].start("env PORT=8077 ringapp fleet offer chat at http://127.0.0.1:8077"
