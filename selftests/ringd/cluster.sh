@@ -207,8 +207,6 @@ copy_node_id() {
 
 about[announce]='unlisted hosts discover each other, also late, except for one with another key'
 t_announce() {
-	# Host 2 returns with a new node ID. Only in a tunnel does that give it a new address.
-	needs_guest WireGuard || return
 	must hosts_start 4
 	(umask 077; ringctl key >"$tmp/key4")
 	conf 0 keyed announce dead 1500
@@ -220,6 +218,7 @@ t_announce() {
 	have_met 3
 	plug 3
 	have_met 1 2 3
+	# Host 2 returns with a new node ID. Without a tunnel, its link address stays the same.
 	power_off 2
 	copy_node_id 1 2
 	power_on 2

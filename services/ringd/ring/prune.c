@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Removal of hosts that the configuration file does not list */
+/* Removal of hosts that the configuration file does not list, and of stale addresses */
 #include <errno.h>
 
 #include "core/coordinator.h"
@@ -7,6 +7,7 @@
 
 /* Longer than the maximum flap damping, because a forgotten host loses its damping state */
 #define FORGET_AFTER	(600000 * DMRING_NS_PER_MS)
+#define DISCARD_PORT	9
 
 /*
  * Returns false if the ring must keep the host. A follower may need longer to remove it, and uses
@@ -73,4 +74,53 @@ void prune_hosts(struct managed_ring *mr)
 	for (i = mr->c->count; i--;)
 		if (can_forget(mr, i) && drop(mr, mr->c->known[i].node))
 			roster_forget(mr->c, i);
+}
+
+/* An address that a host needs, and the node ID of the peer that has it in the kernel, or 0 */
+struct claim {
+	struct addr at;
+	u32 holder;
+};
+
+static void find_holder(const struct kernel_peer *peer, void *arg)
+{
+	struct claim *claim = arg;
+
+	if (addr_same(&peer->at, &claim->at))
+		claim->holder = peer->node;
+}
+
+/* The kernel keeps a peer while it is in the view, so that peer gets a port that serves nothing. */
+static void take_address(struct managed_ring *mr, struct claim *claim)
+{
+	struct kernel *k = &mr->daemon->kernel;
+
+	addr_set_port(&claim->at, htons(DISCARD_PORT));
+	if (kernel_peer_do(k, DMRING_CMD_PEER_DEL, mr->name, claim->holder, NULL, false) == -EBUSY)
+		kernel_peer_do(k, DMRING_CMD_PEER_SET, mr->name, claim->holder, &claim->at, false);
+}
+
+static void free_address_for(struct managed_ring *mr, const struct host *host)
+{
+	struct claim claim = { .at = hosts_link_addr(&mr->hosts, host) };
+	struct host *holder;
+
+	if (kernel_peers(&mr->daemon->kernel, mr->name, find_holder, &claim))
+		return;
+	holder = hosts_find(&mr->hosts, claim.holder);
+	if (!holder || (ring_hears(mr, claim.holder) &&
+			addr_same(hosts_addr(holder), hosts_addr(host))))
+		return;
+	take_address(mr, &claim);
+	holder->in_kernel.len = 0;
+}
+
+void prune_addresses(struct managed_ring *mr)
+{
+	const struct host *host;
+
+	for (host = mr->hosts.of; host < mr->hosts.of + mr->hosts.count; host++)
+		if (ring_hears(mr, host->contact.node) &&
+		    !addr_same(hosts_addr(host), &host->in_kernel))
+			free_address_for(mr, host);
 }

@@ -387,7 +387,8 @@ static void sync_addresses(struct managed_ring *mr)
 	report_error_once(mr, ERROR_TUNNEL, err, errbuf);
 	if (!err) {
 		err = hosts_sync_kernel(&mr->hosts, &mr->daemon->kernel, mr->name);
-		report_kernel_error(mr, ERROR_PEER, err);
+		if (report_kernel_error(mr, ERROR_PEER, err) == -EADDRINUSE)
+			prune_addresses(mr);
 	}
 	mr->hosts.retry_at = err ? loop_now() + RETRY_INTERVAL : 0;
 }

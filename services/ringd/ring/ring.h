@@ -119,7 +119,7 @@ int link_auth_sync(struct managed_ring *mr);
 void link_auth_describe(const struct managed_ring *mr, char text[COORDINATOR_TEXT_SIZE]);
 
 /*
- * prune.c: Removal of hosts that the configuration file does not list
+ * prune.c: Removal of hosts that the configuration file does not list, and of stale addresses
  */
 
 /*
@@ -127,6 +127,13 @@ void link_auth_describe(const struct managed_ring *mr, char text[COORDINATOR_TEX
  * Forgets unlisted hosts that have been missing for long, or sooner if the roster is full.
  */
 void prune_hosts(struct managed_ring *mr);
+
+/*
+ * The kernel accepts one peer for each address. Without a tunnel, a host can get the address of
+ * another one: it replaces that host, or the two exchange addresses. This takes each such address
+ * from a peer that is silent or has moved. If that fails, hosts_sync_kernel() reports it again.
+ */
+void prune_addresses(struct managed_ring *mr);
 
 /*
  * share.c: Followers: rings that use the hosts, the UDP socket, the tunnel and the listener of a
