@@ -85,6 +85,8 @@ form_cluster() {
 	key=$(on 1 'cat /etc/dmring.key')
 	each runs "umask 077; echo '$key' >/etc/dmring.key"
 	take_all '^(ring|peer) ' && each runs "echo '$line' >/etc/dmring.conf"
+	# The manual's advice for slow hosts. An emulator cannot keep the default of 150 ms.
+	[ "$vm_kvm" = yes ] || each runs "sed -i '/^ring fleet /s/\$/ dead 3000/' /etc/dmring.conf"
 	quoted 'include' && each runs "sed -i '/policy drop/a $line' /etc/nftables.conf"
 	take 'ringctl ports' && each runs "$line"
 	take 'systemctl enable --now ringd' && each runs "$line"

@@ -10,7 +10,6 @@
 #   shut_down N COMMAND     runs "systemctl reboot" or the like, and waits until QEMU has exited
 
 declare -a qemu_pid=()
-priority=(setsid)	# the scheduler gives each session an equal share of the CPUs
 hang=1800		# seconds after which a command or a shutdown counts as hung
 
 is_running() { kill -0 "${qemu_pid[$1]}" 2>/dev/null; }
@@ -39,7 +38,8 @@ power_on() {
 	cmdline+=" systemd.hostname=host-$1 systemd.machine_id=$(printf %032d "$1")"
 	rm -f "$host".{in,out}
 	must mkfifo "$host".{in,out}
-	"${priority[@]}" nsenter --net="/proc/$vm_holder/ns/net" setpriv --pdeathsig KILL \
+	# The scheduler gives each session an equal share of the CPUs.
+	setsid nsenter --net="/proc/$vm_holder/ns/net" setpriv --pdeathsig KILL \
 		qemu-system-x86_64 -name "host-$1" \
 		"${machine[@]}" -m 1536 -nodefaults -no-user-config -display none -no-reboot \
 		-kernel "$host.vmlinuz" -initrd "$host.initrd.img" -append "$cmdline" \
