@@ -71,7 +71,7 @@ scripts() {
 python() {
 	local mypy=(mypy --strict --no-error-summary --cache-dir "$PWD/ulib/python/.mypy_cache")
 
-	(cd ulib/python && "${mypy[@]}" dmring build_lib.py)
+	(cd ulib/python && "${mypy[@]}" dmring build_lib.py setup.py)
 	MYPYPATH=selftests/lib "${mypy[@]}" --scripts-are-modules bench/compare bench/comparison \
 		selftests/system/{docs,layout,netlink-spec,speed} examples/web/shop.py examples/redis/invalidate.py
 	scripts py python3 | sort -u | xargs flake8 --max-line-length 100

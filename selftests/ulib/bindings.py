@@ -20,17 +20,6 @@ import ktap  # noqa: E402
 from dmring import aio  # noqa: E402
 
 
-def fails_with(error: int, data: bytes) -> int:
-    """Call an unserved service, and check the errno"""
-    with dmring.Ring("refused", process=True) as ring:
-        try:
-            ring.call("none", data)
-        except OSError as failed:
-            assert failed.errno == error and failed.strerror, failed
-            return 1
-    return 0
-
-
 def test_messages() -> None:
     """messages of any length, and timeouts"""
     with dmring.Ring("m", process=True) as a, dmring.Ring("m", process=True, echo=False) as b:
@@ -102,7 +91,8 @@ def test_requests() -> None:
         finally:
             server.wake()
             thread.join()
-    assert fails_with(errno.ESRCH, b"") and fails_with(errno.EMSGSIZE, bytes(100000))
+        assert errno_of(client.call, "none") == errno.ESRCH
+        assert errno_of(client.call, "none", bytes(100000)) == errno.EMSGSIZE
 
 
 async def _many() -> None:
@@ -188,10 +178,13 @@ async def _unread() -> None:
             await client.send(b"x")
             await asyncio.sleep(0)
         assert await client.call("echo", b"still there", 10) == b"still there"
+        with ktap.raises(OSError, "dropped"):
+            await anext(aiter(server))
+        assert (await anext(aiter(server))).data == b"x"
 
 
 def test_asyncio_unread() -> None:
-    """asyncio: unread messages do not block senders"""
+    """asyncio: unread messages do not block senders, and a late reader is told of the gap"""
     with contextlib.redirect_stderr(io.StringIO()) as log:
         logging.basicConfig(stream=log, force=True)
         asyncio.run(asyncio.wait_for(_unread(), 60))

@@ -214,16 +214,18 @@ def test_interrupts():
 
 
 def test_forks():
-    """a child can use none of its parent's objects, harms none, and can open a table"""
+    """a child has none of its parent's watches and locks, harms none, and can open a table"""
     with two_handles() as (a, _), a.watch_prefix("k") as watch, a.lock("lock") as lock:
         a.put("k", "parent")
         child = os.fork()
         if not child:
             try:
-                for use in lambda: a["k"], a.sync, watch.next, lock.check, lock.release:
+                for use in watch.next, lock.check, lock.release:
                     with raises(OSError, "parent process"):
                         use()
                 a.close()
+                with raises(OSError, "parent process"):
+                    a.sync()
                 with two_handles() as (own, _), own.lock("lock"):
                     own.put("k", "child")
                 os._exit(0)

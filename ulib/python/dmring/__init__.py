@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 """Pub/sub, RPC, tables and locks over a cluster message ring: a wrapper of libdmring(3).
 
-Ring and Table are the blocking interface. Give each thread its own Ring; threads may share a
-Table. aio.Ring and aio.Table are for asyncio.
-Payloads and topics are bytes; a str topic is encoded as UTF-8. Timeouts are in seconds, and None
+Ring and Table are the blocking interface. Threads may share them, and a child process may use
+those of its parent. aio.Ring and aio.Table are for asyncio.
+Payloads and topics are bytes; a str is encoded as UTF-8. Timeouts are in seconds, and None
 waits forever. Failures raise OSError with the library's error message; timeouts raise TimeoutError.
 """
 from importlib import import_module

@@ -15,8 +15,9 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Iterable, Optional, Union
 
 from dmring._lib import ffi, lib
-from dmring.ring import (Data, Kind, Member, Message, Topic, check, failure, milliseconds,
+from dmring.base import (Data, Kind, Message, Topic, check, failure, milliseconds, refusal_text,
                          sized_buffer)
+from dmring.member import Handle, Member
 
 __all__ = ["Handler", "Lock", "Ring", "Table", "Watch"]
 
@@ -32,10 +33,11 @@ else:
     def __dir__() -> list[str]:
         return sorted({*globals(), *__all__})
 
-Handler = Callable[[bytes], Awaitable[bytes]]
+Handler = Callable[[bytes], Awaitable[Optional[Data]]]
 LOG = logging.getLogger("dmring")
 INBOX_MAX = 1000    # messages buffered for "async for"; further ones stay in the ring
 READ_BATCH = 64     # messages read before yielding to the event loop
+QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
 
 
 class _Call:
@@ -58,18 +60,27 @@ def _reply_error(end: Message) -> OSError:
     return OSError(end.error, text)
 
 
+def _refusal_for(error: BaseException) -> tuple[int, str]:
+    """The errno and the text that a client gets for a handler's exception"""
+    if isinstance(error, asyncio.CancelledError):
+        return errno.ECANCELED, "the request handler was cancelled"
+    if isinstance(error, OSError) and error.errno in errno.errorcode:
+        return error.errno, str(error.strerror)
+    return errno.EIO, f"{type(error).__name__}: {error}"
+
+
 class Ring(Member):
     """A ring member for asyncio. Create, use and close it in one event loop.
 
     Pass messages=False if the program does not read broadcasts. Messages that "async for"
-    has not consumed cause backpressure on the ring."""
+    has not consumed cause backpressure on the ring. The exception is a member that sends or serves,
+    and has neither subscribed nor iterated. It keeps the last 1,000, and reports the gap."""
 
     def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
                  echo: bool = True, events: bool = False, process: bool = False) -> None:
         super().__init__(name, services=services, messages=messages, echo=echo, events=events,
                          process=process)
         self._loop = asyncio.get_running_loop()
-        self._process = process
         self._cookies = itertools.count(1)
         self._calls: dict[int, _Call] = {}
         self._handlers: dict[int, Handler] = {}
@@ -80,15 +91,16 @@ class Ring(Member):
         self._fd = self.fileno()
         self._reading = False
         self._iterating = False     # "async for" has started
-        self._warned = False        # the warning about dropped messages was logged
+        self._has_sent = False
+        self._has_dropped = False   # "async for" has yet to report that
         self._timer: Optional[asyncio.TimerHandle] = None
         self._update_reader()
 
     def close(self) -> None:
         """Leave the ring. "async for" ends, and pending calls fail."""
-        if self._r != ffi.NULL and hasattr(self, "_fd"):
+        if not self._handle.closed:
             self._loop.remove_reader(self._fd)
-            self._loop.remove_writer(self._fd)
+            self._on_writable()
             if self._timer:
                 self._timer.cancel()
             self._end(OSError(errno.ENOTCONN, "the ring handle was closed"), None)
@@ -99,7 +111,7 @@ class Ring(Member):
     async def send(self, data: Data, timeout: Optional[float] = None) -> None:
         """Broadcast to all members, waiting for buffer space if necessary"""
         await asyncio.wait_for(self._retry_when_full(
-            lambda: lib.dmring_send(self._r, ffi.from_buffer(data), len(data))), timeout)
+            lambda: lib.dmring_send(self._r, *sized_buffer(data))), timeout)
 
     async def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None) -> None:
         """Send to the subscribers of the topic, waiting for buffer space if necessary"""
@@ -115,8 +127,9 @@ class Ring(Member):
         An idempotent request may be passed to another server if its server dies."""
         cookie, call = next(self._cookies), _Call()
         flags = lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0
-        check(lib.dmring_call_queue(self._r, service.encode(), ffi.from_buffer(data), len(data),
-                                    cookie, flags, milliseconds(timeout)))
+        check(lib.dmring_call_queue(self._r, service.encode(), *sized_buffer(data), cookie, flags,
+                                    milliseconds(timeout)))
+        self._has_sent = True
         self._calls[cookie] = call
         self._update_reader()
         try:
@@ -126,12 +139,27 @@ class Ring(Member):
         return b"".join(call.parts)
 
     def serve(self, service: str, handler: Handler) -> None:
-        """Serve the service with handler, concurrently. If the handler raises OSError, the
-        client gets its errno."""
+        """Serve the service with handler, concurrently. It returns the reply; None is an empty one.
+
+        Any failure rejects the request. The client gets the exception's text, and the errno of an
+        OSError or else EIO. A reply over 60 KiB gives it EMSGSIZE."""
         self._handlers[self.offer(service)] = handler
+        self._update_reader()
+
+    async def reply(self, request: Message, data: Data) -> None:
+        """Reply to a request that "async for" has returned, once"""
+        await self._answer(lambda: lib.dmring_reply(self._r, request.ref, *sized_buffer(data)))
+
+    async def refuse(self, request: Message, error: int, why: str = "") -> None:
+        """Reject such a request. The client gets the errno, and up to 127 bytes of why."""
+        await self._answer(
+            lambda: lib.dmring_refuse_why(self._r, request.ref, error, refusal_text(why)))
 
     async def __aiter__(self) -> AsyncIterator[Message]:
         self._iterating = True
+        if self._has_dropped:
+            self._has_dropped = False
+            raise OSError(errno.EOVERFLOW, "messages were dropped before the first was read")
         while True:
             while not self._inbox:
                 self._arrived.clear()
@@ -144,8 +172,27 @@ class Ring(Member):
                 raise message
             yield message
 
+    def _attached(self) -> Handle:
+        if self._handle.inherited:
+            raise OSError(errno.ENOTCONN, "an aio.Ring belongs to the event loop of the parent "
+                          "process; create it after fork()")
+        return self._handle
+
+    async def _answer(self, attempt: Callable[[], Any]) -> None:
+        """The client may still be waiting when the quorum returns."""
+        while True:
+            try:
+                return await self._retry_when_full(attempt)
+            except OSError as error:
+                if error.errno != errno.ENOLINK:
+                    raise
+            await asyncio.sleep(QUORUM_PAUSE)
+
     async def _retry_when_full(self, attempt: Callable[[], Any]) -> None:
         """Repeat attempt until it no longer fails with EAGAIN"""
+        if not self._has_sent:
+            self._has_sent = True
+            self._update_reader()
         while (result := attempt()) == -errno.EAGAIN:
             if self._process:
                 await asyncio.sleep(0.001)      # process scope does not signal POLLOUT
@@ -161,9 +208,16 @@ class Ring(Member):
         if self._writable and not self._writable.done():
             self._writable.set_result(None)
 
+    def _ignores_messages(self) -> bool:
+        """Nothing suggests that "async for" will follow, and backpressure would stop its work."""
+        return ((self._has_sent or bool(self._handlers)) and not self._iterating
+                and not self._subscriptions and len(self._services) == len(self._handlers))
+
     def _update_reader(self) -> None:
         """Pause reading while the inbox is full, unless a call is waiting for its reply"""
-        wanted = len(self._inbox) < INBOX_MAX or bool(self._calls) or not self._iterating
+        if self._handle.closed:
+            return
+        wanted = len(self._inbox) < INBOX_MAX or bool(self._calls) or self._ignores_messages()
         if wanted and not self._reading:
             self._loop.add_reader(self._fd, self._read)
         elif self._reading and not wanted:
@@ -207,11 +261,11 @@ class Ring(Member):
         self._update_reader()
 
     def _put(self, item: Union[Message, OSError, None]) -> None:
-        if len(self._inbox) >= INBOX_MAX and not self._iterating:
-            if not self._warned:
+        if len(self._inbox) >= INBOX_MAX and self._ignores_messages():
+            if not self._has_dropped:
                 LOG.warning("dropping the oldest messages because nothing reads this ring; "
                             "read with \"async for\", or pass messages=False")
-            self._warned = True
+            self._has_dropped = True
             self._inbox.popleft()
         self._inbox.append(item)
         self._arrived.set()
@@ -233,16 +287,14 @@ class Ring(Member):
             call.end.set_result(None)
 
     async def _serve(self, request: Message) -> None:
-        error, data = 0, b""
         try:
             data = await self._handlers[request.service](request.data)
-        except OSError as failed:
-            error = failed.errno or errno.EIO
-        except Exception:       # pylint: disable=broad-except
-            LOG.exception("a request handler failed; replying with EIO")
-            error = errno.EIO
-        if not request.ref:
-            return
-        await self._retry_when_full(
-            lambda: lib.dmring_refuse(self._r, request.ref, error) if error else
-            lib.dmring_reply(self._r, request.ref, ffi.from_buffer(data), len(data)))
+            if request.ref:
+                await self.reply(request, b"" if data is None else data)
+        except (Exception, asyncio.CancelledError) as error:
+            if self._handle.closed:
+                return      # the ring tells the client
+            if not isinstance(error, OSError) or error.errno == errno.EMSGSIZE:
+                LOG.exception("a request handler failed")
+            if request.ref:
+                await self.refuse(request, *_refusal_for(error))

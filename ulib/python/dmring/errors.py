@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import errno
 
-from dmring.ring import failure
+from dmring.base import failure
 
 
 class TableError(OSError):

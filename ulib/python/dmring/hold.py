@@ -17,7 +17,7 @@ from dmring._lib import ffi, lib
 from dmring.errors import (ConditionFailed, LockLost, OutcomeUnknown, TimedOut, Unavailable,
                            check)
 from dmring.resource import Resource
-from dmring.ring import milliseconds
+from dmring.base import milliseconds
 from dmring.transaction import Transaction
 
 LOG = logging.getLogger("dmring")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The lifetimes of the library's tables, transactions and watches."""
+"""The lifetimes of the library's rings, tables, transactions and watches."""
 from __future__ import annotations
 
 import errno
@@ -8,9 +8,9 @@ import threading
 import weakref
 from typing import Any, Callable, Optional
 
-from dmring._lib import ffi
+from dmring._lib import ffi, lib
 
-_tables: weakref.WeakSet[Resource] = weakref.WeakSet()
+_roots: weakref.WeakSet[Resource] = weakref.WeakSet()
 
 
 class Resource:
@@ -26,23 +26,24 @@ class Resource:
         """close() calls wake, which ends the waits for the object"""
         self._wake = wake
         self._forked = False
+        self.is_renewable = False           # it was open at fork(), and the child has not closed it
         self._what = what
         self._parent = parent
-        self._lock = threading.RLock()      # protects _dependants
+        self.lock = threading.RLock()       # protects _dependants, and the renewal
         self._dependants: weakref.WeakSet[Any] = weakref.WeakSet()
         held = [parent.get()] if parent else []
         try:
             raw = create()
-            self._pointer: Any = ffi.cast(ffi.typeof(raw), raw)
+            self.pointer: Any = ffi.cast(ffi.typeof(raw), raw)
             # Unlike __del__, this keeps the order in garbage cycles, and never runs at exit.
-            self._free = weakref.finalize(self._pointer, lambda *_: free(raw), *held)
+            self._free = weakref.finalize(self.pointer, lambda *_: free(raw), *held)
             self._free.atexit = False
         finally:
             held.clear()
         if parent:
             parent.add(self)
         else:
-            _tables.add(self)
+            _roots.add(self)
 
     @property
     def inherited(self) -> bool:
@@ -52,21 +53,21 @@ class Resource:
     @property
     def closed(self) -> bool:
         """Does get() fail?"""
-        return self._pointer is None or not self._free.alive or self.inherited
+        return self.pointer is None or not self._free.alive or self.inherited
 
     def get(self) -> Any:
         """Return the pointer"""
-        pointer = self._pointer
+        pointer = self.pointer
         if pointer is not None and not self.closed:
             return pointer
         del pointer
         raise OSError(errno.ENOTCONN,
-                      "the table belongs to the parent process; open it again after fork()"
+                      f"the {self._what} belongs to the parent process; create it after fork()"
                       if self.inherited else f"the {self._what} is closed")
 
     def add(self, dependant: Any) -> None:
         """Call dependant.close() before this object is closed"""
-        with self._lock:
+        with self.lock:
             self._dependants.add(dependant)
 
     def disown(self) -> Any:
@@ -78,25 +79,32 @@ class Resource:
 
     def close(self) -> None:
         """Free the object as soon as no call uses it"""
+        self.is_renewable = False
         if self.inherited:
             return
-        with self._lock:
+        with self.lock:
             dependants = list(self._dependants)
         for dependant in dependants:
             dependant.close()
-        held, self._pointer = self._pointer, None
+        held, self.pointer = self.pointer, None
         if self._wake and held is not None and self._free.alive:
             self._wake(held)
 
     def leave_to_parent(self) -> None:
         """In a child process. Its descriptors would keep the locks of a dead parent alive."""
+        self.is_renewable |= not self.closed
         self._forked = True
+        self.lock = threading.RLock()       # a thread of the parent may have held it
         self._free()
+        self.pointer = None
 
 
 def _after_fork() -> None:
-    for table in list(_tables):
-        table.leave_to_parent()
+    lib.urcu_bp_after_fork_child()
+    for root in list(_roots):
+        root.leave_to_parent()
 
 
-os.register_at_fork(after_in_child=_after_fork)
+# Without liburcu's hooks, a child could wait forever for a reader that was not forked.
+os.register_at_fork(before=lib.urcu_bp_before_fork, after_in_parent=lib.urcu_bp_after_fork_parent,
+                    after_in_child=_after_fork)

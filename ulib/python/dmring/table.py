@@ -15,7 +15,7 @@ from dmring.errors import ConditionFailed, TimedOut, check
 from dmring.hold import Claim
 from dmring.lock import Lock
 from dmring.resource import Resource
-from dmring.ring import milliseconds
+from dmring.base import milliseconds
 from dmring.transaction import Entry, Reader, Text, Transaction, encode, found, sized, ttl_ms
 from dmring.watch import Watch
 from dmring.workers import Workers
@@ -92,6 +92,12 @@ class TableBase(Reader):
     def _table(self) -> Resource:
         if not self._opened:
             raise OSError(errno.ENOTCONN, "the table is not open; use \"async with\" or \"await\"")
+        opened = self._opened
+        if opened.is_renewable:
+            with opened.lock:
+                if self._opened is opened:
+                    self._turns, self._turns_lock = weakref.WeakValueDictionary(), threading.RLock()
+                    self._opened = self._workers.run(self._open)
         return self._opened
 
     def _open(self) -> Resource:
@@ -155,7 +161,8 @@ class TableBase(Reader):
 
 
 class Table(TableBase):
-    """A replicated key-value store. Threads may share a Table; a child process opens its own.
+    """A replicated key-value store. Threads may share a Table. After fork(), the child opens it
+    again when it first uses it. It inherits no lock, lease, watch or transaction.
 
     Keys and values are bytes; a str is encoded as UTF-8. Writes return the table's new version.
     They raise ConditionFailed, Unavailable or OutcomeUnknown. The outcome of a write that a signal

@@ -10,7 +10,7 @@ from typing import Any, Iterator, NamedTuple, Optional, Union
 from dmring._lib import ffi, lib
 from dmring.errors import NoSuchKey, check
 from dmring.resource import Resource
-from dmring.ring import Data, milliseconds
+from dmring.base import Data, milliseconds
 
 Text = Union[str, Data]
 RECORD = struct.Struct("=QQIIII")       # struct record in queue.h

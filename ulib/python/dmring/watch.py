@@ -12,7 +12,7 @@ from typing import Any, Iterator, NamedTuple, Optional, TypeVar
 from dmring._lib import ffi, lib
 from dmring.errors import HistoryLost, check
 from dmring.resource import Resource
-from dmring.ring import milliseconds
+from dmring.base import milliseconds
 from dmring.transaction import Text, encode, new_batch, records
 
 Self = TypeVar("Self", bound="WatchBase")

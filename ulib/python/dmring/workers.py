@@ -9,12 +9,14 @@ import os
 import queue
 import signal
 import threading
+import weakref
 from concurrent.futures import Future
 from typing import Any, Callable, TypeVar
 
 T = TypeVar("T")
 WORKERS_MAX = 64    # for each table; further calls wait for their turn
 IDLE_SECONDS = 5
+_pools: weakref.WeakSet[Workers] = weakref.WeakSet()
 
 
 def start_thread(work: Callable[[], None]) -> None:
@@ -40,7 +42,10 @@ class Workers:
     """A pool that grows on demand, and shrinks to nothing when it is idle"""
 
     def __init__(self) -> None:
-        self._pid = os.getpid()
+        self._reset()
+        _pools.add(self)
+
+    def _reset(self) -> None:
         self._jobs: queue.SimpleQueue[tuple[Future[Any], Callable[[], Any]]] = queue.SimpleQueue()
         self._lock = threading.RLock()      # protects the two counts
         self._threads = 0
@@ -49,9 +54,6 @@ class Workers:
     def submit(self, job: Callable[[], T]) -> Future[T]:
         """Run the job in a thread of the pool"""
         future: Future[T] = Future()
-        if self._pid != os.getpid():
-            settle(future, job)     # the threads are gone, and the job fails at once
-            return future
         with self._lock:
             self._unfinished += 1
             self._jobs.put((future, job))
@@ -81,3 +83,12 @@ class Workers:
                     if self._jobs.empty():
                         self._threads -= 1
                         return
+
+
+def _after_fork() -> None:
+    """The threads are gone, and their jobs belong to the parent."""
+    for pool in list(_pools):
+        pool._reset()
+
+
+os.register_at_fork(after_in_child=_after_fork)

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Messages, and conversions between Python's values and the library's."""
+from __future__ import annotations
+
+import enum
+import errno
+import os
+from typing import Any, NamedTuple, Optional, Union
+
+from dmring._lib import ffi, lib
+
+Data = Union[str, bytes, bytearray, memoryview]
+Topic = Data
+NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
+
+
+class Kind(enum.IntEnum):
+    """The type of a message"""
+    DATA = lib.DMRING_REC_DATA
+    EVENT = lib.DMRING_REC_EVENT
+    REQUEST = lib.DMRING_REC_REQUEST
+    REPLY = lib.DMRING_REC_REPLY
+
+
+class Event(NamedTuple):
+    """A struct dmring_ev; text is the event's name"""
+    text: str
+    what: int
+    reason: int
+    node: int
+    arg: int
+    arg2: int
+
+
+class Message(NamedTuple):
+    """A copy of a struct dmring_msg; in a request, ref is the capability for the reply"""
+    kind: Kind
+    data: bytes
+    ref: int = 0
+    service: int = 0
+    flags: int = 0
+    error: int = 0
+    own: bool = False
+
+    @property
+    def topic(self) -> Optional[bytes]:
+        """None unless the message was sent with publish()"""
+        return None
+
+    def event(self) -> Event:
+        """Decode a message of kind EVENT"""
+        e = ffi.cast("struct dmring_ev *", ffi.from_buffer(self.data))
+        text = ffi.string(lib.dmring_event_str(e.what)).decode()
+        return Event(text, e.what, e.reason, e.node, e.arg, e.arg2)
+
+
+class TopicMessage(Message):
+    """Keeps the topic outside the tuple, because programs unpack seven fields"""
+    _topic: bytes
+
+    @property
+    def topic(self) -> bytes:
+        return self._topic
+
+    def __repr__(self) -> str:
+        return f"Message(topic={self._topic!r}, {super().__repr__().partition('(')[2]}"
+
+
+def failure(err: int, text: str = "") -> OSError:
+    """Convert a negative result of the library to an exception"""
+    if not text and -err not in NO_MESSAGE:
+        text = ffi.string(lib.dmring_why()).decode(errors="replace")
+    return OSError(-err, text or os.strerror(-err))
+
+
+def check(result: int) -> int:
+    """Return the result, or raise OSError if it is negative"""
+    if result < 0:
+        raise failure(result)
+    return result
+
+
+def milliseconds(seconds: Optional[float]) -> int:
+    """Convert a timeout to the library's milliseconds, rounding up"""
+    return -1 if seconds is None else max(0, -int(-seconds * 1000 // 1))
+
+
+def sized_buffer(data: Data) -> tuple[Any, int]:
+    """Convert a topic or a payload to the library's two arguments; a str becomes UTF-8"""
+    buffer = ffi.from_buffer(data.encode() if isinstance(data, str) else data)
+    return buffer, len(buffer)
+
+
+def refusal_text(why: str) -> bytes:
+    """Fit an error message to dmring_refuse_why(), which takes one short line"""
+    line = "".join(c if c.isprintable() else " " for c in why).encode()
+    return line[:lib.DMRING_WHY_SIZE - 1].decode(errors="ignore").encode()
