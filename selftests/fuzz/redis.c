@@ -10,7 +10,7 @@
  * operations: a letter of ops[] and its arguments. A text ends with "|".
  *
  * Covers: services/ringapp/redis/[a-r]*.c services/ringapp/redis/session.c
- * Covers: services/ringapp/redis/subscribe.c
+ * Covers: services/ringapp/redis/subscribe.c services/ringapp/redis/transaction.c
  * Links: services/ringapp/util/topic-map.c services/ringapp/util/random.c
  * Links: services/ringapp/status/counters.c services/ringapp/protocol/service-name.c
  * Links: services/ringapp/auth/rights.c common/util/[a-z]*.c common/text/[a-z]*.c
@@ -41,7 +41,8 @@ struct peer {
 static struct {
 	bool authorized;	/* the gateway has no token, or the input may contain it */
 	bool full;
-	bool asked;		/* the other gateway owes a reply */
+	__u64 asked;		/* the cookie for which the other gateway owes a reply, or 0 */
+	bool is_wide;		/* the last query that the gateway got */
 	struct peer peers[CLIENTS];
 	struct member *reader, *sender, *census;
 	GTree *topics;		/* the reader's subscriptions */
@@ -68,7 +69,8 @@ static void lose(struct member *m)
 	m->writable.active = false;
 	if (m == mock.reader)
 		g_tree_remove_all(mock.topics);
-	mock.asked &= m != mock.census;
+	if (m == mock.census)
+		mock.asked = 0;
 	m->ops->lost(m, "evicted");
 }
 
@@ -109,7 +111,8 @@ int dmring_status_each(struct dmring *r, int (*fn)(const struct dmring_member_st
 		       void *arg)
 {
 	fn(&(struct dmring_member_status){ .text = "Redis gateway shop" }, arg);
-	return fn(&(struct dmring_member_status){ .text = "Redis gateway @0123456789abcdef" }, arg);
+	return fn(&(struct dmring_member_status){ .text = "Redis gateway @0123456789abcdef",
+						  .state = mock.full }, arg);
 }
 
 /* A gateway understands each query that it sends. */
@@ -120,7 +123,7 @@ int dmring_call_start(struct dmring *r, const char *service, const void *data, s
 
 	FUZZ_ASSERT(mock.authorized && r && !mock.asked && service[0] == '@');
 	FUZZ_ASSERT(!census_query_answer(reply, CALL_MAX, data, len));
-	mock.asked = true;
+	mock.asked = cookie;
 	return 0;
 }
 
@@ -128,7 +131,7 @@ void member_reply(struct member *m, __u64 cap, const void *data, size_t len)
 {
 	struct census_result t = { };
 
-	FUZZ_ASSERT(len <= CALL_MAX && census_result_add(&t, data, len));
+	FUZZ_ASSERT(len <= CALL_MAX && census_result_add(&t, data, len, mock.is_wide));
 	census_result_clear(&t);
 }
 
@@ -244,7 +247,7 @@ static void op_view(struct fuzz_input *in)
 	struct dmring_ev ev = { .what = DMRING_EV_VIEW, .arg2 = fuzz_byte(in) % 4 };
 
 	give(mock.reader, (struct dmring_msg){ .type = DMRING_REC_EVENT, .data = &ev });
-	FUZZ_ASSERT(!(ev.arg2 & DMRING_VIEW_JOINED) || !g_tree_nnodes(mock.topics));
+	FUZZ_ASSERT(!(ev.arg2 & DMRING_VIEW_JOINED) || !channels_in_use(CHANNEL_EXACT));
 }
 
 static void op_lose(struct fuzz_input *in)
@@ -262,31 +265,33 @@ static void op_full(struct fuzz_input *in)
 	mock.sender->ops->writable(mock.sender);
 }
 
-static void give_call(__u16 type, int error, struct fuzz_input *in)
+static void give_call(__u16 type, __u64 ref, int error, struct fuzz_input *in)
 {
 	g_autoptr(GString) s = fuzz_string(in);
 	void *data = fuzz_copy(s->str, s->len);
 
+	mock.is_wide = g_ascii_isupper(s->str[0]);
 	give(mock.census, (struct dmring_msg){
-		.type = type, .error = error, .data = data, .len = s->len,
+		.type = type, .ref = ref, .error = error, .data = data, .len = s->len,
 	});
 	free(data);
 }
 
 static void op_query(struct fuzz_input *in)
 {
-	give_call(DMRING_REC_REQUEST, 0, in);
+	give_call(DMRING_REC_REQUEST, 0, 0, in);
 }
 
 /* Arguments: an index of errors[], and a text */
 static void op_reply(struct fuzz_input *in)
 {
 	static const int errors[] = { 0, ESRCH, ETIMEDOUT, EAGAIN };
+	__u64 cookie = mock.asked;
 
-	if (!mock.asked)
+	if (!cookie)
 		return;
-	mock.asked = false;
-	give_call(DMRING_REC_REPLY, -errors[fuzz_byte(in) % G_N_ELEMENTS(errors)], in);
+	mock.asked = 0;
+	give_call(DMRING_REC_REPLY, cookie, -errors[fuzz_byte(in) % G_N_ELEMENTS(errors)], in);
 }
 
 /* Arguments: a pattern and a name. The ring must deliver every name that matches. */
@@ -302,6 +307,32 @@ static void op_glob(struct fuzz_input *in)
 	else
 		FUZZ_ASSERT(prefix < len || len != name_len || memcmp(pattern, name->str, len));
 	free(pattern);
+}
+
+/* Arguments: a kind, a length in units of 40 bytes, and a text. The ring must not change a name. */
+static void op_name(struct fuzz_input *in)
+{
+	enum channel_kind kind = fuzz_byte(in) % 2 ? CHANNEL_SHARD : CHANNEL_EXACT;
+	g_autoptr(GString) name = g_string_new(NULL);
+	size_t padding = 40 * fuzz_byte(in);
+	g_autoptr(GString) text = fuzz_string(in);
+	struct topic_key key, topic, back;
+	struct resp_string payload;
+	char buf[DMRING_TOPIC_MAX];
+
+	g_string_printf(name, "%*s", (int)padding, "");
+	g_string_append_len(name, text->str, text->len);
+	key = (struct topic_key){ name->str, name->len, kind };
+	if (!name_is_valid(&key))
+		return;
+	payload = (struct resp_string){ text->str, text->len };
+	name_from_topic(key.name, MIN(key.len, DMRING_TOPIC_MAX), &payload);
+	topic = name_to_topic(&key, buf);
+	payload.data = key.name + name_head_len(&key);
+	payload.len = key.len - name_head_len(&key);
+	back = name_from_topic(topic.name, topic.len, &payload);
+	FUZZ_ASSERT(back.kind == kind && back.len == key.len && !payload.len);
+	FUZZ_ASSERT(!memcmp(back.name, key.name, key.len));
 }
 
 /* Describes all commands and errors of @s, which arrives in pieces of @piece bytes. */
@@ -347,6 +378,7 @@ static void (*const ops[FUZZ_OPS])(struct fuzz_input *in) = {
 	[FUZZ_OP('g')] = op_glob,
 	[FUZZ_OP('l')] = op_lose,
 	[FUZZ_OP('m')] = op_message,
+	[FUZZ_OP('n')] = op_name,
 	[FUZZ_OP('q')] = op_query,
 	[FUZZ_OP('r')] = op_reply,
 	[FUZZ_OP('s')] = op_split,
@@ -354,6 +386,11 @@ static void (*const ops[FUZZ_OPS])(struct fuzz_input *in) = {
 	[FUZZ_OP('v')] = op_view,
 	[FUZZ_OP('x')] = op_close,
 };
+
+static bool has_remains(void)
+{
+	return connections_all.length || mock.asked || g_tree_nnodes(mock.topics);
+}
 
 /* When the clients have gone and nothing blocks, no connection or subscription remains. */
 static void finish(void)
@@ -364,21 +401,24 @@ static void finish(void)
 		close_peer(&mock.peers[i]);
 	if (mock.full)
 		op_full(NULL);
-	for (int left = 10000; left-- && (connections_all.length || mock.asked);) {
+	for (int left = 10000; left-- && has_remains();) {
 		gone = (struct fuzz_input){ (const uint8_t *)"1", 1 };
 		op_reply(&gone);
 		ev_run(EV_DEFAULT, EVRUN_NOWAIT);
 	}
-	FUZZ_ASSERT(!connections_all.length && !g_tree_nnodes(mock.topics));
+	FUZZ_ASSERT(!has_remains());
 }
 
 /* The gateway calls this only on dmring-host. */
 int dmring_position_get(struct dmring *r, __u32 view, struct dmring_position *p) { abort(); }
 
+static void on_outage(void) { }
+
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
 	mock.topics = topic_tree_new(g_free);
 	census_init();
+	channels_init(on_outage);
 	return 0;
 }
 

@@ -180,6 +180,7 @@ t_separate() {
 
 check_gateway() {
 	start events curl -sN -H 'Accept: text/event-stream' $url/r
+	eventually 60 output_is PONG as_user redis-cli ping
 	start subscriber stdbuf -oL redis-cli subscribe news
 	expect_output subscriber '^1$'
 	expect_output events .

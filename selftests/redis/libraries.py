@@ -103,7 +103,8 @@ def test_cut_off_host_disconnects_its_subscribers(w):
             near.prints(f"drop {key}")
 
         users = [start_user(stack, server) for server in (w.two, w.three)]
-        for user in users:
+        hasty = Program(stack, NODE, script(HERE / "peer.mjs"), "ioredis-unchecked", w.three.url)
+        for user in *users, hasty:
             user.prints("ready")
         near.prints("drop everything")
         far.prints("drop everything")
@@ -116,7 +117,7 @@ def test_cut_off_host_disconnects_its_subscribers(w):
             equal(publisher.read(), CLOSED)
             users[1].say("without quorum")
             users[1].prints("without quorum")
-            w.three.connect().fails("LOADING this host has no quorum")
+            assert not w.three.is_up()
         finally:
             w.guests[2].run("nft delete table ip cut")
         wait_for_hosts(w.guests)
@@ -125,6 +126,7 @@ def test_cut_off_host_disconnects_its_subscribers(w):
         far.prints("drop after")
         until(lambda: w.one.connect().call("PUBSUB", "NUMSUB", SOCKET_IO)[1] == 2)
         until(lambda: users[1].say("back") or "back" in users[0].lines)
+        until(lambda: hasty.say("heard") or "heard" in hasty.lines)
         equal(users[1].lines.count("ready"), 1)
         equal(near.lines, ["drop everything", "drop before", "drop missed", "drop after"])
         equal([line for line, _ in itertools.groupby(far.lines)],

@@ -2,6 +2,7 @@
 """Sizes, slow clients, and a ring that is full, absent or skips the gateway"""
 
 import json
+import re
 import socket
 
 import rig
@@ -24,10 +25,10 @@ def publish_all(client, channel, messages):
 
 def test_names_and_sizes(w):
     client, subscriber = w.one.connect(), w.two.subscriber("size")
-    for name, text in (("", "empty"), ("x" * 256, "too long")):
-        client.fails(text, "PUBLISH", name, "m")
+    for name in "", "x" * 8193:
+        client.fails("1 to 8192 bytes", "PUBLISH", name, "m")
         for verb in ("SUBSCRIBE", "PSUBSCRIBE"):
-            client.fails("1 to 255 bytes", verb, "valid", name)
+            client.fails("1 to 8192 bytes", verb, "valid", name)
     equal(client.call("PUBSUB", "NUMSUB", "valid"), [b"valid", 0])
     most = json.loads(w.guests[0].run("ringctl -j ring show fleet"))[0]["max_msg"] - 16
     client.fails("too large", "PUBLISH", "size", b"x" * (most + 1))
@@ -49,7 +50,13 @@ def test_100000_subscriptions(w):
     server = w.guests[1].redis("fleet open timeout 1000 idle 1000")
     client, asker = server.connect(), w.one.connect()
     client.sock.settimeout(900)
+    other = server.connect()
+
+    def channels():
+        return int(re.search(rb"pubsub_channels:(\d+)", other.call("INFO"))[1])
+
     client.write(encode("SUBSCRIBE", *names))
+    assert until(channels, pause=0) < len(names), "the command has stalled the other clients"
     assert [client.read()[1:] for _ in names] == [[name, n + 1] for n, name in enumerate(names)]
     print(f"# the gateway uses {server.process.memory() // 1024} MiB")
     assert server.process.memory() < 100 << 10
@@ -59,7 +66,10 @@ def test_100000_subscriptions(w):
     assert asker.call("PUBSUB", "NUMSUB", *names[:10000])[1::2] == [1] * 10000
     client.close()
     until(lambda: asker.call("PUBSUB", "NUMSUB", names[-1])[1] == 0)
-    equal(w.guests[1].run("ringctl -j topic show fleet").strip(), "[]")
+    again = server.subscriber(names[-1])        # its topic may not have been freed yet
+    until(lambda: len(json.loads(w.guests[1].run("ringctl -j topic show fleet"))) == 1, pause=1)
+    asker.call("PUBLISH", names[-1], "m")
+    equal((again.read()[2], channels()), (b"m", 1))
     server.process.stop()
 
 
@@ -165,6 +175,9 @@ def test_full_ring_blocks_publishers(w):
     publishers = [rig.later(publish_all, server.connect(), "c", batch) for batch in batches]
     client = hasty.connect()
     until(lambda: "the ring is full" in str(client.call("PUBLISH", "d", "x" * 8000)))
+    client.write(b"multi\npublish d %s\necho later\nexec\n" % (b"x" * 8000))
+    late, later = [client.read() for _ in range(4)][-1]
+    equal(("the ring is full" in late, later), (True, b"later"))
     equal((client.call("PING"), server.connect().call("PING")), ("PONG", "PONG"))
     stuck.signal("CONT")
     for publisher in publishers:
@@ -195,8 +208,9 @@ def test_subscriber_never_misses_silently(w):
 def test_ring_comes_and_goes(w):
     server = w.guests[0].redis("later open")
     for _ in range(2):
-        server.connect().fails("LOADING")
+        until(lambda: not server.is_up())
         w.guests[0].run("ringctl ring add later")
+        until(server.is_up)
         subscriber, client = server.subscriber("c"), server.connect()
         equal(client.call("PUBSUB", "NUMSUB", "c"), [b"c", 1])
         equal((client.call("PUBLISH", "c", "m"), subscriber.read()[2]), (1, b"m"))

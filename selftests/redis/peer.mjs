@@ -17,9 +17,9 @@ async function nodeRedis(RESP) {
 	return text => publisher.publish("load", text);
 }
 
-async function ioredis() {
+async function ioredis(options = {}) {
 	const { Redis } = await import("ioredis");
-	const [publisher, subscriber] = [1, 2].map(() => new Redis(url).on("error", report));
+	const [publisher, subscriber] = [1, 2].map(() => new Redis(url, options).on("error", report));
 
 	subscriber.on("message", (channel, text) => console.log(text));
 	await subscriber.subscribe("load");
@@ -40,6 +40,7 @@ async function socketIo() {
 
 const publish = await {
 	"node-redis2": () => nodeRedis(2), "node-redis3": () => nodeRedis(3), ioredis, "socket.io": socketIo,
+	"ioredis-unchecked": () => ioredis({ enableReadyCheck: false }),
 }[library]();
 
 for await (const line of createInterface({ input: process.stdin }))

@@ -17,4 +17,4 @@ def listen():
 client = redis.Redis.from_url(sys.argv[1], decode_responses=True)
 threading.Thread(target=listen, daemon=True).start()
 for line in sys.stdin:
-    client.publish("load", line.strip())
+    client.pipeline().publish("load", line.strip()).execute()

@@ -34,7 +34,81 @@ def test_channels_and_patterns(w):
           [[b"punsubscribe", b"*[0-9]", 2], [b"punsubscribe", b"a*", 1], [b"punsubscribe", None, 1],
            [b"unsubscribe", binary, 0], [b"sunsubscribe", b"s", 0]])
     equal(client.call("PING"), "PONG")
-    equal(w.guests[1].run("ringctl -j topic show fleet").strip(), "[]")
+    until(lambda: w.guests[1].run("ringctl -j topic show fleet").strip() == "[]")
+
+
+def test_long_channels_and_shard_channels(w):
+    head, publisher = b"room:" + b"x" * 300, w.one.connect()
+    lookalike = b"a\0RESP\2\0\1" + bytes(8)   # the topic of the shard channel "a"
+    names = [head[:239], head[:255], head[:256], head + b"1", head.ljust(8192, b"\0"), lookalike]
+    exact, shard = w.two.subscriber(*names), w.two.subscriber("a", *names, verb="ssubscribe")
+    patterns = w.three.subscriber(head + b"[12]", "a*", verb="psubscribe")
+    for name in names + [head + b"2"]:
+        publisher.call("PUBLISH", name, name[-3:])
+        publisher.call("SPUBLISH", name, "")
+    publisher.call("SPUBLISH", "a", "shard")
+    publisher.call("PUBLISH", "a", "plain")
+    equal([exact.read() for _ in names], [[b"message", name, name[-3:]] for name in names])
+    equal([shard.read()[1:] for _ in range(7)], [[n, b""] for n in names] + [[b"a", b"shard"]])
+    equal([patterns.read()[2:] for _ in range(4)],
+          [[n, n[-3:]] for n in (head + b"1", lookalike, head + b"2")] + [[b"a", b"plain"]])
+    equal(exact.call("PING"), [b"pong", b""])
+    equal(w.two.connect().call("PUBLISH", names[3], ""), 1)
+    equal(publisher.call("PUBSUB", "NUMSUB", *names[3:], head)[1::2], [1, 1, 1, 0])
+    equal(publisher.call("PUBSUB", "CHANNELS", head + b"*"), [names[4], names[3]])
+    for text in (b"clients:2", b"channels:6\r\npubsub_patterns:0\r\npubsubshard_channels:7"):
+        assert b"\npubsub_%s\r" % text in w.two.connect().call("INFO")
+    for client in exact, shard, patterns:
+        client.close()
+
+
+def test_transactions(w):
+    client, subscriber = w.one.connect(), w.one.subscriber("t")
+
+    def transaction(*commands, end="EXEC"):
+        client.write(b"".join(encode(*words) for words in (["MULTI"], *commands, [end])))
+        return [client.read() for _ in range(len(commands) + 2)][1:]
+
+    equal(transaction(["PUBLISH", "t", "discarded"], end="DISCARD"), ["QUEUED", "OK"])
+    for wrong in (["GET", "k"], ["PUBLISH", "t"], ["PUBLISH", "t", "x" * (2 << 20)]):
+        assert transaction(["PUBLISH", "t", "aborted"], wrong)[-1].startswith("EXECABORT")
+    equal(transaction(), [[]])
+    equal(transaction(["PUBLISH", "t", 1], ["MULTI"], ["PUBSUB", "NUMSUB", "t"], ["SELECT", "x"],
+                      ["PUBLISH", "t", 2])[-1],
+          [1, [b"t", 1], "ERR the database must be a number", 1])
+    equal([subscriber.read()[2] for _ in range(2)], [b"1", b"2"])
+    client.fails("without MULTI", "EXEC")
+    client.fails("without MULTI", "DISCARD")
+    equal(transaction(["PUBLISH", "t", "reset"], end="RESET"), ["QUEUED", "RESET"])
+
+    # A client's own messages do not get into the reply.
+    client.call("HELLO", "3")
+    client.call("SUBSCRIBE", "own")
+    replies = transaction(*[["PUBLISH", "own", "x" * 20000]] * 5)[5:]
+    replies += [client.read() for _ in range(5)]
+    equal([reply for reply in replies if not isinstance(reply, Push)], [[1] * 5])
+    equal(subscriber.call("PING"), [b"pong", b""])
+    client.close()
+    subscriber.close()
+
+
+def test_laravels_script(w):
+    script = "for i = 2, #ARGV do\r\n  redis.call('publish', ARGV[i], ARGV[1])\r\nend"
+    client, subscriber = w.one.connect(), w.two.subscriber("orders", "private-7")
+    client.fails("Lua", "EVAL", script + " return 1", 0, "no", "orders")
+    client.fails("Lua", "EVAL", script, 1, "key", "no", "orders")
+    equal(client.call("EVAL", script, 0, "event", "orders", "other", "private-7"), None)
+    equal([subscriber.read()[1:] for _ in range(2)],
+          [[b"orders", b"event"], [b"private-7", b"event"]])
+    subscriber.close()
+
+
+def test_client_reply(w):
+    client = w.one.connect()
+    client.write(b"client reply skip\necho 1\necho 2\nclient reply off\necho 3\nget k\n"
+                 b"multi\necho 4\nexec\nsubscribe c\nunsubscribe\nclient reply on\necho 5\n")
+    equal([client.read() for _ in range(5)],
+          [b"2", [b"subscribe", b"c", 1], [b"unsubscribe", b"c", 0], "OK", b"5"])
 
 
 def test_resp3(w):
@@ -62,7 +136,7 @@ def test_other_commands(w):
                     ["client", "setname", "n"]):
         equal(client.call(*command), "OK")
     assert b"\r\nloading:0\r\n" in client.call("INFO")
-    for command in (["GET", "k"], ["MULTI"], ["CLIENT", "KILL"], ["PUBSUB", "X"], [b"\r\n+OK\xff"]):
+    for command in (["GET", "k"], ["CLIENT", "KILL"], ["PUBSUB", "X"], [b"\r\n+OK\xff"]):
         client.fails("only publish/subscribe is supported", *command)
     for command in (["PUBLISH", "a"], ["SUBSCRIBE"], ["PUBSUB", "NUMPAT", "x"], ["PING", 1, 2]):
         client.fails("wrong number of arguments", *command)
@@ -142,13 +216,15 @@ def test_pubsub_counts_the_whole_ring(w):
 
     equal(rig.together(subscribe_and_count, range(8)),
           [[[b"new%d" % n, 1], b"%d" % n] * 2 for n in range(8)])
-    hasty = w.guests[1].redis("fleet open timeout 2")
     extra.process.signal("STOP")
-    hasty.connect().fails("does not answer", "PUBSUB", "NUMPAT")
+    equal([asker.call("PUBSUB", "NUMSUB", "n.all")[1] for _ in range(3)], [3] * 3)
+    equal(w.three.process.output().count("does not answer"), 1)
+    extra.process.signal("CONT")
+    until(lambda: asker.call("PUBSUB", "NUMSUB", "n.all")[1] == 4)
+    extra.process.signal("STOP")
     asker.write(encode("PUBSUB", "NUMSUB", "n.all"))
     extra.process.signal("KILL")
     equal(asker.read(), [b"n.all", 3])
-    hasty.process.stop()
     for client in clients:
         client.close()
     until(lambda: asker.call("PUBSUB", "CHANNELS") == [])

@@ -24,10 +24,10 @@ def set_up():
                     "".join(f"peer fleet node {g.node} addr {g.addr}:7700\n" for g in guests))
     rig.together(lambda g: g.start(f"ringd -c {conf}"), guests)
     world = SimpleNamespace(guests=guests)
-    world.servers = rig.together(lambda g: g.redis("fleet open timeout 100"), guests)
+    world.servers = rig.together(lambda g: g.redis("fleet open timeout 300"), guests)
     world.one, world.two, world.three = world.servers
     libraries.wait_for_hosts(guests)
-    ktap.until(lambda: all(server.connect().call("PING") == "PONG" for server in world.servers))
+    ktap.until(lambda: all(server.is_up() for server in world.servers))
     return world
 
 

@@ -77,6 +77,13 @@ class Server:
     def connect(self):
         return Connection(self.address)
 
+    def is_up(self):
+        try:
+            self.connect().close()
+        except (ConnectionRefusedError, ConnectionResetError):
+            return False
+        return True
+
     def subscriber(self, *names, verb="subscribe"):
         client = self.connect()
         client.write(encode(verb, *names))

@@ -8,6 +8,7 @@
 struct input {
 	const char *at;
 	size_t left;
+	bool is_wide;
 };
 
 static const char *take(struct input *in, size_t len)
@@ -21,33 +22,45 @@ static const char *take(struct input *in, size_t len)
 
 static bool take_name(struct input *in, struct topic_key *key)
 {
-	const char *len = take(in, 1);
+	const __u8 *len = (const __u8 *)take(in, 1 + in->is_wide);
 
-	key->len = len ? (unsigned char)*len : 0;
-	key->name = len ? take(in, key->len) : NULL;
-	return key->name;
+	if (!len)
+		return false;
+	key->len = in->is_wide ? len[0] << 8 | len[1] : len[0];
+	key->name = take(in, key->len);
+	return key->name && key->len <= CHANNEL_MAX;
 }
 
-void census_query_begin(GString *query, enum census_op op, enum channel_kind kind)
+static void put_name(GString *to, bool is_wide, const char *name, size_t len)
 {
-	g_string_append_c(g_string_truncate(query, 0), op);
+	if (is_wide)
+		g_string_append_c(to, len >> 8);
+	g_string_append_c(to, len);
+	g_string_append_len(to, name, len);
+}
+
+void census_query_begin(GString *query, enum census_op op, enum channel_kind kind, bool is_wide)
+{
+	g_string_append_c(g_string_truncate(query, 0), is_wide ? g_ascii_toupper(op) : (char)op);
 	g_string_append_c(query, kind);
 }
 
 void census_query_add_name(GString *query, const char *name, size_t len)
 {
-	g_string_append_c(query, len);
-	g_string_append_len(query, name, len);
+	put_name(query, g_ascii_isupper(query->str[0]), name, len);
 }
 
-static bool put_entry(GString *reply, size_t max, const struct channel *ch)
+/* Returns false if the reply is full. Omits a channel that is unused or has too long a name. */
+static bool put_entry(GString *reply, size_t max, bool is_wide, const struct channel *ch)
 {
 	guint32 count = GUINT32_TO_BE(ch->subscriptions.length);
 
-	if (reply->len + 1 + ch->key.len + CENSUS_COUNT_SIZE > max)
+	if (!count || ch->key.len > census_name_max(is_wide))
+		return true;
+	if (reply->len + CENSUS_ENTRY_SIZE + ch->key.len > max)
 		return false;
-	census_query_add_name(reply, ch->key.name, ch->key.len);
-	g_string_append_len(reply, (const char *)&count, CENSUS_COUNT_SIZE);
+	put_name(reply, is_wide, ch->key.name, ch->key.len);
+	g_string_append_len(reply, (const char *)&count, sizeof(count));
 	return true;
 }
 
@@ -59,7 +72,7 @@ static int answer_count(GString *reply, size_t max, struct input in, struct topi
 		if (!take_name(&in, &key))
 			return -EINVAL;
 		ch = channels_find(&key);
-		if (ch && !put_entry(reply, max, ch))
+		if (ch && !put_entry(reply, max, in.is_wide, ch))
 			return -EMSGSIZE;
 	}
 	return 0;
@@ -74,7 +87,7 @@ static int answer_list(GString *reply, size_t max, struct input in, struct topic
 		return -EINVAL;
 	for (ch = channels_after(&after); ch; ch = channels_after(&ch->key))
 		if (glob_matches(pattern.name, pattern.len, ch->key.name, ch->key.len) &&
-		    !put_entry(reply, max, ch))
+		    !put_entry(reply, max, in.is_wide, ch))
 			break;
 	reply->str[0] = !!ch;
 	return ch && reply->len == 1 ? -EMSGSIZE : 0;
@@ -82,15 +95,16 @@ static int answer_list(GString *reply, size_t max, struct input in, struct topic
 
 int census_query_answer(GString *reply, size_t max, const char *query, size_t len)
 {
-	struct input in = { query, len };
+	struct input in = { query, len, len && g_ascii_isupper(query[0]) };
 	const char *head = take(&in, 2);
 	struct topic_key key = { .kind = head ? (unsigned char)head[1] : CHANNEL_KINDS };
+	char op = head ? g_ascii_tolower(head[0]) : 0;
 
 	g_string_append_c(g_string_truncate(reply, 0), 0);
-	if (key.kind >= CHANNEL_KINDS || (head[0] != CENSUS_COUNT && head[0] != CENSUS_LIST))
+	if (key.kind >= CHANNEL_KINDS || (op != CENSUS_COUNT && op != CENSUS_LIST))
 		return -EINVAL;
-	return head[0] == CENSUS_COUNT ? answer_count(reply, max, in, key) :
-					answer_list(reply, max, in, key);
+	return op == CENSUS_COUNT ? answer_count(reply, max, in, key) :
+				    answer_list(reply, max, in, key);
 }
 
 static struct census_entry *entry_of(struct census_result *t, const struct topic_key *key)
@@ -103,20 +117,20 @@ static struct census_entry *entry_of(struct census_result *t, const struct topic
 		return e;
 	e = topic_key_alloc(sizeof(*e), key);
 	g_tree_insert(t->entries, e, e);
-	t->bytes += key->len + sizeof("$255\r\n\r\n");
+	t->bytes += key->len + sizeof("$8192\r\n\r\n");
 	return e;
 }
 
-bool census_result_add(struct census_result *t, const char *reply, size_t len)
+bool census_result_add(struct census_result *t, const char *reply, size_t len, bool is_wide)
 {
-	struct input in = { reply, len };
+	struct input in = { reply, len, is_wide };
 	const char *continues = take(&in, 1), *bytes;
 	struct topic_key key = { .kind = t->kind };
 	struct census_entry *e = NULL;
 	guint32 count;
 
 	while (in.left) {
-		bytes = take_name(&in, &key) ? take(&in, CENSUS_COUNT_SIZE) : NULL;
+		bytes = take_name(&in, &key) ? take(&in, sizeof(count)) : NULL;
 		if (!bytes)
 			return false;
 		memcpy(&count, bytes, sizeof(count));

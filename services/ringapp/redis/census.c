@@ -5,36 +5,48 @@
  * Each gateway's member status names the service on which it answers queries. A count, or census,
  * asks the gateways one after the other. So it includes every confirmed subscription, although
  * subscribing sends nothing to other gateways.
+ *
+ * A gateway that does not answer soon is left out, also of later counts, until its reply arrives.
  */
 #include "common/ev/member.h"
 #include "protocol/ring.h"
 #include "redis.h"
 
 #define STATUS		"Redis gateway "	/* the status text; the service name follows */
+#define STATE_WIDE	1			/* the status state: it knows wide queries */
+#define PATIENCE	MAX(1, ringapp_opts.timeout / 30)	/* seconds, for each reply */
+
+struct gateway {
+	char service[DMRING_NAME_SIZE];
+	bool is_wide;
+	__u64 cookie;		/* of the last query that it was sent */
+};
 
 static struct member member;
 static char own_service[DMRING_NAME_SIZE];
+static GArray *silent;		/* of struct gateway: they owe a reply to an earlier count */
 
 static struct {
 	census_fn *done;	/* NULL while no count runs */
 	enum census_op op;
 	GPtrArray *names;
-	GPtrArray *gateways;	/* the services still to ask, the current one last */
+	GArray *gateways;	/* those still to ask, the current one last */
 	unsigned int next;	/* the first of @names that the current gateway was not asked for */
 	double deadline;
 	struct census_result result;
 	struct ev_idle step;	/* never started; invoke_soon() runs it */
+	struct ev_timer wait;	/* active while the current gateway owes a reply */
 	char *error;		/* or NULL */
 } count;
 
-static const char *current_gateway(void)
+static struct gateway *current_gateway(void)
 {
-	return count.gateways->pdata[count.gateways->len - 1];
+	return &g_array_index(count.gateways, struct gateway, count.gateways->len - 1);
 }
 
 static void next_gateway(void)
 {
-	g_ptr_array_set_size(count.gateways, count.gateways->len - 1);
+	g_array_set_size(count.gateways, count.gateways->len - 1);
 	count.next = 0;
 	count.result.last = NULL;
 }
@@ -49,7 +61,7 @@ static void add_reply(const char *data, size_t len)
 {
 	struct census_result *t = &count.result;
 
-	if (!census_result_add(t, data, len))
+	if (!census_result_add(t, data, len, current_gateway()->is_wide))
 		fail("a gateway sent an invalid reply");
 	else if (count.op == CENSUS_LIST && t->bytes > ringapp_opts.redis_buffer)
 		fail("the list exceeds \"redis-buffer\"; use a pattern");
@@ -65,9 +77,11 @@ static void put_names(GString *query, size_t max)
 
 	for (; count.next < count.names->len; count.next++) {
 		key = count.names->pdata[count.next];
-		if (reply_len + 1 + key->len + CENSUS_COUNT_SIZE > max && query->len > 2)
+		if (key->len > census_name_max(current_gateway()->is_wide))
+			continue;
+		reply_len += CENSUS_ENTRY_SIZE + key->len;
+		if (reply_len > max && query->len > 2)
 			return;
-		reply_len += 1 + key->len + CENSUS_COUNT_SIZE;
 		census_query_add_name(query, key->name, key->len);
 	}
 }
@@ -76,12 +90,14 @@ static void make_query(GString *query, size_t max)
 {
 	const struct topic_key *pattern, *last = count.result.last;
 
-	census_query_begin(query, count.op, count.result.kind);
+	census_query_begin(query, count.op, count.result.kind, current_gateway()->is_wide);
 	if (count.op == CENSUS_COUNT) {
 		put_names(query, max);
 		return;
 	}
 	pattern = count.names->pdata[0];
+	if (pattern->len > census_name_max(current_gateway()->is_wide))
+		fail("a gateway is too old for a pattern of this length; upgrade it");
 	census_query_add_name(query, pattern->name, pattern->len);
 	census_query_add_name(query, last ? last->name : "", last ? last->len : 0);
 }
@@ -93,17 +109,24 @@ static bool ask(void)
 {
 	g_autoptr(GString) query = g_string_new(NULL), reply = g_string_new(NULL);
 	size_t max = member_call_max(&member);
-	bool local = !strcmp(current_gateway(), own_service);
+	struct gateway *gateway = current_gateway();
+	bool local = !strcmp(gateway->service, own_service);
+	static __u64 cookies;
 	int err;
 
 	make_query(query, max);
+	if (count.error)
+		return false;
+	gateway->cookie = ++cookies;
 	err = local ? census_query_answer(reply, max, query->str, query->len) :
-		      dmring_call_start(member.r, current_gateway(), query->str, query->len, 1, 0,
-					MAX(count.deadline - now(), 0.001) * 1000);
+		      dmring_call_start(member.r, gateway->service, query->str, query->len,
+					gateway->cookie, 0, -1);
 	if (err)
 		fail(local ? dmring_strerror(err) : member_strerror(err));
 	else if (local)
 		add_reply(reply->str, reply->len);
+	else
+		timer_set(&count.wait, PATIENCE);
 	return !err && !local;
 }
 
@@ -115,7 +138,7 @@ static void finish(void)
 
 	count.done = NULL;
 	g_ptr_array_unref(count.names);
-	g_ptr_array_unref(count.gateways);
+	g_array_unref(count.gateways);
 	done(&result, error);
 	census_result_clear(&result);
 }
@@ -130,17 +153,36 @@ static void on_step(struct ev_loop *loop, struct ev_idle *w, int events)
 	finish();
 }
 
+static void on_silence(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	log_err("the Redis gateway %s does not answer; PUBSUB omits its subscribers until it does",
+		current_gateway()->service);
+	g_array_append_vals(silent, current_gateway(), 1);
+	next_gateway();
+	invoke_soon(&count.step);
+}
+
+static void on_late_reply(__u64 cookie)
+{
+	unsigned int i;
+
+	for (i = 0; i < silent->len; i++)
+		if (g_array_index(silent, struct gateway, i).cookie == cookie)
+			g_array_remove_index_fast(silent, i);
+}
+
 /* Skips a gateway that has died, because it has no subscribers. Its earlier replies still count. */
 static void on_reply(const struct dmring_msg *msg)
 {
 	int err = msg->error;
 
+	ev_timer_stop(EV_DEFAULT, &count.wait);
 	if (!err)
 		add_reply(msg->data, msg->len);
 	else if (err == -ESRCH || err == -EOWNERDEAD || err == -EHOSTDOWN)
 		next_gateway();
 	else
-		fail(err == -ETIMEDOUT ? "a gateway does not answer" : dmring_strerror(err));
+		fail(dmring_strerror(err));
 	invoke_soon(&count.step);
 }
 
@@ -157,10 +199,15 @@ static void on_query(const struct dmring_msg *msg)
 
 static int on_message(struct member *m, const struct dmring_msg *msg)
 {
+	bool is_awaited = count.done && count.gateways->len &&
+			  msg->ref == current_gateway()->cookie;
+
 	if (msg->type == DMRING_REC_REQUEST)
 		on_query(msg);
-	else if (msg->type == DMRING_REC_REPLY && count.done)
+	else if (msg->type == DMRING_REC_REPLY && is_awaited)
 		on_reply(msg);
+	else if (msg->type == DMRING_REC_REPLY)
+		on_late_reply(msg->ref);
 	return 0;
 }
 
@@ -168,11 +215,14 @@ static int on_attached(struct member *m)
 {
 	g_autofree char *status = g_strconcat(STATUS, own_service, NULL);
 
-	return dmring_offer(m->r, own_service, NULL) ?: dmring_status_set(m->r, 0, 0, status);
+	return dmring_offer(m->r, own_service, NULL) ?:
+	       dmring_status_set(m->r, STATE_WIDE, 0, status);
 }
 
 static void on_lost(struct member *m, const char *reason)
 {
+	g_array_set_size(silent, 0);
+	ev_timer_stop(EV_DEFAULT, &count.wait);
 	if (count.done) {
 		fail(reason);
 		invoke_soon(&count.step);
@@ -188,7 +238,9 @@ void census_init(void)
 
 	member.ops = &ops;
 	service_of_process(own_service, random_id());
+	silent = g_array_new(false, false, sizeof(struct gateway));
 	ev_init(&count.step, on_step);
+	ev_init(&count.wait, on_silence);
 	member_auto_attach(&member, ringapp_opts.ring);
 }
 
@@ -197,14 +249,32 @@ const char *census_attach(void)
 	return member_attach(&member, ringapp_opts.ring) ? member.reason : NULL;
 }
 
+static bool contains(const GArray *gateways, const char *service)
+{
+	unsigned int i;
+
+	for (i = 0; i < gateways->len; i++)
+		if (!strcmp(g_array_index(gateways, struct gateway, i).service, service))
+			return true;
+	return false;
+}
+
+static void add_gateway(const char *service, bool is_wide)
+{
+	struct gateway gateway = { .is_wide = is_wide };
+
+	g_strlcpy(gateway.service, service, sizeof(gateway.service));
+	if (!contains(count.gateways, service) && !contains(silent, service))
+		g_array_append_val(count.gateways, gateway);
+}
+
 /* Any member can publish such a status, so only names of ringapp processes are accepted. */
-static int add_gateway(const struct dmring_member_status *s, void *arg)
+static int on_status(const struct dmring_member_status *s, void *arg)
 {
 	const char *service = s->text + strlen(STATUS);
 
-	if (g_str_has_prefix(s->text, STATUS) && service_is_process(service) &&
-	    !g_ptr_array_find_with_equal_func(count.gateways, service, g_str_equal, NULL))
-		g_ptr_array_add(count.gateways, g_strdup(service));
+	if (g_str_has_prefix(s->text, STATUS) && service_is_process(service))
+		add_gateway(service, s->state >= STATE_WIDE);
 	return 0;
 }
 
@@ -216,12 +286,12 @@ void census_start(enum census_op op, enum channel_kind kind, GPtrArray *names, c
 	count.done = done;
 	count.op = op;
 	count.names = names;
-	count.gateways = g_ptr_array_new_with_free_func(g_free);
+	count.gateways = g_array_new(false, false, sizeof(struct gateway));
 	count.next = 0;
 	count.deadline = now() + ringapp_opts.timeout;
 	count.result = (struct census_result){ .kind = kind };
-	g_ptr_array_add(count.gateways, g_strdup(own_service));
-	err = error ? 0 : dmring_status_each(member.r, add_gateway, NULL);
+	add_gateway(own_service, true);
+	err = error ? 0 : dmring_status_each(member.r, on_status, NULL);
 	if (error || err < 0)
 		fail(error ?: member_strerror(err));
 	invoke_soon(&count.step);

@@ -12,6 +12,8 @@
 
 #define CLIENT_MAX	262144	/* limits of subscriptions: for one client, and for all */
 #define TOTAL_MAX	1048576
+#define WEIGHT_BYTES	256	/* each further part of this size in a name counts once more */
+#define SWEEP_BATCH	256	/* unused channels that one turn of the event loop frees */
 
 struct subscription {
 	GList link;		/* in channel.subscriptions; link.data is the client */
@@ -19,9 +21,8 @@ struct subscription {
 };
 
 struct delivery {
-	const struct dmring_msg *msg;
-	const char *topic;
-	size_t len;
+	struct topic_key channel;
+	struct resp_string message;
 	unsigned int receivers;
 	int err;
 };
@@ -29,29 +30,63 @@ struct delivery {
 static struct member reader;
 static struct topic_map by_topic;
 static GTree *channels;
-static unsigned int total;
+static unsigned int total;			/* weight of all subscriptions */
+static unsigned int in_use[CHANNEL_KINDS];	/* channels that have a subscriber */
+static void (*on_outage)(void);
 
-static struct topic_key topic_of(const struct topic_key *key)
-{
-	if (key->kind != CHANNEL_PATTERN)
-		return (struct topic_key){ key->name, key->len, 0 };
-	return (struct topic_key){ key->name, glob_prefix_len(key->name, key->len), DMRING_PREFIX };
-}
+/*
+ * Channels that have lost their last subscriber. Freeing one takes a system call, and a client may
+ * leave 100,000 at once, so they are freed in batches. One may be in use again by then.
+ */
+static GQueue unused;
 
 /* Unsubscribing fails only if the member has been detached, and on_lost() then cleans up. */
 static void free_channel(struct channel *ch)
 {
-	struct topic_key topic = topic_of(&ch->key);
+	char buf[DMRING_TOPIC_MAX];
+	struct topic_key topic = name_to_topic(&ch->key, buf);
 
 	if (topic_map_remove(&by_topic, &ch->link) && reader.r)
 		dmring_unsubscribe(reader.r, topic.name, topic.len, topic.kind);
 	g_tree_remove(channels, ch);
 }
 
+static void sweep(unsigned int count)
+{
+	struct channel *ch;
+
+	while (count-- && (ch = g_queue_pop_head(&unused))) {
+		ch->awaits_sweep = false;
+		if (!ch->subscriptions.length)
+			free_channel(ch);
+	}
+}
+
+static void on_sweep(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	sweep(SWEEP_BATCH);
+	if (unused.length)
+		timer_set(w, 0);
+}
+
+static void retire(struct channel *ch)
+{
+	static struct ev_timer sweeper;
+
+	in_use[ch->key.kind]--;
+	if (!ch->awaits_sweep)
+		g_queue_push_tail(&unused, ch);
+	ch->awaits_sweep = true;
+	ev_set_cb(&sweeper, on_sweep);
+	if (!ev_is_active(&sweeper))
+		timer_set(&sweeper, 0);
+}
+
 static int new_channel(const struct topic_key *key, struct channel **result, const char **reason)
 {
 	struct channel *ch = topic_key_alloc(sizeof(*ch), key);
-	struct topic_key topic = topic_of(key);
+	char buf[DMRING_TOPIC_MAX];
+	struct topic_key topic = name_to_topic(key, buf);
 	int err = 0;
 
 	if (topic_map_add(&by_topic, &ch->link, &topic))
@@ -67,65 +102,99 @@ static int new_channel(const struct topic_key *key, struct channel **result, con
 	return 0;
 }
 
+/* Unused channels must neither pile up, nor take the ring's limits from a new one. */
+static int get_channel(const struct topic_key *key, struct channel **ch, const char **reason)
+{
+	int err;
+
+	*ch = g_tree_lookup(channels, key);
+	if (*ch)
+		return 0;
+	do {
+		sweep(1);
+		err = new_channel(key, ch, reason);
+	} while (err && unused.length);
+	return err;
+}
+
 static struct subscription *find(const struct client *c, const struct topic_key *key)
 {
 	return c->subscriptions ? g_tree_lookup(c->subscriptions, key) : NULL;
 }
 
-static const char *exceeded_limit(const struct client *c)
+static unsigned int weight_of(const struct topic_key *key)
 {
-	if (c->subscriptions && g_tree_nnodes(c->subscriptions) == CLIENT_MAX)
+	return 1 + key->len / WEIGHT_BYTES;
+}
+
+static const char *exceeded_limit(const struct client *c, const struct topic_key *key)
+{
+	if (c->weight + weight_of(key) > CLIENT_MAX)
 		return "a client may have " G_STRINGIFY(CLIENT_MAX) " subscriptions; use patterns";
-	if (total == TOTAL_MAX)
+	if (total + weight_of(key) > TOTAL_MAX)
 		return "a gateway may have " G_STRINGIFY(TOTAL_MAX) " subscriptions; use patterns";
 	return NULL;
 }
 
+static void link_subscription(struct client *c, struct channel *ch)
+{
+	struct subscription *s = g_new(struct subscription, 1);
+
+	*s = (struct subscription){ .link.data = c, .channel = ch };
+	in_use[ch->key.kind] += !ch->subscriptions.length;
+	g_queue_push_tail_link(&ch->subscriptions, &s->link);
+	c->counts[ch->key.kind]++;
+	c->weight += weight_of(&ch->key);
+	total += weight_of(&ch->key);
+	g_tree_insert(c->subscriptions, ch, s);
+}
+
+/* The client's tree calls this for each subscription that it loses. */
+static void free_subscription(void *subscription)
+{
+	struct subscription *s = subscription;
+	struct channel *ch = s->channel;
+	struct client *c = s->link.data;
+
+	g_queue_unlink(&ch->subscriptions, &s->link);
+	c->counts[ch->key.kind]--;
+	c->weight -= weight_of(&ch->key);
+	total -= weight_of(&ch->key);
+	if (!ch->subscriptions.length)
+		retire(ch);
+	g_free(s);
+}
+
 int channels_add(struct client *c, const struct topic_key *key, const char **reason)
 {
-	struct channel *ch = g_tree_lookup(channels, key);
-	struct subscription *s;
+	struct channel *ch;
 	int err;
 
 	if (find(c, key))
 		return -EEXIST;
-	*reason = exceeded_limit(c);
-	if (*reason)
-		return -ENOSPC;
-	err = ch ? 0 : new_channel(key, &ch, reason);
+	*reason = exceeded_limit(c, key);
+	err = *reason ? -ENOSPC : get_channel(key, &ch, reason);
 	if (err)
 		return err;
-	s = g_new(struct subscription, 1);
-	*s = (struct subscription){ .link.data = c, .channel = ch };
-	g_queue_push_tail_link(&ch->subscriptions, &s->link);
-	c->subscriptions = c->subscriptions ?: topic_tree_new(g_free);
-	g_tree_insert(c->subscriptions, ch, s);
-	c->counts[key->kind]++;
-	total++;
+	c->subscriptions = c->subscriptions ?: topic_tree_new(free_subscription);
+	link_subscription(c, ch);
 	return 0;
 }
 
 void channels_remove(struct client *c, const struct topic_key *key)
 {
-	struct subscription *s = find(c, key);
-	struct channel *ch = s ? s->channel : NULL;
-
-	if (!s)
-		return;
-	g_queue_unlink(&ch->subscriptions, &s->link);
-	g_tree_remove(c->subscriptions, ch);
-	if (!g_tree_nnodes(c->subscriptions))
-		g_clear_pointer(&c->subscriptions, g_tree_unref);
-	c->counts[ch->key.kind]--;
-	total--;
-	if (!ch->subscriptions.length)
-		free_channel(ch);
+	if (c->subscriptions && g_tree_remove(c->subscriptions, key) && !c->weight)
+		channels_remove_all(c);
 }
 
 void channels_remove_all(struct client *c)
 {
-	while (c->subscriptions)
-		channels_remove(c, g_tree_node_key(g_tree_node_first(c->subscriptions)));
+	g_clear_pointer(&c->subscriptions, g_tree_unref);
+}
+
+unsigned int channels_in_use(enum channel_kind kind)
+{
+	return in_use[kind];
 }
 
 static const void *next_of_kind(GTree *tree, const struct topic_key *key)
@@ -143,7 +212,7 @@ const struct topic_key *channels_any_of(const struct client *c, enum channel_kin
 
 const struct channel *channels_find(const struct topic_key *key)
 {
-	return channels ? g_tree_lookup(channels, key) : NULL;
+	return g_tree_lookup(channels, key);
 }
 
 const struct channel *channels_after(const struct topic_key *key)
@@ -151,13 +220,17 @@ const struct channel *channels_after(const struct topic_key *key)
 	return next_of_kind(channels, key);
 }
 
-/* Returns the channel of @link, or NULL if it is a pattern that does not match the whole topic. */
+/* Returns the channel of @link if it gets the message. A topic may have only a part of a name. */
 static const struct channel *matching(struct topic_link *link, const struct delivery *d)
 {
 	const struct channel *ch = container_of(link, struct channel, link);
+	const struct topic_key *want = &ch->key, *got = &d->channel;
 
-	return ch->key.kind != CHANNEL_PATTERN ||
-	       glob_matches(ch->key.name, ch->key.len, d->topic, d->len) ? ch : NULL;
+	if (want->kind == CHANNEL_PATTERN)
+		return got->kind == CHANNEL_EXACT &&
+		       glob_matches(want->name, want->len, got->name, got->len) ? ch : NULL;
+	return want->kind == got->kind && want->len == got->len &&
+	       !memcmp(want->name, got->name, got->len) ? ch : NULL;
 }
 
 static void count_channel(struct topic_link *link, void *delivery)
@@ -168,11 +241,13 @@ static void count_channel(struct topic_link *link, void *delivery)
 	d->receivers += ch ? ch->subscriptions.length : 0;
 }
 
-unsigned int channels_count_receivers(const char *topic, size_t len)
+unsigned int channels_count_receivers(const struct topic_key *channel)
 {
-	struct delivery d = { .topic = topic, .len = len };
+	struct delivery d = { .channel = *channel };
+	char buf[DMRING_TOPIC_MAX];
+	struct topic_key topic = name_to_topic(channel, buf);
 
-	topic_map_each(&by_topic, topic, len, count_channel, &d);
+	topic_map_each(&by_topic, topic.name, topic.len, count_channel, &d);
 	return d.receivers;
 }
 
@@ -189,8 +264,8 @@ static GString *encode(const struct channel *ch, const struct delivery *d)
 	frame = g_string_assign(frame ?: g_string_new(NULL), starts[ch->key.kind]);
 	if (ch->key.kind == CHANNEL_PATTERN)
 		reply_string(frame, ch->key.name, ch->key.len);
-	reply_string(frame, d->topic, d->len);
-	reply_string(frame, d->msg->data, d->msg->len);
+	reply_string(frame, d->channel.name, d->channel.len);
+	reply_string(frame, d->message.data, d->message.len);
 	return frame;
 }
 
@@ -240,28 +315,37 @@ static int on_event(const struct dmring_ev *ev)
 {
 	if (ev->what == DMRING_EV_GAP)
 		return -EOVERFLOW;
-	if (ev->what == DMRING_EV_VIEW && ev->arg2 & DMRING_VIEW_JOINED)
+	if (ev->what == DMRING_EV_VIEW && ev->arg2 & DMRING_VIEW_JOINED) {
 		disconnect(false, "this host was not in the ring");
-	else if (ev->what == DMRING_EV_NO_QUORUM)
+	} else if (ev->what == DMRING_EV_NO_QUORUM) {
 		disconnect(true, ERR_NO_QUORUM);
+		on_outage();
+	}
 	return 0;
 }
 
 static int on_message(struct member *m, const struct dmring_msg *msg)
 {
-	struct delivery d = { .msg = msg };
+	struct delivery d = { .message = { msg->data, msg->len } };
+	const char *topic;
+	size_t len;
 
 	if (msg->type == DMRING_REC_EVENT)
 		return on_event(msg->data);
-	d.topic = dmring_topic(msg, &d.len);
-	if (d.topic)
-		topic_map_each(&by_topic, d.topic, d.len, deliver, &d);
+	topic = dmring_topic(msg, &len);
+	if (!topic)
+		return 0;
+	d.channel = name_from_topic(topic, len, &d.message);
+	topic_map_each(&by_topic, topic, len, deliver, &d);
 	return d.err;
 }
 
+/* The next member has none of the subscriptions, so no channel may stay. */
 static void on_lost(struct member *m, const char *reason)
 {
 	disconnect(false, reason);
+	sweep(unused.length);
+	on_outage();
 }
 
 void channels_read(void)
@@ -270,12 +354,17 @@ void channels_read(void)
 		member_read(&reader);
 }
 
-const char *channels_attach(void)
+void channels_init(void (*outage)(void))
 {
 	static const struct member_ops ops = { .message = on_message, .lost = on_lost };
 
 	reader.ops = &ops;
-	channels = channels ?: topic_tree_new(g_free);
+	channels = topic_tree_new(g_free);
+	on_outage = outage;
+}
+
+const char *channels_attach(void)
+{
 	if (member_attach(&reader, ringapp_opts.ring))
 		return reader.reason;
 	return dmring_quorum_get(reader.r, NULL) == -ENOLINK ? ERR_NO_QUORUM : NULL;

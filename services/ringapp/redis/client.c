@@ -9,11 +9,30 @@
 /* These limits apply before authentication. They are just enough for HELLO with a token. */
 static const struct resp_limits before_auth = { .words = 16, .word = 4096, .command = 16384 };
 
+GString *client_out(struct client *c)
+{
+	static GString *discarded;
+
+	if (c->multi.replies || (!c->is_muted && !c->skipped_replies))
+		return client_push_out(c);
+	discarded = g_string_truncate(discarded ?: g_string_new(NULL), 0);
+	return discarded;
+}
+
+void client_end_transaction(struct client *c)
+{
+	if (c->multi.commands)
+		g_string_free(c->multi.commands, true);
+	if (c->multi.replies)
+		g_string_free(c->multi.replies, true);
+	c->multi = (struct transaction){ };
+}
+
 void client_reject(struct client *c, const char *code, const char *reason)
 {
 	if (c->conn.state != CONNECTION_OPEN)
 		return;
-	reply_error(client_out(c), "%s %s", code, reason);
+	reply_error(connection_output(&c->conn), "%s %s", code, reason);
 	connection_end(&c->conn);
 }
 
@@ -62,12 +81,34 @@ struct client *client_first(struct client_queue *queue)
 	return c;
 }
 
+static struct client_queue yielded = { .timeout_error = "the gateway is overloaded" };
+
+static void on_next_turn(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	unsigned int left = yielded.clients.length;
+	struct client *c;
+
+	while (left-- && (c = client_first(&yielded)))
+		client_retry(c);
+}
+
+void client_yield(struct client *c)
+{
+	static struct ev_timer next_turn;
+
+	stop_waiting(c);
+	client_wait(c, &yielded);
+	ev_set_cb(&next_turn, on_next_turn);
+	timer_set(&next_turn, 0);
+}
+
 /*
  * An authenticated client stays connected, because its library would otherwise reconnect and send
  * the same command again.
  */
 static void reject_too_large(struct client *c)
 {
+	c->multi.has_failed = true;
 	if (!c->authorized)
 		client_reject(c, "NOAUTH", ERR_NO_TOKEN);
 	else
@@ -77,11 +118,13 @@ static void reject_too_large(struct client *c)
 }
 
 /*
- * The output limit is checked before a command runs. So one reply may exceed it, because even a
+ * The output limit is checked before a command starts. So one reply may exceed it, because even a
  * fast client has had no time to read that reply.
  */
 static bool has_room(struct client *c)
 {
+	if (c->multi.replies && c->multi.replies->len > ringapp_opts.redis_buffer)
+		connection_drop(&c->conn, "the replies of its transaction exceed \"redis-buffer\"");
 	return connection_has_room(&c->conn, c->authorized ? ringapp_opts.redis_buffer :
 							     before_auth.command);
 }
@@ -92,18 +135,44 @@ static void send_replies(struct client *c)
 	connection_send(&c->conn);
 }
 
+/* Passes the current command. @was_queued: it belongs to the transaction. */
+static void advance(struct client *c, bool was_queued)
+{
+	g_autoptr(GString) replies = NULL;
+
+	stop_waiting(c);
+	c->progress = 0;
+	*(was_queued ? &c->multi.used : &c->used) += c->command_len;
+	if (c->multi.replies && c->multi.used == c->multi.commands->len) {
+		replies = g_steal_pointer(&c->multi.replies);
+		client_end_transaction(c);
+		g_string_append_len(client_out(c), replies->str, replies->len);
+	}
+	if (c->skipped_replies && !c->multi.replies)
+		c->skipped_replies--;
+}
+
+/* Parses the next command: of the transaction that runs, or else of the input. */
+static enum resp_status parse(struct client *c, struct resp_result *r)
+{
+	const struct resp_limits limits = { WORDS_MAX, DMRING_MSG_MAX, ringapp_opts.redis_buffer };
+	const GString *in = c->multi.replies ? c->multi.commands : c->conn.in;
+	size_t used = c->multi.replies ? c->multi.used : c->used;
+
+	return resp_parse(&c->parser, c->authorized ? &limits : &before_auth,
+			  in ? in->str + used : NULL, in ? in->len - used : 0, r);
+}
+
 /* Returns false if the next command cannot run yet. */
 static bool step(struct client *c)
 {
-	const struct resp_limits limits = { WORDS_MAX, DMRING_MSG_MAX, ringapp_opts.redis_buffer };
+	bool is_queued = c->multi.replies;
 	struct resp_result r;
-	enum resp_status status = resp_parse(&c->parser, c->authorized ? &limits : &before_auth,
-					     c->conn.in->str + c->used, c->conn.in->len - c->used,
-					     &r);
+	enum resp_status status = parse(c, &r);
 
 	c->blocked = false;
 	c->command_len = r.used;
-	if (status == RESP_COMMAND && has_room(c))
+	if (status == RESP_COMMAND && (c->progress || has_room(c)))
 		c->ops->execute(c, r.words);
 	else if (status == RESP_TOO_LARGE)
 		reject_too_large(c);
@@ -111,8 +180,7 @@ static bool step(struct client *c)
 		client_reject(c, "ERR Protocol error:", r.error);
 	if (status == RESP_INCOMPLETE || c->blocked)
 		return false;
-	stop_waiting(c);
-	c->used += r.used;
+	advance(c, is_queued);
 	return true;
 }
 
@@ -136,16 +204,11 @@ void client_retry(struct client *c)
 		if (connection_has_block(&c->conn) && !ev_is_active(&c->conn.writable))
 			send_replies(c);
 	send_replies(c);
+	c->conn.other = (c->multi.commands ? c->multi.commands->allocated_len : 0) +
+			(c->multi.replies ? c->multi.replies->len : 0);
 	connection_consume(&c->conn, c->used, !c->queue);
 	c->used = 0;
 	set_deadline(c);
-}
-
-void client_complete(struct client *c)
-{
-	stop_waiting(c);
-	c->used += c->command_len;
-	client_retry(c);
 }
 
 static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
@@ -158,7 +221,8 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
 	} else if (c->conn.state == CONNECTION_OPEN) {
 		reply_error(client_out(c), "ERR timed out after %g s: %s", ringapp_opts.timeout,
 			    c->queue->timeout_error);
-		client_complete(c);
+		advance(c, c->multi.replies);
+		client_retry(c);
 	}
 }
 
@@ -174,6 +238,7 @@ static void on_closed(struct connection *conn)
 	stop_waiting(c);
 	ev_timer_stop(EV_DEFAULT, &c->deadline);
 	c->ops->closed(c);
+	client_end_transaction(c);
 	peer_forget(&c->user);
 	g_free(c->name);
 	g_free(c);

@@ -41,6 +41,7 @@ struct connection {
 	GString *in;		/* unconsumed input; NULL if empty, like @out */
 	GString *out;
 	size_t sent;		/* bytes at the start of @out that are already sent */
+	size_t other;		/* bytes in the owner's buffers; connection_consume() counts them */
 	size_t held;		/* bytes that count towards the limit of all connections */
 };
 
@@ -84,7 +85,7 @@ void connections_flush(void);
 enum channel_kind {
 	CHANNEL_EXACT,
 	CHANNEL_PATTERN,
-	CHANNEL_SHARD,		/* like CHANNEL_EXACT, with other command names */
+	CHANNEL_SHARD,		/* like CHANNEL_EXACT, but no pattern matches it */
 	CHANNEL_KINDS
 };
 
@@ -108,6 +109,15 @@ struct client_queue {
 	const char *timeout_error;
 };
 
+/* The commands between MULTI and EXEC. All zeros outside a transaction. */
+struct transaction {
+	GString *commands;	/* in RESP */
+	size_t count;
+	bool has_failed;	/* a command was rejected, so none will run */
+	GString *replies;	/* set by EXEC. Messages must not get between these. */
+	size_t used;		/* bytes of @commands that have run */
+};
+
 struct client {
 	struct connection conn;
 	const struct client_ops *ops;
@@ -121,6 +131,10 @@ struct client {
 	struct resp_parser parser;
 	size_t used;			/* bytes of the input before the current command */
 	size_t command_len;
+	size_t progress;		/* parts that the current command did before it waited */
+	struct transaction multi;
+	bool is_muted;			/* by CLIENT REPLY OFF */
+	unsigned int skipped_replies;	/* commands that will get none, by CLIENT REPLY SKIP */
 	struct ev_timer deadline;	/* limits the wait for AUTH, for input, or in @queue */
 
 	struct client_queue *queue;	/* the queue in which the current command waits; or NULL */
@@ -130,6 +144,7 @@ struct client {
 
 	GTree *subscriptions;		/* the client's subscriptions, or NULL; see channels.c */
 	unsigned int counts[CHANNEL_KINDS];
+	unsigned int weight;		/* of the subscriptions, which is limited */
 };
 
 /* Takes ownership of @fd. The client frees itself. */
@@ -140,10 +155,17 @@ static inline struct client *client_of(struct connection *conn)
 	return container_of(conn, struct client, conn);
 }
 
-static inline GString *client_out(struct client *c)
+/* Returns the buffer for the current command's reply. It is discarded if the client wants none. */
+GString *client_out(struct client *c);
+
+/* The same for confirmations of subscriptions, which are never discarded */
+static inline GString *client_push_out(struct client *c)
 {
-	return connection_output(&c->conn);
+	return c->multi.replies ?: connection_output(&c->conn);
 }
+
+/* Discards the transaction, if there is one. */
+void client_end_transaction(struct client *c);
 
 static inline bool client_is_subscriber(const struct client *c)
 {
@@ -159,14 +181,13 @@ bool client_permit(struct client *c, enum permission need);
 /* The current command waits in @queue, for at most the option "timeout". */
 void client_wait(struct client *c, struct client_queue *queue);
 
+/* The current command goes on after the other clients have had a turn. */
+void client_yield(struct client *c);
+
 /* Returns the client that has waited longest, or NULL. */
 struct client *client_first(struct client_queue *queue);
 
-/*
- * client_retry() runs the waiting command again. client_complete() skips it, because the caller has
- * replied to it. Both then run the client's later commands.
- */
+/* Runs the waiting command again, and then the client's later commands. */
 void client_retry(struct client *c);
-void client_complete(struct client *c);
 
 #endif /* RINGAPP_REDIS_CLIENT_H */

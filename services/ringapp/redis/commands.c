@@ -10,6 +10,7 @@ enum command_flags {
 	SUBSCRIBED = 1 << 1,	/* allowed for a subscriber that speaks RESP2 */
 	SENDS = 1 << 2,		/* needs MAY_SEND */
 	RECEIVES = 1 << 3,	/* needs MAY_JOIN */
+	AT_ONCE = 1 << 4,	/* is not queued in a transaction */
 };
 
 /* A command has exactly one of @run, @run_kind and @subcommands. */
@@ -31,6 +32,7 @@ static const struct command client_commands[] = {
 	{ "getname", 0, 0, .run = session_get_name },
 	{ "setname", 1, 1, .run = session_set_name },
 	{ "setinfo", 2, 2, .run = session_set_info },
+	{ "reply", 1, 1, .run = session_set_reply },
 	{ }
 };
 
@@ -44,8 +46,12 @@ static const struct command pubsub_commands[] = {
 };
 
 static const struct command commands[] = {
-	{ "publish", 2, 2, SENDS, .run = publish_run },
-	{ "spublish", 2, 2, SENDS, .run = publish_run },
+	{ "publish", 2, 2, SENDS, OF_KIND(publish_run, EXACT) },
+	{ "spublish", 2, 2, SENDS, OF_KIND(publish_run, SHARD) },
+	{ "eval", 2, MANY, SENDS, .run = publish_script },
+	{ "multi", 0, 0, AT_ONCE, .run = transaction_begin },
+	{ "exec", 0, 0, AT_ONCE, .run = transaction_execute },
+	{ "discard", 0, 0, AT_ONCE, .run = transaction_discard },
 	{ "subscribe", 1, MANY, SUBSCRIBED | RECEIVES, OF_KIND(subscribe_add, EXACT) },
 	{ "psubscribe", 1, MANY, SUBSCRIBED | RECEIVES, OF_KIND(subscribe_add, PATTERN) },
 	{ "ssubscribe", 1, MANY, SUBSCRIBED | RECEIVES, OF_KIND(subscribe_add, SHARD) },
@@ -60,8 +66,8 @@ static const struct command commands[] = {
 	{ "info", 0, MANY, .run = session_info },
 	{ "select", 1, 1, .run = session_select },
 	{ "client", 1, MANY, .subcommands = client_commands },
-	{ "quit", 0, MANY, BEFORE_AUTH | SUBSCRIBED, .run = session_quit },
-	{ "reset", 0, 0, BEFORE_AUTH | SUBSCRIBED, .run = session_reset },
+	{ "quit", 0, MANY, BEFORE_AUTH | SUBSCRIBED | AT_ONCE, .run = session_quit },
+	{ "reset", 0, 0, BEFORE_AUTH | SUBSCRIBED | AT_ONCE, .run = session_reset },
 	{ }
 };
 
@@ -102,7 +108,8 @@ static bool is_allowed(struct client *c, const struct command *cmd)
 		reply_error(client_out(c), "NOAUTH " ERR_NO_TOKEN);
 		return false;
 	}
-	if (client_is_subscriber(c) && !c->resp3 && !(cmd->flags & SUBSCRIBED)) {
+	if (client_is_subscriber(c) && !c->resp3 && !(cmd->flags & SUBSCRIBED) &&
+	    !c->multi.replies) {
 		reply_error(client_out(c),
 			    "ERR Can't execute '%s' on a subscribed RESP2 connection; use another connection",
 			    cmd->name);
@@ -112,18 +119,29 @@ static bool is_allowed(struct client *c, const struct command *cmd)
 	       client_permit(c, cmd->flags & SENDS ? MAY_SEND : MAY_JOIN);
 }
 
-static void execute(struct client *c, struct resp_words words)
+/* Consumes the names of the command and its subcommand. Replies with an error if it fails. */
+static const struct command *accept_command(struct client *c, struct resp_words *words)
 {
-	const struct command *cmd = look_up(c, commands, &words);
+	const struct command *cmd = look_up(c, commands, words);
 
 	if (!cmd || !is_allowed(c, cmd))
-		return;
-	if (cmd->subcommands)
-		cmd = look_up(c, cmd->subcommands, &words);
-	if (cmd && cmd->run)
-		cmd->run(c, words);
-	else if (cmd)
-		cmd->run_kind(c, words, cmd->kind);
+		return NULL;
+	return cmd->subcommands ? look_up(c, cmd->subcommands, words) : cmd;
+}
+
+static void execute(struct client *c, struct resp_words words)
+{
+	struct resp_words args = words;
+	const struct command *cmd = accept_command(c, &args);
+
+	if (!cmd)
+		c->multi.has_failed = true;
+	else if (c->multi.commands && !c->multi.replies && !(cmd->flags & AT_ONCE))
+		transaction_add(c, words);
+	else if (cmd->run)
+		cmd->run(c, args);
+	else
+		cmd->run_kind(c, args, cmd->kind);
 }
 
 const struct client_ops commands_ops = {

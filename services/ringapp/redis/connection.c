@@ -119,7 +119,8 @@ static void drop_largest(void)
  */
 static void account(struct connection *c)
 {
-	size_t held = (c->in ? c->in->len : 0) + (ev_is_active(&c->writable) ? unsent(c) : 0);
+	size_t held = (c->in ? c->in->len : 0) + (ev_is_active(&c->writable) ? unsent(c) : 0) +
+		      c->other;
 
 	if (c->state == CONNECTION_DEAD)
 		return;

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The command PUBLISH. While the ring is full, clients wait in arrival order. */
+/* The commands that publish. While the ring is full, clients wait in arrival order. */
 #include "common/ev/member.h"
 #include "status/status.h"
 #include "redis.h"
 
 #define BATCH_MAX	(32 << 10)	/* so many bytes of messages are submitted together */
 #define RECORD_COST	48	/* bytes that a message needs besides its channel and data */
+
+/* The script of Laravel's RedisBroadcaster, without its white space */
+#define LARAVEL_SCRIPT	"fori=2,#ARGVdoredis.call('publish',ARGV[i],ARGV[1])end"
 
 static struct client_queue waiting = {
 	.timeout_error = "the ring is full, and the message was not published",
@@ -36,9 +39,25 @@ static const struct member_ops sender_ops = {
 
 static struct member sender = { .ops = &sender_ops };
 
-static void try_publish(struct client *c, struct resp_string channel, struct resp_string message)
+static int send_message(const struct topic_key *channel, struct resp_string message)
 {
-	int err = dmring_publish(sender.r, channel.data, channel.len, message.data, message.len);
+	g_autoptr(GString) wrapped = NULL;
+	size_t head = name_head_len(channel);
+	char buf[DMRING_TOPIC_MAX];
+	struct topic_key topic = name_to_topic(channel, buf);
+
+	if (head < channel->len) {
+		wrapped = g_string_new_len(channel->name + head, channel->len - head);
+		g_string_append_len(wrapped, message.data, message.len);
+		message = (struct resp_string){ wrapped->str, wrapped->len };
+	}
+	return dmring_publish(sender.r, topic.name, topic.len, message.data, message.len);
+}
+
+static bool try_publish(struct client *c, const struct topic_key *channel,
+			struct resp_string message)
+{
+	int err = send_message(channel, message);
 
 	if (err == -EAGAIN) {
 		member_wait_writable(&sender);
@@ -46,11 +65,10 @@ static void try_publish(struct client *c, struct resp_string channel, struct res
 	} else if (err) {
 		reply_error(client_out(c), "ERR %s", member_strerror(err));
 	} else {
-		unsubmitted += RECORD_COST + channel.len + message.len;
+		unsubmitted += RECORD_COST + channel->len + message.len;
 		counters_all.posted++;
-		reply_header(client_out(c), REPLY_NUMBER,
-			     channels_count_receivers(channel.data, channel.len));
 	}
+	return !err;
 }
 
 /*
@@ -62,20 +80,66 @@ static bool is_cut_off(void)
 	return !unsubmitted && dmring_quorum_get(sender.r, NULL) == -ENOLINK;
 }
 
-void publish_run(struct client *c, struct resp_words args)
+/* Returns false if the client has to wait, or has got an error. */
+static bool publish(struct client *c, const struct topic_key *channel, struct resp_string message)
 {
-	struct resp_string channel = resp_take(&args), message = resp_take(&args);
-
-	if (c != turn && client_first(&waiting))
+	if (!name_is_valid(channel))
+		reply_error(client_out(c), "ERR " ERR_NAME_LEN);
+	else if (c != turn && client_first(&waiting))
 		client_wait(c, &waiting);
 	else if (member_attach(&sender, ringapp_opts.ring))
 		reply_error(client_out(c), "ERR %s", sender.reason);
 	else if (is_cut_off())
 		reply_error(client_out(c), "ERR " ERR_NO_QUORUM);
 	else
-		try_publish(c, channel, message);
+		return try_publish(c, channel, message);
+	return false;
+}
+
+static void submit_full_batch(struct client *c)
+{
 	if (unsubmitted && unsubmitted >= MIN(BATCH_MAX, dmring_max_msg(sender.r) / 2))
 		publish_submit(c);
+}
+
+void publish_run(struct client *c, struct resp_words args, enum channel_kind kind)
+{
+	struct topic_key channel = name_take(&args, kind);
+
+	if (publish(c, &channel, resp_take(&args)))
+		reply_header(client_out(c), REPLY_NUMBER, channels_count_receivers(&channel));
+	submit_full_batch(c);
+}
+
+static bool is_laravels(struct resp_string script)
+{
+	const char *wanted = LARAVEL_SCRIPT;
+	size_t i;
+
+	for (i = 0; i < script.len; i++)
+		if (!g_ascii_isspace(script.data[i]) && (!*wanted || script.data[i] != *wanted++))
+			return false;
+	return !*wanted;
+}
+
+void publish_script(struct client *c, struct resp_words args)
+{
+	struct resp_string script = resp_take(&args), keys = resp_take(&args);
+	struct resp_string message = resp_take(&args);
+	struct topic_key channel;
+
+	if (!is_laravels(script) || !resp_is(keys, "0")) {
+		reply_error(client_out(c),
+			    "ERR cannot run Lua: only publish/subscribe is supported");
+		return;
+	}
+	for (resp_skip(&args, c->progress); args.left; c->progress++) {
+		channel = name_take(&args, CHANNEL_EXACT);
+		if (!publish(c, &channel, message))
+			return;
+		submit_full_batch(c);
+	}
+	reply_null(client_out(c), c->resp3);
 }
 
 /*

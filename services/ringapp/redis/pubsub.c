@@ -8,7 +8,7 @@
 #include "redis.h"
 
 static struct client_queue waiting = {
-	.timeout_error = "cannot count the ring's subscriptions: a gateway does not answer",
+	.timeout_error = "cannot count the ring's subscriptions: it takes too long",
 };
 
 static __u64 counting_for;	/* the wait_id of the command being counted, or 0 */
@@ -50,13 +50,11 @@ static GPtrArray *distinct(struct resp_words words)
 {
 	g_autoptr(GTree) seen = topic_tree_new(NULL);
 	GPtrArray *names = g_ptr_array_new_with_free_func(g_free);
-	struct resp_string word;
 	struct topic_key key;
 
 	while (words.left) {
-		word = resp_take(&words);
-		key = (struct topic_key){ word.data, word.len, 0 };
-		if (key.len > DMRING_TOPIC_MAX || g_tree_lookup(seen, &key))
+		key = name_take(&words, 0);
+		if (key.len > CHANNEL_MAX || g_tree_lookup(seen, &key))
 			continue;
 		g_ptr_array_add(names, topic_key_alloc(sizeof(key), &key));
 		g_tree_insert(seen, names->pdata[names->len - 1], names);
@@ -83,8 +81,8 @@ void pubsub_list(struct client *c, struct resp_words args, enum channel_kind kin
 {
 	struct resp_words pattern = args.left ? args : (struct resp_words){ "$1\r\n*\r\n", 1 };
 
-	if (resp_take(&args).len > DMRING_TOPIC_MAX)
-		reply_error(client_out(c), "ERR a pattern may have 255 bytes");
+	if (resp_take(&args).len > CHANNEL_MAX)
+		reply_error(client_out(c), "ERR " ERR_NAME_LEN);
 	else if (is_counted(c) && failure)
 		reply_error(client_out(c), "ERR %s", failure);
 	else if (is_counted(c))
@@ -96,15 +94,13 @@ void pubsub_list(struct client *c, struct resp_words args, enum channel_kind kin
 static void reply_counts(GString *out, struct resp_words names, enum channel_kind kind)
 {
 	const struct census_entry *e;
-	struct resp_string name;
 	struct topic_key key;
 
 	reply_header(out, REPLY_ARRAY, 2 * names.left);
 	while (names.left) {
-		name = resp_take(&names);
-		key = (struct topic_key){ name.data, name.len, kind };
+		key = name_take(&names, kind);
 		e = result->entries ? g_tree_lookup(result->entries, &key) : NULL;
-		reply_string(out, name.data, name.len);
+		reply_string(out, key.name, key.len);
 		reply_header(out, REPLY_NUMBER, e ? e->count : 0);
 	}
 }

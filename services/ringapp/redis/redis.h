@@ -19,17 +19,55 @@ void redis_stop(void);
 
 extern const struct client_ops commands_ops;
 
-/* publish.c: The command PUBLISH */
+/* names.c: How Redis channels travel as topics of the ring. Each key's kind is a channel_kind. */
 
-/* Runs PUBLISH. @args are the channel and the message. */
-void publish_run(struct client *c, struct resp_words args);
+#define CHANNEL_MAX	8192	/* bytes of a channel or pattern */
+#define ERR_NAME_LEN	"a channel or pattern must have 1 to " G_STRINGIFY(CHANNEL_MAX) " bytes"
+
+static inline struct topic_key name_take(struct resp_words *words, enum channel_kind kind)
+{
+	struct resp_string name = resp_take(words);
+
+	return (struct topic_key){ name.data, name.len, kind };
+}
+
+static inline bool name_is_valid(const struct topic_key *key)
+{
+	return key->len && key->len <= CHANNEL_MAX;
+}
+
+/* Returns the topic of a valid channel, or the prefix for a pattern. It may point into @buf. */
+struct topic_key name_to_topic(const struct topic_key *key, char buf[DMRING_TOPIC_MAX]);
+
+/* So many bytes of the name are in that topic. The rest precedes the message in the payload. */
+size_t name_head_len(const struct topic_key *key);
+
+/* Returns a message's channel, valid until the next call, and removes its rest from @payload. */
+struct topic_key name_from_topic(const char *topic, size_t len, struct resp_string *payload);
+
+/* transaction.c: MULTI, EXEC and DISCARD */
+
+void transaction_begin(struct client *c, struct resp_words args);
+void transaction_execute(struct client *c, struct resp_words args);
+void transaction_discard(struct client *c, struct resp_words args);
+
+/* Queues a valid command. @words include its name. */
+void transaction_add(struct client *c, struct resp_words words);
+
+/* publish.c: The commands that publish */
+
+/* Runs PUBLISH or SPUBLISH. @args are the channel and the message. */
+void publish_run(struct client *c, struct resp_words args, enum channel_kind kind);
+
+/* Runs EVAL. It knows only the script with which Laravel publishes to several channels. */
+void publish_script(struct client *c, struct resp_words args);
 
 /* Hands the client's messages to the ring. Call it before their replies are sent. */
 void publish_submit(struct client *c);
 
 /* subscribe.c: SUBSCRIBE and UNSUBSCRIBE, with their variants for patterns and shard channels */
 
-/* Subscribes to all @names, or to none of them. */
+/* Subscribes to all @names, or to none of them. A long command does so for each slice. */
 void subscribe_add(struct client *c, struct resp_words names, enum channel_kind kind);
 
 /* Without @names, ends all subscriptions of @kind. */
@@ -59,21 +97,26 @@ void session_id(struct client *c, struct resp_words args);
 void session_get_name(struct client *c, struct resp_words args);
 void session_set_name(struct client *c, struct resp_words args);
 void session_set_info(struct client *c, struct resp_words args);
+void session_set_reply(struct client *c, struct resp_words args);
 
 /*
- * The subscriptions of Redis clients
+ * channels.c: The subscriptions of Redis clients
  *
  * A census counts the subscribers of the whole ring, by sending a query to each Redis gateway.
  */
 
 #define ERR_NO_QUORUM	"this host has no quorum; see \"ringctl health\""
 
-/* A channel or pattern that has a subscriber in this gateway */
+/* A channel or pattern that has a subscriber in this gateway, or has just lost the last */
 struct channel {
 	struct topic_key key;	/* key.kind is an enum channel_kind */
 	struct topic_link link;
 	GQueue subscriptions;
+	bool awaits_sweep;
 };
+
+/* Call this first. @outage is called when channels_attach() may have begun to fail. */
+void channels_init(void (*outage)(void));
 
 /* Attaches the member that reads for all clients. Returns why it cannot deliver now, or NULL. */
 const char *channels_attach(void);
@@ -91,15 +134,18 @@ int channels_add(struct client *c, const struct topic_key *key, const char **rea
 void channels_remove(struct client *c, const struct topic_key *key);
 void channels_remove_all(struct client *c);
 
-/* Returns one of the client's subscriptions of @kind, valid until it is removed; or NULL. */
+/* Returns one of the client's subscriptions of @kind, valid in this callback; or NULL. */
 const struct topic_key *channels_any_of(const struct client *c, enum channel_kind kind);
 
 /* These return the channel of @key, and the next channel of the same kind, or NULL. */
 const struct channel *channels_find(const struct topic_key *key);
 const struct channel *channels_after(const struct topic_key *key);
 
-/* Returns how often this gateway would deliver a message on @topic. */
-unsigned int channels_count_receivers(const char *topic, size_t len);
+/* Returns how often this gateway would deliver a message on the valid @channel. */
+unsigned int channels_count_receivers(const struct topic_key *channel);
+
+/* Returns the number of channels or patterns that have a subscriber in this gateway. */
+unsigned int channels_in_use(enum channel_kind kind);
 
 /*
  * census-query.c: The queries with which gateways count each other's subscriptions. No I/O.
@@ -107,9 +153,17 @@ unsigned int channels_count_receivers(const char *topic, size_t len);
  * A name is a length byte and that many bytes. A query is an operation, an enum channel_kind, and
  * names. A reply is a byte that is 1 if a list continues, and entries. An entry is a name and its
  * number of subscribers, in four big-endian bytes.
+ *
+ * A wide query has its operation in upper case. There and in its reply, a name has two length
+ * bytes, big-endian. Gateways before version 1.2 know no wide queries.
  */
 
-#define CENSUS_COUNT_SIZE	4
+#define CENSUS_ENTRY_SIZE	6	/* bytes of a wide entry, without its name */
+
+static inline size_t census_name_max(bool is_wide)
+{
+	return is_wide ? CHANNEL_MAX : G_MAXUINT8;
+}
 
 enum census_op {
 	CENSUS_COUNT = 'c',	/* asks for the entries of those names that have subscribers */
@@ -129,16 +183,16 @@ struct census_entry {
 	__u64 count;
 };
 
-void census_query_begin(GString *query, enum census_op op, enum channel_kind kind);
+void census_query_begin(GString *query, enum census_op op, enum channel_kind kind, bool is_wide);
 
-/* Appends a name to @query. @len is at most DMRING_TOPIC_MAX. */
+/* Appends a name to @query. @len is at most census_name_max(). */
 void census_query_add_name(GString *query, const char *name, size_t len);
 
 /* Answers @query in @reply, with at most @max bytes. Returns 0, -EINVAL or -EMSGSIZE. */
 int census_query_answer(GString *reply, size_t max, const char *query, size_t len);
 
 /* Adds one gateway's reply to @t. Returns false if the reply is invalid. */
-bool census_result_add(struct census_result *t, const char *reply, size_t len);
+bool census_result_add(struct census_result *t, const char *reply, size_t len, bool is_wide);
 
 void census_result_clear(struct census_result *t);
 

@@ -58,6 +58,12 @@ enum resp_status resp_parse(struct resp_parser *p, const struct resp_limits *lim
 /* Returns the next word, which points into the input; an empty string if none is left. */
 struct resp_string resp_take(struct resp_words *words);
 
+static inline void resp_skip(struct resp_words *words, size_t count)
+{
+	while (count--)
+		resp_take(words);
+}
+
 /* Is @word equal to @text, without regard to case? */
 bool resp_is(struct resp_string word, const char *text);
 

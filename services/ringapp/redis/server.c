@@ -5,9 +5,11 @@
 #include "redis.h"
 
 #define ERR_FULL	"-ERR max number of clients reached: see the option \"connections\"\r\n"
+#define OUTAGE_POLL_S	0.1
 
 static struct acceptor acceptor;
 static struct ev_timer recheck;
+static struct ev_timer outage;	/* active while connections are refused */
 
 /*
  * The user is unknown if the client has already closed its socket. Only the log can then tell why.
@@ -21,17 +23,41 @@ static void turn_away(struct client *c)
 }
 
 /*
- * Without its ring or a quorum, the gateway answers LOADING like a Redis server that is starting,
- * so libraries retry. A user without any permission is disconnected, to free the connection.
+ * Without its ring or a quorum, the gateway refuses connections like a Redis server that is down.
+ * A library that is accepted and then disconnected may forget its subscriptions.
  */
-static void admit(int fd)
+static void check_ring(void)
 {
 	const char *error = channels_attach() ?: census_attach();
+	bool was_refusing = acceptor.is_refusing;
+
+	if (error && !was_refusing) {
+		log_err("refusing Redis clients: %s", error);
+		acceptor_refuse(&acceptor);
+		ev_timer_again(EV_DEFAULT, &outage);
+	} else if (!error && was_refusing && acceptor_resume(&acceptor)) {
+		log_info("accepting Redis clients");
+		ev_timer_stop(EV_DEFAULT, &outage);
+	}
+}
+
+static void on_outage_poll(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	check_ring();
+}
+
+/* The check runs before the disconnected clients notice, but outside the member's callback. */
+static void on_outage(void)
+{
+	invoke_soon(&outage);
+}
+
+/* A user without any permission is disconnected, to free the connection. */
+static void admit(int fd)
+{
 	struct client *c = client_new(fd, &commands_ops);
 
-	if (error)
-		client_reject(c, "LOADING", error);
-	else if (!client_permit(c, MAY_INSPECT))
+	if (!client_permit(c, MAY_INSPECT))
 		turn_away(c);
 }
 
@@ -63,7 +89,10 @@ void redis_start(struct listener *l)
 {
 	acceptor = (struct acceptor){ .listener = l, .admit = on_client };
 	census_init();
+	channels_init(on_outage);
 	acceptor_start(&acceptor);
+	ev_timer_init(&outage, on_outage_poll, 0, OUTAGE_POLL_S);
+	check_ring();
 	ev_timer_init(&recheck, on_recheck, RIGHTS_RECHECK_S, RIGHTS_RECHECK_S);
 	if (rights_are_checked())
 		ev_timer_start(EV_DEFAULT, &recheck);
@@ -75,6 +104,7 @@ void redis_stop(void)
 
 	if (!acceptor.listener)
 		return;
+	ev_timer_stop(EV_DEFAULT, &outage);
 	acceptor_stop(&acceptor);
 	connections_flush();
 	for (link = connections_all.head; link; link = link->next)

@@ -132,20 +132,33 @@ void session_ping(struct client *c, struct resp_words args)
 		reply_status(client_out(c), "PONG");
 }
 
-/*
- * INFO returns the fields that libraries and health checks read, whatever sections are requested.
- */
+static unsigned int count_subscribers(void)
+{
+	unsigned int count = 0;
+	GList *link;
+
+	for (link = connections_all.head; link; link = link->next)
+		count += client_is_subscriber(client_of(link->data));
+	return count;
+}
+
+/* INFO has the fields that libraries and exporters read, whatever sections are requested. */
 void session_info(struct client *c, struct resp_words args)
 {
 	g_autofree char *text =
 		g_strdup_printf("# Server\r\nredis_version:%s\r\nredis_mode:standalone\r\n"
 				"dmring_version:%s\r\ndmring_ring:%s\r\n\r\n"
-				"# Clients\r\nconnected_clients:%u\r\nmaxclients:%u\r\n\r\n"
+				"# Clients\r\nconnected_clients:%u\r\nmaxclients:%u\r\n"
+				"pubsub_clients:%u\r\n\r\n"
 				"# Persistence\r\nloading:0\r\n\r\n"
+				"# Stats\r\npubsub_channels:%u\r\npubsub_patterns:%u\r\n"
+				"pubsubshard_channels:%u\r\n\r\n"
 				"# Replication\r\nrole:master\r\n\r\n"
 				"# Cluster\r\ncluster_enabled:0\r\n",
 				REDIS_VERSION, dmring_version(), ringapp_opts.ring,
-				connections_all.length, ringapp_opts.connections);
+				connections_all.length, ringapp_opts.connections,
+				count_subscribers(), channels_in_use(CHANNEL_EXACT),
+				channels_in_use(CHANNEL_PATTERN), channels_in_use(CHANNEL_SHARD));
 
 	reply_text(client_out(c), text);
 }
@@ -172,7 +185,9 @@ void session_quit(struct client *c, struct resp_words args)
 void session_reset(struct client *c, struct resp_words args)
 {
 	channels_remove_all(c);
+	client_end_transaction(c);
 	g_clear_pointer(&c->name, g_free);
+	c->is_muted = false;
 	c->resp3 = false;
 	c->authorized = rights_need_no_token(&c->user, c->conn.fd);
 	reply_status(client_out(c), "RESET");
@@ -200,5 +215,21 @@ void session_set_name(struct client *c, struct resp_words args)
 /* Redis shows the library's name only in CLIENT LIST and CLIENT INFO, which do not exist here. */
 void session_set_info(struct client *c, struct resp_words args)
 {
+	reply_ok(c);
+}
+
+void session_set_reply(struct client *c, struct resp_words args)
+{
+	struct resp_string mode = resp_take(&args);
+
+	if (resp_is(mode, "skip")) {
+		c->skipped_replies = 2;		/* this command's and the next one's */
+	} else if (resp_is(mode, "on") || resp_is(mode, "off")) {
+		c->is_muted = resp_is(mode, "off");
+		c->skipped_replies = 0;
+	} else {
+		reply_error(client_out(c), "ERR syntax error: use CLIENT REPLY ON, OFF or SKIP");
+		return;
+	}
 	reply_ok(c);
 }

@@ -2,18 +2,13 @@
 /* The commands SUBSCRIBE and UNSUBSCRIBE. Each name gets its own confirmation. */
 #include "redis.h"
 
+#define SLICE	4096	/* names that a command subscribes to before other clients get a turn */
+
 static const char *const verbs[CHANNEL_KINDS][2] = {
 	[CHANNEL_EXACT] = { "unsubscribe", "subscribe" },
 	[CHANNEL_PATTERN] = { "punsubscribe", "psubscribe" },
 	[CHANNEL_SHARD] = { "sunsubscribe", "ssubscribe" },
 };
-
-static struct topic_key take_key(struct resp_words *names, enum channel_kind kind)
-{
-	struct resp_string name = resp_take(names);
-
-	return (struct topic_key){ name.data, name.len, kind };
-}
 
 /* Redis counts channels and patterns together, and shard channels separately. */
 static unsigned int count_of(const struct client *c, enum channel_kind kind)
@@ -25,7 +20,7 @@ static unsigned int count_of(const struct client *c, enum channel_kind kind)
 /* Writes a confirmation up to its count of subscriptions. A key without a name is sent as null. */
 static void begin_confirmation(struct client *c, const struct topic_key *key, bool subscribed)
 {
-	GString *out = client_out(c);
+	GString *out = client_push_out(c);
 
 	reply_header(out, c->resp3 ? REPLY_PUSH : REPLY_ARRAY, 3);
 	reply_text(out, verbs[key->kind][subscribed]);
@@ -37,7 +32,7 @@ static void begin_confirmation(struct client *c, const struct topic_key *key, bo
 
 static void end_confirmation(struct client *c, enum channel_kind kind)
 {
-	reply_header(client_out(c), REPLY_NUMBER, count_of(c, kind));
+	reply_header(client_push_out(c), REPLY_NUMBER, count_of(c, kind));
 }
 
 /* Appends the new subscriptions to @added. Returns an error message or NULL. */
@@ -49,9 +44,9 @@ static const char *add_all(struct client *c, struct resp_words names, enum chann
 	int err;
 
 	while (names.left) {
-		key = take_key(&names, kind);
-		if (!key.len || key.len > DMRING_TOPIC_MAX)
-			return "a channel or pattern must have 1 to 255 bytes";
+		key = name_take(&names, kind);
+		if (!name_is_valid(&key))
+			return ERR_NAME_LEN;
 		err = channels_add(c, &key, &reason);
 		if (err && err != -EEXIST)
 			return reason;
@@ -76,30 +71,39 @@ static bool attach(struct client *c)
 	return !error;
 }
 
-void subscribe_add(struct client *c, struct resp_words names, enum channel_kind kind)
+/* Subscribes to all @names, or replies with an error and subscribes to none. */
+static bool add_slice(struct client *c, struct resp_words names, enum channel_kind kind)
 {
 	g_autoptr(GArray) added = g_array_new(false, false, sizeof(struct topic_key));
-	size_t start = client_out(c)->len;
-	const char *error;
+	size_t start = client_push_out(c)->len;
+	const char *error = add_all(c, names, kind, added);
 	unsigned int i;
 
-	error = attach(c) ? add_all(c, names, kind, added) : NULL;
 	if (!error)
-		return;
-	reply_error(g_string_truncate(client_out(c), start), "ERR %s", error);
+		return true;
+	reply_error(g_string_truncate(client_push_out(c), start), "ERR %s", error);
 	for (i = 0; i < added->len; i++)
 		channels_remove(c, &g_array_index(added, struct topic_key, i));
+	return false;
 }
 
-/* Removing the subscription may free @key, so its kind is saved first. */
+void subscribe_add(struct client *c, struct resp_words names, enum channel_kind kind)
+{
+	resp_skip(&names, c->progress);
+	if (!attach(c) ||
+	    !add_slice(c, (struct resp_words){ names.at, MIN(names.left, SLICE) }, kind))
+		return;
+	c->progress += SLICE;
+	if (names.left > SLICE)
+		client_yield(c);
+}
+
 static void remove_one(struct client *c, const struct topic_key *key)
 {
-	enum channel_kind kind = key->kind;
-
 	begin_confirmation(c, key, false);
 	if (key->name)
 		channels_remove(c, key);
-	end_confirmation(c, kind);
+	end_confirmation(c, key->kind);
 }
 
 void subscribe_remove(struct client *c, struct resp_words names, enum channel_kind kind)
@@ -112,7 +116,7 @@ void subscribe_remove(struct client *c, struct resp_words names, enum channel_ki
 	while (all && c->counts[kind])
 		remove_one(c, channels_any_of(c, kind));
 	while (names.left) {
-		key = take_key(&names, kind);
+		key = name_take(&names, kind);
 		remove_one(c, &key);
 	}
 }

@@ -50,9 +50,38 @@ void acceptor_start(struct acceptor *a)
 	ev_io_start(EV_DEFAULT, &a->acceptable);
 }
 
+/* shutdown() would release an ephemeral port, and a Unix socket could never listen again. */
+static bool can_refuse(const struct listener *l)
+{
+	return l->at->addr.len && addr_port(&l->at->addr);
+}
+
+void acceptor_refuse(struct acceptor *a)
+{
+	a->is_refusing = true;
+	ev_io_stop(EV_DEFAULT, &a->acceptable);
+	ev_timer_stop(EV_DEFAULT, &a->paused);
+	if (can_refuse(a->listener) && shutdown(a->listener->fd, SHUT_RD))
+		log_err("cannot stop listening on %s: %m", a->listener->at->name);
+}
+
+bool acceptor_resume(struct acceptor *a)
+{
+	int err = can_refuse(a->listener) && listen(a->listener->fd, SOMAXCONN) ? errno : 0;
+
+	if (err && err != a->listen_errno)
+		log_err("cannot listen on %s again: %m; retrying", a->listener->at->name);
+	a->listen_errno = err;
+	a->is_refusing = err;
+	if (!err)
+		ev_io_start(EV_DEFAULT, &a->acceptable);
+	return !err;
+}
+
 void acceptor_stop(struct acceptor *a)
 {
-	accept_some(a, SOMAXCONN);
+	if (!a->is_refusing)
+		accept_some(a, SOMAXCONN);
 	ev_io_stop(EV_DEFAULT, &a->acceptable);
 	ev_timer_stop(EV_DEFAULT, &a->paused);
 	listen_close(a->listener);

@@ -29,15 +29,28 @@ void listen_close(struct listener *l);
  * @admit: takes ownership of the non-blocking socket @fd. @peer is loopback for a Unix socket
  * @acceptable: watches @listener
  * @paused: resumes accepting after an error, such as a lack of descriptors
+ * @is_refusing: from acceptor_refuse() until acceptor_resume() succeeds
+ * @listen_errno: why acceptor_resume() has failed, or 0
  */
 struct acceptor {
 	struct listener *listener;
 	void (*admit)(struct acceptor *a, int fd, const struct addr *peer);
 	struct ev_io acceptable;
 	struct ev_timer paused;
+	bool is_refusing;
+	int listen_errno;
 };
 
 void acceptor_start(struct acceptor *a);
+
+/*
+ * Makes the kernel refuse connections, and keeps the port. Clients of a Unix socket or of an
+ * ephemeral port wait instead.
+ */
+void acceptor_refuse(struct acceptor *a);
+
+/* Undoes that. Returns false, and logs why, if another program has taken the port meanwhile. */
+bool acceptor_resume(struct acceptor *a);
 
 /* Closes the listener. It first admits the queued clients, because closing would reset them. */
 void acceptor_stop(struct acceptor *a);
