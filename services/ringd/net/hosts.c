@@ -170,8 +170,7 @@ struct addr hosts_link_addr(const struct hosts *h, const struct host *host)
 	return at;
 }
 
-static int set_peer_addr(const struct hosts *h, struct host *host, struct kernel *k,
-			 const char *ring)
+int hosts_sync_one(const struct hosts *h, struct host *host, struct kernel *k, const char *ring)
 {
 	const struct contact *c = &host->contact;
 	struct addr at = hosts_link_addr(h, host);
@@ -212,6 +211,6 @@ int hosts_sync_kernel(struct hosts *h, struct kernel *k, const char *ring)
 
 	for (i = 0; i < h->count; i++)
 		if (has_moved(&h->of[i]))
-			err = set_peer_addr(h, &h->of[i], k, ring) ?: err;
+			err = hosts_sync_one(h, &h->of[i], k, ring) ?: err;
 	return err;
 }

@@ -116,6 +116,9 @@ struct addr hosts_link_addr(const struct hosts *h, const struct host *host);
 /* Does any host have an address that the kernel does not know yet? */
 bool hosts_have_moved(const struct hosts *h);
 
+/* Gives one host's address to the kernel. Returns 0 or a negative errno. */
+int hosts_sync_one(const struct hosts *h, struct host *host, struct kernel *k, const char *ring);
+
 /* Gives the new addresses to the kernel. Returns 0, or the last error. */
 int hosts_sync_kernel(struct hosts *h, struct kernel *k, const char *ring);
 

@@ -100,7 +100,7 @@ static void take_address(struct managed_ring *mr, struct claim *claim)
 		kernel_peer_do(k, DMRING_CMD_PEER_SET, mr->name, claim->holder, &claim->at, false);
 }
 
-static void free_address_for(struct managed_ring *mr, const struct host *host)
+static void give_address_to(struct managed_ring *mr, struct host *host)
 {
 	struct claim claim = { .at = hosts_link_addr(&mr->hosts, host) };
 	struct host *holder;
@@ -113,14 +113,16 @@ static void free_address_for(struct managed_ring *mr, const struct host *host)
 		return;
 	take_address(mr, &claim);
 	holder->in_kernel.len = 0;
+	/* In the next hosts_sync_kernel(), a holder with a lower node ID would come first. */
+	hosts_sync_one(&mr->hosts, host, &mr->daemon->kernel, mr->name);
 }
 
 void prune_addresses(struct managed_ring *mr)
 {
-	const struct host *host;
+	struct host *host;
 
 	for (host = mr->hosts.of; host < mr->hosts.of + mr->hosts.count; host++)
-		if (ring_hears(mr, host->contact.node) &&
+		if (ring_hears(mr, host->contact.node) && !host->retired &&
 		    !addr_same(hosts_addr(host), &host->in_kernel))
-			free_address_for(mr, host);
+			give_address_to(mr, host);
 }
