@@ -175,12 +175,12 @@ async def _unread() -> None:
     with aio.Ring("d", process=True) as server, aio.Ring("d", process=True) as client:
         server.serve("echo", echo)
         for i in range(3000):
-            await client.send(b"x")
+            await client.send(bytes(8000))
             await asyncio.sleep(0)
         assert await client.call("echo", b"still there", 10) == b"still there"
         with ktap.raises(OSError, "dropped"):
             await anext(aiter(server))
-        assert (await anext(aiter(server))).data == b"x"
+        assert (await anext(aiter(server))).data == bytes(8000)
 
 
 def test_asyncio_unread() -> None:

@@ -84,20 +84,19 @@ def test_calls_delay_no_other_thread():
     has(sh(f"{TOP}/ctl/ringctl -j ring show news"), '"members":0,')
 
 
-def test_close_ends_a_reader():
-    with ThreadPoolExecutor(1) as pool, dmring.Ring("news") as ring:
-        reading = threading.Event()
+def test_close_ends_the_readers():
+    with ThreadPoolExecutor(THREADS) as pool, dmring.Ring("news") as ring:
+        reading = threading.Barrier(THREADS + 1, timeout=TIMEOUT)
 
         def read():
-            with contextlib.suppress(OSError):      # it may be closed between two reads
-                for _ in ring:
-                    reading.set()
+            return [reading.wait() for _ in ring]
 
-        reader = pool.submit(read)
-        ring.send("one")
-        assert reading.wait(TIMEOUT)
+        readers = [pool.submit(read) for _ in range(THREADS)]
+        for _ in readers:
+            ring.send("one")
+        reading.wait()
         ring.close()
-        reader.result(TIMEOUT)
+        equal([len(reader.result(TIMEOUT)) for reader in readers], [1] * THREADS)
 
 
 def test_a_child_attaches_again():
@@ -107,21 +106,17 @@ def test_a_child_attaches_again():
         ring.unsubscribe("ended")
 
         def child():
-            ring.publish("ended", "unwanted")
-            ring.publish("kept", "from the child")
-            message = ring.next(TIMEOUT)
-            has(repr(message), "topic=b'kept'", "from the child")
-            with raises(FileExistsError):
-                server.offer("s")
-
-        def child_of_a_reader():
             with raises(OSError, "missed"):
                 ring.next(0)
-            child()
+            ring.publish("ended", "unwanted")
+            ring.publish("kept", "from the child")
+            has(repr(ring.next(TIMEOUT)), "topic=b'kept'", "from the child")
+            with raises(FileExistsError):
+                server.offer("s")
+            equal(server.next(0), None)
 
-        for function in child, child_of_a_reader:
-            in_child(function)
-            equal(ring.next(TIMEOUT).data, b"from the child")
+        in_child(child)
+        equal(ring.next(TIMEOUT).data, b"from the child")
 
 
 def test_a_child_opens_a_table_again():

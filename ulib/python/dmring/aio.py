@@ -36,6 +36,8 @@ else:
 Handler = Callable[[bytes], Awaitable[Optional[Data]]]
 LOG = logging.getLogger("dmring")
 INBOX_MAX = 1000    # messages buffered for "async for"; further ones stay in the ring
+UNREAD_MAX = 16 << 20   # bytes of messages kept if "async for" may never come
+MESSAGE_COST = 256  # bytes that one of those takes besides its data
 READ_BATCH = 64     # messages read before yielding to the event loop
 QUORUM_PAUSE = 0.05     # seconds between attempts to reply while the host has no quorum
 
@@ -60,6 +62,10 @@ def _reply_error(end: Message) -> OSError:
     return OSError(end.error, text)
 
 
+def _cost(item: object) -> int:
+    return MESSAGE_COST + (len(item.data) if isinstance(item, Message) else 0)
+
+
 def _refusal_for(error: BaseException) -> tuple[int, str]:
     """The errno and the text that a client gets for a handler's exception"""
     if isinstance(error, asyncio.CancelledError):
@@ -73,8 +79,8 @@ class Ring(Member):
     """A ring member for asyncio. Create, use and close it in one event loop.
 
     Pass messages=False if the program does not read broadcasts. Messages that "async for"
-    has not consumed cause backpressure on the ring. The exception is a member that sends or serves,
-    and has neither subscribed nor iterated. It keeps the last 1,000, and reports the gap."""
+    has not consumed cause backpressure on the ring. Before the first "async for", that holds
+    only for a subscriber that serves nothing. Others keep the last 16 MiB, and report the gap."""
 
     def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
                  echo: bool = True, events: bool = False, process: bool = False) -> None:
@@ -91,7 +97,7 @@ class Ring(Member):
         self._fd = self.fileno()
         self._reading = False
         self._iterating = False     # "async for" has started
-        self._has_sent = False
+        self._unread = 0            # bytes in the inbox before "async for" has started
         self._has_dropped = False   # "async for" has yet to report that
         self._timer: Optional[asyncio.TimerHandle] = None
         self._update_reader()
@@ -107,6 +113,10 @@ class Ring(Member):
             for task in self._tasks:
                 task.cancel()
         super().close()
+
+    def unsubscribe(self, topic: Topic, *, prefix: bool = False) -> None:
+        super().unsubscribe(topic, prefix=prefix)
+        self._update_reader()
 
     async def send(self, data: Data, timeout: Optional[float] = None) -> None:
         """Broadcast to all members, waiting for buffer space if necessary"""
@@ -129,7 +139,6 @@ class Ring(Member):
         flags = lib.DMRING_REQUEST_IDEMPOTENT if idempotent else 0
         check(lib.dmring_call_queue(self._r, service.encode(), *sized_buffer(data), cookie, flags,
                                     milliseconds(timeout)))
-        self._has_sent = True
         self._calls[cookie] = call
         self._update_reader()
         try:
@@ -190,9 +199,6 @@ class Ring(Member):
 
     async def _retry_when_full(self, attempt: Callable[[], Any]) -> None:
         """Repeat attempt until it no longer fails with EAGAIN"""
-        if not self._has_sent:
-            self._has_sent = True
-            self._update_reader()
         while (result := attempt()) == -errno.EAGAIN:
             if self._process:
                 await asyncio.sleep(0.001)      # process scope does not signal POLLOUT
@@ -208,16 +214,16 @@ class Ring(Member):
         if self._writable and not self._writable.done():
             self._writable.set_result(None)
 
-    def _ignores_messages(self) -> bool:
-        """Nothing suggests that "async for" will follow, and backpressure would stop its work."""
-        return ((self._has_sent or bool(self._handlers)) and not self._iterating
-                and not self._subscriptions and len(self._services) == len(self._handlers))
+    def _expects_reader(self) -> bool:
+        """Otherwise "async for" may never come, and backpressure would stop the ring for good."""
+        return (self._iterating or len(self._services) > len(self._handlers)
+                or bool(self._subscriptions) and not self._handlers)
 
     def _update_reader(self) -> None:
         """Pause reading while the inbox is full, unless a call is waiting for its reply"""
         if self._handle.closed:
             return
-        wanted = len(self._inbox) < INBOX_MAX or bool(self._calls) or self._ignores_messages()
+        wanted = len(self._inbox) < INBOX_MAX or bool(self._calls) or not self._expects_reader()
         if wanted and not self._reading:
             self._loop.add_reader(self._fd, self._read)
         elif self._reading and not wanted:
@@ -261,14 +267,17 @@ class Ring(Member):
         self._update_reader()
 
     def _put(self, item: Union[Message, OSError, None]) -> None:
-        if len(self._inbox) >= INBOX_MAX and self._ignores_messages():
+        self._inbox.append(item)
+        self._arrived.set()
+        if self._iterating:
+            return
+        self._unread += _cost(item)
+        while self._unread > UNREAD_MAX and len(self._inbox) > 1:
             if not self._has_dropped:
                 LOG.warning("dropping the oldest messages because nothing reads this ring; "
                             "read with \"async for\", or pass messages=False")
             self._has_dropped = True
-            self._inbox.popleft()
-        self._inbox.append(item)
-        self._arrived.set()
+            self._unread -= _cost(self._inbox.popleft())
 
     def _end(self, error: OSError, last: Optional[OSError]) -> None:
         for call in self._calls.values():

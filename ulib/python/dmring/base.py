@@ -56,10 +56,10 @@ class Message(NamedTuple):
 
 class TopicMessage(Message):
     """Keeps the topic outside the tuple, because programs unpack seven fields"""
-    _topic: bytes
+    _topic: Optional[bytes] = None      # _replace() does not copy it
 
     @property
-    def topic(self) -> bytes:
+    def topic(self) -> Optional[bytes]:
         return self._topic
 
     def __repr__(self) -> str:

@@ -37,7 +37,7 @@ class Ring(Member):
     """A blocking ring member. Threads may share it; each message goes to one of its readers.
 
     After fork(), the child attaches again when it first uses the Ring, with the same services and
-    subscriptions. If the parent has read from it, the child's first next() reports a gap."""
+    subscriptions. If the parent has subscribed or read, the child's first read reports a gap."""
 
     _reader: Optional[int] = None       # the thread that called next() last
     _has_gap = False
@@ -52,28 +52,14 @@ class Ring(Member):
                                                                *sized_buffer(data), ms))
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
-        """Return the next message of any kind; None after a timeout, wake() or close().
+        """Return the next message of any kind; None if a timeout, wake() or close() ends the wait.
 
         Raises OSError with EOVERFLOW where messages were missed. Reading may go on after that."""
-        message = None
-
-        def read(timeout_ms: int) -> int:
-            nonlocal message
-            self._reader = threading.get_ident()
-            if self._has_gap:
-                self._has_gap = False
-                raise failure(-errno.EOVERFLOW, "messages were missed since fork()")
-            result, message = self._take(timeout_ms)
-            return result
-
-        result = _in_turn(self._attached().reading, timeout, read)
-        if result not in (0, -errno.ETIMEDOUT, -errno.ECANCELED):
-            raise failure(result)
-        return message
+        return self._read(timeout, ends_on_close=not self._attached().closed)
 
     def __iter__(self) -> Iterator[Message]:
-        """Iterate over incoming messages until wake() is called"""
-        return iter(self.next, None)
+        """Iterate over incoming messages until wake() or close() is called"""
+        return iter(lambda: self._read(None, ends_on_close=True), None)
 
     def wake(self) -> None:
         """Cancel the current or the next call of next()"""
@@ -108,6 +94,24 @@ class Ring(Member):
 
         self._send(None, attempt)
 
+    def _read(self, timeout: Optional[float], ends_on_close: bool) -> Optional[Message]:
+        message = None
+
+        def read(timeout_ms: int) -> int:
+            nonlocal message
+            self._reader = threading.get_ident()
+            if self._has_gap:
+                self._has_gap = False
+                raise failure(-errno.EOVERFLOW, "messages may have been missed since fork()")
+            result, message = self._take(timeout_ms)
+            return result
+
+        result = _in_turn(self._attached().reading, timeout, read)
+        has_ended = ends_on_close and self._handle.closed
+        if has_ended or result in (0, -errno.ETIMEDOUT, -errno.ECANCELED):
+            return message
+        raise failure(result)
+
     def _send(self, timeout: Optional[float], attempt: Callable[[int], Any]) -> None:
         check(_in_turn(self._attached().sending, timeout, attempt))
 
@@ -125,7 +129,7 @@ class Ring(Member):
             check(lib.dmring_subscribe(handle.get(), topic, len(topic), flags))
         for service in self._services:
             check(lib.dmring_offer(handle.get(), service.encode(), ffi.NULL))
-        self._has_gap = self._reader is not None
+        self._has_gap = self._reader is not None or bool(self._subscriptions)
         return handle
 
     def _needs_no_spare(self) -> bool:
@@ -133,23 +137,33 @@ class Ring(Member):
         return (threading.active_count() == 1 or self._handle.closed
                 or bool(self._services) and self._reader in (None, threading.get_ident()))
 
+    def _take_spare(self, own: Handle) -> Handle:
+        with suppress(IndexError):
+            return own.spares.pop()
+        spare = Handle(self._name, lib.DMRING_SEND_ONLY | lib.DMRING_UNWILLING, self._process)
+        own.add(spare)
+        return spare
+
+    def _borrow(self, own: Handle) -> Handle:
+        """Return a spare handle, or else the own one with its receive side locked"""
+        if self._needs_no_spare() and own.reading.acquire(blocking=False):
+            return own
+        try:
+            return self._take_spare(own)
+        except OSError:     # the program may have dropped its privileges
+            if own.reading.acquire(blocking=False):
+                return own
+            raise
+
     @contextmanager
     def _handle_for_call(self) -> Iterator[Handle]:
         """A call occupies a whole handle. With spare ones, the other threads can go on."""
         own = self._attached()
-        if self._needs_no_spare() and own.reading.acquire(blocking=False):
-            try:
-                yield own
-            finally:
-                own.reading.release()
-            return
-        spare = None
-        with suppress(IndexError):
-            spare = own.spares.pop()
-        if not spare:
-            spare = Handle(self._name, lib.DMRING_SEND_ONLY | lib.DMRING_UNWILLING, self._process)
-            own.add(spare)
+        handle = self._borrow(own)
         try:
-            yield spare
+            yield handle
         finally:
-            own.spares.append(spare)
+            if handle is own:
+                own.reading.release()
+            else:
+                own.spares.append(handle)
