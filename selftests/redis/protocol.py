@@ -70,7 +70,9 @@ def test_transactions(w):
         return [client.read() for _ in range(len(commands) + 2)][1:]
 
     equal(transaction(["PUBLISH", "t", "discarded"], end="DISCARD"), ["QUEUED", "OK"])
-    for wrong in (["GET", "k"], ["PUBLISH", "t"], ["PUBLISH", "t", "x" * (2 << 20)]):
+    for wrong in (["GET", "k"], ["PUBLISH", "t"], ["PUBLISH", "t", "x" * (2 << 20)],
+                  ["PUBLISH", "t", "x" * (1 << 20)], ["PUBLISH", "", ""],
+                  ["CLIENT", "REPLY", "ON"]):
         assert transaction(["PUBLISH", "t", "aborted"], wrong)[-1].startswith("EXECABORT")
     equal(transaction(), [[]])
     equal(transaction(["PUBLISH", "t", 1], ["MULTI"], ["PUBSUB", "NUMSUB", "t"], ["SELECT", "x"],
@@ -81,12 +83,10 @@ def test_transactions(w):
     client.fails("without MULTI", "DISCARD")
     equal(transaction(["PUBLISH", "t", "reset"], end="RESET"), ["QUEUED", "RESET"])
 
-    # A client's own messages do not get into the reply.
-    client.call("HELLO", "3")
-    client.call("SUBSCRIBE", "own")
-    replies = transaction(*[["PUBLISH", "own", "x" * 20000]] * 5)[5:]
-    replies += [client.read() for _ in range(5)]
-    equal([reply for reply in replies if not isinstance(reply, Push)], [[1] * 5])
+    # A client's own messages follow the reply.
+    equal(transaction(["SUBSCRIBE", "own"], *[["PUBLISH", "own", "x" * 20000]] * 5)[-1],
+          [[b"subscribe", b"own", 1]] + [1] * 5)
+    equal([client.read() for _ in range(5)], [[b"message", b"own", b"x" * 20000]] * 5)
     equal(subscriber.call("PING"), [b"pong", b""])
     client.close()
     subscriber.close()
@@ -97,6 +97,7 @@ def test_laravels_script(w):
     client, subscriber = w.one.connect(), w.two.subscriber("orders", "private-7")
     client.fails("Lua", "EVAL", script + " return 1", 0, "no", "orders")
     client.fails("Lua", "EVAL", script, 1, "key", "no", "orders")
+    client.fails("NOTPUBLISHED", "EVAL", script, 0, "x" * (1 << 20), "orders")
     equal(client.call("EVAL", script, 0, "event", "orders", "other", "private-7"), None)
     equal([subscriber.read()[1:] for _ in range(2)],
           [[b"orders", b"event"], [b"private-7", b"event"]])

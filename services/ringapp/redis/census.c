@@ -6,7 +6,7 @@
  * asks the gateways one after the other. So it includes every confirmed subscription, although
  * subscribing sends nothing to other gateways.
  *
- * A gateway that does not answer soon is left out, also of later counts, until its reply arrives.
+ * A gateway that does not answer soon is left out, also of later counts, until its query ends.
  */
 #include "common/ev/member.h"
 #include "protocol/ring.h"
@@ -15,6 +15,7 @@
 #define STATUS		"Redis gateway "	/* the status text; the service name follows */
 #define STATE_WIDE	1			/* the status state: it knows wide queries */
 #define PATIENCE	MAX(1, ringapp_opts.timeout / 30)	/* seconds, for each reply */
+#define SILENCE_MAX	(60 * PATIENCE)		/* a reply can be lost, so a query must end */
 
 struct gateway {
 	char service[DMRING_NAME_SIZE];
@@ -120,7 +121,7 @@ static bool ask(void)
 	gateway->cookie = ++cookies;
 	err = local ? census_query_answer(reply, max, query->str, query->len) :
 		      dmring_call_start(member.r, gateway->service, query->str, query->len,
-					gateway->cookie, 0, -1);
+					gateway->cookie, 0, MIN(SILENCE_MAX * 1000, G_MAXINT));
 	if (err)
 		fail(local ? dmring_strerror(err) : member_strerror(err));
 	else if (local)

@@ -282,7 +282,7 @@ static void deliver(struct topic_link *link, void *delivery)
 	for (s = ch && !d->err ? ch->subscriptions.head : NULL; s; s = s->next) {
 		c = s->data;
 		frame->str[0] = c->resp3 ? REPLY_PUSH : REPLY_ARRAY;
-		connection_write(&c->conn, frame->str, frame->len);
+		client_deliver(c, frame);
 	}
 }
 

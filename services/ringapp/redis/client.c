@@ -19,13 +19,26 @@ GString *client_out(struct client *c)
 	return discarded;
 }
 
+void client_deliver(struct client *c, const GString *frame)
+{
+	if (!c->multi.replies)
+		connection_write(&c->conn, frame->str, frame->len);
+	else if (c->multi.held->len + frame->len <= ringapp_opts.redis_buffer)
+		g_string_append_len(c->multi.held, frame->str, frame->len);
+	else
+		connection_drop(&c->conn, "the messages during its EXEC exceed \"redis-buffer\"");
+}
+
 void client_end_transaction(struct client *c)
 {
-	if (c->multi.commands)
-		g_string_free(c->multi.commands, true);
-	if (c->multi.replies)
-		g_string_free(c->multi.replies, true);
+	g_autoptr(GString) commands = c->multi.commands, replies = c->multi.replies;
+	g_autoptr(GString) held = c->multi.held;
+
 	c->multi = (struct transaction){ };
+	if (!replies || c->conn.state != CONNECTION_OPEN)
+		return;
+	g_string_append_len(client_out(c), replies->str, replies->len);
+	g_string_append_len(client_push_out(c), held->str, held->len);
 }
 
 void client_reject(struct client *c, const char *code, const char *reason)
@@ -138,16 +151,12 @@ static void send_replies(struct client *c)
 /* Passes the current command. @was_queued: it belongs to the transaction. */
 static void advance(struct client *c, bool was_queued)
 {
-	g_autoptr(GString) replies = NULL;
-
 	stop_waiting(c);
 	c->progress = 0;
+	c->error_code = "ERR";
 	*(was_queued ? &c->multi.used : &c->used) += c->command_len;
-	if (c->multi.replies && c->multi.used == c->multi.commands->len) {
-		replies = g_steal_pointer(&c->multi.replies);
+	if (c->multi.replies && c->multi.used == c->multi.commands->len)
 		client_end_transaction(c);
-		g_string_append_len(client_out(c), replies->str, replies->len);
-	}
 	if (c->skipped_replies && !c->multi.replies)
 		c->skipped_replies--;
 }
@@ -205,7 +214,7 @@ void client_retry(struct client *c)
 			send_replies(c);
 	send_replies(c);
 	c->conn.other = (c->multi.commands ? c->multi.commands->allocated_len : 0) +
-			(c->multi.replies ? c->multi.replies->len : 0);
+			(c->multi.replies ? c->multi.replies->len + c->multi.held->len : 0);
 	connection_consume(&c->conn, c->used, !c->queue);
 	c->used = 0;
 	set_deadline(c);
@@ -219,8 +228,8 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *w, int events)
 		client_reject(c, "ERR timed out waiting for",
 			      c->authorized ? "the rest of a command" : "AUTH");
 	} else if (c->conn.state == CONNECTION_OPEN) {
-		reply_error(client_out(c), "ERR timed out after %g s: %s", ringapp_opts.timeout,
-			    c->queue->timeout_error);
+		reply_error(client_out(c), "%s timed out after %g s: %s", c->error_code,
+			    ringapp_opts.timeout, c->queue->timeout_error);
 		advance(c, c->multi.replies);
 		client_retry(c);
 	}
@@ -253,6 +262,7 @@ struct client *client_new(int fd, const struct client_ops *ops)
 	connection_open(&c->conn, fd, &conn_ops);
 	c->ops = ops;
 	c->id = ++ids;
+	c->error_code = "ERR";
 	c->authorized = rights_need_no_token(&c->user, fd);
 	c->wait_link.data = c;
 	ev_init(&c->deadline, on_deadline);

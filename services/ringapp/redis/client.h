@@ -114,7 +114,8 @@ struct transaction {
 	GString *commands;	/* in RESP */
 	size_t count;
 	bool has_failed;	/* a command was rejected, so none will run */
-	GString *replies;	/* set by EXEC. Messages must not get between these. */
+	GString *replies;	/* set by EXEC */
+	GString *held;		/* messages for the client, which must follow those replies */
 	size_t used;		/* bytes of @commands that have run */
 };
 
@@ -132,6 +133,7 @@ struct client {
 	size_t used;			/* bytes of the input before the current command */
 	size_t command_len;
 	size_t progress;		/* parts that the current command did before it waited */
+	const char *error_code;		/* for a failure of the current command; usually ERR */
 	struct transaction multi;
 	bool is_muted;			/* by CLIENT REPLY OFF */
 	unsigned int skipped_replies;	/* commands that will get none, by CLIENT REPLY SKIP */
@@ -164,7 +166,10 @@ static inline GString *client_push_out(struct client *c)
 	return c->multi.replies ?: connection_output(&c->conn);
 }
 
-/* Discards the transaction, if there is one. */
+/* Sends a message of a subscription. Drops a client that is too slow. */
+void client_deliver(struct client *c, const GString *frame);
+
+/* Ends the transaction, if there is one. Sends the replies of one that has run. */
 void client_end_transaction(struct client *c);
 
 static inline bool client_is_subscriber(const struct client *c)

@@ -32,7 +32,7 @@ static const struct command client_commands[] = {
 	{ "getname", 0, 0, .run = session_get_name },
 	{ "setname", 1, 1, .run = session_set_name },
 	{ "setinfo", 2, 2, .run = session_set_info },
-	{ "reply", 1, 1, .run = session_set_reply },
+	{ "reply", 1, 1, AT_ONCE, .run = session_set_reply },
 	{ }
 };
 
@@ -129,6 +129,16 @@ static const struct command *accept_command(struct client *c, struct resp_words 
 	return cmd->subcommands ? look_up(c, cmd->subcommands, words) : cmd;
 }
 
+/* A PUBLISH that cannot succeed fails the transaction now, before EXEC has published others. */
+static void enqueue(struct client *c, const struct command *cmd, struct resp_words words,
+		    struct resp_words args)
+{
+	if (cmd->run_kind != publish_run || publish_check(c, args, cmd->kind))
+		transaction_add(c, words);
+	else
+		c->multi.has_failed = true;
+}
+
 static void execute(struct client *c, struct resp_words words)
 {
 	struct resp_words args = words;
@@ -137,7 +147,7 @@ static void execute(struct client *c, struct resp_words words)
 	if (!cmd)
 		c->multi.has_failed = true;
 	else if (c->multi.commands && !c->multi.replies && !(cmd->flags & AT_ONCE))
-		transaction_add(c, words);
+		enqueue(c, cmd, words, args);
 	else if (cmd->run)
 		cmd->run(c, args);
 	else

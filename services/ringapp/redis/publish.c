@@ -63,7 +63,7 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
 		member_wait_writable(&sender);
 		client_wait(c, &waiting);
 	} else if (err) {
-		reply_error(client_out(c), "ERR %s", member_strerror(err));
+		reply_error(client_out(c), "%s %s", c->error_code, member_strerror(err));
 	} else {
 		unsubmitted += RECORD_COST + channel->len + message.len;
 		counters_all.posted++;
@@ -80,19 +80,52 @@ static bool is_cut_off(void)
 	return !unsubmitted && dmring_quorum_get(sender.r, NULL) == -ENOLINK;
 }
 
+/* Attaches the sender. Returns why it cannot send on @channel, or NULL. */
+static const char *prepare(const struct topic_key *channel)
+{
+	if (!name_is_valid(channel))
+		return ERR_NAME_LEN;
+	if (member_attach(&sender, ringapp_opts.ring))
+		return sender.reason;
+	return is_cut_off() ? ERR_NO_QUORUM : NULL;
+}
+
 /* Returns false if the client has to wait, or has got an error. */
 static bool publish(struct client *c, const struct topic_key *channel, struct resp_string message)
 {
-	if (!name_is_valid(channel))
-		reply_error(client_out(c), "ERR " ERR_NAME_LEN);
-	else if (c != turn && client_first(&waiting))
+	const char *error;
+
+	if (c != turn && client_first(&waiting)) {
 		client_wait(c, &waiting);
-	else if (member_attach(&sender, ringapp_opts.ring))
-		reply_error(client_out(c), "ERR %s", sender.reason);
-	else if (is_cut_off())
-		reply_error(client_out(c), "ERR " ERR_NO_QUORUM);
+		return false;
+	}
+	error = prepare(channel);
+	if (error)
+		reply_error(client_out(c), "%s %s", c->error_code, error);
+	return !error && try_publish(c, channel, message);
+}
+
+static size_t size_in_ring(const struct topic_key *channel, struct resp_string message)
+{
+	char buf[DMRING_TOPIC_MAX];
+	size_t topic_len = name_to_topic(channel, buf).len;
+
+	return DMRING_TOPIC_HEAD(topic_len) + channel->len - name_head_len(channel) + message.len;
+}
+
+bool publish_check(struct client *c, struct resp_words args, enum channel_kind kind)
+{
+	struct topic_key channel = name_take(&args, kind);
+	const char *error = prepare(&channel);
+
+	if (error)
+		reply_error(client_out(c), "ERR %s", error);
+	else if (size_in_ring(&channel, resp_take(&args)) > dmring_max_msg(sender.r))
+		reply_error(client_out(c),
+			    "ERR the message is too large: with its channel, the limit is %u bytes; raise the ring's \"log\"",
+			    dmring_max_msg(sender.r));
 	else
-		return try_publish(c, channel, message);
+		return true;
 	return false;
 }
 
@@ -133,6 +166,8 @@ void publish_script(struct client *c, struct resp_words args)
 			    "ERR cannot run Lua: only publish/subscribe is supported");
 		return;
 	}
+	/* For the code ERR, phpredis raises no exception, and Laravel ignores the result. */
+	c->error_code = "NOTPUBLISHED";
 	for (resp_skip(&args, c->progress); args.left; c->progress++) {
 		channel = name_take(&args, CHANNEL_EXACT);
 		if (!publish(c, &channel, message))

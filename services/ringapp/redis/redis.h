@@ -59,6 +59,9 @@ void transaction_add(struct client *c, struct resp_words words);
 /* Runs PUBLISH or SPUBLISH. @args are the channel and the message. */
 void publish_run(struct client *c, struct resp_words args, enum channel_kind kind);
 
+/* Replies with an error and returns false if the ring would reject that channel or message. */
+bool publish_check(struct client *c, struct resp_words args, enum channel_kind kind);
+
 /* Runs EVAL. It knows only the script with which Laravel publishes to several channels. */
 void publish_script(struct client *c, struct resp_words args);
 

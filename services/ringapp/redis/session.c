@@ -222,6 +222,11 @@ void session_set_reply(struct client *c, struct resp_words args)
 {
 	struct resp_string mode = resp_take(&args);
 
+	if (c->multi.commands) {
+		reply_error(client_out(c), "ERR CLIENT REPLY is not allowed in a transaction");
+		c->multi.has_failed = true;
+		return;
+	}
 	if (resp_is(mode, "skip")) {
 		c->skipped_replies = 2;		/* this command's and the next one's */
 	} else if (resp_is(mode, "on") || resp_is(mode, "off")) {

@@ -42,6 +42,7 @@ void transaction_execute(struct client *c, struct resp_words args)
 			    "EXECABORT Transaction discarded because of previous errors.");
 	} else {
 		c->multi.replies = g_string_new(NULL);
+		c->multi.held = g_string_new(NULL);
 		reply_header(c->multi.replies, REPLY_ARRAY, c->multi.count);
 	}
 }
