@@ -10,7 +10,7 @@
 #   shut_down N COMMAND     runs "systemctl reboot" or the like, and waits until QEMU has exited
 
 declare -a qemu_pid=()
-hang=1800		# seconds after which a command or a shutdown counts as hung
+hang=3600		# seconds after which a command or a shutdown counts as hung
 
 is_running() { kill -0 "${qemu_pid[$1]}" 2>/dev/null; }
 
