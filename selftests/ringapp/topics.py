@@ -132,6 +132,7 @@ def test_private_gateway_subscribes_on_demand(w):
     manager.signal("KILL")
 
 
+@in_browser
 def test_pages_subscribe_through_reconnects(w):
     balancer = Balancer([w.one, w.two])
     page = member(balancer.url)
