@@ -31,9 +31,10 @@ void client_deliver(struct client *c, const GString *frame)
 
 void client_end_transaction(struct client *c)
 {
-	g_autoptr(GString) commands = c->multi.commands, replies = c->multi.replies;
-	g_autoptr(GString) held = c->multi.held;
+	g_autoptr(GString) replies = c->multi.replies, held = c->multi.held;
 
+	if (c->multi.commands)
+		g_string_free(c->multi.commands, true);
 	c->multi = (struct transaction){ };
 	if (!replies || c->conn.state != CONNECTION_OPEN)
 		return;
