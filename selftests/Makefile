@@ -226,7 +226,7 @@ help:
 	  make check           every component: the upper layers on dmring-host, the module in one guest
 	  make check-all       all tests on both platforms, and under ASan and TSan
 	  make check-style     the linters, the type checkers and the manual
-	  make check-debug     the module's tests on a kernel with KASAN, lockdep and kmemleak
+	  make check-debug     the module's tests on a kernel with KASAN, lockdep and kmemleak (LONG=1)
 	  make check-kcsan     the concurrency tests on a kernel with KCSAN, the data race detector
 	  make check-arm64     a cross build, and short tests in arm64 guests
 	  make check-kernels   the module on Linux 6.1, 6.12 and the newest kernel (KERNEL=: on one)
