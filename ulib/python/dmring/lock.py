@@ -9,7 +9,7 @@ from typing import Callable, Iterator, Optional
 
 from dmring.errors import ConditionFailed, LockLost
 from dmring.hold import Claim, Hold
-from dmring.workers import start_thread
+from dmring.threads import start_thread
 
 UNWIND_SECONDS = 1      # how long an exception waits for the release
 

@@ -12,6 +12,7 @@ from dmring._lib import ffi, lib
 from dmring.base import (Data, Event, Kind, Message, Topic, check, failure, milliseconds,
                          refusal_text, sized_buffer)
 from dmring.member import Handle, Member
+from dmring.threads import is_only_thread
 
 __all__ = ["Data", "Event", "Kind", "Message", "Ring", "Topic"]
 
@@ -134,7 +135,7 @@ class Ring(Member):
 
     def _needs_no_spare(self) -> bool:
         """The reader of a server must not use a spare: its request could go to itself."""
-        return (threading.active_count() == 1 or self._handle.closed
+        return (is_only_thread() or self._handle.closed
                 or bool(self._services) and self._reader in (None, threading.get_ident()))
 
     def _take_spare(self, own: Handle) -> Handle:

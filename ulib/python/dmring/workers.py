@@ -7,26 +7,17 @@ from __future__ import annotations
 
 import os
 import queue
-import signal
 import threading
 import weakref
 from concurrent.futures import Future
 from typing import Any, Callable, TypeVar
 
+from dmring.threads import start_thread
+
 T = TypeVar("T")
 WORKERS_MAX = 64    # for each table; further calls wait for their turn
 IDLE_SECONDS = 5
 _pools: weakref.WeakSet[Workers] = weakref.WeakSet()
-
-
-def start_thread(work: Callable[[], None]) -> None:
-    """Start a thread that takes no signals, and does not delay the program's exit"""
-    mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
-    try:
-        signal.pthread_sigmask(signal.SIG_BLOCK, signal.valid_signals())
-        threading.Thread(target=work, name="dmring", daemon=True).start()
-    finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
 
 
 def settle(future: Future[T], job: Callable[[], T]) -> None:
