@@ -265,8 +265,11 @@ static int enter(struct dmring_host_file *f, struct call *c, const struct dmring
 	if (__libc_single_threaded)
 		c->p.flags |= DMRING_HOST_ONLY_THREAD;
 	err = e->timeout_ns ? uncancellable(wait_on_channel(f, c, idle)) : call(f, c);
-	/* The caller counts the doorbell as rung, also if the request never reached the daemon. */
-	if (err && err != -ETIMEDOUT && e->flags & DMRING_ENTER_SUBMIT)
+	/*
+	 * The caller counts the doorbell as rung, also if the request never reached the daemon.
+	 * A request with invalid arguments has no effect, as with the module.
+	 */
+	if (err && err != -ETIMEDOUT && err != -EINVAL && e->flags & DMRING_ENTER_SUBMIT)
 		send_op(f, DMRING_HOST_SUBMIT, MSG_DONTWAIT);
 	if (err == -ETIMEDOUT && e->flags & DMRING_ENTER_WRITE)
 		plug_watch(f);
