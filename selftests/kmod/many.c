@@ -8,6 +8,7 @@
  *	       \--> member 4095
  *
  * DMRING_MEMBERS: use fewer members and slots, at least eight
+ * DMRING_SLEEPERS: use fewer than 300 sleeping members
  */
 #include <sys/resource.h>
 
@@ -88,20 +89,22 @@ static int sleeper(void *arg)
 
 TEST(three_hundred_sleepers)
 {
+	const int sleepers = rig_knob("DMRING_SLEEPERS", SLEEPERS);
 	struct rig_member m = {};
 	pid_t pid[SLEEPERS];
 	int i;
 
+	ASSERT_GE(SLEEPERS, sleepers);
 	ring_name = add_ring();
 	ASSERT_EQ(0, rig_join(&m, ring_name, DMRING_ATTACH_SEND_ONLY));
-	for (i = 0; i < SLEEPERS; i++)
+	for (i = 0; i < sleepers; i++)
 		pid[i] = rig_child(sleeper, NULL);
 	ASSERT_TRUE(rig_within(60000, rig_ring_get(ring_name, DMRING_A_RING_MEMBERS) ==
-			       SLEEPERS + 1));
-	for (i = 0; i < SLEEPERS; i++)
+			       sleepers + 1));
+	for (i = 0; i < sleepers; i++)
 		ASSERT_TRUE(rig_within(60000, rig_is_waiting(pid[i])));
 	ASSERT_EQ(0, rig_send(&m, "wake", 4));
-	for (i = 0; i < SLEEPERS; i++)
+	for (i = 0; i < sleepers; i++)
 		EXPECT_EQ(0, rig_wait(pid[i])) TH_LOG("sleeper %d", i);
 }
 

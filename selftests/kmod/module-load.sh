@@ -47,7 +47,7 @@ plan 9
 must fails is_loaded
 must hosts_start 2
 
-succeeds cycles 6
+succeeds cycles $((times < 6 ? times : 6))
 verdict "load, use and unload"
 
 must load

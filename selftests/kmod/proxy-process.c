@@ -262,9 +262,10 @@ TEST_F(proxy, a_proxy_that_is_slow_to_die_is_replaced)
 			       rig_ring_get(name, DMRING_A_RING_MEMBERS) == MEMBERS));
 }
 
-/* Keep overwriting the ballot with valid and invalid values. */
+/* Keep overwriting the ballot. About half of the values are valid, so that scribblers often win. */
 static int scribbler(void *arg)
 {
+	const uint64_t mostly_valid = DMRING_BALLOT_WILLING | 1023;
 	uint64_t state = getpid(), word;
 	struct rig_member m = {};
 
@@ -273,14 +274,14 @@ static int scribbler(void *arg)
 	__atomic_add_fetch(&shared->go, 1, __ATOMIC_RELEASE);
 	for (;;) {
 		word = next_random(&state);
-		__atomic_store_n(&m.user->ballot, word & 1 ? word & 0x1ffff : word,
+		__atomic_store_n(&m.user->ballot, word & 1 ? word & mostly_valid : word,
 				 __ATOMIC_RELAXED);
 	}
 }
 
 #define SCRIBBLERS	2
 #define SCRIBBLE_MS	3000
-#define RARE_MS		60000	/* until a scribbler has won, which is rare */
+#define LONGEST_MS	60000	/* a slow machine may need this long for enough terms */
 
 TEST_F(proxy, election_races_with_ballot_writes)
 {
@@ -294,7 +295,7 @@ TEST_F(proxy, election_races_with_ballot_writes)
 	ASSERT_TRUE(rig_within(RIG_WAIT_MS, __atomic_load_n(&shared->go, __ATOMIC_ACQUIRE) ==
 			       SCRIBBLERS));
 	begin = rig_ms();
-	for (n = 0; rig_ms() - begin < (theirs && terms > 10 ? SCRIBBLE_MS : RARE_MS); n++) {
+	for (n = 0; rig_ms() - begin < (theirs && terms > 10 ? SCRIBBLE_MS : LONGEST_MS); n++) {
 		EXPECT_EQ(0, rig_elect(name, UINT32_MAX, self->why)) TH_LOG("%s", self->why);
 		/* one of our members is always willing */
 		who = rig_proxy_get(name, DMRING_A_PROXY_MEMBER);
