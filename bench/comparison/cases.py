@@ -59,7 +59,7 @@ MEMBER_COUNTS = (4, 16, 64, 256, 1024, 4096)
 SEND_ONLY = {2: ALONE} | {n: f"{ALONE}/send-only/{n - 2}" for n in MEMBER_COUNTS}
 IDLE = {2: ALONE} | {n: f"{ALONE}/idle/{n - 2}" for n in MEMBER_COUNTS}
 READERS = {n: f"1:{n - 1}/64" for n in (2, *MEMBER_COUNTS[:-1])}    # more take too long to start
-SENDERS = {n: f"{n}:1/64" for n in range(1, 9)}
+SENDERS = {n: f"{n}:1/64" for n in (1, 2, 4, 8)}
 
 
 def headline(rows: list[Headline]) -> Plan:

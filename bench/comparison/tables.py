@@ -83,11 +83,9 @@ def members(icount: Results) -> str:
     return table(["members", "send-only", "idle", "reading", "per reader"], rows)
 
 
-def senders(icount: Results, wall: Results) -> str:
-    cost, time = icount.curve(cases.SENDERS), wall.curve(cases.SENDERS)
-    rows = [[str(n), figure(cost[n]), figure(1e9 / time[n]), figure(time[1] / time[n])]
-            for n in cost]
-    return table(["senders", "instructions", "messages/s", "ratio"], rows)
+def senders(icount: Results) -> str:
+    rows = [[str(n), figure(cost)] for n, cost in icount.curve(cases.SENDERS).items()]
+    return table(["senders", "instructions"], rows)
 
 
 def instructions(cell: Cell) -> float:

@@ -2,7 +2,7 @@
 #
 # The simulator: "make sim". SEEDS= sets how many schedules "check" runs.
 # "make scale" measures throughput and latency of 2 to 128 hosts. "make scale-doc" writes the
-# results to Documentation/user/benchmarks.rst and scale.svg.
+# results to Documentation/user/benchmarks.rst.
 
 NAME := sim
 CFLAGS ?= -O2 -g
