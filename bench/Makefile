@@ -18,7 +18,7 @@ pubsub-bench: $(filter pubsub/%,$(OBJS))
 dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends report dmring calls seqpacket) \
 		$(LIBDMRING)
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
-		-lzmq -lnng -liceoryx_binding_c -lcpg -lcorosync_common -lhiredis -lnats
+		-lzmq -liceoryx_binding_c -lhiredis -lnats
 
 src/coordinator.o: override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core
 $(TOP)/services/ringd/libringd.a:

@@ -6,7 +6,7 @@ CALL = "dmring-call"
 CALL_PEERS = ["tipc-call", "zeromq-call", "nats-call"]
 OURS = ["dmring", "dmring-send", "dmring-poll", CALL]
 ALTERNATIVES = ["seqpacket", "seqpacket-mmsg", "mq", "zeromq-ipc", "zeromq-tcp", "iceoryx",
-                "iceoryx-spin", "nng", "tipc", "corosync", "redis", "nats", *CALL_PEERS]
+                "iceoryx-spin", "tipc", "redis", "nats", *CALL_PEERS]
 LIMIT = "tcp-relay"
 TRANSPORTS = OURS + ALTERNATIVES + [LIMIT]
 
@@ -23,7 +23,7 @@ class Headline(NamedTuple):
 
 LOCAL = ["zeromq-ipc", "mq", "iceoryx-spin"]
 NETWORK = ["zeromq-tcp", "redis", "nats", "tipc"]
-OVER_TCP = ["zeromq-tcp", "zeromq-call", "nng", "redis", "nats", "nats-call"]
+OVER_TCP = ["zeromq-tcp", "zeromq-call", "redis", "nats", "nats-call"]
 HEADLINES = [
     Headline("1:1/64", "dmring", LOCAL),
     Headline("1:8/64", "dmring", LOCAL, ["dmring-poll"]),

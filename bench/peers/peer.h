@@ -16,13 +16,11 @@
 #define PEER_DIR	"/run/bench"
 #define PEER_PORT	7300	/* of end 0 */
 
-extern const struct bench_transport bench_corosync;
 extern const struct bench_transport bench_iceoryx;
 extern const struct bench_transport bench_iceoryx_spin;
 extern const struct bench_transport bench_mq;
 extern const struct bench_transport bench_nats;
 extern const struct bench_transport bench_nats_call;
-extern const struct bench_transport bench_nng;
 extern const struct bench_transport bench_redis;
 extern const struct bench_transport bench_tcp_relay;
 extern const struct bench_transport bench_tipc;

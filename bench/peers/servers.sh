@@ -51,50 +51,6 @@ start_nats() {
 	wait_for_log nats 'server is ready'
 }
 
-# The window is what corosync.conf(5) gives for equal hosts. The long token timeout suits a busy
-# guest. With real-time priority, three daemons would starve their clients.
-corosync_conf() {
-	local i
-	cat <<-C
-		totem {
-			version: 2
-			cluster_name: bench
-			token: 10000
-			window_size: 300
-			max_messages: 170
-		}
-		logging {
-			to_stderr: yes
-			to_syslog: no
-			blackbox: off
-		}
-		system {
-			state_dir: /run
-			sched_rr: no
-		}
-		nodelist {
-	C
-	for ((i = 1; i <= $1; i++)); do
-		printf '%s\n' 'node {' "nodeid: $i" "ring0_addr: $(address "$1" $i)" '}'
-	done
-	echo '}'
-}
-
-# Each daemon gets a private /run for its lock file.
-start_corosync() {
-	local i conf
-	conf=$(corosync_conf "$1")
-	for ((i = 1; i <= $1; i++)); do
-		# shellcheck disable=SC2016 # expanded by the inner shell
-		serve "$1" $i corosync-$i unshare -m sh -c \
-			'mount -t tmpfs run /run && echo "$1" >/run/conf && exec "$0" -f -c /run/conf' \
-			"$servers/sbin/corosync" "$conf"
-	done
-	for ((i = 1; i <= $1; i++)); do
-		wait_for_log corosync-$i 'ready to provide service' && wait_for_log corosync-1 "joined:.* $i" || return
-	done
-}
-
 tipc_links_up() {
 	[ "$(ip netns exec "bench-$1" tipc link list | grep -c 'eth0: up')" = "$2" ]
 }
@@ -118,7 +74,7 @@ start_peers() {
 	mkdir -p $dir && ulimit -n 16384 -q unlimited || return
 	# a Unix socket rejects messages larger than its buffer
 	sysctl -q net.core.wmem_default=$((2 << 20)) net.core.{w,r}mem_max=$((8 << 20)) || return
-	for peer in iceoryx redis nats corosync tipc; do
+	for peer in iceoryx redis nats tipc; do
 		[[ $* != *[=,]$peer* ]] || "start_$peer" "$1" || return
 	done
 }

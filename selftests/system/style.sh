@@ -33,7 +33,7 @@ run_checkpatch() {
 		git ls-files selftests/common
 	} | grep '\.[ch]$' | xargs "${c[@]}" -f
 	printf '%s\n' '(?<!auto\()(?<!autoptr\()G[A-Z][a-z]\w+' 'SSL(?:_CTX)?' \
-		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' nng_msg nng_socket >"$tmp/types"
+		'redis(?:Context|Reply)' 'nats(?:Connection|Subscription|Options|Status|Msg)' >"$tmp/types"
 	git ls-files "${mixed_case[@]}" | grep '\.[ch]$' | xargs "${c[@]}" --ignore CAMELCASE --typedefsfile "$tmp/types" -f
 	"${c[@]}" --ignore PARENTHESIS_ALIGNMENT,OPEN_ENDED_LINE -f kmod/util/trace.h
 	git ls-files 'host/shim/*.[ch]' | xargs "${c[@]}" -f \
