@@ -48,6 +48,10 @@ static int examine(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 	/* A detached member's cursor pins nothing, so the record may be overwritten. */
 	if (!m->attached)
 		return -ENOTCONN;
+	if (m->reader.dropped_told != m->reader.dropped) {
+		m->reader.dropped_told = m->reader.dropped;
+		return -EOVERFLOW;
+	}
 	if (m->flags & DMRING_ATTACH_NO_ECHO)
 		dmring_member_pass_own(m);
 	if (m->reader.cursor >= m->ring->log.published)
@@ -57,12 +61,12 @@ static int examine(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 	if (rec->type == DMRING_REC_DATA)
 		return 0;
 	WRITE_ONCE(m->reader.cursor, m->reader.cursor + 1);
-	return 1;
+	return dmring_log_follows_gap(&m->ring->log, rec) ? -EOVERFLOW : 1;
 }
 
 /*
  * Find the next message. Its header goes to @rec and its index position to *@no. Returns 0, -EAGAIN
- * if there is none, or -ENOTCONN.
+ * if there is none, -EOVERFLOW at a gap, or -ENOTCONN.
  */
 static int find_next(struct dmring_member *m, u64 *no, struct dmring_rec *rec)
 {
@@ -258,9 +262,11 @@ int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 		    const void __user *data, u32 len)
 {
 	u32 head = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0;
+	u32 max = READ_ONCE(m->slot.kern->max_msg);
 	struct dmring_big *big;
 
-	if ((u64)head + len > READ_ONCE(m->slot.kern->max_msg))
+	if (len > max ||
+	    head + len > max + DMRING_TOPIC_ROOM(max, READ_ONCE(m->ring->log.group->protocol)))
 		return -EMSGSIZE;
 	if (!dmring_ring_has_quorum(m->ring))
 		return -ENOLINK;
@@ -364,10 +370,15 @@ static int wait_space(struct dmring_member *m, u32 wanted, bool nowait)
 
 static ssize_t write_one(struct dmring_member *m, struct iov_iter *from, bool nowait)
 {
+	u64 lost = READ_ONCE(m->slot.kern->lost);
 	size_t len = iov_iter_count(from);
 	u32 space, wanted;
 	int err;
 
+	if (m->send.lost_told != lost) {
+		m->send.lost_told = lost;
+		return -ECONNRESET;
+	}
 	if (len > READ_ONCE(m->slot.kern->max_msg))
 		return -EMSGSIZE;
 	space = ALIGN(sizeof(struct dmring_in_rec) + len, DMRING_ALIGN);

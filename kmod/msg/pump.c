@@ -169,6 +169,11 @@ static void reject(struct dmring_member *m, const struct dmring_input *in, int e
 
 	m->send.rejected++;
 	WRITE_ONCE(m->slot.kern->rejected, m->send.rejected);
+	if (dmring_is_message(in->type)) {
+		dmring_member_count_lost(m, 1);
+		/* Pairs with the sender's load-acquire, after which it loads lost. */
+		smp_store_release(&m->slot.kern->discarded, m->slot.kern->discarded + 1);
+	}
 	m->ring->stats.rejected++;
 	dmring_out_event(m, &ev);
 	dmring_input_done(m, in);
@@ -272,6 +277,9 @@ static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
 		return take_rpc(ring, m, in, batch);
 	if (needs_own_run(m, in->type) && !reserve_own_run(m))
 		return 0;
+	/* The core would grant it the room that is meant for a topic. */
+	if (in->len > DMRING_MSG_MAX && in->type == DMRING_REC_DATA)
+		in->err = in->err ?: -EMSGSIZE;
 	ret = in->err ?: dmring_append_follow(ring, &m->rpc.order, 0, batch) ?:
 	      dmring_flow_reserve(ring, in->len, batch);
 	if (ret == -EAGAIN)
@@ -608,8 +616,7 @@ static enum step run_batch(struct dmring_ring *ring, struct dmring_pump_batch *b
 	WRITE_ONCE(ring->pump.full, batch->full || !list_empty(&ring->pump.stalled));
 	ring->stats.full += batch->full;
 	dmring_log_publish(&ring->log);
-	dmring_flow_report_stable(ring);
-	if (more || next)
+	if (!dmring_flow_report_stable(ring) || more || next)
 		return STEP_MORE;
 	return batch->full ? STEP_FULL : STEP_IDLE;
 }

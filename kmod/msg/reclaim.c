@@ -36,13 +36,16 @@ static void find_slowest(struct dmring_ring *ring)
 	dmring_core_read(&ring->core, least);
 }
 
-/* Tell the local sender with this tag that one more of its messages has reached every host. */
-static void credit_stable(struct dmring_ring *ring, u32 sender)
+/* Tell the local sender with this tag that @count more of its messages have reached every host. */
+static void credit_stable(struct dmring_ring *ring, u32 sender, u32 count)
 {
-	struct dmring_member *m = dmring_member_of(ring, sender);
+	struct dmring_member *m = count ? dmring_member_of(ring, sender) : NULL;
 
-	if (m)
-		WRITE_ONCE(m->slot.kern->stable, ++m->send.stable);
+	if (!m)
+		return;
+	m->send.stable += count;
+	WRITE_ONCE(m->slot.kern->stable, m->send.stable);
+	dmring_member_touch(m);
 }
 
 /* This must run before records are freed, because it reads their table entries. */
@@ -50,27 +53,31 @@ bool dmring_flow_report_stable(struct dmring_ring *ring)
 {
 	struct dmring_retain *r = &ring->core.retain;
 	u64 stable = dmring_core_own_stable(&ring->core);
-	u32 budget = FREE_BUDGET;
+	u32 budget = FREE_BUDGET, sender = 0, count = 0;
 
 	lockdep_assert_held(&ring->lock);
 	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stream.stable_seen == stable)
 		return true;
 	/* Freed records were either reported already or came from other hosts. */
 	ring->stream.stable_next = max(ring->stream.stable_next, r->first);
-	for (; ring->stream.stable_next < r->next; ring->stream.stable_next++) {
+	for (; budget && ring->stream.stable_next < r->next; budget--, ring->stream.stable_next++) {
 		const struct dmring_entry *e = dmring_retain_entry(r, ring->stream.stable_next);
 
-		if (!budget--)
-			return false;
 		if (e->origin != r->self)
 			continue;
 		if (dmring_retain_seq(r, ring->stream.stable_next) > stable)
 			break;
-		if (!(e->flags & DMRING_ENTRY_EVENT))
-			credit_stable(ring, e->sender);
+		if (e->sender != sender) {
+			credit_stable(ring, sender, count);
+			sender = e->sender;
+			count = 0;
+		}
+		count++;
 	}
-	ring->stream.stable_seen = stable;
-	return true;
+	credit_stable(ring, sender, count);
+	if (budget)
+		ring->stream.stable_seen = stable;
+	return budget;
 }
 
 void dmring_flow_reclaim(struct dmring_ring *ring)

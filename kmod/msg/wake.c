@@ -19,8 +19,8 @@
  * members each time. It does that only after the group index or the group page has changed.
  * Otherwise it checks those that dmring_member_touch() has named.
  *
- * Locking: none; members are looked up under RCU. wake_at, log_head and in_tail are read from user
- * memory and used only for this decision. Invalid values disturb only that member's sleep.
+ * Locking: none; members are looked up under RCU. The positions and thresholds in the user page are
+ * used only for this decision. Invalid values disturb only that member's sleep.
  */
 #include <linux/wait.h>
 
@@ -69,6 +69,18 @@ bool dmring_has_input_space(const struct dmring_member *m, u32 space)
 	return !READ_ONCE(m->in.big) && (used > m->slot.in_size || m->slot.in_size - used >= space);
 }
 
+/* Without a quorum a write fails at once, which also counts as ready. */
+static bool can_write(const struct dmring_member *m)
+{
+	const struct dmring_kernel_page *kern = m->slot.kern;
+	u64 at = READ_ONCE(m->slot.user->confirm_at);
+
+	if (at)
+		return READ_ONCE(kern->stable) + READ_ONCE(kern->discarded) >= at;
+	return !dmring_ring_has_quorum(m->ring) ||
+	       dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?: m->slot.in_size / 4);
+}
+
 __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 {
 	__poll_t mask = 0;
@@ -79,10 +91,7 @@ __poll_t dmring_ready(struct dmring_member *m, __poll_t events)
 		mask |= EPOLLIN | EPOLLRDNORM;
 	if (READ_ONCE(m->slot.user->out_head) != READ_ONCE(m->out.tail) && READ_ONCE(m->map.mapped))
 		mask |= EPOLLPRI | EPOLLIN | EPOLLRDNORM;
-	/* Without a quorum a write fails at once, which also counts as ready. */
-	if (events & EPOLLOUT &&
-	    (!dmring_ring_has_quorum(m->ring) ||
-	     dmring_has_input_space(m, READ_ONCE(m->wait.space_wanted) ?: m->slot.in_size / 4)))
+	if (events & EPOLLOUT && can_write(m))
 		mask |= EPOLLOUT | EPOLLWRNORM;
 	return mask;
 }

@@ -83,8 +83,9 @@ static bool has_left(const struct dmring_view_record *rec, u32 node)
 }
 
 /* Build the view event for members, with its list of hosts. Returns its length. */
-static u32 build_view_event(const struct dmring_change *ch, u8 *buf)
+static u32 build_view_event(const struct dmring_core *core, u8 *buf)
 {
+	const struct dmring_change *ch = &core->change;
 	const struct dmring_view_record *rec = &ch->record;
 	struct dmring_ev *ev = (struct dmring_ev *)buf;
 	struct dmring_ev_host *h = (struct dmring_ev_host *)(ev + 1);
@@ -93,7 +94,8 @@ static u32 build_view_event(const struct dmring_change *ch, u8 *buf)
 	*ev = (struct dmring_ev){
 		.what = DMRING_EV_VIEW, .arg = rec->number,
 		.arg2 = (rec->quorum ? DMRING_VIEW_QUORUM : 0) |
-			(ch->joins ? DMRING_VIEW_JOINED : 0),
+			(ch->joins ? DMRING_VIEW_JOINED : 0) |
+			(dmring_core_has_gap(core) ? DMRING_VIEW_GAP : 0),
 	};
 	for (i = 0; i < rec->count; i++)
 		*h++ = (struct dmring_ev_host){
@@ -126,7 +128,10 @@ static void report_lost(struct dmring_member *m)
 		dmring_idset_set(&m->ring->active, m->id);
 	m->own.waits = false;
 	m->send.doubt = 0;
-	if (ev.arg <= ev.arg2 && !dmring_out_event(m, &ev))
+	if (ev.arg > ev.arg2)
+		return;
+	dmring_member_count_lost(m, ev.arg2 - ev.arg + 1);
+	if (!dmring_out_event(m, &ev))
 		m->ring->stats.events_lost++;
 }
 
@@ -169,6 +174,13 @@ static void settle_sent_messages(struct dmring_ring *ring, bool lost)
 	}
 }
 
+static bool sender_confirms(void *ring, u32 sender)
+{
+	struct dmring_member *m = dmring_member_of(ring, sender);
+
+	return m && READ_ONCE(m->slot.user->confirms);
+}
+
 static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 len)
 {
 	struct dmring_ring *ring = nb->ring;
@@ -186,6 +198,7 @@ static void install_locked(struct dmring_neighbours *nb, const u8 *event, u32 le
 					 lost);
 		dmring_mesh_new_view(ring->mesh);
 	}
+	dmring_core_plan_notice(&ring->core, sender_confirms, ring);
 	dmring_deliver_view(ring, event, len);
 	if (lost)
 		ring->stream.lost_no = ring->stream.view_no;
@@ -240,7 +253,7 @@ static int install(struct dmring_neighbours *nb, const struct dmring_view_reques
 	if (!err)
 		err = check_backlog(ring, why);
 	if (!err) {
-		len = build_view_event(&ring->core.change, event);
+		len = build_view_event(&ring->core, event);
 		err = reclaim_space(nb, len, why);
 	}
 	if (!err)

@@ -68,14 +68,29 @@ const struct dmring_rec *dmring_log_rec(const struct dmring_log *log, u64 entry)
 	return dmring_log_at(log, log->index[entry & (log->entries - 1)] / DMRING_ALIGN, false);
 }
 
-void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec)
+static struct dmring_ev event_of(const struct dmring_log *log, const struct dmring_rec *rec)
 {
 	struct dmring_source src = { log->data, dmring_log_payload(rec), log->size - 1 };
 	struct dmring_ev ev;
 
 	dmring_source_take(&src, &ev, sizeof(ev));
+	return ev;
+}
+
+void dmring_log_count_event(struct dmring_log *log, const struct dmring_rec *rec)
+{
+	struct dmring_ev ev = event_of(log, rec);
+
 	if (ev.what == DMRING_EV_VIEW)
 		log->next_counts = (struct dmring_index_counts){ .view = ev.arg };
+}
+
+bool dmring_log_follows_gap(const struct dmring_log *log, const struct dmring_rec *rec)
+{
+	struct dmring_ev ev = event_of(log, rec);
+
+	return ev.what == DMRING_EV_MISSED ||
+	       (ev.what == DMRING_EV_VIEW && ev.arg2 & DMRING_VIEW_GAP);
 }
 
 void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b)

@@ -74,8 +74,13 @@ static inline u64 dmring_log_payload(const struct dmring_rec *rec)
 /* Is a topic of @topic_len bytes valid in a record of @len bytes? */
 static inline bool dmring_topic_head_ok(u32 topic_len, u32 len)
 {
-	return topic_len && DMRING_TOPIC_HEAD(topic_len) <= len;
+	u32 head = DMRING_TOPIC_HEAD(topic_len);
+
+	return topic_len && head <= len && len - head <= DMRING_MSG_MAX;
 }
+
+/* Does the event @rec say that messages may be missing before it? */
+bool dmring_log_follows_gap(const struct dmring_log *log, const struct dmring_rec *rec);
 
 /* Is this a member's broadcast, with or without a topic? */
 static inline bool dmring_is_message(u16 type)

@@ -146,6 +146,15 @@ static inline void dmring_member_count_dropped(struct dmring_member *m, u64 coun
 	WRITE_ONCE(m->slot.kern->dropped, m->reader.dropped);
 }
 
+/* Count @count messages of @m that may not reach all members. Call it before raising stable. */
+static inline void dmring_member_count_lost(struct dmring_member *m, u64 count)
+{
+	lockdep_assert_held(&m->ring->lock);
+	WRITE_ONCE(m->slot.kern->lost, m->slot.kern->lost + count);
+	/* Pairs with the sender, which loads stable (acquire) and then lost. */
+	smp_wmb();
+}
+
 /*
  * Note a change that may make @m ready, but no other member. On a ring with topics, the next
  * wake-up then checks @m without scanning all sleeping members.

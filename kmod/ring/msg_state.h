@@ -22,6 +22,7 @@ struct dmring_member_send {
 	u64 stable;			/* how many of those every host has received */
 	u64 doubt;			/* first message that some hosts may lack, or 0 */
 	u64 rejected;			/* input records that were rejected */
+	u64 lost_told;			/* losses that write(2) has reported; member->lock */
 	u64 last_no;			/* record number after its last message, or 0 */
 	u64 read_seen;			/* sum of its read positions when last pumped */
 	u64 count_at_read;		/* @count when @read_seen last changed */
@@ -49,6 +50,7 @@ struct dmring_member_reader {
 	u64 cursor;			/* read position in the index; waiters read it locklessly */
 	u64 floor;			/* lower bound of @cursor; 0 unless skipped as idle */
 	u64 dropped;			/* records that it has missed */
+	u64 dropped_told;		/* how many of those read(2) has reported */
 	struct dmring_index_counts start;	/* when it attached; invariant */
 	bool spared;			/* was skipped instead of evicted, being busy with calls */
 	bool is_reading;		/* has asked for messages; set from any context */

@@ -179,7 +179,7 @@ static bool payload_ok(struct links *l, struct end *e, const u8 *payload)
 	struct dmring_ev ev;
 
 	if (e->rx.data.type == DMRING_REC_EVENT)
-		dmring_core_departure(l->core, ring.now, 0, &e->rx, payload, &ev, &act);
+		dmring_core_ring_event(l->core, ring.now, 0, &e->rx, payload, &ev, &act);
 	else if (e->rx.data.type == DMRING_REC_UNICAST)
 		dmring_core_unicast(l->core, ring.now, 0, &e->rx, payload, &unicast, &act);
 	links_act(l, e, &act);

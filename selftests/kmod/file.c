@@ -66,6 +66,22 @@ TEST_F(file, one_message_per_call)
 	EXPECT_EQ(-EAGAIN, get(self->f.fd, buf, sizeof(buf)));
 }
 
+TEST(read_reports_a_gap_once)
+{
+	const char *name = add_ring(.log = LOG, .slow = DMRING_SLOW_DROP);
+	struct rig_member sender = {}, late = {};
+	char buf[1000] = "";
+	int i;
+
+	ASSERT_EQ(0, rig_attach(&sender, name, DMRING_ATTACH_SEND_ONLY));
+	ASSERT_EQ(0, rig_attach(&late, name, 0));
+	for (i = 0; i < 400; i++)
+		ASSERT_EQ(1000, put(sender.fd, buf, sizeof(buf)));
+	ASSERT_TRUE(rig_within(RIG_WAIT_MS, rig_ring_stat(name, DMRING_A_STAT_MESSAGES) == 400));
+	EXPECT_EQ(-EOVERFLOW, get(late.fd, buf, sizeof(buf)));
+	EXPECT_EQ(1000, get(late.fd, buf, sizeof(buf)));
+}
+
 TEST_F(file, empty_message)
 {
 	char buf[4];

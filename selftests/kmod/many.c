@@ -100,7 +100,7 @@ TEST(three_hundred_sleepers)
 	for (i = 0; i < sleepers; i++)
 		pid[i] = rig_child(sleeper, NULL);
 	ASSERT_TRUE(rig_within(60000, rig_ring_get(ring_name, DMRING_A_RING_MEMBERS) ==
-			       sleepers + 1));
+			       sleepers + 1U));
 	for (i = 0; i < sleepers; i++)
 		ASSERT_TRUE(rig_within(60000, rig_is_waiting(pid[i])));
 	ASSERT_EQ(0, rig_send(&m, "wake", 4));

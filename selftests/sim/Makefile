@@ -13,7 +13,8 @@ include ../lib/core.mk
 
 SEEDS ?= 10000
 # Rare schedules: a host that receives no datagrams, a broken link between new neighbours, a leader
-# that prepares only itself, and a link that breaks just after a probe
+# that prepares only itself, and a link that breaks just after a probe. The notices of
+# protocol 7 would turn these seeds into other schedules.
 RARE := 41893 105272 12215 29318 35848 191315 9864 45717
 # Run every Nth mutant; "make mutants EACH=1" runs all.
 EACH ?= 3
@@ -22,13 +23,14 @@ check: all
 	$(OUT)/sim -n $(SEEDS)
 	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
-	for seed in $(RARE); do $(OUT)/sim -r -m -s $$seed -n 1 || exit; done
+	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 
 mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim/mutants.list ./sim -n 3000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/coordinator.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/majority.list ./sim -r -m -n 8000 -q
+	EACH=$(EACH) ../lib/mutants.sh sim/gaps.list ./sim -r -n 10000 -q
 
 check-scale: $(OUT)/scale-run
 	$(OUT)/scale-run -q

@@ -270,9 +270,7 @@ const struct dmring_exchange_ops calls_ops = {
 /* Does the window have space for a unicast? If not, schedule a retry. */
 static bool ring_has_space(struct host *h, u32 len)
 {
-	bool kick;
-
-	if (!dmring_core_space(&h->core, len, &kick))
+	if (host_has_space(h, len))
 		return true;
 	host_wake(h, h->w->now);
 	calls_soon(h, h->w->now + MS + below(h->w, 4 * MS));

@@ -12,6 +12,7 @@ static bool quick;	/* stop at the first failure, without shrinking */
 static bool shipped;	/* use ringd's coordinators */
 static bool upgrade;	/* see struct sim_opts */
 static bool majority;	/* the same */
+static u16 version = DMRING_WIRE_NEWEST;	/* the same */
 
 /*
  * Mostly few hosts, where faults coincide sooner. Some faults need the majority of a larger ring.
@@ -46,6 +47,7 @@ static struct sim_opts options(u64 seed, u16 hosts)
 	o.f.lazy = next_random(&rnd) % 2 * (next_random(&rnd) % 4);
 	o.shipped = shipped;
 	o.upgrade = upgrade;
+	o.version = version;
 	o.fresh = shipped && next_random(&rnd) % 2;
 	if (shipped) {
 		o.length *= 2;
@@ -117,8 +119,9 @@ static bool try(struct world *w, struct sim_opts *o)
 	printf("# %s\n", error);
 	if (!o->trace && !quick) {
 		shrink(w, o);
-		printf("# replay with a trace: sim %s%s%s-t %llu; this smaller schedule also fails:\n",
-		       shipped ? "-r " : "", upgrade ? "-u " : "", majority ? "-m " : "", o->seed);
+		printf("# replay with a trace: sim %s%s%s%s-t %llu; this smaller schedule also fails:\n",
+		       shipped ? "-r " : "", upgrade ? "-u " : "", majority ? "-m " : "",
+		       version < DMRING_WIRE_NEWEST ? "-o " : "", o->seed);
 	}
 	describe(o);
 	return true;
@@ -134,10 +137,11 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmu]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmuo]\n%s",
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
+	       "  -o  use the previous protocol version\n"
 	       "  -r  use ringd's coordinators\n"
 	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
 	       "  -u  with -r: hosts may be upgraded to authenticated links whenever they start\n");
@@ -153,7 +157,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmu")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmuo")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -170,6 +174,8 @@ int main(int argc, char **argv)
 			majority = true;
 		else if (opt == 'u')
 			upgrade = true;
+		else if (opt == 'o')
+			version = DMRING_WIRE_NEWEST - 1;
 		else if (opt == 'h')
 			hosts = atoi(optarg);
 		else
@@ -200,6 +206,8 @@ int main(int argc, char **argv)
 	printf("# channels: %llu records arrived on a direct link, %llu were relayed\n", w->direct,
 	       w->relayed);
 	printf("# subscribers read %llu messages\n", w->topic_reads);
+	printf("# readers lacked %llu messages, and were told of %llu gaps\n", w->gaps.missed,
+	       w->gaps.reported);
 	printf("%sok 1 %llu schedules, %llu violations\n", failed ? "not " : "", i - first, failed);
 	printf("# Totals: pass:%d fail:%d xfail:0 xpass:0 skip:0 error:0\n", !failed, !!failed);
 	world_free(w);

@@ -72,7 +72,7 @@ static bool delivered(const struct world *w)
 
 		if (!w->host[i].up)
 			continue;
-		if (!core_is_idle(c))
+		if (!core_is_idle(c) || dmring_core_notice_due(c))
 			return false;
 		for (o = 0; o < c->view.count; o++)
 			if (c->retain.origin[o].have_seq !=
@@ -334,6 +334,7 @@ static void reset(struct world *w, const struct sim_opts *o)
 	memset(w->muted, 0, sizeof(w->muted));
 	memset(w->probed, 0, sizeof(w->probed));
 	history_clear(&w->history);
+	w->gaps.readers = 0;
 	ledger_clear(w->ledger);
 	daemons_begin(w);
 	w->wiped = 0;
@@ -384,6 +385,8 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 		sim_fail(w, "views keep changing after the last fault", 0, "");
 	w->slowest = max(w->slowest, w->wiped ? 0 : w->moved - min(w->moved, w->calm));
 	error = history_check(&w->history, o->order, w->text, sizeof(w->text));
+	if (!error && !w->failed)
+		error = gaps_check(w, is_settled(w));
 	if (error && !w->failed)
 		w->failed = error;
 	close_all(w);
@@ -412,6 +415,7 @@ void world_free(struct world *w)
 	daemons_free(w);
 	for (i = 0; i < w->history.life_size; i++)
 		free(w->history.life[i].item);
+	gaps_free(&w->gaps);
 	free(w->history.life);
 	free(w->history.record);
 	free(w->ledger);

@@ -68,10 +68,10 @@ static int greet_version(u8 version)
 TEST(errors_incompatible_versions)
 {
 	CHECK(greet_version(4) == -EPROTONOSUPPORT && act.node == 1);
-	CHECK(strstr(act.why, "host 1 has version 4, host 2 has version 6"));
-	CHECK(act.what & DMRING_ACT_REFUSED && shows("host 1 has version 4, host 2 has version 6"));
-	CHECK(greet_version(7) == -EPROTONOSUPPORT);
-	CHECK(strstr(act.why, "host 2 has version 6, host 1 has version 7"));
+	CHECK(strstr(act.why, "host 1 has version 4, host 2 has version 7"));
+	CHECK(act.what & DMRING_ACT_REFUSED && shows("host 1 has version 4, host 2 has version 7"));
+	CHECK(greet_version(8) == -EPROTONOSUPPORT);
+	CHECK(strstr(act.why, "host 2 has version 7, host 1 has version 8"));
 }
 
 /* Host 3 connects as if it were the predecessor, for example from a different view. */

@@ -91,7 +91,7 @@ static void departure_in(struct dmring_ev ev, const char *text)
 	d.type = DMRING_REC_EVENT;
 	d.len = dmring_wire_put_ev(body, &ev);
 	CHECK(!data_in(d) && rx.what == DMRING_RX_DELIVER);
-	err = dmring_core_departure(&c, 7 * MS, 0, &rx, body, &got, &act);
+	err = dmring_core_ring_event(&c, 7 * MS, 0, &rx, body, &got, &act);
 	CHECK(err == (text ? -EPROTO : 0));
 	if (text) {
 		check_closes(err, text);
@@ -116,6 +116,9 @@ TEST(core_events_of_other_hosts)
 	departure_in(left, NULL);
 	ev.node = 2;
 	departure_in(ev, "host 1 sent invalid event 1 about host 2");
+	departure_in((struct dmring_ev){ .what = DMRING_EV_MISSED, .node = 2 }, "about host 2");
+	ev = left; ev.what = DMRING_EV_MISSED;
+	departure_in(ev, "invalid event 9");
 	ev = left; ev.what = DMRING_EV_GAP;
 	departure_in(ev, "invalid event 64");
 	ev = left; ev.reason = DMRING_REASON_NETNS + 1;
@@ -251,7 +254,7 @@ TEST(core_own_events_for_all_hosts)
 	u64 no;
 
 	join();
-	CHECK(dmring_core_add_departure(&c) == 0 && c.retain.origin[c.view.self].have_seq == 1);
+	CHECK(dmring_core_add_ring_event(&c) == 0 && c.retain.origin[c.view.self].have_seq == 1);
 	CHECK(c.retain.origin[c.view.self].have_cost == 64);
 	CHECK(dmring_core_next(&c, &no) && no == 0);
 	dmring_core_data(&c, no, DMRING_WIRE_EV, NULL, buf);
@@ -299,7 +302,7 @@ TEST(core_bad_heartbeats_and_acks)
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 1, 131072, rec, 0 },
 		   "contradicts the ring's sizes");
 	beat_error(DMRING_OUT, (struct dmring_beat){ 1, 0, 0, 0, 0 }, "is not empty");
-	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 7 }, "protocol version 7");
+	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 8 }, "protocol version 8");
 	beat_error(DMRING_IN, (struct dmring_beat){ 1, 0, 65536, rec, 4 }, "protocol version 4");
 	beat_error(DMRING_OUT, (struct dmring_beat){ 0, 0, 0, 0, 5 }, "is not empty");
 	join();

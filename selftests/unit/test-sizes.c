@@ -4,6 +4,20 @@
 
 static char why[DMRING_WHY_SIZE];
 
+/* dmring_core_max_record() relies on this. The default log of 16 MiB is for up to 14 hosts. */
+TEST(sizes_leave_room_for_a_topic)
+{
+	for (u64 log = DMRING_LOG_MIN; log <= DMRING_LOG_MAX; log *= 2)
+		for (u16 n = 1; n <= DMRING_HOSTS_MAX; n++) {
+			u32 rec = dmring_cost(DMRING_MSG_MAX, DMRING_REC_IDENT);
+			u32 window = dmring_window_size(log, rec, n);
+
+			CHECK(!window || window >= rec + DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX));
+			CHECK(log != 16 << 20 ||
+			      (dmring_window_auto_rec(log, n, 0) > DMRING_MSG_MAX) == (n <= 14));
+		}
+}
+
 TEST(view_hosts_in_ring_order)
 {
 	static const u32 nodes[] = { 9, 2, 7, 4, 7 };
