@@ -121,6 +121,14 @@ int dmring_doorbell(struct dmring *r)
 	return r->ops->submit(r) == -ENOTCONN ? -ENOTCONN : 0;
 }
 
+int dmring_too_large(size_t len, size_t max)
+{
+	return dmring_fail(-EMSGSIZE,
+			   "a message of %zu bytes is too large: the limit is %zu bytes; %s",
+			   len, max, max < DMRING_MSG_MAX ? "raise the ring's \"log\" or \"max\"" :
+			   "no \"log\" or \"max\" of the ring allows more, so split the message");
+}
+
 static int send_small(struct dmring *r, void *buf, const void *data, size_t len)
 {
 	int ret;
@@ -150,6 +158,8 @@ int dmring_send(struct dmring *r, const void *data, size_t len)
 		why_clear();
 		big = true;
 		ret = r->ops->send_big(r, data, len);
+	} else if (ret == -EMSGSIZE) {
+		dmring_too_large(len, r->ops->max_msg(r));
 	}
 	dmring_send_end(r);
 	return ret || big ? ret : dmring_doorbell(r);
@@ -176,6 +186,31 @@ int dmring_send_wait(struct dmring *r, const void *data, size_t len,
 			return -ETIMEDOUT;
 	}
 	return ret;
+}
+
+int dmring_flush(struct dmring *r, int timeout_ms)
+{
+	int ret = dmring_api_enter(r);
+
+	return ret || !r->ops->confirm ? ret :
+					 r->ops->confirm(r, 0, r->ops->accepted(r), timeout_ms);
+}
+
+int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms)
+{
+	int ret = dmring_api_enter(r);
+
+	if (ret)
+		return ret;
+	if (!first || last > r->ops->accepted(r))
+		return dmring_fail(-EINVAL, "cannot confirm: messages have numbers from 1 to %llu",
+				   r->ops->accepted(r));
+	return first <= last && r->ops->confirm ? r->ops->confirm(r, first, last, timeout_ms) : 0;
+}
+
+uint64_t dmring_accepted(struct dmring *r)
+{
+	return dmring_check_handle(r) ? 0 : r->ops->accepted(r);
 }
 
 /* ---- receiving ---- */
@@ -356,6 +391,15 @@ uint64_t dmring_rejected(struct dmring *r)
 uint32_t dmring_max_msg(struct dmring *r)
 {
 	return dmring_check_handle(r) ? 0 : r->ops->max_msg(r);
+}
+
+uint32_t dmring_max_payload(struct dmring *r, size_t topic_len)
+{
+	size_t head = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0, max = dmring_max_msg(r);
+
+	if (max == DMRING_MSG_MAX && head <= r->ops->topic_room(r))
+		return max;
+	return max > head ? max - head : 0;
 }
 
 uint32_t dmring_id(struct dmring *r)

@@ -86,6 +86,7 @@ static const char *const events[] = {
 	[DMRING_EV_BROKEN] = "ring broken",
 	[DMRING_EV_PROXY] = "proxy",
 	[DMRING_EV_VIEW] = "view",
+	[DMRING_EV_MISSED] = "missed",
 	[DMRING_EV_OFFICE] = "office",
 	[DMRING_EV_REJECTED] = "rejected",
 	[DMRING_EV_LOST] = "lost",
@@ -98,6 +99,18 @@ static const char *const events[] = {
 const char *dmring_event_str(int what)
 {
 	return lookup(events, ARRAY_SIZE(events), what, "unknown event");
+}
+
+static const char *const gaps[] = {
+	[DMRING_GAP_SLOW] = "messages were skipped because this member read too slowly",
+	[DMRING_GAP_VIEW] = "messages may be missing because this host was not in the ring",
+	[DMRING_GAP_MISSED] = "messages of another host may be missing because it was cut off",
+	[DMRING_GAP_NO_QUORUM] = "messages may be missing because this host has no quorum",
+};
+
+const char *dmring_gap_str(int reason)
+{
+	return lookup(gaps, ARRAY_SIZE(gaps), reason, "messages may be missing");
 }
 
 static const char *const terms[] = {

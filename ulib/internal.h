@@ -10,6 +10,7 @@
  *   2 stream      receiving from a kernel ring: log, index, output space
  *     ballot      proxy election
  *     quorum      the quorum lease
+ *     confirm     confirmations and losses on a kernel ring
  *     subscribe   subscriptions on a kernel ring
  *     request     services, status and replies on a kernel ring
  *   3 ring        struct dmring_ops for kernel rings
@@ -158,6 +159,9 @@ struct dmring {
  * @publish: accept a message with a valid topic and size; the caller still has to call @submit.
  *           After -EAGAIN, a wait for space waits for this message
  * @subscribe: change a subscription; @flags: DMRING_SUBSCRIBE_PREFIX and _END
+ * @confirm: as dmring_confirm(); @first is 0 for dmring_flush(). NULL if messages cannot be lost
+ * @accepted: as dmring_accepted()
+ * @topic_room: DMRING_TOPIC_ROOM for a ring that allows DMRING_MSG_MAX
  * @next: peek at the next record, and count it in @held unless WANT_EVENT
  * @unpeek: undo the last @next; allowed only if nothing else is held
  * @check: check that all held records (with @last: the last one) are intact
@@ -191,6 +195,9 @@ struct dmring_ops {
 	int (*publish)(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 		       size_t len);
 	int (*subscribe)(struct dmring *r, const void *topic, size_t len, unsigned int flags);
+	int (*confirm)(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
+	__u64 (*accepted)(struct dmring *r);
+	__u32 (*topic_room)(struct dmring *r);
 	int (*next)(struct dmring *r, struct dmring_msg *m,
 		    enum dmring_want want);
 	void (*unpeek)(struct dmring *r);
@@ -249,6 +256,8 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
 	m->len -= DMRING_TOPIC_HEAD(len);
 	return true;
 }
+
+#define dmring_gap_error(reason)	dmring_fail(-EOVERFLOW, "%s", dmring_gap_str(reason))
 
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 
@@ -337,6 +346,11 @@ int dmring_member_in_office(struct dmring *r);
 /* quorum.c */
 int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q);
 
+/* confirm.c */
+int dmring_member_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms);
+/* The kernel has counted a loss. Returns -ECONNRESET if the sender learns of it in no other way. */
+int dmring_member_report_loss(struct dmring_member *k);
+
 /* subscribe.c */
 int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);
 
@@ -357,6 +371,8 @@ int dmring_may_receive(struct dmring *r);	/* also checks that no dispatch thread
 /* Claim and release the send side. -EBUSY: it is in use. */
 int dmring_send_begin(struct dmring *r);
 void dmring_send_end(struct dmring *r);
+/* Return -EMSGSIZE for a payload of @len bytes, with a message that names the limit @max. */
+int dmring_too_large(size_t len, size_t max);
 /* Submit records that are already accepted. Returns only 0 or -ENOTCONN. */
 int dmring_doorbell(struct dmring *r);
 

@@ -12,12 +12,6 @@
 #include "clock.h"
 #include "internal.h"
 
-static int gap_error(void)
-{
-	return dmring_fail(-EOVERFLOW,
-			   "messages were skipped because this member read too slowly");
-}
-
 /* With DMRING_EVENTS, an overwritten message is reported by the next event instead of an error. */
 static int release_previous(struct dmring *r)
 {
@@ -25,7 +19,7 @@ static int release_previous(struct dmring *r)
 
 	if (ret != -EOVERFLOW)
 		return ret;
-	return r->flags & DMRING_EVENTS ? 0 : gap_error();
+	return r->flags & DMRING_EVENTS ? 0 : dmring_gap_error(DMRING_GAP_SLOW);
 }
 
 static int peek_next(struct dmring *r)
@@ -41,7 +35,7 @@ static int peek_next(struct dmring *r)
 		else
 			r->ops->consume(r);	/* release the skipped records */
 	} while (!ret);
-	return ret == -EOVERFLOW ? gap_error() : ret;
+	return ret;
 }
 
 /* The shorter of two timeouts; negative means forever */

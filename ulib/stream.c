@@ -282,6 +282,47 @@ static bool at_own(struct dmring_member *k)
 	return k->cur.log >= k->own.first;
 }
 
+/* Copy an event; returns false if it was overwritten during the copy */
+static bool copy_event(struct dmring_member *k, const struct dmring_record *found,
+		       struct dmring_ev *ev)
+{
+	size_t len = found->m.len;
+	__u64 base;
+
+	memset(ev, 0, sizeof(*ev));
+	memcpy(ev, found->m.data, len < sizeof(*ev) ? len : sizeof(*ev));
+	return !check_base(k, found->from == FROM_INDEX ? found->m.pos : NONE, &base);
+}
+
+/* Raise a gap of unknown size. Returns -EOVERFLOW. */
+static int raise_gap(struct dmring_member *k, __u16 reason)
+{
+	k->gap = 1;
+	k->gap_reason = reason;
+	k->plain_end = 0;
+	return -EOVERFLOW;
+}
+
+/*
+ * Raise the gap that precedes the event @found of the index, once. The gap of a view covers all
+ * earlier messages, so the notices of other hosts in that view add none.
+ */
+static int check_event(struct dmring_member *k, const struct dmring_record *found)
+{
+	struct dmring_ev ev;
+	bool has_gap;
+
+	if (!copy_event(k, found, &ev))
+		return -EOVERFLOW;
+	if (ev.what == DMRING_EV_VIEW)
+		k->view_had_gap = ev.arg2 & DMRING_VIEW_GAP;
+	has_gap = k->view_had_gap ? ev.what == DMRING_EV_VIEW : ev.what == DMRING_EV_MISSED;
+	if (!has_gap || k->gap_event_end == found->after.log)
+		return 0;
+	k->gap_event_end = found->after.log;
+	return raise_gap(k, k->view_had_gap ? DMRING_GAP_VIEW : DMRING_GAP_MISSED);
+}
+
 /* Read the record at the index cursor, which is before the tail */
 static int peek_log(struct dmring_member *k, struct dmring_record *found)
 {
@@ -299,7 +340,7 @@ static int peek_log(struct dmring_member *k, struct dmring_record *found)
 	found->after = k->cur;
 	found->after.log = at + 1;
 	found->from = FROM_INDEX;
-	return 0;
+	return rec.type == DMRING_REC_EVENT ? check_event(k, found) : 0;
 }
 
 /* Move the topic cursor up to topic_base. Returns the number of skipped messages. */
@@ -390,7 +431,7 @@ static bool skip_own(struct dmring_member *k)
 
 /*
  * Read the next record of the stream without advancing past it. Returns 0, -EAGAIN, -ENOTCONN,
- * -EIO, or -EOVERFLOW if the cursor was moved; k->gap then shows whether records were skipped.
+ * -EIO, or -EOVERFLOW to be called again. k->gap then shows whether there is a gap to report first.
  */
 static int peek_record(struct dmring_member *k, struct dmring_record *found)
 {
@@ -443,31 +484,26 @@ static void hold_record(struct dmring_member *k, const struct dmring_record *fou
 		k->first_topic = k->last_topic;
 }
 
-/* Copy an event; returns false if it was overwritten during the copy */
-static bool copy_event(struct dmring_member *k, const struct dmring_record *found,
-		       struct dmring_ev *ev)
-{
-	size_t len = found->m.len;
-	__u64 base;
-
-	memset(ev, 0, sizeof(*ev));
-	memcpy(ev, found->m.data, len < sizeof(*ev) ? len : sizeof(*ev));
-	return !check_base(k, found->from == FROM_INDEX ? found->m.pos : NONE, &base);
-}
-
+/* A full queue drops its oldest event. If that is a gap, it drops the second oldest instead. */
 static void queue_event(struct dmring_member *k, const struct dmring_ev *ev)
 {
-	if (k->ev_tail - k->ev_head == EVENT_QUEUE)
+	const struct dmring_ev *oldest = &k->ev[k->ev_head % EVENT_QUEUE];
+
+	if (k->ev_tail - k->ev_head == EVENT_QUEUE) {
 		k->ev_head++;
+		if (oldest->what == DMRING_EV_GAP)
+			k->ev[k->ev_head % EVENT_QUEUE] = *oldest;
+	}
 	k->ev[k->ev_tail++ % EVENT_QUEUE] = *ev;
 }
 
 static void make_gap_event(struct dmring_member *k)
 {
-	memset(&k->gap_ev, 0, sizeof(k->gap_ev));
-	k->gap_ev.what = DMRING_EV_GAP;
-	k->gap_ev.arg = k->gap;
+	k->gap_ev = (struct dmring_ev){
+		.what = DMRING_EV_GAP, .reason = k->gap_reason, .arg = k->gap,
+	};
 	k->gap = 0;
+	k->gap_reason = DMRING_GAP_SLOW;
 }
 
 /* Report a gap in the form that @want selects. -EAGAIN: it was queued, so keep reading. */
@@ -476,7 +512,7 @@ static int report_gap(struct dmring_member *k, struct dmring_msg *m,
 {
 	make_gap_event(k);
 	if (want == WANT_DATA && !(k->r.flags & DMRING_EVENTS))
-		return -EOVERFLOW;
+		return dmring_gap_error(k->gap_ev.reason);
 	if (want == WANT_DATA) {
 		queue_event(k, &k->gap_ev);
 		return -EAGAIN;
@@ -519,6 +555,9 @@ static bool wanted(struct dmring_member *k, const struct dmring_record *found,
 		if (!copy_event(k, found, &ev))
 			return false;
 		queue_event(k, &ev);
+		if (ev.what == DMRING_EV_NO_QUORUM && !(k->r.flags & DMRING_EVENTS) &&
+		    !send_only(k) && !k->gap)
+			raise_gap(k, DMRING_GAP_NO_QUORUM);
 	}
 	advance(k, found);
 	return false;
@@ -666,6 +705,7 @@ static int rewind_lost(struct dmring_member *k)
 		k->cur.log = base;
 	}
 	k->gap += k->gap_reported + (k->r.flags & DMRING_EVENTS ? skipped : 0);
+	k->gap_reason = DMRING_GAP_SLOW;
 	k->own.count = 0;
 	k->ev_tail = k->ev_mark > k->ev_head ? k->ev_mark : k->ev_head;
 	return -EOVERFLOW;
@@ -692,6 +732,7 @@ int dmring_stream_event(struct dmring *r, struct dmring_ev *ev)
 	int ret;
 
 	dmring_set_activity(k, DMRING_DOES_READ);
+	store_relaxed(&k->reads_events, true);
 	if (k->ev_head != k->ev_tail) {
 		*ev = k->ev[k->ev_head++ % EVENT_QUEUE];
 		return 0;
@@ -727,8 +768,8 @@ int dmring_stream_ready(struct dmring_member *k, size_t n)
 		return 1;
 	do {
 		ret = peek_record(k, &found);
-	} while (ret == -EOVERFLOW ? !k->gap : !ret && !wanted(k, &found, want));
-	if (ret == -EOVERFLOW || k->ev_tail != events)
+	} while ((ret == -EOVERFLOW || (!ret && !wanted(k, &found, want))) && !k->gap);
+	if (k->gap || k->ev_tail != events)
 		return 1;
 	if (ret)
 		return ret == -EAGAIN ? 0 : ret;

@@ -40,6 +40,7 @@ struct dmring_record {
  * @s: slot; invariant after attach
  * @submitted: in_tail at the last doorbell; both sides, relaxed. A stale value only causes a
  *             redundant doorbell
+ * @reads_events: the program has called dmring_event(); both sides, relaxed
  * @ballot_known: the kernel has accepted a ballot; any thread, relaxed
  *
  * Send side:
@@ -48,6 +49,10 @@ struct dmring_record {
  * @request_end: end of the last request
  * @shortfall: bytes of input space that the last send needed if it failed, else 0. A value above
  *             the size of the space means that the message goes through the SEND ioctl
+ * @accepted: number of accepted messages
+ * @lost: the kernel's count of lost messages, as far as the send side has seen it
+ * @doubtful: @accepted when @lost last changed; the outcome of all these messages is unknown
+ * @flushed: the outcome of so many messages was reported by dmring_flush() or by a failed send
  *
  * Receive side:
  * @cur: end of the peeked records
@@ -64,6 +69,9 @@ struct dmring_record {
  * @last_topic: like @last, in the topic index; valid only if @last is ~0
  * @topic_dropped: the kernel's count, as far as it was added to @gap or reported
  * @gap: number of skipped entries that have not been reported
+ * @gap_reason: DMRING_GAP_* for @gap
+ * @gap_event_end: index position after the last event for which a gap was raised
+ * @view_had_gap: the last view event that was read has DMRING_VIEW_GAP
  * @gap_ev: storage for the gap event
  * @gap_reported: skipped entries reported in gap events since the last release
  * @own: the next run of own messages; empty if unknown
@@ -84,12 +92,17 @@ struct dmring_member {
 	struct dmring r;
 	struct dmring_slot s;
 	__u64 submitted;
+	bool reads_events;
 	bool ballot_known;
 
 	alignas(SIDE_ALIGN) __u64 in_tail;
 	__u64 in_head;
 	__u64 request_end;
 	__u64 shortfall;
+	__u64 accepted;
+	__u64 lost;
+	__u64 doubtful;
+	__u64 flushed;
 
 	alignas(SIDE_ALIGN) struct dmring_cursor cur;
 	struct dmring_cursor rel;
@@ -105,6 +118,9 @@ struct dmring_member {
 	__u64 last_topic;
 	__u64 topic_dropped;
 	__u64 gap;
+	__u16 gap_reason;
+	__u64 gap_event_end;
+	bool view_had_gap;
 	struct dmring_ev gap_ev;
 	__u64 gap_reported;
 	struct dmring_run own;

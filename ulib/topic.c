@@ -25,13 +25,13 @@ static int check_topic(struct dmring *r, const void *topic, size_t len, bool pre
 
 static int check_size(struct dmring *r, size_t topic_len, size_t len)
 {
-	size_t head = DMRING_TOPIC_HEAD(topic_len), max = r->ops->max_msg(r);
+	size_t max;
 
-	if (head <= max && len <= max - head)
+	if (len <= DMRING_MSG_MAX && len + DMRING_TOPIC_HEAD(topic_len) <= r->ops->max_msg(r))
 		return 0;
-	return dmring_fail(-EMSGSIZE,
-			   "a message of %zu bytes is too large: the ring's maximum is %zu, and the topic takes %zu",
-			   len, max, head);
+	max = dmring_max_payload(r, topic_len);
+	/* An empty message does not fit either if the topic alone is too long for the ring. */
+	return max && len <= max ? 0 : dmring_too_large(len, max);
 }
 
 int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,

@@ -49,7 +49,10 @@ TEST_F(messages, one_to_many)
 		EXPECT_EQ(-EAGAIN, dmring_recv(r[i], in, sizeof(in)));
 	}
 	EXPECT_EQ(-EAGAIN, dmring_recv(sender, in, sizeof(in)));
-	EXPECT_TRUE(rig_within(DELIVERY_MS, dmring_stable(sender) == 2));
+	EXPECT_EQ(0, dmring_flush(sender, DELIVERY_MS));
+	EXPECT_EQ(0, dmring_confirm(sender, 2, dmring_accepted(sender), 0));
+	EXPECT_EQ(-EINVAL, dmring_confirm(sender, 1, 3, 0));
+	EXPECT_EQ(2, dmring_stable(sender));
 	EXPECT_EQ(2, dmring_sent(sender));
 }
 

@@ -122,9 +122,11 @@ TEST_F(topics, all_sizes)
 
 TEST_F(topics, largest_message)
 {
-	size_t max = dmring_max_msg(self->pub) - DMRING_TOPIC_HEAD(1);
+	size_t max = dmring_max_payload(self->pub, 1);
 	static char data[DMRING_MSG_MAX];
 
+	EXPECT_TRUE(max == DMRING_MSG_MAX ||
+		    max == dmring_max_msg(self->pub) - DMRING_TOPIC_HEAD(1));
 	ASSERT_EQ(0, subscribe(self->sub, "a", 0));
 	EXPECT_EQ(-EMSGSIZE, dmring_publish(self->pub, "a", 1, data, max + 1));
 	EXPECT_EQ(-EMSGSIZE, dmring_publish(self->pub, "a", 1, data, SIZE_MAX));

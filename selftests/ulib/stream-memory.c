@@ -398,6 +398,37 @@ TEST(gap)
 	CHECK(dmring_release(e) == 0);
 }
 
+TEST(a_full_event_queue_keeps_its_gap)
+{
+	struct dmring *r = join("memory", .flags = DMRING_EVENTS);
+	struct dmring_ev ev;
+	int i;
+
+	put_event(DMRING_EV_MISSED);
+	for (i = 0; i < 100; i++)
+		put_event(DMRING_EV_LEFT);
+	CHECK(dmring_recv(r, &i, sizeof(i)) == -EAGAIN);
+	CHECK(!dmring_event(r, &ev) && ev.what == DMRING_EV_GAP && ev.reason == DMRING_GAP_MISSED);
+}
+
+/* A confirmation that hid an earlier loss would be false, however the counters continue. */
+TEST(a_loss_is_reported_once)
+{
+	struct dmring *r = join("memory", .flags = DMRING_POLL);
+
+	kp->marks = DMRING_MARK_CONFIRMS;
+	CHECK(!dmring_send(r, "a", 1));
+	kp->lost = 1;
+	kp->discarded = 1;
+	CHECK(dmring_send(r, "b", 1) == -ECONNRESET && strstr(dmring_why(), "rejected"));
+	CHECK(!dmring_send(r, "b", 1));
+	kp->stable = 1;
+	CHECK(dmring_confirm(r, 1, 2, 0) == -ECONNRESET && !dmring_confirm(r, 2, 2, 0));
+	CHECK(!dmring_flush(r, 0));
+	kp->lost = 2;
+	CHECK(dmring_flush(r, 0) == -ECONNRESET && !dmring_flush(r, 0));
+}
+
 TEST(overwritten_while_held)
 {
 	struct dmring *r = join("memory");

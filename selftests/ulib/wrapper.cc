@@ -58,6 +58,7 @@ extern "C" void cxx_messages()
 		CHECK(b.next().text() == "one");
 		CHECK(b.next(dmr::milliseconds(1000)).text() == "another");
 	}
+	c.flush();
 	CHECK(!b.next(dmr::milliseconds(0)));
 	CHECK(allocated == before);
 }

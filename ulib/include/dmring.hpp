@@ -126,6 +126,9 @@ public:
 					   data.size()));
 	}
 
+	/* Waits until no failure can lose the messages sent so far; throws if that is unknown */
+	void flush(milliseconds timeout = for_ever) { check(dmring_flush(get(), ms(timeout))); }
+
 	/* @flags: 0 or DMRING_PREFIX. Throws EEXIST if the subscription exists */
 	void subscribe(std::string_view topic, unsigned int flags = 0)
 	{
@@ -138,7 +141,10 @@ public:
 		check(dmring_unsubscribe(get(), topic.data(), topic.size(), flags));
 	}
 
-	/* Returns the next message of any type; an empty one after a timeout, wake() or a signal */
+	/*
+	 * Returns the next message of any type; an empty one after a timeout, wake() or a signal.
+	 * Throws EOVERFLOW at a gap, after which reading may go on.
+	 */
 	[[nodiscard]] message next(milliseconds timeout = for_ever)
 	{
 		const dmring_msg *m;

@@ -71,7 +71,8 @@ static int send_one(struct traffic_id id)
 		if (err == -ENOLINK)
 			on_no_quorum();
 		waited = rig_ms() - begin;
-	} while ((is_blocked(err) || err == -EINTR) && waited < opt.seconds * 1000ULL);
+	} while ((is_blocked(err) || err == -EINTR || err == -ECONNRESET) &&
+		 waited < opt.seconds * 1000ULL);
 	if (opt.blocked_ms && waited >= opt.blocked_ms)
 		printf("send %s sender %u: waited %lu ms\n", opt.ring, opt.id, waited);
 	return err;

@@ -351,7 +351,8 @@ static void deliver_event(struct dmt_replica *r, struct dmt_bytes bytes)
 	const struct dmring_ev *ev = bytes.data;
 	bool is_view = ev->what == DMRING_EV_VIEW;
 
-	if (ev->what == DMRING_EV_GAP)
+	/* Other gaps concern no agreed message, or come with the view that is handled below. */
+	if (ev->what == DMRING_EV_GAP && ev->reason == DMRING_GAP_SLOW)
 		dmt_replica_reset(r, DMT_GAP, 0, "this replica has missed messages");
 	else if (is_view && !(ev->arg2 & DMRING_VIEW_QUORUM))
 		dmt_replica_reset(r, DMT_LOST, 0, dmring_end_str(ENOLINK));

@@ -74,7 +74,8 @@ int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_tabl
 	l->device = o->device ? strdup(o->device) : NULL;
 	if (!l->name || (o->device && !l->device))
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
-	ret = attach(l, &l->ring, DMRING_SEND_ONLY);
+	/* A commit succeeds only when its message has come back, so no loss is silent. */
+	ret = attach(l, &l->ring, DMRING_SEND_ONLY | DMRING_CONFIRMS);
 	if (ret || l->scope == DMRING_PROCESS)
 		return ret;
 	l->awaits_keeper = o->flags & DMRING_TABLE_CREATE && !o->kept && !o->file &&

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: confirmations and losses on a kernel ring
+ *
+ * The kernel counts the messages whose fate is decided (stable and discarded), and those of them
+ * that may be lost. It does not say which ones those are. So a loss puts all messages in doubt that
+ * were accepted before the library has seen it.
+ *
+ * Threads: the send side.
+ *
+ * Memory ordering: outcome() loads stable and discarded (acquire) before lost. It pairs with
+ * dmring_member_count_lost() in the kernel, so a lost message never looks confirmed.
+ */
+#include <errno.h>
+
+#include "clock.h"
+#include "stream.h"
+
+static void see_losses(struct dmring_member *k)
+{
+	__u64 lost = load_relaxed(&k->s.kernel->lost);
+
+	if (lost == k->lost)
+		return;
+	k->lost = lost;
+	k->doubtful = k->accepted;
+	/* A minority that was given a quorum can lose messages that an earlier flush confirmed. */
+	k->flushed = 0;
+}
+
+static int loss_error(const struct dmring_member *k, const char *start)
+{
+	bool is_rejected = k->lost == load_relaxed(&k->s.kernel->discarded);
+
+	return dmring_fail(-ECONNRESET, "%s may be lost because %s", start,
+			   is_rejected ? "the ring rejected some" : "this host was cut off");
+}
+
+int dmring_member_report_loss(struct dmring_member *k)
+{
+	see_losses(k);
+	if (k->r.flags & (DMRING_EVENTS | DMRING_CONFIRMS) || load_relaxed(&k->reads_events))
+		return 0;
+	k->flushed = k->doubtful;
+	return loss_error(k, "this message was not sent, and earlier ones");
+}
+
+/* Returns 0 if the messages are confirmed, -EAGAIN if they are in flight, or an error. */
+static int outcome(struct dmring_member *k, __u64 first, __u64 last)
+{
+	__u64 decided = load_acquire(&k->s.kernel->stable) + load_acquire(&k->s.kernel->discarded);
+
+	see_losses(k);
+	if (first <= k->doubtful)
+		return loss_error(k, "messages");
+	if (decided >= last)
+		return 0;
+	return dmring_attached(k) ? -EAGAIN : dmring_detached_error(k);
+}
+
+/* Submit, and sleep until message @last is decided, or until the time @end (ns; 0 for never). */
+static int await_decision(struct dmring_member *k, __u64 last, __u64 end)
+{
+	struct dmring_ioc_enter e = {
+		.flags = DMRING_ENTER_SUBMIT | DMRING_ENTER_WRITE, .timeout_ns = end ? 0 : -1,
+	};
+
+	if (end > now_ns()) {
+		e.flags |= DMRING_ENTER_UNTIL;
+		e.timeout_ns = end;
+	}
+	store_relaxed(&k->s.user->confirm_at, last);
+	if (!dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, &e))
+		return 0;
+	if (errno == ETIMEDOUT)
+		return dmring_fail(-ETIMEDOUT,
+				   "not all hosts have confirmed the messages; the outcome is unknown");
+	return dmring_ioctl_error(k, "");
+}
+
+static int await_outcome(struct dmring_member *k, __u64 first, __u64 last, int timeout_ms)
+{
+	__u64 end = timeout_ms < 0 ? 0 : now_ns() + timeout_ms * 1000000ULL;
+	int ret = outcome(k, first, last);
+
+	while (ret == -EAGAIN)
+		ret = await_decision(k, last, end) ?: outcome(k, first, last);
+	/* After a call that did not wait, EPOLLOUT is to report the decision. */
+	if (ret != -ETIMEDOUT || timeout_ms)
+		store_relaxed(&k->s.user->confirm_at, 0);
+	return ret;
+}
+
+int dmring_member_confirm(struct dmring *r, __u64 first, __u64 last, int timeout_ms)
+{
+	struct dmring_member *k = dmring_member(r);
+	int ret;
+
+	if (dmring_attached(k) && !(load_relaxed(&k->s.kernel->marks) & DMRING_MARK_CONFIRMS))
+		return dmring_fail(-EOPNOTSUPP,
+				   "the kernel module is too old to confirm messages; update it");
+	if (first)
+		return await_outcome(k, first, last, timeout_ms);
+	see_losses(k);
+	ret = await_outcome(k, k->flushed + 1, last, timeout_ms);
+	if (!ret || ret == -ECONNRESET)
+		k->flushed = last;
+	return ret;
+}
