@@ -62,6 +62,9 @@ const char *dmring_event_str(int what);
 const char *dmring_end_str(int err);
 int dmring_send(struct dmring *r, const void *data, size_t len);
 int dmring_send_wait(struct dmring *r, const void *data, size_t len, int timeout_ms);
+uint64_t dmring_accepted(struct dmring *r);
+int dmring_confirm(struct dmring *r, uint64_t first, uint64_t last, int timeout_ms);
+int dmring_flush(struct dmring *r, int timeout_ms);
 int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const void *data,
                    size_t len);
 int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, const void *data,

@@ -15,8 +15,8 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, Iterable, Optional, Union
 
 from dmring._lib import ffi, lib
-from dmring.base import (Data, Kind, Message, Topic, check, failure, milliseconds, refusal_text,
-                         sized_buffer)
+from dmring.base import (CONFIRM_SLICE, Data, Kind, Message, Topic, check, failure, milliseconds,
+                         refusal_text, sized_buffer)
 from dmring.member import Handle, Member
 
 __all__ = ["Handler", "Lock", "Ring", "Table", "Watch"]
@@ -94,6 +94,7 @@ class Ring(Member):
         self._inbox: deque[Union[Message, OSError, None]] = deque()
         self._arrived = asyncio.Event()
         self._writable: Optional[asyncio.Future[None]] = None
+        self._confirming = asyncio.Lock()
         self._fd = self.fileno()
         self._reading = False
         self._iterating = False     # "async for" has started
@@ -118,16 +119,36 @@ class Ring(Member):
         super().unsubscribe(topic, prefix=prefix)
         self._update_reader()
 
-    async def send(self, data: Data, timeout: Optional[float] = None) -> None:
-        """Broadcast to all members, waiting for buffer space if necessary"""
-        await asyncio.wait_for(self._retry_when_full(
-            lambda: lib.dmring_send(self._r, *sized_buffer(data))), timeout)
+    async def send(self, data: Data, timeout: Optional[float] = None, *,
+                   confirm: bool = False) -> None:
+        """Broadcast to all members, waiting for buffer space if necessary.
 
-    async def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None) -> None:
-        """Send to the subscribers of the topic, waiting for buffer space if necessary"""
-        await asyncio.wait_for(self._retry_when_full(
-            lambda: lib.dmring_publish(self._r, *sized_buffer(topic), *sized_buffer(data))),
-            timeout)
+        confirm=True also waits until the message can no longer be lost, like flush()."""
+        await asyncio.wait_for(self._post(
+            confirm, lambda: lib.dmring_send(self._r, *sized_buffer(data))), timeout)
+
+    async def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
+                      confirm: bool = False) -> None:
+        """Like send(), but only the subscribers of the topic receive the message"""
+        await asyncio.wait_for(self._post(
+            confirm, lambda: lib.dmring_publish(self._r, *sized_buffer(topic),
+                                                *sized_buffer(data))), timeout)
+
+    async def flush(self, timeout: Optional[float] = None) -> None:
+        """Wait until every host has the messages sent so far, so that they cannot be lost.
+
+        After TimeoutError or ConnectionResetError, their outcome is unknown. A loss is reported
+        once, here or by the next send. Tasks that share a Ring pass confirm=True instead."""
+        last = lib.dmring_accepted(self._r)
+
+        def attempt() -> Any:
+            """Other tasks may keep sending, so a flush of everything might never end."""
+            result = lib.dmring_flush(self._r, 0)
+            if result != -errno.ETIMEDOUT:
+                return result
+            return lib.dmring_confirm(self._r, max(last, 1), last, 0)
+
+        await asyncio.wait_for(self._confirm(attempt), timeout)
 
     async def call(self, service: str, data: Data = b"", timeout: Optional[float] = None,
                    idempotent: bool = False) -> bytes:
@@ -197,16 +218,29 @@ class Ring(Member):
                     raise
             await asyncio.sleep(QUORUM_PAUSE)
 
-    async def _retry_when_full(self, attempt: Callable[[], Any]) -> None:
-        """Repeat attempt until it no longer fails with EAGAIN"""
-        while (result := attempt()) == -errno.EAGAIN:
+    async def _post(self, confirm: bool, send: Callable[[], Any]) -> None:
+        await self._retry_when_full(send)
+        if confirm:
+            number = lib.dmring_accepted(self._r)
+            await self._confirm(lambda: lib.dmring_confirm(self._r, number, number, 0))
+
+    async def _confirm(self, attempt: Callable[[], Any]) -> None:
+        """The descriptor reports one confirmation at a time, so tasks wait in their order."""
+        async with self._confirming:
+            await self._retry_when_full(attempt, errno.ETIMEDOUT)
+
+    async def _retry_when_full(self, attempt: Callable[[], Any], busy: int = errno.EAGAIN) -> None:
+        """Repeat attempt whenever the descriptor is writable, while it fails with busy"""
+        while (result := attempt()) == -busy:
             if self._process:
                 await asyncio.sleep(0.001)      # process scope does not signal POLLOUT
                 continue
             if self._writable is None or self._writable.done():
                 self._writable = self._loop.create_future()
                 self._loop.add_writer(self._fd, self._on_writable)
-            await asyncio.shield(self._writable)
+            # Another task's failed send makes the descriptor wait for space instead.
+            await asyncio.wait([self._writable],
+                               timeout=None if busy == errno.EAGAIN else CONFIRM_SLICE)
         check(result)
 
     def _on_writable(self) -> None:

@@ -12,6 +12,7 @@ from dmring._lib import ffi, lib
 Data = Union[str, bytes, bytearray, memoryview]
 Topic = Data
 NO_MESSAGE = (errno.EAGAIN, errno.EINTR, errno.ECANCELED)
+CONFIRM_SLICE = 0.05    # seconds after which a wait for a confirmation is renewed
 
 
 class Kind(enum.IntEnum):

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import errno
+import math
 import threading
 import time
 from contextlib import contextmanager, suppress
 from typing import Any, Callable, Iterator, Optional
 
 from dmring._lib import ffi, lib
-from dmring.base import (Data, Event, Kind, Message, Topic, check, failure, milliseconds,
-                         refusal_text, sized_buffer)
+from dmring.base import (CONFIRM_SLICE, Data, Event, Kind, Message, Topic, check, failure,
+                         milliseconds, refusal_text, sized_buffer)
 from dmring.member import Handle, Member
 from dmring.threads import is_only_thread
 
@@ -43,19 +44,30 @@ class Ring(Member):
     _reader: Optional[int] = None       # the thread that called next() last
     _has_gap = False
 
-    def send(self, data: Data, timeout: Optional[float] = None) -> None:
-        """Broadcast to all members, waiting for buffer space if necessary"""
-        self._send(timeout, lambda ms: lib.dmring_send_wait(self._r, *sized_buffer(data), ms))
+    def send(self, data: Data, timeout: Optional[float] = None, *, confirm: bool = False) -> None:
+        """Broadcast to all members, waiting for buffer space if necessary.
 
-    def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None) -> None:
-        """Send to the subscribers of the topic, waiting for buffer space if necessary"""
-        self._send(timeout, lambda ms: lib.dmring_publish_wait(self._r, *sized_buffer(topic),
-                                                               *sized_buffer(data), ms))
+        confirm=True also waits until the message can no longer be lost, like flush()."""
+        self._post(timeout, confirm,
+                   lambda ms: lib.dmring_send_wait(self._r, *sized_buffer(data), ms))
+
+    def publish(self, topic: Topic, data: Data, timeout: Optional[float] = None, *,
+                confirm: bool = False) -> None:
+        """Like send(), but only the subscribers of the topic receive the message"""
+        self._post(timeout, confirm, lambda ms: lib.dmring_publish_wait(
+            self._r, *sized_buffer(topic), *sized_buffer(data), ms))
+
+    def flush(self, timeout: Optional[float] = None) -> None:
+        """Wait until every host has the messages sent so far, so that they cannot be lost.
+
+        After TimeoutError or ConnectionResetError, their outcome is unknown. A loss is reported
+        once, here or by the next send. Threads that share a Ring pass confirm=True instead."""
+        self._confirm(timeout, lambda ms: lib.dmring_flush(self._r, ms))
 
     def next(self, timeout: Optional[float] = None) -> Optional[Message]:
         """Return the next message of any kind; None if a timeout, wake() or close() ends the wait.
 
-        Raises OSError with EOVERFLOW where messages were missed. Reading may go on after that."""
+        Raises OSError with EOVERFLOW where messages may be missing. Reading may then go on."""
         return self._read(timeout, ends_on_close=not self._attached().closed)
 
     def __iter__(self) -> Iterator[Message]:
@@ -115,6 +127,32 @@ class Ring(Member):
 
     def _send(self, timeout: Optional[float], attempt: Callable[[int], Any]) -> None:
         check(_in_turn(self._attached().sending, timeout, attempt))
+
+    def _post(self, timeout: Optional[float], confirm: bool, send: Callable[[int], Any]) -> None:
+        number, start = 0, time.monotonic()
+
+        def send_and_count(timeout_ms: int) -> int:
+            nonlocal number
+            result: int = send(timeout_ms)
+            if not result:
+                number = lib.dmring_accepted(self._r)
+            return result
+
+        self._send(timeout, send_and_count if confirm else send)
+        if confirm:
+            self._confirm(None if timeout is None else timeout - (time.monotonic() - start),
+                          lambda ms: lib.dmring_confirm(self._r, number, number, ms))
+
+    def _confirm(self, timeout: Optional[float], wait: Callable[[int], Any]) -> None:
+        """Wait in slices, so that other threads can send during an outage"""
+        end = time.monotonic() + (math.inf if timeout is None else timeout)
+        while True:
+            left = end - time.monotonic()
+            result = _in_turn(self._attached().sending, min(left, CONFIRM_SLICE), wait)
+            if result != -errno.ETIMEDOUT or left <= CONFIRM_SLICE:
+                check(result)
+                return
+            time.sleep(CONFIRM_SLICE / 10)      # a lock is not fair
 
     def _attached(self) -> Handle:
         handle = self._handle
