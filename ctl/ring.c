@@ -30,8 +30,12 @@
 static int ring_add(struct args *w)
 {
 	char buf[NL_REQUEST_SIZE];
+	int status = ring_options_parse_add(w, buf);
 
-	return ring_options_parse_add(w, buf) ?: nl_do((void *)buf, NULL, NULL);
+	if (status)
+		return status;
+	ring_options_add_sizes((void *)buf);
+	return nl_do((void *)buf, NULL, NULL);
 }
 
 static int ring_set(struct args *w)

@@ -189,6 +189,8 @@ static bool differs(const struct compare *c, const struct ring_option *o, const 
 		return attr_find(want->nest, attr);
 	if (attr == RING(LISTEN) && want->found && is_same_port(to, is))
 		return false;
+	if (attr == RING(LOG_SIZE) && !attr_find(want->nest, attr))
+		return !ring_options_has_default_log(have->nest);
 	if (attr == RING(MAX_MSG))
 		return max_differs(to, is, attr_find(have->nest, RING(NODE)));
 	return !attr_same(to, is);
@@ -247,13 +249,15 @@ static struct nlmsghdr *create_request(const struct ring *ring, __u64 which)
 {
 	char buf[NL_REQUEST_SIZE];
 	struct nlmsghdr *nlh = nl_begin(buf, DMRING_CMD_RING_ADD, 0);
-	struct nlattr *closed = mnl_attr_nest_start(nlh, DMRING_A_RING);
+	struct nlattr *nest = mnl_attr_nest_start(nlh, DMRING_A_RING);
 
-	if (!has_reserved(ring))
-		return ring_request(DMRING_CMD_RING_ADD, ring, NULL, which);
-	mnl_attr_put_u32(nlh, RING(MODE), 0);
-	put_attrs(nlh, ring->nest, (which | BIT(RING(NAME))) & ~BIT(RING(MODE)));
-	mnl_attr_nest_end(nlh, closed);
+	if (has_reserved(ring)) {
+		mnl_attr_put_u32(nlh, RING(MODE), 0);
+		which &= ~BIT(RING(MODE));
+	}
+	put_attrs(nlh, ring->nest, which | BIT(RING(NAME)));
+	mnl_attr_nest_end(nlh, nest);
+	ring_options_add_sizes(nlh);
 	return memcpy(must_alloc(nlh->nlmsg_len), nlh, nlh->nlmsg_len);
 }
 

@@ -4,11 +4,14 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
+#include <dmring.h>
 #include <json-c/json.h>
 #include <libmnl/libmnl.h>
 #include <linux/dmring_netlink.h>
+#include <linux/genetlink.h>
 
 #include "attr.h"
 #include "format.h"
@@ -16,6 +19,10 @@
 #include "ring-options.h"
 
 #define RING(name)	DMRING_A_RING_##name
+
+/* These logs hold messages of DMRING_MSG_MAX bytes, on a network with up to 14 hosts. */
+#define MACHINE_LOG	(2U << 20)
+#define NETWORK_LOG	(16U << 20)
 
 /* "slow evict MS" */
 static int put_slow(struct args *w, const struct arg_spec *d, void *to)
@@ -201,6 +208,47 @@ const struct out_field *ring_options_fields(const struct out_field *f)
 	if (f->bit != OPTION_LINE_NETWORK)
 		first->flags |= OUT_LINE;
 	return first;
+}
+
+static __u64 large_log(const struct nlattr *nest)
+{
+	const struct nlattr *scope = attr_find(nest, RING(SCOPE));
+
+	return scope && mnl_attr_get_u8(scope) == DMRING_SCOPE_NETWORK ? NETWORK_LOG : MACHINE_LOG;
+}
+
+/* The module charges a log like mlock(2). A user namespace usually has 8 MiB for all its rings. */
+static bool has_memory_to_spare(void)
+{
+	const size_t size = 8 * NETWORK_LOG;
+	void *area = mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	bool is_locked;
+
+	if (area == MAP_FAILED)
+		return false;
+	is_locked = !mlock2(area, size, MLOCK_ONFAULT);
+	munmap(area, size);
+	return is_locked;
+}
+
+void ring_options_add_sizes(struct nlmsghdr *nlh)
+{
+	struct nlattr *nest = mnl_nlmsg_get_payload_offset(nlh, GENL_HDRLEN);
+	bool needs_max = large_log(nest) == MACHINE_LOG && !attr_find(nest, RING(MAX_MSG));
+
+	if (attr_find(nest, RING(LOG_SIZE)) || !(dmring_host() || has_memory_to_spare()))
+		return;
+	mnl_attr_put_u64(nlh, RING(LOG_SIZE), large_log(nest));
+	if (needs_max)
+		mnl_attr_put_u32(nlh, RING(MAX_MSG), DMRING_MSG_MAX);
+	mnl_attr_nest_end(nlh, nest);
+}
+
+bool ring_options_has_default_log(const struct nlattr *nest)
+{
+	__u64 log = mnl_attr_get_u64(attr_find(nest, RING(LOG_SIZE)));
+
+	return log == DMRING_DEFAULT_LOG_SIZE || log == large_log(nest);
 }
 
 struct nlattr *ring_options_defaults(void)

@@ -57,6 +57,18 @@ const struct arg_spec *ring_options_for_set(void);
 int ring_options_parse_add(struct args *w, void *buf);
 int ring_options_parse_set(struct args *w, void *buf);
 
+struct nlmsghdr;
+
+/*
+ * Completes a request to create a ring without "log", so that the largest message fits. The
+ * kernel's own default is smaller, because released programs compare rings with it. The request
+ * must end with its DMRING_A_RING, in a buffer of NL_REQUEST_SIZE bytes.
+ */
+void ring_options_add_sizes(struct nlmsghdr *nlh);
+
+/* Could the existing ring @nest have been created without "log", by this release or an earlier? */
+bool ring_options_has_default_log(const struct nlattr *nest);
+
 /* For out_field.get_sub: the fields of the options on the line @f->bit */
 const struct out_field *ring_options_fields(const struct out_field *f);
 

@@ -19,6 +19,7 @@
 
 /* A failure of the last request may need a trip around the ring and the detection of a dead host */
 #define GRACE_NS	200000000LL
+#define OUTAGE_NS	10000000000LL	/* how long to wait for a confirmation without a quorum */
 
 /**
  * struct sender - options and state of "send"
@@ -29,6 +30,7 @@
  * @count: number of messages to generate, or NOT_GIVEN
  * @size: bytes per generated message, or NOT_GIVEN
  * @undelivered: number of requests known to have failed
+ * @has_lost: a loss of messages was reported
  */
 struct sender {
 	struct dmring *r;
@@ -38,6 +40,7 @@ struct sender {
 	__u64 count;
 	__u64 size;
 	__u64 undelivered;
+	bool has_lost;
 };
 
 static const char *unit(const struct sender *s)
@@ -47,10 +50,17 @@ static const char *unit(const struct sender *s)
 
 static size_t max_size(const struct sender *s)
 {
-	size_t head = s->topic ? DMRING_TOPIC_HEAD(strlen(s->topic)) : 0;
-	size_t max = s->service ? DMRING_DIRECT_MAX : dmring_max_msg(s->r);
+	if (s->service)
+		return DMRING_DIRECT_MAX;
+	return dmring_max_payload(s->r, s->topic ? strlen(s->topic) : 0);
+}
 
-	return max > head ? max - head : 0;
+static const char *size_advice(const struct sender *s)
+{
+	if (s->service)
+		return "";
+	return max_size(s) < DMRING_MSG_MAX ? "; raise the ring's \"log\" or \"max\"" :
+					      "; no \"log\" or \"max\" of the ring allows more";
 }
 
 /* ---- broadcasts ---- */
@@ -74,11 +84,15 @@ static int publish(const struct sender *s, const void *data, size_t len, int ms)
 	return dmring_publish_wait(s->r, s->topic, strlen(s->topic), data, len, ms);
 }
 
-static int broadcast(const struct sender *s, const void *data, size_t len)
+/* The input may be endless, so a loss does not end the command. It sets the exit status. */
+static int broadcast(struct sender *s, const void *data, size_t len)
 {
 	int ret = s->topic ? publish(s, data, len, 0) : try_broadcast(s->r, data, len);
 
-	while (ret == -EAGAIN || ret == -ETIMEDOUT || ret == -EINTR) {
+	while (ret == -EAGAIN || ret == -ETIMEDOUT || ret == -EINTR || ret == -ECONNRESET) {
+		if (ret == -ECONNRESET && !dmring_rejected(s->r))
+			log_err("earlier messages may be lost because this host was cut off");
+		s->has_lost |= ret == -ECONNRESET;
 		if (stop_requested())
 			return -EINTR;
 		stall_notice_check(true);
@@ -194,6 +208,25 @@ static int drain(struct sender *s)
 	return ret;
 }
 
+/* Waits until every host has the messages. A module that is too old cannot tell. */
+static int confirm(const struct sender *s)
+{
+	__s64 deadline = stop_deadline(OUTAGE_NS);
+	int ret;
+
+	while ((ret = dmring_flush(s->r, CLIENT_SLICE_MS)) == -ETIMEDOUT || ret == -EINTR) {
+		if (stop_requested())
+			return log_err("interrupted before all hosts had confirmed the messages");
+		stall_notice_check(false);
+		if (dmring_quorum_get(s->r, NULL) != -ENOLINK)
+			deadline = stop_deadline(OUTAGE_NS);
+		else if (!stop_ms_left(deadline))
+			return log_err("the messages are not confirmed, but may still arrive: %s",
+				       dmring_why());
+	}
+	return ret && ret != -EOPNOTSUPP ? client_rejected("sending", ret) : STATUS_OK;
+}
+
 static int send_line(void *arg, const char *line, size_t len, __u64 number)
 {
 	struct sender *s = arg;
@@ -202,8 +235,8 @@ static int send_line(void *arg, const char *line, size_t len, __u64 number)
 	if (len <= max_size(s))
 		ret = send_one(s, line, len, number);
 	if (ret == -EMSGSIZE)
-		return log_err("line %llu exceeds the maximum %s size of %zu bytes", number,
-			       s->service ? "request" : "message", max_size(s));
+		return log_err("line %llu exceeds the maximum %s size of %zu bytes%s", number,
+			       s->service ? "request" : "message", max_size(s), size_advice(s));
 	return ret ? send_failed(s, ret) : STATUS_OK;
 }
 
@@ -264,8 +297,8 @@ static int send_count(struct sender *s)
 	int status;
 
 	if (s->size > max_size(s))
-		return log_err("\"size\" exceeds the maximum %s size of %zu bytes",
-			       s->service ? "request" : "message", max_size(s));
+		return log_err("\"size\" exceeds the maximum %s size of %zu bytes%s",
+			       s->service ? "request" : "message", max_size(s), size_advice(s));
 	buf = malloc(s->size + 1);
 	if (!buf)
 		return log_err("cannot allocate the message: out of memory");
@@ -288,7 +321,9 @@ static int finish(struct sender *s, int status)
 	if (!status && dmring_rejected(s->r))
 		status = log_err("the ring rejected %llu messages%s", (__u64)dmring_rejected(s->r),
 				 s->topic ? "; a host may be too old for topics" : "");
-	return !status && s->undelivered ? STATUS_FAILED : status;
+	if (!status)
+		status = confirm(s);
+	return !status && (s->undelivered || s->has_lost) ? STATUS_FAILED : status;
 }
 
 static int send_ring(struct sender *s, const char *name)

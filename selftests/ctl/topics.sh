@@ -49,7 +49,7 @@ t_binary() {
 	local longest largest binary=$'\e[2J\n\t\\"\xff\xc2\x9b \xc3\xa9\xc3'
 	local escaped='\x1b[2J\x0a\x09\x5c"\xff\xc2\x9b '$'\xc3\xa9''\xc3'
 	printf -v longest '%0255d' 0
-	run 0 ring add t
+	run 0 ring add t log 1M
 	subscribe binary topic "$binary" label count 1
 	subscribe long topic "$longest" raw count 1
 	expect_topics t 2

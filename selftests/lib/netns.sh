@@ -176,13 +176,17 @@ host_ring() {
 	local i=$1 ring=$2 n=$3 j
 	shift 3
 	{
-		echo "ring $ring scope network node $i listen $(address "$i") insecure $*"
+		echo "ring $ring scope network node $i listen $(address "$i") insecure $(small_log "$@")"
 		for ((j = 1; j <= n; j++)); do
 			[ "$j" = "$i" ] || echo "peer $ring node $j addr $(address "$j")"
 		done
 	} >"$tmp/conf$i"
 	on "$i" ringctl up "$tmp/conf$i"
 }
+
+# small_log OPTIONS…: adds "log 1M" unless there is a log. Many hosts share one guest's memory, and
+# tests fill the log.
+small_log() { [[ " $* " = *" log "* ]] && echo "$*" || echo "log 1M $*"; }
 
 address() {
 	[ -z "${ipv6:-}" ] && echo "10.9.0.$1:7000" || echo "[fd09::$1]:7000"

@@ -16,7 +16,8 @@ set_keys() { (umask 077; printf '%s\n' "$@" >"$tmp/key"); }
 # $tmp/key, which is created if it does not exist. $port_step gives each host its own port.
 # The machine's own kernel may lack WireGuard, so on dmring-host the key only authenticates.
 conf() {
-	local h options="insecure ${*:2}"
+	local h options
+	options="insecure $(small_log "${@:2}")"
 	if [[ $options = *keyed* ]]; then
 		[ -e "$tmp/key" ] || set_keys "$(ringctl key)"
 		on_daemon || options=${options#insecure }

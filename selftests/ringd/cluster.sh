@@ -296,7 +296,7 @@ t_file() {
 	ringd_start 3
 	expect_ring '1 2 3'
 	# An option that cannot change is logged, and the ring continues.
-	sed -i 's/slow drop/slow drop log 2M/' "$tmp/conf"
+	sed -i 's/log 1M/log 2M/' "$tmp/conf"
 	kill_member HUP ringd1
 	expect_log 1 'cannot change log 1048576 → 2097152'
 	equal 'state of host 1' closed "$(of_ring 1 v state)"
