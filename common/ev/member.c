@@ -11,10 +11,78 @@ const char *member_strerror(int err)
 	return dmring_why()[0] ? dmring_why() : dmring_strerror(err);
 }
 
+void member_cancel(struct member *m, struct confirmation *c)
+{
+	if (g_steal_pointer(&c->link.data))
+		g_queue_unlink(&m->confirmations, &c->link);
+}
+
+/* Returns -ETIMEDOUT while the outcome is open. An old module can only say that it has accepted. */
+static int outcome_of(struct member *m, const struct confirmation *c)
+{
+	static bool has_warned;
+	int err = dmring_confirm(m->r, c->first, c->last, 0);
+
+	if (err != -EOPNOTSUPP)
+		return err;
+	if (!has_warned)
+		log_err("%s", dmring_why());
+	has_warned = true;
+	return 0;
+}
+
+static void check_confirmations(struct member *m)
+{
+	char reason[2 * DMRING_WHY_SIZE];
+	struct confirmation *c;
+	int err;
+
+	while ((c = g_queue_peek_head(&m->confirmations))) {
+		err = outcome_of(m, c);
+		if (err == -ETIMEDOUT && now() < c->deadline) {
+			ev_io_start(EV_DEFAULT, &m->confirmable);
+			timer_set(&m->overdue, c->deadline - now());
+			return;
+		}
+		g_strlcpy(reason, member_strerror(err), sizeof(reason));
+		member_cancel(m, c);
+		c->done(c, err ? reason : NULL);
+	}
+	ev_io_stop(EV_DEFAULT, &m->confirmable);
+	ev_timer_stop(EV_DEFAULT, &m->overdue);
+}
+
+static void on_confirmable(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	check_confirmations(container_of(w, struct member, confirmable));
+}
+
+static void on_overdue(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	check_confirmations(container_of(w, struct member, overdue));
+}
+
+void member_confirm(struct member *m, struct confirmation *c, double timeout)
+{
+	c->last = dmring_accepted(m->r);
+	c->deadline = now() + timeout;
+	c->link.data = c;
+	g_queue_push_tail_link(&m->confirmations, &c->link);
+	if (m->confirmations.length == 1)
+		check_confirmations(m);
+}
+
 void member_detach(struct member *m)
 {
+	struct confirmation *c;
+
 	if (!m->r)
 		return;
+	while ((c = g_queue_peek_head(&m->confirmations))) {
+		member_cancel(m, c);
+		c->done(c, "this process has left the ring; the outcome is unknown");
+	}
+	check_confirmations(m);
 	ev_io_stop(EV_DEFAULT, &m->readable);
 	ev_io_stop(EV_DEFAULT, &m->writable);
 	ev_prepare_stop(EV_DEFAULT, &m->submit);
@@ -40,7 +108,6 @@ static void handle_loss(struct member *m, int err)
 		m->ops->lost(m, reason);
 }
 
-/* The senders were told that these messages were accepted, so only the log can report the loss. */
 static void log_losses(const struct dmring_ev *ev)
 {
 	if (ev->what == DMRING_EV_LOST)
@@ -51,10 +118,11 @@ static void log_losses(const struct dmring_ev *ev)
 			dmring_strerror(ev->reason));
 }
 
-void member_read(struct member *m)
+bool member_read(struct member *m)
 {
 	struct dmring_msg msg;
 	int i, err = 0;
+	bool has_more;
 
 	for (i = 0; !err && i < READ_BATCH; i++) {
 		err = dmring_peek(m->r, &msg);
@@ -63,10 +131,12 @@ void member_read(struct member *m)
 		if (!err && m->ops->message)
 			err = m->ops->message(m, &msg);
 	}
+	has_more = !err;
 	if (!err || err == -EAGAIN)
 		err = dmring_release(m->r);
 	if (err)
 		handle_loss(m, err);
+	return has_more;
 }
 
 static void on_readable(struct ev_loop *loop, struct ev_io *w, int events)
@@ -92,6 +162,8 @@ static void watch(struct member *m)
 {
 	ev_io_init(&m->readable, on_readable, dmring_fd(m->r), EV_READ);
 	ev_io_init(&m->writable, on_writable, dmring_fd(m->r), EV_WRITE);
+	ev_io_init(&m->confirmable, on_confirmable, dmring_fd(m->r), EV_WRITE);
+	ev_init(&m->overdue, on_overdue);
 	ev_prepare_init(&m->submit, on_submit);
 	ev_io_start(EV_DEFAULT, &m->readable);
 	ev_prepare_start(EV_DEFAULT, &m->submit);
@@ -143,6 +215,9 @@ void member_auto_attach(struct member *m, const char *ring)
 void member_wait_writable(struct member *m)
 {
 	ev_io_start(EV_DEFAULT, &m->writable);
+	/* The failed send has made the descriptor wait for space, and not for the confirmation. */
+	if (m->confirmations.length)
+		invoke_soon(&m->confirmable);
 }
 
 size_t member_call_max(const struct member *m)

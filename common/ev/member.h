@@ -29,6 +29,21 @@ struct member_ops {
 	void (*lost)(struct member *m, const char *reason);
 };
 
+/**
+ * struct confirmation - a wait until messages of a member can no longer be lost
+ * @done: gets NULL, or the reason why their outcome is unknown. It must not detach the member
+ * @first: number of the first message, see dmring_accepted()
+ *
+ * Set these two and zero the rest.
+ */
+struct confirmation {
+	void (*done)(struct confirmation *c, const char *error);
+	__u64 first;
+	__u64 last;
+	double deadline;
+	GList link;	/* in member.confirmations; link.data is set while it waits */
+};
+
 /* Set @ops and zero the rest. */
 struct member {
 	const struct member_ops *ops;
@@ -40,6 +55,9 @@ struct member {
 	struct ev_io writable;
 	struct ev_prepare submit;
 	struct ev_timer retry;
+	GQueue confirmations;		/* oldest first */
+	struct ev_io confirmable;	/* these two wait for the oldest one */
+	struct ev_timer overdue;
 };
 
 /* Attaches unless already attached. Returns 0, or -errno with a message in m->reason. */
@@ -51,11 +69,23 @@ void member_auto_attach(struct member *m, const char *ring);
 /* Does not call ops->lost. */
 void member_detach(struct member *m);
 
-/* Reads one batch without waiting for the loop. @m must be attached, and not in a callback. */
-void member_read(struct member *m);
+/*
+ * Reads one batch without waiting for the loop. Returns true if more may be unread. @m must be
+ * attached, and not in a callback.
+ */
+bool member_read(struct member *m);
 
 /* Call after -EAGAIN: ops->writable runs once when a retry may succeed. */
 void member_wait_writable(struct member *m);
+
+/*
+ * Waits up to @timeout seconds for the messages from c->first to the last accepted one. c->done may
+ * run during the call, also for earlier confirmations. @m must be attached.
+ */
+void member_confirm(struct member *m, struct confirmation *c, double timeout);
+
+/* Ends the wait, if there is one, without calling c->done. */
+void member_cancel(struct member *m, struct confirmation *c);
 
 /* The largest request or reply that can reach every host, in bytes. @m must be attached. */
 size_t member_call_max(const struct member *m);

@@ -41,6 +41,7 @@ struct peer {
 static struct {
 	bool authorized;	/* the gateway has no token, or the input may contain it */
 	bool full;
+	__u64 accepted;
 	__u64 asked;		/* the cookie for which the other gateway owes a reply, or 0 */
 	bool is_wide;		/* the last query that the gateway got */
 	struct peer peers[CLIENTS];
@@ -61,10 +62,19 @@ int member_attach(struct member *m, const char *ring)
 	return 0;
 }
 
+static void settle_confirmations(struct member *m, const char *error)
+{
+	struct confirmation *c;
+
+	while ((c = g_queue_pop_head(&m->confirmations)))
+		c->done(c, error);
+}
+
 static void lose(struct member *m)
 {
 	if (!m || !m->r)
 		return;
+	settle_confirmations(m, "evicted");
 	m->r = NULL;
 	m->writable.active = false;
 	if (m == mock.reader)
@@ -104,6 +114,7 @@ int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const 
 {
 	FUZZ_ASSERT(mock.authorized && r);
 	free(fuzz_copy(data, len));
+	mock.accepted++;
 	return !topic_len || topic_len > DMRING_TOPIC_MAX ? -EINVAL : mock.full ? -EAGAIN : 0;
 }
 
@@ -135,12 +146,29 @@ void member_reply(struct member *m, __u64 cap, const void *data, size_t len)
 	census_result_clear(&t);
 }
 
-void member_read(struct member *m) { }
+/* Some confirmations wait for op_full(). */
+void member_confirm(struct member *m, struct confirmation *c, double timeout)
+{
+	FUZZ_ASSERT(m->r);
+	g_queue_push_tail(&m->confirmations, c);
+	if (c->first % 2)
+		settle_confirmations(m, NULL);
+}
+
+void member_cancel(struct member *m, struct confirmation *c)
+{
+	g_queue_remove(&m->confirmations, c);
+}
+
+bool member_read(struct member *m) { return false; }
 void member_refuse(struct member *m, __u64 cap, int error, const char *reason) { }
 void member_wait_writable(struct member *m) { m->writable.active = true; }
 size_t member_call_max(const struct member *m) { return CALL_MAX; }
 int dmring_offer(struct dmring *r, const char *service, __u32 *handle) { return 0; }
 uint32_t dmring_max_msg(struct dmring *r) { return 1000; }
+uint32_t dmring_max_payload(struct dmring *r, size_t topic_len) { return 1000 - topic_len; }
+uint64_t dmring_accepted(struct dmring *r) { return mock.accepted; }
+const char *dmring_gap_str(int reason) { return "gap"; }
 const char *dmring_version(void) { return "0"; }
 
 /*
@@ -259,6 +287,8 @@ static void op_lose(struct fuzz_input *in)
 static void op_full(struct fuzz_input *in)
 {
 	mock.full = !mock.full;
+	if (mock.sender)
+		settle_confirmations(mock.sender, NULL);
 	if (mock.full || !mock.sender || !mock.sender->writable.active)
 		return;
 	mock.sender->writable.active = false;

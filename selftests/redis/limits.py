@@ -30,7 +30,7 @@ def test_names_and_sizes(w):
         for verb in ("SUBSCRIBE", "PSUBSCRIBE"):
             client.fails("1 to 8192 bytes", verb, "valid", name)
     equal(client.call("PUBSUB", "NUMSUB", "valid"), [b"valid", 0])
-    most = json.loads(w.guests[0].run("ringctl -j ring show fleet"))[0]["max_msg"] - 16
+    most = 1 << 20
     client.fails("too large", "PUBLISH", "size", b"x" * (most + 1))
     huge = encode("PUBLISH", "size", b"x" * (3 << 20), "more")
     client.write(huge[:100])

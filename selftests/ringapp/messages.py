@@ -139,9 +139,10 @@ def test_full_ring(w):
     accepted = []
 
     def post():
+        """With status 504, the message waits in the input space without a confirmation."""
         text = f"{len(accepted):08000}"
         response = gateway.ask("POST", "/tight", text, status=None)
-        if response.status == 204:
+        if response.status in (204, 504):
             accepted.append(text)
         return response
 

@@ -46,7 +46,7 @@ def test_invalid_topics(w):
         w.one.get(f"/fleet?{query}", headers={"Accept": "text/event-stream"}, status=400, text=text)
     for query in ("topic=a&topic=b", "prefix=a"):
         w.one.ask("POST", f"/fleet?{query}", "x", status=400, text="at most one")
-    most = w.one.status()["rings"][0]["max_msg"] - 16
+    most = 1 << 20
     w.one.ask("POST", "/fleet?topic=a", b"x" * (most + 1), status=413, text=f"{most} bytes")
     for args, data, text in (
             ({"op": "subscribe"}, "&".join(f"topic={n}" for n in range(4096)), "use prefixes"),

@@ -7,9 +7,12 @@
 #include <time.h>
 
 #include "messages/messages.h"
+#include "options/options.h"
 #include "../../lib/kself.h"
 
 #define BITS	14
+
+struct ringapp_opts ringapp_opts;
 
 /* CPU time for 2^BITS senders, whose names are made of the two given pairs of characters */
 static clock_t time_senders(const char *zero, const char *one)

@@ -8,8 +8,8 @@ bool request_fits(struct request *req, __u64 bytes)
 {
 	if (bytes > req->limit)
 		request_reject(req, HTTP_CONTENT_TOO_LARGE,
-			       "the request body is too large: the limit is %llu bytes",
-			       req->limit);
+			       "the request body is too large: the limit is %llu bytes%s",
+			       req->limit, req->limit_advice ?: "");
 	return bytes <= req->limit;
 }
 

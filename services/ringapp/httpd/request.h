@@ -67,6 +67,7 @@ struct request {
 	const struct request_ops *ops;
 	void *state;		/* the handler's own data */
 	__u64 limit;		/* maximum size of the whole body */
+	const char *limit_advice;	/* ends the error message for a larger body; or NULL */
 	size_t capacity;
 	struct body framing;
 	GString *body;

@@ -14,6 +14,7 @@
 
 #define TRIM_S		5
 #define SUBSCRIBE_S	1	/* retry interval; topics fail while a host has an old version */
+#define UNCOUNTED	"{\"count\":null}"
 
 struct feed feed_state;
 
@@ -108,7 +109,7 @@ static bool learn_topics(void)
 /* Adds a "missed" event where topics begin, for the clients that resume from before that point. */
 static int mark_subscription(void)
 {
-	return learn_topics() ? add_event(FOR_SUBSCRIBERS, "missed", "{\"count\":null}") : 0;
+	return learn_topics() ? add_event(FOR_SUBSCRIBERS, "missed", UNCOUNTED) : 0;
 }
 
 /* Advances the position, and returns the message's entry without its text. */
@@ -142,29 +143,47 @@ static int add_message(const struct dmring_msg *msg)
 	return add(count(msg), "binary", coded, strlen(coded));
 }
 
-static int add_view(const struct dmring_ev *ev)
+static int add_view(bool has_quorum)
 {
 	char text[64];
 
+	feed_state.lacks_quorum = !has_quorum;
+	snprintf(text, sizeof(text), "{\"view\":%u,\"quorum\":%s}", feed_state.at.view,
+		 has_quorum ? "true" : "false");
+	return add_event(FOR_ALL, "view", text);
+}
+
+static int enter_view(const struct dmring_ev *ev)
+{
 	feed_state.at = (struct event_id){ .view = ev->arg };
 	learn_epoch();
-	if (ev->arg2 & DMRING_VIEW_JOINED)
+	if (ev->arg2 & (DMRING_VIEW_JOINED | DMRING_VIEW_GAP))
 		reset();
-	snprintf(text, sizeof(text), "{\"view\":%u,\"quorum\":%s}", feed_state.at.view,
-		 ev->arg2 & DMRING_VIEW_QUORUM ? "true" : "false");
-	return add_event(FOR_ALL, "view", text) ?: mark_subscription();
+	return add_view(ev->arg2 & DMRING_VIEW_QUORUM) ?: mark_subscription();
+}
+
+static int on_event(const struct dmring_ev *ev)
+{
+	switch (ev->what) {
+	case DMRING_EV_GAP:
+		/* A skip loses the count of messages. This error makes the feed attach again. */
+		if (ev->reason == DMRING_GAP_SLOW)
+			return -EOVERFLOW;
+		return ev->reason == DMRING_GAP_VIEW ? 0 : add_event(FOR_ALL, "missed", UNCOUNTED);
+	case DMRING_EV_VIEW:
+		return enter_view(ev);
+	case DMRING_EV_NO_QUORUM:
+		return feed_state.lacks_quorum ? 0 : add_view(false);
+	case DMRING_EV_QUORUM:
+		return feed_state.lacks_quorum ? add_view(true) : 0;
+	default:
+		return 0;
+	}
 }
 
 static int on_message(struct member *m, const struct dmring_msg *msg)
 {
-	const struct dmring_ev *ev = msg->data;
-
-	if (msg->type == DMRING_REC_DATA)
-		return add_message(msg);
-	/* A gap loses the count of messages. This error makes the feed attach again. */
-	if (ev->what == DMRING_EV_GAP)
-		return -EOVERFLOW;
-	return ev->what == DMRING_EV_VIEW ? add_view(ev) : 0;
+	return msg->type == DMRING_REC_DATA ? add_message(msg) : on_event(msg->data);
 }
 
 static int subscribe(void)
@@ -197,6 +216,7 @@ static int on_attached(struct member *m)
 	if (err)
 		return err;
 	feed_state.at = (struct event_id){ .view = p.view, .count = p.count, .epoch = p.epoch };
+	feed_state.lacks_quorum = dmring_quorum_get(m->r, NULL) == -ENOLINK;
 	feed_state.subscribed = false;
 	feed_state.counts_topics = false;
 	if (wants_topics && subscribe())

@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 
+#include "options/options.h"
 #include "status/status.h"
 #include "messages.h"
 
@@ -17,14 +18,23 @@
 struct sender {
 	char name[NAME_MAX_LEN + 1];
 	__u64 next;		/* number of the first message not yet accepted */
+	__u64 doubtful;		/* the messages before this number were not all confirmed */
 	struct ev_timer forget;
+	struct member *member;	/* that has sent the last batch */
+	struct confirmation confirmation;
+	__u64 cap;		/* of the command that waits for the confirmation */
 };
 
 static GTree *senders;
 
 static void on_forget(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	g_tree_remove(senders, container_of(w, struct sender, forget)->name);
+	struct sender *s = container_of(w, struct sender, forget);
+
+	if (s->confirmation.link.data)
+		timer_set(w, REMEMBER_S);
+	else
+		g_tree_remove(senders, s->name);
 }
 
 /* Returns NULL if there are too many senders. */
@@ -79,17 +89,48 @@ static int send_new(struct dmring *r, struct sender *s, const struct page_comman
 	return 0;
 }
 
+static void on_confirmed(struct confirmation *c, const char *error)
+{
+	struct sender *s = container_of(c, struct sender, confirmation);
+	char next[24];
+
+	if (error) {
+		s->doubtful = s->next;
+		member_refuse(s->member, s->cap, EINPROGRESS, error);
+	} else {
+		snprintf(next, sizeof(next), "%llu", s->next);
+		member_reply(s->member, s->cap, next, strlen(next));
+	}
+}
+
+/* A repeated command takes over the wait of the first, whose connection has broken. */
+static void send_batch(struct member *m, __u64 cap, struct sender *s, const struct page_command *c)
+{
+	__u64 first = s->confirmation.link.data ? s->confirmation.first : dmring_accepted(m->r) + 1;
+	int err = send_new(m->r, s, c);
+
+	if (err && err != -EAGAIN) {
+		member_refuse(m, cap, err, member_strerror(err));
+		return;
+	}
+	if (s->confirmation.link.data)
+		member_refuse(m, s->cap, ECANCELED, "the page has repeated this command");
+	member_cancel(m, &s->confirmation);
+	s->member = m;
+	s->cap = cap;
+	s->confirmation = (struct confirmation){ .done = on_confirmed, .first = first };
+	member_confirm(m, &s->confirmation, ringapp_opts.timeout);
+}
+
 /*
- * The member that sends the messages also sends the reply, so the reply follows them in the ring's
- * order. The page waits for that reply. Its next messages therefore come later, even if they go
- * through another host.
+ * The member that sends the messages also sends the reply, once they are confirmed. So the reply
+ * follows them in the ring's order. The page waits for that reply. Its next messages therefore come
+ * later, even if they go through another host.
  */
 void page_send_messages(struct member *m, __u64 cap, const struct page_command *c)
 {
 	const char *name = field_text(c->args, "sender");
 	struct sender *s;
-	char next[24];
-	int err;
 
 	if (!name[0] || strlen(name) > NAME_MAX_LEN || !page_command_is_batch(c)) {
 		member_refuse(m, cap, EINVAL,
@@ -97,13 +138,10 @@ void page_send_messages(struct member *m, __u64 cap, const struct page_command *
 		return;
 	}
 	s = sender_of(name);
-	if (!s) {
+	if (!s)
 		member_refuse(m, cap, EUSERS, "too many pages are sending through this gateway");
-		return;
-	}
-	err = send_new(m->r, s, c);
-	if (err && err != -EAGAIN)
-		member_refuse(m, cap, err, member_strerror(err));
+	else if (field_number(c->args, "first") < s->doubtful)
+		member_refuse(m, cap, EINPROGRESS, "the outcome of these messages is unknown");
 	else
-		member_reply(m, cap, next, snprintf(next, sizeof(next), "%llu", s->next));
+		send_batch(m, cap, s, c);
 }

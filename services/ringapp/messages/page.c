@@ -275,7 +275,7 @@ static void on_lost(struct member *m, const char *reason)
 }
 
 static const struct member_ops commands_ops = {
-	.flags = MEMBER_CALLS, .space = 128 << 10,
+	.flags = MEMBER_CALLS | DMRING_CONFIRMS, .space = 128 << 10,
 	.attached = on_attached, .message = on_command, .lost = on_lost,
 };
 

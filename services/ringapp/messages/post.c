@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* POST /RING sends its body as one message. While the ring is full, requests wait in order. */
+/*
+ * POST /RING sends its body as one message, and responds when that can no longer be lost. While the
+ * ring is full, requests wait in order.
+ */
 #include "status/status.h"
 #include "messages.h"
 
@@ -8,9 +11,11 @@ struct post {
 	struct topic_key *topic;	/* or NULL */
 	GList link;			/* link.data is set while the request is in @waiting */
 	struct ev_timer deadline;
+	struct confirmation confirmation;
 };
 
 static GQueue waiting;
+static struct member sender;
 
 static void stop_waiting(struct post *p)
 {
@@ -24,6 +29,7 @@ static void on_end(struct request *req)
 	struct post *p = req->state;
 
 	stop_waiting(p);
+	member_cancel(&sender, &p->confirmation);
 	g_free(p->topic);
 	g_free(p);
 }
@@ -36,24 +42,35 @@ static int send_body(struct dmring *r, const struct post *p)
 			  dmring_send(r, body->str, body->len);
 }
 
+static void on_confirmed(struct confirmation *c, const char *error)
+{
+	struct request *req = container_of(c, struct post, confirmation)->req;
+
+	if (error)
+		request_fail(req, -EINPROGRESS, error);
+	else
+		request_respond(req, HTTP_NO_CONTENT, NULL, "", 0);
+}
+
 /* Returns false if the ring is full. */
-static bool try_send(struct member *m, const struct post *p)
+static bool try_send(struct member *m, struct post *p)
 {
 	int err = member_attach(m, ringapp_opts.ring);
-	struct request *req = p->req;
 
 	if (err) {
-		request_fail(req, err, m->reason);
+		request_fail(p->req, err, m->reason);
 		return true;
 	}
 	err = send_body(m->r, p);
-	if (err == -EAGAIN)
+	if (err == -EAGAIN) {
 		member_wait_writable(m);
-	else if (err)
-		request_fail(req, err, member_strerror(err));
-	else
-		request_respond(req, HTTP_NO_CONTENT, NULL, "", 0);
-	counters_all.posted += !err;
+	} else if (err) {
+		request_fail(p->req, err, member_strerror(err));
+	} else {
+		counters_all.posted++;
+		p->confirmation.first = dmring_accepted(m->r);
+		member_confirm(m, &p->confirmation, ringapp_opts.timeout);
+	}
 	return err != -EAGAIN;
 }
 
@@ -71,7 +88,7 @@ static void on_lost(struct member *m, const char *reason)
 }
 
 static const struct member_ops sender_ops = {
-	.flags = DMRING_SEND_ONLY, .writable = send_waiting, .lost = on_lost,
+	.flags = DMRING_SEND_ONLY | DMRING_CONFIRMS, .writable = send_waiting, .lost = on_lost,
 };
 
 static struct member sender = { .ops = &sender_ops };
@@ -100,13 +117,16 @@ static void on_body(struct request *req)
 static void accept_body(struct request *req, const struct topic_key *topic)
 {
 	static const struct request_ops ops = { .body = on_body, .end = on_end };
-	size_t max = dmring_max_msg(sender.r), head = topic ? DMRING_TOPIC_HEAD(topic->len) : 0;
+	size_t max = dmring_max_payload(sender.r, topic ? topic->len : 0);
 	struct post *p;
 
-	if (!request_set_handler(req, &ops, max - MIN(head, max), DMRING_MSG_MAX))
+	if (max < req->limit)
+		req->limit_advice = "; the ring's \"log\" and \"max\" allow up to 1 MiB";
+	if (!request_set_handler(req, &ops, max, DMRING_MSG_MAX))
 		return;
 	p = g_new0(struct post, 1);
 	p->req = req;
+	p->confirmation.done = on_confirmed;
 	p->topic = topic ? topic_key_alloc(sizeof(*topic), topic) : NULL;
 	ev_init(&p->deadline, on_deadline);
 	req->state = p;

@@ -218,6 +218,16 @@ static void begin(struct stream *s, struct request *req)
 	s->last_sent = s->at;
 }
 
+/* The client would otherwise take the silence for an idle ring. */
+static void tell_no_quorum(struct stream *s)
+{
+	struct json_object *data = json_object_new_object();
+
+	json_object_object_add(data, "view", json_object_new_int64(feed_state.at.view));
+	field_set_flag(data, "quorum", false);
+	sse_send(&s->sse, "view", NULL, data);
+}
+
 static void on_ticket_expired(struct ev_loop *loop, struct ev_periodic *w, int events)
 {
 	struct json_object *data = json_object_new_object();
@@ -247,6 +257,8 @@ static void start(struct request *req, const GPtrArray *topics)
 	s->link.data = s;
 	enqueue(s, &busy);
 	begin(s, req);
+	if (feed_state.lacks_quorum)
+		tell_no_quorum(s);
 	if (req->ticket)
 		ticket_watch(req->ticket, on_ticket_expired, s);
 	if (is_page)

@@ -109,6 +109,8 @@ static const struct option_spec specs[] = {
 	       "HTTP gateway address (default " LISTEN ")"),
 	OPTION("redis", args_set_text, redis.name, "ADDR:PORT|PATH", NULL,
 	       "serve Redis pub/sub clients at this address"),
+	OPTION("redis-early-reply", args_set_true, redis_early_reply, "", NULL,
+	       "answer PUBLISH before all hosts have the message"),
 	REPEATED("site", site_take, sites, "HOST=SERVICE", NULL,
 		 "serve an application under a host name"),
 	REPEATED("forward", take_forward, forwards, "ADDR:PORT to SERVICE", NULL,
@@ -238,7 +240,7 @@ static bool may_name_ring(const char *word)
 {
 	static const char *const keys[] = {
 		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin",
-		"ticket-key", NULL,
+		"ticket-key", "redis-early-reply", NULL,
 	};
 	g_autofree char *key = g_ascii_strdown(word, -1);
 

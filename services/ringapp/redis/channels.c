@@ -298,7 +298,9 @@ static void disconnect(bool publishers_too, const char *reason)
 	for (link = connections_all.head; link; link = link->next) {
 		c = client_of(link->data);
 		count += client_is_subscriber(c) && c->conn.state == CONNECTION_OPEN;
-		if (publishers_too || client_is_subscriber(c))
+		if (publishers_too)
+			connection_cut(&c->conn);
+		else if (client_is_subscriber(c))
 			connection_end(&c->conn);
 		channels_remove_all(c);
 	}
@@ -313,9 +315,11 @@ static void disconnect(bool publishers_too, const char *reason)
  */
 static int on_event(const struct dmring_ev *ev)
 {
-	if (ev->what == DMRING_EV_GAP)
+	if (ev->what == DMRING_EV_GAP && ev->reason == DMRING_GAP_SLOW)
 		return -EOVERFLOW;
-	if (ev->what == DMRING_EV_VIEW && ev->arg2 & DMRING_VIEW_JOINED) {
+	if (ev->what == DMRING_EV_GAP) {
+		disconnect(false, dmring_gap_str(ev->reason));
+	} else if (ev->what == DMRING_EV_VIEW && ev->arg2 & DMRING_VIEW_JOINED) {
 		disconnect(false, "this host was not in the ring");
 	} else if (ev->what == DMRING_EV_NO_QUORUM) {
 		disconnect(true, ERR_NO_QUORUM);
@@ -352,6 +356,14 @@ void channels_read(void)
 {
 	if (reader.r)
 		member_read(&reader);
+}
+
+/* Ask first. If the host has a quorum now, the stream already has any earlier gap. */
+bool channels_catch_up(void)
+{
+	if (reader.r && dmring_quorum_get(reader.r, NULL) == -ENOLINK)
+		on_event(&(struct dmring_ev){ .what = DMRING_EV_NO_QUORUM });
+	return !reader.r || !member_read(&reader);
 }
 
 void channels_init(void (*outage)(void))

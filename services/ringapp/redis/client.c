@@ -127,7 +127,7 @@ static void reject_too_large(struct client *c)
 		client_reject(c, "NOAUTH", ERR_NO_TOKEN);
 	else
 		reply_error(client_out(c),
-			    "ERR the command is too large: the limits are %u bytes for a string, %u strings, and %llu bytes in all",
+			    "ERR the command is too large: the limits are %u bytes for a string whatever the ring's \"log\", %u strings, and %llu bytes in all",
 			    DMRING_MSG_MAX, WORDS_MAX, ringapp_opts.redis_buffer);
 }
 

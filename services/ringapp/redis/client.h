@@ -27,6 +27,8 @@ enum connection_state {
 	CONNECTION_DEAD,	/* about to be closed */
 };
 
+#define NO_BARRIER	G_MAXUINT64
+
 struct connection {
 	const struct connection_ops *ops;
 	enum connection_state state;
@@ -41,6 +43,9 @@ struct connection {
 	GString *in;		/* unconsumed input; NULL if empty, like @out */
 	GString *out;
 	size_t sent;		/* bytes at the start of @out that are already sent */
+	__u64 start;		/* position of @out's first byte in all output */
+	__u64 barrier;		/* output from this position on is withheld; or NO_BARRIER */
+	bool is_cut;		/* the barrier stays for good */
 	size_t other;		/* bytes in the owner's buffers; connection_consume() counts them */
 	size_t held;		/* bytes that count towards the limit of all connections */
 };
@@ -69,8 +74,17 @@ void connection_send(struct connection *c);
 /* Appends one message, and sends it early if necessary. Drops a client that is too slow. */
 void connection_write(struct connection *c, const char *data, size_t len);
 
+/* Returns the position of the next byte of output. */
+__u64 connection_position(const struct connection *c);
+
+/* Withholds the output from @position on, which is not sent yet. NO_BARRIER releases all. */
+void connection_withhold(struct connection *c, __u64 position);
+
 /* Closes the connection after its output. */
 void connection_end(struct connection *c);
+
+/* The same, without the output that is withheld now */
+void connection_cut(struct connection *c);
 
 /* Closes the connection without its output. Logs @reason unless it is NULL. */
 void connection_drop(struct connection *c, const char *reason);
@@ -143,6 +157,8 @@ struct client {
 	GList wait_link;
 	__u64 wait_id;			/* unique for each command that has waited */
 	bool blocked;			/* the last attempt called client_wait() */
+
+	GQueue batches;			/* published and not confirmed yet; see publish.c */
 
 	GTree *subscriptions;		/* the client's subscriptions, or NULL; see channels.c */
 	unsigned int counts[CHANNEL_KINDS];

@@ -154,6 +154,12 @@ static void execute(struct client *c, struct resp_words words)
 		cmd->run_kind(c, args, cmd->kind);
 }
 
+static void closed(struct client *c)
+{
+	publish_forget(c);
+	channels_remove_all(c);
+}
+
 const struct client_ops commands_ops = {
-	.execute = execute, .done = publish_submit, .closed = channels_remove_all,
+	.execute = execute, .done = publish_submit, .closed = closed,
 };

@@ -30,6 +30,7 @@ static void release_output(struct connection *c)
 	GString *out = g_steal_pointer(&c->out);
 
 	c->sent = 0;
+	c->start += out ? out->len : 0;
 	if (out && spare_count < SPARES && out->allocated_len <= SPARE_MAX)
 		spares[spare_count++] = g_string_truncate(out, 0);
 	else if (out)
@@ -39,6 +40,16 @@ static void release_output(struct connection *c)
 static size_t unsent(const struct connection *c)
 {
 	return c->out ? c->out->len - c->sent : 0;
+}
+
+__u64 connection_position(const struct connection *c)
+{
+	return c->start + (c->out ? c->out->len : 0);
+}
+
+static size_t sendable(const struct connection *c)
+{
+	return MIN(connection_position(c), c->barrier) - c->start - c->sent;
 }
 
 /*
@@ -114,13 +125,13 @@ static void drop_largest(void)
 }
 
 /*
- * Enforces the memory limit of all connections. Output counts only while the socket is full, so a
+ * Enforces the memory limit of all connections. Output counts only while it cannot be sent, so a
  * burst of messages to many fast readers disconnects none of them.
  */
 static void account(struct connection *c)
 {
-	size_t held = (c->in ? c->in->len : 0) + (ev_is_active(&c->writable) ? unsent(c) : 0) +
-		      c->other;
+	size_t held = (c->in ? c->in->len : 0) + c->other + unsent(c) -
+		      (ev_is_active(&c->writable) ? 0 : sendable(c));
 
 	if (c->state == CONNECTION_DEAD)
 		return;
@@ -136,9 +147,10 @@ static void account(struct connection *c)
  */
 static void all_sent(struct connection *c)
 {
-	release_output(c);
+	if (!unsent(c))
+		release_output(c);
 	ev_io_stop(EV_DEFAULT, &c->writable);
-	if (c->state != CONNECTION_ENDING)
+	if (c->state != CONNECTION_ENDING || (c->out && !c->is_cut))
 		return;
 	timer_set(&c->linger, LINGER_S);
 	if (c->eof || shutdown(c->fd, SHUT_WR))
@@ -147,21 +159,22 @@ static void all_sent(struct connection *c)
 
 static void send_output(struct connection *c)
 {
-	ssize_t n = unsent(c) ? send(c->fd, c->out->str + c->sent, unsent(c), MSG_NOSIGNAL) : 0;
+	size_t len = sendable(c);
+	ssize_t n = len ? send(c->fd, c->out->str + c->sent, len, MSG_NOSIGNAL) : 0;
 
 	if (n < 0 && errno != EAGAIN) {
 		connection_drop(c, NULL);
 		return;
 	}
 	c->sent += MAX(n, 0);
-	if (!unsent(c)) {
-		all_sent(c);
-	} else {
+	if (sendable(c))
 		ev_io_start(EV_DEFAULT, &c->writable);
-		if (c->sent > unsent(c)) {
-			g_string_erase(c->out, 0, c->sent);
-			c->sent = 0;
-		}
+	else
+		all_sent(c);
+	if (c->sent > unsent(c)) {
+		g_string_erase(c->out, 0, c->sent);
+		c->start += c->sent;
+		c->sent = 0;
 	}
 	account(c);
 }
@@ -208,7 +221,7 @@ bool connection_has_room(struct connection *c, size_t limit)
 
 bool connection_has_block(const struct connection *c)
 {
-	return unsent(c) >= BLOCK;
+	return sendable(c) >= BLOCK;
 }
 
 void connection_send(struct connection *c)
@@ -237,6 +250,21 @@ void connection_end(struct connection *c)
 	else
 		ev_io_start(EV_DEFAULT, &c->readable);
 	timer_set(&c->linger, ringapp_opts.idle);
+	mark_dirty(c);
+}
+
+void connection_withhold(struct connection *c, __u64 position)
+{
+	if (c->is_cut)
+		return;
+	c->barrier = position;
+	mark_dirty(c);
+}
+
+void connection_cut(struct connection *c)
+{
+	c->is_cut = true;
+	connection_end(c);
 	mark_dirty(c);
 }
 
@@ -309,6 +337,7 @@ void connection_open(struct connection *c, int fd, const struct connection_ops *
 {
 	c->ops = ops;
 	c->fd = fd;
+	c->barrier = NO_BARRIER;
 	c->link.data = c;
 	g_queue_push_tail_link(&connections_all, &c->link);
 	ev_io_init(&c->readable, on_readable, fd, EV_READ);

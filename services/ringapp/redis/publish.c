@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The commands that publish. While the ring is full, clients wait in arrival order. */
+/*
+ * The commands that publish. While the ring is full, clients wait in arrival order.
+ *
+ * A client's commands go on running while its messages travel. Only its output is withheld, from
+ * the reply to the first message that is not confirmed. If the outcome of a message is unknown, the
+ * connection ends there, which is how Redis clients expect to learn that.
+ */
 #include "common/ev/member.h"
 #include "status/status.h"
 #include "redis.h"
@@ -10,12 +16,20 @@
 /* The script of Laravel's RedisBroadcaster, without its white space */
 #define LARAVEL_SCRIPT	"fori=2,#ARGVdoredis.call('publish',ARGV[i],ARGV[1])end"
 
+/* Messages of one client that were submitted together */
+struct batch {
+	struct confirmation confirmation;
+	struct client *client;
+	__u64 position;		/* in the client's output, before the replies to them */
+};
+
 static struct client_queue waiting = {
 	.timeout_error = "the ring is full, and the message was not published",
 };
 
 static struct client *turn;	/* the client that may publish although others wait */
 static size_t unsubmitted;	/* bytes published since the last dmring_submit() */
+static struct batch *open_batch;	/* those messages; NULL with "redis-early-reply" */
 
 /*
  * Lets the waiting clients publish in turn. One that fills the ring again goes to the queue's end.
@@ -32,12 +46,50 @@ static void on_lost(struct member *m, const char *reason)
 	resume(m);
 }
 
-static const struct member_ops sender_ops = {
+static struct member_ops sender_ops = {
 	.flags = DMRING_SEND_ONLY | DMRING_BATCH, .space = 128 << 10,
 	.writable = resume, .lost = on_lost,
 };
 
 static struct member sender = { .ops = &sender_ops };
+
+static void on_confirmed(struct confirmation *confirmation, const char *error)
+{
+	struct client *c = container_of(confirmation, struct batch, confirmation)->client;
+	const struct batch *next;
+
+	g_free(g_queue_pop_head(&c->batches));
+	next = g_queue_peek_head(&c->batches);
+	if (error && !c->conn.is_cut)
+		log_err("disconnected a Redis publisher: %s", error);
+	if (error)
+		connection_cut(&c->conn);
+	else
+		connection_withhold(&c->conn, next ? next->position : NO_BARRIER);
+}
+
+/* Starts a batch with the message that was just accepted. */
+static void start_batch(struct client *c)
+{
+	open_batch = g_new(struct batch, 1);
+	*open_batch = (struct batch){
+		.confirmation = { .done = on_confirmed, .first = dmring_accepted(sender.r) },
+		.client = c, .position = connection_position(&c->conn),
+	};
+	if (!c->batches.length)
+		connection_withhold(&c->conn, open_batch->position);
+	g_queue_push_tail(&c->batches, open_batch);
+}
+
+void publish_forget(struct client *c)
+{
+	struct batch *b;
+
+	while ((b = g_queue_pop_head(&c->batches))) {
+		member_cancel(&sender, &b->confirmation);
+		g_free(b);
+	}
+}
 
 static int send_message(const struct topic_key *channel, struct resp_string message)
 {
@@ -65,6 +117,8 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
 	} else if (err) {
 		reply_error(client_out(c), "%s %s", c->error_code, member_strerror(err));
 	} else {
+		if (!open_batch && !ringapp_opts.redis_early_reply)
+			start_batch(c);
 		unsubmitted += RECORD_COST + channel->len + message.len;
 		counters_all.posted++;
 	}
@@ -72,8 +126,8 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
 }
 
 /*
- * Has this host lost its quorum? The ring would still accept a message, and might report its loss
- * when the client can no longer be told. Only the first message of each submission is checked.
+ * Has this host lost its quorum? The ring would still accept a message, but could not confirm it.
+ * Only the first message of each submission is checked.
  */
 static bool is_cut_off(void)
 {
@@ -85,6 +139,7 @@ static const char *prepare(const struct topic_key *channel)
 {
 	if (!name_is_valid(channel))
 		return ERR_NAME_LEN;
+	sender_ops.flags |= ringapp_opts.redis_early_reply ? 0 : DMRING_CONFIRMS;
 	if (member_attach(&sender, ringapp_opts.ring))
 		return sender.reason;
 	return is_cut_off() ? ERR_NO_QUORUM : NULL;
@@ -105,12 +160,13 @@ static bool publish(struct client *c, const struct topic_key *channel, struct re
 	return !error && try_publish(c, channel, message);
 }
 
-static size_t size_in_ring(const struct topic_key *channel, struct resp_string message)
+/* Returns the size of the largest message. The rest of a long channel takes a part of it. */
+static size_t max_size(const struct topic_key *channel)
 {
 	char buf[DMRING_TOPIC_MAX];
-	size_t topic_len = name_to_topic(channel, buf).len;
+	size_t max = dmring_max_payload(sender.r, name_to_topic(channel, buf).len);
 
-	return DMRING_TOPIC_HEAD(topic_len) + channel->len - name_head_len(channel) + message.len;
+	return max - MIN(max, channel->len - name_head_len(channel));
 }
 
 bool publish_check(struct client *c, struct resp_words args, enum channel_kind kind)
@@ -120,10 +176,10 @@ bool publish_check(struct client *c, struct resp_words args, enum channel_kind k
 
 	if (error)
 		reply_error(client_out(c), "ERR %s", error);
-	else if (size_in_ring(&channel, resp_take(&args)) > dmring_max_msg(sender.r))
+	else if (resp_take(&args).len > max_size(&channel))
 		reply_error(client_out(c),
-			    "ERR the message is too large: with its channel, the limit is %u bytes; raise the ring's \"log\"",
-			    dmring_max_msg(sender.r));
+			    "ERR the message is too large: the limit is %zu bytes; see the ring's \"log\"",
+			    max_size(&channel));
 	else
 		return true;
 	return false;
@@ -191,5 +247,8 @@ void publish_submit(struct client *c)
 	unsubmitted = 0;
 	if (dmring_submit(sender.r) || (dmring_host() && dmring_position_get(sender.r, 0, &unused)))
 		connection_drop(&c->conn, "the gateway was detached during PUBLISH");
+	if (open_batch)
+		member_confirm(&sender, &g_steal_pointer(&open_batch)->confirmation,
+			       ringapp_opts.timeout);
 	channels_read();
 }

@@ -68,6 +68,9 @@ void publish_script(struct client *c, struct resp_words args);
 /* Hands the client's messages to the ring. Call it before their replies are sent. */
 void publish_submit(struct client *c);
 
+/* Stops waiting for the confirmation of the client's messages. */
+void publish_forget(struct client *c);
+
 /* subscribe.c: SUBSCRIBE and UNSUBSCRIBE, with their variants for patterns and shard channels */
 
 /* Subscribes to all @names, or to none of them. A long command does so for each slice. */
@@ -126,6 +129,9 @@ const char *channels_attach(void);
 
 /* Delivers the messages that have arrived. No client may be in the middle of a reply. */
 void channels_read(void);
+
+/* The same, and disconnects all clients without a quorum. Returns false if messages remain. */
+bool channels_catch_up(void);
 
 /*
  * Subscribes the client. Needs the attached member, and a name of valid length. Returns 0, -EEXIST,

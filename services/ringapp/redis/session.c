@@ -118,10 +118,15 @@ void session_echo(struct client *c, struct resp_words args)
 	reply_string(client_out(c), text.data, text.len);
 }
 
+/* A subscriber's PONG proves that it has missed nothing so far, even if the gateway was paused. */
 void session_ping(struct client *c, struct resp_words args)
 {
 	bool like_message = client_is_subscriber(c) && !c->resp3;
 
+	if (client_is_subscriber(c) && !channels_catch_up())
+		client_yield(c);
+	if (c->blocked || c->conn.state != CONNECTION_OPEN)
+		return;
 	if (like_message) {
 		reply_header(client_out(c), REPLY_ARRAY, 2);
 		reply_text(client_out(c), "pong");

@@ -627,7 +627,7 @@ class Ring {
 	}
 
 	/**
-	 * Broadcasts a message. Resolves when the ring has accepted it. If the promise is rejected, the
+	 * Broadcasts a message. Resolves when it can no longer be lost. If the promise is rejected, the
 	 * message may still have been sent.
 	 * @param {unknown} data
 	 * @returns {Promise<void>}
