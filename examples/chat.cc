@@ -19,6 +19,20 @@ static void send_input(dmr::ring &ring, const std::string &topic, const std::str
 	}
 }
 
+static bool print_next(dmr::ring &ring)
+{
+	try {
+		dmr::message m = ring.next();
+
+		return m && std::cout << m.text() << std::endl;
+	} catch (const dmr::error &e) {
+		if (e.code().value() != EOVERFLOW)
+			throw;
+		std::cerr << e.what() << '\n';	// a gap
+		return true;
+	}
+}
+
 int main(int argc, char **argv)
 {
 	if (argc != 3 && argc != 4) {
@@ -31,8 +45,8 @@ int main(int argc, char **argv)
 
 		ring.subscribe(topic);
 		std::thread(send_input, std::ref(ring), topic, argv[2]).detach();
-		while (dmr::message m = ring.next())
-			std::cout << m.text() << std::endl;
+		while (print_next(ring))
+			;
 		return 0;
 	} catch (const dmr::error &e) {
 		std::cerr << e.what() << '\n';

@@ -20,8 +20,14 @@ async def serve(name: str) -> None:
     """Serve until the ring is deleted"""
     with aio.Ring(name) as ring:
         ring.serve("count", count)
-        async for message in ring:
-            print(message.data.decode(), flush=True)
+        while True:
+            try:
+                async for message in ring:
+                    print(message.data.decode(), flush=True)
+            except OSError as gap:
+                if gap.errno != errno.EOVERFLOW:
+                    raise
+                print(gap.strerror, file=sys.stderr)
 
 
 async def ask(ring: aio.Ring, text: bytes) -> int:
@@ -51,6 +57,7 @@ async def main(name: str, paths: list[str]) -> None:
         await serve(name)
     with aio.Ring(name, messages=False) as ring:
         await asyncio.gather(*(words(ring, path) for path in paths))
+        await ring.flush()
 
 
 if __name__ == "__main__":

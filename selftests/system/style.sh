@@ -74,6 +74,8 @@ python() {
 	(cd ulib/python && "${mypy[@]}" dmring build_lib.py setup.py)
 	MYPYPATH=selftests/lib "${mypy[@]}" --scripts-are-modules bench/compare bench/comparison \
 		selftests/system/{docs,layout,netlink-spec,speed} examples/web/shop.py examples/redis/invalidate.py
+	MYPYPATH=ulib/python "${mypy[@]}" examples/cache.py
+	"${mypy[@]}" examples/redis/cache.py
 	scripts py python3 | sort -u | xargs flake8 --max-line-length 100
 }
 
