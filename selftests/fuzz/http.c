@@ -361,6 +361,10 @@ int dmring_subscribe(struct dmring *r, const void *t, size_t len, unsigned int f
 int dmring_send(struct dmring *r, const void *data, size_t len) { return guarded(0); }
 int dmring_commit(struct dmring *r, size_t len) { return 0; }
 uint32_t dmring_max_msg(struct dmring *r) { return CALL_MAX; }
+uint32_t dmring_max_payload(struct dmring *r, size_t topic_len) { return CALL_MAX - topic_len; }
+uint64_t dmring_accepted(struct dmring *r) { return 1; }
+void member_confirm(struct member *m, struct confirmation *c, double timeout) { c->done(c, NULL); }
+void member_cancel(struct member *m, struct confirmation *c) { }
 const char *dmring_why(void) { return "why"; }
 const char *dmring_end_str(int err) { return "end"; }
 const char *dmring_reason_str(int reason) { return "reason"; }

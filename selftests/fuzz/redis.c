@@ -434,6 +434,8 @@ static void finish(void)
 	for (int left = 10000; left-- && has_remains();) {
 		gone = (struct fuzz_input){ (const uint8_t *)"1", 1 };
 		op_reply(&gone);
+		if (mock.sender)
+			settle_confirmations(mock.sender, NULL);
 		ev_run(EV_DEFAULT, EVRUN_NOWAIT);
 	}
 	FUZZ_ASSERT(!has_remains());

@@ -91,6 +91,47 @@ def start_user(stack, server):
     return Program(stack, NODE, script(HERE / "peer.mjs"), "socket.io", f"http://127.0.0.1:{port}")
 
 
+@contextlib.contextmanager
+def third_host_cut_off(w):
+    w.guests[2].run(CUT)
+    try:
+        yield
+    finally:
+        w.guests[2].run("nft delete table ip cut")
+    wait_for_hosts(w.guests)
+
+
+def test_frameworks_through_a_loss_of_quorum(w):
+    """On the host that is cut off, each one behaves as if Redis had stopped."""
+    with contextlib.ExitStack() as stack:
+        near, far = (Program(stack, "ruby", HERE / "peer.rb", s.url) for s in (w.two, w.three))
+        laravel = Program(stack, "php", HERE / "peer.php", w.three.url)
+        pipeline = Program(stack, PYTHON, HERE / "peer.py", w.three.url)
+
+        def all_send(text):
+            raw = w.one.subscriber("private-7", "load")
+            for cable in near, far:
+                cable.prints("ready")
+            far.say(text)
+            near.prints(text)
+            pipeline.say(text)
+            equal(raw.read()[2].decode(), text)
+            laravel.say(text)
+            equal(json.loads(raw.read()[2])["event"], text)
+            raw.close()
+
+        all_send("before")
+        with third_host_cut_off(w):
+            for sender in laravel, pipeline:
+                sender.say("unconfirmed")
+                sender.prints("failed")
+            until(lambda: far.process.poll(), "the end of ActionCable 6, which never reconnects")
+        until(w.three.is_up)
+        far = Program(stack, "ruby", HERE / "peer.rb", w.three.url)
+        all_send("after")
+        equal(near.lines, ["ready", "before", "after"])
+
+
 def test_cut_off_host_disconnects_its_subscribers(w):
     """The examples recover from that, and the subscribers of the other hosts notice nothing."""
     example = [PYTHON, EXAMPLES / "invalidate.py"]
@@ -110,17 +151,13 @@ def test_cut_off_host_disconnects_its_subscribers(w):
         far.prints("drop everything")
         invalidate("before")
         far.prints("drop before")
-        w.guests[2].run(CUT)
-        try:
+        with third_host_cut_off(w):
             invalidate("missed")
             equal((raw.read()[2], raw.read()), (b"before", CLOSED))
             equal(publisher.read(), CLOSED)
             users[1].say("without quorum")
             users[1].prints("without quorum")
             assert not w.three.is_up()
-        finally:
-            w.guests[2].run("nft delete table ip cut")
-        wait_for_hosts(w.guests)
         until(lambda: w.one.connect().call("PUBSUB", "NUMSUB", "invalidate")[1] == 2)
         invalidate("after")
         far.prints("drop after")

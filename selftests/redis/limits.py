@@ -167,7 +167,7 @@ def test_timeouts_and_connections(w):
 
 def test_full_ring_blocks_publishers(w):
     server = local(w, "full", "slow block log 64K", "timeout 1000")
-    hasty = w.guests[0].redis("full open timeout 1")
+    hasty = w.guests[0].redis("full open timeout 1 redis-early-reply")
     stuck = w.guests[0].reader("full topic c count 2001")
     until(lambda: "c" in w.guests[0].run("ringctl topic show full").split())
     stuck.signal("STOP")

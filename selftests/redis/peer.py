@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """peer.py URL: like peer.mjs, with redis-py"""
 
+import contextlib
 import sys
 import threading
 
@@ -10,11 +11,15 @@ import redis
 def listen():
     pubsub = client.pubsub()
     pubsub.subscribe("load")
-    for message in pubsub.listen():
-        print("ready" if message["type"] == "subscribe" else message["data"], flush=True)
+    with contextlib.suppress(redis.ConnectionError):
+        for message in pubsub.listen():
+            print("ready" if message["type"] == "subscribe" else message["data"], flush=True)
 
 
 client = redis.Redis.from_url(sys.argv[1], decode_responses=True)
 threading.Thread(target=listen, daemon=True).start()
 for line in sys.stdin:
-    client.pipeline().publish("load", line.strip()).execute()
+    try:
+        client.pipeline().publish("load", line.strip()).execute()
+    except redis.ConnectionError:
+        print("failed", flush=True)

@@ -71,7 +71,7 @@ def test_transactions(w):
 
     equal(transaction(["PUBLISH", "t", "discarded"], end="DISCARD"), ["QUEUED", "OK"])
     for wrong in (["GET", "k"], ["PUBLISH", "t"], ["PUBLISH", "t", "x" * (2 << 20)],
-                  ["PUBLISH", "t", "x" * (1 << 20)], ["PUBLISH", "", ""],
+                  ["PUBLISH", "t" * 300, "x" * (1 << 20)], ["PUBLISH", "", ""],
                   ["CLIENT", "REPLY", "ON"]):
         assert transaction(["PUBLISH", "t", "aborted"], wrong)[-1].startswith("EXECABORT")
     equal(transaction(), [[]])
@@ -97,7 +97,7 @@ def test_laravels_script(w):
     client, subscriber = w.one.connect(), w.two.subscriber("orders", "private-7")
     client.fails("Lua", "EVAL", script + " return 1", 0, "no", "orders")
     client.fails("Lua", "EVAL", script, 1, "key", "no", "orders")
-    client.fails("NOTPUBLISHED", "EVAL", script, 0, "x" * (1 << 20), "orders")
+    client.fails("NOTPUBLISHED", "EVAL", script, 0, "x" * (1 << 20), "o" * 300)
     equal(client.call("EVAL", script, 0, "event", "orders", "other", "private-7"), None)
     equal([subscriber.read()[1:] for _ in range(2)],
           [[b"orders", b"event"], [b"private-7", b"event"]])

@@ -36,6 +36,9 @@ bool next_message(struct dmring *r, struct dmring_msg *m, int ms)
 		dmring_wait(r, DMRING_WAIT_READ, 1, ms);
 		ret = dmring_peek(r, m);
 	}
+	/* Hosts are cut off on purpose, so only the gap of a slow reader is a fault. */
+	if (ret == -EOVERFLOW && !strstr(dmring_why(), dmring_gap_str(DMRING_GAP_SLOW)))
+		return false;
 	return ret != -EAGAIN && !check(ret, "read");
 }
 

@@ -71,10 +71,11 @@ static void on_new_term(const struct dmring_ev *ev)
 
 static void on_event(const struct dmring_ev *ev)
 {
-	/* The ring has "slow block", so no member may be evicted or miss a message. */
+	/* The ring has "slow block", so no member may be evicted or overrun. */
 	bool evicted = ev->what == DMRING_EV_LEFT && ev->reason >= DMRING_REASON_SLOW;
+	bool overrun = ev->what == DMRING_EV_GAP && ev->reason == DMRING_GAP_SLOW;
 
-	if (evicted || ev->what == DMRING_EV_GAP || ev->what == DMRING_EV_REJECTED ||
+	if (evicted || overrun || ev->what == DMRING_EV_REJECTED ||
 	    ev->what == DMRING_EV_HOST_REFUSED)
 		fault("host %u: event %s, reason %u arg %llu", me.host, dmring_event_str(ev->what),
 		      ev->reason, ev->arg);
