@@ -81,9 +81,8 @@ python() {
 
 javascript() {
 	local bin=$cache/npm/node_modules/.bin
-	"$bin/eslint" -c "$cache/npm/eslint.config.mjs" services/ringapp/web
+	"$bin/oxlint" -c "$cache/npm/oxlintrc.json" services/ringapp/web examples/redis selftests/{redis,apps}
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 services/ringapp/web/*.js
-	"$bin/eslint" -c "$cache/npm/eslint.config.mjs" examples/redis selftests/redis selftests/apps
 	# The example imports its packages from beside it.
 	cp examples/redis/*.mjs "$tmp" && ln -s "$cache/npm/node_modules" "$tmp" &&
 		(cd "$tmp" && "$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module nodenext ./*.mjs)
