@@ -356,6 +356,7 @@ int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 		found.confirmed_ns = boottime_ns();
 		found.lease_ms = DMRING_LEASE_MS(0);
 	}
+	found.fence_ms = found.fence_ms ?: DMRING_FENCE_MS(found.lease_ms);
 	if (q)
 		*q = found;
 	return ret;

@@ -26,6 +26,7 @@ int dmring_member_quorum(struct dmring *r, struct dmring_quorum *q)
 	confirmed = load_acquire(&group->confirmed);
 	q->generation = load_relaxed(&group->generation);
 	q->lease_ms = load_relaxed(&group->lease_ms);
+	q->fence_ms = load_relaxed(&group->fence_ms);
 	if (!dmring_attached(k))
 		return dmring_detached_error(k);
 	if (confirmed == DMRING_CONFIRMED_UNKNOWN)

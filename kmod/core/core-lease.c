@@ -13,10 +13,15 @@
  *
  * The host has a quorum until one lease after that time. Times are nanoseconds of a clock that
  * keeps running during a suspend.
+ *
+ * A host that takes over the work of another must wait for that host's lease, which may be longer
+ * than its own. So each lap collects the longest lease that a host wishes, and the next lap grants
+ * that. A host uses no more than a complete lap has granted, and all hosts have then seen the grant.
  */
 #include "core-internal.h"
 
 #define LAP_VERSION	6	/* the first protocol version with laps */
+#define GRANT_VERSION	7	/* the first whose laps carry wishes and grants */
 
 /* Lap numbers wrap around and skip 0, which means that there is no lap. */
 static u16 next_lap(u16 lap)
@@ -34,12 +39,73 @@ static bool lacks_laps(const struct dmring_core *c)
 	return c->sizes.final && c->sizes.version < LAP_VERSION;
 }
 
-int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why)
+static bool has_grants(const struct dmring_core *c)
 {
-	if (lap && (lacks_laps(c) || c->cfg.newest < LAP_VERSION))
+	return c->sizes.final && c->sizes.version >= GRANT_VERSION;
+}
+
+int dmring_core_lap_heard(struct dmring_core *c, const struct dmring_beat *b, char *why)
+{
+	if (b->lap && (lacks_laps(c) || c->cfg.newest < LAP_VERSION))
 		return dmring_eproto(why, "heartbeat has an unexpected lap");
-	c->lease.heard = lap;
+	if (max(b->log, b->rec) > (b->lap ? DMRING_LEASE_MS(DMRING_DEAD_MAX) : 0))
+		return dmring_eproto(why, "heartbeat has an invalid lease");
+	c->lease.heard = (struct dmring_lap){ .number = b->lap, .wish = b->log, .grant = b->rec };
 	return 0;
+}
+
+struct dmring_beat dmring_core_lap_beat(struct dmring_core *c)
+{
+	const struct dmring_lap *lap = &c->lease.lap;
+
+	c->lease.sent = lap->number;
+	return (struct dmring_beat){ .lap = lap->number, .log = lap->wish, .rec = lap->grant };
+}
+
+void dmring_core_cover_lease(struct dmring_core *c, u32 ms)
+{
+	c->lease.longest = max(c->lease.longest, ms);
+	c->lease.recent = max(c->lease.recent, ms);
+}
+
+/* A lease that is no longer granted stays covered for at least its fence time. */
+static void age_longest(struct dmring_core *c, u64 now)
+{
+	struct dmring_lease *l = &c->lease;
+
+	if (now >= l->ages_at) {
+		l->longest = l->recent;
+		l->recent = 0;
+		l->ages_at = now + DMRING_FENCE_MS((u64)l->longest) * DMRING_NS_PER_MS;
+	}
+	dmring_core_cover_lease(c, DMRING_LEASE_MS(c->cfg.dead_ms));
+	dmring_core_cover_lease(c, max(l->lap.grant, l->lap.wish));
+}
+
+/*
+ * Add this host's wish to @lap, and pass it on. The first lap of a view also collects the leases of
+ * excluded hosts, for the hosts that have just joined.
+ */
+static void take_lap(struct dmring_core *c, struct dmring_lap lap, u64 now)
+{
+	u32 own = lap.number == 1 ? c->lease.longest : DMRING_LEASE_MS(c->cfg.dead_ms);
+
+	if (c->view.self ? lap.grant : has_grants(c)) {
+		lap.wish = max(lap.wish, own);
+		lap.grant = lap.grant ?: own;
+	}
+	c->lease.lap = lap;
+	c->lease.lap_at = now;
+}
+
+/* The current lap is complete. Without a grant, a host of the view is too old to know of grants. */
+static void confirm(struct dmring_core *c)
+{
+	struct dmring_lease *l = &c->lease;
+
+	if (l->confirmed != l->lap_at)
+		l->ms = l->lap.grant ?: ~0U;
+	l->confirmed = l->lap_at;
 }
 
 /*
@@ -48,7 +114,7 @@ int dmring_core_lap_heard(struct dmring_core *c, u16 lap, char *why)
  */
 static u64 lap_interval(const struct dmring_core *c)
 {
-	return max(125U, c->cfg.dead_ms / 16) * DMRING_NS_PER_MS;
+	return max(125U, min(c->cfg.dead_ms / 16, c->lease.ms / 32)) * DMRING_NS_PER_MS;
 }
 
 /*
@@ -61,47 +127,50 @@ static u64 next_start(const struct dmring_core *c)
 	const struct dmring_lease *l = &c->lease;
 
 	if (!may_renew(c) || c->view.self || c->view.count == 1 || !c->sizes.final ||
-	    lacks_laps(c) || (l->lap && l->heard != l->lap))
+	    lacks_laps(c) || (l->lap.number && l->heard.number != l->lap.number))
 		return ~0ULL;
-	return l->lap < 2 ? 0 : l->lap_at + lap_interval(c);
+	return l->lap.number < 2 ? 0 : l->lap_at + lap_interval(c);
 }
 
 static void lead_laps(struct dmring_core *c, u64 now)
 {
 	struct dmring_lease *l = &c->lease;
+	struct dmring_lap next = { .number = next_lap(l->lap.number) };
 
-	if (l->lap && l->heard == l->lap)
-		l->confirmed = l->lap_at;
-	if (now < next_start(c))
-		return;
-	l->lap = next_lap(l->lap);
-	l->lap_at = now;
+	if (l->lap.number && l->heard.number == l->lap.number) {
+		confirm(c);
+		next.grant = has_grants(c) ? l->heard.wish : 0;
+	}
+	if (now >= next_start(c))
+		take_lap(c, next, now);
 }
 
 /*
  * Take over a new lap from the successor. It confirms the previous lap only if its number is the
  * next one. The numbers start again when a host of a static ring is given new peers.
  */
-static void follow_laps(struct dmring_lease *l, u64 now)
+static void follow_laps(struct dmring_core *c, u64 now)
 {
-	if (!l->heard || l->heard == l->lap)
+	struct dmring_lease *l = &c->lease;
+
+	if (!l->heard.number || l->heard.number == l->lap.number)
 		return;
-	if (l->lap && l->heard == next_lap(l->lap))
-		l->confirmed = l->lap_at;
-	l->lap = l->heard;
-	l->lap_at = now;
+	if (l->lap.number && l->heard.number == next_lap(l->lap.number))
+		confirm(c);
+	take_lap(c, l->heard, now);
 }
 
 static void renew(struct dmring_core *c, u64 now)
 {
-	if (c->view.count == 1)
-		c->lease.confirmed = DMRING_CONFIRMED_ALWAYS;
-	else if (lacks_laps(c))
-		c->lease.confirmed = DMRING_CONFIRMED_UNKNOWN;
-	else if (!c->view.self)
+	if (c->view.count == 1 || lacks_laps(c)) {
+		c->lease.confirmed = c->view.count == 1 ? DMRING_CONFIRMED_ALWAYS :
+							  DMRING_CONFIRMED_UNKNOWN;
+		c->lease.ms = ~0U;
+	} else if (!c->view.self) {
 		lead_laps(c, now);
-	else
-		follow_laps(&c->lease, now);
+	} else {
+		follow_laps(c, now);
+	}
 }
 
 static u64 expiry(const struct dmring_core *c)
@@ -125,23 +194,23 @@ static void count_change(struct dmring_core *c, u64 now)
 
 u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
 {
-	u32 ms = DMRING_LEASE_MS(c->cfg.dead_ms);
 	struct dmring_lease *l = &c->lease;
-	u64 confirmed;
 
 	/* A host without peers is always confirmed. If it has peers now, that ends at this time. */
 	if (l->confirmed == DMRING_CONFIRMED_ALWAYS)
 		l->confirmed = now;
-	confirmed = l->confirmed;
 	/* Count an expiry even if the lease is renewed below: members may already have seen it. */
 	count_change(c, now);
+	/* Before the renewal, for the lap that ends, and after it, for the lap that begins */
+	age_longest(c, now);
 	if (may_renew(c))
 		renew(c, now);
+	age_longest(c, now);
 	/*
-	 * A longer dead timeout applies only from the next renewal on. The other hosts may be
-	 * waiting for the current lease to end.
+	 * A shorter dead timeout applies at once, and a longer one only from a renewal on. The other
+	 * hosts may be waiting for the current lease to end.
 	 */
-	l->ms = l->confirmed != confirmed ? ms : min(l->ms, ms);
+	l->ms = min(l->ms, DMRING_LEASE_MS(c->cfg.dead_ms));
 	count_change(c, now);
 	return min(next_start(c), dmring_quorum_is_lost(l->changes) ? ~0ULL : expiry(c));
 }

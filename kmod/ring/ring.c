@@ -43,10 +43,13 @@ void dmring_ring_show_lease(struct dmring_ring *ring)
 {
 	struct dmring_group_page *group = ring->log.group;
 	const struct dmring_lease *lease = &ring->core.lease;
+	u32 fence_ms = DMRING_FENCE_MS(lease->longest);
 
 	/* Avoid a needless store, which would take this cache line away from every sender. */
-	if (group->confirmed == lease->confirmed && group->lease_ms == lease->ms)
+	if (group->confirmed == lease->confirmed && group->lease_ms == lease->ms &&
+	    group->fence_ms == fence_ms)
 		return;
+	WRITE_ONCE(group->fence_ms, fence_ms);
 	WRITE_ONCE(group->lease_ms, lease->ms);
 	/*
 	 * A member that sees the new lease must also see the current generation and its own state.

@@ -533,7 +533,7 @@ uint64_t dmring_stable(struct dmring *r) { return 0; }
 
 int dmring_quorum_get(struct dmring *r, struct dmring_quorum *q)
 {
-	*q = (struct dmring_quorum){ .confirmed_ns = mock.now, .lease_ms = 3000 };
+	*q = (struct dmring_quorum){ .confirmed_ns = mock.now, .lease_ms = 3000, .fence_ms = 4250 };
 	return 0;
 }
 

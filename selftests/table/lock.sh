@@ -84,6 +84,20 @@ disturb() {
 	[ ${#stopped[@]} = 0 ] || kill -STOP "${stopped[@]}"
 }
 
+about[lowered]='the job of a host that is cut off ends first, even if the others have a lower dead timeout'
+t_lowered() {
+	local token=0
+	three_hosts 3000
+	member 1 job1 ringctl table lock v L timeout $((60 * slower)) -- "${job[@]}"
+	takes_over job1
+	conf 3 dead $((600 * slower))
+	reload 2 3
+	member 2 job2 ringctl table lock v L -- "${job[@]}"
+	isolate 1
+	eventually $((20 * slower)) grep -q token "$tmp/job2"
+	takes_over job2
+}
+
 # From its third departure on, ringd delays the return of a host, for up to 5 minutes.
 reset_flap_damping() {
 	ringd_restart 1 2 3

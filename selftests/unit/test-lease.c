@@ -68,6 +68,39 @@ TEST(lease_a_longer_dead_timeout_applies_only_after_a_renewal)
 	CHECK(dmring_core_lease_tick(&c, 9200 * MS) == ~0ULL && c.lease.ms == 2300);
 }
 
+/* Like pass_lap(), with a wish and a grant (ms). Returns the wish that the host passes on. */
+static u32 pass_grant(u16 lap, u32 wish, u32 grant, u64 now)
+{
+	CHECK(!beat_on(DMRING_OUT, (struct dmring_beat){ .lap = lap, .log = wish, .rec = grant }));
+	dmring_core_lease_tick(&c, now);
+	return c.lease.lap.wish;
+}
+
+TEST(lease_a_longer_one_is_used_only_after_all_hosts_have_seen_its_grant)
+{
+	close_ring(join_newest);
+	dmring_core_set_dead(&c, 12000, false);
+	CHECK(pass_grant(5, 2300, 2300, 20 * MS) == 26000);
+	CHECK(pass_grant(6, 2300, 26000, 30 * MS) == 26000 && c.lease.ms == 2300);
+	CHECK(pass_grant(7, 2300, 26000, 40 * MS) == 26000 && c.lease.ms == 26000);
+	CHECK(beat_on(DMRING_OUT, (struct dmring_beat){ .lap = 8, .rec = ~0U }) == -EPROTO);
+}
+
+TEST(lease_the_fence_covers_another_hosts_lease_until_that_has_ended)
+{
+	u64 now = 100000 * MS, covered = now + DMRING_FENCE_MS(26000) * MS;
+	u16 lap = 6;
+
+	close_ring(join_newest);
+	CHECK(pass_grant(5, 2300, 26000, 20 * MS) == 2300 && c.lease.ms == 2300);
+	for (; now < covered; now += 100 * MS)
+		CHECK(pass_grant(lap++, 2300, 2300, now) == 2300 && c.lease.longest == 26000);
+	CHECK(pass_grant(1, 2300, 2300, now - 1) == 26000);
+	for (lap = 2, covered = now + 2 * DMRING_FENCE_MS(26000) * MS; now < covered; now += 100 * MS)
+		pass_grant(lap++, 2300, 2300, now);
+	CHECK(pass_grant(lap, 2300, 2300, now + 1000 * MS) && c.lease.longest == 2300);
+}
+
 TEST(lease_unknown_while_a_host_has_version_5)
 {
 	close_ring(join);

@@ -59,13 +59,6 @@ static int check_owner(struct dmring_table *t, struct dmt_bytes key, __u64 token
 	return owns ? 0 : dmring_fail(-ENOLCK, "the lock is lost: its key was deleted or replaced");
 }
 
-static const char *why_ended(struct dmring_table *t)
-{
-	int reason = dmring_reason(t->link.ring);
-
-	return dmring_reason_str(reason == DMRING_REASON_NETNS ? reason : DMRING_REASON_RINGDEL);
-}
-
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
 				uint64_t token)
 {
@@ -78,7 +71,8 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 		return ret;
 	if (ret)
 		return dmring_fail(-ENOLCK, "the lock is lost: %s",
-				   ret == -ENOLINK ? dmring_end_str(ret) : why_ended(t));
+				   ret == -ENOLINK ? dmring_end_str(ret) :
+				   dmring_reason_str(dmring_reason(t->link.ring)));
 	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
 		info.session = 0;
 	return check_owner(t, DMT_BYTES(key, key_len), token, info.session) ?:

@@ -78,18 +78,23 @@ static void publish_fence(struct dmt_state *s)
 	dmt_copy_words(dmt_state_arena(s)->header->status.fence, s->fence, sizeof(s->fence));
 }
 
+/* The fence time can still rise: a host that has just joined learns it from the others. */
 void dmt_fence_update(struct dmt_replica *r)
 {
 	struct dmt_state *s = &r->state;
 	struct dmring_quorum quorum = { 0 };
 
 	if (s->fence_raised) {
-		dmring_quorum_get(r->link->ring, &quorum);
-		r->fence_until = boottime_ns() + DMRING_FENCE_MS(quorum.lease_ms) * 1000000ULL;
+		r->fenced_at = boottime_ns();
+		r->fence_until = MAX(r->fence_until, r->fenced_at);
 		s->fence_raised = false;
 		publish_fence(s);
 	}
-	if (r->fence_until && boottime_ns() >= r->fence_until) {
+	if (!r->fence_until)
+		return;
+	dmring_quorum_get(r->link->ring, &quorum);
+	r->fence_until = MAX(r->fence_until, r->fenced_at + quorum.fence_ms * 1000000ULL);
+	if (boottime_ns() >= r->fence_until) {
 		r->fence_until = 0;
 		memset(s->fence, 0, sizeof(s->fence));
 		publish_fence(s);

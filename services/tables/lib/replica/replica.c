@@ -151,7 +151,7 @@ static void apply_event(struct dmt_replica *r, struct dmt_bytes bytes)
 	memcpy(&ev, bytes.data, sizeof(ev));
 	bytes = DMT_BYTES(bytes.data + sizeof(ev), bytes.len - sizeof(ev));
 	if (ev.what == DMRING_EV_LEFT)
-		check_result(r, dmt_state_left(&r->state, ev.node, ev.arg));
+		check_result(r, dmt_state_left(&r->state, &ev));
 	else
 		check_result(r, dmt_state_view(&r->state, bytes));
 }

@@ -191,9 +191,13 @@ static int end_session_of(struct dmt_state *s, __u32 node, __u32 id, bool fenced
 	return 0;
 }
 
-int dmt_state_left(struct dmt_state *s, __u32 node, __u32 id)
+/* A process that the ring has removed still runs, and relies on the time that it was promised. */
+int dmt_state_left(struct dmt_state *s, const struct dmring_ev *left)
 {
-	return end_session_of(s, node, id, false);
+	bool has_ended = left->reason == DMRING_REASON_DETACHED ||
+			 left->reason == DMRING_REASON_CLOSED || left->reason == DMRING_REASON_KILLED;
+
+	return end_session_of(s, left->node, left->arg, !has_ended);
 }
 
 static bool stays(struct dmt_bytes hosts, __u32 node)

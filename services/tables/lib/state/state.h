@@ -113,7 +113,7 @@ int dmt_state_join(struct dmt_state *s, __u64 session, const struct dmt_join *jo
 void dmt_state_ready(struct dmt_state *s, const struct dmt_msg *m);
 int dmt_state_gone(struct dmt_state *s, const struct dmt_msg *m);
 int dmt_state_stored(struct dmt_state *s, const struct dmt_msg *m);
-int dmt_state_left(struct dmt_state *s, __u32 node, __u32 id);
+int dmt_state_left(struct dmt_state *s, const struct dmring_ev *left);
 /* Applies a view change. @hosts is the array of struct dmring_ev_host that follows the event. */
 int dmt_state_view(struct dmt_state *s, struct dmt_bytes hosts);
 
