@@ -4,7 +4,7 @@
 # dmring-compare is not part of "all": it needs the libraries that "tools/setup bench" installs.
 
 PACKAGES := json-c libmnl liburcu-bp
-UNINSTALLED := dmring-bench table-bench pubsub-bench
+UNINSTALLED := dmring-bench table-bench
 CLEAN := dmring-compare out
 include ../tools/rules.mk
 
@@ -12,7 +12,6 @@ override CFLAGS += -std=gnu11
 
 dmring-bench: $(filter src/%,$(OBJS)) $(TOP)/services/ringd/libringd.a $(LIBCOMMON) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
-pubsub-bench: $(filter pubsub/%,$(OBJS))
 
 # Symbols are bound once, and not in each of thousands of processes.
 dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends report dmring calls seqpacket) \

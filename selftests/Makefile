@@ -244,7 +244,7 @@ help:
 	  make soak-tables     100,000 transactions with faults (COMMITS=, ORDER=, SEED=); 20 power cuts (RUNS=)
 	  make bench           benchmarks against sockets, ZeroMQ, iceoryx, Redis and others
 	  make bench-web       ringapp against nginx and HAProxy, with wrk; ARGS="SECONDS RUNS ROW..."
-	  make bench-redis     the Redis gateway against a Redis server, on three guests
+	  make bench-redis     the Redis gateway against a Redis server, natively
 	  make bench-tables    table reads and locks, and commits against etcd
 	T
 

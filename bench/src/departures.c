@@ -12,12 +12,7 @@
  * long the next proxy took to forward its first message. All processes share one clock.
  *
  * Half of the victims detach, and the others are killed. The time until the kernel tears down a
- * killed process depends on that process, so it is reported separately:
- *
- *	SIGKILL ... memory is released: departure and election ... files are closed
- *
- * The last step calls .flush, which is the latest point at which a departure is detected. A time
- * measured from .flush is 0 if the message was forwarded earlier.
+ * killed process depends on that process, so it is reported separately.
  *
  * Each victim leaves an unsubmitted message in its slot, which is the first that the next proxy
  * can forward. The talker keeps the ring active with paced messages. With -f it sends at full
@@ -205,7 +200,7 @@ static int read_takeover(__u64 *ns, __u64 *at)
 /* Measured intervals: for all victims, then for killed victims */
 enum {
 	TAKEOVER, LOCAL, REMOTE,
-	FLUSH_TAKEOVER, KILL_TAKEOVER, KILL_LOCAL, KILL_REMOTE,
+	KILL_TAKEOVER, KILL_LOCAL, KILL_REMOTE,
 	WAKE, KINDS
 };
 
@@ -213,7 +208,6 @@ static struct bench_samples samples[KINDS] = {
 	[TAKEOVER] = { "first message carried", "departure" },
 	[LOCAL] = { "known on this host", "departure" },
 	[REMOTE] = { "known on the other", "departure" },
-	[FLUSH_TAKEOVER] = { "first message carried", ".flush" },
 	[KILL_TAKEOVER] = { "first message carried", "SIGKILL" },
 	[KILL_LOCAL] = { "known on this host", "SIGKILL" },
 	[KILL_REMOTE] = { "known on the other", "SIGKILL" },
@@ -227,7 +221,6 @@ static const __u64 limits[KINDS] = {
 	[TAKEOVER] = 1000 * US,
 	[LOCAL] = 2000 * US,
 	[REMOTE] = 10000 * US,
-	[FLUSH_TAKEOVER] = 1000 * US,
 };
 
 /* Measure one wake-up on this machine. */
@@ -245,19 +238,11 @@ static int wake_sleeper(void)
 	return 0;
 }
 
-/* Record the samples of a killed victim, after it has exited. */
-static int sample_killed(pid_t pid, __u64 carried)
+static void sample_killed(__u64 carried)
 {
-	__u64 flush;
-	int err = bench_flush_of(pid, &flush);
-
-	if (err)
-		return err;
-	bench_sample(&samples[FLUSH_TAKEOVER], carried > flush ? carried - flush : 0);
 	bench_sample(&samples[KILL_TAKEOVER], carried - get(&sh->left));
 	bench_sample(&samples[KILL_LOCAL], get(&sh->heard[0]) - get(&sh->left));
 	bench_sample(&samples[KILL_REMOTE], get(&sh->heard[1]) - get(&sh->left));
-	return 0;
 }
 
 static int follow(pid_t pid, bool killed)
@@ -279,7 +264,9 @@ static int follow(pid_t pid, bool killed)
 	/* it left at - ns */
 	bench_sample(&samples[LOCAL], get(&sh->heard[0]) - (at - ns));
 	bench_sample(&samples[REMOTE], get(&sh->heard[1]) - (at - ns));
-	return killed ? sample_killed(pid, at) : 0;
+	if (killed)
+		sample_killed(at);
+	return 0;
 }
 
 static int depart(bool killed)
@@ -293,8 +280,6 @@ static int depart(bool killed)
 	sh->go = 0;
 	put(&sh->heard[0], 0);
 	put(&sh->heard[1], 0);
-	if (bench_flush_forget())
-		return -EPROTO;
 	pid = bench_start(victim, !killed);
 	snprintf(command, sizeof(command), "ctl/ringctl proxy elect %s", bench_opts.ring);
 	if (!bench_await(&sh->ready, ready + 1) || system(command))
@@ -372,10 +357,7 @@ int bench_departures(void)
 		bench_start(run_candidates, i);
 	if (!bench_await(&sh->ready, PROCESSES + 4))
 		return !!bench_fail(0, "not all processes became ready");
-	if (bench_flush_start())
-		return 1;
 	for (i = 0; i < bench_opts.departures && !err; i++)
 		err = depart(i % 2);
-	err = bench_flush_stop() ?: err;
 	return err ? 1 : report();
 }

@@ -40,18 +40,6 @@ bool bench_await_any(const __u64 *at);
 int bench_bridged_hosts(char **netns, int most, int *sock);
 
 /*
- * Timestamps of the .flush call on a member's file. Needs root, kprobes, and tracefs at its default
- * mount point. All functions return 0, or print an error to stderr and return -errno.
- */
-
-int bench_flush_start(void);
-int bench_flush_stop(void);
-/* Discard the trace recorded so far. */
-int bench_flush_forget(void);
-/* @ns: CLOCK_MONOTONIC, with microsecond resolution. @pid must have exited. */
-int bench_flush_of(pid_t pid, __u64 *ns);
-
-/*
  * View coordinator for benchmarks. It has a thread and a netlink socket in each network namespace,
  * so that a step reaches all hosts at the same time. Host i has node ID i + 1. No other program
  * may change the ring's views.
