@@ -82,6 +82,12 @@ static int link_programs(void)
 	return STATUS_OK;
 }
 
+/* Root's programs switch to other users, as ringapp does, and must still reach the sockets. */
+static bool set_mode(const char *path)
+{
+	return !chmod(path, geteuid() ? 0700 : 0711);
+}
+
 /* The directory and its hosts last until directory_destroy(), or until this process is killed. */
 int directory_create(unsigned int hosts, void (*end_host)(unsigned int host))
 {
@@ -90,7 +96,8 @@ int directory_create(unsigned int hosts, void (*end_host)(unsigned int host))
 	snprintf(directory, sizeof(directory), "%s" TEMPLATE, base);
 	signal(SIGCHLD, SIG_DFL);
 	cleaner = start_cleaner(hosts, end_host);
-	while (cleaner > 0 && hosts && !mkdir(host_file(hosts, ""), 0700))
+	while (cleaner > 0 && hosts && set_mode(directory) && !mkdir(host_file(hosts, ""), 0700) &&
+	       set_mode(host_file(hosts, "")))
 		hosts--;
 	return hosts ? log_err("cannot create a directory in %s: %m", base) : link_programs();
 }
