@@ -49,6 +49,8 @@ def test_larger_heads_get_a_response(w):
                              (GET % b"huge" + b"X: 1\r\n" * (size // 6), 431)):
             response = exchange(w, head + b"\r\n")
             equal((response.status, b'"headers"' in response.body), (status, True))
+    response = exchange(w, GET % b"huge" + b"X:\n" * 1001 + b"\r\n")
+    equal((response.status, b"1000 fields" in response.body), (431, True))
     assert not any("huge" in path for path in w.app.seen)
 
 

@@ -22,6 +22,8 @@ size_t message_measure(const char *data, size_t len, size_t *scanned)
 	return 0;
 }
 
+#define FIELDS_MAX	1000	/* bounds the memory of a head that consists of tiny fields */
+
 static bool fail(struct message_error *error, unsigned int status, const char *text)
 {
 	*error = (struct message_error){ status, text };
@@ -33,15 +35,21 @@ static bool malformed(struct message_error *error, const char *text)
 	return fail(error, HTTP_BAD_REQUEST, text);
 }
 
-/* Allocates a message with space for a field in each line. *@text becomes its copy of @data. */
-static struct message *allocate(const char *data, size_t len, char **text)
+static size_t count_lines(const char *data, size_t len)
 {
 	const char *at = data, *end = data + len;
-	struct message *m;
 	size_t lines = 0;
 
 	for (; (at = memchr(at, '\n', end - at)); at++)
 		lines++;
+	return lines;
+}
+
+/* Allocates a message with space for a field in each line. *@text becomes its copy of @data. */
+static struct message *allocate(const char *data, size_t len, size_t lines, char **text)
+{
+	struct message *m;
+
 	m = g_malloc(sizeof(*m) + lines * sizeof(m->fields[0]) + len + 1);
 	*m = (struct message){ .length = LENGTH_NONE };
 	*text = memcpy(&m->fields[lines], data, len);
@@ -176,6 +184,7 @@ static bool read_status_line(struct message *m, char *line, struct message_error
 static struct message *parse(const char *data, size_t len, bool is_request,
 			     struct message_error *error)
 {
+	size_t lines = count_lines(data, len);
 	char *text, *line;
 	struct message *m;
 
@@ -183,7 +192,13 @@ static struct message *parse(const char *data, size_t len, bool is_request,
 		malformed(error, "the head contains a NUL byte");
 		return NULL;
 	}
-	m = allocate(data, len, &text);
+	/* The first line and the empty last one are no fields. */
+	if (lines > FIELDS_MAX + 2) {
+		fail(error, HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
+		     "the head has more than " G_STRINGIFY(FIELDS_MAX) " fields");
+		return NULL;
+	}
+	m = allocate(data, len, lines, &text);
 	line = take_line(&text);
 	if (!is_request)
 		unfold(text);
