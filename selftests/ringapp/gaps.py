@@ -149,12 +149,12 @@ def test_senders_and_readers_learn_of_a_loss(w):
     with cut(w):
         tool = w.guests[2].start("sh -c 'echo lost | ringctl send fleet'")
         sender.prints("sent")
-        tool.prints("is broken")
+        equal(tool.number("status"), 1)
+        has(tool.output(), "no quorum")
     equal(sender.number("status"), 0)
     equal(sender.output().splitlines(), [
         "ready ok", "confirm TimeoutError", "sent", "aio ConnectionResetError ConnectionResetError",
         "flush ConnectionResetError", "flush ok", "send ConnectionResetError", "send ok"])
-    equal(tool.number("status"), 1)
     equal(stream_of(reader, "again"), ["before", OTHERS, "last", "again"])
     kinds = [kind for kind, _ in iter(events.next, ("message", "last"))]
     equal([kind for kind in kinds if kind != "view"], ["message", "missed"])
@@ -225,7 +225,7 @@ with dmring.Ring("fleet", messages=False) as ring:
     try:
         ring.send(b"p" * (1 + (1 << 20)))
     except OSError as error:
-        print("ready", error)
+        print(f"ready {error}")
 """
 
 

@@ -406,7 +406,8 @@ TEST_F(calls, queued_requests)
 	ASSERT_EQ(0, dmring_call_queue(self->c, "small", "late", 4, QUEUED, 0, 30));
 	thread = start_thread(serve, small);
 	expect_queued_replies(self->c);
-	EXPECT_EQ(-ETIMEDOUT, dmring_next(self->c, &m, 0));
+	/* The deadline of "late" stays set until it has passed, even if a reply came in time. */
+	EXPECT_EQ(-ETIMEDOUT, dmring_next(self->c, &m, 40));
 	EXPECT_EQ(-1, dmring_until(self->c));
 	stop_serving(small, thread);
 
