@@ -39,6 +39,9 @@ void dmring_append_commit(struct dmring_ring *ring);
  */
 void dmring_append_brief(struct dmring_ring *ring, const u8 *head);
 
+/* Set DMRING_REC_WRITE_ONLY in the message that has been begun. */
+void dmring_append_write_only(struct dmring_ring *ring);
+
 /* Append a whole event. */
 void dmring_append_event(struct dmring_ring *ring, const struct dmring_ident *ident,
 			 const void *payload, u32 len);

@@ -121,6 +121,13 @@ static u16 entry_flags(const struct dmring_member *m, u16 type)
 	return dmring_member_tracks_own(m) ? DMRING_ENTRY_NOTED : 0;
 }
 
+/* All hosts must deliver the same flags, so an older host in the ring prevents this one. */
+static bool is_write_only(const struct dmring_member *m, u16 type)
+{
+	return !m->proc.may_read && type == DMRING_REC_DATA &&
+	       dmring_core_version(&m->ring->core) >= DMRING_MISSED_PROTOCOL;
+}
+
 /* Count the last @count records of the log as sent by @m, and consume their input @in. */
 static void count_sent(struct dmring_member *m, const struct dmring_input *in, u32 count)
 {
@@ -139,8 +146,13 @@ static void count_sent(struct dmring_member *m, const struct dmring_input *in, u
 static void finish_message(struct dmring_ring *ring)
 {
 	struct dmring_fill *fill = &ring->pump.fill;
+	u16 flags = entry_flags(fill->m, fill->type);
 
-	dmring_core_add(&ring->core, fill->m->sender, entry_flags(fill->m, fill->type), fill->len);
+	if (is_write_only(fill->m, fill->type)) {
+		dmring_append_write_only(ring);
+		flags |= DMRING_REC_WRITE_ONLY;
+	}
+	dmring_core_add(&ring->core, fill->m->sender, flags, fill->len);
 	count_sent(fill->m, &fill->in, 1);
 	dmring_append_commit(ring);
 }
@@ -315,7 +327,8 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	 * A burst relies on the message before it to have moved the member's earlier unicasts from
 	 * the direct links to the log. A rejected message has not done that.
 	 */
-	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err)
+	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err ||
+	    is_write_only(m, DMRING_REC_DATA))
 		return 0;
 	dmring_burst_init(b, quota, batch->left);
 	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
