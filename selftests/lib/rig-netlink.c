@@ -271,6 +271,8 @@ int rig_ring_add(const char *name, const struct rig_conf *conf)
 	}
 	put_number(&r, DMRING_A_RING_SLOTS, conf->slots);
 	put_number(&r, DMRING_A_RING_SLOW_MS, conf->slow_ms);
+	if (conf->order)
+		mnl_attr_put_u8(r.nlh, DMRING_A_RING_ORDER, conf->order);
 	put_number(&r, DMRING_A_RING_UID, conf->uid);
 	put_number(&r, DMRING_A_RING_GID, conf->gid);
 	put_number(&r, DMRING_A_RING_MODE, conf->mode);

@@ -6,6 +6,7 @@
  *	root, alice, bob, carol --- members ---> one ring on one host
  */
 #include <sched.h>
+#include <dmring_table.h>
 
 #include "users.h"
 
@@ -60,6 +61,36 @@ TEST(write_only_cannot_read_messages)
 		EXPECT_EQ(-EBADF, rig_result(read(m.fd, text, sizeof(text))));
 	EXPECT_TRUE(rig_mmap(m.fd, DMRING_MAP_LOG, 2 * m.at.log_size, PROT_READ) == MAP_FAILED &&
 		    errno == ENXIO);
+}
+
+/* Sends the JOIN of session 7, and its put of the key "k", without the table library. */
+static void forge_commit(uid_t uid)
+{
+	static const char join[48] = "\x89mtb\1\0\2\0\7\0\0\0\0\0\0\0\7";
+	static const char txn[32] = "\x89mtb\1\0\1\0\7\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\3\1\0k";
+	struct dmring *r = member(uid, "r");
+
+	ASSERT_EQ(0, dmring_send(r, join, sizeof(join)) ?: dmring_send(r, txn, sizeof(txn)));
+	ASSERT_EQ(0, dmring_flush(r, WAIT_MS));
+}
+
+TEST(write_only_cannot_use_the_table)
+{
+	const struct dmring_table_opts create = {
+		.size = sizeof(create), .flags = DMRING_TABLE_CREATE,
+	};
+	struct dmring_table *t, *bob;
+
+	ring(.mode = 0662, .uid = ALICE, .order = DMRING_ORDER_SAFE);
+	ASSERT_EQ(0, dmring_table_open(&t, "r", &create, WAIT_MS));
+	forge_commit(BOB);
+	EXPECT_TRUE(dmring_table_sync(t, WAIT_MS) > 0);
+	EXPECT_EQ(-ENOENT, dmring_table_get(t, "k", 1, NULL, 0, NULL));
+	forge_commit(ALICE);
+	EXPECT_TRUE(dmring_table_sync(t, WAIT_MS) > 0);
+	EXPECT_EQ(0, dmring_table_get(t, "k", 1, NULL, 0, NULL));
+	ASSERT_EQ(0, seteuid(BOB));
+	denied(dmring_table_open(&bob, "r", NULL, WAIT_MS), "both read and write");
 }
 
 TEST(read_only_cannot_attach)

@@ -170,6 +170,18 @@ t_alone() {
 	succeeds put_on 1 k again
 }
 
+about[hung]='health names keepers that hang on an idle table, and reads go on'
+t_hung() {
+	three_hosts 3000
+	succeeds put_on 1 k one
+	kill_member STOP keeper2 keeper3
+	expect_health 1 'too few keepers respond'
+	matches 'the report' 'keeper on host 2 is 1 versions behind' "$output"
+	expect_value 1 k one
+	kill_member CONT keeper2 keeper3
+	succeeds put_on 1 k two
+}
+
 about[nosync]='with nosync, one keeper of three goes on, and its file is restored'
 t_nosync() {
 	three_hosts 3000 nosync

@@ -323,6 +323,70 @@ TEST(leases_end_with_their_handle)
 	leave(b, NULL);
 }
 
+static void *take_turn(void *letter)
+{
+	struct dmring_table *t = join(0);
+	char order[8] = "";
+
+	CHECK(dmring_table_lock(t, S("lock"), S(""), LONG) > 0);
+	dmring_table_get(t, S("order"), order, sizeof(order) - 1, NULL);
+	put(t, "order", strncat(order, letter, 1));
+	leave(t, NULL);
+	return NULL;
+}
+
+static bool has_tickets(struct dmring_table *t, __u32 count)
+{
+	struct dmring_txn *txn = begin(t);
+	bool has = dmt_tree_summary(dmt_root(txn->snap.rev), DMT_TICKETS).count == count;
+
+	dmring_table_abort(txn);
+	return has;
+}
+
+TEST(locks_are_granted_in_order_and_a_stopped_contender_is_passed)
+{
+	struct dmring_table *t = join(CREATE);
+	int64_t token = dmring_table_lock(t, S("lock"), S("l"), 0);
+	pthread_t threads[5];
+	char stopped[64];
+
+	sprintf(stopped, DMT_TICKET_PREFIX "%016llx", dmt_lock_hash(DMT_BYTES("lock", 4)));
+	CHECK(token > 0 && lock(t, stopped) > 0);
+	for (int i = 0; i < 5; i++) {
+		CHECK(!pthread_create(&threads[i], NULL, take_turn, &"abcde"[i]));
+		EVENTUALLY(has_tickets(t, i + 2));
+	}
+	CHECK(dmring_table_lock(t, S("lock"), S(""), SHORT) == -EAGAIN && has_tickets(t, 6));
+	CHECK(holds(t, "lock=l ") && info(t).entries == 1);
+	CHECK(dmring_table_del_if(t, S("lock"), token, LONG) > 0);
+	token = dmring_table_lock(t, S("lock"), S("l"), LONG);
+	CHECK(token > 0 && holds(t, "lock=l order=abcde ") && has_tickets(t, 0));
+	for (int i = 0; i < 5; i++)
+		pthread_join(threads[i], NULL);
+	leave(t, NULL);
+}
+
+TEST(a_holder_updates_its_lock_but_never_makes_it_permanent)
+{
+	struct dmring_table *a = join(CREATE), *b = join(0);
+	int64_t token = dmring_table_lock(a, S("k"), S(""), 0);
+
+	put(a, "k", "one");
+	put(a, "k", "two");
+	CHECK(dmring_table_lock_until(a, S("k"), token) > 0 && holds(b, "k=two "));
+	CHECK(dmring_table_del_if(a, S("k"), token, LONG) > 0);
+	put(a, "k", "ordinary");
+	CHECK(dmring_table_del(a, S("k"), LONG) > 0 && dmring_table_lock(a, S("k"), S(""), 0) > 0);
+	CHECK(dmring_table_lock_until(a, S("k"), token) == -ENOLCK);
+	CHECK(dmring_table_del(b, S("k"), LONG) > 0 && holds(a, ""));
+	CHECK(dmring_table_put(a, S("k"), S("late"), LONG) == -ENOLCK);
+	CHECK(dmring_table_lock(a, S("k"), S(""), 0) > 0 && put(a, "k", "three"));
+	leave(a, NULL);
+	CHECK(holds(b, ""));
+	leave(b, NULL);
+}
+
 static int is_live(const struct dmring_member_status *s, void *arg)
 {
 	return s->state ? 0 : -EAGAIN;

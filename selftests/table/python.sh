@@ -12,6 +12,24 @@ python_client() {	# HOST ROLE
 		python3 -Bu "$here/python-client.py" "$2" "$tmp/stopped"
 }
 
+about[evicted]='the lock of an evicted holder passes on only after the fence time, and the holder learns why'
+t_evicted() {
+	local id since
+	new_ring
+	keeper "$tmp/evicted.db" 'kept in'
+	spawn holder env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" python3 -Buc \
+		'import dmring
+with dmring.Table("v").lock("L") as lock: print("held"), lock.wait_lost()'
+	expect_output holder '^held'
+	since=$(ms_now)
+	for id in $(ringctl -j member show v | grep -oE "\"id\":[0-9]+[^}]*\"pid\":${pid[holder]}\\b" | tr ':,' '  ' | cut -d' ' -f2); do
+		succeeds ringctl member evict v "$id"
+	done
+	expect_output holder 'LockLost.*administrator'
+	succeeds locked -- true
+	(($(ms_now) - since >= 2000)) || bad 'the lock passed on within the lease of its holder'
+}
+
 about[python]='Python: a cut-off holder stops before the next starts; failures have their exceptions; Ctrl-C ends a write'
 t_python() {
 	must hosts_start 3

@@ -259,6 +259,33 @@ TEST(a_client_waits_for_its_only_keeper_and_loses_its_lock)
 	leave(client, keeper);
 }
 
+TEST(a_keeper_receives_nothing_and_sends_its_arena_only_after_a_proof)
+{
+	struct dmt_msg join_7 = {
+		.type = DMT_JOIN, .session = 7, .ref = 7, .join.flags = DMT_NO_COPY | DMT_CLIENT,
+	};
+	struct dmring_table *keeper = keep(), *other = join(0);
+	struct dmt_client c = { .fd = socket(AF_UNIX, SOCK_DGRAM, 0) };
+	struct dmt_link dead = { 0 }, mute = { 0 };
+	struct sockaddr_un at;
+	__u64 id = keeper->session.replica->server.id;
+
+	CHECK(other->session.client.arena && !other->session.replica);
+	CHECK(sendto(c.fd, "", 1, MSG_NOSIGNAL, &at, dmt_server_address(&at, id)) < 0);
+	/* A stranger has taken over the name of a client that died. It cannot send the second JOIN. */
+	CHECK(!bind(c.fd, &at, dmt_server_address(&at, 7)));
+	CHECK(!dmt_link_open(&dead, "t", &(struct dmring_table_opts){ .scope = DMRING_PROCESS }));
+	CHECK(!dmt_link_send_join(&dead, &join_7, NULL));
+	c.keeper = id;
+	EVENTUALLY(!dmt_client_check(&c, &mute) && !c.keeper);
+	CHECK(send(c.fd, "", 1, MSG_NOSIGNAL) < 0 && errno == EPIPE);
+	put(other, "k", "secret");
+	CHECK(recv(c.fd, &id, sizeof(id), MSG_DONTWAIT) < 0 && errno == EAGAIN);
+	dmt_client_close(&c);
+	dmt_link_close(&dead);
+	leave(other, keeper);
+}
+
 /* Returns the time until which @t may rely on the lock */
 static int64_t take_lock(struct dmring_table *t, int64_t promised)
 {

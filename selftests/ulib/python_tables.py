@@ -116,6 +116,7 @@ def test_transactions():
         with raises(dmring.ConditionFailed), a.transaction() as txn:
             txn.put("y", txn["x"])
             b.put("x", "3")
+        assert a.transact(lambda txn: b.put("x", txn["x"]) and "read only") == "read only"
         with raises(dmring.NoSuchKey), a.transaction() as txn:
             txn.put("y", "")
             txn["z"]
@@ -200,6 +201,21 @@ def test_lost_locks():
         assert seen == [True] and b.lock("lock").acquire()
         with raises(dmring.LockLost, "closed"):
             lock.check()
+
+
+def test_readme_recipes():
+    """the README's leaders take turns, and its mirror follows them"""
+    recipes, values = {}, {}
+    exec((PACKAGE / "README.md").read_text("utf-8").split("```python")[-1].split("```")[0], recipes)
+    with ThreadPoolExecutor(3) as pool, two_handles() as (a, b):
+        first = pool.submit(recipes["lead"], a, "a")
+        ktap.until(lambda: b.get("leader") == b"a")
+        pool.submit(recipes["mirror"], b, "lead", values)
+        pool.submit(recipes["lead"], b, "b")
+        ktap.until(lambda: values == {b"leader": b"a"})
+        a.close()
+        ktap.until(lambda: values == {b"leader": b"b"})
+        assert isinstance(first.exception(), dmring.LockLost)
 
 
 def test_interrupts():

@@ -169,6 +169,10 @@ FORWARD(int64_t, dmring_table_lock,
 	(struct dmring_table *t, const void *key, size_t key_len, const void *value, size_t len,
 	 int timeout_ms),
 	(t, key, key_len, value, len, timeout_ms))
+FORWARD(int64_t, dmring_table_lock_unless,
+	(struct dmring_table *t, const void *key, size_t key_len, const void *value, size_t len,
+	 int timeout_ms, const int *cancelled),
+	(t, key, key_len, value, len, timeout_ms, cancelled))
 FORWARD(int64_t, dmring_table_lock_until,
 	(struct dmring_table *t, const void *key, size_t key_len, uint64_t token),
 	(t, key, key_len, token))

@@ -240,7 +240,8 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
 
 /* Wait up to @timeout_ms for the key to be absent, and create it as a lease. Returns the fencing
  * token. To unlock, pass that to dmring_table_del_if(), or close the handle. If the last holder was
- * cut off, the call returns only when that holder has had time to stop.
+ * cut off, the call returns only when that holder has had time to stop. Contenders get the lock in
+ * the order of their calls. A put through @t updates the value, and the lock and its token stay.
  *
  * -EAGAIN       somebody else still holds the lock
  * -EINPROGRESS  the handle may hold the lock; close it
@@ -248,6 +249,11 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
  */
 int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_len,
 			  const void *value, size_t len, int timeout_ms) DMRING_MUST_CHECK;
+
+/* The same, but it fails with -ECANCELED soon after another thread has set *@cancelled. */
+int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t key_len,
+				 const void *value, size_t len, int timeout_ms,
+				 const int *cancelled) DMRING_MUST_CHECK;
 
 /* Return the time until which no other handle gets the lock, unless somebody deletes its key: by
  * CLOCK_BOOTTIME (ns). The time advances while the host has a quorum, so ask again before it.

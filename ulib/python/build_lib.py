@@ -90,6 +90,7 @@ int dmring_refuse_why(struct dmring *r, uint64_t cap, int error, const char *why
 
 TABLE_DECLARATIONS = """
 #define DMRING_TABLE_CREATE ...
+#define DMRING_TABLE_STALE_OK ...
 #define DMRING_TABLE_LEASE ...
 #define DMRING_TABLE_ABSENT ...
 #define DMRING_TABLE_PRESENT ...
@@ -130,8 +131,9 @@ int64_t dmring_table_del_if(struct dmring_table *t, const void *key, size_t key_
                             uint64_t version, int timeout_ms);
 int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size_t prefix_len,
                                 int timeout_ms);
-int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_len,
-                          const void *value, size_t len, int timeout_ms);
+int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t key_len,
+                                 const void *value, size_t len, int timeout_ms,
+                                 const int *cancelled);
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
                                 uint64_t token);
 int dmring_table_begin(struct dmring_table *t, struct dmring_txn **txn);

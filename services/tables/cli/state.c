@@ -12,6 +12,7 @@
 #define CATCH_UP_NS	3000000000LL	/* a keeper that takes longer is behind */
 #define OPEN_MS		10000
 #define POLL_MS		20
+#define VIEW_GAP	0x100000	/* the versions that a view change skips */
 
 /**
  * struct sample - the table at one moment
@@ -96,7 +97,7 @@ static void describe(const struct sample *s, struct json_object *state)
 			continue;
 		keeper = add_keeper(state, k->node, state_of(s, k));
 		if (k->flags & DMRING_KEEPER_STORED)
-			field_set_number(keeper, "lag", k->lag);
+			field_set_number(keeper, "lag", k->lag / VIEW_GAP + k->lag % VIEW_GAP);
 		if (k->error)
 			field_set_text(keeper, "error", dmring_strerror(k->error));
 	}
@@ -109,17 +110,12 @@ static void set_error(struct json_object *state)
 	field_set_text(state, "error", dmring_why());
 }
 
-/*
- * Sync first: only then is this handle certain to be in the replica count, which describe()
- * corrects.
- */
-int table_state_read(struct dmring_table *t, int timeout_ms, struct json_object *state)
+static int read_keepers(struct dmring_table *t, struct json_object *state)
 {
-	__s64 ret = dmring_table_sync(t, timeout_ms), deadline = stop_deadline(CATCH_UP_NS);
+	__s64 deadline = stop_deadline(CATCH_UP_NS);
 	struct sample s = { 0 };
+	int ret;
 
-	if (ret < 0)
-		return ret;
 	while ((ret = take_sample(t, &s)) > 0 && stop_ms_left(deadline))
 		poll(NULL, 0, POLL_MS);
 	if (ret < 0)
@@ -128,6 +124,14 @@ int table_state_read(struct dmring_table *t, int timeout_ms, struct json_object 
 	if (dmring_table_writable(t))
 		set_error(state);
 	return 0;
+}
+
+/* Sync first: only then is this handle certain to be in the count that describe() corrects. */
+int table_state_read(struct dmring_table *t, int timeout_ms, struct json_object *state)
+{
+	__s64 ret = dmring_table_sync(t, timeout_ms);
+
+	return ret < 0 ? ret : read_keepers(t, state);
 }
 
 void table_state_set_unavailable(struct json_object *state, const struct table_census *census)
@@ -141,6 +145,21 @@ void table_state_set_unavailable(struct json_object *state, const struct table_c
 	set_error(state);
 }
 
+/*
+ * The same after a commit that only raises the version. A keeper that hangs shows only when it has
+ * something to store. If that commit fails, the keepers' states show why.
+ */
+static int probe(struct dmring_table *t, int timeout_ms, struct json_object *state)
+{
+	__s64 ret = dmring_table_sync(t, timeout_ms);
+
+	if (ret < 0)
+		return ret;
+	if (!dmring_table_writable(t))
+		dmring_table_advance(t, ret + 1, CATCH_UP_NS / 1000000);
+	return read_keepers(t, state);
+}
+
 int table_state_print(const char *name)
 {
 	struct table_census census;
@@ -152,8 +171,7 @@ int table_state_print(const char *name)
 		return STATUS_FAILED;
 	timeout_ms = census.loaded ? OPEN_MS : TABLE_EXPLAIN_MS;
 	state = json_object_new_object();
-	ret = dmring_table_open(&t, name, NULL, timeout_ms) ?:
-	      table_state_read(t, timeout_ms, state);
+	ret = dmring_table_open(&t, name, NULL, timeout_ms) ?: probe(t, timeout_ms, state);
 	if (ret && ret != -EACCES && ret != -EPERM)
 		table_state_set_unavailable(state, &census);
 	if (t)

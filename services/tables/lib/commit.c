@@ -212,7 +212,7 @@ static bool is_fenced(const struct dmt_arena *arena, const struct dmt_buf *locks
 	size_t i;
 
 	for (i = 0; i < locks->len / sizeof(*bit); i++)
-		if (load_relaxed(&arena->header->status.fence[bit[i] / 64]) >> bit[i] % 64 & 1)
+		if (dmt_is_fenced(arena, bit[i]))
 			return true;
 	return false;
 }

@@ -1,69 +1,225 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Locks. A lock is a lease on a key that did not exist, so it ends with its holder's session. */
+/*
+ * Locks. A lock is a lease on a key that did not exist, so it ends with its holder's session.
+ *
+ * A contender that has to wait writes a ticket: a lease whose key starts with DMT_TICKET_PREFIX and
+ * a hash of the lock's key. The ticket with the lowest version is next. Tickets only make the order
+ * fair. Mutual exclusion never depends on them, so programs that ignore them are safe too.
+ */
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "table.h"
 
-/* the least time that the commit gets, even with a shorter timeout */
-#define COMMIT_MS	30000
+#define COMMIT_MS	30000	/* the least time that the commit gets, even with a shorter timeout */
+#define TICKET_MS	1000	/* the time that the commit of a ticket gets */
+#define PATIENCE_MS	2000	/* a contender that does not take its turn in this time is passed */
+#define POLL_MS		20	/* for the end of a fence or a stall, which changes no version */
+#define CANCEL_MS	100	/* between looks at contender.cancelled */
+#define HEX_DIGITS	16
 
-static int64_t try_lock(struct dmring_table *t, struct dmt_bytes key, struct dmt_bytes value,
-			__u64 deadline)
+/**
+ * struct contender - one call that waits for a lock; only its thread uses it
+ * @cancelled: the caller's flag that ends the wait, or NULL
+ * @ticket: the key of its ticket. Without the last HEX_DIGITS, it is the prefix of the lock's queue
+ * @has_ticket: the table may have that ticket
+ * @next_version: the version of the ticket whose turn it is, or 0 while the lock is not available
+ * @next_until: when that turn ends (ns)
+ */
+struct contender {
+	struct dmring_table *table;
+	struct dmt_bytes key;
+	struct dmt_bytes value;
+	__u64 deadline;
+	const int *cancelled;
+	char ticket[sizeof(DMT_TICKET_PREFIX) + 2 * HEX_DIGITS];
+	bool has_ticket;
+	__u64 next_version;
+	__u64 next_until;
+};
+
+#define TICKET(c)	(c)->ticket, sizeof((c)->ticket) - 1
+
+static int find_lowest(const struct dmt_entry *e, void *lowest)
 {
-	ssize_t ret = dmring_table_get(t, key.data, key.len, NULL, 0, NULL);
-	long ns = 0;
+	const struct dmt_entry **found = lowest;
 
-	if (ret != -ENOENT)
-		return ret >= 0 || ret == -ESTALE ? -EAGAIN : ret;
-	while (dmring_table_writable(t) == -EHOSTDOWN) {
-		if (!dmt_back_off(&ns, deadline))
-			return -ETIMEDOUT;
+	if (!*found || e->version < (*found)->version)
+		*found = e;
+	return 0;
+}
+
+static const struct dmt_entry *next_ticket(const struct contender *c, const struct dmt_node *root)
+{
+	const struct dmt_entry *next = NULL;
+
+	dmt_tree_each(root, DMT_BYTES(c->ticket, sizeof(c->ticket) - 1 - HEX_DIGITS), find_lowest,
+		      &next);
+	return next;
+}
+
+/* Commits and frees @txn. Returns the token, or -EAGAIN if somebody else was faster. */
+static int64_t take(struct contender *c, struct dmring_txn *txn)
+{
+	__s64 token;
+
+	dmt_held_void(c->table, c->key);
+	txn->takes_lock = true;
+	/* The commit reports the errors of these calls. */
+	dmring_txn_expect(txn, c->key.data, c->key.len, DMRING_TABLE_ABSENT);
+	dmring_txn_put(txn, c->key.data, c->key.len, c->value.data, c->value.len,
+		       DMRING_TABLE_LEASE);
+	if (c->has_ticket)
+		dmring_txn_del(txn, TICKET(c));
+	token = dmring_table_commit(txn, c->deadline || c->cancelled ?
+				    MAX(left_ms(c->deadline), COMMIT_MS) : -1);
+	c->has_ticket &= token < 0;
+	return token < 0 ? token : dmt_held_add(c->table, c->key, token) ?: token;
+}
+
+/* A ticket's commit that has timed out is repeated if the next snapshot shows the need. */
+static int keep_waiting(__s64 committed)
+{
+	return committed > 0 || committed == -ETIMEDOUT || committed == -EINPROGRESS ? -EAGAIN :
+										       committed;
+}
+
+/* A stopped process must not block the queue. When it runs again, it writes a new ticket. */
+static int pass_if_overdue(struct contender *c, const struct dmt_entry *next)
+{
+	if (c->next_version != next->version) {
+		c->next_version = next->version;
+		c->next_until = dmt_deadline(PATIENCE_MS);
 	}
-	return dmring_table_put_if(t, key.data, key.len, value.data, value.len, DMRING_TABLE_ABSENT,
-				   DMRING_TABLE_LEASE,
-				   deadline ? MAX(left_ms(deadline), COMMIT_MS) : -1);
+	if (left_ms(c->next_until))
+		return -EAGAIN;
+	return keep_waiting(dmring_table_del_if(c->table, next->data, next->key_len, next->version,
+						TICKET_MS));
+}
+
+/*
+ * Returns 0 if @c is to take the lock now, -EAGAIN if it is to wait, or an error. When its time is
+ * up, a contender takes a free lock out of turn, so that a timeout of 0 can succeed.
+ */
+static int await_turn(struct contender *c, struct dmt_snapshot snap)
+{
+	const struct dmt_node *root = dmt_root(snap.rev);
+	const struct dmt_entry *next = next_ticket(c, root);
+	const struct dmt_entry *own = dmt_tree_find(root, (struct dmt_bytes){ TICKET(c) });
+	bool is_free = !dmt_tree_find(root, c->key);
+
+	if (is_free && dmring_table_writable(c->table) == -EHOSTDOWN)
+		return left_ms(c->deadline) ? -EAGAIN : -ETIMEDOUT;
+	if (!left_ms(c->deadline))
+		return is_free ? 0 : -EAGAIN;
+	is_free &= !dmt_is_fenced(snap.arena, dmt_fence_bit(c->key));
+	if (is_free && next == own)
+		return 0;
+	if (is_free && own)
+		return pass_if_overdue(c, next);
+	c->next_version = 0;
+	c->has_ticket = true;
+	return own ? -EAGAIN :
+	       keep_waiting(dmring_table_put_if(c->table, TICKET(c), "", 0, DMRING_TABLE_ANY,
+						DMRING_TABLE_LEASE, TICKET_MS));
 }
 
 /* An unknown outcome is retried if the session has ended, because any lease has ended with it. */
+static int64_t try_lock(struct contender *c)
+{
+	__u64 session = load_relaxed(&c->table->live);
+	struct dmring_txn *txn;
+	__s64 ret = dmring_table_begin(c->table, &txn) ?: await_turn(c, txn->snap);
+
+	if (ret)
+		dmring_table_abort(txn);
+	else
+		ret = take(c, txn);
+	if (ret == -EINPROGRESS && session != load_relaxed(&c->table->live))
+		return -EAGAIN;
+	return ret == -ESTALE || (ret == -ETIMEDOUT && left_ms(c->deadline)) ? -EAGAIN : ret;
+}
+
+static int64_t wait_for_change(struct contender *c, __u64 version)
+{
+	bool is_held = dmring_table_get(c->table, c->key.data, c->key.len, NULL, 0, NULL) >= 0;
+	__u64 until = is_held && !c->cancelled ? 0 : dmt_deadline(is_held ? CANCEL_MS : POLL_MS);
+
+	if (!until || (c->deadline && c->deadline < until))
+		until = c->deadline;
+	return dmt_wait_version(c->table, version, until);
+}
+
+static int64_t contend(struct contender *c)
+{
+	__s64 ret, version = 0;
+	bool is_last;
+
+	do {
+		is_last = !left_ms(c->deadline);
+		ret = wait_for_change(c, version);
+		if (ret < 0 && (ret != -ETIMEDOUT || (is_last && !load_relaxed(&c->table->live))))
+			return ret;
+		if (c->cancelled && load_relaxed(c->cancelled))
+			return dmring_fail(-ECANCELED, "the wait for the lock was cancelled");
+		version = ret > 0 ? ret : version;
+		ret = try_lock(c);
+	} while (ret == -EAGAIN && !is_last);
+	return ret == -EAGAIN ? dmring_fail(ret, "the lock is held by somebody else") : ret;
+}
+
+/* If the ticket cannot be deleted now, the other contenders delete it when its turn has passed. */
+static int withdraw(struct contender *c, int error)
+{
+	char why[DMT_WHY_SIZE];
+
+	snprintf(why, sizeof(why), "%s", dmring_why());
+	if (c->has_ticket && load_relaxed(&c->table->live))
+		keep_waiting(dmring_table_del(c->table, TICKET(c), TICKET_MS));
+	return dmring_fail(error, "%s", why);
+}
+
+int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t key_len,
+				 const void *value, size_t len, int timeout_ms,
+				 const int *cancelled)
+{
+	struct contender c = {
+		t, DMT_BYTES(key, key_len), DMT_BYTES(value, len), dmt_deadline(timeout_ms),
+		.cancelled = cancelled,
+	};
+	__s64 ret = dmt_may_wait(t) ?: dmt_check_key(key_len);
+
+	if (ret)
+		return ret;
+	snprintf(c.ticket, sizeof(c.ticket), DMT_TICKET_PREFIX "%016llx%016llx",
+		 dmt_lock_hash(c.key), dmt_random());
+	ret = contend(&c);
+	return ret > 0 ? ret : withdraw(&c, ret);
+}
+
 int64_t dmring_table_lock(struct dmring_table *t, const void *key, size_t key_len,
 			  const void *value, size_t len, int timeout_ms)
 {
-	__u64 deadline = dmt_deadline(timeout_ms), session;
-	__s64 ret, version = dmt_may_wait(t) ?: dmt_wait_version(t, 0, deadline);
-
-	while (version > 0) {
-		session = load_relaxed(&t->live);
-		ret = try_lock(t, DMT_BYTES(key, key_len), DMT_BYTES(value, len), deadline);
-		if (ret != -EAGAIN && (ret != -EINPROGRESS || session == load_relaxed(&t->live)))
-			return ret;
-		version = dmt_wait_version(t, ret == -EAGAIN ? version : 0, deadline);
-		if (version > 0 && !left_ms(deadline) && ret == -EAGAIN)
-			version = -ETIMEDOUT;
-	}
-	if (version == -ETIMEDOUT && load_relaxed(&t->live))
-		return dmring_fail(-EAGAIN, "the lock is held by somebody else");
-	return version;
+	return dmring_table_lock_unless(t, key, key_len, value, len, timeout_ms, NULL);
 }
 
-static int check_owner(struct dmring_table *t, struct dmt_bytes key, __u64 token, __u64 session)
+static int check_owner(struct dmring_table *t, struct dmt_bytes key, __u64 token)
 {
-	const struct dmt_entry *e;
-	struct dmt_snapshot snap;
-	bool owns;
+	struct dmring_table_info info;
+	struct dmt_held held;
 
-	if (!session || dmt_snapshot_take(t, &snap))
+	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
 		return dmring_fail(-ENOLCK, "the lock is lost: this handle's session has ended");
-	e = dmt_tree_find(dmt_root(snap.rev), key);
-	owns = e && e->version == token && e->owner == session;
-	dmt_arena_put(snap.arena);
-	return owns ? 0 : dmring_fail(-ENOLCK, "the lock is lost: its key was deleted or replaced");
+	held = dmt_held_get(t, key);
+	if (held.version && token && (held.version == token || held.token == token))
+		return 0;
+	return dmring_fail(-ENOLCK, "the lock is lost: its key was deleted or replaced");
 }
 
 int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t key_len,
 				uint64_t token)
 {
 	struct dmring_quorum quorum = { 0 };
-	struct dmring_table_info info;
 	int ret = dmt_usable(t) ?: dmt_check_key(key_len) ?:
 		  dmring_quorum_get(t->link.ring, &quorum);
 
@@ -73,8 +229,6 @@ int64_t dmring_table_lock_until(struct dmring_table *t, const void *key, size_t 
 		return dmring_fail(-ENOLCK, "the lock is lost: %s",
 				   ret == -ENOLINK ? dmring_end_str(ret) :
 				   dmring_reason_str(dmring_reason(t->link.ring)));
-	if (dmring_table_stat(t, &info, sizeof(info)) || !info.confirmed_ns)
-		info.session = 0;
-	return check_owner(t, DMT_BYTES(key, key_len), token, info.session) ?:
+	return check_owner(t, DMT_BYTES(key, key_len), token) ?:
 	       quorum.confirmed_ns + quorum.lease_ms * 1000000LL;
 }

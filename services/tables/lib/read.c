@@ -192,7 +192,7 @@ static int show(const struct dmt_entry *e, void *arg)
 	struct dmring_entry shown = dmt_entry_show(e, false);
 	const struct walk *walk = arg;
 
-	return walk->fn(&shown, walk->arg);
+	return dmt_is_ticket(e) ? 0 : walk->fn(&shown, walk->arg);
 }
 
 int dmring_table_each(struct dmring_table *t, const void *prefix, size_t prefix_len,
@@ -214,7 +214,8 @@ static void describe_table(struct dmt_snapshot snap, struct dmring_table_info *i
 	const struct dmt_status *status = &snap.arena->header->status;
 
 	info->version = snap.rev->version;
-	info->entries = dmt_tree_count(dmt_root(snap.rev));
+	info->entries = dmt_tree_count(dmt_root(snap.rev)) -
+			dmt_tree_summary(dmt_root(snap.rev), DMT_TICKETS).count;
 	info->keepers = dmt_origin(snap.rev)->keepers;
 	info->skipped = load_relaxed(&status->skipped);
 	info->replicas = load_relaxed(&status->replicas);

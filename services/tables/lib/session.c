@@ -195,15 +195,18 @@ static void find_source(struct dmring_table *t)
 {
 	struct survey survey = { .node = t->link.node };
 	struct dmt_session *s = &t->session;
+	int ret;
 
 	if (t->keeps || s->client.fd >= 0 || now_ns() < s->search_at)
 		return;
 	s->search_at = dmt_deadline(s->source ? SEARCH_MS : POLL_MS);
-	if (dmt_status_survey(&t->link, survey_one, &survey))
+	ret = dmt_status_survey(&t->link, survey_one, &survey);
+	if (ret == -EACCES)
+		dmt_session_end(t, ret, "a table needs both read and write permission on its ring");
+	if (ret)
 		return;
 	if (survey.keeper.loaded && may_connect(s)) {
-		int ret = connect_to(t, &survey.keeper);
-
+		ret = connect_to(t, &survey.keeper);
 		if (!ret || ret == -EAGAIN)
 			return;
 	}

@@ -71,6 +71,7 @@ static int release(struct dmring_table *t)
 {
 	int ret = dmt_link_close(&t->link);
 
+	dmt_held_free(t);
 	dmt_arena_put(t->readable);
 	dmt_arena_put(t->arena);
 	munmap(t->in_opener, sizeof(*t->in_opener));

@@ -24,6 +24,8 @@
 #ifndef DMT_TABLE_H
 #define DMT_TABLE_H
 
+#include <urcu/hlist.h>
+
 #include "replica/replica.h"
 
 #define DMT_UNKNOWN_TEXT	"the outcome is unknown: "
@@ -90,6 +92,8 @@ struct dmt_session {
  * @last_commit: the number of the latest commit
  * @unsure: the number of the latest commit whose outcome is still unknown, or 0
  * @flush_due: the table's thread will call dmt_flush_commits() before it sleeps
+ * @held: a hash table of the locks that the handle has taken; see held.c
+ * @has_locked: @held has had an entry; also read without the lock
  * @error: why the handle has ended, or 0
  * @why: the error message that explains why the handle is stale or has ended
  * @watch_lock: protects @watches and @last_watch. @arena, @live and @error change under both locks.
@@ -119,6 +123,8 @@ struct dmring_table {
 	__u64 last_commit;
 	__u64 unsure;
 	bool flush_due;
+	struct cds_hlist_head held[256];
+	bool has_locked;
 	int error;
 	char why[DMT_WHY_SIZE];
 
@@ -136,6 +142,7 @@ struct dmring_table {
  * @msg: the message so far: a header, and the conditions
  * @writes: the latest struct dmt_write for each key, as a tree for tsearch(3)
  * @all_writes: a list of all writes, including replaced ones, for freeing them
+ * @takes_lock: the transaction is that of dmring_table_lock()
  * @error: the error of the first write or condition that has failed
  */
 struct dmring_txn {
@@ -145,6 +152,7 @@ struct dmring_txn {
 	struct dmt_buf msg;
 	void *writes;
 	struct dmt_write *all_writes;
+	bool takes_lock;
 	int error;
 };
 
@@ -211,6 +219,34 @@ int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session);
 int64_t dmt_wait_version(struct dmring_table *t, __u64 version, __u64 deadline);
 /* Returns 0 if commits can become durable. Otherwise returns -errno, and explains it in @why. */
 int dmt_describe_stall(const struct dmt_arena *arena, char why[DMT_WHY_SIZE]);
+
+/**
+ * struct dmt_held - what a handle knows about one key as a lock
+ * @is_lock: the handle has taken the key with dmring_table_lock(), and has not released it
+ * @token: the token that it got then
+ * @version: the entry's version if that is a lease of the handle now, and otherwise 0
+ */
+struct dmt_held {
+	bool is_lock;
+	__u64 token;
+	__u64 version;
+};
+
+/* held.c */
+struct dmt_held dmt_held_get(struct dmring_table *t, struct dmt_bytes key);
+/* Returns 0, or -EINPROGRESS if memory runs out. */
+int dmt_held_add(struct dmring_table *t, struct dmt_bytes key, __u64 token);
+/* If the lock is lost, this makes sure that its token does not match the key's next lease. */
+void dmt_held_void(struct dmring_table *t, struct dmt_bytes key);
+/* Forgets the lock, unless it has a later token than @token. */
+void dmt_held_remove(struct dmring_table *t, struct dmt_bytes key, __u64 token);
+void dmt_held_free(struct dmring_table *t);
+
+/* Returns true if the locks with this dmt_fence_bit() must wait for their last holders. */
+static inline bool dmt_is_fenced(const struct dmt_arena *arena, unsigned int bit)
+{
+	return load_relaxed(&arena->header->status.fence[bit / 64]) >> bit % 64 & 1;
+}
 
 /* commit.c: sends @req and waits for it. The results are those of dmring_table_commit(). */
 int64_t dmt_submit(struct dmring_table *t, const struct dmt_request *req, __u64 deadline);

@@ -159,7 +159,7 @@ static int show(const struct merge *m, const struct dmt_entry *e)
 {
 	struct dmring_entry shown = dmt_entry_show(e, false);
 
-	return m->fn(&shown, m->arg);
+	return dmt_is_ticket(e) ? 0 : m->fn(&shown, m->arg);
 }
 
 /*
@@ -238,13 +238,31 @@ static int remember(struct dmring_txn *txn, int ret)
 	return ret;
 }
 
+static struct dmt_held find_lock(const struct dmring_txn *txn, struct dmt_bytes key)
+{
+	if (txn->takes_lock || !load_relaxed(&txn->table->has_locked))
+		return (struct dmt_held){ 0 };
+	return dmt_held_get(txn->table, key);
+}
+
+/* For its holder, a lock's token stands for the entry's version, which updates have changed. */
+static void expect(struct dmring_txn *txn, struct dmt_bytes key, __u64 version)
+{
+	struct dmt_held held = find_lock(txn, key);
+	struct dmt_op op = {
+		.code = DMT_OP_EXPECT, .key = key,
+		.number = held.token && held.token == version ? held.version ?: version : version,
+	};
+
+	dmt_write_op(&txn->msg, &op);
+}
+
 int dmring_txn_expect(struct dmring_txn *txn, const void *key, size_t key_len, uint64_t version)
 {
-	struct dmt_op op = { .code = DMT_OP_EXPECT, .key = { key, key_len }, .number = version };
 	int ret = usable(txn) ?: dmt_check_key(key_len);
 
 	if (!ret && version != DMRING_TABLE_ANY)
-		dmt_write_op(&txn->msg, &op);
+		expect(txn, DMT_BYTES(key, key_len), version);
 	return remember(txn, ret);
 }
 
@@ -279,9 +297,24 @@ static int store_write(struct dmring_txn *txn, const struct dmt_op *op)
 	return at ? 0 : -ENOMEM;
 }
 
+/* A holder's put updates its lock. As an ordinary entry, the key would block the lock for ever. */
+static int keep_lock(struct dmring_txn *txn, struct dmt_op *op)
+{
+	struct dmt_held held = find_lock(txn, op->key);
+
+	if (!held.is_lock || (op->code != DMT_OP_PUT && op->code != DMT_OP_LEASE))
+		return 0;
+	if (!held.version)
+		return dmring_fail(-ENOLCK, "cannot update the lock: it is lost; take it again");
+	op->code = DMT_OP_LEASE;
+	expect(txn, op->key, held.version);
+	return 0;
+}
+
 static int add_write(struct dmring_txn *txn, struct dmt_op op)
 {
-	int ret = usable(txn) ?: dmt_check_key(op.key.len) ?: check_write(&op);
+	int ret = usable(txn) ?: dmt_check_key(op.key.len) ?: check_write(&op) ?:
+		  keep_lock(txn, &op);
 
 	if (!ret && store_write(txn, &op))
 		ret = dmring_fail(-ENOMEM, "cannot add to the transaction: out of memory");
@@ -336,6 +369,19 @@ static void encode_write(const void *node, VISIT visit, void *encoding)
 	dmt_buf_add(&enc->request.locks, &bit, sizeof(bit));
 }
 
+/* Deleting its key or giving it a time to live releases a lock. A lost one is released anyway. */
+static void forget_locks(struct dmring_txn *txn)
+{
+	const struct dmt_write *write;
+
+	for (write = txn->all_writes; write; write = write->next) {
+		struct dmt_held held = find_lock(txn, write->op.key);
+
+		if (held.is_lock && !held.version && write->op.code != DMT_OP_LEASE)
+			dmt_held_remove(txn->table, write->op.key, held.token);
+	}
+}
+
 /* A lease counts as a lock if its transaction has a condition, such as that the key is absent. */
 static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 {
@@ -356,6 +402,7 @@ static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 	txn->msg.failed |= enc.request.locks.failed;
 	ret = dmt_submit(txn->table, &enc.request, deadline);
 	dmt_buf_free(&enc.request.locks);
+	forget_locks(txn);
 	return ret;
 }
 

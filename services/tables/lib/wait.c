@@ -107,6 +107,7 @@ int64_t dmt_wait_version(struct dmring_table *t, __u64 version, __u64 deadline)
 
 static void describe_voters(const struct dmt_voters *v, int stall, char why[DMT_WHY_SIZE])
 {
+	bool is_majority_running = !dmt_voters_stall(v);
 	const struct dmt_voter *k;
 
 	dmt_for_each_voter(k, v) {
@@ -116,6 +117,10 @@ static void describe_voters(const struct dmt_voters *v, int stall, char why[DMT_
 			snprintf(why, DMT_WHY_SIZE,
 				 "too few keepers can write to their disks; on host %u: %s",
 				 k->node, dmring_strerror(k->error));
+		else if (stall == -EHOSTDOWN && is_majority_running && k->stored <= v->durable)
+			snprintf(why, DMT_WHY_SIZE,
+				 "too few keepers respond; check that of host %u, and its disk",
+				 k->node);
 		else if (stall == -EHOSTDOWN && !(k->flags & DMT_PRESENT))
 			snprintf(why, DMT_WHY_SIZE,
 				 "too few keepers are running; start that of host %u, or see \"ringctl table forget\"",

@@ -56,12 +56,14 @@ static void report_changes(struct dmring_table *t, struct watch *w, const struct
 		return;
 	w->version = rev->version;
 	for (change = rev->change; change < rev->change + rev->count; change++) {
-		if (!dmt_has_prefix(dmt_get(&change->entry), DMT_BYTES(w->prefix, w->prefix_len)))
+		const struct dmt_entry *e = dmt_get(&change->entry);
+
+		if (!dmt_has_prefix(e, DMT_BYTES(w->prefix, w->prefix_len)) || dmt_is_ticket(e))
 			continue;
 		if (ev.what)
 			call(t, w, rev, &ev);
 		ev.what = change->deleted ? DMRING_TABLE_EV_DEL : DMRING_TABLE_EV_PUT;
-		ev.entry = dmt_entry_show(dmt_get(&change->entry), change->deleted);
+		ev.entry = dmt_entry_show(e, change->deleted);
 	}
 	ev.more = 0;
 	if (ev.what)

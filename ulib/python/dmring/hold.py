@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import errno
 import logging
+import math
 import threading
 import time
 from concurrent.futures import Future
@@ -14,8 +15,7 @@ from contextlib import closing
 from typing import Any, Callable, NamedTuple, Optional
 
 from dmring._lib import ffi, lib
-from dmring.errors import (ConditionFailed, LockLost, OutcomeUnknown, TimedOut, Unavailable,
-                           check)
+from dmring.errors import ConditionFailed, LockLost, OutcomeUnknown, Unavailable, check
 from dmring.resource import Resource
 from dmring.base import milliseconds
 from dmring.transaction import Transaction
@@ -43,7 +43,8 @@ class Hold:
         self.acquired: Future[int] = Future()
         self.released: Future[None] = Future()
         self.lost = threading.Event()
-        self.unwanted = threading.Event()
+        self._unwanted = threading.Event()
+        self._cancelled = ffi.new("int *")      # the same flag, for the library
         # A caller that is cancelled must not cancel the work.
         self.acquired.set_running_or_notify_cancel()
         self.released.set_running_or_notify_cancel()
@@ -67,8 +68,14 @@ class Hold:
         if self._why:
             raise LockLost(errno.ENOLCK, self._why)
 
+    def let_go(self) -> None:
+        """End the wait for the lock, or release it"""
+        self._unwanted.set()
+        self._cancelled[0] = 1
+
     def close(self) -> None:
         """The table is about to be closed, which passes the lock on"""
+        self._cancelled[0] = 1
         self._lose("the lock is lost: the table is closed")
 
     def run(self) -> None:
@@ -93,7 +100,7 @@ class Hold:
         return max(0, min(SLICE_SECONDS, self._deadline - time.monotonic()))
 
     def _gives_up(self) -> bool:
-        return self.unwanted.is_set() or time.monotonic() >= self._deadline
+        return self._unwanted.is_set() or time.monotonic() >= self._deadline
 
     def _fail(self, future: Future[Any], error: Exception) -> None:
         unsure = bool(self._token) or isinstance(error, OutcomeUnknown)
@@ -107,29 +114,29 @@ class Hold:
             self._turn.release()
 
     def _acquire(self) -> int:
-        while True:
-            try:
-                return check(lib.dmring_table_lock(
-                    self._table.get(), self._key, len(self._key), self._value, len(self._value),
-                    milliseconds(self._slice())))
-            except (ConditionFailed, TimedOut) as error:
-                if not self._gives_up():
-                    continue
-                if isinstance(error, TimedOut):
-                    raise
-                return 0
+        left = None if math.isinf(self._deadline) else max(0, self._deadline - time.monotonic())
+        try:
+            return check(lib.dmring_table_lock_unless(
+                self._table.get(), self._key, len(self._key), self._value, len(self._value),
+                milliseconds(left), self._cancelled))
+        except OSError as error:
+            if error.errno not in (errno.EAGAIN, errno.ECANCELED):
+                raise
+            if error.errno == errno.ECANCELED and not self._unwanted.is_set():
+                raise OSError(errno.ENOTCONN, "the table is closed") from None
+            return 0
 
     def _monitor(self) -> None:
         try:
             self.check()
-            while not self.unwanted.wait(CHECK_SECONDS):
+            while not self._unwanted.wait(CHECK_SECONDS):
                 self.check()
         except LockLost as error:
             self._lose(error.strerror)
 
     def _lose(self, why: str) -> None:
         with self._lock:
-            if self._why or not self._token or self.unwanted.is_set():
+            if self._why or not self._token or self._unwanted.is_set():
                 return
             self._why = why
             self.lost.set()
@@ -168,7 +175,7 @@ class Hold:
                 check(lib.dmring_table_sync(self._table.get(), RELEASE_MS))
             with closing(Transaction(self._table)) as txn:
                 entry = txn.entry(self._key)
-            if entry.owner == info.session and self._token in (0, entry.version):
+            if entry.owner == info.session:
                 self._delete(entry.version)
         except OSError as error:
             return error.errno in (errno.ENOENT, errno.ENOTCONN)

@@ -50,7 +50,7 @@ class LockBase:
                 raise ConditionFailed(errno.EAGAIN, "the lock is held by somebody else")
             hold.check()
         except BaseException:
-            hold.unwanted.set()
+            hold.let_go()
             self._hold = None
             raise
 
@@ -61,7 +61,7 @@ class LockBase:
             hold.released.set_exception(
                 LockLost(errno.ENOLCK, "the lock belongs to the parent process"))
         else:
-            hold.unwanted.set()
+            hold.let_go()
         return hold.released
 
 

@@ -34,17 +34,18 @@ class TableBase(Reader):
     """The reads of a table, and its writes as jobs for a worker thread"""
 
     def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
-                 process: bool = False) -> None:
+                 process: bool = False, stale_ok: bool = False) -> None:
         """Open the table on a ring of order safe or total.
 
         create=True: create an empty table if none exists.
         timeout: for opening, and for each write; it can be changed later.
-        process=True: use an in-process ring, which needs no kernel module."""
+        process=True: use an in-process ring, which needs no kernel module.
+        stale_ok=True: without quorum, reads return the last contents instead of failing."""
         self.name = name
         self.timeout = timeout
         self._opts = ffi.new("struct dmring_table_opts *", {
             "size": ffi.sizeof("struct dmring_table_opts"),
-            "flags": lib.DMRING_TABLE_CREATE if create else 0,
+            "flags": create * lib.DMRING_TABLE_CREATE | stale_ok * lib.DMRING_TABLE_STALE_OK,
             "scope": lib.DMRING_PROCESS if process else 0})
         self._opened: Optional[Resource] = None
         self._workers = Workers()
@@ -169,8 +170,8 @@ class Table(TableBase):
     handler interrupts is unknown too. Reads raise Unavailable on a host without quorum."""
 
     def __init__(self, name: str, *, create: bool = False, timeout: Optional[float] = 30,
-                 process: bool = False) -> None:
-        super().__init__(name, create=create, timeout=timeout, process=process)
+                 process: bool = False, stale_ok: bool = False) -> None:
+        super().__init__(name, create=create, timeout=timeout, process=process, stale_ok=stale_ok)
         self._opened = self._workers.run(self._open)
 
     def __enter__(self) -> Table:
@@ -202,8 +203,8 @@ class Table(TableBase):
 
     @contextmanager
     def transaction(self) -> Iterator[Transaction]:
-        """Commit at the end of the block, unless it raises an exception. Raises ConditionFailed if
-        anything that the block has read has changed by then."""
+        """Commit at the end of the block, unless it raises an exception. A block that writes
+        raises ConditionFailed if anything that it has read has changed by then."""
         with closing(Transaction(self._table)) as txn:
             yield txn
             self._workers.run(self._commit(txn))

@@ -93,7 +93,7 @@ def found(result: int, key: Text) -> int:
 class Transaction(Reader):
     """A snapshot of a table, plus its own writes, for one thread. See Table.transact().
 
-    version is that of the snapshot; after the commit, it is the table's new version."""
+    version is that of the snapshot; after the commit of a write, it is the table's new version."""
 
     def __init__(self, table: Resource) -> None:
         def begin() -> Any:
@@ -102,6 +102,7 @@ class Transaction(Reader):
             return txn[0]
 
         self._table = table
+        self._writes = False
         self._txn = Resource("transaction", begin, lib.dmring_table_abort, table)
         self.version: int = lib.dmring_txn_version(self._txn.get())
 
@@ -127,6 +128,7 @@ class Transaction(Reader):
             lease: bool = False) -> None:
         """Write an entry, with the options of Table.put()"""
         entry = *sized(key), *sized(value)
+        self._writes = True
         if ttl is None:
             check(lib.dmring_txn_put(self._txn.get(), *entry, lease * lib.DMRING_TABLE_LEASE))
         else:
@@ -134,6 +136,7 @@ class Transaction(Reader):
 
     def delete(self, key: Text) -> None:
         """Delete the key, if it exists"""
+        self._writes = True
         check(lib.dmring_txn_del(self._txn.get(), *sized(key)))
 
     def close(self) -> None:
@@ -148,7 +151,9 @@ class Transaction(Reader):
     def _commit(self, timeout_ms: int) -> int:
         held = self._table.get()
         try:
-            self.version = check(lib.dmring_table_commit(self._txn.disown(), timeout_ms))
+            # The reads come from one snapshot, so without a write nothing can conflict.
+            if self._writes:
+                self.version = check(lib.dmring_table_commit(self._txn.disown(), timeout_ms))
             return self.version
         finally:
             del held

@@ -1,10 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * The client that maps the arena of its host's keeper, instead of keeping a replica
- *
- * The client connects to the keeper's socket, and sends JOIN on the ring. The keeper then sends a
- * notice with a descriptor for each new arena (the shared memory that holds the table).
- */
+/* The client that maps the arena of its host's keeper; server.h has the protocol */
 #include <unistd.h>
 
 #include "server.h"
@@ -24,29 +19,37 @@ static bool is_trusted(int fd)
 	       (!peer.uid || peer.uid == geteuid());
 }
 
-static int introduce(struct dmt_client *c, struct dmt_link *l, __u64 socket, __u64 session)
+static int send_join(struct dmt_client *c, struct dmt_link *l)
 {
 	struct dmt_msg join = {
-		.type = DMT_JOIN, .session = session, .ref = c->round,
+		.type = DMT_JOIN, .session = c->session, .ref = c->round,
 		.join.flags = DMT_NO_COPY | DMT_CLIENT,
 	};
+
+	c->is_join_due = dmt_link_send_join(l, &join, NULL);
+	return c->is_join_due ? -EAGAIN : 0;
+}
+
+/* A connected socket receives only from its peer. Connecting again tests that the peer exists. */
+static bool reaches_keeper(const struct dmt_client *c)
+{
 	struct sockaddr_un at;
 
-	if (connect(c->fd, &at, dmt_server_address(&at, socket)) || !is_trusted(c->fd) ||
-	    send(c->fd, &c->round, sizeof(c->round), MSG_NOSIGNAL) < 0)
-		return -ECONNREFUSED;
-	return dmt_link_send_join(l, &join, NULL) ? -EAGAIN : 0;
+	return !connect(c->fd, &at, dmt_server_address(&at, c->keeper));
 }
 
 int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id, __u64 session)
 {
-	int ret;
+	struct sockaddr_un at;
+	int ret = -ECONNREFUSED;
 
 	*c = (struct dmt_client){
-		.fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
-		.round = dmt_random(), .deadline = dmt_deadline(TIMEOUT_MS),
+		.fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
+		.session = session, .keeper = socket_id, .round = dmt_random(),
+		.deadline = dmt_deadline(TIMEOUT_MS),
 	};
-	ret = c->fd < 0 ? -errno : introduce(c, l, socket_id, session);
+	if (reaches_keeper(c) && !bind(c->fd, &at, dmt_server_address(&at, c->round)))
+		ret = send_join(c, l);
 	if (ret)
 		dmt_client_close(c);
 	return ret;
@@ -83,6 +86,22 @@ static int receive_notice(int socket, struct dmt_notice *notice)
 	return fd;
 }
 
+/* Changes to the offered connection. An offer without a descriptor is a refusal. */
+static int take_offer(struct dmt_client *c)
+{
+	struct dmt_notice offer = { 0 };
+	int fd = receive_notice(c->fd, &offer);
+
+	if (fd < 0)
+		return fd == -ESTALE || !reaches_keeper(c) ? -ECONNRESET : fd;
+	close(c->fd);
+	c->fd = fd;
+	c->keeper = 0;
+	c->round = offer.seq;
+	c->is_join_due = true;
+	return is_trusted(fd) ? 0 : -EPERM;
+}
+
 static int take_notice(struct dmt_client *c)
 {
 	struct dmt_notice notice = { 0 };
@@ -110,7 +129,7 @@ static bool shows_life(struct dmt_client *c, struct dmt_link *l)
 	__u64 before = c->heartbeat;
 
 	if (!c->arena)
-		return !dmt_link_is_stable(l);
+		return c->is_join_due || !dmt_link_is_stable(l);
 	c->heartbeat = load_relaxed(&c->arena->header->status.heartbeat);
 	return c->heartbeat != before;
 }
@@ -124,7 +143,9 @@ int dmt_client_check(struct dmt_client *c, struct dmt_link *l)
 	if (c->arena && notices == c->notices && left_ms(c->check_at))
 		return 0;
 	c->notices = notices;
-	ret = take_notice(c);
+	ret = c->keeper ? take_offer(c) : take_notice(c);
+	if ((!ret || ret == -EAGAIN) && c->is_join_due)
+		ret = send_join(c, l);
 	/*
 	 * After a notice, check again at once: the count in a new arena does not cover earlier
 	 * notices.

@@ -1,11 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * The keeper's server, which passes its arena (the table in shared memory) to local clients
- *
- * A client connects to the socket and sends a random number, its round. It then sends a JOIN with
- * that round on the ring, which proves that it may read the table. From then on it gets a notice
- * with the descriptor of each new arena. A notice without a descriptor ends its session.
- */
+/* The keeper's side of passing its arena to local clients; server.h has the protocol */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,20 +11,23 @@
 
 #include "server.h"
 
-#define UNPROVEN_MAX	1024	/* connections without a JOIN; any local user can make them */
 #define SPARE_FDS	64	/* descriptors that are left for files, arenas and the program */
 
 /**
- * struct client - a connection to the keeper's socket
- * @round: the number that the client has sent, or 0 if none has been read yet
- * @session: the client's session; 0 until a JOIN with @round has been delivered
+ * struct client - a session of this host that has asked for the arena
+ * @fd: the connection, or -1 until it has been offered
+ * @name: the random part of the address at which the client waits for the offer
+ * @round: the random number in the offer
+ * @is_proven: a JOIN with @round has been delivered
  * @due: the current arena has not been sent to this client yet
  */
 struct client {
 	struct cds_list_head list;
 	int fd;
-	__u64 round;
 	__u64 session;
+	__u64 name;
+	__u64 round;
+	bool is_proven;
 	struct dmt_notice joined;
 	bool due;
 };
@@ -46,36 +43,41 @@ void dmt_server_open(struct dmt_server *srv, bool wanted)
 {
 	struct sockaddr_un at;
 	__u64 id = dmt_random();
-	int fd = wanted ? socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1;
+	int fd = wanted ? socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
 
-	*srv = (struct dmt_server){ .listener = fd };
+	*srv = (struct dmt_server){ .socket = fd };
 	CDS_INIT_LIST_HEAD(&srv->clients);
-	if (fd >= 0 && !bind(fd, &at, dmt_server_address(&at, id)) && !listen(fd, SOMAXCONN))
+	if (fd >= 0 && !shutdown(fd, SHUT_RD) && !bind(fd, &at, dmt_server_address(&at, id)))
 		srv->id = id;
 }
 
-/* @fd is the descriptor of an arena, or -1 to end the client's session. */
-static bool send_notice(const struct client *c, int fd)
+/* Sends @notice, with @fd unless that is -1. @name is the address, or 0 on a connection. */
+static bool send_notice(int socket, __u64 name, const struct dmt_notice *notice, int fd)
 {
-	struct iovec data = { (void *)&c->joined, sizeof(c->joined) };
+	struct iovec data = { (void *)notice, sizeof(*notice) };
+	struct sockaddr_un at;
 	union {
 		struct cmsghdr head;
 		char bytes[CMSG_SPACE(sizeof(fd))];
 	} control = { .head = { CMSG_LEN(sizeof(fd)), SOL_SOCKET, SCM_RIGHTS } };
 	struct msghdr msg = {
+		.msg_name = &at, .msg_namelen = name ? dmt_server_address(&at, name) : 0,
 		.msg_iov = &data, .msg_iovlen = 1,
 		.msg_control = &control, .msg_controllen = fd < 0 ? 0 : sizeof(control),
 	};
 
 	memcpy(CMSG_DATA(&control.head), &fd, sizeof(fd));
-	return sendmsg(c->fd, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+	return sendmsg(socket, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
 }
 
 static void drop(struct dmt_server *srv, struct client *c, bool ended)
 {
-	if (ended && c->session)
-		send_notice(c, -1);
-	close(c->fd);
+	if (ended && c->is_proven)
+		send_notice(c->fd, 0, &c->joined, -1);
+	if (c->fd >= 0)
+		close(c->fd);
+	else
+		send_notice(srv->socket, c->name, &c->joined, -1);
 	cds_list_del(&c->list);
 	free(c);
 	srv->count--;
@@ -103,79 +105,66 @@ static unsigned int connections_max(void)
 	return MIN(MAX(files.rlim_cur, SPARE_FDS) - SPARE_FDS, UINT_MAX);
 }
 
-static void drop_excess(struct dmt_server *srv, unsigned int max)
+/* Sends the client its end of a new connection. Returns 0 or -errno; retry after -EAGAIN. */
+static int offer(struct dmt_server *srv, struct client *c)
 {
-	unsigned int unproven = 0;
-	struct client *c, *next;
+	int ends[2], ret = 0;
 
-	cds_list_for_each_entry(c, &srv->clients, list)
-		unproven += !c->session;
-	cds_list_for_each_entry_safe(c, next, &srv->clients, list) {
-		if (!c->session && (unproven-- > UNPROVEN_MAX || srv->count > max))
-			drop(srv, c, false);
-	}
+	if (srv->count > connections_max() ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends))
+		return -EMFILE;
+	if (shutdown(ends[0], SHUT_RD) ||
+	    !send_notice(srv->socket, c->name, &(struct dmt_notice){ .seq = c->round }, ends[1]))
+		ret = -errno;
+	close(ends[1]);
+	if (ret)
+		close(ends[0]);
+	else
+		c->fd = ends[0];
+	return ret;
 }
 
-static struct client *accept_one(struct dmt_server *srv)
+static struct client *find_client(const struct dmt_server *srv, __u64 session)
 {
-	int fd = accept4(srv->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-	struct client *c = fd < 0 ? NULL : malloc(sizeof(*c));
-
-	if (!c) {
-		if (fd >= 0)
-			close(fd);
-		return NULL;
-	}
-	*c = (struct client){ .fd = fd };
-	cds_list_add_tail(&c->list, &srv->clients);
-	srv->count++;
-	return c;
-}
-
-static bool has_sent(struct client *c, __u64 round)
-{
-	if (!c->round && recv(c->fd, &c->round, sizeof(c->round), 0) != sizeof(c->round))
-		c->round = 0;
-	return !c->session && c->round == round;
-}
-
-/*
- * The client sends its round before its JOIN, so its connection is listed or waits to be accepted.
- */
-static struct client *find_client(struct dmt_server *srv, __u64 round)
-{
-	unsigned int max = connections_max(), i;
 	struct client *c;
 
 	cds_list_for_each_entry(c, &srv->clients, list) {
-		if (has_sent(c, round))
+		if (c->session == session)
 			return c;
-	}
-	for (i = 0; i <= SOMAXCONN && (c = accept_one(srv)); i++) {
-		if (has_sent(c, round) && srv->count <= max)
-			return c;
-		drop_excess(srv, max);
 	}
 	return NULL;
 }
 
-void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const struct dmt_msg *join)
+/* Without memory, the client gets no offer, and keeps a replica of its own. */
+static void add_client(struct dmt_server *srv, const struct dmt_msg *join)
 {
-	struct client *c, *next;
+	struct client *c = join->ref ? malloc(sizeof(*c)) : NULL;
 
-	cds_list_for_each_entry_safe(c, next, &srv->clients, list) {
-		if (c->session == join->session)
-			drop(srv, c, false);
-	}
-	c = srv->id && join->ref ? find_client(srv, join->ref) : NULL;
 	if (!c)
 		return;
-	c->session = join->session;
+	*c = (struct client){
+		.fd = -1, .session = join->session, .name = join->ref, .round = dmt_random(),
+	};
+	cds_list_add_tail(&c->list, &srv->clients);
+	srv->count++;
+}
+
+void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const struct dmt_msg *join)
+{
+	struct client *c = find_client(srv, join->session);
+
+	srv->due = true;
+	if (!c || c->round != join->ref) {
+		if (c)
+			drop(srv, c, false);
+		add_client(srv, join);
+		return;
+	}
+	c->is_proven = true;
 	c->joined = (struct dmt_notice){
 		DMT_LAYOUT, s->version, dmt_journal_head(&s->store.journal)->seq,
 	};
 	c->due = true;
-	srv->due = true;
 }
 
 /*
@@ -185,7 +174,8 @@ static bool send_arena(struct client *c, const struct dmt_arena *arena)
 {
 	int queued;
 
-	c->due = ioctl(c->fd, SIOCOUTQ, &queued) || queued || !send_notice(c, arena->fd);
+	c->due = ioctl(c->fd, SIOCOUTQ, &queued) || queued ||
+		 !send_notice(c->fd, 0, &c->joined, arena->fd);
 	return !c->due;
 }
 
@@ -195,13 +185,15 @@ static __u64 update_client(struct dmt_server *srv, struct client *c, const struc
 	const struct dmt_arena *arena = dmt_state_arena(s);
 	bool ended = srv->departures != s->departures && !dmt_state_member(s, c->session);
 	__u64 futex = 1ULL << dmt_futex_of(c->session);
+	int ret = ended || c->fd >= 0 ? 0 : offer(srv, c);
 
-	if (ended || arena->fd < 0) {
+	if (ended || arena->fd < 0 || (ret && ret != -EAGAIN)) {
 		drop(srv, c, ended);
 		return futex;
 	}
+	srv->due |= !!ret;
 	c->due |= arena != srv->arena;
-	if (!c->due)
+	if (!c->due || !c->is_proven)
 		return 0;
 	if (send_arena(c, arena))
 		return futex;
@@ -219,7 +211,7 @@ void dmt_server_update(struct dmt_server *srv, const struct dmt_state *s)
 		return;
 	srv->due = false;
 	cds_list_for_each_entry_safe(c, next, &srv->clients, list)
-		futexes |= c->session ? update_client(srv, c, s) : 0;
+		futexes |= update_client(srv, c, s);
 	announce_notices(srv, futexes);
 	srv->departures = s->departures;
 	dmt_arena_get(dmt_state_arena(s));
@@ -230,12 +222,9 @@ void dmt_server_update(struct dmt_server *srv, const struct dmt_state *s)
 void dmt_server_drop_all(struct dmt_server *srv, bool ended)
 {
 	struct client *c, *next;
-	unsigned int i;
 
 	cds_list_for_each_entry_safe(c, next, &srv->clients, list)
 		drop(srv, c, ended);
-	for (i = 0; srv->id && i <= SOMAXCONN && (c = accept_one(srv)); i++)
-		drop(srv, c, false);
 	announce_notices(srv, ~0ULL);
 	dmt_arena_put(srv->arena);
 	srv->arena = NULL;
@@ -243,19 +232,16 @@ void dmt_server_drop_all(struct dmt_server *srv, bool ended)
 
 void dmt_server_close(struct dmt_server *srv)
 {
-	if (srv->listener >= 0)
-		close(srv->listener);
-	srv->id = 0;
 	dmt_server_drop_all(srv, false);
+	if (srv->socket >= 0)
+		close(srv->socket);
+	srv->socket = -1;
+	srv->id = 0;
 }
 
 bool dmt_server_is_connected(const struct dmt_server *srv, __u64 session)
 {
-	const struct client *c;
+	const struct client *c = find_client(srv, session);
 
-	cds_list_for_each_entry(c, &srv->clients, list) {
-		if (c->session == session)
-			return !poll(&(struct pollfd){ .fd = c->fd }, 1, 0);
-	}
-	return false;
+	return c && c->is_proven && !poll(&(struct pollfd){ .fd = c->fd }, 1, 0);
 }

@@ -2,9 +2,15 @@
 /*
  * Passing a keeper's arena (the table in shared memory) to the other processes of its host
  *
- * A client connects to the keeper's abstract socket and sends a random number. It then sends JOIN
- * with that number on the ring, which proves that it may read the table. When the ring delivers the
- * JOIN, the keeper sends the arena's descriptor to the client. The keeper never waits for a client.
+ * Any local user can reach an abstract socket. So the keeper receives nothing on its sockets: no
+ * stranger can fill a backlog, or pass a descriptor that blocks in close(). All requests travel on
+ * the ring, where they prove that their sender may read the table.
+ *
+ * 1. The client binds a datagram socket to a random name, and sends JOIN with that name.
+ * 2. The keeper sends an offer there: one end of a new connection, and a random round.
+ * 3. The client sends JOIN with that round. This proves that no stranger has taken over the name.
+ * 4. The keeper sends a notice with each new arena on the connection. It never waits for a client.
+ *
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #ifndef DMT_KEEPER_SERVER_H
@@ -19,7 +25,7 @@
 /**
  * struct dmt_notice - a message to a client. It carries an arena, or else ends the session.
  * @version: the table's version when the client's JOIN was delivered
- * @seq: the sequence number of the last revision at that time
+ * @seq: the sequence number of the last revision at that time; in an offer, the round
  */
 struct dmt_notice {
 	__u64 layout;
@@ -29,6 +35,7 @@ struct dmt_notice {
 
 /**
  * struct dmt_server - the keeper's side; only the replica's thread uses it
+ * @socket: sends the offers
  * @id: the random part of the socket's name; 0 if there is no socket
  * @clients: the connections, oldest first
  * @count: the number of @clients
@@ -37,7 +44,7 @@ struct dmt_notice {
  * @due: some client has not been sent @arena yet
  */
 struct dmt_server {
-	int listener;
+	int socket;
 	__u64 id;
 	struct cds_list_head clients;
 	unsigned int count;
@@ -63,7 +70,9 @@ bool dmt_server_is_connected(const struct dmt_server *srv, __u64 session);
 /**
  * struct dmt_client - a handle's side; only the table's thread uses it
  * @fd: the socket, or -1 while the client is not connected
- * @round: the random number in the client's JOIN, which identifies this connection
+ * @keeper: the keeper's address while the client waits for the offer, and then 0
+ * @round: the random number in the client's last JOIN
+ * @is_join_due: that JOIN has not been sent yet
  * @arena: the latest arena, or NULL before the first notice; holds a reference
  * @joined: the keeper's notice, which says where in the table's history the client joined
  * @notices: the count of notices in the arena's header when the socket was last read
@@ -73,7 +82,10 @@ bool dmt_server_is_connected(const struct dmt_server *srv, __u64 session);
  */
 struct dmt_client {
 	int fd;
+	__u64 session;
+	__u64 keeper;
 	__u64 round;
+	bool is_join_due;
 	struct dmt_arena *arena;
 	struct dmt_notice joined;
 	__u32 notices;

@@ -15,6 +15,7 @@
 
 #define RETRY_MS	10
 #define POLL_MS		50	/* statuses are polled, because a change raises no event */
+#define HANG_MS		3000	/* keepers hang if no revision becomes durable for this long */
 #define PENDING_MAX	65536	/* revisions that may wait for the disks before commits stall */
 
 static int load_kept(struct dmt_replica *r, const struct dmring_table_kept *kept)
@@ -126,7 +127,8 @@ static int receive_one(struct dmt_replica *r, int timeout_ms)
 	const struct dmring_msg *m;
 	int ret = dmring_next(r->link->reader, &m, timeout_ms);
 
-	if (ret)
+	/* Only users who may read the table may change it, or ask for it. */
+	if (ret || m->flags & DMRING_REC_WRITE_ONLY)
 		return ret;
 	copy->len = 0;
 	dmt_buf_add(copy, m->data, m->len);
@@ -154,12 +156,24 @@ static void receive(struct dmt_replica *r, int timeout_ms)
 
 /* ---- publishing ---- */
 
-static int find_stall(const struct dmt_replica *r)
+/* Keepers that hang are still listed as running. They show only in that nothing becomes durable. */
+static bool keepers_hang(struct dmt_replica *r, __u64 pending)
+{
+	__u64 published = dmt_published(dmt_state_arena(&r->state))->seq;
+
+	if (!pending || published != r->published || !r->hang_at)
+		r->hang_at = pending ? dmt_deadline(HANG_MS) : 0;
+	r->published = published;
+	return pending && !left_ms(r->hang_at);
+}
+
+static int find_stall(struct dmt_replica *r)
 {
 	const struct dmt_state *s = &r->state;
 	__u64 pending = dmt_journal_head(&s->store.journal)->seq -
 			dmt_published(dmt_state_arena(s))->seq;
 	int stall = dmt_voters_stall(&s->voters);
+	bool hangs = keepers_hang(r, stall ? 0 : pending);
 
 	if (r->needs_keeper && !s->voters.count)
 		return -EHOSTDOWN;
@@ -167,6 +181,8 @@ static int find_stall(const struct dmt_replica *r)
 		return stall;
 	if (r->leaving)
 		return -ESHUTDOWN;
+	if (hangs)
+		return -EHOSTDOWN;
 	return pending > PENDING_MAX ? -ENOBUFS : 0;
 }
 

@@ -122,6 +122,8 @@ struct dmt_round {
  * @audit_at: when to look next for sessions whose members have vanished
  * @probes: the number of PROBE messages that were sent and have not been delivered
  * @expiring: our transaction that deletes expired entries has not been delivered yet
+ * @published: the sequence number of the last revision that was seen to be durable
+ * @hang_at: when the keepers count as hanging (ns); 0 while no revision waits for them
  * @fenced_at: when locks were last blocked, by CLOCK_BOOTTIME
  * @fence_until: when blocked locks become available, by CLOCK_BOOTTIME; 0 if none is blocked
  * @skipped: the number of messages on the ring that were not table messages
@@ -159,6 +161,8 @@ struct dmt_replica {
 	__u64 audit_at;
 	unsigned int probes;
 	bool expiring;
+	__u64 published;
+	__u64 hang_at;
 	__u64 fenced_at;
 	__u64 fence_until;
 	__u64 skipped;

@@ -135,7 +135,7 @@ static int end_lease(const struct dmt_entry *e, void *arg)
 	if (e->owner != end->session)
 		return 0;
 	dmt_journal_del(&s->store.journal, dmt_key(e));
-	if (end->fenced) {
+	if (end->fenced && !dmt_is_ticket(e)) {
 		unsigned int bit = dmt_fence_bit(dmt_key(e));
 
 		s->fence[bit / 64] |= 1ULL << bit % 64;

@@ -13,9 +13,9 @@
 
 #include "state.h"
 
-unsigned int dmt_fence_bit(struct dmt_bytes key)
+__u64 dmt_lock_hash(struct dmt_bytes key)
 {
-	return XXH64(key.data, key.len, 0) % (DMT_FENCE_WORDS * 64);
+	return XXH64(key.data, key.len, 0);
 }
 
 void dmt_state_init(struct dmt_state *s)

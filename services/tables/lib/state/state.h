@@ -68,8 +68,14 @@ static inline const struct dmt_node *dmt_state_root(const struct dmt_state *s)
 	return dmt_journal_root(&s->store.journal);
 }
 
+/* Unlike dmt_hash(), this hash is the same in all replicas. */
+__u64 dmt_lock_hash(struct dmt_bytes key);
+
 /* Returns the number of the bit that stands for @key in the Bloom filter dmt_state.fence. */
-unsigned int dmt_fence_bit(struct dmt_bytes key);
+static inline unsigned int dmt_fence_bit(struct dmt_bytes key)
+{
+	return dmt_lock_hash(key) % (DMT_FENCE_WORDS * 64);
+}
 
 void dmt_state_init(struct dmt_state *s);
 void dmt_state_clear(struct dmt_state *s);

@@ -353,8 +353,9 @@ static int diff_key(const struct diff *d, struct dmt_bytes key)
 	const struct dmt_entry *old = dmt_tree_find(d->from, key), *new = dmt_tree_find(d->to, key);
 	struct dmring_entry shown = dmt_entry_show(new ?: old, !new);
 
-	if (old == new || (old && new && old->version == new->version &&
-			   !dmt_compare(dmt_value(old), dmt_value(new))))
+	if (old == new || dmt_is_ticket(new ?: old) ||
+	    (old && new && old->version == new->version &&
+	     !dmt_compare(dmt_value(old), dmt_value(new))))
 		return 0;
 	return d->fn(&shown, d->arg);
 }

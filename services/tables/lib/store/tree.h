@@ -89,6 +89,15 @@ struct dmring_entry dmt_entry_show(const struct dmt_entry *e, bool deleted);
 int dmt_compare(struct dmt_bytes a, struct dmt_bytes b);
 bool dmt_has_prefix(const struct dmt_entry *e, struct dmt_bytes prefix);
 
+/* A lease with this prefix is a ticket: it queues for a lock (lock.c). Programs do not see it. */
+#define DMT_TICKET_PREFIX	"\xff\xff/dmring/ticket/"
+#define DMT_TICKETS		DMT_BYTES(DMT_TICKET_PREFIX, sizeof(DMT_TICKET_PREFIX) - 1)
+
+static inline bool dmt_is_ticket(const struct dmt_entry *e)
+{
+	return e->owner && dmt_has_prefix(e, DMT_TICKETS);
+}
+
 /* Both return the entry that had the key, or NULL. Each frozen node is copied at most once. */
 const struct dmt_entry *dmt_tree_insert(struct dmt_heap *h, struct dmt_ptr *root,
 					const struct dmt_entry *e);
