@@ -2,7 +2,7 @@
 /* The health of agents and functions */
 #include "health.h"
 
-static bool has_agent(struct json_object *status, __u64 node)
+static struct json_object *find_agent(struct json_object *status, __u64 node)
 {
 	struct json_object *agent;
 
@@ -20,9 +20,13 @@ void health_check_agents(struct json_object *report, struct json_object *ring,
 	struct json_object *host;
 
 	report_for_each(host, control, "hosts") {
+		struct json_object *agent = find_agent(status, field_number(host, "node"));
+
 		name_of_host(ring, field_number(host, "node"), name);
-		if (!strcmp(field_text(host, "state"), "in") &&
-		    !has_agent(status, field_number(host, "node")))
+		if (field_flag(agent, "hangs"))
+			report_problem(report, &s, DEGRADED, SEE_AGENT " there",
+				       "the agent on %s does not respond; its singletons stop", name);
+		else if (!agent && !strcmp(field_text(host, "state"), "in"))
 			report_problem(report, &s, DEGRADED, SEE_AGENT " there",
 				       "no agent runs on %s, so it gets no instances", name);
 	}

@@ -84,16 +84,22 @@ static void check_state(struct json_object *report, const struct subject *s,
 		check_keeper(report, s, keeper);
 }
 
-/* ringctl has no table code, so ringctl-table opens the table. */
-static void query_state(struct json_object *report, const struct subject *s)
+/* ringctl has no table code, so ringctl-table opens the table. The caller frees its *@text. */
+static struct json_object *read_state(const struct subject *s, char **text)
 {
-	char path[PATH_MAX], *program = spawn_find_program(TABLE_PROGRAM, path), *text;
-	struct json_object *state;
+	char path[PATH_MAX], *program = spawn_find_program(TABLE_PROGRAM, path);
 	bool ok;
 
-	text = capture_output((char *[]){ program, TABLE_STATE_COMMAND, (char *)s->name, NULL },
-			      &ok);
-	state = ok ? json_parse(text, strlen(text), JSON_ALLOW_BYTES, NULL) : NULL;
+	*text = capture_output((char *[]){ program, TABLE_STATE_COMMAND, (char *)s->name, NULL },
+			       &ok);
+	return ok ? json_parse(*text, strlen(*text), JSON_ALLOW_BYTES, NULL) : NULL;
+}
+
+static void query_state(struct json_object *report, const struct subject *s)
+{
+	char *text;
+	struct json_object *state = read_state(s, &text);
+
 	if (!state)
 		report_problem(report, s, DEGRADED, "check that " TABLE_PROGRAM " is installed",
 			       "cannot examine table \"%s\": %s", s->name, text);
@@ -101,6 +107,24 @@ static void query_state(struct json_object *report, const struct subject *s)
 		report_unchecked(report, "keepers");
 	else
 		check_state(report, s, json_object_get(state));
+	json_object_put(state);
+	free(text);
+}
+
+/* The functions' table works without disks, but then it does not survive a power failure. */
+static void check_control_disks(struct json_object *report, const struct subject *s)
+{
+	struct json_object *state, *keeper;
+	struct table_census census;
+	char *text;
+
+	if (table_census_take(s->name, &census) ||
+	    !table_census_is_kept_on(&census, field_number(s->ring, "node")))
+		return;
+	state = read_state(s, &text);
+	report_for_each(keeper, state, "keeper_states")
+		if (!strcmp(field_text(keeper, "state"), KEEPER_FAILED))
+			check_keeper(report, s, keeper);
 	json_object_put(state);
 	free(text);
 }
@@ -142,9 +166,12 @@ void check_tables(struct json_object *report, const struct conf *conf)
 	report_for_each(s.ring, report, "rings") {
 		s.name = field_text(s.ring, "name");
 		table = conf_find_table(conf, s.name);
-		if (report_health(s.ring) == UNAVAILABLE || name_is_control(s.name))
+		if (report_health(s.ring) == UNAVAILABLE)
 			continue;
-		check_replicas(report, &s, table);
+		if (name_is_control(s.name))
+			check_control_disks(report, &s);
+		else
+			check_replicas(report, &s, table);
 		if (table)
 			check_own_keeper(report, &s, table->file);
 	}

@@ -365,6 +365,32 @@ def test_shutdown_has_a_time_limit():
     one.wait()
 
 
+def test_hung_agent_is_named_and_replaced():
+    one.run(f"single count 1 {QUICK} {WORKER}")
+    one.wait()
+    holder = hosts[one.placement()["single", 1] - 1]
+    agent, other = holder.agent(), hosts[holder.node % 3]
+    os.kill(agent, signal.SIGSTOP)
+    has(str(problems(other)), "agent")
+    until(lambda: len({line.token for line in worklog.read(TMP / "single.log")}) == 2, "a restart")
+    one.wait_for_agents(3)
+    remove("single")
+
+
+def test_definitions_need_disks_but_failover_does_not():
+    """A file size limit of 0 makes a keeper's writes fail, as a full disk does."""
+    keepers = [pids(f"-P {host.agent()} ringctl")[0] for host in (two, three)]
+    for keeper in keepers:
+        sh(f"prlimit --pid {keeper} --fsize=0:unlimited")
+    has(one.run(f"unsafe count 1 {QUICK} {WORKER}", 1), "a power failure can undo it")
+    has(str(problems(one)), "cannot write")
+    one.wait()
+    for keeper in keepers:
+        sh(f"prlimit --pid {keeper} --fsize=unlimited")
+    until(lambda: not problems(one), "the keepers")
+    remove("unsafe")
+
+
 def test_files_drain_and_power_failure():
     for host in hosts:
         (host.files / "a.conf").write_text(f"run fleet kept count 3 {QUICK} {WORKER}\n")
@@ -373,6 +399,7 @@ def test_files_drain_and_power_failure():
     one.run(f"typed count 2 hosts 1 {QUICK} {WORKER}")
     one.wait()
     has(one.run("del kept", 1), "functions.d")
+    has(two.ctl("host drain fleet node 1", 1), 'no other host can run function "typed"')
     one.ctl("host drain fleet node 3")
     equal([line.node for line in worklog.read(TMP / "kept.log") if line.event == "end"], [3])
     one.wait_for_agents(2)

@@ -319,12 +319,14 @@ struct json_object *logbuf_reply(struct json_object *request, size_t max_size);
  * struct reconcile_result - result of one pass
  * @due: agent_boottime() of the next pass, unless the agent is woken earlier
  * @instances: number of instances on this host
+ * @holds_locks: this agent holds the lock of a singleton or an address
  * @synced: the table reflects this host's state, and this agent holds no lock
  */
 struct reconcile_result {
 	double due;
 	unsigned int instances;
 	bool synced;
+	bool holds_locks;
 };
 
 /* @stop_all: the agent is shutting down */

@@ -7,6 +7,7 @@
 #define RECOVERED_S	10	/* being steady for this long resets the failure count */
 #define GRACE_STEPS	3	/* a manager's shutdown has this many phases of up to "grace" */
 #define GRACE_EXTRA_S	5
+#define RECOVER_ADDRESS_MS 3000	/* the default of "recover" for a function with an address */
 
 static const char *const names_state[] = {
 	[INSTANCE_WAITING] = STATE_WAITING,
@@ -79,6 +80,12 @@ static void mark_steady(struct local_instance *in)
 	agent_wake();
 }
 
+/* While an instance is down, its floating address serves nobody. */
+static double recovery_time(const struct revision *r)
+{
+	return (r->recover ?: *r->address ? MIN(r->start, RECOVER_ADDRESS_MS) : r->start) / 1e3;
+}
+
 /* An instance that never becomes steady would block a rolling update forever, so it is killed. */
 static void mark_down(struct local_instance *in, const char *detail)
 {
@@ -86,7 +93,7 @@ static void mark_down(struct local_instance *in, const char *detail)
 
 	if (!in->steady)
 		process_kill(&in->process, cause);
-	set_state(in, INSTANCE_DOWN, detail, revision_of(in)->start / 1e3);
+	set_state(in, INSTANCE_DOWN, detail, recovery_time(revision_of(in)));
 }
 
 static void on_reported(struct process *p, const char *state, const char *detail)
@@ -114,7 +121,8 @@ static void kill_after_timeout(struct local_instance *in)
 {
 	g_autofree char *cause = NULL;
 
-	cause = g_strdup_printf("not ready after %g s%s%s", revision_of(in)->start / 1e3,
+	cause = g_strdup_printf("not ready after %g s%s%s", in->state == INSTANCE_DOWN ?
+				recovery_time(revision_of(in)) : revision_of(in)->start / 1e3,
 				*in->detail ? ": " : "", in->detail);
 	process_kill(&in->process, cause);
 }

@@ -32,10 +32,15 @@ static void reload(void)
 		log_ring(agent_ctx.ring, "%s: %s: %s", conf_path, conf.location, conf.error);
 }
 
-/* If the main loop hung, the table's thread would keep the session alive and block failover. */
-static void feed_watchdog(void)
+/*
+ * If the main loop hung, the table's thread would keep the session alive and block failover. The
+ * guards kill the singletons after one lease, so their locks must not be kept much longer.
+ */
+static void feed_watchdog(bool holds_locks)
 {
-	struct itimerspec limit = { .it_value.tv_sec = agent_ctx.holder.lease + WATCHDOG_S };
+	struct itimerspec limit = {
+		.it_value.tv_sec = agent_ctx.holder.lease + (holds_locks ? 1 : WATCHDOG_S),
+	};
 
 	timer_settime(watchdog, 0, &limit, NULL);
 }
@@ -46,7 +51,7 @@ static void on_wake(struct ev_loop *loop, struct ev_async *w, int events)
 	struct reconcile_result result = reconcile_once(&conf, stop);
 	static double last_busy;
 
-	feed_watchdog();
+	feed_watchdog(result.holds_locks);
 	ev_now_update(loop);
 	timer_set(&timer, result.due - agent_boottime());
 	if (!stop || result.instances)

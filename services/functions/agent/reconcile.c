@@ -164,6 +164,7 @@ struct reconcile_result reconcile_once(const struct conf_dir *conf, bool stop_al
 	if (supervising)
 		supervise(&supervisor, conf);
 	reconcile_host(conf, stop_all, &result);
+	result.holds_locks = holds_locks;
 	if (holds_locks)
 		result.due = fmin(result.due, agent_boottime() + RENEW_S);
 	return result;

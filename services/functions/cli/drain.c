@@ -125,12 +125,42 @@ static int mark_draining(struct session *s, __u32 node)
 	return ret < 0 ? ret : 0;
 }
 
+static bool runs_only_on(const struct layout *l, const struct function *f, __u32 node)
+{
+	const struct instance *in;
+	const struct host *h;
+
+	for (h = l->hosts; h < l->hosts + l->host_count; h++)
+		if (h->node != node && h->info && f->allowed[h - l->hosts])
+			return false;
+	for (in = f->instances; in < f->instances + f->count; in++)
+		if (in->host && in->host->node == node)
+			return true;
+	return false;
+}
+
+static int check_other_hosts(const struct model *m, __u32 node)
+{
+	struct layout *l = layout_new(m, NULL);
+	const struct function *f;
+	int status = STATUS_OK;
+
+	for (f = l->functions; f < l->functions + l->function_count; f++)
+		if (runs_only_on(l, f, node))
+			status = log_err("host %u was not drained: no other host can run function \"%s\"; stop it first",
+					 node, f->name);
+	layout_free(l);
+	return status;
+}
+
 int drain_instances(struct session *s, __u32 node)
 {
 	int err = open_table(s);
 
 	if (err == -ESRCH)
 		return STATUS_OK;
+	if (!err && check_other_hosts(&s->model, node))
+		return STATUS_FAILED;
 	err = err ?: mark_draining(s, node);
 	return err ? table_error(node, err) : wait_until_empty(&s->model, node, s->deadline);
 }

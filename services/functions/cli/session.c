@@ -7,6 +7,7 @@
 #include "cli.h"
 
 #define COMMIT_ATTEMPTS	100
+#define POLL_US		10000
 
 void session_init(struct session *s, const char *ring)
 {
@@ -90,6 +91,50 @@ int session_open(struct session *s)
 	return model_check_format(&s->model) ? check_function(s) : STATUS_FAILED;
 }
 
+/*
+ * Returns 0 if most running keepers have stored @version, and -EINPROGRESS while they still may.
+ * Otherwise it returns the error of a disk.
+ */
+static int check_disks(struct dmring_table *t, __u64 version)
+{
+	struct dmring_table_keeper keepers[DMRING_HOSTS_MAX], *k;
+	/* Read the version first. A later lag then cannot make a keeper look too recent. */
+	__s64 now = dmring_table_wait(t, 0, 0);
+	int count = dmring_table_keepers(t, keepers, DMRING_HOSTS_MAX);
+	int running = 0, stored = 0, failed = 0, error = 0;
+
+	for (k = keepers; now > 0 && k < keepers + MAX(count, 0); k++) {
+		if (!(k->flags & DMRING_KEEPER_RUNNING))
+			continue;
+		running++;
+		/* The oldest keepers store the table, but do not report that. */
+		stored += k->flags & DMRING_KEEPER_LEGACY ||
+			  (k->flags & DMRING_KEEPER_STORED && version + k->lag <= (__u64)now);
+		failed += !!k->error;
+		error = error ?: k->error;
+	}
+	if (2 * stored > running)
+		return 0;
+	return failed && 2 * failed >= running ? error : -EINPROGRESS;
+}
+
+/* The table's commits do not wait for the disks, so that a failover works without them. */
+static int await_disks(struct session *s, __u64 version)
+{
+	__s64 deadline = stop_deadline(session_timeout_ms(s) * 1000000LL);
+	int err;
+
+	while ((err = check_disks(s->model.table, version)) == -EINPROGRESS &&
+	       stop_ms_left(deadline))
+		g_usleep(POLL_US);
+	if (!err)
+		return STATUS_OK;
+	return log_err("the change is in effect, but a power failure can undo it: %s: %s; %s",
+		       "too few hosts have stored it",
+		       err == -EINPROGRESS ? "their keepers do not respond" : dmring_strerror(err),
+		       "see \"ringctl health\"");
+}
+
 int session_commit(struct session *s, int (*write)(struct session *s, struct batch *b, void *arg),
 		   void *arg)
 {
@@ -111,7 +156,7 @@ int session_commit(struct session *s, int (*write)(struct session *s, struct bat
 		}
 		ret = dmring_table_commit(b.txn, session_timeout_ms(s));
 	}
-	return ret < 0 ? session_error(s, ret) : STATUS_OK;
+	return ret < 0 ? session_error(s, ret) : await_disks(s, ret);
 }
 
 void session_close(struct session *s)

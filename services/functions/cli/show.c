@@ -2,10 +2,12 @@
 /* Output of "ringctl run RING show" and "hosts", and the facts for "ringctl health" */
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
+#include "common/proto/functions.h"
 #include "common/util/stdout.h"
 #include "model/operations.h"
 #include "cli.h"
 
+#define PROBE_MS	3000
 #define COLUMN(word)	{ .name = (word) }
 
 static const struct out_field instance_columns[] = {
@@ -87,12 +89,38 @@ int show_hosts(const struct session *s)
 	return out_end(&out);
 }
 
+/* An agent that hangs keeps its entries in the table until its watchdog ends it. */
+static struct json_object *probe_agents(const struct session *s, struct json_object *agents)
+{
+	const struct dmring_opts opts = {
+		.size = sizeof(opts), .flags = DMRING_CALLS | DMRING_SEND_ONLY,
+	};
+	struct json_object *row;
+	struct dmring *r;
+	char reply[256];
+	size_t i;
+
+	if (dmring_attach(&r, s->control, &opts)) {
+		log_info("cannot check that the agents respond: %s", dmring_why());
+		return agents;
+	}
+	for (i = 0; (row = json_object_array_get_idx(agents, i)); i++) {
+		g_autofree char *service = g_strdup_printf(LOG_RPC_SERVICE,
+							   (__u32)field_number(row, "host"));
+
+		if (dmring_call(r, service, "{}", 2, reply, sizeof(reply), PROBE_MS) == -ETIMEDOUT)
+			field_set_flag(row, "hangs", true);
+	}
+	dmring_detach(r);
+	return agents;
+}
+
 int show_health(const struct session *s)
 {
 	struct json_object *all = json_object_new_object();
 	struct layout *l = layout_new(&s->model, NULL);
 
-	json_object_object_add(all, "agents", rows_of_hosts(l));
+	json_object_object_add(all, "agents", probe_agents(s, rows_of_hosts(l)));
 	json_object_object_add(all, "functions", rows_of_functions(l));
 	json_object_object_add(all, "alerts", rows_of_alerts(&s->model, NULL));
 	out_json(all);

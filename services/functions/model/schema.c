@@ -37,6 +37,7 @@ const struct record_field schema_revision[] = {
 	RECORD_FIELD(revision, tasks, OPTION(NUMBER, "N")),
 	RECORD_FIELD(revision, files, OPTION(NUMBER, "N")),
 	RECORD_FIELD(revision, start, OPTION(SECONDS, "SEC"), .initial = 120000),
+	RECORD_FIELD(revision, recover, OPTION(SECONDS, "SEC")),
 	RECORD_FIELD(revision, steady, OPTION(SECONDS, "SEC"), .initial = 3000),
 	RECORD_FIELD(revision, grace, OPTION(SECONDS, "SEC"), .initial = 10000),
 	RECORD_FIELD(revision, env, OPTION(ENV, "NAME=VALUE"), .always = true),

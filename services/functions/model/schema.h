@@ -168,6 +168,7 @@ struct revision {
 	__u64 tasks;
 	__u64 files;
 	__u64 start;
+	__u64 recover;
 	__u64 steady;
 	__u64 grace;
 	struct json_object *env;
