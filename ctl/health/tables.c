@@ -111,7 +111,10 @@ static void query_state(struct json_object *report, const struct subject *s)
 	free(text);
 }
 
-/* The functions' table works without disks, but then it does not survive a power failure. */
+/*
+ * The functions' table works without disks, but then it does not survive a power failure. A stopped
+ * keeper is left to the check of its agent.
+ */
 static void check_control_disks(struct json_object *report, const struct subject *s)
 {
 	struct json_object *state, *keeper;
@@ -123,7 +126,7 @@ static void check_control_disks(struct json_object *report, const struct subject
 		return;
 	state = read_state(s, &text);
 	report_for_each(keeper, state, "keeper_states")
-		if (!strcmp(field_text(keeper, "state"), KEEPER_FAILED))
+		if (strcmp(field_text(keeper, "state"), KEEPER_STOPPED))
 			check_keeper(report, s, keeper);
 	json_object_put(state);
 	free(text);

@@ -16,7 +16,7 @@
  *
  * A host that takes over the work of another must wait for that host's lease, which may be longer
  * than its own. So each lap collects the longest lease that a host wishes, and the next lap grants
- * that. A host uses no more than a complete lap has granted, and all hosts have then seen the grant.
+ * that. A host uses only what a complete lap has granted, and all hosts have then seen the grant.
  */
 #include "core-internal.h"
 
@@ -207,8 +207,8 @@ u64 dmring_core_lease_tick(struct dmring_core *c, u64 now)
 		renew(c, now);
 	age_longest(c, now);
 	/*
-	 * A shorter dead timeout applies at once, and a longer one only from a renewal on. The other
-	 * hosts may be waiting for the current lease to end.
+	 * A shorter dead timeout applies at once, and a longer one only from a renewal on. The
+	 * other hosts may be waiting for the current lease to end.
 	 */
 	l->ms = min(l->ms, DMRING_LEASE_MS(c->cfg.dead_ms));
 	count_change(c, now);

@@ -357,7 +357,8 @@ TEST(locks_are_granted_in_order_and_a_stopped_contender_is_passed)
 		CHECK(!pthread_create(&threads[i], NULL, take_turn, &"abcde"[i]));
 		EVENTUALLY(has_tickets(t, i + 2));
 	}
-	CHECK(dmring_table_lock(t, S("lock"), S(""), SHORT) == -EAGAIN && has_tickets(t, 6));
+	CHECK(dmring_table_lock(t, S("lock"), S(""), SHORT) == -EAGAIN);
+	EVENTUALLY(has_tickets(t, 6));
 	CHECK(holds(t, "lock=l ") && info(t).entries == 1);
 	CHECK(dmring_table_del_if(t, S("lock"), token, LONG) > 0);
 	token = dmring_table_lock(t, S("lock"), S("l"), LONG);
@@ -367,13 +368,19 @@ TEST(locks_are_granted_in_order_and_a_stopped_contender_is_passed)
 	leave(t, NULL);
 }
 
+static void *update_lock(void *t)
+{
+	for (int i = 0; i < 20; i++)
+		put(t, "k", "two");
+	return NULL;
+}
+
 TEST(a_holder_updates_its_lock_but_never_makes_it_permanent)
 {
 	struct dmring_table *a = join(CREATE), *b = join(0);
 	int64_t token = dmring_table_lock(a, S("k"), S(""), 0);
 
-	put(a, "k", "one");
-	put(a, "k", "two");
+	in_threads(update_lock, a, NULL);
 	CHECK(dmring_table_lock_until(a, S("k"), token) > 0 && holds(b, "k=two "));
 	CHECK(dmring_table_del_if(a, S("k"), token, LONG) > 0);
 	put(a, "k", "ordinary");

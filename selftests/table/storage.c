@@ -272,8 +272,9 @@ TEST(a_keeper_receives_nothing_and_sends_its_arena_only_after_a_proof)
 
 	CHECK(other->session.client.arena && !other->session.replica);
 	CHECK(sendto(c.fd, "", 1, MSG_NOSIGNAL, &at, dmt_server_address(&at, id)) < 0);
-	/* A stranger has taken over the name of a client that died. It cannot send the second JOIN. */
+	/* A stranger has the name of a client that died, but cannot send the second JOIN. */
 	CHECK(!bind(c.fd, &at, dmt_server_address(&at, 7)));
+	CHECK(!setsockopt(c.fd, SOL_SOCKET, SO_PASSCRED, &(int){ 1 }, sizeof(int)));
 	CHECK(!dmt_link_open(&dead, "t", &(struct dmring_table_opts){ .scope = DMRING_PROCESS }));
 	CHECK(!dmt_link_send_join(&dead, &join_7, NULL));
 	c.keeper = id;

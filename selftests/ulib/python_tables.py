@@ -194,6 +194,9 @@ def test_lost_locks():
             assert not lock.wait_lost(0)
             b.delete("lock")
             assert lock.wait_lost() and told.wait()
+            with raises(dmring.LockLost):
+                a.put("lock", "late")
+        assert a.put("lock", "ordinary") and a.delete("lock")
         seen = []
         lock = a.lock("lock", on_lost=lambda: seen.append("lock" in a))
         assert lock.acquire()

@@ -96,7 +96,8 @@ TEST(lease_the_fence_covers_another_hosts_lease_until_that_has_ended)
 	for (; now < covered; now += 100 * MS)
 		CHECK(pass_grant(lap++, 2300, 2300, now) == 2300 && c.lease.longest == 26000);
 	CHECK(pass_grant(1, 2300, 2300, now - 1) == 26000);
-	for (lap = 2, covered = now + 2 * DMRING_FENCE_MS(26000) * MS; now < covered; now += 100 * MS)
+	covered = now + 2 * DMRING_FENCE_MS(26000) * MS;
+	for (lap = 2; now < covered; now += 100 * MS)
 		pass_grant(lap++, 2300, 2300, now);
 	CHECK(pass_grant(lap, 2300, 2300, now + 1000 * MS) && c.lease.longest == 2300);
 }

@@ -165,16 +165,6 @@ int drain_instances(struct session *s, __u32 node)
 	return err ? table_error(node, err) : wait_until_empty(&s->model, node, s->deadline);
 }
 
-static unsigned int count_agents(const struct model *m)
-{
-	const struct entry *e = NULL;
-	unsigned int count = 0;
-
-	while ((e = model_next(m, KEY_HOST, e)))
-		count++;
-	return count;
-}
-
 bool drain_is_futile(const struct model *m, __u32 node, unsigned int agents)
 {
 	const struct entry *e = NULL;
@@ -199,12 +189,12 @@ int drain_begin_shutdown(struct session *s, __u32 node, unsigned int *agents)
 	int err = open_table(s);
 
 	*agents = 0;
-	if (err == -ESRCH || (!err && gives_up(s, node, count_agents(&s->model))))
+	if (err == -ESRCH || (!err && gives_up(s, node, model_count_agents(&s->model))))
 		return STATUS_OK;
 	err = err ?: mark_draining(s, node);
 	if (err)
 		return table_error(node, err);
-	*agents = count_agents(&s->model);
+	*agents = model_count_agents(&s->model);
 	return STATUS_OK;
 }
 

@@ -92,30 +92,32 @@ int session_open(struct session *s)
 }
 
 /*
- * Returns 0 if most running keepers have stored @version, and -EINPROGRESS while they still may.
+ * Returns 0 if most hosts with an agent have stored @version, and -EINPROGRESS while they still may.
  * Otherwise it returns the error of a disk.
  */
-static int check_disks(struct dmring_table *t, __u64 version)
+static int check_disks(const struct model *m, __u64 version)
 {
+	struct dmring_table *t = m->table;
 	struct dmring_table_keeper keepers[DMRING_HOSTS_MAX], *k;
 	/* Read the version first. A later lag then cannot make a keeper look too recent. */
 	__s64 now = dmring_table_wait(t, 0, 0);
 	int count = dmring_table_keepers(t, keepers, DMRING_HOSTS_MAX);
-	int running = 0, stored = 0, failed = 0, error = 0;
+	int hosts = 0, stored = 0, failed = 0, error = 0;
 
 	for (k = keepers; now > 0 && k < keepers + MAX(count, 0); k++) {
 		if (!(k->flags & DMRING_KEEPER_RUNNING))
 			continue;
-		running++;
+		hosts++;
 		/* The oldest keepers store the table, but do not report that. */
 		stored += k->flags & DMRING_KEEPER_LEGACY ||
 			  (k->flags & DMRING_KEEPER_STORED && version + k->lag <= (__u64)now);
 		failed += !!k->error;
 		error = error ?: k->error;
 	}
-	if (2 * stored > running)
+	hosts = MAX(hosts, (int)model_count_agents(m));
+	if (2 * stored > hosts)
 		return 0;
-	return failed && 2 * failed >= running ? error : -EINPROGRESS;
+	return failed && 2 * failed >= hosts ? error : -EINPROGRESS;
 }
 
 /* The table's commits do not wait for the disks, so that a failover works without them. */
@@ -124,8 +126,7 @@ static int await_disks(struct session *s, __u64 version)
 	__s64 deadline = stop_deadline(session_timeout_ms(s) * 1000000LL);
 	int err;
 
-	while ((err = check_disks(s->model.table, version)) == -EINPROGRESS &&
-	       stop_ms_left(deadline))
+	while ((err = check_disks(&s->model, version)) == -EINPROGRESS && stop_ms_left(deadline))
 		g_usleep(POLL_US);
 	if (!err)
 		return STATUS_OK;

@@ -3,6 +3,7 @@
 #include "common/cli/verb.h"
 #include "common/netlink/format.h"
 #include "common/proto/functions.h"
+#include "common/util/signals.h"
 #include "common/util/stdout.h"
 #include "model/operations.h"
 #include "cli.h"
@@ -90,7 +91,7 @@ int show_hosts(const struct session *s)
 }
 
 /* An agent that hangs keeps its entries in the table until its watchdog ends it. */
-static struct json_object *probe_agents(const struct session *s, struct json_object *agents)
+static struct json_object *probe_agents(const struct session *s, struct json_object *rows)
 {
 	const struct dmring_opts opts = {
 		.size = sizeof(opts), .flags = DMRING_CALLS | DMRING_SEND_ONLY,
@@ -102,9 +103,9 @@ static struct json_object *probe_agents(const struct session *s, struct json_obj
 
 	if (dmring_attach(&r, s->control, &opts)) {
 		log_info("cannot check that the agents respond: %s", dmring_why());
-		return agents;
+		return rows;
 	}
-	for (i = 0; (row = json_object_array_get_idx(agents, i)); i++) {
+	for (i = 0; stop_ms_left(s->deadline) && (row = json_object_array_get_idx(rows, i)); i++) {
 		g_autofree char *service = g_strdup_printf(LOG_RPC_SERVICE,
 							   (__u32)field_number(row, "host"));
 
@@ -112,7 +113,7 @@ static struct json_object *probe_agents(const struct session *s, struct json_obj
 			field_set_flag(row, "hangs", true);
 	}
 	dmring_detach(r);
-	return agents;
+	return rows;
 }
 
 int show_health(const struct session *s)

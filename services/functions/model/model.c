@@ -154,3 +154,13 @@ const char *model_split_key(const char *key, char name[DMRING_NAME_SIZE])
 	g_strlcpy(name, start, MIN(end - start + 1, DMRING_NAME_SIZE));
 	return *end ? end + 1 : end;
 }
+
+unsigned int model_count_agents(const struct model *m)
+{
+	const struct entry *e = NULL;
+	unsigned int count = 0;
+
+	while ((e = model_next(m, KEY_HOST, e)))
+		count++;
+	return count;
+}

@@ -73,6 +73,7 @@ __u32 model_host_node(const struct entry *host);
 
 /* The supervisor's node ID, which is the lowest that has an agent; 0 if no agent runs */
 __u32 model_supervisor(const struct model *m);
+unsigned int model_count_agents(const struct model *m);
 
 /* Splits "KIND/NAME" or "KIND/NAME/REST": copies NAME, and returns REST or "". */
 const char *model_split_key(const char *key, char name[DMRING_NAME_SIZE]);

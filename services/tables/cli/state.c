@@ -33,8 +33,8 @@ static bool is_behind(const struct sample *s, const struct dmring_table_keeper *
 {
 	const __u32 reports = DMRING_KEEPER_RUNNING | DMRING_KEEPER_STORED;
 
-	return (k->flags & (reports | DMRING_KEEPER_NOSYNC | DMRING_KEEPER_LEGACY)) == reports &&
-	       !k->error && k->lag > s->info.version - s->start;
+	return (k->flags & (reports | DMRING_KEEPER_LEGACY)) == reports && !k->error &&
+	       k->lag > s->info.version - s->start;
 }
 
 static const char *state_of(const struct sample *s, const struct dmring_table_keeper *k)
@@ -46,7 +46,7 @@ static const char *state_of(const struct sample *s, const struct dmring_table_ke
 	if (k->flags & DMRING_KEEPER_LEGACY)
 		return "legacy";
 	if (k->flags & DMRING_KEEPER_NOSYNC)
-		return "nosync";
+		return is_behind(s, k) ? KEEPER_BEHIND : "nosync";
 	if (~k->flags & (DMRING_KEEPER_COUNTS | DMRING_KEEPER_STORED))
 		return "joining";
 	return is_behind(s, k) ? KEEPER_BEHIND : "ok";

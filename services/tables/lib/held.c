@@ -6,6 +6,7 @@
  * updates the value changes the version, so the handle remembers the token itself.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "table.h"
 
@@ -36,8 +37,8 @@ static struct held *find_locked(struct dmring_table *t, struct dmt_bytes key)
 /* Returns the version of the entry @key if it is a lease of this handle, and otherwise 0. */
 static __u64 own_version_locked(const struct dmring_table *t, struct dmt_bytes key)
 {
-	const struct dmt_entry *e = t->live ? dmt_tree_find(dmt_root(dmt_published(t->arena)), key) :
-					      NULL;
+	const struct dmt_node *root = t->live ? dmt_root(dmt_published(t->arena)) : NULL;
+	const struct dmt_entry *e = dmt_tree_find(root, key);
 
 	return e && e->owner == t->live ? e->version : 0;
 }
@@ -54,19 +55,25 @@ struct dmt_held dmt_held_get(struct dmring_table *t, struct dmt_bytes key)
 	return found;
 }
 
+/* Another thread may have taken the lock again already, if this one has lost it at once. */
 int dmt_held_add(struct dmring_table *t, struct dmt_bytes key, __u64 token)
 {
-	struct held *h = malloc(sizeof(*h) + key.len);
+	struct held *old, *h = malloc(sizeof(*h) + key.len);
 
 	if (!h)
 		return dmring_fail(-EINPROGRESS, DMT_UNKNOWN_TEXT "out of memory");
 	*h = (struct held){ .token = token, .len = key.len };
 	memcpy(h->key, key.data, key.len);
-	dmt_held_remove(t, key, ~0ULL);
 	pthread_mutex_lock(&t->lock);
-	cds_hlist_add_head(&h->node, bucket(t, key));
+	old = find_locked(t, key);
+	if (old)
+		old->token = MAX(old->token, token);
+	else
+		cds_hlist_add_head(&h->node, bucket(t, key));
 	store_relaxed(&t->has_locked, true);
 	pthread_mutex_unlock(&t->lock);
+	if (old)
+		free(h);
 	return 0;
 }
 

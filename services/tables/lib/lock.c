@@ -11,8 +11,9 @@
 
 #include "table.h"
 
-#define COMMIT_MS	30000	/* the least time that the commit gets, even with a shorter timeout */
-#define TICKET_MS	1000	/* the time that the commit of a ticket gets */
+#define COMMIT_MS	30000	/* the least time that the commit of the lock gets */
+#define TICKET_MS	1000	/* the most time that the commit of a ticket gets */
+#define WITHDRAW_MS	100
 #define PATIENCE_MS	2000	/* a contender that does not take its turn in this time is passed */
 #define POLL_MS		20	/* for the end of a fence or a stall, which changes no version */
 #define CANCEL_MS	100	/* between looks at contender.cancelled */
@@ -77,11 +78,15 @@ static int64_t take(struct contender *c, struct dmring_txn *txn)
 	return token < 0 ? token : dmt_held_add(c->table, c->key, token) ?: token;
 }
 
-/* A ticket's commit that has timed out is repeated if the next snapshot shows the need. */
-static int keep_waiting(__s64 committed)
+static int ticket_ms(const struct contender *c)
 {
-	return committed > 0 || committed == -ETIMEDOUT || committed == -EINPROGRESS ? -EAGAIN :
-										       committed;
+	return c->deadline ? MIN(left_ms(c->deadline), TICKET_MS) : TICKET_MS;
+}
+
+/* A ticket's commit that cannot complete now is repeated if the next snapshot shows the need. */
+static int keep_waiting(__s64 ret)
+{
+	return ret > 0 || ret == -ETIMEDOUT || ret == -EINPROGRESS || ret == -EROFS ? -EAGAIN : ret;
 }
 
 /* A stopped process must not block the queue. When it runs again, it writes a new ticket. */
@@ -94,7 +99,7 @@ static int pass_if_overdue(struct contender *c, const struct dmt_entry *next)
 	if (left_ms(c->next_until))
 		return -EAGAIN;
 	return keep_waiting(dmring_table_del_if(c->table, next->data, next->key_len, next->version,
-						TICKET_MS));
+						ticket_ms(c)));
 }
 
 /*
@@ -121,7 +126,7 @@ static int await_turn(struct contender *c, struct dmt_snapshot snap)
 	c->has_ticket = true;
 	return own ? -EAGAIN :
 	       keep_waiting(dmring_table_put_if(c->table, TICKET(c), "", 0, DMRING_TABLE_ANY,
-						DMRING_TABLE_LEASE, TICKET_MS));
+						DMRING_TABLE_LEASE, ticket_ms(c)));
 }
 
 /* An unknown outcome is retried if the session has ended, because any lease has ended with it. */
@@ -175,7 +180,7 @@ static int withdraw(struct contender *c, int error)
 
 	snprintf(why, sizeof(why), "%s", dmring_why());
 	if (c->has_ticket && load_relaxed(&c->table->live))
-		keep_waiting(dmring_table_del(c->table, TICKET(c), TICKET_MS));
+		keep_waiting(dmring_table_del(c->table, TICKET(c), WITHDRAW_MS));
 	return dmring_fail(error, "%s", why);
 }
 

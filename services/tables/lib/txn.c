@@ -238,17 +238,15 @@ static int remember(struct dmring_txn *txn, int ret)
 	return ret;
 }
 
-static struct dmt_held find_lock(const struct dmring_txn *txn, struct dmt_bytes key)
+static struct dmt_held find_lock(struct dmring_table *t, struct dmt_bytes key)
 {
-	if (txn->takes_lock || !load_relaxed(&txn->table->has_locked))
-		return (struct dmt_held){ 0 };
-	return dmt_held_get(txn->table, key);
+	return load_relaxed(&t->has_locked) ? dmt_held_get(t, key) : (struct dmt_held){ 0 };
 }
 
 /* For its holder, a lock's token stands for the entry's version, which updates have changed. */
 static void expect(struct dmring_txn *txn, struct dmt_bytes key, __u64 version)
 {
-	struct dmt_held held = find_lock(txn, key);
+	struct dmt_held held = find_lock(txn->table, key);
 	struct dmt_op op = {
 		.code = DMT_OP_EXPECT, .key = key,
 		.number = held.token && held.token == version ? held.version ?: version : version,
@@ -300,9 +298,10 @@ static int store_write(struct dmring_txn *txn, const struct dmt_op *op)
 /* A holder's put updates its lock. As an ordinary entry, the key would block the lock for ever. */
 static int keep_lock(struct dmring_txn *txn, struct dmt_op *op)
 {
-	struct dmt_held held = find_lock(txn, op->key);
+	struct dmt_held held = find_lock(txn->table, op->key);
 
-	if (!held.is_lock || (op->code != DMT_OP_PUT && op->code != DMT_OP_LEASE))
+	if (!held.is_lock || txn->takes_lock ||
+	    (op->code != DMT_OP_PUT && op->code != DMT_OP_LEASE))
 		return 0;
 	if (!held.version)
 		return dmring_fail(-ENOLCK, "cannot update the lock: it is lost; take it again");
@@ -321,13 +320,16 @@ static int add_write(struct dmring_txn *txn, struct dmt_op op)
 	return remember(txn, ret);
 }
 
+static int check_flags(unsigned int flags)
+{
+	flags &= ~DMRING_TABLE_LEASE;
+	return flags ? dmring_fail(-EINVAL, "unknown flags %#x", flags) : 0;
+}
+
 int dmring_txn_put(struct dmring_txn *txn, const void *key, size_t key_len, const void *value,
 		   size_t len, unsigned int flags)
 {
-	if (flags & ~DMRING_TABLE_LEASE)
-		return remember(txn, dmring_fail(-EINVAL, "unknown flags %#x",
-						 flags & ~DMRING_TABLE_LEASE));
-	return add_write(txn, (struct dmt_op){
+	return remember(txn, check_flags(flags)) ?: add_write(txn, (struct dmt_op){
 		.code = flags ? DMT_OP_LEASE : DMT_OP_PUT, .key = { key, key_len },
 		.value = { value, len } });
 }
@@ -375,7 +377,7 @@ static void forget_locks(struct dmring_txn *txn)
 	const struct dmt_write *write;
 
 	for (write = txn->all_writes; write; write = write->next) {
-		struct dmt_held held = find_lock(txn, write->op.key);
+		struct dmt_held held = find_lock(txn->table, write->op.key);
 
 		if (held.is_lock && !held.version && write->op.code != DMT_OP_LEASE)
 			dmt_held_remove(txn->table, write->op.key, held.token);
@@ -414,46 +416,59 @@ int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms)
 	return ret;
 }
 
-static int64_t commit_and_release(struct dmring_txn *txn, int ret, int timeout_ms)
+static int64_t write_once(struct dmring_table *t, struct dmt_op op, __u64 version, __u64 deadline)
 {
-	__s64 result = ret ?: commit(txn, dmt_deadline(timeout_ms));
+	struct dmring_txn txn;
+	__s64 ret;
 
-	release(txn);
-	return result;
+	init(&txn, t);
+	ret = dmring_txn_expect(&txn, op.key.data, op.key.len, version) ?: add_write(&txn, op) ?:
+	      commit(&txn, deadline);
+	release(&txn);
+	return ret;
+}
+
+/* A write to a lock is repeated if only another update by its holder has come first. */
+static int64_t write_if(struct dmring_table *t, struct dmt_op op, __u64 version, int timeout_ms)
+{
+	__u64 deadline = dmt_deadline(timeout_ms);
+	struct dmt_held before, after;
+	__s64 ret = dmt_usable(t) ?: dmt_check_key(op.key.len);
+
+	if (ret)
+		return ret;
+	after = find_lock(t, op.key);
+	do {
+		before = after;
+		ret = write_once(t, op, version, deadline);
+		after = ret == -EAGAIN ? find_lock(t, op.key) : (struct dmt_held){ 0 };
+	} while (after.token && after.token == before.token && after.version > before.version);
+	return ret;
 }
 
 int64_t dmring_table_put_if(struct dmring_table *t, const void *key, size_t key_len,
 			    const void *value, size_t len, uint64_t version, unsigned int flags,
 			    int timeout_ms)
 {
-	struct dmring_txn txn;
-
-	init(&txn, t);
-	return commit_and_release(&txn, dmring_txn_expect(&txn, key, key_len, version) ?:
-				  dmring_txn_put(&txn, key, key_len, value, len, flags),
-				  timeout_ms);
+	return check_flags(flags) ?: write_if(t, (struct dmt_op){
+		.code = flags ? DMT_OP_LEASE : DMT_OP_PUT, .key = { key, key_len },
+		.value = { value, len } }, version, timeout_ms);
 }
 
 int64_t dmring_table_put_ttl(struct dmring_table *t, const void *key, size_t key_len,
 			     const void *value, size_t len, uint64_t version, uint64_t ttl_ms,
 			     int timeout_ms)
 {
-	struct dmring_txn txn;
-
-	init(&txn, t);
-	return commit_and_release(&txn, dmring_txn_expect(&txn, key, key_len, version) ?:
-				  dmring_txn_put_ttl(&txn, key, key_len, value, len, ttl_ms),
-				  timeout_ms);
+	return write_if(t, (struct dmt_op){
+		.code = DMT_OP_EXPIRING, .key = { key, key_len }, .value = { value, len },
+		.number = ttl_ms }, version, timeout_ms);
 }
 
 int64_t dmring_table_del_if(struct dmring_table *t, const void *key,
 			    size_t key_len, uint64_t version, int timeout_ms)
 {
-	struct dmring_txn txn;
-
-	init(&txn, t);
-	return commit_and_release(&txn, dmring_txn_expect(&txn, key, key_len, version) ?:
-				  dmring_txn_del(&txn, key, key_len), timeout_ms);
+	return write_if(t, (struct dmt_op){ .code = DMT_OP_DEL, .key = { key, key_len } }, version,
+			timeout_ms);
 }
 
 int64_t dmring_table_put(struct dmring_table *t, const void *key, size_t key_len,

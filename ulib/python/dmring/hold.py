@@ -11,7 +11,7 @@ import math
 import threading
 import time
 from concurrent.futures import Future
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any, Callable, NamedTuple, Optional
 
 from dmring._lib import ffi, lib
@@ -27,12 +27,33 @@ SLICE_SECONDS = 0.25
 RELEASE_MS = 5000
 
 
+class Turns:
+    """Admits one Hold of a table handle to a key at a time, in the order of their requests"""
+
+    def __init__(self) -> None:
+        self._changed = threading.Condition()   # protects _holds
+        self._holds: list[Hold] = []
+
+    def enter(self, hold: Hold) -> None:
+        with self._changed:
+            self._holds.append(hold)
+
+    def wait(self, hold: Hold, timeout: float) -> bool:
+        with self._changed:
+            return self._changed.wait_for(lambda: self._holds[0] is hold, timeout)
+
+    def leave(self, hold: Hold) -> None:
+        with self._changed:
+            self._holds.remove(hold)
+            self._changed.notify_all()
+
+
 class Claim(NamedTuple):
-    """What to lock. turn admits one Hold of a table handle to the key at a time."""
+    """What to lock"""
     table: Resource
     key: bytes
     value: bytes
-    turn: threading.Lock
+    turns: Turns
 
 
 class Hold:
@@ -48,7 +69,7 @@ class Hold:
         # A caller that is cancelled must not cancel the work.
         self.acquired.set_running_or_notify_cancel()
         self.released.set_running_or_notify_cancel()
-        self._table, self._key, self._value, self._turn = claim
+        self._table, self._key, self._value, self._turns = claim
         self._deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
         self._on_lost = on_lost
         self._token = 0
@@ -72,6 +93,8 @@ class Hold:
         """End the wait for the lock, or release it"""
         self._unwanted.set()
         self._cancelled[0] = 1
+        if self._why:
+            self._forget()
 
     def close(self) -> None:
         """The table is about to be closed, which passes the lock on"""
@@ -80,8 +103,10 @@ class Hold:
 
     def run(self) -> None:
         """The thread"""
-        while not self._turn.acquire(timeout=self._slice()):
+        self._turns.enter(self)
+        while not self._turns.wait(self, self._slice()):
             if self._gives_up():
+                self._turns.leave(self)
                 self.acquired.set_result(0)
                 return
         try:
@@ -90,7 +115,7 @@ class Hold:
             self._fail(self.acquired, error)
             return
         if not self._token:
-            self._turn.release()
+            self._turns.leave(self)
         self.acquired.set_result(self._token)
         if self._token:
             self._monitor()
@@ -111,7 +136,7 @@ class Hold:
             while unsure and not self._clean_up():
                 time.sleep(SLICE_SECONDS)
         finally:
-            self._turn.release()
+            self._turns.leave(self)
 
     def _acquire(self) -> int:
         left = None if math.isinf(self._deadline) else max(0, self._deadline - time.monotonic())
@@ -146,9 +171,14 @@ class Hold:
             except Exception:       # pylint: disable=broad-except
                 LOG.exception("on_lost of the lock %r failed", self._key)
 
-    def _delete(self, version: int) -> None:
-        check(lib.dmring_table_del_if(self._table.get(), self._key, len(self._key), version,
-                                      RELEASE_MS))
+    def _delete(self, version: int, ms: int = RELEASE_MS) -> None:
+        check(lib.dmring_table_del_if(self._table.get(), self._key, len(self._key), version, ms))
+
+    def _forget(self) -> None:
+        """Puts of a lost lock's key fail until its holder lets go. Any delete ends that."""
+        if self._unwanted.is_set():
+            with suppress(OSError):
+                self._delete(self._token, 0)
 
     def _release(self) -> None:
         try:
@@ -158,9 +188,10 @@ class Hold:
             self._fail(self.released, LockLost(
                 errno.ENOLCK, "the lock is lost: its key was deleted or replaced"))
         except OSError as error:
+            self._forget()
             self._fail(self.released, error)
         else:
-            self._turn.release()
+            self._turns.leave(self)
             self.released.set_result(None)
 
     def _clean_up(self) -> bool:

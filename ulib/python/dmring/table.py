@@ -12,7 +12,7 @@ from typing import Any, Callable, Iterator, Optional, TypeVar
 
 from dmring._lib import ffi, lib
 from dmring.errors import ConditionFailed, TimedOut, check
-from dmring.hold import Claim
+from dmring.hold import Claim, Turns
 from dmring.lock import Lock
 from dmring.resource import Resource
 from dmring.base import milliseconds
@@ -49,8 +49,7 @@ class TableBase(Reader):
             "scope": lib.DMRING_PROCESS if process else 0})
         self._opened: Optional[Resource] = None
         self._workers = Workers()
-        self._turns: weakref.WeakValueDictionary[bytes, threading.Lock] = \
-            weakref.WeakValueDictionary()
+        self._turns: weakref.WeakValueDictionary[bytes, Turns] = weakref.WeakValueDictionary()
         self._turns_lock = threading.RLock()
 
     @property
@@ -157,8 +156,8 @@ class TableBase(Reader):
     def _claim(self, key: Text, value: Text) -> Claim:
         self._table.get()
         with self._turns_lock:
-            turn = self._turns.setdefault(encode(key), threading.Lock())
-        return Claim(self._table, encode(key), encode(value), turn)
+            turns = self._turns.setdefault(encode(key), Turns())
+        return Claim(self._table, encode(key), encode(value), turns)
 
 
 class Table(TableBase):

@@ -10,13 +10,9 @@
 /*
  * An arena is read without validation, so trust only users who could control this process anyway.
  */
-static bool is_trusted(int fd)
+static bool is_trusted(uid_t uid)
 {
-	struct ucred peer;
-	socklen_t len = sizeof(peer);
-
-	return !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) &&
-	       (!peer.uid || peer.uid == geteuid());
+	return !uid || uid == geteuid();
 }
 
 static int send_join(struct dmt_client *c, struct dmt_link *l)
@@ -48,7 +44,8 @@ int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id
 		.session = session, .keeper = socket_id, .round = dmt_random(),
 		.deadline = dmt_deadline(TIMEOUT_MS),
 	};
-	if (reaches_keeper(c) && !bind(c->fd, &at, dmt_server_address(&at, c->round)))
+	if (reaches_keeper(c) && !bind(c->fd, &at, dmt_server_address(&at, c->round)) &&
+	    !setsockopt(c->fd, SOL_SOCKET, SO_PASSCRED, &(int){ 1 }, sizeof(int)))
 		ret = send_join(c, l);
 	if (ret)
 		dmt_client_close(c);
@@ -63,26 +60,33 @@ void dmt_client_close(struct dmt_client *c)
 	*c = (struct dmt_client){ .fd = -1 };
 }
 
-/* Returns the arena's descriptor, or -errno. A notice without one ends the session: -ESTALE. */
-static int receive_notice(int socket, struct dmt_notice *notice)
+/*
+ * Returns the descriptor in the next notice, or -errno. A notice without one gives -ESTALE. Pass
+ * @sender for an offer, which comes with credentials.
+ */
+static int receive_notice(int socket, struct dmt_notice *notice, struct ucred *sender)
 {
 	struct iovec data = { notice, sizeof(*notice) };
 	union {
 		struct cmsghdr head;
-		char bytes[CMSG_LEN(sizeof(int))];
+		char bytes[CMSG_SPACE(sizeof(*sender)) + CMSG_SPACE(sizeof(int))];
 	} control;
 	struct msghdr msg = {
-		.msg_iov = &data, .msg_iovlen = 1,
-		.msg_control = &control, .msg_controllen = sizeof(control.bytes),
+		.msg_iov = &data, .msg_iovlen = 1, .msg_control = &control,
+		.msg_controllen = CMSG_LEN(sizeof(int)) + !!sender * CMSG_SPACE(sizeof(*sender)),
 	};
 	ssize_t len = recvmsg(socket, &msg, MSG_CMSG_CLOEXEC);
-	int fd;
+	int fd = msg.msg_flags & MSG_CTRUNC ? -EMFILE : -ESTALE;
+	struct cmsghdr *head;
 
 	if (len <= 0)
 		return len ? -errno : -ECONNRESET;
-	if (!CMSG_FIRSTHDR(&msg))
-		return msg.msg_flags & MSG_CTRUNC ? -EMFILE : -ESTALE;
-	memcpy(&fd, CMSG_DATA(&control.head), sizeof(fd));
+	for (head = CMSG_FIRSTHDR(&msg); head; head = CMSG_NXTHDR(&msg, head)) {
+		if (head->cmsg_type == SCM_RIGHTS)
+			memcpy(&fd, CMSG_DATA(head), sizeof(fd));
+		else if (sender && head->cmsg_type == SCM_CREDENTIALS)
+			memcpy(sender, CMSG_DATA(head), sizeof(*sender));
+	}
 	return fd;
 }
 
@@ -90,7 +94,8 @@ static int receive_notice(int socket, struct dmt_notice *notice)
 static int take_offer(struct dmt_client *c)
 {
 	struct dmt_notice offer = { 0 };
-	int fd = receive_notice(c->fd, &offer);
+	struct ucred sender = { .uid = -1 };
+	int fd = receive_notice(c->fd, &offer, &sender);
 
 	if (fd < 0)
 		return fd == -ESTALE || !reaches_keeper(c) ? -ECONNRESET : fd;
@@ -99,13 +104,13 @@ static int take_offer(struct dmt_client *c)
 	c->keeper = 0;
 	c->round = offer.seq;
 	c->is_join_due = true;
-	return is_trusted(fd) ? 0 : -EPERM;
+	return is_trusted(sender.uid) ? 0 : -EPERM;
 }
 
 static int take_notice(struct dmt_client *c)
 {
 	struct dmt_notice notice = { 0 };
-	int fd = receive_notice(c->fd, &notice);
+	int fd = receive_notice(c->fd, &notice, NULL);
 	struct dmt_arena *arena = fd < 0 ? NULL : dmt_arena_map(fd);
 
 	if (!arena)

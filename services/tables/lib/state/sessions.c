@@ -195,7 +195,8 @@ static int end_session_of(struct dmt_state *s, __u32 node, __u32 id, bool fenced
 int dmt_state_left(struct dmt_state *s, const struct dmring_ev *left)
 {
 	bool has_ended = left->reason == DMRING_REASON_DETACHED ||
-			 left->reason == DMRING_REASON_CLOSED || left->reason == DMRING_REASON_KILLED;
+			 left->reason == DMRING_REASON_CLOSED ||
+			 left->reason == DMRING_REASON_KILLED;
 
 	return end_session_of(s, left->node, left->arg, !has_ended);
 }
