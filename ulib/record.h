@@ -40,12 +40,11 @@ static inline void describe(const __u8 *at, const struct dmring_rec *rec,
 {
 	memset(m, 0, sizeof(*m));
 	at += sizeof(*rec);
-	/* Most records have no flags, and need only this test. */
-	if (rec->flags) {
-		m->flags = rec->flags & DMRING_REC_WRITE_ONLY;
-		m->ident = rec->flags & DMRING_REC_IDENT ? (const struct dmring_ident *)at : NULL;
-		at += m->ident ? sizeof(struct dmring_ident) : 0;
+	if (rec->flags & DMRING_REC_IDENT) {
+		m->ident = (const struct dmring_ident *)at;
+		at += sizeof(struct dmring_ident);
 	}
+	m->flags = rec->flags & DMRING_REC_WRITE_ONLY;
 	m->data = at;
 	m->len = rec->len;
 	m->type = rec->type;

@@ -652,7 +652,8 @@ int dmring_stream_next(struct dmring *r, struct dmring_msg *m, enum dmring_want 
 	if (at >= k->plain_end)
 		k->plain_end = plain_end(k);
 	from = at < k->plain_end ? log_record(k, at, &rec) : NULL;
-	if (!from || rec.type != DMRING_REC_DATA || check_base(k, at, &base))
+	if (!from || rec.type != DMRING_REC_DATA || rec.flags > DMRING_REC_IDENT ||
+	    check_base(k, at, &base))
 		return next_any(k, m, want);
 	describe(from, &rec, at, m);
 	k->prev = k->cur;
