@@ -305,7 +305,7 @@ def test_at_most_one_in_a_partition():
     until(lambda: worklog.starts(log)[-1].node == 2, "a successor")
     two.wait()
     equal((len(pids("-x worker")), owners()), (1, [2]))
-    os.kill(agent, signal.SIGCONT)
+    until(lambda: not Path(f"/proc/{agent}").exists(), "the watchdog of the frozen agent")
     one.set_link("master br0")
     one.wait_for_agents(3)
     one.wait()

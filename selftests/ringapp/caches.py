@@ -77,8 +77,16 @@ class Cache:
 
 
 class Host(rig.Guest):
+    def start_ringd(self):
+        self.ringd = self.start(f"ringd -c {rig.OUT}/caches.conf")
+
+    def forget_failures(self):
+        """From its third failure on, ringd delays the return of a host, for up to 5 minutes."""
+        self.ringd.stop()
+        self.start_ringd()
+
     def start_all(self):
-        self.start(f"ringd -c {rig.OUT}/caches.conf")
+        self.start_ringd()
         self.start("ringapp fleet open redis 127.0.0.1:6379")
         self.readers = [Cache(self, kind) for kind in KINDS]
         for cache in self.readers:
@@ -120,8 +128,10 @@ def test_no_cache_stays_stale():
         "ring fleet scope network insecure quorum majority\n" +
         "".join(f"peer fleet node {h.node} addr {h.addr}:7700\n" for h in hosts))
     rig.together(Host.start_all, hosts)
-    for _ in range(FAULTS):
+    for fault in range(1, FAULTS + 1):
         host = dice.choice(hosts)
+        if fault % 5 == 0:
+            rig.together(Host.forget_failures, hosts)
         until(host.is_in_ring, "the ring")
         time.sleep(dice.uniform(0, 1))
         dice.choice([host.cut, host.cut, host.kill, host.pause, host.pause_ring])(
