@@ -66,10 +66,11 @@ TEST(write_only_cannot_read_messages)
 /* Sends the JOIN of session 7, and its put of the key "k", without the table library. */
 static void forge_commit(uid_t uid)
 {
-	static const char join[48] = "\x89mtb\1\0\2\0\7\0\0\0\0\0\0\0\7";
+	char join[48] = "\x89mtb\1\0\2\0\7\0\0\0\0\0\0\0\7";
 	static const char txn[32] = "\x89mtb\1\0\1\0\7\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0\3\1\0k";
 	struct dmring *r = member(uid, "r");
 
+	join[36] = dmring_id(r);
 	ASSERT_EQ(0, dmring_send(r, join, sizeof(join)) ?: dmring_send(r, txn, sizeof(txn)));
 	ASSERT_EQ(0, dmring_flush(r, WAIT_MS));
 }
