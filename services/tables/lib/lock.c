@@ -180,7 +180,7 @@ static int withdraw(struct contender *c, int error)
 
 	snprintf(why, sizeof(why), "%s", dmring_why());
 	if (c->has_ticket && load_relaxed(&c->table->live))
-		keep_waiting(dmring_table_del(c->table, TICKET(c), WITHDRAW_MS));
+		c->has_ticket = dmring_table_del(c->table, TICKET(c), WITHDRAW_MS) < 0;
 	return dmring_fail(error, "%s", why);
 }
 
