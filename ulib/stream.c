@@ -27,6 +27,7 @@
  *       (out_head). At least one side sees the other's store, so no wake-up is lost.
  */
 #include <errno.h>
+#include <urcu/compiler.h>
 #include <string.h>
 
 #include "record.h"
@@ -652,8 +653,9 @@ int dmring_stream_next(struct dmring *r, struct dmring_msg *m, enum dmring_want 
 	if (at >= k->plain_end)
 		k->plain_end = plain_end(k);
 	from = at < k->plain_end ? log_record(k, at, &rec) : NULL;
-	if (!from || rec.type != DMRING_REC_DATA || rec.flags > DMRING_REC_IDENT ||
-	    check_base(k, at, &base))
+	/* The hints keep these tests as branches, which take fewer instructions. */
+	if (caa_unlikely(!from) || caa_unlikely(rec.flags > DMRING_REC_IDENT) ||
+	    caa_unlikely(rec.type != DMRING_REC_DATA) || check_base(k, at, &base))
 		return next_any(k, m, want);
 	describe(from, &rec, at, m);
 	k->prev = k->cur;
