@@ -25,7 +25,7 @@ void health_check_agents(struct json_object *report, struct json_object *ring,
 		name_of_host(ring, field_number(host, "node"), name);
 		if (field_flag(agent, "hangs"))
 			report_problem(report, &s, DEGRADED, SEE_AGENT " there",
-				       "the agent on %s does not respond; its singletons stop", name);
+				       "the agent on %s does not respond", name);
 		else if (!agent && !strcmp(field_text(host, "state"), "in"))
 			report_problem(report, &s, DEGRADED, SEE_AGENT " there",
 				       "no agent runs on %s, so it gets no instances", name);

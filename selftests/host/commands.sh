@@ -72,8 +72,8 @@ about[run]='run gives the command a private host, its input and its status'
 t_run() {
 	refused 0 '^ring a ' "$host" run -- sh -c 'ringctl ring add a && ringctl ring show'
 	equal 'rings of an inner run' '' "$("$host" run sh -c 'ringctl ring add a; dmring-host run ringctl ring show')"
-	refused 0 '^711$' "$host" run sh -c 'stat -c %a "$DMRING_RUN_DIR/.."'
-	refused 0 '^700$' unshare -U --map-user 7 --map-group 7 "$host" run sh -c 'stat -c %a "$DMRING_RUN_DIR/.."'
+	refused 0 "^$((EUID ? 700 : 711))\$" "$host" run sh -c 'stat -c %a "$DMRING_RUN_DIR/.."'
+	refused 0 '^711$' unshare -r "$host" run sh -c 'stat -c %a "$DMRING_RUN_DIR"'
 	refused 7 '^from stdin$' env SHELL=/bin/sh "$host" run <<<'echo from stdin; exit 7'
 	refused 127 'cannot execute' "$host" run "$tmp/missing"
 	refused 0 '^-11$' python3 -c 'import subprocess, sys; print(subprocess.call(sys.argv[1:]))' \

@@ -81,7 +81,7 @@ python() {
 
 javascript() {
 	local bin=$cache/npm/node_modules/.bin
-	"$bin/oxlint" -c "$cache/npm/oxlintrc.json" services/ringapp/web examples/redis selftests/{redis,apps}
+	"$bin/oxlint" -f unix -c "$cache/npm/oxlintrc.json" services/ringapp/web examples/redis selftests/{redis,apps}
 	"$bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2021 --module es2020 services/ringapp/web/*.js
 	# The example imports its packages from beside it.
 	cp examples/redis/*.mjs "$tmp" && ln -s "$cache/npm/node_modules" "$tmp" &&

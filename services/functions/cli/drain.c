@@ -147,8 +147,8 @@ static int check_other_hosts(const struct model *m, __u32 node)
 
 	for (f = l->functions; f < l->functions + l->function_count; f++)
 		if (runs_only_on(l, f, node))
-			status = log_err("host %u was not drained: no other host can run function \"%s\"; stop it first",
-					 node, f->name);
+			status = log_err("host %u was not drained: %s \"%s\"; stop it first", node,
+					 "no other host can run function", f->name);
 	layout_free(l);
 	return status;
 }

@@ -92,8 +92,8 @@ int session_open(struct session *s)
 }
 
 /*
- * Returns 0 if most hosts with an agent have stored @version, and -EINPROGRESS while they still may.
- * Otherwise it returns the error of a disk.
+ * Returns 0 if most hosts with an agent have stored @version, and -EINPROGRESS while they still
+ * may. Otherwise it returns the error of a disk.
  */
 static int check_disks(const struct model *m, __u64 version)
 {

@@ -18,6 +18,7 @@
 #define POLL_MS		20	/* for the end of a fence or a stall, which changes no version */
 #define CANCEL_MS	100	/* between looks at contender.cancelled */
 #define HEX_DIGITS	16
+#define TICKET_LEN	(sizeof(DMT_TICKET_PREFIX) - 1 + 2 * HEX_DIGITS)
 
 /**
  * struct contender - one call that waits for a lock; only its thread uses it
@@ -33,13 +34,11 @@ struct contender {
 	struct dmt_bytes value;
 	__u64 deadline;
 	const int *cancelled;
-	char ticket[sizeof(DMT_TICKET_PREFIX) + 2 * HEX_DIGITS];
+	char ticket[TICKET_LEN + 1];
 	bool has_ticket;
 	__u64 next_version;
 	__u64 next_until;
 };
-
-#define TICKET(c)	(c)->ticket, sizeof((c)->ticket) - 1
 
 static int find_lowest(const struct dmt_entry *e, void *lowest)
 {
@@ -54,8 +53,7 @@ static const struct dmt_entry *next_ticket(const struct contender *c, const stru
 {
 	const struct dmt_entry *next = NULL;
 
-	dmt_tree_each(root, DMT_BYTES(c->ticket, sizeof(c->ticket) - 1 - HEX_DIGITS), find_lowest,
-		      &next);
+	dmt_tree_each(root, DMT_BYTES(c->ticket, TICKET_LEN - HEX_DIGITS), find_lowest, &next);
 	return next;
 }
 
@@ -71,7 +69,7 @@ static int64_t take(struct contender *c, struct dmring_txn *txn)
 	dmring_txn_put(txn, c->key.data, c->key.len, c->value.data, c->value.len,
 		       DMRING_TABLE_LEASE);
 	if (c->has_ticket)
-		dmring_txn_del(txn, TICKET(c));
+		dmring_txn_del(txn, c->ticket, TICKET_LEN);
 	token = dmring_table_commit(txn, c->deadline || c->cancelled ?
 				    MAX(left_ms(c->deadline), COMMIT_MS) : -1);
 	c->has_ticket &= token < 0;
@@ -110,7 +108,7 @@ static int await_turn(struct contender *c, struct dmt_snapshot snap)
 {
 	const struct dmt_node *root = dmt_root(snap.rev);
 	const struct dmt_entry *next = next_ticket(c, root);
-	const struct dmt_entry *own = dmt_tree_find(root, (struct dmt_bytes){ TICKET(c) });
+	const struct dmt_entry *own = dmt_tree_find(root, DMT_BYTES(c->ticket, TICKET_LEN));
 	bool is_free = !dmt_tree_find(root, c->key);
 
 	if (is_free && dmring_table_writable(c->table) == -EHOSTDOWN)
@@ -125,8 +123,9 @@ static int await_turn(struct contender *c, struct dmt_snapshot snap)
 	c->next_version = 0;
 	c->has_ticket = true;
 	return own ? -EAGAIN :
-	       keep_waiting(dmring_table_put_if(c->table, TICKET(c), "", 0, DMRING_TABLE_ANY,
-						DMRING_TABLE_LEASE, ticket_ms(c)));
+	       keep_waiting(dmring_table_put_if(c->table, c->ticket, TICKET_LEN, "", 0,
+						DMRING_TABLE_ANY, DMRING_TABLE_LEASE,
+						ticket_ms(c)));
 }
 
 /* An unknown outcome is retried if the session has ended, because any lease has ended with it. */
@@ -180,7 +179,7 @@ static int withdraw(struct contender *c, int error)
 
 	snprintf(why, sizeof(why), "%s", dmring_why());
 	if (c->has_ticket && load_relaxed(&c->table->live))
-		c->has_ticket = dmring_table_del(c->table, TICKET(c), WITHDRAW_MS) < 0;
+		c->has_ticket = dmring_table_del(c->table, c->ticket, TICKET_LEN, WITHDRAW_MS) < 0;
 	return dmring_fail(error, "%s", why);
 }
 

@@ -108,13 +108,13 @@ static unsigned int connections_max(void)
 /* Sends the client its end of a new connection. Returns 0 or -errno; retry after -EAGAIN. */
 static int offer(struct dmt_server *srv, struct client *c)
 {
+	const struct dmt_notice notice = { .seq = c->round };
 	int ends[2], ret = 0;
 
 	if (srv->count > connections_max() ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends))
 		return -EMFILE;
-	if (shutdown(ends[0], SHUT_RD) ||
-	    !send_notice(srv->socket, c->name, &(struct dmt_notice){ .seq = c->round }, ends[1]))
+	if (shutdown(ends[0], SHUT_RD) || !send_notice(srv->socket, c->name, &notice, ends[1]))
 		ret = -errno;
 	close(ends[1]);
 	if (ret)
