@@ -28,8 +28,9 @@ static struct client_queue waiting = {
 };
 
 static struct client *turn;	/* the client that may publish although others wait */
-static size_t unsubmitted;	/* bytes published since the last dmring_submit() */
-static struct batch *open_batch;	/* those messages; NULL with "redis-early-reply" */
+static size_t unread;		/* bytes published since the last submit_and_read() */
+static struct batch *open_batch;	/* NULL with "redis-early-reply" */
+static bool has_checked_quorum;	/* since the last publish_submit() */
 
 /*
  * Lets the waiting clients publish in turn. One that fills the ring again goes to the queue's end.
@@ -43,6 +44,7 @@ static void resume(struct member *m)
 
 static void on_lost(struct member *m, const char *reason)
 {
+	unread = 0;
 	resume(m);
 }
 
@@ -119,7 +121,8 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
 	} else {
 		if (!open_batch && !ringapp_opts.redis_early_reply)
 			start_batch(c);
-		unsubmitted += RECORD_COST + channel->len + message.len;
+		has_checked_quorum = true;
+		unread += RECORD_COST + channel->len + message.len;
 		counters_all.posted++;
 	}
 	return !err;
@@ -131,7 +134,7 @@ static bool try_publish(struct client *c, const struct topic_key *channel,
  */
 static bool is_cut_off(void)
 {
-	return !unsubmitted && dmring_quorum_get(sender.r, NULL) == -ENOLINK;
+	return !has_checked_quorum && dmring_quorum_get(sender.r, NULL) == -ENOLINK;
 }
 
 /* Attaches the sender. Returns why it cannot send on @channel, or NULL. */
@@ -185,9 +188,29 @@ bool publish_check(struct client *c, struct resp_words args, enum channel_kind k
 	return false;
 }
 
+/*
+ * The gateway reads its own messages after each batch. With the ring policy "slow drop", it could
+ * otherwise publish so much that its own reader loses messages. dmring-host does not answer a
+ * doorbell, but it answers the next request only after it has taken the messages.
+ */
+static void submit_and_read(struct client *c)
+{
+	struct dmring_position unused;
+
+	unread = 0;
+	if (dmring_submit(sender.r) || (dmring_host() && dmring_position_get(sender.r, 0, &unused)))
+		connection_drop(&c->conn, "the gateway was detached during PUBLISH");
+	channels_read();
+}
+
+static bool is_batch_full(void)
+{
+	return unread && unread >= MIN(BATCH_MAX, dmring_max_msg(sender.r) / 2);
+}
+
 static void submit_full_batch(struct client *c)
 {
-	if (unsubmitted && unsubmitted >= MIN(BATCH_MAX, dmring_max_msg(sender.r) / 2))
+	if (is_batch_full())
 		publish_submit(c);
 }
 
@@ -234,21 +257,15 @@ void publish_script(struct client *c, struct resp_words args)
 }
 
 /*
- * The gateway reads its own messages at once. With the ring policy "slow drop", it could otherwise
- * publish so much that its own reader loses messages. dmring-host does not answer a doorbell, but
- * it answers the next request only after it has taken the messages.
+ * A withheld reply need not wait for the submission. The loop then submits the messages of all
+ * clients together.
  */
 void publish_submit(struct client *c)
 {
-	struct dmring_position unused;
-
-	if (!unsubmitted)
-		return;
-	unsubmitted = 0;
-	if (dmring_submit(sender.r) || (dmring_host() && dmring_position_get(sender.r, 0, &unused)))
-		connection_drop(&c->conn, "the gateway was detached during PUBLISH");
+	if (unread && (ringapp_opts.redis_early_reply || is_batch_full()))
+		submit_and_read(c);
 	if (open_batch)
 		member_confirm(&sender, &g_steal_pointer(&open_batch)->confirmation,
 			       ringapp_opts.timeout);
-	channels_read();
+	has_checked_quorum = false;
 }
