@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 // api.mjs HOST PORT ORIGIN: an Express application whose sessions are in its own memory. It shares
 // only /api with ORIGIN.
-import cors from "cors";
-import express from "express";
+import { createRequire } from "node:module";
 import session from "express-session";
 import helmet from "helmet";
 
+// Only require() finds Debian's packages, through $NODE_PATH.
+const [cors, express] = ["cors", "express"].map(name => createRequire("/")(name));
 const [host, port, origin] = process.argv.slice(2);
 const app = express();
 

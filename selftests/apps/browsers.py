@@ -86,7 +86,8 @@ def start_two(w, service, host, *args):
     home = w.directory()
     (home / "node_modules").symlink_to(CACHE / "npm/node_modules")
     script = shutil.copy(Path(__file__).with_name(f"{service}.mjs"), home)
-    ports = [w.serve(os.environ.get("NODE", "node"), script, rig.HERE, "{port}", *args)
+    ports = [w.serve("env", "NODE_PATH=/usr/share/nodejs", os.environ.get("NODE", "node"), script,
+                     rig.HERE, "{port}", *args)
              for _ in range(2)]
     sidecars, seen = w.offer(service, ports, "sticky"), set()
     until(lambda: seen.add(json.loads(w.gateway.get("/port", headers={"Host": host}))) or
