@@ -68,7 +68,6 @@ static void succeed(struct dial *d)
 	struct wire *w = wire_new(d->io.fd, ringapp_opts_at_socket());
 
 	w->tls = g_steal_pointer(&d->tls);
-	w->batches = true;
 	d->connecting = false;
 	close_socket(d);
 	d->done(d, w);

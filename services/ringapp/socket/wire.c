@@ -3,8 +3,7 @@
  * Wires: non-blocking sockets with buffers, in the event loop
  *
  * A wire's owner is the code that handles its events, through w->run. A wire with a sink passes its
- * input to that other wire instead. The write batch collects the small writes that one callback
- * makes to many wires, so that several threads can send them in parallel.
+ * input to that other wire instead.
  */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -14,17 +13,6 @@
 #include "wire.h"
 
 #define KEEPALIVE_S	300	/* keepalive probes find idle peers whose host has died */
-#define BATCH_MAX	64
-#define BATCH_LEN_MAX	4096	/* batching copies the data, so longer writes are sent at once */
-
-/* These wires have @in_batch set. */
-static struct {
-	struct wire *wires[BATCH_MAX];
-	unsigned int count;
-	struct ev_idle flush;	/* never started; invoke_soon() runs it */
-} write_batch;
-
-static void send_batch(void);
 
 int wire_tune(int fd)
 {
@@ -71,8 +59,6 @@ void wire_set_sink(struct wire *w, struct wire *sink)
 
 void wire_close(struct wire *w)
 {
-	if (w->in_batch)
-		send_batch();
 	if (w->source)
 		wire_set_sink(w->source, NULL);
 	if (w->sink)
@@ -253,60 +239,10 @@ static void consume_buffer(struct wire *w, size_t len)
 	w->sent = 0;
 }
 
-/* Sends the write batch. No owner is called from here, so an owner's callback may call this. */
-static void send_batch(void)
-{
-	struct send_job jobs[BATCH_MAX];
-	unsigned int i;
-	struct wire *w;
-
-	for (i = 0; i < write_batch.count; i++) {
-		w = write_batch.wires[i];
-		jobs[i] = (struct send_job){ wire_fd(w), w->out->str, w->out->len, 0, 0 };
-	}
-	multisend_run(jobs, write_batch.count);
-	for (i = 0; i < write_batch.count; i++) {
-		w = write_batch.wires[i];
-		w->in_batch = false;
-		consume_buffer(w, jobs[i].sent);
-		if (jobs[i].error != EAGAIN)
-			w->error = w->error ?: jobs[i].error;
-		if (w->out)
-			ev_io_start(EV_DEFAULT, &w->writable);
-		invoke_soon(&w->writable);
-	}
-	write_batch.count = 0;
-}
-
-static void on_flush(struct ev_loop *loop, struct ev_idle *w, int events)
-{
-	send_batch();
-}
-
-static bool may_batch(const struct wire *w, size_t len)
-{
-	return w->batches && !w->tls && !w->error && len <= BATCH_LEN_MAX &&
-	       (w->in_batch || !wire_unsent(w));
-}
-
-static void join_batch(struct wire *w)
-{
-	if (write_batch.count == BATCH_MAX)
-		send_batch();
-	if (!ev_cb(&write_batch.flush))
-		ev_init(&write_batch.flush, on_flush);
-	write_batch.wires[write_batch.count++] = w;
-	w->in_batch = true;
-	invoke_soon(&write_batch.flush);
-}
-
 static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 {
 	struct wire *w = container_of(io, struct wire, writable);
 
-	/* Only send_batch() may consume the output of a wire that is in the write batch. */
-	if (w->in_batch)
-		send_batch();
 	if (w->spliced)
 		send_spliced(w);
 	if (w->out && !w->spliced)
@@ -318,36 +254,15 @@ static void on_writable(struct ev_loop *loop, struct ev_io *io, int events)
 	wire_run(w);
 }
 
-static void append(struct wire *w, const char *data, size_t len)
-{
-	w->out = g_string_append_len(w->out ?: g_string_sized_new(len), data, len);
-}
-
-static void write_now(struct wire *w, const char *data, size_t len)
-{
-	size_t done;
-
-	/* Send the batched output first. Otherwise all of @data would have to be buffered. */
-	if (w->in_batch)
-		send_batch();
-	done = wire_unsent(w) ? 0 : transmit(w, data, len);
-	if (done == len)
-		return;
-	append(w, data + done, len - done);
-	ev_io_start(EV_DEFAULT, &w->writable);
-}
-
 void wire_write(struct wire *w, const char *data, size_t len)
 {
-	if (!len)
+	size_t done = wire_unsent(w) ? 0 : transmit(w, data, len);
+
+	if (done == len)
 		return;
-	if (!may_batch(w, len)) {
-		write_now(w, data, len);
-		return;
-	}
-	if (!w->in_batch)
-		join_batch(w);
-	append(w, data, len);
+	w->out = g_string_append_len(w->out ?: g_string_sized_new(len - done), data + done,
+				     len - done);
+	ev_io_start(EV_DEFAULT, &w->writable);
 }
 
 /* If shutdown() fails, the connection was reset, and the next read reports that. */

@@ -53,22 +53,6 @@ ssize_t tls_send(struct ssl_st *tls, const void *data, size_t len);
 /* Tells the peer that no more data follows. */
 void tls_shutdown(struct ssl_st *tls);
 
-/* multisend.c: Sending on many sockets in parallel */
-
-struct send_job {
-	int fd;			/* a non-blocking socket */
-	const char *data;
-	size_t len;
-	size_t sent;		/* this and @error are the result */
-	int error;		/* errno, or 0 */
-};
-
-/*
- * Calls send(2) once for each job, and returns when all have their result. The jobs run in any
- * order, so no two may share a socket. Only the thread of the event loop may call it.
- */
-void multisend_run(struct send_job *jobs, unsigned int count);
-
 /* wire.c: The wire itself */
 
 #define WIRE_BLOCK	57328	/* bytes to read at once; they fill one reply on the ring */
@@ -89,8 +73,6 @@ struct wire {
 	/* The owner's count of open sockets, decremented on close; or NULL. */
 	unsigned int *count;
 	struct ssl_st *tls;	/* or NULL */
-	bool batches;		/* small writes are batched, unless @tls; see wire_write() */
-	bool in_batch;		/* @out waits to be sent with the writes of other wires */
 	bool is_unix;
 	bool eof;		/* no more input will arrive */
 	bool running;
@@ -120,17 +102,13 @@ void wire_set_owner(struct wire *w, wire_fn *run, void *owner, size_t limit);
 void wire_set_sink(struct wire *w, struct wire *sink);
 
 /*
- * Both free @w, and may be called from w->run. They send a batched write, and discard what the
- * socket has not taken. wire_reset() sends RST.
+ * Both free @w, and may be called from w->run. They discard what the socket has not taken.
+ * wire_reset() sends RST.
  */
 void wire_close(struct wire *w);
 void wire_reset(struct wire *w);
 
-/*
- * Sends at once, and buffers what the socket does not take. With w->batches, a small write waits
- * until the current callback returns, and is then sent in parallel with those of other wires.
- * Until then it counts as unsent.
- */
+/* Sends at once, and buffers what the socket does not take. */
 void wire_write(struct wire *w, const char *data, size_t len);
 
 /* Treats the connection as broken: w->run follows, with @error set. */
