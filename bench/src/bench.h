@@ -150,12 +150,12 @@ extern const struct bench_transport *const bench_transports[];
  * @remote: for "measure": the processes are on different hosts, see bench_host()
  * @json: output file, or NULL
  * @members: number of members, for "memory" and "departures"
- * @departures: number of departures of a member, or of a host ("views", "outage")
+ * @departures: number of departures of a member, or of a host ("outage")
  * @busy: for "departures": the other members use CPU time
  * @flood: for "departures": the background sender is not paced
  * @seconds: duration of "idle"
- * @netns: for "hosts", "views" and "outage": comma-separated network namespaces
- * @bridge: for "views" and "outage": the network namespace of the bridge between them
+ * @netns: for "hosts" and "outage": comma-separated network namespaces
+ * @bridge: for "outage": the network namespace of the bridge between them
  */
 struct bench_options {
 	const char *ring;
@@ -188,7 +188,6 @@ int bench_idle(void);
 int bench_memory(void);
 int bench_departures(void);
 int bench_hosts(void);
-int bench_views(void);
 int bench_outage(void);
 
 /* Split "a,b,c" in place. Returns the number of parts, or a negative value. */

@@ -38,7 +38,6 @@ static const struct command {
 	{ "memory", bench_memory },
 	{ "departures", bench_departures },
 	{ "hosts", bench_hosts },
-	{ "views", bench_views },
 	{ "outage", bench_outage },
 };
 
@@ -47,14 +46,13 @@ static void help(FILE *to)
 	const struct bench_transport *const *t;
 
 	fputs("usage: dmring-bench [OPTION]... measure | idle | memory | departures |\n"
-	      "       hosts | views | outage\n"
+	      "       hosts | outage\n"
 	      "\n"
 	      "  measure   round trip, requests, stream and fan-out on each transport\n"
 	      "  idle      check that a ring without traffic uses no CPU\n"
 	      "  memory    memory per member\n"
 	      "  departures  proxy failover time, and time to report a departure\n"
 	      "  hosts     cost of a message when several hosts send to all\n"
-	      "  views     pause during a view change, and time to detect a failed host\n"
 	      "  outage    pause of requests between two hosts while ringd excludes a third\n"
 	      "\n"
 	      "  -r NAME   the ring, created with \"slow block\" (default bench)\n"
@@ -71,12 +69,12 @@ static void help(FILE *to)
 	      "  -x PERC   measure: length of a case, in percent (default 100)\n"
 	      "  -R        measure: between the hosts bench-1, bench-2, … of bench/guest\n"
 	      "  -m N      memory, departures: members (default 1000)\n"
-	      "  -e N      departures, views, outage: number of departures (default 200)\n"
+	      "  -e N      departures, outage: number of departures (default 200)\n"
 	      "  -b        departures: the other members are busy, not asleep\n"
 	      "  -f        departures: background traffic at full speed instead of paced\n"
-	      "  -H NAMES  hosts, views, outage: network namespaces with the ring, as node 1, 2, …;\n"
+	      "  -H NAMES  hosts, outage: network namespaces with the ring, as node 1, 2, …;\n"
 	      "            hosts: -r may name several rings\n"
-	      "  -S NAME   views, outage: the namespace of the bridge; its ports are p1, p2, …\n"
+	      "  -S NAME   outage: the namespace of the bridge; its ports are p1, p2, …\n"
 	      "  -w SEC    idle: how long to watch (default 5)\n", to);
 }
 

@@ -13,13 +13,9 @@ static const struct measurement {
 } measurements[] = {
 	{ "get", "ENTRIES", bench_get },
 	{ "readers", "THREADS", bench_readers },
-	{ "commits", "THREADS", bench_commits },
-	{ "load", "THREADS", bench_load },
 	{ "fill", "ENTRIES", bench_fill },
-	{ "join", "ENTRIES", bench_join },
 	{ "open", "TIMES", bench_open },
 	{ "scan", "ENTRIES", bench_scan },
-	{ "lock", "KILLS", bench_lock },
 	{ }
 };
 

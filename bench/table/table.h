@@ -65,18 +65,12 @@ static inline struct dmring_table *open_table(const char *ring)
 /* commits.c */
 void put_entry(struct dmring_table *t, unsigned int n);
 void fill(struct dmring_table *t, int entries);
-void bench_commits(const char *ring, int writers);
-void bench_load(const char *ring, int writers);
 void bench_fill(const char *ring, int entries);
-void bench_join(const char *ring, int entries);
 
 /* reads.c */
 void bench_get(const char *ring, int entries);
 void bench_open(const char *ring, int times);
 void bench_scan(const char *ring, int entries);
 void bench_readers(const char *ring, int readers);
-
-/* lock.c */
-void bench_lock(const char *ring, int kills);
 
 #endif /* BENCH_TABLE_H */
