@@ -61,6 +61,7 @@ struct task_struct *pid_task(struct pid *pid, enum pid_type type);
 #define get_pid_task(pid, type)		((struct task_struct *)NULL)
 #define put_task_struct(task)		((void)0)
 
+#define pid_vnr(pid)			((pid)->nr)
 #define task_tgid(task)			((task)->tgid)
 #define task_tgid_nr(task)		((task)->tgid->nr)
 #define get_task_comm(to, task)		strscpy(to, (task)->comm, sizeof(to))

@@ -7,6 +7,8 @@ static struct task_struct *worker;
 static LIST_HEAD(queue);
 static char readers;	/* stands for all RCU read-side sections in ThreadSanitizer */
 
+static struct work_struct *running;
+
 static int work_loop(void *unused)
 {
 	struct work_struct *work;
@@ -17,7 +19,10 @@ static int work_loop(void *unused)
 			list_del_init(&work->node);
 			order_acquire(&queue);
 			order_acquire(&readers);
+			running = work;
 			work->fn(work);
+			running = NULL;
+			order_release(&running);
 			cond_resched();
 		} else {
 			set_current_state(TASK_IDLE);
@@ -49,6 +54,14 @@ void schedule_work(struct work_struct *work)
 void cancel_work(struct work_struct *work)
 {
 	list_del_init(&work->node);
+}
+
+void cancel_work_sync(struct work_struct *work)
+{
+	cancel_work(work);
+	while (running == work)
+		schedule_timeout_killable(1);
+	order_acquire(&running);
 }
 
 /* Work that only reports that the worker has got this far */

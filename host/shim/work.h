@@ -22,6 +22,7 @@ void worker_stop(void);
 void schedule_work(struct work_struct *work);
 /* Takes @work out of the queue. It may be running, but only if it sleeps. */
 void cancel_work(struct work_struct *work);
+void cancel_work_sync(struct work_struct *work);
 /* Waits for all work that is queued by now. The worker itself does not wait. */
 void flush_all_work(void);
 

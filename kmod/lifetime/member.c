@@ -12,6 +12,7 @@
 #include <linux/fs.h>
 #include <linux/idr.h>
 #include <linux/ktime.h>
+#include <linux/memcontrol.h>
 #include <linux/mm.h>
 #include <linux/poll.h>
 #include <linux/sched.h>
@@ -79,6 +80,8 @@ static void set_process(struct dmring_member *m)
 {
 	put_pid(m->proc.tgid);
 	m->proc.tgid = get_pid(task_tgid(current));
+	mem_cgroup_put(m->proc.memcg);
+	m->proc.memcg = get_mem_cgroup_from_mm(current->mm);
 	m->proc.pid = task_tgid_nr(current);
 	m->proc.files = current->files;
 	m->proc.clock_ahead = dmring_clock_ahead();
@@ -144,6 +147,7 @@ static void member_free(struct kref *ref)
 	kvfree(m->in.big);
 	dmring_ring_free_spent(m->in.replies);
 	put_pid(m->proc.tgid);
+	mem_cgroup_put(m->proc.memcg);
 	dmring_user_put(m->user);
 	if (m->ring)
 		dmring_ring_put(m->ring);

@@ -99,7 +99,7 @@ static void copy_role(const struct dmring_ring *ring, struct ring_snapshot *snap
 	if (!ring->role.proxy)
 		return;
 	snap->proxy = ring->role.proxy->id;
-	snap->proxy_pid = ring->role.proxy->proc.pid;
+	snap->proxy_pid = pid_vnr(ring->role.proxy->proc.tgid);
 	snap->term_since = ring->role.since;
 	snap->terms = ring->role.proxy->election.terms;
 	dmring_election_totals(ring->role.proxy, &snap->served, &snap->carried);
@@ -473,7 +473,7 @@ static void copy_member_locked(struct dmring_ring *ring, struct dmring_member *m
 	lockdep_assert_held(&ring->lock);
 	snap->offers = 0;
 	snap->id = m->id;
-	snap->pid = m->proc.pid;
+	snap->pid = pid_vnr(m->proc.tgid);
 	snap->uid = m->proc.uid;
 	snap->flags = m->flags;
 	snap->sent = m->send.count;

@@ -33,6 +33,7 @@
 /* m->proc: the process that the member belongs to. Invariant once the member is attached. */
 struct dmring_member_process {
 	struct pid *tgid;		/* referenced; elections check whether it is stopped */
+	struct mem_cgroup *memcg;	/* referenced; pays for what others allocate for it */
 	const void *files;		/* its files_struct; only compared */
 	u32 pid;			/* in the initial PID namespace */
 	u32 uid;			/* in the initial user namespace, like @gid */

@@ -485,7 +485,9 @@ int dmring_requests_take(struct dmring_ring *ring, struct dmring_member *m, u16 
 	lockdep_assert_held(&ring->lock);
 	o->len = 0;
 	if (type == DMRING_REC_REQUEST) {
+		ring->rpc->payer = m->proc.memcg;
 		ret = take_request(ring, m, src, len, o);
+		ring->rpc->payer = NULL;
 		if (ret != DMRING_TAKEN_LATER)
 			dmring_rpc_unblock(m);
 		return ret;

@@ -130,11 +130,11 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 	       rpc->status_count * sizeof(struct dmring_status);
 }
 
-/* The tables serve all members, so the ring's creator pays for them, as for the log. */
+/* A member pays when its request makes a table grow. For other hosts, the ring's creator pays. */
 void *dmring_rpc_alloc(struct dmring_ring *ring, size_t size)
 {
 	struct dmring_rpc *rpc = ring->rpc;
-	struct mem_cgroup *old = set_active_memcg(ring->memcg);
+	struct mem_cgroup *old = set_active_memcg(rpc->payer ?: ring->memcg);
 	void *p = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
 
 	set_active_memcg(old);

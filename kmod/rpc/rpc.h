@@ -101,6 +101,7 @@ struct dmring_rpc {
 	u64 check_at;			/* ns: the thread's next deadline check */
 	u64 busy_at;			/* ns: next check of server load; U64_MAX if idle */
 	u64 starved_until;		/* ns: delivery waits for memory; U64_MAX if not */
+	struct mem_cgroup *payer;	/* of the member whose request is being taken, or NULL */
 	u64 trim_at;			/* ns: the call table shrinks next; U64_MAX if small */
 	struct list_head dirty;		/* local statuses whose change is not announced yet */
 	DECLARE_BITMAP(gone, DMRING_SLOTS_MAX);	/* removed statuses that are not announced yet */

@@ -308,7 +308,9 @@ struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_
 		return conn;
 	tune(conn->sock);
 	hook(conn->sock, waker);
-	kernel_getpeername(conn->sock, (struct sockaddr *)&conn->peer);
+	/* For a connection that was reset, the call fails after it has set the family. */
+	if (kernel_getpeername(conn->sock, (struct sockaddr *)&conn->peer) < 0)
+		conn->peer.ss_family = AF_UNSPEC;
 	return conn;
 }
 

@@ -2,11 +2,13 @@
 /*
  * Binding a ring's sockets to a network device, and aborting them when it disappears.
  *
- * The notifier for a removed, renamed or moved device runs under RTNL. No other device can reuse
- * the ifindex before the notifier has aborted all sockets bound to it. The notifier does this
- * itself, because the ring's thread may be frozen or may need RTNL.
+ * The notifier for a removed, renamed or moved device runs under RTNL, so no other device can reuse
+ * the ifindex yet. The notifier binds the sockets to an ifindex that cannot exist, which stops
+ * their traffic. A work item then aborts them. That needs each socket's lock, which a preempted
+ * sender may hold for any time. The ring's thread cannot do it, because it may be frozen.
  *
  * Locking, outermost first: RTNL, devices_lock, device->lock, the lock of a socket.
+ * device->abort_lock is outside the last two, and is never taken under RTNL.
  */
 #include <linux/netdevice.h>
 #include <linux/string.h>
@@ -17,6 +19,8 @@
 
 #include "core/text.h"
 #include "device.h"
+
+#define NO_IFINDEX	(-1)
 
 static LIST_HEAD(devices);	/* protected by devices_lock */
 static DEFINE_MUTEX(devices_lock);
@@ -53,7 +57,7 @@ int dmring_device_check(struct net *net, const char *name, bool any_kind, char *
 	return min(find(net, name, any_kind, why), 0);
 }
 
-/* Look the device up again. If it has changed, abort its sockets and return true. */
+/* Look the device up again. If it has changed, disable its sockets and return true. */
 static bool refresh(struct dmring_device *device)
 {
 	int index = 0;
@@ -64,10 +68,42 @@ static bool refresh(struct dmring_device *device)
 		index = max(find(device->net, device->name, device->any_kind, NULL), 0);
 	if (index == device->index)
 		return false;
-	list_for_each_entry(binding, &device->bindings, node)
-		tcp_abort(binding->sk, ENODEV);
+	list_for_each_entry(binding, &device->bindings, node) {
+		WRITE_ONCE(binding->sk->sk_bound_dev_if, NO_IFINDEX);
+		binding->needs_abort = true;
+	}
 	WRITE_ONCE(device->index, index);
 	return true;
+}
+
+static struct sock *next_to_abort(struct dmring_device *device)
+{
+	struct dmring_binding *binding;
+	struct sock *sk = NULL;
+
+	lockdep_assert_held(&device->abort_lock);
+	mutex_lock(&device->lock);
+	list_for_each_entry(binding, &device->bindings, node) {
+		if (binding->needs_abort) {
+			binding->needs_abort = false;
+			sk = binding->sk;
+			break;
+		}
+	}
+	mutex_unlock(&device->lock);
+	return sk;
+}
+
+static void abort_sockets(struct work_struct *work)
+{
+	struct dmring_device *device = container_of(work, struct dmring_device, abort_work);
+	struct sock *sk;
+
+	mutex_lock(&device->abort_lock);
+	while ((sk = next_to_abort(device)))
+		tcp_abort(sk, ENODEV);
+	mutex_unlock(&device->abort_lock);
+	device->changed(device);
 }
 
 static void refresh_and_notify(struct dmring_device *device)
@@ -78,12 +114,12 @@ static void refresh_and_notify(struct dmring_device *device)
 	changed = refresh(device);
 	mutex_unlock(&device->lock);
 	if (changed)
-		device->changed(device);
+		schedule_work(&device->abort_work);
 }
 
 /*
  * This runs under RTNL. A device that is being removed, or moved to another namespace, can no
- * longer be found by name at this point, so looking it up again aborts its sockets.
+ * longer be found by name at this point, so looking it up again disables its sockets.
  */
 static int netdev_event(struct notifier_block *nb, unsigned long event, void *info)
 {
@@ -105,6 +141,8 @@ static struct notifier_block netdev_events = { .notifier_call = netdev_event };
 void dmring_device_open(struct dmring_device *device)
 {
 	mutex_init(&device->lock);
+	mutex_init(&device->abort_lock);
+	INIT_WORK(&device->abort_work, abort_sockets);
 	INIT_LIST_HEAD(&device->bindings);
 	mutex_lock(&devices_lock);
 	list_add_tail(&device->node, &devices);
@@ -116,6 +154,7 @@ void dmring_device_close(struct dmring_device *device)
 	mutex_lock(&devices_lock);
 	list_del(&device->node);
 	mutex_unlock(&devices_lock);
+	cancel_work_sync(&device->abort_work);
 }
 
 void dmring_device_use(struct dmring_device *device, const char *name)
@@ -132,8 +171,7 @@ void dmring_device_adopt(struct dmring_device *device, struct dmring_binding *bi
 	lockdep_assert_held(&device->lock);
 	if (!device->name[0])
 		return;
-	binding->device = device;
-	binding->sk = sk;
+	*binding = (struct dmring_binding){ .device = device, .sk = sk };
 	list_add_tail(&binding->node, &device->bindings);
 }
 
@@ -165,9 +203,11 @@ void dmring_device_leave(struct dmring_binding *binding)
 
 	if (!device)
 		return;
+	mutex_lock(&device->abort_lock);
 	mutex_lock(&device->lock);
 	list_del(&binding->node);
 	mutex_unlock(&device->lock);
+	mutex_unlock(&device->abort_lock);
 	binding->device = NULL;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The network device that a ring's sockets are bound to. A socket stores only the ifindex, which
- * another device may reuse. So the sockets are aborted as soon as their device disappears.
+ * another device may reuse. So the sockets are disabled as soon as their device disappears.
  */
 #ifndef _DMRING_SOCKET_DEVICE_H
 #define _DMRING_SOCKET_DEVICE_H
@@ -9,6 +9,7 @@
 #include <linux/if.h>
 #include <linux/list.h>
 #include <linux/mutex.h>
+#include <linux/workqueue.h>
 
 struct net;
 struct sock;
@@ -21,6 +22,8 @@ struct sock;
  * @net: invariant
  * @changed: called without @lock when the device appears, disappears or is replaced; invariant
  * @any_kind: the device need not be of DMRING_DEVICE_KIND; invariant
+ * @abort_work: aborts the sockets of a device that has disappeared, and calls @changed
+ * @abort_lock: held during that, so that no socket is released meanwhile
  * @lock: held from binding a socket until it listens or has started to connect
  * @name: empty if sockets are not bound (protected by @lock; only the owner writes it)
  * @index: 0 while no device has that name and kind (protected by @lock)
@@ -31,6 +34,8 @@ struct dmring_device {
 	struct net *net;
 	void (*changed)(struct dmring_device *device);
 	bool any_kind;
+	struct work_struct abort_work;
+	struct mutex abort_lock;	/* see above */
 	struct mutex lock;		/* see above */
 	char name[IFNAMSIZ];
 	int index;
@@ -41,7 +46,8 @@ struct dmring_device {
 struct dmring_binding {
 	struct dmring_device *device;
 	struct sock *sk;
-	struct list_head node;		/* protected by device->lock */
+	struct list_head node;		/* protected by device->lock, like @needs_abort */
+	bool needs_abort;
 };
 
 /*
@@ -72,7 +78,7 @@ bool dmring_device_has(const struct dmring_device *device, const struct sock *sk
 /* Track @sk, which a bound listener has accepted. */
 void dmring_device_adopt(struct dmring_device *device, struct dmring_binding *binding,
 			 struct sock *sk);
-/* Stop tracking a socket before it is released. Takes the device's lock. */
+/* Stop tracking a socket before it is released. Takes the device's locks. */
 void dmring_device_leave(struct dmring_binding *binding);
 
 int dmring_devices_init(void);

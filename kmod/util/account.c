@@ -6,8 +6,7 @@
  * namespaces and subordinate user IDs therefore share one account. Root creates namespaces on
  * behalf of others, so each of root's namespaces is an account of its own.
  *
- * Locking: accounts_lock is a leaf. Nothing here runs on the message path of a ring in the initial
- * user namespace.
+ * Locking: accounts_lock is a leaf. It is never taken on the message path.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
@@ -23,6 +22,7 @@
 #include "account.h"
 #include "report.h"
 
+#define BUFFERS_PER_LIMIT	4	/* a user's buffers, in multiples of RLIMIT_MEMLOCK */
 #define CPU_PERCENT_MAX	100000
 #define CPU_CREDIT_NS	(100 * NSEC_PER_MSEC)	/* unused CPU time is saved up for this long */
 
@@ -54,6 +54,7 @@ struct dmring_account {
 	struct user_namespace *container;	/* referenced; a namespace of root, or NULL */
 
 	atomic64_t cpu_paid_at;			/* when the budget covers the CPU time used (ns) */
+	atomic64_t buffers;			/* bytes; see dmring_charge_buffers() */
 
 	/* protected by accounts_lock */
 	struct hlist_node node;
@@ -197,8 +198,24 @@ int dmring_charge_get(struct dmring_charge *charge, size_t bytes)
 		account_put(account);
 		return -ENOBUFS;
 	}
-	*charge = (struct dmring_charge){ .account = account, .pages = pages, .pool = pool };
+	*charge = (struct dmring_charge){
+		.account = account, .pages = pages, .limit = limit, .pool = pool,
+	};
 	return 0;
+}
+
+bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes)
+{
+	s64 held;
+
+	if (!charge->account)
+		return true;
+	held = atomic64_read(&charge->account->buffers);
+	do {
+		if (bytes > 0 && (held + bytes) >> PAGE_SHIFT >= BUFFERS_PER_LIMIT * charge->limit)
+			return false;
+	} while (!atomic64_try_cmpxchg(&charge->account->buffers, &held, held + bytes));
+	return true;
 }
 
 void dmring_charge_put(struct dmring_charge *charge)

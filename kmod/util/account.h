@@ -15,6 +15,7 @@ struct user_namespace;
 struct dmring_charge {
 	struct dmring_account *account;		/* NULL if nothing is charged */
 	unsigned long pages;
+	unsigned long limit;			/* of the process, in pages */
 	unsigned int pool;
 };
 
@@ -25,6 +26,12 @@ struct dmring_charge {
 int dmring_charge_get(struct dmring_charge *charge, size_t bytes);
 /* Undo the charge, if there is one. Any task context. */
 void dmring_charge_put(struct dmring_charge *charge);
+
+/*
+ * Count @bytes of buffers that are held for the owner of @charge. Returns false if the user's
+ * buffers would exceed their limit. Negative @bytes give some back. Any context.
+ */
+bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes);
 
 /* A ring that counts against the limits of a user namespace; invariant between get and put */
 struct dmring_quota {

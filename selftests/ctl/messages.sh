@@ -13,6 +13,14 @@ start_recv() {
 	expect_members r 1
 }
 
+about[pids]='member show has the process IDs of the caller'\''s PID namespace'
+t_pids() {
+	needs_guest 'the PID namespace of a caller' || return
+	new_ring
+	# shellcheck disable=SC2016 # for the inner shell
+	refused 0 '"pid":2,' unshare --pid --fork sh -c 'ringctl recv r & until ringctl -j member show r | grep pid; do :; done'
+}
+
 about[messages]='recv prints what send has read, in order and unchanged; both report their limits'
 t_messages() {
 	new_ring

@@ -329,6 +329,52 @@ TEST_F(hosts, one_user_cannot_take_the_table)
 	EXPECT_TRUE(are_open("r", TABLE / 4 * 3 + 128));
 }
 
+#define LOCKED_MAX	(1 << 20)
+#define LARGE_REPLY	(32 << 10)
+#define LARGE_REPLIES	512
+
+/* A client of BOB, with LOCKED_MAX as its limit. It does not read while the replies arrive. */
+static struct dmring *limited_client(void)
+{
+	const struct dmring_opts opts = { .flags = DMRING_CALLS, .out_size = 64 << 10 };
+	struct dmring *r;
+
+	ASSERT_EQ(0, setrlimit(RLIMIT_MEMLOCK, &(struct rlimit){ LOCKED_MAX, RLIM_INFINITY }));
+	ASSERT_EQ(0, seteuid(BOB));
+	ASSERT_EQ(0, try_attach_with(&r, "r", opts));
+	ASSERT_EQ(0, seteuid(ROOT));
+	start_calls(r, "large", LARGE_REPLIES / 2, 0, -1);
+	return r;
+}
+
+/* The second round shows that the buffers of the first were given back. */
+TEST_F(hosts, buffered_replies_are_bounded_for_each_user)
+{
+	static const char large[LARGE_REPLY];
+	struct dmring *server, *client[2];
+	struct dmring_msg m;
+
+	on(2);
+	server = roomy(ALICE, "large");
+	on(1);
+	await_service(server, "large");
+	for (int round = 0, whole = 0; round < 2; round++, whole = 0) {
+		client[0] = limited_client();
+		client[1] = limited_client();
+		for (int i = 0; i < LARGE_REPLIES; i++) {
+			ASSERT_EQ(0, peek_wait(server, &m, WAIT_MS));
+			ASSERT_EQ(0, dmring_reply_wait(server, m.ref, large, sizeof(large), WAIT_MS));
+		}
+		ASSERT_EQ(0, dmring_release(server));
+		for (int i = 0; i < LARGE_REPLIES; i++) {
+			ASSERT_EQ(0, peek_wait(client[i % 2], &m, WAIT_MS));
+			whole += m.len == LARGE_REPLY;
+		}
+		EXPECT_GT(whole, 3 * LOCKED_MAX / LARGE_REPLY);
+		EXPECT_LT(whole, 6 * LOCKED_MAX / LARGE_REPLY);
+	}
+}
+
 #define FAILSLAB	"/sys/kernel/debug/failslab/"
 
 /* Makes this many per cent of the atomic allocations fail, also those in softirq. */

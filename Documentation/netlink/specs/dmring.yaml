@@ -644,7 +644,9 @@ attribute-sets:
       -
         name: pid
         type: u32
-        doc: In the initial PID namespace. This and the following attributes appear only in replies.
+        doc: >-
+          In the PID namespace of the caller, or 0 if the process is not visible there.
+          This and the following attributes appear only in replies.
       -
         name: comm
         type: string
