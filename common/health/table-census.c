@@ -1,11 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Counting the replicas of a table by the statuses that they publish on their ring */
+#include <stdlib.h>
 #include <linux/dmring_netlink.h>
 #include <linux/netlink.h>
 
 #include "common/netlink/genl.h"
 #include "common/text/table-status.h"
 #include "health.h"
+
+static void add_copy(struct table_census *c, struct json_object *status)
+{
+	const char *unshared = strstr(field_text(status, "text"), DMT_STATUS_UNSHARED);
+
+	if (c->copies < TABLE_COPIES_MAX)
+		c->copy[c->copies++] = (struct table_copy){
+			field_number(status, "node"), field_number(status, "member"),
+			unshared ? atoi(unshared + strlen(DMT_STATUS_UNSHARED)) : 0,
+		};
+}
 
 static void count_replica(const struct nlattr *nest, void *arg)
 {
@@ -18,6 +30,8 @@ static void count_replica(const struct nlattr *nest, void *arg)
 	    !strstr(text, DMT_STATUS_CLIENT)) {
 		++*(loaded ? &c->loaded : &c->waiting);
 		c->legacy += !strstr(text, DMT_STATUS_KEEPER) && !strstr(text, DMT_STATUS_REPLICA);
+		if (strstr(text, DMT_STATUS_REPLICA))
+			add_copy(c, status);
 		if (strstr(text, DMT_STATUS_KEEPER) && c->keepers < DMRING_HOSTS_MAX) {
 			c->keeper[c->keepers].node = field_number(status, "node");
 			c->keeper[c->keepers++].loaded = loaded;

@@ -9,7 +9,8 @@
 #define DMT_STATUS_CLIENT	" client"
 #define DMT_STATUS_REPLICA	" replica"
 #define DMT_STATUS_KEEPER	" keeper"	/* and the name of its socket */
-#define DMT_STATUS_LEASES	" leases"	/* at the end, while it may own some */
+#define DMT_STATUS_LEASES	" leases"	/* while it may own some */
+#define DMT_STATUS_UNSHARED	" unshared "	/* and the errno for which it is no client */
 
 #define DMT_STATUS_FAILED	"table failed"
 

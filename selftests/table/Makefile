@@ -4,12 +4,16 @@
 
 TABLE := services/tables/lib
 PROGS := process storage client
-OTHER_FILES := client-faulty
+OTHER_FILES := client-faulty hardware.so
 LIBRARIES := $(TABLE)/libdmring-table.a
 UNDER_TEST := ulib/*.c ulib/process/*.c $(TABLE)/*.c $(TABLE)/*/*.c common/text/*.c
 CHECKS := process storage 'check-history --self-test'
 include ../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/$(TABLE)
+
+all: hardware.so
+hardware.so: hardware.c
+	$(QUIET_LD)$(CC) -D_GNU_SOURCE -D_FILE_OFFSET_BITS=64 $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<
 
 # A client with a planted fault, which check-history must find
 all: client-faulty

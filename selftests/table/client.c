@@ -3,8 +3,10 @@
  * A client that runs random transactions and logs its history for check-history
  *
  *   client RING run ID PROGRESS   run until killed; append a byte to PROGRESS for each commit
+ *                                 and pause for $PAUSE_US after it
  *   client RING final             read all lists
  *   client RING lease KEY         wait for a lock; report when it is held and when it is lost (ms)
+ *   client RING hold KEY          take and release a lock until killed; print what it promises
  *   client RING count PREFIX      put PREFIX1, PREFIX2... until killed; print those that commit
  *   client RING fill COUNT        write that many entries
  *   client RING create            open with CREATE; report what it waits for, then the table's size
@@ -210,6 +212,7 @@ static void run(const char *progress)
 			err(1, "%s", progress);
 		if (rand() % GENERATION == 0)
 			tidy_up();
+		usleep(atoi(getenv("PAUSE_US") ?: "0"));
 	}
 	errx(1, "%s", dmring_why());
 }
@@ -244,6 +247,37 @@ static void lease(const char *key)
 		errx(1, "no lease: %s", dmring_why());
 	warnx("held with token %lld at %llu", (long long)token, boottime_ns() / 1000000);
 	pause();
+}
+
+/* Returns whether the lock is still held. A lock that was lost keeps its last promise. */
+static bool log_promises(const char *key, int64_t token, int count)
+{
+	__u64 at = boottime_ns();
+	int64_t until;
+
+	for (int i = 0; i < count; i++, at = boottime_ns()) {
+		until = dmring_table_lock_until(table, S(key), token);
+		if (until < 0)
+			return false;
+		printf("promise %lld %d %.6f %.6f", (long long)token, getpid(), at / 1e9, until / 1e9);
+		end_line();
+		usleep(100000);
+	}
+	printf("release %lld %.6f", (long long)token, boottime_ns() / 1e9);
+	end_line();
+	return true;
+}
+
+static void hold(const char *key)
+{
+	int64_t token;
+
+	srand(now_ns());
+	while ((token = dmring_table_lock(table, S(key), S(""), -1)) > 0)
+		if (log_promises(key, token, rand() % 4 ? 1 : 1 + rand() % 150) &&
+		    dmring_table_del_if(table, S(key), token, -1) < 0)
+			break;
+	errx(1, "%s", dmring_why());
 }
 
 static void count(const char *prefix)
@@ -300,7 +334,7 @@ int main(int argc, char **argv)
 	__u64 begin = now_ns();
 
 	if (argc < 3)
-		errx(2, "usage: client RING run|final|lease|count|fill|create ARGUMENT...");
+		errx(2, "usage: client RING run|final|lease|hold|count|fill|create ARGUMENT...");
 	if (!strcmp(argv[2], "create"))
 		return create(argv[1]);
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
@@ -311,6 +345,8 @@ int main(int argc, char **argv)
 		run(argv[4]);
 	else if (!strcmp(argv[2], "lease"))
 		lease(argv[3]);
+	else if (!strcmp(argv[2], "hold"))
+		hold(argv[3]);
 	else if (!strcmp(argv[2], "count"))
 		count(argv[3]);
 	else if (!strcmp(argv[2], "fill"))

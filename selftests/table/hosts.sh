@@ -5,7 +5,6 @@
 #
 #        h1                 h2                 h3
 #   ringd, keeper      ringd, keeper      ringd, keeper
-#   clients 0, 3       clients 1, 4       clients 2, 5
 
 keeper_on() { member "$1" "keeper$1" ringctl table keep v "$tmp/db$1" "${@:2}"; }	# HOST OPTION…
 
@@ -36,81 +35,6 @@ three_keepers() {	# DEAD KEEPER-OPTION…
 	for h in 1 2 3; do
 		expect_output keeper$h 'kept in'
 	done
-}
-
-client_starts() {	# NUMBER
-	local h=$(($1 % 3 + 1))
-	clients[$1]=history$((++started))
-	member $h "${clients[$1]}" "$here/client" v run "$started" "$tmp/progress$h"
-}
-
-reboots() {	# HOST
-	ip -n sw link del "p$1"
-	kill_member KILL "ringd$1" "keeper$1" "${clients[$1 - 1]}" "${clients[$1 + 2]}"
-	ip netns del "h$1"
-	must host_start "$1"
-	boots "$1"
-	client_starts $(($1 - 1))
-	client_starts $(($1 + 2))
-	deaths=$((deaths + 1))
-}
-
-# Each second, kill a client, start another one, and break the network. Isolate a whole host only
-# while all three hosts commit; otherwise the ring would shrink to the trivial case of one host.
-faults() {	# ALL-COMMIT
-	local n=$((RANDOM % 6)) h=$((RANDOM % 3 + 1))
-	if [ -n "$isolated" ]; then
-		reconnect "$isolated"
-		isolated=
-	elif (($1 && cuts > 2 && RANDOM % 8 == 0)); then
-		reboots $h
-	elif (($1)); then
-		isolated=$h cuts=$((cuts + 1))
-		isolate $h
-	else
-		resets=$((resets + 1))
-		reset_link $h $((h % 3 + 1))
-	fi
-	kill_member KILL "${clients[n]}"
-	client_starts $n
-}
-
-# until_committed COUNT: inject faults until COUNT commits, and until all hosts recover from a partition
-until_committed() {
-	local now=(0 0 0) was all=0 idle=0 tick begin=$SECONDS
-	until ((all && cuts && now[0] + now[1] + now[2] >= $1)); do
-		tick=$((${EPOCHREALTIME/./} + 900000 * slower)) was=("${now[@]}")
-		faults $all
-		while ((${EPOCHREALTIME/./} < tick)); do
-			nap 0.05
-		done
-		mapfile -t now < <(stat -c %s "$tmp"/progress[123])
-		all=$((!all && now[0] > was[0] && now[1] > was[1] && now[2] > was[2]))
-		((started % 20)) || note "commits by host: ${now[*]}"
-		idle=$((all ? 0 : idle + 1))
-		((idle < 120)) || { bad "stuck: $(tail -n 4 "$tmp"/keeper? "$tmp"/ringd?)"; break; }
-	done
-	note "commits by host: ${now[*]}; in $((SECONDS - begin)) s $((started - 6)) kills and joins, $cuts hosts" \
-		"cut off, $resets links reset, $deaths host deaths, $(of_ring 1 v view) views"
-}
-
-about[history]='six clients under kills, partitions and joins are strictly serializable and preserve the bank total'
-t_history() {
-	local n out clients=() started=0 cuts=0 resets=0 deaths=0 isolated='' seed=${SEED:-$RANDOM}
-	note "seed $seed, order $order"
-	RANDOM=$seed
-	three_hosts 300
-	must on 1 ringctl table put v bank/0 1000
-	touch "$tmp"/progress{1..3}
-	for n in {0..5}; do
-		client_starts "$n"
-	done
-	until_committed "${COMMITS:-500}"
-	kill_member KILL "${clients[@]}"
-	on 1 "$here/client" v final >"$tmp/history0" || bad 'no final read'
-	[ -z "${HISTORIES:-}" ] || { succeeds cp "$tmp"/history* "$HISTORIES"; return; }
-	out=$("$here/check-history" 1000 "$tmp"/history* 2>&1) || bad "$(tail "$tmp"/keeper?)"
-	note "$out"
 }
 
 at_ms() { sed -n "s/.*$2.* at //p" "$tmp/$1"; }	# NAME EVENT

@@ -66,7 +66,7 @@ check() {	# BOOT
 	for i in 1 2 3; do
 		equal "commits lost on guest $i" 0 \
 			"$(cut -d' ' -f1,2 "$VM_OUT/found.$1.$i" | sort | comm -13 - "$vm_dir/acknowledged" | wc -l)"
-		equal "files of guest $i" /mnt/table.floor "$(sed 's| /mnt/table.new||' "$VM_OUT/files.$1.$i")"
+		equal "files of guest $i" /mnt/table.floor "$(sed -E 's, /mnt/table.(new|spare),,g' "$VM_OUT/files.$1.$i")"
 	done
 	equal 'versions used twice' 0 "$(cut -d' ' -f1 "$vm_dir/acknowledged" | uniq -d | wc -l)"
 }

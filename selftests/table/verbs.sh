@@ -68,6 +68,10 @@ t_backup() {
 	new_ring
 	succeeds table restore "$tmp/backup"
 	refused 0 '"key":"k","value":"old"\}.*"value":"x","ttl":[0-9]{4}\}' table list -j
+	must ringctl ring add staging order safe
+	refused 1 'holds table v' ringctl table restore staging "$tmp/backup"
+	succeeds ringctl table restore staging "$tmp/backup" from v
+	refused 0 '^old$' ringctl table get staging k
 }
 
 about[locked]='export, import and restore neither copy nor delete the lock of an HTTP client'
@@ -116,6 +120,7 @@ t_keepers() {
 	expect_keepers '^writes fail'
 	succeeds on 1 ringctl table forget v node 2 force
 	succeeds on 1 ringctl table put v k alone
+	expect_health 1 'only one disk stores' 1
 }
 
 about[absent]='a write creates no table while a host that may hold it is absent'

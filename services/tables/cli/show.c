@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ringctl table show */
+#include <errno.h>
 #include <stdio.h>
 
 #include "common/netlink/format.h"
@@ -18,7 +19,7 @@ static void print_keeper(struct json_object *k)
 
 static void print_text(struct json_object *state)
 {
-	struct json_object *keeper;
+	struct json_object *keeper, *copy;
 	size_t i;
 
 	printf("table %s ", field_text(state, "table"));
@@ -30,8 +31,48 @@ static void print_text(struct json_object *state)
 		puts("unavailable");
 	for (i = 0; (keeper = field_item(state, "keeper_states", i)); i++)
 		print_keeper(keeper);
+	for (i = 0; (copy = field_item(state, "copies", i)); i++)
+		printf("copy node %llu member %llu reason \"%s\"\n", field_number(copy, "node"),
+		       field_number(copy, "member"), field_text(copy, "reason"));
 	if (field_number(state, "version") && !field_flag(state, "writable"))
 		printf("writes fail: %s\n", field_text(state, "error"));
+}
+
+static const char *explain_copy(const struct table_census *census, const struct table_copy *copy)
+{
+	if (!table_census_is_kept_on(census, copy->node))
+		return "its host has no keeper";
+	switch (copy->error) {
+	case 0:
+		return "it has not tried the keeper yet";
+	case EPERM:
+		return "the keeper runs neither as root nor as its user";
+	case ECONNREFUSED:
+		return "the keeper is in another network namespace";
+	case EPROTONOSUPPORT:
+		return "the keeper has another version of the library";
+	case ECONNRESET:
+	case ETIMEDOUT:
+		return "the keeper has refused it, or has not answered";
+	default:
+		return dmring_strerror(copy->error);
+	}
+}
+
+/* Lists the handles that do not share a keeper's memory, unless the table has no keeper at all. */
+static void add_copies(struct json_object *state, const struct table_census *census)
+{
+	struct json_object *list = json_object_new_array(), *item;
+	const struct table_copy *copy;
+
+	json_object_object_add(state, "copies", list);
+	for (copy = census->copy; census->keepers && copy < census->copy + census->copies; copy++) {
+		item = json_object_new_object();
+		json_object_array_add(list, item);
+		field_set_number(item, "node", copy->node);
+		field_set_number(item, "member", copy->member);
+		field_set_text(item, "reason", explain_copy(census, copy));
+	}
 }
 
 static bool keep_quiet(const char *line)
@@ -74,6 +115,7 @@ int table_show(struct table_cmd *c)
 	status = examine(c, state);
 	if (status)
 		table_state_set_unavailable(state, &census);
+	add_copies(state, &census);
 	if (!status || census.keepers)
 		(cli_flags.json ? out_json : print_text)(state);
 	json_object_put(state);

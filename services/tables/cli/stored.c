@@ -4,7 +4,7 @@
 
 static int read_sqlite(const struct table_cmd *c, dmring_stored_fn *fn, void *arg, __u64 *version)
 {
-	struct table_file f = { .path = c->file, .name = c->name };
+	struct table_file f = { .path = c->file, .name = c->origin ?: c->name };
 	int ret = table_file_open(&f, false);
 	struct dmring_entry e;
 
@@ -21,7 +21,7 @@ int table_read_stored(const struct table_cmd *c, dmring_stored_fn *fn, void *arg
 
 	if (table_file_is_sqlite(c->file))
 		return read_sqlite(c, fn, arg, version);
-	ret = dmring_table_read_file(c->file, c->name, fn, arg);
+	ret = dmring_table_read_file(c->file, c->origin ?: c->name, fn, arg);
 	*version = ret;
 	return ret < 0 ? log_err("%s", dmring_why()) : STATUS_OK;
 }

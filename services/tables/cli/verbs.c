@@ -106,6 +106,10 @@ static const struct arg_spec export_options[] = {
 	PREFIX, ARG("file", args_set_text, AT(file), .value = "FILE"), TIMEOUT, CODES, { }
 };
 
+static const struct arg_spec restore_options[] = {
+	ARG("from", args_set_text, AT(origin), .value = "NAME"), TIMEOUT, CODES, { }
+};
+
 static const struct arg_spec import_options[] = {
 	PREFIX, ARG("replace", args_set_true, AT(replace)), TIMEOUT, CODES, { }
 };
@@ -244,23 +248,24 @@ static int import(struct args *w)
 	return run(w, import_options, &c, table_import);
 }
 
-static int run_with_file(struct args *w, int (*verb)(struct table_cmd *c))
+static int run_with_file(struct args *w, const struct arg_spec *words,
+			 int (*verb)(struct table_cmd *c))
 {
 	struct table_cmd c;
 
 	return parse_name(w, &c) ?:
 	       args_require(w, &c.file, "the name of the backup file is missing") ?:
-	       run(w, plain_options, &c, verb);
+	       run(w, words, &c, verb);
 }
 
 static int backup(struct args *w)
 {
-	return run_with_file(w, table_backup);
+	return run_with_file(w, plain_options, table_backup);
 }
 
 static int restore(struct args *w)
 {
-	return run_with_file(w, table_restore);
+	return run_with_file(w, restore_options, table_restore);
 }
 
 static int forget(struct args *w)
@@ -305,7 +310,7 @@ const struct verb table_verbs[] = {
 	VERB("export", "NAME", export, .options = export_options),
 	VERB("import", "NAME [FILE]", import, .options = import_options),
 	VERB("backup", "NAME FILE", backup, .options = plain_options),
-	VERB("restore", "NAME FILE", restore, .options = plain_options),
+	VERB("restore", "NAME FILE", restore, .options = restore_options),
 	VERB("forget", "NAME", forget, .options = forget_options),
 	VERB("hold", "NAME", hold, .options = hold_options),
 	VERB("keep", "NAME FILE", keep, .options = keep_options),

@@ -28,6 +28,7 @@ enum table_status {
  * @key: argument of get, put, del and lock
  * @value: argument of put
  * @file: argument of import, export, backup, restore and keep
+ * @origin: option of restore: the table that @file is of; NULL for @name
  * @prefix: selects keys; "" for all
  * @has_prefix: the command has that option
  * @timeout: per wait, in ns. For "keep": the wait for other keepers, negative for no limit.
@@ -50,6 +51,7 @@ struct table_cmd {
 	const char *key;
 	const char *value;
 	const char *file;
+	const char *origin;
 	const char *prefix;
 	bool has_prefix;
 	__s64 timeout;

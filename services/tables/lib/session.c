@@ -135,8 +135,10 @@ static int connect_to(struct dmring_table *t, const struct dmt_presence *keeper)
 	ret = s->replica ? 0 : announce_client(t);
 	if (!ret)
 		ret = dmt_client_connect(&s->client, &t->link, keeper->socket, s->id);
-	if (ret && ret != -EAGAIN)
+	if (ret && ret != -EAGAIN) {
 		s->avoid_until = dmt_deadline(SEARCH_MS);
+		t->link.unshared = -ret;
+	}
 	return ret;
 }
 
@@ -361,6 +363,7 @@ static void lose_keeper(struct dmring_table *t, int error)
 		s->replica->ready_due = true;
 	if (error != -ESTALE && (error != -ECONNRESET || !s->client.arena))
 		s->avoid_until = dmt_deadline(error == -ECONNRESET ? SEARCH_MS : AVOID_MS);
+	t->link.unshared = -error;
 	dmt_client_close(&s->client);
 	if (error == -ESTALE)
 		dmt_session_end(t, 0, "the keeper of this host has ended this handle's session");

@@ -1,25 +1,42 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The client that maps the arena of its host's keeper; server.h has the protocol */
+#include <stdio.h>
 #include <unistd.h>
 
 #include "server.h"
 
 #define TIMEOUT_MS	5000	/* a keeper that shows no life for this long counts as stopped */
 #define CHECK_MS	500	/* poll the socket, because a killed keeper wakes nobody */
+#define OVERFLOW_UID	65534	/* the default ID of all users that a user namespace does not map */
+
+/* Returns this process's user ID as the parent user namespace sees it. */
+static uid_t outer_uid(void)
+{
+	FILE *map = fopen("/proc/self/uid_map", "re");
+	unsigned int inner, outer, count, uid = geteuid();
+	bool found = false;
+
+	while (map && !found && fscanf(map, "%u %u %u", &inner, &outer, &count) == 3)
+		found = uid - inner < count;
+	if (map)
+		fclose(map);
+	return found ? uid - inner + outer : uid;
+}
 
 /*
  * An arena is read without validation, so trust only users who could control this process anyway.
+ * In a container, root has no ID. It proves its power by sending in the name of this user.
  */
 static bool is_trusted(uid_t uid)
 {
-	return !uid || uid == geteuid();
+	return !uid || (uid == geteuid() && (uid != OVERFLOW_UID || uid == outer_uid()));
 }
 
 static int send_join(struct dmt_client *c, struct dmt_link *l)
 {
 	struct dmt_msg join = {
 		.type = DMT_JOIN, .session = c->session, .ref = c->round,
-		.join.flags = DMT_NO_COPY | DMT_CLIENT,
+		.join = { .flags = DMT_NO_COPY | DMT_CLIENT, .uid = outer_uid() },
 	};
 
 	c->is_join_due = dmt_link_send_join(l, &join, NULL);

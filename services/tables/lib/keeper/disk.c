@@ -154,14 +154,9 @@ static void take_loaded(struct dmt_disk *d, const struct dmt_state *s)
 
 static int load_file(struct dmt_disk *d, struct dmt_state *s, const char *path)
 {
-	int ret = dmt_file_load(&d->file, s);
+	int ret = dmt_sync_before_reading(d->file.synced.fd, d->file.path);
 
-	/*
-	 * The previous keeper may have died before its sync, and this one will bid the file's
-	 * state.
-	 */
-	if (!ret && d->file.synced.length && fdatasync(d->file.synced.fd))
-		ret = dmt_file_fail(&d->file, -errno, NULL);
+	ret = ret ? dmt_file_fail(&d->file, ret, NULL) : dmt_file_load(&d->file, s);
 	if (ret != -EBADMSG)
 		return ret ? dmring_fail(ret, "cannot open %s: %s", path, d->file.why) : 0;
 	dmt_state_clear(s);

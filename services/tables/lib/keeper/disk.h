@@ -49,6 +49,7 @@ struct dmt_extent {
  * @cut: the file ended in the middle of a block when it was loaded
  * @in_header: the length that the header records; a shorter file is damaged
  * @open: the part written so far, with the current commit; in a rewrite, it is of the new file
+ * @clock_shift: the dmt_clock_shift() with which the times of expiry in the file were computed
  * @floor_fd: the descriptor of the floor file, or -1
  * @block: the block that is being filled, including its header
  */
@@ -61,6 +62,7 @@ struct dmt_file {
 	bool cut;
 	__u64 in_header;
 	struct dmt_extent open;
+	__u64 clock_shift;
 	int floor_fd;
 	struct dmt_buf block;
 	char why[128];
@@ -87,6 +89,8 @@ int dmt_file_end(struct dmt_file *f, const struct dmt_revision *rev,
 /* Records the current length in the header, so that a shorter file is recognized as damaged. */
 int dmt_file_settle(struct dmt_file *f);
 int dmt_sync_directory(const char *path);
+/* Makes sure that what is read from @fd is on the disk. Returns 0 or -errno. */
+int dmt_sync_before_reading(int fd, const char *path);
 
 /* read.c: an empty file leaves @s empty. -EBADMSG: damaged; -EINVAL: not a file of this table */
 int dmt_file_load(struct dmt_file *f, struct dmt_state *s);

@@ -239,6 +239,17 @@ int dmt_sync_directory(const char *path)
 	return ret;
 }
 
+/*
+ * The previous keeper may have died before it synced the file, or the rename of that file. If it
+ * had seen a sync fail, this one succeeds, and only the page cache has the data. So drop the cache.
+ */
+int dmt_sync_before_reading(int fd, const char *path)
+{
+	if (fdatasync(fd))
+		return -errno;
+	return -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED) ?: dmt_sync_directory(path);
+}
+
 static int end_rewrite(struct dmt_file *f, const char *aside)
 {
 	char path[PATH_MAX + sizeof(NEW_SUFFIX)];
@@ -254,6 +265,7 @@ static int end_rewrite(struct dmt_file *f, const char *aside)
 	f->size = f->synced.length;
 	f->tail = false;
 	f->in_header = f->synced.length;
+	f->clock_shift = dmt_clock_shift(DMT_FOR_FILE);
 	ret = dmt_sync_directory(f->path);
 	return ret ? dmt_file_fail(f, ret, NULL) : 0;
 }

@@ -5,16 +5,23 @@
  * The floor records how far the table file has got, and the latest epoch (restore of the table)
  * that the keeper has promised to accept. It survives when the table file is deleted or put back
  * from a backup. The keeper then knows that it has lost data, and which versions were already used.
- * The floor is overwritten in place, which works even on a full disk.
+ * The floor is overwritten in place, which works on most full disks. A copy-on-write file system
+ * needs space even for that, so a spare file holds some in reserve.
  */
 #include <endian.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "disk.h"
+
+#define SPARE_SUFFIX	".spare"
+#define SPARE_SIZE	(256 << 10)
 
 /* The contents of the floor file. The numbers are little-endian. */
 struct image {
@@ -50,17 +57,14 @@ int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor)
 	}
 	if (fd < 0)
 		return 0;
-	if (read(fd, &image, sizeof(image)) == sizeof(image) && image.sum == sum_of(&image) &&
-	    le64toh(image.version) <= DMT_VERSION_MAX)
+	ret = dmt_sync_before_reading(fd, f->path);
+	if (!ret && read(fd, &image, sizeof(image)) == sizeof(image) &&
+	    image.sum == sum_of(&image) && le64toh(image.version) <= DMT_VERSION_MAX)
 		*floor = (struct dmt_floor){
 			le64toh(image.version), le64toh(image.began), le64toh(image.mark),
 		};
-	/*
-	 * The previous keeper may have died before its sync, and this one will vouch for the floor.
-	 */
-	ret = floor->version && fdatasync(fd) ? dmt_file_fail(f, -errno, NULL) : 0;
 	close(fd);
-	return ret;
+	return ret ? dmt_file_fail(f, ret, NULL) : 0;
 }
 
 static int write_image(int fd, const struct dmt_floor *floor)
@@ -98,10 +102,41 @@ static int write_and_sync(struct dmt_file *f, const struct dmt_floor *floor)
 	return is_new ? dmt_sync_directory(f->path) : 0;
 }
 
+static bool has_room_for_spare(const struct dmt_file *f)
+{
+	struct statvfs disk;
+
+	return !fstatvfs(f->floor_fd, &disk) && disk.f_bavail * disk.f_frsize > 8 * SPARE_SIZE;
+}
+
+/* The bytes are random, so that no file system can compress them. */
+static void create_spare(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	__u8 *bytes;
+
+	if (fd < 0)
+		return;
+	bytes = malloc(SPARE_SIZE);
+	if (!bytes || getrandom(bytes, SPARE_SIZE, 0) != SPARE_SIZE ||
+	    write(fd, bytes, SPARE_SIZE) != SPARE_SIZE)
+		unlink(path);
+	free(bytes);
+	close(fd);
+}
+
 int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync)
 {
-	int ret = sync || f->floor_fd < 0 ? write_and_sync(f, floor) :
-					    write_image(f->floor_fd, floor);
+	char spare[PATH_MAX + sizeof(SPARE_SUFFIX)];
+	int ret;
 
+	if (!sync && f->floor_fd >= 0 && !write_image(f->floor_fd, floor))
+		return 0;
+	stpcpy(stpcpy(spare, f->path), SPARE_SUFFIX);
+	ret = write_and_sync(f, floor);
+	if (!ret && has_room_for_spare(f))
+		create_spare(spare);
+	else if (ret == -ENOSPC && !unlink(spare))
+		ret = dmt_sync_directory(spare) ?: write_and_sync(f, floor);
 	return ret ? dmt_file_fail(f, ret, NULL) : 0;
 }

@@ -7,6 +7,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -139,12 +140,26 @@ static int find_end(struct dmt_file *f, struct scan *s)
 			     "it is incomplete" : "its checksum is wrong");
 }
 
+/* A time to live must not grow if the clock was set back while no keeper ran. */
+static __u64 find_setback_ms(const struct dmt_file *f)
+{
+	__s64 now = clock_ns(CLOCK_REALTIME) / 1000000, used = 0;
+	struct stat st;
+
+	if (!fstat(f->synced.fd, &st))
+		used = st.st_mtim.tv_sec * 1000LL + st.st_mtim.tv_nsec / 1000000;
+	return used > now ? used - now : 0;
+}
+
 static int load_blocks(struct dmt_file *f, struct scan *s, struct dmt_state *state)
 {
-	struct dmt_loader loader = { .state = state, .dialect = DMT_FOR_FILE };
+	struct dmt_loader loader = {
+		.state = state, .dialect = DMT_FOR_FILE, .setback_ms = find_setback_ms(f),
+	};
 	struct dmt_reader records = { 0 };
 	int ret = 0;
 
+	f->clock_shift = dmt_clock_shift(DMT_FOR_FILE) + loader.setback_ms;
 	s->at.length = DMT_FILE_HEADER;
 	s->at.sum = 0;
 	while (!ret && (records.left || s->at.length < f->synced.length)) {

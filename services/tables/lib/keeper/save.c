@@ -10,12 +10,16 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "disk.h"
 
 #define LOG_MIN	(4 << 20)	/* bytes that are appended before a rewrite, at least */
+#define REWRITE_NOW	1	/* a value of dmt_disk.rewrite_at that every file exceeds */
+#define STEP_MS	500	/* a change of the wall clock that counts as a step */
 
 void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...)
 {
@@ -175,7 +179,7 @@ static int write_taken(struct dmt_disk *d)
 		ret = rewrite(d);
 	if (ret && f->synced.length != length) {
 		/* The file was replaced, but its directory was not synced. Rewrite it again. */
-		d->rewrite_at = 1;
+		d->rewrite_at = REWRITE_NOW;
 		return ret;
 	}
 	if (!continues || is_long)
@@ -246,7 +250,7 @@ static bool needs_writing(const struct dmt_disk *d, bool settle)
 	const struct dmt_offer *from = &d->stored, *to = &d->taken;
 
 	if (from->store != to->store || from->snapshot.rev->mark != to->snapshot.rev->mark ||
-	    from->snapshot.arena != to->snapshot.arena || d->error)
+	    from->snapshot.arena != to->snapshot.arena || d->error || d->rewrite_at == REWRITE_NOW)
 		return true;
 	return settle && (memcmp(&from->voters, &to->voters, dmt_voters_size(&to->voters)) ||
 			  dmt_file_is_lost(&d->file));
@@ -268,7 +272,25 @@ static int perform(struct dmt_disk *d, enum dmt_disk_action action)
 	}
 }
 
-int dmt_disk_save(struct dmt_disk *d, bool settle)
+/*
+ * The file has its times of expiry by the wall clock, so a step of that clock outdates them. Its
+ * time of modification lets the next keeper see whether the clock was set back in between.
+ */
+static void follow_clock(struct dmt_disk *d)
+{
+	const struct dmt_node *root = dmt_root(d->stored.snapshot.rev);
+	__u64 shift = dmt_clock_shift(DMT_FOR_FILE);
+	struct timespec times[2] = { { .tv_nsec = UTIME_OMIT } };
+
+	if (!root || root->soonest == DMT_NEVER)
+		d->file.clock_shift = shift;
+	else if (llabs((__s64)(shift - d->file.clock_shift)) > STEP_MS)
+		d->rewrite_at = REWRITE_NOW;
+	else if (!clock_gettime(CLOCK_REALTIME, &times[1]))
+		futimens(d->file.synced.fd, times);
+}
+
+static int save(struct dmt_disk *d, bool settle)
 {
 	bool behind = needs_writing(d, settle);
 	enum dmt_disk_action action;
@@ -279,5 +301,21 @@ int dmt_disk_save(struct dmt_disk *d, bool settle)
 		ret = perform(d, action);
 		behind &= action != DMT_STORE;
 	} while (!ret && action <= DMT_STORE);
+	return ret;
+}
+
+int dmt_disk_save(struct dmt_disk *d, bool settle)
+{
+	int ret = save(d, settle);
+
+	if (ret || !settle || d->stored.store != d->taken.store)
+		return ret;
+	follow_clock(d);
+	if (d->file.synced.length > 3 * dmt_live_size(d->stored.snapshot.rev) + 2 * LOG_MIN)
+		d->rewrite_at = REWRITE_NOW;
+	if (d->rewrite_at != REWRITE_NOW)
+		return 0;
+	ret = save(d, settle);
+	follow_clock(d);
 	return ret;
 }

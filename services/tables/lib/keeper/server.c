@@ -17,6 +17,7 @@
  * struct client - a session of this host that has asked for the arena
  * @fd: the connection, or -1 until it has been offered
  * @name: the random part of the address at which the client waits for the offer
+ * @uid: the user that the client claims to be
  * @round: the random number in the offer
  * @is_proven: a JOIN with @round has been delivered
  * @due: the current arena has not been sent to this client yet
@@ -26,6 +27,7 @@ struct client {
 	int fd;
 	__u64 session;
 	__u64 name;
+	uid_t uid;
 	__u64 round;
 	bool is_proven;
 	struct dmt_notice joined;
@@ -51,33 +53,55 @@ void dmt_server_open(struct dmt_server *srv, bool wanted)
 		srv->id = id;
 }
 
-/* Sends @notice, with @fd unless that is -1. @name is the address, or 0 on a connection. */
-static bool send_notice(int socket, __u64 name, const struct dmt_notice *notice, int fd)
+static void add_control(struct msghdr *msg, int type, const void *data, size_t len)
 {
+	struct cmsghdr *head = (void *)((char *)msg->msg_control + msg->msg_controllen);
+
+	*head = (struct cmsghdr){ CMSG_LEN(len), SOL_SOCKET, type };
+	memcpy(CMSG_DATA(head), data, len);
+	msg->msg_controllen += CMSG_SPACE(len);
+}
+
+/*
+ * Sends @notice, with @fd unless that is -1, and in the name of @sender unless that is NULL. @name
+ * is the address, or 0 on a connection.
+ */
+static bool send_notice(int socket, __u64 name, const struct dmt_notice *notice, int fd,
+			const struct ucred *sender)
+{
+	long control[(CMSG_SPACE(sizeof(fd)) + CMSG_SPACE(sizeof(*sender))) / sizeof(long)] = { };
 	struct iovec data = { (void *)notice, sizeof(*notice) };
 	struct sockaddr_un at;
-	union {
-		struct cmsghdr head;
-		char bytes[CMSG_SPACE(sizeof(fd))];
-	} control = { .head = { CMSG_LEN(sizeof(fd)), SOL_SOCKET, SCM_RIGHTS } };
 	struct msghdr msg = {
 		.msg_name = &at, .msg_namelen = name ? dmt_server_address(&at, name) : 0,
-		.msg_iov = &data, .msg_iovlen = 1,
-		.msg_control = &control, .msg_controllen = fd < 0 ? 0 : sizeof(control),
+		.msg_iov = &data, .msg_iovlen = 1, .msg_control = control,
 	};
 
-	memcpy(CMSG_DATA(&control.head), &fd, sizeof(fd));
+	if (fd >= 0)
+		add_control(&msg, SCM_RIGHTS, &fd, sizeof(fd));
+	if (sender)
+		add_control(&msg, SCM_CREDENTIALS, sender, sizeof(*sender));
 	return sendmsg(socket, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+}
+
+/* The kernel accepts the client's user ID only from a keeper that could become that user. */
+static bool send_offer(const struct dmt_server *srv, const struct client *c, int fd)
+{
+	const struct ucred as_client = { getpid(), c->uid, getegid() };
+	const struct dmt_notice notice = { .seq = c->round };
+
+	return send_notice(srv->socket, c->name, &notice, fd, &as_client) ||
+	       (errno != EAGAIN && send_notice(srv->socket, c->name, &notice, fd, NULL));
 }
 
 static void drop(struct dmt_server *srv, struct client *c, bool ended)
 {
 	if (ended && c->is_proven)
-		send_notice(c->fd, 0, &c->joined, -1);
+		send_notice(c->fd, 0, &c->joined, -1, NULL);
 	if (c->fd >= 0)
 		close(c->fd);
 	else
-		send_notice(srv->socket, c->name, &c->joined, -1);
+		send_notice(srv->socket, c->name, &c->joined, -1, NULL);
 	cds_list_del(&c->list);
 	free(c);
 	srv->count--;
@@ -108,13 +132,12 @@ static unsigned int connections_max(void)
 /* Sends the client its end of a new connection. Returns 0 or -errno; retry after -EAGAIN. */
 static int offer(struct dmt_server *srv, struct client *c)
 {
-	const struct dmt_notice notice = { .seq = c->round };
 	int ends[2], ret = 0;
 
 	if (srv->count > connections_max() ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends))
 		return -EMFILE;
-	if (shutdown(ends[0], SHUT_RD) || !send_notice(srv->socket, c->name, &notice, ends[1]))
+	if (shutdown(ends[0], SHUT_RD) || !send_offer(srv, c, ends[1]))
 		ret = -errno;
 	close(ends[1]);
 	if (ret)
@@ -144,6 +167,7 @@ static void add_client(struct dmt_server *srv, const struct dmt_msg *join)
 		return;
 	*c = (struct client){
 		.fd = -1, .session = join->session, .name = join->ref, .round = dmt_random(),
+		.uid = join->join.uid,
 	};
 	cds_list_add_tail(&c->list, &srv->clients);
 	srv->count++;
@@ -175,7 +199,7 @@ static bool send_arena(struct client *c, const struct dmt_arena *arena)
 	int queued;
 
 	c->due = ioctl(c->fd, SIOCOUTQ, &queued) || queued ||
-		 !send_notice(c->fd, 0, &c->joined, arena->fd);
+		 !send_notice(c->fd, 0, &c->joined, arena->fd, NULL);
 	return !c->due;
 }
 

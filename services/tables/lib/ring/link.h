@@ -35,6 +35,7 @@ enum dmt_role {
 /**
  * struct dmt_presence - the parsed status of a handle that has the table open
  * @socket: the ID in the name of a keeper's socket; 0 for other roles
+ * @unshared: the errno with which sharing the memory of its host's keeper has failed, or 0
  * @loaded: the handle has a replica with the current table
  * @leases: the handle may own leases, or may not have noticed yet that it lost them
  */
@@ -44,6 +45,7 @@ struct dmt_presence {
 	__u32 node;
 	__u32 member;
 	enum dmt_role role;
+	int unshared;
 	bool loaded;
 	bool leases;
 };
@@ -54,6 +56,7 @@ struct dmt_presence {
  * @ring: the member that carries the session; only the table's thread receives from it
  * @reader: the member that the replica reads, or NULL; belongs to the table's thread
  * @status: the status that @ring has published last
+ * @unshared: for the next @status; belongs to the table's thread
  * @lease_session: the session for which @status shows leases, or 0
  * @flags: the flags that every JOIN and BID gets: DMT_MODERN, and perhaps DMT_GUARDED
  * @network: the ring has scope network
@@ -65,6 +68,7 @@ struct dmt_link {
 	struct dmring *ring;
 	struct dmring *reader;
 	struct dmt_presence status;
+	int unshared;
 	__u64 lease_session;
 	char *name;
 	char *device;
@@ -106,7 +110,7 @@ void dmt_link_wake(struct dmt_link *l);
 int dmt_link_attach_reader(struct dmt_link *l);
 void dmt_link_detach_reader(struct dmt_link *l);
 
-/* status.c, for any thread: publishes @p as the status if its session, role or @loaded is new. */
+/* status.c, for any thread: publishes @p as the status if that has changed. */
 int dmt_status_announce(struct dmt_link *l, struct dmt_presence p);
 /* Publishes that @session may own leases. Call it before taking a lease. 0 withdraws that. */
 int dmt_status_set_leases(struct dmt_link *l, __u64 session);

@@ -2,8 +2,8 @@
 /*
  * The member statuses through which the handles of a table know of each other
  *
- * A status reads "table session ID ROLE [SOCKET] [leases]". Its state is 1 if the replica is
- * loaded.
+ * A status reads "table session ID ROLE [SOCKET] [leases] [unshared ERRNO]". Its state is 1 if the
+ * replica is loaded.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,14 +20,16 @@ static const char *const role_words[] = {
 
 static int publish_locked(struct dmt_link *l, struct dmt_presence p)
 {
-	char text[DMRING_STATUS_SIZE], socket[18] = "";
+	char text[DMRING_STATUS_SIZE], socket[18] = "", unshared[24] = "";
 	int ret;
 
 	if (p.socket)
 		snprintf(socket, sizeof(socket), " %016llx", (unsigned long long)p.socket);
-	snprintf(text, sizeof(text), DMT_STATUS_SESSION "%016llx%s%s%s",
+	if (p.unshared)
+		snprintf(unshared, sizeof(unshared), DMT_STATUS_UNSHARED "%d", p.unshared);
+	snprintf(text, sizeof(text), DMT_STATUS_SESSION "%016llx%s%s%s%s",
 		 (unsigned long long)p.session, role_words[p.role], socket,
-		 p.leases ? DMT_STATUS_LEASES : "");
+		 p.leases ? DMT_STATUS_LEASES : "", unshared);
 	ret = dmring_status_set(l->ring, p.loaded, 0, text);
 	if (!ret)
 		l->status = p;
@@ -41,7 +43,9 @@ int dmt_status_announce(struct dmt_link *l, struct dmt_presence p)
 
 	pthread_mutex_lock(&l->lock);
 	p.leases = old->leases;
-	if (p.session != old->session || p.role != old->role || p.loaded != old->loaded)
+	p.unshared = p.role == DMT_ROLE_REPLICA ? l->unshared : 0;
+	if (p.session != old->session || p.role != old->role || p.loaded != old->loaded ||
+	    p.unshared != old->unshared)
 		ret = publish_locked(l, p);
 	pthread_mutex_unlock(&l->lock);
 	return ret;

@@ -51,13 +51,17 @@ enum dmt_opcode {
  * @member: its member ID on that host
  * @flags: DMT_CREATES and the other session flags of recovery.h
  * @attempt: the number of its earlier JOINs that brought no copy
+ * @uid: instead, a client's user ID outside of its user namespace
  */
 struct dmt_join {
 	__u64 rank;
 	__u32 node;
 	__u32 member;
 	__u32 flags;
-	__u32 attempt;
+	union {
+		__u32 attempt;
+		__u32 uid;
+	};
 };
 
 /* A parsed message. @join is set only for JOIN and BID. @body holds the remaining bytes. */

@@ -179,10 +179,11 @@ void dmt_encode_state(struct dmt_buf *b, const struct dmt_state *s, struct dmt_e
 __u64 dmt_clock_shift(enum dmt_stream_kind dialect);
 
 /**
- * struct dmt_loader - builds a state from records. The caller initializes the first four fields.
+ * struct dmt_loader - builds a state from records. The caller initializes the first five fields.
  * @shared: other processes may map the state's arenas
  * @known: an earlier tree of this table, or NULL. It supplies the times to live that a copy from an
  *         older library lacks
+ * @setback_ms: how far the wall clock is behind the time at which a file was last in use
  * @has_origin: the record with the version and the origin has been read
  * @has_voters: the record with the voters has been read
  * @version: the version of the revision that is being loaded; for a file, 0 until the end
@@ -195,6 +196,7 @@ struct dmt_loader {
 	enum dmt_stream_kind dialect;
 	bool shared;
 	const struct dmt_node *known;
+	__u64 setback_ms;
 	bool has_origin;
 	bool has_voters;
 	__u64 version;

@@ -40,11 +40,14 @@ void dmt_store_free(struct dmt_store *s)
 
 /* ---- compacting ---- */
 
+/* The revisions before a mass deletion are not kept, because they hold all that was deleted. */
 static const struct dmt_revision *oldest_recent(const struct dmt_journal *j)
 {
 	const struct dmt_revision *rev = dmt_get(&j->arena->header->first);
+	__u64 size_max = 2 * dmt_live_size(dmt_journal_head(j)) + GARBAGE_MIN;
 
-	while (rev->next.delta && j->heap.next - (__u8 *)rev > HISTORY)
+	while (rev->next.delta &&
+	       (j->heap.next - (__u8 *)rev > HISTORY || dmt_live_size(rev) > size_max))
 		rev = dmt_get(&rev->next);
 	return rev;
 }
@@ -95,12 +98,21 @@ static int compact(struct dmt_store *s, size_t nodes, size_t revs)
 	return ret;
 }
 
+/* Until a deletion is durable and published, a compaction has to keep what it deletes. */
+static bool has_shrunk(const struct dmt_journal *j)
+{
+	const struct dmt_revision *published = dmt_published(j->arena);
+
+	return published == dmt_journal_head(j) &&
+	       dmt_journal_used(j) > 3 * dmt_live_size(published) + 2 * GARBAGE_MIN;
+}
+
 static bool is_compaction_due(const struct dmt_store *s)
 {
 	__u64 live = dmt_live_size(dmt_journal_head(&s->journal));
 
 	return dmt_journal_used(&s->journal) - s->compacted > live + GARBAGE_MIN ||
-	       dmt_journal_free_space(&s->journal) < live;
+	       dmt_journal_free_space(&s->journal) < live || has_shrunk(&s->journal);
 }
 
 bool dmt_store_has_room(const struct dmt_store *s, size_t puts, size_t bytes)

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * A library for LD_PRELOAD that gives a process a wrong wall clock and a slow disk. The file
+ * $HARDWARE holds a struct hardware, which a test may change at any time. As on a copy-on-write
+ * file system, a full disk also rejects a write that only overwrites.
+ */
+#include <dlfcn.h>
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+struct hardware {
+	int64_t clock_step_s;
+	int64_t sync_delay_ms;
+};
+
+static const volatile struct hardware *hardware = &(struct hardware){ };
+
+__attribute((constructor))
+static void map_hardware(void)
+{
+	int fd = open(getenv("HARDWARE") ?: "", O_RDONLY);
+
+	hardware = mmap(NULL, sizeof(*hardware), PROT_READ, MAP_SHARED, fd, 0);
+	if (hardware == MAP_FAILED)
+		err(1, "cannot map $HARDWARE");
+	close(fd);
+}
+
+int clock_gettime(clockid_t clock, struct timespec *t)
+{
+	static typeof(clock_gettime) *real;
+	int ret;
+
+	real = real ?: dlsym(RTLD_NEXT, "clock_gettime");
+	ret = real(clock, t);
+	if (clock == CLOCK_REALTIME)
+		t->tv_sec += hardware->clock_step_s;
+	return ret;
+}
+
+ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
+{
+	struct statvfs disk;
+
+	if (fstatvfs(fd, &disk) || !disk.f_blocks || disk.f_bavail)
+		return syscall(SYS_pwrite64, fd, data, len, offset);
+	errno = ENOSPC;
+	return -1;
+}
+
+/* The kernel would set the time of modification by the real clock. */
+int ftruncate(int fd, off_t len)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return syscall(SYS_ftruncate, fd, len) ?: futimens(fd, (struct timespec[]){ now, now });
+}
+
+int fsync(int fd)
+{
+	usleep(hardware->sync_delay_ms * 1000);
+	return syscall(SYS_fsync, fd);
+}
+
+int fdatasync(int fd)
+{
+	return fsync(fd);
+}

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
+#
+# Tests of one keeper's clock, disk and memory, with the helpers of machine.sh
+
+step_clock() { python3 -c "open('$tmp/hardware', 'r+b').write(($1).to_bytes(16, 'little', signed=True)[:8])"; }
+
+keeper_with_hardware() {	# FILE PATTERN
+	[ -e "$tmp/hardware" ] || truncate -s 16 "$tmp/hardware"
+	HARDWARE=$tmp/hardware LD_PRELOAD=$here/hardware.so keeper "$@"
+}
+
+has_an_hour_left() { refused 0 '"ttl":3[0-6][0-9]{2}\}' table get k -j; }
+
+about[clock]='a time to live outlasts steps of the clock and restarts of the keeper, and never grows'
+t_clock() {
+	local step
+	new_ring
+	keeper_with_hardware "$tmp/db" 'kept in'
+	succeeds table put k v ttl 3600
+	for step in 18000 -18000; do
+		step_clock $step
+		stops keeper
+		keeper_with_hardware "$tmp/db" 'kept in'
+		has_an_hour_left
+	done
+	stops keeper
+	step_clock -36000
+	for _ in 1 2; do
+		keeper_with_hardware "$tmp/db" 'kept in'
+		has_an_hour_left
+		stops keeper
+	done
+}
+
+about[cow]='a keeper restores its table from a full disk that cannot overwrite in place'
+t_cow() {
+	small_disk "$tmp/disk" 4m
+	new_ring
+	keeper_with_hardware "$tmp/disk/db" 'kept in'
+	succeeds table put k v
+	stops keeper
+	fill_disk "$tmp/disk"
+	keeper_with_hardware "$tmp/disk/db" 'retrying|kept in'
+	refused 0 '^v$' table get k
+}
+
+is_small() {
+	(($(awk '$1 == "RssShmem:" { print $2 }' "/proc/${pid[keeper]}/status") < $1 << 10)) &&
+		(($(stat -c %s "$tmp/db") < $1 << 20))
+}
+
+about[shrinks]='memory and file shrink after a mass deletion, without further commits'
+t_shrinks() {
+	new_ring log 1M
+	keeper "$tmp/db" 'kept in'
+	python3 -c 'import json; print(json.dumps({n: "x" * 50000 for n in range(600)}))' >"$tmp/big"
+	succeeds table import "$tmp/big"
+	! is_small 25 || bad 'the table has not grown'
+	succeeds table del prefix '' all
+	eventually 60 is_small 12
+}
+
+about[container]='a reader in a rootless container shares the memory of a keeper of root; show names a copy'
+t_container() {
+	local as_user=(setpriv --reuid 1000 --regid 1000 --clear-groups)
+	needs_users || return
+	new_ring mode 0666
+	keeper "$tmp/db" 'kept in'
+	spawn watch "${as_user[@]}" unshare --map-root-user ringctl table watch v
+	eventually 60 reads_keeper watch
+	stops keeper
+	chmod 711 "$tmp" && install -d -o 1001 "$tmp/home"
+	spawn keeper "${as_user[@]/1000/1001}" ringctl table keep v "$tmp/home/db" wait 0
+	eventually 60 output_has '^copy node [0-9]+ member [0-9]+ reason "the keeper runs neither' table show
+}
