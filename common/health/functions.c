@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The health of agents and functions */
+#include "common/proto/functions.h"
 #include "health.h"
 
 static struct json_object *find_agent(struct json_object *status, __u64 node)
@@ -19,6 +20,8 @@ void health_check_agents(struct json_object *report, struct json_object *ring,
 	struct subject s = { ring, "agent", name };
 	struct json_object *host;
 
+	if (report_hosts_in(control) == 2)
+		field_set_text(ring, "warning", TWO_HOSTS_WARNING);
 	report_for_each(host, control, "hosts") {
 		struct json_object *agent = find_agent(status, field_number(host, "node"));
 

@@ -52,6 +52,8 @@ void report_lower(struct json_object *o, enum health health);
 
 /* Notes that @what could not be checked without root. */
 void report_unchecked(struct json_object *report, const char *what);
+/* The number of hosts in the view of @ring, if ringd manages it */
+unsigned int report_hosts_in(struct json_object *ring);
 
 /* The health of a report, of a ring or of a problem */
 enum health report_health(struct json_object *o);
@@ -154,6 +156,8 @@ void health_add_crash_loop(struct json_object *report, struct json_object *ring,
 #define KEEPER_FAILED	"failed"
 #define KEEPER_BEHIND	"behind"
 
+#define TABLE_COPIES_MAX 256
+
 /**
  * struct table_census - the replicas on a ring, by their statuses
  * @loaded: the number of those that have the table
@@ -162,6 +166,8 @@ void health_add_crash_loop(struct json_object *report, struct json_object *ring,
  * @legacy: of those with an older library, which do not tell whether they are keepers
  * @keepers: the number of elements in @keeper
  * @keeper: the running keepers
+ * @copies: the number of elements in @copy
+ * @copy: the first handles that have a replica of their own, each with the errno of the cause
  */
 struct table_census {
 	unsigned int loaded;
@@ -173,6 +179,12 @@ struct table_census {
 		__u32 node;
 		bool loaded;
 	} keeper[DMRING_HOSTS_MAX];
+	unsigned int copies;
+	struct table_copy {
+		__u32 node;
+		__u32 member;
+		int error;
+	} copy[TABLE_COPIES_MAX];
 };
 
 /* Does not attach to the ring. Returns non-zero if the statuses cannot be read. */

@@ -103,6 +103,16 @@ void report_problem(struct json_object *report, const struct subject *s, enum he
 	report_set_text(problem, "hint", hint);
 }
 
+unsigned int report_hosts_in(struct json_object *ring)
+{
+	struct json_object *host;
+	unsigned int count = 0;
+
+	report_for_each(host, ring, "hosts")
+		count += !strcmp(field_text(host, "state"), "in");
+	return count;
+}
+
 bool report_has_problem(struct json_object *report, const char *kind, const char *name)
 {
 	struct json_object *p;

@@ -52,9 +52,13 @@ static void add_ringd_problem(struct json_object *report, struct json_object *ri
 static void add_from_ringd(struct json_object *report, struct json_object *ring,
 			   struct json_object *status)
 {
-	struct json_object *item;
+	struct json_object *item, *hosts = ringd_status_hosts(status);
+	size_t i = json_object_array_length(hosts);
 
-	json_object_object_add(ring, "hosts", ringd_status_hosts(status));
+	while (i--)
+		if (field_flag(field_item(status, "hosts", i), "removed"))
+			json_object_array_del_idx(hosts, i, 1);
+	json_object_object_add(ring, "hosts", hosts);
 	report_for_each(item, ring, "hosts")
 		json_object_object_del(item, "ring");
 	report_set_text(ring, "quorum", field_text(status, "quorum"));

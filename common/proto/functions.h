@@ -65,4 +65,8 @@ static inline const char *control_name(const char *ring, char to[DMRING_NAME_SIZ
 int reserved_file_load(const char *dir, const char *ring, struct reservations *r);
 int reserved_file_store(const char *dir, const char *ring, const struct reservations *r);
 
+#define TWO_HOSTS_WARNING \
+	"only two hosts run functions, so a function with count 1 may stop when either fails; " \
+	"add a third host as a witness"
+
 #endif /* COMMON_PROTO_FUNCTIONS_H */

@@ -32,11 +32,8 @@ static void print_hosts(struct json_object *ring)
 	char name[NAME_OF_HOST_SIZE];
 	struct json_object *host;
 	const char *comma = ":";
-	size_t in = 0;
 
-	report_for_each(host, ring, "hosts")
-		in += is_in(host);
-	printf("  %zu of %zu hosts", in, length(ring, "hosts"));
+	printf("  %u of %zu hosts", report_hosts_in(ring), length(ring, "hosts"));
 	report_for_each(host, ring, "hosts") {
 		if (is_in(host) && length(ring, "hosts") > HOSTS_LISTED)
 			continue;
@@ -101,6 +98,8 @@ static void print_ring(struct json_object *ring)
 	print_keepers(ring);
 	if (field(ring, "functions", json_type_array))
 		print_functions(ring);
+	if (*field_text(ring, "warning"))
+		printf("  warning: %s\n", field_text(ring, "warning"));
 }
 
 static void print_problem(struct json_object *p)

@@ -82,6 +82,10 @@ static void check_state(struct json_object *report, const struct subject *s,
 			       field_text(state, "error"));
 	report_for_each(keeper, state, "keeper_states")
 		check_keeper(report, s, keeper);
+	if (field_item(state, "keeper_states", 0) && !field_item(state, "keeper_states", 1) &&
+	    report_hosts_in(s->ring) > 2)
+		report_problem(report, s, DEGRADED, "start a keeper on each host",
+			       "only one disk stores table \"%s\"", s->name);
 }
 
 /* ringctl has no table code, so ringctl-table opens the table. The caller frees its *@text. */

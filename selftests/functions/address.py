@@ -143,6 +143,27 @@ def test_taken_addresses_are_rejected():
     has(one.run("other address 10.9.0.7/24 count 2 -- true", 2), 'requires "count 1"')
 
 
+def test_address_of_another_machine_is_left_alone():
+    for ip, bits in (("10.9.0.77", 24), ("fd09::77", 64)):
+        sh(f"ip addr add {ip}/{bits} dev br0 {'nodad' * (bits == 64)}")
+        define("thief", f"address {ip}/{bits} hosts 1")
+        one.wait_for_log(f"cannot add address {ip}/{bits}: another machine has it")
+        one.run("del thief")
+        equal(owners(ip), [None])
+        sh(f"ip addr del {ip}/{bits} dev br0")
+
+
+def test_address_is_defended():
+    """The client claims both addresses, and announces that."""
+    sh("sysctl net.ipv4.conf.br0.arp_notify=1 net.ipv6.conf.br0.ndisc_notify=1")
+    sh("""ip addr add 10.9.0.9/32 dev br0; ip addr add fd09::9/128 dev br0 nodad
+        ip link set br0 address 02:00:00:00:00:fd""")
+    for ip in IPS:
+        one.wait_for_log(f"also claims the address {ip};")
+    sh("ip addr del 10.9.0.9/32 dev br0; ip addr del fd09::9/128 dev br0")
+    assert_served_by(one)
+
+
 def test_planned_move():
     """Host 2 also answers the unicast probes with which a neighbour checks its entry."""
     for function, prefix in FLOATING.items():
@@ -179,6 +200,26 @@ def test_host_is_cut_off():
         kill(victims, signal.SIGCONT)
         three.set_link("master br0")
         one.wait_for_agents(3)
+
+
+def test_two_hosts_and_a_witness():
+    """Host 3 is the witness. The address stays while the standby is away, and then moves to it."""
+    place(one)
+    for function, prefix in FLOATING.items():
+        define(function, f"address {prefix} hosts 1,2")
+    before = owners(IPS[0])
+    two.set_link("nomaster")
+    one.wait_for_agents(2)
+    has(one.ctl("health", None), "warning: only two hosts")
+    has(one.run(f"v4 address {FLOATING['v4']} hosts 1,2 {QUICK} -- {TMP}/serve 2>&1"), "witness")
+    equal(owners(IPS[0]), before)
+    two.set_link("master br0")
+    one.wait_for_agents(3)
+    one.set_link("nomaster")
+    assert_taken_over(one)
+    assert_served_by(two)
+    one.set_link("master br0")
+    two.wait_for_agents(3)
 
 
 def test_all_processes_are_killed():

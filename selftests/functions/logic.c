@@ -111,6 +111,33 @@ static void assert_replaces_singly(int steps)
 	ASSERT_EQ(mock_supervise(), 0);
 }
 
+TEST(flapping_instance_raises_an_alert)
+{
+	g_autofree char *status = NULL;
+
+	mock_reset(1);
+	mock_define("a -- x");
+	mock_settle();
+	status = g_strdup_printf("{'state':'running','revision':'%s','failure':'exit 7','flaps':true}",
+				 model_function(&mock.model, "a")->revision);
+	mock_put(KEY_STATE "1/a/1", g_strdelimit(status, "'", '"'));
+	mock_supervise();
+	assert_contains(mock_alert("a"), "exit 7; it keeps failing after it recovers");
+}
+
+TEST(rollback_counts_the_instances_that_remain)
+{
+	mock_reset(4);
+	mock_define("a count 4 -- x");
+	mock_settle();
+	mock_define("a count 4 version 3 -- y");
+	while (!*mock_alert("a") && mock_supervise() + mock_report())
+		;
+	assert_contains(mock_alert("a"), "of 4 instances still have the rejected revision");
+	mock_settle();
+	ASSERT_FALSE(strstr(mock_alert("a"), "still have"));
+}
+
 TEST(rolling_update)
 {
 	mock_reset(4);

@@ -328,6 +328,15 @@ t_file() {
 	succeeds has_no_tunnel 2
 }
 
+about[removed]='health does not count a running host that was removed, and gives it the right advice'
+t_removed() {
+	ringd_form 3 quorum majority
+	sed -i '/ node 3 /d' "$tmp/conf"
+	reload 1 2
+	expect_health 1 ' 2 of 2 hosts' 0
+	expect_health 3 'stop its ringd'
+}
+
 about[deleted]='a ring that is deleted outside ringd is recreated'
 t_deleted() {
 	ringd_form 2

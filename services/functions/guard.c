@@ -136,7 +136,7 @@ static _Noreturn void exec_manager(char **argv)
  */
 
 /* SIGTERM stays blocked, so the address remains while the program shuts down. */
-static _Noreturn void run_holder(const char *address, pid_t guard, int ready)
+static _Noreturn void run_holder(const char *address, bool probes, pid_t guard, int ready)
 {
 	struct holder holder = { };
 	char why[ERRMSG_SIZE];
@@ -145,7 +145,7 @@ static _Noreturn void run_holder(const char *address, pid_t guard, int ready)
 		_exit(1);
 	prctl(PR_SET_NAME, "ringd-address");
 	set_realtime();
-	if (holder_start(&holder, address, why))
+	if (holder_start(&holder, address, probes, why))
 		fail("cannot add address %s: %s", address, why);
 	if (write(ready, "", 1) != 1)
 		_exit(1);
@@ -170,7 +170,7 @@ static bool read_deadline(timer_t timer)
 }
 
 /* Returns when the address exists. Loading the tun module may take longer than a lease. */
-static pid_t start_holder(const char *address, timer_t timer)
+static pid_t start_holder(const char *address, bool probes, timer_t timer)
 {
 	struct pollfd fds[] = { { REPORT_FD, POLLIN, 0 }, { -1, POLLIN, 0 } };
 	pid_t guard = getpid(), pid;
@@ -179,7 +179,7 @@ static pid_t start_holder(const char *address, timer_t timer)
 
 	pid = pipe2(ready, O_CLOEXEC) ? -1 : fork();
 	if (!pid)
-		run_holder(address, guard, ready[1]);
+		run_holder(address, probes, guard, ready[1]);
 	if (pid < 0 || close(ready[1]))
 		fail("cannot start the process that holds address %s: %m", address);
 	fds[1].fd = ready[0];
@@ -224,18 +224,19 @@ static int supervise(pid_t manager, pid_t holder, int signals, timer_t timer)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-/* Returns the value of GUARD_ADDRESS, or NULL. */
-static const char *shift_address(int *argc, char ***argv)
+/* If the next argument starts with @option, removes it and returns the rest. Otherwise NULL. */
+static const char *shift_option(int *argc, char ***argv, const char *option)
 {
-	if (*argc < 2 || strncmp((*argv)[1], GUARD_ADDRESS, strlen(GUARD_ADDRESS)))
+	if (*argc < 2 || strncmp((*argv)[1], option, strlen(option)))
 		return NULL;
 	--*argc;
-	return *++*argv + strlen(GUARD_ADDRESS);
+	return *++*argv + strlen(option);
 }
 
 int main(int argc, char **argv)
 {
-	const char *address = shift_address(&argc, &argv);
+	const char *address = shift_option(&argc, &argv, GUARD_ADDRESS);
+	bool probes = address && !shift_option(&argc, &argv, GUARD_TAKEOVER);
 	int signals = catch_signals();
 	pid_t manager, holder;
 	timer_t timer;
@@ -250,7 +251,7 @@ int main(int argc, char **argv)
 	fenced = read_deadline(timer);
 	if (fenced)
 		set_realtime();
-	holder = address ? start_holder(address, timer) : 0;
+	holder = address ? start_holder(address, probes, timer) : 0;
 	if (geteuid() && !fence_enter_user_namespace())
 		fail("cannot create a user namespace: %m; allow that, or run ringd as root");
 	if (!fence_start_init(fenced ? set_realtime : NULL))

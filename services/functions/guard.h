@@ -2,7 +2,7 @@
 /*
  * The interface between the agent and a guard:
  *
- *	ringd-guard [--address=IP/BITS] USER DIR FILES CGROUP COMMAND...
+ *	ringd-guard [--address=IP/BITS [--takeover]] USER DIR FILES CGROUP COMMAND...
  *
  * An empty argument selects the default. COMMAND receives the environment variables that start
  * with GUARD_ENV, without that prefix. The prefix keeps them from affecting the guard, which runs
@@ -19,8 +19,9 @@
 
 #define GUARD_ENV	"+"
 #define GUARD_ADDRESS	"--address="
+#define GUARD_TAKEOVER	"--takeover"	/* from a host that has failed, so without a probe */
 
-/* Indexes into argv, not counting the option */
+/* Indexes into argv, not counting the options */
 enum { GUARD_USER = 1, GUARD_DIR, GUARD_FILES, GUARD_CGROUP, GUARD_COMMAND };
 
 #endif /* FUNCTIONS_GUARD_H */

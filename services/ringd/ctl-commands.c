@@ -97,6 +97,8 @@ static struct json_object *host_of(const struct managed_ring *mr, u16 i)
 	json_object_object_add(host, "state", json_object_new_string(state));
 	if (!strcmp(state, "held"))
 		json_object_object_add(host, "until", time_of(k->damped_until));
+	if (!strcmp(state, "out") && i != mr->c->self && !diagnose_is_expected(mr, i))
+		json_object_object_add(host, "removed", json_object_new_boolean(true));
 	if (*name)
 		json_object_object_add(host, "name", json_object_new_string(name));
 	return host;

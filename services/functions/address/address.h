@@ -75,25 +75,34 @@ int device_create(const struct prefix *p, char *why);
  * ARP and IPv6 neighbour discovery for a floating address, which is not on its uplink
  */
 
-/* @fd: the non-blocking socket from neighbour_ops.open */
+/**
+ * struct neighbour - this host as a neighbour on the subnet
+ * @fd: the non-blocking socket from neighbour_ops.open
+ * @is_probing: this host does not have the address yet, so it must not answer for it
+ * @rival: the hardware or IP address of a machine that has claimed the address, or ""
+ */
 struct neighbour {
 	struct addr addr;
 	struct uplink uplink;
 	int fd;
+	bool is_probing;
+	char rival[INET6_ADDRSTRLEN];
 };
 
 /**
  * struct neighbour_ops - one of the two protocols. Each function returns -1 and sets errno on error
  * @open: sets @n->fd
  * @announce: tells the whole subnet that the address is at the uplink's MAC address
- * @answer: reads one packet, and replies if it asks for the address
+ * @probe: asks whether a machine has the address, without claiming it
+ * @answer: reads one packet. Replies if it asks for the address, and sets @n->rival if it claims it
  *
  * A reply that cannot be sent is not an error: the neighbour asks again.
  */
 struct neighbour_ops {
 	int (*open)(struct neighbour *n);
 	int (*announce)(const struct neighbour *n);
-	int (*answer)(const struct neighbour *n);
+	int (*probe)(const struct neighbour *n);
+	int (*answer)(struct neighbour *n);
 };
 
 extern const struct neighbour_ops neighbour_arp, neighbour_ndisc;
@@ -108,6 +117,7 @@ extern const struct neighbour_ops neighbour_arp, neighbour_ndisc;
 /**
  * struct holder - initialize with zeros
  * @announcements: how many are still to be sent
+ * @defence_pause: the checks that must pass before the address is defended again
  * @outage: for how many consecutive checks the address or its uplink has been unusable
  */
 struct holder {
@@ -115,13 +125,17 @@ struct holder {
 	const struct neighbour_ops *ops;
 	struct neighbour neighbour;
 	unsigned int announcements;
+	unsigned int defence_pause;
 	unsigned int outage;
 };
 
 /* These return a negative errno with a message in @why, which has ERRMSG_SIZE bytes. */
 
-/* Adds the address @text to this host. Returns 0 when a program can bind to it. */
-int holder_start(struct holder *h, const char *text, char *why);
+/*
+ * Adds the address @text to this host. Returns 0 when a program can bind to it. With @probes, it
+ * first makes sure that no other machine has the address.
+ */
+int holder_start(struct holder *h, const char *text, bool probes, char *why);
 
 /* Announces the address and answers for it. Returns only when it has become unreachable. */
 int holder_run(struct holder *h, char *why);

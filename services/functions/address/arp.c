@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* ARP for a floating IPv4 address (RFC 826, RFC 5227) */
+#include <netinet/ether.h>
 #include <netinet/if_ether.h>
 #include <netpacket/packet.h>
 #include <stdio.h>
@@ -38,7 +39,8 @@ static int send_arp(const struct neighbour *n, unsigned short op, const void *to
 	struct sockaddr_ll to = on_uplink(n);
 
 	memcpy(arp.arp_sha, n->uplink.mac, sizeof(arp.arp_sha));
-	memcpy(arp.arp_spa, &n->addr.v4.sin_addr, sizeof(arp.arp_spa));
+	if (!n->is_probing)
+		memcpy(arp.arp_spa, &n->addr.v4.sin_addr, sizeof(arp.arp_spa));
 	memcpy(arp.arp_tpa, to_ip, sizeof(arp.arp_tpa));
 	if (op == ARPOP_REPLY)
 		memcpy(arp.arp_tha, to_mac, sizeof(arp.arp_tha));
@@ -46,6 +48,7 @@ static int send_arp(const struct neighbour *n, unsigned short op, const void *to
 	return sendto(n->fd, &arp, sizeof(arp), 0, (void *)&to, sizeof(to)) < 0 ? -1 : 0;
 }
 
+/* A probe is an announcement without the sender's IP address. */
 static int arp_announce(const struct neighbour *n)
 {
 	return send_arp(n, ARPOP_REQUEST, "\xff\xff\xff\xff\xff\xff", &n->addr.v4.sin_addr);
@@ -66,31 +69,47 @@ static bool has_arp_ignore(const char *device)
 	return set;
 }
 
-/* The socket also receives the frames of VLANs on the uplink. */
-static bool asks_for_us(const struct neighbour *n, const struct ether_arp *arp,
-			const struct sockaddr_ll *from)
+static bool is_op(const struct ether_arp *arp, unsigned short op)
 {
-	const struct arphdr request = header(ARPOP_REQUEST);
+	const struct arphdr wanted = header(op);
 
-	return from->sll_ifindex == n->uplink.index && from->sll_pkttype != PACKET_OTHERHOST &&
-	       !memcmp(&arp->ea_hdr, &request, sizeof(request)) &&
-	       !memcmp(arp->arp_tpa, &n->addr.v4.sin_addr, sizeof(arp->arp_tpa));
+	return !memcmp(&arp->ea_hdr, &wanted, sizeof(wanted));
+}
+
+static bool is_ours(const struct neighbour *n, const void *ip)
+{
+	return !memcmp(ip, &n->addr.v4.sin_addr, sizeof(n->addr.v4.sin_addr));
 }
 
 /* The kernel answers for the addresses of all devices, unless the sysctl arp_ignore is set. */
-static int arp_answer(const struct neighbour *n)
+static void take_packet(struct neighbour *n, const struct ether_arp *arp)
+{
+	bool is_request = is_op(arp, ARPOP_REQUEST);
+
+	if ((!is_request && !is_op(arp, ARPOP_REPLY)) ||
+	    !memcmp(arp->arp_sha, n->uplink.mac, ETH_ALEN))
+		return;
+	if (is_ours(n, arp->arp_spa))
+		ether_ntoa_r((const struct ether_addr *)arp->arp_sha, n->rival);
+	else if (is_request && is_ours(n, arp->arp_tpa) && !n->is_probing &&
+		 (has_arp_ignore("all") || has_arp_ignore(n->uplink.name)))
+		send_arp(n, ARPOP_REPLY, arp->arp_sha, arp->arp_spa);
+}
+
+/* The socket also receives the frames of VLANs on the uplink. */
+static int arp_answer(struct neighbour *n)
 {
 	struct sockaddr_ll from;
 	socklen_t from_len = sizeof(from);
 	struct ether_arp arp;
 	ssize_t len = recvfrom(n->fd, &arp, sizeof(arp), 0, (void *)&from, &from_len);
 
-	if (len == sizeof(arp) && asks_for_us(n, &arp, &from) &&
-	    (has_arp_ignore("all") || has_arp_ignore(n->uplink.name)))
-		send_arp(n, ARPOP_REPLY, arp.arp_sha, arp.arp_spa);
+	if (len == sizeof(arp) && from.sll_ifindex == n->uplink.index &&
+	    from.sll_pkttype != PACKET_OTHERHOST)
+		take_packet(n, &arp);
 	return len < 0 ? -1 : 0;
 }
 
 const struct neighbour_ops neighbour_arp = {
-	.open = arp_open, .announce = arp_announce, .answer = arp_answer,
+	.open = arp_open, .announce = arp_announce, .probe = arp_announce, .answer = arp_answer,
 };

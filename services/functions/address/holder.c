@@ -12,6 +12,9 @@
 #define CHECK_S		1
 #define ANNOUNCEMENTS	5	/* one after each check */
 #define OUTAGE_CHECKS	5	/* a shorter outage does not stop the program */
+#define DEFENCE_CHECKS	10	/* DEFEND_INTERVAL of RFC 5227 */
+#define PROBES		3
+#define PROBE_US	80000	/* shorter than in RFC 5227, because a move waits for it */
 #define BURST_PACKETS	64
 #define BURST_PAUSE_US	2000
 
@@ -44,7 +47,33 @@ static int follow_uplink(struct holder *h, const struct uplink *u, char *why)
 	return 0;
 }
 
-int holder_start(struct holder *h, const char *text, char *why)
+/* The process has real-time priority. The pause keeps a flood of packets from taking a CPU. */
+static void answer(struct holder *h)
+{
+	unsigned int i;
+
+	for (i = 0; i < BURST_PACKETS && !h->ops->answer(&h->neighbour); i++)
+		;
+	usleep(BURST_PAUSE_US);
+}
+
+/* A probe that cannot be sent is no error. For example, IPv6 has no source address during DAD. */
+static int probe(struct holder *h, char *why)
+{
+	struct neighbour *n = &h->neighbour;
+	unsigned int i;
+
+	n->is_probing = true;
+	for (i = 0; i < PROBES && !*n->rival; i++) {
+		h->ops->probe(n);
+		usleep(PROBE_US);
+		answer(h);
+	}
+	n->is_probing = false;
+	return *n->rival ? errmsg_set(why, -EADDRINUSE, "another machine has it (%s)", n->rival) : 0;
+}
+
+int holder_start(struct holder *h, const char *text, bool probes, char *why)
 {
 	const char *invalid = prefix_parse(&h->prefix, text);
 	struct device_survey s;
@@ -60,7 +89,7 @@ int holder_start(struct holder *h, const char *text, char *why)
 	h->ops = h->prefix.addr.any.sa_family == AF_INET ? &neighbour_arp : &neighbour_ndisc;
 	h->neighbour.addr = h->prefix.addr;
 	return check_uplink(&s.uplink, why) ?: follow_uplink(h, &s.uplink, why) ?:
-	       device_create(&h->prefix, why);
+	       (probes ? probe(h, why) : 0) ?: device_create(&h->prefix, why);
 }
 
 /* One bad survey proves nothing: it can be incomplete while other devices come and go. */
@@ -89,14 +118,17 @@ static void send_announcement(struct holder *h)
 		h->announcements--;
 }
 
-/* The process has real-time priority. The pause keeps a flood of packets from taking a CPU. */
-static void answer(const struct holder *h)
+/* Only an administrator can end the conflict. Until then, the neighbours' caches are corrected. */
+static void defend(struct holder *h)
 {
-	unsigned int i;
-
-	for (i = 0; i < BURST_PACKETS && !h->ops->answer(&h->neighbour); i++)
-		;
-	usleep(BURST_PAUSE_US);
+	if (*h->neighbour.rival && !h->defence_pause) {
+		log_err("%s also claims the address %s; remove it from that machine",
+			h->neighbour.rival, h->prefix.host);
+		h->announcements = h->announcements ?: 1;
+		h->defence_pause = DEFENCE_CHECKS;
+		send_announcement(h);
+	}
+	*h->neighbour.rival = '\0';
 }
 
 int holder_run(struct holder *h, char *why)
@@ -113,8 +145,10 @@ int holder_run(struct holder *h, char *why)
 
 		poll(fds, 2, -1);
 		answer(h);
+		defend(h);
 		if (read(timer, &ticks, sizeof(ticks)) < 0)
 			continue;
+		h->defence_pause -= !!h->defence_pause;
 		err = check(h, why);
 		if (!err)
 			send_announcement(h);

@@ -145,6 +145,7 @@ void cgroup_remove(char *path);
  * @revision: holds a reference to its JSON object
  * @token: the fencing token of its function's lock; 0 if it does not need that lock
  * @address_token: the same for the lock of its floating address
+ * @is_takeover: the last holder of that address has failed just now
  * @port: the value of PORT_PLACEHOLDER; 0 if "at" does not contain it
  * @cgroup: path of its control group, or NULL
  */
@@ -154,6 +155,7 @@ struct launch {
 	struct revision revision;
 	__u64 token;
 	__u64 address_token;
+	bool is_takeover;
 	unsigned int port;
 	char *cgroup;
 };
@@ -224,6 +226,7 @@ enum instance_state {
  * @steady: the instance has been ready for its revision's "steady" time
  * @failures: number of consecutive failures
  * @failure: cause of the last failure
+ * @relapses: agent_boottime() of the last failures that followed a recovery, latest first; or 0
  * @backoff: delay before a restart; grows with @failures
  * @timer: timeout of @state; while the instance is running, the time until it counts as steady
  */
@@ -239,6 +242,7 @@ struct local_instance {
 	unsigned int restarts;
 	unsigned int failures;
 	char failure[REPORT_SIZE];
+	double relapses[3];
 	struct backoff backoff;
 	struct process process;
 	struct ev_timer timer;
@@ -271,6 +275,9 @@ struct json_object *instance_encode_status(const struct local_instance *in);
  * the table cannot be written. Returns the number of instances on this host.
  */
 unsigned int instances_reconcile(struct batch *b, bool stop_all);
+
+/* The lock @name was deleted after its holder had disappeared. */
+void instances_note_orphan(const char *name);
 
 /* Callback for lock_maintain() */
 bool instances_need_lock(const char *name);

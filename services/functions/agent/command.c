@@ -37,6 +37,8 @@ static void add_guard(GPtrArray *to, const struct launch *l)
 	add(to, "%s", spawn_find_program("ringd-guard", path));
 	if (*l->revision.address)
 		add(to, GUARD_ADDRESS "%s", l->revision.address);
+	if (l->is_takeover)
+		add(to, GUARD_TAKEOVER);
 	add(to, "%s", l->revision.user);
 	add(to, "%s", l->revision.dir);
 	/* A precision of 0 prints the value 0 as "", which selects the default. */

@@ -5,6 +5,7 @@
 #define BACKOFF_MIN_S	0.1
 #define BACKOFF_MAX_S	30
 #define RECOVERED_S	10	/* being steady for this long resets the failure count */
+#define FLAPPING_S	600	/* the time in which local_instance.relapses count */
 #define GRACE_STEPS	3	/* a manager's shutdown has this many phases of up to "grace" */
 #define GRACE_EXTRA_S	5
 #define RECOVER_ADDRESS_MS 3000	/* the default of "recover" for a function with an address */
@@ -44,6 +45,19 @@ static void reset_failures(struct local_instance *in)
 	backoff_reset(&in->backoff);
 }
 
+static void note_relapse(struct local_instance *in)
+{
+	memmove(in->relapses + 1, in->relapses, sizeof(in->relapses) - sizeof(in->relapses[0]));
+	in->relapses[0] = agent_boottime();
+}
+
+static bool is_flapping(const struct local_instance *in)
+{
+	double oldest = in->relapses[G_N_ELEMENTS(in->relapses) - 1];
+
+	return oldest && agent_boottime() < oldest + FLAPPING_S;
+}
+
 /* Fencing is not the revision's fault, so it does not count as a failure. */
 static void schedule_restart(struct local_instance *in)
 {
@@ -51,6 +65,8 @@ static void schedule_restart(struct local_instance *in)
 	bool fenced = !strcmp(in->process.cause, PROCESS_FENCED);
 	double delay = fenced ? backoff_peek(&in->backoff) : backoff_next(&in->backoff);
 
+	if (!fenced && !in->failures)
+		note_relapse(in);
 	in->restarts++;
 	in->failures += !fenced;
 	g_strlcpy(in->failure, in->process.cause, sizeof(in->failure));
@@ -170,6 +186,7 @@ void instance_set_revision(struct local_instance *in, const struct revision *rev
 	in->process.launch.revision = *revision;
 	g_strlcpy(in->hash, in->assigned, sizeof(in->hash));
 	in->restarts = 0;
+	memset(in->relapses, 0, sizeof(in->relapses));
 	reset_failures(in);
 	set_state(in, INSTANCE_WAITING, "", 0);
 }
@@ -201,12 +218,13 @@ void instance_stop(struct local_instance *in)
 /* The messages may have been truncated inside a UTF-8 character. */
 struct json_object *instance_encode_status(const struct local_instance *in)
 {
+	bool flaps = is_flapping(in);
 	g_autofree char *detail = g_utf8_make_valid(in->detail, -1);
-	g_autofree char *failure = g_utf8_make_valid(in->failures ? in->failure : "", -1);
+	g_autofree char *failure = g_utf8_make_valid(in->failures || flaps ? in->failure : "", -1);
 	const struct instance_status status = {
 		.state = names_state[in->state], .revision = in->hash, .since = in->since,
 		.restarts = in->restarts, .steady = in->steady, .detail = detail,
-		.failures = in->failures, .failure = failure,
+		.failures = in->failures, .failure = failure, .flaps = flaps,
 	};
 
 	return record_encode(schema_status, &status);

@@ -5,8 +5,10 @@
 #include "agent.h"
 
 #define STARTS_PER_PASS	8	/* limited so that leases are renewed in time */
+#define TAKEOVER_S	10	/* how long after the fence time a start counts as a takeover */
 
 static GTree *instances;	/* by local_instance.key */
+static GHashTable *orphans;	/* until when a start under each of these locks is a takeover */
 static unsigned int starts_left;
 
 static struct local_instance *next_instance(const struct local_instance *in)
@@ -131,6 +133,21 @@ static __u64 take_lock(const char *lock, struct batch *b)
 	return lock_token(&agent_ctx.holder, &agent_ctx.model, lock);
 }
 
+void instances_note_orphan(const char *name)
+{
+	double until = agent_boottime() + TAKEOVER_S;
+
+	orphans = orphans ?: g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+	g_hash_table_replace(orphans, g_strdup(name), g_memdup2(&until, sizeof(until)));
+}
+
+static bool is_takeover(const char *lock)
+{
+	const double *until = orphans ? g_hash_table_lookup(orphans, lock) : NULL;
+
+	return until && agent_boottime() < *until;
+}
+
 /* An address has its own lock, because it may pass from one function to another. */
 static void start_with_locks(struct local_instance *in, struct batch *b)
 {
@@ -146,6 +163,7 @@ static void start_with_locks(struct local_instance *in, struct batch *b)
 		instance_wait(in, "for another instance to release the floating address");
 	} else {
 		starts_left--;
+		l->is_takeover = *ip && is_takeover(ip);
 		instance_start(in, singleton || *ip ? lease_end() : 0);
 	}
 }

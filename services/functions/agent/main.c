@@ -89,6 +89,8 @@ static void on_change(const char *key, const struct entry *old, const struct ent
 		alert_hook_notify(key + strlen(KEY_ALERT), &(new ?: old)->alert, new);
 	else if (g_str_has_prefix(key, KEY_FUNCTION) && !new)
 		logbuf_delete(key + strlen(KEY_FUNCTION));
+	else if (g_str_has_prefix(key, KEY_LOCK) && old && old->orphaned)
+		instances_note_orphan(key + strlen(KEY_LOCK));
 }
 
 /* SIGTERM keeps its default action for now, because no instance runs yet. */

@@ -48,9 +48,16 @@ char *alerts_check_conf_dir(const struct layout *l)
 
 char *alerts_check_update(const struct function *f)
 {
+	unsigned int i, left = 0;
+
 	if (!f->count || !*f->spec->halted)
 		return NULL;
-	return g_strconcat("update rolled back: ", f->spec->halted, NULL);
+	for (i = 0; i < f->count; i++)
+		left += f->instances[i].host && instance_is_outdated(&f->instances[i]);
+	if (!left)
+		return g_strconcat("update rolled back: ", f->spec->halted, NULL);
+	return g_strdup_printf("update rolled back: %s; %u of %u instances %s", f->spec->halted,
+			       left, f->count, "still have the rejected revision");
 }
 
 char *alerts_check_instance(const struct instance *in)
@@ -68,6 +75,17 @@ static char *find_broken(const struct function *f)
 	for (i = 0; i < f->count && !text; i++)
 		text = alerts_check_instance(&f->instances[i]);
 	return text;
+}
+
+static char *find_flapping(const struct function *f)
+{
+	g_autofree char *failure = NULL;
+	const struct instance *in;
+
+	for (in = f->instances; in < f->instances + f->count && !failure; in++)
+		if (in->status && in->status->flaps)
+			failure = layout_describe_failure(in);
+	return failure ? g_strconcat(failure, "; it keeps failing after it recovers", NULL) : NULL;
 }
 
 /* The function works again, but the move must not hide the fault of the host. */
@@ -128,7 +146,8 @@ void alerts_update(struct alerts *a, const struct layout *l, struct batch *b, do
 		  find_conf_error(l) ?: debounce(&p, ALERT_CONF_DIR, find_conf_mismatch(l)));
 	for (f = l->functions; f->name; f++)
 		set_alert(b, f->name, alerts_check_update(f) ?: find_broken(f) ?:
-			  debounce(&p, f->name, find_unplaced(f)) ?: find_moved(l, f));
+			  debounce(&p, f->name, find_unplaced(f)) ?: find_moved(l, f) ?:
+			  find_flapping(f));
 	while ((e = model_next(l->model, KEY_ALERT, e))) {
 		name = e->key + strlen(KEY_ALERT);
 		if (strcmp(name, ALERT_CONF_DIR) && !layout_find(l, name))

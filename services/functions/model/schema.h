@@ -212,6 +212,7 @@ struct host_info {
  * @steady: the instance has been ready for its revision's "steady" time
  * @failures: number of consecutive failures
  * @failure: cause of the last failure
+ * @flaps: it recovers after each failure, but keeps failing again
  */
 struct instance_status {
 	struct json_object *json;
@@ -223,6 +224,7 @@ struct instance_status {
 	const char *detail;
 	__u64 failures;
 	const char *failure;
+	bool flaps;
 };
 
 /*

@@ -148,17 +148,31 @@ static bool check_compatible(const struct subject *h, struct problem *p)
 	return p->cause[0];
 }
 
+static bool is_any_silent(const struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		if (c->known[i].missing_since && roster_needs(c, i))
+			return true;
+	return false;
+}
+
+/* A host that the others have removed sees only that it was drained, and that they are silent. */
 static bool check_drained(const struct subject *h, struct problem *p)
 {
+	const char *removed = is_self(h) && is_any_silent(h->c) ?
+			      "if the others have removed it, stop its ringd; otherwise, " : "";
+
 	if (!h->k->r.leaves)
 		return false;
 	if (h->c->plan.voters.count && role_is_member(h->c->plan.role[h->k - h->c->known])) {
 		CAUSE(p, "%s is being drained, but the majority needs it", h->label);
-		HINT(p, "bring another host back first");
+		HINT(p, "%sbring another host back first", removed);
 		return true;
 	}
 	CAUSE(p, "%s is drained", h->label);
-	HINT(p, "to let it join again, run \"systemctl restart ringd\" there");
+	HINT(p, "%sto let it join again, run \"systemctl restart ringd\" there", removed);
 	return true;
 }
 
@@ -364,8 +378,7 @@ static bool examine_host(const struct managed_ring *mr, const struct known_host 
 	return false;
 }
 
-/* A host that was never configured, or is no longer, may be gone for good. */
-static bool is_expected(const struct managed_ring *mr, u16 i)
+bool diagnose_is_expected(const struct managed_ring *mr, u16 i)
 {
 	const struct host *host = find_host(mr, mr->c->known[i].node);
 
@@ -375,16 +388,6 @@ static bool is_expected(const struct managed_ring *mr, u16 i)
 /*
  * The ring
  */
-
-static bool is_any_silent(const struct coordinator *c)
-{
-	u16 i;
-
-	for (i = 0; i < c->count; i++)
-		if (c->known[i].missing_since && roster_needs(c, i))
-			return true;
-	return false;
-}
 
 static bool examine_ring(const struct managed_ring *mr, struct problem *p)
 {
@@ -413,6 +416,6 @@ void diagnose_ring(const struct managed_ring *mr, void (*fn)(const struct proble
 	if (examine_ring(mr, &p))
 		fn(&p, arg);
 	for (i = 0; i < mr->c->count; i++)
-		if (is_expected(mr, i) && examine_host(mr, &mr->c->known[i], &p))
+		if (diagnose_is_expected(mr, i) && examine_host(mr, &mr->c->known[i], &p))
 			fn(&p, arg);
 }

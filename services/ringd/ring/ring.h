@@ -69,6 +69,8 @@ void diagnose_log_links(struct managed_ring *mr);
 
 /* The configured name of host @node, or "" */
 const char *diagnose_host_name(const struct managed_ring *mr, u32 node);
+/* Is known host @i expected? One that is not configured, or no longer, may be gone for good. */
+bool diagnose_is_expected(const struct managed_ring *mr, u16 i);
 
 /* A host that cannot vote sends no reports. It tells the other hosts why, once a second. */
 void diagnose_send_fault(struct managed_ring *mr);
