@@ -123,8 +123,12 @@ static void run_command(struct fuzz_input *in, const struct ticket *t)
 {
 	size_t len;
 	char *text = fuzz_text(in, FUZZ_REST, &len), *exact = fuzz_copy(text, len);
-	char *denial = page_command_check_text(exact, len, t);
+	struct page_command c;
+	char *denial;
 
+	page_command_read(&c, exact, len);
+	denial = page_command_check(&c, t);
+	json_object_put(c.args);
 	if (denial)
 		FUZZ_ASSERT(g_utf8_validate(denial, -1, NULL));
 	else

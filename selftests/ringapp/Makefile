@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 
 CFLAGS ?= -O2 -g
-PROGS := tiny-app tiny-client tiny-idle
-UNITS := unit/restarts unit/senders unit/wires
+PROGS := tiny-app tiny-client
+UNITS := unit/restarts unit/senders unit/trunks
 TOP := ../..
 DMRING_CACHE ?= /var/cache/dmring
 RINGAPP := $(TOP)/services/ringapp
@@ -12,7 +12,7 @@ all: $(PROGS) $(UNITS)
 
 unit/restarts: $(RINGAPP)/dashboard/restarts.c
 unit/senders: $(addprefix $(RINGAPP)/,messages/page-send.c messages/page-command.c status/counters.c)
-unit/wires: $(addprefix $(RINGAPP)/socket/,wire.c multisend.c splice.c tls.c) $(RINGAPP)/util/worker.c
+unit/trunks: $(addprefix $(RINGAPP)/,relay/trunk.c relay/relay.c protocol/*.c util/random.c)
 
 $(UNITS): %: %.c $(LIBS)
 	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \

@@ -205,6 +205,23 @@ def test_page_commands(w):
         stream.close()
 
 
+def test_senders_are_limited_for_each_ticket(w):
+    a, _ = set_up(w)
+    greedy, other = sign(sub="greedy"), sign(sub="other")
+    events = a.events(f"/fleet?page&dmring-ticket={other}")
+    gateway = events.json("page")["gateway"]
+
+    def send(sender, ticket, status=None):
+        body = json.dumps({"op": "publish", "sender": f"s{sender}", "lengths": [6], "topics": [5]})
+        return a.ask("POST", f"/fleet/{gateway}/", body + "\ninboxx", held(ticket), status).status
+
+    until(lambda: send(0, greedy) == 200)
+    equal(next(n for n in range(1, 3000) if send(n, greedy) != 200), 2000)
+    send(0, greedy, 200)
+    send(2000, other, 200)
+    events.close()
+
+
 def test_calls(w):
     a, _ = set_up(w)
     ticket = sign()

@@ -22,6 +22,7 @@ enum peer_kind {
 /* The identity of one connection's client. It consists of zeros before peer_identify(). */
 struct peer_user {
 	enum peer_kind kind;
+	bool at_open_port;	/* it has connected to an endpoint that is open */
 	uid_t uid;		/* valid only with PEER_LOCAL */
 	GArray *groups;		/* the user's groups (gid_t); NULL if they are unknown */
 };
@@ -102,6 +103,7 @@ void rights_warn_if_wider(const struct endpoint *at);
 
 /* Tickets: signed JSON Web Tokens that limit a client to some topics and services */
 
+#define TICKET_ID_SIZE	23
 #define TICKET_DENIED	"permission denied: the ticket does not allow "
 #define TICKET_EXPIRED	"the ticket has expired"
 
@@ -113,6 +115,7 @@ enum ticket_right {
 };
 
 struct ticket {
+	char id[TICKET_ID_SIZE];		/* the start of its signature */
 	double expires;				/* the expiry time, in seconds since 1970 */
 	/* The allowed topics, prefixes or services, as struct topic_key. */
 	GPtrArray *grants[TICKET_RIGHTS];

@@ -106,7 +106,7 @@ int rights_check(struct peer_user *user, int fd, const char *ring, enum permissi
 	if (!rights_are_checked())
 		return 0;
 	peer_identify(user, fd, true);
-	if (user->kind == PEER_REMOTE && ringapp_opts.open)
+	if (user->kind == PEER_REMOTE && (ringapp_opts.open || user->at_open_port))
 		return 0;
 	if (user->kind != PEER_LOCAL)
 		return deny(reason, -EACCES,

@@ -148,6 +148,7 @@ static struct ticket *ticket_of(struct json_object *claims, double time, const c
 struct ticket *ticket_verify(const char *text, double time, const char **error)
 {
 	struct json_object *claims;
+	struct ticket *t;
 
 	if (strlen(text) > TEXT_MAX || !jwt_is_well_formed(text)) {
 		*error = "the ticket is not a signed JWT of up to " G_STRINGIFY(TEXT_MAX) " bytes";
@@ -158,7 +159,10 @@ struct ticket *ticket_verify(const char *text, double time, const char **error)
 		*error = "the ticket is invalid: sign it with HS256 and the \"ticket-key\"";
 		return NULL;
 	}
-	return ticket_of(claims, time, error);
+	t = ticket_of(claims, time, error);
+	if (t)
+		g_strlcpy(t->id, strrchr(text, '.') + 1, sizeof(t->id));
+	return t;
 }
 
 void ticket_free(struct ticket *t)

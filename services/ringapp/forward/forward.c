@@ -15,6 +15,23 @@
  */
 #define HANGUP_S	2
 
+/*
+ * The destination may hold no page, because sidecars and Redis gateways have service names of the
+ * same form. That is safe: a text that passes this check starts like a JSON object, and those
+ * processes reject such a request.
+ */
+static char *check_command(const struct request *req)
+{
+	struct page_command c;
+	char *denial;
+
+	page_command_read(&c, req->body->str, req->body->len);
+	denial = page_command_check(&c, req->ticket) ?:
+		 ticket_quota_take(req->ticket, field_text(c.args, "sender"));
+	json_object_put(c.args);
+	return denial;
+}
+
 /* With a ticket, a request to an internal name must be a web page's command that it allows. */
 static void start(struct forward *f)
 {
@@ -22,7 +39,7 @@ static void start(struct forward *f)
 	struct request *req = f->req;
 
 	if (req->ticket && !service_is_plain(req->service))
-		denial = page_command_check_text(req->body->str, req->body->len, req->ticket);
+		denial = check_command(req);
 	if (denial)
 		request_fail(req, -EACCES, denial);
 	else

@@ -95,11 +95,17 @@ size_t page_command_message(const struct page_command *c, size_t i, size_t *topi
 /* Returns the number of messages in a batch. */
 size_t page_command_count(const struct page_command *c);
 
-/* Both return NULL if @t allows the command or is NULL; otherwise a message for g_free(). */
+/* Returns NULL if @t allows the command or is NULL; otherwise a message for g_free(). */
 char *page_command_check(const struct page_command *c, const struct ticket *t);
-char *page_command_check_text(const char *text, size_t len, const struct ticket *t);
+
+/* ticket-quota.c: Counts @sender for @t. Returns NULL, or a message for g_free(). */
+char *ticket_quota_take(const struct ticket *t, const char *sender);
 
 /* page-send.c: Batched sending of a page's messages, with deduplication of retries */
+
+#define PAGE_SENDER_REMEMBER_S	300	/* much longer than dmring.js retries */
+#define PAGE_SENDERS_MAX	100000
+#define PAGE_SENDER_NAME_MAX	64
 
 /* Executes the command "send" or "publish", and replies to @cap. */
 void page_send_messages(struct member *m, __u64 cap, const struct page_command *c);

@@ -82,21 +82,3 @@ char *page_command_check(const struct page_command *c, const struct ticket *t)
 		return check_batch(c, t);
 	return g_strdup(TICKET_DENIED "this command: its holder can only subscribe and publish");
 }
-
-/*
- * The caller cannot tell whether the destination holds a page, because sidecars and Redis gateways
- * have service names of the same form. That is safe: a text that passes this check starts like a
- * JSON object, and those processes reject such a request.
- */
-char *page_command_check_text(const char *text, size_t len, const struct ticket *t)
-{
-	struct page_command c;
-	char *denial;
-
-	if (!t)
-		return NULL;
-	page_command_read(&c, text, len);
-	denial = page_command_check(&c, t);
-	json_object_put(c.args);
-	return denial;
-}

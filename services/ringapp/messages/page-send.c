@@ -11,12 +11,8 @@
 #include "status/status.h"
 #include "messages.h"
 
-#define REMEMBER_S	300	/* a sender is remembered much longer than dmring.js retries */
-#define SENDERS_MAX	100000
-#define NAME_MAX_LEN	64
-
 struct sender {
-	char name[NAME_MAX_LEN + 1];
+	char name[PAGE_SENDER_NAME_MAX + 1];
 	__u64 next;		/* number of the first message not yet accepted */
 	__u64 doubtful;		/* the messages before this number were not all confirmed */
 	struct ev_timer forget;
@@ -32,7 +28,7 @@ static void on_forget(struct ev_loop *loop, struct ev_timer *w, int events)
 	struct sender *s = container_of(w, struct sender, forget);
 
 	if (s->confirmation.link.data)
-		timer_set(w, REMEMBER_S);
+		timer_set(w, PAGE_SENDER_REMEMBER_S);
 	else
 		g_tree_remove(senders, s->name);
 }
@@ -45,14 +41,14 @@ static struct sender *sender_of(const char *name)
 	if (!senders)
 		senders = string_tree_new(g_free);
 	s = g_tree_lookup(senders, name);
-	if (!s && g_tree_nnodes(senders) < SENDERS_MAX) {
+	if (!s && g_tree_nnodes(senders) < PAGE_SENDERS_MAX) {
 		s = g_new0(struct sender, 1);
 		g_strlcpy(s->name, name, sizeof(s->name));
 		ev_init(&s->forget, on_forget);
 		g_tree_insert(senders, s->name, s);
 	}
 	if (s)
-		timer_set(&s->forget, REMEMBER_S);
+		timer_set(&s->forget, PAGE_SENDER_REMEMBER_S);
 	return s;
 }
 
@@ -132,7 +128,7 @@ void page_send_messages(struct member *m, __u64 cap, const struct page_command *
 	const char *name = field_text(c->args, "sender");
 	struct sender *s;
 
-	if (!name[0] || strlen(name) > NAME_MAX_LEN || !page_command_is_batch(c)) {
+	if (!name[0] || strlen(name) > PAGE_SENDER_NAME_MAX || !page_command_is_batch(c)) {
 		member_refuse(m, cap, EINVAL,
 			      "a batch needs a sender, and lengths that match the data");
 		return;

@@ -125,6 +125,8 @@ static const struct option_spec specs[] = {
 	       "admit tickets that are signed with the key in FILE"),
 	OPTION("open", args_set_true, open, "", NULL,
 	       "allow access without a token"),
+	OPTION("open-port", take_list, open_ports, "PORT[,PORT...]", NULL,
+	       "the same, only for these \"forward\" and \"redis\" ports"),
 	OPTION("origin", take_list, origins, "URL[,URL...]", NULL,
 	       "other sites whose pages may use the gateway"),
 	OPTION("table", take_list, tables, "RING[,RING...]", NULL,
@@ -240,7 +242,7 @@ static bool may_name_ring(const char *word)
 {
 	static const char *const keys[] = {
 		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin",
-		"ticket-key", "redis-early-reply", NULL,
+		"ticket-key", "redis-early-reply", "open-port", NULL,
 	};
 	g_autofree char *key = g_ascii_strdown(word, -1);
 
@@ -362,13 +364,24 @@ static int check_origins(const struct args *w)
 	return STATUS_OK;
 }
 
+static bool is_listed_as_open(const struct endpoint *at)
+{
+	char port[8];
+
+	if (!at->addr.len || at == &ringapp_opts.http || !ringapp_opts.open_ports)
+		return false;
+	g_snprintf(port, sizeof(port), "%u", ntohs(addr_port(&at->addr)));
+	return g_strv_contains((const char *const *)ringapp_opts.open_ports, port);
+}
+
 static int read_endpoint(const struct args *w, const char *key, struct endpoint *at)
 {
 	if (!at->name || (strchr(at->name, '/') && !strstr(at->name, "://")))
 		return STATUS_OK;
 	if (addr_read(w, key, at->name, &at->addr))
 		return STATUS_USAGE;
-	if (addr_is_loopback(&at->addr) || ringapp_opts_is_locked() || ringapp_opts.open)
+	at->is_open = ringapp_opts.open || is_listed_as_open(at);
+	if (addr_is_loopback(&at->addr) || ringapp_opts_is_locked() || at->is_open)
 		return STATUS_OK;
 	if (at != &ringapp_opts.http || !ringapp_opts.sites)
 		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
@@ -417,14 +430,16 @@ static int check_service(const struct args *w, const char *service, size_t max)
 
 static int check_forwards(const struct args *w)
 {
-	const struct forward_opt *f = ringapp_opts.forwards;
+	struct forward_opt *f = ringapp_opts.forwards;
 
 	for (; f < ringapp_opts.forwards + ringapp_opts.forward_count; f++) {
-		if (ringapp_opts_is_locked())
-			return args_error(w,
-					  "a TCP client cannot send a token; run \"forward\" in another ringapp");
-		if (!addr_is_loopback(&f->at.addr) && !ringapp_opts.open)
-			return args_error(w, "other hosts can reach %s; add \"open\"", f->at.name);
+		f->at.is_open = ringapp_opts.open || is_listed_as_open(&f->at);
+		if (ringapp_opts_is_locked() && !f->at.is_open)
+			return args_error(w, "a TCP client cannot send a token; add \"open-port %u\"",
+					  ntohs(addr_port(&f->at.addr)));
+		if (!addr_is_loopback(&f->at.addr) && !f->at.is_open)
+			return args_error(w, "other hosts can reach %s; add \"open-port %u\"",
+					  f->at.name, ntohs(addr_port(&f->at.addr)));
 		if (check_service(w, f->service, SERVICE_HTTP_MAX))
 			return STATUS_USAGE;
 	}

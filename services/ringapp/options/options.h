@@ -10,6 +10,7 @@
 struct endpoint {
 	const char *name;	/* ADDR:PORT or a path; NULL if it is not configured */
 	struct addr addr;	/* its length is 0 for a Unix socket */
+	bool is_open;		/* "open" or "open-port" applies to it */
 };
 
 #define FORWARDS_MAX	256
@@ -37,6 +38,7 @@ struct ringapp_opts {
 	char *ticket_key;	/* the key that signs tickets (JSON Web Tokens) */
 	char **origins;
 	char **tables;
+	char **open_ports;
 	GArray *sites;		/* an array of struct site; or NULL */
 	bool sites_only;	/* @http is public but unprotected, so it serves only @sites */
 	struct forward_opt forwards[FORWARDS_MAX];

@@ -264,6 +264,7 @@ struct client *client_new(int fd, const struct client_ops *ops)
 	c->ops = ops;
 	c->id = ++ids;
 	c->error_code = "ERR";
+	c->user.at_open_port = ringapp_opts.redis.is_open;
 	c->authorized = rights_need_no_token(&c->user, fd);
 	c->wait_link.data = c;
 	ev_init(&c->deadline, on_deadline);

@@ -22,6 +22,7 @@
 #define PART_COST	256		/* the kernel's overhead for each part, at most */
 #define PART_MAX	(56 << 10)	/* three parts fit into the window */
 #define QUEUE_MAX	(128 << 10)
+#define QUEUE_LIMIT	(16 * QUEUE_MAX)	/* reached only if the peer sends, and never reads */
 #define OPEN_S		10		/* how long the peer's name may take to reach this host */
 #define CHECK_S		5		/* the interval of liveness checks and of heartbeats */
 #define SILENT_MIN_S	15
@@ -186,7 +187,7 @@ static bool take_part(struct trunk *t, const char *data, size_t len)
 	if (len < sizeof(ack))
 		return false;
 	memcpy(&ack, data, sizeof(ack));
-	if (be32toh(ack) > t->in_flight)
+	if (be32toh(ack) > t->in_flight || t->queued > QUEUE_LIMIT)
 		return false;
 	t->silent_checks = 0;
 	t->in_flight -= be32toh(ack);
