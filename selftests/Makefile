@@ -148,6 +148,14 @@ soak:
 	$(guest) -- selftests/kmod/module-load.sh
 	$(MAKE) -C selftests/unit check mutants ROUNDS=100
 
+# With PLATFORM=module, the hosts share one guest.
+chaos:
+	$(call prepare,check,programs)
+	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
+		$(if $(filter module,$(PLATFORM)),$(loaded) --mem 2048,selftests/native/run) -- \
+			selftests/chaos/run $$seed $$(($(MINUTES) * 60))
+	done
+
 soak-ringd:
 	$(call prepare,check,programs)
 	$(if $(KERNEL),VM_KERNEL=$(KERNEL)) selftests/ringd/three-guests.sh $(or $(RUNS),20) $(SEED)
@@ -163,18 +171,10 @@ soak-web:
 
 soak-functions:
 	$(call prepare,check,programs)
-	selftests/ringapp/run 3 ../functions/soak $(or $(RUNS),20) build/soak-functions
 	$(loaded) --icount --mem 8192 -- selftests/functions/run scale
 
-# The guest counts instructions as time, so that a busy machine does not thin out the faults.
-COMMITS ?= 100000
-HISTORIES := $(TOP)/build/histories
 soak-tables:
 	$(call prepare,check,programs)
-	$(RM) -r $(HISTORIES); mkdir -p $(HISTORIES)
-	VM_OUT=$(HISTORIES) $(loaded) --icount -- \
-		env COMMITS=$(COMMITS) SEED=$(SEED) ORDER=$(ORDER) HISTORIES=$(HISTORIES) selftests/table/run history
-	selftests/table/check-history 1000 $(HISTORIES)/history*
 	selftests/table/power-cuts.sh $(or $(RUNS),20) $(SEED)
 
 fuzz:
@@ -199,17 +199,12 @@ bench:
 	bench/compare headline matrix scale requests outage encryption
 	bench/run
 
-bench-web:
-	$(call prepare,web)
-	$(MAKE) -C selftests/ringapp tiny-app tiny-idle
-	$(loaded) --mem 2048 --env DMRING_CACHE --env IDLE --env CONNECTIONS -- bench/web $(ARGS)
-
 bench-redis:
 	$(call prepare,bench)
 	bench/redis
 
 bench-tables:
-	$(call prepare,bench-tables)
+	$(call prepare,vm)
 	bench/tables
 
 clean:
@@ -236,19 +231,19 @@ help:
 	  make fuzz            every fuzzer for 5 minutes (MINUTES=, TARGETS=), with line coverage
 	  make coverage        line coverage of kmod/core by unit tests, simulator and fuzz corpus
 	  make sim             simulators: 1,000,000 schedules of protocol and ringd (SEEDS=), a tenth of tables
+	  make chaos           five hosts, faults and an operator: 20 seeds of 5 minutes (SEED=, RUNS=, MINUTES=)
 	  make soak            100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)
 	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 200 applications, 1 GiB
-	  make soak-functions  functions while guests die, 20 times (RUNS=); 1,000 instances on 32 hosts
-	  make soak-tables     100,000 transactions with faults (COMMITS=, ORDER=, SEED=); 20 power cuts (RUNS=)
+	  make soak-functions  1,000 instances of functions on 32 hosts
+	  make soak-tables     20 power cuts of three guests that lose unsynced writes (RUNS=, SEED=)
 	  make bench           benchmarks against sockets, ZeroMQ, iceoryx, Redis and others
-	  make bench-web       ringapp against nginx and HAProxy, with wrk; ARGS="SECONDS RUNS ROW..."
 	  make bench-redis     the Redis gateway against a Redis server, natively
-	  make bench-tables    table reads and locks, and commits against etcd
+	  make bench-tables    instructions of table reads and commits, by table size
 	T
 
 .PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-rest check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
-	check-debug demo demo-kernel demo-web vm soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
-	fuzz coverage bench bench-web bench-redis bench-tables clean help
+	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
+	fuzz coverage bench bench-redis bench-tables clean help

@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The operator of a chaos run, who follows Documentation/user/operations.rst and ignores faults"""
+
+import json
+import shutil
+import signal
+import time
+
+import cluster
+import fleet
+from cluster import TABLES, TMP, event, members, now
+from ktap import sh
+
+
+class Operator:
+    def __init__(self, random):
+        self.random, self.count, self.found = random, 0, []
+        self.defined, self.deleted = [], []  # the functions whose last command has succeeded
+        self.last_node = cluster.HOSTS
+
+    def any_host(self):
+        return self.random.choice(members())
+
+    def attempt(self, arguments, host=None, seconds=8):
+        host = host or self.any_host()
+        done = host.ctl(arguments, seconds)
+        event(f"ACTION on {host}: {arguments}: status {done.returncode} {done.stderr.strip()}")
+        return done
+
+    def insist(self, arguments):
+        """A procedure that has begun is finished, however long the faults last."""
+        fleet.until(lambda: self.attempt(arguments, seconds=20).returncode == 0, arguments)
+
+    def reload_all(self, delays=(0,)):
+        """Copies the file to each host only just before its reload, as a slow operator does."""
+        for host in self.random.sample(members(), len(members())):
+            time.sleep(self.random.choice(delays))
+            host.configure()
+            command = f"ringd -r -d {host.disk}"
+            fleet.until(lambda: not host.is_on or not host.run(command, 8).returncode,
+                        f"the reload of {host}")
+            event(f"ACTION reloaded {host}")
+
+    def set_up(self):
+        self.insist("table put data bank/0 1000")
+        self.insist(f"run fleet solo steady 0.2 {fleet.WORKER}")
+
+    def evict(self):
+        host = self.random.choice([h for h in members() if cluster.holders(h)] or members())
+        pids = cluster.holders(host)
+        ring = "locks" if pids else self.random.choice(["fleet", "data"])
+        shown = json.loads(host.ctl(f"-j member show {ring}", 8).stdout or "[]")
+        for member in [m for m in shown if m["pid"] in pids or not pids][:1]:
+            self.attempt(f"member evict {ring} {member['id']}", host)
+
+    def drain(self):
+        """Maintenance ends with a restart of ringd, and an upgrade with a reboot."""
+        host, reboots = self.any_host(), self.random.random() < 0.5
+        self.attempt("host drain fleet timeout 6", host)
+        event(f"ACTION {'reboot' if reboots else 'restart ringd on'} {host}")
+        if reboots:
+            host.power_off()
+            host.power_on()
+        else:
+            cluster.send_signal(host.find("^ringd -c"), signal.SIGTERM)
+
+    def change_dead(self):
+        cluster.settings["dead"] = 5000 - cluster.settings["dead"]
+        event(f"ACTION change dead to {cluster.settings['dead']}")
+        self.reload_all([0, 1, 2, 6])
+
+    def rotate_key(self):
+        event("ACTION rotate the key")
+        old, new = (TMP / "key").read_text(), sh("ringctl key")
+        for keys in (old + new, new + old, new):
+            (TMP / "new-key").touch(0o600)
+            (TMP / "new-key").write_text(keys)
+            (TMP / "new-key").rename(TMP / "key")
+            self.reload_all()
+
+    def add_or_remove_host(self):
+        host = cluster.hosts[-1]
+        (self.remove_host if host.node else self.add_host)(host)
+
+    def remove_host(self, host):
+        """The host keeps running until the others have reloaded."""
+        node, host.node = host.node, 0
+        event(f"ACTION remove {host}, node {node}")
+        self.reload_all()
+        host.power_off()
+        for table in TABLES:
+            fleet.until(lambda: "no keeper" in (done := self.attempt(
+                f"table forget {table} node {node}")).stderr or not done.returncode, "forget")
+
+    def add_host(self, host):
+        for path in host.disk.iterdir():
+            shutil.rmtree(path) if path.is_dir() else path.unlink(missing_ok=True)
+        with host.lock:
+            self.last_node += 1
+            host.node = self.last_node
+            event(f"ACTION add {host} as node {host.node}")
+            host.configure()
+        self.reload_all()
+        host.power_on()
+
+    def restore(self):
+        """A restore brings an entry back, and leaves the table's locks alone."""
+        host, value = self.any_host(), str(next(cluster.serials))
+        steps = [f"put locks mark {value}", f"backup locks {TMP}/backup", "put locks mark changed",
+                 f"restore locks {TMP}/backup", "get locks mark"]
+        for step in steps:
+            done = self.attempt(f"table {step}", host)
+            if done.returncode:
+                return
+        if done.stdout.strip() != value:
+            self.found.append(f"the restore of {value} left {done.stdout}")
+
+    def update_function(self):
+        self.attempt(f"run fleet solo steady 0.2 version {next(cluster.serials)} {fleet.WORKER}")
+
+    def define_or_delete(self):
+        """Each name is used once, so a command with an unknown outcome confuses no later one."""
+        if len(self.defined) > 2:
+            name = self.defined.pop(0)
+            done = self.attempt(f"run fleet del {name}")
+            self.deleted += [name] * (not done.returncode)
+            self.found += [f"the definition of {name} is lost"] * ("no function" in done.stderr)
+        else:
+            name = f"job{next(cluster.serials)}"
+            done = self.attempt(f"run fleet {name} count 2 steady 0.2 -- sleep infinity")
+            self.defined += [name] * (not done.returncode)
+
+    def run(self, end):
+        actions = [self.evict, self.evict, self.drain, self.change_dead, self.rotate_key,
+                   self.add_or_remove_host, self.reload_all, self.restore, self.update_function,
+                   *[self.define_or_delete] * 5]
+        while now() < end:
+            self.random.choice(actions)()
+            self.count += 1
+            time.sleep(self.random.uniform(0, 3))
+
+    def problems(self):
+        names = {row["function"] for row in json.loads(members()[0].ctl("-j run fleet show").stdout)}
+        yield from self.found
+        yield from (f"the definition of {name} is lost" for name in {*self.defined, "solo"} - names)
+        yield from (f"the deleted {name} is back" for name in names.intersection(self.deleted))
