@@ -316,6 +316,27 @@ TEST(fence)
 	ASSERT_EQ(lock_token(&old, &mock.model, "a"), 0);
 }
 
+TEST(next_agent_inherits_a_lock_unless_the_table_was_restored)
+{
+	struct lock_holder old = { .node = 2, .lease = 100, .wanted = 100, .session = 7 };
+	struct lock_holder new = { .node = 2, .lease = 100, .session = 8, .since = 300 };
+
+	mock_reset(1);
+	ASSERT_TRUE(acquires(&old, 200));
+	new.started = 300;
+	new.wanted = new.lease;
+	ASSERT_FALSE(acquires(&new, 301));
+	new.predecessor = old.session;
+	ASSERT_FALSE(acquires(&new, 300.4));
+	ASSERT_TRUE(acquires(&new, 301));
+
+	old = (struct lock_holder){ .node = 2, .lease = 100, .session = 9, .predecessor = 8 };
+	old.since = 302;
+	mock_set_host(1, false);
+	mock_set_host(1, true);
+	ASSERT_FALSE(acquires(&old, 303));
+}
+
 static bool always(const char *function)
 {
 	return true;

@@ -329,35 +329,60 @@ TEST_F(hosts, one_user_cannot_take_the_table)
 	EXPECT_TRUE(are_open("r", TABLE / 4 * 3 + 128));
 }
 
-#define LOCKED_MAX	(1 << 20)
-#define LARGE_REPLY	(32 << 10)
-#define LARGE_REPLIES	512
+#define LOCKED_MAX	(8 << 20)
+#define LARGE_REPLY	(56 << 10)
+#define LARGE_REPLIES	1024
+#define CGROUP		"/tmp/replies-cgroup"
 
-/* A client of BOB, with LOCKED_MAX as its limit. It does not read while the replies arrive. */
+/* A client of BOB in a small cgroup. It does not read while the replies arrive. */
 static struct dmring *limited_client(void)
 {
 	const struct dmring_opts opts = { .flags = DMRING_CALLS, .out_size = 64 << 10 };
 	struct dmring *r;
 
 	ASSERT_EQ(0, setrlimit(RLIMIT_MEMLOCK, &(struct rlimit){ LOCKED_MAX, RLIM_INFINITY }));
+	ASSERT_TRUE(rig_write_file(CGROUP "/small/cgroup.procs", "0"));
 	ASSERT_EQ(0, seteuid(BOB));
 	ASSERT_EQ(0, try_attach_with(&r, "r", opts));
 	ASSERT_EQ(0, seteuid(ROOT));
+	ASSERT_TRUE(rig_write_file(CGROUP "/cgroup.procs", "0"));
 	start_calls(r, "large", LARGE_REPLIES / 2, 0, -1);
 	return r;
 }
 
-/* The second round shows that the buffers of the first were given back. */
+static bool create_small_cgroup(void)
+{
+	return !system("mkdir -p " CGROUP " && cd " CGROUP " && mount -t cgroup2 none . && cd " CGROUP
+		       " && echo +memory >cgroup.subtree_control && mkdir -p small"
+		       " && echo 64M >small/memory.max");
+}
+
+static long charged_mib(void)
+{
+	FILE *file = fopen(CGROUP "/small/memory.current", "r");
+	long bytes;
+
+	ASSERT_EQ(1, fscanf(file, "%ld", &bytes));
+	fclose(file);
+	return bytes >> 20;
+}
+
+/* The limit is 32 MiB, and 56 MiB arrive. The second round shows that the first gave all back. */
 TEST_F(hosts, buffered_replies_are_bounded_for_each_user)
 {
 	static const char large[LARGE_REPLY];
 	struct dmring *server, *client[2];
 	struct dmring_msg m;
 
+	if (!create_small_cgroup())
+		SKIP(return, "this kernel has no memory cgroup");
 	on(2);
-	server = roomy(ALICE, "large");
+	ASSERT_EQ(0, attach_with(&server, ALICE, "r", (struct dmring_opts){
+		.flags = DMRING_CALLS, .in_size = 256 << 10, .out_size = 128 << 10 }));
+	ASSERT_EQ(0, dmring_offer(server, "large", NULL));
 	on(1);
 	await_service(server, "large");
+	ASSERT_EQ(0, system("ctl/ringctl ring set r slow evict 600000"));
 	for (int round = 0, whole = 0; round < 2; round++, whole = 0) {
 		client[0] = limited_client();
 		client[1] = limited_client();
@@ -366,13 +391,19 @@ TEST_F(hosts, buffered_replies_are_bounded_for_each_user)
 			ASSERT_EQ(0, dmring_reply_wait(server, m.ref, large, sizeof(large), WAIT_MS));
 		}
 		ASSERT_EQ(0, dmring_release(server));
+		/* This reply arrives after all the others. */
+		expect_served(member(CAROL, "r"), server, "large");
+		EXPECT_GT(charged_mib(), 28);
+		TH_LOG("the cgroup holds %ld MiB", charged_mib());
 		for (int i = 0; i < LARGE_REPLIES; i++) {
 			ASSERT_EQ(0, peek_wait(client[i % 2], &m, WAIT_MS));
 			whole += m.len == LARGE_REPLY;
+			ASSERT_EQ(0, dmring_release(client[i % 2]));
 		}
 		EXPECT_GT(whole, 3 * LOCKED_MAX / LARGE_REPLY);
-		EXPECT_LT(whole, 6 * LOCKED_MAX / LARGE_REPLY);
+		EXPECT_LT(whole, 5 * LOCKED_MAX / LARGE_REPLY);
 	}
+	EXPECT_EQ(0, system("umount -l " CGROUP));
 }
 
 #define FAILSLAB	"/sys/kernel/debug/failslab/"

@@ -249,16 +249,18 @@ static void lease(const char *key)
 	pause();
 }
 
-/* Returns whether the lock is still held. A lock that was lost keeps its last promise. */
+/* Returns whether the lock is still held. If it is lost, its last promise is used up first. */
 static bool log_promises(const char *key, int64_t token, int count)
 {
-	__u64 at = boottime_ns();
-	int64_t until;
+	int64_t at, until, promised = 0;
 
-	for (int i = 0; i < count; i++, at = boottime_ns()) {
+	for (int i = 0; i < count; i++, promised = until) {
+		at = boottime_ns();
 		until = dmring_table_lock_until(table, S(key), token);
-		if (until < 0)
+		if (until < 0) {
+			usleep(promised > at ? (promised - at) / 1000 : 0);
 			return false;
+		}
 		printf("promise %lld %d %.6f %.6f", (long long)token, getpid(), at / 1e9, until / 1e9);
 		end_line();
 		usleep(100000);

@@ -29,6 +29,8 @@
  * @session: its table session; 0 while the table lacks this host's entry
  * @since: when @session last changed
  * @confirmed: no other host had seen @session end at this time
+ * @predecessor: the last session of the previous agent on this host, or 0
+ * @started: a time at which that agent had ended
  */
 struct lock_holder {
 	__u32 node;
@@ -38,6 +40,8 @@ struct lock_holder {
 	__u64 session;
 	double since;
 	double confirmed;
+	__u64 predecessor;
+	double started;
 };
 
 /* @dead: the ring's dead timeout */
@@ -54,7 +58,7 @@ static inline double lock_fence_time(double lease)
 /* The fencing token if @h holds the lock of @function; otherwise 0 */
 __u64 lock_token(const struct lock_holder *h, const struct model *m, const char *function);
 
-/* Acquires the lock if it is free. */
+/* Acquires the lock if it is free, or if the previous agent on this host has left it behind. */
 void lock_acquire(const struct lock_holder *h, struct batch *b, const char *function, double time);
 
 /* Sets @h->lease to @wanted, as far as the locks of @h in @m allow. Call it before each pass. */
@@ -82,6 +86,7 @@ double lock_expire_orphans(const struct model *m, struct batch *b, double time);
  * @ring: name of the application ring
  * @control: name of its control ring
  * @dir: ringd's state directory
+ * @lock_fd: the file that locks out other agents; it holds the last session of its owner
  * @addresses: for host_info.addresses
  * @wake: makes the main loop run reconcile_once()
  */
@@ -89,6 +94,7 @@ struct agent {
 	const char *ring;
 	const char *control;
 	const char *dir;
+	int lock_fd;
 	struct json_object *addresses;
 	struct model model;
 	struct lock_holder holder;

@@ -4,6 +4,8 @@
 
 #include "agent.h"
 
+#define EXIT_S	0.5	/* the time that a killed instance gets to end, as in DMRING_FENCE_MS() */
+
 static __u64 token_of(const struct entry *e)
 {
 	return e->lock.token ?: e->version;
@@ -43,12 +45,33 @@ static bool runs_anywhere(const struct model *m, const char *function)
 	return false;
 }
 
+/* Leases are not stored. So if one is older than @lock, no disk has restored an outdated @lock. */
+static bool is_current(const struct model *m, const struct entry *lock)
+{
+	const struct entry *host = NULL;
+
+	while ((host = model_next(m, KEY_HOST, host)))
+		if (host->version < lock->version)
+			return true;
+	return false;
+}
+
+/* The kernel has killed the instances of the previous agent, so its locks need no fence. */
+static bool may_inherit(const struct lock_holder *h, const struct model *m, const struct entry *e,
+			double time)
+{
+	return h->predecessor && e->lock.session == h->predecessor && e->lock.node == h->node &&
+	       time > h->started + EXIT_S && is_current(m, e);
+}
+
 void lock_acquire(const struct lock_holder *h, struct batch *b, const char *function, double time)
 {
+	const struct entry *e = model_entry(b->model, KEY_LOCK "%s", function);
 	/* A new session waits first: a table restored from disk may lack a lock that is in use. */
-	if (!h->session || time < h->since + lock_fence_time(h->lease))
-		return;
-	if (model_entry(b->model, KEY_LOCK "%s", function) || runs_anywhere(b->model, function))
+	bool is_free = !e && time >= h->since + lock_fence_time(h->lease);
+
+	if (!h->session || !(is_free || (e && may_inherit(h, b->model, e, time))) ||
+	    runs_anywhere(b->model, function))
 		return;
 	write_lock(h, b, function, 0);
 }

@@ -117,12 +117,17 @@ static int set_up_process(void)
 static int lock_out_other_agents(const char *dir)
 {
 	g_autofree char *path = g_strdup_printf("%s/%s.agent", dir, agent_ctx.control);
-	int fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	struct lock_holder *h = &agent_ctx.holder;
 
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB))
 		log_ring(agent_ctx.ring, "waiting for the agent that has locked %s to exit", path);
 	if (fd < 0 || flock(fd, LOCK_EX))
 		return log_ring(agent_ctx.ring, "cannot lock %s: %m", path);
+	agent_ctx.lock_fd = fd;
+	h->started = agent_boottime();
+	if (read(fd, &h->predecessor, sizeof(h->predecessor)) != sizeof(h->predecessor))
+		h->predecessor = 0;
 	return STATUS_OK;
 }
 

@@ -2,6 +2,7 @@
 /* One pass of the agent */
 #include <math.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "scheduler/scheduler.h"
 #include "agent.h"
@@ -42,14 +43,23 @@ static void register_host(struct batch *b, const struct conf_dir *conf)
 	batch_lease(b, record_encode(schema_host, &host), KEY_HOST "%u", agent_ctx.holder.node);
 }
 
+/* Without this record, the next agent on this host only has to wait for the fence time. */
+static void record_session(__u64 session)
+{
+	if (session && pwrite(agent_ctx.lock_fd, &session, sizeof(session), 0) < 0)
+		log_ring(agent_ctx.ring, "cannot record the agent's session: %m");
+}
+
 static void update_session(const struct dmring_table_info *info)
 {
 	struct lock_holder *holder = &agent_ctx.holder;
 	const struct entry *host = model_entry(&agent_ctx.model, KEY_HOST "%u", holder->node);
 	__u64 session = host && host->owner == info->session ? info->session : 0;
 
-	if (session != holder->session)
+	if (session != holder->session) {
 		holder->since = agent_boottime();
+		record_session(session);
+	}
 	holder->session = session;
 	/* The model is newer than the last commit, so the session was alive at that commit. */
 	if (!has_quorum_lease)

@@ -52,16 +52,6 @@ static int write_definition(struct session *s, struct batch *b, void *definition
 	return STATUS_OK;
 }
 
-static unsigned int count_agents(const struct model *m)
-{
-	const struct entry *e = NULL;
-	unsigned int count = 0;
-
-	while ((e = model_next(m, KEY_HOST, e)))
-		count++;
-	return count;
-}
-
 static int run_define(struct args *w)
 {
 	struct definition *d;
@@ -74,7 +64,7 @@ static int run_define(struct args *w)
 	if (!d)
 		return STATUS_USAGE;
 	status = session_commit(&session, write_definition, d);
-	if (!status && d->function.count == 1 && count_agents(&session.model) == 2)
+	if (!status && d->function.count == 1 && model_count_agents(&session.model) == 2)
 		log_info("warning: " TWO_HOSTS_WARNING);
 	definition_free(d);
 	return status;
