@@ -284,6 +284,11 @@ static struct dmring_conn *take_next(struct dmring_listener *l, struct dmring_de
 	lockdep_assert_held(&device->lock);
 	if (err)
 		return ERR_PTR(err);
+	/* The device may have gone since this connection arrived. The listener is aborted soon. */
+	if (!dmring_device_has(device, sock->sk)) {
+		unhook_and_abort(sock);
+		return ERR_PTR(-EAGAIN);
+	}
 	conn = conn_alloc(DMRING_CONN_SMALL);
 	if (!conn) {
 		unhook_and_abort(sock);

@@ -54,7 +54,7 @@ struct dmring_account {
 	struct user_namespace *container;	/* referenced; a namespace of root, or NULL */
 
 	atomic64_t cpu_paid_at;			/* when the budget covers the CPU time used (ns) */
-	atomic64_t buffers;			/* bytes; see dmring_charge_buffers() */
+	atomic64_t buffers[BITS_PER_LONG];	/* bytes of buffers in each pool */
 
 	/* protected by accounts_lock */
 	struct hlist_node node;
@@ -206,15 +206,17 @@ int dmring_charge_get(struct dmring_charge *charge, size_t bytes)
 
 bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes)
 {
+	atomic64_t *buffers;
 	s64 held;
 
 	if (!charge->account)
 		return true;
-	held = atomic64_read(&charge->account->buffers);
+	buffers = &charge->account->buffers[charge->pool];
+	held = atomic64_read(buffers);
 	do {
 		if (bytes > 0 && (held + bytes) >> PAGE_SHIFT >= BUFFERS_PER_LIMIT * charge->limit)
 			return false;
-	} while (!atomic64_try_cmpxchg(&charge->account->buffers, &held, held + bytes));
+	} while (!atomic64_try_cmpxchg(buffers, &held, held + bytes));
 	return true;
 }
 

@@ -3,6 +3,7 @@
 
 import bisect
 import itertools
+import math
 import time
 from collections import Counter, defaultdict
 
@@ -33,26 +34,25 @@ def transactions():
     return found + ["no transaction has committed"] * (not operations["transactions"])
 
 
-def turns(lock):
+def turns(path):
     """A turn lasts as long as was promised, unless the holder gives it up or is killed."""
-    found = {}
-    for token, pid, at, until in records(f"lock.{lock}.*", "promise"):
-        begin = found.get(token, [float(at)])[0]
-        found[token] = [begin, min(float(until), cluster.killed_at.get(int(pid), float(until)))]
-    for token, at in records(f"lock.{lock}.*", "release"):
+    found, killed_at = {}, cluster.killed_at.get(path.name, math.inf)
+    for token, at, until in records(path.name, "promise"):
+        found[token] = [found.get(token, [float(at)])[0], min(float(until), killed_at)]
+    for token, at in records(path.name, "release"):
         found[token][1] = min(found[token][1], float(at))
-    return sorted((begin, end, int(token)) for token, (begin, end) in found.items())
+    return [(begin, end, int(token)) for token, (begin, end) in found.items()]
 
 
 def locks():
     for lock in cluster.LOCKS:
-        held = turns(lock)
+        held = sorted(turn for path in HISTORY.glob(f"lock.{lock}.*") for turn in turns(path))
         operations["locks"] += len(held)
         for (_, end, token), (begin, _, following) in itertools.pairwise(held):
             if begin < end:
                 yield f"lock {lock} had two holders from {begin - START:.2f} to {end - START:.2f}"
-            if following < token:
-                yield f"the token of lock {lock} went back at {begin - START:.2f}"
+            if following <= token:
+                yield f"the token of lock {lock} did not grow at {begin - START:.2f}"
     if not operations["locks"]:
         yield "nobody ever got a lock"
 

@@ -26,13 +26,15 @@ CLIENT = ROOT / "selftests/table/client"
 PYTHON = f"env PYTHONPATH={ROOT}/ulib/python LD_LIBRARY_PATH={ROOT}/ulib python3 -Bu"
 
 hosts = []
+behind = []  # the hosts that the operator has not reloaded yet, unlike the others
 settings = {"dead": 1000}
-killed_at = {}  # by process ID
+killed_at = {}  # by the name of the process's history
 crashes = []
 verdicts = []  # (host, begin, whether "ringctl health" said HEALTHY, end)
 events = []
 serials = itertools.count(1)
 has_load = threading.Event()
+is_calm = threading.Event()  # the operator is to leave the hosts alone
 
 
 def now():
@@ -68,9 +70,9 @@ def holders(host):
 
 def send_signal(pids, number):
     for pid in pids:
-        if number == signal.SIGKILL:
-            killed_at.setdefault(pid, now())
-        with contextlib.suppress(ProcessLookupError):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if number == signal.SIGKILL:
+                killed_at.setdefault(Path(f"/proc/{pid}/fd/1").resolve().name, now())
             os.kill(pid, number)
 
 
@@ -161,6 +163,8 @@ class Host:
         with lines:
             for line in lines:
                 event(f"    {self} {name}: {line.rstrip()}")
+                if re.search(r"killed by signal (4|6|7|8|11)\b", line):
+                    crashes.append(f"{self}: {line}")
 
     def supervise(self):
         """Does what systemd does with Restart=always."""

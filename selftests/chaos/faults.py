@@ -84,26 +84,21 @@ def clock_step(host, detail):
     yield
 
 
-# Each fault, with the values from which its parameter is drawn
+# Each fault, with the values from which its detail is drawn
 FAULTS = [
-    (power_cut, [""]), (kill, list(PROGRAMS)), (pause, ["", *PROGRAMS]),
-    (pause, ["the agent", "the keepers"]), (cut, [""]), (cut, [""]), (one_way_loss, range(1, 6)),
-    (full_disk, [""]), (slow_disk, [100, 1000]), (clock_step, [-18000, 0, 18000]),
+    (power_cut, [""]), (kill, list(PROGRAMS)), (pause, ["", *PROGRAMS]), (cut, [""]),
+    (one_way_loss, range(1, 6)), (full_disk, [""]), (slow_disk, [100, 1000]),
+    (clock_step, [-18000, 0, 18000]),
 ]
 
 
-def hosts_that_matter():
-    """The hosts of the singleton and of the lock holders. Their faults find the most."""
+def singleton_host():
     nodes = [line.node for line in worklog.starts(cluster.TMP / "solo.log")[-1:]]
-    holders = [host for host in cluster.members() if cluster.holders(host)]
-    return [host for host in cluster.members() if host.node in nodes] + holders
+    return [host for host in cluster.members() if host.node in nodes]
 
 
-def choose_victims(random):
-    size, is_aimed, draw = random.choice([1, 1, 1, 1, 2, 3, 3]), random.random(), random.random()
-    hosts = random.sample(cluster.hosts, len(cluster.hosts))
-    aimed = hosts_that_matter() if size == 1 and is_aimed < 0.7 else []
-    return [aimed[int(draw * len(aimed))]] if aimed else hosts[:size]
+def lock_holders():
+    return [host for host in cluster.members() if cluster.holders(host)]
 
 
 def blackout():
@@ -113,32 +108,59 @@ def blackout():
             step(host)
 
 
-def inject(random, end, delay):
+def inject(fault, detail, victims, seconds, has_blackout=False):
     global count
-    time.sleep(delay)
     count += 1
-    fault, values = random.choice(FAULTS)
-    detail, victims = random.choice(values), choose_victims(random)
     name = f"{fault.__name__} {detail}".rstrip() + f" on {victims}"
-    seconds = 0 if fault in (kill, clock_step) else random.choice([1, 2, 4, 8, 15])
-    has_blackout = random.random() < (0.5 if fault is full_disk else 0.02)
     event(f"FAULT {name}")
     with ExitStack() as repairs:
         for host in victims:
             repairs.enter_context(fault(host, detail))
-        time.sleep(max(0, min(seconds, end - now())))
+        time.sleep(0 if fault in (kill, clock_step) else seconds)
         if has_blackout:
             blackout()
     event(f"REPAIRED {name}")
 
 
+def any_fault(random):
+    """A single victim is mostly a host with the singleton or a lock, because that finds most."""
+    time.sleep(random.uniform(0, 3))
+    fault, details = random.choice(FAULTS)
+    detail, seconds = random.choice(details), random.choice([1, 2, 4, 8, 12])
+    victims = random.sample(cluster.hosts, random.choice([1, 1, 1, 1, 2, 3]))
+    has_blackout, is_aimed = random.random() < 0.03, len(victims) == 1 and random.random() < 0.7
+    if is_aimed:
+        victims = [random.choice(singleton_host() + lock_holders() or victims)]
+    inject(fault, detail, victims, seconds, has_blackout)
+
+
+def storm(random, end):
+    with ThreadPoolExecutor() as threads:
+        list(threads.map(any_fault, [Random(random.random()) for _ in range(random.randint(1, 4))]))
+
+
+def silent_fault(random, end):
+    """One fault that ends no process, in a healthy cluster. Health is most likely to miss these."""
+    kind, victims = random.randrange(3), random.sample(cluster.hosts, random.randint(3, 5))
+    patience = min(end, now() + 30)
+    cluster.is_calm.set()
+    while now() < patience and not any(ok for _, _, ok, _ in cluster.verdicts[-1:]):
+        time.sleep(0.5)
+    if now() < patience:
+        inject(*[(pause, "the keepers", victims, 16), (pause, "the agent", singleton_host(), 16),
+                 (full_disk, "", victims, 8, True)][kind])
+    cluster.is_calm.clear()
+
+
+def ambush():
+    """Cuts off a lock holder that a procedure of the operator has not reached yet."""
+    while cluster.behind:
+        if victims := [host for host in lock_holders() if host in cluster.behind]:
+            inject(cut, "", victims[:1], 10)
+        time.sleep(0.5)
+
+
 def run(random, end):
-    """Each episode has up to three faults. Half of them begin when the cluster has recovered."""
     while now() < end:
-        patience = min(end, now() + random.choice([1, 30]))
-        while now() < patience and not any(ok for _, _, ok, _ in cluster.verdicts[-1:]):
-            time.sleep(0.5)
-        with ThreadPoolExecutor() as threads:
-            for job in [threads.submit(inject, Random(random.random()), end, random.uniform(0, 3))
-                        for _ in range(random.choice([1, 2, 2, 3]))]:
-                job.result()
+        random.choice([storm, storm, storm, silent_fault])(random, end)
+        ambush()

@@ -31,10 +31,14 @@ class Operator:
         """A procedure that has begun is finished, however long the faults last."""
         fleet.until(lambda: self.attempt(arguments, seconds=20).returncode == 0, arguments)
 
-    def reload_all(self, delays=(0,)):
-        """Copies the file to each host only just before its reload, as a slow operator does."""
-        for host in self.random.sample(members(), len(members())):
-            time.sleep(self.random.choice(delays))
+    def reload_all(self, delay=0):
+        """A minority gets the file only after `delay`, as from an operator who is busy."""
+        hosts = self.random.sample(members(), len(members()))
+        for host in hosts:
+            if delay and host is hosts[len(hosts) // 2 + 1]:
+                cluster.behind.extend(hosts[len(hosts) // 2 + 1:])
+                time.sleep(delay)
+                cluster.behind.clear()
             host.configure()
             command = f"ringd -r -d {host.disk}"
             fleet.until(lambda: not host.is_on or not host.run(command, 8).returncode,
@@ -67,7 +71,7 @@ class Operator:
     def change_dead(self):
         cluster.settings["dead"] = 5000 - cluster.settings["dead"]
         event(f"ACTION change dead to {cluster.settings['dead']}")
-        self.reload_all([0, 1, 2, 6])
+        self.reload_all(self.random.choice([0, 20, 20]))
 
     def rotate_key(self):
         event("ACTION rotate the key")
@@ -131,11 +135,12 @@ class Operator:
             self.defined += [name] * (not done.returncode)
 
     def run(self, end):
-        actions = [self.evict, self.evict, self.drain, self.change_dead, self.rotate_key,
-                   self.add_or_remove_host, self.reload_all, self.restore, self.update_function,
-                   *[self.define_or_delete] * 5]
+        actions = [self.evict, self.evict, self.drain, self.change_dead, self.change_dead,
+                   self.rotate_key, self.add_or_remove_host, self.reload_all, self.restore,
+                   self.update_function, *[self.define_or_delete] * 3]
         while now() < end:
-            self.random.choice(actions)()
+            action = self.random.choice(actions)
+            (self.define_or_delete if cluster.is_calm.is_set() else action)()
             self.count += 1
             time.sleep(self.random.uniform(0, 3))
 

@@ -90,6 +90,7 @@ def test_command_lines(w):
                         ("fleet site A=x site a.=y", "given twice"),
                         ("fleet site a=x redis 10.77.0.1:1", '"token FILE"'),
                         ("fleet forward 127.0.0.1:1 db", "to SERVICE"),
+                        ("forward 127.0.0.1:1 to db open-port 1,x fleet", "has port x"),
                         ("forward 10.77.0.1:1 to db fleet", 'add "open-port 1"'),
                         ("fleet forward 127.0.0.1:1 to db token /dev/null", "cannot send a token"),
                         ("fleet offer a at tcp://x", "invalid URL"),

@@ -261,7 +261,7 @@ static bool log_promises(const char *key, int64_t token, int count)
 			usleep(promised > at ? (promised - at) / 1000 : 0);
 			return false;
 		}
-		printf("promise %lld %d %.6f %.6f", (long long)token, getpid(), at / 1e9, until / 1e9);
+		printf("promise %lld %.6f %.6f", (long long)token, at / 1e9, until / 1e9);
 		end_line();
 		usleep(100000);
 	}
@@ -276,7 +276,7 @@ static void hold(const char *key)
 
 	srand(now_ns());
 	while ((token = dmring_table_lock(table, S(key), S(""), -1)) > 0)
-		if (log_promises(key, token, rand() % 4 ? 1 : 1 + rand() % 150) &&
+		if (log_promises(key, token, rand() % 4 ? 1 : 1 + rand() % 250) &&
 		    dmring_table_del_if(table, S(key), token, -1) < 0)
 			break;
 	errx(1, "%s", dmring_why());

@@ -11,7 +11,6 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -55,15 +54,6 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
 		return syscall(SYS_pwrite64, fd, data, len, offset);
 	errno = ENOSPC;
 	return -1;
-}
-
-/* The kernel would set the time of modification by the real clock. */
-int ftruncate(int fd, off_t len)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return syscall(SYS_ftruncate, fd, len) ?: futimens(fd, (struct timespec[]){ now, now });
 }
 
 int fsync(int fd)

@@ -31,6 +31,9 @@ t_clock() {
 		has_an_hour_left
 		stops keeper
 	done
+	step_clock -32000
+	keeper_with_hardware "$tmp/db" 'kept in'
+	eventually 60 fails table get k
 }
 
 about[cow]='a keeper restores its table from a full disk that cannot overwrite in place'

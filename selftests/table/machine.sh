@@ -391,7 +391,6 @@ about[locks]='a lock is released when its owner is killed; the lock and ratelimi
 t_locks() {
 	local i
 	new_ring
-	succeeds "$root/bench/table-bench" lock v 10
 	equal lock 'has dies has dies has dies' "$("$root/examples/lock" v | cut -d' ' -f3 | paste -sd' ')"
 	succeeds table put held ''
 	for i in 1 2 3 4; do

@@ -863,6 +863,7 @@ attribute-sets:
       -
         name: pid
         type: u32
+        doc: In the initial PID namespace, because all listeners get the same event.
       -
         name: reason
         type: u8

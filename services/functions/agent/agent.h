@@ -151,7 +151,7 @@ void cgroup_remove(char *path);
  * @revision: holds a reference to its JSON object
  * @token: the fencing token of its function's lock; 0 if it does not need that lock
  * @address_token: the same for the lock of its floating address
- * @is_takeover: the last holder of that address has failed just now
+ * @is_takeover: this revision had the address until its host failed
  * @port: the value of PORT_PLACEHOLDER; 0 if "at" does not contain it
  * @cgroup: path of its control group, or NULL
  */
@@ -282,8 +282,8 @@ struct json_object *instance_encode_status(const struct local_instance *in);
  */
 unsigned int instances_reconcile(struct batch *b, bool stop_all);
 
-/* The lock @name was deleted after its holder had disappeared. */
-void instances_note_orphan(const char *name);
+/* The KEY_STATE entry @state was deleted. If its instance was running, its agent was lost. */
+void instances_note_gone(const struct entry *state);
 
 /* Callback for lock_maintain() */
 bool instances_need_lock(const char *name);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Reconciliation of this host's instances with the table */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "agent.h"
 
 #define STARTS_PER_PASS	8	/* limited so that leases are renewed in time */
-#define TAKEOVER_S	10	/* how long after the fence time a start counts as a takeover */
 
 static GTree *instances;	/* by local_instance.key */
-static GHashTable *orphans;	/* until when a start under each of these locks is a takeover */
+static GHashTable *interrupted;	/* by function, the revision that ran when its agent was lost */
 static unsigned int starts_left;
 
 static struct local_instance *next_instance(const struct local_instance *in)
@@ -133,19 +133,25 @@ static __u64 take_lock(const char *lock, struct batch *b)
 	return lock_token(&agent_ctx.holder, &agent_ctx.model, lock);
 }
 
-void instances_note_orphan(const char *name)
+void instances_note_gone(const struct entry *state)
 {
-	double until = agent_boottime() + TAKEOVER_S;
+	char function[DMRING_NAME_SIZE];
 
-	orphans = orphans ?: g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
-	g_hash_table_replace(orphans, g_strdup(name), g_memdup2(&until, sizeof(until)));
+	interrupted = interrupted ?: g_hash_table_new_full(g_str_hash, g_str_equal, g_free, g_free);
+	if (sscanf(state->key, KEY_STATE "%*u/%31[^/]", function) != 1)
+		return;
+	if (strcmp(state->status.state, STATE_RUNNING))
+		g_hash_table_remove(interrupted, function);
+	else
+		g_hash_table_replace(interrupted, g_strdup(function),
+				     g_strdup(state->status.revision));
 }
 
-static bool is_takeover(const char *lock)
+/* Only the first start after the failure counts. A later one may follow a long pause. */
+static bool take_interruption(const struct local_instance *in)
 {
-	const double *until = orphans ? g_hash_table_lookup(orphans, lock) : NULL;
-
-	return until && agent_boottime() < *until;
+	return interrupted && !g_strcmp0(g_hash_table_lookup(interrupted, in->function), in->hash) &&
+	       g_hash_table_remove(interrupted, in->function);
 }
 
 /* An address has its own lock, because it may pass from one function to another. */
@@ -163,7 +169,7 @@ static void start_with_locks(struct local_instance *in, struct batch *b)
 		instance_wait(in, "for another instance to release the floating address");
 	} else {
 		starts_left--;
-		l->is_takeover = *ip && is_takeover(ip);
+		l->is_takeover = *ip && take_interruption(in);
 		instance_start(in, singleton || *ip ? lease_end() : 0);
 	}
 }

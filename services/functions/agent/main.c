@@ -89,8 +89,8 @@ static void on_change(const char *key, const struct entry *old, const struct ent
 		alert_hook_notify(key + strlen(KEY_ALERT), &(new ?: old)->alert, new);
 	else if (g_str_has_prefix(key, KEY_FUNCTION) && !new)
 		logbuf_delete(key + strlen(KEY_FUNCTION));
-	else if (g_str_has_prefix(key, KEY_LOCK) && old && old->orphaned)
-		instances_note_orphan(key + strlen(KEY_LOCK));
+	else if (g_str_has_prefix(key, KEY_STATE) && !new)
+		instances_note_gone(old);
 }
 
 /* SIGTERM keeps its default action for now, because no instance runs yet. */

@@ -364,14 +364,38 @@ static int check_origins(const struct args *w)
 	return STATUS_OK;
 }
 
+static bool has_port(const struct endpoint *at, const char *port)
+{
+	guint64 number;
+
+	return at->addr.len && g_ascii_string_to_unsigned(port, 10, 1, UINT16_MAX, &number, NULL) &&
+	       number == ntohs(addr_port(&at->addr));
+}
+
 static bool is_listed_as_open(const struct endpoint *at)
 {
-	char port[8];
+	char **port = at == &ringapp_opts.http ? NULL : ringapp_opts.open_ports;
 
-	if (!at->addr.len || at == &ringapp_opts.http || !ringapp_opts.open_ports)
-		return false;
-	g_snprintf(port, sizeof(port), "%u", ntohs(addr_port(&at->addr)));
-	return g_strv_contains((const char *const *)ringapp_opts.open_ports, port);
+	while (port && *port && !has_port(at, *port))
+		port++;
+	return port && *port;
+}
+
+static int check_open_ports(const struct args *w)
+{
+	unsigned int i;
+	char **port;
+	bool found;
+
+	for (port = ringapp_opts.open_ports; port && *port; port++) {
+		found = has_port(&ringapp_opts.redis, *port);
+		for (i = 0; i < ringapp_opts.forward_count; i++)
+			found |= has_port(&ringapp_opts.forwards[i].at, *port);
+		if (!found)
+			return args_error(w, "\"open-port\": no \"forward\" or \"redis\" has port %s",
+					  *port);
+	}
+	return STATUS_OK;
 }
 
 static int read_endpoint(const struct args *w, const char *key, struct endpoint *at)
@@ -383,7 +407,10 @@ static int read_endpoint(const struct args *w, const char *key, struct endpoint 
 	at->is_open = ringapp_opts.open || is_listed_as_open(at);
 	if (addr_is_loopback(&at->addr) || ringapp_opts_is_locked() || at->is_open)
 		return STATUS_OK;
-	if (at != &ringapp_opts.http || !ringapp_opts.sites)
+	if (at != &ringapp_opts.http)
+		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open-port %u\"",
+				  at->name, ntohs(addr_port(&at->addr)));
+	if (!ringapp_opts.sites)
 		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
 				  at->name);
 	ringapp_opts.sites_only = true;
@@ -542,7 +569,7 @@ int ringapp_opts_parse(int argc, char **argv)
 		return STATUS_USAGE;
 	if (check_rings(&w) || check_limits(&w) || check_offer(&w) || check_origins(&w) ||
 	    check_listen(&w) || read_endpoint(&w, "redis", &ringapp_opts.redis) ||
-	    check_forwards(&w) || check_tickets(&w))
+	    check_open_ports(&w) || check_forwards(&w) || check_tickets(&w))
 		return STATUS_USAGE;
 	return set_token(&w) ?: read_ticket_key(&w);
 }

@@ -61,7 +61,7 @@ void topic_map_each(const struct topic_map *map, const char *topic, size_t len,
 /* A worker owns the structure that contains this, from work_start() until @done is called. */
 struct work {
 	void (*run)(struct work *work);		/* runs in a worker thread */
-	void (*done)(struct work *work);	/* runs afterwards in the event loop; may be NULL */
+	void (*done)(struct work *work);	/* runs afterwards in the event loop */
 };
 
 /* Work in one pool never waits for another pool. Set the first two members, and zero the rest. */

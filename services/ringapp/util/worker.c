@@ -27,8 +27,6 @@ static void on_wake(struct ev_loop *loop, struct ev_async *w, int events)
 static void run(struct work *work)
 {
 	work->run(work);
-	if (!work->done)
-		return;
 	g_async_queue_push(finished, work);
 	ev_async_send(EV_DEFAULT, &wake);
 }
@@ -85,7 +83,7 @@ bool work_start(struct worker_pool *pool, struct work *work)
 {
 	bool has_thread;
 
-	if (work->done && !finished) {
+	if (!finished) {
 		finished = g_async_queue_new();
 		ev_async_init(&wake, on_wake);
 		ev_async_start(EV_DEFAULT, &wake);

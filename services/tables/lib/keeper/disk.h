@@ -24,6 +24,7 @@
 
 #define DMT_FILE_MAGIC	"dmring table 2\n"
 #define DMT_FILE_HEADER	512	/* bytes; one sector, so that it is replaced atomically */
+#define DMT_CLOCK_SIZE	24	/* bytes of the header that relate the file's clock to the wall clock */
 #define DMT_BLOCK_HEAD	16	/* bytes */
 #define DMT_BLOCK_SIZE	65536	/* bytes, plus one record at most */
 #define DMT_BLOCK_COMMITS 0x1U
@@ -49,7 +50,8 @@ struct dmt_extent {
  * @cut: the file ended in the middle of a block when it was loaded
  * @in_header: the length that the header records; a shorter file is damaged
  * @open: the part written so far, with the current commit; in a rewrite, it is of the new file
- * @clock_shift: the dmt_clock_shift() with which the times of expiry in the file were computed
+ * @clock_shift: the file's own clock minus CLOCK_BOOTTIME (ms). Its times of expiry are by that
+ *               clock, which starts as the wall clock, but does not follow its steps
  * @floor_fd: the descriptor of the floor file, or -1
  * @block: the block that is being filled, including its header
  */
@@ -88,6 +90,8 @@ int dmt_file_end(struct dmt_file *f, const struct dmt_revision *rev,
 		 const struct dmt_voters *voters, const char *aside);
 /* Records the current length in the header, so that a shorter file is recognized as damaged. */
 int dmt_file_settle(struct dmt_file *f);
+/* Records the current time in the header of a settled file, without a sync. */
+int dmt_file_stamp(struct dmt_file *f);
 int dmt_sync_directory(const char *path);
 /* Makes sure that what is read from @fd is on the disk. Returns 0 or -errno. */
 int dmt_sync_before_reading(int fd, const char *path);
@@ -126,6 +130,8 @@ struct dmt_offer {
  * @file: this and all further fields belong to the disk thread
  * @taken: the disk thread's copy of @offer, which it is storing
  * @rewrite_at: the length (bytes) at which the file is compacted by writing a new one
+ * @stamped_shift: dmt_clock_shift() at the last check of the time in the file's header
+ * @shrink_at: the earliest time of the next attempt to shrink the file (ns)
  * @floor_unsynced: the floor has been written since its last sync
  * @error: the result of the last attempt to write
  * @settle_at: when to sync the file's header and the floor file next (ns)
@@ -151,6 +157,8 @@ struct dmt_disk {
 	struct dmt_file file;
 	struct dmt_offer taken;
 	__u64 rewrite_at;
+	__u64 stamped_shift;
+	__u64 shrink_at;
 	bool floor_unsynced;
 	int error;
 	__u64 settle_at;

@@ -53,6 +53,7 @@ int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool w
 	int fd = open(path, (write ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC | O_NONBLOCK, 0600);
 
 	*f = (struct dmt_file){ .synced.fd = fd, .open.fd = fd, .floor_fd = -1 };
+	f->clock_shift = dmt_clock_shift(DMT_FOR_FILE);
 	snprintf(f->name, sizeof(f->name), "%s", name);
 	if (fd < 0 || !realpath(path, f->path))
 		return dmt_file_fail(f, -errno, NULL);
@@ -171,6 +172,14 @@ static int write_block(struct dmt_file *f, __u32 flags)
 	return ret;
 }
 
+/* The checksum covers @length, so the clock does not count after an older keeper's commit. */
+static void add_clock(struct dmt_buf *b, const struct dmt_file *f, __u64 length)
+{
+	dmt_write(b, boottime_ns() / 1000000 + f->clock_shift, 8);
+	dmt_write(b, clock_ns(CLOCK_REALTIME) / 1000000, 8);
+	dmt_write(b, b->failed ? 0 : XXH3_64bits_withSeed(b->data + b->len - 16, 16, length), 8);
+}
+
 static int write_header(const struct dmt_file *f, const struct dmt_extent *e)
 {
 	struct dmt_buf b = { 0 };
@@ -180,6 +189,7 @@ static int write_header(const struct dmt_file *f, const struct dmt_extent *e)
 	dmt_buf_add(&b, f->name, sizeof(f->name));
 	dmt_write(&b, e->length, 8);
 	dmt_write(&b, b.failed ? 0 : XXH3_64bits(b.data, b.len), 8);
+	add_clock(&b, f, e->length);
 	ret = b.failed ? -ENOMEM : write_at(e->fd, b.data, b.len, 0);
 	dmt_buf_free(&b);
 	return ret;
@@ -218,6 +228,7 @@ int dmt_file_add(struct dmt_file *f, struct dmt_encoder *enc)
 {
 	int ret = 0;
 
+	enc->clock_shift = f->clock_shift;
 	while (!ret && !dmt_encode(enc, &f->block, DMT_BLOCK_SIZE))
 		ret = write_block(f, 0);
 	if (!ret && f->block.len > DMT_BLOCK_SIZE)
@@ -265,7 +276,6 @@ static int end_rewrite(struct dmt_file *f, const char *aside)
 	f->size = f->synced.length;
 	f->tail = false;
 	f->in_header = f->synced.length;
-	f->clock_shift = dmt_clock_shift(DMT_FOR_FILE);
 	ret = dmt_sync_directory(f->path);
 	return ret ? dmt_file_fail(f, ret, NULL) : 0;
 }
@@ -316,4 +326,11 @@ int dmt_file_settle(struct dmt_file *f)
 		return dmt_file_fail(f, ret, NULL);
 	f->in_header = f->synced.length;
 	return 0;
+}
+
+int dmt_file_stamp(struct dmt_file *f)
+{
+	int ret = write_header(f, &f->synced);
+
+	return ret ? dmt_file_fail(f, ret, NULL) : 0;
 }

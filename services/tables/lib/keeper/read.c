@@ -7,7 +7,6 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -140,26 +139,29 @@ static int find_end(struct dmt_file *f, struct scan *s)
 			     "it is incomplete" : "its checksum is wrong");
 }
 
-/* A time to live must not grow if the clock was set back while no keeper ran. */
-static __u64 find_setback_ms(const struct dmt_file *f)
+/* Lets the file's clock advance by the time that no keeper ran, but never go back. */
+static void read_clock(struct dmt_file *f)
 {
-	__s64 now = clock_ns(CLOCK_REALTIME) / 1000000, used = 0;
-	struct stat st;
+	__u8 bytes[DMT_CLOCK_SIZE];
+	struct dmt_reader r = { .at = bytes, .left = sizeof(bytes) };
+	__u64 own, wall, now = clock_ns(CLOCK_REALTIME) / 1000000;
 
-	if (!fstat(f->synced.fd, &st))
-		used = st.st_mtim.tv_sec * 1000LL + st.st_mtim.tv_nsec / 1000000;
-	return used > now ? used - now : 0;
+	if (pread(f->synced.fd, bytes, sizeof(bytes), HEADER_USED) != sizeof(bytes))
+		return;
+	own = dmt_read(&r, 8);
+	wall = dmt_read(&r, 8);
+	if (dmt_read(&r, 8) == XXH3_64bits_withSeed(bytes, 16, f->in_header))
+		f->clock_shift = own + (now > wall ? now - wall : 0) - boottime_ns() / 1000000;
 }
 
 static int load_blocks(struct dmt_file *f, struct scan *s, struct dmt_state *state)
 {
 	struct dmt_loader loader = {
-		.state = state, .dialect = DMT_FOR_FILE, .setback_ms = find_setback_ms(f),
+		.state = state, .dialect = DMT_FOR_FILE, .clock_shift = f->clock_shift,
 	};
 	struct dmt_reader records = { 0 };
 	int ret = 0;
 
-	f->clock_shift = dmt_clock_shift(DMT_FOR_FILE) + loader.setback_ms;
 	s->at.length = DMT_FILE_HEADER;
 	s->at.sum = 0;
 	while (!ret && (records.left || s->at.length < f->synced.length)) {
@@ -187,7 +189,10 @@ int dmt_file_load(struct dmt_file *f, struct dmt_state *state)
 	s.data = malloc(BUFFER_SIZE);
 	if (!s.data)
 		return dmt_file_fail(f, -ENOMEM, NULL);
-	ret = read_header(f, header, len) ?: find_end(f, &s) ?: load_blocks(f, &s, state);
+	ret = read_header(f, header, len) ?: find_end(f, &s);
+	if (!ret)
+		read_clock(f);
+	ret = ret ?: load_blocks(f, &s, state);
 	free(s.data);
 	return ret;
 }

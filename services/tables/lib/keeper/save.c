@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "disk.h"
@@ -20,6 +19,7 @@
 #define LOG_MIN	(4 << 20)	/* bytes that are appended before a rewrite, at least */
 #define REWRITE_NOW	1	/* a value of dmt_disk.rewrite_at that every file exceeds */
 #define STEP_MS	500	/* a change of the wall clock that counts as a step */
+#define SHRINK_MS	60000	/* between attempts to shrink the file, which may lack the space */
 
 void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...)
 {
@@ -272,24 +272,6 @@ static int perform(struct dmt_disk *d, enum dmt_disk_action action)
 	}
 }
 
-/*
- * The file has its times of expiry by the wall clock, so a step of that clock outdates them. Its
- * time of modification lets the next keeper see whether the clock was set back in between.
- */
-static void follow_clock(struct dmt_disk *d)
-{
-	const struct dmt_node *root = dmt_root(d->stored.snapshot.rev);
-	__u64 shift = dmt_clock_shift(DMT_FOR_FILE);
-	struct timespec times[2] = { { .tv_nsec = UTIME_OMIT } };
-
-	if (!root || root->soonest == DMT_NEVER)
-		d->file.clock_shift = shift;
-	else if (llabs((__s64)(shift - d->file.clock_shift)) > STEP_MS)
-		d->rewrite_at = REWRITE_NOW;
-	else if (!clock_gettime(CLOCK_REALTIME, &times[1]))
-		futimens(d->file.synced.fd, times);
-}
-
 static int save(struct dmt_disk *d, bool settle)
 {
 	bool behind = needs_writing(d, settle);
@@ -304,18 +286,37 @@ static int save(struct dmt_disk *d, bool settle)
 	return ret;
 }
 
+static bool should_shrink(const struct dmt_disk *d)
+{
+	return d->file.synced.length > 3 * dmt_live_size(d->stored.snapshot.rev) + 2 * LOG_MIN &&
+	       (!d->shrink_at || !left_ms(d->shrink_at));
+}
+
+/* The time in the header tells the next keeper for how long no keeper has run. */
+static void stamp(struct dmt_disk *d)
+{
+	const struct dmt_node *root = dmt_root(d->stored.snapshot.rev);
+	__u64 shift = dmt_clock_shift(DMT_FOR_FILE);
+	bool has_stepped = d->stamped_shift && llabs((__s64)(shift - d->stamped_shift)) > STEP_MS;
+
+	if ((has_stepped || (root && root->soonest != DMT_NEVER)) && dmt_file_stamp(&d->file))
+		dmt_disk_log(d, "cannot record the time in %s: %s", d->file.path, d->file.why);
+	else
+		d->stamped_shift = shift;
+}
+
 int dmt_disk_save(struct dmt_disk *d, bool settle)
 {
 	int ret = save(d, settle);
 
-	if (ret || !settle || d->stored.store != d->taken.store)
+	if (ret || !settle || d->stored.store != d->taken.store ||
+	    d->file.in_header != d->file.synced.length)
 		return ret;
-	follow_clock(d);
-	if (d->file.synced.length > 3 * dmt_live_size(d->stored.snapshot.rev) + 2 * LOG_MIN)
-		d->rewrite_at = REWRITE_NOW;
-	if (d->rewrite_at != REWRITE_NOW)
+	stamp(d);
+	if (!should_shrink(d))
 		return 0;
+	d->rewrite_at = REWRITE_NOW;
 	ret = save(d, settle);
-	follow_clock(d);
+	d->shrink_at = dmt_deadline(should_shrink(d) ? SHRINK_MS : 0);
 	return ret;
 }

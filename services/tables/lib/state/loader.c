@@ -83,7 +83,7 @@ static int read_entry(struct dmt_loader *l, struct dmt_reader *r)
 
 static int read_expiry(struct dmt_loader *l, struct dmt_reader *r)
 {
-	__s64 expires = dmt_read(r, 8) - dmt_clock_shift(l->dialect) - l->setback_ms;
+	__s64 expires = dmt_read(r, 8) - (l->clock_shift ?: dmt_clock_shift(l->dialect));
 
 	if (r->bad)
 		return -EAGAIN;

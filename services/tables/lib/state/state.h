@@ -155,16 +155,19 @@ enum dmt_stream_kind {
  * @root: the tree whose entries come first, or NULL
  * @rev: the range begins after this revision; it advances during encoding
  * @last: the last revision of the range
+ * @clock_shift: replaces dmt_clock_shift(), unless it is 0
  * @entry: the last entry of @root that is encoded
  * @left: the number of changes of @rev that are not encoded yet
  *
- * The caller initializes the fields up to @last, and keeps the arena mapped. Any thread may encode.
+ * The caller initializes the fields up to @clock_shift, and keeps the arena mapped. Any thread may
+ * encode.
  */
 struct dmt_encoder {
 	enum dmt_stream_kind dialect;
 	const struct dmt_node *root;
 	const struct dmt_revision *rev;
 	const struct dmt_revision *last;
+	__u64 clock_shift;
 	const struct dmt_entry *entry;
 	__u32 left;
 };
@@ -183,7 +186,7 @@ __u64 dmt_clock_shift(enum dmt_stream_kind dialect);
  * @shared: other processes may map the state's arenas
  * @known: an earlier tree of this table, or NULL. It supplies the times to live that a copy from an
  *         older library lacks
- * @setback_ms: how far the wall clock is behind the time at which a file was last in use
+ * @clock_shift: replaces dmt_clock_shift(), unless it is 0
  * @has_origin: the record with the version and the origin has been read
  * @has_voters: the record with the voters has been read
  * @version: the version of the revision that is being loaded; for a file, 0 until the end
@@ -196,7 +199,7 @@ struct dmt_loader {
 	enum dmt_stream_kind dialect;
 	bool shared;
 	const struct dmt_node *known;
-	__u64 setback_ms;
+	__u64 clock_shift;
 	bool has_origin;
 	bool has_voters;
 	__u64 version;

@@ -23,11 +23,12 @@ static void encode_delete(struct dmt_buf *b, const struct dmt_entry *e)
 	dmt_write_bytes(b, dmt_key(e), 2);
 }
 
-static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e, enum dmt_stream_kind dialect)
+static void encode_entry(struct dmt_buf *b, const struct dmt_entry *e,
+			 const struct dmt_encoder *enc)
 {
-	if (e->expires && dialect != DMT_FOR_LEGACY) {
+	if (e->expires && enc->dialect != DMT_FOR_LEGACY) {
 		dmt_write(b, DMT_REC_EXPIRY, 1);
-		dmt_write(b, e->expires + dmt_clock_shift(dialect), 8);
+		dmt_write(b, e->expires + (enc->clock_shift ?: dmt_clock_shift(enc->dialect)), 8);
 	}
 	dmt_write(b, DMT_REC_ENTRY, 1);
 	dmt_write(b, e->version, 8);
@@ -59,7 +60,7 @@ static int encode_until_full(const struct dmt_entry *e, void *arg)
 	const struct piece *p = arg;
 
 	if (!is_left_out(p->enc, e))
-		encode_entry(p->buf, e, p->enc->dialect);
+		encode_entry(p->buf, e, p->enc);
 	p->enc->entry = e;
 	return p->buf->len >= p->len || p->buf->failed;
 }
@@ -72,7 +73,7 @@ static void encode_change(struct dmt_encoder *enc, struct dmt_buf *b)
 	if (change->deleted || is_left_out(enc, e))
 		encode_delete(b, e);
 	else
-		encode_entry(b, e, enc->dialect);
+		encode_entry(b, e, enc);
 }
 
 static void begin_revision(struct dmt_encoder *enc, struct dmt_buf *b)
