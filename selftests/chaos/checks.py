@@ -13,6 +13,7 @@ from cluster import HISTORY, START
 from ktap import ROOT, sh
 
 WINDOW_S = 10  # so long may an operation fail while "ringctl health" says HEALTHY
+VERDICT_S = 5
 
 operations = Counter()
 
@@ -74,8 +75,9 @@ def gaps():
 
 
 def healthy_periods(host):
+    """A command that has waited long may have outlasted a fault, so it ends a period."""
     verdicts = [verdict[1:] for verdict in cluster.verdicts if verdict[0] == host]
-    for is_healthy, run in itertools.groupby(verdicts, lambda verdict: verdict[1]):
+    for is_healthy, run in itertools.groupby(verdicts, lambda v: v[1] and v[2] - v[0] < VERDICT_S):
         run = list(run)
         if is_healthy:
             yield run[0][2], run[-1][0]
@@ -99,4 +101,4 @@ def health():
             operations["seconds of health"] += max(0, int(end - begin))
             for what in ("commit", "request", "broadcast", "run of the singleton"):
                 for a, b in silences(sorted(done[what, host.number]), begin, end):
-                    yield f"{host} said HEALTHY without a {what}, {a - START:.0f} to {b - START:.0f}"
+                    yield f"{host} said HEALTHY without a {what}: {a - START:.0f}-{b - START:.0f}"

@@ -117,7 +117,8 @@ class Host:
                 return
             n = self.number
             sh(f"""set -e; ip netns add h{n}
-                ip link add p{n} up master br0 type veth peer name eth0 netns h{n} address 2:0:0:0:0:{n}
+                ip link add p{n} up master br0 type veth peer name eth0 netns h{n} \
+                    address 2:0:0:0:0:{n}
                 printf 'link set lo up\naddr add 10.9.0.{n}/24 dev eth0\nlink set eth0 up\n' |
                 ip -n h{n} -batch -""")
             if ON_DAEMON:

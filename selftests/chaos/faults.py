@@ -147,7 +147,7 @@ def silent_fault(random, end):
     while now() < patience and not any(ok for _, _, ok, _ in cluster.verdicts[-1:]):
         time.sleep(0.5)
     if now() < patience:
-        inject(*[(pause, "the keepers", victims, 16), (pause, "the agent", singleton_host(), 16),
+        inject(*[(pause, "the keepers", victims, 16), (pause, "the agent", singleton_host(), 28),
                  (full_disk, "", victims, 8, True)][kind])
     cluster.is_calm.clear()
 
@@ -162,5 +162,5 @@ def ambush():
 
 def run(random, end):
     while now() < end:
-        random.choice([storm, storm, storm, silent_fault])(random, end)
+        random.choice([storm, storm, silent_fault])(random, end)
         ambush()

@@ -71,7 +71,7 @@ class Operator:
     def change_dead(self):
         cluster.settings["dead"] = 5000 - cluster.settings["dead"]
         event(f"ACTION change dead to {cluster.settings['dead']}")
-        self.reload_all(self.random.choice([0, 20, 20]))
+        self.reload_all(self.random.choice([0, 20]) if cluster.settings["dead"] == 1000 else 1)
 
     def rotate_key(self):
         event("ACTION rotate the key")
@@ -145,7 +145,8 @@ class Operator:
             time.sleep(self.random.uniform(0, 3))
 
     def problems(self):
-        names = {row["function"] for row in json.loads(members()[0].ctl("-j run fleet show").stdout)}
+        rows = json.loads(members()[0].ctl("-j run fleet show").stdout)
+        names = {row["function"] for row in rows}
         yield from self.found
         yield from (f"the definition of {name} is lost" for name in {*self.defined, "solo"} - names)
         yield from (f"the deleted {name} is back" for name in names.intersection(self.deleted))

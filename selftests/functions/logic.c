@@ -118,11 +118,11 @@ TEST(flapping_instance_raises_an_alert)
 	mock_reset(1);
 	mock_define("a -- x");
 	mock_settle();
-	status = g_strdup_printf("{'state':'running','revision':'%s','failure':'exit 7','flaps':true}",
+	status = g_strdup_printf("{'state':'running','revision':'%s','failure':'bad','flaps':true}",
 				 model_function(&mock.model, "a")->revision);
 	mock_put(KEY_STATE "1/a/1", g_strdelimit(status, "'", '"'));
 	mock_supervise();
-	assert_contains(mock_alert("a"), "exit 7; it keeps failing after it recovers");
+	assert_contains(mock_alert("a"), "bad; it keeps failing after it recovers");
 }
 
 TEST(rollback_counts_the_instances_that_remain)

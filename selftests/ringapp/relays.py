@@ -163,12 +163,12 @@ def test_forward_needs_a_tcp_service_and_permission(w):
 
 def test_open_port_leaves_a_public_site_closed(w):
     guest, site, port = w.guests[0], next(rig.numbers), next(rig.numbers)
-    words = f"ringapp fleet listen 0.0.0.0:{site} site shop.example=shop forward 0.0.0.0:{port} to x"
+    words = f"ringapp fleet listen 0.0.0.0:{site} site shop.test=shop forward 0.0.0.0:{port} to x"
     assert f"open-port {port}" in guest.run(f"{words} 2>&1", 2)
     process = guest.start(f"{words} open-port {port}")
     process.prints("is at tcp")
     client = rig.Client(guest.addr, site)
-    client.get("/port", headers={"Host": "shop.example"})
+    client.get("/port", headers={"Host": "shop.test"})
     assert client.ask("POST", "/fleet", "hello", status=None).status >= 400
     process.stop()
 

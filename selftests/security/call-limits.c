@@ -352,7 +352,7 @@ static struct dmring *limited_client(void)
 
 static bool create_small_cgroup(void)
 {
-	return !system("mkdir -p " CGROUP " && cd " CGROUP " && mount -t cgroup2 none . && cd " CGROUP
+	return !system("mkdir -p " CGROUP " && mount -t cgroup2 none " CGROUP " && cd " CGROUP
 		       " && echo +memory >cgroup.subtree_control && mkdir -p small"
 		       " && echo 64M >small/memory.max");
 }
@@ -388,7 +388,7 @@ TEST_F(hosts, buffered_replies_are_bounded_for_each_user)
 		client[1] = limited_client();
 		for (int i = 0; i < LARGE_REPLIES; i++) {
 			ASSERT_EQ(0, peek_wait(server, &m, WAIT_MS));
-			ASSERT_EQ(0, dmring_reply_wait(server, m.ref, large, sizeof(large), WAIT_MS));
+			ASSERT_EQ(0, dmring_reply_wait(server, m.ref, large, LARGE_REPLY, WAIT_MS));
 		}
 		ASSERT_EQ(0, dmring_release(server));
 		/* This reply arrives after all the others. */

@@ -25,7 +25,7 @@ report() {
 run_checkpatch() {
 	local c=("$checkpatch" --no-tree --strict --terse --no-summary)
 	local mixed_case=(services/ringapp services/functions common/ev bench/peers services/tables/lib/store/tree.c
-		services/tables/lib/keeper/file.c)
+		services/tables/lib/keeper/{file,read}.c)
 
 	{
 		git ls-files -- . ':!selftests' ':!kmod/util/trace.h' ':!kmod/compat' ':!host/shim/*.[ch]' \

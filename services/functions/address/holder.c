@@ -70,7 +70,9 @@ static int probe(struct holder *h, char *why)
 		answer(h);
 	}
 	n->is_probing = false;
-	return *n->rival ? errmsg_set(why, -EADDRINUSE, "another machine has it (%s)", n->rival) : 0;
+	if (*n->rival)
+		return errmsg_set(why, -EADDRINUSE, "another machine has it (%s)", n->rival);
+	return 0;
 }
 
 int holder_start(struct holder *h, const char *text, bool probes, char *why)

@@ -150,8 +150,9 @@ void instances_note_gone(const struct entry *state)
 /* Only the first start after the failure counts. A later one may follow a long pause. */
 static bool take_interruption(const struct local_instance *in)
 {
-	return interrupted && !g_strcmp0(g_hash_table_lookup(interrupted, in->function), in->hash) &&
-	       g_hash_table_remove(interrupted, in->function);
+	const char *revision = interrupted ? g_hash_table_lookup(interrupted, in->function) : NULL;
+
+	return !g_strcmp0(revision, in->hash) && g_hash_table_remove(interrupted, in->function);
 }
 
 /* An address has its own lock, because it may pass from one function to another. */

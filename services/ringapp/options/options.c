@@ -392,8 +392,7 @@ static int check_open_ports(const struct args *w)
 		for (i = 0; i < ringapp_opts.forward_count; i++)
 			found |= has_port(&ringapp_opts.forwards[i].at, *port);
 		if (!found)
-			return args_error(w, "\"open-port\": no \"forward\" or \"redis\" has port %s",
-					  *port);
+			return args_error(w, "no \"forward\" or \"redis\" has port %s", *port);
 	}
 	return STATUS_OK;
 }
@@ -408,7 +407,8 @@ static int read_endpoint(const struct args *w, const char *key, struct endpoint 
 	if (addr_is_loopback(&at->addr) || ringapp_opts_is_locked() || at->is_open)
 		return STATUS_OK;
 	if (at != &ringapp_opts.http)
-		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open-port %u\"",
+		return args_error(w,
+				  "other hosts can reach %s; add \"token FILE\" or \"open-port %u\"",
 				  at->name, ntohs(addr_port(&at->addr)));
 	if (!ringapp_opts.sites)
 		return args_error(w, "other hosts can reach %s; add \"token FILE\" or \"open\"",
@@ -462,7 +462,8 @@ static int check_forwards(const struct args *w)
 	for (; f < ringapp_opts.forwards + ringapp_opts.forward_count; f++) {
 		f->at.is_open = ringapp_opts.open || is_listed_as_open(&f->at);
 		if (ringapp_opts_is_locked() && !f->at.is_open)
-			return args_error(w, "a TCP client cannot send a token; add \"open-port %u\"",
+			return args_error(w,
+					  "a TCP client cannot send a token; add \"open-port %u\"",
 					  ntohs(addr_port(&f->at.addr)));
 		if (!addr_is_loopback(&f->at.addr) && !f->at.is_open)
 			return args_error(w, "other hosts can reach %s; add \"open-port %u\"",

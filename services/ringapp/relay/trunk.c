@@ -22,7 +22,7 @@
 #define PART_COST	256		/* the kernel's overhead for each part, at most */
 #define PART_MAX	(56 << 10)	/* three parts fit into the window */
 #define QUEUE_MAX	(128 << 10)
-#define QUEUE_LIMIT	(16 * QUEUE_MAX)	/* reached only if the peer sends, and never reads */
+#define QUEUE_LIMIT	(16 * QUEUE_MAX)	/* for a peer that sends, and never reads */
 #define OPEN_S		10		/* how long the peer's name may take to reach this host */
 #define CHECK_S		5		/* the interval of liveness checks and of heartbeats */
 #define SILENT_MIN_S	15

@@ -24,7 +24,7 @@
 
 #define DMT_FILE_MAGIC	"dmring table 2\n"
 #define DMT_FILE_HEADER	512	/* bytes; one sector, so that it is replaced atomically */
-#define DMT_CLOCK_SIZE	24	/* bytes of the header that relate the file's clock to the wall clock */
+#define DMT_CLOCK_SIZE	24	/* bytes of the header for the file's clock */
 #define DMT_BLOCK_HEAD	16	/* bytes */
 #define DMT_BLOCK_SIZE	65536	/* bytes, plus one record at most */
 #define DMT_BLOCK_COMMITS 0x1U
