@@ -141,7 +141,8 @@ def storm(random, end):
 
 def silent_fault(random, end):
     """One fault that ends no process, in a healthy cluster. Health is most likely to miss these."""
-    kind, victims = random.randrange(3), random.sample(cluster.hosts, random.randint(3, 5))
+    kind = random.randrange(3)
+    victims = random.sample(cluster.hosts, random.choice([3, 5, 5]))
     patience = min(end, now() + 30)
     cluster.is_calm.set()
     while now() < patience and not any(ok for _, _, ok, _ in cluster.verdicts[-1:]):
