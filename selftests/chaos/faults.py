@@ -2,6 +2,7 @@
 """The faults of a chaos run. Each is a context: it begins on entry, and is repaired on exit."""
 
 import signal
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -10,7 +11,6 @@ from random import Random
 import cluster
 import worklog
 from cluster import event, now, send_signal
-from ktap import sh
 
 CLOCK_STEP, SYNC_DELAY = range(2)  # the members of struct hardware in ../table/hardware.c
 PROGRAMS = {
@@ -65,9 +65,11 @@ def one_way_loss(host, detail):
 
 @contextmanager
 def full_disk(host, detail):
+    """Like a runaway log, it also takes the space that a keeper frees from its reserve."""
     filler = host.disk / f"filler{next(cluster.serials)}"
-    sh(f"cat /dev/zero >{filler}", None)
-    yield
+    script = f"exec 2>&- >{filler}; until cat /dev/zero; timeout 0.3 cat; do :; done"
+    with subprocess.Popen(script, shell=True, stdin=subprocess.PIPE):
+        yield
     filler.unlink(missing_ok=True)
 
 
