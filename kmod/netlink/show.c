@@ -6,6 +6,7 @@
 #include <linux/in.h>
 #include <linux/in6.h>
 #include <linux/ktime.h>
+#include <linux/pid.h>
 #include <linux/slab.h>
 #include <net/genetlink.h>
 #include <net/sock.h>
