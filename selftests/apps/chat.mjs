@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 // chat.mjs HOST PORT: a Socket.IO server with default settings. It knows only its own clients.
 import { createServer } from "node:http";
-
-import express from "express";
+import { createRequire } from "node:module";
 import { Server } from "socket.io";
 
+// Only require() finds Debian's packages, through $NODE_PATH.
+const express = createRequire("/")("express");
 const [host, port] = process.argv.slice(2);
 const app = express();
 const server = createServer(app);
