@@ -167,6 +167,8 @@ static void fill_table(FIXTURE_DATA(waiting) *self)
 		self->client[i] = join_calls(self->name);
 	for (i = 0; i < FULL; i++)
 		hold(self->client[i % CROWD], self->server[i], DMRING_CALLS_MAX);
+	/* If d overtook requests of the crowd, those would be beyond the crowd's share. */
+	ASSERT_TRUE(are_open(self->name, HALF));
 	hold(self->d, self->server[FULL], SHARE);
 	ASSERT_TRUE(are_open(self->name, HALF + SHARE));
 }
