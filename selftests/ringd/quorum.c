@@ -17,13 +17,14 @@ static const struct persistent_state of_two = {
 static struct coordinator *c;
 static bool rebooted;
 static bool closed;
+static u8 phase;
 static u64 probe_timeout;	/* of the last probe */
 static u32 requested;	/* a bit for each node ID that was sent a request */
 
 static int get_view(void *host, struct kernel_view *k)
 {
 	*k = (struct kernel_view){
-		.view = of_two.view, .inc = 12, .fresh = rebooted, .closed = closed,
+		.view = of_two.view, .inc = 12, .fresh = rebooted, .closed = closed, .phase = phase,
 	};
 	return 0;
 }
@@ -61,6 +62,7 @@ static void start(const struct persistent_state *m, bool boots)
 
 	rebooted = boots;
 	closed = false;
+	phase = DMRING_PHASE_RUN;
 	requested = 0;
 	CHECK(!coordinator_init(c, DMRING_HOSTS_MAX, &cfg, &ops, NULL, m, 1));
 	coordinator_run(c, 1);
@@ -200,22 +202,45 @@ TEST(version_5_delays_quorum_majority_and_is_ignored_afterwards)
 }
 
 /* Host 3 has passed all probes. Its ringd then answers no request. */
-TEST(a_joining_host_is_prepared_before_the_running_hosts)
+/* Hosts 1 and 2 run, and host 3 wants to join. Returns when host 2 has sent a request. */
+static void await_request(const struct report *joiner)
 {
 	struct report member = { .node = 1, .cluster_id = 5, .live = true, .closed = true,
 				 .inc = 11, .view = of_two.view };
-	struct report joiner = { .node = 3, .view = { .number = 1 } };
 	int runs;
 
-	start(&of_two, false);
 	closed = true;
+	requested = 0;
 	for (runs = 0; runs < 1000 && !requested; runs++) {
 		coordinator_on_report(c, &member, false, c->due);
-		coordinator_on_report(c, &joiner, false, c->now);
+		coordinator_on_report(c, joiner, false, c->now);
 		coordinator_on_probe(c, 3, PROBE_OK, c->now);
 		coordinator_kernel_changed(c);
 		coordinator_run(c, c->now);
 	}
+}
+
+TEST(a_request_of_an_earlier_attempt_does_not_count_as_ignored)
+{
+	struct report joiner = { .node = 3, .view = { .number = 1 } };
+
+	start(&of_two, false);
+	phase = DMRING_PHASE_PREPARED;
+	await_request(&joiner);
+	/* The attempt fails at once for another reason, and the next one begins much later. */
+	c->step = REQ_NONE;
+	c->retry_at = c->now + 2000 * DMRING_NS_PER_MS;
+	await_request(&joiner);
+	CHECK(c->step == REQ_PREPARE && c->now >= c->retry_at);
+	CHECK(!detector_is_deaf(c, &c->known[roster_index(c, 3)]));
+}
+
+TEST(a_joining_host_is_prepared_before_the_running_hosts)
+{
+	struct report joiner = { .node = 3, .view = { .number = 1 } };
+
+	start(&of_two, false);
+	await_request(&joiner);
 	coordinator_run(c, c->resend_at);
 	CHECK(c->step == REQ_PREPARE && requested == 1 << 3);
 	joiner.phase = DMRING_PHASE_PREPARED;

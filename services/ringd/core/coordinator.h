@@ -374,6 +374,9 @@ void detector_count_departures(struct coordinator *c, const struct dmring_view *
 void detector_asked(struct coordinator *c, struct known_host *k);
 void detector_answered(struct known_host *k);
 
+/* A new attempt begins: only its own requests count as ignored. */
+void detector_forget_requests(struct coordinator *c);
+
 /* Has @k ignored these requests for so long that it counts as unreachable? */
 bool detector_is_deaf(const struct coordinator *c, const struct known_host *k);
 

@@ -230,6 +230,15 @@ void detector_asked(struct coordinator *c, struct known_host *k)
 	k->deaf_until = c->now + DEAF_TIMEOUTS * reply_timeout(c);
 }
 
+/* A request is repeated only during its attempt, so an earlier one may just have been lost. */
+void detector_forget_requests(struct coordinator *c)
+{
+	u16 i;
+
+	for (i = 0; i < c->count; i++)
+		c->known[i].asked_at = 0;
+}
+
 void detector_answered(struct known_host *k)
 {
 	k->asked_at = 0;

@@ -120,6 +120,7 @@ static u32 next_attempt(const struct coordinator *c)
 static void begin_attempt(struct coordinator *c)
 {
 	describe_attempt(c);
+	detector_forget_requests(c);
 	c->attempt = next_attempt(c);
 	c->request.cluster_id = c->plan.cluster_id;
 	c->request.voters = c->plan.next_voters;
