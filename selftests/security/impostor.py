@@ -12,9 +12,10 @@ It tries each WAY on a new connection, and prints "WAY: admitted" or "WAY: ERRNO
     key       proofs with the real key; the frames are recorded
     replay    the recorded frames, from the same port
     relay     proofs with the real key that were made for another connection
+    reset     the first proof with the real key, and a reset before the host can accept
 
 With "direct-" before a WAY, it opens a direct link instead of the ring's.
-Only "key" and "relay" read KEY-FILE.
+Only "key", "relay" and "reset" read KEY-FILE.
 """
 
 import base64
@@ -78,7 +79,7 @@ def endpoint(address, shift=0):
     return socket.inet_pton(socket.AF_INET6, address[0]) + struct.pack("!H", address[1] + shift)
 
 
-def authenticate(conn, key, shift=0):
+def authenticate(conn, key, shift=0, gives_up=False):
     ends = endpoint(conn.getsockname(), shift) + endpoint(conn.getpeername())
     own = struct.pack("<I", node) + os.urandom(32)
 
@@ -92,6 +93,8 @@ def authenticate(conn, key, shift=0):
 
     recorded.clear()
     send(1, bytes(36))
+    if gives_up:
+        raise Refused("sent")
     reply = receive(conn, AUTH)
     assert reply[40:] == proof(2, reply[4:40]), "the host's proof is wrong"
     send(3, reply[4:40])
@@ -109,6 +112,7 @@ WAYS = {
     "key": lambda conn: authenticate(conn, link_key()),
     "replay": replay,
     "relay": lambda conn: authenticate(conn, link_key(), 1),
+    "reset": lambda conn: authenticate(conn, link_key(), gives_up=True),
 }
 
 

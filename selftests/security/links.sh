@@ -22,6 +22,8 @@ lose_ring() {	# HOST
 pose() {
 	local user=("${as_nobody[@]}")
 	[[ $* != *key* ]] || user=()
+	# On one CPU, this priority keeps the ring's thread from accepting the connection.
+	[[ $* != *reset* ]] || user=(chrt -f 99)
 	on "$1" "${user[@]}" "$here/impostor.py" "$(on 2 ringctl -j ring show "$2")" \
 		"$(on 2 ringctl -j view show "$2")" 1 "$tmp/key" "${@:3}" 2>&1 | paste -sd' '
 }
@@ -34,7 +36,7 @@ stays_out() {
 	equal "links that came up on $2" "$ups" "$(of_ring 2 "$2" link_ups)"
 }
 
-plan 8
+plan 9
 must hosts_start 2
 for h in 1 2; do
 	must on $h sysctl -qw net.ipv4.ip_unprivileged_port_start=0
@@ -50,6 +52,13 @@ expect_shown v.run 'state closed' 1 2
 expect_shown v 'auth required' 1 2
 lacks 'the ring on both hosts' exposed "$(shown 1 v) $(shown 2 v)"
 verdict 'exposed-until-all-can: ringctl warns until every host can authenticate'
+
+# The kernel log is rate-limited, so only the counter shows every rejection.
+refused=$(of_ring 2 v refused)
+equal 'with the key' 'reset: sent key: admitted' "$(pose 2 v reset key)"
+equal 'rejected connections' "$refused" "$(of_ring 2 v refused)"
+expect_shown v 'state closed' 1 2
+verdict 'reset: a connection that ends before it is accepted is not blamed on the key'
 
 stays_out 2 v
 stays_out 1 v
