@@ -121,7 +121,11 @@ TEST_F(counter, log_head)
 		EXPECT_GT(count, 0);
 		EXPECT_LT(count, 200);
 		EXPECT_EQ(0, self->m.kern->dropped);
-		/* with valid values, one record at a time, it continues to the last one */
+		/*
+		 * With valid values, it continues to the last record. The kernel may have missed the
+		 * previous valid one, and the log may be full of records that were read before.
+		 */
+		rig_release(&self->m);
 		while (got < sent) {
 			ASSERT_TRUE(rig_within(RIG_WAIT_MS, !rig_peek(&self->m, &rec)));
 			ASSERT_EQ(sizeof(buf), rec.len);
