@@ -10,7 +10,7 @@ include ../tools/rules.mk
 
 override CFLAGS += -std=gnu11
 
-dmring-bench: $(filter src/%,$(OBJS)) $(TOP)/services/ringd/libringd.a $(LIBCOMMON) $(LIBDMRING)
+dmring-bench: $(filter src/%,$(OBJS)) $(LIBCOMMON) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
 
 # Symbols are bound once, and not in each of thousands of processes.
@@ -18,10 +18,6 @@ dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends repor
 		$(LIBDMRING)
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
 		-lzmq -liceoryx_binding_c -lhiredis -lnats
-
-src/coordinator.o: override CPPFLAGS += -I$(TOP)/services/ringd -I$(TOP)/kmod/core
-$(TOP)/services/ringd/libringd.a:
-	$(MAKE) -C $(@D) $(@F)
 
 peers/%.o: override CFLAGS += -Wno-unused-parameter
 peers/iceoryx.o: override CPPFLAGS += $(addprefix -isystem ,$(wildcard /usr/include/iceoryx/v*))

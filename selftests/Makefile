@@ -196,7 +196,7 @@ sim:
 
 bench:
 	$(call prepare,bench)
-	bench/compare headline matrix scale requests outage encryption
+	bench/compare headline matrix scale requests encryption
 	bench/run
 
 bench-redis:

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The results of dmring-compare and dmring-bench, as medians."""
-import json
 from statistics import median
 from typing import Any, Iterable
 
@@ -39,22 +38,3 @@ class Results(dict[str, dict[str, Cell]]):
 
     def curve(self, cases: dict[int, str]) -> dict[int, float]:
         return {x: self[case]["dmring"].time for x, case in cases.items()}
-
-
-def view_changes(monitor: str) -> Raw:
-    """The durations of the view changes that exclude a host, from "ringctl -j monitor"."""
-    whole, module = [], []
-    detected, excluded = 0.0, False
-    for event in map(json.loads, monitor.splitlines()):
-        if event["event"] == "broken":
-            detected = detected or event["time"]
-        elif event["event"] == "view" and event["why"].endswith(" left"):
-            module.append(event["duration_ms"] * 1e6)
-            excluded = True
-        elif event["event"] == "closed":
-            if detected and excluded:
-                whole.append((event["time"] - detected) * 1e9)
-            detected, excluded = 0.0, False
-    intervals = {"view change, from the detection": whole, "view change, in the module": module}
-    return [{"what": what, "p50_ns": median(ns), "max_ns": max(ns)}
-            for what, ns in intervals.items() if ns]

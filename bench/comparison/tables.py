@@ -3,7 +3,7 @@
 import re
 
 from . import cases
-from .results import Cell, Raw, Results
+from .results import Cell, Results
 
 
 def figure(value: float) -> str:
@@ -122,9 +122,3 @@ def encryption(results: Results) -> str:
                             for ring in ("hosts", "encrypted"))
         rows.append([title, figure(plain), figure(encrypted), f"{encrypted / plain:.2f}"])
     return table(["case", "insecure", "encrypted", "ratio"], rows)
-
-
-def outage(intervals: Raw) -> str:
-    rows = [[interval["what"], *(figure(interval[key] / 1e6) for key in ("p50_ns", "max_ns"))]
-            for interval in intervals]
-    return table(["milliseconds", "median", "maximum"], rows)

@@ -149,13 +149,9 @@ extern const struct bench_transport *const bench_transports[];
  * @scale: length of each case, in percent of the default
  * @remote: for "measure": the processes are on different hosts, see bench_host()
  * @json: output file, or NULL
- * @members: number of members, for "memory" and "departures"
- * @departures: number of departures of a member, or of a host ("outage")
- * @busy: for "departures": the other members use CPU time
- * @flood: for "departures": the background sender is not paced
+ * @members: number of members, for "memory"
  * @seconds: duration of "idle"
- * @netns: for "hosts" and "outage": comma-separated network namespaces
- * @bridge: for "outage": the network namespace of the bridge between them
+ * @netns: for "hosts": comma-separated network namespaces
  */
 struct bench_options {
 	const char *ring;
@@ -169,12 +165,8 @@ struct bench_options {
 	bool remote;
 	const char *json;
 	unsigned int members;
-	unsigned int departures;
-	bool busy;
-	bool flood;
 	unsigned int seconds;
 	const char *netns;
-	const char *bridge;
 };
 
 extern struct bench_options bench_opts;
@@ -186,9 +178,7 @@ int bench_run(const struct bench_case *c, double *per_msg);
 int bench_measure(void);
 int bench_idle(void);
 int bench_memory(void);
-int bench_departures(void);
 int bench_hosts(void);
-int bench_outage(void);
 
 /* Split "a,b,c" in place. Returns the number of parts, or a negative value. */
 int bench_list(char *list, char **part, int most);
@@ -202,11 +192,11 @@ int bench_finish(int status);
 /* Enter a network namespace created by "ip netns". Returns 0 or -errno. */
 int bench_enter(const char *netns);
 
+/* Attach with the default options. Exits on failure. */
+struct dmring *bench_attach(const char *ring);
+
 /* Repeat an empty request until the offer of @service has reached this host. 0 or -errno. */
 int bench_probe(struct dmring *r, const char *service);
-
-/* Set the bridge port of @host up or down. @sock is in the bridge's namespace. 0 or -errno. */
-int bench_set_port(int sock, int host, bool up);
 
 /* Print the message and strerror(@err) to stderr. Returns -@err, or -EPROTO if @err is 0. */
 int bench_fail(int err, const char *format, ...)
@@ -285,42 +275,21 @@ const struct bench_result *bench_same(const struct bench_result *all, int n,
 /* 0 or -errno */
 int bench_report_json(const struct bench_result *all, int n);
 
-/**
- * struct bench_samples - samples of one interval
- * @name: what is measured
- * @from: the event that starts the interval, or NULL if @name implies it
- * @ns: the samples
- * @n: number of samples
- */
+/* @n samples of one interval */
 struct bench_samples {
-	const char *name;
-	const char *from;
 	__u64 *ns;
 	unsigned int n;
 };
 
-/* Allocate space for @most samples in each of @count sets. Returns 0 or -errno. */
-int bench_samples_alloc(struct bench_samples *sets, int count, size_t most);
-
-static inline void bench_sample(struct bench_samples *s, __u64 ns)
-{
-	s->ns[s->n++] = ns;
-}
-
-/* Sort the samples and return the @p-th percentile (ns), or 0 if there are none. */
-__u64 bench_percentile(struct bench_samples *s, unsigned int p);
-
-/* The same in two steps, with a resolution of 0.1 % */
 void bench_sort(struct bench_samples *s);
+
+/* Returns the time (ns) below which @p per mille of the sorted samples are, or 0 without any. */
 __u64 bench_permille(const struct bench_samples *s, unsigned int p);
 
 /* Sort @n times and return the median. */
 double bench_median(double *times, unsigned int n);
 
 struct json_object;
-/* Name, start event and percentiles. The caller owns the object. */
-struct json_object *bench_samples_json(struct bench_samples *s);
-
 /* Write @obj to @path, unless that is NULL, and release @obj. Returns 0 or -errno. */
 int bench_write_json(const char *path, struct json_object *obj);
 

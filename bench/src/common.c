@@ -2,14 +2,14 @@
 /* Helpers for errors, arguments, namespaces and time */
 #include <errno.h>
 #include <fcntl.h>
-#include <net/if.h>
 #include <sched.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
+
+#include <dmring.h>
 
 #include "common/util/nanoseconds.h"
 #include "bench.h"
@@ -51,14 +51,6 @@ int bench_enter(const char *netns)
 	return err ? bench_fail(err, "%s", path) : 0;
 }
 
-int bench_set_port(int sock, int host, bool up)
-{
-	struct ifreq r = { .ifr_flags = up ? IFF_UP : 0 };
-
-	snprintf(r.ifr_name, sizeof(r.ifr_name), "p%d", host);
-	return ioctl(sock, SIOCSIFFLAGS, &r) ? bench_fail(errno, "%s", r.ifr_name) : 0;
-}
-
 int bench_number(const char *text, unsigned int *to)
 {
 	char *end;
@@ -85,4 +77,14 @@ int bench_finish(int status)
 __u64 bench_now(void)
 {
 	return ns_now(CLOCK_MONOTONIC);
+}
+
+struct dmring *bench_attach(const char *ring)
+{
+	struct dmring *r;
+	int err = dmring_attach(&r, ring, NULL);
+
+	if (err)
+		exit(!!bench_fail(-err, "%s", dmring_why()));
+	return r;
 }

@@ -16,7 +16,7 @@
 #include <dmring.h>
 #include <json-c/json.h>
 
-#include "members.h"
+#include "bench.h"
 
 #define SETTLE_SECONDS	2	/* after the last message */
 
@@ -119,9 +119,9 @@ static int read_usage(int pid, struct usage *u)
 }
 
 /* A member that reads what is available, and then waits for ever */
-static void read_all(int flags)
+static int read_all(void)
 {
-	struct dmring *r = bench_attach(NULL, flags);
+	struct dmring *r = bench_attach(bench_opts.ring);
 	struct dmring_msg m;
 
 	while (!dmring_wait(r, DMRING_WAIT_READ, 1, -1)) {
@@ -129,11 +129,12 @@ static void read_all(int flags)
 			;
 		dmring_release(r);
 	}
+	return 1;
 }
 
 static int say_something(void)
 {
-	struct dmring *r = bench_attach(NULL, 0);
+	struct dmring *r = bench_attach(bench_opts.ring);
 	int i, err = 0;
 
 	for (i = 0; !err && i < 100; i++)
@@ -185,7 +186,11 @@ int bench_idle(void)
 		bench_fail(ESRCH, "cannot find the thread of ring %s", bench_opts.ring);
 		return 1;
 	}
-	sleeper = bench_start(read_all, 0);
+	sleeper = fork();
+	if (sleeper < 0)
+		return !!bench_fail(errno, "fork");
+	if (!sleeper)
+		exit(read_all());
 	sleep(1);
 	if (!say_something())
 		status = watch(thread);

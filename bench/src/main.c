@@ -25,7 +25,6 @@ struct bench_options bench_opts = {
 	.repeat = 3,
 	.scale = 100,
 	.members = 1000,
-	.departures = 200,
 	.seconds = 5,
 };
 
@@ -36,24 +35,19 @@ static const struct command {
 	{ "measure", bench_measure },
 	{ "idle", bench_idle },
 	{ "memory", bench_memory },
-	{ "departures", bench_departures },
 	{ "hosts", bench_hosts },
-	{ "outage", bench_outage },
 };
 
 static void help(FILE *to)
 {
 	const struct bench_transport *const *t;
 
-	fputs("usage: dmring-bench [OPTION]... measure | idle | memory | departures |\n"
-	      "       hosts | outage\n"
+	fputs("usage: dmring-bench [OPTION]... measure | idle | memory | hosts\n"
 	      "\n"
 	      "  measure   round trip, requests, stream and fan-out on each transport\n"
 	      "  idle      check that a ring without traffic uses no CPU\n"
 	      "  memory    memory per member\n"
-	      "  departures  proxy failover time, and time to report a departure\n"
 	      "  hosts     cost of a message when several hosts send to all\n"
-	      "  outage    pause of requests between two hosts while ringd excludes a third\n"
 	      "\n"
 	      "  -r NAME   the ring, created with \"slow block\" (default bench)\n"
 	      "  -i        time is instructions: needs a guest with one CPU and icount, shift 0\n"
@@ -68,13 +62,9 @@ static void help(FILE *to)
 	      "  -n N      measure: number of runs; the median is used (default 3)\n"
 	      "  -x PERC   measure: length of a case, in percent (default 100)\n"
 	      "  -R        measure: between the hosts bench-1, bench-2, … of bench/guest\n"
-	      "  -m N      memory, departures: members (default 1000)\n"
-	      "  -e N      departures, outage: number of departures (default 200)\n"
-	      "  -b        departures: the other members are busy, not asleep\n"
-	      "  -f        departures: background traffic at full speed instead of paced\n"
-	      "  -H NAMES  hosts, outage: network namespaces with the ring, as node 1, 2, …;\n"
-	      "            hosts: -r may name several rings\n"
-	      "  -S NAME   outage: the namespace of the bridge; its ports are p1, p2, …\n"
+	      "  -m N      memory: members (default 1000)\n"
+	      "  -H NAMES  hosts: network namespaces with the ring, as node 1, 2, …;\n"
+	      "            -r may name several rings\n"
 	      "  -w SEC    idle: how long to watch (default 5)\n", to);
 }
 
@@ -121,19 +111,8 @@ static int option(int c)
 		return 0;
 	case 'm':
 		return bench_number(optarg, &bench_opts.members);
-	case 'e':
-		return bench_number(optarg, &bench_opts.departures);
-	case 'b':
-		bench_opts.busy = true;
-		return 0;
-	case 'f':
-		bench_opts.flood = true;
-		return 0;
 	case 'H':
 		bench_opts.netns = optarg;
-		return 0;
-	case 'S':
-		bench_opts.bridge = optarg;
 		return 0;
 	case 'w':
 		return bench_number(optarg, &bench_opts.seconds);
@@ -146,7 +125,7 @@ int main(int argc, char **argv)
 	size_t i;
 	int c;
 
-	while ((c = getopt(argc, argv, "r:io:t:s:k:c:n:x:Rm:e:bfw:H:S:h")) != -1) {
+	while ((c = getopt(argc, argv, "r:io:t:s:k:c:n:x:Rm:w:H:h")) != -1) {
 		if (c == 'h') {
 			help(stdout);
 			return bench_finish(0);

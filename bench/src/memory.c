@@ -12,7 +12,7 @@
 
 #include <json-c/json.h>
 
-#include "members.h"
+#include "bench.h"
 
 #define SPARE_FILES	64
 
@@ -78,7 +78,7 @@ int bench_memory(void)
 	if (allow_files(bench_opts.members + SPARE_FILES) || read_meminfo(before))
 		return 1;
 	for (i = 0; i < bench_opts.members; i++)
-		bench_attach(NULL, 0);
+		bench_attach(bench_opts.ring);
 	sleep(1);
 	return read_meminfo(after) ? 1 : report(before, after);
 }

@@ -112,16 +112,6 @@ int bench_write_json(const char *path, struct json_object *obj)
 	return err;
 }
 
-int bench_samples_alloc(struct bench_samples *sets, int count, size_t most)
-{
-	while (count--) {
-		sets[count].ns = calloc(most, sizeof(*sets->ns));
-		if (!sets[count].ns)
-			return bench_fail(ENOMEM, "samples");
-	}
-	return 0;
-}
-
 static int by_time(const void *a, const void *b)
 {
 	double x = *(const double *)a, y = *(const double *)b;
@@ -151,23 +141,4 @@ __u64 bench_permille(const struct bench_samples *s, unsigned int p)
 {
 	/* nearest rank: of 50, the p99 is the largest */
 	return s->n ? s->ns[((__u64)s->n * p + 999) / 1000 - 1] : 0;
-}
-
-__u64 bench_percentile(struct bench_samples *s, unsigned int p)
-{
-	bench_sort(s);
-	return bench_permille(s, 10 * p);
-}
-
-struct json_object *bench_samples_json(struct bench_samples *s)
-{
-	struct json_object *o = json_object_new_object();
-
-	json_object_object_add(o, "what", json_object_new_string(s->name));
-	if (s->from)
-		json_object_object_add(o, "from", json_object_new_string(s->from));
-	json_object_object_add(o, "p50_ns", json_object_new_uint64(bench_percentile(s, 50)));
-	json_object_object_add(o, "p99_ns", json_object_new_uint64(bench_percentile(s, 99)));
-	json_object_object_add(o, "max_ns", json_object_new_uint64(bench_percentile(s, 100)));
-	return o;
 }

@@ -31,7 +31,7 @@ $(eval $(call compile,lib-,../lib/))
 $(eval $(call compile,,))
 
 clean:
-	rm -f $(OUT)/*.[od] $(OUT)/$(NAME) $(OTHER)
+	rm -f $(OUT)/*.[od] $(OUT)/$(NAME)
 
 -include $(wildcard $(OUT)/*.d)
 

@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # The simulator: "make sim". SEEDS= sets how many schedules "check" runs.
-# "make scale" measures throughput and latency of 2 to 128 hosts. "make scale-doc" writes the
-# results to Documentation/user/benchmarks.rst.
 
 NAME := sim
 CFLAGS ?= -O2 -g
-SRCS := $(filter-out scale%,$(sort $(wildcard *.c)))
-OTHER = $(OUT)/scale-run $(OUT)/scale.csv
 MORE_OBJS = $(patsubst $(COORDINATOR)/%.c,$(OUT)/coordinator-%.o,$(sort $(wildcard $(COORDINATOR)/*.c)))
 include ../lib/core.mk
 
@@ -21,6 +17,7 @@ EACH ?= 3
 
 check: all
 	$(OUT)/sim -n $(SEEDS)
+	$(OUT)/sim -h 16 -n $$(($(SEEDS) / 100))
 	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
 	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
@@ -32,17 +29,4 @@ mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim/majority.list ./sim -r -m -n 8000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/gaps.list ./sim -r -n 10000 -q
 
-check-scale: $(OUT)/scale-run
-	$(OUT)/scale-run -q
-
-$(OUT)/scale-run: $(CORE_OBJS) $(patsubst %.c,$(OUT)/%.o,$(wildcard scale*.c))
-	$(CC) $(ALL_CFLAGS) -o $@ $^
-
-scale: $(OUT)/scale-run
-	$(OUT)/scale-run
-
-scale-doc: $(OUT)/scale-run
-	$(OUT)/scale-run -c $(OUT)/scale.csv
-	./scale-doc $(OUT)/scale.csv ../../Documentation/user
-
-.PHONY: mutants check-scale scale scale-doc
+.PHONY: mutants

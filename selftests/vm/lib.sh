@@ -45,7 +45,6 @@
 #   VM_TIMEOUT   wall-clock timeout in seconds, counted from the end of boot; default 300
 #   VM_BOOT      timeout in seconds for each of three boot attempts; default 120, or 400 for "debug"
 #   VM_ICOUNT    1: one CPU, guest time counts instructions
-#   VM_REALTIME  1: run QEMU with real-time priority, for wall-clock measurements
 #   VM_LOAD      a module file to load before COMMAND; VM_LOAD_ARGS holds its parameters
 #   VM_ENV       names of variables to pass to COMMAND, e.g. "INPUT SEED"
 #   VM_OUT       a directory for results, which is kept; default: a temporary directory
@@ -310,7 +309,7 @@ vm_machine_arm64() {
 
 # vm_boot ID COMMAND ARGS…: start one guest in the background
 vm_boot() {
-	local id=$1 dir name fd boot watchdogs cmdline stdin=/dev/null enter=() net=() machine=() live=() realtime=()
+	local id=$1 dir name fd boot watchdogs cmdline stdin=/dev/null enter=() net=() machine=() live=()
 	shift
 	vm_prepare || return $VM_E_SETUP
 	dir=$vm_dir/$id
@@ -348,10 +347,6 @@ vm_boot() {
 	[ "${VM_KERNEL:-}" != kcsan ] || cmdline+=" kcsan.skip_watch=500 kcsan.udelay_task=200"
 	# A busy host stalls a guest for longer than the kernel's default watchdog thresholds.
 	watchdogs="watchdog_thresh=60 rcupdate.rcu_cpu_stall_timeout=120 workqueue.watchdog_thresh=120"
-	if [ -n "${VM_REALTIME:-}" ]; then
-		realtime=(chrt --rr 1)
-		"${realtime[@]}" true 2>/dev/null || { vm_say "cannot give the guest real-time priority; timings will be less accurate"; realtime=(); }
-	fi
 	if [ -n "$vm_holder" ]; then
 		enter=(nsenter --net="/proc/$vm_holder/ns/net")
 		net=(-netdev "tap,id=n0,ifname=tap$id,script=no,downscript=no"
@@ -383,7 +378,7 @@ vm_boot() {
 
 	# slab_nomerge keeps the module's caches separate, so that leaked objects are reported.
 	# pdeathsig kills the guest when this shell exits, so no QEMU or namespace is left behind.
-	"${realtime[@]}" "${enter[@]}" setpriv --pdeathsig KILL "$vm_lib/keeper" "$dir" "$boot" $vm_emulator -name "dmring-vm$id" \
+	"${enter[@]}" setpriv --pdeathsig KILL "$vm_lib/keeper" "$dir" "$boot" $vm_emulator -name "dmring-vm$id" \
 		"${machine[@]}" -m "${VM_MEM:-1024}" \
 		-nodefaults -no-user-config -display none -no-reboot \
 		-kernel "$vm_image" -initrd "$vm_initramfs" \
