@@ -76,6 +76,7 @@ static const struct out_field stat_fields[] = {
 	STAT("direct_sent", DIRECT_SENT),
 	STAT("direct_relayed", DIRECT_RELAYED),
 	STAT("direct_failures", DIRECT_FAILURES),
+	STAT("direct_down", DIRECT_DOWN),
 	{ }
 };
 

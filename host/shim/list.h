@@ -65,6 +65,11 @@ static inline void list_move_tail(struct list_head *node, struct list_head *head
 	list_add_tail(node, head);
 }
 
+static inline void list_rotate_to_front(struct list_head *node, struct list_head *head)
+{
+	list_move_tail(head, node);
+}
+
 static inline void list_splice_init(struct list_head *from, struct list_head *to)
 {
 	while (!list_empty(from))

@@ -144,6 +144,11 @@ static void copy_calls(const struct dmring_exchange *x, u64 *stat)
 
 static void copy_direct_links(const struct dmring_mesh *mesh, u64 *stat)
 {
+	const struct dmring_mesh_peer *peer;
+
+	for (peer = mesh->peer; peer < mesh->peer + mesh->peers; peer++)
+		if (peer->failed && (peer->wanted || peer->state != DMRING_MESH_IDLE))
+			stat[DMRING_A_STAT_DIRECT_DOWN]++;
 	stat[DMRING_A_STAT_DIRECT_LINKS] = mesh->links;
 	stat[DMRING_A_STAT_DIRECT_SENT] = mesh->sent;
 	stat[DMRING_A_STAT_DIRECT_RELAYED] = mesh->relayed;

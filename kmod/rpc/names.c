@@ -166,7 +166,7 @@ static const char *find_obstacle(const struct dmring_member *m,
 		return "the name is reserved for another host";
 	if (is_taken(m, service))
 		return "the name is in use by another user";
-	/* Local servers are preferred, so @m would intercept all requests from this host. */
+	/* A local server wins a tie, so @m would intercept requests from this host. */
 	if (is_process_name(name) && dmring_offers_first(&m->ring->rpc->exchange.offers, name))
 		return "the name is in use on another host";
 	return NULL;

@@ -21,6 +21,7 @@
 /* A request to all servers may copy at most this many bytes in total. */
 #define EACH_BYTES	(2U << 20)
 #define OFFER_COST	64U			/* cost of checking one offer, as bytes copied */
+#define CANDIDATES	16U			/* servers whose loads are compared at most */
 
 /*
  * Delivering a request to a local server
@@ -50,7 +51,9 @@ static bool may_hold(const struct dmring_offer *offer)
 	const struct dmring_member *m = offer->member;
 	u32 free = DMRING_CALLS_MAX - m->rpc.party.calls[DMRING_CALL_SERVER].count;
 
-	return list_is_singular(&m->rpc.offers) ? free : dmring_share_allows(offer->held, free);
+	if (list_is_singular(&m->rpc.offers))
+		return free;
+	return dmring_share_allows(offer->load.calls, free);
 }
 
 /*
@@ -72,55 +75,85 @@ static bool accepts_after_kick(const struct dmring_offer *offer, u32 need, bool 
 	return dmring_out_request_kick(offer->member) && accepts(offer, need, one_way);
 }
 
-/*
- * Find the first server of @service that accepts the request. *@probes counts the full servers that
- * were tried, so that the caller can limit the work: there may be thousands.
- */
-static struct dmring_offer *choose(struct dmring_service *service,
-				   const struct dmring_member *except, u32 need, bool one_way,
-				   int *err, u32 *probes)
+/* The clock is read only for a server that has failed. */
+static u64 now_for(const struct dmring_offer *offer)
 {
-	struct dmring_offer *offer;
-
-	list_for_each_entry(offer, &service->offers, node) {
-		if (offer->member == except)
-			continue;
-		if (!dmring_out_fits(offer->member, need)) {
-			*err = *err == ESRCH ? EMSGSIZE : *err;
-			continue;
-		}
-		*err = EAGAIN;
-		if (accepts(offer, need, one_way))
-			return offer;
-		++*probes;
-	}
-	if (*err != EAGAIN)
-		return NULL;
-	list_for_each_entry(offer, &service->offers, node) {
-		if (offer->member != except && dmring_out_fits(offer->member, need) &&
-		    accepts_after_kick(offer, need, one_way))
-			return offer;
-		++*probes;
-	}
-	return NULL;
+	return unlikely(offer->load.avoid_until) ? ktime_get_ns() : 0;
 }
 
-struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
-					    struct dmring_service *service,
-					    const struct dmring_member *except, u32 need,
-					    bool one_way, int *err)
+/* @kicks: ask full servers to ring. @probes: the number of servers that were passed over */
+struct search {
+	const struct dmring_member *except;
+	u32 need;
+	bool one_way;
+	bool kicks;
+	u32 probes;
+	struct dmring_pick best;
+};
+
+/* Make @offer the best server if it is. Returns true if it is healthy and has space. */
+static __always_inline bool consider(struct search *s, struct dmring_offer *offer)
+{
+	u32 rank = dmring_load_rank(&offer->load, 1, now_for(offer));
+
+	if (!dmring_out_fits(offer->member, s->need)) {
+		s->best.err = s->best.err == ESRCH ? EMSGSIZE : s->best.err;
+		return false;
+	}
+	s->best.err = EAGAIN;
+	if (!accepts(offer, s->need, s->one_way) &&
+	    !(s->kicks && accepts_after_kick(offer, s->need, s->one_way))) {
+		rank = rank < DMRING_RANK_FULL ? DMRING_RANK_FULL : DMRING_RANK_NONE;
+		offer = NULL;
+	}
+	if (rank < s->best.rank) {
+		s->best.offer = offer;
+		s->best.rank = rank;
+	}
+	return rank < DMRING_RANK_FULL;
+}
+
+/*
+ * A service may have thousands of servers, so only the first CANDIDATES usable ones are compared.
+ * The next search begins after them.
+ */
+static __always_inline void search(struct search *s, struct dmring_service *service)
 {
 	struct dmring_offer *offer;
-	u32 probes = 0;
+	u32 candidates = 0;
+
+	list_for_each_entry(offer, &service->offers, node) {
+		if (candidates == CANDIDATES) {
+			list_rotate_to_front(&offer->node, &service->offers);
+			return;
+		}
+		if (offer->member != s->except && consider(s, offer))
+			candidates++;
+		else
+			s->probes++;
+		if (!s->best.rank)
+			return;
+	}
+}
+
+struct dmring_pick dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
+					  const struct dmring_member *except, u32 need,
+					  bool one_way)
+{
+	struct search s = {
+		except, need, one_way, .best = { .rank = DMRING_RANK_NONE, .err = ESRCH },
+	};
 
 	lockdep_assert_held(&ring->lock);
-	*err = ESRCH;
 	if (!service)
-		return NULL;
-	offer = choose(service, except, need, one_way, err, &probes);
-	ring->pump.cost += probes * OFFER_COST;
-	ring->rpc->probes += probes;
-	return offer;
+		return s.best;
+	search(&s, service);
+	s.kicks = !s.best.offer && s.best.err == EAGAIN;
+	if (s.kicks)
+		search(&s, service);
+	ring->pump.cost += s.probes * OFFER_COST;
+	ring->rpc->probes += s.probes;
+	return s.best;
 }
 
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
@@ -136,12 +169,12 @@ void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 	d->req.cap = c ? c->no : 0;
 	at = dmring_out_put(m, &d->out);
 	rpc->exchange.served++;
-	/* The next request goes to the next server, in round-robin order. */
+	/* Servers with equal loads take turns. */
 	list_move_tail(&offer->node, &offer->service->offers);
 	if (!c)
 		return;
 	dmring_exchange_assign(c, &m->rpc.party, at);
-	dmring_call_count_in(c, &offer->held);
+	dmring_call_count_in(c, &offer->load, now_for(offer));
 	dmring_services_busy(ring);
 }
 
@@ -278,24 +311,24 @@ static void request_out(struct dmring_ring *ring, struct dmring_outgoing *o)
 }
 
 /*
- * Choose the next host that offers the service, in round-robin order. Returns false if there is
- * none, as on a ring of scope machine. If there are such hosts, but each has too many of our
- * requests in flight, *@err becomes EBUSY, unless it is EAGAIN.
+ * Choose a host that is better than the @local server. Returns false if there is none. If hosts
+ * serve the name, but each has too many of our requests in flight, @local->err becomes EBUSY,
+ * unless it is EAGAIN.
  */
 static bool choose_host(struct dmring_ring *ring, const struct dmring_member *m,
-			struct dmring_outgoing *o, int *err)
+			struct dmring_outgoing *o, struct dmring_pick *local)
 {
 	struct dmring_caller *limited = dmring_user_is_limited(ring, m) ? &m->user->caller : NULL;
-	bool served;
-	u32 node = dmring_exchange_choose(&ring->rpc->exchange, o->req.service, limited,
-					  &served);
+	struct dmring_choice choice = { .now = ktime_get_ns(), .rank = local->rank };
+	u32 node = dmring_exchange_choose(&ring->rpc->exchange, o->req.service, limited, &choice);
 
 	if (!node) {
-		*err = served && *err != EAGAIN ? EBUSY : *err;
+		local->err = choice.served && local->err != EAGAIN ? EBUSY : local->err;
 		return false;
 	}
 	request_out(ring, o);
 	o->p.dest = node;
+	o->spares_local = local->offer;
 	return true;
 }
 
@@ -326,20 +359,19 @@ static int to_one(struct dmring_ring *ring, struct dmring_member *m,
 {
 	bool one_way = o->req.flags & DMRING_REQUEST_ONE_WAY;
 	struct dmring_call *c = NULL;
-	struct dmring_offer *offer;
-	int err;
+	struct dmring_pick local;
 
-	offer = dmring_delivery_choose(ring, service, m, dmring_out_need(&d->out), one_way, &err);
-	if (!offer && choose_host(ring, m, o, &err))
+	local = dmring_delivery_choose(ring, service, m, dmring_out_need(&d->out), one_way);
+	if (local.rank && ring->rpc->exchange.offers.oldest && choose_host(ring, m, o, &local))
 		return DMRING_TAKEN_OUT;
-	if (!offer)
-		return no_server(ring, m, service, &o->req, err);
+	if (!local.offer)
+		return no_server(ring, m, service, &o->req, local.err);
 	if (!one_way) {
 		c = service_has_share(ring, service) ? dmring_call_new(ring, m, &o->req) : NULL;
 		if (!c)
 			return dmring_requests_too_many(ring, m, &o->req);
 	}
-	dmring_delivery_put(ring, offer, d, c);
+	dmring_delivery_put(ring, local.offer, d, c);
 	return DMRING_TAKEN;
 }
 

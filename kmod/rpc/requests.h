@@ -109,15 +109,24 @@ struct dmring_delivery {
 void dmring_delivery_init(struct dmring_delivery *d, u32 flags, u64 deadline,
 			  const struct dmring_ident *ident, const struct dmring_source *body,
 			  u32 len);
-/*
- * Choose the next server that has space, in round-robin order, but never @except. If there is none,
- * returns NULL and sets *@err: ESRCH if the service has no server, EMSGSIZE if the request is too
- * large for all servers, or EAGAIN if all are full. Full servers are asked to ring.
+
+/**
+ * struct dmring_pick - the best local server for a request
+ * @offer: the server, or NULL
+ * @rank: its rank (core/rpc/balance.h); without @offer, DMRING_RANK_FULL or DMRING_RANK_NONE
+ * @err: without @offer: ESRCH if the service has no server, EMSGSIZE if the request is too large
+ *       for all servers, or EAGAIN if they are full
  */
-struct dmring_offer *dmring_delivery_choose(struct dmring_ring *ring,
-					    struct dmring_service *service,
-					    const struct dmring_member *except, u32 need,
-					    bool one_way, int *err);
+struct dmring_pick {
+	struct dmring_offer *offer;
+	u32 rank;
+	int err;
+};
+
+/* Choose among the servers that have space, but never @except. Full servers are asked to ring. */
+struct dmring_pick dmring_delivery_choose(struct dmring_ring *ring, struct dmring_service *service,
+					  const struct dmring_member *except, u32 need,
+					  bool one_way);
 /* Deliver to the server of @offer, which has space. @c is NULL for a one-way request. */
 void dmring_delivery_put(struct dmring_ring *ring, struct dmring_offer *offer,
 			 struct dmring_delivery *d, struct dmring_call *c);

@@ -5,7 +5,6 @@
  * Locking: ring->lock; ring->rpc is set once under it.
  */
 #include <linux/ktime.h>
-#include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include <linux/vmalloc.h>
 
@@ -134,10 +133,8 @@ size_t dmring_rpc_bytes(const struct dmring_ring *ring)
 void *dmring_rpc_alloc(struct dmring_ring *ring, size_t size)
 {
 	struct dmring_rpc *rpc = ring->rpc;
-	struct mem_cgroup *old = set_active_memcg(rpc->payer ?: ring->memcg);
-	void *p = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+	void *p = dmring_alloc_charged(rpc->payer ?: ring->memcg, size);
 
-	set_active_memcg(old);
 	if (rpc->trim_at == U64_MAX && rpc->exchange.calls.chunks >= DMRING_CALLS_KEPT) {
 		rpc->trim_at = ktime_get_ns() + TRIM_NS;
 		dmring_rpc_schedule(ring, rpc->trim_at);
@@ -181,7 +178,7 @@ u32 dmring_rpc_busy(const struct dmring_service *service)
 	u32 busy = 0;
 
 	list_for_each_entry(offer, &service->offers, node)
-		busy += offer->held;
+		busy += offer->load.calls;
 	return busy;
 }
 

@@ -52,7 +52,7 @@ struct dmring_offer {
 	u64 serial;			/* rises along member->rpc.offers */
 	u32 handle;
 	u32 flags;			/* DMRING_OFFER_* */
-	u32 held;			/* calls that the member holds for this service */
+	struct dmring_call_load load;	/* the calls that it holds for this service */
 };
 
 /* The status of a local or remote member. Protected by ring->lock. */
@@ -75,6 +75,7 @@ struct dmring_outgoing {
 	struct dmring_unicast p;
 	struct dmring_source body;
 	u32 len;			/* of the body */
+	bool spares_local;		/* a local server could take this request too */
 	struct dmring_in_request req;	/* of a request */
 	struct dmring_call *call;	/* of a reply */
 	struct dmring_service *service;	/* of an offer */

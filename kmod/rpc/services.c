@@ -194,7 +194,7 @@ static void end_offer(struct dmring_ring *ring, struct dmring_offer *offer)
 
 	list_del(&offer->node);
 	list_del(&offer->member_node);
-	dmring_exchange_uncount(&offer->member->rpc.party, &offer->held);
+	dmring_exchange_uncount(&offer->member->rpc.party, &offer->load);
 	remove_server(ring, offer);
 	kfree(offer);
 	put_service(ring, service);

@@ -42,6 +42,7 @@ static int request_sending(struct dmring_ring *ring, struct dmring_member *m,
 	c = dmring_call_new(ring, m, &o->req);
 	if (!c)
 		return dmring_requests_too_many(ring, m, &o->req);
+	c->spared_local = o->spares_local;
 	dmring_exchange_send(x, c, &o->p, ktime_get_ns());
 	return DMRING_TAKEN_OUT;
 }
@@ -138,9 +139,8 @@ static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const
 {
 	struct dmring_service *service = dmring_services_find(ring, p->name);
 	const struct dmring_payload *with = payload;
-	struct dmring_offer *offer;
 	struct dmring_delivery d;
-	int err;
+	struct dmring_pick pick;
 
 	/* The request arrived without its payload, and carries the error to fail it with. */
 	if (p->error)
@@ -148,10 +148,10 @@ static int serve(void *ring, const struct dmring_unicast *p, u64 deadline, const
 	dmring_delivery_init(&d, p->flags, deadline, with->ident, &with->body, with->len);
 	if (!p->dest)
 		return dmring_delivery_each(ring, service, NULL, &d) ? EAGAIN : 0;
-	offer = dmring_delivery_choose(ring, service, NULL, dmring_out_need(&d.out), !c, &err);
-	if (!offer)
-		return err;
-	dmring_delivery_put(ring, offer, &d, c);
+	pick = dmring_delivery_choose(ring, service, NULL, dmring_out_need(&d.out), !c);
+	if (!pick.offer)
+		return pick.err;
+	dmring_delivery_put(ring, pick.offer, &d, c);
 	return 0;
 }
 
@@ -170,7 +170,6 @@ static bool reassign(void *of, struct dmring_call *c)
 	struct dmring_offer *offer;
 	struct dmring_rec rec;
 	bool identified;
-	int err;
 
 	if (c->out_at < dmring_out_head(m) || ring->rpc->probes >= REROUTE_PROBES)
 		return false;
@@ -182,7 +181,7 @@ static bool reassign(void *of, struct dmring_call *c)
 	dmring_delivery_init(&d, req.flags, dmring_deadline_by(req.deadline, -m->proc.clock_ahead),
 			     identified ? &ident : NULL, &src, rec.len - sizeof(req));
 	offer = dmring_delivery_choose(ring, dmring_services_at(m, req.service),
-				       dmring_call_client(c), dmring_out_need(&d.out), false, &err);
+				       dmring_call_client(c), dmring_out_need(&d.out), false).offer;
 	if (offer)
 		dmring_delivery_put(ring, offer, &d, c);
 	return offer;

@@ -15,6 +15,7 @@
 #include <linux/log2.h>
 #include <linux/mm.h>
 #include <linux/moduleparam.h>
+#include <linux/sched/mm.h>
 #include <linux/sched/signal.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
@@ -218,6 +219,15 @@ bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes)
 			return false;
 	} while (!atomic64_try_cmpxchg(buffers, &held, held + bytes));
 	return true;
+}
+
+void *dmring_alloc_charged(struct mem_cgroup *payer, size_t size)
+{
+	struct mem_cgroup *old = set_active_memcg(payer);
+	void *p = kmalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+
+	set_active_memcg(old);
+	return p;
 }
 
 void dmring_charge_put(struct dmring_charge *charge)

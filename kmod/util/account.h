@@ -33,6 +33,11 @@ void dmring_charge_put(struct dmring_charge *charge);
  */
 bool dmring_charge_buffers(const struct dmring_charge *charge, long bytes);
 
+struct mem_cgroup;
+
+/* Allocate at the cost of @payer, whichever task or softirq runs. Returns NULL on failure. */
+void *dmring_alloc_charged(struct mem_cgroup *payer, size_t size);
+
 /* A ring that counts against the limits of a user namespace; invariant between get and put */
 struct dmring_quota {
 	struct dmring_account *account;		/* NULL in the initial user namespace */

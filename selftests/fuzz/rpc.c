@@ -191,9 +191,9 @@ static void check_offers(void)
 	u32 sent[HOSTS + 1] = { 0 }, names = 0;
 
 	for (struct dmring_host_offer *h = x.offers.oldest; h; h = h->next[DMRING_OFFER_ALL]) {
-		FUZZ_ASSERT(h->members || h->sent);
+		FUZZ_ASSERT(h->members || h->load.calls);
 		FUZZ_ASSERT(dmring_offers_find(&x.offers, h->node, h->name) == h);
-		sent[h->node] += h->sent;
+		sent[h->node] += h->load.calls;
 		names += !!h->members;
 	}
 	for (u32 i = 0; i < DMRING_HOSTS_MAX; i++) {
@@ -310,15 +310,16 @@ static void op_call(struct fuzz_input *in)
 	struct dmring_party *client = member(in);
 	struct dmring_unicast p = { .kind = DMRING_UNICAST_REQUEST, .from = HERE };
 	struct dmring_caller *user = client == ring.member ? &ring.user : NULL;
-	bool served, local;
+	struct dmring_choice choice = { .now = ring.now, .rank = DMRING_RANK_NONE };
 	struct dmring_call *c;
+	bool local;
 	u64 limit;
 
 	p.flags = fuzz_byte(in) & (DMRING_REQUEST_ONE_WAY | DMRING_REQUEST_IDEMPOTENT);
 	limit = fuzz_byte(in) % 16;
 	p.name[0] = fuzz_byte(in);
 	local = p.name[0] >= '0' && p.name[0] <= '9';
-	p.dest = local ? 0 : dmring_exchange_choose(&x, p.name, user, &served);
+	p.dest = local ? 0 : dmring_exchange_choose(&x, p.name, user, &choice);
 	if (local ? p.flags & DMRING_REQUEST_ONE_WAY : !p.dest)
 		return;
 	c = dmring_exchange_begin(&x, client, ring.steps, p.flags, limit ? ring.now + limit : 0,

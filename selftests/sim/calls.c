@@ -54,10 +54,16 @@ static bool accepts(const struct member *m, u32 units)
 	return has_space(m, units) && m->party.calls[DMRING_CALL_SERVER].count < SIM_OPEN;
 }
 
-/* Choose a server, round-robin among those that offer the service and have space. */
+static u32 rank_of(const struct host *h, const struct member *m, u32 service)
+{
+	return m ? dmring_load_rank(&m->load[service], 1, h->w->now) : DMRING_RANK_NONE;
+}
+
+/* Choose the best server among those that offer the service and have space. */
 static struct member *choose(struct host *h, u32 service, u32 not, u32 units, u32 *err)
 {
 	struct calls *k = &h->calls;
+	struct member *best = NULL;
 	u32 i;
 
 	*err = ESRCH;
@@ -71,13 +77,13 @@ static struct member *choose(struct host *h, u32 service, u32 not, u32 units, u3
 			continue;
 		}
 		*err = EAGAIN;
-		if (accepts(m, units)) {
-			k->turn += i + 1;
-			return m;
-		}
-		m->asked = true;
+		if (!accepts(m, units))
+			m->asked = true;
+		else if (rank_of(h, m, service) < rank_of(h, best, service))
+			best = m;
 	}
-	return NULL;
+	k->turn = best ? best - k->member + 1 : k->turn;
+	return best;
 }
 
 static void put_request(struct host *h, struct member *m, const struct load *load, u32 flags,
@@ -89,8 +95,10 @@ static void put_request(struct host *h, struct member *m, const struct load *loa
 	};
 	u64 at = put_out(h, m, &l);
 
-	if (c)
+	if (c) {
 		dmring_exchange_assign(c, &m->party, at);
+		dmring_call_count_in(c, &m->load[load->service], h->w->now);
+	}
 	ledger_assigned(h, load, m->actor, moved);
 }
 
@@ -557,6 +565,7 @@ static bool deliver_here(struct host *h, struct member *m, const struct space_re
 static bool take_request(struct host *h, struct member *m, const struct space_rec *l)
 {
 	struct dmring_exchange *x = &h->calls.x;
+	struct dmring_choice choice = { .now = h->w->now };
 	struct member *server;
 	char name[DMRING_NAME_SIZE];
 	u32 node, err = ESRCH;
@@ -570,14 +579,14 @@ static bool take_request(struct host *h, struct member *m, const struct space_re
 	remote = dmring_offers_first(&x->offers, name);
 	if (l->flags & DMRING_REQUEST_EACH)
 		return take_each(h, m, l, remote);
-	/* The module prefers a local server. The simulator exercises both paths. */
-	server = remote && below(h->w, 2) ? NULL : choose(h, l->load.service, m->tag, l->load.units,
-							  &err);
-	if (server)
-		return deliver_here(h, m, l, server);
-	node = dmring_exchange_choose(x, name, NULL, &remote);
+	server = choose(h, l->load.service, m->tag, l->load.units, &err);
+	/* Half of the requests ignore the local servers, so that enough take the longer path. */
+	choice.rank = rank_of(h, remote && below(h->w, 2) ? NULL : server, l->load.service);
+	node = dmring_exchange_choose(x, name, NULL, &choice);
 	if (node)
 		return send_request(h, m, l, node);
+	if (server)
+		return deliver_here(h, m, l, server);
 	if (remote)
 		return waits(h, m, l->deadline);
 	if (err == EAGAIN && m->attached)

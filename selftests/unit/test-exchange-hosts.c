@@ -471,34 +471,41 @@ TEST_F(exchange_hosts, usage_entries_are_reused)
 	CHECK(!dmring_exchange_use(&x, i) && dmring_exchange_use(&x, 3)->statuses == 1);
 }
 
-/* Hosts are chosen round-robin, skipping those whose quota is used up. */
+static struct dmring_choice choice;
+
+static u32 choose(const char *name, const struct dmring_caller *limited)
+{
+	choice = (struct dmring_choice){ .rank = DMRING_RANK_NONE };
+	return dmring_exchange_choose(&x, name, limited, &choice);
+}
+
+/* Equal hosts take turns, and those whose quota is used up are skipped. */
 TEST_F(exchange_hosts, host_selection)
 {
 	const char name[DMRING_NAME_SIZE] = "x", other[DMRING_NAME_SIZE] = "y";
 	struct dmring_call *first;
-	bool served = true;
 	u32 i;
 
 	view.count = OTHERS + 1;
-	CHECK(!dmring_exchange_choose(&x, name, NULL, &served) && !served);
+	CHECK(!choose(name, NULL) && !choice.served);
 	offer(FAR + 1);
 	offer(FAR);
 	first = remote_call(0, 0);
 	for (i = 1; i < QUOTA; i++)
 		remote_call(0, 0);
 	for (i = 0; i < 3; i++)
-		CHECK(dmring_exchange_choose(&x, name, NULL, &served) == FAR + 1 && served);
+		CHECK(choose(name, NULL) == FAR + 1 && choice.served);
 	dmring_exchange_use(&x, FAR + 1)->sent = QUOTA;
-	CHECK(!dmring_exchange_choose(&x, name, NULL, &served) && served);
-	CHECK(!dmring_exchange_choose(&x, other, NULL, &served) && !served);
+	CHECK(!choose(name, NULL) && choice.served);
+	CHECK(!choose(other, NULL) && !choice.served);
 	dmring_exchange_use(&x, FAR + 1)->sent = 0;
 	replies(FAR, first->no, 0, 0);
-	CHECK(dmring_exchange_choose(&x, name, NULL, &served) == FAR);
-	CHECK(dmring_exchange_choose(&x, name, NULL, &served) == FAR + 1);
-	CHECK(dmring_exchange_choose(&x, name, NULL, &served) == FAR);
+	CHECK(choose(name, NULL) == FAR);
+	CHECK(choose(name, NULL) == FAR + 1);
+	CHECK(choose(name, NULL) == FAR);
 	/* No host is chosen if too many calls are in flight in total. */
 	x.own = DMRING_EXCHANGE_OWN;
-	CHECK(!dmring_exchange_choose(&x, name, NULL, &served) && served);
+	CHECK(!choose(name, NULL) && choice.served);
 }
 
 static u64 last_sent;
@@ -508,10 +515,9 @@ static u32 send_share(struct dmring_caller *caller, char name)
 {
 	struct dmring_unicast p = { .name = { name } };
 	struct dmring_call *c;
-	bool served;
 	u32 count;
 
-	for (count = 0; (p.dest = dmring_exchange_choose(&x, p.name, caller, &served)); count++) {
+	for (count = 0; (p.dest = choose(p.name, caller)); count++) {
 		c = dmring_exchange_begin(&x, NULL, 0, 0, 0, 1);
 		if (caller)
 			dmring_call_charge(c, caller);

@@ -573,6 +573,10 @@ attribute-sets:
         name: direct-failures
         type: u64
         doc: Direct links that could not be opened, or that stalled.
+      -
+        name: direct-down
+        type: u64
+        doc: Hosts whose requests go round the ring now, because their direct link has failed.
   -
     name: peer
     name-prefix: dmring-a-peer-

@@ -339,6 +339,7 @@ enum dmring_attr_stat {
 	DMRING_A_STAT_DIRECT_SENT,	/* requests and replies queued for direct links */
 	DMRING_A_STAT_DIRECT_RELAYED,	/* those that were also sent round the ring */
 	DMRING_A_STAT_DIRECT_FAILURES,	/* direct links that could not be opened, or stalled */
+	DMRING_A_STAT_DIRECT_DOWN,	/* hosts whose requests now go round the ring after one */
 
 	__DMRING_A_STAT_MAX
 };

@@ -22,6 +22,7 @@
 #ifndef DMRING_CORE_RPC_CALLS_H
 #define DMRING_CORE_RPC_CALLS_H
 
+#include "balance.h"
 #include "memory.h"
 #include "fair-share.h"
 
@@ -73,7 +74,7 @@ struct dmring_party {
  *          keeps its calls until its input space is drained.
  * @caller: the local user who is charged with the call, or NULL
  * @offer: remote server: the entry that counts the call, or NULL
- * @held: local server: a counter of the module that includes this call, or NULL
+ * @load: local server: the load that includes this call, or NULL
  * @flags: DMRING_REQUEST_*
  * @error: errno of the result, in ENDED and NOTIFY
  * @end: DMRING_REPLY_* of the result, in ENDED and NOTIFY
@@ -83,6 +84,7 @@ struct dmring_party {
  * @owed: @ahead must be returned as credit to the server's host
  * @unpaced: the client's host has turned off flow control for reply parts
  * @buffered: the call is in its client's @parts
+ * @spared_local: remote server: a local server could have taken the call too
  * @ahead: bytes of reply parts. Remote client: sent, but not yet credited. Local client: received,
  *         but not yet reported to the server's host.
  * @next: list links
@@ -102,7 +104,7 @@ struct dmring_call {
 	struct dmring_caller *caller;
 	union {
 		struct dmring_host_offer *offer;
-		u32 *held;
+		struct dmring_call_load *load;
 	};
 	u32 node;
 	u16 flags;
@@ -114,6 +116,7 @@ struct dmring_call {
 	bool owed : 1;
 	bool unpaced : 1;
 	bool buffered : 1;
+	bool spared_local : 1;
 	u32 ahead;
 	struct dmring_call *next[DMRING_CALL_SIDES];
 	struct dmring_call *prev[DMRING_CALL_SIDES];

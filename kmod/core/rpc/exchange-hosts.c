@@ -244,8 +244,30 @@ static void late_reply(struct dmring_exchange *x, struct dmring_call *c,
 		x->ops->retry(x->ring);
 }
 
+/* What does the result @p of the open call @c say about the servers of its host? */
+static void judge_host(const struct dmring_call *c, const struct dmring_unicast *p, u64 now)
+{
+	struct dmring_call_load *load = &c->offer->load;
+
+	if (p->flags == DMRING_REPLY_RING)
+		dmring_load_rejected(load, now);
+	else if (p->flags & DMRING_REPLY_RING && p->error == ETIMEDOUT)
+		dmring_load_timed_out(load, now);
+	else if (!(p->flags & DMRING_REPLY_RING) && !(c->flags & DMRING_REQUEST_ONE_WAY))
+		dmring_load_replied(load);
+}
+
+/*
+ * The servers of a host may have left, or may be too small. That must not fail a call for good if a
+ * local server could have taken it. Clients repeat a request after EAGAIN.
+ */
+static u32 error_of(const struct dmring_call *c, const struct dmring_unicast *p)
+{
+	return c->spared_local && p->flags == DMRING_REPLY_RING ? EAGAIN : p->error;
+}
+
 static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast *p,
-			  const void *load)
+			  const void *load, u64 now)
 {
 	struct dmring_call *c = dmring_calls_find(&x->calls, p->no);
 	bool one_way;
@@ -264,6 +286,8 @@ static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast
 	one_way = c->flags & DMRING_REQUEST_ONE_WAY;
 	if (p->flags & DMRING_REPLY_MORE && one_way)
 		return;
+	if (c->offer && c->state == DMRING_CALL_OPEN)
+		judge_host(c, p, now);
 	if (!(p->flags & DMRING_REPLY_MORE))
 		dmring_exchange_detach(x, c);
 	if (c->state != DMRING_CALL_OPEN) {
@@ -271,7 +295,7 @@ static void reply_arrived(struct dmring_exchange *x, const struct dmring_unicast
 		return;
 	}
 	if (p->flags & DMRING_REPLY_RING || one_way) {
-		dmring_exchange_end(x, c, p->error, p->flags);
+		dmring_exchange_end(x, c, error_of(c, p), p->flags);
 		return;
 	}
 	if (c->client)
@@ -291,7 +315,7 @@ void dmring_exchange_arrived(struct dmring_exchange *x, const struct dmring_unic
 	if (p->kind == DMRING_UNICAST_REQUEST) {
 		request_arrived(x, p, load, now, rnd);
 	} else if (p->kind == DMRING_UNICAST_REPLY && p->no) {
-		reply_arrived(x, p, load);
+		reply_arrived(x, p, load, now);
 	} else if (p->kind == DMRING_UNICAST_REPLY) {
 		x->ops->missed(x->ring, p);
 	} else if (p->kind == DMRING_UNICAST_OFFER) {

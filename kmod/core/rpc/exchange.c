@@ -74,9 +74,9 @@ static void drop_server(struct dmring_call *c)
 	if (!c->server)
 		return;
 	dmring_calls_unlink(&c->server->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
-	if (c->held)
-		--*c->held;
-	c->held = NULL;
+	if (c->load)
+		c->load->calls--;
+	c->load = NULL;
 	c->server = NULL;
 }
 
@@ -299,32 +299,38 @@ static bool has_share(struct dmring_exchange *x, const struct dmring_host_offer 
 		      const struct dmring_caller *limited)
 {
 	const struct dmring_host_usage *use = dmring_exchange_use(x, h->node);
-	u32 left = quota_left(x, use), held;
+	u32 left = quota_left(x, use), sent = h->load.calls, held;
 
 	/* A request beyond what the servers can hold would fail on their host, so it waits here. */
-	if (!dmring_share_allows(h->sent, left) || h->sent / DMRING_CALLS_MAX >= h->members)
+	if (!dmring_share_allows(sent, left) || sent / DMRING_CALLS_MAX >= h->members)
 		return false;
 	if (!limited)
 		return true;
 	held = limited->sent[use - x->use];
-	return dmring_share_allows(min(held, h->sent), dmring_share_left(held, left));
+	return dmring_share_allows(min(held, sent), dmring_share_left(held, left));
 }
 
 u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name,
-			   const struct dmring_caller *limited, bool *served)
+			   const struct dmring_caller *limited, struct dmring_choice *choice)
 {
-	struct dmring_host_offer *h = dmring_offers_first(&x->offers, name);
+	struct dmring_host_offer *h = dmring_offers_first(&x->offers, name), *best = NULL;
+	u32 rank, to_beat = choice->rank;
 
-	*served = h;
+	choice->served = h;
 	if (dmring_exchange_is_crowded(x) &&
 	    !dmring_exchange_service_fits(x, dmring_offers_sent(&x->offers, name)))
 		return 0;
-	while (h && !has_share(x, h, limited))
-		h = dmring_offers_next(h);
-	if (!h)
+	for (; h && to_beat; h = dmring_offers_next(h)) {
+		rank = dmring_load_rank(&h->load, h->members, choice->now);
+		if (rank < to_beat && has_share(x, h, limited)) {
+			best = h;
+			to_beat = rank;
+		}
+	}
+	if (!best)
 		return 0;
-	dmring_offers_chosen(&x->offers, h);
-	return h->node;
+	dmring_offers_chosen(&x->offers, best);
+	return best->node;
 }
 
 void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
@@ -338,7 +344,7 @@ void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 		c->caller->sent[use - x->use]++;
 	c->offer = dmring_offers_find(&x->offers, p->dest, p->name);
 	if (c->offer)
-		c->offer->sent++;
+		dmring_load_add(&c->offer->load, !(c->flags & DMRING_REQUEST_ONE_WAY), now);
 	p->no = c->no;
 	p->arg = 0;
 	if (c->deadline)
@@ -355,13 +361,13 @@ void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 o
 	dmring_calls_link(&m->calls[DMRING_CALL_SERVER], c, DMRING_CALL_SERVER);
 }
 
-void dmring_exchange_uncount(struct dmring_party *m, const u32 *held)
+void dmring_exchange_uncount(struct dmring_party *m, const struct dmring_call_load *load)
 {
 	struct dmring_call *c;
 
 	for (c = m->calls[DMRING_CALL_SERVER].head; c; c = c->next[DMRING_CALL_SERVER])
-		if (c->held == held)
-			c->held = NULL;
+		if (c->load == load)
+			c->load = NULL;
 }
 
 struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
@@ -369,10 +375,13 @@ struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
 {
 	struct dmring_call *c = dmring_calls_find(&x->calls, no);
 
-	if (c && c->state == DMRING_CALL_OPEN && c->server == m)
-		return c;
-	x->stale++;
-	return NULL;
+	if (!c || c->state != DMRING_CALL_OPEN || c->server != m) {
+		x->stale++;
+		return NULL;
+	}
+	if (c->load)
+		dmring_load_replied(c->load);
+	return c;
 }
 
 int dmring_exchange_replied(struct dmring_exchange *x, struct dmring_call *c, u32 flags, int err)
@@ -479,6 +488,11 @@ void dmring_exchange_expire(struct dmring_exchange *x, u64 now, u32 budget)
 	struct dmring_call *c;
 	u32 at = 0;
 
-	while (budget-- && (c = dmring_calls_expired(&x->calls, now, &at)))
+	while (budget-- && (c = dmring_calls_expired(&x->calls, now, &at))) {
+		if (c->server && c->load)
+			dmring_load_timed_out(c->load, now);
+		else if (!c->server && c->offer)
+			dmring_load_timed_out(&c->offer->load, now);
 		dmring_exchange_end(x, c, ETIMEDOUT, DMRING_END_UNKNOWN);
+	}
 }

@@ -219,28 +219,42 @@ static inline bool dmring_exchange_service_fits(const struct dmring_exchange *x,
 
 /* Does the quota allow another call to host @node? */
 bool dmring_exchange_may_send(struct dmring_exchange *x, u32 node);
+
+/**
+ * struct dmring_choice - the choice of a destination for one request; see balance.h
+ * @now: the time (ns)
+ * @rank: the rank of the best destination so far, or DMRING_RANK_NONE
+ * @served: set if any other host serves the name
+ */
+struct dmring_choice {
+	u64 now;
+	u32 rank;
+	bool served;
+};
+
 /*
- * Choose the next host, round-robin, that serves @name and has quota left. Returns its node ID, or
- * 0; *@served then reports whether any host serves @name. The service gets only its share of each
- * host's quota, and so does @limited, unless it is NULL.
+ * Choose the best host that serves @name, has quota left, and has a lower rank than @choice->rank.
+ * Equal hosts take turns. Returns the node ID, or 0. The service gets only its share of each host's
+ * quota, and so does @limited, unless it is NULL.
  */
 u32 dmring_exchange_choose(struct dmring_exchange *x, const char *name,
-			   const struct dmring_caller *limited, bool *served);
+			   const struct dmring_caller *limited, struct dmring_choice *choice);
 /* Account a call to host @p->dest, which must have quota left, and complete the header @p. */
 void dmring_exchange_send(struct dmring_exchange *x, struct dmring_call *c,
 			  struct dmring_unicast *p, u64 now);
 /* Assign the call to server @m. The request is at @out_at in the server's output space. */
 void dmring_exchange_assign(struct dmring_call *c, struct dmring_party *m, u64 out_at);
 
-/* Count a call that was just assigned in *@held, for as long as its server holds it. */
-static inline void dmring_call_count_in(struct dmring_call *c, u32 *held)
+/* Count a call that was just assigned in @load, for as long as its server holds it. */
+static inline void dmring_call_count_in(struct dmring_call *c, struct dmring_call_load *load,
+					u64 now)
 {
-	c->held = held;
-	++*held;
+	c->load = load;
+	dmring_load_add(load, true, now);
 }
 
-/* Detach the calls of server @m from the counter @held, which is about to be freed. */
-void dmring_exchange_uncount(struct dmring_party *m, const u32 *held);
+/* Detach the calls of server @m from @load, which is about to be freed. */
+void dmring_exchange_uncount(struct dmring_party *m, const struct dmring_call_load *load);
 /* Look up call @no for a reply from @m. If @m does not hold it, count it stale and return NULL. */
 struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
 					 const struct dmring_party *m);

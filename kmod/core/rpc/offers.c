@@ -91,7 +91,7 @@ struct dmring_host_offer *dmring_offers_find(const struct dmring_offers *o, u32 
 
 static void free_if_unused(struct dmring_offers *o, struct dmring_host_offer *h)
 {
-	if (h->members || h->sent)
+	if (h->members || h->load.calls)
 		return;
 	take_out(o, h, DMRING_OFFER_BUCKET);
 	take_out(o, h, DMRING_OFFER_ALL);
@@ -217,7 +217,7 @@ void dmring_offers_chosen(struct dmring_offers *o, struct dmring_host_offer *h)
 
 void dmring_offers_put(struct dmring_offers *o, struct dmring_host_offer *h)
 {
-	h->sent--;
+	h->load.calls--;
 	free_if_unused(o, h);
 }
 
@@ -227,7 +227,7 @@ u32 dmring_offers_sent(const struct dmring_offers *o, const char *name)
 	u32 sent = 0;
 
 	for (h = o->bucket[bucket_of(name)]; h; h = h->next[DMRING_OFFER_BUCKET])
-		sent += same_name(h->name, name) ? h->sent : 0;
+		sent += same_name(h->name, name) ? h->load.calls : 0;
 	return sent;
 }
 

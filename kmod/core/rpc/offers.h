@@ -10,6 +10,7 @@
 #ifndef DMRING_CORE_RPC_OFFERS_H
 #define DMRING_CORE_RPC_OFFERS_H
 
+#include "balance.h"
 #include "memory.h"
 
 #define DMRING_OFFERS_BUCKETS	2048U
@@ -34,9 +35,9 @@ enum dmring_offer_list {
  * @prev: list links; the first one's is the last
  * @position: for dmring_offers_from(): a serial number, and the bucket in the low bits
  * @node: the host
- * @members: servers on that host. With 0 the offer is withdrawn, and is kept only until @sent is 0.
+ * @members: servers on that host. With 0 the offer is withdrawn, and is kept until its calls end.
  * @busy: requests being served at the time of the announcement
- * @sent: calls of this host that are in flight to it
+ * @load: the calls of this host to it
  */
 struct dmring_host_offer {
 	char name[DMRING_NAME_SIZE];
@@ -46,7 +47,7 @@ struct dmring_host_offer {
 	u32 node;
 	u32 members;
 	u32 busy;
-	u32 sent;
+	struct dmring_call_load load;
 };
 
 /* The number of names that host @node offers. The entry is free if @count is 0. */
@@ -116,7 +117,7 @@ void dmring_offers_chosen(struct dmring_offers *o, struct dmring_host_offer *h);
 /* Returns the entry of host @node for @name, even if it is withdrawn, or NULL. */
 struct dmring_host_offer *dmring_offers_find(const struct dmring_offers *o, u32 node,
 					     const char *name);
-/* A call that was counted in @h->sent has ended. This may free @h. */
+/* A call that was counted in @h->load has ended. This may free @h. */
 void dmring_offers_put(struct dmring_offers *o, struct dmring_host_offer *h);
 /* Returns the number of calls in flight to service @name, on all hosts together. */
 u32 dmring_offers_sent(const struct dmring_offers *o, const char *name);

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-2.0-only */
+/*
+ * Load balancing: the rules that choose the destination of a request. A destination is a local
+ * server, or another host with all its servers of the service.
+ *
+ * The destination with the lowest rank gets the request, and a local server wins a tie. The rank is
+ * the number of calls in flight for each server. A destination whose call has timed out is avoided:
+ * it ranks behind all others, so it still gets requests if there is no other. After a back-off, it
+ * gets one request as a probe. Any reply of its server ends the avoidance.
+ *
+ * Times are in ns. The ring lock protects all state.
+ */
+#ifndef DMRING_CORE_RPC_BALANCE_H
+#define DMRING_CORE_RPC_BALANCE_H
+
+#include "../types.h"
+
+/* A healthy local server without space. Waiting for it is better than using an avoided one. */
+#define DMRING_RANK_FULL	0x40000000U
+#define DMRING_RANK_AVOIDED	(DMRING_RANK_FULL + 1)	/* plus the calls for each server */
+#define DMRING_RANK_NONE	(~0U)			/* there is no destination */
+
+#define DMRING_AVOID_REJECTED	(20 * DMRING_NS_PER_MS)
+#define DMRING_AVOID_FIRST	(1000 * DMRING_NS_PER_MS)
+#define DMRING_AVOID_DOUBLINGS	4U
+#define DMRING_AVOID_MAX	(DMRING_AVOID_FIRST << DMRING_AVOID_DOUBLINGS)
+
+/**
+ * struct dmring_call_load - what this host knows about one destination; initially zeros
+ * @calls: the calls in flight to it
+ * @failures: 0 if it is healthy; otherwise 1 plus the number of probes since
+ * @avoid_until: it is avoided until this time; 0 if it has replied since
+ */
+struct dmring_call_load {
+	u32 calls;
+	u32 failures;
+	u64 avoid_until;
+};
+
+/* @now matters only if @l->avoid_until is not 0, here and in dmring_load_add(). */
+static inline u32 dmring_load_rank(const struct dmring_call_load *l, u32 servers, u64 now)
+{
+	return l->calls / servers + (now < l->avoid_until ? DMRING_RANK_AVOIDED : 0);
+}
+
+/* Count a new call. While a probe is in flight, the destination is avoided again. */
+static inline void dmring_load_add(struct dmring_call_load *l, bool wants_reply, u64 now)
+{
+	l->calls++;
+	if (!l->failures || !wants_reply || now < l->avoid_until)
+		return;
+	l->failures = min(l->failures, DMRING_AVOID_DOUBLINGS) + 1;
+	l->avoid_until = now + DMRING_AVOID_MAX;
+}
+
+static inline void dmring_load_replied(struct dmring_call_load *l)
+{
+	l->failures = 0;
+	l->avoid_until = 0;
+}
+
+/* Only probes lengthen the back-off, because one hang makes many calls time out. */
+static inline void dmring_load_timed_out(struct dmring_call_load *l, u64 now)
+{
+	l->failures = l->failures ?: 1;
+	l->avoid_until = now + (DMRING_AVOID_FIRST << (l->failures - 1));
+}
+
+/*
+ * A host had no server that could take the call. It rejects at once, so it would always look idle.
+ * A hung server ends up in this state too, when its output space is full.
+ */
+static inline void dmring_load_rejected(struct dmring_call_load *l, u64 now)
+{
+	if (l->failures)
+		dmring_load_timed_out(l, now);
+	else
+		l->avoid_until = now + DMRING_AVOID_REJECTED;
+}
+
+#endif /* DMRING_CORE_RPC_BALANCE_H */
