@@ -14,7 +14,7 @@
 
 static const struct out_field columns[] = {
 	{ .name = "ring" }, { .name = "protocol" }, { .name = "port" }, { .name = "interface" },
-	{ .name = "purpose" }, { }
+	{ .name = "purpose" }, { .name = "last_port" }, { }
 };
 
 struct rule {
@@ -22,6 +22,7 @@ struct rule {
 	in_port_t port;
 	const char *interface;
 	const char *purpose;
+	in_port_t last_port;	/* the end of a range, or 0 */
 };
 
 static void add_rule(struct json_object *rows, const char *ring, struct rule r)
@@ -35,6 +36,8 @@ static void add_rule(struct json_object *rows, const char *ring, struct rule r)
 	if (r.interface)
 		field_set_text(row, "interface", r.interface);
 	field_set_text(row, "purpose", r.purpose);
+	if (r.last_port)
+		field_set_number(row, "last_port", ntohs(r.last_port));
 	for (i = 0; (other = json_object_array_get_idx(rows, i)); i++)
 		if (json_object_equal(row, other))
 			break;
@@ -44,17 +47,20 @@ static void add_rule(struct json_object *rows, const char *ring, struct rule r)
 		json_object_array_add(rows, row);
 }
 
+static const char *link_interface(const struct conf_ring *ring)
+{
+	return conf_has_tunnel(ring) ? RINGD_TUNNEL_PREFIX "*" : ring->dev;
+}
+
 static void add_ring(struct json_object *rows, const struct conf_ring *ring, const char *name,
 		     in_port_t port)
 {
 	in_port_t tunnel_port = ringd_tunnel_port(port);
-	bool tunnel = conf_has_tunnel(ring);
 
-	add_rule(rows, name, (struct rule){ "udp", port, ring->dev, "membership" });
-	if (tunnel)
-		add_rule(rows, name, (struct rule){ "udp", tunnel_port, NULL, "tunnel" });
-	add_rule(rows, name, (struct rule){
-		"tcp", port, tunnel ? RINGD_TUNNEL_PREFIX "*" : ring->dev, "links" });
+	add_rule(rows, name, (struct rule){ "udp", port, ring->dev, "membership", 0 });
+	if (conf_has_tunnel(ring))
+		add_rule(rows, name, (struct rule){ "udp", tunnel_port, NULL, "tunnel", 0 });
+	add_rule(rows, name, (struct rule){ "tcp", port, link_interface(ring), "links", 0 });
 }
 
 /*
@@ -107,9 +113,12 @@ static void add_ports(struct json_object *rows, const struct conf_ring *ring)
 		add_port(rows, ring, htons(CONF_DEFAULT_PORT), with_control);
 	for (; h && !ring->self.text; h = h->next)
 		add_port(rows, ring, port_of(h->text), with_control);
+	add_rule(rows, ring->name, (struct rule){
+		"tcp", htons(BYPASS_PORT_FIRST), link_interface(ring), "bypass",
+		htons(BYPASS_PORT_LAST) });
 	if (ring->announce)
 		add_rule(rows, ring->name, (struct rule){
-			"udp", htons(RINGD_ANNOUNCE_PORT), ring->dev, "discovery" });
+			"udp", htons(RINGD_ANNOUNCE_PORT), ring->dev, "discovery", 0 });
 }
 
 /* Not a table of its own: a rule there could not override another table's "drop". */
@@ -129,8 +138,10 @@ static int print_nft(struct json_object *rows)
 		interface = field_text(row, "interface");
 		if (*interface)
 			printf("iifname \"%s\" ", interface);
-		printf("%s dport %llu accept comment \"dmring %s\"\n", field_text(row, "protocol"),
-		       field_number(row, "port"), field_text(row, "purpose"));
+		printf("%s dport %llu", field_text(row, "protocol"), field_number(row, "port"));
+		if (field_number(row, "last_port"))
+			printf("-%llu", field_number(row, "last_port"));
+		printf(" accept comment \"dmring %s\"\n", field_text(row, "purpose"));
 	}
 	return output_commit();
 }

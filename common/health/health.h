@@ -50,8 +50,19 @@ bool report_has_problem(struct json_object *report, const char *kind, const char
 /* Lowers the health of a ring, which may be NULL, to @health. */
 void report_lower(struct json_object *o, enum health health);
 
+/* Adds a notice about @ring: something is slower than it should be, but works. */
+__printf(3, 4)
+void report_notice(struct json_object *report, const char *ring, const char *fmt, ...);
+
 /* Notes that @what could not be checked without root. */
 void report_unchecked(struct json_object *report, const char *what);
+
+/* Is this element of a ring's "hosts" in the view? */
+static inline bool report_host_is_in(struct json_object *host)
+{
+	return !strcmp(field_text(host, "state"), "in");
+}
+
 /* The number of hosts in the view of @ring, if ringd manages it */
 unsigned int report_hosts_in(struct json_object *ring);
 

@@ -50,6 +50,7 @@ struct json_object *report_new(void)
 	report_lower(report, HEALTHY);
 	report_add_list(report, "rings");
 	report_add_list(report, "problems");
+	report_add_list(report, "notices");
 	report_add_list(report, "unchecked");
 	return report;
 }
@@ -109,7 +110,7 @@ unsigned int report_hosts_in(struct json_object *ring)
 	unsigned int count = 0;
 
 	report_for_each(host, ring, "hosts")
-		count += !strcmp(field_text(host, "state"), "in");
+		count += report_host_is_in(host);
 	return count;
 }
 
@@ -121,6 +122,19 @@ bool report_has_problem(struct json_object *report, const char *kind, const char
 		if (!strcmp(field_text(p, "kind"), kind) && !strcmp(field_text(p, "name"), name))
 			break;
 	return p;
+}
+
+void report_notice(struct json_object *report, const char *ring, const char *fmt, ...)
+{
+	struct json_object *notice = report_append(field(report, "notices", json_type_array));
+	char text[ERRMSG_SIZE];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+	field_set_text(notice, "ring", ring);
+	report_set_text(notice, "text", text);
 }
 
 void report_unchecked(struct json_object *report, const char *what)

@@ -106,6 +106,9 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 	field_set_number(s.ring, "view", field_number(shown, "view"));
 	if (!has_state(shown, DMRING_RING_UP))
 		ask_ringd(report, &s, field_flag(shown, "coordinated"), show);
+	if (is_up && field_number(field(shown, "stats", json_type_object), "direct_down"))
+		report_notice(report, name,
+			      "requests to some hosts go round the ring, because their direct links fail; the kernel log has the cause");
 	if (!is_up && report_health(s.ring) != UNAVAILABLE)
 		report_problem(report, &s, UNAVAILABLE, "check that host, and the path to it",
 			       "the ring is %s%s%s", field_text(shown, "state"), *why ? ": " : "",

@@ -39,6 +39,12 @@ static inline const char *control_name(const char *ring, char to[DMRING_NAME_SIZ
 #define SERVICE_ANY_ORIGIN_MAX	(SERVICE_HTTP_MAX - 1)
 #define SERVICE_STICKY_MAX	(SERVICE_ANY_ORIGIN_MAX - INSTANCE_DIGITS)
 
+/* A ringapp offers this name for a while after a firewall has blocked its bypass. */
+#define SERVICE_NO_BYPASS	"@no-bypass"
+/* A ringapp listens for a bypass on one of these TCP ports. */
+#define BYPASS_PORT_FIRST	27700
+#define BYPASS_PORT_LAST	27763
+
 #define SERVICE_OF_HOST		DMRING_SERVICE_HOST	/* and the node ID; offered by ringapp */
 #define SERVICE_OF_FUNCTIONS	DMRING_SERVICE_FUNCTIONS	/* offered by ringd-agent */
 

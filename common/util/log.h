@@ -63,4 +63,7 @@ void sd_notify_connect(void);
 /* Sends lines as in sd_notify(3), such as "READY=1". Does nothing outside a systemd service. */
 __printf(1, 2) void sd_notify_send(const char *fmt, ...);
 
+/* Gives systemd a copy of @fd, which the service's next start inherits. */
+void sd_notify_store(int fd, const char *name);
+
 #endif /* COMMON_UTIL_LOG_H */

@@ -44,19 +44,42 @@ void sd_notify_connect(void)
 	connected = open_socket();
 }
 
+static void send_message(const struct msghdr *msg)
+{
+	int fd = connected < 0 ? open_socket() : connected;
+
+	if (fd < 0)
+		return;
+	sendmsg(fd, msg, MSG_NOSIGNAL);
+	if (fd != connected)
+		close(fd);
+}
+
 void sd_notify_send(const char *fmt, ...)
 {
 	char text[ERRMSG_SIZE];
 	va_list args;
-	int fd;
 
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	fd = connected < 0 ? open_socket() : connected;
-	if (fd < 0)
-		return;
-	send(fd, text, strlen(text), MSG_NOSIGNAL);
-	if (fd != connected)
-		close(fd);
+	send_message(&(struct msghdr){
+		.msg_iov = &(struct iovec){ text, strlen(text) }, .msg_iovlen = 1,
+	});
+}
+
+void sd_notify_store(int fd, const char *name)
+{
+	char text[ERRMSG_SIZE];
+	struct iovec iov = { text, snprintf(text, sizeof(text), "FDSTORE=1\nFDNAME=%s", name) };
+	union {
+		struct cmsghdr head;
+		char space[CMSG_SPACE(sizeof(fd))];
+	} control = { .head = { CMSG_LEN(sizeof(fd)), SOL_SOCKET, SCM_RIGHTS } };
+
+	memcpy(CMSG_DATA(&control.head), &fd, sizeof(fd));
+	send_message(&(struct msghdr){
+		.msg_iov = &iov, .msg_iovlen = 1,
+		.msg_control = &control, .msg_controllen = sizeof(control),
+	});
 }

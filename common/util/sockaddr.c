@@ -33,6 +33,16 @@ bool addr_from_sockaddr(struct addr *to, const struct sockaddr *from)
 	return true;
 }
 
+void addr_unmap(struct addr *a)
+{
+	in_port_t port = addr_port(a);
+
+	if (a->any.sa_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&a->v6.sin6_addr))
+		return;
+	addr_set_v4(a, (struct in_addr){ a->v6.sin6_addr.s6_addr32[3] });
+	addr_set_port(a, port);
+}
+
 const void *addr_bytes(const struct addr *a)
 {
 	return a->any.sa_family == AF_INET ? (const void *)&a->v4.sin_addr : &a->v6.sin6_addr;

@@ -25,6 +25,9 @@ void addr_set_v6(struct addr *to, struct in6_addr v6, unsigned int scope);
 /* The same from a struct sockaddr. Returns false for other address families. */
 bool addr_from_sockaddr(struct addr *to, const struct sockaddr *from);
 
+/* Turns an IPv4-mapped address, such as ::ffff:10.0.0.1, into the IPv4 address. The port stays. */
+void addr_unmap(struct addr *a);
+
 /* The 4 or 16 bytes of the address */
 const void *addr_bytes(const struct addr *a);
 

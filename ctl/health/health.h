@@ -17,7 +17,7 @@ struct conf;
  */
 void check_rings(struct json_object *report, const struct conf *conf, const char *only);
 
-/* The programs that a ringapp keeps restarting */
+/* The programs that a ringapp keeps restarting, and its blocked bypasses */
 void check_managers(struct json_object *report);
 
 /* The replicas on each ring, and the keepers that @conf has for this host */

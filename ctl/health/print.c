@@ -18,11 +18,6 @@ static const char *plural(__u64 n)
 	return n == 1 ? "" : "s";
 }
 
-static bool is_in(struct json_object *host)
-{
-	return !strcmp(field_text(host, "state"), "in");
-}
-
 /*
  * Text
  */
@@ -35,10 +30,10 @@ static void print_hosts(struct json_object *ring)
 
 	printf("  %u of %zu hosts", report_hosts_in(ring), length(ring, "hosts"));
 	report_for_each(host, ring, "hosts") {
-		if (is_in(host) && length(ring, "hosts") > HOSTS_LISTED)
+		if (report_host_is_in(host) && length(ring, "hosts") > HOSTS_LISTED)
 			continue;
 		printf("%s %s", comma, name_of_host(ring, field_number(host, "node"), name));
-		if (!is_in(host))
+		if (!report_host_is_in(host))
 			printf(" (%s)", field_text(host, "state"));
 		comma = ",";
 	}
@@ -126,6 +121,8 @@ void print_text(struct json_object *report)
 		print_ring(item);
 	report_for_each(item, report, "problems")
 		print_problem(item);
+	report_for_each(item, report, "notices")
+		printf("notice: %s: %s\n", field_text(item, "ring"), field_text(item, "text"));
 	report_for_each(item, report, "unchecked")
 		printf("not checked, needs root: %s\n", json_object_get_string(item));
 }
@@ -168,7 +165,7 @@ static void sample_hosts(const char *metric, struct json_object *ring, const cha
 	struct json_object *host;
 
 	report_for_each(host, ring, "hosts")
-		sample(metric, is_in(host), "ring", name, "node",
+		sample(metric, report_host_is_in(host), "ring", name, "node",
 		       json_object_get_string(field(host, "node", json_type_int)), "host",
 		       name_of_host(ring, field_number(host, "node"), host_name), NULL);
 }

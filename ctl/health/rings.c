@@ -134,11 +134,33 @@ static void check_statuses(struct json_object *report, struct json_object *ring)
 	json_object_put(out.list);
 }
 
+static void check_bypasses(struct json_object *report, struct json_object *ring)
+{
+	const char *name = field_text(ring, "name");
+	char buf[NL_REQUEST_SIZE], host[NAME_OF_HOST_SIZE];
+	struct out out = { .fields = fields_service };
+	struct json_object *s;
+	size_t i;
+
+	request_get(buf, DMRING_CMD_SERVICE_GET, NLM_F_DUMP, DMRING_A_SERVICE, name);
+	if (nl_dump((void *)buf, out_add, out_restart, &out))
+		out_restart(&out);
+	for (i = 0; (s = json_object_array_get_idx(out.list, i)); i++)
+		if (!strcmp(field_text(s, "service"), SERVICE_NO_BYPASS))
+			report_notice(report, name,
+				      "ringapp on %s sends bulk data over the ring, which is slow; let its firewall pass what \"ringctl ports\" prints",
+				      name_of_host(ring, field_number(s, "node"), host));
+	json_object_put(out.list);
+}
+
 void check_managers(struct json_object *report)
 {
 	struct json_object *ring;
 
-	report_for_each(ring, report, "rings")
-		if (*field_text(ring, "state") && !name_is_control(field_text(ring, "name")))
-			check_statuses(report, ring);
+	report_for_each(ring, report, "rings") {
+		if (!*field_text(ring, "state") || name_is_control(field_text(ring, "name")))
+			continue;
+		check_statuses(report, ring);
+		check_bypasses(report, ring);
+	}
 }

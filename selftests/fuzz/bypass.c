@@ -62,6 +62,7 @@ static int new_pair(int which)
 int __wrap_wire_tune(int fd) { return 0; }
 double trunk_timeout(void) { return 30; }
 bool path_find(struct path *p, __u64 process) { return true; }
+void path_report_blocked(struct member *m) { }
 int path_connect(const struct path *p, in_port_t port) { return port ? new_pair(IN) : -1; }
 
 int path_listen(const struct path *p, in_port_t *port)

@@ -15,7 +15,7 @@
  * Covers: services/ringapp/table/[joqs]*.c services/ringapp/table/table.c
  * Covers: services/ringapp/table/lock.c services/ringapp/forward/f*.c
  * Covers: services/ringapp/messages/[a-z]*.c services/ringapp/util/[ct]*.c
- * Covers: services/ringapp/socket/wire.c services/ringapp/options/site.c
+ * Covers: services/ringapp/socket/wire.c services/ringapp/options/[ps]*.c
  * Covers: services/ringapp/relay/pipe.c services/ringapp/sidecar/[cer]*.c
  * Covers: services/ringapp/sidecar/upstream.c
  * Links: services/ringapp/table/[a-z]*.c services/ringapp/status/counters.c
@@ -25,6 +25,7 @@
  * Links: common/proto/json-parse.c common/proto/table-json.c common/netlink/format.c
  * Links: common/cli/verb.c common/cli/args.c common/util/[a-z]*.c common/text/[a-z]*.c
  */
+#include <fcntl.h>
 #include <math.h>
 #include <signal.h>
 #include <sys/un.h>
@@ -57,6 +58,7 @@ struct ringapp_opts ringapp_opts = {
 	.ring = "r", .tables = (char *[]){ "t", NULL }, .origins = (char *[]){ "http://o", NULL },
 	.body = 100000, .headers = 4096, .backlog = 2000, .connections = 8, .members = 1,
 	.streams = 256, .timeout = 30, .app_timeout = 60, .wait = 3, .keep = 60, .idle = 60,
+	.buffer = 10000, .buffer_total = 15000,
 	.service = "app", .at = "unix:/mock", .access_log = "/dev/null",
 };
 
@@ -425,9 +427,9 @@ int dmring_txn_del(struct dmring_txn *txn, const void *key, size_t len)
 	return check_key(key, len);
 }
 
-int64_t dmring_table_put_if(struct dmring_table *t, const void *key, size_t key_len,
-			    const void *value, size_t len, uint64_t version, unsigned int flags,
-			    int timeout_ms)
+int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t key_len,
+				 const void *value, size_t len, int timeout_ms,
+				 const int *cancelled)
 {
 	int64_t result = check_key(key, key_len) ?: find(key, key_len) ? -EAGAIN : commit();
 
@@ -533,12 +535,15 @@ struct json_object *status_snapshot(unsigned int hidden) { return json_object_ne
 char **status_service_names(void) { return g_strsplit("ext", ",", guarded(0)); }
 bool status_has_application(const char *service) { return !strcmp(service, "app"); }
 bool path_find(struct path *p, __u64 process) { return false; }
+void path_report_blocked(struct member *m) { }
+int monitor_open_log(void) { return open(ringapp_opts.access_log, O_WRONLY); }
 int path_listen(const struct path *p, in_port_t *port) { abort(); }
 int path_connect(const struct path *p, in_port_t port) { abort(); }
 void history_note_server(const char *service, bool http) { mock.served = true; }
 bool history_expects_server(const char *service) { return mock.served; }
 bool history_is_application(const char *service) { return false; }
 void traffic_record(const char *service, unsigned int status, double seconds) { }
+void traffic_record_truncated(const char *service, unsigned int status) { }
 bool assets_exist(const char *path) { return !strcmp(path, "/") || !strcmp(path, "/dmring.js"); }
 void assets_respond(struct request *req, unsigned int status) { respond_empty(req, status); }
 void metrics_respond(struct request *req) { respond_empty(req, guarded(HTTP_OK)); }

@@ -15,7 +15,7 @@
  * Covers: services/ringapp/protocol/offer-state.c services/ringapp/auth/[ps]*.c
  * Covers: services/ringapp/socket/claim.c services/ringapp/dashboard/[irv]*.c
  * Covers: common/health/crash-loop.c
- * Links: services/ringapp/options/site.c services/ringapp/util/random.c
+ * Links: services/ringapp/options/[ps]*.c services/ringapp/util/random.c
  * Links: services/ringapp/status/[cht]*.c services/ringapp/protocol/service-name.c
  * Links: common/health/[a-z]*.c common/proto/json-parse.c common/proto/ringd-status.c
  * Links: common/proto/ringd-client.c common/ev/json-util.c common/cli/[a-z]*.c
@@ -97,13 +97,13 @@ static void check_dump(int fd)
 static void check_reply(const struct monitor_msg *request)
 {
 	bool returns_fd = request->op == MONITOR_DUMP || request->op == MONITOR_OPEN_CONF ||
-			  request->op == MONITOR_CONNECT;
+			  request->op == MONITOR_CONNECT || request->op == MONITOR_OPEN_LOG;
 	struct monitor_msg reply;
 	int fd;
 
 	FUZZ_ASSERT(monitor_msg_receive(world.channel[0], &reply, &fd));
 	FUZZ_ASSERT(reply.op == request->op && reply.value <= 0);
-	FUZZ_ASSERT(request->op <= MONITOR_RUNS_AS || reply.value);
+	FUZZ_ASSERT(request->op <= MONITOR_OPEN_LOG || reply.value);
 	FUZZ_ASSERT((fd >= 0) == (returns_fd && !reply.value));
 	if (fd >= 0 && request->op == MONITOR_DUMP)
 		check_dump(fd);
@@ -571,12 +571,17 @@ static void check_options(const struct ringapp_opts *o)
 	FUZZ_ASSERT(o->timeout > 0 && o->timeout <= 86400 && o->connections && o->headers >= 4096);
 }
 
+void table_health_refresh(void) { }
+void table_health_add(struct json_object *report, struct json_object *ring) { }
+
 static void free_options(void)
 {
 	g_free(ringapp_opts.token);
 	g_free(ringapp_opts.ticket_key);
 	g_strfreev(ringapp_opts.origins);
 	g_strfreev(ringapp_opts.tables);
+	g_strfreev(ringapp_opts.open_ports);
+	g_clear_pointer(&ringapp_opts.proxies, g_array_unref);
 	for (size_t i = 0; ringapp_opts.sites && i < ringapp_opts.sites->len; i++)
 		g_free(g_array_index(ringapp_opts.sites, struct site, i).host);
 	g_clear_pointer(&ringapp_opts.sites, g_array_unref);

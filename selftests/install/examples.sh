@@ -4,7 +4,7 @@
 #
 # The README's examples, word for word, on three hosts whose firewalls drop by default.
 
-example_tests=9
+example_tests=10
 hosts=(1 2 3)
 patience=600		# seconds; only to catch hangs
 
@@ -120,6 +120,26 @@ use_gateway() {
 	passed 'README: HTTP gateway'
 }
 
+# The client retries nothing, and stops at the first failed request.
+reload_gateway() {
+	local port80='curl -fsS -m 60 -d hello http://127.0.0.1:80/fleet/upper'
+	local options='echo OPTIONS=\"listen 127.0.0.1:80 %s\" >/etc/default/ringapp-fleet'
+
+	# shellcheck disable=SC2059 # the format is above
+	{
+		runs "$(printf "$options" '') && systemctl reload ringapp@fleet" 2
+		runs "(while [ ! -e /tmp/done ] && $port80; do :; done; echo end) >/tmp/load 2>&1 &" 2
+		runs "$(printf "$options" 'no-via') && systemctl reload ringapp@fleet" 2
+		runs "systemctl restart ringapp@fleet && $port80" 2
+		runs "$(printf "$options" 'wrong') && ! systemctl reload ringapp@fleet && $port80" 2
+	}
+	runs '! grep end /tmp/load && touch /tmp/done' 2
+	soon_prints 'end$' 'cat /tmp/load' 2
+	runs 'grep -q HELLO /tmp/load && ! grep curl /tmp/load' 2
+	runs 'rm /etc/default/ringapp-fleet && systemctl reload ringapp@fleet' 2
+	passed 'the gateway takes port 80, and a reload and a restart fail no request'
+}
+
 is_published() { on 1 "$1" >/dev/null && [ "$(on 2 'cat /tmp/received')" = hello ]; }
 
 run_functions() {
@@ -150,6 +170,7 @@ follow_examples() {
 	call_service
 	use_table
 	use_gateway
+	reload_gateway
 	run_functions
 	float_address
 	must [ "$readme_at" = ${#readme_lines[@]} ]

@@ -54,6 +54,11 @@ t_resets() {
 	nothing_open v '1 3'
 }
 
+names_fallback() {
+	calls_work 1
+	[[ $(on 1 ringctl health v) = *'notice: v: requests to some hosts go round the ring'* ]]
+}
+
 about[firewall]='requests take the ring while a firewall drops the direct link, and leave it again'
 t_firewall() {
 	local served busy
@@ -64,8 +69,10 @@ t_firewall() {
 	calls_work 200
 	equal 'served' $((served + 200)) "$(of_ring 3 v served)"
 	expect_at_least 1 v direct_failures 1
+	until_true 60 names_fallback || bad 'health does not name the fallback'
 	heal_link 1 3
 	until_true 60 calls_directly || bad 'the direct link does not return'
+	equal 'links that are down' 0 "$(of_ring 1 v direct_down)"
 	nothing_open v '1 3'
 }
 

@@ -137,8 +137,8 @@ def test_failures_reset_the_connection(w):
     for verdict, process, result in (("reject with tcp reset", server.port, "failed"),
                                      ("drop", server.sidecar, "stalled")):
         # The rule names no port, because a pause replaces the bypass with another one.
-        with w.guests[0].firewall(f"ip saddr {w.guests[1].addr} tcp sport > 30000 "
-                                  f"tcp dport > 30000 quota over 2 mbytes {verdict}"):
+        with w.guests[0].firewall(f"ip saddr {w.guests[1].addr} tcp sport 27700-27763 "
+                                  f"quota over 2 mbytes {verdict}"):
             client, app = server.connect()
             down = Transfer(app, client)
             with contextlib.suppress(ConnectionError):
@@ -181,7 +181,7 @@ def test_firewall_and_stranger(w):
         server = Server(w.guests[1], w.guests[0], w.one, f"walled{stranger:d}")
         client, app = server.connect()
         down = Transfer(app, client)
-        with w.guests[1].firewall(f"ip saddr {w.guests[0].addr} tcp dport > 30000 "
+        with w.guests[1].firewall(f"ip saddr {w.guests[0].addr} tcp dport 27700-27763 "
                                   "tcp flags & (syn | ack) == syn drop"):
             if stranger:
                 addr, port = down.until(lambda: sockets(server.sidecar, "listening"))[0].split(":")
@@ -192,7 +192,10 @@ def test_firewall_and_stranger(w):
                         equal(sock.recv(1), b"")
             down.until(lambda: sockets(server.sidecar, "listening") or
                        "cannot open a bypass" in server.sidecar.output())
-            server.sidecar.prints("the handshake has failed" if stranger else "does a firewall")
+            server.sidecar.prints("the handshake has failed" if stranger else "does the firewall")
+            if not stranger:
+                until(lambda: "ringapp on host 2 sends bulk data over the ring" in
+                      w.guests[0].run("ringctl health fleet; :"), "a notice")
             until(lambda: not sockets(server.port, "syn-sent"), "the receiver to give up", 60)
             down.send(BULK >> 16)
             down.end()

@@ -10,7 +10,7 @@ import time
 
 import rig
 from browser import Page, in_browser
-from ktap import equal, until
+from ktap import equal, has, until
 
 JOBS = "/jobs/?table"
 
@@ -20,7 +20,8 @@ def set_up(guest):
     """Returns the keeper, a gateway of root and one of www-data. The last test ends them."""
     guest.run("ringctl ring add jobs order safe group 33 mode 0660 && mkdir /run/jobs && "
               "mount -t tmpfs -o size=1m none /run/jobs && "
-              "install -D services/ringapp/ringapp /run/www/ringapp")
+              "install -Dt /run/www services/ringapp/ringapp ctl/ringctl "
+              "services/tables/cli/ringctl-table")
     keeper = guest.start("ringctl table keep jobs /run/jobs/db")
     keeper.prints("kept in")
     return keeper, gateway(guest), gateway(
@@ -88,6 +89,26 @@ def test_holders_take_turns(w):
     rig.together(hold, set_up(w.guests[0])[1:] * 3)
     equal(holders, sorted(2 * list(set(holders))))
     equal(len(holders), 36)
+
+
+def test_waiters_keep_their_order_across_gateways(w):
+    def version():
+        return json.loads(clients[0].get(JOBS + "&sync"))["version"]
+
+    def wait(place):
+        token = lock(clients[place % 2], "queue")[0]
+        ask(clients[0], f"queue&unlock={token}", 204)
+        return token
+
+    clients, waiters = set_up(w.guests[0])[1:], []
+    first = lock(clients[0], "queue")[0]
+    before = version()
+    for place in range(6):
+        waiters.append(rig.later(wait, place))
+        until(lambda: version() == before + len(waiters), "the commit of the waiter's ticket")
+    ask(clients[0], f"queue&unlock={first}", 204)
+    tokens = [waiter.result() for waiter in waiters]
+    equal(tokens, sorted(tokens))
 
 
 def test_a_lock_outlives_its_gateway(w):
@@ -165,6 +186,8 @@ def test_failing_keepers_are_named(w):
     guest.run("cat /dev/zero >/run/jobs/filler 2>/dev/null", 1)
     until(lambda: a.ask("PUT", JOBS + "/big", "x" * 10000, status=None).status == 507)
     a.ask("PUT", JOBS + "/more", "v", status=507, text="No space left")
+    has(str(a.status()["health"]["problems"]), "No space left")
+    until(lambda: "the keeper on host 0 cannot write" in str(b.status()["health"]["problems"]))
     a.get(JOBS + "/more", status=404)
     guest.run("rm /run/jobs/filler")
     until(lambda: a.ask("PUT", JOBS + "/more", "v", status=None).status < 300)
@@ -176,6 +199,7 @@ def test_failing_keepers_are_named(w):
     assert b"shutting down" in waiting.makefile("rb").read()
 
     hasty = gateway(guest, 1)
+    until(lambda: hasty.ask("GET", JOBS + "/more", status=None).status == 200)
     keeper.stop()
     until(lambda: b"waiting for the keeper on host" in
           hasty.ask("PUT", JOBS + "/more", "v", status=503).body)

@@ -5,7 +5,8 @@ import re
 import urllib.parse
 
 import rig
-from ktap import equal, until
+from ktap import equal, has, until
+from services import CHUNKED, is_cut_off, raw
 
 
 def samples(gateway, name):
@@ -47,6 +48,14 @@ def test_requests_and_latency(w):
         answer_with(gateway, status)
     codes = {code: n for (service, code), n in requests(gateway).items() if service == "shop"}
     equal((len(codes), codes["4xx"], sum(codes.values())), (25, 9, 34))
+    gateway.process.stop()
+
+
+def test_truncated_responses_are_errors(w):
+    gateway = w.guests[0].gateway()
+    for _ in range(12):
+        assert is_cut_off(gateway.open("GET", raw(CHUNKED + b"1\r\nx\r\n")))
+    has(str(gateway.status()["health"]["problems"]), "failed 12 of 12 requests")
     gateway.process.stop()
 
 

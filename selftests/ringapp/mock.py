@@ -9,7 +9,9 @@ import queue
 import random
 import ssl
 import threading
+import time
 import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from ktap import TIMEOUT
@@ -92,7 +94,8 @@ class Handler(BaseHTTPRequestHandler):
         self.answer(blocks(int(self.argument)), self.argument)
 
     def on_health(self):
-        self.answer([], 0, 200 if self.server.healthy else 500)
+        is_allowed = self.server.host in (None, self.headers["Host"])
+        self.answer([], 0, 200 if self.server.healthy and is_allowed else 500)
 
     def on_raw(self):
         self.wfile.write(urllib.parse.unquote_to_bytes(self.argument))
@@ -133,8 +136,16 @@ class Handler(BaseHTTPRequestHandler):
         self.close_connection = True
 
     def on_port(self):
-        text = str(self.server.server_address[1]).encode()
+        digest(self.body())
+        text = str(self.server.port).encode()
         self.answer([text], len(text))
+
+    def on_work(self):
+        self.server.turn.submit(time.sleep, self.server.work).result()
+        self.on_port()
+
+    def on_mirror(self):
+        self.answer(self.body(), self.headers["Content-Length"])
 
     def on_meet(self):
         self.server.barrier.wait(TIMEOUT)
@@ -144,21 +155,31 @@ class Handler(BaseHTTPRequestHandler):
 class Application(ThreadingHTTPServer):
     request_queue_size = 1024
 
-    def __init__(self, tls=None):
+    def __init__(self, tls=None, work=0):
         super().__init__((HERE, 0), Handler)
         if tls:
             self.socket = tls.wrap_socket(self.socket, True, do_handshake_on_connect=False)
-        self.url = f"http://{HERE}:{self.server_address[1]}"
+        self.port = self.server_address[1]
+        self.url = f"http://{HERE}:{self.port}"
+        self.work, self.turn = work, ThreadPoolExecutor(1)  # for /work: seconds, and its queue
         self.seen = collections.Counter()
         self.broken = set()
         self.scripts = {}
         self.healthy = True
+        self.host = None  # the only name that /health accepts
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def server_bind(self):
         """Binds without the reverse DNS lookup of the base class."""
         self.socket.bind(self.server_address)
         self.server_address = self.socket.getsockname()
+
+    @contextlib.contextmanager
+    def hanging(self):
+        awake = threading.Event()
+        self.turn.submit(awake.wait, 10 * TIMEOUT)
+        yield
+        awake.set()
 
     def script(self, name, *pieces):
         self.scripts[name] = queue.Queue()

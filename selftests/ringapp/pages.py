@@ -24,13 +24,7 @@ def member(url):
 
 
 def nginx(guest):
-    """Starts nginx with the example configuration."""
-    (rig.OUT / "nginx.conf").write_text(f"""
-        daemon off; user root; pid /run/nginx.pid; error_log stderr notice; events {{ }}
-        http {{ access_log off; include {ktap.ROOT}/examples/web/nginx.conf; }}""")
-    process = guest.start(f"nginx -c {rig.OUT}/nginx.conf")
-    process.prints("start worker process")
-    return rig.Client(guest.addr, 80, process)
+    return guest.nginx(f"include {ktap.ROOT}/examples/web/nginx.conf;")
 
 
 @in_browser

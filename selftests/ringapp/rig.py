@@ -77,6 +77,14 @@ class Guest:
         process.prints("is at http")
         return Client(self.addr, port, process)
 
+    def nginx(self, http):
+        (OUT / "nginx.conf").write_text(f"""
+            daemon off; user root; pid /run/nginx.pid; error_log stderr notice; events {{ }}
+            http {{ access_log off; {http} }}""")
+        process = self.start(f"nginx -c {OUT}/nginx.conf")
+        process.prints("start worker process")
+        return Client(self.addr, 80, process)
+
     def redis(self, words="fleet open"):
         port = next(numbers)
         process = self.start(f"ringapp {words} redis {self.addr}:{port}")

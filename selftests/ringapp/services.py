@@ -50,7 +50,7 @@ def test_request_is_unchanged(w):
 
 def test_response_is_unchanged(w):
     response = w.one.ask("GET", raw(
-        b"HTTP/1.1 103 Early\r\nLink: x\r\n\r\nHTTP/1.1 418 Tea\r\nSet-Cookie: a=1\r\nX-Empty:\r\n"
+        b"HTTP/1.1 100 Go\r\n\r\nHTTP/1.1 418 Tea\r\nSet-Cookie: a=1\r\nX-Empty:\r\n"
         b"Set-Cookie: b=2\r\nConnection: X-Hop\r\nX-Hop: 1\r\nContent-Encoding: gzip\r\n\r\ntea"),
         status=418)
     equal((response.reason, response.body), ("Tea", b"tea"))
@@ -169,13 +169,17 @@ def test_server_that_takes_one_connection_at_a_time(w):
 def test_response_before_body_is_read(w):
     w.one.ask("POST", raw(b"HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno", "never"),
               bytes(3 << 20), status=403, text="no")
-    w.one.ask("POST", "/fleet/shop/big/9000000", bytes(3 << 20), status=502,
-              text="before reading the request body")
+    data = b"".join(blocks(9000000))
+    equal(digest([w.one.ask("POST", "/fleet/shop/mirror", data).body]), digest([data]))
+    w.app.script("early", OK + b"Content-Length: 100000\r\nConnection: close\r\n\r\n",
+                 data[:100000])
+    equal(w.one.ask("POST", "/fleet/shop/script/early", data).body, data[:100000])
+    w.app.scripts["early"].put(None)
 
 
 def test_client_disconnects(w):
-    with w.one.send(b"PUT /fleet/shop/half HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n"
-                    b"\r\n30000\r\n" + bytes(150000)):
+    with w.one.send(b"PUT /fleet/shop/half HTTP/1.1\r\nHost: x\r\nContent-Length: 99000000\r\n"
+                    b"\r\n" + bytes(150000)):
         until(lambda: w.app.seen["/half"])
     until(lambda: "/half" in w.app.broken, seconds=50)
     events = w.one.events()

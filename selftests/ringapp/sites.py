@@ -136,6 +136,33 @@ def test_token_cookie(w):
     gateway.process.stop()
 
 
+def test_proxies_and_via(w):
+    """The gateway's IPv6 socket sees this IPv4 client as ::ffff:10.77.0.254."""
+    port, path = next(rig.numbers), rig.OUT / "proxies.log"
+    process = w.guests[0].start(f"ringapp fleet listen [::]:{port} site a=shop no-via access-log "
+                                f"{path} trusted-proxies 2001:db8::/32,10.77.0.128/25,192.0.2.1")
+    process.prints("is at http")
+    chains = {"": rig.HERE, "192.0.2.7": "192.0.2.7", "::2, 2001:db8::1": "::2",
+              "192.0.2.6, 192.0.2.7, 192.0.2.1": "192.0.2.7", "192.0.2.7, junk": rig.HERE}
+    for chain in chains:
+        headers = seen(rig.Client(w.one.addr, port), "GET", "/", {
+            "Host": "a", "X-Forwarded-Proto": "https", "X-Forwarded-For": chain})[1]
+        equal((headers["X-Forwarded-Proto"], headers.get("Via")), ("https", None))
+    process.stop()
+    equal([line.split()[0] for line in path.read_text().splitlines()], list(chains.values()))
+    for wrong in ("proxy.example", "10.0.0.0/33", "10.0.0.1,"):
+        assert "trusted-proxies" in w.guests[0].run(f"ringapp fleet trusted-proxies {wrong}", 2)
+
+
+def test_host_of_the_health_check(w):
+    app = mock.Application()
+    app.host = "shop.example"
+    server = w.guests[1].start(
+        f"ringapp fleet offer strict at {app.url} health /health health-host {app.host}")
+    w.one.sees("strict")
+    server.stop()
+
+
 def test_logs(w):
     path = rig.OUT / "access.log"
     gateway = w.guests[0].gateway(f"fleet token {token_file()} access-log {path} site a=shop")

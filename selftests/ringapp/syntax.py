@@ -11,7 +11,7 @@ import time
 import mock
 import rig
 from ktap import equal, until
-from services import CHUNKED, OK, echo, raw
+from services import CHUNKED, OK, echo, is_cut_off, raw
 
 GET = b"GET /fleet/shop/%s HTTP/1.1\r\nHost: x\r\n"
 
@@ -69,7 +69,8 @@ def test_malformed_heads(w):
         equal((head, text[:12], text.count(b"HTTP/1.1 4") + text.count(b"HTTP/1.1 5")),
               (head, b"HTTP/1.1 %d" % status, 1))
     equal(exchange(w, b"\x16\x03\x01\x02\x00\x01").status, 400)
-    for body in (b"x\r\n", b"1\nx\r\n0\r\n\r\n", b"1\r\nxy\r\n", b"\r\n", b"f" * 17 + b"\r\n"):
+    for body in (b"x\r\n", b"1\nx\r\n0\r\n\r\n", b"1\r\nxy\r\n", b"\r\n", b"f" * 17 + b"\r\n",
+                 b"1 0\r\nx\r\n0\r\n\r\n"):
         equal(exchange(w, bad + b"Transfer-Encoding: chunked\r\n\r\n" + body).status, 400)
     assert not any("malformed" in path for path in w.app.seen)
 
@@ -97,6 +98,21 @@ def test_unusual_requests(w):
     w.app.scripts["old"].put(None)
     folded = w.one.ask("GET", raw(OK + b"X: a\r\n b\r\n\r\n"))
     equal(folded.getheader("X").split(), ["a", "b"])
+    equal(exchange(w, b"OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n").status, 200)
+    for length in (b"2, 2", b"2\r\nContent-Length: 2"):
+        equal(w.one.get(raw(OK + b"Content-Length: %s\r\n\r\nab" % length)), b"ab")
+
+
+def test_interim_responses(w):
+    hint = b"HTTP/1.1 103 Early Hints\r\nLink: </a.css>\r\n\r\n"
+    script = w.app.script("hints", hint)
+    with w.one.send(GET % b"script/hints" + b"\r\n") as sock:
+        equal(sock.recv(len(hint), socket.MSG_WAITALL), hint)
+        script.put(OK + b"Content-Length: 2\r\n\r\nab")
+        script.put(None)
+        equal(response_of(sock).body, b"ab")
+    with w.one.send(b"GET %s HTTP/1.0\r\n\r\n" % raw(hint + OK + b"\r\n").encode()) as sock:
+        equal(response_of(sock).status, 200)
 
 
 def test_pipelining(w):
@@ -124,7 +140,8 @@ def test_client_aborts_before_the_response(w):
 def test_slow_upload(w):
     """The sidecar forgets an exchange 12 s after its last part. Filling one takes longer here."""
     server = w.guests[1].start(f"ringapp fleet offer patient at {w.app.url} idle 7")
-    w.one.sees("patient")
+    gateway = w.guests[0].gateway("fleet open buffer 0")
+    gateway.sees("patient")
     pieces = [bytes(130000)] + [b"x" * 100] * 28
 
     def trickle():
@@ -132,17 +149,22 @@ def test_slow_upload(w):
             yield piece
             time.sleep(0.5)
 
-    seen = w.one.ask("PUT", "/fleet/patient/", trickle(), {"Content-Length": 132800})
+    seen = gateway.ask("PUT", "/fleet/patient/", trickle(), {"Content-Length": 132800})
     equal(json.loads(seen.body)["sum"], mock.digest(pieces))
-    server.stop()
+    rig.together(rig.Process.stop, [server, gateway.process])
+
+
+def certificate(addr):
+    key, cert = rig.OUT / "key.pem", rig.OUT / "cert.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=app",
+                    "-addext", f"subjectAltName=IP:{addr}", "-keyout", key, "-out", cert],
+                   check=True, capture_output=True)
+    return key, cert
 
 
 def https_application():
     """Returns its URL and its self-signed certificate."""
-    key, cert = rig.OUT / "key.pem", rig.OUT / "cert.pem"
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=app",
-                    "-addext", f"subjectAltName=IP:{rig.HERE}", "-keyout", key, "-out", cert],
-                   check=True, capture_output=True)
+    key, cert = certificate(rig.HERE)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(cert, key)
     return mock.Application(context).url.replace("http", "https"), cert
@@ -157,4 +179,7 @@ def test_https_with_a_private_ca(w):
     data = b"".join(mock.blocks(700000))
     equal(json.loads(w.one.ask("PUT", "/fleet/tls/", data).body)["sum"], mock.digest([data]))
     equal(w.one.get("/fleet/tls/big/700000"), data)
+    # The mock closes without TLS's close_notify, so a body without a length may be incomplete.
+    cut = w.one.open("GET", raw(OK + b"\r\nhalf").replace("shop", "tls"))
+    assert cut.status == 502 or is_cut_off(cut)
     rig.together(rig.Process.stop, [wary, trusting])

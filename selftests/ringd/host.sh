@@ -88,18 +88,20 @@ ports() { printf '%s\n' "${@:2}" | ringctl ports ${1:+"$1"} -; }
 fleet=('ring fleet scope network key /k functions' 'ring local' 'ring config like fleet'
 	'peer fleet node 1 addr no-such-name:7700' 'peer fleet node 2 addr [2001:db8::2]:7700')
 shared="\
-ring   protocol  port   interface  purpose
-fleet  udp       7700   -          membership
-fleet  udp       17700  -          tunnel
-fleet  tcp       7700   dmr-*      links"
+ring   protocol  port   interface  purpose     last_port
+fleet  udp       7700   -          membership  -
+fleet  udp       17700  -          tunnel      -
+fleet  tcp       7700   dmr-*      links       -
+fleet  tcp       27700  dmr-*      bypass      27763"
 own="\
-ring       protocol  port   interface  purpose
-fleet      udp       7700   -          membership
-fleet      udp       17700  -          tunnel
-fleet      tcp       7700   dmr-*      links
-fleet.run  udp       8700   -          membership
-fleet.run  udp       18700  -          tunnel
-fleet.run  tcp       8700   dmr-*      links"
+ring       protocol  port   interface  purpose     last_port
+fleet      udp       7700   -          membership  -
+fleet      udp       17700  -          tunnel      -
+fleet      tcp       7700   dmr-*      links       -
+fleet.run  udp       8700   -          membership  -
+fleet.run  udp       18700  -          tunnel      -
+fleet.run  tcp       8700   dmr-*      links       -
+fleet      tcp       27700  dmr-*      bypass      27763"
 equal "a new cluster" "$shared" "$(ports '' "${fleet[@]}")"
 : >"$tmp/fleet.run.state"
 equal "an existing cluster, without ringd" "$own" "$(ports '' "${fleet[@]}")"
@@ -110,12 +112,15 @@ equal "this ringd is old" "$own" "$(ports '' "${fleet[@]}")"
 jobs_stop
 equal "other kinds of rings" 'udp dport 7700 accept comment "dmring membership"
 tcp dport 7700 accept comment "dmring links"
+tcp dport 27700-27763 accept comment "dmring bypass"
 udp dport 61770 accept comment "dmring discovery"
 iifname "wg0" udp dport 9 accept comment "dmring membership"
 iifname "wg0" tcp dport 9 accept comment "dmring links"
+iifname "wg0" tcp dport 27700-27763 accept comment "dmring bypass"
 udp dport 60000 accept comment "dmring membership"
 udp dport 50000 accept comment "dmring tunnel"
-iifname "dmr-*" tcp dport 60000 accept comment "dmring links"' "$(
+iifname "dmr-*" tcp dport 60000 accept comment "dmring links"
+iifname "dmr-*" tcp dport 27700-27763 accept comment "dmring bypass"' "$(
 	ports --nft 'ring a scope network insecure announce' 'ring b scope network dev wg0 listen [::]:9 join a' \
 	'ring c scope network key /k join a:60000' | grep -v '^#')"
 refused 1 'nftables cannot express' ports --nft 'ring b scope network dev a\b node 1 listen [::]:9'

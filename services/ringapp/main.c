@@ -16,6 +16,7 @@
 #include "redis/redis.h"
 #include "sidecar/sidecar.h"
 #include "status/status.h"
+#include "master.h"
 #include "routes.h"
 
 #define SHUTDOWN_POLL_S	0.02
@@ -33,7 +34,20 @@ static void withdraw(void)
 		manager_withdraw();
 }
 
-static int stop_signal;
+static void retire(void)
+{
+	withdraw();
+	httpd_drain(false);
+	ports_stop();
+	redis_retire();
+}
+
+static unsigned int count_clients(void)
+{
+	return exchange_busy() + httpd_busy() + ports_busy() + tunnel_count() + redis_count();
+}
+
+static int stop_signal = SIGTERM;
 
 static void stop_program(void)
 {
@@ -43,7 +57,7 @@ static void stop_program(void)
 static void stop_gateway(void)
 {
 	manager_signal(SIGKILL);
-	httpd_drain();
+	httpd_drain(true);
 	ports_stop();
 	redis_stop();
 }
@@ -58,13 +72,15 @@ static unsigned int gateway_busy(void)
 
 /*
  * Shutdown runs these steps in order, and waits in each until busy() returns 0. The gateway stops
- * last, because the managed program may call other services while it shuts down.
+ * last, because the managed program may call other services while it shuts down. Only a worker that
+ * a reload has replaced begins with the first step, which has no time limit.
  */
 static const struct step {
 	void (*begin)(void);
 	unsigned int (*busy)(void);
 	const char *what;
 } steps[] = {
+	{ retire, count_clients, NULL },
 	{ withdraw, exchange_drain, "requests to the application" },
 	{ stop_program, manager_busy, "the program to exit" },
 	{ stop_gateway, gateway_busy, "client requests" },
@@ -81,7 +97,7 @@ static struct {
 static void begin_step(const struct step *step)
 {
 	shutdown_state.step = step;
-	shutdown_state.deadline = now() + ringapp_opts.grace;
+	shutdown_state.deadline = step == steps ? G_MAXDOUBLE : now() + ringapp_opts.grace;
 	/* Tell systemd to wait, because "grace" may be longer than the unit's stop timeout. */
 	sd_notify_send("EXTEND_TIMEOUT_USEC=%.0f", (ringapp_opts.grace + EXIT_MARGIN_S) * 1e6);
 	if (step->begin)
@@ -96,10 +112,20 @@ static void on_shutdown_poll(struct ev_loop *loop, struct ev_timer *w, int event
 
 	if (busy && now() < shutdown_state.deadline)
 		return;
-	if (busy)
+	if (busy && shutdown_state.step->what)
 		shutdown_state.status = log_err("shutdown: stopped waiting for %s",
 						shutdown_state.step->what);
 	begin_step(shutdown_state.step + 1);
+}
+
+static void begin_shutdown(const struct step *step)
+{
+	sd_notify_send("STOPPING=1");
+	begin_step(step);
+	ev_timer_init(&shutdown_state.poll, on_shutdown_poll, SHUTDOWN_POLL_S, SHUTDOWN_POLL_S);
+	/* Poll only after reading the requests that arrived before the service was withdrawn. */
+	ev_set_priority(&shutdown_state.poll, EV_MINPRI);
+	ev_timer_start(EV_DEFAULT, &shutdown_state.poll);
 }
 
 /* The first signal starts the shutdown. Each further signal skips the rest of a step. */
@@ -109,17 +135,23 @@ static void on_stop_signal(struct ev_loop *loop, struct ev_signal *w, int events
 	if (shutdown_state.step)
 		return;
 	stop_signal = w->signum;
-	sd_notify_send("STOPPING=1");
-	begin_step(steps);
-	ev_timer_init(&shutdown_state.poll, on_shutdown_poll, SHUTDOWN_POLL_S, SHUTDOWN_POLL_S);
-	/* Poll only after reading the requests that arrived before the service was withdrawn. */
-	ev_set_priority(&shutdown_state.poll, EV_MINPRI);
-	ev_timer_start(loop, &shutdown_state.poll);
+	begin_shutdown(steps + 1);
 }
 
+/* The master has closed the channel: another worker serves now, or the master has exited. */
+static void on_replaced(struct ev_loop *loop, struct ev_io *w, int events)
+{
+	ev_io_stop(loop, w);
+	if (!shutdown_state.step)
+		begin_shutdown(steps);
+}
+
+/* If the log cannot be reopened, the old file stays in use. */
 static void on_other_signal(struct ev_loop *loop, struct ev_signal *w, int events)
 {
-	manager_signal(w->signum);
+	access_log_open();
+	if (ringapp_opts.command)
+		manager_signal(w->signum);
 }
 
 static void catch_signals(void)
@@ -129,8 +161,6 @@ static void catch_signals(void)
 	signal_watch(SIGTERM, on_stop_signal);
 	signal_watch(SIGINT, on_stop_signal);
 	signal_watch(SIGQUIT, on_stop_signal);
-	if (!ringapp_opts.command)
-		return;
 	signal_watch(SIGHUP, on_other_signal);
 	signal_watch(SIGUSR1, on_other_signal);
 	signal_watch(SIGUSR2, on_other_signal);
@@ -165,6 +195,7 @@ static int start_gateways(void)
 	if ((has_clients && status_init()) || open_listener(&http) || open_listener(&redis) ||
 	    ports_open() || access_log_open())
 		return STATUS_FAILED;
+	kept_close_rest();
 	url = http.at->name ? listen_url(&http, "http") : NULL;
 	if (privsep_start(url))
 		return STATUS_FAILED;
@@ -181,7 +212,20 @@ static int start_gateways(void)
 	return STATUS_OK;
 }
 
-static int run(void)
+static int report_ready(int channel)
+{
+	static struct ev_io replaced;
+
+	sd_notify_send("READY=1");
+	if (channel < 0)
+		return STATUS_OK;
+	ev_io_init(&replaced, on_replaced, channel, EV_READ);
+	ev_io_start(EV_DEFAULT, &replaced);
+	return write(channel, "", 1) < 0 ? log_err("cannot reach the master: %m") : STATUS_OK;
+}
+
+/* @channel leads to the master process, or is -1. */
+static int run(int channel)
 {
 	int status = ringapp_opts.at ? target_setup() : STATUS_OK;
 
@@ -201,7 +245,8 @@ static int run(void)
 	/* Drop the high priority inherited from ringd. It only served to make a failover fast. */
 	if (ringapp_opts.supervised && !spawn_reset_priority())
 		return log_err("cannot reset the scheduling priority: %m");
-	sd_notify_send("READY=1");
+	if (report_ready(channel))
+		return STATUS_FAILED;
 	ev_run(EV_DEFAULT, 0);
 	access_log_flush();
 	return shutdown_state.status;
@@ -222,7 +267,13 @@ int main(int argc, char **argv)
 	}
 	if (is_flag(argv[1], "-V", "--version"))
 		return printf("ringapp %s\n", dmring_version()) < 0 || fflush(stdout);
+	if (argc > 3 && !strcmp(argv[1], "--reload"))
+		return master_reload(argv[2], argv + 3);
 	host_resolve_path();
 	ringapp_opts.is_admin = host_is_admin();
-	return ringapp_opts_parse(argc - 1, argv + 1) ?: privsep_clean_descriptors() ?: run();
+	if (argc > 3 && !strcmp(argv[1], "--master"))
+		return master_run(argv[2], argv + 3, run);
+	return ringapp_opts_parse(argc - 1, argv + 1) ?:
+	       privsep_clean_descriptors(ringapp_opts.supervised ? REPORT_FD : STDERR_FILENO) ?:
+	       run(-1);
 }

@@ -66,6 +66,7 @@ char **command_argv(const struct launch *l)
 	add_option(to, l, "offer", *r->at ? l->function : "");
 	add_option(to, l, "at", r->at);
 	add_option(to, l, "health", r->health);
+	add_option(to, l, "health-host", r->health_host);
 	if (r->sticky)
 		add(to, "sticky");
 	if (r->any_origin)

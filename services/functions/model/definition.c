@@ -194,6 +194,8 @@ static int validate_offer(const struct args *w, const struct definition *d)
 	if (*r->at && !g_regex_match_simple(URL_PATTERN, r->at, G_REGEX_CASELESS, 0))
 		return args_error(w, "\"at\" needs a URL, such as %s",
 				  "http://127.0.0.1:8000 or tcp://127.0.0.1:5432");
+	if (*r->health_host && !*r->health)
+		return args_error(w, "\"health-host\" requires \"health PATH\"");
 	if (http_option && !*r->at)
 		return args_error(w, "\"%s\" requires \"at URL\"", http_option);
 	if (http_option && revision_is_tcp(r))

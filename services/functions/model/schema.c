@@ -26,6 +26,7 @@ const struct record_field schema_revision[] = {
 	RECORD_FIELD(revision, address, OPTION(ADDRESS, "IP/BITS")),
 	RECORD_FIELD(revision, at, OPTION(TEXT, "URL")),
 	RECORD_FIELD(revision, health, OPTION(PATH, "PATH")),
+	RECORD_NAMED("health-host", revision, health_host, OPTION(TEXT, "HOST")),
 	RECORD_FIELD(revision, sticky, OPTION(FLAG, "")),
 	RECORD_NAMED("any-origin", revision, any_origin, OPTION(FLAG, "")),
 	RECORD_FIELD(revision, table, OPTION(TEXT, "RINGS")),

@@ -157,6 +157,7 @@ struct revision {
 	const char *address;
 	const char *at;
 	const char *health;
+	const char *health_host;
 	bool sticky;
 	bool any_origin;
 	const char *table;

@@ -42,17 +42,27 @@ void survey_start(struct member *host_member);
  * @ringd: ringd's response to "show", or NULL
  * @ringd_error: why ringd has not responded; also NULL if it has not been asked yet
  * @functions: the reply of SERVICE_OF_FUNCTIONS, or NULL
+ * @is_watched: a client asks, not the gateway's own timer
  * @names: the names that hosts have reported, by node ID
  */
 struct facts {
 	struct json_object *ringd;
 	char *ringd_error;
 	struct json_object *functions;
+	bool is_watched;
 	struct json_object *names;
 };
 
 /* Returns the object "health" for the snapshot @all. ringapp-http(7) describes the result. */
 struct json_object *verdict_of(struct json_object *all, const struct facts *facts);
+
+/* table-health.c: What "ringctl health" says about the tables that the gateway serves */
+
+/* Asks again in the background, unless it has done so recently. */
+void table_health_refresh(void);
+
+/* Adds the last known problems to @report, or marks tables as not checked. */
+void table_health_add(struct json_object *report, struct json_object *ring);
 
 /* inventory.c: The services that the ring has or recently had, and their states */
 

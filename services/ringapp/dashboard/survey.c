@@ -182,13 +182,16 @@ static void on_idle(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	const struct member *host_member = w->data;
 
+	facts.is_watched = false;
 	if (host_member->r)
 		json_object_put(status_snapshot(0));
+	facts.is_watched = true;
 }
 
 void survey_start(struct member *host_member)
 {
 	answered = g_hash_table_new(NULL, NULL);
+	facts.is_watched = true;
 	facts.names = json_object_new_object();
 	call_init(&functions_call, on_functions);
 	call_init(&name_call, on_name);

@@ -164,17 +164,15 @@ static void check_functions(struct json_object *report, struct json_object *ring
 	json_object_put(status);
 }
 
-/*
- * Marks tables as unchecked if any are in use. Only opening a table shows whether writes succeed.
- */
-static void note_tables(struct json_object *report, struct json_object *all)
+static bool has_tables(struct json_object *all)
 {
 	struct json_object *status;
 
 	report_for_each(status, all, "status")
 		if (g_str_has_prefix(field_text(status, "text"), DMT_STATUS_SESSION) ||
 		    !strcmp(field_text(status, "text"), DMT_STATUS_FAILED))
-			report_unchecked(report, "tables");
+			return true;
+	return ringapp_opts.tables;
 }
 
 struct json_object *verdict_of(struct json_object *all, const struct facts *known)
@@ -188,7 +186,10 @@ struct json_object *verdict_of(struct json_object *all, const struct facts *know
 	list_hosts(report, ring, all);
 	if (expects_agents(all))
 		check_functions(report, ring, all);
-	note_tables(report, all);
+	if (facts->is_watched && has_tables(all)) {
+		table_health_refresh();
+		table_health_add(report, ring);
+	}
 	inventory_check(report, ring, all);
 	json_object_object_del(report, "rings");
 	return report;

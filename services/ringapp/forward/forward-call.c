@@ -15,17 +15,39 @@
 
 #define RUNS_MAX	4	/* attempts; a request that crashes servers must not crash all */
 
+/* Returns the next bytes of the request body, at most *@len. They are valid until the next call. */
+static const char *peek_upload(struct forward *f, size_t *len)
+{
+	static char block[DMRING_DIRECT_MAX];
+
+	if (!spool_len(&f->upload)) {
+		*len = MIN(*len, f->req->body->len);
+		return f->req->body->str;
+	}
+	*len = spool_peek(&f->upload, block, MIN(*len, sizeof(block)));
+	if (!*len)
+		wire_fail(f->req->wire, EIO);
+	return block;
+}
+
 static void write_part(struct forward *f, struct part p)
 {
 	const struct request *req = f->req;
 
 	if (!req->response) {
-		p.data = req->body->str;
-		p.len = MIN(req->body->len, req->capacity - PART_HEADER - p.head_len);
-		p.flags |= p.len < req->body->len || !req->complete ? PART_MORE : 0;
+		p.len = req->capacity - PART_HEADER - p.head_len;
+		p.data = peek_upload(f, &p.len);
+		if (p.len < spool_len(&f->upload) + req->body->len || !req->complete)
+			p.flags |= PART_MORE;
 	}
 	f->in_flight = p.len;
 	part_write(f->call.data, &p);
+}
+
+/* Is the whole body in req->body, as a plain server needs it? */
+static bool has_small_body(const struct forward *f)
+{
+	return f->req->complete && !spool_len(&f->upload);
 }
 
 static void prepare_plain(struct forward *f)
@@ -57,8 +79,8 @@ static void prepare_first(struct forward *f)
 	else
 		service_of_http(f->call.service, f->req->service);
 	write_part(f, (struct part){
-		.flags = f->upgrades ? PART_RELAY : 0, .exchange = f->peer.exchange,
-		.head = f->head->str, .head_len = f->head->len,
+		.flags = (f->upgrades ? PART_RELAY : 0) | (f->req->head->is_1_0 ? 0 : PART_INTERIM),
+		.exchange = f->peer.exchange, .head = f->head->str, .head_len = f->head->len,
 	});
 }
 
@@ -128,6 +150,7 @@ void forward_fail(struct forward *f, enum outcome how, const char *reason)
 	text = g_strdup_printf("service \"%s\": response truncated: %s", f->req->service, reason);
 	request_log_failure(f->req, text);
 	counters_all.broken++;
+	traffic_record_truncated(f->req->service, f->req->status);
 	f->broken = true;
 	request_wake(f->req);
 }
@@ -193,7 +216,7 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 	enum outcome how = outcome_of(msg, f->stage == STAGE_FIRST);
 	bool no_server = how == OUTCOME_ABSENT && msg->error == -ESRCH;
 
-	if (no_server && f->stage == STAGE_FIRST && f->req->complete && may_fall_back(f)) {
+	if (no_server && f->stage == STAGE_FIRST && has_small_body(f) && may_fall_back(f)) {
 		if (f->has_target || history_is_application(f->req->service))
 			prepare_probe(f);
 		else
@@ -209,7 +232,7 @@ static void first_failed(struct forward *f, const struct dmring_msg *msg, const 
 	    (how == OUTCOME_DIED && may_repeat(f, reason))) {
 		prepare_first(f);
 		call_retry(&f->call);
-	} else if (!no_server || f->req->complete || !may_fall_back(f) || !is_too_large(f)) {
+	} else if (!no_server || has_small_body(f) || !may_fall_back(f) || !is_too_large(f)) {
 		give_up(f, how, reason);
 	}
 }

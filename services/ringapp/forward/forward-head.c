@@ -75,7 +75,7 @@ GString *forward_head(const struct request *req, const char *path)
 		g_strconcat(path[0] ? path : "/", req->query ? "?" : "", req->query, NULL);
 	struct copy c = {
 		.req = req, .to = g_string_sized_new(511),
-		.trusted = req->has_token || addr_is_loopback(req->client),
+		.trusted = req->has_token || proxies_include(req->client),
 	};
 	unsigned int i;
 
@@ -86,6 +86,7 @@ GString *forward_head(const struct request *req, const char *path)
 	add_unless_given(&c, FORWARDED "Host", req->host);
 	add_unless_given(&c, FORWARDED "Proto", "http");
 	add_unless_given(&c, FORWARDED "Prefix", prefix);
-	head_add(c.to, "Via", req->head->is_1_0 ? "1.0 ringapp" : "1.1 ringapp");
+	if (!ringapp_opts.no_via)
+		head_add(c.to, "Via", req->head->is_1_0 ? "1.0 ringapp" : "1.1 ringapp");
 	return c.to;
 }

@@ -5,6 +5,7 @@
  * A sidecar returns the response in parts, one for each call. A response that trickles continues on
  * a relay, which is a byte stream. A plain server returns only a body. state.h has the stages.
  */
+#include "httpd/httpd.h"
 #include "status/status.h"
 #include "state.h"
 
@@ -68,6 +69,23 @@ static const char *take_head(struct forward *f, const struct part *p)
 	return NULL;
 }
 
+/* Removes the first @len bytes of f->out, and lets the server send more. */
+static void consume(struct forward *f, size_t len)
+{
+	size_t early = MIN(len, f->unrelayed);
+
+	g_string_erase(f->out, 0, len);
+	if (f->link.data)
+		string_shrink(&f->out);
+	f->unrelayed -= early;
+	if (f->stage == STAGE_RELAYED)
+		relay_consume(&f->relay, len - early);
+	if (f->paused && f->stage == STAGE_NEXT && f->out->len <= DMRING_DIRECT_MAX) {
+		f->paused = false;
+		forward_call_next(f);
+	}
+}
+
 static void take_data(struct forward *f, const struct part *p)
 {
 	if (!(p->flags & PART_MORE))
@@ -75,6 +93,8 @@ static void take_data(struct forward *f, const struct part *p)
 	if (!f->out)
 		return;
 	g_string_append_len(f->out, p->data, p->len);
+	if (f->out->len > DMRING_DIRECT_MAX && !f->link.data && spool_add(&f->download, f->out))
+		consume(f, f->out->len);
 	request_wake(f->req);
 }
 
@@ -139,7 +159,10 @@ static void continue_exchange(struct forward *f, const struct part *p)
 {
 	struct request *req = f->req;
 
-	g_string_erase(req->body, 0, f->in_flight);
+	if (spool_len(&f->upload))
+		spool_drop(&f->upload, f->in_flight);
+	else
+		g_string_erase(req->body, 0, f->in_flight);
 	if (req->status == HTTP_SWITCHING_PROTOCOLS ||
 	    (f->out && p->flags & PART_RELAY && start_relay(f)))
 		return;
@@ -163,13 +186,27 @@ static void follow(struct forward *f, const struct part *p)
 }
 
 /* Returns an error message or NULL. */
+static const char *take_interim(struct forward *f, const struct part *p)
+{
+	struct head h;
+
+	if (!head_read(&h, p->head, p->head_len) || head_length(h.verb) >= HTTP_OK ||
+	    head_length(h.verb) <= HTTP_SWITCHING_PROTOCOLS || f->req->head->is_1_0)
+		return "the interim response has an invalid status or an invalid header";
+	response_send_interim(f->req, h);
+	return NULL;
+}
+
+/* Returns an error message or NULL. */
 static const char *take_part(struct forward *f, const struct dmring_msg *msg)
 {
 	const char *problem = NULL;
 	struct part p;
 
-	if (msg->flags & DMRING_REPLY_MORE || part_read(&p, msg->data, msg->len))
+	if (part_read(&p, msg->data, msg->len))
 		return "malformed reply or incompatible ringapp version";
+	if (msg->flags & DMRING_REPLY_MORE)
+		return take_interim(f, &p);
 	if (p.flags & PART_MORE)
 		follow(f, &p);
 	if (p.head_len)
@@ -201,20 +238,12 @@ void forward_take_reply(struct call *c, const struct dmring_msg *msg)
 
 /* Passing the response body to the client */
 
-static void consume(struct forward *f, size_t len)
+static ssize_t read_spool(struct forward *f, char *buf, size_t size)
 {
-	size_t early = MIN(len, f->unrelayed);
+	size_t n = spool_peek(&f->download, buf, size);
 
-	g_string_erase(f->out, 0, len);
-	if (f->link.data)
-		string_shrink(&f->out);
-	f->unrelayed -= early;
-	if (f->stage == STAGE_RELAYED)
-		relay_consume(&f->relay, len - early);
-	if (f->paused && f->stage == STAGE_NEXT && f->out->len <= DMRING_DIRECT_MAX) {
-		f->paused = false;
-		forward_call_next(f);
-	}
+	spool_drop(&f->download, n);
+	return n ? (ssize_t)n : READ_BROKEN;
 }
 
 ssize_t forward_read(struct request *req, char *buf, size_t size)
@@ -222,10 +251,12 @@ ssize_t forward_read(struct request *req, char *buf, size_t size)
 	struct forward *f = req->state;
 	size_t n = MIN(size, f->out->len);
 
+	if (req->hung_up && (n || spool_len(&f->download)))
+		ev_timer_again(EV_DEFAULT, &f->hangup);
+	if (spool_len(&f->download))
+		return read_spool(f, buf, size);
 	if (!n && f->stage == STAGE_DONE)
 		return f->broken ? READ_BROKEN : READ_END;
-	if (n && req->hung_up)
-		ev_timer_again(EV_DEFAULT, &f->hangup);
 	memcpy(buf, f->out->str, n);
 	consume(f, n);
 	return n;
@@ -237,6 +268,7 @@ void forward_free_response(struct forward *f)
 		g_queue_unlink(&event_streams, &f->link);
 	if (f->out)
 		g_string_free(f->out, true);
+	spool_clear(&f->download);
 }
 
 void forward_end_events(void)

@@ -14,6 +14,7 @@
  * gateway drops such a client only if there is nothing to send to it for this long.
  */
 #define HANGUP_S	2
+#define LENGTH_DIGITS	20	/* start() may put the length of the body into the head */
 
 /*
  * The destination may hold no page, because sidecars and Redis gateways have service names of the
@@ -38,6 +39,12 @@ static void start(struct forward *f)
 	g_autofree char *denial = NULL;
 	struct request *req = f->req;
 
+	/* Some applications, such as those of WSGI, ignore a body without Content-Length. */
+	if (req->length == LENGTH_UNKNOWN && req->complete) {
+		req->length = req->framing.total;
+		g_string_free(f->head, true);
+		f->head = forward_head(req, f->path);
+	}
 	if (req->ticket && !service_is_plain(req->service))
 		denial = check_command(req);
 	if (denial)
@@ -46,11 +53,24 @@ static void start(struct forward *f)
 		forward_call_first(f);
 }
 
+/* Returns false if the body is complete, or has to be streamed. */
+static bool buffer_upload(struct forward *f)
+{
+	struct request *req = f->req;
+
+	if (req->complete || (__u64)MAX(req->length, 0) > ringapp_opts.buffer ||
+	    !spool_add(&f->upload, req->body))
+		return false;
+	g_string_truncate(req->body, 0);
+	request_more(req);
+	return true;
+}
+
 static void on_body(struct request *req)
 {
 	struct forward *f = req->state;
 
-	if (f->stage == STAGE_IDLE)
+	if (f->stage == STAGE_IDLE && !buffer_upload(f))
 		start(f);
 	else if (f->stage == STAGE_NEXT && f->awaits_body)
 		forward_call_next(f);
@@ -107,6 +127,7 @@ static void on_end(struct request *req)
 	ev_timer_stop(EV_DEFAULT, &f->hangup);
 	load_leave(&f->share);
 	call_free(&f->call);
+	spool_clear(&f->upload);
 	forward_free_response(f);
 	if (f->head)
 		g_string_free(f->head, true);
@@ -136,11 +157,14 @@ static struct forward *forward_new(struct request *req, const char *path)
 	struct forward *f = g_new0(struct forward, 1);
 
 	f->req = req;
-	f->head = forward_head(req, path);
+	f->path = path;
 	f->instance = instance_of(req);
 	f->has_target = (path[0] && path[1]) || req->query;
-	f->upgrades = request_is(req, "GET") && req->length == LENGTH_NONE &&
+	f->upgrades = request_is(req, "GET") && (req->length == LENGTH_NONE || !req->length) &&
 		      message_wants_websocket(req->head) && service_may_speak_http(req->service);
+	if (f->upgrades)
+		req->length = LENGTH_NONE;
+	f->head = forward_head(req, path);
 	call_init(&f->call, forward_take_reply);
 	ev_init(&f->slow, on_slow);
 	ev_timer_init(&f->hangup, on_silence, 0, HANGUP_S);
@@ -155,7 +179,7 @@ static void admit(struct forward *f, size_t max)
 	struct request *req = f->req;
 	const char *problem;
 
-	if (PART_HEADER + f->head->len > max) {
+	if (PART_HEADER + f->head->len + LENGTH_DIGITS > max) {
 		request_reject(req, HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
 			       "the headers are too large: the limit is %zu bytes", max);
 		return;

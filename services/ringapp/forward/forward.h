@@ -133,6 +133,8 @@ unsigned int ports_busy(void);
 void tunnel_open(struct wire *w, const char *service, const struct part *reply,
 		 struct load_share *share, struct peer_user *user, struct ticket *ticket);
 
+unsigned int tunnel_count(void);
+
 /* Returns the number of tunnels. Poll it at shutdown: it resets all after PIPE_DRAIN_S. */
 unsigned int tunnel_drain(void);
 

@@ -11,14 +11,19 @@
  * one, so each end buffers about two parts. RELAYED continues on a byte stream, a relay. PLAIN
  * sends only the body, to a server that does not speak HTTP. PROBE first makes sure that this
  * server is not a web page, which must not get the requests for an application.
+ *
+ * A slow client must not hold one of the application's workers. So FIRST begins only when the whole
+ * request is here, and the response is fetched as fast as it comes. Large bodies wait in spools.
+ * At the limits of those, both directions stream at the client's pace.
  */
 #ifndef RINGAPP_FORWARD_STATE_H
 #define RINGAPP_FORWARD_STATE_H
 
+#include "socket/spool.h"
 #include "forward.h"
 
 enum stage {
-	STAGE_IDLE,		/* the first piece of the body has not arrived yet */
+	STAGE_IDLE,		/* the body is still arriving */
 	STAGE_FIRST,
 	STAGE_PROBE,
 	STAGE_PLAIN,
@@ -36,7 +41,9 @@ struct forward {
 	char *instance;	/* the server in the client's "sticky" cookie, if it exists; or NULL */
 	bool upgrades;
 	bool has_target;	/* a path or a query follows the service's name */
-	size_t in_flight;	/* bytes of req->body in the call in flight */
+	const char *path;	/* what follows the service's name in req->path */
+	struct spool upload;	/* the part of the request body that precedes req->body */
+	size_t in_flight;	/* bytes of the request body in the call in flight */
 	bool awaits_body;	/* the next call waits for the client */
 	struct part peer;	/* the exchange's ID and, from STAGE_NEXT on, its server */
 	double started;
@@ -48,6 +55,7 @@ struct forward {
 	struct ev_timer hangup;	/* drops a half-closed client that has been sent nothing */
 
 	GString *out;		/* the response body; NULL unless it is streamed */
+	struct spool download;	/* the part of it that precedes @out */
 	bool paused;		/* the next call waits for space in @out */
 	bool broken;
 	struct relay relay;

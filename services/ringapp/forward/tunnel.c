@@ -73,6 +73,11 @@ void tunnel_open(struct wire *w, const char *service, const struct part *reply,
 	pipe_start(&t->pipe, w, trunk_get(&call_hub, reply->server), reply->exchange, on_closed);
 }
 
+unsigned int tunnel_count(void)
+{
+	return all.length;
+}
+
 unsigned int tunnel_drain(void)
 {
 	static double began;

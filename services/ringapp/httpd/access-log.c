@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The access log, in the combined format of Apache and nginx with three more fields */
-#include <fcntl.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "monitor/monitor.h"
 #include "httpd.h"
 
 static struct {
@@ -40,13 +40,19 @@ static void on_prepare(struct ev_loop *loop, struct ev_prepare *w, int events)
 int access_log_open(void)
 {
 	const char *path = ringapp_opts.access_log;
+	int fd;
 
 	if (!path)
 		return STATUS_OK;
-	log_file.fd = !strcmp(path, "-") ? STDOUT_FILENO :
-		      open(path, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_CLOEXEC, 0640);
-	if (log_file.fd < 0)
-		return log_err("cannot open the access log %s: %m", path);
+	fd = strcmp(path, "-") ? monitor_open_log() : STDOUT_FILENO;
+	if (fd < 0)
+		return log_err("cannot open the access log %s: %s", path, g_strerror(-fd));
+	access_log_flush();
+	if (log_file.fd > STDERR_FILENO)
+		close(log_file.fd);
+	log_file.fd = fd;
+	if (log_file.lines)
+		return STATUS_OK;
 	log_file.lines = g_string_new(NULL);
 	ev_prepare_init(&log_file.flush, on_prepare);
 	ev_prepare_start(EV_DEFAULT, &log_file.flush);
@@ -105,13 +111,14 @@ void access_log_add(const struct request *req)
 {
 	char date[sizeof("01/Jan/1970:00:00:00 +0000")];
 	time_t second = ev_now(EV_DEFAULT);
+	char visitor[INET6_ADDRSTRLEN];
 	GString *to = log_file.lines;
 	struct tm tm;
 
 	if (!to)
 		return;
 	strftime(date, sizeof(date), "%d/%b/%Y:%T +0000", gmtime_r(&second, &tm));
-	g_string_append_printf(to, "%s - - [%s] ", req->client_ip, date);
+	g_string_append_printf(to, "%s - - [%s] ", request_visitor(req, visitor), date);
 	add_request_line(to, req);
 	g_string_append_printf(to, " %u %llu",
 			       req->head_sent ? req->status : HTTP_CLIENT_CLOSED_REQUEST,

@@ -8,12 +8,14 @@
  * A wire is a buffered socket. A connection lingers by discarding input before it closes.
  */
 #include <arpa/inet.h>
+#include <math.h>
 
 #include "common/util/linger.h"
 #include "status/status.h"
 #include "httpd.h"
 
 #define QUIET_S		5	/* a lingering connection closes after this much silence */
+#define LAST_REQUEST_S	2	/* a draining gateway waits this long for a kept-alive connection */
 #define FULL_RESPONSE	\
 	"HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n" \
 	"Content-Type: text/plain\r\n\r\n" \
@@ -25,6 +27,8 @@ static struct {
 	unsigned int connections;
 	unsigned int busy;
 	bool draining;
+	bool is_ending;
+	double kept_alive;	/* when a connection last became ready for a request */
 } httpd;
 
 struct client {
@@ -95,6 +99,12 @@ static void wait_for_client(struct client *c, double seconds)
 {
 	c->idle.repeat = seconds;
 	ev_timer_again(EV_DEFAULT, &c->idle);
+}
+
+static void await_request(struct client *c)
+{
+	httpd.kept_alive = ev_now(EV_DEFAULT);
+	wait_for_client(c, ringapp_opts.idle);
 }
 
 /* Discards input, because closing with unread input sends a reset that may destroy the response. */
@@ -201,7 +211,7 @@ static bool finish(struct client *c)
 	if (closes)
 		begin_lingering(c);
 	else
-		wait_for_client(c, ringapp_opts.idle);
+		await_request(c);
 	return !closes;
 }
 
@@ -288,7 +298,7 @@ static void admit(struct acceptor *a, int fd, const struct addr *peer)
 	c->wire->count = &httpd.connections;
 	httpd.connections++;
 	ev_init(&c->idle, on_idle);
-	wait_for_client(c, ringapp_opts.idle);
+	await_request(c);
 }
 
 void httpd_start(struct listener *l, void (*route)(struct request *req))
@@ -298,19 +308,22 @@ void httpd_start(struct listener *l, void (*route)(struct request *req))
 	acceptor_start(&httpd.acceptor);
 }
 
-void httpd_drain(void)
+void httpd_drain(bool is_ending)
 {
+	httpd.is_ending = is_ending;
 	httpd.draining = true;
-	if (httpd.acceptor.listener)
-		acceptor_stop(&httpd.acceptor);
+	acceptor_stop(&httpd.acceptor);
 }
 
-bool httpd_is_draining(void)
+bool httpd_is_ending(void)
 {
-	return httpd.draining;
+	return httpd.is_ending;
 }
 
+/* Closing a connection would fail a request on its way. A response can announce the end. */
 unsigned int httpd_busy(void)
 {
+	if (fabs(ev_now(EV_DEFAULT) - httpd.kept_alive) < LAST_REQUEST_S)
+		return httpd.connections;
 	return httpd.busy;
 }

@@ -12,11 +12,14 @@
  */
 void httpd_start(struct listener *l, void (*route)(struct request *req));
 
-/* Stops accepting connections. Existing connections close after their next response. */
-void httpd_drain(void);
-bool httpd_is_draining(void);
+/*
+ * Stops accepting connections. Existing connections close after their next response. With
+ * @is_ending, requests that may wait for long should fail.
+ */
+void httpd_drain(bool is_ending);
+bool httpd_is_ending(void);
 
-/* Returns the number of requests in flight. */
+/* Returns 0 once no request is in flight, and none is likely to arrive after httpd_drain(). */
 unsigned int httpd_busy(void);
 
 /* intake.c: Reading of a client's request */
@@ -54,12 +57,15 @@ enum response_state {
 /* Sends as much of the response as the socket takes. req->response must be set. */
 enum response_state response_send(struct request *req);
 
+/* Sends an interim (1xx) response with the head @h, unless the final one has begun. */
+void response_send_interim(struct request *req, struct head h);
+
 /* Frees the response of @req, if it has one. */
 void response_free(struct request *req);
 
 /* access-log.c: The access log */
 
-/* Opens the file of "access-log", if there is one. Returns an exit status. */
+/* Opens or reopens the file of "access-log", if there is one. Returns an exit status. */
 int access_log_open(void);
 
 /* Logs a request that has ended. The line is written before the event loop sleeps. */

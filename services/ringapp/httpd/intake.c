@@ -60,6 +60,12 @@ static void read_target(struct request *req)
 	req->path = strsep(&req->query, "?");
 }
 
+/* "OPTIONS *" names no resource (RFC 9110, section 9.3.7), so the gateway answers it. */
+static bool is_for_the_server(const struct request *req)
+{
+	return req->path[0] == '*' && !req->target[1] && request_is(req, "OPTIONS");
+}
+
 /* Returns an error message or NULL. */
 static const char *validate(const struct request *req)
 {
@@ -69,7 +75,7 @@ static const char *validate(const struct request *req)
 		return "the request must have exactly one Host header";
 	if (req->host && !is_host(req->host))
 		return "invalid host: use NAME[:PORT]";
-	if (req->path[0] != '/')
+	if (req->path[0] != '/' && !is_for_the_server(req))
 		return "invalid target: it must start with \"/\" or \"http://\"";
 	return NULL;
 }
@@ -92,6 +98,8 @@ void intake_head(struct request *req, const char *data, size_t len)
 	req->length = req->head->length;
 	req->closes = !message_keeps_alive(req->head);
 	body_init(&req->framing, MAX(req->length, 0), req->head->chunked);
+	if (is_for_the_server(req))
+		request_respond(req, HTTP_OK, NULL, "", 0);
 }
 
 void intake_oversized(struct request *req, const char *data, size_t len)

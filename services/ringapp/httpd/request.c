@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* A client's HTTP request and its asynchronous response */
+#include <arpa/inet.h>
+
 #include <json-c/json.h>
 
 #include "request.h"
@@ -27,7 +29,7 @@ bool request_set_handler(struct request *req, const struct request_ops *ops, __u
 void request_more(struct request *req)
 {
 	req->notified = false;
-	request_wake(req);
+	wire_wake(req->wire);
 }
 
 void request_wake(struct request *req)
@@ -166,13 +168,22 @@ void request_json(struct request *req, unsigned int status, struct json_object *
 	json_object_put(object);
 }
 
+const char *request_visitor(const struct request *req, char text[INET6_ADDRSTRLEN])
+{
+	g_autofree char *chain = req->head ? request_headers(req, "X-Forwarded-For") : NULL;
+	struct addr visitor = proxies_find_client(*req->client, chain);
+
+	return inet_ntop(visitor.any.sa_family, addr_bytes(&visitor), text, INET6_ADDRSTRLEN);
+}
+
 /* The log line leaves out the query, because the query may contain secrets. */
 void request_log_failure(const struct request *req, const char *text)
 {
+	char visitor[INET6_ADDRSTRLEN];
 	g_autofree char *line = NULL;
 
-	line = g_strdup_printf("%s %.32s %.100s%.200s: %s", req->client_ip, req->method,
-			       req->host ?: "", req->path, text);
+	line = g_strdup_printf("%s %.32s %.100s%.200s: %s", request_visitor(req, visitor),
+			       req->method, req->host ?: "", req->path, text);
 	log_err("%s", make_printable(line));
 }
 

@@ -133,6 +133,9 @@ void request_allow(struct request *req, const char *methods);
 void request_add_header(struct request *req, const char *name, const char *value);
 bool request_has_response_header(const struct request *req, const char *name);
 
+/* Returns @text with the address of the client, or of the one that a trusted proxy names. */
+const char *request_visitor(const struct request *req, char text[INET6_ADDRSTRLEN]);
+
 /* Logs a failure, with the client's address and the path. */
 void request_log_failure(const struct request *req, const char *text);
 

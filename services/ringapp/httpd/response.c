@@ -179,6 +179,20 @@ enum response_state response_send(struct request *req)
 	return state;
 }
 
+void response_send_interim(struct request *req, struct head h)
+{
+	g_autoptr(GString) text = g_string_new(NULL);
+	const char *name, *value;
+
+	if (req->response || wire_unsent(req->wire))
+		return;
+	g_string_printf(text, "HTTP/1.1 %s %s\r\n", h.verb, h.target);
+	while (head_next(&h, &name, &value))
+		head_add_line(text, name, value);
+	g_string_append(text, "\r\n");
+	wire_write(req->wire, text->str, text->len);
+}
+
 void response_free(struct request *req)
 {
 	if (req->response)

@@ -127,6 +127,13 @@ void monitor_unlink(const struct endpoint *at)
 		unlink(at->name);
 }
 
+int monitor_open_log(void)
+{
+	if (!monitor.privileged)
+		return serve_open_log(0);
+	return call_for_fd(&(struct monitor_msg){ .op = MONITOR_OPEN_LOG });
+}
+
 int monitor_connect(void)
 {
 	if (!monitor.privileged)

@@ -22,6 +22,7 @@ enum monitor_op {
 	MONITOR_START,		/* start the program */
 	MONITOR_SIGNAL,		/* send the signal @value to the program */
 	MONITOR_RUNS_AS,	/* succeeds if a process of the program has the user ID @value */
+	MONITOR_OPEN_LOG,	/* returns the file of "access-log" */
 };
 
 /**
@@ -56,6 +57,9 @@ int serve_requests(int channel, int exits, const char *url);
 
 /* Returns a non-blocking connection to the Unix socket of the option "at", or a negative errno. */
 int serve_connect_application(void);
+
+/* Returns the file of "access-log", opened for appending with @flags, or a negative errno. */
+int serve_open_log(int flags);
 
 /* program.c: The managed program, the monitor's child. An int result is 0 or a negative errno. */
 

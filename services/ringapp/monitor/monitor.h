@@ -16,8 +16,11 @@
 #include "common/netlink/genl.h"
 #include "options/options.h"
 
-/* Closes inherited descriptors if privileged, and opens 0 to 2. Returns an exit status. */
-int privsep_clean_descriptors(void);
+/* Does this process run as root, or have a capability? */
+bool privsep_is_privileged(void);
+
+/* Closes the descriptors above @last if privileged, and opens 0 to 2. Returns an exit status. */
+int privsep_clean_descriptors(int last);
 
 /*
  * Forks the monitor if one is needed, and drops privileges. Call it before attaching or starting a
@@ -44,6 +47,9 @@ int monitor_dump(__u8 cmd, __u16 object, const char *ring, nl_fn fn, void (*rest
 
 /* Removes a gateway's Unix socket. */
 void monitor_unlink(const struct endpoint *at);
+
+/* Opens the file of "access-log" for appending. */
+int monitor_open_log(void);
 
 /* Returns a non-blocking connection to the Unix socket of the option "at". */
 int monitor_connect(void);

@@ -15,7 +15,6 @@
 
 #include <linux/capability.h>
 
-#include "common/proto/functions.h"
 #include "common/util/log.h"
 #include "internal.h"
 #include "monitor.h"
@@ -38,7 +37,7 @@ static bool is_root(void)
 	return !getuid() || !geteuid();
 }
 
-static bool is_privileged(void)
+bool privsep_is_privileged(void)
 {
 	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = { };
 
@@ -46,12 +45,12 @@ static bool is_privileged(void)
 	       sets[1].permitted;
 }
 
-int privsep_clean_descriptors(void)
+int privsep_clean_descriptors(int last)
 {
 	int fd;
 
-	if (is_privileged())
-		closefrom((ringapp_opts.supervised ? REPORT_FD : STDERR_FILENO) + 1);
+	if (privsep_is_privileged())
+		closefrom(last + 1);
 	do {
 		fd = open("/dev/null", O_RDWR);
 	} while (fd >= 0 && fd <= STDERR_FILENO);
@@ -141,7 +140,7 @@ static int drop_privileges(void)
 /* An unprivileged ringapp also forks a monitor for a program, which must not get no_new_privs. */
 int privsep_start(const char *url)
 {
-	bool privileged = is_privileged();
+	bool privileged = privsep_is_privileged();
 
 	if ((privileged || ringapp_opts.command) && fork_monitor(url, privileged))
 		return STATUS_FAILED;

@@ -22,6 +22,17 @@ static int open_conf(void)
 	return fd < 0 ? -errno : fd;
 }
 
+int serve_open_log(int flags)
+{
+	const char *path = ringapp_opts.access_log;
+	int fd;
+
+	if (!path || !strcmp(path, "-"))
+		return -EPERM;
+	fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_CLOEXEC | flags, 0640);
+	return fd < 0 ? -errno : fd;
+}
+
 int serve_connect_application(void)
 {
 	struct sockaddr_un addr = { .sun_family = AF_UNIX };
@@ -75,6 +86,9 @@ static int execute(struct monitor_msg *msg, int fd, const char *url)
 		return program_signal(msg->value);
 	case MONITOR_RUNS_AS:
 		return program_runs_as(msg->value);
+	case MONITOR_OPEN_LOG:
+		/* Whoever may write to the log's directory must not get another file of root. */
+		return serve_open_log(O_NOFOLLOW);
 	}
 	return -EPERM;
 }

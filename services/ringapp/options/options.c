@@ -117,6 +117,10 @@ static const struct option_spec specs[] = {
 		 "forward TCP connections to a service"),
 	OPTION("access-log", args_set_text, access_log, "FILE", NULL,
 	       "log each request; \"-\" is standard output"),
+	OPTION("trusted-proxies", proxies_take, proxies, "ADDR[/BITS][,...]", NULL,
+	       "believe the X-Forwarded-* headers of these clients"),
+	OPTION("no-via", args_set_true, no_via, "", NULL,
+	       "do not add a Via header to requests"),
 	OPTION("check-clients", args_set_true, check_clients, "", NULL,
 	       "apply the ring's permissions to local clients"),
 	OPTION("token", args_set_text, token_file, "FILE", NULL,
@@ -133,6 +137,10 @@ static const struct option_spec specs[] = {
 	       "additional rings, served only as tables"),
 	OPTION("body", args_set_bytes, body, "BYTES", "1G",
 	       "maximum size of a request body"),
+	OPTION("buffer", args_set_bytes, buffer, "BYTES", "64M",
+	       "bytes of one body in a temporary file"),
+	OPTION("buffer-total", args_set_bytes, buffer_total, "BYTES", "2G",
+	       "bytes of all temporary files"),
 	OPTION("headers", args_set_bytes, headers, "BYTES", "48K",
 	       "maximum size of a request's headers"),
 	OPTION("backlog", args_set_bytes, backlog, "BYTES", "64M",
@@ -167,6 +175,8 @@ static const struct option_spec specs[] = {
 	       "the application checks origins itself"),
 	OPTION("health", args_set_text, health, "PATH", NULL,
 	       "its health check path"),
+	OPTION("health-host", args_set_text, health_host, "HOST", NULL,
+	       "the Host header of the health check"),
 	OPTION("start", take_seconds, start, "SEC", "120",
 	       "kill the program if down this long"),
 	OPTION("grace", take_seconds, grace, "SEC", "30",
@@ -183,7 +193,8 @@ void ringapp_opts_print_help(void)
 {
 	const struct option_spec *spec;
 
-	puts("usage: ringapp RING [OPTION...] [offer SERVICE at URL] [-- COMMAND...]\n\n"
+	puts("usage: ringapp RING [OPTION...] [offer SERVICE at URL] [-- COMMAND...]\n"
+	     "       ringapp --master|--reload SOCKET RING [OPTION...]\n\n"
 	     "HTTP and Redis gateway to a ring, and sidecar for HTTP applications.\n");
 	for (spec = specs; spec < SPECS_END; spec++) {
 		printf("  %s %-*s %s", spec->word.name,
@@ -242,7 +253,8 @@ static bool may_name_ring(const char *word)
 {
 	static const char *const keys[] = {
 		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin",
-		"ticket-key", "redis-early-reply", "open-port", NULL,
+		"ticket-key", "redis-early-reply", "open-port", "trusted-proxies", "no-via",
+		"buffer", "buffer-total", "health-host", NULL,
 	};
 	g_autofree char *key = g_ascii_strdown(word, -1);
 
@@ -512,6 +524,9 @@ static int check_offer(const struct args *w)
 	if (ringapp_opts.health && (!ringapp_opts.at || ringapp_opts.health[0] != '/' ||
 				    !is_ascii_word(ringapp_opts.health)))
 		return args_error(w, "\"health\" requires \"at URL\" and a path such as /healthz");
+	if (ringapp_opts.health_host &&
+	    (!ringapp_opts.health || !is_ascii_word(ringapp_opts.health_host)))
+		return args_error(w, "\"health-host\" requires \"health\" and an ASCII host name");
 	if (ringapp_opts.service && check_service(w, ringapp_opts.service, max))
 		return STATUS_USAGE;
 	return check_http_options(w) ?: find_at_user(w);
@@ -552,8 +567,8 @@ static int check_rings(const struct args *w)
 	if (!ringapp_opts.ring[0] || strlen(ringapp_opts.ring) >= DMRING_NAME_SIZE ||
 	    strpbrk(ringapp_opts.ring, "/ "))
 		return args_invalid(w, ringapp_opts.ring,
-				    "invalid ring name \"%s\": use 1 to %d bytes, no \"/\" or space",
-				    ringapp_opts.ring, DMRING_NAME_SIZE - 1);
+				    "invalid ring name \"%s\": use 1 to %d bytes, %s",
+				    ringapp_opts.ring, DMRING_NAME_SIZE - 1, "no \"/\" or space");
 	for (table = ringapp_opts.tables; table && *table; table++)
 		if (check_not_control(w, *table))
 			return STATUS_USAGE;
@@ -564,7 +579,7 @@ int ringapp_opts_parse(int argc, char **argv)
 {
 	struct args w = { .argc = argc, .argv = argv, .where = "" };
 
-	ringapp_opts.uid = geteuid();
+	ringapp_opts = (struct ringapp_opts){ .uid = geteuid(), .is_admin = ringapp_opts.is_admin };
 	take_ring(&w);
 	if (take_options(&w))
 		return STATUS_USAGE;

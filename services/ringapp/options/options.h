@@ -40,11 +40,15 @@ struct ringapp_opts {
 	char **tables;
 	char **open_ports;
 	GArray *sites;		/* an array of struct site; or NULL */
+	GArray *proxies;	/* for proxies_include(); or NULL */
+	bool no_via;
 	bool sites_only;	/* @http is public but unprotected, so it serves only @sites */
 	struct forward_opt forwards[FORWARDS_MAX];
 	unsigned int forward_count;
 	const char *access_log;
 	__u64 body;
+	__u64 buffer;
+	__u64 buffer_total;
 	__u64 headers;
 	__u64 backlog;
 	__u64 redis_buffer;
@@ -63,6 +67,7 @@ struct ringapp_opts {
 	uid_t at_uid;		/* the ID of @at_user, or else @uid */
 	const char *at_ca;
 	const char *health;
+	const char *health_host;
 	bool sticky;
 	bool any_origin;
 	char **command;
@@ -75,7 +80,7 @@ struct ringapp_opts {
 
 extern struct ringapp_opts ringapp_opts;
 
-/* Fills in ringapp_opts. Logs errors and returns an exit status. */
+/* Fills in ringapp_opts, which then points into @argv. Logs errors and returns an exit status. */
 int ringapp_opts_parse(int argc, char **argv);
 
 void ringapp_opts_print_help(void);
@@ -107,5 +112,16 @@ const char *site_find(const GArray *sites, const char *host);
 
 /* Returns "shop", for g_free(), if @host is "shop.localhost[:PORT]". Otherwise returns NULL. */
 char *site_of_localhost(const char *host);
+
+/* proxies.c: Trusted proxies, whose X-Forwarded-* headers are believed */
+
+/* The parser of the option "trusted-proxies" */
+int proxies_take(struct args *w, const struct arg_spec *d, void *to);
+
+/* Is @a a loopback address, or listed in "trusted-proxies"? */
+bool proxies_include(const struct addr *a);
+
+/* Follows the X-Forwarded-For of @client as far as it is trusted. @chain is NULL, or is changed. */
+struct addr proxies_find_client(struct addr client, char *chain);
 
 #endif /* RINGAPP_OPTIONS_OPTIONS_H */

@@ -28,11 +28,11 @@ static enum body_state after_byte(struct body *b, char c)
 {
 	if (b->state == BODY_CHUNK_END)
 		return BODY_INVALID;
-	if (b->state != BODY_CHUNK_SIZE)
+	if (b->state != BODY_CHUNK_SIZE && b->state != BODY_CHUNK_SPACE)
 		return b->state;
 	if (b->column && (c == ';' || c == ' ' || c == '\t'))
-		return BODY_CHUNK_EXTENSION;
-	if (!g_ascii_isxdigit(c) || b->left > G_MAXINT64 / 16)
+		return c == ';' ? BODY_CHUNK_EXTENSION : BODY_CHUNK_SPACE;
+	if (b->state == BODY_CHUNK_SPACE || !g_ascii_isxdigit(c) || b->left > G_MAXINT64 / 16)
 		return BODY_INVALID;
 	b->left = b->left * 16 + g_ascii_xdigit_value(c);
 	return BODY_CHUNK_SIZE;

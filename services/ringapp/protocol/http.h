@@ -155,6 +155,7 @@ enum body_state {
 	BODY_SIZED,
 	BODY_UNTIL_EOF,
 	BODY_CHUNK_SIZE,
+	BODY_CHUNK_SPACE,	/* between the size and an extension */
 	BODY_CHUNK_EXTENSION,
 	BODY_CHUNK_DATA,
 	BODY_CHUNK_END,

@@ -100,11 +100,28 @@ static bool read_field(struct message_field *f, char *line)
 	return head_is_token(line) && head_is_value(value);
 }
 
+/* A response may repeat its length, in several fields or as a list (RFC 9112, section 6.3). */
+static bool read_repeated_length(struct message *m, const char *value)
+{
+	g_auto(GStrv) list = g_strsplit(value, ",", 0);
+	char **item;
+
+	for (item = list; *item; item++) {
+		if (m->length == LENGTH_NONE)
+			m->length = head_length(g_strstrip(*item));
+		if (m->length < 0 || m->length != head_length(g_strstrip(*item)))
+			return false;
+	}
+	return *list;
+}
+
 static bool read_framing(struct message *m, const struct message_field *f)
 {
 	bool is_first = m->length == LENGTH_NONE;
 
 	if (message_field_is(f, "Content-Length")) {
+		if (m->status && (!is_first || strchr(f->value, ',')))
+			return read_repeated_length(m, f->value);
 		m->length = head_length(f->value);
 		return is_first && m->length >= 0;
 	}

@@ -79,6 +79,8 @@ char *offer_state_subject(unsigned int state, const char *text);
 /* In a request, asks for a WebSocket or TCP; in a reply, offers a relay. */
 #define PART_RELAY	0x4
 #define PART_TRUNK	0x8	/* the request opens a trunk; see relay/trunk.c */
+/* In a first request, accepts interim (1xx) responses as partial replies. */
+#define PART_INTERIM	0x10
 
 /*
  * The error text for a request to an application's name without the slash. It is part of the wire

@@ -12,8 +12,12 @@
 /* Accepts clients on @l, which is open and must stay valid. */
 void redis_start(struct listener *l);
 
-/* Closes the listener and all connections, if the gateway was started. */
+/* Closes the listener, if the gateway was started. redis_stop() also closes all connections. */
+void redis_retire(void);
 void redis_stop(void);
+
+/* Returns the number of connections. */
+unsigned int redis_count(void);
 
 /* commands.c: The table of Redis commands */
 

@@ -49,7 +49,8 @@ static void on_outage_poll(struct ev_loop *loop, struct ev_timer *w, int events)
 /* The check runs before the disconnected clients notice, but outside the member's callback. */
 static void on_outage(void)
 {
-	invoke_soon(&outage);
+	if (acceptor.listener->fd >= 0)
+		invoke_soon(&outage);
 }
 
 /* A user without any permission is disconnected, to free the connection. */
@@ -98,14 +99,22 @@ void redis_start(struct listener *l)
 		ev_timer_start(EV_DEFAULT, &recheck);
 }
 
+unsigned int redis_count(void)
+{
+	return connections_all.length;
+}
+
+void redis_retire(void)
+{
+	ev_timer_stop(EV_DEFAULT, &outage);
+	acceptor_stop(&acceptor);
+}
+
 void redis_stop(void)
 {
 	GList *link;
 
-	if (!acceptor.listener)
-		return;
-	ev_timer_stop(EV_DEFAULT, &outage);
-	acceptor_stop(&acceptor);
+	redis_retire();
 	connections_flush();
 	for (link = connections_all.head; link; link = link->next)
 		connection_drop(link->data, NULL);

@@ -232,10 +232,13 @@ static void on_tick(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	struct bypass *b = container_of(w, struct bypass, tick);
 
-	if (b->state != OPENING)
+	if (b->state != OPENING) {
 		check_progress(b);
-	else if (++b->stalled_ticks * TICK_S >= OPEN_S)
-		give_up(b->all, "no connection; does a firewall allow only the ring's port?");
+	} else if (++b->stalled_ticks * TICK_S >= OPEN_S) {
+		if (b->all->relay->trunk)
+			path_report_blocked(b->all->relay->trunk->hub->member);
+		give_up(b->all, "no connection; does the firewall follow \"ringctl ports\"?");
+	}
 }
 
 static void start_listening(struct bypass *b, int fd)

@@ -10,7 +10,10 @@
 
 #include "common/netlink/attr.h"
 #include "monitor/monitor.h"
+#include "util/util.h"
 #include "trunk.h"
+
+#define NOTICE_S	600
 
 struct search {
 	struct path *path;
@@ -115,16 +118,33 @@ static int open_socket(const struct path *p, const struct addr *a)
 	return fd;
 }
 
-int path_listen(const struct path *p, in_port_t *port)
+/* Connections of earlier bypasses may still use the port. */
+static int listen_at(const struct path *p, in_port_t *port)
 {
 	struct addr at = p->local;
-	int fd = open_socket(p, &at);
+	int fd = open_socket(p, &at), on = 1;
 
 	if (fd < 0)
 		return fd;
-	if (bind(fd, &at.any, at.len) || listen(fd, 1) || getsockname(fd, &at.any, &at.len))
+	addr_set_port(&at, *port);
+	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) ||
+	    bind(fd, &at.any, at.len) || listen(fd, 1) || getsockname(fd, &at.any, &at.len))
 		return close_failed(fd);
 	*port = addr_port(&at);
+	return fd;
+}
+
+/* Prefers the ports that "ringctl ports" opens. The last resort is an ephemeral port. */
+int path_listen(const struct path *p, in_port_t *port)
+{
+	const unsigned int count = BYPASS_PORT_LAST - BYPASS_PORT_FIRST + 1;
+	unsigned int i, first = random_id() % count;
+	int fd = -1;
+
+	for (i = 0; i <= count && fd < 0; i++) {
+		*port = i < count ? htons(BYPASS_PORT_FIRST + (first + i) % count) : 0;
+		fd = listen_at(p, port);
+	}
 	return fd;
 }
 
@@ -137,4 +157,26 @@ int path_connect(const struct path *p, in_port_t port)
 	if (fd >= 0 && connect(fd, &to.any, to.len) && errno != EINPROGRESS)
 		return close_failed(fd);
 	return fd;
+}
+
+static void on_notice_over(struct ev_loop *loop, struct ev_timer *w, int events)
+{
+	const struct member *m = w->data;
+
+	if (m->r)
+		dmring_withdraw(m->r, SERVICE_NO_BYPASS);
+}
+
+/* The caller has logged the problem, so a failure of the notice does no harm. */
+void path_report_blocked(struct member *m)
+{
+	static struct ev_timer notice;
+
+	if (!ev_is_active(&notice)) {
+		ev_init(&notice, on_notice_over);
+		notice.data = m;
+	}
+	if (notice.data == m && m->r)
+		dmring_offer(m->r, SERVICE_NO_BYPASS, NULL);
+	timer_set(&notice, NOTICE_S);
 }

@@ -40,6 +40,9 @@ static inline bool path_same(const struct path *a, const struct path *b)
 int path_listen(const struct path *p, in_port_t *port);
 int path_connect(const struct path *p, in_port_t port);
 
+/* Lets "ringctl health" know for ten minutes that no connection to this process gets through. */
+void path_report_blocked(struct member *m);
+
 /* trunk.c: Trunks: ordered, flow-controlled channels for frames between a gateway and a sidecar */
 
 #define FRAME_VALUE_MAX	0xffffff

@@ -19,6 +19,7 @@
  */
 #define LINGER_S	0.02
 #define LINGER_SMALL_S	0.5
+#define INTERIMS_MAX	8	/* further interim responses of one request are dropped */
 #define POLL_S		5	/* a call without data gets an empty reply after this time */
 #define DEADLINE_MARGIN_S	0.1	/* lets the ring fail a call at its deadline first */
 
@@ -30,6 +31,7 @@ struct exchange {
 	bool call_pending;		/* a call is waiting for its reply */
 	__u64 cap;		/* the capability to reply to that call; 0 if it is one-way */
 	bool head_sent;
+	unsigned int interims;
 	double silent_since;	/* when the response began to stall; or 0 */
 	struct ev_idle progress;	/* never started; invoke_soon() runs it */
 	struct ev_timer due;	/* replies with the data received so far */
@@ -111,7 +113,7 @@ static void add_head(struct exchange *x, struct part *p)
 /* A slow response would occupy one of the ring's limited calls, so the reply offers a relay. */
 static unsigned int flags_of(const struct upstream *u, size_t len)
 {
-	if (u->done && !u->error && len == u->out->len)
+	if (u->done && !u->error && len == u->out->len && !spool_len(&u->rest))
 		return 0;
 	return u->done || upstream_is_full(u) ? PART_MORE : PART_MORE | PART_RELAY;
 }
@@ -169,7 +171,9 @@ static void linger(struct exchange *x)
 static void advance(struct exchange *x)
 {
 	const struct upstream *u = x->up;
-	bool ready = u->switched || (u->head && (u->done || upstream_is_full(u)));
+	bool is_early = !u->done && !u->in_ended && u->status / 100 == 2;
+	bool is_blocked = upstream_is_full(u) && (!is_early || u->overflows);
+	bool ready = u->switched || (u->head && (u->done || is_blocked));
 
 	if (!x->call_pending)
 		return;
@@ -177,9 +181,9 @@ static void advance(struct exchange *x)
 		health_failed(u->reason);
 	if (u->error && !(x->head_sent && u->out->len))
 		reject(x, u->error, u->reason);
-	else if (ready && !u->done && !u->in_ended && u->status / 100 == 2)
+	else if (ready && is_early)
 		reject(x, EPROTO,
-		       "the application sent a large response before reading the request body");
+		       "the application sent more than \"buffer\" before reading the request body");
 	else if (ready && x->plain)
 		reply_plain(x);
 	else if (ready || (x->head_sent && u->out->len))
@@ -193,6 +197,18 @@ static void advance(struct exchange *x)
 static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
 {
 	advance(container_of(w, struct exchange, progress));
+}
+
+/* Interim responses are only hints, so one is dropped if no call or no space is at hand. */
+static void on_interim(struct upstream *u, const GString *head)
+{
+	struct exchange *x = container_of(u->progress, struct exchange, progress);
+
+	if (!x->call_pending || !x->cap || x->interims++ >= INTERIMS_MAX ||
+	    head->len > DMRING_DIRECT_MAX / INTERIMS_MAX)
+		return;
+	part_write(server.reply, &(struct part){ .head = head->str, .head_len = head->len });
+	dmring_reply_part(server.member->r, x->cap, server.reply->str, server.reply->len);
 }
 
 static void on_due(struct ev_loop *loop, struct ev_timer *w, int events)
@@ -288,6 +304,7 @@ static void begin(const struct dmring_msg *msg, const struct head *h, const stru
 			      "the server has reached its \"connections\" limit");
 	} else {
 		x = exchange_new(p, cookie ? complete_cookie(cookie, *h) : NULL);
+		x->up->interim = p->flags & PART_INTERIM ? on_interim : NULL;
 		upstream_start(x->up, h, p->flags & PART_RELAY, &x->progress);
 		take_call(x, msg, p);
 	}

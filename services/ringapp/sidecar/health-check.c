@@ -81,21 +81,29 @@ static void on_progress(struct ev_loop *loop, struct ev_idle *w, int events)
 	}
 }
 
+static void start_probe(void)
+{
+	g_autoptr(GString) fields = g_string_new(NULL);
+	struct head h = { .verb = "GET", .target = ringapp_opts.health, .length = LENGTH_NONE };
+
+	head_add(fields, "Accept", "*/*");
+	if (ringapp_opts.health_host)
+		head_add(fields, "Host", ringapp_opts.health_host);
+	h.fields = fields->str;
+	h.end = fields->str + fields->len;
+	health.probe = g_new0(struct upstream, 1);
+	health.probe->probes = true;
+	upstream_start(health.probe, ringapp_opts.health ? &h : NULL, false, &health.progress);
+}
+
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 {
-	static const char fields[] = "Accept\0*/*";
-	const struct head h = {
-		"GET", ringapp_opts.health, LENGTH_NONE, fields, fields + sizeof(fields),
-	};
-
 	if (health.probe) {
 		probe_failed(g_strdup_printf("the health check timed out after %d s",
 					     PROBE_TIMEOUT_S));
 		return;
 	}
-	health.probe = g_new0(struct upstream, 1);
-	health.probe->probes = true;
-	upstream_start(health.probe, ringapp_opts.health ? &h : NULL, false, &health.progress);
+	start_probe();
 	timer_set(w, PROBE_TIMEOUT_S);
 }
 

@@ -186,6 +186,8 @@ void manager_start(void)
 
 void manager_withdraw(void)
 {
+	if (manager.stopping)
+		return;
 	manager.stopping = true;
 	ev_timer_stop(EV_DEFAULT, &manager.ended);
 	ev_timer_stop(EV_DEFAULT, &manager.restart);

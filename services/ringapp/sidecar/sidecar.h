@@ -10,6 +10,7 @@
 
 #include "protocol/http.h"
 #include "relay/trunk.h"
+#include "socket/spool.h"
 #include "socket/wire.h"
 
 /*
@@ -114,6 +115,8 @@ const char *confine_check(struct head h);
 struct upstream {
 	bool probes;	/* set by the caller of a health check, which needs a new connection */
 	void *progress;		/* the caller's watcher, for invoke_soon() after each change */
+	/* The caller's receiver of the encoded heads of interim (1xx) responses; or NULL. */
+	void (*interim)(struct upstream *u, const GString *head);
 	struct dial dial;
 	struct wire *wire;	/* the connection; NULL before it exists and after the response */
 	GString *unsent;	/* the request, kept as long as it may have to be sent */
@@ -133,8 +136,10 @@ struct upstream {
 	bool is_events;		/* the response is an event stream */
 	__s64 length;		/* as announced for the response body, or LENGTH_UNKNOWN */
 	GString *out;		/* response body that is not yet consumed */
+	struct spool rest;	/* what follows @out, if the application answers before it reads */
+	bool overflows;		/* @rest has reached its limit */
 	bool switched;		/* @wire is a WebSocket or TCP stream for upstream_take_wire() */
-	bool done;		/* @out holds the end of the response body */
+	bool done;		/* @out or @rest holds the end of the response body */
 	int error;		/* 0, ECONNREFUSED (nothing was sent), ECONNRESET or EPROTO */
 	char *reason;		/* the message for @error */
 };
@@ -152,7 +157,7 @@ bool upstream_wants_more(const struct upstream *u);
 /* Removes @len forwarded bytes from u->out. */
 void upstream_consume(struct upstream *u, size_t len);
 
-/* Is u->out full? No more data then arrives until upstream_consume(). */
+/* Is u->out full? Once the request is complete, the response then waits for upstream_consume(). */
 bool upstream_is_full(const struct upstream *u);
 
 /* Closes the connection, and ends the response body with what has arrived. */

@@ -45,21 +45,28 @@ bool upstream_is_full(const struct upstream *u)
 	return u->out->len >= DMRING_DIRECT_MAX;
 }
 
-static void encode_head(struct upstream *u, const struct message *m)
+static GString *encode_head(const struct message *m)
 {
+	GString *head = g_string_sized_new(255);
 	const struct message_field *f;
 	const char status[] = {
 		'0' + m->status / 100, '0' + m->status / 10 % 10, '0' + m->status % 10, '\0',
 	};
 
-	u->head = g_string_sized_new(255);
-	head_begin(u->head, status, m->reason, u->length);
-	for (f = m->fields; f < m->fields + m->count; f++) {
+	head_begin(head, status, m->reason, MAX(m->length, LENGTH_UNKNOWN));
+	for (f = m->fields; f < m->fields + m->count; f++)
 		if (!message_is_hop(m, f))
-			head_add(u->head, f->name, f->value);
-		if (message_field_is(f, "Content-Type"))
-			u->is_events = strcasestr(f->value, "text/event-stream");
-	}
+			head_add(head, f->name, f->value);
+	return head;
+}
+
+/* The gateway has sent its own "100 Continue". */
+static void take_interim(struct upstream *u, const struct message *m)
+{
+	g_autoptr(GString) head = encode_head(m);
+
+	if (u->interim && m->status != HTTP_CONTINUE)
+		u->interim(u, head);
 }
 
 static void take_message(struct upstream *u, const struct message *m)
@@ -76,11 +83,15 @@ static void take_message(struct upstream *u, const struct message *m)
 		u->length = MAX(m->length, LENGTH_UNKNOWN);
 		u->keeps_alive = message_keeps_alive(m);
 		body_init(&u->framing, is_empty ? 0 : u->length, m->chunked && !is_empty);
-		encode_head(u, m);
+		u->is_events = strcasestr(message_get(m, "Content-Type") ?: "",
+					  "text/event-stream");
+		u->head = encode_head(m);
+	} else {
+		take_interim(u, m);
 	}
 }
 
-/* Returns the number of bytes consumed. Interim responses are dropped. */
+/* Returns the number of bytes consumed. */
 static size_t take_head(struct upstream *u, const char *data, size_t len)
 {
 	size_t size = message_measure(data, MIN(len, HEAD_MAX), &u->scanned);
@@ -134,11 +145,30 @@ static void complete(struct upstream *u, bool is_clean)
 	upstream_finish(u);
 }
 
+/*
+ * An application that writes before it reads would wait for ever: the gateway takes the response
+ * only after it has sent the request. Returns the number of bytes consumed.
+ */
+static size_t spool_early_body(struct upstream *u, const char *data, size_t len)
+{
+	g_autoptr(GString) body = g_string_new(NULL);
+	struct body framing = u->framing;
+	size_t used = body_take(&framing, data, len, body, G_MAXSIZE);
+
+	u->overflows = body->len && !spool_add(&u->rest, body);
+	if (u->overflows)
+		return 0;
+	u->framing = framing;
+	return used;
+}
+
 static size_t take_body(struct upstream *u, const char *data, size_t len)
 {
 	size_t room = DMRING_DIRECT_MAX - MIN(u->out->len, DMRING_DIRECT_MAX);
 	size_t used = body_take(&u->framing, data, len, u->out, room);
 
+	if (used < len && !u->in_ended && !u->overflows)
+		used += spool_early_body(u, data + used, len - used);
 	if (u->framing.state == BODY_DONE)
 		complete(u, used == len);
 	else if (u->framing.state == BODY_INVALID)
@@ -171,9 +201,24 @@ static size_t run(struct wire *w, const char *data, size_t len)
 	return used;
 }
 
+static void refill(struct upstream *u)
+{
+	size_t had = u->out->len, n;
+
+	g_string_set_size(u->out, DMRING_DIRECT_MAX);
+	n = spool_peek(&u->rest, u->out->str + had, u->out->len - had);
+	g_string_truncate(u->out, had + n);
+	spool_drop(&u->rest, n ?: spool_len(&u->rest));
+	if (!n && !u->error)
+		fail(u, EIO, "sent a response that was lost", "cannot read its temporary file");
+	invoke_soon(u->progress);
+}
+
 void upstream_consume(struct upstream *u, size_t len)
 {
 	g_string_erase(u->out, 0, len);
+	if (len && spool_len(&u->rest))
+		refill(u);
 	if (u->is_events)
 		string_shrink(&u->out);
 	if (u->wire && u->wire->in && len)
@@ -292,6 +337,7 @@ void upstream_free(struct upstream *u)
 	dial_stop(&u->dial);
 	g_clear_pointer(&u->wire, wire_close);
 	drop_request(u);
+	spool_clear(&u->rest);
 	g_string_free(u->out, true);
 	if (u->head)
 		g_string_free(u->head, true);

@@ -16,6 +16,7 @@ static bool accept_one(struct acceptor *a)
 			addr_set_v4(&peer, (struct in_addr){ htonl(INADDR_LOOPBACK) });
 		else
 			addr_set_port(&peer, addr_port(&raw));
+		addr_unmap(&peer);
 		a->admit(a, fd, &peer);
 		return true;
 	}
@@ -80,6 +81,8 @@ bool acceptor_resume(struct acceptor *a)
 
 void acceptor_stop(struct acceptor *a)
 {
+	if (!a->listener || a->listener->fd < 0)
+		return;
 	if (!a->is_refusing)
 		accept_some(a, SOMAXCONN);
 	ev_io_stop(EV_DEFAULT, &a->acceptable);

@@ -10,6 +10,7 @@ struct listener {
 	const struct endpoint *at;
 	bool exclusive;		/* other gateways of the ring may not share the port */
 	int fd;
+	bool is_kept;		/* the master process has the socket too */
 	struct ev_io claim;
 };
 
@@ -20,6 +21,37 @@ int listen_open(struct listener *l);
 char *listen_url(const struct listener *l, const char *scheme);
 
 void listen_close(struct listener *l);
+
+/* bind.c: Binding sockets to the addresses of the command line */
+
+/* Returns a non-blocking socket that is bound to @at, or logs the error and returns -1. */
+int bind_endpoint(const struct endpoint *at, bool exclusive);
+
+/* Like bind() for a Unix socket, but replaces the file that a killed process has left behind. */
+int bind_path(int fd, const char *path);
+
+/* Does the kernel choose the port? May other gateways of the ring bind it too? */
+bool bind_is_ephemeral(const struct endpoint *at);
+bool bind_is_shared(const struct endpoint *at, bool exclusive);
+
+/* kept.c: The listening sockets that the master process keeps */
+
+/* Takes the sockets that systemd passes. Returns the highest descriptor among them, or 2. */
+int kept_inherit(void);
+
+/*
+ * kept_want_all() binds the addresses of ringapp_opts that have no socket yet, and returns an exit
+ * status. kept_settle() follows, and keeps only the sockets of the options that are now in force.
+ */
+int kept_want_all(void);
+void kept_settle(bool applied);
+
+/* Gives up all sockets before the master exits. */
+void kept_release(bool to_systemd);
+
+/* For a worker: returns the inherited socket for @at, or -1. It closes the rest afterwards. */
+int kept_take(const struct endpoint *at);
+void kept_close_rest(void);
 
 /* accept.c: Accepting the clients of a listening socket */
 
@@ -52,7 +84,7 @@ void acceptor_refuse(struct acceptor *a);
 /* Undoes that. Returns false, and logs why, if another program has taken the port meanwhile. */
 bool acceptor_resume(struct acceptor *a);
 
-/* Closes the listener. It first admits the queued clients, because closing would reset them. */
+/* Closes the listener, if it is open. It first admits the queued clients, lest they be reset. */
 void acceptor_stop(struct acceptor *a);
 
 /* claim.c: Protection against gateways of different rings sharing a port */

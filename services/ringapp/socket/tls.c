@@ -22,7 +22,7 @@ int tls_setup(const char *ca_file)
 	if (!context)
 		return log_err("cannot set up TLS: %s", last_error());
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
-	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
 	SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS |
 				  SSL_MODE_ENABLE_PARTIAL_WRITE);
 	/* Trust any certificate of the file, also an intermediate CA or the server's own. */
@@ -76,6 +76,8 @@ static ssize_t set_errno(int code)
 {
 	if (code == SSL_ERROR_WANT_READ || code == SSL_ERROR_WANT_WRITE)
 		errno = EAGAIN;
+	else if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_UNEXPECTED_EOF_WHILE_READING)
+		errno = ECONNRESET;
 	else
 		errno = code == SSL_ERROR_SSL ? EPROTO : ECONNRESET;
 	return -1;

@@ -146,6 +146,9 @@ extern const double traffic_bounds[TRAFFIC_BUCKETS];
  */
 void traffic_record(const char *service, unsigned int status, double seconds);
 
+/* A response that was recorded with @status has failed later. That is a recent error too. */
+void traffic_record_truncated(const char *service, unsigned int status);
+
 /* Iterates in the order of names. Start with NULL; the result is NULL at the end. */
 const struct traffic *traffic_next(const struct traffic *previous);
 

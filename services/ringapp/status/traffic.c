@@ -104,15 +104,15 @@ static __u64 current_slice(void)
 	return now() / SLICE_S;
 }
 
-static void count_recent(struct traffic *t, bool failed)
+static void count_recent(struct traffic *t, unsigned int requests, unsigned int errors)
 {
 	__u64 slice = current_slice(), i;
 
 	for (i = 0; i < MIN(slice - t->slice, TRAFFIC_SLICES); i++)
 		t->slices[(slice - i) % TRAFFIC_SLICES] = (struct traffic_sum){ 0 };
 	t->slice = slice;
-	t->slices[slice % TRAFFIC_SLICES].requests++;
-	t->slices[slice % TRAFFIC_SLICES].errors += failed;
+	t->slices[slice % TRAFFIC_SLICES].requests += requests;
+	t->slices[slice % TRAFFIC_SLICES].errors += errors;
 }
 
 void traffic_record(const char *service, unsigned int status, double seconds)
@@ -124,7 +124,15 @@ void traffic_record(const char *service, unsigned int status, double seconds)
 	t = find(service) ?: admit(service);
 	count_status(t, status);
 	count_latency(t, seconds);
-	count_recent(t, status >= FIRST_ERROR);
+	count_recent(t, 1, status >= FIRST_ERROR);
+}
+
+void traffic_record_truncated(const char *service, unsigned int status)
+{
+	struct traffic *t = find(service);
+
+	if (t)
+		count_recent(t, 0, status < FIRST_ERROR);
 }
 
 struct traffic_sum traffic_recent(const char *service)

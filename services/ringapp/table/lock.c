@@ -7,8 +7,9 @@
  * the gateway. The client counts the time from when it sent its request, so a delayed response
  * cannot promise too much.
  *
- * The gateway first takes the key as a lease, because that waits for a previous holder whose host
- * is cut off. The lease's version is the fencing token. It then replaces the lease with the entry.
+ * The gateway first takes the library's lock, a lease. So the client queues with all other
+ * contenders, and waits for a previous holder whose host is cut off. The lease's version is the
+ * fencing token. The gateway then replaces the lease with the entry.
  */
 #include <poll.h>
 
@@ -17,25 +18,27 @@
 
 #define BODY_MAX	1024
 #define TTL_MS		10000	/* a lock's time to live without the parameter "ttl" */
+#define THREADS_MAX	32	/* waiters for one key that have a thread; the others follow */
 #define POLL_S		1.0	/* interval to look for departed clients, and to retry undo() */
 
 /**
  * struct waiter - a request for a lock; a worker uses @key and all below it while @running is set
  * @link: in @waiters, once the body has arrived
+ * @number: rises along @waiters
  * @req: NULL after the response, or after the client has disconnected
- * @tried: take() has run. Until then the local replica is not trusted, as it may lag a release
+ * @cancelled: atomic; set when @req becomes NULL, to end the wait in the worker
  * @needs_undo: the table may hold a lease or a lock that the client does not know about
  * @held_ms: how long after its request the client holds the lock
  */
 struct waiter {
 	struct transaction t;
-	struct replica_watcher watcher;
 	GList link;
+	__u64 number;
 	struct ev_timer timer;
 	struct request *req;
 	double deadline;
 	bool running;
-	bool tried;
+	int cancelled;
 
 	GString *key;
 	GString *body;
@@ -46,11 +49,8 @@ struct waiter {
 	__u64 held_ms;
 };
 
-/*
- * This queue has the oldest request first. Only the first waiter for a key acts. So if this gateway
- * has a lease on the key, the lease belongs to that waiter.
- */
-static GQueue waiters;
+static GQueue waiters;	/* the oldest request is first */
+static __u64 arrivals;
 
 __u64 lock_ttl_ms(const struct dmring_entry *e, __u64 token)
 {
@@ -92,20 +92,35 @@ static __s64 replace_lease(struct waiter *w)
 				    value->len, w->token, w->ttl_ms, transaction_left_ms(&w->t));
 }
 
+/* Returns the token, or -errno. A refusal is checked again, because the replica may lag. */
+static __s64 wait_for_lease(struct waiter *w)
+{
+	struct dmring_table *table = w->t.replica->table;
+	__s64 ret = dmring_table_lock_unless(table, w->key->str, w->key->len, "", 0,
+					     MAX(w->deadline - now(), 0) * 1000, &w->cancelled);
+
+	w->t.deadline = now() + ringapp_opts.timeout;
+	if (ret != -EAGAIN)
+		return ret;
+	ret = dmring_table_sync(table, transaction_left_ms(&w->t));
+	return ret < 0 ? ret : dmring_table_lock_unless(table, w->key->str, w->key->len, "", 0, 0,
+							&w->cancelled);
+}
+
 static __s64 take(struct transaction *t)
 {
 	struct waiter *w = container_of(t, struct waiter, t);
-	__s64 token = check_keepers(t) ?:
-		      dmring_table_put_if(t->replica->table, w->key->str, w->key->len, "", 0,
-					  DMRING_TABLE_ABSENT, DMRING_TABLE_LEASE,
-					  transaction_left_ms(t));
+	__s64 token = check_keepers(t) ?: wait_for_lease(w);
 
 	w->needs_undo = token > 0 || token == -EINPROGRESS;
 	w->token = MAX(token, 0);
 	return token < 0 ? token : replace_lease(w);
 }
 
-/* Removes the lease or lock that take() may have left. A sync has made take()'s writes final. */
+/*
+ * Removes the lease or lock that take() may have left. A sync has made take()'s writes final. If
+ * the lease is that of another waiter, that waiter's replace_lease() fails, and it waits again.
+ */
 static int undo(struct transaction *t, struct dmring_txn *txn)
 {
 	struct waiter *w = container_of(t, struct waiter, t);
@@ -123,17 +138,26 @@ static int undo(struct transaction *t, struct dmring_txn *txn)
 
 /* ---- These functions run in the event loop. ---- */
 
-static struct waiter *first_for_key(const struct waiter *like)
+/* Returns the waiter for the key of @like that has @place such waiters before it, or NULL. */
+static struct waiter *find_waiter(const struct waiter *like, unsigned int place)
 {
 	struct waiter *w;
 	GList *link;
 
 	for (link = waiters.head; link; link = link->next) {
 		w = link->data;
-		if (w->t.replica == like->t.replica && g_string_equal(w->key, like->key))
+		if (w->t.replica == like->t.replica && g_string_equal(w->key, like->key) &&
+		    !place--)
 			return w;
 	}
 	return NULL;
+}
+
+static bool may_have_thread(const struct waiter *w)
+{
+	const struct waiter *last = find_waiter(w, THREADS_MAX - 1);
+
+	return !last || w->number <= last->number;
 }
 
 static void free_waiter(struct waiter *w)
@@ -150,9 +174,8 @@ static void leave(struct waiter *w)
 {
 	struct waiter *next;
 
-	g_queue_unlink(&w->t.replica->watchers, &w->watcher.link);
 	g_queue_unlink(&waiters, &w->link);
-	next = first_for_key(w);
+	next = find_waiter(w, THREADS_MAX - 1);
 	if (next)
 		timer_set(&next->timer, 0);
 	free_waiter(w);
@@ -162,6 +185,7 @@ static void leave(struct waiter *w)
 static struct request *take_request(struct waiter *w)
 {
 	w->req->state = NULL;
+	g_atomic_int_set(&w->cancelled, true);
 	return g_steal_pointer(&w->req);
 }
 
@@ -172,18 +196,24 @@ static void check_client(struct waiter *w)
 		request_fail(take_request(w), -ECONNRESET, "the client closed the connection");
 }
 
+static void reject_busy(struct waiter *w)
+{
+	request_reject(take_request(w), HTTP_CONFLICT, "the lock is held by somebody else");
+}
+
 static void on_taken(struct transaction *t)
 {
 	struct waiter *w = container_of(t, struct waiter, t);
 
 	w->running = false;
-	w->tried = true;
 	check_client(w);
 	if (w->req && !t->result) {
 		w->needs_undo = false;
 		lock_respond(take_request(w), w->token, w->held_ms);
 	} else if (w->req && t->result != -EAGAIN) {
 		request_fail(take_request(w), t->result, t->reason);
+	} else if (w->req && now() >= w->deadline) {
+		reject_busy(w);
 	}
 	timer_set(&w->timer, 0);
 }
@@ -207,46 +237,22 @@ static void start(struct waiter *w)
 	transaction_start(&w->t);
 }
 
-/* Should @w try to take the lock? After a read error it does too, and take() reports the error. */
-static bool may_be_free(const struct waiter *w)
-{
-	return first_for_key(w) == w &&
-	       (!w->tried ||
-		dmring_table_get(w->t.replica->table, w->key->str, w->key->len, NULL, 0, NULL) < 0);
-}
-
 static void on_timer(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct waiter *w = container_of(timer, struct waiter, timer);
-	bool late = now() >= w->deadline;
 
+	check_client(w);
+	if (w->req && httpd_is_ending())
+		request_fail(take_request(w), -ESHUTDOWN, "the gateway is shutting down");
+	timer_set(timer, w->running ? POLL_S : CLAMP(w->deadline - now(), 0, POLL_S));
 	if (w->running)
 		return;
-	check_client(w);
-	if (w->req && httpd_is_draining())
-		request_fail(take_request(w), -ESHUTDOWN, "the gateway is shutting down");
-	if (w->req && late && (w->tried || !may_be_free(w)))
-		request_reject(take_request(w), HTTP_CONFLICT,
-			       "the lock is held by somebody else");
-	if (w->needs_undo || (w->req && may_be_free(w)))
+	if (w->needs_undo || (w->req && may_have_thread(w)))
 		start(w);
-	else if (w->req)
-		timer_set(timer, MIN(w->deadline - now(), POLL_S));
-	else
+	else if (!w->req)
 		leave(w);
-}
-
-static void on_change(struct replica_watcher *watcher, const struct change *c)
-{
-	struct waiter *w = container_of(watcher, struct waiter, watcher);
-	bool concerned = !c->entries.count;
-	const struct dmring_entry *e;
-
-	for (e = c->entries.at; !concerned && e < c->entries.at + c->entries.count; e++)
-		concerned = !e->value && e->key_len == w->key->len &&
-			    !memcmp(e->key, w->key->str, e->key_len);
-	if (concerned)
-		timer_set(&w->timer, 0);
+	else if (now() >= w->deadline)
+		reject_busy(w);
 }
 
 static void on_body(struct request *req)
@@ -254,9 +260,9 @@ static void on_body(struct request *req)
 	struct waiter *w = req->state;
 
 	g_string_append_len(w->body, req->body->str, req->body->len);
+	w->number = ++arrivals;
 	w->link.data = w;
 	g_queue_push_tail_link(&waiters, &w->link);
-	g_queue_push_tail_link(&w->t.replica->watchers, &w->watcher.link);
 	timer_set(&w->timer, 0);
 }
 
@@ -265,7 +271,7 @@ static void on_end(struct request *req)
 	struct waiter *w = req->state;
 
 	if (w && w->link.data)
-		w->req = NULL;
+		take_request(w);
 	else if (w)
 		free_waiter(w);
 }
@@ -279,7 +285,7 @@ void lock_open(struct request *req, struct replica *r, const struct query *q)
 		return;
 	w = g_new(struct waiter, 1);
 	*w = (struct waiter){
-		.t.replica = replica_get(r), .t.commits = true, .watcher.changed = on_change,
+		.t.replica = replica_get(r), .t.commits = true,
 		.req = req, .key = g_string_new_len(q->key->str, q->key->len),
 		.body = g_string_new(NULL), .ttl_ms = q->ttl_ms ?: TTL_MS, .arrived = now(),
 		.deadline = now() + (q->given & QUERY_WAIT ? q->wait : ringapp_opts.timeout),

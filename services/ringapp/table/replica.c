@@ -183,6 +183,14 @@ static int add_replica(const char *name)
 	return MIN(err, 0);
 }
 
+const char *replica_write_problem(const char *name)
+{
+	const struct replica *r = replicas ? g_hash_table_lookup(replicas, name) : NULL;
+	int err = r ? dmring_table_writable(r->table) : 0;
+
+	return err == -EROFS || err == -EHOSTDOWN ? member_strerror(err) : NULL;
+}
+
 int replica_find(struct replica **r, const char *name)
 {
 	int err;

@@ -46,6 +46,9 @@ int replica_find(struct replica **r, const char *name);
 struct replica *replica_get(struct replica *r);
 void replica_put(struct replica *r);
 
+/* Returns why no write to table @name can become durable; otherwise, or if it is not open, NULL. */
+const char *replica_write_problem(const char *name);
+
 /* Returns -ENOLINK, with dmring_why() set, if this host has no quorum. Otherwise returns 0. */
 int replica_check_quorum(struct replica *r);
 

@@ -5,9 +5,9 @@
 
 #define WORKERS	64	/* threads of a pool, and so its limit of commits in flight */
 
-/* transaction.call has its own pool: taking a lock may wait long, and must not delay renewals. */
+/* transaction.call has its own pool: a lock's waiter holds a thread, but must delay no renewal. */
 static struct worker_pool commit_pool = { .name = "commit", .max_threads = WORKERS };
-static struct worker_pool call_pool = { .name = "table-call", .max_threads = WORKERS };
+static struct worker_pool call_pool = { .name = "table-call", .max_threads = 32 * WORKERS };
 
 int transaction_left_ms(const struct transaction *t)
 {

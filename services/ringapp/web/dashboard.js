@@ -288,16 +288,38 @@ function plot(name) {
 			svg("polyline", { points: points.join(" ") })));
 }
 
-/** @param {Row} event */
-function eventRow(event) {
-	const details = Object.entries(event).filter(([key]) => !["time", "ring", "event", "pid"].includes(key));
+/** @type {Record<string, (event: Row) => string>} */
+const SENTENCES = {
+	"ring-add": () => "The ring was created",
+	"ring-del": () => "The ring was deleted",
+	"ring-set": () => "The ring's options were changed",
+	"peer-add": ({ node }) => `The address of host ${node} was added`,
+	"peer-del": ({ node }) => `The address of host ${node} was removed`,
+	"peer-set": ({ node }) => `The address of host ${node} was changed`,
+	"proxy": ({ member }) => member ? `Member ${member} is now this host's proxy` : "This host has no proxy",
+	"host-away": ({ node }) => `A link to host ${node} went down`,
+	"host-back": ({ node }) => `A link to host ${node} came up`,
+	"host-refused": ({ node }) => `A link to host ${node} was rejected`,
+	"closed": () => "All links of the ring are up",
+	"broken": () => "The ring is interrupted",
+	"view": ({ view }) => `The set of hosts has changed, and is now view ${view}`,
+	"alert": () => "A function reports",
+	"no-quorum": () => "This host has lost contact with the majority",
+	"quorum": () => "This host is in contact with the majority",
+	"events-lost": () => "Some events were lost",
+};
 
-	return {
+/**
+ * Returns the latest first. A host may have two links, whose events make one row.
+ * @param {Row[]} events
+ */
+function eventRows(events) {
+	const rows = events.map(event => ({
 		time: new Date(event.time * 1000).toLocaleTimeString("en-GB"),
-		event: event.event === "proxy" ? "election" : event.event,
-		details: withNames(details.map(([key, value]) =>
-			key === "why" ? value : `${key.replace("_", " ")} ${value}`).join(", ")),
-	};
+		event: withNames([SENTENCES[event.event]?.(event) ?? event.event, event.why].filter(Boolean).join(": ")),
+	}));
+
+	return rows.filter((row, i) => row.event !== rows[i - 1]?.event).reverse();
 }
 
 /** @param {Row} problem */
@@ -355,7 +377,7 @@ function show({ rings: [ring], hosts, members, status, events, gateway, health }
 	recordRates(gateway);
 	byId("plots").replaceChildren(...RATES.map(plot));
 	showTable("status", status.map(statusRow));
-	showTable("events", events.reverse().map(eventRow));
+	showTable("events", eventRows(events));
 	showTable("members", members.map((/** @type {Row} */ m) =>
 		({ id: m.id, pid: m.pid, program: m.comm, services: m.services.join(", ") || null })));
 	Object.assign(byId("main"), { hidden: false, className: "" });

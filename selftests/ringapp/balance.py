@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Load balancing over three hosts, whose instances serve one request at a time
+
+The tests judge the instances' shares. Rates and latencies are only printed.
+"""
+
+import collections
+import contextlib
+import functools
+import json
+import time
+
+import mock
+import rig
+from ktap import ROOT, equal, note, until
+
+CLIENTS = 30
+WORK = 0.01  # seconds for a request
+PYTHON = f"env PYTHONPATH={ROOT}/ulib/python LD_LIBRARY_PATH={ROOT}/ulib python3 -u -c"
+SERVER = """
+import dmring, sys, time
+with dmring.Ring("fleet") as ring:
+    ring.offer("plain")
+    for request in ring:
+        time.sleep(float(sys.argv[2]))
+        ring.reply(request, sys.argv[1])"""
+CALLERS = f"""
+import concurrent.futures, dmring, json, time
+def call(_):
+    began = time.monotonic()
+    return ring.call("plain", "", 100).decode(), began, time.monotonic()
+with dmring.Ring("fleet") as ring:
+    print(json.dumps(list(concurrent.futures.ThreadPoolExecutor({CLIENTS}).map(call, range(900)))))
+"""
+
+
+@contextlib.contextmanager
+def instances(w, *seconds):
+    apps = [mock.Application(work=each) for each in seconds]
+    sidecars = [guest.start(f"ringapp fleet offer work at {app.url}")
+                for guest, app in zip(w.guests, apps)]
+    w.one.sees("work", len(apps))
+    yield apps
+    rig.together(rig.Process.stop, sidecars)
+    w.one.sees("work", 0)
+
+
+def visit(client, path="/fleet/work/work"):
+    """Returns the instance's port or else None, and when the request began and ended."""
+    began = time.monotonic()
+    response = client.ask("GET", path, status=None)
+    assert response.status in (200, 504), response.body
+    return int(response.body) if response.status == 200 else None, began, time.monotonic()
+
+
+def load(visit_once, each=30):
+    return sum(rig.together(lambda _: [visit_once() for _ in range(each)], range(CLIENTS)), [])
+
+
+def shares(what, visits):
+    """Returns the instances' fractions of the requests, in ascending order."""
+    names, starts, ends = zip(*visits)
+    times = sorted(end - start for start, end in zip(starts, ends))
+    counts = sorted(collections.Counter(names).values())
+    note(f"{what}: {counts}, {len(times) / (max(ends) - min(starts)):.0f} requests/s, "
+         f"p99 {times[len(times) * 99 // 100]:.3f} s")
+    return [count / len(visits) for count in counts]
+
+
+def test_equal_instances(w):
+    with instances(w, WORK):
+        shares("one instance", load(lambda: visit(w.one), 10))
+    with instances(w, WORK, WORK, WORK) as apps:
+        fractions = shares("three instances", load(lambda: visit(w.one)))
+        assert len(fractions) == 3 and fractions[0] >= 0.25
+        equal({visit(w.one)[0] for _ in range(10)}, {apps[0].port})
+
+
+def test_slow_instance(w):
+    with instances(w, 10 * WORK, WORK, WORK) as apps:
+        visits = load(lambda: visit(w.one))
+        shares("ringapp", visits)
+        assert sum(port == apps[0].port for port, *_ in visits) < 0.2 * len(visits)
+        servers = "".join(f"server {rig.HERE}:{app.port};" for app in apps)
+        front = w.guests[0].nginx(f"upstream all {{ least_conn; {servers} }}"
+                                  "server { listen 80; location / { proxy_pass http://all; } }")
+        shares("nginx with least_conn", load(lambda: visit(front, "/work")))
+        front.process.stop()
+
+
+def test_dmring_call(w):
+    for seconds, lowest in (([WORK], (1, 1)), ([WORK] * 3, (0.25, 0.34)),
+                            ([10 * WORK, WORK, WORK], (0, 0.2))):
+        servers = [guest.start(f"{PYTHON} '{SERVER}' {guest.node} {each}")
+                   for guest, each in zip(w.guests, seconds)]
+        w.one.sees("plain", len(servers))
+        visits = json.loads(w.guests[0].run(f"{PYTHON} '{CALLERS}'"))
+        fractions = shares(f"servers that take {seconds} s", visits)
+        assert len(fractions) == len(servers) and lowest[0] <= fractions[0] <= lowest[1]
+        rig.together(lambda server: server.signal("KILL"), servers)
+        w.one.sees("plain", 0)
+
+
+def hang_and_recover(gateway, app):
+    def has_its_share():
+        return sum(port == app.port for port, *_ in load(once, 5)) >= CLIENTS * 5 / 4
+
+    def is_probed_twice():
+        visits.extend(load(once, 20))
+        failures = sorted((start, end) for port, start, end in visits if not port)
+        probes[:] = [f for f in failures if f[0] > min(end for _, end in failures)]
+        return len(probes) >= 2
+
+    once, visits, probes = functools.partial(visit, gateway), [], []
+    with app.hanging():
+        until(is_probed_twice)
+    assert all(first[1] <= second[0] for first, second in zip(probes, probes[1:])), probes
+    recovered = time.monotonic()
+    until(has_its_share)
+    note(f"{sum(not port for port, *_ in visits)} of {len(visits)} requests failed, {len(probes)} "
+         f"of them probes; it had its share {time.monotonic() - recovered:.1f} s after recovering")
+
+
+def test_hanging_instance(w):
+    gateway = w.guests[0].gateway("fleet open timeout 3")
+    with instances(w, WORK, WORK, WORK) as apps:
+        for app in apps[:2]:
+            hang_and_recover(gateway, app)
+    with instances(w, WORK) as (last,):
+        with last.hanging():
+            equal(visit(gateway)[0], None)
+        equal(visit(gateway)[0], last.port)
+    gateway.process.stop()

@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""Reloads and restarts under load. "make check-install" has them under the real systemd."""
+
+import contextlib
+import socket
+import subprocess
+import threading
+
+import mock
+import rig
+from ktap import TIMEOUT, equal, has, note, until
+
+MASTER = "/run/master"
+SIZE = 30 << 20
+UPGRADE = (b"GET /fleet/shop/socket HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n"
+           b"Upgrade: websocket\r\nContent-Length: 0\r\n\r\n")
+
+
+def keep_asking(gateway, done, keeps_alive):
+    """http.client reconnects after "Connection: close", and never repeats a request."""
+    connection, count = gateway.connect(), 0
+    while not done.wait(0.01):
+        connection.request("POST", "/fleet/shop/port", "x")
+        response = connection.getresponse()
+        equal((response.status, response.read().isdigit()), (200, True))
+        count += 1
+        if not keeps_alive:
+            connection.close()
+    return count
+
+
+@contextlib.contextmanager
+def under_load(gateway):
+    done = threading.Event()
+    download = gateway.open("GET", f"/fleet/shop/big/{SIZE}")
+    clients = [rig.later(keep_asking, gateway, done, n % 3) for n in range(9)]
+    try:
+        yield
+    finally:
+        done.set()
+    note(f"{sum(client.result() for client in clients)} requests, and none failed")
+    equal(mock.digest([download.read()]), mock.digest(mock.blocks(SIZE)))
+
+
+def start_master(guest, more=""):
+    """Returns the gateway, and a function that reloads it with further options."""
+    port = next(rig.numbers)
+    words = f"{MASTER} fleet open listen {guest.addr}:{port}"
+    process = guest.start(f"ringapp --master {words} {more}")
+    process.prints("is at http")
+    return (rig.Client(guest.addr, port, process),
+            lambda more, status=0: guest.run(f"ringapp --reload {words} {more}", status))
+
+
+def test_reloads(w):
+    gateway, reload = start_master(w.guests[0])
+    with under_load(gateway), gateway.send(UPGRADE) as sock, sock.makefile("rb") as websocket:
+        has(b"".join(iter(websocket.readline, b"\r\n")), b" 101 ")
+        for n in range(100):
+            reload(f"site s{n}=shop")
+        sock.sendall(b" again")
+        equal(websocket.read(11), b"hello again")
+    until(lambda: len(w.guests[0].run(f"pgrep -P {gateway.process.pid}").split()) == 1)
+    gateway.get("/port", headers={"Host": "s99"})
+    gateway.get("/port", headers={"Host": "s98"}, status=404)
+    gateway.process.stop()
+
+
+def test_wrong_options_are_rejected(w):
+    gateway, reload = start_master(w.guests[0], "site old=shop")
+    for more, status, cause in (("sight a=b", 2, "sight"), ("access-log /none/log", 1, "/none/log"),
+                                ("redis 192.0.2.1:1", 1, "192.0.2.1"), ("-- true", 1, "run twice")):
+        has(reload(more, status), "the old options stay")
+        gateway.process.prints(cause)
+        gateway.get("/port", headers={"Host": "old"})
+    w.guests[0].run(f"chmod 777 {MASTER}; install services/ringapp/ringapp /run/stranger")
+    has(w.guests[0].run(f"setpriv --reuid 33 /run/stranger --reload {MASTER} fleet", 1), "as root")
+    gateway.process.stop()
+
+
+def test_signals_reopen_the_log(w):
+    def is_logged():
+        gateway.get(f"/fleet/shop/{signal}")
+        return log.exists() and f"/{signal} " in log.read_text()
+
+    log = rig.OUT / "rotated.log"
+    for gateway in (start_master(w.guests[0], f"access-log {log}")[0],
+                    w.guests[0].gateway(f"fleet open access-log {log}")):
+        for signal in ("HUP", "USR1"):
+            log.unlink()
+            gateway.process.signal(signal)
+            until(is_logged)
+        gateway.process.stop()
+
+
+class Supervisor:
+    """What the unit makes systemd do: it keeps the master's socket for the next master."""
+
+    def __init__(self, guest):
+        self.guest, self.port = guest, next(rig.numbers)
+        self.inbox = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.inbox.bind(f"{rig.OUT}/notify")
+        self.inbox.settimeout(TIMEOUT)
+        self.start([])
+
+    def receive(self, word):
+        """Returns the descriptors of the next message that has the word."""
+        messages = (socket.recv_fds(self.inbox, 1000, 1) for _ in range(100))
+        return next(fds for text, fds, *_ in messages if word in text)
+
+    def start(self, fds):
+        self.master = subprocess.Popen(self.guest.command(
+            f"NOTIFY_SOCKET={rig.OUT}/notify LISTEN_PID=$$ LISTEN_FDS={len(fds)} exec ringapp "
+            f"--master {MASTER} fleet open listen {self.guest.addr}:{self.port} grace 100 "
+            f">>{rig.OUT}/master.log 2>&1 " + "".join(f"3<&{fd}" for fd in fds)), pass_fds=fds)
+        for fd in fds:
+            socket.close(fd)
+        self.receive(b"READY=1")
+
+    def stop(self, *signals):
+        self.guest.run("; ".join(f"kill -{name} {self.master.pid}" for name in signals))
+        equal(self.master.wait(TIMEOUT), 0)
+
+
+def test_restarts(w):
+    unit = Supervisor(w.guests[0])
+    with under_load(rig.Client(unit.guest.addr, unit.port)):
+        for _ in range(10):
+            unit.stop("WINCH", "TERM")
+            unit.start(unit.receive(b"FDSTORE=1"))
+    unit.stop("TERM")
+    until(lambda: not unit.guest.run(f"ss -Hltn sport {unit.port}"), "the port to close")

@@ -1,0 +1,312 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The master process, which keeps the listening sockets open across reloads and restarts
+ *
+ *	ringapp --reload ---options---> master --+-- worker          accepts the clients
+ *	                                         '-- retired workers finish with theirs
+ *
+ * A reload forks a new worker, which inherits the sockets. Only when that one serves does the
+ * previous one retire. For a restart, systemd keeps the sockets for the next master, and this
+ * master exits without waiting for its workers. The master reads nothing from clients.
+ */
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <sys/wait.h>
+
+#include "common/util/linger.h"
+#include "monitor/monitor.h"
+#include "socket/listen.h"
+#include "master.h"
+
+#define WORKERS_MAX	64		/* each holds locked memory */
+#define OPTIONS_MAX	(128 << 10)	/* bytes */
+#define READ_TIMEOUT_S	5
+
+static struct {
+	int (*work)(int channel);
+	int control;		/* the socket for reloads; -1 during the shutdown */
+	int request;		/* the connection of the reload in progress; or -1 */
+	int signals;
+	sigset_t old_mask;
+	char **argv;		/* the options of the current worker */
+	bool has_command;	/* they have a managed program */
+	double grace;		/* their "grace" */
+	pid_t current;		/* 0 until the first worker serves */
+	int channel;		/* to the current worker; or -1 */
+	GSList *workers;	/* the process IDs of the current worker and the retired ones */
+	int status;
+} master = { .request = -1, .channel = -1 };
+
+static int new_socket(struct sockaddr_un *at, const char *path)
+{
+	*at = (struct sockaddr_un){ .sun_family = AF_UNIX };
+	if (g_strlcpy(at->sun_path, path, sizeof(at->sun_path)) < sizeof(at->sun_path))
+		return socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	errno = ENAMETOOLONG;
+	return -1;
+}
+
+/* The request is one packet with the words, each ended by NUL. The reply is the exit status. */
+int master_reload(const char *path, char **argv)
+{
+	g_autoptr(GString) words = g_string_new(NULL);
+	struct sockaddr_un at;
+	int fd = new_socket(&at, path);
+	unsigned char status;
+
+	for (; *argv; argv++)
+		g_string_append_len(words, *argv, strlen(*argv) + 1);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&at, sizeof(at)))
+		return log_err("cannot reach the master at %s: %m", path);
+	if (send(fd, words->str, words->len, MSG_NOSIGNAL) < 0 || recv(fd, &status, 1, 0) != 1)
+		return log_err("the master at %s did not take the request; try as root", path);
+	if (status)
+		log_err("the reload failed, and the old options stay; the master's log has the cause");
+	return status;
+}
+
+/* A worker must not notify systemd: the end of a retired one is not the end of the service. */
+static _Noreturn void run_worker(int channel)
+{
+	close(master.control);
+	close(master.signals);
+	if (master.request >= 0)
+		close(master.request);
+	if (master.channel >= 0)
+		close(master.channel);
+	unsetenv("NOTIFY_SOCKET");
+	sigprocmask(SIG_SETMASK, &master.old_mask, NULL);
+	exit(master.work(channel));
+}
+
+static int exit_status_of(int wait_status)
+{
+	if (WIFEXITED(wait_status))
+		return WEXITSTATUS(wait_status);
+	return log_err("the worker process was killed by signal %d", WTERMSIG(wait_status));
+}
+
+static int await_failure(pid_t pid)
+{
+	int status;
+
+	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+		return log_err("cannot start a worker process: %m");
+	return exit_status_of(status) ?: STATUS_FAILED;
+}
+
+/* Returns an exit status when the new worker serves, or has failed. */
+static int replace_worker(void)
+{
+	int pair[2];
+	char ready;
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return log_err("cannot create a channel to a worker process: %m");
+	pid = fork();
+	if (!pid) {
+		close(pair[0]);
+		run_worker(pair[1]);
+	}
+	close(pair[1]);
+	if (pid < 0 || read(pair[0], &ready, 1) != 1) {
+		close(pair[0]);
+		return await_failure(pid);
+	}
+	if (master.channel >= 0)
+		close(master.channel);
+	master.channel = pair[0];
+	master.current = pid;
+	master.workers = g_slist_prepend(master.workers, GINT_TO_POINTER(pid));
+	return STATUS_OK;
+}
+
+static int check_reload(void)
+{
+	if (master.current && (master.has_command || ringapp_opts.command))
+		return log_err("cannot reload: the program would run twice; restart instead");
+	if (g_slist_length(master.workers) == WORKERS_MAX)
+		return log_err("cannot reload: %d workers still have clients; restart instead",
+			       WORKERS_MAX);
+	return STATUS_OK;
+}
+
+/* Starts a worker with @argv, which it takes over. Nothing changes if that fails. */
+static int apply(char **argv)
+{
+	/* The parser reorders the words, and ringapp_opts points into them. */
+	g_auto(GStrv) words = g_strdupv(argv);
+	int status = ringapp_opts_parse(g_strv_length(words), words) ?: check_reload() ?:
+		     kept_want_all() ?: replace_worker();
+
+	kept_settle(!status);
+	g_strfreev(status ? argv : master.argv);
+	if (status)
+		return status;
+	master.argv = argv;
+	master.grace = ringapp_opts.grace;
+	master.has_command = ringapp_opts.command;
+	return STATUS_OK;
+}
+
+/* Other processes of the master's user, such as web applications, must not gain its privileges. */
+static bool may_reload(int fd)
+{
+	struct ucred peer;
+
+	return !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }) &&
+	       (!peer.uid || (peer.uid == geteuid() && !privsep_is_privileged()));
+}
+
+static char **receive_options(int fd)
+{
+	g_autoptr(GStrvBuilder) argv = g_strv_builder_new();
+	g_autofree char *words = g_malloc0(OPTIONS_MAX + 1);
+	const struct timeval timeout = { .tv_sec = READ_TIMEOUT_S };
+	ssize_t len, at;
+
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)))
+		return NULL;
+	len = recv(fd, words, OPTIONS_MAX, MSG_TRUNC);
+	if (len <= 0 || len > OPTIONS_MAX)
+		return NULL;
+	for (at = 0; at < len; at += strlen(words + at) + 1)
+		g_strv_builder_add(argv, words + at);
+	return g_strv_builder_end(argv);
+}
+
+static void serve_reload(void)
+{
+	int fd = accept4(master.control, NULL, NULL, SOCK_CLOEXEC);
+	char **argv = fd >= 0 && may_reload(fd) ? receive_options(fd) : NULL;
+	char status;
+
+	if (argv) {
+		master.request = fd;
+		status = apply(argv);
+		master.request = -1;
+		send(fd, &status, 1, MSG_NOSIGNAL);
+	}
+	if (fd >= 0)
+		linger_close(fd);
+}
+
+static void signal_workers(int signo)
+{
+	GSList *link;
+
+	for (link = master.workers; link; link = link->next)
+		kill(GPOINTER_TO_INT(link->data), signo);
+}
+
+/* The unit announces a restart with SIGWINCH. That signal is blocked, so it stays pending. */
+static bool is_restarting(void)
+{
+	sigset_t pending;
+
+	return !sigpending(&pending) && sigismember(&pending, SIGWINCH);
+}
+
+/* @hands_over: systemd starts another master, which gets the sockets. */
+static void stop(int signo, bool hands_over)
+{
+	hands_over &= sd_notify_is_service();
+	if (master.control >= 0) {
+		sd_notify_send("STOPPING=1\nEXTEND_TIMEOUT_USEC=%.0f",
+			       4 * master.grace * G_USEC_PER_SEC);
+		linger_close(master.control);
+		master.control = -1;
+		kept_release(hands_over);
+	}
+	signal_workers(signo);
+	if (hands_over && !master.has_command)
+		g_clear_slist(&master.workers, NULL);
+}
+
+static void reap(void)
+{
+	int status;
+	pid_t pid;
+
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		master.workers = g_slist_remove(master.workers, GINT_TO_POINTER(pid));
+		if (pid != master.current)
+			continue;
+		master.status = exit_status_of(status);
+		if (master.control >= 0)
+			stop(SIGTERM, true);
+	}
+}
+
+static void serve_signal(void)
+{
+	struct signalfd_siginfo info;
+	int signo = read(master.signals, &info, sizeof(info)) > 0 ? info.ssi_signo : SIGCHLD;
+
+	if (signo == SIGCHLD)
+		reap();
+	else if (signo == SIGTERM || signo == SIGINT || signo == SIGQUIT)
+		stop(signo, is_restarting());
+	else if (signo == SIGHUP && !master.has_command && master.control >= 0)
+		apply(g_strdupv(master.argv));
+	else
+		signal_workers(signo);
+}
+
+static int catch_signals(void)
+{
+	static const int all[] = { SIGCHLD, SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2 };
+	sigset_t set;
+	size_t i;
+
+	linger_init();
+	sigemptyset(&set);
+	for (i = 0; i < G_N_ELEMENTS(all); i++)
+		sigaddset(&set, all[i]);
+	master.signals = signalfd(-1, &set, SFD_CLOEXEC);
+	sigaddset(&set, SIGWINCH);
+	if (master.signals < 0 || sigprocmask(SIG_BLOCK, &set, &master.old_mask))
+		return log_err("cannot watch for signals: %m");
+	return STATUS_OK;
+}
+
+static int open_control(const char *path)
+{
+	struct sockaddr_un at;
+	mode_t mask = umask(0077);
+	bool failed;
+
+	master.control = new_socket(&at, path);
+	failed = master.control < 0 || bind_path(master.control, path) ||
+		 listen(master.control, SOMAXCONN);
+	umask(mask);
+	return failed ? log_err("cannot listen on %s: %m", path) : STATUS_OK;
+}
+
+int master_run(const char *path, char **argv, int (*work)(int channel))
+{
+	struct pollfd fds[] = { { .events = POLLIN }, { .events = POLLIN } };
+	int status;
+
+	master.work = work;
+	status = privsep_clean_descriptors(kept_inherit()) ?: catch_signals() ?:
+		 open_control(path) ?: apply(g_strdupv(argv));
+	if (status)
+		return status;
+	sd_notify_send("READY=1");
+	fds[0].fd = master.signals;
+	while (master.workers) {
+		fds[1].fd = master.control;
+		if (TEMP_FAILURE_RETRY(poll(fds, G_N_ELEMENTS(fds), -1)) < 0)
+			return log_err("cannot wait for events: %m");
+		if (fds[0].revents)
+			serve_signal();
+		else
+			serve_reload();
+	}
+	return master.status;
+}
