@@ -272,6 +272,7 @@ int dmring_replies_take(struct dmring_ring *ring, struct dmring_member *m,
 	c = dmring_exchange_held(&ring->rpc->exchange, reply.cap, &m->rpc.party);
 	if (!c)
 		return -ESTALE;
+	dmring_call_judge(c, reply.flags, reply.error, reply.error ? ktime_get_ns() : 0);
 	if (!dmring_rpc_is_its_turn(m)) {
 		m->rpc.waits_turn = true;
 		return reply_later(m, U64_MAX);

@@ -8,6 +8,8 @@ import collections
 import contextlib
 import functools
 import json
+import select
+import socket
 import time
 
 import mock
@@ -15,7 +17,7 @@ import rig
 from ktap import ROOT, equal, note, until
 
 CLIENTS = 30
-WORK = 0.01  # seconds for a request
+WORK = 0.02  # seconds for a request
 PYTHON = f"env PYTHONPATH={ROOT}/ulib/python LD_LIBRARY_PATH={ROOT}/ulib python3 -u -c"
 SERVER = """
 import dmring, sys, time
@@ -30,7 +32,7 @@ def call(_):
     began = time.monotonic()
     return ring.call("plain", "", 100).decode(), began, time.monotonic()
 with dmring.Ring("fleet") as ring:
-    print(json.dumps(list(concurrent.futures.ThreadPoolExecutor({CLIENTS}).map(call, range(900)))))
+    print(json.dumps(list(concurrent.futures.ThreadPoolExecutor({CLIENTS}).map(call, range(600)))))
 """
 
 
@@ -45,15 +47,15 @@ def instances(w, *seconds):
     w.one.sees("work", 0)
 
 
-def visit(client, path="/fleet/work/work"):
+def visit(client, path="/fleet/work/work", body=None):
     """Returns the instance's port or else None, and when the request began and ended."""
     began = time.monotonic()
-    response = client.ask("GET", path, status=None)
+    response = client.ask("GET", path, body, status=None)
     assert response.status in (200, 504), response.body
     return int(response.body) if response.status == 200 else None, began, time.monotonic()
 
 
-def load(visit_once, each=30):
+def load(visit_once, each=20):
     return sum(rig.together(lambda _: [visit_once() for _ in range(each)], range(CLIENTS)), [])
 
 
@@ -101,17 +103,17 @@ def test_dmring_call(w):
         w.one.sees("plain", 0)
 
 
-def hang_and_recover(gateway, app):
+def hang_and_recover(gateway, app, body):
     def has_its_share():
         return sum(port == app.port for port, *_ in load(once, 5)) >= CLIENTS * 5 / 4
 
     def is_probed_twice():
-        visits.extend(load(once, 20))
+        visits.extend(load(once, 10))
         failures = sorted((start, end) for port, start, end in visits if not port)
         probes[:] = [f for f in failures if f[0] > min(end for _, end in failures)]
         return len(probes) >= 2
 
-    once, visits, probes = functools.partial(visit, gateway), [], []
+    once, visits, probes = functools.partial(visit, gateway, body=body), [], []
     with app.hanging():
         until(is_probed_twice)
     assert all(first[1] <= second[0] for first, second in zip(probes, probes[1:])), probes
@@ -124,10 +126,25 @@ def hang_and_recover(gateway, app):
 def test_hanging_instance(w):
     gateway = w.guests[0].gateway("fleet open timeout 3")
     with instances(w, WORK, WORK, WORK) as apps:
-        for app in apps[:2]:
-            hang_and_recover(gateway, app)
+        for app, body in zip(apps, (None, None, bytes(100000))):
+            hang_and_recover(gateway, app, body)
     with instances(w, WORK) as (last,):
         with last.hanging():
             equal(visit(gateway)[0], None)
         equal(visit(gateway)[0], last.port)
     gateway.process.stop()
+
+
+def test_clients_that_give_up(w):
+    """None waits for the gateway's timeout. The local instance would win each tie."""
+    def is_avoided():
+        with w.one.send(b"GET /fleet/work/work HTTP/1.1\r\nHost: x\r\n\r\n") as sock:
+            is_served = select.select([sock], [], [], 1.5)[0]
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, bytes([1] + [0] * 7))
+        served.append(bool(is_served))
+        return served[-10:] == [True] * 10
+
+    served = []
+    with instances(w, WORK, WORK) as apps, apps[0].hanging():
+        until(is_avoided)
+    assert not all(served)

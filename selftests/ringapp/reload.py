@@ -5,6 +5,7 @@ import contextlib
 import socket
 import subprocess
 import threading
+import time
 
 import mock
 import rig
@@ -78,6 +79,29 @@ def test_wrong_options_are_rejected(w):
     gateway.process.stop()
 
 
+def test_reloads_of_a_sidecar(w):
+    def visit():
+        return gateway.ask("GET", "/fleet/own/port").getheader("Set-Cookie")
+
+    app = mock.Application(work=0.3)
+    words = f"offer own at {app.url} sticky health"
+    gateway, reload = start_master(w.guests[0], f"{words} /work")
+    gateway.sees("own")
+    cookie = visit()
+    for path, status in (("/work", 0), ("/raw/", 1), ("/work", 0)):
+        reload(f"{words} {path}", status)
+        equal(visit(), cookie)
+    gateway.process.stop()
+
+
+def test_workers_stop_with_a_killed_master(w):
+    gateway, reload = start_master(w.guests[0])
+    events = gateway.events()
+    reload("")
+    gateway.process.signal("KILL")
+    equal(events.json("end"), {"why": "the gateway is shutting down"})
+
+
 def test_signals_reopen_the_log(w):
     def is_logged():
         gateway.get(f"/fleet/shop/{signal}")
@@ -90,6 +114,10 @@ def test_signals_reopen_the_log(w):
             log.unlink()
             gateway.process.signal(signal)
             until(is_logged)
+        log.unlink()
+        log.symlink_to(rig.OUT / "other")
+        gateway.process.signal("HUP")
+        gateway.process.prints("cannot open the access log")
         gateway.process.stop()
 
 
@@ -111,7 +139,7 @@ class Supervisor:
     def start(self, fds):
         self.master = subprocess.Popen(self.guest.command(
             f"NOTIFY_SOCKET={rig.OUT}/notify LISTEN_PID=$$ LISTEN_FDS={len(fds)} exec ringapp "
-            f"--master {MASTER} fleet open listen {self.guest.addr}:{self.port} grace 100 "
+            f"--master {MASTER} fleet open listen {self.guest.addr}:{self.port} grace 1 "
             f">>{rig.OUT}/master.log 2>&1 " + "".join(f"3<&{fd}" for fd in fds)), pass_fds=fds)
         for fd in fds:
             socket.close(fd)
@@ -128,5 +156,6 @@ def test_restarts(w):
         for _ in range(10):
             unit.stop("WINCH", "TERM")
             unit.start(unit.receive(b"FDSTORE=1"))
+        time.sleep(3)  # the download must outlast "grace"
     unit.stop("TERM")
     until(lambda: not unit.guest.run(f"ss -Hltn sport {unit.port}"), "the port to close")

@@ -12,6 +12,7 @@ import time
 import mock
 import rig
 from ktap import ROOT, equal, note, until
+from services import OK
 from syntax import certificate, response_of
 
 UPLOAD, DOWNLOAD = 900000, 6000000
@@ -72,6 +73,20 @@ def test_bodies_stream_beyond_the_limits(w):
     assert 2 << 20 < spooled(gateway.process) <= 3 << 20
     equal({mock.digest([r.read()]) for r in downloads}, {expected})
     gateway.ask("PUT", "/fleet/shop/", mock.blocks(size), text=expected)
+    gateway.process.stop()
+
+
+def test_a_full_buffer_is_refilled_as_the_client_reads(w):
+    """Otherwise the application would time out while the client reads all of "buffer"."""
+    gateway = w.guests[0].gateway("fleet open buffer 40M")
+    size = 70 << 20
+    script = w.app.script("refill", OK + b"Content-Length: %d\r\n\r\n" % size, *mock.blocks(size))
+    download = gateway.open("GET", "/fleet/shop/script/refill")
+    until(lambda: spooled(gateway.process) > 39 << 20)
+    first = download.read(32 << 20)
+    until(lambda: not script.unfinished_tasks, "the application to send the rest")
+    script.put(None)
+    equal(mock.digest([first, download.read()]), mock.digest(mock.blocks(size)))
     gateway.process.stop()
 
 

@@ -638,6 +638,7 @@ static bool take_reply(struct host *h, struct member *m, const struct space_rec 
 		ledger_stale(h, l->load.call, m->actor);
 	if (!c)
 		return true;
+	dmring_call_judge(c, l->flags, l->error, h->w->now);
 	if (!is_its_turn(h, m))
 		return waits(h, m, 0);
 	if (dmring_call_is_ours(c))

@@ -134,5 +134,11 @@ TEST_F(balance, a_local_server_is_avoided_until_it_replies)
 	dmring_call_count_in(other, &load, now);
 	dmring_exchange_expire(&x, now, ~0U);
 	CHECK(dmring_load_rank(&load, 1, now) == DMRING_RANK_AVOIDED + 1);
-	CHECK(dmring_exchange_held(&x, other->no, SERVER) && dmring_load_rank(&load, 1, now) == 1);
+	dmring_call_judge(other, DMRING_REPLY_MORE, 0, now);
+	dmring_call_judge(other, 0, ECANCELED, now);
+	CHECK(dmring_load_rank(&load, 1, now) == DMRING_RANK_AVOIDED + 1);
+	dmring_call_judge(other, 0, EINVAL, now);
+	CHECK(dmring_load_rank(&load, 1, now) == 1);
+	dmring_call_judge(other, 0, ETIMEDOUT, now);
+	CHECK(dmring_load_rank(&load, 1, now) == DMRING_RANK_AVOIDED + 1);
 }

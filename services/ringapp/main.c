@@ -20,6 +20,7 @@
 #include "routes.h"
 
 #define SHUTDOWN_POLL_S	0.02
+#define HAND_OVER_S	3600	/* replaces a shorter "grace" once another master serves */
 #define EXIT_MARGIN_S	5
 #define HEAP_SPARE	(1024 << 10)
 
@@ -138,12 +139,21 @@ static void on_stop_signal(struct ev_loop *loop, struct ev_signal *w, int events
 	begin_shutdown(steps + 1);
 }
 
-/* The master has closed the channel: another worker serves now, or the master has exited. */
-static void on_replaced(struct ev_loop *loop, struct ev_io *w, int events)
+/* Without its master, a worker would be out of reach of the unit. */
+static void on_order(struct ev_loop *loop, struct ev_io *w, int events)
 {
-	ev_io_stop(loop, w);
+	char order;
+
+	if (read(w->fd, &order, 1) != 1)
+		order = 0;
+	if (order != ORDER_RETIRE)
+		ev_io_stop(loop, w);
+	if (order == ORDER_HAND_OVER)
+		ringapp_opts.grace = MAX(ringapp_opts.grace, HAND_OVER_S);
 	if (!shutdown_state.step)
-		begin_shutdown(steps);
+		begin_shutdown(order == ORDER_RETIRE ? steps : steps + 1);
+	else if (shutdown_state.step == steps && order != ORDER_RETIRE)
+		shutdown_state.deadline = 0;
 }
 
 /* If the log cannot be reopened, the old file stays in use. */
@@ -187,7 +197,7 @@ static void log_address(const struct listener *l, const char *scheme)
 }
 
 /* Opening the addresses may need privileges, which are dropped before a client is accepted. */
-static int start_gateways(void)
+static int open_gateways(void)
 {
 	bool has_clients = http.at->name || redis.at->name || ringapp_opts.forward_count;
 	g_autofree char *url = NULL;
@@ -197,10 +207,13 @@ static int start_gateways(void)
 		return STATUS_FAILED;
 	kept_close_rest();
 	url = http.at->name ? listen_url(&http, "http") : NULL;
-	if (privsep_start(url))
-		return STATUS_FAILED;
+	return privsep_start(url);
+}
+
+static void start_gateways(void)
+{
 	ports_start();
-	if (url) {
+	if (http.at->name) {
 		httpd_start(&http, routes_dispatch);
 		stream_init();
 		log_address(&http, "http");
@@ -209,18 +222,43 @@ static int start_gateways(void)
 		redis_start(&redis);
 		log_address(&redis, "redis");
 	}
+}
+
+/* The previous worker keeps the service and the clients until this one offers the service. */
+static int take_over_service(void)
+{
+	manager_start();
+	while (offer_get() == OFFER_STARTING)
+		ev_run(EV_DEFAULT, EVRUN_ONCE);
+	if (offer_get() != OFFER_SERVING)
+		return log_err("cannot reload: the application at %s fails its health check",
+			       ringapp_opts.at);
+	start_gateways();
+	return STATUS_OK;
+}
+
+static int start_roles(void)
+{
+	if (ringapp_opts.is_reload && ringapp_opts.service) {
+		host_serve();
+		return take_over_service();
+	}
+	start_gateways();
+	host_serve();
+	if (is_sidecar())
+		manager_start();
 	return STATUS_OK;
 }
 
 static int report_ready(int channel)
 {
-	static struct ev_io replaced;
+	static struct ev_io orders;
 
 	sd_notify_send("READY=1");
 	if (channel < 0)
 		return STATUS_OK;
-	ev_io_init(&replaced, on_replaced, channel, EV_READ);
-	ev_io_start(EV_DEFAULT, &replaced);
+	ev_io_init(&orders, on_order, channel, EV_READ);
+	ev_io_start(EV_DEFAULT, &orders);
 	return write(channel, "", 1) < 0 ? log_err("cannot reach the master: %m") : STATUS_OK;
 }
 
@@ -237,11 +275,8 @@ static int run(int channel)
 	if (!ev_default_loop(EVBACKEND_EPOLL | EVFLAG_NOENV))
 		return log_err("cannot create the event loop: %m");
 	catch_signals();
-	if (start_gateways())
+	if (open_gateways() || start_roles())
 		return STATUS_FAILED;
-	host_serve();
-	if (is_sidecar())
-		manager_start();
 	/* Drop the high priority inherited from ringd. It only served to make a failover fast. */
 	if (ringapp_opts.supervised && !spawn_reset_priority())
 		return log_err("cannot reset the scheduling priority: %m");

@@ -24,6 +24,12 @@
 #define WORKERS_MAX	64		/* each holds locked memory */
 #define OPTIONS_MAX	(128 << 10)	/* bytes */
 #define READ_TIMEOUT_S	5
+#define START_TIMEOUT_S	30
+
+struct worker {
+	pid_t pid;
+	int channel;
+};
 
 static struct {
 	int (*work)(int channel);
@@ -35,10 +41,11 @@ static struct {
 	bool has_command;	/* they have a managed program */
 	double grace;		/* their "grace" */
 	pid_t current;		/* 0 until the first worker serves */
-	int channel;		/* to the current worker; or -1 */
-	GSList *workers;	/* the process IDs of the current worker and the retired ones */
+	struct worker workers[WORKERS_MAX];	/* the current one and the retired ones */
+	unsigned int count;
+	__u32 instance;		/* sticky sessions outlast reloads */
 	int status;
-} master = { .request = -1, .channel = -1 };
+} master = { .request = -1 };
 
 static int new_socket(struct sockaddr_un *at, const char *path)
 {
@@ -71,12 +78,14 @@ int master_reload(const char *path, char **argv)
 /* A worker must not notify systemd: the end of a retired one is not the end of the service. */
 static _Noreturn void run_worker(int channel)
 {
+	const struct worker *w;
+
 	close(master.control);
 	close(master.signals);
 	if (master.request >= 0)
 		close(master.request);
-	if (master.channel >= 0)
-		close(master.channel);
+	for (w = master.workers; w < master.workers + master.count; w++)
+		close(w->channel);
 	unsetenv("NOTIFY_SOCKET");
 	sigprocmask(SIG_SETMASK, &master.old_mask, NULL);
 	exit(master.work(channel));
@@ -89,39 +98,62 @@ static int exit_status_of(int wait_status)
 	return log_err("the worker process was killed by signal %d", WTERMSIG(wait_status));
 }
 
-static int await_failure(pid_t pid)
+/* Returns an exit status when the new worker serves, or has failed. */
+static int await_worker(const struct worker *w)
 {
+	struct pollfd channel = { .fd = w->channel, .events = POLLIN };
+	char ready;
 	int status;
 
-	if (pid < 0 || waitpid(pid, &status, 0) < 0)
-		return log_err("cannot start a worker process: %m");
+	if (TEMP_FAILURE_RETRY(poll(&channel, 1, START_TIMEOUT_S * 1000)) <= 0) {
+		log_err("the worker process has not begun to serve in %d s", START_TIMEOUT_S);
+		kill(w->pid, SIGKILL);
+	} else if (read(w->channel, &ready, 1) == 1) {
+		return STATUS_OK;
+	}
+	close(w->channel);
+	if (waitpid(w->pid, &status, 0) < 0)
+		return log_err("cannot wait for the worker process: %m");
 	return exit_status_of(status) ?: STATUS_FAILED;
 }
 
-/* Returns an exit status when the new worker serves, or has failed. */
-static int replace_worker(void)
+static int start_worker(struct worker *w)
 {
 	int pair[2];
-	char ready;
-	pid_t pid;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
 		return log_err("cannot create a channel to a worker process: %m");
-	pid = fork();
-	if (!pid) {
+	ringapp_opts.is_reload = master.current;
+	ringapp_opts.instance = master.instance;
+	*w = (struct worker){ fork(), pair[0] };
+	if (!w->pid) {
 		close(pair[0]);
 		run_worker(pair[1]);
 	}
 	close(pair[1]);
-	if (pid < 0 || read(pair[0], &ready, 1) != 1) {
-		close(pair[0]);
-		return await_failure(pid);
-	}
-	if (master.channel >= 0)
-		close(master.channel);
-	master.channel = pair[0];
-	master.current = pid;
-	master.workers = g_slist_prepend(master.workers, GINT_TO_POINTER(pid));
+	if (w->pid > 0)
+		return await_worker(w);
+	close(pair[0]);
+	return log_err("cannot start a worker process: %m");
+}
+
+/* The order fails only for a worker that has exited, or has ignored thousands of them. */
+static void order_all(char order)
+{
+	const struct worker *w;
+
+	for (w = master.workers; w < master.workers + master.count; w++)
+		send(w->channel, &order, 1, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+static int replace_worker(void)
+{
+	int status = start_worker(master.workers + master.count);
+
+	if (status)
+		return status;
+	order_all(ORDER_RETIRE);
+	master.current = master.workers[master.count++].pid;
 	return STATUS_OK;
 }
 
@@ -129,7 +161,7 @@ static int check_reload(void)
 {
 	if (master.current && (master.has_command || ringapp_opts.command))
 		return log_err("cannot reload: the program would run twice; restart instead");
-	if (g_slist_length(master.workers) == WORKERS_MAX)
+	if (master.count == WORKERS_MAX)
 		return log_err("cannot reload: %d workers still have clients; restart instead",
 			       WORKERS_MAX);
 	return STATUS_OK;
@@ -197,10 +229,10 @@ static void serve_reload(void)
 
 static void signal_workers(int signo)
 {
-	GSList *link;
+	const struct worker *w;
 
-	for (link = master.workers; link; link = link->next)
-		kill(GPOINTER_TO_INT(link->data), signo);
+	for (w = master.workers; w < master.workers + master.count; w++)
+		kill(w->pid, signo);
 }
 
 /* The unit announces a restart with SIGWINCH. That signal is blocked, so it stays pending. */
@@ -222,9 +254,24 @@ static void stop(int signo, bool hands_over)
 		master.control = -1;
 		kept_release(hands_over);
 	}
+	if (hands_over && !master.has_command) {
+		order_all(ORDER_HAND_OVER);
+		master.count = 0;
+	}
 	signal_workers(signo);
-	if (hands_over && !master.has_command)
-		g_clear_slist(&master.workers, NULL);
+}
+
+static void forget(pid_t pid)
+{
+	struct worker *w;
+
+	for (w = master.workers; w < master.workers + master.count; w++) {
+		if (w->pid == pid) {
+			close(w->channel);
+			*w = master.workers[--master.count];
+			return;
+		}
+	}
 }
 
 static void reap(void)
@@ -233,7 +280,7 @@ static void reap(void)
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
-		master.workers = g_slist_remove(master.workers, GINT_TO_POINTER(pid));
+		forget(pid);
 		if (pid != master.current)
 			continue;
 		master.status = exit_status_of(status);
@@ -293,13 +340,14 @@ int master_run(const char *path, char **argv, int (*work)(int channel))
 	int status;
 
 	master.work = work;
+	master.instance = arc4random();
 	status = privsep_clean_descriptors(kept_inherit()) ?: catch_signals() ?:
 		 open_control(path) ?: apply(g_strdupv(argv));
 	if (status)
 		return status;
 	sd_notify_send("READY=1");
 	fds[0].fd = master.signals;
-	while (master.workers) {
+	while (master.count) {
 		fds[1].fd = master.control;
 		if (TEMP_FAILURE_RETRY(poll(fds, G_N_ELEMENTS(fds), -1)) < 0)
 			return log_err("cannot wait for events: %m");

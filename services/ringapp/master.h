@@ -3,10 +3,14 @@
 #ifndef RINGAPP_MASTER_H
 #define RINGAPP_MASTER_H
 
+/* The master's orders to a worker, one byte each. A worker also stops if the channel closes. */
+#define ORDER_RETIRE	'r'	/* accept no more clients, and exit after the last one */
+#define ORDER_HAND_OVER	'h'	/* stop, but finish long requests; another master follows */
+
 /*
  * Runs the options @argv in a worker process, and waits for reloads at the Unix socket @path.
  * The worker calls @work with ringapp_opts filled in. It must write a byte to @channel when it
- * serves, and must retire when @channel closes. Both functions return an exit status.
+ * serves, and must follow the orders from there. Both functions return an exit status.
  */
 int master_run(const char *path, char **argv, int (*work)(int channel));
 

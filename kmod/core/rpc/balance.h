@@ -6,7 +6,7 @@
  * The destination with the lowest rank gets the request, and a local server wins a tie. The rank is
  * the number of calls in flight for each server. A destination whose call has timed out is avoided:
  * it ranks behind all others, so it still gets requests if there is no other. After a back-off, it
- * gets one request as a probe. Any reply of its server ends the avoidance.
+ * gets one request as a probe. A result from its server ends the avoidance.
  *
  * Times are in ns. The ring lock protects all state.
  */
@@ -53,17 +53,25 @@ static inline void dmring_load_add(struct dmring_call_load *l, bool wants_reply,
 	l->avoid_until = now + DMRING_AVOID_MAX;
 }
 
-static inline void dmring_load_replied(struct dmring_call_load *l)
-{
-	l->failures = 0;
-	l->avoid_until = 0;
-}
-
 /* Only probes lengthen the back-off, because one hang makes many calls time out. */
 static inline void dmring_load_timed_out(struct dmring_call_load *l, u64 now)
 {
 	l->failures = l->failures ?: 1;
 	l->avoid_until = now + (DMRING_AVOID_FIRST << (l->failures - 1));
+}
+
+/*
+ * The server has sent its last reply, with the errno @error or 0. A server that passes requests on,
+ * such as a sidecar, says with ETIMEDOUT and ECANCELED that it has not got a result either.
+ */
+static inline void dmring_load_replied(struct dmring_call_load *l, u32 error, u64 now)
+{
+	if (error == ETIMEDOUT) {
+		dmring_load_timed_out(l, now);
+	} else if (error != ECANCELED) {
+		l->failures = 0;
+		l->avoid_until = 0;
+	}
 }
 
 /*

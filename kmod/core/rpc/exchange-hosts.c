@@ -253,8 +253,9 @@ static void judge_host(const struct dmring_call *c, const struct dmring_unicast 
 		dmring_load_rejected(load, now);
 	else if (p->flags & DMRING_REPLY_RING && p->error == ETIMEDOUT)
 		dmring_load_timed_out(load, now);
-	else if (!(p->flags & DMRING_REPLY_RING) && !(c->flags & DMRING_REQUEST_ONE_WAY))
-		dmring_load_replied(load);
+	else if (!(p->flags & (DMRING_REPLY_RING | DMRING_REPLY_MORE)) &&
+		 !(c->flags & DMRING_REQUEST_ONE_WAY))
+		dmring_load_replied(load, p->error, now);
 }
 
 /*

@@ -379,8 +379,6 @@ struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
 		x->stale++;
 		return NULL;
 	}
-	if (c->load)
-		dmring_load_replied(c->load);
 	return c;
 }
 

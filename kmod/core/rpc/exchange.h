@@ -253,6 +253,13 @@ static inline void dmring_call_count_in(struct dmring_call *c, struct dmring_cal
 	dmring_load_add(load, true, now);
 }
 
+/* The local server of @c has sent a reply. @now matters only with an @error. */
+static inline void dmring_call_judge(const struct dmring_call *c, u32 flags, u32 error, u64 now)
+{
+	if (c->load && !(flags & DMRING_REPLY_MORE))
+		dmring_load_replied(c->load, error, now);
+}
+
 /* Detach the calls of server @m from @load, which is about to be freed. */
 void dmring_exchange_uncount(struct dmring_party *m, const struct dmring_call_load *load);
 /* Look up call @no for a reply from @m. If @m does not hold it, count it stale and return NULL. */

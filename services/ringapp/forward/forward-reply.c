@@ -86,6 +86,13 @@ static void consume(struct forward *f, size_t len)
 	}
 }
 
+/* Moves what the client has not taken to the spool, if that has space. */
+static void spill(struct forward *f)
+{
+	if (f->out->len > DMRING_DIRECT_MAX && !f->link.data && spool_add(&f->download, f->out))
+		consume(f, f->out->len);
+}
+
 static void take_data(struct forward *f, const struct part *p)
 {
 	if (!(p->flags & PART_MORE))
@@ -93,8 +100,7 @@ static void take_data(struct forward *f, const struct part *p)
 	if (!f->out)
 		return;
 	g_string_append_len(f->out, p->data, p->len);
-	if (f->out->len > DMRING_DIRECT_MAX && !f->link.data && spool_add(&f->download, f->out))
-		consume(f, f->out->len);
+	spill(f);
 	request_wake(f->req);
 }
 
@@ -205,8 +211,10 @@ static const char *take_part(struct forward *f, const struct dmring_msg *msg)
 
 	if (part_read(&p, msg->data, msg->len))
 		return "malformed reply or incompatible ringapp version";
-	if (msg->flags & DMRING_REPLY_MORE)
+	if (msg->flags & DMRING_REPLY_MORE && p.head_len)
 		return take_interim(f, &p);
+	/* The sidecar may keep the first call open, but its end tells the gateway nothing. */
+	call_stop(&f->call);
 	if (p.flags & PART_MORE)
 		follow(f, &p);
 	if (p.head_len)
@@ -243,6 +251,8 @@ static ssize_t read_spool(struct forward *f, char *buf, size_t size)
 	size_t n = spool_peek(&f->download, buf, size);
 
 	spool_drop(&f->download, n);
+	if (spool_len(&f->download))
+		spill(f);
 	return n ? (ssize_t)n : READ_BROKEN;
 }
 

@@ -130,7 +130,7 @@ void monitor_unlink(const struct endpoint *at)
 int monitor_open_log(void)
 {
 	if (!monitor.privileged)
-		return serve_open_log(0);
+		return serve_open_log(!ringapp_opts.is_reload);
 	return call_for_fd(&(struct monitor_msg){ .op = MONITOR_OPEN_LOG });
 }
 

@@ -58,8 +58,8 @@ int serve_requests(int channel, int exits, const char *url);
 /* Returns a non-blocking connection to the Unix socket of the option "at", or a negative errno. */
 int serve_connect_application(void);
 
-/* Returns the file of "access-log", opened for appending with @flags, or a negative errno. */
-int serve_open_log(int flags);
+/* Returns the file of "access-log", opened for appending, or a negative errno. */
+int serve_open_log(bool is_first);
 
 /* program.c: The managed program, the monitor's child. An int result is 0 or a negative errno. */
 

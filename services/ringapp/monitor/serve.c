@@ -22,13 +22,15 @@ static int open_conf(void)
 	return fd < 0 ? -errno : fd;
 }
 
-int serve_open_log(int flags)
+/* Whoever may write to the log's directory must not make root append to another file later. */
+int serve_open_log(bool is_first)
 {
 	const char *path = ringapp_opts.access_log;
-	int fd;
+	int fd, flags;
 
 	if (!path || !strcmp(path, "-"))
 		return -EPERM;
+	flags = is_first || geteuid() || g_str_has_prefix(path, "/dev/") ? 0 : O_NOFOLLOW;
 	fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_CLOEXEC | flags, 0640);
 	return fd < 0 ? -errno : fd;
 }
@@ -87,8 +89,7 @@ static int execute(struct monitor_msg *msg, int fd, const char *url)
 	case MONITOR_RUNS_AS:
 		return program_runs_as(msg->value);
 	case MONITOR_OPEN_LOG:
-		/* Whoever may write to the log's directory must not get another file of root. */
-		return serve_open_log(O_NOFOLLOW);
+		return serve_open_log(false);
 	}
 	return -EPERM;
 }

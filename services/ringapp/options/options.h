@@ -42,6 +42,8 @@ struct ringapp_opts {
 	GArray *sites;		/* an array of struct site; or NULL */
 	GArray *proxies;	/* for proxies_include(); or NULL */
 	bool no_via;
+	bool is_reload;		/* set by the master: this worker replaces another */
+	__u32 instance;		/* set by the master: the ID for "sticky"; or 0 */
 	bool sites_only;	/* @http is public but unprotected, so it serves only @sites */
 	struct forward_opt forwards[FORWARDS_MAX];
 	unsigned int forward_count;

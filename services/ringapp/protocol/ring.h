@@ -79,7 +79,7 @@ char *offer_state_subject(unsigned int state, const char *text);
 /* In a request, asks for a WebSocket or TCP; in a reply, offers a relay. */
 #define PART_RELAY	0x4
 #define PART_TRUNK	0x8	/* the request opens a trunk; see relay/trunk.c */
-/* In a first request, accepts interim (1xx) responses as partial replies. */
+/* In a first request, accepts partial replies, such as interim (1xx) responses. */
 #define PART_INTERIM	0x10
 
 /*

@@ -20,6 +20,7 @@
 #define LINGER_S	0.02
 #define LINGER_SMALL_S	0.5
 #define INTERIMS_MAX	8	/* further interim responses of one request are dropped */
+#define HUNG_S		1	/* a client that leaves after this long has timed out */
 #define POLL_S		5	/* a call without data gets an empty reply after this time */
 #define DEADLINE_MARGIN_S	0.1	/* lets the ring fail a call at its deadline first */
 
@@ -30,6 +31,9 @@ struct exchange {
 	bool plain;		/* the caller is not a gateway, and sent only a body */
 	bool call_pending;		/* a call is waiting for its reply */
 	__u64 cap;		/* the capability to reply to that call; 0 if it is one-way */
+	bool may_hold;		/* that is the first call, and it accepts partial replies */
+	__u64 held;		/* the capability of the first call while it is kept open; or 0 */
+	double began;
 	bool head_sent;
 	unsigned int interims;
 	double silent_since;	/* when the response began to stall; or 0 */
@@ -73,7 +77,29 @@ static void reject(struct exchange *x, int error, const char *reason)
 {
 	if (x->call_pending)
 		member_refuse(server.member, x->cap, error, reason);
+	if (x->held)
+		dmring_refuse_why(server.member->r, x->held, error, "");
 	end(x);
+}
+
+/*
+ * The ring judges an instance by the calls to the service's name. So the first call of an upload in
+ * several parts stays open until the response begins. It may time out meanwhile, which is no error.
+ */
+static void send_reply(struct exchange *x)
+{
+	const GString *data = server.reply;
+
+	if (x->may_hold && !x->head_sent &&
+	    !dmring_reply_part(server.member->r, x->cap, data->str, data->len))
+		x->held = x->cap;
+	else
+		member_reply(server.member, x->cap, data->str, data->len);
+	x->may_hold = false;
+	if (x->held && x->head_sent) {
+		dmring_reply(server.member->r, x->held, "", 0);
+		x->held = 0;
+	}
 }
 
 static void reply(struct exchange *x, struct part *p)
@@ -87,7 +113,7 @@ static void reply(struct exchange *x, struct part *p)
 	p->server = server.hub.id;
 	p->exchange = x->id;
 	part_write(server.reply, p);
-	member_reply(server.member, x->cap, server.reply->str, server.reply->len);
+	send_reply(x);
 	if (!(p->flags & PART_MORE)) {
 		end(x);
 		return;
@@ -267,6 +293,7 @@ static struct exchange *exchange_new(const struct part *p, char *cookie)
 	*x = (struct exchange){
 		.id = p->exchange && !find(p->exchange) ? p->exchange : random_id(),
 		.up = g_new0(struct upstream, 1), .plain = !p->head, .cookie = cookie,
+		.may_hold = p->flags & PART_INTERIM, .began = ev_now(EV_DEFAULT),
 	};
 	ev_init(&x->progress, on_progress);
 	ev_init(&x->due, on_due);
@@ -310,10 +337,15 @@ static void begin(const struct dmring_msg *msg, const struct head *h, const stru
 	}
 }
 
+/* ETIMEDOUT makes the ring avoid this instance, also if no client waits until the deadline. */
 static void cancel(__u64 id)
 {
-	if (find(id))
-		reject(find(id), ECANCELED, "the client disconnected");
+	struct exchange *x = find(id);
+
+	if (x && x->up->in_ended && !x->up->head && ev_now(EV_DEFAULT) - x->began >= HUNG_S)
+		reject(x, ETIMEDOUT, "the client stopped waiting");
+	else if (x)
+		reject(x, ECANCELED, "the client disconnected");
 }
 
 /* Any member may call the service. A request that is not a part becomes the body of "POST /". */

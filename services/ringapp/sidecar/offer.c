@@ -127,7 +127,7 @@ static void choose_instance(const char *service)
 	g_autofree char *name = service_sticky_cookie(service);
 	char digits[INSTANCE_DIGITS + 1];
 
-	snprintf(digits, sizeof(digits), "%08x", (__u32)random_id());
+	snprintf(digits, sizeof(digits), "%08x", ringapp_opts.instance ?: (__u32)random_id());
 	service_of_instance(offer.instance.text, service, digits);
 	offer.cookie = g_strdup_printf("%s=%s; Path=/; HttpOnly", name, digits);
 }
@@ -156,6 +156,11 @@ void offer_init(void)
 	offer.state = OFFER_STARTING;
 	offer.member.ops = &ops;
 	member_auto_attach(&offer.member, ringapp_opts.ring);
+}
+
+enum offer_state offer_get(void)
+{
+	return offer.state == OFFER_SERVING && !offer.http.offered ? OFFER_STARTING : offer.state;
 }
 
 void offer_set(enum offer_state state, unsigned int restarts, const char *detail)

@@ -187,6 +187,9 @@ void offer_init(void);
 /* Publishes and logs the state. Only OFFER_SERVING offers the service. @detail may be NULL. */
 void offer_set(enum offer_state state, unsigned int restarts, const char *detail);
 
+/* Returns the state. It is OFFER_SERVING only once the ring has the offer. */
+enum offer_state offer_get(void);
+
 /* Reports the state to ringd-agent, if that supervises ringapp. offer_set() also does this. */
 void offer_report(const char *state, const char *detail);
 

@@ -227,6 +227,8 @@ void upstream_consume(struct upstream *u, size_t len)
 
 struct wire *upstream_take_wire(struct upstream *u)
 {
+	if (u->wire && u->wire->tls)
+		tls_allow_abrupt_end(u->wire->tls);
 	return g_steal_pointer(&u->wire);
 }
 

@@ -27,43 +27,64 @@ static bool refuse(const char *reason)
 	return false;
 }
 
-/* The next write starts at the old end again, so a partial one does no harm. */
-static bool append(struct spool *s, const GString *data)
+/* Copies between @buf and the position @at, which may wrap around the end of the file. */
+static bool transfer(const struct spool *s, __u64 at, char *buf, size_t len, bool writes)
 {
-	ssize_t n = pwrite(s->fd, data->str, data->len, s->end);
+	ssize_t n;
 
-	if (n != (ssize_t)data->len)
-		return refuse(g_strerror(n < 0 ? errno : ENOSPC));
-	s->end += n;
-	total += n;
+	for (; len; at += n, buf += n, len -= n) {
+		n = MIN(len, s->size - at % s->size);
+		errno = EIO;
+		n = writes ? pwrite(s->fd, buf, n, at % s->size) :
+			     pread(s->fd, buf, n, at % s->size);
+		if (n <= 0)
+			return false;
+	}
 	return true;
 }
 
-bool spool_add(struct spool *s, const GString *data)
+/* A failed write does no harm, because the next one starts at the old end again. */
+static bool append(struct spool *s, const GString *data, size_t growth)
 {
-	if (s->end + data->len > ringapp_opts.buffer)
+	struct spool next = { s->fd, s->start, s->end + data->len, s->size + growth };
+
+	if (!transfer(&next, s->end, data->str, data->len, true))
+		return refuse(g_strerror(errno));
+	*s = next;
+	total += growth;
+	return true;
+}
+
+static bool grow(struct spool *s, const GString *data)
+{
+	if (s->end > s->size || s->size + data->len > ringapp_opts.buffer)
 		return false;
 	if (total + data->len > ringapp_opts.buffer_total)
 		return refuse("the limit \"buffer-total\" is reached");
-	if (!s->end)
+	if (!s->size)
 		s->fd = open(directory(), O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600);
 	if (s->fd < 0)
 		return refuse(g_strerror(errno));
-	if (append(s, data))
+	if (append(s, data, data->len))
 		return true;
-	if (!s->end)
+	if (!s->size)
 		close(s->fd);
 	return false;
 }
 
+/* A file that cannot grow reuses the space that was read. So its source never waits for long. */
+bool spool_add(struct spool *s, const GString *data)
+{
+	return grow(s, data) || (spool_len(s) + data->len <= s->size && append(s, data, 0));
+}
+
 size_t spool_peek(const struct spool *s, char *buf, size_t size)
 {
-	ssize_t n = pread(s->fd, buf, MIN(size, spool_len(s)), s->start);
-
-	if (n <= 0)
-		log_err("cannot read a buffered body in %s: %s", directory(),
-			g_strerror(n ? errno : EIO));
-	return MAX(n, 0);
+	size = MIN(size, spool_len(s));
+	if (transfer(s, s->start, buf, size, false))
+		return size;
+	log_err("cannot read a buffered body in %s: %m", directory());
+	return 0;
 }
 
 void spool_drop(struct spool *s, __u64 len)
@@ -72,6 +93,6 @@ void spool_drop(struct spool *s, __u64 len)
 	if (s->start < s->end || !s->end)
 		return;
 	close(s->fd);
-	total -= s->end;
+	total -= s->size;
 	*s = (struct spool){};
 }

@@ -7,11 +7,15 @@
 
 #include "common/ev/base.h"
 
-/* The bytes from @start to @end of the file @fd. An empty spool is all zeros, and has no file. */
+/*
+ * The bytes from @start to @end, modulo @size, of the file @fd. An empty spool is all zeros, and
+ * has no file.
+ */
 struct spool {
 	int fd;
 	__u64 start;
 	__u64 end;
+	__u64 size;
 };
 
 static inline __u64 spool_len(const struct spool *s)

@@ -50,6 +50,11 @@ void tls_free(struct ssl_st *tls)
 	SSL_free(tls);
 }
 
+void tls_allow_abrupt_end(struct ssl_st *tls)
+{
+	SSL_set_options(tls, SSL_OP_IGNORE_UNEXPECTED_EOF);
+}
+
 int tls_handshake(struct ssl_st *tls, char **error)
 {
 	long verdict;

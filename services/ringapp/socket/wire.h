@@ -53,6 +53,9 @@ ssize_t tls_send(struct ssl_st *tls, const void *data, size_t len);
 /* Tells the peer that no more data follows. */
 void tls_shutdown(struct ssl_st *tls);
 
+/* From now on, an end without close_notify is no error. For protocols that mark their own end. */
+void tls_allow_abrupt_end(struct ssl_st *tls);
+
 /* wire.c: The wire itself */
 
 #define WIRE_BLOCK	57328	/* bytes to read at once; they fill one reply on the ring */
