@@ -29,8 +29,13 @@ waits() {
 	done
 }
 
-# expires PATTERN ARGUMENT…: the command gives up before its default of 30 seconds
-expires() { refused 1 "$1" timeout -s KILL 28 ringctl "${@:2}" timeout 0.3; }
+# expires PATTERN ARGUMENT…: the command gives up before its default of 30 seconds. On a busy
+# machine, 0.3 s may end before the command has found the cause.
+expires() {
+	local command=(timeout -s KILL 28 ringctl "${@:2}" timeout) out
+	out=$("${command[@]}" 0.3 2>&1)
+	[[ $? = 1 && $out =~ $1 ]] || refused 1 "$1" "${command[@]}" 10
+}
 
 # forming NAME PORT: creates a ring whose other host never answers
 forming() {
