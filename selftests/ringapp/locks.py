@@ -6,6 +6,7 @@
 
 import functools
 import json
+import re
 import time
 
 import rig
@@ -201,7 +202,7 @@ def test_failing_keepers_are_named(w):
     hasty = gateway(guest, 1)
     until(lambda: hasty.ask("GET", JOBS + "/more", status=None).status == 200)
     keeper.stop()
-    until(lambda: b"waiting for the keeper on host" in
-          hasty.ask("PUT", JOBS + "/more", "v", status=503).body)
+    until(lambda: re.search(b"keeper.* host 0",
+                            hasty.ask("PUT", JOBS + "/more", "v", status=503).body))
     for client in (a, hasty):
         client.process.stop()

@@ -6,7 +6,7 @@ import urllib.parse
 
 import rig
 from ktap import equal, has, until
-from services import CHUNKED, is_cut_off, raw
+from services import CHUNKED, is_cut_off
 
 
 def samples(gateway, name):
@@ -53,8 +53,12 @@ def test_requests_and_latency(w):
 
 def test_truncated_responses_are_errors(w):
     gateway = w.guests[0].gateway()
-    for _ in range(12):
-        assert is_cut_off(gateway.open("GET", raw(CHUNKED + b"1\r\nx\r\n")))
+    for n in range(12):
+        script = w.app.script(f"cut{n}", CHUNKED)
+        response = gateway.open("GET", f"/fleet/shop/script/cut{n}")
+        script.put(b"garbage\r\n")
+        script.put(None)
+        assert is_cut_off(response)
     has(str(gateway.status()["health"]["problems"]), "failed 12 of 12 requests")
     gateway.process.stop()
 
