@@ -75,7 +75,7 @@ GString *forward_head(const struct request *req, const char *path)
 		g_strconcat(path[0] ? path : "/", req->query ? "?" : "", req->query, NULL);
 	struct copy c = {
 		.req = req, .to = g_string_sized_new(511),
-		.trusted = req->has_token || proxies_include(req->client),
+		.trusted = req->has_token || proxies_include(ringapp_opts.proxies, req->client),
 	};
 	unsigned int i;
 

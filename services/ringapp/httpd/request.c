@@ -171,7 +171,7 @@ void request_json(struct request *req, unsigned int status, struct json_object *
 const char *request_visitor(const struct request *req, char text[INET6_ADDRSTRLEN])
 {
 	g_autofree char *chain = req->head ? request_headers(req, "X-Forwarded-For") : NULL;
-	struct addr visitor = proxies_find_client(*req->client, chain);
+	struct addr visitor = proxies_find_client(ringapp_opts.proxies, *req->client, chain);
 
 	return inet_ntop(visitor.any.sa_family, addr_bytes(&visitor), text, INET6_ADDRSTRLEN);
 }

@@ -120,10 +120,10 @@ char *site_of_localhost(const char *host);
 /* The parser of the option "trusted-proxies" */
 int proxies_take(struct args *w, const struct arg_spec *d, void *to);
 
-/* Is @a a loopback address, or listed in "trusted-proxies"? */
-bool proxies_include(const struct addr *a);
+/* Is @a a loopback address, or in one of @networks, which may be NULL? */
+bool proxies_include(const GArray *networks, const struct addr *a);
 
 /* Follows the X-Forwarded-For of @client as far as it is trusted. @chain is NULL, or is changed. */
-struct addr proxies_find_client(struct addr client, char *chain);
+struct addr proxies_find_client(const GArray *networks, struct addr client, char *chain);
 
 #endif /* RINGAPP_OPTIONS_OPTIONS_H */

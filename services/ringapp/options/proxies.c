@@ -58,9 +58,8 @@ static bool contains(const struct network *n, const struct addr *a)
 	       (!rest || !((n->bytes[whole] ^ bytes[whole]) >> (8 - rest)));
 }
 
-bool proxies_include(const struct addr *a)
+bool proxies_include(const GArray *networks, const struct addr *a)
 {
-	const GArray *networks = ringapp_opts.proxies;
 	size_t i;
 
 	for (i = 0; networks && i < networks->len; i++)
@@ -85,11 +84,11 @@ static bool read_hop(struct addr *to, const char *text)
 }
 
 /* Each proxy appends its client. Whatever precedes the first untrusted one may be forged. */
-struct addr proxies_find_client(struct addr client, char *chain)
+struct addr proxies_find_client(const GArray *networks, struct addr client, char *chain)
 {
 	char *comma = chain;
 
-	while (comma && proxies_include(&client)) {
+	while (comma && proxies_include(networks, &client)) {
 		comma = strrchr(chain, ',');
 		if (!read_hop(&client, g_strstrip(comma ? comma + 1 : chain)))
 			break;
