@@ -537,6 +537,7 @@ bool status_has_application(const char *service) { return !strcmp(service, "app"
 bool path_find(struct path *p, __u64 process) { return false; }
 void path_report_blocked(struct member *m) { }
 int monitor_open_log(void) { return open(ringapp_opts.access_log, O_WRONLY); }
+int dmring_table_writable(struct dmring_table *t) { return 0; }
 int path_listen(const struct path *p, in_port_t *port) { abort(); }
 int path_connect(const struct path *p, in_port_t port) { abort(); }
 void history_note_server(const char *service, bool http) { mock.served = true; }
