@@ -17,7 +17,7 @@
 
 struct net init_net = { .user_ns = &init_user_ns };
 
-static struct pernet_operations *pernet;	/* NULL once the namespace is destroyed */
+static struct pernet_operations *pernet;
 static struct notifier_block *notifier;
 static struct netlink queries;
 static struct event_source changes;
@@ -34,13 +34,10 @@ int register_pernet_device(struct pernet_operations *ops)
 
 void net_destroy(void)
 {
-	struct pernet_operations *ops = pernet;
-
-	pernet = NULL;
-	if (ops)
-		ops->exit(&init_net);
+	pernet->exit(&init_net);
 }
 
+/* Clients may have created rings since net_destroy(), until their connections ended. */
 void unregister_pernet_device(struct pernet_operations *ops)
 {
 	net_destroy();

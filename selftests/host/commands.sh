@@ -23,6 +23,8 @@ is_clean() {
 	! compgen -G "$tmp/dmring-*" && ! pgrep -a -u $EUID -r R,S,D,T -f -- "$tmp/dmring-|^($host|dmring-host) "
 }
 
+quietly() { "$@" >/dev/null 2>&1; }
+
 # start_cluster NAME COUNT INPUT: sets "select" to the line that selects its host 1
 start_cluster() {
 	spawn "$1" sh -c 'exec "$0" cluster "$1" <"$2"' "$host" "$2" "$3"
@@ -172,6 +174,24 @@ t_prompt() {
 	stops other
 	exec {input}>&-
 	succeeds is_clean
+}
+
+# ringd creates a ring again as soon as it is deleted.
+about[late]='serve ends on SIGTERM while a client creates rings'
+t_late() {
+	local -x DMRING_HOST=$tmp/late
+	local daemon
+	for _ in 1 2 3 4 5; do
+		"$host" serve 2>/dev/null &
+		daemon=$!
+		eventually 60 quietly "$ringctl" ring show
+		seq -f 'ring r%g log 64K' 500 | quietly "$ringctl" up - &
+		until_true 10 quietly "$ringctl" ring show r1
+		kill $daemon
+		timeout 60 tail -s 0.05 --pid $daemon -f /dev/null || kill -KILL $daemon
+		wait $daemon || bad "the daemon ends with status $?"
+		wait $!
+	done
 }
 
 # readme START: prints the README's first command that begins with START, in a block or in the text
