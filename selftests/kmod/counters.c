@@ -122,8 +122,8 @@ TEST_F(counter, log_head)
 		EXPECT_LT(count, 200);
 		EXPECT_EQ(0, self->m.kern->dropped);
 		/*
-		 * With valid values, it continues to the last record. The kernel may have missed the
-		 * previous valid one, and the log may be full of records that were read before.
+		 * With valid values, it continues to the last record. The kernel may have missed
+		 * the previous valid one, and the log may be full of records that were read before.
 		 */
 		rig_release(&self->m);
 		while (got < sent) {

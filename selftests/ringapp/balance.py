@@ -39,15 +39,15 @@ with dmring.Ring("fleet") as ring:
 @contextlib.contextmanager
 def instances(w, *seconds):
     apps = [mock.Application(work=each) for each in seconds]
-    sidecars = [guest.start(f"ringapp fleet offer work at {app.url}")
+    sidecars = [guest.start(f"ringapp fleet offer pool at {app.url}")
                 for guest, app in zip(w.guests, apps)]
-    w.one.sees("work", len(apps))
+    w.one.sees("pool", len(apps))
     yield apps
     rig.together(rig.Process.stop, sidecars)
-    w.one.sees("work", 0)
+    w.one.sees("pool", 0)
 
 
-def visit(client, path="/fleet/work/work", body=None):
+def visit(client, path="/fleet/pool/job", body=None):
     """Returns the instance's port or else None, and when the request began and ended."""
     began = time.monotonic()
     response = client.ask("GET", path, body, status=None)
@@ -86,7 +86,7 @@ def test_slow_instance(w):
         servers = "".join(f"server {rig.HERE}:{app.port};" for app in apps)
         front = w.guests[0].nginx(f"upstream all {{ least_conn; {servers} }}"
                                   "server { listen 80; location / { proxy_pass http://all; } }")
-        shares("nginx with least_conn", load(lambda: visit(front, "/work")))
+        shares("nginx with least_conn", load(lambda: visit(front, "/job")))
         front.process.stop()
 
 
@@ -138,7 +138,7 @@ def test_hanging_instance(w):
 def test_clients_that_give_up(w):
     """None waits for the gateway's timeout. The local instance would win each tie."""
     def is_avoided():
-        with w.one.send(b"GET /fleet/work/work HTTP/1.1\r\nHost: x\r\n\r\n") as sock:
+        with w.one.send(b"GET /fleet/pool/job HTTP/1.1\r\nHost: x\r\n\r\n") as sock:
             is_served = select.select([sock], [], [], 1.5)[0]
             sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, bytes([1] + [0] * 7))
         served.append(bool(is_served))

@@ -140,7 +140,7 @@ class Handler(BaseHTTPRequestHandler):
         text = str(self.server.port).encode()
         self.answer([text], len(text))
 
-    def on_work(self):
+    def on_job(self):
         self.server.turn.submit(time.sleep, self.server.work).result()
         self.on_port()
 
@@ -161,7 +161,7 @@ class Application(ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, True, do_handshake_on_connect=False)
         self.port = self.server_address[1]
         self.url = f"http://{HERE}:{self.port}"
-        self.work, self.turn = work, ThreadPoolExecutor(1)  # for /work: seconds, and its queue
+        self.work, self.turn = work, ThreadPoolExecutor(1)  # for /job: seconds, and its queue
         self.seen = collections.Counter()
         self.broken = set()
         self.scripts = {}

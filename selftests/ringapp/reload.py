@@ -5,7 +5,6 @@ import contextlib
 import socket
 import subprocess
 import threading
-import time
 
 import mock
 import rig
@@ -85,10 +84,10 @@ def test_reloads_of_a_sidecar(w):
 
     app = mock.Application(work=0.3)
     words = f"offer own at {app.url} sticky health"
-    gateway, reload = start_master(w.guests[0], f"{words} /work")
+    gateway, reload = start_master(w.guests[0], f"{words} /job")
     gateway.sees("own")
     cookie = visit()
-    for path, status in (("/work", 0), ("/raw/", 1), ("/work", 0)):
+    for path, status in (("/job", 0), ("/raw/", 1), ("/job", 0)):
         reload(f"{words} {path}", status)
         equal(visit(), cookie)
     gateway.process.stop()
@@ -150,12 +149,20 @@ class Supervisor:
         equal(self.master.wait(TIMEOUT), 0)
 
 
+def outlast_grace(guest):
+    """Returns when a gateway with the same "grace", but without a master, has cut a download."""
+    gateway = guest.gateway("fleet open grace 1")
+    with gateway.open("GET", f"/fleet/shop/big/{SIZE}"):
+        gateway.process.signal("TERM")
+        gateway.process.prints("stopped waiting for client requests")
+
+
 def test_restarts(w):
     unit = Supervisor(w.guests[0])
     with under_load(rig.Client(unit.guest.addr, unit.port)):
         for _ in range(10):
             unit.stop("WINCH", "TERM")
             unit.start(unit.receive(b"FDSTORE=1"))
-        time.sleep(3)  # the download must outlast "grace"
+        outlast_grace(unit.guest)
     unit.stop("TERM")
     until(lambda: not unit.guest.run(f"ss -Hltn sport {unit.port}"), "the port to close")

@@ -70,8 +70,9 @@ int master_reload(const char *path, char **argv)
 		return log_err("cannot reach the master at %s: %m", path);
 	if (send(fd, words->str, words->len, MSG_NOSIGNAL) < 0 || recv(fd, &status, 1, 0) != 1)
 		return log_err("the master at %s did not take the request; try as root", path);
-	if (status)
-		log_err("the reload failed, and the old options stay; the master's log has the cause");
+	if (!status)
+		return STATUS_OK;
+	log_err("the reload failed, and the old options stay; the master's log has the cause");
 	return status;
 }
 
