@@ -375,11 +375,10 @@ struct dmring_call *dmring_exchange_held(struct dmring_exchange *x, u64 no,
 {
 	struct dmring_call *c = dmring_calls_find(&x->calls, no);
 
-	if (!c || c->state != DMRING_CALL_OPEN || c->server != m) {
-		x->stale++;
-		return NULL;
-	}
-	return c;
+	if (c && c->state == DMRING_CALL_OPEN && c->server == m)
+		return c;
+	x->stale++;
+	return NULL;
 }
 
 int dmring_exchange_replied(struct dmring_exchange *x, struct dmring_call *c, u32 flags, int err)
