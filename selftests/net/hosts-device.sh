@@ -124,6 +124,23 @@ t_goes() {
 	lacks 'packets outside the tunnel' tcp "$(sort -u "$tmp/capture")"
 }
 
+about[rtnl]='the command that removes the device holds RTNL, so a worker aborts the sockets instead'
+t_rtnl() {
+	local tracing=/sys/kernel/tracing
+	[ -e $tracing/kprobe_events ] || { test_skip='this kernel has no kprobes'; return; }
+	must hosts_start 2
+	tunnels_start
+	bound_ring 10.77.0.%d:7000 dev wg0
+	must ring_closed bound 2
+	echo 'p:abort tcp_abort' >$tracing/kprobe_events
+	echo 1 >$tracing/events/kprobes/abort/enable
+	succeeds on 2 ip link del wg0
+	eventually 30 grep -q 'kworker.* abort:' $tracing/trace
+	lacks 'the callers of tcp_abort()' ' ip-[0-9]+ ' "$(<$tracing/trace)"
+	echo 0 >$tracing/events/kprobes/abort/enable
+	: >$tracing/kprobe_events
+}
+
 about[waits]='a ring waits for its device, and can move to another device'
 t_waits() {
 	local h
