@@ -86,7 +86,7 @@ class Host:
         self.enter = f"nsenter --net=/run/netns/h{number}"
         self.disk.mkdir(parents=True)
         sh(f"mount -t tmpfs -o size=32m,mode=700 disk {self.disk}")
-        (self.dir / "hardware").write_bytes(bytes(16))
+        (self.dir / "hardware").write_bytes(bytes(24))
 
     def __repr__(self):
         return f"host {self.number}"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A library for LD_PRELOAD that gives a process a wrong wall clock and a slow disk. The file
+ * A library for LD_PRELOAD that gives a process a wrong wall clock and a bad disk. The file
  * $HARDWARE holds a struct hardware, which a test may change at any time. As on a copy-on-write
  * file system, a full disk also rejects a write that only overwrites.
  */
@@ -19,6 +19,7 @@
 struct hardware {
 	int64_t clock_step_s;
 	int64_t sync_delay_ms;
+	int64_t directory_sync_fails;
 };
 
 static const volatile struct hardware *hardware = &(struct hardware){ };
@@ -59,7 +60,10 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t offset)
 int fsync(int fd)
 {
 	usleep(hardware->sync_delay_ms * 1000);
-	return syscall(SYS_fsync, fd);
+	if (!hardware->directory_sync_fails || !(fcntl(fd, F_GETFL) & O_DIRECTORY))
+		return syscall(SYS_fsync, fd);
+	errno = EIO;
+	return -1;
 }
 
 int fdatasync(int fd)

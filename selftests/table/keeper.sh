@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash disable=SC2034,SC2154 # variables of run and lib/ringd.sh
 #
-# Tests of one keeper's clock, disk and memory, with the helpers of machine.sh
+# Tests of one keeper's clock, disk, memory and clients, with the helpers of machine.sh
 
-step_clock() { python3 -c "open('$tmp/hardware', 'r+b').write(($1).to_bytes(16, 'little', signed=True)[:8])"; }
+# set_hardware VALUE VALUE VALUE: the members of struct hardware in hardware.c
+set_hardware() { python3 -c "import struct; open('$tmp/hardware', 'r+b').write(struct.pack('3q', $1, $2, $3))"; }
+step_clock() { set_hardware "$1" 0 0; }
 
 keeper_with_hardware() {	# FILE PATTERN
-	[ -e "$tmp/hardware" ] || truncate -s 16 "$tmp/hardware"
+	[ -e "$tmp/hardware" ] || truncate -s 24 "$tmp/hardware"
 	HARDWARE=$tmp/hardware LD_PRELOAD=$here/hardware.so keeper "$@"
 }
 
@@ -46,6 +48,28 @@ t_cow() {
 	fill_disk "$tmp/disk"
 	keeper_with_hardware "$tmp/disk/db" 'retrying|kept in'
 	refused 0 '^v$' table get k
+}
+
+about[directory]='a keeper serves its file only after a sync of the directory, which its predecessor may have missed'
+t_directory() {
+	new_ring
+	keeper_with_hardware "$tmp/db" 'kept in'
+	succeeds table put k v
+	stops keeper
+	set_hardware 0 0 1
+	keeper_with_hardware "$tmp/db" 'cannot open .*Input/output error'
+}
+
+about[client]='no empty table is created while a client of a stopped keeper has not answered'
+t_client() {
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	succeeds table put k v
+	spawn watch ringctl table watch v
+	eventually 60 reads_keeper watch
+	kill_member STOP watch
+	stops keeper
+	refused 1 'has the table open but has not answered' table put k lost timeout 1
 }
 
 is_small() {

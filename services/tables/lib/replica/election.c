@@ -10,6 +10,7 @@
  *
  * A durable table has all acknowledged commits on its keepers' disks. After a grace period, its
  * election therefore waits only for holders of leases and for members with older libraries.
+ * A keeper's client is awaited only while no bid has a state, because it proves that one exists.
  */
 #include <stdlib.h>
 
@@ -23,6 +24,7 @@
 /**
  * struct census - the members that have the table open, by their statuses and bids
  * @lenient: the grace period is over, so only indispensable members are awaited
+ * @has_state: some bid describes a state of the table
  * @leases: some member's status shows that it owns leases or has just lost them
  * @loaded: an awaited member that has a live replica; its session is 0 if there is none
  * @silent: an awaited member that has not bid; its session is 0 if there is none
@@ -31,6 +33,7 @@
 struct census {
 	const struct dmt_replica *replica;
 	bool lenient;
+	bool has_state;
 	bool leases;
 	struct dmt_presence loaded;
 	struct dmt_presence silent;
@@ -186,6 +189,18 @@ static int send_bid(struct dmt_replica *r, int hosts)
 
 /* ---- deciding ---- */
 
+static bool has_state(const struct dmt_round *round)
+{
+	const struct dmt_bid *bid;
+	size_t i;
+
+	for (i = 0; (bid = bid_at(round, i)); i++) {
+		if (bid->version)
+			return true;
+	}
+	return false;
+}
+
 /*
  * Bids are collected in the order of the statuses. All members see that order, so they break ties
  * alike.
@@ -196,7 +211,7 @@ static void count_member(const struct dmt_presence *p, void *arg)
 	const struct dmt_bid *bid = find_bid(&c->replica->round, p->session);
 	bool needed = p->leases || p->role == DMT_ROLE_LEGACY ||
 		      p->session == c->replica->session ||
-		      (p->role != DMT_ROLE_CLIENT && !c->lenient);
+		      (p->role == DMT_ROLE_CLIENT ? !c->has_state : !c->lenient);
 
 	c->leases |= p->leases;
 	if (bid && !p->loaded)
@@ -291,7 +306,7 @@ static int bid_and_decide(struct dmt_replica *r, const struct census *c, bool st
 static int elect(struct dmt_replica *r)
 {
 	struct census c = {
-		.replica = r,
+		.replica = r, .has_state = has_state(&r->round),
 		.lenient = r->disk && dmt_is_durable(&r->bid) && has_waited(r, GRACE_MS),
 	};
 	bool stable = dmt_link_is_stable(r->link);
