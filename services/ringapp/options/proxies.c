@@ -5,17 +5,23 @@
 #include "options.h"
 
 struct network {
-	int family;
-	unsigned char bytes[sizeof(struct in6_addr)];
+	struct addr base;
 	guint64 bits;
 };
 
-/* Reads an IP address as a network that has only that address. */
-static bool read_address(struct network *n, const char *text)
+static bool read_address(struct addr *to, const char *text)
 {
-	n->family = strchr(text, ':') ? AF_INET6 : AF_INET;
-	n->bits = n->family == AF_INET ? 32 : 128;
-	return inet_pton(n->family, text, n->bytes) > 0;
+	struct in6_addr v6;
+	struct in_addr v4;
+
+	if (inet_pton(AF_INET, text, &v4) > 0)
+		addr_set_v4(to, v4);
+	else if (inet_pton(AF_INET6, text, &v6) > 0)
+		addr_set_v6(to, v6, 0);
+	else
+		return false;
+	addr_unmap(to);
+	return true;
 }
 
 static bool read_network(struct network *n, const char *text)
@@ -23,8 +29,10 @@ static bool read_network(struct network *n, const char *text)
 	g_autofree char *address = g_strndup(text, strcspn(text, "/"));
 	const char *mark = text + strlen(address);
 
-	return read_address(n, address) &&
-	       (!*mark || g_ascii_string_to_unsigned(mark + 1, 10, 0, n->bits, &n->bits, NULL));
+	if (!read_address(&n->base, address))
+		return false;
+	n->bits = n->base.any.sa_family == AF_INET ? 32 : 128;
+	return !*mark || g_ascii_string_to_unsigned(mark + 1, 10, 0, n->bits, &n->bits, NULL);
 }
 
 int proxies_take(struct args *w, const struct arg_spec *d, void *to)
@@ -51,11 +59,11 @@ int proxies_take(struct args *w, const struct arg_spec *d, void *to)
 
 static bool contains(const struct network *n, const struct addr *a)
 {
-	const unsigned char *bytes = addr_bytes(a);
+	const unsigned char *bytes = addr_bytes(a), *base = addr_bytes(&n->base);
 	size_t whole = n->bits / 8, rest = n->bits % 8;
 
-	return n->family == a->any.sa_family && !memcmp(n->bytes, bytes, whole) &&
-	       (!rest || !((n->bytes[whole] ^ bytes[whole]) >> (8 - rest)));
+	return n->base.any.sa_family == a->any.sa_family && !memcmp(base, bytes, whole) &&
+	       (!rest || !((base[whole] ^ bytes[whole]) >> (8 - rest)));
 }
 
 bool proxies_include(const GArray *networks, const struct addr *a)
@@ -68,21 +76,6 @@ bool proxies_include(const GArray *networks, const struct addr *a)
 	return addr_is_loopback(a);
 }
 
-static bool read_hop(struct addr *to, const char *text)
-{
-	struct in6_addr v6;
-	struct in_addr v4;
-
-	if (inet_pton(AF_INET, text, &v4) > 0)
-		addr_set_v4(to, v4);
-	else if (inet_pton(AF_INET6, text, &v6) > 0)
-		addr_set_v6(to, v6, 0);
-	else
-		return false;
-	addr_unmap(to);
-	return true;
-}
-
 /* Each proxy appends its client. Whatever precedes the first untrusted one may be forged. */
 struct addr proxies_find_client(const GArray *networks, struct addr client, char *chain)
 {
@@ -90,7 +83,7 @@ struct addr proxies_find_client(const GArray *networks, struct addr client, char
 
 	while (comma && proxies_include(networks, &client)) {
 		comma = strrchr(chain, ',');
-		if (!read_hop(&client, g_strstrip(comma ? comma + 1 : chain)))
+		if (!read_address(&client, g_strstrip(comma ? comma + 1 : chain)))
 			break;
 		if (comma)
 			*comma = '\0';
