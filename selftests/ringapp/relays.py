@@ -188,6 +188,13 @@ def test_websocket(w):
         "Connection": "Upgrade", "Upgrade": "websocket", "Origin": "https://other.example"})
 
 
+def test_upgrade_with_an_empty_body(w):
+    """Java 17's WebSocket client sends this."""
+    head = b"GET /fleet/shop/socket HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n" + UPGRADE
+    with w.one.send(head + b"\r\n") as sock, sock.makefile("rb") as reader:
+        equal(reader.readline(), b"HTTP/1.1 101 Switching Protocols\r\n")
+
+
 def test_slow_response_with_a_large_rest(w):
     script = w.app.script("rest", CHUNKED)
     response = w.one.open("GET", "/fleet/shop/script/rest")

@@ -13,7 +13,7 @@ from ktap import TIMEOUT, equal, has, note, until
 MASTER = "/run/master"
 SIZE = 30 << 20
 UPGRADE = (b"GET /fleet/shop/socket HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n"
-           b"Upgrade: websocket\r\nContent-Length: 0\r\n\r\n")
+           b"Upgrade: websocket\r\n\r\n")
 
 
 def keep_asking(gateway, done, keeps_alive):

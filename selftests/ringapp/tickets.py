@@ -298,6 +298,16 @@ def holder(w, *tickets):
 
 
 @in_browser
+def test_the_manuals_page_takes_no_error_for_a_ticket(w):
+    manual = (ktap.ROOT / "Documentation/man/ringapp-js.7").read_text()
+    example = manual.split("Tickets in a page\n.EX\n")[1].split("const ring")[0]
+    page = Page(w.one.url + "/metrics")
+    equal(page.run(example + "return ticket().catch(error => error.message)"),
+          "no ticket: status 404")
+    page.close()
+
+
+@in_browser
 def test_a_page_reports_denials(w):
     page = holder(w, sign(-60), sign())
     page.run("await ring.subscribe('room.', text => got.push(text), { prefix: true })")
