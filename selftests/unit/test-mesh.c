@@ -360,6 +360,21 @@ TEST(mesh_direct_result_overtakes_neither_a_withdrawal_nor_a_reply_part)
 	CHECK(route_result(ETIMEDOUT) != DMRING_PATH_DIRECT);
 }
 
+TEST(mesh_result_on_the_ring_does_not_overtake_a_reply_part_in_a_channel)
+{
+	struct dmring_unicast p = {
+		.kind = DMRING_UNICAST_REPLY, .flags = DMRING_REPLY_MORE, .from = 2, .dest = 3,
+	};
+	struct dmring_relay r;
+
+	link_up();
+	append(&a, &p, 0);
+	CHECK(!dmring_mesh_next_relay(&a.mesh, &r));
+	p.flags = DMRING_REPLY_RING;
+	on_ring(&a.mesh.own, &p);
+	CHECK(dmring_mesh_next_relay(&a.mesh, &r));
+}
+
 TEST(mesh_no_direct_link_is_opened_while_a_member_still_sends_on_the_last)
 {
 	struct dmring_handshake at_a = { .link = &at_a };
