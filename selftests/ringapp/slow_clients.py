@@ -36,8 +36,8 @@ def start_gunicorn(guest, gateway):
 
 def spooled(process):
     """The total size of its unnamed files"""
-    return sum(map(int, process.guest.run(
-        f"find /proc/{process.pid}/fd -lname '*/#* (deleted)' -exec stat -Lc %s {{}} +").split()))
+    files = f"find /proc/{process.pid}/fd -lname '*/ringapp-* (deleted)'"
+    return sum(map(int, process.guest.run(files + " -exec stat -Lc %s {} +").split()))
 
 
 def test_another_visitor_is_served(w):

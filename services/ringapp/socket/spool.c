@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Spools: parts of HTTP bodies that wait in unnamed temporary files */
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "options/options.h"
@@ -25,6 +26,17 @@ static bool refuse(const char *reason)
 			directory(), reason);
 	}
 	return false;
+}
+
+/* O_TMPFILE would fail in many containers, because the overlayfs of Linux 6.1 rejects it. */
+static int create_file(void)
+{
+	g_autofree char *path = g_strconcat(directory(), "/ringapp-XXXXXX", NULL);
+	int fd = mkostemp(path, O_CLOEXEC);
+
+	if (fd >= 0 && unlink(path))
+		log_err("cannot delete %s: %m", path);
+	return fd;
 }
 
 /* Copies between @buf and the position @at, which may wrap around the end of the file. */
@@ -62,7 +74,7 @@ static bool grow(struct spool *s, const GString *data)
 	if (total + data->len > ringapp_opts.buffer_total)
 		return refuse("the limit \"buffer-total\" is reached");
 	if (!s->size)
-		s->fd = open(directory(), O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600);
+		s->fd = create_file();
 	if (s->fd < 0)
 		return refuse(g_strerror(errno));
 	if (append(s, data, data->len))
