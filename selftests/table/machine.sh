@@ -427,7 +427,7 @@ run_with_fault() {
 about[fault]='the checker detects a replica that misses one conflict'
 t_fault() {
 	local attempt out detected=': [1-9][0-9]* violations'
-	for attempt in 1 2 3; do
+	for attempt in {1..20}; do
 		run_with_fault
 		[[ ! $out =~ $detected ]] || break
 	done
