@@ -70,11 +70,13 @@ def send(guest, text, words="fleet"):
 
 
 def stream_of(reader, last):
-    """Stops the reader when it has got the last message, and returns its messages and gaps."""
+    """Stops the reader when it has got the last message, and returns its messages and gaps.
+    Whether ringctl also reports the state of the ring depends on the timing."""
     reader.prints(last)
     reader.signal("KILL")
     return [line.removeprefix("EOVERFLOW ").removeprefix("ringctl: ")
-            for line in reader.output().splitlines() if line != "ready" and "health" not in line]
+            for line in reader.output().splitlines()
+            if line != "ready" and not line.startswith('ringctl: ring "')]
 
 
 def test_readers_of_a_cut_off_host_are_told(w):
@@ -106,6 +108,17 @@ def test_readers_of_a_cut_off_host_are_told(w):
     equal(events.json("view")["quorum"], True)
     events.expect("after")
     gateway.process.stop()
+
+
+def test_a_host_failure_does_not_evict_a_reader_that_is_behind(w):
+    reader = python(w.guests[1], READER)
+    reader.signal("STOP")
+    send(w.guests[0], "before")
+    with cut(w):
+        send(w.guests[0], "during")
+    send(w.guests[2], "after")
+    reader.signal("CONT")
+    equal(stream_of(reader, "after"), ["before", "during", "after"])
 
 
 SENDER = """

@@ -364,15 +364,12 @@ TEST(view_old_records_count_until_they_are_read)
 	CHECK(!dmring_core_check_install(&c, 2, 5, why));
 	dmring_core_install(&c, 24, 0);
 	CHECK(c.gate && index_all() == 4 && !dmring_core_advance(&c, 99));
-	CHECK(dmring_core_space(&c, 10, &kick) == -EAGAIN && dmring_core_slow(&c));
-	dmring_core_read(&c, 2);
-	CHECK(dmring_core_advance(&c, 99) && dmring_core_space(&c, 10, &kick) == -EAGAIN);
-	dmring_core_read(&c, 4);
-	CHECK(dmring_core_advance(&c, 99) && !dmring_core_space(&c, 10, &kick));
-	dmring_core_add(&c, 0, 0, 10);
-	CHECK(dmring_core_own_stable(&c) == 1 && index_all() == 1);
-	dmring_core_read(&c, 5);
-	CHECK(dmring_core_advance(&c, 99) == 64);
+	while (!dmring_core_space(&c, 10, &kick))
+		dmring_core_add(&c, 0, 0, 10);
+	CHECK(dmring_core_own_stable(&c) == c.window.limit / 64 - 3 && dmring_core_slow(&c));
+	dmring_core_read(&c, 1);
+	CHECK(dmring_core_advance(&c, 99) == 64 && !dmring_core_space(&c, 10, &kick));
+	CHECK(dmring_core_space(&c, 64, &kick) == -EAGAIN && dmring_core_slow(&c));
 }
 
 /* A host that is prepared to join keeps its earlier promise until it receives a record. */
@@ -423,7 +420,7 @@ TEST(view_an_undelivered_view_record_is_freed)
 	CHECK(index_all() == 1 && c.view.number == 9);
 	dmring_core_read(&c, 1);
 	CHECK(dmring_core_advance(&c, 99) == 5 * 64 && c.retain.first == c.retain.next);
-	CHECK(!c.retain.past && !c.retain.event_used);
+	CHECK(!c.retain.used && !c.retain.event_used);
 }
 
 /* A prepared host has reported its state, so it accepts no more messages or acks. */
