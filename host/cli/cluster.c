@@ -131,13 +131,15 @@ static bool execute_line(char *line)
 static void prompt(bool is_terminal)
 {
 	unsigned int host;
-	char line[256];
+	char line[PATH_MAX];
 
 	stop_catch();
 	puts("# The rings \"fleet\" and \"config\" are up. Select a host in another shell:");
 	for (host = 1; host <= count; host++)
 		printf("export DMRING_HOST=%s DMRING_RUN_DIR=%s  # host %u\n",
 		       host_file(host, "/host.sock"), host_file(host, ""), host);
+	printf("# There, \"%s on N bash\" opens a shell that has ringctl in its PATH.\n",
+	       spawn_find_program("dmring-host", line));
 	puts("# Commands here, or there after \"dmring-host\": kill N, start N, cut N, heal N");
 	puts("# Ctrl-C or \"quit\" ends the cluster. A host's log is $DMRING_RUN_DIR/log.");
 	setbuf(stdin, NULL);	/* poll() does not see what stdio has buffered */

@@ -66,20 +66,27 @@ static pid_t start_cleaner(unsigned int hosts, void (*end_host)(unsigned int hos
 	return pid;
 }
 
+static int add_to_path(void)
+{
+	char *path;
+
+	if (asprintf(&path, "PATH=%s:%s", directory, getenv("PATH") ?: "/usr/bin:/bin") < 0 ||
+	    putenv(path))
+		return log_err("cannot set PATH: %m");
+	return STATUS_OK;
+}
+
 /* The programs' own directories would hide others in PATH, such as that of a Python venv. */
 static int link_programs(void)
 {
 	static char *const names[] = { "/dmring-host", "/ringctl", "/ringd", "/ringapp", NULL };
-	char found[PATH_MAX], *path, *const *name;
+	char found[PATH_MAX], *const *name;
 
 	for (name = names; *name; name++)
 		if (spawn_find_program(*name + 1, found) == found &&
 		    symlink(found, host_file(0, *name)))
 			return log_err("cannot create %s: %m", host_file(0, *name));
-	if (asprintf(&path, "PATH=%s:%s", directory, getenv("PATH") ?: "/usr/bin:/bin") < 0 ||
-	    putenv(path))
-		return log_err("cannot set PATH: %m");
-	return STATUS_OK;
+	return add_to_path();
 }
 
 /* Root's programs switch to other users, as ringapp does, and must still reach the sockets. */
@@ -114,12 +121,16 @@ void directory_destroy(void)
 int directory_find(void)
 {
 	const char *folder = getenv("DMRING_RUN_DIR") ?: "", *end = strrchr(folder, '/');
+	char why[ERRMSG_SIZE];
 
 	snprintf(directory, sizeof(directory), "%.*s", end ? (int)(end - folder) : 0, folder);
 	if (!end || access(host_file(0, "/cluster.key"), F_OK))
 		return log_err("DMRING_RUN_DIR names no host of a running cluster; %s",
 			       "use an export line that \"dmring-host cluster\" has printed");
-	return STATUS_OK;
+	/* Another user may have created a directory of that name after the cluster has ended. */
+	if (trusted_path_check("the cluster's directory", directory, why))
+		return log_err("%s", why);
+	return add_to_path();
 }
 
 /* Makes the programs that this process starts use @host. */

@@ -35,7 +35,7 @@ start_cluster() {
 # there COMMAND…: runs COMMAND as another shell would, after the line in "select"
 there() { (eval "$select" && "$@"); }
 host_is() { output_has "^fleet +$1 +[0-9.:]+ +$2 " there "$ringctl" host show fleet; }
-on() { there "$host" on "$1" "$ringctl" "${@:2}"; }
+on() { PATH=/usr/bin:/bin there "$host" on "$1" ringctl "${@:2}"; }
 
 about[usage]='errors of the command line are named, and start nothing'
 t_usage() {
