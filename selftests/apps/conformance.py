@@ -104,6 +104,12 @@ def added(host, request):
             "Via": "1.1 ringapp", **close}
 
 
+def buffered(request):
+    """The gateway buffers a chunked body, and passes it on with Content-Length."""
+    method, target, body, headers = request
+    return method, target, b"".join(body) if isinstance(body, list) else body, headers
+
+
 def exchange(connection, request, more):
     method, target, body, headers = request
     connection.request(method, target, body, {"User-Agent": "test", **headers, **more})
@@ -146,7 +152,7 @@ def test_httpbin_responds_equally(w):
     direct, site = start_httpbin(w).connect(), w.gateway.connect()
     host, different = {"Host": f"{HOST}:{w.gateway.port}"}, 0
     for request in requests():
-        correct = exchange(direct, request, host | added(host["Host"], request))
+        correct = exchange(direct, buffered(request), host | added(host["Host"], request))
         assert correct.status != 500 or "500" in request[1], f"httpbin fails for {request[1]}"
         ignored = UNEQUAL if correct.getheader("Content-Length") else UNEQUAL | UNKNOWN_LENGTH
         wanted = comparable(correct, ignored)
