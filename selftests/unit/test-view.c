@@ -370,6 +370,9 @@ TEST(view_old_records_count_until_they_are_read)
 	dmring_core_read(&c, 1);
 	CHECK(dmring_core_advance(&c, 99) == 64 && !dmring_core_space(&c, 10, &kick));
 	CHECK(dmring_core_space(&c, 64, &kick) == -EAGAIN && dmring_core_slow(&c));
+	CHECK(index_all() == dmring_core_own_stable(&c));
+	dmring_core_read(&c, 4 + dmring_core_own_stable(&c));
+	CHECK(dmring_core_advance(&c, c.window.limit) && !c.retain.used);
 }
 
 /* A host that is prepared to join keeps its earlier promise until it receives a record. */
