@@ -1,41 +1,40 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # The simulator of a table's keepers. SEEDS= sets how many schedules "check" runs.
-# RULES= selects another copy of the rules; mutants.sh uses it to inject faults.
+# TABLE= selects another copy of the library's sources; mutants.sh uses it to inject faults.
 
-TABLE := ../../../services/tables/lib
-RULES ?= $(TABLE)/rules
+TOP := ../../..
+TABLE ?= $(TOP)/services/tables/lib
 OUT ?= .
 SEEDS ?= 10000
 CFLAGS ?= -O2 -g
-ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -MMD -MP -D_GNU_SOURCE \
-	      -ffunction-sections -I$(RULES) -I$(TABLE)/rules -I../../../ulib/include \
-	      -I../../../include/uapi $(CFLAGS)
-OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c) voters.c recovery.c disk-actions.c bytes.c base.c)
+ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -Wno-unused-parameter -MMD -MP \
+	      -D_GNU_SOURCE -U_FORTIFY_SOURCE -I$(TABLE) -I$(TOP) -I$(TOP)/ulib/include \
+	      -I$(TOP)/include/uapi $(CFLAGS)
+TESTED := rules/voters rules/recovery rules/disk-actions replica/election keeper/disk keeper/save
+OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c)) $(TESTED:%=$(OUT)/lib/%.o)
 
-all: $(OUT)/sim
-
-$(OUT)/sim: $(OBJS)
-	$(CC) $(ALL_CFLAGS) -Wl,--gc-sections -o $@ $^
+# The simulator's own functions replace those of the same name in the libraries.
+$(OUT)/sim: $(OBJS) $(TOP)/ulib/libdmring-table.a
+	$(CC) $(ALL_CFLAGS) -Wl,--allow-multiple-definition,--wrap=dmt_recovery_found -o $@ $(OBJS) \
+		-L$(TOP)/ulib $(TOP)/ulib/libdmring.a -lurcu-bp -lmnl -pthread
 
 $(OUT)/%.o: %.c
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
-$(OUT)/%.o: $(RULES)/%.c
+$(OUT)/lib/%.o: $(TABLE)/%.c
+	@mkdir -p $(@D)
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
-$(OUT)/%.o: $(TABLE)/base/%.c
-	$(CC) $(ALL_CFLAGS) -c -o $@ $<
-
-check: all
+check: $(OUT)/sim
 	$(OUT)/sim -n $(SEEDS)
 
 mutants:
 	../../lib/mutants.sh table/sim/mutants.list ./sim -n $(SEEDS) -q
 
 clean:
-	$(RM) $(OUT)/*.[od] $(OUT)/sim
+	$(RM) -r $(OUT)/*.[od] $(OUT)/lib $(OUT)/sim
 
--include $(wildcard $(OUT)/*.d)
+-include $(OBJS:.o=.d)
 
-.PHONY: all check mutants clean
+.PHONY: check mutants clean

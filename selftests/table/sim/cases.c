@@ -101,6 +101,7 @@ static void twin_salvages(void)
 	b.flags |= DMT_IMPATIENT;
 	expect(elect(&b, 1, 1) == DMT_SALVAGE);
 	first = founded.began;
+	expect(first > 110 + SALVAGE_GAP);
 	expect(elect(&b, 1, 2) == DMT_SALVAGE && founded.began != first);
 }
 
@@ -113,6 +114,15 @@ static void promise_covers_file(void)
 	expect(!dmt_is_outdated(&floor, &b.voters, 109));
 	floor = dmt_floor_promised(floor, &b.voters, 110, 200);
 	expect(dmt_is_outdated(&floor, &b.voters, 109) && !dmt_is_outdated(&floor, &b.voters, 110));
+}
+
+/* A program has created a table before the only keeper of an older one was back. */
+static void older_table_wins(void)
+{
+	struct dmt_bid old = file(0, BORN, 110, BIT(0)), new = file(1, 500, 510, BIT(1));
+
+	new.voters.born = 500;
+	expect(dmt_must_give_way(&old, 2, &new.voters, false));
 }
 
 static void nosync_waits_for_its_record(void)
@@ -147,6 +157,7 @@ void cases_run(void)
 	discarded_first_commit();
 	twin_salvages();
 	promise_covers_file();
+	older_table_wins();
 	nosync_waits_for_its_record();
 	forced_out();
 }

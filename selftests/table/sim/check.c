@@ -5,11 +5,7 @@
  * A rollback of a disk is exempt only if nothing shows it: the file is not older than the floor
  * beside it, and no bid of the election records a later report or promise of that keeper.
  */
-#include <sys/param.h>
-
 #include "sim.h"
-
-#define SALVAGE_GAP	0x100000	/* versions; the manual promises this */
 
 static bool contains(int commit, int wanted)
 {
@@ -66,12 +62,15 @@ static bool has_old_era(const struct member *m)
 {
 	const struct disk *d = m->disk;
 
-	if (d && (is_of_old_era(&d->file) || is_of_old_era(&w.step[d->taken].state)))
+	if (d && is_of_old_era(&d->file))
 		return true;
 	if (m->phase == DOWN)
 		return false;
+	if (d && m->replica->disk->busy &&
+	    is_of_old_era(image_of(m->replica->disk->taken.snapshot.rev)))
+		return true;
 	return is_of_old_era(&w.step[m->cursor].state) ||
-	       ((!d || m->round == w.round) && is_of_old_era(&m->fallback));
+	       ((!d || m->has_bid) && is_of_old_era(&m->fallback));
 }
 
 /* Old copies of the other history are thrown away when no member has it any more. */
@@ -109,7 +108,7 @@ static bool is_exposed(const struct member *m)
 		const struct dmt_voters *v = &witness->fallback.voters;
 		const struct dmt_voter *seen = dmt_voters_find(v, m->host);
 
-		if (witness->round != w.round || !seen ||
+		if (!witness->has_bid || !seen ||
 		    table_of(&witness->fallback) != table_of(&m->fallback))
 			continue;
 		if ((seen->stored && is_before(&m->fallback, v->began, seen->stored)) ||
@@ -136,7 +135,7 @@ static void check_quorum(const struct image *best)
 	for_each_host(h) {
 		const struct member *m = &w.member[h];
 
-		if (m->round != w.round || table_of(&m->fallback) != table_of(best))
+		if (!m->has_bid || table_of(&m->fallback) != table_of(best))
 			continue;
 		if (has_paid(m))
 			intact |= BIT(h);
@@ -159,7 +158,7 @@ static void check_nothing_is_newer(const struct image *best)
 {
 	for_each_host(h) {
 		const struct member *m = &w.member[h];
-		const struct image *file = m->round == w.round ? &m->fallback : &m->disk->file;
+		const struct image *file = m->has_bid ? &m->fallback : &m->disk->file;
 		int commit = last_acknowledged(file->commit, true);
 
 		if (best && table_of(file) != table_of(best))
@@ -173,14 +172,14 @@ static void check_nothing_is_newer(const struct image *best)
 static bool is_cache(const struct image *best)
 {
 	for_each_host(h) {
-		if (w.member[h].round == w.round && !(w.member[h].flags & DMT_UNSYNCED))
+		if (w.member[h].has_bid && !(w.member[h].flags & DMT_UNSYNCED))
 			return false;
 	}
 	return !best || best->voters.flags & DMT_NOSYNC;
 }
 
-static void check_ruling(struct epoch *e, enum dmt_recovery_action action, const struct member *winner,
-			 __u32 flags)
+static void check_ruling(struct epoch *e, enum dmt_recovery_action action,
+			 const struct member *winner, __u32 flags)
 {
 	const struct image *best = action == DMT_CREATE ? NULL : &winner->fallback;
 	bool stored = best && (winner->disk || dmt_voters_count(&best->voters, DMT_VOTES));
@@ -199,16 +198,27 @@ static void check_ruling(struct epoch *e, enum dmt_recovery_action action, const
 			check_nothing_is_newer(best);
 	}
 	for_each_host(h)
-		w.deceived |= w.forked && w.member[h].round == w.round && !has_paid(&w.member[h]);
+		w.deceived |= w.forked && w.member[h].has_bid && !has_paid(&w.member[h]);
 	if (w.forked || (stored && action == DMT_SALVAGE))
 		accept_loss();
 	else if (action == DMT_RESTORE)
 		check_quorum(best);
 }
 
+/* Unless the table is durable, a member's memory may have the only copy of a commit. */
+static void check_nobody_is_skipped(void)
+{
+	for_each_member(m) {
+		const struct image *i = m->phase == LIVE ? &w.step[m->cursor].state : &m->fallback;
+
+		if (is_on_ring(m) && !m->has_bid && last_acknowledged(i->commit, false))
+			fail("(c) member %d has acknowledged commits, but no bid", number_of(m));
+	}
+}
+
 void check_election(const struct dmt_ballot *ballot, const struct dmt_decision *decision)
 {
-	const struct member *winner = &w.member[decision->winner->session];
+	const struct member *winner = member_of(decision->winner);
 	struct epoch *e = &w.epoch[w.epochs];
 	__u64 known = 0;
 	__u32 flags = 0;
@@ -216,13 +226,15 @@ void check_election(const struct dmt_ballot *ballot, const struct dmt_decision *
 	for (size_t i = 0; i < ballot->count; i++) {
 		const struct dmt_bid *b = ballot->bid[i];
 
-		trace_image(b->flags & DMT_OUTDATED ? "outdated bid" : "bid", b->session,
-			    &w.member[b->session].fallback);
+		trace_image(b->flags & DMT_OUTDATED ? "outdated bid" : "bid",
+			    number_of(member_of(b)), &member_of(b)->fallback);
 		known = MAX(known, MAX(b->version, b->floor));
 		flags |= b->flags;
 	}
 	trace("action %d for member %d: epoch %d begins at %llu", decision->action,
 	      number_of(winner), w.epochs, e->began);
+	if (!winner->disk || !dmt_is_durable(decision->winner))
+		check_nobody_is_skipped();
 	if (w.forked)
 		end_fork();
 	check_ruling(e, decision->action, winner, flags);
@@ -263,6 +275,14 @@ void check_joiner(const struct member *m)
 	    !live->forced && !w.era && !w.replanted &&
 	    last_acknowledged(m->fallback.commit, true))
 		fail("(a) the table of disk %d is replaced by a later one", m->host);
+}
+
+void check_report(const struct member *m, const struct report *r)
+{
+	if (m->phase != LIVE)
+		fail("(a) keeper %d reports more than its bid may have covered", m->host);
+	if (!r->voter.error && m->disk->synced.version < r->began)
+		fail("(a) keeper %d reports a promise that its disk lacks", m->host);
 }
 
 /* Otherwise a later election may begin a lower epoch, which this file would then beat. */

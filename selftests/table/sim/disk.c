@@ -1,8 +1,117 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A keeper's files and its disk thread, as in keeper/disk.c and keeper/save.c, one write at a time
+ * A keeper's files, below the real disk thread of keeper/disk.c and keeper/save.c. That thread is a
+ * coroutine here. It yields when it sleeps, and before and after each write.
  */
+#include <ucontext.h>
+
 #include "sim.h"
+
+#define STACK_SIZE	(128 << 10)
+
+/* Switching with these is many times faster than swapcontext(), which makes system calls. */
+static jmp_buf scheduler, threads[HOSTS];
+
+/* ---- the thread ---- */
+
+int dmt_start_thread(pthread_t *unused, void *(*fn)(void *arg), void *arg)
+{
+	static char stacks[HOSTS][STACK_SIZE];
+	ucontext_t thread;
+
+	getcontext(&thread);
+	thread.uc_stack = (stack_t){ .ss_sp = stacks[w.running->host], .ss_size = STACK_SIZE };
+	makecontext(&thread, (void (*)(void))fn, 1, arg);
+	return _setjmp(scheduler) ? 0 : setcontext(&thread);
+}
+
+static void suspend(void)
+{
+	if (!_setjmp(threads[w.running->host]))
+		_longjmp(scheduler, 1);
+}
+
+/* Any return is legal, because a condition variable can wake a thread spuriously. */
+int pthread_cond_clockwait(pthread_cond_t *changed, pthread_mutex_t *lock, clockid_t clock,
+			   const struct timespec *deadline)
+{
+	struct disk *d = w.running->disk;
+
+	d->touched &= !d->settles || caa_container_of(lock, struct dmt_disk, lock)->error;
+	d->settles = false;
+	pthread_mutex_unlock(lock);
+	suspend();
+	return pthread_mutex_lock(lock);
+}
+
+bool disk_run(struct member *m)
+{
+	if (!m->disk || m->phase == DOWN || m->disk->slow)
+		return false;
+	w.running = m;
+	if (!_setjmp(scheduler))
+		_longjmp(threads[m->host], 1);
+	return m->replica->disk->busy;
+}
+
+static void note_debt(struct disk *d, const struct report *r)
+{
+	if (!r->voter.error && r->began > d->debt.promised)
+		d->debt.promised = r->began;
+	if (!r->voter.stored)
+		return;
+	d->debt.began = r->began;
+	d->debt.mark = r->voter.stored;
+}
+
+int disk_report(struct member *m, struct dmt_msg *stored)
+{
+	struct report r = { .voter = { .node = m->host, .stored = stored->ref } };
+	struct disk *d = m->disk;
+
+	if (d->in_flight == REPORTS)
+		return -EAGAIN;
+	r.began = dmt_read(&stored->body, 8);
+	r.voter.error = dmt_read(&stored->body, 2);
+	check_report(m, &r);
+	note_debt(d, &r);
+	if (!m->end)
+		d->sent[d->in_flight++] = r;
+	return 0;
+}
+
+/* ---- the floor file ---- */
+
+int dmt_floor_read(struct dmt_file *f, struct dmt_floor *floor)
+{
+	w.running->disk->synced = w.running->disk->floor;
+	*floor = w.running->disk->floor;
+	return 0;
+}
+
+/* On a full disk, only a floor that exists can be written. */
+int dmt_floor_write(struct dmt_file *f, const struct dmt_floor *floor, bool sync)
+{
+	struct disk *d = w.running->disk;
+
+	suspend();
+	if (d->full && !d->floor.version)
+		return -ENOSPC;
+	d->floor = *floor;
+	if (sync)
+		d->synced = *floor;
+	suspend();
+	return 0;
+}
+
+void disk_lose_power(struct disk *d)
+{
+	if (one_in(2))
+		d->floor = d->synced;
+	d->synced = d->floor;
+}
+
+/* ---- the table file ---- */
 
 /* The voters pass through their encoding, as they do in a file. */
 static void reload(struct dmt_voters *voters)
@@ -17,132 +126,54 @@ static void reload(struct dmt_voters *voters)
 	dmt_buf_free(&b);
 }
 
-void disk_open(struct disk *d)
+int dmt_file_load(struct dmt_file *f, struct dmt_state *s)
 {
+	struct disk *d = w.running->disk;
+
+	d->settles = false;
 	reload(&d->file.voters);
-	d->synced = d->floor;
-	d->flags = d->damaged ? DMT_DAMAGED : 0;
-	if (d->file.version && dmt_is_outdated(&d->floor, &d->file.voters, d->file.version))
-		d->flags = DMT_OUTDATED;
-	d->stored = 0;
-	d->copy = 0;
+	image_copy(&d->loaded, &d->file);
+	if (d->file.version)
+		state_show(s, &d->loaded, &d->loaded);
+	return d->damaged ? -EBADMSG : 0;
 }
 
-static void store(struct disk *d, const struct image *taken)
+int dmt_file_begin(struct dmt_file *f, bool rewrite)
 {
-	struct dmt_bid old;
-	bool aside;
+	w.running->disk->rewrites = rewrite;
+	suspend();
+	return w.running->disk->full ? -ENOSPC : 0;
+}
+
+int dmt_file_end(struct dmt_file *f, const struct dmt_revision *rev,
+		 const struct dmt_voters *voters, const char *aside)
+{
+	const struct image *taken = image_of(rev);
+	struct disk *d = w.running->disk;
 
 	check_store(taken);
-	if (d->stored != d->copy && d->file.version) {
-		bid_describe(&old, &d->file);
-		aside = dmt_is_superseded(&old, taken->id, taken->version, &taken->voters);
+	if (d->rewrites && d->file.version)
 		check_replacement(&d->file, taken, aside);
-	}
+	else if (!d->rewrites && d->file.epoch != taken->epoch)
+		fail("(e) epoch %d is appended to a file of epoch %d", taken->epoch, d->file.epoch);
 	if (d->debt.table != table_of(taken))
 		d->debt = (struct debt){ .table = table_of(taken), .promised = d->debt.promised };
 	d->touched |= d->floor.began > taken->voters.began;
 	image_copy(&d->file, taken);
-	d->stored = d->copy;
-	d->behind = false;
 	d->damaged = false;
-	d->flags = 0;
 	trace_image("disk", d - w.disk, taken);
-}
-
-/* On a full disk, only a floor that exists can be written. */
-static int perform(struct disk *d)
-{
-	const struct image *taken = &w.step[d->taken].state;
-
-	if (d->action != DMT_REST && d->full && (d->action == DMT_STORE || !d->floor.version))
-		return -ENOSPC;
-	if (d->action == DMT_STORE)
-		store(d, taken);
-	else if (d->action == DMT_PROMISE)
-		d->floor = dmt_floor_promised(d->floor, &d->file.voters, d->file.version,
-					      taken->voters.began);
-	else if (d->action != DMT_REST)
-		d->floor = dmt_floor_raised(d->floor, &d->file.voters, d->file.version);
-	if (d->action == DMT_PROMISE || d->action == DMT_SETTLE)
-		d->synced = d->floor;
-	d->touched &= d->action != DMT_SETTLE;
+	suspend();
 	return 0;
 }
 
-static void note_debt(struct disk *d, const struct report *r)
+int dmt_file_settle(struct dmt_file *f)
 {
-	if (!r->voter.error && r->began > d->debt.promised)
-		d->debt.promised = r->began;
-	if (!r->voter.stored)
-		return;
-	d->debt.began = r->began;
-	d->debt.mark = r->voter.stored;
+	w.running->disk->settles = true;
+	return 0;
 }
 
-static void report(struct member *m, int error)
-{
-	struct disk *d = m->disk;
-	struct report r = {
-		.began = w.step[d->taken].state.voters.began,
-		.voter = { m->host, 0, -error, d->stored == d->copy ? mark_of(&d->file) : 0 },
-	};
-
-	d->taken = 0;
-	if (m->phase != LIVE || m->copy != d->copy || !memcmp(&r, &d->last, sizeof(r)))
-		return;
-	note_debt(d, &r);
-	d->last = r;
-	if (!m->end)
-		d->sent[d->in_flight++] = r;
-}
-
-static void take(struct member *m, bool settle)
-{
-	const struct image *offer = &w.step[m->cursor].state;
-	size_t size = dmt_voters_size(&offer->voters);
-	struct disk *d = m->disk;
-
-	if (d->copy != m->copy)
-		d->last.began = 0;
-	d->taken = m->cursor;
-	d->copy = m->copy;
-	d->settle = settle;
-	d->behind = d->stored != d->copy || mark_of(&d->file) != mark_of(offer) ||
-		    (settle && memcmp(&d->file.voters, &offer->voters, size));
-}
-
-/* The thread goes on with its last offer after the replica has lost the table. */
-bool disk_run(struct member *m, bool settle)
-{
-	struct disk *d = m->disk;
-	int error;
-
-	if (!d || m->phase == DOWN || !m->cursor || d->slow || d->in_flight == REPORTS)
-		return false;
-	if (d->taken) {
-		error = perform(d);
-		if (error || d->action > DMT_STORE) {
-			report(m, error);
-			return false;
-		}
-	} else {
-		take(m, settle);
-	}
-	d->action = dmt_next_action(&d->floor, &w.step[d->taken].state.voters, d->behind, d->settle);
-	return true;
-}
-
-void disk_interrupt(struct member *m)
-{
-	if (m->disk->taken && one_in(2))
-		perform(m->disk);
-	m->disk->taken = 0;
-}
-
-void disk_lose_power(struct disk *d)
-{
-	if (one_in(2))
-		d->floor = d->synced;
-	d->synced = d->floor;
-}
+int dmt_file_open(struct dmt_file *f, const char *path, const char *name, bool write) { return 0; }
+int dmt_sync_before_reading(int fd, const char *path) { return 0; }
+int dmt_file_add(struct dmt_file *f, struct dmt_encoder *enc) { return 0; }
+int dmt_file_stamp(struct dmt_file *f) { return 0; }
+bool dmt_file_is_lost(const struct dmt_file *f) { return false; }

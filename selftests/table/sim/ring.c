@@ -96,11 +96,7 @@ void ring_join(struct member *m)
 		list_keepers(s);
 	}
 	end_step("join", number_of(m));
-	m->phase = LIVE;
-	m->cursor = w.steps;
-	m->end = 0;
-	m->copy = ++w.copies;
-	w.round++;
+	member_go_live(m);
 }
 
 void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_recovery_action action)
@@ -121,7 +117,7 @@ void ring_found(struct member *m, const struct dmt_voters *voters, enum dmt_reco
 	w.epoch[w.epochs].founded = s;
 	/* Voters that the election appoints bring their options along. */
 	for_each_host(h) {
-		if (w.member[h].round == w.round && action != DMT_RESTORE)
+		if (w.member[h].has_bid && action != DMT_RESTORE)
 			note_option(s, &w.member[h]);
 	}
 	end_step("found", number_of(m));
@@ -174,7 +170,6 @@ void ring_view(unsigned int hosts)
 
 	w.quorum = hosts && (w.dynamic || 2 * __builtin_popcount(hosts) > w.hosts);
 	w.view = hosts;
-	w.round++;
 	trace("view %#x%s", hosts, w.quorum ? "" : " without quorum");
 	for_each_member(m) {
 		if (w.listed & BIT(number_of(m)) && !(w.quorum && hosts & BIT(m->host))) {
@@ -185,6 +180,7 @@ void ring_view(unsigned int hosts)
 	for_each_member(m) {
 		if (gone & BIT(number_of(m)))
 			drop(m);
+		member_see_view(m);
 	}
 	if (!w.listed)
 		return;
@@ -215,6 +211,7 @@ void ring_report(struct member *m)
 	dmt_voters_stored(&s->voters, s->version, d->sent[0].began, &d->sent[0].voter);
 	memmove(d->sent, d->sent + 1, --d->in_flight * sizeof(*d->sent));
 	end_step("report", m->host);
+	dmt_disk_reported(m->replica->disk);
 }
 
 bool ring_forget(int host)

@@ -5,7 +5,8 @@
 #include "sim.h"
 
 #define EVENTS		2000
-#define CALM_ROUNDS	60
+#define CALM_ROUNDS	200	/* of half a second each */
+#define IDLE_ROUNDS	20	/* longer than the election's timeouts together */
 #define ALL_HOSTS	(BIT(w.hosts) - 1)
 
 /* The options that most keepers of this schedule have; one in @odd differs */
@@ -40,14 +41,14 @@ static bool is_writable(void)
 
 static void run_member(void)
 {
-	member_run(any_member(), 1 + below(6), one_in(2));
+	member_run(any_member(), 1 + below(6));
 }
 
 static void run_disk(void)
 {
 	struct member *m = any_keeper();
 
-	while (disk_run(m, one_in(8)) && !one_in(3))
+	while (disk_run(m) && !one_in(6))
 		;
 }
 
@@ -313,29 +314,28 @@ static void run_events(void)
 
 /* ---- calm ---- */
 
-static void run_all(bool settled)
+static void run_all(void)
 {
-	w.now += SECOND;
+	w.now += SECOND / 2;
 	for_each_member(m) {
-		member_run(m, STEPS, settled);
-		while (disk_run(m, false))
+		member_run(m, STEPS);
+		while (disk_run(m))
 			;
 		ring_report(m);
 	}
 }
 
-/* An election goes ahead without some members only after all have had time to bid. */
 static void come_to_rest(void)
 {
 	int idle = 0;
 
-	for (int i = 0; i < CALM_ROUNDS && idle < 5; i++) {
-		int before = w.steps + w.round;
+	for (int i = 0; i < CALM_ROUNDS && idle < IDLE_ROUNDS; i++) {
+		int before = w.steps;
 
-		run_all(idle >= 2);
-		idle = before == w.steps + w.round ? idle + 1 : 0;
+		run_all();
+		idle = before == w.steps ? idle + 1 : 0;
 	}
-	if (idle < 5)
+	if (idle < IDLE_ROUNDS)
 		fail("(d) the table does not come to rest");
 }
 
@@ -383,11 +383,12 @@ static void calm_with_operator(void)
 		start_keeper(&w.member[h]);
 	come_to_rest();
 	for_each_host(h) {
-		w.member[h].flags |= DMT_IMPATIENT;
 		if (!w.listed && w.disk[h].damaged) {
+			member_kill(&w.member[h]);
 			w.disk[h].damaged = false;
-			w.disk[h].flags = 0;
+			start_keeper(&w.member[h]);
 		}
+		w.member[h].flags |= DMT_IMPATIENT;
 	}
 	come_to_rest();
 	expect_commit();
@@ -401,6 +402,8 @@ static void set_up(__u64 seed)
 	static const int sizes[] = { 1, 2, 3, 3, 3, 3, 4, 5, 5 };
 	bool tracing = w.trace;
 
+	for_each_member(m)
+		member_free(m);
 	memset(&w, 0, offsetof(struct world, totals));
 	memset(w.disk, 0, sizeof(w.disk));
 	memset(w.member, 0, sizeof(w.member));
@@ -411,7 +414,6 @@ static void set_up(__u64 seed)
 	w.keepers = one_in(3) ? 1 + below(ALL_HOSTS) : ALL_HOSTS;
 	w.dynamic = one_in(2);
 	w.now = 1000000000 * SECOND;
-	w.round = 1;
 	options.nosync = one_in(8);
 	options.odd = one_in(6) ? 2 + below(4) : 0;
 	for_each_host(h)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The simulator of a table's keepers. It links the files in the library's folder rules/.
+ * The simulator of a table's keepers. It runs the library's rules, election and disk thread.
  *
  *     host 0            host 1      ...   host 4
  *     keeper  replica   keeper            keeper        members.c: join, elect, follow
@@ -16,8 +16,9 @@
 
 #include <setjmp.h>
 #include <stdio.h>
+#include <sys/param.h>
 
-#include "recovery.h"
+#include "replica/replica.h"
 
 #define HOSTS		5
 #define MEMBERS		(HOSTS + 1)	/* the last is the replica without a disk */
@@ -25,6 +26,7 @@
 #define EPOCHS		512
 #define REPORTS		4		/* of one keeper, on their way */
 #define SECOND		1000000ULL
+#define SALVAGE_GAP	0x100000	/* versions; the manual promises this */
 #define BIT(n)		(1U << (n))
 
 /**
@@ -32,6 +34,7 @@
  * @version: 0 if there is none
  * @commit: the last one; stands for the contents
  * @async: the hosts whose keepers had the option nosync when they last joined
+ * @revision: this image as the library sees it, with @origin; see state_show()
  */
 struct image {
 	__u64 id;
@@ -40,6 +43,8 @@ struct image {
 	int epoch;
 	unsigned int async;
 	struct dmt_voters voters;
+	struct dmring_table_origin origin;
+	struct dmt_revision revision;
 };
 
 /* Commits form a tree, whose root is number 0. @durable: acknowledged or read as durable */
@@ -99,13 +104,12 @@ struct debt {
 };
 
 /**
- * struct disk - a host's files, and its keeper's disk thread
+ * struct disk - a host's files
  * @synced: the floor that a power cut may leave
  * @touched: by a fault, since the keeper has last brought both files up to date
- * @flags: of the running keeper, like all the following
- * @stored: the copy of the table that the file continues
- * @taken: the step that the thread is working on, of the copy @copy; 0 while it is idle
- * @action: the write that is in progress
+ * @loaded: what the running keeper has found in @file at its start
+ * @rewrites: the keeper is writing a new file, instead of appending
+ * @settles: the keeper has begun to sync both files since it last slept
  */
 struct disk {
 	struct image file;
@@ -119,14 +123,9 @@ struct disk {
 	bool slow;
 	bool touched;
 
-	__u32 flags;
-	int stored;
-	int taken;
-	int copy;
-	bool behind;
-	bool settle;
-	enum dmt_disk_action action;
-	struct report last;
+	struct image loaded;
+	bool rewrites;
+	bool settles;
 	struct report sent[REPORTS];
 	int in_flight;
 };
@@ -138,8 +137,7 @@ enum phase { DOWN, SEEKING, LIVE };
  * @flags: DMT_CREATES, DMT_UNSYNCED and DMT_IMPATIENT
  * @cursor: the last step that it has applied. It remains the offer to the disk.
  * @end: the step after which it loses the table; 0 while the table lists it
- * @copy: changes whenever it gets the table
- * @round: in which it has sent @bid, which describes @fallback
+ * @has_bid: the last election has counted its @bid, which describes @fallback
  */
 struct member {
 	int host;
@@ -149,10 +147,11 @@ struct member {
 	bool stopped;
 	int cursor;
 	int end;
-	int copy;
-	int round;
+	bool has_bid;
 	struct image fallback;
 	struct dmt_bid bid;
+	struct dmt_link link;
+	struct dmt_replica *replica;
 };
 
 struct totals {
@@ -162,6 +161,7 @@ struct totals {
 
 /**
  * struct world - one schedule. Sets of hosts and members are bit masks.
+ * @running: the member whose code runs, or has run last
  * @keepers: the hosts that are configured to run one
  * @listed: the members of the live table; 0 if there is none
  * @dynamic: any view has a quorum
@@ -174,12 +174,13 @@ struct totals {
 struct world {
 	__u64 random;
 	bool trace;
+	struct member *running;
 	int hosts;
 	unsigned int keepers, view, listed;
 	bool dynamic, quorum;
 	__u64 now;
 	__u64 behind[HOSTS];
-	int round, copies, era, skips;
+	int sessions, copies, era, skips;
 	bool forked, cached, deceived, replanted;
 	__u64 misjudged;
 	int steps, epochs, commits;
@@ -222,6 +223,21 @@ static inline int number_of(const struct member *m)
 	return m - w.member;
 }
 
+static inline bool is_on_ring(const struct member *m)
+{
+	return m->phase != DOWN && w.quorum && w.view & BIT(m->host);
+}
+
+static inline struct member *member_of(const struct dmt_bid *bid)
+{
+	return &w.member[bid->session % MEMBERS];
+}
+
+static inline const struct image *image_of(const struct dmt_revision *rev)
+{
+	return caa_container_of(rev, struct image, revision);
+}
+
 static inline struct image *head(void)
 {
 	return &w.step[w.steps].state;
@@ -262,21 +278,26 @@ void trace_image(const char *what, int number, const struct image *i);
 /* members.c */
 void member_start(struct member *m, __u32 flags);
 void member_kill(struct member *m);
+void member_free(struct member *m);
 /* Apply up to @count steps, or try to get the table */
-void member_run(struct member *m, int count, bool settled);
-void bid_describe(struct dmt_bid *bid, const struct image *i);
+void member_run(struct member *m, int count);
+void member_go_live(struct member *m);
+void member_see_view(struct member *m);
+int member_send(struct dmt_bytes message);
 
-/* disk.c */
-void disk_open(struct disk *d);
-/* Complete the write that is in progress, and begin the next. False if the thread is idle */
-bool disk_run(struct member *m, bool settle);
-void disk_interrupt(struct member *m);
+/* system.c: makes @s look like the state of a replica */
+void state_show(struct dmt_state *s, struct image *latest, struct image *published);
+
+/* disk.c: runs the thread until it yields. Returns false if it sleeps. */
+bool disk_run(struct member *m);
+int disk_report(struct member *m, struct dmt_msg *stored);
 void disk_lose_power(struct disk *d);
 
 /* check.c */
 void check_election(const struct dmt_ballot *ballot, const struct dmt_decision *decision);
 void check_reader(const struct step *step);
 void check_joiner(const struct member *m);
+void check_report(const struct member *m, const struct report *r);
 void check_store(const struct image *taken);
 void check_replacement(const struct image *file, const struct image *live, bool set_aside);
 void check_history(void);
