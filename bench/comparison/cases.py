@@ -5,7 +5,7 @@ from typing import NamedTuple
 CALL = "dmring-call"
 CALL_PEERS = ["tipc-call", "zeromq-call", "nats-call"]
 OURS = ["dmring", "dmring-send", "dmring-poll", CALL]
-ALTERNATIVES = ["seqpacket", "seqpacket-mmsg", "mq", "zeromq-ipc", "zeromq-tcp", "iceoryx",
+ALTERNATIVES = ["seqpacket", "seqpacket-mmsg", "zeromq-ipc", "zeromq-tcp", "iceoryx",
                 "iceoryx-spin", "tipc", "redis", "nats", *CALL_PEERS]
 LIMIT = "tcp-relay"
 TRANSPORTS = OURS + ALTERNATIVES + [LIMIT]
@@ -21,13 +21,13 @@ class Headline(NamedTuple):
     also_shown: list[str] = []
 
 
-LOCAL = ["zeromq-ipc", "mq", "iceoryx-spin"]
+LOCAL = ["zeromq-ipc", "iceoryx-spin"]
 NETWORK = ["zeromq-tcp", "redis", "nats", "tipc"]
 OVER_TCP = ["zeromq-tcp", "zeromq-call", "redis", "nats", "nats-call"]
 HEADLINES = [
     Headline("1:1/64", "dmring", LOCAL),
     Headline("1:8/64", "dmring", LOCAL, ["dmring-poll"]),
-    Headline("rt/64", "dmring", ["seqpacket"], ["mq", "iceoryx-spin"]),
+    Headline("rt/64", "dmring", ["seqpacket"], ["iceoryx-spin"]),
     Headline("rt/64", "dmring-send", ["seqpacket"]),
     Headline("rt/64", "dmring-poll", ["dmring", "dmring-send"]),
 ]

@@ -19,9 +19,9 @@
 
 static const struct bench_transport *const transports[] = {
 	&bench_dmring, &bench_dmring_send, &bench_dmring_poll, &bench_dmring_call, &bench_seqpacket,
-	&bench_seqpacket_mmsg, &bench_mq, &bench_zeromq_ipc, &bench_zeromq_tcp, &bench_iceoryx,
-	&bench_iceoryx_spin, &bench_tipc, &bench_redis, &bench_nats,
-	&bench_tcp_relay, &bench_zeromq_call, &bench_tipc_call, &bench_nats_call,
+	&bench_seqpacket_mmsg, &bench_zeromq_ipc, &bench_zeromq_tcp, &bench_iceoryx,
+	&bench_iceoryx_spin, &bench_tipc, &bench_redis, &bench_nats, &bench_tcp_relay,
+	&bench_zeromq_call, &bench_tipc_call, &bench_nats_call,
 };
 
 struct bench_options bench_opts = { .repeat = 5 };

@@ -18,7 +18,6 @@
 
 extern const struct bench_transport bench_iceoryx;
 extern const struct bench_transport bench_iceoryx_spin;
-extern const struct bench_transport bench_mq;
 extern const struct bench_transport bench_nats;
 extern const struct bench_transport bench_nats_call;
 extern const struct bench_transport bench_redis;
