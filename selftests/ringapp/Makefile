@@ -6,6 +6,7 @@ UNITS := unit/restarts unit/senders unit/trunks
 TOP := ../..
 DMRING_CACHE ?= /var/cache/dmring
 RINGAPP := $(TOP)/services/ringapp
+include $(TOP)/tools/quiet.mk
 LIBS := $(TOP)/common/libdmcommon-ev.a $(TOP)/common/libdmcommon.a $(TOP)/ulib/libdmring.a
 
 all: $(PROGS) $(UNITS)
@@ -15,7 +16,7 @@ unit/senders: $(addprefix $(RINGAPP)/,messages/page-send.c messages/page-command
 unit/trunks: $(addprefix $(RINGAPP)/,relay/trunk.c relay/relay.c protocol/*.c util/random.c)
 
 $(UNITS): %: %.c $(LIBS)
-	$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \
+	$(QUIET_CC)$(CC) -D_GNU_SOURCE -Wall -Wextra -Wno-unused-parameter -fno-strict-aliasing -pthread $(CFLAGS) \
 		-ffunction-sections -Wl,--gc-sections \
 		-isystem $(DMRING_CACHE)/linux-source-6.1/tools/testing/selftests \
 		-I$(TOP) -I$(RINGAPP) -I$(TOP)/ulib/include -I$(TOP)/include/uapi -o $@ \
@@ -24,7 +25,7 @@ $(UNITS): %: %.c $(LIBS)
 
 # Static linking makes the frequent restarts faster.
 $(PROGS): %: %.c
-	$(CC) -D_GNU_SOURCE -Wall -Wextra -pthread $(CFLAGS) -static -o $@ $<
+	$(QUIET_CC)$(CC) -D_GNU_SOURCE -Wall -Wextra -pthread $(CFLAGS) -static -o $@ $<
 
 clean:
 	$(RM) $(PROGS) $(UNITS)
