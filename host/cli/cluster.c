@@ -131,7 +131,7 @@ static bool execute_line(char *line)
 static void prompt(bool is_terminal)
 {
 	unsigned int host;
-	char line[PATH_MAX];
+	char path[PATH_MAX], line[LINE_MAX];
 
 	stop_catch();
 	puts("# The rings \"fleet\" and \"config\" are up. Select a host in another shell:");
@@ -139,7 +139,7 @@ static void prompt(bool is_terminal)
 		printf("export DMRING_HOST=%s DMRING_RUN_DIR=%s  # host %u\n",
 		       host_file(host, "/host.sock"), host_file(host, ""), host);
 	printf("# There, \"%s on N bash\" opens a shell that has ringctl in its PATH.\n",
-	       spawn_find_program("dmring-host", line));
+	       spawn_find_program("dmring-host", path));
 	puts("# Commands here, or there after \"dmring-host\": kill N, start N, cut N, heal N");
 	puts("# Ctrl-C or \"quit\" ends the cluster. A host's log is $DMRING_RUN_DIR/log.");
 	setbuf(stdin, NULL);	/* poll() does not see what stdio has buffered */
