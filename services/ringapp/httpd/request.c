@@ -240,9 +240,24 @@ static unsigned int status_of(int err)
 	}
 }
 
+static bool is_daemon_down(void)
+{
+	int fd = dmring_netlink_open();
+
+	if (fd >= 0)
+		close(fd);
+	return fd == -ENOENT;
+}
+
+/* Without dmring-host every ring is missing, but a 404 would say that a table lacks the key. */
 void request_fail(struct request *req, int err, const char *reason)
 {
-	request_reject(req, status_of(err), "%s", reason);
+	g_autofree char *text = g_strdup(reason);	/* the probe may overwrite @reason */
+
+	if (err == -ENOENT && dmring_host() && is_daemon_down())
+		request_reject(req, HTTP_SERVICE_UNAVAILABLE, "%s", dmring_why());
+	else
+		request_reject(req, status_of(err), "%s", text);
 }
 
 void request_allow(struct request *req, const char *methods)
