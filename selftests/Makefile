@@ -151,8 +151,9 @@ soak:
 # With PLATFORM=module, the hosts share one guest.
 chaos:
 	$(call prepare,check,programs)
+	[ "$(PLATFORM)" != module ] || selftests/system/compat client 7715ffd4
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
-		$(if $(filter module,$(PLATFORM)),$(loaded) --mem 2048,selftests/native/run) -- \
+		$(if $(filter module,$(PLATFORM)),$(loaded) --mem 2048 --cpus 1 --icount,selftests/native/run) -- \
 			selftests/chaos/run $$seed $$(($(MINUTES) * 60))
 	done
 
@@ -188,6 +189,7 @@ coverage:
 SEEDS ?= 1000000
 sim:
 	$(TOP)/tools/setup build
+	$(MAKE) -s -C $(TOP) services/tables/lib
 	$(MAKE) -s -C sim
 	sim/sim -n $(SEEDS)
 	sim/sim -r -n $(SEEDS)

@@ -23,6 +23,8 @@ ORDER = os.environ.get("ORDER", "safe")  # of the tables' rings
 LOCKS = ("a", "b")
 LOAD = ("client", "member", *LOCKS)
 CLIENT = ROOT / "selftests/table/client"
+# On the module, the hosts start with the last release, whose programs cannot use dmring-host.
+RELEASED = ROOT / "build/compat-7715ffd4"
 PYTHON = f"env PYTHONPATH={ROOT}/ulib/python LD_LIBRARY_PATH={ROOT}/ulib python3 -Bu"
 
 hosts = []
@@ -83,13 +85,18 @@ class Host:
         self.number, self.node, self.dir = number, number, TMP / f"h{number}"
         self.disk, self.is_on, self.services = self.dir / "disk", False, {}
         self.lock = threading.RLock()
-        self.enter = f"nsenter --net=/run/netns/h{number}"
+        self.is_old = not ON_DAEMON
         self.disk.mkdir(parents=True)
         sh(f"mount -t tmpfs -o size=32m,mode=700 disk {self.disk}")
         (self.dir / "hardware").write_bytes(bytes(24))
 
     def __repr__(self):
         return f"host {self.number}"
+
+    @property
+    def enter(self):
+        old = f"env PATH={TMP}/released:$PATH " if self.is_old else ""
+        return f"{old}nsenter --net=/run/netns/h{self.number}"
 
     def set_hardware(self, index, value):
         """Sets a member of struct hardware in ../table/hardware.c."""
@@ -146,12 +153,12 @@ class Host:
         for table in TABLES:
             yield table, f"ringctl table keep {table} {self.disk}/{table}.db"
         if has_load.is_set():
-            yield "client", (f"env PAUSE_US=30000 {CLIENT} data run {serial} /dev/null "
+            yield "client", (f"env PAUSE_US=30000 client data run {serial} /dev/null "
                              f">{HISTORY}/txn.{serial}")
             yield "member", (f"{PYTHON} {ROOT}/selftests/chaos/member.py {self.number} {serial} "
                              f">{HISTORY}/member.{serial}")
             for lock in LOCKS:
-                yield lock, f"{CLIENT} locks hold {lock} >{HISTORY}/lock.{lock}.{serial}"
+                yield lock, f"client locks hold {lock} >{HISTORY}/lock.{lock}.{serial}"
 
     def start(self, name, command):
         process = subprocess.Popen(
@@ -181,8 +188,9 @@ class Host:
     def watch_health(self):
         last = None
         while has_load.is_set():
-            begin, done = now(), self.ctl("health")
-            verdicts.append((self.number, begin, done.returncode == 0, now()))
+            begin, is_upgraded = now(), not any(host.is_old for host in hosts)
+            done = self.ctl("health")  # It cannot see the hangs of the last release.
+            verdicts.append((self.number, begin, is_upgraded and done.returncode == 0, now()))
             problems = re.findall("(?m)^(?:HEALTHY|degraded|unavailable).*", done.stdout)[:1]
             if problems != last:
                 event(f"    {self} health: {''.join(problems) or 'no answer'}")
@@ -201,6 +209,11 @@ class Host:
 
 def create():
     fleet.install()
+    sh(f"cp {CLIENT} {TMP}/bin")
+    if not ON_DAEMON:
+        sh(f"""set -e; mkdir {TMP}/released; cd {RELEASED}
+            cp linked/client ctl/ringctl services/ringd/ringd services/ringapp/ringapp \
+                $(find services/functions -type f -executable) {TMP}/released""")
     HISTORY.mkdir()
     sh(f"umask 077; ringctl key >{TMP}/key; ip link add br0 up type bridge forward_delay 0")
     hosts.extend(Host(number) for number in range(1, HOSTS + 1))

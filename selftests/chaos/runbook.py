@@ -57,16 +57,21 @@ class Operator:
         for member in [m for m in shown if m["pid"] in pids or not pids][:1]:
             self.attempt(f"member evict {ring} {member['id']}", host)
 
-    def drain(self):
-        """Maintenance ends with a restart of ringd, and an upgrade with a reboot."""
-        host, reboots = self.any_host(), self.random.random() < 0.5
+    def restart_ringd(self):
+        host = self.any_host()
         self.attempt("host drain fleet timeout 6", host)
-        event(f"ACTION {'reboot' if reboots else 'restart ringd on'} {host}")
-        if reboots:
+        event(f"ACTION restart ringd on {host}")
+        cluster.send_signal(host.find("^ringd -c"), signal.SIGTERM)
+
+    def upgrade(self):
+        """A host that is up to date only reboots."""
+        host = self.random.choice([h for h in members() if h.is_old] or members())
+        self.attempt("host drain fleet timeout 6", host)
+        event(f"ACTION {'upgrade and ' * host.is_old}reboot {host}")
+        with host.lock:
             host.power_off()
+            host.is_old = False
             host.power_on()
-        else:
-            cluster.send_signal(host.find("^ringd -c"), signal.SIGTERM)
 
     def change_dead(self):
         cluster.settings["dead"] = 5000 - cluster.settings["dead"]
@@ -135,9 +140,14 @@ class Operator:
             self.defined += [name] * (not done.returncode)
 
     def run(self, end):
-        actions = [self.evict, self.evict, self.drain, self.change_dead, self.change_dead,
-                   self.rotate_key, self.add_or_remove_host, self.reload_all, self.restore,
-                   self.update_function, *[self.define_or_delete] * 3]
+        actions = [self.evict, self.evict, self.restart_ringd, self.upgrade, self.restore,
+                   self.change_dead, self.change_dead, self.rotate_key, self.add_or_remove_host,
+                   self.reload_all, self.update_function, *[self.define_or_delete] * 3]
+        # The upgrade comes first, because the last release fails some of the other procedures.
+        while any(host.is_old for host in members()):
+            time.sleep(self.random.uniform(10, 30))
+            self.upgrade()
+            self.count += 1
         while now() < end:
             action = self.random.choice(actions)
             (self.define_or_delete if cluster.is_calm.is_set() else action)()
