@@ -213,7 +213,7 @@ gateway_outlives_daemon() {
 	expect_output gateway "$ENDED"
 	expect_output sidecar "$ENDED"
 	eventually 60 output_has "$NOT_RUNNING" as_user curl -sS -d lost $url/r
-	equal 'the status of a read' 503 "$(as_user curl -so /dev/null -w '%{http_code}' "$url/t/?table/first")"
+	equal 'the status' 503 "$(as_user curl -so /dev/null -w '%{http_code}' -d lost $url/r)"
 	eventually 1 are_idle gateway sidecar
 	host_start 1
 	add_rings owner 1002

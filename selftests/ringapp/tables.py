@@ -191,4 +191,4 @@ def test_transfers_and_their_stream(w):
 
     w.guests[1].run("ringctl ring del config")
     ktap.until(lambda: events.next()[0] == "end")
-    w.two.get(TABLE, status=404)
+    w.two.get(TABLE, status=503)

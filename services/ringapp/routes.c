@@ -133,6 +133,7 @@ static const char *find_table(const char *ring)
 
 static void route_table(struct request *req, const char *ring)
 {
+	req->is_for_table = true;
 	if (permission_check(req, ring, MAY_JOIN))
 		table_serve(req, ring);
 }

@@ -242,22 +242,20 @@ static unsigned int status_of(int err)
 
 static bool is_daemon_down(void)
 {
-	int fd = dmring_netlink_open();
+	int fd = dmring_host() ? dmring_netlink_open() : -1;
 
 	if (fd >= 0)
 		close(fd);
 	return fd == -ENOENT;
 }
 
-/* Without dmring-host every ring is missing, but a 404 would say that a table lacks the key. */
+/* A missing ring is 404, except for a table, or if dmring-host is down. */
 void request_fail(struct request *req, int err, const char *reason)
 {
 	g_autofree char *text = g_strdup(reason);	/* the probe may overwrite @reason */
+	bool is_outage = err == -ENOENT && (req->is_for_table || is_daemon_down());
 
-	if (err == -ENOENT && dmring_host() && is_daemon_down())
-		request_reject(req, HTTP_SERVICE_UNAVAILABLE, "%s", dmring_why());
-	else
-		request_reject(req, status_of(err), "%s", text);
+	request_reject(req, is_outage ? HTTP_SERVICE_UNAVAILABLE : status_of(err), "%s", text);
 }
 
 void request_allow(struct request *req, const char *methods)

@@ -59,6 +59,7 @@ struct request {
 	bool sets_cookie;	/* the token was in the URL, so the response sets its cookie */
 	struct ticket *ticket;	/* the signed token that limits the client; or NULL */
 	bool on_site;		/* routed by host name, so errors reveal nothing about the ring */
+	bool is_for_table;	/* so 404 means that a key is missing, not the ring */
 	bool app_policy;	/* the application, not the gateway, checks the origin */
 	const char *ring;	/* the ring on which the client needs @need; or NULL */
 	enum permission need;
