@@ -59,6 +59,11 @@ def members():
     return [host for host in hosts if host.node]
 
 
+def is_upgraded():
+    """Verdicts of health count only then, because it cannot see the last release's hangs."""
+    return not any(host.is_old for host in hosts)
+
+
 def holders(host):
     """The IDs of the processes on `host` that hold a lock, as far as their histories say"""
     found = []
@@ -188,9 +193,8 @@ class Host:
     def watch_health(self):
         last = None
         while has_load.is_set():
-            begin, is_upgraded = now(), not any(host.is_old for host in hosts)
-            done = self.ctl("health")  # It cannot see the hangs of the last release.
-            verdicts.append((self.number, begin, is_upgraded and done.returncode == 0, now()))
+            begin, counts, done = now(), is_upgraded(), self.ctl("health")
+            verdicts.append((self.number, begin, counts and done.returncode == 0, now()))
             problems = re.findall("(?m)^(?:HEALTHY|degraded|unavailable).*", done.stdout)[:1]
             if problems != last:
                 event(f"    {self} health: {''.join(problems) or 'no answer'}")

@@ -165,5 +165,5 @@ def ambush():
 
 def run(random, end):
     while now() < end:
-        random.choice([storm, storm, silent_fault])(random, end)
+        random.choice([storm, storm, silent_fault if cluster.is_upgraded() else storm])(random, end)
         ambush()

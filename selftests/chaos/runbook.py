@@ -144,8 +144,8 @@ class Operator:
                    self.change_dead, self.change_dead, self.rotate_key, self.add_or_remove_host,
                    self.reload_all, self.update_function, *[self.define_or_delete] * 3]
         # The upgrade comes first, because the last release fails some of the other procedures.
-        while any(host.is_old for host in members()):
-            time.sleep(self.random.uniform(10, 30))
+        while not cluster.is_upgraded():
+            time.sleep(self.random.uniform(0, max(end - now(), 0) / 10))
             self.upgrade()
             self.count += 1
         while now() < end:
