@@ -189,7 +189,6 @@ coverage:
 SEEDS ?= 1000000
 sim:
 	$(TOP)/tools/setup build
-	$(MAKE) -s -C $(TOP) services/tables/lib
 	$(MAKE) -s -C sim
 	sim/sim -n $(SEEDS)
 	sim/sim -r -n $(SEEDS)

@@ -8,9 +8,10 @@ TABLE ?= $(TOP)/services/tables/lib
 OUT ?= .
 SEEDS ?= 10000
 CFLAGS ?= -O2 -g
+# A fortified _longjmp() rejects a jump to another stack. A stub must still have a prototype.
 ALL_CFLAGS := -std=gnu11 -Wall -Wextra -Wno-missing-field-initializers -Wno-unused-parameter -MMD -MP \
-	      -D_GNU_SOURCE -U_FORTIFY_SOURCE -I$(TABLE) -I$(TOP) -I$(TOP)/ulib/include \
-	      -I$(TOP)/include/uapi $(CFLAGS)
+	      -D_GNU_SOURCE -I$(TABLE) -I$(TOP) -I$(TOP)/ulib/include \
+	      -I$(TOP)/include/uapi $(CFLAGS) -U_FORTIFY_SOURCE -Werror=missing-prototypes
 TESTED := rules/voters rules/recovery rules/disk-actions replica/election keeper/disk keeper/save
 OBJS := $(patsubst %.c,$(OUT)/%.o,$(wildcard *.c)) $(TESTED:%=$(OUT)/lib/%.o)
 
@@ -26,6 +27,9 @@ $(OUT)/lib/%.o: $(TABLE)/%.c
 	@mkdir -p $(@D)
 	$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
+$(TOP)/ulib/libdmring-table.a: FORCE
+	$(MAKE) -C $(TOP) services/tables/lib
+
 check: $(OUT)/sim
 	$(OUT)/sim -n $(SEEDS)
 
@@ -37,4 +41,4 @@ clean:
 
 -include $(OBJS:.o=.d)
 
-.PHONY: check mutants clean
+.PHONY: check mutants clean FORCE

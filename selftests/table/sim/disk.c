@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A keeper's files, below the real disk thread of keeper/disk.c and keeper/save.c. That thread is a
- * coroutine here. It yields when it sleeps, and before and after each write.
+ * coroutine here. It yields when it sleeps, and before and after each write. It wakes at random,
+ * whatever its timeout is. Files are lost only while their keeper is down.
  */
 #include <ucontext.h>
 
