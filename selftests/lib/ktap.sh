@@ -167,6 +167,7 @@ fails() { ! "$@"; }
 
 # has_exited PID: a zombie counts as exited
 has_exited() { ! grep -qs '^State:.[^XZ]' "/proc/$1/status"; }
+has_stopped() { ! grep -qs '^State:.[^TtXZ]' "/proc/$1"/task/*/status; }	# all of its threads
 
 # --- background processes. Each has a NAME: its output is in $tmp/NAME, its ID in ${pid[NAME]}. ---
 
@@ -208,6 +209,7 @@ kill_member() {	# SIGNAL NAME…
 		kill "-$1" "${pid[$name]}"
 		# Suppress the shell's "Killed" message.
 		[ "$1" != KILL ] || wait "${pid[$name]}" 2>/dev/null
+		[ "$1" != STOP ] || eventually 60 has_stopped "${pid[$name]}"
 	done
 }
 
