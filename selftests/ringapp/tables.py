@@ -109,7 +109,7 @@ def test_a_stream_resumes(w):
     w.one.ask("DELETE", watch, status=204)
     equal(w.one.get(TABLE + "/r"), b"v")
     missed = [[("r/b", "v")], [("r/a", None), ("r/b", None)]]
-    for resumed, wanted in ((w.two.events(f"{watch}&after={start}", events.id), missed),
+    for resumed, wanted in ((w.two.events(f"{watch}&sync&after={start}", events.id), missed),
                             (w.one.events(f"{watch}&after={start}"), [[("r/a", "v")], *missed])):
         equal([contents(resumed.json("change")) for _ in wanted], wanted)
         resumed.json("resumed")
