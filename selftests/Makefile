@@ -153,7 +153,7 @@ chaos:
 	$(call prepare,check,programs)
 	[ "$(PLATFORM)" != module ] || selftests/system/compat client 7715ffd4
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
-		$(if $(filter module,$(PLATFORM)),$(loaded) --mem 2048 --cpus 1 --icount,selftests/native/run) -- \
+		$(if $(filter module,$(PLATFORM)),$(loaded) --mem 2048,selftests/native/run) -- \
 			selftests/chaos/run $$seed $$(($(MINUTES) * 60))
 	done
 
