@@ -89,6 +89,7 @@ def silences(times, begin, end):
 
 
 def health():
+    yield from cluster.lies
     done = defaultdict(list)
     for what, host, at, count in records("member.*", "did"):
         done[what, int(host)].append(float(at))

@@ -18,7 +18,7 @@ from ktap import ON_DAEMON, ROOT, sh
 TMP = fleet.TMP
 HISTORY = TMP / "history"
 HOSTS = 5
-TABLES = ("data", "locks")
+TABLES = ("data", "locks", "idle")  # nothing but faults.audit() writes to the last one
 ORDER = os.environ.get("ORDER", "safe")  # of the tables' rings
 LOCKS = ("a", "b")
 LOAD = ("client", "member", *LOCKS)
@@ -33,10 +33,12 @@ settings = {"dead": 1000}
 killed_at = {}  # by the name of the process's history
 crashes = []
 verdicts = []  # (host, begin, whether "ringctl health" said HEALTHY, end)
+lies = []  # verdicts that a commit has disproved
 events = []
 serials = itertools.count(1)
 has_load = threading.Event()
 is_calm = threading.Event()  # the operator is to leave the hosts alone
+is_idle = threading.Event()  # the operator has begun to leave them alone
 
 
 def now():

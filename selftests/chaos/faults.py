@@ -16,6 +16,7 @@ CLOCK_STEP, SYNC_DELAY = range(2)  # the members of struct hardware in ../table/
 PROGRAMS = {
     "ringd": "^ringd -c", "the agent": "^[^ ]*ringd-agent", "the keepers": "ringctl.*keep",
     "the lock contenders": "client locks", "the table client": "client data",
+    "the idle keeper": "ringctl.*keep idle",
 }
 
 count = 0
@@ -110,7 +111,16 @@ def blackout():
             step(host)
 
 
-def inject(fault, detail, victims, seconds, has_blackout=False):
+def audit():
+    """Compares the verdict of health with a commit. Nothing else may change meanwhile."""
+    host = cluster.members()[0]
+    if not host.ctl("health").returncode and host.ctl("table put idle probe 1", 10).returncode:
+        cluster.lies.append(f"{host} said HEALTHY before a commit that failed")
+        event(f"VIOLATION {cluster.lies[-1]}")
+
+
+def inject(fault, detail, victims, seconds, climax=None):
+    """`climax` is called just before the repair."""
     global count
     count += 1
     name = f"{fault.__name__} {detail}".rstrip() + f" on {victims}"
@@ -119,8 +129,8 @@ def inject(fault, detail, victims, seconds, has_blackout=False):
         for host in victims:
             repairs.enter_context(fault(host, detail))
         time.sleep(0 if fault in (kill, clock_step) else seconds)
-        if has_blackout:
-            blackout()
+        if climax:
+            climax()
     event(f"REPAIRED {name}")
 
 
@@ -133,25 +143,33 @@ def any_fault(random):
     has_blackout, is_aimed = random.random() < 0.03, len(victims) == 1 and random.random() < 0.7
     if is_aimed:
         victims = [random.choice(singleton_host() + lock_holders() or victims)]
-    inject(fault, detail, victims, seconds, has_blackout)
+    inject(fault, detail, victims, seconds, blackout if has_blackout else None)
 
 
-def storm(random, end):
+def storm(random):
     with ThreadPoolExecutor() as threads:
         list(threads.map(any_fault, [Random(random.random()) for _ in range(random.randint(1, 4))]))
 
 
-def silent_fault(random, end):
-    """One fault that ends no process, in a healthy cluster. Health is most likely to miss these."""
-    kind = random.randrange(3)
-    victims = random.sample(cluster.hosts, random.choice([3, 5, 5]))
-    patience = min(end, now() + 30)
-    cluster.is_calm.set()
-    while now() < patience and not any(ok for _, _, ok, _ in cluster.verdicts[-1:]):
+def await_calm(end):
+    """Returns whether the operator has finished the last procedure, and the cluster is healthy."""
+    patience = min(end, now() + 40)
+    while now() < patience:
+        ambush()
+        if cluster.is_idle.is_set() and any(ok for _, _, ok, _ in cluster.verdicts[-1:]):
+            return True
         time.sleep(0.5)
-    if now() < patience:
-        inject(*[(pause, "the keepers", victims, 16), (pause, "the agent", singleton_host(), 28),
-                 (full_disk, "", victims, 8, True)][kind])
+    return False
+
+
+def silent_fault(kind, random, end):
+    """One fault that ends no process, in a healthy cluster. Health is most likely to miss these."""
+    victims = random.sample(cluster.hosts, random.choice([3, 5]))
+    cluster.is_calm.set()
+    if await_calm(end):
+        inject(*[(pause, "the idle keeper", victims, 2, audit),
+                 (pause, "the agent", singleton_host(), 28),
+                 (full_disk, "", cluster.hosts, 8, blackout)][kind])
     cluster.is_calm.clear()
 
 
@@ -159,11 +177,17 @@ def ambush():
     """Cuts off a lock holder that a procedure of the operator has not reached yet."""
     while cluster.behind:
         if victims := [host for host in lock_holders() if host in cluster.behind]:
-            inject(cut, "", victims[:1], 10)
+            # A holder that is paused cannot give up its promise early.
+            with pause(victims[0], "the lock contenders"):
+                inject(cut, "", victims[:1], 10)
         time.sleep(0.5)
 
 
 def run(random, end):
+    """Rounds are dealt like cards, so that a run of five minutes has every kind."""
+    deck = []
     while now() < end:
-        random.choice([storm, storm, silent_fault if cluster.is_upgraded() else storm])(random, end)
+        deck = deck or random.sample([None] * 9 + [0, 1, 2], 12)
+        kind = deck.pop() if cluster.is_upgraded() else None
+        storm(random) if kind is None else silent_fault(kind, random, end)
         ambush()

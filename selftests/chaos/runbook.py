@@ -143,14 +143,20 @@ class Operator:
         actions = [self.evict, self.evict, self.restart_ringd, self.upgrade, self.restore,
                    self.change_dead, self.change_dead, self.rotate_key, self.add_or_remove_host,
                    self.reload_all, self.update_function, *[self.define_or_delete] * 3]
+        deck = []
         # The upgrade comes first, because the last release fails some of the other procedures.
         while not cluster.is_upgraded():
             time.sleep(self.random.uniform(0, max(end - now(), 0) / 10))
             self.upgrade()
             self.count += 1
         while now() < end:
-            action = self.random.choice(actions)
-            (self.define_or_delete if cluster.is_calm.is_set() else action)()
+            if cluster.is_calm.is_set():
+                cluster.is_idle.set()
+                self.define_or_delete()
+            else:
+                cluster.is_idle.clear()
+                deck = deck or self.random.sample(actions, len(actions))
+                deck.pop()()
             self.count += 1
             time.sleep(self.random.uniform(0, 3))
 
