@@ -166,11 +166,12 @@ def silent_fault(kind, random, end):
     """One fault that ends no process, in a healthy cluster. Health is most likely to miss these."""
     victims = random.sample(cluster.hosts, random.choice([3, 5]))
     cluster.is_calm.set()
-    if await_calm(end):
+    if has_run := await_calm(end):
         inject(*[(pause, "the idle keeper", victims, 2, audit),
                  (pause, "the agent", singleton_host(), 28),
                  (full_disk, "", cluster.hosts, 8, blackout)][kind])
     cluster.is_calm.clear()
+    return has_run
 
 
 def ambush():
@@ -184,10 +185,14 @@ def ambush():
 
 
 def run(random, end):
-    """Rounds are dealt like cards, so that a run of five minutes has every kind."""
+    """Rounds are dealt like cards, so that no kind is repeated before all have been tried."""
     deck = []
     while now() < end:
         deck = deck or random.sample([None] * 9 + [0, 1, 2], 12)
         kind = deck.pop() if cluster.is_upgraded() else None
-        storm(random) if kind is None else silent_fault(kind, random, end)
+        if kind is None:
+            storm(random)
+        elif not silent_fault(kind, random, end):
+            event("POSTPONED a silent fault, because the cluster was not calm and healthy")
+            deck.insert(0, kind)
         ambush()

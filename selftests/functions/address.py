@@ -164,6 +164,18 @@ def test_address_is_defended():
     assert_served_by(one)
 
 
+def test_hung_server_is_replaced_within_seconds():
+    one.run("hangs address 10.9.0.10/24 hosts 1 at http://127.0.0.1:8100 health /up env PORT=8100 "
+            f"{QUICK} {fleet.WORKER}")
+    one.wait()
+    worker, = pids("-x worker")
+    os.kill(worker, signal.SIGSTOP)
+    one.wait_for_log("not ready after 3 s")
+    until(lambda: set(pids("-x worker")) - {worker}, "another server")
+    one.run("del hangs")
+    one.wait()
+
+
 def test_planned_move():
     """Host 2 also answers the unicast probes with which a neighbour checks its entry."""
     for function, prefix in FLOATING.items():

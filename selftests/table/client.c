@@ -7,6 +7,7 @@
  *   client RING final             read all lists
  *   client RING lease KEY         wait for a lock; report when it is held and when it is lost (ms)
  *   client RING hold KEY          take and release a lock until killed; print what it promises
+ *   client RING turns KEY         take and release a lock until killed; print each token
  *   client RING count PREFIX      put PREFIX1, PREFIX2... until killed; print those that commit
  *   client RING fill COUNT        write that many entries
  *   client RING create            open with CREATE; report what it waits for, then the table's size
@@ -282,6 +283,20 @@ static void hold(const char *key)
 	errx(1, "%s", dmring_why());
 }
 
+static void take_turns(const char *key)
+{
+	int64_t token;
+
+	while ((token = dmring_table_lock(table, S(key), S(""), -1)) > 0) {
+		printf("%lld", (long long)token);
+		end_line();
+		usleep(5000);
+		if (dmring_table_del_if(table, S(key), token, -1) < 0)
+			break;
+	}
+	errx(1, "%s", dmring_why());
+}
+
 static void count(const char *prefix)
 {
 	char key[64];
@@ -336,7 +351,7 @@ int main(int argc, char **argv)
 	__u64 begin = now_ns();
 
 	if (argc < 3)
-		errx(2, "usage: client RING run|final|lease|hold|count|fill|create ARGUMENT...");
+		errx(2, "usage: client RING run|final|lease|hold|turns|count|fill|create ARGUMENT...");
 	if (!strcmp(argv[2], "create"))
 		return create(argv[1]);
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
@@ -349,6 +364,8 @@ int main(int argc, char **argv)
 		lease(argv[3]);
 	else if (!strcmp(argv[2], "hold"))
 		hold(argv[3]);
+	else if (!strcmp(argv[2], "turns"))
+		take_turns(argv[3]);
 	else if (!strcmp(argv[2], "count"))
 		count(argv[3]);
 	else if (!strcmp(argv[2], "fill"))

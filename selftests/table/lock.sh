@@ -98,6 +98,28 @@ t_lowered() {
 	takes_over job2
 }
 
+# The owners of the turns, in order, from the first turn of the last contender on
+turns_of_all() {
+	grep -H '^[0-9]' "$tmp"/contender* | sort -nt: -k2 | awk -F: '!seen[$1]++ { n++ } n == 20 { print $1 }'
+}
+has_turns() { [ "$(turns_of_all | wc -l)" -ge "$1" ]; }
+
+about[fair]='of 20 contenders on three hosts, none gets fewer than 80 % of the mean number of turns'
+t_fair() {
+	local i least
+	three_hosts 3000
+	for i in {1..20}; do
+		member $((i % 3 + 1)) "contender$i" "$here/client" v turns L
+	done
+	eventually $((120 * slower)) has_turns 400
+	kill_member KILL contender{1..20}
+	turns_of_all | head -n 400 | sort | uniq -c | sort -n >"$tmp/turns"
+	read -r least _ <"$tmp/turns"
+	note "the fewest turns of 400: $least"
+	equal 'contenders with a turn' 20 "$(wc -l <"$tmp/turns")"
+	((least >= 16)) || bad "one contender had only $least of 400 turns"
+}
+
 # From its third departure on, ringd delays the return of a host, for up to 5 minutes.
 reset_flap_damping() {
 	ringd_restart 1 2 3
