@@ -105,14 +105,16 @@ static void give_address_to(struct managed_ring *mr, struct host *host)
 	struct claim claim = { .at = hosts_link_addr(&mr->hosts, host) };
 	struct host *holder;
 
-	if (kernel_peers(&mr->daemon->kernel, mr->name, find_holder, &claim))
+	if (kernel_peers(&mr->daemon->kernel, mr->name, find_holder, &claim) || !claim.holder)
 		return;
 	holder = hosts_find(&mr->hosts, claim.holder);
-	if (!holder || (ring_hears(mr, claim.holder) &&
-			addr_same(hosts_addr(holder), hosts_addr(host))))
+	if (holder && ring_hears(mr, claim.holder) &&
+	    addr_same(hosts_addr(holder), hosts_addr(host)))
 		return;
 	take_address(mr, &claim);
-	holder->in_kernel.len = 0;
+	/* Only the kernel knows a host that left the file before this ringd started. */
+	if (holder)
+		holder->in_kernel.len = 0;
 	/* In the next hosts_sync_kernel(), a holder with a lower node ID would come first. */
 	hosts_sync_one(&mr->hosts, host, &mr->daemon->kernel, mr->name);
 }
