@@ -45,6 +45,29 @@ start_singleton() {
 	singleton=$(cat "$tmp/starts")
 }
 
+about[mtu]='the tunnel uses jumbo frames, and a host behind a switch that drops them still joins'
+t_mtu() {
+	local h
+	needs_guest WireGuard || return
+	must hosts_start 3
+	for h in 1 2 3; do
+		succeeds ip -n h$h link set eth0 mtu 9000
+		succeeds ip -n sw link set p$h mtu $((h < 3 ? 9000 : 1500))
+	done
+	conf 3 keyed dead 1500 quorum majority
+	ringd_start 1 2
+	expect_ring '1 2'
+	matches 'the tunnel of host 1' ' mtu 8920 ' "$(ip -n h1 link show dmr-v)"
+	ringd_start 3
+	expect_ring '1 2 3'
+	matches 'the logs' 'lowering the MTU of dmr-v to 1420' "$(cat "$tmp"/ringd[123]*)"
+	equal 'steps too far' '' "$(grep 'MTU of dmr-v to 1280' "$tmp"/ringd[123])"
+	member 3 reader ringctl recv v count 1
+	eventually 60 output_has ringctl on 3 ringctl member show v
+	succeeds on 2 ringctl send v <<<"$(printf %20000s end)"
+	expect_output reader 'end$'
+}
+
 about[joiner]='a joining host with a firewall, a small MTU, a full disk, a wrong key or a frozen ringd changes nothing'
 t_joiner() {
 	local votes singleton
@@ -123,6 +146,22 @@ t_member() {
 	equal 'view' 3 "$(of_ring 2 v view)"
 	expect_log 2 'host 1 answers on UDP 7700, but not on TCP 7700, from this host.*firewall'
 	expect_health 1 '^degraded: v: host 1 answers on UDP 7700, but not on TCP 7700, from host 2$' 2
+}
+
+about[stale]='a host joins although the kernels have its address for a peer that no ringd knows'
+t_stale() {
+	local h
+	must hosts_start 3
+	conf 2 dead 1000
+	ringd_start 1 2
+	expect_ring '1 2'
+	for h in 1 2; do
+		succeeds ctl $h peer add v node 9 addr 10.9.0.3:7700
+	done
+	conf 3 dead 1000
+	reload 1 2
+	ringd_start 3
+	expect_ring '1 2 3'
 }
 
 about[majority]='host 3 reboots while host 1 dies for good: hosts 2 and 3 continue, and host 2 alone does not'

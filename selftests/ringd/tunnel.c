@@ -254,7 +254,7 @@ TEST(two_hosts_connect)
 	c = dial(1, 2);
 	CHECK(passes(&c));
 	hang_up(&c);
-	CHECK(shell("ip -n h1 link show dmr-fleet | grep -q 'mtu 1280 '"));
+	CHECK(shell("ip -n h1 link show dmr-fleet | grep -q 'mtu 1420 '"));
 	CHECK(shell("ip -n h1 -6 route show dev dmr-fleet | grep -q '^fd.*::/96 '"));
 	end();
 }

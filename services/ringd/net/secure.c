@@ -208,6 +208,8 @@ enum probe_result secure_explain_probe(struct secure *s, u32 node, enum probe_re
 		return result;
 	if (s->rekeyed_at && loop_now() < s->rekeyed_at + REKEY_TIME)
 		return PROBE_NONE;
+	if (result == PROBE_MTU && tunnel_note_large_loss(&s->tunnel, loop_now()))
+		return PROBE_NONE;
 	if (result != PROBE_TIMEOUT || tunnel_has_session(&s->tunnel, node))
 		return result;
 	if (s->tunnel.conf.node < node)

@@ -190,7 +190,7 @@ static int set_up(struct tunnel *t, struct netlink *n)
 	int error = run(t, set_port, NULL);
 
 	if (!error)
-		error = rtnl_up(n, t->index, TUNNEL_MTU);
+		error = rtnl_up(n, t->index, t->mtu);
 	if (error)
 		return error;
 	key_addr(keyring_own(t->conf.keys), t->conf.node, &addr);
@@ -220,6 +220,7 @@ int tunnel_open(struct tunnel *t, const struct tunnel_conf *conf, char *errbuf)
 
 	memset(t, 0, sizeof(*t));
 	t->conf = *conf;
+	t->mtu = TUNNEL_MTU_MIN;
 	name_device(t->name, ring_of(t));
 	if (!keyring_own(conf->keys)->has_secret)
 		return errmsg_set(errbuf, -ENOKEY, "cannot set up tunnel %s: the ring has no key",
@@ -395,7 +396,7 @@ int tunnel_set_peers(struct tunnel *t, const struct tunnel_peer *peers, size_t c
 	size_t i;
 
 	if (!error)
-		error = run(t, compare, NULL);
+		error = run(t, compare, NULL) ?: tunnel_follow_routes(t, peers, count);
 	if (error)
 		return setup_error(t, error, errbuf);
 	for (i = 0; i < t->count; i++)

@@ -91,7 +91,7 @@ int wg_change(struct wg *w, const __u8 *private);
 
 /* The tunnel */
 
-#define TUNNEL_MTU	1280	/* the IPv6 minimum, which fits through most networks */
+#define TUNNEL_MTU_MIN	1280	/* the minimum of IPv6 */
 
 #define TUNNEL_ANY_KEY	(-1)
 
@@ -129,6 +129,9 @@ struct tunnel_conf {
  * @hosts: the desired peers, one for each host and key
  * @count: entries in @hosts
  * @changed: when this or another host switched keys (ns since 1970), else 0
+ * @mtu: the device's MTU
+ * @mtu_limit: larger packets were lost, so the MTU must not exceed this; 0 for no limit
+ * @lost_at: since when packets of the current MTU are lost (ns), or 0
  */
 struct tunnel {
 	struct tunnel_conf conf;
@@ -138,6 +141,9 @@ struct tunnel {
 	struct tunnel_host *hosts;
 	size_t count;
 	__u64 changed;
+	int mtu;
+	int mtu_limit;
+	__u64 lost_at;
 };
 
 /* Is @dev the name of the tunnel device of @ring? */
@@ -177,6 +183,11 @@ bool tunnel_has_session(struct tunnel *t, __u32 node);
 
 /* Drops the session with a host, and starts a handshake. Best effort. */
 void tunnel_force_handshake(struct tunnel *t, __u32 node);
+
+/* tunnel-mtu.c: sets the MTU by the routes to @peers. Returns 0 or a negative errno. */
+int tunnel_follow_routes(struct tunnel *t, const struct tunnel_peer *peers, size_t count);
+/* A full-size packet was lost at @now (ns). Returns false if no lower MTU remains to be tried. */
+bool tunnel_note_large_loss(struct tunnel *t, __u64 now);
 
 /* Does the device still exist? */
 bool tunnel_exists(const struct tunnel *t);
