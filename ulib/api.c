@@ -121,6 +121,11 @@ int dmring_doorbell(struct dmring *r)
 	return r->ops->submit(r) == -ENOTCONN ? -ENOTCONN : 0;
 }
 
+inline int dmring_message_doorbell(struct dmring *r)
+{
+	return (r->ops->submit_later ?: r->ops->submit)(r) == -ENOTCONN ? -ENOTCONN : 0;
+}
+
 int dmring_too_large(size_t len, size_t max)
 {
 	return dmring_fail(-EMSGSIZE,
@@ -162,7 +167,7 @@ int dmring_send(struct dmring *r, const void *data, size_t len)
 		dmring_too_large(len, r->ops->max_msg(r));
 	}
 	dmring_send_end(r);
-	return ret || big ? ret : dmring_doorbell(r);
+	return ret || big ? ret : dmring_message_doorbell(r);
 }
 
 int dmring_send_wait(struct dmring *r, const void *data, size_t len,

@@ -155,6 +155,7 @@ struct dmring {
  * @commit: accept the open reservation
  * @discard: cancel the open reservation
  * @submit: ring the doorbell
+ * @submit_later: like @submit, but the kernel may find the messages by itself; may be NULL
  * @send_big: send a message that is too large for @reserve
  * @publish: accept a message with a valid topic and size; the caller still has to call @submit.
  *           After -EAGAIN, a wait for space waits for this message
@@ -191,6 +192,7 @@ struct dmring_ops {
 	int (*commit)(struct dmring *r, size_t len);
 	void (*discard)(struct dmring *r);
 	int (*submit)(struct dmring *r);
+	int (*submit_later)(struct dmring *r);
 	int (*send_big)(struct dmring *r, const void *data, size_t len);
 	int (*publish)(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 		       size_t len);
@@ -375,6 +377,8 @@ void dmring_send_end(struct dmring *r);
 int dmring_too_large(size_t len, size_t max);
 /* Submit records that are already accepted. Returns only 0 or -ENOTCONN. */
 int dmring_doorbell(struct dmring *r);
+/* The same after a message, which needs no doorbell during a stream */
+int dmring_message_doorbell(struct dmring *r);
 
 /* call.c: validate the arguments of a request; 0 or -errno */
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,

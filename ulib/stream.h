@@ -38,6 +38,7 @@ struct dmring_record {
  * struct dmring_member - the handle of a kernel ring
  * @r: head common to both scopes
  * @s: slot; invariant after attach
+ * @rung_at: with dmring-host, the coarse time of the last doorbell for a message; relaxed
  * @submitted: in_tail at the last doorbell; both sides, relaxed. A stale value only causes a
  *             redundant doorbell
  * @reads_events: the program has called dmring_event(); both sides, relaxed
@@ -92,6 +93,7 @@ struct dmring_member {
 	struct dmring r;
 	struct dmring_slot s;
 	__u64 submitted;
+	__u64 rung_at;
 	bool reads_events;
 	bool ballot_known;
 

@@ -47,7 +47,7 @@ int dmring_publish(struct dmring *r, const void *topic, size_t topic_len, const 
 		return ret;
 	ret = r->ops->publish(r, topic, topic_len, data, len);
 	dmring_send_end(r);
-	return ret || r->flags & DMRING_BATCH ? ret : dmring_doorbell(r);
+	return ret || r->flags & DMRING_BATCH ? ret : dmring_message_doorbell(r);
 }
 
 int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, const void *data,

@@ -20,8 +20,11 @@
 
 #define RING(name)	DMRING_A_RING_##name
 
-/* These logs hold messages of DMRING_MSG_MAX bytes, on a network with up to 14 hosts. */
-#define MACHINE_LOG	(2U << 20)
+/*
+ * These logs hold messages of DMRING_MSG_MAX bytes, on a network with up to 14 hosts. On one host,
+ * the next such message must fit while the last is read, or it would be copied twice.
+ */
+#define MACHINE_LOG	(4U << 20)
 #define NETWORK_LOG	(16U << 20)
 
 /* "slow evict MS" */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * CPUs and scheduling priorities. The daemon is one CPU that other tasks always want, so kmod/
- * never spins or polls. Tasks have no placement or priority apart from the daemon's own.
+ * CPUs and scheduling priorities. The daemon is one CPU, so kmod/ never spins or polls.
+ * Tasks have no placement or priority apart from the daemon's own.
  */
 #ifndef HOST_SHIM_CPU_H
 #define HOST_SHIM_CPU_H
@@ -9,7 +9,7 @@
 #include "base.h"
 
 #define num_online_cpus()		1
-#define single_task_running()		false
+bool single_task_running(void);
 
 #define task_nice(task)			0
 #define set_user_nice(task, nice)	((void)(nice))

@@ -42,6 +42,16 @@ unsigned long copy_from_user(void *to, const void __user *from, unsigned long le
 	return 0;
 }
 
+long copy_from_user_nofault(void *to, const void __user *from, size_t len)
+{
+	const void *copy = find_in(&current->user_memory->data, from, len);
+
+	if (!copy)
+		return -EFAULT;
+	memcpy(to, copy, len);
+	return 0;
+}
+
 unsigned long copy_to_user(void __user *to, const void *from, unsigned long len)
 {
 	void *copy = find_to_write(to, len);

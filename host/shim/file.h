@@ -28,6 +28,8 @@ struct user_memory {
 
 #define u64_to_user_ptr(address)	((void __user *)(uintptr_t)(address))
 unsigned long copy_from_user(void *to, const void __user *from, unsigned long len);
+/* It copies only from the buffer to which the argument points. Returns 0 or -EFAULT. */
+long copy_from_user_nofault(void *to, const void __user *from, size_t len);
 unsigned long copy_to_user(void __user *to, const void *from, unsigned long len);
 unsigned long clear_user(void __user *to, unsigned long len);
 

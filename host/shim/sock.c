@@ -81,7 +81,7 @@ static void on_event(struct event_source *source, u32 events)
 static int watch(struct sock *sk, int state)
 {
 	sk->sk_state = state;
-	order_release(&sk->lock);
+	order_release(&sk->sk_lock.slock);
 	return event_watch(&sk->source, ALL_EVENTS | EPOLLET);
 }
 
@@ -135,6 +135,11 @@ static int tcp_sendmsg(struct socket *sock, struct kernel_msghdr *msg, size_t le
 	return result == -EPIPE && sock->sk->sk_err ? -sock->sk->sk_err : result;
 }
 
+static int tcp_sendmsg_locked(struct sock *sk, struct kernel_msghdr *msg, size_t len)
+{
+	return tcp_sendmsg(sk->sk_socket, msg, len);
+}
+
 int kernel_recvmsg(struct socket *sock, struct kernel_msghdr *msg, struct kvec *vec, size_t vecs,
 		   size_t len, int flags)
 {
@@ -165,6 +170,7 @@ static int tcp_read_sock(struct sock *sk, read_descriptor_t *desc, sk_read_actor
 static const struct proto_ops tcp_ops = {
 	.poll = tcp_poll,
 	.sendmsg = tcp_sendmsg,
+	.sendmsg_locked = tcp_sendmsg_locked,
 	.read_sock = tcp_read_sock,
 };
 
@@ -201,7 +207,7 @@ int sock_create_kern(struct net *net, int family, int type, int protocol, struct
 
 void sock_release(struct socket *sock)
 {
-	order_acquire(&sock->sk->lock);
+	order_acquire(&sock->sk->sk_lock.slock);
 	list_del(&sock->sk->node);
 	event_close(&sock->sk->source);
 	kfree(container_of(sock, struct tcp_socket, socket));

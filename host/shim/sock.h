@@ -28,7 +28,7 @@ struct sk_buff {
 struct sock {
 	struct event_source source;
 	struct list_head node;		/* among all TCP sockets */
-	spinlock_t lock;		/* held during callbacks, and by lock_sock() */
+	struct { spinlock_t slock; } sk_lock;	/* held during callbacks, and by lock_sock() */
 	bool has_input;			/* a read or an accept may return something */
 	bool has_ended;			/* the peer has closed or reset the connection */
 
@@ -60,6 +60,7 @@ typedef int (*sk_read_actor_t)(read_descriptor_t *desc, struct sk_buff *skb, uns
 struct proto_ops {
 	__poll_t (*poll)(struct file *file, struct socket *sock, poll_table *table);
 	int (*sendmsg)(struct socket *sock, struct kernel_msghdr *msg, size_t len);
+	int (*sendmsg_locked)(struct sock *sk, struct kernel_msghdr *msg, size_t len);
 	int (*read_sock)(struct sock *sk, read_descriptor_t *desc, sk_read_actor_t actor);
 };
 
@@ -96,9 +97,12 @@ void sock_no_linger(struct sock *sk);
 #define ip_sock_set_freebind(sk)	sock_set_int(sk, IPPROTO_IP, IP_FREEBIND, 1)
 #define tcp_sock_set_nodelay(sk)	sock_set_int(sk, IPPROTO_TCP, TCP_NODELAY, 1)
 
-#define lock_sock(sk)			spin_lock(&(sk)->lock)
-#define release_sock(sk)		spin_unlock(&(sk)->lock)
-#define sock_owned_by_me(sk)		lockdep_assert_held(&(sk)->lock)
+#define lock_sock(sk)			spin_lock(&(sk)->sk_lock.slock)
+#define release_sock(sk)		spin_unlock(&(sk)->sk_lock.slock)
+#define sock_owned_by_me(sk)		lockdep_assert_held(&(sk)->sk_lock.slock)
+#define sock_owned_by_user(sk)		false
+#define sk_use_own_frag(sk)		((void)0)
+#define inet_csk_enter_pingpong_mode(sk)	((void)0)
 #define sock_net(sk)			(&init_net)
 #define sk_user_ns(sk)			(&init_user_ns)
 
@@ -117,6 +121,7 @@ struct skb_seq_state {
 	(*(state) = (struct skb_seq_state){ (skb)->data + (from), (to) - (from) })
 #define skb_seq_read(used, block, state) \
 	(*(block) = (state)->data + (used), (state)->len - (used))
+#define skb_copy_bits(skb, from, to, len)	(memcpy(to, (skb)->data + (from), len), 0)
 #define skb_abort_seq_read(state)		((void)0)
 
 #define IPV6_ADDR_LINKLOCAL		1

@@ -3,6 +3,7 @@
  * The scheduler. Each turn first dispatches events and expires timers. It then runs tasks in the
  * order of their wake-ups, until none is runnable or the turn's time is up.
  */
+#include "cpu.h"
 #include "events.h"
 #include "task.h"
 
@@ -112,6 +113,11 @@ void schedule_timeout_killable(long ms)
 {
 	set_current_state(TASK_IDLE);
 	schedule_until(ktime_get() + ms * NSEC_PER_MSEC);
+}
+
+bool single_task_running(void)
+{
+	return list_empty(&run_queue);
 }
 
 bool need_resched(void)

@@ -92,6 +92,7 @@ struct task_struct *kthread_start(int (*fn)(void *arg), void *arg);
 void kthread_stop(struct task_struct *task);
 bool kthread_should_stop(void);
 #define kthread_freezable_should_stop(was_frozen)	kthread_should_stop()
+#define freezing(task)					false
 #define set_freezable()					((void)0)
 
 void set_current_state(unsigned int state);

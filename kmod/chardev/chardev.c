@@ -490,6 +490,10 @@ static long ring_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 			continue;
 		if (ioctls[i].attached && !dmring_member_attached(m))
 			return -ENOTCONN;
+		/* No ioctl may overtake the messages for which the member has rung no doorbell. */
+		if (ioctls[i].attached && cmd != DMRING_IOC_ENTER && cmd != DMRING_IOC_SUBMIT &&
+		    dmring_member_in_tail(m) != READ_ONCE(m->in.head))
+			dmring_pump_submit(m);
 		return ioctls[i].fn(m, (void __user *)arg);
 	}
 	return -ENOTTY;

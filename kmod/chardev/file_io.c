@@ -7,7 +7,8 @@
  * Payloads are copied from and to user memory without ring->lock. A read copies straight from the
  * log, where the member's cursor pins the record. The slow-reader policy may skip the member past
  * that record meanwhile, and the copy is then discarded. A write copies into the member's input
- * space, or into a separate buffer if the message is too long.
+ * space, or into a separate buffer if the message is too long. The ioctls need that buffer only if
+ * the message cannot enter the log at once.
  *
  * Locking: member->read_lock and member->lock, outside ring->lock.
  */
@@ -18,7 +19,7 @@
 #include <linux/uio.h>
 
 #include "chardev.h"
-#include "msg/pump.h"
+#include "msg/input.h"
 #include "msg/wait.h"
 
 #define SCAN_BATCH	256	/* records skipped without releasing the lock */
@@ -258,32 +259,41 @@ static bool was_accepted(struct dmring_member *m, u64 tail)
 	return ok;
 }
 
+/* Keep a message that cannot enter the log now in a buffer of its own. */
+static int queue_large(struct dmring_member *m, const struct dmring_large *l)
+{
+	struct dmring_big *big = big_alloc(l->type, l->head_len + l->len);
+
+	if (!big)
+		return -ENOMEM;
+	memcpy(big->data, l->head, l->head_len);
+	if (copy_from_user(big->data + l->head_len, l->data, l->len)) {
+		kvfree(big);
+		return -EFAULT;
+	}
+	return big_put(m, big);
+}
+
 int dmring_send_big(struct dmring_member *m, const u8 *topic, u8 topic_len,
 		    const void __user *data, u32 len)
 {
-	u32 head = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0;
+	u8 head[DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX)] = { topic_len };
 	u32 max = READ_ONCE(m->slot.kern->max_msg);
-	struct dmring_big *big;
+	u32 room = DMRING_TOPIC_ROOM(max, READ_ONCE(m->ring->log.group->protocol));
+	struct dmring_large l = {
+		.type = topic_len ? DMRING_REC_TOPIC : DMRING_REC_DATA, .data = data, .len = len,
+		.head = head, .head_len = topic_len ? DMRING_TOPIC_HEAD(topic_len) : 0,
+	};
 
-	if (len > max ||
-	    head + len > max + DMRING_TOPIC_ROOM(max, READ_ONCE(m->ring->log.group->protocol)))
+	if (len > max || l.head_len + len > max + room)
 		return -EMSGSIZE;
 	if (!dmring_ring_has_quorum(m->ring))
 		return -ENOLINK;
 	if (READ_ONCE(m->in.big))
 		return -EAGAIN;
-	big = big_alloc(head ? DMRING_REC_TOPIC : DMRING_REC_DATA, head + len);
-	if (!big)
-		return -ENOMEM;
-	if (head) {
-		big->data[0] = topic_len;
-		memcpy_and_pad(big->data + 1, head - 1, topic, topic_len, 0);
-	}
-	if (copy_from_user(big->data + head, data, len)) {
-		kvfree(big);
-		return -EFAULT;
-	}
-	return big_put(m, big);
+	if (topic_len)
+		memcpy(head + 1, topic, topic_len);
+	return dmring_pump_large(m, &l) ? 0 : queue_large(m, &l);
 }
 
 int dmring_send_reply(struct dmring_member *m, const struct dmring_ioc_reply *args)

@@ -11,6 +11,13 @@
 #include <linux/version.h>
 #include <net/genetlink.h>
 
+/* A send in softirq must not use the page fragment of the interrupted task. */
+#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 2, 0)
+#define sk_use_own_frag(sk)	((void)0)	/* GFP_ATOMIC in sk_allocation has that effect */
+#else
+#define sk_use_own_frag(sk)	((sk)->sk_use_task_frag = false)
+#endif
+
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 3, 0)
 static inline void vm_flags_set(struct vm_area_struct *vma, vm_flags_t flags)
 {

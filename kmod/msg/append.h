@@ -94,11 +94,29 @@ void dmring_append_departure(struct dmring_ring *ring, struct dmring_pump_batch 
 			     struct dmring_member *m);
 
 /*
- * deliver.c: records from the predecessor, and view events. Only the ring's thread calls these.
+ * deliver.c: records from the predecessor, and view events. Only the ring's thread calls these, or
+ * whoever has borrowed its links.
  */
 
 /* Append a validated record with rx->data.len bytes of @payload. Takes ring->lock. */
 void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
+
+/* The same for a message of less than a batch, under ring->lock. No record may be partly copied. */
+void dmring_deliver_short(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
+
+/* How many of the delivered records were not messages. Only its changes have a meaning. */
+static inline u64 dmring_delivered_others(const struct dmring_ring *ring)
+{
+	return ring->core.retain.order.delivered - ring->log.next_counts.count -
+	       ring->log.next_counts.topics;
+}
+
+/*
+ * Deliver and free the records that ACK and ORDER frames have released. Unlike the pump, this is
+ * safe in softirq. It leaves any further work to the thread. @others is what
+ * dmring_delivered_others() returned before the frames.
+ */
+void dmring_deliver_released(struct dmring_ring *ring, u64 others);
 
 /*
  * Append and deliver the messages of ring->pump.burst, which the core has just parsed from @buf. No

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The pump: moving accepted input from members' slots into the log. Members are served in
- * round-robin order, and each gets a "turn" of up to SLOT_QUOTA records. A "batch" is all that is
- * done between one lock and unlock.
+ * round-robin order, and each gets a "turn" of a limited number of records; see input.c. A "batch"
+ * is all that is done between one lock and unlock.
  *
  * Any task that gets ring->lock runs the pump: a sender or a leaving member in its system call, a
  * waiter before it sleeps, or the ring's thread.
@@ -19,26 +19,18 @@
  * A record that finds no space waits, and so does its sender's later input. Such members queue on
  * ring->pump.stalled. Other members continue with what needs no log space: local requests and
  * replies.
- *
- * A batch copies at most DMRING_BATCH_BYTES. A longer message takes several batches
- * (ring->pump.fill). The next lock holder continues it, and nothing else enters the log meanwhile.
- * So a process that dies or is preempted leaves nothing half done.
- *
- * Headers in user memory are read once, validated and used from the copy. Only the payload is
- * copied unchecked. A process that changes it during the copy corrupts only its own message.
  */
 #include <linux/ktime.h>
 #include <linux/slab.h>
 
 #include "append.h"
-#include "flow.h"
+#include "input.h"
 #include "lifetime/lifetime.h"
 #include "pump.h"
 #include "rpc/direct_link.h"
 #include "topic/topics.h"
 #include "wait.h"
 
-#define SLOT_QUOTA	64		/* messages of one slot before the next one's turn */
 #define STREAM_MIN	16		/* messages that count as a stream */
 #define MEMBER_BATCHES	2		/* batches of a member's system call */
 #define THREAD_BATCHES	16
@@ -49,342 +41,6 @@ enum step {
 	STEP_FULL,	/* the remaining input waits for space */
 	STEP_BUSY,	/* another task has the lock */
 };
-
-/*
- * Consuming a slot's input
- */
-
-/*
- * A member that must recognize its own messages has a fixed array of runs: ranges of index
- * positions. Returns how many more messages it may send if each needs a new run.
- */
-static int free_own_runs(const struct dmring_member *m)
-{
-	return DMRING_OWN_RUNS - (int)(m->own.tail - m->own.head + m->own.due);
-}
-
-/*
- * Drop the runs that @m has read, and return true if one is free. *@end_of_first gets the index
- * position after the oldest remaining run.
- */
-static bool has_free_run(struct dmring_member *m, u64 *end_of_first)
-{
-	const struct dmring_kernel_page *kern = m->slot.kern;
-	u64 head = max(dmring_member_log_head(m), kern->log_base);
-	u64 end = 0;
-
-	for (; m->own.head != m->own.tail; m->own.head++) {
-		const struct dmring_run *run = &kern->own[m->own.head % DMRING_OWN_RUNS];
-
-		end = run->first + run->count;
-		if (end > head)
-			break;
-	}
-	*end_of_first = end;
-	return free_own_runs(m) > 0;
-}
-
-/*
- * Make sure that a run is free for the next message of @m. If none is, a member that never reads is
- * skipped past its oldest run. Any other member is asked to ring the doorbell when it has read that
- * run. Returns false if the message must wait.
- */
-static bool reserve_own_run(struct dmring_member *m)
-{
-	u64 end;
-
-	if (has_free_run(m, &end))
-		return true;
-	m->own.waits = m->own.due;
-	if (m->own.waits)
-		return false;
-	if (dmring_flow_skip(m, end))
-		return has_free_run(m, &end);
-	/* If the member has read that far already, this gives it another turn. */
-	dmring_member_request_kick(m, end);
-	return false;
-}
-
-/*
- * Does a message of this type need a run? One with a topic does not, because it is not in the
- * index. Its sender recognizes it by the bit DMRING_WANTED_OWN instead.
- */
-static bool needs_own_run(const struct dmring_member *m, u16 type)
-{
-	return dmring_member_tracks_own(m) && type != DMRING_REC_TOPIC;
-}
-
-static u16 entry_flags(const struct dmring_member *m, u16 type)
-{
-	if (type == DMRING_REC_TOPIC)
-		return DMRING_ENTRY_TOPIC;
-	return dmring_member_tracks_own(m) ? DMRING_ENTRY_NOTED : 0;
-}
-
-/* All hosts must deliver the same flags, so an older host in the ring prevents this one. */
-static bool is_write_only(const struct dmring_member *m, u16 type)
-{
-	return !m->proc.may_read && type == DMRING_REC_DATA &&
-	       dmring_core_version(&m->ring->core) >= DMRING_MISSED_PROTOCOL;
-}
-
-/* Count the last @count records of the log as sent by @m, and consume their input @in. */
-static void count_sent(struct dmring_member *m, const struct dmring_input *in, u32 count)
-{
-	if (needs_own_run(m, in->type))
-		m->own.due += count;
-	m->send.last_no = dmring_core_next_no(&m->ring->core);
-	m->send.count += count;
-	WRITE_ONCE(m->slot.kern->sent, m->send.count);
-	/* With scope machine there are no other hosts, so a message in the log is stable. */
-	if (!dmring_ring_is_network(m->ring))
-		WRITE_ONCE(m->slot.kern->stable, m->send.count);
-	dmring_input_done(m, in);
-}
-
-/* Commit the member's message in ring->pump.fill, which is now completely copied. */
-static void finish_message(struct dmring_ring *ring)
-{
-	struct dmring_fill *fill = &ring->pump.fill;
-	u16 flags = entry_flags(fill->m, fill->type);
-
-	if (is_write_only(fill->m, fill->type)) {
-		dmring_append_write_only(ring);
-		flags |= DMRING_REC_WRITE_ONLY;
-	}
-	dmring_core_add(&ring->core, fill->m->sender, flags, fill->len);
-	count_sent(fill->m, &fill->in, 1);
-	dmring_append_commit(ring);
-}
-
-void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch)
-{
-	struct dmring_fill *fill = &ring->pump.fill;
-	u32 n = min(fill->len - fill->done, batch->left);
-
-	lockdep_assert_held(&ring->lock);
-	dmring_space_copy(dmring_log_space(&ring->log, fill->type == DMRING_REC_UNICAST),
-			  ring->log.size,
-			  fill->pos + fill->head + fill->done, &fill->src, fill->done, n);
-	fill->done += n;
-	dmring_batch_spend(batch, n);
-	/* A record from another host has no member. deliver.c commits such a record itself. */
-	if (fill->done == fill->len && fill->m)
-		finish_message(ring);
-}
-
-static void reject(struct dmring_member *m, const struct dmring_input *in, int err)
-{
-	struct dmring_ev ev = {
-		.what = DMRING_EV_REJECTED, .reason = -err, .arg = in->len,
-	};
-
-	m->send.rejected++;
-	WRITE_ONCE(m->slot.kern->rejected, m->send.rejected);
-	if (dmring_is_message(in->type)) {
-		dmring_member_count_lost(m, 1);
-		/* Pairs with the sender's load-acquire, after which it loads lost. */
-		smp_store_release(&m->slot.kern->discarded, m->slot.kern->discarded + 1);
-	}
-	m->ring->stats.rejected++;
-	dmring_out_event(m, &ev);
-	dmring_input_done(m, in);
-}
-
-/* Begin to copy the message @in of @m. @in must be ring->pump.fill.in, which outlives the batch. */
-static void start_message(struct dmring_ring *ring, struct dmring_member *m,
-			  const struct dmring_input *in)
-{
-	struct dmring_ident ident = dmring_member_ident(m);
-
-	dmring_append_begin(ring, dmring_ring_ident(ring, &ident), in->type, in->len);
-	ring->pump.fill.m = m;
-	ring->pump.fill.src = in->src;
-}
-
-/*
- * Send a request or reply to another host. Returns DMRING_TAKEN if it was sent or has failed for
- * good, DMRING_TAKEN_LATER if it is blocked, or -errno.
- */
-static int send_out(struct dmring_ring *ring, struct dmring_member *m, struct dmring_outgoing *o,
-		    struct dmring_pump_batch *batch)
-{
-	int ret = dmring_append_unicast(ring, m, o, batch);
-
-	if (ret == -EMSGSIZE && o->p.kind == DMRING_UNICAST_REQUEST)
-		return dmring_requests_fail(ring, m, &o->req, EMSGSIZE);
-	if (ret == -EAGAIN && o->p.kind == DMRING_UNICAST_REQUEST)
-		/* The log is full. Retry at the request's deadline, to fail it in time. */
-		dmring_rpc_wait_until(m, o->req.deadline ?: U64_MAX);
-	return ret;
-}
-
-/*
- * Consume a request or reply. Returns 1 if it is done or the batch's budget is used up, -EAGAIN if
- * the log is full, or -EBUSY if something else blocks it.
- */
-static int take_rpc(struct dmring_ring *ring, struct dmring_member *m,
-		    const struct dmring_input *in, struct dmring_pump_batch *batch)
-{
-	struct dmring_outgoing *o = &ring->rpc->out;
-	int ret = dmring_requests_take(ring, m, in->type, &in->src, in->len, o);
-
-	batch->urgent = true;
-	if (ret == DMRING_TAKEN_OUT)
-		ret = send_out(ring, m, o, batch);
-	if (ret == -EAGAIN)
-		return ret;
-	if (ret == -EINPROGRESS)
-		return 1;
-	if (ret == DMRING_TAKEN_LATER)
-		return -EBUSY;
-	dmring_batch_spend(batch, o->len);
-	if (ret < 0)
-		reject(m, in, ret);
-	else
-		dmring_input_done(m, in);
-	return 1;
-}
-
-/*
- * Check that a message's topic is valid, and that all hosts know topics. The hosts have agreed on a
- * protocol version by now, because the ring grants no space before that.
- */
-static noinline int check_topic(const struct dmring_ring *ring, const struct dmring_input *in)
-{
-	struct dmring_source src = in->src;
-	u8 len = 0;
-
-	if (in->len)
-		dmring_source_take(&src, &len, 1);
-	if (!dmring_topic_head_ok(len, in->len))
-		return -EINVAL;
-	return dmring_core_version(&ring->core) < DMRING_TOPIC_PROTOCOL ? -EOPNOTSUPP : 0;
-}
-
-/* Was this reply consumed already, when it overtook a blocked request? */
-static bool has_overtaken(const struct dmring_member *m, const struct dmring_input *in)
-{
-	return in->type == DMRING_REC_REPLY && !in->big && !in->err &&
-	       (s64)(m->in.reply_at - in->at) > 0;
-}
-
-/*
- * Consume one record of @m. Returns 1 if it was moved or begun, 0 if there is none, -EAGAIN if the
- * log is full, -EPROTO for invalid input, or -EBUSY if it is blocked and will be retried.
- */
-static int take_one(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		    struct dmring_pump_batch *batch)
-{
-	struct dmring_input *in = &ring->pump.fill.in;
-	int ret = dmring_input_next(m, tail, in);
-
-	if (ret <= 0)
-		return ret;
-	if (has_overtaken(m, in)) {
-		dmring_input_done(m, in);
-		return 1;
-	}
-	if (!in->err && !dmring_is_message(in->type))
-		return take_rpc(ring, m, in, batch);
-	if (needs_own_run(m, in->type) && !reserve_own_run(m))
-		return 0;
-	/* The core would grant it the room that is meant for a topic. */
-	if (in->len > DMRING_MSG_MAX && in->type == DMRING_REC_DATA)
-		in->err = in->err ?: -EMSGSIZE;
-	ret = in->err ?: dmring_append_follow(ring, &m->rpc.order, 0, batch) ?:
-	      dmring_flow_reserve(ring, in->len, batch);
-	if (ret == -EAGAIN)
-		return ret;
-	if (ret == -EINPROGRESS)
-		return 1;
-	if (!ret && in->type == DMRING_REC_TOPIC)
-		ret = check_topic(ring, in);
-	if (ret) {
-		reject(m, in, ret);
-		dmring_batch_spend(batch, DMRING_BATCH_MIN);
-		return 1;
-	}
-	start_message(ring, m, in);
-	dmring_pump_copy(ring, batch);
-	return 1;
-}
-
-/*
- * Consume the next broadcasts of @m together, as one burst. It takes at most @quota of them, and
- * only as many as fit in the log. Returns their number.
- */
-static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-			       int quota, struct dmring_pump_batch *batch)
-{
-	struct dmring_ident ident = dmring_member_ident(m);
-	struct dmring_burst *b = &ring->pump.burst;
-	struct dmring_input all;
-
-	if (dmring_member_tracks_own(m))
-		quota = min(quota, free_own_runs(m));
-	/*
-	 * A burst relies on the message before it to have moved the member's earlier unicasts from
-	 * the direct links to the log. A rejected message has not done that.
-	 */
-	if (quota <= 0 || batch->full || ring->pump.fill.active || ring->pump.fill.in.err ||
-	    is_write_only(m, DMRING_REC_DATA))
-		return 0;
-	dmring_burst_init(b, quota, batch->left);
-	dmring_core_limit_burst(&ring->core, ring->core.view.self, b);
-	dmring_input_burst(m, tail, b, &all);
-	if (!b->count)
-		return 0;
-	dmring_append_burst(ring, dmring_ring_ident(ring, &ident), &all.src);
-	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m, DMRING_REC_DATA), b);
-	count_sent(m, &all, b->count);
-	dmring_batch_spend(batch, b->cost);
-	dmring_append_deliver_burst(ring, m);
-	return b->count;
-}
-
-/*
- * Look at the next record behind a blocked request, and consume it if it is a reply. Returns as
- * take_one() does.
- */
-static int take_ahead(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		      struct dmring_pump_batch *batch)
-{
-	struct dmring_input *in = &ring->pump.fill.in;
-
-	if (!dmring_input_ahead(m, tail, in))
-		return 0;
-	if (in->type == DMRING_REC_REPLY && !in->err)
-		return take_rpc(ring, m, in, batch);
-	m->in.reply_at = in->next;
-	dmring_batch_spend(batch, DMRING_BATCH_MIN);
-	return 1;
-}
-
-static bool request_waits(struct dmring_ring *ring, struct dmring_member *m, u64 tail)
-{
-	struct dmring_input *in = &ring->pump.fill.in;
-
-	return dmring_input_next(m, tail, in) > 0 && in->type == DMRING_REC_REQUEST;
-}
-
-/* Consume input of @m up to its quota. Returns 1 if there may be more, else as take_one() does. */
-static int take_some(struct dmring_ring *ring, struct dmring_member *m, u64 tail,
-		     struct dmring_pump_batch *batch)
-{
-	int quota = SLOT_QUOTA, ret = 1, ahead = 1;
-
-	while (ret > 0 && quota-- && batch->left && !ring->pump.fill.active) {
-		ret = take_one(ring, m, tail, batch);
-		if (ret > 0 && m->in.head != tail && ring->pump.fill.in.type == DMRING_REC_DATA)
-			quota -= take_burst(ring, m, tail, quota, batch);
-	}
-	if ((ret != -EAGAIN && ret != -EBUSY) || !request_waits(ring, m, tail))
-		return ret;
-	while (ahead > 0 && quota-- > 0 && batch->left)
-		ahead = take_ahead(ring, m, tail, batch);
-	return ahead > 0 || ahead == -EAGAIN ? ahead : ret;
-}
 
 /*
  * A slow reader is asked to ring the doorbell when it has read up to a given position. If @m has
@@ -432,7 +88,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
 	if (ring->rpc)
 		dmring_replies_turn(ring, m);
 	if (tail != U64_MAX)
-		ret = take_some(ring, m, tail, batch);
+		ret = dmring_input_take(m, tail, batch);
 	mark_space(m, tail);
 	if (ret == -EAGAIN)
 		return stall(ring, m);
@@ -450,7 +106,7 @@ static int take_turn(struct dmring_ring *ring, struct dmring_member *m,
  */
 static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmring_pump_batch *batch)
 {
-	int ret = take_some(ring, m, m->in.end, batch);
+	int ret = dmring_input_take(m, m->in.end, batch);
 
 	if (ret > 0) {
 		/*
@@ -493,6 +149,24 @@ static bool streams(struct dmring_member *m, u64 sent_before)
 	       m->send.count - m->send.count_at_read >= STREAM_MIN;
 }
 
+/* @m has had a turn, before which it had sent @sent messages. Note whether wake-ups may wait. */
+static void note_urgency(struct dmring_member *m, u64 sent, struct dmring_pump_batch *batch)
+{
+	struct dmring_ring *ring = m->ring;
+
+	if (!streams(m, sent)) {
+		batch->urgent |= m->send.count != sent || !batch->streamed;
+		return;
+	}
+	WRITE_ONCE(m->send.streamed, true);
+	batch->streamed = true;
+	/* The thread looks at the slot when it stops coalescing, so no doorbell is needed. */
+	if (atomic_read(&ring->pace.coalesce) && list_empty(&m->send.poll_node)) {
+		list_add(&m->send.poll_node, &ring->members.streaming);
+		dmring_member_mark(m, 0, DMRING_MARK_WAKEUP);
+	}
+}
+
 /* Give @m one turn. Returns -EAGAIN if it waits for log space. */
 static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_pump_batch *batch)
@@ -506,12 +180,7 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 	 */
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
-	if (streams(m, sent)) {
-		WRITE_ONCE(m->send.streamed, true);
-		batch->streamed = true;
-	} else if (m->send.count != sent || !batch->streamed) {
-		batch->urgent = true;
-	}
+	note_urgency(m, sent, batch);
 	if (ring->rpc)
 		dmring_rpc_end_turn(m);
 	return ret;
@@ -588,7 +257,7 @@ static bool index_backlog(struct dmring_ring *ring, struct dmring_pump_batch *ba
 static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	if (ring->pump.fill.active) {
-		dmring_pump_copy(ring, batch);
+		dmring_input_copy(ring, batch);
 		/* Stop if a record from another host is complete. Only the thread can commit it. */
 		return !ring->pump.fill.active || ring->pump.fill.done < ring->pump.fill.len;
 	}
@@ -651,13 +320,38 @@ static void put_done(struct dmring_pump_batch *batch)
  */
 static bool leave_to_thread(struct dmring_ring *ring, const struct dmring_pump_batch *batch)
 {
-	if (!batch->streamed)
-		return false;
-	if (!READ_ONCE(ring->pace.streamed))
-		WRITE_ONCE(ring->pace.streamed, true);
 	/* A successful increment is a full barrier. It pairs with coalesce_end(). */
-	return !batch->urgent && !batch->full && !batch->kick &&
+	return batch->streamed && !batch->urgent && !batch->full && !batch->kick &&
 	       atomic_inc_not_zero(&ring->pace.coalesce);
+}
+
+/* Did the previous batch of a stream come so long ago that no interval could cover both? */
+static bool is_sparse(struct dmring_pace *pace)
+{
+	u64 now = ktime_get_ns(), before = READ_ONCE(pace->streamed_at);
+
+	WRITE_ONCE(pace->streamed_at, now);
+	return now - before > DMRING_COALESCE_MAX_NS;
+}
+
+/*
+ * A batch has served a stream. Ask the thread to coalesce, unless that has recently saved no work,
+ * or cannot save any. Returns true if the thread must be woken to begin.
+ */
+static bool request_coalescing(struct dmring_pace *pace, enum dmring_runner who)
+{
+	bool begins = who == DMRING_BY_MEMBER && !atomic_read(&pace->coalesce);
+	u32 skips = READ_ONCE(pace->coalesce_skips);
+
+	if (skips) {
+		WRITE_ONCE(pace->coalesce_skips, skips - 1);
+		return false;
+	}
+	if (begins && is_sparse(pace))
+		return false;
+	if (!READ_ONCE(pace->streamed))
+		WRITE_ONCE(pace->streamed, true);
+	return begins;
 }
 
 /*
@@ -685,15 +379,41 @@ static void send_direct(struct dmring_ring *ring, enum dmring_runner who)
 		dmring_direct_send_all(ring);
 }
 
-/* Run one batch, then wake readers and kick the thread. */
+/*
+ * End a batch: release ring->lock, wake the readers, and send. The successor must hear of new
+ * records, and also of freed ones, through acks. @has_news says that there are such records.
+ */
+static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pump_batch *batch,
+				      bool has_news, enum dmring_runner who)
+	__releases(&ring->lock)
+{
+	struct dmring_big *spent = dmring_ring_take_spent(ring);
+	bool linked = dmring_ring_is_network(ring) && has_news;
+	bool direct = dmring_direct_has_output(ring), begins;
+
+	batch->kick |= linked && half_window_waits(ring);
+	spin_unlock(&ring->lock);
+
+	/* Publish the records before looking for sleepers. Pairs with dmring_arm(). */
+	smp_mb();
+	begins = batch->streamed && request_coalescing(&ring->pace, who);
+	if (!leave_to_thread(ring, batch)) {
+		dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
+		if (begins || batch->kick || (linked && !ring->links.try_send(ring)))
+			dmring_ring_kick(ring, DMRING_WORK_SEND);
+	}
+	if (direct)
+		send_direct(ring, who);
+	put_done(batch);
+	dmring_ring_free_spent(spent);
+}
+
 static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 {
 	struct dmring_pump_batch batch = {
 		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
 	};
 	enum step step;
-	bool linked, direct;
-	struct dmring_big *spent;
 	u64 before, first;
 
 	if (who == DMRING_BY_THREAD)
@@ -703,25 +423,8 @@ static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
 	before = dmring_core_next_no(&ring->core);
 	first = dmring_core_first(&ring->core);
 	step = run_batch(ring, &batch);
-	spent = dmring_ring_take_spent(ring);
-	/* The successor must hear of new records, and also of freed ones, through acks. */
-	linked = dmring_ring_is_network(ring) && (dmring_core_next_no(&ring->core) != before ||
-						  dmring_core_first(&ring->core) != first);
-	batch.kick |= linked && half_window_waits(ring);
-	direct = dmring_direct_has_output(ring);
-	spin_unlock(&ring->lock);
-
-	/* Publish the records before looking for sleepers. Pairs with dmring_arm(). */
-	smp_mb();
-	if (!leave_to_thread(ring, &batch)) {
-		dmring_wake(ring, who == DMRING_BY_MEMBER ? DMRING_SENDER_WAKES : ring->cfg.slots);
-		if (linked || batch.kick)
-			dmring_ring_kick(ring, DMRING_WORK_SEND);
-	}
-	if (direct)
-		send_direct(ring, who);
-	put_done(&batch);
-	dmring_ring_free_spent(spent);
+	end_batch(ring, &batch, dmring_core_next_no(&ring->core) != before ||
+		  dmring_core_first(&ring->core) != first, who);
 	return step;
 }
 
@@ -763,6 +466,8 @@ int dmring_pump_submit(struct dmring_member *m)
 {
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
+	/* The next barrier orders this before the load of in_tail. Pairs with the member's swap. */
+	WRITE_ONCE(m->slot.user->is_rung, 0);
 	/* This is a full barrier between setting the bit and trying the lock; see the top. */
 	dmring_idset_set(&m->ring->active, m->id);
 	dmring_pump(m->ring, DMRING_BY_MEMBER);
@@ -772,6 +477,44 @@ int dmring_pump_submit(struct dmring_member *m)
 	return dmring_member_attached(m) ? 0 : -ENOTCONN;
 }
 
+/* Returns as dmring_input_large() does. */
+static int pump_large_once(struct dmring_member *m, struct dmring_large *l)
+{
+	struct dmring_pump_batch batch = {
+		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
+	};
+	struct dmring_ring *ring = m->ring;
+	u64 before, first;
+	int err;
+
+	dmring_ring_lock(ring);
+	before = dmring_core_next_no(&ring->core);
+	first = dmring_core_first(&ring->core);
+	err = dmring_input_large(m, l, &batch);
+	if (!err)
+		note_urgency(m, m->send.count - 1, &batch);
+	/* The next such message may find space only if the readers are woken now. */
+	batch.urgent |= l->len > ring->log.size / 8;
+	dmring_log_publish(&ring->log);
+	end_batch(ring, &batch, dmring_core_next_no(&ring->core) != before ||
+		  dmring_core_first(&ring->core) != first, DMRING_BY_MEMBER);
+	return err;
+}
+
+bool dmring_pump_large(struct dmring_member *m, struct dmring_large *l)
+{
+	int err;
+
+	do {
+		err = pump_large_once(m, l);
+		/* Other senders may have left their input to the holder of the lock. */
+		if (dmring_idset_any(&m->ring->active))
+			dmring_pump(m->ring, DMRING_BY_MEMBER);
+		cond_resched();
+	} while (err == -EINPROGRESS);
+	return !err;
+}
+
 void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock)
 {
 	dmring_ring_lock(ring);
@@ -779,7 +522,7 @@ void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock)
 		struct dmring_pump_batch batch = { .left = DMRING_BATCH_BYTES };
 		struct dmring_big *spent;
 
-		dmring_pump_copy(ring, &batch);
+		dmring_input_copy(ring, &batch);
 		if (!ring->pump.fill.active) {
 			dmring_log_publish(&ring->log);
 			break;

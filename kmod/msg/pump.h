@@ -7,10 +7,13 @@
 
 #include "ring/member.h"
 
-struct dmring_pump_batch;
+struct dmring_large;
 
 /* Members that a sender wakes itself; the thread wakes the others */
 #define DMRING_SENDER_WAKES	2
+
+/* The longest time for which the thread defers the wake-ups and sends of a stream */
+#define DMRING_COALESCE_MAX_NS	(2 * NSEC_PER_MSEC)
 
 /* The context that runs the pump, which determines its budget */
 enum dmring_runner {
@@ -38,10 +41,10 @@ bool dmring_pump_leave(struct dmring_member *m, u8 reason);
 int dmring_pump_submit(struct dmring_member *m);
 
 /*
- * Copy more of the record in ring->pump.fill, as far as @batch allows. A member's message is
- * committed when it is complete.
+ * Copy the message @l of @m from the caller's memory straight into the log. Returns false if that
+ * is not possible now; nothing is sent then. Process context; takes ring->lock.
  */
-void dmring_pump_copy(struct dmring_ring *ring, struct dmring_pump_batch *batch);
+bool dmring_pump_large(struct dmring_member *m, struct dmring_large *l);
 
 /* Take ring->lock and finish any partly copied message. Thread only. */
 void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock);

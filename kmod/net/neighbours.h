@@ -34,7 +34,7 @@ struct dmring_neighbours {
 	struct dmring_waker waker;	/* invariant */
 	struct dmring_shared_listener share;
 
-	/* private to the thread */
+	/* private to the thread, or to whoever has borrowed the links; see shortcut.c */
 	u64 now;			/* the last clock reading in this pass (ns) */
 	u32 rnd;			/* a random number for this pass */
 	struct dmring_device device;	/* the device of the listener and its links, if any */
@@ -57,6 +57,10 @@ struct dmring_neighbours {
 	u32 buffers;			/* size of the buffers, as counted in ring->thread.bytes */
 	bool in_body;			/* the payload of @rx has not fully arrived */
 	bool acks_only;			/* only ACKs were received in this pass */
+	u32 moved;			/* bytes received and sent since the thread last slept */
+	struct task_struct *thread;	/* the lender of the links */
+	u64 wakes_at;			/* ns; while the links are lent, the thread's timer */
+	bool has_act;			/* a borrower has left @act for the thread to perform */
 	struct dmring_act act;		/* scratch */
 	u8 event[DMRING_VIEW_EV_MAX] __aligned(8);	/* scratch */
 	struct dmring_frame frame;	/* header from the predecessor, while @in_known */
@@ -209,6 +213,18 @@ bool dmring_neighbours_send(struct dmring_neighbours *nb);
  * and no other host's data, acks or heartbeats. Call this after receiving.
  */
 bool dmring_neighbours_can_wait(struct dmring_neighbours *nb);
+/* Fill the empty output for the successor, under ring->lock. A borrower calls this too. */
+void dmring_neighbours_gather(struct dmring_neighbours *nb);
+
+/*
+ * shortcut.c: sending and receiving without the thread
+ */
+
+/* Set the callbacks. Call this before dmring_neighbours_init(). */
+void dmring_shortcut_init(struct dmring_neighbours *nb, struct dmring_ring *ring);
+/* The thread calls the first before it sleeps until @until (ns), and the second afterwards. */
+void dmring_shortcut_lend(struct dmring_neighbours *nb, u64 until);
+void dmring_shortcut_reclaim(struct dmring_neighbours *nb);
 
 /*
  * direct_links.c: opening, serving and closing direct links

@@ -9,16 +9,17 @@
  *   mmap_lock		of the task that faults or unmaps
  *   member->map.lock	excludes page faults while the mappings are revoked
  *   topics->lock	subscriptions
+ *   links.loan_lock	a spinlock that disables bottom halves; see net/shortcut.c
  *   ring->lock		a spinlock: members, log, retention and pump
  * util/report.c, util/account.c, socket/device.c and net/shared_listener.c have locks of their own,
  * and document how those nest.
  *
- * User addresses are never accessed under a lock that comes after member->lock in this order.
+ * No page fault is handled under a lock that comes after member->lock in this order.
  * Nothing sleeps under ring->lock, and no task holds the locks of two rings. Waking members,
  * sending netlink messages, unmapping and freeing a member all happen after the unlock.
  *
  * Socket callbacks run in softirq. They never wait for one of these locks, so ring->lock need not
- * disable bottom halves. The callbacks of direct links use spin_trylock() on ring->lock and then
+ * disable bottom halves. The callbacks of links use spin_trylock() on ring->lock and then
  * deliver records, so delivery must be safe in softirq.
  *
  * A task that changes the peers or the view holds ring->conf while it waits for the ring's thread.
@@ -84,6 +85,7 @@ struct dmring_members {
 	struct list_head all;		/* attached members, oldest first */
 	struct list_head reading;	/* those that are not send-only, by rising reader.floor */
 	struct list_head polling;	/* those in polling mode; also tested without the lock */
+	struct list_head streaming;	/* those that need no doorbell while the thread coalesces */
 	struct list_head leaving;	/* members that have left, but still have input */
 	struct list_head lingering;	/* like @leaving, but their next record is blocked */
 	struct workqueue_struct *zap_wq;	/* revokes their mappings; invariant */

@@ -11,6 +11,8 @@
 
 #include "core/core.h"
 
+struct dmring_ring;
+
 /* The bits of ring->thread.work. Any code can request this work with dmring_ring_kick(). */
 enum dmring_work {
 	DMRING_WORK_PUMP,		/* input is left for the pump */
@@ -39,6 +41,8 @@ struct dmring_pace {
 	u32 wake_ns;			/* average latency of a wake-up */
 	u64 poll_from;			/* polling mode is paused until then (jiffies) */
 	atomic_t coalesce;		/* while coalescing, 1 + the deferred batches; else 0 */
+	u64 streamed_at;		/* ns; when a member last ran the pump for a stream */
+	u32 coalesce_skips;		/* batches of streams that do not ask for coalescing */
 	bool streamed;			/* a member has sent a stream since the thread slept */
 };
 
@@ -69,6 +73,12 @@ struct dmring_links {
 	struct dmring_link_status out;	/* to the successor */
 	char why[DMRING_RING_WHY];	/* why the ring is not healthy, or "" */
 	u32 quorum_changes;		/* copy of core.lease.changes */
+
+	/* While the thread sleeps, others may use its links; see net/shortcut.c. */
+	spinlock_t loan_lock;
+	struct dmring_neighbours *lent;	/* NULL while they may not; written under @loan_lock */
+	/* Sends, or returns false if the thread has to. Takes ring->lock. Invariant. */
+	bool (*try_send)(struct dmring_ring *ring);
 
 	size_t direct_bytes;		/* memory of the direct links; only the thread writes it */
 };

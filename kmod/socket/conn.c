@@ -22,6 +22,7 @@
 #include <net/sock.h>
 #include <net/tcp.h>
 
+#include "compat/compat.h"
 #include "conn.h"
 
 #define RING_PORTS	256	/* ring links use the highest privileged ports */
@@ -103,6 +104,7 @@ static void tune(struct socket *sock)
 {
 	/* Memory reclaim never sends on these sockets, so their allocations may start I/O. */
 	sock->sk->sk_allocation = GFP_KERNEL;
+	sk_use_own_frag(sock->sk);
 	tcp_sock_set_nodelay(sock->sk);
 }
 
@@ -454,6 +456,32 @@ int dmring_conn_fill(struct dmring_conn *conn, u32 want)
 	return n ?: -ECONNRESET;
 }
 
+/* desc->count is the number of bytes that may still be read. */
+static int copy_packet(read_descriptor_t *desc, struct sk_buff *skb, unsigned int offset,
+		       size_t len)
+{
+	struct dmring_conn *conn = desc->arg.data;
+
+	if (len >= desc->count || skb_copy_bits(skb, offset, conn->buf + conn->end, len)) {
+		desc->count = 0;
+		return 0;
+	}
+	conn->end += len;
+	desc->count -= len;
+	return len;
+}
+
+bool dmring_conn_fill_atomic(struct dmring_conn *conn, u32 most)
+{
+	read_descriptor_t desc = { .arg.data = conn, .count = min(most, conn->size - conn->end) };
+
+	sock_owned_by_me(conn->sock->sk);
+	/* Otherwise TCP acknowledges every short segment, before the caller can forward it. */
+	inet_csk_enter_pingpong_mode(conn->sock->sk);
+	conn->sock->ops->read_sock(conn->sock->sk, &desc, copy_packet);
+	return desc.count && !dmring_conn_has_ended(conn);
+}
+
 void dmring_conn_begin(struct dmring_conn *conn)
 {
 	conn->vecs = 0;
@@ -462,25 +490,52 @@ void dmring_conn_begin(struct dmring_conn *conn)
 	conn->out_used = 0;
 }
 
-int dmring_conn_send(struct dmring_conn *conn)
+static int send_rest(struct dmring_conn *conn, bool is_locked)
 {
+	const struct proto_ops *ops = conn->sock->ops;
+
 	while (conn->sent < conn->bytes) {
 		struct msghdr msg = { .msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL };
 		int n;
 
 		iov_iter_kvec(&msg.msg_iter, ITER_SOURCE, conn->vec, conn->vecs, conn->bytes);
-		iov_iter_advance(&msg.msg_iter, conn->sent);
+		if (conn->sent)
+			iov_iter_advance(&msg.msg_iter, conn->sent);
 		/*
 		 * Bypass sock_sendmsg(). Its security hook would apply the policy of the current
 		 * task, which may be any member that happens to send for the whole ring.
 		 */
-		n = conn->sock->ops->sendmsg(conn->sock, &msg, msg_data_left(&msg));
+		n = is_locked ? ops->sendmsg_locked(conn->sock->sk, &msg, msg_data_left(&msg)) :
+				ops->sendmsg(conn->sock, &msg, msg_data_left(&msg));
 		if (n < 0)
 			return n;
 		conn->sent += n;
 	}
 	dmring_conn_begin(conn);
 	return 0;
+}
+
+int dmring_conn_send(struct dmring_conn *conn)
+{
+	return send_rest(conn, false);
+}
+
+/* The kernel's espintcp and ovpn send from softirq in the same way. */
+bool dmring_conn_send_atomic(struct dmring_conn *conn)
+{
+	struct sock *sk = conn->sock->sk;
+	bool is_sent = false;
+
+	if (!spin_trylock(&sk->sk_lock.slock))
+		return false;
+	/* Sending would consume a pending error, which the connection's owner has to report. */
+	if (!sock_owned_by_user(sk) && sk->sk_state == TCP_ESTABLISHED && !READ_ONCE(sk->sk_err)) {
+		sk->sk_allocation = GFP_ATOMIC;
+		is_sent = !send_rest(conn, true);
+		sk->sk_allocation = GFP_KERNEL;
+	}
+	spin_unlock(&sk->sk_lock.slock);
+	return is_sent;
 }
 
 bool dmring_conn_from(const struct dmring_conn *conn, const struct sockaddr_storage *addr)

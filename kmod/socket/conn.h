@@ -127,6 +127,11 @@ int dmring_conn_state(const struct dmring_conn *conn);
  * -ECONNRESET if the peer has closed, or another error.
  */
 int dmring_conn_fill(struct dmring_conn *conn, u32 want);
+/*
+ * In the socket's callback, read less than @most bytes without growing the buffer. Returns false if
+ * input remains in the socket, or the connection has ended.
+ */
+bool dmring_conn_fill_atomic(struct dmring_conn *conn, u32 most);
 
 static inline u32 dmring_conn_have(const struct dmring_conn *conn)
 {
@@ -178,6 +183,8 @@ static inline void dmring_conn_put(struct dmring_conn *conn, u32 len)
 
 /* Send the gathered output, or the rest of it. Returns 0 if all is sent, -EAGAIN, or an error. */
 int dmring_conn_send(struct dmring_conn *conn);
+/* The same with bottom halves disabled. Returns false if dmring_conn_send() must do the rest. */
+bool dmring_conn_send_atomic(struct dmring_conn *conn);
 static inline bool dmring_conn_sending(const struct dmring_conn *conn)
 {
 	return conn->bytes;

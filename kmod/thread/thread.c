@@ -54,9 +54,9 @@
 #define RT_SHARE	2
 #define RT_BUDGET_MAX	((s64)5 * NSEC_PER_MSEC)
 
-/* Coalescing lasts this many times as long as the preceding work, up to a limit. */
+/* Coalescing lasts this many times as long as the preceding work, within bounds. */
 #define COALESCE_FACTOR	8
-#define COALESCE_MAX_NS	(2 * NSEC_PER_MSEC)
+#define COALESCE_MIN_NS	(50 * NSEC_PER_USEC)
 #define COALESCE_SKIPS_MAX	255U
 
 /*
@@ -74,8 +74,7 @@ struct dmring_thread {
 	u64 direct_next;		/* ns; next pass over direct links, or DMRING_NEVER */
 	u64 busy_from;			/* ns; when it last woke or polled */
 	u64 coalesce_until;		/* ns; DMRING_NEVER unless coalescing */
-	u32 coalesce_backoff;		/* intervals to skip after one that saved no work */
-	u32 coalesce_skips;		/* intervals still to be skipped */
+	u32 coalesce_backoff;		/* batches to skip after an interval that saved no work */
 	bool may_use_rt;		/* invariant: the creator may use real-time threads */
 	bool is_rt;			/* running at real-time priority */
 	s64 rt_budget;			/* ns; remaining real-time budget */
@@ -375,6 +374,9 @@ static void throttle(struct dmring_thread *t)
  * data, link input, or a sender that starts to wait. A streaming member is one that keeps sending
  * without reading. Acks for its messages do not end the interval. If they did, each ack would
  * trigger a send of the little data queued since the last one.
+ *
+ * A streaming member need not even ring the doorbell during the interval. The pump clears its
+ * DMRING_MARK_WAKEUP, and the thread looks at its slot when the interval ends.
  */
 
 static void coalesce_begin(struct dmring_thread *t, u64 now)
@@ -382,12 +384,8 @@ static void coalesce_begin(struct dmring_thread *t, u64 now)
 	if (t->coalesce_until != DMRING_NEVER || !READ_ONCE(t->ring->pace.streamed))
 		return;
 	WRITE_ONCE(t->ring->pace.streamed, false);
-	if (t->coalesce_skips) {
-		t->coalesce_skips--;
-		return;
-	}
-	t->coalesce_until = now +
-			    min_t(u64, COALESCE_FACTOR * (now - t->busy_from), COALESCE_MAX_NS);
+	t->coalesce_until = now + clamp_t(u64, COALESCE_FACTOR * (now - t->busy_from),
+					  COALESCE_MIN_NS, DMRING_COALESCE_MAX_NS);
 	atomic_set(&t->ring->pace.coalesce, 1);
 }
 
@@ -397,27 +395,51 @@ static bool coalesce_continues(struct dmring_thread *t, unsigned long work)
 	       t->nb.now < t->coalesce_until && dmring_neighbours_can_wait(&t->nb);
 }
 
+/* Make the streaming members ring the doorbell again. Returns how many have input. */
+static int collect_streams(struct dmring_ring *ring)
+{
+	struct dmring_member *m, *next;
+	int found = 0;
+
+	dmring_ring_lock(ring);
+	list_for_each_entry_safe(m, next, &ring->members.streaming, send.poll_node) {
+		list_del_init(&m->send.poll_node);
+		dmring_member_mark(m, DMRING_MARK_WAKEUP, 0);
+		/* Store the mark before reading in_tail. Pairs with the sender's full barrier. */
+		smp_mb();
+		if (READ_ONCE(m->slot.user->in_tail) == m->in.head)
+			continue;
+		dmring_idset_set(&ring->active, m->id);
+		found++;
+	}
+	/* The caller runs the pump, so it needs no kick. */
+	spin_unlock(&ring->lock);
+	return found;
+}
+
 /*
- * Stop coalescing. The caller then does the deferred wake-ups and sends. An interval that ran to
- * its end but deferred only one batch has saved nothing, so the next intervals are skipped. That
- * does not apply if other tasks wanted this CPU, because the sender may just have been unable to
- * run.
+ * Stop coalescing. Returns true if an interval has ended; the caller must then run the pump, and do
+ * the deferred wake-ups and sends. An interval that ran to its end but deferred at most one batch
+ * has saved nothing, so the next batches ask for none. That does not apply if other tasks wanted
+ * this CPU, because the sender may just have been unable to run.
  */
-static void coalesce_end(struct dmring_thread *t, u64 now)
+static bool coalesce_end(struct dmring_thread *t, u64 now)
 {
 	int batches;
 
 	if (t->coalesce_until == DMRING_NEVER)
-		return;
+		return false;
 	/* The exchange is a full barrier. It pairs with leave_to_thread() in msg/pump.c. */
 	batches = atomic_xchg(&t->ring->pace.coalesce, 0) - 1;
+	batches += collect_streams(t->ring);
 	if (batches > 1) {
 		t->coalesce_backoff = 0;
-	} else if (batches == 1 && now >= t->coalesce_until && single_task_running()) {
-		t->coalesce_skips = t->coalesce_backoff;
+	} else if (now >= t->coalesce_until && single_task_running()) {
+		WRITE_ONCE(t->ring->pace.coalesce_skips, t->coalesce_backoff);
 		t->coalesce_backoff = min(2 * t->coalesce_backoff + 1, COALESCE_SKIPS_MAX);
 	}
 	t->coalesce_until = DMRING_NEVER;
+	return true;
 }
 
 /*
@@ -454,8 +476,8 @@ static bool thread_pass(struct dmring_thread *t)
 		if (test_and_clear_bit(DMRING_WORK_PUMP, &ring->thread.work))
 			work |= BIT(DMRING_WORK_PUMP);
 	}
-	if (!coalescing)
-		coalesce_end(t, t->rt_updated);
+	if (!coalescing && coalesce_end(t, t->rt_updated))
+		work |= BIT(DMRING_WORK_PUMP);
 	if (work & BIT(DMRING_WORK_CALLS) || ktime_get_ns() >= t->calls_next) {
 		t->calls_next = dmring_unicasts_expire(ring);
 		work |= BIT(DMRING_WORK_PUMP);
@@ -492,6 +514,8 @@ static u64 thread_sleep(struct dmring_thread *t)
 	at = min3(at, t->election_next, t->calls_next);
 	at = min3(at, t->coalesce_until, t->direct_next);
 	expires = at > KTIME_MAX ? KTIME_MAX : at;
+	if (dmring_ring_is_network(ring) && t->coalesce_until == DMRING_NEVER)
+		dmring_shortcut_lend(&t->nb, at);
 	prepare_to_wait(&ring->thread.wq, &wait, TASK_IDLE | TASK_FREEZABLE);
 	if (!READ_ONCE(ring->thread.work) && !kthread_should_stop()) {
 		if (at == U64_MAX)
@@ -500,6 +524,8 @@ static u64 thread_sleep(struct dmring_thread *t)
 			schedule_hrtimeout(&expires, HRTIMER_MODE_ABS);
 	}
 	finish_wait(&ring->thread.wq, &wait);
+	if (dmring_ring_is_network(ring))
+		dmring_shortcut_reclaim(&t->nb);
 	return at;
 }
 
@@ -567,8 +593,10 @@ static int thread_main(void *arg)
 
 static int open_listener(struct dmring_thread *t, struct netlink_ext_ack *extack)
 {
-	int err = dmring_neighbours_init(&t->nb, t->ring);
+	int err;
 
+	dmring_shortcut_init(&t->nb, t->ring);
+	err = dmring_neighbours_init(&t->nb, t->ring);
 	if (err)
 		dmring_extack(extack, "cannot listen on %pISpc: %s", &t->ring->cfg.listen,
 			      dmring_net_error(err));

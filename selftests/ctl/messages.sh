@@ -64,7 +64,7 @@ t_members() {
 
 	start_recv
 	kill_member STOP recv
-	start send send r count 2000 size 1K
+	start send send r count 5000 size 1K
 	eventually 60 output_has "blocked: member .*pid ${pid[recv]}, ringctl" ringctl ring show r
 	kill_member CONT recv
 	ended send

@@ -33,7 +33,7 @@ t_show() {
 		and {"member", "pid", "term"} <= set(a[0]["proxy"]) and a[0]["proxy"]["member"] is None
 		and all(type(v) is int for v in a[0]["stats"].values())'
 	holds '[a[0][n] for n in "name scope order state log slots slow slow_ms mode owner members".split()] ==
-		["r", "machine", "fifo", "up", 2097152, 4096, "evict", 1000, "0600", 0, 0]' ring show
+		["r", "machine", "fifo", "up", 4194304, 4096, "evict", 1000, "0600", 0, 0]' ring show
 	equal 'the text' 'ring r scope machine order fifo node N state up
     members N hosts N view N
     log N slots N max_msg N slow evict slow_ms N dead_ms N rotate N proxy_timeout_ms N

@@ -7,6 +7,9 @@
  */
 #include <errno.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "ulib/stream.h"
 #include "crash.h"
@@ -18,6 +21,20 @@
 #define FITTING		(CRASH_IN_SIZE - HEADER)	/* the whole input space */
 #define LARGE		20000U				/* needs DMRING_IOC_SEND */
 #define FULL_MS		5
+
+/*
+ * Every child must take the same path. The vDSO repeats a read that a tick interrupts, and the
+ * library compares the coarse clock with its last reading. So that clock always advances.
+ */
+int clock_gettime(clockid_t clock, struct timespec *t)
+{
+	static time_t ticks;
+
+	if (clock != CLOCK_MONOTONIC_COARSE)
+		return syscall(SYS_clock_gettime, clock, t);
+	*t = (struct timespec){ .tv_sec = ++ticks };
+	return 0;
+}
 
 /*
  * Preparation
@@ -294,6 +311,9 @@ void crash_child(void *arg)
 	};
 	int err = s->unattached ? 0 : dmring_attach(&c->r, c->name, &opts);
 
+	/* Whether a spin succeeds depends on timing. */
+	if (!s->unattached && !err && dmring_member(c->r)->s.host)
+		dmring_member(c->r)->s.host->spin_skips = ~0U;
 	if (!err && s->prepare)
 		err = s->prepare(c);
 	c->sh->error = err;

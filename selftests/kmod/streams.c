@@ -10,6 +10,7 @@
 #define ROUNDS	40
 #define STREAM	60	/* messages per round; all rounds together fit the log */
 #define LEN_MAX	200
+#define LARGE	(200U << 10)	/* several batches of the pump */
 
 FIXTURE(streams) {
 	const char *name;
@@ -125,6 +126,109 @@ TEST_F(streams, the_last_message_wakes_all)
 	}
 	for (i = 0; i < READERS; i++)
 		EXPECT_EQ(0, rig_wait(pid[i]));
+}
+
+/* Sends message @n as the protocol says. Returns true if that needed no doorbell. */
+static bool put_quietly(struct rig_member *m, unsigned int n)
+{
+	if (rig_put(m, &n, sizeof(n)))
+		return false;
+	__atomic_thread_fence(__ATOMIC_SEQ_CST);
+	if (!(m->kern->marks & DMRING_MARK_WAKEUP))
+		return true;
+	rig_submit(m);
+	return false;
+}
+
+/* Each stream ends with a message that has no doorbell. */
+TEST_F(streams, the_kernel_collects_messages_without_a_doorbell)
+{
+	uint64_t end = rig_ms() + RIG_WAIT_MS;
+	unsigned int sent = 0, read = 0, got;
+	struct rig_member r = {};
+	int quiet = 0, i;
+
+	ASSERT_EQ(0, rig_join(&r, self->name, 0));
+	while (quiet < ROUNDS && rig_ms() < end) {
+		for (i = 0; i < STREAM && !put_quietly(&self->s, sent++); i++)
+			;
+		quiet += i < STREAM;
+		while (read < sent) {
+			ASSERT_EQ(sizeof(got), rig_get_wait(&r, &got, sizeof(got), RIG_WAIT_MS));
+			ASSERT_EQ(read++, got);
+		}
+	}
+	EXPECT_LT(0, quiet);
+	EXPECT_TRUE(rig_within(RIG_WAIT_MS, self->s.kern->marks & DMRING_MARK_WAKEUP));
+}
+
+TEST_F(streams, no_ioctl_overtakes_a_message)
+{
+	struct dmring_position position = {};
+
+	ASSERT_EQ(0, rig_put(&self->s, "first", 5));
+	ASSERT_EQ(0, rig_ioctl(self->s.fd, DMRING_IOC_POSITION, &position));
+	EXPECT_TRUE(rig_within(RIG_WAIT_MS, self->s.kern->sent == 1));
+}
+
+struct large_sender {
+	const char *ring;
+	int letter;
+};
+
+static int send_large(void *arg)
+{
+	const struct large_sender *s = arg;
+	static char data[LARGE];
+	struct rig_member m = {};
+	int i, err = rig_join(&m, s->ring, DMRING_ATTACH_SEND_ONLY);
+
+	memset(data, s->letter, LARGE);
+	for (i = 0; !err && i < STREAM; i++) {
+		data[0] = i;
+		rig_await(RIG_WAIT_MS, (err = rig_send_big(&m, data, LARGE)) != -EAGAIN, rig_sleep(1));
+	}
+	return !!err;
+}
+
+/* Both copy into the same free space of the log, until one of them has taken it. */
+TEST(concurrent_large_messages_stay_whole)
+{
+	const char *name = add_ring(.log = 16 << 20, .slow = DMRING_SLOW_BLOCK);
+	struct large_sender senders[] = { { name, 0 }, { name, 1 } };
+	int i, next[ARRAY_SIZE(senders)] = {};
+	struct rig_member r = {};
+	static char data[LARGE];
+	pid_t pid[2];
+
+	ASSERT_EQ(0, rig_join(&r, name, 0));
+	for (i = 0; i < 2; i++)
+		pid[i] = rig_child(send_large, &senders[i]);
+	for (i = 0; i < 2 * STREAM; i++) {
+		ASSERT_EQ(LARGE, rig_get_wait(&r, data, LARGE, RIG_WAIT_MS));
+		ASSERT_EQ(0, memcmp(data + 1, data + 2, LARGE - 2));
+		ASSERT_EQ(next[!!data[1]]++, data[0]);
+	}
+	EXPECT_EQ(0, rig_wait(pid[0]) | rig_wait(pid[1]));
+}
+
+/* The first part is in the log already when the kernel meets the missing page. */
+TEST(a_large_message_with_a_fault_is_whole_or_absent)
+{
+	char *data = mmap(NULL, LARGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	static char got[LARGE];
+	struct rig_member m = {};
+
+	ASSERT_NE(MAP_FAILED, data);
+	ASSERT_EQ(0, rig_join(&m, add_ring(), 0));
+	memset(data, 'x', LARGE / 2);
+	ASSERT_EQ(0, rig_send_big(&m, data, LARGE));
+	ASSERT_EQ(LARGE, rig_get_wait(&m, got, LARGE, RIG_WAIT_MS));
+	EXPECT_EQ(0, memcmp(got, data, LARGE));
+	ASSERT_EQ(0, mprotect(data + LARGE / 2 / 65536 * 65536, LARGE / 2, PROT_NONE));
+	EXPECT_EQ(-EFAULT, rig_send_big(&m, data, LARGE));
+	ASSERT_EQ(0, rig_send(&m, "next", 4));
+	EXPECT_EQ(4, rig_get_wait(&m, got, LARGE, RIG_WAIT_MS));
 }
 
 TEST_HARNESS_MAIN

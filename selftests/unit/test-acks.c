@@ -239,6 +239,29 @@ TEST(ack_is_deferred_for_a_limited_time_if_nobody_waits_for_it)
 	CHECK(!dmring_core_prepare(&c, 2, 1, false, 7, why) && dmring_core_deadline(&c) > due);
 }
 
+/* Host 1 is the sequencer, and the only origin so far. */
+static void leave_order_pending(u8 kind)
+{
+	leave_ack_pending();
+	c.retain.order.kind = kind;
+	c.retain.order.stable++;
+}
+
+TEST(stable_order_is_sent_at_once_only_if_a_host_waits_for_it)
+{
+	leave_order_pending(DMRING_ORDER_TOTAL);
+	CHECK(!dmring_core_acks_alone(&c, 6 * MS));
+	c.retain.origin[c.view.self].have_cost += COST;
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+	leave_order_pending(DMRING_ORDER_SAFE);
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+	leave_order_pending(DMRING_ORDER_TOTAL);
+	c.retain.order.sequencer = c.view.succ;
+	c.retain.order.have++;
+	c.ack.down[0].released = c.retain.origin[0].have_cost;
+	CHECK(dmring_core_acks_alone(&c, 6 * MS));
+}
+
 TEST(ack_is_sent_at_once_if_somebody_waits_for_it)
 {
 	/* The successor's members wait until their messages are stable. */
@@ -246,9 +269,6 @@ TEST(ack_is_sent_at_once_if_somebody_waits_for_it)
 	CHECK(!message_in(3) && dmring_core_acks_alone(&c, 6 * MS));
 	leave_ack_pending();
 	CHECK(!ack_in(.node = 1, .loan = 3));
-	CHECK(dmring_core_acks_alone(&c, 6 * MS));
-	leave_ack_pending();
-	c.retain.order.stable++;
 	CHECK(dmring_core_acks_alone(&c, 6 * MS));
 	/* An origin is blocked: its want is urgent, and so is any ack until it is satisfied. */
 	leave_ack_pending();

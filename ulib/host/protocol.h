@@ -15,7 +15,7 @@
 
 #include <linux/types.h>
 
-#define DMRING_HOST_VERSION	1
+#define DMRING_HOST_VERSION	2
 #define DMRING_HOST_DATA_MAX	65536	/* bytes of a buffer in one packet */
 #define DMRING_HOST_ARG_MAX	512	/* bytes of an ioctl's argument */
 

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * The shortcut: a single message crosses a host without waking the ring's thread. Its sender
+ * transmits it in its own system call, and each further host delivers and forwards it in the
+ * socket's callback.
+ *
+ * While the thread sleeps on a healthy ring, its links are on loan. A borrower has the thread's
+ * role in core.h. It handles only short input and output, and only messages, acks and the order.
+ * When it meets anything else, or would have to wait, it ends the loan and wakes the thread. The
+ * thread continues at the same byte.
+ *
+ * Locking: a borrower holds links.loan_lock with bottom halves disabled, so the thread never waits
+ * long for it. It only tries that lock, ring->lock and the lock of the outgoing socket, because it
+ * may have interrupted their holders. In a callback it also has the lock of the incoming socket.
+ */
+#include <linux/freezer.h>
+#include <linux/ktime.h>
+#include <linux/sched/mm.h>
+#include <net/sock.h>
+
+#include "msg/append.h"
+#include "msg/wait.h"
+#include "neighbours.h"
+
+/* More than this is a stream, which the thread moves with fewer sends and wake-ups. */
+#define SHORTCUT_BYTES	(4U << 10)
+#define SHORTCUT_FRAMES	(BIT(DMRING_FRAME_DATA) | BIT(DMRING_FRAME_ACK) | BIT(DMRING_FRAME_ORDER))
+
+/*
+ * The loan
+ */
+
+/*
+ * Without CONFIG_SMP, spin_trylock() would succeed even if the interrupted task had the lock. In a
+ * user namespace, the work of the links must count against the thread's CPU budget.
+ */
+static bool may_lend(const struct dmring_neighbours *nb)
+{
+	const struct dmring_ring *ring = nb->ring;
+
+	return IS_ENABLED(CONFIG_SMP) && ring->user_ns == &init_user_ns && ring->core.closed &&
+	       ring->core.change.phase == DMRING_PHASE_RUN && nb->in && nb->out &&
+	       !dmring_conn_sending(nb->out) && !nb->in_known && !nb->in_body;
+}
+
+void dmring_shortcut_lend(struct dmring_neighbours *nb, u64 until)
+{
+	struct dmring_links *links = &nb->ring->links;
+
+	nb->wakes_at = until;
+	nb->thread = current;
+	if (nb->moved >= SHORTCUT_BYTES || !may_lend(nb))
+		return;
+	spin_lock_bh(&links->loan_lock);
+	WRITE_ONCE(links->lent, nb);
+	spin_unlock_bh(&links->loan_lock);
+}
+
+void dmring_shortcut_reclaim(struct dmring_neighbours *nb)
+{
+	struct dmring_links *links = &nb->ring->links;
+
+	spin_lock_bh(&links->loan_lock);
+	WRITE_ONCE(links->lent, NULL);
+	spin_unlock_bh(&links->loan_lock);
+	nb->moved = 0;
+	if (nb->has_act)
+		dmring_neighbours_act(nb, DMRING_IN, ktime_get_ns());
+	nb->has_act = false;
+}
+
+/*
+ * Take links.loan_lock and ring->lock, or return NULL without either. Nothing may be exchanged once
+ * the thread is frozen for hibernation, because the memory image would not know of it.
+ */
+static struct dmring_neighbours *borrow(struct dmring_ring *ring)
+{
+	struct dmring_neighbours *nb;
+
+	if (!spin_trylock(&ring->links.loan_lock))
+		return NULL;
+	nb = ring->links.lent;
+	if (nb && !freezing(nb->thread) && spin_trylock(&ring->lock)) {
+		nb->now = ktime_get_ns();
+		return nb;
+	}
+	spin_unlock(&ring->links.loan_lock);
+	return NULL;
+}
+
+/*
+ * Send what is pending, and release both locks. Returns false, and ends the loan, if the thread has
+ * to go on. Without @to_send, the borrower has left work undone, and the thread does everything.
+ */
+static bool send_and_return(struct dmring_neighbours *nb, bool to_send)
+	__releases(&nb->ring->lock) __releases(&nb->ring->links.loan_lock)
+{
+	struct dmring_ring *ring = nb->ring;
+	bool is_done = to_send && ring->log.tail - ring->pump.gathered < SHORTCUT_BYTES;
+	u64 no;
+
+	if (is_done)
+		dmring_neighbours_gather(nb);
+	is_done = is_done && !dmring_core_next(&ring->core, &no);
+	dmring_ring_unlock(ring);
+	if (is_done && dmring_conn_sending(nb->out)) {
+		is_done = dmring_conn_send_atomic(nb->out);
+		dmring_core_tx_done(&ring->core, DMRING_OUT, nb->now);
+	}
+	/* An ack may have been deferred to a time for which the thread has no timer. */
+	if (ring->core.acks_deferred && dmring_core_deadline(&ring->core) < nb->wakes_at)
+		is_done = false;
+	if (!is_done)
+		WRITE_ONCE(ring->links.lent, NULL);
+	spin_unlock(&ring->links.loan_lock);
+	return is_done;
+}
+
+/* Send in a member's task. Returns false if the thread has to. */
+static bool shortcut_send(struct dmring_ring *ring)
+{
+	struct dmring_neighbours *nb;
+	bool is_sent;
+
+	if (!READ_ONCE(ring->links.lent))
+		return false;
+	local_bh_disable();
+	nb = borrow(ring);
+	is_sent = nb && send_and_return(nb, true);
+	local_bh_enable();
+	return is_sent;
+}
+
+/*
+ * Receiving
+ */
+
+/* Process the header of the next frame. Returns false if that frame is not for the shortcut. */
+static bool take_head(struct dmring_neighbours *nb, struct dmring_conn *conn)
+{
+	struct dmring_core *core = &nb->ring->core;
+	const u8 *buf = dmring_conn_peek(conn);
+	struct dmring_frame *f = &nb->frame;
+
+	if (dmring_conn_have(conn) < DMRING_WIRE_HDR)
+		return false;
+	nb->has_act = dmring_core_frame(core, DMRING_IN, nb->now, nb->rnd, buf, f, &nb->act);
+	if (nb->has_act || !(BIT(f->type) & SHORTCUT_FRAMES) || dmring_conn_have(conn) < f->head)
+		return false;
+	nb->has_act = dmring_core_head(core, DMRING_IN, nb->now, nb->rnd, f, buf, &nb->rx,
+				       &nb->act);
+	dmring_conn_consume(conn, f->head);
+	return !nb->has_act;
+}
+
+/* Deliver the payload of a DATA frame. Returns false if it is left to the thread, or is invalid. */
+static bool take_body(struct dmring_neighbours *nb, struct dmring_conn *conn)
+{
+	struct dmring_ring *ring = nb->ring;
+	struct dmring_rx *rx = &nb->rx;
+	const u8 *body = dmring_conn_peek(conn);
+	u32 len = dmring_data_body(&rx->data);
+
+	nb->in_body = rx->what != DMRING_RX_DELIVER || !dmring_is_message(rx->data.type) ||
+		      dmring_conn_have(conn) < len;
+	if (nb->in_body)
+		return false;
+	nb->has_act = rx->data.burst && dmring_core_unpack(&ring->core, nb->now, nb->rnd, rx, body,
+							   &ring->pump.burst, &nb->act);
+	if (nb->has_act)
+		return false;
+	if (rx->data.burst)
+		dmring_deliver_messages(ring, rx, body);
+	else
+		dmring_deliver_short(ring, rx, body);
+	if (ring->role.takeover_from)
+		dmring_election_carried(ring);
+	dmring_conn_consume(conn, len);
+	return true;
+}
+
+/* Returns true if all input of the predecessor's socket is processed. */
+static bool take_input(struct dmring_neighbours *nb)
+{
+	struct dmring_conn *conn = nb->in;
+	struct dmring_ring *ring = nb->ring;
+	u64 others = dmring_delivered_others(ring);
+	bool is_all, goes_on = true;
+
+	/* The core must count a partly copied message before it handles a frame. */
+	if (ring->pump.fill.active)
+		return false;
+	is_all = dmring_conn_fill_atomic(conn, SHORTCUT_BYTES);
+	if (!dmring_conn_have(conn))
+		return is_all;
+	dmring_core_rx_done(&ring->core, DMRING_IN, nb->now);
+	while (goes_on && dmring_conn_have(conn))
+		goes_on = take_head(nb, conn) &&
+			  (nb->rx.what == DMRING_RX_NONE || take_body(nb, conn));
+	dmring_deliver_released(ring, others);
+	return is_all && goes_on;
+}
+
+/* The callback of all sockets of the ring. Only the predecessor's can do without the thread. */
+static void shortcut_receive(struct dmring_waker *waker, struct sock *sk)
+{
+	struct dmring_ring *ring = container_of(waker, struct dmring_neighbours, waker)->ring;
+	/* What delivery allocates is charged to the ring's creator, whoever runs the callback. */
+	struct mem_cgroup *memcg = set_active_memcg(ring->memcg);
+	struct dmring_neighbours *nb = READ_ONCE(ring->links.lent) ? borrow(ring) : NULL;
+
+	/* Waking needs a barrier that pairs with dmring_arm(). dmring_ring_unlock() has it. */
+	if (nb && send_and_return(nb, sk == nb->in->sock->sk && take_input(nb)))
+		dmring_wake(ring, DMRING_SENDER_WAKES);
+	else
+		dmring_ring_kick(ring, DMRING_WORK_LINK);
+	set_active_memcg(memcg);
+}
+
+void dmring_shortcut_init(struct dmring_neighbours *nb, struct dmring_ring *ring)
+{
+	nb->waker.read = shortcut_receive;
+	ring->links.try_send = shortcut_send;
+}
