@@ -3,21 +3,19 @@
 # The benchmarks. Each transport is one file that defines a struct bench_transport.
 # dmring-compare is not part of "all": it needs the libraries that "tools/setup bench" installs.
 
-PACKAGES := json-c libmnl liburcu-bp
+PACKAGES := libmnl liburcu-bp
 UNINSTALLED := dmring-bench table-bench
 CLEAN := dmring-compare out
 include ../tools/rules.mk
 
-override CFLAGS += -std=gnu11
+override CFLAGS += -std=gnu11 -Wno-unused-parameter
 
-dmring-bench: $(filter src/%,$(OBJS)) $(LIBCOMMON) $(LIBDMRING)
+dmring-bench: $(filter src/%,$(OBJS)) $(LIBDMRING)
 table-bench: $(filter table/%,$(OBJS)) $(LIBDMRING)
 
 # Symbols are bound once, and not in each of thousands of processes.
-dmring-compare: $(filter peers/%,$(OBJS)) $(patsubst %,src/%.o,common ends report dmring calls seqpacket) \
-		$(LIBDMRING)
+dmring-compare: $(filter src/% peers/%,$(OBJS)) $(LIBDMRING)
 	$(QUIET_LD)$(CC) $(CFLAGS) $(LDFLAGS) -Wl,-z,now -o $@ $^ $(LDLIBS) \
-		-lzmq -liceoryx_binding_c -lhiredis -lnats
+		-lzmq -liceoryx_binding_c -lhiredis -lnats -lssl
 
-peers/%.o: override CFLAGS += -Wno-unused-parameter
 peers/iceoryx.o: override CPPFLAGS += $(addprefix -isystem ,$(wildcard /usr/include/iceoryx/v*))

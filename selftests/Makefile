@@ -197,8 +197,7 @@ sim:
 
 bench:
 	$(call prepare,bench)
-	bench/compare headline matrix scale requests encryption
-	bench/run
+	bench/compare $(if $(HOSTS),-H $(HOSTS) real,local single hosts encrypted counts members native)
 
 bench-redis:
 	$(call prepare,bench)
@@ -239,7 +238,7 @@ help:
 	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 200 applications, 1 GiB
 	  make soak-functions  1,000 instances of functions on 32 hosts
 	  make soak-tables     20 power cuts of three guests that lose unsynced writes (RUNS=, SEED=)
-	  make bench           benchmarks against sockets, ZeroMQ, iceoryx, Redis and others
+	  make bench           benchmarks against ZeroMQ, Redis, NATS and others; on real hosts with HOSTS=A,B,C
 	  make bench-redis     the Redis gateway against a Redis server, natively
 	  make bench-tables    instructions of table reads and commits, by table size
 	T

@@ -123,7 +123,7 @@ static int ports_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg
 
 const struct bench_transport bench_iceoryx = {
 	.name = "iceoryx",
-	.shapes = PEER_SHAPES,
+	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_DESTRUCTORS,
 	.open = ports_open,
 	.connect = make_wait_set,
@@ -134,7 +134,7 @@ const struct bench_transport bench_iceoryx = {
 
 const struct bench_transport bench_iceoryx_spin = {
 	.name = "iceoryx-spin",
-	.shapes = PEER_SHAPES,
+	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_DESTRUCTORS,
 	.open = ports_open,
 	.close = ports_close,

@@ -11,6 +11,7 @@
 
 #include "peer.h"
 
+#define PORT		4222	/* the next one has TLS */
 #define BUFFER_BYTES	(256 << 10)
 
 static natsConnection *connection;
@@ -25,16 +26,19 @@ static int result(natsStatus status, const char *what)
 
 static natsStatus dial(const struct bench_case *c)
 {
+	bool one_at_a_time = c->shape == BENCH_ROUNDTRIP || c->shape == BENCH_SINGLE;
 	natsOptions *opts = NULL;
 	natsStatus status;
 	char url[64];
 
-	snprintf(url, sizeof(url), "nats://%s:4222", peer_broker(c));
+	snprintf(url, sizeof(url), "nats://%s:%d", peer_broker(c), PORT + c->encrypted);
 	status = natsOptions_Create(&opts) ?:
 		 natsOptions_SetURL(opts, url) ?:
 		 natsOptions_SetAllowReconnect(opts, false) ?:
 		 natsOptions_SetIOBufSize(opts, BUFFER_BYTES) ?:
-		 natsOptions_SetSendAsap(opts, c->shape == BENCH_ROUNDTRIP) ?:
+		 natsOptions_SetSendAsap(opts, one_at_a_time) ?:
+		 natsOptions_SetSecure(opts, c->encrypted) ?:
+		 natsOptions_SkipServerVerification(opts, true) ?:
 		 natsConnection_Connect(&connection, opts);
 	natsOptions_Destroy(opts);
 	return status;
@@ -79,8 +83,8 @@ static int client_recv(struct bench_end *e, __u64 max, bench_sink sink, void *ar
 
 const struct bench_transport bench_nats = {
 	.name = "nats",
-	.shapes = PEER_SHAPES,
-	.traits = BENCH_NETWORK | BENCH_HELPERS,
+	.shapes = BENCH_MESSAGES,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
 	.open = client_open,
 	.close = client_close,
 	.send = client_send,
@@ -105,8 +109,8 @@ static int call_send(struct bench_end *e, const void *data, size_t len)
 
 const struct bench_transport bench_nats_call = {
 	.name = "nats-call",
-	.shapes = PEER_CALLS,
-	.traits = BENCH_NETWORK | BENCH_HELPERS,
+	.shapes = BENCH_CALLS,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
 	.open = call_open,
 	.close = client_close,
 	.send = call_send,

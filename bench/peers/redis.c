@@ -4,68 +4,101 @@
  * on the server's own host.
  */
 #include <hiredis/hiredis.h>
+#include <openssl/ssl.h>
 
 #include "peer.h"
 
-#define PORT		6379
+#define PORT		6379	/* the next one has TLS */
 #define PIPELINE_BYTES	(64 << 10)
 
-static redisContext *pub, *sub;
+/* Debian 12's hiredis has no TLS. With @tls, it only formats and parses. */
+static struct client {
+	redisContext *c;
+	SSL *tls;
+} pub, sub;
 static size_t unsent;
 
-static int fail(const redisContext *c)
+static int fail(const struct client *of)
 {
-	return bench_fail(0, "Redis: %s", c ? c->errstr : "out of memory");
+	return bench_fail(0, "Redis: %s", of->c && of->c->err ? of->c->errstr : "no connection");
 }
 
-static redisContext *dial(const struct bench_end *e)
+static bool dial(const struct bench_end *e, struct client *to)
 {
-	if (e->c->hosts && bench_host(e->c, e->nr) != 1)
-		return redisConnect(peer_broker(e->c), PORT);
-	return redisConnectUnix(PEER_DIR "/redis");
+	bool is_local = bench_host(e->c, e->nr) == 1;
+
+	to->c = is_local && !bench_is_remote(e->c) ? redisConnectUnix(PEER_DIR "/redis") :
+		redisConnect(peer_broker(e->c), PORT + e->c->encrypted);
+	if (!to->c || to->c->err)
+		return false;
+	/* otherwise the buffer is freed and reallocated for each large message */
+	to->c->reader->maxbuf = 0;
+	if (is_local || !e->c->encrypted)
+		return true;
+	to->tls = SSL_new(SSL_CTX_new(TLS_client_method()));
+	return to->tls && SSL_set_fd(to->tls, to->c->fd) && SSL_connect(to->tls) > 0;
+}
+
+static int write_commands(struct client *to)
+{
+	int done = 0;
+
+	if (to->tls) {
+		done = SSL_write(to->tls, to->c->obuf, sdslen(to->c->obuf));
+		sdsclear(to->c->obuf);
+		return done < 0 ? fail(to) : 0;
+	}
+	while (!done)
+		if (redisBufferWrite(to->c, &done))
+			return fail(to);
+	return 0;
+}
+
+/* Returns NULL on failure. */
+static redisReply *read_reply(void)
+{
+	static char data[16 << 10];
+	void *reply = NULL;
+	int len;
+
+	if (!sub.tls)
+		return redisGetReply(sub.c, &reply) ? NULL : reply;
+	while (!redisGetReplyFromReader(sub.c, &reply) && !reply) {
+		len = SSL_read(sub.tls, data, sizeof(data));
+		if (len <= 0 || redisReaderFeed(sub.c->reader, data, len))
+			break;
+	}
+	return reply;
 }
 
 static int subscribe(struct bench_end *e)
 {
-	redisReply *reply;
+	redisReply *reply = NULL;
 
-	sub = dial(e);
-	if (!sub || sub->err)
-		return fail(sub);
-	/* otherwise the buffer is freed and reallocated for each large message */
-	sub->reader->maxbuf = 0;
-	reply = redisCommand(sub, "SUBSCRIBE %s", peer_topic_in(e));
-	if (!reply)
-		return fail(sub);
+	if (dial(e, &sub) && !redisAppendCommand(sub.c, "SUBSCRIBE %s", peer_topic_in(e)) &&
+	    !write_commands(&sub))
+		reply = read_reply();
 	freeReplyObject(reply);
-	return 0;
+	return reply ? 0 : fail(&sub);
 }
 
 static int redis_open(struct bench_end *e)
 {
-	if (peer_sends(e)) {
-		pub = dial(e);
-		if (!pub || pub->err || redisAppendCommand(pub, "CLIENT REPLY OFF"))
-			return fail(pub);
-	}
+	if (peer_sends(e) && (!dial(e, &pub) || redisAppendCommand(pub.c, "CLIENT REPLY OFF")))
+		return fail(&pub);
 	return peer_receives(e) ? subscribe(e) : 0;
 }
 
 static void redis_close(struct bench_end *e)
 {
-	redisFree(pub);
-	redisFree(sub);
+	redisFree(pub.c);
+	redisFree(sub.c);
 }
 
 static int redis_flush(struct bench_end *e)
 {
-	int done = 0;
-
 	unsent = 0;
-	while (!done)
-		if (redisBufferWrite(pub, &done))
-			return fail(pub);
-	return 0;
+	return write_commands(&pub);
 }
 
 static int redis_send(struct bench_end *e, const void *data, size_t len)
@@ -73,19 +106,19 @@ static int redis_send(struct bench_end *e, const void *data, size_t len)
 	const char *word[3] = { "PUBLISH", peer_topic_out(e), data };
 	const size_t length[3] = { sizeof("PUBLISH") - 1, 1, len };
 
-	if (redisAppendCommandArgv(pub, ARRAY_SIZE(word), word, length))
-		return fail(pub);
+	if (redisAppendCommandArgv(pub.c, ARRAY_SIZE(word), word, length))
+		return fail(&pub);
 	unsent += len;
 	return unsent >= PIPELINE_BYTES || e->c->shape == BENCH_ROUNDTRIP ? redis_flush(e) : 0;
 }
 
 static int redis_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 {
-	redisReply *reply;
+	redisReply *reply = read_reply();
 	int err;
 
-	if (redisGetReply(sub, (void **)&reply))
-		return fail(sub);
+	if (!reply)
+		return fail(&sub);
 	if (reply->type == REDIS_REPLY_ARRAY && reply->elements == 3)
 		err = sink(arg, reply->element[2]->str, reply->element[2]->len);
 	else
@@ -96,8 +129,8 @@ static int redis_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg
 
 const struct bench_transport bench_redis = {
 	.name = "redis",
-	.shapes = PEER_SHAPES,
-	.traits = BENCH_NETWORK | BENCH_HELPERS | BENCH_BUFFERS,
+	.shapes = BENCH_MESSAGES,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_BUFFERS,
 	.open = redis_open,
 	.close = redis_close,
 	.send = redis_send,

@@ -1,22 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 #
-# Sourced by bench/guest. start_NAME N sets up an alternative on one host (N = 1) or on
-# the hosts of "bridged N". The servers run until the guest shuts down.
+# Sourced by bench/guest. start_NAME sets up an alternative on $hosts hosts; 1 means no namespace.
+# The servers are on the first host, and run until the guest shuts down.
+# shellcheck disable=SC2154
 
 servers=${DMRING_CACHE:-/var/cache/dmring}/peers/usr
 dir=/run/bench
+address=10.9.1.1
+((hosts > 1)) || address=127.0.0.1
 
-address() {
-	if [ "$1" = 1 ]; then echo 127.0.0.1; else echo "10.9.1.$2"; fi
-}
-
-# serve N HOST NAME COMMAND…
+# serve HOST NAME COMMAND…
 serve() {
 	local on=()
-	[ "$1" = 1 ] || on=(ip netns exec "bench-$2")
-	: >"$dir/$3.log"
-	"${on[@]}" "${@:4}" >>"$dir/$3.log" 2>&1 &
+	((hosts == 1)) || on=(ip netns exec "bench-$1")
+	: >"$dir/$2.log"
+	"${on[@]}" "${@:3}" >>"$dir/$2.log" 2>&1 &
 }
 
 eventually() {
@@ -33,48 +32,55 @@ wait_for_log() {
 }
 
 start_iceoryx() {
-	[ "$1" = 1 ] || return 0
-	serve 1 1 roudi iox-roudi --monitoring-mode off
+	serve 1 roudi iox-roudi --monitoring-mode off
 	wait_for_log roudi 'ready for clients'
+}
+
+make_certificate() {
+	[ -e $dir/tls.pem ] || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc \
+		-subj /CN=bench -keyout $dir/tls.key -out $dir/tls.pem 2>/dev/null
 }
 
 # No persistence, and slow subscribers are not disconnected.
 start_redis() {
-	serve "$1" 1 redis "$servers/bin/redis-server" --bind "$(address "$1" 1)" --protected-mode no \
-		--unixsocket $dir/redis --save '' --hz 1 --client-output-buffer-limit 'pubsub 0 0 0'
+	make_certificate || return
+	serve 1 redis "$servers/bin/redis-server" --bind $address --protected-mode no \
+		--unixsocket $dir/redis --save '' --hz 1 --client-output-buffer-limit 'pubsub 0 0 0' \
+		--tls-port 6380 --tls-cert-file $dir/tls.pem --tls-key-file $dir/tls.key --tls-auth-clients no
 	wait_for_log redis 'ready to accept'
 }
 
 start_nats() {
-	printf '%s\n' "listen: \"$(address "$1" 1):4222\"" 'max_pending: 512MB' 'write_deadline: "60s"' >$dir/nats.conf
-	serve "$1" 1 nats "$servers/sbin/nats-server" -c $dir/nats.conf
-	wait_for_log nats 'server is ready'
+	local nats=("$servers/sbin/nats-server" -c "$dir/nats.conf" -a "$address")
+	make_certificate || return
+	printf '%s\n' 'max_pending: 512MB' 'write_deadline: "60s"' >$dir/nats.conf
+	serve 1 nats "${nats[@]}"
+	serve 1 nats-tls "${nats[@]}" -p 4223 --tls --tlscert $dir/tls.pem --tlskey $dir/tls.key
+	wait_for_log nats 'server is ready' && wait_for_log nats-tls 'server is ready'
 }
 
-tipc_links_up() {
-	[ "$(ip netns exec "bench-$1" tipc link list | grep -c 'eth0: up')" = "$2" ]
+tipc_link_is_up() {
+	ip netns exec "bench-$1" tipc link list | grep -q 'eth0: up'
 }
 
+# It is only used between the first two hosts.
 start_tipc() {
 	local i
 	modprobe tipc || return
-	[ "$1" != 1 ] || return 0
-	for ((i = 1; i <= $1; i++)); do
+	for i in 1 2; do
 		ip netns exec bench-$i tipc bearer enable media eth device eth0 &&
 			ip netns exec bench-$i tipc bearer set tolerance 30000 media eth device eth0 || return
 	done
-	for ((i = 1; i <= $1; i++)); do
-		eventually tipc_links_up $i $(($1 - 1)) || return
-	done
+	eventually tipc_link_is_up 1 && eventually tipc_link_is_up 2
 }
 
-# start_peers N ARGUMENT…: starts only the servers that are named, because idle ones use CPU time
+# start_peers ARGUMENT…: starts only the servers that are named, because idle ones use CPU time
 start_peers() {
 	local peer
-	mkdir -p $dir && ulimit -n 16384 -q unlimited || return
+	mkdir -p $dir && ulimit -n 16384 || return
 	# a Unix socket rejects messages larger than its buffer
-	sysctl -q net.core.wmem_default=$((2 << 20)) net.core.{w,r}mem_max=$((8 << 20)) || return
+	[[ $* != *seqpacket* ]] || sysctl -q net.core.wmem_default=$((2 << 20)) || return
 	for peer in iceoryx redis nats tipc; do
-		[[ $* != *[=,]$peer* ]] || "start_$peer" "$1" || return
+		[[ $* != *[=,]$peer* ]] || "start_$peer" || return
 	done
 }

@@ -2,9 +2,10 @@
 /*
  * ZeroMQ, publish and subscribe. Unlike PUB, XPUB can block at the high-water mark instead of
  * dropping, and reports subscriptions. The I/O thread batches messages. zeromq-call sends requests
- * from a DEALER to a ROUTER, over TCP.
+ * from a DEALER to a ROUTER. On one host both use Unix sockets.
  */
 #include <errno.h>
+#include <stdio.h>
 
 #include <zmq.h>
 
@@ -28,7 +29,14 @@ static int set(void *socket, int option, int value)
 
 static const char *url(const struct bench_end *e, int nr)
 {
-	return peer_url(e->c, nr, e->c->t != &bench_zeromq_ipc);
+	static char text[64];
+
+	if (e->c->hosts > 1)
+		snprintf(text, sizeof(text), "tcp://%s:%d", bench_address(e->c, nr),
+			 BENCH_PORT + nr);
+	else
+		snprintf(text, sizeof(text), "ipc://" PEER_DIR "/end-%d", nr);
+	return text;
 }
 
 static int open_context(void)
@@ -100,21 +108,10 @@ static int zeromq_recv(struct bench_end *e, __u64 max, bench_sink sink, void *ar
 	return len < 0 ? fail("receive") : sink(arg, zmq_msg_data(&msg), len);
 }
 
-const struct bench_transport bench_zeromq_ipc = {
-	.name = "zeromq-ipc",
-	.shapes = PEER_SHAPES,
-	.traits = BENCH_HELPERS,
-	.open = zeromq_open,
-	.connect = zeromq_connect,
-	.close = zeromq_close,
-	.send = zeromq_send,
-	.recv = zeromq_recv,
-};
-
-const struct bench_transport bench_zeromq_tcp = {
-	.name = "zeromq-tcp",
-	.shapes = PEER_SHAPES,
-	.traits = BENCH_NETWORK | BENCH_HELPERS,
+const struct bench_transport bench_zeromq = {
+	.name = "zeromq",
+	.shapes = BENCH_MESSAGES,
+	.traits = BENCH_NETWORK,
 	.open = zeromq_open,
 	.connect = zeromq_connect,
 	.close = zeromq_close,
@@ -158,8 +155,8 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 
 const struct bench_transport bench_zeromq_call = {
 	.name = "zeromq-call",
-	.shapes = PEER_CALLS,
-	.traits = BENCH_NETWORK | BENCH_HELPERS,
+	.shapes = BENCH_CALLS,
+	.traits = BENCH_NETWORK,
 	.open = call_open,
 	.connect = call_connect,
 	.close = zeromq_close,

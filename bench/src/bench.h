@@ -2,65 +2,70 @@
 /*
  * dmring-bench: benchmark cases, and the interface of a transport
  *
- *	stream, fan-out				round trip
+ *	stream, single				round trip, requests
  *
  *	sender --+--> receiver 0		sender ----> receiver 0
  *	         +--> receiver 1		sender <---- receiver 0
  *	         +--> ...
  *
- *	requests: round trips with many in flight; receiver 0 replies in order
- *
- * The sender and each receiver are separate processes. Every message starts and ends with its
- * sequence number. A wrong number or length fails the run, so loss, duplication and reordering
- * are all detected.
+ * Each sender and receiver is a process, and is called an end. timed.c checks every message, so
+ * loss, duplication and reordering fail the run.
  */
 #ifndef BENCH_H
 #define BENCH_H
 
-#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 
+#include <linux/const.h>
 #include <linux/types.h>
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
 #define __printf(a, b)	__attribute((format(printf, a, b)))
 
 #define BENCH_RECEIVERS_MAX	64
-#define BENCH_SIZE_MAX		65536
+#define BENCH_SENDERS_MAX	64
+#define BENCH_ENDS_MAX		4096
+#define BENCH_HOSTS_MAX		32
+#define BENCH_PORT		7300	/* of end 0 */
 #define BENCH_SENDER		(-1)	/* bench_end.who of a sender */
 
 enum bench_shape {
 	BENCH_ROUNDTRIP,	/* blocking, one message in flight */
 	BENCH_STREAM,		/* in batches, to all receivers */
 	BENCH_REQUESTS,		/* with replies, one batch in flight */
+	BENCH_SINGLE,		/* one message at a time to all other hosts, with long pauses */
 };
 
+#define BENCH_MESSAGES	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_STREAM) | _BITUL(BENCH_SINGLE))
+#define BENCH_CALLS	(_BITUL(BENCH_ROUNDTRIP) | _BITUL(BENCH_REQUESTS))
+
 struct bench_transport;
-struct dmring;
 
 /**
  * struct bench_case - parameters of one measurement
+ * @name: the case as "bench/compare -h" describes it
  * @t: the transport
+ * @ring: the name of the ring, which must exist
+ * @encrypted: the links between hosts are encrypted
+ * @hosts: the number of hosts; see bench_host()
  * @shape: the traffic pattern
  * @senders: number of senders; each sends to all receivers
  * @receivers: number of receivers
- * @hosts: the processes are spread over several hosts, see bench_host()
  * @size: message size (bytes)
  * @batch: messages between two flushes, or requests in flight
- * @count: number of timed messages
- * @warm: number of untimed warm-up messages
  */
 struct bench_case {
+	const char *name;
 	const struct bench_transport *t;
+	char ring[16];
+	bool encrypted;
+	int hosts;
 	enum bench_shape shape;
 	int senders;
 	int receivers;
-	bool hosts;
 	size_t size;
 	unsigned int batch;
-	__u64 count;
-	__u64 warm;
 };
 
 /**
@@ -86,24 +91,23 @@ typedef int (*bench_sink)(void *arg, const void *data, size_t len);
 
 enum bench_trait {
 	BENCH_NETWORK = 1,	/* reaches other hosts */
-	BENCH_HELPERS = 2,	/* library threads or a server also need a CPU */
+	BENCH_ENCRYPTS = 2,
 	BENCH_ONE_SENDER = 4,
 	BENCH_MANY_RECEIVERS = 8,	/* may have more than BENCH_RECEIVERS_MAX receivers */
 	BENCH_BUFFERS = 16,	/* sends when its buffer is full: only the last batch is flushed */
 	BENCH_DESTRUCTORS = 32,	/* disconnects from its server in exit(), which is slow */
-	BENCH_RING = 64,	/* uses the ring that bench_opts names */
 };
 
 /**
  * struct bench_transport - a messaging mechanism to measure
- * @name: as given with -t
+ * @name: as given on the command line
  * @shapes: supported shapes, as bits (1 << BENCH_...)
  * @traits: flags from enum bench_trait
  * @most: largest message, 0 for no limit (bytes)
  * @prepare: called before the processes are created; may be NULL
  * @cleanup: called after the processes have exited; may be NULL
- * @open: called in each process; all are open before the first message. May be NULL in peers/
- * @connect: called in each process of dmring-compare, once all are open; may be NULL
+ * @open: called in each process; all are open before the first message. May be NULL
+ * @connect: called in each process, once all are open; may be NULL
  * @close: called in each process
  * @send: send one message, waiting for space. In a stream, receivers need not see it before
  *        @flush. In a round trip and after requests, @recv is called next
@@ -128,75 +132,13 @@ struct bench_transport {
 	int (*recv)(struct bench_end *e, __u64 max, bench_sink sink, void *arg);
 };
 
-/* Transports of "measure", listed in main.c. Those in peers/ are only for dmring-compare. */
-extern const struct bench_transport bench_dmring;
-extern const struct bench_transport bench_dmring_send;
-extern const struct bench_transport bench_dmring_poll;
-extern const struct bench_transport bench_dmring_call;
-extern const struct bench_transport bench_seqpacket;
-extern const struct bench_transport bench_seqpacket_mmsg;
-extern const struct bench_transport *const bench_transports[];
+/* The alternatives in peers/ need libraries, so only dmring-compare has them. */
+#define BENCH_PEER	__attribute((weak))
 
-/**
- * struct bench_options - command-line options
- * @ring: the ring to use; it must exist and block senders ("slow block")
- * @transports: comma-separated names, NULL for all
- * @icount: time is instructions, on one CPU
- * @size: the only message size to measure, 0 for all (bytes)
- * @receivers: the only number of receivers to measure, 0 for all
- * @shape: the only shape to measure, -1 for all
- * @repeat: number of runs of each case
- * @scale: length of each case, in percent of the default
- * @remote: for "measure": the processes are on different hosts, see bench_host()
- * @json: output file, or NULL
- * @members: number of members, for "memory"
- * @seconds: duration of "idle"
- * @netns: for "hosts": comma-separated network namespaces
- */
-struct bench_options {
-	const char *ring;
-	const char *transports;
-	bool icount;
-	unsigned int size;
-	unsigned int receivers;
-	int shape;
-	unsigned int repeat;
-	unsigned int scale;
-	bool remote;
-	const char *json;
-	unsigned int members;
-	unsigned int seconds;
-	const char *netns;
-};
-
-extern struct bench_options bench_opts;
-
-/* Run a case once and store the time per message (ns). Returns 0 or -errno. */
-int bench_run(const struct bench_case *c, double *per_msg);
-
-/* The commands. Each returns an exit status. */
-int bench_measure(void);
-int bench_idle(void);
-int bench_memory(void);
-int bench_hosts(void);
-
-/* Split "a,b,c" in place. Returns the number of parts, or a negative value. */
-int bench_list(char *list, char **part, int most);
-
-/* Parse a number from 1 to 1,000,000. Returns 0 or -errno. */
-int bench_number(const char *text, unsigned int *to);
-
-/* Returns @status, or 1 if writing to stdout failed. */
-int bench_finish(int status);
-
-/* Enter a network namespace created by "ip netns". Returns 0 or -errno. */
-int bench_enter(const char *netns);
-
-/* Attach with the default options. Exits on failure. */
-struct dmring *bench_attach(const char *ring);
-
-/* Repeat an empty request until the offer of @service has reached this host. 0 or -errno. */
-int bench_probe(struct dmring *r, const char *service);
+extern const struct bench_transport bench_dmring, bench_dmring_batch, bench_dmring_poll,
+	bench_dmring_call, bench_seqpacket, bench_tcp;
+extern const struct bench_transport BENCH_PEER bench_iceoryx, bench_iceoryx_spin, bench_nats,
+	bench_nats_call, bench_redis, bench_tipc_call, bench_zeromq, bench_zeromq_call;
 
 /* Print the message and strerror(@err) to stderr. Returns -@err, or -EPROTO if @err is 0. */
 int bench_fail(int err, const char *format, ...)
@@ -205,7 +147,7 @@ int bench_fail(int err, const char *format, ...)
 __u64 bench_now(void);	/* CLOCK_MONOTONIC, ns */
 
 /*
- * The processes of a run and their placement on the hosts that bench/guest creates:
+ * ends.c: the processes of a run, and their places. With three hosts:
  *
  *	host 1          host 2          host 3
  *	sender 0        sender 1        sender 2
@@ -215,27 +157,27 @@ __u64 bench_now(void);	/* CLOCK_MONOTONIC, ns */
  * goes from host 1 to host 2, in a ring of any size.
  */
 
-#define BENCH_ENDS_MAX	4096
-#define BENCH_HOSTS	3
-#define BENCH_NETNS	"bench-%d"
-#define BENCH_ADDRESS	"10.9.1.%d"
+/* The addresses of real hosts, or NULL for the network namespaces that bench/guest creates */
+extern const char *bench_real_hosts[BENCH_HOSTS_MAX];
 
 static inline int bench_ends(const struct bench_case *c)
 {
 	return c->receivers + c->senders;
 }
 
-static inline int bench_host(const struct bench_case *c, int nr)
+static inline bool bench_has_replies(const struct bench_case *c)
 {
-	if (c->shape != BENCH_STREAM)
-		return nr < c->receivers ? 2 : 1;
-	if (nr < c->receivers)
-		return BENCH_HOSTS - nr % BENCH_HOSTS;
-	return 1 + (nr - c->receivers) % BENCH_HOSTS;
+	return _BITUL(c->shape) & BENCH_CALLS;
 }
 
-/* Move this process to @host, counted from 1. Returns 0 or -errno. */
-int bench_enter_host(int host);
+static inline bool bench_is_remote(const struct bench_case *c)
+{
+	return c->hosts > 1 && bench_real_hosts[0];
+}
+
+/* The host of end @nr, counted from 1, and its IPv4 address, which is valid until the next call */
+int bench_host(const struct bench_case *c, int nr);
+const char *bench_address(const struct bench_case *c, int nr);
 
 /* The main function of an end's process. Returns 0 or -errno. */
 typedef int (*bench_role)(struct bench_end *e, void *arg);
@@ -243,54 +185,71 @@ typedef int (*bench_role)(struct bench_end *e, void *arg);
 /* Run a process for each end, until all exit or one fails. Returns 0 or -errno. */
 int bench_processes(const struct bench_case *c, bench_role role, void *arg);
 
-/* Zeroed shared memory, freed with munmap(). On failure, prints an error and returns NULL. */
-void *bench_share(size_t size);
-
-/* A barrier for all ends. It is never destroyed, because that would wait for killed processes. */
-void bench_barrier_init(pthread_barrier_t *barrier, const struct bench_case *c);
+/* Start the end on its real host, with ssh. Returns a socket to its stdin and stdout, or -errno. */
+int bench_start_remote(const struct bench_end *e);
 
 /*
- * Output: a table during the run, and JSON at the end
+ * timed.c: runs of a fixed duration
+ */
+
+#define BENCH_SIZE_MIN		32
+#define BENCH_DELAYS_MAX	2048
+
+enum bench_counter { BENCH_BUSY_NS, BENCH_SYSCALLS, BENCH_SWITCHES, BENCH_COUNTERS };
+
+/* Count system calls and context switches on CPU 0. @tracepoint is the ID of sys_enter. */
+int bench_open_counters(unsigned int tracepoint);
+/* The busy time of all CPUs has a resolution of 10 ms. Both return 0 or -errno. */
+int bench_read_counters(__s64 values[BENCH_COUNTERS]);
+
+/**
+ * struct bench_timing - the outcome of a run
+ * @messages: total of all senders
+ * @begin: time of the first message (CLOCK_MONOTONIC, ns)
+ * @ns: from the first message until the last receiver had the last message
+ * @counted: by how much each counter has grown in that period
+ * @delays: the number of samples in @delay (atomic)
+ * @delay: from a send until a receiver had the message; with BENCH_SINGLE the last receiver (ns)
+ */
+struct bench_timing {
+	__u64 messages;
+	__u64 begin;
+	__u64 ns;
+	__s64 counted[BENCH_COUNTERS];
+	unsigned int delays;
+	__u64 delay[BENCH_DELAYS_MAX];
+};
+
+/* One run of about @ns. Returns 0 or -errno. */
+int bench_timed(const struct bench_case *c, __u64 ns, struct bench_timing *timing);
+/* Be the end @nr that bench_start_remote() has started. Returns 0 or -errno. */
+int bench_serve_remote(const struct bench_case *c, int nr);
+
+/*
+ * cell.c: a case on one transport
  */
 
 /**
- * struct bench_result - result of a case
+ * struct bench_cell - a case on one transport
  * @c: the case
- * @median: time per message (ns or instructions)
- * @spread: (largest - smallest) / median of the repetitions
+ * @bystanders: number of idle members in the ring
+ * @bystander_flags: their attach flags
+ * @failed: a run has failed
  */
-struct bench_result {
+struct bench_cell {
 	struct bench_case c;
-	double median;
-	double spread;
+	int bystanders;
+	__u32 bystander_flags;
+	bool failed;
 };
 
-void bench_report_head(void);
-/* @base: the same case on seqpacket, NULL when not measured */
-void bench_report_line(const struct bench_result *r, const struct bench_result *base);
+/* Set all but the transport from @name, which is not copied. Returns 0 or -errno. */
+int bench_cell_parse(struct bench_cell *cell, const char *name);
 
-const struct bench_result *bench_same(const struct bench_result *all, int n,
-				      const struct bench_case *c, const char *transport);
+/* Whether the transport supports the case */
+bool bench_cell_possible(const struct bench_cell *cell);
 
-/* 0 or -errno */
-int bench_report_json(const struct bench_result *all, int n);
-
-/* @n samples of one interval */
-struct bench_samples {
-	__u64 *ns;
-	unsigned int n;
-};
-
-void bench_sort(struct bench_samples *s);
-
-/* Returns the time (ns) below which @p per mille of the sorted samples are, or 0 without any. */
-__u64 bench_permille(const struct bench_samples *s, unsigned int p);
-
-/* Sort @n times and return the median. */
-double bench_median(double *times, unsigned int n);
-
-struct json_object;
-/* Write @obj to @path, unless that is NULL, and release @obj. Returns 0 or -errno. */
-int bench_write_json(const char *path, struct json_object *obj);
+/* Make a run of about @ns, and print its result as one line of JSON. Returns 0 or -errno. */
+int bench_cell_run(const struct bench_cell *cell, __u64 ns);
 
 #endif /* BENCH_H */

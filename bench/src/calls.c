@@ -51,12 +51,13 @@ static __u32 space(const struct bench_case *c)
 	return n;
 }
 
-int bench_probe(struct dmring *r, const char *service)
+/* Repeat an empty request until the offer has reached this host. */
+static int probe(struct dmring *r)
 {
 	ssize_t n;
 	char none;
 
-	while ((n = dmring_call(r, service, "", 0, &none, 0, -1)) == -ESRCH)
+	while ((n = dmring_call(r, SERVICE, "", 0, &none, 0, -1)) == -ESRCH)
 		usleep(RETRY_US);
 	return n;
 }
@@ -91,12 +92,12 @@ static int call_open(struct bench_end *e)
 	if (!c)
 		return bench_fail(ENOMEM, "buffer");
 	e->priv = c;
-	err = dmring_attach(&c->r, bench_opts.ring, &opts);
+	err = dmring_attach(&c->r, e->c->ring, &opts);
 	if (!err && serves(e))
 		err = dmring_offer(c->r, SERVICE, NULL);
-	if (!err && e->c->hosts)
-		err = serves(e) ? answer_probe(c->r) : bench_probe(c->r, SERVICE);
-	return err ? bench_fail(-err, "ring %s: %s", bench_opts.ring, dmring_why()) : 0;
+	if (!err && e->c->hosts > 1)
+		err = serves(e) ? answer_probe(c->r) : probe(c->r);
+	return err ? bench_fail(-err, "ring %s: %s", e->c->ring, dmring_why()) : 0;
 }
 
 static void call_close(struct bench_end *e)
@@ -190,8 +191,8 @@ static int call_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 
 const struct bench_transport bench_dmring_call = {
 	.name = "dmring-call",
-	.shapes = 1U << BENCH_ROUNDTRIP | 1U << BENCH_REQUESTS,
-	.traits = BENCH_RING | BENCH_NETWORK,
+	.shapes = BENCH_CALLS,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS,
 	.most = DMRING_DIRECT_MAX,
 	.open = call_open,
 	.close = call_close,

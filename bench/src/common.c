@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Helpers for errors, arguments, namespaces and time */
+/* Errors, the clock, and the machine's counters */
 #include <errno.h>
-#include <fcntl.h>
-#include <sched.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
-#include <dmring.h>
+#include <linux/perf_event.h>
 
 #include "common/util/nanoseconds.h"
 #include "bench.h"
@@ -26,65 +24,50 @@ int bench_fail(int err, const char *format, ...)
 	return err ? -err : -EPROTO;
 }
 
-int bench_list(char *list, char **part, int most)
-{
-	int n = 0;
-
-	for (list = strtok(list, ","); list; list = strtok(NULL, ",")) {
-		if (n == most)
-			return bench_fail(0, "too many names in a list; the limit is %d", most);
-		part[n++] = list;
-	}
-	return n;
-}
-
-int bench_enter(const char *netns)
-{
-	char path[128];
-	int fd, err;
-
-	snprintf(path, sizeof(path), "/run/netns/%s", netns);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	err = fd < 0 || setns(fd, CLONE_NEWNET) ? errno : 0;
-	if (fd >= 0)
-		close(fd);
-	return err ? bench_fail(err, "%s", path) : 0;
-}
-
-int bench_number(const char *text, unsigned int *to)
-{
-	char *end;
-	unsigned long n;
-
-	errno = 0;
-	n = strtoul(text, &end, 10);
-	if (errno || end == text || *end || !n || n > 1000000)
-		return bench_fail(EINVAL, "'%s'", text);
-	*to = n;
-	return 0;
-}
-
-int bench_finish(int status)
-{
-	int err = fflush(stdout) || ferror(stdout) ? errno : 0;
-
-	if (!err)
-		return status;
-	bench_fail(err, "cannot write the output");
-	return 1;
-}
-
 __u64 bench_now(void)
 {
 	return ns_now(CLOCK_MONOTONIC);
 }
 
-struct dmring *bench_attach(const char *ring)
-{
-	struct dmring *r;
-	int err = dmring_attach(&r, ring, NULL);
+/* A descriptor for each enum bench_counter that perf counts, or 0 */
+static int counters[BENCH_COUNTERS];
 
-	if (err)
-		exit(!!bench_fail(-err, "%s", dmring_why()));
-	return r;
+static int open_counter(enum bench_counter which, __u32 type, __u64 config)
+{
+	struct perf_event_attr attr = { .size = sizeof(attr), .type = type, .config = config };
+
+	counters[which] = syscall(SYS_perf_event_open, &attr, -1, 0, -1, 0);
+	return counters[which] < 0 ? bench_fail(errno, "perf_event_open") : 0;
+}
+
+int bench_open_counters(unsigned int tracepoint)
+{
+	return open_counter(BENCH_SYSCALLS, PERF_TYPE_TRACEPOINT, tracepoint) ?:
+	       open_counter(BENCH_SWITCHES, PERF_TYPE_SOFTWARE, PERF_COUNT_SW_CONTEXT_SWITCHES);
+}
+
+/* Derived from the idle time, which the kernel measures exactly. It only samples other times. */
+static int read_busy(__s64 *ns)
+{
+	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
+	FILE *f = fopen("/proc/uptime", "r");
+	double idle = 0;
+	int n;
+
+	if (!f)
+		return bench_fail(errno, "/proc/uptime");
+	n = fscanf(f, "%*f %lf", &idle);
+	*ns = cpus * bench_now() - idle * 1e9;
+	fclose(f);
+	return n == 1 ? 0 : bench_fail(EPROTO, "/proc/uptime");
+}
+
+int bench_read_counters(__s64 values[BENCH_COUNTERS])
+{
+	int i;
+
+	for (i = 0; i < BENCH_COUNTERS; i++)
+		if (counters[i] && read(counters[i], &values[i], sizeof(*values)) < 0)
+			return bench_fail(errno, "cannot read a counter");
+	return read_busy(&values[BENCH_BUSY_NS]);
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Transports for dmring messages, used as an application would: messages are built in the slot
- * and read in the log.
+ * Transports for dmring messages. Members have the default sizes, and read in the log.
  *
- *   dmring       dmring_reserve() and dmring_commit() per message, dmring_submit() per batch;
- *                in a round trip, dmring_wait() submits and waits in one system call
- *   dmring-send  dmring_send() per message
- *   dmring-poll  like dmring, attached in polling mode
+ *   dmring        dmring_send_wait() per message
+ *   dmring-batch  dmring_reserve() and dmring_commit() per message, dmring_submit() per batch;
+ *                 in a round trip, dmring_wait() submits and waits in one system call
+ *   dmring-poll   like dmring-batch, attached in polling mode
  */
 #include <errno.h>
 #include <string.h>
@@ -15,25 +14,11 @@
 
 #include "bench.h"
 
-/* The input space holds at least this many messages, unless it gets too large */
-#define SPACE_MESSAGES	4
-
-static __u32 in_size(size_t size)
-{
-	__u32 want = 32768;	/* the default */
-
-	while (want < SPACE_MESSAGES * size && want < DMRING_SPACE_MAX)
-		want *= 2;
-	return want;
-}
+#define BATCHED_MAX	8192	/* bytes; the input space must hold several messages */
 
 static int ring_open(struct bench_end *e, __u32 flags)
 {
-	struct dmring_opts opts = {
-		.size = sizeof(opts),
-		.flags = flags,
-		.in_size = in_size(e->c->size),
-	};
+	struct dmring_opts opts = { .size = sizeof(opts), .flags = flags };
 	struct dmring *r;
 	int err;
 
@@ -41,9 +26,9 @@ static int ring_open(struct bench_end *e, __u32 flags)
 		opts.flags |= DMRING_NO_ECHO;
 	else if (e->who == BENCH_SENDER)
 		opts.flags |= DMRING_SEND_ONLY;
-	err = dmring_attach(&r, bench_opts.ring, &opts);
+	err = dmring_attach(&r, e->c->ring, &opts);
 	if (err)
-		return bench_fail(-err, "ring %s: %s", bench_opts.ring, dmring_why());
+		return bench_fail(-err, "ring %s: %s", e->c->ring, dmring_why());
 	e->priv = r;
 	return 0;
 }
@@ -132,8 +117,19 @@ static int ring_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 
 const struct bench_transport bench_dmring = {
 	.name = "dmring",
-	.shapes = 1U << BENCH_ROUNDTRIP | 1U << BENCH_STREAM,
-	.traits = BENCH_RING | BENCH_NETWORK | BENCH_MANY_RECEIVERS,
+	.shapes = BENCH_MESSAGES,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
+	.open = open_plain,
+	.close = ring_close,
+	.send = ring_send,
+	.recv = ring_recv,
+};
+
+const struct bench_transport bench_dmring_batch = {
+	.name = "dmring-batch",
+	.shapes = BENCH_MESSAGES,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
+	.most = BATCHED_MAX,
 	.open = open_plain,
 	.close = ring_close,
 	.send = ring_commit,
@@ -141,20 +137,11 @@ const struct bench_transport bench_dmring = {
 	.recv = ring_recv,
 };
 
-const struct bench_transport bench_dmring_send = {
-	.name = "dmring-send",
-	.shapes = 1U << BENCH_ROUNDTRIP | 1U << BENCH_STREAM,
-	.traits = BENCH_RING | BENCH_NETWORK | BENCH_MANY_RECEIVERS,
-	.open = open_plain,
-	.close = ring_close,
-	.send = ring_send,
-	.recv = ring_recv,
-};
-
 const struct bench_transport bench_dmring_poll = {
 	.name = "dmring-poll",
-	.shapes = 1U << BENCH_ROUNDTRIP | 1U << BENCH_STREAM,
-	.traits = BENCH_RING | BENCH_NETWORK | BENCH_MANY_RECEIVERS,
+	.shapes = BENCH_MESSAGES,
+	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
+	.most = BATCHED_MAX,
 	.open = open_poll,
 	.close = ring_close,
 	.send = ring_commit,

@@ -1,67 +1,91 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Creation, placement and reaping of the processes of a run */
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "bench.h"
 
-void *bench_share(size_t size)
-{
-	void *p = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+const char *bench_real_hosts[BENCH_HOSTS_MAX];
 
-	if (p != MAP_FAILED)
-		return p;
-	bench_fail(errno, "cannot map shared memory");
-	return NULL;
+int bench_host(const struct bench_case *c, int nr)
+{
+	if (nr >= c->receivers)
+		return 1 + (nr - c->receivers) % c->hosts;
+	return bench_has_replies(c) && c->hosts > 1 ? 2 : c->hosts - nr % c->hosts;
 }
 
-void bench_barrier_init(pthread_barrier_t *barrier, const struct bench_case *c)
+const char *bench_address(const struct bench_case *c, int nr)
 {
-	pthread_barrierattr_t attr;
+	static char address[24];
 
-	pthread_barrierattr_init(&attr);
-	pthread_barrierattr_setpshared(&attr, PTHREAD_PROCESS_SHARED);
-	pthread_barrier_init(barrier, &attr, bench_ends(c));
-	pthread_barrierattr_destroy(&attr);
+	if (bench_is_remote(c))
+		return bench_real_hosts[bench_host(c, nr) - 1];
+	snprintf(address, sizeof(address), "10.9.1.%d", bench_host(c, nr));
+	return c->hosts > 1 ? address : "127.0.0.1";
 }
 
-/* Pin two processes to a CPU each. With more, or with helper threads, the scheduler decides. */
-static void pin(const struct bench_end *e)
+static int enter_namespace(int host)
 {
-	int cpu = e->who == BENCH_SENDER ? 0 : 1;
-	cpu_set_t set;
+	char path[32];
+	int fd, err;
 
-	if (bench_ends(e->c) > 2 || e->c->t->traits & BENCH_HELPERS ||
-	    sysconf(_SC_NPROCESSORS_ONLN) < 2)
-		return;
-	CPU_ZERO(&set);
-	CPU_SET(cpu, &set);
-	sched_setaffinity(0, sizeof(set), &set);
-}
-
-int bench_enter_host(int host)
-{
-	char netns[32];
-
-	snprintf(netns, sizeof(netns), BENCH_NETNS, host);
-	return bench_enter(netns);
+	snprintf(path, sizeof(path), "/run/netns/bench-%d", host);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	err = fd < 0 || setns(fd, CLONE_NEWNET) ? errno : 0;
+	if (fd >= 0)
+		close(fd);
+	return err ? bench_fail(err, "%s", path) : 0;
 }
 
 static int place(const struct bench_end *e)
 {
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (!e->c->hosts) {
-		pin(e);
+	if (e->c->hosts == 1 || bench_is_remote(e->c))
 		return 0;
+	return enter_namespace(bench_host(e->c, e->nr));
+}
+
+/* The program must have the same path on all hosts. */
+static void exec_ssh(const struct bench_end *e)
+{
+	char *command, program[PATH_MAX] = "";
+	size_t len;
+	FILE *f = open_memstream(&command, &len);
+	int i;
+
+	if (!f || readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
+		return;
+	fprintf(f, "'%s' -e %d", program, e->nr);
+	for (i = 0; i < e->c->hosts; i++)
+		fprintf(f, " -H %s", bench_real_hosts[i]);
+	fprintf(f, " '%s=%s'", e->c->name, e->c->t->name);
+	if (!fclose(f))
+		execlp("ssh", "ssh", bench_address(e->c, e->nr), command, NULL);
+}
+
+int bench_start_remote(const struct bench_end *e)
+{
+	int pair[2];
+	pid_t pid = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) ? -1 : fork();
+
+	if (pid < 0)
+		return bench_fail(errno, "cannot start ssh");
+	if (!pid) {
+		if (dup2(pair[1], STDIN_FILENO) >= 0 && dup2(pair[1], STDOUT_FILENO) >= 0)
+			exec_ssh(e);
+		_exit(!!bench_fail(errno, "cannot run ssh"));
 	}
-	return bench_enter_host(bench_host(e->c, e->nr));
+	close(pair[1]);
+	return pair[0];
 }
 
 static void kill_all(const pid_t *pid, int n)

@@ -1,143 +1,128 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* dmring-bench: command line */
+/*
+ * dmring-bench, which bench/compare runs. dmring-compare is the same program with the libraries of
+ * all alternatives. Each pass runs every case once on every transport, so a temporary slowdown
+ * affects one run of many cells, but no median.
+ */
+#include <arpa/inet.h>
 #include <errno.h>
-#include <getopt.h>
+#include <malloc.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "bench.h"
 
-/* seqpacket comes first, because it is the baseline. */
-const struct bench_transport *const bench_transports[] = {
-	&bench_seqpacket,
-	&bench_seqpacket_mmsg,
-	&bench_dmring,
-	&bench_dmring_send,
-	&bench_dmring_poll,
-	&bench_dmring_call,
-	NULL
+#define CELLS_MAX	1024
+#define HEAP_KEPT	(16 << 20)
+#define USAGE		"usage: %s [OPTION]... CASE=TRANSPORT[,TRANSPORT]...\n"			\
+	"  -n N        passes (default 1)\n"							\
+	"  -l MS       length of a run (default 200)\n"					\
+	"  -s ID       count system calls and context switches; ID of raw_syscalls/sys_enter\n"	\
+	"  -H ADDRESS  IPv4 address of the next real host, which ssh can log in to\n"		\
+	"  -e NR       be this end on a real host\n"
+
+static const struct bench_transport *const transports[] = {
+	&bench_dmring, &bench_dmring_batch, &bench_dmring_poll, &bench_dmring_call,
+	&bench_seqpacket, &bench_tcp, &bench_zeromq, &bench_zeromq_call, &bench_iceoryx,
+	&bench_iceoryx_spin, &bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call,
 };
 
-struct bench_options bench_opts = {
-	.ring = "bench",
-	.shape = -1,
-	.repeat = 3,
-	.scale = 100,
-	.members = 1000,
-	.seconds = 5,
-};
+static int passes = 1, run_ms = 200, tracepoint, remote_end = -1;
+static struct bench_cell cells[CELLS_MAX];
+static int n_cells, n_hosts;
 
-static const struct command {
-	const char *name;
-	int (*run)(void);
-} commands[] = {
-	{ "measure", bench_measure },
-	{ "idle", bench_idle },
-	{ "memory", bench_memory },
-	{ "hosts", bench_hosts },
-};
-
-static void help(FILE *to)
+static int add_cell(struct bench_cell *cell, const char *transport)
 {
-	const struct bench_transport *const *t;
+	size_t i = 0;
 
-	fputs("usage: dmring-bench [OPTION]... measure | idle | memory | hosts\n"
-	      "\n"
-	      "  measure   round trip, requests, stream and fan-out on each transport\n"
-	      "  idle      check that a ring without traffic uses no CPU\n"
-	      "  memory    memory per member\n"
-	      "  hosts     cost of a message when several hosts send to all\n"
-	      "\n"
-	      "  -r NAME   the ring, created with \"slow block\" (default bench)\n"
-	      "  -i        time is instructions: needs a guest with one CPU and icount, shift 0\n"
-	      "  -o FILE   write the results as JSON\n"
-	      "  -t NAMES  measure: only these transports, comma-separated:", to);
-	for (t = bench_transports; *t; t++)
-		fprintf(to, " %s", (*t)->name);
-	fputs("\n"
-	      "  -s BYTES  measure: only messages of this size\n"
-	      "  -k SHAPE  measure: only roundtrip, requests or stream\n"
-	      "  -c N      measure: only with N receivers\n"
-	      "  -n N      measure: number of runs; the median is used (default 3)\n"
-	      "  -x PERC   measure: length of a case, in percent (default 100)\n"
-	      "  -R        measure: between the hosts bench-1, bench-2, … of bench/guest\n"
-	      "  -m N      memory: members (default 1000)\n"
-	      "  -H NAMES  hosts: network namespaces with the ring, as node 1, 2, …;\n"
-	      "            -r may name several rings\n"
-	      "  -w SEC    idle: how long to watch (default 5)\n", to);
-}
-
-static int shape(const char *text)
-{
-	if (!strcmp(text, "roundtrip"))
-		bench_opts.shape = BENCH_ROUNDTRIP;
-	else if (!strcmp(text, "requests"))
-		bench_opts.shape = BENCH_REQUESTS;
-	else if (!strcmp(text, "stream"))
-		bench_opts.shape = BENCH_STREAM;
-	else
-		return bench_fail(EINVAL, "'%s'", text);
+	while (!transports[i] || strcmp(transports[i]->name, transport))
+		if (++i == ARRAY_SIZE(transports))
+			return bench_fail(0, "unknown transport '%s'", transport);
+	if (n_cells == CELLS_MAX)
+		return bench_fail(0, "too many cases");
+	cell->c.t = transports[i];
+	if (bench_cell_possible(cell))
+		cells[n_cells++] = *cell;
 	return 0;
 }
 
-static int option(int c)
+static int add_cells(char *word)
 {
-	switch (c) {
-	case 'r':
-		bench_opts.ring = optarg;
-		return 0;
-	case 'i':
-		bench_opts.icount = true;
-		return 0;
-	case 'o':
-		bench_opts.json = optarg;
-		return 0;
-	case 't':
-		bench_opts.transports = optarg;
-		return 0;
-	case 's':
-		return bench_number(optarg, &bench_opts.size);
-	case 'c':
-		return bench_number(optarg, &bench_opts.receivers);
-	case 'k':
-		return shape(optarg);
-	case 'n':
-		return bench_number(optarg, &bench_opts.repeat);
-	case 'x':
-		return bench_number(optarg, &bench_opts.scale);
-	case 'R':
-		bench_opts.remote = true;
-		return 0;
-	case 'm':
-		return bench_number(optarg, &bench_opts.members);
-	case 'H':
-		bench_opts.netns = optarg;
-		return 0;
-	case 'w':
-		return bench_number(optarg, &bench_opts.seconds);
+	struct bench_cell cell;
+	int err = bench_cell_parse(&cell, strsep(&word, "="));
+	int before = n_cells;
+
+	while (!err && word)
+		err = add_cell(&cell, strsep(&word, ","));
+	if (!err && n_cells == before)
+		fprintf(stderr, "%s: no selected transport supports this case\n", cell.c.name);
+	return err;
+}
+
+/* If one transport fails, the others are still measured. */
+static int run_cells(void)
+{
+	struct bench_cell *cell;
+	int err = 0;
+
+	for (cell = cells; cell < cells + n_cells; cell++) {
+		if (cell->failed || !bench_cell_run(cell, run_ms * 1000000ULL))
+			continue;
+		cell->failed = true;
+		err = bench_fail(0, "%s failed on %s", cell->c.name, cell->c.t->name);
 	}
-	return -EINVAL;
+	return err;
+}
+
+static int measure(void)
+{
+	int err = 0;
+
+	/* otherwise transports that allocate each message would mostly measure page faults */
+	if (!mallopt(M_MMAP_THRESHOLD, HEAP_KEPT) || !mallopt(M_TRIM_THRESHOLD, HEAP_KEPT))
+		return bench_fail(EINVAL, "mallopt");
+	if (remote_end >= 0)
+		return bench_serve_remote(&cells->c, remote_end);
+	if (tracepoint && bench_open_counters(tracepoint))
+		return -EPERM;
+	while (passes--)
+		err = run_cells() ?: err;
+	return err;
+}
+
+static bool parse_option(int letter)
+{
+	static int *const numbers[] = {
+		['n'] = &passes, ['l'] = &run_ms, ['s'] = &tracepoint, ['e'] = &remote_end,
+	};
+	struct in_addr address;
+	char *end;
+
+	if (letter == 'H' && n_hosts < BENCH_HOSTS_MAX) {
+		bench_real_hosts[n_hosts++] = optarg;
+		return inet_pton(AF_INET, optarg, &address);
+	}
+	if (!numbers[letter])
+		return false;
+	*numbers[letter] = strtol(optarg, &end, 10);
+	return end != optarg && !*end && *numbers[letter] >= 0;
 }
 
 int main(int argc, char **argv)
 {
-	size_t i;
-	int c;
+	int letter;
 
-	while ((c = getopt(argc, argv, "r:io:t:s:k:c:n:x:Rm:w:H:h")) != -1) {
-		if (c == 'h') {
-			help(stdout);
-			return bench_finish(0);
-		}
-		if (option(c)) {
-			help(stderr);
-			return 2;
-		}
+	do {
+		letter = getopt(argc, argv, "n:l:s:H:e:");
+	} while (letter != -1 && parse_option(letter));
+	if (letter != -1 || optind == argc) {
+		fprintf(stderr, USAGE, argv[0]);
+		return 2;
 	}
-	for (i = 0; i < ARRAY_SIZE(commands) && optind == argc - 1; i++)
-		if (!strcmp(argv[optind], commands[i].name))
-			return bench_finish(commands[i].run());
-	help(stderr);
-	return 2;
+	while (optind < argc)
+		if (add_cells(argv[optind++]))
+			return 2;
+	return !n_cells || measure();
 }

@@ -148,7 +148,14 @@ t_completion() {
 	equal 'services of another namespace' echo "$(completes -n h1 call inner service '')"
 }
 
-about[bench]='dmring-bench does not deadlock when its sockets are full in both directions'
+about[bench]='dmring-bench runs the ends of a case on other hosts, and reports a failure there'
 t_bench() {
-	succeeds timeout $((120 * slower)) bench/dmring-bench -t seqpacket -k requests -s 8192 -x 1 -n 1 measure
+	local bench=(env "PATH=$tmp/ssh:$PATH" bench/dmring-bench -l 10 -H 127.0.0.1 -H 127.0.0.2)
+	mkdir "$tmp/ssh"
+	printf '%s\n' '#!/bin/sh' "echo \$1 >>$tmp/logins" 'exec sh -c "$2"' >"$tmp/ssh/ssh"
+	chmod +x "$tmp/ssh/ssh"
+	matches 'the result' '"transport": "tcp", "messages": [1-9]' "$("${bench[@]}" hosts2/rt/64=tcp)"
+	equal 'the hosts' $'127.0.0.1\n127.0.0.2' "$(sort "$tmp/logins")"
+	matches 'without the ring' 'the process on 127.0.0.[12] failed' \
+		"$("${bench[@]}" hosts2/rt/64=dmring 2>&1)"
 }

@@ -72,7 +72,7 @@ python() {
 	local mypy=(mypy --strict --no-error-summary --cache-dir "$PWD/ulib/python/.mypy_cache")
 
 	(cd ulib/python && "${mypy[@]}" dmring build_lib.py setup.py)
-	MYPYPATH=selftests/lib "${mypy[@]}" --scripts-are-modules bench/compare bench/comparison \
+	MYPYPATH=selftests/lib "${mypy[@]}" --scripts-are-modules bench/compare bench/cases.py \
 		selftests/system/{docs,layout,netlink-spec,speed} examples/web/shop.py examples/redis/invalidate.py
 	MYPYPATH=ulib/python "${mypy[@]}" examples/cache.py
 	"${mypy[@]}" examples/redis/cache.py

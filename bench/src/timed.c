@@ -5,12 +5,14 @@
  * last round is measured. A round ends when all messages have arrived, so buffering hides no cost.
  *
  * A message is a pattern with a tag (sender and sequence number) at the start of every 4 KiB and
- * at its end. Its second word is the send time, or 0. src/run.c omits all this, because it counts
- * instructions.
+ * at its end. Its second word is the send time, or 0.
+ *
+ * With real hosts, each process here only times the steps of an end that runs on another machine.
  *
  * Locking: two barriers per round. Between rounds, only the first sender writes to struct run.
  */
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,13 +20,15 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "peer.h"
+#include "bench.h"
 
 #define TIMEOUT_SECONDS	60	/* seconds of delay until a round counts as hung */
 #define GROWTH		8	/* maximum factor between two rounds */
 #define COUNT_MIN	6	/* messages in the measured round */
 #define STREAM_COUNT_MIN 256
 #define STREAM_BYTES_MIN (2 << 20)
+#define PAUSE_US	20000	/* before each message of BENCH_SINGLE */
+#define LOG_BYTES	(16 << 20)	/* the default of a ring with several hosts */
 #define WORD		sizeof(__u64)
 #define TAG_EVERY	4096
 #define SENDER_SHIFT	56
@@ -36,10 +40,8 @@ struct run {
 	__u64 wanted_ns;
 	__u64 count;			/* messages per sender in this round; 0 ends the run */
 	bool full_length;		/* this round is to be measured */
-	__s64 busy_before;
+	__s64 counted[BENCH_COUNTERS];	/* before this round */
 	struct bench_timing timing;
-	unsigned int delays;		/* atomic */
-	__u64 delay[BENCH_DELAYS_MAX];
 	__u64 begin[BENCH_ENDS_MAX];	/* written by each end */
 	__u64 end[BENCH_ENDS_MAX];
 };
@@ -48,6 +50,7 @@ struct run {
 struct party {
 	struct run *r;
 	struct bench_end *e;
+	int remote;			/* a socket to the real end, or 0 */
 	size_t size;
 	bool echoes;
 	__u8 *data;			/* to send, or to compare with */
@@ -103,12 +106,15 @@ static int check(struct party *p, const __u8 *data, size_t len)
 	return intact(p, data, tag) ? 0 : bench_fail(EBADMSG, "message %#llx is corrupt", tag);
 }
 
-static void note_delay(struct run *r, __u64 sent)
+/* A single message has one sample, which each further receiver overwrites. */
+static void note_delay(struct party *p, __u64 sent)
 {
-	unsigned int i = __atomic_fetch_add(&r->delays, 1, __ATOMIC_RELAXED);
+	struct bench_timing *t = &p->r->timing;
+	unsigned int i = p->e->c->shape == BENCH_SINGLE ? p->missing :
+			 __atomic_fetch_add(&t->delays, 1, __ATOMIC_RELAXED);
 
 	if (i < BENCH_DELAYS_MAX)
-		r->delay[i] = bench_now() - sent;
+		t->delay[i] = bench_now() - sent;
 }
 
 static int sink(void *arg, const void *data, size_t len)
@@ -121,7 +127,7 @@ static int sink(void *arg, const void *data, size_t len)
 	if (p->echoes)
 		return p->e->c->t->send(p->e, data, len);
 	if (word_at(data + WORD))
-		note_delay(p->r, word_at(data + WORD));
+		note_delay(p, word_at(data + WORD));
 	return 0;
 }
 
@@ -185,6 +191,21 @@ static int ask_many(struct party *p, __u64 count)
 	return err;
 }
 
+static int send_singles(struct party *p, __u64 count)
+{
+	int err = 0;
+
+	p->r->timing.delays = count;
+	while (!err && count--) {
+		usleep(PAUSE_US);
+		p->untimed = 1;
+		err = send_next(p) ?: flush(p->e);
+	}
+	/* What follows must not delay the last message. */
+	usleep(PAUSE_US);
+	return err;
+}
+
 static int send_round(struct party *p, __u64 count)
 {
 	const struct bench_case *c = p->e->c;
@@ -192,23 +213,9 @@ static int send_round(struct party *p, __u64 count)
 	/* odd, so that every position in a batch is sampled */
 	p->stride = (count * c->senders * c->receivers / BENCH_DELAYS_MAX + 1) | 1;
 	p->untimed = p->stride;
+	if (c->shape == BENCH_SINGLE)
+		return send_singles(p, count);
 	return c->shape == BENCH_REQUESTS ? ask_many(p, count) : send_all(p, count);
-}
-
-/* Derived from the idle time, which the kernel measures exactly. It only samples other times. */
-static int read_busy(__s64 *ns)
-{
-	long cpus = sysconf(_SC_NPROCESSORS_ONLN);
-	FILE *f = fopen("/proc/uptime", "r");
-	double idle = 0;
-	int n;
-
-	if (!f)
-		return bench_fail(errno, "/proc/uptime");
-	n = fscanf(f, "%*f %lf", &idle);
-	*ns = cpus * bench_now() - idle * 1e9;
-	fclose(f);
-	return n == 1 ? 0 : bench_fail(EPROTO, "/proc/uptime");
 }
 
 static void note_interval(struct run *r, const struct bench_case *c)
@@ -237,16 +244,20 @@ static __u64 least_count(const struct bench_case *c)
 static void plan_next(struct run *r, const struct bench_case *c)
 {
 	double factor = (double)r->wanted_ns / r->timing.ns;
-	__u64 least = least_count(c);
+	__u64 least = least_count(c), lap = LOG_BYTES / c->size / c->senders;
 
 	if (r->full_length && factor < 1.5) {
 		r->count = 0;
 		return;
 	}
-	r->delays = 0;
-	/* the first message includes connection setup and page faults, so ignore its time */
+	r->timing.delays = 0;
+	/*
+	 * The first message includes the set-up of connections, so ignore its time. Readers fault
+	 * in the pages of a large log only once, so get that done too.
+	 */
 	if (r->count == 1) {
-		r->count = least / 2;
+		r->count = c->t->traits & BENCH_MANY_RECEIVERS && c->shape == BENCH_STREAM &&
+			   c->hosts > 1 ? MAX(lap, least) : least / 2;
 		return;
 	}
 	r->full_length = factor <= GROWTH;
@@ -258,92 +269,131 @@ static void plan_next(struct run *r, const struct bench_case *c)
 
 static int end_round(struct run *r, const struct bench_case *c)
 {
-	__s64 busy = 0;
-	int err = read_busy(&busy);
+	__s64 now[BENCH_COUNTERS] = { };
+	int i, err = bench_read_counters(now);
 
 	r->timing.messages = r->count * c->senders;
 	note_interval(r, c);
-	r->timing.cpu_ns = MAX(busy - r->busy_before, 0);
-	r->busy_before = busy;
+	for (i = 0; i < BENCH_COUNTERS; i++) {
+		r->timing.counted[i] = MAX(now[i] - r->counted[i], 0);
+		r->counted[i] = now[i];
+	}
 	plan_next(r, c);
 	return err;
 }
 
-static int do_round(struct party *p)
+/* The steps of an end. A positive number is a round of so many messages. */
+enum { STEP_CLOSE = 0, STEP_OPEN = -1, STEP_CONNECT = -2 };
+
+static int ask_remote(struct party *p, __s64 step)
+{
+	char done;
+
+	if (write(p->remote, &step, sizeof(step)) < 0 || read(p->remote, &done, 1) != 1)
+		return bench_fail(0, "the process on %s failed", bench_address(p->e->c, p->e->nr));
+	return 0;
+}
+
+static int do_step(struct party *p, __s64 step)
 {
 	const struct bench_case *c = p->e->c;
+
+	alarm(TIMEOUT_SECONDS + p->r->wanted_ns / 1e9);
+	if (p->remote)
+		return ask_remote(p, step);
+	if (step == STEP_OPEN)
+		return c->t->open ? c->t->open(p->e) : 0;
+	if (step == STEP_CONNECT)
+		return c->t->connect ? c->t->connect(p->e) : 0;
+	if (step)
+		return p->e->who == BENCH_SENDER ? send_round(p, step) :
+						   receive(p, step * c->senders);
+	c->t->close(p->e);
+	return 0;
+}
+
+static int do_round(struct party *p)
+{
 	struct run *r = p->r;
 	int err, nr = p->e->nr;
 
-	alarm(TIMEOUT_SECONDS + r->wanted_ns / 1e9);
 	r->begin[nr] = bench_now();
-	err = nr < c->receivers ? receive(p, r->count * c->senders) : send_round(p, r->count);
+	err = do_step(p, r->count);
 	r->end[nr] = bench_now();
 	if (err)
 		return err;
 	pthread_barrier_wait(&r->barrier);
-	return nr == c->receivers ? end_round(r, c) : 0;
+	return nr == p->e->c->receivers ? end_round(r, p->e->c) : 0;
 }
 
-static int do_rounds(struct party *p)
-{
-	const struct bench_transport *t = p->e->c->t;
-	int err = t->open ? t->open(p->e) : 0;
-
-	if (!err && t->connect) {
-		pthread_barrier_wait(&p->r->barrier);
-		err = t->connect(p->e);
-	}
-	while (!err) {
-		pthread_barrier_wait(&p->r->barrier);
-		if (!p->r->count) {
-			t->close(p->e);
-			break;
-		}
-		err = do_round(p);
-	}
-	return err;
-}
-
-static int take_part(struct bench_end *e, void *arg)
+static int party_init(struct party *p, struct bench_end *e, struct run *r)
 {
 	const struct bench_case *c = e->c;
-	struct party p = { .r = arg, .e = e, .size = c->size, .data = malloc(c->size) };
 	__u64 i;
-	int err;
 
-	if (!p.data)
+	*p = (struct party){ .r = r, .e = e, .size = c->size, .data = malloc(c->size) };
+	if (!p->data)
 		return bench_fail(ENOMEM, "message");
 	for (i = 0; i < c->size; i++)
-		p.data[i] = i ^ i >> 8;
+		p->data[i] = i ^ i >> 8;
 	for (i = 0; i < BENCH_SENDERS_MAX; i++)
-		p.due[i] = i << SENDER_SHIFT;
+		p->due[i] = i << SENDER_SHIFT;
 	if (e->who == BENCH_SENDER)
-		p.tag = p.due[e->nr - c->receivers];
+		p->tag = p->due[e->nr - c->receivers];
 	else
-		p.echoes = c->shape != BENCH_STREAM;
-	alarm(TIMEOUT_SECONDS);
-	err = do_rounds(&p);
-	free(p.data);
+		p->echoes = bench_has_replies(c);
+	return 0;
+}
+
+/* The process ends afterwards, and that frees what it holds. */
+static int take_part(struct bench_end *e, void *run)
+{
+	struct party p;
+	int err = party_init(&p, e, run);
+
+	p.remote = bench_is_remote(e->c) ? bench_start_remote(e) : 0;
+	err = err ?: MIN(p.remote, 0) ?: do_step(&p, STEP_OPEN);
+	if (err)
+		return err;
+	pthread_barrier_wait(&p.r->barrier);
+	for (err = do_step(&p, STEP_CONNECT); !err; err = do_round(&p)) {
+		pthread_barrier_wait(&p.r->barrier);
+		if (!p.r->count)
+			return do_step(&p, STEP_CLOSE);
+	}
 	return err;
 }
 
-int bench_timed(const struct bench_case *c, __u64 ns, struct bench_timing *timing,
-		struct bench_samples *delays)
+int bench_serve_remote(const struct bench_case *c, int nr)
 {
-	struct run *r = bench_share(sizeof(*r));
-	unsigned int i;
+	struct bench_end e = { .c = c, .nr = nr, .who = nr < c->receivers ? nr : BENCH_SENDER };
+	static struct run own;
+	struct party p;
+	int err = party_init(&p, &e, &own);
+	__s64 step;
+
+	while (!err && fread(&step, sizeof(step), 1, stdin))
+		err = do_step(&p, step) ?: write(STDOUT_FILENO, "", 1) != 1;
+	return err;
+}
+
+/* The barrier is never destroyed, because that would wait for killed processes. */
+int bench_timed(const struct bench_case *c, __u64 ns, struct bench_timing *timing)
+{
+	struct run *r = mmap(NULL, sizeof(*r), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+			     -1, 0);
+	pthread_barrierattr_t shared;
 	int err;
 
-	if (!r)
-		return -ENOMEM;
-	bench_barrier_init(&r->barrier, c);
+	if (r == MAP_FAILED)
+		return bench_fail(errno, "cannot map shared memory");
+	pthread_barrierattr_init(&shared);
+	pthread_barrierattr_setpshared(&shared, PTHREAD_PROCESS_SHARED);
+	pthread_barrier_init(&r->barrier, &shared, bench_ends(c));
 	r->wanted_ns = ns;
 	r->count = 1;
 	err = bench_processes(c, take_part, r);
 	*timing = r->timing;
-	for (i = 0; i < MIN(r->delays, BENCH_DELAYS_MAX); i++)
-		delays->ns[delays->n++] = r->delay[i];
 	munmap(r, sizeof(*r));
 	return err;
 }

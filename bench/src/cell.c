@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Parsing, running and reporting of one case on one transport */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include <dmring.h>
-#include <json-c/json.h>
 
-#include "peer.h"
+#include "bench.h"
 
 #define BATCH		64
 #define IN_FLIGHT_MAX	1024
 #define GRACE_SECONDS	2	/* until the ring stops waiting for idle members */
 /* Many receivers need a longer run, or the barriers would dominate the result. */
 #define NS_PER_RECEIVER	150000ULL
+#define SINGLE_NS	2000000000ULL	/* the length of a run that mostly pauses */
 
 static bool skip(const char **at, const char *word)
 {
@@ -49,6 +50,12 @@ static bool parse_shape(struct bench_case *c, const char **at)
 {
 	if (skip(at, "rt"))
 		return parse_round_trip(c, at);
+	if (skip(at, "single/")) {
+		c->shape = BENCH_SINGLE;
+		c->senders = 1;
+		c->receivers = MAX(c->hosts - 1, 1);
+		return true;
+	}
 	c->shape = BENCH_STREAM;
 	c->senders = number(at, BENCH_SENDERS_MAX);
 	c->receivers = skip(at, ":") ? number(at, BENCH_ENDS_MAX) : 0;
@@ -62,11 +69,13 @@ static bool parse_size(struct bench_case *c, const char **at)
 		c->size <<= 10;
 	else if (skip(at, "M"))
 		c->size <<= 20;
-	return c->size >= BENCH_TIMED_SIZE_MIN && c->size <= DMRING_MSG_MAX;
+	return c->size >= BENCH_SIZE_MIN && c->size <= DMRING_MSG_MAX;
 }
 
 static bool parse_bystanders(struct bench_cell *cell, const char **at)
 {
+	if (cell->c.hosts > 1)
+		return true;
 	if (skip(at, "/send-only/"))
 		cell->bystander_flags = DMRING_SEND_ONLY;
 	else if (!skip(at, "/idle/"))
@@ -75,17 +84,36 @@ static bool parse_bystanders(struct bench_cell *cell, const char **at)
 	return cell->bystanders;
 }
 
+/* The name of a ring is its kind and its number of hosts. */
+static bool parse_ring(struct bench_case *c, const char **at)
+{
+	static const char *const kinds[] = { "encrypted", "hosts", "total", "safe" };
+	size_t i = 0;
+
+	while (i < ARRAY_SIZE(kinds) && !skip(at, kinds[i]))
+		i++;
+	if (i == ARRAY_SIZE(kinds))
+		return true;
+	c->encrypted = !i;
+	c->hosts = number(at, BENCH_HOSTS_MAX);
+	snprintf(c->ring, sizeof(c->ring), "%s%d", kinds[i], c->hosts);
+	return c->hosts > 1 && skip(at, "/");
+}
+
 int bench_cell_parse(struct bench_cell *cell, const char *name)
 {
 	const char *at = name;
 
-	*cell = (struct bench_cell){ .name = name, .c.batch = BATCH };
-	cell->encrypted = skip(&at, "encrypted/");
-	cell->c.hosts = cell->encrypted || skip(&at, "hosts/");
-	if (!parse_shape(&cell->c, &at) || !parse_size(&cell->c, &at) ||
+	*cell = (struct bench_cell){ .c = {
+		.name = name, .ring = "bench", .hosts = 1, .batch = BATCH,
+	} };
+	if (!parse_ring(&cell->c, &at) || !parse_shape(&cell->c, &at) ||
+	    !parse_size(&cell->c, &at) ||
 	    !parse_bystanders(cell, &at) || *at ||
 	    bench_ends(&cell->c) + cell->bystanders > BENCH_ENDS_MAX)
 		return bench_fail(0, "invalid case '%s'; see bench/compare -h", name);
+	if (bench_is_remote(&cell->c) && !bench_real_hosts[cell->c.hosts - 1])
+		return bench_fail(0, "case '%s' needs %d addresses", name, cell->c.hosts);
 	return 0;
 }
 
@@ -96,31 +124,32 @@ bool bench_cell_possible(const struct bench_cell *cell)
 	bool crowd = cell->bystanders || c->receivers > BENCH_RECEIVERS_MAX;
 
 	return t->shapes & 1U << c->shape && (!t->most || c->size <= t->most) &&
-	       (!c->hosts || t->traits & BENCH_NETWORK) &&
-	       (!cell->encrypted || (t->traits & BENCH_RING && c->size <= BENCH_SIZE_MAX)) &&
+	       (c->hosts == 1 || t->traits & BENCH_NETWORK) &&
+	       (!c->encrypted || t->traits & BENCH_ENCRYPTS) &&
+	       (c->shape != BENCH_SINGLE || !bench_is_remote(c)) &&
 	       (!crowd || t->traits & BENCH_MANY_RECEIVERS) &&
 	       (c->senders == 1 || !(t->traits & BENCH_ONE_SENDER));
 }
 
 /* "slow block" waits forever for a member that may read and has never sent anything. */
-static int attach_bystander(struct dmring **r, __u32 flags)
+static int attach_bystander(const struct bench_cell *cell, struct dmring **r)
 {
-	const struct dmring_opts opts = { .size = sizeof(opts), .flags = flags };
-	int err = dmring_attach(r, bench_opts.ring, &opts) ?: dmring_send_wait(*r, "", 1, -1);
+	const struct dmring_opts opts = { .size = sizeof(opts), .flags = cell->bystander_flags };
+	int err = dmring_attach(r, cell->c.ring, &opts) ?: dmring_send_wait(*r, "", 1, -1);
 
 	return err ? bench_fail(-err, "bystander: %s", dmring_why()) : 0;
 }
 
-static int run_among_bystanders(struct bench_cell *cell, __u64 ns)
+static int run_among_bystanders(const struct bench_cell *cell, __u64 ns, struct bench_timing *t)
 {
 	static struct dmring *member[BENCH_ENDS_MAX];
-	int n, err = cell->c.hosts && cell->bystanders ? bench_enter_host(BENCH_HOSTS) : 0;
+	int n, err = 0;
 
 	for (n = 0; !err && n < cell->bystanders; n++)
-		err = attach_bystander(&member[n], cell->bystander_flags);
+		err = attach_bystander(cell, &member[n]);
 	if (n)
 		sleep(GRACE_SECONDS);
-	err = err ?: bench_timed(&cell->c, ns, &cell->timing[cell->runs++], &cell->delays);
+	err = err ?: bench_timed(&cell->c, ns, t);
 	while (n--) {
 		if (!member[n])
 			continue;
@@ -132,53 +161,30 @@ static int run_among_bystanders(struct bench_cell *cell, __u64 ns)
 	return err;
 }
 
-int bench_cell_run(struct bench_cell *cell, __u64 ns)
+static void print_run(const struct bench_case *c, const struct bench_timing *t)
 {
-	struct bench_samples *s = &cell->delays;
-	__u64 *more = reallocarray(s->ns, s->n + BENCH_DELAYS_MAX, sizeof(*more));
+	unsigned int i;
 
-	if (!more)
-		return bench_fail(ENOMEM, "delays");
-	s->ns = more;
-	/* the default log is too small for the largest messages */
-	bench_opts.ring = cell->c.size > BENCH_SIZE_MAX ? "large" : "bench";
-	if (cell->encrypted)
-		bench_opts.ring = "encrypted";
-	return run_among_bystanders(cell, MAX(ns, cell->c.receivers * NS_PER_RECEIVER));
+	printf("{\"case\": \"%s\", \"transport\": \"%s\", \"messages\": %llu, ", c->name,
+	       c->t->name, t->messages);
+	printf("\"begin_ns\": %llu, \"ns\": %llu, \"cpu_ns\": %lld, ", t->begin, t->ns,
+	       t->counted[BENCH_BUSY_NS]);
+	printf("\"syscalls\": %lld, \"switches\": %lld, \"delays\": [", t->counted[BENCH_SYSCALLS],
+	       t->counted[BENCH_SWITCHES]);
+	for (i = 0; i < MIN(t->delays, BENCH_DELAYS_MAX); i++)
+		printf("%s%llu", i ? "," : "", t->delay[i]);
+	puts("]}");
 }
 
-static struct json_object *runs_json(const struct bench_cell *cell)
+int bench_cell_run(const struct bench_cell *cell, __u64 ns)
 {
-	struct json_object *list = json_object_new_array(), *o;
-	const struct bench_timing *t;
+	__u64 least = cell->c.shape == BENCH_SINGLE ? SINGLE_NS :
+						      cell->c.receivers * NS_PER_RECEIVER;
+	struct bench_timing timing;
+	int err = run_among_bystanders(cell, MAX(ns, least), &timing);
 
-	for (t = cell->timing; !cell->failed && t < cell->timing + cell->runs; t++) {
-		o = json_object_new_object();
-		json_object_object_add(o, "messages", json_object_new_uint64(t->messages));
-		json_object_object_add(o, "begin_ns", json_object_new_uint64(t->begin));
-		json_object_object_add(o, "ns", json_object_new_uint64(t->ns));
-		json_object_object_add(o, "cpu_ns", json_object_new_uint64(t->cpu_ns));
-		json_object_array_add(list, o);
-	}
-	return list;
-}
-
-/* null if there are too few samples for this percentile */
-static struct json_object *permille_json(const struct bench_samples *s, unsigned int p)
-{
-	return s->n * (1000 - p) < 1000 ? NULL : json_object_new_uint64(bench_permille(s, p));
-}
-
-struct json_object *bench_cell_json(struct bench_cell *cell)
-{
-	struct json_object *o = json_object_new_object();
-
-	bench_sort(&cell->delays);
-	json_object_object_add(o, "case", json_object_new_string(cell->name));
-	json_object_object_add(o, "transport", json_object_new_string(cell->c.t->name));
-	json_object_object_add(o, "runs", runs_json(cell));
-	json_object_object_add(o, "p50_ns", permille_json(&cell->delays, 500));
-	json_object_object_add(o, "p99_ns", permille_json(&cell->delays, 990));
-	json_object_object_add(o, "p999_ns", permille_json(&cell->delays, 999));
-	return o;
+	if (err)
+		return err;
+	print_run(&cell->c, &timing);
+	return fflush(stdout) ? bench_fail(errno, "cannot write the output") : 0;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Bare TCP along the path of a ring, as an upper bound: no framing, no acknowledgements, and no
- * retention for host failures. Each end forwards data before it checks it.
+ * Bare TCP, as a lower bound: no framing, no acknowledgements, and no retention for host failures.
+ * A stream takes the path of a ring, and each end forwards data before it checks it:
  *
  *	sender --> last receiver --> ... --> receiver 0
  *
- * Round trips use one connection in both directions, and one write for each request and reply.
+ * Other messages get a write each, on a connection from the sender to each receiver.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -15,12 +15,12 @@
 
 #include <linux/dmring.h>
 
-#include "peer.h"
+#include "bench.h"
 
 #define WRITE_SIZE	(64 << 10)
 #define READ_SIZE	(256 << 10)
 
-static int listener, from = -1, to = -1;
+static int listener, from = -1, to[BENCH_RECEIVERS_MAX], outputs;
 static __u8 out[2 * WRITE_SIZE], in[DMRING_MSG_MAX + READ_SIZE];
 static size_t out_len, in_len;
 
@@ -30,8 +30,8 @@ static int make_socket(const struct bench_case *c, int nr, struct sockaddr_in *a
 
 	*a = (struct sockaddr_in){
 		.sin_family = AF_INET,
-		.sin_port = htons(PEER_PORT + nr),
-		.sin_addr.s_addr = inet_addr(peer_address(c, nr)),
+		.sin_port = htons(BENCH_PORT + nr),
+		.sin_addr.s_addr = inet_addr(bench_address(c, nr)),
 	};
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) ||
 	    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)))
@@ -49,32 +49,45 @@ static int relay_open(struct bench_end *e)
 	return 0;
 }
 
-static int relay_connect(struct bench_end *e)
+static int connect_to(const struct bench_case *c, int nr)
 {
 	struct sockaddr_in a;
 
-	if (e->nr) {
-		to = make_socket(e->c, e->nr - 1, &a);
-		if (to < 0 || connect(to, &a, sizeof(a)))
-			return bench_fail(errno, "connect");
-	}
-	from = e->who == BENCH_SENDER ? to : accept(listener, NULL, NULL);
-	if (!e->nr)
-		to = from;
+	from = make_socket(c, nr, &a);
+	to[outputs++] = from;
+	return from < 0 || connect(from, &a, sizeof(a)) ? bench_fail(errno, "connect") : 0;
+}
+
+static int relay_connect(struct bench_end *e)
+{
+	int i, err = 0;
+
+	if (e->c->shape == BENCH_STREAM && e->nr)
+		err = connect_to(e->c, e->nr - 1);
+	else if (e->who == BENCH_SENDER)
+		for (i = 0; !err && i < e->c->receivers; i++)
+			err = connect_to(e->c, i);
+	if (err || e->who == BENCH_SENDER)
+		return err;
+	from = accept(listener, NULL, NULL);
+	if (bench_has_replies(e->c))
+		to[outputs++] = from;
 	return from < 0 ? bench_fail(errno, "accept") : 0;
 }
 
 static void relay_close(struct bench_end *e)
 {
 	close(listener);
-	close(from);
-	if (to != from)
-		close(to);
 }
 
 static int put(const void *data, size_t len)
 {
-	return send(to, data, len, MSG_NOSIGNAL) == (ssize_t)len ? 0 : bench_fail(errno, "send");
+	int i;
+
+	for (i = 0; i < outputs; i++)
+		if (send(to[i], data, len, MSG_NOSIGNAL) != (ssize_t)len)
+			return bench_fail(errno, "send");
+	return 0;
 }
 
 static int relay_flush(struct bench_end *e)
@@ -103,7 +116,7 @@ static int relay_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg
 
 	if (len <= 0)
 		return bench_fail(len ? errno : EPIPE, "recv");
-	err = to != from ? put(in + in_len, len) : 0;
+	err = e->c->shape == BENCH_STREAM ? put(in + in_len, len) : 0;
 	in_len += len;
 	for (at = 0; !err && at + size <= in_len; at += size)
 		err = sink(arg, in + at, size);
@@ -113,9 +126,9 @@ static int relay_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg
 	return err;
 }
 
-const struct bench_transport bench_tcp_relay = {
-	.name = "tcp-relay",
-	.shapes = PEER_SHAPES | PEER_CALLS,
+const struct bench_transport bench_tcp = {
+	.name = "tcp",
+	.shapes = BENCH_MESSAGES | BENCH_CALLS,
 	.traits = BENCH_NETWORK | BENCH_ONE_SENDER | BENCH_BUFFERS,
 	.open = relay_open,
 	.connect = relay_connect,
