@@ -431,25 +431,44 @@ static bool skip_own(struct dmring_member *k)
 }
 
 /*
+ * A message whose send has returned must be found, even if its sender has rung no doorbell. With
+ * dmring-host, every send is asynchronous anyway. Returns true if there is more to read now.
+ */
+static __attribute((noinline)) bool collect_streams(struct dmring_member *k)
+{
+	__u64 before = k->tail + k->topic_tail;
+
+	if (k->s.host || k->r.flags & DMRING_SEND_ONLY ||
+	    dmring_slot_ioctl(&k->s, DMRING_IOC_SUBMIT, NULL))
+		return false;
+	dmring_stream_refresh(k);
+	return k->tail + k->topic_tail != before;
+}
+
+/*
  * Read the next record of the stream without advancing past it. Returns 0, -EAGAIN, -ENOTCONN,
  * -EIO, or -EOVERFLOW to be called again. k->gap then shows whether there is a gap to report first.
  */
 static int peek_record(struct dmring_member *k, struct dmring_record *found)
 {
+	bool is_empty, uncollected = false;
 	int ret;
 
 	do {
-		if (k->cur.log >= k->tail)
+		if (k->cur.log >= k->tail) {
+			uncollected = load_acquire(&k->s.group->uncollected);
 			dmring_stream_refresh(k);
+		}
 		ret = peek_out(k, found);
 		if (ret == -EAGAIN && k->cur.topic < k->topic_tail)
 			ret = peek_topic(k, found);
 		/* Nothing after a gap is read until the held records are released. */
 		if (ret != -EAGAIN)
 			return ret == -EBUSY ? -EAGAIN : ret;
-		if (k->cur.log >= k->tail)
+		is_empty = k->cur.log >= k->tail;
+		if (is_empty && !(uncollected && collect_streams(k)))
 			return dmring_attached(k) ? -EAGAIN : dmring_detached_error(k);
-	} while (skip_own(k));
+	} while (is_empty || skip_own(k));
 	return peek_log(k, found);
 }
 

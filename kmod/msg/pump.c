@@ -163,6 +163,7 @@ static void note_urgency(struct dmring_member *m, u64 sent, struct dmring_pump_b
 	/* The thread looks at the slot when it stops coalescing, so no doorbell is needed. */
 	if (atomic_read(&ring->pace.coalesce) && list_empty(&m->send.poll_node)) {
 		list_add(&m->send.poll_node, &ring->members.streaming);
+		WRITE_ONCE(ring->log.group->uncollected, 1);
 		dmring_member_mark(m, 0, DMRING_MARK_WAKEUP);
 	}
 }
@@ -408,24 +409,32 @@ static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pu
 	dmring_ring_free_spent(spent);
 }
 
-static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
+/* With ring->lock, which this releases */
+static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmring_runner who)
+	__releases(&ring->lock)
 {
 	struct dmring_pump_batch batch = {
 		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
 	};
-	enum step step;
-	u64 before, first;
+	u64 before = dmring_core_next_no(&ring->core), first = dmring_core_first(&ring->core);
+	enum step step = run_batch(ring, &batch);
 
+	if (READ_ONCE(ring->log.group->uncollected) && step != STEP_MORE &&
+	    list_empty(&ring->members.streaming))
+		/* Pairs with the reader, which loads this (acquire) before index_tail. */
+		smp_store_release(&ring->log.group->uncollected, 0);
+	end_batch(ring, &batch, dmring_core_next_no(&ring->core) != before ||
+		  dmring_core_first(&ring->core) != first, who);
+	return step;
+}
+
+static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
+{
 	if (who == DMRING_BY_THREAD)
 		dmring_ring_lock(ring);
 	else if (!spin_trylock(&ring->lock))
 		return STEP_BUSY;
-	before = dmring_core_next_no(&ring->core);
-	first = dmring_core_first(&ring->core);
-	step = run_batch(ring, &batch);
-	end_batch(ring, &batch, dmring_core_next_no(&ring->core) != before ||
-		  dmring_core_first(&ring->core) != first, who);
-	return step;
+	return pump_locked(ring, who);
 }
 
 void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
@@ -453,6 +462,26 @@ void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
+/*
+ * Run one batch for all streams. The thread often has the lock during a stream, but a message that
+ * was sent should be readable when this returns. So wait for the lock.
+ */
+static void collect(struct dmring_ring *ring)
+{
+	struct dmring_member *m;
+	enum step step;
+
+	dmring_ring_lock(ring);
+	list_for_each_entry(m, &ring->members.streaming, send.poll_node)
+		if (READ_ONCE(m->slot.user->in_tail) != m->in.head)
+			dmring_idset_set(&ring->active, m->id);
+	step = pump_locked(ring, DMRING_BY_MEMBER);
+	if (step == STEP_FULL)
+		dmring_flow_watch(ring, DMRING_BY_MEMBER);
+	if (step == STEP_MORE)
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
+}
+
 bool dmring_pump_leave(struct dmring_member *m, u8 reason)
 {
 	bool left = dmring_member_leave(m, reason);
@@ -470,7 +499,10 @@ int dmring_pump_submit(struct dmring_member *m)
 	WRITE_ONCE(m->slot.user->is_rung, 0);
 	/* This is a full barrier between setting the bit and trying the lock; see the top. */
 	dmring_idset_set(&m->ring->active, m->id);
-	dmring_pump(m->ring, DMRING_BY_MEMBER);
+	if (READ_ONCE(m->send.streamed) || READ_ONCE(m->ring->log.group->uncollected))
+		collect(m->ring);
+	if (dmring_idset_any(&m->ring->active))
+		dmring_pump(m->ring, DMRING_BY_MEMBER);
 	/* A member in polling mode rings only when the thread has stopped polling. Restart that. */
 	if (m->flags & DMRING_ATTACH_POLL && !dmring_poll_is_paused(m->ring))
 		dmring_ring_kick(m->ring, DMRING_WORK_POLL);

@@ -162,6 +162,26 @@ TEST_F(streams, the_kernel_collects_messages_without_a_doorbell)
 	EXPECT_TRUE(rig_within(RIG_WAIT_MS, self->s.kern->marks & DMRING_MARK_WAKEUP));
 }
 
+/* Released programs read without waiting what they have just sent. */
+TEST_F(streams, a_reader_finds_every_message_whose_send_has_returned)
+{
+	struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
+	struct dmring *s, *r;
+	int round, i, got;
+
+	if (dmring_host())
+		SKIP(return, "dmring-host handles every doorbell later");
+	ASSERT_EQ(0, dmring_attach(&s, self->name, &opts) ?: dmring_attach(&r, self->name, NULL));
+	for (round = 0; round < ROUNDS; round++) {
+		for (i = 0; i < STREAM; i++)
+			ASSERT_EQ(0, dmring_send(s, &i, sizeof(i)));
+		for (i = 0; i < STREAM; i++) {
+			ASSERT_EQ(sizeof(got), dmring_recv(r, &got, sizeof(got)));
+			ASSERT_EQ(i, got);
+		}
+	}
+}
+
 TEST_F(streams, no_ioctl_overtakes_a_message)
 {
 	struct dmring_position position = {};
