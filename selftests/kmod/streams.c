@@ -206,7 +206,8 @@ static int send_large(void *arg)
 	memset(data, s->letter, LARGE);
 	for (i = 0; !err && i < STREAM; i++) {
 		data[0] = i;
-		rig_await(RIG_WAIT_MS, (err = rig_send_big(&m, data, LARGE)) != -EAGAIN, rig_sleep(1));
+		rig_await(RIG_WAIT_MS, (err = rig_send_big(&m, data, LARGE)) != -EAGAIN,
+			  rig_sleep(1));
 	}
 	return !!err;
 }

@@ -351,7 +351,7 @@ int main(int argc, char **argv)
 	__u64 begin = now_ns();
 
 	if (argc < 3)
-		errx(2, "usage: client RING run|final|lease|hold|turns|count|fill|create ARGUMENT...");
+		errx(2, "usage: client RING run|final|lease|hold|turns|count|fill|create ARG...");
 	if (!strcmp(argv[2], "create"))
 		return create(argv[1]);
 	setvbuf(stdout, buffer, _IOFBF, sizeof(buffer));
