@@ -20,8 +20,7 @@ void spin_unlock(spinlock_t *lock);
 /* The callbacks of sockets never interrupt a task. */
 #define spin_lock_bh		spin_lock
 #define spin_unlock_bh		spin_unlock
-#define local_bh_disable()	((void)0)
-#define local_bh_enable()	((void)0)
+#define spin_trylock_bh		spin_trylock
 
 /* Readers may be nested, so this lock has no owner. */
 typedef struct {

@@ -70,68 +70,6 @@ void dmring_shortcut_reclaim(struct dmring_neighbours *nb)
 }
 
 /*
- * Take links.loan_lock and ring->lock, or return NULL without either. Nothing may be exchanged once
- * the thread is frozen for hibernation, because the memory image would not know of it.
- */
-static struct dmring_neighbours *borrow(struct dmring_ring *ring)
-{
-	struct dmring_neighbours *nb;
-
-	if (!spin_trylock(&ring->links.loan_lock))
-		return NULL;
-	nb = ring->links.lent;
-	if (nb && !freezing(nb->thread) && spin_trylock(&ring->lock)) {
-		nb->now = ktime_get_ns();
-		return nb;
-	}
-	spin_unlock(&ring->links.loan_lock);
-	return NULL;
-}
-
-/*
- * Send what is pending, and release both locks. Returns false, and ends the loan, if the thread has
- * to go on. Without @to_send, the borrower has left work undone, and the thread does everything.
- */
-static bool send_and_return(struct dmring_neighbours *nb, bool to_send)
-	__releases(&nb->ring->lock) __releases(&nb->ring->links.loan_lock)
-{
-	struct dmring_ring *ring = nb->ring;
-	bool is_done = to_send && ring->log.tail - ring->pump.gathered < SHORTCUT_BYTES;
-	u64 no;
-
-	if (is_done)
-		dmring_neighbours_gather(nb);
-	is_done = is_done && !dmring_core_next(&ring->core, &no);
-	dmring_ring_unlock(ring);
-	if (is_done && dmring_conn_sending(nb->out)) {
-		is_done = dmring_conn_send_atomic(nb->out);
-		dmring_core_tx_done(&ring->core, DMRING_OUT, nb->now);
-	}
-	/* An ack may have been deferred to a time for which the thread has no timer. */
-	if (ring->core.acks_deferred && dmring_core_deadline(&ring->core) < nb->wakes_at)
-		is_done = false;
-	if (!is_done)
-		WRITE_ONCE(ring->links.lent, NULL);
-	spin_unlock(&ring->links.loan_lock);
-	return is_done;
-}
-
-/* Send in a member's task. Returns false if the thread has to. */
-static bool shortcut_send(struct dmring_ring *ring)
-{
-	struct dmring_neighbours *nb;
-	bool is_sent;
-
-	if (!READ_ONCE(ring->links.lent))
-		return false;
-	local_bh_disable();
-	nb = borrow(ring);
-	is_sent = nb && send_and_return(nb, true);
-	local_bh_enable();
-	return is_sent;
-}
-
-/*
  * Receiving
  */
 
@@ -201,16 +139,75 @@ static bool take_input(struct dmring_neighbours *nb)
 	return is_all && goes_on;
 }
 
+/*
+ * Borrowing
+ */
+
+/* Gather all pending output. Returns false if it is too much for the shortcut. */
+static bool gather_all(struct dmring_neighbours *nb)
+{
+	struct dmring_ring *ring = nb->ring;
+	u64 no;
+
+	if (ring->log.tail - ring->pump.gathered >= SHORTCUT_BYTES)
+		return false;
+	dmring_neighbours_gather(nb);
+	return !dmring_core_next(&ring->core, &no);
+}
+
+/* Receive from @input unless it is NULL, and send. Returns false if the thread has to go on. */
+static bool exchange(struct dmring_neighbours *nb, const struct sock *input)
+{
+	struct dmring_ring *ring = nb->ring;
+	bool is_done;
+
+	lockdep_assert_held(&ring->links.loan_lock);
+	if (!spin_trylock(&ring->lock))
+		return false;
+	nb->now = ktime_get_ns();
+	is_done = (!input || (input == nb->in->sock->sk && take_input(nb))) && gather_all(nb);
+	dmring_ring_unlock(ring);
+	if (is_done && dmring_conn_sending(nb->out)) {
+		is_done = dmring_conn_send_atomic(nb->out);
+		dmring_core_tx_done(&ring->core, DMRING_OUT, nb->now);
+	}
+	/* An ack may have been deferred to a time for which the thread has no timer. */
+	return is_done &&
+	       !(ring->core.acks_deferred && dmring_core_deadline(&ring->core) < nb->wakes_at);
+}
+
+/*
+ * Run exchange() if the links are on loan, and end the loan if it fails. Nothing may be exchanged
+ * once the thread is frozen for hibernation, because the memory image would not know of it.
+ */
+static bool borrow(struct dmring_links *links, const struct sock *input)
+{
+	bool is_done;
+
+	if (!READ_ONCE(links->lent) || !spin_trylock_bh(&links->loan_lock))
+		return false;
+	is_done = links->lent && !freezing(links->lent->thread) && exchange(links->lent, input);
+	if (!is_done)
+		WRITE_ONCE(links->lent, NULL);
+	spin_unlock_bh(&links->loan_lock);
+	return is_done;
+}
+
+/* Send in a member's task. Returns false if the thread has to. */
+static bool shortcut_send(struct dmring_ring *ring)
+{
+	return borrow(&ring->links, NULL);
+}
+
 /* The callback of all sockets of the ring. Only the predecessor's can do without the thread. */
 static void shortcut_receive(struct dmring_waker *waker, struct sock *sk)
 {
 	struct dmring_ring *ring = container_of(waker, struct dmring_neighbours, waker)->ring;
 	/* What delivery allocates is charged to the ring's creator, whoever runs the callback. */
 	struct mem_cgroup *memcg = set_active_memcg(ring->memcg);
-	struct dmring_neighbours *nb = READ_ONCE(ring->links.lent) ? borrow(ring) : NULL;
 
 	/* Waking needs a barrier that pairs with dmring_arm(). dmring_ring_unlock() has it. */
-	if (nb && send_and_return(nb, sk == nb->in->sock->sk && take_input(nb)))
+	if (borrow(&ring->links, sk))
 		dmring_wake(ring, DMRING_SENDER_WAKES);
 	else
 		dmring_ring_kick(ring, DMRING_WORK_LINK);
