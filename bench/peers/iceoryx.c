@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * iceoryx: a message is copied into a loaned chunk, as it is into dmring's slot, and read in
- * place. Publishers wait for slow subscribers.
- *
- *   iceoryx       a subscriber sleeps in a wait set
- *   iceoryx-spin  a subscriber busy-polls, and the publisher sends no wake-up
+ * place. Publishers wait for slow subscribers, and subscribers sleep in a wait set.
  */
-#include <sched.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,7 +17,6 @@
 static iox_pub_t pub;
 static iox_sub_t sub;
 static iox_ws_t wait_set;
-static bool crowded;		/* spinning would keep another process off a CPU */
 
 static void offer(struct bench_end *e, const char *instance)
 {
@@ -49,7 +44,6 @@ static int ports_open(struct bench_end *e)
 {
 	char name[32];
 
-	crowded = bench_ends(e->c) > sysconf(_SC_NPROCESSORS_ONLN);
 	iox_set_loglevel(Iceoryx_LogLevel_Warn);
 	snprintf(name, sizeof(name), "bench-%d", getpid());
 	iox_runtime_init(name);
@@ -95,25 +89,16 @@ static int ports_send(struct bench_end *e, const void *data, size_t len)
 	return 0;
 }
 
-static void await(void)
-{
-	iox_notification_info_t info;
-	unsigned long missed;
-
-	if (wait_set)
-		iox_ws_wait(wait_set, &info, 1, &missed);
-	else if (crowded)
-		sched_yield();
-}
-
 /* The C binding does not report a chunk's length, so only the trailing tag verifies it. */
 static int ports_recv(struct bench_end *e, __u64 max, bench_sink sink, void *arg)
 {
+	iox_notification_info_t info;
+	unsigned long missed;
 	const void *chunk;
 	int status, err;
 
 	while ((status = iox_sub_take_chunk(sub, &chunk)) == ChunkReceiveResult_NO_CHUNK_AVAILABLE)
-		await();
+		iox_ws_wait(wait_set, &info, 1, &missed);
 	if (status != ChunkReceiveResult_SUCCESS)
 		return bench_fail(0, "iceoryx: take: %d", status);
 	err = sink(arg, chunk, e->c->size);
@@ -127,16 +112,6 @@ const struct bench_transport bench_iceoryx = {
 	.traits = BENCH_DESTRUCTORS,
 	.open = ports_open,
 	.connect = make_wait_set,
-	.close = ports_close,
-	.send = ports_send,
-	.recv = ports_recv,
-};
-
-const struct bench_transport bench_iceoryx_spin = {
-	.name = "iceoryx-spin",
-	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_DESTRUCTORS,
-	.open = ports_open,
 	.close = ports_close,
 	.send = ports_send,
 	.recv = ports_recv,

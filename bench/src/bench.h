@@ -135,9 +135,9 @@ struct bench_transport {
 /* The alternatives in peers/ need libraries, so only dmring-compare has them. */
 #define BENCH_PEER	__attribute((weak))
 
-extern const struct bench_transport bench_dmring, bench_dmring_batch, bench_dmring_poll,
+extern const struct bench_transport bench_dmring, bench_dmring_batch,
 	bench_dmring_call, bench_seqpacket, bench_tcp;
-extern const struct bench_transport BENCH_PEER bench_iceoryx, bench_iceoryx_spin, bench_nats,
+extern const struct bench_transport BENCH_PEER bench_iceoryx, bench_nats,
 	bench_nats_call, bench_redis, bench_tipc_call, bench_zeromq, bench_zeromq_call;
 
 /* Print the message and strerror(@err) to stderr. Returns -@err, or -EPROTO if @err is 0. */

@@ -5,7 +5,6 @@
  *   dmring        dmring_send_wait() per message
  *   dmring-batch  dmring_reserve() and dmring_commit() per message, dmring_submit() per batch;
  *                 in a round trip, dmring_wait() submits and waits in one system call
- *   dmring-poll   like dmring-batch, attached in polling mode
  */
 #include <errno.h>
 #include <string.h>
@@ -16,9 +15,9 @@
 
 #define BATCHED_MAX	8192	/* bytes; the input space must hold several messages */
 
-static int ring_open(struct bench_end *e, __u32 flags)
+static int ring_open(struct bench_end *e)
 {
-	struct dmring_opts opts = { .size = sizeof(opts), .flags = flags };
+	struct dmring_opts opts = { .size = sizeof(opts) };
 	struct dmring *r;
 	int err;
 
@@ -31,16 +30,6 @@ static int ring_open(struct bench_end *e, __u32 flags)
 		return bench_fail(-err, "ring %s: %s", e->c->ring, dmring_why());
 	e->priv = r;
 	return 0;
-}
-
-static int open_plain(struct bench_end *e)
-{
-	return ring_open(e, 0);
-}
-
-static int open_poll(struct bench_end *e)
-{
-	return ring_open(e, DMRING_POLL);
 }
 
 static void ring_close(struct bench_end *e)
@@ -119,7 +108,7 @@ const struct bench_transport bench_dmring = {
 	.name = "dmring",
 	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
-	.open = open_plain,
+	.open = ring_open,
 	.close = ring_close,
 	.send = ring_send,
 	.recv = ring_recv,
@@ -130,19 +119,7 @@ const struct bench_transport bench_dmring_batch = {
 	.shapes = BENCH_MESSAGES,
 	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
 	.most = BATCHED_MAX,
-	.open = open_plain,
-	.close = ring_close,
-	.send = ring_commit,
-	.flush = ring_submit,
-	.recv = ring_recv,
-};
-
-const struct bench_transport bench_dmring_poll = {
-	.name = "dmring-poll",
-	.shapes = BENCH_MESSAGES,
-	.traits = BENCH_NETWORK | BENCH_ENCRYPTS | BENCH_MANY_RECEIVERS,
-	.most = BATCHED_MAX,
-	.open = open_poll,
+	.open = ring_open,
 	.close = ring_close,
 	.send = ring_commit,
 	.flush = ring_submit,

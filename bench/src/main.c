@@ -24,9 +24,9 @@
 	"  -e NR       be this end on a real host\n"
 
 static const struct bench_transport *const transports[] = {
-	&bench_dmring, &bench_dmring_batch, &bench_dmring_poll, &bench_dmring_call,
+	&bench_dmring, &bench_dmring_batch, &bench_dmring_call,
 	&bench_seqpacket, &bench_tcp, &bench_zeromq, &bench_zeromq_call, &bench_iceoryx,
-	&bench_iceoryx_spin, &bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call,
+	&bench_tipc_call, &bench_redis, &bench_nats, &bench_nats_call,
 };
 
 static int passes = 1, run_ms = 200, tracepoint, remote_end = -1;

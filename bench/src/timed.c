@@ -29,6 +29,8 @@
 #define STREAM_BYTES_MIN (2 << 20)
 #define PAUSE_US	20000	/* before each message of BENCH_SINGLE */
 #define LOG_BYTES	(16 << 20)	/* the default of a ring with several hosts */
+/* With more, both ends of a socket pair would block in their sends. */
+#define IN_FLIGHT_BYTES	(64U << 10)
 #define WORD		sizeof(__u64)
 #define TAG_EVERY	4096
 #define SENDER_SHIFT	56
@@ -179,12 +181,12 @@ static int send_all(struct party *p, __u64 count)
 static int ask_many(struct party *p, __u64 count)
 {
 	const struct bench_case *c = p->e->c;
-	__u64 unsent = count;
+	__u64 unsent = count, most = MIN(c->batch, MAX(IN_FLIGHT_BYTES / c->size, 1));
 	int err = 0;
 
 	p->missing = count;
 	while (!err && p->missing) {
-		for (; !err && unsent && p->missing - unsent < c->batch; unsent--)
+		for (; !err && unsent && p->missing - unsent < most; unsent--)
 			err = send_next(p);
 		err = err ?: c->t->recv(p->e, p->missing - unsent, sink, p);
 	}

@@ -148,6 +148,11 @@ t_completion() {
 	equal 'services of another namespace' echo "$(completes -n h1 call inner service '')"
 }
 
+about[bench_deadlock]='dmring-bench does not deadlock when its sockets are full in both directions'
+t_bench_deadlock() {
+	matches 'the result' '"messages": [1-9]' "$(bench/dmring-bench -l 10 rt:64/8K=seqpacket)"
+}
+
 about[bench]='dmring-bench runs the ends of a case on other hosts, and reports a failure there'
 t_bench() {
 	local bench=(env "PATH=$tmp/ssh:$PATH" bench/dmring-bench -l 10 -H 127.0.0.1 -H 127.0.0.2)

@@ -169,8 +169,6 @@ TEST_F(streams, a_reader_finds_every_message_whose_send_has_returned)
 	struct dmring *s, *r;
 	int round, i, got;
 
-	if (dmring_host())
-		SKIP(return, "dmring-host handles every doorbell later");
 	ASSERT_EQ(0, dmring_attach(&s, self->name, &opts) ?: dmring_attach(&r, self->name, NULL));
 	for (round = 0; round < ROUNDS; round++) {
 		for (i = 0; i < STREAM; i++)
