@@ -65,4 +65,10 @@ int area_export(const void *start, bool writable, u64 *bytes);
 #define page_address(page)	NULL
 #define page_to_pfn(page)	0
 
+/* A process cannot pass pages to TCP. None can be allocated, so the other operations never run. */
+#define alloc_pages(gfp, order)	NULL
+#define page_ref_count(page)	0
+#define put_page(page)		((void)(page))
+#define sock_splice_page(sock, page, len, more)	(len)
+
 #endif /* HOST_SHIM_MEMORY_H */

@@ -5,6 +5,7 @@
  * The module polls all its sockets in each pass, which is cheap in the kernel. So each socket
  * remembers whether it may have input, and a poll needs no system call.
  */
+#include <sys/ioctl.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -167,7 +168,15 @@ static int tcp_read_sock(struct sock *sk, read_descriptor_t *desc, sk_read_actor
 	return 0;
 }
 
+static int tcp_peek_len(struct socket *sock)
+{
+	int len;
+
+	return is_cut || ioctl(fd_of(sock), FIONREAD, &len) ? 0 : len;
+}
+
 static const struct proto_ops tcp_ops = {
+	.peek_len = tcp_peek_len,
 	.poll = tcp_poll,
 	.sendmsg = tcp_sendmsg,
 	.sendmsg_locked = tcp_sendmsg_locked,

@@ -62,6 +62,7 @@ struct proto_ops {
 	int (*sendmsg)(struct socket *sock, struct kernel_msghdr *msg, size_t len);
 	int (*sendmsg_locked)(struct sock *sk, struct kernel_msghdr *msg, size_t len);
 	int (*read_sock)(struct sock *sk, read_descriptor_t *desc, sk_read_actor_t actor);
+	int (*peek_len)(struct socket *sock);
 };
 
 struct socket {
@@ -108,6 +109,7 @@ void sock_no_linger(struct sock *sk);
 
 /* sk_write_space() is called only when there is space. */
 #define sk_stream_is_writeable(sk)	true
+#define sk_stream_memory_free(sk)	true
 bool sock_has_input(const struct sock *sk);
 #define skb_queue_empty_lockless(queue) \
 	(!sock_has_input(container_of(queue, struct sock, sk_receive_queue)))

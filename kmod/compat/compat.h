@@ -30,6 +30,22 @@ static inline void vm_flags_clear(struct vm_area_struct *vma, vm_flags_t flags)
 }
 #endif
 
+/* Send the first @len bytes of @page by reference, without waiting. @more: another send follows. */
+static inline int sock_splice_page(struct socket *sock, struct page *page, u32 len, bool more)
+{
+	int flags = MSG_DONTWAIT | MSG_NOSIGNAL | (more ? MSG_MORE : 0);
+#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 5, 0)
+
+	return kernel_sendpage(sock, page, 0, len, flags | (more ? MSG_SENDPAGE_NOTLAST : 0));
+#else
+	struct msghdr msg = { .msg_flags = flags | MSG_SPLICE_PAGES };
+	struct bio_vec vec = { .bv_page = page, .bv_len = len };
+
+	iov_iter_bvec(&msg.msg_iter, ITER_SOURCE, &vec, 1, len);
+	return sock->ops->sendmsg(sock, &msg, len);
+#endif
+}
+
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 19, 0)
 #define blake2s(key, keylen, in, inlen, out, outlen) blake2s(out, in, key, outlen, inlen, keylen)
 #endif

@@ -8,6 +8,7 @@
 
 #include "flow.h"
 #include "rpc/requests.h"
+#include "socket/conn.h"
 
 /* Records delivered in one batch when many become deliverable at once */
 #define DMRING_INDEX_BUDGET	1024U
@@ -98,11 +99,21 @@ void dmring_append_departure(struct dmring_ring *ring, struct dmring_pump_batch 
  * whoever has borrowed its links.
  */
 
+/* Count a record that is not delivered, such as a duplicate. Takes ring->lock. */
+void dmring_deliver_discard(struct dmring_ring *ring, const struct dmring_rx *rx);
+
 /* Append a validated record with rx->data.len bytes of @payload. Takes ring->lock. */
 void dmring_deliver_record(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
 
 /* The same for a message of less than a batch, under ring->lock. No record may be partly copied. */
 void dmring_deliver_short(struct dmring_ring *ring, const struct dmring_rx *rx, const u8 *payload);
+
+/*
+ * Append a validated message whose payload is the next input of @conn. Returns false, and appends
+ * nothing, if that input is incomplete. Takes ring->lock, and may sleep.
+ */
+bool dmring_deliver_from(struct dmring_ring *ring, const struct dmring_rx *rx,
+			 struct dmring_conn *conn);
 
 /* How many of the delivered records were not messages. Only its changes have a meaning. */
 static inline u64 dmring_delivered_others(const struct dmring_ring *ring)

@@ -259,8 +259,11 @@ static bool take_next(struct dmring_ring *ring, struct dmring_pump_batch *batch)
 {
 	if (ring->pump.fill.active) {
 		dmring_input_copy(ring, batch);
-		/* Stop if a record from another host is complete. Only the thread can commit it. */
-		return !ring->pump.fill.active || ring->pump.fill.done < ring->pump.fill.len;
+		if (!ring->pump.fill.active || ring->pump.fill.done < ring->pump.fill.len)
+			return true;
+		/* Only the thread can commit a record from another host. It then runs the pump. */
+		dmring_ring_kick(ring, DMRING_WORK_PUMP);
+		return false;
 	}
 	if (dmring_append_own_due(ring))
 		dmring_append_own(ring, batch);
@@ -547,21 +550,26 @@ bool dmring_pump_large(struct dmring_member *m, struct dmring_large *l)
 	return !err;
 }
 
+void dmring_pump_unlock(struct dmring_ring *ring) __releases(&ring->lock)
+{
+	struct dmring_big *spent = dmring_ring_take_spent(ring);
+
+	dmring_ring_unlock(ring);
+	dmring_ring_free_spent(spent);
+}
+
 void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock)
 {
 	dmring_ring_lock(ring);
 	while (ring->pump.fill.active) {
 		struct dmring_pump_batch batch = { .left = DMRING_BATCH_BYTES };
-		struct dmring_big *spent;
 
 		dmring_input_copy(ring, &batch);
 		if (!ring->pump.fill.active) {
 			dmring_log_publish(&ring->log);
 			break;
 		}
-		spent = dmring_ring_take_spent(ring);
-		dmring_ring_unlock(ring);
-		dmring_ring_free_spent(spent);
+		dmring_pump_unlock(ring);
 		cond_resched();
 		dmring_ring_lock(ring);
 	}

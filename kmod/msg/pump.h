@@ -48,5 +48,7 @@ bool dmring_pump_large(struct dmring_member *m, struct dmring_large *l);
 
 /* Take ring->lock and finish any partly copied message. Thread only. */
 void dmring_pump_lock_flushed(struct dmring_ring *ring) __acquires(&ring->lock);
+/* Release ring->lock, and free the buffers of the messages that were finished under it. */
+void dmring_pump_unlock(struct dmring_ring *ring) __releases(&ring->lock);
 
 #endif /* _DMRING_MSG_PUMP_H */

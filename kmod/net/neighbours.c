@@ -55,6 +55,7 @@ static void close_links(struct dmring_neighbours *nb)
 void dmring_neighbours_exit(struct dmring_neighbours *nb)
 {
 	close_links(nb);
+	dmring_pool_expire(&nb->pool, U64_MAX);
 	dmring_direct_exit(nb);
 	dmring_listener_end(nb);
 	dmring_shared_listener_end(nb);

@@ -7,6 +7,7 @@
 #define _DMRING_NET_NEIGHBOURS_H
 
 #include "rpc/direct_link.h"
+#include "socket/send_pool.h"
 
 /* Output buffer of the link to the successor (bytes) */
 #define DMRING_SEND_BUF	(60U << 10)
@@ -44,6 +45,7 @@ struct dmring_neighbours {
 	char unreachable[DMRING_WHY_SIZE];	/* why no host can reach this one */
 	u64 check_next;			/* ns; when to check that again */
 	struct dmring_conn *out;
+	struct dmring_send_pool pool;	/* for @out */
 	struct dmring_conn *in;
 	struct list_head pending;	/* accepted and awaiting HELLO, or closing */
 	u32 pending_count;

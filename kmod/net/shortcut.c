@@ -111,8 +111,6 @@ static bool take_body(struct dmring_neighbours *nb, struct dmring_conn *conn)
 		dmring_deliver_messages(ring, rx, body);
 	else
 		dmring_deliver_short(ring, rx, body);
-	if (ring->role.takeover_from)
-		dmring_election_carried(ring);
 	dmring_conn_consume(conn, len);
 	return true;
 }

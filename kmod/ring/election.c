@@ -149,9 +149,9 @@ static struct dmring_member *winner_of(struct dmring_ring *ring, const struct dm
 static struct dmring_load term_load(const struct dmring_ring *ring)
 {
 	return (struct dmring_load){
-		.messages = ring->stats.sent + READ_ONCE(ring->stats.received) -
+		.messages = ring->stats.sent + ring->stats.received -
 			    ring->role.load.messages,
-		.bytes = ring->stats.sent_bytes + READ_ONCE(ring->stats.received_bytes) -
+		.bytes = ring->stats.sent_bytes + ring->stats.received_bytes -
 			 ring->role.load.bytes,
 	};
 }
@@ -227,7 +227,7 @@ static void begin_term(struct dmring_ring *ring, struct dmring_member *m, u8 why
 	end_term(ring, now);
 	WRITE_ONCE(ring->role.proxy, m);
 	if (!m)
-		WRITE_ONCE(ring->role.takeover_from, 0);
+		ring->role.takeover_from = 0;
 	ring->role.term++;
 	ring->role.why = why;
 	ring->role.since = now;
@@ -278,7 +278,7 @@ void dmring_election_left(struct dmring_ring *ring, struct dmring_member *m)
 		count_ballots(ring, m, now, &count);
 	begin_term(ring, winner_of(ring, &count), DMRING_TERM_LEFT, now);
 	if (ring->role.proxy)
-		WRITE_ONCE(ring->role.takeover_from, m->left_at);
+		ring->role.takeover_from = m->left_at;
 }
 
 void dmring_election_carried(struct dmring_ring *ring)
@@ -286,7 +286,7 @@ void dmring_election_carried(struct dmring_ring *ring)
 	lockdep_assert_held(&ring->lock);
 	ring->role.takeover_at = ktime_get_ns();
 	ring->role.takeover_ns = ring->role.takeover_at - ring->role.takeover_from;
-	WRITE_ONCE(ring->role.takeover_from, 0);
+	ring->role.takeover_from = 0;
 	trace_dmring_takeover(ring->cfg.name, ring->role.term, ring->role.takeover_ns);
 }
 

@@ -130,13 +130,13 @@ struct dmring_stats {
 	u64 rejected;
 	u64 events_lost;
 	u64 duplicates;
-	/* written by any waker; a lost update is acceptable */
-	u64 wakes;
-	/* written by the ring's thread */
 	u64 sent;
 	u64 sent_bytes;
 	u64 received;
 	u64 received_bytes;
+	/* written by any waker; a lost update is acceptable */
+	u64 wakes;
+	/* written by the ring's thread */
 	u64 link_ups;
 	u64 link_errors;
 	u64 refused;

@@ -437,10 +437,17 @@ static int grow_buffer(struct dmring_conn *conn, u32 want)
 	return 0;
 }
 
+/* Returns the number of bytes read, or -errno. */
+static int read_once(struct dmring_conn *conn, u8 *to, u32 len)
+{
+	struct kvec vec = { to, len };
+	struct msghdr msg = {};
+
+	return kernel_recvmsg(conn->sock, &msg, &vec, 1, len, MSG_DONTWAIT) ?: -ECONNRESET;
+}
+
 int dmring_conn_fill(struct dmring_conn *conn, u32 want)
 {
-	struct msghdr msg = {};
-	struct kvec vec;
 	int n;
 
 	if (dmring_conn_have(conn) >= want)
@@ -449,11 +456,20 @@ int dmring_conn_fill(struct dmring_conn *conn, u32 want)
 		return -EAGAIN;
 	if (conn->start + want > conn->size && grow_buffer(conn, want))
 		return -ENOMEM;
-	vec = (struct kvec){ conn->buf + conn->end, want - dmring_conn_have(conn) };
-	n = kernel_recvmsg(conn->sock, &msg, &vec, 1, vec.iov_len, MSG_DONTWAIT);
+	n = read_once(conn, conn->buf + conn->end, want - dmring_conn_have(conn));
 	if (n > 0)
 		conn->end += n;
-	return n ?: -ECONNRESET;
+	return n;
+}
+
+bool dmring_conn_take(struct dmring_conn *conn, u8 *to, u32 len)
+{
+	u32 buffered = min(len, dmring_conn_have(conn));
+
+	memcpy(to, dmring_conn_peek(conn), buffered);
+	dmring_conn_consume(conn, buffered);
+	len -= buffered;
+	return !len || read_once(conn, to + buffered, len) == len;
 }
 
 /* desc->count is the number of bytes that may still be read. */
@@ -498,9 +514,7 @@ static int send_rest(struct dmring_conn *conn, bool is_locked)
 		struct msghdr msg = { .msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL };
 		int n;
 
-		iov_iter_kvec(&msg.msg_iter, ITER_SOURCE, conn->vec, conn->vecs, conn->bytes);
-		if (conn->sent)
-			iov_iter_advance(&msg.msg_iter, conn->sent);
+		dmring_conn_unsent(conn, &msg.msg_iter);
 		/*
 		 * Bypass sock_sendmsg(). Its security hook would apply the policy of the current
 		 * task, which may be any member that happens to send for the whole ring.

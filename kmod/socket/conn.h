@@ -132,6 +132,17 @@ int dmring_conn_fill(struct dmring_conn *conn, u32 want);
  * input remains in the socket, or the connection has ended.
  */
 bool dmring_conn_fill_atomic(struct dmring_conn *conn, u32 most);
+/*
+ * Consume @len bytes into @to: the buffered ones, and then others straight from the socket. Returns
+ * false if fewer were there; the connection must then be closed.
+ */
+bool dmring_conn_take(struct dmring_conn *conn, u8 *to, u32 len);
+
+/* The number of bytes that have arrived, and are still in the socket */
+static inline int dmring_conn_queued(const struct dmring_conn *conn)
+{
+	return conn->sock->ops->peek_len(conn->sock);
+}
 
 static inline u32 dmring_conn_have(const struct dmring_conn *conn)
 {
@@ -179,6 +190,14 @@ static inline void dmring_conn_put(struct dmring_conn *conn, u32 len)
 {
 	dmring_conn_add(conn, dmring_conn_tail(conn), len);
 	conn->out_used += len;
+}
+
+/* Point @iter at the gathered output that is not sent yet. */
+static inline void dmring_conn_unsent(const struct dmring_conn *conn, struct iov_iter *iter)
+{
+	iov_iter_kvec(iter, ITER_SOURCE, conn->vec, conn->vecs, conn->bytes);
+	if (conn->sent)
+		iov_iter_advance(iter, conn->sent);
 }
 
 /* Send the gathered output, or the rest of it. Returns 0 if all is sent, -EAGAIN, or an error. */

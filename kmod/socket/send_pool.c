@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * TCP allocates new pages for all that it sends, and most distributions' kernels clear each one
+ * first (init_on_alloc). So a stream is copied into pages of a pool instead, which TCP references.
+ * A page is reused only when no packet refers to it any more. The pool therefore grows only to what
+ * the socket has had in flight.
+ */
+#include <linux/mm.h>
+#include <net/sock.h>
+
+#include "compat/compat.h"
+#include "send_pool.h"
+
+#define PAGE_BYTES	(32U << 10)	/* of one compound page, as in TCP's own allocations */
+#define SEND_MIN	(PAGE_BYTES / 2)
+#define IDLE_NS		NSEC_PER_SEC
+
+/* Returns a page that only the pool refers to, or NULL if none is available without waiting. */
+static struct page *next_page(struct dmring_send_pool *pool)
+{
+	struct page *page = pool->page[pool->head % DMRING_POOL_PAGES];
+	u32 count = pool->tail - pool->head;
+
+	if (count && page_ref_count(page) == 1)
+		pool->head++;
+	else if (count < DMRING_POOL_PAGES)
+		page = alloc_pages(GFP_NOWAIT | __GFP_ACCOUNT | __GFP_COMP | __GFP_NOWARN,
+				   get_order(PAGE_BYTES));
+	else
+		page = NULL;
+	if (page)
+		pool->page[pool->tail++ % DMRING_POOL_PAGES] = page;
+	return page;
+}
+
+/* Send the next part of the output in @page. Returns the number of bytes sent, or -errno. */
+static int send_in(struct page *page, struct dmring_conn *conn)
+{
+	struct iov_iter rest;
+	u32 len;
+
+	dmring_conn_unsent(conn, &rest);
+	len = copy_from_iter(page_address(page), PAGE_BYTES, &rest);
+	return sock_splice_page(conn->sock, page, len, iov_iter_count(&rest));
+}
+
+int dmring_pool_send(struct dmring_send_pool *pool, struct dmring_conn *conn, u64 now)
+{
+	while (conn->bytes - conn->sent >= SEND_MIN && sk_stream_memory_free(conn->sock->sk)) {
+		struct page *page = next_page(pool);
+		int n;
+
+		if (!page)
+			break;
+		pool->used_at = now;
+		n = send_in(page, conn);
+		if (n < 0)
+			return n;
+		conn->sent += n;
+	}
+	return dmring_conn_send(conn);
+}
+
+void dmring_pool_expire(struct dmring_send_pool *pool, u64 now)
+{
+	while (pool->head != pool->tail && now - pool->used_at >= IDLE_NS)
+		put_page(pool->page[pool->head++ % DMRING_POOL_PAGES]);
+}
