@@ -11,13 +11,18 @@
 #include "clock.h"
 #include "internal.h"
 
+/* These checks return constants, so that their callers need not save registers for a failure. */
 inline int dmring_check_handle(struct dmring *r)
 {
-	if (!r)
-		return dmring_fail(-EINVAL, "invalid argument: the handle is NULL");
-	if (dmring_forked(r->generation))
-		return dmring_fail(-ENOTCONN,
-				   "the handle belongs to the parent process; attach again after fork()");
+	if (!r) {
+		dmring_fail(-EINVAL, "invalid argument: the handle is NULL");
+		return -EINVAL;
+	}
+	if (dmring_forked(r->generation)) {
+		dmring_fail(-ENOTCONN,
+			    "the handle belongs to the parent process; attach again after fork()");
+		return -ENOTCONN;
+	}
 	return 0;
 }
 
@@ -49,7 +54,7 @@ int dmring_fd(struct dmring *r)
  * If each message costs a system call anyway, an atomic exchange is cheap. It detects a concurrent
  * sender reliably, and pairs with the release in dmring_send_end().
  */
-int dmring_send_begin(struct dmring *r)
+inline int dmring_send_begin(struct dmring *r)
 {
 	bool racy = r->flags & (DMRING_POLL | DMRING_BATCH);
 
@@ -123,7 +128,7 @@ int dmring_doorbell(struct dmring *r)
 
 inline int dmring_message_doorbell(struct dmring *r)
 {
-	return (r->ops->submit_later ?: r->ops->submit)(r) == -ENOTCONN ? -ENOTCONN : 0;
+	return r->ops->submit_later(r) == -ENOTCONN ? -ENOTCONN : 0;
 }
 
 int dmring_too_large(size_t len, size_t max)
@@ -134,52 +139,27 @@ int dmring_too_large(size_t len, size_t max)
 			   "no \"log\" or \"max\" of the ring allows more, so split the message");
 }
 
-static int send_small(struct dmring *r, void *buf, const void *data, size_t len)
+inline int dmring_send(struct dmring *r, const void *data, size_t len)
 {
-	int ret;
+	int ret = dmring_api_enter(r) ?: dmring_send_begin(r);
 
-	if (len)
-		memcpy(buf, data, len);
-	ret = r->ops->commit(r, len);
-	if (ret)
-		r->ops->discard(r);
-	return ret;
-}
-
-int dmring_send(struct dmring *r, const void *data, size_t len)
-{
-	int ret = dmring_api_enter(r);
-	bool big = false;
-	void *buf;
-
-	if (!ret)
-		ret = dmring_send_begin(r);
 	if (ret)
 		return ret;
-	ret = r->ops->reserve(r, len, &buf);
-	if (!ret) {
-		ret = send_small(r, buf, data, len);
-	} else if (ret == -EMSGSIZE && len <= r->ops->max_msg(r)) {
-		why_clear();
-		big = true;
-		ret = r->ops->send_big(r, data, len);
-	} else if (ret == -EMSGSIZE) {
-		dmring_too_large(len, r->ops->max_msg(r));
-	}
+	ret = r->ops->send(r, data, len);
 	dmring_send_end(r);
-	return ret || big ? ret : dmring_message_doorbell(r);
+	if (!ret)
+		return dmring_message_doorbell(r);
+	if (ret == -EMSGSIZE)
+		return dmring_too_large(len, r->ops->max_msg(r));
+	return ret < 0 ? ret : 0;
 }
 
-int dmring_send_wait(struct dmring *r, const void *data, size_t len,
-		     int timeout_ms)
+static __attribute((noinline)) int wait_and_send(struct dmring *r, const void *data, size_t len,
+						 int timeout_ms)
 {
-	int ret = dmring_send(r, data, len);
-	int left = timeout_ms;
-	__u64 end;
+	__u64 end = now_ns() + timeout_ms * 1000000LL;
+	int ret = -EAGAIN, left = timeout_ms;
 
-	if (ret != -EAGAIN)
-		return ret;
-	end = now_ns() + timeout_ms * 1000000LL;
 	while (ret == -EAGAIN) {
 		ret = dmring_wait(r, DMRING_WAIT_WRITE, len, left);
 		if (!ret)
@@ -191,6 +171,13 @@ int dmring_send_wait(struct dmring *r, const void *data, size_t len,
 			return -ETIMEDOUT;
 	}
 	return ret;
+}
+
+int dmring_send_wait(struct dmring *r, const void *data, size_t len, int timeout_ms)
+{
+	int ret = dmring_send(r, data, len);
+
+	return ret == -EAGAIN ? wait_and_send(r, data, len, timeout_ms) : ret;
 }
 
 int dmring_flush(struct dmring *r, int timeout_ms)

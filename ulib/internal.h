@@ -13,7 +13,8 @@
  *     confirm     confirmations and losses on a kernel ring
  *     subscribe   subscriptions on a kernel ring
  *     request     services, status and replies on a kernel ring
- *   3 ring        struct dmring_ops for kernel rings
+ *   3 wait        the doorbell of a kernel ring, and waiting on it
+ *     ring        struct dmring_ops for kernel rings
  *     host-ring   what dmring-host adds to those
  *     process/    struct dmring_ops for in-process rings
  *   4 api         public messaging functions, common to both scopes
@@ -155,8 +156,8 @@ struct dmring {
  * @commit: accept the open reservation
  * @discard: cancel the open reservation
  * @submit: ring the doorbell
- * @submit_later: like @submit, but the kernel may find the messages by itself; may be NULL
- * @send_big: send a message that is too large for @reserve
+ * @submit_later: like @submit, but the kernel may find the messages by itself
+ * @send: accept a message. Returns 1 if it is also submitted, or else 0 or -errno
  * @publish: accept a message with a valid topic and size; the caller still has to call @submit.
  *           After -EAGAIN, a wait for space waits for this message
  * @subscribe: change a subscription; @flags: DMRING_SUBSCRIBE_PREFIX and _END
@@ -193,7 +194,7 @@ struct dmring_ops {
 	void (*discard)(struct dmring *r);
 	int (*submit)(struct dmring *r);
 	int (*submit_later)(struct dmring *r);
-	int (*send_big)(struct dmring *r, const void *data, size_t len);
+	int (*send)(struct dmring *r, const void *data, size_t len);
 	int (*publish)(struct dmring *r, const void *topic, size_t topic_len, const void *data,
 		       size_t len);
 	int (*subscribe)(struct dmring *r, const void *topic, size_t len, unsigned int flags);

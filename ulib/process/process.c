@@ -270,12 +270,19 @@ static int process_free(struct dmring *r, bool forked)
 /* ---- trivial operations ---- */
 
 /* Not reached: reserve accepts every length up to max_msg. */
-static int process_send_big(struct dmring *r, const void *data, size_t len)
+static int process_send(struct dmring *r, const void *data, size_t len)
 {
-	(void)r;
-	(void)data;
-	(void)len;
-	return -EMSGSIZE;
+	void *buf;
+	int ret = r->ops->reserve(r, len, &buf);
+
+	if (ret)
+		return ret;
+	if (len)
+		memcpy(buf, data, len);
+	ret = r->ops->commit(r, len);
+	if (ret)
+		r->ops->discard(r);
+	return ret;
 }
 
 static int process_check(struct dmring *r, bool last)
@@ -332,7 +339,8 @@ static const struct dmring_ops process_ops = {
 	.commit = dmring_process_commit,
 	.discard = dmring_process_discard,
 	.submit = dmring_process_submit,
-	.send_big = process_send_big,
+	.submit_later = dmring_process_submit,
+	.send = process_send,
 	.publish = dmring_process_publish,
 	.subscribe = dmring_process_subscribe,
 	.next = dmring_process_next,

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* libdmring: the free input space of a kernel ring, its doorbell, and waiting on it */
+#ifndef DMRING_WAIT_H
+#define DMRING_WAIT_H
+
+#include <errno.h>
+
+#include "stream.h"
+
+/* Bytes of input space that a message occupies */
+static inline __u64 in_cost(size_t len)
+{
+	__u64 n = sizeof(struct dmring_in_rec) + (__u64)len;
+
+	return (n + DMRING_ALIGN - 1) & ~(__u64)(DMRING_ALIGN - 1);
+}
+
+static inline __u64 free_space(struct dmring_member *k)
+{
+	__u64 used;
+
+	/* Pairs with the pump, which stores in_head (release) after it has copied. */
+	k->in_head = load_acquire(&k->s.kernel->in_head);
+	used = k->in_tail - k->in_head;
+	return used > k->s.a.in_size ? 0 : k->s.a.in_size - used;
+}
+
+static inline bool has_space(struct dmring_member *k, __u64 need)
+{
+	if (k->in_tail - k->in_head + need <= k->s.a.in_size)
+		return true;
+	return free_space(k) >= need;
+}
+
+static inline bool accepts_messages(const struct dmring_member *k)
+{
+	return !(load_relaxed(&k->s.group->flags) & DMRING_GROUP_NO_QUORUM);
+}
+
+static inline int io_error(struct dmring_member *k)
+{
+	return errno == ENOTCONN ? dmring_detached_error(k) : -errno;
+}
+
+/* Ask the kernel for @need bytes of input space. Returns 0, -EAGAIN or another error. */
+int dmring_member_request_space(struct dmring_member *k, __u64 need) __attribute((cold));
+
+/* Operations of struct dmring_ops */
+int dmring_member_submit(struct dmring *r);
+int dmring_member_submit_later(struct dmring *r);
+int dmring_member_wait(struct dmring *r, unsigned int what, size_t n, int timeout_ms);
+int dmring_member_wait_reply(struct dmring *r, struct dmring_response *a);
+int dmring_member_wake(struct dmring *r);
+
+#endif /* DMRING_WAIT_H */
