@@ -188,6 +188,10 @@ ssize_t dmring_read_iter(struct kiocb *iocb, struct iov_iter *to)
 		return ret;
 	dmring_member_set_reader(m);
 	ret = read_wait(m, to, nowait);
+	if (ret == -EAGAIN) {
+		dmring_pump_collect(m->ring);
+		ret = read_wait(m, to, nowait);
+	}
 	mutex_unlock(&m->read_lock);
 	if (ret >= 0)
 		kick_if_requested(m);

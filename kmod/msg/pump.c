@@ -28,10 +28,10 @@
 #include "lifetime/lifetime.h"
 #include "pump.h"
 #include "rpc/direct_link.h"
+#include "streams.h"
 #include "topic/topics.h"
 #include "wait.h"
 
-#define STREAM_MIN	16		/* messages that count as a stream */
 #define MEMBER_BATCHES	2		/* batches of a member's system call */
 #define THREAD_BATCHES	16
 
@@ -133,41 +133,6 @@ static int drain(struct dmring_ring *ring, struct dmring_member *m, struct dmrin
 	return 0;
 }
 
-/*
- * Is @m streaming: has it sent STREAM_MIN messages without reading? Such a member is not waiting
- * for an answer, so waking its readers may be deferred.
- */
-static bool streams(struct dmring_member *m, u64 sent_before)
-{
-	u64 read = READ_ONCE(m->slot.user->out_head) + dmring_member_log_head(m) +
-		   READ_ONCE(m->slot.user->topic_head);
-
-	if (read != m->send.read_seen)
-		m->send.count_at_read = sent_before;
-	m->send.read_seen = read;
-	return m->attached && m->send.count != sent_before &&
-	       m->send.count - m->send.count_at_read >= STREAM_MIN;
-}
-
-/* @m has had a turn, before which it had sent @sent messages. Note whether wake-ups may wait. */
-static void note_urgency(struct dmring_member *m, u64 sent, struct dmring_pump_batch *batch)
-{
-	struct dmring_ring *ring = m->ring;
-
-	if (!streams(m, sent)) {
-		batch->urgent |= m->send.count != sent || !batch->streamed;
-		return;
-	}
-	WRITE_ONCE(m->send.streamed, true);
-	batch->streamed = true;
-	/* The thread looks at the slot when it stops coalescing, so no doorbell is needed. */
-	if (atomic_read(&ring->pace.coalesce) && list_empty(&m->send.poll_node)) {
-		list_add(&m->send.poll_node, &ring->members.streaming);
-		WRITE_ONCE(ring->log.group->uncollected, 1);
-		dmring_member_mark(m, 0, DMRING_MARK_WAKEUP);
-	}
-}
-
 /* Give @m one turn. Returns -EAGAIN if it waits for log space. */
 static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 		     struct dmring_pump_batch *batch)
@@ -181,7 +146,7 @@ static int take_from(struct dmring_ring *ring, struct dmring_member *m,
 	 */
 	dmring_batch_spend(batch, DMRING_BATCH_MIN);
 	ret = m->attached ? take_turn(ring, m, batch) : drain(ring, m, batch);
-	note_urgency(m, sent, batch);
+	dmring_streams_note(m, sent, batch);
 	if (ring->rpc)
 		dmring_rpc_end_turn(m);
 	return ret;
@@ -383,16 +348,31 @@ static void send_direct(struct dmring_ring *ring, enum dmring_runner who)
 		dmring_direct_send_all(ring);
 }
 
+/* This count grows whenever a record is appended or freed. */
+static u64 log_changes(const struct dmring_ring *ring)
+{
+	return dmring_core_next_no(&ring->core) + dmring_core_first(&ring->core);
+}
+
+static void begin_batch(struct dmring_ring *ring, struct dmring_pump_batch *batch)
+{
+	lockdep_assert_held(&ring->lock);
+	*batch = (struct dmring_pump_batch){
+		.left = DMRING_BATCH_BYTES, .changes = log_changes(ring),
+		.done = LIST_HEAD_INIT(batch->done),
+	};
+}
+
 /*
  * End a batch: release ring->lock, wake the readers, and send. The successor must hear of new
- * records, and also of freed ones, through acks. @has_news says that there are such records.
+ * records, and also of freed ones, through acks.
  */
 static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pump_batch *batch,
-				      bool has_news, enum dmring_runner who)
+				      enum dmring_runner who)
 	__releases(&ring->lock)
 {
 	struct dmring_big *spent = dmring_ring_take_spent(ring);
-	bool linked = dmring_ring_is_network(ring) && has_news;
+	bool linked = dmring_ring_is_network(ring) && log_changes(ring) != batch->changes;
 	bool direct = dmring_direct_has_output(ring), begins;
 
 	batch->kick |= linked && half_window_waits(ring);
@@ -416,18 +396,16 @@ static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pu
 static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmring_runner who)
 	__releases(&ring->lock)
 {
-	struct dmring_pump_batch batch = {
-		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
-	};
-	u64 before = dmring_core_next_no(&ring->core), first = dmring_core_first(&ring->core);
-	enum step step = run_batch(ring, &batch);
+	struct dmring_pump_batch batch;
+	enum step step;
 
+	begin_batch(ring, &batch);
+	step = run_batch(ring, &batch);
 	if (READ_ONCE(ring->log.group->uncollected) && step != STEP_MORE &&
 	    list_empty(&ring->members.streaming))
 		/* Pairs with the reader, which loads this (acquire) before index_tail. */
 		smp_store_release(&ring->log.group->uncollected, 0);
-	end_batch(ring, &batch, dmring_core_next_no(&ring->core) != before ||
-		  dmring_core_first(&ring->core) != first, who);
+	end_batch(ring, &batch, who);
 	return step;
 }
 
@@ -471,18 +449,25 @@ void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
  */
 static void collect(struct dmring_ring *ring)
 {
-	struct dmring_member *m;
 	enum step step;
 
 	dmring_ring_lock(ring);
-	list_for_each_entry(m, &ring->members.streaming, send.poll_node)
-		if (READ_ONCE(m->slot.user->in_tail) != m->in.head)
-			dmring_idset_set(&ring->active, m->id);
+	dmring_streams_poll(ring);
 	step = pump_locked(ring, DMRING_BY_MEMBER);
 	if (step == STEP_FULL)
 		dmring_flow_watch(ring, DMRING_BY_MEMBER);
 	if (step == STEP_MORE)
 		dmring_ring_kick(ring, DMRING_WORK_PUMP);
+}
+
+void dmring_pump_collect(struct dmring_ring *ring)
+{
+	/* Pairs with pump_locked(), which clears this after it has published the messages. */
+	if (!smp_load_acquire(&ring->log.group->uncollected))
+		return;
+	collect(ring);
+	if (dmring_idset_any(&ring->active))
+		dmring_pump(ring, DMRING_BY_MEMBER);
 }
 
 bool dmring_pump_leave(struct dmring_member *m, u8 reason)
@@ -515,24 +500,19 @@ int dmring_pump_submit(struct dmring_member *m)
 /* Returns as dmring_input_large() does. */
 static int pump_large_once(struct dmring_member *m, struct dmring_large *l)
 {
-	struct dmring_pump_batch batch = {
-		.left = DMRING_BATCH_BYTES, .done = LIST_HEAD_INIT(batch.done),
-	};
+	struct dmring_pump_batch batch;
 	struct dmring_ring *ring = m->ring;
-	u64 before, first;
 	int err;
 
 	dmring_ring_lock(ring);
-	before = dmring_core_next_no(&ring->core);
-	first = dmring_core_first(&ring->core);
+	begin_batch(ring, &batch);
 	err = dmring_input_large(m, l, &batch);
 	if (!err)
-		note_urgency(m, m->send.count - 1, &batch);
+		dmring_streams_note(m, m->send.count - 1, &batch);
 	/* The next such message may find space only if the readers are woken now. */
 	batch.urgent |= l->len > ring->log.size / 8;
 	dmring_log_publish(&ring->log);
-	end_batch(ring, &batch, dmring_core_next_no(&ring->core) != before ||
-		  dmring_core_first(&ring->core) != first, DMRING_BY_MEMBER);
+	end_batch(ring, &batch, DMRING_BY_MEMBER);
 	return err;
 }
 

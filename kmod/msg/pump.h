@@ -40,6 +40,9 @@ bool dmring_pump_leave(struct dmring_member *m, u8 reason);
  */
 int dmring_pump_submit(struct dmring_member *m);
 
+/* For a reader that will not wait: move the messages that had no doorbell. Process context. */
+void dmring_pump_collect(struct dmring_ring *ring);
+
 /*
  * Copy the message @l of @m from the caller's memory straight into the log. Returns false if that
  * is not possible now; nothing is sent then. Process context; takes ring->lock.

@@ -39,8 +39,10 @@ static void renew_marks(struct dmring_member *m, __poll_t mask)
 
 __poll_t dmring_poll(struct dmring_member *m)
 {
-	__poll_t space = dmring_ready(m, EPOLLOUT) & (EPOLLOUT | EPOLLWRNORM), mask;
+	__poll_t mask = dmring_ready(m, EPOLLOUT), space = mask & (EPOLLOUT | EPOLLWRNORM);
 
+	if (!(mask & EPOLLIN) && dmring_member_reads(m))
+		dmring_pump_collect(m->ring);
 	/*
 	 * Arm EPOLLOUT only if there is no space. If there was space, report it even if it is gone
 	 * by now, because no wake-up would follow.

@@ -36,6 +36,7 @@
 #include "lifetime/lifetime.h"
 #include "msg/flow.h"
 #include "msg/pump.h"
+#include "msg/streams.h"
 #include "msg/wait.h"
 #include "net/neighbours.h"
 #include "rpc/requests.h"
@@ -375,8 +376,7 @@ static void throttle(struct dmring_thread *t)
  * without reading. Acks for its messages do not end the interval. If they did, each ack would
  * trigger a send of the little data queued since the last one.
  *
- * A streaming member need not even ring the doorbell during the interval. The pump clears its
- * DMRING_MARK_WAKEUP, and the thread looks at its slot when the interval ends.
+ * A streaming member need not even ring the doorbell during the interval; see msg/streams.c.
  */
 
 static void coalesce_begin(struct dmring_thread *t, u64 now)
@@ -395,28 +395,6 @@ static bool coalesce_continues(struct dmring_thread *t, unsigned long work)
 	       t->nb.now < t->coalesce_until && dmring_neighbours_can_wait(&t->nb);
 }
 
-/* Make the streaming members ring the doorbell again. Returns how many have input. */
-static int collect_streams(struct dmring_ring *ring)
-{
-	struct dmring_member *m, *next;
-	int found = 0;
-
-	dmring_ring_lock(ring);
-	list_for_each_entry_safe(m, next, &ring->members.streaming, send.poll_node) {
-		list_del_init(&m->send.poll_node);
-		dmring_member_mark(m, DMRING_MARK_WAKEUP, 0);
-		/* Store the mark before reading in_tail. Pairs with the sender's full barrier. */
-		smp_mb();
-		if (READ_ONCE(m->slot.user->in_tail) == m->in.head)
-			continue;
-		dmring_idset_set(&ring->active, m->id);
-		found++;
-	}
-	/* The caller runs the pump, so it needs no kick. */
-	spin_unlock(&ring->lock);
-	return found;
-}
-
 /*
  * Stop coalescing. Returns true if an interval has ended; the caller must then run the pump, and do
  * the deferred wake-ups and sends. An interval that ran to its end but deferred at most one batch
@@ -431,7 +409,7 @@ static bool coalesce_end(struct dmring_thread *t, u64 now)
 		return false;
 	/* The exchange is a full barrier. It pairs with leave_to_thread() in msg/pump.c. */
 	batches = atomic_xchg(&t->ring->pace.coalesce, 0) - 1;
-	batches += collect_streams(t->ring);
+	batches += dmring_streams_end(t->ring);
 	if (batches > 1) {
 		t->coalesce_backoff = 0;
 	} else if (now >= t->coalesce_until && single_task_running()) {

@@ -3,6 +3,9 @@
  * Streams of messages. The pump takes them in bursts, and defers wake-ups while the ring's thread
  * is coalescing. Readers must see no difference.
  */
+#include <fcntl.h>
+#include <poll.h>
+
 #include "../lib/fixture.h"
 
 #define LOG	(256U << 10)
@@ -140,44 +143,80 @@ static bool put_quietly(struct rig_member *m, unsigned int n)
 	return false;
 }
 
-/* Each stream ends with a message that has no doorbell. */
-TEST_F(streams, the_kernel_collects_messages_without_a_doorbell)
+/* Ends streams with a message that has no doorbell. @get must return each message to @reader. */
+static void read_quiet_streams(struct rig_member *s, int (*get)(void *reader, unsigned int *n),
+			       void *reader)
 {
 	uint64_t end = rig_ms() + RIG_WAIT_MS;
 	unsigned int sent = 0, read = 0, got;
-	struct rig_member r = {};
 	int quiet = 0, i;
 
-	ASSERT_EQ(0, rig_join(&r, self->name, 0));
 	while (quiet < ROUNDS && rig_ms() < end) {
-		for (i = 0; i < STREAM && !put_quietly(&self->s, sent++); i++)
+		for (i = 0; i < STREAM && !put_quietly(s, sent++); i++)
 			;
 		quiet += i < STREAM;
 		while (read < sent) {
-			ASSERT_EQ(sizeof(got), rig_get_wait(&r, &got, sizeof(got), RIG_WAIT_MS));
+			ASSERT_EQ(sizeof(got), get(reader, &got));
 			ASSERT_EQ(read++, got);
 		}
 	}
 	EXPECT_LT(0, quiet);
-	EXPECT_TRUE(rig_within(RIG_WAIT_MS, self->s.kern->marks & DMRING_MARK_WAKEUP));
+	EXPECT_TRUE(rig_within(RIG_WAIT_MS, s->kern->marks & DMRING_MARK_WAKEUP));
+}
+
+static int by_waiting(void *m, unsigned int *n)
+{
+	return rig_get_wait(m, n, sizeof(*n), RIG_WAIT_MS);
+}
+
+TEST_F(streams, the_kernel_collects_messages_without_a_doorbell)
+{
+	struct rig_member r = {};
+
+	ASSERT_EQ(0, rig_join(&r, self->name, 0));
+	read_quiet_streams(&self->s, by_waiting, &r);
+}
+
+static int by_library(void *r, unsigned int *n)
+{
+	return dmring_recv(r, n, sizeof(*n));
+}
+
+static int by_read(void *fd, unsigned int *n)
+{
+	return read(*(int *)fd, n, sizeof(*n));
+}
+
+static int by_poll(void *fd, unsigned int *n)
+{
+	return poll(&(struct pollfd){ *(int *)fd, POLLIN, 0 }, 1, 0) ? by_read(fd, n) : -EAGAIN;
 }
 
 /* Released programs read without waiting what they have just sent. */
 TEST_F(streams, a_reader_finds_every_message_whose_send_has_returned)
 {
-	struct dmring_opts opts = { .size = sizeof(opts), .flags = DMRING_SEND_ONLY };
-	struct dmring *s, *r;
-	int round, i, got;
+	struct dmring *r = join(self->name);
+	struct rig_member file = {};
 
-	ASSERT_EQ(0, dmring_attach(&s, self->name, &opts) ?: dmring_attach(&r, self->name, NULL));
-	for (round = 0; round < ROUNDS; round++) {
-		for (i = 0; i < STREAM; i++)
-			ASSERT_EQ(0, dmring_send(s, &i, sizeof(i)));
-		for (i = 0; i < STREAM; i++) {
-			ASSERT_EQ(sizeof(got), dmring_recv(r, &got, sizeof(got)));
-			ASSERT_EQ(i, got);
-		}
-	}
+	read_quiet_streams(&self->s, by_library, r);
+	leave(&r);
+	ASSERT_EQ(0, rig_attach(&file, self->name, 0) ?: fcntl(file.fd, F_SETFL, O_NONBLOCK));
+	read_quiet_streams(&self->s, by_read, &file.fd);
+	read_quiet_streams(&self->s, by_poll, &file.fd);
+}
+
+/* One input space of these messages would overflow this log. */
+TEST(a_message_that_causes_a_gap_needs_a_doorbell)
+{
+	const char *name = add_ring(.log = 64 << 10, .slow = DMRING_SLOW_DROP);
+	struct rig_member s = {}, r = {};
+	unsigned int i, quiet = 0;
+
+	ASSERT_EQ(0, rig_join(&s, name, DMRING_ATTACH_SEND_ONLY) ?: rig_join(&r, name, 0));
+	for (i = 0; i < ROUNDS * STREAM; i++)
+		quiet += put_quietly(&s, i);
+	EXPECT_EQ(0, quiet);
+	EXPECT_TRUE(rig_within(RIG_WAIT_MS, r.kern->dropped));
 }
 
 TEST_F(streams, no_ioctl_overtakes_a_message)
