@@ -161,6 +161,9 @@ u16 dmring_view_index(const struct dmring_view *v, u32 node)
 {
 	u16 low = 0, high = v->count;
 
+	/* Most rings number their hosts from 1. */
+	if (node - 1 < v->count && v->node[node - 1] == node)
+		return node - 1;
 	while (low < high) {
 		u16 mid = (low + high) / 2;
 

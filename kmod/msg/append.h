@@ -84,7 +84,8 @@ int dmring_append_unicast(struct dmring_ring *ring, struct dmring_member *m,
 static inline bool dmring_append_own_due(const struct dmring_ring *ring)
 {
 	return ring->events.local_head != ring->events.local_tail ||
-	       ring->events.left_head != ring->events.left_tail || dmring_ring_is_network(ring);
+	       ring->events.left_head != ring->events.left_tail ||
+	       (dmring_ring_is_network(ring) && (ring->rpc || ring->core.notice.due));
 }
 
 /* Append the kernel's pending events and unicasts, as far as there is space. */

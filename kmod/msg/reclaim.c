@@ -52,20 +52,19 @@ static void credit_stable(struct dmring_ring *ring, u32 sender, u32 count)
 bool dmring_flow_report_stable(struct dmring_ring *ring)
 {
 	struct dmring_retain *r = &ring->core.retain;
-	u64 stable = dmring_core_own_stable(&ring->core);
+	u64 stable = dmring_core_own_stable(&ring->core), no;
 	u32 budget = FREE_BUDGET, sender = 0, count = 0;
 
 	lockdep_assert_held(&ring->lock);
 	if (ring->cfg.scope == DMRING_SCOPE_MACHINE || ring->stream.stable_seen == stable)
 		return true;
 	/* Freed records were either reported already or came from other hosts. */
-	ring->stream.stable_next = max(ring->stream.stable_next, r->first);
-	for (; budget && ring->stream.stable_next < r->next; budget--, ring->stream.stable_next++) {
-		const struct dmring_entry *e = dmring_retain_entry(r, ring->stream.stable_next);
+	for (no = max(ring->stream.stable_next, r->first); budget && no < r->next; budget--, no++) {
+		const struct dmring_entry *e = dmring_retain_entry(r, no);
 
 		if (e->origin != r->self)
 			continue;
-		if (dmring_retain_seq(r, ring->stream.stable_next) > stable)
+		if ((s32)(e->seq - (u32)stable) > 0)
 			break;
 		if (e->sender != sender) {
 			credit_stable(ring, sender, count);
@@ -75,6 +74,7 @@ bool dmring_flow_report_stable(struct dmring_ring *ring)
 		count++;
 	}
 	credit_stable(ring, sender, count);
+	ring->stream.stable_next = no;
 	if (budget)
 		ring->stream.stable_seen = stable;
 	return budget;

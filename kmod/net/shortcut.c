@@ -145,12 +145,11 @@ static bool take_input(struct dmring_neighbours *nb)
 static bool gather_all(struct dmring_neighbours *nb)
 {
 	struct dmring_ring *ring = nb->ring;
-	u64 no;
 
 	if (ring->log.tail - ring->pump.gathered >= SHORTCUT_BYTES)
 		return false;
 	dmring_neighbours_gather(nb);
-	return !dmring_core_next(&ring->core, &no);
+	return ring->core.retain.sent == dmring_core_next_no(&ring->core);
 }
 
 /* Receive from @input unless it is NULL, and send. Returns false if the thread has to go on. */

@@ -96,10 +96,11 @@ bool dmring_log_follows_gap(const struct dmring_log *log, const struct dmring_re
 void dmring_log_enter_burst(struct dmring_log *log, const struct dmring_burst *b)
 {
 	u64 pos = log->tail - b->cost, next = log->next, mask = log->entries - 1;
-	u32 i;
+	u64 *index = log->index;
+	u32 i, count = b->count;
 
-	for (i = 0; i < b->count; i++) {
-		WRITE_ONCE(log->index[next++ & mask], pos);
+	for (i = 0; i < count; i++) {
+		WRITE_ONCE(index[next++ & mask], pos);
 		pos += b->msg[i].cost;
 	}
 	log->next = next;

@@ -42,18 +42,27 @@ struct dmring_source {
 	u64 mask;
 };
 
+/* Copy the 16 bytes that are @at bytes from each end of @n bytes. The two parts may overlap. */
+static __always_inline void dmring_copy_ends(u8 *to, const u8 *from, size_t n, size_t at)
+{
+	memcpy(to + at, from + at, 16);
+	memcpy(to + n - at - 16, from + n - at - 16, 16);
+}
+
 /* Like memcpy(), but faster for short messages, where the cost of the call dominates. */
 static __always_inline void dmring_copy(u8 *to, const u8 *from, size_t n)
 {
-	size_t at;
-
 	if (__builtin_constant_p(n) || n < 16 || n > 128) {
 		memcpy(to, from, n);
 		return;
 	}
-	for (at = 0; at < n - 16; at += 16)
-		memcpy(to + at, from + at, 16);
-	memcpy(to + n - 16, from + n - 16, 16);
+	dmring_copy_ends(to, from, n, 0);
+	if (n > 32)
+		dmring_copy_ends(to, from, n, 16);
+	if (n > 64)
+		dmring_copy_ends(to, from, n, 32);
+	if (n > 96)
+		dmring_copy_ends(to, from, n, 48);
 }
 
 void dmring_space_copy_split(u8 *to, u64 size, u64 pos, const struct dmring_source *src, u32 done,

@@ -33,32 +33,33 @@ static struct page *next_page(struct dmring_send_pool *pool)
 	return page;
 }
 
-/* Send the next part of the output in @page. Returns the number of bytes sent, or -errno. */
-static int send_in(struct page *page, struct dmring_conn *conn)
+/* Send the unsent output, or its first parts. Returns 0 or -errno. */
+static int send_pages(struct dmring_send_pool *pool, struct dmring_conn *conn)
 {
 	struct iov_iter rest;
-	u32 len;
+	int len, sent;
 
 	dmring_conn_unsent(conn, &rest);
-	len = copy_from_iter(page_address(page), PAGE_BYTES, &rest);
-	return sock_splice_page(conn->sock, page, len, iov_iter_count(&rest));
+	do {
+		struct page *page = sk_stream_memory_free(conn->sock->sk) ? next_page(pool) : NULL;
+
+		if (!page)
+			return 0;
+		len = copy_from_iter(page_address(page), PAGE_BYTES, &rest);
+		sent = sock_splice_page(conn->sock, page, len, iov_iter_count(&rest));
+		if (sent < 0)
+			return sent;
+		conn->sent += sent;
+	} while (sent == len && iov_iter_count(&rest));
+	return 0;
 }
 
 int dmring_pool_send(struct dmring_send_pool *pool, struct dmring_conn *conn, u64 now)
 {
-	while (conn->bytes - conn->sent >= SEND_MIN && sk_stream_memory_free(conn->sock->sk)) {
-		struct page *page = next_page(pool);
-		int n;
-
-		if (!page)
-			break;
-		pool->used_at = now;
-		n = send_in(page, conn);
-		if (n < 0)
-			return n;
-		conn->sent += n;
-	}
-	return dmring_conn_send(conn);
+	if (conn->bytes - conn->sent < SEND_MIN)
+		return dmring_conn_send(conn);
+	pool->used_at = now;
+	return send_pages(pool, conn) ?: dmring_conn_send(conn);
 }
 
 void dmring_pool_expire(struct dmring_send_pool *pool, u64 now)

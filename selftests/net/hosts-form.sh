@@ -128,6 +128,23 @@ t_big() {
 	done
 }
 
+# The messages wrap around the logs, and wait in the sockets while local senders append theirs.
+about[long]='streams of long and short messages stay whole, also across link resets'
+t_long() {
+	local h
+	ring_start long 3 log 4M slow block dead $((10000 * slower))
+	receivers '1 2 3' -s 3 -c 200 -t $((60 * slower)) long
+	senders '1 2' -c 200 -l 150000 -g "$tmp/long" -k 4 long
+	senders 3 -c 200 -l 150 -g "$tmp/long" -k 4 long
+	for h in 1 2 3; do
+		expect_messages $h long $((150 * h))
+		: >"$tmp/long.$h"
+		reconnects long $h $((h % 3 + 1))
+	done
+	traffic_ends 3 200
+	none_counted long link_errors
+}
+
 about[logs]='the smallest log sets the limits; a log that is too small is rejected'
 t_logs() {
 	local max

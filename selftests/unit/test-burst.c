@@ -250,3 +250,17 @@ TEST(burst_only_short_messages_of_one_origin_share_a_frame)
 	pack(1, 2, 0);
 	CHECK(!unpack() && dmring_core_packable(&c, dmring_core_next_no(&c) - 5) == 3);
 }
+
+TEST(burst_ends_at_another_record_inside_a_stream)
+{
+	join_newest();
+	add_own(10, 0, 0);
+	pack(1, 2, 0);
+	CHECK(!unpack());
+	add_own(60, 0, 0);
+	CHECK(dmring_core_packable(&c, 0) == 10);
+	add_own(1, DMRING_ENTRY_TOPIC, 16);
+	add_own(10, 0, 0);
+	CHECK(dmring_core_packable(&c, 12) == 60);
+	CHECK(dmring_core_packable(&c, add_own(64, 0, 128)) == DMRING_WIRE_BURST_MAX / 144);
+}
