@@ -101,3 +101,36 @@ t_container() {
 	spawn keeper "${as_user[@]/1000/1001}" ringctl table keep v "$tmp/home/db" wait 0
 	eventually 60 output_has '^copy node [0-9]+ member [0-9]+ reason "the keeper runs neither' table show
 }
+
+# stranger NAME COUNT: connects COUNT times to the abstract socket of that process, and passes the
+# last reference to a TCP socket whose close() sleeps for an hour
+stranger() {
+	kill_member STOP "$1"
+	spawn stranger python3 -uc 'import contextlib, signal, struct, sys; from socket import *
+kind, _, _, _, name, *_ = sys.argv[1].replace("@", "\0").split()
+kind = {"u_str": SOCK_STREAM, "u_seq": SOCK_SEQPACKET, "u_dgr": SOCK_DGRAM}[kind] | SOCK_NONBLOCK
+tcp = create_connection((server := create_server(("127.0.0.1", 0))).getsockname())
+tcp.send(bytes(1 << 24), MSG_DONTWAIT)
+tcp.setsockopt(SOL_SOCKET, SO_LINGER, struct.pack("ii", 1, 3600))
+for _ in range(int(sys.argv[2])):
+    with contextlib.suppress(OSError), socket(AF_UNIX, kind) as s:
+        s.connect(name), send_fds(s, [b"x"], [tcp.fileno()]), tcp.close()
+print("done"), signal.pause()' "$(ss -xap | grep "@dmring/[th].*pid=${pid[$1]},")" "$2"
+	expect_output stranger '^done'
+	kill_member CONT "$1"
+}
+
+about[strangers]='neither a lingering socket nor a full backlog harms a keeper or a holder'
+t_strangers() {
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	stranger keeper 1
+	succeeds table put k v
+	stranger keeper 5000
+	hold
+	reads_keeper holder || bad 'the holder keeps a private copy'
+	stranger holder 1
+	succeeds table get k
+	kill_member TERM holder
+	eventually 60 has_stopped "${pid[holder]}"
+}

@@ -27,6 +27,7 @@
 #include "common/conf/config.h"
 #include "common/netlink/host.h"
 #include "common/netlink/ring-list.h"
+#include "common/util/linger.h"
 #include "common/util/signals.h"
 #include "common/util/spawn.h"
 #include "common/util/stdout.h"
@@ -267,9 +268,10 @@ static int hold_until_stopped(struct table_cmd *c, int fd)
 
 	if (ret < 0)
 		return table_failed(c, ret);
+	linger_init();
 	while (!stop_poll(fd, POLLIN, INT_MAX))
-		close(accept(fd, NULL, NULL));
-	close(fd);
+		linger_close(accept(fd, NULL, NULL));
+	linger_close(fd);
 	ret = dmring_table_stat(c->table, &info, sizeof(info));
 	return ret ? table_failed(c, ret) : STATUS_OK;
 }
