@@ -147,33 +147,49 @@ def test_address_of_another_machine_is_left_alone():
     for ip, bits in (("10.9.0.77", 24), ("fd09::77", 64)):
         sh(f"ip addr add {ip}/{bits} dev br0 {'nodad' * (bits == 64)}")
         define("thief", f"address {ip}/{bits} hosts 1")
-        one.wait_for_log(f"cannot add address {ip}/{bits}: another machine has it")
+        text = f"cannot add address {ip}/{bits}: another machine has it"
+        until(lambda ip=ip, text=text: any(owners(ip)) or text in one.log(), "the probe")
         one.run("del thief")
-        equal(owners(ip), [None])
         sh(f"ip addr del {ip}/{bits} dev br0")
+        assert not any(owners(ip)), f"{ip} was taken from the client"
+
+
+def test_hung_server_is_replaced_within_seconds():
+    for option, seconds in (("", 3), ("recover 1", 1)):
+        one.run("hangs address 10.9.0.10/24 hosts 1 at http://127.0.0.1:8100 health /up "
+                f"env PORT=8100 {option} {QUICK} {fleet.WORKER}")
+        one.wait()
+        before = len(owners("10.9.0.10"))
+        kill(processes(one, "^worker"), signal.SIGSTOP)
+        until(lambda b=before: len(owners("10.9.0.10")) >= b + 2, "another server")
+        equal(re.findall(r"not ready after \d+ s", one.log())[-1], f"not ready after {seconds} s")
+        one.run("del hangs")
+        one.wait()
+
+
+def test_server_that_keeps_dying_is_reported():
+    one.run(f"dies hosts 1 {QUICK} {fleet.WORKER}")
+    one.wait()
+    for restarts in (1, 2, 3):
+        kill(processes(one, "^worker"), signal.SIGKILL)
+        until(lambda n=restarts: (s := json.loads(one.ctl("table get fleet.run state/1/dies/1")))
+              .get("restarts") == n and not s.get("failures"), "a recovery")
+    has(one.ctl("health", None), "it keeps failing after it recovers")
+    one.run("del dies")
 
 
 def test_address_is_defended():
-    """The client claims both addresses, and announces that."""
+    """The client claims both addresses, and announces that. Host 1 has long ceased to announce."""
+    for ip in IPS:
+        inside(three, f"ip neigh replace {ip} dev eth0 lladdr 02:00:00:00:00:fd nud stale")
     sh("sysctl net.ipv4.conf.br0.arp_notify=1 net.ipv6.conf.br0.ndisc_notify=1")
     sh("""ip addr add 10.9.0.9/32 dev br0; ip addr add fd09::9/128 dev br0 nodad
         ip link set br0 address 02:00:00:00:00:fd""")
     for ip in IPS:
         one.wait_for_log(f"also claims the address {ip};")
+        until(lambda ip=ip: mac(one) in inside(three, f"ip neigh show {ip}"), "the defence")
     sh("ip addr del 10.9.0.9/32 dev br0; ip addr del fd09::9/128 dev br0")
     assert_served_by(one)
-
-
-def test_hung_server_is_replaced_within_seconds():
-    one.run("hangs address 10.9.0.10/24 hosts 1 at http://127.0.0.1:8100 health /up env PORT=8100 "
-            f"{QUICK} {fleet.WORKER}")
-    one.wait()
-    worker, = pids("-x worker")
-    os.kill(worker, signal.SIGSTOP)
-    one.wait_for_log("not ready after 3 s")
-    until(lambda: set(pids("-x worker")) - {worker}, "another server")
-    one.run("del hangs")
-    one.wait()
 
 
 def test_planned_move():
@@ -230,6 +246,8 @@ def test_two_hosts_and_a_witness():
     one.set_link("nomaster")
     assert_taken_over(one)
     assert_served_by(two)
+    for prefix in FLOATING.values():
+        assert pids(f"-f 'address={prefix} --takeover'"), "a probe has delayed the takeover"
     one.set_link("master br0")
     two.wait_for_agents(3)
 

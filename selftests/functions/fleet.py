@@ -88,8 +88,11 @@ class Host:
         until(lambda: len(json.loads(self.run("-j hosts", None) or "[]")) == count,
               f"{count} agents", seconds=600)
 
+    def log(self, name="journal"):
+        return (self.dir / name).read_text()
+
     def wait_for_log(self, text, name="journal"):
-        until(lambda: text in (self.dir / name).read_text(), f"'{text}' in {name} {self.node}")
+        until(lambda: text in self.log(name), f"'{text}' in {name} {self.node}")
 
 
 def install():

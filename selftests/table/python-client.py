@@ -21,7 +21,7 @@ def fails(kind, call, *arguments):
 
 
 async def holder():
-    async with aio.Table("v", timeout=120) as table:
+    async with aio.Table("v", timeout=120) as table, aio.Table("v", stale_ok=True) as stale:
         watch = table.watch_prefix("none")
         try:
             async with table.lock("lock") as lock:
@@ -36,6 +36,7 @@ async def holder():
             sys.exit(f"the watch returned {await anext(watch)}")
         except dmring.Unavailable:
             fails(dmring.Unavailable, table.get, "token")
+            assert stale.get("none") is None
 
 
 def successor():

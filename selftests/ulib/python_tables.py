@@ -116,6 +116,8 @@ def test_transactions():
         with raises(dmring.ConditionFailed), a.transaction() as txn:
             txn.put("y", txn["x"])
             b.put("x", "3")
+        with a.transaction() as txn:    # without a write, it cannot conflict
+            b.put("x", txn["x"])
         assert a.transact(lambda txn: b.put("x", txn["x"]) and "read only") == "read only"
         with raises(dmring.NoSuchKey), a.transaction() as txn:
             txn.put("y", "")
