@@ -7,6 +7,7 @@
  * daemon gets SIGALRM at short intervals. The signal is blocked during the sleep, so an idle daemon
  * does not wake up.
  */
+#include <sched.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -17,6 +18,8 @@
 
 #define BATCH		256	/* events per call */
 #define TICK_US		5000
+#define SPIN_NS		(100 * NSEC_PER_USEC)
+#define SKIPS_MAX	1023
 
 #ifndef SO_PASSRIGHTS
 #define SO_PASSRIGHTS	83
@@ -98,19 +101,48 @@ static void wake_by(ktime_t deadline)
 	timer_at = deadline;
 }
 
-void events_dispatch(ktime_t deadline)
+static int get_events(struct epoll_event *ready, int timeout_ms)
 {
-	struct epoll_event ready[BATCH];
-	int i, count;
+	int count;
 
-	if (deadline)
-		wake_by(deadline);
 	/* After SIGSTOP the call is interrupted. Input must be seen before the timeouts expire. */
 	do {
-		count = epoll_pwait(epoll_fd, ready, BATCH, deadline ? -1 : 0, &sleep_mask);
+		count = epoll_pwait(epoll_fd, ready, BATCH, timeout_ms, &sleep_mask);
 	} while (count < 0 && errno == EINTR);
 	if (count < 0)
 		panic("cannot wait for events: %m");
+	return count;
+}
+
+/*
+ * Waking an idle CPU can take longer than a member needs to fill its input space. So poll for a
+ * moment before sleeping. As in the library, each failure doubles the sleeps that do without that.
+ */
+static int await_events(struct epoll_event *ready, ktime_t deadline)
+{
+	static unsigned int skips, backoff;
+	ktime_t until = ktime_get() + SPIN_NS;
+	bool is_late;
+	int count;
+
+	wake_by(deadline);
+	if (skips) {
+		skips--;
+		return get_events(ready, -1);
+	}
+	while (!(count = get_events(ready, 0)) && ktime_get() < until)
+		sched_yield();
+	is_late = ktime_get() >= until;
+	skips = is_late ? backoff : 0;
+	backoff = is_late ? (2 * backoff + 1) & SKIPS_MAX : backoff / 2;
+	return count ?: get_events(ready, -1);
+}
+
+void events_dispatch(ktime_t deadline)
+{
+	struct epoll_event ready[BATCH];
+	int i, count = deadline ? await_events(ready, deadline) : get_events(ready, 0);
+
 	for (i = 0; i < count; i++) {
 		struct event_source *source = ready[i].data.ptr;
 
