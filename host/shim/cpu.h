@@ -11,6 +11,9 @@
 #define num_online_cpus()		1
 bool single_task_running(void);
 
+#define prefetch(p)			__builtin_prefetch(p)
+#define prefetchw(p)			__builtin_prefetch(p, 1)
+
 #define task_nice(task)			0
 #define set_user_nice(task, nice)	((void)(nice))
 #define sched_set_fifo_low(task)	((void)0)

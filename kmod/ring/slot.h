@@ -7,6 +7,7 @@
 
 #include <linux/bits.h>
 #include <linux/compiler.h>
+#include <linux/prefetch.h>
 #include <linux/string.h>
 #include <linux/types.h>
 
@@ -15,6 +16,8 @@
 
 #define DMRING_IN_DEFAULT	(32U << 10)
 #define DMRING_OUT_DEFAULT	(4U << 10)
+/* Loops over records prefetch so many bytes ahead, because another CPU has often used them last. */
+#define DMRING_PREFETCH		1024
 
 /*
  * The memory that a member shares with the kernel. This structure is invariant while the slot is
