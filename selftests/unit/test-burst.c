@@ -264,3 +264,19 @@ TEST(burst_ends_at_another_record_inside_a_stream)
 	CHECK(dmring_core_packable(&c, 12) == 60);
 	CHECK(dmring_core_packable(&c, add_own(64, 0, 128)) == DMRING_WIRE_BURST_MAX / 144);
 }
+
+/* A burst has no flag for that. Tables would take the messages for those of a user who may read. */
+TEST(burst_never_has_messages_of_a_write_only_sender)
+{
+	struct dmring_data d = {
+		.node = 1, .view = 1, .inc = 101, .type = DMRING_REC_DATA,
+		.flags = DMRING_REC_WRITE_ONLY,
+	};
+
+	for (d.seq = 1; d.seq <= 2; d.seq++)
+		starts[d.seq] = d.seq * dmring_wire_put_data(stream + starts[d.seq - 1], &d);
+	join_newest();
+	CHECK(receive_single(0) && receive_burst(1, starts[2]) == starts[1]);
+	CHECK(receive_single(starts[1]) && c.retain.table[1].flags & DMRING_REC_WRITE_ONLY);
+	CHECK(!dmring_core_packable(&c, 0));
+}
