@@ -51,8 +51,8 @@ int dmring_fd(struct dmring *r)
 /* ---- sending ---- */
 
 /*
- * If each message costs a system call anyway, an atomic exchange is cheap. It detects a concurrent
- * sender reliably, and pairs with the release in dmring_send_end().
+ * The atomic exchange detects a concurrent sender reliably, and pairs with the release in
+ * dmring_send_end(). Members that batch or poll do without it, for speed.
  */
 inline int dmring_send_begin(struct dmring *r)
 {

@@ -23,6 +23,7 @@
 #include "clock.h"
 #include "wait.h"
 
+#define UNRUNG_MAX	(32U << 10)	/* bytes of input that the kernel can collect at once */
 #define POLL_SPINS	4096	/* busy-wait iterations before sleeping, in polling mode */
 
 /* Whether the kernel has promised to look at in_tail again */
@@ -79,12 +80,19 @@ static __attribute((noinline)) bool host_will_look(struct dmring_member *k)
 	       __atomic_exchange_n(&k->s.user->is_rung, 1, __ATOMIC_SEQ_CST);
 }
 
+static bool module_will_look(const struct dmring_member *k, __u64 tail)
+{
+	return (tail - load_relaxed(&k->submitted) <= UNRUNG_MAX || k->r.flags & DMRING_POLL) &&
+	       is_watched(k);
+}
+
 int dmring_member_submit_later(struct dmring *r)
 {
 	struct dmring_member *k = dmring_member(r);
+	__u64 tail = load_relaxed(&k->s.user->in_tail);
 
-	if (k->s.host ? !host_will_look(k) : !is_watched(k))
-		return ring_doorbell(k, load_relaxed(&k->s.user->in_tail));
+	if (k->s.host ? !host_will_look(k) : !module_will_look(k, tail))
+		return ring_doorbell(k, tail);
 	return dmring_attached(k) ? 0 : dmring_detached_error(k);
 }
 

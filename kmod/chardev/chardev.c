@@ -137,7 +137,7 @@ static long attach(struct dmring_member *m, void __user *arg, bool for_opener)
 	if (!err && mutex_lock_interruptible(&m->lock))
 		err = -ERESTARTNOHAND;
 	if (!err) {
-		err = dmring_member_attach(m, &args, for_opener);
+		err = dmring_member_attach(m, &args, for_opener, dmring_pump_collect);
 		mutex_unlock(&m->lock);
 	}
 	if (copy_to_user(arg, &args, sizeof(args))) {
@@ -480,6 +480,15 @@ static const struct {
 	{ DMRING_IOC_PUBLISH, true, ioc_publish },
 };
 
+/* No ioctl may overtake the messages for which this or another member has rung no doorbell. */
+static void catch_up(struct dmring_member *m)
+{
+	if (dmring_member_in_tail(m) != READ_ONCE(m->in.head))
+		dmring_pump_submit(m);
+	else if (READ_ONCE(m->ring->members.watched) != m)
+		dmring_pump_collect(m->ring);
+}
+
 static long ring_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 {
 	struct dmring_member *m = file->private_data;
@@ -490,10 +499,8 @@ static long ring_ioctl(struct file *file, unsigned int cmd, unsigned long arg)
 			continue;
 		if (ioctls[i].attached && !dmring_member_attached(m))
 			return -ENOTCONN;
-		/* No ioctl may overtake the messages for which the member has rung no doorbell. */
-		if (ioctls[i].attached && cmd != DMRING_IOC_ENTER && cmd != DMRING_IOC_SUBMIT &&
-		    dmring_member_in_tail(m) != READ_ONCE(m->in.head))
-			dmring_pump_submit(m);
+		if (ioctls[i].attached && cmd != DMRING_IOC_ENTER && cmd != DMRING_IOC_SUBMIT)
+			catch_up(m);
 		return ioctls[i].fn(m, (void __user *)arg);
 	}
 	return -ENOTTY;

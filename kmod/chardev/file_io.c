@@ -356,6 +356,7 @@ static int big_write(struct dmring_member *m, struct iov_iter *from, u32 len)
 		kvfree(big);
 		return -EFAULT;
 	}
+	dmring_pump_collect(m->ring);
 	return big_put(m, big);
 }
 

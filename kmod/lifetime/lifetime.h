@@ -79,9 +79,10 @@ void dmring_member_put(struct dmring_member *m);
 /*
  * Attach @m as @args specify; ABI, reserved fields and flags are already validated. Fills in the
  * results and, on failure, args->why. With @for_opener, the member belongs to the process that
- * opened the file instead of the caller.
+ * opened the file instead of the caller. @collect must log the messages that precede the attach.
  */
-int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener);
+int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener,
+			 void (*collect)(struct dmring_ring *ring));
 
 /*
  * End the membership. Returns false if it had ended already. Takes ring->lock. The ring's thread

@@ -443,7 +443,8 @@ static int choose_process(struct dmring_member *m, bool for_opener, bool admin, 
 	return 0;
 }
 
-int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener)
+int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args, bool for_opener,
+			 void (*collect)(struct dmring_ring *ring))
 {
 	struct dmring_ring *ring;
 	bool admin;
@@ -463,6 +464,7 @@ int dmring_member_attach(struct dmring_member *m, struct dmring_ioc_attach *args
 	ring = dmring_netns_ring(m, args->name, &admin);
 	if (!ring)
 		return dmring_why(args->why, -ENOENT, DMRING_NO_RING_FMT, args->name);
+	collect(ring);
 	err = choose_process(m, for_opener, admin, args->why) ?: attach_to(ring, m, args, admin);
 	if (err) {
 		dmring_ring_put(ring);
@@ -488,6 +490,8 @@ static void member_unlink(struct dmring_ring *ring, struct dmring_member *m)
 	list_del_init(&m->election.candidate->node);
 	list_del_init(&m->reader.node);
 	list_del_init(&m->send.poll_node);
+	if (ring->members.watched == m)
+		WRITE_ONCE(ring->members.watched, NULL);
 	ring->members.count--;
 	m->user->members--;
 	if (ring->slow.reader == m)

@@ -35,7 +35,6 @@ static void ring_init(struct dmring_ring *ring, struct net *net,
 	INIT_LIST_HEAD(&ring->members.reading);
 	spin_lock_init(&ring->links.loan_lock);
 	INIT_LIST_HEAD(&ring->members.polling);
-	INIT_LIST_HEAD(&ring->members.streaming);
 	INIT_LIST_HEAD(&ring->pump.stalled);
 	INIT_LIST_HEAD(&ring->members.leaving);
 	INIT_LIST_HEAD(&ring->members.lingering);

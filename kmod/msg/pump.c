@@ -9,7 +9,8 @@
  *
  * A sender sets its bit in ring->active and tries the lock. If the lock is taken, the sender
  * returns, and the holder checks the set again after unlocking. The ring's thread waits for the
- * lock instead, because no bit in ring->active records the work that it was asked to do.
+ * lock instead, because no bit in ring->active records the work that it was asked to do. So does a
+ * member during a stream, or with a large message.
  *
  *	sender				holder
  *	set bit				unlock
@@ -33,6 +34,7 @@
 #include "wait.h"
 
 #define MEMBER_BATCHES	2		/* batches of a member's system call */
+#define COLLECT_BATCHES	6		/* enough for 32 KiB of the shortest records */
 #define THREAD_BATCHES	16
 
 enum step {
@@ -401,8 +403,7 @@ static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmri
 
 	begin_batch(ring, &batch);
 	step = run_batch(ring, &batch);
-	if (READ_ONCE(ring->log.group->uncollected) && step != STEP_MORE &&
-	    list_empty(&ring->members.streaming))
+	if (READ_ONCE(ring->log.group->uncollected) && step != STEP_MORE && !ring->members.watched)
 		/* Pairs with the reader, which loads this (acquire) before index_tail. */
 		smp_store_release(&ring->log.group->uncollected, 0);
 	end_batch(ring, &batch, who);
@@ -444,16 +445,19 @@ void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
 }
 
 /*
- * Run one batch for all streams. The thread often has the lock during a stream, but a message that
+ * Move the input of a stream. The thread often has the lock during a stream, but a message that
  * was sent should be readable when this returns. So wait for the lock.
  */
 static void collect(struct dmring_ring *ring)
 {
+	int batches = COLLECT_BATCHES;
 	enum step step;
 
-	dmring_ring_lock(ring);
-	dmring_streams_poll(ring);
-	step = pump_locked(ring, DMRING_BY_MEMBER);
+	do {
+		dmring_ring_lock(ring);
+		dmring_streams_poll(ring);
+		step = pump_locked(ring, DMRING_BY_MEMBER);
+	} while (step == STEP_MORE && --batches);
 	if (step == STEP_FULL)
 		dmring_flow_watch(ring, DMRING_BY_MEMBER);
 	if (step == STEP_MORE)
@@ -481,19 +485,25 @@ bool dmring_pump_leave(struct dmring_member *m, u8 reason)
 
 int dmring_pump_submit(struct dmring_member *m)
 {
+	struct dmring_ring *ring = m->ring;
+
 	if (!dmring_member_attached(m))
 		return -ENOTCONN;
+	/* Sends that have returned come before this member's input. */
+	if (READ_ONCE(ring->log.group->uncollected) && READ_ONCE(ring->members.watched) != m &&
+	    READ_ONCE(m->slot.user->in_tail) != READ_ONCE(m->in.head))
+		collect(ring);
 	/* The next barrier orders this before the load of in_tail. Pairs with the member's swap. */
 	WRITE_ONCE(m->slot.user->is_rung, 0);
 	/* This is a full barrier between setting the bit and trying the lock; see the top. */
-	dmring_idset_set(&m->ring->active, m->id);
-	if (READ_ONCE(m->send.streamed) || READ_ONCE(m->ring->log.group->uncollected))
-		collect(m->ring);
-	if (dmring_idset_any(&m->ring->active))
-		dmring_pump(m->ring, DMRING_BY_MEMBER);
+	dmring_idset_set(&ring->active, m->id);
+	if (READ_ONCE(m->send.streamed) || READ_ONCE(ring->log.group->uncollected))
+		collect(ring);
+	if (dmring_idset_any(&ring->active))
+		dmring_pump(ring, DMRING_BY_MEMBER);
 	/* A member in polling mode rings only when the thread has stopped polling. Restart that. */
-	if (m->flags & DMRING_ATTACH_POLL && !dmring_poll_is_paused(m->ring))
-		dmring_ring_kick(m->ring, DMRING_WORK_POLL);
+	if (m->flags & DMRING_ATTACH_POLL && !dmring_poll_is_paused(ring))
+		dmring_ring_kick(ring, DMRING_WORK_POLL);
 	return dmring_member_attached(m) ? 0 : -ENOTCONN;
 }
 

@@ -40,7 +40,7 @@ bool dmring_pump_leave(struct dmring_member *m, u8 reason);
  */
 int dmring_pump_submit(struct dmring_member *m);
 
-/* For a reader that will not wait: move the messages that had no doorbell. Process context. */
+/* Move the messages that had no doorbell. Process context; takes ring->lock. */
 void dmring_pump_collect(struct dmring_ring *ring);
 
 /*

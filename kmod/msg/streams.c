@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Members that send a stream. While the ring's thread is coalescing, they need no doorbell: their
- * DMRING_MARK_WAKEUP is clear, and they are "watched" in ring->members.streaming. Their input is
- * collected when the interval ends, and before a reader is told that there is nothing to read.
+ * Members that send a stream. While the ring's thread is coalescing, the last such member needs no
+ * doorbell: it is "watched", and its DMRING_MARK_WAKEUP is clear. Its input is collected when the
+ * interval ends, and before another member could notice the delay.
+ *
+ * Only one member is watched at a time. The order of two members' sends would otherwise be unknown.
  *
  * Locking: ring->lock.
  */
@@ -41,35 +43,41 @@ static bool may_cause_gap(struct dmring_ring *ring, const struct dmring_member *
 	return ring->core.retain.used + most > ring->core.window.limit;
 }
 
-/* Give @m a turn if it has input. Returns true if it has. */
-static bool poll_member(struct dmring_member *m)
+bool dmring_streams_poll(struct dmring_ring *ring)
 {
-	if (READ_ONCE(m->slot.user->in_tail) == m->in.head)
+	struct dmring_member *m = ring->members.watched;
+
+	lockdep_assert_held(&ring->lock);
+	if (!m || READ_ONCE(m->slot.user->in_tail) == m->in.head)
 		return false;
-	dmring_idset_set(&m->ring->active, m->id);
+	dmring_idset_set(&ring->active, m->id);
 	return true;
 }
 
-static void watch(struct dmring_member *m)
+bool dmring_streams_unwatch(struct dmring_ring *ring)
 {
-	list_add(&m->send.poll_node, &m->ring->members.streaming);
-	WRITE_ONCE(m->ring->log.group->uncollected, 1);
-	dmring_member_mark(m, 0, DMRING_MARK_WAKEUP);
-}
+	bool has_input;
 
-/* Make @m ring the doorbell again. Returns true if it has input. */
-static bool unwatch(struct dmring_member *m)
-{
-	list_del_init(&m->send.poll_node);
-	dmring_member_mark(m, DMRING_MARK_WAKEUP, 0);
+	if (!ring->members.watched)
+		return false;
+	dmring_member_mark(ring->members.watched, DMRING_MARK_WAKEUP, 0);
 	/* Store the mark before reading in_tail. Pairs with the sender's full barrier. */
 	smp_mb();
-	return poll_member(m);
+	has_input = dmring_streams_poll(ring);
+	WRITE_ONCE(ring->members.watched, NULL);
+	return has_input;
+}
+
+static void watch(struct dmring_ring *ring, struct dmring_member *m)
+{
+	dmring_streams_unwatch(ring);
+	WRITE_ONCE(ring->members.watched, m);
+	WRITE_ONCE(ring->log.group->uncollected, 1);
+	dmring_member_mark(m, 0, DMRING_MARK_WAKEUP);
 }
 
 void dmring_streams_note(struct dmring_member *m, u64 sent, struct dmring_pump_batch *batch)
 {
-	bool is_watched = !list_empty(&m->send.poll_node), may_watch;
 	struct dmring_ring *ring = m->ring;
 
 	lockdep_assert_held(&ring->lock);
@@ -81,31 +89,8 @@ void dmring_streams_note(struct dmring_member *m, u64 sent, struct dmring_pump_b
 	batch->streamed = true;
 	if (!atomic_read(&ring->pace.coalesce) || m->flags & DMRING_ATTACH_POLL)
 		return;
-	may_watch = !may_cause_gap(ring, m);
-	if (may_watch && !is_watched)
-		watch(m);
-	else if (is_watched && !may_watch)
-		unwatch(m);
-}
-
-void dmring_streams_poll(struct dmring_ring *ring)
-{
-	struct dmring_member *m;
-
-	lockdep_assert_held(&ring->lock);
-	list_for_each_entry(m, &ring->members.streaming, send.poll_node)
-		poll_member(m);
-}
-
-int dmring_streams_end(struct dmring_ring *ring)
-{
-	struct dmring_member *m, *next;
-	int found = 0;
-
-	dmring_ring_lock(ring);
-	list_for_each_entry_safe(m, next, &ring->members.streaming, send.poll_node)
-		found += unwatch(m);
-	/* The caller runs the pump, so it needs no kick. */
-	spin_unlock(&ring->lock);
-	return found;
+	if (may_cause_gap(ring, m))
+		dmring_streams_unwatch(ring);
+	else if (ring->members.watched != m)
+		watch(ring, m);
 }

@@ -27,7 +27,7 @@ struct dmring_member_send {
 	u64 read_seen;			/* sum of its read positions when last pumped */
 	u64 count_at_read;		/* @count when @read_seen last changed */
 	u64 poll_seen;			/* in polling mode: its in_tail at the last poll */
-	struct list_head poll_node;	/* in ring->members.polling or .streaming */
+	struct list_head poll_node;	/* in ring->members.polling */
 	struct list_head stall_node;	/* in ring->pump.stalled */
 	bool streamed;			/* has sent a stream since its last wait; a lockless hint */
 };

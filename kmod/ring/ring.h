@@ -85,7 +85,7 @@ struct dmring_members {
 	struct list_head all;		/* attached members, oldest first */
 	struct list_head reading;	/* those that are not send-only, by rising reader.floor */
 	struct list_head polling;	/* those in polling mode; also tested without the lock */
-	struct list_head streaming;	/* those that need no doorbell while the thread coalesces */
+	struct dmring_member *watched;	/* see msg/streams.c; also compared without the lock */
 	struct list_head leaving;	/* members that have left, but still have input */
 	struct list_head lingering;	/* like @leaving, but their next record is blocked */
 	struct workqueue_struct *zap_wq;	/* revokes their mappings; invariant */

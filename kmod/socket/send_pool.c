@@ -41,7 +41,7 @@ static int send_pages(struct dmring_send_pool *pool, struct dmring_conn *conn)
 
 	dmring_conn_unsent(conn, &rest);
 	do {
-		struct page *page = sk_stream_memory_free(conn->sock->sk) ? next_page(pool) : NULL;
+		struct page *page = next_page(pool);
 
 		if (!page)
 			return 0;
@@ -56,7 +56,7 @@ static int send_pages(struct dmring_send_pool *pool, struct dmring_conn *conn)
 
 int dmring_pool_send(struct dmring_send_pool *pool, struct dmring_conn *conn, u64 now)
 {
-	if (conn->bytes - conn->sent < SEND_MIN)
+	if (conn->bytes - conn->sent < SEND_MIN || !sk_stream_memory_free(conn->sock->sk))
 		return dmring_conn_send(conn);
 	pool->used_at = now;
 	return send_pages(pool, conn) ?: dmring_conn_send(conn);

@@ -409,7 +409,10 @@ static bool coalesce_end(struct dmring_thread *t, u64 now)
 		return false;
 	/* The exchange is a full barrier. It pairs with leave_to_thread() in msg/pump.c. */
 	batches = atomic_xchg(&t->ring->pace.coalesce, 0) - 1;
-	batches += dmring_streams_end(t->ring);
+	dmring_ring_lock(t->ring);
+	batches += dmring_streams_unwatch(t->ring);
+	/* The caller runs the pump, so it needs no kick. */
+	spin_unlock(&t->ring->lock);
 	if (batches > 1) {
 		t->coalesce_backoff = 0;
 	} else if (now >= t->coalesce_until && single_task_running()) {

@@ -205,6 +205,28 @@ TEST_F(streams, a_reader_finds_every_message_whose_send_has_returned)
 	read_quiet_streams(&self->s, by_poll, &file.fd);
 }
 
+TEST_F(streams, nothing_overtakes_a_send_that_has_returned)
+{
+	struct dmring *s[2], *r = join(self->name), *late;
+	int round, i, got;
+
+	for (i = 0; i < 2; i++)
+		s[i] = join(self->name, .flags = DMRING_SEND_ONLY);
+	for (round = 0; round < ROUNDS; round++) {
+		for (i = 0; i < 8 * STREAM; i++)
+			ASSERT_EQ(0, dmring_send(s[i / (2 * STREAM) % 2], &i, sizeof(i)));
+		if (round % 2)
+			ASSERT_EQ(dmring_accepted(s[1]), dmring_stable(s[1]));
+		late = join(self->name);
+		ASSERT_EQ(-EAGAIN, dmring_recv(late, &got, sizeof(got)));
+		leave(&late);
+		for (i = 0; i < 8 * STREAM; i++) {
+			ASSERT_EQ(sizeof(got), dmring_recv(r, &got, sizeof(got)));
+			ASSERT_EQ(i, got);
+		}
+	}
+}
+
 /* One input space of these messages would overflow this log. */
 TEST(a_message_that_causes_a_gap_needs_a_doorbell)
 {

@@ -269,7 +269,6 @@ static int process_free(struct dmring *r, bool forked)
 
 /* ---- trivial operations ---- */
 
-/* Not reached: reserve accepts every length up to max_msg. */
 static int process_send(struct dmring *r, const void *data, size_t len)
 {
 	void *buf;
