@@ -24,9 +24,9 @@ bool dmring_append_deliver(struct dmring_ring *ring, u32 budget);
  */
 void dmring_append_deliver_burst(struct dmring_ring *ring, const struct dmring_member *m);
 
-/* Append the messages of ring->pump.burst from @src. No record may be partly copied. */
+/* Append the messages of ring->pump.burst at @from. No record may be partly copied. */
 void dmring_append_burst(struct dmring_ring *ring, const struct dmring_ident *ident,
-			 const struct dmring_source *src);
+			 const u8 *from);
 
 /* Start a record: write its header and identity. The payload follows through ring->pump.fill. */
 void dmring_append_begin(struct dmring_ring *ring, const struct dmring_ident *ident, u16 type,

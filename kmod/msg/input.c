@@ -302,7 +302,7 @@ static noinline u32 take_burst(struct dmring_ring *ring, struct dmring_member *m
 	dmring_input_burst(m, tail, b, &all);
 	if (!b->count)
 		return 0;
-	dmring_append_burst(ring, dmring_ring_ident(ring, &ident), &all.src);
+	dmring_append_burst(ring, dmring_ring_ident(ring, &ident), all.src.base);
 	dmring_core_add_burst(&ring->core, m->sender, entry_flags(m, DMRING_REC_DATA), b);
 	count_sent(m, &all, b->count);
 	dmring_batch_spend(batch, b->cost);

@@ -55,7 +55,7 @@ struct dmring_input {
 int dmring_input_next(struct dmring_member *m, u64 tail, struct dmring_input *in);
 /*
  * Add the next consecutive broadcasts to the burst @b. If there are any, @all describes them as one
- * input record.
+ * input record, with a linear source.
  */
 void dmring_input_burst(struct dmring_member *m, u64 tail, struct dmring_burst *b,
 			struct dmring_input *all);
