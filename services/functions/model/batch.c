@@ -7,8 +7,6 @@
 #define BATCH_FULL	14000	/* bytes; the last write may exceed this by REVISION_MAX */
 #define WRITE_OVERHEAD	20	/* bytes for a write and its condition, without the key */
 
-enum write_mode { WRITE_PUT, WRITE_LEASE, WRITE_SWAP };
-
 int batch_begin(struct batch *b, struct model *m)
 {
 	int err;
@@ -50,41 +48,17 @@ static void write_entry(struct batch *b, enum write_mode mode, const char *key,
 	b->bytes += WRITE_OVERHEAD + 2 * strlen(key) + strlen(text);
 }
 
-static void vwrite(struct batch *b, enum write_mode mode, struct json_object *value,
-		   const char *fmt, va_list args)
+void batch_write(struct batch *b, enum write_mode mode, struct json_object *value,
+		 const char *fmt, ...)
 {
 	char key[KEY_SIZE];
+	va_list args;
 
+	va_start(args, fmt);
 	vsnprintf(key, sizeof(key), fmt, args);
+	va_end(args);
 	write_entry(b, mode, key, value);
 	json_object_put(value);
-}
-
-void batch_put(struct batch *b, struct json_object *value, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	vwrite(b, WRITE_PUT, value, fmt, args);
-	va_end(args);
-}
-
-void batch_lease(struct batch *b, struct json_object *value, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	vwrite(b, WRITE_LEASE, value, fmt, args);
-	va_end(args);
-}
-
-void batch_swap(struct batch *b, struct json_object *value, const char *fmt, ...)
-{
-	va_list args;
-
-	va_start(args, fmt);
-	vwrite(b, WRITE_SWAP, value, fmt, args);
-	va_end(args);
 }
 
 void batch_swap_function(struct batch *b, const char *name, const struct function_spec *spec)

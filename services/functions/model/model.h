@@ -108,12 +108,15 @@ int batch_begin(struct batch *b, struct model *m);
 /* Makes the commit fail if an entry with @prefix has changed since batch_begin(). */
 void batch_depend(struct batch *b, const char *prefix);
 
-/* Each consumes @value, and skips the write if the model has that value. NULL deletes the key. */
-__printf(3, 4) void batch_put(struct batch *b, struct json_object *value, const char *fmt, ...);
-__printf(3, 4) void batch_lease(struct batch *b, struct json_object *value, const char *fmt, ...);
+enum write_mode { WRITE_PUT, WRITE_LEASE, WRITE_SWAP };
 
+/* Consumes @value, and skips the write if the model has that value. NULL deletes the key. */
+__printf(4, 5) void batch_write(struct batch *b, enum write_mode mode, struct json_object *value,
+				const char *fmt, ...);
+#define batch_put(b, ...)	batch_write(b, WRITE_PUT, __VA_ARGS__)
+#define batch_lease(b, ...)	batch_write(b, WRITE_LEASE, __VA_ARGS__)
 /* Compare-and-swap: like batch_put(), but the commit fails if the entry differs from the model. */
-__printf(3, 4) void batch_swap(struct batch *b, struct json_object *value, const char *fmt, ...);
+#define batch_swap(b, ...)	batch_write(b, WRITE_SWAP, __VA_ARGS__)
 
 /* batch_swap() for the entry of the function @name */
 void batch_swap_function(struct batch *b, const char *name, const struct function_spec *spec);
