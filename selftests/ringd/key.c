@@ -252,8 +252,6 @@ TEST(the_key_derivation_is_stable)
 	is_hex(k.datagram, 32, "5ef8c608e0224fb57dae9a6742fedcc9283e762e0fb71a5bec850eac2b307925");
 	k = ring_key("fleet", false);
 	is_hex(k.datagram, 32, "bb9936bc279c635c0d10a48b42afac41a6ab452b5fdac6de81673d6b69c5bafb");
-	key_close(&k);
-	CHECK(sodium_is_zero((__u8 *)&k, sizeof(k)));
 }
 
 TEST(ring_name_limits)

@@ -68,11 +68,6 @@ int key_open(struct ring_key *k, const char *ring, const __u8 secret[KEY_SIZE], 
 	return 0;
 }
 
-void key_close(struct ring_key *k)
-{
-	sodium_memzero(k, sizeof(*k));
-}
-
 /* WireGuard stores private keys clamped. It would treat an unclamped key as new on every update. */
 void key_private(const struct ring_key *k, __u32 node, __u8 to[KEY_SIZE])
 {

@@ -38,9 +38,6 @@ struct ring_key {
  */
 int key_open(struct ring_key *k, const char *ring, const __u8 secret[KEY_SIZE], char *errbuf);
 
-/* Wipes the keys. */
-void key_close(struct ring_key *k);
-
 /* WireGuard keys. The ring must have a secret. */
 void key_private(const struct ring_key *k, __u32 node, __u8 to[KEY_SIZE]);
 void key_public(const struct ring_key *k, __u32 node, __u8 to[KEY_SIZE]);
