@@ -157,20 +157,15 @@ inline int dmring_send(struct dmring *r, const void *data, size_t len)
 static __attribute((noinline)) int wait_and_send(struct dmring *r, const void *data, size_t len,
 						 int timeout_ms)
 {
-	__u64 end = now_ns() + timeout_ms * 1000000LL;
-	int ret = -EAGAIN, left = timeout_ms;
+	__u64 end = deadline_in(timeout_ms);
+	int ret;
 
-	while (ret == -EAGAIN) {
-		ret = dmring_wait(r, DMRING_WAIT_WRITE, len, left);
+	do {
+		ret = dmring_wait(r, DMRING_WAIT_WRITE, len, left_ms(end));
 		if (!ret)
 			ret = dmring_send(r, data, len);
-		if (timeout_ms < 0 || ret != -EAGAIN)
-			continue;
-		left = left_ms(end);
-		if (!left)
-			return -ETIMEDOUT;
-	}
-	return ret;
+	} while (ret == -EAGAIN && left_ms(end));
+	return ret == -EAGAIN ? -ETIMEDOUT : ret;
 }
 
 int dmring_send_wait(struct dmring *r, const void *data, size_t len, int timeout_ms)

@@ -304,6 +304,23 @@ int dmring_reply(struct dmring *r, __u64 cap, const void *data, size_t len)
 	return send_reply(r, cap, 0, 0, data, len);
 }
 
+int dmring_reply_wait(struct dmring *r, __u64 cap, const void *data, size_t len, int timeout_ms)
+{
+	int ret = dmring_reply(r, cap, data, len);
+	__u64 end = ret == -EAGAIN ? deadline_in(timeout_ms) : 0;
+
+	while (ret == -EAGAIN) {
+		int left = left_ms(end);
+
+		if (!left)
+			return -ETIMEDOUT;
+		ret = dmring_wait(r, DMRING_WAIT_WRITE, len, left);
+		if (!ret)
+			ret = dmring_reply(r, cap, data, len);
+	}
+	return ret;
+}
+
 int dmring_reply_part(struct dmring *r, __u64 cap, const void *data, size_t len)
 {
 	return send_reply(r, cap, 0, DMRING_REPLY_MORE, data, len);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* libdmring: the clocks for deadlines and leases, shared by the kernel and both scopes */
+/* The clocks for deadlines and leases, in libdmring and libdmring-table */
 #ifndef DMRING_CLOCK_H
 #define DMRING_CLOCK_H
 
@@ -26,16 +26,22 @@ static inline __u64 boottime_ns(void)
 	return clock_ns(CLOCK_BOOTTIME);
 }
 
+/* Converts a timeout to a deadline on the clock of now_ns(). A negative timeout gives 0: never. */
+static inline __u64 deadline_in(int ms)
+{
+	return ms < 0 ? 0 : now_ns() + ms * 1000000ULL;
+}
+
 /* Milliseconds until @deadline (ns), rounded up; negative if @deadline is 0 */
 static inline int left_ms(__u64 deadline)
 {
-	__s64 left;
+	__u64 now, ms;
 
 	if (!deadline)
 		return -1;
-	left = deadline - now_ns();
-	left = left <= 0 ? 0 : (left + 999999) / 1000000;
-	return left > INT_MAX ? INT_MAX : left;
+	now = now_ns();
+	ms = deadline <= now ? 0 : (deadline - now + 999999) / 1000000;
+	return ms > INT_MAX ? INT_MAX : ms;
 }
 
 #endif /* DMRING_CLOCK_H */

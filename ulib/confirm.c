@@ -80,7 +80,7 @@ static int await_decision(struct dmring_member *k, __u64 last, __u64 end)
 
 static int await_outcome(struct dmring_member *k, __u64 first, __u64 last, int timeout_ms)
 {
-	__u64 end = timeout_ms < 0 ? 0 : now_ns() + timeout_ms * 1000000ULL;
+	__u64 end = deadline_in(timeout_ms);
 	int ret = outcome(k, first, last);
 
 	while (ret == -EAGAIN)

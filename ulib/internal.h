@@ -20,7 +20,6 @@
  *   4 api         public messaging functions, common to both scopes
  *   5 call        public functions for requests, replies and status
  *     topic       public functions for topics
- *     reply       blocking reply
  *     call-queue  queued requests with retries
  *   6 next        the receive loop
  *     dispatch    the dispatch thread

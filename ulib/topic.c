@@ -54,7 +54,7 @@ int dmring_publish_wait(struct dmring *r, const void *topic, size_t topic_len, c
 			size_t len, int timeout_ms)
 {
 	int ret = dmring_publish(r, topic, topic_len, data, len);
-	__u64 end = ret == -EAGAIN && timeout_ms >= 0 ? now_ns() + timeout_ms * 1000000ULL : 0;
+	__u64 end = ret == -EAGAIN ? deadline_in(timeout_ms) : 0;
 
 	while (ret == -EAGAIN) {
 		ret = dmring_wait(r, DMRING_WAIT_WRITE, 0, left_ms(end));

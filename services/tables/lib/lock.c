@@ -92,7 +92,7 @@ static int pass_if_overdue(struct contender *c, const struct dmt_entry *next)
 {
 	if (c->next_version != next->version) {
 		c->next_version = next->version;
-		c->next_until = dmt_deadline(PATIENCE_MS);
+		c->next_until = deadline_in(PATIENCE_MS);
 	}
 	if (left_ms(c->next_until))
 		return -EAGAIN;
@@ -147,7 +147,7 @@ static int64_t try_lock(struct contender *c)
 static int64_t wait_for_change(struct contender *c, __u64 version)
 {
 	bool is_held = dmring_table_get(c->table, c->key.data, c->key.len, NULL, 0, NULL) >= 0;
-	__u64 until = is_held && !c->cancelled ? 0 : dmt_deadline(is_held ? CANCEL_MS : POLL_MS);
+	__u64 until = is_held && !c->cancelled ? 0 : deadline_in(is_held ? CANCEL_MS : POLL_MS);
 
 	if (!until || (c->deadline && c->deadline < until))
 		until = c->deadline;
@@ -188,7 +188,7 @@ int64_t dmring_table_lock_unless(struct dmring_table *t, const void *key, size_t
 				 const int *cancelled)
 {
 	struct contender c = {
-		t, DMT_BYTES(key, key_len), DMT_BYTES(value, len), dmt_deadline(timeout_ms),
+		t, DMT_BYTES(key, key_len), DMT_BYTES(value, len), deadline_in(timeout_ms),
 		.cancelled = cancelled,
 	};
 	__s64 ret = dmt_may_wait(t) ?: dmt_check_key(key_len);

@@ -136,7 +136,7 @@ static int connect_to(struct dmring_table *t, const struct dmt_presence *keeper)
 	if (!ret)
 		ret = dmt_client_connect(&s->client, &t->link, keeper->socket, s->id);
 	if (ret && ret != -EAGAIN) {
-		s->avoid_until = dmt_deadline(SEARCH_MS);
+		s->avoid_until = deadline_in(SEARCH_MS);
 		t->link.unshared = -ret;
 	}
 	return ret;
@@ -183,7 +183,7 @@ static void defer_copy(struct dmt_session *s, const struct survey *survey)
 	else if (!s->deferring_since)
 		s->deferring_since = now_ns();
 	if (defers && s->replica->phase != DMT_LIVE && !has_passed(s->deferring_since, AVOID_MS))
-		s->replica->join_at = dmt_deadline(4 * POLL_MS);
+		s->replica->join_at = deadline_in(4 * POLL_MS);
 }
 
 /* Do not abandon a copy that is already arriving, because the keeper may yet reject this handle. */
@@ -201,7 +201,7 @@ static void find_source(struct dmring_table *t)
 
 	if (t->keeps || s->client.fd >= 0 || now_ns() < s->search_at)
 		return;
-	s->search_at = dmt_deadline(s->source ? SEARCH_MS : POLL_MS);
+	s->search_at = deadline_in(s->source ? SEARCH_MS : POLL_MS);
 	ret = dmt_status_survey(&t->link, survey_one, &survey);
 	if (ret == -EACCES)
 		dmt_session_end(t, ret, "a table needs both read and write permission on its ring");
@@ -295,7 +295,7 @@ static void review_leases(struct dmring_table *t)
 
 	if (!s->source || now_ns() < s->review_at || !dmt_status_lease_session(&t->link))
 		return;
-	s->review_at = dmt_deadline(IDLE_MS);
+	s->review_at = deadline_in(IDLE_MS);
 	pthread_mutex_lock(&t->lock);
 	if (cds_list_empty(&t->commits) && !t->unsure && !owns_lease(s, t->arena))
 		dmt_status_set_leases(&t->link, 0);
@@ -318,7 +318,7 @@ static void adopt(struct dmring_table *t, const struct source *src)
 	}
 	s->source = src->id;
 	s->lost_at = 0;
-	s->search_at = dmt_deadline(SEARCH_MS);
+	s->search_at = deadline_in(SEARCH_MS);
 	dmt_follow_into(t, src->arena, src->seq, continues(t, dmt_published(src->arena)));
 }
 
@@ -362,7 +362,7 @@ static void lose_keeper(struct dmring_table *t, int error)
 	else
 		s->replica->ready_due = true;
 	if (error != -ESTALE && (error != -ECONNRESET || !s->client.arena))
-		s->avoid_until = dmt_deadline(error == -ECONNRESET ? SEARCH_MS : AVOID_MS);
+		s->avoid_until = deadline_in(error == -ECONNRESET ? SEARCH_MS : AVOID_MS);
 	t->link.unshared = -error;
 	dmt_client_close(&s->client);
 	if (error == -ESTALE)

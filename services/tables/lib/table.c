@@ -140,5 +140,5 @@ int dmring_table_close(struct dmring_table *t)
 
 int64_t dmring_table_wait(struct dmring_table *t, uint64_t version, int timeout_ms)
 {
-	return dmt_may_wait(t) ?: dmt_wait_version(t, version, dmt_deadline(timeout_ms));
+	return dmt_may_wait(t) ?: dmt_wait_version(t, version, deadline_in(timeout_ms));
 }

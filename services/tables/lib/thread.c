@@ -29,7 +29,7 @@ static bool wants_changes(struct dmring_table *t)
 	pthread_mutex_unlock(&t->lock);
 	pthread_mutex_unlock(&t->watch_lock);
 	if (wanted)
-		t->session.listen_until = dmt_deadline(LISTEN_MS);
+		t->session.listen_until = deadline_in(LISTEN_MS);
 	return wanted || now_ns() < t->session.listen_until;
 }
 
@@ -117,7 +117,7 @@ static bool may_leave(struct dmring_table *t)
  */
 static void announce_departure(struct dmring_table *t, bool failed)
 {
-	__u64 session = t->session.id, deadline = dmt_deadline(LINGER_MS);
+	__u64 session = t->session.id, deadline = deadline_in(LINGER_MS);
 	long ns = 0;
 
 	if (failed)
@@ -156,7 +156,7 @@ int dmt_thread_start(struct dmring_table *t)
 void dmt_thread_stop(struct dmring_table *t)
 {
 	/* Store this after the caller's last read of the table; pairs with dmt_set_readable(). */
-	store_release(&t->close_by, dmt_deadline(LINGER_MS));
+	store_release(&t->close_by, deadline_in(LINGER_MS));
 	dmt_link_wake(&t->link);
 	dmt_kick(t);
 	pthread_join(t->thread, NULL);

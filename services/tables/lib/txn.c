@@ -410,7 +410,7 @@ static int64_t commit(struct dmring_txn *txn, __u64 deadline)
 
 int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms)
 {
-	__s64 ret = usable(txn) ?: commit(txn, dmt_deadline(timeout_ms));
+	__s64 ret = usable(txn) ?: commit(txn, deadline_in(timeout_ms));
 
 	dmring_table_abort(txn);
 	return ret;
@@ -431,7 +431,7 @@ static int64_t write_once(struct dmring_table *t, struct dmt_op op, __u64 versio
 /* A write to a lock is repeated if only another update by its holder has come first. */
 static int64_t write_if(struct dmring_table *t, struct dmt_op op, __u64 version, int timeout_ms)
 {
-	__u64 deadline = dmt_deadline(timeout_ms);
+	__u64 deadline = deadline_in(timeout_ms);
 	struct dmt_held before, after;
 	__s64 ret = dmt_usable(t) ?: dmt_check_key(op.key.len);
 
@@ -490,7 +490,7 @@ int64_t dmt_commit_op(struct dmring_table *t, const struct dmt_op *op, int timeo
 
 	dmt_write_head(&msg, DMT_TXN, 0, 0);
 	dmt_write_op(&msg, op);
-	ret = dmt_may_wait(t) ?: dmt_submit(t, &request, dmt_deadline(timeout_ms));
+	ret = dmt_may_wait(t) ?: dmt_submit(t, &request, deadline_in(timeout_ms));
 	dmt_buf_free(&msg);
 	return ret;
 }
@@ -506,7 +506,7 @@ int64_t dmring_table_del_prefix(struct dmring_table *t, const void *prefix, size
 /* Commits an empty transaction. That has no effect, so it is repeated after an unknown outcome. */
 int64_t dmring_table_sync(struct dmring_table *t, int timeout_ms)
 {
-	__u64 deadline = dmt_deadline(timeout_ms);
+	__u64 deadline = deadline_in(timeout_ms);
 	char why[DMT_WHY_SIZE];
 	struct dmring_txn txn;
 	long ns = 0;

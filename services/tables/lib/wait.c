@@ -25,7 +25,7 @@ bool dmt_back_off(long *ns, __u64 deadline)
  */
 void dmt_kick(struct dmring_table *t)
 {
-	__u64 deadline = dmt_deadline(1000);
+	__u64 deadline = deadline_in(1000);
 	struct dmt_snapshot snap;
 	unsigned int futex;
 	long ns = 0;

@@ -12,6 +12,8 @@
 
 #include <dmring_table.h>
 
+#include "ulib/clock.h"
+
 #define load_relaxed(p)		__atomic_load_n(p, __ATOMIC_RELAXED)
 #define load_acquire(p)		__atomic_load_n(p, __ATOMIC_ACQUIRE)
 #define store_relaxed(p, v)	__atomic_store_n(p, v, __ATOMIC_RELAXED)
@@ -19,45 +21,6 @@
 #define full_fence()		__atomic_thread_fence(__ATOMIC_SEQ_CST)
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
-
-static inline __u64 clock_ns(clockid_t clock)
-{
-	struct timespec ts;
-
-	clock_gettime(clock, &ts);
-	return ts.tv_sec * 1000000000ULL + ts.tv_nsec;
-}
-
-static inline __u64 now_ns(void)
-{
-	return clock_ns(CLOCK_MONOTONIC);
-}
-
-/* Unlike now_ns(), this clock keeps running while the host is suspended. */
-static inline __u64 boottime_ns(void)
-{
-	return clock_ns(CLOCK_BOOTTIME);
-}
-
-/* Converts a timeout to a deadline on the clock of now_ns(). A negative timeout gives 0: never. */
-static inline __u64 dmt_deadline(int ms)
-{
-	return ms < 0 ? 0 : now_ns() + ms * 1000000ULL;
-}
-
-/* Converts a deadline back to a timeout, rounded up. Returns -1 if @deadline is 0. */
-static inline int left_ms(__u64 deadline)
-{
-	__u64 now, ms;
-
-	if (!deadline)
-		return -1;
-	now = now_ns();
-	if (deadline <= now)
-		return 0;
-	ms = (deadline - now + 999999) / 1000000;
-	return ms > INT_MAX ? INT_MAX : ms;
-}
 
 /* Returns a random number other than 0. */
 __u64 dmt_random(void);

@@ -59,7 +59,7 @@ int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id
 	*c = (struct dmt_client){
 		.fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
 		.session = session, .keeper = socket_id, .round = dmt_random(),
-		.deadline = dmt_deadline(TIMEOUT_MS),
+		.deadline = deadline_in(TIMEOUT_MS),
 	};
 	if (reaches_keeper(c) && !bind(c->fd, &at, dmt_server_address(&at, c->round)) &&
 	    !setsockopt(c->fd, SOL_SOCKET, SO_PASSCRED, &(int){ 1 }, sizeof(int)))
@@ -172,9 +172,9 @@ int dmt_client_check(struct dmt_client *c, struct dmt_link *l)
 	 * After a notice, check again at once: the count in a new arena does not cover earlier
 	 * notices.
 	 */
-	c->check_at = dmt_deadline(ret ? CHECK_MS : 0);
+	c->check_at = deadline_in(ret ? CHECK_MS : 0);
 	if (shows_life(c, l))
-		c->deadline = dmt_deadline(TIMEOUT_MS);
+		c->deadline = deadline_in(TIMEOUT_MS);
 	if (ret && ret != -EAGAIN)
 		return ret;
 	return left_ms(c->deadline) ? 0 : -ETIMEDOUT;

@@ -107,7 +107,7 @@ static void run_once_locked(struct dmt_disk *d)
 
 	d->due = false;
 	if (settle)
-		d->settle_at = dmt_deadline(SETTLE_MS);
+		d->settle_at = deadline_in(SETTLE_MS);
 	if (!d->offer.store)
 		return;
 	dmt_offer_copy(&d->taken, &d->offer);
@@ -118,7 +118,7 @@ static void run_once_locked(struct dmt_disk *d)
 	d->busy = false;
 	if (report && report_locked(d)) {
 		d->due = true;
-		pause_locked(d, dmt_deadline(RESEND_MS));
+		pause_locked(d, deadline_in(RESEND_MS));
 	}
 }
 
@@ -130,7 +130,7 @@ static void *run(void *disk)
 	while (!d->stop) {
 		run_once_locked(d);
 		if (d->error || (d->taken.voters.flags & DMT_NOSYNC && has_stored_epoch(d)))
-			pause_locked(d, dmt_deadline(NOSYNC_MS));
+			pause_locked(d, deadline_in(NOSYNC_MS));
 		while ((!d->due || d->in_flight) && !d->stop && left_ms(d->settle_at))
 			sleep_locked(d, d->settle_at);
 	}
@@ -204,7 +204,7 @@ int dmt_disk_open(struct dmt_disk **disk, struct dmt_link *link, const struct dm
 	d->link = link;
 	d->log = o->log;
 	d->log_arg = o->log_arg;
-	d->settle_at = dmt_deadline(0);
+	d->settle_at = deadline_in(0);
 	pthread_mutex_init(&d->lock, NULL);
 	pthread_cond_init(&d->changed, NULL);
 	ret = load(d, o) ?: dmt_start_thread(&d->thread, run, d);

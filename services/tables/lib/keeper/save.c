@@ -317,6 +317,6 @@ int dmt_disk_save(struct dmt_disk *d, bool settle)
 		return 0;
 	d->rewrite_at = REWRITE_NOW;
 	ret = save(d, settle);
-	d->shrink_at = dmt_deadline(should_shrink(d) ? SHRINK_MS : 0);
+	d->shrink_at = deadline_in(should_shrink(d) ? SHRINK_MS : 0);
 	return ret;
 }

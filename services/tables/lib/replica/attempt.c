@@ -30,7 +30,7 @@ void dmt_attempt_extend(struct dmt_replica *r)
 {
 	int ms = r->phase == DMT_SEEKING ? ANSWER_MS : PIECE_MS;
 
-	r->attempt.deadline = dmt_deadline(ms << MIN(r->attempts, DOUBLINGS));
+	r->attempt.deadline = deadline_in(ms << MIN(r->attempts, DOUBLINGS));
 }
 
 void dmt_attempt_restart(struct dmt_replica *r)

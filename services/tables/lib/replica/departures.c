@@ -63,7 +63,7 @@ int dmt_audit(struct dmt_replica *r)
 		return 0;
 	if (r->audit_at && !r->probes)
 		ret = dmt_status_survey(r->link, mark_present, &r->state) ?: probe_missing(r);
-	r->audit_at = dmt_deadline(period_ms(r));
+	r->audit_at = deadline_in(period_ms(r));
 	return ret;
 }
 

@@ -113,7 +113,7 @@ static void reattach(struct dmt_replica *r)
 	} else if (ret) {
 		dmt_replica_explain(r, "this replica was evicted and cannot rejoin: %s",
 				    dmring_why());
-		r->join_at = dmt_deadline(2 * POLL_MS);
+		r->join_at = deadline_in(2 * POLL_MS);
 		poll(NULL, 0, POLL_MS);
 	}
 }
@@ -162,7 +162,7 @@ static bool keepers_hang(struct dmt_replica *r, __u64 pending)
 	__u64 published = dmt_published(dmt_state_arena(&r->state))->seq;
 
 	if (!pending || published != r->published || !r->hang_at)
-		r->hang_at = pending ? dmt_deadline(HANG_MS) : 0;
+		r->hang_at = pending ? deadline_in(HANG_MS) : 0;
 	r->published = published;
 	return pending && !left_ms(r->hang_at);
 }

@@ -272,7 +272,7 @@ static void take_found(struct dmt_replica *r, const struct dmt_msg *m)
 	bool own = m->session == r->session && r->round.claimed;
 
 	if (!own && !(r->flags & DMT_KEEPS) && dmt_round_has_local_keeper(r))
-		r->join_at = dmt_deadline(KEEPER_FIRST_MS);
+		r->join_at = deadline_in(KEEPER_FIRST_MS);
 	dmt_round_open(&r->round, 0);
 	if (r->phase != DMT_SEEKING)
 		dmt_replica_reset(r, DMT_LOST, 0, "another member has recreated the table");
