@@ -42,7 +42,7 @@
  *		"drain" and "remove" also apply to the control ring and to the rings that are like
  *		this one. The response has the names of the latter in the list "likes", if any.
  *	{"do":"failures","ring":""}
- *		"rings"		an object: for each ring that ringd has failed to create, the cause
+ *		"rings"		an object: for each configured ring, the cause if it does not exist
  *	{"do":"reload","ring":""}
  *		Reloads the configuration file. The response, {}, follows the reload. If the reload
  *		had errors, "error" has the text that was logged.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* "ringctl health": rings, hosts, links and managed programs */
+#include <dirent.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <linux/netlink.h>
@@ -43,13 +45,39 @@ static void check_configured(struct json_object *report, const struct conf_ring 
 		check_exists(report, control_name(ring->name, control), SEE_RINGD);
 }
 
+/* Whether $DMRING_RUN_DIR has state files of ringd, but this host has no network ring */
+static bool lacks_stored_rings(struct json_object *report)
+{
+	const char *path = getenv("DMRING_RUN_DIR");
+	struct json_object *ring;
+	struct dirent *entry;
+	bool found = false;
+	DIR *dir;
+
+	report_for_each(ring, report, "rings")
+		if (field_number(ring, "node"))
+			return false;
+	dir = path ? opendir(path) : NULL;
+	if (!dir)
+		return false;
+	while ((entry = readdir(dir)))
+		found |= !fnmatch("*.state", entry->d_name, 0);
+	closedir(dir);
+	return found;
+}
+
 /* ringd tells only its own user and root, and older versions tell nobody. */
 static void check_failures(struct json_object *report, const char *only)
 {
+	const struct subject ringd = { .kind = "program", .name = "ringd" };
 	struct json_object *response, *rings;
 	char *why;
+	int err = ringd_request("failures", "", 0, &response, &why);
 
-	if (ringd_request("failures", "", 0, &response, &why)) {
+	if (err) {
+		if (err != -EACCES && err != -EINVAL && !only && lacks_stored_rings(report))
+			report_problem(report, &ringd, UNAVAILABLE, "start it, or see its log",
+				       "the network rings do not exist: %s", why);
 		free(why);
 		return;
 	}

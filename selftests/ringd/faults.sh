@@ -257,6 +257,12 @@ t_outdated() {
 	expect_health 1 "^degraded: process ${pid[ringd1]} runs an outdated ringd$" 1
 	ringd_kill 1
 	expect_health 1 '^degraded: v: .*view change: ringd is not running' 1
+	host_dies 1
+	must host_start 1
+	refused 2 '^unavailable: the network rings do not exist: ringd is not running' ctl 1 health
+	printf '%s\n' 'ring late scope network insecure' 'peer late node 1 addr 10.9.9.9:7800' >>"$tmp/conf"
+	ringd_start 1
+	expect_health 1 '^unavailable: late: ring "late" does not exist' 2
 }
 
 name_hosts() {	# NETWORK

@@ -222,14 +222,17 @@ static struct json_object *remove_host(struct managed_ring *mr, u32 node)
  * failures
  */
 
+#define PENDING	"ringd has not created it yet; if this lasts, its log has the cause"
+
+/* Rings that exist are listed too. The client may have looked for them before their creation. */
 static struct json_object *list_failures(const struct registry *reg)
 {
 	struct json_object *response = json_object_new_object(), *rings = json_object_new_object();
 	const struct registry_entry *e;
 
 	for (e = reg->first; e; e = e->next)
-		if (e->wanted && !e->managed && e->error[0])
-			json_object_object_add(rings, e->name, json_object_new_string(e->error));
+		if (e->wanted)
+			field_set_text(rings, e->name, e->error[0] ? e->error : PENDING);
 	json_object_object_add(response, "rings", rings);
 	return response;
 }
