@@ -273,9 +273,11 @@ void dmring_slot_close(struct dmring_slot *s, bool forked)
 		unmap(s->kernel, page);
 		unmap(s->user, page);
 	}
-	/* A delegate may hold a copy of the connection, and waits for POLLHUP to close it. */
-	if (s->host && !forked)
+	if (s->host && !forked) {
+		dmring_host_unmap(s->host);
+		/* A delegate may hold a copy of the connection, and closes it at POLLHUP. */
 		shutdown(s->host->fd, SHUT_RDWR);
+	}
 	if (s->host)
 		dmring_host_close(s->host);
 	else

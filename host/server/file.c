@@ -25,13 +25,13 @@ struct open_file {
 	struct list_head token_node;	/* in @files_with_token, or empty */
 };
 
-/* One connection to a file. @buffer collects the DMRING_HOST_DATA for the next ioctl. */
+/* One connection to a file. Only its task uses it. */
 struct caller {
 	struct list_head node;		/* in open_file.callers */
 	struct connection *connection;
 	struct open_file *open;
-	struct user_range buffer;
-	size_t received;		/* bytes of @buffer */
+	void *staging;			/* or NULL; the client can write to it at any time */
+	size_t staging_size;
 };
 
 struct request {
@@ -65,29 +65,6 @@ static long call_ioctl(struct open_file *open, u32 cmd, struct user_memory *memo
  * Requests without a reply. If the member is not attached, its client learns that elsewhere.
  */
 
-static void drop_buffer(struct caller *caller)
-{
-	kfree(caller->buffer.copy);
-	caller->buffer = (struct user_range){ };
-	caller->received = 0;
-}
-
-/* If memory is short, the parts are only counted, and the ioctl fails. */
-static bool add_data(struct caller *caller, const struct request *r)
-{
-	if (!r->p.address && r->p.len <= DMRING_MSG_MAX) {
-		drop_buffer(caller);
-		caller->buffer.copy = kmalloc(r->p.len, GFP_KERNEL_ACCOUNT);
-		caller->buffer.len = r->p.len;
-	}
-	if (r->p.address != caller->received || r->len > caller->buffer.len - caller->received)
-		return false;
-	if (caller->buffer.copy)
-		memcpy(caller->buffer.copy + caller->received, r->payload, r->len);
-	caller->received += r->len;
-	return true;
-}
-
 /* Returns false if the request violates the protocol. */
 static bool handle_note(struct caller *caller, const struct request *r)
 {
@@ -99,7 +76,7 @@ static bool handle_note(struct caller *caller, const struct request *r)
 		call_ioctl(caller->open, DMRING_IOC_ENTER, &memory);
 	if (r->p.op == DMRING_HOST_REARM)
 		watch_rearm(&caller->open->watch[false]);
-	return r->p.op == DMRING_HOST_DATA ? add_data(caller, r) : !r->len;
+	return !r->len;
 }
 
 /*
@@ -138,9 +115,8 @@ static long do_ioctl(struct caller *caller, struct request *r)
 		return -ENOTTY;
 	if (fills && r->p.len > DMRING_HOST_DATA_MAX)
 		return -EINVAL;
-	if (caller->buffer.len && !caller->buffer.copy)
-		return -ENOMEM;
-	memory.data = (struct user_range){ r->p.buffer, caller->buffer.copy, caller->received };
+	memory.data = (struct user_range){ r->p.buffer, caller->staging,
+					   min_t(u64, r->p.len, caller->staging_size) };
 	if (fills) {
 		memory.data.copy = memset(r->payload + r->len, 0, r->p.len);
 		memory.data.len = r->p.len;
@@ -169,6 +145,19 @@ static long do_mmap(struct open_file *open, struct request *r)
 		return -ENXIO;
 	r->fd = area_export((void *)(vma.first_pfn << PAGE_SHIFT), vma.vm_flags & VM_MAYWRITE,
 			    &r->p.len);
+	return min(r->fd, 0);
+}
+
+static long do_staging(struct caller *caller, struct request *r)
+{
+	if (!r->p.len || r->p.len > DMRING_MSG_MAX)
+		return -EINVAL;
+	vfree(caller->staging);
+	caller->staging_size = roundup_pow_of_two(PAGE_ALIGN(r->p.len));
+	caller->staging = __vmalloc(caller->staging_size, GFP_KERNEL_ACCOUNT);
+	if (!caller->staging || area_declare(caller->staging, caller->staging_size))
+		return -ENOMEM;
+	r->fd = area_export(caller->staging, true, &r->p.len);
 	return min(r->fd, 0);
 }
 
@@ -209,6 +198,8 @@ static long do_token(struct open_file *open, struct request *r)
 static long do_call(struct caller *caller, struct request *r)
 {
 	switch (r->p.op) {
+	case DMRING_HOST_STAGING:
+		return do_staging(caller, r);
 	case DMRING_HOST_IOCTL:
 		return do_ioctl(caller, r);
 	case DMRING_HOST_MMAP:
@@ -232,9 +223,8 @@ static void handle_call(struct caller *caller, struct request *r)
 		r->len = 0;
 	connection_reply(caller->connection, &r->p, sizeof(r->p) + r->len, r->fd);
 	/* An area keeps its memfd. */
-	if (r->fd >= 0 && r->p.op != DMRING_HOST_MMAP)
+	if (r->fd >= 0 && r->p.op != DMRING_HOST_MMAP && r->p.op != DMRING_HOST_STAGING)
 		close(r->fd);
-	drop_buffer(caller);
 }
 
 /*
@@ -251,12 +241,12 @@ static void serve_requests(struct connection *connection, struct open_file *open
 	while (!signal_pending(open->opener) &&
 	       (len = connection_receive(connection, &r, PACKET_MAX, NULL)) >= sizeof(r.p)) {
 		r.len = len - sizeof(r.p);
-		if (r.p.op >= DMRING_HOST_IOCTL)
+		if (r.p.op >= DMRING_HOST_STAGING)
 			handle_call(&caller, &r);
 		else if (!handle_note(&caller, &r))
 			break;
 	}
-	drop_buffer(&caller);
+	vfree(caller.staging);
 	list_del(&caller.node);
 }
 

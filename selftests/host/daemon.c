@@ -395,6 +395,24 @@ TEST_F(host, a_descriptor_gives_no_more_than_its_area_allows)
 	EXPECT_EQ(PAGE, lseek(area_fd(sender, DMRING_MAP_GROUP, PAGE), 0, SEEK_END));
 }
 
+TEST_F(host, the_staging_area_is_replaced_and_never_overread)
+{
+	struct dmring_host_file *f = attach_raw(&(struct dmring_ioc_attach){ });
+	static char text[200000], elsewhere[sizeof(text)];
+	struct dmring_ioc_send big = { .data = (uintptr_t)text };
+	struct dmring *reader = attach(0);
+	size_t descriptors = daemon_descriptors();
+
+	for (big.len = 1; big.len < sizeof(text) / 2; big.len *= 3) {
+		memset(text, 'a' + big.len % 25, big.len);
+		ASSERT_EQ(0, dmring_host_ioctl(f, DMRING_IOC_SEND, &big));
+		expect_message(reader, text);
+	}
+	EXPECT_LE(daemon_descriptors(), descriptors + 1);
+	f->staging = (struct iovec){ elsewhere, sizeof(elsewhere) };
+	EXPECT_EQ(-EFAULT, rig_result(dmring_host_ioctl(f, DMRING_IOC_SEND, &big)));
+}
+
 /* These run until they are killed. Each counts its rounds, to show that it was at work. */
 
 static void flood_doorbells(void)

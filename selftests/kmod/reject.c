@@ -338,22 +338,31 @@ TEST_F(reject, send_arguments)
 	static char buf[LOG];
 	struct dmring_ioc_send s = {};
 	struct rig_member m = {};
-	char *big;
 
 	ASSERT_EQ(0, rig_join(&m, self->name, 0));
 	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = 8, .reserved = 1 };
 	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
-	s = (struct dmring_ioc_send){ .data = 0, .len = 8 };
-	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
-	s = (struct dmring_ioc_send){ .data = -16ULL, .len = 8 };
-	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s = (struct dmring_ioc_send){ .data = (uintptr_t)buf, .len = m.at.max_msg + 1 };
 	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	s.len = ~0U;
 	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_SEND, &s));
 	EXPECT_EQ(0, rig_ring_stat(self->name, DMRING_A_STAT_MESSAGES));
+	rig_leave(&m);
+}
+
+TEST_F(reject, payload_bad_pointer)
+{
+	char *big = mmap(NULL, 2 * PAGE, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	struct dmring_ioc_reply reply = { .reply.cap = 7, .data = -16ULL, .len = 8 };
+	struct dmring_ioc_publish publish = { .topic_len = 1, .len = 1 };
+	struct rig_member m = {};
+
+	ASSERT_EQ(0, rig_join(&m, self->name, DMRING_ATTACH_CALLS));
+	EXPECT_EQ(-EFAULT, rig_send_big(&m, NULL, 8));
+	EXPECT_EQ(-EFAULT, rig_send_big(&m, (void *)-16L, 8));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_REPLY, &reply));
+	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_PUBLISH, &publish));
 	/* half of the payload is unmapped */
-	big = mmap(NULL, 2 * PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	ASSERT_NE(MAP_FAILED, big);
 	ASSERT_EQ(0, munmap(big + PAGE, PAGE));
 	EXPECT_EQ(-EFAULT, rig_send_big(&m, big + PAGE - 4096, 8192));
@@ -376,9 +385,6 @@ TEST_F(reject, reply_arguments)
 	p.reserved = 1;
 	EXPECT_EQ(-EINVAL, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	p.reserved = 0;
-	p.data = -16ULL;
-	p.len = 8;
-	EXPECT_EQ(-EFAULT, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));
 	p.data = (uintptr_t)too_long;
 	p.len = sizeof(too_long);
 	EXPECT_EQ(-EMSGSIZE, rig_ioctl(m.fd, DMRING_IOC_REPLY, &p));

@@ -61,6 +61,7 @@ void rig_close(int fd)
 	if (shutdown(fd, SHUT_WR) || TEMP_FAILURE_RETRY(poll(&ended, 1, -1)) < 0)
 		err(EXIT_FAILURE, "cannot close a connection to dmring-host");
 	files[fd] = NULL;
+	dmring_host_unmap(f);
 	dmring_host_close(f);
 }
 

@@ -93,7 +93,6 @@ TEST_F(topics, invalid_ioctls)
 	EXPECT_EQ(-EINVAL, publish_raw(m, .topic_len = DMRING_TOPIC_MAX + 1));
 	EXPECT_EQ(-EINVAL, publish_raw(m, .topic_len = 1, .reserved = 1));
 	EXPECT_EQ(-EMSGSIZE, publish_raw(m, .topic_len = 1, .len = UINT32_MAX));
-	EXPECT_EQ(-EFAULT, publish_raw(m, .topic_len = 1, .len = 1));
 }
 
 TEST_F(topics, invalid_headers_are_rejected)

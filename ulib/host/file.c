@@ -102,30 +102,9 @@ static int receive_reply(struct dmring_host_file *f, int fd, struct call *c, int
 	return msg.msg_flags & MSG_CTRUNC ? -EMFILE : c->p.result;
 }
 
-/* The module rejects a buffer above the limit before it reads it. */
-static int send_buffer(struct dmring_host_file *f, const struct dmring_host_packet *of)
-{
-	struct dmring_host_packet p = { .op = DMRING_HOST_DATA, .len = of->len };
-	int err = 0;
-
-	if (of->op != DMRING_HOST_IOCTL || of->flags & DMRING_HOST_WRITABLE ||
-	    p.len > DMRING_MSG_MAX)
-		return 0;
-	for (; !err && p.address < p.len; p.address += DMRING_HOST_DATA_MAX) {
-		struct iovec part = { (char *)(uintptr_t)(of->buffer + p.address),
-				      p.len - p.address };
-
-		if (part.iov_len > DMRING_HOST_DATA_MAX)
-			part.iov_len = DMRING_HOST_DATA_MAX;
-		err = send_packet(f, f->fd, &p, part, 0);
-	}
-	return err;
-}
-
 static int call_locked(struct dmring_host_file *f, struct call *c)
 {
-	return uncancellable(send_buffer(f, &c->p) ?: send_packet(f, f->fd, &c->p, c->arg, 0) ?:
-			     receive_reply(f, f->fd, c, 0));
+	return uncancellable(send_packet(f, f->fd, &c->p, c->arg, 0) ?: receive_reply(f, f->fd, c, 0));
 }
 
 static int call(struct dmring_host_file *f, struct call *c)
@@ -229,6 +208,40 @@ static void plug_watch(struct dmring_host_file *f)
 }
 
 /*
+ * Mappings
+ */
+
+/* Fill @len bytes with the @size bytes of @fd, as often as they fit. */
+static void *map_repeated(int fd, size_t size, size_t len, int prot)
+{
+	char *start = mmap(NULL, len, prot, MAP_SHARED, fd, 0);
+
+	if (start == MAP_FAILED)
+		return start;
+	if ((len <= size ||
+	     mmap(start + size, len - size, prot, MAP_SHARED | MAP_FIXED, fd, 0) != MAP_FAILED) &&
+	    !madvise(start, len, MADV_DONTFORK) && !madvise(start, len, MADV_DONTDUMP))
+		return start;
+	munmap(start, len);
+	return MAP_FAILED;
+}
+
+void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int prot)
+{
+	struct call c = { .p = { .op = DMRING_HOST_MMAP, .address = offset, .len = len } };
+	void *start;
+
+	c.p.flags = prot & PROT_WRITE ? DMRING_HOST_WRITABLE : 0;
+	if (set_errno(call(f, &c)))
+		return MAP_FAILED;
+	start = map_repeated(c.passed, c.p.len, len, prot);
+	uncancellable(close(c.passed));
+	if (start != MAP_FAILED && offset == DMRING_MAP_KERNEL)
+		f->kernel = start;
+	return start;
+}
+
+/*
  * ioctls
  */
 
@@ -284,11 +297,63 @@ static struct call ioctl_call(unsigned long cmd, void *arg)
 	};
 }
 
-static int call_with_buffer(struct dmring_host_file *f, struct call *c, __u64 buffer, __u64 len)
+void dmring_host_unmap(struct dmring_host_file *f)
 {
+	if (f->staging.iov_len)
+		munmap(f->staging.iov_base, f->staging.iov_len);
+	f->staging.iov_len = 0;
+}
+
+static int grow_staging(struct dmring_host_file *f, size_t len)
+{
+	struct call c = { .p = { .op = DMRING_HOST_STAGING, .len = len } };
+	void *start;
+	int err;
+
+	dmring_host_unmap(f);
+	err = call_locked(f, &c);
+	if (err)
+		return err;
+	start = map_repeated(c.passed, c.p.len, c.p.len, PROT_READ | PROT_WRITE);
+	close(c.passed);
+	if (start == MAP_FAILED)
+		return -ENOMEM;
+	f->staging = (struct iovec){ start, c.p.len };
+	return 0;
+}
+
+/* The module rejects a buffer above the limit before it reads it. */
+static int stage(struct dmring_host_file *f, const void *buffer, __u64 len)
+{
+	int err;
+
+	if (!len || len > DMRING_MSG_MAX)
+		return 0;
+	err = len > f->staging.iov_len ? grow_staging(f, len) : 0;
+	if (!err)
+		memcpy(f->staging.iov_base, buffer, len);
+	return err;
+}
+
+static int has_reply(void *fd)
+{
+	return poll(&(struct pollfd){ *(int *)fd, POLLIN, 0 }, 1, 0) ? 0 : -EAGAIN;
+}
+
+/* A stream of large messages waits for each reply, so it must not sleep each time. */
+static int call_staged(struct dmring_host_file *f, struct call *c, __u64 buffer, __u64 len)
+{
+	int err;
+
 	c->p.buffer = buffer;
 	c->p.len = len;
-	return call(f, c);
+	pthread_mutex_lock(&f->lock);
+	err = stage(f, (void *)(uintptr_t)buffer, len) ?: send_packet(f, f->fd, &c->p, c->arg, 0);
+	if (!err && dmring_host_may_spin(f))
+		dmring_host_spin(f, has_reply, &f->fd);
+	err = err ?: receive_reply(f, f->fd, c, 0);
+	pthread_mutex_unlock(&f->lock);
+	return err;
 }
 
 /* A reply holds a limited number of statuses, and fewer than were asked for would mean the end. */
@@ -305,9 +370,10 @@ static int read_statuses(struct dmring_host_file *f, struct dmring_ioc_statuses 
 		part.count = all->count - found < STATUSES_PER_CALL ? all->count - found :
 								      STATUSES_PER_CALL;
 		c.p.flags = DMRING_HOST_WRITABLE;
-		c.out = (struct iovec){ (void *)(uintptr_t)part.statuses,
-					part.count * sizeof(struct dmring_member_status) };
-		err = call_with_buffer(f, &c, part.statuses, c.out.iov_len);
+		c.p.buffer = part.statuses;
+		c.p.len = part.count * sizeof(struct dmring_member_status);
+		c.out = (struct iovec){ (void *)(uintptr_t)c.p.buffer, c.p.len };
+		err = call(f, &c);
 		found += part.count;
 	} while (!err && part.count == STATUSES_PER_CALL && found < all->count);
 	memcpy(all->why, part.why, sizeof(all->why));
@@ -333,11 +399,11 @@ static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg
 	case DMRING_IOC_ENTER:
 		return enter(f, &c, arg);
 	case DMRING_IOC_SEND:
-		return call_with_buffer(f, &c, big->data, big->len);
+		return uncancellable(call_staged(f, &c, big->data, big->len));
 	case DMRING_IOC_PUBLISH:
-		return call_with_buffer(f, &c, publish->data, publish->len);
+		return uncancellable(call_staged(f, &c, publish->data, publish->len));
 	case DMRING_IOC_REPLY:
-		return call_with_buffer(f, &c, reply->data, reply->len);
+		return uncancellable(call_staged(f, &c, reply->data, reply->len));
 	case DMRING_IOC_STATUSES:
 		return read_statuses(f, arg);
 	default:
@@ -348,40 +414,6 @@ static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg
 int dmring_host_ioctl(struct dmring_host_file *f, unsigned long cmd, void *arg)
 {
 	return set_errno(ioctl_result(f, cmd, arg));
-}
-
-/*
- * Mappings
- */
-
-/* Fill @len bytes with the @size bytes of @fd, as often as they fit. */
-static void *map_repeated(int fd, size_t size, size_t len, int prot)
-{
-	char *start = mmap(NULL, len, prot, MAP_SHARED, fd, 0);
-
-	if (start == MAP_FAILED)
-		return start;
-	if ((len <= size ||
-	     mmap(start + size, len - size, prot, MAP_SHARED | MAP_FIXED, fd, 0) != MAP_FAILED) &&
-	    !madvise(start, len, MADV_DONTFORK) && !madvise(start, len, MADV_DONTDUMP))
-		return start;
-	munmap(start, len);
-	return MAP_FAILED;
-}
-
-void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int prot)
-{
-	struct call c = { .p = { .op = DMRING_HOST_MMAP, .address = offset, .len = len } };
-	void *start;
-
-	c.p.flags = prot & PROT_WRITE ? DMRING_HOST_WRITABLE : 0;
-	if (set_errno(call(f, &c)))
-		return MAP_FAILED;
-	start = map_repeated(c.passed, c.p.len, len, prot);
-	uncancellable(close(c.passed));
-	if (start != MAP_FAILED && offset == DMRING_MAP_KERNEL)
-		f->kernel = start;
-	return start;
 }
 
 /*

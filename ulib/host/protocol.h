@@ -15,8 +15,8 @@
 
 #include <linux/types.h>
 
-#define DMRING_HOST_VERSION	2
-#define DMRING_HOST_DATA_MAX	65536	/* bytes of a buffer in one packet */
+#define DMRING_HOST_VERSION	3
+#define DMRING_HOST_DATA_MAX	65536	/* bytes that an ioctl can fill */
 #define DMRING_HOST_ARG_MAX	512	/* bytes of an ioctl's argument */
 
 /* This netlink message replaces NETLINK_ADD_MEMBERSHIP. NLMSG_OVERRUN replaces ENOBUFS. */
@@ -46,9 +46,9 @@ enum dmring_host_op {
 	DMRING_HOST_SUBMIT,
 	DMRING_HOST_WAKE,	/* DMRING_ENTER_WAKE */
 	DMRING_HOST_REARM,	/* the client has emptied its watch, or has plugged it */
-	DMRING_HOST_DATA,	/* the bytes from @address on of the next ioctl's buffer of @len */
 
 	/* The reply to these is the packet itself, with @result. */
+	DMRING_HOST_STAGING,	/* reply: a memfd of @len, this connection's new staging area */
 	DMRING_HOST_IOCTL,	/* @cmd; its argument follows, and is at @address in the client */
 	DMRING_HOST_MMAP,	/* @len bytes at offset @address; reply: a memfd of @len */
 	DMRING_HOST_CHANNEL,	/* reply: another connection to this file, for calls that block */
@@ -62,7 +62,10 @@ enum dmring_host_op {
 #define DMRING_HOST_BY_TOKEN	0x4	/* IOCTL: it is for the file with @token */
 #define DMRING_HOST_EDGE	0x8	/* WATCH: a byte for each wake-up with EPOLLPRI */
 
-/* @buffer and @len describe the buffer to which an ioctl's argument points. */
+/*
+ * @buffer and @len describe the buffer to which an ioctl's argument points. If the ioctl reads that
+ * buffer, the client has copied it to the start of the staging area.
+ */
 struct dmring_host_packet {
 	__u16 op;
 	__u16 flags;
