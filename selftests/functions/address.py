@@ -155,7 +155,7 @@ def test_address_of_another_machine_is_left_alone():
 
 
 def test_hung_server_is_replaced_within_seconds():
-    for option, seconds in (("", 3), ("recover 1", 1)):
+    for option, timeout, seconds in (("", 5, 3), ("health-timeout 2 recover 1", 2, 1)):
         one.run("hangs address 10.9.0.10/24 hosts 1 at http://127.0.0.1:8100 health /up "
                 f"env PORT=8100 {option} {QUICK} {fleet.WORKER}")
         one.wait()
@@ -163,6 +163,7 @@ def test_hung_server_is_replaced_within_seconds():
         kill(processes(one, "^worker"), signal.SIGSTOP)
         until(lambda b=before: len(owners("10.9.0.10")) >= b + 2, "another server")
         equal(re.findall(r"not ready after \d+ s", one.log())[-1], f"not ready after {seconds} s")
+        assert f"timed out after {timeout} s" in one.run("logs hangs")
         one.run("del hangs")
         one.wait()
 

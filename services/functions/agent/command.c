@@ -67,6 +67,10 @@ char **command_argv(const struct launch *l)
 	add_option(to, l, "at", r->at);
 	add_option(to, l, "health", r->health);
 	add_option(to, l, "health-host", r->health_host);
+	if (r->health_timeout) {
+		add(to, "health-timeout");
+		add(to, "%g", r->health_timeout / 1e3);
+	}
 	if (r->sticky)
 		add(to, "sticky");
 	if (r->any_origin)

@@ -27,6 +27,7 @@ const struct record_field schema_revision[] = {
 	RECORD_FIELD(revision, at, OPTION(TEXT, "URL")),
 	RECORD_FIELD(revision, health, OPTION(PATH, "PATH")),
 	RECORD_NAMED("health-host", revision, health_host, OPTION(TEXT, "HOST")),
+	RECORD_NAMED("health-timeout", revision, health_timeout, OPTION(SECONDS, "SEC")),
 	RECORD_FIELD(revision, sticky, OPTION(FLAG, "")),
 	RECORD_NAMED("any-origin", revision, any_origin, OPTION(FLAG, "")),
 	RECORD_FIELD(revision, table, OPTION(TEXT, "RINGS")),

@@ -158,6 +158,7 @@ struct revision {
 	const char *at;
 	const char *health;
 	const char *health_host;
+	__u64 health_timeout;
 	bool sticky;
 	bool any_origin;
 	const char *table;

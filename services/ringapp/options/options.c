@@ -177,6 +177,8 @@ static const struct option_spec specs[] = {
 	       "its health check path"),
 	OPTION("health-host", args_set_text, health_host, "HOST", NULL,
 	       "the Host header of the health check"),
+	OPTION("health-timeout", take_seconds, health_timeout, "SEC", "5",
+	       "a health check fails after this time"),
 	OPTION("start", take_seconds, start, "SEC", "120",
 	       "kill the program if down this long"),
 	OPTION("grace", take_seconds, grace, "SEC", "30",
@@ -254,7 +256,7 @@ static bool may_name_ring(const char *word)
 	static const char *const keys[] = {
 		"redis", "site", "forward", "access-log", "at-ca", "sticky", "any-origin",
 		"ticket-key", "redis-early-reply", "open-port", "trusted-proxies", "no-via",
-		"buffer", "buffer-total", "health-host", NULL,
+		"buffer", "buffer-total", "health-host", "health-timeout", NULL,
 	};
 	g_autofree char *key = g_ascii_strdown(word, -1);
 
@@ -527,6 +529,8 @@ static int check_offer(const struct args *w)
 	if (ringapp_opts.health_host &&
 	    (!ringapp_opts.health || !is_ascii_word(ringapp_opts.health_host)))
 		return args_error(w, "\"health-host\" requires \"health\" and an ASCII host name");
+	if (!ringapp_opts.health_timeout)
+		return args_error(w, "\"health-timeout\" must be greater than 0");
 	if (ringapp_opts.service && check_service(w, ringapp_opts.service, max))
 		return STATUS_USAGE;
 	return check_http_options(w) ?: find_at_user(w);

@@ -70,6 +70,7 @@ struct ringapp_opts {
 	const char *at_ca;
 	const char *health;
 	const char *health_host;
+	double health_timeout;
 	bool sticky;
 	bool any_origin;
 	char **command;

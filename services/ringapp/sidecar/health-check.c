@@ -6,7 +6,6 @@
 #define DOWN_INTERVAL_MIN_S	0.005	/* the interval while it is down grows from this minimum */
 #define DOWN_INTERVAL_MAX_S	0.25
 #define UP_INTERVAL_S		1	/* the interval between probes while it is up */
-#define PROBE_TIMEOUT_S		5
 /* Failures in a row mean down; a closed port does at once. */
 #define FAILURES		3
 
@@ -99,12 +98,12 @@ static void start_probe(void)
 static void on_timer(struct ev_loop *loop, struct ev_timer *w, int events)
 {
 	if (health.probe) {
-		probe_failed(g_strdup_printf("the health check timed out after %d s",
-					     PROBE_TIMEOUT_S));
+		probe_failed(g_strdup_printf("the health check timed out after %g s",
+					     ringapp_opts.health_timeout));
 		return;
 	}
 	start_probe();
-	timer_set(w, PROBE_TIMEOUT_S);
+	timer_set(w, ringapp_opts.health_timeout);
 }
 
 void health_start(void (*changed)(const char *reason, bool untrusted))
