@@ -9,20 +9,10 @@
  * Threads: any. The word is updated by compare-and-swap. No other data depends on it, so relaxed
  * ordering is enough.
  */
-#include <string.h>
-#include <time.h>
-
+#include "clock.h"
 #include "stream.h"
 
 #define SAMPLE_NS	100000000LL	/* interval between load samples */
-
-static __s64 clock_ns(clockid_t id)
-{
-	struct timespec ts;
-
-	clock_gettime(id, &ts);
-	return ts.tv_sec * 1000000000LL + ts.tv_nsec;
-}
 
 static __u64 *ballot(struct dmring_member *k)
 {
@@ -84,7 +74,7 @@ int dmring_member_in_office(struct dmring *r)
 void dmring_member_update_weight(struct dmring *r)
 {
 	struct dmring_member *k = dmring_member(r);
-	__s64 now = clock_ns(CLOCK_MONOTONIC), last = load_relaxed(&k->sampled_at);
+	__s64 now = now_ns(), last = load_relaxed(&k->sampled_at);
 	__s64 span = now - last, used, load;
 
 	/* If two threads race, only one takes the sample. */

@@ -2,7 +2,6 @@
 /*
  * Argument cursor and table-driven option parsing
  */
-#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

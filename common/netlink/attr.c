@@ -8,18 +8,6 @@
 #include "common/util/alloc.h"
 #include "attr.h"
 
-const struct nlattr *attr_find(const struct nlattr *nest, __u16 type)
-{
-	const struct nlattr *attr;
-
-	if (!nest)
-		return NULL;
-	mnl_attr_for_each_nested(attr, nest)
-		if (mnl_attr_get_type(attr) == type)
-			return attr;
-	return NULL;
-}
-
 const char *attr_find_str(const struct nlattr *nest, __u16 type)
 {
 	const struct nlattr *attr = attr_find(nest, type);

@@ -4,14 +4,22 @@
 #define COMMON_NETLINK_ATTR_H
 
 #include <stdbool.h>
-#include <linux/types.h>
+#include <libmnl/libmnl.h>
 
 #include "common/util/sockaddr.h"
 
-struct nlattr;
-
 /* Returns the attribute of this @type, or NULL. @nest may be NULL. */
-const struct nlattr *attr_find(const struct nlattr *nest, __u16 type);
+static inline const struct nlattr *attr_find(const struct nlattr *nest, __u16 type)
+{
+	const struct nlattr *attr;
+
+	if (!nest)
+		return NULL;
+	mnl_attr_for_each_nested(attr, nest)
+		if (mnl_attr_get_type(attr) == type)
+			return attr;
+	return NULL;
+}
 
 /* Returns the string of this @type, or NULL if it is missing or has no terminating NUL. */
 const char *attr_find_str(const struct nlattr *nest, __u16 type);

@@ -2,7 +2,6 @@
 /*
  * The table of ring options, and the parsers, output fields and defaults that are derived from it
  */
-#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>

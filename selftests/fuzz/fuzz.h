@@ -86,6 +86,21 @@ static inline struct fuzz_input fuzz_block(struct fuzz_input *in)
 #define FUZZ_OPS	32
 #define FUZZ_OP(letter)	((letter) % FUZZ_OPS)
 
+/* Runs at most @steps operations of the input, and calls @settle after each. */
+static inline void fuzz_run_ops(struct fuzz_input *in, void (*const ops[])(struct fuzz_input *),
+				int steps, void (*settle)(void))
+{
+	while (in->size && steps) {
+		uint8_t op = FUZZ_OP(fuzz_byte(in));
+
+		if (!ops[op])
+			continue;
+		ops[op](in);
+		settle();
+		steps--;
+	}
+}
+
 /* A copy for free(), of exactly @size bytes, so that ASan sees each access beyond it */
 static inline void *fuzz_copy(const void *data, size_t size)
 {

@@ -880,15 +880,7 @@ static void run(const uint8_t *data, size_t size, __u64 random)
 	ringapp_opts.token_file = ringapp_opts.token;
 	ringapp_opts.http.addr.len = mock.flags & TCP ? sizeof(struct sockaddr_in) : 0;
 	member_attach(&sidecar, ringapp_opts.ring);
-	for (int steps = STEPS; in.size && steps;) {
-		uint8_t op = FUZZ_OP(fuzz_byte(&in));
-
-		if (!ops[op])
-			continue;
-		ops[op](&in);
-		settle();
-		steps--;
-	}
+	fuzz_run_ops(&in, ops, STEPS, settle);
 	finish();
 }
 

@@ -461,15 +461,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	ringapp_opts.token = fuzz_byte(&in) % 2 ? "secret" : NULL;
 	ringapp_opts.token_file = ringapp_opts.token;
 	mock.authorized = !ringapp_opts.token || memchr(data, 's', size) || memchr(data, '\\', size);
-	for (int steps = STEPS; in.size && steps;) {
-		uint8_t op = FUZZ_OP(fuzz_byte(&in));
-
-		if (!ops[op])
-			continue;
-		ops[op](&in);
-		settle();
-		steps--;
-	}
+	fuzz_run_ops(&in, ops, STEPS, settle);
 	finish();
 	return 0;
 }

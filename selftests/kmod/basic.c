@@ -8,8 +8,6 @@
  *	b ---+-- ring --+---> b
  *	c --/   "basic" \---> c
  */
-#include <sched.h>
-
 #include "../lib/fixture.h"
 #include "../lib/traffic.h"
 

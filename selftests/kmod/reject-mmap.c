@@ -62,76 +62,50 @@ static int prot_of(int nr)
 	return PROT_READ | (writable[nr] ? PROT_WRITE : 0);
 }
 
+/* Maps the whole area @nr, and expects @result. */
+static void expect_map(int result, struct rig_member *m, int nr, int prot, int flags)
+{
+	EXPECT_EQ(result, try_map(m, rig_area_off(nr), rig_area_len(m, nr), prot, flags))
+		TH_LOG("%s with protection %d", names[nr], prot);
+}
+
 TEST_F(map, private)
 {
-	int nr;
-
-	for (nr = 0; nr < RIG_AREAS; nr++) {
-		size_t len = rig_area_len(&self->m, nr);
-		uint64_t off = rig_area_off(nr);
-
-		EXPECT_EQ(-EINVAL, try_map(&self->m, off, len, PROT_READ, MAP_PRIVATE))
-			TH_LOG("%s", names[nr]);
-		EXPECT_EQ(-EINVAL, try_map(&self->m, off, len, prot_of(nr), MAP_PRIVATE))
-			TH_LOG("%s", names[nr]);
+	for (int nr = 0; nr < RIG_AREAS; nr++) {
+		expect_map(-EINVAL, &self->m, nr, PROT_READ, MAP_PRIVATE);
+		expect_map(-EINVAL, &self->m, nr, prot_of(nr), MAP_PRIVATE);
 	}
 }
 
 TEST_F(map, protections)
 {
-	int nr;
-
-	for (nr = 0; nr < RIG_AREAS; nr++) {
-		size_t len = rig_area_len(&self->m, nr);
-		uint64_t off = rig_area_off(nr);
-
+	for (int nr = 0; nr < RIG_AREAS; nr++) {
 		if (writable[nr])
 			continue;
-		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_WRITE, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
-		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_READ | PROT_WRITE, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
+		expect_map(-EACCES, &self->m, nr, PROT_WRITE, MAP_SHARED);
+		expect_map(-EACCES, &self->m, nr, PROT_READ | PROT_WRITE, MAP_SHARED);
 	}
 }
 
 TEST_F(map, never_executable)
 {
-	int nr;
-
-	for (nr = 0; nr < RIG_AREAS; nr++) {
-		size_t len = rig_area_len(&self->m, nr);
-		uint64_t off = rig_area_off(nr);
-
-		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, PROT_EXEC, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
-		EXPECT_EQ(-EACCES, try_map(&self->m, off, len, prot_of(nr) | PROT_EXEC,
-					   MAP_SHARED)) TH_LOG("%s", names[nr]);
+	for (int nr = 0; nr < RIG_AREAS; nr++) {
+		expect_map(-EACCES, &self->m, nr, PROT_EXEC, MAP_SHARED);
+		expect_map(-EACCES, &self->m, nr, prot_of(nr) | PROT_EXEC, MAP_SHARED);
 	}
 }
 
 TEST_F(map, lengths)
 {
-	int nr;
+	for (int nr = 0; nr < RIG_AREAS; nr++) {
+		size_t len = rig_area_len(&self->m, nr), once = twice[nr] ? len / 2 : 0;
+		const size_t wrong[] = { len + PAGE, len - PAGE, once, len * 2, 0, 1UL << 32 };
 
-	for (nr = 0; nr < RIG_AREAS; nr++) {
-		size_t len = rig_area_len(&self->m, nr);
-		uint64_t off = rig_area_off(nr);
-
-		/* a page more, a page less, once instead of twice, twice instead of once */
-		EXPECT_EQ(-EINVAL, try_map(&self->m, off, len + PAGE, PROT_READ, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
-		EXPECT_EQ(-EINVAL, try_map(&self->m, off, len - PAGE, PROT_READ, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
-		if (twice[nr]) {
-			EXPECT_EQ(-EINVAL, try_map(&self->m, off, len / 2, PROT_READ, MAP_SHARED))
-				TH_LOG("%s", names[nr]);
+		for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
+			EXPECT_EQ(-EINVAL, try_map(&self->m, rig_area_off(nr), wrong[i], PROT_READ,
+						   MAP_SHARED))
+				TH_LOG("%s with %zu bytes", names[nr], wrong[i]);
 		}
-		EXPECT_EQ(-EINVAL, try_map(&self->m, off, len * 2, PROT_READ, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
-		EXPECT_EQ(-EINVAL, try_map(&self->m, off, 0, PROT_READ, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
-		EXPECT_EQ(-EINVAL, try_map(&self->m, off, 1UL << 32, PROT_READ, MAP_SHARED))
-			TH_LOG("%s", names[nr]);
 	}
 }
 
@@ -167,8 +141,7 @@ TEST_F(map, before_attach)
 	m.fd = rig_open();
 	ASSERT_GE(m.fd, 0);
 	for (nr = 0; nr < RIG_AREAS; nr++)
-		EXPECT_EQ(-ENOTCONN, try_map(&m, rig_area_off(nr), rig_area_len(&m, nr), PROT_READ,
-					     MAP_SHARED)) TH_LOG("%s", names[nr]);
+		expect_map(-ENOTCONN, &m, nr, PROT_READ, MAP_SHARED);
 }
 
 TEST_F(map, user_page_once)
@@ -177,10 +150,8 @@ TEST_F(map, user_page_once)
 	EXPECT_EQ(-EBUSY, try_map(&self->m, 0, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED));
 	EXPECT_EQ(-EBUSY, try_map(&self->m, 0, PAGE, PROT_READ, MAP_SHARED));
 	/* the other areas can be mapped repeatedly */
-	EXPECT_EQ(0, try_map(&self->m, rig_area_off(5), rig_area_len(&self->m, 5), PROT_READ,
-			     MAP_SHARED));
-	EXPECT_EQ(0, try_map(&self->m, rig_area_off(2), rig_area_len(&self->m, 2),
-			     PROT_READ | PROT_WRITE, MAP_SHARED));
+	expect_map(0, &self->m, 5, PROT_READ, MAP_SHARED);
+	expect_map(0, &self->m, 2, PROT_READ | PROT_WRITE, MAP_SHARED);
 }
 
 TEST_F(map, send_only)
@@ -190,8 +161,7 @@ TEST_F(map, send_only)
 
 	ASSERT_EQ(0, rig_attach(&m, self->name, DMRING_ATTACH_SEND_ONLY));
 	for (nr = 5; nr < RIG_AREAS; nr++)
-		EXPECT_EQ(-ENXIO, try_map(&m, rig_area_off(nr), rig_area_len(&m, nr), PROT_READ,
-					  MAP_SHARED)) TH_LOG("%s", names[nr]);
+		expect_map(-ENXIO, &m, nr, PROT_READ, MAP_SHARED);
 	EXPECT_EQ(0, rig_map(&m));
 }
 

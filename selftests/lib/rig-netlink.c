@@ -16,6 +16,7 @@
 #include <linux/genetlink.h>
 
 #include <dmring.h>
+#include "common/netlink/attr.h"
 #include "rig.h"
 #include "ulib/host/protocol.h"
 
@@ -28,18 +29,6 @@ uint64_t rig_attr_number(const struct nlattr *attr)
 
 	memcpy(&value, mnl_attr_get_payload(attr), len < sizeof(value) ? len : sizeof(value));
 	return value;
-}
-
-const struct nlattr *rig_attr_find(const struct nlattr *nest, uint16_t type)
-{
-	const struct nlattr *attr;
-
-	if (!nest)
-		return NULL;
-	mnl_attr_for_each_nested(attr, nest)
-		if (mnl_attr_get_type(attr) == type)
-			return attr;
-	return NULL;
 }
 
 int rig_netlink_open(void)
@@ -135,8 +124,8 @@ static void read_family(const struct nlattr *attr, void *arg)
 	if (mnl_attr_get_type(attr) != CTRL_ATTR_MCAST_GROUPS || !family->group_name)
 		return;
 	mnl_attr_for_each_nested(group, attr) {
-		const struct nlattr *name = rig_attr_find(group, CTRL_ATTR_MCAST_GRP_NAME);
-		const struct nlattr *id = rig_attr_find(group, CTRL_ATTR_MCAST_GRP_ID);
+		const struct nlattr *name = attr_find(group, CTRL_ATTR_MCAST_GRP_NAME);
+		const struct nlattr *id = attr_find(group, CTRL_ATTR_MCAST_GRP_ID);
 
 		if (!strcmp(mnl_attr_get_str(name), family->group_name))
 			family->group = mnl_attr_get_u32(id);
@@ -334,11 +323,11 @@ struct query {
 static void read_number(const struct nlattr *object, void *arg)
 {
 	struct query *q = arg;
-	const struct nlattr *attr = rig_attr_find(object, q->id_attr);
+	const struct nlattr *attr = attr_find(object, q->id_attr);
 
 	if (q->id_attr && (!attr || rig_attr_number(attr) != q->id))
 		return;
-	attr = rig_attr_find(q->nest ? rig_attr_find(object, q->nest) : object, q->attr);
+	attr = attr_find(q->nest ? attr_find(object, q->nest) : object, q->attr);
 	if (attr)
 		q->value = rig_attr_number(attr);
 }

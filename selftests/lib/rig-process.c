@@ -13,16 +13,13 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <time.h>
 
+#include "common/util/nanoseconds.h"
 #include "rig-process.h"
 
 uint64_t rig_ns(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return ts.tv_sec * 1000000000ULL + ts.tv_nsec;
+	return ns_now(CLOCK_MONOTONIC);
 }
 
 uint64_t rig_ms(void)

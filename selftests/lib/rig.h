@@ -86,8 +86,6 @@ struct sockaddr_in rig_addr(uint32_t ip, uint16_t port);
 
 /* Returns the value of a number of any size. A flag has the value 0. */
 uint64_t rig_attr_number(const struct nlattr *attr);
-/* Returns the attribute @type in @nest. Returns NULL if it is missing or @nest is NULL. */
-const struct nlattr *rig_attr_find(const struct nlattr *nest, uint16_t type);
 
 /* Returns a socket subscribed to all rings' events, with a buffer of @size bytes, or -errno. */
 int rig_listen(int size);

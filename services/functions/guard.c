@@ -10,7 +10,6 @@
  * too. Neither init nor the guard can hold the address: deleting a device may block, which would
  * delay the death of the program.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
 #include <poll.h>

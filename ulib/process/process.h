@@ -286,20 +286,6 @@ static inline bool skips(const struct process_member *from, const struct process
 	return m == from && from->r.flags & DMRING_NO_ECHO;
 }
 
-/*
- * ThreadSanitizer does not see liburcu's ordering. Annotate each point where an object passes from
- * one thread to another.
- */
-#ifdef __SANITIZE_THREAD__
-void __tsan_acquire(void *p);
-void __tsan_release(void *p);
-#define tsan_release(p)	__tsan_release(p)
-#define tsan_acquire(p)	__tsan_acquire(p)
-#else
-#define tsan_release(p)	((void)(p))
-#define tsan_acquire(p)	((void)(p))
-#endif
-
 /* RCU read-side section: the members stay alive from get_members() to put_members(). */
 static inline struct snapshot *get_members(struct process_ring *ring)
 {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <linux/genetlink.h>
 
+#include "common/netlink/attr.h"
 #include "steps.h"
 
 #define POLICIES	64
@@ -21,7 +22,7 @@ static uint16_t family_id;
 
 uint64_t family_find(const struct nlattr *nest, uint16_t type)
 {
-	const struct nlattr *attr = rig_attr_find(nest, type);
+	const struct nlattr *attr = attr_find(nest, type);
 
 	if (!attr)
 		return 0;

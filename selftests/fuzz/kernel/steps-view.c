@@ -4,7 +4,6 @@
  * and no mutation would guess them. So these steps compute the record as a coordinator does, from
  * what the hosts report.
  */
-#include <errno.h>
 #include <sys/param.h>
 
 #include "steps.h"

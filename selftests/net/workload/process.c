@@ -6,6 +6,7 @@
 #include <sys/prctl.h>
 
 #include "../../lib/random.h"
+#include "common/util/nanoseconds.h"
 #include "workload.h"
 
 #define FAULTS_PRINTED	20
@@ -61,10 +62,7 @@ int check(int ret, const char *what)
 
 uint64_t unix_ms(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_REALTIME, &ts);
-	return ts.tv_sec * 1000ULL + ts.tv_nsec / 1000000;
+	return ns_now(CLOCK_REALTIME) / NS_PER_MS;
 }
 
 uint32_t random_below(uint32_t limit)

@@ -4,8 +4,6 @@
  *
  *   names with one g_str_hash(), and ordinary names --> page_send_messages()
  */
-#include <time.h>
-
 #include "messages/messages.h"
 #include "options/options.h"
 #include "../../lib/kself.h"

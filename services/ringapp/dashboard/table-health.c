@@ -63,13 +63,6 @@ void table_health_refresh(void)
 		on_report(&query.work);
 }
 
-static bool is_served(const char *ring)
-{
-	const char *const *tables = (const char *const *)ringapp_opts.tables;
-
-	return !strcmp(ring, ringapp_opts.ring) || (tables && g_strv_contains(tables, ring));
-}
-
 static void check_replica(struct json_object *report, struct json_object *ring, const char *name)
 {
 	const char *problem = replica_write_problem(name);
@@ -111,7 +104,7 @@ void table_health_add(struct json_object *report, struct json_object *ring)
 	report_for_each(p, known, "problems") {
 		s.kind = field_text(p, "kind");
 		s.name = field_text(p, "name");
-		if (is_served(field_text(p, "ring")) &&
+		if (ringapp_opts_serves(field_text(p, "ring")) &&
 		    (!strcmp(s.kind, "table") || !strcmp(s.kind, "keeper")))
 			report_problem(report, &s, report_health(p), field_text(p, "hint"), "%s",
 				       field_text(p, "cause"));

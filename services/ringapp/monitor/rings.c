@@ -14,13 +14,6 @@
 #include "options/options.h"
 #include "internal.h"
 
-static bool is_served(const char *name)
-{
-	const char *const *tables = (const char *const *)ringapp_opts.tables;
-
-	return !strcmp(name, ringapp_opts.ring) || (tables && g_strv_contains(tables, name));
-}
-
 /* Closes those descriptors in @held whose members have left the ring. */
 static void prune(GArray *held)
 {
@@ -56,7 +49,7 @@ static int attach_as_monitor(int fd, struct dmring_ioc_attach *args)
 
 int rings_attach(int fd, struct dmring_ioc_attach *args)
 {
-	int err = is_served(args->name) ? dmring_delegate_attach(fd, args, true) : -EBADF;
+	int err = ringapp_opts_serves(args->name) ? dmring_delegate_attach(fd, args, true) : -EBADF;
 
 	if (err == -EBADF)
 		return -EPERM;
@@ -73,7 +66,7 @@ static void add_if_served(const struct nlattr *nest, void *objects)
 {
 	const char *ring = attr_find_str(nest, REQUEST_ATTR_RING);
 
-	if (ring && is_served(ring))
+	if (ring && ringapp_opts_serves(ring))
 		g_string_append_len(objects, (const char *)nest, MNL_ALIGN(nest->nla_len));
 }
 
@@ -103,7 +96,7 @@ int rings_dump(int cmd, const char *name)
 	char buf[NL_REQUEST_SIZE];
 
 	if ((unsigned int)cmd >= G_N_ELEMENTS(object_of) || !object_of[cmd] ||
-	    (*name && !is_served(name)))
+	    (*name && !ringapp_opts_serves(name)))
 		return -EPERM;
 	request_get(buf, cmd, NLM_F_DUMP, object_of[cmd], *name ? name : NULL);
 	return nl_dump((void *)buf, add_if_served, restart_dump, objects) ? -EIO : to_file(objects);

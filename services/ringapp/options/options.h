@@ -94,6 +94,14 @@ static inline bool ringapp_opts_is_locked(void)
 	return ringapp_opts.token_file || ringapp_opts.ticket_file;
 }
 
+/* Is @ring the gateway's own ring, or that of one of its tables? */
+static inline bool ringapp_opts_serves(const char *ring)
+{
+	const char *const *tables = (const char *const *)ringapp_opts.tables;
+
+	return !strcmp(ring, ringapp_opts.ring) || (tables && g_strv_contains(tables, ring));
+}
+
 /* Returns the PATH of "at unix:PATH", or NULL for any other address. */
 const char *ringapp_opts_at_socket(void);
 

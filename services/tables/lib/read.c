@@ -11,16 +11,6 @@
 
 #include "table.h"
 
-/* ThreadSanitizer does not see the ordering that liburcu provides, so these annotations show it. */
-#ifdef __SANITIZE_THREAD__
-#include <sanitizer/tsan_interface.h>
-#define tsan_release(p)	__tsan_release(p)
-#define tsan_acquire(p)	__tsan_acquire(p)
-#else
-#define tsan_release(p)	((void)(p))
-#define tsan_acquire(p)	((void)(p))
-#endif
-
 __thread const struct dmring_table *dmt_in_callback;
 
 int dmt_may_wait(const struct dmring_table *t)

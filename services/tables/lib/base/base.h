@@ -12,13 +12,8 @@
 
 #include <dmring_table.h>
 
+#include "ulib/atomics.h"
 #include "ulib/clock.h"
-
-#define load_relaxed(p)		__atomic_load_n(p, __ATOMIC_RELAXED)
-#define load_acquire(p)		__atomic_load_n(p, __ATOMIC_ACQUIRE)
-#define store_relaxed(p, v)	__atomic_store_n(p, v, __ATOMIC_RELAXED)
-#define store_release(p, v)	__atomic_store_n(p, v, __ATOMIC_RELEASE)
-#define full_fence()		__atomic_thread_fence(__ATOMIC_SEQ_CST)
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
 
