@@ -67,7 +67,7 @@ static bool lacks_stored_rings(struct json_object *report)
 }
 
 /* ringd tells only its own user and root, and older versions tell nobody. */
-static void check_failures(struct json_object *report, const char *only)
+static void check_failures(struct json_object *report, const struct conf *conf, const char *only)
 {
 	const struct subject ringd = { .kind = "program", .name = "ringd" };
 	struct json_object *response, *rings;
@@ -75,8 +75,11 @@ static void check_failures(struct json_object *report, const char *only)
 	int err = ringd_request("failures", "", 0, &response, &why);
 
 	if (err) {
-		if (err != -EACCES && err != -EINVAL && !only && lacks_stored_rings(report))
-			report_problem(report, &ringd, UNAVAILABLE, "start it, or see its log",
+		if (err == -EACCES && !conf->first)
+			report_unchecked(report, "missing rings");
+		else if (err != -EINVAL && !only && lacks_stored_rings(report))
+			report_problem(report, &ringd, UNAVAILABLE,
+				       "start ringd; if it is no longer used, delete $DMRING_RUN_DIR/*.state",
 				       "the network rings do not exist: %s", why);
 		free(why);
 		return;
@@ -135,7 +138,7 @@ void check_rings(struct json_object *report, const struct conf *conf, const char
 	else
 		check_all(report, out.list, only);
 	json_object_put(out.list);
-	check_failures(report, only);
+	check_failures(report, conf, only);
 	for (ring = conf->first; ring; ring = ring->next)
 		if (ring->nest && is_selected(ring->name, only))
 			check_configured(report, ring);

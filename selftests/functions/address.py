@@ -163,7 +163,7 @@ def test_hung_server_is_replaced_within_seconds():
         kill(processes(one, "^worker"), signal.SIGSTOP)
         until(lambda b=before: len(owners("10.9.0.10")) >= b + 2, "another server")
         equal(re.findall(r"not ready after \d+ s", one.log())[-1], f"not ready after {seconds} s")
-        assert f"timed out after {timeout} s" in one.run("logs hangs")
+        assert f"timed out after {timeout} s" in one.ctl("logs fleet hangs")
         one.run("del hangs")
         one.wait()
 

@@ -28,7 +28,7 @@ TEST(syntax)
 		{ "a", "at tcp://db:1 any-origin", "\"any-origin\" requires HTTP" },
 		{ "a", "health /", "\"health\" requires \"at URL\"" },
 		{ "a", "sticky", "\"sticky\" requires \"at URL\"" },
-		{ "a", "health-timeout 1", "\"health-timeout\" requires \"at URL\"" },
+		{ "a", "health-timeout 1", "\"health-timeout\" requires \"health PATH\"" },
 		{ "a", "any-origin", "\"any-origin\" requires \"at URL\"" },
 		{ NAME_21 "x", "at unix:/s any-origin sticky", "\"sticky\" allows 21 bytes" },
 		{ NAME_29 "x", "at unix:/s any-origin", "\"any-origin\" allows 29 bytes" },

@@ -402,6 +402,7 @@ TEST_F(host, the_staging_area_is_replaced_and_never_overread)
 	struct dmring_ioc_send big = { .data = (uintptr_t)text };
 	struct dmring *reader = attach(0);
 	size_t descriptors = daemon_descriptors();
+	struct rlimit files;
 
 	for (big.len = 1; big.len < sizeof(text) / 2; big.len *= 3) {
 		memset(text, 'a' + big.len % 25, big.len);
@@ -411,6 +412,12 @@ TEST_F(host, the_staging_area_is_replaced_and_never_overread)
 	EXPECT_LE(daemon_descriptors(), descriptors + 1);
 	f->staging = (struct iovec){ elsewhere, sizeof(elsewhere) };
 	EXPECT_EQ(-EFAULT, rig_result(dmring_host_ioctl(f, DMRING_IOC_SEND, &big)));
+	ASSERT_EQ(0, getrlimit(RLIMIT_NOFILE, &files));
+	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 1, files.rlim_max }));
+	EXPECT_EQ(-ENOMEM, dmring_send(reader, text, big.len));
+	EXPECT_CONTAINS(dmring_why(), "too many open files");
+	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &files));
+	EXPECT_EQ(0, dmring_send(reader, text, big.len));
 }
 
 /* These run until they are killed. Each counts its rounds, to show that it was at work. */

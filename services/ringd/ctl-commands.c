@@ -222,7 +222,7 @@ static struct json_object *remove_host(struct managed_ring *mr, u32 node)
  * failures
  */
 
-#define PENDING	"ringd has not created it yet; if this lasts, its log has the cause"
+#define MISSING	"reload ringd; if the ring stays missing, its log has the cause"
 
 /* Rings that exist are listed too. The client may have looked for them before their creation. */
 static struct json_object *list_failures(const struct registry *reg)
@@ -232,7 +232,7 @@ static struct json_object *list_failures(const struct registry *reg)
 
 	for (e = reg->first; e; e = e->next)
 		if (e->wanted)
-			field_set_text(rings, e->name, e->error[0] ? e->error : PENDING);
+			field_set_text(rings, e->name, e->error[0] ? e->error : MISSING);
 	json_object_object_add(response, "rings", rings);
 	return response;
 }

@@ -330,6 +330,10 @@ static int stage(struct dmring_host_file *f, const void *buffer, __u64 len)
 	if (!len || len > DMRING_MSG_MAX)
 		return 0;
 	err = len > f->staging.iov_len ? grow_staging(f, len) : 0;
+	if (err == -ENOMEM || err == -EMFILE)
+		return dmring_fail(-ENOMEM, "cannot share %llu bytes with dmring-host: %s", len,
+				   err == -EMFILE ? "too many open files; raise \"ulimit -n\"" :
+						    "out of memory; see its log");
 	if (!err)
 		memcpy(f->staging.iov_base, buffer, len);
 	return err;

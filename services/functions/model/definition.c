@@ -196,8 +196,8 @@ static int validate_offer(const struct args *w, const struct definition *d)
 				  "http://127.0.0.1:8000 or tcp://127.0.0.1:5432");
 	if (*r->health_host && !*r->health)
 		return args_error(w, "\"health-host\" requires \"health PATH\"");
-	if (r->health_timeout && !*r->at)
-		return args_error(w, "\"health-timeout\" requires \"at URL\"");
+	if (r->health_timeout && !*r->health)
+		return args_error(w, "\"health-timeout\" requires \"health PATH\"");
 	if (http_option && !*r->at)
 		return args_error(w, "\"%s\" requires \"at URL\"", http_option);
 	if (http_option && revision_is_tcp(r))
