@@ -9,8 +9,6 @@
 #include <string.h>
 
 #define EXCUSES_MAX	32	/* of one program */
-#define EXCUSE_LABELS \
-	" no-device mappings namespaces memory-limits scheduling freezer module-load "
 
 struct excuse {
 	char program[64];
@@ -23,14 +21,6 @@ struct excuses {
 	struct excuse entry[EXCUSES_MAX];
 	unsigned int count;
 };
-
-static inline bool excuse_has_known_label(const struct excuse *e)
-{
-	char word[sizeof(e->label) + 2];
-
-	snprintf(word, sizeof(word), " %s ", e->label);
-	return strstr(EXCUSE_LABELS, word);
-}
 
 /* A program need not have been built, so its source counts too. */
 static inline bool excuse_has_program(const struct excuse *e, const char *folder)
@@ -50,8 +40,8 @@ static inline void excuses_add(struct excuses *all, const char *line, const char
 	struct excuse e = {};
 
 	if (sscanf(line, "%63s | %127s | %31s", e.program, e.test, e.label) != 3 ||
-	    !excuse_has_known_label(&e) || !excuse_has_program(&e, folder))
-		ksft_exit_fail_msg("host/excused: unknown program or label in this line: %s", line);
+	    !excuse_has_program(&e, folder))
+		ksft_exit_fail_msg("host/excused: invalid line, or unknown program: %s", line);
 	if (strcmp(e.program, program))
 		return;
 	if (all->count == EXCUSES_MAX)

@@ -104,7 +104,8 @@ static int receive_reply(struct dmring_host_file *f, int fd, struct call *c, int
 
 static int call_locked(struct dmring_host_file *f, struct call *c)
 {
-	return uncancellable(send_packet(f, f->fd, &c->p, c->arg, 0) ?: receive_reply(f, f->fd, c, 0));
+	return uncancellable(send_packet(f, f->fd, &c->p, c->arg, 0) ?:
+			     receive_reply(f, f->fd, c, 0));
 }
 
 static int call(struct dmring_host_file *f, struct call *c)

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import errno
 import threading
-from typing import Any, Iterable, Optional, TypeVar
+from typing import Any, Iterable, Optional
 
 from dmring._lib import ffi, lib
 from dmring.base import Kind, Message, Topic, TopicMessage, check, sized_buffer
-from dmring.resource import Resource
-
-Self = TypeVar("Self", bound="Member")
+from dmring.resource import Closing, Resource
 
 
 class Handle(Resource):
@@ -34,7 +32,7 @@ class Handle(Resource):
         self.spares: list[Handle] = []      # idle handles for Ring.call(); pop() is atomic
 
 
-class Member:
+class Member(Closing):
     """A member of a ring. As a context manager, it is closed on exit."""
 
     def __init__(self, name: str, *, services: Iterable[str] = (), messages: bool = True,
@@ -91,12 +89,6 @@ class Member:
     def close(self) -> None:
         """Leave the ring when the calls in flight have returned. Sent messages are delivered."""
         self._handle.close()
-
-    def __enter__(self: Self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
 
     def _attached(self) -> Handle:
         """Return the handle of this process"""

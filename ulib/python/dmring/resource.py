@@ -6,11 +6,26 @@ import errno
 import os
 import threading
 import weakref
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Optional, TypeVar
 
 from dmring._lib import ffi, lib
 
 _roots: weakref.WeakSet[Resource] = weakref.WeakSet()
+
+Self = TypeVar("Self", bound="Closing")
+
+
+class Closing:
+    """A base class whose objects are closed at the end of a "with" statement"""
+
+    def close(self) -> None:
+        raise NotImplementedError
+
+    def __enter__(self: Self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
 
 
 class Resource:

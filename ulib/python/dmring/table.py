@@ -14,7 +14,7 @@ from dmring._lib import ffi, lib
 from dmring.errors import ConditionFailed, TimedOut, check
 from dmring.hold import Claim, Turns
 from dmring.lock import Lock
-from dmring.resource import Resource
+from dmring.resource import Closing, Resource
 from dmring.base import milliseconds
 from dmring.transaction import Entry, Reader, Text, Transaction, encode, found, sized, ttl_ms
 from dmring.watch import Watch
@@ -160,7 +160,7 @@ class TableBase(Reader):
         return Claim(self._table, encode(key), encode(value), turns)
 
 
-class Table(TableBase):
+class Table(TableBase, Closing):
     """A replicated key-value store. Threads may share a Table. After fork(), the child opens it
     again when it first uses it. It inherits no lock, lease, watch or transaction.
 
@@ -172,12 +172,6 @@ class Table(TableBase):
                  process: bool = False, stale_ok: bool = False) -> None:
         super().__init__(name, create=create, timeout=timeout, process=process, stale_ok=stale_ok)
         self._opened = self._workers.run(self._open)
-
-    def __enter__(self) -> Table:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
 
     def put(self, key: Text, value: Text, *, ttl: Optional[float] = None, lease: bool = False,
             if_version: Optional[int] = None) -> int:

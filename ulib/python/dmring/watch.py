@@ -7,15 +7,14 @@ import os
 import select
 import time
 from contextlib import contextmanager
-from typing import Any, Iterator, NamedTuple, Optional, TypeVar
+from typing import Any, Iterator, NamedTuple, Optional
 
 from dmring._lib import ffi, lib
 from dmring.errors import HistoryLost, check
-from dmring.resource import Resource
+from dmring.resource import Closing, Resource
 from dmring.base import milliseconds
 from dmring.transaction import Text, encode, new_batch, records
 
-Self = TypeVar("Self", bound="WatchBase")
 UNREAD_MAX = 4 << 20    # bytes
 
 
@@ -27,7 +26,7 @@ class Change(NamedTuple):
     more: bool
 
 
-class WatchBase:
+class WatchBase(Closing):
     """What the blocking and the asyncio watch share. As a context manager, it is closed on exit.
 
     All changes up to version have been returned; pass it as "since" to resume elsewhere."""
@@ -53,12 +52,6 @@ class WatchBase:
     def close(self) -> None:
         """End the watch, and the iteration over it. Any thread may call this."""
         self._queue.close()
-
-    def __enter__(self: Self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
 
     def _start(self) -> None:
         check(lib.queue_start(self._queue.get(), self._prefix, len(self._prefix), self.version))
