@@ -92,11 +92,10 @@ expect_ring() {
 	local h
 	for h in $1; do
 		eventually 30 in_view "$h" "$1"
-	done
-	for h in $1; do
-		equal "view of host $h" "$(of_ring "${1%% *}" v view)" "$(of_ring "$h" v view)"
+		eventually 30 share_view "$h" "${1%% *}"
 	done
 }
+share_view() { output_is "$(of_ring "$1" v view)" of_ring "$2" v view; }	# HOST HOST
 
 # listen HOST…: attaches the only member of each host, which prints the messages to $tmp/heardHOST
 listen() {
