@@ -10,7 +10,7 @@ vpath traffic-self.c ../lib
 
 # It single-steps through the library, not through the dynamic linker.
 crash-points: crash-scenes.o step.o
-crash-points: override LDFLAGS += -Wl,-z,now
+crash-points: override LDFLAGS += -Wl,-z,now -Wl,--wrap=memcpy
 
 racers fuzz-mmap: bystanders.o
 old-host: $(call objects,selftests/net/fixtures/fake.c $(addprefix kmod/core/,wire.c unicast.c text.c))

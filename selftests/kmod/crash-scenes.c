@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -36,12 +37,25 @@ int clock_gettime(clockid_t clock, struct timespec *t)
 	return 0;
 }
 
+/* A copy into dmring-host's staging area would take one step for each byte. */
+void *__wrap_memcpy(void *to, const void *from, size_t len)
+{
+	const struct iovec local = { to, len }, remote = { (void *)from, len };
+
+	if (len >= LARGE && process_vm_readv(getpid(), &local, 1, &remote, 1, 0) == (ssize_t)len)
+		return to;
+	return memmove(to, from, len);
+}
+
 /*
  * Preparation
  */
 
 static const void *make(struct crash *c, size_t len)
 {
+	/* Polling for dmring-host's reply would give each child another path. */
+	if (len >= LARGE && dmring_host())
+		dmring_member(c->r)->s.host->spin_skips = 1;
 	traffic_make(c->out, len, CRASH_CHILD, c->base + c->sh->accepted);
 	return c->out;
 }

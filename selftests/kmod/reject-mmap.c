@@ -10,10 +10,6 @@
 
 #include "../lib/fixture.h"
 
-#ifndef MADV_POPULATE_WRITE
-#define MADV_POPULATE_WRITE 23
-#endif
-
 static const char names[RIG_AREAS][8] = {
 	"user", "kernel", "in", "out", "group", "log", "index"
 };
@@ -244,8 +240,6 @@ TEST_F(map, munmap_of_a_part)
 
 TEST_F(map, madvise)
 {
-	static const int refused[] = { MADV_DOFORK, MADV_REMOVE, MADV_MERGEABLE };
-	size_t i;
 	int nr;
 
 	ASSERT_EQ(0, rig_map(&self->m));
@@ -256,8 +250,8 @@ TEST_F(map, madvise)
 			TH_LOG("%s", names[nr]);
 		EXPECT_EQ(-1, madvise(self->m.map[nr], len, MADV_DODUMP)) TH_LOG("%s", names[nr]);
 		/* these only have to be harmless */
-		for (i = 1; i < ARRAY_SIZE(refused); i++)
-			madvise(self->m.map[nr], len, refused[i]);
+		madvise(self->m.map[nr], len, MADV_REMOVE);
+		madvise(self->m.map[nr], len, MADV_MERGEABLE);
 		madvise(self->m.map[nr], len, MADV_DONTNEED);
 		madvise(self->m.map[nr], len, MADV_POPULATE_WRITE);
 		mlock(self->m.map[nr], len);
@@ -282,12 +276,6 @@ TEST_F(map, fork_inherits_nothing)
 	}
 }
 
-static int write_there(void *at)
-{
-	*(volatile char *)at = 1;
-	return 0;
-}
-
 /* A read-only area cannot be made writable; a write kills the process. */
 static int child_writes(void *arg)
 {
@@ -295,7 +283,8 @@ static int child_writes(void *arg)
 
 	if (rig_join(&m, arg, 0))
 		return 1;
-	return write_there((char *)m.kern);
+	*(volatile char *)m.kern = 1;
+	return 0;
 }
 
 TEST_F(map, write_to_read_only)
