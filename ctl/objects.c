@@ -11,6 +11,7 @@ static const char *const ports_flags[] = { "--nft", NULL };
 #define OBJECT(word, ...) { .name = #word, .verbs = word##_verbs, __VA_ARGS__ }
 
 const struct object objects_all[] = {
+	OBJECT(init),
 	OBJECT(ring),
 	OBJECT(peer),
 	OBJECT(member),

@@ -17,6 +17,7 @@ _ringctl_expand()
 	NETNS) ip netns list | cut -d' ' -f1 ;;
 	NETNS=*) netns=(--netns "${1#*=}") ;;
 	FILE | CONF | PATH) compgen -f -- "$cur" ;;
+	DIR) compgen -d -- "$cur" ;;
 	[[:upper:]]*) ;;
 	*) printf '%s\n' "$1" ;;
 	esac

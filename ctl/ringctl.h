@@ -11,6 +11,7 @@
  * objects.c: The table of ringctl's objects, and the verbs of each
  */
 
+extern const struct verb init_verbs[];
 extern const struct verb ring_verbs[];
 extern const struct verb peer_verbs[];
 extern const struct verb member_verbs[];

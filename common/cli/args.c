@@ -102,6 +102,14 @@ int args_last(struct args *w, const char **to)
 	return args_end(w);
 }
 
+const struct arg_spec *args_find(const struct arg_spec *d, const char *name)
+{
+	for (; d && d->name; d++)
+		if (!strcasecmp(d->name, name))
+			return d;
+	return NULL;
+}
+
 #define NOT_FOUND	-1
 
 static int parse_from(struct args *w, const struct arg_spec *table, __u64 *seen, const char *name,

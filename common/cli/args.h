@@ -93,6 +93,9 @@ int args_last(struct args *w, const char **to);
 /* Reports a usage error if arguments are left. */
 int args_end(struct args *w);
 
+/* Returns the option @name of the table @d, or NULL. @d may be NULL. */
+const struct arg_spec *args_find(const struct arg_spec *d, const char *name);
+
 /* Parses all remaining arguments as options of @table, which ends with a NULL name. */
 int args_parse(struct args *w, const struct arg_spec *table, void *to);
 

@@ -18,14 +18,6 @@ static void print_choices(const char *syntax, size_t len)
 	}
 }
 
-static const struct arg_spec *find_option(const struct arg_spec *d, const char *name)
-{
-	for (; d && d->name; d++)
-		if (!strcasecmp(d->name, name))
-			return d;
-	return NULL;
-}
-
 /* Handles one item of a verb's operands. Returns false if the completion ends there. */
 static bool pass_operand(const char *item, const struct arg_spec *options, struct args *w)
 {
@@ -37,7 +29,7 @@ static bool pass_operand(const char *item, const struct arg_spec *options, struc
 	} else if (!w->argc) {
 		print_choices(item, strcspn(item, " "));
 		return optional;
-	} else if (!optional || !find_option(options, w->argv[0])) {
+	} else if (!optional || !args_find(options, w->argv[0])) {
 		args_next(w);
 	}
 	return true;
@@ -50,7 +42,7 @@ static bool pass_options(const struct arg_spec *options, struct args *w)
 	const char *syntax;
 
 	while (w->argc) {
-		d = find_option(options, args_next(w));
+		d = args_find(options, args_next(w));
 		syntax = d ? args_syntax(d) : "";
 		if (*syntax && !args_next(w)) {
 			print_choices(syntax, strlen(syntax));

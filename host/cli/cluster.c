@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include "cli.h"
+#include "common/conf/recommended.h"
 #include "common/util/key-file.h"
 
 #define HOSTS_MAX	128
@@ -59,8 +60,9 @@ static int write_config(unsigned int host, const char *path, const char *key)
 
 	if (!file || fchmod(fileno(file), 0600))
 		return log_err("cannot create %s: %m", path);
-	fprintf(file, "ring fleet scope network order safe quorum majority dead 3000 ");
-	fprintf(file, "node %u insecure key %s auth required\n", host, key);
+
+	conf_print_recommended(file, "fleet", key);
+	fprintf(file, " order safe dead 3000 node %u insecure\n", host);
 	fprintf(file, "ring config like fleet order safe\n");
 	for (peer = 1; peer <= count; peer++)
 		fprintf(file, "peer fleet node %u addr 127.0.0.1:%u\n", peer, ports[peer]);

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* ringctl init: the command line */
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <fnmatch.h>
+#include <string.h>
+
+#include <libmnl/libmnl.h>
+#include <linux/dmring_netlink.h>
+
+#include "common/conf/config.h"
+#include "common/util/alloc.h"
+#include "common/util/files.h"
+#include "common/util/utf8.h"
+#include "init.h"
+
+/* Also finds the Unicode spaces, at which a configuration file is split too. */
+static bool has_separator(const char *text)
+{
+	char *copy = must_alloc(strlen(text) + 1);
+	bool found = false;
+	const char *at;
+
+	memcpy(copy, text, strlen(text));
+	dmtext_unify_spaces(copy);
+	for (at = copy; *at; at++)
+		found |= *at == ' ' || iscntrl((unsigned char)*at);
+
+	free(copy);
+	return found;
+}
+
+int init_check_word(const struct args *w, const char *what, const char *text)
+{
+	if (*text && *text != '#' && !has_separator(text) && !invalid_char_find(text))
+		return STATUS_OK;
+
+	return args_invalid(w, text, "invalid %s \"%s\": %s", what, text,
+			    "dmring.conf needs one word, without spaces or a leading #");
+}
+
+/* The parser of the ring option decides which groups are valid. */
+static int set_group(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct nlmsghdr unused[2];
+	struct init *in = to;
+
+	in->group = w->argc ? w->argv[0] : NULL;
+	if (args_put_group(w, d, mnl_nlmsg_put_header(unused)))
+		return STATUS_USAGE;
+
+	return init_check_word(w, "group", in->group);
+}
+
+const struct arg_spec init_options[] = {
+	ARG("dir", args_set_text, offsetof(struct init, dir), .value = "DIR"),
+	ARG("group", set_group, 0, .value = "GROUP"),
+	{ }
+};
+
+static int parse_name(struct args *w, struct init *in)
+{
+	if (args_new_ring(w, &in->name))
+		return STATUS_USAGE;
+
+	if (strlen(in->name) >= DMRING_NAME_SIZE || strchr(in->name, '/') || *in->name == '-')
+		return args_error(w, "invalid ring name \"%s\": use 1 to %d bytes, %s", in->name,
+				  DMRING_NAME_SIZE - 1, "without a slash or a leading -");
+	if (!fnmatch("*" DMRING_CONTROL_SUFFIX, in->name, 0))
+		return args_error(w, "invalid ring name \"%s\": \"%s\" marks a control ring",
+				  in->name, DMRING_CONTROL_SUFFIX);
+	if (inet_pton(AF_INET, in->name, &(struct in_addr){ }) == 1)
+		return args_error(w, "the ring name is missing before the host %s", in->name);
+
+	return init_check_word(w, "ring name", in->name);
+}
+
+static bool is_host_name(const char *name)
+{
+	return isalnum((unsigned char)*name) && !strstr(name, "..") &&
+	       fnmatch("*[!-[:alnum:]._]*", name, 0);
+}
+
+/* @text has the syntax of a "peer" line, but the port is optional. */
+static int parse_address(const struct args *w, const char *text, struct init_host *host)
+{
+	const struct addr_spec spec = {
+		.key = "HOST", .text = text, .port = htons(CONF_DEFAULT_PORT),
+	};
+	char name[INIT_HOST_SIZE - 2];
+	struct in6_addr v6;
+
+	if (addr_check(w, &spec))
+		return STATUS_USAGE;
+	host->port = ntohs(addr_split(text, spec.port, name, sizeof(name)));
+
+	/* One spelling for each address reveals duplicates. */
+	if (inet_pton(AF_INET6, name, &v6) == 1)
+		inet_ntop(AF_INET6, &v6, name, sizeof(name));
+
+	if (!strcmp(name, "0.0.0.0") || !strcmp(name, "::"))
+		return args_error(w, "invalid host \"%s\": other hosts cannot connect to a wildcard",
+				  text);
+	if (!strchr(name, ':') && !is_host_name(name))
+		return args_error(w, "invalid host \"%s\": expected one host name or IP address",
+				  text);
+
+	snprintf(host->addr, sizeof(host->addr), *text == '[' ? "[%s]" : "%s", name);
+	return STATUS_OK;
+}
+
+static int parse_host(const struct args *w, const char *text, struct init_host *host)
+{
+	char bracketed[INIT_HOST_SIZE];
+
+	if (init_check_word(w, "host", text))
+		return STATUS_USAGE;
+	if (snprintf(bracketed, sizeof(bracketed), "[%s]", text) >= INIT_HOST_SIZE)
+		return args_error(w, "host \"%s\" is too long", text);
+
+	/* An IPv6 address without a port needs no brackets. */
+	return parse_address(w, fnmatch("*:*:*", text, 0) || *text == '[' ? text : bracketed, host);
+}
+
+static int add_host(const struct args *w, const char *text, struct init *in)
+{
+	struct init_host *other, *host = in->hosts + in->count;
+
+	if (in->count == DMRING_HOSTS_MAX)
+		return args_error(w, "a ring has at most %d hosts", DMRING_HOSTS_MAX);
+	if (parse_host(w, text, host))
+		return STATUS_USAGE;
+
+	for (other = in->hosts; other < host; other++) {
+		if (strcasecmp(other->addr, host->addr))
+			continue;
+		if (other->port == host->port)
+			return args_error(w, "host \"%s\" is given twice", text);
+		in->shares_address = true;
+	}
+
+	in->count++;
+	return STATUS_OK;
+}
+
+int init_parse(struct args *w, struct init *in)
+{
+	if (parse_name(w, in))
+		return STATUS_USAGE;
+
+	while (w->argc && !args_find(init_options, w->argv[0]))
+		if (add_host(w, args_next(w), in))
+			return STATUS_USAGE;
+	if (!in->count)
+		return args_error(w, "the hosts are missing; list all of them after the ring name");
+
+	in->dir = ".";
+	return args_parse(w, init_options, in);
+}
