@@ -14,11 +14,14 @@
 #   +---------------------------------------------+
 #
 # Node i is host i; its ring listens on port 7000. The ring goes 1 -> 2 -> ... -> N -> 1.
+#
+# If $link_delay is set, selftests/wire replaces the bridge, with that one-way delay in ms.
 
 # shellcheck source=selftests/lib/ktap.sh
 . "${BASH_SOURCE[0]%/*}/ktap.sh"
 fixtures=$root/selftests/net/fixtures
 workload=$root/selftests/net/workload/workload
+link_delay=${DMRING_LINK_DELAY:-}
 hosts=0			# number of hosts
 declare -A daemon_of=()	# the process ID of each host's dmring-host
 export PATH=$root/ctl:$PATH
@@ -43,6 +46,20 @@ in_host() {
 	fi
 }
 
+# wire ARGUMENT…: see "wire --help". For example: wire set 3 both loss 10
+wire() { nsenter --net=/run/netns/sw "$root/selftests/wire/wire" "$@"; }
+
+has_wire=''
+
+switch_start() {
+	has_wire=${link_delay:+yes}
+	if [ -n "$has_wire" ]; then
+		wire start "$link_delay"
+	else
+		ip -n sw link add br0 up type bridge mcast_snooping 0 forward_delay 0
+	fi
+}
+
 hosts_start() {	# hosts_start N
 	local i
 	hosts=$1
@@ -53,12 +70,10 @@ hosts_start() {	# hosts_start N
 			echo "netns add h$i"
 		done
 	} | ip -batch - || return
-	{
-		echo "link add br0 up type bridge mcast_snooping 0 forward_delay 0"
-		for ((i = 1; i <= hosts; i++)); do
-			host_wire $i
-		done
-	} | ip -n sw -batch - || return
+	switch_start || return
+	for ((i = 1; i <= hosts; i++)); do
+		host_cable $i
+	done | ip -n sw -batch - || return
 	for ((i = 1; i <= hosts; i++)); do
 		host_address $i && daemon_start $i || return
 	done
@@ -86,23 +101,30 @@ daemon_stop() {
 	done
 }
 
-host_wire() {
+host_cable() {
 	echo "link add p$1 type veth peer name eth0 netns h$1"
-	echo "link set p$1 master br0 up"
+	[ -n "$has_wire" ] || echo "link set p$1 master br0"
+	echo "link set p$1 up"
 }
 
-host_address() {
+host_address() {	# HOST [N]
 	ip -n "h$1" -batch - <<-EOT
 		link set lo up
-		addr add 10.9.0.$1/24 dev eth0
-		addr add fd09::$1/64 dev eth0 nodad
+		addr add 10.9.0.${2:-$1}/24 dev eth0
+		addr add fd09::${2:-$1}/64 dev eth0 nodad
 		link set eth0 up
 	EOT
 }
 
+# host_readdress HOST N: replaces the host's addresses with 10.9.0.N and fd09::N
+host_readdress() {
+	ip -n "h$1" addr flush dev eth0 scope global || return
+	host_address "$1" "$2"
+}
+
 # host_start HOST: restarts a failed host
 host_start() {
-	ip netns add "h$1" && host_wire "$1" | ip -n sw -batch - && host_address "$1" &&
+	ip netns add "h$1" && host_cable "$1" | ip -n sw -batch - && host_address "$1" &&
 		daemon_start "$1"
 }
 
@@ -110,6 +132,7 @@ hosts_stop() {
 	local i
 	[ $hosts != 0 ] || return 0
 	daemon_stop "${!daemon_of[@]}"
+	[ -z "$has_wire" ] || wire stop || bad 'the network emulator has died'
 	{
 		echo "netns del sw"
 		for ((i = 1; i <= hosts; i++)); do
@@ -321,8 +344,21 @@ plug() { ip -n sw link set "p$1" up; }
 
 # Like unplug and plug, but the carrier stays up. After a lost carrier, the bridge needs a second
 # to forward again.
-isolate() { ip -n sw link set "p$1" nomaster; }
-reconnect() { ip -n sw link set "p$1" master br0; }
+isolate() {
+	if [ -n "$has_wire" ]; then
+		wire set "$1" both loss 100
+	else
+		ip -n sw link set "p$1" nomaster
+	fi
+}
+
+reconnect() {
+	if [ -n "$has_wire" ]; then
+		wire set "$1" both loss 0
+	else
+		ip -n sw link set "p$1" master br0
+	fi
+}
 
 # Resets the connections between A and B; new connections are allowed
 reset_link() {	# A B

@@ -22,13 +22,10 @@ t_eight() { forms 8 log 256K dead 10000; }
 
 about[far]='hosts 80 and 150 ms apart form a ring with default settings, and again after a cut of a second'
 t_far() {
-	local ms h
-	needs_guest netem || return
+	local ms link_delay=0
 	must hosts_start 2
 	for ms in 80 150; do
-		for h in 1 2; do
-			succeeds on $h tc qdisc replace dev eth0 root netem delay ${ms}ms
-		done
+		succeeds wire set all out delay $ms
 		succeeds ring_up far 2
 		unplug 2
 		sleep 1

@@ -576,7 +576,7 @@ t_device() {
 	ringd_form 2 dead 1500 dev eth0
 	refused 0 10.9.0.2%eth0:7700 on 2 ss -uln
 	ip -n sw link del p2
-	host_wire 2 | ip -n sw -batch -
+	host_cable 2 | ip -n sw -batch -
 	host_address 2
 	eventually 30 output_has 10.9.0.2%eth0:7700 on 2 ss -uln
 }
