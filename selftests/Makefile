@@ -23,8 +23,13 @@ PROGRAM_DIRS := kmod host security topic scopes fuzz/kernel net/fixtures net/wor
 .SHELLFLAGS := -ec
 # $(call prepare,SETUP[,TARGET]): installs the packages of SETUP, and builds TARGET. Only root can
 # install. Other users are told at once what root has to run.
-prepare = +cd $(TOP); tools/setup $(if $(filter 0,$(shell id -u)),userspace,$1); \
-	$(MAKE) $(J) -C selftests prepared SETUP=$1 BUILD=$(or $2,for-guests)
+prepare = +cd $(TOP); $(in_time) tools/setup $(if $(filter 0,$(shell id -u)),userspace,$1); \
+	echo '$@: building'; \
+	$(in_time) $(MAKE) $(J) $(silent) -C selftests prepared SETUP=$1 BUILD=$(or $2,for-guests)
+# The seconds after which the set-up or the build has hung
+SETUP_LIMIT ?= 1800
+in_time = selftests/runner/limit $(SETUP_LIMIT)
+silent = $(if $(filter 1,$(V)),,-s)
 guest = selftests/vm/run --name $@ --timeout 21600 $(if $(KERNEL),--kernel $(KERNEL))
 loaded = $(guest) --load kmod/dmring.ko
 
@@ -64,10 +69,10 @@ check-all:
 	$(call prepare,check-all)
 	selftests/run-all
 
-# The tests that "check-all" adds to "check" and "check-style"
-check-rest:
+# What .ci/run runs after "check"
+check-ci:
 	$(call prepare,check-all)
-	selftests/run-all --tier full
+	selftests/run-all --tier style --tier ci
 
 check-style:
 	$(call prepare,check-all)
@@ -123,7 +128,7 @@ demo:
 demo-kernel:
 	+cd $(TOP); tools/setup demo
 	echo 'demo: building the module and the programs'
-	$(MAKE) $(if $(filter 1,$(V)),,-s) -C selftests for-guests
+	$(MAKE) $(silent) -C selftests for-guests
 	examples/demo/demo --kernel
 
 demo-web:
@@ -220,6 +225,7 @@ help:
 	  make demo-web        three guests, nginx, applications and a browser; screenshots in build/demo-web
 	  make vm              a shell in a guest with the module loaded
 	  make check           every component: the upper layers on dmring-host, the module in one guest
+	  make check-ci        the linters and the further suites that CI runs after "make check"
 	  make check-all       all tests on both platforms, and under ASan and TSan
 	  make check-style     the linters, the type checkers and the manual
 	  make check-debug     the module's tests on a kernel with KASAN, lockdep and kmemleak (LONG=1)
@@ -244,7 +250,7 @@ help:
 	  make bench-tables    instructions of table reads and commits, by table size
 	T
 
-.PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-rest check-style check-kernels check-compat check-install \
+.PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
 	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-redis bench-tables clean help
