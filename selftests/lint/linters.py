@@ -65,13 +65,25 @@ def checkpatch_ignores(path: Path) -> str:
 
 def is_misread_macro(finding: str) -> bool:
     """checkpatch takes the pointer in "FIXTURE_DATA(name) *self" for a multiplication."""
-    place = re.match(r"(selftests/.*?):(\d+): .* that '\*'|(selftests/.*?):(\d+): .* around '\*'",
-                     finding)
+    place = re.match(r"(selftests/.*?):(\d+): .* '\*'", finding)
     if not place:
         return False
 
-    name, number = filter(None, place.groups())
-    return "FIXTURE_" in sources.text(Path(name)).split("\n")[int(number) - 1]
+    return "FIXTURE_" in sources.text(Path(place[1])).split("\n")[int(place[2]) - 1]
+
+
+def run_checkpatch(options: list[str], files: list[Path]) -> Iterator[str]:
+    """checkpatch passes names to a shell without quotes, so an unusual name gets a plain link."""
+    command = [str(CACHE / "linux-source-6.1/scripts/checkpatch.pl"), *options, "-f"]
+    plain = [path for path in files if re.fullmatch(r"\w[\w./-]*\.[ch]", str(path), re.ASCII)]
+    if plain:
+        yield from run(*command, *plain)
+
+    for path in sorted(set(files) - set(plain)):
+        with tempfile.TemporaryDirectory() as folder:
+            link = Path(folder, "link.h" if ".h" in path.suffixes else "link.c")
+            link.symlink_to(path.resolve())
+            yield from (line.replace(str(link), str(path)) for line in run(*command, link))
 
 
 def checkpatch(files: list[Path]) -> Iterator[str]:
@@ -80,9 +92,7 @@ def checkpatch(files: list[Path]) -> Iterator[str]:
         if "CAMELCASE" in ignored:
             options += ["--typedefsfile", "selftests/lint/typedefs"]
 
-        findings = run(CACHE / "linux-source-6.1/scripts/checkpatch.pl", *options, "-f", "--",
-                       *group)
-        yield from (finding for finding in findings if not is_misread_macro(finding))
+        yield from (line for line in run_checkpatch(options, group) if not is_misread_macro(line))
 
 
 def cppcheck(files: list[Path]) -> Iterator[str]:
