@@ -53,15 +53,21 @@ static int exec_logs(struct args *w)
 	return run_exec("logs", NULL, w);
 }
 
-/* Summaries for "ringctl help". The real tables are in services/functions/cli/verbs.c. */
+/* The help without ringctl-run. The real tables are in services/functions/cli/verbs.c. */
 const struct verb run_verbs[] = {
-	VERB(NULL, "NAME FUNCTION [OPTIONS] -- COMMAND...", exec_run),
-	VERB(NULL, "NAME VERB [ARGUMENTS]", exec_run, .note = "see \"ringctl run help\""),
+	VERB(NULL, "NAME FUNCTION [OPTIONS] -- COMMAND...", exec_run,
+	     .help = "Keep a program running on the hosts of a ring. This needs ringctl-run.",
+	     .example = "ringctl run fleet worker count 3 -- /usr/local/bin/worker"),
+	VERB(NULL, "NAME VERB [ARGUMENTS]", exec_run,
+	     .help = "Show, stop or restart such programs. This needs ringctl-run.",
+	     .example = "ringctl run fleet show"),
 	{ }
 };
 
 const struct verb logs_verbs[] = {
-	VERB(NULL, "NAME FUNCTION [OPTIONS]", exec_logs, .note = "see \"ringctl logs help\""),
+	VERB(NULL, "NAME FUNCTION [OPTIONS]", exec_logs,
+	     .help = "Print the output of a function. This needs ringctl-run.",
+	     .example = "ringctl logs fleet worker"),
 	{ }
 };
 
@@ -72,7 +78,9 @@ static int exec_table(struct args *w)
 }
 
 static const struct arg_spec lock_options[] = {
-	ARG("--", args_skip, 0, .value = "", .required = true, .rest = true), { }
+	ARG("--", args_skip, 0, .value = "", .required = true, .rest = true,
+	    .help = "the command and its arguments"),
+	{ }
 };
 
 /*
@@ -80,20 +88,11 @@ static const struct arg_spec lock_options[] = {
  * that "--" introduces a command line there.
  */
 const struct verb table_verbs[] = {
-	VERB("lock", "NAME KEY [OPTIONS]", exec_table, .options = lock_options),
-	VERB(NULL, "VERB NAME [ARGUMENTS]", exec_table, .note = "needs " TABLE_PROGRAM),
+	VERB("lock", "NAME KEY [OPTIONS]", exec_table, .options = lock_options,
+	     .help = "Run a command under a cluster-wide lock. This needs ringctl-table.",
+	     .example = "ringctl table lock config backup -- ./backup.sh"),
+	VERB(NULL, "VERB NAME [ARGUMENTS]", exec_table,
+	     .help = "Read or write a replicated key-value table. This needs ringctl-table.",
+	     .example = "ringctl table get config colour"),
 	{ }
 };
-
-void table_help(const struct object *table)
-{
-	char path[PATH_MAX], *program = spawn_find_program(TABLE_PROGRAM, path);
-	bool ok;
-	char *text = capture_output((char *[]){ program, "table", "help", NULL }, &ok);
-
-	if (ok)
-		puts(text);
-	else
-		help_object(table);
-	free(text);
-}

@@ -17,7 +17,7 @@ static const struct flag {
 	{ 'j', "json", &cli_flags.json, "print JSON" },
 	{ 'p', "pretty", &cli_flags.pretty, "indent the JSON" },
 	{ 's', "stats", &cli_flags.stats, "print statistics too" },
-	{ 'h', "help", &cli_flags.help, "print this help, or the help of one object" },
+	{ 'h', "help", &cli_flags.help, "print this help, or the help of an object or a verb" },
 	{ 'V', "version", &cli_flags.version, "print the version" },
 	{ }
 };

@@ -33,7 +33,8 @@ static int host_show(struct args *w)
 }
 
 static const struct arg_spec remove_options[] = {
-	ARG("node", args_set_u32, 0, .required = true, .value = "ID"),
+	ARG("node", args_set_u32, 0, .required = true, .value = "ID",
+	    .help = "the host to remove"),
 	{ }
 };
 
@@ -64,8 +65,15 @@ static int host_drain(struct args *w)
 }
 
 const struct verb host_verbs[] = {
-	VERB("show", "NAME", host_show),
-	VERB("remove", "NAME", host_remove, .options = remove_options),
-	VERB("drain", "NAME", host_drain, .options = host_drain_options),
+	VERB("show", "NAME", host_show,
+	     .help = "Show the hosts of the ring NAME and their states, as ringd knows them.",
+	     .example = "ringctl host show fleet"),
+	VERB("remove", "NAME", host_remove, .options = remove_options,
+	     .help = "Remove an unreachable host, so that the quorum no longer counts it. Make\n"
+		     "sure that the host is shut down, or the result is a split brain.",
+	     .example = "ringctl host remove fleet node 3"),
+	VERB("drain", "NAME", host_drain, .options = host_drain_options,
+	     .help = "Move a host's functions away, and take the host off the ring.",
+	     .example = "ringctl host drain fleet timeout 2min"),
 	{ }
 };

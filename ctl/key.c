@@ -41,6 +41,8 @@ static int generate_key(struct args *w)
 }
 
 const struct verb key_verbs[] = {
-	VERB(NULL, "", generate_key),
+	VERB(NULL, "", generate_key,
+	     .help = "Print a new secret key for the option \"key\" of dmring.conf.",
+	     .example = "ringctl key >new.key"),
 	{ }
 };

@@ -5,33 +5,67 @@
 #include <signal.h>
 #include <string.h>
 
-#include <dmring.h>
-
+#include "common/cli/about.h"
 #include "common/util/stdout.h"
 #include "ringctl.h"
 
+/* Two columns let the overview fit a terminal of 24 lines. */
+static void print_summaries(void)
+{
+	const struct object *left, *right;
+	size_t count = 0, rows;
+
+	while (objects_all[count].name)
+		count++;
+	rows = (count + 1) / 2;
+
+	for (left = objects_all; left < objects_all + rows; left++) {
+		right = left + rows;
+		printf("  %-8s %-29s", left->name, left->summary);
+		if (right->name)
+			printf(" %-9s %s", right->name, right->summary);
+		putchar('\n');
+	}
+}
+
 static int show_help(void)
 {
-	const struct object *o;
+	puts("Usage: ringctl [FLAGS] OBJECT [VERB] [ARGUMENTS]\n");
+	print_summaries();
 
-	puts("Usage: ringctl [FLAGS] OBJECT VERB [ARGUMENTS]\n\nFlags, anywhere on the line:");
+	putchar('\n');
 	flags_help(stdout);
-	puts("\nCommands:");
-	for (o = objects_all; o->name; o++) {
-		if (o->verbs == table_verbs)
-			table_help(o);
-		else
-			help_object(o);
-	}
-	puts("\nNAME is a ring. BYTES accepts the suffixes K, M and G.");
-	puts("\"ringctl OBJECT help\" shows one object. See also ringctl(8).");
+
+	puts("\n\"ringctl help OBJECT [VERB]\" gives options and examples. See also ringctl(8).");
 	return output_commit();
 }
 
 static int show_version(void)
 {
-	printf("ringctl %s\n", dmring_version());
+	about_print_version("ringctl");
 	return output_commit();
+}
+
+/* "ringctl help [OBJECT [VERB]]" */
+static int run_help(struct args *w)
+{
+	char *help = w->argv[0];
+	const struct object *o;
+
+	if (w->argc == 1 || !strcmp(w->argv[1], help))
+		return show_help();
+
+	o = verb_find_object(objects_all, w->argv[1]);
+	if (o && o->verbs->name) {
+		/* Unlike --help, "OBJECT help VERB" rejects an unknown verb. */
+		w->argv[0] = w->argv[1];
+		w->argv[1] = help;
+	} else {
+		args_next(w);
+		cli_flags.help = true;
+	}
+
+	return dispatch_object(objects_all, w);
 }
 
 static void print_objects(void)
@@ -76,6 +110,9 @@ static int complete(struct args *w)
 		return output_commit();
 	}
 	w->argv[--w->argc] = NULL;
+
+	if (w->argc && !strcmp(w->argv[0], "help"))
+		args_next(w);
 	o = w->argc ? verb_find_object(objects_all, w->argv[0]) : NULL;
 	if (wants_flag)
 		flags_complete(o);
@@ -84,12 +121,6 @@ static int complete(struct args *w)
 	else if (o)
 		complete_arguments(o, w);
 	return output_commit();
-}
-
-/* "ringctl help" or "ringctl -h" */
-static bool is_help(const struct args *w)
-{
-	return w->argc ? !strcmp(w->argv[0], "help") : cli_flags.help;
 }
 
 static int run(struct args *w)
@@ -105,7 +136,9 @@ static int run(struct args *w)
 		return status;
 	if (cli_flags.version)
 		return show_version();
-	if (is_help(w))
+	if (w->argc && !strcmp(w->argv[0], "help"))
+		return run_help(w);
+	if (!w->argc && cli_flags.help)
 		return show_help();
 	/* Before the options are parsed: interface and host names depend on the namespace. */
 	if (cli_flags.netns && !cli_flags.help)

@@ -30,7 +30,11 @@ static int member_evict(struct args *w)
 }
 
 const struct verb member_verbs[] = {
-	VERB("show", "[NAME]", member_show),
-	VERB("evict", "NAME ID", member_evict),
+	VERB("show", "[NAME]", member_show,
+	     .help = "Show the members on this host: the programs that are attached to a ring.",
+	     .example = "ringctl member show fleet"),
+	VERB("evict", "NAME ID", member_evict,
+	     .help = "Detach the member ID from the ring NAME.",
+	     .example = "ringctl member evict fleet 7"),
 	{ }
 };

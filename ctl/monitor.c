@@ -70,6 +70,8 @@ static int monitor(struct args *w)
 }
 
 const struct verb monitor_verbs[] = {
-	VERB(NULL, "[NAME]", monitor),
+	VERB(NULL, "[NAME]", monitor,
+	     .help = "Print each event of the ring NAME or of all rings, until a signal arrives.",
+	     .example = "ringctl monitor fleet"),
 	{ }
 };

@@ -11,13 +11,16 @@
 #define PEER(name)	DMRING_A_PEER_##name
 
 static const struct arg_spec add_options[] = {
-	ARG("node", args_put_u32, PEER(NODE), .value = "ID", .required = true),
-	ARG("addr", args_put_addr, PEER(ADDR), .required = true),
+	ARG("node", args_put_u32, PEER(NODE), .value = "ID", .required = true,
+	    .help = "the peer's node ID"),
+	ARG("addr", args_put_addr, PEER(ADDR), .required = true,
+	    .help = "the address at which the peer listens"),
 	{ }
 };
 
 static const struct arg_spec del_options[] = {
-	ARG("node", args_put_u32, PEER(NODE), .value = "ID", .required = true),
+	ARG("node", args_put_u32, PEER(NODE), .value = "ID", .required = true,
+	    .help = "the peer's node ID"),
 	{ }
 };
 
@@ -42,9 +45,18 @@ static int peer_show(struct args *w)
 }
 
 const struct verb peer_verbs[] = {
-	VERB("add", "NAME", peer_add, .options = add_options),
-	VERB("set", "NAME", peer_set, .options = add_options),
-	VERB("del", "NAME", peer_del, .options = del_options),
-	VERB("show", "[NAME]", peer_show),
+	VERB("add", "NAME", peer_add, .options = add_options,
+	     .help = "Add another host to the network ring NAME. ringd does this for its own\n"
+		     "rings.",
+	     .example = "ringctl peer add fleet node 2 addr 192.0.2.2:7700"),
+	VERB("set", "NAME", peer_set, .options = add_options,
+	     .help = "Change the address of a peer.",
+	     .example = "ringctl peer set fleet node 2 addr 192.0.2.12:7700"),
+	VERB("del", "NAME", peer_del, .options = del_options,
+	     .help = "Remove a peer.",
+	     .example = "ringctl peer del fleet node 2"),
+	VERB("show", "[NAME]", peer_show,
+	     .help = "Show the other hosts, and the states of their links.",
+	     .example = "ringctl peer show fleet"),
 	{ }
 };

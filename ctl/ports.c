@@ -180,6 +180,9 @@ static int ports(struct args *w)
 }
 
 const struct verb ports_verbs[] = {
-	VERB(NULL, "[--nft] [CONF]", ports),
+	VERB(NULL, "[--nft] [CONF]", ports,
+	     .help = "Print the ports that the hosts must open to each other for the file CONF\n"
+		     "(default /etc/dmring.conf). With --nft, print nftables rules.",
+	     .example = "ringctl ports --nft"),
 	{ }
 };

@@ -19,7 +19,8 @@ static int proxy_show(struct args *w)
 }
 
 static const struct arg_spec elect_options[] = {
-	ARG("member", args_put_u32, DMRING_A_MEMBER_ID, .value = "ID"),
+	ARG("member", args_put_u32, DMRING_A_MEMBER_ID, .value = "ID",
+	    .help = "make this member the proxy"),
 	{ }
 };
 
@@ -29,7 +30,12 @@ static int proxy_elect(struct args *w)
 }
 
 const struct verb proxy_verbs[] = {
-	VERB("show", "[NAME]", proxy_show),
-	VERB("elect", "NAME", proxy_elect, .options = elect_options),
+	VERB("show", "[NAME]", proxy_show,
+	     .help = "Show the proxy: the member that is elected to represent this host on a\n"
+		     "ring.",
+	     .example = "ringctl proxy show fleet"),
+	VERB("elect", "NAME", proxy_elect, .options = elect_options,
+	     .help = "Elect this host's proxy again.",
+	     .example = "ringctl proxy elect fleet member 7"),
 	{ }
 };

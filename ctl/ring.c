@@ -91,7 +91,8 @@ struct wait {
 };
 
 static const struct arg_spec wait_options[] = {
-	ARG("timeout", args_set_seconds, offsetof(struct wait, timeout)),
+	ARG("timeout", args_set_seconds, offsetof(struct wait, timeout),
+	    .help = "wait at most this long, also for the ring to exist"),
 	{ }
 };
 
@@ -204,10 +205,21 @@ static int ring_wait(struct args *w)
 }
 
 const struct verb ring_verbs[] = {
-	VERB("add", "NAME", ring_add, .get_options = ring_options_for_add),
-	VERB("set", "NAME", ring_set, .get_options = ring_options_for_set),
-	VERB("del", "NAME", ring_del),
-	VERB("show", "[NAME]", ring_show),
-	VERB("wait", "NAME", ring_wait, .options = wait_options),
+	VERB("add", "NAME", ring_add, .get_options = ring_options_for_add,
+	     .help = "Create the ring NAME: a group of programs that exchange messages. For a\n"
+		     "ring of several hosts, start with \"ringctl init\".",
+	     .example = "ringctl ring add cache group users mode 0660"),
+	VERB("set", "NAME", ring_set, .get_options = ring_options_for_set,
+	     .help = "Change options of a ring while it is in use.",
+	     .example = "ringctl ring set cache slow evict 5s"),
+	VERB("del", "NAME", ring_del,
+	     .help = "Delete a ring, and detach its members.",
+	     .example = "ringctl ring del cache"),
+	VERB("show", "[NAME]", ring_show,
+	     .help = "Show the options and the state of one ring or of all rings.",
+	     .example = "ringctl ring show"),
+	VERB("wait", "NAME", ring_wait, .options = wait_options,
+	     .help = "Wait until all links between the hosts are up.",
+	     .example = "ringctl ring wait fleet timeout 1min"),
 	{ }
 };

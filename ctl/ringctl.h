@@ -49,9 +49,6 @@ extern const struct object objects_all[];
  */
 int run_exec(char *object, char *verb, const struct args *args);
 
-/* Prints the help of ringctl-table, or a summary of @table if that program is missing. */
-void table_help(const struct object *table);
-
 /*
  * flags.c: Global flags, which may appear anywhere on the command line
  */

@@ -53,9 +53,17 @@ static int service_reserved(struct args *w)
 }
 
 const struct verb service_verbs[] = {
-	VERB("show", "[NAME]", service_show),
-	VERB("reserve", "NAME SERVICE", service_reserve, .options = reservations_options),
-	VERB("release", "NAME SERVICE", service_release),
-	VERB("reserved", "[NAME]", service_reserved),
+	VERB("show", "[NAME]", service_show,
+	     .help = "Show the services that members offer on each host.",
+	     .example = "ringctl service show fleet"),
+	VERB("reserve", "NAME SERVICE", service_reserve, .options = reservations_options,
+	     .help = "Let only the given users offer SERVICE on this host.",
+	     .example = "ringctl service reserve fleet shop user www-data"),
+	VERB("release", "NAME SERVICE", service_release,
+	     .help = "Undo \"service reserve\".",
+	     .example = "ringctl service release fleet shop"),
+	VERB("reserved", "[NAME]", service_reserved,
+	     .help = "Show the reservations on this host.",
+	     .example = "ringctl service reserved fleet"),
 	{ }
 };

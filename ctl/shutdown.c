@@ -197,8 +197,15 @@ static int leave_rings(struct args *w)
 }
 
 const struct verb shutdown_verbs[] = {
-	VERB("announce", "", announce),
-	VERB("functions", "", move_functions, .options = shutdown_options),
-	VERB("rings", "", leave_rings, .options = shutdown_options),
+	VERB("announce", "", announce,
+	     .help = "Tell the other hosts that this host is shutting down, until a signal\n"
+		     "arrives. The systemd units run all \"shutdown\" commands by themselves.",
+	     .example = "ringctl shutdown announce"),
+	VERB("functions", "", move_functions, .options = shutdown_options,
+	     .help = "Move this host's instances of functions to other hosts.",
+	     .example = "ringctl shutdown functions timeout 2min"),
+	VERB("rings", "", leave_rings, .options = shutdown_options,
+	     .help = "Leave all rings, unless another host is shutting down too.",
+	     .example = "ringctl shutdown rings timeout 30s"),
 	{ }
 };

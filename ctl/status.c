@@ -61,7 +61,8 @@ static int show(struct nlmsghdr *request, struct out *out)
 
 /* For help and completion. status() parses by position, since a ring may be named "watch". */
 static const struct arg_spec status_options[] = {
-	ARG("watch", NULL, 0, .value = ""),
+	ARG("watch", NULL, 0, .value = "",
+	    .help = "keep the output up to date until a signal arrives"),
 	{ }
 };
 
@@ -87,6 +88,9 @@ static int status(struct args *w)
 }
 
 const struct verb status_verbs[] = {
-	VERB(NULL, "[NAME]", status, .options = status_options),
+	VERB(NULL, "[NAME]", status, .options = status_options,
+	     .help = "Show the state, progress and text that members on all hosts have\n"
+		     "published.",
+	     .example = "ringctl status fleet watch"),
 	{ }
 };

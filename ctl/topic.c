@@ -172,6 +172,8 @@ static int topic_show(struct args *w)
 }
 
 const struct verb topic_verbs[] = {
-	VERB("show", "[NAME]", topic_show),
+	VERB("show", "[NAME]", topic_show,
+	     .help = "Show the topics to which members on this host subscribe.",
+	     .example = "ringctl topic show fleet"),
 	{ }
 };

@@ -261,11 +261,17 @@ static int down(struct args *w)
 }
 
 const struct verb up_verbs[] = {
-	VERB(NULL, "[-n|--configured] CONF", up),
+	VERB(NULL, "[-n|--configured] CONF", up,
+	     .help = "Create or change rings to match the file CONF, except those that need\n"
+		     "ringd. With -n or --dry-run, only print the changes. With --configured,\n"
+		     "only test whether the file has more than comments.",
+	     .example = "ringctl up -n /etc/dmring.conf"),
 	{ }
 };
 
 const struct verb up_down_verbs[] = {
-	VERB(NULL, "CONF", down),
+	VERB(NULL, "CONF", down,
+	     .help = "Delete the rings of the file CONF, except those that ringd manages.",
+	     .example = "ringctl down /etc/dmring.conf"),
 	{ }
 };

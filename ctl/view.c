@@ -128,29 +128,43 @@ static int put_hosts(struct args *w, const struct arg_spec *d, void *to)
  */
 
 static const struct arg_spec prepare_options[] = {
-	ARG("number", args_put_u32, VIEW(NUMBER), .required = true),
-	ARG("attempt", args_put_u32, VIEW(ATTEMPT), .required = true),
-	ARG("join", args_put_flag, VIEW(JOIN)),
+	ARG("number", args_put_u32, VIEW(NUMBER), .required = true,
+	    .help = "the number of the next view"),
+	ARG("attempt", args_put_u32, VIEW(ATTEMPT), .required = true,
+	    .help = "a higher attempt restarts the view change"),
+	ARG("join", args_put_flag, VIEW(JOIN),
+	    .help = "leave the current view, and join as a new host"),
 	{ }
 };
 
 static const struct arg_spec fill_options[] = {
-	ARG("number", args_put_u32, VIEW(NUMBER), .required = true),
-	ARG("attempt", args_put_u32, VIEW(ATTEMPT), .required = true),
-	ARG("prev", args_put_u32, VIEW(PREV), .required = true),
+	ARG("number", args_put_u32, VIEW(NUMBER), .required = true,
+	    .help = "the number of the next view"),
+	ARG("attempt", args_put_u32, VIEW(ATTEMPT), .required = true,
+	    .help = "a higher attempt restarts the view change"),
+	ARG("prev", args_put_u32, VIEW(PREV), .required = true,
+	    .help = "the number of the old view"),
 	ARG("hosts", put_hosts, VIEW(HOST), .value = "ID:INCARNATION[:stays],...",
-	    .required = true),
-	ARG("cut", put_hosts, VIEW(CUT), .value = "ID:MESSAGES[:REASON],..."),
-	ARG("sequencer", args_put_u32, VIEW(SEQUENCER), .value = "ID"),
-	ARG("ordered", args_put_u64, VIEW(ORDERED)),
-	ARG("base", args_put_u64, VIEW(BASE)),
-	ARG("quorum", args_put_flag, VIEW(QUORUM)),
+	    .required = true,
+	    .help = "the hosts of the next view"),
+	ARG("cut", put_hosts, VIEW(CUT), .value = "ID:MESSAGES[:REASON],...",
+	    .help = "how many messages of each old host are delivered"),
+	ARG("sequencer", args_put_u32, VIEW(SEQUENCER), .value = "ID",
+	    .help = "the host that decides the total order"),
+	ARG("ordered", args_put_u64, VIEW(ORDERED),
+	    .help = "the highest position that a remaining host knows"),
+	ARG("base", args_put_u64, VIEW(BASE),
+	    .help = "the previous base, plus 1, plus the messages in the cut"),
+	ARG("quorum", args_put_flag, VIEW(QUORUM),
+	    .help = "the next view accepts messages"),
 	{ }
 };
 
 static const struct arg_spec install_options[] = {
-	ARG("number", args_put_u32, VIEW(NUMBER), .required = true),
-	ARG("attempt", args_put_u32, VIEW(ATTEMPT), .required = true),
+	ARG("number", args_put_u32, VIEW(NUMBER), .required = true,
+	    .help = "the number of the next view"),
+	ARG("attempt", args_put_u32, VIEW(ATTEMPT), .required = true,
+	    .help = "a higher attempt restarts the view change"),
 	{ }
 };
 
@@ -231,9 +245,18 @@ static int view_install(struct args *w)
 }
 
 const struct verb view_verbs[] = {
-	VERB("show", "[NAME]", view_show),
-	VERB("prepare", "NAME", view_prepare, .options = prepare_options),
-	VERB("fill", "NAME", view_fill, .options = fill_options),
-	VERB("install", "NAME", view_install, .options = install_options),
+	VERB("show", "[NAME]", view_show,
+	     .help = "Show the view: the agreed list of a ring's current hosts.",
+	     .example = "ringctl view show fleet"),
+	VERB("prepare", "NAME", view_prepare, .options = prepare_options,
+	     .help = "Step 1 of a view change without ringd: pause the flow of messages.",
+	     .example = "ringctl view prepare fleet number 2 attempt 1"),
+	VERB("fill", "NAME", view_fill, .options = fill_options,
+	     .help = "Step 2: define the next view, and fetch the messages that this host lacks.",
+	     .example = "ringctl view fill fleet number 2 attempt 1 prev 1 hosts 1:8f:stays cut\n"
+			"1:5,2:0"),
+	VERB("install", "NAME", view_install, .options = install_options,
+	     .help = "Step 3: switch to the next view, after all its hosts show \"complete\".",
+	     .example = "ringctl view install fleet number 2 attempt 1"),
 	{ }
 };

@@ -18,6 +18,8 @@
 /* Bytes. A request has a fixed size; the kernel checks the exact limit of each attribute. */
 #define TEXT_VALUE_MAX	255
 
+#define OR_UNITS	", or a duration such as " DURATION_EXAMPLES
+
 static int need_value(struct args *w, const struct arg_spec *d, const char **to)
 {
 	return args_require(w, to, "\"%s\" needs a value", d->name);
@@ -107,6 +109,40 @@ int args_put_u64(struct args *w, const struct arg_spec *d, void *to)
 		return STATUS_USAGE;
 	mnl_attr_put_u64(to, d->at, n);
 	return STATUS_OK;
+}
+
+/* @unit is the attribute's unit in nanoseconds, and @symbol is its name. */
+static int put_duration(struct args *w, const struct arg_spec *d, __s64 unit, const char *symbol,
+			void *to)
+{
+	const char *text = w->argc ? w->argv[0] : "";
+	__s64 ns = duration_parse(text);
+
+	if (!text[strspn(text, "0123456789")])
+		return args_put_u32(w, d, to);
+
+	args_next(w);
+	if (ns < 0)
+		return bad_value(w, d, text, "a whole number" OR_UNITS);
+	if (ns % unit)
+		return args_error(w, "value \"%s\" for \"%s\" is not a multiple of 1%s", text,
+				  d->name, symbol);
+	if (ns / unit > UINT32_MAX)
+		return args_error(w, "value \"%s\" for \"%s\" is too large (at most %u%s)", text,
+				  d->name, UINT32_MAX, symbol);
+
+	mnl_attr_put_u32(to, d->at, ns / unit);
+	return STATUS_OK;
+}
+
+int args_put_ms(struct args *w, const struct arg_spec *d, void *to)
+{
+	return put_duration(w, d, 1000000, "ms", to);
+}
+
+int args_put_seconds(struct args *w, const struct arg_spec *d, void *to)
+{
+	return put_duration(w, d, 1000000000, "s", to);
 }
 
 int args_put_text(struct args *w, const struct arg_spec *d, void *to)
@@ -243,19 +279,36 @@ int args_set_bytes(struct args *w, const struct arg_spec *d, void *to)
 	return read_bytes(w, d, UINT64_MAX, at(to, d));
 }
 
+/*
+ * Returns the nanoseconds in a bare number of seconds, or -1. The rounding must not change: the
+ * result is part of a function's hash, and a new hash restarts the function.
+ */
+static __s64 parse_seconds(const char *text)
+{
+	char *end;
+	double seconds = strtod(text, &end);
+
+	if (end == text || *end || !isfinite(seconds))
+		return -1;
+	return seconds < 0 || seconds > DURATION_MAX_SECONDS ? -1 : (__s64)(seconds * 1e9);
+}
+
 /* Stores nanoseconds in an __s64. */
 int args_set_seconds(struct args *w, const struct arg_spec *d, void *to)
 {
 	const char *text;
-	double seconds;
-	char *end;
+	__s64 ns;
 
 	if (need_value(w, d, &text))
 		return STATUS_USAGE;
-	seconds = strtod(text, &end);
-	if (end == text || *end || !isfinite(seconds) || seconds < 0 || seconds > 1e9)
-		return bad_value(w, d, text, "a number of seconds from 0 to 1000000000");
-	*(__s64 *)at(to, d) = (__s64)(seconds * 1e9);
+
+	ns = duration_parse(text);
+	if (ns < 0)
+		ns = parse_seconds(text);
+	if (ns < 0)
+		return bad_value(w, d, text, "a number of seconds from 0 to 1000000000" OR_UNITS);
+
+	*(__s64 *)at(to, d) = ns;
 	return STATUS_OK;
 }
 
@@ -301,6 +354,8 @@ static const struct default_syntax {
 	{ args_put_addr, "ADDR:PORT" },
 	{ args_put_user, "UID" },
 	{ args_put_group, "GID" },
+	{ args_put_ms, "MS" },
+	{ args_put_seconds, "SEC" },
 	{ args_set_seconds, "SEC" },
 	{ args_put_flag, "" },
 	{ args_set_true, "" },

@@ -53,6 +53,7 @@ struct args {
  * @repeats: the option may be given more than once
  * @value: syntax of the value for help and completion, such as "SECONDS|never", or "" if the
  *         option has no value. NULL selects a default that fits @take; see args_syntax().
+ * @help: description for "ringctl help"
  */
 struct arg_spec {
 	const char *name;
@@ -64,6 +65,7 @@ struct arg_spec {
 	bool rest;
 	bool repeats;
 	const char *value;
+	const char *help;
 };
 
 #define ARG(word, how, where, ...) \
@@ -115,6 +117,10 @@ int args_put_addr(struct args *w, const struct arg_spec *d, void *to);
 int args_put_user(struct args *w, const struct arg_spec *d, void *to);
 int args_put_group(struct args *w, const struct arg_spec *d, void *to);
 
+/* The same for durations. The name gives the unit of the attribute, and of a bare number. */
+int args_put_ms(struct args *w, const struct arg_spec *d, void *to);
+int args_put_seconds(struct args *w, const struct arg_spec *d, void *to);
+
 /* Value parsers that store into the structure @to at the offset @d->at */
 int args_set_u32(struct args *w, const struct arg_spec *d, void *to);
 int args_set_u64(struct args *w, const struct arg_spec *d, void *to);
@@ -128,6 +134,12 @@ int args_skip(struct args *w, const struct arg_spec *d, void *to);
 
 /* Parser for an option without a value: adds @d->bit to @w->bits */
 int args_bit(struct args *w, const struct arg_spec *d, void *to);
+
+#define DURATION_MAX_SECONDS	1000000000
+#define DURATION_EXAMPLES	"500ms, 5s, 2min or 1h30m"
+
+/* Returns the nanoseconds in @text, or -1 if it is invalid, too large or lacks a unit. */
+__s64 duration_parse(const char *text);
 
 /*
  * The option "timeout": waiting for a module, a ring or a daemon that is not there yet

@@ -72,7 +72,7 @@ static void complete_verb(const struct verb *v, struct args *w)
 
 static void print_verbs(const struct object *o, struct args *w)
 {
-	const struct verb *v;
+	const struct verb *v, *list = verb_find_named(o, "list");
 
 	for (v = o->verbs; v->run; v++) {
 		if (v->name)
@@ -80,6 +80,9 @@ static void print_verbs(const struct object *o, struct args *w)
 		else
 			complete_verb(v, w);
 	}
+
+	if (list && strcmp(list->name, "list"))
+		puts("list");
 	if (o->verbs->name && !o->before_verb)
 		puts("help");
 }

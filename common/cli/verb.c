@@ -17,6 +17,17 @@ const struct object *verb_find_object(const struct object *objects, const char *
 	return NULL;
 }
 
+const struct verb *verb_find_named(const struct object *o, const char *name)
+{
+	const struct verb *v;
+
+	for (v = o->verbs; v->name; v++)
+		if (!strcmp(v->name, name))
+			return v;
+	return strcmp(name, "list") ? NULL : verb_find_named(o, "show");
+}
+
+/* A verb without a name takes precedence over the alias "list", which may be its operand. */
 const struct verb *verb_find(const struct object *o, const char *name)
 {
 	const struct verb *v;
@@ -24,7 +35,7 @@ const struct verb *verb_find(const struct object *o, const char *name)
 	for (v = o->verbs; v->run; v++)
 		if (!v->name || !strcmp(v->name, name))
 			return v;
-	return NULL;
+	return verb_find_named(o, name);
 }
 
 const struct arg_spec *verb_options(const struct verb *v)

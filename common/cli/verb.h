@@ -32,7 +32,8 @@ extern struct cli_flags cli_flags;
  * @run: parses the operands and options, and runs the command
  * @options: the table that @run parses the options with, or NULL
  * @get_options: replaces @options by a table that is built at run time
- * @note: an extra line of help, or NULL
+ * @help: what the command does, in whole sentences
+ * @example: a shell command that uses it. Only an internal verb has neither.
  */
 struct verb {
 	const char *name;
@@ -40,7 +41,8 @@ struct verb {
 	int (*run)(struct args *w);
 	const struct arg_spec *options;
 	const struct arg_spec *(*get_options)(void);
-	const char *note;
+	const char *help;
+	const char *example;
 };
 
 #define VERB(keyword, syntax, fn, ...) \
@@ -49,16 +51,18 @@ struct verb {
 /**
  * struct object - a group of verbs
  * @name: the keyword
+ * @summary: at most 29 characters for the overview of "ringctl --help"
  * @verbs: ends with a NULL @run
  * @before_verb: syntax of one operand that precedes the verb, or NULL. It is not part of the verbs'
  *               @operands, but their @run gets it as the first argument.
  * @flags: NULL-terminated flags that the object parses itself
  * @command: the object also parses "--" itself, because a command line follows
  * @external: the first verb starts another program, which calls dispatch_object()
- * @delegated: the object in that other program, which also gets the requests for completion
+ * @delegated: the object in that other program, which also gets requests for help and completion
  */
 struct object {
 	const char *name;
+	const char *summary;
 	const struct verb *verbs;
 	const char *before_verb;
 	const char *const *flags;
@@ -70,6 +74,9 @@ struct object {
 /* These return NULL if nothing matches. @objects ends with a NULL name. */
 const struct object *verb_find_object(const struct object *objects, const char *name);
 const struct verb *verb_find(const struct object *o, const char *name);
+
+/* Ignores a verb without a name. "list" finds "show", unless @o has a verb "list" of its own. */
+const struct verb *verb_find_named(const struct object *o, const char *name);
 
 /* The verb's options, or NULL */
 const struct arg_spec *verb_options(const struct verb *v);
@@ -94,8 +101,8 @@ void complete_object(const struct object *o, struct args *w);
  */
 
 /*
- * Handles "OBJECT ARGUMENTS", "OBJECT help" and "OBJECT --complete ARGUMENTS" for one of @objects.
- * The global flags must be in cli_flags already. Returns an enum exit_status.
+ * Handles "OBJECT ARGUMENTS", "OBJECT help [VERB]" and "OBJECT --complete|--help ARGUMENTS" for one
+ * of @objects. The global flags must be in cli_flags already. Returns an enum exit_status.
  */
 int dispatch_object(const struct object *objects, struct args *w);
 
@@ -103,7 +110,7 @@ int dispatch_object(const struct object *objects, struct args *w);
  * help.c: Help text, generated from the tables of verbs and options
  */
 
-/* Prints the synopsis of each verb of @o to stdout. */
-void help_object(const struct object *o);
+/* Prints the usage, options and example of @verb to stdout, or of all verbs if it is NULL. */
+void help_object(const struct object *o, const struct verb *verb);
 
 #endif /* COMMON_CLI_VERB_H */

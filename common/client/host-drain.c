@@ -14,8 +14,10 @@
 #define NOTICE_DELAY_NS	2000000000LL	/* then the reasons for the delay are logged, once */
 
 const struct arg_spec host_drain_options[] = {
-	ARG("node", args_set_u32, offsetof(struct host_drain, node), .value = "ID"),
-	ARG("timeout", args_set_seconds, offsetof(struct host_drain, timeout)),
+	ARG("node", args_set_u32, offsetof(struct host_drain, node), .value = "ID",
+	    .help = "the host to drain (default: this host)"),
+	ARG("timeout", args_set_seconds, offsetof(struct host_drain, timeout),
+	    .help = "stop waiting after this time"),
 	{ }
 };
 

@@ -11,7 +11,8 @@
 #include "shutdown.h"
 
 const struct arg_spec shutdown_options[] = {
-	ARG("timeout", args_set_seconds, 0),
+	ARG("timeout", args_set_seconds, 0,
+	    .help = "give up after this time (default 60s for functions, 20s for rings)"),
 	{ }
 };
 

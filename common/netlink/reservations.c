@@ -105,7 +105,8 @@ static int add_user(struct args *w, const struct arg_spec *d, void *to)
 }
 
 const struct arg_spec reservations_options[] = {
-	ARG("user", add_user, ATTR(UID), .value = "USER", .required = true, .repeats = true),
+	ARG("user", add_user, ATTR(UID), .value = "USER", .required = true, .repeats = true,
+	    .help = "a user who may offer the service"),
 	{ }
 };
 

@@ -29,7 +29,7 @@
 /* "slow evict MS" */
 static int put_slow(struct args *w, const struct arg_spec *d, void *to)
 {
-	const struct arg_spec ms = ARG("slow evict", args_put_u32, RING(SLOW_MS));
+	const struct arg_spec ms = ARG("slow evict", args_put_ms, RING(SLOW_MS));
 	bool evict = w->argc && !strcasecmp(w->argv[0], names_slow[DMRING_SLOW_EVICT]);
 	int status = args_put_enum(w, d, to);
 
@@ -40,7 +40,7 @@ static int put_slow(struct args *w, const struct arg_spec *d, void *to)
 static int put_rotate(struct args *w, const struct arg_spec *d, void *to)
 {
 	if (!w->argc || strcasecmp(w->argv[0], "never"))
-		return args_put_u32(w, d, to);
+		return args_put_seconds(w, d, to);
 	args_next(w);
 	mnl_attr_put_u32(to, d->at, DMRING_ROTATE_NEVER);
 	return STATUS_OK;
@@ -86,54 +86,73 @@ static struct json_object *show_rotate(const struct out_field *f, const struct n
 #define PUBLIC(where, name, format) \
 	.line = OPTION_LINE_##where, .show = OUT_PUBLIC(name, format, 0)
 
-#define FLAG(name, flag) \
-	{ ARG(#name, args_bit, RING(FLAGS), .bit = (flag)), PUBLIC(ACCESS, #name, out_bit) }
+#define FLAG(name, flag, text) \
+	{ ARG(#name, args_bit, RING(FLAGS), .bit = (flag), .help = (text)), \
+	  PUBLIC(ACCESS, #name, out_bit) }
 
 /* The order of the rows is the order in help, in lists of changes and within a line of "show". */
 const struct ring_option ring_options[] = {
-	{ ARG("scope", args_put_enum, RING(SCOPE), .names = names_scope), out_enum,
-	  DEFAULT(__u8, SCOPE), PUBLIC(NETWORK, "scope", out_enum) },
-	{ ARG("order", args_put_enum, RING(ORDER), .names = names_order), out_enum,
-	  DEFAULT(__u8, ORDER), PUBLIC(NETWORK, "order", out_enum) },
-	{ ARG("node", args_put_u32, RING(NODE), .value = "ID"), out_uint,
-	  PUBLIC(NETWORK, "node", out_uint) },
-	{ ARG("listen", args_put_addr, RING(LISTEN)), out_addr,
-	  PUBLIC(NETWORK, "listen", out_addr) },
-	{ ARG("log", args_put_bytes64, RING(LOG_SIZE)), out_uint,
-	  DEFAULT(__u64, LOG_SIZE), PUBLIC(LIMITS, "log", out_uint) },
-	{ ARG("slots", args_put_u32, RING(SLOTS)), out_uint,
-	  DEFAULT(__u32, SLOTS), PUBLIC(LIMITS, "slots", out_uint) },
-	{ ARG("max", args_put_bytes32, RING(MAX_MSG)), out_uint, OPTION_KEEP,
-	  PUBLIC(LIMITS, "max_msg", out_uint) },
-	{ ARG("slow", put_slow, RING(SLOW), .names = names_slow, .value = "evict MS|block|drop"),
+	{ ARG("scope", args_put_enum, RING(SCOPE), .names = names_scope,
+	      .help = "whether messages stay on this host (default) or reach other hosts"),
+	  out_enum, DEFAULT(__u8, SCOPE), PUBLIC(NETWORK, "scope", out_enum) },
+	{ ARG("order", args_put_enum, RING(ORDER), .names = names_order,
+	      .help = "fifo (default) keeps each sender's order; total is one order for all; "
+		      "safe also waits until every host has the message"),
+	  out_enum, DEFAULT(__u8, ORDER), PUBLIC(NETWORK, "order", out_enum) },
+	{ ARG("node", args_put_u32, RING(NODE), .value = "ID",
+	      .help = "this host's node ID, 1 or higher"),
+	  out_uint, PUBLIC(NETWORK, "node", out_uint) },
+	{ ARG("listen", args_put_addr, RING(LISTEN),
+	      .help = "where this host accepts links from other hosts"),
+	  out_addr, PUBLIC(NETWORK, "listen", out_addr) },
+	{ ARG("log", args_put_bytes64, RING(LOG_SIZE),
+	      .help = "the buffer for unread messages, a power of two"),
+	  out_uint, DEFAULT(__u64, LOG_SIZE), PUBLIC(LIMITS, "log", out_uint) },
+	{ ARG("slots", args_put_u32, RING(SLOTS),
+	      .help = "the maximum number of members on this host"),
+	  out_uint, DEFAULT(__u32, SLOTS), PUBLIC(LIMITS, "slots", out_uint) },
+	{ ARG("max", args_put_bytes32, RING(MAX_MSG),
+	      .help = "the maximum size of a message"),
+	  out_uint, OPTION_KEEP, PUBLIC(LIMITS, "max_msg", out_uint) },
+	{ ARG("slow", put_slow, RING(SLOW), .names = names_slow, .value = "evict MS|block|drop",
+	      .help = "if a member keeps the log full: evict it after this time, block the\n"
+		      "senders, or drop its unread messages"),
 	  out_enum, OPTION_SET, DEFAULT(__u8, SLOW), PUBLIC(LIMITS, "slow", out_enum) },
 	{ ARG("slow evict", NULL, RING(SLOW_MS)), out_uint, OPTION_SET,
 	  DEFAULT(__u32, SLOW_MS), PUBLIC(LIMITS, "slow_ms", out_uint) },
-	{ ARG("dead", args_put_u32, RING(DEAD_MS), .value = "MS"), out_uint,
-	  OPTION_SET | OPTION_KEEP, PUBLIC(LIMITS, "dead_ms", out_uint) },
+	{ ARG("dead", args_put_ms, RING(DEAD_MS),
+	      .help = "a host that is silent this long is unreachable"),
+	  out_uint, OPTION_SET | OPTION_KEEP, PUBLIC(LIMITS, "dead_ms", out_uint) },
 	/* Owner and group default to the caller's; see ring_options_defaults(). */
-	{ ARG("owner", args_put_user, RING(UID)), out_uint, OPTION_SET,
-	  PUBLIC(ACCESS, "owner", out_uint) },
-	{ ARG("group", args_put_group, RING(GID)), out_uint, OPTION_SET,
-	  PUBLIC(ACCESS, "group", out_uint) },
-	{ ARG("mode", args_put_octal, RING(MODE)), out_octal, OPTION_SET,
-	  DEFAULT(__u32, MODE), PUBLIC(ACCESS, "mode", out_octal) },
-	{ ARG("rotate", put_rotate, RING(ROTATE), .value = "SECONDS|never"), format_rotate,
-	  OPTION_SET, DEFAULT(__u32, ROTATE), PUBLIC(LIMITS, "rotate", show_rotate) },
-	{ ARG("proxy-timeout", args_put_u32, RING(PROXY_TIMEOUT), .value = "MS"), out_uint,
-	  OPTION_SET, DEFAULT(__u32, PROXY_TIMEOUT_MS),
+	{ ARG("owner", args_put_user, RING(UID),
+	      .help = "the user who owns the ring"),
+	  out_uint, OPTION_SET, PUBLIC(ACCESS, "owner", out_uint) },
+	{ ARG("group", args_put_group, RING(GID),
+	      .help = "the ring's group"),
+	  out_uint, OPTION_SET, PUBLIC(ACCESS, "group", out_uint) },
+	{ ARG("mode", args_put_octal, RING(MODE),
+	      .help = "the permissions, as for a file (default 0600)"),
+	  out_octal, OPTION_SET, DEFAULT(__u32, MODE), PUBLIC(ACCESS, "mode", out_octal) },
+	{ ARG("rotate", put_rotate, RING(ROTATE), .value = "SECONDS|never",
+	      .help = "the interval between proxy elections"),
+	  format_rotate, OPTION_SET, DEFAULT(__u32, ROTATE),
+	  PUBLIC(LIMITS, "rotate", show_rotate) },
+	{ ARG("proxy-timeout", args_put_ms, RING(PROXY_TIMEOUT),
+	      .help = "replace a proxy that is stopped for this long"),
+	  out_uint, OPTION_SET, DEFAULT(__u32, PROXY_TIMEOUT_MS),
 	  PUBLIC(LIMITS, "proxy_timeout_ms", out_uint) },
-	{ ARG("dev", args_put_text, RING(DEV), .value = "DEVICE"), format_name, OPTION_SET,
-	  EMPTY_STRING, PUBLIC(NETWORK, "dev", out_str) },
+	{ ARG("dev", args_put_text, RING(DEV), .value = "DEVICE",
+	      .help = "bind all links to this network device"),
+	  format_name, OPTION_SET, EMPTY_STRING, PUBLIC(NETWORK, "dev", out_str) },
 	{ ARG("like", NULL, RING(LIKE)), format_name, OPTION_SET, EMPTY_STRING,
 	  PUBLIC(NETWORK, "like", format_name) },
 	{ ARG("like-dev", NULL, RING(LIKE_DEV)), format_name, OPTION_SET, EMPTY_STRING },
 	{ ARG("file", NULL, RING(CONF)), out_str, OPTION_SET, EMPTY_STRING },
 	{ ARG("flags", NULL, RING(FLAGS)), format_flags, .size = sizeof(__u32) },
-	FLAG(identify, DMRING_RING_IDENTIFY),
-	FLAG(insecure, DMRING_RING_INSECURE),
-	FLAG(coordinated, DMRING_RING_COORDINATED),
-	FLAG(resvport, DMRING_RING_RESVPORT),
+	FLAG(identify, DMRING_RING_IDENTIFY, "tell receivers who has sent each message"),
+	FLAG(insecure, DMRING_RING_INSECURE, "allow unencrypted links"),
+	FLAG(coordinated, DMRING_RING_COORDINATED, "let only views decide on the ring's hosts"),
+	FLAG(resvport, DMRING_RING_RESVPORT, "use and accept only source ports below 1024"),
 	{ .word = ARG("no-listener", NULL, RING(FLAGS), .bit = DMRING_RING_NO_LISTENER) },
 	{ }
 };

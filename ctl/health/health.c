@@ -87,6 +87,10 @@ static int health(struct args *w)
 }
 
 const struct verb health_verbs[] = {
-	VERB(NULL, "[NAME] [--metrics]", health),
+	VERB(NULL, "[NAME] [--metrics]", health,
+	     .help = "Check all rings or the ring NAME, and print each problem with its cause.\n"
+		     "The exit status is 0 (healthy), 1 (degraded) or 2 (unavailable). With\n"
+		     "--metrics, print the Prometheus text format and exit with 0.",
+	     .example = "ringctl health fleet"),
 	{ }
 };

@@ -70,6 +70,10 @@ static int init_run(struct args *w)
 }
 
 const struct verb init_verbs[] = {
-	VERB(NULL, "NAME HOST...", init_run, .options = init_options),
+	VERB(NULL, "NAME HOST...", init_run, .options = init_options,
+	     .help = "Write a key and the recommended dmring.conf for the ring NAME, and print\n"
+		     "the next steps. List all hosts. Each HOST is a name or an IP address, with\n"
+		     "an optional :PORT (default 7700). No file is overwritten.",
+	     .example = "ringctl init fleet host-a host-b host-c dir /etc group users"),
 	{ }
 };

@@ -53,8 +53,11 @@ static int set_group(struct args *w, const struct arg_spec *d, void *to)
 }
 
 const struct arg_spec init_options[] = {
-	ARG("dir", args_set_text, offsetof(struct init, dir), .value = "DIR"),
-	ARG("group", set_group, 0, .value = "GROUP"),
+	ARG("dir", args_set_text, offsetof(struct init, dir), .value = "DIR",
+	    .help = "where to write the files (default: the current directory); the systemd\n"
+		    "units read /etc"),
+	ARG("group", set_group, 0, .value = "GROUP",
+	    .help = "let the users in this group send and receive"),
 	{ }
 };
 
@@ -99,7 +102,7 @@ static int parse_address(const struct args *w, const char *text, struct init_hos
 		inet_ntop(AF_INET6, &v6, name, sizeof(name));
 
 	if (!strcmp(name, "0.0.0.0") || !strcmp(name, "::"))
-		return args_error(w, "invalid host \"%s\": other hosts cannot connect to a wildcard",
+		return args_error(w, "invalid host \"%s\": it is a wildcard address",
 				  text);
 	if (!strchr(name, ':') && !is_host_name(name))
 		return args_error(w, "invalid host \"%s\": expected one host name or IP address",

@@ -117,7 +117,7 @@ void init_print_steps(const struct init *in)
 	     "Next steps:\n"
 	     "1. Copy both files to the same paths on every host. Keep the key's mode 0600.");
 	if (in->shares_address)
-		puts("   Hosts that share a machine each need their own state directory, and their\n"
+		puts("   Hosts that share a machine need their own state directory, and their\n"
 		     "   own copy of dmring.conf with \"node ID\" on the \"ring\" line.");
 
 	puts("2. If the hosts have a firewall, open the ports that this command lists:");

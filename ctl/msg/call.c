@@ -218,8 +218,10 @@ static int call_ring(struct caller *c, const char *name, __s64 attach_by)
 
 static const struct arg_spec call_options[] = {
 	ARG("service", args_set_text, offsetof(struct caller, service), .value = "SERVICE",
-	    .required = true),
-	ARG("timeout", args_set_seconds, offsetof(struct caller, timeout)),
+	    .required = true,
+	    .help = "the service that answers"),
+	ARG("timeout", args_set_seconds, offsetof(struct caller, timeout),
+	    .help = "the time limit of each request (default 10s)"),
 	{ }
 };
 
@@ -239,6 +241,8 @@ static int call_run(struct args *w)
 
 const struct verb call_verbs[] = {
 	VERB(NULL, "NAME", call_run, .options = call_options,
-	     .note = "each line of stdin is a request"),
+	     .help = "Send each line of stdin as a request on the ring NAME, and print each\n"
+		     "reply.",
+	     .example = "echo hello | ringctl call fleet service upper timeout 5s"),
 	{ }
 };

@@ -341,11 +341,16 @@ static int send_ring(struct sender *s, const char *name)
 }
 
 static const struct arg_spec send_options[] = {
-	ARG("topic", args_set_text, offsetof(struct sender, topic), .value = "TOPIC"),
-	ARG("service", args_set_text, offsetof(struct sender, service), .value = "SERVICE"),
-	ARG("each", args_set_true, offsetof(struct sender, each)),
-	ARG("count", args_set_u64, offsetof(struct sender, count)),
-	ARG("size", args_set_bytes, offsetof(struct sender, size)),
+	ARG("topic", args_set_text, offsetof(struct sender, topic), .value = "TOPIC",
+	    .help = "send only to the subscribers of this topic"),
+	ARG("service", args_set_text, offsetof(struct sender, service), .value = "SERVICE",
+	    .help = "send one-way requests to one server of this service"),
+	ARG("each", args_set_true, offsetof(struct sender, each),
+	    .help = "with \"service\": send to each of its servers"),
+	ARG("count", args_set_u64, offsetof(struct sender, count),
+	    .help = "send N generated messages instead of stdin"),
+	ARG("size", args_set_bytes, offsetof(struct sender, size),
+	    .help = "with \"count\": the size of each message"),
 	{ }
 };
 
@@ -373,6 +378,8 @@ static int send_run(struct args *w)
 
 const struct verb send_verbs[] = {
 	VERB(NULL, "NAME", send_run, .options = send_options,
-	     .note = "without count and size, each line of stdin is a message"),
+	     .help = "Broadcast each line of stdin as one message on the ring NAME, and wait\n"
+		     "until every host has it.",
+	     .example = "echo hello | ringctl send fleet topic news"),
 	{ }
 };

@@ -348,9 +348,11 @@ static int parse_option(struct args *w, const struct arg_spec *d, struct server 
 enum { PARALLEL, SERVICE };
 
 static const struct arg_spec serve_options[] = {
-	[PARALLEL] = ARG("parallel", args_set_u64, offsetof(struct server, parallel)),
+	[PARALLEL] = ARG("parallel", args_set_u64, offsetof(struct server, parallel),
+			 .help = "run at most N commands at once (default: one per CPU)"),
 	[SERVICE] = ARG("service", args_set_text, offsetof(struct server, service),
-			.value = "SERVICE", .required = true, .rest = true),
+			.value = "SERVICE", .required = true, .rest = true,
+			.help = "the name of the service, then its command"),
 	{ }
 };
 
@@ -377,6 +379,8 @@ static int serve_run(struct args *w)
 
 const struct verb serve_verbs[] = {
 	VERB(NULL, "NAME", serve_run, .options = serve_options,
-	     .note = "the command reads the request from stdin and writes the reply to stdout"),
+	     .help = "Offer a service on the ring NAME, and run COMMAND for each request. The\n"
+		     "command reads the request from stdin and writes the reply to stdout.",
+	     .example = "ringctl serve fleet service upper tr a-z A-Z"),
 	{ }
 };

@@ -34,6 +34,9 @@ void directory_destroy(void);
 int directory_find(void);
 int select_host(unsigned int host);
 
+/* help.c: answers "help", --help and --version. @w has the arguments after the command @name. */
+void help_exit_if_asked(const char *name, const struct args *w);
+
 /* host.c */
 int host_start(unsigned int host, int death_signal);
 int host_control(const char *action, unsigned int host);

@@ -193,3 +193,26 @@ t_monitor() {
 		for one in [[s for s in seen if s[0] == m]] for x, y in zip(one, one[1:])))(
 		[(e["member"], e["event"]) for e in lines if e["event"] in ("member-join", "member-leave")])'
 }
+
+about[durations]='units are converted exactly, also in a file, and a bare number keeps its unit'
+t_durations() {
+	local pair
+	succeeds ringctl ring add list
+	for pair in 250=250 250ms=250 4.1s=4100 .5S=500 2sec=2000 1m=60000 0.5min=30000 0.01h=36000 \
+		0.0005d=43200 1s20ms=1020 20000us=20; do
+		succeeds ringctl ring set list slow evict "${pair%=*}"
+		equal "$pair" "${pair#*=}" "$(value_of slow_ms "$(ringctl -j ring list list)")"
+	done
+	for pair in s -1s 1ss 1.s '1 s' 1m30 1e3ms 99999999999999999999d; do
+		refused 2 'invalid value' ringctl ring set list dead "$pair"
+	done
+	refused 2 'not a multiple of 1s' ringctl ring set list rotate 1500ms
+	refused 2 'too large' ringctl ring set list dead 50d
+	refused 1 'timed out' ringctl ring wait absent timeout 10ms
+	succeeds ringctl ring del list
+
+	local line='ring units scope network node 1 listen 127.0.0.1:7700 insecure order safe'
+	succeeds ringctl up - <<<"$line dead 3s rotate 1h proxy-timeout 1min"$'\ntable units keep /t.db wait 5m'
+	equal 'bare numbers' 'nothing to change' "$(ringctl up - <<<"$line dead 3000 rotate 3600 proxy-timeout 60000")"
+	succeeds ringctl ring del units
+}

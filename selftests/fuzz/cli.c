@@ -8,6 +8,8 @@
  * Covers: common/netlink/format.c common/netlink/genl.c common/netlink/socket.c
  * Covers: common/netlink/ring-list.c common/util/trusted-path.c ctl/msg/lines.c
  * Covers: services/tables/lib/ring/netlink.c
+ * Covers: ctl/init/parse.c
+ * Links: common/text/[a-z]*.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
  * Links: ctl/topic.c ctl/msg/topic-text.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c
@@ -29,6 +31,7 @@
 #include "common/util/files.h"
 #include "common/util/utf8.h"
 #include "ctl/ringctl.h"
+#include "ctl/init/init.h"
 #include "ctl/msg/msg.h"
 #include "services/tables/lib/ring/link.h"
 #include "mock-names.h"
@@ -146,6 +149,23 @@ static int address(struct args *w, bool local)
 	return STATUS_OK;
 }
 
+/* Each host that "ringctl init" accepts is one word, and is valid in a "peer" line. */
+static int init(struct args *w)
+{
+	char text[INIT_HOST_SIZE + sizeof(":65535")];
+	struct init parsed = { };
+
+	if (init_parse(w, &parsed))
+		return STATUS_USAGE;
+
+	for (const struct init_host *h = parsed.hosts; h < parsed.hosts + parsed.count; h++) {
+		snprintf(text, sizeof(text), "%s:%u", h->addr, h->port);
+		FUZZ_ASSERT(!strpbrk(text, " \t\r\n"));
+		FUZZ_ASSERT(!addr_check(w, &(struct addr_spec){ .key = "addr", .text = text }));
+	}
+	return STATUS_OK;
+}
+
 struct values {
 	__u32 u32;
 	__u64 u64;
@@ -185,7 +205,7 @@ static int values(struct args *w)
 
 	if (args_parse(w, table, &v))
 		return STATUS_USAGE;
-	FUZZ_ASSERT(v.flag && v.seconds >= 0);
+	FUZZ_ASSERT(v.flag && v.seconds >= 0 && v.seconds <= DURATION_MAX_SECONDS * 1000000000LL);
 	FUZZ_ASSERT(strcmp(first, "u32") || says(argv[1], v.u32));
 	FUZZ_ASSERT(strcmp(first, "u64") || says(argv[1], v.u64));
 	FUZZ_ASSERT(strcmp(first, "bytes") || says(argv[1], v.bytes));
@@ -394,6 +414,8 @@ static int parse(uint8_t selector, struct args *w)
 	case 'a':
 	case 'l':
 		return address(w, selector == 'l');
+	case 'i':
+		return init(w);
 	case 'k':
 		return ring_list();
 	case 'n':

@@ -40,6 +40,7 @@ on() { PATH=/usr/bin:/bin there "$host" on "$1" ringctl "${@:2}"; }
 about[usage]='errors of the command line are named, and start nothing'
 t_usage() {
 	refused 0 'cluster N' "$host" --help
+	refused 0 '^x --help$' "$host" run echo x --help
 	refused 0 '^dmring-host [0-9]+\.' "$host" --version
 	refused 2 'command is missing' "$host"
 	refused 2 'unknown command "walk"' "$host" walk

@@ -166,7 +166,7 @@ def test_core_alone_says_what_to_install() -> None:
     has(sh(link("tables", f"-L{CORE}/lib -ldmring -Wl,-rpath,{CORE}/lib"), 1),
         f"error {-errno.ELIBACC}, handle (nil)", "install libdmring-table")
     has(sh(f"PATH= {CORE}/bin/ringctl table get t k", 1), "ringctl-table", "install")
-    has(sh(f"PATH= {CORE}/bin/ringctl help"), "ringctl table VERB")
+    has(sh(f"PATH= {CORE}/bin/ringctl help table"), "ringctl table VERB")
 
 
 def test_ringctl_delegates_tables() -> None:

@@ -24,6 +24,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/cli/about.h"
 #include "common/fence/fence.h"
 #include "common/util/log.h"
 #include "common/util/spawn.h"
@@ -232,6 +233,13 @@ static const char *shift_option(int *argc, char ***argv, const char *option)
 	return *++*argv + strlen(option);
 }
 
+static const char usage[] =
+	"Usage: ringd-guard ARGUMENTS... COMMAND...\n"
+	"\n"
+	"Runs one instance of a function, and kills it when its agent dies or its lease\n"
+	"ends. ringd-agent starts this program; use \"ringctl run\" instead.\n"
+	"ringd-guard(8) describes the arguments.\n";
+
 int main(int argc, char **argv)
 {
 	const char *address = shift_option(&argc, &argv, GUARD_ADDRESS);
@@ -240,6 +248,9 @@ int main(int argc, char **argv)
 	pid_t manager, holder;
 	timer_t timer;
 	bool fenced;
+
+	if (argc == 2)
+		about_exit_if_asked(argv[1], "ringd-guard", usage);
 
 	if (argc <= GUARD_COMMAND) {
 		log_err("this program is started by ringd-agent; see ringd-guard(8)");

@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <stdio.h>
 
+#include "common/cli/about.h"
 #include "common/netlink/host.h"
 #include "common/util/linger.h"
 #include "common/util/log.h"
@@ -287,21 +288,31 @@ static int run(int channel)
 	return shutdown_state.status;
 }
 
-static bool is_flag(const char *word, const char *letter, const char *name)
+/* Returns --help or --version if one precedes the command, and otherwise the first argument. */
+static const char *find_flag(char **args)
 {
-	return word && (!strcmp(word, letter) || !strcmp(word, name));
+	char **at;
+
+	for (at = args; *at && strcmp(*at, "--"); at++)
+		if (!strcmp(*at, "--help") || !strcmp(*at, "--version"))
+			return *at;
+	return *args;
 }
 
 int main(int argc, char **argv)
 {
+	const char *flag = find_flag(argv + 1);
+
 	/* Keep log lines intact when the managed program writes to the same stderr. */
 	setvbuf(stderr, NULL, _IOLBF, 0);
-	if (is_flag(argv[1], "-h", "--help") || (argc == 2 && !strcmp(argv[1], "help"))) {
+	if (about_is_help(flag) || (argc == 2 && !strcmp(argv[1], "help"))) {
 		ringapp_opts_print_help();
 		return fflush(stdout) || ferror(stdout);
 	}
-	if (is_flag(argv[1], "-V", "--version"))
-		return printf("ringapp %s\n", dmring_version()) < 0 || fflush(stdout);
+	if (about_is_version(flag)) {
+		about_print_version("ringapp");
+		return fflush(stdout) || ferror(stdout);
+	}
 	if (argc > 3 && !strcmp(argv[1], "--reload"))
 		return master_reload(argv[2], argv + 3);
 	host_resolve_path();

@@ -29,6 +29,7 @@
 #include <json-c/json.h>
 #include <sodium.h>
 
+#include "common/cli/about.h"
 #include "common/netlink/host.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/log.h"
@@ -270,16 +271,24 @@ static int request_reload(const char *dir)
 	return 1;
 }
 
-static void help(FILE *to)
-{
-	fputs("usage: ringd [-c FILE] [-d DIR] [-R | -F]\n"
-	      "       ringd -r [-d DIR]\n"
-	      "  -c FILE  configuration file (default " CONF_DEFAULT ")\n"
-	      "  -d DIR   state directory (default " DIR ")\n"
-	      "  -R       only manage the rings\n"
-	      "  -F       only run the functions\n"
-	      "  -r       make the running ringd reload its configuration\n", to);
-}
+static const char usage[] =
+	"Usage: ringd [-c FILE] [-d DIR] [-R | -F]\n"
+	"       ringd -r [-d DIR]\n\n"
+	"Creates the rings of a configuration file, and admits and excludes their hosts.\n"
+	"\"ringctl init\" writes such a file. See also ringd(8).\n\n"
+	"  -c FILE        configuration file (default " CONF_DEFAULT ")\n"
+	"  -d DIR         state directory (default " DIR ")\n"
+	"  -R             only manage the rings\n"
+	"  -F             only run the functions\n"
+	"  -r             make the running ringd reload its configuration\n"
+	"  -h, --help     print this help\n"
+	"  -V, --version  print the version\n";
+
+static const struct option long_options[] = {
+	{ "help", no_argument, NULL, 'h' },
+	{ "version", no_argument, NULL, 'V' },
+	{ }
+};
 
 int main(int argc, char **argv)
 {
@@ -287,7 +296,7 @@ int main(int argc, char **argv)
 	struct ringd d = { 0 };
 	int c, mode = 0;
 
-	while ((c = getopt(argc, argv, "c:d:rRFh")) != -1) {
+	while ((c = getopt_long(argc, argv, "c:d:rRFhV", long_options, NULL)) != -1) {
 		if (c == 'c') {
 			conf = optarg;
 		} else if (c == 'd') {
@@ -295,8 +304,9 @@ int main(int argc, char **argv)
 		} else if (strchr("rRF", c) && (!mode || mode == c)) {
 			mode = c;
 		} else {
-			help(c == 'h' ? stdout : stderr);
-			return c == 'h' ? 0 : 2;
+			about_exit_if_asked((char []){ '-', c, '\0' }, "ringd", usage);
+			fputs(usage, stderr);
+			return STATUS_USAGE;
 		}
 	}
 	if (mode == 'r')

@@ -9,6 +9,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
+#include "common/cli/about.h"
 #include "common/ev/member.h"
 #include "common/proto/functions.h"
 #include "agent.h"
@@ -170,9 +171,20 @@ static int read_ring_settings(void)
 	return STATUS_OK;
 }
 
+static const char usage[] =
+	"Usage: ringd-agent RING CONF DIR\n"
+	"\n"
+	"Runs this host's instances of the functions of RING. CONF and DIR are ringd's\n"
+	"configuration file and state directory. ringd starts this program; use\n"
+	"\"ringctl run\" instead. See ringd-agent(8).\n";
+
 int main(int argc, char **argv)
 {
 	g_autofree char *etc = NULL;
+
+	/* With more arguments, the first is a ring, whatever its name. */
+	if (argc == 2)
+		about_exit_if_asked(argv[1], "ringd-agent", usage);
 
 	if (argc != 4) {
 		log_err("this program is started by ringd; see ringd-agent(8)");

@@ -8,12 +8,22 @@
  */
 #include <string.h>
 
+#include "common/cli/about.h"
 #include "common/util/stdout.h"
 #include "cli.h"
+
+static const char usage[] =
+	"Usage: ringctl run NAME ARGUMENTS...\n"
+	"       ringctl logs NAME FUNCTION [OPTIONS]\n"
+	"\n"
+	"Keeps programs running on the hosts of a ring. ringctl starts ringctl-run for\n"
+	"these commands. See \"ringctl help run\", \"ringctl help logs\" and ringctl-run(8).\n";
 
 int main(int argc, char **argv)
 {
 	struct args w = { .argc = argc - 2, .argv = argv + 2, .where = "" };
+
+	about_exit_if_asked(argv[1], "ringctl-run", usage);
 
 	if (argc < 3) {
 		log_err("use \"ringctl run\" or \"ringctl logs\" instead; see ringctl-run(8)");

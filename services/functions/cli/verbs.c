@@ -52,6 +52,13 @@ static int write_definition(struct session *s, struct batch *b, void *definition
 	return STATUS_OK;
 }
 
+/* "NAME list [FUNCTION]". The definition of a function named "list" also has "-- COMMAND". */
+static bool is_list(const struct args *w)
+{
+	return (w->argc == 2 || (w->argc == 3 && strcmp(w->argv[2], "--"))) &&
+	       !strcmp(w->argv[1], "list");
+}
+
 static int run_define(struct args *w)
 {
 	struct definition *d;
@@ -60,6 +67,13 @@ static int run_define(struct args *w)
 	/* "ringctl run NAME" alone means "show". */
 	if (w->argc == 1)
 		return run_show(w);
+
+	if (is_list(w)) {
+		w->argv[1] = w->argv[0];
+		args_next(w);
+		return run_show(w);
+	}
+
 	d = parse_ring(w) ? NULL : definition_parse(w);
 	if (!d)
 		return STATUS_USAGE;
@@ -76,7 +90,8 @@ static int run_hosts(struct args *w)
 }
 
 static const struct arg_spec wait_options[] = {
-	ARG("timeout", args_set_seconds, 0),
+	ARG("timeout", args_set_seconds, 0,
+	    .help = "wait at most this long"),
 	{ }
 };
 
@@ -148,8 +163,10 @@ struct logs_args {
 };
 
 static const struct arg_spec logs_options[] = {
-	ARG("lines", args_set_u32, offsetof(struct logs_args, lines)),
-	ARG("follow", args_set_true, offsetof(struct logs_args, follow)),
+	ARG("lines", args_set_u32, offsetof(struct logs_args, lines),
+	    .help = "print only the last N lines"),
+	ARG("follow", args_set_true, offsetof(struct logs_args, follow),
+	    .help = "keep printing new lines"),
 	{ }
 };
 
@@ -193,19 +210,39 @@ static int run_health(struct args *w)
 }
 
 const struct verb verbs_run[] = {
-	VERB("show", "[FUNCTION]", run_show),
-	VERB("hosts", "", run_hosts),
-	VERB("wait", "[FUNCTION]", run_wait, .options = wait_options),
-	VERB("stop", "FUNCTION", run_stop),
-	VERB("restart", "FUNCTION", run_restart),
-	VERB("del", "FUNCTION", run_del),
-	VERB("rebalance", "", run_rebalance),
-	VERB(NULL, "FUNCTION", run_define, .get_options = definition_options),
+	VERB("show", "[FUNCTION]", run_show,
+	     .help = "List the instances of the functions: the programs that the ring keeps\n"
+		     "running.",
+	     .example = "ringctl run fleet show"),
+	VERB("hosts", "", run_hosts,
+	     .help = "List the hosts that run functions.",
+	     .example = "ringctl run fleet hosts"),
+	VERB("wait", "[FUNCTION]", run_wait, .options = wait_options,
+	     .help = "Wait until every instance is steady.",
+	     .example = "ringctl run fleet wait worker timeout 2min"),
+	VERB("stop", "FUNCTION", run_stop,
+	     .help = "Stop the instances, and keep the definition.",
+	     .example = "ringctl run fleet stop worker"),
+	VERB("restart", "FUNCTION", run_restart,
+	     .help = "Replace the instances one at a time, or start a stopped function.",
+	     .example = "ringctl run fleet restart worker"),
+	VERB("del", "FUNCTION", run_del,
+	     .help = "Stop the instances, and delete the definition.",
+	     .example = "ringctl run fleet del worker"),
+	VERB("rebalance", "", run_rebalance,
+	     .help = "Spread the instances evenly over the hosts.",
+	     .example = "ringctl run fleet rebalance"),
+	VERB(NULL, "FUNCTION", run_define, .get_options = definition_options,
+	     .help = "Keep COMMAND running on the hosts of the ring NAME, which needs the option\n"
+		     "\"functions\". A changed command starts a rolling update.",
+	     .example = "ringctl run fleet worker count 3 grace 30s -- /usr/local/bin/worker"),
 	{ }
 };
 
 static const struct verb verbs_logs[] = {
-	VERB(NULL, "NAME FUNCTION", run_logs, .options = logs_options),
+	VERB(NULL, "NAME FUNCTION", run_logs, .options = logs_options,
+	     .help = "Print the output of a function's instances on all hosts.",
+	     .example = "ringctl logs fleet worker lines 20 follow"),
 	{ }
 };
 

@@ -140,6 +140,7 @@ static void add_options(GArray *options, const struct record_field *fields, size
 		opt.name = opt.name ?: f->name;
 		opt.at = base + f->offset;
 		opt.value = f->value_name;
+		opt.help = f->help;
 		if (opt.take && opt.rest == rest)
 			g_array_append_val(options, opt);
 	}

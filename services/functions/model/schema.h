@@ -41,6 +41,7 @@ enum record_syntax {
  * @always: a new object has the field even if it is 0, false or empty
  * @syntax: of the option's value
  * @value_name: placeholder for the value in help
+ * @help: description of the option
  * @initial: default of a numeric option
  */
 struct record_field {
@@ -50,6 +51,7 @@ struct record_field {
 	bool always;
 	enum record_syntax syntax;
 	const char *value_name;
+	const char *help;
 	__u64 initial;
 };
 

@@ -206,7 +206,8 @@ void ringapp_opts_print_help(void)
 			printf(" (default %s)", spec->initial);
 		putchar('\n');
 	}
-	puts("\nSee ringapp(1).");
+	puts("\nSEC is a number of seconds, or a duration such as " DURATION_EXAMPLES ".");
+	puts("See ringapp(1).");
 }
 
 static int set_default(const struct option_spec *spec)

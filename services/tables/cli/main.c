@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
+#include "common/cli/about.h"
 #include "common/cli/args.h"
 #include "common/netlink/host.h"
 #include "common/util/stdout.h"
@@ -29,9 +30,17 @@ static int run(struct args *w)
 	return dispatch_object(objects, w);
 }
 
+static const char usage[] =
+	"Usage: ringctl table VERB [ARGUMENTS]\n"
+	"\n"
+	"Reads, writes and stores replicated key-value tables. ringctl starts\n"
+	"ringctl-table for these commands. See \"ringctl help table\" and ringctl-table(8).\n";
+
 int main(int argc, char **argv)
 {
 	struct args w = { .argc = argc - 1, .argv = argv + 1, .where = "" };
+
+	about_exit_if_asked(argv[1], "ringctl-table", usage);
 
 	/* Process lists and "ringctl member show" name the command that the user has typed. */
 	prctl(PR_SET_NAME, "ringctl");

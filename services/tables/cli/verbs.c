@@ -58,10 +58,14 @@ static int set_command(struct args *w, const struct arg_spec *d, void *to)
 }
 
 #define AT(member)	offsetof(struct table_cmd, member)
-#define TIMEOUT		ARG("timeout", set_timeout, AT(timeout), .value = "SEC")
-#define CODES		ARG("exitcodes", args_set_true, AT(exitcodes))
-#define PREFIX		ARG("prefix", set_prefix, AT(prefix), .value = "TEXT")
-#define IF(syntax)	ARG("if", set_condition, AT(version), .value = syntax)
+#define TIMEOUT		ARG("timeout", set_timeout, AT(timeout), .value = "SEC", \
+			    .help = "the time limit of each wait")
+#define CODES		ARG("exitcodes", args_set_true, AT(exitcodes), \
+			    .help = "tell failures apart by the statuses 80 to 84")
+#define PREFIX		ARG("prefix", set_prefix, AT(prefix), .value = "TEXT", \
+			    .help = "only the keys that start with TEXT")
+#define IF(syntax)	ARG("if", set_condition, AT(version), .value = syntax, \
+			    .help = "only if the key has this version or state")
 
 static const struct arg_spec hold_options[] = { TIMEOUT, { } };
 static const struct arg_spec plain_options[] = { TIMEOUT, CODES, { } };
@@ -69,49 +73,73 @@ static const struct arg_spec range_options[] = { PREFIX, TIMEOUT, CODES, { } };
 static const struct arg_spec del_options[] = { IF("VERSION|present"), TIMEOUT, CODES, { } };
 
 static const struct arg_spec put_options[] = {
-	IF("VERSION|absent|present"), ARG("ttl", set_ttl, AT(ttl), .value = "SEC"), TIMEOUT, CODES,
-	{ }
+	IF("VERSION|absent|present"),
+	ARG("ttl", set_ttl, AT(ttl), .value = "SEC",
+	    .help = "delete the entry after this time"),
+	TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec del_prefix_options[] = {
-	PREFIX, ARG("all", args_set_true, AT(all)), TIMEOUT, CODES, { }
+	PREFIX,
+	ARG("all", args_set_true, AT(all)),
+	TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec watch_options[] = {
 	PREFIX,
-	ARG("from", args_set_u64, AT(from), .value = "VERSION"),
-	ARG("count", args_set_u64, AT(count)),
+	ARG("from", args_set_u64, AT(from), .value = "VERSION",
+	    .help = "watch the changes after this version"),
+	ARG("count", args_set_u64, AT(count),
+	    .help = "exit after N changes"),
 	CODES,
 	{ }
 };
 
 static const struct arg_spec lock_options[] = {
 	TIMEOUT,
-	ARG("unconfined", args_set_true, AT(unconfined)),
+	ARG("unconfined", args_set_true, AT(unconfined),
+	    .help = "run the command without its own namespaces, as sudo needs"),
 	CODES,
-	ARG("--", set_command, 0, .value = "", .required = true, .rest = true),
+	ARG("--", set_command, 0, .value = "", .required = true, .rest = true,
+	    .help = "the command to run under the lock"),
 	{ }
 };
 
 static const struct arg_spec forget_options[] = {
-	ARG("node", args_set_u32, AT(node), .value = "ID", .required = true),
-	ARG("force", args_set_true, AT(force)), TIMEOUT, CODES, { }
+	ARG("node", args_set_u32, AT(node), .value = "ID", .required = true,
+	    .help = "the host whose keeper is forgotten"),
+	ARG("force", args_set_true, AT(force),
+	    .help = "forget it without a majority of running keepers"),
+	TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec keep_options[] = {
-	ARG("wait", args_set_seconds, AT(timeout)), ARG("nosync", args_set_true, AT(nosync)), { }
+	ARG("wait", args_set_seconds, AT(timeout),
+	    .help = "start without absent keepers after this time, and lose the commits that\n"
+		    "only they have"),
+	ARG("nosync", args_set_true, AT(nosync),
+	    .help = "do not let commits wait for this keeper's disk"),
+	{ }
 };
 
 static const struct arg_spec export_options[] = {
-	PREFIX, ARG("file", args_set_text, AT(file), .value = "FILE"), TIMEOUT, CODES, { }
+	PREFIX,
+	ARG("file", args_set_text, AT(file), .value = "FILE",
+	    .help = "export a keeper's file or a backup"),
+	TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec restore_options[] = {
-	ARG("from", args_set_text, AT(origin), .value = "NAME"), TIMEOUT, CODES, { }
+	ARG("from", args_set_text, AT(origin), .value = "NAME",
+	    .help = "restore a backup of this other table"),
+	TIMEOUT, CODES, { }
 };
 
 static const struct arg_spec import_options[] = {
-	PREFIX, ARG("replace", args_set_true, AT(replace)), TIMEOUT, CODES, { }
+	PREFIX,
+	ARG("replace", args_set_true, AT(replace),
+	    .help = "also delete the entries that are not imported"),
+	TIMEOUT, CODES, { }
 };
 
 static int parse_name(struct args *w, struct table_cmd *c)
@@ -298,22 +326,55 @@ static int up(struct args *w)
 }
 
 const struct verb table_verbs[] = {
-	VERB("get", "NAME KEY", get, .options = plain_options),
-	VERB("put", "NAME KEY VALUE|-", put, .options = put_options),
+	VERB("get", "NAME KEY", get, .options = plain_options,
+	     .help = "Print the value of KEY in the replicated key-value table of the ring NAME.",
+	     .example = "ringctl table get config colour"),
+	VERB("put", "NAME KEY VALUE|-", put, .options = put_options,
+	     .help = "Set KEY to VALUE, or with \"-\" to the contents of stdin.",
+	     .example = "ringctl table put config colour blue ttl 1h"),
 	VERB("del", "NAME KEY", del, .options = del_options,
-	     .note = "in place of KEY: prefix TEXT, or prefix '' all"),
-	VERB("list", "NAME", list, .options = range_options),
-	VERB("watch", "NAME", watch, .options = watch_options),
-	VERB("lock", "NAME KEY", lock, .options = lock_options),
-	VERB("show", "NAME", show, .options = plain_options),
-	VERB("edit", "NAME", edit, .options = range_options),
-	VERB("export", "NAME", export, .options = export_options),
-	VERB("import", "NAME [FILE]", import, .options = import_options),
-	VERB("backup", "NAME FILE", backup, .options = plain_options),
-	VERB("restore", "NAME FILE", restore, .options = restore_options),
-	VERB("forget", "NAME", forget, .options = forget_options),
-	VERB("hold", "NAME", hold, .options = hold_options),
-	VERB("keep", "NAME FILE", keep, .options = keep_options),
-	VERB("up", "CONF", up),
+	     .help = "Delete KEY. For several keys, replace KEY with: prefix TEXT, or prefix ''\n"
+		     "all.",
+	     .example = "ringctl table del config colour"),
+	VERB("list", "NAME", list, .options = range_options,
+	     .help = "Print the version, key and value of each entry.",
+	     .example = "ringctl table list config prefix users/"),
+	VERB("watch", "NAME", watch, .options = watch_options,
+	     .help = "Print the entries, and then each change.",
+	     .example = "ringctl table watch config prefix users/"),
+	VERB("lock", "NAME KEY", lock, .options = lock_options,
+	     .help = "Wait for the cluster-wide lock KEY, run COMMAND, and release the lock.",
+	     .example = "ringctl table lock config backup timeout 5min -- ./backup.sh"),
+	VERB("show", "NAME", show, .options = plain_options,
+	     .help = "Show the state of the table and of its keepers, which store it on disk.",
+	     .example = "ringctl table show config"),
+	VERB("edit", "NAME", edit, .options = range_options,
+	     .help = "Edit the entries in $EDITOR, and commit the changes as one transaction.",
+	     .example = "ringctl table edit config"),
+	VERB("export", "NAME", export, .options = export_options,
+	     .help = "Print the entries as one JSON object.",
+	     .example = "ringctl table export config >saved.json"),
+	VERB("import", "NAME [FILE]", import, .options = import_options,
+	     .help = "Write the entries of a JSON object from FILE or stdin.",
+	     .example = "ringctl table import config saved.json"),
+	VERB("backup", "NAME FILE", backup, .options = plain_options,
+	     .help = "Write a snapshot of the table to FILE.",
+	     .example = "ringctl table backup config saved.backup"),
+	VERB("restore", "NAME FILE", restore, .options = restore_options,
+	     .help = "Make the table equal to a backup. Other entries are deleted.",
+	     .example = "ringctl table restore config saved.backup"),
+	VERB("forget", "NAME", forget, .options = forget_options,
+	     .help = "Stop counting the keeper of a lost host. Never use that keeper's file\n"
+		     "again.",
+	     .example = "ringctl table forget config node 3"),
+	VERB("hold", "NAME", hold, .options = hold_options,
+	     .help = "Hold a replica in memory until a signal arrives.",
+	     .example = "ringctl table hold config"),
+	VERB("keep", "NAME FILE", keep, .options = keep_options,
+	     .help = "Run a keeper, which stores the table in FILE.",
+	     .example = "ringctl table keep config saved.db"),
+	VERB("up", "CONF", up,
+	     .help = "Run a keeper for each \"table\" line of the file CONF.",
+	     .example = "ringctl table up /etc/dmring.conf"),
 	{ }
 };
