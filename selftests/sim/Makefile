@@ -23,10 +23,16 @@ check: all
 	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 
+# Rings of the largest size. Three consecutive seeds have the three orders.
+LARGE ?= 3
+check-large: all
+	$(OUT)/sim -h 128 -n $(LARGE)
+	$(OUT)/sim -h 128 -r -m -s 2 -n $$((($(LARGE) + 2) / 3))
+
 mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim/mutants.list ./sim -n 3000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/coordinator.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/majority.list ./sim -r -m -n 8000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/gaps.list ./sim -r -n 10000 -q
 
-.PHONY: mutants
+.PHONY: check-large mutants

@@ -137,7 +137,7 @@ static int serve(void *host, const struct dmring_unicast *p, u64 deadline, const
 	if (!p->dest && put_to_each(h, load, p->flags, 0))
 		return 0;
 	if (!p->dest) {
-		ledger_entry(h->w, load->call)->missed |= 1U << h->no;
+		ledger_entry(h->w, load->call)->missed |= HOST_BIT(h->no);
 		return EAGAIN;
 	}
 	m = choose(h, load->service, 0, load->units, &err);

@@ -15,37 +15,32 @@
 #include "report.h"
 #include "sim.h"
 
-static u32 count(u32 set)
-{
-	return __builtin_popcount(set);
-}
-
 static bool reaches(const struct world *w, const struct coord *k, u16 host)
 {
 	return w->host[k->at].up && w->host[host].up && w->now >= w->host[host].frozen &&
 	       (k->at == host || (!blocked(w, k->at, host) && !blocked(w, host, k->at)));
 }
 
-static u32 reached(const struct world *w, const struct coord *k)
+static u128 reached(const struct world *w, const struct coord *k)
 {
-	u32 set = 0;
+	u128 set = 0;
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++)
 		if (reaches(w, k, i))
-			set |= BIT(i);
+			set |= HOST_BIT(i);
 	return set;
 }
 
-static u32 in_view(const struct world *w, const struct dmring_view *v, u32 among)
+static u128 in_view(const struct world *w, const struct dmring_view *v, u128 among)
 {
-	u32 set = 0;
+	u128 set = 0;
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++)
-		if (among & BIT(i) && report_same_view(v, &w->host[i].core.view) &&
+		if (among & HOST_BIT(i) && report_same_view(v, &w->host[i].core.view) &&
 		    !w->host[i].core.change.gave_up)
-			set |= BIT(i);
+			set |= HOST_BIT(i);
 	return set;
 }
 
@@ -62,9 +57,9 @@ static bool is_elsewhere(const struct world *w, u16 host, const struct dmring_vi
 }
 
 /* The host is reachable and does not (yet) have incarnation @inc. */
-static bool joins_no_more(const struct world *w, u32 among, u16 host, u64 inc)
+static bool joins_no_more(const struct world *w, u128 among, u16 host, u64 inc)
 {
-	return among & BIT(host) && w->host[host].core.cfg.inc != inc;
+	return among & HOST_BIT(host) && w->host[host].core.cfg.inc != inc;
 }
 
 /*
@@ -73,7 +68,7 @@ static bool joins_no_more(const struct world *w, u32 among, u16 host, u64 inc)
  * completed record of each host, or NULL. A host that went to another view has not installed it. A
  * host that left to join another view no longer knows its completed record.
  */
-static bool may_be_installed(const struct world *w, u32 among, u16 i,
+static bool may_be_installed(const struct world *w, u128 among, u16 i,
 			     const struct dmring_view_record *const *of)
 {
 	bool missing = false;
@@ -84,7 +79,7 @@ static bool may_be_installed(const struct world *w, u32 among, u16 i,
 	for (k = 0; k < of[i]->count; k++) {
 		const struct dmring_next_host *h = &of[i]->host[k];
 		u16 o = h->node - 1;
-		bool here = among & BIT(o) && h->inc == w->host[o].core.cfg.inc;
+		bool here = among & HOST_BIT(o) && h->inc == w->host[o].core.cfg.inc;
 
 		if (!h->stays && joins_no_more(w, among, o, h->inc))
 			continue;
@@ -116,9 +111,9 @@ static const struct dmring_view_record *record_of(const struct world *w,
 }
 
 /* Listed hosts that were complete for @rec but have not installed it */
-static u32 laggards(const struct world *w, const struct dmring_view_record *rec, u32 among)
+static u128 laggards(const struct world *w, const struct dmring_view_record *rec, u128 among)
 {
-	u32 set = 0;
+	u128 set = 0;
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++) {
@@ -126,23 +121,23 @@ static u32 laggards(const struct world *w, const struct dmring_view_record *rec,
 		const struct dmring_next_host *h = dmring_view_next_host(rec, i + 1);
 		const struct dmring_view_record *held = dmring_core_accepted(c);
 
-		if (!(among & BIT(i)) || !h)
+		if (!(among & HOST_BIT(i)) || !h)
 			continue;
 		if (h->stays ? held && !history_differ(held, rec) :
 			       c->change.phase != DMRING_PHASE_RUN && c->change.joins &&
 			       c->change.number == rec->number && c->change.next_inc == h->inc)
-			set |= BIT(i);
+			set |= HOST_BIT(i);
 	}
 	return set;
 }
 
-static bool is_quorum(const struct dmring_view *v, u32 set)
+static bool is_quorum(const struct dmring_view *v, u128 set)
 {
-	return v->quorum && 2 * count(set) > v->count;
+	return v->quorum && 2 * count_hosts(set) > v->count;
 }
 
 /* The view to continue from: the newest that can reach quorum, else any other */
-static const struct dmring_view *choose(const struct world *w, u32 among)
+static const struct dmring_view *choose(const struct world *w, u128 among)
 {
 	const struct dmring_view *best = NULL;
 	bool best_quorum = false;
@@ -151,10 +146,10 @@ static const struct dmring_view *choose(const struct world *w, u32 among)
 	for (i = 0; i < w->o.hosts; i++) {
 		const struct dmring_view *v = &w->host[i].core.view;
 		const struct dmring_view_record *rec = record_of(w, v);
-		u32 set = in_view(w, v, among);
+		u128 set = in_view(w, v, among);
 		bool quorum;
 
-		if (!(among & BIT(i)) || !rec)
+		if (!(among & HOST_BIT(i)) || !rec)
 			continue;
 		quorum = is_quorum(v, set | laggards(w, rec, among));
 		if (!best || quorum > best_quorum ||
@@ -166,12 +161,12 @@ static const struct dmring_view *choose(const struct world *w, u32 among)
 	return best;
 }
 
-static bool all_running(const struct world *w, u32 set)
+static bool all_running(const struct world *w, u128 set)
 {
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++)
-		if (set & BIT(i) && w->host[i].core.change.phase != DMRING_PHASE_RUN)
+		if (set & HOST_BIT(i) && w->host[i].core.change.phase != DMRING_PHASE_RUN)
 			return false;
 	return true;
 }
@@ -189,7 +184,7 @@ static void ask(struct world *w, u16 no, u16 host)
 	q->coord = no;
 	q->host = host;
 	q->step = k->step;
-	q->joins = k->join & BIT(host);
+	q->joins = k->join & HOST_BIT(host);
 	q->rec = k->rec;
 }
 
@@ -201,17 +196,17 @@ static void ask_all(struct world *w, u16 no, enum step step)
 	k->step = step;
 	k->done = 0;
 	for (i = 0; i < w->o.hosts; i++)
-		if ((k->stay | k->join) & BIT(i))
+		if ((k->stay | k->join) & HOST_BIT(i))
 			ask(w, no, i);
 }
 
-static u32 next_attempt(struct world *w, u32 number, u32 set)
+static u32 next_attempt(struct world *w, u32 number, u128 set)
 {
 	u32 attempt = 0;
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++)
-		if (set & BIT(i) && w->host[i].core.change.number == number)
+		if (set & HOST_BIT(i) && w->host[i].core.change.number == number)
 			attempt = max(attempt, w->host[i].core.change.attempt);
 	return attempt + 1 + below(w, 2);
 }
@@ -222,14 +217,14 @@ static void begin(struct world *w, u16 no)
 
 	k->rec.attempt = next_attempt(w, k->rec.number, k->stay | k->join);
 	k->until = w->now + 20 * MS + below(w, 300 * MS);
-	sim_trace(w, "coordinator %u on host %u: view %u attempt %u, stay %x, join %x%s", no,
-		  k->at + 1, k->rec.number, k->rec.attempt, k->stay, k->join,
-		  k->repeats ? ", repeated" : "");
+	sim_trace(w, "coordinator %u on host %u: view %u attempt %u, stay %s, join %s%s", no,
+		  k->at + 1, k->rec.number, k->rec.attempt, hosts_text(k->stay).text,
+		  hosts_text(k->join).text, k->repeats ? ", repeated" : "");
 	ask_all(w, no, STEP_PREPARE);
 }
 
 /* Bring an installed view to the hosts that lack it. */
-static void finish(struct world *w, u16 no, const struct dmring_view_record *rec, u32 set)
+static void finish(struct world *w, u16 no, const struct dmring_view_record *rec, u128 set)
 {
 	struct coord *k = &w->coord[no];
 	u16 i;
@@ -239,12 +234,12 @@ static void finish(struct world *w, u16 no, const struct dmring_view_record *rec
 	k->stay = 0;
 	k->join = 0;
 	for (i = 0; i < w->o.hosts; i++) {
-		if (!(set & BIT(i)))
+		if (!(set & HOST_BIT(i)))
 			continue;
 		if (dmring_view_next_host(rec, i + 1)->stays)
-			k->stay |= BIT(i);
+			k->stay |= HOST_BIT(i);
 		else
-			k->join |= BIT(i);
+			k->join |= HOST_BIT(i);
 	}
 	begin(w, no);
 }
@@ -258,7 +253,7 @@ static void start_cuts(struct coord *k, const struct dmring_view *v)
 		k->rec.cut[i] = (struct dmring_cut){ .node = v->node[i] };
 }
 
-static void change(struct world *w, u16 no, const struct dmring_view *v, u32 stay, u32 join,
+static void change(struct world *w, u16 no, const struct dmring_view *v, u128 stay, u128 join,
 		   bool decree)
 {
 	struct coord *k = &w->coord[no];
@@ -276,45 +271,45 @@ static void change(struct world *w, u16 no, const struct dmring_view *v, u32 sta
 	begin(w, no);
 }
 
-static u32 all_up(const struct world *w)
+static u128 all_up(const struct world *w)
 {
-	u32 set = 0;
+	u128 set = 0;
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++)
 		if (w->host[i].up)
-			set |= BIT(i);
+			set |= HOST_BIT(i);
 	return set;
 }
 
 /* Is @set a majority of both views? Otherwise an administrator must decide. */
-static bool has_majority(const struct dmring_view_record *rec, u32 set)
+static bool has_majority(const struct dmring_view_record *rec, u128 set)
 {
 	u32 stay = 0;
 	u16 i;
 
 	for (i = 0; i < rec->count; i++)
-		stay += rec->host[i].stays && set & BIT(rec->host[i].node - 1);
-	return 2 * stay > rec->cuts && 2 * count(set) > rec->count;
+		stay += rec->host[i].stays && set & HOST_BIT(rec->host[i].node - 1);
+	return 2 * stay > rec->cuts && 2 * count_hosts(set) > rec->count;
 }
 
 /* If a record may have been installed elsewhere, continue with it where possible. */
-static bool resume_open(struct world *w, u16 no, u32 among, u32 stay)
+static bool resume_open(struct world *w, u16 no, u128 among, u128 stay)
 {
 	const struct dmring_view_record *of[SIM_HOSTS];
-	u32 set = 0;
+	u128 set = 0;
 	u16 i, o;
 
 	for (i = 0; i < w->o.hosts; i++)
-		of[i] = among & BIT(i) ? dmring_core_accepted(&w->host[i].core) : NULL;
+		of[i] = among & HOST_BIT(i) ? dmring_core_accepted(&w->host[i].core) : NULL;
 	for (i = 0; i < w->o.hosts; i++)
-		if (stay & BIT(i) && may_be_installed(w, among, i, of))
+		if (stay & HOST_BIT(i) && may_be_installed(w, among, i, of))
 			break;
 	if (i == w->o.hosts)
 		return false;
 	for (o = 0; o < w->o.hosts; o++)
 		if (of[o] && !history_differ(of[o], of[i]))
-			set |= BIT(o);
+			set |= HOST_BIT(o);
 	set |= laggards(w, of[i], among);
 	if (has_majority(of[i], set)) {
 		finish(w, no, of[i], set);
@@ -328,7 +323,7 @@ static bool resume_open(struct world *w, u16 no, u32 among, u32 stay)
 static void decide(struct world *w, u16 no)
 {
 	struct coord *k = &w->coord[no];
-	u32 among = reached(w, k), stay, lag;
+	u128 among = reached(w, k), stay, lag;
 	const struct dmring_view *v = choose(w, among);
 	const struct dmring_view_record *rec = v ? record_of(w, v) : NULL;
 
@@ -342,7 +337,7 @@ static void decide(struct world *w, u16 no)
 		finish(w, no, rec, lag);
 		return;
 	}
-	if (count(stay) == v->count && stay == among && all_running(w, stay))
+	if (count_hosts(stay) == v->count && stay == among && all_running(w, stay))
 		return;
 	/* All hosts are reachable but none has quorum: act as the administrator. */
 	if (is_quorum(v, stay) || (w->quiet && among == all_up(w)))
@@ -366,15 +361,15 @@ static bool make_record(struct world *w, struct coord *k)
 	u32 first = 0;
 
 	for (i = 0; i < w->o.hosts; i++)
-		of[i] = (k->stay | k->join) & BIT(i) && k->accepted[i].number ?
+		of[i] = (k->stay | k->join) & HOST_BIT(i) && k->accepted[i].number ?
 			&k->accepted[i] : NULL;
 	for (i = 0; i < w->o.hosts; i++)
-		if (k->stay & BIT(i) && may_be_installed(w, reached(w, k), i, of))
+		if (k->stay & HOST_BIT(i) && may_be_installed(w, reached(w, k), i, of))
 			return false;
 	for (i = 0; i < w->o.hosts; i++) {
-		bool stays = k->stay & BIT(i);
+		bool stays = k->stay & HOST_BIT(i);
 
-		if (!((k->stay | k->join) & BIT(i)))
+		if (!((k->stay | k->join) & HOST_BIT(i)))
 			continue;
 		k->rec.host[n].node = i + 1;
 		k->rec.host[n].stays = stays;
@@ -399,14 +394,14 @@ static void poll_complete(struct world *w, u16 no)
 
 		if (reaches(w, k, i) && ch->number == k->rec.number &&
 		    ch->attempt == k->rec.attempt && dmring_core_complete(&w->host[i].core))
-			k->done |= BIT(i);
+			k->done |= HOST_BIT(i);
 	}
 }
 
 void coord_run(struct world *w, u16 no)
 {
 	struct coord *k = &w->coord[no];
-	u32 all = k->stay | k->join;
+	u128 all = k->stay | k->join;
 
 	k->run_at = w->now + 1 + below(w, 4 * MS);
 	if (!w->host[k->at].up) {
@@ -489,26 +484,26 @@ void coord_request(struct world *w, struct request *q)
 	if (q->step == STEP_PREPARE)
 		collect_report(k, h);
 	if (q->step != STEP_FILL)
-		k->done |= BIT(q->host);
+		k->done |= HOST_BIT(q->host);
 }
 
 bool coord_done(const struct world *w)
 {
 	const struct dmring_view *v = NULL;
-	u32 up = 0;
+	u128 up = 0;
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++) {
 		if (!w->host[i].up)
 			continue;
-		up |= BIT(i);
+		up |= HOST_BIT(i);
 		v = &w->host[i].core.view;
 	}
-	if (!v || !v->quorum || in_view(w, v, up) != up || count(up) != v->count)
+	if (!v || !v->quorum || in_view(w, v, up) != up || count_hosts(up) != v->count)
 		return false;
 	for (i = 0; i < w->o.hosts; i++)
-		if (up & BIT(i) && (w->host[i].core.change.phase != DMRING_PHASE_RUN ||
-				    (v->count > 1 && !w->host[i].core.closed)))
+		if (up & HOST_BIT(i) && (w->host[i].core.change.phase != DMRING_PHASE_RUN ||
+					 (v->count > 1 && !w->host[i].core.closed)))
 			return false;
 	return true;
 }

@@ -24,7 +24,7 @@ struct daemon {
 	bool up;
 	bool upgraded;	/* the host has protocol version 6 */
 	u32 life;	/* counts its starts */
-	u32 configured;	/* the voters in its file, see struct world */
+	u128 configured;	/* the voters in its file, see struct world */
 	u64 run_at;
 	struct persistent_state disk;
 	struct coordinator *c;
@@ -255,37 +255,39 @@ static void sync_auth(struct daemon *d)
 	host_wake(h, d->w->now + 1);
 }
 
-static struct voters voters_of(u32 set)
+static struct voters voters_of(u128 set)
 {
 	struct voters v = { .count = 0 };
 	u16 i;
 
 	for (i = 0; i < SIM_HOSTS; i++)
-		if (set & BIT(i))
+		if (set & HOST_BIT(i))
 			v.node[v.count++] = i + 1;
 	return v;
 }
 
-u32 daemon_voters(const struct world *w, u16 no)
+u128 daemon_voters(const struct world *w, u16 no)
 {
 	const struct voters *v = &w->daemons->of[no].disk.voters;
-	u32 set = 0;
+	u128 set = 0;
 	u16 i;
 
 	for (i = 0; i < v->count; i++)
-		set |= BIT(v->node[i] - 1);
+		set |= HOST_BIT(v->node[i] - 1);
 	return set;
 }
 
 void daemon_start(struct world *w, u16 no)
 {
 	static const struct coordinator_cfg cfg = {
-		.dead = 100 * MS, .form_wait = 50 * MS, .damp_min = 5 * MS, .damp_max = 200 * MS,
+		.form_wait = 50 * MS, .damp_min = 5 * MS, .damp_max = 200 * MS,
 	};
 	struct daemon *d = &w->daemons->of[no];
 	struct coordinator_cfg own = cfg;
+	u16 capacity = max_t(u16, w->o.hosts, SIM_FEW_HOSTS);
 	u16 i;
 
+	own.dead = w->o.dead_ms * MS;
 	own.fifo = w->o.order == DMRING_ORDER_FIFO;
 	own.partition_continue = w->o.parts;
 	d->upgraded |= w->o.upgrade && below(w, 4);
@@ -294,7 +296,7 @@ void daemon_start(struct world *w, u16 no)
 	d->life++;
 	if (!d->c)
 		d->c = malloc(coordinator_size(SIM_HOSTS));
-	if (coordinator_init(d->c, SIM_HOSTS, &own, &ops, d, &d->disk, w->now))
+	if (coordinator_init(d->c, capacity, &own, &ops, d, &d->disk, w->now))
 		sim_fail(w, "cannot start the coordinator", no + 1, "");
 	for (i = 0; i < w->o.hosts; i++)
 		roster_add(d->c, i + 1);
@@ -308,7 +310,8 @@ void daemon_reload(struct world *w, u16 no)
 	struct daemon *d = &w->daemons->of[no];
 
 	if (d->configured != w->configured)
-		sim_trace(w, "host %u: configured voters %x", no + 1, w->configured);
+		sim_trace(w, "host %u: configured voters %s", no + 1,
+			  hosts_text(w->configured).text);
 	d->configured = w->configured;
 	if (!d->up)
 		return;

@@ -198,13 +198,22 @@ static void drain_or_resume(struct world *w)
 		daemon_resume(w, no);
 }
 
+static u128 some_voters(struct world *w)
+{
+	u128 set = any_number(w);
+
+	if (w->o.hosts > 64)
+		set |= (u128)any_number(w) << 64;
+	return set & first_hosts(w->o.hosts);
+}
+
 /* A new file reaches some hosts now, and others later or never. */
 static void edit_or_reload(struct world *w)
 {
 	u16 i;
 
 	if (below(w, 2))
-		w->configured = below(w, 4) ? below(w, BIT(w->o.hosts)) : 0;
+		w->configured = below(w, 4) ? some_voters(w) : 0;
 	for (i = 0; i < w->o.hosts; i++)
 		if (below(w, 8))
 			daemon_reload(w, i);

@@ -56,6 +56,7 @@ u32 history_life(struct history *h, u32 node, u64 inc)
 	l->ended = false;
 	l->sent = 0;
 	l->items = 0;
+	l->after_view = 0;
 	return h->lives++;
 }
 
@@ -72,7 +73,11 @@ static struct item *next_item(struct history *h, u32 life)
 
 void history_message(struct history *h, u32 life, const struct tag *tag)
 {
+	struct life *l = &h->life[life];
+
 	*next_item(h, life) = (struct item){ .tag = *tag };
+	if (l->after_view)
+		l->item[l->after_view - 1].messages++;
 }
 
 void history_view(struct history *h, u32 life, const struct dmring_view_record *rec)
@@ -83,6 +88,7 @@ void history_view(struct history *h, u32 life, const struct dmring_view_record *
 	*next_item(h, life) = (struct item){
 		.view = true, .number = rec->number, .record = rec - h->record, .sent = sent,
 	};
+	h->life[life].after_view = h->life[life].items;
 }
 
 void history_clear(struct history *h)
@@ -112,9 +118,10 @@ static bool segment(const struct life *l, u32 at, struct segment_of *s)
 		return false;
 	s->life = l;
 	s->record = l->item[at].view ? l->item[at].record : NONE;
+	end = at + 1 + l->item[at].messages;
 	at += l->item[at].view;
-	for (end = at; end < l->items && !l->item[end].view; end++)
-		;
+	while (end < l->items && !l->item[end].view)
+		end++;
 	s->item = l->item + at;
 	s->items = end - at;
 	s->next = end < l->items ? l->item[end].record : NONE;
@@ -175,6 +182,31 @@ static u64 number_of(const struct segment_of *s, const struct life *of)
 	return n;
 }
 
+/* Count the messages of each node ID. check_streams() checks their incarnations. */
+static void count_by_node(const struct segment_of *s, u32 *count)
+{
+	u32 i;
+
+	for (i = 0; i < s->items; i++)
+		count[s->item[i].tag.node]++;
+}
+
+/* Have both segments as many messages of each sender? */
+static const char *check_counts(const struct dmring_view_record *rec, const struct segment_of *s,
+				const struct segment_of *with, char *text, size_t size)
+{
+	u32 own[SIM_HOSTS + 1] = { 0 }, other[SIM_HOSTS + 1] = { 0 }, node;
+
+	count_by_node(s, own);
+	count_by_node(with, other);
+
+	for (node = 1; node <= SIM_HOSTS; node++)
+		if (own[node] != other[node])
+			return describe(text, size, "not what the others delivered", s->life, rec,
+					own[node]);
+	return NULL;
+}
+
 /* Is @a a prefix of @b? */
 static bool is_prefix(const struct segment_of *a, const struct segment_of *b)
 {
@@ -191,17 +223,11 @@ static const char *check_pair(const struct history *h, u8 order, const struct se
 			      const struct segment_of *with, char *text, size_t size)
 {
 	const struct dmring_view_record *rec = &h->record[s->record];
-	u16 i;
 
 	if (s->record != with->record)
 		return NULL;
-	for (i = 0; s->next == with->next && s->next != NONE && i < rec->count; i++) {
-		const struct life of = { .node = rec->host[i].node, .inc = rec->host[i].inc };
-
-		if (number_of(s, &of) != number_of(with, &of))
-			return describe(text, size, "not what the others delivered", s->life, rec,
-					number_of(s, &of));
-	}
+	if (s->next == with->next && s->next != NONE && check_counts(rec, s, with, text, size))
+		return text;
 	/* A host that does not continue may have delivered a different suffix, except with safe. */
 	if (order == DMRING_ORDER_FIFO)
 		return NULL;
@@ -294,6 +320,29 @@ static const char *check_split_brain(const struct history *h, char *text, size_t
 				return text;
 			}
 	return NULL;
+}
+
+static u32 count_senders(const struct segment_of *s)
+{
+	u128 senders = 0;
+	u32 i;
+
+	for (i = 0; i < s->items; i++)
+		if (s->item[i].tag.unicast == UNICAST_NONE ||
+		    s->item[i].tag.unicast == UNICAST_TOPIC)
+			senders |= HOST_BIT(s->item[i].tag.node - 1);
+	return count_hosts(senders);
+}
+
+u32 history_most_senders(const struct history *h)
+{
+	struct segment_of s;
+	u32 most = 0, i, at;
+
+	for (i = 0; i < h->lives; i++)
+		for (at = 0; segment(&h->life[i], at, &s); at = after(&s))
+			most = max(most, count_senders(&s));
+	return most;
 }
 
 const char *history_check(const struct history *h, u8 order, char *text, size_t size)

@@ -188,9 +188,9 @@ void ledger_missed(struct host *h, u64 call, u32 actor, u32 from)
 	struct entry *e = ledger_entry(h->w, call);
 
 	if (e->client != actor || !(e->flags & DMRING_REQUEST_EACH) ||
-	    !(e->missed & 1U << (from - 1)))
+	    !(e->missed & HOST_BIT(from - 1)))
 		sim_fail(h->w, "a miss is reported that did not occur", h->no + 1, "");
-	e->missed &= ~(1U << (from - 1));
+	e->missed &= ~HOST_BIT(from - 1);
 }
 
 /*
@@ -200,16 +200,17 @@ void ledger_missed(struct host *h, u64 call, u32 actor, u32 from)
 void ledger_separated(const struct host *h, bool crashed)
 {
 	struct ledger *b = h->w->ledger;
-	u32 i, lost = 0;
+	u128 lost = 0;
+	u32 i;
 
-	for (i = 0; i < SIM_HOSTS; i++)
-		lost |= crashed || h->calls.lossy || h->calls.lost[i] ? 1U << i : 0;
+	for (i = 0; i < h->w->o.hosts; i++)
+		lost |= crashed || h->calls.lossy || h->calls.lost[i] ? HOST_BIT(i) : 0;
 	for (i = 1; i <= b->calls; i++) {
 		struct entry *e = &b->entry[i];
 		u16 at = b->actor[e->client].host;
 
-		if (lost & 1U << at)
-			e->parted |= 1U << h->no;
+		if (lost & HOST_BIT(at))
+			e->parted |= HOST_BIT(h->no);
 		if (at == h->no)
 			e->parted |= lost;
 	}

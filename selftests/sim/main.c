@@ -24,6 +24,29 @@ static u16 some_hosts(u64 *rnd)
 	return r % 32 ? 2 + r / 32 % 4 : 6 + r / 32 % 4;
 }
 
+/* Few schedules of a large ring fit into a run, so each gets many faults, and the orders rotate. */
+static void adapt_to_large_ring(struct sim_opts *o)
+{
+	o->log = SIM_LARGE_LOG;
+	o->order = o->seed % 3;
+	o->length = 500 * MS;
+	o->fresh = false;
+	o->parts = false;
+	o->lingers = false;
+	/* ringd takes many seconds here, and heartbeats would use most of the CPU time. */
+	if (o->shipped)
+		o->dead_ms = 1000;
+
+	o->f.cuts += 4;
+	o->f.crashes += 4;
+	o->f.blocks++;
+	o->f.freezes++;
+	o->f.readers++;
+	o->f.deaths++;
+	/* A lost disk would turn off the checks for split brain. */
+	o->f.wipes = 0;
+}
+
 /* Derive a schedule's options from its seed. */
 static struct sim_opts options(u64 seed, u16 hosts)
 {
@@ -31,6 +54,8 @@ static struct sim_opts options(u64 seed, u16 hosts)
 	struct sim_opts o = {
 		.seed = seed,
 		.hosts = hosts ?: some_hosts(&rnd),
+		.log = SIM_LOG,
+		.dead_ms = 100,
 		.order = next_random(&rnd) % 3,
 		.length = (50 + next_random(&rnd) % 150) * MS,
 	};
@@ -64,6 +89,8 @@ static struct sim_opts options(u64 seed, u16 hosts)
 		o.f.drains = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 6;
 		o.f.edits = next_random(&rnd) % 4 ? 0 : next_random(&rnd) % 8;
 	}
+	if (o.hosts > SIM_FEW_HOSTS)
+		adapt_to_large_ring(&o);
 	return o;
 }
 
@@ -111,13 +138,15 @@ static bool try(struct world *w, struct sim_opts *o)
 {
 	const char *error;
 
-	if (o->trace)
+	if (o->trace || o->hosts > SIM_FEW_HOSTS)
 		describe(o);
 	error = world_run(w, o);
 	if (!error)
 		return false;
 	printf("# %s\n", error);
-	if (!o->trace && !quick) {
+	if (o->hosts > SIM_FEW_HOSTS) {
+		printf("# replay with a trace: add -t %llu\n", o->seed);
+	} else if (!o->trace && !quick) {
 		shrink(w, o);
 		printf("# replay with a trace: sim %s%s%s%s-t %llu; this smaller schedule also fails:\n",
 		       shipped ? "-r " : "", upgrade ? "-u " : "", majority ? "-m " : "",
@@ -138,6 +167,7 @@ static double seconds(void)
 static int usage(void)
 {
 	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmuo]\n%s",
+	       "  -h  at most 128; a schedule with more than 16 hosts is slow\n"
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
@@ -181,6 +211,8 @@ int main(int argc, char **argv)
 		else
 			return usage();
 	}
+	if (hosts > SIM_HOSTS)
+		return usage();
 	if (quick)
 		most = 1;
 	if (trace) {

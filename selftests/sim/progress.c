@@ -10,11 +10,6 @@
 #include "report.h"
 #include "sim.h"
 
-static u32 count(u32 set)
-{
-	return __builtin_popcount(set);
-}
-
 /* The configuration has always been quorum majority of the same hosts. */
 static bool has_fixed_voters(const struct world *w)
 {
@@ -35,7 +30,8 @@ static void check_probed(struct world *w, const struct dmring_view_record *rec)
 void progress_check_view(struct world *w, const struct dmring_view_record *rec)
 {
 	const struct history *y = &w->history;
-	u32 members = 0, i;
+	u128 members = 0;
+	u32 i;
 
 	if (!w->o.shipped)
 		return;
@@ -44,31 +40,38 @@ void progress_check_view(struct world *w, const struct dmring_view_record *rec)
 		if (y->record[i].number == rec->number && history_differ(&y->record[i], rec))
 			sim_fail(w, "two quorums have installed different views", 0, "");
 	for (i = 0; i < rec->count; i++)
-		members |= BIT(rec->host[i].node - 1);
-	if (has_fixed_voters(w) && 2 * count(members & w->configured) <= count(w->configured))
+		members |= HOST_BIT(rec->host[i].node - 1);
+	if (has_fixed_voters(w) &&
+	    2 * count_hosts(members & w->configured) <= count_hosts(w->configured))
 		sim_fail(w, "a minority has installed a view", 0, "");
 }
 
 /* @set: a bit for each host */
-static bool are_connected(const struct world *w, u32 set)
+static bool are_connected(const struct world *w, u128 set)
 {
 	u16 a, b;
 
 	for (a = 0; a < w->o.hosts; a++)
 		for (b = 0; b < w->o.hosts; b++)
-			if (a != b && set & BIT(a) && set & BIT(b) &&
+			if (a != b && set & HOST_BIT(a) && set & HOST_BIT(b) &&
 			    (blocked(w, a, b) || muted(w, a, b)))
 				return false;
 	return true;
 }
 
-/* Are more than half of @of hosts connected, and all of them in @among? */
-static bool has_connected_majority(const struct world *w, u32 among, u32 of)
+/*
+ * Are more than half of @of hosts connected, and all of them in @among? A large ring has too many
+ * subsets, so only @among itself is tried there.
+ */
+static bool has_connected_majority(const struct world *w, u128 among, u32 of)
 {
-	u32 set;
+	u128 set;
+
+	if (is_large(w))
+		return 2 * count_hosts(among) > of && are_connected(w, among);
 
 	for (set = among; set; set = (set - 1) & among)
-		if (2 * count(set) > of && are_connected(w, set))
+		if (2 * count_hosts(set) > of && are_connected(w, set))
 			return true;
 	return false;
 }
@@ -96,22 +99,22 @@ static bool is_running(const struct world *w, const struct dmring_view *v)
 
 bool progress_is_due(const struct world *w)
 {
-	u32 up = 0;
+	u128 up = 0;
 	u16 i;
 
 	for (i = 0; i < w->o.hosts; i++) {
 		if (is_closed(&w->host[i]) && is_running(w, &w->host[i].core.view))
 			return false;
-		up |= w->host[i].up << i;
+		up |= (u128)w->host[i].up << i;
 	}
 	return has_fixed_voters(w) &&
-	       has_connected_majority(w, up & w->configured, count(w->configured));
+	       has_connected_majority(w, up & w->configured, count_hosts(w->configured));
 }
 
 /* Dynamic quorum: is @h stalled although a majority of its view is up and connected? */
 static bool could_continue(const struct world *w, const struct host *h)
 {
-	u32 all = 0;
+	u128 all = 0;
 	u16 i;
 
 	if (!h->up || h->core.view.count < 2 || is_closed(h))
@@ -119,7 +122,7 @@ static bool could_continue(const struct world *w, const struct host *h)
 	for (i = 0; i < w->o.hosts; i++)
 		if (w->host[i].up && report_same_view(&w->host[i].core.view, &h->core.view) &&
 		    !w->host[i].core.change.gave_up && !daemon_has_agreed(w, i))
-			all |= BIT(i);
+			all |= HOST_BIT(i);
 	return has_connected_majority(w, all, h->core.view.count);
 }
 

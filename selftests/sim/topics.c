@@ -17,9 +17,13 @@ void topics_boot(struct host *h)
 {
 	struct subscriber *s;
 
-	memset(&h->topics, 0, sizeof(h->topics));
-	for (s = h->topics.subscriber; s < h->topics.subscriber + SIM_SUBSCRIBERS; s++)
-		s->wanted = (struct dmring_wanted){ .word = s->words, .size = SIM_SLOTS };
+	/* The arrays are large, and their entries are written before they are read. */
+	h->topics.next = 0;
+	h->topics.unpinned = 0;
+	for (s = h->topics.subscriber; s < h->topics.subscriber + SIM_SUBSCRIBERS; s++) {
+		memset(s, 0, offsetof(struct subscriber, expected));
+		s->wanted = (struct dmring_wanted){ .word = s->words, .size = sim_slots(h->w) };
+	}
 }
 
 void topics_delivered(struct host *h, u64 no, const struct tag *tag)

@@ -10,12 +10,27 @@
 #define LINGER (12000 * MS)
 #define PROGRESS (2000 * MS)	/* time until a connected majority has a running view */
 
+/* Large rings */
+#define TICK (MS / 10)		/* the clock's resolution, so that one step runs many hosts */
+#define WARM_UP (100 * MS)	/* time without faults, in which all hosts exchange messages */
+
 void sim_fail(struct world *w, const char *what, u32 node, const char *why)
 {
 	if (w->failed)
 		return;
 	snprintf(w->text, sizeof(w->text), "%s (host %u): %s", what, node, why);
 	w->failed = w->text;
+}
+
+struct hosts_text hosts_text(u128 set)
+{
+	struct hosts_text t;
+
+	if (set >> 64)
+		snprintf(t.text, sizeof(t.text), "%llx%016llx", (u64)(set >> 64), (u64)set);
+	else
+		snprintf(t.text, sizeof(t.text), "%llx", (u64)set);
+	return t;
 }
 
 void sim_trace(const struct world *w, const char *fmt, ...)
@@ -40,11 +55,11 @@ static void observe(struct world *w, const struct host *h)
 	const struct dmring_core *c = &h->core;
 	u16 i, o;
 
-	if (c->retain.used > SIM_LOG || c->retain.next - c->retain.first > SIM_SLOTS)
+	if (c->retain.used > w->o.log || c->retain.next - c->retain.first > sim_slots(w))
 		sim_fail(w, "log size exceeded", h->no + 1, "");
-	if (c->retain.event_used > dmring_event_share(SIM_LOG))
+	if (c->retain.event_used > dmring_event_share(w->o.log))
 		sim_fail(w, "event share exceeded", h->no + 1, "");
-	if (c->change.phase == DMRING_PHASE_FILL)
+	if (c->change.phase == DMRING_PHASE_FILL || !is_compared_now(h))
 		return;
 	for (i = 0; i < w->o.hosts; i++) {
 		const struct host *other = &w->host[i];
@@ -204,6 +219,8 @@ static void step(struct world *w)
 	u32 i;
 
 	w->now = max(w->now, next_time(w));
+	if (is_large(w))
+		w->now = (w->now + TICK - 1) / TICK * TICK;
 	if (w->steps++ > w->steps_end)
 		sim_fail(w, "step limit exceeded", 0, "");
 	if (w->fault_at <= w->now)
@@ -217,6 +234,37 @@ static void step(struct world *w)
 	run_hosts(w);
 }
 
+/* ringd paces its datagrams by a round of N * N ms. A large ring needs several to recover. */
+static u64 extra_time(const struct world *w)
+{
+	return is_large(w) && w->o.shipped ? 8 * MS * w->o.hosts * w->o.hosts : 0;
+}
+
+static void await_recovery(struct world *w)
+{
+	u64 end = w->now + SETTLE + extra_time(w);
+
+	while (!w->failed && w->now < end && !is_settled(w) && !is_lost(w))
+		step(w);
+
+	if (!w->failed && !is_settled(w) && !is_lost(w))
+		sim_fail(w, "the ring does not settle", 0, unsettled(w));
+}
+
+/* A large ring may get its last view long after the senders have stopped. */
+static void send_in_last_view(struct world *w)
+{
+	u64 before = w->messages;
+	u16 i;
+
+	for (i = 0; i < w->o.hosts; i++)
+		host_send(&w->host[i]);
+	if (w->messages == before)
+		sim_fail(w, "the last view accepts no message", 0, "");
+
+	await_recovery(w);
+}
+
 /* The faults persist until a connected majority has a running view. */
 static void await_progress(struct world *w)
 {
@@ -225,12 +273,12 @@ static void await_progress(struct world *w)
 
 	for (i = 0; i < w->o.hosts; i++)
 		begin = max(begin, w->host[i].frozen);
-	end = begin + PROGRESS;
+	end = begin + PROGRESS + extra_time(w);
 	faults_persist(w, end + 1);
 	while (!w->failed && progress_is_due(w) && next_time(w) < end)
 		step(w);
 	if (progress_is_due(w))
-		sim_fail(w, "a connected majority makes no progress within 2 s", 0, "");
+		sim_fail(w, "a connected majority makes no progress in time", 0, "");
 	w->longest_stall = max(w->longest_stall, w->now - min(w->now, begin));
 }
 
@@ -255,7 +303,7 @@ static void set_voters(struct world *w, u16 voters)
 	u16 i;
 
 	w->voters = voters;
-	w->configured = w->o.majority ? BIT(voters) - 1 : 0;
+	w->configured = w->o.majority ? first_hosts(voters) : 0;
 	for (i = 0; i < w->o.hosts; i++)
 		daemon_reload(w, i);
 }
@@ -292,7 +340,7 @@ static void start(struct world *w)
 	u32 nodes[SIM_HOSTS];
 	u16 i, n = w->o.hosts > 2 ? 2 + below(w, w->o.hosts - 1) : w->o.hosts;
 
-	if (w->o.majority && below(w, 2))
+	if (is_large(w) || (w->o.majority && below(w, 2)))
 		n = w->o.hosts;
 	for (i = 0; i < w->o.hosts; i++) {
 		host_boot(w, i);
@@ -330,6 +378,11 @@ static void reset(struct world *w, const struct sim_opts *o)
 	w->delay = below(w, 4) ? 1 + below(w, MS / 2) : below(w, 20 * MS);
 	w->large = below(w, 4) ? 100 : 3000;
 	w->fault_at = w->now + below(w, o->length / 4);
+	if (is_large(w)) {
+		/* A lap has to be shorter than the lease. */
+		w->delay = TICK / 2;
+		w->fault_at = w->now + WARM_UP;
+	}
 	memset(w->blocked, 0, sizeof(w->blocked));
 	memset(w->muted, 0, sizeof(w->muted));
 	memset(w->probed, 0, sizeof(w->probed));
@@ -376,12 +429,10 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 		linger(w);
 	if (!w->failed)
 		faults_stop(w);
-	end = w->now + SETTLE;
-	while (!w->failed && w->now < end && !is_settled(w) && !is_lost(w))
-		step(w);
-	if (!w->failed && !is_settled(w) && !is_lost(w))
-		sim_fail(w, "the ring does not settle", 0, unsettled(w));
-	if (w->o.shipped && !w->wiped && w->moved > w->calm + VIEW_SETTLE)
+	await_recovery(w);
+	if (is_large(w) && !w->failed)
+		send_in_last_view(w);
+	if (w->o.shipped && !w->wiped && w->moved > w->calm + VIEW_SETTLE + extra_time(w))
 		sim_fail(w, "views keep changing after the last fault", 0, "");
 	w->slowest = max(w->slowest, w->wiped ? 0 : w->moved - min(w->moved, w->calm));
 	error = history_check(&w->history, o->order, w->text, sizeof(w->text));
@@ -389,6 +440,8 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 		error = gaps_check(w, is_settled(w));
 	if (error && !w->failed)
 		w->failed = error;
+	if (is_large(w) && history_most_senders(&w->history) < o->hosts)
+		sim_fail(w, "no view has carried messages of all hosts", 0, "");
 	close_all(w);
 	return w->failed;
 }
