@@ -3,15 +3,18 @@
 # The tests of the supervisor's logic, and the worker that the tests in guests run as a function
 
 PROGS := logic
-OTHER_FILES := worker
+OTHER_FILES := worker wall-clock.so
 LIBRARIES := services/functions/libfunctions.a services/tables/lib/libdmring-table.a \
 	common/libdmcommon-ev.a common/libdmcommon.a
 include ../lib/programs.mk
 override CPPFLAGS += -I$(TOP)/services/functions $(shell $(PKG_CONFIG) --cflags glib-2.0 json-c)
 override LDLIBS += $(shell $(PKG_CONFIG) --libs glib-2.0 json-c) -lev -lm
 
-all: worker
+all: worker wall-clock.so
 logic: addresses.o format.o mock.o offers.o relocate.o
 
 worker: worker.o
 	$(QUIET_LD)$(CC) -pthread $(CFLAGS) $(LDFLAGS) -static -o $@ $<
+
+wall-clock.so: wall-clock.c
+	$(QUIET_LD)$(CC) -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -fPIC -shared -o $@ $<

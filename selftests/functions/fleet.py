@@ -33,17 +33,26 @@ class Host:
         self.files.mkdir(parents=True)
         (self.dir / "bin").mkdir()
         (self.dir / "conf").write_text(conf)
+        self.create_namespace()
+
+    def create_namespace(self):
+        node = self.node
         sh(f"""ip netns add h{node}
             ip link add p{node} up master br0 type veth peer name eth0 netns h{node}
+            ip -n h{node} link set eth0 address 02:00:00:00:00:{node:02x}
             printf 'link set lo up\naddr add 10.9.0.{node}/24 dev eth0\nlink set eth0 up\n' |
             ip -n h{node} -batch -""")
         if ON_DAEMON:
-            sh(f"nsenter --net=/run/netns/h{node} {ROOT}/selftests/native/daemon")
+            sh(f"{self.enter()} {ROOT}/selftests/native/daemon")
+
+    def enter(self):
+        """The start of a command line that runs on this host"""
+        return f"nsenter --net=/run/netns/h{self.node}"
 
     def start(self, command, name):
         with open(self.dir / name, "a") as log:
             return subprocess.Popen(
-                f"PATH={self.dir}/bin:$PATH exec nsenter --net=/run/netns/h{self.node} {command}",
+                f"PATH={self.dir}/bin:$PATH exec {self.enter()} {command}",
                 shell=True, stdout=log, stderr=log)
 
     def boot(self):
@@ -104,7 +113,7 @@ def install():
     sh(f"{ROOT}/selftests/functions/preload {TMP}/bin/ringapp")
 
 
-def create(count, options):
+def create(count, options, kind=Host):
     install()
     sh(f"""umask 077; ringctl key >{TMP}/key
         ip link add br0 up type bridge; ip addr add 10.9.0.254/24 dev br0""")
@@ -116,7 +125,7 @@ def create(count, options):
     nodes = range(1, count + 1)
     conf = f"ring fleet scope network functions group www-data mode 0660 {options}\n" + \
         "".join(f"peer fleet node {node} addr 10.9.0.{node}:7700\n" for node in nodes)
-    hosts = [Host(node, conf) for node in nodes]
+    hosts = [kind(node, conf) for node in nodes]
     for host in hosts:
         host.boot()
     return hosts
