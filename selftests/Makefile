@@ -178,6 +178,7 @@ soak-web:
 
 soak-functions:
 	$(call prepare,check,programs)
+	selftests/native/run -- selftests/functions/run failover $(or $(RUNS),20)
 	$(loaded) --icount --mem 8192 -- selftests/functions/run scale
 
 soak-tables:
@@ -199,6 +200,7 @@ sim:
 	sim/sim -n $(SEEDS)
 	sim/sim -r -n $(SEEDS)
 	sim/sim -r -m -n $(SEEDS)
+	$(MAKE) -s -C sim check-large
 	$(MAKE) -s -C table/sim check SEEDS=$$(($(SEEDS) / 10))
 
 bench:
@@ -243,7 +245,7 @@ help:
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)
 	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 200 applications, 1 GiB
-	  make soak-functions  1,000 instances of functions on 32 hosts
+	  make soak-functions  20 power cuts with clocks days apart (RUNS=); 1,000 instances on 32 hosts
 	  make soak-tables     20 power cuts of three guests that lose unsynced writes (RUNS=, SEED=)
 	  make bench           benchmarks against ZeroMQ, Redis, NATS and others; on real hosts with HOSTS=A,B,C
 	  make bench-redis     the Redis gateway against a Redis server, natively

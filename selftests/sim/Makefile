@@ -23,11 +23,14 @@ check: all
 	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 
-# Rings of the largest size. Three consecutive seeds have the three orders.
-LARGE ?= 3
-check-large: all
-	$(OUT)/sim -h 128 -n $(LARGE)
-	$(OUT)/sim -h 128 -r -m -s 2 -n $$((($(LARGE) + 2) / 3))
+# Rings of the largest size. LARGE= has options of sim. Three consecutive seeds have the three orders.
+LARGE ?= -n 3
+# They have a build of their own, because "check" may run at the same time.
+LARGE_OUT := ../../build/sim-large
+check-large:
+	mkdir -p $(LARGE_OUT)
+	$(MAKE) OUT=$(LARGE_OUT) all
+	$(LARGE_OUT)/sim -h 128 $(LARGE)
 
 mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim/mutants.list ./sim -n 3000 -q
