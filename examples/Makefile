@@ -11,7 +11,7 @@ override CFLAGS += -std=gnu11 -Wall -Wextra
 CXXFLAGS ?= -O2 -g
 override CXXFLAGS += -std=c++17 -Wall -Wextra -pthread
 
-PROGS := hello bare echo workqueue cache board lock ratelimit
+PROGS := hello bare echo workqueue cache board lock ratelimit loadavg
 CXXPROGS := chat
 
 ifneq ($(TREE),)

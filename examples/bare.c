@@ -2,7 +2,7 @@
 /*
  * The "hello" example without the library, using linux/dmring.h directly
  *
- *   bare [RING]   broadcast one message, then print every message on the ring
+ *   bare [RING]   broadcast one message, then print the first 256 bytes of every message on the ring
  */
 #include <err.h>
 #include <errno.h>
@@ -40,8 +40,11 @@ static void attach_ring(void)
 	size_t page = sysconf(_SC_PAGESIZE);
 
 	fd = open("/dev/dmring", O_RDWR | O_CLOEXEC);
-	if (fd < 0 || ioctl(fd, DMRING_IOC_ATTACH, &ring))
+	if (fd < 0)
+		err(1, "cannot open /dev/dmring");
+	if (ioctl(fd, DMRING_IOC_ATTACH, &ring))
 		errx(1, "cannot attach: %s", ring.why[0] ? ring.why : strerror(errno));
+
 	user = map_area(DMRING_MAP_USER, page, PROT_READ | PROT_WRITE);
 	kern = map_area(DMRING_MAP_KERNEL, page, PROT_READ);
 	group = map_area(DMRING_MAP_GROUP, page, PROT_READ);
@@ -50,22 +53,28 @@ static void attach_ring(void)
 	index_area = map_area(DMRING_MAP_INDEX, 8 * ring.index_size, PROT_READ);
 }
 
-/* Returns 0 if the input space is full */
-static int send_one(const void *data, __u32 len)
+static void ring_doorbell(void)
+{
+	if (ioctl(fd, DMRING_IOC_SUBMIT) < 0)
+		err(1, "cannot notify the ring");
+}
+
+static void send_one(const void *data, __u32 len)
 {
 	__u64 tail = user->in_tail, end = tail + sizeof(struct dmring_in_rec) + len;
 	struct dmring_in_rec *rec = (void *)(in + tail % ring.in_size);
 
 	end = (end + DMRING_ALIGN - 1) / DMRING_ALIGN * DMRING_ALIGN;
 	if (end - GET(kern->in_head) > ring.in_size)
-		return 0;
+		errx(1, "cannot send: the input space is full");
+
 	*rec = (struct dmring_in_rec){ .len = len, .type = DMRING_REC_DATA };
 	memcpy(rec + 1, data, len);
 	PUT(user->in_tail, end);	/* the message is now accepted */
+
 	__atomic_thread_fence(__ATOMIC_SEQ_CST);
 	if (GET(kern->marks) & DMRING_MARK_WAKEUP)
-		ioctl(fd, DMRING_IOC_SUBMIT);
-	return 1;
+		ring_doorbell();
 }
 
 static void print_one(__u64 pos)
@@ -77,10 +86,15 @@ static void print_one(__u64 pos)
 
 	at += sizeof(rec) + (rec.flags & DMRING_REC_IDENT ? sizeof(struct dmring_ident) : 0);
 	memcpy(text, log_area + at, len);
+
 	/* Check after the copy, because the kernel may have overwritten the record meanwhile. */
 	__atomic_thread_fence(__ATOMIC_ACQUIRE);
-	if (GET(kern->log_base) <= pos && GET(kern->state) == DMRING_STATE_ATTACHED &&
-	    rec.type == DMRING_REC_DATA)
+	if (GET(kern->state) != DMRING_STATE_ATTACHED)
+		errx(1, "no longer attached to the ring");
+
+	if (GET(kern->log_base) > pos)
+		warnx("missed a record by reading too slowly");
+	else if (rec.type == DMRING_REC_DATA)
 		printf("%.*s\n", len, text);
 }
 
@@ -91,11 +105,12 @@ static void read_all(void)
 	while (pos < tail)
 		print_one(pos++);
 	PUT(user->log_head, pos);
+
 	/* Discard the private events, which this program does not read. */
 	PUT(user->out_head, GET(kern->out_tail));
 	__atomic_thread_fence(__ATOMIC_SEQ_CST);
 	if (GET(kern->kick_at) <= pos || GET(kern->out_kick) <= user->out_head)
-		ioctl(fd, DMRING_IOC_SUBMIT);
+		ring_doorbell();
 }
 
 int main(int argc, char **argv)
@@ -106,9 +121,11 @@ int main(int argc, char **argv)
 		snprintf(ring.name, sizeof(ring.name), "%s", argv[1]);
 	attach_ring();
 	send_one("hello", 5);
+
 	do {
 		read_all();
-		fflush(stdout);
+		if (fflush(stdout))
+			err(1, "cannot write to stdout");
 	} while (!ioctl(fd, DMRING_IOC_ENTER, &wait));
 	err(1, "cannot wait for messages");
 }

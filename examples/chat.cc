@@ -7,6 +7,13 @@
 
 #include <dmring.hpp>
 
+// Runs no destructors, because the other thread may still use the ring
+[[noreturn]] static void fail(const char *message)
+{
+	std::cerr << "chat: " << message << '\n';
+	std::quick_exit(1);
+}
+
 // Runs in a second thread: one thread may send while another one reads
 static void send_input(dmr::ring &ring, const std::string &topic, const std::string &name)
 {
@@ -15,22 +22,28 @@ static void send_input(dmr::ring &ring, const std::string &topic, const std::str
 			ring.publish(topic, name + ": " + line);
 		ring.wake();
 	} catch (const dmr::error &e) {
-		std::cerr << e.what() << '\n';
+		fail(e.what());
 	}
 }
 
+// Returns false when the input has ended
 static bool print_next(dmr::ring &ring)
 {
 	try {
 		dmr::message m = ring.next();
 
-		return m && std::cout << m.text() << std::endl;
+		if (!m)
+			return false;
+
+		std::cout << m.text() << std::endl;
+		if (!std::cout)
+			fail("cannot write to stdout");
 	} catch (const dmr::error &e) {
 		if (e.code().value() != EOVERFLOW)
-			throw;
+			fail(e.what());
 		std::cerr << e.what() << '\n';	// a gap
-		return true;
 	}
+	return true;
 }
 
 int main(int argc, char **argv)
@@ -39,17 +52,19 @@ int main(int argc, char **argv)
 		std::cerr << "usage: chat RING NAME [ROOM]\n";
 		return 2;
 	}
+
 	try {
 		std::string topic = std::string("chat.") + (argc == 4 ? argv[3] : "lobby");
 		dmr::ring ring(argv[1], DMRING_NO_ECHO);
 
 		ring.subscribe(topic);
-		std::thread(send_input, std::ref(ring), topic, argv[2]).detach();
+		std::thread input(send_input, std::ref(ring), topic, argv[2]);
+
 		while (print_next(ring))
 			;
+		input.join();
 		return 0;
 	} catch (const dmr::error &e) {
-		std::cerr << e.what() << '\n';
-		std::quick_exit(1);	// the input thread may still be running
+		fail(e.what());
 	}
 }

@@ -5,42 +5,47 @@
  *   echo RING        serve "echo": reply with the request's data
  *   echo RING TEXT   send TEXT as a request and print the reply
  */
+#include <err.h>
 #include <stdio.h>
 #include <string.h>
 #include <dmring.h>
 
-static int failed(void)
+/* Exit if a call has failed. Some errors have no message beyond their errno. */
+static void check(long long ret)
 {
-	fprintf(stderr, "%s\n", dmring_why());
-	return 1;
+	if (ret < 0)
+		errx(1, "%s", *dmring_why() ? dmring_why() : dmring_strerror(ret));
 }
 
-static int call(struct dmring *ring, const char *text)
+static void call(struct dmring *ring, const char *text)
 {
 	static char buf[DMRING_DIRECT_MAX];	/* fits any single-part reply */
 	ssize_t n = dmring_call(ring, "echo", text, strlen(text), buf, sizeof(buf), 5000);
 
-	if (n < 0)
-		return failed();
+	check(n);
 	if ((size_t)n > sizeof(buf))
-		return fprintf(stderr, "a reply of %zd bytes does not fit the buffer\n", n), 1;
+		errx(1, "a reply of %zd bytes does not fit the buffer", n);
+
 	printf("%.*s\n", (int)n, buf);
-	return 0;
+	if (fflush(stdout))
+		err(1, "cannot write to stdout");
 }
 
-static int serve(struct dmring *ring)
+static void serve(struct dmring *ring)
 {
 	const struct dmring_msg *m;
 
-	if (dmring_offer(ring, "echo", NULL))
-		return failed();
-	while (!dmring_next(ring, &m, -1)) {
+	check(dmring_offer(ring, "echo", NULL));
+
+	for (;;) {
+		check(dmring_next(ring, &m, -1));
+
+		/* A one-way request has no "ref", and gets no reply. */
 		if (m->type != DMRING_REC_REQUEST || !m->ref)
 			continue;
 		if (dmring_reply_wait(ring, m->ref, m->data, m->len, -1))
-			failed();
+			warnx("cannot reply: %s", dmring_why());
 	}
-	return failed();
 }
 
 int main(int argc, char **argv)
@@ -52,13 +57,16 @@ int main(int argc, char **argv)
 		.in_size = 65536,	/* fits the largest request or reply */
 	};
 	struct dmring *ring;
-	int ret;
 
 	if (argc < 2 || argc > 3)
-		return fprintf(stderr, "usage: echo RING [TEXT]\n"), 2;
-	if (dmring_attach(&ring, argv[1], &opts))
-		return failed();
-	ret = argc == 3 ? call(ring, argv[2]) : serve(ring);
-	dmring_detach(ring);
-	return ret;
+		errx(2, "usage: echo RING [TEXT]");
+
+	check(dmring_attach(&ring, argv[1], &opts));
+	if (argc == 3)
+		call(ring, argv[2]);
+	else
+		serve(ring);
+
+	check(dmring_detach(ring));
+	return 0;
 }

@@ -16,17 +16,24 @@
 
 #define STEP_US	10000
 
+/* Exit if a call has failed. Some errors have no message beyond their errno. */
+static void check(long long ret)
+{
+	if (ret < 0)
+		errx(1, "%s", *dmring_why() ? dmring_why() : dmring_strerror(ret));
+}
+
 /* One step of the guarded work. It must not begin unless the lock will outlast it. */
 static void step(struct dmring_table *t, long long token)
 {
 	long long until = dmring_table_lock_until(t, "lock", 4, token);
 	struct timespec now;
 
-	if (until < 0)
-		errx(1, "%s", dmring_why());
+	check(until);
 	clock_gettime(CLOCK_BOOTTIME, &now);
 	if (now.tv_sec * 1000000000LL + now.tv_nsec + STEP_US * 1000LL > until)
 		errx(1, "the lock is about to be lost");
+
 	usleep(STEP_US);
 }
 
@@ -34,15 +41,17 @@ static void work(const char *ring, int worker)
 {
 	struct dmring_table_opts opts = { .size = sizeof(opts), .flags = DMRING_TABLE_CREATE };
 	struct dmring_table *t;
-	long long token = dmring_table_open(&t, ring, &opts, 30000) ?:
-			  dmring_table_lock(t, "lock", 4, "", 0, -1);
+	long long token;
 
-	if (token < 0)
-		errx(1, "%s", dmring_why());
+	check(dmring_table_open(&t, ring, &opts, 30000));
+	token = dmring_table_lock(t, "lock", 4, "", 0, -1);
+	check(token);
+
 	/* Pass the fencing token to the guarded resource, which must reject lower tokens. */
 	dprintf(STDOUT_FILENO, "worker %d has the lock, token %lld\n", worker, token);
 	for (int i = 0; i < 10; i++)
 		step(t, token);
+
 	/* A worker that stays alive unlocks with dmring_table_del_if(t, "lock", 4, token, -1). */
 	dprintf(STDOUT_FILENO, "worker %d dies\n", worker);
 	raise(SIGKILL);
@@ -52,9 +61,16 @@ int main(int argc, char **argv)
 {
 	int status, killed = 0;
 
-	for (int worker = 1; worker <= 3; worker++)
-		if (!fork())
+	for (int worker = 1; worker <= 3; worker++) {
+		pid_t pid = fork();
+
+		if (pid < 0)
+			err(1, "cannot start worker %d", worker);
+		if (!pid)
 			work(argc > 1 ? argv[1] : "locks", worker);
+	}
+
+	/* A worker that has exited instead has printed its error. */
 	while (wait(&status) > 0)
 		killed += WIFSIGNALED(status);
 	return killed != 3;

@@ -13,7 +13,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 #include <dmring_table.h>
+
+/* Exit if a call has failed. Some errors have no message beyond their errno. */
+static void check(long long ret)
+{
+	if (ret < 0)
+		errx(1, "%s", *dmring_why() ? dmring_why() : dmring_strerror(ret));
+}
 
 /* Returns >0 if granted, 0 if over the limit, or -errno. The entry holds the window: "END USED". */
 static long long try_take(struct dmring_table *t, long limit, long seconds)
@@ -22,12 +30,19 @@ static long long try_take(struct dmring_table *t, long limit, long seconds)
 	struct dmring_txn *txn;
 	struct dmring_entry e;
 	char value[48];
-	int ret = dmring_table_begin(t, &txn);
+	int ret, len;
 
+	ret = dmring_table_begin(t, &txn);
 	if (ret)
 		return ret;
-	if (dmring_txn_get(txn, "rate", 4, &e) || sscanf(e.value, "%ld %ld", &end, &used) != 2 ||
-	    now >= end) {
+
+	ret = dmring_txn_get(txn, "rate", 4, &e);
+	if (ret && ret != -ENOENT) {
+		dmring_table_abort(txn);
+		return ret;
+	}
+
+	if (ret == -ENOENT || sscanf(e.value, "%ld %ld", &end, &used) != 2 || now >= end) {
 		end = now + seconds;
 		used = 0;
 	}
@@ -35,19 +50,25 @@ static long long try_take(struct dmring_table *t, long limit, long seconds)
 		dmring_table_abort(txn);
 		return 0;
 	}
-	dmring_txn_put(txn, "rate", 4, value, sprintf(value, "%ld %ld", end, used + 1), 0);
+
+	/* If the write fails, the commit reports that. */
+	len = snprintf(value, sizeof(value), "%ld %ld", end, used + 1);
+	dmring_txn_put(txn, "rate", 4, value, len, 0);
 	return dmring_table_commit(txn, 30000);
 }
 
+/* Retry after a conflict with another process, and after a stale handle has recovered. */
 static int take(struct dmring_table *t, long limit, long seconds)
 {
 	long long ret;
 
 	do {
 		ret = try_take(t, limit, seconds);
-	} while (ret == -EAGAIN || (ret == -ESTALE && dmring_table_sync(t, 30000) > 0));
-	if (ret < 0)
-		errx(1, "%s", dmring_why());
+		if (ret == -ESTALE)
+			check(dmring_table_sync(t, 30000));
+	} while (ret == -EAGAIN || ret == -ESTALE);
+
+	check(ret);
 	return ret > 0;
 }
 
@@ -60,11 +81,18 @@ int main(int argc, char **argv)
 
 	if (argc != 4 || atol(argv[2]) < 1 || atol(argv[3]) < 1)
 		errx(2, "usage: ratelimit RING LIMIT SECONDS");
-	if (dmring_table_open(&t, argv[1], &opts, 30000))
-		errx(1, "%s", dmring_why());
-	while (getline(&line, &size, stdin) > 0)
-		if (take(t, atol(argv[2]), atol(argv[3])) && dprintf(1, "%s", line) < 0)
+	check(dmring_table_open(&t, argv[1], &opts, 30000));
+
+	while (getline(&line, &size, stdin) > 0) {
+		if (!take(t, atol(argv[2]), atol(argv[3])))
+			continue;
+		if (dprintf(STDOUT_FILENO, "%s", line) < 0)
 			err(1, "cannot write to stdout");
+	}
+	if (ferror(stdin))
+		err(1, "cannot read stdin");
+
 	free(line);
-	return dmring_table_close(t) ? 1 : 0;
+	check(dmring_table_close(t));
+	return 0;
 }

@@ -7,16 +7,18 @@
  *
  * Start any number of workers and kill some of them: their unfinished jobs are submitted again.
  */
+#include <err.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include <dmring.h>
 
-static int failed(void)
+/* Exit if a call has failed. Some errors have no message beyond their errno. */
+static void check(long long ret)
 {
-	fprintf(stderr, "%s\n", dmring_why());
-	return 1;
+	if (ret < 0)
+		errx(1, "%s", *dmring_why() ? dmring_why() : dmring_strerror(ret));
 }
 
 static unsigned int primes_below(unsigned int n)
@@ -31,57 +33,76 @@ static unsigned int primes_below(unsigned int n)
 	return count;
 }
 
-static int work(struct dmring *ring)
+static void work(struct dmring *ring)
 {
 	const struct dmring_msg *m;
-	unsigned int count;
 
-	while (!dmring_next(ring, &m, -1)) {
-		/* An empty request only checks whether a worker exists. */
-		count = m->len ? primes_below(*(const unsigned int *)m->data) : 0;
+	for (;;) {
+		unsigned int count = 0;
+
+		check(dmring_next(ring, &m, -1));
+
+		/* A request without a number only checks whether a worker exists. */
+		if (m->len == sizeof(unsigned int))
+			count = primes_below(*(const unsigned int *)m->data);
 		if (dmring_reply_wait(ring, m->ref, &count, sizeof(count), -1))
-			failed();
+			warnx("cannot reply: %s", dmring_why());
 	}
-	return failed();
 }
 
 /* The job number is also the cookie. The library queues the job while all workers are busy. */
-static int submit(struct dmring *ring, unsigned int job)
+static void submit(struct dmring *ring, unsigned int job)
 {
 	const unsigned int below = job * 100;
 
-	return dmring_call_queue(ring, "primes", &below, sizeof(below), job,
-				 DMRING_REQUEST_IDEMPOTENT, -1);
+	check(dmring_call_queue(ring, "primes", &below, sizeof(below), job,
+				DMRING_REQUEST_IDEMPOTENT, -1));
 }
 
+/* Any other error is left to the jobs, which report it. */
 static void await_worker(struct dmring *ring)
 {
 	while (dmring_call(ring, "primes", "", 0, NULL, 0, -1) == -ESRCH)
 		sleep(1);
 }
 
-static int run_jobs(struct dmring *ring, unsigned int jobs)
+static void retry(struct dmring *ring, unsigned int job, int error)
+{
+	warnx("job %u failed: %s; retrying", job, dmring_end_str(error));
+
+	if (error == -ESRCH)
+		await_worker(ring);
+	submit(ring, job);
+}
+
+static void print_result(const struct dmring_msg *m)
+{
+	if (m->len != sizeof(unsigned int))
+		errx(1, "the reply to job %llu is not a number", m->ref);
+
+	printf("%llu: %u\n", m->ref * 100, *(const unsigned int *)m->data);
+	if (fflush(stdout))
+		err(1, "cannot write to stdout");
+}
+
+static void run_jobs(struct dmring *ring, unsigned int jobs)
 {
 	const struct dmring_msg *m;
 	unsigned int job, done = 0;
 
 	await_worker(ring);
 	for (job = 1; job <= jobs; job++)
-		if (submit(ring, job))
-			return failed();
-	while (done < jobs && !dmring_next(ring, &m, -1)) {
-		if (!m->error) {
-			done += printf("%llu00: %u\n", m->ref, *(const unsigned int *)m->data) > 0;
-			continue;
+		submit(ring, job);
+
+	while (done < jobs) {
+		check(dmring_next(ring, &m, -1));
+		if (m->error) {
+			retry(ring, m->ref, m->error);
+		} else {
+			print_result(m);
+			done++;
 		}
-		fprintf(stderr, "job %llu failed: %s; retrying\n", m->ref,
-			dmring_end_str(m->error));
-		if (m->error == -ESRCH)
-			await_worker(ring);
-		if (submit(ring, m->ref))
-			break;
 	}
-	return done < jobs ? failed() : 0;
 }
 
 int main(int argc, char **argv)
@@ -95,9 +116,15 @@ int main(int argc, char **argv)
 	};
 	struct dmring *ring;
 
-	if (argc < 2)
-		return fprintf(stderr, "usage: workqueue RING [JOBS]\n"), 1;
-	if (dmring_attach(&ring, argv[1], &opts))
-		return failed();
-	return argc > 2 ? run_jobs(ring, atoi(argv[2])) : work(ring);
+	if (argc < 2 || argc > 3 || (argc == 3 && atoi(argv[2]) < 1))
+		errx(2, "usage: workqueue RING [JOBS]");
+
+	check(dmring_attach(&ring, argv[1], &opts));
+	if (argc == 3)
+		run_jobs(ring, atoi(argv[2]));
+	else
+		work(ring);
+
+	check(dmring_detach(ring));
+	return 0;
 }

@@ -83,3 +83,5 @@ if __name__ == "__main__":
             cache.set(words[1], words[2])
         elif words[0] == "get" and len(words) == 2 and words[1].isalnum():
             print(cache.get(words[1]), flush=True)
+        else:
+            print('unknown command; use "get KEY" or "set KEY VALUE"', file=sys.stderr)

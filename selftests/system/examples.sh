@@ -171,4 +171,81 @@ t_count() {
 	equal 'results on host 3' "$(sort "$tmp/ask")" "$(sort "$tmp/count3")"
 }
 
+# reporters NAME: prints the process ID in each report that NAME has received
+reporters() { sed -n 's/^.*: load [0-9.]*, reported by process //p' "$tmp/$1"; }
+
+# only_reporters NAME…: each of them reports twice to load3b, and no other copy has ever reported
+only_reporters() {
+	local name
+	for name; do
+		eventually 60 has_lines 2 load3b "process ${pid[$name]}\$"
+	done
+	equal 'the reporters' "$(for name; do echo "${pid[$name]}"; done | sort)" "$(reporters load3b | sort -u)"
+}
+
+about[loadavg]='loadavg: one process on each host reports, and one other takes over when it is killed'
+t_loadavg() {
+	local h copy count
+	ring
+	for h in 1 2 3; do
+		count=0
+		for copy in a b c; do
+			member $h load$h$copy "$examples/loadavg" r
+			count=$((count + 1))
+			eventually 60 members_are $h r $count
+		done
+	done
+	only_reporters load{1,2,3}a
+
+	kill_member KILL load2a
+	only_reporters load{1,2,3}a load2b
+}
+
+about[echo]='echo and board: a reply and a status cross hosts; a failed write is an error'
+t_echo() {
+	ring
+	refused 1 '^echo: .*nobody serves' on 1 "$examples/echo" r text
+	member 2 server "$examples/echo" r
+	eventually 60 output_is text on 1 "$examples/echo" r text
+
+	fed_member 3 board "$examples/board" r backup
+	send_input board copied
+	expect_output board '^copied$'
+	eventually 60 output_has backup on 1 ringctl status r
+
+	refused 1 'cannot write to stdout' to_full_disk echo r text
+	refused 1 'cannot write to stdout' to_full_disk board r backup <<<copied
+	refused 1 'cannot write to stdout' to_full_disk hello r
+}
+
+to_full_disk() { on 1 "$examples/$1" "${@:2}" >/dev/full; }
+
+about[errors]='each example names a ring that is deleted or missing, and exits with status 1'
+t_errors() {
+	local name command names=(hello echo workqueue loadavg count.py)
+	ring
+	for name in "${names[@]}"; do
+		member 1 "$name" "$examples/$name" r
+	done
+	fed_member 1 chat "$examples/chat" r alice
+	expect_topic 1 chat.lobby
+	for name in echo primes count; do
+		eventually 60 output_has " $name " on 1 ringctl service show r
+	done
+	for name in hello loadavg; do
+		eventually 60 output_has "comm $name " on 1 ringctl member show r
+	done
+
+	succeeds on 1 ringctl ring del r
+	for name in "${names[@]}" chat; do
+		exits 1 "$name"
+		matches "$name" "^$name: .*deleted" "$(<"$tmp/$name")"
+	done
+
+	for command in "${names[@]/%/ r}" 'chat r alice' 'board r backup' 'lock r' 'ratelimit r 1 1'; do
+		# shellcheck disable=SC2086 # a list of words
+		refused 1 "^${command%% *}: .*no ring" on 1 "$examples"/$command
+	done
+}
+
 run_cases "$@"
