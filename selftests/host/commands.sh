@@ -3,7 +3,7 @@
 # shellcheck disable=SC2016 # scripts for other shells
 # shellcheck disable=SC2317 # functions that the harness calls
 #
-# The commands of dmring-host, and the README's examples without root. Runs under
+# The commands of dmring-host, and the examples of README and guide without root. Runs under
 # selftests/native/run, whose process and network namespaces hold nothing else.
 #
 #   commands.sh [CASE…]
@@ -195,33 +195,81 @@ t_late() {
 	done
 }
 
-# readme START: prints the README's first command that begins with START, in a block or in the text
-readme() {
-	grep -oP "(^|^    |\`)\\K\\Q$1\\E[^\`#]*" "$root/README.md" | head -n 1 | grep . || echo false
+# documented START: prints the first command of $page that begins with START
+documented() {
+	grep -oP "^(    )?\\K\\Q$1\\E[^#]*" "$root/$page" | head -n 1 | grep . || echo false
 }
-typed() { there env PATH="$path" sh -c "exec 2>&1; $(readme "$1")"; }
+
+# typed START: runs that command in the shell of open_shell, after the assignments in $variables
+typed() { there env -C "$tmp" PATH="$path" sh -c "exec 2>&1; ${variables:-} $(documented "$1")"; }
+
+# open_shell COMMAND…: COMMAND starts a shell. Sets "path" and "select" to that shell's environment.
+open_shell() {
+	spawn shell env -C "$root" "$@" -c 'echo "$PATH"; echo export $(env | grep ^DMRING_); exec sleep 600'
+	expect_output shell ^export 120
+	{ read -r path; read -r select; } <"$tmp/shell"
+}
 
 # repeated SENDER RECEIVER: a receiver gets only what is sent after it has attached
 repeated() { typed "$1" && grep -qx hello "$tmp/$2"; }
 
-about[readme]="the README's examples work under run"
+about[readme]="the README's first message reaches two other hosts, and its local ring works"
 t_readme() {
-	local path
-	spawn shell "$host" run sh -c 'echo "$PATH"; echo export $(env | grep ^DMRING_); exec sleep 600'
-	expect_output shell ^export
-	{ read -r path; read -r select; } <"$tmp/shell"
-	succeeds typed 'ringctl ring add fleet'
+	local path n page=README.md
+	# shellcheck disable=SC2046 # a list of words
+	open_shell $(documented 'host/dmring-host cluster')
+	for n in 2 3; do
+		spawn receiver$n typed "dmring-host on $n"
+		eventually 60 output_has 'comm ringctl' on $n member show fleet
+	done
+
+	succeeds typed 'echo hello | ringctl send fleet'
+	for n in 2 3; do
+		expect_output receiver$n "^host $n: hello\$"
+	done
+
 	succeeds typed 'ringctl ring add hello'
 	spawn receiver typed 'ringctl recv hello'
-	eventually 60 repeated 'echo hello | ringctl send' receiver
+	eventually 60 repeated 'echo hello | ringctl send hello' receiver
+}
+
+about[recommended]="the README's \"ringctl init\" writes the lines that the guide shows"
+t_recommended() {
+	local command page=README.md
+	command=$(documented 'ringctl init')
+	succeeds env PATH="$root/ctl:$PATH" sh -c "${command/\/etc/$tmp}"
+
+	equal 'the lines of clusters.rst' "$(sed -En "s|$tmp|/etc|; /^[^#]/p" "$tmp/dmring.conf")" \
+		"$(sed -En 's/^    ((ring|peer) fleet )/\1/p' "$root/Documentation/user/clusters.rst")"
+}
+
+about[guide]="the guide's quick starts and its HTTP lock work under run"
+t_guide() {
+	local path variables page=Documentation/user/host.rst
+	open_shell "$host" run sh
+	succeeds typed 'ringctl ring add fleet'
+	succeeds typed 'ringctl ring add config'
+	spawn keeper typed 'ringctl table keep'
+	eventually 60 output_has 'keepers 1' typed 'ringctl table show'
+	spawn gateway typed 'ringapp fleet'
+
+	page=Documentation/user/requests.rst
 	spawn service typed 'ringctl serve'
-	eventually 60 output_is HELLO typed 'echo hello | ringctl call'
+	eventually 60 output_has ' upper ' typed 'ringctl service show'
+	refused 0 '^HELLO$' typed 'echo hello | ringctl call'
+
+	page=Documentation/user/tables.rst
 	succeeds typed 'ringctl table put'
 	refused 0 '^hello$' typed 'ringctl table get'
-	spawn gateway typed 'ringapp fleet'
+
+	page=Documentation/user/http.rst
 	eventually 60 output_has 'HELLO$' typed 'curl -d hello http://127.0.0.1:7780/fleet/upper'
 	spawn listener there "$ringctl" recv fleet
 	eventually 60 repeated 'curl -d hello' listener
+	variables="$(documented url=); $(documented table=);"
+	refused 0 '"token": ?[0-9]+' typed 'curl -X POST "$table/backup&lock'
+
+	page=Documentation/user/redis.rst
 	spawn subscriber typed 'redis-cli subscribe'
 	eventually 60 repeated 'redis-cli publish' subscriber
 }

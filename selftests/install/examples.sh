@@ -2,7 +2,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # "line" is set by readme.sh; the others are shared with "run"
 #
-# The README's examples, word for word, on three hosts whose firewalls drop by default.
+# The examples of the README and the guide's quick starts, word for word, on three hosts whose
+# firewalls drop by default.
 
 example_tests=10
 hosts=(1 2 3)
@@ -68,7 +69,17 @@ start_hosts() {
 	passed 'three hosts drop by default'
 }
 
+# Sets "build" and "install" to the README's commands.
+read_installation() {
+	open_page README.md
+	take 'make demo'
+	take 'make check'
+	take 'make deb' && build=$line
+	take 'apt install' && install=$line
+}
+
 publish_and_subscribe() {
+	take 'modprobe dmring' && runs "$line" 1
 	take 'ringctl ring add hello' && runs "$line" 1
 	take 'ringctl recv' && runs "(exec $line"$'\n) >/tmp/received 2>&1 & echo $! >/tmp/receiver' 1
 	soon_prints '"members":1[,}]' 'ringctl -j ring show hello' 1
@@ -79,12 +90,21 @@ publish_and_subscribe() {
 	passed 'README: pub/sub'
 }
 
+# copy_file FILE: from host 1 to the other hosts, with its mode, as "scp -p" does
+copy_file() {
+	local host content mode
+	content=$(on 1 "base64 -w 0 $1")
+	mode=$(on 1 "stat -c %a $1")
+
+	for host in "${hosts[@]:1}"; do
+		runs "echo '$content' | base64 -d >$1 && chmod $mode $1" "$host"
+	done
+}
+
 form_cluster() {
-	local key
-	quoted '(umask' && runs "$line" 1
-	key=$(on 1 'cat /etc/dmring.key')
-	each runs "umask 077; echo '$key' >/etc/dmring.key"
-	take_all '^(ring|peer) ' && each runs "echo '$line' >/etc/dmring.conf"
+	take 'ringctl init' && runs "$line" 1
+	copy_file /etc/dmring.key
+	copy_file /etc/dmring.conf
 	# The manual's advice for slow hosts. An emulator cannot keep the default of 150 ms.
 	[ "$vm_kvm" = yes ] || each runs "sed -i '/^ring fleet /s/\$/ dead 3000/' /etc/dmring.conf"
 	quoted 'include' && each runs "sed -i '/policy drop/a $line' /etc/nftables.conf"
@@ -96,28 +116,32 @@ form_cluster() {
 }
 
 call_service() {
+	open_page Documentation/user/requests.rst
 	take 'ringctl serve' && runs "$line" 1
+	take 'ringctl service show' && each soon_prints ' upper ' "$line"
 	take 'echo hello | ringctl call' && each soon_prints '^HELLO$' "$line"
-	passed 'README: RPC'
+	passed 'guide: RPC'
 }
 
 use_table() {
+	open_page Documentation/user/tables.rst
 	take_all '^(ring|table) ' && each runs "echo '$line' >>/etc/dmring.conf"
 	quoted 'systemctl reload' && each runs "$line"
-	quoted 'ringctl table put' && runs "$line" 1
-	quoted 'ringctl table get' && each soon_prints '^hello$' "$line"
+	take 'ringctl table put' && runs "$line" 1
+	take 'ringctl table get' && each soon_prints '^hello$' "$line"
 	get_entry=$line
 	each is_healthy
-	passed 'README: key-value store'
+	passed 'guide: key-value store'
 }
 
 use_gateway() {
+	open_page Documentation/user/http.rst
 	take 'systemctl enable --now ringapp' && each runs "$line"
 	runs 'ringctl recv fleet count 1 >/tmp/received 2>&1 &' 2
 	take 'curl -d hello'
 	until_true $patience is_published "$line" || bad "host-2 does not receive the message of: $line"
 	take 'curl -d hello' && each prints 'HELLO$' "$line"
-	passed 'README: HTTP gateway'
+	passed 'guide: HTTP gateway'
 }
 
 # The client retries nothing, and stops at the first failed request.
@@ -143,6 +167,7 @@ reload_gateway() {
 is_published() { on 1 "$1" >/dev/null && [ "$(on 2 'cat /tmp/received')" = hello ]; }
 
 run_functions() {
+	open_page Documentation/user/functions.rst
 	quoted 'functions' && each runs "sed -i '/^ring fleet /s/\$/ $line/' /etc/dmring.conf"
 	quoted 'systemctl reload' && each runs "$line"
 	take 'ringctl run fleet shop' && runs "$line" 1
@@ -150,7 +175,7 @@ run_functions() {
 	take 'curl' && each soon_prints 'shop on host-[123]$' "$line"
 	get_shop=$line
 	each is_healthy
-	passed 'README: functions'
+	passed 'guide: functions'
 	each runs 'ringctl ports --nft | diff /etc/dmring.nft -'
 	passed 'the table and the functions need no further firewall rule'
 }
@@ -160,7 +185,7 @@ float_address() {
 	is_steady 2
 	take 'curl' && refused 0 'shop on host-[123]$' vm_net_exec env no_proxy='*' sh -c "$line"
 	floating_url=$(grep -o 'http://[^ ]*' <<<"$line")
-	passed 'README: floating address'
+	passed 'guide: floating address'
 }
 
 follow_examples() {
@@ -173,5 +198,5 @@ follow_examples() {
 	reload_gateway
 	run_functions
 	float_address
-	must [ "$readme_at" = ${#readme_lines[@]} ]
+	close_page
 }

@@ -171,6 +171,29 @@ t_count() {
 	equal 'results on host 3' "$(sort "$tmp/ask")" "$(sort "$tmp/count3")"
 }
 
+about[no_quorum]='as dmring.h says, a host without a quorum accepts a message, but cannot confirm it'
+t_no_quorum() {
+	ring
+	member 1 inbox ringctl recv r
+	eventually 60 members_are 1 r 1
+	isolate 3
+
+	member 3 sender /usr/bin/python3 -c 'if True:
+		import time, dmring
+		ring = dmring.Ring("r")
+		while ring.has_quorum():
+			time.sleep(0.1)
+		ring.send(b"late", timeout=0)
+		try:
+			ring.flush(timeout=0.2)
+		except TimeoutError:
+			print("accepted, not confirmed")'
+	expect_output sender '^accepted, not confirmed$'
+
+	reconnect 3
+	expect_output inbox '^late$'
+}
+
 # reporters NAME: prints the process ID in each report that NAME has received
 reporters() { sed -n 's/^.*: load [0-9.]*, reported by process //p' "$tmp/$1"; }
 

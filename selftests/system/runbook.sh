@@ -54,15 +54,13 @@ prepare() {
 	export PATH=$bin:$PWD/examples:$PWD/services/ringd:$PATH
 }
 
-# conf N: writes the runbook's configuration file, for N hosts
+# conf N: runs the runbook's "ringctl init" for N hosts. Only a guest is sure to have WireGuard.
 conf() {
-	local i
-	{
-		sed -n 's/^   \(ring fleet scope network .* insecure\)/\1/p' "$page"
-		for ((i = 1; i <= $1; i++)); do
-			echo "peer fleet node $i addr host-$i:7700"
-		done
-	} >/etc/dmring.conf
+	local command
+	command=$(sed -n "/^   ringctl init /s/host-1 host-2 host-3/$(seq -s ' ' -f host-%g "$1")/p" "$page")
+	rm -f /etc/dmring.{conf,key}
+
+	$command >/dev/null && sed -i '/^ring fleet /s/$/ insecure/' /etc/dmring.conf
 }
 
 # all_run N COMMAND…: runs it on hosts 1 to N, then waits until all links are up
@@ -85,13 +83,13 @@ ring_of() {
 
 # keyed_ring_of N: the same, encrypted
 keyed_ring_of() {
-	hosts_start "$1" && conf "$1" && sed -i 's|insecure|key /etc/dmring.key|' /etc/dmring.conf &&
-		(umask 077; ringctl key >/etc/dmring.key) && all_run "$1" systemctl enable --now ringd
+	hosts_start "$1" && conf "$1" && sed -i 's/ insecure$//' /etc/dmring.conf &&
+		all_run "$1" systemctl enable --now ringd
 }
 
 # static_ring_of N: a ring without ringd
 static_ring_of() {
-	hosts_start "$1" && conf "$1" && sed -i 's/ quorum majority//' /etc/dmring.conf &&
+	hosts_start "$1" && conf "$1" && sed -i '/^ring fleet /s/ key .*/ insecure/' /etc/dmring.conf &&
 		all_run "$1" ringctl up /etc/dmring.conf
 }
 
@@ -104,7 +102,7 @@ until_logged() { until_true 60 grep -q "$2" "$tmp/run$1/journal"; }
 # host_new HOST: starts another host and adds it to the configuration file
 host_new() {
 	hosts=$1
-	host_start "$1" && conf "$1"
+	host_start "$1" && echo "peer fleet node $1 addr host-$1:7700" >>/etc/dmring.conf
 }
 
 ringds_stop() {

@@ -203,7 +203,7 @@ int dmring_txn_put_ttl(struct dmring_txn *txn, const void *key, size_t key_len, 
  * -ETIMEDOUT    it could not be sent in time, as while most keepers are not running
  * -EROFS        most keepers cannot write to their disks
  * -EOPNOTSUPP   it has a time to live, but a process with an older library has the table open
- * -ENOLINK      this host has no quorum
+ * -ENOLINK      the view is read-only; see dmring_reserve()
  * -EMSGSIZE     it exceeds the ring's largest message
  */
 int64_t dmring_table_commit(struct dmring_txn *txn, int timeout_ms) DMRING_MUST_CHECK;
