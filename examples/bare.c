@@ -2,7 +2,7 @@
 /*
  * The "hello" example without the library, using linux/dmring.h directly
  *
- *   bare [RING]   broadcast one message, then print the first 256 bytes of every message on the ring
+ *   bare [RING]   broadcast one message, then print the first 256 bytes of every message
  */
 #include <err.h>
 #include <errno.h>
