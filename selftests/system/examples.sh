@@ -220,6 +220,7 @@ t_loadavg() {
 	done
 	only_reporters load{1,2,3}a
 
+	expect_output load2b reported	# so its weight is set
 	kill_member KILL load2a
 	only_reporters load{1,2,3}a load2b
 }
