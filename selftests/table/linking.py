@@ -173,7 +173,8 @@ def test_ringctl_delegates_tables() -> None:
     sh(f"install -D -t {TMP}/copies/here {FULL}/bin/ringctl {FULL}/bin/ringctl-table")
     for ringctl in (ROOT / "ctl/ringctl", FULL / "bin/ringctl", TMP / "copies/here/ringctl"):
         equal(re.findall(r"sqlite|\bdmt_|dmring_txn_", sh(f"nm {ringctl}; ldd {ringctl}")), [])
-        has(sh(f"env --ignore-signal=CHLD PATH= {ringctl} help"), "ringctl table restore NAME FILE")
+        has(sh(f"env --ignore-signal=CHLD PATH= {ringctl} help table"),
+            "ringctl table restore NAME FILE")
         has(sh(f"PATH= {ringctl} -j table get t", 2), "ringctl: the key is missing")
 
 
