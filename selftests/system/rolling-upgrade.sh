@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck disable=SC2034 # variables for vm/lib.sh
 #
-# A rolling upgrade of module and ringd from protocol version 5, under load, and a downgrade. KTAP.
+# A rolling upgrade of module and ringd under load. From protocol version 5, it includes the change
+# to authenticated links, and a downgrade. KTAP.
 # Runs outside the guests: rolling-upgrade.sh RELEASED-TREE, with that tree's module built
 #
 #        guest 1            guest 2            guest 3         each sends and receives
@@ -16,6 +17,8 @@
 starts_max=8
 count=1000000		# messages per sender; never reached
 
+released_ringd() { compgen -G "$old/ringd/ringd" || echo "$old/services/ringd/ringd"; }
+
 #
 # In a guest
 #
@@ -25,7 +28,7 @@ install_conf() { install -m 644 "$VM_OUT/dmring.conf" /run/dmring.conf; }
 
 start_ringd() {	# released|current
 	local program=$root/services/ringd/ringd
-	[ "$1" = current ] || program=$old/ringd/ringd
+	[ "$1" = current ] || program=$(released_ringd)
 	install_conf || return
 	"$program" -c /run/dmring.conf -d "$DMRING_RUN_DIR/state" 2>>"$VM_OUT/ringd.$VM_ID" &
 	daemon=$!
@@ -208,8 +211,67 @@ nothing_is_lost() {
 	note "$((all / 2)) messages from $starts senders"
 }
 
-plan 7
-must [ -x "$workload" -a -e "$VM_LOAD" -a -x "$old/ringd/ringd" ]
+upgrade_plainly() {
+	local guest
+	for guest in 1 2 3; do
+		replace $guest current
+		verdict "guest $guest is upgraded under load"
+	done
+}
+
+upgrade_to_authentication() {
+	expect_control_ports 1 '8700 18700 8700'
+
+	replace 1 current
+	expect_shown 'auth optional .*exposed: .*waiting for host 2' 1
+	expect_control_ports 1 '8700 18700 8700'
+	take_out 2 released
+	bring_back 2 current
+	expect_shown 'exposed: .*the loaded module is too old' 2
+	verdict 'hosts of both versions share a ring, and ringctl says that it is exposed'
+
+	replace 2 current
+	take_out 3 current
+	expect_shown 'state closed .* hosts 2 .*exposed: .*waiting for host 3' 1 2
+	bring_back 3 current
+	expect_shown 'auth required' 1 2 3
+	expect_traffic
+	verdict 'the ring is authenticated once its last host is upgraded'
+
+	for i in 1 2 3; do
+		expect_control_ports $i ''
+		in_guest $i block_control_ports
+	done
+	expect_traffic
+	in_guest 2 ringctl run guests restart job
+	expect_functions
+	for i in 1 2 3; do
+		in_guest $i nft delete table inet old
+	done
+	verdict 'the control ring then needs no ports of its own'
+
+	take_out 3 released
+	expect_shown 'state closed .* hosts 2 ' 1 2
+	view=$(of_guest 1 view)
+	in_guest 3 start_ringd released
+	for i in 1 2; do
+		until_true 120 told ringd.$i 'ignoring host 3: it cannot authenticate' || bad "$(<"$VM_OUT/ringd.$i")"
+		eventually 120 has_advanced $i "$(progress $i)"
+	done
+	equal 'the view' "$view" "$(of_guest 1 view)"
+	verdict 'a downgraded host is not admitted, and does not disturb the others'
+
+	configure auth optional
+	in_guest 1 reload
+	in_guest 2 reload
+	expect_shown 'state closed .* hosts 3 ' 3
+	start_load 3
+	expect_traffic
+	verdict '"auth optional" admits it'
+}
+
+plan
+must [ -x "$workload" -a -e "$VM_LOAD" -a -x "$(released_ringd)" ]
 must vm_net_start 3
 (umask 077; ringctl key >"$VM_OUT/key")
 configure
@@ -224,54 +286,9 @@ done
 expect_control_ring 1
 in_guest 1 ringctl run guests job -- sleep 9999
 expect_traffic
-expect_control_ports 1 '8700 18700 8700'
 
-replace 1 current
-expect_shown 'auth optional .*exposed: .*waiting for host 2' 1
-expect_control_ports 1 '8700 18700 8700'
-take_out 2 released
-bring_back 2 current
-expect_shown 'exposed: .*the loaded module is too old' 2
-verdict 'hosts of both versions share a ring, and ringctl says that it is exposed'
-
-replace 2 current
-take_out 3 current
-expect_shown 'state closed .* hosts 2 .*exposed: .*waiting for host 3' 1 2
-bring_back 3 current
-expect_shown 'auth required' 1 2 3
-expect_traffic
-verdict 'the ring is authenticated once its last host is upgraded'
-
-for i in 1 2 3; do
-	expect_control_ports $i ''
-	in_guest $i block_control_ports
-done
-expect_traffic
-in_guest 2 ringctl run guests restart job
-expect_functions
-for i in 1 2 3; do
-	in_guest $i nft delete table inet old
-done
-verdict 'the control ring then needs no ports of its own'
-
-take_out 3 released
-expect_shown 'state closed .* hosts 2 ' 1 2
-view=$(of_guest 1 view)
-in_guest 3 start_ringd released
-for i in 1 2; do
-	until_true 120 told ringd.$i 'ignoring host 3: it cannot authenticate' || bad "$(<"$VM_OUT/ringd.$i")"
-	eventually 120 has_advanced $i "$(progress $i)"
-done
-equal 'the view' "$view" "$(of_guest 1 view)"
-verdict 'a downgraded host is not admitted, and does not disturb the others'
-
-configure auth optional
-in_guest 1 reload
-in_guest 2 reload
-expect_shown 'state closed .* hosts 3 ' 3
-start_load 3
-expect_traffic
-verdict '"auth optional" admits it'
+# Only 488c9bd has its services at the top of the tree.
+if [ -d "$old/services" ]; then upgrade_plainly; else upgrade_to_authentication; fi
 
 for i in 1 2 3; do
 	note_witnesses $i $((i % 3 + 1)) $(((i + 1) % 3 + 1))

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # Upgrade and downgrade of two hosts, with the files that the other release has written. KTAP.
-# Run in a guest with the module loaded: upgrade.sh RELEASED-TREE
+# Run on the module or on dmring-host: upgrade.sh RELEASED-TREE
 #
 #                  host 1       host 2
 #   1. write       released     released     dmring.conf, key, functions.d, state files, a table
@@ -12,6 +12,7 @@
 #   3. read        current      released     the two releases form one ring
 #
 # Each host runs ringd, the keeper of "ringctl table up", an instance of a function, and a gateway.
+# Without the module, it also runs the dmring-host of its release.
 
 set -u
 . "$(dirname "$0")/../lib/netns.sh"
@@ -25,20 +26,22 @@ declare -A bin=()	# the directory of each host's programs
 install_programs() {
 	install -D -t "$tmp/released/bin" "$old/ctl/ringctl" "$old_services"/{ringd/ringd,ringapp/ringapp} \
 		"$old_services"/functions/{ringd-agent,ringd-guard,ringctl-run} &&
-		install -D -t "$tmp/current/bin" ctl/ringctl services/{ringd/ringd,ringapp/ringapp,tables/cli/ringctl-table} \
+		install -D -t "$tmp/current/bin" ctl/ringctl host/dmring-host services/{ringd/ringd,ringapp/ringapp,tables/cli/ringctl-table} \
 			services/functions/{ringd-agent,ringd-guard,ringctl-run} &&
-		install -t "$tmp" selftests/functions/worker
+		install -t "$tmp" selftests/functions/worker || return
+	[ ! -e "$old/host" ] || install -t "$tmp/released/bin" "$old"/{host/dmring-host,services/tables/cli/ringctl-table}
 }
 
 ctl() { DMRING_RUN_DIR=$tmp/h$1/state "${bin[$1]}/ringctl" -n "h$1" "${@:2}"; }	# HOST ARGUMENT...
 
 configure() {
-	local h
+	local h options='dead 10000'
+	! on_daemon || options='dead 5000 insecure'	# The machine's own kernel may lack WireGuard.
 	(umask 077; "$tmp/released/bin/ringctl" key >"$tmp/key") || return
 	for h in 1 2; do
 		mkdir -p "$tmp/h$h/dmring/functions.d"
 		cat >"$tmp/h$h/conf" <<-CONF
-			ring fleet scope network order safe key $tmp/key functions dead 10000 group www-data mode 0660
+			ring fleet scope network order safe key $tmp/key functions group www-data mode 0660 $options
 			peer fleet node 1 addr 10.9.0.1:7700
 			peer fleet node 2 addr 10.9.0.2:7700
 			table fleet keep $tmp/h$h/table.db
@@ -51,6 +54,7 @@ boot() {	# RELEASE-OF-HOST-1 RELEASE-OF-HOST-2
 	local h
 	for h in 1 2; do
 		bin[$h]=$tmp/${!h}/bin
+		DMRING_HOST_PROGRAM=${bin[$h]}/dmring-host must daemon_start $h
 		member $h ringd$h "${bin[$h]}/ringd" -c "$tmp/h$h/conf" -d "$tmp/h$h/state"
 		member $h gateway$h "${bin[$h]}/ringapp" fleet open listen "10.9.0.$h:7780"
 	done
@@ -88,6 +92,7 @@ power_cut() {
 	done
 	for h in 1 2; do
 		eventually 60 kill_all $h
+		unset "daemon_of[$h]"
 	done
 	jobs_stop
 	hosts_stop
@@ -121,6 +126,7 @@ check_files() {
 	last_view=$view
 }
 
+needs_users || skip_all
 plan 3
 must install_programs
 must configure

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The files that a released keeper of format 2 has written. KTAP. Run in a guest with the module
-# loaded: released-files.sh RELEASED-TREE
+# The files that a released keeper of format 2 has written. KTAP. Run on the module or on
+# dmring-host: released-files.sh RELEASED-TREE
 #
 #   released ringctl --> table file, floor file, backup --> current ringctl --> released ringctl
 
@@ -14,11 +14,11 @@ version_of() { table list prefix "$1" | cut -d' ' -f1; }
 # The time to live decreases, so only its presence is compared.
 entries() { table list -j | sed -E 's/"ttl":[0-9]{4}/"ttl"/g'; }
 
-# keep RINGCTL: starts a keeper on a new ring, which has no other copy of the table
+# keep RINGCTL [NAME=VALUE…]: starts a keeper on a new ring, which has no other copy of the table
 keep() {
 	ringctl=$1
 	must "$current" ring add v order safe
-	spawn keeper "$ringctl" table keep v "$tmp/db"
+	spawn keeper env "${@:2}" "$ringctl" table keep v "$tmp/db"
 	expect_output keeper 'kept in' 120
 }
 
@@ -62,12 +62,10 @@ verdict 'the released keeper opens the current file'
 # With the clock set back, only the floor can keep the versions from going back.
 cp "$tmp/older" "$tmp/db"
 cp "$tmp/floor" "$tmp/db.floor"
-must date -s '-1 hour' >/dev/null
-keep "$current"
+keep "$current" WALL_CLOCK_OFFSET=-3600 LD_PRELOAD="$root/selftests/functions/wall-clock.so"
 matches 'the keeper' 'may lack acknowledged commits' "$(<"$tmp/keeper")"
 succeeds table put new z
 (($(version_of new) > highest)) || bad "the version $(version_of new) is not above $highest"
 stop TERM
-must date -s '+1 hour' >/dev/null
 verdict 'the floor reveals an outdated file, and versions continue above it'
 finish
