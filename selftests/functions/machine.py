@@ -55,7 +55,7 @@ class Machine(fleet.Host):
         """The ring's "dead" and the fence time, in seconds"""
         ring = json.loads(self.ctl("-j ring show fleet"))[0]
         agent = json.loads(self.run("-j hosts"))[0]
-        return ring["dead"] / 1000, agent["fence_ms"] / 1000
+        return ring["dead_ms"] / 1000, agent["fence_ms"] / 1000
 
 
 def starts():
