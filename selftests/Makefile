@@ -84,6 +84,7 @@ check-kernels:
 
 check-compat:
 	$(call prepare,check-all,programs)
+	selftests/system/compat native
 	selftests/system/compat all
 
 check-install:
