@@ -18,6 +18,7 @@
 #include "common/netlink/socket.h"
 #include "common/proto/ringd-client.h"
 #include "common/util/signals.h"
+#include "ringctl.h"
 
 #define REREAD_MS	1000	/* polling interval, in case an event is lost */
 #define STATUS_DELETED	-1	/* in addition to enum exit_status */
@@ -221,5 +222,9 @@ const struct verb ring_verbs[] = {
 	VERB("wait", "NAME", ring_wait, .options = wait_options,
 	     .help = "Wait until all links between the hosts are up.",
 	     .example = "ringctl ring wait fleet timeout 1min"),
+	VERB("bootstrap", "NAME", bootstrap_run, .options = bootstrap_options,
+	     .help = "Found a new ring that has \"bootstrap manual\" in dmring.conf. Run this\n"
+		     "once, on one host, and only if no host has the ring yet.",
+	     .example = "ringctl ring bootstrap fleet"),
 	{ }
 };

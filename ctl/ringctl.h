@@ -40,6 +40,13 @@ extern const struct verb key_verbs[];
 extern const struct object objects_all[];
 
 /*
+ * bootstrap.c: The verb "ring bootstrap"
+ */
+
+extern const struct arg_spec bootstrap_options[];
+int bootstrap_run(struct args *w);
+
+/*
  * external.c: Delegation of commands to the programs of the optional layers
  */
 

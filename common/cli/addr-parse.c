@@ -3,7 +3,8 @@
  * Parsing and resolution of ADDR:PORT values
  *
  * A host name must resolve to the same single address on every host, or the listener and its
- * clients would disagree. The choice therefore ignores the order of the resolver's results.
+ * clients would disagree. The choice therefore ignores the order of the resolver's results. Only
+ * ringd accepts several addresses, because it can try them all.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -17,6 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/util/alloc.h"
 #include "common/util/log.h"
 #include "common/util/signals.h"
 #include "args.h"
@@ -207,26 +209,68 @@ enum choice {
 	CHOICE_NONE,
 };
 
-/* Prefers IPv4 to IPv6. The chosen family must have exactly one address. */
-static enum choice choose(const struct parser *r, const struct addrinfo *info, struct addr *to)
+/* The list keeps only one family, and prefers IPv4 to IPv6. It has room for @a. */
+static void insert(struct addr_list *list, const struct addr *a)
 {
-	struct addr a, own = { .len = 0 };
+	unsigned int i = 0;
 
-	to->len = 0;
-	for (; info; info = info->ai_next) {
+	if (list->count && a->len > list->of[0].len)
+		return;
+	if (list->count && a->len < list->of[0].len)
+		list->count = 0;
+
+	while (i < list->count && memcmp(&list->of[i].any, &a->any, a->len) < 0)
+		i++;
+	if (i < list->count && addr_same(&list->of[i], a))
+		return;
+
+	memmove(&list->of[i + 1], &list->of[i], (list->count - i) * sizeof(*a));
+	list->of[i] = *a;
+	list->count++;
+}
+
+/* Returns the addresses that other hosts can use. Sets *@loopback if the name has such a one. */
+static struct addr_list collect(const struct parser *r, const struct addrinfo *first,
+				struct addr *loopback)
+{
+	struct addr_list list = { .count = 0 };
+	const struct addrinfo *info;
+	size_t room = 1;
+	struct addr a;
+
+	for (info = first; info; info = info->ai_next)
+		room++;
+	list.of = must_alloc(room * sizeof(a));
+
+	for (info = first; info; info = info->ai_next) {
 		if (!get_addr(info, &a) || (r->brackets && a.any.sa_family == AF_INET))
 			continue;
+
 		if (addr_is_loopback(&a) && !is_localhost(r->host))
-			own = a;
-		else if (!to->len || a.len < to->len)
-			*to = a;
-		else if (a.len == to->len && memcmp(&a.any, &to->any, a.len))
-			return CHOICE_SEVERAL;
+			*loopback = a;
+		else
+			insert(&list, &a);
 	}
-	if (to->len)
-		return CHOSEN;
-	*to = own;
-	return own.len ? CHOICE_LOCAL : CHOICE_NONE;
+	return list;
+}
+
+static enum choice choose(const struct parser *r, const struct addrinfo *info, struct addr *to)
+{
+	struct addr_list list = collect(r, info, to);
+	unsigned int i;
+
+	for (i = 0; i < list.count; i++)
+		if (!i || (r->ask->local && ifaddr_has(r->ask->local, &list.of[i])))
+			*to = list.of[i];
+
+	if (r->ask->all)
+		*r->ask->all = list;
+	else
+		free(list.of);
+
+	if (!list.count)
+		return to->len ? CHOICE_LOCAL : CHOICE_NONE;
+	return list.count == 1 ? CHOSEN : CHOICE_SEVERAL;
 }
 
 static int reject_name(const struct parser *r, enum choice what, const struct addr *own)
@@ -257,6 +301,8 @@ static int resolve_name(const struct parser *r, struct addrinfo **info)
 	bool logged = false;
 	int err;
 
+	if (r->ask->later && r->ask->nowait)
+		return resolve_host_nowait(r->ask->later, r->host, info);
 	if (r->ask->later)
 		return resolve_host(r->ask->later, r->host, info);
 	do {
@@ -283,7 +329,10 @@ static int look_up(struct parser *r, struct addr *to)
 		found = CHOSEN;
 	}
 	freeaddrinfo(info);
-	return found == CHOSEN ? STATUS_OK : reject_name(r, found, to);
+
+	if (found == CHOSEN || (found == CHOICE_SEVERAL && r->ask->all))
+		return STATUS_OK;
+	return reject_name(r, found, to);
 }
 
 static int read_host(struct parser *r, struct addr *to)
@@ -305,12 +354,17 @@ static int read_host(struct parser *r, struct addr *to)
 
 static int read_all(struct parser *r, struct addr *to)
 {
+	struct addr_list *all = r->ask->all;
 	in_port_t port = r->ask->port;
+	unsigned int i;
 
 	r->text = r->ask->text;
 	if (split(r, &port) || read_host(r, to))
 		return STATUS_USAGE;
+
 	addr_set_port(to, port);
+	for (i = 0; all && i < all->count; i++)
+		addr_set_port(&all->of[i], port);
 	return STATUS_OK;
 }
 

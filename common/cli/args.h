@@ -196,6 +196,9 @@ int addr_read(const struct args *w, const char *key, const char *text, struct ad
  * @local: the local addresses, or NULL. If set, a name without one usable address stands for the
  *        wildcard address, provided that all its addresses are local.
  * @later: NULL to wait for the resolver; otherwise the state of an asynchronous lookup
+ * @nowait: with @later: do not even wait briefly for the answer
+ * @all: NULL to reject a name with several addresses. Otherwise an empty list, which gets the
+ *        addresses of a name. The result is then the one in @local, or else the lowest.
  */
 struct addr_spec {
 	const char *key;
@@ -203,6 +206,8 @@ struct addr_spec {
 	in_port_t port;
 	const struct ifaddr_list *local;
 	struct resolve **later;
+	bool nowait;
+	struct addr_list *all;
 };
 
 /* Like addr_read(). Returns STATUS_OK with @to->len 0 while the lookup is pending. */

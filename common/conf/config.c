@@ -18,7 +18,7 @@
 bool conf_is_managed(const struct conf_ring *ring)
 {
 	return ring->key || ring->open || ring->continues || ring->majority || ring->functions ||
-	       ring->like;
+	       ring->like || ring->manual_bootstrap;
 }
 
 bool conf_is_network(const struct conf_ring *ring)
@@ -105,6 +105,7 @@ void conf_del_host(struct conf_host **at)
 
 	*at = host->next;
 	resolve_cancel(&host->lookup);
+	free(host->all.of);
 	free(host->why);
 	free(host);
 }
@@ -134,7 +135,13 @@ void conf_free(struct conf *f)
 			conf_del_host(&ring->joins);
 		while (ring->peers)
 			conf_del_host(&ring->peers);
+		while (ring->own_joins)
+			conf_del_host(&ring->own_joins);
+		if (ring->own_peer)
+			conf_del_host(&ring->own_peer);
+
 		resolve_cancel(&ring->self.lookup);
+		free(ring->self.all.of);
 		free(ring->self.why);
 		reservations_free(&ring->reserved);
 		free(ring->nest);

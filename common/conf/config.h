@@ -31,6 +31,8 @@ struct resolve;
  * @node: node ID; for "join" the position in the list, which is the ID if the file has no peers
  * @text: the address as in the file, "host-a:7700"; for "join" the port is optional
  * @at: the resolved address, always with a port; at.len is 0 while it is unresolved
+ * @all: all addresses of a name that other hosts can use; only conf_resolve() fills it
+ * @several: the name has several addresses, and not all of them are this host's
  * @why: error message while it is unresolved, or NULL
  * @line: of the file, to be shown with @why
  * @lookup: the lookup in flight, or NULL
@@ -42,6 +44,8 @@ struct conf_host {
 	__u32 node;
 	const char *text;
 	struct addr at;
+	struct addr_list all;
+	bool several;
 	char *why;
 	unsigned int line;
 	struct resolve *lookup;
@@ -70,10 +74,17 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @continues: has "partition continue": each partition keeps running
  * @majority: has "quorum majority"
  * @functions: has "functions"
+ * @has_table: the file has a "table" line for the ring
+ * @manual_bootstrap: has "bootstrap manual"
  * @auth: when links must be authenticated
  * @base_node: set by ringd: this host's node ID on the base ring, or 0
  * @joins: the hosts to ask for admission, without this host
+ * @own_joins: the entries that were taken from @joins because they named this host
+ * @pooled: a name in the "join" list has several addresses, so it may stand for several hosts
+ * @in_pool: one of those addresses is this host's
  * @peers: the other listed hosts
+ * @own_peer: the entry that was taken from @peers because of its address, or NULL. If it is marked
+ *        stale and gets another host's address, this host is identified again.
  * @reserved: the service names of its "reserve" lines
  * @reserved_line: the first of those lines, or 0
  * @self: this host; unused with scope machine. While self.at.len is 0, the ring cannot be created
@@ -97,10 +108,16 @@ struct conf_ring {
 	bool continues;
 	bool majority;
 	bool functions;
+	bool has_table;
+	bool manual_bootstrap;
 	enum conf_auth auth;
 	__u32 base_node;
 	struct conf_host *joins;
+	struct conf_host *own_joins;
+	bool pooled;
+	bool in_pool;
 	struct conf_host *peers;
+	struct conf_host *own_peer;
 	struct reservations reserved;
 	unsigned int reserved_line;
 	struct conf_host self;

@@ -52,52 +52,106 @@ static void clear_error(struct conf_host *h)
 	h->why = NULL;
 }
 
+static bool is_local_addr(const struct resolver *l, const struct addr *at)
+{
+	return at->len && (addr_is_any(at) || ifaddr_has(&l->local, at));
+}
+
+/* Takes ownership of @all. */
+static void set_addresses(struct resolver *l, struct conf_host *h, const struct addr *at,
+			  struct addr_list all)
+{
+	bool several = all.count > 1 && !addr_is_any(at);
+
+	l->changed |= !addr_same(at, &h->at) || several != h->several;
+	h->at = *at;
+	h->several = several;
+
+	free(h->all.of);
+	h->all = all;
+}
+
 /* The old address stays unless the name has a new one. */
-static void refresh_one(struct resolver *l, struct conf_host *h, const struct addr_spec *ask,
+static void refresh_one(struct resolver *l, struct conf_host *h, const struct ifaddr_list *local,
 			bool must_be_local)
 {
+	struct addr_list all = { .count = 0 };
+	const struct addr_spec ask = {
+		.key = "", .text = h->text, .port = addr_port(&h->at), .local = local,
+		.later = &h->lookup, .nowait = true, .all = &all,
+	};
 	struct addr at = { .len = 0 };
 	char *why = NULL;
 	struct args w = { .where = "", .why = &why };
-	int status = addr_find(&w, ask, &at);
+	int status = addr_find(&w, &ask, &at);
 
 	free(why);
 	h->stale = !status && !at.len;
-	if (status || !at.len || addr_same(&at, &h->at) ||
-	    (must_be_local && !addr_is_any(&at) && !ifaddr_has(&l->local, &at)))
-		return;
-	h->at = at;
-	l->changed = true;
+
+	if (status || !at.len || (must_be_local && !is_local_addr(l, &at)))
+		free(all.of);
+	else
+		set_addresses(l, h, &at, all);
 }
 
-/* @local: the local addresses if @h may be this host, else NULL */
-static void resolve_one(struct resolver *l, struct conf_host *h, const char *key, in_port_t port,
-			const struct ifaddr_list *local)
+/* The error of a failed lookup stays while the next lookup is in flight. */
+static void resolve_new(struct resolver *l, struct conf_host *h, const struct addr_spec *ask)
 {
 	char where[128], *why = NULL;
 	struct args w = { .where = where, .retry_until = l->retry_until,
 			  .why = l->wait ? NULL : &why };
-	const struct addr_spec ask = { .key = key, .text = h->text, .port = port, .local = local,
-				      .later = l->wait ? NULL : &h->lookup };
-	int status;
+	struct addr at = { .len = 0 };
 
-	if (h->at.len && h->stale)
-		refresh_one(l, h, &ask, false);
-	if (h->at.len || !h->text)
-		return;
 	snprintf(where, sizeof(where), "%s:%u: ", text_name(l->conf->path), h->line);
-	status = addr_find(&w, &ask, &h->at);
-	h->pending = !status && !h->at.len;
-	if (status) {
-		h->at.len = 0;
+	if (addr_find(&w, ask, &at)) {
+		h->pending = false;
 		set_error(l, h, h->line, "%s", why ? why : "the address cannot be resolved");
-	} else if (h->pending) {
-		set_error(l, h, h->line, "\"%s\" is still being resolved", h->text);
-	} else {
+	} else if (at.len) {
+		h->pending = false;
+		h->at = at;
 		l->changed = true;
 		clear_error(h);
+	} else if (!h->why) {
+		h->pending = true;
+		set_error(l, h, h->line, "\"%s\" is still being resolved", h->text);
 	}
 	free(why);
+}
+
+/*
+ * @local: the local addresses if @h may be this host, else NULL. Only the first lookup waits for a
+ * moment: other hosts would take repeated waits for stalls of this host.
+ */
+static void resolve_one(struct resolver *l, struct conf_host *h, const char *key, in_port_t port,
+			const struct ifaddr_list *local)
+{
+	struct addr_list all = { .count = 0 };
+	struct addr_spec ask = {
+		.key = key, .text = h->text, .port = port, .local = local, .nowait = h->why,
+	};
+
+	if (h->at.len && h->stale)
+		refresh_one(l, h, local, false);
+	if (h->at.len || !h->text)
+		return;
+
+	if (!l->wait) {
+		ask.later = &h->lookup;
+		ask.all = &all;
+	}
+	resolve_new(l, h, &ask);
+	set_addresses(l, h, &h->at, all);
+}
+
+/* Moves the host at @from to the front of the list @to. */
+static void move_host(struct conf_host **from, struct conf_host **to)
+{
+	struct conf_host *host = *from;
+
+	*from = host->next;
+	host->next = *to;
+	host->stale = false;
+	*to = host;
 }
 
 /*
@@ -106,7 +160,7 @@ static void resolve_one(struct resolver *l, struct conf_host *h, const char *key
 
 static bool is_local(const struct resolver *l, const struct conf_host *h)
 {
-	return h->at.len && (addr_is_any(&h->at) || ifaddr_has(&l->local, &h->at));
+	return is_local_addr(l, &h->at);
 }
 
 static bool is_self(const struct resolver *l, const struct conf_ring *ring,
@@ -124,6 +178,7 @@ static void adopt_peer_as_self(struct resolver *l, struct conf_ring *ring, struc
 {
 	const struct conf_host *host = *at;
 	struct conf_host *self = &ring->self;
+	bool by_address = !self->node;
 
 	self->node = host->node;
 	if (!self->text) {
@@ -133,8 +188,33 @@ static void adopt_peer_as_self(struct resolver *l, struct conf_ring *ring, struc
 		ring->found = true;
 	}
 	clear_error(self);
-	conf_del_host(at);
 	l->changed = true;
+
+	if (by_address)
+		move_host(at, &ring->own_peer);
+	else
+		conf_del_host(at);
+}
+
+/* An outdated name can have the address that this host has taken over from another one. */
+static void review_identity(struct resolver *l, struct conf_ring *ring)
+{
+	struct conf_host *own = ring->own_peer, *self = &ring->self;
+	struct addr was = own->at;
+
+	refresh_one(l, own, &l->local, false);
+	if (addr_same(&was, &own->at) || is_local(l, own))
+		return;
+
+	move_host(&ring->own_peer, &ring->peers);
+	self->node = 0;
+	if (!ring->found)
+		return;
+
+	resolve_cancel(&self->lookup);
+	self->text = NULL;
+	self->at.len = 0;
+	ring->found = false;
 }
 
 /* Formats "10.0.0.1:7700, host-b:7700 (10.0.0.2)", truncated if necessary. */
@@ -231,12 +311,8 @@ static void widen(struct conf_ring *ring)
 /* A host that listens on all addresses needs no new one. */
 static void refresh_self(struct resolver *l, struct conf_host *self)
 {
-	const struct addr_spec ask = {
-		.key = "listen", .text = self->text, .local = &l->local, .later = &self->lookup,
-	};
-
 	if (self->stale && self->text && self->at.len && !is_local(l, self))
-		refresh_one(l, self, &ask, true);
+		refresh_one(l, self, &l->local, true);
 }
 
 static void resolve_peers(struct resolver *l, struct conf_ring *ring)
@@ -290,7 +366,7 @@ static void resolve_joins(struct resolver *l, struct conf_ring *ring)
 
 	while (*at) {
 		resolve_one(l, *at, "join", port, &l->local);
-		if (!is_local(l, *at)) {
+		if (!is_local(l, *at) || (*at)->several) {
 			at = &(*at)->next;
 			continue;
 		}
@@ -300,10 +376,42 @@ static void resolve_joins(struct resolver *l, struct conf_ring *ring)
 			ring->self.node = (*at)->node;
 			ring->positional = true;
 		}
-		conf_del_host(at);
+		move_host(at, &ring->own_joins);
+		l->changed = true;
 	}
 	if (!self->len && l->is_new)
 		join_anywhere(l, ring);
+}
+
+/* A host that has lost the address from its "join" entry takes the entry's new one. */
+static void refresh_own_joins(struct resolver *l, struct conf_ring *ring)
+{
+	struct conf_host *self = &ring->self, *h;
+
+	for (h = ring->own_joins; h; h = h->next) {
+		if (h->stale)
+			refresh_one(l, h, &l->local, false);
+		if (self->text || is_local(l, self) || !is_local(l, h))
+			continue;
+
+		self->at = h->at;
+		l->changed = true;
+	}
+}
+
+static void find_pools(const struct resolver *l, struct conf_ring *ring)
+{
+	const struct conf_host *h;
+
+	ring->pooled = false;
+	ring->in_pool = false;
+
+	for (h = ring->own_joins; h; h = h->next)
+		ring->pooled |= h->several;
+	for (h = ring->joins; h; h = h->next) {
+		ring->pooled |= h->several;
+		ring->in_pool |= h->several && is_local(l, h);
+	}
 }
 
 bool conf_resolve(struct conf *f)
@@ -315,8 +423,13 @@ bool conf_resolve(struct conf *f)
 	for (ring = f->first; ring; ring = ring->next) {
 		if (!conf_has_ports(ring))
 			continue;
+
+		if (ring->own_peer && ring->own_peer->stale)
+			review_identity(&l, ring);
 		resolve_peers(&l, ring);
 		resolve_joins(&l, ring);
+		refresh_own_joins(&l, ring);
+		find_pools(&l, ring);
 		widen(ring);
 	}
 	ifaddr_free(&l.local);

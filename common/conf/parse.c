@@ -93,6 +93,13 @@ static int set_choice(struct args *w, const struct arg_spec *d, const char *a, c
 	return STATUS_OK;
 }
 
+static int set_bootstrap(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct conf_ring *ring = to;
+
+	return set_choice(w, d, "auto", "manual", "manual", &ring->manual_bootstrap);
+}
+
 static int set_partition(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct conf_ring *ring = to;
@@ -131,6 +138,7 @@ static const struct arg_spec ring_words[] = {
 	ARG("key", set_path, FIELD(key)),
 	ARG("auth", set_auth, FIELD(auth)),
 	ARG("join", set_joins, 0),
+	ARG("bootstrap", set_bootstrap, FIELD(manual_bootstrap)),
 	ARG("announce", set_announce, FIELD(announce)),
 	ARG("partition", set_partition, FIELD(continues)),
 	ARG("quorum", set_quorum, FIELD(majority)),
@@ -176,6 +184,8 @@ static int parse_names(struct args *w, struct conf_ring *ring)
 			ring->open = true;
 		if (!strcasecmp(word, "functions"))
 			ring->functions = true;
+		if (!strcasecmp(word, "bootstrap") && w->argc)
+			ring->manual_bootstrap |= !strcasecmp(w->argv[0], "manual");
 		if (!strcasecmp(word, "partition") && w->argc)
 			ring->continues = !strcasecmp(w->argv[0], "continue");
 		if (!strcasecmp(word, "quorum") && w->argc)
@@ -234,6 +244,7 @@ static int check_managed(const struct args *w, const struct conf_ring *ring)
 	if (!conf_is_network(ring))
 		return args_error(w, "\"%s\" requires \"scope network\"", ring->key ? "key" :
 				  ring->joins ? "join" : ring->announce ? "announce" :
+				  ring->manual_bootstrap ? "bootstrap" :
 				  ring->continues ? "partition" :
 				  ring->majority ? "quorum" : "functions");
 	if (check_partition(w, ring))
@@ -483,6 +494,9 @@ int conf_read(const char *path, struct conf *f)
 {
 	int status = read_file(path, f, false);
 	struct conf_ring *ring;
+
+	for (ring = f->first; ring; ring = ring->next)
+		ring->has_table = conf_find_table(f, ring->name);
 
 	for (ring = f->first; ring && !status; ring = ring->next)
 		status = check_self(f, ring) ?: check_reserved(f, ring) ?: check_table(f, ring) ?:

@@ -50,7 +50,7 @@ bool report_has_problem(struct json_object *report, const char *kind, const char
 /* Lowers the health of a ring, which may be NULL, to @health. */
 void report_lower(struct json_object *o, enum health health);
 
-/* Adds a notice about @ring: something is slower than it should be, but works. */
+/* Adds a notice about @ring: it works, but is slower or less safe than it should be. */
 __printf(3, 4)
 void report_notice(struct json_object *report, const char *ring, const char *fmt, ...);
 
@@ -124,6 +124,9 @@ typedef int (*health_ringd_fn)(const char *ring, struct json_object **response, 
 /* Adds the entry of a ring, and returns it. @shown is as in "ringctl -j ring show". */
 struct json_object *health_check_ring(struct json_object *report, struct json_object *shown,
 				      health_ringd_fn show);
+
+/* Call for a ring with a table or functions. Adds a notice if a second ring can be founded. */
+void health_warn_bootstrap(struct json_object *report, struct json_object *ring);
 
 /* Each host that is in @control needs an agent. @status is as in "ringctl-run -j health". */
 void health_check_agents(struct json_object *report, struct json_object *ring,

@@ -5,6 +5,10 @@
 #include "common/proto/ringd-client.h"
 #include "health.h"
 
+#define UNSAFE_BOOTSTRAP \
+	"a host that starts cut off and without state can found a second ring, which breaks " \
+	"locks, commits and singletons; add \"bootstrap manual\" to the \"ring\" line on all hosts"
+
 static bool has_state(struct json_object *ring, enum dmring_ring_state state)
 {
 	return !strcmp(field_text(ring, "state"), names_state[state]);
@@ -49,6 +53,22 @@ static void add_ringd_problem(struct json_object *report, struct json_object *ri
 			       field_text(p, "cause"));
 }
 
+/* This is no problem: the ring works, and its exit status must not change with an upgrade. */
+void health_warn_bootstrap(struct json_object *report, struct json_object *ring)
+{
+	const char *base = field_text(ring, "unsafe_bootstrap");
+	struct json_object *notice;
+
+	if (!*base)
+		return;
+
+	report_for_each(notice, report, "notices")
+		if (!strcmp(field_text(notice, "ring"), base) &&
+		    !strcmp(field_text(notice, "text"), UNSAFE_BOOTSTRAP))
+			return;
+	report_notice(report, base, UNSAFE_BOOTSTRAP);
+}
+
 static void add_from_ringd(struct json_object *report, struct json_object *ring,
 			   struct json_object *status)
 {
@@ -64,6 +84,11 @@ static void add_from_ringd(struct json_object *report, struct json_object *ring,
 	report_set_text(ring, "quorum", field_text(status, "quorum"));
 	report_for_each(item, status, "problems")
 		add_ringd_problem(report, ring, item);
+
+	if (*field_text(status, "unsafe_bootstrap"))
+		report_set_text(ring, "unsafe_bootstrap", field_text(status, "unsafe_bootstrap"));
+	if (field_flag(status, "has_data"))
+		health_warn_bootstrap(report, ring);
 }
 
 /* ringd also adopts rings that "ringctl up" has created, which are not marked as coordinated. */

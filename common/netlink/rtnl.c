@@ -162,3 +162,47 @@ int rtnl_add_passive_addr(struct netlink *n, const char *name, __u32 index, cons
 		mnl_attr_put(nlh, IFA_CACHEINFO, sizeof(deprecated), &deprecated);
 	return send_addr(n, name, nlh);
 }
+
+/* The address to look for, and its entry. The entry's device is 0 until it is found. */
+struct neighbour_search {
+	const void *ip;
+	size_t len;
+	struct ndmsg entry;
+};
+
+static int neighbour_cb(const struct nlmsghdr *nlh, void *data)
+{
+	const struct ndmsg *head = mnl_nlmsg_get_payload(nlh);
+	struct neighbour_search *s = data;
+	const struct nlattr *attr;
+
+	if (mnl_nlmsg_get_payload_len(nlh) < sizeof(*head) || head->ndm_flags & ~NTF_ROUTER ||
+	    !(head->ndm_state & (NUD_REACHABLE | NUD_STALE | NUD_DELAY | NUD_PROBE)))
+		return MNL_CB_OK;
+
+	mnl_attr_for_each(attr, nlh, sizeof(*head))
+		if (mnl_attr_get_type(attr) == NDA_DST &&
+		    mnl_attr_get_payload_len(attr) == s->len &&
+		    !memcmp(mnl_attr_get_payload(attr), s->ip, s->len))
+			s->entry = *head;
+	return MNL_CB_OK;
+}
+
+int rtnl_forget_neighbour(struct netlink *n, const struct addr *a)
+{
+	struct neighbour_search s = { .ip = addr_bytes(a), .entry.ndm_family = a->any.sa_family };
+	char buf[REQUEST_SIZE];
+	struct nlmsghdr *nlh;
+	int error;
+
+	s.len = a->any.sa_family == AF_INET ? sizeof(struct in_addr) : sizeof(struct in6_addr);
+	nlh = begin(buf, RTM_GETNEIGH, NLM_F_DUMP, &s.entry, sizeof(s.entry));
+	error = netlink_call(n, nlh, neighbour_cb, &s);
+	if (error || !s.entry.ndm_ifindex)
+		return error;
+
+	nlh = begin(buf, RTM_DELNEIGH, 0, &s.entry, sizeof(s.entry));
+	mnl_attr_put(nlh, NDA_DST, s.len, s.ip);
+	error = netlink_call(n, nlh, NULL, NULL);
+	return error == -ENOENT ? 0 : error;
+}

@@ -42,4 +42,7 @@ int rtnl_add_addr(struct netlink *n, const char *name, __u32 index, const struct
 /* Likewise adds a single IPv4 or IPv6 address, which the kernel never prefers as a source. */
 int rtnl_add_passive_addr(struct netlink *n, const char *name, __u32 index, const struct addr *a);
 
+/* Deletes the MAC address that ARP or NDP has learned for @a, if any. Static entries remain. */
+int rtnl_forget_neighbour(struct netlink *n, const struct addr *a);
+
 #endif /* COMMON_NETLINK_RTNL_H */

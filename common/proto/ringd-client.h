@@ -22,6 +22,9 @@
  *		"auth"		why unauthenticated links are accepted, or ""
  *		"quorum"	"majority" or "dynamic": the rule that is in force
  *		"shares"	no host needs ports of its own for the control ring
+ *		"unsafe_bootstrap"	present if one host without state can found a second
+ *				ring: the name of the ring that needs "bootstrap manual"
+ *		"has_data"	the configuration has a table or functions for the ring
  *		"problems"	a list; see "ringctl health":
  *			"node"	the host that it is about, or 0
  *			"unavailable"	the ring cannot deliver this host's messages
@@ -34,6 +37,10 @@
  *				"away": unreachable from all hosts. "out": drained or removed.
  *			"until"	for "held": when the host may rejoin
  *			"name"	host name in the configuration file, if it has one
+ *	{"do":"bootstrap","ring":NAME}
+ *		Lets this host found the ring. The client repeats this at least every second.
+ *		"exists"	the ring exists, so the request had no effect
+ *		"waits"		as for "show"
  *	{"do":"drain","ring":NAME,"node":ID}
  *		Starts a view change that excludes the host until its ringd restarts. The default
  *		for "node" is this host. The response, {}, does not wait for the view change.

@@ -66,6 +66,18 @@ bool addr_same(const struct addr *a, const struct addr *b)
 	return a->len == b->len && !memcmp(&a->any, &b->any, a->len);
 }
 
+bool addr_same_unmapped(const struct addr *a, const struct addr *b)
+{
+	struct addr plain_a = *a, plain_b = *b;
+
+	if (!a->len || !b->len)
+		return a->len == b->len;
+
+	addr_unmap(&plain_a);
+	addr_unmap(&plain_b);
+	return addr_same(&plain_a, &plain_b);
+}
+
 bool addr_same_host(const struct addr *a, const struct addr *b)
 {
 	struct addr port = *b;

@@ -18,6 +18,12 @@ struct addr {
 	socklen_t len;
 };
 
+/* The addresses of a name, sorted and without duplicates. The owner frees @of. */
+struct addr_list {
+	unsigned int count;
+	struct addr *of;
+};
+
 /* These set the port to 0. */
 void addr_set_v4(struct addr *to, struct in_addr v4);
 void addr_set_v6(struct addr *to, struct in6_addr v6, unsigned int scope);
@@ -37,6 +43,9 @@ void addr_set_port(struct addr *a, in_port_t port);
 
 /* Are address and port equal, or are both unset? */
 bool addr_same(const struct addr *a, const struct addr *b);
+
+/* Like addr_same(), but an IPv4-mapped address equals its IPv4 address. */
+bool addr_same_unmapped(const struct addr *a, const struct addr *b);
 
 /* Are the addresses equal? The ports are ignored. */
 bool addr_same_host(const struct addr *a, const struct addr *b);

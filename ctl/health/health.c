@@ -51,6 +51,7 @@ static struct json_object *examine(const char *only)
 	check_rings(report, &conf, only);
 	check_managers(report);
 	check_tables(report, &conf);
+	check_bootstrap(report);
 	check_functions(report);
 	check_binaries(report);
 	log_set_hook(NULL);

@@ -20,6 +20,9 @@ void check_rings(struct json_object *report, const struct conf *conf, const char
 /* The programs that a ringapp keeps restarting, and its blocked bypasses */
 void check_managers(struct json_object *report);
 
+/* Call after check_tables(), which also finds the tables that have no "table" line. */
+void check_bootstrap(struct json_object *report);
+
 /* The replicas on each ring, and the keepers that @conf has for this host */
 void check_tables(struct json_object *report, const struct conf *conf);
 

@@ -197,3 +197,12 @@ void check_managers(struct json_object *report)
 			   check_service);
 	}
 }
+
+void check_bootstrap(struct json_object *report)
+{
+	struct json_object *ring;
+
+	report_for_each(ring, report, "rings")
+		if (field(ring, "replicas", json_type_int))
+			health_warn_bootstrap(report, ring);
+}

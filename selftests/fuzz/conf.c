@@ -46,19 +46,38 @@ static struct addr parse_addr(const char *text)
 	return at;
 }
 
-/* The resolver: the first letter of a name selects its address. "e" gets no answer yet. */
-int __wrap_resolve_host(struct resolve **r, const char *name, struct addrinfo **to)
+/*
+ * The resolver: each of the first letters of a name, from "a" to "d", selects one of its addresses.
+ * "e" gets no answer yet. @shift selects other addresses.
+ */
+static int look_up(const char *name, unsigned int shift, struct addrinfo **to)
 {
 	static const char *const known[] = { "192.0.2.1", "192.0.2.2", "127.0.1.1", "2001:db8::2" };
-	static struct addrinfo info;
-	static struct addr at;
+	static struct addrinfo info[4];
+	static struct addr at[4];
+	size_t i, count = strspn(name, "abcd");
 
-	if (name[0] < 'a' || name[0] > 'd')
+	if (!count)
 		return name[0] == 'e' ? EAI_INPROGRESS : EAI_NONAME;
-	at = parse_addr(known[name[0] - 'a']);
-	info = (struct addrinfo){ .ai_addr = &at.any };
-	*to = &info;
+
+	*to = NULL;
+	for (i = 0; i < count && i < 4; i++) {
+		at[i] = parse_addr(known[(name[i] - 'a' + shift) % 4]);
+		info[i] = (struct addrinfo){ .ai_addr = &at[i].any, .ai_next = *to };
+		*to = &info[i];
+	}
 	return 0;
+}
+
+int __wrap_resolve_host(struct resolve **r, const char *name, struct addrinfo **to)
+{
+	return look_up(name, 0, to);
+}
+
+/* Each name has moved when it is looked up again. */
+int __wrap_resolve_host_nowait(struct resolve **r, const char *name, struct addrinfo **to)
+{
+	return look_up(name, 1, to);
 }
 
 int __wrap_getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
@@ -87,8 +106,11 @@ void __wrap_freeifaddrs(struct ifaddrs *list)
 /* Each host has an address, or a reason why not. */
 static void check_hosts(const struct conf_host *h)
 {
-	for (; h; h = h->next)
+	for (; h; h = h->next) {
 		FUZZ_ASSERT(h->at.len ? addr_port(&h->at) : !!h->why);
+		for (unsigned int i = 0; i < h->all.count; i++)
+			FUZZ_ASSERT(addr_port(&h->all.of[i]) == addr_port(&h->at));
+	}
 }
 
 static void check_reservations(const struct reservations *r)
@@ -134,6 +156,12 @@ static void check_names(const struct conf *f, const struct conf *names)
 	FUZZ_ASSERT(conf_is_empty("conf") == (!f->first && !f->tables));
 }
 
+static void mark_stale(struct conf_host *h)
+{
+	for (; h; h = h->next)
+		h->stale = true;
+}
+
 static void check_valid(struct conf *f, const struct conf *names, bool wait)
 {
 	struct conf_ring *ring;
@@ -145,8 +173,10 @@ static void check_valid(struct conf *f, const struct conf *names, bool wait)
 	conf_resolve(f);
 	for (ring = f->first; ring; ring = ring->next) {
 		ring->self.stale = true;
-		if (ring->peers)
-			ring->peers->stale = true;
+		mark_stale(ring->peers);
+		mark_stale(ring->own_peer);
+		mark_stale(ring->joins);
+		mark_stale(ring->own_joins);
 	}
 	conf_resolve(f);
 	for (ring = f->first; ring; ring = ring->next)

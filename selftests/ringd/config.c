@@ -96,6 +96,11 @@ int resolve_host(struct resolve **r, const char *host, struct addrinfo **to)
 	return 0;
 }
 
+int resolve_host_nowait(struct resolve **r, const char *host, struct addrinfo **to)
+{
+	return resolve_host(r, host, to);
+}
+
 void resolve_cancel(struct resolve **r)
 {
 	*r = NULL;
@@ -305,6 +310,18 @@ TEST(hosts_that_join)
 	      "r: self 1 10.0.0.1 7700 peer 2 fd00::2 7701 peer 3 10.0.0.3 7702");
 }
 
+TEST(a_name_with_several_addresses_gives_a_peer_its_id_but_no_seed)
+{
+	machine("10.0.0.5", "");
+	names[0] = (typeof(names[0])){ "own", { "10.0.0.6", "10.0.0.5", "10.0.0.4" } };
+	names[1] = (typeof(names[0])){ "other", { "fd00::1", "10.0.0.8", "10.0.0.7" } };
+
+	finds(RING "\npeer r node 1 addr own:1\npeer r node 2 addr other:2",
+	      "r: self 1 10.0.0.5 1 peer 2 10.0.0.7 2");
+	finds(RING "join own,other",
+	      "r: self 0.0.0.0 7700 join 1 10.0.0.5 7700 join 2 10.0.0.7 7700");
+}
+
 TEST(the_options_of_ringd_are_parsed)
 {
 	struct conf f = { 0 };
@@ -390,6 +407,9 @@ TEST(invalid_lines_are_rejected)
 		{ RING "partition continue order total",
 		  ":1: \"partition continue\" requires \"order fifo\"" },
 		{ "ring r quorum majority", ":1: \"quorum\" requires \"scope network\"" },
+		{ "ring r bootstrap manual", ":1: \"bootstrap\" requires \"scope network\"" },
+		{ RING "bootstrap yes", ":1: \"bootstrap\": \"yes\" is neither auto nor manual" },
+		{ "ring c like r bootstrap manual", "cannot have its own \"bootstrap\"" },
 		{ RING "quorum", ":1: \"quorum\" needs a value: majority or dynamic" },
 		{ RING "quorum 2", ":1: \"quorum\": \"2\" is neither majority nor dynamic" },
 		{ RING "quorum majority partition continue", "contradicts \"quorum majority\"" },

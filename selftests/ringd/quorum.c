@@ -144,6 +144,67 @@ TEST(a_running_host_that_sends_no_report_blocks_the_first_view)
 	CHECK(!coordinator_remove(c, 1) && plan() == PLAN_CHANGE);
 }
 
+static const struct persistent_state only_seed = {
+	.id = 7, .node = 2, .view = { .number = 1, .count = 1, .node = { 2 } },
+};
+
+TEST(a_host_without_state_gives_a_running_ring_time_to_find_it)
+{
+	start(&only_seed, true);
+	c->founding.wait = 7000 * DMRING_NS_PER_MS;
+	seconds_pass();
+	CHECK(!requested && !founding_order(c, c->now));
+	CHECK(plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "7 seconds"));
+
+	c->now = c->founding.since + c->founding.wait;
+	CHECK(plan() == PLAN_CHANGE);
+}
+
+TEST(manual_founding_needs_an_order_which_expires)
+{
+	start(&only_seed, true);
+	c->founding.manual = true;
+	seconds_pass();
+	CHECK(!requested && plan() == PLAN_WAIT && founding_needs_order(c));
+	CHECK(!founding_order(c, c->now) && plan() == PLAN_CHANGE);
+
+	c->now += 3000 * DMRING_NS_PER_MS;
+	CHECK(plan() == PLAN_WAIT);
+
+	start(&of_two, true);
+	c->founding.manual = true;
+	CHECK(!founding_needs_order(c) && founding_order(c, c->now) == -EEXIST);
+}
+
+TEST(a_host_that_has_heard_of_the_ring_founds_none_when_it_is_cut_off)
+{
+	const struct report r = { .node = 1, .cluster_id = 5, .live = true, .view = of_two.view };
+
+	start(&only_seed, true);
+	c->founding.open = true;
+	coordinator_on_report(c, &r, false, c->now);
+	CHECK(founding_order(c, c->now) == -EEXIST);
+
+	seconds_pass();
+	CHECK(!requested && plan() == PLAN_WAIT && strstr(c->plan.wait_reason, "host 1, which"));
+	CHECK(!founding_order(c, c->now) && plan() == PLAN_CHANGE);
+}
+
+TEST(a_replacement_does_not_inherit_flap_damping)
+{
+	struct report r = { .node = 1, .id = 8, .view = of_two.view };
+
+	start(&of_two, false);
+	coordinator_on_report(c, &r, false, c->now);
+	c->known[0].damped_until = NEVER;
+	coordinator_on_report(c, &r, false, c->now);
+	CHECK(c->known[0].damped_until == NEVER);
+
+	r.id++;
+	coordinator_on_report(c, &r, false, c->now);
+	CHECK(!c->known[0].damped_until);
+}
+
 /* Host 1 has accepted view 4, and has missed its install step. */
 TEST(a_host_that_cannot_hear_the_leader_is_not_waited_for)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Commands of the control socket: show, drain, remove and reload */
+/* Commands of the control socket: show, bootstrap, drain, remove and reload */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,6 +22,9 @@
 	"cannot remove host %u: it is still running; use \"ringctl host drain\""
 #define HAS_QUORUM \
 	"cannot remove host %u: the ring has a quorum; delete its \"peer\" line, and reload"
+#define NO_FOUNDER \
+	"cannot bootstrap ring \"%s\" here: run the command on a host that dmring.conf lists"
+#define FOLLOWS_BASE	"ring \"%s\" forms by itself; run \"ringctl ring bootstrap %s\""
 #define CONTROL_HIDDEN	"permission denied: only root may see the hosts of control ring \"%s\""
 #define OTHER_NETNS \
 	"ringd runs in a different network namespace, or with another DMRING_HOST; set DMRING_RUN_DIR to select another ringd"
@@ -119,10 +122,15 @@ static void add_diagnosis(struct json_object *response, const struct managed_rin
 {
 	const char *quorum = mr->c->votes.disk.voters.count ? "majority" : "dynamic";
 	struct json_object *problems = json_object_new_array();
+	const struct managed_ring *base = mr->base ?: mr;
 
 	diagnose_ring(mr, add_problem, problems);
 	json_object_object_add(response, "quorum", json_object_new_string(quorum));
 	json_object_object_add(response, "problems", problems);
+
+	json_object_object_add(response, "has_data", json_object_new_boolean(mr->has_data));
+	if (base->founds_alone)
+		field_set_text(response, "unsafe_bootstrap", base->name);
 }
 
 /* With quorum majority, a host stays for as long as the other hosts are no majority. */
@@ -176,8 +184,28 @@ static struct json_object *show(struct managed_ring *mr, u32 node)
 }
 
 /*
- * drain, remove
+ * bootstrap, drain, remove
  */
+
+static struct json_object *bootstrap(struct managed_ring *mr, u32 node)
+{
+	struct json_object *response;
+	int err;
+
+	(void)node;
+	if (mr->base && founding_needs_order(mr->base->c))
+		return error_response(FOLLOWS_BASE, mr->name, mr->base->name);
+
+	err = founding_order(mr->c, loop_now());
+	if (err == -EPERM)
+		return error_response(NO_FOUNDER, mr->name);
+	mr->due = 0;
+
+	response = json_object_new_object();
+	json_object_object_add(response, "exists", json_object_new_boolean(err == -EEXIST));
+	json_object_object_add(response, "waits", waits_of(mr));
+	return response;
+}
 
 static struct json_object *drain(struct managed_ring *mr, u32 node)
 {
@@ -243,6 +271,7 @@ static const struct command {
 	struct json_object *(*run)(struct managed_ring *mr, u32 node);
 } commands[] = {
 	{ "show", false, show },
+	{ "bootstrap", true, bootstrap },
 	{ "drain", true, drain },
 	{ "remove", true, remove_host },
 	{ "reload", true, NULL },
@@ -276,7 +305,7 @@ static struct json_object *run_with_followers(const struct command *cmd, struct 
 	struct json_object *response = cmd->run(mr, node);
 	struct managed_ring *f;
 
-	if (!cmd->changes || has_failed(response))
+	if (!cmd->changes || cmd->run == bootstrap || has_failed(response))
 		return response;
 	for (f = mr->followers; f; f = f->next_follower) {
 		if (f->is_like)

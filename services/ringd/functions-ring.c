@@ -70,6 +70,7 @@ static struct conf_host *shifted_hosts(const struct conf_host *h)
 	for (; h; h = h->next, end = &(*end)->next) {
 		conf_add_host(end, h->node, h->text, h->line);
 		(*end)->at = shifted(h->at);
+		(*end)->several = h->several;
 	}
 	return first;
 }

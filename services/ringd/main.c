@@ -7,6 +7,7 @@
  *	ctl-*				requests from ringctl
  *	agents				the processes that run functions
  *	registry			the configured rings
+ *	search, relocate		new addresses of other hosts, and of this one
  *	config-file			reading dmring.conf
  *	provision, functions-ring	creating the kernel's rings
  *	ring/				one managed ring, with its kernel, disk and network I/O

@@ -12,7 +12,8 @@
 
 #define SECOND		(1000 * DMRING_NS_PER_MS)
 #define BACKOFF_MAX	(60 * SECOND)
-#define REFRESH_INTERVAL	(5 * SECOND)	/* for the names of unreachable hosts */
+#define SEEDS_INTERVAL	(5 * SECOND)	/* for the names of seeds that answer */
+#define LOOKUP_TIME	(SECOND / 10)	/* most lookups take less */
 #define RESOLVE_GRACE	(2 * SECOND)	/* time for name servers to reply */
 
 struct registry_entry *registry_find(const struct registry *reg, const char *name)
@@ -43,7 +44,11 @@ static struct registry_entry *get(struct registry *reg, const char *name)
 
 static bool is_resolved(const struct conf_ring *conf)
 {
-	return conf->nest && (!conf_is_network(conf) || conf->self.at.len);
+	if (!conf_is_network(conf))
+		return conf->nest;
+
+	/* With "listen", a host has an address before it knows which peer it is. */
+	return conf->self.at.len && (conf->self.node || conf->open || !conf->peers);
 }
 
 /* The running base ring of @conf, or NULL */
@@ -167,20 +172,6 @@ static void update_followers(struct registry *reg, const struct managed_ring *ba
 		registry_find(reg, f->name)->created = false;
 }
 
-static void try_create(struct registry *reg, const struct conf_ring *conf)
-{
-	struct registry_entry *e = get(reg, conf->name);
-	u64 now = loop_now();
-
-	if (e->created || !is_resolved(conf) || now < e->retry_at)
-		return;
-	e->created = create(reg, e, conf);
-	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);
-	e->retry_at = now + e->backoff;
-	if (e->created && e->managed)
-		update_followers(reg, e->managed);
-}
-
 /* The followers of the ring start again after it. */
 static void restart(struct registry *reg, struct registry_entry *e)
 {
@@ -193,10 +184,53 @@ static void restart(struct registry *reg, struct registry_entry *e)
 	reg->reconcile_at = 0;
 }
 
+static void try_create(struct registry *reg, const struct conf_ring *conf)
+{
+	struct registry_entry *e = get(reg, conf->name);
+	u64 now = loop_now();
+
+	if (e->created || !is_resolved(conf) || now < e->retry_at)
+		return;
+
+	if (relocate_is_needed(&reg->daemon->kernel, conf)) {
+		if (e->managed)
+			restart(reg, e);
+		relocate_delete(&reg->provision, conf);
+	}
+
+	e->created = create(reg, e, conf);
+	e->backoff = e->created ? 0 : min(2 * e->backoff + SECOND, BACKOFF_MAX);
+	e->retry_at = now + e->backoff;
+	if (e->created && e->managed)
+		update_followers(reg, e->managed);
+}
+
 static void restart_with_new_id(struct registry *reg, struct registry_entry *e)
 {
 	log_ring(e->name, "random node ID %u is in use by another host; restarting with a new ID",
 		 e->managed->transport.node);
+	forget_id(reg, e->name);
+	restart(reg, e);
+}
+
+/* This host took a random node ID only because its own name still had another address. */
+static bool has_provisional_id(const struct registry_entry *e, const struct conf_ring *conf)
+{
+	const struct managed_ring *mr = e->managed;
+
+	if (!mr || mr->base || !e->created || !conf->self.node ||
+	    conf->self.node == mr->transport.node || !join_is_random_id(mr->transport.node))
+		return false;
+
+	/* A seed needs its position only to found the ring. */
+	return !conf->positional || (!mr->c->plan.cluster_id && !mr->c->votes.disk.cluster_id &&
+				     !mr->c->votes.disk.accepted.number && !mr->in_pool);
+}
+
+static void restart_with_listed_id(struct registry *reg, struct registry_entry *e, u32 node)
+{
+	log_ring(e->name, "this host now has the address of host %u; restarting with that node ID",
+		 node);
 	forget_id(reg, e->name);
 	restart(reg, e);
 }
@@ -206,6 +240,11 @@ static void reconcile(struct registry *reg, const struct conf_ring *conf, bool m
 {
 	struct registry_entry *e = registry_find(reg, conf->name);
 	char errbuf[ERRMSG_SIZE];
+
+	if (e && has_provisional_id(e, conf))
+		restart_with_listed_id(reg, e, conf->self.node);
+	if (e && moved)
+		e->retry_at = 0;
 
 	/* A failure, and a new address of this host, need all the steps of a reload. */
 	if (moved && e && e->created && e->managed && is_resolved(conf) &&
@@ -257,30 +296,43 @@ static void log_unresolved(struct registry *reg)
 	reg->names_at = 0;
 }
 
-/* A host that does not answer may have a new address, and so may this one. */
-static void mark_stale_names(struct registry *reg)
+/* Returns true if a ring must be reconfigured. */
+static bool search_all(struct registry *reg)
 {
+	bool all_seeds = loop_now() >= reg->seeds_at, changed = false;
 	const struct registry_entry *e;
 	struct conf_ring *conf;
-	struct conf_host *h;
 
 	for (conf = reg->file.first; conf; conf = conf->next) {
-		e = registry_find(reg, conf->name);
+		if (!conf_has_ports(conf))
+			continue;
+
 		conf->self.stale = true;
-		for (h = conf->peers ?: conf->joins; h && e && e->managed; h = h->next)
-			h->stale = !ring_hears(e->managed, h->node);
+		if (all_seeds)
+			search_all_seeds(conf);
+
+		e = registry_find(reg, conf->name);
+		if (e && e->managed)
+			changed |= search_hosts(e->managed, conf);
+		if (!e || !e->managed || !is_resolved(conf))
+			search_self(conf);
 	}
-	reg->refresh_at = loop_now() + REFRESH_INTERVAL;
+
+	if (all_seeds)
+		reg->seeds_at = loop_now() + SEEDS_INTERVAL;
+	reg->refresh_at = loop_now() + SECOND;
+	return changed;
 }
 
 static void reconcile_all(struct registry *reg)
 {
 	const struct conf_ring *conf;
-	bool moved;
+	bool refreshes = loop_now() >= reg->refresh_at, moved = false;
 
-	if (loop_now() >= reg->refresh_at)
-		mark_stale_names(reg);
-	moved = conf_resolve(&reg->file);
+	if (refreshes)
+		moved = search_all(reg);
+	moved |= conf_resolve(&reg->file);
+
 	for (conf = reg->file.first; conf; conf = conf->next) {
 		if (moved && !is_resolved(conf) && conf->self.why)
 			log_ring(conf->name, "%s:%u: %s", reg->path, conf->self.line,
@@ -295,7 +347,10 @@ static void reconcile_all(struct registry *reg)
 			reconcile_like(reg, conf, moved);
 	if (reg->names_at && loop_now() >= reg->names_at)
 		log_unresolved(reg);
-	reg->reconcile_at = loop_now() + SECOND;
+
+	reg->reconcile_at = reg->refresh_at;
+	if (refreshes && search_is_resolving(&reg->file))
+		reg->reconcile_at = loop_now() + LOOKUP_TIME;
 }
 
 /*

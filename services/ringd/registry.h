@@ -42,6 +42,7 @@ struct registry_entry {
  * @reconcile_at: when to resolve names and retry failed rings (ns)
  * @names_at: when to log unresolved names (ns), 0 once that is done
  * @refresh_at: when to resolve the names of unreachable hosts again (ns)
+ * @seeds_at: when to resolve all names of the "join" lists again (ns)
  * @needs_prune: rings may have been removed from the configuration
  */
 struct registry {
@@ -53,6 +54,7 @@ struct registry {
 	u64 reconcile_at;
 	u64 names_at;
 	u64 refresh_at;
+	u64 seeds_at;
 	bool needs_prune;
 };
 
@@ -106,6 +108,37 @@ __u64 agents_run(struct agents *all);
 
 /* The main loop of "ringd -F". @signals must be blocked. Returns the exit status. */
 int agents_main(struct agents *all, const sigset_t *signals);
+
+/*
+ * search.c: The search for the configured hosts that do not answer. It marks the names that the
+ * next conf_resolve() must look up again.
+ */
+
+/*
+ * Marks the names of the hosts that do not answer, and contacts all their addresses. Returns true
+ * if the ring needs ring_reconfigure().
+ */
+bool search_hosts(struct managed_ring *mr, struct conf_ring *conf);
+
+/* Marks all names of the "join" list. A name can move while its previous host still answers. */
+void search_all_seeds(struct conf_ring *conf);
+
+/* Marks all names of a ring that could not start. Any of them may become this host's. */
+void search_self(struct conf_ring *conf);
+
+/* Is a lookup in flight? */
+bool search_is_resolving(const struct conf *file);
+
+/*
+ * relocate.c: Rings whose listener is bound to an address that this host has lost. The kernel
+ * cannot move a listener, and no link can reach such a ring again.
+ */
+
+/* Has the kernel's ring lost its address, while @conf has one that this host can use? */
+bool relocate_is_needed(struct kernel *kernel, const struct conf_ring *conf);
+
+/* Deletes the ring and its followers from the kernel, and logs that. The state files remain. */
+void relocate_delete(struct provision *p, const struct conf_ring *conf);
 
 /*
  * config-file.c: Reading the configuration file, with a check of who can change it

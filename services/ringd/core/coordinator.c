@@ -31,6 +31,7 @@ int coordinator_init(struct coordinator *c, u16 capacity, const struct coordinat
 	c->ops = ops;
 	c->host = host;
 	c->capacity = capacity;
+	c->founding.since = now;
 	c->now = now;
 	err = votes_init(&c->votes, &ops->votes, host, ps);
 	if (err)
@@ -190,6 +191,16 @@ static void check_rollback(struct coordinator *c, struct known_host *k)
 	k->last.rolled_back = false;
 }
 
+/* Flap damping is for the host that has failed, not for its replacement. */
+static void check_replacement(struct known_host *k, const struct report *r)
+{
+	if (!k->r.id || k->r.id == r->id)
+		return;
+
+	k->departures = 0;
+	k->damped_until = 0;
+}
+
 /* Could this report change what this host does? */
 static bool is_significant(const struct coordinator *c, u16 i, const struct report *r)
 {
@@ -231,6 +242,7 @@ u64 coordinator_on_report(struct coordinator *c, const struct report *r, bool wa
 	}
 	if (r->number != c->known[i].r.number || r->attempt != c->known[i].r.attempt)
 		detector_answered(&c->known[i]);
+	check_replacement(&c->known[i], r);
 	c->known[i].r = *r;
 	check_rollback(c, &c->known[i]);
 	c->known[i].heard_at = now;

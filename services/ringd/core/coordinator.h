@@ -10,6 +10,7 @@
  *	coordinator		timers and incoming messages
  *	leader			the three steps
  *	rules			choice of the next view
+ *	founding		when hosts without state may form a new ring
  *	record			the view record, given the earlier attempts
  *	quorum			who votes, and whether the votes are enough
  *	mesh			which hosts can share a view
@@ -142,6 +143,25 @@ struct known_host {
 	} last;
 };
 
+/**
+ * struct founding - when this host may lead a first view. The caller sets the members up to @wait
+ *	after coordinator_init(); they start as zero. Times are in ns.
+ * @manual: only after founding_order()
+ * @open: unlisted hosts may be running the ring
+ * @pooled: hosts may call founding_volunteer()
+ * @wait: the time that the hosts of a running ring need to find this host
+ * @since: since when they have been able to find it
+ * @ordered_until: when the operator's order expires
+ */
+struct founding {
+	bool manual;
+	bool open;
+	bool pooled;
+	u64 wait;
+	u64 since;
+	u64 ordered_until;
+};
+
 enum role { ROLE_NONE, ROLE_STAYS, ROLE_JOINS, ROLE_VOTES };
 
 enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
@@ -196,6 +216,7 @@ struct plan {
  * @retry_at: back-off: no new attempt starts before this time
  * @tries: consecutive failed attempts
  * @attempt: number of this host's last attempt
+ * @founding: see struct founding
  * @plan: the change in progress, or the reason for waiting
  * @count: entries in @known
  * @capacity: capacity of @known
@@ -230,6 +251,7 @@ struct coordinator {
 	u64 retry_at;
 	u32 tries;
 	u32 attempt;
+	struct founding founding;
 	struct plan plan;
 	u16 count;
 	u16 capacity;
@@ -318,6 +340,26 @@ void describe_rollback(const struct coordinator *c, u32 node);
 
 /* Logs that host @node is ignored because it cannot authenticate its links. */
 void describe_rejection(const struct coordinator *c, u32 node);
+
+/*
+ * founding.c: When hosts without state may form a new ring
+ */
+
+/*
+ * The operator orders this host to found the ring. The order is not stored, and expires unless it
+ * is repeated every second. Returns 0, -EEXIST if the ring exists on this host or on a reachable
+ * one, or -EPERM if this host has no vote on the first view.
+ */
+int founding_order(struct coordinator *c, u64 now);
+
+/* Does this host wait for founding_order(), or else for a host of the ring? */
+bool founding_needs_order(const struct coordinator *c);
+
+/* Offers this host as the only voter on the first view. Returns 0, or the error of the disk. */
+int founding_volunteer(struct coordinator *c, u64 now);
+
+/* Is the last report of @k a reason for this host not to found the ring? */
+bool founding_knows_ring_from(const struct coordinator *c, const struct known_host *k);
 
 /*
  * roster.c: The roster: the hosts that a coordinator knows, sorted by node ID

@@ -24,6 +24,16 @@ void gossip_reply(struct coordinator *c, u32 node);
 u64 gossip_run(struct coordinator *c);
 
 /*
+ * founding.c: The parts for rules.c
+ */
+
+/* The report whose first view has precedence while no ring exists, or NULL */
+const struct report *founding_preferred(const struct coordinator *c);
+
+/* Makes @p wait if it would found a ring that this host must not found now. */
+void founding_restrict(const struct coordinator *c, struct plan *p);
+
+/*
  * leader.c: Leading a view change through its three steps
  */
 

@@ -422,7 +422,7 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 	p->rec.number = 0;
 	p->wait_reason[0] = '\0';
 	p->cluster_id = choose_ring(c);
-	last = find_latest(c, p->cluster_id);
+	last = founding_preferred(c) ?: find_latest(c, p->cluster_id);
 	if (!last) {
 		p->action = PLAN_WAIT;
 		describe_append(p->wait_reason, "waiting for a report from any host of the ring");
@@ -439,5 +439,6 @@ void rules_plan(const struct coordinator *c, struct plan *p)
 	}
 	if (p->action != PLAN_FINISH && awaits_ring(c, p))
 		p->action = PLAN_WAIT;
+	founding_restrict(c, p);
 	find_leader(c, p);
 }

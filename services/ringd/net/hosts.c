@@ -36,12 +36,18 @@ struct host *hosts_get(struct hosts *h, u32 node)
 
 struct host *hosts_at(struct hosts *h, const struct addr *at)
 {
-	u16 i;
+	struct host *host, *silent = NULL;
 
-	for (i = 0; i < h->count; i++)
-		if (addr_same(&h->of[i].contact.at, at))
-			return &h->of[i];
-	return NULL;
+	for (host = h->of; host < h->of + h->count; host++) {
+		if (!addr_same_unmapped(&host->contact.at, at) &&
+		    !addr_same_unmapped(&host->mapped, at))
+			continue;
+
+		if (!host->contact.silent)
+			return host;
+		silent = silent ?: host;
+	}
+	return silent;
 }
 
 void hosts_drop(struct hosts *h, u32 node)
@@ -61,7 +67,7 @@ static bool is_shifted(struct hosts *h, const struct conf_ring *conf, u32 self)
 	if (conf->peers)
 		return false;
 	for (entry = conf->joins; entry; entry = entry->next) {
-		host = entry->at.len ? hosts_at(h, &entry->at) : NULL;
+		host = entry->at.len && !entry->several ? hosts_at(h, &entry->at) : NULL;
 		if (entry->node == self || (host && host->contact.node != entry->node))
 			return true;
 	}
@@ -90,7 +96,13 @@ static void apply_listed(struct hosts *h, const struct conf_host *entry, bool po
 	if (!entry->at.len || addr_same(&entry->at, &host->configured))
 		return;
 	host->configured = entry->at;
+
+	/* The host has already answered at one of its addresses. */
+	if (entry->several && host->contact.session && !host->contact.silent)
+		return;
 	host->contact.at = entry->at;
+	host->mapped = entry->at;
+	host->mapped_at = 0;
 }
 
 /* An address of no known host is contacted under its list position, if that node ID is free. */
@@ -115,11 +127,16 @@ void hosts_apply_config(struct hosts *h, const struct conf_ring *conf, u32 self)
 
 	for (i = 0; i < h->count; i++)
 		h->of[i].listed = false;
-	for (entry = conf->peers ? conf->peers : conf->joins; entry; entry = entry->next)
+	for (entry = conf->peers ? conf->peers : conf->joins; entry; entry = entry->next) {
+		/* A name in "join" with several addresses need not be one host. */
+		if (conf->peers ? entry->node == self : entry->several)
+			continue;
+
 		if (!shifted)
 			apply_listed(h, entry, !conf->peers);
 		else if (entry->at.len)
 			apply_shifted(h, entry, self);
+	}
 	h->retry_at = 0;
 }
 
@@ -156,7 +173,7 @@ void hosts_set_path(struct host *host, enum host_path path, const struct host *o
 
 const struct addr *hosts_addr(const struct host *host)
 {
-	return host->path == PATH_OWN ? &host->contact.at : &host->base_at;
+	return host->path == PATH_OWN ? hosts_own_addr(host) : &host->base_at;
 }
 
 struct addr hosts_link_addr(const struct hosts *h, const struct host *host)

@@ -19,6 +19,8 @@ enum host_path { PATH_OWN, PATH_SHARED, PATH_UNKNOWN };
  * @name: its name in the configuration file, or ""
  * @contact: its transport state
  * @configured: its address in the configuration file, if resolved
+ * @mapped: behind NAT: the address that is assumed to lead to its listener; otherwise unset
+ * @mapped_at: @contact.restarts when a probe of @mapped last passed
  * @in_kernel: the address that was last given to the kernel
  * @path: see enum host_path
  * @base_at: its address on the base ring
@@ -43,6 +45,8 @@ struct host {
 	char name[HOST_NAME_SIZE];
 	struct contact contact;
 	struct addr configured;
+	struct addr mapped;
+	unsigned long mapped_at;
 	struct addr in_kernel;
 	enum host_path path;
 	struct addr base_at;
@@ -87,7 +91,7 @@ struct host *hosts_find(struct hosts *h, u32 node);
 /* Finds or adds a host; NULL if the table is full. Invalidates pointers to other hosts. */
 struct host *hosts_get(struct hosts *h, u32 node);
 
-/* The host with this address, or NULL */
+/* The host with this address, or NULL. Of several hosts, one that is not silent comes first. */
 struct host *hosts_at(struct hosts *h, const struct addr *at);
 
 void hosts_drop(struct hosts *h, u32 node);
@@ -98,7 +102,7 @@ void hosts_drop(struct hosts *h, u32 node);
  */
 void hosts_apply_config(struct hosts *h, const struct conf_ring *conf, u32 self);
 
-/* Instead of hosts_apply_config(): lists the hosts that the base ring lists. */
+/* Lists exactly the hosts that the base ring lists. */
 void hosts_apply_base(struct hosts *h);
 
 /* Copies the host name of the configured address @text to @name; "" for an IP address or NULL. */
@@ -107,8 +111,14 @@ void hosts_copy_name(char name[HOST_NAME_SIZE], const char *text);
 /* @on_base: the same host on the base ring */
 void hosts_set_path(struct host *host, enum host_path path, const struct host *on_base);
 
-/* The address to which the host's datagrams are sent */
+/* The address at which other hosts reach the host, outside any tunnel */
 const struct addr *hosts_addr(const struct host *host);
+
+/* The same for the ring's own ports, whatever the path */
+static inline const struct addr *hosts_own_addr(const struct host *host)
+{
+	return host->mapped.len ? &host->mapped : &host->contact.at;
+}
 
 /* The address at which the host's kernel accepts links */
 struct addr hosts_link_addr(const struct hosts *h, const struct host *host);
@@ -121,5 +131,15 @@ int hosts_sync_one(const struct hosts *h, struct host *host, struct kernel *k, c
 
 /* Gives the new addresses to the kernel. Returns 0, or the last error. */
 int hosts_sync_kernel(struct hosts *h, struct kernel *k, const char *ring);
+
+/*
+ * nat.c: The address of a host behind a port mapping
+ */
+
+/* Updates @mapped of all hosts from their datagrams. Call it before the kernel gets addresses. */
+void nat_update(struct hosts *h);
+
+/* A probe of @host has ended. After a failure, this may choose another address. */
+void nat_note_probe(const struct hosts *h, struct host *host, enum probe_result result);
 
 #endif /* RINGD_NET_HOSTS_H */

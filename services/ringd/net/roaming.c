@@ -24,6 +24,14 @@ static bool is_at(const u8 bytes[ORIGIN_BYTES], const struct addr *at)
 	return at->len && !memcmp(bytes, other, sizeof(other));
 }
 
+in_port_t roaming_private_port(const u8 claimed[ORIGIN_BYTES], const struct addr *at)
+{
+	in_port_t port;
+
+	memcpy(&port, claimed + sizeof(struct in6_addr), sizeof(port));
+	return !at->len || is_at(claimed, at) ? 0 : port;
+}
+
 /* The host sends from @at; or it says that it does, and no NAT has hidden its address so far. */
 static bool stays(const struct roaming *r, const struct addr *at, const struct origin *o)
 {

@@ -146,14 +146,15 @@ static int set_peers(struct secure *s, const struct hosts *h, char *errbuf)
 
 	for (i = 0; i < h->count; i++) {
 		const struct contact *c = &h->of[i].contact;
+		const struct addr *at = hosts_own_addr(&h->of[i]);
 
-		if (!c->at.len)
+		if (!at->len)
 			continue;
 		peers[n] = (struct tunnel_peer){
-			.node = c->node, .endpoint = c->at,
+			.node = c->node, .endpoint = *at,
 			.key = c->session ? (int)c->key : TUNNEL_ANY_KEY,
 		};
-		addr_set_port(&peers[n++].endpoint, ringd_tunnel_port(addr_port(&c->at)));
+		addr_set_port(&peers[n++].endpoint, ringd_tunnel_port(addr_port(at)));
 	}
 	return tunnel_set_peers(&s->tunnel, peers, n, errbuf);
 }

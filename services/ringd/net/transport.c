@@ -366,6 +366,7 @@ static bool accept_datagram(struct transport *t, struct contact *c, const struct
 	c->echo = h->nonce;
 	c->key = h->key;
 	c->id = h->id;
+	memcpy(c->claimed, h->origin.claimed, ORIGIN_BYTES);
 	/* An empty datagram is a challenge: reply with the echo. */
 	if (begins && empty)
 		challenge(t, c, h);
@@ -406,6 +407,15 @@ static void introduce(struct transport *t, const struct contact *c, const struct
 	challenge(t, &dest, h);
 }
 
+/* If both hosts of a session have moved, only announcements still reach the other host. */
+static void follow_announcer(struct transport *t, const struct header *h)
+{
+	struct contact *c = t->hosts->find(t->arg, h->from);
+
+	if (c && c->silent && c->session == h->session && h->origin.count > c->count)
+		accept_datagram(t, c, h, false);
+}
+
 /* The contact of the sender, or NULL if the datagram must be dropped */
 static struct contact *find_sender(struct transport *t, const struct header *h)
 {
@@ -413,7 +423,10 @@ static struct contact *find_sender(struct transport *t, const struct header *h)
 
 	if (h->from == t->node && !h->id && h->session != t->session)
 		note_duplicate(t, h);
-	/* The sender uses a "join" list in which this host's position is not its node ID. */
+	if (h->to == ALL)
+		follow_announcer(t, h);
+
+	/* The sender knows this host's address, but not its node ID. */
 	if (h->to != t->node && h->from != t->node)
 		introduce(t, t->hosts->find(t->arg, h->from), h);
 	if (!is_from_other(t, h, t->node))

@@ -108,6 +108,9 @@ struct roaming {
 /* Writes @at in the format of @claimed. */
 void roaming_put_addr(u8 to[ORIGIN_BYTES], const struct addr *at);
 
+/* The port in @claimed if a NAT shows that host at the different address @at, else 0 */
+in_port_t roaming_private_port(const u8 claimed[ORIGIN_BYTES], const struct addr *at);
+
 /*
  * Has the host at @at moved to @o->source? Call it for each datagram of the host's session, also
  * for a duplicate: the original may arrive after its copy. @fresh: it is no duplicate or replay.
@@ -125,6 +128,8 @@ bool roaming_has_moved(struct roaming *r, const struct addr *at, const struct or
  * @node: node ID
  * @at: address, updated from its datagrams; at.len is 0 while unknown
  * @roaming: see struct roaming
+ * @claimed: the address that it says it sends from, see struct origin
+ * @silent: set by the owner: its reports do not arrive
  * @session: current session of its ringd, 0 if it has not been heard
  * @count: last sequence number received in @session
  * @prev_session: the previous session
@@ -140,6 +145,8 @@ struct contact {
 	__u32 node;
 	struct addr at;
 	struct roaming roaming;
+	u8 claimed[ORIGIN_BYTES];
+	bool silent;
 	__u64 session;
 	__u64 count;
 	__u64 prev_session;
@@ -232,7 +239,7 @@ void transport_send(struct transport *t, const struct contact *to, const void *d
  */
 int transport_receive(struct transport *t, void *data);
 
-/* Announces this host to the multicast @group. */
+/* Announces this host to a multicast @group, or to whichever host has that unicast address. */
 void transport_announce(struct transport *t, const struct addr *group);
 
 /*

@@ -400,7 +400,11 @@ static bool examine_ring(const struct managed_ring *mr, struct problem *p)
 		return false;
 	CAUSE(p, "%s", c->plan.wait_reason[0] ? c->plan.wait_reason :
 		       outside ? "this host is not in the ring" : "a link is down");
-	if (c->plan.action == PLAN_WAIT && is_any_silent(c))
+	if (mr->base && founding_needs_order(mr->base->c))
+		HINT(p, BOOTSTRAP_HINT, mr->base->name);
+	else if (founding_needs_order(c))
+		HINT(p, BOOTSTRAP_HINT, mr->name);
+	else if (c->plan.action == PLAN_WAIT && is_any_silent(c))
 		HINT(p, "start the missing hosts; for a lost one, see \"ringctl host remove\"");
 	else
 		HINT(p, "correct the problems of the hosts; if there are none, check again");

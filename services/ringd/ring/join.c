@@ -27,6 +27,11 @@ u32 join_random_id(void)
 	return RANDOM_ID_MIN + randombytes_uniform(RANDOM_ID_END - RANDOM_ID_MIN);
 }
 
+bool join_is_random_id(u32 node)
+{
+	return node >= RANDOM_ID_MIN && node < RANDOM_ID_END;
+}
+
 struct host *join_add_host(struct managed_ring *mr, u32 node)
 {
 	u16 count = mr->c->count;
@@ -44,18 +49,19 @@ struct host *join_add_host(struct managed_ring *mr, u32 node)
 	return NULL;
 }
 
-static void put_entry(u8 *at, const struct contact *c)
+static void put_entry(u8 *at, const struct host *host)
 {
-	bool is_v4 = c->at.any.sa_family == AF_INET;
+	const struct addr *addr = hosts_own_addr(host);
+	bool is_v4 = addr->any.sa_family == AF_INET;
 
 	memset(at, 0, ENTRY_SIZE);
-	dmring_put32(at, c->node);
-	dmring_put16(at + 4, ntohs(addr_port(&c->at)));
+	dmring_put32(at, host->contact.node);
+	dmring_put16(at + 4, ntohs(addr_port(addr)));
 	at[6] = is_v4 ? 4 : 6;
 	if (is_v4)
-		memcpy(at + 8, &c->at.v4.sin_addr, sizeof(c->at.v4.sin_addr));
+		memcpy(at + 8, &addr->v4.sin_addr, sizeof(addr->v4.sin_addr));
 	else
-		memcpy(at + 8, &c->at.v6.sin6_addr, sizeof(c->at.v6.sin6_addr));
+		memcpy(at + 8, &addr->v6.sin6_addr, sizeof(addr->v6.sin6_addr));
 }
 
 /* Only hosts heard directly are listed. Otherwise a dead host would be passed around for ever. */
@@ -64,8 +70,8 @@ static size_t put_table(const struct hosts *h, u8 *buf)
 	u16 i, n = 0;
 
 	for (i = 0; i < h->count; i++)
-		if (h->of[i].contact.session)
-			put_entry(buf + HEADER_SIZE + ENTRY_SIZE * n++, &h->of[i].contact);
+		if (h->of[i].contact.session && h->of[i].contact.at.len)
+			put_entry(buf + HEADER_SIZE + ENTRY_SIZE * n++, &h->of[i]);
 	buf[0] = MESSAGE_VERSION;
 	buf[1] = MESSAGE_HOSTS;
 	dmring_put16(buf + 2, n);
@@ -80,6 +86,28 @@ void join_send_hosts(struct managed_ring *mr, const struct host *host)
 		transport_send(&mr->transport, &host->contact, buf, put_table(&mr->hosts, buf));
 }
 
+static bool waits_outside(const struct managed_ring *mr, u32 node)
+{
+	return ring_hears(mr, node) && !ring_has_host(mr, node) &&
+	       !mr->c->known[roster_index(mr->c, node)].r.leaves;
+}
+
+void join_repeat_hosts(struct managed_ring *mr)
+{
+	const struct host *host, *end = mr->hosts.of + mr->hosts.count;
+	bool leads = mr->c->plan.leader == mr->c->self, to_all = false;
+
+	if (!mr->open || (!leads && mr->transport.id))
+		return;
+
+	for (host = mr->hosts.of; host < end && leads; host++)
+		to_all |= waits_outside(mr, host->contact.node);
+
+	for (host = mr->hosts.of; host < end; host++)
+		if (to_all ? !host->contact.silent : waits_outside(mr, host->contact.node))
+			join_send_hosts(mr, host);
+}
+
 /* The host's address comes only from a list position, and another host has replied from there. */
 static bool is_misplaced(const struct hosts *h, const struct host *host)
 {
@@ -91,23 +119,40 @@ static bool is_misplaced(const struct hosts *h, const struct host *host)
 	return false;
 }
 
+static struct addr get_entry_addr(const u8 *at)
+{
+	struct in6_addr v6;
+	struct in_addr v4;
+	struct addr addr;
+
+	memcpy(&v4, at + 8, sizeof(v4));
+	memcpy(&v6, at + 8, sizeof(v6));
+	if (at[6] == 4)
+		addr_set_v4(&addr, v4);
+	else
+		addr_set_v6(&addr, v6, 0);
+
+	addr_set_port(&addr, htons(dmring_get16(at + 4)));
+	return addr;
+}
+
 static void handle_entry(struct managed_ring *mr, const u8 *at)
 {
 	u32 node = dmring_get32(at);
 	struct host *host = node == mr->transport.node ? NULL : join_add_host(mr, node);
-	struct in6_addr v6;
-	struct in_addr v4;
+	struct addr addr = get_entry_addr(at);
 
-	/* A known address takes precedence over a second-hand one. */
-	if (!host || (host->contact.at.len && !is_misplaced(&mr->hosts, host)))
+	if (!host)
 		return;
-	memcpy(&v4, at + 8, sizeof(v4));
-	memcpy(&v6, at + 8, sizeof(v6));
-	if (at[6] == 4)
-		addr_set_v4(&host->contact.at, v4);
-	else
-		addr_set_v6(&host->contact.at, v6, 0);
-	addr_set_port(&host->contact.at, htons(dmring_get16(at + 4)));
+
+	/* A known address takes precedence over a second-hand one, until the host answers there. */
+	if (host->contact.at.len && !is_misplaced(&mr->hosts, host)) {
+		if (host->contact.silent && !addr_same_unmapped(&addr, &host->contact.at))
+			transport_announce(&mr->transport, &addr);
+		return;
+	}
+
+	host->contact.at = addr;
 	coordinator_resend(mr->c, node);
 	mr->due = 0;
 }

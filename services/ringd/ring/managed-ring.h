@@ -61,6 +61,9 @@ struct ring_status {
 	bool logged;
 };
 
+#define BOOTSTRAP_HINT \
+	"if the ring is new, run \"ringctl ring bootstrap %s\" on one host; otherwise check the network"
+
 #define STATUS_LINE_SIZE	(COORDINATOR_TEXT_SIZE + 64)
 
 /* Writes "3 hosts, leader 1; WAIT REASON" into @line of STATUS_LINE_SIZE bytes. */
@@ -92,6 +95,7 @@ enum error_kind {
 	ERROR_TRANSPORT,
 	ERROR_AUTH,
 	ERROR_PROBE,
+	ERROR_NEIGHBOUR,
 	ERROR_KINDS
 };
 
@@ -116,6 +120,9 @@ enum error_kind {
  * @auth_stale: the kernel may not have the current link keys
  * @auth_required: the kernel was told to reject unauthenticated links
  * @open: hosts that the configuration does not list may join
+ * @in_pool: this host has one of several addresses of a name in the "join" list
+ * @founds_alone: the configuration lets one host without state found the ring beside the others
+ * @has_data: the configuration has a table or functions for this ring
  * @full: the rejection of a host because of a full roster has been logged
  * @id_conflict: another host uses this host's random node ID, so this host needs a new one
  * @discovery: see discovery.h
@@ -151,6 +158,9 @@ struct managed_ring {
 	bool auth_stale;
 	bool auth_required;
 	bool open;
+	bool in_pool;
+	bool founds_alone;
+	bool has_data;
 	bool full;
 	bool id_conflict;
 	struct discovery discovery;

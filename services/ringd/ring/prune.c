@@ -53,13 +53,20 @@ static void remove_unlisted(struct managed_ring *mr, struct host *host)
 static bool can_forget(struct managed_ring *mr, u16 i)
 {
 	const struct coordinator *c = mr->c;
+	const struct known_host *k = &c->known[i];
 	const struct host *host;
 
-	if (roster_needs(c, i) ||
-	    (c->count < c->capacity && c->now - c->known[i].missing_since < FORGET_AFTER))
+	if (roster_needs(c, i) || founding_knows_ring_from(c, k))
 		return false;
-	host = hosts_find(&mr->hosts, c->known[i].node);
-	return !host || !host->listed;
+
+	host = hosts_find(&mr->hosts, k->node);
+	if (host && host->listed)
+		return false;
+
+	/* This was a position in the "join" list that no host has taken. */
+	if (c->cfg.no_peers && !k->heard_at && (!host || !hosts_addr(host)->len))
+		return true;
+	return c->count == c->capacity || c->now - k->missing_since >= FORGET_AFTER;
 }
 
 void prune_hosts(struct managed_ring *mr)

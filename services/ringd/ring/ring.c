@@ -153,8 +153,11 @@ static void start_probe(void *arg, u32 node, u64 timeout)
 static void end_probe(void *arg, u32 node, enum probe_result result)
 {
 	struct managed_ring *mr = arg;
-	struct secure *secure = share_carrier(mr, hosts_find(&mr->hosts, node))->secure;
+	struct host *host = hosts_find(&mr->hosts, node);
+	struct secure *secure = share_carrier(mr, host)->secure;
 
+	if (host && ring_hears(mr, node))
+		nat_note_probe(&mr->hosts, host, result);
 	coordinator_on_probe(mr->c, node, secure_explain_probe(secure, node, result), loop_now());
 }
 
@@ -481,13 +484,18 @@ void ring_run(struct managed_ring *mr)
 	share_follow(mr);
 	prune_hosts(mr);
 	secure_poll(mr->secure, &mr->hosts);
+	nat_update(&mr->hosts);
+	prober_run(&mr->prober, end_probe, mr);
 	sync_addresses(mr);
 	send_leave_requests(mr);
 	discovery_run(&mr->discovery, mr->name, is_searching(mr));
 	mark_non_reporting(mr);
-	prober_run(&mr->prober, end_probe, mr);
-	mr->due = cannot_discover(mr) || !share_may_form(mr) ? loop_now() + RETRY_INTERVAL :
-							       coordinate(mr);
+
+	if (cannot_discover(mr) || !bootstrap_may_run(mr))
+		mr->due = loop_now() + RETRY_INTERVAL;
+	else
+		mr->due = coordinate(mr);
+
 	report_kernel_error(mr, ERROR_AUTH, link_auth_sync(mr));
 	diagnose_send_fault(mr);
 	diagnose_log_links(mr);

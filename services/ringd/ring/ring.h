@@ -85,9 +85,16 @@ void diagnose_receive_fault(struct managed_ring *mr, const u8 *buf, size_t len);
 
 /* A random node ID for an unlisted host. Collisions are unlikely, but possible. */
 u32 join_random_id(void);
+bool join_is_random_id(u32 node);
 
 /* Sends the table of hosts to a host that has started a session. */
 void join_send_hosts(struct managed_ring *mr, const struct host *host);
+
+/*
+ * Call once a second. While a host waits outside the view, the leader and the listed hosts repeat
+ * their tables: one may have been lost, and a host behind NAT must contact later hosts itself.
+ */
+void join_repeat_hosts(struct managed_ring *mr);
 
 /* Notifies a host that its node ID is in use. */
 void join_reject_id(void *arg, const struct contact *c);
@@ -153,12 +160,6 @@ void share_detach(struct managed_ring *mr);
 /* Takes over the hosts, the addresses and the drain of the base ring, if there is one. */
 void share_follow(struct managed_ring *mr);
 
-/*
- * May this host take part in forming the ring? A follower that lists no hosts would otherwise form
- * in every partition. It waits for its base, and a ring with "like" for a majority of that.
- */
-bool share_may_form(struct managed_ring *mr);
-
 /* The ring whose ports lead to @host: @mr or its base. NULL stands for this host. */
 const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host);
 
@@ -176,6 +177,16 @@ bool share_needs_host(const struct managed_ring *base, u32 node);
 
 /* Can all hosts share this ring's ports? A silent host counts as old if old hosts are admitted. */
 bool share_is_universal(const struct managed_ring *base);
+
+/*
+ * bootstrap.c: The settings of the founding rule in core/founding.c, and its part for followers
+ */
+
+/* Call when the ring has its coordinator, and when @conf has changed. */
+void bootstrap_configure(struct managed_ring *mr, const struct conf_ring *conf);
+
+/* May the coordinator run? A new follower may have to wait until this host is in its base ring. */
+bool bootstrap_may_run(struct managed_ring *mr);
 
 /*
  * start.c: Starting, reconfiguring and stopping a managed ring

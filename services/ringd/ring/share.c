@@ -90,18 +90,6 @@ void share_follow(struct managed_ring *mr)
 	}
 }
 
-bool share_may_form(struct managed_ring *mr)
-{
-	const struct votes *base = mr->base ? &mr->base->c->votes : NULL;
-
-	if (!base || !mr->c->cfg.no_peers || mr->c->votes.disk.cluster_id)
-		return true;
-	if (!votes_live(base) || base->k.phase != DMRING_PHASE_RUN ||
-	    (!base->k.closed && base->k.view.count > 1))
-		return false;
-	return !mr->is_like || !votes_set_founders(&mr->c->votes, &base->k.view);
-}
-
 const struct managed_ring *share_carrier(const struct managed_ring *mr, const struct host *host)
 {
 	if (!mr->base || !mr->base->transport.shares || (host && host->path == PATH_OWN))

@@ -46,6 +46,7 @@ int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 		    struct persistent_state *ps, char *errbuf)
 {
 	struct hosts hosts = { .count = 0 };
+	const struct conf_host *entry;
 	u32 node = conf->self.node;
 	int err = state_load(&daemon->dir, conf->name, ps, NULL, errbuf);
 
@@ -55,7 +56,13 @@ int ring_load_state(const struct daemon *daemon, const struct conf_ring *conf,
 				  daemon->dir.path, conf->name, ps->node, node);
 	if (err != -ENOENT)
 		return err;
+
 	hosts_apply_config(&hosts, conf, node);
+	/* All hosts need the same first view, however the names resolve for them. */
+	for (entry = conf->joins; entry && !conf->peers; entry = entry->next)
+		if (entry->several && entry->node != node)
+			hosts_get(&hosts, entry->node);
+
 	/* A follower uses the base ring's node ID. Its list position is then another host's. */
 	if (conf->positional && conf->base_node && conf->base_node != node) {
 		hosts_get(&hosts, node);
@@ -69,10 +76,12 @@ static void apply_hosts(struct managed_ring *mr, const struct conf_ring *conf)
 {
 	mr->open = conf->open;
 	hosts_copy_name(mr->host_name, conf->self.text);
-	if (mr->is_like)
-		hosts_apply_base(&mr->hosts);
-	else
+	if (!mr->is_like)
 		hosts_apply_config(&mr->hosts, conf, mr->transport.node);
+
+	/* Only the base ring knows which hosts have answered at the addresses of "join". */
+	if (mr->is_like || (mr->base && !conf->peers))
+		hosts_apply_base(&mr->hosts);
 }
 
 static void add_hosts_to_roster(struct managed_ring *mr)
@@ -225,6 +234,8 @@ static int start(struct managed_ring *mr, const struct conf_ring *conf,
 	if (!err)
 		err = start_coordinator(mr, conf, ps, errbuf);
 	if (!err)
+		bootstrap_configure(mr, conf);
+	if (!err)
 		err = start_auth(mr, conf, errbuf);
 	/* Other hosts treat this host as rebooted, even if only its ring is new. */
 	if (!err && !votes_live(&mr->c->votes))
@@ -300,6 +311,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 		return err;
 	mr->c->cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
 	apply_hosts(mr, conf);
+	bootstrap_configure(mr, conf);
 	log_unlisted(mr);
 	add_hosts_to_roster(mr);
 	mr->secure->stale = true;

@@ -87,7 +87,10 @@ void status_update(struct ring_status *s, const struct coordinator *c, const cha
 		s->since = c->now;
 		s->logged = false;
 	} else if (s->wait_reason[0] && !s->logged && c->now - s->since > LOG_AFTER) {
-		log_ring(ring, "%s", s->wait_reason);
+		if (founding_needs_order(c))
+			log_ring(ring, "%s; " BOOTSTRAP_HINT, s->wait_reason, ring);
+		else
+			log_ring(ring, "%s", s->wait_reason);
 		s->logged = true;
 	}
 }

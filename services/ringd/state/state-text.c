@@ -57,13 +57,13 @@ static void put_voters(char **at, const char *keyword, const struct voters *v)
 		put(at, "%s %u\n", keyword, v->node[i]);
 }
 
-static void put_contact(char **at, const struct contact *c)
+static void put_contact(char **at, u32 node, const struct addr *addr)
 {
 	char host[ADDR_SIZE];
 
-	if (c->at.len &&
-	    !getnameinfo(&c->at.any, c->at.len, host, sizeof(host), NULL, 0, NI_NUMERICHOST))
-		put(at, "at %u %s %u\n", c->node, host, ntohs(addr_port(&c->at)));
+	if (addr->len &&
+	    !getnameinfo(&addr->any, addr->len, host, sizeof(host), NULL, 0, NI_NUMERICHOST))
+		put(at, "at %u %s %u\n", node, host, ntohs(addr_port(addr)));
 }
 
 size_t state_text_put(char *text, const struct persistent_state *ps, const struct hosts *h)
@@ -87,7 +87,7 @@ size_t state_text_put(char *text, const struct persistent_state *ps, const struc
 		put_voters(&at, "next-voter", &ps->next_voters);
 	}
 	for (i = 0; h && i < h->count; i++)
-		put_contact(&at, &h->of[i].contact);
+		put_contact(&at, h->of[i].contact.node, hosts_own_addr(&h->of[i]));
 	return at - text;
 }
 

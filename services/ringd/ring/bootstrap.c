@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The settings of the founding rule, and its part for followers */
+#include "common/conf/config.h"
+#include "ring.h"
+
+/* The number of hosts that decide on the first view; see ring_load_state() */
+static unsigned int count_founders(const struct conf_ring *conf)
+{
+	unsigned int count = !!conf->self.node;
+	const struct conf_host *h;
+
+	for (h = conf->peers ?: conf->joins; h; h = h->next)
+		count += h->node != conf->self.node;
+	return count;
+}
+
+void bootstrap_configure(struct managed_ring *mr, const struct conf_ring *conf)
+{
+	struct founding *f = &mr->c->founding;
+
+	mr->has_data = conf->has_table || conf->functions;
+	f->open = conf->open;
+	if (mr->base)
+		return;
+
+	f->manual = conf->manual_bootstrap;
+	f->pooled = conf->pooled && mr->c->cfg.no_peers;
+	mr->in_pool = f->pooled && conf->in_pool;
+	mr->founds_alone = f->open && !f->manual && (f->pooled || count_founders(conf) < 2);
+}
+
+static bool is_running(const struct votes *v)
+{
+	return votes_live(v) && v->k.phase == DMRING_PHASE_RUN &&
+	       (v->k.closed || v->k.view.count <= 1);
+}
+
+static bool hears_all(const struct managed_ring *mr, const struct dmring_view *view)
+{
+	u16 i;
+
+	for (i = 0; i < view->count; i++)
+		if (view->node[i] != mr->transport.node && !ring_hears(mr, view->node[i]))
+			return false;
+	return true;
+}
+
+/* Without its base, a follower would form in every partition, or before the operator's order. */
+static bool follower_may_run(struct managed_ring *mr)
+{
+	const struct coordinator *base = mr->base->c;
+	struct coordinator *c = mr->c;
+
+	if (!mr->open && !base->founding.manual)
+		return true;
+	if (!is_running(&base->votes)) {
+		c->founding.since = loop_now();
+		return false;
+	}
+
+	/* Only a host of the base ring can have the follower already. */
+	c->founding.wait = hears_all(mr, &base->votes.k.view) ? 0 : base->founding.wait;
+
+	if (c->cfg.no_peers && (mr->is_like || base->founding.pooled))
+		return !votes_set_founders(&c->votes, &base->votes.k.view);
+	return true;
+}
+
+bool bootstrap_may_run(struct managed_ring *mr)
+{
+	if (mr->c->votes.disk.cluster_id)
+		return true;
+	if (mr->base)
+		return follower_may_run(mr);
+
+	return !mr->in_pool || !founding_volunteer(mr->c, loop_now());
+}
