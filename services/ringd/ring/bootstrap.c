@@ -3,6 +3,9 @@
 #include "common/conf/config.h"
 #include "ring.h"
 
+/* Running hosts of version 1.2 need up to 6 s to notice the new address of a name. */
+#define SEED_WAIT	(7000 * DMRING_NS_PER_MS)
+
 /* The number of hosts that decide on the first view; see ring_load_state() */
 static unsigned int count_founders(const struct conf_ring *conf)
 {
@@ -24,6 +27,7 @@ void bootstrap_configure(struct managed_ring *mr, const struct conf_ring *conf)
 		return;
 
 	f->manual = conf->manual_bootstrap;
+	f->wait = conf->joins || conf->own_joins ? SEED_WAIT : 0;
 	f->pooled = conf->pooled && mr->c->cfg.no_peers;
 	mr->in_pool = f->pooled && conf->in_pool;
 	mr->founds_alone = f->open && !f->manual && (f->pooled || count_founders(conf) < 2);
