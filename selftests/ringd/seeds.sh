@@ -23,16 +23,21 @@ start_with_lock() {
 	keep 1 2 3
 	eventually 60 ctl 2 table put t key0 0
 
-	member 2 holder ringctl table lock t lock unconfined -- sh -c 'echo locked; exec sleep 3600'
+	member 2 holder ringctl table lock t lock unconfined -- \
+		flock -F "$tmp/flock" sh -c 'echo locked; exec sleep 3600'
 	expect_output holder '^locked$'
 }
 
-# use_table ROUND: host 1 commits as soon as it can, and tries to take the lock
+# use_table ROUND: host 1 commits as soon as it can, and tries to take the lock. The file lock
+# shows whether the first holder is still running.
 use_table() {
 	eventually 60 ctl 1 table put t "key$1" "$1" timeout 5
-	ctl 1 table lock t lock timeout 0 unconfined -- touch "$tmp/second-holder" 2>"$tmp/refusal"
-	[ ! -e "$tmp/second-holder" ] || bad "round $1: the lock has a second holder"
-	matches refusal 'held' "$(<"$tmp/refusal")"
+	ctl 1 table lock t lock timeout 0 unconfined -- flock -n -E 99 "$tmp/flock" true 2>"$tmp/refusal"
+	case $? in
+	99) bad "round $1: the lock has a second holder" ;;
+	0) bad "round $1: host 2 has lost its lock: $(<"$tmp/holder")" ;;
+	*) matches refusal 'held' "$(<"$tmp/refusal")" ;;
+	esac
 
 	expect_together 1 2 3
 	founded_nothing 1
