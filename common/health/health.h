@@ -182,6 +182,8 @@ void health_add_crash_loop(struct json_object *report, struct json_object *ring,
  * @keeper: the running keepers
  * @copies: the number of elements in @copy
  * @copy: the first handles that have a replica of their own, each with the errno of the cause
+ * @backups: the number of elements in @backup
+ * @backup: the first notices about superseded tables; see DMT_STATUS_LOST
  */
 struct table_census {
 	unsigned int loaded;
@@ -199,6 +201,13 @@ struct table_census {
 		__u32 member;
 		int error;
 	} copy[TABLE_COPIES_MAX];
+	unsigned int backups;
+	struct table_backup {
+		__u32 node;
+		__u32 number;
+		int error;
+		char path[DMRING_STATUS_SIZE];
+	} backup[DMRING_HOSTS_MAX];
 };
 
 /* Does not attach to the ring. Returns non-zero if the statuses cannot be read. */

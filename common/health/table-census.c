@@ -19,6 +19,21 @@ static void add_copy(struct table_census *c, struct json_object *status)
 		};
 }
 
+static void add_backup(struct table_census *c, struct json_object *status)
+{
+	struct table_backup *b = c->backup + c->backups;
+
+	if (c->backups == DMRING_HOSTS_MAX)
+		return;
+
+	b->node = field_number(status, "node");
+	b->number = field_number(status, "progress");
+	b->error = field_number(status, "state");
+	snprintf(b->path, sizeof(b->path), "%s",
+		 field_text(status, "text") + strlen(DMT_STATUS_LOST));
+	c->backups++;
+}
+
 static void count_replica(const struct nlattr *nest, void *arg)
 {
 	struct json_object *status = out_object(fields_status, nest);
@@ -37,6 +52,9 @@ static void count_replica(const struct nlattr *nest, void *arg)
 			c->keeper[c->keepers++].loaded = loaded;
 		}
 	}
+
+	if (!strncmp(text, DMT_STATUS_LOST, strlen(DMT_STATUS_LOST)))
+		add_backup(c, status);
 	c->failed += !strcmp(text, DMT_STATUS_FAILED);
 	json_object_put(status);
 }

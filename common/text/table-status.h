@@ -14,4 +14,15 @@
 
 #define DMT_STATUS_FAILED	"table failed"
 
+/*
+ * The notice about the backup of a superseded table. A path follows, and the progress is a number.
+ * DMT_BACKUP_FORMAT makes the backup's path of the two. A state other than 0 is the errno for which
+ * the backup cannot be written; the path is then that of a directory.
+ */
+#define DMT_STATUS_LOST		"table lost "
+#define DMT_SUPERSEDED		"superseded"
+#define DMT_BACKUP_FORMAT	"%s." DMT_SUPERSEDED "-%u"
+/* On a control ring, only keys with this prefix cause a backup. They define the functions. */
+#define DMT_CONTROL_DATA	"function/"
+
 #endif /* COMMON_TEXT_TABLE_STATUS_H */

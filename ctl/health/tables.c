@@ -6,6 +6,7 @@
 
 #include "common/conf/config.h"
 #include "common/proto/json-parse.h"
+#include "common/text/table-status.h"
 #include "common/util/spawn.h"
 #include "health.h"
 
@@ -115,6 +116,37 @@ static void query_state(struct json_object *report, const struct subject *s)
 	free(text);
 }
 
+static void report_backup(struct json_object *report, const struct subject *s,
+			  const struct table_backup *b)
+{
+	char host[NAME_OF_HOST_SIZE], file[2 * DMRING_STATUS_SIZE], hint[512];
+
+	name_of_host(s->ring, b->node, host);
+	if (b->error) {
+		report_problem(report, s, DEGRADED,
+			       "make that directory writable; keep the table's programs running",
+			       "table \"%s\" was superseded, and %s cannot write a backup in %s: %s",
+			       s->name, host, b->path, strerror(b->error));
+		return;
+	}
+
+	snprintf(file, sizeof(file), DMT_BACKUP_FORMAT, b->path, b->number);
+	snprintf(hint, sizeof(hint), "run \"ringctl table export %s file %s\" there; %s",
+		 s->name, file, "write back what you need, then move or delete the file");
+	report_problem(report, s, DEGRADED, hint,
+		       "table \"%s\" lost commits in a merge or a recovery; %s has a backup in %s",
+		       s->name, host, file);
+}
+
+static void check_backups(struct json_object *report, const struct subject *s,
+			  const struct table_census *census)
+{
+	unsigned int i;
+
+	for (i = 0; i < census->backups; i++)
+		report_backup(report, s, &census->backup[i]);
+}
+
 /*
  * The functions' table works without disks, but then it does not survive a power failure. A stopped
  * keeper is left to the check of its agent.
@@ -125,9 +157,13 @@ static void check_control_disks(struct json_object *report, const struct subject
 	struct table_census census;
 	char *text;
 
-	if (table_census_take(s->name, &census) ||
-	    !table_census_is_kept_on(&census, field_number(s->ring, "node")))
+	if (table_census_take(s->name, &census))
 		return;
+
+	check_backups(report, s, &census);
+	if (!table_census_is_kept_on(&census, field_number(s->ring, "node")))
+		return;
+
 	state = read_state(s, &text);
 	report_for_each(keeper, state, "keeper_states")
 		if (strcmp(field_text(keeper, "state"), KEEPER_STOPPED))
@@ -146,6 +182,8 @@ static void check_replicas(struct json_object *report, const struct subject *s,
 		report_unchecked(report, "tables");
 		return;
 	}
+
+	check_backups(report, s, &census);
 	if (configured || census.loaded || census.waiting || census.failed)
 		field_set_number(s->ring, "replicas", census.loaded);
 	if (table_census_awaits_keepers(&census) ||

@@ -28,6 +28,17 @@ int __wrap_dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg)
 	abort();
 }
 
+int __wrap_dmt_notice_show(struct dmring **notice, const struct dmt_link *l, const char *path,
+			   unsigned int number, int error)
+{
+	abort();
+}
+
+void __wrap_dmt_notice_withdraw(struct dmring **notice)
+{
+	abort();
+}
+
 /*
  * The database: one in memory, whose cells have any type and value
  */

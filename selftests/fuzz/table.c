@@ -137,6 +137,23 @@ int __wrap_dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 so
 	return -ECONNREFUSED;
 }
 
+/* Backups must not use the machine's directories, and the mock ring has no member for a notice. */
+char *__wrap_mkdtemp(char *template)
+{
+	errno = EROFS;
+	return NULL;
+}
+
+void __wrap_dmt_disk_announce_backups(struct dmt_disk *d)
+{
+}
+
+int __wrap_dmt_notice_show(struct dmring **notice, const struct dmt_link *l, const char *path,
+			   unsigned int number, int error)
+{
+	return 0;
+}
+
 bool __wrap_dmt_conf_keeps(const char *name)
 {
 	return false;

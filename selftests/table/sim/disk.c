@@ -178,3 +178,11 @@ int dmt_sync_before_reading(int fd, const char *path) { return 0; }
 int dmt_file_add(struct dmt_file *f, struct dmt_encoder *enc) { return 0; }
 int dmt_file_stamp(struct dmt_file *f) { return 0; }
 bool dmt_file_is_lost(const struct dmt_file *f) { return false; }
+void dmt_disk_announce_backups(struct dmt_disk *d) { }
+
+/* An image has no entries, so every commit counts as data. */
+bool dmt_loses_data(const char *name, const struct dmt_revision *old,
+		    const struct dmt_revision *live, __u64 shared)
+{
+	return true;
+}

@@ -13,21 +13,29 @@ static int write_snapshot(struct dmt_file *f, const struct dmt_revision *rev)
 	       dmt_file_end(f, rev, &nobody, NULL);
 }
 
-int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
+int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path)
 {
-	int ret = dmt_usable(txn ? txn->table : NULL);
+	bool is_new = access(path, F_OK);
 	struct dmt_file f;
-	bool is_new;
+	int ret;
 
-	if (ret)
-		return ret;
-	is_new = access(path, F_OK);
-	ret = dmt_file_open(&f, path, txn->table->link.name, true) ?:
-	      write_snapshot(&f, txn->snap.rev);
+	ret = dmt_file_open(&f, path, name, true);
+	if (!ret)
+		ret = write_snapshot(&f, rev);
+
 	if (ret && is_new && *f.path)
 		unlink(f.path);
 	dmt_file_close(&f);
 	return ret ? dmring_fail(ret, "cannot write %s: %s", path, f.why) : 0;
+}
+
+int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
+{
+	int ret = dmt_usable(txn ? txn->table : NULL);
+
+	if (ret)
+		return ret;
+	return dmt_backup_write(txn->snap.rev, txn->table->link.name, path);
 }
 
 struct walk {

@@ -316,6 +316,12 @@ static void adopt(struct dmring_table *t, const struct source *src)
 		dmt_session_end(t, 0, "the other replicas declared this handle dead");
 		return;
 	}
+
+	if (dmt_rescue_begin(t, dmt_published(src->arena))) {
+		dmt_set_why(t, "out of memory for a backup of the superseded table");
+		return;
+	}
+
 	s->source = src->id;
 	s->lost_at = 0;
 	s->search_at = deadline_in(SEARCH_MS);
@@ -404,6 +410,7 @@ void dmt_session_update(struct dmring_table *t)
 	if (s->client.fd >= 0)
 		check_keeper(t);
 	review_leases(t);
+	dmt_rescue_update(t);
 	if (!s->lease_end && !t->error)
 		dmt_set_why(t, dmring_end_str(ENOLINK));
 }

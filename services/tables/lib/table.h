@@ -50,6 +50,7 @@
  * @lease_end: when the host's quorum ends unless it is renewed, by CLOCK_BOOTTIME; 0 if it has none
  * @review_at: when to check next whether the session still owns a lease
  * @listen_until: until this time, every new revision wakes the thread
+ * @rescues: the list of superseded tables that this handle keeps as backups
  */
 struct dmt_session {
 	__u64 id;
@@ -66,6 +67,7 @@ struct dmt_session {
 	__u64 lease_end;
 	__u64 review_at;
 	__u64 listen_until;
+	struct dmt_rescue *rescues;
 };
 
 /**
@@ -284,6 +286,15 @@ void dmt_session_end(struct dmring_table *t, int error, const char *why);
 int dmt_session_prepare(struct dmring_table *t);
 /* Checks the quorum, and passes the progress of the keeper or the replica on to the handle. */
 void dmt_session_update(struct dmring_table *t);
+
+/* backup.c: writes @rev of the table @name. Returns 0, or -errno and sets the error message. */
+int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path);
+
+/* rescue.c, for the table's thread: call this before the handle moves on to @live. -ENOMEM */
+int dmt_rescue_begin(struct dmring_table *t, const struct dmt_revision *live);
+/* Call this at least once a second. */
+void dmt_rescue_update(struct dmring_table *t);
+void dmt_rescue_end(struct dmring_table *t);
 
 /* thread.c */
 int dmt_thread_start(struct dmring_table *t);

@@ -143,6 +143,7 @@ static void *run(void *table)
 	if (s->replica)
 		dmt_server_drop_all(&s->replica->server, false);
 	dmt_link_detach_reader(&t->link);
+	dmt_rescue_end(t);
 	announce_departure(t, failed);
 	return NULL;
 }

@@ -79,11 +79,18 @@ static void log_result(struct dmt_disk *d, bool changed)
 }
 
 /* Stores the taken offer. Returns true if the write error has changed, which must be reported. */
-static bool work(struct dmt_disk *d, bool settle)
+static bool work(struct dmt_disk *d, bool settle, bool has_unsaved)
 {
+	bool had_backups = d->may_have_backups;
 	int before = d->error;
+	int ret = has_unsaved ? dmt_disk_complete(d) : 0;
 
-	d->error = dmt_disk_save(d, settle);
+	if (!ret)
+		ret = dmt_disk_save(d, settle);
+	d->error = ret;
+
+	if (d->may_have_backups && (settle || !had_backups))
+		dmt_disk_announce_backups(d);
 	log_result(d, d->error != before);
 	return d->error != before;
 }
@@ -104,6 +111,7 @@ static void pause_locked(struct dmt_disk *d, __u64 deadline)
 static void run_once_locked(struct dmt_disk *d)
 {
 	bool report = d->due, settle = d->stop || !left_ms(d->settle_at);
+	bool has_unsaved = d->unsaved.store;
 
 	d->due = false;
 	if (settle)
@@ -113,7 +121,7 @@ static void run_once_locked(struct dmt_disk *d)
 	dmt_offer_copy(&d->taken, &d->offer);
 	d->busy = true;
 	pthread_mutex_unlock(&d->lock);
-	report |= work(d, settle);
+	report |= work(d, settle, has_unsaved);
 	pthread_mutex_lock(&d->lock);
 	d->busy = false;
 	if (report && report_locked(d)) {
@@ -125,6 +133,8 @@ static void run_once_locked(struct dmt_disk *d)
 static void *run(void *disk)
 {
 	struct dmt_disk *d = disk;
+
+	dmt_disk_announce_backups(d);
 
 	pthread_mutex_lock(&d->lock);
 	while (!d->stop) {
@@ -190,6 +200,8 @@ static void destroy(struct dmt_disk *d)
 	dmt_arena_put(d->offer.snapshot.arena);
 	dmt_arena_put(d->taken.snapshot.arena);
 	dmt_arena_put(d->stored.snapshot.arena);
+	dmt_arena_put(d->unsaved.snapshot.arena);
+	dmt_notice_withdraw(&d->notice);
 	dmt_file_close(&d->file);
 	free(d);
 }
@@ -253,6 +265,24 @@ void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session
 	pthread_mutex_unlock(&d->lock);
 	if (due)
 		pthread_cond_signal(&d->changed);
+}
+
+/* With nosync, commits are acknowledged before any disk has them. */
+static bool lacks_acknowledged_locked(const struct dmt_disk *d)
+{
+	return d->offer.store && d->offer.voters.flags & DMT_NOSYNC &&
+	       d->offer.voters.flags & DMT_READABLE &&
+	       (d->stored.store != d->offer.store ||
+		d->stored.snapshot.rev->version != d->offer.snapshot.rev->version);
+}
+
+void dmt_disk_switch(struct dmt_disk *d, const struct dmt_state *s)
+{
+	pthread_mutex_lock(&d->lock);
+	if (!d->unsaved.store && lacks_acknowledged_locked(d) &&
+	    dmt_origin(d->offer.snapshot.rev)->id != s->origin.id)
+		dmt_offer_copy(&d->unsaved, &d->offer);
+	pthread_mutex_unlock(&d->lock);
 }
 
 void dmt_disk_reported(struct dmt_disk *d)

@@ -79,6 +79,8 @@ int dmt_file_fail(struct dmt_file *f, int error, const char *why);
 __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before);
 /* Returns true if somebody else has deleted, replaced, truncated or overwritten the file. */
 bool dmt_file_is_lost(const struct dmt_file *f);
+/* Removes an unfinished commit, with which the file would be rejected as a backup. */
+int dmt_file_trim(struct dmt_file *f);
 
 /*
  * To commit, call dmt_file_begin(), dmt_file_add() as needed, and dmt_file_end(). Errors cancel it.
@@ -126,6 +128,8 @@ struct dmt_offer {
  * @in_flight: the ring has not delivered the last report yet
  * @busy: the disk thread is writing, without the lock
  * @stored: the state that the file holds
+ * @unsaved: the last state of a superseded table, if the file lacks it. Once it is set, only the
+ *           disk thread changes it
  * @flags: DMT_DAMAGED or DMT_OUTDATED, if that describes the file
  * @file: this and all further fields belong to the disk thread
  * @taken: the disk thread's copy of @offer, which it is storing
@@ -135,6 +139,8 @@ struct dmt_offer {
  * @floor_unsynced: the floor has been written since its last sync
  * @error: the result of the last attempt to write
  * @settle_at: when to sync the file's header and the floor file next (ns)
+ * @may_have_backups: superseded copies of the file may exist
+ * @notice: announces them; see dmt_notice_show()
  */
 struct dmt_disk {
 	struct dmt_link *link;
@@ -151,6 +157,7 @@ struct dmt_disk {
 	bool busy;
 	bool stop;
 	struct dmt_offer stored;
+	struct dmt_offer unsaved;
 	struct dmt_floor floor;
 	__u32 flags;
 
@@ -162,6 +169,8 @@ struct dmt_disk {
 	bool floor_unsynced;
 	int error;
 	__u64 settle_at;
+	bool may_have_backups;
+	struct dmring *notice;
 	char logged[PATH_MAX + 2 * DMT_WHY_SIZE];
 };
 
@@ -176,7 +185,7 @@ int dmt_disk_open(struct dmt_disk **d, struct dmt_link *link, const struct dmrin
 int dmt_disk_close(struct dmt_disk *d);
 
 /*
- * For the replica's thread, as are the next four: offers @s, to be reported in the name of
+ * For the replica's thread, as are the next five: offers @s, to be reported in the name of
  * @session.
  */
 void dmt_disk_offer(struct dmt_disk *d, const struct dmt_state *s, __u64 session);
@@ -190,6 +199,8 @@ void dmt_disk_withdraw(struct dmt_disk *d);
 void dmt_disk_bid(struct dmt_disk *d, struct dmt_bid *bid, struct dmt_snapshot *snapshot);
 /* @s was restored from @snapshot. If the file holds that snapshot, the thread can append to it. */
 void dmt_disk_resume(struct dmt_disk *d, struct dmt_snapshot snapshot, const struct dmt_state *s);
+/* Call this before the first offer of @s, which may be a different table than the last offer. */
+void dmt_disk_switch(struct dmt_disk *d, const struct dmt_state *s);
 
 /* save.c, for the disk thread */
 void dmt_disk_log(struct dmt_disk *d, const char *fmt, ...) __attribute((format(printf, 2, 3)));
@@ -197,5 +208,16 @@ void dmt_offer_copy(struct dmt_offer *to, const struct dmt_offer *from);
 void dmt_disk_describe_locked(const struct dmt_disk *d, struct dmt_bid *bid);
 /* Stores d->taken if the rules allow that yet. @settle: also sync the header and the floor file. */
 int dmt_disk_save(struct dmt_disk *d, bool settle);
+/* Stores d->unsaved, so that the file is complete when it becomes a backup. */
+int dmt_disk_complete(struct dmt_disk *d);
+
+/*
+ * superseded.c: returns true if @live lacks a write or a deletion that @old got after the version
+ * @shared. Leases and expired entries do not count. @name is the name of the table.
+ */
+bool dmt_loses_data(const char *name, const struct dmt_revision *old,
+		    const struct dmt_revision *live, __u64 shared);
+/* For the disk thread: looks for backups, and updates d->notice and d->may_have_backups. */
+void dmt_disk_announce_backups(struct dmt_disk *d);
 
 #endif /* DMT_KEEPER_DISK_H */

@@ -96,6 +96,16 @@ bool dmt_file_is_lost(const struct dmt_file *f)
 	       ((__u64)st.st_size != f->size && !f->tail) || !has_last_block(&f->synced);
 }
 
+int dmt_file_trim(struct dmt_file *f)
+{
+	if (!f->tail || !f->synced.length || dmt_file_is_lost(f))
+		return 0;
+
+	if (cut_tail(f))
+		return dmt_file_fail(f, -errno, NULL);
+	return fdatasync(f->synced.fd) ? dmt_file_fail(f, -errno, NULL) : 0;
+}
+
 __u64 dmt_block_sum(const __u8 *head, size_t len, __u64 before)
 {
 	return XXH3_64bits_withSeed(head + sizeof(before), len - sizeof(before), before);

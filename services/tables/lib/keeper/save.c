@@ -14,6 +14,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/text/table-status.h"
 #include "disk.h"
 
 #define LOG_MIN	(4 << 20)	/* bytes that are appended before a rewrite, at least */
@@ -120,18 +121,26 @@ static int append(struct dmt_disk *d, struct dmt_encoder part[2])
 	       dmt_file_end(f, d->taken.snapshot.rev, &d->taken.voters, NULL);
 }
 
+static bool needs_backup(const struct dmt_disk *d)
+{
+	const struct dmt_revision *rev = d->taken.snapshot.rev;
+	const struct dmt_voters *voters = &d->taken.voters;
+	__u64 id = dmt_origin(rev)->id;
+	struct dmt_bid stored;
+
+	dmt_disk_describe_locked(d, &stored);
+	return dmt_is_superseded(&stored, id, rev->version, voters) &&
+	       dmt_loses_data(d->file.name, d->stored.snapshot.rev, rev,
+			      dmt_last_shared(&stored, id, rev->version, voters));
+}
+
 /* Returns the suffix under which a rewrite must preserve the old file, or NULL to discard it. */
 static const char *find_suffix(const struct dmt_disk *d)
 {
-	const struct dmt_revision *rev = d->taken.snapshot.rev;
-	struct dmt_bid stored;
-
 	if (d->flags & DMT_DAMAGED)
 		return "damaged";
-	dmt_disk_describe_locked(d, &stored);
-	if (d->stored.store != d->taken.store &&
-	    dmt_is_superseded(&stored, dmt_origin(rev)->id, rev->version, &d->taken.voters))
-		return "superseded";
+	if (d->stored.store != d->taken.store && needs_backup(d))
+		return DMT_SUPERSEDED;
 	return NULL;
 }
 
@@ -148,6 +157,14 @@ static int rewrite(struct dmt_disk *d)
 	do {
 		snprintf(aside, sizeof(aside), "%s.%s-%u", f->path, suffix ?: "", ++n);
 	} while (suffix && !access(aside, F_OK));
+
+	if (suffix && !(d->flags & DMT_DAMAGED)) {
+		d->may_have_backups = true;
+		ret = dmt_file_trim(f);
+		if (ret)
+			return ret;
+	}
+
 	ret = dmt_file_begin(f, true) ?: dmt_file_add(f, &all) ?:
 	      dmt_file_end(f, rev, &d->taken.voters, suffix ? aside : NULL);
 	if (!ret && d->flags & DMT_DAMAGED)
@@ -303,6 +320,24 @@ static void stamp(struct dmt_disk *d)
 		dmt_disk_log(d, "cannot record the time in %s: %s", d->file.path, d->file.why);
 	else
 		d->stamped_shift = shift;
+}
+
+int dmt_disk_complete(struct dmt_disk *d)
+{
+	struct dmt_offer next = d->taken;
+	int ret;
+
+	d->taken = d->unsaved;
+	ret = store(d);
+	d->taken = next;
+	if (ret)
+		return ret;
+
+	pthread_mutex_lock(&d->lock);
+	dmt_snapshot_set(&d->unsaved.snapshot, NULL, NULL);
+	d->unsaved.store = 0;
+	pthread_mutex_unlock(&d->lock);
+	return 0;
 }
 
 int dmt_disk_save(struct dmt_disk *d, bool settle)

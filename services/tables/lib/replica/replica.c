@@ -27,6 +27,9 @@ static void go_live(struct dmt_replica *r)
 	 * Send READY before any commit of this handle, so that it already counts as a replica then.
 	 */
 	r->ready_due = dmt_link_send_head(r->link, DMT_READY, r->session, 0);
+	if (r->disk)
+		dmt_disk_switch(r->disk, &r->state);
+
 	dmt_attempt_clear(&r->attempt);
 	dmt_snapshot_set(&r->fallback, NULL, NULL);
 	r->bid = (struct dmt_bid){ 0 };

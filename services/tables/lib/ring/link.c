@@ -11,7 +11,7 @@
  */
 static pthread_mutex_t process_order = PTHREAD_MUTEX_INITIALIZER;
 
-static int attach(const struct dmt_link *l, struct dmring **ring, __u32 flags)
+int dmt_link_attach(const struct dmt_link *l, struct dmring **ring, __u32 flags)
 {
 	struct dmring_opts o = {
 		.size = sizeof(o), .flags = flags, .scope = l->scope, .device = l->device,
@@ -34,7 +34,7 @@ static void replace_reader(struct dmt_link *l, struct dmring *reader)
 int dmt_link_attach_reader(struct dmt_link *l)
 {
 	struct dmring *reader;
-	int ret = attach(l, &reader, DMRING_EVENTS | DMRING_UNWILLING);
+	int ret = dmt_link_attach(l, &reader, DMRING_EVENTS | DMRING_UNWILLING);
 
 	if (!ret)
 		replace_reader(l, reader);
@@ -75,7 +75,7 @@ int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_tabl
 	if (!l->name || (o->device && !l->device))
 		return dmring_fail(-ENOMEM, "cannot open the table: out of memory");
 	/* A commit succeeds only when its message has come back, so no loss is silent. */
-	ret = attach(l, &l->ring, DMRING_SEND_ONLY | DMRING_CONFIRMS);
+	ret = dmt_link_attach(l, &l->ring, DMRING_SEND_ONLY | DMRING_CONFIRMS);
 	if (ret || l->scope == DMRING_PROCESS)
 		return ret;
 	l->awaits_keeper = o->flags & DMRING_TABLE_CREATE && !o->kept && !o->file &&

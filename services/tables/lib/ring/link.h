@@ -91,6 +91,8 @@ int dmt_ring_peers(const char *name);
 /* Call dmt_link_close() even if dmt_link_open() fails. */
 int dmt_link_open(struct dmt_link *l, const char *name, const struct dmring_table_opts *o);
 int dmt_link_close(struct dmt_link *l);
+/* Attaches a further member to the ring, like dmring_attach(). The caller detaches it. */
+int dmt_link_attach(const struct dmt_link *l, struct dmring **ring, __u32 flags);
 
 /* Any thread may send. These functions never block, and return the results of dmring_send(). */
 int dmt_link_send(struct dmt_link *l, const struct dmt_buf *msg);
@@ -118,5 +120,14 @@ __u64 dmt_status_lease_session(struct dmt_link *l);
 /* Calls @fn for each handle on the ring that has published a status. Returns 0 or -errno. */
 int dmt_status_survey(struct dmt_link *l, void (*fn)(const struct dmt_presence *p, void *arg),
 		      void *arg);
+
+/*
+ * notice.c: announces the backup @number of the file @path, or the -errno @error of writing one
+ * into the directory @path. *@notice starts as NULL, and belongs to one thread. Returns 0 or
+ * -errno. Repeat the call regularly, because the notice's member may be evicted.
+ */
+int dmt_notice_show(struct dmring **notice, const struct dmt_link *l, const char *path,
+		    unsigned int number, int error);
+void dmt_notice_withdraw(struct dmring **notice);
 
 #endif /* DMT_RING_LINK_H */

@@ -53,6 +53,16 @@ static __u64 inherited(const struct dmt_voters *v, const struct dmt_voters *old)
 	return gap->resumed;
 }
 
+__u64 dmt_last_shared(const struct dmt_bid *stored, __u64 id, __u64 version,
+		      const struct dmt_voters *voters)
+{
+	const struct dmt_voters *old = &stored->voters;
+
+	if (!dmt_is_same_table(stored, id, voters))
+		return 0;
+	return old->began == voters->began ? version : inherited(voters, old);
+}
+
 bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 		       const struct dmt_voters *voters)
 {
@@ -66,7 +76,7 @@ bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 	/* Without a salvage since then, only the commits that were durable in the file matter. */
 	if (old->salvaged == voters->salvaged && dmt_is_durable(stored))
 		acknowledged = old->durable > old->changes ? old->durable - old->changes : 0;
-	return acknowledged > (old->began == voters->began ? version : inherited(voters, old));
+	return acknowledged > dmt_last_shared(stored, id, version, voters);
 }
 
 bool dmt_is_durable(const struct dmt_bid *b)

@@ -80,6 +80,9 @@ struct dmt_decision {
 bool dmt_is_durable(const struct dmt_bid *b);
 /* Returns true if @b is a state of the table that has @id and @voters. */
 bool dmt_is_same_table(const struct dmt_bid *b, __u64 id, const struct dmt_voters *voters);
+/* Returns the version up to which the live table is known to have the history of @stored, or 0. */
+__u64 dmt_last_shared(const struct dmt_bid *stored, __u64 id, __u64 version,
+		      const struct dmt_voters *voters);
 /* Returns true if the file @stored may have acknowledged commits that the live table lacks. */
 bool dmt_is_superseded(const struct dmt_bid *stored, __u64 id, __u64 version,
 		       const struct dmt_voters *voters);
