@@ -21,6 +21,7 @@
 #include "netdev.h"
 #include "process.h"
 #include "tables.h"
+#include "tcp-info.h"
 #include "text.h"
 #include "work.h"
 
@@ -31,6 +32,7 @@
 #define remove		kmod_remove
 #define send(...)	kmod_send(__VA_ARGS__)
 #define msghdr		kernel_msghdr
+#define tcp_info	kernel_tcp_info
 #define snprintf	kernel_snprintf
 #define vsnprintf	kernel_vsnprintf
 #define __pad		sin_zero

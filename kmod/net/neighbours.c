@@ -31,6 +31,7 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 {
 	nb->ring = ring;
 	nb->waker.wake = wake_thread;
+	mutex_init(&nb->meter.lock);
 	INIT_LIST_HEAD(&nb->pending);
 	INIT_LIST_HEAD(&nb->links);
 	dmring_shared_listener_begin(nb);
@@ -39,6 +40,9 @@ int dmring_neighbours_init(struct dmring_neighbours *nb, struct dmring_ring *rin
 
 static void close_links(struct dmring_neighbours *nb)
 {
+	dmring_meter_stop(&nb->meter, DMRING_OUT);
+	dmring_meter_stop(&nb->meter, DMRING_IN);
+
 	if (nb->out)
 		dmring_conn_close(nb->out);
 	if (nb->in)
@@ -371,6 +375,8 @@ static struct dmring_conn *take_conn(struct dmring_neighbours *nb, enum dmring_d
 	struct dmring_conn **slot = dir == DMRING_OUT ? &nb->out : &nb->in;
 	struct dmring_conn *conn = *slot;
 
+	dmring_meter_stop(&nb->meter, dir);
+
 	*slot = NULL;
 	if (dir == DMRING_OUT) {
 		nb->out_known = false;
@@ -441,6 +447,7 @@ void dmring_neighbours_set_in(struct dmring_neighbours *nb, struct dmring_conn *
 	if (nb->in)
 		dmring_conn_close(take_conn(nb, DMRING_IN));
 	nb->in = conn;
+	dmring_meter_start(nb, DMRING_IN);
 	dmring_neighbours_act(nb, DMRING_IN, now);
 }
 

@@ -6,6 +6,7 @@
 #ifndef _DMRING_NET_NEIGHBOURS_H
 #define _DMRING_NET_NEIGHBOURS_H
 
+#include "meter.h"
 #include "rpc/direct_link.h"
 #include "socket/send_pool.h"
 
@@ -34,6 +35,7 @@ struct dmring_neighbours {
 	struct dmring_ring *ring;	/* invariant */
 	struct dmring_waker waker;	/* invariant */
 	struct dmring_shared_listener share;
+	struct dmring_meter meter;
 
 	/* private to the thread, or to whoever has borrowed the links; see shortcut.c */
 	u64 now;			/* the last clock reading in this pass (ns) */

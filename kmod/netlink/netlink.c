@@ -59,6 +59,7 @@ static const struct nla_policy peer_policy[] = {
 	[DMRING_A_PEER_OUT ... DMRING_A_PEER_PAD] = DMRING_POLICY_READ_ONLY,
 	[DMRING_A_PEER_CONF] = { .type = NLA_FLAG },
 	[DMRING_A_PEER_SHARED] = { .type = NLA_FLAG },
+	[DMRING_A_PEER_RTT ... DMRING_A_PEER_BACKLOG] = DMRING_POLICY_READ_ONLY,
 };
 
 static const struct nla_policy alert_policy[] = {

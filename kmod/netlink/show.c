@@ -16,6 +16,7 @@
 #include "msg/flow.h"
 #include "netlink.h"
 #include "rpc/rpc.h"
+#include "thread/thread.h"
 #include "topic/topics.h"
 #include "util/report.h"
 
@@ -324,6 +325,7 @@ int dmring_show_ring(const struct dmring_show *s, struct dmring_ring *ring)
 
 struct peer_snapshot {
 	struct dmring_peer peer;
+	struct dmring_link_stats stats;
 	u64 incarnation;
 	u64 have;
 	u64 stable;
@@ -397,12 +399,31 @@ static bool copy_peer(struct dmring_ring *ring, u64 from, struct peer_snapshot *
 	peer = next_peer(ring, from);
 	if (peer) {
 		snap->peer = *peer;
+		dmring_thread_link_stats(ring, peer->node, &snap->stats);
 		dmring_ring_lock(ring);
 		copy_links_locked(ring, snap);
 		dmring_ring_unlock(ring);
 	}
 	mutex_unlock(&ring->conf);
 	return peer;
+}
+
+static int put_link_stats(const struct dmring_show *s, const struct peer_snapshot *snap)
+{
+	const struct dmring_link_stats *stats = &snap->stats;
+
+	if (snap->out == DMRING_LINK_NONE && snap->in == DMRING_LINK_NONE)
+		return 0;
+
+	if (stats->rtt_us && nla_put_u32(s->skb, DMRING_A_PEER_RTT, stats->rtt_us))
+		return -EMSGSIZE;
+	if (nla_put_u64_64bit(s->skb, DMRING_A_PEER_RETRANSMITS, stats->retransmits,
+			      DMRING_A_PEER_PAD))
+		return -EMSGSIZE;
+	if (s->admin &&
+	    nla_put_u64_64bit(s->skb, DMRING_A_PEER_CARRIED, stats->carried, DMRING_A_PEER_PAD))
+		return -EMSGSIZE;
+	return nla_put_u64_64bit(s->skb, DMRING_A_PEER_BACKLOG, stats->backlog, DMRING_A_PEER_PAD);
 }
 
 static int put_peer(const struct dmring_show *s, const struct dmring_ring *ring,
@@ -415,6 +436,7 @@ static int put_peer(const struct dmring_show *s, const struct dmring_ring *ring,
 	       put_addr(skb, DMRING_A_PEER_ADDR, &snap->peer.addr) ||
 	       nla_put_u8(skb, DMRING_A_PEER_OUT, snap->out) ||
 	       nla_put_u8(skb, DMRING_A_PEER_IN, snap->in) ||
+	       put_link_stats(s, snap) ||
 	       (s->admin &&
 		(nla_put_u64_64bit(skb, DMRING_A_PEER_INCARNATION, snap->incarnation,
 				   DMRING_A_PEER_PAD) ||

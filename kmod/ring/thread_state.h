@@ -61,6 +61,14 @@ struct dmring_link_status {
 	char why[DMRING_WHY_SIZE];
 };
 
+/* One reading of the links with a peer; see DMRING_A_PEER_RTT and the attributes after it */
+struct dmring_link_stats {
+	u32 rtt_us;			/* 0 without a connection */
+	u64 retransmits;
+	u64 carried;
+	u64 backlog;
+};
+
 /* ring->links: the connections to other hosts */
 struct dmring_links {
 	/* protected by ring->conf */

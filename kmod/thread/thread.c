@@ -656,3 +656,11 @@ int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_requ
 		dmring_extack(extack, "%s", t->config_why);
 	return t->config_err;
 }
+
+void dmring_thread_link_stats(struct dmring_ring *ring, u32 node, struct dmring_link_stats *stats)
+{
+	lockdep_assert_held(&ring->conf);
+	*stats = (struct dmring_link_stats){ };
+	if (ring->thread.private)
+		dmring_meter_read(&ring->thread.private->nb, node, stats);
+}

@@ -19,4 +19,7 @@ void dmring_thread_stop(struct dmring_ring *ring);
 int dmring_thread_config(struct dmring_ring *ring, const struct dmring_view_request *view,
 			 struct netlink_ext_ack *extack);
 
+/* Measure the links with peer @node, under ring->conf. It does not wait for the thread. */
+void dmring_thread_link_stats(struct dmring_ring *ring, u32 node, struct dmring_link_stats *stats);
+
 #endif /* _DMRING_THREAD_H */

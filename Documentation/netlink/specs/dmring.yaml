@@ -634,6 +634,28 @@ attribute-sets:
         name: shared
         type: flag
         doc: The address is the listener of the peer's base ring; also in peer-add and peer-set.
+      -
+        name: rtt
+        type: u32
+        doc: >-
+          TCP's smoothed round-trip time in microseconds; absent without a connection. This and the
+          following attributes appear only in replies, and only for the two neighbours.
+      -
+        name: retransmits
+        type: u64
+        doc: Segments retransmitted to the peer on either link, summed over all connections.
+      -
+        name: carried
+        type: u64
+        doc: >-
+          Bytes that the peer's TCP has acknowledged on the link to it, summed over all connections.
+          Needs CAP_NET_ADMIN.
+      -
+        name: backlog
+        type: u64
+        doc: >-
+          Bytes that wait for the link to the peer, in the socket and in the log. Bytes in flight do
+          not count. It is 0 if that link keeps up or is down.
   -
     name: member
     name-prefix: dmring-a-member-

@@ -113,8 +113,8 @@
  * In such a ring, peers only provide addresses.
  *
  * The ring is anonymous, so counters that could identify a sender need CAP_NET_ADMIN:
- * DMRING_A_RING_STATS, DMRING_A_PEER_HAVE and _STABLE, DMRING_A_MEMBER_SENT and _CARRIED*, and
- * DMRING_A_PROXY_CARRIED*. The ring's owner also sees DMRING_A_RING_STATS.
+ * DMRING_A_RING_STATS, DMRING_A_PEER_HAVE, _STABLE and _CARRIED, DMRING_A_MEMBER_SENT and
+ * _CARRIED*, and DMRING_A_PROXY_CARRIED*. The ring's owner also sees DMRING_A_RING_STATS.
  *
  * A dump shows each object once if it exists throughout the dump. Objects added or removed
  * meanwhile may be missing. Process IDs are in the initial PID namespace. A ring's user and group
@@ -370,6 +370,13 @@ enum dmring_attr_peer {
 	DMRING_A_PEER_PAD,
 	DMRING_A_PEER_CONF,		/* flag, also in PEER_ADD, _SET: from the ring's CONF */
 	DMRING_A_PEER_SHARED,		/* flag, also in PEER_ADD, _SET: ADDR is its base ring's */
+	/* replies only, for the two neighbours; the counters continue across reconnects */
+	DMRING_A_PEER_RTT,		/* u32, us, TCP's smoothed round trip; only if connected */
+	DMRING_A_PEER_RETRANSMITS,	/* u64, segments retransmitted to it, on either link */
+	DMRING_A_PEER_CARRIED,		/* u64, bytes that its TCP acknowledged on the link to it */
+	DMRING_A_PEER_BACKLOG,		/* u64, bytes that wait for the link to it, in the socket
+					 * and the log; 0 if that link keeps up or is down
+					 */
 
 	__DMRING_A_PEER_MAX
 };
