@@ -15,10 +15,11 @@ hosts_prepare() {
 	vm_prepare && out=$VM_OUT
 }
 
+# An emulated guest can stall for longer than the default of "dead".
 hosts_configure() {
 	config=$out/dmring.conf
 	cat >"$config" <<-EOT
-		ring demo scope network insecure $1
+		ring demo scope network insecure dead 1500 $1
 		peer demo node 1 addr 10.77.0.1:7700
 		peer demo node 2 addr 10.77.0.2:7700
 		peer demo node 3 addr 10.77.0.3:7700

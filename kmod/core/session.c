@@ -4,17 +4,16 @@
 
 #define HANDSHAKE_MIN	(1000 * DMRING_NS_PER_MS)
 
-void dmring_session_set_dead(struct dmring_session *s, u32 dead_ms, bool adaptive)
+void dmring_session_set_dead(struct dmring_session *s, u32 dead_ms)
 {
-	s->adaptive = adaptive;
 	s->dead = dead_ms * DMRING_NS_PER_MS;
 }
 
-void dmring_session_init(struct dmring_session *s, enum dmring_dir dir, u32 dead_ms, bool adaptive)
+void dmring_session_init(struct dmring_session *s, enum dmring_dir dir, u32 dead_ms)
 {
 	memset(s, 0, sizeof(*s));
 	s->dir = dir;
-	dmring_session_set_dead(s, dead_ms, adaptive);
+	dmring_session_set_dead(s, dead_ms);
 	s->backoff = DMRING_BACKOFF_MIN;
 	dmring_session_set_beat(s, dead_ms, dead_ms);
 }
@@ -26,38 +25,8 @@ void dmring_session_enter(struct dmring_session *s, enum dmring_session_state st
 	s->last_rx = now;
 	if (state != DMRING_SESSION_STREAM)
 		return;
-	if (s->silent_since)
-		dmring_session_note_pause(s, now - s->silent_since, now);
-	s->silent_since = 0;
 	s->refused = false;
 	s->backoff = DMRING_BACKOFF_MIN;
-}
-
-u64 dmring_session_timeout(const struct dmring_session *s)
-{
-	return s->adaptive ? max(s->dead, 2 * max(s->rtt, s->pause)) : s->dead;
-}
-
-/*
- * Ignore a delay above DMRING_PAUSE_MAX. It is no round-trip time: a packet was lost, or the remote
- * end was not running.
- */
-void dmring_session_note_rtt(struct dmring_session *s, u64 now)
-{
-	if (now - s->since <= DMRING_PAUSE_MAX)
-		s->rtt = now - s->since;
-}
-
-void dmring_session_note_pause(struct dmring_session *s, u64 ns, u64 now)
-{
-	if (now >= s->pause_until) {
-		s->pause /= 2;
-		s->pause_until = now + DMRING_PAUSE_MEMORY;
-	}
-	if (ns <= s->pause || ns > DMRING_PAUSE_MAX)
-		return;
-	s->pause = ns;
-	s->pause_until = now + DMRING_PAUSE_MEMORY;
 }
 
 /* The heartbeats must be frequent enough for the shorter of the two hosts' dead timeouts. */
@@ -111,6 +80,11 @@ int dmring_session_check_type(const struct dmring_session *s, u8 type, char *why
 	return dmring_eproto(why, "unexpected frame of type %u", type);
 }
 
+u64 dmring_session_connect_timeout(const struct dmring_session *s)
+{
+	return max_t(u64, HANDSHAKE_MIN, s->dead);
+}
+
 u64 dmring_session_hello_timeout(const struct dmring_session *s)
 {
 	return max_t(u64, HANDSHAKE_MIN, 5 * s->dead);
@@ -124,11 +98,13 @@ u64 dmring_session_deadline(const struct dmring_session *s, bool full)
 	case DMRING_SESSION_WAIT:
 		return s->retry_at;
 	case DMRING_SESSION_CONNECTING:
+		at = s->since + dmring_session_connect_timeout(s);
+		break;
 	case DMRING_SESSION_HANDSHAKE:
 		at = s->since + dmring_session_hello_timeout(s);
 		break;
 	case DMRING_SESSION_STREAM:
-		at = s->last_rx + dmring_session_timeout(s);
+		at = s->last_rx + s->dead;
 		break;
 	}
 	return !full && dmring_session_beats(s) ? min(at, s->last_tx + s->beat) : at;
@@ -138,10 +114,11 @@ bool dmring_session_timed_out(const struct dmring_session *s, u64 now)
 {
 	switch (s->state) {
 	case DMRING_SESSION_CONNECTING:
+		return now >= s->since + dmring_session_connect_timeout(s);
 	case DMRING_SESSION_HANDSHAKE:
 		return now >= s->since + dmring_session_hello_timeout(s);
 	case DMRING_SESSION_STREAM:
-		return now >= s->last_rx + dmring_session_timeout(s);
+		return now >= s->last_rx + s->dead;
 	}
 	return false;
 }

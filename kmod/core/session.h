@@ -16,13 +16,6 @@
 #define DMRING_DEAD_MIN		10U	/* ms */
 #define DMRING_DEAD_MAX		60000U
 
-/*
- * The dead timeout is how long a link may be silent. An adaptive one grows after a pause of the
- * peer. These are the longest pause that counts, and how long a pause is remembered.
- */
-#define DMRING_PAUSE_MAX	(500 * DMRING_NS_PER_MS)
-#define DMRING_PAUSE_MEMORY	(300000 * DMRING_NS_PER_MS)
-
 #define DMRING_SETTLE		(50 * DMRING_NS_PER_MS)
 #define DMRING_BACKOFF_MIN	(20 * DMRING_NS_PER_MS)
 #define DMRING_BACKOFF_MAX	(1000 * DMRING_NS_PER_MS)
@@ -44,12 +37,7 @@ enum dmring_session_state {
  * struct dmring_session - one link
  * @dir: enum dmring_dir
  * @state: enum dmring_session_state
- * @dead: dead timeout (ns); with @adaptive its lower bound
- * @adaptive: extend the timeout for a distant peer, or one that recovered from a long pause;
- *            see dmring_session_timeout()
- * @rtt: round-trip time measured while the connection was set up (ns)
- * @pause: longest pause from which the peer recovered (ns)
- * @pause_until: when @pause is halved
+ * @dead: dead timeout: how long the link may be silent (ns)
  * @beat: heartbeat interval (ns)
  * @since: when this state began
  * @last_rx: when data was last received
@@ -61,22 +49,16 @@ enum dmring_session_state {
  * @refused: the last handshake was rejected, by either end
  * @authenticates: the current connection began with AUTH
  * @wants_auth: OUT: the successor has rejected the last handshake because it lacked AUTH
- * @silent_since: @last_rx at the time of a dead timeout; 0 if none occurred
  * @stalls: number of consecutive connections that stalled right after the HELLOs
  */
 struct dmring_session {
 	u8 dir;
 	u8 state;
 	bool refused;
-	bool adaptive;
 	bool authenticates;
 	bool wants_auth;
 	int err;
 	u64 dead;
-	u64 rtt;
-	u64 pause;
-	u64 pause_until;
-	u64 silent_since;
 	u32 stalls;
 	u64 beat;
 	u64 since;
@@ -87,31 +69,9 @@ struct dmring_session {
 	char why[DMRING_WHY_SIZE];
 };
 
-void dmring_session_init(struct dmring_session *s, enum dmring_dir dir, u32 dead_ms, bool adaptive);
-void dmring_session_set_dead(struct dmring_session *s, u32 dead_ms, bool adaptive);
+void dmring_session_init(struct dmring_session *s, enum dmring_dir dir, u32 dead_ms);
+void dmring_session_set_dead(struct dmring_session *s, u32 dead_ms);
 void dmring_session_enter(struct dmring_session *s, enum dmring_session_state state, u64 now);
-
-/*
- * Returns the current dead timeout (ns). A lost packet costs a round trip, and a machine that
- * stalled once will stall again. An adaptive timeout is therefore at least twice the longer of the
- * two.
- */
-u64 dmring_session_timeout(const struct dmring_session *s);
-
-/* The peer has answered what was sent when this state began: record the round-trip time. */
-void dmring_session_note_rtt(struct dmring_session *s, u64 now);
-
-/* Record that data arrived after a pause of @ns. */
-void dmring_session_note_pause(struct dmring_session *s, u64 ns, u64 now);
-
-static inline void dmring_session_note_rx(struct dmring_session *s, u64 now)
-{
-	/* A pause below half of the minimum timeout cannot raise the timeout. */
-	if (s->state == DMRING_SESSION_STREAM &&
-	    (now > s->last_rx + s->dead / 2 || now >= s->pause_until))
-		dmring_session_note_pause(s, now - s->last_rx, now);
-	s->last_rx = now;
-}
 
 #define DMRING_BEATS_PER_DEAD	3
 
@@ -126,6 +86,12 @@ void dmring_session_down(struct dmring_session *s, u64 now, u32 rnd, int err);
 
 /* Is a frame of @type valid in this state? Returns 0 or -EPROTO. */
 int dmring_session_check_type(const struct dmring_session *s, u8 type, char *why);
+
+/*
+ * Returns how long a connection attempt may stay unanswered (ns). It is short, because a new
+ * attempt finds a host that has returned sooner than TCP's back-off does.
+ */
+u64 dmring_session_connect_timeout(const struct dmring_session *s);
 
 /* Returns the handshake timeout, counted from the start of the connection (ns). */
 u64 dmring_session_hello_timeout(const struct dmring_session *s);

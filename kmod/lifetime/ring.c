@@ -69,7 +69,6 @@ static int core_init(struct dmring_ring *ring, const struct dmring_ring_config *
 		.log = cfg->log_size,
 		.max_msg = dmring_given(cfg, DMRING_A_RING_MAX_MSG) ? cfg->max_msg : 0,
 		.dead_ms = cfg->dead_ms,
-		.adaptive_dead = !dmring_given(cfg, DMRING_A_RING_DEAD_MS),
 		.order = ring->cfg.order,
 		.identify = !!(ring->cfg.flags & DMRING_RING_IDENTIFY),
 		.network = dmring_ring_is_network(ring),

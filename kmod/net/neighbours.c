@@ -310,17 +310,10 @@ static void follow_keys(struct dmring_neighbours *nb, const struct dmring_auth_c
 
 static void follow_dead(struct dmring_neighbours *nb)
 {
-	const struct dmring_ring_config *cfg = &nb->ring->cfg;
-	/*
-	 * A ring created without the option "dead" adapts that timeout to the network. It does so
-	 * again if the option is set back to its default.
-	 */
-	bool adaptive = !dmring_given(cfg, DMRING_A_RING_DEAD_MS) &&
-			cfg->dead_ms == DMRING_DEFAULT_DEAD_MS;
 	bool reconnect;
 
 	dmring_ring_lock(nb->ring);
-	reconnect = dmring_core_set_dead(&nb->ring->core, cfg->dead_ms, adaptive);
+	reconnect = dmring_core_set_dead(&nb->ring->core, nb->ring->cfg.dead_ms);
 	dmring_ring_unlock(nb->ring);
 	if (reconnect)
 		abort_links(nb);

@@ -30,7 +30,6 @@
 #define BURSTS		0x02	/* receive separate frames in bursts */
 #define SMALL_MAX	0x04	/* host 1 has a smaller "max" than the other hosts */
 #define COORDINATED	0x08
-#define ADAPTIVE	0x40
 #define MIXED		0x80	/* host 2 supports only the previous protocol version */
 
 struct pipe {
@@ -400,7 +399,6 @@ static void boot(struct host *h)
 		.log = LOG, .dead_ms = 1000, .order = ring.order, .network = true,
 		.max_msg = ring.flags & SMALL_MAX && h == hosts ? 200 : 0,
 		.identify = ring.flags & IDENTIFY, .coordinated = ring.flags & COORDINATED,
-		.adaptive_dead = ring.flags & ADAPTIVE,
 		.newest = ring.flags & MIXED && h == hosts + 1 ? DMRING_WIRE_VERSION : 0,
 	};
 

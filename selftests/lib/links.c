@@ -475,7 +475,7 @@ void links_follow(struct links *l)
 
 void links_set_dead(struct links *l, u32 ms)
 {
-	if (!dmring_core_set_dead(l->core, ms, false))
+	if (!dmring_core_set_dead(l->core, ms))
 		return;
 	links_fail(l, &l->out, -ECONNRESET);
 	links_fail(l, &l->in, -ECONNRESET);

@@ -17,7 +17,7 @@ import rig
 from ktap import equal, note, until
 
 FAULTS, SEED = [int(word) for word in sys.argv[1:]] + [12, 1][len(sys.argv) - 1:]
-LEASE = 2.3  # seconds, with the default "dead"
+LEASE = 3.4  # seconds, with the default "dead"
 EXAMPLES, VALUES = ktap.ROOT / "examples", rig.OUT / "values"
 ENV = f"env PYTHONPATH={ktap.ROOT}/ulib/python LD_LIBRARY_PATH={ktap.ROOT}/ulib"
 # The command and the bound of each kind

@@ -13,7 +13,7 @@ TEST(core_unexpected_frames)
 	u8 dir, state, type;
 
 	for (dir = 0; dir < 2; dir++) {
-		dmring_session_init(&s, dir, 150, false);
+		dmring_session_init(&s, dir, 150);
 		for (state = 0; state < 5; state++) {
 			s.state = state;
 			for (type = 0; type < 8; type++)

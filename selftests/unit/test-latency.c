@@ -4,6 +4,8 @@
  * arrive after a fixed delay, intact and in order. A frame sent during an outage is lost and stalls
  * its connection, like TCP with a long retransmission timeout.
  */
+#include <linux/dmring_netlink.h>
+
 #include "../lib/links.h"
 #include "host.h"
 
@@ -161,7 +163,7 @@ static u32 until_closed(u32 most)
 	return ms;
 }
 
-static void begin(u32 delay, bool adaptive_dead)
+static void begin(u32 delay, u32 dead_ms)
 {
 	u32 i;
 
@@ -170,7 +172,7 @@ static void begin(u32 delay, bool adaptive_dead)
 	for (i = 0; i < 2; i++) {
 		struct dmring_core_cfg cfg = config(i + 1);
 
-		cfg.adaptive_dead = adaptive_dead;
+		cfg.dead_ms = dead_ms;
 		net.links[i] = (struct links){
 			.ops = &far_ops, .core = i ? &other : &c, .now = &net.now, .rnd = &net.rnd,
 		};
@@ -184,14 +186,14 @@ static void end(void)
 	links_free(&net.links[1]);
 }
 
-/* The ring closes and stays closed, with a fixed and with an adaptive timeout. */
+/* The ring closes and stays closed, with a short timeout and with the default. */
 TEST_SLOW(latency_distant_hosts_form_a_stable_ring)
 {
 	static const u32 delays[] = { 1, 10, 40, 80, 150, 300 };
 	u32 i;
 
 	for (i = 0; i < 2 * ARRAY_SIZE(delays); i++) {
-		begin(delays[i / 2], i % 2);
+		begin(delays[i / 2], i % 2 ? DMRING_DEFAULT_DEAD_MS : 150);
 		CHECK(until_closed(5000) <= 7 * delays[i / 2] + 10);
 		pass_ms(20000);
 		CHECK(is_closed() && !net.downs);
@@ -205,7 +207,7 @@ TEST_SLOW(latency_the_ring_recovers_soon_after_an_outage)
 	u32 i, took;
 
 	for (i = 0; i < 50; i++) {
-		begin(i % 2 ? 150 : 80, true);
+		begin(i % 2 ? 150 : 80, DMRING_DEFAULT_DEAD_MS);
 		until_closed(5000);
 		pass_ms(1000 + 7 * i);
 		net.cut_from = net.now;
@@ -227,7 +229,7 @@ static void set_dead(u32 ms)
 /* A longer timeout applies to the open links. A shorter one reconnects them once. */
 TEST_SLOW(latency_the_timeout_of_a_running_ring_changes)
 {
-	begin(1, true);
+	begin(1, DMRING_DEFAULT_DEAD_MS);
 	until_closed(1000);
 	set_dead(3000);
 	net.pause_from = net.now;
@@ -247,12 +249,12 @@ TEST_SLOW(latency_the_timeout_of_a_running_ring_changes)
 	end();
 }
 
-/* Low latency: a permanent outage is detected within the minimum timeout. */
+/* Low latency: a permanent outage is detected within the timeout. */
 TEST_SLOW(latency_a_nearby_dead_host_is_detected_in_time)
 {
 	u64 from;
 
-	begin(1, true);
+	begin(1, DMRING_DEFAULT_DEAD_MS);
 	until_closed(1000);
 	pass_ms(10000);
 	from = net.now;
@@ -260,29 +262,25 @@ TEST_SLOW(latency_a_nearby_dead_host_is_detected_in_time)
 	net.cut_to = ~0ULL;
 	while (c.closed && net.now < from + 1000 * MS)
 		pass_ms(1);
-	CHECK(net.now - from >= 100 * MS && net.now - from <= 151 * MS);
-	CHECK(strstr(net.why, "for 150 ms"));
+	CHECK(net.now - from >= 466 * MS && net.now - from <= 701 * MS);
+	CHECK(strstr(net.why, "for 700 ms"));
 	end();
 }
 
-/* A host that pauses regularly times out only once. The timeout shrinks when the pauses stop. */
-TEST_SLOW(latency_the_timeout_adapts_to_pauses)
+/* The pause is more than twice TCP's shortest retransmission timeout. */
+TEST_SLOW(latency_the_default_outlasts_a_pause_at_every_phase_of_the_heartbeat)
 {
 	u32 i;
 
-	begin(1, true);
+	begin(1, DMRING_DEFAULT_DEAD_MS);
 	until_closed(1000);
-	for (i = 0; i < 20; i++) {
+
+	for (i = 0; i < 50; i++) {
 		net.pause_from = net.now;
-		net.pause_to = net.now + 300 * MS;
-		pass_ms(20000);
-		CHECK(is_closed());
+		net.pause_to = net.now + 450 * MS;
+		pass_ms(1000 + 7 * i);
 	}
-	/* Host 1 reports both of its links. */
-	CHECK(net.downs >= 2 && net.downs <= 4);
-	CHECK(dmring_session_timeout(&c.in) >= 600 * MS);
-	pass_ms(1000000);
-	CHECK(dmring_session_timeout(&c.in) == 150 * MS);
-	CHECK(dmring_session_timeout(&c.out) == 150 * MS);
+
+	CHECK(is_closed() && !net.downs);
 	end();
 }

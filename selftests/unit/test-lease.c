@@ -60,11 +60,11 @@ TEST(lease_a_longer_dead_timeout_applies_only_after_a_renewal)
 {
 	close_ring(join_newest);
 	CHECK(pass_lap(1, 20 * MS) == 1 && pass_lap(2, 30 * MS) == 2);
-	dmring_core_set_dead(&c, 60000, false);
+	dmring_core_set_dead(&c, 60000);
 	CHECK(dmring_core_lease_tick(&c, 40 * MS) == 20 * MS + LEASE);
 	CHECK(dmring_core_lease_tick(&c, 9000 * MS) == ~0ULL && c.lease.changes == 1);
 	CHECK(pass_lap(3, 9100 * MS) == 3 && c.lease.ms == 122000);
-	dmring_core_set_dead(&c, 150, false);
+	dmring_core_set_dead(&c, 150);
 	CHECK(dmring_core_lease_tick(&c, 9200 * MS) == ~0ULL && c.lease.ms == 2300);
 }
 
@@ -79,7 +79,7 @@ static u32 pass_grant(u16 lap, u32 wish, u32 grant, u64 now)
 TEST(lease_a_longer_one_is_used_only_after_all_hosts_have_seen_its_grant)
 {
 	close_ring(join_newest);
-	dmring_core_set_dead(&c, 12000, false);
+	dmring_core_set_dead(&c, 12000);
 	CHECK(pass_grant(5, 2300, 2300, 20 * MS) == 26000);
 	CHECK(pass_grant(6, 2300, 26000, 30 * MS) == 26000 && c.lease.ms == 2300);
 	CHECK(pass_grant(7, 2300, 26000, 40 * MS) == 26000 && c.lease.ms == 26000);

@@ -301,8 +301,7 @@ attribute-sets:
         name: dead-ms
         type: u32
         doc: >-
-          Timeout of the failure detector; scope network only. The default is 150, and grows up to
-          1000 where the link needs it.
+          Timeout of the failure detector; scope network only. The default is 700.
         checks:
           min: 30
           max: 60000

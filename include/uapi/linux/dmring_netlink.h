@@ -233,7 +233,7 @@ enum dmring_auth_mode {
 #define DMRING_DEFAULT_SLOW		DMRING_SLOW_EVICT
 #define DMRING_DEFAULT_SLOW_MS		1000U
 #define DMRING_DEFAULT_MODE		0600U
-#define DMRING_DEFAULT_DEAD_MS		150U
+#define DMRING_DEFAULT_DEAD_MS		700U
 #define DMRING_DEFAULT_ROTATE		DMRING_ROTATE_NEVER
 #define DMRING_DEFAULT_PROXY_TIMEOUT_MS	1000U
 
@@ -253,9 +253,7 @@ enum dmring_attr_ring {
 	DMRING_A_RING_MODE,		/* u32, 0..0777, rw bits: who may attach; default 0600 */
 	DMRING_A_RING_FLAGS,		/* u32, DMRING_RING_* */
 	DMRING_A_RING_MAX_MSG,		/* u32, bytes; default what the log allows */
-	DMRING_A_RING_DEAD_MS,		/* u32, ms, 30..60000; network only; default 150,
-					 * and up to 1000 where the link needs it
-					 */
+	DMRING_A_RING_DEAD_MS,		/* u32, ms, 30..60000; network only; default 700 */
 	/* replies only */
 	DMRING_A_RING_STATE,		/* u8, dmring_ring_state */
 	DMRING_A_RING_MEMBERS,		/* u32 */
