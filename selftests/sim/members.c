@@ -5,6 +5,17 @@
  */
 #include "sim.h"
 
+/* A large ring needs far less time to block as is_busy() describes. So its servers do not call. */
+static bool may_call(const struct host *h, const struct member *m)
+{
+	return !is_large(h->w) || m < h->calls.member + SIM_MEMBERS / 2;
+}
+
+static bool may_serve(const struct host *h, const struct member *m)
+{
+	return !is_large(h->w) || !may_call(h, m);
+}
+
 static void join(struct host *h, struct member *m)
 {
 	struct world *w = h->w;
@@ -18,6 +29,8 @@ static void join(struct host *h, struct member *m)
 		.serves = below(w, 1U << SIM_SERVICES),
 		.space = w->o.f.lazy ? 2 + below(w, SIM_SPACE - 1) : SIM_SPACE,
 	};
+	if (!may_serve(h, m))
+		m->serves = 0;
 	h->calls.dirty |= m->serves;
 	calls_soon(h, w->now);
 	calls_retry(h);
@@ -151,7 +164,7 @@ static void act(struct host *h)
 		return;
 	if (below(w, 1000) < w->o.f.departs)
 		die(h, m);
-	else if (what < 45)
+	else if (what < 45 && may_call(h, m))
 		send_request(h, m);
 	else if (what < 60)
 		next_record(h, m, REC_MESSAGE);
@@ -159,7 +172,7 @@ static void act(struct host *h)
 		answer(h, m);
 	else if (what >= 97)
 		forge(h, m);
-	else if (what >= 95)
+	else if (what >= 95 && may_serve(h, m))
 		change_services(h, m);
 }
 
