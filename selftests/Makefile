@@ -168,6 +168,15 @@ soak-ringd:
 	$(call prepare,check,programs)
 	$(if $(KERNEL),VM_KERNEL=$(KERNEL)) selftests/ringd/three-guests.sh $(or $(RUNS),20) $(SEED)
 
+soak-loss:
+	$(call prepare,check,programs)
+	for hosts in 5 3; do
+		HOSTS=$$hosts VICTIMS=$$(seq $$hosts) LENGTH=90 \
+			LOSSES='2:in 2:out 2:both 10:in 10:out 10:both 30:in 30:out 30:both' \
+			selftests/native/run --load -- selftests/ringd/impaired.sh loss
+	done
+	LENGTH=600 selftests/native/run --load -- selftests/ringd/impaired.sh idle saturated
+
 soak-safe:
 	$(call prepare,check,programs)
 	$(loaded) -- selftests/net/view-changes.sh safe $(foreach run,$(shell seq $(or $(RUNS),100)),dies)
@@ -201,6 +210,7 @@ sim:
 	sim/sim -n $(SEEDS)
 	sim/sim -r -n $(SEEDS)
 	sim/sim -r -m -n $(SEEDS)
+	sim/sim -i -n $$(($(SEEDS) / 500))
 	$(MAKE) -s -C sim check-large
 	$(MAKE) -s -C table/sim check SEEDS=$$(($(SEEDS) / 10))
 
@@ -244,6 +254,7 @@ help:
 	  make chaos           five hosts, faults and an operator: 20 seeds of 5 minutes (SEED=, RUNS=, MINUTES=)
 	  make soak            100,000 random kills on three hosts (KILLS=, SEED=); then fuzzers (MINUTES=)
 	  make soak-ringd      three guests with ringd; one dies and returns, 20 times (RUNS=, SEED=)
+	  make soak-loss       each of five and of three hosts loses 2, 10 and 30 % of its packets for 90 s
 	  make soak-safe       three hosts with order safe; one dies, 100 times (RUNS=)
 	  make soak-web        ringapp with 100,000 requests and messages, 10,000 pages, 200 applications, 1 GiB
 	  make soak-functions  20 power cuts with clocks days apart (RUNS=); 1,000 instances on 32 hosts
@@ -255,5 +266,5 @@ help:
 
 .PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh kmod-kcsan check-kcsan check-arm64 \
-	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-safe soak-web soak-functions soak-tables sim \
+	check-debug demo demo-kernel demo-web vm chaos soak soak-ringd soak-loss soak-safe soak-web soak-functions soak-tables sim \
 	fuzz coverage bench bench-redis bench-tables clean help

@@ -71,6 +71,7 @@ enum conf_auth { CONF_AUTH_AUTOMATIC, CONF_AUTH_OPTIONAL, CONF_AUTH_REQUIRED };
  * @dev: the administrator's own tunnel device, or NULL
  * @announce: has "announce"
  * @open: has "announce" or "join": unlisted hosts may join
+ * @excludes_slow: has "slow-host exclude"
  * @continues: has "partition continue": each partition keeps running
  * @majority: has "quorum majority"
  * @functions: has "functions"
@@ -105,6 +106,7 @@ struct conf_ring {
 	const char *dev;
 	bool announce;
 	bool open;
+	bool excludes_slow;
 	bool continues;
 	bool majority;
 	bool functions;

@@ -114,6 +114,13 @@ static int set_quorum(struct args *w, const struct arg_spec *d, void *to)
 	return set_choice(w, d, "majority", "dynamic", "majority", &ring->majority);
 }
 
+static int set_slow_host(struct args *w, const struct arg_spec *d, void *to)
+{
+	struct conf_ring *ring = to;
+
+	return set_choice(w, d, "keep", "exclude", "exclude", &ring->excludes_slow);
+}
+
 static int set_auth(struct args *w, const struct arg_spec *d, void *to)
 {
 	struct conf_ring *ring = to;
@@ -142,6 +149,7 @@ static const struct arg_spec ring_words[] = {
 	ARG("announce", set_announce, FIELD(announce)),
 	ARG("partition", set_partition, FIELD(continues)),
 	ARG("quorum", set_quorum, FIELD(majority)),
+	ARG("slow-host", set_slow_host, FIELD(excludes_slow)),
 	ARG("functions", args_set_true, FIELD(functions)),
 	{ }
 };
@@ -239,6 +247,9 @@ static int check_managed(const struct args *w, const struct conf_ring *ring)
 
 	if (ring->auth == CONF_AUTH_REQUIRED && !ring->key)
 		return args_error(w, "\"auth required\" needs \"key FILE\"");
+	if (ring->excludes_slow && !ring->majority)
+		return args_error(w,
+				  "\"slow-host exclude\" needs \"quorum majority\", so that an excluded host keeps its vote");
 	if (!conf_is_managed(ring))
 		return STATUS_OK;
 	if (!conf_is_network(ring))

@@ -37,12 +37,13 @@ void init_print_conf(FILE *to, const struct init *in)
 
 	fputs("# Written by \"ringctl init\". All hosts use the same file; see dmring.conf(5).\n"
 	      "#\n"
-	      "# scope network    Messages also reach the other hosts.\n"
-	      "# key FILE         This key encrypts the traffic between the hosts.\n"
-	      "# auth required    Each link must prove that it knows the key.\n"
-	      "# quorum majority  The ring runs while more than half of its hosts do.\n", to);
+	      "# scope network      Messages also reach the other hosts.\n"
+	      "# key FILE           This key encrypts the traffic between the hosts.\n"
+	      "# auth required      Each link must prove that it knows the key.\n"
+	      "# quorum majority    The ring runs while more than half of its hosts do.\n"
+	      "# slow-host exclude  The ring runs without a host that stays far slower.\n", to);
 	if (in->group)
-		fputs("# group, mode      The users in this group may send and receive.\n", to);
+		fputs("# group, mode        The users in this group may send and receive.\n", to);
 	else
 		fputs("#\n# To let other users use the ring, add \"group GROUP mode 0660\".\n", to);
 	conf_print_recommended(to, in->name, in->key);

@@ -85,6 +85,9 @@ ssize_t __wrap_recvfrom(int fd, void *buf, size_t size, int flags, void *from, s
 
 static u32 encode(u8 *buf, const struct message *m)
 {
+	if (m->kind == MESSAGE_METER)
+		return message_put_meter(buf, m->from, &m->meter);
+
 	return m->kind == MESSAGE_REPORT ? message_put_report(buf, &m->report, m->want_reply) :
 					   message_put_request(buf, m->from, &m->request);
 }
@@ -106,7 +109,7 @@ static bool round_trip(const u8 *buf, size_t len)
 /* No input can make this host send a report that other hosts reject. */
 ssize_t __wrap_sendto(int fd, const u8 *buf, size_t len, int flags, const void *to, socklen_t size)
 {
-	if (len > HEADER && buf[HEADER + 1] == MESSAGE_REPORT)
+	if (len > HEADER && (buf[HEADER + 1] == MESSAGE_REPORT || buf[HEADER + 1] == MESSAGE_METER))
 		FUZZ_ASSERT(round_trip(buf + HEADER, len - HEADER));
 	return len;
 }
@@ -151,6 +154,19 @@ void __wrap_prober_run(struct prober *p, void (*done)(void *, u32, enum probe_re
 int __wrap_kernel_view_get(struct kernel *k, const char *name, struct kernel_view *v)
 {
 	*v = view;
+	return 0;
+}
+
+int __wrap_kernel_ring_get(struct kernel *k, const char *name, struct kernel_ring *r)
+{
+	*r = (struct kernel_ring){ .node = 1, .view = view.view.number };
+	return 0;
+}
+
+int __wrap_kernel_peers(struct kernel *k, const char *name,
+			void (*fn)(const struct kernel_peer *peer, void *arg), void *arg)
+{
+	fn(&(struct kernel_peer){ .node = 2, .carried = 1000 * count, .backlog = firewall }, arg);
 	return 0;
 }
 
@@ -224,6 +240,7 @@ static void start_coordinator(struct managed_ring *mr, u8 flags)
 		.auth = flags & RING_KEY ? AUTH_AUTOMATIC : AUTH_UNABLE,
 		.fifo = flags & RING_CONTINUES, .partition_continue = flags & RING_CONTINUES,
 		.voters = { flags & RING_MAJORITY ? 3 : 0, { 1, 2, 3 } },
+		.excludes_slow = flags & RING_MAJORITY,
 	};
 	struct persistent_state ps = { .id = 71, .node = 1 };
 
@@ -271,6 +288,7 @@ static void start(u8 flags)
 	for (int i = 0; i < DMRING_HOSTS_MAX; i++)
 		reassembly.of[i].session = 0;
 	secure.stale = false;
+	daemon.stored_at = 0;
 	ring = (struct managed_ring){
 		.name = "v", .daemon = &daemon, .secure = &secure, .open = flags & RING_OPEN,
 		.transport = {
@@ -286,6 +304,7 @@ static void start(u8 flags)
 			.listed = true,
 		};
 	start_coordinator(&ring, flags);
+	measure_start(&ring);
 	start_follower(flags);
 }
 
@@ -351,6 +370,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	start(fuzz_byte(&in));
 	for (int n = 0; in.size && n < 64; n++) {
 		deliver(&in);
+		measure_run(&ring);
 		ring_run(&ring);
 		check_tables();
 		diagnose_ring(&ring, check_problem, NULL);

@@ -22,6 +22,7 @@ check: all
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
 	for seed in $(RARE); do $(OUT)/sim -r -m -o -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
+	$(OUT)/sim -i -n $$(($(SEEDS) / 25))
 
 # Rings of the largest size. LARGE= has options of sim. Three consecutive seeds have the three orders.
 LARGE ?= -n 3
@@ -37,5 +38,6 @@ mutants:
 	EACH=$(EACH) ../lib/mutants.sh sim/coordinator.list ./sim -r -n 10000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/majority.list ./sim -r -m -n 8000 -q
 	EACH=$(EACH) ../lib/mutants.sh sim/gaps.list ./sim -r -n 10000 -q
+	EACH=$(EACH) ../lib/mutants.sh sim/impaired.list ./sim -i -n 300 -q
 
 .PHONY: check-large mutants

@@ -3,7 +3,7 @@
  * ringd's coordinators in the simulator, one on each host. They read the simulated kernel and
  * exchange datagrams that can be lost, reordered and delayed. Their disk usually survives a crash.
  */
-#include "coordinator.h"
+#include "meter.h"
 #include "report.h"
 #include "sim.h"
 
@@ -28,6 +28,7 @@ struct daemon {
 	u64 run_at;
 	struct persistent_state disk;
 	struct coordinator *c;
+	struct meter meter;
 	char wait_reason[COORDINATOR_TEXT_SIZE];	/* the last one in the trace */
 	u64 last[SIM_HOSTS + 1];	/* number of the last datagram from each node ID */
 };
@@ -44,13 +45,19 @@ struct daemons {
  * Datagrams
  */
 
+/* Datagrams with the same delivery time keep their order. */
+static bool is_before(const struct datagram *a, const struct datagram *b)
+{
+	return a->at != b->at ? a->at < b->at : a->no < b->no;
+}
+
 static void sift_down(struct daemons *d, u32 i)
 {
 	for (;;) {
 		u32 least = i, k;
 
 		for (k = 2 * i + 1; k <= 2 * i + 2 && k < d->count; k++)
-			if (d->datagram[k]->at < d->datagram[least]->at)
+			if (is_before(d->datagram[k], d->datagram[least]))
 				least = k;
 		if (least == i)
 			return;
@@ -79,7 +86,7 @@ static void push(struct daemons *d, struct datagram *m)
 		d->size = 2 * d->size + 64;
 		d->datagram = realloc(d->datagram, d->size * sizeof(*d->datagram));
 	}
-	for (; i && d->datagram[(i - 1) / 2]->at > m->at; i = (i - 1) / 2)
+	for (; i && is_before(m, d->datagram[(i - 1) / 2]); i = (i - 1) / 2)
 		d->datagram[i] = d->datagram[(i - 1) / 2];
 	d->datagram[i] = m;
 }
@@ -88,12 +95,16 @@ static void send(struct daemon *from, u32 node, const u8 *data, u32 len)
 {
 	struct world *w = from->w;
 	bool late = !w->quiet && below(w, 100) < w->o.f.late;
+	u64 transit = path_datagram(w, from->no, node - 1, len);
 	struct datagram *m;
 
-	if (muted(w, from->no, node - 1) || (!w->quiet && !below(w, 50)))
+	if (transit == SIM_NEVER || muted(w, from->no, node - 1) || (!w->quiet && !below(w, 50)))
 		return;
 	m = malloc(sizeof(*m) + len);
-	m->at = w->now + 1 + below(w, late ? 300 * MS : 2 * MS);
+	if (w->o.impaired)
+		m->at = w->now + w->delay + transit;
+	else
+		m->at = w->now + 1 + below(w, late ? 300 * MS : 2 * MS);
 	m->no = ++w->daemons->sent;
 	m->to = node - 1;
 	m->probed = 0;
@@ -117,17 +128,27 @@ static void send_request(void *host, u32 node, const struct step_request *a)
 	send(d, node, buf, message_put_request(buf, d->no + 1, a));
 }
 
+static void send_meter(void *host, u32 node, const struct meter_message *message)
+{
+	struct daemon *d = host;
+	u8 buf[MESSAGE_MAX];
+
+	send(d, node, buf, message_put_meter(buf, d->no + 1, message));
+}
+
 static void probe(void *host, u32 node, u64 timeout)
 {
 	struct daemon *d = host;
 	struct world *w = d->w;
 	struct datagram *m = malloc(sizeof(*m));
 	u16 to = node - 1;
+	u64 round_trip = path_round_trip(w, d->no, to);
 	bool passes = w->host[to].up && w->now >= w->host[to].frozen &&
-		      !blocked(w, d->no, to) && !blocked(w, to, d->no);
+		      !blocked(w, d->no, to) && !blocked(w, to, d->no) && round_trip < timeout &&
+		      !path_loses_round_trip(w, d->no, to);
 
 	*m = (struct datagram){
-		.at = w->now + (passes ? 1 + below(w, 4 * w->delay) : timeout),
+		.at = w->now + (passes ? 1 + 2 * round_trip + below(w, 4 * w->delay) : timeout),
 		.to = d->no, .probed = node, .life = d->life,
 		.result = passes ? PROBE_OK : PROBE_TIMEOUT,
 	};
@@ -173,6 +194,16 @@ static int get_view(void *host, struct kernel_view *k)
 		k->record = c->change.record;
 	k->down[0] = c->in.state == DMRING_SESSION_STREAM ? 0 : dmring_core_pred(c);
 	k->down[1] = c->out.state == DMRING_SESSION_STREAM ? 0 : dmring_core_succ(c);
+	return 0;
+}
+
+static int read_links(void *host, struct link_counters *links)
+{
+	const struct host *h = host_of(host);
+
+	links->retransmits = h->retransmits;
+	links->carried = h->carried;
+	links->backlog = net_backlog(h->w, &h->links.out);
 	return 0;
 }
 
@@ -228,6 +259,8 @@ static const struct coordinator_ops ops = {
 	.report = send_report, .request = send_request, .probe = probe, .random = random_u32,
 	.log = log_line,
 };
+
+static const struct meter_ops meter_ops = { send_meter, read_links };
 
 /*
  * Starting, stopping and running the daemons
@@ -289,6 +322,7 @@ void daemon_start(struct world *w, u16 no)
 
 	own.dead = w->o.dead_ms * MS;
 	own.fifo = w->o.order == DMRING_ORDER_FIFO;
+	own.excludes_slow = w->o.excludes_slow;
 	own.partition_continue = w->o.parts;
 	d->upgraded |= w->o.upgrade && below(w, 4);
 	own.auth = d->upgraded ? AUTH_AUTOMATIC : AUTH_UNABLE;
@@ -300,9 +334,18 @@ void daemon_start(struct world *w, u16 no)
 		sim_fail(w, "cannot start the coordinator", no + 1, "");
 	for (i = 0; i < w->o.hosts; i++)
 		roster_add(d->c, i + 1);
+	if (w->o.impaired)
+		meter_init(&d->meter, d->c, &meter_ops, d);
+	else
+		d->meter.due = SIM_NEVER;
 	sync_auth(d);
 	d->up = true;
 	d->run_at = w->now;
+}
+
+const struct coordinator *daemon_coordinator(const struct world *w, u16 no)
+{
+	return w->daemons->of[no].c;
 }
 
 void daemon_reload(struct world *w, u16 no)
@@ -371,11 +414,9 @@ static bool runs(const struct daemon *d)
 /* Like ringd's transport, drop a datagram that a later one has overtaken. */
 static bool is_late(struct daemon *d, const struct datagram *m, const struct message *got)
 {
-	u32 from = got->kind == MESSAGE_REQUEST ? got->from : got->report.node;
-
-	if (m->no <= d->last[from])
+	if (m->no <= d->last[got->from])
 		return true;
-	d->last[from] = m->no;
+	d->last[got->from] = m->no;
 	return false;
 }
 
@@ -405,11 +446,22 @@ static void deliver(struct world *w, struct datagram *m)
 	}
 	if (is_late(d, m, got))
 		return;
+	if (got->kind == MESSAGE_METER) {
+		meter_on_message(&d->meter, got->from, &got->meter, w->now);
+		return;
+	}
 	if (got->kind == MESSAGE_REQUEST)
 		coordinator_on_request(d->c, got->from, &got->request, w->now);
 	else
 		due = coordinator_on_report(d->c, &got->report, got->want_reply, w->now);
 	d->run_at = min(d->run_at, due);
+}
+
+static u64 due_at(const struct daemon *d)
+{
+	u64 at = min(d->run_at, d->meter.due);
+
+	return max(at, d->w->host[d->no].frozen);
 }
 
 u64 daemons_due(const struct world *w)
@@ -420,7 +472,7 @@ u64 daemons_due(const struct world *w)
 
 	for (i = 0; i < w->o.hosts; i++)
 		if (runs(&d->of[i]))
-			at = min(at, max(d->of[i].run_at, w->host[i].frozen));
+			at = min(at, due_at(&d->of[i]));
 	return at;
 }
 
@@ -432,6 +484,22 @@ static void trace_wait(struct daemon *d)
 		return;
 	strcpy(d->wait_reason, reason);
 	log_line(d, *reason ? reason : "not waiting");
+}
+
+static void run_meter(struct daemon *d)
+{
+	const struct known_host *k;
+
+	meter_run(&d->meter, d->w->now);
+	if (!meter_apply(&d->meter, d->c))
+		return;
+
+	d->run_at = d->w->now;
+	for (k = d->c->known; k < d->c->known + d->c->count; k++)
+		if (k->impaired_since)
+			sim_trace(d->w, "ringd on host %u: host %u has impairment %u: %u, usual %u",
+				  d->no + 1, k->node, k->impairment.kind, k->impairment.figure,
+				  k->impairment.usual);
 }
 
 void daemons_run(struct world *w)
@@ -446,7 +514,11 @@ void daemons_run(struct world *w)
 		free(m);
 	}
 	for (i = 0; i < w->o.hosts; i++) {
-		if (!runs(&d->of[i]) || d->of[i].run_at > w->now || w->now < w->host[i].frozen)
+		if (!runs(&d->of[i]) || w->now < w->host[i].frozen)
+			continue;
+		if (d->of[i].meter.due <= w->now)
+			run_meter(&d->of[i]);
+		if (d->of[i].run_at > w->now)
 			continue;
 		d->of[i].run_at = max(coordinator_run(d->of[i].c, w->now), w->now + 1);
 		sync_auth(&d->of[i]);

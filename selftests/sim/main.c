@@ -12,6 +12,7 @@ static bool quick;	/* stop at the first failure, without shrinking */
 static bool shipped;	/* use ringd's coordinators */
 static bool upgrade;	/* see struct sim_opts */
 static bool majority;	/* the same */
+static bool impaired;	/* the same */
 static u16 version = DMRING_WIRE_NEWEST;	/* the same */
 
 /*
@@ -45,6 +46,23 @@ static void adapt_to_large_ring(struct sim_opts *o)
 	o->f.deaths++;
 	/* A lost disk would turn off the checks for split brain. */
 	o->f.wipes = 0;
+}
+
+/* The impaired host is the only fault, and the timeouts are ringd's own. */
+static struct sim_opts impaired_options(u64 seed, u16 hosts)
+{
+	static const u16 sizes[] = { 3, 3, 4, 5, 5, 8 };
+	struct sim_opts o = {
+		.seed = seed, .log = SIM_LOG, .dead_ms = DMRING_DEFAULT_DEAD_MS, .version = version,
+		.shipped = true, .fresh = true, .impaired = true,
+	};
+	u64 rnd = ~seed;
+
+	o.hosts = hosts ?: sizes[next_random(&rnd) % ARRAY_SIZE(sizes)];
+	o.order = next_random(&rnd) % 3;
+	o.majority = next_random(&rnd) % 3;
+	o.excludes_slow = o.majority && next_random(&rnd) % 2;
+	return o;
 }
 
 /* Derive a schedule's options from its seed. */
@@ -144,7 +162,7 @@ static bool try(struct world *w, struct sim_opts *o)
 	if (!error)
 		return false;
 	printf("# %s\n", error);
-	if (o->hosts > SIM_FEW_HOSTS) {
+	if (o->hosts > SIM_FEW_HOSTS || o->impaired) {
 		printf("# replay with a trace: add -t %llu\n", o->seed);
 	} else if (!o->trace && !quick) {
 		shrink(w, o);
@@ -166,12 +184,13 @@ static double seconds(void)
 
 static int usage(void)
 {
-	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmuo]\n%s",
+	printf("usage: sim [-n SCHEDULES] [-s FIRST_SEED] [-h HOSTS] [-t SEED] [-vqrmuoi]\n%s",
 	       "  -h  at most 128; a schedule with more than 16 hosts is slow\n"
 	       "  -t  run one schedule with a trace\n"
 	       "  -v  include messages in the trace\n"
 	       "  -q  stop at the first failure, without shrinking\n"
 	       "  -o  use the previous protocol version\n"
+	       "  -i  one lossy, slow or stalling host, with ringd and its default timeouts\n"
 	       "  -r  use ringd's coordinators\n"
 	       "  -m  with -r: quorum majority, drained hosts and edited files\n"
 	       "  -u  with -r: hosts may be upgraded to authenticated links whenever they start\n");
@@ -187,7 +206,7 @@ int main(int argc, char **argv)
 	u16 hosts = 0;
 	int opt;
 
-	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmuo")) != -1) {
+	while ((opt = getopt(argc, argv, "n:s:t:h:vqrmuoi")) != -1) {
 		if (opt == 'n')
 			count = strtoull(optarg, NULL, 0);
 		else if (opt == 's')
@@ -200,6 +219,8 @@ int main(int argc, char **argv)
 			quick = true;
 		else if (opt == 'r')
 			shipped = true;
+		else if (opt == 'i')
+			impaired = true;
 		else if (opt == 'm')
 			majority = true;
 		else if (opt == 'u')
@@ -221,7 +242,7 @@ int main(int argc, char **argv)
 	}
 	printf("KTAP version 1\n1..1\n");
 	for (i = first; i < first + count && failed < most; i++) {
-		struct sim_opts o = options(i, hosts);
+		struct sim_opts o = impaired ? impaired_options(i, hosts) : options(i, hosts);
 
 		o.trace = trace;
 		o.messages = messages_too;

@@ -61,7 +61,9 @@ int net_write(struct world *w, struct end *e, const u8 *buf, u32 len)
 	last = p->segs ? p->seg[p->segs - 1].at : 0;
 	s = &p->seg[p->segs++];
 	s->len = n;
-	s->at = max(last, w->now + w->delay / 4 + below(w, w->delay));
+	s->at = w->now + w->delay / 4 + below(w, w->delay);
+	s->at += path_segment(w, e->conn->host[e->side], e->conn->host[!e->side], n);
+	s->at = max(s->at, last);
 	host_wake(other_host(w, e), s->at);
 	return n;
 }
@@ -130,6 +132,23 @@ u64 net_arrives(const struct world *w, const struct end *e)
 	if (!p->len)
 		return e->conn->cut || !e->conn->open[!e->side] ? until : SIM_NEVER;
 	return max(p->seg[0].at, until);
+}
+
+u32 net_backlog(const struct world *w, const struct end *e)
+{
+	const struct pipe *p;
+	u32 i, len = 0;
+	u64 in_flight;
+
+	if (!e->conn)
+		return 0;
+
+	p = &e->conn->pipe[e->side];
+	in_flight = 2 * w->delay + path_round_trip(w, e->conn->host[0], e->conn->host[1]);
+	for (i = 0; i < p->segs; i++)
+		if (p->seg[i].at > w->now + in_flight)
+			len += p->seg[i].len;
+	return len;
 }
 
 void net_free(struct world *w)

@@ -265,6 +265,14 @@ static void send_in_last_view(struct world *w)
 	await_recovery(w);
 }
 
+void world_run_until(struct world *w, u64 end)
+{
+	while (!w->failed && next_time(w) < end)
+		step(w);
+
+	w->now = max(w->now, end);
+}
+
 /* The faults persist until a connected majority has a running view. */
 static void await_progress(struct world *w)
 {
@@ -288,9 +296,7 @@ static void linger(struct world *w)
 	u64 end = w->now + LINGER;
 
 	faults_persist(w, end + 1);
-	while (!w->failed && next_time(w) < end)
-		step(w);
-	w->now = end;
+	world_run_until(w, end);
 	progress_check_lasting(w);
 }
 
@@ -311,9 +317,10 @@ static void set_voters(struct world *w, u16 voters)
 /* Start hosts that know only each other's node IDs. */
 static void start_fresh(struct world *w)
 {
+	bool all_vote = w->o.impaired || (w->o.majority && below(w, 2));
 	u16 i;
 
-	set_voters(w, w->o.majority && below(w, 2) ? w->o.hosts : 1 + below(w, w->o.hosts));
+	set_voters(w, all_vote ? w->o.hosts : 1 + below(w, w->o.hosts));
 	for (i = 0; i < w->o.hosts; i++) {
 		daemon_forget(w, i, w->voters);
 		faults_boot(w, i);
@@ -374,7 +381,7 @@ static void reset(struct world *w, const struct sim_opts *o)
 	w->failed = NULL;
 	w->next_id = 0;
 	w->requests = 0;
-	w->steps_end = w->steps + STEPS_MAX;
+	w->steps_end = w->steps + (o->impaired ? 10 : 1) * STEPS_MAX;
 	w->delay = below(w, 4) ? 1 + below(w, MS / 2) : below(w, 20 * MS);
 	w->large = below(w, 4) ? 100 : 3000;
 	w->fault_at = w->now + below(w, o->length / 4);
@@ -420,6 +427,8 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 		start_fresh(w);
 	else
 		start(w);
+	if (o->impaired)
+		impaired_run(w);
 	end = w->now + o->length;
 	while (!w->failed && w->now < end)
 		step(w);
@@ -432,7 +441,8 @@ const char *world_run(struct world *w, const struct sim_opts *o)
 	await_recovery(w);
 	if (is_large(w) && !w->failed)
 		send_in_last_view(w);
-	if (w->o.shipped && !w->wiped && w->moved > w->calm + VIEW_SETTLE + extra_time(w))
+	if (w->o.shipped && !o->impaired && !w->wiped &&
+	    w->moved > w->calm + VIEW_SETTLE + extra_time(w))
 		sim_fail(w, "views keep changing after the last fault", 0, "");
 	w->slowest = max(w->slowest, w->wiped ? 0 : w->moved - min(w->moved, w->calm));
 	error = history_check(&w->history, o->order, w->text, sizeof(w->text));

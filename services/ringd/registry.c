@@ -455,6 +455,8 @@ void registry_run(struct registry *reg)
 	struct registry_entry *e;
 
 	for (e = reg->first; e; e = e->next) {
+		if (e->managed && measure_due(e->managed) <= loop_now())
+			measure_run(e->managed);
 		if (e->managed && e->managed->due <= loop_now())
 			ring_run(e->managed);
 		if (e->managed && e->managed->deleted)
@@ -474,9 +476,13 @@ u64 registry_due(const struct registry *reg)
 	const struct registry_entry *e;
 	u64 at = reg->reconcile_at;
 
-	for (e = reg->first; e; e = e->next)
-		if (e->managed)
-			at = min(at, e->managed->due);
+	for (e = reg->first; e; e = e->next) {
+		if (!e->managed)
+			continue;
+
+		at = min(at, e->managed->due);
+		at = min(at, measure_due(e->managed));
+	}
 	return at;
 }
 

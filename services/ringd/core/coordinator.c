@@ -209,7 +209,8 @@ static bool is_significant(const struct coordinator *c, u16 i, const struct repo
 
 	return detector_state(c, i) != HOST_REACHABLE || memcmp(&was, &is, sizeof(is)) ||
 	       !probe_same(&k->r, r) || k->r.misses != r->misses ||
-	       memcmp(k->r.miss, r->miss, r->misses * sizeof(*r->miss));
+	       memcmp(k->r.miss, r->miss, r->misses * sizeof(*r->miss)) ||
+	       k->r.silents != r->silents;
 }
 
 /* No host waits for a non-leader, so a non-leader can batch the reports that it receives. */

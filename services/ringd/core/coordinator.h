@@ -15,6 +15,7 @@
  *	quorum			who votes, and whether the votes are enough
  *	mesh			which hosts can share a view
  *	probe			when to test the links to another host
+ *	blame			which impaired hosts stay out of the view; meter.h finds them
  *	auth-policy		when links must be authenticated
  *	gossip			when to send this host's report, and to which hosts
  *	describe		log messages
@@ -42,6 +43,7 @@
  * @discovery: discovery is on, so the first view also waits for unlisted hosts
  * @fifo: the ring has no total order
  * @partition_continue: every partition continues on its own, and they merge later
+ * @excludes_slow: a host that stays impaired is excluded, although its links are up
  * @options: see struct report
  * @auth: enum auth_policy, as configured
  * @voters: the configured hosts with quorum majority, else none
@@ -55,6 +57,7 @@ struct coordinator_cfg {
 	bool discovery;
 	bool fifo;
 	bool partition_continue;
+	bool excludes_slow;
 	u8 options;
 	u8 auth;
 	struct voters voters;
@@ -113,6 +116,11 @@ struct probe {
  * @departures: number of its recent departures
  * @departed_at: time of its last departure
  * @damped_until: flap damping: it is not admitted before this time
+ * @impairment: what most of its observers find wrong with it
+ * @impaired_since: since when it has been impaired, apart from short breaks; else 0
+ * @impaired_at: when it last was
+ * @firm_at: the verdict is firm if it lasts until then
+ * @impairment_logged: the most severe kind that the log has since @impaired_since
  * @probe: see struct probe
  * @r: its last report
  * @last: its highest reported view and promise; .rolled_back is set while @r is below them
@@ -134,6 +142,11 @@ struct known_host {
 	u32 departures;
 	u64 departed_at;
 	u64 damped_until;
+	struct impairment impairment;
+	u64 impaired_since;
+	u64 impaired_at;
+	u64 firm_at;
+	u8 impairment_logged;
 	struct probe probe;
 	struct report r;
 	struct {
@@ -176,6 +189,7 @@ enum plan_action { PLAN_NONE, PLAN_WAIT, PLAN_CHANGE, PLAN_FINISH };
  * @next_voters: those of that view
  * @rec: the record to finish or to propose again; number 0 for none
  * @role: enum role of each host, by roster index
+ * @slow_host: node ID of the host that is too slow for the view, or 0
  * @leader: roster index of the host that should lead
  * @wait_reason: what the change waits for, as a message for the user
  */
@@ -188,6 +202,7 @@ struct plan {
 	struct voters next_voters;
 	struct dmring_view_record rec;
 	u8 role[DMRING_HOSTS_MAX];
+	u32 slow_host;
 	u16 leader;
 	char wait_reason[COORDINATOR_TEXT_SIZE];
 };
@@ -208,6 +223,7 @@ struct plan {
  * @disk_test_at: the disk is not tested again before this time
  * @poll_ok: the last poll of kernel and disk succeeded, so this host's report is accurate
  * @leaves: this host is leaving the ring
+ * @doubts_self: this host hears most other hosts badly, so the fault is probably its own
  * @needed_at: since when a view change has been needed, else 0
  * @step: enum change_step that this host has requested as leader
  * @request: the request for @step
@@ -243,6 +259,7 @@ struct coordinator {
 	u64 disk_test_at;
 	bool poll_ok;
 	bool leaves;
+	bool doubts_self;
 	u64 needed_at;
 	u8 step;
 	struct step_request request;
@@ -276,6 +293,19 @@ static inline bool plan_has_host(const struct plan *p, const struct report *r)
 static inline bool plan_may_stay(const struct plan *p, const struct report *r)
 {
 	return r->live && plan_has_host(p, r);
+}
+
+/* The host at index @i loses so many packets that what it misses proves nothing. */
+static inline bool host_is_lossy(const struct coordinator *c, u16 i)
+{
+	return c->known[i].impairment.kind == IMPAIRMENT_HEAVY_LOSS ||
+	       (i == c->self && c->doubts_self);
+}
+
+/* The same, or the host is impaired in another way */
+static inline bool host_is_impaired(const struct coordinator *c, u16 i)
+{
+	return c->known[i].impairment.kind || host_is_lossy(c, i);
 }
 
 static inline size_t coordinator_size(u16 capacity)
@@ -323,11 +353,24 @@ void coordinator_leave(struct coordinator *c);
 int coordinator_remove(struct coordinator *c, u32 node);
 
 /*
+ * blame.c: The meter's verdicts
+ */
+
+/* Stores the current verdict on host @k. @is_tentative: congestion may have caused it. */
+void blame_note(struct known_host *k, const struct impairment *verdict, bool is_tentative, u64 now);
+
+/* Has host @k been impaired for long enough to tell the operator? */
+bool blame_is_firm(const struct known_host *k);
+
+/*
  * describe.c: The coordinator's log messages
  */
 
 /* Appends to @text, and truncates what does not fit. */
 __printf(2, 3) void describe_append(char text[COORDINATOR_TEXT_SIZE], const char *fmt, ...);
+
+/* Why host @k is not in the next view, in a word or two */
+const char *describe_exclusion(const struct known_host *k);
 
 /* Logs the start of a view change and its cause. Retries are not logged. */
 void describe_attempt(const struct coordinator *c);
@@ -404,6 +447,9 @@ enum reachability detector_state(const struct coordinator *c, u16 i);
 
 /* Host @i is reachable, and has reported. */
 bool detector_is_reachable(const struct coordinator *c, u16 i);
+
+/* Host @i is missing. Does another participant of @p agree, if there is one? */
+bool detector_is_confirmed(const struct coordinator *c, const struct plan *p, u16 i);
 
 /* Lists the missing hosts in this host's report @r. Returns true if the list changed. */
 bool detector_list_missing(const struct coordinator *c, struct report *r);

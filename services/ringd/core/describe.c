@@ -12,6 +12,18 @@ void describe_append(char text[COORDINATOR_TEXT_SIZE], const char *fmt, ...)
 	va_end(args);
 }
 
+const char *describe_exclusion(const struct known_host *k)
+{
+	if (k->r.leaves)
+		return "drained";
+	if (k->missing_since)
+		return "not responding";
+	if (k->impairment.kind == IMPAIRMENT_LOSS || k->impairment.kind == IMPAIRMENT_HEAVY_LOSS)
+		return "packet loss";
+
+	return k->impairment.kind ? "too slow" : "partitioned";
+}
+
 /* Hosts of the last view that are not in the next one */
 static void add_excluded(const struct coordinator *c, char *text)
 {
@@ -23,9 +35,7 @@ static void add_excluded(const struct coordinator *c, char *text)
 		    role_is_member(c->plan.role[i]))
 			continue;
 		describe_append(text, "%s %u (%s)", prefix, c->known[i].node,
-				c->known[i].r.leaves ? "drained" :
-				detector_state(c, i) == HOST_MISSING ? "not responding" :
-				"partitioned");
+				describe_exclusion(&c->known[i]));
 		prefix = ",";
 	}
 }

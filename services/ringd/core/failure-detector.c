@@ -6,6 +6,8 @@
  * rare. Otherwise all hosts report often, and a silent host is declared missing: at once if the
  * kernels of both its neighbours have lost their links to it, soon if one has, and otherwise after
  * enough time for its daemon to restart.
+ *
+ * A host that misses another may itself be at fault. So an exclusion needs a second observer.
  */
 #include "coordinator.h"
 
@@ -36,12 +38,16 @@ static u64 degraded_interval(const struct coordinator *c, u64 shortest)
 	return min(shortest + 2 * c->lag + age / 16, idle_interval(c));
 }
 
-/* This host leads, and cannot proceed until it knows the state of host @i. */
+/* The leader cannot proceed until it, or this host as a second observer, knows about host @i. */
 static bool is_awaited(const struct coordinator *c, u16 i)
 {
-	return c->plan.leader == c->self && !c->known[i].missing_since &&
-	       (i == c->self || c->known[i].suspect_since ||
-		detector_state(c, i) == HOST_UNCERTAIN);
+	if (c->known[i].missing_since)
+		return false;
+	if (c->known[i].suspect_since)
+		return true;
+
+	return c->plan.leader == c->self &&
+	       (i == c->self || detector_state(c, i) == HOST_UNCERTAIN);
 }
 
 u64 detector_interval(const struct coordinator *c, u16 i)
@@ -73,13 +79,13 @@ bool detector_is_reachable(const struct coordinator *c, u16 i)
 
 /*
  * The link states of host @i are evidence if it is reachable, is in the same view, is not replacing
- * its links for a view change, and has not lost both of its neighbours.
+ * its links for a view change, is not lossy, and has not lost both of its neighbours.
  */
 static bool is_witness(const struct coordinator *c, u16 i)
 {
 	const struct report *r = &c->known[i].r;
 
-	return detector_state(c, i) == HOST_REACHABLE &&
+	return detector_state(c, i) == HOST_REACHABLE && !host_is_lossy(c, i) &&
 	       report_same_view(&r->view, &c->votes.disk.view) && r->phase != DMRING_PHASE_FILL &&
 	       (!r->down[0] || !r->down[1] || r->down[0] == r->down[1]);
 }
@@ -152,6 +158,12 @@ static u64 silence_timeout(const struct coordinator *c, u32 node)
 	return 5 * idle_interval(c);
 }
 
+/* The default dead timeout is for TCP's retransmissions. A longer one is for slow hosts. */
+static bool expects_stalls(const struct coordinator *c)
+{
+	return c->cfg.dead > DMRING_DEFAULT_DEAD_MS * MS;
+}
+
 /* The silence timeout for host @i, to which @lost links are down */
 static u64 link_loss_timeout(const struct coordinator *c, u16 i, u32 lost)
 {
@@ -164,7 +176,7 @@ static u64 link_loss_timeout(const struct coordinator *c, u16 i, u32 lost)
 		return max(interval + interval / 2, c->cfg.dead / 4);
 	/* Links can also break abruptly while the host is healthy. */
 	if (c->now - c->known[i].heard_at < c->cfg.dead)
-		return max(2 * interval, c->cfg.dead / 10);
+		return max(2 * interval, expects_stalls(c) ? c->cfg.dead / 10 : 0);
 	return interval + interval / 4;
 }
 
@@ -250,6 +262,34 @@ bool detector_is_deaf(const struct coordinator *c, const struct known_host *k)
 	return c->now < k->deaf_until;
 }
 
+static bool confirms(const struct coordinator *c, u16 observer, const struct known_host *k)
+{
+	const struct report *r = &c->known[observer].r;
+
+	if (report_lacks(r, k->node))
+		return true;
+
+	return k->suspect_since && is_witness(c, observer) &&
+	       (r->down[0] == k->node || r->down[1] == k->node);
+}
+
+bool detector_is_confirmed(const struct coordinator *c, const struct plan *p, u16 i)
+{
+	bool has_observer = false;
+	u16 o;
+
+	for (o = 0; o < c->count; o++) {
+		if (o == c->self || !p->role[o] || host_is_lossy(c, o) ||
+		    !plan_may_stay(p, &c->known[o].r))
+			continue;
+
+		if (confirms(c, o, &c->known[i]))
+			return true;
+		has_observer = true;
+	}
+	return !has_observer;
+}
+
 bool detector_has_suspects(const struct coordinator *c)
 {
 	u16 i;
@@ -283,22 +323,41 @@ static bool is_unlinked(const struct coordinator *c, const struct known_host *o)
 	       o->r.phase == DMRING_PHASE_RUN && report_same_view(&o->r.view, &k->view);
 }
 
-bool detector_list_missing(const struct coordinator *c, struct report *r)
+static bool is_unreachable(const struct coordinator *c, const struct known_host *k)
+{
+	return is_cut_off(c, k) || is_unlinked(c, k) || detector_is_deaf(c, k);
+}
+
+static bool is_newly_silent(const struct coordinator *c, const struct known_host *k)
+{
+	return k->missing_since && !is_unreachable(c, k);
+}
+
+/* Rewrites a list of node IDs. Returns true if it has changed. */
+static bool list_hosts(const struct coordinator *c, u32 *nodes, u16 *count,
+		       bool (*belongs)(const struct coordinator *c, const struct known_host *k))
 {
 	bool changed = false;
 	u16 i, n = 0;
 
 	for (i = 0; i < c->count; i++) {
-		const struct known_host *k = &c->known[i];
-
-		if (i == c->self ||
-		    (!is_cut_off(c, k) && !is_unlinked(c, k) && !detector_is_deaf(c, k)))
+		if (i == c->self || !belongs(c, &c->known[i]))
 			continue;
-		changed |= n >= r->misses || r->miss[n] != k->node;
-		r->miss[n++] = k->node;
+
+		changed |= n >= *count || nodes[n] != c->known[i].node;
+		nodes[n++] = c->known[i].node;
 	}
-	changed |= n != r->misses;
-	r->misses = n;
+
+	changed |= n != *count;
+	*count = n;
+	return changed;
+}
+
+bool detector_list_missing(const struct coordinator *c, struct report *r)
+{
+	bool changed = list_hosts(c, r->miss, &r->misses, is_unreachable);
+
+	changed |= list_hosts(c, r->silent, &r->silents, is_newly_silent);
 	return changed;
 }
 

@@ -11,6 +11,22 @@ static inline const struct report *report_of(const struct coordinator *c, u16 i)
 }
 
 /*
+ * blame.c: Which impaired hosts stay out of the view, unless the quorum needs them
+ */
+
+/* The value for @p->slow_host. @p has the last view. */
+u32 blame_slow_host(const struct coordinator *c, const struct plan *p);
+
+/* Would the host at index @i keep a view from running? It is left out of any view change. */
+bool blame_breaks_ring(const struct coordinator *c, u16 i);
+
+/*
+ * Must this host prevent the admission of the host at index @i? It then reports no probe of it.
+ * That also stops a leader that has no verdict, because it is older or has just started.
+ */
+bool blame_vetoes(const struct coordinator *c, u16 i);
+
+/*
  * gossip.c: Scheduling of this host's reports
  */
 
@@ -48,8 +64,8 @@ u64 leader_due(const struct coordinator *c);
 
 /*
  * mesh.c: Which hosts can share a view. Hosts are given by roster index, and @role has an enum role
- * for
- * each. All participants must exchange reports. The members of the view also need working links.
+ * for each. All participants must exchange reports. The members of the view also need working
+ * links.
  */
 
 /**
@@ -57,11 +73,13 @@ u64 leader_due(const struct coordinator *c);
  * @count: number of hosts
  * @path: MESH_* flags of the direction from the first host to the second
  * @failures: for each host, the number of failing probes from it or to it
+ * @impaired: for each host, host_is_impaired()
  */
 struct mesh {
 	u16 count;
 	u8 path[DMRING_HOSTS_MAX][DMRING_HOSTS_MAX];
 	u16 failures[DMRING_HOSTS_MAX];
+	bool impaired[DMRING_HOSTS_MAX];
 };
 
 /* @p: a plan that has the last view */

@@ -5,6 +5,7 @@
 #define MS		DMRING_NS_PER_MS
 #define STEP_TIMEOUT	(500 * MS)	/* minimum time that a leader waits for a step */
 #define RESEND_INTERVAL	(15 * MS)
+#define RESEND_PAUSE_MAX (250 * MS)	/* one lost request must not cost a large ring its lease */
 #define TURN		(80 * MS)	/* after this, the next host in line may lead */
 #define JOIN_DELAY	(40 * MS)	/* batches hosts that join at about the same time */
 #define JOINER_DELAY	(500 * MS)	/* a joining host lets the view's hosts lead first */
@@ -77,6 +78,7 @@ static bool awaits_joiners(const struct coordinator *c)
 
 static void request_step_from_all(struct coordinator *c)
 {
+	u64 pause = min(c->round / 4, RESEND_PAUSE_MAX);
 	bool only_joiners = awaits_joiners(c);
 	u16 n, i;
 
@@ -88,7 +90,7 @@ static void request_step_from_all(struct coordinator *c)
 			request_step(c, i);
 	}
 	/* Back off: repeating a request does not speed up a slow host. */
-	c->resend_at = c->now + max(RESEND_INTERVAL, c->round / 4) + (c->now - c->step_at) / 4;
+	c->resend_at = c->now + max(RESEND_INTERVAL, pause) + (c->now - c->step_at) / 4;
 }
 
 static void begin_step(struct coordinator *c, u8 step)
@@ -165,12 +167,21 @@ static bool lacks_link(const struct coordinator *c, u16 i)
 	return false;
 }
 
+/* The plan is older than the verdict on host @i. */
+static bool has_become_lossy(const struct coordinator *c, u16 i)
+{
+	return c->step != REQ_INSTALL && c->known[i].impaired_since > c->step_at &&
+	       host_is_lossy(c, i);
+}
+
 /* A participant is missing, or will not complete the step. */
 static bool cannot_succeed(const struct coordinator *c)
 {
 	u16 i;
 
 	for (i = 0; i < c->count; i++) {
+		if (c->plan.role[i] && has_become_lossy(c, i))
+			return true;
 		if (!c->plan.role[i] || is_done(c, i))
 			continue;
 		if (detector_state(c, i) == HOST_MISSING || is_preempted(c, &c->known[i].r) ||
@@ -259,6 +270,9 @@ static u64 turn_at(const struct coordinator *c)
 	/* The other hosts do not notice a leader that awaits the joining hosts. */
 	if (count_running(c) == c->plan.base.count)
 		wait += leader_rank(c) * JOINER_DELAY / 2;
+	/* If all hosts are lossy, one of them has to lead in the end. */
+	if (host_is_lossy(c, c->self))
+		wait += c->cfg.dead;
 	if (is_forming(c))
 		wait += c->cfg.form_wait;
 	if (c->plan.role[c->plan.leader] == ROLE_STAYS && c->plan.role[c->self] != ROLE_STAYS)

@@ -28,6 +28,8 @@ static void add_report(struct mesh *m, const struct coordinator *c, u16 from)
 	const struct report *r = &c->known[from].r;
 	u16 n, to;
 
+	m->impaired[from] = host_is_impaired(c, from);
+
 	/* Protocol version 5 has no probes. */
 	memset(m->path[from], r->wants ? 0 : MESH_PROVEN, m->count);
 	for (n = 0; n < r->misses; n++) {
@@ -120,6 +122,8 @@ static u16 count_conflicts(const struct mesh *m, const u8 *role, u16 i, conflict
 /* Between two hosts with equally many conflicts, is @i the one to drop? */
 static bool is_worse(const struct mesh *m, const u8 *role, u16 i, u16 than)
 {
+	if (m->impaired[i] != m->impaired[than])
+		return m->impaired[i];
 	if (role[i] != role[than])
 		return role[i] > role[than];
 	return m->failures[i] != m->failures[than] ? m->failures[i] > m->failures[than] : i > than;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Encoding and decoding of reports and requests */
+/* Encoding and decoding of reports, requests and the meter's messages */
 #include "report.h"
 
 /* The same functions encode and decode, so the two directions cannot diverge. */
@@ -167,6 +167,15 @@ static void quorum_and_probes(struct codec *w, struct report *r)
 	}
 }
 
+static void node_list(struct codec *w, u16 *count, u32 *nodes)
+{
+	u16 i;
+
+	hosts(w, count);
+	for (i = 0; i < *count; i++)
+		NUMBER(w, nodes[i], 4);
+}
+
 static void report(struct codec *w, struct report *r)
 {
 	u16 i;
@@ -191,12 +200,15 @@ static void report(struct codec *w, struct report *r)
 	for (i = 0; i < r->view.count && r->live; i++)
 		NUMBER(w, r->have[i], 8);
 	record(w, &r->accepted, true);
-	hosts(w, &r->misses);
-	for (i = 0; i < r->misses; i++)
-		NUMBER(w, r->miss[i], 4);
+	node_list(w, &r->misses, r->miss);
 	optional(w, &r->options);
 	optional(w, &r->auth);
 	quorum_and_probes(w, r);
+
+	if (has_ended(w))
+		r->silents = 0;
+	else
+		node_list(w, &r->silents, r->silent);
 }
 
 static void step_request(struct codec *w, struct step_request *req)
@@ -216,6 +228,34 @@ static void step_request(struct codec *w, struct step_request *req)
 	}
 	voters(w, &req->voters);
 	flag(w, &req->abstains);
+}
+
+static void findings(struct codec *w, struct findings *f)
+{
+	u8 i;
+
+	NUMBER(w, f->bottleneck, 4);
+	NUMBER(w, f->count, 1);
+	w->bad |= f->count > METER_PATHS;
+
+	for (i = 0; i < f->count && !w->bad; i++) {
+		NUMBER(w, f->finding[i].node, 4);
+		NUMBER(w, f->finding[i].kind, 1);
+		NUMBER(w, f->finding[i].figure, 4);
+		NUMBER(w, f->finding[i].usual, 4);
+		w->bad |= f->finding[i].kind >= IMPAIRMENT_KINDS;
+	}
+}
+
+static void meter_message(struct codec *w, struct meter_message *m)
+{
+	NUMBER(w, m->type, 1);
+	flag(w, &m->alert);
+	flag(w, &m->blocked);
+	NUMBER(w, m->number, 4);
+	NUMBER(w, m->time, 8);
+	NUMBER(w, m->rate, 4);
+	findings(w, &m->findings);
 }
 
 static void header(struct codec *w, u8 kind, u32 from, bool want_reply)
@@ -245,6 +285,20 @@ u32 message_put_request(u8 *buf, u32 from, const struct step_request *req)
 	return w.at - buf;
 }
 
+u32 message_put_meter(u8 *buf, u32 from, const struct meter_message *message)
+{
+	struct codec w = { .at = buf, .end = buf + MESSAGE_MAX };
+	struct meter_message copy = *message;
+
+	header(&w, MESSAGE_METER, from, false);
+	meter_message(&w, &copy);
+	if (message->type != METER_TRAIN)
+		return w.at - buf;
+
+	memset(w.at, 0, buf + TRAIN_MESSAGE - w.at);
+	return TRAIN_MESSAGE;
+}
+
 int message_get(const u8 *buf, u32 len, struct message *m)
 {
 	struct codec w = { .at = (u8 *)buf, .end = (u8 *)buf + len, .decoding = true };
@@ -258,6 +312,8 @@ int message_get(const u8 *buf, u32 len, struct message *m)
 		m->report.node = m->from;
 	} else if (m->kind == MESSAGE_REQUEST) {
 		step_request(&w, &m->request);
+	} else if (m->kind == MESSAGE_METER) {
+		meter_message(&w, &m->meter);
 	} else {
 		w.bad = true;
 	}

@@ -9,11 +9,25 @@
 #define DISK_INTERVAL	(10000 * MS)
 #define SETTLE		(200 * MS)	/* a view change takes links down for a moment */
 #define STAGGER		(100 * MS)
+#define FEW_HOSTS	16
+#define CROWDING_STEP	(200 * MS)	/* for each further host */
 
 /* How long probes must fail before a host is excluded for it */
 static u64 patience(const struct coordinator *c)
 {
 	return min(max(PATIENCE_MIN, 2 * c->cfg.dead), PATIENCE_MAX);
+}
+
+/*
+ * At a cold start, all hosts probe each other at once. In a large ring, these probes delay each
+ * other beyond their timeouts, and the repetitions then keep up the load. This is the extra time.
+ */
+static u64 crowding(const struct coordinator *c)
+{
+	if (votes_live(&c->votes) || c->count <= FEW_HOSTS)
+		return 0;
+
+	return (c->count - FEW_HOSTS) * CROWDING_STEP;
 }
 
 static u64 lasting_at(const struct coordinator *c, const struct probe *p)
@@ -85,7 +99,7 @@ static u64 repeat_at(const struct coordinator *c, u16 i)
 
 	if (p->result != PROBE_OK)
 		return p->next_at;
-	return p->next_at + max(TIMEOUT_MIN, 2 * detector_interval(c, i));
+	return p->next_at + max(TIMEOUT_MIN, 2 * detector_interval(c, i)) + 2 * crowding(c);
 }
 
 /* The first probe is short, to find faults early. The second one must suit a slow path. */
@@ -93,7 +107,7 @@ static u64 timeout_of(const struct coordinator *c, const struct probe *p)
 {
 	u64 least = p->failures ? patience(c) - (p->failures == 1) * TIMEOUT_MIN : TIMEOUT_MIN;
 
-	return max(least, min(2 * p->duration, PATIENCE_MAX));
+	return max(least, min(2 * p->duration + crowding(c), PATIENCE_MAX));
 }
 
 static void begin(struct coordinator *c, struct known_host *k)
@@ -178,7 +192,8 @@ void probe_done(struct coordinator *c, u16 i, enum probe_result result)
 	p->failures = probe_failed(result) ? p->failures + 1 : 0;
 	if (p->failures)
 		return;
-	if (is_timed)
+	/* A crowded probe does not show how slow the path is. */
+	if (is_timed && !crowding(c))
 		p->duration = c->now - p->began_at;
 	p->next_at = c->now;
 }
@@ -202,6 +217,9 @@ bool probe_list(const struct coordinator *c, struct report *r)
 		/* Each host is in one list at most, which bounds the size of a report. */
 		if (is.result == PROBE_NONE || report_misses(r, k->node))
 			continue;
+		if (blame_vetoes(c, k - c->known))
+			continue;
+
 		changed |= n >= r->probes || !is_same(&r->probe[n], &is);
 		r->probe[n++] = is;
 	}

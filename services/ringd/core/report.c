@@ -78,6 +78,21 @@ bool report_misses(const struct report *r, u32 node)
 	return contains(r->miss, r->misses, node);
 }
 
+bool report_lacks(const struct report *r, u32 node)
+{
+	return report_misses(r, node) || contains(r->silent, r->silents, node);
+}
+
+const struct impairment *findings_about(const struct findings *f, u32 node)
+{
+	u8 i;
+
+	for (i = 0; i < f->count; i++)
+		if (f->finding[i].node == node)
+			return &f->finding[i];
+	return NULL;
+}
+
 bool voters_has(const struct voters *v, u32 node)
 {
 	return contains(v->node, v->count, node);

@@ -9,6 +9,7 @@
 #define RINGD_CORE_REPORT_H
 
 #include "core.h"
+#include "impairment.h"
 
 /**
  * struct kernel_view - the state of a ring in this host's kernel
@@ -109,6 +110,8 @@ struct probe_report {
  * @next_voters: those of @accepted
  * @probes: entries in @probe
  * @probe: sorted by node ID
+ * @silents: entries in @silent
+ * @silent: node IDs of the hosts that it has just stopped hearing; they move to @miss if that lasts
  */
 struct report {
 	u32 node;
@@ -139,6 +142,8 @@ struct report {
 	struct voters next_voters;
 	u16 probes;
 	struct probe_report probe[DMRING_HOSTS_MAX];
+	u16 silents;
+	u32 silent[DMRING_HOSTS_MAX];
 };
 
 #define WANTS_ANY	1	/* the host leaves the choice of voters to the others */
@@ -168,6 +173,52 @@ struct step_request {
 	bool abstains;
 };
 
+#define METER_PATHS	4	/* the number of hosts that each host observes; see meter.h */
+#define TRAIN_MESSAGE	1088	/* bytes of a METER_TRAIN, the most that one datagram holds */
+#define TRAIN_PACKET	1246	/* the same with the headers of ringd, UDP, IPv4 and Ethernet */
+
+/**
+ * struct findings - what a host has measured
+ * @bottleneck: the rate of its links if they have a lasting backlog (kbit/s), else 0
+ * @count: entries in @finding
+ * @finding: the hosts to which its path is far worse than to the others
+ */
+struct findings {
+	u32 bottleneck;
+	u8 count;
+	struct impairment finding[METER_PATHS];
+};
+
+enum meter_type { METER_PING = 1, METER_PONG, METER_TRAIN, METER_FINDINGS };
+
+/**
+ * struct meter_message - a message between two meters. Unused members are 0.
+ * @type: enum meter_type
+ * @alert: in a ping: the sender has seen a sign of trouble
+ * @blocked: in a pong: the sender has just waited for its disk
+ * @number: of the ping or the train
+ * @time: when the ping was sent, by its sender's clock (ns)
+ * @rate: in a pong: the capacity from the ping's sender (kbit/s), or 0 if it is unknown
+ * @findings: in METER_FINDINGS
+ */
+struct meter_message {
+	u8 type;
+	bool alert;
+	bool blocked;
+	u32 number;
+	u64 time;
+	u32 rate;
+	struct findings findings;
+};
+
+static inline bool findings_are_empty(const struct findings *f)
+{
+	return !f->count && !f->bottleneck;
+}
+
+/* The finding about host @node, or NULL */
+const struct impairment *findings_about(const struct findings *f, u32 node);
+
 /* Are these the same view? An unknown incarnation matches any incarnation. */
 bool report_same_view(const struct dmring_view *a, const struct dmring_view *b);
 
@@ -185,6 +236,9 @@ bool report_can_take(const struct report *r, const struct dmring_view_record *re
 
 /* Does @r list host @node as unreachable? */
 bool report_misses(const struct report *r, u32 node);
+
+/* Does @r list host @node as unreachable, or as silent? */
+bool report_lacks(const struct report *r, u32 node);
 
 bool voters_has(const struct voters *v, u32 node);
 bool voters_same(const struct voters *a, const struct voters *b);
@@ -217,6 +271,7 @@ enum message_kind {
 	MESSAGE_SEGMENT = 5,	/* a part of a long message, see net/segment.c */
 	MESSAGE_FAULT = 6,	/* why the sender cannot take part, see ring/diagnose.c */
 	MESSAGE_SHARED = 7,	/* a message of another ring, see ring/share.c */
+	MESSAGE_METER = 8,	/* see meter.h */
 	MESSAGE_LEAVE = 200,	/* no payload: the receiver must leave the ring */
 };
 
@@ -233,12 +288,14 @@ struct message {
 	union {
 		struct report report;
 		struct step_request request;
+		struct meter_message meter;
 	};
 };
 
 /* Encode into @buf of MESSAGE_MAX bytes, and return the length. */
 u32 message_put_report(u8 *buf, const struct report *r, bool want_reply);
 u32 message_put_request(u8 *buf, u32 from, const struct step_request *req);
+u32 message_put_meter(u8 *buf, u32 from, const struct meter_message *message);
 
 /* Returns 0, or -EPROTO for a truncated or inconsistent message, or an unknown kind or version. */
 int message_get(const u8 *buf, u32 len, struct message *m);

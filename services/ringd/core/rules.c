@@ -93,16 +93,29 @@ bool rules_must_learn(const struct coordinator *c, const struct plan *p)
  */
 
 /* Hosts that are kept out of the view, in the order in which they are used to reach a majority */
-enum reserve { RESERVE_NONE, RESERVE_LEAVING, RESERVE_DAMPED, RESERVE_DRAINED, RESERVE_END };
+enum reserve {
+	RESERVE_NONE,
+	RESERVE_SLOW,
+	RESERVE_LEAVING,
+	RESERVE_DAMPED,
+	RESERVE_LOSSY,
+	RESERVE_DRAINED,
+	RESERVE_END
+};
 
 static enum reserve reserve_of(const struct coordinator *c, const struct plan *p, u16 i)
 {
 	const struct report *r = report_of(c, i);
 
-	if (plan_may_stay(p, r))
-		return r->leaves ? RESERVE_LEAVING : RESERVE_NONE;
 	if (r->leaves)
-		return RESERVE_DRAINED;
+		return plan_may_stay(p, r) ? RESERVE_LEAVING : RESERVE_DRAINED;
+	if (blame_breaks_ring(c, i))
+		return RESERVE_LOSSY;
+	if (c->known[i].node == p->slow_host)
+		return RESERVE_SLOW;
+	if (plan_may_stay(p, r))
+		return RESERVE_NONE;
+
 	return c->known[i].damped_until > c->now ? RESERVE_DAMPED : RESERVE_NONE;
 }
 
@@ -119,10 +132,16 @@ static u8 member_role(const struct coordinator *c, const struct plan *p, u16 i)
 
 static u8 wanted_role(const struct coordinator *c, const struct plan *p, u16 i)
 {
+	enum reserve kind = reserve_of(c, p, i);
 	u8 role = member_role(c, p, i);
 
-	if (!role || reserve_of(c, p, i) == RESERVE_NONE)
+	if (!role || kind == RESERVE_NONE)
 		return role;
+
+	/* Each step of the change would wait for its vote. */
+	if (kind == RESERVE_LOSSY || kind == RESERVE_SLOW)
+		return ROLE_NONE;
+
 	return plan_has_host(p, report_of(c, i)) ? ROLE_VOTES : ROLE_NONE;
 }
 
@@ -159,14 +178,17 @@ static bool assign_roles(const struct coordinator *c, struct plan *p, const stru
 	return unproven;
 }
 
-/* With quorum majority, availability comes before draining and flap damping. */
+/* Availability comes first. With dynamic quorum, drained and damped hosts vote from outside. */
 static void call_up_reserve(const struct coordinator *c, struct plan *p, const struct mesh *m,
 			    u8 *wanted)
 {
 	enum reserve kind;
 	u16 i;
 
-	for (kind = RESERVE_LEAVING; kind < RESERVE_END; kind++) {
+	for (kind = RESERVE_NONE + 1; kind < RESERVE_END; kind++) {
+		if (!p->voters.count && !p->next_voters.count && kind != RESERVE_LOSSY)
+			continue;
+
 		for (i = 0; i < c->count; i++) {
 			if (reserve_of(c, p, i) != kind || !member_role(c, p, i) ||
 			    !quorum_has_vote(p, report_of(c, i)))
@@ -272,9 +294,14 @@ static u16 count_role(const struct coordinator *c, const struct plan *p, u8 role
 	return n;
 }
 
+static bool must_go(const struct plan *p, const struct known_host *k)
+{
+	return k->removed || k->r.leaves || k->node == p->slow_host;
+}
+
 /*
- * While all links are up, a silent ringd harms nobody. Its host keeps its place until a view change
- * is needed for another reason.
+ * While all links are up, a silent ringd or a lossy host stops nobody. Such a host keeps its place
+ * until a view change is needed for another reason.
  */
 static bool runs_without_absent(const struct coordinator *c, const struct plan *p)
 {
@@ -283,7 +310,7 @@ static bool runs_without_absent(const struct coordinator *c, const struct plan *
 	for (k = c->known; k < c->known + c->count; k++) {
 		if (dmring_view_index(&p->base, k->node) == DMRING_VIEW_NONE)
 			continue;
-		if (p->role[k - c->known] ? !k->r.closed : k->removed || k->r.leaves)
+		if (p->role[k - c->known] ? !k->r.closed : must_go(p, k))
 			return false;
 	}
 	return count_role(c, p, ROLE_STAYS) && !is_any_uncertain(c, &p->base);
@@ -320,14 +347,20 @@ bool rules_may_lead(const struct coordinator *c, const struct plan *p, u16 i)
 	return p->role[i] && (p->action != PLAN_CHANGE || !is_outsider(c, p, i));
 }
 
+/* An impaired host comes last. */
 static u16 first_of(const struct coordinator *c, const struct plan *p, u8 role)
 {
-	u16 i;
+	u16 i, impaired = c->count;
 
-	for (i = 0; i < c->count; i++)
-		if (p->role[i] == role && rules_may_lead(c, p, i))
-			break;
-	return i;
+	for (i = 0; i < c->count; i++) {
+		if (p->role[i] != role || !rules_may_lead(c, p, i))
+			continue;
+
+		if (!host_is_impaired(c, i))
+			return i;
+		impaired = min(impaired, i);
+	}
+	return impaired;
 }
 
 /* Prefer a host that stays in the ring. */
@@ -351,15 +384,32 @@ static bool choose_hosts(const struct coordinator *c, struct plan *p, const stru
 	for (i = 0; i < c->count; i++)
 		wanted[i] = wanted_role(c, p, i);
 	*unproven = assign_roles(c, p, m, wanted);
-	if ((p->voters.count || p->next_voters.count) && !is_unchanged(c, p))
+	if (!is_unchanged(c, p))
 		call_up_reserve(c, p, m, wanted);
 	return !is_unchanged(c, p);
+}
+
+/* The node ID of a host of the last view that only this host misses, or 0 */
+static u32 find_unconfirmed(const struct coordinator *c, const struct plan *p)
+{
+	const struct known_host *k;
+
+	for (k = c->known; k < c->known + c->count; k++) {
+		if (!k->missing_since || must_go(p, k) || host_is_lossy(c, k - c->known) ||
+		    dmring_view_index(&p->base, k->node) == DMRING_VIEW_NONE)
+			continue;
+
+		if (!detector_is_confirmed(c, p, k - c->known))
+			return k->node;
+	}
+	return 0;
 }
 
 /* Returns true if the change must wait, with the reason in @p. */
 static bool must_wait(const struct coordinator *c, struct plan *p, bool unproven)
 {
 	bool is_new = !p->rec.number, stays = count_role(c, p, ROLE_STAYS);
+	u32 unconfirmed = is_new ? find_unconfirmed(c, p) : 0;
 
 	/* If no host is running, a short wait avoids a second view change. */
 	if (is_new && unproven && !stays)
@@ -369,6 +419,9 @@ static bool must_wait(const struct coordinator *c, struct plan *p, bool unproven
 	else if (is_new && !stays && !count_role(c, p, ROLE_JOINS))
 		describe_append(p->wait_reason, "all hosts are leaving; view %u remains the last",
 				p->base.number);
+	else if (unconfirmed)
+		describe_append(p->wait_reason, "only this host does not hear host %u",
+				unconfirmed);
 	return p->wait_reason[0];
 }
 
@@ -379,6 +432,7 @@ static void plan_change(const struct coordinator *c, struct plan *p)
 	struct mesh m;
 
 	p->number = p->base.number + 1;
+	p->slow_host = blame_slow_host(c, p);
 	mesh_build(&m, c, p);
 	if (!choose_hosts(c, p, &m, &unproven))
 		return;

@@ -61,12 +61,18 @@ struct kernel_ring {
  * @at: address
  * @in: enum dmring_link_state of the incoming link
  * @out: enum dmring_link_state of the outgoing link
+ * @retransmits: TCP segments that were sent to it again. An older module reports no counters.
+ * @carried: bytes that it has acknowledged
+ * @backlog: bytes that wait for the link to it
  */
 struct kernel_peer {
 	u32 node;
 	struct addr at;
 	u8 in;
 	u8 out;
+	u64 retransmits;
+	u64 carried;
+	u64 backlog;
 };
 
 int kernel_open(struct kernel *k);

@@ -105,6 +105,12 @@ static int peer_cb(const struct nlmsghdr *nlh, void *data)
 				peer.in = mnl_attr_get_u8(attr);
 			else if (mnl_attr_get_type(attr) == PEER(OUT))
 				peer.out = mnl_attr_get_u8(attr);
+			else if (mnl_attr_get_type(attr) == PEER(RETRANSMITS))
+				peer.retransmits = mnl_attr_get_u64(attr);
+			else if (mnl_attr_get_type(attr) == PEER(CARRIED))
+				peer.carried = mnl_attr_get_u64(attr);
+			else if (mnl_attr_get_type(attr) == PEER(BACKLOG))
+				peer.backlog = mnl_attr_get_u64(attr);
 		}
 	p->fn(&peer, p->arg);
 	return MNL_CB_OK;

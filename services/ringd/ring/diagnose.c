@@ -213,6 +213,83 @@ static bool check_silent(const struct subject *h, struct problem *p)
 	return true;
 }
 
+static void describe_impairment(const struct subject *h, struct problem *p)
+{
+	const struct impairment *i = &h->k->impairment;
+
+	switch (i->kind) {
+	case IMPAIRMENT_DELAY:
+		CAUSE(p, "%s has a round trip of %.0f ms (other hosts: %.1f ms)", h->label,
+		      i->figure / 1e3, i->usual / 1e3);
+		HINT(p, "check its route, and other traffic on its link");
+		break;
+	case IMPAIRMENT_STALLS:
+		CAUSE(p, "%s keeps stalling for up to %.0f ms (other hosts: %.0f ms)", h->label,
+		      i->figure / 1e3, i->usual / 1e3);
+		HINT(p, "check its CPU limit, its load, its swapping and the jitter of its link");
+		break;
+	case IMPAIRMENT_RATE:
+		CAUSE(p, "%s has a link of only %.1f Mbit/s (other hosts: at least %.0f Mbit/s)",
+		      h->label, i->figure / 1e3, min_t(u32, i->usual, METER_FAST) / 1e3);
+		HINT(p, "check the speed and the rate limits of its link");
+		break;
+	default:
+		CAUSE(p, "%s has %.1f %% packet loss on round trips (other hosts: %.1f %%)",
+		      h->label, i->figure / 10.0, i->usual / 10.0);
+		HINT(p, "check its cable, its switch port, and \"ip -s link\" there");
+	}
+}
+
+static bool check_impaired(const struct subject *h, struct problem *p)
+{
+	const struct coordinator *c = h->c;
+	bool is_inside = dmring_view_index(&c->plan.base, h->k->node) != DMRING_VIEW_NONE;
+
+	if (!blame_is_firm(h->k))
+		return false;
+
+	describe_impairment(h, p);
+	describe_append(p->cause, is_inside ? ", and holds the ring back" : ", and is excluded");
+
+	if (!is_inside)
+		describe_append(p->hint, "; it joins again when it has recovered");
+	else if (c->cfg.excludes_slow)
+		describe_append(p->hint, "; if this lasts, it is excluded where the quorum allows");
+	else
+		describe_append(p->hint, "; to take it out, run \"ringctl host drain %s\" there",
+				(h->mr->base ?: h->mr)->name);
+	return true;
+}
+
+static void log_impairment(const struct managed_ring *mr, struct known_host *k)
+{
+	struct subject h = { .mr = mr, .c = mr->c, .k = k };
+	struct problem p;
+
+	label(h.label, mr, k->node);
+	k->impairment_logged = k->impairment.kind;
+
+	if (k->impairment.kind) {
+		describe_impairment(&h, &p);
+		log_ring(mr->name, "%s; %s", p.cause, p.hint);
+	} else if (!k->missing_since) {
+		log_ring(mr->name, "%s is no longer slower than the other hosts", h.label);
+	}
+}
+
+void diagnose_log_impairments(struct managed_ring *mr)
+{
+	struct known_host *k;
+
+	for (k = mr->c->known; k < mr->c->known + mr->c->count; k++) {
+		bool is_worse = blame_is_firm(k) && k->impairment.kind > k->impairment_logged;
+		bool has_recovered = k->impairment_logged && !k->impaired_since;
+
+		if (is_worse || has_recovered)
+			log_impairment(mr, k);
+	}
+}
+
 static bool check_deaf(const struct subject *h, struct problem *p)
 {
 	if (is_self(h) || !report_misses(&h->k->r, h->mr->transport.node))
@@ -224,12 +301,16 @@ static bool check_deaf(const struct subject *h, struct problem *p)
 }
 
 /* The lasting failure of the probes from @from to @to, or PROBE_NONE */
-static enum probe_result failure(const struct known_host *from, u32 to)
+static enum probe_result failure(const struct known_host *from, const struct known_host *to)
 {
 	u16 n;
 
+	/* Packet loss makes probes fail without any firewall. */
+	if (from->impaired_since || to->impaired_since)
+		return PROBE_NONE;
+
 	for (n = 0; n < from->r.probes && !from->missing_since; n++)
-		if (from->r.probe[n].node == to && from->r.probe[n].lasting)
+		if (from->r.probe[n].node == to->node && from->r.probe[n].lasting)
 			return from->r.probe[n].result;
 	return PROBE_NONE;
 }
@@ -241,7 +322,7 @@ static u16 count_failures(const struct coordinator *c, const struct known_host *
 	u16 n = 0;
 
 	for (o = c->known; o < c->known + c->count; o++)
-		n += !!failure(o, k->node) + !!failure(k, o->node);
+		n += !!failure(o, k) + !!failure(k, o);
 	return n;
 }
 
@@ -291,12 +372,12 @@ static bool check_links(const struct subject *h, struct problem *p)
 	enum probe_result result;
 
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
-		result = failure(o, h->k->node);
+		result = failure(o, h->k);
 		if (result && result != PROBE_LOCAL && own >= count_failures(h->c, o))
 			describe_link(h, p, result, o->node, label(other, h->mr, o->node));
 	}
 	for (o = h->c->known; o < end && own && !p->cause[0]; o++) {
-		result = failure(h->k, o->node);
+		result = failure(h->k, o);
 		if (result && (result == PROBE_LOCAL || own > count_failures(h->c, o)))
 			describe_outgoing(h, p, result, label(other, h->mr, o->node));
 	}
@@ -319,7 +400,7 @@ void diagnose_log_links(struct managed_ring *mr)
 
 	for (h.k = c->known; h.k < c->known + c->count; h.k++) {
 		host = hosts_find(&mr->hosts, h.k->node);
-		result = failure(&c->known[c->self], h.k->node);
+		result = failure(&c->known[c->self], h.k);
 		if (!host || result == host->probe_logged || (result && !is_still_up(h.k)))
 			continue;
 		host->probe_logged = result;
@@ -365,7 +446,7 @@ static bool examine_host(const struct managed_ring *mr, const struct known_host 
 {
 	static bool (*const checks[])(const struct subject *h, struct problem *p) = {
 		check_fault, check_key, check_compatible, check_drained, check_follower,
-		check_silent, check_deaf, check_links, check_outside, check_voters,
+		check_silent, check_impaired, check_deaf, check_links, check_outside, check_voters,
 	};
 	struct subject h = { .mr = mr, .c = mr->c, .k = k, .host = find_host(mr, k->node) };
 	size_t i;

@@ -3,7 +3,7 @@
 #ifndef RINGD_RING_MANAGED_RING_H
 #define RINGD_RING_MANAGED_RING_H
 
-#include "core/coordinator.h"
+#include "core/meter.h"
 #include "net/discovery.h"
 #include "net/prober.h"
 #include "net/secure.h"
@@ -79,11 +79,13 @@ void status_update(struct ring_status *s, const struct coordinator *c, const cha
  * @kernel: netlink sockets
  * @dir: the state directory
  * @loop: the event loop, see util/loop.h
+ * @stored_at: when the last write of a state file returned (ns)
  */
 struct daemon {
 	struct kernel kernel;
 	struct state_dir dir;
 	int loop;
+	u64 stored_at;
 };
 
 enum error_kind {
@@ -136,6 +138,7 @@ enum error_kind {
  * @log_duplicate_at: the same for a duplicate node ID
  * @log_unlisted_at: the same for an unlisted host
  * @status: see struct ring_status
+ * @meter: unused in a follower, which gets the verdicts of its base
  * @c: the coordinator
  */
 struct managed_ring {
@@ -174,6 +177,7 @@ struct managed_ring {
 	u64 log_duplicate_at;
 	u64 log_unlisted_at;
 	struct ring_status status;
+	struct meter meter;
 	struct coordinator *c;
 };
 

@@ -111,6 +111,7 @@ static int store(void *arg, const struct persistent_state *ps)
 	char errbuf[ERRMSG_SIZE] = "";
 	int err = state_store(&mr->daemon->dir, mr->name, ps, mr->open ? &mr->hosts : NULL, errbuf);
 
+	mr->daemon->stored_at = loop_now();
 	return report_error_once(mr, ERROR_STATE_FILE, err, errbuf);
 }
 
@@ -227,6 +228,12 @@ static void handle_message(struct managed_ring *mr, const struct message *m)
 
 	if ((host && host->retired) || options_differ(mr, m))
 		return;
+
+	if (m->kind == MESSAGE_METER) {
+		measure_receive(mr, m);
+		return;
+	}
+
 	if (m->kind == MESSAGE_REQUEST) {
 		coordinator_on_request(mr->c, m->from, &m->request, loop_now());
 	} else {

@@ -67,6 +67,9 @@ void diagnose_ring(const struct managed_ring *mr, void (*fn)(const struct proble
 /* Logs each lasting failure of this host's probes once. */
 void diagnose_log_links(struct managed_ring *mr);
 
+/* Logs when a host becomes impaired, and when it has recovered. */
+void diagnose_log_impairments(struct managed_ring *mr);
+
 /* The configured name of host @node, or "" */
 const char *diagnose_host_name(const struct managed_ring *mr, u32 node);
 /* Is known host @i expected? One that is not configured, or no longer, may be gone for good. */
@@ -126,6 +129,20 @@ int link_auth_sync(struct managed_ring *mr);
 
 /* Writes why the ring's links are not all authenticated, or "" if they are. */
 void link_auth_describe(const struct managed_ring *mr, char text[COORDINATOR_TEXT_SIZE]);
+
+/*
+ * measure.c: The connection of a base ring's meter to the network, the kernel and the coordinators
+ */
+
+/* Call when the ring has its coordinator. */
+void measure_start(struct managed_ring *mr);
+
+/* When measure_run() has work to do (ns), or NEVER */
+u64 measure_due(const struct managed_ring *mr);
+void measure_run(struct managed_ring *mr);
+
+/* Handles a MESSAGE_METER. */
+void measure_receive(struct managed_ring *mr, const struct message *m);
 
 /*
  * prune.c: Removal of hosts that the configuration file does not list, and of stale addresses

@@ -163,6 +163,7 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 	cfg.fifo = r.order == DMRING_ORDER_FIFO;
 	cfg.options = (r.order + 1) | (r.flags & DMRING_RING_IDENTIFY ? OPTIONS_IDENTIFY : 0);
 	cfg.partition_continue = conf->continues;
+	cfg.excludes_slow = conf->excludes_slow;
 	cfg.discovery = (mr->base ?: mr)->discovery.group.len;
 
 	mr->c = malloc(coordinator_size(DMRING_HOSTS_MAX));
@@ -173,6 +174,7 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 	if (err)
 		return errmsg_set(errbuf, err, "cannot start the coordinator: %s", strerror(-err));
 	add_hosts_to_roster(mr);
+	measure_start(mr);
 	return 0;
 }
 
@@ -321,6 +323,7 @@ int ring_reconfigure(struct managed_ring *mr, const struct conf_ring *conf, char
 		coordinator_resend(mr->c, mr->hosts.of[i].contact.node);
 	}
 	mr->c->cfg.partition_continue = conf->continues;
+	mr->c->cfg.excludes_slow = conf->excludes_slow;
 	list_voters(mr, conf, &mr->c->cfg);
 	mr->due = 0;
 	set_device(mr, conf);

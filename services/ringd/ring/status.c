@@ -25,9 +25,7 @@ static const char *cause(const struct coordinator *c, u32 node)
 
 	if (i == c->count || k->removed)
 		return "removed";
-	if (k->r.leaves)
-		return "drained";
-	return k->missing_since ? "not responding" : "partitioned";
+	return describe_exclusion(k);
 }
 
 /* Example: "excluded host 3 (not responding); admitted host 4" */

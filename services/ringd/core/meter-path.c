@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* The statistics of the path to one other host */
+#include "meter.h"
+
+#define NS_PER_US	1000
+#define PATH_TIMEOUT	(3 * METER_SECOND)
+#define TRAIN_MIN	3		/* datagrams that must arrive */
+#define RATE_MAX	(10 * METER_FAST)
+
+/*
+ * Pings
+ */
+
+static void add_stats(struct ping_stats *sum, const struct ping_stats *s)
+{
+	sum->answered += s->answered;
+	sum->lost += s->lost;
+	sum->losses += s->losses;
+	sum->stalls += s->stalls;
+	sum->half_stalls += s->half_stalls;
+	sum->longest = max(sum->longest, s->longest);
+	if (s->rtt && (!sum->rtt || s->rtt < sum->rtt))
+		sum->rtt = s->rtt;
+}
+
+struct ping_stats path_stats(const struct meter *m, const struct meter_path *p, u32 seconds)
+{
+	u64 end = m->now / METER_SECOND + 1, second;
+	struct ping_stats sum = { 0 };
+
+	for (second = end - min_t(u64, seconds, end); second <= p->second; second++)
+		add_stats(&sum, &p->stats[second % METER_WINDOW]);
+	return sum;
+}
+
+bool path_is_up(const struct meter *m, const struct meter_path *p)
+{
+	return p->answered_at && m->now - p->answered_at < PATH_TIMEOUT;
+}
+
+/* The shortest of the latest round trips, or 0 */
+static u64 recent_rtt(const struct meter *m, const struct meter_path *p)
+{
+	return (u64)path_stats(m, p, 3).rtt * NS_PER_US;
+}
+
+bool path_is_overdue(const struct meter *m, const struct meter_path *p)
+{
+	return path_is_up(m, p) && p->sent == p->answered + 1 &&
+	       m->now - p->sent_at > recent_rtt(m, p) + meter_margin(m);
+}
+
+/* What was measured before a long silence may describe another machine. */
+static void restart(const struct meter *m, struct meter_path *p, u32 number)
+{
+	memset(p->stats, 0, sizeof(p->stats));
+	p->second = m->now / METER_SECOND;
+	p->answered = number - 1;
+}
+
+static void count(const struct meter *m, struct meter_path *p, const struct ping_stats *s)
+{
+	while (p->second < m->now / METER_SECOND)
+		p->stats[++p->second % METER_WINDOW] = (struct ping_stats){ 0 };
+
+	add_stats(&p->stats[p->second % METER_WINDOW], s);
+}
+
+static void time_answer(const struct meter *m, struct meter_path *p, u64 rtt, struct ping_stats *s)
+{
+	u64 lateness = rtt - min(rtt, recent_rtt(m, p) ?: rtt), margin = meter_margin(m);
+
+	s->rtt = rtt / NS_PER_US + 1;
+	s->longest = lateness / NS_PER_US;
+	s->stalls = lateness > margin && p->lateness <= margin;
+	s->half_stalls = lateness > margin / 2 && p->lateness <= margin / 2;
+	p->lateness = lateness;
+}
+
+bool path_on_pong(const struct meter *m, struct meter_path *p, const struct meter_message *pong,
+		  bool is_timed)
+{
+	struct ping_stats s = { .answered = 1 };
+
+	/* The answer may be to a ping of an earlier ringd. The numbers wrap around. */
+	if (p->sent - pong->number >= p->sent - p->answered || pong->time > m->now)
+		return false;
+
+	if (!path_is_up(m, p))
+		restart(m, p, pong->number);
+
+	s.lost = pong->number - p->answered - 1;
+	s.losses = s.lost > 0;
+	if (is_timed)
+		time_answer(m, p, m->now - pong->time, &s);
+	count(m, p, &s);
+
+	p->answered = pong->number;
+	p->answered_at = m->now;
+	p->rate_out = pong->rate;
+	return s.losses || s.half_stalls;
+}
+
+/*
+ * Trains: datagrams that are sent back to back arrive at the rate of the path's slowest link.
+ */
+
+void path_end_train(struct meter_path *p)
+{
+	u64 count = p->train.count, duration = p->train.last_at - p->train.first_at, bits;
+
+	p->train.count = 0;
+	if (count < TRAIN_MIN)
+		return;
+
+	bits = (count - 1) * TRAIN_PACKET * 8;
+	memmove(p->rate_in + 1, p->rate_in, sizeof(p->rate_in) - sizeof(*p->rate_in));
+	p->rate_in[0] = min_t(u64, bits * DMRING_NS_PER_MS / (duration + 1) + 1, RATE_MAX);
+}
+
+void path_on_train(const struct meter *m, struct meter_path *p, u32 number)
+{
+	if (number != p->train.number)
+		path_end_train(p);
+
+	if (!p->train.count)
+		p->train.first_at = m->now;
+	p->train.number = number;
+	p->train.count++;
+	p->train.last_at = m->now;
+}
+
+/* The median, because scheduling can both stretch and compress a train. It needs two trains. */
+u32 path_rate_in(const struct meter_path *p)
+{
+	u32 low = min(p->rate_in[0], p->rate_in[1]), high = max(p->rate_in[0], p->rate_in[1]);
+	u32 third = min(p->rate_in[2], high);
+
+	return max(low, third);
+}
+
+u32 path_rate(const struct meter_path *p)
+{
+	return min(path_rate_in(p), p->rate_out);
+}
