@@ -88,7 +88,7 @@ void join_send_hosts(struct managed_ring *mr, const struct host *host)
 
 static bool waits_outside(const struct managed_ring *mr, u32 node)
 {
-	return ring_hears(mr, node) && !ring_has_host(mr, node) &&
+	return ring_hears(mr, node) && !votes_has(&mr->c->votes, node) &&
 	       !mr->c->known[roster_index(mr->c, node)].r.leaves;
 }
 
