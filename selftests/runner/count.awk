@@ -26,12 +26,16 @@ function deeper_end(l,   k) {
 	text = substr($0, l + 1)
 }
 
-text ~ /^(KTAP|TAP) version/ { level_end(l) }
+text ~ /^(KTAP|TAP) version/ {
+	level_end(l)
+	lacks_plan[l] = 1
+}
 # a plan may come last, too
 text ~ /^1\.\.[0-9]+/ {
 	if (l in plan)
 		level_end(l)
 	plan[l] = substr(text, 4) + 0
+	delete lacks_plan[l]
 }
 
 text ~ /^(not )?ok( |$)/ {
@@ -39,10 +43,10 @@ text ~ /^(not )?ok( |$)/ {
 	seen[l]++
 	bad = text ~ /^not ok/ && text !~ /# *(TODO|XFAIL)/
 	sub_results = (l in below) ? below[l] : 0
-	if (text ~ /# *SKIP/)
-		skipped += !sub_results
-	else if (bad)
+	if (bad)
 		failed += !sub_results || failed == failed_at[l]
+	else if (text ~ /# *SKIP/)
+		skipped += !sub_results
 	else
 		passed += !sub_results
 	for (k in below)
@@ -67,6 +71,12 @@ END {
 	}
 	if (status && !failed) {
 		printf "  # it ended with status %d\n", status
+		failed++
+	}
+	for (k in lacks_plan) {
+		if (failed)
+			break
+		print "  # it ended before its plan"
 		failed++
 	}
 	print passed + 0, failed + 0, skipped + 0

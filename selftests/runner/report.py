@@ -62,6 +62,9 @@ class Report:
         self.skipped += skipped
         if failed:
             self.details += [f"failed: {suite.name}", *excerpt(lines)]
+        elif not passed:
+            reasons = sorted(set(re.findall(r"# *SKIP *(.*)", output)))
+            self.details.append(f"skipped entirely: {suite.name}: {'; '.join(reasons)}")
 
         if settings.VERBOSE:
             print(f"  # Subtest: {suite.name}", *lines, sep="\n")
