@@ -168,6 +168,9 @@ bool conf_is_managed(const struct conf_ring *ring);
 
 bool conf_is_network(const struct conf_ring *ring);
 
+/* Is @word the keyword of an option on a "ring" line? */
+bool conf_is_ring_option(const char *word);
+
 /* Is it a network ring that does not only use the ports of its base ring? */
 bool conf_has_ports(const struct conf_ring *ring);
 

@@ -154,6 +154,11 @@ static const struct arg_spec ring_words[] = {
 	{ }
 };
 
+bool conf_is_ring_option(const char *word)
+{
+	return args_find(ring_words, word) || args_find(ring_options_for_add(), word);
+}
+
 static const struct arg_spec peer_words[] = {
 	ARG("node", args_set_u32, offsetof(struct conf_host, node), .required = true),
 	ARG("addr", set_addr, offsetof(struct conf_host, text), .required = true),

@@ -88,7 +88,7 @@ static bool is_host_name(const char *name)
 static int parse_address(const struct args *w, const char *text, struct init_host *host)
 {
 	const struct addr_spec spec = {
-		.key = "HOST", .text = text, .port = htons(CONF_DEFAULT_PORT),
+		.key = "host", .text = text, .port = htons(CONF_DEFAULT_PORT),
 	};
 	char name[INIT_HOST_SIZE - 2];
 	struct in6_addr v6;
@@ -118,6 +118,10 @@ static int parse_host(const struct args *w, const char *text, struct init_host *
 
 	if (init_check_word(w, "host", text))
 		return STATUS_USAGE;
+	if (conf_is_ring_option(text))
+		return args_error(w,
+				  "\"%s\" is a ring option; add it to the file afterwards, or write %s:%u for a host of that name",
+				  text, text, CONF_DEFAULT_PORT);
 	if (snprintf(bracketed, sizeof(bracketed), "[%s]", text) >= INIT_HOST_SIZE)
 		return args_error(w, "host \"%s\" is too long", text);
 

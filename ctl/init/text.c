@@ -111,6 +111,7 @@ static void print_start_in_shell(const struct init *in)
 void init_print_steps(const struct init *in)
 {
 	printf("Wrote %s and %s.\n", in->key, in->conf);
+	printf("The ring's name is \"%s\".\n", in->name);
 	print_quorum(in->count);
 
 	puts("\nEncryption needs root and a kernel with WireGuard. Without them, first add\n"

@@ -55,6 +55,8 @@ t_invalid() {
 	for word in '' 'a b' $'a\nb' a,b a..b me@a -x a: a:0 a:65536 1.2.3 1::2::3 0.0.0.0 :: "a$(printf %0300d 0)"; do
 		refused 2 'host|HOST|" has ' init r "$word"
 	done
+	refused 2 '"insecure" is a ring option' init r a b c insecure
+	refused 2 '"quorum" is a ring option' init r a b c quorum dynamic
 	refused 2 'hosts are missing' init r
 	refused 2 twice init r a b A:7700
 	refused 2 twice init r ::1 '[0::1]:7700'
