@@ -67,7 +67,8 @@ int dmring_member_resign(struct dmring *r)
 
 int dmring_member_in_office(struct dmring *r)
 {
-	return !!(load_relaxed(&dmring_member(r)->s.kernel->marks) & DMRING_MARK_OFFICE);
+	/* Pairs with dmring_member_mark(): the event of the election is visible too. */
+	return !!(load_acquire(&dmring_member(r)->s.kernel->marks) & DMRING_MARK_OFFICE);
 }
 
 /* Set the weight to the share of one CPU that the process left idle since the last sample */

@@ -10,7 +10,8 @@
  *   is_watched()
  *       Full fence between storing in_tail and loading marks. Pairs with the ring's thread, which
  *       sets DMRING_MARK_WAKEUP, issues a full barrier and loads in_tail. At least one side sees
- *       the other's store.
+ *       the other's store. The load is an acquire, which pairs with dmring_member_mark(). Whoever
+ *       learns that the send has returned then also sees uncollected.
  *   sleep_in_kernel()
  *       Full fence between storing wake_at and the ioctl, which first loads index_tail. Pairs with
  *       the pump, which stores index_tail, issues a full barrier, and loads log_head and wake_at.
@@ -30,7 +31,7 @@
 static bool is_watched(const struct dmring_member *k)
 {
 	full_fence();
-	return !(load_relaxed(&k->s.kernel->marks) & DMRING_MARK_WAKEUP);
+	return !(load_acquire(&k->s.kernel->marks) & DMRING_MARK_WAKEUP);
 }
 
 /* Whether the kernel must be notified of published records. Sets *tail to their end. */

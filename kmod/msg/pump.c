@@ -497,7 +497,8 @@ int dmring_pump_submit(struct dmring_member *m)
 	WRITE_ONCE(m->slot.user->is_rung, 0);
 	/* This is a full barrier between setting the bit and trying the lock; see the top. */
 	dmring_idset_set(&ring->active, m->id);
-	if (READ_ONCE(m->send.streamed) || READ_ONCE(ring->log.group->uncollected))
+	/* Pairs with pump_locked(): without a pump run, the caller must still see its messages. */
+	if (READ_ONCE(m->send.streamed) || smp_load_acquire(&ring->log.group->uncollected))
 		collect(ring);
 	if (dmring_idset_any(&ring->active))
 		dmring_pump(ring, DMRING_BY_MEMBER);

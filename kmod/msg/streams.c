@@ -73,6 +73,7 @@ static void watch(struct dmring_ring *ring, struct dmring_member *m)
 	dmring_streams_unwatch(ring);
 	WRITE_ONCE(ring->members.watched, m);
 	WRITE_ONCE(ring->log.group->uncollected, 1);
+	/* A sender that skips the doorbell has seen both stores. Pairs with its is_watched(). */
 	dmring_member_mark(m, 0, DMRING_MARK_WAKEUP);
 }
 

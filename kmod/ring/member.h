@@ -122,7 +122,7 @@ bool dmring_member_request_kick(struct dmring_member *m, u64 target);
 /* End of the member's accepted input, or U64_MAX if in_tail is invalid */
 u64 dmring_member_in_tail(const struct dmring_member *m);
 
-/* Set or clear bits of the kernel page's marks. Any context. */
+/* Set or clear bits of the kernel page's marks, with release semantics. Any context. */
 static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clear)
 {
 	/*
@@ -132,6 +132,11 @@ static inline void dmring_member_mark(struct dmring_member *m, u32 set, u32 clea
 	atomic_t *marks = (atomic_t *)&m->slot.kern->marks;
 	u32 now = atomic_read(marks);
 
+	if (!(clear & now) && !(set & ~now))
+		return;
+
+	/* Store what a mark announces before the mark. Pairs with the member's load-acquire. */
+	smp_mb__before_atomic();
 	if (clear & now)
 		atomic_andnot(clear, marks);
 	if (set & ~now)
