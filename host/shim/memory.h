@@ -69,6 +69,7 @@ int area_export(const void *start, bool writable, u64 *bytes);
 #define alloc_pages(gfp, order)	NULL
 #define page_ref_count(page)	0
 #define put_page(page)		((void)(page))
+#define sock_splices_whole(len)	false
 #define sock_splice_page(sock, page, len, more)	(len)
 
 #endif /* HOST_SHIM_MEMORY_H */

@@ -30,6 +30,13 @@ static inline void vm_flags_clear(struct vm_area_struct *vma, vm_flags_t flags)
 }
 #endif
 
+/* Do @len bytes of a compound page stay one fragment? MSG_SPLICE_PAGES makes one for each page. */
+#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 5, 0)
+#define sock_splices_whole(len)	true
+#else
+#define sock_splices_whole(len)	((len) <= PAGE_SIZE)
+#endif
+
 /* Send the first @len bytes of @page by reference, without waiting. @more: another send follows. */
 static inline int sock_splice_page(struct socket *sock, struct page *page, u32 len, bool more)
 {

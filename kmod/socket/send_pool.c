@@ -4,6 +4,9 @@
  * first (init_on_alloc). So a stream is copied into pages of a pool instead, which TCP references.
  * A page is reused only when no packet refers to it any more. The pool therefore grows only to what
  * the socket has had in flight.
+ *
+ * The pool is not used if TCP would split its pages. Each fragment costs a DMA mapping, and TCP's
+ * own pages then make fewer fragments.
  */
 #include <linux/mm.h>
 #include <net/sock.h>
@@ -12,6 +15,8 @@
 #include "send_pool.h"
 
 #define PAGE_BYTES	(32U << 10)	/* of one compound page, as in TCP's own allocations */
+/* If the machine's pages are larger than that, fewer of them fit into the same memory. */
+#define PAGES_MAX	(DMRING_POOL_PAGES * PAGE_BYTES / PAGE_ALIGN(PAGE_BYTES))
 #define SEND_MIN	(PAGE_BYTES / 2)
 #define IDLE_NS		NSEC_PER_SEC
 
@@ -23,7 +28,7 @@ static struct page *next_page(struct dmring_send_pool *pool)
 
 	if (count && page_ref_count(page) == 1)
 		pool->head++;
-	else if (count < DMRING_POOL_PAGES)
+	else if (count < PAGES_MAX)
 		page = alloc_pages(GFP_NOWAIT | __GFP_ACCOUNT | __GFP_COMP | __GFP_NOWARN,
 				   get_order(PAGE_BYTES));
 	else
@@ -56,8 +61,10 @@ static int send_pages(struct dmring_send_pool *pool, struct dmring_conn *conn)
 
 int dmring_pool_send(struct dmring_send_pool *pool, struct dmring_conn *conn, u64 now)
 {
-	if (conn->bytes - conn->sent < SEND_MIN || !sk_stream_memory_free(conn->sock->sk))
+	if (!sock_splices_whole(PAGE_BYTES) || conn->bytes - conn->sent < SEND_MIN ||
+	    !sk_stream_memory_free(conn->sock->sk))
 		return dmring_conn_send(conn);
+
 	pool->used_at = now;
 	return send_pages(pool, conn) ?: dmring_conn_send(conn);
 }
