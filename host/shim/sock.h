@@ -97,6 +97,10 @@ void sock_no_linger(struct sock *sk);
 #define sock_set_reuseaddr(sk)		sock_set_int(sk, SOL_SOCKET, SO_REUSEADDR, 1)
 #define ip_sock_set_freebind(sk)	sock_set_int(sk, IPPROTO_IP, IP_FREEBIND, 1)
 #define tcp_sock_set_nodelay(sk)	sock_set_int(sk, IPPROTO_TCP, TCP_NODELAY, 1)
+/* If input is unread, the ACK leaves when it is read. */
+#define tcp_ack_now(sk)			sock_set_int(sk, IPPROTO_TCP, TCP_QUICKACK, 1)
+#define inet_csk_ack_scheduled(sk)	true
+#define tcp_shorten_ack_delay(sk)	((void)0)
 
 #define lock_sock(sk)			spin_lock(&(sk)->sk_lock.slock)
 #define release_sock(sk)		spin_unlock(&(sk)->sk_lock.slock)

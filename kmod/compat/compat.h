@@ -10,6 +10,7 @@
 #include <linux/mm.h>
 #include <linux/version.h>
 #include <net/genetlink.h>
+#include <net/tcp.h>
 
 /* A send in softirq must not use the page fragment of the interrupted task. */
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 2, 0)
@@ -51,6 +52,24 @@ static inline int sock_splice_page(struct socket *sock, struct page *page, u32 l
 	iov_iter_bvec(&msg.msg_iter, ITER_SOURCE, &vec, 1, len);
 	return sock->ops->sendmsg(sock, &msg, len);
 #endif
+}
+
+/* Acknowledge all input of @sk, which is locked. The kernel does not export tcp_send_ack(). */
+static inline void tcp_ack_now(struct sock *sk)
+{
+#if LINUX_VERSION_CODE < KERNEL_VERSION(6, 15, 0)
+	__tcp_send_ack(sk, tcp_sk(sk)->rcv_nxt);
+#else
+	__tcp_send_ack(sk, tcp_sk(sk)->rcv_nxt, 0);
+#endif
+}
+
+/* Set the lowest value of the option TCP_DELACK_MAX_US, for which modules have no function. */
+static inline void tcp_shorten_ack_delay(struct sock *sk)
+{
+	lock_sock(sk);
+	inet_csk(sk)->icsk_delack_max = TCP_TIMEOUT_MIN;
+	release_sock(sk);
 }
 
 #if LINUX_VERSION_CODE < KERNEL_VERSION(6, 19, 0)

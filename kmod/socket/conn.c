@@ -12,6 +12,7 @@
  */
 #include <linux/in.h>
 #include <linux/in6.h>
+#include <linux/ktime.h>
 #include <linux/mm.h>
 #include <linux/poll.h>
 #include <linux/random.h>
@@ -28,6 +29,29 @@
 #define RING_PORTS	256	/* ring links use the highest privileged ports */
 #define DIRECT_PORTS	100	/* direct links share this many ports below those */
 #define SOCK_BACKLOG	128	/* all rings that share a listener can connect at once */
+#define ACK_BURST	16	/* prompt ACKs after a quiet period */
+#define ACK_PERIOD_NS	NSEC_PER_MSEC	/* one further prompt ACK is earned in this time */
+
+/*
+ * The peer counts the delay of an ACK as round-trip time, and derives its pacing and loss recovery
+ * from that. So acknowledge input as soon as it has been forwarded. An ACK costs about as much as a
+ * short message, hence the rate limit. In denser traffic, later input causes the next ACK.
+ */
+static void ack_promptly(struct dmring_waker *waker, struct sock *sk)
+{
+	u64 now, paid_at;
+
+	if (READ_ONCE(sk->sk_state) != TCP_ESTABLISHED || !inet_csk_ack_scheduled(sk))
+		return;
+
+	now = ktime_get_ns();
+	paid_at = READ_ONCE(waker->acks_paid_at);
+	if (paid_at > now + ACK_BURST * ACK_PERIOD_NS)
+		return;
+
+	WRITE_ONCE(waker->acks_paid_at, max(paid_at, now) + ACK_PERIOD_NS);
+	tcp_ack_now(sk);
+}
 
 static void call_waker(struct sock *sk, bool input)
 {
@@ -39,6 +63,9 @@ static void call_waker(struct sock *sk, bool input)
 		waker->read(waker, sk);
 	else if (waker)
 		waker->wake(waker);
+
+	if (waker && input)
+		ack_promptly(waker, sk);
 	read_unlock_bh(&sk->sk_callback_lock);
 }
 
@@ -106,6 +133,8 @@ static void tune(struct socket *sock)
 	sock->sk->sk_allocation = GFP_KERNEL;
 	sk_use_own_frag(sock->sk);
 	tcp_sock_set_nodelay(sock->sk);
+	/* The end of a burst may exceed the limit of ack_promptly(). */
+	tcp_shorten_ack_delay(sock->sk);
 }
 
 static struct socket *make_socket(struct net *net, int family, struct dmring_waker *waker)

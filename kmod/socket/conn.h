@@ -27,12 +27,15 @@ typedef void dmring_reader_fn(struct dmring_waker *waker, struct sock *sk);
  * struct dmring_waker - callbacks for socket events; they run in softirq
  * @wake: may only set bits and wake
  * @read: if set, it replaces @wake for input, and is called with the socket locked
+ * @acks_paid_at: ns; the rate limit of prompt ACKs in conn.c. The waker's sockets update it without
+ *                a common lock. A lost update allows one ACK more.
  *
  * A waker must outlive its sockets.
  */
 struct dmring_waker {
 	void (*wake)(struct dmring_waker *waker);
 	dmring_reader_fn *read;
+	u64 acks_paid_at;
 };
 
 /*
