@@ -100,6 +100,19 @@ const struct out_field fields_ring[] = {
 	{ }
 };
 
+static const struct out_field link_figures[] = {
+	OUT_PUBLIC("rtt_us", out_nullable, PEER(RTT)),
+	OUT_PUBLIC("retransmits", out_nullable, PEER(RETRANSMITS)),
+	OUT_PUBLIC("backlog", out_nullable, PEER(BACKLOG)),
+	{ }
+};
+
+const struct out_field fields_link[] = {
+	OUT_PUBLIC("node", out_uint, PEER(NODE)),
+	OUT("link", NULL, 0, .flags = OUT_FLAT, .sub = link_figures),
+	{ }
+};
+
 const struct out_field fields_peer[] = {
 	OUT_PUBLIC("ring", out_str, PEER(RING)),
 	OUT_PUBLIC("node", out_uint, PEER(NODE)),
@@ -107,8 +120,10 @@ const struct out_field fields_peer[] = {
 	OUT_PUBLIC("out", out_enum, PEER(OUT), .names = names_link),
 	OUT_PUBLIC("in", out_enum, PEER(IN), .names = names_link),
 	OUT("incarnation", out_hex, PEER(INCARNATION)),
+	OUT("link", NULL, 0, .flags = OUT_FLAT, .sub = link_figures),
 	OUT("have", out_nullable, PEER(HAVE), .flags = OUT_STATS),
 	OUT("stable", out_nullable, PEER(STABLE), .flags = OUT_STATS),
+	OUT("carried", out_nullable, PEER(CARRIED), .flags = OUT_STATS),
 	OUT_PUBLIC("why", out_str, PEER(WHY), .flags = OUT_LINE),
 	{ }
 };

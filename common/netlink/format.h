@@ -140,6 +140,7 @@ extern const char *const names_term[];
 extern const struct out_field fields_proxy[];	/* the nest DMRING_A_RING_PROXY */
 extern const struct out_field fields_ring[];
 extern const struct out_field fields_peer[];
+extern const struct out_field fields_link[];	/* a peer's node ID and public link figures */
 extern const struct out_field fields_member[];
 extern const struct out_field fields_view[];
 extern const struct out_field fields_reservation[];

@@ -105,7 +105,7 @@ form_cluster() {
 	take 'ringctl init' && runs "$line" 1
 	copy_file /etc/dmring.key
 	copy_file /etc/dmring.conf
-	# The manual's advice for slow hosts. An emulator cannot keep the default of 150 ms.
+	# The manual's advice for slow hosts. An emulator cannot keep the default dead timeout.
 	[ "$vm_kvm" = yes ] || each runs "sed -i '/^ring fleet /s/\$/ dead 3000/' /etc/dmring.conf"
 	quoted 'include' && each runs "sed -i '/policy drop/a $line' /etc/nftables.conf"
 	take 'ringctl ports' && each runs "$line"

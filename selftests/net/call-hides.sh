@@ -26,7 +26,7 @@ message_of() {
 }
 
 # netlink_tells HOST: records netlink's output on host 3, without and with privileges. Masks the
-# values that vary: incarnations, the receiver's process ID and its time as the proxy.
+# values that vary: incarnations, TCP's timing, the receiver's process ID and its time as the proxy.
 netlink_tells() {
 	# shellcheck disable=SC2016 # for sh
 	local show='for what in "ring show" "member show" "service show" "peer show" "proxy show" "view show" status
@@ -34,7 +34,11 @@ netlink_tells() {
 		done'
 	on 3 "${as_nobody[@]}" --bounding-set=-all sh -c "$show" >"$tmp/netlink$1"
 	on 3 ringctl -j -s peer show r >"$tmp/admin$1"
-	sed -E -i 's/"(incarnation|pid|since_ms|served_ms)": ?"?[0-9a-f]+"?/"\1":0/g' "$tmp/netlink$1" "$tmp/admin$1"
+	matches 'the link counter without privileges' '"carried":null' "$(grep rtt_us "$tmp/netlink$1")"
+	sed -E -i 's/"(incarnation|pid|since_ms|served_ms|rtt_us|retransmits)": ?"?[0-9a-f]+"?/"\1":0/g' \
+		"$tmp/netlink$1" "$tmp/admin$1"
+	# Heartbeats alone would make this counter differ.
+	sed -E -i 's/"carried":[0-9]+//g' "$tmp/admin$1"
 }
 
 # both_seen FUNCTION OPTIONS…: runs FUNCTION for hosts 1 and 2 until both rings formed with the same

@@ -5,7 +5,7 @@
 # slow readers. lib/netns.sh shows the network.
 #
 #   hosts.sh [TEST…]     runs all tests, or the named ones (without "t_"); "form", "away",
-#                        "members" and "device" select the tests of one file
+#                        "members", "device" and "meter" select the tests of one file
 
 . "$(dirname "$0")/../lib/netns.sh"
 . "$here/load.sh"
@@ -13,8 +13,9 @@
 . "$here/hosts-away.sh"
 . "$here/hosts-members.sh"
 . "$here/hosts-device.sh"
+. "$here/hosts-meter.sh"
 
-[ $# != 0 ] || set -- form away members device
+[ $# != 0 ] || set -- form away members device meter
 cases=()
 for name; do
 	[ ! -e "$here/hosts-$name.sh" ] || name=hosts-$name.sh

@@ -135,7 +135,7 @@ def test_no_cache_stays_stale():
         until(host.is_in_ring, "the ring")
         time.sleep(dice.uniform(0, 1))
         dice.choice([host.cut, host.cut, host.kill, host.pause, host.pause_ring])(
-            dice.uniform(0.1, 4))
+            dice.uniform(0.1, LEASE + 1.7))
     calm = time.monotonic()
     until(lambda: all(times and times[-1][1] > calm for times in confirmed.values()), "updates")
     is_writing = False

@@ -40,6 +40,8 @@ def test_services(w):
     says(page, "#health", "Healthy", "2 of 2 hosts up", "1 of 1 service serving")
     says(page, "#services", "shop\tserving\tvm2\t0\t–")
     says(page, "#hosts", "vm1 (this host)\tup", "vm2\tup")
+    says(page, "#links", "vm1\tvm2\tup", "vm2\tvm1\tup")
+    until(lambda: page.text("#links").count(" ms\t") == 2, "the round trips of both hosts")
     equal(colour(page, "#health", "Healthy"), "green")
     equal(links(page), {"shop": f"{gateway.url}/board/shop/"})
     assert "10.77." not in page.text("#hosts")

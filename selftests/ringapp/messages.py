@@ -155,6 +155,20 @@ def test_full_ring(w):
     rig.together(rig.Process.stop, [reader, gateway.process])
 
 
+def test_link_figures(w):
+    link, = json.loads(w.one.get("/fleet/@host-2"))["links"]
+    equal(sorted(link), ["backlog", "node", "retransmits", "rtt_us"])
+    assert link["node"] == 1 and link["rtt_us"] > 0, link
+
+    assert 0 < w.one.metric("dmring_link_rtt_seconds") < 5
+    text = w.one.get("/metrics").decode()
+    for line in ("# TYPE dmring_link_rtt_seconds gauge",
+                 'dmring_link_retransmits_total{ring="fleet",node="2"} ',
+                 'dmring_link_backlog_bytes{ring="fleet",node="2"} ',
+                 'dmring_host_problem{ring="fleet",node="2"} 0'):
+        assert line in text, line
+
+
 def test_status_and_metrics(w):
     status = json.loads(w.one.get("/fleet/?status"))
     equal([ring["name"] for ring in status["rings"]], ["fleet"])

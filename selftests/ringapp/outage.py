@@ -117,6 +117,7 @@ def test_dead_host(w):
          'function "mailer" has 0 of 1 instances running')
     says(w.page, "#services", "billing\tmissing\tvm3 (lost)", "shop\treduced\tvm2, vm3 (lost)")
     says(w.page, "#hosts", "vm3\tdead")
+    assert b'dmring_host_problem{ring="fleet",node="3"} 1' in w.gateway.get("/metrics")
     equal([colour(w.page, "#hosts", "dead"), colour(w.page, "#services", "missing")], ["red"] * 2)
     agrees_with_ringctl(w, "unavailable")
     says(w.page, "#instances", "pending")

@@ -44,6 +44,20 @@ static void send_all(void)
 		dmring_retain_sent(&r, no);
 }
 
+TEST(retain_unsent_counts_only_what_the_successor_needs)
+{
+	start(3);
+	add(&r, 1, 0, 0, 64);
+	add(&r, 0, 0, 0, 192);
+	CHECK(dmring_retain_unsent(&r) == 256);
+
+	add(&r, 2, 0, 0, 128);
+	CHECK(dmring_retain_unsent(&r) == 256);
+
+	send_all();
+	CHECK(dmring_retain_unsent(&r) == 0);
+}
+
 TEST(retain_what_pins_a_record)
 {
 	start(3);

@@ -2,6 +2,8 @@
 /* The service "@host-NODE", which reports a host's name, proxy and links to other hosts */
 #include <stdio.h>
 
+#include "common/netlink/attr.h"
+#include "monitor/monitor.h"
 #include "status/status.h"
 #include "dashboard.h"
 
@@ -11,6 +13,24 @@ static struct member member;
 static char name[DMRING_NAME_SIZE];
 static struct ev_timer retry;
 
+static void add_neighbour(const struct nlattr *nest, void *out)
+{
+	if (attr_find(nest, DMRING_A_PEER_RETRANSMITS))
+		out_add(nest, out);
+}
+
+/* Any member may ask, so the list has only figures that the kernel shows to every user. */
+static void add_links(struct json_object *host)
+{
+	struct out out = { .fields = fields_link };
+
+	if (monitor_dump(DMRING_CMD_PEER_GET, DMRING_A_PEER, ringapp_opts.ring, add_neighbour,
+			 out_restart, &out))
+		out_restart(&out);
+
+	json_object_object_add(host, "links", out.list);
+}
+
 static int on_request(struct member *m, const struct dmring_msg *msg)
 {
 	struct json_object *host;
@@ -18,7 +38,11 @@ static int on_request(struct member *m, const struct dmring_msg *msg)
 
 	if (msg->type != DMRING_REC_REQUEST)
 		return 0;
+
 	host = status_of_host();
+	if (host)
+		add_links(host);
+
 	text = json_object_to_json_string_ext(host, JSON_C_TO_STRING_PLAIN);
 	member_reply(m, msg->ref, text, strlen(text));
 	json_object_put(host);

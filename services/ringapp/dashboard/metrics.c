@@ -42,11 +42,24 @@ static const struct {
 	{ "dmring_calls_failed_total", "/stats/calls_failed", "Requests failed by the ring" },
 };
 
+/* The figures of the links with each neighbour */
+static const struct link_metric {
+	const char *name;
+	const char *member;
+	double per_unit;
+	const char *help;
+} of_link[] = {
+	{ "dmring_link_rtt_seconds", "rtt_us", 1e6, "Smoothed round-trip time to a neighbour" },
+	{ "dmring_link_retransmits_total", "retransmits", 1,
+	  "TCP segments retransmitted to a neighbour" },
+	{ "dmring_link_backlog_bytes", "backlog", 1, "Bytes waiting for the link to a neighbour" },
+};
+
 static void describe(GString *to, const char *name, const char *help)
 {
 	const char *type = g_str_has_suffix(name, "_total") ? "counter" : "gauge";
 
-	if (g_str_has_suffix(name, "_seconds"))
+	if (g_str_has_prefix(name, "ringapp_") && g_str_has_suffix(name, "_seconds"))
 		type = "histogram";
 	g_string_append_printf(to, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
@@ -112,6 +125,27 @@ static void add_link(GString *to, struct json_object *host, const char *directio
 		       "direction", direction, NULL);
 }
 
+static void add_link_metric(GString *to, const struct link_metric *m, struct json_object *all)
+{
+	struct json_object *host;
+
+	describe(to, m->name, m->help);
+	report_for_each(host, all, "hosts")
+		if (field(host, m->member, json_type_int))
+			sample(to, m->name, field_number(host, m->member) / m->per_unit, "node",
+			       node_of(host), NULL);
+}
+
+static void add_host_problems(GString *to, struct json_object *health)
+{
+	struct json_object *host;
+
+	describe(to, "dmring_host_problem", "Whether ringd reports a problem of a host");
+	report_for_each(host, health, "hosts")
+		sample(to, "dmring_host_problem", field_flag(host, "problem"), "node",
+		       node_of(host), NULL);
+}
+
 static void add_lists(GString *to, struct json_object *hosts, struct json_object *services)
 {
 	struct json_object *o;
@@ -146,6 +180,10 @@ static void add_ring(GString *to, struct json_object *all)
 			single(to, of_ring[i].name, json_object_get_double(value), of_ring[i].help);
 	add_lists(to, field(all, "hosts", json_type_array),
 		  field(all, "services", json_type_array));
+
+	for (i = 0; i < G_N_ELEMENTS(of_link); i++)
+		add_link_metric(to, &of_link[i], all);
+	add_host_problems(to, field(all, "health", json_type_object));
 }
 
 static void add_requests(GString *to)

@@ -68,6 +68,11 @@ static bool is_reachable(struct json_object *peer)
 		!is_link_down(peer, "out"));
 }
 
+static bool has_problem(__u64 node)
+{
+	return report_find_node(facts->ringd, "problems", node);
+}
+
 /*
  * A host that is away is dead if ringd reports a problem for it. Otherwise it is not expected back.
  */
@@ -82,7 +87,7 @@ static const char *state_of_host(struct json_object *host, struct json_object *a
 	size_t i;
 
 	if (!strcmp(state, "away"))
-		return report_find_node(facts->ringd, "problems", node) ? HOST_DEAD : "absent";
+		return has_problem(node) ? HOST_DEAD : "absent";
 	for (i = 0; i < G_N_ELEMENTS(words); i++)
 		if (!strcmp(state, words[i][0]))
 			return words[i][1];
@@ -100,6 +105,7 @@ static void list_hosts(struct json_object *report, struct json_object *ring,
 		field_set_number(row, "node", field_number(host, "node"));
 		report_set_text(row, "name", name_of_host(ring, field_number(host, "node"), name));
 		field_set_text(row, "state", state_of_host(host, all));
+		field_set_flag(row, "problem", has_problem(field_number(host, "node")));
 	}
 }
 

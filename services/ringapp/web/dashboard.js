@@ -189,6 +189,38 @@ function drawRing(ring, hosts) {
 }
 
 /**
+ * Another host's figures come from its ringapp. They are unknown if it runs none, or an older one.
+ * @param {Row} ring
+ * @param {Row[]} hosts - those of the view, in the order of their node IDs
+ */
+function showLinks(ring, hosts) {
+	byId("network").hidden = hosts.length < 2;
+
+	showTable("links", hosts.map((from, i) => {
+		const to = hosts[(i + 1) % hosts.length], state = linkState(ring, from, to);
+		/** @type {Row[] | undefined} */
+		const peers = from.self ? hosts : from.service ? reports.get(from.node)?.links : [];
+		const link = peers?.find(peer => peer.node === to.node);
+
+		return {
+			"from": from.name, "to": to.name, "state": state ? badge(state) : null,
+			"round trip": link?.rtt_us ? `${(link.rtt_us / 1000).toFixed(2)} ms` : null,
+			"retransmissions": link?.retransmits,
+			"backlog": link?.backlog && `${Math.ceil(link.backlog / 1024)} KiB`,
+		};
+	}));
+}
+
+/**
+ * A host can have a problem although it is in the view, such as a slow link.
+ * @param {Row} host
+ * @returns {Row}
+ */
+function withProblem(host) {
+	return host.state === "up" && host.problem ? { ...host, state: "degraded" } : host;
+}
+
+/**
  * @param {Row} ring
  * @param {Row[]} peers - the kernel's list, which may lack a dead host
  * @param {Row[]} services
@@ -197,10 +229,11 @@ function showHosts(ring, peers, services) {
 	const hosts = [...known.values()].sort((a, b) => a.node - b.node).map(host =>
 		({ ...peers.find(peer => peer.node === host.node), ...host }));
 
-	drawRing(ring, hosts);
+	drawRing(ring, hosts.map(withProblem));
+	showLinks(ring, hosts.filter(host => host.in_view));
 	showTable("hosts", hosts.map(host => ({
 		host: html("span", {}, host.name, html("span", { class: "dim" }, host.self ? " (this host)" : "")),
-		state: badge(host.state),
+		state: badge(withProblem(host).state),
 		services: services.filter(service => service.hosts.includes(host.node)).length,
 		members: host.self ? ring.members : host.state === "up" && host.service ?
 			reports.get(host.node)?.members : null,
