@@ -56,7 +56,7 @@ const struct verb peer_verbs[] = {
 	     .help = "Remove a peer.",
 	     .example = "ringctl peer del fleet node 2"),
 	VERB("show", "[NAME]", peer_show,
-	     .help = "Show the other hosts, and the states of their links.",
+	     .help = "Show the other hosts, and the state, round trip and backlog of links.",
 	     .example = "ringctl peer show fleet"),
 	{ }
 };
