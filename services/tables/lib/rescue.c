@@ -31,10 +31,14 @@ struct dmt_rescue {
 	char base[PATH_MAX + DMRING_NAME_SIZE];
 };
 
-/* Unlike /tmp, /var/tmp survives a reboot. */
+/* Unlike /tmp, /var/tmp survives a reboot. But a systemd unit with PrivateTmp= loses its own. */
 static const char *temporary_directory(void)
 {
-	const char *dir = secure_getenv("TMPDIR");
+	const char *dir = secure_getenv("STATE_DIRECTORY");
+
+	/* It may be a list, or belong to the user of a parent process. */
+	if (!dir || access(dir, W_OK))
+		dir = secure_getenv("TMPDIR");
 
 	return dir && *dir == '/' ? dir : "/var/tmp";
 }
