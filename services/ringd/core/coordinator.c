@@ -294,9 +294,14 @@ static void update_clock(struct coordinator *c, u64 now)
 
 	c->now = now;
 	c->run_at = now;
-	/* This process was stalled: do not count that time as silence of the other hosts. */
-	if (c->degraded_at && c->due && now > c->due + 100 * MS)
+
+	/*
+	 * This process was stalled: do not count that time as silence, and ask for new reports. Its
+	 * usual lag is no stall, or a busy host would never have the reports of all hosts.
+	 */
+	if (c->degraded_at && c->due && now > c->due + max(100 * MS, c->round) + 2 * c->lag)
 		c->degraded_at = now;
+
 	/* A long lag also makes runs rare, so it must fade with time, too. */
 	while (steps--)
 		c->lag -= c->lag / 16;
