@@ -130,8 +130,8 @@ TEST(only_one_of_two_slow_hosts_is_excluded_and_not_at_once)
 	impair(2, IMPAIRMENT_DELAY, 10);
 	CHECK(!next_view());
 
-	impair(4, IMPAIRMENT_DELAY, 30);
-	impair(5, IMPAIRMENT_DELAY, 30);
+	impair(4, IMPAIRMENT_STALLS, 30);
+	impair(5, IMPAIRMENT_STALLS, 30);
 	CHECK(next_view() == 1234);
 
 	c->cfg.excludes_slow = false;
@@ -141,13 +141,31 @@ TEST(only_one_of_two_slow_hosts_is_excluded_and_not_at_once)
 TEST(a_slow_host_outside_is_vetoed_and_keeps_the_next_one_inside)
 {
 	start(HOSTS - 1, true);
-	impair(4, IMPAIRMENT_DELAY, 30);
+	impair(4, IMPAIRMENT_STALLS, 30);
 	impair(5, IMPAIRMENT_DELAY, 30);
 	CHECK(!next_view() && blame_vetoes(c, 4));
 
 	/* A drain may need the slow host for the quorum. */
 	host(2)->r.leaves = true;
 	CHECK(!blame_vetoes(c, 4));
+}
+
+TEST(a_lossy_host_outside_does_not_bring_the_slow_one_back)
+{
+	start(3, true);
+	impair(4, IMPAIRMENT_HEAVY_LOSS, 5);
+	impair(5, IMPAIRMENT_DELAY, 30);
+	CHECK(!next_view() && blame_vetoes(c, 3) && blame_vetoes(c, 4));
+}
+
+TEST(no_host_of_a_second_site_is_excluded)
+{
+	start(HOSTS, true);
+	impair(4, IMPAIRMENT_DELAY, 30);
+	CHECK(next_view() == 1235);
+
+	impair(5, IMPAIRMENT_DELAY, 30);
+	CHECK(!next_view());
 }
 
 TEST(an_impaired_host_stays_if_the_quorum_needs_it)
@@ -172,6 +190,20 @@ TEST(the_probes_of_a_cold_start_of_32_hosts_get_seconds)
 
 	coordinator_run(c, c->now);
 	CHECK(probe_timeout > 3 * SECOND);
+}
+
+TEST(a_host_that_is_always_late_still_collects_all_reports)
+{
+	start(HOSTS, false);
+	coordinator_run(c, c->due + SECOND / 7);
+
+	for (u32 node = 2; node <= HOSTS; node++) {
+		hear(node);
+		coordinator_run(c, c->due + SECOND / 7);
+	}
+
+	for (u16 i = 0; i < HOSTS; i++)
+		CHECK(detector_state(c, i) == HOST_REACHABLE);
 }
 
 TEST_HARNESS_MAIN

@@ -15,6 +15,7 @@
 #define NAMING_TIME	(15 * SECOND)
 #define EXCLUSION_TIME	(45 * SECOND)
 #define RETURN_TIME	(30 * SECOND)
+#define IDLE_TIME	(130 * SECOND)
 #define FAILOVER_TIME	(3 * SECOND)
 
 /**
@@ -34,6 +35,7 @@ static const struct ailment {
 	{ "5 % loss", { .loss = 5 } },
 	{ "10 % loss", { .loss = 10 } },
 	{ "30 % loss", { .loss = 30 } },
+	{ "60 % loss", { .loss = 60 } },
 	{ "a delay of 100 ms", { .delay = 100 * MS } },
 	{ "a rate of 2 Mbit/s", { .kbit = 2000 } },
 	{ "stalls of 100 ms", .stall = 100 * MS },
@@ -91,8 +93,8 @@ static void check_host(struct trial *t, const struct host *h)
 static void send_messages(struct trial *t)
 {
 	struct world *w = t->w;
-	bool saturates = t->ailment && t->ailment->lane.kbit && t->healthy & HOST_BIT(t->sender) &&
-			 has_host(&w->host[t->sender], t->victim);
+	bool saturates = w->host[t->sender].out.kbit ||
+			 (w->host[t->victim].in.kbit && has_host(&w->host[t->sender], t->victim));
 	struct host *h = &w->host[saturates ? t->sender : below(w, w->o.hosts)];
 
 	if (h->up)
@@ -207,6 +209,22 @@ static void require_victim(struct trial *t)
 	await(t, is_whole, FAILOVER_TIME, "a slow host does not return for the quorum");
 }
 
+/* Saturation hides the faults of the hosts in the ring, but not those of an excluded host. */
+static void expect_exclusion_under_load(struct trial *t)
+{
+	u16 i;
+
+	for (i = 0; i < t->w->o.hosts; i++)
+		t->w->host[i].out.kbit = 2000;
+	run_for(t, 15 * SECOND);
+
+	if (!is_excluded(t))
+		sim_fail(t->w, "a slow host has returned to a saturated ring", t->victim + 1, "");
+
+	for (i = 0; i < t->w->o.hosts; i++)
+		t->w->host[i].out.kbit = 0;
+}
+
 static void expect_exclusion(struct trial *t)
 {
 	await(t, is_excluded, EXCLUSION_TIME, "a slow host is not excluded");
@@ -216,8 +234,21 @@ static void expect_exclusion(struct trial *t)
 	if (!is_excluded(t) && t->ailment->lane.loss != 2)
 		sim_fail(t->w, "a slow host has returned", t->victim + 1, t->ailment->name);
 
+	if (t->ailment->lane.delay)
+		expect_exclusion_under_load(t);
+
 	if (!t->ailment->lane.loss && !t->w->failed && below(t->w, 2))
 		require_victim(t);
+	else if (t->ailment->lane.kbit)
+		await(t, is_whole, IDLE_TIME, "a narrow link keeps its host out of an idle ring");
+}
+
+/* On a nearly idle ring, a loss of 2 % in one direction can take seconds to hit any packet. */
+static u64 naming_time(const struct trial *t)
+{
+	const struct host *h = &t->w->host[t->victim];
+
+	return h->in.loss + h->out.loss == 2 ? 2 * NAMING_TIME : NAMING_TIME;
 }
 
 void impaired_run(struct world *w)
@@ -236,7 +267,7 @@ void impaired_run(struct world *w)
 
 	impair(&t, a);
 	if (!a->is_even)
-		await(&t, is_named, NAMING_TIME, "an impaired host is not named");
+		await(&t, is_named, naming_time(&t), "an impaired host is not named");
 	if (!a->is_even && w->o.excludes_slow)
 		expect_exclusion(&t);
 	else

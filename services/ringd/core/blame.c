@@ -16,8 +16,12 @@ void blame_note(struct known_host *k, const struct impairment *verdict, bool is_
 		return;
 	}
 
-	if (!k->impaired_since || (is_tentative && k->impaired_at < k->firm_at))
+	/* Only a loss can be found in less than FIRM_TIME. */
+	if (!k->impaired_since)
+		k->firm_at = now + (is_tentative || impairment_is_loss(verdict) ? FIRM_TIME : 0);
+	else if (is_tentative && k->impaired_at < k->firm_at)
 		k->firm_at = now + FIRM_TIME;
+
 	k->impaired_since = k->impaired_since ?: now;
 	k->impaired_at = now;
 }
@@ -27,25 +31,62 @@ bool blame_is_firm(const struct known_host *k)
 	return k->impairment.kind && !k->missing_since && k->impaired_at >= k->firm_at;
 }
 
-/* Only one host is excluded for being slow. One that is outside already stays that one. */
-u32 blame_slow_host(const struct coordinator *c, const struct plan *p)
+static bool is_inside(const struct plan *p, const struct known_host *k)
+{
+	return dmring_view_index(&p->base, k->node) != DMRING_VIEW_NONE;
+}
+
+/* An impaired host that is outside for no other reason, preferably the last such host; or 0 */
+static u32 find_slow_outside(const struct coordinator *c, const struct plan *p)
 {
 	const struct known_host *k;
 	u32 found = 0;
 
-	if (!c->cfg.excludes_slow || !p->voters.count)
-		return 0;
-
 	for (k = c->known; k < c->known + c->count; k++) {
-		if (!k->impaired_since || k->missing_since)
+		if (!k->impaired_since || k->missing_since || k->r.leaves || is_inside(p, k) ||
+		    k->impairment.kind == IMPAIRMENT_HEAVY_LOSS)
 			continue;
 
-		if (dmring_view_index(&p->base, k->node) == DMRING_VIEW_NONE)
-			return k->node;
-		if (blame_is_firm(k) && c->now >= k->impaired_since + SLOW_PATIENCE)
+		if (!found || k->node == p->slow_host)
 			found = k->node;
 	}
 	return found;
+}
+
+/* Several distant hosts are a second site. The ring would be as slow without one of them. */
+static bool has_second_site(const struct coordinator *c)
+{
+	u16 i, distant = 0;
+
+	for (i = 0; i < c->count; i++)
+		distant += c->known[i].impairment.kind == IMPAIRMENT_DELAY;
+	return distant > 1;
+}
+
+static u32 find_slow_inside(const struct coordinator *c, const struct plan *p)
+{
+	const struct known_host *k;
+	u32 found = 0;
+
+	for (k = c->known; k < c->known + c->count; k++) {
+		if (!blame_is_firm(k) || c->now < k->impaired_since + SLOW_PATIENCE)
+			continue;
+		if (k->impairment.kind == IMPAIRMENT_DELAY && has_second_site(c))
+			continue;
+
+		if (is_inside(p, k))
+			found = k->node;
+	}
+	return found;
+}
+
+/* Only one host at a time is excluded for being slow. */
+u32 blame_slow_host(const struct coordinator *c, const struct plan *p)
+{
+	if (!c->cfg.excludes_slow || !p->voters.count)
+		return 0;
+
+	return find_slow_outside(c, p) ?: find_slow_inside(c, p);
 }
 
 /* A link that was only reset is up again at once. */

@@ -18,7 +18,7 @@ const char *describe_exclusion(const struct known_host *k)
 		return "drained";
 	if (k->missing_since)
 		return "not responding";
-	if (k->impairment.kind == IMPAIRMENT_LOSS || k->impairment.kind == IMPAIRMENT_HEAVY_LOSS)
+	if (impairment_is_loss(&k->impairment))
 		return "packet loss";
 
 	return k->impairment.kind ? "too slow" : "partitioned";

@@ -30,4 +30,9 @@ struct impairment {
 	u32 usual;
 };
 
+static inline bool impairment_is_loss(const struct impairment *i)
+{
+	return i->kind == IMPAIRMENT_LOSS || i->kind == IMPAIRMENT_HEAVY_LOSS;
+}
+
 #endif /* RINGD_CORE_IMPAIRMENT_H */

@@ -257,6 +257,22 @@ static bool is_forming(const struct coordinator *c)
 	       (c->cfg.discovery || n < c->plan.base.count);
 }
 
+/* Another host leads a change without this one, probably because it hears this one badly. */
+static bool is_being_excluded(const struct coordinator *c)
+{
+	const struct known_host *k;
+
+	if (c->votes.k.phase != DMRING_PHASE_RUN)
+		return false;
+
+	for (k = c->known; k < c->known + c->count; k++)
+		if (c->plan.role[k - c->known] == ROLE_STAYS && k->r.phase != DMRING_PHASE_RUN &&
+		    k->r.number == c->plan.number && k->r.leader &&
+		    k->r.leader != c->known[c->self].node)
+			return true;
+	return false;
+}
+
 /* When it is this host's turn to lead the planned change */
 static u64 turn_at(const struct coordinator *c)
 {
@@ -270,8 +286,8 @@ static u64 turn_at(const struct coordinator *c)
 	/* The other hosts do not notice a leader that awaits the joining hosts. */
 	if (count_running(c) == c->plan.base.count)
 		wait += leader_rank(c) * JOINER_DELAY / 2;
-	/* If all hosts are lossy, one of them has to lead in the end. */
-	if (host_is_lossy(c, c->self))
+	/* Such a host still leads in the end, because no other host may be able to. */
+	if (host_is_lossy(c, c->self) || is_being_excluded(c))
 		wait += c->cfg.dead;
 	if (is_forming(c))
 		wait += c->cfg.form_wait;

@@ -234,7 +234,8 @@ static void findings(struct codec *w, struct findings *f)
 {
 	u8 i;
 
-	NUMBER(w, f->bottleneck, 4);
+	NUMBER(w, f->load, 4);
+	flag(w, &f->is_bottleneck);
 	NUMBER(w, f->count, 1);
 	w->bad |= f->count > METER_PATHS;
 

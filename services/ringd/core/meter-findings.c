@@ -9,10 +9,11 @@
 
 #define FAR_WORSE	4
 #define MIN_LOSSES	4	/* fewer can be chance */
-#define MIN_STALLS	3
+#define MIN_STALLS	4
 #define HEAVY_LOSS	80	/* per thousand */
 #define ONSET_SECONDS	2	/* twice that loss counts after so short a time */
 #define DELAY_SECONDS	5
+#define LOAD_MEMORY	(120 * METER_SECOND)
 
 /**
  * struct figures - what is compared
@@ -37,14 +38,24 @@ static u32 loss_of(const struct ping_stats *s)
 	return s->lost ? 1000ULL * s->lost / ((u64)s->lost + s->answered) : 0;
 }
 
-static u32 seconds_since(const struct meter *m, u64 at)
+static bool is_excluded(const struct meter *m, u32 node)
 {
+	return findings_about(&m->own, node) && !votes_has(&m->c->votes, node);
+}
+
+/* The ring's traffic is no excuse for an excluded host, which gets none of it. */
+static u32 seconds_since(const struct meter *m, const struct meter_path *p, u64 at)
+{
+	if (is_excluded(m, p->node))
+		return METER_WINDOW;
+
 	return min_t(u64, (m->now - at) / METER_SECOND, METER_WINDOW);
 }
 
 static struct figures figures_of(const struct meter *m, const struct meter_path *p)
 {
-	u32 calm = seconds_since(m, m->saturated_at), window = seconds_since(m, m->congested_at);
+	u32 calm = seconds_since(m, p, m->saturated_at);
+	u32 window = seconds_since(m, p, m->congested_at);
 	struct ping_stats all = path_stats(m, p, window);
 	struct ping_stats onset = path_stats(m, p, min_t(u32, window, ONSET_SECONDS));
 	struct ping_stats recent = path_stats(m, p, DELAY_SECONDS);
@@ -114,13 +125,13 @@ static bool has_heavy_loss(const struct figures *f, const struct figures *usual,
 	return exceeds(f->losses, usual->losses, MIN_LOSSES, continues) && is_heavy(f, continues);
 }
 
-/* A low capacity matters while it limits the ring, and while the host is excluded for it. */
+/* A low capacity matters while it limits the ring, or would do so if the host were in it. */
 static bool has_low_rate(const struct figures *f, const struct figures *usual, u8 was,
-			 u32 bottleneck, bool is_outside)
+			 u32 bottleneck, bool would_limit)
 {
 	if (!f->rate || !exceeds(usual->rate, f->rate, 0, was == IMPAIRMENT_RATE))
 		return false;
-	if (was == IMPAIRMENT_RATE && is_outside)
+	if (was == IMPAIRMENT_RATE && would_limit)
 		return f->rate < METER_FAST;
 
 	return bottleneck < METER_FAST && f->rate / FAR_WORSE < bottleneck;
@@ -133,9 +144,10 @@ static u8 milder_kind(const struct meter *m, const struct figures *f, const stru
 
 	if (exceeds(f->calm.losses, usual->calm.losses, MIN_LOSSES, had_loss))
 		return IMPAIRMENT_LOSS;
-	if (exceeds(f->calm.stalls, usual->calm.half_stalls, MIN_STALLS, was == IMPAIRMENT_STALLS))
+	if (exceeds(f->calm.stalls, usual->calm.half_stalls / 2, MIN_STALLS,
+		    was == IMPAIRMENT_STALLS))
 		return IMPAIRMENT_STALLS;
-	if (usual->rtt &&
+	if ((usual->rtt || was == IMPAIRMENT_DELAY) &&
 	    exceeds(f->rtt, usual->rtt, meter_margin(m) / 1000, was == IMPAIRMENT_DELAY))
 		return IMPAIRMENT_DELAY;
 
@@ -152,9 +164,10 @@ static u8 previous_kind(const struct meter *m, u32 node)
 static u8 kind_of(const struct meter *m, u32 node, const struct figures *f,
 		  const struct figures *usual, u32 bottleneck)
 {
+	bool would_limit = is_excluded(m, node) && m->now < m->loaded_at + LOAD_MEMORY;
 	u8 was = previous_kind(m, node);
 
-	if (has_low_rate(f, usual, was, bottleneck, !votes_has(&m->c->votes, node)))
+	if (has_low_rate(f, usual, was, bottleneck, would_limit))
 		return IMPAIRMENT_RATE;
 	if (has_heavy_loss(f, usual, was))
 		return IMPAIRMENT_HEAVY_LOSS;
@@ -200,7 +213,7 @@ static u16 collect(const struct meter *m, struct figures *all, u32 *nodes)
 
 void findings_update(struct meter *m, u32 bottleneck)
 {
-	struct findings found = { .bottleneck = m->own.bottleneck };
+	struct findings found = { .load = m->own.load, .is_bottleneck = m->own.is_bottleneck };
 	struct figures all[METER_PATHS], usual;
 	u32 nodes[METER_PATHS];
 	u16 i, count = collect(m, all, nodes);
@@ -213,7 +226,7 @@ void findings_update(struct meter *m, u32 bottleneck)
 
 	usual = usual_figures(all, count);
 	m->awaits_trains = bottleneck && bottleneck < METER_FAST && !usual.rate;
-	m->is_overloaded = usual.calm.half_stalls > MIN_STALLS;
+	m->is_overloaded = usual.calm.half_stalls >= MIN_STALLS / 2;
 
 	if (is_saturated(&usual, bottleneck)) {
 		m->saturated_at = m->now;

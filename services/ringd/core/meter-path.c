@@ -35,7 +35,9 @@ struct ping_stats path_stats(const struct meter *m, const struct meter_path *p, 
 
 bool path_is_up(const struct meter *m, const struct meter_path *p)
 {
-	return p->answered_at && m->now - p->answered_at < PATH_TIMEOUT;
+	/* With extreme loss, few round trips succeed although the host is still heard. */
+	return p->answered_at && m->now - p->heard_at < PATH_TIMEOUT &&
+	       m->now - p->answered_at < METER_WINDOW * METER_SECOND;
 }
 
 /* The shortest of the latest round trips, or 0 */
@@ -51,6 +53,14 @@ bool path_is_overdue(const struct meter *m, const struct meter_path *p)
 }
 
 /* What was measured before a long silence may describe another machine. */
+void path_on_message(const struct meter *m, struct meter_path *p)
+{
+	if (!path_is_up(m, p))
+		p->answered_at = 0;
+
+	p->heard_at = m->now;
+}
+
 static void restart(const struct meter *m, struct meter_path *p, u32 number)
 {
 	memset(p->stats, 0, sizeof(p->stats));
@@ -60,10 +70,17 @@ static void restart(const struct meter *m, struct meter_path *p, u32 number)
 
 static void count(const struct meter *m, struct meter_path *p, const struct ping_stats *s)
 {
+	struct ping_stats *current;
+
 	while (p->second < m->now / METER_SECOND)
 		p->stats[++p->second % METER_WINDOW] = (struct ping_stats){ 0 };
 
-	add_stats(&p->stats[p->second % METER_WINDOW], s);
+	current = &p->stats[p->second % METER_WINDOW];
+	add_stats(current, s);
+
+	/* One burst of load, such as the start of a program, must not make a host impaired. */
+	current->stalls = min(current->stalls, 1U);
+	current->half_stalls = min(current->half_stalls, 1U);
 }
 
 static void time_answer(const struct meter *m, struct meter_path *p, u64 rtt, struct ping_stats *s)

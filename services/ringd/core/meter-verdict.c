@@ -38,7 +38,18 @@ u32 verdict_bottleneck(const struct meter *m)
 	u16 i;
 
 	for (i = 0; i < m->observers; i++)
-		rate = max(rate, m->observer[i].findings.bottleneck);
+		if (m->observer[i].findings.is_bottleneck)
+			rate = max(rate, m->observer[i].findings.load);
+	return rate;
+}
+
+u32 verdict_load(const struct meter *m)
+{
+	u32 rate = 0;
+	u16 i;
+
+	for (i = 0; i < m->observers; i++)
+		rate = max(rate, m->observer[i].findings.load);
 	return rate;
 }
 

@@ -113,21 +113,25 @@ static void choose_paths(struct meter *m)
  * The kernel's links
  */
 
-/* The rate of this host's links if they have had a backlog for most of the time, else 0 */
-static u32 bottleneck_rate(const struct meter *m)
+/* A bottleneck has a backlog most of the time, and ends when it has none at all. */
+static bool is_bottleneck(const struct meter *m)
 {
-	const typeof(*m->sample) *last = m->sample, *first = &m->sample[METER_SAMPLES - 1];
 	u32 i, backlogs = 0;
-	u64 kbit;
 
 	for (i = 0; i < METER_SAMPLES; i++)
 		backlogs += m->sample[i].links.backlog > 0;
-	if (!first->at || backlogs < (m->own.bottleneck ? 1 : METER_SAMPLES - 2))
-		return 0;
 
-	/* The counter starts again with a new link. */
-	if (last->links.carried < first->links.carried)
-		return m->own.bottleneck;
+	return backlogs >= (m->own.is_bottleneck ? 1 : METER_SAMPLES - 2);
+}
+
+static u32 link_load(const struct meter *m)
+{
+	const typeof(*m->sample) *last = m->sample, *first = &m->sample[METER_SAMPLES - 1];
+	u64 kbit;
+
+	/* The counter starts again with a new neighbour. */
+	if (!first->at || last->links.carried < first->links.carried)
+		return m->own.load;
 
 	kbit = (last->links.carried - first->links.carried) * 8 / ((last->at - first->at) / MS);
 	return min_t(u64, kbit + 1, METER_FAST);
@@ -148,7 +152,8 @@ static void read_links(struct meter *m)
 	memmove(m->sample + 1, m->sample, sizeof(m->sample) - sizeof(*m->sample));
 	m->sample[0].at = m->now;
 	m->sample[0].links = links;
-	m->own.bottleneck = bottleneck_rate(m);
+	m->own.load = link_load(m);
+	m->own.is_bottleneck = is_bottleneck(m);
 }
 
 /*
@@ -231,7 +236,7 @@ static bool is_news(const struct findings *was, const struct findings *is)
 {
 	u16 i;
 
-	if (was->count != is->count || !was->bottleneck != !is->bottleneck)
+	if (was->count != is->count || was->is_bottleneck != is->is_bottleneck)
 		return true;
 
 	for (i = 0; i < is->count; i++)
@@ -267,9 +272,20 @@ static void look_for_trouble(struct meter *m)
 	if (is_late(m) && !was_blocked(m))
 		alert(m);
 
+	/* Idle pings are too rare to keep up these findings. */
+	for (i = 0; i < m->own.count; i++)
+		if (impairment_is_loss(&m->own.finding[i]))
+			alert(m);
+
 	for (i = 0; i < m->paths; i++)
 		if (path_is_overdue(m, &m->path[i]))
 			alert(m);
+}
+
+/* A broken link needs a verdict before the lease ends, whatever the load. */
+static bool must_save_cpu(const struct meter *m)
+{
+	return m->is_overloaded && (m->c->votes.k.closed || !m->c->linked);
 }
 
 /* The idle interval varies, so that the pings cannot keep missing a periodic stall. */
@@ -280,7 +296,7 @@ static u64 interval(const struct meter *m)
 	if (m->paths < 2)
 		return METER_SECOND;
 	if (pings_fast(m))
-		return max(m->is_overloaded ? OVERLOAD_INTERVAL : FAST_INTERVAL, paced);
+		return max(must_save_cpu(m) ? OVERLOAD_INTERVAL : FAST_INTERVAL, paced);
 
 	return IDLE_INTERVAL + m->c->ops->random(m->c->host) % (IDLE_INTERVAL / 2);
 }
@@ -295,6 +311,8 @@ void meter_run(struct meter *m, u64 now)
 	look_for_trouble(m);
 
 	verdict_expire(m);
+	if (verdict_load(m) >= verdict_low_capacity(m) / 4)
+		m->loaded_at = now;
 	findings_update(m, verdict_bottleneck(m));
 	announce(m, &was);
 
@@ -339,6 +357,9 @@ void meter_on_message(struct meter *m, u32 from, const struct meter_message *mes
 
 	m->now = now;
 	was_fast = pings_fast(m);
+
+	if (p)
+		path_on_message(m, p);
 
 	if (p && message->type == METER_TRAIN)
 		path_on_train(m, p, message->number);

@@ -32,7 +32,7 @@
  * @answered: pings that were answered
  * @lost: pings that were not
  * @losses: runs of lost pings. An outage is only one, however long it lasts.
- * @stalls: runs of answers that were late by meter_margin()
+ * @stalls: seconds in which a run of answers began that were late by meter_margin()
  * @half_stalls: the same for half of that time
  * @longest: the most by which an answer was late (us)
  * @rtt: the shortest round trip (us), or 0 for none
@@ -54,7 +54,8 @@ struct ping_stats {
  * @sent_at: when it was sent
  * @answered: number of the last ping that was answered
  * @answered_at: when that answer arrived, 0 for never
- * @lateness: by how much that answer was late
+ * @heard_at: when any message of that host last arrived
+ * @lateness: by how much the last answer was late
  * @second: the second that @stats was last updated in
  * @stats: by second, modulo METER_WINDOW
  * @train: the arriving train: its number, and the count and times of its datagrams
@@ -67,6 +68,7 @@ struct meter_path {
 	u64 sent_at;
 	u32 answered;
 	u64 answered_at;
+	u64 heard_at;
 	u64 lateness;
 	u64 second;
 	struct ping_stats stats[METER_WINDOW];
@@ -121,6 +123,7 @@ struct observer {
  * @sample: the latest readings of the links, newest first
  * @saturated_at: when the ring last had a backlog that was no host's fault
  * @congested_at: the same on a slow network, where full queues can even cause heavy loss
+ * @loaded_at: when the ring last carried too much for a host with a low capacity
  * @awaits_trains: there is a backlog, and it is not known yet whether the ring is saturated
  * @is_overloaded: most paths keep stalling, and fast pings would add to the load
  * @train_at: when the last train was sent
@@ -148,6 +151,7 @@ struct meter {
 	} sample[METER_SAMPLES];
 	u64 saturated_at;
 	u64 congested_at;
+	u64 loaded_at;
 	bool awaits_trains;
 	bool is_overloaded;
 	u64 train_at;
@@ -190,6 +194,9 @@ void verdict_expire(struct meter *m);
 /* The highest rate among the links that have a lasting backlog, or 0 if there is none */
 u32 verdict_bottleneck(const struct meter *m);
 
+/* The highest rate that the links of an observer carry */
+u32 verdict_load(const struct meter *m);
+
 /* The highest capacity in the findings of IMPAIRMENT_RATE, or 0 if there is none */
 u32 verdict_low_capacity(const struct meter *m);
 
@@ -206,6 +213,9 @@ bool findings_doubt_self(const struct meter *m);
 /*
  * meter-path.c
  */
+
+/* Call first for each message from the other host. */
+void path_on_message(const struct meter *m, struct meter_path *p);
 
 /*
  * Counts an answer. @is_timed: neither end has another explanation for a delay. Returns true if the

@@ -179,12 +179,14 @@ struct step_request {
 
 /**
  * struct findings - what a host has measured
- * @bottleneck: the rate of its links if they have a lasting backlog (kbit/s), else 0
+ * @load: the rate that its links carry (kbit/s)
+ * @is_bottleneck: they have a lasting backlog
  * @count: entries in @finding
  * @finding: the hosts to which its path is far worse than to the others
  */
 struct findings {
-	u32 bottleneck;
+	u32 load;
+	bool is_bottleneck;
 	u8 count;
 	struct impairment finding[METER_PATHS];
 };
@@ -213,7 +215,7 @@ struct meter_message {
 
 static inline bool findings_are_empty(const struct findings *f)
 {
-	return !f->count && !f->bottleneck;
+	return !f->count && !f->is_bottleneck;
 }
 
 /* The finding about host @node, or NULL */

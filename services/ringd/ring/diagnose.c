@@ -398,6 +398,9 @@ void diagnose_log_links(struct managed_ring *mr)
 	struct problem p;
 	u8 result;
 
+	if (c->doubts_self)
+		return;
+
 	for (h.k = c->known; h.k < c->known + c->count; h.k++) {
 		host = hosts_find(&mr->hosts, h.k->node);
 		result = failure(&c->known[c->self], h.k);
