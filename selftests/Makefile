@@ -158,7 +158,7 @@ soak:
 # With PLATFORM=module, the hosts share one guest.
 chaos:
 	$(call prepare,check,programs)
-	[ "$(PLATFORM)" != module ] || selftests/system/compat client 7715ffd4
+	[ "$(PLATFORM)" != module ] || selftests/system/compat client 3ca6985f
 	for seed in $$(seq $(or $(SEED),1) $$(($(or $(SEED),1) + $(or $(RUNS),20) - 1))); do
 		$(if $(filter module,$(PLATFORM)),$(loaded) --mem 2048,selftests/native/run) -- \
 			selftests/chaos/run $$seed $$(($(MINUTES) * 60))

@@ -8,6 +8,7 @@ import time
 from collections import Counter, defaultdict
 
 import cluster
+import seeded
 import worklog
 from cluster import HISTORY, START
 from ktap import ROOT, sh
@@ -24,6 +25,10 @@ def records(pattern, kind):
         for line in path.read_text().split("\n")[:-1]:
             if line.startswith(kind):
                 yield line.split()[1:]
+
+
+def has_broadcasts():
+    return len({host for _, host, *_ in records("member.*", "did broadcast")}) == cluster.HOSTS
 
 
 def transactions():
@@ -46,7 +51,7 @@ def turns(path):
 
 
 def locks():
-    for lock in cluster.LOCKS:
+    for lock in (*cluster.LOCKS, seeded.LOCK):
         held = sorted(turn for path in HISTORY.glob(f"lock.{lock}.*") for turn in turns(path))
         operations["locks"] += len(held)
         for (_, end, token), (begin, _, following) in itertools.pairwise(held):
@@ -54,7 +59,7 @@ def locks():
                 yield f"lock {lock} had two holders from {begin - START:.2f} to {end - START:.2f}"
             if following <= token:
                 yield f"the token of lock {lock} did not grow at {begin - START:.2f}"
-    if not operations["locks"]:
+    if not any(records(f"lock.[{''.join(cluster.LOCKS)}].*", "promise")):
         yield "nobody ever got a lock"
 
 

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The hosts of a chaos run: network namespaces on a bridge, each with a small disk of its own"""
+"""The hosts of a chaos run: network namespaces on a switch, each with a small disk of its own"""
 
 import contextlib
 import itertools
+import math
 import os
 import re
+import shutil
 import signal
 import struct
 import subprocess
@@ -13,6 +15,7 @@ import time
 from pathlib import Path
 
 import fleet
+import network
 from ktap import ON_DAEMON, ROOT, sh
 
 TMP = fleet.TMP
@@ -24,12 +27,22 @@ LOCKS = ("a", "b")
 LOAD = ("client", "member", *LOCKS)
 CLIENT = ROOT / "selftests/table/client"
 # On the module, the hosts start with the last release, whose programs cannot use dmring-host.
-RELEASED = ROOT / "build/compat-7715ffd4"
+RELEASED = ROOT / "build/compat-3ca6985f"
+NEW_OPTIONS = r" slow-host \w+"  # which that release rejects
+INSECURE = "insecure" if ON_DAEMON else ""  # The machine's kernel may lack WireGuard.
+KEY = TMP / "dmring.key"
+DEFAULT_DEAD = int(re.findall(r"define DMRING_DEFAULT_DEAD_MS\s+(\d+)",
+                              (ROOT / "include/uapi/linux/dmring_netlink.h").read_text())[0])
+REACTION_S = 4  # A fault may cause an exclusion so long after its end, plus twice "dead".
 PYTHON = f"env PYTHONPATH={ROOT}/ulib/python LD_LIBRARY_PATH={ROOT}/ulib python3 -Bu"
 
 hosts = []
+machines = []  # these hosts, and those of seeded.py
+nodes = {}  # the host of each node ID that was ever configured
 behind = []  # the hosts that the operator has not reloaded yet, unlike the others
-settings = {"dead": 1000}
+settings = {"options": "", "longest dead": DEFAULT_DEAD}
+views = []  # (time, the host that logged it, ring, number, its hosts)
+proposed_at = {}  # by ring and number: when the first change to that view began
 killed_at = {}  # by the name of the process's history
 crashes = []
 verdicts = []  # (host, begin, whether "ringctl health" said HEALTHY, end)
@@ -86,16 +99,24 @@ def send_signal(pids, number):
 
 
 class Host:
-    """`lock` protects `is_on` and `services`. `node` is 0 while the host is not in the ring."""
+    """`lock` protects `is_on` and `services`. `node` is 0 while the host is not in the ring.
 
-    def __init__(self, number):
+    `vital` has the IDs of the processes that keep the host in the ring. `sickness` has the periods
+    in which the host may be excluded. `moves` counts its changes of address.
+    """
+
+    def __init__(self, number, is_old):
         self.number, self.node, self.dir = number, number, TMP / f"h{number}"
         self.disk, self.is_on, self.services = self.dir / "disk", False, {}
         self.lock = threading.RLock()
-        self.is_old = not ON_DAEMON
+        self.is_old, self.name, self.moves = is_old, f"host-{number}", 0
+        self.vital, self.sickness, self.downtime = {}, [], contextlib.ExitStack()
+
         self.disk.mkdir(parents=True)
         sh(f"mount -t tmpfs -o size=32m,mode=700 disk {self.disk}")
         (self.dir / "hardware").write_bytes(bytes(24))
+        network.publish(self)
+        machines.append(self)
 
     def __repr__(self):
         return f"host {self.number}"
@@ -105,19 +126,51 @@ class Host:
         old = f"env PATH={TMP}/released:$PATH " if self.is_old else ""
         return f"{old}nsenter --net=/run/netns/h{self.number}"
 
+    @property
+    def address(self):
+        return f"10.9.{self.moves % 256}.{self.number}"
+
+    def was_sick(self, since, linger=0):
+        reaction = REACTION_S + 2 * settings["longest dead"] / 1000
+        self.sickness.append((since, now() + linger + reaction))
+
+    @contextlib.contextmanager
+    def sick(self, linger=0):
+        period = (now(), math.inf)
+        self.sickness.append(period)
+        yield
+        self.was_sick(period[0], linger)
+        self.sickness.remove(period)
+
+    def erase_disk(self):
+        for path in self.disk.iterdir():
+            if path.is_dir():
+                shutil.rmtree(path)
+            else:
+                path.unlink(missing_ok=True)
+
     def set_hardware(self, index, value):
         """Sets a member of struct hardware in ../table/hardware.c."""
         with open(self.dir / "hardware", "r+b") as file:
             os.pwrite(file.fileno(), struct.pack("q", value), 8 * index)
 
     def configure(self):
-        insecure = "insecure" if ON_DAEMON else ""  # The machine's kernel may lack WireGuard.
+        """The ring's line is the one that "ringctl init" has written."""
+        line, = re.findall("(?m)^ring .*", (TMP / "dmring.conf").read_text())
+        if self.is_old:
+            line = re.sub(NEW_OPTIONS, "", line)
+
+        nodes[self.node] = self
         (self.dir / "new").write_text(
-            f"ring fleet scope network key {TMP}/key {insecure} quorum majority functions log 1M "
-            f"dead {settings['dead']}\n" +
-            "".join(f"ring {table} like fleet order {ORDER} log 1M\n" for table in TABLES) +
-            "".join(f"peer fleet node {h.node} addr 10.9.0.{h.number}:7700\n" for h in members()))
+            f"{line} {INSECURE} functions {settings['options']}\n" +
+            "".join(f"ring {table} like fleet order {ORDER}\n" for table in TABLES) +
+            "".join(f"peer fleet node {h.node} addr {h.name}:7700\n" for h in members()))
         (self.dir / "new").rename(self.dir / "conf")
+
+    def install(self):
+        self.configure()
+        self.power_on()
+        threading.Thread(target=self.supervise, daemon=True).start()
 
     def pids(self):
         return [int(pid) for pid in sh(f"ip netns pids h{self.number}", None).split()]
@@ -131,13 +184,15 @@ class Host:
                 return
             n = self.number
             sh(f"""set -e; ip netns add h{n}
-                ip link add p{n} up master br0 type veth peer name eth0 netns h{n} \
+                ip link add p{n} up type veth peer name eth0 netns h{n} \
                     address 2:0:0:0:0:{n}
-                printf 'link set lo up\naddr add 10.9.0.{n}/24 dev eth0\nlink set eth0 up\n' |
+                printf 'link set lo up\naddr add {self.address}/16 dev eth0\nlink set eth0 up\n' |
                 ip -n h{n} -batch -""")
             if ON_DAEMON:
                 sh(f"{self.enter} {ROOT}/selftests/native/daemon")
+                self.vital["daemon"], = self.find("^[^ ]*dmring-host serve")
             self.is_on = True
+            self.downtime.close()
 
     def power_off(self):
         """Stops all processes first, so that none sees another one end."""
@@ -145,6 +200,7 @@ class Host:
             if not self.is_on:
                 return
             self.is_on = False
+            self.downtime.enter_context(self.sick())
             send_signal(self.pids(), signal.SIGSTOP)
             sh(f"ip link del p{self.number}")
             fleet.until(lambda: not (pids := self.pids()) or send_signal(pids, signal.SIGKILL),
@@ -173,11 +229,25 @@ class Host:
             f"exec {self.enter} {command}", shell=True, stderr=subprocess.PIPE, errors="replace")
         threading.Thread(target=self.log, args=[name, process.stderr], daemon=True).start()
         self.services[name] = process
+        if name == "ringd":
+            self.vital[name] = process.pid
+            self.was_sick(now())
+
+    def note_view(self, line):
+        """The last release is known to exclude healthy hosts."""
+        if match := re.search(r"(\S+): starting the change to view (\d+)", line):
+            proposed_at.setdefault((match[1], int(match[2])), now())
+
+        match = re.search(r"(\S+): view (\d+): hosts? (\d+(?:, \d+)*)", line)
+        if match and is_upgraded():
+            listed = frozenset(nodes[int(node)] for node in match[3].split(","))
+            views.append((now(), self, match[1], int(match[2]), listed))
 
     def log(self, name, lines):
         with lines:
             for line in lines:
                 event(f"    {self} {name}: {line.rstrip()}")
+                self.note_view(line)
                 if re.search(r"killed by signal (4|6|7|8|11)\b", line):
                     crashes.append(f"{self}: {line}")
 
@@ -201,7 +271,9 @@ class Host:
             if problems != last:
                 event(f"    {self} health: {''.join(problems) or 'no answer'}")
             last = problems
-            time.sleep(2)
+
+            # On a busy machine, these commands must leave CPU time for the hosts.
+            time.sleep(max(2, now() - begin))
 
     def run(self, command, seconds=30):
         """Returns a CompletedProcess. On a host that is off or hangs, the command fails."""
@@ -214,6 +286,7 @@ class Host:
 
 
 def create():
+    """Returns the process ID of the switch."""
     fleet.install()
     sh(f"cp {CLIENT} {TMP}/bin")
     if not ON_DAEMON:
@@ -221,12 +294,13 @@ def create():
             cp linked/client ctl/ringctl services/ringd/ringd services/ringapp/ringapp \
                 $(find services/functions -type f -executable) {TMP}/released""")
     HISTORY.mkdir()
-    sh(f"umask 077; ringctl key >{TMP}/key; ip link add br0 up type bridge forward_delay 0")
-    hosts.extend(Host(number) for number in range(1, HOSTS + 1))
+
+    switch = network.create()
+    hosts.extend(Host(number, is_old=not ON_DAEMON) for number in range(1, HOSTS + 1))
+    sh(f"ringctl init fleet {' '.join(host.name for host in hosts)} dir {TMP}")
     for host in hosts:
-        host.configure()
-        host.power_on()
-        threading.Thread(target=host.supervise, daemon=True).start()
+        host.install()
+    return switch
 
 
 def start_load():
@@ -245,6 +319,8 @@ def stop_load():
 
 
 def destroy():
-    for host in hosts:
+    for host in machines:
         host.power_off()
         sh(f"umount {host.disk}")
+
+    event(f"END {network.destroy()}")

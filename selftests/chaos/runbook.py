@@ -2,14 +2,15 @@
 """The operator of a chaos run, who follows Documentation/user/operations.rst and ignores faults"""
 
 import json
-import shutil
 import signal
 import time
 
 import cluster
 import fleet
-from cluster import TABLES, TMP, event, members, now
+from cluster import DEFAULT_DEAD, KEY, TABLES, TMP, event, members, now
 from ktap import sh
+
+LONG_DEAD = 4000
 
 
 class Operator:
@@ -59,32 +60,44 @@ class Operator:
 
     def restart_ringd(self):
         host = self.any_host()
-        self.attempt("host drain fleet timeout 6", host)
-        event(f"ACTION restart ringd on {host}")
-        cluster.send_signal(host.find("^ringd -c"), signal.SIGTERM)
+        with host.sick():
+            self.attempt("host drain fleet timeout 6", host)
+            event(f"ACTION restart ringd on {host}")
+            cluster.send_signal(host.find("^ringd -c"), signal.SIGTERM)
 
     def upgrade(self):
         """A host that is up to date only reboots."""
         host = self.random.choice([h for h in members() if h.is_old] or members())
-        self.attempt("host drain fleet timeout 6", host)
-        event(f"ACTION {'upgrade and ' * host.is_old}reboot {host}")
-        with host.lock:
-            host.power_off()
-            host.is_old = False
-            host.power_on()
+        with host.sick():
+            self.attempt("host drain fleet timeout 6", host)
+            event(f"ACTION {'upgrade and ' * host.is_old}reboot {host}")
+            with host.lock:
+                host.power_off()
+                host.is_old = False
+                host.configure()
+                host.power_on()
+
+    def set_dead(self, dead, delay):
+        event(f"ACTION change dead to {dead}")
+        cluster.settings["options"] = f"dead {dead}"
+        self.reload_all(delay)
 
     def change_dead(self):
-        cluster.settings["dead"] = 5000 - cluster.settings["dead"]
-        event(f"ACTION change dead to {cluster.settings['dead']}")
-        self.reload_all(self.random.choice([0, 20]) if cluster.settings["dead"] == 1000 else 1)
+        """A ring keeps its value if the option is just deleted, so the default is written once."""
+        cluster.settings["longest dead"] = LONG_DEAD
+        self.set_dead(LONG_DEAD, 1)
+        time.sleep(self.random.uniform(1, 5))
+
+        self.set_dead(DEFAULT_DEAD, self.random.choice([0, 20]))
+        cluster.settings.update({"options": "", "longest dead": DEFAULT_DEAD})
 
     def rotate_key(self):
         event("ACTION rotate the key")
-        old, new = (TMP / "key").read_text(), sh("ringctl key")
+        old, new = KEY.read_text(), sh("ringctl key")
         for keys in (old + new, new + old, new):
             (TMP / "new-key").touch(0o600)
             (TMP / "new-key").write_text(keys)
-            (TMP / "new-key").rename(TMP / "key")
+            (TMP / "new-key").rename(KEY)
             self.reload_all()
 
     def add_or_remove_host(self):
@@ -95,15 +108,15 @@ class Operator:
         """The host keeps running until the others have reloaded."""
         node, host.node = host.node, 0
         event(f"ACTION remove {host}, node {node}")
-        self.reload_all()
-        host.power_off()
+        with host.sick():
+            self.reload_all()
+            host.power_off()
         for table in TABLES:
             fleet.until(lambda: "no keeper" in (done := self.attempt(
                 f"table forget {table} node {node}")).stderr or not done.returncode, "forget")
 
     def add_host(self, host):
-        for path in host.disk.iterdir():
-            shutil.rmtree(path) if path.is_dir() else path.unlink(missing_ok=True)
+        host.erase_disk()
         with host.lock:
             self.last_node += 1
             host.node = self.last_node
@@ -141,7 +154,7 @@ class Operator:
 
     def run(self, end):
         actions = [self.evict, self.evict, self.restart_ringd, self.upgrade, self.restore,
-                   self.change_dead, self.change_dead, self.rotate_key, self.add_or_remove_host,
+                   self.change_dead, self.rotate_key, self.add_or_remove_host,
                    self.reload_all, self.update_function, *[self.define_or_delete] * 3]
         deck = []
         # The upgrade comes first, because the last release fails some of the other procedures.
