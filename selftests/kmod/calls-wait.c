@@ -184,8 +184,10 @@ TEST_F(waiting, each_client_has_a_quota)
 	ASSERT_EQ(0, dmring_call_start(self->d, "work", "d", 1, 5000, 0, -1));
 	expect_nothing(self->s);
 	ASSERT_EQ(0, dmring_offer(other, "else", NULL));
+	/* The input space fills up if the ring's thread has the lock meanwhile. */
 	for (i = 0; i < SHARE; i++)
-		ASSERT_EQ(0, dmring_call_start(self->c, "else", "c", 1, i, 0, -1));
+		ASSERT_TRUE(rig_within(WAIT_MS,
+				       !dmring_call_start(self->c, "else", "c", 1, i, 0, -1)));
 	for (i = 0; i < SHARE; i++) {
 		serve_request(other, "c", "r");
 		expect_reply(self->c, i, 0, "r");
