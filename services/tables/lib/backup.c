@@ -1,33 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* Writing and reading backups, which have the same format as a keeper's file */
-#include <unistd.h>
-
 #include "table.h"
-
-static int write_snapshot(struct dmt_file *f, const struct dmt_revision *rev)
-{
-	struct dmt_encoder all = { .dialect = DMT_FOR_FILE, .root = dmt_root(rev) };
-	struct dmt_voters nobody = { .began = dmt_origin(rev)->began, .flags = DMT_CONFIRMED };
-
-	return dmt_file_begin(f, true) ?: dmt_file_add(f, &all) ?:
-	       dmt_file_end(f, rev, &nobody, NULL);
-}
-
-int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path)
-{
-	bool is_new = access(path, F_OK);
-	struct dmt_file f;
-	int ret;
-
-	ret = dmt_file_open(&f, path, name, true);
-	if (!ret)
-		ret = write_snapshot(&f, rev);
-
-	if (ret && is_new && *f.path)
-		unlink(f.path);
-	dmt_file_close(&f);
-	return ret ? dmring_fail(ret, "cannot write %s: %s", path, f.why) : 0;
-}
 
 int dmring_txn_backup(const struct dmring_txn *txn, const char *path)
 {

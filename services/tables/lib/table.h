@@ -287,7 +287,7 @@ int dmt_session_prepare(struct dmring_table *t);
 /* Checks the quorum, and passes the progress of the keeper or the replica on to the handle. */
 void dmt_session_update(struct dmring_table *t);
 
-/* backup.c: writes @rev of the table @name. Returns 0, or -errno and sets the error message. */
+/* backup-write.c: writes @rev of the table @name. Returns 0, or -errno with an error message. */
 int dmt_backup_write(const struct dmt_revision *rev, const char *name, const char *path);
 
 /* rescue.c, for the table's thread: call this before the handle moves on to @live. -ENOMEM */
