@@ -212,12 +212,13 @@ int dmt_disk_save(struct dmt_disk *d, bool settle);
 int dmt_disk_complete(struct dmt_disk *d);
 
 /*
- * superseded.c: returns true if @live lacks a write or a deletion that @old got after the version
+ * data-loss.c: returns true if @live lacks a write or a deletion that @old got after the version
  * @shared. Leases and expired entries do not count. @name is the name of the table.
  */
 bool dmt_loses_data(const char *name, const struct dmt_revision *old,
 		    const struct dmt_revision *live, __u64 shared);
-/* For the disk thread: looks for backups, and updates d->notice and d->may_have_backups. */
+
+/* superseded.c, for the disk thread: updates d->notice and d->may_have_backups. */
 void dmt_disk_announce_backups(struct dmt_disk *d);
 
 #endif /* DMT_KEEPER_DISK_H */
