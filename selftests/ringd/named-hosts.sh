@@ -96,7 +96,8 @@ expect_together() {
 	! grep -q '^ring.* functions' "$tmp/conf" || rings+=(v.run)
 
 	for ring in "${rings[@]}"; do
-		succeeds ctl "$1" ring wait "$ring" timeout $((60 * slower))
+		# The wait fails if ringd recreates the ring under another node ID meanwhile.
+		eventually 60 ctl "$1" ring wait "$ring" timeout 3
 		[ -z "$test_bad" ] || return
 		eventually 60 are_together "$ring" "$@"
 	done
