@@ -4,8 +4,8 @@
 # The linters, the type checkers and the style rules. KTAP; a check passes if it prints nothing.
 # selftests/system/kernels checks the module's warnings.
 #
-#   style.sh [c|scripts|javascript]    the whole tree, or one group. The checks of C take minutes.
-#   style.sh FILE...                   the linters and the type checkers on these files
+#   style.sh [c|build|scripts|javascript]    the whole tree, or one group. The first two take minutes.
+#   style.sh FILE...                         the linters and the type checkers on these files
 #
 # "tools/setup check-all" installs the linters. selftests/lint selects their files and options.
 set -u
@@ -52,7 +52,7 @@ dialect() {
 }
 
 plan
-if [[ ! $* =~ ^(|c|scripts|javascript)$ ]]; then
+if [[ ! $* =~ ^(|c|build|scripts|javascript)$ ]]; then
 	for group in c scripts javascript; do
 		lint $group "$@"
 	done
@@ -63,6 +63,8 @@ fi
 cd "$root" || exit
 if [ "${1:-c}" = c ]; then
 	lint c
+fi
+if [ "${1:-build}" = build ]; then
 	report "user space builds without a warning" < <(build_user)
 fi
 if [ "${1:-scripts}" = scripts ]; then
