@@ -12,7 +12,7 @@
  * Links: common/text/[a-z]*.c
  * Links: ctl/member.c ctl/monitor.c ctl/peer.c ctl/proxy.c ctl/ring.c ctl/service.c ctl/status.c
  * Links: ctl/topic.c ctl/msg/topic-text.c ctl/bootstrap.c
- * Links: common/conf/[a-z]*.c common/proto/[a-z]*.c ulib/delegate.c
+ * Links: common/conf/[a-z]*.c common/proto/json-parse.c ulib/delegate.c
  * Links: common/netlink/[a-z]*.c common/util/[a-z]*.c
  */
 #include <arpa/inet.h>
@@ -63,12 +63,14 @@ int stall_notice_ms(int ms) { return ms; }
 void ringd_status_add(struct json_object *ring) { }
 
 /* No input may reach a ringd of this machine. */
-int __wrap_ringd_request(const char *command, const char *ring, __u32 node,
-			 struct json_object **response, char **error)
+int ringd_request(const char *what, const char *ring, __u32 node, struct json_object **response,
+		  char **error)
 {
 	*error = strdup("ringd is not running");
 	return -ENOENT;
 }
+
+struct json_object *ringd_status_waits(struct json_object *response) { return NULL; }
 
 /* The resolver: each of the first letters of a name stands for one address. */
 int __wrap_getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
