@@ -7,11 +7,13 @@ import subprocess
 import tempfile
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import sources
 
 CACHE = Path(os.environ.get("DMRING_CACHE", "/var/cache/dmring"))
+CHECKPATCH_BATCH = 20  # files for each process; the whole tree takes minutes of CPU time
 NODE_MODULES = CACHE / "npm/node_modules"
 PYTHON_PACKAGE = Path("ulib/python")
 
@@ -76,8 +78,10 @@ def run_checkpatch(options: list[str], files: list[Path]) -> Iterator[str]:
     """checkpatch passes names to a shell without quotes, so an unusual name gets a plain link."""
     command = [str(CACHE / "linux-source-6.1/scripts/checkpatch.pl"), *options, "-f"]
     plain = [path for path in files if re.fullmatch(r"\w[\w./-]*\.[ch]", str(path), re.ASCII)]
-    if plain:
-        yield from run(*command, *plain)
+    batches = [plain[at:at + CHECKPATCH_BATCH] for at in range(0, len(plain), CHECKPATCH_BATCH)]
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
+        for findings in threads.map(lambda batch: list(run(*command, *batch)), batches):
+            yield from findings
 
     for path in sorted(set(files) - set(plain)):
         with tempfile.TemporaryDirectory() as folder:
