@@ -43,6 +43,7 @@
 
 #include "atomics.h"
 #include "host/host.h"
+#include "libc.h"
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
 
@@ -261,7 +262,7 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
  * error.c: whether this thread has an error message. Every fallible call starts by clearing this
  * flag, so the flag uses the fast initial-exec TLS model.
  */
-extern __thread bool dmring_has_why __attribute((tls_model("initial-exec"), visibility("hidden")));
+extern __thread bool dmring_has_why __attribute((tls_model(FAST_TLS_MODEL), visibility("hidden")));
 static inline void why_clear(void)
 {
 	dmring_has_why = false;

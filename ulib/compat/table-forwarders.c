@@ -19,13 +19,29 @@
 #define TABLE_LIBRARY	"libdmring-table.so.1"
 #define TABLE_VERSION	"DMRING_TABLE_1.2"
 
+/* Copy the directory of @library to @path, which has PATH_MAX bytes. */
+static bool find_directory(void *library, char *path)
+{
+#ifdef __GLIBC__
+	return !dlinfo(library, RTLD_DI_ORIGIN, path);
+#else
+	struct link_map *map;
+
+	if (dlinfo(library, RTLD_DI_LINKMAP, &map) || !realpath(map->l_name, path))
+		return false;
+
+	*strrchr(path, '/') = '\0';
+	return true;
+#endif
+}
+
 /* Look in libdmring's own directory first: a program's run path does not apply to this dlopen(). */
 static void *open_table_library(void)
 {
 	void *self = dlopen(OWN_LIBRARY, RTLD_LAZY | RTLD_NOLOAD), *library = NULL;
 	char path[PATH_MAX + sizeof("/" TABLE_LIBRARY)];
 
-	if (self && !dlinfo(self, RTLD_DI_ORIGIN, path))
+	if (self && find_directory(self, path))
 		library = dlopen(strcat(path, "/" TABLE_LIBRARY), RTLD_NOW);
 	if (self)
 		dlclose(self);
@@ -51,11 +67,19 @@ static void *load(struct forwarder *wanted)
 	return target;
 }
 
+static struct link_map *main_program(void)
+{
+	void *handle = dlopen(NULL, RTLD_LAZY);
+	struct link_map *map;
+
+	return handle && !dlinfo(handle, RTLD_DI_LINKMAP, &map) ? map : NULL;
+}
+
 /* Does the main program import a table function? Its dynamic string table has their names. */
 static bool program_uses_tables(void)
 {
 	static const char prefix[] = "dmring_table_";
-	struct link_map *program = _r_debug.r_map;
+	struct link_map *program = main_program();
 	uintptr_t names = 0, size = 0;
 	typeof(program->l_ld) entry;
 

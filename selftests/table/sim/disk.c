@@ -33,7 +33,7 @@ static void suspend(void)
 }
 
 /* Any return is legal, because a condition variable can wake a thread spuriously. */
-int pthread_cond_clockwait(pthread_cond_t *changed, pthread_mutex_t *lock, clockid_t clock,
+int pthread_cond_timedwait(pthread_cond_t *changed, pthread_mutex_t *lock,
 			   const struct timespec *deadline)
 {
 	struct disk *d = w.running->disk;

@@ -51,7 +51,7 @@ static struct dmring_table *create(const struct dmring_table_opts *o)
 	t->session.client.fd = -1;
 	pthread_mutex_init(&t->lock, NULL);
 	pthread_mutex_init(&t->watch_lock, NULL);
-	pthread_cond_init(&t->changed, NULL);
+	dmt_cond_init(&t->changed);
 	CDS_INIT_LIST_HEAD(&t->commits);
 	CDS_INIT_LIST_HEAD(&t->watches);
 	return t;

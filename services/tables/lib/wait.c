@@ -48,7 +48,7 @@ static bool sleep_locked(struct dmring_table *t, __u64 deadline)
 		deadline ? (time_t)(deadline / 1000000000) : INT_MAX, deadline % 1000000000,
 	};
 
-	return !pthread_cond_clockwait(&t->changed, &t->lock, CLOCK_MONOTONIC, &at);
+	return !pthread_cond_timedwait(&t->changed, &t->lock, &at);
 }
 
 int dmt_wait_connected(struct dmring_table *t, __u64 deadline, __u64 *session)

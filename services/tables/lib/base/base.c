@@ -14,6 +14,16 @@ __u64 dmt_random(void)
 	return n ?: 1;
 }
 
+void dmt_cond_init(pthread_cond_t *cond)
+{
+	pthread_condattr_t attr;
+
+	pthread_condattr_init(&attr);
+	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+	pthread_cond_init(cond, &attr);
+	pthread_condattr_destroy(&attr);
+}
+
 /* Signals are for the program's own threads. */
 int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg)
 {

@@ -14,11 +14,15 @@
 
 #include "ulib/atomics.h"
 #include "ulib/clock.h"
+#include "ulib/libc.h"
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
 
 /* Returns a random number other than 0. */
 __u64 dmt_random(void);
+
+/* Initializes a condition variable whose deadlines are on the clock of now_ns(). */
+void dmt_cond_init(pthread_cond_t *cond);
 
 /* Starts a thread with all signals blocked. Returns 0, or -errno and sets the error message. */
 int dmt_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);

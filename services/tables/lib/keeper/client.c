@@ -48,7 +48,7 @@ static bool reaches_keeper(const struct dmt_client *c)
 {
 	struct sockaddr_un at;
 
-	return !connect(c->fd, &at, dmt_server_address(&at, c->keeper));
+	return !connect(c->fd, (struct sockaddr *)&at, dmt_server_address(&at, c->keeper));
 }
 
 int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id, __u64 session)
@@ -61,7 +61,8 @@ int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id
 		.session = session, .keeper = socket_id, .round = dmt_random(),
 		.deadline = deadline_in(TIMEOUT_MS),
 	};
-	if (reaches_keeper(c) && !bind(c->fd, &at, dmt_server_address(&at, c->round)) &&
+	if (reaches_keeper(c) &&
+	    !bind(c->fd, (struct sockaddr *)&at, dmt_server_address(&at, c->round)) &&
 	    !setsockopt(c->fd, SOL_SOCKET, SO_PASSCRED, &(int){ 1 }, sizeof(int)))
 		ret = send_join(c, l);
 	if (ret)

@@ -99,7 +99,7 @@ static void sleep_locked(struct dmt_disk *d, __u64 deadline)
 {
 	struct timespec at = { deadline / 1000000000, deadline % 1000000000 };
 
-	pthread_cond_clockwait(&d->changed, &d->lock, CLOCK_MONOTONIC, &at);
+	pthread_cond_timedwait(&d->changed, &d->lock, &at);
 }
 
 static void pause_locked(struct dmt_disk *d, __u64 deadline)
@@ -218,7 +218,7 @@ int dmt_disk_open(struct dmt_disk **disk, struct dmt_link *link, const struct dm
 	d->log_arg = o->log_arg;
 	d->settle_at = deadline_in(0);
 	pthread_mutex_init(&d->lock, NULL);
-	pthread_cond_init(&d->changed, NULL);
+	dmt_cond_init(&d->changed);
 	ret = load(d, o) ?: dmt_start_thread(&d->thread, run, d);
 	if (ret)
 		destroy(d);

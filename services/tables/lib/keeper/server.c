@@ -49,7 +49,8 @@ void dmt_server_open(struct dmt_server *srv, bool wanted)
 
 	*srv = (struct dmt_server){ .socket = fd };
 	CDS_INIT_LIST_HEAD(&srv->clients);
-	if (fd >= 0 && !shutdown(fd, SHUT_RD) && !bind(fd, &at, dmt_server_address(&at, id)))
+	if (fd >= 0 && !shutdown(fd, SHUT_RD) &&
+	    !bind(fd, (struct sockaddr *)&at, dmt_server_address(&at, id)))
 		srv->id = id;
 }
 
@@ -57,7 +58,9 @@ static void add_control(struct msghdr *msg, int type, const void *data, size_t l
 {
 	struct cmsghdr *head = (void *)((char *)msg->msg_control + msg->msg_controllen);
 
-	*head = (struct cmsghdr){ CMSG_LEN(len), SOL_SOCKET, type };
+	*head = (struct cmsghdr){
+		.cmsg_len = CMSG_LEN(len), .cmsg_level = SOL_SOCKET, .cmsg_type = type,
+	};
 	memcpy(CMSG_DATA(head), data, len);
 	msg->msg_controllen += CMSG_SPACE(len);
 }
