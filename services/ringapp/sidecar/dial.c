@@ -103,8 +103,11 @@ static void connected(struct dial *d)
 		return;
 	}
 	if (target_app.is_tls)
-		d->tls = tls_new(d->io.fd, target_app.host);
-	shake_hands(d);
+		d->tls = tls_new(d->io.fd, target_app.host, &d->error);
+	if (d->error)
+		fail(d);
+	else
+		shake_hands(d);
 }
 
 static void on_io(struct ev_loop *loop, struct ev_io *w, int events)

@@ -35,13 +35,16 @@ int tls_setup(const char *ca_file)
 	return STATUS_OK;
 }
 
-struct ssl_st *tls_new(int fd, const char *host)
+struct ssl_st *tls_new(int fd, const char *host, char **error)
 {
 	SSL *tls = SSL_new(context);
 
 	if (!tls || !SSL_set_fd(tls, fd) || !SSL_set1_host(tls, host) ||
-	    (!g_hostname_is_ip_address(host) && !SSL_set_tlsext_host_name(tls, host)))
-		g_error("cannot start a TLS session: %s", last_error());
+	    (!g_hostname_is_ip_address(host) && !SSL_set_tlsext_host_name(tls, host))) {
+		*error = g_strdup_printf("cannot start a TLS session: %s", last_error());
+		SSL_free(tls);
+		return NULL;
+	}
 	return tls;
 }
 

@@ -39,8 +39,11 @@ struct ssl_st;
 /* Trusts the certificates in @ca_file, or the system's if it is NULL. Returns an exit status. */
 int tls_setup(const char *ca_file);
 
-/* Starts a session that accepts only a certificate for @host, a name or an IP address. */
-struct ssl_st *tls_new(int fd, const char *host);
+/*
+ * Starts a session that accepts only a certificate for @host, a name or an IP address. On failure
+ * it returns NULL and a message that the caller frees.
+ */
+struct ssl_st *tls_new(int fd, const char *host, char **error);
 void tls_free(struct ssl_st *tls);
 
 /* Returns 0 when done, EV_READ or EV_WRITE to wait, or -1 and a message that the caller frees. */
