@@ -113,9 +113,10 @@ static void add_ports(struct json_object *rows, const struct conf_ring *ring)
 		add_port(rows, ring, htons(CONF_DEFAULT_PORT), with_control);
 	for (; h && !ring->self.text; h = h->next)
 		add_port(rows, ring, port_of(h->text), with_control);
-	add_rule(rows, ring->name, (struct rule){
-		"tcp", htons(BYPASS_PORT_FIRST), link_interface(ring), "bypass",
-		htons(BYPASS_PORT_LAST) });
+	if (!conf_has_tls(ring))
+		add_rule(rows, ring->name, (struct rule){
+			"tcp", htons(BYPASS_PORT_FIRST), link_interface(ring), "bypass",
+			htons(BYPASS_PORT_LAST) });
 	if (ring->announce)
 		add_rule(rows, ring->name, (struct rule){
 			"udp", htons(RINGD_ANNOUNCE_PORT), ring->dev, "discovery", 0 });

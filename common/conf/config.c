@@ -33,9 +33,14 @@ bool conf_has_ports(const struct conf_ring *ring)
 	return conf_is_network(ring) && !(attr_ring_flags(ring->nest) & DMRING_RING_NO_LISTENER);
 }
 
+bool conf_has_tls(const struct conf_ring *ring)
+{
+	return attr_ring_flags(ring->nest) & DMRING_RING_TLS;
+}
+
 bool conf_has_tunnel(const struct conf_ring *ring)
 {
-	return conf_has_ports(ring) && ring->key && !ring->dev &&
+	return conf_has_ports(ring) && ring->key && !ring->dev && !conf_has_tls(ring) &&
 	       !(attr_ring_flags(ring->nest) & DMRING_RING_INSECURE);
 }
 

@@ -177,6 +177,9 @@ bool conf_has_ports(const struct conf_ring *ring);
 /* Does ringd create a WireGuard device for the ring? */
 bool conf_has_tunnel(const struct conf_ring *ring);
 
+/* Does the ring have "encrypt tls", or inherit it? */
+bool conf_has_tls(const struct conf_ring *ring);
+
 /*
  * Parses the file without resolving names. @path must outlive @f. Logs errors and returns an
  * enum exit_status. Call conf_free() after a failure, too.

@@ -10,7 +10,7 @@
 #include "config.h"
 
 #define RING(name)	DMRING_A_RING_##name
-#define INHERITED_FLAGS	(DMRING_RING_INSECURE | DMRING_RING_RESVPORT)
+#define INHERITED_FLAGS	(DMRING_RING_INSECURE | DMRING_RING_RESVPORT | DMRING_RING_TLS)
 
 static int check_base(const struct conf *f, const struct conf_ring *ring,
 		      const struct conf_ring *base)

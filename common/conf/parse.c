@@ -229,6 +229,8 @@ static const char *find_base_option(const struct args *w, const struct conf_ring
 		if (w->seen_more >> (d - ring_words) & 1 && d->at != FIELD(like) &&
 		    d->at != FIELD(continues))
 			return d->name;
+	if (conf_has_tls(ring))
+		return "encrypt";
 	return attr_ring_flags(ring->nest) & DMRING_RING_INSECURE ? "insecure" : NULL;
 }
 
@@ -275,6 +277,30 @@ static int check_managed(const struct args *w, const struct conf_ring *ring)
 	return STATUS_OK;
 }
 
+static const char *find_tls_conflict(const struct conf_ring *ring)
+{
+	if (attr_ring_flags(ring->nest) & DMRING_RING_INSECURE)
+		return "insecure";
+	if (ring->dev)
+		return "dev";
+	return ring->auth == CONF_AUTH_OPTIONAL ? "auth optional" : NULL;
+}
+
+static int apply_tls(const struct args *w, struct conf_ring *ring)
+{
+	const char *conflict = find_tls_conflict(ring);
+
+	if (conflict)
+		return args_error(w, "\"encrypt tls\" contradicts \"%s\"; remove one of them",
+				  conflict);
+	if (!ring->key)
+		return args_error(w, "\"encrypt tls\" needs \"key FILE\"");
+
+	/* Every host that knows TLS can authenticate its links. */
+	ring->auth = CONF_AUTH_REQUIRED;
+	return STATUS_OK;
+}
+
 static int parse_ring(const struct parser *c, struct args *w)
 {
 	char buf[NL_REQUEST_SIZE];
@@ -298,7 +324,12 @@ static int parse_ring(const struct parser *c, struct args *w)
 		return STATUS_USAGE;
 	ring->nest = attr_copy(mnl_nlmsg_get_payload_offset((void *)buf,
 							    sizeof(struct genlmsghdr)));
-	return ring->like ? check_like(w, ring) : check_managed(w, ring);
+
+	if (ring->like)
+		return check_like(w, ring);
+	if (conf_has_tls(ring) && apply_tls(w, ring))
+		return STATUS_USAGE;
+	return check_managed(w, ring);
 }
 
 static int check_other(const struct parser *c, const struct conf_host *parsed,

@@ -180,6 +180,8 @@ static bool differs(const struct compare *c, const struct ring_option *o, const 
 
 	if (attr == RING(CONF) && !is_file(c->from))
 		return false;
+	if (attr == RING(DEV) && attr_ring_flags(have->nest) & DMRING_RING_TLS)
+		return false;
 	if (attr == RING(SLOW_MS) &&
 	    mnl_attr_get_u8(wanted(c, want, RING(SLOW))) != DMRING_SLOW_EVICT)
 		return false;

@@ -46,6 +46,30 @@ static int put_rotate(struct args *w, const struct arg_spec *d, void *to)
 	return STATUS_OK;
 }
 
+/* "encrypt tls" */
+static int put_encrypt(struct args *w, const struct arg_spec *d, void *to)
+{
+	const char *word;
+
+	if (args_require(w, &word, "\"encrypt\" needs a value: tls"))
+		return STATUS_USAGE;
+	if (strcasecmp(word, "tls"))
+		return args_invalid(w, word, "\"encrypt\": \"%s\" is not tls; %s", word,
+				    "without this option, \"key\" encrypts with WireGuard");
+
+	return args_bit(w, d, to);
+}
+
+static struct json_object *show_encrypt(const struct out_field *f, const struct nlattr *attr)
+{
+	return attr && mnl_attr_get_u32(attr) & f->bit ? json_object_new_string("tls") : NULL;
+}
+
+static struct json_object *show_dev(const struct out_field *f, const struct nlattr *attr)
+{
+	return out_str(f, attr && strcmp(mnl_attr_get_str(attr), DMRING_DEV_TLS) ? attr : NULL);
+}
+
 static struct json_object *format_rotate(const struct out_field *f, const struct nlattr *attr)
 {
 	if (attr && mnl_attr_get_u32(attr) == DMRING_ROTATE_NEVER)
@@ -143,7 +167,10 @@ const struct ring_option ring_options[] = {
 	  PUBLIC(LIMITS, "proxy_timeout_ms", out_uint) },
 	{ ARG("dev", args_put_text, RING(DEV), .value = "DEVICE",
 	      .help = "bind all links to this network device"),
-	  format_name, OPTION_SET, EMPTY_STRING, PUBLIC(NETWORK, "dev", out_str) },
+	  format_name, OPTION_SET, EMPTY_STRING, PUBLIC(NETWORK, "dev", show_dev) },
+	{ ARG("encrypt", put_encrypt, RING(FLAGS), .bit = DMRING_RING_TLS, .value = "tls",
+	      .help = "encrypt the links with TLS; needs dmring-host, and a key from ringd"),
+	  PUBLIC(NETWORK, "encrypt", show_encrypt) },
 	{ ARG("like", NULL, RING(LIKE)), format_name, OPTION_SET, EMPTY_STRING,
 	  PUBLIC(NETWORK, "like", format_name) },
 	{ ARG("like-dev", NULL, RING(LIKE_DEV)), format_name, OPTION_SET, EMPTY_STRING },

@@ -61,7 +61,7 @@ static int write_config(unsigned int host, const char *path, const char *key)
 		return log_err("cannot create %s: %m", path);
 
 	conf_print_recommended(file, "fleet", key);
-	fprintf(file, " order safe node %u insecure\n", host);
+	fprintf(file, " order safe node %u encrypt tls\n", host);
 	fprintf(file, "ring config like fleet order safe\n");
 	for (peer = 1; peer <= count; peer++)
 		fprintf(file, "peer fleet node %u addr 127.0.0.1:%u\n", peer, ports[peer]);

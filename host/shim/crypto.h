@@ -21,6 +21,10 @@ void get_random_bytes(void *to, size_t len);
 u64 siphash_1u32(u32 value, const siphash_key_t *key);
 void blake2s(const u8 *key, size_t key_len, const u8 *in, size_t in_len, u8 *out, size_t out_len);
 
+/* See kmod/compat/tls.h. */
+#define dmring_mac_obstacle	blake2s_obstacle
+const char *blake2s_obstacle(void);
+
 /* This is SipHash with a secret key, so clients cannot choose names that collide. */
 u32 jhash(const void *data, u32 len, u32 seed);
 

@@ -10,7 +10,10 @@
 #include <unistd.h>
 
 #include "memory.h"
+#include "openssl.h"
 #include "sock.h"
+#include "tcp-info.h"
+#include "tls.h"
 
 #define READ_SIZE	65536	/* bytes that read_sock() offers at a time */
 #define SOCKET_FLAGS	(SOCK_NONBLOCK | SOCK_CLOEXEC)
@@ -31,7 +34,9 @@ static int fd_of(const struct socket *sock)
 
 bool sock_has_input(const struct sock *sk)
 {
-	return sk->has_input && !is_cut;
+	if (is_cut)
+		return false;
+	return sk->tls ? tls_has_input(sk->tls) : sk->has_input;
 }
 
 /* Notes the @result of reading @wanted bytes. After a short read, new input causes a new event. */
@@ -40,6 +45,17 @@ static int note_read(struct sock *sk, long result, size_t wanted)
 	if (!sk->has_ended && (result == -EAGAIN || (result > 0 && (size_t)result < wanted)))
 		sk->has_input = false;
 	return result;
+}
+
+/* Notes the @result of a TLS call. An earlier error of the socket is the cause of a later one. */
+static int note_tls(struct sock *sk, int result)
+{
+	if (result >= 0 || result == -EAGAIN)
+		return result;
+
+	if (tls_error(sk->tls) && sk->sk_state != TCP_CLOSE)
+		tcp_abort(sk, -result);
+	return -sk->sk_err ?: result;
 }
 
 /*
@@ -58,20 +74,51 @@ static void update_state(struct sock *sk)
 	sk->sk_state = info.tcpi_state;
 }
 
+/* An encrypted socket counts as connecting until its handshake is complete. */
+static void connect_tls(struct sock *sk)
+{
+	int err = tls_handshake(sk->tls);
+
+	if (err == -EAGAIN)
+		sk->sk_state = TCP_SYN_SENT;
+	else if (err)
+		tcp_abort(sk, sk->sk_err ?: -err);
+}
+
+/* Returns the @events that remain for the socket's owner. */
+static u32 pass_to_tls(struct sock *sk, u32 events)
+{
+	if (sk->has_ended || events & EPOLLIN)
+		tls_note_input(sk->tls, sk->has_ended);
+
+	/* Any other error ends the connection, which causes an event of its own. */
+	if (!sk->has_ended && events & EPOLLOUT && tls_flush(sk->tls) == -EAGAIN)
+		return events & ~EPOLLOUT;
+	return events;
+}
+
 static void on_event(struct event_source *source, u32 events)
 {
 	struct sock *sk = container_of(source, struct sock, source);
 	bool ends = events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP);
+	bool connects = sk->sk_state == TCP_SYN_SENT;
 
 	if (is_cut)
 		return;
+
 	lock_sock(sk);
 	sk->has_ended |= ends;
 	sk->has_input |= ends || events & EPOLLIN;
-	if (ends || sk->sk_state == TCP_SYN_SENT) {
+	if (sk->tls)
+		events = pass_to_tls(sk, events);
+
+	if (ends || connects) {
 		update_state(sk);
+		if (sk->tls && connects)
+			connect_tls(sk);
 		sk->sk_state_change(sk);
 	}
+
 	if (events & EPOLLIN)
 		sk->sk_data_ready(sk);
 	if (events & EPOLLOUT && test_bit(SOCK_NOSPACE, &sk->sk_socket->flags))
@@ -125,11 +172,21 @@ static size_t remaining(const struct iov_iter *iter, struct iovec *to)
 	return count;
 }
 
+static int send_vectors(struct sock *sk, struct iovec *vec, size_t count)
+{
+	struct msghdr header = { .msg_iov = vec, .msg_iovlen = count };
+
+	if (is_cut)
+		return -EAGAIN;
+	if (sk->tls)
+		return note_tls(sk, tls_send(sk->tls, vec, count));
+	return syscall_result(sendmsg(sk->source.fd, &header, MSG_NOSIGNAL));
+}
+
 static int tcp_sendmsg(struct socket *sock, struct kernel_msghdr *msg, size_t len)
 {
 	struct iovec vec[UIO_MAXIOV];
-	struct msghdr header = { .msg_iov = vec, .msg_iovlen = remaining(&msg->msg_iter, vec) };
-	int result = is_cut ? -EAGAIN : syscall_result(sendmsg(fd_of(sock), &header, MSG_NOSIGNAL));
+	int result = send_vectors(sock->sk, vec, remaining(&msg->msg_iter, vec));
 
 	if (result == -EAGAIN)
 		set_bit(SOCK_NOSPACE, &sock->flags);
@@ -144,8 +201,12 @@ static int tcp_sendmsg_locked(struct sock *sk, struct kernel_msghdr *msg, size_t
 int kernel_recvmsg(struct socket *sock, struct kernel_msghdr *msg, struct kvec *vec, size_t vecs,
 		   size_t len, int flags)
 {
-	long result = syscall_result(recv(fd_of(sock), vec->iov_base, len, 0));
+	long result;
 
+	if (sock->sk->tls)
+		return note_tls(sock->sk, tls_recv(sock->sk->tls, vec->iov_base, len));
+
+	result = syscall_result(recv(fd_of(sock), vec->iov_base, len, 0));
 	return note_read(sock->sk, result ?: -sock->sk->sk_err, len);
 }
 
@@ -184,6 +245,65 @@ static const struct proto_ops tcp_ops = {
 };
 
 /*
+ * Encryption
+ */
+
+static int tls_read_sock(struct sock *sk, read_descriptor_t *desc, sk_read_actor_t actor)
+{
+	struct sk_buff skb = { };
+	int len, used;
+
+	do {
+		len = note_tls(sk, tls_peek(sk->tls, &skb.data));
+		used = len > 0 ? actor(desc, &skb, 0, len) : 0;
+		tls_consume(sk->tls, used);
+	} while (used == len);
+	return 0;
+}
+
+/* The caller relies on getting that many bytes, but a record may still turn out to be invalid. */
+static int tls_peek_len(struct socket *sock)
+{
+	return 0;
+}
+
+static const struct proto_ops tls_ops = {
+	.peek_len = tls_peek_len,
+	.poll = tcp_poll,
+	.sendmsg = tcp_sendmsg,
+	.sendmsg_locked = tcp_sendmsg_locked,
+	.read_sock = tls_read_sock,
+};
+
+int sock_start_tls(struct socket *sock, const char *ring, bool accepted)
+{
+	sock->sk->tls = tls_open(fd_of(sock), ring, accepted);
+	if (!sock->sk->tls)
+		return -ENOMEM;
+
+	sock->ops = &tls_ops;
+	return 0;
+}
+
+const char *sock_tls_error(const struct socket *sock)
+{
+	return sock->sk->tls ? tls_error(sock->sk->tls) : NULL;
+}
+
+void sockets_set_keys(struct dmring_tls_keyring *keyring, const char *ring,
+		      const u8 (*keys)[DMRING_KEY_SIZE], unsigned int count)
+{
+	OPENSSL_SECTION();
+	struct sock *sk;
+
+	tls_keys_set(keyring, ring, keys, count);
+
+	list_for_each_entry(sk, &sockets, node)
+		if (sk->tls && tls_has_lost_key(sk->tls))
+			tcp_abort(sk, EKEYEXPIRED);
+}
+
+/*
  * Opening and closing
  */
 
@@ -218,6 +338,7 @@ void sock_release(struct socket *sock)
 {
 	order_acquire(&sock->sk->sk_lock.slock);
 	list_del(&sock->sk->node);
+	tls_close(sock->sk->tls);
 	event_close(&sock->sk->source);
 	kfree(container_of(sock, struct tcp_socket, socket));
 }
@@ -268,6 +389,9 @@ void tcp_abort(struct sock *sk, int err)
 	sk->sk_state = TCP_CLOSE;
 	sk->has_ended = true;
 	sk->has_input = true;
+	if (sk->tls)
+		tls_note_input(sk->tls, true);
+
 	if (connect(sk->source.fd, &nowhere, sizeof(nowhere)))
 		shutdown(sk->source.fd, SHUT_RDWR);
 }
@@ -288,6 +412,13 @@ int kernel_getpeername(struct socket *sock, struct sockaddr *address)
 	socklen_t len = sizeof(struct sockaddr_storage);
 
 	return getpeername(fd_of(sock), address, &len) ? -errno : (int)len;
+}
+
+void tcp_get_info(struct sock *sk, struct kernel_tcp_info *info)
+{
+	tcp_info_read(sk->source.fd, info);
+	if (sk->tls)
+		info->tcpi_notsent_bytes += tls_unsent(sk->tls);
 }
 
 int sock_set_int(struct sock *sk, int level, int option, int value)

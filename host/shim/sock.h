@@ -11,6 +11,7 @@
 #include "file.h"
 #include "lock.h"
 #include "netdev.h"
+#include "tls-session.h"
 
 #define PROT_SOCK	1024	/* the first port that needs no privilege */
 #define SOCK_NOSPACE	0	/* a bit in socket.flags */
@@ -31,6 +32,7 @@ struct sock {
 	struct { spinlock_t slock; } sk_lock;	/* held during callbacks, and by lock_sock() */
 	bool has_input;			/* a read or an accept may return something */
 	bool has_ended;			/* the peer has closed or reset the connection */
+	struct tls *tls;		/* NULL unless encrypted; it then replaces @has_input */
 
 	int sk_family, sk_state, sk_err, sk_bound_dev_if, sk_allocation;
 	struct socket *sk_socket;
@@ -90,6 +92,20 @@ int kernel_getpeername(struct socket *sock, struct sockaddr *address);
 int kernel_recvmsg(struct socket *sock, struct kernel_msghdr *msg, struct kvec *vec, size_t vecs,
 		   size_t len, int flags);
 void tcp_abort(struct sock *sk, int err);
+
+/* The implementation of kmod/compat/tls.h */
+#define dmring_tls_obstacle	tls_session_obstacle
+#define dmring_tls_set_keys	sockets_set_keys
+#define dmring_tls_start	sock_start_tls
+#define dmring_tls_is_on(sock)	(!!(sock)->sk->tls)
+#define dmring_tls_error	sock_tls_error
+void sockets_set_keys(struct dmring_tls_keyring *keyring, const char *ring,
+		      const u8 (*keys)[DMRING_KEY_SIZE], unsigned int count);
+int sock_start_tls(struct socket *sock, const char *ring, bool accepted);
+const char *sock_tls_error(const struct socket *sock);
+
+struct kernel_tcp_info;
+void tcp_get_info(struct sock *sk, struct kernel_tcp_info *info);
 
 int sock_set_int(struct sock *sk, int level, int option, int value);
 int sock_bindtoindex(struct sock *sk, int ifindex, bool lock);

@@ -14,6 +14,5 @@ struct kernel_tcp_info {
 
 /* A figure that the running kernel does not report is 0. */
 void tcp_info_read(int fd, struct kernel_tcp_info *info);
-#define tcp_get_info(sk, info)	tcp_info_read((sk)->source.fd, info)
 
 #endif /* HOST_SHIM_TCP_INFO_H */

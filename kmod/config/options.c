@@ -112,6 +112,7 @@ static const struct ring_flag {
 	{ DMRING_RING_COORDINATED, "coordinated", NETWORK },
 	{ DMRING_RING_RESVPORT, "resvport", NETWORK },
 	{ DMRING_RING_NO_LISTENER, "no-listener", NETWORK },
+	{ DMRING_RING_TLS, "encrypt tls", NETWORK },
 	{ }
 };
 

@@ -11,6 +11,7 @@
 #include <linux/log2.h>
 #include <net/net_namespace.h>
 
+#include "compat/tls.h"
 #include "config.h"
 #include "lifetime/lifetime.h"
 #include "rpc/rpc.h"
@@ -31,6 +32,23 @@ static void ring_notify(struct dmring_ring *ring, u8 what)
  * Checks
  */
 
+static int check_tls(const struct dmring_ring_config *cfg, struct netlink_ext_ack *extack)
+{
+	const char *obstacle = dmring_tls_obstacle();
+
+	if (obstacle) {
+		dmring_extack(extack, "cannot use \"encrypt tls\": %s", obstacle);
+		return -EOPNOTSUPP;
+	}
+
+	if (cfg->dev[0] || cfg->flags & DMRING_RING_INSECURE) {
+		dmring_extack(extack, "\"encrypt tls\" contradicts \"%s\"; remove one of them",
+			      cfg->dev[0] ? "dev" : "insecure");
+		return -EINVAL;
+	}
+	return 0;
+}
+
 /*
  * Links must be encrypted or explicitly insecure. A device that does not exist yet is accepted;
  * socket/device.c checks it when it appears.
@@ -40,6 +58,9 @@ static int check_device(struct net *net, const struct dmring_ring_config *cfg,
 {
 	bool insecure = cfg->flags & DMRING_RING_INSECURE;
 	char why[DMRING_WHY_SIZE];
+
+	if (cfg->flags & DMRING_RING_TLS)
+		return check_tls(cfg, extack);
 
 	if (!cfg->dev[0] && !insecure) {
 		dmring_extack(extack,

@@ -141,10 +141,7 @@ static int start_handshake(struct dmring_direct_link *link)
 	struct dmring_ring *ring = link->ring;
 	int err = dmring_conn_state(link->conn);
 
-	/*
-	 * Authentication covers both addresses, except on an insecure ring, which may cross a NAT.
-	 */
-	link->hs.auth.seed.bound = !(ring->cfg.flags & DMRING_RING_INSECURE);
+	link->hs.auth.seed.bound = dmring_auth_covers_addresses(ring);
 	if (!err)
 		err = dmring_conn_seed(link->conn, false, &link->hs.auth.seed);
 	if (err)

@@ -37,6 +37,7 @@ int dmring_listener_begin(struct dmring_neighbours *nb)
 	nb->device.net = nb->ring->net;
 	nb->device.changed = device_changed;
 	nb->device.any_kind = nb->ring->cfg.flags & DMRING_RING_INSECURE;
+	nb->device.tls_ring = dmring_uses_tls(nb) ? nb->ring->cfg.name : NULL;
 	dmring_device_open(&nb->device);
 	dmring_device_use(&nb->device, nb->ring->cfg.dev);
 	return can_listen(nb) ? try_listen(nb) : 0;

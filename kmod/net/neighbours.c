@@ -63,6 +63,7 @@ void dmring_neighbours_exit(struct dmring_neighbours *nb)
 	dmring_direct_exit(nb);
 	dmring_listener_end(nb);
 	dmring_shared_listener_end(nb);
+	dmring_tls_set_keys(&nb->keyring, NULL, NULL, 0);
 	memzero_explicit(nb->ring->core.auth.key, sizeof(nb->ring->core.auth.key));
 }
 
@@ -297,6 +298,9 @@ static void follow_keys(struct dmring_neighbours *nb, const struct dmring_auth_c
 {
 	u32 stale;
 
+	if (dmring_uses_tls(nb))
+		dmring_tls_set_keys(&nb->keyring, nb->ring->cfg.name, auth->key, auth->keys);
+
 	dmring_ring_lock(nb->ring);
 	stale = dmring_core_set_auth(&nb->ring->core, auth);
 	dmring_ring_unlock(nb->ring);
@@ -444,15 +448,28 @@ void dmring_neighbours_set_in(struct dmring_neighbours *nb, struct dmring_conn *
 	dmring_neighbours_act(nb, DMRING_IN, now);
 }
 
+/* The core describes a failed link by its errno. Replace that text with the exact @cause. */
+static void set_cause_locked(struct dmring_neighbours *nb, enum dmring_dir dir, const char *cause)
+{
+	struct dmring_session *link = dir == DMRING_OUT ? &nb->ring->core.out : &nb->ring->core.in;
+
+	lockdep_assert_held(&nb->ring->lock);
+	dmring_why(nb->act.why, 0, "no connection with host %u: %s", nb->act.node, cause);
+	memcpy(link->why, nb->act.why, sizeof(link->why));
+}
+
 void dmring_neighbours_down(struct dmring_neighbours *nb, enum dmring_dir dir, int err)
 {
 	struct dmring_conn *conn = take_conn(nb, dir);
+	const char *cause = conn ? dmring_tls_error(conn->sock) : NULL;
 	u64 now = ktime_get_ns();
 
 	if (conn)
 		dmring_conn_close(conn);
 	dmring_ring_lock(nb->ring);
 	dmring_core_down(&nb->ring->core, dir, now, get_random_u32(), err, &nb->act);
+	if (cause)
+		set_cause_locked(nb, dir, cause);
 	dmring_ring_unlock(nb->ring);
 	dmring_neighbours_act(nb, dir, now);
 }

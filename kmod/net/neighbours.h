@@ -6,6 +6,7 @@
 #ifndef _DMRING_NET_NEIGHBOURS_H
 #define _DMRING_NET_NEIGHBOURS_H
 
+#include "compat/tls.h"
 #include "meter.h"
 #include "rpc/direct_link.h"
 #include "socket/send_pool.h"
@@ -41,6 +42,7 @@ struct dmring_neighbours {
 	u64 now;			/* the last clock reading in this pass (ns) */
 	u32 rnd;			/* a random number for this pass */
 	struct dmring_device device;	/* the device of the listener and its links, if any */
+	struct dmring_tls_keyring keyring;
 	struct dmring_listener listener;
 	int listen_err;			/* why listening failed */
 	u64 listen_next;		/* ns; when to retry listening */
@@ -82,6 +84,17 @@ dmring_peer_of(const struct dmring_neighbours *nb, u32 node)
 		if (nb->peers[i].node == node)
 			return &nb->peers[i];
 	return NULL;
+}
+
+static inline bool dmring_uses_tls(const struct dmring_neighbours *nb)
+{
+	return nb->ring->cfg.flags & DMRING_RING_TLS;
+}
+
+/* Authentication covers both addresses only in a tunnel. Other links may cross a NAT. */
+static inline bool dmring_auth_covers_addresses(const struct dmring_ring *ring)
+{
+	return !(ring->cfg.flags & (DMRING_RING_INSECURE | DMRING_RING_TLS));
 }
 
 static inline void dmring_put_name(struct dmring_conn *conn, const char *name)

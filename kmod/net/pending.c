@@ -82,7 +82,9 @@ static void evict_pending(struct dmring_neighbours *nb)
 
 void dmring_pending_add(struct dmring_neighbours *nb, struct dmring_conn *conn, u64 now)
 {
-	u32 limit = DMRING_PENDING_MAX * (1 + dmring_shared_listener_count(nb));
+	/* With TLS, a direct link is pending for a round trip. All peers may open one at once. */
+	u32 per_ring = DMRING_PENDING_MAX + (dmring_uses_tls(nb) ? nb->peer_count : 0);
+	u32 limit = per_ring * (1 + dmring_shared_listener_count(nb));
 
 	if ((nb->ring->cfg.flags & DMRING_RING_RESVPORT && !dmring_conn_is_reserved(conn)) ||
 	    dmring_conn_seed(conn, true, &conn->auth.seed)) {

@@ -75,6 +75,8 @@ void dmring_shared_listener_begin(struct dmring_neighbours *nb)
 	share->device.net = nb->ring->net;
 	share->device.changed = device_changed;
 	share->device.any_kind = nb->ring->cfg.flags & DMRING_RING_INSECURE;
+	/* The handshake precedes this ring's name, so it uses the keys of the base ring. */
+	share->device.tls_ring = dmring_uses_tls(nb) ? share->base : NULL;
 	dmring_device_open(&share->device);
 	dmring_shared_listener_follow(nb);
 }

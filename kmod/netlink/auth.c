@@ -8,6 +8,7 @@
 #include <crypto/blake2s.h>
 
 #include "compat/compat.h"
+#include "compat/tls.h"
 #include "netlink.h"
 #include "thread/thread.h"
 #include "util/report.h"
@@ -42,6 +43,7 @@ static int read_auth(struct nlattr **tb, struct dmring_auth_cfg *auth,
 static int apply(struct dmring_ring *ring, const struct dmring_auth_cfg *auth,
 		 struct netlink_ext_ack *extack)
 {
+	const char *obstacle = auth->keys ? dmring_mac_obstacle() : NULL;
 	int err;
 
 	if (!dmring_ring_is_network(ring)) {
@@ -49,6 +51,11 @@ static int apply(struct dmring_ring *ring, const struct dmring_auth_cfg *auth,
 			      ring->cfg.name);
 		return -EOPNOTSUPP;
 	}
+	if (obstacle) {
+		dmring_extack(extack, "cannot authenticate links: %s", obstacle);
+		return -EOPNOTSUPP;
+	}
+
 	mutex_lock(&ring->conf);
 	ring->links.new_auth = auth;
 	err = dmring_thread_config(ring, NULL, extack);

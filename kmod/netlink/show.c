@@ -255,11 +255,13 @@ static int put_config(const struct dmring_show *s, const struct ring_snapshot *s
 
 static int put_network(const struct dmring_show *s, const struct ring_snapshot *snap)
 {
+	const char *dev = snap->cfg.flags & DMRING_RING_TLS ? DMRING_DEV_TLS : snap->cfg.dev;
+
 	if (snap->cfg.scope != DMRING_SCOPE_NETWORK)
 		return 0;
 	return put_addr(s->skb, DMRING_A_RING_LISTEN, &snap->cfg.listen) ||
 	       nla_put_u8(s->skb, DMRING_A_RING_AUTH, snap->auth) ||
-	       (snap->cfg.dev[0] && nla_put_string(s->skb, DMRING_A_RING_DEV, snap->cfg.dev)) ||
+	       (dev[0] && nla_put_string(s->skb, DMRING_A_RING_DEV, dev)) ||
 	       nla_put_string(s->skb, DMRING_A_RING_LIKE, snap->cfg.like) ||
 	       (snap->cfg.like_dev[0] &&
 		nla_put_string(s->skb, DMRING_A_RING_LIKE_DEV, snap->cfg.like_dev)) ||

@@ -24,6 +24,7 @@
 #include <net/tcp.h>
 
 #include "compat/compat.h"
+#include "compat/tls.h"
 #include "conn.h"
 
 #define RING_PORTS	256	/* ring links use the highest privileged ports */
@@ -266,9 +267,17 @@ static int bind_reserved(struct socket *sock, bool direct)
 	return err;
 }
 
+static int encrypt_if_needed(struct socket *sock, const struct dmring_device *device, bool accepted)
+{
+	return device->tls_ring ? dmring_tls_start(sock, device->tls_ring, accepted) : 0;
+}
+
 static int connect_to(struct dmring_conn *conn, struct dmring_device *device, enum dmring_port port)
 {
-	int err;
+	int err = encrypt_if_needed(conn->sock, device, false);
+
+	if (err)
+		return err;
 
 	mutex_lock(&device->lock);
 	err = dmring_device_bind(device, &conn->binding, conn->sock->sk);
@@ -320,6 +329,13 @@ static struct dmring_conn *take_next(struct dmring_listener *l, struct dmring_de
 		unhook_and_abort(sock);
 		return ERR_PTR(-EAGAIN);
 	}
+
+	err = encrypt_if_needed(sock, device, true);
+	if (err) {
+		unhook_and_abort(sock);
+		return ERR_PTR(err);
+	}
+
 	conn = conn_alloc(DMRING_CONN_SMALL);
 	if (!conn) {
 		unhook_and_abort(sock);
@@ -355,6 +371,9 @@ int dmring_conn_move(struct dmring_conn *conn, struct dmring_device *device,
 {
 	struct sock *sk = conn->sock->sk;
 	bool arrived;
+
+	if (device->tls_ring && !dmring_tls_is_on(conn->sock))
+		return -ENODEV;
 
 	dmring_device_leave(&conn->binding);
 	mutex_lock(&device->lock);

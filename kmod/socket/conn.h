@@ -102,7 +102,7 @@ struct dmring_conn *dmring_conn_accept(struct dmring_listener *l, struct dmring_
 				       struct dmring_waker *waker);
 /*
  * Tie an accepted connection to another owner's @device and @waker. Returns 0, or -ENODEV if it did
- * not arrive on that device; it must then be closed.
+ * not arrive on that device or lacks its encryption; it must then be closed.
  */
 int dmring_conn_move(struct dmring_conn *conn, struct dmring_device *device,
 		     struct dmring_waker *waker);

@@ -22,6 +22,7 @@ struct sock;
  * @net: invariant
  * @changed: called without @lock when the device appears, disappears or is replaced; invariant
  * @any_kind: the device need not be of DMRING_DEVICE_KIND; invariant
+ * @tls_ring: the name of the ring whose keys encrypt the connections, or NULL; invariant
  * @abort_work: aborts the sockets of a device that has disappeared, and calls @changed
  * @abort_lock: held during that, so that no socket is released meanwhile
  * @lock: held from binding a socket until it listens or has started to connect
@@ -34,6 +35,7 @@ struct dmring_device {
 	struct net *net;
 	void (*changed)(struct dmring_device *device);
 	bool any_kind;
+	const char *tls_ring;
 	struct work_struct abort_work;
 	struct mutex abort_lock;	/* see above */
 	struct mutex lock;		/* see above */

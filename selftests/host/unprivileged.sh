@@ -261,8 +261,8 @@ t_encryption() {
 	host_start 1
 	conf 1 1
 	ringd_start 1
-	expect_output ringd1 'cannot set up tunnel dmr-r: .*CAP_NET_ADMIN.*add "insecure"'
-	refused 2 '^    cannot set up tunnel dmr-r: .*add "insecure"' ctl health
+	expect_output ringd1 'cannot set up tunnel dmr-r: .*CAP_NET_ADMIN.*"encrypt tls"'
+	refused 2 '^    cannot set up tunnel dmr-r: .*"encrypt tls"' ctl health
 	refused 1 'there is no ring "r"' ctl ring show r
 	conf 1 1 insecure
 	succeeds as_user ringd -r

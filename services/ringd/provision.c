@@ -126,6 +126,17 @@ static void want_function_names(const struct provision *p, const struct conf_rin
  * Changes
  */
 
+/* A module or a dmring-host before 1.3 reports only that the flag of TLS is reserved. */
+static const char *explain(const struct provision *p, const char *ring, int err)
+{
+	const struct conf_ring *conf = conf_find_ring(p->file, ring);
+	const char *why = kernel_error(p->kernel, err);
+
+	if (conf && conf_has_tls(conf) && strstr(why, "reserved bit"))
+		return "\"encrypt tls\" needs dmring-host 1.3 or later; upgrade and restart it";
+	return why;
+}
+
 static int apply(struct provision *p, const struct step *s, const char *ring)
 {
 	int err = 0;
@@ -136,7 +147,7 @@ static int apply(struct provision *p, const struct step *s, const char *ring)
 	}
 	if (err)
 		log_ring(ring, "%s:%u: cannot configure the ring: %s", p->file->path, s->line,
-			 kernel_error(p->kernel, err));
+			 explain(p, ring, err));
 	else if (s->text)
 		log_ring(NULL, "%s", s->text);
 	return err;

@@ -80,6 +80,11 @@ definitions:
       -
         name: no-listener
         doc: Scope network only; needs like. The ring opens no listener; listen is its base ring's.
+      -
+        name: tls
+        doc: >-
+          Scope network on dmring-host only; replaces dev and insecure. Links use TLS with the
+          keys of auth-set. Replies have the dev "/tls", to which no socket can be bound.
   -
     type: enum
     name: link-state

@@ -83,7 +83,9 @@
  *               is taken. -EMSGSIZE the log is too small for MAX_MSG. -ENAMETOOLONG CONF. -ENOBUFS
  *               the log exceeds the locked-memory limit. -ENOMEM. Errors of bind(2) and listen(2),
  *               such as -EADDRINUSE. -EINVAL DMRING_RING_NO_LISTENER without LIKE. The ring waits
- *               for an address, a DEV or a base ring that does not exist yet
+ *               for an address, a DEV or a base ring that does not exist yet. DMRING_RING_TLS
+ *               replaces both DEV and DMRING_RING_INSECURE: -EINVAL with one of them,
+ *               -EOPNOTSUPP the platform has no TLS, as the kernel module
  *   RING_SET    -EOPNOTSUPP an attribute that only RING_ADD takes; others as for RING_ADD
  *   PEER_ADD, PEER_SET, PEER_DEL -EINVAL NODE or ADDR missing, this host's own NODE, or a
  *               wildcard address. -EOPNOTSUPP scope machine. -EEXIST the peer exists. -ENOENT no
@@ -225,6 +227,13 @@ enum dmring_auth_mode {
 #define DMRING_RING_COORDINATED	(1U << 2)	/* network only: views define the hosts */
 #define DMRING_RING_RESVPORT	(1U << 3)	/* network only: links use ports below 1024 */
 #define DMRING_RING_NO_LISTENER	(1U << 4)	/* network only: LISTEN is the base ring's */
+#define DMRING_RING_TLS		(1U << 5)	/* network only: TLS with the keys of AUTH_SET */
+
+/*
+ * DEV in replies about a ring with DMRING_RING_TLS. No device can have this name. A program that
+ * binds its own connections to the ring's device therefore fails, and sends no plaintext.
+ */
+#define DMRING_DEV_TLS		"/tls"
 
 /* Defaults of the ring options that RING_ADD omits */
 #define DMRING_DEFAULT_SCOPE		DMRING_SCOPE_MACHINE

@@ -255,6 +255,9 @@ static void make_offer(struct bypasses *all)
 	struct offer offer;
 	int fd;
 
+	if (path && path->needs_tls)
+		return;
+
 	arc4random_buf(&offer, sizeof(offer));
 	fd = path ? path_listen(path, &offer.port) : -1;
 	if (fd >= 0) {
@@ -369,7 +372,7 @@ static void take_offer(struct bypasses *all, const void *data)
 	int fd;
 
 	memcpy(&offer, data, sizeof(offer));
-	fd = path ? path_connect(path, offer.port) : -1;
+	fd = path && !path->needs_tls ? path_connect(path, offer.port) : -1;
 	if (fd < 0) {
 		relay_signal(all->relay, FRAME_RESUME, NULL, 0);
 		return;

@@ -68,6 +68,7 @@ static void see_ring(const struct nlattr *nest, void *arg)
 		p->remote = p->local;
 		return;
 	}
+	p->needs_tls = attr_find_u32(nest, DMRING_A_RING_FLAGS) & DMRING_RING_TLS;
 	g_strlcpy(p->dev, dev ?: attr_find_str(nest, DMRING_A_RING_DEV) ?: "", sizeof(p->dev));
 	p->local = address(nest, DMRING_A_RING_LISTEN);
 	if (s->shared)

@@ -25,6 +25,7 @@ struct path {
 	struct addr local;	/* this host's address; may be the wildcard address */
 	struct addr remote;
 	char dev[IF_NAMESIZE];	/* the network device; "" for any */
+	bool needs_tls;		/* the ring has "encrypt tls", which rules out a bypass */
 };
 
 /* Finds the path to the ringapp whose service is "@" and @process. Returns false if unknown. */

@@ -150,6 +150,7 @@ struct report {
 
 #define OPTIONS_ORDER	0x0f	/* enum dmring_order, plus 1 */
 #define OPTIONS_IDENTIFY	0x10
+#define OPTIONS_TLS	0x20
 
 enum change_step { REQ_NONE, REQ_PREPARE, REQ_FILL, REQ_INSTALL };
 

@@ -38,7 +38,7 @@ enum host_path { PATH_OWN, PATH_SHARED, PATH_UNKNOWN };
  * @bad_key_at: when its last datagram with an unknown key arrived (ns), else 0
  * @fault: why it cannot take part, in its own words
  * @fault_at: when it last said so (ns), else 0
- * @differs: its ring options differ from this host's, see struct report
+ * @differs: the OPTIONS_* bits in which its ring differs from this host's, see struct report
  * @formed: its ring has had a view
  */
 struct host {
@@ -64,7 +64,7 @@ struct host {
 	u64 bad_key_at;
 	char fault[HOST_FAULT_SIZE];
 	u64 fault_at;
-	bool differs;
+	u8 differs;
 	bool formed;
 };
 

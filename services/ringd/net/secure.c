@@ -25,6 +25,8 @@ static const char *immutable_change(const struct kernel_ring *has, const struct 
 	if (conf_has_ports(conf) == !!(has->flags & DMRING_RING_NO_LISTENER) ||
 	    (!conf_has_ports(conf) && strcmp(conf->like, has->like)))
 		return "option \"like\"";
+	if (conf_has_tls(conf) != !!(has->flags & DMRING_RING_TLS))
+		return "option \"encrypt\"";
 	if (conf_has_tunnel(conf) != tunnel_is_of(conf->name, has->dev) ||
 	    is_insecure(conf) != !!(has->flags & DMRING_RING_INSECURE))
 		return "tunnel";

@@ -3,7 +3,7 @@
  * The keys of a ring, and the WireGuard tunnel that ringd creates for its links
  *
  * With a tunnel, the kernel knows hosts by their addresses inside it, and binds the ring to its
- * device. A ring has no tunnel if it has no key, uses the operator's own device, or is "insecure".
+ * device. A ring has no tunnel if it has no key, or has "encrypt tls", "dev" or "insecure".
  */
 #ifndef RINGD_NET_SECURE_H
 #define RINGD_NET_SECURE_H

@@ -49,17 +49,17 @@ struct tunnel_host {
 	__u8 public[KEY_SIZE];
 };
 
-#define OR_INSECURE	", or add \"insecure\" on all hosts to authenticate without encryption"
+#define OR_TLS	", or use dmring-host with \"encrypt tls\" on all hosts"
 
 /* Explanations for errors whose strerror() text is not enough */
 static const struct hint {
 	int error;
 	const char *text;
 } hints[] = {
-	{ -EPERM, "ringd needs CAP_NET_ADMIN in this network namespace; grant it" OR_INSECURE },
+	{ -EPERM, "ringd needs CAP_NET_ADMIN in this network namespace; grant it" OR_TLS },
 	{ -ENODEV, "the device was deleted" },
-	{ -ENOENT, "WireGuard is not available; run \"modprobe wireguard\"" OR_INSECURE },
-	{ -EOPNOTSUPP, "WireGuard is not available; run \"modprobe wireguard\"" OR_INSECURE },
+	{ -ENOENT, "WireGuard is not available; run \"modprobe wireguard\"" OR_TLS },
+	{ -EOPNOTSUPP, "WireGuard is not available; run \"modprobe wireguard\"" OR_TLS },
 	{ -EAFNOSUPPORT, "the tunnel needs IPv6; was the kernel booted with ipv6.disable=1?" },
 	{ -EACCES, "the tunnel needs IPv6; check the disable_ipv6 sysctl of the device" },
 	{ }

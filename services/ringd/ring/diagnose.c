@@ -134,7 +134,10 @@ static bool check_key(const struct subject *h, struct problem *p)
 
 static bool check_compatible(const struct subject *h, struct problem *p)
 {
-	if (h->host && h->host->differs) {
+	if (h->host && h->host->differs & OPTIONS_TLS) {
+		CAUSE(p, "%s has a different \"encrypt\" setting", h->label);
+		HINT(p, "use \"encrypt tls\" on all hosts or on none; it needs dmring-host 1.3");
+	} else if (h->host && h->host->differs) {
 		CAUSE(p, "%s has a different \"order\" or \"identify\" setting", h->label);
 		HINT(p, "correct its file, reload, and run \"ringctl ring del %s\" there",
 		     h->mr->name);

@@ -200,6 +200,13 @@ static void note_restart(struct managed_ring *mr, const struct report *r)
 		secure_drop_session(mr->secure, r->node);
 }
 
+static const char *option_name(u8 options)
+{
+	if (options & OPTIONS_TLS)
+		return "encrypt";
+	return options & OPTIONS_ORDER ? "order" : "identify";
+}
+
 /*
  * A view cannot contain two hosts whose kernels reject each other. Hosts with different options
  * ignore each other's messages, as in a partition, and the side with a quorum continues.
@@ -215,7 +222,7 @@ static bool options_differ(struct managed_ring *mr, const struct message *m)
 	if (other && !host->differs)
 		log_ring(mr->name,
 			 "host %u has a different \"%s\" setting and cannot share a ring with this host; on the misconfigured host, correct the configuration file, reload ringd and run \"ringctl ring del %s\"",
-			 m->from, other & OPTIONS_ORDER ? "order" : "identify", mr->name);
+			 m->from, option_name(other), mr->name);
 	host->differs = other;
 	host->formed = m->report.cluster_id;
 	return other;

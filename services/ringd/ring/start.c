@@ -161,7 +161,8 @@ static int start_coordinator(struct managed_ring *mr, const struct conf_ring *co
 	list_voters(mr, conf, &cfg);
 	cfg.dead = r.dead_ms * DMRING_NS_PER_MS;
 	cfg.fifo = r.order == DMRING_ORDER_FIFO;
-	cfg.options = (r.order + 1) | (r.flags & DMRING_RING_IDENTIFY ? OPTIONS_IDENTIFY : 0);
+	cfg.options = (r.order + 1) | (r.flags & DMRING_RING_IDENTIFY ? OPTIONS_IDENTIFY : 0) |
+		      (r.flags & DMRING_RING_TLS ? OPTIONS_TLS : 0);
 	cfg.partition_continue = conf->continues;
 	cfg.excludes_slow = conf->excludes_slow;
 	cfg.discovery = (mr->base ?: mr)->discovery.group.len;

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * OpenSSL's settings for links. The system's configuration selects the providers and the groups of
+ * the key exchange. It cannot change the version or the cipher, or turn the key exchange off.
+ */
+#include <openssl/ssl.h>
+
+#include "openssl.h"
+#include "tls-session.h"
+
+/* Every implementation of TLS 1.3 must have this suite, and FIPS 140 approves it. */
+#define SUITE_NAME	"TLS_AES_128_GCM_SHA256"
+#define SUITE_ID	((const u8[]){ 0x13, 0x01 })
+
+static SSL_CTX *context;
+
+/* OpenSSL takes a pre-shared key in the form of a session. Returns NULL on failure. */
+static SSL_SESSION *use_key(SSL *ssl, const struct tls_key *key)
+{
+	struct tls_key_choice *choice = SSL_get_app_data(ssl);
+	SSL_SESSION *session;
+
+	choice->is_missing = !key;
+	if (!key)
+		return NULL;
+
+	session = SSL_SESSION_new();
+	if (!session || !SSL_SESSION_set1_master_key(session, key->secret, sizeof(key->secret)) ||
+	    !SSL_SESSION_set_cipher(session, SSL_CIPHER_find(ssl, SUITE_ID)) ||
+	    !SSL_SESSION_set_protocol_version(session, TLS1_3_VERSION)) {
+		SSL_SESSION_free(session);
+		return NULL;
+	}
+
+	memcpy(choice->identity, key->identity, sizeof(choice->identity));
+	return session;
+}
+
+static int offer_key(SSL *ssl, const EVP_MD *digest, const u8 **identity, size_t *len,
+		     SSL_SESSION **session)
+{
+	const struct tls_key_choice *choice = SSL_get_app_data(ssl);
+
+	*session = use_key(ssl, tls_keys_first(choice->ring));
+	*identity = (const u8 *)choice->identity;
+	*len = sizeof(choice->identity);
+	return !!*session;
+}
+
+/* Without a session, OpenSSL finds no certificate either, and sends "handshake failure". */
+static int accept_key(SSL *ssl, const u8 *identity, size_t len, SSL_SESSION **session)
+{
+	const struct tls_key_choice *choice = SSL_get_app_data(ssl);
+
+	*session = use_key(ssl, tls_keys_find(choice->ring, identity, len));
+	return *session || choice->is_missing;
+}
+
+static bool configure(SSL_CTX *new)
+{
+	SSL_CTX_set_psk_use_session_callback(new, offer_key);
+	SSL_CTX_set_psk_find_session_callback(new, accept_key);
+	SSL_CTX_clear_options(new, SSL_OP_ALLOW_NO_DHE_KEX | SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
+
+	/* A resumed session would outlive the removal of its key. */
+	SSL_CTX_set_session_cache_mode(new, SSL_SESS_CACHE_OFF);
+	SSL_CTX_set_num_tickets(new, 0);
+
+	return SSL_CTX_set_min_proto_version(new, TLS1_3_VERSION) &&
+	       SSL_CTX_set_max_proto_version(new, TLS1_3_VERSION) &&
+	       SSL_CTX_set_ciphersuites(new, SUITE_NAME);
+}
+
+const char *tls_session_obstacle(void)
+{
+	OPENSSL_SECTION();
+
+	if (context)
+		return NULL;
+
+	context = SSL_CTX_new(TLS_method());
+	if (context && configure(context))
+		return NULL;
+
+	log_err("cannot set up TLS: %s", openssl_take_error());
+	SSL_CTX_free(context);
+	context = NULL;
+	return "OpenSSL provides no TLS 1.3 with AES-GCM; check the providers and FIPS mode in openssl.cnf";
+}
+
+SSL *tls_session_new(struct tls_key_choice *choice, bool accepted)
+{
+	SSL *ssl = SSL_new(context);
+
+	if (!ssl || !SSL_set_app_data(ssl, choice)) {
+		SSL_free(ssl);
+		return NULL;
+	}
+
+	if (accepted)
+		SSL_set_accept_state(ssl);
+	else
+		SSL_set_connect_state(ssl);
+	return ssl;
+}
