@@ -7,7 +7,9 @@
  *   0 error       error messages and descriptions of codes; clock.h
  *     host/       the system calls of /dev/dmring, as requests to dmring-host
  *   1 mapping     a slot of /dev/dmring: open, attach, map, unmap
- *   2 stream      receiving from a kernel ring: log, index, output space
+ *   2 cursor      the read positions in a kernel ring
+ *     sources     its next record: in the index, the topic index or the output space
+ *     stream      receiving from it, with gaps and events
  *     ballot      proxy election
  *     quorum      the quorum lease
  *     confirm     confirmations and losses on a kernel ring

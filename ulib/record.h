@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libdmring: parsing one record of the log or the output space, for stream.c
+ * libdmring: parsing one record of the log or the output space
  *
  * The kernel may overwrite a record at any time. So each field is loaded once, and the caller
  * checks afterwards that the record was intact.

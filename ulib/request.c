@@ -7,7 +7,7 @@
  * reader skips it later.
  *
  * Threads: the receive side searches for replies. Any thread may call the other functions.
- * Memory ordering: see the top of stream.c.
+ * Memory ordering: see the top of cursor.c.
  */
 #include <errno.h>
 #include <string.h>

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * libdmring: the checks of read positions that cursor.c, sources.c and stream.c share
+ *
+ * Threads: the receive side. Memory ordering: see the top of cursor.c.
+ */
+#ifndef DMRING_CURSOR_H
+#define DMRING_CURSOR_H
+
+#include <errno.h>
+
+#include "stream.h"
+
+#define NONE	(~0ULL)
+
+static inline bool send_only(const struct dmring_member *k)
+{
+	return !k->s.index;
+}
+
+/* A page that the kernel has unmapped reads as zero. Such a tail is behind the cursor: ignore it */
+static inline void refresh_out(struct dmring_member *k)
+{
+	__u64 tail = load_acquire(&k->s.kernel->out_tail);
+
+	if (tail == k->out_tail || tail - k->cur.out > k->s.a.out_size)
+		return;
+	k->out_tail = tail;
+	k->plain_end = 0;
+}
+
+/* Call after reading the record at index position @pos (NONE: the output space), to check that it
+ * was not overwritten.
+ */
+static inline int check_base(struct dmring_member *k, __u64 pos, __u64 *base)
+{
+	read_fence();
+	*base = load_relaxed(&k->s.kernel->log_base);
+	if (!dmring_attached(k))
+		return -ENOTCONN;
+	return *base > pos ? -EOVERFLOW : 0;
+}
+
+/* The same for position @pos of the topic index, or NONE */
+static inline int check_topic_base(struct dmring_member *k, __u64 pos)
+{
+	read_fence();
+	return load_relaxed(&k->s.kernel->topic_base) > pos ? -EOVERFLOW : 0;
+}
+
+/* Move the topic cursor up to topic_base. Returns the number of skipped messages. */
+static inline __u64 pass_topic_base(struct dmring_member *k)
+{
+	__u64 base = load_acquire(&k->s.kernel->topic_base);
+	__u64 skipped = load_relaxed(&k->s.kernel->topic_dropped) - k->topic_dropped;
+
+	if (skipped && k->r.held)
+		return skipped;
+	if (base > k->cur.topic)
+		k->cur.topic = base;
+	k->topic_dropped += skipped;
+	return skipped;
+}
+
+/* Copy an event; returns false if it was overwritten during the copy */
+static inline bool copy_event(struct dmring_member *k, const struct dmring_record *found,
+			      struct dmring_ev *ev)
+{
+	size_t len = found->m.len;
+	__u64 base;
+
+	memset(ev, 0, sizeof(*ev));
+	memcpy(ev, found->m.data, len < sizeof(*ev) ? len : sizeof(*ev));
+	return !check_base(k, found->from == FROM_INDEX ? found->m.pos : NONE, &base);
+}
+
+/* Raise a gap of unknown size. Returns -EOVERFLOW. */
+static inline int raise_gap(struct dmring_member *k, __u16 reason)
+{
+	k->gap = 1;
+	k->gap_reason = reason;
+	k->plain_end = 0;
+	return -EOVERFLOW;
+}
+
+/* sources.c: read the record at the output space cursor, if one exists and is due */
+int dmring_peek_out(struct dmring_member *k, struct dmring_record *found);
+/*
+ * Read the next record of the stream without advancing past it. Returns 0, -EAGAIN, -ENOTCONN,
+ * -EIO, or -EOVERFLOW to be called again. k->gap then shows whether there is a gap to report first.
+ */
+int dmring_peek_record(struct dmring_member *k, struct dmring_record *found);
+
+#endif /* DMRING_CURSOR_H */
