@@ -52,16 +52,17 @@ int dmring_fd(struct dmring *r)
 
 /*
  * The atomic exchange detects a concurrent sender reliably, and pairs with the release in
- * dmring_send_end(). Members that batch or poll do without it, for speed.
+ * dmring_send_end(). Members that batch or poll do without it, for speed. A connection has a lock.
  */
 inline int dmring_send_begin(struct dmring *r)
 {
-	bool racy = r->flags & (DMRING_POLL | DMRING_BATCH);
+	bool racy = r->flags & (DMRING_POLL | DMRING_BATCH | IS_CONNECTION);
 
 	if (racy ? load_relaxed(&r->open) : __atomic_exchange_n(&r->open, true, __ATOMIC_ACQUIRE))
 		return dmring_fail(-EBUSY,
 				   "cannot send: a reservation is open, or another thread is sending on this handle");
-	store_relaxed(&r->open, true);
+	if (racy)
+		store_relaxed(&r->open, !(r->flags & IS_CONNECTION));
 	return 0;
 }
 
@@ -392,7 +393,7 @@ uint32_t dmring_max_payload(struct dmring *r, size_t topic_len)
 
 uint32_t dmring_id(struct dmring *r)
 {
-	return r ? r->id : 0;
+	return r ? load_relaxed(&r->id) : 0;
 }
 
 int dmring_state(struct dmring *r)

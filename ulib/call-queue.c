@@ -2,7 +2,7 @@
 /*
  * libdmring: queued requests, retried while the input space or all servers are full
  *
- *	dmring_call_queue() --> in flight (hashed by cookie) --reply--> dmring_next()
+ *	dmring_queue_add() ---> in flight (hashed by cookie) --reply--> the caller
  *	         |               ^                    |
  *	      no space     timer or any reply     servers full
  *	         |               |                    |
@@ -15,41 +15,20 @@
  * credits. A "servers full" error removes all credits. Without replies, a timer with exponential
  * back-off adds credits: one after that error, and twice as many each time that none follows. So
  * only a few requests bounce at a time, and servers that hold their requests are still filled.
- *
- * Threads: the receive side resends requests, so one thread must own both sides.
  */
-#include <errno.h>
-#include <stdlib.h>
-#include <urcu/hlist.h>
-#include <urcu/list.h>
-
+#include "call-queue.h"
 #include "clock.h"
-#include "internal.h"
 
-#define BUCKETS		1024U
-#define LANE_BUCKETS	128U
 #define INITIAL_CREDITS	64U
 #define MAX_CREDITS	256U
 #define MIN_BACKOFF_MS	1U
 #define MAX_BACKOFF_MS	50U
 
-/* A copy of a request. @next links it into a hash bucket or into the waiting list. */
-struct queued_request {
-	struct queued_request *next;
-	struct lane *lane;
-	__u64 cookie;
-	__u64 deadline;		/* ns, 0 for none */
-	unsigned int flags;
-	size_t len;
-	__u8 data[];
-};
-
 /**
  * struct lane - the queued requests to one service; it exists while there are any
  * @hash_node: in the queue's lanes
- * @waiting_node: in the queue's waiting, while @first is set
- * @first: head of the waiting list
- * @last: tail pointer of the waiting list
+ * @waiting_node: in the queue's waiting, unless @list is empty
+ * @list: the waiting requests, oldest first
  * @requests: number of requests, waiting or in flight
  * @credits: number of requests that may be sent now
  * @refill: credits that the timer adds when there are none
@@ -60,8 +39,7 @@ struct queued_request {
 struct lane {
 	struct cds_hlist_node hash_node;
 	struct cds_list_head waiting_node;
-	struct queued_request *first;
-	struct queued_request **last;
+	struct cds_list_head list;
 	size_t requests;
 	unsigned int credits;
 	unsigned int refill;
@@ -70,28 +48,20 @@ struct lane {
 	char service[DMRING_NAME_SIZE];
 };
 
-/**
- * struct dmring_retry_queue - a member's queued requests; owned by its one thread
- * @sent: requests in flight, hashed by cookie
- * @lanes: all lanes, hashed by service name
- * @waiting: the lanes that have waiting requests
- * @return_flag: DMRING_REQUEST_RETURN, or 0 if the kernel module is too old for it. The flag was
- *               added together with dmring_wake(), which serves as the probe
- */
-struct dmring_retry_queue {
-	struct queued_request *sent[BUCKETS];
-	struct cds_hlist_head lanes[LANE_BUCKETS];
-	struct cds_list_head waiting;
-	unsigned int return_flag;
-};
-
-static struct queued_request **bucket(struct dmring_retry_queue *q, __u64 cookie)
+void dmring_queue_init(struct dmring_call_queue *q, struct dmring *r, typeof(q->send) send)
 {
-	return &q->sent[cookie % BUCKETS];
+	q->r = r;
+	q->send = send;
+	CDS_INIT_LIST_HEAD(&q->all);
+	CDS_INIT_LIST_HEAD(&q->waiting);
 }
 
+/*
+ * Lanes and their credits
+ */
+
 /* Find or create the lane of @service. Returns NULL if out of memory. */
-static struct lane *get_lane(struct dmring_retry_queue *q, const char *service)
+static struct lane *get_lane(struct dmring_call_queue *q, const char *service)
 {
 	struct cds_hlist_head *head = &q->lanes[name_hash(service) % LANE_BUCKETS];
 	struct lane *lane;
@@ -103,7 +73,7 @@ static struct lane *get_lane(struct dmring_retry_queue *q, const char *service)
 	lane = calloc(1, sizeof(*lane));
 	if (!lane)
 		return NULL;
-	lane->last = &lane->first;
+	CDS_INIT_LIST_HEAD(&lane->list);
 	lane->credits = INITIAL_CREDITS;
 	lane->refill = 1;
 	strcpy(lane->service, service);
@@ -111,35 +81,21 @@ static struct lane *get_lane(struct dmring_retry_queue *q, const char *service)
 	return lane;
 }
 
-/* The last request also frees its lane. */
-static void free_request(struct queued_request *p)
+static bool join_lane(struct dmring_call_queue *q, struct dmring_queued *p)
 {
-	if (!--p->lane->requests) {
-		cds_hlist_del(&p->lane->hash_node);
-		free(p->lane);
-	}
-	free(p);
+	p->lane = get_lane(q, p->head.service);
+	if (p->lane)
+		p->lane->requests++;
+	return p->lane;
 }
 
-static void enqueue(struct dmring_retry_queue *q, struct queued_request *p)
+static void leave_lane(struct lane *lane)
 {
-	struct lane *lane = p->lane;
-
-	if (!lane->first)
-		cds_list_add_tail(&lane->waiting_node, &q->waiting);
-	p->next = NULL;
-	*lane->last = p;
-	lane->last = &p->next;
-}
-
-/* Remove the first waiting request, which is followed by @next. */
-static void dequeue(struct lane *lane, struct queued_request *next)
-{
-	lane->first = next;
-	if (next)
+	if (--lane->requests)
 		return;
-	lane->last = &lane->first;
-	cds_list_del(&lane->waiting_node);
+
+	cds_hlist_del(&lane->hash_node);
+	free(lane);
 }
 
 static void back_off(struct lane *lane)
@@ -148,97 +104,6 @@ static void back_off(struct lane *lane)
 	if (lane->backoff_ms > MAX_BACKOFF_MS)
 		lane->backoff_ms = MAX_BACKOFF_MS;
 	lane->retry_at = now_ns() + lane->backoff_ms * 1000000ULL;
-}
-
-/* An expired request is sent too; the ring then fails it with a timeout. */
-static int send_one(struct dmring *r, struct queued_request *p)
-{
-	struct queued_request **at = bucket(r->retry_queue, p->cookie);
-	int ret = dmring_request(r, p->lane->service, p->data, p->len, p->cookie,
-				 p->flags | r->retry_queue->return_flag, left_ms(p->deadline));
-
-	if (!ret) {
-		p->next = *at;
-		*at = p;
-	}
-	return ret;
-}
-
-static struct dmring_retry_queue *get_queue(struct dmring *r)
-{
-	if (!r->retry_queue) {
-		r->retry_queue = calloc(1, sizeof(*r->retry_queue));
-		if (!r->retry_queue)
-			return NULL;
-		CDS_INIT_LIST_HEAD(&r->retry_queue->waiting);
-		if (r->ops->wake(r) != -EOPNOTSUPP)
-			r->retry_queue->return_flag = DMRING_REQUEST_RETURN;
-		why_clear();
-	}
-	return r->retry_queue;
-}
-
-static struct queued_request *copy_request(const void *data, size_t len, __u64 cookie,
-					   unsigned int flags, int timeout_ms)
-{
-	struct queued_request *p = malloc(sizeof(*p) + len);
-
-	if (!p)
-		return NULL;
-	p->cookie = cookie;
-	p->deadline = timeout_ms < 0 ? 0 : now_ns() + timeout_ms * 1000000ULL;
-	p->flags = flags;
-	p->len = len;
-	if (len)
-		memcpy(p->data, data, len);
-	return p;
-}
-
-/* Send a new request, or let it wait. It is freed after an error. */
-static int submit(struct dmring *r, struct lane *lane, struct queued_request *p)
-{
-	int ret;
-
-	p->lane = lane;
-	lane->requests++;
-	ret = lane->first || !lane->credits ? -EAGAIN : send_one(r, p);
-	if (ret && ret != -EAGAIN) {
-		free_request(p);
-		return ret;
-	}
-	if (ret)
-		enqueue(r->retry_queue, p);
-	else
-		lane->credits--;
-	if (!lane->retry_at && (!lane->credits || ret))
-		back_off(lane);
-	return 0;
-}
-
-int dmring_call_queue(struct dmring *r, const char *service, const void *data, size_t len,
-		      __u64 cookie, unsigned int flags, int timeout_ms)
-{
-	int ret = dmring_check_request(r, service, len, cookie, flags);
-	struct queued_request *p;
-	struct lane *lane;
-
-	if (ret)
-		return ret;
-	if (flags & DMRING_REQUEST_ONE_WAY)
-		return dmring_fail(-EINVAL,
-				   "cannot queue a one-way request; use dmring_call_start()");
-	p = get_queue(r) ? copy_request(data, len, cookie, flags, timeout_ms) : NULL;
-	lane = p ? get_lane(r->retry_queue, service) : NULL;
-	if (lane)
-		return submit(r, lane, p);
-	free(p);
-	return dmring_fail(-ENOMEM, "cannot queue the request: out of memory");
-}
-
-static bool servers_are_full(const struct dmring_msg *m)
-{
-	return m->error == -EAGAIN &&
-	       (m->flags & (DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN)) == DMRING_REPLY_RING;
 }
 
 static void remove_credits(struct lane *lane)
@@ -256,41 +121,6 @@ static void add_credits(struct lane *lane)
 	lane->retry_at = 0;
 }
 
-bool dmring_retry_requeue(struct dmring *r, const struct dmring_msg *m)
-{
-	struct dmring_retry_queue *q = r->retry_queue;
-	struct queued_request **at, *p;
-
-	if (!q || m->type != DMRING_REC_REPLY || m->flags & DMRING_REPLY_MORE)
-		return false;
-	for (at = bucket(q, m->ref); *at && (*at)->cookie != m->ref; at = &(*at)->next)
-		;
-	p = *at;
-	if (!p)
-		return false;
-	*at = p->next;
-	if (servers_are_full(m)) {
-		enqueue(q, p);
-		remove_credits(p->lane);
-		return true;
-	}
-	add_credits(p->lane);
-	free_request(p);
-	return false;
-}
-
-/* Complete a request that cannot be sent, with an error reply in r->msg */
-static int fail_request(struct dmring *r, struct queued_request *p, int error)
-{
-	r->msg = (struct dmring_msg){
-		.type = DMRING_REC_REPLY, .flags = DMRING_REPLY_RING, .ref = p->cookie,
-		.error = error, .data = "",
-	};
-	free_request(p);
-	why_clear();	/* the reply carries the error */
-	return 1;
-}
-
 static void refill(struct lane *lane)
 {
 	if (lane->credits)
@@ -300,74 +130,217 @@ static void refill(struct lane *lane)
 		lane->refill *= 2;
 }
 
-static int flush_lane(struct dmring *r, struct lane *lane)
+/* Let @p wait in its lane, in front of @next. */
+static void enqueue(struct dmring_call_queue *q, struct dmring_queued *p,
+		    struct cds_list_head *next)
 {
-	for (refill(lane); lane->first && lane->credits; lane->credits--) {
-		struct queued_request *p = lane->first, *next = p->next;
-		int ret = send_one(r, p);
+	if (cds_list_empty(&p->lane->list))
+		cds_list_add_tail(&p->lane->waiting_node, &q->waiting);
+	cds_list_add_tail(&p->lane_node, next);
+	p->is_sent = false;
+}
 
-		if (ret == -EAGAIN || ret == -ENOLINK || ret == -EBUSY)
-			break;
-		dequeue(lane, next);
-		if (ret)
-			return fail_request(r, p, ret);
-	}
-	/* without credits, a request that comes back would not start the back-off */
-	if (lane->first || !lane->credits)
-		back_off(lane);
-	why_clear();	/* a failed send is retried */
+static void dequeue(struct dmring_queued *p)
+{
+	cds_list_del(&p->lane_node);
+	if (cds_list_empty(&p->lane->list))
+		cds_list_del(&p->lane->waiting_node);
+}
+
+static struct dmring_queued *waiting_at(struct cds_list_head *node)
+{
+	return container_of(node, struct dmring_queued, lane_node);
+}
+
+/*
+ * Requests
+ */
+
+static void enlist(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	p->serial = ++q->serial;
+	p->timer.place = 0;
+	cds_list_add_tail(&p->node, &q->all);
+}
+
+static void mark_sent(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	p->is_sent = true;
+	cds_hlist_add_head(&p->sent_node, &q->sent[p->head.cookie % COOKIE_BUCKETS]);
+}
+
+static int send_waiting(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	int ret = q->send(q->r, p);
+
+	if (ret)
+		return ret;
+
+	dequeue(p);
+	mark_sent(q, p);
+	p->lane->credits--;
 	return 0;
 }
 
-int dmring_retry_flush(struct dmring *r)
+static int no_memory(void)
 {
-	struct dmring_retry_queue *q = r->retry_queue;
-	struct lane *lane, *next;
-	__u64 now;
+	return dmring_fail(-ENOMEM, "cannot queue the request: out of memory");
+}
 
-	if (!q || cds_list_empty(&q->waiting))
+int dmring_queue_start_timer(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	__u64 deadline = p->head.deadline;
+
+	if (!deadline)
 		return 0;
-	now = now_ns();
-	cds_list_for_each_entry_safe(lane, next, &q->waiting, waiting_node) {
-		if (lane->retry_at <= now && flush_lane(r, lane))
-			return 1;
+	return dmring_timer_start(&q->timers, &p->timer, deadline + GRACE_NS) ? no_memory() : 0;
+}
+
+int dmring_queue_add(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	bool is_its_turn;
+	int ret;
+
+	if (!join_lane(q, p))
+		return no_memory();
+	is_its_turn = p->lane->credits && cds_list_empty(&p->lane->list);
+	enlist(q, p);
+	enqueue(q, p, &p->lane->list);
+
+	ret = dmring_queue_start_timer(q, p);
+	if (!ret)
+		ret = is_its_turn ? send_waiting(q, p) : -EAGAIN;
+	if (ret && ret != -EAGAIN) {
+		dmring_queue_remove(q, p);
+		return ret;
 	}
+
+	if (!p->lane->retry_at && (!p->lane->credits || ret))
+		back_off(p->lane);
 	return 0;
 }
 
-int dmring_retry_timeout(const struct dmring *r)
+void dmring_queue_add_sent(struct dmring_call_queue *q, struct dmring_queued *p)
 {
-	struct dmring_retry_queue *q = r->retry_queue;
-	__u64 at = ~0ULL;
+	p->lane = NULL;
+	enlist(q, p);
+	mark_sent(q, p);
+}
+
+struct dmring_queued *dmring_queue_find(struct dmring_call_queue *q, __u64 cookie)
+{
+	struct dmring_queued *p, *oldest = NULL;
+
+	cds_hlist_for_each_entry_2(p, &q->sent[cookie % COOKIE_BUCKETS], sent_node) {
+		if (p->head.cookie == cookie)
+			oldest = p;
+	}
+	return oldest;
+}
+
+/* It keeps its turn, or a large request could bounce for ever among small ones. */
+bool dmring_queue_retry(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	struct cds_list_head *list, *next;
+
+	if (!p->lane && !join_lane(q, p))
+		return false;
+
+	list = &p->lane->list;
+	next = list->next;
+	if (next != list && waiting_at(list->prev)->serial < p->serial)
+		next = list;
+	while (next != list && waiting_at(next)->serial < p->serial)
+		next = next->next;
+
+	cds_hlist_del(&p->sent_node);
+	enqueue(q, p, next);
+	remove_credits(p->lane);
+	return true;
+}
+
+void dmring_queue_remove(struct dmring_call_queue *q, struct dmring_queued *p)
+{
+	cds_list_del(&p->node);
+	if (p->is_sent)
+		cds_hlist_del(&p->sent_node);
+	else
+		dequeue(p);
+
+	if (p->timer.place)
+		dmring_timer_stop(&q->timers, &p->timer);
+	if (!p->lane)
+		return;
+
+	if (p->is_sent)
+		add_credits(p->lane);
+	leave_lane(p->lane);
+}
+
+/*
+ * Retries and deadlines
+ */
+
+static struct dmring_queued *run_lane(struct dmring_call_queue *q, struct lane *lane, __u64 now,
+				      int *error)
+{
+	refill(lane);
+	while (!cds_list_empty(&lane->list) && lane->credits) {
+		struct dmring_queued *p = waiting_at(lane->list.next);
+		bool has_expired = p->head.deadline && p->head.deadline <= now;
+
+		*error = has_expired ? -ETIMEDOUT : send_waiting(q, p);
+		why_clear();	/* a failed send is retried, or its reply carries the error */
+		if (*error == -EAGAIN || *error == -ENOLINK || *error == -EBUSY)
+			break;
+		if (*error)
+			return p;
+	}
+
+	/* without credits, a request that comes back would not start the back-off */
+	if (!cds_list_empty(&lane->list) || !lane->credits)
+		back_off(lane);
+	return NULL;
+}
+
+static struct dmring_queued *take_expired(struct dmring_call_queue *q, bool has_read_all, __u64 now)
+{
+	struct dmring_timer *first = dmring_timer_first(&q->timers);
+	struct dmring_queued *p;
+
+	if (!first || first->at > now)
+		return NULL;
+	p = container_of(first, struct dmring_queued, timer);
+	if (p->is_sent && !has_read_all)
+		return NULL;
+
+	dmring_timer_stop(&q->timers, first);
+	return p;
+}
+
+struct dmring_queued *dmring_queue_run(struct dmring_call_queue *q, bool has_read_all, int *error)
+{
+	__u64 now = now_ns();
+	struct dmring_queued *failed = take_expired(q, has_read_all, now);
+	struct lane *lane, *next;
+
+	*error = -ETIMEDOUT;
+	cds_list_for_each_entry_safe(lane, next, &q->waiting, waiting_node) {
+		if (failed)
+			break;
+		if (lane->retry_at <= now)
+			failed = run_lane(q, lane, now, error);
+	}
+	return failed;
+}
+
+__u64 dmring_queue_due(const struct dmring_call_queue *q)
+{
+	const struct dmring_timer *first = dmring_timer_first(&q->timers);
+	__u64 at = first ? first->at : 0;
 	struct lane *lane;
 
-	if (!q || cds_list_empty(&q->waiting))
-		return -1;
 	cds_list_for_each_entry(lane, &q->waiting, waiting_node)
-		at = lane->retry_at < at ? lane->retry_at : at;
-	return at ? left_ms(at) : 0;
-}
-
-static void free_list(struct queued_request *p)
-{
-	struct queued_request *next;
-
-	for (; p; p = next) {
-		next = p->next;
-		free_request(p);
-	}
-}
-
-void dmring_retry_free(struct dmring_retry_queue *q)
-{
-	struct lane *lane, *next;
-	unsigned int i;
-
-	if (!q)
-		return;
-	for (i = 0; i < BUCKETS; i++)
-		free_list(q->sent[i]);
-	cds_list_for_each_entry_safe(lane, next, &q->waiting, waiting_node)
-		free_list(lane->first);
-	free(q);
+		at = earlier(at, lane->retry_at ?: 1);
+	return at;
 }

@@ -17,7 +17,6 @@
 #define ERRNO_MAX	4095
 #define STATUS_BATCH	64
 #define HELD_TRIES	64	/* each try leaves a reply queued behind the held messages */
-#define GRACE_NS		100000000ULL	/* grace period for the ring to report a timeout */
 
 static int may_call(struct dmring *r)
 {
@@ -28,14 +27,24 @@ static int may_call(struct dmring *r)
 	return ret;
 }
 
-static int may_send(struct dmring *r, size_t len)
+static int check_large(const struct dmring *r, size_t len)
+{
+	if (!(r->flags & IS_CONNECTION))
+		return dmring_fail(-EMSGSIZE,
+				   "the request or reply is too large (at most %u bytes); dmring_connect() allows 1 MiB",
+				   DMRING_DIRECT_MAX);
+	if (len > DMRING_MSG_MAX)
+		return dmring_fail(-EMSGSIZE,
+				   "the request or reply is too large (at most %u bytes)",
+				   DMRING_MSG_MAX);
+	return 0;
+}
+
+static inline int may_send(struct dmring *r, size_t len)
 {
 	int ret = may_call(r);
 
-	if (!ret && len > DMRING_DIRECT_MAX)
-		ret = dmring_fail(-EMSGSIZE, "the request or reply is too large (at most %u bytes)",
-				  DMRING_DIRECT_MAX);
-	return ret;
+	return !ret && len > DMRING_DIRECT_MAX ? check_large(r, len) : ret;
 }
 
 /* @size includes the terminating NUL */
@@ -106,7 +115,7 @@ int dmring_check_request(struct dmring *r, const char *service, size_t len, __u6
 	return 0;
 }
 
-static void init_request(struct dmring_in_request *q, const char *service, __u64 cookie,
+void dmring_init_request(struct dmring_in_request *q, const char *service, __u64 cookie,
 			 unsigned int flags, int timeout_ms)
 {
 	memset(q, 0, sizeof(*q));
@@ -134,23 +143,23 @@ static int put_request(struct dmring *r, const struct dmring_in_request *q, cons
 	return ret;
 }
 
-int dmring_request(struct dmring *r, const char *service, const void *data, size_t len,
-		   __u64 cookie, unsigned int flags, int timeout_ms)
+int dmring_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
+		   size_t len)
 {
-	struct dmring_in_request q;
-	int ret;
-
-	init_request(&q, service, cookie, flags, timeout_ms);
-	ret = put_request(r, &q, data, len);
-	return ret ? ret : submit_unless_batching(r);
+	return put_request(r, q, data, len) ?: submit_unless_batching(r);
 }
 
 int dmring_call_start(struct dmring *r, const char *service, const void *data, size_t len,
 		      __u64 cookie, unsigned int flags, int timeout_ms)
 {
 	int ret = dmring_check_request(r, service, len, cookie, flags);
+	struct dmring_in_request q;
 
-	return ret ? ret : dmring_request(r, service, data, len, cookie, flags, timeout_ms);
+	if (ret)
+		return ret;
+
+	dmring_init_request(&q, service, cookie, flags, timeout_ms);
+	return dmring_request(r, &q, data, len);
 }
 
 /* Send the request, waiting for buffer space if necessary */
@@ -197,7 +206,7 @@ static bool should_retry(const struct dmring *r, const struct dmring_response *a
 	       (a->flags & (DMRING_REPLY_RING | DMRING_REPLY_UNKNOWN)) == DMRING_REPLY_RING;
 }
 
-static int call_error(const char *service, const struct dmring_response *a)
+int dmring_call_error(const char *service, const struct dmring_response *a)
 {
 	if (a->flags & DMRING_REPLY_RING)
 		return dmring_fail(a->error, "request to service \"%s\" failed: %s%s", service,
@@ -247,32 +256,43 @@ static int copy_if_shared(const struct dmring *r, const void **data, size_t len,
 	return 0;
 }
 
+/* The call occupies both sides of a handle of dmring_attach(). */
+static int call_alone(struct dmring *r, struct dmring_in_request *q, const void *data, size_t len,
+		      struct dmring_response *a)
+{
+	void *copy;
+	int ret = dmring_may_receive(r) ?: copy_if_shared(r, &data, len, &copy);
+
+	if (ret)
+		return ret;
+
+	if (r->ops->set_calling)
+		r->ops->set_calling(r, true);
+	ret = call(r, q, data, len, a);
+	if (r->ops->set_calling)
+		r->ops->set_calling(r, false);
+
+	free(copy);
+	return ret;
+}
+
 ssize_t dmring_call(struct dmring *r, const char *service, const void *data, size_t len,
 		    void *buf, size_t size, int timeout_ms)
 {
 	struct dmring_response a = { .buf = buf, .size = size };
-	struct dmring_in_request q;
-	void *copy;
 	int ret = dmring_check_request(r, service, len, 0, 0);
+	struct dmring_in_request q;
 
-	if (!ret)
-		ret = dmring_may_receive(r);
-	if (!ret)
-		ret = copy_if_shared(r, &data, len, &copy);
 	if (ret)
 		return ret;
-	init_request(&q, service, 0, 0, timeout_ms);
+
+	dmring_init_request(&q, service, 0, 0, timeout_ms);
 	/* The ring does not time out a request that is stuck behind a blocked message. */
 	a.expires = q.deadline ? q.deadline + GRACE_NS : 0;
-	if (r->ops->set_calling)
-		r->ops->set_calling(r, true);
-	ret = call(r, &q, data, len, &a);
-	if (r->ops->set_calling)
-		r->ops->set_calling(r, false);
-	free(copy);
+	ret = r->ops->call ? r->ops->call(r, &q, data, len, &a) : call_alone(r, &q, data, len, &a);
 	if (ret)
 		return ret;
-	return a.error ? call_error(service, &a) : (ssize_t)a.len;
+	return a.error ? dmring_call_error(service, &a) : (ssize_t)a.len;
 }
 
 /* ---- replies ---- */

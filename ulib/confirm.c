@@ -8,7 +8,7 @@
  *
  * Threads: the send side.
  *
- * Memory ordering: outcome() loads stable and discarded (acquire) before lost. It pairs with
+ * Memory ordering: stable and discarded are loaded (acquire) before lost. That pairs with
  * dmring_member_count_lost() in the kernel, so a lost message never looks confirmed.
  */
 #include <errno.h>
@@ -16,42 +16,71 @@
 #include "clock.h"
 #include "stream.h"
 
-static void see_losses(struct dmring_member *k)
+static void see_losses(struct dmring_tally *t, __u64 lost)
 {
-	__u64 lost = load_relaxed(&k->s.kernel->lost);
-
-	if (lost == k->lost)
+	if (lost == t->lost)
 		return;
-	k->lost = lost;
-	k->doubtful = k->accepted;
+
+	if (t->lost != UNCOUNTED_LOSS)
+		t->cause = NULL;
+	t->lost = lost;
+	t->doubtful = t->accepted;
 	/* A minority that was given a quorum can lose messages that an earlier flush confirmed. */
-	k->flushed = 0;
+	t->flushed = 0;
+}
+
+__u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost)
+{
+	see_losses(t, lost);
+	return t->flushed + 1;
 }
 
 static int loss_error(const struct dmring_member *k, const char *start)
 {
-	bool is_rejected = k->lost == load_relaxed(&k->s.kernel->discarded);
+	bool is_rejected = k->tally.lost == load_relaxed(&k->s.kernel->discarded);
+	const char *cause = is_rejected ? "the ring rejected some" : "this host was cut off";
 
 	return dmring_fail(-ECONNRESET, "%s may be lost because %s", start,
-			   is_rejected ? "the ring rejected some" : "this host was cut off");
+			   k->tally.cause ?: cause);
+}
+
+bool dmring_member_settle(struct dmring_member *k)
+{
+	int result = dmring_host_send_result(k->s.host);
+
+	if (result == -EINPROGRESS)
+		return false;
+
+	if (result) {
+		k->tally.base += k->late_send == DMRING_REC_DATA;
+		dmring_tally_lose(&k->tally, "dmring-host could not take a large one");
+	}
+	k->late_send = 0;
+	return true;
 }
 
 int dmring_member_report_loss(struct dmring_member *k)
 {
-	see_losses(k);
+	see_losses(&k->tally, load_relaxed(&k->s.kernel->lost));
 	if (k->r.flags & (DMRING_EVENTS | DMRING_CONFIRMS) || load_relaxed(&k->reads_events))
 		return 0;
-	k->flushed = k->doubtful;
+	k->tally.flushed = k->tally.doubtful;
 	return loss_error(k, "this message was not sent, and earlier ones");
 }
 
-/* Returns 0 if the messages are confirmed, -EAGAIN if they are in flight, or an error. */
-static int outcome(struct dmring_member *k, __u64 first, __u64 last)
+int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last)
 {
-	__u64 decided = load_acquire(&k->s.kernel->stable) + load_acquire(&k->s.kernel->discarded);
+	__u64 decided;
 
-	see_losses(k);
-	if (first <= k->doubtful)
+	if (dmring_attached(k) && !(load_relaxed(&k->s.kernel->marks) & DMRING_MARK_CONFIRMS))
+		return dmring_fail(-EOPNOTSUPP,
+				   "the kernel module is too old to confirm messages; update it");
+	if (k->late_send)
+		dmring_member_settle(k);
+
+	decided = dmring_member_decided(k);
+	see_losses(&k->tally, load_relaxed(&k->s.kernel->lost));
+	if (first <= k->tally.doubtful)
 		return loss_error(k, "messages");
 	if (decided >= last)
 		return 0;
@@ -69,22 +98,21 @@ static int await_decision(struct dmring_member *k, __u64 last, __u64 end)
 		e.flags |= DMRING_ENTER_UNTIL;
 		e.timeout_ns = end;
 	}
-	store_relaxed(&k->s.user->confirm_at, last);
+	store_relaxed(&k->s.user->confirm_at, last - k->tally.base);
 	if (!dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, &e))
 		return 0;
 	if (errno == ETIMEDOUT)
-		return dmring_fail(-ETIMEDOUT,
-				   "not all hosts have confirmed the messages; the outcome is unknown");
+		return dmring_fail(-ETIMEDOUT, UNCONFIRMED_TEXT);
 	return dmring_ioctl_error(k, "");
 }
 
 static int await_outcome(struct dmring_member *k, __u64 first, __u64 last, int timeout_ms)
 {
 	__u64 end = deadline_in(timeout_ms);
-	int ret = outcome(k, first, last);
+	int ret = dmring_member_outcome(k, first, last);
 
 	while (ret == -EAGAIN)
-		ret = await_decision(k, last, end) ?: outcome(k, first, last);
+		ret = await_decision(k, last, end) ?: dmring_member_outcome(k, first, last);
 	/* After a call that did not wait, EPOLLOUT is to report the decision. */
 	if (ret != -ETIMEDOUT || timeout_ms)
 		store_relaxed(&k->s.user->confirm_at, 0);
@@ -96,14 +124,12 @@ int dmring_member_confirm(struct dmring *r, __u64 first, __u64 last, int timeout
 	struct dmring_member *k = dmring_member(r);
 	int ret;
 
-	if (dmring_attached(k) && !(load_relaxed(&k->s.kernel->marks) & DMRING_MARK_CONFIRMS))
-		return dmring_fail(-EOPNOTSUPP,
-				   "the kernel module is too old to confirm messages; update it");
 	if (first)
 		return await_outcome(k, first, last, timeout_ms);
-	see_losses(k);
-	ret = await_outcome(k, k->flushed + 1, last, timeout_ms);
+
+	first = dmring_tally_unflushed(&k->tally, load_relaxed(&k->s.kernel->lost));
+	ret = await_outcome(k, first, last, timeout_ms);
 	if (!ret || ret == -ECONNRESET)
-		k->flushed = last;
+		k->tally.flushed = last;
 	return ret;
 }

@@ -106,7 +106,7 @@ void dmring_stream_consume(struct dmring *r)
 	k->last = NONE;
 	if (k->held_topics)
 		consume_topics(k);
-	k->ev_mark = k->ev_tail;
+	k->ev_mark = k->events.tail;
 	k->gap_reported = 0;
 	r->held = 0;
 }
@@ -157,7 +157,7 @@ static int rewind_lost(struct dmring_member *k)
 	k->gap += k->gap_reported + (k->r.flags & DMRING_EVENTS ? skipped : 0);
 	k->gap_reason = DMRING_GAP_SLOW;
 	k->own.count = 0;
-	k->ev_tail = k->ev_mark > k->ev_head ? k->ev_mark : k->ev_head;
+	k->events.tail = k->ev_mark > k->events.head ? k->ev_mark : k->events.head;
 	return -EOVERFLOW;
 }
 

@@ -43,6 +43,11 @@ struct dmring_dispatch {
 /* Set in a dispatch thread, NULL in all other threads */
 static __thread struct dmring_dispatch *self;
 
+bool dmring_in_dispatch(const struct dmring *r)
+{
+	return self && self->r == r;
+}
+
 static bool stopping(struct dmring_dispatch *d)
 {
 	return load_acquire(&d->stop);

@@ -14,6 +14,7 @@
 
 static __thread char why[256];
 __thread bool dmring_has_why;
+__thread const char *dmring_pinned_host;
 
 int dmring_fail(int err, const char *fmt, ...)
 {
@@ -65,7 +66,7 @@ static const char *lookup(const char *const *texts, size_t n, int i, const char 
 
 const char *dmring_host(void)
 {
-	const char *name = secure_getenv("DMRING_HOST");
+	const char *name = dmring_pinned_host ?: secure_getenv("DMRING_HOST");
 
 	return name && *name ? name : NULL;
 }
@@ -94,6 +95,7 @@ static const char *const events[] = {
 	[DMRING_EV_NO_QUORUM] = "no quorum",
 	[DMRING_EV_QUORUM] = "quorum",
 	[DMRING_EV_GAP] = "gap",
+	[DMRING_EV_DISCONNECTED] = "disconnected",
 };
 
 const char *dmring_event_str(int what)
@@ -106,6 +108,7 @@ static const char *const gaps[] = {
 	[DMRING_GAP_VIEW] = "messages may be missing because this host was not in the ring",
 	[DMRING_GAP_MISSED] = "messages of another host may be missing because it was cut off",
 	[DMRING_GAP_NO_QUORUM] = "messages may be missing because this host has no quorum",
+	[DMRING_GAP_RECONNECTED] = "messages may be missing because this member was not attached",
 };
 
 const char *dmring_gap_str(int reason)
@@ -139,6 +142,9 @@ static const struct {
 	{ EMSGSIZE, "the request is too large for every server's output space" },
 	{ EAGAIN, "all servers are busy: their queues are full" },
 	{ ENOBUFS, "the reply was dropped: the client's output space is full" },
+	{ ECONNRESET, "this member lost its ring before the reply arrived" },
+	{ ENOTCONN, "this member is no longer attached to the ring" },
+	{ ECANCELED, "it was cancelled" },
 	{ ENOLINK, NO_QUORUM_TEXT },
 };
 

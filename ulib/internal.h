@@ -22,13 +22,15 @@
  *   4 api         public messaging functions, common to both scopes
  *   5 call        public functions for requests, replies and status
  *     topic       public functions for topics
- *     call-queue  queued requests with retries
+ *     call-queue  queued requests with retries and deadlines
+ *     retry       dmring_call_queue()
  *   6 next        the receive loop
  *     dispatch    the dispatch thread
  *     attach      attach and detach
+ *   7 connection/ dmring_connect(): a handle for many threads that replaces its member
  *     compat/     forwarders to libdmring-table, in the shared library only
  *
- * struct dmring is the common head of both kinds of handle. The send side writes @open and the
+ * struct dmring is the common head of all kinds of handle. The send side writes @open and the
  * scope's send state. The receive side writes @held. Attach and dispatch start/stop write the
  * rest. Every sending thread writes @open, which is how concurrent senders are detected.
  */
@@ -49,6 +51,10 @@
 
 #define ARRAY_SIZE(a)	(sizeof(a) / sizeof((a)[0]))
 
+/* If *@p is *@expected, store @v and return true. Otherwise copy *@p to *@expected. */
+#define compare_and_swap(p, expected, v)				\
+	__atomic_compare_exchange_n(p, expected, v, false, __ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE)
+
 #define container_of(ptr, type, member)					\
 	((type *)((char *)(ptr) - offsetof(type, member)))
 
@@ -59,6 +65,10 @@ enum dmring_want {
 	WANT_ALL,	/* messages and events */
 	WANT_EVENT,	/* events; -EAGAIN at a message */
 };
+
+/* Private bits of dmring.flags */
+#define IS_CONNECTION	0x80000000U	/* the handle is from dmring_connect() */
+#define IN_CONNECTION	0x40000000U	/* the handle is the member of such a connection */
 
 /* Marks the cookies of dmring_call(). Other receive functions skip their replies. */
 #define SYNC_COOKIE	0x8000000000000000ULL
@@ -121,7 +131,7 @@ static inline __u32 name_hash(const char *name)
 	return hash;
 }
 
-struct dmring_retry_queue;
+struct dmring_call_queue;
 
 /* Read-mostly fields come first, then the send side, then the receive side. */
 struct dmring {
@@ -138,7 +148,7 @@ struct dmring {
 
 	alignas(SIDE_ALIGN) unsigned int held;	/* messages peeked but not released */
 	bool woken;		/* set by dmring_wake(), from any thread */
-	struct dmring_retry_queue *retry_queue;	/* allocated by dmring_call_queue() */
+	struct dmring_call_queue *retry_queue;	/* allocated by dmring_call_queue() */
 	struct dmring_msg msg;	/* returned by dmring_next() */
 	__u64 spare[7];		/* zero; for programs built with a longer struct dmring_msg */
 };
@@ -172,6 +182,7 @@ struct dmring {
  * @until: the longest time (ms) that a reader may sleep; negative or NULL for no limit
  * @offer: offer @service and set *handle, or (with @end) withdraw it
  * @request: accept a request; the caller still has to call @submit
+ * @queue_flags: the DMRING_REQUEST_* with which a request blocks no other; NULL for none
  * @reply: accept a reply; the caller still has to call @submit
  * @set_calling: mark the start or end of dmring_call(). NULL if the scope never overwrites messages
  * @shared: test whether a pointer is into the log, which the ring may overwrite. NULL likewise
@@ -181,6 +192,12 @@ struct dmring {
  *            is less than @max only at the end
  * @position: fill in the position for p->view; NULL if the scope has no views
  * @quorum: fill in the zeroed @q, as dmring_quorum_get(); NULL if the scope has no other hosts
+ *
+ * Only a connection has these, because its threads wait for each other:
+ * @receive: as dmring_next(), into r->msg
+ * @call: send a request, and collect its result in @a
+ * @queue: as dmring_call_queue()
+ * @finish: dmring_detach() has begun; complete a drain
  */
 struct dmring_ops {
 	int (*free)(struct dmring *r, bool forked);
@@ -222,6 +239,7 @@ struct dmring_ops {
 	int (*offer)(struct dmring *r, const char *service, bool end, __u32 *handle);
 	int (*request)(struct dmring *r, const struct dmring_in_request *q, const void *data,
 		       size_t len);
+	__u32 (*queue_flags)(struct dmring *r);
 	int (*reply)(struct dmring *r, const struct dmring_in_reply *p, const void *data,
 		     size_t len);
 	void (*set_calling)(struct dmring *r, bool calling);
@@ -232,6 +250,13 @@ struct dmring_ops {
 			unsigned int max);
 	int (*position)(struct dmring *r, struct dmring_position *p);
 	int (*quorum)(struct dmring *r, struct dmring_quorum *q);
+
+	int (*receive)(struct dmring *r, int timeout_ms);
+	int (*call)(struct dmring *r, const struct dmring_in_request *q, const void *data,
+		    size_t len, struct dmring_response *a);
+	int (*queue)(struct dmring *r, const struct dmring_in_request *q, const void *data,
+		     size_t len);
+	void (*finish)(struct dmring *r);
 };
 
 /* Write the DMRING_TOPIC_HEAD(@len) bytes that precede the payload of a message with a topic */
@@ -258,6 +283,7 @@ static inline bool dmring_take_topic(struct dmring_msg *m)
 
 #define dmring_gap_error(reason)	dmring_fail(-EOVERFLOW, "%s", dmring_gap_str(reason))
 
+#define UNCONFIRMED_TEXT "not all hosts have confirmed the messages; the outcome is unknown"
 #define NO_QUORUM_TEXT	"no quorum: this host is cut off from most other hosts of the ring"
 
 /*
@@ -269,6 +295,9 @@ static inline void why_clear(void)
 {
 	dmring_has_why = false;
 }
+
+/* error.c: if not NULL, this thread uses it instead of $DMRING_HOST */
+extern __thread const char *dmring_pinned_host;
 
 /**
  * struct dmring_slot - a slot and its areas (see linux/dmring.h)
@@ -312,7 +341,7 @@ extern __u64 *dmring_fork_page __attribute((visibility("hidden")));
 
 static inline bool dmring_forked(__u64 generation)
 {
-	return load_relaxed(dmring_fork_page) != generation;
+	return load_relaxed(load_relaxed(&dmring_fork_page)) != generation;
 }
 
 /* ring.c, process/process.c: create a handle; *r is set on success */
@@ -355,9 +384,6 @@ int dmring_member_subscribe(struct dmring *r, const void *topic, size_t len, uns
 
 /* request.c */
 int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *handle);
-/* Send a reply by ioctl, for when the input space is full */
-int dmring_member_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
-			size_t len);
 int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const char *text);
 int dmring_member_statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s,
 			   unsigned int max);
@@ -380,17 +406,36 @@ int dmring_message_doorbell(struct dmring *r);
 /* call.c: validate the arguments of a request; 0 or -errno */
 int dmring_check_request(struct dmring *r, const char *service, size_t len, __u64 cookie,
 			 unsigned int flags);
+void dmring_init_request(struct dmring_in_request *q, const char *service, __u64 cookie,
+			 unsigned int flags, int timeout_ms);
 /* Send a validated request */
-int dmring_request(struct dmring *r, const char *service, const void *data, size_t len,
-		   __u64 cookie, unsigned int flags, int timeout_ms);
+int dmring_request(struct dmring *r, const struct dmring_in_request *q, const void *data,
+		   size_t len);
+/* Return the error of the failed call @a, with its message. */
+int dmring_call_error(const char *service, const struct dmring_response *a);
 
-/* call-queue.c: requeue the request if @m reports busy servers. If true, the caller skips @m. */
+/* The ring reports the timeouts of calls. If it is so much later, the library does. */
+#define GRACE_NS	100000000ULL
+
+/* retry.c: take note of the reply @m to a queued request. If true, the caller skips @m. */
 bool dmring_retry_requeue(struct dmring *r, const struct dmring_msg *m);
-/* Send the queued requests that are due. Returns 1 if one failed and r->msg is its error reply. */
-int dmring_retry_flush(struct dmring *r);
-/* Milliseconds until the next retry; negative if nothing is queued */
+/*
+ * Send the queued requests that are due. Returns 1 if one failed and r->msg is its error reply.
+ * @has_read_all: no reply is unread, so requests in flight may time out.
+ */
+int dmring_retry_flush(struct dmring *r, bool has_read_all);
+/* Milliseconds until the next retry or deadline; negative for none */
 int dmring_retry_timeout(const struct dmring *r);
-void dmring_retry_free(struct dmring_retry_queue *q);
+void dmring_retry_free(struct dmring_call_queue *q);
+
+/* dispatch.c: whether the caller is the dispatch thread of @r */
+bool dmring_in_dispatch(const struct dmring *r);
+
+/* attach.c: copy and check the arguments of a new handle, which may also have @more_flags */
+int dmring_read_opts(struct dmring_opts *to, const struct dmring_opts *from, const char *name,
+		     __u32 more_flags);
+/* Attach without services, and without the operations of host-ring.c */
+int dmring_attach_bare(struct dmring **r, const char *name, const struct dmring_opts *o);
 
 /* Test and clear the flag that dmring_wake() sets */
 static inline bool dmring_woken(struct dmring *r)

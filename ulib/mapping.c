@@ -3,7 +3,7 @@
  * libdmring: opening, attaching and mapping a slot of /dev/dmring or of dmring-host
  *
  * Threads: one thread opens or closes a slot; any may map the areas of topics. Otherwise only
- * the fork generation page is shared. It is written under fork_lock and read without a lock.
+ * the fork generation page is shared. It is written by compare-and-swap.
  */
 #include <assert.h>
 #include <errno.h>
@@ -19,7 +19,7 @@
 /* The areas are at offsets above 4 GiB, so the Makefile sets _FILE_OFFSET_BITS=64. */
 static_assert(sizeof(off_t) == 8, "mmap() takes offsets of 64 bits");
 
-#define CALLS_OUT_SIZE	(64U << 10)	/* default output space with DMRING_CALLS */
+#define CALLS_SPACE	(64U << 10)	/* default of both spaces with DMRING_CALLS */
 
 /*
  * Fork detection. This page holds a generation number, and the kernel zeroes it in every child
@@ -28,7 +28,6 @@ static_assert(sizeof(off_t) == 8, "mmap() takes offsets of 64 bits");
  */
 __u64 *dmring_fork_page;
 static __u64 last_generation;
-static pthread_mutex_t fork_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static __u64 *fork_page_map(void)
 {
@@ -45,20 +44,25 @@ static __u64 *fork_page_map(void)
 	return p;
 }
 
-/* Return the generation for new handles, or 0 on failure. */
+/* Return the generation for new handles, or 0 on failure. A lock could stay held in a child. */
 __u64 dmring_fork_generation(void)
 {
-	__u64 generation = 0;
+	__u64 *page = load_acquire(&dmring_fork_page), generation = 0;
 
-	pthread_mutex_lock(&fork_lock);
-	if (!dmring_fork_page)
-		dmring_fork_page = fork_page_map();
-	if (dmring_fork_page && !load_relaxed(dmring_fork_page))
-		store_relaxed(dmring_fork_page, ++last_generation);
-	if (dmring_fork_page)
-		generation = load_relaxed(dmring_fork_page);
-	pthread_mutex_unlock(&fork_lock);
-	return generation;
+	if (!page) {
+		__u64 *mapped = fork_page_map();
+
+		if (!mapped)
+			return 0;
+		if (compare_and_swap(&dmring_fork_page, &page, mapped))
+			page = mapped;
+		else
+			munmap(mapped, sysconf(_SC_PAGESIZE));
+	}
+
+	compare_and_swap(page, &generation,
+			 __atomic_add_fetch(&last_generation, 1, __ATOMIC_RELAXED));
+	return load_relaxed(page);
 }
 
 static int open_device(struct dmring_slot *s, const char *device)
@@ -115,7 +119,9 @@ static int ioctl_attach(struct dmring_slot *s, const char *name,
 	a->in_size = o->in_size;
 	a->out_size = o->out_size;
 	if (!a->out_size && o->flags & DMRING_CALLS)
-		a->out_size = CALLS_OUT_SIZE;
+		a->out_size = CALLS_SPACE;
+	if (!a->in_size && o->flags & DMRING_CALLS)
+		a->in_size = CALLS_SPACE;
 	strcpy(a->name, name);
 	err = attach(s);
 	if (!err)

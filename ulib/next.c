@@ -63,7 +63,7 @@ static int wait_for_message(struct dmring *r, int timeout_ms)
 	int ret;
 
 	do {
-		if (dmring_retry_flush(r))
+		if (dmring_retry_flush(r, true))
 			return 0;
 		ret = wait_once(r, end, timeout_ms);
 		if (!ret)
@@ -72,21 +72,24 @@ static int wait_for_message(struct dmring *r, int timeout_ms)
 	return ret;
 }
 
+static inline int receive(struct dmring *r, int timeout_ms)
+{
+	int ret = release_previous(r);
+
+	if (!ret && dmring_woken(r))
+		return -ECANCELED;
+	if (!ret && !(r->retry_queue && dmring_retry_flush(r, false)))
+		ret = peek_next(r);
+	return ret == -EAGAIN ? wait_for_message(r, timeout_ms) : ret;
+}
+
 int dmring_next(struct dmring *r, const struct dmring_msg **m, int timeout_ms)
 {
 	int ret = dmring_may_receive(r);
 
-	*m = NULL;
 	if (!ret)
-		ret = release_previous(r);
-	if (!ret && dmring_woken(r))
-		return -ECANCELED;
-	if (!ret && !(r->retry_queue && dmring_retry_flush(r)))
-		ret = peek_next(r);
-	if (ret == -EAGAIN)
-		ret = wait_for_message(r, timeout_ms);
-	if (!ret)
-		*m = &r->msg;
+		ret = r->ops->receive ? r->ops->receive(r, timeout_ms) : receive(r, timeout_ms);
+	*m = ret ? NULL : &r->msg;
 	return ret;
 }
 

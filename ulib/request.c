@@ -35,24 +35,6 @@ int dmring_member_offer(struct dmring *r, const char *service, bool end, __u32 *
 	return 0;
 }
 
-int dmring_member_reply(struct dmring *r, const struct dmring_in_reply *p, const void *data,
-			size_t len)
-{
-	struct dmring_member *k = dmring_member(r);
-	struct dmring_ioc_reply q = {
-		.reply = *p,
-		.data = (uintptr_t)data,
-		.len = len,
-	};
-
-	if (!dmring_slot_ioctl(&k->s, DMRING_IOC_REPLY, &q))
-		return 0;
-	/* An older module lacks this ioctl, so the reply has to wait for input space. */
-	if (errno == ENOTTY)
-		return -EAGAIN;
-	return errno == ENOTCONN ? dmring_detached_error(k) : -errno;
-}
-
 int dmring_member_status(struct dmring *r, __u32 state, __u32 progress, const char *text)
 {
 	struct dmring_member *k = dmring_member(r);

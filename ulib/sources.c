@@ -47,6 +47,19 @@ static bool follows_topic(const struct dmring_member *k, const struct dmring_rec
 	return ahead && ahead <= k->s.a.index_size;
 }
 
+/* The index position that @rec, of the output space, follows. An urgent event has none. */
+static inline __u64 out_position(const struct dmring_member *k, const struct dmring_rec *rec)
+{
+	if (rec->flags & DMRING_REC_AFTER_TOPIC)
+		return index_position(k, rec->pos);
+	return rec->pos ?: k->cur.log;
+}
+
+static inline bool is_due(const struct dmring_member *k, const struct dmring_rec *rec, __u64 pos)
+{
+	return send_only(k) || ((__s64)(pos - k->cur.log) <= 0 && !follows_topic(k, rec));
+}
+
 int dmring_stream_out(struct dmring_member *k, __u64 at, struct dmring_record *found)
 {
 	const __u8 *from = k->s.out + (at & (k->s.a.out_size - 1));
@@ -57,9 +70,7 @@ int dmring_stream_out(struct dmring_member *k, __u64 at, struct dmring_record *f
 	size = align(record_size(&rec));
 	if (size > k->out_tail - at)
 		return invalid_record(k);
-	/* An urgent event has no position of its own. */
-	describe(from, &rec, rec.flags & DMRING_REC_AFTER_TOPIC ? index_position(k, rec.pos) :
-			     rec.pos ?: k->cur.log, &found->m);
+	describe(from, &rec, out_position(k, &rec), &found->m);
 	if (!describe_call(&found->m))
 		return invalid_record(k);
 	if (check_base(k, NONE, &base))
@@ -67,18 +78,23 @@ int dmring_stream_out(struct dmring_member *k, __u64 at, struct dmring_record *f
 	found->after = k->cur;
 	found->after.out = at + size;
 	found->from = FROM_OUT;
-	found->due = send_only(k) ||
-		     ((__s64)(found->m.pos - k->cur.log) <= 0 && !follows_topic(k, &rec));
+	found->due = is_due(k, &rec, found->m.pos);
 	return 0;
 }
 
 /* Read the record at the output space cursor, if one exists and is due */
-static int peek_out(struct dmring_member *k, struct dmring_record *found)
+static inline int peek_out(struct dmring_member *k, struct dmring_record *found)
 {
 	int ret;
 
+	if (k->barrier)
+		return is_due(k, k->barrier, out_position(k, k->barrier)) ? -EINPROGRESS : -EAGAIN;
 	if (k->cur.out == k->out_tail)
 		return -EAGAIN;
+	/* A connection takes these records itself. */
+	if (k->r.flags & IN_CONNECTION)
+		return -EINPROGRESS;
+
 	ret = dmring_stream_out(k, k->cur.out, found);
 	return !ret && !found->due ? -EAGAIN : ret;
 }

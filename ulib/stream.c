@@ -41,19 +41,6 @@ static void hold_record(struct dmring_member *k, const struct dmring_record *fou
 		k->first_topic = k->last_topic;
 }
 
-/* A full queue drops its oldest event. If that is a gap, it drops the second oldest instead. */
-static void queue_event(struct dmring_member *k, const struct dmring_ev *ev)
-{
-	const struct dmring_ev *oldest = &k->ev[k->ev_head % EVENT_QUEUE];
-
-	if (k->ev_tail - k->ev_head == EVENT_QUEUE) {
-		k->ev_head++;
-		if (oldest->what == DMRING_EV_GAP)
-			k->ev[k->ev_head % EVENT_QUEUE] = *oldest;
-	}
-	k->ev[k->ev_tail++ % EVENT_QUEUE] = *ev;
-}
-
 static void make_gap_event(struct dmring_member *k)
 {
 	k->gap_ev = (struct dmring_ev){
@@ -71,7 +58,7 @@ static int report_gap(struct dmring_member *k, struct dmring_msg *m,
 	if (want == WANT_DATA && !(k->r.flags & DMRING_EVENTS))
 		return dmring_gap_error(k->gap_ev.reason);
 	if (want == WANT_DATA) {
-		queue_event(k, &k->gap_ev);
+		queue_event(&k->events, &k->gap_ev);
 		return -EAGAIN;
 	}
 	memset(m, 0, sizeof(*m));
@@ -111,7 +98,7 @@ static bool wanted(struct dmring_member *k, const struct dmring_record *found,
 			return true;
 		if (!copy_event(k, found, &ev))
 			return false;
-		queue_event(k, &ev);
+		queue_event(&k->events, &ev);
 		if (ev.what == DMRING_EV_NO_QUORUM && !(k->r.flags & DMRING_EVENTS) &&
 		    !send_only(k) && !k->gap)
 			raise_gap(k, DMRING_GAP_NO_QUORUM);
@@ -141,7 +128,7 @@ void dmring_stream_defer_urgent(struct dmring_member *k)
 static void next_deferred(struct dmring_member *k, struct dmring_msg *m)
 {
 	*m = (struct dmring_msg){
-		.data = &k->ev[k->ev_head++ % EVENT_QUEUE], .len = sizeof(*k->ev),
+		.data = &k->events.ev[k->events.head++ % EVENT_QUEUE], .len = sizeof(k->gap_ev),
 		.type = DMRING_REC_EVENT, .pos = k->cur.log,
 	};
 	k->prev = k->cur;
@@ -181,6 +168,8 @@ static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmri
 		dmring_set_activity(k, DMRING_DOES_READ);
 	if (ret < 0)
 		return ret;
+	if (found.m.type == DMRING_REC_REQUEST && !dmring_claim_request(k, found.after.out))
+		return dmring_detached_error(k);
 	if (!ret) {
 		advance(k, &found);
 		hold_record(k, &found);
@@ -192,7 +181,7 @@ static __attribute((noinline)) int next_any(struct dmring_member *k, struct dmri
 /* The index position up to which the stream has only log records, and none of them is own */
 static __u64 plain_end(const struct dmring_member *k)
 {
-	if (k->cur.out != k->out_tail || k->cur.topic < k->topic_tail || k->gap)
+	if (k->cur.out != k->out_tail || k->cur.topic < k->topic_tail || k->gap || k->barrier)
 		return 0;
 	if (!(k->r.flags & (DMRING_NO_ECHO | DMRING_OWN)))
 		return k->tail;
@@ -228,8 +217,8 @@ int dmring_stream_event(struct dmring *r, struct dmring_ev *ev)
 
 	dmring_set_activity(k, DMRING_DOES_READ);
 	store_relaxed(&k->reads_events, true);
-	if (k->ev_head != k->ev_tail) {
-		*ev = k->ev[k->ev_head++ % EVENT_QUEUE];
+	if (k->events.head != k->events.tail) {
+		*ev = k->events.ev[k->events.head++ % EVENT_QUEUE];
 		return 0;
 	}
 	if (r->held)
@@ -255,7 +244,7 @@ int dmring_stream_ready(struct dmring_member *k, size_t n)
 {
 	enum dmring_want want = k->r.flags & DMRING_EVENTS ?
 				WANT_ALL : WANT_DATA;
-	__u64 events = k->ev_tail;
+	__u64 events = k->events.tail;
 	struct dmring_record found;
 	int ret;
 
@@ -264,7 +253,7 @@ int dmring_stream_ready(struct dmring_member *k, size_t n)
 	do {
 		ret = dmring_peek_record(k, &found);
 	} while ((ret == -EOVERFLOW || (!ret && !wanted(k, &found, want))) && !k->gap);
-	if (k->gap || k->ev_tail != events)
+	if (k->gap || k->events.tail != events)
 		return 1;
 	if (ret)
 		return ret == -EAGAIN ? 0 : ret;

@@ -12,6 +12,26 @@
 
 #define EVENT_QUEUE	32	/* capacity of the queue of skipped events; a power of two */
 
+/* The events that reads have skipped, for dmring_event(): those from @head up to @tail */
+struct dmring_events {
+	struct dmring_ev ev[EVENT_QUEUE];
+	__u64 head;
+	__u64 tail;
+};
+
+/* A full queue drops its oldest event. If that is a gap, it drops the second oldest instead. */
+static inline void queue_event(struct dmring_events *q, const struct dmring_ev *ev)
+{
+	const struct dmring_ev *oldest = &q->ev[q->head % EVENT_QUEUE];
+
+	if (q->tail - q->head == EVENT_QUEUE) {
+		q->head++;
+		if (oldest->what == DMRING_EV_GAP)
+			q->ev[q->head % EVENT_QUEUE] = *oldest;
+	}
+	q->ev[q->tail++ % EVENT_QUEUE] = *ev;
+}
+
 /* A read position in the stream */
 struct dmring_cursor {
 	__u64 log;	/* index position */
@@ -35,6 +55,33 @@ struct dmring_record {
 };
 
 /**
+ * struct dmring_tally - the fate of a program's messages. A connection passes it to its next member
+ * @accepted: number of accepted messages
+ * @base: how many of those the kernel will never count
+ * @lost: the kernel's count of lost messages, as far as the send side has seen it
+ * @doubtful: @accepted when @lost last changed; the outcome of all these messages is unknown
+ * @flushed: the outcome of so many messages was reported by dmring_flush() or by a failed send
+ * @cause: the cause of the last loss, or NULL if the kernel has counted that
+ */
+struct dmring_tally {
+	__u64 accepted;
+	__u64 base;
+	__u64 lost;
+	__u64 doubtful;
+	__u64 flushed;
+	const char *cause;
+};
+
+#define UNCOUNTED_LOSS	(~0ULL)
+
+/* Report a loss that the kernel has not counted, as if it had. */
+static inline void dmring_tally_lose(struct dmring_tally *t, const char *cause)
+{
+	t->lost = UNCOUNTED_LOSS;
+	t->cause = cause;
+}
+
+/**
  * struct dmring_member - the handle of a kernel ring
  * @r: head common to both scopes
  * @s: slot; invariant after attach
@@ -50,10 +97,10 @@ struct dmring_record {
  * @request_end: end of the last request
  * @shortfall: bytes of input space that the last send needed if it failed, else 0. A value above
  *             the size of the space means that the message goes through the SEND ioctl
- * @accepted: number of accepted messages
- * @lost: the kernel's count of lost messages, as far as the send side has seen it
- * @doubtful: @accepted when @lost last changed; the outcome of all these messages is unknown
- * @flushed: the outcome of so many messages was reported by dmring_flush() or by a failed send
+ * @tally: the accepted messages
+ * @late_send: DMRING_REC_* of an accepted record whose ioctl dmring-host has yet to execute, or 0.
+ *             The input space counts as full meanwhile, so that nothing overtakes that record
+ * @ioctl_end: the kernel holds no record of an ioctl once it has taken so many messages
  *
  * Receive side:
  * @cur: end of the peeked records
@@ -76,11 +123,11 @@ struct dmring_record {
  * @gap_ev: storage for the gap event
  * @gap_reported: skipped entries reported in gap events since the last release
  * @own: the next run of own messages; empty if unknown
- * @ev: queue of skipped events
- * @ev_head: read position in @ev
- * @ev_tail: write position in @ev
- * @ev_mark: @ev_tail at the last release
- * @deferred: dmring_call() has moved events to @ev that the next read must still return
+ * @barrier: the header of the first record that a connection has moved out of the output space and
+ *           not delivered, or NULL. Reading fails with -EINPROGRESS when that is due
+ * @events: the skipped events
+ * @ev_mark: the tail of @events at the last release
+ * @deferred: dmring_call() has moved events to @events that the next read must still return
  * @doing: cached copy of the user page's activity, DMRING_DOES_*
  * @awaited: cookie of the request that dmring_call() waits for, 0 for none
  * @edge: epoll descriptor for edge-triggered waits, -1 until first needed
@@ -101,10 +148,9 @@ struct dmring_member {
 	__u64 in_head;
 	__u64 request_end;
 	__u64 shortfall;
-	__u64 accepted;
-	__u64 lost;
-	__u64 doubtful;
-	__u64 flushed;
+	struct dmring_tally tally;
+	__u16 late_send;
+	__u64 ioctl_end;
 
 	alignas(SIDE_ALIGN) struct dmring_cursor cur;
 	struct dmring_cursor rel;
@@ -126,9 +172,8 @@ struct dmring_member {
 	struct dmring_ev gap_ev;
 	__u64 gap_reported;
 	struct dmring_run own;
-	struct dmring_ev ev[EVENT_QUEUE];
-	__u64 ev_head;
-	__u64 ev_tail;
+	const struct dmring_rec *barrier;
+	struct dmring_events events;
 	__u64 ev_mark;
 	bool deferred;
 	__u32 doing;
@@ -146,6 +191,23 @@ static inline struct dmring_member *dmring_member(struct dmring *r)
 static inline bool dmring_attached(const struct dmring_member *k)
 {
 	return load_acquire(&k->s.kernel->state) == DMRING_STATE_ATTACHED;
+}
+
+static inline bool dmring_member_has_queues(const struct dmring_member *k)
+{
+	return load_relaxed(&k->s.kernel->marks) & DMRING_MARK_QUEUES;
+}
+
+/*
+ * The program is about to see the request that ends at @end of the output space. Returns false if
+ * it must not, because the request may have gone to another server. The fence pairs with the
+ * kernel's barrier between storing the state and loading out_seen.
+ */
+static inline bool dmring_claim_request(struct dmring_member *k, __u64 end)
+{
+	store_relaxed(&k->s.user->out_seen, end + 1);
+	full_fence();
+	return dmring_attached(k);
 }
 
 /* The kernel uses the activity to decide whether senders wait for this member: linux/dmring.h */
@@ -181,7 +243,21 @@ void dmring_stream_defer_urgent(struct dmring_member *k);
 /* Whether such an event is still unread. The descriptor does not show that. */
 static inline bool dmring_stream_has_deferred(const struct dmring_member *k)
 {
-	return k->deferred && k->ev_head != k->ev_tail;
+	return k->deferred && k->events.head != k->events.tail;
+}
+
+/* confirm.c: whether the ioctl of k->late_send has ended. Its failure counts as a loss. */
+bool dmring_member_settle(struct dmring_member *k) __attribute((cold));
+/* The number of the first message that a flush covers; @lost is the kernel's count */
+__u64 dmring_tally_unflushed(struct dmring_tally *t, __u64 lost);
+/* Returns 0 if these messages are confirmed, -EAGAIN if they are in flight, or an error. */
+int dmring_member_outcome(struct dmring_member *k, __u64 first, __u64 last);
+
+/* How many of the accepted messages are confirmed or lost */
+static inline __u64 dmring_member_decided(const struct dmring_member *k)
+{
+	return k->tally.base + load_acquire(&k->s.kernel->stable) +
+	       load_acquire(&k->s.kernel->discarded);
 }
 
 /* subscribe.c: 0 if the ring supports topics, else -EOPNOTSUPP with a message */

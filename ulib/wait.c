@@ -97,12 +97,6 @@ int dmring_member_submit_later(struct dmring *r)
 	return dmring_attached(k) ? 0 : dmring_detached_error(k);
 }
 
-/* Bytes that a write wait needs: enough for @len, and for the last send that failed */
-static __u64 space_wanted(const struct dmring_member *k, size_t len)
-{
-	return k->shortfall > in_cost(len) ? k->shortfall : in_cost(len);
-}
-
 /*
  * Returns 1 if the wait condition holds, 0 if not, or -ENOTCONN. Only the kernel knows whether a
  * message that is larger than the input space can be sent.
@@ -297,18 +291,16 @@ static int wait_private(struct dmring_member *k, int ms)
 	return ret;
 }
 
-static int open_edge_fd(struct dmring_member *k)
+static int open_edge_fd(struct dmring_member *k, int ms)
 {
 	/* Not EPOLLIN: the kernel treats an EPOLLIN waiter as a reader of messages. */
 	struct epoll_event ev = { .events = EPOLLPRI | EPOLLET };
 
-	if (k->edge >= 0)
-		return 0;
-	k->edge = k->s.host ? dmring_host_edge_fd(k->s.host) : epoll_create1(EPOLL_CLOEXEC);
+	k->edge = k->s.host ? dmring_host_edge_fd(k->s.host, ms) : epoll_create1(EPOLL_CLOEXEC);
 	if (k->edge >= 0 && (k->s.host || !epoll_ctl(k->edge, EPOLL_CTL_ADD, k->s.fd, &ev)))
 		return 0;
-	if (errno == ENOTCONN)
-		return dmring_detached_error(k);
+	if (errno == ENOTCONN || errno == ETIMEDOUT)
+		return io_error(k);
 	return dmring_fail(-errno, "cannot set up epoll: %s", dmring_strerror(errno));
 }
 
@@ -319,10 +311,12 @@ static int wait_edge(struct dmring_member *k, int ms)
 	struct epoll_event ev;
 	int ret = dmring_member_submit(&k->r);
 
-	if (!ret)
-		ret = open_edge_fd(k);
 	if (ret)
 		return ret;
+	/* Opening takes part of the time, so the caller starts over. */
+	if (k->edge < 0)
+		return open_edge_fd(k, ms);
+
 	/* Unlike epoll_wait(), poll() resumes after SIGSTOP and SIGCONT. */
 	p.fd = k->edge;
 	if (poll(&p, 1, ms) < 0)

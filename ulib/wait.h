@@ -7,6 +7,9 @@
 
 #include "stream.h"
 
+/* The shortfall of a record that goes through an ioctl */
+#define BY_IOCTL	(2ULL * DMRING_SPACE_MAX)
+
 /* Bytes of input space that a message occupies */
 static inline __u64 in_cost(size_t len)
 {
@@ -19,6 +22,9 @@ static inline __u64 free_space(struct dmring_member *k)
 {
 	__u64 used;
 
+	if (k->late_send && !dmring_member_settle(k))
+		return 0;
+
 	/* Pairs with the pump, which stores in_head (release) after it has copied. */
 	k->in_head = load_acquire(&k->s.kernel->in_head);
 	used = k->in_tail - k->in_head;
@@ -30,6 +36,12 @@ static inline bool has_space(struct dmring_member *k, __u64 need)
 	if (k->in_tail - k->in_head + need <= k->s.a.in_size)
 		return true;
 	return free_space(k) >= need;
+}
+
+/* Bytes that a write wait needs: enough for @len, and for the last send that failed */
+static inline __u64 space_wanted(const struct dmring_member *k, size_t len)
+{
+	return k->shortfall > in_cost(len) ? k->shortfall : in_cost(len);
 }
 
 static inline bool accepts_messages(const struct dmring_member *k)

@@ -12,110 +12,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "../internal.h"
+#include "packets.h"
 
 #define STATUSES_PER_CALL	(DMRING_HOST_DATA_MAX / sizeof(struct dmring_member_status))
 #define PLUG_SIZE		2048	/* bytes that fill a watch; see host/server/watch.c */
-
-/* Run a function without cancellation points: ioctl(2) has none, and a lock may be held. */
-#define uncancellable(call) ({						\
-	typeof(call) _result;						\
-	int _state;							\
-									\
-	pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &_state);	\
-	_result = (call);						\
-	pthread_setcancelstate(_state, &_state);			\
-	_result;							\
-})
-
-/* One request and its reply. @arg and @out follow the packet in the reply. */
-struct call {
-	struct dmring_host_packet p;
-	struct iovec arg;
-	struct iovec out;
-	int passed;	/* the descriptor that came with the reply, or -1 */
-};
-
-/*
- * The daemon has ended, and the kernel page is read-only. Replace it with a copy that says
- * "detached". Other threads see one page or the other. Returns -ENOTCONN.
- */
-static int host_ended(struct dmring_host_file *f)
-{
-	size_t len = sysconf(_SC_PAGESIZE);
-	struct dmring_kernel_page *copy;
-
-	if (!f->kernel || load_acquire(&f->kernel->state) != DMRING_STATE_ATTACHED)
-		return -ENOTCONN;
-	copy = mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-	if (copy == MAP_FAILED)
-		return -ENOTCONN;
-	*copy = *f->kernel;
-	copy->marks = DMRING_MARK_EVICTED | DMRING_MARK_WAKEUP;
-	copy->state = DMRING_STATE_DETACHED;
-	copy->reason = DMRING_REASON_NETNS;
-	if (madvise(copy, len, MADV_DONTFORK) ||
-	    mremap(copy, len, len, MREMAP_MAYMOVE | MREMAP_FIXED, f->kernel) == MAP_FAILED)
-		munmap(copy, len);
-	return -ENOTCONN;
-}
-
-static int socket_error(struct dmring_host_file *f)
-{
-	return errno == EPIPE || errno == ECONNRESET ? host_ended(f) : -errno;
-}
-
-static int send_packet(struct dmring_host_file *f, int fd, struct dmring_host_packet *p,
-		       struct iovec payload, int flags)
-{
-	struct iovec vec[] = { { p, sizeof(*p) }, payload };
-	struct msghdr msg = { .msg_iov = vec, .msg_iovlen = ARRAY_SIZE(vec) };
-
-	if (TEMP_FAILURE_RETRY(sendmsg(fd, &msg, flags | MSG_NOSIGNAL)) < 0)
-		return socket_error(f);
-	return 0;
-}
-
-static int send_op(struct dmring_host_file *f, enum dmring_host_op op, int flags)
-{
-	struct dmring_host_packet p = { .op = op };
-
-	return uncancellable(send_packet(f, f->fd, &p, (struct iovec){ }, flags));
-}
-
-static int receive_reply(struct dmring_host_file *f, int fd, struct call *c, int flags)
-{
-	char control[CMSG_SPACE(sizeof(int))] __attribute((aligned(sizeof(long))));
-	struct iovec vec[] = { { &c->p, sizeof(c->p) }, c->arg, c->out };
-	struct msghdr msg = {
-		.msg_iov = vec, .msg_iovlen = ARRAY_SIZE(vec),
-		.msg_control = control, .msg_controllen = sizeof(control),
-	};
-	ssize_t len = TEMP_FAILURE_RETRY(recvmsg(fd, &msg, flags | MSG_CMSG_CLOEXEC));
-
-	c->passed = -1;
-	if (len <= 0)
-		return len ? socket_error(f) : host_ended(f);
-	if (msg.msg_controllen)
-		memcpy(&c->passed, CMSG_DATA((struct cmsghdr *)control), sizeof(int));
-	return msg.msg_flags & MSG_CTRUNC ? -EMFILE : c->p.result;
-}
-
-static int call_locked(struct dmring_host_file *f, struct call *c)
-{
-	return uncancellable(send_packet(f, f->fd, &c->p, c->arg, 0) ?:
-			     receive_reply(f, f->fd, c, 0));
-}
-
-static int call(struct dmring_host_file *f, struct call *c)
-{
-	int err;
-
-	pthread_mutex_lock(&f->lock);
-	err = call_locked(f, c);
-	pthread_mutex_unlock(&f->lock);
-	return err;
-}
+#define BRIEF_MS		100	/* a call that must not block waits so long for the daemon */
+#define LATE_NS			20000000	/* for the daemon to report a timeout */
+#define DETACH_MS		2000	/* after that, closing the connection ends the membership */
 
 /*
  * Descriptors for poll(2)
@@ -128,24 +31,28 @@ static int set_errno(int result)
 	return result < 0 ? -1 : result;
 }
 
-int dmring_host_edge_fd(struct dmring_host_file *f)
+int dmring_host_edge_fd(struct dmring_host_file *f, int timeout_ms)
 {
 	struct call c = { .p.op = DMRING_HOST_WATCH, .p.flags = DMRING_HOST_EDGE };
 
-	return set_errno(call(f, &c) ?: c.passed);
+	c.deadline = deadline_in(timeout_ms);
+	return set_errno(dmring_host_call(f, &c) ?: c.passed);
 }
 
 /* If the daemon has ended, the connection shows POLLHUP just as a watch would. */
 int dmring_host_poll_fd(struct dmring_host_file *f)
 {
 	struct call c = { .p.op = DMRING_HOST_WATCH };
-	int err = 0;
+	int err;
 
 	if (load_acquire(&f->watch) >= 0)
 		return f->watch;
-	pthread_mutex_lock(&f->lock);
+
+	err = dmring_host_lock(f, &c);
+	if (err)
+		return err;
 	if (f->watch < 0) {
-		err = call_locked(f, &c);
+		err = dmring_host_call_locked(f, &c);
 		store_release(&f->watch, err ? -1 : c.passed);
 	}
 	pthread_mutex_unlock(&f->lock);
@@ -164,7 +71,7 @@ bool dmring_host_drain(struct dmring_host_file *f, int fd)
 	while ((len = uncancellable(recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT))) > 0)
 		found = true;
 	if (!len || errno == ECONNRESET)
-		host_ended(f);
+		dmring_host_ended(f);
 	return found;
 }
 
@@ -174,7 +81,7 @@ void dmring_host_check(struct dmring_host_file *f)
 	struct pollfd sockets[] = { { .fd = f->fd }, { .fd = load_acquire(&f->watch) } };
 
 	if (uncancellable(poll(sockets, ARRAY_SIZE(sockets), 0)) > 0)
-		host_ended(f);
+		dmring_host_ended(f);
 }
 
 void dmring_host_rearm(struct dmring_host_file *f)
@@ -184,7 +91,7 @@ void dmring_host_rearm(struct dmring_host_file *f)
 	if (watch < 0)
 		dmring_host_check(f);
 	else if (dmring_host_drain(f, watch))
-		send_op(f, DMRING_HOST_REARM, 0);
+		dmring_host_note(f, DMRING_HOST_REARM);
 }
 
 void dmring_host_repoll(struct dmring_host_file *f)
@@ -194,7 +101,7 @@ void dmring_host_repoll(struct dmring_host_file *f)
 	if (watch < 0)
 		return;
 	dmring_host_drain(f, watch);
-	send_op(f, DMRING_HOST_REARM, 0);
+	dmring_host_note(f, DMRING_HOST_REARM);
 }
 
 /* The input space is full: take POLLOUT from the watch until the daemon reads these bytes. */
@@ -204,7 +111,7 @@ static void plug_watch(struct dmring_host_file *f)
 	int watch = load_acquire(&f->watch);
 
 	if (watch >= 0 && uncancellable(send(watch, plug, sizeof(plug), MSG_NOSIGNAL)) > 0)
-		send_op(f, DMRING_HOST_REARM, 0);
+		dmring_host_note(f, DMRING_HOST_REARM);
 }
 
 /*
@@ -232,7 +139,7 @@ void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int
 	void *start;
 
 	c.p.flags = prot & PROT_WRITE ? DMRING_HOST_WRITABLE : 0;
-	if (set_errno(call(f, &c)))
+	if (set_errno(dmring_host_call(f, &c)))
 		return MAP_FAILED;
 	start = map_repeated(c.passed, c.p.len, len, prot);
 	uncancellable(close(c.passed));
@@ -249,23 +156,34 @@ void *dmring_host_mmap(struct dmring_host_file *f, __u64 offset, size_t len, int
 static int wait_on_channel(struct dmring_host_file *f, struct call *c, int *idle)
 {
 	struct pollfd reply = { __atomic_exchange_n(idle, -1, __ATOMIC_ACQUIRE), POLLIN, 0 };
-	struct call open = { .p.op = DMRING_HOST_CHANNEL };
+	struct call open = { .p.op = DMRING_HOST_CHANNEL, .deadline = c->deadline };
 	int err;
 
 	if (reply.fd < 0)
-		reply.fd = call(f, &open) ?: open.passed;
+		reply.fd = dmring_host_call(f, &open) ?: open.passed;
 	if (reply.fd < 0)
 		return reply.fd;
-	err = send_packet(f, reply.fd, &c->p, c->arg, 0);
-	if (!err && poll(&reply, 1, -1) < 0)
+	err = dmring_host_send(f, reply.fd, c);
+	if (!err && poll(&reply, 1, left_ms(c->deadline)) < 0)
 		err = -errno;
+	if (!err && !reply.revents)
+		err = -ETIMEDOUT;
 	if (!err) {
-		err = receive_reply(f, reply.fd, c, 0);
+		err = dmring_host_receive(f, reply.fd, c, 0);
 		reply.fd = __atomic_exchange_n(idle, reply.fd, __ATOMIC_ACQ_REL);
 	}
 	if (reply.fd >= 0)
 		close(reply.fd);
 	return err;
+}
+
+static __u64 wait_deadline(const struct dmring_ioc_enter *e)
+{
+	if (e->timeout_ns < 0)
+		return 0;
+	if (!e->timeout_ns)
+		return deadline_in(BRIEF_MS);
+	return (e->flags & DMRING_ENTER_UNTIL ? 0 : now_ns()) + e->timeout_ns + LATE_NS;
 }
 
 static int enter(struct dmring_host_file *f, struct call *c, const struct dmring_ioc_enter *e)
@@ -274,16 +192,18 @@ static int enter(struct dmring_host_file *f, struct call *c, const struct dmring
 	int err;
 
 	if (e->flags == DMRING_ENTER_WAKE && !e->room)
-		return send_op(f, DMRING_HOST_WAKE, 0);
+		return dmring_host_note(f, DMRING_HOST_WAKE);
 	if (__libc_single_threaded)
 		c->p.flags |= DMRING_HOST_ONLY_THREAD;
-	err = e->timeout_ns ? uncancellable(wait_on_channel(f, c, idle)) : call(f, c);
+
+	c->deadline = wait_deadline(e);
+	c->is_brief = !e->timeout_ns;
+	err = e->timeout_ns ? uncancellable(wait_on_channel(f, c, idle)) : dmring_host_call(f, c);
 	/*
 	 * The caller counts the doorbell as rung, also if the request never reached the daemon.
-	 * A request with invalid arguments has no effect, as with the module.
 	 */
-	if (err && err != -ETIMEDOUT && err != -EINVAL && e->flags & DMRING_ENTER_SUBMIT)
-		send_op(f, DMRING_HOST_SUBMIT, MSG_DONTWAIT);
+	if (err && !c->p.result && e->flags & DMRING_ENTER_SUBMIT)
+		dmring_host_note(f, DMRING_HOST_SUBMIT);
 	if (err == -ETIMEDOUT && e->flags & DMRING_ENTER_WRITE)
 		plug_watch(f);
 	return err;
@@ -304,14 +224,14 @@ void dmring_host_unmap(struct dmring_host_file *f)
 	f->staging.iov_len = 0;
 }
 
-static int grow_staging(struct dmring_host_file *f, size_t len)
+static int grow_staging(struct dmring_host_file *f, size_t len, __u64 deadline)
 {
-	struct call c = { .p = { .op = DMRING_HOST_STAGING, .len = len } };
+	struct call c = { .p = { .op = DMRING_HOST_STAGING, .len = len }, .deadline = deadline };
 	void *start;
 	int err;
 
 	dmring_host_unmap(f);
-	err = call_locked(f, &c);
+	err = dmring_host_call_locked(f, &c);
 	if (err)
 		return err;
 	start = map_repeated(c.passed, c.p.len, c.p.len, PROT_READ | PROT_WRITE);
@@ -323,13 +243,13 @@ static int grow_staging(struct dmring_host_file *f, size_t len)
 }
 
 /* The module rejects a buffer above the limit before it reads it. */
-static int stage(struct dmring_host_file *f, const void *buffer, __u64 len)
+static int stage(struct dmring_host_file *f, const void *buffer, __u64 len, __u64 deadline)
 {
 	int err;
 
 	if (!len || len > DMRING_MSG_MAX)
 		return 0;
-	err = len > f->staging.iov_len ? grow_staging(f, len) : 0;
+	err = len > f->staging.iov_len ? grow_staging(f, len, deadline) : 0;
 	if (err == -ENOMEM || err == -EMFILE)
 		return dmring_fail(-ENOMEM, "cannot share %llu bytes with dmring-host: %s", len,
 				   err == -EMFILE ? "too many open files; raise \"ulimit -n\"" :
@@ -345,19 +265,50 @@ static int has_reply(void *fd)
 }
 
 /* A stream of large messages waits for each reply, so it must not sleep each time. */
+static int send_staged(struct dmring_host_file *f, struct call *c)
+{
+	int err = stage(f, (void *)(uintptr_t)c->p.buffer, c->p.len, c->deadline);
+
+	if (!err)
+		err = dmring_host_send(f, f->fd, c);
+	f->is_late = err == -ETIMEDOUT;
+	if (err)
+		return err;
+
+	if (dmring_host_may_spin(f))
+		dmring_host_spin(f, has_reply, &f->fd);
+	err = dmring_host_await_reply(f, c);
+	if (!c->is_abandoned)
+		return err;
+
+	store_relaxed(&f->send_result, -EINPROGRESS);
+	return -EINPROGRESS;
+}
+
 static int call_staged(struct dmring_host_file *f, struct call *c, __u64 buffer, __u64 len)
 {
 	int err;
 
 	c->p.buffer = buffer;
 	c->p.len = len;
-	pthread_mutex_lock(&f->lock);
-	err = stage(f, (void *)(uintptr_t)buffer, len) ?: send_packet(f, f->fd, &c->p, c->arg, 0);
-	if (!err && dmring_host_may_spin(f))
-		dmring_host_spin(f, has_reply, &f->fd);
-	err = err ?: receive_reply(f, f->fd, c, 0);
-	pthread_mutex_unlock(&f->lock);
-	return err;
+	c->deadline = deadline_in(BRIEF_MS);
+	c->is_brief = true;
+
+	err = dmring_host_lock(f, c);
+	if (!err) {
+		err = send_staged(f, c);
+		pthread_mutex_unlock(&f->lock);
+	}
+	return err == -ETIMEDOUT ? -EAGAIN : err;
+}
+
+int dmring_host_send_result(struct dmring_host_file *f)
+{
+	struct call c = { .deadline = now_ns() };
+
+	if (!dmring_host_lock(f, &c))
+		pthread_mutex_unlock(&f->lock);
+	return load_relaxed(&f->send_result);
 }
 
 /* A reply holds a limited number of statuses, and fewer than were asked for would mean the end. */
@@ -377,7 +328,7 @@ static int read_statuses(struct dmring_host_file *f, struct dmring_ioc_statuses 
 		c.p.buffer = part.statuses;
 		c.p.len = part.count * sizeof(struct dmring_member_status);
 		c.out = (struct iovec){ (void *)(uintptr_t)c.p.buffer, c.p.len };
-		err = call(f, &c);
+		err = dmring_host_call(f, &c);
 		found += part.count;
 	} while (!err && part.count == STATUSES_PER_CALL && found < all->count);
 	memcpy(all->why, part.why, sizeof(all->why));
@@ -389,6 +340,7 @@ static int read_statuses(struct dmring_host_file *f, struct dmring_ioc_statuses 
 static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg)
 {
 	const struct dmring_ioc_publish *publish = arg;
+	const struct dmring_ioc_request *request = arg;
 	const struct dmring_ioc_reply *reply = arg;
 	const struct dmring_ioc_send *big = arg;
 	struct call c = ioctl_call(cmd, arg);
@@ -396,22 +348,29 @@ static int ioctl_result(struct dmring_host_file *f, unsigned long cmd, void *arg
 
 	switch (cmd) {
 	case DMRING_IOC_SUBMIT:
-		err = send_op(f, DMRING_HOST_SUBMIT, MSG_DONTWAIT);
+		err = dmring_host_note(f, DMRING_HOST_SUBMIT);
 		if (f->kernel && load_acquire(&f->kernel->state) != DMRING_STATE_ATTACHED)
 			return -ENOTCONN;
-		return err == -EAGAIN ? 0 : err;
+		return err;
+	case DMRING_IOC_DETACH:
+		/* Closing the connection could interrupt a message that counts as accepted. */
+		if (load_relaxed(&f->send_result) != -EINPROGRESS)
+			c.deadline = deadline_in(DETACH_MS);
+		return dmring_host_call(f, &c);
 	case DMRING_IOC_ENTER:
 		return enter(f, &c, arg);
 	case DMRING_IOC_SEND:
 		return uncancellable(call_staged(f, &c, big->data, big->len));
 	case DMRING_IOC_PUBLISH:
 		return uncancellable(call_staged(f, &c, publish->data, publish->len));
+	case DMRING_IOC_REQUEST:
+		return uncancellable(call_staged(f, &c, request->data, request->len));
 	case DMRING_IOC_REPLY:
 		return uncancellable(call_staged(f, &c, reply->data, reply->len));
 	case DMRING_IOC_STATUSES:
 		return read_statuses(f, arg);
 	default:
-		return call(f, &c);
+		return dmring_host_call(f, &c);
 	}
 }
 
@@ -438,6 +397,7 @@ int dmring_host_open(struct dmring_host_file **to)
 	**to = (struct dmring_host_file){
 		.fd = fd, .lock = PTHREAD_MUTEX_INITIALIZER, .channel = { -1, -1 }, .watch = -1,
 	};
+	getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(*to)->buffer_size, &(socklen_t){ sizeof(int) });
 	return 0;
 }
 
@@ -460,12 +420,12 @@ int dmring_host_delegate(struct dmring_host_file *f, int (*attach)(int, struct d
 			 struct dmring_ioc_attach *args)
 {
 	struct call c = { .p.op = DMRING_HOST_TOKEN };
-	int err = send_packet(f, f->fd, &c.p, c.arg, 0) ?: receive_reply(f, f->fd, &c, MSG_PEEK);
+	int err = dmring_host_send(f, f->fd, &c) ?: dmring_host_receive(f, f->fd, &c, MSG_PEEK);
 
 	if (err)
 		return err;
 	err = attach(f->fd, args);
-	return receive_reply(f, f->fd, &c, 0) ?: err;
+	return dmring_host_receive(f, f->fd, &c, 0) ?: err;
 }
 
 int dmring_host_attach_other(int fd, unsigned long cmd, struct dmring_ioc_attach *args)
@@ -482,7 +442,7 @@ int dmring_host_attach_other(int fd, unsigned long cmd, struct dmring_ioc_attach
 	err = dmring_host_open(&own);
 	if (err)
 		return err;
-	err = call(own, &c);
+	err = dmring_host_call(own, &c);
 	dmring_host_close(own);
 	return err;
 }

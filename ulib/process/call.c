@@ -286,7 +286,7 @@ static bool has_other(const struct offer *o, const struct process_member *m)
 
 static bool below_call_limit(const struct process_member *m)
 {
-	return m->serving_count < DMRING_CALLS_MAX;
+	return m->serving_count < m->max_requests;
 }
 
 /* Pick the next server with space, round-robin, and reserve the space. NULL if all are full. */
@@ -533,7 +533,11 @@ static int reply_locked(struct process_member *m, __u64 cap, struct unicast *u)
 	if (!c)
 		return dmring_fail(-ESTALE,
 				   "cannot reply: no such request is pending at this member; it may have timed out");
-	if (!dmring_process_take_space(c->client, cost(u->p.len))) {
+	/* A connection takes its replies out of turn, so unread messages must not displace them. */
+	if (c->client->r.flags & IN_CONNECTION && !(u->flags & DMRING_REPLY_MORE)) {
+		__atomic_add_fetch(&c->client->load, ONE_MESSAGE + cost(u->p.len),
+				   __ATOMIC_ACQUIRE);
+	} else if (!dmring_process_take_space(c->client, cost(u->p.len))) {
 		fail_call(c, ENOBUFS, DMRING_REPLY_UNKNOWN);
 		return 0;
 	}

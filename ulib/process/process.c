@@ -377,6 +377,7 @@ static int init_member(struct process_member *m, const struct dmring_opts *o)
 	m->r.flags = o->flags;
 	m->max_bytes = o->out_size ? o->out_size : QUEUE_BYTES;
 	m->max_len = o->queue_len ? o->queue_len : QUEUE_LEN;
+	m->max_requests = o->max_requests ?: DMRING_CALLS_MAX;
 	m->space_fd = -1;
 	m->want = 1;
 	m->taken_end = &m->taken;

@@ -171,7 +171,7 @@ struct blocked_send {
 /**
  * struct process_member - a member of an in-process ring
  * @r: head common to both scopes
- * @ring: invariant, as are @max_bytes and @max_len
+ * @ring: invariant, as are @max_bytes, @max_len and @max_requests
  * @rcu: for deferred freeing
  *
  * Send side:
@@ -223,6 +223,7 @@ struct process_member {
 	struct process_ring *ring;
 	__u64 max_bytes;
 	__u64 max_len;
+	unsigned int max_requests;
 	struct rcu_head rcu;
 
 	alignas(SIDE_ALIGN) struct packet *building;
@@ -342,6 +343,12 @@ int dmring_process_wake(struct dmring *r);
 int dmring_process_event(struct dmring *r, struct dmring_ev *ev);
 int dmring_process_until(struct dmring *r);
 int dmring_process_wait_reply(struct dmring *r, struct dmring_response *a);
+/*
+ * For a connection: remove the next reply from the queue, or return NULL. The descriptor then shows
+ * only what arrives later. The caller owns a reference to the packet, which has the data of @msg.
+ */
+struct packet *dmring_process_take_reply(struct dmring *r, struct dmring_msg *msg);
+int dmring_process_open_space_fd(struct process_member *m);
 
 /* subscriptions.c */
 int dmring_process_subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags);

@@ -265,7 +265,7 @@ static void set_want(struct process_member *m, __u64 want)
 		dmring_process_signal(m);
 }
 
-static int open_space_fd(struct process_member *m)
+int dmring_process_open_space_fd(struct process_member *m)
 {
 	if (m->space_fd >= 0)
 		return 0;
@@ -288,7 +288,7 @@ int dmring_process_wait(struct dmring *r, unsigned int what, size_t n,
 	if (ready(m, what, n))
 		return 0;
 	if (what & DMRING_WAIT_WRITE) {
-		ret = open_space_fd(m);
+		ret = dmring_process_open_space_fd(m);
 		if (ret)
 			return ret;
 		__atomic_add_fetch(&m->ring->waiting, 1, __ATOMIC_SEQ_CST);
@@ -311,6 +311,23 @@ int dmring_process_wake(struct dmring *r)
 	full_fence();
 	dmring_process_set_signal(process_member(r));
 	return 0;
+}
+
+struct packet *dmring_process_take_reply(struct dmring *r, struct dmring_msg *msg)
+{
+	struct process_member *m = process_member(r);
+	struct queue_entry *entry;
+
+	check_deadlines(m);
+	entry = dmring_process_extract(m, DMRING_REC_REPLY, 0);
+	if (!entry) {
+		clear_signal(m);
+		return NULL;
+	}
+
+	describe(m, entry, msg);
+	release_space(m, ONE_MESSAGE + cost(entry->p->len));
+	return entry->p;
 }
 
 /* Wait for a reply with @cookie and remove it from the queue; returns 0 or -errno */

@@ -8,7 +8,8 @@ from pathlib import Path
 from setuptools import Extension, setup
 
 TOP = Path(__file__).resolve().parents[2]
-SOURCES = ("ulib/*.c", "ulib/host/*.c", "ulib/process/*.c", "services/tables/lib/**/*.c",
+SOURCES = ("ulib/*.c", "ulib/host/*.c", "ulib/process/*.c", "ulib/connection/*.c",
+           "services/tables/lib/**/*.c",
            "common/text/*.c")
 BINDINGS = "build/_lib.c"
 LIBRARIES = ("liburcu-bp", "libmnl", "libxxhash")
