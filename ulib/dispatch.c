@@ -138,14 +138,14 @@ static void *run(void *arg)
 }
 
 /* Block all signals in the new thread, so that the program's own threads receive them. */
-static int create(struct dmring_dispatch *d)
+int dmring_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg)
 {
 	sigset_t all, old;
 	int err;
 
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
-	err = pthread_create(&d->thread, NULL, run, d);
+	err = pthread_create(thread, NULL, fn, arg);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);
 	return err;
 }
@@ -158,7 +158,7 @@ static int start(struct dmring_dispatch *d)
 	if (d->wake < 0)
 		return -errno;
 	store_release(&d->r->dispatch, d);
-	err = create(d);
+	err = dmring_start_thread(&d->thread, run, d);
 	if (err) {
 		store_release(&d->r->dispatch, NULL);
 		close(d->wake);

@@ -430,6 +430,8 @@ void dmring_retry_free(struct dmring_call_queue *q);
 
 /* dispatch.c: whether the caller is the dispatch thread of @r */
 bool dmring_in_dispatch(const struct dmring *r);
+/* Like pthread_create(), for a thread of the library */
+int dmring_start_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg);
 
 /* attach.c: copy and check the arguments of a new handle, which may also have @more_flags */
 int dmring_read_opts(struct dmring_opts *to, const struct dmring_opts *from, const char *name,

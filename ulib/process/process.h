@@ -348,6 +348,8 @@ int dmring_process_wait_reply(struct dmring *r, struct dmring_response *a);
  * only what arrives later. The caller owns a reference to the packet, which has the data of @msg.
  */
 struct packet *dmring_process_take_reply(struct dmring *r, struct dmring_msg *msg);
+/* Whether the blocked send, or else a message of @n bytes, would be accepted or fail immediately */
+bool dmring_process_can_send(struct process_member *m, size_t n);
 int dmring_process_open_space_fd(struct process_member *m);
 
 /* subscriptions.c */

@@ -182,17 +182,20 @@ static bool readable(struct process_member *m, size_t n)
 	       __atomic_exchange_n(&m->kicked, 0, __ATOMIC_SEQ_CST);
 }
 
+bool dmring_process_can_send(struct process_member *m, size_t n)
+{
+	if (m->blocked.type == DMRING_REC_TOPIC)
+		return dmring_process_can_publish(m);
+	return m->blocked.type ? dmring_process_can_request(m) : dmring_process_has_space(m, n);
+}
+
 static bool ready(struct process_member *m, unsigned int what, size_t n)
 {
 	check_deadlines(m);
 	if (what & DMRING_WAIT_READ &&
 	    (load_relaxed(&m->r.woken) || readable(m, what & DMRING_WAIT_WRITE ? 1 : n)))
 		return true;
-	if (!(what & DMRING_WAIT_WRITE))
-		return false;
-	if (m->blocked.type == DMRING_REC_TOPIC)
-		return dmring_process_can_publish(m);
-	return m->blocked.type ? dmring_process_can_request(m) : dmring_process_has_space(m, n);
+	return what & DMRING_WAIT_WRITE && dmring_process_can_send(m, n);
 }
 
 /* Request a wake-up; the caller then checks its condition once more before it sleeps. */

@@ -1,0 +1,356 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: beginning, awaiting and cancelling the calls of a connection
+ */
+#include <stdio.h>
+
+#include "connection.h"
+
+/**
+ * struct begun_call - a call of dmring_call_begin(); its request follows it
+ * @result: what the program has; filled in by the first wait that finds the call done
+ * @c: NULL if the call has failed before it was queued
+ */
+struct begun_call {
+	struct dmring_result result;
+	struct connection *c;
+	struct own_call call;
+	struct dmring_response response;
+	char why[WHY_SIZE];
+};
+
+static inline int put_request(struct connection *c, struct dmring_queued *p, __u32 more_flags)
+{
+	__u32 flags = p->head.flags;
+	int ret;
+
+	p->head.flags |= more_flags;
+	ret = c->member->ops->request(c->member, &p->head, p->data, p->len);
+	p->head.flags = flags;
+
+	if (!ret)
+		store_relaxed(&c->is_unsubmitted, true);
+	return ret;
+}
+
+/* The queue must not change now, so the next wait deals with a lost member. */
+int dmring_conn_send_request(struct dmring *r, struct dmring_queued *p)
+{
+	struct connection *c = connection_of(r);
+	int ret = c->member ? put_request(c, p, c->queue.flags) : -EAGAIN;
+
+	return ret == -ENOTCONN ? -EAGAIN : ret;
+}
+
+static inline void init_call(struct connection *c, struct own_call *call, enum call_kind kind,
+			     const struct dmring_in_request *head, const void *data, size_t len)
+{
+	call->queued.head = *head;
+	call->queued.head.cookie = ++c->r.calls;
+	call->queued.data = data;
+	call->queued.len = len;
+
+	call->kind = kind;
+	call->cookie = head->cookie;
+	call->is_done = false;
+	call->has_parts = false;
+	call->reply = NULL;
+	call->notice = NULL;
+}
+
+static int no_memory(void)
+{
+	return dmring_fail(-ENOMEM, "cannot send the request: out of memory");
+}
+
+static int prepare_notice(struct connection *c, struct own_call *call)
+{
+	struct dmring_msg empty = { .type = DMRING_REC_REPLY, .data = "" };
+
+	return dmring_conn_copy(c, &call->notice, &empty) ? 0 : no_memory();
+}
+
+/* Without a member, the call waits for the next one. */
+static int queue_call(struct connection *c, struct own_call *call)
+{
+	int ret = require_member(c);
+
+	return ret && ret != -EAGAIN ? ret : dmring_queue_add(&c->queue, &call->queued);
+}
+
+/* No thread may be waiting for the call. */
+static void leave_to_others(struct connection *c)
+{
+	submit_unless_batching(c);
+	dmring_conn_review(c);
+}
+
+static bool has_result(struct connection *c, const struct waiter *w)
+{
+	(void)c;
+	return w->call->is_done;
+}
+
+/*
+ * dmring_call()
+ */
+
+/* A thread has one such call at a time and keeps its time, so it needs no credit and no timer. */
+static inline bool send_at_once(struct connection *c, struct own_call *call)
+{
+	check_member(c);
+	if (!cds_list_empty(&c->queue.waiting) || dmring_conn_send_request(&c->r, &call->queued))
+		return false;
+
+	dmring_queue_add_sent(&c->queue, &call->queued);
+	return true;
+}
+
+static int call_and_wait(struct dmring *r, const struct dmring_in_request *head, const void *data,
+			 size_t len, struct dmring_response *response)
+{
+	struct connection *c = lock_connection(r);
+	struct own_call call;
+	struct waiter w = {
+		.is_done = has_result, .needs.what = NEED_REPLY, .deadline = response->expires,
+		.call = &call,
+	};
+	int ret;
+
+	init_call(c, &call, CALL_SYNC, head, data, len);
+	call.response = response;
+	ret = send_at_once(c, &call) ? 0 : queue_call(c, &call);
+	if (ret)
+		return unlock_with(c, ret);
+
+	dmring_conn_wait(c, &w);
+	if (!call.is_done)
+		dmring_conn_fail_call(c, &call.queued, -ETIMEDOUT);
+	if (c->drain_step != DRAIN_NONE)
+		dmring_conn_notify(c);
+	return unlock_with(c, 0);
+}
+
+/*
+ * dmring_call_start() and dmring_call_queue()
+ */
+
+/* The request keeps its order among the messages, and so blocks them while it waits. */
+static int send_in_order(struct connection *c, struct own_call *call)
+{
+	struct dmring_queued *p = &call->queued;
+	int ret = require_member(c);
+
+	if (!ret) {
+		dmring_queue_add_sent(&c->queue, p);
+		ret = dmring_queue_start_timer(&c->queue, p) ?: put_request(c, p, 0);
+		if (ret)
+			dmring_queue_remove(&c->queue, p);
+	}
+	return ret ? dmring_conn_failed_send(c, ret, p->len) : 0;
+}
+
+static int start_stream(struct dmring *r, const struct dmring_in_request *head, const void *data,
+			size_t len, int (*send)(struct connection *c, struct own_call *call))
+{
+	struct own_call *call = malloc(sizeof(*call) + len);
+	struct connection *c;
+	int ret;
+
+	if (!call)
+		return no_memory();
+	if (len)
+		memcpy(call + 1, data, len);
+
+	c = lock_connection(r);
+	init_call(c, call, CALL_STREAM, head, call + 1, len);
+	ret = prepare_notice(c, call) ?: send(c, call);
+	if (ret) {
+		dmring_conn_free_item(c, call->notice);
+		free(call);
+	} else {
+		leave_to_others(c);
+	}
+	return unlock_with(c, ret);
+}
+
+static int send_one_way(struct dmring *r, const struct dmring_in_request *head, const void *data,
+			size_t len)
+{
+	struct connection *c = lock_connection(r);
+	int ret = require_member(c) ?: c->member->ops->request(c->member, head, data, len);
+
+	if (ret)
+		return unlock_with(c, dmring_conn_failed_send(c, ret, len));
+
+	submit_unless_batching(c);
+	return unlock_with(c, 0);
+}
+
+static int start(struct dmring *r, const struct dmring_in_request *head, const void *data,
+		 size_t len)
+{
+	if (head->flags & DMRING_REQUEST_ONE_WAY)
+		return send_one_way(r, head, data, len);
+	return start_stream(r, head, data, len, send_in_order);
+}
+
+static int queue(struct dmring *r, const struct dmring_in_request *head, const void *data,
+		 size_t len)
+{
+	return start_stream(r, head, data, len, queue_call);
+}
+
+void dmring_conn_call_ops(struct dmring_ops *ops)
+{
+	ops->call = call_and_wait;
+	ops->request = start;
+	ops->queue = queue;
+}
+
+/*
+ * dmring_call_begin()
+ */
+
+static struct begun_call *begun_of(struct dmring_result *result)
+{
+	return container_of(result, struct begun_call, result);
+}
+
+/* The message is this thread's. */
+static void set_result(struct begun_call *b, int error, __u32 flags)
+{
+	const struct item *reply = b->call.reply;
+
+	if (error)
+		snprintf(b->why, sizeof(b->why), "%s",
+			 *dmring_why() ? dmring_why() : dmring_strerror(error));
+	b->result = (struct dmring_result){
+		.error = error, .flags = flags, .why = b->why,
+		.data = reply ? reply->m.data : "", .len = reply ? reply->m.len : 0,
+	};
+	why_clear();
+}
+
+static int check_begin(struct dmring *r, const char *service, size_t len, unsigned int flags)
+{
+	int ret = check_connection(r, "dmring_call_begin");
+
+	if (!ret && flags & ~DMRING_REQUEST_IDEMPOTENT)
+		return dmring_fail(-EINVAL, "invalid flags %#x; use 0 or DMRING_REQUEST_IDEMPOTENT",
+				   flags);
+	return ret ?: dmring_check_request(r, service, len, 0, flags);
+}
+
+/* A call that has failed already, with @error, is announced like any other. */
+static bool begin(struct begun_call *b, const struct dmring_in_request *head, size_t len, int error)
+{
+	struct connection *c = lock_connection(&b->c->r);
+	struct own_call *call = &b->call;
+
+	init_call(c, call, CALL_BEGUN, head, b + 1, len);
+	call->response = &b->response;
+	if (call->cookie && prepare_notice(c, call))
+		return unlock_with(c, false);
+
+	error = error ?: queue_call(c, call);
+	if (error) {
+		set_result(b, error, DMRING_REPLY_RING);
+		dmring_queue_add_sent(&c->queue, &call->queued);
+		dmring_conn_fail_call(c, &call->queued, error);
+	}
+
+	leave_to_others(c);
+	return unlock_with(c, true);
+}
+
+struct dmring_result *dmring_call_begin(struct dmring *r, const char *service, const void *data,
+					size_t len, __u64 cookie, unsigned int flags,
+					int timeout_ms)
+{
+	int error = check_begin(r, service, len, flags);
+	struct begun_call *b = malloc(sizeof(*b) + (error ? 0 : len));
+	struct dmring_in_request head;
+
+	if (!b)
+		return NULL;
+	memset(b, 0, sizeof(*b));
+	if (!r || !(r->flags & IS_CONNECTION)) {
+		set_result(b, error, DMRING_REPLY_RING);
+		return &b->result;
+	}
+
+	b->c = connection_of(r);
+	if (len && !error)
+		memcpy(b + 1, data, len);
+	dmring_init_request(&head, error ? "" : service, cookie, flags, timeout_ms);
+	if (begin(b, &head, len, error))
+		return &b->result;
+
+	free(b);
+	return NULL;
+}
+
+int dmring_call_wait(struct dmring_result *result, int timeout_ms)
+{
+	struct begun_call *b = begun_of(result);
+	struct dmring_response *response = &b->response;
+	struct waiter w;
+	int ret;
+
+	if (!b->c)
+		return 0;
+
+	w = waiter_for(lock_connection(&b->c->r), has_result, NEED_REPLY, timeout_ms);
+	w.call = &b->call;
+	ret = b->call.is_done ? 0 : dmring_conn_wait(b->c, &w);
+
+	if (!ret && !result->why)
+		set_result(b, response->error ?
+			   dmring_call_error(b->call.queued.head.service, response) : 0,
+			   response->flags);
+	return unlock_with(b->c, ret == -ETIMEDOUT ? -EAGAIN : ret);
+}
+
+/* If the input space is full, the ring is not told. The result says that the outcome is unknown. */
+static void cancel(struct connection *c, struct own_call *call)
+{
+	struct dmring_queued withdrawal = { .head = call->queued.head };
+
+	if (call->is_done)
+		return;
+
+	withdrawal.head.flags = DMRING_REQUEST_CANCEL;
+	if (call->queued.is_sent && c->queue.flags & DMRING_REQUEST_QUEUE)
+		put_request(c, &withdrawal, 0);
+
+	dmring_conn_fail_call(c, &call->queued, -ECANCELED);
+	leave_to_others(c);
+}
+
+void dmring_call_cancel(struct dmring_result *result)
+{
+	struct begun_call *b = begun_of(result);
+
+	if (!b->c)
+		return;
+
+	cancel(lock_connection(&b->c->r), &b->call);
+	pthread_mutex_unlock(&b->c->lock);
+}
+
+void dmring_call_end(struct dmring_result *result)
+{
+	struct begun_call *b = begun_of(result);
+
+	if (b->c) {
+		struct connection *c = lock_connection(&b->c->r);
+
+		dmring_conn_free_item(c, b->call.notice);
+		b->call.notice = NULL;
+		cancel(c, &b->call);
+		dmring_conn_free_item(c, b->call.reply);
+		pthread_mutex_unlock(&c->lock);
+	}
+	free(b);
+}

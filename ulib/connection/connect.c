@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: creating and freeing a connection
+ */
+#include <stdio.h>
+
+#include "connection.h"
+
+#define CONNECT_FLAGS	(DMRING_LAZY | DMRING_NO_RECONNECT | DMRING_INTERRUPT)
+#define FIRST_LIMIT	2	/* one request in progress, and the next one at hand */
+#define ONE_TRY_MS	5000	/* how long a single attempt waits for dmring-host's answers */
+
+static struct dmring_ops connection_ops;	/* invariant after make_ops() */
+
+/* No other thread knows @c any more. */
+static void destroy(struct connection *c)
+{
+	c->r.ops->release(&c->r);
+	dmring_conn_free_settings(c);
+	dmring_conn_empty_inbox(c);
+
+	free(c->queue.timers.heap);
+	free(c->serving.all);
+	free(c->reserved);
+	free((char *)c->opts.device);
+	free(c->host);
+	free(c->name);
+
+	pthread_mutex_destroy(&c->lock);
+	pthread_mutex_destroy(&c->settings_lock);
+	free(c);
+}
+
+/* @forked: the child comes from clone(2), which runs no handlers. Nothing is safe to touch then. */
+static int disconnect(struct dmring *r, bool forked)
+{
+	if (forked)
+		return 0;
+
+	dmring_conn_unregister(connection_of(r));
+	dmring_conn_stop(connection_of(r), destroy);
+	return 0;
+}
+
+static bool has_drained(struct connection *c, const struct waiter *w)
+{
+	return c->drained || dmring_conn_is_writable(c, &w->needs);
+}
+
+static void finish_drain(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+	struct waiter w = { .is_done = has_drained, .deadline = load_relaxed(&c->drain_until) };
+
+	if (!r->dispatch)
+		w.needs = (struct needs){ .what = NEED_CONFIRM, .last = tally_of(c)->accepted };
+	if (w.deadline)
+		dmring_conn_wait(c, &w);
+	pthread_mutex_unlock(&c->lock);
+}
+
+static void make_ops(void)
+{
+	connection_ops.free = disconnect;
+	connection_ops.finish = finish_drain;
+	dmring_conn_send_ops(&connection_ops);
+	dmring_conn_receive_ops(&connection_ops);
+	dmring_conn_call_ops(&connection_ops);
+	dmring_conn_control_ops(&connection_ops);
+}
+
+static void init(struct connection *c, const struct dmring_opts *opts)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	bool is_process = opts->scope == DMRING_PROCESS;
+
+	pthread_once(&once, make_ops);
+	memset(c, 0, sizeof(*c));
+	c->r.ops = &connection_ops;
+	c->r.fd = -1;
+	c->r.flags = opts->flags | DMRING_CALLS | IS_CONNECTION;
+	c->scope = is_process ? &dmring_conn_process_scope : &dmring_conn_kernel_scope;
+	c->opts = *opts;
+	c->descriptor.ours = -1;
+	c->serving.limit = opts->max_requests ?: FIRST_LIMIT;
+
+	pthread_mutex_init(&c->lock, NULL);
+	pthread_mutex_init(&c->settings_lock, NULL);
+	CDS_INIT_LIST_HEAD(&c->waiters);
+	CDS_INIT_LIST_HEAD(&c->inbox.items);
+	CDS_INIT_LIST_HEAD(&c->held);
+	CDS_INIT_LIST_HEAD(&c->settings.all);
+	dmring_queue_init(&c->queue, &c->r, dmring_conn_send_request);
+}
+
+static int no_memory(void)
+{
+	return dmring_fail(-ENOMEM, "cannot connect: out of memory");
+}
+
+static int copy_arguments(struct connection *c, const char *name, const struct dmring_opts *opts)
+{
+	c->r.generation = dmring_fork_generation();
+	c->name = strdup(name);
+	c->host = strdup(dmring_host() ?: "");
+	c->opts.device = opts->device ? strdup(opts->device) : NULL;
+	c->opts.services = NULL;
+	snprintf(c->why, sizeof(c->why),
+		 "cannot attach to ring \"%s\": dmring-host does not answer; it may be stopped",
+		 name);
+
+	if (dmring_conn_register(c))
+		return no_memory();
+	if (!c->r.generation || !c->name || !c->host || (opts->device && !c->opts.device))
+		return no_memory();
+	return 0;
+}
+
+static int add_services(struct connection *c, const char *const *services)
+{
+	__u32 unused;
+	int ret = 0;
+
+	for (; !ret && services && *services; services++)
+		ret = dmring_check_request(&c->r, *services, 0, 0, 0) ?:
+		      dmring_conn_add_setting(c, NULL, SET_SERVICE, *services, strlen(*services),
+					      &unused);
+	return ret;
+}
+
+static bool has_attached(struct connection *c, const struct waiter *w)
+{
+	(void)w;
+	return c->members || c->is_final;
+}
+
+static int await_ring(struct connection *c, int timeout_ms)
+{
+	struct waiter w = waiter_for(lock_connection(&c->r), has_attached, 0, timeout_ms);
+	int ret = dmring_conn_start(c);
+
+	if (ret)
+		return unlock_with(c, ret);
+
+	if (timeout_ms)
+		ret = dmring_conn_wait(c, &w);
+	else
+		dmring_conn_await_attempt(c, deadline_in(ONE_TRY_MS));
+
+	if (c->members || (c->r.flags & DMRING_LAZY && !c->is_final))
+		ret = 0;
+	else if (ret != -EINTR)
+		ret = dmring_fail(c->error ?: -ETIMEDOUT, "%s", c->why);
+	return unlock_with(c, ret);
+}
+
+/* Returns @error, and keeps its message. */
+static int give_up(struct connection *c, int error)
+{
+	char why[WHY_SIZE];
+
+	snprintf(why, sizeof(why), "%s", dmring_why());
+	disconnect(&c->r, false);
+	return dmring_fail(error, "%s", why);
+}
+
+int dmring_connect(struct dmring **r, const char *name, const struct dmring_opts *opts,
+		   int timeout_ms)
+{
+	struct connection *c;
+	struct dmring_opts o;
+	int ret;
+
+	if (!r)
+		return dmring_fail(-EINVAL, "the pointer for the new handle is NULL");
+	*r = NULL;
+
+	ret = dmring_read_opts(&o, opts, name, CONNECT_FLAGS);
+	if (ret)
+		return ret;
+	if (o.max_requests > DMRING_CALLS_MAX)
+		return dmring_fail(-ERANGE, "opts.max_requests is too large (at most %d)",
+				   DMRING_CALLS_MAX);
+
+	c = aligned_alloc(__alignof__(*c), sizeof(*c));
+	if (!c)
+		return no_memory();
+	init(c, &o);
+
+	ret = copy_arguments(c, name, &o) ?: add_services(c, o.services) ?:
+	      await_ring(c, timeout_ms);
+	if (ret)
+		return give_up(c, ret);
+
+	*r = &c->r;
+	return 0;
+}

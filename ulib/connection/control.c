@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the settings and the state of a connection, as the program changes and reads them
+ *
+ * Whatever talks to the ring runs without the lock, because dmring-host may be stopped.
+ */
+#include "connection.h"
+
+/* If the ring is there, a function without a timeout works at once, also right after fork(). */
+static int try_to_attach(struct connection *c)
+{
+	int ret = require_member(lock_connection(&c->r));
+
+	if (ret == -EAGAIN) {
+		dmring_conn_await_attempt(c, 0);
+		ret = require_member(c);
+	}
+	return unlock_with(c, ret == -EAGAIN ? 0 : ret);
+}
+
+/* Sets *@member, which may be NULL. Unless this fails, end_change() must follow. */
+static int begin_change(struct connection *c, struct dmring **member)
+{
+	int ret = try_to_attach(c);
+
+	if (ret)
+		return ret;
+
+	pthread_mutex_lock(&c->settings_lock);
+	*member = pin_member(c);
+	return 0;
+}
+
+/* A change that has come too late for the member applies to the next one. */
+static int end_change(struct connection *c, int ret)
+{
+	unpin_member(c);
+	pthread_mutex_unlock(&c->settings_lock);
+	if (ret != -ENOTCONN)
+		return ret;
+
+	why_clear();
+	return try_to_attach(c);
+}
+
+static int change(struct connection *c, enum setting_kind kind, const void *name, size_t len,
+		  bool end, __u32 *number)
+{
+	struct dmring *member;
+	int ret = begin_change(c, &member);
+
+	if (ret)
+		return ret;
+
+	if (end)
+		ret = dmring_conn_remove_setting(c, member, kind, name, len);
+	else if (kind == SET_SERVICE && load_relaxed(&c->drain_until))
+		ret = dmring_fail(-ESHUTDOWN, "cannot offer a service after dmring_drain()");
+	else
+		ret = dmring_conn_add_setting(c, member, kind, name, len, number);
+	return end_change(c, ret);
+}
+
+static int subscribe(struct dmring *r, const void *topic, size_t len, unsigned int flags)
+{
+	return change(connection_of(r), flags & DMRING_PREFIX ? SET_PREFIX : SET_TOPIC, topic, len,
+		      flags & DMRING_SUBSCRIBE_END, NULL);
+}
+
+static int offer(struct dmring *r, const char *service, bool end, __u32 *number)
+{
+	return change(connection_of(r), SET_SERVICE, service, strlen(service), end, number);
+}
+
+static int set_status(struct dmring *r, __u32 state, __u32 progress, const char *text)
+{
+	struct dmring_member_status status = { .state = state, .progress = progress };
+	struct connection *c = connection_of(r);
+	struct dmring *member;
+	int ret = begin_change(c, &member);
+
+	if (ret)
+		return ret;
+
+	ret = member ? dmring_status_set(member, state, progress, text) : 0;
+	if (!ret || ret == -ENOTCONN) {
+		memcpy(status.text, text, strlen(text));
+		lock_connection(r);
+		c->settings.has_status = true;
+		c->settings.status = status;
+		pthread_mutex_unlock(&c->lock);
+	}
+	return end_change(c, ret);
+}
+
+static int set_ballot(struct dmring *r, bool is_willing, unsigned int weight)
+{
+	struct connection *c = connection_of(r);
+	struct dmring *member;
+	int ret = begin_change(c, &member);
+
+	if (ret)
+		return ret;
+
+	ret = member ? dmring_ballot(member, is_willing, weight) : 0;
+	if (!ret || ret == -ENOTCONN) {
+		lock_connection(r);
+		c->settings.has_ballot = true;
+		c->settings.is_willing = is_willing;
+		c->settings.weight = weight;
+		pthread_mutex_unlock(&c->lock);
+	}
+	return end_change(c, ret);
+}
+
+/*
+ * Questions to the member
+ */
+
+/* Returns the member or NULL. One of the next two functions must follow. */
+static struct dmring *ask(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	c->checked_at = 0;
+	if (!c->is_final)
+		require_member(c);
+	pthread_mutex_unlock(&c->lock);
+	return pin_member(c);
+}
+
+static __u64 answer(struct dmring *r, __u64 value)
+{
+	unpin_member(connection_of(r));
+	return value;
+}
+
+/* -ENOTCONN becomes @while_connecting, unless it is final. */
+static int answer_or(struct dmring *r, int ret, int while_connecting)
+{
+	struct connection *c = connection_of(r);
+
+	unpin_member(c);
+	if (ret != -ENOTCONN)
+		return ret;
+
+	check_member(lock_connection(r));
+	return unlock_with(c, dmring_fail(c->is_final ? ret : while_connecting, "%s", c->why));
+}
+
+static int statuses(struct dmring *r, __u64 *next, struct dmring_member_status *s, unsigned int max)
+{
+	struct dmring *m = ask(r);
+
+	return answer_or(r, m ? m->ops->statuses(m, next, s, max) : -ENOTCONN, -EAGAIN);
+}
+
+static int position(struct dmring *r, struct dmring_position *p)
+{
+	struct dmring *m = ask(r);
+
+	return answer_or(r, m ? dmring_position_get(m, p->view, p) : -ENOTCONN, -EAGAIN);
+}
+
+static int resign(struct dmring *r)
+{
+	struct dmring *m = ask(r);
+
+	return answer_or(r, m ? dmring_resign(m) : -ENOTCONN, -EPERM);
+}
+
+uint64_t dmring_reconnects(struct dmring *r)
+{
+	struct connection *c;
+	__u64 members;
+
+	if (!r || !(r->flags & IS_CONNECTION))
+		return 0;
+
+	c = lock_connection(r);
+	members = c->members;
+	pthread_mutex_unlock(&c->lock);
+	return members ? members - 1 : 0;
+}
+
+/* A new member has lost all that the last one held, and a new ring counts from the start. */
+static int quorum(struct dmring *r, struct dmring_quorum *q)
+{
+	struct dmring *m = ask(r);
+	int ret = m ? dmring_quorum_get(m, q) : -ENOTCONN;
+
+	q->generation += dmring_reconnects(r) << 20;
+	return answer_or(r, ret, -ENOLINK);
+}
+
+static int state(struct dmring *r)
+{
+	int ret = answer_or(r, ask(r) ? 0 : -ENOTCONN, -EAGAIN);
+
+	return !ret ? DMRING_STATE_ATTACHED :
+	       ret == -EAGAIN ? DMRING_STATE_CONNECTING : DMRING_STATE_DETACHED;
+}
+
+static int reason(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	check_member(c);
+	return unlock_with(c, c->reason);
+}
+
+/* The counters are those of the present member. */
+#define COUNTER(type, name, otherwise)					\
+static type name(struct dmring *r)					\
+{									\
+	struct dmring *m = pin_member(connection_of(r));		\
+									\
+	return answer(r, m && m->ops->name ? m->ops->name(m) : (otherwise));	\
+}
+
+COUNTER(__u64, sent, 0)
+COUNTER(__u64, stable, 0)
+COUNTER(__u64, dropped, 0)
+COUNTER(__u64, rejected, 0)
+COUNTER(__u32, max_msg, DMRING_MSG_MAX)
+COUNTER(__u32, topic_room, DMRING_TOPIC_HEAD(DMRING_TOPIC_MAX))
+
+static int in_office(struct dmring *r)
+{
+	struct dmring *m = ask(r);
+
+	return answer(r, m && dmring_in_office(m));
+}
+
+static void update_weight(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	if (c->member)
+		dmring_update_weight(c->member);
+	pthread_mutex_unlock(&c->lock);
+}
+
+void dmring_conn_control_ops(struct dmring_ops *ops)
+{
+	ops->subscribe = subscribe;
+	ops->offer = offer;
+	ops->status = set_status;
+	ops->ballot = set_ballot;
+
+	ops->statuses = statuses;
+	ops->position = position;
+	ops->resign = resign;
+	ops->quorum = quorum;
+	ops->state = state;
+	ops->reason = reason;
+
+	ops->sent = sent;
+	ops->stable = stable;
+	ops->dropped = dropped;
+	ops->rejected = rejected;
+	ops->max_msg = max_msg;
+	ops->topic_room = topic_room;
+	ops->in_office = in_office;
+	ops->update_weight = update_weight;
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the graceful shutdown of a connection
+ *
+ *   DRAIN_NONE       the background thread withdraws the services. The ring then passes the
+ *                    requests that are on their way to other servers
+ *   DRAIN_SERVING    the program answers the requests that have arrived
+ *   DRAIN_READING    it reads the messages that had arrived by then, up to a REC_END
+ *   DRAIN_FLUSHING   its own calls end, and its messages are confirmed
+ */
+#include "connection.h"
+
+static bool has_requests(struct connection *c)
+{
+	struct item *item;
+
+	if (!dmring_conn_collect(c) || c->inbox.partial || dmring_conn_is_serving(c))
+		return true;
+
+	cds_list_for_each_entry(item, &c->inbox.items, node) {
+		if (item->m.type == DMRING_REC_REQUEST)
+			return true;
+	}
+	return false;
+}
+
+/* Without memory, the next call tries again. */
+static void mark_end(struct connection *c)
+{
+	struct item *end = NULL;
+
+	if (!dmring_conn_copy(c, &end, &(struct dmring_msg){ .type = REC_END, .data = "" }))
+		return;
+
+	end->is_claimed = !c->is_restored;
+	if (c->is_restored)
+		c->scope->mark_end(c->member, &end->place);
+	dmring_conn_push(c, end, false);
+	c->drain_step = DRAIN_READING;
+}
+
+static bool is_finished(struct connection *c)
+{
+	struct needs all = { .what = NEED_CONFIRM, .last = tally_of(c)->accepted };
+
+	return c->drain_step == DRAIN_FLUSHING && !has_calls(c) && !c->inbox.replies &&
+	       !dmring_conn_is_serving(c) && dmring_conn_is_writable(c, &all);
+}
+
+int dmring_conn_drain_result(struct connection *c)
+{
+	if (c->drained)
+		return c->drained;
+
+	if (c->drain_step == DRAIN_SERVING && !has_requests(c))
+		mark_end(c);
+	if (is_finished(c))
+		return dmring_conn_unflushed(c) <= tally_of(c)->doubtful ? -ECONNRESET : -ESHUTDOWN;
+	return left_ms(load_relaxed(&c->drain_until)) ? 0 : -ETIME;
+}
+
+int dmring_conn_drain_error(const struct connection *c)
+{
+	static const char *const unfinished[] = {
+		[DRAIN_NONE] = "the services are not withdrawn yet",
+		[DRAIN_SERVING] = "requests are still unanswered",
+		[DRAIN_READING] = "messages are still unread",
+		[DRAIN_FLUSHING] = "calls are still in flight, or messages are unconfirmed",
+	};
+
+	if (c->drained == -ETIME)
+		return dmring_fail(-ETIME, "the drain has timed out: %s", unfinished[c->drain_step]);
+	return dmring_fail(c->drained, "the connection is drained%s",
+			   c->drained == -ECONNRESET ? ", but sent messages may be lost" : "");
+}
+
+/* A signal handler must not clear the error message of the code that it interrupts. */
+int dmring_drain(struct dmring *r, int timeout_ms)
+{
+	__u64 none = 0;
+
+	if (!r || !(r->flags & IS_CONNECTION))
+		return check_connection(r, __func__);
+
+	compare_and_swap(&connection_of(r)->drain_until, &none,
+			 deadline_in(timeout_ms < 0 ? INT_MAX : timeout_ms));
+	dmring_conn_interrupt(connection_of(r));
+	return 0;
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: taking records from the member of a connection
+ *
+ * A reply must reach its caller although the program has not read what precedes it. So private
+ * records move to the inbox out of turn, and keep their place in the stream. Broadcasts move only
+ * when the program asks for the next one, so a slow reader causes backpressure.
+ */
+#include "connection.h"
+
+/* Replies wait in the ring too when the program leaves so much unread. */
+#define INBOX_MAX	(64U << 20)
+
+static int no_memory(void)
+{
+	return dmring_fail(-ENOMEM, "cannot copy a received message: out of memory");
+}
+
+/* Sets *@item to the complete copy of @record, or to NULL if there is none for the inbox. */
+static inline int copy_record(struct connection *c, const struct record *record, struct item **item)
+{
+	bool is_request = record->m.type == DMRING_REC_REQUEST;
+
+	*item = NULL;
+	if (record->m.type == DMRING_REC_REPLY) {
+		dmring_conn_take_reply(c, record);
+		return 0;
+	}
+
+	if (!dmring_conn_copy(c, is_request ? &c->inbox.partial : item, &record->m))
+		return no_memory();
+	if (is_request && !(record->m.flags & DMRING_FRAGMENT)) {
+		*item = c->inbox.partial;
+		(*item)->deadline = record->deadline;
+		c->inbox.partial = NULL;
+	}
+	return 0;
+}
+
+static int keep_private(struct connection *c, const struct record *record)
+{
+	struct item *item;
+	int copied = copy_record(c, record, &item);
+	int ret = c->scope->free(c->member, record) ?: copied;
+
+	if (ret) {
+		dmring_conn_free_item(c, item);
+	} else if (item) {
+		item->place = record->place;
+		dmring_conn_push(c, item, false);
+	}
+	return ret;
+}
+
+/* Returns 0, -EAGAIN, or an error that costs the member. */
+static inline int take_private(struct connection *c)
+{
+	struct record record;
+
+	return c->scope->take(c->member, &record) ?: keep_private(c, &record);
+}
+
+bool dmring_conn_collect(struct connection *c)
+{
+	int ret = c->member ? 0 : -EAGAIN;
+
+	while (!ret && c->inbox.bytes < INBOX_MAX)
+		ret = take_private(c);
+
+	if (ret && ret != -EAGAIN)
+		dmring_conn_lose(c);
+	return ret;
+}
+
+/* The record was overwritten while it was copied. With DMRING_EVENTS, the member says so next. */
+static int report_overwrite(struct connection *c)
+{
+	if (c->r.flags & DMRING_EVENTS)
+		return 0;
+	return dmring_conn_push_event(c, DMRING_EV_GAP, DMRING_GAP_SLOW, true) ? 0 : no_memory();
+}
+
+static int keep_in_turn(struct connection *c, struct record *record)
+{
+	struct item *item;
+	int ret;
+
+	record->place = (struct place){ .is_due = true };
+	record->deadline = record->m.type == DMRING_REC_REQUEST ? deadline_in(record->m.left_ms) : 0;
+	ret = copy_record(c, record, &item) ?: c->member->ops->release(c->member);
+
+	if (ret)
+		dmring_conn_free_item(c, item);
+	else if (item)
+		dmring_conn_push(c, item, true);
+	return ret == -EOVERFLOW ? report_overwrite(c) : ret;
+}
+
+/* Get one step closer to a due item. @first is the first of the inbox, which is not due, or NULL. */
+static inline int advance(struct connection *c, struct item *first)
+{
+	struct record record;
+	int ret = first || !c->kernel ? -EAGAIN : take_private(c);
+
+	if (ret != -EAGAIN)
+		return ret;
+
+	ret = c->scope->read(c->member, first ? &first->place : NULL, &record.m);
+	if (ret != -EINPROGRESS)
+		return ret ?: keep_in_turn(c, &record);
+
+	if (first)
+		first->place.is_due = true;
+	return 0;
+}
+
+static struct item *first_reply(struct connection *c)
+{
+	struct item *item;
+
+	if (!c->inbox.replies)
+		return NULL;
+
+	cds_list_for_each_entry(item, &c->inbox.items, node) {
+		if (item->m.type == DMRING_REC_REPLY)
+			return item;
+	}
+	return NULL;
+}
+
+/* Until the member is restored, its services have no numbers, and its gap is missing. */
+static struct item *first_of_earlier_member(struct connection *c)
+{
+	struct item *first = first_item(&c->inbox.items);
+
+	if (first && (first->is_claimed || is_event(first, DMRING_EV_DISCONNECTED)))
+		return first;
+	return first_reply(c);
+}
+
+struct item *dmring_conn_fetch(struct connection *c)
+{
+	if (reads_only_replies(c))
+		return first_reply(c);
+
+	while (c->is_restored) {
+		struct item *first = first_item(&c->inbox.items);
+		int ret;
+
+		if (first && first->place.is_due)
+			return first;
+
+		ret = advance(c, first);
+		if (ret == -EAGAIN)
+			return NULL;
+		if (ret)
+			dmring_conn_lose(c);
+	}
+	return first_of_earlier_member(c);
+}

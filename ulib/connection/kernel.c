@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the member of a connection, on a ring of the module or of dmring-host
+ *
+ * Memory ordering: see the top of cursor.c.
+ */
+#include "../cursor.h"
+#include "../record.h"
+#include "../wait.h"
+#include "connection.h"
+
+#define OLD_SLICE_MS	50	/* the oldest module cannot end another thread's wait */
+
+static int prepare(struct dmring *member, unsigned int call_limit)
+{
+	dmring_member(member)->s.user->call_limit = call_limit;
+	dmring_member(member)->s.user->reassembles = 1;
+	return 0;
+}
+
+/* A dead daemon must be noticed before a send, or the outcome of that would be unknown. */
+static __attribute((noinline)) void check_host(struct dmring_member *k, __u64 *checked_at)
+{
+	__u64 tick = clock_ns(CLOCK_MONOTONIC_COARSE);
+
+	if (tick != *checked_at)
+		dmring_host_check(k->s.host);
+	*checked_at = tick;
+}
+
+static bool is_attached(struct dmring *member, __u64 *checked_at)
+{
+	struct dmring_member *k = dmring_member(member);
+
+	if (k->s.host)
+		check_host(k, checked_at);
+	return dmring_attached(k);
+}
+
+/*
+ * Reading
+ */
+
+static __attribute((noinline)) int take_record(struct dmring_member *k, struct record *to)
+{
+	struct dmring_record found;
+	int ret = dmring_stream_out(k, k->cur.out, &found);
+
+	if (ret)
+		return ret;
+
+	to->m = found.m;
+	header(k->s.out + (k->cur.out & (k->s.a.out_size - 1)), &to->place.rec);
+	to->place.end = found.after.out;
+	to->place.is_due = found.due;
+	to->deadline = 0;
+	if (found.m.type == DMRING_REC_REQUEST)
+		to->deadline = load_relaxed(&((const struct dmring_request *)found.m.data)[-1].deadline);
+	return 0;
+}
+
+static int take(struct dmring *member, struct record *to)
+{
+	struct dmring_member *k = dmring_member(member);
+
+	refresh_out(k);
+	return k->cur.out == k->out_tail ? -EAGAIN : take_record(k, to);
+}
+
+static int free_record(struct dmring *member, const struct record *taken)
+{
+	struct dmring_member *k = dmring_member(member);
+
+	k->cur.out = taken->place.end;
+	dmring_stream_consume(member);
+	return dmring_attached(k) ? 0 : -ENOTCONN;
+}
+
+static int read_record(struct dmring *member, const struct place *before, struct dmring_msg *m)
+{
+	struct dmring_member *k = dmring_member(member);
+	int ret;
+
+	k->barrier = before ? &before->rec : NULL;
+	if (before)
+		k->plain_end = 0;
+
+	ret = dmring_stream_next(member, m, WANT_ALL);
+	if (ret && (k->cur.log != k->rel.log || k->cur.topic != k->rel.topic))
+		dmring_stream_consume(member);	/* release the skipped records */
+	return ret;
+}
+
+static void mark_end(struct dmring *member, struct place *p)
+{
+	struct dmring_member *k = dmring_member(member);
+
+	dmring_stream_refresh(k);
+	p->rec.pos = k->topic_tail << 32 | (__u32)k->tail;
+	p->rec.flags = DMRING_REC_AFTER_TOPIC;
+	p->is_due = send_only(k);
+}
+
+/*
+ * Waiting
+ */
+
+static __u64 room(struct dmring *member, size_t len)
+{
+	return space_wanted(dmring_member(member), len);
+}
+
+static bool has_room(struct dmring *member, __u64 need)
+{
+	struct dmring_member *k = dmring_member(member);
+
+	if (!accepts_messages(k))
+		return true;
+	if (need > k->s.a.in_size)
+		return dmring_member_request_space(k, need) != -EAGAIN;
+	return has_space(k, need);
+}
+
+static void arm(struct dmring *member, struct sleep *s)
+{
+	struct dmring_member *k = dmring_member(member);
+	bool reads = s->needs.what & NEED_READ && !send_only(k);
+
+	s->tails = k->out_tail + (reads ? k->tail + k->topic_tail : 0);
+
+	/* An eviction would break the calls, so ask to be skipped instead. */
+	if (s->has_calls && k->doing == DMRING_DOES_READ)
+		dmring_set_activity(k, DMRING_DOES_CALL);
+
+	/* The ring waits for either space or a confirmation. */
+	if (s->needs.what & NEED_WRITE)
+		store_relaxed(&k->s.user->confirm_at,
+			      s->needs.what & NEED_SPACE ? 0 : s->needs.last - k->tally.base);
+}
+
+struct spinner {
+	const struct dmring_member *k;
+	const struct sleep *s;
+};
+
+static int has_news(void *arg)
+{
+	const struct spinner *spinner = arg;
+	const struct dmring_slot *slot = &spinner->k->s;
+	__u64 tails = load_relaxed(&slot->kernel->out_tail);
+
+	if (spinner->s->needs.what & NEED_READ && !send_only(spinner->k))
+		tails += load_relaxed(&slot->group->index_tail) +
+			 load_relaxed(&slot->kernel->topic_tail);
+	return tails != spinner->s->tails || load_relaxed(spinner->s->is_woken) ? 0 : -EAGAIN;
+}
+
+static int spin(struct dmring_member *k, const struct sleep *s)
+{
+	if (!s->may_spin || s->needs.what & NEED_WRITE || !dmring_host_may_spin(k->s.host))
+		return -EAGAIN;
+	return dmring_member_submit(&k->r) ?:
+	       dmring_host_spin(k->s.host, has_news, &(struct spinner){ k, s });
+}
+
+/* Without DMRING_ENTER_PRIVATE, a threshold hides the broadcasts, except while the log is full. */
+static void adapt_to_old_ring(struct dmring_member *k, const struct sleep *s,
+			      struct dmring_ioc_enter *e)
+{
+	__u64 threshold = e->flags & DMRING_ENTER_PRIVATE ? NONE : 0;
+	__u64 kicks = load_relaxed(&k->s.kernel->kick_at) & load_relaxed(&k->s.kernel->topic_kick);
+
+	store_relaxed(&k->s.user->wake_at, threshold);
+	store_relaxed(&k->s.user->topic_wake_at, threshold);
+	full_fence();	/* as in sleep_in_kernel() */
+	if (threshold && kicks != NONE && !send_only(k))
+		usleep(200);
+
+	e->flags &= ~(DMRING_ENTER_PRIVATE | DMRING_ENTER_ALONE | DMRING_ENTER_UNTIL);
+	e->flags |= DMRING_ENTER_READ;
+	e->timeout_ns = left_ms(earlier(s->until, deadline_in(OLD_SLICE_MS))) * 1000000LL;
+}
+
+static void describe_sleep(struct dmring_member *k, const struct sleep *s,
+			   struct dmring_ioc_enter *e)
+{
+	e->flags = s->needs.what & NEED_READ ? DMRING_ENTER_READ : DMRING_ENTER_PRIVATE;
+	e->flags |= (s->may_spin ? DMRING_ENTER_SPIN : 0) | (s->until ? DMRING_ENTER_UNTIL : 0);
+	e->timeout_ns = s->until ? (__s64)s->until : -1;
+
+	if (s->needs.what & NEED_WRITE) {
+		e->flags |= DMRING_ENTER_WRITE | (s->is_alone ? DMRING_ENTER_ALONE : 0);
+		e->room = s->needs.room > k->s.a.in_size ? DMRING_ALIGN : s->needs.room;
+	}
+	if (!dmring_member_has_queues(k))
+		adapt_to_old_ring(k, s, e);
+}
+
+static int sleep_in_ring(struct dmring *member, const struct sleep *s)
+{
+	struct dmring_member *k = dmring_member(member);
+	int ret = k->s.host ? spin(k, s) : -EAGAIN;
+	__u64 tail = load_relaxed(&k->s.user->in_tail);
+	struct dmring_ioc_enter e = { 0 };
+
+	if (ret != -EAGAIN)
+		return ret;
+
+	describe_sleep(k, s, &e);
+	if (tail != load_relaxed(&k->submitted)) {
+		e.flags |= DMRING_ENTER_SUBMIT;
+		store_relaxed(&k->submitted, tail);
+	}
+	return dmring_slot_ioctl(&k->s, DMRING_IOC_ENTER, &e) ? -errno : 0;
+}
+
+/* If this fails, the member is detached, and that ends the sleep too. */
+static void kick(struct dmring *member)
+{
+	struct dmring_ioc_enter e = { .flags = DMRING_ENTER_WAKE };
+
+	dmring_slot_ioctl(&dmring_member(member)->s, DMRING_IOC_ENTER, &e);
+}
+
+const struct scope dmring_conn_kernel_scope = {
+	.prepare = prepare,
+	.is_attached = is_attached,
+	.take = take,
+	.free = free_record,
+	.read = read_record,
+	.mark_end = mark_end,
+	.room = room,
+	.has_room = has_room,
+	.arm = arm,
+	.sleep = sleep_in_ring,
+	.kick = kick,
+};

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the member of a connection, on an in-process ring
+ *
+ * Only replies are taken out of turn. The member's eventfd for space serves to end a sleep.
+ */
+#define _LGPL_SOURCE
+#include <poll.h>
+
+#include "../process/process.h"
+#include "connection.h"
+
+#define SPACE_POLL_MS	1
+
+/* Clients poll a full server here, so only the limit of the options applies. */
+static int prepare(struct dmring *member, unsigned int call_limit)
+{
+	(void)call_limit;
+	return dmring_process_open_space_fd(process_member(member));
+}
+
+static bool is_attached(struct dmring *member, __u64 *checked_at)
+{
+	(void)member;
+	(void)checked_at;
+	return true;
+}
+
+static int take(struct dmring *member, struct record *to)
+{
+	*to = (struct record){ };
+	to->packet = dmring_process_take_reply(member, &to->m);
+	to->place.is_due = true;
+	return to->packet ? 0 : -EAGAIN;
+}
+
+static int free_record(struct dmring *member, const struct record *taken)
+{
+	(void)member;
+	dmring_process_put_packet(taken->packet);
+	return 0;
+}
+
+static int read_record(struct dmring *member, const struct place *before, struct dmring_msg *m)
+{
+	int ret;
+
+	if (before && before->rec.pos <= process_member(member)->pos)
+		return -EINPROGRESS;
+
+	ret = dmring_process_next(member, m, WANT_ALL);
+	return ret == -EAGAIN && before ? -EINPROGRESS : ret;
+}
+
+static void mark_end(struct dmring *member, struct place *p)
+{
+	struct process_member *m = process_member(member);
+
+	p->rec.pos = m->pos + load_relaxed(&m->load) / ONE_MESSAGE;
+	p->is_due = false;
+}
+
+static __u64 room(struct dmring *member, size_t len)
+{
+	(void)member;
+	return len;
+}
+
+static bool has_room(struct dmring *member, __u64 len)
+{
+	return dmring_process_can_send(process_member(member), len);
+}
+
+static void arm(struct dmring *member, struct sleep *s)
+{
+	dmring_process_submit(member);
+	s->until = earlier(s->until, load_relaxed(&process_member(member)->next_deadline));
+	if (s->needs.what & NEED_SPACE)
+		s->until = earlier(s->until, deadline_in(SPACE_POLL_MS));
+}
+
+static int sleep_in_ring(struct dmring *member, const struct sleep *s)
+{
+	struct pollfd fds[] = {
+		{ .fd = process_member(member)->space_fd, .events = POLLIN },
+		{ .fd = member->fd, .events = POLLIN },
+	};
+	eventfd_t kicks;
+
+	if (poll(fds, ARRAY_SIZE(fds), left_ms(s->until)) < 0)
+		return -errno;
+	if (fds[0].revents)
+		eventfd_read(fds[0].fd, &kicks);
+	return 0;
+}
+
+static void kick(struct dmring *member)
+{
+	eventfd_write(process_member(member)->space_fd, 1);
+}
+
+const struct scope dmring_conn_process_scope = {
+	.prepare = prepare,
+	.is_attached = is_attached,
+	.take = take,
+	.free = free_record,
+	.read = read_record,
+	.mark_end = mark_end,
+	.room = room,
+	.has_room = has_room,
+	.arm = arm,
+	.sleep = sleep_in_ring,
+	.kick = kick,
+};

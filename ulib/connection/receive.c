@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: handing the records of a connection to the program
+ */
+#include "connection.h"
+
+static inline void release_held(struct connection *c)
+{
+	struct item *item;
+
+	while ((item = first_item(&c->held))) {
+		cds_list_del(&item->node);
+		dmring_conn_free_item(c, item);
+	}
+	c->r.held = 0;
+}
+
+/* Is the gap of a new member followed by another one? The program needs only the later. */
+static bool is_superseded(struct connection *c, const struct dmring_ev *gap)
+{
+	struct item *next = gap->reason == DMRING_GAP_RECONNECTED ? dmring_conn_fetch(c) : NULL;
+
+	return next && is_event(next, DMRING_EV_GAP);
+}
+
+/* Returns 0 if the program gets the event @item, -EAGAIN if not, or -EOVERFLOW. */
+static int filter_event(struct connection *c, struct item *item, enum dmring_want want)
+{
+	bool has_gaps = !(c->r.flags & (DMRING_EVENTS | DMRING_SEND_ONLY));
+	struct dmring_ev *ev = (struct dmring_ev *)item->data;
+
+	if (ev->what == DMRING_EV_GAP && is_superseded(c, ev))
+		return -EAGAIN;
+	if (want == WANT_ALL || want == WANT_EVENT)
+		return 0;
+
+	if (ev->what != DMRING_EV_GAP || !has_gaps)
+		queue_event(&c->events, ev);
+	if (ev->what == DMRING_EV_NO_QUORUM)
+		*ev = (struct dmring_ev){ DMRING_EV_GAP, DMRING_GAP_NO_QUORUM, .arg = 1 };
+	if (ev->what != DMRING_EV_GAP || !has_gaps)
+		return -EAGAIN;
+	return want == WANT_GAPS ? 0 : dmring_gap_error(ev->reason);
+}
+
+/* Make @item a held one. Returns 0, -EAGAIN if the program is not to see it, or an error. */
+static inline int hand_over(struct connection *c, struct item *item, enum dmring_want want)
+{
+	int ret = item->m.type == DMRING_REC_REQUEST ? dmring_conn_begin_serving(c, item) : 0;
+
+	if (ret == -ENOTCONN)
+		dmring_conn_lose(c);
+	if (ret && ret != -ETIMEDOUT)
+		return ret == -ENOTCONN ? -EAGAIN : ret;
+
+	dmring_conn_remove(c, item);
+	if (item->m.type == DMRING_REC_EVENT) {
+		ret = filter_event(c, item, want);
+	} else if (item->m.type == REC_END) {
+		c->drain_step = DRAIN_FLUSHING;
+		ret = -EAGAIN;
+	}
+	if (ret) {
+		dmring_conn_free_item(c, item);
+		return ret == -ETIMEDOUT ? -EAGAIN : ret;
+	}
+
+	cds_list_add(&item->node, &c->held);
+	c->r.held++;
+	return 0;
+}
+
+/* There is no item, but the reader's wait has ended. */
+static int end_of_stream(struct connection *c)
+{
+	if (load_relaxed(&c->drain_until))
+		c->drained = dmring_conn_drain_result(c);
+	if (!c->drained)
+		return c->is_final ? dmring_conn_missing_member(c) : -EAGAIN;
+
+	dmring_conn_wake_all(c);
+	return dmring_conn_drain_error(c);
+}
+
+static inline struct item *next_item(struct connection *c)
+{
+	if (load_relaxed(&c->drain_until) && dmring_conn_drain_result(c))
+		return NULL;
+	return dmring_conn_fetch(c);
+}
+
+static bool can_read(struct connection *c, const struct waiter *w)
+{
+	if (w->needs.what & NEED_SPACE && dmring_conn_is_writable(c, &w->needs))
+		return true;
+	return w->needs.what & NEED_READ && is_readable(c);
+}
+
+static bool can_read_or_is_woken(struct connection *c, const struct waiter *w)
+{
+	return (w->needs.what & NEED_READ && load_relaxed(&c->r.woken)) || can_read(c, w);
+}
+
+/* Reading makes the program a subscriber and a server. Returns 0 or -ENOMEM. */
+static inline int begin_read(struct connection *c)
+{
+	c->has_read = true;
+	if (c->is_restored)
+		return 0;
+
+	if (c->is_dormant && !c->is_paused)
+		dmring_conn_rouse(c);
+	if (c->member || c->is_final)
+		return 0;
+	return dmring_conn_missing_member(c) == -ENOMEM ? -ENOMEM : 0;
+}
+
+/* The program has read everything. A wait of no time does not notice that the daemon has died. */
+static int found_nothing(struct connection *c)
+{
+	if (c->member) {
+		check_member(c);
+		if (!c->member)
+			return -EAGAIN;
+	}
+
+	if (c->descriptor.is_readable) {
+		dmring_conn_show_readable(c, false);
+		dmring_conn_review(c);
+	}
+	return -ETIMEDOUT;
+}
+
+/* Wait as @w says for a record that @want selects, and hold it. */
+static inline int read_item(struct connection *c, struct waiter *w, enum dmring_want want,
+			    struct dmring_msg *m)
+{
+	struct item *item;
+	int ret;
+
+	do {
+		ret = begin_read(c) ?: dmring_conn_wait(c, w);
+		if (ret) {
+			ret = ret == -ETIMEDOUT ? found_nothing(c) : ret;
+			continue;
+		}
+		if (w->is_done == can_read_or_is_woken && dmring_woken(&c->r))
+			return -ECANCELED;
+
+		item = next_item(c);
+		if (item && want == WANT_EVENT && item->m.type != DMRING_REC_EVENT)
+			return -ETIMEDOUT;
+		ret = item ? hand_over(c, item, want) : end_of_stream(c);
+		if (!ret)
+			*m = item->m;
+	} while (ret == -EAGAIN);
+	return ret;
+}
+
+static int receive(struct dmring *r, int timeout_ms)
+{
+	enum dmring_want want = r->flags & DMRING_EVENTS ? WANT_ALL : WANT_DATA;
+	struct connection *c = lock_connection(r);
+	struct waiter w = waiter_for(c, can_read_or_is_woken, NEED_READ, timeout_ms);
+
+	release_held(c);
+	if (c->member)
+		dmring_update_weight(c->member);
+	return unlock_with(c, read_item(c, &w, want, &r->msg));
+}
+
+static int peek_locked(struct connection *c, struct dmring_msg *m, enum dmring_want want)
+{
+	struct waiter w = waiter_for(c, can_read, NEED_READ, 0);
+	int ret = read_item(c, &w, want, m);
+
+	return ret == -ETIMEDOUT ? -EAGAIN : ret;
+}
+
+static int peek(struct dmring *r, struct dmring_msg *m, enum dmring_want want)
+{
+	struct connection *c = lock_connection(r);
+
+	return unlock_with(c, peek_locked(c, m, want));
+}
+
+static void unpeek(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+	struct item *item = container_of(c->held.next, struct item, node);
+
+	cds_list_del(&item->node);
+	r->held = 0;
+	item->place.is_due = true;
+	dmring_conn_push(c, item, true);
+	pthread_mutex_unlock(&c->lock);
+}
+
+/* A copy cannot be overwritten. */
+static int check(struct dmring *r, bool last)
+{
+	(void)r;
+	(void)last;
+	return 0;
+}
+
+static int release(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+
+	release_held(c);
+	return unlock_with(c, 0);
+}
+
+static void consume(struct dmring *r)
+{
+	release(r);
+}
+
+static int next_event(struct dmring *r, struct dmring_ev *ev)
+{
+	struct connection *c = lock_connection(r);
+	struct dmring_msg m;
+	int ret;
+
+	if (c->events.head != c->events.tail) {
+		*ev = c->events.ev[c->events.head++ % EVENT_QUEUE];
+		return unlock_with(c, 0);
+	}
+
+	ret = r->held ? -EAGAIN : peek_locked(c, &m, WANT_EVENT);
+	if (!ret) {
+		memcpy(ev, m.data, sizeof(*ev));
+		release_held(c);
+	}
+	return unlock_with(c, ret);
+}
+
+static int wait_for(struct dmring *r, unsigned int what, size_t n, int timeout_ms)
+{
+	struct connection *c = lock_connection(r);
+	struct waiter w = waiter_for(c, can_read_or_is_woken, 0, timeout_ms);
+	int ret = what & DMRING_WAIT_READ ? begin_read(c) : 0;
+
+	if (!ret)
+		ret = require_member(c);
+	if (ret && ret != -EAGAIN)
+		return unlock_with(c, ret);
+
+	if (what & DMRING_WAIT_WRITE)
+		w.needs = (struct needs){ .what = NEED_SPACE, .room = room_for(c, n) };
+	if (what & DMRING_WAIT_READ)
+		w.needs.what |= NEED_READ;
+
+	ret = dmring_conn_wait(c, &w);
+	dmring_conn_submit(c);
+	return unlock_with(c, ret);
+}
+
+static int wake(struct dmring *r)
+{
+	dmring_conn_interrupt(connection_of(r));
+	return 0;
+}
+
+/* The background thread may be blocked by a stopped daemon, and then runs no timers. */
+static int until(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+	__u64 at = c->is_restored ? 0 : dmring_queue_due(&c->queue);
+
+	return unlock_with(c, left_ms(earlier(at, c->drained ? 0 : load_relaxed(&c->drain_until))));
+}
+
+static int poll_fd(struct dmring *r)
+{
+	struct connection *c = lock_connection(r);
+	int ret = 0;
+
+	if (c->descriptor.ours < 0) {
+		ret = dmring_conn_open_descriptor(c);
+		/* Only a read ends dormancy. */
+		if (!ret && (c->is_dormant || is_readable(c)))
+			dmring_conn_show_readable(c, true);
+		dmring_conn_review(c);
+	}
+	return unlock_with(c, ret ?: r->fd);
+}
+
+int dmring_pause(struct dmring *r, int is_paused)
+{
+	int ret = check_connection(r, __func__);
+	struct connection *c;
+
+	if (ret)
+		return ret;
+
+	c = lock_connection(r);
+	c->is_paused = is_paused;
+	if (!is_paused && c->is_dormant)
+		dmring_conn_show_readable(c, true);
+	dmring_conn_notify(c);
+	return unlock_with(c, 0);
+}
+
+void dmring_conn_receive_ops(struct dmring_ops *ops)
+{
+	ops->receive = receive;
+	ops->next = peek;
+	ops->unpeek = unpeek;
+	ops->check = check;
+	ops->release = release;
+	ops->consume = consume;
+	ops->event = next_event;
+	ops->wait = wait_for;
+	ops->wake = wake;
+	ops->until = until;
+	ops->poll_fd = poll_fd;
+}

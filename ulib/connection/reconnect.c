@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: giving a connection a new member
+ *
+ * Threads: the background thread. These functions release the lock while they talk to the ring,
+ * because dmring-host may be stopped.
+ */
+#include <stdio.h>
+
+#include "connection.h"
+
+#define MIN_BACKOFF_MS	10U
+#define MAX_BACKOFF_MS	500U
+#define DENIED_MS	10000	/* an error that needs an administrator is final after so long */
+#define SERVERS_MS	5000	/* how much later than its client a server may attach */
+
+/* Leaving an in-process ring needs memory, and its senders would wait for a member that stays. */
+static void free_member(struct dmring *member)
+{
+	while (member->ops->free(member, false))
+		usleep(MIN_BACKOFF_MS * 1000);
+}
+
+void dmring_conn_free_lost_member(struct connection *c)
+{
+	struct dmring *member = c->lost_member;
+
+	/* Pairs with pin_member(): whoever is not counted yet will not find this member. */
+	while (c->sleeper || __atomic_load_n(&c->users, __ATOMIC_SEQ_CST)) {
+		pthread_mutex_unlock(&c->lock);
+		usleep(1000);
+		pthread_mutex_lock(&c->lock);
+	}
+	c->lost_member = NULL;
+
+	pthread_mutex_unlock(&c->lock);
+	free_member(member);
+	pthread_mutex_lock(&c->lock);
+}
+
+/* Is the ring, the daemon or the module missing, or did one of them end during the attempt? */
+static bool is_absent(int error)
+{
+	return error == -ENOENT || error == -ENXIO || error == -ENODEV || error == -ENOTCONN ||
+	       error == -ECONNRESET || error == -EPIPE;
+}
+
+static bool is_hopeless(struct connection *c, int error)
+{
+	struct background *b = &c->background;
+
+	if (c->members && c->r.flags & DMRING_NO_RECONNECT)
+		return true;
+	if (is_absent(error)) {
+		b->denied_since = 0;
+		return false;
+	}
+
+	b->denied_since = b->denied_since ?: now_ns();
+	return !b->attempts || now_ns() - b->denied_since >= DENIED_MS * 1000000ULL;
+}
+
+/* The jitter keeps the members of a restarted daemon from coming all at once. */
+static void back_off(struct background *b)
+{
+	__u64 now = now_ns(), half;
+
+	b->backoff_ms = 2 * b->backoff_ms + MIN_BACKOFF_MS;
+	if (b->backoff_ms > MAX_BACKOFF_MS)
+		b->backoff_ms = MAX_BACKOFF_MS;
+
+	half = b->backoff_ms * 500000ULL;
+	b->retry_at = now + half + now * 2654435761U % half;
+}
+
+static void end_attempt(struct connection *c, int error, const char *why)
+{
+	struct background *b = &c->background;
+
+	if (error) {
+		c->error = error;
+		snprintf(c->why, sizeof(c->why), "%s", why);
+		back_off(b);
+		if (is_hopeless(c, error))
+			dmring_conn_end(c);
+	} else {
+		b->backoff_ms = 0;
+		b->denied_since = 0;
+	}
+
+	b->attempts++;
+	dmring_conn_wake_all(c);
+}
+
+/* The gap comes after the records of earlier members, and before those of this one. */
+static int begin_reading(struct connection *c)
+{
+	struct item *gap, *item;
+
+	if (c->owes_gap) {
+		if (!dmring_conn_push_event(c, DMRING_EV_GAP, DMRING_GAP_RECONNECTED, false))
+			return dmring_fail(-ENOMEM, "cannot attach again: out of memory");
+
+		gap = container_of(c->inbox.items.prev, struct item, node);
+		cds_list_for_each_entry(item, &c->inbox.items, node) {
+			if (item != gap && !item->place.is_due) {
+				cds_list_move(&gap->node, item->node.prev);
+				break;
+			}
+		}
+		dmring_conn_show_readable(c, true);
+	}
+
+	c->owes_gap = false;
+	c->is_restored = true;
+	return 0;
+}
+
+static void adopt(struct connection *c, struct dmring *member, __u32 queue_flags)
+{
+	/* If this one had to wait for the ring, its servers are probably waiting too. */
+	if (c->error) {
+		c->servers_by = deadline_in(SERVERS_MS);
+		c->owes_gap |= !!c->settings.subscriptions;
+		dmring_conn_show_readable(c, true);
+	}
+	c->error = 0;
+	c->reason = DMRING_REASON_NONE;
+	c->members++;
+	c->queue.flags = queue_flags;
+	store_relaxed(&c->r.id, member->id);
+
+	set_member(c, member);
+	if (c->kernel)
+		c->kernel->tally = c->tally;
+}
+
+/* Without the lock */
+static int attach_member(struct connection *c, struct dmring **member, unsigned int call_limit)
+{
+	struct dmring_opts opts = c->opts;
+	int ret;
+
+	opts.flags |= IN_CONNECTION | DMRING_CALLS;
+	ret = dmring_attach_bare(member, c->name, &opts);
+	return ret ?: c->scope->prepare(*member, call_limit);
+}
+
+/* Returns with both locks. With DMRING_NO_RECONNECT, a child's subscriptions begin at once. */
+static int build_member(struct connection *c, struct dmring **member, bool is_dormant,
+			__u32 *queue_flags)
+{
+	unsigned int call_limit = c->serving.limit;
+	int ret;
+
+	pthread_mutex_unlock(&c->lock);
+	ret = attach_member(c, member, call_limit);
+	if (!ret && (*member)->ops->queue_flags)
+		*queue_flags = (*member)->ops->queue_flags(*member);
+
+	pthread_mutex_lock(&c->settings_lock);
+	if (!ret)
+		ret = dmring_conn_begin_member(c, *member);
+	if (!ret && (!is_dormant || c->r.flags & DMRING_NO_RECONNECT))
+		ret = dmring_conn_restore(c, *member, !is_dormant);
+
+	pthread_mutex_lock(&c->lock);
+	return ret;
+}
+
+static void conclude(struct connection *c, int error)
+{
+	char why[WHY_SIZE];
+
+	snprintf(why, sizeof(why), "%s", *dmring_why() ? dmring_why() : dmring_strerror(error));
+	if (error && c->member)
+		dmring_conn_lose(c);
+
+	end_attempt(c, error, why);
+	pthread_mutex_unlock(&c->settings_lock);
+}
+
+void dmring_conn_attach(struct connection *c)
+{
+	bool is_dormant = c->is_dormant;
+	struct dmring *member = NULL;
+	__u32 queue_flags = 0;
+	int ret;
+
+	why_clear();
+	ret = build_member(c, &member, is_dormant, &queue_flags);
+	if (ret)
+		c->lost_member = member;
+	else
+		adopt(c, member, queue_flags);
+
+	if (!ret && !is_dormant)
+		ret = begin_reading(c);
+	conclude(c, ret);
+}
+
+void dmring_conn_resume(struct connection *c)
+{
+	struct dmring *member = c->member;
+	int ret;
+
+	why_clear();
+	pthread_mutex_unlock(&c->lock);
+	pthread_mutex_lock(&c->settings_lock);
+	ret = dmring_conn_restore(c, member, true);
+	pthread_mutex_lock(&c->lock);
+
+	if (!ret && c->member)
+		ret = begin_reading(c);
+	conclude(c, ret);
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the replies to the calls of a connection, and their other ends
+ */
+#include "connection.h"
+
+static struct own_call *call_of(struct dmring_queued *p)
+{
+	return container_of(p, struct own_call, queued);
+}
+
+/* Hand *@item to dmring_next(), at the place of @reply. */
+static void announce(struct connection *c, const struct own_call *call, struct item **item,
+		     const struct record *reply)
+{
+	(*item)->m.ref = call->cookie;
+	(*item)->m.flags = reply->m.flags;
+	(*item)->m.error = reply->m.error;
+	(*item)->place = reply->place;
+
+	dmring_conn_push(c, *item, false);
+	*item = NULL;
+}
+
+static void finish(struct connection *c, struct own_call *call, const struct record *last)
+{
+	struct waiter *w;
+
+	dmring_queue_remove(&c->queue, &call->queued);
+	call->is_done = true;
+
+	if (call->kind == CALL_STREAM) {
+		announce(c, call, call->reply ? &call->reply : &call->notice, last);
+		dmring_conn_free_item(c, call->notice);
+		free(call);
+		return;
+	}
+
+	if (call->notice)
+		announce(c, call, &call->notice, last);
+	cds_list_for_each_entry(w, &c->waiters, node) {
+		if (w->call == call)
+			dmring_conn_wake(c, w);
+	}
+}
+
+/* Returns false if out of memory. An error of the ring needs none. */
+static bool add_piece(struct connection *c, struct own_call *call, const struct record *reply)
+{
+	const struct dmring_msg *m = &reply->m;
+	bool is_last = !(m->flags & (DMRING_REPLY_MORE | DMRING_FRAGMENT));
+
+	if (m->error) {
+		dmring_conn_free_item(c, call->reply);
+		call->reply = NULL;
+	}
+	if (call->kind != CALL_SYNC && !(m->flags & DMRING_REPLY_RING) &&
+	    !dmring_conn_copy(c, &call->reply, m))
+		return false;
+	if (call->kind != CALL_STREAM)
+		dmring_response_add(call->response, m);
+	call->has_parts = true;
+
+	if (is_last)
+		finish(c, call, reply);
+	else if (call->kind == CALL_STREAM && !(m->flags & DMRING_FRAGMENT))
+		announce(c, call, &call->reply, reply);
+	return true;
+}
+
+void dmring_conn_fail_call(struct connection *c, struct dmring_queued *p, int error)
+{
+	struct record failure = { .m = dmring_failure_of(p, error), .place.is_due = true };
+
+	add_piece(c, call_of(p), &failure);
+}
+
+static bool is_worth_a_retry(const struct connection *c, const struct own_call *call,
+			     const struct dmring_msg *m)
+{
+	if (!dmring_was_unseen(m) || call->queued.head.flags & DMRING_REQUEST_RETURN)
+		return false;
+	return m->error == -EAGAIN || m->error == -EOWNERDEAD ||
+	       (m->error == -ESRCH && now_ns() < c->servers_by);
+}
+
+void dmring_conn_take_reply(struct connection *c, const struct record *reply)
+{
+	struct dmring_queued *p = dmring_queue_find(&c->queue, reply->m.ref);
+
+	/* The call may have been cancelled, or have timed out. */
+	if (!p)
+		return;
+
+	if (is_worth_a_retry(c, call_of(p), &reply->m) && dmring_queue_retry(&c->queue, p))
+		return;
+	if (!add_piece(c, call_of(p), reply))
+		dmring_conn_fail_call(c, p, -ENOMEM);
+}
+
+static bool outlives_member(struct connection *c, struct dmring_queued *p)
+{
+	if (!p->is_sent)
+		return true;
+	if (!(p->head.flags & DMRING_REQUEST_IDEMPOTENT) || call_of(p)->has_parts)
+		return false;
+	return dmring_queue_retry(&c->queue, p);
+}
+
+void dmring_conn_break_calls(struct connection *c, bool all)
+{
+	struct dmring_queued *p, *next;
+
+	cds_list_for_each_entry_safe(p, next, &c->queue.all, node) {
+		if (all || !outlives_member(c, p))
+			dmring_conn_fail_call(c, p, c->is_final ? -ENOTCONN : -ECONNRESET);
+	}
+}
+
+void dmring_conn_run_queue(struct connection *c)
+{
+	struct dmring_queued *failed;
+	int error;
+
+	while ((failed = dmring_queue_run(&c->queue, true, &error)))
+		dmring_conn_fail_call(c, failed, error);
+}

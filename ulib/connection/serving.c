@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the requests that the program of a connection is working on
+ *
+ * The member takes a limited number of requests, so that a backlog stays in the ring for whichever
+ * server is free. The default limit is twice what the program has ever had in progress at once.
+ */
+#include "connection.h"
+
+/* A program need not answer a request that has expired. */
+static void forget_expired(struct serving *s)
+{
+	__u64 now = now_ns();
+	unsigned int i = 0;
+
+	while (i < s->count) {
+		if (s->all[i].deadline && s->all[i].deadline <= now)
+			s->all[i] = s->all[--s->count];
+		else
+			i++;
+	}
+}
+
+static bool make_room(struct serving *s)
+{
+	unsigned int capacity;
+	struct served *all;
+
+	forget_expired(s);
+	capacity = 2 * s->count + 8;
+	all = reallocarray(s->all, capacity, sizeof(*all));
+	if (!all)
+		return false;
+
+	s->all = all;
+	s->capacity = capacity;
+	return true;
+}
+
+static void raise_limit(struct connection *c)
+{
+	struct serving *s = &c->serving;
+
+	if (c->opts.max_requests || s->limit >= DMRING_CALLS_MAX || !c->kernel)
+		return;
+	forget_expired(s);
+	if (2 * s->count <= s->limit)
+		return;
+
+	s->limit *= 2;
+	store_relaxed(&c->kernel->s.user->call_limit, s->limit);
+	dmring_slot_ioctl(&c->kernel->s, DMRING_IOC_SUBMIT, NULL);
+}
+
+int dmring_conn_begin_serving(struct connection *c, struct item *request)
+{
+	struct serving *s = &c->serving;
+
+	request->m.left_ms = left_ms(request->deadline);
+	if (request->is_claimed)
+		return request->m.left_ms ? 0 : -ETIMEDOUT;
+
+	if (s->count == s->capacity && !make_room(s))
+		return dmring_fail(-ENOMEM, "cannot take the request: out of memory");
+	if (c->kernel && !dmring_claim_request(c->kernel, request->place.end))
+		return -ENOTCONN;
+	if (!request->m.left_ms)
+		return -ETIMEDOUT;
+
+	request->is_claimed = true;
+	request->m.service = dmring_conn_service_number(c, request->m.service);
+	if (request->m.ref)
+		s->all[s->count++] = (struct served){ request->m.ref, request->deadline };
+	if (2 * s->count > s->limit)
+		raise_limit(c);
+	return 0;
+}
+
+void dmring_conn_end_serving(struct connection *c, __u64 cap)
+{
+	struct serving *s = &c->serving;
+	unsigned int i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->all[i].cap == cap) {
+			s->all[i] = s->all[--s->count];
+			return;
+		}
+	}
+}
+
+bool dmring_conn_is_serving(struct connection *c)
+{
+	forget_expired(&c->serving);
+	return c->serving.count;
+}

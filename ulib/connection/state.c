@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * libdmring: the loss of a connection's member, and what senders can expect with or without one
+ */
+#include <stdio.h>
+
+#include "connection.h"
+
+/* A gap must follow the new subscriptions, because the program reloads its state there. */
+static bool is_outdated(const struct item *item)
+{
+	if (item->m.type == DMRING_REC_REQUEST)
+		return item->m.ref && !item->is_claimed;	/* it goes to another server */
+	return is_event(item, DMRING_EV_GAP) || is_event(item, DMRING_EV_DISCONNECTED);
+}
+
+static void detach_inbox(struct connection *c)
+{
+	struct item *item, *next;
+
+	cds_list_for_each_entry_safe(item, next, &c->inbox.items, node) {
+		if (is_outdated(item)) {
+			dmring_conn_discard(c, item);
+			continue;
+		}
+
+		if (item->m.type == DMRING_REC_REQUEST && !item->is_claimed)
+			item->m.service = dmring_conn_service_number(c, item->m.service);
+		item->is_claimed = true;
+		item->place.is_due = true;
+	}
+
+	free(c->inbox.partial);
+	c->inbox.partial = NULL;
+}
+
+static void save_tally(struct connection *c, const struct dmring_member *k)
+{
+	bool is_confirmed = dmring_member_decided(k) >= k->tally.accepted &&
+			    load_relaxed(&k->s.kernel->lost) == k->tally.lost;
+
+	c->tally = k->tally;
+	c->tally.base = c->tally.accepted;
+	c->tally.lost = 0;
+	if (!is_confirmed)
+		dmring_tally_lose(&c->tally, "this member was detached before they were confirmed");
+}
+
+static void note_cause(struct connection *c)
+{
+	c->reason = c->member->ops->reason(c->member);
+	if (c->reason)
+		dmring_detached_error(c->kernel);
+
+	c->error = -ENOTCONN;
+	snprintf(c->why, sizeof(c->why), "%s", dmring_why());
+	why_clear();
+}
+
+void dmring_conn_end(struct connection *c)
+{
+	c->is_final = true;
+	dmring_conn_break_calls(c, true);
+	dmring_conn_show_hangup(c);
+	dmring_conn_wake_all(c);
+}
+
+static void await_next_member(struct connection *c)
+{
+	/* Subscribing again at once would make the ring wait for the same reader again. */
+	c->is_dormant |= c->reason == DMRING_REASON_SLOW;
+	c->owes_gap = true;
+
+	dmring_conn_break_calls(c, false);
+	/* Without memory for the event, the gap still follows. */
+	dmring_conn_push_event(c, DMRING_EV_DISCONNECTED, c->reason, false);
+	dmring_conn_show_readable(c, true);
+	dmring_conn_wake_all(c);
+}
+
+void dmring_conn_lose(struct connection *c)
+{
+	note_cause(c);
+	if (c->kernel)
+		save_tally(c, c->kernel);
+
+	c->lost_member = c->member;
+	set_member(c, NULL);
+	detach_inbox(c);
+
+	if (c->r.flags & DMRING_NO_RECONNECT || c->reason == DMRING_REASON_ADMIN ||
+	    c->reason == DMRING_REASON_RESERVED)
+		dmring_conn_end(c);
+	else
+		await_next_member(c);
+}
+
+__u64 dmring_conn_unflushed(struct connection *c)
+{
+	return dmring_tally_unflushed(tally_of(c),
+				      c->kernel ? load_relaxed(&c->kernel->s.kernel->lost) : 0);
+}
+
+int dmring_conn_outcome(struct connection *c, __u64 first, __u64 last)
+{
+	if (c->kernel) {
+		int ret = dmring_member_outcome(c->kernel, first, last);
+
+		if (ret != -ENOTCONN)
+			return ret;
+		dmring_conn_lose(c);
+	}
+
+	dmring_conn_unflushed(c);
+	if (first > c->tally.doubtful)
+		return 0;
+	return dmring_fail(c->is_final ? -ENOTCONN : -ECONNRESET, "messages may be lost: %s",
+			   c->why);
+}
+
+static bool is_decided(struct connection *c, __u64 last)
+{
+	return !c->kernel || dmring_member_decided(c->kernel) >= last;
+}
+
+bool dmring_conn_is_writable(struct connection *c, const struct needs *needs)
+{
+	if (c->is_final || (needs->what & NEED_CONFIRM && is_decided(c, needs->last)))
+		return true;
+	return needs->what & NEED_SPACE && c->member && c->scope->has_room(c->member, needs->room);
+}
