@@ -16,7 +16,7 @@ export GIT_CONFIG_KEY_0 = safe.directory
 export GIT_CONFIG_VALUE_0 = $(TOP)
 
 J = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc))
-PROGRAM_DIRS := kmod host security topic scopes fuzz/kernel net/fixtures net/workload wire common ringd table ringapp functions ../examples ../ulib/python
+PROGRAM_DIRS := kmod host connect security topic scopes fuzz/kernel net/fixtures net/workload wire common ringd table ringapp functions ../examples ../ulib/python
 
 # Recipes run at the top of the tree, where the guests start, and stop at the first failure.
 .ONESHELL:

@@ -158,21 +158,25 @@ static int lock_until(pthread_mutex_t *lock, __u64 deadline)
 {
 	if (!deadline)
 		return -pthread_mutex_lock(lock);
+	if (!pthread_mutex_trylock(lock))
+		return 0;
 
-	do {
+	while (left_ms(deadline)) {
 		__u64 ns = clock_ns(CLOCK_REALTIME) + LOCK_SLICE_NS;
 		struct timespec end = { .tv_sec = ns / 1000000000, .tv_nsec = ns % 1000000000 };
 
 		if (!pthread_mutex_timedlock(lock, &end))
 			return 0;
-	} while (left_ms(deadline));
+	}
 	return -ETIMEDOUT;
 }
 
 int dmring_host_lock(struct dmring_host_file *f, const struct call *c)
 {
-	int err = lock_until(&f->lock, c->deadline);
+	bool is_hopeless = c->is_brief && load_relaxed(&f->is_lock_stuck);
+	int err = lock_until(&f->lock, is_hopeless ? now_ns() : c->deadline);
 
+	store_relaxed(&f->is_lock_stuck, !!err);
 	if (err || !f->is_late)
 		return err;
 

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Connections through restarts of dmring-host. DMRING_RESTARTS sets their number for the threads.
+ */
+#include "helpers.h"
+
+#define THREADS	16
+
+static void restart_daemon(void)
+{
+	signal_daemon(SIGKILL);
+	start_daemon();
+}
+
+TEST(a_client_and_a_server_start_before_the_daemon_and_outlive_it)
+{
+	struct dmring_result *call;
+	struct echo echo;
+	struct dmring *r;
+
+	name_daemon();
+	echo = start_echo(connection(.services = (const char *[]){ "s", NULL },
+				     .flags = DMRING_LAZY));
+	r = connection(.flags = DMRING_LAZY);
+	call = begin(r, "s", "early");
+	start_daemon();
+	expect_result(call, 0, "early");
+	publish(r, "t", "confirmed");
+
+	restart_daemon();
+	publish(r, "t", "an idle sender notices nothing");
+	expect_result(begin(r, "s", "later"), 0, "later");
+	EXPECT_EQ(2, dmring_accepted(r));
+	stop_echo(echo);
+}
+
+TEST(an_unconfirmed_message_is_reported_once)
+{
+	struct dmring *sends, *flushes, *drains;
+
+	name_daemon();
+	start_daemon();
+	sends = connection(.flags = DMRING_SEND_ONLY);
+	flushes = connection(.flags = DMRING_SEND_ONLY);
+	drains = connection(.flags = DMRING_SEND_ONLY);
+
+	signal_daemon(SIGSTOP);
+	ASSERT_OK(dmring_send(sends, "lost", 4));
+	ASSERT_OK(dmring_send(flushes, "lost", 4));
+	ASSERT_OK(dmring_send(drains, "lost", 4));
+	signal_daemon(SIGKILL);
+	EXPECT_EQ(-ECONNRESET, dmring_flush(flushes, WAIT_MS));
+
+	start_daemon();
+	EXPECT_EQ(-ECONNRESET, dmring_send_wait(sends, "next", 4, WAIT_MS));
+	EXPECT_CONTAINS(dmring_why(), "may be lost");
+	ASSERT_OK(dmring_drain(drains, WAIT_MS));
+	EXPECT_EQ(-ECONNRESET, next_within(drains, WAIT_MS));
+
+	publish(sends, "t", "");
+	publish(flushes, "t", "");
+	EXPECT_EQ(-ECONNRESET, dmring_confirm(sends, 1, 1, 0));
+	EXPECT_EQ(0, dmring_confirm(sends, 2, 2, 0));
+}
+
+/* @rounds and @is_over are atomic. */
+static struct worker {
+	pthread_t thread;
+	struct dmring *r;
+	unsigned int index;
+	unsigned int rounds;
+	bool is_over;
+} workers[THREADS];
+
+static int call(struct worker *w, const char *text)
+{
+	char reply[32] = "";
+	ssize_t len = dmring_call(w->r, "s", text, strlen(text), reply, sizeof(reply), WAIT_MS);
+
+	CHECK(len < 0 || !strcmp(text, reply));
+	return len < 0 ? len : 0;
+}
+
+static int call_or_cancel(struct worker *w, const char *text)
+{
+	struct dmring_result *kept = dmring_call_begin(w->r, "s", text, strlen(text) + 1, 0, 0, -1);
+	int ret;
+
+	dmring_call_end(dmring_call_begin(w->r, "s", "", 0, 0, 0, WAIT_MS));
+	ret = dmring_call_wait(kept, WAIT_MS) ?: kept->error;
+	CHECK(ret || !strcmp(text, kept->data));
+
+	dmring_call_end(kept);
+	return ret;
+}
+
+static int send_and_flush(struct worker *w, const char *text)
+{
+	return dmring_publish_wait(w->r, "t", 1, text, strlen(text), WAIT_MS) ?:
+	       dmring_flush(w->r, WAIT_MS);
+}
+
+static int change_settings(struct worker *w, const char *text)
+{
+	CHECK(dmring_state(w->r) != DMRING_STATE_DETACHED);
+	return dmring_subscribe(w->r, text, strlen(text), 0) ?:
+	       dmring_status_set(w->r, 0, 0, text) ?:
+	       dmring_unsubscribe(w->r, text, strlen(text), 0);
+}
+
+static int read_message(struct worker *w)
+{
+	int ret = next_within(w->r, 100);
+
+	return ret == -EOVERFLOW || ret == -ETIMEDOUT ? -ECONNRESET : ret;
+}
+
+static void *work(void *arg)
+{
+	static int (*const jobs[])(struct worker *w, const char *text) = {
+		call, call_or_cancel, send_and_flush, change_settings,
+	};
+	struct worker *w = arg;
+
+	for (unsigned int i = 0; !__atomic_load_n(&w->is_over, __ATOMIC_RELAXED); i++) {
+		char text[32];
+		int ret;
+
+		snprintf(text, sizeof(text), "%u %u", w->index, i);
+		ret = w->index ? jobs[w->index % ARRAY_SIZE(jobs)](w, text) : read_message(w);
+		if (!ret)
+			__atomic_add_fetch(&w->rounds, 1, __ATOMIC_RELAXED);
+		else if (ret != -ECONNRESET)
+			check_failed(__FILE__, __LINE__, dmring_strerror(ret));
+	}
+	return NULL;
+}
+
+static void await_progress_of_all(void)
+{
+	for (struct worker *w = workers; w < workers + THREADS; w++) {
+		unsigned int goal = __atomic_load_n(&w->rounds, __ATOMIC_RELAXED) + 3;
+
+		ASSERT_TRUE(rig_within(WAIT_MS,
+				       __atomic_load_n(&w->rounds, __ATOMIC_RELAXED) >= goal));
+	}
+}
+
+TEST(sixteen_threads_share_a_handle)
+{
+	unsigned int restarts = rig_knob("DMRING_RESTARTS", 6);
+	struct echo echo;
+	struct dmring *r;
+
+	name_daemon();
+	start_daemon();
+	echo = start_echo(connection(SERVES("s")));
+	r = connection();
+	ASSERT_OK(dmring_subscribe(r, "t", 1, 0));
+	for (unsigned int i = 0; i < THREADS; i++) {
+		workers[i] = (struct worker){ .r = r, .index = i };
+		ASSERT_EQ(0, pthread_create(&workers[i].thread, NULL, work, &workers[i]));
+	}
+
+	for (unsigned int i = 0; i < restarts; i++) {
+		await_progress_of_all();
+		restart_daemon();
+		/* From now on, the background thread waits too. */
+		if (i == restarts / 2)
+			ASSERT_LE(0, dmring_fd(r));
+	}
+	await_progress_of_all();
+
+	for (int i = THREADS - 1; i >= 0; i--) {
+		__atomic_store_n(&workers[i].is_over, true, __ATOMIC_RELAXED);
+		ASSERT_EQ(0, pthread_join(workers[i].thread, NULL));
+	}
+	EXPECT_LE(restarts, dmring_reconnects(r));
+	stop_echo(echo);
+	ASSERT_OK(dmring_detach(r));
+}
+
+TEST_HARNESS_MAIN

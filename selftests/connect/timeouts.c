@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/*
+ * Timeouts end on time, with both kinds of handle. The obstacle stays for the whole test, so a
+ * function that waits for it hangs. The log has the longest delay.
+ */
+#include "helpers.h"
+
+#define TIMEOUT_MS	200
+#define SLACK_MS	5000	/* for a busy machine */
+#define BACKLOG		10000
+
+static char large[200000];
+static uint64_t longest_delay;
+
+static void expect_timeout(uint64_t began, const char *what, long ret)
+{
+	uint64_t took = rig_ms() - began;
+
+	EXPECT_EQ(-ETIMEDOUT, ret) TH_LOG("%s", what);
+	EXPECT_LE(TIMEOUT_MS, took) TH_LOG("%s", what);
+	EXPECT_GT(TIMEOUT_MS + SLACK_MS, took) TH_LOG("%s", what);
+	if (took > TIMEOUT_MS + longest_delay)
+		longest_delay = took - TIMEOUT_MS;
+}
+
+#define EXPECT_TIMEOUT(call) ({				\
+	uint64_t began = rig_ms();			\
+							\
+	expect_timeout(began, #call, (call));		\
+})
+
+FIXTURE(timeouts) {
+	struct dmring *r;
+	struct dmring *server;
+};
+
+FIXTURE_VARIANT(timeouts) {
+	bool connects;
+};
+
+FIXTURE_VARIANT_ADD(timeouts, attached) { false };
+FIXTURE_VARIANT_ADD(timeouts, connected) { true };
+
+FIXTURE_SETUP(timeouts)
+{
+	name_daemon();
+	start_daemon();
+	self->server = attach(DMRING_CALLS | DMRING_SEND_ONLY);
+	ASSERT_OK(dmring_offer(self->server, "s", NULL));
+	self->r = variant->connects ? connection() : attach(DMRING_CALLS);
+}
+
+FIXTURE_TEARDOWN(timeouts)
+{
+	TH_LOG("the longest delay was %llu ms", (unsigned long long)longest_delay);
+}
+
+static int queued_call(struct dmring *r)
+{
+	const struct dmring_msg *m;
+
+	ASSERT_OK(dmring_call_queue(r, "s", "", 0, BACKLOG, 0, TIMEOUT_MS));
+	ASSERT_OK(dmring_next(r, &m, WAIT_MS));
+	EXPECT_EQ(BACKLOG, m->ref);
+	return m->error;
+}
+
+TEST_F(timeouts, with_the_daemon_stopped)
+{
+	struct dmring *r = self->r, *other;
+	int sent = 0;
+
+	ASSERT_LE(0, dmring_fd(r));
+	signal_daemon(SIGSTOP);
+	EXPECT_TIMEOUT(next_within(r, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_call(r, "s", "", 0, NULL, 0, TIMEOUT_MS));
+	EXPECT_TIMEOUT(queued_call(r));
+	EXPECT_TIMEOUT(dmring_send_wait(r, large, sizeof(large), TIMEOUT_MS));
+
+	/* The doorbells also fill the daemon's socket. */
+	for (; !dmring_send(r, "small", 5); sent++)
+		ASSERT_OK(dmring_submit(r));
+	EXPECT_TIMEOUT(dmring_wait(r, DMRING_WAIT_READ, 1, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_send_wait(r, "more", 4, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_publish_wait(r, "t", 1, "", 0, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_reply_wait(r, 1, "", 0, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_call(r, "s", "", 0, NULL, 0, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_flush(r, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_confirm(r, 1, 1, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_connect(&other, ring, NULL, TIMEOUT_MS));
+
+	/* Nothing that has timed out arrives, and no call ends twice. */
+	signal_daemon(SIGCONT);
+	ASSERT_OK(dmring_send_wait(r, "last", 4, WAIT_MS));
+	ASSERT_EQ(POLLIN, poll_events(dmring_fd(r), POLLIN, WAIT_MS));
+	while (sent--)
+		expect_next(r, DMRING_REC_DATA, "small");
+	expect_next(r, DMRING_REC_DATA, "last");
+}
+
+TEST_F(timeouts, a_large_message_for_a_stopped_daemon_keeps_its_place)
+{
+	const struct dmring_msg *m;
+	struct dmring *r = self->r;
+
+	ASSERT_OK(dmring_send_wait(r, large, sizeof(large), WAIT_MS));
+	ASSERT_OK(dmring_flush(r, WAIT_MS));
+	ASSERT_OK(dmring_next(r, &m, WAIT_MS));
+	ASSERT_OK(dmring_status_set(r, 0, 0, "the daemon owes no reply"));
+
+	signal_daemon(SIGSTOP);
+	large[0] = 'x';
+	ASSERT_OK(dmring_send(r, large, sizeof(large)));
+	EXPECT_TIMEOUT(dmring_send_wait(r, "early", 5, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_flush(r, TIMEOUT_MS));
+
+	signal_daemon(SIGCONT);
+	ASSERT_OK(dmring_send_wait(r, "late", 4, WAIT_MS));
+	ASSERT_OK(dmring_flush(r, WAIT_MS));
+	EXPECT_EQ(sizeof(large), expect_next(r, DMRING_REC_DATA, "x")->len);
+	expect_next(r, DMRING_REC_DATA, "late");
+}
+
+TEST_F(timeouts, behind_queued_calls)
+{
+	struct dmring *r = self->r;
+
+	for (int i = 0; i < BACKLOG; i++)
+		ASSERT_OK(dmring_call_queue(r, "s", large, 1000, i, 0, 600000 - i * 7919 % 100000));
+
+	EXPECT_TIMEOUT(queued_call(r));
+	EXPECT_TIMEOUT(next_within(r, TIMEOUT_MS));
+	EXPECT_TIMEOUT(dmring_call(r, "s", "", 0, NULL, 0, TIMEOUT_MS));
+	ASSERT_OK(dmring_detach(r));
+}
