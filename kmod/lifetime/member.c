@@ -216,6 +216,10 @@ static int check_permission(struct dmring_ring *ring, struct dmring_member *m,
 	m->proc.fsuid = current_fsuid();
 	m->proc.admin = admin;
 	m->proc.may_read = admin || may & MAY_READ;
+	if (!admin && dmring_permission_excludes(&perm, current_cred()))
+		return dmring_why(args->why, -EACCES,
+				  "permission denied: control ring \"%s\" is closed to applications and containers",
+				  ring->cfg.name);
 	if (!admin && !(may & MAY_WRITE))
 		return dmring_why(args->why, -EACCES,
 				  "permission denied: ring \"%s\" has mode %04o, so you may not attach to it",

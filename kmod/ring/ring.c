@@ -109,21 +109,24 @@ void dmring_ring_event(struct dmring_ring *ring, const struct dmring_ev *ev)
 	dmring_ring_kick(ring, DMRING_WORK_PUMP);
 }
 
-struct dmring_permission dmring_ring_permission(struct dmring_ring *ring)
-{
-	struct dmring_permission perm;
-
-	dmring_ring_lock(ring);
-	perm = (struct dmring_permission){ ring->cfg.uid, ring->cfg.gid, ring->cfg.mode };
-	dmring_ring_unlock(ring);
-	return perm;
-}
-
 static bool is_control(const struct dmring_ring *ring)
 {
 	const char *suffix = strrchr(ring->cfg.name, '.');
 
 	return suffix && !strcmp(suffix, DMRING_CONTROL_SUFFIX);
+}
+
+struct dmring_permission dmring_ring_permission(struct dmring_ring *ring)
+{
+	struct dmring_permission perm;
+
+	dmring_ring_lock(ring);
+	perm = (struct dmring_permission){
+		.uid = ring->cfg.uid, .gid = ring->cfg.gid, .mode = ring->cfg.mode,
+		.control_ns = is_control(ring) ? ring->user_ns : NULL,
+	};
+	dmring_ring_unlock(ring);
+	return perm;
 }
 
 bool dmring_ring_is_hidden(struct dmring_ring *ring, struct sock *sk)

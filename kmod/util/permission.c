@@ -28,9 +28,26 @@ static bool in_group(const struct cred *cred, kgid_t gid)
 	       bsearch(&gid, sorted->gid, sorted->ngroups, sizeof(gid), compare_groups);
 }
 
+/*
+ * A member of a control ring can run commands on every host. Root owns that ring, and the root of a
+ * container usually has the same ID. So root needs its capability, and other user namespaces are
+ * kept out.
+ */
+bool dmring_permission_excludes(const struct dmring_permission *perm, const struct cred *cred)
+{
+	if (!perm->control_ns)
+		return false;
+
+	return cred->user_ns != perm->control_ns ||
+	       uid_eq(cred->fsuid, make_kuid(cred->user_ns, 0));
+}
+
 unsigned int dmring_permission_of(const struct dmring_permission *perm, const struct cred *cred)
 {
 	unsigned int mode = perm->mode;
+
+	if (dmring_permission_excludes(perm, cred))
+		return 0;
 
 	if (uid_eq(cred->fsuid, perm->uid))
 		mode >>= 6;

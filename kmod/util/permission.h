@@ -11,13 +11,18 @@
 struct cred;
 struct net;
 struct sock;
+struct user_namespace;
 
 /* A copy of the options that decide about access */
 struct dmring_permission {
 	kuid_t uid;
 	kgid_t gid;
 	u32 mode;
+	const struct user_namespace *control_ns;	/* of a control ring; NULL for other rings */
 };
+
+/* Is this a control ring whose mode grants nothing to @cred, whatever that mode is? */
+bool dmring_permission_excludes(const struct dmring_permission *perm, const struct cred *cred);
 
 /* What the mode grants to @cred: MAY_READ, MAY_WRITE, both or 0. Capabilities do not count. */
 unsigned int dmring_permission_of(const struct dmring_permission *perm, const struct cred *cred);
