@@ -46,7 +46,7 @@ static const char *explain_copy(const struct table_census *census, const struct 
 	case 0:
 		return "it has not tried the keeper yet";
 	case EPERM:
-		return "the keeper runs neither as root nor as its user";
+		return "the keeper runs neither as root nor as its user, or in a container";
 	case ECONNREFUSED:
 		return "the keeper is in another network namespace";
 	case EPROTONOSUPPORT:

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The client that maps the arena of its host's keeper; server.h has the protocol */
+#include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -23,12 +24,48 @@ static uid_t outer_uid(void)
 	return found ? uid - inner + outer : uid;
 }
 
+/* Counts the PID namespaces in which a process has an ID. Returns 0 if @status cannot be read. */
+static int count_namespaces(const char *status)
+{
+	FILE *file = fopen(status, "re");
+	char *line = NULL, *at;
+	int count = 0;
+	size_t size;
+
+	if (!file)
+		return 0;
+
+	while (!count && getline(&line, &size, file) > 0) {
+		if (strncmp(line, "NSpid:", strlen("NSpid:")))
+			continue;
+		for (at = line; *at; at++)
+			count += *at == '\t';
+	}
+
+	free(line);
+	fclose(file);
+	return count;
+}
+
+/* Is @pid in a container below this process? One that has exited may have been. */
+static bool is_confined(pid_t pid)
+{
+	char status[32];
+
+	snprintf(status, sizeof(status), "/proc/%d/status", pid);
+	if (count_namespaces(status) > count_namespaces("/proc/self/status"))
+		return true;
+	return kill(pid, 0) && errno == ESRCH;
+}
+
 /*
  * An arena is read without validation, so trust only users who could control this process anyway.
  * In a container, root has no ID. It proves its power by sending in the name of this user.
  */
-static bool is_trusted(uid_t uid)
+static bool is_trusted(uid_t uid, pid_t pid)
 {
+	if (pid && is_confined(pid))
+		return false;
 	return !uid || (uid == geteuid() && (uid != OVERFLOW_UID || uid == outer_uid()));
 }
 
@@ -122,7 +159,7 @@ static int take_offer(struct dmt_client *c)
 	c->keeper = 0;
 	c->round = offer.seq;
 	c->is_join_due = true;
-	return is_trusted(sender.uid) ? 0 : -EPERM;
+	return is_trusted(sender.uid, sender.pid) ? 0 : -EPERM;
 }
 
 static int take_notice(struct dmt_client *c)
