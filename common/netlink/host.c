@@ -38,8 +38,7 @@ __u64 host_id(void)
 	return id;
 }
 
-/* The user who runs dmring-host. It is root for the module, and if the daemon does not answer. */
-static uid_t host_user(void)
+uid_t host_user(void)
 {
 	int fd = dmring_host() ? dmring_netlink_open() : -1;
 	struct ucred peer;

@@ -6,6 +6,7 @@
 #define COMMON_NETLINK_HOST_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include <linux/types.h>
 
@@ -19,6 +20,9 @@ const char *host_socket(void);
  * shares the host. For the module, it is the inode number of the network namespace.
  */
 __u64 host_id(void);
+
+/* The user who runs dmring-host. It is root for the module, and if the daemon does not answer. */
+uid_t host_user(void);
 
 /* Is this process run by root, or by the user who runs its dmring-host? */
 bool host_is_admin(void);

@@ -7,10 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "common/netlink/host.h"
+#include "common/util/container.h"
 #include "common/util/log.h"
 #include "common/util/files.h"
 #include "json-parse.h"
@@ -59,6 +61,16 @@ static int connect_either(int fd, struct sockaddr_un *at, char **why)
 		    strerror(errno));
 }
 
+/* The user of dmring-host controls the rings anyway. Only root can give away RINGD_RUN_DIR. */
+static bool may_run_ringd(uid_t uid)
+{
+	struct stat dir;
+
+	if (trusted_user(uid) || uid == host_user())
+		return true;
+	return !stat(RINGD_RUN_DIR, &dir) && uid == dir.st_uid;
+}
+
 /* In a shared directory, another user can create the socket first. */
 static int check_server(int fd, const char *path, char **why)
 {
@@ -67,7 +79,7 @@ static int check_server(int fd, const char *path, char **why)
 
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &len))
 		return fail(why, -errno, "cannot identify the server at %s: %m", path);
-	if (trusted_user(cred.uid))
+	if (may_run_ringd(cred.uid))
 		return 0;
 	return fail(why, -EPERM, "%s is not root's ringd: process %d of user %u listens there",
 		    path, cred.pid, cred.uid);
@@ -104,7 +116,7 @@ static int send_request(int fd, const char *what, const char *ring, __u32 node)
 		json_object_object_add(request, "node", json_object_new_int64(node));
 	text = json_object_to_json_string_ext(request, JSON_C_TO_STRING_PLAIN);
 	len = strlen(text);
-	sent = send(fd, text, len, MSG_NOSIGNAL | MSG_MORE) == (ssize_t)len &&
+	sent = container_send_proof(fd, text, len) == (ssize_t)len &&
 	       send(fd, "\n", 1, MSG_NOSIGNAL) == 1;
 	json_object_put(request);
 	return sent ? 0 : -errno;

@@ -38,10 +38,12 @@ static const struct help {
 	HELP(start, "N", "Start the killed host N again, with its state files.", "3"),
 	HELP(cut, "N", "Disconnect host N from the other hosts. Its members keep running.", "3"),
 	HELP(heal, "N", "Reconnect host N after \"cut\".", "3"),
-	HELP(serve, "[--user-memory SIZE] [SOCKET]",
+	HELP(serve, "[OPTIONS] [SOCKET]",
 	     "Serve the programs that have DMRING_HOST=SOCKET, until a signal arrives.\n"
 	     "SOCKET is a path, or @ and an abstract name. The default is $DMRING_HOST.\n\n"
 	     "Options:\n"
+	     "  --app-socket PATH   a second socket, through which nobody administers\n"
+	     "  --trust-containers  let the root of a container administer through SOCKET\n"
 	     "  --user-memory SIZE  the memory limit of each user who is no administrator",
 	     "--user-memory 256M ./host.sock"),
 	{ }

@@ -51,7 +51,7 @@ static int become_daemon(unsigned int host, int log, int ready)
 		return log_err("cannot start: %m");
 	unlink(host_file(host, "/cut"));
 	return select_host(host) ?: server_run(&(struct server_options){
-		host_file(host, "/host.sock"), USER_MEMORY_DEFAULT, true, start_ringd });
+		host_file(host, "/host.sock"), USER_MEMORY_DEFAULT, true, .ready = start_ringd });
 }
 
 int host_show_log(unsigned int host)

@@ -5,6 +5,7 @@
  */
 #include <unistd.h>
 
+#include "common/util/container.h"
 #include "connection.h"
 #include "shim/memory.h"
 #include "shim/netdev.h"
@@ -16,6 +17,12 @@ struct exit_watch {
 	struct event_source source;
 	struct connection *connection;
 };
+
+/*
+ * The module sees applications and containers in this user namespace, and so keeps them out of
+ * control rings. Its owner is root, so each of its users has a share of a ring.
+ */
+static struct user_namespace confined_ns = { .parent = &init_user_ns };
 
 static int compare_ids(const void *a, const void *b)
 {
@@ -109,10 +116,10 @@ static void serve_hello(struct connection *c, struct pid *pid)
 		netlink_serve(c);
 }
 
-static void serve_client(struct connection *c)
+static void serve_client(struct connection *c, struct user_namespace *ns, bool is_admin)
 {
 	static struct nsproxy namespaces = { .net_ns = &init_net };
-	struct cred cred = { .group_info = groups_of(c->source.fd), .user_ns = &init_user_ns };
+	struct cred cred = { .group_info = groups_of(c->source.fd), .user_ns = ns };
 	struct pid *pid = NULL;
 	struct ucred peer;
 
@@ -123,7 +130,7 @@ static void serve_client(struct connection *c)
 		cred.gid.val = peer.gid;
 		cred.fsuid = cred.uid;
 		cred.fsgid = cred.gid;
-		cred.is_admin = c->account->is_admin;
+		cred.is_admin = is_admin;
 		current->cred = &cred;
 		current->nsproxy = &namespaces;
 		serve_hello(c, pid);
@@ -134,16 +141,48 @@ static void serve_client(struct connection *c)
 	kfree(cred.group_info);
 }
 
-void client_accept(int fd)
+static void serve_user(struct connection *c)
 {
-	struct mem_cgroup *account = NULL;
+	serve_client(c, &init_user_ns, c->account->is_admin);
+}
+
+static void serve_application(struct connection *c)
+{
+	serve_client(c, &confined_ns, false);
+}
+
+/* The client has an administrator's ID, but seems to be in a container. */
+static void serve_confined(struct connection *c)
+{
+	if (connection_wait(c, EPOLLIN) && container_has_proof(c->source.fd))
+		serve_client(c, &init_user_ns, true);
+	else
+		serve_application(c);
+}
+
+static bool start_client(int fd, uid_t uid, enum admins admins)
+{
+	void (*serve)(struct connection *c) = serve_user;
+	struct mem_cgroup *account;
+	bool started;
+
+	if (admins == ADMINS_NONE)
+		serve = serve_application;
+	else if (admins == ADMINS_UNCONFINED && user_is_admin(uid) && container_confines_peer(fd))
+		serve = serve_confined;
+
+	account = account_of_user(uid, serve == serve_user && user_is_admin(uid));
+	started = account && connection_start(fd, account, serve, NULL);
+	mem_cgroup_put(account);
+	return started;
+}
+
+void client_accept(int fd, enum admins admins)
+{
 	struct ucred peer;
 
-	if (get_peer(fd, &peer))
-		account = account_of_user(peer.uid, user_is_admin(peer.uid));
-	if (!account || !connection_start(fd, account, serve_client, NULL)) {
+	if (!get_peer(fd, &peer) || !start_client(fd, peer.uid, admins)) {
 		reject(fd, -EUSERS);
 		close(fd);
 	}
-	mem_cgroup_put(account);
 }

@@ -56,11 +56,18 @@ size_t connection_receive(struct connection *connection, void *packet, size_t si
 /* Sends a packet, with @fd unless that is negative. A client that does not read is disconnected. */
 void connection_reply(struct connection *connection, const void *packet, size_t len, int fd);
 
-/* Does the user with this ID have the rights of CAP_NET_ADMIN here? */
+/* Is this the ID of root or of the daemon's user? */
 bool user_is_admin(uid_t uid);
 
+/* Where those two users must run, to have the rights of CAP_NET_ADMIN on a socket */
+enum admins {
+	ADMINS_NONE,		/* the applications' socket */
+	ADMINS_UNCONFINED,	/* not in a container; see common/util/container.h */
+	ADMINS_ANYWHERE,
+};
+
 /* client.c: serves a connection that was just accepted. It takes over @fd. */
-void client_accept(int fd);
+void client_accept(int fd, enum admins admins);
 
 /* file.c and netlink.c: they answer the hello, and serve the connection until it ends. */
 void file_serve(struct connection *connection);

@@ -37,7 +37,7 @@ struct mem_cgroup *account_of_user(u32 uid, bool is_admin)
 	struct mem_cgroup *account;
 
 	list_for_each_entry(account, &accounts, node)
-		if (account->uid == uid)
+		if (account->uid == uid && account->is_admin == is_admin)
 			return account_hold(account);
 	account = malloc(sizeof(*account));
 	if (!account)

@@ -20,7 +20,10 @@ struct mem_cgroup {
 /* Call this first. It raises the process's limit of descriptors as far as possible. */
 void accounts_init(size_t bytes_per_user);
 
-/* Returns the user's account with a reference, or NULL if memory is short. */
+/*
+ * Returns the user's account with a reference, or NULL if memory is short. A user has a second
+ * account as an administrator.
+ */
 struct mem_cgroup *account_of_user(u32 uid, bool is_admin);
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Credentials. There is one user namespace, the daemon's. The kernel translates the IDs of clients
- * in other namespaces into it.
+ * Credentials. All IDs are those of the daemon's user namespace. The kernel translates the IDs of
+ * clients in other namespaces into it.
  */
 #ifndef HOST_SHIM_CRED_H
 #define HOST_SHIM_CRED_H

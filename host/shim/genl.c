@@ -9,6 +9,9 @@
 #define WAS_ANSWERED	(-EINTR)	/* as in the kernel: no acknowledgment follows */
 #define NOT_ADMIN \
 	"permission denied: only root and the user who runs dmring-host may change its rings"
+#define CONFINED \
+	"permission denied: the applications' socket and containers cannot change rings; " \
+	"see --trust-containers in dmring-host(1)"
 
 static const struct genl_family *family;
 
@@ -177,7 +180,7 @@ static int call_family(const struct genl_family *in, struct sk_buff *request,
 	if (!op || (is_dump ? !op->dumpit : !op->doit))
 		return -EOPNOTSUPP;
 	if (op->flags & GENL_UNS_ADMIN_PERM && !is_admin(request)) {
-		extack->_msg = NOT_ADMIN;
+		extack->_msg = request->sender->user_ns == &init_user_ns ? NOT_ADMIN : CONFINED;
 		return -EPERM;
 	}
 	return nla_parse(attrs, op->maxattr, nlmsg_data(nlh) + GENL_HDRLEN,

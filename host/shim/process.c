@@ -6,10 +6,9 @@
 #include <dirent.h>
 #include <poll.h>
 #include <sys/ioctl.h>
-#include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/util/container.h"
 #include "process.h"
 #include "text.h"
 #include "ulib/host/protocol.h"
@@ -23,11 +22,7 @@
 #define STAT_EXIT_CODE	52
 #define STAT_IS_EXITING	0x4
 
-/* The headers of Debian 12 lack these. The option is from Linux 6.5, the exit code from 6.15. */
-#ifndef SO_PEERPIDFD
-#define SO_PEERPIDFD	77
-#endif
-
+/* The headers of Debian 12 lack this. The exit code is from Linux 6.15. */
 struct process_info {
 	u64 mask;
 	u64 cgroup;
@@ -37,17 +32,6 @@ struct process_info {
 
 #define PROCESS_GET_INFO	_IOWR(0xff, 11, struct process_info)	/* PIDFD_GET_INFO */
 #define PROCESS_INFO_EXIT	BIT(3)
-
-/* The socket option also works for a process that has no ID in the daemon's PID namespace. */
-static int open_pidfd(int fd, int nr)
-{
-	socklen_t len = sizeof(int);
-	int pidfd;
-
-	if (!getsockopt(fd, SOL_SOCKET, SO_PEERPIDFD, &pidfd, &len))
-		return pidfd;
-	return nr ? syscall(SYS_pidfd_open, nr, 0) : -1;
-}
 
 struct pid *pid_of_peer(int fd, int nr, struct mem_cgroup *account)
 {
@@ -60,7 +44,7 @@ struct pid *pid_of_peer(int fd, int nr, struct mem_cgroup *account)
 	pid->refs = 1;
 	pid->account = account;
 	pid->nr = nr;
-	pid->pidfd = open_pidfd(fd, nr);
+	pid->pidfd = container_peer_pidfd(fd, nr);
 	pid->leader.signal = &pid->signal;
 	return pid;
 }

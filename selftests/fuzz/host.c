@@ -41,6 +41,7 @@ static const unsigned int ioctls[] = {
 };
 
 static int connections[CONNECTIONS];
+static enum admins admins;	/* of the socket that new connections use */
 static int *selected;
 static int passed;	/* the last descriptor that the daemon has sent, or -1 */
 static struct dmring_host_packet last_reply;
@@ -145,7 +146,7 @@ static int connect_silently(void)
 	int pair[2];
 
 	FUZZ_ASSERT(!socketpair(AF_UNIX, SOCK_SEQPACKET, 0, pair));
-	client_accept(pair[0]);
+	client_accept(pair[0], admins);
 	return pair[1];
 }
 
@@ -219,6 +220,9 @@ static void operate(struct fuzz_input *in)
 	case FUZZ_OP('h'):	/* connect, and leave the hello to the input */
 		replace(selected, connect_silently());
 		break;
+	case FUZZ_OP('a'):	/* change to the applications' socket */
+		admins = ADMINS_NONE;
+		break;
 	case FUZZ_OP('u'):	/* use the descriptor that was passed, such as a channel */
 		replace(selected, passed);
 		passed = -1;
@@ -266,6 +270,7 @@ static void run_clients(struct fuzz_input *in)
 static int run_input(void *in)
 {
 	FUZZ_ASSERT(!worker_start() && !module_load());
+	admins = ADMINS_ANYWHERE;
 	run_clients(in);
 	net_destroy();
 	connections_end_all();

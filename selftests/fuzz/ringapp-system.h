@@ -364,6 +364,11 @@ int __wrap_getsockopt(int fd, int level, int name, void *value, socklen_t *len)
 	return result();
 }
 
+bool __wrap_container_confines_peer(int fd)
+{
+	return false;
+}
+
 static int give_addr(const struct addr *addr, void *to, socklen_t *len)
 {
 	memcpy(to, &addr->any, MIN(*len, addr->len));

@@ -136,6 +136,11 @@ int __wrap_getsockopt(int fd, int level, int name, struct ucred *cred, socklen_t
 	return 0;
 }
 
+bool __wrap_container_confines_peer(int fd)
+{
+	return false;
+}
+
 int __wrap_accept4(int fd, void *at, socklen_t *len, int flags)
 {
 	if (accepted == connected)

@@ -9,9 +9,12 @@
 #include <pthread.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 
 #include <dmring.h>
+#include <linux/filter.h>
 #include <linux/netlink.h>
+#include <linux/seccomp.h>
 
 #include "selftests/lib/kself.h"
 #include "selftests/lib/rig-process.h"
@@ -147,6 +150,78 @@ static void raise_file_limit(void)
 static bool is_sanitized(void)
 {
 	return strstr(getenv("DMRING_HOST_PROGRAM"), "/build/");
+}
+
+/*
+ * The released protocol. These tests spell out its numbers, so that a change of protocol.h fails.
+ */
+
+struct released_packet {
+	__u16 op, flags;
+	__u32 cmd;
+	__s64 result;
+	__u64 rest[5];
+};
+
+static long exchange(int fd, const void *request, size_t len)
+{
+	struct released_packet reply;
+
+	ASSERT_EQ(len, send(fd, request, len, 0));
+	ASSERT_EQ(sizeof(reply), recv(fd, &reply, sizeof(reply), MSG_TRUNC));
+	return reply.result;
+}
+
+TEST_F(host, the_released_hello_is_accepted_and_unknown_requests_do_no_harm)
+{
+	const struct released_packet later_op = { .op = 1000 }, token = { .op = 8, .flags = 0x8000 };
+	const struct released_packet later_ioctl = { .op = 4, .cmd = DMRING_IOC_SUBMIT | _IOC_NRMASK };
+	const __u32 hello[10] = { 3 };
+	int fd = connect_silently();
+
+	ASSERT_EQ(0, exchange(fd, hello, sizeof(hello)));
+	EXPECT_EQ(-EOPNOTSUPP, exchange(fd, &later_op, sizeof(later_op)));
+	EXPECT_EQ(-ENOTTY, exchange(fd, &later_ioctl, sizeof(later_ioctl)));
+	EXPECT_EQ(0, exchange(fd, &token, sizeof(token)));
+}
+
+/*
+ * Sandboxes
+ */
+
+/* From now on, the system call @nr does nothing, and fails with @err unless that is 0. */
+static void fake_syscall(int nr, int err)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, nr, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | err),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	struct sock_fprog program = { ARRAY_SIZE(code), code };
+
+	ASSERT_EQ(0, prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program));
+}
+
+static int serve_in_sandbox(void *log)
+{
+	dup2(fileno(log), STDERR_FILENO);
+	fake_syscall(SYS_fcntl, 0);
+	fake_syscall(SYS_bind, EACCES);
+	fake_syscall(SYS_getsockopt, ENOPROTOOPT);
+	return execl(getenv("DMRING_HOST_PROGRAM"), "dmring-host", "serve", "@sandboxed", NULL);
+}
+
+TEST_F(host, each_feature_that_a_sandbox_lacks_is_named)
+{
+	FILE *log = tmpfile();
+	char text[1024] = "";
+
+	ASSERT_EQ(1, rig_in_child(serve_in_sandbox, log));
+	ASSERT_LT(0, pread(fileno(log), text, sizeof(text) - 1, 0));
+	EXPECT_CONTAINS(text, "the seal is accepted, but not enforced");
+	EXPECT_CONTAINS(text, "(RTMGRP_LINK): Permission denied");
+	EXPECT_CONTAINS(text, "SO_PEERGROUPS");
 }
 
 /*

@@ -321,7 +321,7 @@ t_strangers() {
 	refused 1 'permission denied' "${stranger[@]}" ringctl send r <<<hello
 	refused 1 'permission denied' "${stranger[@]}" ringctl ring add own
 	refused 1 'only root and' "${stranger[@]}" ringctl run r intruder -- id
-	refused 1 "not root's ringd" "${stranger[@]}" ringctl host drain r
+	refused 1 'permission denied' "${stranger[@]}" ringctl host drain r
 	refused 0 'permission denied' "${stranger[@]}" curl -sS -d hello $url/r
 	succeeds ctl ring set r mode 0666
 	succeeds "${stranger[@]}" ringctl send r <<<hello

@@ -20,6 +20,7 @@
 #define AS_ROOT		""
 #define AS_GROUP	"setpriv --reuid 3000 --regid 3000 --groups 1,2000,5000"
 #define AS_OTHER	"setpriv --reuid 4000 --regid 4000 --clear-groups"
+#define NO_NET_ADMIN	"setpriv --bounding-set=-net_admin,-sys_admin"
 #define HIDDEN		"details of control ring \"" CONTROL "\""
 
 static char output[16384];	/* stdout and stderr of the last ringctl */
@@ -121,6 +122,26 @@ TEST_F(control, needs_read_permission)
 	EXPECT_EQ(0, run_ctl(AS_ROOT, "status", CONTROL));
 	EXPECT_EQ(1, run_ctl(AS_OTHER " unshare -Ur", "status", CONTROL));
 	EXPECT_CONTAINS(output, HIDDEN);
+}
+
+TEST_F(control, root_needs_net_admin)
+{
+	static const char *const containers[] = {
+		"unshare -pf " NO_NET_ADMIN, "unshare -pf " NO_NET_ADMIN " unshare -Ur",
+	};
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(containers); i++) {
+		EXPECT_EQ(0, run_ctl(containers[i], "send </dev/null", PUBLIC)) TH_LOG("%s", output);
+		EXPECT_EQ(1, run_ctl(containers[i], "send </dev/null", CONTROL));
+		EXPECT_CONTAINS(output, "closed to applications and containers");
+		EXPECT_EQ(1, run_ctl(containers[i], "status", CONTROL));
+		EXPECT_CONTAINS(output, HIDDEN);
+	}
+
+	ASSERT_EQ(0, rig_ring_mode(PUBLIC, 0600, OTHER, GROUP));
+	EXPECT_EQ(1, run_ctl(containers[0], "send </dev/null", PUBLIC));
+	EXPECT_EQ(1, run_ctl(containers[0], "ring del", PUBLIC));
 }
 
 /*

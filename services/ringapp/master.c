@@ -16,6 +16,7 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
+#include "common/util/container.h"
 #include "common/util/linger.h"
 #include "monitor/monitor.h"
 #include "socket/listen.h"
@@ -68,7 +69,7 @@ int master_reload(const char *path, char **argv)
 		g_string_append_len(words, *argv, strlen(*argv) + 1);
 	if (fd < 0 || connect(fd, (struct sockaddr *)&at, sizeof(at)))
 		return log_err("cannot reach the master at %s: %m", path);
-	if (send(fd, words->str, words->len, MSG_NOSIGNAL) < 0 || recv(fd, &status, 1, 0) != 1)
+	if (container_send_proof(fd, words->str, words->len) < 0 || recv(fd, &status, 1, 0) != 1)
 		return log_err("the master at %s did not take the request; try as root", path);
 	if (!status)
 		return STATUS_OK;
@@ -191,19 +192,27 @@ static bool may_reload(int fd)
 {
 	struct ucred peer;
 
-	return !getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }) &&
-	       (!peer.uid || (peer.uid == geteuid() && !privsep_is_privileged()));
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){ sizeof(peer) }))
+		return false;
+	if (peer.uid && (peer.uid != geteuid() || privsep_is_privileged()))
+		return false;
+
+	return !container_confines_peer(fd) || container_has_proof(fd);
+}
+
+static bool limit_reading(int fd)
+{
+	const struct timeval timeout = { .tv_sec = READ_TIMEOUT_S };
+
+	return !setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
 }
 
 static char **receive_options(int fd)
 {
 	g_autoptr(GStrvBuilder) argv = g_strv_builder_new();
 	g_autofree char *words = g_malloc0(OPTIONS_MAX + 1);
-	const struct timeval timeout = { .tv_sec = READ_TIMEOUT_S };
 	ssize_t len, at;
 
-	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)))
-		return NULL;
 	len = recv(fd, words, OPTIONS_MAX, MSG_TRUNC);
 	if (len <= 0 || len > OPTIONS_MAX)
 		return NULL;
@@ -215,7 +224,7 @@ static char **receive_options(int fd)
 static void serve_reload(void)
 {
 	int fd = accept4(master.control, NULL, NULL, SOCK_CLOEXEC);
-	char **argv = fd >= 0 && may_reload(fd) ? receive_options(fd) : NULL;
+	char **argv = fd >= 0 && limit_reading(fd) && may_reload(fd) ? receive_options(fd) : NULL;
 	char status;
 
 	if (argv) {

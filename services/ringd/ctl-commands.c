@@ -25,6 +25,7 @@
 #define NO_FOUNDER \
 	"cannot bootstrap ring \"%s\" here: run the command on a host that dmring.conf lists"
 #define FOLLOWS_BASE	"ring \"%s\" forms by itself; run \"ringctl ring bootstrap %s\""
+#define NOT_ADMIN	"permission denied: \"%s\" requires root, and not that of another container"
 #define CONTROL_HIDDEN	"permission denied: only root may see the hosts of control ring \"%s\""
 #define OTHER_NETNS \
 	"ringd runs in a different network namespace, or with another DMRING_HOST; set DMRING_RUN_DIR to select another ringd"
@@ -337,7 +338,7 @@ static struct json_object *run(struct registry *reg, struct json_object *request
 	if (netns && (__u64)json_object_get_int64(netns) != host_id())
 		return error_response(OTHER_NETNS);
 	if (cmd->changes && !trusted)
-		return denied(error_response("permission denied: \"%s\" requires root", what));
+		return denied(error_response(NOT_ADMIN, what));
 	if (!cmd->run)
 		return strcmp(what, "reload") ? list_failures(reg) : NULL;
 	e = registry_find(reg, ring);

@@ -9,6 +9,7 @@
 #include <json-c/json.h>
 
 #include "common/proto/ringd-client.h"
+#include "common/util/container.h"
 #include "common/util/log.h"
 #include "common/util/linger.h"
 #include "ctl-socket.h"
@@ -27,7 +28,7 @@ static void close_socket(int *fd)
  * Requests
  */
 
-/* May this user make changes? */
+/* May this user make changes, unless it is in a container? */
 static bool is_admin(uid_t uid)
 {
 	return !uid || uid == getuid();
@@ -52,7 +53,7 @@ static void respond(struct client *c, struct json_object *response)
 
 static void handle_request(struct client *c)
 {
-	struct json_object *response = ctl_commands_run(c->of->registry, c->text, is_admin(c->uid));
+	struct json_object *response = ctl_commands_run(c->of->registry, c->text, c->is_admin);
 
 	if (response) {
 		respond(c, response);
@@ -63,13 +64,19 @@ static void handle_request(struct client *c)
 	c->of->reload_requested = true;
 }
 
-void ctl_socket_reloaded(struct ctl_socket *s, const char *error)
+static void respond_to_waiting(struct client *table, const char *error)
 {
 	struct client *c;
 
-	for (c = s->admins; c < s->admins + CTL_CLIENTS; c++)
+	for (c = table; c < table + CTL_CLIENTS; c++)
 		if (c->waits)
 			respond(c, ctl_commands_reload_response(error));
+}
+
+void ctl_socket_reloaded(struct ctl_socket *s, const char *error)
+{
+	respond_to_waiting(s->admins, error);
+	respond_to_waiting(s->others, error);
 }
 
 /* Returns false if the connection has ended. */
@@ -77,6 +84,9 @@ static bool receive(struct client *c)
 {
 	ssize_t len;
 	bool open;
+
+	if (!c->uid && !c->is_admin && !c->len)
+		c->is_admin = container_has_proof(c->fd);
 
 	linger_limit(true);
 	len = recv(c->fd, c->text + c->len, sizeof(c->text) - c->len, MSG_DONTWAIT);
@@ -143,11 +153,11 @@ static struct client *oldest_client(struct client *table, uid_t uid)
 }
 
 /* The entry for a new connection, which may have to be closed first; or NULL */
-static struct client *choose_entry(struct ctl_socket *s, uid_t uid)
+static struct client *choose_entry(struct ctl_socket *s, uid_t uid, bool admin)
 {
-	struct client *table = is_admin(uid) ? s->admins : s->others, *c;
+	struct client *table = admin ? s->admins : s->others, *c;
 
-	if (!is_admin(uid) && count_clients(table, uid) >= CTL_CLIENTS_PER_USER)
+	if (!admin && count_clients(table, uid) >= CTL_CLIENTS_PER_USER)
 		return oldest_client(table, uid);
 	for (c = table; c < table + CTL_CLIENTS; c++)
 		if (c->fd < 0)
@@ -160,9 +170,12 @@ static void add_client(struct ctl_socket *s, int fd)
 	struct client *c = NULL;
 	struct ucred cred;
 	socklen_t len = sizeof(cred);
+	bool admin = false;
 
-	if (!getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &len))
-		c = choose_entry(s, cred.uid);
+	if (!getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &len)) {
+		admin = is_admin(cred.uid) && !container_confines_peer(fd);
+		c = choose_entry(s, cred.uid, admin);
+	}
 	if (!c) {
 		close_socket(&fd);
 		return;
@@ -170,6 +183,7 @@ static void add_client(struct ctl_socket *s, int fd)
 	close_client(c);
 	c->fd = fd;
 	c->uid = cred.uid;
+	c->is_admin = admin;
 	c->number = s->accepted++;
 	c->len = 0;
 	if (loop_watch(s->registry->daemon->loop, fd, &c->watch))

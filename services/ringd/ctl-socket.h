@@ -20,6 +20,7 @@
  * @watch: watch on @fd
  * @fd: the connection, or -1 if this entry is free
  * @uid: the user who has connected
+ * @is_admin: the client may make changes
  * @number: orders the connections by age
  * @len: bytes received in @text
  * @waits: the client gets its response when the reload has finished
@@ -30,6 +31,7 @@ struct client {
 	struct watch watch;
 	int fd;
 	uid_t uid;
+	bool is_admin;
 	u64 number;
 	size_t len;
 	bool waits;
@@ -57,8 +59,8 @@ struct ctl_listener {
  * @for_root: RINGD_ROOT_SOCKET
  * @reload_requested: a client has requested a reload; the main loop clears this
  * @accepted: number of connections so far
- * @admins: the connections of root and of ringd's own user
- * @others: the connections of all other users
+ * @admins: the connections of root and of ringd's own user, outside containers
+ * @others: all other connections
  */
 struct ctl_socket {
 	struct registry *registry;

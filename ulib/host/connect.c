@@ -10,6 +10,7 @@
 #include <linux/netlink.h>
 
 #include "../internal.h"
+#include "proof.h"
 
 socklen_t dmring_host_address(const char *name, struct sockaddr_un *address)
 {
@@ -56,7 +57,7 @@ static int say_hello(int fd, enum dmring_host_kind kind)
 
 	dmring_host_read_file("/proc/self/comm", hello.name, sizeof(hello.name));
 	hello.name[strcspn(hello.name, "\n")] = '\0';
-	if (send(fd, &hello, sizeof(hello), MSG_NOSIGNAL) < 0 && errno != EPIPE)
+	if (dmring_send_with_proof(fd, &hello, sizeof(hello)) < 0 && errno != EPIPE)
 		return -errno;
 	do {
 		len = recv(fd, &reply, sizeof(reply), 0);

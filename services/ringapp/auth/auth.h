@@ -23,6 +23,7 @@ enum peer_kind {
 struct peer_user {
 	enum peer_kind kind;
 	bool at_open_port;	/* it has connected to an endpoint that is open */
+	bool is_confined;	/* its user ID would be privileged, but it is in a container */
 	uid_t uid;		/* valid only with PEER_LOCAL */
 	GArray *groups;		/* the user's groups (gid_t); NULL if they are unknown */
 };

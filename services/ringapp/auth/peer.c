@@ -5,6 +5,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "common/util/container.h"
 #include "auth.h"
 
 #define OVERFLOW_UID	65534
@@ -41,6 +42,8 @@ static void identify_unix(struct peer_user *user, int fd)
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &cred, &len))
 		return;
 	set_user(user, cred.uid);
+	if (!cred.uid || cred.uid == ringapp_opts.uid)
+		user->is_confined = container_confines_peer(fd);
 	if (user->kind == PEER_LOCAL &&
 	    !getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, group_buffer, &groups_len))
 		set_groups(user, cred.gid, group_buffer, groups_len / sizeof(gid_t));

@@ -33,7 +33,7 @@ bool rights_need_no_token(struct peer_user *user, int fd)
 	if (ringapp_opts_is_locked())
 		return false;
 	peer_identify(user, fd, false);
-	return user->kind == PEER_LOCAL && user->uid == ringapp_opts.uid;
+	return user->kind == PEER_LOCAL && user->uid == ringapp_opts.uid && !user->is_confined;
 }
 
 /* With a token, the ring's mode is not checked: whoever has the token acts as the gateway. */
@@ -44,6 +44,8 @@ bool rights_are_checked(void)
 
 bool rights_is_admin(const struct peer_user *user)
 {
+	if (user->is_confined)
+		return false;
 	return !user->uid || (ringapp_opts.is_admin && user->uid == ringapp_opts.uid);
 }
 

@@ -1,0 +1,33 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# Checks that the unit, the packages and the manual of dmring-host agree. It starts nothing.
+
+. "$(dirname "$0")/../lib/ktap.sh"
+cd "$root" || exit
+
+# exempt_units: evaluates the packages' files as needrestart does, and applies them to all our units
+exempt_units() {
+	awk '$2 == "etc/needrestart/conf.d" { print $1 }' debian/*.install | xargs -r cat | perl -e '
+		my %nrconf = (override_rc => { qr(^dbus) => 0 });
+		eval join("", <STDIN>);
+		die $@ if $@;
+		for my $unit (map { m{([^/]*)\.in$} } @ARGV) {
+			print "$unit\n" if grep { $unit =~ /$_/ && !$nrconf{override_rc}{$_} }
+						keys %{$nrconf{override_rc}};
+		}' dbus.service.in {ctl,host,services/*,services/*/*}/*.service.in
+}
+
+plan 2
+
+equal 'the exempt units' 'dbus.service dmring-host.service ringd-functions.service' "$(exempt_units | xargs)"
+verdict 'needrestart leaves the rings and the functions running'
+
+unit=$(<host/dmring-host.service.in)
+mounted=$(sed -n 's|.*docker run -v /run/\([^:]*\):[^ ]*:ro .*|\1|p' Documentation/user/host.rst)
+matches 'the command' "^ExecStart=.* --app-socket /run/$mounted/socket " "$unit"
+matches 'the directories' "^RuntimeDirectory=.* $mounted$" "$unit"
+matches 'their lifetime' '^RuntimeDirectoryPreserve=yes$' "$unit"
+verdict "the manual mounts the applications' directory, which the unit never removes"
+
+finish

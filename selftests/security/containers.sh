@@ -1,0 +1,235 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-only
+#
+# What the root of a container can do through each of our Unix sockets.
+#
+#	container --> $tmp/apps/socket --.
+#	          --> $tmp/host/socket ---+-- dmring-host, as root or as user 1000
+#	          --> ringd, a gateway and its master, a keeper
+#
+#	selftests/native/run -- selftests/security/containers.sh [CASE…]
+# shellcheck disable=SC2016 # inner shells expand their commands
+
+. "$(dirname "$0")/../lib/ktap.sh"
+needs_users || skip_all
+PATH=$root/ctl:$root/services/ringd:$root/services/ringapp:$PATH
+export DMRING_HOST=$tmp/host/socket DMRING_RUN_DIR=$tmp/host
+chmod 755 "$tmp"
+
+DENIED='permission denied'
+service=(setpriv --reuid=1000 --regid=1000 --clear-groups)
+stranger=(setpriv --reuid=1001 --regid=1001 --clear-groups)
+no_caps=(setpriv --bounding-set=-all)
+docker_caps=(setpriv '--bounding-set=-all,+chown,+dac_override,+fowner,+kill,+setgid,+setuid,+setfcap,+net_raw')
+own_pids=(unshare --pid --fork --kill-child --mount-proc)
+container=("${own_pids[@]}" --net "${docker_caps[@]}")
+app=(env "DMRING_HOST=$tmp/apps/socket")
+options=()	# of the daemon
+
+# own_root COMMAND…: runs it on another root file system, which has the same files
+own_root() {
+	unshare --mount sh -ec 'mount -t tmpfs none /mnt
+		for dir in /bin /dev /etc /lib* /proc /run /sbin /tmp /usr; do
+			mkdir /mnt$dir; mount --rbind $dir /mnt$dir
+		done
+		cd /mnt; mkdir old; pivot_root . old; exec "$@"' sh "$@"
+}
+
+# host_start [PREFIX…]: the daemon logs where selftests/native/run looks for bugs
+host_start() {
+	[ -d "$tmp/host" ] || must install -d -o "$("$@" id -u)" "$tmp/host" "$tmp/apps"
+	(exec "$@" "$DMRING_HOST_PROGRAM" serve "${options[@]}" >"/run/native/logs/$BASHPID" 2>&1) &
+	pid[host]=$!
+	must until_true 60 attempt ringctl ring show
+}
+
+add_rings() {
+	succeeds ringctl up - <<<$'ring private owner 1001\nring public mode 0666\nring open.run mode 0666'
+}
+
+ringd_start() {	# [PREFIX…]
+	"$@" tee "$tmp/host/conf" >/dev/null <<-T
+		ring r scope network node 1 order safe insecure functions
+		peer r node 1 addr 127.0.0.1:7701
+	T
+	spawn ringd "$@" ringd -c "$tmp/host/conf" -d "$tmp/host"
+}
+
+is_healthy() { eventually 60 output_has '^HEALTHY: 2 rings' "$@" ringctl health; }	# [PREFIX…]
+
+is_application() {	# PREFIX…
+	succeeds "$@" ringctl send public <<<hello
+	refused 1 "$DENIED" "$@" ringctl send private <<<hello
+	refused 1 "$DENIED: control ring" "$@" ringctl send open.run <<<hello
+	refused 1 'details of control ring' "$@" ringctl member show open.run
+	refused 1 "$DENIED.*--trust-containers" "$@" ringctl ring del private
+}
+
+is_admin() {	# PREFIX…
+	succeeds "$@" ringctl send private <<<hello
+	succeeds "$@" ringctl ring set private mode 0600
+}
+
+about[app_socket]="nobody administers or reaches a control ring through the applications' socket"
+t_app_socket() {
+	local options=(--app-socket "$tmp/apps/socket" --trust-containers --user-memory 1M)
+	host_start "${service[@]}"
+	add_rings
+	is_admin env
+	refused 1 'memory' "${app[@]}" ringctl send public < <(head -c 1000000 /dev/zero)
+
+	options=("${options[@]:0:3}")
+	stops host
+	host_start "${service[@]}"
+	add_rings
+	is_application "${app[@]}"
+	is_application "${app[@]}" "${service[@]}"
+	is_application "${app[@]}" "${container[@]}"
+	succeeds "${app[@]}" "${stranger[@]}" ringctl send private <<<hello
+	refused 1 "$DENIED" "${app[@]}" "${stranger[@]}" ringctl send open.run <<<hello
+
+	succeeds ringctl ring add t order total mode 0666
+	spawn keeper ringctl table keep t "$tmp/t.db"
+	expect_output keeper 'kept in'
+	succeeds "${app[@]}" "${container[@]}" ringctl table put t from container
+	equal 'the value' container "$(ringctl table get t from)"
+}
+
+about[mount]="a read-only mount of the applications' directory outlasts a stop and a crash"
+t_mount() {
+	local signal options=(--app-socket "$tmp/new/socket")
+	host_start
+	must mount --bind -o ro "$tmp/new" /mnt
+	defer umount /mnt
+	for signal in TERM KILL; do
+		kill_member $signal host
+		eventually 60 has_exited "${pid[host]}"
+		host_start
+		add_rings
+		DMRING_HOST=/mnt/socket succeeds "${stranger[@]}" ringctl send public <<<hello
+	done
+	equal 'the files' socket "$(ls -A /mnt)"
+
+	refused 1 'another dmring-host' "$DMRING_HOST_PROGRAM" serve "${options[@]}"
+	DMRING_HOST=/mnt/socket succeeds ringctl ring show
+}
+
+about[directory]="the applications' directory must not contain the main socket"
+t_directory() {
+	local path serve=(timeout 60 "$DMRING_HOST_PROGRAM" serve --app-socket)
+	mkdir "$tmp/host"
+	ln -s host "$tmp/link"
+	for path in "$tmp"/{host/apps,link/apps,apps} /apps; do
+		refused 2 'a directory of its own' "${serve[@]}" "$path"
+	done
+	refused 2 'needs a path' "${serve[@]}"
+	refused 2 'needs a path' "${serve[@]}" ''
+	refused 1 'cannot create directory' "${serve[@]}" "$tmp/a/b/socket"
+}
+
+check_main_socket() {
+	add_rings
+	is_admin env
+	is_admin unshare --mount setpriv --bounding-set=-all,+net_admin	# as ringd's unit
+	is_admin unshare --mount "${no_caps[@]}"
+	is_admin "${own_pids[@]}" --net
+
+	is_application "${own_pids[@]}" --net "${no_caps[@]}"
+	is_application "${own_pids[@]}" "${docker_caps[@]}"
+	is_application unshare --net "${docker_caps[@]}"
+	is_application own_root "${docker_caps[@]}"
+	is_application "${container[@]}" unshare --map-root-user
+}
+
+about[root_daemon]="on the main socket of root's daemon, a container's root is an application"
+t_root_daemon() {
+	host_start
+	check_main_socket
+	is_admin own_root "${own_pids[@]}" --net setpriv --bounding-set=-all,+net_admin
+}
+
+about[service_daemon]="the same with the unit's user, also if the container switches to that user"
+t_service_daemon() {
+	host_start "${service[@]}"
+	check_main_socket
+	is_admin "${service[@]}"
+	# This daemon cannot tell in which user namespace the capability is valid.
+	is_application own_root setpriv --bounding-set=-all,+net_admin
+	is_application "${container[@]}" "${service[@]}"
+}
+
+about[trust]='--trust-containers makes it an administrator'
+t_trust() {
+	local options=(--trust-containers)
+	host_start "${service[@]}"
+	add_rings
+	is_admin "${container[@]}"
+}
+
+about[contained_daemon]="a daemon in a container obeys its own root and the machine's, but not a neighbour's"
+t_contained_daemon() {
+	host_start "${own_pids[@]}" "${no_caps[@]}"
+	add_rings
+	is_admin env
+	is_application "${own_pids[@]}" "${docker_caps[@]}"
+	succeeds own_root "${container[@]}" "$DMRING_HOST_PROGRAM" run ringctl ring add own
+}
+
+about[ringd]="a container's root runs no function, and changes nothing through ringd"
+t_ringd() {
+	host_start
+	ringd_start "${own_pids[@]}"
+	is_healthy
+	succeeds ringd -r
+	refused 1 "$DENIED" "${container[@]}" ringd -r
+	kill_member KILL ringd
+	eventually 60 fails ringctl host show r
+
+	ringd_start
+	is_healthy
+	refused 1 "$DENIED|only root" "${container[@]}" ringctl run r job -- sleep 600
+	lacks 'the functions' job "$(ringctl run r show)"
+	refused 1 "$DENIED" "${container[@]}" ringd -r
+	refused 1 "$DENIED" "${container[@]}" ringctl host show r.run
+	succeeds "${container[@]}" ringctl host show r
+	stops ringd
+}
+
+about[health]="root and other users get the true health of an unprivileged ringd"
+t_health() {
+	host_start "${service[@]}"
+	ringd_start "${service[@]}"
+	is_healthy "${service[@]}"
+	refused 0 '^HEALTHY' ringctl health
+	refused 0 '^HEALTHY' "${stranger[@]}" ringctl health
+	succeeds ringd -r
+	stops ringd
+}
+
+about[gateway]="a container's root neither bypasses a ring's mode at a gateway nor reloads it"
+t_gateway() {
+	local words=("$tmp/master" ring private check-clients listen "$tmp/http")
+	local post=(curl -sS --fail-with-body --unix-socket "$tmp/http" -d hello http://localhost/private)
+	host_start
+	add_rings
+	spawn gateway ringapp --master "${words[@]}"
+	eventually 60 "${post[@]}"
+	refused 22 "$DENIED" "${container[@]}" "${post[@]}"
+	refused 1 'did not take the request' "${container[@]}" ringapp --reload "${words[@]}"
+	succeeds ringapp --reload "${words[@]}"
+	stops gateway
+}
+
+about[keeper]="a program outside does not map the memory of a container's keeper"
+t_keeper() {
+	host_start
+	succeeds ringctl ring add t order total
+	spawn keeper "${own_pids[@]}" "${no_caps[@]}" ringctl table keep t "$tmp/t.db"
+	expect_output keeper 'kept in'
+	succeeds ringctl table put t key value
+	spawn watcher ringctl table watch t
+	eventually 60 output_has 'in a container' ringctl table show t
+	equal 'the value' value "$(ringctl table get t key)"
+}
+
+run_cases "$@"

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * How the machine's root proves that it is not the root of a container
+ *
+ * A server cannot always inspect its client, for example if the server runs in a container. So root
+ * sends its first packet with the server's own PID as the sender. The kernel allows that only with
+ * CAP_SYS_ADMIN over a PID namespace that contains the server. Older servers ignore the sender.
+ */
+#ifndef DMRING_HOST_PROOF_H
+#define DMRING_HOST_PROOF_H
+
+#include <errno.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+struct dmring_proof {
+	struct cmsghdr head;
+	struct ucred sender;
+};
+
+/* Like send() with MSG_NOSIGNAL. A process that cannot give the proof sends only the packet. */
+static inline ssize_t dmring_send_with_proof(int fd, const void *packet, size_t len)
+{
+	struct dmring_proof proof = { .head = {
+		.cmsg_len = CMSG_LEN(sizeof(proof.sender)),
+		.cmsg_level = SOL_SOCKET, .cmsg_type = SCM_CREDENTIALS,
+	} };
+	const struct msghdr msg = {
+		.msg_iov = &(struct iovec){ (void *)packet, len }, .msg_iovlen = 1,
+		.msg_control = &proof, .msg_controllen = sizeof(proof),
+	};
+	socklen_t size = sizeof(struct ucred);
+	struct ucred server;
+	ssize_t sent;
+
+	if (geteuid() || getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &server, &size) || !server.pid)
+		return send(fd, packet, len, MSG_NOSIGNAL);
+
+	proof.sender = (struct ucred){ .pid = server.pid, .uid = 0, .gid = getegid() };
+	sent = sendmsg(fd, &msg, MSG_NOSIGNAL);
+	return sent >= 0 || errno == EAGAIN ? sent : send(fd, packet, len, MSG_NOSIGNAL);
+}
+
+#endif /* DMRING_HOST_PROOF_H */
